@@ -20,6 +20,9 @@ func refuse(o Options) (wrong []Violation) {
 		wrong = append(wrong, Violation{Invariant: BadOptions, Detail: fmt.Sprintf(
 			"there is no profile %q; the profiles are %s", o.Profile, strings.Join(names, ", "))})
 	}
+	if len(scenariosOf(o.Scenario)) == 0 {
+		wrong = append(wrong, Violation{Invariant: BadOptions, Detail: fmt.Sprintf("there is no scenario %q; sim.Scenarios lists them", o.Scenario)})
+	}
 	if o.Virtual <= 0 {
 		wrong = append(wrong, Violation{Invariant: BadOptions, Detail: fmt.Sprintf(
 			"there is nothing to simulate: Options.Virtual is %v; set how long the run lasts in virtual time, such as time.Minute", o.Virtual)})

@@ -113,7 +113,9 @@ func (b *broker) start() {
 	if b.settings.HasAuthorizer() { // clients may show who they are, as with certificates
 		o.Listeners = slices.Clone(o.Listeners)
 		for i := range o.Listeners {
-			o.Listeners[i].Protocol = config.TLS
+			if o.Listeners[i].Protocol != config.SASLPlaintext {
+				o.Listeners[i].Protocol = config.TLS
+			}
 		}
 	}
 	b.process = core.Open(e, o)

@@ -27,6 +27,7 @@ func homes() map[string]string {
 		ReadAboveStableEnd RefusedWithoutReason ForbiddenServed RightRefused StrangerServed UserRefused RecordsWithheld
 		QuotaExceeded ThrottledWithoutQuota`)
 	add("sim/client", `QueueLost TwoHolders DoneAgain CountFell TriedTooOften QueueStands GivenUncommitted`)
+	add("sim/scenario", `UnlikeModel NotInTime`)
 	for _, a := range linearizability.Anomalies() {
 		add("linearizability", a.String())
 	}
@@ -41,7 +42,7 @@ func OracleIn(invariant string) string { return homes()[invariant] }
 // SeenByClients says whether clients alone saw it: one in an answer, or the judge of histories in all of them together.
 func SeenByClients(invariant string) bool {
 	in := OracleIn(invariant)
-	return in == "linearizability" || in == "sim/client"
+	return in == "linearizability" || in == "sim/client" || in == "sim/scenario"
 }
 
 // Outside says whether the invariant is judged outside the package: neither in it, nor below or above it.

@@ -16,7 +16,7 @@ func TestEveryInvariantHasItsHome(t *testing.T) {
 	named := map[string]bool{ // through a variable, or a literal
 		"LostWrite": true, "InconsistentOffset": true, "DigestMismatch": true, "TaskIdle": true, "TwoActive": true,
 	}
-	for _, folder := range []string{".", "ledger", "client"} {
+	for _, folder := range []string{".", "ledger", "client", "scenario"} {
 		files, err := filepath.Glob(filepath.Join(folder, "*.go"))
 		if err != nil || len(files) == 0 {
 			t.Fatal(files, err)

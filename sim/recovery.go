@@ -113,7 +113,7 @@ func (b *broker) judgeRecovery() {
 				"broker %d recovered %s up to %d; its disk holds whole commits up to %d", b.id, log.Name, recovered, onDisk.End))
 		}
 	}
-	if !b.unclean {
+	if deletes := b.world.played != nil && b.world.played.deletes; !b.unclean && !deletes { // the ledger is not told what a scenario deletes
 		b.judgeMissing(found)
 	}
 }

@@ -17,8 +17,10 @@ type Options struct {
 	Clients int           // 0: the seed decides
 	// Profile is the name of one of Profiles(); "" is swarm.
 	Profile string
-	Trace   func(line string) // gets what brokers and faults have to say; nil: no trace
-	Log     func(line string) // gets a line for every step of a node, and what Trace gets; nil: no log
+	// Scenario is the name of one of Scenarios(), or the first word of several names. The run then plays one of these, and does nothing else.
+	Scenario string
+	Trace    func(line string) // gets what brokers and faults have to say; nil: no trace
+	Log      func(line string) // gets a line for every step of a node, and what Trace gets; nil: no log
 	// Event gets every delivery, in order, before it happens, with a word on what it is; nil: nobody is told.
 	Event          func(e kernel.Event, what func() string)
 	UntilViolation bool   // stop at the first one

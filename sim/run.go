@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/api"
+	"barnabas/core/config"
 	"barnabas/core/env"
 	"barnabas/core/task"
 	"barnabas/linearizability"
@@ -48,6 +49,7 @@ type world struct {
 	transacting *transacting // or nil
 	queueing    *queueing    // or nil
 	admins      []*client.Administrator
+	played      *played     // of the world of a scenario, or nil
 	within      *plan.Fault // a crash that waits for its moment in a transaction, or nil
 	ledger      *ledger.Ledger
 	witness     *witness.Witness
@@ -97,8 +99,24 @@ func RunPlan(p *plan.Plan, o Options) Result {
 	return r
 }
 
+// run runs the plan's cluster, and then its scenarios, until one of them finds something.
 func run(p *plan.Plan, o Options) Result {
-	began := wallClock()
+	began, r := wallClock(), Result{Seed: p.Seed}
+	if !p.HasOnlyScenarios() {
+		r = runCluster(p, o)
+	}
+	for _, one := range p.Scenarios {
+		if len(r.Violations) == 0 && o.Weakness == "" { // a weakness shows only if no other check steps in
+			of := play(one, o)
+			r.add(&of)
+		}
+	}
+	r.Wall = max(wallClock().Sub(began), 1)
+	return r
+}
+
+// newWorld returns a world without machines.
+func newWorld(p *plan.Plan, o Options) *world {
 	weak := weaknessOf(o.Weakness)
 	p = weak.weaken(p)
 	simulated := simworld.New(randomOf(p.Seed))
@@ -115,6 +133,12 @@ func run(p *plan.Plan, o Options) Result {
 		w.spreading.last = make(map[logKey]appended)
 	}
 	w.budget = newBudget(p)
+	return w
+}
+
+// runCluster runs the brokers, clients and faults of a plan.
+func runCluster(p *plan.Plan, o Options) Result {
+	w := newWorld(p, o)
 	w.build()
 	end := task.Instant(0).Add(p.Virtual)
 	w.runUntil(end)
@@ -133,7 +157,6 @@ func run(p *plan.Plan, o Options) Result {
 	}
 	w.finish()
 	w.kernel.End()
-	w.result.Wall = max(wallClock().Sub(began), 1)
 	return w.result
 }
 
@@ -142,10 +165,7 @@ func (w *world) build() {
 	o := w.options
 	w.network.SetFaults(w.plan.Network)
 	w.network.Counted = w.count
-	settings, err := settingsOf(w.plan)
-	if err != nil {
-		panic(fmt.Sprintf("seed %d: %v", w.plan.Seed, err))
-	}
+	settings := w.settings()
 	for site := range env.Sites {
 		w.chances[site] = slices.Contains(w.plan.Chances, env.Site(site).String())
 	}
@@ -203,11 +223,29 @@ func (w *world) build() {
 	w.scheduleFaults()
 }
 
-// finish judges the end and completes the digest.
+// finish judges the end.
 func (w *world) finish() {
 	if !w.over() {
 		w.judgeEnd()
 	}
+	w.conclude()
+}
+
+// settings returns those of each broker.
+func (w *world) settings() []*config.Settings {
+	var own map[int32][]plan.Setting
+	if w.played != nil {
+		own = w.played.own
+	}
+	settings, err := settingsOf(w.plan, own)
+	if err != nil {
+		panic(fmt.Sprintf("seed %d: %v", w.plan.Seed, err))
+	}
+	return settings
+}
+
+// conclude completes the digest and the result.
+func (w *world) conclude() {
 	for _, b := range w.brokers {
 		if b.process != nil {
 			b.process.Hash(func(v uint64) { w.kernel.Note(v) })

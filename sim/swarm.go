@@ -73,6 +73,7 @@ type Profile struct {
 	commanded bool // requests of clients fail on command
 	queues    bool // every seed has a share group
 	visitors  bool // every seed has users who come and go
+	scenarios bool // a seed has scenarios, and nothing else
 }
 
 // Profiles returns the ways to draw worlds.
@@ -98,6 +99,7 @@ func Profiles() []Profile {
 		{Name: "rights", Doc: "swarm in which every seed has ACLs, an administrator who changes them, and users that they are about", guarded: true},
 		{Name: "commands", Doc: "swarm in which requests of clients fail in every world, in ways that Kafka's clients meet", commanded: true},
 		{Name: "users", Doc: "swarm in which every world has users who are made and removed, and brokers that ask who clients are", visitors: true},
+		{Name: "scenarios", Doc: "only the scenarios of swarm: small clusters, whose answers are compared with models", scenarios: true},
 		{Name: "speed", Doc: "no fault, a fixed small workload and the fastest world: for measuring the simulator", brokers: 1, calm: true, fast: true},
 		{
 			Name: "reference", Doc: "5 brokers, 16 clients, 40 acks=all batches and 1 fault a virtual second: for measuring the simulator",
@@ -156,9 +158,13 @@ type swarm struct {
 // randomOf is the randomness of a seed, for drawing its plan and for what is too small to be in it.
 func randomOf(seed uint64) env.Random { return env.NewRandom(seed, 0xba12aba5) }
 
-// Draw decides everything about a run: it is a function of the options' seed, time, profile, brokers and clients.
+// Draw decides everything about a run: it is a function of the options' seed, time, profile, scenario, brokers and clients.
 func Draw(o Options) *plan.Plan {
 	s := &swarm{Plan: &plan.Plan{Seed: o.Seed, Virtual: o.Virtual}, profile: profileOf(o.Profile), random: randomOf(o.Seed)}
+	if o.Scenario != "" || s.profile.scenarios {
+		s.Disks, s.Topics, s.Scenarios = []simdisk.Profile{simdisk.Plain(simdisk.Ordered)}, []string{"unused"}, drawScenarios(o, s.random)
+		return s.Plan
+	}
 	topology := &drawer{random: s.random, stream: streamTopology}
 	chances := topology.oneIn(2)
 	calm := topology.oneIn(10) && !s.profile.reference || s.profile.calm
@@ -227,6 +233,9 @@ func Draw(o Options) *plan.Plan {
 	s.drawVisitors()
 	s.drawRetention()
 	s.drawAdministrators()
+	if isSwarm := o.Profile == "" || o.Profile == "swarm"; isSwarm && o.Brokers == 0 && o.Clients == 0 { // scenarios have brokers and clients of their own
+		s.Scenarios = drawScenarios(o, s.random)
+	}
 	return s.Plan
 }
 

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -14,11 +15,15 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-func (s *swarm) drawSettings() {
-	pairs := config.Draw(func(name string, n int) int {
+// drawnSettings draws each setting whose row has values for the simulator.
+func (s *swarm) drawnSettings() []config.Pair {
+	return config.Draw(func(name string, n int) int {
 		return int(s.random.Below(uint64(n), streamSetting, kernel.HashBytes([]byte(name))))
 	})
-	for _, pair := range pairs {
+}
+
+func (s *swarm) drawSettings() {
+	for _, pair := range s.drawnSettings() {
 		s.Set(pair.Name, pair.Value)
 	}
 	s.Set("num.partitions", "1")
@@ -39,7 +44,12 @@ func (s *swarm) drawSettings() {
 		s.Set("journal.segment.bytes", "262144")
 		s.Set("journal.checkpoint.bytes", "1048576")
 	}
-	pairs = pairsOf(s.Plan)
+	s.settleSettings()
+}
+
+// settleSettings lowers sizes to what the other settings allow.
+func (s *swarm) settleSettings() {
+	pairs := pairsOf(s.Plan)
 	config.Settle(pairs)
 	for _, pair := range pairs {
 		s.Set(pair.Name, pair.Value)
@@ -83,10 +93,14 @@ func pairsOf(p *plan.Plan) (pairs []config.Pair) {
 	return pairs
 }
 
-// settingsOf returns each broker's: the same ones, but for the node's id.
-func settingsOf(p *plan.Plan) (all []*config.Settings, err error) {
+// settingsOf returns each broker's: the same ones, but for the node's id and those that it has of its own.
+func settingsOf(p *plan.Plan, own map[int32][]plan.Setting) (all []*config.Settings, err error) {
 	for i := range p.Brokers() {
-		pairs := append(pairsOf(p), config.Pair{Name: "node.id", Value: fmt.Sprint(i + 1)})
+		its := plan.Plan{Settings: slices.Clone(p.Settings)}
+		for _, one := range own[int32(i+1)] {
+			its.Set(one.Name, one.Value)
+		}
+		pairs := append(pairsOf(&its), config.Pair{Name: "node.id", Value: fmt.Sprint(i + 1)})
 		pairs = append(pairs, placeOf(p, i+1)...)
 		s, _, err := config.Parse(pairs)
 		if err != nil {
@@ -99,8 +113,8 @@ func settingsOf(p *plan.Plan) (all []*config.Settings, err error) {
 
 // Check says whether the plan can be run at all: whether its settings are good, and the partitions there that it uses.
 func Check(p *plan.Plan) error {
-	settings, err := settingsOf(p)
-	if err != nil {
+	settings, err := settingsOf(p, nil)
+	if err = cmp.Or(err, checkScenarios(p)); err != nil {
 		return err
 	}
 	all := partitionsOf(p)

@@ -64,6 +64,7 @@ type campaign struct {
 	virtual          time.Duration
 	brokers, clients int
 	profile          string
+	scenario         string
 	mutant           mutant.Entry // with ID None for none
 	jobs             int
 	keepGoing        bool
@@ -86,6 +87,7 @@ type simFlags struct {
 	minutes                float64
 	brokers, clients, jobs int
 	profile, mutant        string
+	scenario               string
 	keepGoing              bool
 	save, output, plant    string
 	history, picture       string
@@ -102,6 +104,7 @@ func prepareSimRun(p *program, flags *pflag.FlagSet) func() int {
 	flags.IntVar(&f.brokers, "brokers", 0, "how many brokers (default: drawn by the seed)")
 	flags.IntVar(&f.clients, "clients", 0, "how many clients (default: drawn by the seed)")
 	flags.StringVar(&f.profile, "profile", defaultProfile, "how worlds are drawn; help lists the profiles")
+	flags.StringVar(&f.scenario, "scenario", "", "play only this scenario, or those whose names begin with this word, one for each seed; help lists them")
 	flags.StringVar(&f.mutant, "mutant", "",
 		"put this historic bug into the brokers (barnabas sim mutants lists them; needs a build with -tags mutants)")
 	flags.IntVar(&f.jobs, "jobs", 1, "how many seeds to run at once")
@@ -123,6 +126,9 @@ func prepareSimRun(p *program, flags *pflag.FlagSet) func() int {
 		if f.profile == "help" {
 			return p.listProfiles()
 		}
+		if f.scenario == "help" {
+			return p.listScenarios()
+		}
 		c, err := f.campaign(p)
 		if err != nil {
 			return p.misused(simRunPath, err)
@@ -134,11 +140,11 @@ func prepareSimRun(p *program, flags *pflag.FlagSet) func() int {
 // campaign checks the flags.
 func (f *simFlags) campaign(p *program) (campaign, error) {
 	c := campaign{
-		first: f.firstSeed, seeds: f.seeds, brokers: f.brokers, clients: f.clients, profile: f.profile, jobs: f.jobs,
+		first: f.firstSeed, seeds: f.seeds, brokers: f.brokers, clients: f.clients, profile: f.profile, scenario: f.scenario, jobs: f.jobs,
 		keepGoing: f.keepGoing, save: f.save, history: f.history, picture: f.picture, json: f.output == "json", missed: f.missed, pairs: f.pairs,
 		twice: f.twice, plant: f.plant, ledgerOff: !f.ledger,
 	}
-	err := errors.Join(f.readSeeds(&c), f.readMinutes(&c), f.checkCounts(), p.checkProfile(f.profile),
+	err := errors.Join(f.readSeeds(&c), f.readMinutes(&c), f.checkCounts(), p.checkProfile(f.profile), f.checkScenario(),
 		p.readMutant(f.mutant, &c), oneOf("output", f.output, "table", "json"),
 		oneOf("plant", f.plant, append([]string{""}, sim.Plants()...)...))
 	if err == nil && c.savesOne() && c.seeds > 1 {
@@ -220,7 +226,7 @@ func (p *program) readMutant(name string, c *campaign) error {
 
 // options returns what to give the simulator for a seed.
 func (c *campaign) options(seed uint64) sim.Options {
-	return sim.Options{Seed: seed, Virtual: c.virtual, Brokers: c.brokers, Clients: c.clients, Profile: c.profile, Twice: c.twice, Plant: c.plant, LedgerOff: c.ledgerOff, KeepHistory: c.history != "", Weakness: c.weakness}
+	return sim.Options{Seed: seed, Virtual: c.virtual, Brokers: c.brokers, Clients: c.clients, Profile: c.profile, Scenario: c.scenario, Twice: c.twice, Plant: c.plant, LedgerOff: c.ledgerOff, KeepHistory: c.history != "", Weakness: c.weakness}
 }
 
 // replay is the command that runs one seed of the campaign again, with every flag that matters, so that a changed
@@ -228,6 +234,9 @@ func (c *campaign) options(seed uint64) sim.Options {
 func (c *campaign) replay(program string, seed uint64) string {
 	words := []string{
 		program, "sim run --seed", strconv.FormatUint(seed, 10), "--minutes", minutes(c.virtual), "--profile", c.profile,
+	}
+	if c.scenario != "" {
+		words = append(words, "--scenario", c.scenario)
 	}
 	if c.brokers > 0 {
 		words = append(words, "--brokers", strconv.Itoa(c.brokers))

@@ -73,6 +73,8 @@ var promises = map[string]string{
 	"ReadAboveStableEnd":      "Consumers of committed records see none of a transaction that is open.",
 	"StartAboveHighWatermark": "A log begins no later than what is committed ends.",
 	"UnexpectedError":         "A request fails only with an error that fits what happened.",
+	"UnlikeModel":             "Each answer is the one that follows from all requests before it.",
+	"NotInTime":               "What a cluster has to do, it does in time.",
 	"WrongAnswer":             "Who asks is told what is so.",
 	"RecordsWithheld":         "Who asks for records that are there gets some.",
 	"RefusedWithoutReason":    "A broker refuses a request only for a reason.",

@@ -100,6 +100,8 @@ func (r *reader) take(l *line) {
 		p.Topics = append(p.Topics, l.name())
 	case "fault":
 		p.Faults = append(p.Faults, l.fault(p.Brokers()))
+	case "scenario":
+		p.Scenarios = append(p.Scenarios, Scenario{Name: l.name(), Seed: l.unsigned(1<<64 - 1)})
 	case "client":
 		r.leave(l)
 		p.Clients = append(p.Clients, Client{ID: l.unsigned(1 << 32), FetchVersion: l.version("fetch-version")})

@@ -36,6 +36,8 @@ type Plan struct {
 	Topics   []string // of num.partitions each; brokers make them when they are asked for
 	Faults   []Fault  // in the order they were drawn
 	Clients  []Client
+	// Scenarios are played after all of that.
+	Scenarios []Scenario
 }
 
 // Brokers returns how many brokers there are: each has a disk.
@@ -233,7 +235,7 @@ func (p *Plan) Operations() (n int) {
 func (p *Plan) Clone() *Plan {
 	c := *p
 	c.Settings, c.Disks, c.Chances = slices.Clone(p.Settings), slices.Clone(p.Disks), slices.Clone(p.Chances)
-	c.Limits = slices.Clone(p.Limits)
+	c.Limits, c.Scenarios = slices.Clone(p.Limits), slices.Clone(p.Scenarios)
 	c.Topics, c.Faults, c.Clients = slices.Clone(p.Topics), slices.Clone(p.Faults), slices.Clone(p.Clients)
 	for i := range c.Clients {
 		k := &c.Clients[i]

@@ -43,6 +43,9 @@ func (p *Plan) String() string {
 	for i := range p.Faults {
 		w.fault(&p.Faults[i])
 	}
+	for _, s := range p.Scenarios {
+		w.line("scenario", s.Name, s.Seed)
+	}
 	for i := range p.Clients {
 		w.client(&p.Clients[i])
 	}

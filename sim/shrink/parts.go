@@ -52,6 +52,8 @@ var (
 	limits   = plain(func(p *plan.Plan) *[]plan.Limit { return &p.Limits })
 	settings = plain(func(p *plan.Plan) *[]plan.Setting { return &p.Settings })
 
+	scenarios = plain(func(p *plan.Plan) *[]plan.Scenario { return &p.Scenarios })
+
 	// scripts are what clients do, each as a whole.
 	scripts = spread(func(p *plan.Plan, each func(int, func(*int, func(int) bool))) {
 		for i := range p.Clients {

@@ -45,6 +45,7 @@ type shrinker struct {
 // Minimise returns the smallest plan that was found, and how many runs that took. Requires: the plan fails at that time.
 func Minimise(p *plan.Plan, at time.Duration, o Options) (smallest *plan.Plan, runs int) {
 	s := &shrinker{Options: o, best: p.Clone(), known: make(map[string]bool)}
+	s.pass("scenarios", s.fewerScenarios)
 	s.cutTail(at)
 	s.pass("batches", s.thin) // first what makes runs short
 	s.pass("time", func() { s.endEarlier(s.best.Virtual / 16) })
@@ -83,6 +84,18 @@ func (s *shrinker) pass(what string, do func()) {
 	do()
 	if s.Tell != nil && s.best != before {
 		s.Tell(what, s.best, s.runs)
+	}
+}
+
+// fewerScenarios keeps the one scenario that fails, without the clients and faults of the plan, or keeps none.
+func (s *shrinker) fewerScenarios() {
+	if len(s.best.Scenarios) == 0 {
+		return
+	}
+	if s.try(func(p *plan.Plan) { p.Clients, p.Faults = nil, nil }) {
+		s.pieces(scenarios, 1)
+	} else {
+		s.try(func(p *plan.Plan) { p.Scenarios = nil })
 	}
 }
 

@@ -1,0 +1,142 @@
+package scenario
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Batches are written and read with franz-go here, and with nothing of package core. So a mistake in the broker's code can't hide itself (rule O1).
+
+// Record is one record. A nil key or value is null.
+type Record struct {
+	Offset     int64 // of a record that was read
+	Time       int64
+	Key, Value []byte
+	Headers    []kmsg.Header
+}
+
+// Producer is who wrote a batch, if it is idempotent or transactional.
+type Producer struct {
+	ID       int64
+	Epoch    int16
+	Sequence int32 // of the first record
+}
+
+// Batch is a batch of records.
+type Batch struct {
+	Records       []Record
+	Codec         Codec
+	Producer      *Producer // or nil
+	Transactional bool
+
+	// The other fields are of batches that were read.
+	First, Last int64 // offsets, which compaction keeps
+	LeaderEpoch int32
+	MaxTime     int64
+	ByBroker    bool // the broker's time counts: all records have MaxTime
+	Control     bool // the only record is a marker
+	Size        int  // in bytes
+}
+
+// The bits of a batch's attributes, and the places in its header.
+const (
+	codecBits        = 7
+	byBrokerBit      = 8
+	transactionalBit = 16
+	controlBit       = 32
+
+	lengthEnd    = 12
+	checksumAt   = 17
+	attributesAt = 21
+	headerBytes  = 61
+)
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// Commits says whether a marker commits its transaction.
+func (b *Batch) Commits() bool {
+	return b.Control && binary.BigEndian.Uint16(b.Records[0].Key[2:]) == 1
+}
+
+// Bytes returns the batch as a producer sends it.
+func (b *Batch) Bytes() []byte {
+	k := kmsg.RecordBatch{
+		PartitionLeaderEpoch: -1, Magic: 2, Attributes: int16(b.Codec), ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1,
+		LastOffsetDelta: int32(len(b.Records) - 1), NumRecords: int32(len(b.Records)), FirstTimestamp: b.Records[0].Time, MaxTimestamp: b.Records[0].Time,
+	}
+	if p := b.Producer; p != nil {
+		k.ProducerID, k.ProducerEpoch, k.FirstSequence = p.ID, p.Epoch, p.Sequence
+	}
+	if b.Transactional {
+		k.Attributes |= transactionalBit
+	}
+	for i, r := range b.Records {
+		one := kmsg.Record{TimestampDelta64: r.Time - k.FirstTimestamp, OffsetDelta: int32(i), Key: r.Key, Value: r.Value, Headers: r.Headers}
+		one.Length = int32(len(one.AppendTo(nil)) - 1) // the length 0 takes one byte
+		k.Records, k.MaxTimestamp = one.AppendTo(k.Records), max(k.MaxTimestamp, r.Time)
+	}
+	k.Records = b.Codec.compress(k.Records)
+	return Seal(k.AppendTo(nil))
+}
+
+// Seal gives the bytes of a batch their length and checksum.
+func Seal(p []byte) []byte {
+	binary.BigEndian.PutUint32(p[lengthEnd-4:], uint32(len(p)-lengthEnd))
+	binary.BigEndian.PutUint32(p[checksumAt:], crc32.Checksum(p[attributesAt:], castagnoli))
+	return p
+}
+
+// ParseBatches reads the records of a fetch's answer. The last batch may be cut off, and is left out then.
+func ParseBatches(p []byte) (batches []Batch, err error) {
+	for len(p) >= lengthEnd {
+		size := lengthEnd + int(binary.BigEndian.Uint32(p[lengthEnd-4:]))
+		if size > len(p) {
+			break
+		}
+		b, err := parseBatch(p[:size])
+		if err != nil {
+			return batches, fmt.Errorf("the batch at offset %d: %w", binary.BigEndian.Uint64(p), err)
+		}
+		batches, p = append(batches, b), p[size:]
+	}
+	return batches, nil
+}
+
+func parseBatch(p []byte) (Batch, error) {
+	var k kmsg.RecordBatch
+	if len(p) < headerBytes || k.ReadFrom(p) != nil || k.Magic != 2 || uint32(k.CRC) != crc32.Checksum(p[attributesAt:], castagnoli) {
+		return Batch{}, errors.New("its header or its checksum is wrong")
+	}
+	b := Batch{
+		Codec: Codec(k.Attributes & codecBits), Transactional: k.Attributes&transactionalBit != 0, Control: k.Attributes&controlBit != 0,
+		ByBroker: k.Attributes&byBrokerBit != 0, First: k.FirstOffset, Last: k.FirstOffset + int64(k.LastOffsetDelta),
+		LeaderEpoch: k.PartitionLeaderEpoch, MaxTime: k.MaxTimestamp, Size: len(p),
+	}
+	if k.ProducerID >= 0 {
+		b.Producer = &Producer{k.ProducerID, k.ProducerEpoch, k.FirstSequence}
+	}
+	rest, err := b.Codec.decompress(k.Records)
+	if err != nil {
+		return b, fmt.Errorf("%v: %w", b.Codec, err)
+	}
+	for len(rest) > 0 {
+		var one kmsg.Record
+		length, n := binary.Varint(rest)
+		if n <= 0 || length < 0 || length > int64(len(rest)-n) || one.ReadFrom(rest[:n+int(length)]) != nil {
+			return b, fmt.Errorf("record %d can't be read", len(b.Records))
+		}
+		r := Record{Offset: b.First + int64(one.OffsetDelta), Time: k.FirstTimestamp + one.TimestampDelta64, Key: one.Key, Value: one.Value, Headers: one.Headers}
+		if b.ByBroker {
+			r.Time = b.MaxTime
+		}
+		b.Records, rest = append(b.Records, r), rest[n+int(length):]
+	}
+	if len(b.Records) != int(k.NumRecords) {
+		return b, fmt.Errorf("it has %d records, and its header says %d", len(b.Records), k.NumRecords)
+	}
+	return b, nil
+}

@@ -1,0 +1,139 @@
+package scenario
+
+import (
+	"slices"
+	"time"
+
+	"barnabas/core/protocol"
+)
+
+// Values returns a batch of records that have these values, no keys, and the present time.
+func (r *Run) Values(values ...string) *Batch {
+	b := &Batch{}
+	for _, value := range values {
+		b.Records = append(b.Records, Record{Time: r.Wall(), Value: []byte(value)})
+	}
+	return b
+}
+
+// ProduceRequest returns a request with acks=all that fits every version, for one partition of a topic that exists.
+func (r *Run) ProduceRequest(topic string, index int32, records []byte) *protocol.ProduceRequest {
+	request := protocol.NewProduceRequest()
+	request.Acks, request.TimeoutMs = -1, changeTimeoutMs
+	request.TopicData = []protocol.TopicProduceData{{
+		Name: topic, TopicId: r.TopicID(topic), PartitionData: []protocol.PartitionProduceData{{Index: index, Records: protocol.Records{Bytes: records}}},
+	}}
+	return request
+}
+
+// zstdSince is the first version of Produce that may have batches compressed with zstd.
+const zstdSince = 7
+
+// Write has the leader append a batch, which must go well, and returns its first offset.
+func (r *Run) Write(topic string, index int32, b *Batch) int64 {
+	request := r.ProduceRequest(topic, index, b.Bytes())
+	answer := Ask[*protocol.ProduceResponse](r.To(r.Leader(topic, index)), request, r.Version(request, zstdSince, Latest))
+	r.Expect(answer)
+	return answer.Responses[0].PartitionResponses[0].BaseOffset
+}
+
+// FetchRequest returns a request that does not wait and fits every version, for one partition of a topic that exists.
+func (r *Run) FetchRequest(topic string, index int32, from int64) *protocol.FetchRequest {
+	row := protocol.NewFetchPartition()
+	row.Partition, row.FetchOffset, row.PartitionMaxBytes = index, from, 1<<20
+	request := protocol.NewFetchRequest()
+	request.MaxBytes, request.Topics = 1<<20, []protocol.FetchTopic{{Topic: topic, TopicId: r.TopicID(topic), Partitions: []protocol.FetchPartition{row}}}
+	return request
+}
+
+// fetchZstdSince is the first version of Fetch whose answers may have batches compressed with zstd.
+const fetchZstdSince = 10
+
+// Read returns the records of a partition from an offset up to its high watermark, without markers. If committed, it reads up to the last stable
+// offset and leaves out aborted records, as Kafka's consumers do.
+func (r *Run) Read(topic string, index int32, from int64, committed bool) (records []Record) {
+	for _, b := range r.ReadBatches(topic, index, from, committed) {
+		for _, one := range b.Records {
+			if one.Offset >= from && !b.Control {
+				records = append(records, one)
+			}
+		}
+	}
+	return records
+}
+
+// ReadBatches is Read for whole batches, markers among them. It draws how much each fetch takes.
+func (r *Run) ReadBatches(topic string, index int32, from int64, committed bool) (all []Batch) {
+	bytesMax := Pick[int32](r, 1<<20, 1<<20, 2000, 300)
+	for moved := r.Now(); ; {
+		request := r.FetchRequest(topic, index, from)
+		if request.Topics[0].Partitions[0].PartitionMaxBytes = bytesMax; committed {
+			request.IsolationLevel = 1
+		}
+		answer := AskAgain[*protocol.FetchResponse](func() *Conn { return r.To(r.Leader(topic, index)) }, request,
+			r.Version(request, fetchZstdSince, Latest), protocol.ErrOffsetNotAvailable)
+		r.Expect(answer)
+		row := &answer.Responses[0].Partitions[0]
+		end := row.HighWatermark
+		if committed {
+			end = row.LastStableOffset
+		}
+		batches, err := ParseBatches(row.Records.Bytes)
+		if err != nil {
+			r.Wrong("%s-%d: %v", topic, index, err)
+		}
+		if n := len(batches); n > 0 {
+			if last := batches[n-1].Last; batches[0].Last < from || last >= end {
+				r.Wrong("%s-%d: a fetch from %d brings offsets %d to %d, and may read up to %d", topic, index, from, batches[0].First, last, end-1)
+			}
+			from, moved = batches[n-1].Last+1, r.Now()
+		}
+		if all = append(all, withoutAborted(batches, row)...); from >= end {
+			return all
+		}
+		if r.Now().Sub(moved) > Patience {
+			r.Missing("%s-%d ends at %d, and fetches from %d bring nothing", topic, index, end, from)
+		}
+		if len(batches) == 0 { // the broker is reading them from its disk
+			r.Sleep(5 * time.Millisecond)
+		}
+	}
+}
+
+// withoutAborted leaves out the batches of the transactions that the answer calls aborted.
+func withoutAborted(batches []Batch, row *protocol.FetchPartitionData) (kept []Batch) {
+	aborted := slices.Clone(row.AbortedTransactions)
+	for _, b := range batches {
+		begun := func(a protocol.FetchAbortedTransaction) bool {
+			return b.Transactional && a.ProducerId == b.Producer.ID && a.FirstOffset <= b.Last
+		}
+		switch {
+		case b.Control && len(b.Records) > 0 && !b.Commits():
+			aborted = slices.DeleteFunc(aborted, begun)
+		case !b.Control && slices.ContainsFunc(aborted, begun):
+			continue
+		}
+		kept = append(kept, b)
+	}
+	return kept
+}
+
+// The times in ListOffsets that stand for the start and the end of a partition.
+const (
+	Earliest = -2
+	End      = -1
+)
+
+// Offset asks the leader for the offset of a time, or for Earliest or End.
+func (r *Run) Offset(topic string, index int32, at int64, committed bool) int64 {
+	row := protocol.NewListOffsetsPartition()
+	row.PartitionIndex, row.Timestamp = index, at
+	request := protocol.NewListOffsetsRequest()
+	if request.ReplicaId, request.Topics = -1, []protocol.ListOffsetsTopic{{Name: topic, Partitions: []protocol.ListOffsetsPartition{row}}}; committed {
+		request.IsolationLevel = 1
+	}
+	answer := AskAgain[*protocol.ListOffsetsResponse](func() *Conn { return r.To(r.Leader(topic, index)) }, request,
+		r.Version(request, 5, Latest), protocol.ErrOffsetNotAvailable)
+	r.Expect(answer)
+	return answer.Topics[0].Partitions[0].Offset
+}

@@ -1,0 +1,104 @@
+package scenario
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+
+	"barnabas/core/protocol"
+)
+
+// Change sends a request that the controller decides to any broker, and waits until all serving nodes know what came of it.
+func Change[T protocol.Message](r *Run, request protocol.Message, version int16) T {
+	answer := Ask[T](r.Any(), request, version)
+	r.Agree()
+	return answer
+}
+
+// Kind is a kind of coordinators.
+type Kind int8
+
+// The kinds, as FindCoordinator numbers them.
+const (
+	OfGroup Kind = iota
+	OfTransaction
+	OfShare
+)
+
+// Coordinator asks any broker who coordinates a group or a transactional id, until it names one that serves.
+func (r *Run) Coordinator(kind Kind, key string) (broker int32) {
+	request := protocol.NewFindCoordinatorRequest()
+	request.KeyType, request.CoordinatorKeys = int8(kind), []string{key}
+	r.Within(Patience, func() string {
+		row := Ask[*protocol.FindCoordinatorResponse](r.Any(), request, Latest).Coordinators[0]
+		if broker = row.NodeId; row.ErrorCode != protocol.ErrNone || !r.IsServing(broker) {
+			return fmt.Sprintf("%s is coordinated by broker %d: %v", key, broker, row.ErrorCode)
+		}
+		return ""
+	})
+	return broker
+}
+
+// AskCoordinator sends a request to the coordinator. It tries again while that one is still reading its log, or ending a transaction.
+func AskCoordinator[T protocol.Message](r *Run, kind Kind, key string, request protocol.Message, version int16) T {
+	return AskAgain[T](func() *Conn { return r.To(r.Coordinator(kind, key)) }, request, version,
+		protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress, protocol.ErrConcurrentTransactions)
+}
+
+// AskAgain sends a request until its answer has none of these codes.
+func AskAgain[T protocol.Message](to func() *Conn, request protocol.Message, version int16, passing ...protocol.Error) (answer T) {
+	c := to()
+	c.run.Within(Patience, func() string {
+		if c == nil {
+			c = to()
+		}
+		sent := c.Send(request, version)
+		c, answer = nil, Answer[T](sent)
+		for _, code := range Codes(answer) {
+			if slices.Contains(passing, code) {
+				return fmt.Sprintf("%s is still answered with %v", sent.name, code)
+			}
+		}
+		return ""
+	})
+	return answer
+}
+
+// Codes returns all error codes in an answer, in the order of its fields, without those that say that there is no error.
+func Codes(answer protocol.Message) []protocol.Error {
+	return appendCodes(nil, reflect.ValueOf(answer))
+}
+
+func appendCodes(codes []protocol.Error, v reflect.Value) []protocol.Error {
+	switch v.Kind() {
+	case reflect.Int16:
+		if v.Type() == reflect.TypeFor[protocol.Error]() && v.Int() != 0 {
+			codes = append(codes, protocol.Error(v.Int()))
+		}
+	case reflect.Pointer:
+		codes = appendCodes(codes, v.Elem())
+	case reflect.Slice:
+		for i := 0; v.Type().Elem().Kind() == reflect.Struct && i < v.Len(); i++ {
+			codes = appendCodes(codes, v.Index(i))
+		}
+	case reflect.Struct:
+		for i := range v.NumField() {
+			codes = appendCodes(codes, v.Field(i))
+		}
+	}
+	return codes
+}
+
+// Code returns the first error code in an answer, or ErrNone.
+func Code(answer protocol.Message) protocol.Error { return append(Codes(answer), protocol.ErrNone)[0] }
+
+// Expect reports it if the first error code in the answer is none of those wanted. Without any, the answer must have no error.
+func (r *Run) Expect(answer protocol.Message, wanted ...protocol.Error) {
+	if len(wanted) == 0 {
+		wanted = []protocol.Error{protocol.ErrNone}
+	}
+	if code := Code(answer); !slices.Contains(wanted, code) {
+		api, _ := protocol.APIByKey(answer.APIKey())
+		r.Wrong("%s is answered with %v, and right is %v", api.Name, code, wanted)
+	}
+}

@@ -1,0 +1,93 @@
+package scenario
+
+import (
+	"fmt"
+	"reflect"
+	"time"
+
+	"barnabas/core/env"
+	"barnabas/core/task"
+)
+
+// Run is one task of a scenario that is playing. Only that task may call the methods that wait.
+type Run struct {
+	Cluster
+	*Draws
+	*shared
+	task *task.Task
+}
+
+// shared is what the tasks of a scenario have in common.
+type shared struct {
+	env   env.Env
+	conns []*Conn // all that were made
+	usual []*Conn // those that To returns
+	step  string  // what the scenario said last that it does
+}
+
+// Go starts another task, for example for a member that sends heartbeats. All tasks end when the first one does.
+func (r *Run) Go(play func(r *Run)) {
+	r.env.Loop.Go("play a scenario", func(t *task.Task) {
+		play(&Run{Cluster: r.Cluster, Draws: r.Draws, shared: r.shared, task: t})
+	})
+}
+
+// Task returns the task, for what else it has to wait for.
+func (r *Run) Task() *task.Task { return r.task }
+
+// Env returns the world of the scenario's process.
+func (r *Run) Env() env.Env { return r.env }
+
+// Now returns the virtual time.
+func (r *Run) Now() task.Instant { return r.env.Loop.Now() }
+
+// Sleep lets virtual time pass.
+func (r *Run) Sleep(span time.Duration) { r.task.Sleep(r.Now().Add(span)) }
+
+// Step says what the scenario does next. The log has all steps, and the report of a failure the last one.
+func (r *Run) Step(format string, arguments ...any) {
+	r.step = fmt.Sprintf(format, arguments...)
+	r.Trace(func() string { return "the scenario: " + r.step })
+}
+
+// Wrong reports an answer that the model rules out, and does not return.
+func (r *Run) Wrong(format string, arguments ...any) {
+	r.Violate("UnlikeModel", r.detail(fmt.Sprintf(format, arguments...)))
+	r.task.Sleep(task.Never)
+}
+
+// Missing reports that something did not happen in its time, and does not return.
+func (r *Run) Missing(format string, arguments ...any) {
+	r.Violate("NotInTime", r.detail(fmt.Sprintf(format, arguments...)))
+	r.task.Sleep(task.Never)
+}
+
+func (r *Run) detail(text string) string {
+	if r.step == "" {
+		return text
+	}
+	return text + " (last step: " + r.step + ")"
+}
+
+// Same reports it if what the cluster says differs from what the model says. An empty list or map is the same as none.
+func Same[T any](r *Run, what string, got, want T) {
+	if !reflect.DeepEqual(got, want) && fmt.Sprintf("%+v", got) != fmt.Sprintf("%+v", want) {
+		r.Wrong("%s: %+v, and right is %+v", what, got, want)
+	}
+}
+
+// Within waits until lacks returns "", and reports what it says if that takes too long. The pauses between two calls grow to 200 ms.
+func (r *Run) Within(most time.Duration, lacks func() string) {
+	deadline := r.Now().Add(most)
+	for pause := 2 * time.Millisecond; ; pause = min(2*pause, 200*time.Millisecond) {
+		isLast := r.Now() >= deadline
+		why := lacks()
+		if why == "" {
+			return
+		}
+		if isLast {
+			r.Missing("after %v: %s", most, why)
+		}
+		r.Sleep(pause)
+	}
+}

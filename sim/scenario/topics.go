@@ -1,0 +1,96 @@
+package scenario
+
+import "barnabas/core/protocol"
+
+// changeTimeoutMs is how long the controller may take for a change.
+const changeTimeoutMs = 10_000
+
+// MakeTopic makes a topic with the default number of replicas, and waits until its leaders know of it. Settings are a name, its value, and so on.
+func (r *Run) MakeTopic(name string, partitions int32, settings ...string) protocol.UUID {
+	topic := protocol.NewCreatableTopic()
+	topic.Name, topic.NumPartitions, topic.ReplicationFactor = name, partitions, -1
+	return r.makeTopic(topic, settings)
+}
+
+// MakeTopicOn is MakeTopic with the replicas of each partition. The first of them leads.
+func (r *Run) MakeTopicOn(name string, replicas [][]int32, settings ...string) protocol.UUID {
+	topic := protocol.NewCreatableTopic()
+	topic.Name, topic.NumPartitions, topic.ReplicationFactor = name, -1, -1
+	for i, ids := range replicas {
+		topic.Assignments = append(topic.Assignments, protocol.CreatableReplicaAssignment{PartitionIndex: int32(i), BrokerIds: ids})
+	}
+	return r.makeTopic(topic, settings)
+}
+
+func (r *Run) makeTopic(topic protocol.CreatableTopic, settings []string) protocol.UUID {
+	for i := 0; i < len(settings); i += 2 {
+		topic.Configs = append(topic.Configs, protocol.CreatableTopicConfig{Name: settings[i], Value: protocol.String(settings[i+1])})
+	}
+	request := protocol.NewCreateTopicsRequest()
+	request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, changeTimeoutMs
+	answer := Change[*protocol.CreateTopicsResponse](r, request, Latest)
+	r.Expect(answer)
+	r.Settle()
+	return answer.Topics[0].TopicId
+}
+
+// TopicID returns the id of a topic that exists.
+func (r *Run) TopicID(name string) protocol.UUID { return r.Image().Topics.At(name).ID }
+
+// GrowTopic gives a topic so many partitions in all.
+func (r *Run) GrowTopic(name string, partitions int32) {
+	request := protocol.NewCreatePartitionsRequest()
+	request.Topics, request.TimeoutMs = []protocol.CreatePartitionsTopic{{Name: name, Count: partitions}}, changeTimeoutMs
+	r.Expect(Change[*protocol.CreatePartitionsResponse](r, request, r.Version(request, 0, Latest)))
+	r.Settle()
+}
+
+// DeleteTopic deletes a topic.
+func (r *Run) DeleteTopic(name string) {
+	request := protocol.NewDeleteTopicsRequest()
+	request.TopicNames, request.TimeoutMs = []string{name}, changeTimeoutMs
+	r.Expect(Change[*protocol.DeleteTopicsResponse](r, request, r.Version(request, 0, 5)))
+}
+
+// The kinds of things that have settings, as Kafka numbers them.
+const (
+	TopicSettings  = 2
+	BrokerSettings = 4 // of the broker whose id is the name; "": of all
+	GroupSettings  = 32
+)
+
+// Set changes one setting of a topic, a broker or a group. The value "" deletes it.
+func (r *Run) Set(kind int8, name, setting, value string) {
+	one := protocol.IncrementalAlterableConfig{Name: setting, Value: protocol.String(value)}
+	if value == "" {
+		const deletes = 1
+		one.ConfigOperation, one.Value = deletes, protocol.NullString{}
+	}
+	request := protocol.NewIncrementalAlterConfigsRequest()
+	request.Resources = []protocol.IncrementalAlterConfigsResource{{ResourceType: kind, ResourceName: name, Configs: []protocol.IncrementalAlterableConfig{one}}}
+	r.Expect(Change[*protocol.IncrementalAlterConfigsResponse](r, request, r.Version(request, 0, Latest)))
+}
+
+// BeginMove asks for a partition to move to these brokers.
+func (r *Run) BeginMove(topic string, index int32, replicas []int32) {
+	request := protocol.NewAlterPartitionReassignmentsRequest()
+	request.TimeoutMs = changeTimeoutMs
+	request.Topics = []protocol.ReassignableTopic{{Name: topic, Partitions: []protocol.ReassignablePartition{{PartitionIndex: index, Replicas: replicas}}}}
+	r.Expect(Change[*protocol.AlterPartitionReassignmentsResponse](r, request, r.Version(request, 0, Latest)))
+}
+
+// Lead has one of a partition's in-sync replicas become its leader, without any fault.
+func (r *Run) Lead(topic string, index, broker int32) {
+	order := []int32{broker}
+	for _, id := range r.Partition(topic, index).Replicas {
+		if id != broker {
+			order = append(order, id)
+		}
+	}
+	r.BeginMove(topic, index, order)
+	request := protocol.NewElectLeadersRequest()
+	request.TimeoutMs, request.TopicPartitions = changeTimeoutMs, []protocol.ElectLeadersTopicPartitions{{Topic: topic, Partitions: []int32{index}}}
+	r.Expect(Change[*protocol.ElectLeadersResponse](r, request, Latest), protocol.ErrNone, protocol.ErrElectionNotNeeded)
+	r.Settle()
+	Same(r, "the leader after an election of the first replica", r.Leader(topic, index), broker)
+}
