@@ -105,14 +105,19 @@ func (j *Journal) mark(t *task.Task) error {
 	return j.settle(t)
 }
 
-// settle waits until everything appended is durable.
+// settle waits until all commits are durable. That includes an empty one that follows while a sync is slow (rule J4), since the start counts
+// them all as durable afterwards.
 func (j *Journal) settle(t *task.Task) error {
 	if j.open != nil {
 		j.seal()
 	}
 	j.submit()
-	_, err := j.AwaitDurable(j.sequence).Wait(t)
-	return err
+	for {
+		last := j.sequence
+		if _, err := j.AwaitDurable(last).Wait(t); err != nil || j.sequence == last {
+			return err
+		}
+	}
 }
 
 // carriedWindow is a window on a segment's file.
