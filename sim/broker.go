@@ -61,6 +61,7 @@ type broker struct {
 	atWork    atWork         // when a fault takes effect
 	lost      int            // connections that these are to end, and whose clients have not heard of it
 	audits    audits
+	commits   ledger.Commits // of the present process
 }
 
 func newBroker(w *world, id int32, settings *config.Settings) *broker {
@@ -72,6 +73,7 @@ func newBroker(w *world, id int32, settings *config.Settings) *broker {
 	b.watch.promised, b.watch.led = make(map[logKey]record.Offset), make(map[logKey]ledEpoch)
 	b.watch.log = make(map[logKey]storage.LogNumber)
 	b.machine.Counted, b.machine.OnCrash = b.counted, b.crashed
+	b.machine.Told = b.watchDisk
 	b.node.Crashed = func(cause any, stack string) { w.panicked(fmt.Sprintf("broker %d", b.id), cause, stack) }
 	w.owns(b)
 	return b
@@ -98,6 +100,7 @@ func (b *broker) start() {
 	e.Loop.KeepTasks(4) // as a host does: the world's end kills them all
 	e.Clock, e.Probe, e.Talk, e.Limits = clock{b, e.Loop}, probe{b}, talk{b}, w.plan.EnvLimits()
 	b.watch.newLife()
+	b.commits = ledger.Commits{}
 	b.trouble.newLife()
 	o := core.Options{
 		Settings: b.settings, Folder: dataFolder,

@@ -16,7 +16,7 @@ func homes() map[string]string {
 	}
 	add("sim", `EpochMonotone EndsInOrder HighWatermarkStable HighWatermarkMonotone LeaderAppendOnly
 		LedInOldEpoch HighWatermarkBacked RecoveredCoversPromised LogStructure CleanStop DigestMismatch Liveness TaskIdle OverBudget Standstill ClosedWithoutReason`)
-	add("sim", `RefusalNamesPlace RefusedRecoverable DeletedRecordsStay`)
+	add("sim", `DurableWhenSaid RefusalNamesPlace RefusedRecoverable DeletedRecordsStay`)
 	add("sim", `CommittedMetadata CommittedByMajority OneController OneLeader LeaderHasCommitted InSyncHasCommitted GoesOnWithout MetadataAgree KeptForNobody StableEndMonotone LostWithoutReason TookTooLong FollowersAsTold`)
 	add("sim/ledger", `CompactedRecordChanged CompactionLostKey DeletedKeyBack DeletionGoneEarly`)
 	add("sim/client", `CompactionUndone`)
@@ -27,7 +27,7 @@ func homes() map[string]string {
 		ReadAboveStableEnd RefusedWithoutReason ForbiddenServed RightRefused StrangerServed UserRefused RecordsWithheld
 		QuotaExceeded ThrottledWithoutQuota`)
 	add("sim/client", `QueueLost TwoHolders DoneAgain CountFell TriedTooOften QueueStands GivenUncommitted`)
-	add("sim/scenario", `UnlikeModel NotInTime`)
+	add("sim/scenario", `UnlikeModel NotInTime CostsTooMuch`)
 	for _, a := range linearizability.Anomalies() {
 		add("linearizability", a.String())
 	}

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/sim/ledger"
+	"barnabas/sim/simdisk"
 )
 
 // image is the broker's log directory: what a process reads, or what is sure to survive.
@@ -77,6 +78,23 @@ func (b *broker) judgeDisk() {
 		return
 	}
 	w.ledger.JudgeDisk(fmt.Sprintf("broker %d's disk", b.id), held)
+}
+
+// watchDisk judges that no commit of the journal calls an earlier one durable before that is synced. A power loss at the right moment would show
+// that too, but seldom comes then.
+func (b *broker) watchDisk(p simdisk.Progress) {
+	switch isWrite := p.Kind == simdisk.OpWriteAt || p.Kind == simdisk.OpWriteSync; {
+	case isWrite && p.Stage == simdisk.Begun:
+		if early := b.commits.BeginWrite(p.Number, p.Path, p.Memory); early != "" {
+			b.world.judge("DurableWhenSaid", fmt.Sprintf("broker %d: %s", b.id, early))
+		}
+	case isWrite && p.Err == nil:
+		b.commits.EndWrite(p.Number, p.Kind == simdisk.OpWriteSync)
+	case p.Kind == simdisk.OpSync && p.Stage == simdisk.Begun:
+		b.commits.BeginSync(p.Number, p.Path)
+	case p.Kind == simdisk.OpSync && p.Err == nil:
+		b.commits.EndSync(p.Number)
+	}
 }
 
 // judgeRecovery compares what the process recovered with what it had promised, and with what its disk holds.

@@ -13,6 +13,7 @@ import (
 	"barnabas/sim/scenario"
 	"barnabas/sim/scenario/access"
 	"barnabas/sim/scenario/admin"
+	"barnabas/sim/scenario/costs"
 	"barnabas/sim/scenario/groups"
 	"barnabas/sim/scenario/queues"
 	"barnabas/sim/scenario/records"
@@ -26,7 +27,7 @@ import (
 
 // Scenarios returns all scenarios.
 func Scenarios() []scenario.Scenario {
-	return slices.Concat(records.All(), replicas.All(), groups.All(), transactions.All(), queues.All(), streams.All(), access.All(), admin.All())
+	return slices.Concat(records.All(), replicas.All(), groups.All(), transactions.All(), queues.All(), streams.All(), access.All(), admin.All(), costs.All())
 }
 
 // scenariosOf returns the scenario with this name, or those whose names go on after it with a hyphen. "" names all.
@@ -89,6 +90,9 @@ func planOfScenario(seed uint64, setup scenario.Setup) *plan.Plan {
 		s.Set(one.Name, one.Value)
 	}
 	s.settleSettings()
+	if setup.Usual {
+		return s.Plan
+	}
 	if d.oneIn(2) {
 		s.drawChances()
 	}

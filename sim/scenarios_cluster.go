@@ -73,6 +73,14 @@ func (c *played) Controller() int32 {
 	return -1
 }
 
+func (c *played) Traffic(id int32) (events, bytes uint64, connections int) {
+	for _, b := range c.w.brokers {
+		events += b.node.Delivered
+	}
+	connections, _ = c.w.network.Held(c.w.broker(id).node)
+	return events, c.w.network.Sent, connections
+}
+
 func (c *played) IsServing(id int32) bool {
 	b := c.w.broker(id)
 	return b != nil && b.up && !b.stopping && !c.frozen[id] && !c.cut[id]

@@ -49,6 +49,12 @@ func (w *world) kept() string {
 		if why := b.keptInMemory(); why != "" {
 			return fmt.Sprintf("broker %d, %s", b.id, why)
 		}
+		if _, frames := w.network.Held(b.node); frames > 0 {
+			return fmt.Sprintf("broker %d has not given back the memory of %d messages whose connections are closed", b.id, frames)
+		}
+		if removed := b.machine.Held().Removed; len(removed) > 0 {
+			return fmt.Sprintf("broker %d has %s open, which is removed, so the disk does not get its room back", b.id, removed[0])
+		}
 		if name := b.unneededFolder(); name != "" {
 			return fmt.Sprintf("broker %d has files of %s, which it is no replica of", b.id, name)
 		}

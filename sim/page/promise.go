@@ -75,6 +75,8 @@ var promises = map[string]string{
 	"UnexpectedError":         "A request fails only with an error that fits what happened.",
 	"UnlikeModel":             "Each answer is the one that follows from all requests before it.",
 	"NotInTime":               "What a cluster has to do, it does in time.",
+	"DurableWhenSaid":         "The journal calls nothing durable before it is synced.",
+	"CostsTooMuch":            "Work takes no more time, messages, writes or memory than it needs.",
 	"WrongAnswer":             "Who asks is told what is so.",
 	"RecordsWithheld":         "Who asks for records that are there gets some.",
 	"RefusedWithoutReason":    "A broker refuses a request only for a reason.",

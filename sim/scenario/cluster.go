@@ -34,6 +34,8 @@ type Cluster interface {
 	Process(id int32) *core.Broker
 	// Disk returns the disk of a node. Its data folder is called "data".
 	Disk(id int32) *simdisk.Machine
+	// Traffic returns how many events all nodes have handled, how many bytes were sent, and how many connections a node has.
+	Traffic(id int32) (events, bytes uint64, connections int)
 	// IsServing says whether the node's process is ready, and neither stands still nor is cut off from all other nodes.
 	IsServing(id int32) bool
 	// Unrest says what the serving nodes have not finished yet, or "". If whole, every node must serve, and every replica be in sync.

@@ -121,6 +121,7 @@ func (c *Conn) Send(request protocol.Message, version int16) *Sent {
 	c.Peer.Ask(request, s.version, time.Hour).Then(func(reply *wire.Reply, err error) {
 		if s.Ended, s.err = r.Now(), err; err == nil {
 			s.answer = reply.Message
+			r.compareCodecs(request, s.answer, s.version)
 		}
 		s.arrived.Raise()
 	})

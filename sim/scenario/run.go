@@ -62,6 +62,12 @@ func (r *Run) Missing(format string, arguments ...any) {
 	r.task.Sleep(task.Never)
 }
 
+// Excessive reports that the cluster takes much more of something than the work needs, and does not return.
+func (r *Run) Excessive(format string, arguments ...any) {
+	r.Violate("CostsTooMuch", r.detail(fmt.Sprintf(format, arguments...)))
+	r.task.Sleep(task.Never)
+}
+
 func (r *Run) detail(text string) string {
 	if r.step == "" {
 		return text

@@ -33,6 +33,8 @@ type Setup struct {
 	Settings []plan.Setting // of all nodes
 	// Own are the settings that differ between nodes, such as broker.rack, by the node's id.
 	Own map[int32][]plan.Setting
+	// Usual says that the brokers take no rare paths, and have their usual limits. Both would cost more.
+	Usual bool
 	// Unjudged are invariants that the scenario breaks on purpose, as an unclean election does.
 	Unjudged []string
 }

@@ -17,6 +17,7 @@ type Disk struct {
 	loop    *task.Loop
 	dead    bool
 	buffers buffers
+	open    []*File
 }
 
 func (d *Disk) alive() bool {
@@ -216,5 +217,6 @@ func (f *File) Close() {
 	}
 	f.closed = true
 	f.inode.opens--
+	f.disk.forget(f)
 	f.disk.machine.release(f.inode)
 }

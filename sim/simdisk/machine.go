@@ -19,7 +19,7 @@ type Machine struct {
 	// Told, if set, is called when an operation begins, is done, or is met by a crash.
 	Told func(Progress)
 	// Statistics of the whole life of the machine.
-	Operations, Syncs, BytesWritten uint64
+	Operations, Syncs, BytesWritten, BytesRead uint64
 
 	// Wall, if not nil, is the clock that files get their times from.
 	Wall func() env.Timestamp

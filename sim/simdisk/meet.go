@@ -42,6 +42,7 @@ func (m *Machine) takeBack(o *operation) {
 	switch o.kind {
 	case OpOpen:
 		o.handle.inode.opens--
+		o.disk.forget(o.handle)
 		m.release(o.handle.inode)
 		o.handle = nil
 	case OpLock:

@@ -151,6 +151,7 @@ func (m *Machine) perform(o *operation) {
 		o.result = o.file.size
 	case OpReadAt:
 		o.result, o.err = m.read(o.file, o.memory, o.offset)
+		m.BytesRead += uint64(o.result)
 	case OpWriteAt:
 		o.err = m.write(o.file, o.copied, o.offset, o.turn)
 	case OpWriteSync:

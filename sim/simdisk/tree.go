@@ -167,6 +167,7 @@ func (m *Machine) open(o *operation) error {
 	}
 	f.opens++
 	o.handle = &File{disk: o.disk, inode: f, path: o.path}
+	o.disk.open = append(o.disk.open, o.handle)
 	return nil
 }
 

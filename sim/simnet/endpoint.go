@@ -16,6 +16,7 @@ type endpoint struct {
 	place *place
 	loop  *task.Loop
 	dead  bool
+	held  int // frames that the process has not released
 }
 
 // listener is one port of a process that takes connections.

@@ -151,6 +151,16 @@ func (n *Network) Endpoint(node *kernel.Node) env.Network {
 	return p.endpoint
 }
 
+// Held returns how many connections the node's process has, and how many frames it has not released of connections that have ended.
+func (n *Network) Held(node *kernel.Node) (connections, frames int) {
+	p := n.place(node)
+	frames = p.endpoint.held
+	for _, e := range p.ends {
+		frames -= e.held
+	}
+	return len(p.ends), frames
+}
+
 // Name gives the node a host name to be dialled by, besides n0, n1 and so on.
 func (n *Network) Name(node *kernel.Node, host string) { n.names[host] = n.place(node) }
 

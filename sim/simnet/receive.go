@@ -105,6 +105,7 @@ func (e *end) deliver(f *env.Frame) {
 		f.Facts = e.options.Inspect(f.Bytes, f.Facts)
 	}
 	e.held++
+	e.endpoint.held++
 	e.handler.OnFrame(f)
 }
 
@@ -113,6 +114,7 @@ func (e *end) released(f *env.Frame) {
 	n := e.place.network
 	n.memory.Give(f)
 	e.held--
+	e.endpoint.held--
 	if len(e.backlog) > 0 && !e.resuming && !e.endpoint.dead {
 		e.resuming = true
 		e.place.node.Deliver(n.now().Add(localDelay), kernel.KindBytes, false, e.number, (*resume)(e))

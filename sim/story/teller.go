@@ -76,7 +76,12 @@ func (t *Teller) Broker(id int32, m *simworld.Machine, replicas func() *replica.
 	b := &broker{name: fmt.Sprintf("broker %d", id), disk: fmt.Sprintf("disk %d", id), replicas: replicas, writes: make(map[uint64][]page.Records)}
 	b.known = make(map[string]stand)
 	t.brokers[m.Node.ID], t.names[m.Node.ID] = b, b.name
-	m.Disk.Told = func(p simdisk.Progress) { t.disk(b, p) }
+	before := m.Disk.Told
+	m.Disk.Told = func(p simdisk.Progress) {
+		if t.disk(b, p); before != nil {
+			before(p)
+		}
+	}
 }
 
 // Name gives a node a name: a client's, mostly.

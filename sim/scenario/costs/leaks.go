@@ -1,0 +1,77 @@
+package costs
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"barnabas/sim/scenario"
+)
+
+// forgetful draws a cluster that forgets within a second whatever Kafka keeps for a while.
+func forgetful(d *scenario.Draws) scenario.Setup {
+	return scenario.Setup{Brokers: scenario.Pick(d, 1, 1, 3)}.With(
+		"log.segment.delete.delay.ms", "0", "producer.id.expiration.ms", "1000", "producer.id.expiration.check.interval.ms", "300",
+		"offsets.retention.check.interval.ms", "300", "max.incremental.fetch.session.cache.slots", "1000",
+		"metadata.log.max.record.bytes.between.snapshots", "3000")
+}
+
+// The work is done in rounds. Pools and caches may fill in the first ones. A leak is what grows in every one of the others.
+const (
+	leakWarmUp = 2
+	leakRounds = 14
+)
+
+// leaks has clients do some of everything, undo it, and leave. It ends as soon as nothing is left that has grown in each round.
+func leaks(r *scenario.Run) {
+	r.MakeTopic(lasting, 1)
+	var stock map[string]int
+	var growing []string
+	for number := range leakRounds {
+		r.Step("round %d", number)
+		doRound(r, number)
+		r.Sleep(2 * time.Second)
+		if number < leakWarmUp {
+			continue
+		}
+		before := stock
+		if stock = stockOf(r); before == nil {
+			growing = slices.DeleteFunc(slices.Sorted(maps.Keys(stock)), mayGrow)
+			continue
+		}
+		if growing = slices.DeleteFunc(growing, func(what string) bool { return stock[what] <= before[what] }); len(growing) == 0 {
+			return
+		}
+	}
+	r.Excessive("the brokers have had more of %s after each of %d rounds of the same work, and now %d", growing[0], leakRounds-leakWarmUp-1, stock[growing[0]])
+}
+
+// stockOf counts what all nodes hold.
+func stockOf(r *scenario.Run) map[string]int {
+	stock := make(map[string]int)
+	for _, id := range r.Nodes() {
+		count(r.Process(id), stock)
+		held := r.Disk(id).Held()
+		_, _, connections := r.Traffic(id)
+		stock["connections"] += connections
+		stock["open files"] += held.Files
+		stock["memory for the disk"] += held.Memory
+		for _, path := range r.Disk(id).Files() {
+			if !strings.Contains(path, "__") && !strings.Contains(path, "journal") {
+				stock["files"]++
+			}
+		}
+	}
+	stock["open files"] -= stock["journal.Journal.segments"]
+	stock["memory for the disk"] -= stock["journal.chunk.memory"]
+	return stock
+}
+
+// mayGrow says whether something grows with the records of the internal topics, until the journal's memory is full or the topics are compacted.
+func mayGrow(what string) bool {
+	return slices.Contains([]string{
+		"journal.Journal.segments", "journal.arena.chunks", "journal.arena.segments", "journal.chunk.memory", "segment.Index.offsets", "segment.Index.times", "storage.Log.tail",
+		"storage.Directory.ageing", "storage.Directory.firstPiece",
+	}, what)
+}

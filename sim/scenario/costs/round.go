@@ -1,0 +1,136 @@
+package costs
+
+import (
+	"fmt"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+// lasting is the topic that all rounds use.
+const lasting = "lasting"
+
+// round is some of everything that clients do, with a topic and groups that no other round has.
+type round struct {
+	*scenario.Run
+	name string
+	id   protocol.UUID // of the topic
+}
+
+func doRound(r *scenario.Run, number int) {
+	w := &round{Run: r, name: fmt.Sprint("round-", number)}
+	w.id = r.MakeTopic(w.name, 2, "retention.ms", "100000")
+	r.Write(w.name, 0, filled(r, 100))
+	r.Read(w.name, 0, 0, false)
+	w.wait()
+	w.hangUp()
+	w.transact()
+	w.useClassicGroup()
+	w.useConsumerGroup()
+	w.useShareGroup()
+	r.DeleteTopic(w.name)
+	for _, group := range []string{"classic", "consumer", "share"} {
+		request := &protocol.DeleteGroupsRequest{GroupsNames: []string{w.name + group}}
+		r.Expect(scenario.AskCoordinator[*protocol.DeleteGroupsResponse](r, scenario.OfGroup, w.name+group, request, scenario.Latest),
+			protocol.ErrNone, protocol.ErrGroupIdNotFound)
+	}
+}
+
+// wait has a fetch wait in vain, in a session that is closed then.
+func (w *round) wait() {
+	c := w.Connect(w.Leader(lasting, 0), scenario.Who{ClientID: w.name})
+	defer c.Close()
+	request := w.FetchRequest(lasting, 0, 0)
+	request.MinBytes, request.MaxWaitMs, request.SessionEpoch = 1, 5, 0
+	answer := scenario.Ask[*protocol.FetchResponse](c, request, scenario.Latest)
+	request.SessionId, request.SessionEpoch = answer.SessionId, 1
+	w.Expect(scenario.Ask[*protocol.FetchResponse](c, request, scenario.Latest))
+	request.SessionEpoch = -1
+	w.Expect(scenario.Ask[*protocol.FetchResponse](c, request, scenario.Latest))
+}
+
+// hangUp has a client go while one of its requests waits, and others wait behind that.
+func (w *round) hangUp() {
+	c := w.Connect(w.Leader(lasting, 0), scenario.Who{})
+	request := w.FetchRequest(lasting, 0, 0)
+	request.MinBytes, request.MaxWaitMs = 1, 600_000
+	for range 3 {
+		c.Send(request, scenario.Latest)
+	}
+	w.Sleep(5 * time.Millisecond)
+	c.Close()
+}
+
+// transact commits a transaction, and aborts one. All rounds have the same transactional id, since brokers forget ids only once an hour.
+func (w *round) transact() {
+	begin := protocol.NewInitProducerIdRequest()
+	begin.TransactionalId, begin.TransactionTimeoutMs = protocol.String(lasting), 60_000
+	producer := scenario.AskCoordinator[*protocol.InitProducerIdResponse](w.Run, scenario.OfTransaction, lasting, begin, scenario.Latest)
+	w.Expect(producer)
+	epoch := producer.ProducerEpoch
+	for _, commits := range []bool{true, false} {
+		b := filled(w.Run, 100)
+		b.Transactional, b.Producer = true, &scenario.Producer{ID: producer.ProducerId, Epoch: epoch}
+		write := w.ProduceRequest(w.name, 1, b.Bytes())
+		write.TransactionalId = protocol.String(lasting)
+		w.Expect(scenario.AskAgain[*protocol.ProduceResponse](func() *scenario.Conn { return w.To(w.Leader(w.name, 1)) }, write, scenario.Latest,
+			protocol.ErrConcurrentTransactions))
+		end := &protocol.EndTxnRequest{TransactionalId: lasting, ProducerId: producer.ProducerId, ProducerEpoch: epoch, Committed: commits}
+		ended := scenario.AskCoordinator[*protocol.EndTxnResponse](w.Run, scenario.OfTransaction, lasting, end, scenario.Latest)
+		w.Expect(ended)
+		epoch = ended.ProducerEpoch
+	}
+}
+
+// askGroup sends a request to a group's coordinator, which must not refuse it.
+func askGroup[T protocol.Message](w *round, group string, request protocol.Message, version int16) T {
+	answer := scenario.AskCoordinator[T](w.Run, scenario.OfGroup, group, request, version)
+	w.Expect(answer)
+	return answer
+}
+
+// useClassicGroup has a member join, commit and leave.
+func (w *round) useClassicGroup() {
+	group := w.name + "classic"
+	join := protocol.NewJoinGroupRequest()
+	join.GroupId, join.SessionTimeoutMs, join.RebalanceTimeoutMs, join.ProtocolType = group, 300_000, 300_000, "any"
+	join.GroupInstanceId, join.Protocols = protocol.String(w.name), []protocol.JoinGroupRequestProtocol{{Name: "any"}}
+	member := askGroup[*protocol.JoinGroupResponse](w, group, join, scenario.Latest)
+	sync := protocol.NewSyncGroupRequest()
+	sync.GroupId, sync.GenerationId, sync.MemberId = group, member.GenerationId, member.MemberId
+	askGroup[*protocol.SyncGroupResponse](w, group, sync, 2)
+	commit := protocol.NewOffsetCommitRequest()
+	commit.GroupId, commit.GenerationIdOrMemberEpoch, commit.MemberId = group, member.GenerationId, member.MemberId
+	commit.Topics = []protocol.OffsetCommitRequestTopic{{Name: lasting, Partitions: []protocol.OffsetCommitRequestPartition{{}}}}
+	askGroup[*protocol.OffsetCommitResponse](w, group, commit, 8)
+	askGroup[*protocol.LeaveGroupResponse](w, group, &protocol.LeaveGroupRequest{GroupId: group, MemberId: member.MemberId}, 2)
+}
+
+// leaves is the epoch of a member that leaves its group.
+const leaves = -1
+
+func (w *round) useConsumerGroup() {
+	beat := protocol.NewConsumerGroupHeartbeatRequest()
+	beat.GroupId, beat.MemberId, beat.RebalanceTimeoutMs = w.name+"consumer", "member", 300_000
+	beat.SubscribedTopicNames, beat.TopicPartitions = []string{w.name, lasting}, []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
+	askGroup[*protocol.ConsumerGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)
+	beat.MemberEpoch = leaves
+	askGroup[*protocol.ConsumerGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)
+}
+
+// useShareGroup has a member join, fetch in a session, and go.
+func (w *round) useShareGroup() {
+	beat := protocol.NewShareGroupHeartbeatRequest()
+	beat.GroupId, beat.MemberId, beat.SubscribedTopicNames = w.name+"share", "member", []string{w.name}
+	askGroup[*protocol.ShareGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)
+	fetch := protocol.NewShareFetchRequest()
+	fetch.GroupId, fetch.MemberId = protocol.String(beat.GroupId), protocol.String(beat.MemberId)
+	fetch.MaxWaitMs, fetch.MinBytes, fetch.MaxBytes, fetch.MaxRecords, fetch.BatchSize = 200, 1, 1<<20, 10, 10
+	fetch.Topics = []protocol.ShareFetchFetchTopic{{TopicId: w.id, Partitions: []protocol.ShareFetchFetchPartition{{}}}}
+	c := w.Connect(w.Leader(w.name, 0), scenario.Who{})
+	scenario.Ask[*protocol.ShareFetchResponse](c, fetch, scenario.Latest) // it is refused while the group's state is being made
+	c.Close()
+	beat.MemberEpoch = leaves
+	askGroup[*protocol.ShareGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)
+}

@@ -1,0 +1,48 @@
+package scenario
+
+import (
+	"bytes"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/core/protocol"
+)
+
+// Brokers and simulated clients encode and decode with the same code. A mistake that both directions share would fail real clients only. So
+// franz-go reads each request that was answered, and its answer, and must write the same bytes again.
+
+// compareCodecs reports a message that franz-go understands otherwise.
+func (r *Run) compareCodecs(request, answer protocol.Message, version int16) {
+	theirs := kmsg.RequestForKey(request.APIKey())
+	if theirs == nil || version > theirs.MaxVersion() {
+		return // franz-go does not know it yet
+	}
+	theirs.SetVersion(version)
+	theirAnswer := theirs.ResponseKind()
+	theirAnswer.SetVersion(version)
+	for _, why := range []string{differs(request, theirs, version), differs(answer, theirAnswer, version)} {
+		if why != "" {
+			r.Violate("UnlikeModel", r.detail(why))
+		}
+	}
+}
+
+// franzMessage is a request or an answer of franz-go.
+type franzMessage interface {
+	ReadFrom(p []byte) error
+	AppendTo(p []byte) []byte
+}
+
+func differs(ours protocol.Message, theirs franzMessage, version int16) string {
+	w := protocol.NewWriter(nil)
+	ours.Encode(w, version)
+	written := w.Bytes()
+	if err := theirs.ReadFrom(written); err != nil {
+		return fmt.Sprintf("franz-go can't read %T in version %d: %v", ours, version, err)
+	}
+	if again := theirs.AppendTo(nil); !bytes.Equal(again, written) {
+		return fmt.Sprintf("%T in version %d is written as %.200x, and franz-go writes it as %.200x", ours, version, written, again)
+	}
+	return ""
+}
