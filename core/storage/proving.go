@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"fmt"
 	"time"
 
 	"barnabas/core/env"
@@ -67,31 +66,6 @@ func (l *Log) prove(t *task.Task) error {
 	if l.saved > saved {
 		l.tellSynced()
 		d.env.Probe.Sometimes(env.MarkAppendsProved)
-	}
-	return nil
-}
-
-// writeBackTimes is how often the device is given what the system's memory has, before the log is claimed for the rest of it.
-const writeBackTimes = 2
-
-// writeBack syncs segments of which much may be in the system's memory: who writes to the log should not have to wait for that. Nothing counts
-// as durable by it. Errors: the disk's.
-func (l *Log) writeBack(t *task.Task, segments []*logSegment) error {
-	for range writeBackTimes {
-		for _, s := range segments {
-			if !s.cached {
-				continue
-			}
-			file, err := l.directory.files.take(t, l.path(s), env.OpenExisting)
-			if err != nil {
-				return err
-			}
-			_, err = file.Sync().Take(t)
-			l.directory.files.release(file)
-			if err != nil {
-				return fmt.Errorf("%w: %w", errSync, err)
-			}
-		}
 	}
 	return nil
 }

@@ -151,6 +151,8 @@ func (w *rewriting) finish(t *task.Task) error {
 // have covered, and must not concern them.
 func (w *rewriting) name(t *task.Task) error {
 	l, d := w.pass.log, w.pass.log.directory
+	l.syncing.take(t) // who closes a segment makes the files of its indexes
+	defer l.syncing.leave()
 	l.claim(t)
 	defer l.release()
 	if d.trash.blocks(l.Name) || l.naming > 0 {

@@ -35,7 +35,7 @@ type logSegment struct {
 	sealed   bool           // its files are complete, cut to size, indexed and durable
 	made     bool           // its file is there
 	unsynced bool           // its file has bytes that were not synced
-	cached   bool           // some of them in the system's memory, and there may be many
+	cached   bool           // some of them in the system's memory
 }
 
 // indexSums say what the index files of a segment must hold.

@@ -35,17 +35,6 @@ func (l *Log) sync(t *task.Task) error {
 	d.trash.use(l.Name)
 	defer d.trash.leave(l.Name)
 	segments := l.segments // retention may take the first ones meanwhile, and makes another list
-	if n := len(segments); n > 1 && !segments[n-2].sealed {
-		if err := l.writeBack(t, segments); err != nil {
-			return ignoreChanged(err)
-		}
-		// A file is cut to its size when it is closed: nobody may write to it then, should the log be truncated into it.
-		l.claim(t)
-		defer l.release()
-		if l.cuts != cuts || d.logs.At(l.Number) != l {
-			return nil
-		}
-	}
 	if err := l.syncSegments(t, segments, filled, cuts); err != nil {
 		return ignoreChanged(err)
 	}
@@ -127,19 +116,15 @@ func (s *logSegment) unsaved(filled record.Offset, last bool) bool {
 // syncSegment makes a segment's file durable; when it is closed, at its very size and with its indexes.
 func (l *Log) syncSegment(t *task.Task, s *logSegment, closed bool) error {
 	d, cuts := l.directory, l.cuts
-	file, err := l.takeMade(t, s)
+	take := l.takeMade
+	if closed {
+		take = l.takeEnded
+	}
+	file, err := take(t, s)
 	if err != nil {
 		return err
 	}
 	defer d.files.release(file)
-	if closed {
-		if err := l.mend(t); err != nil {
-			return err
-		}
-		if err := l.endFile(t, file, s); err != nil {
-			return err
-		}
-	}
 	s.unsynced, s.cached = false, false
 	if !mutant.On(mutant.UnsyncedTrusted) {
 		_, err := file.Sync().Take(t)
@@ -173,6 +158,30 @@ func (l *Log) takeMade(t *task.Task, s *logSegment) (*openFile, error) {
 		s.made, l.fresh = true, true
 	}
 	return file, err
+}
+
+// takeEnded is takeMade of a segment that takes no more, and cuts the file to its size. Nobody may write to it meanwhile, should the log be
+// truncated into it. The log is claimed for that alone: large appends would wait for every sync that is made under the claim.
+// Errors: the disk's; errChanged.
+func (l *Log) takeEnded(t *task.Task, s *logSegment) (*openFile, error) {
+	d, cuts := l.directory, l.cuts
+	l.claim(t)
+	defer l.release()
+	if l.cuts != cuts || d.logs.At(l.Number) != l {
+		return nil, errChanged
+	}
+	file, err := l.takeMade(t, s)
+	if err != nil {
+		return nil, err
+	}
+	if err = l.mend(t); err == nil {
+		err = l.endFile(t, file, s)
+	}
+	if err != nil {
+		d.files.release(file)
+		return nil, err
+	}
+	return file, nil
 }
 
 // endFile cuts a segment's file to its size, which within a block means to read it. One that can't be read must not keep the directory

@@ -176,7 +176,7 @@ func (j *Journal) roomToCarry(t *task.Task, pieces []Piece) (bool, error) {
 func (j *Journal) takeOrMakeSpare(t *task.Task, number uint32, bytes int) (*segment, error) {
 	if len(j.spares) == 0 || int(j.spares[0].bytes) < bytes {
 		s := &segment{number: spareNumber, bytes: uint32(bytes)}
-		if err := makeSegment(t, j.env.Disk, j.options.Folder, s, j.id); err != nil {
+		if err := j.makeSegment(t, s); err != nil {
 			return nil, err
 		}
 		j.spares = slices.Insert(j.spares, 0, s)

@@ -229,7 +229,7 @@ func (j *Journal) makeFresh(t *task.Task, redo Redo) error {
 	j.id.journal = j.env.Random.UUID(env.StreamJournalID)
 	j.format, j.generation, j.position = format, 1, Location{1, segmentHeaderBytes}
 	s := &segment{number: 1, bytes: uint32(j.options.SegmentBytes)}
-	if err := makeSegment(t, j.env.Disk, j.options.Folder, s, j.id); err != nil {
+	if err := j.makeSegment(t, s); err != nil {
 		return err
 	}
 	j.segments, j.landed = []*segment{s}, j.position

@@ -123,7 +123,7 @@ func (j *Journal) makeNext(t *task.Task, number uint32) (*segment, error) {
 			return j.takeSpare(t, number)
 		}
 		s := &segment{number: number, bytes: uint32(j.options.SegmentBytes)}
-		err := makeSegment(t, j.env.Disk, j.options.Folder, s, j.id)
+		err := j.makeSegment(t, s)
 		if err == nil || !retryable(err) {
 			return s, err
 		}
@@ -162,7 +162,7 @@ func (j *Journal) replenish() {
 		defer func() { j.replenishing = false }()
 		s := &segment{number: spareNumber, bytes: uint32(j.options.SegmentBytes)}
 		for len(j.spares) == 0 && j.failure == nil && !j.closed {
-			err := makeSegment(t, j.env.Disk, j.options.Folder, s, j.id)
+			err := j.makeSegment(t, s)
 			if err == nil {
 				j.addSpare(s)
 				return

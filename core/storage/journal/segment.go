@@ -85,12 +85,25 @@ func parseSegmentHeader(p []byte, number uint32) (id identity, bytes uint32, ok 
 	return id, uint32(binary.BigEndian.Uint64(p[56:])), true, nil
 }
 
-// prewriteBytes is the size of the pieces a new segment is written in.
-const prewriteBytes = 1 << 20
+// A new segment is written in pieces, each with a sync. They are small where commits wait for the device, so as not to hold those up (rule A2).
+// They are large where commits go to the system's memory: these fill a segment in less time than many syncs take, and then wait for the next.
+const (
+	prewriteBytes       = 1 << 20
+	prewriteCachedBytes = 8 << 20
+)
+
+// pieceBytes returns the size of those pieces.
+func (o *Options) pieceBytes() int {
+	if o.Synced {
+		return prewriteBytes
+	}
+	return prewriteCachedBytes
+}
 
 // makeSegment makes a segment's file, writes it full of zeros and then its header, and makes all of it durable. Written
 // space is three times faster to commit to than allocated space, and can't fail for want of room later.
-func makeSegment(t *task.Task, disk env.Disk, folder string, s *segment, id identity) (err error) {
+func (j *Journal) makeSegment(t *task.Task, s *segment) (err error) {
+	disk, folder := j.env.Disk, j.options.Folder
 	s.path = segmentPath(folder, s.number)
 	file, err := disk.Open(s.path, env.OpenCreate).Wait(t)
 	if err != nil {
@@ -102,7 +115,7 @@ func makeSegment(t *task.Task, disk env.Disk, folder string, s *segment, id iden
 		}
 	}()
 	s.file = file
-	piece := disk.Buffer(min(prewriteBytes, int(s.bytes)))
+	piece := disk.Buffer(min(j.options.pieceBytes(), int(s.bytes)))
 	defer disk.FreeBuffer(piece)
 	clear(piece)
 	for at := 0; at < int(s.bytes); at += len(piece) {
@@ -111,7 +124,7 @@ func makeSegment(t *task.Task, disk env.Disk, folder string, s *segment, id iden
 			return err
 		}
 	}
-	s.header(piece, id)
+	s.header(piece, j.id)
 	if _, err := file.WriteSync(piece[:segmentHeaderBytes], 0).Take(t); err != nil {
 		return err
 	}
