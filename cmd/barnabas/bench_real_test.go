@@ -125,3 +125,17 @@ func TestBenchUsage(t *testing.T) {
 		}
 	}
 }
+
+// TestRealBenchTellsWhenItEnds: the last record of a schedule leaves before the window is over. What the broker used is looked at all the same.
+func TestRealBenchTellsWhenItEnds(t *testing.T) {
+	_, newClient := startLoaded(t)
+	var told []string
+	_, err := bench.Run(within(t), bench.Plan{
+		Mode: bench.Produce, Topic: "load", Partitions: 1, RecordBytes: 100, Producers: 1, Outstanding: 1, Rate: 0.0001, Duration: time.Hour,
+		Producer: newClient, Progress: func(int64, string) {},
+		Begin: func() { told = append(told, "begin") }, End: func() { told = append(told, "end") },
+	})
+	if got := strings.Join(told, " "); err != nil || got != "begin end" {
+		t.Errorf("it told %q, and ended with %v", got, err)
+	}
+}

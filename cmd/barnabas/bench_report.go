@@ -73,7 +73,7 @@ func (u *serverUse) end(pid int) {
 	if pid > 0 {
 		var err error
 		u.after, err = bench.Look(pid)
-		u.known = err == nil && u.before.CPU > 0
+		u.known = err == nil && u.before.RSS > 0
 	}
 }
 

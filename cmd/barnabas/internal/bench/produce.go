@@ -48,18 +48,29 @@ func (p *Plan) produce(ctx context.Context) (Result, error) {
 		send = func(ctx context.Context, c *kgo.Client) { run.sendPrepared(ctx, c, &to, batches) }
 	}
 	run.window = p.window()
-	begin := time.AfterFunc(p.Warmup, p.Begin)
-	defer begin.Stop()
-	end := time.AfterFunc(p.Warmup+p.Duration, p.End)
-	defer end.Stop()
+	sent := p.tellOf(ctx, run.window)
 	var senders sync.WaitGroup
 	for _, c := range clients {
 		senders.Go(func() { send(ctx, c) })
 	}
 	p.watch(&senders, &run.done)
+	sent()
 	run.settle(ctx, clients)
 	readersDone()
 	return run.finish(ctx)
+}
+
+// tellOf calls Begin and End at the borders of the window. sent ends the window early, and returns when both were called.
+func (p *Plan) tellOf(ctx context.Context, w window) (sent func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var teller sync.WaitGroup
+	teller.Go(func() {
+		sleepUntil(ctx, w.from)
+		p.Begin()
+		sleepUntil(ctx, w.to)
+		p.End()
+	})
+	return func() { cancel(); teller.Wait() }
 }
 
 // producing is one run.
