@@ -120,7 +120,7 @@ func New(h *host.Host, options Options) *Network {
 	if options.UnreadTimeout == 0 {
 		n.options.UnreadTimeout = unreadTimeout
 	}
-	n.hands = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
+	n.hands = make(chan struct{}, max(1, min(runtime.GOMAXPROCS(0), runtime.NumCPU())/2))
 	n.limits = options.Limits
 	n.memory.poison = options.Poison
 	n.budget.max, n.budget.relieve, n.budget.every = options.FrameMemoryMax, n.relieve, cmp.Or(options.StalledTimeout, stalledTimeout)/2

@@ -77,7 +77,7 @@ func main() {
 	p := &program{
 		called: called(os.Args[0], mutant.Available), stdin: os.Stdin, stdout: os.Stdout, stderr: os.Stderr,
 		environ: os.Environ(), asks: isTerminal(os.Stdin) && isTerminal(os.Stderr), shows: isTerminal(os.Stderr),
-		pageFile: pageFile, now: time.Now, dial: dialTCP, serve: serve, stop: signals,
+		pageFile: pageFile, now: time.Now, dial: dialTCP, serve: serveWithThreads, stop: signals,
 		simulate: simulate, rerun: sim.RunPlan, another: another, profiles: profiles, mutants: mutant.Available, give: mutant.Switch,
 	}
 	os.Exit(p.guarded(os.Args[1:]))

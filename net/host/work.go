@@ -13,7 +13,7 @@ type work struct {
 }
 
 func newWork(h *Host) *work {
-	n := runtime.GOMAXPROCS(0)
+	n := min(runtime.GOMAXPROCS(0), runtime.NumCPU())
 	w := &work{h, make(chan int, n)}
 	for i := range n {
 		w.places <- i
