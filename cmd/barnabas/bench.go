@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"time"
@@ -30,6 +31,10 @@ Exit codes: 0 done, 1 failed, or a record was not acknowledged or not read, 2 wr
 `
 
 const benchPath = "barnabas bench"
+
+// preparedGCPercent has the garbage collector run less often. The client keeps next to nothing, and each answer to a fetch is new memory:
+// it would collect after every second one, and be slower than the broker that it measures.
+const preparedGCPercent = 400
 
 // benchFlags are what barnabas bench is given.
 type benchFlags struct {
@@ -171,6 +176,9 @@ func (p *program) bench(f benchFlags, mode bench.Mode) int {
 	}
 	if f.prepared {
 		plan.Prepared = &bench.Prepared{BatchBytes: int(f.batchBytes), Codec: codecsByName[f.codec], Acks: acksNumbers[f.acks]}
+		if os.Getenv("GOGC") == "" {
+			defer debug.SetGCPercent(debug.SetGCPercent(preparedGCPercent))
+		}
 	}
 	result, err := bench.Run(s.ctx, plan)
 	meter.end()
