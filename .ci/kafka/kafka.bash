@@ -5,7 +5,7 @@
 #   free_port                  prints a port that nobody listens on, nor on the next one
 #   kafka CLASS [ARG…]         becomes a class of them (call it in a subshell); KAFKA_LOG is the log level, WARN unless set
 #
-# KAFKA_JARS names another folder with a pom.xml and a jars.sha256.
+# KAFKA_JARS names another folder with a pom.xml and a jars.sha256. KAFKA_JAVA has options for Java, instead of those for short runs.
 
 kafka_here=${KAFKA_JARS:-$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)}
 kafka_sums=$kafka_here/jars.sha256
@@ -44,13 +44,14 @@ kafka_fetch() {
 }
 
 kafka() {
-	local class=$1 jar path=
+	local class=$1 jar options path=
 	shift
 	while read -r _ jar; do
 		path+=$kafka_folder/$jar:
 	done <"$kafka_sums"
-	# Everything here is short, and starting is most of it: compile little, collect with one thread.
-	exec java -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dlog4j2.level="${KAFKA_LOG:-WARN}" \
+	# Most of what runs here is short, and starting is most of it: compile little, collect with one thread.
+	read -ra options <<<"${KAFKA_JAVA:--Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1}"
+	exec java "${options[@]}" -Dlog4j2.level="${KAFKA_LOG:-WARN}" \
 		-cp "${path%:}" "$class" "$@"
 }
 
