@@ -12,8 +12,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// scenarioTime is how long a scenario may take at most.
-const scenarioTime = 10 * time.Minute
+// scenarioTime is how long a scenario may take at most. A coordinator looks for expired transactional ids only once an hour.
+const scenarioTime = 4 * time.Hour
 
 // play runs one scenario in a world of its own.
 func play(one plan.Scenario, o Options) Result {
