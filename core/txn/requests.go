@@ -37,7 +37,7 @@ func (s *Transactions) Init(m *protocol.InitProducerIdRequest, unused int64, rep
 	case m.ProducerId == t.producer && m.ProducerEpoch > t.epoch:
 		fail(notGiven(m.ProducerEpoch, t))
 		return
-	case comesBack && m.ProducerId != t.producer && !isPrevious:
+	case comesBack && m.ProducerId != t.producer && m.ProducerId != t.next && !isPrevious:
 		fail(protocol.ErrProducerFenced)
 		return
 	case t.state.isEnding():
@@ -80,12 +80,15 @@ func notGiven(epoch int16, t *transaction) error {
 	return fmt.Errorf("%w: producer %d has epoch %d, and the newest that is known here is %d", protocol.ErrNotCoordinator, t.producer, epoch, t.epoch)
 }
 
-// find returns the transaction that a producer means. Errors: INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED, NOT_COORDINATOR.
+// find returns the transaction that a producer means. Errors: INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED, NOT_COORDINATOR;
+// CONCURRENT_TRANSACTIONS for the id that EndTxn gave a producer without epochs left, until that transaction is complete.
 func (s *Transactions) find(id string, producer int64, epoch int16) (*transaction, error) {
 	t := s.byID.At(id)
 	switch {
 	case t == nil:
 		return nil, fmt.Errorf("%w: transactional id %.100q is unknown", protocol.ErrInvalidProducerIdMapping, id)
+	case t.next != noProducer && t.next == producer:
+		return nil, protocol.ErrConcurrentTransactions
 	case t.producer != producer:
 		return nil, fmt.Errorf("%w: transactional id %.100q belongs to producer %d", protocol.ErrInvalidProducerIdMapping, id, t.producer)
 	case epoch > t.epoch:

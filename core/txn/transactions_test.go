@@ -253,6 +253,8 @@ func TestEachEndHasItsEpoch(t *testing.T) {
 	d.machine.byID.At("shop").epoch = epochLast
 	d.add(1001, epochLast)
 	d.expect("the last epoch", d.end(1001, epochLast, true, true), "1002/0")
+	d.expect("the next producer id, while markers are on their way", d.add(1002, 0), "CONCURRENT_TRANSACTIONS")
+	d.expect("its next epoch, while markers are on their way", d.init(1002, 0), "CONCURRENT_TRANSACTIONS")
 	d.written()
 	d.expect("the last epoch once more", d.end(1001, epochLast, true, true), "1002/0")
 	d.start()
