@@ -194,7 +194,7 @@ func (s *Groups) FetchOffsets(m *protocol.OffsetFetchRequestGroup, stable bool, 
 		for name, t := range g.offsets.All {
 			row := protocol.OffsetFetchResponseTopics{Name: name, TopicId: s.options.Topics.ID(name)}
 			for partition := range t.partitions.All {
-				if p := s.fetch(g, name, partition, stable); p.CommittedOffset >= 0 || p.ErrorCode != protocol.ErrNone {
+				if p := s.fetch(m.GroupId, name, partition, stable); p.CommittedOffset >= 0 || p.ErrorCode != protocol.ErrNone {
 					row.Partitions = append(row.Partitions, p)
 				}
 			}
@@ -207,22 +207,24 @@ func (s *Groups) FetchOffsets(m *protocol.OffsetFetchRequestGroup, stable bool, 
 		topic := &m.Topics[i]
 		row := protocol.OffsetFetchResponseTopics{Name: topic.Name, TopicId: topic.TopicId}
 		for _, partition := range topic.PartitionIndexes {
-			row.Partitions = append(row.Partitions, s.fetch(g, topic.Name, partition, stable))
+			row.Partitions = append(row.Partitions, s.fetch(m.GroupId, topic.Name, partition, stable))
 		}
 		answer.Topics = append(answer.Topics, row)
 	}
 	later(s, reply, answer)
 }
 
-func (s *Groups) fetch(g *group, topic string, partition int32, stable bool) protocol.OffsetFetchResponsePartitions {
+// fetch returns the row of one partition. A transaction may hold the first offsets of a group, which does not exist until then.
+func (s *Groups) fetch(id, topic string, partition int32, stable bool) protocol.OffsetFetchResponsePartitions {
 	row := protocol.OffsetFetchResponsePartitions{
 		PartitionIndex: partition, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: protocol.String(""),
 	}
-	if g == nil {
+	if stable && s.isPending(id, topic, partition) {
+		row.ErrorCode = protocol.ErrUnstableOffsetCommit
 		return row
 	}
-	if stable && s.isPending(g.id, topic, partition) {
-		row.ErrorCode = protocol.ErrUnstableOffsetCommit
+	g := s.groups.At(id)
+	if g == nil {
 		return row
 	}
 	if c, known := g.find(s.options.Topics, topic, partition); known {

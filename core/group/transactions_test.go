@@ -1,0 +1,30 @@
+package group
+
+import (
+	"testing"
+
+	"barnabas/core/protocol"
+)
+
+// stageOffset has producer 5 commit an offset of the group in its transaction.
+func (d *desk) stageOffset(topic string) {
+	d.step(func() {
+		d.groups.CommitWithin(&protocol.TxnOffsetCommitRequest{
+			GroupId: "billing", ProducerId: 5, GenerationId: -1,
+			Topics: []protocol.TxnOffsetCommitRequestTopic{{Name: topic, Partitions: []protocol.TxnOffsetCommitRequestPartition{{CommittedOffset: 9}}}},
+		}, func(*protocol.TxnOffsetCommitResponse, error) {})
+	})
+}
+
+func TestTheFirstOffsetOfAGroupIsUnstableInItsTransaction(t *testing.T) {
+	d := newDesk(t)
+	d.stageOffset("orders")
+	m := &protocol.OffsetFetchRequestGroup{GroupId: "billing", Topics: []protocol.OffsetFetchRequestTopics{{Name: "orders", PartitionIndexes: []int32{0}}}}
+	d.step(func() {
+		d.groups.FetchOffsets(m, true, func(a *protocol.OffsetFetchResponseGroup, _ error) {
+			if got := a.Topics[0].Partitions[0].ErrorCode; got != protocol.ErrUnstableOffsetCommit {
+				t.Errorf("%s, want %s", got, protocol.ErrUnstableOffsetCommit)
+			}
+		})
+	})
+}
