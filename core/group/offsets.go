@@ -266,17 +266,19 @@ func (s *Groups) DeleteOffsets(m *protocol.OffsetDeleteRequest, reply func(*prot
 	s.forgetIfEmpty(g)
 }
 
-// dropOffset writes down that an offset is gone, if there is one.
+// dropOffset writes down that an offset is gone, if one is committed or an open transaction holds one.
 func (s *Groups) dropOffset(g *group, topic string, partition int32) {
-	s.unstage(g.id, topic, partition, s.host.Next())
-	t := g.offsets.At(topic)
-	if t == nil {
+	t, known := g.offsets.At(topic), false
+	if t != nil {
+		_, known = t.partitions.Get(partition)
+	}
+	if known || s.isPending(g.id, topic, partition) {
+		s.unstage(g.id, topic, partition, s.host.Next())
+		s.append(&protocol.OffsetCommitKey{Group: g.id, Topic: topic, Partition: partition}, nil, 0)
+	}
+	if !known {
 		return
 	}
-	if _, known := t.partitions.Get(partition); !known {
-		return
-	}
-	s.append(&protocol.OffsetCommitKey{Group: g.id, Topic: topic, Partition: partition}, nil, 0)
 	t.partitions.Delete(partition)
 	if t.partitions.Len() == 0 {
 		g.offsets.Delete(topic)

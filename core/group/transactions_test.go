@@ -28,3 +28,17 @@ func TestTheFirstOffsetOfAGroupIsUnstableInItsTransaction(t *testing.T) {
 		})
 	})
 }
+
+func TestAnOffsetThatIsDeletedInItsTransactionStaysDeleted(t *testing.T) {
+	d := newDesk(t)
+	d.topics["returns"] = protocol.UUID{2}
+	d.commitOffset("", -1, 7)
+	d.stageOffset("returns")
+	m := &protocol.OffsetDeleteRequest{GroupId: "billing", Topics: []protocol.OffsetDeleteRequestTopic{
+		{Name: "returns", Partitions: []protocol.OffsetDeleteRequestPartition{{}}},
+	}}
+	d.step(func() { d.groups.DeleteOffsets(m, func(*protocol.OffsetDeleteResponse, error) {}) })
+	if got := committedIn(d.again()); got != 7 {
+		t.Errorf("the records end with offset %d, want 7", got)
+	}
+}
