@@ -1,9 +1,31 @@
 // Package transactions has the scenarios about transactions and idempotent producers.
+//
+// All scenarios share three models: of a partition (partition.go), of a transactional id (transactor.go), and of a group's offsets (offsets.go).
+// A world has the models of one play. Its methods send a request, compare the answer with the models, and bring these up to date.
 package transactions
 
 import "barnabas/sim/scenario"
 
 // All returns the scenarios.
 func All() []scenario.Scenario {
-	return nil
+	return []scenario.Scenario{
+		{
+			Name: "transactions-coordinator", Doc: "producers of both protocols and their zombies send right, wrong and repeated requests",
+			Setup: mostlyOne, Play: coordinator,
+		},
+		{Name: "transactions-offsets", Doc: "offsets are committed in transactions and beside them, with and without members", Setup: withGroups, Play: offsets},
+		{
+			Name: "transactions-markers", Doc: "transactions overlap in one partition, an operator writes their markers, and some hang",
+			Setup: unverified, Play: markers,
+		},
+		{Name: "transactions-compaction", Doc: "a topic with committed, aborted and open transactions is compacted", Setup: compacting, Play: compaction},
+		{Name: "transactions-sequences", Doc: "idempotent producers repeat batches, leave gaps, change epochs and expire", Setup: expiring, Play: sequences},
+		{Name: "transactions-faults", Doc: "brokers are lost while a transaction ends", Setup: threeAndController, Play: faults},
+		{Name: "transactions-clocks", Doc: "transactions time out, and transactional ids expire", Setup: forgetful, Play: clocks},
+	}
+}
+
+// mostlyOne draws a single broker, or at times three.
+func mostlyOne(d *scenario.Draws) scenario.Setup {
+	return scenario.Setup{Brokers: scenario.Pick(d, 1, 1, 3)}
 }
