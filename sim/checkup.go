@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core"
 	"barnabas/core/env"
 	"barnabas/core/task"
 	"barnabas/sim/client"
@@ -105,21 +106,26 @@ func (w *world) countTopic(name string, done func(client.Counted)) {
 			continue
 		}
 		left++
-		process := b.process
-		b.node.Deliver(w.kernel.Now(), kernel.KindControl, false, 0, kernel.Call(func() {
-			b.node.Loop().Go("count", func(t *task.Task) {
-				for _, topic := range process.Metrics(t).ByTopic {
-					if topic.Topic == name {
-						sum.Records += topic.ProducedRecords
-						sum.Batches += topic.ProducedBatches
-						sum.Bytes += topic.ProducedBytes
-						sum.Fetched += topic.FetchedBytes
-					}
+		w.askMetrics(b, func(m core.Metrics) {
+			for _, topic := range m.ByTopic {
+				if topic.Topic == name {
+					sum.Records += topic.ProducedRecords
+					sum.Batches += topic.ProducedBatches
+					sum.Bytes += topic.ProducedBytes
+					sum.Fetched += topic.FetchedBytes
 				}
-				if left--; left == 0 {
-					done(sum)
-				}
-			})
-		}))
+			}
+			if left--; left == 0 {
+				done(sum)
+			}
+		})
 	}
+}
+
+// askMetrics has a broker's process count its metrics, in a task on its own loop.
+func (w *world) askMetrics(b *broker, done func(core.Metrics)) {
+	process := b.process
+	b.node.Deliver(w.kernel.Now(), kernel.KindControl, false, 0, kernel.Call(func() {
+		b.node.Loop().Go("count", func(t *task.Task) { done(process.Metrics(t)) })
+	}))
 }

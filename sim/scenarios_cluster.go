@@ -54,6 +54,8 @@ func (c *played) Asked(request protocol.Message, version int16) {
 	c.deletes = c.deletes || request.APIKey() == protocol.KeyDeleteTopics
 }
 
+func (c *played) Count(id int32, done func(core.Metrics)) { c.w.askMetrics(c.w.broker(id), done) }
+
 func (c *played) Image() *metadata.Image {
 	if c.w.cluster != nil {
 		return &c.w.cluster.image

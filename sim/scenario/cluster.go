@@ -32,6 +32,8 @@ type Cluster interface {
 	Controller() int32
 	// Process returns the process of a node, or nil.
 	Process(id int32) *core.Broker
+	// Count has a node's process count its metrics, and calls done on that process's loop.
+	Count(id int32, done func(core.Metrics))
 	// Disk returns the disk of a node. Its data folder is called "data".
 	Disk(id int32) *simdisk.Machine
 	// Traffic returns how many events all nodes have handled, how many bytes were sent, and how many connections a node has.
