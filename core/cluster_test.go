@@ -134,12 +134,16 @@ func (c *cluster) ask(to *node, m protocol.Message) protocol.Message { return c.
 
 // askAt sends it to one of the broker's ports.
 func (c *cluster) askAt(to *node, port int, m protocol.Message) protocol.Message {
+	api, _ := protocol.APIByKey(m.APIKey())
+	return c.askInVersion(to, port, m, api.Max)
+}
+
+func (c *cluster) askInVersion(to *node, port int, m protocol.Message, version int16) protocol.Message {
 	p := wire.NewPeer(c.env, fmt.Sprint(c.Network.HostOf(to.machine.Node), ":", port), "client", 1<<20)
 	var answer protocol.Message
 	done := false
 	c.client.Do(func() {
-		api, _ := protocol.APIByKey(m.APIKey())
-		p.Ask(m, api.Max, 10*time.Second).Then(func(reply *wire.Reply, err error) {
+		p.Ask(m, version, 10*time.Second).Then(func(reply *wire.Reply, err error) {
 			if done = true; err == nil {
 				answer = reply.Message // its memory is not given back, and so the connection is not used again
 			} else {

@@ -67,3 +67,15 @@ func TestAReplicaThatDiesWhileNobodyDecides(t *testing.T) {
 		}
 	}
 }
+
+// A broker asks the controller in the newest version. A client of version 0 still gets its downgrade, and a row for each feature.
+func TestOldUpdateFeaturesAtAnotherBroker(t *testing.T) {
+	c := newCluster(t, 1, 3)
+	c.allReady()
+	m := protocol.NewUpdateFeaturesRequest()
+	m.FeatureUpdates = []protocol.FeatureUpdateKey{{Feature: "share.version", AllowDowngrade: true, UpgradeType: 1}}
+	answer, _ := c.askInVersion(c.nodes[c.controller().id%3], 9092, m, 0).(*protocol.UpdateFeaturesResponse)
+	if answer == nil || answer.ErrorCode != protocol.ErrNone || len(answer.Results) != 1 || c.controller().broker.Image().HasShareGroups() {
+		t.Errorf("%+v, %v", answer, c.lastError)
+	}
+}

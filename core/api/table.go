@@ -282,7 +282,7 @@ func (h *Handlers) table() []Row {
 			Notes: "voters are told with the addresses of their brokers",
 		},
 		{
-			Key: protocol.KeyUpdateFeatures, By: ByController, serve: h.asks, needs: OperationAlter,
+			Key: protocol.KeyUpdateFeatures, By: ByController, serve: serves(h.updateFeatures), needs: OperationAlter,
 			code:   codes(func(a *protocol.UpdateFeaturesResponse) protocol.Error { return a.ErrorCode }),
 			decide: decides(decideUpdateFeatures), refuse: refuses(refuseUpdateFeatures), fit: fits(fitUpdateFeatures), known: knows(knowsFeatures),
 			Notes: "an error names all features that can't change",

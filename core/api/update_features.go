@@ -6,7 +6,26 @@ import (
 	"barnabas/core/controller"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/wire"
 )
+
+// updateFeatures asks the controller. Another node is asked in the newest version, which has neither AllowDowngrade nor rows in its answer.
+func (h *Handlers) updateFeatures(r *wire.Request, m *protocol.UpdateFeaturesRequest) {
+	const safeDowngrade = 2
+	for i := range m.FeatureUpdates {
+		if u := &m.FeatureUpdates[i]; u.AllowDowngrade {
+			u.AllowDowngrade, u.UpgradeType = false, safeDowngrade
+		}
+	}
+	h.controller.Ask(m, func(a protocol.Message) {
+		if answer := a.(*protocol.UpdateFeaturesResponse); answer.ErrorCode == protocol.ErrNone {
+			answer.Results = rowsFor(m.FeatureUpdates, func(u *protocol.FeatureUpdateKey) protocol.UpdatableFeatureResult {
+				return protocol.UpdatableFeatureResult{Feature: u.Feature}
+			})
+		}
+		h.rows.Of(m).Answer(r, a)
+	})
+}
 
 // decideUpdateFeatures changes what the whole cluster does or does not do.
 //
