@@ -393,3 +393,16 @@ func TestPartitionsAreAdded(t *testing.T) {
 		t.Errorf("produce to the last: %q", got)
 	}
 }
+
+// Internal topics are made with settings, too. If they could not be made, no group and no transaction would have a coordinator.
+func TestATopicIsMadeThoughTheBrokersLagsContradict(t *testing.T) {
+	r := newRig(t)
+	r.mustAlter(brokers, "", alteration(set, "log.cleaner.min.compaction.lag.ms", "2"), alteration(set, "log.cleaner.max.compaction.lag.ms", "1"))
+	m := protocol.NewCreateTopicsRequest()
+	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 1, ReplicationFactor: 1, Configs: []protocol.CreatableTopicConfig{
+		{Name: "cleanup.policy", Value: protocol.String("compact")},
+	}}}
+	if row := r.ask(m, 7).(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrNone {
+		t.Errorf("%v: %s", row.ErrorCode, row.ErrorMessage.Value)
+	}
+}

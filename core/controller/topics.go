@@ -102,7 +102,7 @@ func (c *Controller) createTopic(asked *protocol.CreatableTopic, twice bool, row
 	}
 	id := c.newTopicID(index)
 	records := []protocol.Record{at(0, &protocol.TopicRecord{Name: asked.Name, TopicId: id})}
-	given := make(map[string]string)
+	given, related := make(map[string]string), false
 	for _, setting := range asked.Configs {
 		if !setting.Value.Valid {
 			return nil, refuse(protocol.ErrInvalidConfig, "setting %q of topic %q has no value", setting.Name, asked.Name)
@@ -113,13 +113,13 @@ func (c *Controller) createTopic(asked *protocol.CreatableTopic, twice bool, row
 		if err := c.options.ValidateConfig(setting.Name, setting.Value.Value); err != nil {
 			return nil, refuse(protocol.ErrInvalidConfig, "topic %q: %v", asked.Name, err)
 		}
-		given[setting.Name] = setting.Value.Value
+		given[setting.Name], related = setting.Value.Value, related || config.IsRelated(setting.Name)
 		records = append(records, at(0, &protocol.ConfigRecord{
 			ResourceType: metadata.ResourceTopic, ResourceName: asked.Name, Name: setting.Name, Value: setting.Value,
 		}))
 	}
 	settings := there.defaults.OfTopic(func(name string) (string, bool) { v, ok := given[name]; return v, ok })
-	if err := settings.Check(); err != nil && len(given) > 0 {
+	if err := settings.Check(); err != nil && related { // the brokers' own contradiction is not this topic's fault
 		return nil, refuse(protocol.ErrInvalidConfig, "topic %q: %v", asked.Name, err)
 	}
 	for i, replicas := range assignments {
