@@ -406,3 +406,10 @@ func TestATopicIsMadeThoughTheBrokersLagsContradict(t *testing.T) {
 		t.Errorf("%v: %s", row.ErrorCode, row.ErrorMessage.Value)
 	}
 }
+
+func TestAppendingBeginsWithTheListOfAllBrokers(t *testing.T) {
+	r := newRig(t)
+	r.mustAlter(brokers, "", alteration(set, "metric.reporters", "one"))
+	r.mustAlter(brokers, "1", alteration(appended, "metric.reporters", "two"))
+	r.wantSetting(brokers, "1", "metric.reporters", "one,two from 2: metric.reporters=one,two(2)")
+}

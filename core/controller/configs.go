@@ -394,7 +394,11 @@ func (c *Controller) words(of resource, name string) []string {
 	if of.kind == metadata.ResourceTopic {
 		return c.settingsFor("").OfTopic(func(name string) (string, bool) { return c.image.Setting(of.name, name) }).List(name)
 	}
-	if text, ok := c.given(of, name); ok && !config.HasEffect(of.kind, name) && text != "" {
+	text, ok := c.given(of, name)
+	if !ok && of.kind == metadata.ResourceBroker {
+		text, ok = c.image.BrokerSetting("", name)
+	}
+	if ok && !config.HasEffect(of.kind, name) && text != "" {
 		return strings.Split(text, ",")
 	}
 	if of.kind == metadata.ResourceClientMetrics {
