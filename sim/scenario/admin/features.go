@@ -1,0 +1,199 @@
+package admin
+
+import (
+	"maps"
+	"slices"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+// The model knows the level of each feature (KIP-584), and which brokers have a min.insync.replicas of their own. Brokers may have that only
+// while there are no eligible leader replicas (KIP-966).
+
+const (
+	featureEligible = "eligible.leader.replicas.version"
+	featureGroup    = "group.version"
+	featureKRaft    = "kraft.version"
+	featureMetadata = "metadata.version"
+	featureShare    = "share.version"
+	featureStreams  = "streams.version"
+)
+
+// supportedFeatures returns the levels that brokers know, in ascending order of names.
+func supportedFeatures() []protocol.SupportedFeatureKey {
+	return []protocol.SupportedFeatureKey{
+		{Name: featureEligible, MaxVersion: 1}, {Name: featureGroup, MaxVersion: 1}, {Name: featureKRaft, MaxVersion: 1},
+		{Name: featureMetadata, MinVersion: 7, MaxVersion: 30}, {Name: featureShare, MaxVersion: 1}, {Name: featureStreams, MaxVersion: 1},
+		{Name: "transaction.version", MaxVersion: 2},
+	}
+}
+
+// The types of an update.
+const (
+	upgrade int8 = iota + 1
+	safeDowngrade
+	unsafeDowngrade
+)
+
+// featuresWalk is one play of admin-features.
+type featuresWalk struct {
+	*layers
+	absence
+	levels map[string]int16
+	epoch  int64 // no broker may tell a lower epoch of the features
+}
+
+func playFeatures(r *scenario.Run) {
+	w := &featuresWalk{layers: newLayers(r), levels: map[string]int16{}}
+	for _, f := range supportedFeatures() {
+		w.levels[f.Name] = f.MaxVersion
+	}
+	w.levels[featureKRaft] = r.Process(r.Controller()).Quorum().KRaftVersion() // it depends on how the cluster was founded
+	r.Coordinator(scenario.OfGroup, "consumers")
+	for range 30 {
+		if w.isDue(r) {
+			w.disturb(r)
+		} else {
+			w.update()
+		}
+		r.Settle()
+		w.checkLevels(r.Any(), true)
+		scenario.Pick(r, w.probeGroups, w.probeMinISR, w.probeSoftware)()
+	}
+	w.end(r)
+	r.Restart(r.Nodes()...)
+	for _, id := range r.Brokers() {
+		w.checkLevels(r.To(id), true)
+	}
+	w.probeGroups()
+}
+
+// update sends UpdateFeatures. All that it asks happens, or nothing.
+func (w *featuresWalk) update() {
+	r, request := w.r, protocol.NewUpdateFeaturesRequest()
+	to, version, after := r.Any(), r.Version(request, 0, scenario.Latest), maps.Clone(w.levels)
+	request.ValidateOnly = version >= 1 && r.OneIn(6)
+	var wrong faults
+	var named []string
+	for range rows(r) {
+		u := w.drawUpdate(version, &wrong)
+		wrong.note(slices.Contains(named, u.Feature), protocol.ErrInvalidRequest)
+		request.FeatureUpdates, named, after[u.Feature] = append(request.FeatureUpdates, u), append(named, u.Feature), u.MaxVersionLevel
+	}
+	r.Step("update %+v in version %d", *request, version)
+	answer := scenario.Ask[*protocol.UpdateFeaturesResponse](to, request, version)
+	if !wrong.judge(r, "UpdateFeatures", scenario.Code(answer)) {
+		return
+	}
+	var got []string
+	for _, row := range answer.Results {
+		got = append(got, row.Feature)
+	}
+	if version < 2 { // later versions have no rows
+		scenario.Same(r, "the features in the answer", got, named)
+	}
+	if request.ValidateOnly {
+		return
+	}
+	if after[featureEligible] > 0 {
+		clear(w.given)
+	}
+	if !maps.Equal(w.levels, after) && w.levels[featureKRaft] == after[featureKRaft] {
+		w.levels, w.epoch = after, w.epoch+1
+		w.checkLevels(to, false) // the broker that answers knows the new levels
+	}
+	w.levels = after
+}
+
+// drawUpdate draws a new level of a feature, mostly with the type of update that it needs.
+func (w *featuresWalk) drawUpdate(version int16, wrong *faults) protocol.FeatureUpdateKey {
+	r, f := w.r, scenario.Pick(w.r, supportedFeatures()...)
+	level, was, how := int16(r.Between(int(f.MinVersion), int(f.MaxVersion))), w.levels[f.Name], upgrade
+	isKnown := !r.OneIn(25)
+	if !isKnown {
+		f.Name = "no.such.version"
+	} else if r.OneIn(10) {
+		level = scenario.Pick(r, f.MinVersion-1, f.MaxVersion+1, f.MaxVersion)
+	}
+	if (level < was) != r.OneIn(8) {
+		how = scenario.Pick(r, safeDowngrade, unsafeDowngrade)
+	}
+	if version >= 1 && r.OneIn(25) {
+		how = scenario.Pick(r, upgrade-1, unsafeDowngrade+1)
+	}
+	staysUp := f.Name == featureKRaft || f.Name == featureMetadata // the newest metadata.version has records that the one before lacks
+	wrong.note(!isKnown || level < f.MinVersion || level > f.MaxVersion || how < upgrade || how > unsafeDowngrade ||
+		level < was && (how == upgrade || staysUp) || level > was && how != upgrade, protocol.ErrInvalidUpdateVersion)
+	return protocol.FeatureUpdateKey{
+		Feature: f.Name, MaxVersionLevel: level, AllowDowngrade: version == 0 && how != upgrade, UpgradeType: since(version, 1, how, upgrade),
+	}
+}
+
+// checkLevels compares what ApiVersions says of features. If allKnow, every broker has the epoch that this one tells.
+func (w *featuresWalk) checkLevels(to *scenario.Conn, allKnow bool) {
+	r, request := w.r, &protocol.ApiVersionsRequest{ClientSoftwareName: "scenario", ClientSoftwareVersion: "1"}
+	version := r.Version(request, 3, scenario.Latest)
+	answer := scenario.Ask[*protocol.ApiVersionsResponse](to, request, version)
+	r.Expect(answer)
+	got, want := map[string][2]int16{}, map[string][2]int16{}
+	for _, f := range answer.FinalizedFeatures {
+		got[f.Name] = [2]int16{f.MinVersionLevel, f.MaxVersionLevel}
+	}
+	for _, name := range keys(w.levels) {
+		if level := w.levels[name]; level > 0 {
+			want[name] = [2]int16{level, level}
+		}
+	}
+	scenario.Same(r, "the levels at broker "+nameOf(to.Broker), got, want)
+	scenario.Same(r, "the supported features", answer.SupportedFeatures,
+		slices.DeleteFunc(supportedFeatures(), func(f protocol.SupportedFeatureKey) bool { return version < 4 && f.MinVersion == 0 }))
+	if answer.FinalizedFeaturesEpoch < w.epoch {
+		r.Wrong("the epoch of the features is %d, and right is %d or more", answer.FinalizedFeaturesEpoch, w.epoch)
+	}
+	if allKnow {
+		w.epoch = answer.FinalizedFeaturesEpoch
+	}
+}
+
+// probeGroups sees that each kind of group is served exactly while its feature is on.
+func (w *featuresWalk) probeGroups() {
+	r := w.r
+	judge := func(feature string, code protocol.Error) {
+		scenario.Same(r, "whether groups are refused for "+feature, code == protocol.ErrUnsupportedVersion, w.levels[feature] == 0)
+	}
+	code, _ := joinConsumerGroup(r, "consumers")
+	judge(featureGroup, code)
+	code, _ = joinShareGroup(r, "sharers")
+	judge(featureShare, code)
+	request := &protocol.StreamsGroupDescribeRequest{GroupIds: []string{"streams"}}
+	judge(featureStreams, scenario.Code(scenario.Ask[*protocol.StreamsGroupDescribeResponse](r.Any(), request, scenario.Latest)))
+}
+
+// probeMinISR looks at a broker's settings, and then tries to give it its own min.insync.replicas.
+func (w *featuresWalk) probeMinISR() {
+	r, id := w.r, scenario.Pick(w.r, w.r.Serving()...)
+	of, wrong := resource{ofBroker, nameOf(id)}, faults{}
+	w.compare(id, []resource{of}, func(resource) faults { return nil })
+	r.Step("give broker %d its own min.insync.replicas", id)
+	wrong.note(w.levels[featureEligible] > 0, protocol.ErrInvalidConfig)
+	answers := sendIncremental(r, []change{{of, []alteration{{Name: "min.insync.replicas", Value: protocol.String("2")}}}}, false)
+	if wrong.judge(r, "the change", answers[0].ErrorCode) {
+		w.given[of] = values{"min.insync.replicas": "2"}
+	}
+}
+
+// probeSoftware names the client's software: letters and digits, with hyphens and dots only between them (KIP-511).
+func (w *featuresWalk) probeSoftware() {
+	r := w.r
+	right, bad := []string{"a", "azAZ09", "a-b.c", "3.9.0"}, []string{"-a", "a.", "a b", "a_b", "a/b", "a:b"}
+	request := &protocol.ApiVersionsRequest{
+		ClientSoftwareName: scenario.Pick(r, append(right, scenario.Pick(r, bad...))...), ClientSoftwareVersion: scenario.Pick(r, append(right, scenario.Pick(r, bad...))...),
+	}
+	var wrong faults
+	wrong.note(slices.Contains(bad, request.ClientSoftwareName) || slices.Contains(bad, request.ClientSoftwareVersion), protocol.ErrInvalidRequest)
+	r.Step("send %+v", *request)
+	c := r.Connect(r.Any().Broker, scenario.Who{})
+	defer c.Close()
+	wrong.judge(r, "ApiVersions", scenario.Ask[*protocol.ApiVersionsResponse](c, request, r.Version(request, 3, scenario.Latest)).ErrorCode)
+}

@@ -1,0 +1,154 @@
+package admin
+
+import (
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"slices"
+
+	"barnabas/core/metadata"
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/sim/scenario"
+)
+
+// The model knows what drawn records of the metadata log add up to. An image must say the same after it has replayed them, after it was copied,
+// and after it was restored from a snapshot. The records of a metadata transaction count when it ends, or never (KIP-868).
+
+// facts are what the metadata say, each under a name of its own.
+type facts map[string]any
+
+func factsOf(image *metadata.Image) facts {
+	f := facts{"producer ids": image.NextProducerID}
+	for name, t := range image.Topics.All {
+		f["topic "+name] = t.ID
+		for index := range t.Partitions.All {
+			f[partitionKey(name, index)] = *image.Partition(t.ID, index)
+		}
+	}
+	for id, b := range image.Brokers.All {
+		f["broker "+nameOf(id)] = *b
+	}
+	for of, c := range image.Configs.All {
+		for name, value := range c.Values.All {
+			f[fmt.Sprint("setting ", of, " ", name)] = value
+		}
+	}
+	for name, level := range image.Features.All {
+		f["feature "+name] = level
+	}
+	for _, m := range image.Kept.ACLs.All {
+		f["ACL "+m.Id.String()] = *m
+	}
+	for _, m := range image.Kept.Quotas.All {
+		f[fmt.Sprint("quota ", m.Entity, m.Key)] = m.Value
+	}
+	for _, m := range image.Kept.Credentials.All {
+		f[fmt.Sprint("user ", m.Name, m.Mechanism)] = *m
+	}
+	return f
+}
+
+func partitionKey(topic string, index int32) string {
+	return fmt.Sprint("partition ", topic, " ", index)
+}
+
+// imageWalk draws records, and keeps the model of them.
+type imageWalk struct {
+	r       *scenario.Run
+	facts   facts
+	records []protocol.Record // that are not replayed yet
+	touched []protocol.UUID   // the topics whose replicas these records concern
+	made    byte              // how many topics there were
+	image   metadata.Image
+}
+
+func checkImage(r *scenario.Run) {
+	w := &imageWalk{r: r, facts: facts{"producer ids": int64(0)}}
+	behind := &metadata.Image{}
+	for range 25 {
+		if r.OneIn(5) {
+			w.transaction()
+		} else {
+			w.draw()
+			w.replay(w.facts)
+		}
+		changed := w.image.TakeChanged()
+		if count(w.touched, func(id protocol.UUID) bool { return !slices.Contains(changed, id) }) > 0 {
+			r.Wrong("the image tells of changes in the topics %v, and right is %v", changed, w.touched)
+		}
+		if w.touched = nil; r.OneIn(4) {
+			w.compare("a copy", w.image.Copy(), w.facts)
+			w.restore(behind)
+		}
+	}
+}
+
+func (w *imageWalk) compare(what string, image *metadata.Image, want facts) {
+	got := factsOf(image)
+	for _, name := range append(keys(got), keys(want)...) {
+		scenario.Same(w.r, name+" in "+what, got[name], want[name])
+	}
+	scenario.Same(w.r, "the end of "+what, image.End, w.image.End)
+}
+
+func (w *imageWalk) add(version int16, m protocol.Message) {
+	w.records = append(w.records, protocol.Record{Message: m, Version: version})
+}
+
+// batch returns the records as a batch of the metadata log.
+func (w *imageWalk) batch(records []protocol.Record, first record.Offset) []byte {
+	var b scenario.Batch
+	for _, one := range append(records, protocol.Record{Message: &protocol.NoOpRecord{}}) {
+		value, err := protocol.AppendRecord(nil, one)
+		if err != nil {
+			w.r.Wrong("%+v can't be written in version %d: %v", one.Message, one.Version, err)
+		}
+		b.Records = append(b.Records, scenario.Record{Value: value})
+	}
+	bytes := b.Bytes()
+	binary.BigEndian.PutUint64(bytes, uint64(first))
+	return bytes
+}
+
+// replay gives the image the new records, and compares it.
+func (w *imageWalk) replay(want facts) {
+	w.r.Step("replay %d records at offset %d", len(w.records), w.image.End)
+	scenario.Same(w.r, "the error of a batch", w.image.ApplyBatch(w.batch(w.records, w.image.End)), nil)
+	w.records = nil
+	w.compare("the image", &w.image, want)
+}
+
+func (w *imageWalk) transaction() {
+	before := maps.Clone(w.facts)
+	w.add(0, &protocol.BeginTransactionRecord{})
+	w.draw()
+	w.replay(before)
+	if w.r.OneIn(2) {
+		w.image = *w.image.Copy() // a new controller begins with one
+	}
+	if w.r.OneIn(2) {
+		w.add(0, &protocol.EndTransactionRecord{})
+	} else {
+		w.add(0, &protocol.AbortTransactionRecord{})
+		w.facts, w.touched = before, nil
+	}
+	w.replay(w.facts)
+}
+
+// restore gives an image that is behind a snapshot. Its broker must then look at all topics, also at those that are gone, and at its settings.
+func (w *imageWalk) restore(behind *metadata.Image) {
+	r, hadBegun := w.r, behind.End > 0
+	var concerned []protocol.UUID
+	for _, image := range []*metadata.Image{behind, &w.image} {
+		for _, t := range image.Topics.All {
+			concerned = append(concerned, t.ID)
+		}
+	}
+	scenario.Same(r, "the error of a snapshot", behind.Restore([][]byte{w.batch(w.image.Records(), 0)}, w.image.End), nil)
+	w.compare("a restored image", behind, w.facts)
+	changed, brokersChanged := behind.TakeChanged(), behind.TakeBrokersChanged()
+	if count(concerned, func(id protocol.UUID) bool { return !slices.Contains(changed, id) }) > 0 || hadBegun && !brokersChanged {
+		r.Wrong("after a snapshot the topics %v count as changed, of %v, and brokers' settings: %t", changed, concerned, brokersChanged)
+	}
+}

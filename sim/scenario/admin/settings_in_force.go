@@ -1,0 +1,159 @@
+package admin
+
+import (
+	"fmt"
+	"math"
+	"math/big"
+	"slices"
+	"strings"
+	"time"
+
+	"barnabas/core/compress"
+	"barnabas/core/protocol"
+	"barnabas/core/replica"
+	"barnabas/core/storage"
+	"barnabas/sim/scenario"
+)
+
+// This file checks that brokers go by the values in force. Most settings of a log show only after hours or gigabytes, so the model is compared
+// with what each open replica was told. Batches and heartbeats show that the rest has an effect.
+
+// checkReplicas compares the settings of all replicas on the brokers that serve.
+func (w *settingsWalk) checkReplicas() {
+	r := w.r
+	for _, id := range r.Serving() {
+		for _, topic := range w.topics {
+			p, v := r.Process(id).Replicas().Find(r.TopicID(topic), 0), w.view(resource{ofTopic, topic}, nameOf(id))
+			if p == nil {
+				continue
+			}
+			if want := v.logConfig(); !p.Log.HasConfig(want) {
+				r.Wrong("the log of %s on broker %d does not go by %+v", topic, id, want)
+			}
+			scenario.Same(r, fmt.Sprintf("what %s asks of batches on broker %d", topic, id), p.Rules, v.batchRules())
+			if _, replicas, least := p.InSync(); p.IsLeader() {
+				scenario.Same(r, "the in-sync replicas that "+topic+" needs", least, min(replicas, int(v.number("min.insync.replicas"))))
+			}
+		}
+	}
+}
+
+// span returns a time in force. Longer ones than a Duration holds count as the longest.
+func (v view) span(name string) time.Duration {
+	return time.Duration(min(v.number(name), math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
+}
+
+func (v view) hasPolicy(policy string) bool {
+	return slices.Contains(wordsOf(v.text("cleanup.policy")), policy)
+}
+
+// scaled returns the whole part of a decimal number times factor.
+func scaled(decimal string, factor int64) int64 {
+	n, _ := new(big.Rat).SetString(decimal)
+	n.Mul(n, big.NewRat(factor, 1))
+	if whole := new(big.Int).Quo(n.Num(), n.Denom()); whole.IsInt64() {
+		return whole.Int64()
+	}
+	return math.MaxInt64
+}
+
+func (v view) logConfig() storage.LogConfig {
+	c := storage.LogConfig{
+		SegmentBytes: int(v.number("segment.bytes")), SegmentAge: v.span("segment.ms"), SegmentJitter: v.span("segment.jitter.ms"),
+		IndexIntervalBytes: int(v.number("index.interval.bytes")), IndexBytesMax: int(v.number("segment.index.bytes")),
+		Delete: v.hasPolicy("delete"), RetentionAge: v.span("retention.ms"), RetentionBytes: v.number("retention.bytes"),
+		FileDeleteDelay: v.span("file.delete.delay.ms"), Compact: v.hasPolicy("compact"),
+		DirtyMillionths: scaled(v.text("min.cleanable.dirty.ratio"), 1_000_000), DeleteRetention: v.span("delete.retention.ms"),
+		CompactionLag: v.span("min.compaction.lag.ms"), CompactionDue: v.span("max.compaction.lag.ms"),
+	}
+	if bytes := v.number("internal.segment.bytes"); bytes > 0 {
+		c.SegmentBytes = int(bytes)
+	}
+	return c
+}
+
+func (v view) batchRules() replica.Rules {
+	codec := v.text("compression.type")
+	rules := replica.Rules{
+		MessageBytesMax: int(v.number("max.message.bytes")), SegmentBytesMax: int(v.number("segment.bytes")), KeyRequired: v.hasPolicy("compact"),
+		LogAppendTime: v.text("message.timestamp.type") == "LogAppendTime", AsProduced: codec == "producer",
+		BeforeMax: v.number("message.timestamp.before.max.ms"), AfterMax: v.number("message.timestamp.after.max.ms"),
+		Level: int(v.number("compression." + codec + ".level")),
+	}
+	for c := scenario.Uncompressed; c <= scenario.Zstd; c++ {
+		if c.String() == codec {
+			rules.Codec = compress.Codec(c)
+		}
+	}
+	return rules
+}
+
+// probeTopic writes a batch near the limits in force at the leader, and reads how it was stored.
+func (w *settingsWalk) probeTopic(topic string) {
+	const tenMinutes, fastLevelMax = 600_000, 9
+	r, leader := w.r, w.r.Leader(topic, 0)
+	rules := w.view(resource{ofTopic, topic}, nameOf(leader)).batchRules()
+	if rules.Level > fastLevelMax {
+		return // such an encoder takes longer to make than a play may
+	}
+	w.probes++
+	ahead := scenario.Pick[int64](r, -tenMinutes, tenMinutes)
+	record := scenario.Record{Time: r.Wall() + ahead, Key: scenario.Pick(r, nil, []byte("key"), []byte("key"))}
+	bytes := batchOfSize(record, min(max(rules.MessageBytesMax, 300), 5000)+scenario.Pick(r, 0, 0, 1))
+	r.Step("write %d bytes with the key %q to %s, %d ms ahead", len(bytes), record.Key, topic, ahead)
+	var wrong faults
+	wrong.note(len(bytes) > rules.MessageBytesMax, protocol.ErrMessageTooLarge)
+	wrong.note(record.Key == nil && rules.KeyRequired, protocol.ErrInvalidRecord)
+	wrong.note(!rules.LogAppendTime && (ahead > rules.AfterMax || -ahead > rules.BeforeMax), protocol.ErrInvalidTimestamp)
+	if row := produce(r, leader, r.ProduceRequest(topic, 0, bytes)); wrong.judge(r, "the batch", row.ErrorCode) {
+		stored := r.ReadBatches(topic, 0, row.BaseOffset, false)
+		scenario.Same(r, "the number of stored batches", len(stored), 1)
+		scenario.Same(r, "the codec of the stored batch", stored[0].Codec, scenario.Codec(rules.Codec))
+		scenario.Same(r, "whether the stored batch has the broker's time", stored[0].ByBroker, rules.LogAppendTime)
+	}
+}
+
+// batchOfSize returns a batch of so many bytes with the record, which gets a value that compresses well.
+func batchOfSize(record scenario.Record, size int) []byte {
+	b := scenario.Batch{Records: []scenario.Record{record}}
+	b.Records[0].Value = []byte(strings.Repeat("v", size))
+	b.Records[0].Value = b.Records[0].Value[len(b.Bytes())-size:]
+	return b.Bytes()
+}
+
+// produce sends a request about one partition.
+func produce(r *scenario.Run, broker int32, request *protocol.ProduceRequest) protocol.PartitionProduceResponse {
+	return scenario.Ask[*protocol.ProduceResponse](r.To(broker), request, scenario.Latest).Responses[0].PartitionResponses[0]
+}
+
+// probeGroup joins a group, and compares the interval that the member is told. The group a is of consumers, and the other one a share group.
+func (w *settingsWalk) probeGroup(group string) {
+	r, v, kind, join := w.r, w.view(resource{ofGroup, group}, ""), "share", joinShareGroup
+	if group == "a" {
+		kind, join = "consumer", joinConsumerGroup
+	}
+	if !v.outlastsHeartbeat(kind) { // the bounds have changed, so the broker's times count
+		v.own = nil
+	}
+	r.Step("join the %s group %s", kind, group)
+	code, interval := join(r, group)
+	faults{}.judge(r, "the heartbeat", code)
+	scenario.Same(r, "the interval between heartbeats", int64(interval), v.bounded(kind+".heartbeat.interval.ms"))
+}
+
+// joinConsumerGroup sends a member's first heartbeat, and returns the code and the interval of the answer.
+func joinConsumerGroup(r *scenario.Run, group string) (protocol.Error, int32) {
+	request := protocol.NewConsumerGroupHeartbeatRequest()
+	request.GroupId, request.MemberId, request.RebalanceTimeoutMs, request.SubscribedTopicNames = group, "member", 60_000, []string{"unknown"}
+	request.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
+	answer := scenario.AskCoordinator[*protocol.ConsumerGroupHeartbeatResponse](r, scenario.OfGroup, group, request, scenario.Latest)
+	return answer.ErrorCode, answer.HeartbeatIntervalMs
+}
+
+// joinShareGroup is joinConsumerGroup for a share group.
+func joinShareGroup(r *scenario.Run, group string) (protocol.Error, int32) {
+	request := protocol.NewShareGroupHeartbeatRequest()
+	request.GroupId, request.MemberId, request.SubscribedTopicNames = group, "member", []string{"unknown"}
+	answer := scenario.AskCoordinator[*protocol.ShareGroupHeartbeatResponse](r, scenario.OfGroup, group, request, scenario.Latest)
+	return answer.ErrorCode, answer.HeartbeatIntervalMs
+}

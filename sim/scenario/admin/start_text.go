@@ -1,0 +1,130 @@
+package admin
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"barnabas/core/config"
+	"barnabas/sim/scenario"
+)
+
+// The model of a text is what was written into it: each check draws values, writes them in one of the ways that the format allows, and has the
+// broker's function read them back.
+
+func drawText(r *scenario.Run, letters string, least, most int) string {
+	text := make([]rune, r.Between(least, most))
+	for i := range text {
+		text[i] = scenario.Pick(r, []rune(letters)...)
+	}
+	return string(text)
+}
+
+// checkProperties writes a properties file as Java reads it.
+func checkProperties(r *scenario.Run) {
+	const letters = "abtu.09 =:#!\\\t\n\r\fä€"
+	var want []config.Pair
+	var lines []string
+	for range r.Between(1, 5) {
+		if r.OneIn(3) {
+			lines = append(lines, scenario.Pick(r, " ", "# a=b", " \t! a=b", `# goes not on \`))
+		}
+		p := config.Pair{Name: drawText(r, letters, 1, 5), Value: drawText(r, letters, 0, 6)}
+		p.Origin = config.Origin{Source: config.FromFile, Name: "file", Line: len(lines) + 1}
+		line := scenario.Pick(r, "", " ", "\t\f") + escape(r, p.Name, " =:#!") + scenario.Pick(r, "=", ":", " ", " = ", "\t:\f")
+		special := " =:"
+		for i, c := range p.Value {
+			if i > 0 && r.OneIn(6) {
+				lines, line = append(lines, line+`\`), scenario.Pick(r, "", "  \t")
+			}
+			line += escape(r, string(c), special)
+			special = " " // a separator is one only before the value
+		}
+		lines, want = append(lines, line), append(want, p)
+	}
+	end := scenario.Pick(r, "\n", "\r\n", "\r")
+	text := scenario.Pick(r, "", "\uFEFF") + strings.Join(lines, end) + scenario.Pick(r, "", end)
+	r.Step("read the properties %q", text)
+	got, err := config.Properties("file", text)
+	scenario.Same(r, "the error", err, nil)
+	scenario.Same(r, "the pairs", got, want)
+	if _, err := config.Properties("file", scenario.Pick(r, `a=\u12`, `a=\u123`, `a=\u12g4`, "=b")); err == nil {
+		r.Wrong("a broken line of a properties file is taken")
+	}
+}
+
+// escape writes a text for a properties file. The special characters need a backslash there.
+func escape(r *scenario.Run, text, special string) (written string) {
+	for _, c := range text {
+		switch at := strings.IndexRune("\t\n\r\f", c); {
+		case r.OneIn(8):
+			written += fmt.Sprintf(scenario.Pick(r, `\u%04x`, `\u%04X`), c)
+		case at >= 0:
+			written += `\` + "tnrf"[at:at+1]
+		case c == '\\' || strings.ContainsRune(special, c):
+			written += `\` + string(c)
+		default:
+			written += string(c)
+		}
+	}
+	return written
+}
+
+// checkEnvironment mixes settings with variables that are none, such as those that Kubernetes sets near a service.
+func checkEnvironment(r *scenario.Run) {
+	variables := scenario.Some(r, []string{
+		"PATH=/bin", "KAFKA_NODE_ID=2", "MY_BARNABAS_NODE_ID=3", "BARNABAS_BOOTSTRAP_SERVER=a:1", "BARNABAS_COMMAND_CONFIG=a",
+		"BARNABAS_SERVICE_HOST=a", "BARNABAS_0_SERVICE_PORT=1", "BARNABAS_SERVICE_PORT_KAFKA=1", "BARNABAS_PORT=tcp://a:1", "BARNABAS_PORT_9092_TCP_ADDR=a",
+	})
+	want := map[string]string{}
+	for _, name := range few(r, []string{"node.id", "log.segment.bytes", "listeners", "advertised.port", "service.host.name"}, 3) {
+		want[name] = drawText(r, "aB=_ ", 0, 5)
+		variables = append(variables, "BARNABAS_"+strings.ToUpper(strings.ReplaceAll(name, ".", "_"))+"="+want[name])
+	}
+	r.Step("read the environment %q", variables)
+	got := map[string]string{}
+	for _, p := range config.Environment(scenario.Shuffled(r, variables)) {
+		got[p.Name] = p.Value
+		scenario.Same(r, "the source of "+p.Name, p.Origin.Source, config.FromEnvironment)
+	}
+	scenario.Same(r, "the settings", got, want)
+	scenario.Same(r, "whether Kafka's variables are warned of", config.WarnOfKafkas(variables) != "", slices.Contains(variables, "KAFKA_NODE_ID=2"))
+}
+
+// checkDecimals compares fractions, amounts and ISO 8601 periods with exact arithmetic.
+func checkDecimals(r *scenario.Run) {
+	const digits, rate = "0123456789", "log.cleaner.io.max.bytes.per.second"
+	ratio, amount := "0."+drawText(r, digits, 1, 8), drawText(r, digits, 1, 4)+scenario.Pick(r, "", "."+drawText(r, digits, 1, 4))
+	amount += scenario.Pick(r, "", fmt.Sprintf("%c%d", scenario.Pick(r, 'e', 'E'), r.Between(-3, 19)))
+	s := parse(r, scaled(amount, 1) >= 1, rate, amount, "log.cleaner.min.cleanable.ratio", ratio)
+	if s == nil {
+		return
+	}
+	none := func(string) (string, bool) { return "", false }
+	scenario.Same(r, "the amount", s.Amount(rate), scaled(amount, 1))
+	scenario.Same(r, "the ratio in millionths", s.OfTopic(none).Millionths("min.cleanable.dirty.ratio"), scaled(ratio, 1_000_000))
+
+	period, want := drawPeriod(r)
+	r.Step("read the period %s", period)
+	scenario.Same(r, "the error", s.ValidateGroupConfig("share.auto.offset.reset", "by_duration:"+period), nil)
+	group := s.OfGroup(func(string) (string, bool) { return "by_duration:" + period, true })
+	scenario.Same(r, "where a share group begins", group.OffsetReset(), config.OffsetReset{Back: want})
+	if bad := scenario.Pick(r, "P", "PT", "P1DT", "P1H", "PT1D", "PT1.5M", "PT1S1M", "PT-1S", "P40000D"); s.ValidateGroupConfig("share.auto.offset.reset", "by_duration:"+bad) == nil {
+		r.Wrong("the period %s is taken", bad)
+	}
+}
+
+func drawPeriod(r *scenario.Run) (text string, span time.Duration) {
+	part := func(unit string, worth time.Duration) string {
+		n := r.Below(100)
+		if r.OneIn(2) {
+			return ""
+		}
+		span += time.Duration(n) * worth
+		return fmt.Sprint(n, unit)
+	}
+	seconds := scenario.Pick(r, "0", "7", "0.5", "1.25", "59.001")
+	text = "P" + part("D", 24*time.Hour) + "T" + part("H", time.Hour) + part("M", time.Minute) + seconds + "S"
+	return text, span + time.Duration(scaled(seconds, 1000))*time.Millisecond
+}

@@ -1,0 +1,241 @@
+package admin
+
+import (
+	"slices"
+	"strings"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/plan"
+	"barnabas/sim/scenario"
+)
+
+// The model knows each topic's id, replicas and settings, how many records and bytes each partition has, and each broker's rack. The controller
+// chooses ids and replicas, so the model judges these when a topic is made and then holds the cluster to them.
+
+func topicsSetup(d *scenario.Draws) scenario.Setup {
+	s := anyCluster(d).With("num.partitions", scenario.Pick(d, "1", "2", "3"), "auto.create.topics.enable", scenario.Pick(d, "true", "true", "false"))
+	if d.OneIn(12) {
+		s = s.With("delete.topic.enable", "false")
+	}
+	if s.Brokers > 1 {
+		s = s.With("default.replication.factor", scenario.Pick(d, "1", "2", "3"))
+	}
+	s.Own = make(map[int32][]plan.Setting)
+	for id := int32(1); id <= int32(s.Brokers); id++ {
+		s.Own[id] = []plan.Setting{{Name: "broker.rack", Value: firstRack(s.Brokers, id)}}
+	}
+	return s
+}
+
+// firstRack returns the rack that a node begins in. Only clusters of four nodes begin with racks.
+func firstRack(nodes int, id int32) string {
+	if nodes < 4 {
+		return ""
+	}
+	return []string{"west", "east", "west", "east"}[id-1]
+}
+
+// topic is the model of one topic.
+type topic struct {
+	id         protocol.UUID
+	partitions []partition
+}
+
+type partition struct {
+	replicas       []int32
+	records, bytes int64
+}
+
+func (t *topic) replicas() (all [][]int32) {
+	for _, p := range t.partitions {
+		all = append(all, p.replicas)
+	}
+	return all
+}
+
+// topicsWalk is one play of admin-topics.
+type topicsWalk struct {
+	*layers
+	absence
+	names     []string // the right names that this play uses
+	topics    map[string]*topic
+	ids       []protocol.UUID // of all topics that were ever made
+	racks     map[int32]string
+	clusterID string
+}
+
+const offsetsTopic = "__consumer_offsets"
+
+func playTopics(r *scenario.Run) {
+	w := &topicsWalk{layers: newLayers(r), topics: map[string]*topic{}, racks: map[int32]string{}}
+	w.names = append(few(r, []string{"a-0", "azAZ09", "...", "_", "__own", strings.Repeat("n", 249)}, 3), "a", "b", "a.b", "a_b")
+	for _, id := range r.Brokers() {
+		w.racks[id] = firstRack(len(r.Nodes()), id)
+	}
+	for range 40 {
+		w.step()
+		r.Settle()
+		scenario.Pick(r, w.checkMetadata, w.checkMetadata, w.checkPages, w.checkCluster, w.checkLogDirs, w.checkSettings)(scenario.Pick(r, r.Serving()...))
+	}
+	w.end(r)
+	if r.OneIn(6) {
+		w.checkRequestLimits()
+	}
+	for _, id := range r.Brokers() {
+		w.checkMetadata(id)
+		w.checkLogDirs(id)
+	}
+}
+
+func (w *topicsWalk) step() {
+	r := w.r
+	switch {
+	case w.isDue(r):
+		w.disturb(r)
+	case w.away == 0 && r.OneIn(50):
+		id, rack := scenario.Pick(r, r.Brokers()...), scenario.Pick(r, "west", "north", "")
+		r.Step("broker %d moves to the rack %q", id, rack)
+		r.Configure(id, plan.Setting{Name: "broker.rack", Value: rack})
+		r.Restart(id)
+		w.racks[id] = rack
+	case w.topics[offsetsTopic] == nil && r.OneIn(40):
+		w.makeOffsetsTopic()
+	default:
+		scenario.Pick(r, w.create, w.create, w.create, w.grow, w.grow, w.remove, w.write, w.write)()
+	}
+}
+
+// drawName draws a name, mostly of a topic that exists or of one that does not, as is asked.
+func (w *topicsWalk) drawName(exists bool) string {
+	r := w.r
+	if r.OneIn(12) {
+		return scenario.Pick(r, wrongNames()...)
+	}
+	for _, name := range scenario.Shuffled(r, w.names) {
+		if (w.topics[name] != nil) == exists || r.OneIn(6) {
+			return name
+		}
+	}
+	return w.names[0]
+}
+
+// wrongNames returns names that no topic may have. Most have a character next to those that are allowed.
+func wrongNames() []string {
+	return []string{"", ".", "..", "a/b", "a:", "@", "[", "`", "{", "a b", "ä", strings.Repeat("n", 250)}
+}
+
+// nameFaults says why no topic of this name can be made.
+func (w *topicsWalk) nameFaults(name string) (wrong faults) {
+	plain := strings.NewReplacer(".", "_").Replace
+	wrong.note(slices.Contains(wrongNames(), name) || name == "__cluster_metadata", protocol.ErrInvalidTopicException)
+	wrong.note(w.topics[name] != nil, protocol.ErrTopicAlreadyExists)
+	for _, other := range keys(w.topics) {
+		wrong.note(other != name && plain(other) == plain(name) && w.topics[name] == nil, protocol.ErrInvalidTopicException)
+	}
+	return wrong
+}
+
+// adopt takes a new topic into the model, without partitions.
+func (w *topicsWalk) adopt(name string) {
+	made := w.r.Image().Topics.At(name)
+	if made == nil || made.ID.IsZero() || slices.Contains(w.ids, made.ID) {
+		w.r.Wrong("the new topic %s is not there, or has no id of its own", name)
+	}
+	w.topics[name], w.ids = &topic{id: made.ID}, append(w.ids, made.ID)
+}
+
+// growth is the partitions that a request adds to a topic.
+type growth struct {
+	count, factor int
+	manual        [][]int32 // nil: the controller chooses
+	isAlone       bool      // no other row of the request has placed replicas
+}
+
+// adoptPartitions judges the new partitions of a topic, and takes them into the model.
+func (w *topicsWalk) adoptPartitions(name string, g growth) {
+	r, t := w.r, w.topics[name]
+	scenario.Same(r, "the number of partitions of "+name, r.Image().Topics.At(name).Partitions.Len(), len(t.partitions)+g.count)
+	for i := range g.count {
+		p := r.Partition(name, int32(len(t.partitions)))
+		if p == nil {
+			r.Wrong("%s lacks partition %d", name, len(t.partitions))
+		}
+		if g.manual != nil {
+			scenario.Same(r, "the replicas of a new partition of "+name, p.Replicas, g.manual[i])
+		} else {
+			judgePlacement(r, w.places(), t.replicas(), p.Replicas, g.factor, g.isAlone)
+		}
+		inSync := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return id == w.away })
+		scenario.Same(r, "the leader, its epoch and the in-sync replicas of a new partition of "+name,
+			[]any{p.Leader, p.LeaderEpoch, p.ISR}, []any{inSync[0], int32(0), inSync})
+		t.partitions = append(t.partitions, partition{replicas: slices.Clone(p.Replicas)})
+	}
+}
+
+// places returns the brokers with what they have of all topics.
+func (w *topicsWalk) places() (all []place) {
+	for _, id := range w.r.Brokers() {
+		all = append(all, place{Broker: id, Rack: w.racks[id], Away: id == w.away})
+	}
+	for _, name := range keys(w.topics) {
+		all = withLoad(all, w.topics[name].replicas()...)
+	}
+	return all
+}
+
+// makeOffsetsTopic has an internal topic made. It has its own number of partitions and settings, and it never grows.
+func (w *topicsWalk) makeOffsetsTopic() {
+	r := w.r
+	r.Step("ask for a coordinator")
+	r.Coordinator(scenario.OfGroup, "group")
+	r.Agree()
+	w.adopt(offsetsTopic)
+	w.adoptPartitions(offsetsTopic, growth{count: 2, factor: min(3, len(r.Brokers())), isAlone: true})
+	w.given[resource{ofTopic, offsetsTopic}] = values{"cleanup.policy": "compact", "compression.type": "producer", "segment.bytes": "104857600"}
+	request := &protocol.CreatePartitionsRequest{Topics: []protocol.CreatePartitionsTopic{{Name: offsetsTopic, Count: 3}}, TimeoutMs: timeoutMs}
+	r.Expect(scenario.Change[*protocol.CreatePartitionsResponse](r, request, scenario.Latest), protocol.ErrInvalidPartitions)
+}
+
+// write appends to some partitions. The offsets show that a new topic has nothing of an earlier one with its name.
+func (w *topicsWalk) write() {
+	r, name := w.r, w.drawName(true)
+	if w.topics[name] == nil {
+		return
+	}
+	for i := range w.topics[name].partitions {
+		if p := &w.topics[name].partitions[i]; r.Leader(name, int32(i)) > 0 && r.OneIn(2) {
+			b := r.Values(strings.Repeat("v", r.Below(100)))
+			r.Step("write to %s-%d", name, i)
+			scenario.Same(r, "the offset of the record", r.Write(name, int32(i), b), p.records)
+			p.records, p.bytes = p.records+1, p.bytes+int64(len(b.Bytes()))
+		}
+	}
+}
+
+// checkRequestLimits validates requests with as many partitions as one may add, and with more.
+func (w *topicsWalk) checkRequestLimits() {
+	const most = 10_000
+	r := w.r
+	first, beyond := int32(r.Between(1, most-1)), r.OneIn(2)
+	second, wrong := most-first, faults{}
+	if wrong.note(beyond, protocol.ErrPolicyViolation); beyond {
+		second++
+	}
+	r.Step("validate %d and %d more partitions", first, second)
+	if r.OneIn(2) {
+		request := &protocol.CreateTopicsRequest{TimeoutMs: timeoutMs, ValidateOnly: true, Topics: []protocol.CreatableTopic{
+			{Name: "first", NumPartitions: first, ReplicationFactor: 1}, {Name: "second", NumPartitions: second, ReplicationFactor: 1},
+		}}
+		wrong.judge(r, "CreateTopics", scenario.Code(scenario.Change[*protocol.CreateTopicsResponse](r, request, scenario.Latest)))
+		return
+	}
+	for _, name := range []string{"first", "second"} {
+		r.MakeTopicOn(name, [][]int32{r.Brokers()[:1]})
+		w.adopt(name)
+		w.adoptPartitions(name, growth{count: 1, manual: [][]int32{r.Brokers()[:1]}})
+	}
+	request := &protocol.CreatePartitionsRequest{TimeoutMs: timeoutMs, ValidateOnly: true, Topics: []protocol.CreatePartitionsTopic{
+		{Name: "first", Count: 1 + first}, {Name: "second", Count: 1 + second},
+	}}
+	wrong.judge(r, "CreatePartitions", scenario.Code(scenario.Change[*protocol.CreatePartitionsResponse](r, request, scenario.Latest)))
+}

@@ -1,0 +1,308 @@
+package admin
+
+import (
+	"fmt"
+	"math"
+	"net"
+	"slices"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+// This file compares the requests that describe topics and brokers with the model. Leaders and in-sync replicas are not the model's to
+// choose, so they come from the committed metadata.
+
+// What a client may do where no authorizer is set: a bit for each operation, by Kafka's numbers.
+const (
+	topicOperations   int32 = 1<<3 | 1<<4 | 1<<5 | 1<<6 | 1<<7 | 1<<8 | 1<<10 | 1<<11
+	clusterOperations int32 = 1<<5 | 1<<7 | 1<<8 | 1<<9 | 1<<10 | 1<<11 | 1<<12
+)
+
+// operations returns all of them if the client asks, and else Kafka's value for none.
+func operations(asks bool, all int32) int32 {
+	if asks {
+		return all
+	}
+	return math.MinInt32
+}
+
+// checkMetadata asks for all topics, for none, or for some by names and ids. That may make topics.
+func (w *topicsWalk) checkMetadata(broker int32) {
+	r, request := w.r, protocol.NewMetadataRequest()
+	version := scenario.Pick(r, r.Version(request, 0, scenario.Latest), r.Version(request, 10, scenario.Latest))
+	request.AllowAutoTopicCreation = version < 4 || r.OneIn(3)
+	request.IncludeTopicAuthorizedOperations = version >= 8 && r.OneIn(2)
+	request.IncludeClusterAuthorizedOperations = version >= 8 && version <= 10 && r.OneIn(2)
+	request.Topics = []protocol.MetadataRequestTopic{}
+	for range scenario.Pick(r, 0, 0, 1, 2, 4) {
+		request.Topics = append(request.Topics, w.drawWanted(version))
+	}
+	asked := distinct(request.Topics)
+	if len(asked) == 0 && (version == 0 || !r.OneIn(6)) {
+		request.Topics = since(version, 1, nil, request.Topics)
+		for _, name := range keys(w.topics) {
+			asked = append(asked, protocol.MetadataRequestTopic{Name: protocol.String(name)})
+		}
+	}
+	r.Step("ask broker %d for %+v in version %d", broker, *request, version)
+	answer := scenario.Ask[*protocol.MetadataResponse](r.To(broker), request, version)
+	refused := w.adoptAutomatic(request)
+	w.checkBrokers(answer, version)
+	scenario.Same(r, "the operations on the cluster", answer.ClusterAuthorizedOperations, operations(request.IncludeClusterAuthorizedOperations, clusterOperations))
+	scenario.Same(r, "the number of topics", len(answer.Topics), len(asked))
+	for i, one := range asked {
+		want := w.metadataOf(one, version)
+		if slices.Contains(refused, one.Name.Value) && one.TopicId.IsZero() {
+			want.ErrorCode = protocol.ErrInvalidTopicException
+		}
+		want.TopicAuthorizedOperations = operations(request.IncludeTopicAuthorizedOperations && want.ErrorCode == protocol.ErrNone, topicOperations)
+		scenario.Same(r, "a topic in Metadata", answer.Topics[i], want)
+	}
+}
+
+func (w *topicsWalk) drawWanted(version int16) protocol.MetadataRequestTopic {
+	r := w.r
+	switch {
+	case version >= 12 && r.OneIn(2):
+		return protocol.MetadataRequestTopic{TopicId: w.drawID(), Name: protocol.NullString{Valid: version == 12}} // Java sends an empty name, and others null
+	case r.OneIn(10):
+		return protocol.MetadataRequestTopic{Name: protocol.String(offsetsTopic)}
+	}
+	return protocol.MetadataRequestTopic{Name: protocol.String(w.drawName(r.OneIn(2)))}
+}
+
+// adoptAutomatic takes the topics that a Metadata request makes into the model, and returns the names that are refused.
+func (w *topicsWalk) adoptAutomatic(request *protocol.MetadataRequest) (refused []string) {
+	if !request.AllowAutoTopicCreation || w.r.Setting("auto.create.topics.enable") == "false" {
+		return nil
+	}
+	var made []string
+	for _, one := range request.Topics {
+		switch name := one.Name.Value; {
+		case !one.TopicId.IsZero() || w.topics[name] != nil || name == offsetsTopic || slices.Contains(made, name):
+		case len(w.nameFaults(name)) > 0:
+			refused = append(refused, name)
+		default:
+			made = append(made, name)
+		}
+	}
+	w.r.Settle()
+	for _, name := range made {
+		w.adopt(name)
+		w.adoptPartitions(name, w.defaultGrowth())
+	}
+	return refused
+}
+
+// absentCode returns the code of a topic that is not there.
+func absentCode(name string) protocol.Error {
+	if slices.Contains(wrongNames(), name) {
+		return protocol.ErrInvalidTopicException
+	}
+	return protocol.ErrUnknownTopicOrPartition
+}
+
+func (w *topicsWalk) metadataOf(asked protocol.MetadataRequestTopic, version int16) protocol.MetadataResponseTopic {
+	name, code := asked.Name.Value, absentCode(asked.Name.Value)
+	if !asked.TopicId.IsZero() {
+		name, code = w.nameWithID(asked.TopicId), protocol.ErrUnknownTopicId
+	}
+	t := w.topics[name]
+	if t == nil {
+		return protocol.MetadataResponseTopic{ErrorCode: code, Name: asked.Name, TopicId: asked.TopicId}
+	}
+	row := protocol.MetadataResponseTopic{
+		Name: protocol.String(name), TopicId: since(version, 10, t.id, protocol.UUID{}), IsInternal: version >= 1 && name == offsetsTopic,
+	}
+	for i := range t.partitions {
+		p := w.describePartition(name, int32(i))
+		row.Partitions = append(row.Partitions, protocol.MetadataResponsePartition{
+			ErrorCode: p.ErrorCode, PartitionIndex: p.PartitionIndex, LeaderId: p.LeaderId, LeaderEpoch: since(version, 7, p.LeaderEpoch, -1),
+			ReplicaNodes: p.ReplicaNodes, IsrNodes: p.IsrNodes, OfflineReplicas: since(version, 5, p.OfflineReplicas, nil),
+		})
+	}
+	return row
+}
+
+func (w *topicsWalk) describePartition(name string, index int32) protocol.DescribeTopicPartitionsResponsePartition {
+	p, replicas := w.r.Partition(name, index), w.topics[name].partitions[index].replicas
+	if p == nil {
+		w.r.Wrong("%s-%d is not in the metadata", name, index)
+	}
+	row := protocol.DescribeTopicPartitionsResponsePartition{
+		PartitionIndex: index, LeaderId: p.Leader, LeaderEpoch: p.LeaderEpoch, ReplicaNodes: replicas, IsrNodes: p.ISR,
+		EligibleLeaderReplicas: p.ELR, LastKnownElr: p.LastKnownELR, OfflineReplicas: slices.DeleteFunc(slices.Clone(replicas), w.r.IsServing),
+	}
+	if p.Leader < 0 {
+		row.ErrorCode = protocol.ErrLeaderNotAvailable
+	}
+	return row
+}
+
+func (w *topicsWalk) describeBroker(id int32) protocol.DescribeClusterBroker {
+	host, port, _ := net.SplitHostPort(w.r.Address(id))
+	rack := protocol.NullString{Value: w.racks[id], Valid: w.racks[id] != ""}
+	return protocol.DescribeClusterBroker{BrokerId: id, Host: host, Port: int32(toNumber(port)), Rack: rack, IsFenced: id == w.away}
+}
+
+func (w *topicsWalk) checkBrokers(answer *protocol.MetadataResponse, version int16) {
+	var want []protocol.MetadataResponseBroker
+	for _, id := range w.r.Serving() {
+		b := w.describeBroker(id)
+		want = append(want, protocol.MetadataResponseBroker{NodeId: id, Host: b.Host, Port: b.Port, Rack: since(version, 1, b.Rack, protocol.NullString{})})
+	}
+	scenario.Same(w.r, "the brokers in Metadata", answer.Brokers, want)
+	if version >= 2 {
+		w.checkIdentity(answer.ClusterId.Value, answer.ControllerId)
+	}
+}
+
+// checkIdentity sees that the cluster keeps its id, and that clients can reach the broker that is named as the controller.
+func (w *topicsWalk) checkIdentity(cluster string, controller int32) {
+	if w.clusterID == "" {
+		w.clusterID = cluster
+	}
+	if cluster == "" || cluster != w.clusterID || !slices.Contains(w.r.Serving(), controller) {
+		w.r.Wrong("the cluster %q is told as %q, with the controller %d", w.clusterID, cluster, controller)
+	}
+}
+
+func (w *topicsWalk) checkCluster(broker int32) {
+	const ofBrokers, ofControllers = 1, 2
+	r, request := w.r, protocol.NewDescribeClusterRequest()
+	version := r.Version(request, 0, scenario.Latest)
+	request.IncludeClusterAuthorizedOperations, request.IncludeFencedBrokers = r.OneIn(2), version >= 2 && !r.OneIn(3)
+	if version >= 1 && r.OneIn(5) {
+		request.EndpointType = scenario.Pick[int8](r, 0, ofControllers, 3)
+	}
+	r.Step("ask broker %d for %+v in version %d", broker, *request, version)
+	answer := scenario.Ask[*protocol.DescribeClusterResponse](r.To(broker), request, version)
+	var wrong faults
+	wrong.note(request.EndpointType == ofControllers, protocol.ErrMismatchedEndpointType)
+	wrong.note(request.EndpointType != ofControllers && request.EndpointType != ofBrokers, protocol.ErrUnsupportedEndpointType)
+	if !wrong.judge(r, "DescribeCluster", answer.ErrorCode) {
+		return
+	}
+	var want []protocol.DescribeClusterBroker
+	for _, id := range r.Brokers() {
+		if id != w.away || request.IncludeFencedBrokers {
+			want = append(want, w.describeBroker(id))
+		}
+	}
+	scenario.Same(r, "the brokers in DescribeCluster", answer.Brokers, want)
+	scenario.Same(r, "the type of the endpoints", answer.EndpointType, ofBrokers)
+	scenario.Same(r, "the operations on the cluster", answer.ClusterAuthorizedOperations, operations(request.IncludeClusterAuthorizedOperations, clusterOperations))
+	w.checkIdentity(answer.ClusterId, answer.ControllerId)
+}
+
+// checkPages follows the cursors of DescribeTopicPartitions, from the beginning or from a drawn place.
+func (w *topicsWalk) checkPages(broker int32) {
+	r, request, names := w.r, protocol.NewDescribeTopicPartitionsRequest(), keys(w.topics)
+	if r.OneIn(2) {
+		names = nil
+		for range r.Between(1, 5) {
+			names = append(names, w.drawName(true))
+			request.Topics = append(request.Topics, protocol.DescribeTopicPartitionsTopicRequest{Name: names[len(names)-1]})
+		}
+		names = slices.Compact(slices.Sorted(slices.Values(names)))
+	}
+	if r.OneIn(3) {
+		request.Cursor = &protocol.DescribeTopicPartitionsRequestCursor{TopicName: w.drawName(true), PartitionIndex: int32(r.Below(4))}
+	}
+	for {
+		request.ResponsePartitionLimit = scenario.Pick[int32](r, 0, 1, 2, 3, 5, 8, 3000)
+		r.Step("ask broker %d for %d partitions of %v from %v on", broker, request.ResponsePartitionLimit, request.Topics, request.Cursor)
+		answer := scenario.Ask[*protocol.DescribeTopicPartitionsResponse](r.To(broker), request, scenario.Latest)
+		topics, next := w.page(names, request.Cursor, max(request.ResponsePartitionLimit, 1))
+		scenario.Same(r, "the topics of the page", answer.Topics, topics)
+		if scenario.Same(r, "the next cursor", (*cursor)(answer.NextCursor), next); next == nil {
+			return
+		}
+		request.Cursor = next
+	}
+}
+
+type cursor = protocol.DescribeTopicPartitionsRequestCursor
+
+// page returns the rows of one answer, and where the next one begins.
+func (w *topicsWalk) page(names []string, from *cursor, room int32) (all []protocol.DescribeTopicPartitionsResponseTopic, next *cursor) {
+	for _, name := range names {
+		at, t := cursor{TopicName: name}, w.topics[name]
+		switch {
+		case from != nil && name < from.TopicName:
+			continue
+		case from != nil && name == from.TopicName:
+			at = *from
+		case room == 0:
+			return all, &at
+		}
+		row := protocol.DescribeTopicPartitionsResponseTopic{Name: protocol.String(name), TopicAuthorizedOperations: operations(t != nil, topicOperations)}
+		if t == nil {
+			row.ErrorCode = absentCode(name)
+			all = append(all, row)
+			continue
+		}
+		row.TopicId, row.IsInternal = t.id, name == offsetsTopic
+		for ; int(at.PartitionIndex) < len(t.partitions); at.PartitionIndex++ {
+			if room == 0 {
+				return append(all, row), &at
+			}
+			row.Partitions, room = append(row.Partitions, w.describePartition(name, at.PartitionIndex)), room-1
+		}
+		all = append(all, row)
+	}
+	return all, nil
+}
+
+// checkLogDirs compares the replicas that a broker has, and their sizes.
+func (w *topicsWalk) checkLogDirs(broker int32) {
+	r, request := w.r, &protocol.DescribeLogDirsRequest{}
+	if r.OneIn(3) {
+		request.Topics = []protocol.DescribableLogDirTopic{}
+		for range r.Below(4) {
+			request.Topics = append(request.Topics, protocol.DescribableLogDirTopic{Topic: w.drawName(true), Partitions: few(r, []int32{0, 1, 2, 3}, 4)})
+		}
+	}
+	want := make(map[string]int64)
+	for _, name := range keys(w.topics) {
+		for i, p := range w.topics[name].partitions {
+			asks := func(t protocol.DescribableLogDirTopic) bool {
+				return t.Topic == name && slices.Contains(t.Partitions, int32(i))
+			}
+			if slices.Contains(p.replicas, broker) && (request.Topics == nil || slices.ContainsFunc(request.Topics, asks)) {
+				want[fmt.Sprintf("%s-%d", name, i)] = p.bytes
+			}
+		}
+	}
+	r.Step("ask broker %d for the logs of %v", broker, request.Topics)
+	scenario.Same(r, "the sizes of the logs", logSizes(r, broker, request), want)
+}
+
+// logSizes returns the size of each log that DescribeLogDirs tells of, by the name of its folder. Requires: no replica lags.
+func logSizes(r *scenario.Run, broker int32, request *protocol.DescribeLogDirsRequest) map[string]int64 {
+	answer := scenario.Ask[*protocol.DescribeLogDirsResponse](r.To(broker), request, r.Version(request, 0, scenario.Latest))
+	r.Expect(answer)
+	if len(answer.Results) != 1 || answer.Results[0].LogDir != "data" {
+		r.Wrong("DescribeLogDirs does not tell of the one data folder: %+v", answer.Results)
+	}
+	sizes := make(map[string]int64)
+	for _, t := range answer.Results[0].Topics {
+		for _, p := range t.Partitions {
+			name := fmt.Sprintf("%s-%d", t.Name, p.PartitionIndex)
+			if _, twice := sizes[name]; twice || p.OffsetLag != 0 || p.IsFutureKey {
+				r.Wrong("DescribeLogDirs tells of %s twice, or as behind: %+v", name, p)
+			}
+			sizes[name] = p.PartitionSize
+		}
+	}
+	return sizes
+}
+
+func (w *topicsWalk) checkSettings(broker int32) {
+	asked := []resource{{ofTopic, w.drawName(true)}, {ofTopic, scenario.Pick(w.r, w.drawName(true), offsetsTopic)}}
+	w.compare(broker, asked, func(of resource) (wrong faults) {
+		wrong.note(w.topics[of.name] == nil, absentCode(of.name))
+		return wrong
+	})
+}
