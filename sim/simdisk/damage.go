@@ -184,6 +184,15 @@ func (m *Machine) spoil(f *inode, block int, p *page, fault string) {
 	}
 }
 
+// Remove takes a file at rest away for good, as another program would. It says whether the file was there. Requires: no process uses the machine.
+func (m *Machine) Remove(path string) bool {
+	assert.That(len(m.disks) == 0, "a file is removed at rest")
+	err := m.remove(path)
+	m.stabilise(nil, m.clock)
+	m.recount()
+	return err == nil
+}
+
 // Rewrite changes a file at rest in any way: change gets its bytes and returns those that will be there, of any length.
 // It says whether the file is there. Requires: no process uses the machine.
 func (m *Machine) Rewrite(path string, change func([]byte) []byte) bool {
