@@ -93,7 +93,7 @@ func planOfScenario(seed uint64, setup scenario.Setup) *plan.Plan {
 	if setup.Usual {
 		return s.Plan
 	}
-	if d.oneIn(2) {
+	if d.oneIn(2) && !setup.Steady {
 		s.drawChances()
 	}
 	for _, limit := range unseenLimits() {

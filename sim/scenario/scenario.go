@@ -37,6 +37,8 @@ type Setup struct {
 	Usual bool
 	// Unjudged are invariants that the scenario breaks on purpose, as an unclean election does.
 	Unjudged []string
+	// Steady keeps the brokers from taking their rare paths by chance, such as dropping batches from memory.
+	Steady bool
 }
 
 // With returns the setup with more settings of all nodes: a name, its value, the next name, and so on.
