@@ -151,9 +151,6 @@ func (f *fetch) lookIn(t *task.Task) {
 		f.context.stay(&f.response)
 		f.load()
 	case len(f.cold) > 0: // what is in memory goes now; the rest next time
-		for _, c := range f.cold {
-			c.partition.Log.LoadToSend(c.offset)
-		}
 		f.answer(t)
 	default:
 		f.context.stay(&f.response)
@@ -389,8 +386,12 @@ func (f *fetch) records(p *replica.Partition, asked *protocol.FetchPartition, ro
 	return nil
 }
 
-// answer sends what was read. The memory stays pinned until it has left.
+// answer sends what was read. The memory stays pinned until it has left. What was not in memory is loaded for the next fetch, which may be as
+// urgent as this one.
 func (f *fetch) answer(t *task.Task) {
+	for _, c := range f.cold {
+		c.partition.Log.LoadToSend(c.offset)
+	}
 	slices := f.slices
 	f.slices = nil
 	f.context.leave(t, &f.response)

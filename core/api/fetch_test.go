@@ -358,3 +358,19 @@ func TestAFollowersFetchCommitsWhatIsBelowIt(t *testing.T) {
 		}
 	}
 }
+
+// An error is told at once. The other partitions get their records with one of the next fetches, also if these are not in memory.
+func TestAPartitionWithAnErrorDoesNotStarveColdOnes(t *testing.T) {
+	r := scripted(t, "arena.max.bytes", "131072", "journal.max.bytes", "4194304")
+	for range 60 {
+		r.produced("led", batch(string(make([]byte, 10_000))))
+	}
+	for range 100 {
+		m := fetch("led", 0, 12)
+		m.Topics = append(m.Topics, fetch("nowhere", 0, 12).Topics...)
+		if len(first(r.ask(m, 12)).Records.Bytes) > 0 {
+			return
+		}
+	}
+	t.Fatal("100 fetches brought no record")
+}
