@@ -1,0 +1,120 @@
+package records
+
+// The scenario plays Apache Kafka on the folder of a stopped broker (rule K1). The broker that takes the folder over has no use for its journal,
+// and must find records, starts, epochs, producers and aborted transactions in Kafka's files.
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+	"strings"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+const cleanShutdownFile = "data/.kafka_cleanshutdown"
+
+// handover fills logs with all that they can hold, and hands them over again and again.
+func handover(r *scenario.Run) {
+	w := newWorld(r)
+	for _, name := range []string{"kept", "with-dash.1"} {
+		w.makeTopic(name, w.Between(1, 2), "internal.segment.bytes", text(scenario.Pick(w, smallBytesMax, 6000)),
+			"index.interval.bytes", scenario.Pick(w, "0", "300", "4096"), "message.timestamp.type", scenario.Pick(w, "CreateTime", "CreateTime", "LogAppendTime"))
+	}
+	busy := w.anyPartition()
+	for range 3 {
+		for range scenario.Pick(w, 0, 4, 20, 30) {
+			p := scenario.Pick(w, busy, w.anyPartition())
+			w.act(
+				action{8, func() { w.write(p, w.draw(p)) }},
+				action{6, func() { w.writeOnce(p) }},
+				action{12, func() { w.transact(busy) }},
+				action{2, w.deleteRecords},
+			)
+		}
+		if w.handOver(); w.OneIn(3) {
+			w.Shake(1)
+		}
+		for _, p := range w.partitions() {
+			w.writeAgain(p)
+			w.listOffsets()
+			w.askEpochs()
+		}
+		w.checkAll()
+	}
+}
+
+// legacy is what the broker knew of a partition before it stopped.
+type legacy struct {
+	*partition
+	epochs    []epochStart
+	producers []protocol.ProducerState
+}
+
+// handOver stops the only broker, checks its files, changes them as Kafka may, and starts the broker again.
+func (w *world) handOver() {
+	var all []legacy
+	for _, p := range w.partitions() {
+		all = append(all, legacy{p, w.epochs(p), w.producers(p)})
+	}
+	w.Step("stop the broker, and look at its files")
+	w.checkOwner("version=2")
+	w.Stop(1)
+	w.checkOwner("version=1")
+	crashed := w.OneIn(2)
+	for _, l := range all {
+		w.checkFiles(l)
+	}
+	w.Step("start on the folder that Kafka left; it crashed: %t", crashed)
+	if crashed {
+		w.Disk(1).Remove(cleanShutdownFile)
+	} else {
+		w.Disk(1).Rewrite(cleanShutdownFile, func(p []byte) []byte { return append(p[:bytes.LastIndexByte(p, ',')], '}') }) // without the signature
+	}
+	for _, l := range all {
+		w.useAsKafka(l, crashed)
+	}
+	w.Start(1)
+	w.Calm()
+	for _, l := range all {
+		// After a crash the producers are found in the batches that are left.
+		if !crashed || l.start == 0 && !l.compacted {
+			scenario.Same(w.Run, "the producers of "+l.String(), w.producers(l.partition), l.producers)
+		}
+	}
+}
+
+func (w *world) checkOwner(version string) {
+	if lines := strings.Fields(string(w.file("data/meta.properties"))); !slices.Contains(lines, version) {
+		w.Wrong("meta.properties says %v, and right is %s", lines, version)
+	}
+}
+
+// useAsKafka may leave an index out, which a start can do without. A Kafka that crashed may have appended a batch, and half of another.
+func (w *world) useAsKafka(l legacy, crashed bool) {
+	bases := w.segmentBases(l.partition)
+	if w.OneIn(4) {
+		w.Disk(1).Remove(l.fileOf(scenario.Pick(w, bases...), scenario.Pick(w, "index", "timeindex")))
+		l.lacksIndex = true
+	}
+	if !crashed {
+		return
+	}
+	b, tail := w.draw(l.partition), []byte(nil)
+	b.LeaderEpoch = l.epochs[len(l.epochs)-1].epoch
+	stored := func() []byte {
+		p := b.Bytes()
+		binary.BigEndian.PutUint64(p, uint64(l.end))
+		binary.BigEndian.PutUint32(p[leaderEpochAt:], uint32(b.LeaderEpoch))
+		return p
+	}
+	if b.Size = len(b.Bytes()); w.OneIn(2) && !l.rolls(int64(b.Size), greatestTime(b)) {
+		tail = stored()
+		l.add(*b)
+	}
+	if w.OneIn(2) {
+		tail = append(tail, stored()[:w.Below(b.Size)]...)
+	}
+	w.Disk(1).Rewrite(l.fileOf(bases[len(bases)-1], "log"), func(p []byte) []byte { return append(p, tail...) })
+}
