@@ -1,9 +1,85 @@
 // Package groups has the scenarios about consumer groups and committed offsets.
+//
+// Most of them are walks over one model (group.go), and differ in the moves that they draw. The model knows both protocols, the way from one to the
+// other, the offsets, and every time limit. After each request it is compared with the answer, and with the group's description.
 package groups
 
-import "barnabas/sim/scenario"
+import (
+	"strconv"
+	"time"
+
+	"barnabas/sim/scenario"
+)
 
 // All returns the scenarios.
 func All() []scenario.Scenario {
-	return nil
+	return []scenario.Scenario{
+		{Name: "groups-classic", Doc: "members of the classic protocol join, sync, leave and fall silent", Setup: timed, Play: classicWalk},
+		{Name: "groups-consumer", Doc: "members of the new protocol change what they read, and hand partitions over", Setup: timed, Play: consumerWalk},
+		{Name: "groups-mixed", Doc: "members of both protocols share a group, which changes its protocol", Setup: migrating, Play: mixedWalk},
+		{Name: "groups-offsets", Doc: "the offsets of several groups are committed, fetched and deleted", Setup: untimed, Play: offsetsWalk},
+		{Name: "groups-expiry", Doc: "offsets and groups expire by each rule, neither early nor late", Setup: expiring, Play: expiryWalk},
+		{Name: "groups-failover", Doc: "a coordinator loses its followers or its place while requests wait", Setup: replicated, Play: failover},
+		{Name: "groups-large", Doc: "a group has very many partitions, or members that bring very much along", Setup: roomy, Play: large},
+	}
 }
+
+// A member's timeouts are multiples of a unit. With the short one they end during a play, and with the long one they do not.
+const (
+	shortUnit = time.Second
+	longUnit  = 100 * time.Second
+)
+
+// The bounds of sessions and of rebalance timeouts, in units.
+const (
+	sessionLeast, sessionMost     = 10, 40
+	rebalanceLeast, rebalanceMost = 6, 20
+)
+
+// timed mostly draws one broker, whose time costs little to simulate.
+func timed(d *scenario.Draws) scenario.Setup {
+	if d.OneIn(5) {
+		return cluster(d, 3, longUnit)
+	}
+	return cluster(d, 1, shortUnit).With("group.initial.rebalance.delay.ms", scenario.Pick(d, "0", "0", "3000", "4500"))
+}
+
+func migrating(d *scenario.Draws) scenario.Setup {
+	return timed(d).With("group.consumer.migration.policy",
+		scenario.Pick(d, "bidirectional", "bidirectional", "bidirectional", "bidirectional", "bidirectional", "upgrade", "downgrade", "disabled"))
+}
+
+func untimed(d *scenario.Draws) scenario.Setup {
+	return cluster(d, scenario.Pick(d, 1, 3), longUnit).With("offsets.topic.num.partitions", scenario.Pick(d, "2", "3"))
+}
+
+func expiring(d *scenario.Draws) scenario.Setup {
+	return cluster(d, 1, longUnit).With("offsets.retention.minutes", "1", "offsets.retention.check.interval.ms", scenario.Pick(d, "1000", "2500"))
+}
+
+func replicated(d *scenario.Draws) scenario.Setup {
+	return cluster(d, 3, longUnit).With("offsets.commit.timeout.ms", scenario.Pick(d, "400", "600"), "group.max.size", "9")
+}
+
+func roomy(d *scenario.Draws) scenario.Setup {
+	return cluster(d, 1, longUnit).With("group.max.size", "9", "group.consumer.max.size", "9", "message.max.bytes", "1048576",
+		"group.consumer.assignment.interval.ms", scenario.Pick(d, "1000", "3000"))
+}
+
+// cluster draws the settings that the model reads, and those that have __consumer_offsets compacted soon.
+func cluster(d *scenario.Draws, brokers int, unit time.Duration) scenario.Setup {
+	least, most := inMilliseconds(sessionLeast*unit), inMilliseconds(sessionMost*unit)
+	return scenario.Setup{Brokers: brokers}.With(
+		"default.replication.factor", "1", "offsets.topic.num.partitions", "1", "offset.metadata.max.bytes", scenario.Pick(d, "6", "40"),
+		"group.min.session.timeout.ms", least, "group.max.session.timeout.ms", most, "group.max.size", scenario.Pick(d, "3", "4", "6"),
+		"group.consumer.min.session.timeout.ms", least, "group.consumer.max.session.timeout.ms", most,
+		"group.consumer.session.timeout.ms", inMilliseconds(time.Duration(d.Between(20, sessionMost))*unit),
+		"group.consumer.min.heartbeat.interval.ms", "1000", "group.consumer.heartbeat.interval.ms", scenario.Pick(d, "2000", "5000"),
+		"group.consumer.max.size", scenario.Pick(d, "3", "5", "6"), "group.consumer.migration.policy", "bidirectional",
+		"group.consumer.assignors", scenario.Pick(d, "uniform,range", "uniform,range", "range,uniform", "uniform"),
+		"log.roll.ms", scenario.Pick(d, "100", "3000"), "log.cleaner.min.cleanable.ratio", "0.01",
+		"log.cleaner.delete.retention.ms", scenario.Pick(d, "0", "86400000"),
+	)
+}
+
+func inMilliseconds(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }

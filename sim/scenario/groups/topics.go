@@ -1,0 +1,118 @@
+package groups
+
+import (
+	"maps"
+	"slices"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+// topic is a name that groups read. While no topic has it, it has no partitions, and an id that is unknown to the cluster.
+type topic struct {
+	name       string
+	id         protocol.UUID
+	partitions int32
+}
+
+func (t *topic) exists() bool { return t.partitions > 0 }
+
+func (t *topic) has(partition int32) bool { return partition >= 0 && partition < t.partitions }
+
+// makeTopics makes all topics but one. Their names are parts of each other, so that a regular expression has to match whole names.
+func (s *stage) makeTopics() {
+	for i, name := range scenario.Shuffled(s, []string{"orders", "orders-eu", "old-orders", "pay"}) {
+		t := &topic{name: name, id: protocol.UUID{9, byte(i)}}
+		if s.topics = append(s.topics, t); i > 0 {
+			s.makeTopic(t, scenario.Pick[int32](s, 1, 3, 3, 4, 5))
+		}
+	}
+}
+
+func (s *stage) makeTopic(t *topic, partitions int32) {
+	s.Step("make %s with %d partitions", t.name, partitions)
+	t.id, t.partitions = s.MakeTopic(t.name, partitions), partitions
+}
+
+// deleteTopic deletes a topic. Its offsets go with it, and so do idle groups that have no others.
+func (s *stage) deleteTopic(t *topic) {
+	s.Step("delete %s", t.name)
+	s.DeleteTopic(t.name)
+	s.Sleep(arrival)
+	t.partitions = 0
+	for _, g := range s.groups {
+		maps.DeleteFunc(g.offsets, func(n named, _ committed) bool { return n.topic == t.name })
+		if len(g.offsets) == 0 && g.isIdle() {
+			g.forget()
+		}
+	}
+}
+
+func (s *stage) topic(name string) *topic {
+	return s.topics[slices.IndexFunc(s.topics, func(t *topic) bool { return t.name == name })]
+}
+
+func (s *stage) topicWith(id protocol.UUID) *topic {
+	if at := slices.IndexFunc(s.topics, func(t *topic) bool { return t.id == id }); at >= 0 {
+		return s.topics[at]
+	}
+	return nil
+}
+
+// nameIn returns the name of the topic in a row of an answer, which has the name or the id.
+func (s *stage) nameIn(name string, id protocol.UUID) string {
+	if t := s.topicWith(id); t != nil {
+		return t.name
+	}
+	return name
+}
+
+func (s *stage) allPlaces() (all []place) {
+	for _, t := range s.topics {
+		for partition := range t.partitions {
+			all = append(all, place{t.id, partition})
+		}
+	}
+	return all
+}
+
+// drawNames draws what a member subscribes to. Often that is what other members have drawn, too.
+func (s *stage) drawNames() (names []string) {
+	for _, t := range scenario.Pick(s, s.topics[1:2], s.topics[1:3], scenario.Some(s, s.topics)) {
+		names = append(names, t.name)
+	}
+	return scenario.Shuffled(s, names)
+}
+
+// changeTopic makes, grows, deletes or replaces a topic. A group of the new protocol must notice that with its next heartbeat, also after a change
+// of coordinator.
+func (g *group) changeTopic() {
+	if g.isUnsure || slices.ContainsFunc(g.groups, func(o *group) bool {
+		return o.consumer != nil && len(o.members) > 0 && o.first((*member).isActive) == nil
+	}) {
+		return
+	}
+	switch t := scenario.Pick(g, g.topics...); {
+	case !t.exists():
+		g.makeTopic(t, int32(g.Between(1, 4)))
+	case g.OneIn(2):
+		t.partitions += int32(g.Between(1, 2))
+		g.Step("grow %s to %d partitions", t.name, t.partitions)
+		g.GrowTopic(t.name, t.partitions)
+	default:
+		partitions := t.partitions
+		if g.deleteTopic(t); g.OneIn(2) {
+			g.makeTopic(t, partitions)
+		}
+	}
+	if g.OneIn(6) {
+		g.reload()
+	}
+	for _, o := range g.groups {
+		if m := o.first((*member).isActive); m != nil {
+			o.heartbeat(m.client, o.heartbeatOf(m.who, m.epoch))
+		}
+	}
+	g.pass(0, g.groups...)
+	g.checkOffsets()
+}

@@ -1,0 +1,194 @@
+package groups
+
+import (
+	"time"
+
+	"barnabas/sim/scenario"
+)
+
+// move is something that a walk may do to a group. Its weight says how often.
+type move struct {
+	weight int
+	play   func(g *group)
+}
+
+func classicWalk(r *scenario.Run) {
+	newStage(r, 1).walk(70, []move{
+		{7, (*group).joinAnew},
+		{4, (*group).joinAgain},
+		{4, (*group).syncOne},
+		{3, (*group).beatOne},
+		{3, (*group).leaveSome},
+		{7, (*group).rebalance},
+		{3, (*group).commitSome},
+		{1, (*group).deleteOffsets},
+		{1, (*group).deleteGroups},
+		{1, (*group).startOver},
+		{1, (*group).listGroups},
+		{3, (*group).linger},
+		{2, (*group).awaitAlarm},
+		{2, (*group).changeCoordinator},
+	})
+}
+
+func consumerWalk(r *scenario.Run) {
+	newStage(r, 1).walk(70, []move{
+		{8, (*group).enter},
+		{12, (*group).reportOne},
+		{5, (*group).resubscribe},
+		{4, (*group).depart},
+		{1, (*group).leaveSome},
+		{3, (*group).converge},
+		{1, (*group).sendNonsense},
+		{6, (*group).commitSome},
+		{2, (*group).fetchSome},
+		{1, (*group).deleteOffsets},
+		{1, (*group).deleteGroups},
+		{1, (*group).listGroups},
+		{3, (*group).changeTopic},
+		{1, (*group).changeTimes},
+		{2, (*group).linger},
+		{1, (*group).awaitAlarm},
+		{3, (*group).changeCoordinator},
+	})
+}
+
+func mixedWalk(r *scenario.Run) {
+	newStage(r, 1).walk(60, []move{
+		{6, (*group).joinAnew},
+		{4, (*group).joinAgain},
+		{3, (*group).syncOne},
+		{4, (*group).beatOne},
+		{2, (*group).leaveSome},
+		{5, (*group).rebalance},
+		{5, (*group).enter},
+		{4, (*group).reportOne},
+		{4, (*group).depart},
+		{1, (*group).converge},
+		{3, (*group).commitSome},
+		{1, (*group).fetchSome},
+		{1, (*group).deleteGroups},
+		{1, (*group).changeTopic},
+		{2, (*group).linger},
+		{1, (*group).awaitAlarm},
+		{3, (*group).changeCoordinator},
+	})
+}
+
+func offsetsWalk(r *scenario.Run) {
+	newStage(r, 4).walk(80, []move{
+		{14, (*group).commitSome},
+		{10, (*group).fetchSome},
+		{4, (*group).deleteOffsets},
+		{2, (*group).deleteGroups},
+		{3, (*group).listGroups},
+		{2, (*group).describeGroups},
+		{3, (*group).changeTopic},
+		{2, (*group).settleIn},
+		{1, (*group).enter},
+		{2, (*group).clearOut},
+		{1, (*group).askElsewhere},
+		{2, (*group).changeCoordinator},
+	})
+}
+
+func expiryWalk(r *scenario.Run) {
+	newStage(r, 3).walk(70, []move{
+		{12, (*group).commitSome},
+		{3, (*group).settleIn},
+		{1, (*group).joinAgain},
+		{2, (*group).enter},
+		{1, (*group).resubscribe},
+		{3, (*group).clearOut},
+		{6, (*group).age},
+		{2, (*group).changeCoordinator},
+	})
+}
+
+// walkTime leaves room for the last move before a scenario's time is up.
+const walkTime = 7 * time.Minute
+
+// walk draws so many moves. At the end the groups must be what the log makes of them.
+func (s *stage) walk(count int, moves []move) {
+	var plays []func(*group)
+	for _, m := range moves {
+		for range m.weight {
+			plays = append(plays, m.play)
+		}
+	}
+	for ; count > 0 && s.now() < walkTime && !s.isUnsure; count-- {
+		scenario.Pick(s, plays...)(scenario.Pick(s, s.groups...))
+	}
+	s.groups[0].changeCoordinator()
+}
+
+// step has one request sent and judged. Then it compares the group with its description.
+func (g *group) step(act func()) {
+	if g.isUnsure {
+		return
+	}
+	act()
+	g.forgetIfUnused()
+	g.pass(0, g)
+}
+
+// stepEach is a step for each member, in a drawn order. It leaves out members that are gone when their turn comes.
+func (g *group) stepEach(wanted func(*member) bool, act func(*member)) {
+	for _, m := range scenario.Shuffled(g, g.members) {
+		if g.member(m.id) == m && wanted(m) {
+			g.step(func() { act(m) })
+		}
+	}
+}
+
+// linger lets time pass in which members send heartbeats and do nothing else. At times one of them is silent.
+func (g *group) linger() {
+	if g.unit != shortUnit {
+		return
+	}
+	silent := ""
+	if len(g.members) > 0 && g.OneIn(3) {
+		silent = scenario.Pick(g, g.members...).id
+	}
+	for range g.Between(1, 4) {
+		g.pass(g.now() + g.timeout(2, 6))
+		g.stepEach(func(m *member) bool { return m.id != silent && !m.isNew && m.epoch != epochAway }, func(m *member) {
+			if m.isClassic() {
+				g.beat(m.who, g.generationOf(m.who))
+			} else {
+				g.heartbeat(m.client, g.heartbeatOf(m.who, m.epoch))
+			}
+		})
+	}
+}
+
+// awaitAlarm waits until the next time limit ends.
+func (g *group) awaitAlarm() {
+	if _, a := g.nextAlarm(); a != nil && g.unit == shortUnit {
+		g.pass(a.at.from)
+	}
+}
+
+// age lets a good part of the offsets' retention pass.
+func (g *group) age() { g.pass(g.now() + time.Duration(g.Between(5, 40))*time.Second) }
+
+// settleIn has a member of the classic protocol join, and its generation begin.
+func (g *group) settleIn() {
+	g.joinAnew()
+	g.rebalance()
+}
+
+// clearOut has all members leave.
+func (g *group) clearOut() {
+	g.stepEach(func(*member) bool { return true }, func(m *member) { g.leave([]who{m.who}) })
+}
+
+// startOver deletes the group while it waits for a client, and makes it again. No time limit of the deleted group may touch the next one.
+func (g *group) startOver() {
+	g.clearOut()
+	g.deleteGroups()
+	g.step(func() { g.join(anyClient, g.joinRequest(who{}, g.drawProtocols())) })
+	g.clearOut()
+	g.deleteGroups()
+	g.settleIn()
+}
