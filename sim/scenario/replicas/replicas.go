@@ -1,4 +1,6 @@
 // Package replicas has the scenarios about leaders, in-sync replicas and the controller.
+//
+// Most of them end some nodes and send those nodes' requests themselves (standIn). So they choose what a broker or a voter says, and when.
 package replicas
 
 import "barnabas/sim/scenario"
@@ -6,38 +8,16 @@ import "barnabas/sim/scenario"
 // All returns the scenarios.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
-		{Name: "replicas-absences", Doc: "one broker after the other is away, and the others go on without it", Setup: several, Play: absences},
+		{Name: "replicas-controller", Doc: "brokers come and go, partitions move, and each leader and ISR is compared", Setup: controllerSetup, Play: playController},
+		{Name: "replicas-sessions", Doc: "the controller fences brokers and elects leaders in time, and not before", Setup: sessionsSetup, Play: playSessions},
+		{Name: "replicas-leader", Doc: "followers fetch at drawn offsets, and the leader commits exactly what they have", Setup: leaderSetup, Play: playLeader},
+		{Name: "replicas-pace", Doc: "slow and silent followers leave the ISR in time, and others stay", Setup: paceSetup, Play: playPace},
+		{Name: "replicas-histories", Doc: "logs diverge over several epochs, and followers end with their leader's", Setup: historiesSetup, Play: playHistories},
+		{Name: "replicas-throttles", Doc: "moves copy at their throttled rate, and are cancelled or disturbed", Setup: throttlesSetup, Play: playThrottles},
+		{Name: "replicas-quorum", Doc: "voters are cut off, deposed, replaced, removed and added", Setup: quorumSetup, Play: playQuorum},
+		{Name: "replicas-votes", Doc: "one voter answers drawn fetches and votes, and keeps its word after a crash", Setup: votesSetup, Play: playVotes},
 	}
 }
 
-// several draws a cluster that can do without any one broker.
-func several(d *scenario.Draws) scenario.Setup {
-	return scenario.Pick(d, scenario.Setup{Brokers: 3}, scenario.Setup{Brokers: 4, Voters: 1, Apart: true}, scenario.Setup{Brokers: 4, Voters: 3})
-}
-
-func absences(r *scenario.Run) {
-	r.MakeTopic("values", 1)
-	for i := range int64(4) {
-		id := scenario.Pick(r, r.Brokers()...)
-		r.Lead("values", 0, scenario.Pick(r, r.Partition("values", 0).ISR...))
-		var back func()
-		switch r.Below(3) {
-		case 0:
-			r.Step("broker %d ends", id)
-			r.End(id)
-			back = func() { r.Start(id) }
-		case 1:
-			r.Step("broker %d stands still", id)
-			r.Freeze(id)
-			back = func() { r.Thaw(id) }
-		case 2:
-			r.Step("broker %d is cut off", id)
-			r.Cut(id)
-			back = r.Mend
-		}
-		r.Settle()
-		scenario.Same(r, "the offset of a record", r.Write("values", 0, r.Values("one")), i)
-		back()
-		r.Calm()
-	}
-}
+// never is a time in milliseconds, as a setting, that is longer than any scenario.
+const never = "3600000"

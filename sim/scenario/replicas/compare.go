@@ -1,0 +1,122 @@
+package replicas
+
+import (
+	"fmt"
+	"slices"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+// unlike says how the committed metadata differ from the model, or "".
+func (m *model) unlike() string {
+	for _, id := range m.ids {
+		if got, b := m.r.Image().Brokers.At(id), m.brokers[id]; got.Fenced != b.fenced || got.Epoch != b.epoch || !b.fenced && got.Stopping != b.stopping {
+			return fmt.Sprintf("broker %d has epoch %d, fenced %t, stopping %t; right is %d, %t, %t", id, got.Epoch, got.Fenced, got.Stopping, b.epoch, b.fenced, b.stopping)
+		}
+	}
+	for _, p := range m.partitions {
+		is := m.r.Partition(p.topic, p.index)
+		if is.Leader != p.leader || is.LeaderEpoch != p.epoch || is.PartitionEpoch < p.version || is.Recovering != p.recovering ||
+			!slices.Equal(is.Replicas, p.replicas) || !sameSet(is.Adding, p.adding) || !sameSet(is.Removing, p.removing) ||
+			!sameSet(is.ISR, p.isr) || !sameSet(is.ELR, p.elr) || !sameSet(is.LastKnownELR, p.lastKnown) {
+			got := *is
+			got.Directories = nil
+			return fmt.Sprintf("the metadata say %+v, and right is %+v", got, *p)
+		}
+	}
+	return ""
+}
+
+// compare compares the metadata with the model, and at times what a broker tells clients of them.
+func (m *model) compare() {
+	m.r.Agree()
+	if why := m.unlike(); why != "" {
+		m.r.Wrong("%s", why)
+	}
+	for _, p := range m.partitions {
+		p.version = m.r.Partition(p.topic, p.index).PartitionEpoch // it may rise by more than one
+	}
+	switch m.r.Below(6) {
+	case 0:
+		m.compareDescription()
+	case 1:
+		m.compareMetadata()
+	case 2:
+		m.compareMoves()
+	}
+}
+
+// find returns a partition, or nil.
+func (m *model) find(topic string, index int32) *partition {
+	return append(where(m.partitions, func(p *partition) bool { return p.topic == topic && p.index == index }), nil)[0]
+}
+
+// compareRow compares what both Metadata and DescribeTopicPartitions tell of a partition.
+func (m *model) compareRow(p *partition, row protocol.MetadataResponsePartition) {
+	code := protocol.ErrNone
+	if p.leader == nobody {
+		code = protocol.ErrLeaderNotAvailable
+	}
+	offline := where(p.replicas, func(id int32) bool { return m.brokers[id].fenced })
+	if row.ErrorCode != code || row.LeaderId != p.leader || row.LeaderEpoch != p.epoch || !slices.Equal(row.ReplicaNodes, p.replicas) ||
+		!sameSet(row.IsrNodes, p.isr) || !sameSet(row.OfflineReplicas, offline) {
+		m.r.Wrong("clients are told %+v, and right is %+v with the offline replicas %d", row, *p, offline)
+	}
+}
+
+func (m *model) compareDescription() {
+	p := scenario.Pick(m.r, m.partitions...)
+	request := protocol.NewDescribeTopicPartitionsRequest()
+	request.Topics = []protocol.DescribeTopicPartitionsTopicRequest{{Name: p.topic}}
+	row := scenario.Ask[*protocol.DescribeTopicPartitionsResponse](m.r.Any(), request, 0).Topics[0].Partitions[p.index]
+	m.compareRow(p, protocol.MetadataResponsePartition{
+		ErrorCode: row.ErrorCode, LeaderId: row.LeaderId, LeaderEpoch: row.LeaderEpoch, ReplicaNodes: row.ReplicaNodes, IsrNodes: row.IsrNodes,
+		OfflineReplicas: row.OfflineReplicas,
+	})
+	if !sameSet(row.EligibleLeaderReplicas, p.elr) || !sameSet(row.LastKnownElr, p.lastKnown) {
+		m.r.Wrong("DescribeTopicPartitions says %+v, and right is %+v", row, *p)
+	}
+}
+
+func (m *model) compareMetadata() {
+	const withEpochs = 7
+	p := scenario.Pick(m.r, m.partitions...)
+	request := protocol.NewMetadataRequest()
+	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(p.topic)}}
+	answer := scenario.Ask[*protocol.MetadataResponse](m.r.Any(), request, m.r.Version(request, withEpochs, scenario.Latest))
+	m.compareRow(p, answer.Topics[0].Partitions[p.index])
+	for _, id := range m.ids {
+		listed := slices.ContainsFunc(answer.Brokers, func(b protocol.MetadataResponseBroker) bool { return b.NodeId == id })
+		scenario.Same(m.r, fmt.Sprintf("Metadata lists broker %d", id), listed, !m.brokers[id].fenced)
+	}
+}
+
+func (m *model) compareMoves() {
+	request, asked := protocol.NewListPartitionReassignmentsRequest(), m.partitions
+	if request.Topics = nil; m.r.OneIn(2) {
+		asked = m.some()
+		for _, p := range asked {
+			request.Topics = append(request.Topics, protocol.ListPartitionReassignmentsTopics{Name: p.topic, PartitionIndexes: []int32{p.index, unknownIndex}})
+		}
+	}
+	moving, rows := where(asked, (*partition).isMoving), 0
+	for _, topic := range scenario.Ask[*protocol.ListPartitionReassignmentsResponse](m.r.Any(), request, 0).Topics {
+		for _, row := range topic.Partitions {
+			rows++
+			if p := m.find(topic.Name, row.PartitionIndex); !slices.Contains(moving, p) || !slices.Equal(row.Replicas, p.replicas) ||
+				!sameSet(row.AddingReplicas, p.adding) || !sameSet(row.RemovingReplicas, p.removing) {
+				m.r.Wrong("ListPartitionReassignments says %+v of %s, and right is %+v", row, topic.Name, p)
+			}
+		}
+	}
+	scenario.Same(m.r, "the number of listed moves", rows, len(moving))
+}
+
+// unknownIndex is a partition that no topic has.
+const unknownIndex = 9999
+
+// some draws a few partitions.
+func (m *model) some() []*partition {
+	return scenario.Shuffled(m.r, m.partitions)[:m.r.Between(1, 4)]
+}

@@ -1,0 +1,99 @@
+package replicas
+
+// Operators ask for moves and elections here. The model knows which error each row gets, and what the others change.
+
+import (
+	"fmt"
+	"slices"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+// askMoves begins, changes or cancels the moves of a few partitions.
+func (m *model) askMoves() {
+	request := protocol.NewAlterPartitionReassignmentsRequest()
+	version := m.r.Version(request, 0, scenario.Latest)
+	request.AllowReplicationFactorChange = version == 0 || !m.r.OneIn(3)
+	for _, id := range m.ids {
+		m.brokers[id].unheard = true
+	}
+	var codes []protocol.Error
+	for _, p := range m.some() {
+		rows := []protocol.ReassignablePartition{{PartitionIndex: p.index, Replicas: m.drawReplicas(p)}, {PartitionIndex: unknownIndex, Replicas: m.ids}}
+		request.Topics = append(request.Topics, protocol.ReassignableTopic{Name: p.topic, Partitions: rows})
+		codes = append(codes, m.move(p, rows[0].Replicas, request.AllowReplicationFactorChange), protocol.ErrUnknownTopicOrPartition)
+	}
+	m.r.Step("move %v", request.Topics)
+	var got []protocol.Error
+	for _, topic := range scenario.Change[*protocol.AlterPartitionReassignmentsResponse](m.r, request, version).Responses {
+		for _, row := range topic.Partitions {
+			got = append(got, row.ErrorCode)
+		}
+	}
+	scenario.Same(m.r, "the error codes of the moves", got, codes)
+	m.awaitRealBeats()
+}
+
+// drawReplicas returns where a partition is to go. Nil cancels its move.
+func (m *model) drawReplicas(p *partition) []int32 {
+	const noBroker = 99
+	switch {
+	case p.isMoving() && m.r.OneIn(2), m.r.OneIn(15):
+		return nil
+	case m.r.OneIn(10):
+		return scenario.Pick(m.r, []int32{}, []int32{m.ids[0], noBroker}, []int32{m.ids[0], m.ids[1], m.ids[0]})
+	}
+	return scenario.Some(m.r, m.ids)
+}
+
+// move applies one row to the model, and returns its error code.
+func (m *model) move(p *partition, wanted []int32, factorMayChange bool) protocol.Error {
+	d, before := m.draft(p), without(p.replicas, p.adding...)
+	switch {
+	case wanted == nil && !p.isMoving():
+		return protocol.ErrNoReassignmentInProgress
+	case wanted == nil && len(p.isr) > 0 && hasAll(p.adding, p.isr):
+		return protocol.ErrInvalidReplicaAssignment
+	case wanted == nil:
+		d.replicas, d.removing = slices.Concat(before, p.adding), p.adding
+	case len(wanted) == 0 || len(without(m.ids, wanted...))+len(wanted) != len(m.ids): // a broker is unknown, or is named twice
+		return protocol.ErrInvalidReplicaAssignment
+	case !factorMayChange && len(wanted) != len(p.replicas)-len(p.removing):
+		return protocol.ErrInvalidReplicationFactor
+	default:
+		d.removing = without(p.replicas, wanted...)
+		d.replicas = slices.Concat(wanted, d.removing)
+		d.adding = without(d.replicas, before...)
+	}
+	d.commit()
+	return protocol.ErrNone
+}
+
+// askElections asks for preferred or unclean elections, in a few partitions or in all.
+func (m *model) askElections() {
+	request, asked, all := protocol.NewElectLeadersRequest(), m.partitions, m.r.OneIn(2)
+	version := m.r.Version(request, 0, scenario.Latest)
+	if request.TopicPartitions = nil; version > 0 {
+		request.ElectionType = scenario.Pick(m.r, preferredElection, uncleanElection, uncleanElection)
+	}
+	if !all {
+		asked = m.some()
+	}
+	var got, want []string
+	for _, p := range asked {
+		if !all {
+			request.TopicPartitions = append(request.TopicPartitions, protocol.ElectLeadersTopicPartitions{Topic: p.topic, Partitions: []int32{p.index}})
+		}
+		if code := m.elect(p, request.ElectionType, all); !all || code != protocol.ErrElectionNotNeeded {
+			want = append(want, fmt.Sprintf("%s-%d: %d", p.topic, p.index, code))
+		}
+	}
+	m.r.Step("elections of type %d in %v", request.ElectionType, request.TopicPartitions)
+	for _, topic := range scenario.Change[*protocol.ElectLeadersResponse](m.r, request, version).ReplicaElectionResults {
+		for _, row := range topic.PartitionResult {
+			got = append(got, fmt.Sprintf("%s-%d: %d", topic.Topic, row.PartitionId, row.ErrorCode))
+		}
+	}
+	scenario.Same(m.r, "the error codes of the elections", got, want)
+}

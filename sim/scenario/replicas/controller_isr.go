@@ -1,0 +1,120 @@
+package replicas
+
+// Stand-ins that lead ask for other in-sync replicas here, rightly and wrongly. The model knows which error each row gets (KIP-497, KIP-903).
+
+import (
+	"slices"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+type isrRow = protocol.AlterPartitionRequestPartitionData
+
+func (m *model) ledBy(b *broker) []*partition {
+	return where(m.partitions, func(p *partition) bool { return p.leader == b.id })
+}
+
+// wholeISR returns all replicas that serve.
+func (m *model) wholeISR(p *partition) []int32 { return where(p.replicas, m.serves) }
+
+func (m *model) drawISR(p *partition) []int32 {
+	return where(m.wholeISR(p), func(id int32) bool { return id == p.leader || !m.r.OneIn(4) })
+}
+
+// isrRequest returns a request with one topic and row for each of the partitions.
+func (m *model) isrRequest(b *broker, partitions []*partition, isrOf func(*partition) []int32) *protocol.AlterPartitionRequest {
+	request := protocol.NewAlterPartitionRequest()
+	request.BrokerId, request.BrokerEpoch = b.id, b.epoch
+	for _, p := range partitions {
+		row := isrRow{PartitionIndex: p.index, LeaderEpoch: p.epoch, PartitionEpoch: p.version}
+		for _, id := range isrOf(p) {
+			row.NewIsrWithEpochs = append(row.NewIsrWithEpochs, protocol.BrokerState{BrokerId: id, BrokerEpoch: m.brokers[id].epoch})
+		}
+		request.Topics = append(request.Topics, protocol.AlterPartitionRequestTopicData{TopicId: m.r.TopicID(p.topic), Partitions: []isrRow{row}})
+	}
+	return request
+}
+
+// alterISRs has a broker ask for the partitions that it leads, and for a few others. At times the request arrives twice.
+func (m *model) alterISRs() {
+	b := m.anyBroker()
+	partitions := where(m.partitions, func(p *partition) bool { return p.leader == b.id || m.r.OneIn(10) })
+	request := m.isrRequest(b, partitions, m.drawISR)
+	for i := range request.Topics {
+		if m.r.OneIn(4) {
+			m.spoil(&request.Topics[i].Partitions[0])
+		}
+	}
+	m.r.Step("broker %d asks for the ISRs of %d partitions", b.id, len(partitions))
+	for range scenario.Pick(m.r, 1, 1, 2) {
+		m.sendISRs(b, partitions, request)
+	}
+}
+
+// spoil changes a row so that it is most likely refused.
+func (m *model) spoil(row *isrRow) {
+	members := row.NewIsrWithEpochs
+	switch other := m.anyBroker(); m.r.Below(7) {
+	case 0:
+		row.LeaderEpoch += scenario.Pick[int32](m.r, -1, 1)
+	case 1:
+		row.PartitionEpoch += scenario.Pick[int32](m.r, -1, 1)
+	case 2:
+		row.LeaderRecoveryState = 1
+	case 3:
+		row.NewIsrWithEpochs = where(members, func(s protocol.BrokerState) bool { return s.BrokerId != other.id })
+	case 4:
+		if len(members) > 0 {
+			members[m.r.Below(len(members))].BrokerEpoch--
+		}
+	default:
+		row.NewIsrWithEpochs = append(members, protocol.BrokerState{BrokerId: other.id, BrokerEpoch: other.epoch})
+	}
+}
+
+// sendISRs sends a request that isrRequest has made for these partitions, and compares the answer.
+func (m *model) sendISRs(b *broker, partitions []*partition, request *protocol.AlterPartitionRequest) {
+	answer := b.send(request).(*protocol.AlterPartitionResponse)
+	scenario.Same(m.r, "the number of rows that AlterPartition answers", len(answer.Topics), len(partitions))
+	for i, p := range partitions {
+		row, got := &request.Topics[i].Partitions[0], answer.Topics[i].Partitions[0]
+		code := m.alterISR(b, p, row)
+		if got.ErrorCode != code || got.PartitionIndex != p.index || code == protocol.ErrNone &&
+			(got.LeaderId != p.leader || got.LeaderEpoch != p.epoch || got.PartitionEpoch != p.version || !sameSet(got.Isr, p.isr)) {
+			m.r.Wrong("AlterPartition answers %+v with %+v, and right is %v with %+v", *row, got, code, *p)
+		}
+	}
+}
+
+// alterISR applies one row to the model, and returns its error code.
+func (m *model) alterISR(b *broker, p *partition, row *isrRow) protocol.Error {
+	var isr []int32
+	for _, member := range row.NewIsrWithEpochs {
+		isr = append(isr, member.BrokerId)
+	}
+	isUnfit := func(s protocol.BrokerState) bool {
+		return !m.serves(s.BrokerId) || s.BrokerEpoch != m.brokers[s.BrokerId].epoch
+	}
+	replicas, recovering := without(p.replicas, without(p.replicas, isr...)...), row.LeaderRecoveryState == 1
+	switch {
+	case row.LeaderEpoch > p.epoch || row.PartitionEpoch > p.version:
+		return protocol.ErrNotController
+	case row.LeaderEpoch < p.epoch:
+		return protocol.ErrFencedLeaderEpoch
+	case p.leader != b.id:
+		return protocol.ErrInvalidRequest
+	case row.PartitionEpoch < p.version:
+		return protocol.ErrInvalidUpdateVersion
+	case !sameSet(isr, replicas), !slices.Contains(isr, b.id), recovering && (len(isr) > 1 || !p.recovering):
+		return protocol.ErrInvalidRequest
+	case slices.ContainsFunc(row.NewIsrWithEpochs, isUnfit):
+		return protocol.ErrIneligibleReplica
+	}
+	d := m.draft(p)
+	d.isr, d.recovering, d.confirmed = isr, recovering, true
+	if d.commit(); p.leader != b.id {
+		return protocol.ErrNewLeaderElected
+	}
+	return protocol.ErrNone
+}

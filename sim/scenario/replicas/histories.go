@@ -1,0 +1,171 @@
+package replicas
+
+// This scenario knows the log of each broker, and which records are committed. In each round other brokers run, often one alone, and the leader
+// appends records that the others never get. Whoever leads next must have all committed records, unless an unclean election was asked for. Its
+// followers must end with exactly its log.
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+const historyTopic = "history"
+
+func historiesSetup(d *scenario.Draws) scenario.Setup {
+	unjudged := []string{"InSyncHasCommitted", "LeaderHasCommitted"} // the model judges these, and knows of unclean elections
+	return scenario.Setup{Brokers: 4, Voters: 1, Apart: true, Unjudged: unjudged}.With("replica.selector.class", rackAware,
+		"broker.session.timeout.ms", "1000", "broker.heartbeat.interval.ms", "300", "replica.fetch.max.bytes", scenario.Pick(d, "1", "200", "1048576"))
+}
+
+type histories struct {
+	r         *scenario.Run
+	logs      map[int32][]string // by broker, from offset 0 on: the leader epoch and the value of each record
+	committed []string
+	minISR    int // 0: not set
+	written   int
+}
+
+func playHistories(r *scenario.Run) {
+	h := &histories{r: r, logs: map[int32][]string{}}
+	r.MakeTopicOn(historyTopic, [][]int32{scenario.Shuffled(r, r.Brokers())})
+	for range 6 {
+		h.round(scenario.Shuffled(r, r.Brokers())[:scenario.Pick(r, 1, 1, 1, 2)])
+		if r.OneIn(3) {
+			h.minISR = r.Below(3)
+			r.Step("set min.insync.replicas to %d", h.minISR)
+			r.Set(scenario.TopicSettings, historyTopic, "min.insync.replicas", countOrNone(h.minISR))
+		}
+		h.write()
+		if h.compare(); h.commits() && r.OneIn(4) {
+			below := int64(len(h.committed) - r.Below(min(3, len(h.committed)+1)))
+			r.Step("delete the records below %d", below)
+			r.Expect(scenario.Ask[protocol.Message](r.To(h.leader()), deleteRequest(historyTopic, below), scenario.Latest))
+		}
+	}
+	h.round(r.Brokers())
+	h.compare()
+}
+
+func (h *histories) leader() int32 { return h.r.Leader(historyTopic, 0) }
+
+func (h *histories) commits() bool { return len(h.r.Serving()) >= h.minISR }
+
+// round has these brokers run, and no others. The followers go first, so that the leader's last records are its own.
+func (h *histories) round(next []int32) {
+	r, leader := h.r, h.leader()
+	r.Step("the brokers %d run instead of %d, of which %d leads", next, r.Serving(), leader)
+	for _, id := range without(without(r.Serving(), next...), leader) {
+		h.end(id)
+	}
+	h.write()
+	stays := slices.Contains(next, leader)
+	if !stays {
+		h.end(leader)
+	}
+	coming := without(next, r.Serving()...)
+	if stays && len(coming) > 0 && r.OneIn(3) {
+		r.Wipe(coming[0])
+	}
+	r.Start(coming...)
+	r.Settle()
+	if h.leader() == nobody {
+		r.Step("an unclean election among %d", next)
+		elect(r, historyTopic, uncleanElection)
+		r.Settle()
+		h.committed = nil
+	}
+	log := h.logs[h.leader()]
+	if len(log) < len(h.committed) || !slices.Equal(log[:len(h.committed)], h.committed) {
+		r.Wrong("broker %d leads with %q, and committed is %q", h.leader(), log, h.committed)
+	}
+	h.awaitCopies(log)
+}
+
+// end kills a broker, or stops it. One that stops while another serves has given everything away, and has not waited for its session to end.
+func (h *histories) end(id int32) {
+	if !h.r.OneIn(4) || len(h.r.Serving()) == 1 {
+		h.r.Kill(id)
+		return
+	}
+	h.r.Stop(id)
+	if p := h.r.Partition(historyTopic, 0); p.Leader == id || p.IsInISR(id) {
+		h.r.Wrong("broker %d has stopped, and the partition is led by %d with the ISR %d", id, p.Leader, p.ISR)
+	}
+}
+
+// write appends up to three batches with acks=1.
+func (h *histories) write() {
+	log := slices.Clone(h.logs[h.leader()])
+	for range h.r.Below(4) {
+		var values []string
+		for range h.r.Between(1, 3) {
+			h.written++
+			values = append(values, fmt.Sprint(h.written))
+		}
+		request := h.r.ProduceRequest(historyTopic, 0, h.r.Values(values...).Bytes())
+		request.Acks = 1
+		answer := scenario.Ask[*protocol.ProduceResponse](h.r.To(h.leader()), request, scenario.Latest)
+		h.r.Expect(answer)
+		scenario.Same(h.r, "the offset of a batch", answer.Responses[0].PartitionResponses[0].BaseOffset, int64(len(log)))
+		for _, value := range values {
+			log = append(log, entry(h.r.Partition(historyTopic, 0).LeaderEpoch, []byte(value)))
+		}
+	}
+	h.awaitCopies(log)
+}
+
+func entry(epoch int32, value []byte) string { return fmt.Sprintf("%d/%s", epoch, value) }
+
+// awaitCopies waits until each broker that runs has as many records as the leader's log, and the leader knows that.
+func (h *histories) awaitCopies(log []string) {
+	for _, id := range h.r.Serving() {
+		h.logs[id] = log
+		h.r.Within(scenario.Patience, func() string {
+			_, told := replicaAt(h.r, h.leader(), historyTopic, 0).FollowerHolds(id)
+			if end := replicaAt(h.r, id, historyTopic, 0).Log.StableEnd(); int(end) != len(log) || id != h.leader() && told != end {
+				return fmt.Sprintf("the log of broker %d ends at %d, for the leader at %d, and right is %d", id, end, told, len(log))
+			}
+			return ""
+		})
+	}
+}
+
+// compare reads the log from each broker that runs, as a consumer of the nearest replica does. A follower learns the high watermark at once.
+func (h *histories) compare() {
+	if !h.commits() {
+		return
+	}
+	h.committed = h.logs[h.leader()]
+	for _, id := range h.r.Serving() {
+		p := replicaAt(h.r, id, historyTopic, 0)
+		h.r.Within(200*time.Millisecond, func() string {
+			if start := replicaAt(h.r, h.leader(), historyTopic, 0).Log.Start(); int(p.HighWatermark()) != len(h.committed) || p.Log.Start() < start {
+				return fmt.Sprintf("broker %d has the start %d and the high watermark %d, and the leader %d and %d", id, p.Log.Start(), p.HighWatermark(), start, len(h.committed))
+			}
+			return ""
+		})
+		scenario.Same(h.r, fmt.Sprintf("the log of broker %d", id), h.read(id, int64(p.Log.Start())), h.committed[p.Log.Start():])
+	}
+}
+
+func (h *histories) read(id int32, from int64) (log []string) {
+	for from < int64(len(h.committed)) {
+		answer := scenario.Ask[*protocol.FetchResponse](h.r.To(id), h.r.FetchRequest(historyTopic, 0, from), scenario.Latest)
+		h.r.Expect(answer)
+		batches, err := scenario.ParseBatches(answer.Responses[0].Partitions[0].Records.Bytes)
+		if err != nil || len(batches) == 0 || batches[0].Last < from {
+			h.r.Wrong("broker %d has no batch for offset %d: %v", id, from, err)
+		}
+		for _, b := range batches {
+			for _, one := range where(b.Records, func(one scenario.Record) bool { return one.Offset >= from }) {
+				log = append(log, entry(b.LeaderEpoch, one.Value))
+			}
+			from = b.Last + 1
+		}
+	}
+	return log
+}

@@ -1,0 +1,138 @@
+package replicas
+
+import (
+	"fmt"
+
+	"barnabas/core/controller"
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+	"barnabas/sim/simworld"
+)
+
+// forNodes is the cluster as its nodes reach it: at the controller listeners.
+type forNodes struct{ scenario.Cluster }
+
+func (forNodes) Address(id int32) string {
+	return fmt.Sprintf("%s:%d", simworld.HostName(int(id)), simworld.MeetingPort)
+}
+
+// asNode returns a new connection to the controller listener of a voter.
+func asNode(r *scenario.Run, voter int32) *scenario.Conn {
+	view := *r
+	view.Cluster = forNodes{r.Cluster}
+	return view.Connect(voter, scenario.Who{})
+}
+
+func clusterID(r *scenario.Run) string {
+	return r.Process(r.Controller()).Directory().Identity.ClusterID
+}
+
+// standIn is a broker whose process has ended, and whose requests the scenario sends.
+type standIn struct {
+	r      *scenario.Run
+	id     int32
+	epoch  int64  // of its registration
+	opened uint64 // the number of its process
+	disk   disk
+	rack   string
+	line   *scenario.Conn // to the controller
+}
+
+// standIns ends the processes of these brokers, and has a stand-in for each of them join the cluster.
+func standIns(r *scenario.Run, ids ...int32) (all []*standIn) {
+	for _, id := range ids {
+		r.Crash(id, false)
+	}
+	r.Settle()
+	for _, id := range ids {
+		s := &standIn{r: r, id: id, disk: 1, rack: scenario.Pick(r, "east", "west", "west")}
+		s.register(-1)
+		r.Expect(s.send(s.heartbeat()))
+		all = append(all, s)
+	}
+	r.Agree()
+	return all
+}
+
+// send has the controller answer a request, and waits until what follows from it is committed. A heartbeat may be answered before that.
+func (s *standIn) send(request protocol.Message) protocol.Message {
+	if to := s.r.Controller(); s.line == nil || s.line.Broker != to {
+		s.line = asNode(s.r, to)
+	}
+	answer := scenario.Ask[protocol.Message](s.line, request, scenario.Latest)
+	s.r.Within(scenario.Patience, func() string {
+		if s.r.Image().End < s.r.Process(s.line.Broker).Quorum().End() {
+			return "the controller does not commit what it has appended"
+		}
+		return ""
+	})
+	return answer
+}
+
+// registration returns the request of the present process. previous is the broker epoch of which it has lost nothing, or -1.
+func (s *standIn) registration(previous int64) *protocol.BrokerRegistrationRequest {
+	m := protocol.NewBrokerRegistrationRequest()
+	m.BrokerId, m.ClusterId, m.PreviousBrokerEpoch, m.Rack = s.id, clusterID(s.r), previous, protocol.String(s.rack)
+	m.IncarnationId, m.LogDirs = controller.ProcessID(s.opened, protocol.UUID{15: byte(s.id)}), s.folders()
+	for _, at := range s.r.Image().Brokers.At(s.id).EndPoints {
+		m.Listeners = append(m.Listeners, protocol.BrokerRegistrationListener(at))
+	}
+	return m
+}
+
+func (s *standIn) folders() []protocol.UUID { return []protocol.UUID{{1, byte(s.id), byte(s.disk)}} }
+
+// register has the next process register, which must go well.
+func (s *standIn) register(previous int64) {
+	s.opened++
+	answer := s.send(s.registration(previous)).(*protocol.BrokerRegistrationResponse)
+	if s.r.Expect(answer); answer.BrokerEpoch <= s.epoch {
+		s.r.Wrong("broker %d had the broker epoch %d, and its next process gets %d", s.id, s.epoch, answer.BrokerEpoch)
+	}
+	s.epoch = answer.BrokerEpoch
+}
+
+// heartbeat returns the request of a broker that knows all metadata, and wants to serve.
+func (s *standIn) heartbeat() *protocol.BrokerHeartbeatRequest {
+	m := protocol.NewBrokerHeartbeatRequest()
+	m.BrokerId, m.BrokerEpoch, m.CurrentMetadataOffset = s.id, s.epoch, int64(s.r.Image().End)-1
+	return m
+}
+
+// setFenced has the controller fence the broker, or let it serve.
+func (s *standIn) setFenced(fenced bool) {
+	m := s.heartbeat()
+	m.WantFence = fenced
+	s.r.Expect(s.send(m))
+	s.r.Agree()
+}
+
+// topicRequest returns the request for a topic with these replicas of each partition.
+func topicRequest(name string, replicas [][]int32) *protocol.CreateTopicsRequest {
+	topic := protocol.NewCreatableTopic()
+	topic.Name, topic.NumPartitions, topic.ReplicationFactor = name, -1, -1
+	for i, ids := range replicas {
+		topic.Assignments = append(topic.Assignments, protocol.CreatableReplicaAssignment{PartitionIndex: int32(i), BrokerIds: ids})
+	}
+	m := protocol.NewCreateTopicsRequest()
+	m.Topics, m.TimeoutMs = []protocol.CreatableTopic{topic}, 60_000
+	return m
+}
+
+// makeTopic makes a topic on stand-ins. Run.MakeTopicOn would wait until their processes serve.
+func makeTopic(r *scenario.Run, name string, replicas [][]int32) {
+	r.Expect(scenario.Change[protocol.Message](r, topicRequest(name, replicas), scenario.Latest))
+}
+
+// The types of elections.
+const (
+	preferredElection int8 = iota
+	uncleanElection
+)
+
+// elect asks for an election in partition 0 of a topic, which must go well.
+func elect(r *scenario.Run, topic string, kind int8) {
+	m := protocol.NewElectLeadersRequest()
+	m.ElectionType, m.TopicPartitions = kind, []protocol.ElectLeadersTopicPartitions{{Topic: topic, Partitions: []int32{0}}}
+	r.Expect(scenario.Change[protocol.Message](r, m, scenario.Latest))
+}

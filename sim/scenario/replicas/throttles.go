@@ -1,0 +1,149 @@
+package replicas
+
+// This scenario moves two partitions from one follower to another broker. It knows how many bytes are to be copied, and at what rate (KIP-73).
+// Both partitions share that rate, and it does not apply to replicas that are in sync.
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"barnabas/sim/scenario"
+)
+
+const (
+	movedTopic   = "moved"
+	movedBatches = 12 // of each partition
+	movedBytes   = 1000
+	copyRate     = 4 * movedBytes // in a second
+	copyTime     = 2 * movedBatches * movedBytes * time.Second / copyRate
+	// copyBurst is for how long a follower may copy ahead: a fetch brings up to a second's bytes of each partition.
+	copyBurst = 2 * time.Second
+)
+
+func throttlesSetup(*scenario.Draws) scenario.Setup { return scenario.Setup{Brokers: 3} }
+
+type throttles struct {
+	r                *scenario.Run
+	leader, from, to int32
+	side             string // "leader" or "follower": who throttles
+	rateOf           string // the broker whose setting has the rate; "": all
+}
+
+var movedPartitions = [...]int32{0, 1}
+
+func playThrottles(r *scenario.Run) {
+	ids := scenario.Shuffled(r, r.Brokers())
+	t := &throttles{r: r, leader: ids[0], from: ids[1], to: ids[2], side: scenario.Pick(r, "leader", "follower")}
+	r.MakeTopicOn(movedTopic, [][]int32{ids[:2], ids[:2]})
+	applies := t.throttle()
+	t.fill()
+	begun := r.Now()
+	t.move([]int32{t.leader, t.to})
+	switch {
+	case !applies:
+		t.await(time.Second, t.to)
+	case r.OneIn(2):
+		t.await(copyTime+copyBurst, t.to)
+		if took := r.Now().Sub(begun); took < copyTime-copyBurst {
+			r.Wrong("the move takes %v, and at its rate %v", took, copyTime)
+		}
+	default:
+		r.Sleep(time.Second)
+		scenario.Pick(r, t.cancel, t.lift, t.disturb, t.missTheEnd)()
+	}
+	for _, index := range movedPartitions {
+		r.Lead(movedTopic, index, without(r.Partition(movedTopic, index).Replicas, t.leader)[0])
+		scenario.Same(r, "the number of records after the move", len(r.Read(movedTopic, index, 0, false)), movedBatches)
+	}
+}
+
+// throttle draws the settings, and says whether they apply to the move.
+func (t *throttles) throttle() bool {
+	by := t.leader
+	if t.side == "follower" {
+		by = t.to
+	}
+	fitting := []string{"*", fmt.Sprintf("0:%d,1:%d", by, by)}
+	list := scenario.Pick(t.r, fitting[0], fitting[0], fitting[1], fitting[1], fmt.Sprintf("0:%d,1:%d,2:%d", t.from, t.from, by))
+	t.rateOf = scenario.Pick(t.r, "", fmt.Sprint(by))
+	t.r.Step("the %s throttles %s, with the rate of broker %q", t.side, list, t.rateOf)
+	t.r.Set(scenario.TopicSettings, movedTopic, t.side+".replication.throttled.replicas", list)
+	t.r.Set(scenario.BrokerSettings, t.rateOf, t.side+".replication.throttled.rate", strconv.Itoa(copyRate))
+	return slices.Contains(fitting, list)
+}
+
+func (t *throttles) fill() {
+	const overhead = 70 // of a batch with one record
+	begun := t.r.Now()
+	for range movedBatches {
+		for _, index := range movedPartitions {
+			t.r.Write(movedTopic, index, t.r.Values(strings.Repeat("x", movedBytes-overhead)))
+		}
+	}
+	if took := t.r.Now().Sub(begun); took > copyTime/3 {
+		t.r.Wrong("the follower in sync takes %v to copy the records", took)
+	}
+}
+
+// move asks for both partitions to move. Nil cancels that.
+func (t *throttles) move(replicas []int32) {
+	t.r.Step("move the partitions to %d", replicas)
+	for _, index := range movedPartitions {
+		t.r.BeginMove(movedTopic, index, replicas)
+	}
+}
+
+// await waits until the leader and this follower have the partitions, and the third broker has deleted its logs if it runs.
+func (t *throttles) await(most time.Duration, follower int32) {
+	t.r.Within(most, func() string {
+		for _, index := range movedPartitions {
+			if p := t.r.Partition(movedTopic, index); !slices.Equal(p.Replicas, []int32{t.leader, follower}) || !sameSet(p.ISR, p.Replicas) {
+				return fmt.Sprintf("partition %d has the replicas %d and the ISR %d", index, p.Replicas, p.ISR)
+			}
+			for _, id := range without(t.r.Serving(), t.leader, follower) {
+				if t.r.Process(id).Directory().Find(t.r.TopicID(movedTopic), index) != nil {
+					return fmt.Sprintf("broker %d still has a log of partition %d", id, index)
+				}
+			}
+		}
+		return ""
+	})
+}
+
+// cancel gives the move up. At times it begins anew, and the new replica copies everything again.
+func (t *throttles) cancel() {
+	t.move(nil)
+	if t.await(time.Second, t.from); t.r.OneIn(2) {
+		t.move([]int32{t.leader, t.to})
+		t.await(copyTime+2*copyBurst, t.to)
+	}
+}
+
+func (t *throttles) lift() {
+	t.r.Step("the throttle is lifted")
+	if t.r.OneIn(2) {
+		t.r.Set(scenario.BrokerSettings, t.rateOf, t.side+".replication.throttled.rate", "")
+	} else {
+		t.r.Set(scenario.TopicSettings, movedTopic, t.side+".replication.throttled.replicas", "")
+	}
+	t.await(copyBurst+time.Second/2, t.to)
+}
+
+func (t *throttles) disturb() {
+	id := scenario.Pick(t.r, t.r.Controller(), t.leader, t.to)
+	t.r.Step("broker %d is started anew during the move", id)
+	t.r.Restart(id)
+	t.await(time.Second, t.to)
+}
+
+// missTheEnd has the old follower be away when the move ends. It deletes its logs when it starts.
+func (t *throttles) missTheEnd() {
+	t.r.Step("broker %d is away until the move has ended", t.from)
+	t.r.End(t.from)
+	t.await(scenario.Patience, t.to)
+	t.r.Start(t.from)
+	t.await(time.Second, t.to)
+}
