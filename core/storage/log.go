@@ -163,6 +163,9 @@ func (l *Log) AppendAsFollower(p []byte) (record.Offset, error) {
 		if !l.follows(h.BaseOffset, h.EndOffset()) {
 			return l.end, fmt.Errorf("batch at offset %d does not follow the log's end %d", h.BaseOffset, l.end)
 		}
+		if h.BaseOffset < l.end && len(l.segments) > 0 { // a cut has left an empty segment, which begins behind this batch's first offset
+			l.Reset(l.start)
+		}
 		if err := l.room(h.Length); err != nil {
 			return l.end, err
 		}

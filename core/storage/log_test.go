@@ -221,6 +221,34 @@ func TestACommitInFlightMakesNothingStableThatWasCut(t *testing.T) {
 	}
 }
 
+// After an unclean election a follower is cut back to its start, where its only segment begins. The new leader's batch there begins earlier.
+func TestAFollowerThatWasCutToItsStartTakesABatchAroundIt(t *testing.T) {
+	r := newRig(1, simdisk.PosixMin)
+	l := r.mustOpen().Create(topic, 0, "orders-0")
+	r.step(func() { follow(l, made(0, 4, 1, "deleted")) })
+	r.pass(time.Second)
+	r.step(func() {
+		l.MoveStart(4)
+		follow(l, made(4, 2, 1, "lost"))
+	})
+	r.pass(time.Second)
+	want := made(3, 3, 2, "new")
+	r.step(func() {
+		l.Truncate(4)
+		follow(l, want)
+	})
+	if base, _, _, _ := l.FirstSegment(); base != 3 {
+		t.Fatalf("the batch at offset 3 is in a segment that begins at %d", base)
+	}
+	r.pass(time.Second)
+	r.crash(simdisk.PowerLoss)
+	l = r.mustOpen().Find(topic, 0)
+	r.checkpoint()
+	if got := read(r, l); l.Start() != 4 || !bytes.Equal(got, want) {
+		t.Errorf("it starts at %d, and holds\n%x\nwant\n%x", l.Start(), got, want)
+	}
+}
+
 // What a leader lacks since another program compacted its log, a follower's own log says with an empty batch.
 func TestAFollowerBridgesGaps(t *testing.T) {
 	r := newRig(1, simdisk.PosixMin)
