@@ -60,14 +60,14 @@ func (m *model) switchEligibleOff() {
 // changeMinISR sets or deletes min.insync.replicas. That ends all eligibility, except where nobody is in sync.
 func (m *model) changeMinISR(topic string) {
 	const name = "min.insync.replicas"
-	n := m.r.Between(1, 3)
+	n := scenario.Pick(m.r, 1, 2, 3, 3, 4)
 	m.r.Step("change %s of %q from %d, with the draw %d", name, topic, m.minISR[topic], n)
 	switch {
 	case topic == "" && n == m.minISR[topic]:
 		return
 	case topic == "":
 		m.r.Set(scenario.BrokerSettings, "", name, strconv.Itoa(n))
-	case n == m.minISR[topic]:
+	case n == m.minISR[topic], m.minISR[topic] > 0 && m.r.OneIn(2):
 		m.r.Set(scenario.TopicSettings, topic, name, "")
 		n = 0
 	default:

@@ -27,6 +27,7 @@ type histories struct {
 	committed []string
 	minISR    int // 0: not set
 	written   int
+	deleted   int64 // no log starts above this offset
 }
 
 func playHistories(r *scenario.Run) {
@@ -42,6 +43,7 @@ func playHistories(r *scenario.Run) {
 		h.write()
 		if h.compare(); h.commits() && r.OneIn(4) {
 			below := int64(len(h.committed) - r.Below(min(3, len(h.committed)+1)))
+			h.deleted = max(h.deleted, below)
 			r.Step("delete the records below %d", below)
 			r.Expect(scenario.Ask[protocol.Message](r.To(h.leader()), deleteRequest(historyTopic, below), scenario.Latest))
 		}
@@ -143,7 +145,8 @@ func (h *histories) compare() {
 	for _, id := range h.r.Serving() {
 		p := replicaAt(h.r, id, historyTopic, 0)
 		h.r.Within(200*time.Millisecond, func() string {
-			if start := replicaAt(h.r, h.leader(), historyTopic, 0).Log.Start(); int(p.HighWatermark()) != len(h.committed) || p.Log.Start() < start {
+			start := replicaAt(h.r, h.leader(), historyTopic, 0).Log.Start()
+			if int(p.HighWatermark()) != len(h.committed) || p.Log.Start() < start || int64(p.Log.Start()) > h.deleted {
 				return fmt.Sprintf("broker %d has the start %d and the high watermark %d, and the leader %d and %d", id, p.Log.Start(), p.HighWatermark(), start, len(h.committed))
 			}
 			return ""

@@ -35,7 +35,7 @@ type leader struct {
 
 func playLeader(r *scenario.Run) {
 	l := &leader{led: newLed(r), isr: r.Brokers()}
-	for range 80 {
+	for range 130 {
 		scenario.Pick(r, l.write, l.produce, l.produce, l.produce, l.fetchAny, l.fetchAny, l.fetchAny, l.fetchAny, l.fetchAny, l.fetchAll,
 			l.fetchWrongly, l.fetchWrongly, l.goOrCome, l.changeMinISR, l.deleteRecords, l.leadAnew, l.joinUnheard)()
 		l.compare()

@@ -20,7 +20,8 @@ const (
 
 func quorumSetup(d *scenario.Draws) scenario.Setup {
 	return scenario.Setup{Brokers: scenario.Pick(d, 3, 3, 4), Voters: 3}.With("controller.quorum.fetch.timeout.ms", millis(fetchTimeout),
-		"metadata.log.max.record.bytes.between.snapshots", scenario.Pick(d, "200", "600", "20000000"))
+		"metadata.log.max.record.bytes.between.snapshots", scenario.Pick(d, "200", "600", "20000000"),
+		"metadata.log.max.snapshot.interval.ms", scenario.Pick(d, "700", never))
 }
 
 type quorum struct {
@@ -133,21 +134,51 @@ func (q *quorum) depose() {
 	r.Mend()
 	r.Settle()
 	r.Start(gone...)
-	scenario.Same(r, "the topic of the deposed controller exists", r.Image().Topics.At(topic) != nil, false)
+	q.tryToReinstate(old)
+	r.MakeTopic(topic, 1) // which fails if the controller knows the first one
+	r.DeleteTopic(topic)
 }
 
-// handOver stops the leader. It tells the others, so they do not wait for their fetches to time out.
-func (q *quorum) handOver() {
-	old := q.r.Controller()
-	q.r.Step("controller %d stops", old)
-	q.r.Stop(old)
-	q.r.Within(fetchTimeout*3/4, func() string {
-		if q.r.Controller() == nobody {
-			return "no other voter leads"
+// tryToReinstate starts other controllers anew, so that a former one may decide again. It must not go by what it had appended.
+func (q *quorum) tryToReinstate(id int32) {
+	q.r.Calm()
+	for range q.r.Below(3) {
+		if q.r.Controller() != id {
+			q.r.Restart(q.r.Controller())
 		}
-		return ""
-	})
-	q.r.Start(old)
+	}
+}
+
+// changeAtOnce has several changes under way at a time. So nodes write snapshots while their logs have more than is committed.
+func (q *quorum) changeAtOnce() {
+	left := q.r.Between(4, 8)
+	for client := range left {
+		q.r.Go(func(r *scenario.Run) {
+			for round := range 3 {
+				r.Set(scenario.GroupSettings, fmt.Sprint(q.changes, "-", client, "-", round), "consumer.session.timeout.ms", "50000")
+			}
+			left--
+		})
+	}
+	for left > 0 {
+		q.r.Sleep(slack)
+	}
+}
+
+// handOver stops the leader. It tells the others, so they do not wait for their fetches to time out. That message may be lost, but not each time.
+func (q *quorum) handOver() {
+	for range 4 {
+		old := q.r.Controller()
+		q.r.Step("controller %d stops", old)
+		q.r.Stop(old)
+		q.r.Sleep(fetchTimeout / 2)
+		isLed := q.r.Controller() != nobody
+		q.r.Start(old)
+		if q.r.Calm(); isLed {
+			return
+		}
+	}
+	q.r.Missing("no other voter leads soon after a controller has stopped")
 }
 
 // fallBehind has a node miss many changes, among them a topic that is deleted and made anew. With small snapshots it needs one of the leader.
@@ -165,13 +196,12 @@ func (q *quorum) fallBehind() {
 	deleted := r.TopicID(keptTopic)
 	r.DeleteTopic(keptTopic)
 	r.MakeTopicOn(keptTopic, [][]int32{append(r.Serving(), id)})
-	for range r.Between(8, 16) {
-		q.change()
-	}
+	q.change()
+	q.changeAtOnce()
 	back()
 	r.Calm()
 	scenario.Same(r, "the node has a log of the deleted topic", r.Process(id).Directory().Find(deleted, 0) != nil, false)
 	if r.OneIn(2) {
-		r.Restart(id)
+		r.Restart(scenario.Pick(r, []int32{id}, r.Nodes())...)
 	}
 }

@@ -25,7 +25,7 @@ const (
 func sessionsSetup(d *scenario.Draws) scenario.Setup {
 	return scenario.Setup{Brokers: 4, Voters: 1, Unjudged: []string{"LostWithoutReason"}}.With(
 		"broker.session.timeout.ms", millis(session), "auto.leader.rebalance.enable", strconv.FormatBool(d.OneIn(2)),
-		"message.max.bytes", "1048576", // the journal then has room for the changes of 500 partitions
+		"journal.segment.bytes", "262144", "journal.max.bytes", "67108864", // a batch about 500 partitions fits at once
 		"leader.imbalance.check.interval.seconds", strconv.Itoa(int(balanceInterval.Seconds())))
 }
 
@@ -46,7 +46,7 @@ func playSessions(r *scenario.Run) {
 		s.fallSilent()
 		return
 	}
-	for range 14 {
+	for range 20 {
 		s.beatAll()
 		scenario.Pick(r, s.fallSilent, s.fallSilent, s.hangUp, s.speakAgain, s.speakAgain, s.speakAgain, s.catchUp, s.catchUp,
 			s.changeUnclean, s.freezeController, s.restartController)()

@@ -129,7 +129,7 @@ func (t *throttles) lift() {
 	} else {
 		t.r.Set(scenario.TopicSettings, movedTopic, t.side+".replication.throttled.replicas", "")
 	}
-	t.await(copyBurst+time.Second/2, t.to)
+	t.await(copyBurst+3*time.Second/2, t.to) // a follower first rests for what it has copied
 }
 
 func (t *throttles) disturb() {
