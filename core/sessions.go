@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
@@ -185,7 +186,9 @@ func (s *sessions) fence(id int32) {
 			b.tell(b.controller.Losses(records))
 			b.append(records, func(error) {})
 			if all {
-				s.leaving.Delete(id)
+				if !mutant.On(mutant.FencedOnlyOnce) {
+					s.leaving.Delete(id)
+				}
 				s.electUnclean()
 				return
 			}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"barnabas/core/metadata"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -66,7 +67,7 @@ func (h *Handlers) missing(r *wire.Request, m *protocol.MetadataRequest) []strin
 	for i := range m.Topics {
 		name := m.Topics[i].Name
 		if _, known := image.Topics.Get(name.Value); !isByID(&m.Topics[i]) && !known && !seen[name.Value] && !protocol.IsInternal(name.Value) &&
-			h.allows(r, OperationDescribe, ResourceTopic, name.Value) && h.checkTopic(r, OperationCreate, name.Value) == nil {
+			h.allows(r, OperationDescribe, ResourceTopic, name.Value) && (mutant.On(mutant.MadeWithoutRight) || h.checkTopic(r, OperationCreate, name.Value) == nil) {
 			seen[name.Value] = true
 			names = append(names, name.Value)
 		}

@@ -84,7 +84,9 @@ func (s *shareSessions) begin(r *wire.Request, group, member string) (*shareSess
 }
 
 func (s *shareSessions) connectionEnded(id uint64) {
-	s.connections.Delete(id)
+	if !mutant.On(mutant.ClosedConnectionKept) {
+		s.connections.Delete(id)
+	}
 	var over []*shareSession
 	for _, session := range s.byMember.All {
 		if session.connection == id || mutant.On(mutant.ShareSessionsEndTogether) {
@@ -163,7 +165,9 @@ func (s *shareSessions) forget(session *shareSession, topics []protocol.ShareFet
 		for _, partition := range t.Partitions {
 			id := placeID{t.TopicId, partition}
 			if p := session.byID[id]; p != nil {
-				delete(session.byID, id)
+				if !mutant.On(mutant.ForgottenPartitionStays) {
+					delete(session.byID, id)
+				}
 				p.isGone = true
 				p.leave(session)
 			}

@@ -20,6 +20,9 @@ func (c *consumer) reconcile(m *consumerMember, r report) {
 	switch {
 	case waits:
 		next.assigned, next.revoking = keeps, m.revoking.with(loses)
+		if mutant.On(mutant.RevocationReplaced) && len(loses) > 0 {
+			next.revoking = loses
+		}
 	case len(loses) > 0 && !r.gaveUp(loses):
 		next.assigned, next.revoking, next.state = keeps, loses, memberUnrevoked
 	default:

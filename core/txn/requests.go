@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 )
 
@@ -60,6 +61,8 @@ func (s *Transactions) Init(m *protocol.InitProducerIdRequest, unused int64, rep
 			last = t.epoch
 		}
 		t.previous, t.producer, t.epoch, t.last = t.producer, unused, 0, last
+	case !comesBack && mutant.On(mutant.ZombieMayRetry):
+		t.epoch, t.last = t.epoch+1, t.epoch
 	case !comesBack:
 		t.epoch, t.last = t.epoch+1, noEpoch
 	case m.ProducerEpoch == t.epoch:

@@ -443,7 +443,9 @@ func (c *Connection) end() {
 		c.login.timer.Stop()
 	}
 	for _, f := range c.waiting.Rest() {
-		f.Release()
+		if !mutant.On(mutant.WaitingFramesKept) {
+			f.Release()
+		}
 	}
 	runAll(c.release)
 	c.release = nil

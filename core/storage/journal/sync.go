@@ -3,6 +3,7 @@ package journal
 import (
 	"slices"
 
+	"barnabas/core/mutant"
 	"barnabas/core/task"
 )
 
@@ -48,6 +49,9 @@ func (j *Journal) sync() {
 			}
 			if left--; left == 0 {
 				j.syncing = false
+				if mutant.On(mutant.SyncCoversLaterWrites) {
+					covers = j.marks.Written
+				}
 				j.marked(Marks{Written: covers, Durable: covers})
 				j.scheduleSync()
 			}
