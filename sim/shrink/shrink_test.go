@@ -79,3 +79,15 @@ func TestTheTimeMayBeUp(t *testing.T) {
 		}
 	}
 }
+
+func TestOfAFailingScenarioOnlyThatIsLeft(t *testing.T) {
+	p := drawn(t)
+	failing := p.Scenarios[2]
+	small, _ := Minimise(p, time.Second, Options{
+		Jobs: 1, Over: func() bool { return false },
+		Fails: func(p *plan.Plan) bool { return slices.Contains(p.Scenarios, failing) },
+	})
+	if !small.HasOnlyScenarios() || !slices.Equal(small.Scenarios, []plan.Scenario{failing}) {
+		t.Errorf("left is:\n%s", small)
+	}
+}

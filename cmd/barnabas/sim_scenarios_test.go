@@ -1,0 +1,25 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"barnabas/sim"
+)
+
+func TestScenariosAreListedAndWrongOnesRefused(t *testing.T) {
+	p, code := runSim("--scenario help")
+	if lines := strings.Count(p.out.String(), "\n"); code != 0 || lines != len(sim.Scenarios()) || !strings.Contains(p.out.String(), "\ncosts-leaks ") {
+		t.Errorf("exit %d:\n%s", code, p.out.String())
+	}
+	for words, want := range map[string]string{
+		"--scenario costs-leeks":          `there is no scenario "costs-leeks"; the nearest is costs-leaks`,
+		"--scenario cost":                 `there is no scenario "cost"`,
+		"--scenario costs --brokers 3":    "--scenario does not go with --brokers",
+		"--scenario costs --profile calm": "--scenario does not go with --profile",
+	} {
+		if p, code := runSim(words); code != 2 || !strings.Contains(p.talk.String(), want) {
+			t.Errorf("%s: exit %d: %s", words, code, p.talk.String())
+		}
+	}
+}

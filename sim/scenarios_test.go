@@ -1,0 +1,68 @@
+package sim
+
+import (
+	"regexp"
+	"slices"
+	"testing"
+	"time"
+
+	"barnabas/sim/plan"
+)
+
+// The campaign is small here; CI plays each scenario more often.
+func TestEveryScenarioIsCleanAndHasOneDigest(t *testing.T) {
+	name, seen := regexp.MustCompile(`^[a-z]+(-[a-z]+)+$`), make(map[string]bool)
+	for _, s := range Scenarios() {
+		if !name.MatchString(s.Name) || seen[s.Name] || s.Doc == "" {
+			t.Errorf("scenario %q needs a name of its own, whose first word is its package, and a line that says what it does", s.Name)
+		}
+		seen[s.Name] = true
+		r := Run(Options{Seed: 1, Virtual: time.Minute, Scenario: s.Name, Twice: true})
+		for _, v := range r.Violations {
+			t.Errorf("%s: %s\ngo run ./cmd/barnabas sim run --scenario %s --seed 1", v.Invariant, v.Detail, s.Name)
+		}
+		if r.Events == 0 {
+			t.Errorf("%s has run nothing", s.Name)
+		}
+	}
+}
+
+func TestSeedsOfTheSwarmTakeTurnsWithAllScenarios(t *testing.T) {
+	const each = 6 // scenarios in a minute
+	plays, all := make(map[string]int), Scenarios()
+	for seed := range uint64(len(all)) {
+		for _, s := range Draw(Options{Seed: 100 + seed, Virtual: time.Minute, Profile: "scenarios"}).Scenarios {
+			plays[s.Name]++
+		}
+	}
+	for _, s := range all {
+		if plays[s.Name] != each {
+			t.Errorf("%d seeds play %s %d times, and not %d", len(all), s.Name, plays[s.Name], each)
+		}
+	}
+	swarm, only := Draw(Options{Seed: 7, Virtual: time.Minute}), Draw(Options{Seed: 7, Virtual: time.Minute, Profile: "scenarios"})
+	if !slices.Equal(swarm.Scenarios, only.Scenarios) || swarm.HasOnlyScenarios() || !only.HasOnlyScenarios() {
+		t.Errorf("the swarm plays %v, and the profile scenarios %v", swarm.Scenarios, only.Scenarios)
+	}
+	if p := Draw(Options{Seed: 7, Virtual: time.Minute, Brokers: 1}); len(p.Scenarios) > 0 {
+		t.Errorf("a run with one broker has scenarios, whose clusters are others: %v", p.Scenarios)
+	}
+}
+
+func TestAPlanKeepsItsScenarios(t *testing.T) {
+	o := Options{Seed: 3, Virtual: time.Minute, Scenario: "costs-writes"}
+	read, err := plan.Parse(Draw(o).String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if byPlan, bySeed := RunPlan(read, Options{}), Run(o); byPlan.Digest != bySeed.Digest || bySeed.Operations == 0 {
+		t.Errorf("digest %x by the plan, and %x by the seed, with %d operations", byPlan.Digest, bySeed.Digest, bySeed.Operations)
+	}
+	read.Scenarios[0].Name = "costs-wrotes"
+	if err := Check(read); err == nil || err.Error() != `there is no scenario "costs-wrotes"; the nearest is costs-writes` {
+		t.Errorf("a plan with an unknown scenario: %v", err)
+	}
+	if r := Run(Options{Virtual: time.Minute, Scenario: "cost"}); len(r.Violations) != 1 || r.Violations[0].Invariant != BadOptions {
+		t.Errorf("an unknown scenario: %v", r.Violations)
+	}
+}
