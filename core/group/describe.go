@@ -111,8 +111,9 @@ func (s *Groups) Delete(id string, reply func(*protocol.DeletableGroupResult, er
 	s.dropGroup(g)
 }
 
-// dropGroup writes down that a group without members and offsets is gone.
+// dropGroup writes down that a group without members and offsets is gone. Its alarms end: they would act on the next group of that name.
 func (s *Groups) dropGroup(g *group) {
+	g.classic.stop()
 	g.classic.drop()
 	if g.modern != nil {
 		g.modern.drop()
