@@ -45,11 +45,10 @@ func (s *Groups) sweep(next *alarm, from string, now int64, retention time.Durat
 		if id < from {
 			continue
 		}
-		if left <= 0 {
+		if left -= s.expire(s.groups.At(id), now, left, retention); left <= 0 { // this group may have more to remove
 			next.set(s.host, 0, func() { s.sweep(next, id, now, retention, done) })
 			return
 		}
-		left -= s.expire(s.groups.At(id), now, left, retention)
 	}
 	done()
 }
