@@ -113,7 +113,7 @@ func (s *stage) judgeList(broker int32, r *protocol.ListGroupsRequest, version i
 
 // askElsewhere sends each request about a group to a broker that is not its coordinator.
 func (g *group) askElsewhere() {
-	t := g.topics[slices.IndexFunc(g.topics, func(t *topic) bool { return t.exists() || t == g.topics[len(g.topics)-1] })]
+	t := scenario.Pick(g, g.topics...)
 	if len(g.Brokers()) == 1 || g.id == "" || !t.exists() {
 		return
 	}

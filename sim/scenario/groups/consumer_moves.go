@@ -27,7 +27,7 @@ func (g *group) entry(w who, names ...string) *heartbeatRequest {
 func (g *group) drawSubscription(r *heartbeatRequest) {
 	expression := protocol.String(scenario.Pick(g, "orders", "orders.*", ".*orders", "pay|orders", "none.*", ""))
 	switch draw := g.Below(8); {
-	case draw > 3 || r.MemberId == "":
+	case draw > 3 || r.MemberId == "" || g.usual != nil && !g.OneIn(8):
 		r.SubscribedTopicNames = g.drawNames()
 	case draw == 3:
 		r.SubscribedTopicNames, r.SubscribedTopicRegex = append(g.drawNames(), g.drawNames()...), expression
@@ -139,6 +139,10 @@ func (g *group) converge() {
 			}
 			g.heartbeat(m.client, r)
 		})
+		if g.consumer != nil {
+			g.stepEach(func(m *member) bool { return m.isClassic() && !m.isNew }, g.showLife)
+			g.rebalance()
+		}
 	}
 }
 

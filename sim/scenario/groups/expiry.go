@@ -1,6 +1,10 @@
 package groups
 
-import "time"
+import (
+	"time"
+
+	"barnabas/sim/scenario"
+)
 
 // The model knows from when on each offset may expire, by Kafka's rules (KIP-211, KIP-496). The offset must be gone one sweep later. So must a group
 // that has neither members nor offsets.
@@ -32,7 +36,6 @@ func (g *group) expiries() (all []*alarm) {
 	if len(g.offsets) == 0 && g.isIdle() && g.exists() {
 		add(g.acted, g.forget)
 	}
-	retention := time.Duration(g.number("offsets.retention.minutes")) * time.Minute
 	for _, t := range g.topics {
 		for partition := range t.partitions {
 			n := named{t.name, partition}
@@ -42,9 +45,26 @@ func (g *group) expiries() (all []*alarm) {
 			case c.retention >= 0:
 				add(c.at.plus(c.retention), func() { delete(g.offsets, n) })
 			default:
-				add(from.plus(retention), func() { delete(g.offsets, n) })
+				add(from.plus(g.retention()), func() { delete(g.offsets, n) })
 			}
 		}
 	}
 	return all
+}
+
+// outliveClock sets the clock far ahead after a commit. The offset must still stay for its retention, and no longer. The other groups are left alone.
+func (g *group) outliveClock() {
+	g.groups = []*group{g}
+	g.clearOut()
+	g.deleteGroups()
+	g.step(func() {
+		g.commit(g.plainCommit(g.topics[1], 1), scenario.Latest)
+		g.Step("the clock is set a year ahead")
+		g.SetClocksAhead(365 * 24 * time.Hour)
+	})
+	g.pass(g.now() + g.retention())
+}
+
+func (s *stage) retention() time.Duration {
+	return time.Duration(s.number("offsets.retention.minutes")) * time.Minute
 }

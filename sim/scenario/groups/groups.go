@@ -62,7 +62,8 @@ func replicated(d *scenario.Draws) scenario.Setup {
 }
 
 func roomy(d *scenario.Draws) scenario.Setup {
-	return cluster(d, 1, longUnit).With("group.max.size", "9", "group.consumer.max.size", "9", "message.max.bytes", "1048576",
+	return cluster(d, 1, longUnit).With("group.max.size", "9", "group.consumer.max.size", "9",
+		"journal.segment.bytes", "1048576", "journal.max.bytes", "8589934592",
 		"group.consumer.assignment.interval.ms", scenario.Pick(d, "1000", "3000"))
 }
 

@@ -2,6 +2,8 @@ package groups
 
 import (
 	"bytes"
+	"slices"
+	"strings"
 	"time"
 
 	"barnabas/core/protocol"
@@ -30,8 +32,8 @@ func (g *group) manyOffsets() {
 	g.changeCoordinator()
 }
 
-// tooMuch is more than a group may bring along, whatever the size of the journal.
-const tooMuch = 1<<20 + 1
+// tooMuch is more than a group may bring along, which is an eighth of a segment of the journal here. A batch still takes it.
+const tooMuch = 1<<17 + 1
 
 // manyBytes has a member, and then a leader, bring more than fits into the group's record. The group must go on without that.
 func (g *group) manyBytes() {
@@ -50,7 +52,18 @@ func (g *group) manyBytes() {
 		g.prepare()
 	})
 	g.rebalance()
+	g.commitTooMuch()
 	g.changeCoordinator()
+}
+
+func (g *group) commitTooMuch() {
+	const rows = 5
+	r := g.plainCommit(g.topics[1], 1)
+	row := r.Topics[0].Partitions[0]
+	row.CommittedMetadata = protocol.String(strings.Repeat("x", tooMuch/rows))
+	r.Topics[0].Partitions = slices.Repeat([]protocol.OffsetCommitRequestPartition{row}, rows)
+	g.Step("a commit brings %d bytes", tooMuch)
+	g.Expect(ask[*protocol.OffsetCommitResponse](g, anyClient, r, scenario.Latest), protocol.ErrInvalidCommitOffsetSize)
 }
 
 // plannedFrom is how many partitions a group needs for its targets to be made apart from its heartbeats.

@@ -21,7 +21,8 @@ type stage struct {
 	unit     time.Duration // of the members' timeouts
 	at       span          // when the coordinator made the decision that the model follows now
 	acted    span          // when it decided on the latest request
-	isUnsure bool          // the model can't tell which of two time limits ended first, so the walk is over
+	isUnsure bool          // the model can't tell in which order time limits end, so the walk is over
+	usual    []string      // the topics that nearly all members read; none: each reads others
 	serial   int           // makes names and values that differ from all before
 }
 
@@ -29,7 +30,9 @@ type stage struct {
 func newStage(r *scenario.Run, groups int) *stage {
 	s := &stage{Run: r}
 	s.unit = s.duration("group.min.session.timeout.ms") / sessionLeast
-	s.makeTopics()
+	if s.makeTopics(); s.OneIn(2) {
+		s.usual = s.drawNames()
+	}
 	names := []string{"readers", "grüppchen", "billing-🧾-service", "polygenelubricants", "r"} // Java's hash of the fourth is the least int32
 	if groups > 3 {
 		names = append(names, "")

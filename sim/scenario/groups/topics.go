@@ -78,6 +78,9 @@ func (s *stage) allPlaces() (all []place) {
 
 // drawNames draws what a member subscribes to. Often that is what other members have drawn, too.
 func (s *stage) drawNames() (names []string) {
+	if s.usual != nil && !s.OneIn(12) {
+		return s.usual
+	}
 	for _, t := range scenario.Pick(s, s.topics[1:2], s.topics[1:3], scenario.Some(s, s.topics)) {
 		names = append(names, t.name)
 	}

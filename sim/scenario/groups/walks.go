@@ -24,6 +24,7 @@ func classicWalk(r *scenario.Run) {
 		{1, (*group).deleteOffsets},
 		{1, (*group).deleteGroups},
 		{1, (*group).startOver},
+		{2, (*group).straggle},
 		{1, (*group).listGroups},
 		{3, (*group).linger},
 		{2, (*group).awaitAlarm},
@@ -64,7 +65,7 @@ func mixedWalk(r *scenario.Run) {
 		{5, (*group).enter},
 		{4, (*group).reportOne},
 		{4, (*group).depart},
-		{1, (*group).converge},
+		{3, (*group).converge},
 		{3, (*group).commitSome},
 		{1, (*group).fetchSome},
 		{1, (*group).deleteGroups},
@@ -76,7 +77,7 @@ func mixedWalk(r *scenario.Run) {
 }
 
 func offsetsWalk(r *scenario.Run) {
-	newStage(r, 4).walk(80, []move{
+	newStage(r, 4).walk(70, []move{
 		{14, (*group).commitSome},
 		{10, (*group).fetchSome},
 		{4, (*group).deleteOffsets},
@@ -119,7 +120,26 @@ func (s *stage) walk(count int, moves []move) {
 	for ; count > 0 && s.now() < walkTime && !s.isUnsure; count-- {
 		scenario.Pick(s, plays...)(scenario.Pick(s, s.groups...))
 	}
-	s.groups[0].changeCoordinator()
+	g := s.groups[0]
+	g.changeCoordinator()
+	switch {
+	case s.isUnsure:
+	case s.sweepInterval() > 0:
+		g.outliveClock()
+	case s.unit == shortUnit && s.OneIn(2):
+		g.standStill()
+	}
+	s.endWaiting()
+}
+
+// endWaiting leaves no request behind that waits for other members: it would count as a leak of the broker.
+func (s *stage) endWaiting() {
+	for _, g := range s.groups {
+		g.clearOut()
+	}
+	if s.isUnsure {
+		s.Restart(s.Nodes()...)
+	}
 }
 
 // step has one request sent and judged. Then it compares the group with its description.
@@ -139,56 +159,4 @@ func (g *group) stepEach(wanted func(*member) bool, act func(*member)) {
 			g.step(func() { act(m) })
 		}
 	}
-}
-
-// linger lets time pass in which members send heartbeats and do nothing else. At times one of them is silent.
-func (g *group) linger() {
-	if g.unit != shortUnit {
-		return
-	}
-	silent := ""
-	if len(g.members) > 0 && g.OneIn(3) {
-		silent = scenario.Pick(g, g.members...).id
-	}
-	for range g.Between(1, 4) {
-		g.pass(g.now() + g.timeout(2, 6))
-		g.stepEach(func(m *member) bool { return m.id != silent && !m.isNew && m.epoch != epochAway }, func(m *member) {
-			if m.isClassic() {
-				g.beat(m.who, g.generationOf(m.who))
-			} else {
-				g.heartbeat(m.client, g.heartbeatOf(m.who, m.epoch))
-			}
-		})
-	}
-}
-
-// awaitAlarm waits until the next time limit ends.
-func (g *group) awaitAlarm() {
-	if _, a := g.nextAlarm(); a != nil && g.unit == shortUnit {
-		g.pass(a.at.from)
-	}
-}
-
-// age lets a good part of the offsets' retention pass.
-func (g *group) age() { g.pass(g.now() + time.Duration(g.Between(5, 40))*time.Second) }
-
-// settleIn has a member of the classic protocol join, and its generation begin.
-func (g *group) settleIn() {
-	g.joinAnew()
-	g.rebalance()
-}
-
-// clearOut has all members leave.
-func (g *group) clearOut() {
-	g.stepEach(func(*member) bool { return true }, func(m *member) { g.leave([]who{m.who}) })
-}
-
-// startOver deletes the group while it waits for a client, and makes it again. No time limit of the deleted group may touch the next one.
-func (g *group) startOver() {
-	g.clearOut()
-	g.deleteGroups()
-	g.step(func() { g.join(anyClient, g.joinRequest(who{}, g.drawProtocols())) })
-	g.clearOut()
-	g.deleteGroups()
-	g.settleIn()
 }
