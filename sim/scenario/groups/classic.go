@@ -153,6 +153,7 @@ func (g *group) beginGeneration() {
 	g.joinLimit, g.isInitial = nil, false
 	if len(g.members) == 0 {
 		g.state, g.chosen, g.leader, g.emptied = empty, "", "", g.at
+		g.noteSubscriptions()
 		g.record()
 		return
 	}

@@ -63,7 +63,7 @@ func replicated(d *scenario.Draws) scenario.Setup {
 
 func roomy(d *scenario.Draws) scenario.Setup {
 	return cluster(d, 1, longUnit).With("group.max.size", "9", "group.consumer.max.size", "9",
-		"journal.segment.bytes", "1048576", "journal.max.bytes", "8589934592",
+		"journal.segment.bytes", "1048576", "journal.max.bytes", "8388608", "journal.commit.max.bytes", "524288", "journal.checkpoint.bytes", "1048576",
 		"group.consumer.assignment.interval.ms", scenario.Pick(d, "1000", "3000"))
 }
 
