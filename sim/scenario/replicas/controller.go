@@ -27,7 +27,7 @@ func playController(r *scenario.Run) {
 		m.switchEligibleOff()
 	}
 	for _, topic := range []string{"a", "b", "c"} {
-		m.addTopic(topic, 4, r.Between(1, 4))
+		m.addTopic(topic, 4, scenario.Pick(r, 1, 2, 2, 3, 3, 3, 4))
 		m.changeMinISR(topic)
 	}
 	steps := []func(){m.comeBack, m.comeBack, m.comeBack, m.comeBack, m.goAway, m.alterISRs, m.alterISRs, m.alterISRs, m.sendStale}
@@ -91,13 +91,16 @@ func (m *model) replaceController() {
 		b := m.brokers[id]
 		b.full, b.knows, b.unheard = false, 0, true
 	}
+	m.review(func(p *partition) bool { return p.leader == nobody }) // as whenever a broker is unfenced
 	m.awaitRealBeats()
 }
 
-// awaitRealBeats waits for a heartbeat of each broker that has a process. The controller then looks at all moves.
+// awaitRealBeats waits for a heartbeat of each broker that has a process. The controller looks at all moves after each one.
 func (m *model) awaitRealBeats() {
 	m.r.Sleep(2 * beatInterval)
-	m.review((*partition).isMoving)
+	for range without(m.r.Nodes(), m.ids...) {
+		m.review((*partition).isMoving)
+	}
 }
 
 func (m *model) anyBroker() *broker { return m.brokers[scenario.Pick(m.r, m.ids...)] }

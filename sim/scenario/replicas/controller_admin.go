@@ -43,6 +43,8 @@ func (m *model) drawReplicas(p *partition) []int32 {
 		return nil
 	case m.r.OneIn(10):
 		return scenario.Pick(m.r, []int32{}, []int32{m.ids[0], noBroker}, []int32{m.ids[0], m.ids[1], m.ids[0]})
+	case len(p.replicas) < len(m.ids) && m.r.OneIn(2): // another broker takes the place of one replica
+		return append(without(p.replicas, scenario.Pick(m.r, p.replicas...)), scenario.Pick(m.r, without(m.ids, p.replicas...)...))
 	}
 	return scenario.Some(m.r, m.ids)
 }
