@@ -34,10 +34,13 @@ func playFunctions(r *scenario.Run) {
 		checkNewPlacement(r)
 		checkSpread(r)
 	}
+	checkAllValues(r)
+	checkGroupFallbacks(r)
 	checkPrecedence(r)
 	checkListeners(r)
 	checkLogins(r)
 	checkStorageOptions(r)
+	checkThrottledReplicas(r)
 	checkHistogram(r)
 	checkImage(r)
 }

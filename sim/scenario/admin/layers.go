@@ -78,8 +78,11 @@ func (l *layers) started(name, standard string) string {
 
 // rule returns the rule of a setting. That of an unknown setting has no name.
 func (l *layers) rule(kind int8, name string) rule {
-	if at := slices.IndexFunc(l.rules[kind], func(u rule) bool { return u.name == name }); at >= 0 {
-		return l.rules[kind][at]
+	rules := l.rules[kind]
+	for i := range rules { // no rule is copied: the model looks here all the time
+		if rules[i].name == name {
+			return rules[i]
+		}
 	}
 	return rule{}
 }

@@ -51,11 +51,11 @@ func playSettings(r *scenario.Run) {
 	for _, name := range w.topics {
 		r.MakeTopic(name, 1)
 	}
-	for range 45 {
+	for range 30 {
 		w.check(w.step())
 	}
 	w.end(r)
-	r.Restart(r.Nodes()...)
+	w.moveBoundsOfGroups()
 	for _, id := range r.Brokers() {
 		w.compare(id, w.resources(id), w.refusalAt(id))
 	}
@@ -126,6 +126,22 @@ func (w *settingsWalk) restartWithOtherSettings() {
 	}
 	w.readRules()
 	r.Restart(r.Nodes()...)
+}
+
+// moveBoundsOfGroups gives two groups times at the brokers' bounds, and then starts the nodes with other bounds.
+func (w *settingsWalk) moveBoundsOfGroups() {
+	groups := []string{"a", "2:b"}
+	for _, group := range slices.Repeat(groups, 2) {
+		c := change{of: resource{ofGroup, group}}
+		for _, name := range []string{kindOf(group) + ".heartbeat.interval.ms", kindOf(group) + ".session.timeout.ms"} {
+			c.alterations = append(c.alterations, alteration{Name: name, Value: protocol.String(scenario.Pick(w.r, w.rule(ofGroup, name).good...))})
+		}
+		w.send([]change{c}, false, false)
+	}
+	w.restartWithOtherSettings()
+	for _, group := range groups {
+		w.probeGroup(group)
+	}
 }
 
 // resources returns all that a broker describes. A group has a topic's name, and another one has a colon, as the keys of the metadata do.

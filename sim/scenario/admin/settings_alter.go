@@ -28,8 +28,8 @@ type change struct {
 	alterations []alteration
 }
 
-// alter sends IncrementalAlterConfigs or AlterConfigs. Each resource gets all that is asked for it, or nothing.
-func (w *settingsWalk) alter() (named []resource) {
+// alter draws a request that changes settings, and returns the resources that it names.
+func (w *settingsWalk) alter() []resource {
 	r := w.r
 	replaces, validates := r.OneIn(6), r.OneIn(8)
 	var asked []change
@@ -38,7 +38,16 @@ func (w *settingsWalk) alter() (named []resource) {
 		for range rows(r) {
 			c.alterations = append(c.alterations, w.drawAlteration(c.of.kind, replaces))
 		}
-		asked, named = append(asked, c), append(named, c.of)
+		asked = append(asked, c)
+	}
+	return w.send(asked, replaces, validates)
+}
+
+// send sends AlterConfigs if it replaces, and else IncrementalAlterConfigs. Each resource gets all that is asked for it, or nothing.
+func (w *settingsWalk) send(asked []change, replaces, validates bool) (named []resource) {
+	r := w.r
+	for _, c := range asked {
+		named = append(named, c.of)
 	}
 	r.Step("alter %v; replace all: %t, only validate: %t", asked, replaces, validates)
 	send := sendIncremental

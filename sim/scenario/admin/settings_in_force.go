@@ -126,11 +126,19 @@ func produce(r *scenario.Run, broker int32, request *protocol.ProduceRequest) pr
 	return scenario.Ask[*protocol.ProduceResponse](r.To(broker), request, scenario.Latest).Responses[0].PartitionResponses[0]
 }
 
-// probeGroup joins a group, and compares the interval that the member is told. The group a is of consumers, and the other one a share group.
-func (w *settingsWalk) probeGroup(group string) {
-	r, v, kind, join := w.r, w.view(resource{ofGroup, group}, ""), "share", joinShareGroup
+// kindOf returns the kind of a group: a is of consumers, and every other one is a share group.
+func kindOf(group string) string {
 	if group == "a" {
-		kind, join = "consumer", joinConsumerGroup
+		return "consumer"
+	}
+	return "share"
+}
+
+// probeGroup joins a group, and compares the interval that the member is told.
+func (w *settingsWalk) probeGroup(group string) {
+	r, v, kind, join := w.r, w.view(resource{ofGroup, group}, ""), kindOf(group), joinShareGroup
+	if kind == "consumer" {
+		join = joinConsumerGroup
 	}
 	if !v.outlastsHeartbeat(kind) { // the bounds have changed, so the broker's times count
 		v.own = nil

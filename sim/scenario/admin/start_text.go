@@ -128,3 +128,17 @@ func drawPeriod(r *scenario.Run) (text string, span time.Duration) {
 	text = "P" + part("D", 24*time.Hour) + "T" + part("H", time.Hour) + part("M", time.Minute) + seconds + "S"
 	return text, span + time.Duration(scaled(seconds, 1000))*time.Millisecond
 }
+
+// checkThrottledReplicas asks a list of PARTITION:BROKER about each replica.
+func checkThrottledReplicas(r *scenario.Run) {
+	all := []string{"0:1", "1:0", "1:1", "1:11", "11:1"}
+	listed := scenario.Pick(r, scenario.Some(r, all), scenario.Some(r, all), []string{"*"})
+	r.Step("throttle the replicas %v", listed)
+	topic := config.Defaults().OfTopic(func(string) (string, bool) { return strings.Join(listed, ", "), true })
+	isSlowed := topic.Replicas("leader.replication.throttled.replicas")
+	for _, replica := range all {
+		partition, broker, _ := strings.Cut(replica, ":")
+		scenario.Same(r, "whether "+replica+" is throttled",
+			isSlowed(int32(toNumber(partition)), int32(toNumber(broker))), listed[0] == "*" || slices.Contains(listed, replica))
+	}
+}

@@ -14,7 +14,7 @@ import (
 
 func topicsSetup(d *scenario.Draws) scenario.Setup {
 	s := anyCluster(d).With("num.partitions", scenario.Pick(d, "1", "2", "3"), "auto.create.topics.enable", scenario.Pick(d, "true", "true", "false"))
-	if d.OneIn(12) {
+	if d.OneIn(8) {
 		s = s.With("delete.topic.enable", "false")
 	}
 	if s.Brokers > 1 {

@@ -158,7 +158,7 @@ func (w *topicsWalk) drawSettings(asked *protocol.CreatableTopic, c *creation) {
 	for _, name := range few(r, names, 3) {
 		u := w.rule(ofTopic, name)
 		one := protocol.CreatableTopicConfig{Name: name, Value: protocol.String(drawValue(r, u))}
-		if r.OneIn(20) {
+		if r.OneIn(10) {
 			one = scenario.Pick(r, protocol.CreatableTopicConfig{Name: name}, protocol.CreatableTopicConfig{Name: "log." + name, Value: one.Value})
 		}
 		c.wrong.note(one.Name != name || !u.takes(one.Value.Value), protocol.ErrInvalidConfig)
@@ -247,7 +247,7 @@ func (w *topicsWalk) drawDeletion(version int16) protocol.DeleteTopicState {
 	switch {
 	case version < 6 || r.OneIn(2):
 		return byName
-	case r.OneIn(8):
+	case r.OneIn(4):
 		return scenario.Pick(r, protocol.DeleteTopicState{}, protocol.DeleteTopicState{Name: byName.Name, TopicId: byID.TopicId})
 	case w.nameWithID(byID.TopicId) == offsetsTopic:
 		return byName

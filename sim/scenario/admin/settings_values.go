@@ -1,0 +1,54 @@
+package admin
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"barnabas/core/config"
+	"barnabas/sim/scenario"
+)
+
+// A walk meets few of the values that the model knows. This file gives them to the broker's functions directly.
+
+// checkAllValues has each right and each wrong value of each setting validated.
+func checkAllValues(r *scenario.Run) {
+	s := parse(r, true, "journal.max.bytes", "268435456")
+	groups := groupRules(func(_, standard string) string { return standard })
+	brokers := slices.Concat(defaultsOfTopics(), defaultsOfGroups(groups), otherBrokerRules())
+	for _, u := range brokers {
+		scenario.Same(r, "whether "+u.name+" changes while a broker runs", config.IsDynamic(u.name), !u.fixed && !u.idle)
+	}
+	checkValues(r, slices.DeleteFunc(brokers, func(u rule) bool { return u.fixed || u.idle }), s.ValidateBrokerConfig)
+	checkValues(r, topicRules(), s.ValidateTopicConfig)
+	checkValues(r, groups, s.ValidateGroupConfig)
+	checkValues(r, clientMetricsRules(), config.ValidateClientMetrics)
+}
+
+func checkValues(r *scenario.Run, rules []rule, validate func(name, value string) error) {
+	for _, u := range rules {
+		for _, value := range slices.Concat(u.good, u.bad) {
+			if err := validate(u.name, value); (err == nil) != u.takes(value) {
+				r.Wrong("%s=%s is right: %t, and the error is: %v", u.name, value, u.takes(value), err)
+			}
+		}
+	}
+}
+
+// checkGroupFallbacks gives a group values that other bounds have let in. The nearest bound counts then. If the session does not outlast a
+// heartbeat, the broker's times count.
+func checkGroupFallbacks(r *scenario.Run) {
+	kind, session, limit := scenario.Pick(r, groupKinds()...), scenario.Pick(r, 7000, 8000, 8001), r.Between(1, 12)
+	s := parse(r, true, "group."+kind+".min.session.timeout.ms", "7500")
+	own := values{kind + ".session.timeout.ms": fmt.Sprint(session), kind + ".heartbeat.interval.ms": "8000", "share.delivery.count.limit": fmt.Sprint(limit)}
+	r.Step("give a group %v", own)
+	group := s.OfGroup(func(name string) (string, bool) { return own[name], own[name] != "" })
+	want := config.GroupTimes{Session: 45 * time.Second, Heartbeat: 5 * time.Second, AssignmentInterval: time.Second}
+	if session > 8000 {
+		want.Session, want.Heartbeat = time.Duration(session)*time.Millisecond, 8*time.Second
+	}
+	scenario.Same(r, "the group's times", group.Times(kind), want)
+	scenario.Same(r, "the group's other settings",
+		[]any{group.Int("share.delivery.count.limit"), group.Bool("share.renew.acknowledge.enable"), group.String("share.isolation.level"), group.OffsetReset()},
+		[]any{min(max(limit, 2), 10), true, "read_uncommitted", config.OffsetReset{}})
+}
