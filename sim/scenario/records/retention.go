@@ -4,7 +4,7 @@ package records
 
 import (
 	"fmt"
-	"strconv"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,7 +39,7 @@ func retention(r *scenario.Run) {
 	}
 	w.checkAll()
 	w.listOffsets()
-	w.awaitRemovals()
+	w.awaitRemoval(w.anyPartition())
 	w.deleteTopic(t)
 	scenario.Pick(w, w.expireSoon, w.expireTimeless)()
 }
@@ -106,26 +106,23 @@ func (w *world) checkRetention() {
 	}
 }
 
-// awaitRemovals waits until the leader has no files with records of segments that are gone. Files that a start finds wait for the
-// default of file.delete.delay.ms, which is a minute.
-func (w *world) awaitRemovals() {
-	for _, p := range w.partitions() {
-		first := p.end
-		if len(p.segments) > 0 {
-			first = p.segments[0].base
-		}
-		w.Within(time.Minute+scenario.Patience, func() string {
-			disk := w.Disk(w.leader(p))
-			for _, name := range disk.Names(p.folder()) {
-				number, kind, _ := strings.Cut(name, ".")
-				content, _ := disk.Bytes(p.folder() + "/" + name)
-				if base, err := strconv.ParseInt(number, 10, 64); err == nil && base < first && strings.HasPrefix(kind, "log") && len(content) > 0 {
-					return fmt.Sprintf("%v begins with the segment at %d, and still has the file %s", p, first, name)
-				}
+// awaitRemoval deletes all records of a partition, and waits until its leader has no files with any. Files that were renamed for deletion before are
+// not judged: a power loss may have brought them back.
+func (w *world) awaitRemoval(p *partition) {
+	disk := w.Disk(w.leader(p))
+	before := disk.Names(p.folder())
+	w.set(p.topic, "cleanup.policy", "delete")
+	w.checkRetention()
+	w.deleteUpTo([]*partition{p}, func(*partition) int64 { return scenario.End })
+	w.Within(scenario.Patience, func() string {
+		for _, name := range disk.Names(p.folder()) {
+			content, _ := disk.Bytes(p.folder() + "/" + name)
+			if len(content) > 0 && (strings.HasSuffix(name, ".log") || strings.HasSuffix(name, ".log.deleted") && !slices.Contains(before, name)) {
+				return fmt.Sprintf("%v has no records, and still has the file %s", p, name)
 			}
-			return ""
-		})
-	}
+		}
+		return ""
+	})
 }
 
 // expireSoon lets a record grow old by the time that really passes.
