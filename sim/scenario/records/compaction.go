@@ -26,16 +26,17 @@ type cleaner struct {
 	*world
 	p          *partition
 	cleaned    int64           // how far the last pass came
-	cleanBytes int64           // the size of the segments below that
+	cleanBytes int64           // the size of the segments below that, where the ratio matters
 	horizons   map[int64]int64 // the time from which a tombstone may go, by its offset
 }
 
 // compaction overwrites and deletes a few keys, with producers of all kinds, while the clocks go ahead and the policy changes.
 func compaction(r *scenario.Run) {
 	c := &cleaner{world: newWorld(r), horizons: make(map[int64]int64)}
-	lag := scenario.Pick(c, "0", "0", ticksAndAHalf(1))
+	lag := scenario.Pick(c, "0", ticksAndAHalf(c.Below(3)))
 	t := c.makeTopic("compacted", 1, "cleanup.policy", scenario.Pick(c, "compact", "compact", "compact,delete", "delete"), "min.cleanable.dirty.ratio", "0",
 		"internal.segment.bytes", text(c.Between(smallBytesMax, 1600)), "segment.ms", text(tick/2), "min.compaction.lag.ms", lag,
+		"message.timestamp.type", scenario.Pick(c, "CreateTime", "CreateTime", "LogAppendTime"),
 		"delete.retention.ms", ticksAndAHalf(c.Below(2)), "index.interval.bytes", scenario.Pick(c, "0", "300", "4096"))
 	// In Kafka's files a segment that has lost all its records is as young as its file, and the lag would begin anew.
 	c.p, c.draw, c.handsOver, t.partitions[0].compacted = t.partitions[0], c.keyedBatch, lag == "0", true
@@ -115,6 +116,7 @@ func (c *cleaner) shakeInPass() {
 func (c *cleaner) waitForRatio() {
 	c.setAndSettle("min.cleanable.dirty.ratio", scenario.Pick(c, "0.3", "0.5", "0.7"))
 	for range 4 {
+		c.cleanBytes = c.size(c.p) - c.p.bytesFrom(c.cleaned)
 		c.closeSegment()
 		c.settle()
 	}
@@ -201,7 +203,6 @@ func (c *cleaner) settle() {
 	c.must(p, c.missingMarker(got))
 	p.batches = got
 	if isDue {
-		c.cleanBytes = c.size(p) - p.bytesFrom(c.cleaned)
 		c.checkCommitted()
 		c.listOffsets()
 	}

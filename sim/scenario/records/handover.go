@@ -19,7 +19,7 @@ const cleanShutdownFile = "data/.kafka_cleanshutdown"
 func handover(r *scenario.Run) {
 	w := newWorld(r)
 	for _, name := range []string{"kept", "with-dash.1"} {
-		w.makeTopic(name, w.Between(1, 2), "internal.segment.bytes", text(scenario.Pick(w, smallBytesMax, 6000)),
+		w.makeTopic(name, w.Between(1, 2), "internal.segment.bytes", text(scenario.Pick(w, 300, smallBytesMax, 6000)),
 			"index.interval.bytes", scenario.Pick(w, "0", "300", "4096"), "message.timestamp.type", scenario.Pick(w, "CreateTime", "CreateTime", "LogAppendTime"))
 	}
 	busy := w.anyPartition()
@@ -78,11 +78,26 @@ func (w *world) handOver() {
 	w.Start(1)
 	w.Calm()
 	for _, l := range all {
-		// After a crash the producers are found in the batches that are left.
-		if !crashed || l.start == 0 && !l.compacted {
-			scenario.Same(w.Run, "the producers of "+l.String(), w.producers(l.partition), l.producers)
-		}
+		w.checkProducers(l, crashed)
 	}
+}
+
+// checkProducers compares the producers with those before the stop. After a crash they are found in the batches that are left.
+func (w *world) checkProducers(l legacy, crashed bool) {
+	if crashed && (l.start > 0 || l.compacted) {
+		// A producer of which only a marker is left has lost its sequence, and needs a new epoch.
+		for i := range l.writers {
+			if x := &l.writers[i]; x.name != "" && x.open == nil {
+				x.next = nil
+			}
+		}
+		return
+	}
+	got := w.producers(l.partition)
+	for i := 0; crashed && i < min(len(got), len(l.producers)); i++ {
+		got[i].LastTimestamp = l.producers[i].LastTimestamp // a snapshot keeps one time for the last batch and the last marker
+	}
+	scenario.Same(w.Run, "the producers of "+l.String(), got, l.producers)
 }
 
 func (w *world) checkOwner(version string) {

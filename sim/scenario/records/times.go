@@ -23,6 +23,7 @@ func times(r *scenario.Run) {
 			action{12, func() { w.writeAny(); w.writeAny() }},
 			action{transactions, func() { w.transact(w.anyPartition()) }},
 			action{3, w.deleteRecords},
+			action{1, func() { w.deletePeak(w.anyPartition()) }},
 			action{2, w.shake},
 			action{3, w.askEpochs},
 			action{2, w.fetchAfterEpoch},
@@ -37,6 +38,22 @@ func times(r *scenario.Run) {
 	}
 	w.askEpochs()
 	w.checkAll()
+}
+
+// deletePeak deletes the record with the greatest timestamp from the front of a batch. The next greatest is in that batch, behind it, or in both.
+func (w *world) deletePeak(p *partition) {
+	at, found := p.greatest()
+	if !found || p.limit(true) < p.end {
+		return
+	}
+	first, b := p.end, w.batchOf(3, func() int64 { return at.Timestamp + int64(w.Below(3)) })
+	b.Records[0].Time = at.Timestamp + 3
+	w.write(p, b)
+	w.write(p, w.batchOf(2, func() int64 { return at.Timestamp + int64(w.Below(3)) }))
+	w.deleteUpTo([]*partition{p}, func(*partition) int64 { return first + 1 })
+	for range 4 {
+		w.listOffsets()
+	}
 }
 
 // deleteRecords moves the starts of some partitions, or tries to.
