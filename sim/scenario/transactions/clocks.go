@@ -23,9 +23,10 @@ func clocks(r *scenario.Run) {
 		w.timeOut(w.drawTransactor(), g)
 	}
 	switch {
+	case w.OneIn(2): // an hour takes as long to simulate as several other plays
 	case w.expiration() > idInterval.Milliseconds() && w.OneIn(2):
 		w.setClock()
-	case w.OneIn(2):
+	default:
 		w.expireIDs(g)
 	}
 }
@@ -34,6 +35,7 @@ func (w *world) expiration() int64 { return int64(w.setting("transactional.id.ex
 
 // setClock sets the broker's clock ahead by more than transactional ids are kept. That must not make them expire.
 func (w *world) setClock() {
+	w.shake(w.drawTransactor().home())
 	w.Step("the clock is set ahead")
 	w.SetClocksAhead(3 * time.Hour)
 	w.Sleep(idInterval + time.Minute)
@@ -102,18 +104,15 @@ func (w *world) expireIDs(g *group) {
 		w.replaceProducer(t)
 		use(t)
 	}
-	loaded, restartAt := w.Wall(), w.Below(6) // in half of the plays no restart comes, and none comes late
-	for round := range 9 {
-		w.Sleep(time.Duration(w.Between(12, 18)) * time.Minute)
+	w.shake(open.home())
+	loaded := w.Wall()
+	for range scenario.Pick(w, 4, 4, 4, 4, 8) {
+		w.Sleep(idInterval/4 + time.Minute)
 		for _, t := range idle {
 			w.checkUnused(t, used[t], loaded)
 		}
-		if t := scenario.Pick(w, idle[1:]...); w.OneIn(2) {
+		if t := scenario.Pick(w, idle[1:]...); !w.OneIn(3) {
 			use(t)
-		}
-		if round == restartAt && round < 3 {
-			w.shake(open.home())
-			loaded = w.Wall()
 		}
 	}
 	w.shake(open.home())
@@ -122,9 +121,9 @@ func (w *world) expireIDs(g *group) {
 	w.checkAll()
 }
 
-// checkUnused checks that a transactional id is forgotten neither early nor late. The coordinator has not read its log since loaded.
+// checkUnused checks that a transactional id is forgotten neither early nor late. The coordinator has looked each hour since it was loaded.
 func (w *world) checkUnused(t *transactor, used, loaded int64) {
-	due := used + w.expiration()
+	due, lastLook := used+w.expiration(), w.Wall()-(w.Wall()-loaded)%idInterval.Milliseconds()
 	switch isGone := w.describe(t).ErrorCode == protocol.ErrTransactionalIdNotFound; {
 	case t.current == nobody:
 	case isGone && w.Wall() < due:
@@ -134,7 +133,7 @@ func (w *world) checkUnused(t *transactor, used, loaded int64) {
 		*t = *newTransactor(t.name)
 		w.addPartitions(t, who, true, w.partitions[0].place)
 		w.endTransaction(t, w.drawEnd(who))
-	case w.Wall() > max(due, loaded)+(idInterval+time.Minute).Milliseconds():
+	case due+time.Minute.Milliseconds() < lastLook:
 		w.Missing("%s is still known %d ms after its last use", t.name, w.Wall()-used)
 	}
 }

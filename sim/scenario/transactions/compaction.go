@@ -2,6 +2,7 @@ package transactions
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -83,6 +84,14 @@ func (w *world) awaitCompaction(p *partition) {
 
 // copyCompacted moves the partition to a broker that learns all from what compaction has left. That must still tell how each producer goes on.
 func (w *world) copyCompacted(p *partition) {
+	for _, id := range slices.Sorted(maps.Keys(p.writers)) {
+		if w.OneIn(2) {
+			w.endLoosely(p, identity{id: id})
+		}
+	}
+	for range 4 { // a marker goes two passes after the batches of its transaction
+		w.awaitCompaction(p)
+	}
 	w.Step("%v moves to broker 2", p)
 	w.BeginMove(p.topic, p.index, []int32{2})
 	w.Calm()

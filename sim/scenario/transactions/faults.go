@@ -91,7 +91,7 @@ func (w *world) loseDecision(t *transactor) {
 		w.Sleep(moment)
 	}
 	w.checkPartition(w.keptBy(coordinator))
-	w.rejoin(sent)
+	w.rejoin(coordinator, sent)
 	if w.OneIn(2) {
 		w.Lead(stateTopic, t.home().index, coordinator)
 		w.Calm()

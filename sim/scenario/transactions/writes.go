@@ -156,16 +156,23 @@ func (w *world) loseWrites(p *partition, requests []protocol.Message) {
 		w.Sleep(pause)
 	}
 	w.checkFetch(p)
-	w.rejoin(sent)
+	w.rejoin(leader, sent)
 	w.Lead(p.topic, p.index, leader)
 	w.Calm()
 	w.recovered()
 }
 
-// rejoin waits until the broker that is cut off has been replaced, and lets it come back. None of the requests to it may have gone well.
-func (w *world) rejoin(sent []*scenario.Sent) {
+// rejoin waits until the broker that is cut off has been replaced, and lets it come back, at times in a new process.
+// None of the requests to it may have gone well.
+func (w *world) rejoin(broker int32, sent []*scenario.Sent) {
 	w.Settle()
-	w.Mend()
+	crashes := w.OneIn(3)
+	if crashes {
+		w.Kill(broker)
+	}
+	if w.Mend(); crashes {
+		w.Start(broker)
+	}
 	w.Calm()
 	for _, s := range sent {
 		if answer, err := s.Wait(); err == nil && scenario.Code(answer) == protocol.ErrNone {
