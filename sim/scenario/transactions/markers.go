@@ -147,6 +147,10 @@ func (w *world) deleteRecords(p *partition) {
 	if len(p.aborted) > 0 && w.OneIn(2) {
 		to = max(p.start, scenario.Pick(w, p.aborted...).marker+int64(w.Between(-1, 1)))
 	}
+	// A replica begins anew if it lags behind the start, or is truncated to it. Then it rightly forgets the producers of deleted records.
+	if w.Calm(); len(w.Nodes()) > 1 {
+		to = max(p.start, min(to, p.end-1))
+	}
 	w.Step("delete the records of %v before %d", p, to)
 	request := &protocol.DeleteRecordsRequest{TimeoutMs: 10_000, Topics: []protocol.DeleteRecordsTopic{
 		{Name: p.topic, Partitions: []protocol.DeleteRecordsPartition{{PartitionIndex: p.index, Offset: to}}},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"barnabas/core/protocol"
 	"barnabas/sim/scenario"
@@ -172,6 +173,7 @@ func (w *world) rejoin(broker int32, sent []*scenario.Sent) {
 	}
 	if w.Mend(); crashes {
 		w.Start(broker)
+		w.Sleep(4 * time.Second) // followers wait so long for answers from the old process, and would fall out of sync
 	}
 	w.Calm()
 	for _, s := range sent {
