@@ -99,6 +99,9 @@ func TestRulesOnTrialRefuseNothing(t *testing.T) {
 			t.Errorf("a client sees %+v", a.Topics)
 		}
 	}
+	if a := c.ask(c.nodes[0], protocol.NewDescribeTopicPartitionsRequest()).(*protocol.DescribeTopicPartitionsResponse); len(a.Topics) != 1 {
+		t.Errorf("DescribeTopicPartitions shows %+v", a.Topics)
+	}
 	if !c.produce("orders", "one") {
 		t.Error("a record is refused")
 	}

@@ -60,7 +60,7 @@ func (page *partitionPage) names(m *protocol.DescribeTopicPartitionsRequest) []s
 	var names []string
 	if len(m.Topics) == 0 {
 		for name := range page.image.Topics.All {
-			if page.handlers.may(page.request, OperationDescribe, ResourceTopic, name) {
+			if page.handlers.allows(page.request, OperationDescribe, ResourceTopic, name) {
 				names = append(names, name)
 			}
 		}
