@@ -1,0 +1,195 @@
+package access
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+// timeoutMs is how long a broker may take for a request that says so.
+const timeoutMs = 10_000
+
+// clients are the connections of users. They last while ACLs change.
+type clients struct {
+	run  *scenario.Run
+	open map[string]*scenario.Conn
+}
+
+func (c *clients) of(user string, broker int32) *scenario.Conn {
+	key := fmt.Sprint(user, " ", broker)
+	if c.open == nil {
+		c.open = make(map[string]*scenario.Conn)
+	}
+	if c.open[key] == nil {
+		c.open[key] = c.run.Connect(broker, scenario.Who{User: user})
+	}
+	return c.open[key]
+}
+
+// question is a request, and the rights that it needs.
+type question struct {
+	request protocol.Message
+	version *int16         // nil: any
+	gates   []right        // without one of these all is refused, with the code of the first that lacks
+	rows    []right        // without one of these its resource alone is refused
+	code    protocol.Error // of a refusal, if it is not that of the right
+	sparse  bool           // the answer may leave out rows that are served
+	// state says what the request changes about the resource of a row. It must change if the row has no error, and else it must not.
+	state func(name string) string
+}
+
+// judge sends the request, and compares what is refused with the ACLs.
+func (m *rules) judge(c *scenario.Conn, user string, q question) {
+	r, version := m.r, m.r.Version(q.request, 0, scenario.Latest)
+	if q.version != nil {
+		version = *q.version
+	}
+	api, _ := protocol.APIByKey(q.request.APIKey())
+	what := fmt.Sprintf("%s of %s in version %d", api.Name, user, version)
+	before, ids, end := q.states(), topicNames(r), r.Image().End
+	answer := scenario.Ask[protocol.Message](c, q.request, version)
+	facts, lacking := factsOf(answer, ids), slices.IndexFunc(q.gates, func(n right) bool { return !m.serves(user, n) })
+	if lacking >= 0 {
+		q.judgeRefused(r, what, q.gates[lacking], facts)
+		scenario.Same(r, what+" is refused, and the state of its rows", q.states(), before)
+		if len(r.Nodes()) == 1 {
+			scenario.Same(r, what+" is refused, and the end of the metadata", r.Image().End, end)
+		}
+		return
+	}
+	after, served := q.states(), slices.Clone(facts)
+	for i, n := range q.rows {
+		own := facts.about(n.name)
+		if !m.serves(user, n) {
+			q.judgeRefused(r, what, n, own)
+			served = slices.DeleteFunc(served, func(f fact) bool { return slices.Contains(f.names, n.name) })
+		} else if len(own) == 0 && !q.sparse && len(facts.about("").codes()) == 0 {
+			r.Wrong("%s has no row about %s: %+v", what, n.name, answer)
+		}
+		if isDone := len(own) > 0 && len(own.codes()) == 0; q.state != nil && isDone == (after[i] == before[i]) {
+			r.Wrong("%s is answered with %v for %s, whose state was %q and is %q", what, own.codes(), n.name, before[i], after[i])
+		}
+	}
+	for _, code := range served.codes() {
+		if isRefusal(code) {
+			r.Wrong("%s is refused with %v where the ACLs allow it. It needs %v and %v: %+v", what, code, q.gates, q.rows, answer)
+		}
+	}
+}
+
+func (q *question) states() []string {
+	if q.state == nil {
+		return nil
+	}
+	return each(q.rows, func(n right) string { return q.state(n.name) })
+}
+
+// judgeRefused looks at the part of an answer that is about what the client may not do.
+func (q *question) judgeRefused(r *scenario.Run, what string, lacking right, part facts) {
+	wanted := lacking.refusal()
+	if q.code != protocol.ErrNone {
+		wanted = q.code
+	}
+	scenario.Same(r, fmt.Sprintf("%s lacks the right %+v, and its codes are", what, lacking), slices.Compact(part.codes()), []protocol.Error{wanted})
+	for _, f := range part {
+		if f.tells != "" {
+			r.Wrong("%s lacks the right %+v, and is told %s", what, lacking, f.tells)
+		}
+	}
+}
+
+func isRefusal(code protocol.Error) bool {
+	return slices.ContainsFunc([]int8{ofTopic, ofGroup, ofCluster, ofTransaction}, func(kind int8) bool { return right{kind: kind}.refusal() == code })
+}
+
+// fact is what one structure in an answer says.
+type fact struct {
+	names []string // of the resources that it and the structures around it name
+	codes []protocol.Error
+	tells string // a field with something that only clients with rights may see
+}
+
+type facts []fact
+
+// topicNames returns the names of all topics by their ids.
+func topicNames(r *scenario.Run) map[protocol.UUID]string {
+	names := make(map[protocol.UUID]string)
+	for name, t := range r.Image().Topics.All {
+		names[t.ID] = name
+	}
+	return names
+}
+
+// factsOf takes an answer of any kind apart.
+func factsOf(answer protocol.Message, topics map[protocol.UUID]string) facts {
+	return facts(nil).with(reflect.ValueOf(answer).Elem(), nil, topics)
+}
+
+func (all facts) with(v reflect.Value, around []string, topics map[protocol.UUID]string) facts {
+	f, inner := fact{names: slices.Clone(around)}, []reflect.Value(nil)
+	for i := range v.NumField() {
+		field, title := v.Field(i), v.Type().Field(i).Name
+		if name := nameIn(field, title, topics); name != "" {
+			f.names = append(f.names, name)
+		}
+		if code, is := field.Interface().(protocol.Error); is && code != protocol.ErrNone {
+			f.codes = append(f.codes, code)
+		}
+		if isSecret(field, title) {
+			f.tells = title
+		}
+		if field.Kind() == reflect.Slice && field.Type().Elem().Kind() == reflect.Struct && title != "Configs" {
+			for k := range field.Len() {
+				inner = append(inner, field.Index(k))
+			}
+		}
+	}
+	all = append(all, f)
+	for _, row := range inner {
+		all = all.with(row, f.names, topics)
+	}
+	return all
+}
+
+// nameIn returns the resource that a field names, or "".
+func nameIn(field reflect.Value, title string, topics map[protocol.UUID]string) string {
+	switch title {
+	case "TopicId":
+		return topics[field.Interface().(protocol.UUID)]
+	case "Name", "Topic", "TopicName", "ResourceName", "GroupId", "Key", "TransactionalId":
+		if text, is := field.Interface().(protocol.NullString); is {
+			return text.Value
+		}
+		return field.String()
+	}
+	return ""
+}
+
+func isSecret(field reflect.Value, title string) bool {
+	switch title {
+	case "Records":
+		return len(field.Interface().(protocol.Records).Bytes) > 0
+	case "Configs", "Members", "ActiveProducers", "ReplicaNodes", "Resources", "CredentialInfos", "Values":
+		return field.Len() > 0
+	case "HighWatermark", "Offset", "CommittedOffset", "EndOffset", "StartOffset":
+		return field.Int() > 0
+	}
+	return false
+}
+
+// about returns the facts about a resource. With "" it returns those about none.
+func (all facts) about(name string) facts {
+	return slices.DeleteFunc(slices.Clone(all), func(f fact) bool {
+		return !slices.Contains(f.names, name) && (name != "" || len(f.names) > 0)
+	})
+}
+
+func (all facts) codes() (codes []protocol.Error) {
+	for _, f := range all {
+		codes = append(codes, f.codes...)
+	}
+	return codes
+}
