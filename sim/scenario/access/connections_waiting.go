@@ -9,7 +9,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// idle has a connection end that has had neither request nor answer for its time. One whose request waits is not idle.
+// idle has a connection end that has had neither request nor answer for its time. The broker may take half as long again.
+// A connection whose request waits is not idle.
 func (w *connections) idle() {
 	r, longest, since := w.r, millis(w.r, "connections.max.idle.ms"), w.r.Now()
 	l := w.dial()
@@ -23,7 +24,10 @@ func (w *connections) idle() {
 		since = c.sent.Add(wait)
 	}
 	r.Step("a connection is idle")
-	l.awaitEnd(since, longest)
+	l.next()
+	if took := l.ended.Sub(since); took < longest || took > longest+longest/2+slack {
+		r.Wrong("the connection ends after %v, and connections.max.idle.ms is %v", took, longest)
+	}
 }
 
 // behindWait returns a connection with a fetch that waits long, and with so many requests of a size behind it.

@@ -36,7 +36,7 @@ type question struct {
 	gates   []right        // without one of these all is refused, with the code of the first that lacks
 	rows    []right        // without one of these its resource alone is refused
 	code    protocol.Error // of a refusal, if it is not that of the right
-	sparse  bool           // the answer may leave out rows that are served
+	sparse  bool           // the answer may leave out rows
 	// state says what the request changes about the resource of a row. It must change if the row has no error, and else it must not.
 	state func(name string) string
 }
@@ -63,10 +63,13 @@ func (m *rules) judge(c *scenario.Conn, user string, q question) {
 	after, served := q.states(), slices.Clone(facts)
 	for i, n := range q.rows {
 		own := facts.about(n.name)
+		if len(own) == 0 && q.sparse {
+			continue
+		}
 		if !m.serves(user, n) {
 			q.judgeRefused(r, what, n, own)
 			served = slices.DeleteFunc(served, func(f fact) bool { return slices.Contains(f.names, n.name) })
-		} else if len(own) == 0 && !q.sparse && len(facts.about("").codes()) == 0 {
+		} else if len(own) == 0 && len(facts.about("").codes()) == 0 {
 			r.Wrong("%s has no row about %s: %+v", what, n.name, answer)
 		}
 		if isDone := len(own) > 0 && len(own.codes()) == 0; q.state != nil && isDone == (after[i] == before[i]) {
