@@ -67,6 +67,7 @@ func (w *members) expressions() {
 		w.set(c.user, on(opRead, ofGroup, expressionsGroup), true)
 	}
 	for range r.Between(6, 10) {
+		w.reconcile(all) // so the next change is the only one between two heartbeats
 		user, n := scenario.Pick(r, all...).user, on(opDescribe, ofTopic, scenario.Pick(r, lastingTopics()...))
 		if w.set(user, n, !slices.Contains(w.all, ruleFor(user, allow, n))); r.OneIn(8) {
 			r.Shake(1)

@@ -36,7 +36,7 @@ type question struct {
 	gates   []right        // without one of these all is refused, with the code of the first that lacks
 	rows    []right        // without one of these its resource alone is refused
 	code    protocol.Error // of a refusal, if it is not that of the right
-	sparse  bool           // the answer may leave out rows
+	sparse  bool           // the answer may say nothing about some rows
 	// state says what the request changes about the resource of a row. It must change if the row has no error, and else it must not.
 	state func(name string) string
 }
@@ -63,7 +63,7 @@ func (m *rules) judge(c *scenario.Conn, user string, q question) {
 	after, served := q.states(), slices.Clone(facts)
 	for i, n := range q.rows {
 		own := facts.about(n.name)
-		if len(own) == 0 && q.sparse {
+		if q.sparse && !slices.ContainsFunc(own, func(f fact) bool { return f.codes != nil || f.tells != "" }) {
 			continue
 		}
 		if !m.serves(user, n) {

@@ -79,8 +79,13 @@ func playUsers(r *scenario.Run) {
 func (w *users) upset() {
 	r := w.r
 	if r.Calm(); len(r.Nodes()) > 1 && len(w.visits) > 0 && !r.OneIn(3) {
-		without(r, scenario.Pick(r, w.visits...).broker, false, func() {
-			for range r.Between(2, 6) {
+		v := scenario.Pick(r, w.visits...)
+		without(r, v.broker, false, func() {
+			if r.OneIn(2) && v.with.user != administrator { // another user gets the name
+				w.send(alteration{credential: v.with, deletes: true})
+				w.send(alteration{credential: drawCredential(r, v.with.user, v.with.kind)})
+			}
+			for range r.Between(2, 12) {
 				w.alter()
 			}
 		})
@@ -136,9 +141,11 @@ func (w *users) drawAlteration() alteration {
 	return a
 }
 
-// alter sends some alterations at once. Each user gets all of its own, or none.
-func (w *users) alter() {
-	r, all, request := w.r, several(w.r, 3, w.drawAlteration), &protocol.AlterUserScramCredentialsRequest{}
+func (w *users) alter() { w.send(several(w.r, 3, w.drawAlteration)...) }
+
+// send sends some alterations at once. Each user gets all of its own, or none.
+func (w *users) send(all ...alteration) {
+	r, request := w.r, &protocol.AlterUserScramCredentialsRequest{}
 	wrong, names := make(map[string][]protocol.Error), []string(nil)
 	for i, a := range all {
 		if a.deletes {
