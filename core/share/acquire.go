@@ -25,15 +25,11 @@ func (p *Partition) Next(now task.Instant, o *Settings) (at record.Offset, has b
 	if p.written < p.first || p.writing != nil && now.Sub(p.writing.Since) > overdue {
 		return 0, false
 	}
+	p.giveUpSpent(o)
 	waiting := -1 // the one that has to wait the least
 	for i := range p.spans {
 		s := &p.spans[i]
 		if s.State != Available {
-			continue
-		}
-		if s.Count >= o.TriesMax { // the last leader had given it up, or the group has allowed more tries
-			p.GaveUp += int64(s.Last-s.First) + 1
-			p.giveUp(s, o)
 			continue
 		}
 		if s.until <= now {
@@ -51,6 +47,20 @@ func (p *Partition) Next(now task.Instant, o *Settings) (at record.Offset, has b
 	}
 	p.spans[waiting].until = 0 // there is no room for anything else
 	return p.spans[waiting].First, true
+}
+
+// giveUpSpent gives up the available records that have no try left: the last leader had given them up, or the group has allowed more tries.
+func (p *Partition) giveUpSpent(o *Settings) {
+	before := p.GaveUp
+	for i := range p.spans {
+		if s := &p.spans[i]; s.State == Available && s.Count >= o.TriesMax {
+			p.GaveUp += int64(s.Last-s.First) + 1
+			p.giveUp(s, o)
+		}
+	}
+	if p.GaveUp > before {
+		p.settle()
+	}
 }
 
 // Acquire locks records for a member that are available and were read, which begin at an offset that Next returned in this step. The member gets

@@ -189,3 +189,10 @@ func endsInPause(t *testing.T) bool {
 	}
 	return false
 }
+
+func TestTheStartPassesRecordsWithoutTries(t *testing.T) {
+	p := NewPartition(&State{Batches: []Batch{{First: 0, Last: 1, State: Available, Count: 3}}}, 0, 2)
+	if at, _ := p.Next(0, &Settings{TriesMax: 3, LocksMax: 10}); at != 2 || p.Start() != 2 {
+		t.Errorf("the next record is %d and the start %d, though no record before 2 has a try left", at, p.Start())
+	}
+}
