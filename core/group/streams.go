@@ -143,6 +143,9 @@ func (c *streams) update(changed bool) {
 	if l.isReady() {
 		validated = c.topology.Epoch
 	}
+	if l.hash != c.hash {
+		c.endpoints++ // the same tasks may read other partitions now
+	}
 	if changed || l.hash != c.hash || validated != c.validated || standbys != c.standbys {
 		c.putEpoch(max(c.epoch+1, 2), l.hash, validated, standbys) // members that wait for the first target are in epoch 1
 		c.weigh()
