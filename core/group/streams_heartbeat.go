@@ -79,6 +79,9 @@ func (s *Groups) streamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeat
 		return nil, nil, err
 	}
 	if m.MemberEpoch == epochLeft {
+		if m.ShutdownApplication {
+			c.stopper = m.MemberId
+		}
 		c.remove(member)
 		return &protocol.StreamsGroupHeartbeatResponse{MemberId: m.MemberId, MemberEpoch: epochLeft}, nil, nil
 	}

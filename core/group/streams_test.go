@@ -303,3 +303,18 @@ func TestWhichStreamsHeartbeatsAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestAMemberThatLeavesMayEndTheApplication(t *testing.T) {
+	w := newWorld(t)
+	w.make("words", 2)
+	stays, leaves := &thread{w: w, id: "stays"}, &thread{w: w, id: "leaves"}
+	stays.joinReading("words")
+	leaves.joinReading("words")
+	leaves.epoch = epochLeft
+	leaves.send(&protocol.StreamsGroupHeartbeatRequest{ShutdownApplication: true}, func(*protocol.StreamsGroupHeartbeatResponse) {})
+	stays.send(protocol.NewStreamsGroupHeartbeatRequest(), func(answer *protocol.StreamsGroupHeartbeatResponse) {
+		if len(answer.Status) != 1 || answer.Status[0].StatusCode != statusShutdown {
+			t.Errorf("the member that stays is told %+v", answer.Status)
+		}
+	})
+}
