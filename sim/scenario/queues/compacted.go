@@ -1,0 +1,61 @@
+package queues
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+// compacted has compaction take records away before and after they were given out. The group gets each of the others once, and comes to the end.
+func compacted(l *line) {
+	s := l.session("reader")
+	l.Set(scenario.TopicSettings, l.topic, "internal.segment.bytes", "1")
+	for range l.Between(4, 8) {
+		b := l.extend(l.Run, l.Between(1, 3), 0, ordinary)
+		for i := range b.Records {
+			b.Records[i].Key = fmt.Append(nil, l.Below(4))
+		}
+		l.Write(l.topic, l.index, b)
+	}
+	tried := int64(len(l.got(l.poll(s, l.Between(1, 8), patientWait))))
+	l.say(s, 0, tried-1, release)
+	l.Step("the log is compacted")
+	l.Set(scenario.TopicSettings, l.topic, "min.cleanable.dirty.ratio", "0")
+	l.Set(scenario.TopicSettings, l.topic, "cleanup.policy", "compact")
+	l.Sleep(2 * time.Second)
+	var got, want []delivery
+	for _, one := range l.Read(l.topic, l.index, 0, false) {
+		if want = append(want, delivery{one.Offset, 1}); one.Offset < tried {
+			want[len(want)-1].Count++
+		}
+	}
+	for range l.end() {
+		got = append(got, l.acceptNext(s)...)
+	}
+	scenario.Same(l.Run, "the offsets and counts of a compacted log", got, want)
+	l.awaitStart(l.end())
+}
+
+// acceptNext fetches, accepts the records that come, and says of the other acquired offsets that they are gaps. It returns the records.
+func (l *line) acceptNext(s *session) (records []delivery) {
+	answer := scenario.Answer[*protocol.ShareFetchResponse](l.poll(s, l.Between(1, 4), margin))
+	l.Expect(answer)
+	row := rowOf(answer, l.queue)
+	batches, err := scenario.ParseBatches(row.Records.Bytes)
+	if err != nil {
+		l.Wrong("%v: %v", l.queue, err)
+	}
+	for _, d := range deliveriesIn(row) {
+		kind := gap
+		if slices.ContainsFunc(batches, func(b scenario.Batch) bool {
+			return slices.ContainsFunc(b.Records, func(one scenario.Record) bool { return one.Offset == d.Offset })
+		}) {
+			kind, records = accept, append(records, d)
+		}
+		l.say(s, d.Offset, d.Offset, kind)
+	}
+	return records
+}

@@ -1,0 +1,164 @@
+package queues
+
+// The model of a partition knows each offset of its log: the batch that has it, its age, and whether it is a marker or part of a transaction.
+// A record's value follows from its place, so the model need not keep it.
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+type partition struct {
+	topic     string
+	id        protocol.UUID
+	index     int32
+	entries   []entry // by offset
+	start     int64
+	producer  *scenario.Producer // of the partition's transactions; nil: it has had none
+	isDeleted bool
+}
+
+type entry struct {
+	batch int64 // the first offset of its batch
+	time  int64
+	kind  entryKind
+}
+
+type entryKind int8
+
+const (
+	ordinary entryKind = iota // or committed
+	undecided
+	aborted
+	marker
+)
+
+// makeTopic makes a topic, and returns its partitions.
+func makeTopic(r *scenario.Run, name string, count int, settings ...string) (all []*partition) {
+	id := r.MakeTopic(name, int32(count), settings...)
+	for i := range int32(count) {
+		all = append(all, &partition{topic: name, id: id, index: i})
+	}
+	return all
+}
+
+func (p *partition) String() string { return fmt.Sprintf("%s-%d", p.topic, p.index) }
+
+func (p *partition) end() int64 { return int64(len(p.entries)) }
+
+func (p *partition) leader(r *scenario.Run) int32 {
+	if p.isDeleted {
+		return -1
+	}
+	return r.Leader(p.topic, p.index)
+}
+
+// stableEnd returns the last stable offset.
+func (p *partition) stableEnd() int64 {
+	for at, e := range p.entries {
+		if e.kind == undecided {
+			return int64(at)
+		}
+	}
+	return p.end()
+}
+
+// recordAt returns the record that the partition has at an offset.
+func (p *partition) recordAt(at int64) scenario.Record {
+	return scenario.Record{
+		Offset: at, Time: p.entries[at].time, Key: fmt.Append(nil, at), Value: fmt.Appendf(nil, "%v@%d", p, at),
+		Headers: []kmsg.Header{{Key: "own", Value: fmt.Append(nil, at%7)}},
+	}
+}
+
+// extend adds a batch of so many records to the model, and returns it.
+func (p *partition) extend(r *scenario.Run, count int, age time.Duration, kind entryKind) *scenario.Batch {
+	b, first := &scenario.Batch{Codec: scenario.Codec(r.Below(4))}, p.end()
+	for i := range int64(count) {
+		p.entries = append(p.entries, entry{batch: first, time: r.Wall() - age.Milliseconds() + i, kind: kind})
+		b.Records = append(b.Records, p.recordAt(first+i))
+	}
+	return b
+}
+
+// write appends a batch of so many records.
+func (p *partition) write(r *scenario.Run, count int, age time.Duration) {
+	first := p.end()
+	r.Step("write %d records to %v at %d", count, p, first)
+	scenario.Same(r, "the offset of a batch", r.Write(p.topic, p.index, p.extend(r, count, age, ordinary)), first)
+}
+
+// The last versions in which a producer adds partitions itself, and keeps its epoch.
+const (
+	addVersion     = 3
+	endVersion     = 3
+	produceVersion = 11
+)
+
+// writeUndecided appends a batch within a transaction, which it begins if none is open.
+func (p *partition) writeUndecided(r *scenario.Run, count int) {
+	id := p.String()
+	r.Step("write %d records to %v at %d within a transaction", count, p, p.end())
+	if p.producer == nil {
+		request := protocol.NewInitProducerIdRequest()
+		request.TransactionalId, request.TransactionTimeoutMs = protocol.String(id), 800_000
+		answer := scenario.AskCoordinator[*protocol.InitProducerIdResponse](r, scenario.OfTransaction, id, request, scenario.Latest)
+		r.Expect(answer)
+		p.producer = &scenario.Producer{ID: answer.ProducerId, Epoch: answer.ProducerEpoch}
+	}
+	add := protocol.NewAddPartitionsToTxnRequest()
+	add.V3AndBelowTransactionalId, add.V3AndBelowProducerId, add.V3AndBelowProducerEpoch = id, p.producer.ID, p.producer.Epoch
+	add.V3AndBelowTopics = []protocol.AddPartitionsToTxnTopic{{Name: p.topic, Partitions: []int32{p.index}}}
+	r.Expect(scenario.AskCoordinator[*protocol.AddPartitionsToTxnResponse](r, scenario.OfTransaction, id, add, addVersion))
+	b := p.extend(r, count, 0, undecided)
+	b.Producer, b.Transactional = p.producer, true
+	request := r.ProduceRequest(p.topic, p.index, b.Bytes())
+	request.TransactionalId = protocol.String(id)
+	r.Expect(scenario.AskAgain[*protocol.ProduceResponse](func() *scenario.Conn { return r.To(p.leader(r)) }, request, produceVersion,
+		protocol.ErrNotEnoughReplicas))
+	p.producer.Sequence += int32(count)
+}
+
+// decide ends the open transaction, if there is one, and waits for its marker.
+func (p *partition) decide(r *scenario.Run, commits bool) {
+	if p.stableEnd() == p.end() {
+		return
+	}
+	r.Step("the transaction in %v ends at %d, and commits: %t", p, p.end(), commits)
+	request := &protocol.EndTxnRequest{TransactionalId: p.String(), ProducerId: p.producer.ID, ProducerEpoch: p.producer.Epoch, Committed: commits}
+	r.Expect(scenario.AskCoordinator[*protocol.EndTxnResponse](r, scenario.OfTransaction, p.String(), request, endVersion))
+	for i := range p.entries {
+		if e := &p.entries[i]; e.kind == undecided && commits {
+			e.kind = ordinary
+		} else if e.kind == undecided {
+			e.kind = aborted
+		}
+	}
+	p.entries = append(p.entries, entry{batch: p.end(), kind: marker})
+	r.Within(scenario.Patience, func() string {
+		return differs("the last stable offset", r.Offset(p.topic, p.index, scenario.End, true), p.end())
+	})
+}
+
+// deleteBefore has the log start at an offset.
+func (p *partition) deleteBefore(r *scenario.Run, at int64) {
+	r.Step("delete the records of %v before %d", p, at)
+	request := &protocol.DeleteRecordsRequest{TimeoutMs: 10_000, Topics: []protocol.DeleteRecordsTopic{{
+		Name: p.topic, Partitions: []protocol.DeleteRecordsPartition{{PartitionIndex: p.index, Offset: at}},
+	}}}
+	r.Expect(scenario.Ask[*protocol.DeleteRecordsResponse](r.To(p.leader(r)), request, scenario.Latest))
+	p.start = at
+}
+
+// differs says how two values differ, or "".
+func differs[T comparable](what string, got, want T) string {
+	if got == want {
+		return ""
+	}
+	return fmt.Sprintf("%s: %+v, and right is %+v", what, got, want)
+}

@@ -1,0 +1,187 @@
+package queues
+
+// The passages here take a broker away in the middle of things. Node 1 is the controller alone. The share states and the dead letters have one
+// replica, so nobody takes the place of their broker.
+
+import (
+	"slices"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+func forOutages(*scenario.Draws) scenario.Setup {
+	return withLocks(scenario.Setup{Brokers: 4, Voters: 1, Apart: true}).With(letterSetting, letterPrefix, "min.insync.replicas", "1",
+		"share.coordinator.state.topic.num.partitions", "1", "share.coordinator.state.topic.replication.factor", "1",
+		"share.coordinator.state.topic.min.isr", "1", "offsets.topic.num.partitions", "1")
+}
+
+// outage is a queue whose partition has two replicas. The third broker keeps its share state.
+type outage struct {
+	*line
+	keeper, first, second int32
+}
+
+func outages(r *scenario.Run) {
+	passages := []func(*outage){keeperAway, formerLeader, lettersAway, beginsLate, movesUnderFetch}
+	for i, passage := range scenario.Shuffled(r, passages)[:3] {
+		p := &partition{topic: "line" + string(rune('a'+i))}
+		o := &outage{keeper: r.Coordinator(scenario.OfShare, stateKey("any", p))}
+		others := scenario.Shuffled(r, slices.DeleteFunc(r.Brokers(), func(id int32) bool { return id == o.keeper }))
+		o.first, o.second, p.id = others[0], others[1], r.MakeTopicOn(p.topic, [][]int32{others})
+		o.line = newLine(r, p.topic, p)
+		o.group.setLock(r, longLock)
+		o.write(r, 6, 0)
+		passage(o)
+		o.hangUp()
+	}
+}
+
+// back starts a broker again, and waits until the cluster is calm.
+func (o *outage) back(id int32) {
+	o.Step("broker %d comes back", id)
+	o.Start(id)
+	o.Calm()
+}
+
+// keeperAway has a member acknowledge while the share coordinator is away. No answer may say that this counts before it is back. When the write
+// is overdue, nothing more is given out. If the leader changes meanwhile, the member hears that.
+func keeperAway(o *outage) {
+	s := o.session("one")
+	o.take(s, 0, 2, 1)
+	o.Step("the share coordinator ends")
+	o.End(o.keeper)
+	sent := s.say(acksOf(o.queue, 0, 1, accept))
+	if o.OneIn(2) {
+		o.Sleep(5500 * time.Millisecond)
+		scenario.Same(o.Run, "the records while a write is overdue", o.got(o.poll(o.session("two"), 1, margin)), nil)
+	}
+	if o.Settle(); sent.Ended != 0 {
+		o.Wrong("acknowledgements are answered while the share coordinator is away")
+	}
+	if o.OneIn(3) {
+		o.Lead(o.topic, 0, o.second)
+		o.Expect(scenario.Answer[*protocol.ShareAcknowledgeResponse](sent), protocol.ErrNotLeaderOrFollower)
+		next := o.poll(o.session("three"), 6, scenario.Patience)
+		o.back(o.keeper)
+		o.expect(next, 0, 5, 1)
+		return
+	}
+	o.back(o.keeper)
+	o.Expect(scenario.Answer[*protocol.ShareAcknowledgeResponse](sent))
+	o.awaitStart(2)
+	o.take(s, 3, 5, 1)
+	o.judgeLag(4)
+}
+
+// judgeLag waits for the lag. The group's coordinator may have no replica of the partition.
+func (o *outage) judgeLag(want int64) {
+	request := &protocol.DescribeShareGroupOffsetsRequest{Groups: []protocol.DescribeShareGroupOffsetsRequestGroup{{GroupId: o.group.name}}}
+	o.Within(scenario.Patience, func() string {
+		answer := askGroup[*protocol.DescribeShareGroupOffsetsResponse](o.Run, o.group.name, request)
+		o.Expect(answer)
+		scenario.Same(o.Run, "the number of described topics", len(answer.Groups[0].Topics), 1)
+		return differs("the lag", answer.Groups[0].Topics[0].Partitions[0].Lag, want)
+	})
+}
+
+// formerLeader cuts the leader off from the controller and its follower, but not from the share coordinator. Once the next leader has read the
+// state, nothing counts that members say to the former one.
+func formerLeader(o *outage) {
+	old := o.session("one")
+	o.take(old, 0, 3, 1)
+	o.say(old, 1, 1, accept)
+	o.Step("the leader is cut off")
+	o.Cut(o.first, o.Controller(), o.second)
+	o.Within(scenario.Patience, func() string { return differs("the leader", o.leader(o.Run), o.second) })
+	o.Sleep(wakeTime)
+	next := o.session("two")
+	o.take(next, 0, 0, 1)
+	o.Expect(scenario.Answer[*protocol.ShareAcknowledgeResponse](old.say(acksOf(o.queue, 2, 3, accept))), protocol.ErrNotLeaderOrFollower)
+	o.Expect(scenario.Answer[*protocol.ShareFetchResponse](o.poll(old, 5, patientWait)), protocol.ErrNotLeaderOrFollower)
+	o.Mend()
+	o.Calm()
+	o.say(next, 0, 0, accept)
+	o.Lead(o.topic, 0, o.first)
+	o.take(old, 2, 5, 1)
+	o.judgeLag(4)
+}
+
+// lettersAway has a member reject records while their copies can't be written. The records are not over before there are copies, and nobody gets
+// them again, also from another leader.
+func lettersAway(o *outage) {
+	o.MakeTopicOn(letterTopic(o.group), [][]int32{{o.second}})
+	s := o.session("one")
+	o.take(s, 0, 3, 1)
+	o.Step("the broker of the dead letters ends")
+	o.End(o.second)
+	o.Settle()
+	o.say(s, 0, 1, reject)
+	o.say(s, 2, 3, accept)
+	if o.OneIn(2) {
+		o.End(o.first)
+		o.Start(o.first)
+		o.Settle()
+		s = o.session("two")
+	}
+	o.take(s, 4, 5, 1)
+	o.Sleep(drawSpan(o.Run, 100, 1500))
+	scenario.Same(o.Run, "the start while records have no copies", readStored(o.Run, o.queue).StartOffset, 0)
+	if o.OneIn(2) {
+		s.conn.Close()
+	}
+	o.back(o.second)
+	o.awaitStart(4)
+	var copied []int64
+	for _, one := range readLetters(o.Run, o.queue) {
+		copied = append(copied, one.offset)
+	}
+	scenario.Same(o.Run, "the offsets of the dead letters", slices.Compact(copied), []int64{0, 1})
+}
+
+// beginsLate has a new group join while the share coordinator is away. It is assigned nothing until its state can be begun. A reset that can't be
+// written must say so.
+func beginsLate(o *outage) {
+	o.Step("the share coordinator ends")
+	o.End(o.keeper)
+	o.Settle()
+	alter := &protocol.AlterShareGroupOffsetsRequest{GroupId: o.group.name, Topics: []protocol.AlterShareGroupOffsetsRequestTopic{{
+		TopicName: o.topic, Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{StartOffset: 3}},
+	}}}
+	change := scenario.Pick[protocol.Message](o, alter, &protocol.DeleteGroupsRequest{GroupsNames: []string{o.group.name}},
+		&protocol.DeleteShareGroupOffsetsRequest{GroupId: o.group.name, Topics: []protocol.DeleteShareGroupOffsetsRequestTopic{{TopicName: o.topic}}})
+	enter(o.Run, "late"+o.topic, []string{o.topic}, 0)
+	coordinator := o.Coordinator(scenario.OfGroup, o.group.name)
+	o.Expect(scenario.Ask[protocol.Message](o.To(coordinator), change, scenario.Latest), protocol.ErrCoordinatorNotAvailable)
+	if o.OneIn(2) {
+		o.End(coordinator)
+		o.Start(coordinator)
+	}
+	o.back(o.keeper)
+	want := protocol.ErrInvalidRequest // the deletion goes on by itself
+	if change == alter {
+		want = protocol.ErrNone
+	}
+	late := &queue{partition: o.partition, group: &group{name: "late" + o.topic}}
+	o.Within(scenario.Patience, func() string {
+		return differs("the answer for the old state", readStored(o.Run, o.queue).ErrorCode, want) +
+			differs("the answer for the new state", readStored(o.Run, late).ErrorCode, protocol.ErrNone)
+	})
+	enter(o.Run, late.group.name, []string{o.topic}, 1)()
+}
+
+// movesUnderFetch moves the leader, or deletes the topic, while a fetch waits. The member must hear of that at once.
+func movesUnderFetch(o *outage) {
+	s := o.session("one")
+	o.take(s, 0, 5, 1)
+	sent := o.poll(s, 5, patientWait)
+	o.Sleep(margin)
+	change, code := func() { o.Lead(o.topic, 0, o.second) }, protocol.ErrNotLeaderOrFollower
+	if o.OneIn(3) {
+		change, code = func() { o.DeleteTopic(o.topic) }, protocol.ErrUnknownTopicId
+	}
+	changed := o.during(change)
+	o.Expect(scenario.Answer[*protocol.ShareFetchResponse](sent), code, protocol.ErrNotLeaderOrFollower)
+	o.inTime("the news of another leader", sent.Ended, changed)
+}

@@ -1,0 +1,147 @@
+package queues
+
+import (
+	"fmt"
+	"slices"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+// session is a member's share session with one broker.
+type session struct {
+	group  *group
+	member string
+	conn   *scenario.Conn // on which it was begun
+	epoch  int32          // of its next request
+	wants  []*queue
+}
+
+// The types of acknowledgements, and the epoch that closes a session.
+const (
+	gap int8 = iota
+	accept
+	release
+	reject
+	renew
+
+	lastEpoch = -1
+)
+
+// renewSince is the first version in which members renew locks.
+const renewSince = 2
+
+// acks is what a member says of the records of one partition.
+type acks struct {
+	queue   *queue
+	batches []ackBatch
+	refusal []protocol.Error // one of these is the answer; none: the acknowledgements count
+}
+
+type ackBatch = protocol.ShareAcknowledgeAcknowledgementBatch
+
+// acksOf says the same of all offsets from first to last.
+func acksOf(q *queue, first, last int64, kind int8) acks {
+	return acks{queue: q, batches: []ackBatch{{FirstOffset: first, LastOffset: last, AcknowledgeTypes: []int8{kind}}}}
+}
+
+func (a acks) String() string {
+	text := a.queue.partition.String()
+	for _, b := range a.batches {
+		text += fmt.Sprintf(" %d-%d:%d", b.FirstOffset, b.LastOffset, b.AcknowledgeTypes)
+	}
+	return text
+}
+
+func renews(all []acks) bool {
+	return slices.ContainsFunc(all, func(a acks) bool {
+		return slices.ContainsFunc(a.batches, func(b ackBatch) bool { return slices.Contains(b.AcknowledgeTypes, renew) })
+	})
+}
+
+func newSession(r *scenario.Run, g *group, member string, broker int32) *session {
+	return &session{group: g, member: member, conn: r.Connect(broker, scenario.Who{})}
+}
+
+func (s *session) String() string {
+	return fmt.Sprintf("%s of %s at broker %d", s.member, s.group.name, s.conn.Broker)
+}
+
+// nextEpoch returns the epoch of the next request, and counts it.
+func (s *session) nextEpoch() int32 {
+	s.epoch++
+	return s.epoch - 1
+}
+
+// fetchRequest returns a request that names these queues, and those of the acknowledgements. It does not wait.
+func (s *session) fetchRequest(epoch int32, named []*queue, all []acks) *protocol.ShareFetchRequest {
+	request := protocol.NewShareFetchRequest()
+	request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String(s.group.name), protocol.String(s.member), epoch
+	request.MinBytes, request.MaxBytes, request.MaxRecords, request.IsRenewAck = 1, 1<<20, recordsMost, renews(all)
+	for _, q := range named {
+		if !slices.ContainsFunc(all, func(a acks) bool { return a.queue == q }) {
+			all = append(slices.Clip(all), acks{queue: q})
+		}
+	}
+	for _, a := range all {
+		row := protocol.ShareFetchFetchPartition{PartitionIndex: a.queue.index}
+		for _, b := range a.batches {
+			row.AcknowledgementBatches = append(row.AcknowledgementBatches, protocol.ShareFetchAcknowledgementBatch(b))
+		}
+		if n := len(request.Topics); n == 0 || request.Topics[n-1].TopicId != a.queue.id {
+			request.Topics = append(request.Topics, protocol.ShareFetchFetchTopic{TopicId: a.queue.id})
+		}
+		topic := &request.Topics[len(request.Topics)-1]
+		topic.Partitions = append(topic.Partitions, row)
+	}
+	return request
+}
+
+// recordsMost is how many records a member gets that does not say how many it wants.
+const recordsMost = 500
+
+func (s *session) acknowledgeRequest(epoch int32, all ...acks) *protocol.ShareAcknowledgeRequest {
+	request := protocol.NewShareAcknowledgeRequest()
+	request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String(s.group.name), protocol.String(s.member), epoch
+	request.IsRenewAck = renews(all)
+	for _, a := range all {
+		if n := len(request.Topics); n == 0 || request.Topics[n-1].TopicId != a.queue.id {
+			request.Topics = append(request.Topics, protocol.AcknowledgeTopic{TopicId: a.queue.id})
+		}
+		topic := &request.Topics[len(request.Topics)-1]
+		topic.Partitions = append(topic.Partitions, protocol.AcknowledgePartition{PartitionIndex: a.queue.index, AcknowledgementBatches: a.batches})
+	}
+	return request
+}
+
+// say sends acknowledgements in the session's next epoch, and does not wait for the answer.
+func (s *session) say(all ...acks) *scenario.Sent {
+	return s.conn.Send(s.acknowledgeRequest(s.nextEpoch(), all...), scenario.Latest)
+}
+
+// delivery is a record that a member has got.
+type delivery struct {
+	Offset int64
+	Count  int16
+}
+
+func deliveriesIn(row *protocol.ShareFetchPartitionData) (all []delivery) {
+	for _, a := range row.AcquiredRecords {
+		for offset := a.FirstOffset; offset <= a.LastOffset; offset++ {
+			all = append(all, delivery{offset, a.DeliveryCount})
+		}
+	}
+	return all
+}
+
+// rowOf returns what an answer says of a queue, or nil.
+func rowOf(answer *protocol.ShareFetchResponse, q *queue) *protocol.ShareFetchPartitionData {
+	for _, t := range answer.Responses {
+		for i := range t.Partitions {
+			if t.TopicId == q.id && t.Partitions[i].PartitionIndex == q.index {
+				return &t.Partitions[i]
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,281 @@
+package queues
+
+// The scenario here speaks to the share coordinator as brokers do. Its model knows each state: both epochs, the start, the number of done
+// offsets, and the state and count of each offset.
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+const (
+	statesTopic = "__share_group_state"
+	coldAfter   = 600 * time.Millisecond
+	pruneEvery  = 400 * time.Millisecond
+	offsetsKept = 40 // the model knows the offsets below
+)
+
+type shareState struct {
+	*partition
+	group              string
+	exists             bool
+	epoch, leaderEpoch int32
+	start              int64
+	done               int32
+	marks              [offsetsKept]mark
+}
+
+// mark is what a state says of one offset.
+type mark struct {
+	State int8
+	Count int16
+}
+
+type keeping struct {
+	*scenario.Run
+	states []*shareState
+	shakes int
+}
+
+func forStates(d *scenario.Draws) scenario.Setup {
+	return cluster(d).With("share.coordinator.state.topic.num.partitions", "1",
+		"share.coordinator.snapshot.update.records.per.snapshot", scenario.Pick(d, "0", "2", "5", "500"),
+		"share.coordinator.cold.partition.snapshot.interval.ms", millis(coldAfter), "share.coordinator.state.topic.prune.interval.ms", millis(pruneEvery))
+}
+
+func states(r *scenario.Run) {
+	k := &keeping{Run: r, shakes: 3}
+	for i := range 2 {
+		for _, p := range makeTopic(r, "jobs"+strconv.Itoa(i), 2-i) {
+			k.states = append(k.states, &shareState{partition: p, group: "a"}, &shareState{partition: p, group: "a:b"})
+		}
+	}
+	k.initialize()
+	steps := []step{{4, k.initialize}, {14, k.write}, {3, k.read}, {3, k.summarize}, {1, k.delete}, {2, k.shake}, {2, func() { r.Sleep(drawSpan(r, 100, 900)) }}}
+	for range r.Between(40, 70) {
+		drawStep(r, steps)()
+	}
+	k.awaitPruning()
+	k.shakes = 1
+	k.shake()
+}
+
+func askKeeper[T protocol.Message](k *keeping, request protocol.Message) T {
+	return scenario.AskCoordinator[T](k.Run, scenario.OfShare, stateKey("a", k.states[0].partition), request, scenario.Latest)
+}
+
+// some draws states of one group.
+func (k *keeping) some() []*shareState {
+	group := scenario.Pick(k, k.states...).group
+	return scenario.Some(k, slices.DeleteFunc(slices.Clone(k.states), func(s *shareState) bool { return s.group != group }))
+}
+
+// near draws an epoch that is mostly the present one.
+func (k *keeping) near(epoch int32) int32 {
+	return epoch + scenario.Pick[int32](k, 0, 0, 0, 0, 0, 1, 2, -1)
+}
+
+// refusal returns the answer to a leader in this epoch.
+func (s *shareState) refusal(leaderEpoch int32) protocol.Error {
+	switch {
+	case !s.exists:
+		return protocol.ErrInvalidRequest
+	case leaderEpoch >= 0 && leaderEpoch < s.leaderEpoch:
+		return protocol.ErrFencedLeaderEpoch
+	}
+	return protocol.ErrNone
+}
+
+func (k *keeping) initialize() {
+	some := k.some()
+	request := &protocol.InitializeShareGroupStateRequest{GroupId: some[0].group}
+	var got, want []protocol.Error
+	for _, s := range some {
+		row := protocol.InitializeShareGroupStatePartitionData{Partition: s.index, StateEpoch: k.near(s.epoch), StartOffset: int64(k.Between(-1, 4))}
+		request.Topics = append(request.Topics, protocol.InitializeStateData{TopicId: s.id, Partitions: []protocol.InitializeShareGroupStatePartitionData{row}})
+		want = append(want, s.initialize(row.StateEpoch, row.StartOffset))
+	}
+	k.Step("initialize %+v", request)
+	for _, t := range askKeeper[*protocol.InitializeShareGroupStateResponse](k, request).Results {
+		got = append(got, t.Partitions[0].ErrorCode)
+	}
+	scenario.Same(k.Run, "the codes of initialized states", got, want)
+}
+
+// initialize begins each epoch once. The leader epoch stays.
+func (s *shareState) initialize(epoch int32, start int64) protocol.Error {
+	switch {
+	case epoch < 0:
+		return protocol.ErrInvalidRequest
+	case s.exists && epoch < s.epoch:
+		return protocol.ErrFencedStateEpoch
+	case !s.exists || epoch > s.epoch:
+		s.exists, s.epoch, s.start, s.done, s.marks = true, epoch, start, int32(min(start, 0)), [offsetsKept]mark{}
+	}
+	return protocol.ErrNone
+}
+
+func (k *keeping) write() {
+	var rows []protocol.WriteShareGroupStatePartitionData
+	some := k.some()
+	for _, s := range some {
+		rows = append(rows, k.drawWrite(s))
+	}
+	k.send(some, rows)
+}
+
+func (k *keeping) send(some []*shareState, rows []protocol.WriteShareGroupStatePartitionData) {
+	request := &protocol.WriteShareGroupStateRequest{GroupId: some[0].group}
+	var got, want []protocol.Error
+	for i, s := range some {
+		request.Topics = append(request.Topics, protocol.WriteStateData{TopicId: s.id, Partitions: rows[i : i+1]})
+		want = append(want, s.write(&rows[i]))
+	}
+	k.Step("write %+v", request)
+	for _, t := range askKeeper[*protocol.WriteShareGroupStateResponse](k, request).Results {
+		got = append(got, t.Partitions[0].ErrorCode)
+	}
+	scenario.Same(k.Run, "the codes of written states", got, want)
+}
+
+// drawWrite draws batches near the start. At times they overlap.
+func (k *keeping) drawWrite(s *shareState) protocol.WriteShareGroupStatePartitionData {
+	row := protocol.WriteShareGroupStatePartitionData{
+		Partition: s.index, StateEpoch: min(k.near(s.epoch), s.epoch), LeaderEpoch: k.near(s.leaderEpoch),
+		StartOffset: min(max(-1, s.start+int64(k.Between(-2, 2))), offsetsKept/2), DeliveryCompleteCount: int32(k.Between(-1, 9)),
+	}
+	at := max(0, s.start+int64(k.Between(-2, 6)))
+	for range k.Below(4) {
+		last := at + int64(k.Below(4))
+		if last >= offsetsKept {
+			break
+		}
+		row.StateBatches = append(row.StateBatches, protocol.WriteShareGroupStateStateBatch{
+			FirstOffset: at, LastOffset: last, DeliveryState: scenario.Pick(k, available, available, acknowledged, archived), DeliveryCount: int16(k.Between(1, 3)),
+		})
+		if at = last + int64(k.Between(1, 3)); k.OneIn(25) {
+			at = last
+		}
+	}
+	return row
+}
+
+// write merges what a leader has decided. The start never falls. Of two marks the one with the greater count is the later one, and then the done one.
+func (s *shareState) write(row *protocol.WriteShareGroupStatePartitionData) protocol.Error {
+	if code := s.refusal(row.LeaderEpoch); code != protocol.ErrNone {
+		return code
+	}
+	if row.StateEpoch >= 0 && row.StateEpoch < s.epoch {
+		return protocol.ErrFencedStateEpoch
+	}
+	for i := 1; i < len(row.StateBatches); i++ {
+		if row.StateBatches[i].FirstOffset <= row.StateBatches[i-1].LastOffset {
+			return protocol.ErrInvalidRequest
+		}
+	}
+	if s.leaderEpoch, s.start = max(s.leaderEpoch, row.LeaderEpoch), max(s.start, row.StartOffset); row.DeliveryCompleteCount >= 0 {
+		s.done = row.DeliveryCompleteCount
+	}
+	for _, b := range row.StateBatches {
+		for offset := b.FirstOffset; offset <= b.LastOffset; offset++ {
+			if m := &s.marks[offset]; b.DeliveryCount > m.Count || b.DeliveryCount == m.Count && b.DeliveryState > m.State {
+				*m = mark{b.DeliveryState, b.DeliveryCount}
+			}
+		}
+	}
+	clear(s.marks[:max(s.start, 0)])
+	return protocol.ErrNone
+}
+
+func (k *keeping) read() { k.readAs(k.some(), k.near) }
+
+// readAs reads states as a leader, which fences those before it.
+func (k *keeping) readAs(some []*shareState, epochOf func(int32) int32) {
+	request := &protocol.ReadShareGroupStateRequest{GroupId: some[0].group}
+	for _, s := range some {
+		request.Topics = append(request.Topics, protocol.ReadStateData{
+			TopicId: s.id, Partitions: []protocol.ReadShareGroupStatePartitionData{{Partition: s.index, LeaderEpoch: epochOf(s.leaderEpoch)}},
+		})
+	}
+	k.Step("read %+v", request)
+	for i, t := range askKeeper[*protocol.ReadShareGroupStateResponse](k, request).Results {
+		s, row, epoch := some[i], t.Partitions[0], request.Topics[i].Partitions[0].LeaderEpoch
+		if scenario.Same(k.Run, "the code of a read", row.ErrorCode, s.refusal(epoch)); row.ErrorCode != protocol.ErrNone {
+			continue
+		}
+		s.leaderEpoch = max(s.leaderEpoch, epoch)
+		var marks [offsetsKept]mark
+		next := max(s.start, 0)
+		for _, b := range row.StateBatches {
+			if b.FirstOffset < next || b.LastOffset < b.FirstOffset || b.LastOffset >= offsetsKept {
+				k.Wrong("the batches of a state are out of order: %+v", row)
+			}
+			for next = b.FirstOffset; next <= b.LastOffset; next++ {
+				marks[next] = mark{b.DeliveryState, b.DeliveryCount}
+			}
+		}
+		scenario.Same(k.Run, "the epoch, start and offsets of "+s.String(), []any{row.StateEpoch, row.StartOffset, marks}, []any{s.epoch, s.start, s.marks})
+	}
+}
+
+func (k *keeping) summarize() { k.summarizeAll(k.some()) }
+
+func (k *keeping) summarizeAll(some []*shareState) {
+	request := &protocol.ReadShareGroupStateSummaryRequest{GroupId: some[0].group}
+	for _, s := range some {
+		request.Topics = append(request.Topics, protocol.ReadStateSummaryData{
+			TopicId: s.id, Partitions: []protocol.ReadShareGroupStateSummaryPartitionData{{Partition: s.index, LeaderEpoch: -1}},
+		})
+	}
+	for i, t := range askKeeper[*protocol.ReadShareGroupStateSummaryResponse](k, request).Results {
+		s, row := some[i], t.Partitions[0]
+		if scenario.Same(k.Run, "the code of a summary", row.ErrorCode, s.refusal(-1)); s.exists {
+			scenario.Same(k.Run, "the epochs, start and done offsets of "+s.String(),
+				[]any{row.StateEpoch, row.LeaderEpoch, row.StartOffset, row.DeliveryCompleteCount}, []any{s.epoch, s.leaderEpoch, s.start, s.done})
+		}
+	}
+}
+
+func (k *keeping) delete() {
+	s := scenario.Pick(k, k.states...)
+	k.Step("delete the state of %s in %v", s.group, s)
+	k.Expect(askKeeper[*protocol.DeleteShareGroupStateResponse](k, &protocol.DeleteShareGroupStateRequest{
+		GroupId: s.group, Topics: []protocol.DeleteStateData{{TopicId: s.id, Partitions: []protocol.DeleteShareGroupStatePartitionData{{Partition: s.index}}}},
+	}))
+	*s = shareState{partition: s.partition, group: s.group}
+}
+
+// shake has the coordinator read its log again, and compares all states.
+func (k *keeping) shake() {
+	if k.shakes--; k.shakes < 0 {
+		return
+	}
+	k.Step("shake the share coordinator")
+	k.Shake(k.Leader(statesTopic, 0))
+	for i := range k.states {
+		k.summarizeAll(k.states[i : i+1])
+		k.readAs(k.states[i:i+1], func(int32) int32 { return -1 })
+	}
+}
+
+// awaitPruning deletes a topic, and changes the other states. Then nobody needs what the log had before, and it must go.
+func (k *keeping) awaitPruning() {
+	k.DeleteTopic("jobs1")
+	k.states = slices.DeleteFunc(k.states, func(s *shareState) bool { return s.topic == "jobs1" })
+	end, isChanged := k.Offset(statesTopic, 0, scenario.End, false), false
+	for i, s := range k.states {
+		row := protocol.WriteShareGroupStatePartitionData{Partition: s.index, StateEpoch: s.epoch, LeaderEpoch: s.leaderEpoch, StartOffset: s.start}
+		k.send(k.states[i:i+1], []protocol.WriteShareGroupStatePartitionData{row})
+		isChanged = isChanged || s.exists
+	}
+	k.Within(coldAfter+4*pruneEvery, func() string {
+		if start := k.Offset(statesTopic, 0, scenario.Earliest, false); isChanged && start < end {
+			return "the log of the share states starts at " + strconv.FormatInt(start, 10) + ", and nobody needs what is before " + strconv.FormatInt(end, 10)
+		}
+		return ""
+	})
+}
