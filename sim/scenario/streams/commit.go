@@ -1,0 +1,64 @@
+package streams
+
+import (
+	"slices"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+// commit has a member commit offsets in some epoch. In an earlier one that is right for the partitions that it has worked on ever since.
+func (g *group) commit(m *member) {
+	request := protocol.NewOffsetCommitRequest()
+	epoch := max(1, scenario.Pick(g, m.epoch, m.epoch+1, m.epoch-1, m.previous, m.previous-1))
+	request.GroupId, request.MemberId, request.GenerationIdOrMemberEpoch = application, m.id, epoch
+	var got, want []protocol.Error
+	for _, topic := range sources() {
+		row := protocol.OffsetCommitRequestTopic{TopicId: g.TopicID(topic)}
+		for partition := range partitionsOf(g.Run, topic) {
+			row.Partitions = append(row.Partitions, protocol.OffsetCommitRequestPartition{PartitionIndex: partition})
+			want = append(want, g.commitCode(m, epoch, topic, partition))
+		}
+		request.Topics = append(request.Topics, row)
+	}
+	g.Step("%s in epoch %d commits in epoch %d, and has %v", m.id, m.epoch, epoch, m.since)
+	for _, t := range ask[*protocol.OffsetCommitResponse](g.Run, application, request).Topics {
+		for _, row := range t.Partitions {
+			got = append(got, row.ErrorCode)
+		}
+	}
+	scenario.Same(g.Run, "the codes of a commit", got, want)
+	g.fetchOffsets(m, epoch)
+	g.deleteOffset(scenario.Pick(g, sources()...))
+}
+
+func (g *group) commitCode(m *member, epoch int32, topic string, partition int32) protocol.Error {
+	if epoch == m.epoch || epoch < m.epoch && slices.ContainsFunc(m.holds().actives(), func(d duty) bool {
+		return d.partition == partition && m.since[d] <= epoch && slices.Contains(g.topicsOf(d), topic)
+	}) {
+		return protocol.ErrNone
+	}
+	return protocol.ErrStaleMemberEpoch
+}
+
+// fetchOffsets requires that a member reads offsets in its present epoch alone.
+func (g *group) fetchOffsets(m *member, epoch int32) {
+	asked, code := protocol.OffsetFetchRequestGroup{GroupId: application, MemberId: protocol.String(m.id), MemberEpoch: epoch}, protocol.ErrNone
+	if g.OneIn(4) {
+		asked.MemberId, code = protocol.String("nobody"), protocol.ErrUnknownMemberId
+	} else if epoch != m.epoch {
+		code = protocol.ErrStaleMemberEpoch
+	}
+	g.Expect(ask[*protocol.OffsetFetchResponse](g.Run, application, &protocol.OffsetFetchRequest{Groups: []protocol.OffsetFetchRequestGroup{asked}}), code)
+}
+
+// deleteOffset requires that offsets stay while the application reads their topic.
+func (g *group) deleteOffset(topic string) {
+	code := protocol.ErrNone
+	if slices.ContainsFunc(g.topology.Subtopologies, func(s subtopology) bool { return slices.Contains(s.SourceTopics, topic) }) {
+		code = protocol.ErrGroupSubscribedToTopic
+	}
+	g.Expect(ask[*protocol.OffsetDeleteResponse](g.Run, application, &protocol.OffsetDeleteRequest{
+		GroupId: application, Topics: []protocol.OffsetDeleteRequestTopic{{Name: topic, Partitions: []protocol.OffsetDeleteRequestPartition{{}}}},
+	}), code)
+}

@@ -1,0 +1,78 @@
+package streams
+
+import (
+	"slices"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+// takeTarget judges a new target beside the one before, and has the model take it over.
+func (g *group) takeTarget(row protocol.StreamsGroupDescribeDescribedGroup) {
+	all := layoutOf(g.Run, g.topology).tasks
+	var before []taskSet
+	var given taskSet
+	for _, m := range g.members {
+		before = append(before, m.target.where(func(d duty) bool { return all.has(d.active()) }))
+		target := g.described(row, m).TargetAssignment
+		m.target = setOf(target.ActiveTasks, target.StandbyTasks)
+		given = given.with(m.target.actives()...)
+	}
+	scenario.Same(g.Run, "the active tasks of the target", given, all)
+	g.judgeBalance(len(all), before)
+	for _, d := range all {
+		g.judgeStandbys(d, before)
+		g.judgeMove(d, before)
+	}
+}
+
+// judgeBalance requires that members work on as many tasks as the others or one more, and that no more tasks move than that takes.
+func (g *group) judgeBalance(count int, before []taskSet) {
+	least, more := count/len(g.members), count%len(g.members)
+	var kept, keepable int
+	for i, m := range g.members {
+		has, had := m.target.actives(), before[i].actives()
+		if len(has) < least || len(has) > least+1 {
+			g.Wrong("%s is to work on %d of %d tasks, among %d members", m.id, len(has), count, len(g.members))
+		}
+		if kept, keepable = kept+len(has.where(had.has)), keepable+min(len(had), least); len(had) > least && more > 0 {
+			keepable, more = keepable+1, more-1
+		}
+	}
+	scenario.Same(g.Run, "how many active tasks stay with their members", kept, keepable)
+}
+
+// judgeStandbys requires as many standbys as the setting says and the processes allow, each in a process of its own. A standby does not move to
+// a member without one while its process stays free.
+func (g *group) judgeStandbys(d duty, before []taskSet) {
+	var processes, holding []string
+	var isNew bool
+	for i, m := range g.members {
+		processes = append(processes, m.process)
+		for range m.target.where(func(other duty) bool { return other.active() == d }) {
+			holding = append(holding, m.process)
+		}
+		isNew = isNew || m.target.has(d.standby()) && !before[i].has(d.standby())
+	}
+	slices.Sort(processes)
+	slices.Sort(holding)
+	if want := min(1+g.standbys, len(slices.Compact(processes))); len(holding) != want || len(slices.Compact(slices.Clone(holding))) != want {
+		g.Wrong("task %v is in the processes %v, and right are %d different ones", d, holding, want)
+	}
+	for i, m := range g.members {
+		if isNew && before[i].has(d.standby()) && !slices.Contains(holding, m.process) {
+			g.Wrong("%s loses its standby of %v to a member that has none", m.id, d)
+		}
+	}
+}
+
+// judgeMove requires that a task which moves goes to a member with its standby, unless that one has no room.
+func (g *group) judgeMove(d duty, before []taskSet) {
+	isCold := func(i int, d duty) bool { return !before[i].has(d) && !before[i].has(d.standby()) }
+	owner := slices.IndexFunc(g.members, func(m *member) bool { return m.target.has(d) })
+	for i, m := range g.members {
+		if isCold(owner, d) && before[i].has(d.standby()) && slices.ContainsFunc(m.target.actives(), func(other duty) bool { return isCold(i, other) }) {
+			g.Wrong("%s has a standby of %v, and gets a task without one in its place", m.id, d)
+		}
+	}
+}

@@ -1,0 +1,85 @@
+package streams
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"barnabas/core/protocol"
+)
+
+// duty is a task in a role: a member works on it, or keeps a standby.
+type duty struct {
+	subtopology string
+	partition   int32
+	isStandby   bool
+}
+
+func (d duty) String() string {
+	if d.isStandby {
+		return fmt.Sprintf("(%s_%d)", d.subtopology, d.partition)
+	}
+	return fmt.Sprintf("%s_%d", d.subtopology, d.partition)
+}
+
+func (d duty) active() duty  { return duty{d.subtopology, d.partition, false} }
+func (d duty) standby() duty { return duty{d.subtopology, d.partition, true} }
+
+// taskSet is a sorted list of duties. It is never changed once it is made.
+type taskSet []duty
+
+func compareDuties(a, b duty) int {
+	if a.isStandby != b.isStandby {
+		return cmp.Compare(a.String(), b.String())
+	}
+	return cmp.Or(cmp.Compare(a.subtopology, b.subtopology), cmp.Compare(a.partition, b.partition))
+}
+
+func (s taskSet) with(more ...duty) taskSet {
+	return slices.SortedFunc(slices.Values(slices.Concat(s, more)), compareDuties)
+}
+
+func (s taskSet) has(d duty) bool {
+	_, found := slices.BinarySearchFunc(s, d, compareDuties)
+	return found
+}
+
+func (s taskSet) where(is func(duty) bool) taskSet {
+	return slices.DeleteFunc(slices.Clone(s), func(d duty) bool { return !is(d) })
+}
+
+func (s taskSet) without(other taskSet) taskSet {
+	return s.where(func(d duty) bool { return !other.has(d) })
+}
+
+func (s taskSet) actives() taskSet { return s.where(func(d duty) bool { return !d.isStandby }) }
+
+type taskIDs = protocol.StreamsGroupHeartbeatRequestTaskIds
+
+// setOf reads the lists of an answer.
+func setOf[T protocol.StreamsGroupHeartbeatResponseTaskIds | protocol.StreamsGroupDescribeTaskIds](active, standby []T) (s taskSet) {
+	for role, rows := range [][]T{active, standby} {
+		for _, row := range rows {
+			for _, partition := range taskIDs(row).Partitions {
+				s = append(s, duty{taskIDs(row).SubtopologyId, partition, role == 1})
+			}
+		}
+	}
+	return s.with()
+}
+
+// report has a heartbeat say that its member has these tasks.
+func (s taskSet) report(request *protocol.StreamsGroupHeartbeatRequest) {
+	request.ActiveTasks, request.StandbyTasks, request.WarmupTasks = []taskIDs{}, []taskIDs{}, []taskIDs{}
+	for _, d := range s {
+		rows := &request.ActiveTasks
+		if d.isStandby {
+			rows = &request.StandbyTasks
+		}
+		if n := len(*rows); n == 0 || (*rows)[n-1].SubtopologyId != d.subtopology {
+			*rows = append(*rows, taskIDs{SubtopologyId: d.subtopology})
+		}
+		row := &(*rows)[len(*rows)-1]
+		row.Partitions = append(row.Partitions, d.partition)
+	}
+}
