@@ -40,11 +40,13 @@ func (p *Partition) DeleteRecords(to record.Offset) (record.Offset, error) {
 }
 
 // LowWatermark returns the offset below which no live replica holds a record any more, also after a crash of all of them;
-// -1 while one has not said where its log starts. Requires: this broker leads.
+// -1 while one has not said where its log starts. An in-sync replica counts even while its broker is fenced, as it is right after a restart: it may
+// be the next leader. Requires: this broker leads.
 func (p *Partition) LowWatermark() record.Offset {
 	low := p.Log.StableStart()
 	for id, f := range p.followers.All {
-		if f.stableStart < low && p.manager.options.IsAlive(id) && !mutant.On(mutant.DeletionOfLeaderAlone) {
+		counts := p.manager.options.IsAlive(id) || slices.Contains(p.isr, id)
+		if f.stableStart < low && counts && !mutant.On(mutant.DeletionOfLeaderAlone) {
 			low = f.stableStart
 		}
 	}

@@ -164,3 +164,20 @@ func TestAFencedReplicaDoesNotStayInSync(t *testing.T) {
 		}
 	}
 }
+
+// A broker that has just started again is fenced for a moment, and may stay in sync. If it led next, it would serve the deleted records again.
+func TestDeletedRecordsAreNotGoneWhileAFencedReplicaInSyncHasThem(t *testing.T) {
+	l := newLeader(t)
+	topic := protocol.UUID{1}
+	change := protocol.NewPartitionChangeRecord()
+	change.TopicId, change.Isr = topic, []int32{1, 2}
+	if err := l.image.Apply(protocol.Record{Message: change}, 1); err != nil {
+		t.Fatal(err)
+	}
+	l.fenced = true
+	l.in(func() { l.replicas.Apply(&l.image, []protocol.UUID{topic}) })
+	l.in(func() { l.partition.FollowerFetched(2, 0, -1) })
+	if low := l.partition.LowWatermark(); low != -1 {
+		t.Errorf("the low watermark is %d, and broker 2 has not said where its log starts", low)
+	}
+}
