@@ -52,6 +52,17 @@ swarm N='1000':
     ./barnabas sim run --profile swarm --brokers 1 --seeds {{N}} --jobs 2 --keep-going
     ./barnabas sim run --profile replicas --seeds {{N}} --jobs 2 --keep-going
 
+# Simulate so many seeds, and say how much of each package of core they executed; of PACKAGE, name each branch that they did not.
+unreached SEEDS='200' PACKAGE='':
+    #!/usr/bin/env bash
+    set -euo pipefail
+    work=$(mktemp -d)
+    trap 'rm -rf "$work"' EXIT
+    .ci/unreached build "$work/barnabas"
+    GOCOVERDIR=$work "$work/barnabas" sim run --seeds {{quote(SEEDS)}} --jobs 2 --keep-going | tail -n 1
+    .ci/unreached packages "$work"
+    [[ -z {{quote(PACKAGE)}} ]] || .ci/unreached branches "$work" {{quote(PACKAGE)}}
+
 # Measure a broker of its own with the load of `barnabas bench`, on a disk (FOLDER) that should do nothing else.
 bench FOLDER='bench-data' *FLAGS='':
     #!/usr/bin/env bash
