@@ -51,9 +51,10 @@ func (w *members) restrict(user string, n right) (undo func()) {
 
 // consumer is a member of a consumer group that subscribes with a regular expression.
 type consumer struct {
-	user  string
-	epoch int32
-	owned []protocol.ConsumerGroupHeartbeatRequestTopicPartitions
+	user    string
+	epoch   int32
+	hasTold bool // what it owns; later heartbeats leave that out, as those of Kafka's consumers do
+	owned   []protocol.ConsumerGroupHeartbeatRequestTopicPartitions
 }
 
 const expressionsGroup = "matchers"
@@ -118,7 +119,9 @@ func (w *members) heartbeat(c *consumer) {
 	if c.epoch == 0 {
 		request.SubscribedTopicRegex, request.RebalanceTimeoutMs = protocol.String("red|green|blue"), timeoutMs
 	}
-	request.TopicPartitions = append([]protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}, c.owned...)
+	if !c.hasTold {
+		request.TopicPartitions, c.hasTold = append([]protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}, c.owned...), true
+	}
 	answer := askLoaded[*protocol.ConsumerGroupHeartbeatResponse](w.of(c.user, 1), request)
 	w.r.Expect(answer)
 	if c.epoch = answer.MemberEpoch; answer.Assignment == nil {
@@ -128,7 +131,7 @@ func (w *members) heartbeat(c *consumer) {
 	c.owned = each(answer.Assignment.TopicPartitions, func(t protocol.ConsumerGroupHeartbeatResponseTopicPartitions) protocol.ConsumerGroupHeartbeatRequestTopicPartitions {
 		return protocol.ConsumerGroupHeartbeatRequestTopicPartitions(t)
 	})
-	if fmt.Sprint(c.owned) != before {
+	if c.hasTold = fmt.Sprint(c.owned) == before; !c.hasTold {
 		w.heartbeat(c)
 	}
 }
