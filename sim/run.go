@@ -109,6 +109,9 @@ func run(p *plan.Plan, o Options) Result {
 		if len(r.Violations) == 0 && o.Weakness == "" { // a weakness shows only if no other check steps in
 			of := play(one, o)
 			r.add(&of)
+			if p.HasOnlyScenarios() { // else idle hours of a scenario would hide how fast the cluster was simulated
+				r.Virtual += of.Virtual
+			}
 		}
 	}
 	r.Wall = max(wallClock().Sub(began), 1)

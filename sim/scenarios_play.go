@@ -72,7 +72,7 @@ func (c *played) judgeEnd() {
 // add takes what a scenario of the same run has found.
 func (r *Result) add(of *Result) {
 	r.Digest = (r.Digest<<1 | r.Digest>>63) ^ of.Digest
-	r.Virtual, r.Events, r.Operations = r.Virtual+of.Virtual, r.Events+of.Events, r.Operations+of.Operations
+	r.Events, r.Operations = r.Events+of.Events, r.Operations+of.Operations
 	r.Violations, r.Page = append(r.Violations, of.Violations...), of.Page
 	for mark, seen := range of.Seen {
 		r.Seen[mark] = r.Seen[mark] || seen
