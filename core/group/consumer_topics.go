@@ -100,7 +100,11 @@ func hashOf(topics Topics, allTopics func(f func(name string))) int64 {
 		for _, b := range binary.BigEndian.AppendUint32(id[:], uint32(partitions)) {
 			h = (h ^ uint64(b)) * prime
 		}
-		sum += h
+		// The count comes last, so it changes h by a small multiple of the prime. Such changes of two topics would often cancel out in the
+		// sum. So all bits are mixed first, as SplitMix64 does it.
+		h = (h ^ h>>30) * 0xbf58476d1ce4e5b9
+		h = (h ^ h>>27) * 0x94d049bb133111eb
+		sum += h ^ h>>31
 	})
 	return int64(sum)
 }
