@@ -56,6 +56,9 @@ func (p *Partition) CheckFollower(id int32, brokerEpoch int64) error {
 	if known := p.manager.options.BrokerEpochOf; known != nil && brokerEpoch < max(f.brokerEpoch, known(id)) && !mutant.On(mutant.FormerProcessCounted) {
 		return protocol.ErrNotLeaderOrFollower
 	}
+	if brokerEpoch > f.brokerEpoch && !slices.Contains(p.isr, id) {
+		f.stableEnd = -1 // the former process had that, and this fetch may be refused before it says what the new one has
+	}
 	f.brokerEpoch = brokerEpoch
 	return nil
 }

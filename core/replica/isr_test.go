@@ -170,7 +170,7 @@ func TestDeletedRecordsAreNotGoneWhileAFencedReplicaInSyncHasThem(t *testing.T) 
 	l := newLeader(t)
 	topic := protocol.UUID{1}
 	change := protocol.NewPartitionChangeRecord()
-	change.TopicId, change.Isr = topic, []int32{1, 2}
+	change.TopicId, change.PartitionId, change.Isr = topic, 0, []int32{1, 2}
 	if err := l.image.Apply(protocol.Record{Message: change}, 1); err != nil {
 		t.Fatal(err)
 	}
@@ -179,5 +179,24 @@ func TestDeletedRecordsAreNotGoneWhileAFencedReplicaInSyncHasThem(t *testing.T) 
 	l.in(func() { l.partition.FollowerFetched(2, 0, -1) })
 	if low := l.partition.LowWatermark(); low != -1 {
 		t.Errorf("the low watermark is %d, and broker 2 has not said where its log starts", low)
+	}
+}
+
+// A new process may have an empty disk, and its first fetch may be refused as out of range. What the process before it had does not count for it.
+func TestANewProcessDoesNotJoinForWhatTheFormerOneHad(t *testing.T) {
+	l := newLeader(t)
+	refusal := protocol.NewAlterPartitionResponse()
+	refusal.Topics = []protocol.AlterPartitionResponseTopicData{{
+		TopicId: protocol.UUID{1}, Partitions: []protocol.AlterPartitionResponsePartitionData{{ErrorCode: protocol.ErrIneligibleReplica}},
+	}}
+	l.fenced = true
+	l.in(func() { l.answer(refusal) })
+	l.in(func() {
+		if err := l.partition.CheckFollower(2, 8); err != nil {
+			t.Error(err)
+		}
+	})
+	if _, end := l.partition.FollowerHolds(2); end != -1 {
+		t.Errorf("the leader takes the new process of broker 2 for one that has the log up to %d", end)
 	}
 }
