@@ -114,7 +114,7 @@ func (c *crew) allReadTheSame() bool {
 	return !slices.ContainsFunc(c.members, func(m *member) bool { return !slices.Equal(m.topics, c.members[0].topics) })
 }
 
-// judgeStickiness has one more member join a group that has partitions enough. The others give it some, and exchange none.
+// judgeStickiness has one more member join a group that has partitions enough. The others give it some. To even out the topics, each may get one other.
 func (c *crew) judgeStickiness() {
 	c.converge()
 	topics := c.members[0].topics
@@ -128,7 +128,8 @@ func (c *crew) judgeStickiness() {
 	c.joinWith(topics)
 	c.converge()
 	for i, had := range before {
-		if m := c.members[i]; slices.ContainsFunc(m.assigned, func(p place) bool { return !slices.Contains(had, p) }) {
+		m := c.members[i]
+		if gained := slices.DeleteFunc(slices.Clone(m.assigned), func(p place) bool { return slices.Contains(had, p) }); len(gained) > 1 {
 			c.Wrong("a member joins, and %s goes from %v to %v", m.id, had, m.assigned)
 		}
 	}

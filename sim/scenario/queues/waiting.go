@@ -15,7 +15,7 @@ import (
 const sessionsMax = 4
 
 func forWaiting(d *scenario.Draws) scenario.Setup {
-	return withLocks(scenario.Setup{Brokers: 1}).With("group.share.max.share.sessions", strconv.Itoa(sessionsMax), "log.cleaner.backoff.ms", "100",
+	return withLocks(scenario.Setup{Brokers: 1, Steady: true}).With("group.share.max.share.sessions", strconv.Itoa(sessionsMax), "log.cleaner.backoff.ms", "100",
 		"share.retry.backoff.ms", scenario.Pick(d, "0", "700"), "share.retry.backoff.max.ms", "2000")
 }
 
