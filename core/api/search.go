@@ -123,7 +123,7 @@ func (l *listOffsets) searchIn(slice *storage.Slice, s *search, epoch int32, row
 		answer()
 		return
 	}
-	if h.Attributes.Codec() == 0 || h.Attributes.IsLogAppendTime() {
+	if h.Attributes.Codec() == 0 || isOfOneTime(&h) {
 		var w workplace
 		s.in(&w, batch, &h)
 		answer()
@@ -142,14 +142,22 @@ func (l *listOffsets) searchIn(slice *storage.Slice, s *search, epoch int32, row
 // errFound ends a search.
 var errFound = errors.New("found")
 
+// isOfOneTime says whether all offsets of a batch have records with the same timestamp: the broker's, and compaction has removed none.
+func isOfOneTime(h *record.Header) bool {
+	return h.Attributes.IsLogAppendTime() && record.Offset(h.Count) == h.EndOffset()-h.BaseOffset && !mutant.On(mutant.TimeOfProducerFound)
+}
+
 // in searches one batch. It reads no state, so it may run apart from the loop.
 func (s *search) in(w *workplace, batch []byte, h *record.Header) {
-	if h.Attributes.IsLogAppendTime() && !mutant.On(mutant.TimeOfProducerFound) { // all its records have the one timestamp
+	if isOfOneTime(h) {
 		s.found, s.offset, s.foundAt = true, max(h.BaseOffset, s.start), h.MaxTimestamp
 		return
 	}
 	visit := func(_ int32, r record.Look) error {
 		offset, at := h.BaseOffset+record.Offset(r.OffsetDelta), h.BaseTimestamp+r.TimestampDelta
+		if h.Attributes.IsLogAppendTime() && !mutant.On(mutant.TimeOfProducerFound) {
+			at = h.MaxTimestamp
+		}
 		if offset >= s.start && at > s.newestAt {
 			s.newest, s.newestAt = offset, at
 		}
