@@ -97,7 +97,7 @@ func planOfScenario(seed uint64, setup scenario.Setup) *plan.Plan {
 		s.drawChances()
 	}
 	for _, limit := range unseenLimits() {
-		if d.oneIn(4) {
+		if d.oneIn(4) && !slices.Contains(setup.UsualLimits, limit) {
 			s.Limits = append(s.Limits, plan.Limit{Name: limit.String(), Value: max(1<<d.below(10), limit.Least())})
 		}
 	}

@@ -39,6 +39,8 @@ type Setup struct {
 	Unjudged []string
 	// Steady keeps the brokers from taking their rare paths by chance, such as dropping batches from memory.
 	Steady bool
+	// UsualLimits are the limits of core that are never drawn smaller.
+	UsualLimits []env.Limit
 }
 
 // With returns the setup with more settings of all nodes: a name, its value, the next name, and so on.

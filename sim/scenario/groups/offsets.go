@@ -84,7 +84,8 @@ func (g *group) commitSome() {
 		if g.consumer != nil && !g.OneIn(5) {
 			version = g.Version(r, memberEpochSince, scenario.Latest)
 		}
-		if version <= retentionUntil && g.OneIn(2) {
+		// The record of an offset with a retention of its own has no topic id, so another coordinator may take it for one of a topic made anew.
+		if version <= retentionUntil && g.sweepInterval() > 0 && g.OneIn(2) {
 			r.RetentionTimeMs = scenario.Pick[int64](g, 0, 20_000, 45_000, 100_000)
 		}
 		for _, t := range scenario.Some(g, g.topics) {

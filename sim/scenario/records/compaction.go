@@ -17,8 +17,9 @@ const (
 	passTime       = 400 * time.Millisecond // a pass that is due has ended after so long, also if it changes nothing that a consumer sees
 )
 
+// compactionSetup has one broker. Replicas compact at different times, so the model could not know what a new leader has.
 func compactionSetup(d *scenario.Draws) scenario.Setup {
-	return mostlyOne(d).With("log.cleaner.backoff.ms", text(cleanerBackoff.Milliseconds()))
+	return alone(d).With("log.cleaner.backoff.ms", text(cleanerBackoff.Milliseconds()))
 }
 
 // cleaner is the model of one compacted partition.

@@ -5,7 +5,6 @@ package records
 import (
 	"fmt"
 	"iter"
-	"slices"
 
 	"barnabas/core/protocol"
 	"barnabas/sim/scenario"
@@ -65,13 +64,6 @@ func (p *partition) greatest() (listed, bool) {
 	return p.firstAt(greatest)
 }
 
-// leadsTo says whether an offset is as good as that of a record: it is in the same batch, and compaction has removed the records between.
-func (p *partition) leadsTo(offset, record int64) bool {
-	b := p.between(record, p.end)[0]
-	isBetween := func(one scenario.Record) bool { return offset <= one.Offset && one.Offset < record }
-	return max(b.First, p.start) <= offset && offset <= record && !slices.ContainsFunc(b.Records, isBetween)
-}
-
 // drawTime draws what to ask for: mostly the time of a record, deleted or not, or the millisecond before or after it.
 func (w *world) drawTime(p *partition) int64 {
 	switch kind := w.Below(10); {
@@ -116,9 +108,6 @@ func (w *world) listOffsets() {
 		}
 		if want.ErrorCode == protocol.ErrNone {
 			w.search(p, asked.Timestamp, request.IsolationLevel == 1, &want)
-		}
-		if want.Timestamp != noTime && p.leadsTo(got.Offset, want.Offset) {
-			want.Offset = got.Offset
 		}
 		if version < listEpochSince {
 			want.LeaderEpoch = -1
