@@ -16,6 +16,7 @@ func All() []scenario.Scenario {
 		{Name: "admin-topics", Doc: "topics are made, grown and deleted, and every request that describes them agrees", Setup: topicsSetup, Play: playTopics},
 		{Name: "admin-settings", Doc: "settings change at every layer, and brokers show and use the value in force", Setup: settingsSetup, Play: playSettings},
 		{Name: "admin-features", Doc: "features are raised and lowered, and brokers serve what the levels allow", Setup: anyCluster, Play: playFeatures},
+		{Name: "admin-interrupted", Doc: "the controller dies while a broker has passed a change on to it", Setup: interruptedSetup, Play: interrupted},
 		{Name: "admin-metrics", Doc: "the metrics of each broker add up to what the client did", Setup: anyCluster, Play: playMetrics},
 		{Name: "admin-functions", Doc: "drawn input goes to the functions that read settings, place replicas and replay metadata", Setup: oneBroker, Play: playFunctions},
 	}
