@@ -112,9 +112,16 @@ func (w *logins) wrongPlainMessages() {
 	}
 	own := w.ann.password
 	for _, parts := range [][]string{
-		{"bob", "ann", own}, {administrator, "ann", own}, {"", "ann", ""}, {"ann", own}, {"", "ann", own, ""}, {"", "", own},
+		{"bob", "ann", own},
+		{administrator, "ann", own},
+		{"", "ann", ""},
+		{"ann", own},
+		{"", "ann", own, ""},
+		{"", "", own},
 		scenario.Pick(w.r, []string{"", "ann", own[:len(own)-1]}, []string{"", "Ann", own}, []string{"", "ann", adminPassword}),
-		{"", administrator, adminPassword[:len(adminPassword)-1]}, {"", administrator, adminPassword + "x"}, {"", administrator, own},
+		{"", administrator, adminPassword[:len(adminPassword)-1]},
+		{"", administrator, adminPassword + "x"},
+		{"", administrator, own},
 		{"", administrator, strings.ToUpper(adminPassword)},
 	} {
 		l := w.stranger(true)

@@ -217,8 +217,11 @@ func (m *quotas) drawWrongFilter() ([]protocol.ComponentData, protocol.Error) {
 		return []protocol.ComponentData{{EntityType: "planet", MatchType: matchAny}}, protocol.ErrUnsupportedVersion
 	}
 	return scenario.Pick(m.r, [][]protocol.ComponentData{
-		{user, user}, {user, {EntityType: "ip", MatchType: matchAny}}, {{EntityType: "user", MatchType: matchAny + 1}},
-		{{EntityType: "user", MatchType: matchName}}, {{EntityType: "user", MatchType: matchDefault, Match: protocol.String("ann")}},
+		{user, user},
+		{user, {EntityType: "ip", MatchType: matchAny}},
+		{{EntityType: "user", MatchType: matchAny + 1}},
+		{{EntityType: "user", MatchType: matchName}},
+		{{EntityType: "user", MatchType: matchDefault, Match: protocol.String("ann")}},
 	}...), protocol.ErrInvalidRequest
 }
 

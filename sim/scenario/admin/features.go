@@ -23,8 +23,12 @@ const (
 // supportedFeatures returns the levels that brokers know, in ascending order of names.
 func supportedFeatures() []protocol.SupportedFeatureKey {
 	return []protocol.SupportedFeatureKey{
-		{Name: featureEligible, MaxVersion: 1}, {Name: featureGroup, MaxVersion: 1}, {Name: featureKRaft, MaxVersion: 1},
-		{Name: featureMetadata, MinVersion: 7, MaxVersion: 30}, {Name: featureShare, MaxVersion: 1}, {Name: featureStreams, MaxVersion: 1},
+		{Name: featureEligible, MaxVersion: 1},
+		{Name: featureGroup, MaxVersion: 1},
+		{Name: featureKRaft, MaxVersion: 1},
+		{Name: featureMetadata, MinVersion: 7, MaxVersion: 30},
+		{Name: featureShare, MaxVersion: 1},
+		{Name: featureStreams, MaxVersion: 1},
 		{Name: "transaction.version", MaxVersion: 2},
 	}
 }

@@ -248,8 +248,10 @@ func (w *settingsWalk) guardShareStates() {
 	r.Coordinator(scenario.OfShare, fmt.Sprintf("a:%v:0", r.TopicID("a")))
 	r.Settle()
 	for _, one := range []alteration{
-		{Name: "cleanup.policy", Value: protocol.String("compact")}, {Name: "retention.ms", Value: protocol.String("1000")},
-		{Name: "retention.bytes", Value: protocol.String("1000")}, {Name: "retention.ms", ConfigOperation: deletes},
+		{Name: "cleanup.policy", Value: protocol.String("compact")},
+		{Name: "retention.ms", Value: protocol.String("1000")},
+		{Name: "retention.bytes", Value: protocol.String("1000")},
+		{Name: "retention.ms", ConfigOperation: deletes},
 	} {
 		r.Step("alter __share_group_state: %+v", one)
 		asked := []change{{resource{ofTopic, "__share_group_state"}, []alteration{one}}}

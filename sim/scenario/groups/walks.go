@@ -106,7 +106,7 @@ func expiryWalk(r *scenario.Run) {
 	})
 }
 
-// walkTime leaves room for the last move before a scenario's time is up.
+// walkTime bounds the virtual time of a walk, which costs events even while nothing happens.
 const walkTime = 7 * time.Minute
 
 // walk draws so many moves. At the end the groups must be what the log makes of them.

@@ -51,8 +51,17 @@ func members(r *scenario.Run) {
 	r.MakeTopic("b", int32(r.Between(1, 3)))
 	of := func(do func(*member)) func() { return func() { do(scenario.Pick(c, c.members...)) } }
 	steps := []step{
-		{6, c.join}, {3, of(c.leave)}, {3, of(c.change)}, {4, of(c.beat)}, {3, of(c.misuse)}, {3, c.changeTopic}, {4, c.converge}, {2, c.shake},
-		{1, of(c.silence)}, {2, c.judgeStickiness}, {r.Below(2), c.fill},
+		{6, c.join},
+		{3, of(c.leave)},
+		{3, of(c.change)},
+		{4, of(c.beat)},
+		{3, of(c.misuse)},
+		{3, c.changeTopic},
+		{4, c.converge},
+		{2, c.shake},
+		{1, of(c.silence)},
+		{2, c.judgeStickiness},
+		{r.Below(2), c.fill},
 	}
 	for range r.Between(20, 30) {
 		if len(c.members) == 0 {

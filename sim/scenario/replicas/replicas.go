@@ -15,6 +15,7 @@ func All() []scenario.Scenario {
 		{Name: "replicas-histories", Doc: "logs diverge over several epochs, and followers end with their leader's", Setup: historiesSetup, Play: playHistories},
 		{Name: "replicas-throttles", Doc: "moves copy at their throttled rate, and are cancelled or disturbed", Setup: throttlesSetup, Play: playThrottles},
 		{Name: "replicas-quorum", Doc: "voters are cut off, deposed, replaced, removed and added", Setup: quorumSetup, Play: playQuorum},
+		{Name: "replicas-returns", Doc: "a replica or a controller comes back, after keys were deleted, a topic grew, or others decided", Setup: returnsSetup, Play: playReturns},
 		{Name: "replicas-votes", Doc: "one voter answers drawn fetches and votes, and keeps its word after a crash", Setup: votesSetup, Play: playVotes},
 	}
 }

@@ -1,0 +1,86 @@
+package replicas
+
+// In these passages a replica is away, or a controller has lost its place, and things go on meanwhile. What holds after the return is known.
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"barnabas/sim/scenario"
+)
+
+// returnSession is longer than a broker needs to find a new controller.
+const returnSession = 5 * time.Second
+
+func returnsSetup(*scenario.Draws) scenario.Setup {
+	return scenario.Setup{Brokers: 6, Voters: 3, Apart: true}.With("log.cleaner.backoff.ms", "100", "min.insync.replicas", "1",
+		"broker.session.timeout.ms", fmt.Sprint(returnSession.Milliseconds()), "broker.heartbeat.interval.ms", "1000")
+}
+
+func playReturns(r *scenario.Run) {
+	scenario.Pick(r, missesTombstone, growsWhileMoving, controlsAgain)(r)
+}
+
+// missesTombstone deletes a key while a follower is away for longer than tombstones are kept. The leader must keep this one until the follower
+// has it, or the key would be back when that one leads.
+func missesTombstone(r *scenario.Run) {
+	const topic = "keys"
+	r.MakeTopicOn(topic, [][]int32{r.Brokers()}, "cleanup.policy", "compact", "delete.retention.ms", "100", "min.cleanable.dirty.ratio", "0",
+		"internal.segment.bytes", "1024")
+	write := func(key string, value []byte) {
+		r.Write(topic, 0, &scenario.Batch{Records: []scenario.Record{{Time: r.Wall(), Key: []byte(key), Value: value}}})
+	}
+	write("deleted", []byte("old"))
+	away := r.Brokers()[1]
+	r.Step("broker %d is away while a key is deleted and compacted", away)
+	r.End(away)
+	r.Settle()
+	write("deleted", nil)
+	for range 8 {
+		write("filler", make([]byte, 600))
+		r.Sleep(300 * time.Millisecond)
+	}
+	r.Start(away)
+	r.Calm()
+	r.Lead(topic, 0, away)
+	var value []byte
+	for _, one := range r.Read(topic, 0, 0, false) {
+		if string(one.Key) == "deleted" {
+			value = one.Value
+		}
+	}
+	scenario.Same(r, "the value of a key that was deleted", string(value), "")
+}
+
+// growsWhileMoving adds a partition while the first one waits for a broker that is away. The new one gets as many replicas as the move's target has.
+func growsWhileMoving(r *scenario.Run) {
+	const topic = "growing"
+	ids := scenario.Shuffled(r, r.Brokers())
+	r.MakeTopicOn(topic, [][]int32{ids[:1]})
+	r.End(ids[2])
+	r.Settle()
+	r.Step("a topic grows while its first partition moves to broker %d", ids[2])
+	r.BeginMove(topic, 0, ids[2:])
+	r.GrowTopic(topic, 2)
+	r.Start(ids[2])
+	r.Calm()
+	scenario.Same(r, "how many replicas the new partition has", len(r.Partition(topic, 1).Replicas), 1)
+}
+
+// controlsAgain has one controller after the other cut off, until one has its second term. No broker was hindered, so none may lose its place.
+func controlsAgain(r *scenario.Run) {
+	const topic = "steady"
+	r.MakeTopicOn(topic, [][]int32{r.Brokers()})
+	var former []int32
+	for !slices.Contains(former, r.Controller()) {
+		controller := r.Controller()
+		r.Step("controller %d is cut off", controller)
+		r.Cut(controller)
+		r.Settle()
+		r.Mend()
+		r.Sleep(returnSession)
+		former = append(former, controller)
+	}
+	scenario.Same(r, "how often the partition has changed", r.Partition(topic, 0).PartitionEpoch, 0)
+}
