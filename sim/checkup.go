@@ -39,6 +39,7 @@ func (w *world) checkUp() {
 	if w.over() || w.damaged() || w.options.Costs { // whose figures are of the plan alone
 		return
 	}
+	w.runUntil(w.standing.network) // a follower may still wait for a dial that it began during a split
 	began := w.kernel.Now()
 	c := w.startClient(w.clientOptions(checkupID, 18))
 	settings := w.brokers[0].settings

@@ -95,8 +95,8 @@ func (c *cluster) mayLosePlace(id, leader int32) bool {
 		return true // a fault stays, or the network is slower than who writes
 	}
 	lag := settings.Duration("replica.lag.time.max.ms")
-	if lag < 2*settings.Duration("replica.fetch.wait.max.ms") {
-		return true // followers fetch too seldom for that
+	if lag < 2*settings.Duration("replica.fetch.wait.max.ms") || lag < settings.Duration("replica.fetch.backoff.ms") {
+		return true // followers fetch too seldom for that, or pause too long when they have asked a leader too early
 	}
 	w.lookAround()
 	s := &w.standing

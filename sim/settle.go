@@ -50,6 +50,7 @@ func (w *world) healBut(out *broker) {
 	if w.cluster != nil {
 		w.cluster.growAtLast()
 	}
+	w.lookAround() // a split hinders for a while after its end
 	for _, s := range w.splits {
 		s.end()
 	}

@@ -204,6 +204,9 @@ func (p *process) initialise(t *task.Task) bool {
 	return true
 }
 
+// timeout returns how long its transactions may take, as the coordinator was told: in whole milliseconds.
+func (p *process) timeout() time.Duration { return p.plan.Timeout.Truncate(time.Millisecond) }
+
 // isReplaced says whether another process has asked for the id since, or may have.
 func (p *process) isReplaced() bool { return p.Transactor.begun > p.begun || p.shared.refused[p.id] }
 
@@ -213,7 +216,7 @@ func (p *process) refuse(request string, code protocol.Error) {
 	hooks := &p.client.options.Hooks
 	hooks.Answered("transaction", code)
 	p.why = fmt.Sprintf("%s: %v", request, code)
-	if age := p.now().Sub(p.began); !p.isReplaced() && !p.late && (!p.open || age < p.plan.Timeout) {
+	if age := p.now().Sub(p.began); !p.isReplaced() && !p.late && (!p.open || age < p.timeout()) {
 		hooks.Violate("RefusedWithoutReason", fmt.Sprintf("%s of %s, producer %d in epoch %d: %v; nobody else has its id, and its transaction (%t) is %v old, of %v",
 			request, p.id, p.producer, p.epoch, code, p.open, age, p.plan.Timeout))
 	}

@@ -150,7 +150,7 @@ func (p *process) end(t *task.Task, commits bool) {
 	})
 	present = &p.shared.History.Transactions[p.present]
 	hooks := &p.client.options.Hooks
-	p.late = p.late || p.now().Sub(p.began) >= p.plan.Timeout
+	p.late = p.late || p.now().Sub(p.began) >= p.timeout()
 	switch {
 	case code == protocol.ErrNone:
 		present.Outcome = linearizability.OK
