@@ -147,8 +147,8 @@ func (r *rig) registered(fenced bool) {
 	r.publish(protocol.Record{Message: m, Version: 3})
 }
 
-// The answer waits for every live replica: until the follower says where its log starts, leaves or is fenced, or the time
-// is up.
+// The answer waits for every replica that lives or is in sync: until the follower says where its log starts, is fenced and out of sync, or the
+// time is up.
 func TestADeletionWaitsForLiveReplicas(t *testing.T) {
 	told := func(r *rig, start int64) protocol.FetchPartitionData {
 		m := fetch("halted", 2, 18)
@@ -159,6 +159,12 @@ func TestADeletionWaitsForLiveReplicas(t *testing.T) {
 	moved := func(r *rig) {
 		change := protocol.NewPartitionChangeRecord()
 		change.PartitionId, change.TopicId, change.Leader = 0, idOf("halted"), 2
+		r.publish(protocol.Record{Message: change, Version: 1})
+	}
+	fence := func(r *rig) {
+		r.registered(true)
+		change := protocol.NewPartitionChangeRecord()
+		change.PartitionId, change.TopicId, change.Isr = 0, idOf("halted"), []int32{1}
 		r.publish(protocol.Record{Message: change, Version: 1})
 	}
 	for _, c := range []struct {
@@ -172,18 +178,22 @@ func TestADeletionWaitsForLiveReplicas(t *testing.T) {
 		{"a replica that is down", true, nil, protocol.ErrNone, 1, 0},
 		{"it says so", false, func(r *rig) { told(r, 1) }, protocol.ErrNone, 1, 100 * time.Millisecond},
 		{"it says too little", false, func(r *rig) { told(r, 0) }, protocol.ErrRequestTimedOut, 0, time.Second},
-		{"it is fenced", false, func(r *rig) { r.registered(true) }, protocol.ErrNone, 1, 100 * time.Millisecond},
+		{"it is fenced", false, fence, protocol.ErrNone, 1, 100 * time.Millisecond},
+		{"it is fenced, and stays in sync", false, func(r *rig) { r.registered(true) }, protocol.ErrRequestTimedOut, 0, time.Second},
 		{"the leader goes", false, moved, protocol.ErrNotLeaderOrFollower, -1, 100 * time.Millisecond},
 		{"the topic goes", false, func(r *rig) {
 			r.publish(protocol.Record{Message: &protocol.RemoveTopicRecord{TopicId: idOf("halted")}})
 		}, protocol.ErrUnknownTopicOrPartition, -1, 100 * time.Millisecond},
 	} {
 		r := scripted(t)
-		r.registered(c.fenced)
+		r.registered(false)
 		q := r.begin(produce("halted", -1, batch("a", "b"), 12), 12)
 		r.pass(20 * time.Millisecond)
 		told(r, 0)
 		r.until("the produce", func() bool { return q.done })
+		if c.fenced {
+			fence(r)
+		}
 
 		began := r.machine.Kernel.Now()
 		q = r.begin(deleteRecords("halted", 1), 2)
