@@ -165,9 +165,7 @@ func (s *shareSessions) forget(session *shareSession, topics []protocol.ShareFet
 		for _, partition := range t.Partitions {
 			id := placeID{t.TopicId, partition}
 			if p := session.byID[id]; p != nil {
-				if !mutant.On(mutant.ForgottenPartitionStays) {
-					delete(session.byID, id)
-				}
+				delete(session.byID, id)
 				p.isGone = true
 				p.leave(session)
 			}
