@@ -180,7 +180,8 @@ func (r *committedReader) readAll(t *task.Task, to *[]linearizability.CommittedR
 	for moved := c.env.Loop.Now(); ; {
 		all, ok := r.poll(t, 1<<20, 100*time.Millisecond)
 		r.note(to, all)
-		if now := c.env.Loop.Now(); len(all) > 0 {
+		// A leader that has started anew learns its high watermark only when enough replicas are in sync.
+		if now := c.env.Loop.Now(); len(all) > 0 || r.position < r.shared.ends[r.part] && c.options.Hooks.TooFew(r.part, now) {
 			moved = now
 		} else if ok && r.atEnd() && (r.position >= r.shared.ends[r.part] || now.Sub(moved) >= endsPatience) {
 			return

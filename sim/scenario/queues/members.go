@@ -233,7 +233,11 @@ func (c *crew) shake() {
 	before, began := c.describe(), c.Now()
 	c.Step("shake the coordinator")
 	c.Shake(c.Coordinator(scenario.OfGroup, crewName))
-	scenario.Same(c.Run, "the group after a change of its coordinator", c.describe(), before)
+	after := c.describe()
+	if after.GroupEpoch > before.GroupEpoch { // the new coordinator may be the first to notice that a topic is gone
+		before.GroupEpoch, before.AssignmentEpoch = after.GroupEpoch, after.AssignmentEpoch
+	}
+	scenario.Same(c.Run, "the group after a change of its coordinator", after, before)
 	for _, m := range c.members {
 		m.seen = window{began, c.Now()}
 	}
