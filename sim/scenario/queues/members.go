@@ -234,13 +234,14 @@ func (c *crew) shake() {
 	c.Step("shake the coordinator")
 	c.Shake(c.Coordinator(scenario.OfGroup, crewName))
 	after := c.describe()
-	if after.GroupEpoch > before.GroupEpoch { // the new coordinator may be the first to notice that a topic is gone
-		before.GroupEpoch, before.AssignmentEpoch = after.GroupEpoch, after.AssignmentEpoch
-	}
-	scenario.Same(c.Run, "the group after a change of its coordinator", after, before)
 	for _, m := range c.members {
 		m.seen = window{began, c.Now()}
 	}
+	if after.GroupEpoch > before.GroupEpoch { // the new coordinator may be the first to notice that a topic is gone
+		c.converge()
+		return
+	}
+	scenario.Same(c.Run, "the group after a change of its coordinator", after, before)
 	if c.OneIn(3) {
 		c.silence(scenario.Pick(c, c.members...))
 		return
