@@ -119,7 +119,7 @@ func (c *Controller) createTopic(asked *protocol.CreatableTopic, twice bool, row
 		}))
 	}
 	settings := there.defaults.OfTopic(func(name string) (string, bool) { v, ok := given[name]; return v, ok })
-	if err := settings.Check(); err != nil && related { // the brokers' own contradiction is not this topic's fault
+	if err := settings.Check(); err != nil && related { // a topic is not refused because the brokers' defaults contradict each other
 		return nil, refuse(protocol.ErrInvalidConfig, "topic %q: %v", asked.Name, err)
 	}
 	for i, replicas := range assignments {

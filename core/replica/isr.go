@@ -57,7 +57,7 @@ func (p *Partition) CheckFollower(id int32, brokerEpoch int64) error {
 		return protocol.ErrNotLeaderOrFollower
 	}
 	if brokerEpoch > f.brokerEpoch && !slices.Contains(p.isr, id) {
-		f.stableEnd = -1 // the former process had that, and this fetch may be refused before it says what the new one has
+		f.stableEnd = -1 // the follower has restarted and may have lost records; its end is unknown until a fetch of it is accepted
 	}
 	f.brokerEpoch = brokerEpoch
 	return nil

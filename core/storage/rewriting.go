@@ -151,7 +151,7 @@ func (w *rewriting) finish(t *task.Task) error {
 // have covered, and must not concern them.
 func (w *rewriting) name(t *task.Task) error {
 	l, d := w.pass.log, w.pass.log.directory
-	l.syncing.take(t) // who closes a segment makes the files of its indexes
+	l.syncing.take(t) // a sync that closes a segment writes its index files, and must not do so meanwhile
 	defer l.syncing.leave()
 	l.claim(t)
 	defer l.release()
