@@ -5,18 +5,21 @@ type Limit uint8
 
 // The limits of core.
 const (
-	LimitUnsent        Limit = iota // bytes of answers that a client may leave unread, before no more of its requests are begun
-	LimitAhead                      // bytes that a client may send behind a request that waits for news, before that waits no longer
-	LimitTurn                       // partitions of one request that a step handles
-	LimitColdReads                  // partitions that are loaded at once for one fetch
-	LimitVisit                      // partitions that a step looks at of its own accord
-	LimitGroupLoad                  // bytes of a group coordinator's log that a step replays
-	LimitCommitted                  // bytes of the metadata log that its state machine is given at once
-	LimitKeyTable                   // bytes of the table of keys with which compaction learns what is superseded, if its setting has more
-	LimitSnapshotPart               // bytes of a metadata snapshot that a node takes over at once
-	LimitSnapshotBatch              // bytes of a batch of such a snapshot
-	LimitSessions                   // partitions in all fetch sessions of clients together
-	LimitSessionIdle                // milliseconds for which a fetch session keeps its place when others want it
+	LimitUnsent          Limit = iota // bytes of answers that a client may leave unread, before no more of its requests are begun
+	LimitAhead                        // bytes that a client may send behind a request that waits for news, before that waits no longer
+	LimitTurn                         // partitions of one request that a step handles
+	LimitColdReads                    // partitions that are loaded at once for one fetch
+	LimitVisit                        // partitions that a step looks at of its own accord
+	LimitGroupLoad                    // bytes of a group coordinator's log that a step replays
+	LimitCommitted                    // bytes of the metadata log that its state machine is given at once
+	LimitKeyTable                     // bytes of the table of keys with which compaction learns what is superseded, if its setting has more
+	LimitSnapshotPart                 // bytes of a metadata snapshot that a node takes over at once
+	LimitSnapshotBatch                // bytes of a batch of such a snapshot
+	LimitSessions                     // partitions in all fetch sessions of clients together
+	LimitSessionIdle                  // milliseconds for which a fetch session keeps its place when others want it
+	LimitFillBytes                    // bytes of one write-back to a partition log, unless a single batch is larger (rule A2)
+	LimitCheckpointChunk              // bytes of a checkpoint file that are checksummed, preallocated or read at once (rule T2)
+	LimitCarryWindow                  // bytes of journaled batches that recovery copies before it waits for a sync
 	limits
 )
 
@@ -33,6 +36,8 @@ func limitRows() [limits]limitRow {
 		LimitVisit: {"visit", 64, 1}, LimitGroupLoad: {"group-load", 128 << 10, 1}, LimitCommitted: {"committed", 1 << 20, 1},
 		LimitKeyTable: {"key-table", 1 << 30, 400}, LimitSnapshotPart: {"snapshot-part", 1 << 20, 500}, LimitSnapshotBatch: {"snapshot-batch", 64 << 10, 1},
 		LimitSessions: {"sessions", 200_000, 1}, LimitSessionIdle: {"session-idle", 120_000, 1},
+		LimitFillBytes: {"fill-bytes", 1 << 20, 512}, LimitCheckpointChunk: {"checkpoint-chunk", 1 << 20, 4096},
+		LimitCarryWindow: {"carry-window", 1 << 20, 2048},
 	}
 }
 

@@ -1,0 +1,23 @@
+package mutant
+
+// The mutants of recovery that the real broker meets only with large batches or a large state.
+const (
+	PaddingOverwritesBatch ID = iota + 2000
+	CheckpointTooLargeToRead
+)
+
+// recoveryMuseum describes them.
+func recoveryMuseum() []Entry {
+	return []Entry{
+		{
+			ID: PaddingOverwritesBatch, Name: "padding-overwrites-batch",
+			Origin: "recovery pads a write-back with zeros, over the next batch, of which the file has the only copy",
+			Claim:  "C2", Oracle: "RecoveredCoversPromised", Package: "core/storage", Loss: true,
+		},
+		{
+			ID: CheckpointTooLargeToRead, Name: "checkpoint-too-large-to-read",
+			Origin: "the size of a checkpoint is limited on reading and not on writing, so the broker never starts again",
+			Claim:  "C2", Oracle: "BrokerStarts", Package: "core/storage/journal",
+		},
+	}
+}
