@@ -149,6 +149,8 @@ func (d *doctor) strangers(known expected) error {
 		switch {
 		case strings.HasPrefix(name, "quarantine-commit-"):
 			d.tell("quarantine", "", field("file", name), field("is", "a copy of a commit that was found damaged; it is yours to remove"))
+		case strings.HasPrefix(name, storage.QuarantinedBatchPrefix):
+			d.tell("quarantine", "", field("file", name), field("is", "a copy of a corrupt batch; the broker does not need it"))
 		case known.has(name):
 		case entry.IsDir():
 			d.tell("stranger", "", field("folder", name))

@@ -70,7 +70,7 @@ func (q *Quorum) download(t *task.Task, f raft.Fetch, leader int32, name storage
 		err = snapshotError(answer)
 		if err == nil {
 			row := &answer.Topics[0].Partitions[0]
-			if size = row.Size; row.Position != int64(len(p)) || len(row.UnalignedRecords.Bytes) == 0 || size > storage.MetadataSnapshotMax {
+			if size = row.Size; row.Position != int64(len(p)) || len(row.UnalignedRecords.Bytes) == 0 {
 				err = fmt.Errorf("%w: bytes from %d of %d on were sent, not from %d", errSnapshot, row.Position, size, len(p))
 			}
 			p = append(p, row.UnalignedRecords.Bytes...)

@@ -20,6 +20,7 @@ type batch struct {
 	producerEpoch int16
 	attributes    record.Attributes
 	gap           bool   // it was damaged before it reached its file, which has zeros in its place
+	quarantined   bool   // of a gap: what the file held in its place was copied, see quarantineGaps
 	sum           uint32 // its checksum, if a start has to look whether the file has it
 }
 

@@ -73,6 +73,7 @@ type Directory struct {
 	filing
 	transacting
 
+	fillBytes  int // env.LimitFillBytes
 	files      files
 	cold       coldCache
 	trash      trash
@@ -114,7 +115,7 @@ type Directory struct {
 // Errors: another process uses the folder (env.ErrLocked); the folder is another broker's, of another cluster or format;
 // the journal's.
 func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
-	d := &Directory{env: e, options: o, epoch: -1}
+	d := &Directory{env: e, options: o, epoch: -1, fillBytes: e.Limits.Of(env.LimitFillBytes)}
 	if err := makeFolder(t, e.Disk, o.Folder); err != nil {
 		return nil, err
 	}

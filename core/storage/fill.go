@@ -5,16 +5,15 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
 
-// fillBytes is the most that one write to a partition log takes (rule A2).
-const fillBytes = 1 << 20
-
-// fill writes one piece of what the log's files lack, and says whether there may be more. Pieces are whole blocks: the last one
-// is padded with zeros and written again by the next piece. Only what is stable is written. Errors: the disk's.
+// fill writes one piece of what the log's files lack, and says whether there may be more. Pieces
+// are whole blocks: the last one is padded (see padPiece) and written again by the next piece. Only
+// what is stable is written. Errors: the disk's.
 func (l *Log) fill(t *task.Task) (more bool, err error) {
 	d := l.directory
 	if !l.fillable() {
@@ -40,10 +39,17 @@ func (l *Log) fill(t *task.Task) (more bool, err error) {
 	}
 	bytes := int(last.position + last.bytes - first.position)
 	w.begin(d.env.Disk.Buffer(env.BlockBytes+bytes), l.block)
-	if err := l.gather(t, w, cuts); err != nil {
+	err = l.gather(t, w, cuts)
+	if err == nil {
+		err = l.padPiece(t, w, s, cuts)
+	}
+	if err == nil {
+		err = l.quarantineGaps(t, cuts)
+	}
+	if err != nil {
 		return errors.Is(err, errChanged), ignoreChanged(err)
 	}
-	err = l.writePiece(t, s, w.end(), int64(first.position)-int64(len(l.block)))
+	err = l.writePiece(t, s, w.parts, int64(first.position)-int64(len(l.block)))
 	if l.cuts != cuts || d.logs.At(l.Number) != l {
 		return true, nil // what was written, or was not, is beyond what counts now
 	}
@@ -151,6 +157,29 @@ func (l *Log) gather(t *task.Task, w *piece, cuts uint64) error {
 		}
 		w.add(p)
 		held.Release()
+	}
+	return nil
+}
+
+// padPiece completes the last block of the piece. The block may hold the beginning of later batches
+// of which the file has the only copy: those are read and verified, and keep their bytes (rule
+// J10). The rest is zeros. Errors: as of gather.
+func (l *Log) padPiece(t *task.Task, w *piece, s *logSegment, cuts uint64) error {
+	last, padding := w.rows[len(w.rows)-1], w.pad()
+	if mutant.On(mutant.PaddingOverwritesBatch) {
+		return nil
+	}
+	for next := last.end; len(padding) > 0 && next < min(s.end, l.entered()); {
+		b := l.tail[l.row(next)]
+		if b.isOnlyInFile() {
+			p, held, err := l.bytesOf(t, &b, cuts)
+			if err != nil {
+				return err
+			}
+			copy(padding, p)
+			held.Release()
+		}
+		next, padding = b.end, padding[min(len(padding), int(b.bytes)):]
 	}
 	return nil
 }

@@ -76,7 +76,7 @@ func (d *Directory) noteLag() {
 	_, d.late = d.oldAge()
 	for _, logs := range [][]*Log{d.large, d.claimed} {
 		for _, l := range logs {
-			if l.unfilled >= fillBytes {
+			if l.unfilled >= d.fillBytes {
 				d.lag += l.unfilled
 				d.late = d.late || l.isLate()
 			}
@@ -143,7 +143,7 @@ func (d *Directory) noteUnfilled(l *Log, bytes int) {
 
 // list puts a log that lacks a whole piece on the list of those that do.
 func (d *Directory) list(l *Log) {
-	if l.unfilled >= fillBytes && !l.large && !l.filling.taken && !d.recovering {
+	if l.unfilled >= d.fillBytes && !l.large && !l.filling.taken && !d.recovering {
 		l.large = true
 		d.large = append(d.large, l)
 	}
@@ -156,7 +156,7 @@ func (d *Directory) takeLarge() (oldest *Log) {
 	left := d.large[:0]
 	for _, l := range d.large {
 		b := l.lacks()
-		if d.logs.At(l.Number) != l || l.unfilled < fillBytes || l.filling.taken || b == nil {
+		if d.logs.At(l.Number) != l || l.unfilled < d.fillBytes || l.filling.taken || b == nil {
 			l.large = false
 			continue
 		}

@@ -99,7 +99,7 @@ func (im *importer) readOffsets(t *task.Task) error {
 		{segment.HighWatermarkFile, &im.marks},
 		{segment.CleanerFile, &im.compacted},
 	} {
-		p, err := readFile(t, im.d.env.Disk, im.d.options.Folder+"/"+f.name, smallFileMax)
+		p, err := readFile(t, im.d.env.Disk, im.d.options.Folder+"/"+f.name, wholeFileMax)
 		if err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
@@ -114,9 +114,6 @@ func (im *importer) readOffsets(t *task.Task) error {
 	}
 	return nil
 }
-
-// smallFileMax bounds the small files of a folder: a line for each of a million partitions, or producers, fits.
-const smallFileMax = 64 << 20
 
 // folder takes one folder over.
 func (im *importer) folder(t *task.Task, name string, f segment.Folder) error {

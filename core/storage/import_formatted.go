@@ -67,7 +67,7 @@ func (im *importer) adoptFormatted(t *task.Task, names []string) error {
 // BootstrapRecords returns the file with the records that `kafka-storage format` wants a new cluster to begin with, or nothing.
 // Errors: the disk's.
 func (d *Directory) BootstrapRecords(t *task.Task) ([]byte, error) {
-	p, err := readFile(t, d.env.Disk, d.options.Folder+"/"+bootstrapFile, smallFileMax)
+	p, err := readFile(t, d.env.Disk, d.options.Folder+"/"+bootstrapFile, wholeFileMax)
 	if errors.Is(err, env.ErrNotExist) {
 		return nil, nil
 	}

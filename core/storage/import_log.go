@@ -110,7 +110,7 @@ func (im *importer) files(l *Log, names []string) (bases, snapshots []record.Off
 
 // takeEpochs reads the log's leader epochs.
 func (l *Log) takeEpochs(t *task.Task) error {
-	p, err := readFile(t, l.directory.env.Disk, l.folderPath()+"/"+segment.LeaderEpochFile, smallFileMax)
+	p, err := readFile(t, l.directory.env.Disk, l.folderPath()+"/"+segment.LeaderEpochFile, wholeFileMax)
 	if err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
@@ -156,7 +156,7 @@ func (im *importer) segments(t *task.Task, l *Log, bases []record.Offset) error 
 func (l *Log) takeIndex(t *task.Task, s *logSegment) error {
 	var parts [2][]byte
 	for i, kind := range []segment.Kind{segment.OffsetIndex, segment.TimeIndex} {
-		p, err := readFile(t, l.directory.env.Disk, l.fileOf(s, kind), smallFileMax)
+		p, err := readFile(t, l.directory.env.Disk, l.fileOf(s, kind), wholeFileMax)
 		if err != nil && !errors.Is(err, env.ErrNotExist) && !errors.Is(err, env.ErrIO) && !errors.Is(err, errTooLarge) {
 			return err
 		}

@@ -65,7 +65,7 @@ func (im *importer) producers(t *task.Task, l *Log, snapshots []record.Offset, f
 			continue
 		}
 		name := segment.FileName{Offset: snapshots[i], Kind: segment.ProducerSnapshot}.String()
-		p, err := readFile(t, im.d.env.Disk, l.folderPath()+"/"+name, smallFileMax)
+		p, err := readFile(t, im.d.env.Disk, l.folderPath()+"/"+name, wholeFileMax)
 		if err != nil && !errors.Is(err, env.ErrIO) {
 			return 0, err
 		}
@@ -165,7 +165,7 @@ func (im *importer) walk(t *task.Task, l *Log, s *logSegment, at uint32, next, c
 		return at, nil, err
 	}
 	defer file.Close()
-	p := disk.Buffer(fillBytes)
+	p := disk.Buffer(scanBytes)
 	defer func() { disk.FreeBuffer(p) }()
 	s.end = max(next, s.base)
 	for held, base := 0, at; at < s.size; {
@@ -239,6 +239,11 @@ func (im *importer) cut(t *task.Task, l *Log, i int, position uint32, why error)
 			}
 		}
 	}
+	// The removals are durable first. Otherwise a power loss could bring the later segments back
+	// behind a truncated one, and the next import would accept the log with a hole in it.
+	if _, err := im.d.env.Disk.SyncDir(l.folderPath()).Wait(t); err != nil {
+		return err
+	}
 	l.segments = l.segments[:i+1]
 	file, err := im.d.env.Disk.Open(l.path(s), env.OpenExisting).Wait(t)
 	if err != nil {
@@ -251,11 +256,7 @@ func (im *importer) cut(t *task.Task, l *Log, i int, position uint32, why error)
 	s.size, s.sealed, s.index, s.indexes = position, false, nil, indexSums{}
 	l.bytes -= bytes
 	l.epochs.truncateEnd(s.end)
-	if err := im.sync(t, l, s); err != nil {
-		return err
-	}
-	_, err = im.d.env.Disk.SyncDir(l.folderPath()).Wait(t)
-	return err
+	return im.sync(t, l, s)
 }
 
 // sync makes what was found in a segment durable, which a Kafka that crashed may not have done.

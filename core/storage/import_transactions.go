@@ -18,7 +18,7 @@ func (im *importer) takeAborts(t *task.Task, l *Log, covered record.Offset) erro
 			return nil
 		}
 		path := l.fileOf(s, segment.TxnIndex)
-		p, err := readFile(t, im.d.env.Disk, path, smallFileMax)
+		p, err := readFile(t, im.d.env.Disk, path, wholeFileMax)
 		if errors.Is(err, env.ErrNotExist) {
 			continue
 		}

@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"math"
 
 	"barnabas/core/env"
 	"barnabas/core/record"
@@ -79,7 +80,7 @@ func sumsOf(x *segment.Index) indexSums {
 func (l *Log) buildIndex(t *task.Task, s *logSegment, cuts uint64) (*segment.Index, error) {
 	l.directory.env.Probe.Sometimes(env.MarkIndexRebuilt)
 	x := newIndex(s.base, &l.config)
-	sc := &scanner{log: l, segment: s, cuts: cuts, want: fillBytes}
+	sc := &scanner{log: l, segment: s, cuts: cuts, want: scanBytes}
 	sc.next = s.base
 	err := sc.walk(t, func(h *record.Header, _ []byte) bool {
 		x.Append(h.LastOffset(), sc.at, h.MaxTimestamp)
@@ -136,6 +137,11 @@ type named struct {
 
 func (l *Log) folderPath() string { return l.directory.options.Folder + "/" + l.Name }
 
+// wholeFileMax limits the files in Kafka's formats that are written and read in one piece: indexes,
+// producer snapshots, and the lists of epochs and offsets. It is the size of the largest Java
+// array. writeSmall enforces it too, so the broker can read every file that it wrote.
+const wholeFileMax = math.MaxInt32
+
 var errTooLarge = errors.New("the file is larger than it can be")
 
 // readSmall reads a whole file. Errors: the disk's; errTooLarge.
@@ -159,6 +165,9 @@ func (d *Directory) readSmall(t *task.Task, path string, most int) ([]byte, erro
 
 // writeSmall has the file hold just p, durably but for its name.
 func (d *Directory) writeSmall(t *task.Task, path string, p []byte) error {
+	if len(p) > wholeFileMax {
+		return fmt.Errorf("%s: %w: %d bytes", path, errTooLarge, len(p))
+	}
 	file, err := d.files.take(t, path, env.OpenCreate)
 	if err != nil {
 		return err

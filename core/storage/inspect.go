@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 
+	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
@@ -52,12 +53,6 @@ var ErrUnknownFile = errors.New("neither its name nor its first bytes are those 
 
 // quarantineName begins the names of the files with damaged commits.
 const quarantineName = "quarantine-commit-"
-
-// smallFileBytes bounds the files that are read whole; indexes and checkpoints may be larger.
-const (
-	smallFileBytes = 16 << 20
-	largeFileBytes = 256 << 20
-)
 
 // Inspect looks at any file of a log directory, alone, and tells visit what it holds, in order. Batches and commits are
 // streamed: memory holds one of them at a time. Errors: ErrUnknownFile, the reader's, visit's; damage is no error.
@@ -170,12 +165,23 @@ func (f *InspectedFile) read(p []byte, at int64) (int, error) {
 }
 
 // whole reads the file into memory. Errors: the reader's; it is larger than such a file can be.
-func (f *InspectedFile) whole(most int64) ([]byte, error) {
-	if f.Size > most {
+func (f *InspectedFile) whole() ([]byte, error) {
+	if f.Size > wholeFileMax {
 		return nil, fmt.Errorf("%w: %d bytes", errTooLarge, f.Size)
 	}
 	p := make([]byte, f.Size)
 	n, err := f.read(p, 0)
+	return p[:n], err
+}
+
+// checkpoint reads as much of a checkpoint file as its header names. Errors: the reader's.
+func (f *InspectedFile) checkpoint() ([]byte, error) {
+	p := make([]byte, env.BlockBytes)
+	n, err := f.read(p, 0)
+	if length := journal.CheckpointLength(p[:n]); err == nil && length > int64(n) && length <= f.Size {
+		p = make([]byte, length)
+		n, err = f.read(p, 0)
+	}
 	return p[:n], err
 }
 

@@ -28,7 +28,7 @@ func (in *inspection) notVerified(entries int) error {
 
 // offsetIndex tells an offset index, and compares each entry with the batch that stands at its position.
 func (in *inspection) offsetIndex(base record.Offset) error {
-	p, err := in.file.whole(largeFileBytes)
+	p, err := in.file.whole()
 	if err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func (in *inspection) offsetIndex(base record.Offset) error {
 
 // timeIndex tells a time index, and compares each entry with the batch that holds its offset.
 func (in *inspection) timeIndex(base record.Offset) error {
-	p, err := in.file.whole(largeFileBytes)
+	p, err := in.file.whole()
 	if err != nil {
 		return err
 	}

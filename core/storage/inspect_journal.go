@@ -42,7 +42,7 @@ func (in *inspection) known(facts journal.SegmentFacts) (k journal.Known) {
 		if err != nil {
 			continue
 		}
-		p, err := file.whole(largeFileBytes)
+		p, err := file.checkpoint()
 		if err != nil {
 			continue
 		}
@@ -96,7 +96,7 @@ func (in *inspection) finding(f journal.Finding) error {
 
 // quarantined tells a damaged commit that a recovery has put aside.
 func (in *inspection) quarantined() error {
-	p, err := in.file.whole(largeFileBytes)
+	p, err := in.file.whole()
 	if err != nil {
 		return err
 	}
@@ -202,11 +202,19 @@ func (in *inspection) onlyZeros(at int64) (bool, error) {
 
 // journalCheckpoint tells a checkpoint and the state in it.
 func (in *inspection) journalCheckpoint() error {
-	p, err := in.file.whole(largeFileBytes)
+	p, err := in.file.checkpoint()
 	if err != nil {
 		return err
 	}
 	c, empty, err := journal.InspectCheckpoint(p)
+	if empty {
+		if empty, err = in.onlyZeros(0); err != nil {
+			return err
+		}
+		if !empty {
+			err = journal.ErrNotJournal
+		}
+	}
 	if err != nil {
 		return in.tell("header", err.Error())
 	}

@@ -18,10 +18,7 @@ type window struct {
 	held   int   // bytes of memory that are the file's
 }
 
-const (
-	windowBytes  = 1 << 20
-	batchBytesIn = 128 << 20 // no batch that is looked at is larger: such a length is taken for damage
-)
+const windowBytes = 1 << 20
 
 // at returns at least so many bytes from the position on, as far as the file has them.
 func (w *window) at(position int64, need int) ([]byte, error) {
@@ -43,7 +40,7 @@ func (w *window) bytes(position int64) ([]byte, error) {
 		return p, err
 	}
 	length := int64(int32(binary.BigEndian.Uint32(p[8:]))) + 12
-	if length <= int64(len(p)) || length > min(w.file.Size-position, batchBytesIn) {
+	if length <= int64(len(p)) || length > w.file.Size-position {
 		return p, nil
 	}
 	return w.at(position, int(length))

@@ -87,7 +87,7 @@ func (d *Directory) Examine(t *task.Task) (batches, bytes int64, err error) {
 	d.stopping = true
 	for _, l := range d.logs.All {
 		for _, s := range l.segments {
-			sc := &scanner{log: l, segment: s, cuts: l.cuts, want: fillBytes, next: s.base}
+			sc := &scanner{log: l, segment: s, cuts: l.cuts, want: scanBytes, next: s.base}
 			err := sc.walk(t, func(_ *record.Header, p []byte) bool {
 				batches, bytes = batches+1, bytes+int64(len(p))
 				return true

@@ -6,7 +6,7 @@ import (
 
 // decoded reads a small file whole and decodes it. What is wrong with it is told as an item of the kind, and ok is false then.
 func decoded[T any](in *inspection, kind string, decode func([]byte) (T, error)) (value T, ok bool, err error) {
-	p, err := in.file.whole(smallFileBytes)
+	p, err := in.file.whole()
 	if err != nil {
 		return value, false, err
 	}

@@ -29,7 +29,7 @@ func (d *Directory) judgeAppends(t *task.Task) error {
 // lastWritten returns the last batch that only a file has, and maybe not durably, or nil.
 func (l *Log) lastWritten() *batch {
 	for i := len(l.tail) - 1; i >= 0 && l.tail[i].end > l.saved; i-- {
-		if b := &l.tail[i]; b.isFiled() && !b.gap {
+		if b := &l.tail[i]; b.isOnlyInFile() {
 			return b
 		}
 	}
@@ -67,9 +67,15 @@ func (l *Log) renew(t *task.Task, end record.Offset) error {
 	}
 	for l.filled < min(end, l.end) {
 		more, err := l.fill(t)
-		if errors.Is(err, env.ErrNoSpace) && !l.directory.sameBoot { // for what the journal has, and the power took from the file
-			l.cutWritten(l.filled, err)
-			continue
+		if errors.Is(err, env.ErrNoSpace) {
+			next := l.nextWritten()
+			if next == nil {
+				return nil // the journal has the rest, which the fillers write when there is space
+			}
+			if !l.directory.sameBoot && next.base > l.filled { // the power loss took batches before it from the file
+				l.cutLost(next, err)
+				continue
+			}
 		}
 		again, err := l.survive(t, err)
 		if err != nil || !more && !again {
@@ -79,14 +85,14 @@ func (l *Log) renew(t *task.Task, end record.Offset) error {
 	return nil
 }
 
-// cutWritten ends the log at the first batch from an offset on that only a file has.
-func (l *Log) cutWritten(from record.Offset, why error) {
-	for i := l.row(from); i < len(l.tail); i++ {
-		if b := &l.tail[i]; b.isFiled() && !b.gap {
-			l.cutLost(b, why)
-			return
+// nextWritten returns the first batch that is only in the file and was not rewritten yet, or nil.
+func (l *Log) nextWritten() *batch {
+	for i := l.row(l.filled); i < len(l.tail); i++ {
+		if b := &l.tail[i]; b.isOnlyInFile() {
+			return b
 		}
 	}
+	return nil
 }
 
 // cutLost ends the log at a batch that the power took.

@@ -124,7 +124,7 @@ func (p *pass) read(t *task.Task, s *logSegment, take func(w *sieving, batch []b
 	l, d := p.log, p.log.directory
 	at, next := uint32(0), s.base
 	for more := true; more && at < s.size; {
-		sc := &scanner{log: l, segment: s, cuts: p.cuts, want: fillBytes, at: at, next: next}
+		sc := &scanner{log: l, segment: s, cuts: p.cuts, want: scanBytes, at: at, next: next}
 		var x stretch
 		err := sc.walk(t, func(h *record.Header, _ []byte) bool {
 			x.headers, x.places = append(x.headers, *h), append(x.places, sc.at-sc.base)

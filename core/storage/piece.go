@@ -54,29 +54,31 @@ func (w *piece) cut() {
 	}
 }
 
-// end fills the last block up with zeros and returns all parts.
-func (w *piece) end() [][]byte {
+// pad ends the piece with zeros up to a whole block, and returns those zeros.
+func (w *piece) pad() []byte {
 	used := w.used
 	w.addZeros(roundUp(used) - used)
 	w.cut()
 	w.used = used
-	return w.parts
+	return w.buffer[used:roundUp(used)]
 }
 
 // lastBlock returns what is used of the last block, if that is not full.
 func (w *piece) lastBlock() []byte { return w.buffer[w.used&^(env.BlockBytes-1) : w.used] }
 
-// piece adds to rows the next ones for one write: of one segment, stable, at most fillBytes unless a single batch is larger.
-// They are a copy: the tail may change while they are written.
+// piece adds to rows the next ones for one write: of one segment, stable, at most fillBytes unless
+// a single batch is larger. Batches that are only in the file share no piece with others, so that
+// rewriting them needs no free space. The rows are a copy: the tail may change during the write.
 func (l *Log) piece(rows []batch) []batch {
-	bytes := uint32(0)
-	for i := l.row(l.filled); i < len(l.tail); i++ {
+	bytes := 0
+	for i := l.row(l.filled); i < len(l.tail) && l.tail[i].end <= l.stable; i++ {
 		b := &l.tail[i]
-		if b.end > l.stable || len(rows) > 0 && (b.position == 0 || bytes+b.bytes > fillBytes) {
+		full := bytes+int(b.bytes) > l.directory.fillBytes
+		if len(rows) > 0 && (full || b.position == 0 || b.isOnlyInFile() != rows[0].isOnlyInFile()) {
 			break
 		}
 		rows = append(rows, *b)
-		bytes += b.bytes
+		bytes += int(b.bytes)
 	}
 	return rows
 }

@@ -94,7 +94,8 @@ func TestAPieceCopiesNoWholeBlockOfALargeBatch(t *testing.T) {
 			w.addInPlace(source[lead:lead+length], &held)
 			w.add(source[lead+length : lead+length+300])
 			var got []byte
-			parts := w.end()
+			w.pad()
+			parts := w.parts
 			shared := 0
 			for _, p := range parts {
 				if got = append(got, p...); &p[0] == &source[roundUp(lead)] {

@@ -26,6 +26,7 @@ type rig struct {
 	lives   uint64
 	options Options
 	probe   env.Probe
+	limits  env.Limits
 
 	directory *Directory
 }
@@ -50,7 +51,7 @@ func rigOn(host *simworld.Machine, seed uint64) *rig {
 func (r *rig) begin() env.Env {
 	r.lives++
 	e := r.host.Start()
-	r.loop, r.clock = e.Loop, e.Clock
+	r.loop, r.clock, e.Limits = e.Loop, e.Clock, r.limits
 	e.Random, e.Probe, e.Work = env.NewRandom(r.seed, r.lives), r.probe, env.Inline{Loop: e.Loop}
 	return e
 }

@@ -11,6 +11,9 @@ import (
 	"barnabas/core/task"
 )
 
+// scanBytes is how much a scan of a whole segment reads at once.
+const scanBytes = 1 << 20
+
 // scanner walks the batches of one segment's file and checks each: checksum, offsets, epoch. Where one is damaged it puts the
 // offsets up to the next good batch in doubt and goes on there (rule S12). What is not saved is no loss, unless it is in doubt already: a sync
 // that fails may take it from the file before anybody is told, and the journal has it. There the scan ends.

@@ -53,15 +53,15 @@ func (d *Directory) nextScrub(t *task.Task, at LogNumber, base record.Offset) (*
 // scrubSegment reads what files have of a segment.
 func (d *Directory) scrubSegment(t *task.Task, l *Log, s *logSegment) error {
 	d.env.Probe.Sometimes(env.MarkScrubbed)
-	sc := &scanner{log: l, segment: s, cuts: l.cuts, want: fillBytes, scrubs: true, next: s.base}
+	sc := &scanner{log: l, segment: s, cuts: l.cuts, want: scanBytes, scrubs: true, next: s.base}
 	read, since := 0, d.env.Loop.Now()
 	var err error
 	for err == nil && sc.at < sc.limit() && !sc.given && !d.stopping {
 		err = sc.walk(t, func(_ *record.Header, p []byte) bool {
 			read += len(p)
 			return true
-		}, func() bool { return read >= fillBytes })
-		if read >= fillBytes {
+		}, func() bool { return read >= scanBytes })
+		if read >= scanBytes {
 			// As long as it may take at the rate.
 			since = since.Add(time.Duration(read) * time.Second / time.Duration(d.options.ScrubBytes))
 			d.scrubStop.Wait(t, since)

@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -16,9 +17,6 @@ import (
 
 // MetadataSnapshot names a snapshot of the metadata log.
 type MetadataSnapshot = segment.MetadataSnapshot
-
-// MetadataSnapshotMax bounds a snapshot's file: a million partitions fit.
-const MetadataSnapshotMax = 1 << 30
 
 // partial is how the name of a snapshot ends that is being written, as Kafka has it.
 const partial = ".part"
@@ -38,9 +36,10 @@ func (l *Log) Snapshots(t *task.Task) (snapshots []MetadataSnapshot, err error) 
 	return snapshots, err
 }
 
-// ReadSnapshot returns the bytes of a snapshot's file: record batches. Errors: the disk's.
+// ReadSnapshot returns the bytes of a snapshot's file: record batches. As in KeepSnapshot, its
+// size is not limited. Errors: the disk's.
 func (l *Log) ReadSnapshot(t *task.Task, s MetadataSnapshot) ([]byte, error) {
-	return readFile(t, l.directory.env.Disk, l.folderPath()+"/"+s.String(), MetadataSnapshotMax)
+	return readFile(t, l.directory.env.Disk, l.folderPath()+"/"+s.String(), math.MaxInt64)
 }
 
 // KeepSnapshot writes a snapshot's file: it has its name when it is whole and durable. A stop waits for it.
@@ -87,7 +86,7 @@ func (d *Directory) writeAside(t *task.Task, path string, p []byte) error {
 	}
 	defer file.Close()
 	at := int64(0)
-	for piece := range slices.Chunk(p, fillBytes) {
+	for piece := range slices.Chunk(p, d.fillBytes) {
 		if d.isOver() {
 			return ErrStopping
 		}

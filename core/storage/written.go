@@ -33,6 +33,10 @@ func (d *Directory) entryOfLarge() journal.Kind {
 // isFiled says whether the batch stands in its file and not in the journal.
 func (b *batch) isFiled() bool { return b.at.Segment == 0 || b.at.IsBeside() }
 
+// isOnlyInFile says whether the segment file holds the only copy of a batch that is not known to be
+// corrupt.
+func (b *batch) isOnlyInFile() bool { return b.isFiled() && !b.gap }
+
 // redoWritten adds the batches of such an entry to the log. Whether its file has them, a start finds out when everything is redone.
 func (l *Log) redoWritten(e *journal.Entry) error {
 	_, err := l.redoRows(e)

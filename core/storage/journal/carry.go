@@ -51,7 +51,7 @@ func (c *chain) prove() {
 }
 
 // carryWindow is how much is read at once of what is carried, and how much is written before it is waited for.
-const carryWindow = 1 << 20
+func (j *Journal) carryWindow() int { return j.env.Limits.Of(env.LimitCarryWindow) }
 
 // carry writes anew what stands in the journal from a place on. Where there is no room for that, and none can be made, it
 // makes durable what is there, which is worth something only if no sync has failed. Errors: the disk's.
@@ -81,7 +81,7 @@ func (j *Journal) carry(t *task.Task, from Location, redo Redo) error {
 		at, _ := j.Append(e, payload, true)
 		redo.Carried(p, at)
 		carried = true
-		if bytes += len(payload); bytes >= carryWindow {
+		if bytes += len(payload); bytes >= j.carryWindow() {
 			bytes = 0
 			if err := j.settle(t); err != nil {
 				return err
@@ -132,7 +132,7 @@ func (w *carriedWindow) take(t *task.Task, j *Journal, p Piece) ([]byte, error) 
 	if w.segment != p.At.Segment || p.At.Position < w.base || int(p.At.Position+p.Bytes) > int(w.base)+len(w.bytes) {
 		s := j.segment(p.At.Segment)
 		w.segment, w.base = p.At.Segment, p.At.Position
-		w.bytes = make([]byte, min(max(carryWindow, int(p.Bytes)), int(s.bytes-p.At.Position)))
+		w.bytes = make([]byte, min(max(j.carryWindow(), int(p.Bytes)), int(s.bytes-p.At.Position)))
 		n, err := s.file.ReadAt(w.bytes, int64(w.base)).Wait(t)
 		if w.bytes = w.bytes[:n]; err != nil {
 			return nil, err

@@ -16,7 +16,7 @@ import (
 //
 //	 0 magic "BARNJCHK"     28 journal id   16 bytes   76 sequence of the last commit it covers  uint64
 //	 8 format   uint16      44 directory id 16 bytes   84 hash of that commit                    uint64
-//	10 reserved uint16      60 generation   uint64     92 place of the next commit: segment uint32, position uint32
+//	10 high     uint16      60 generation   uint64     92 place of the next commit: segment uint32, position uint32
 //	12 features uint32      68 known durable uint64   100 state bytes uint32
 //	16 number   uint64                                104 crc uint32 of bytes 0–103 and the state
 //	24 oldest   uint32                                108 state: storage's own
@@ -24,10 +24,12 @@ import (
 // A number is higher than any before it. The state is as of the sequence, and redo goes on at the place. Segments from the
 // oldest on are in use; files of older ones are spares. A file has room for twice what it holds, so that a later checkpoint
 // fits when the disk is full; what follows the state means nothing.
+//
+// The size of the state has 48 bits, of which high holds the upper 16. Neither writing nor reading
+// limits it.
 const (
 	checkpointMagic       = "BARNJCHK"
 	checkpointHeaderBytes = 108
-	checkpointBytesMax    = 256 << 20
 )
 
 func checkpointName(which uint64) string { return fmt.Sprintf("journal-%d.checkpoint", which%2) }
@@ -54,11 +56,9 @@ func (c *checkpoint) whole() []byte {
 	return bytes.Join(c.state, nil)
 }
 
-// stateShare is how much of a state one step takes checksums of, at most, or a piece of it (rule T2).
-const stateShare = 1 << 20
-
-// encode returns the file in pieces; the first has the header.
-func (c *checkpoint) encode(t *task.Task) [][]byte {
+// encode returns the file in pieces; the first has the header. It yields after each chunk of the
+// state that it has checksummed (rule T2).
+func (c *checkpoint) encode(t *task.Task, chunkBytes int) [][]byte {
 	size := 0
 	for _, s := range c.state {
 		size += len(s)
@@ -81,10 +81,11 @@ func (c *checkpoint) encode(t *task.Task) [][]byte {
 	be.PutUint64(p[84:], c.hash)
 	be.PutUint32(p[92:], c.next.Segment)
 	be.PutUint32(p[96:], c.next.Position)
+	be.PutUint16(p[10:], uint16(size>>32))
 	be.PutUint32(p[100:], uint32(size))
 	sum, share := record.Checksum(p[:104]), 0
 	for _, s := range c.state {
-		if share += len(s); share > stateShare {
+		if share += len(s); share > chunkBytes {
 			t.Yield()
 			share = len(s)
 		}
@@ -97,18 +98,25 @@ func (c *checkpoint) encode(t *task.Task) [][]byte {
 	return append([][]byte{append(p, c.state[0]...)}, c.state[1:]...)
 }
 
+// CheckpointLength returns the size of the header and the state of the checkpoint file that begins
+// with head, or 0 if head is not the header of a checkpoint.
+func CheckpointLength(head []byte) int64 {
+	if len(head) < checkpointHeaderBytes || string(head[:8]) != checkpointMagic {
+		return 0
+	}
+	be := binary.BigEndian
+	return checkpointHeaderBytes + int64(be.Uint16(head[10:]))<<32 + int64(be.Uint32(head[100:]))
+}
+
 // parseCheckpoint reads a checkpoint file. ok is false when it is not a whole one; an error means that this version must
 // not touch the journal.
 func parseCheckpoint(p []byte) (c checkpoint, ok bool, err error) {
 	be := binary.BigEndian
-	if len(p) < checkpointHeaderBytes || string(p[:8]) != checkpointMagic {
+	length := CheckpointLength(p)
+	if length == 0 || length > int64(len(p)) {
 		return c, false, nil
 	}
-	state := be.Uint32(p[100:])
-	if uint64(state) > uint64(len(p)-checkpointHeaderBytes) {
-		return c, false, nil
-	}
-	c.state = [][]byte{p[checkpointHeaderBytes : checkpointHeaderBytes+state]}
+	c.state = [][]byte{p[checkpointHeaderBytes:length]}
 	if be.Uint32(p[104:]) != record.ChecksumOf(p[:104], c.state[0]) {
 		return c, false, nil
 	}
@@ -135,10 +143,10 @@ type checkpoints struct {
 
 // readCheckpoints reads both checkpoint files. One that can't be read is as one that is damaged: what the other one needs is kept
 // (rule J9). Errors: a newer format; the disk's.
-func readCheckpoints(t *task.Task, disk env.Disk, folder string) (found checkpoints, err error) {
+func (s *slots) readCheckpoints(t *task.Task) (found checkpoints, err error) {
 	for which := range uint64(2) {
 		name := checkpointName(which)
-		p, err := readPatiently(t, disk, folder+"/"+name)
+		p, blank, err := s.readPatiently(t, name)
 		switch {
 		case errors.Is(err, env.ErrNotExist):
 			found.bad = name + " is not there"
@@ -154,7 +162,7 @@ func readCheckpoints(t *task.Task, disk env.Disk, folder string) (found checkpoi
 			return found, err
 		}
 		if !ok {
-			if !isZero(p) {
+			if !blank {
 				found.bad = name + " is not whole: a crash cut its writing off, or it was damaged"
 			}
 			continue
@@ -187,12 +195,12 @@ func (c *checkpoints) explain(err error) error {
 	return fmt.Errorf("%w (%s; put the first of these files back if there is a copy)", err, c.fallback())
 }
 
-// readPatiently reads a whole file, and again for three seconds if that fails: an error may pass.
-func readPatiently(t *task.Task, disk env.Disk, name string) ([]byte, error) {
+// readPatiently is read, and retries for three seconds: an error may be transient.
+func (s *slots) readPatiently(t *task.Task, name string) (p []byte, blank bool, err error) {
 	for try := 0; ; try++ {
-		p, err := readFile(t, disk, name)
+		p, blank, err = s.read(t, name)
 		if !errors.Is(err, env.ErrIO) || try == readTries {
-			return p, err
+			return p, blank, err
 		}
 		t.Sleep(t.Loop().Now().Add(retryDelay << try))
 	}
@@ -208,23 +216,4 @@ func isZero(p []byte) bool {
 		}
 	}
 	return true
-}
-
-// readFile reads a whole file into memory of the heap.
-func readFile(t *task.Task, disk env.Disk, name string) ([]byte, error) {
-	file, err := disk.Open(name, env.OpenExisting).Wait(t)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	size, err := file.Size().Wait(t)
-	if err != nil {
-		return nil, err
-	}
-	if size > checkpointBytesMax {
-		return nil, fmt.Errorf("%s has %d bytes, more than a checkpoint can have", name, size)
-	}
-	p := make([]byte, size)
-	n, err := file.ReadAt(p, 0).Wait(t)
-	return p[:n], err
 }

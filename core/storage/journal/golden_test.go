@@ -73,7 +73,7 @@ var entryFields = []field{
 var checkpointFields = []field{
 	{"magic", 8},
 	{"format", 2},
-	{"reserved", 2},
+	{"state bytes, upper 16 bits", 2},
 	{"features", 4},
 	{"number", 8},
 	{"oldest", 4},

@@ -44,10 +44,10 @@ type Recovered struct {
 // Errors: the disk's; a journal of another directory or a newer version; a corrupt commit whose entries can't be told any
 // more (rule J5), which is never passed over in silence.
 func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Redo) (*Journal, Recovered, error) {
-	j := &Journal{env: e, options: o, arena: newArena(e.Disk, o.ArenaBytesMax), slots: slots{disk: e.Disk, folder: o.Folder}, first: 1}
+	j := &Journal{env: e, options: o, arena: newArena(e.Disk, o.ArenaBytesMax), slots: newSlots(e, o.Folder), first: 1}
 	j.onSuccessorDue, j.onPrepare = j.succeed, j.prepareNow
 	j.id.directory = directory
-	found, err := readCheckpoints(t, e.Disk, o.Folder)
+	found, err := j.slots.readCheckpoints(t)
 	if err != nil {
 		return nil, Recovered{}, err
 	}
@@ -121,7 +121,7 @@ func (j *Journal) secure(t *task.Task, found checkpoints) error {
 	if found.whole < 2 || mutant.On(mutant.CheckpointInCache) {
 		return nil
 	}
-	err := j.slots.writeOne(t, found.newest.number, found.newest.encode(t))
+	err := j.slots.writeOne(t, found.newest.number, found.newest.encode(t, j.slots.chunkBytes))
 	if errors.Is(err, env.ErrNoSpace) {
 		return nil
 	}
@@ -185,7 +185,8 @@ func (j *Journal) provenOf(sequence uint64) uint64 {
 // Blank says whether the files, all those of a journal in the folder, are what a first start leaves that was cut off: nothing was
 // ever appended. Errors: the disk's; a newer format.
 func Blank(t *task.Task, disk env.Disk, folder string, names []string) (bool, error) {
-	found, err := readCheckpoints(t, disk, folder)
+	files := newSlots(env.Env{Disk: disk}, folder)
+	found, err := files.readCheckpoints(t)
 	if err != nil || found.newest.number > 0 || found.newest.sequence > 0 {
 		return false, err
 	}

@@ -2,16 +2,55 @@ package journal
 
 import (
 	"errors"
+	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/mutant"
 	"barnabas/core/task"
 )
 
-// slots are the two checkpoint files, as they are written.
+// slots are the two checkpoint files, as they are read and written.
 type slots struct {
-	disk   env.Disk
-	folder string
-	rooms  [2]int64 // the files' sizes, as far as they are known
+	disk       env.Disk
+	folder     string
+	chunkBytes int      // env.LimitCheckpointChunk
+	rooms      [2]int64 // the files' sizes, as far as they are known
+}
+
+func newSlots(e env.Env, folder string) slots {
+	return slots{disk: e.Disk, folder: folder, chunkBytes: e.Limits.Of(env.LimitCheckpointChunk)}
+}
+
+// read returns the beginning of a checkpoint file, with as much of the state as its header names,
+// and whether the file holds only zeros. The space behind the state is read too, and not kept: an
+// unreadable block there would fail a later write.
+func (s *slots) read(t *task.Task, name string) (p []byte, blank bool, err error) {
+	file, err := s.disk.Open(s.folder+"/"+name, env.OpenExisting).Wait(t)
+	if err != nil {
+		return nil, false, err
+	}
+	defer file.Close()
+	size, err := file.Size().Wait(t)
+	if err != nil {
+		return nil, false, err
+	}
+	chunk := make([]byte, min(size, int64(s.chunkBytes)))
+	blank = true
+	for at := int64(0); at < size; at += int64(len(chunk)) {
+		n, err := file.ReadAt(chunk, at).Wait(t)
+		if err != nil {
+			return nil, false, err
+		}
+		if at == 0 {
+			p = make([]byte, 0, min(CheckpointLength(chunk[:n]), size))
+		}
+		p = append(p, chunk[:min(n, cap(p)-len(p))]...)
+		blank = blank && isZero(chunk[:n])
+	}
+	if mutant.On(mutant.CheckpointTooLargeToRead) && len(p) > s.chunkBytes {
+		return nil, false, fmt.Errorf("%s has %d bytes, more than a checkpoint can have", name, size)
+	}
+	return p, blank, nil
 }
 
 // checkpointSlack is the unit in which checkpoint files grow.
@@ -20,7 +59,7 @@ const checkpointSlack = 64 << 10
 // write writes the checkpoint to the older of the two files and makes it durable. Both files get room for twice as much first, so
 // that the next fits on a full disk.
 func (s *slots) write(t *task.Task, c checkpoint) error {
-	p := c.encode(t)
+	p := c.encode(t, s.chunkBytes)
 	if err := s.prepare(t, c.number+1, p); err != nil {
 		return err
 	}
@@ -99,9 +138,9 @@ func (s *slots) writeOne(t *task.Task, number uint64, pieces [][]byte) error {
 func (s *slots) grow(t *task.Task, file env.File, number uint64, pieces [][]byte) error {
 	size := &s.rooms[number%2]
 	room := (2*lengthOf(pieces) + checkpointSlack - 1) / checkpointSlack * checkpointSlack
-	zeros := make([]byte, min(room-*size, stateShare))
+	zeros := make([]byte, min(room-*size, int64(s.chunkBytes)))
 	for *size < room {
-		p := zeros[:min(room-*size, stateShare)]
+		p := zeros[:min(room-*size, int64(s.chunkBytes))]
 		if _, err := file.WriteAt(p, *size).Take(t); err != nil {
 			return err
 		}

@@ -1,0 +1,106 @@
+package storage
+
+import (
+	"bytes"
+	"io"
+	"testing"
+
+	"barnabas/core/env"
+	"barnabas/core/storage/journal"
+	"barnabas/core/storage/segment"
+	"barnabas/core/task"
+	"barnabas/sim/simdisk"
+)
+
+// extend gives a file of a stopped machine that size, with zeros that take no memory.
+func (r *rig) extend(path string, size int64) {
+	e := r.begin()
+	r.tell(func(t *task.Task) {
+		file := wait(t, e.Disk.Open(path, env.OpenExisting))
+		wait(t, file.Truncate(size))
+		wait(t, file.Sync())
+	})
+	r.crash(simdisk.ProcessDeath)
+}
+
+// zeroPadded is a file that continues with zeros without end.
+type zeroPadded []byte
+
+func (f zeroPadded) ReadAt(p []byte, at int64) (int, error) {
+	clear(p[copy(p, f[min(at, int64(len(f))):]):])
+	return len(p), nil
+}
+
+// checkInspects fails unless Inspect finds the file intact.
+func checkInspects(t *testing.T, name string, file io.ReaderAt, size int64) {
+	t.Helper()
+	items := 0
+	got, err := Inspect(InspectedFile{Name: name, Bytes: file, Size: size}, InspectOptions{}, func(Item) error {
+		items++
+		return nil
+	})
+	if err != nil || got.Damaged > 0 || items == 0 {
+		t.Errorf("inspect %s: %d items, %d corrupt, error %v", name, items, got.Damaged, err)
+	}
+}
+
+// Checkpoint files grow to twice the state and never shrink. The size is what 1,600 idempotent
+// producers on 1,000 partitions left.
+func TestLargeCheckpointFilesAreRead(t *testing.T) {
+	const size = 343_080_960
+	r := newRig(1, simdisk.PosixMin)
+	batches := r.appendUnsynced(t, 5000)
+	r.crash(simdisk.ProcessDeath)
+	for which := range uint64(2) {
+		name := journal.CheckpointName(which)
+		p, _ := r.machine.Bytes("data/" + name)
+		checkInspects(t, name, zeroPadded(p), size)
+		r.extend("data/"+name, size)
+	}
+	if err := r.open(); err != nil {
+		t.Fatal(err)
+	}
+	r.checkLog(t, batches)
+}
+
+func TestStateIsReadInSeveralChunks(t *testing.T) {
+	r := newRig(1, simdisk.PosixMin)
+	r.useDefaultSizes()
+	d := r.mustOpen()
+	const producers = 60_000 // 43 bytes each
+	r.step(func() {
+		l := d.Create(topic, 0, "orders-0")
+		for id := range int64(producers) {
+			l.base.byID.Set(id, newProducer(0))
+			l.base.byID.At(id).window = []producedBatch{{}}
+		}
+	})
+	r.checkpoint()
+	r.crash(simdisk.PowerLoss)
+	if got := r.mustOpen().Find(topic, 0).base.byID.Len(); got != producers || r.directory.Recovered.Fallback != "" {
+		t.Errorf("producers: got %d, want %d; %s", got, producers, r.directory.Recovered.Fallback)
+	}
+}
+
+// A clean stop writes a producer snapshot of any size, so Inspect has to read it.
+func TestLargeProducerSnapshotIsInspected(t *testing.T) {
+	states := make([]segment.ProducerState, 400_000) // 18 MB
+	for i := range states {
+		states[i].ID = int64(i)
+	}
+	p := segment.EncodeProducers(states)
+	checkInspects(t, "00000000000000000100.snapshot", bytes.NewReader(p), int64(len(p)))
+}
+
+// The size of a producer snapshot does not stop the import. This one is corrupt, so it is skipped.
+func TestImportReadsALargeProducerSnapshot(t *testing.T) {
+	r := newRig(1, simdisk.PosixMin)
+	kafkas(r, true)
+	r.extend("data/orders-0/00000000000000000027.snapshot", 65<<20)
+	if err := r.open(); err != nil {
+		t.Fatal(err)
+	}
+	if end := r.directory.Find(topic, 0).End(); end != 27 {
+		t.Errorf("end: got %d, want 27", end)
+	}
+}

@@ -1,0 +1,77 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"barnabas/core/env"
+	"barnabas/core/record"
+	"barnabas/core/task"
+)
+
+// A batch that fails verification becomes a gap, and the write-back puts zeros in its place: stale
+// bytes there could pass for batches of the log. But what the segment file holds there may be the
+// only copy of most of the batch's records, so it is first copied to a quarantine file (rule J10).
+
+// QuarantinedBatchPrefix begins the names of those files, which lie in the root of the directory.
+const QuarantinedBatchPrefix = "quarantine-batch-"
+
+// quarantineGaps copies the file contents of every gap that was not written back yet.
+// Requires: the caller has claimed the log. Errors: the disk's; errChanged.
+func (l *Log) quarantineGaps(t *task.Task, cuts uint64) error {
+	if len(l.doubts) == 0 {
+		return nil
+	}
+	for i := l.row(l.filled); i < len(l.tail); i++ {
+		b := l.tail[i]
+		if !b.gap || b.quarantined {
+			continue
+		}
+		err := l.quarantine(t, &b)
+		if l.cuts != cuts || l.directory.logs.At(l.Number) != l {
+			return errChanged
+		}
+		if err != nil {
+			return err
+		}
+		i = l.row(b.base) // the tail may have been trimmed meanwhile
+		l.tail[i].quarantined = true
+	}
+	return nil
+}
+
+// quarantine makes a durable copy of what the segment file holds in the place of a batch, unless
+// that is all zeros or the disk is full. Errors: the disk's.
+func (l *Log) quarantine(t *task.Task, b *batch) error {
+	d, s := l.directory, l.segmentOf(b.base)
+	within := int(b.position % env.BlockBytes)
+	blocks := d.env.Disk.Buffer(within + int(b.bytes))
+	defer d.env.Disk.FreeBuffer(blocks)
+	clear(blocks)
+	sc := &scanner{log: l, segment: s}
+	if _, err := sc.fetch(t, b.position-uint32(within), blocks[:roundUp(within+int(b.bytes))]); err != nil {
+		return err
+	}
+	p := blocks[within:][:b.bytes]
+	if !slices.ContainsFunc(p, func(c byte) bool { return c != 0 }) {
+		return nil
+	}
+	// With the checksum in the name, a recovery that finds the batch partly zeroed after another
+	// crash does not replace the first copy.
+	path := fmt.Sprintf("%s/%s%d-%020d-%08x", d.options.Folder, QuarantinedBatchPrefix, l.Number, b.base, record.Checksum(p))
+	err := d.writeSmall(t, path, p)
+	d.files.forget(path)
+	if err == nil {
+		err = d.syncFolder(t, d.options.Folder)
+	}
+	what := fmt.Sprintf("the %d corrupt bytes at position %d of %s", b.bytes, b.position, l.path(s))
+	switch {
+	case err == nil:
+		d.env.Talk.Say(fmt.Sprintf("%s were copied to %s", what, path))
+	case errors.Is(err, env.ErrNoSpace) && !errors.Is(err, errSync):
+		d.env.Talk.Say(fmt.Sprintf("%s could not be copied: %v", what, err))
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,180 @@
+package storage
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"barnabas/core/env"
+	"barnabas/core/storage/segment"
+	"barnabas/core/task"
+	"barnabas/sim/simdisk"
+)
+
+const firstSegment = "data/orders-0/00000000000000000000.log"
+
+// useDefaultSizes gives the journal the sizes of the broker's default configs.
+func (r *rig) useDefaultSizes() {
+	r.options.Journal = JournalOptions{
+		SegmentBytes: 16 << 20, BytesMax: 1 << 30, CommitBytesMax: 1 << 20, ArenaBytesMax: 64 << 20, ChunkBytes: 8 << 20,
+	}
+}
+
+// appendUnsynced appends batches with values of these sizes under durability=replicated, and returns
+// all batches of the log. All are acknowledged, and the segment file was never synced. Batches
+// below 1000 bytes go to the journal, the others only to the file.
+func (r *rig) appendUnsynced(t *testing.T, sizes ...int) (batches [][]byte) {
+	t.Helper()
+	r.options.CheckpointBytes = 64 << 20
+	l := r.cachedLog()
+	batches = append(batches, made(0, 1, 0, strings.Repeat("v", 2000)))
+	for i, size := range sizes {
+		p := made(l.End(), 1, 0, strings.Repeat(string(rune('a'+i)), size))
+		r.step(func() { lead(l, slices.Clone(p), 0) })
+		r.pass(20 * time.Millisecond)
+		batches = append(batches, p)
+	}
+	if l.StableEnd() != l.End() || l.saved != 0 || l.lastWritten() == nil {
+		t.Fatalf("durable end offset %d, synced up to %d, end %d", l.StableEnd(), l.saved, l.End())
+	}
+	return batches
+}
+
+// crashDuringOpen starts recovery and crashes after the delay. It returns whether recovery was over.
+func (r *rig) crashDuringOpen(delay time.Duration, kind simdisk.Crash) (finished bool) {
+	e := r.begin()
+	r.loop.Go("open", func(t *task.Task) {
+		_, _ = Open(t, e, r.options)
+		finished = true
+	})
+	r.node.Poke()
+	r.pass(delay)
+	r.crash(kind)
+	return finished
+}
+
+// checkLog fails unless the open log holds exactly these batches.
+func (r *rig) checkLog(t *testing.T, batches [][]byte) {
+	t.Helper()
+	l := r.directory.Find(topic, 0)
+	if len(l.Doubts()) > 0 {
+		t.Fatalf("corrupt ranges: %v", l.Doubts())
+	}
+	if got, want := read(r, l), slices.Concat(batches...); !bytes.Equal(got, want) {
+		t.Fatalf("log contents differ: got %d bytes, want %d", len(got), len(want))
+	}
+}
+
+func TestRecoveryKeepsLargeUnsyncedBatches(t *testing.T) {
+	for name, sizes := range map[string][]int{
+		"900 KB each":                   {900_000, 900_000, 900_000, 900_000, 400_000},
+		"journaled batches in between":  {900_000, 10, 900_000, 10, 10, 900_000, 10},
+		"several batches in last block": {1<<20 - 3500, 1000, 10, 1000, 1000, 900_000},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(1, simdisk.Adversarial)
+			r.useDefaultSizes()
+			batches := r.appendUnsynced(t, sizes...)
+			r.crash(simdisk.ProcessDeath)
+			r.mustOpen()
+			r.checkLog(t, batches)
+			r.pass(3 * time.Second) // the file is synced
+			r.crash(simdisk.PowerLoss)
+			r.mustOpen()
+			r.checkLog(t, batches)
+		})
+	}
+}
+
+// Recovery is killed ever later until it gets through. No kill may change an acknowledged byte.
+func TestKillsDuringRecoveryLoseNothing(t *testing.T) {
+	for seed := range uint64(6) {
+		r := newRig(seed, simdisk.Strictness(seed%3))
+		r.limits = make(env.Limits, env.LimitFillBytes+1)
+		r.limits[env.LimitFillBytes] = 1 << (9 + seed)
+		batches := r.appendUnsynced(t, 5000, 10, 1200, 1200, 9000, 300, 300, 4096, 7000, 1500)
+		want := slices.Concat(batches...)
+		r.crash(simdisk.ProcessDeath)
+		for delay, finished := time.Duration(0), false; !finished; delay += 20 * time.Microsecond {
+			finished = r.crashDuringOpen(delay, simdisk.ProcessDeath)
+			file, _ := r.machine.Bytes(firstSegment)
+			at := 0
+			for i, p := range batches {
+				if len(p) >= 1000 && i > 0 && !bytes.HasPrefix(file[at:], want[at:at+len(p)]) {
+					t.Fatalf("seed %d, killed after %v: batch %d was overwritten", seed, delay, i)
+				}
+				at += len(p)
+			}
+		}
+		r.mustOpen()
+		r.checkLog(t, batches)
+	}
+}
+
+// One bad byte makes a batch corrupt, but the rest of its bytes must not be destroyed, also when
+// recovery is killed.
+func TestRecoveryQuarantinesACorruptBatch(t *testing.T) {
+	r := newRig(1, simdisk.Adversarial)
+	batches := r.appendUnsynced(t, 5000, 9000, 5000)
+	r.crash(simdisk.ProcessDeath)
+	file, _ := r.machine.Bytes(firstSegment)
+	corrupt := file[len(batches[0])+len(batches[1]):][:len(batches[2])]
+	corrupt[6000] ^= 1
+	r.rewrite(firstSegment, file)
+	for delay := time.Duration(0); !r.crashDuringOpen(delay, simdisk.ProcessDeath); {
+		delay += 20 * time.Microsecond
+	}
+	l := r.mustOpen().Find(topic, 0)
+	if got := fmt.Sprint(l.Doubts()); got != "[[2 3]]" || l.End() != 4 {
+		t.Errorf("corrupt ranges %s, end %d; want [[2 3]], 4", got, l.End())
+	}
+	r.crash(simdisk.PowerLoss)
+	if !slices.ContainsFunc(r.machine.Files(), func(name string) bool {
+		p, _ := r.machine.Bytes(name)
+		return strings.HasPrefix(name, "data/"+QuarantinedBatchPrefix) && bytes.Equal(p, corrupt)
+	}) {
+		t.Errorf("no copy of the corrupt batch in %v", r.machine.Files())
+	}
+}
+
+// The journaled batches at the end of the log do not fit into the file. That must neither stop the
+// start (rule J15) nor truncate the intact batch before them.
+func TestRecoveryOnAFullDiskKeepsIntactBatches(t *testing.T) {
+	for _, kind := range []simdisk.Crash{simdisk.ProcessDeath, simdisk.PowerLoss} {
+		r := newRig(1, simdisk.Adversarial)
+		batches := r.appendUnsynced(t, 5000, 800, 800, 800, 800, 800, 800)
+		d := r.directory
+		r.tell(func(t *task.Task) {
+			wait(t, d.journal.AwaitDurable(d.journal.LastSequence()))
+			wait(t, wait(t, d.env.Disk.Open(firstSegment, env.OpenExisting)).Sync()) // as the kernel may
+		})
+		r.crash(kind)
+		r.machine.Fill(r.kernel.Now().Add(time.Hour), 0)
+		if err := r.open(); err != nil {
+			t.Fatalf("%v: %v", kind, err)
+		}
+		r.checkLog(t, batches)
+	}
+}
+
+// A power loss while the import truncates a crashed Kafka's log must not leave a hole in the log.
+func TestPowerLossDuringImportLeavesNoHole(t *testing.T) {
+	for delay, finished := time.Duration(0), false; !finished; delay += 50 * time.Microsecond {
+		r := newRig(uint64(delay), simdisk.Adversarial)
+		kafkas(r, false)
+		l := r.directory.Find(topic, 0)
+		first := l.segments[0]
+		r.rewrite("data/"+segment.RecoveryPointFile, nil)
+		r.rewrite("data/"+segment.LogStartFile, nil)
+		if len(l.segments) < 2 || !r.machine.Flip(l.path(first), int64(first.size)-1) {
+			t.Fatalf("the log has %d segments, or its first one is not synced", len(l.segments))
+		}
+		finished = r.crashDuringOpen(delay, simdisk.PowerLoss)
+		if end := r.mustOpen().Find(topic, 0).End(); end >= first.end {
+			t.Fatalf("power loss after %v: end %d, want below %d", delay, end, first.end)
+		}
+	}
+}
