@@ -1,0 +1,99 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"syscall"
+	"time"
+)
+
+// inject applies a fault and ends it: all brokers are ready when it returns nil.
+func (r *runner) inject(ctx context.Context, f fault) error {
+	c := r.cluster
+	one := c.brokers[f.broker]
+	if f.kind == pauseShort || f.kind == pauseLong {
+		return r.pause(ctx, one, f)
+	}
+
+	signal, targets := syscall.SIGKILL, c.brokers
+	if f.kind == terminateAll || f.kind == terminateOne {
+		signal = syscall.SIGTERM
+	}
+	if slices.Contains([]faultKind{killOne, killOneFailover, killOneInRecovery, terminateOne}, f.kind) {
+		targets = []*broker{one}
+	}
+	if err := c.stop(ctx, signal, targets...); err != nil {
+		return err
+	}
+
+	switch f.kind {
+	case killAllInRecovery, killOneInRecovery:
+		for _, b := range targets {
+			for _, point := range f.killPoints {
+				if err := r.killInRecovery(ctx, b, point); err != nil {
+					return err
+				}
+			}
+		}
+	case killAllTwoReturn, killOneFailover:
+		for _, b := range c.brokers {
+			if b != one && b.process == nil {
+				if err := c.start(b); err != nil {
+					return err
+				}
+			}
+		}
+		if err := r.awaitFailover(ctx); err != nil {
+			return err
+		}
+	}
+	return c.startAll(ctx)
+}
+
+// pause stops a broker with SIGSTOP. In a cluster, a long pause lasts until the failover is
+// complete, so that the broker's return cannot hide a failover that never happens.
+func (r *runner) pause(ctx context.Context, b *broker, f fault) error {
+	r.cluster.setPaused(b, true)
+	err := sleep(ctx, f.pause)
+	if err == nil && f.kind == pauseLong && len(r.cluster.brokers) > 1 {
+		err = r.awaitFailover(ctx)
+	}
+	if err == nil {
+		r.cluster.setPaused(b, false)
+	}
+	return err
+}
+
+// awaitFailover waits until the running brokers have acknowledged a new record on every partition.
+func (r *runner) awaitFailover(ctx context.Context) error {
+	since := time.Now()
+	return poll(ctx, recoveryLimit, "with two of three brokers", func() error { return r.stalls.progressedSince(since) })
+}
+
+// killInRecovery starts a broker and kills it at the given fraction of its expected recovery time.
+// If recovery finishes first, it tries again with an earlier kill.
+func (r *runner) killInRecovery(ctx context.Context, b *broker, point float64) error {
+	delay := time.Duration(point * float64(b.recoveryTime))
+	for range 10 {
+		if err := r.cluster.start(b); err != nil {
+			return err
+		}
+		p := b.process
+		if err := await(ctx, p.running, recoveryLimit, fmt.Sprintf("broker %d has logged nothing", b.id)); err != nil {
+			return err
+		}
+		if err := sleep(ctx, delay); err != nil {
+			return err
+		}
+		if err := r.cluster.stop(ctx, syscall.SIGKILL, b); err != nil {
+			return err
+		}
+		if !isClosed(p.recovered) {
+			r.log.Printf("  killed broker %d after %v of recovery", b.id, delay.Round(time.Millisecond))
+			return nil
+		}
+		delay = min(delay, b.recoveryTime) / 2
+	}
+	return fmt.Errorf("broker %d finished recovery before every attempt to kill it during recovery", b.id)
+}

@@ -1,0 +1,145 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/spf13/pflag"
+)
+
+const (
+	exitFailed      = 1
+	exitUsage       = 2
+	exitInterrupted = 130
+)
+
+// configuration is a cluster size and a durability mode.
+type configuration struct {
+	brokers    int
+	durability string
+}
+
+func (c configuration) String() string { return fmt.Sprintf("%d-%s", c.brokers, c.durability) }
+
+var configurations = []configuration{{1, "fsync"}, {1, "replicated"}, {3, "fsync"}, {3, "replicated"}}
+
+type options struct {
+	binary         string
+	dir            string
+	duration       time.Duration
+	seed           uint64
+	configurations []configuration
+	rate           int64 // bytes per second of all producers together; 0 is unlimited
+	diskLimit      int64 // bytes; 0 selects defaultDiskLimit
+}
+
+func main() {
+	o, err := parseOptions(os.Args[1:], os.Stdout)
+	if errors.Is(err, pflag.ErrHelp) {
+		return
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "soak:", err)
+		os.Exit(exitUsage)
+	}
+	debug.SetMemoryLimit(memoryLimit / 2)
+	// The handler stays installed until the exit, so a second Ctrl-C cannot interrupt the cleanup.
+	ctx, _ := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
+	os.Exit(run(ctx, o, os.Stdout))
+}
+
+func parseOptions(args []string, help io.Writer) (options, error) {
+	var o options
+	var all []string
+	for _, c := range configurations {
+		all = append(all, c.String())
+	}
+	flags := pflag.NewFlagSet("soak", pflag.ContinueOnError)
+	flags.SetOutput(help)
+	flags.StringVar(&o.binary, "binary", "./barnabas", "the broker binary")
+	flags.StringVar(&o.dir, "dir", os.TempDir(), "where to create the directory for data and logs")
+	flags.DurationVar(&o.duration, "duration", 3*time.Minute, "how long to inject faults, in all configurations together")
+	flags.Uint64Var(&o.seed, "seed", 0, "seed of the fault schedule (default: random)")
+	names := flags.StringSlice("configurations", all, "the configurations to run, as BROKERS-DURABILITY")
+	rate := flags.Uint32("rate", 0, "limit the producers to this many MiB/s in total (default: full speed)")
+	disk := flags.Uint32("disk-limit", 0, "fail above this many GiB of data (default: half the free space, at most 64)")
+	if err := flags.Parse(args); err != nil {
+		return o, err
+	}
+	if flags.NArg() > 0 {
+		return o, fmt.Errorf("unexpected argument %q", flags.Arg(0))
+	}
+	if o.duration <= 0 {
+		return o, fmt.Errorf("--duration must be positive, got %v", o.duration)
+	}
+	for _, name := range *names {
+		i := slices.Index(all, name)
+		if i < 0 {
+			return o, fmt.Errorf("unknown configuration %q, want one of %v", name, all)
+		}
+		o.configurations = append(o.configurations, configurations[i])
+	}
+	if len(o.configurations) == 0 {
+		return o, errors.New("--configurations is empty")
+	}
+	if !flags.Changed("seed") {
+		o.seed = uint64(rand.Uint32())
+	}
+	o.rate, o.diskLimit = int64(*rate)<<20, int64(*disk)<<30
+	_, err := exec.LookPath(o.binary)
+	return o, err
+}
+
+// run runs the configurations in turn, stops at the first failure, and returns the exit code.
+func run(ctx context.Context, o options, out io.Writer) int {
+	var err error
+	if o.diskLimit == 0 {
+		o.diskLimit, err = defaultDiskLimit(o.dir)
+	}
+	if err == nil {
+		o.dir, err = os.MkdirTemp(o.dir, "barnabas-soak-")
+	}
+	if err != nil {
+		fmt.Fprintln(out, "soak:", err)
+		return exitUsage
+	}
+	fmt.Fprintf(out, "seed %d, duration %v, disk limit %s, directory %s\n", o.seed, o.duration, mib(o.diskLimit), o.dir)
+	var summaries []string
+	for _, c := range o.configurations {
+		dir := filepath.Join(o.dir, c.String())
+		summary, err := soak(ctx, o, c, dir, out)
+		if ctx.Err() != nil {
+			fmt.Fprintln(out, "interrupted")
+			os.RemoveAll(o.dir)
+			return exitInterrupted
+		}
+		if err == nil {
+			err = os.RemoveAll(dir)
+		}
+		if err != nil {
+			fmt.Fprintf(out, "FAILED %v: %v\nlogs and data directories are kept in %s\n", c, err, dir)
+			fmt.Fprintf(out, "the same faults again: --seed %d --configurations %v\n", o.seed, c)
+			return exitFailed
+		}
+		summaries = append(summaries, fmt.Sprintf("%v: %s", c, summary))
+	}
+	os.Remove(o.dir)
+	for _, s := range summaries {
+		fmt.Fprintln(out, s)
+	}
+	fmt.Fprintf(out, "passed, seed %d\n", o.seed)
+	return 0
+}
+
+func mib(bytes int64) string { return fmt.Sprintf("%d MiB", bytes>>20) }

@@ -1,0 +1,143 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"os"
+	"path/filepath"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// runner runs one configuration.
+type runner struct {
+	options
+	cluster   *cluster
+	schedule  *schedule
+	stalls    *stallDetector
+	resources *resources
+	log       *log.Logger
+	fail      context.CancelCauseFunc // ends the run; the first error is reported
+	deadline  time.Time               // no optional fault starts after it
+
+	faults, rounds int
+	verified       totals
+}
+
+// soak runs one configuration in dir and returns its summary. No broker is running when it returns.
+func soak(ctx context.Context, o options, c configuration, dir string, out io.Writer) (string, error) {
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		return "", err
+	}
+	file, err := os.Create(filepath.Join(dir, "soak.log"))
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	r := &runner{
+		options:   o,
+		schedule:  newSchedule(o.seed, c),
+		stalls:    &stallDetector{},
+		resources: &resources{dir: dir, diskLimit: o.diskLimit},
+		// UTC, as in the brokers' logs.
+		log:      log.New(io.MultiWriter(out, file), c.String()+" ", log.Ltime|log.Lmicroseconds|log.LUTC|log.Lmsgprefix),
+		fail:     fail,
+		deadline: time.Now().Add(o.duration / time.Duration(len(o.configurations))),
+	}
+	if r.cluster, err = newCluster(o.binary, dir, c, r.stalls, fail); err != nil {
+		return "", err
+	}
+	r.log.Printf("seed %d, brokers %v", o.seed, r.cluster.addresses())
+
+	var monitor sync.WaitGroup
+	monitor.Go(func() { r.monitor(ctx) })
+	if err := r.run(ctx); err != nil {
+		fail(err)
+	}
+	r.cluster.close() // also checks the brokers' last log lines
+	err = context.Cause(ctx)
+	fail(nil)
+	monitor.Wait()
+	if err != nil {
+		fmt.Fprintln(file, "FAILED:", err)
+		return "", err
+	}
+	return fmt.Sprintf("%d faults in %d rounds; verified %v; longest stall %.1f s; peak disk %s, memory %s",
+		r.faults, r.rounds, r.verified, r.stalls.longestStall().Seconds(),
+		mib(r.resources.peakDisk), mib(r.resources.peakMemory)), nil
+}
+
+func (r *runner) run(ctx context.Context) error {
+	if err := r.cluster.startAll(ctx); err != nil {
+		return err
+	}
+	for r.needsFault() {
+		if err := r.runRound(ctx); err != nil {
+			return err
+		}
+		if err := r.awaitDiskSpace(ctx); err != nil {
+			return err
+		}
+	}
+	if r.verified.commits == 0 || r.verified.aborts == 0 {
+		return fmt.Errorf("the load did not both commit and abort transactions: %v", r.verified)
+	}
+	return r.cluster.stop(ctx, syscall.SIGTERM, r.cluster.brokers...)
+}
+
+func (r *runner) needsFault() bool { return r.faults < requiredFaults || time.Now().Before(r.deadline) }
+
+// awaitDiskSpace waits until the next round has room. Brokers remove the files of a deleted topic
+// after log.segment.delete.delay.ms, 60 seconds by default.
+func (r *runner) awaitDiskSpace(ctx context.Context) error {
+	check := func() error {
+		if used := r.resources.disk.Load(); r.needsFault() && used > r.diskLimit/2 {
+			return fmt.Errorf("the data directories hold %s, more than half of the disk limit", mib(used))
+		}
+		return nil
+	}
+	if err := check(); err != nil {
+		r.log.Printf("waiting for deleted topics to be removed: %v", err)
+	}
+	return poll(ctx, time.Minute+recoveryLimit, "after deleting all topics", check)
+}
+
+// monitor runs the checks that apply at all times.
+func (r *runner) monitor(ctx context.Context) {
+	for sleep(ctx, 250*time.Millisecond) == nil {
+		if err := errors.Join(r.stalls.check(time.Now()), r.resources.check()); err != nil {
+			r.fail(err)
+		}
+	}
+}
+
+// sleep returns the cause if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+	return context.Cause(ctx)
+}
+
+// poll calls check until it returns nil, and returns its last error once the limit has passed.
+func poll(ctx context.Context, limit time.Duration, since string, check func() error) error {
+	for deadline := time.Now().Add(limit); ; {
+		err := check()
+		if err == nil {
+			return nil
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("%v %s: %w", limit, since, err)
+		}
+		if err := sleep(ctx, 50*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}
