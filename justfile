@@ -81,6 +81,11 @@ bench FOLDER='bench-data' *FLAGS='':
 kill-loop ROUNDS='200':
     go test ./cmd/barnabas -run '^TestRealKill$' -count=1 -v -timeout 1h -kill.rounds {{ROUNDS}}
 
+# Run real brokers with default configs at full speed under process faults, and verify every acknowledged record (FLAGS: --help).
+soak DURATION='3m' *FLAGS='':
+    go build -o barnabas ./cmd/barnabas
+    go run ./fuzz/soak --duration {{quote(DURATION)}} {{FLAGS}}
+
 # Cut the power of the real broker's disk under load, so many times; then have a broker with a bug lose something (root).
 power-cut CUTS='50':
     go test ./cmd/barnabas -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.cuts {{CUTS}}
