@@ -202,6 +202,8 @@ func (b *Broker) learn(batch []byte) error {
 		return err
 	}
 	b.usersChanged()
+	b.followVoters()
+	b.sessions.probeBrokers()
 	if b.live && !b.isReplaced() {
 		b.applyImage()
 		b.hurry()
@@ -219,6 +221,8 @@ func (b *Broker) restore(s quorum.Snapshot) error {
 		return err
 	}
 	b.usersChanged()
+	b.followVoters()
+	b.sessions.probeBrokers()
 	if b.live && !b.isReplaced() {
 		b.applyImage()
 	}
@@ -231,10 +235,14 @@ func (b *Broker) restore(s quorum.Snapshot) error {
 // process ends: it may have stood still for long.
 func (b *Broker) isReplaced() bool {
 	me, ok := b.image.Brokers.Get(b.self)
-	if !ok || me.Incarnation == b.incarnation {
+	if ok && me.Incarnation == b.incarnation {
 		return false
 	}
 	b.live = false
+	if !ok {
+		b.env.Talk.Fail(b.unregisteredError())
+		return true
+	}
 	b.env.Talk.Fail(fmt.Errorf("another broker has registered with node.id=%d", b.self))
 	return true
 }
@@ -365,7 +373,7 @@ func (b *Broker) apiOptions() api.Options {
 	return api.Options{
 		KRaftVersion: b.kraftVersion,
 		Self:         b.self, May: b.may, OnTrial: b.onTrial(), HasACLs: b.options.Settings.HasAuthorizer(), Faults: b.options.Faults, Epoch: func() int64 { return b.epoch }, ClusterID: b.directory.Identity.ClusterID, AutoCreateTopics: s.Bool("auto.create.topics.enable"),
-		NumPartitions: int32(s.Int("num.partitions")), ReplicationFactor: int16(s.Int("default.replication.factor")),
+		NumPartitions:    int32(s.Int("num.partitions")),
 		FetchSessionsMax: s.Int("max.incremental.fetch.session.cache.slots"),
 		FetchBytesMax:    s.Int("fetch.max.bytes"), EndpointOf: b.endpointForClient, IsOverheard: b.isOverheard,
 		QuotaWindow: quotaWindow(s, ""), ChangesWindow: quotaWindow(s, "controller."),

@@ -173,9 +173,12 @@ func (b *Broker) heartbeat() *protocol.BrokerHeartbeatRequest {
 // unfence says that this broker is ready to lead, and returns when the controller has agreed and the image says so. It goes on saying it
 // meanwhile: a broker that is silent is fenced again.
 func (b *Broker) unfence(t *task.Task) error {
-	mayLead := func() bool { return !b.image.Brokers.At(b.self).Fenced }
+	mayLead := func() bool { me, ok := b.image.Brokers.Get(b.self); return ok && !me.Fenced }
 	for {
 		answer := await(t, b.sayAlive, b.heartbeat())
+		if answer.ErrorCode == protocol.ErrBrokerIdNotRegistered {
+			return b.unregisteredError()
+		}
 		if answer.ErrorCode == protocol.ErrNone && !answer.IsFenced {
 			if !mayLead() {
 				moved := task.NewSignal(b.env.Loop)
@@ -198,7 +201,11 @@ func (b *Broker) beat(t *task.Task) {
 	interval := b.options.Settings.Duration("broker.heartbeat.interval.ms")
 	for b.beatSoon.Wait(t, b.env.Loop.Now().Add(interval)); b.stopped == nil && b.failure == nil; b.beatSoon.Wait(t, b.env.Loop.Now().Add(interval)) {
 		answer := await(t, b.sayAlive, b.heartbeat())
-		if code := answer.ErrorCode; code == protocol.ErrStaleBrokerEpoch || code == protocol.ErrBrokerIdNotRegistered {
+		if answer.ErrorCode == protocol.ErrBrokerIdNotRegistered {
+			b.env.Talk.Fail(b.unregisteredError())
+			return
+		}
+		if code := answer.ErrorCode; code == protocol.ErrStaleBrokerEpoch {
 			b.env.Talk.Fail(fmt.Errorf("another broker has registered with node.id=%d: %w", b.self, code))
 			return
 		}

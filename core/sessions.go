@@ -26,6 +26,7 @@ type sessions struct {
 
 	ways      ordered.Map[int32, *wire.Connection] // on which each broker's heartbeats come
 	suspected ordered.Map[int32, task.Instant]     // when each broker was last suspected to be dead
+	reachable ordered.Map[int32, reachability]     // on dedicated controllers; kept across terms
 	leaving   ordered.Map[int32, bool]             // brokers whose partitions are being given to others
 	term      int                                  // how often the controller here has begun to decide
 

@@ -16,6 +16,8 @@ import (
 // process that takes the connection lives.
 //
 // A new controller has no connections yet, and the one before may have died together with its broker. So it suspects everybody.
+//
+// A refused connection is evidence only at an address that is reachable from this node; see reachable.go.
 
 const (
 	// refusedFor is how long a broker refuses connections before it counts as dead. One that lives sends a heartbeat at once when it has lost
@@ -71,15 +73,11 @@ func (s *sessions) isDead(t *task.Task, id int32) bool {
 	b := s.broker
 	term, heard, refused := s.term, s.last.At(id), b.env.Loop.Now()
 	for {
-		address, known := b.doorOf(id)
+		address, known := s.reachableAddress(id)
 		if !known {
 			return false
 		}
-		c, err := b.env.Network.Dial(address, env.ConnOptions{FrameBytesMax: 1, FramesHeldMax: 1}, nobody{}).Wait(t)
-		if err == nil {
-			c.Close()
-			return false
-		}
+		err := b.probe(t, address)
 		broker, registered := b.controller.Image().Brokers.Get(id)
 		if !errors.Is(err, env.ErrRefused) || s.term != term || s.last.At(id) != heard || !registered || broker.Fenced || b.isOver() {
 			return false
@@ -91,16 +89,13 @@ func (s *sessions) isDead(t *task.Task, id int32) bool {
 	}
 }
 
-// doorOf returns where to dial a broker. A node that only controls has no listener for brokers, and goes by the first one of the other.
-func (b *Broker) doorOf(id int32) (address string, known bool) {
-	if len(b.listeners) > 0 {
-		return b.addressForBrokers(id)
+// probe opens a connection to address and closes it at once.
+func (b *Broker) probe(t *task.Task, address string) error {
+	c, err := b.env.Network.Dial(address, env.ConnOptions{FrameBytesMax: 1, FramesHeldMax: 1}, nobody{}).Wait(t)
+	if err == nil {
+		c.Close()
 	}
-	broker, ok := b.image.Brokers.Get(id)
-	if !ok || len(broker.EndPoints) == 0 {
-		return "", false
-	}
-	return joinAddress(broker.EndPoints[0].Host, int32(broker.EndPoints[0].Port)), true
+	return err
 }
 
 // nobody is whom a connection belongs to that only shows that it can be made.

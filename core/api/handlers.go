@@ -17,16 +17,15 @@ import (
 
 // Options are the settings the handlers look at; names are those of the settings.
 type Options struct {
-	KRaftVersion      func() int16 // the level of that feature
-	Self              int32
-	Epoch             func() int64 // this process's, by its registration
-	ClusterID         string
-	AutoCreateTopics  bool
-	NumPartitions     int32
-	ReplicationFactor int16
-	FetchBytesMax     int
-	FetchSessionsMax  int
-	ReadNearest       bool // consumers may read from followers, and are sent to those in their rack (replica.selector.class)
+	KRaftVersion     func() int16 // the level of that feature
+	Self             int32
+	Epoch            func() int64 // this process's, by its registration
+	ClusterID        string
+	AutoCreateTopics bool
+	NumPartitions    int32
+	FetchBytesMax    int
+	FetchSessionsMax int
+	ReadNearest      bool // consumers may read from followers, and are sent to those in their rack (replica.selector.class)
 	// EndpointOf returns where a client reaches a broker, if that has the listener on which the client came in.
 	EndpointOf func(*metadata.Broker, *wire.Connection) (at protocol.BrokerEndpoint, has bool)
 	// IsOverheard says whether what the client sends comes from another machine, and not encrypted. Nil: no client's does.

@@ -28,9 +28,10 @@ func (h *Handlers) metadata(t *task.Task, r *wire.Request, m *protocol.MetadataR
 		return
 	}
 	create := &protocol.CreateTopicsRequest{TimeoutMs: 30_000}
+	factor := int16(h.options.Settings().Int("default.replication.factor"))
 	for _, name := range missing {
 		create.Topics = append(create.Topics, protocol.CreatableTopic{
-			Name: name, NumPartitions: h.options.NumPartitions, ReplicationFactor: h.options.ReplicationFactor,
+			Name: name, NumPartitions: h.options.NumPartitions, ReplicationFactor: factor,
 		})
 	}
 	inTurns := t != nil

@@ -72,6 +72,7 @@ var wanted = map[int16][]api.Right{
 	protocol.KeyWriteShareGroupState:         {{api.OperationClusterAction, api.ResourceCluster, ""}},
 	protocol.KeyDeleteShareGroupState:        {{api.OperationClusterAction, api.ResourceCluster, ""}},
 	protocol.KeyReadShareGroupStateSummary:   {{api.OperationClusterAction, api.ResourceCluster, ""}},
+	protocol.KeyUnregisterBroker:             {{api.OperationAlter, api.ResourceCluster, ""}},
 	protocol.KeyAddRaftVoter:                 {{api.OperationAlter, api.ResourceCluster, ""}},
 	protocol.KeyRemoveRaftVoter:              {{api.OperationAlter, api.ResourceCluster, ""}},
 	protocol.KeyShareGroupHeartbeat:          {{api.OperationRead, api.ResourceGroup, ""}, {api.OperationDescribe, api.ResourceTopic, ""}},

@@ -299,6 +299,12 @@ func (h *Handlers) table() []Row {
 			names: names(namesInDescribeProducers), refuse: refuses(refuseDescribeProducers),
 		},
 		{
+			Key: protocol.KeyUnregisterBroker, By: ByController, serve: h.asks, needs: OperationAlter,
+			code:   codes(func(a *protocol.UnregisterBrokerResponse) protocol.Error { return a.ErrorCode }),
+			decide: decides(decideUnregisterBroker), refuse: refuses(refuseUnregisterBroker), known: knows(knowsUnregistered),
+			Notes: "a broker that is still running exits",
+		},
+		{
 			Key: protocol.KeyDescribeTransactions, By: ByCoordinator, serve: serves(h.describeTransactions),
 			names:  namesTransactions(func(m *protocol.DescribeTransactionsRequest) []string { return m.TransactionalIds }),
 			refuse: refuses(refuseDescribeTransactions),
@@ -358,6 +364,7 @@ func (h *Handlers) table() []Row {
 			Key: protocol.KeyRemoveRaftVoter, By: ByController, serve: h.asks, needs: OperationAlter,
 			code:   codes(func(a *protocol.RemoveRaftVoterResponse) protocol.Error { return a.ErrorCode }),
 			decide: decides(decideRemoveVoter), refuse: refuses(refuseRemoveVoter),
+			Notes: "unlike in Kafka, rejected unless a majority of the remaining voters is live",
 		},
 		h.stateRow(protocol.KeyInitializeShareGroupState),
 		h.stateRow(protocol.KeyReadShareGroupState),

@@ -164,8 +164,8 @@ func TestEveryAPIAnswersInEveryVersion(t *testing.T) {
 	create.Topics = []protocol.CreatableTopic{{Name: "led", NumPartitions: 1, ReplicationFactor: 1}}
 	id := r.ask(create, 7).(*protocol.CreateTopicsResponse).Topics[0].TopicId
 	advertised := r.ask(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
-	if len(advertised.ApiKeys) != 69 {
-		t.Errorf("%d APIs are advertised, this test knows 69", len(advertised.ApiKeys))
+	if len(advertised.ApiKeys) != 70 {
+		t.Errorf("%d APIs are advertised, this test knows 70", len(advertised.ApiKeys))
 	}
 	find := minimal(protocol.KeyFindCoordinator, 4).(*protocol.FindCoordinatorRequest)
 	r.ask(find, 4) // has the groups' topic made
@@ -222,6 +222,8 @@ func plainAnswer(key, version int16) protocol.Error {
 		return protocol.ErrGroupIdNotFound
 	case protocol.KeyAlterShareGroupOffsets, protocol.KeyDeleteShareGroupOffsets:
 		return protocol.ErrNonEmptyGroup // ShareGroupHeartbeat has made a member
+	case protocol.KeyUnregisterBroker:
+		return protocol.ErrBrokerIdNotRegistered // the request names broker 0
 	case protocol.KeyAddRaftVoter, protocol.KeyRemoveRaftVoter:
 		return protocol.ErrUnsupportedVersion // a single broker begins with kraft.version=0
 	case protocol.KeyDescribeTransactions:
@@ -264,7 +266,7 @@ func TestWhatIsNotAdvertisedIsRefused(t *testing.T) {
 		}
 		refused++
 	}
-	if refused < 20 { // less, as they are served
+	if refused < 19 { // less, as they are served
 		t.Errorf("%d APIs are refused", refused)
 	}
 }

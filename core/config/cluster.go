@@ -91,13 +91,14 @@ func (s *Settings) IsBroker() bool { return len(s.listeners) > 0 }
 // AmongVoters returns the settings of a node in a cluster with so many voters: new topics get as many replicas, up to three, unless that is set.
 func (s *Settings) AmongVoters(voters int) *Settings {
 	i := place("default.replication.factor")
-	if s.values[i].given || voters < 2 {
+	factor := int64(max(1, min(replicasMost, voters)))
+	if s.values[i].given || s.values[i].number == factor {
 		return s
 	}
 	now := *s
 	now.values = slices.Clone(s.values)
 	e := &now.values[i]
-	e.number = int64(min(replicasMost, voters))
+	e.number = factor
 	e.text = strconv.FormatInt(e.number, 10)
 	return &now
 }

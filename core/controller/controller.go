@@ -61,6 +61,9 @@ type Controller struct {
 // New returns a controller that knows nothing; replay the log into it.
 func New(random env.Random, o Options) *Controller { return &Controller{random: random, options: o} }
 
+// SetReplicationFactor changes the default replication factor of new topics.
+func (c *Controller) SetReplicationFactor(factor int16) { c.options.ReplicationFactor = factor }
+
 // Replay applies a batch of the log.
 func (c *Controller) Replay(batch []byte) error {
 	err := c.image.ApplyBatch(batch)

@@ -18,6 +18,9 @@ import (
 const (
 	changePatience = 20 * time.Second
 	changePause    = 50 * time.Millisecond
+	// livenessWait is how long a removal waits for voters that are reconnecting or have yet to find
+	// a new leader.
+	livenessWait = 2 * time.Second
 )
 
 // outcome is what somebody is told who asked for other voters.
@@ -69,7 +72,12 @@ func (q *Quorum) AddVoter(m *protocol.AddRaftVoterRequest, done func(*protocol.A
 // RemoveVoter makes a voter an observer. A leader that removes itself leads until that is committed.
 //
 // Key 81, version 0 (flexible).
+//
+//   - INVALID_REQUEST: the node is the only voter, or no majority of the remaining voters is live.
+//     Kafka does not check the latter. A removal applies as soon as it is appended, so without that
+//     majority it could be neither committed nor undone.
 func (q *Quorum) RemoveVoter(m *protocol.RemoveRaftVoterRequest, done func(*protocol.RemoveRaftVoterResponse)) {
+	rejectAt := q.env.Loop.Now().Add(livenessWait)
 	q.change(m.ClusterId, changePatience, true, func() ([]protocol.VotersRecordVoter, *outcome) {
 		all := q.constitution.now().record.Voters
 		left := slices.DeleteFunc(slices.Clone(all), func(v protocol.VotersRecordVoter) bool {
@@ -82,12 +90,35 @@ func (q *Quorum) RemoveVoter(m *protocol.RemoveRaftVoterRequest, done func(*prot
 		case len(left) == 0:
 			return nil, refused(protocol.ErrInvalidRequest, "node %d is the only voter: add another one first", m.VoterId)
 		}
+		if why := q.checkLiveMajority(m.VoterId, left, rejectAt); why != nil {
+			return nil, why
+		}
 		return left, nil
 	}, func(o outcome) {
 		answer := protocol.NewRemoveRaftVoterResponse()
 		answer.ErrorCode, answer.ErrorMessage = o.code, o.message()
 		done(answer)
 	})
+}
+
+// checkLiveMajority rejects a removal unless a majority of the remaining voters is live. Before
+// rejectAt the outcome is REQUEST_TIMED_OUT, which change retries.
+func (q *Quorum) checkLiveMajority(removed int32, left []protocol.VotersRecordVoter, rejectAt task.Instant) *outcome {
+	var down []int32
+	for _, v := range left {
+		if !q.isLive(v.VoterId) {
+			down = append(down, v.VoterId)
+		}
+	}
+	if 2*len(down) < len(left) {
+		return nil
+	}
+	code := protocol.ErrInvalidRequest
+	if q.env.Loop.Now() < rejectAt {
+		code = protocol.ErrRequestTimedOut
+	}
+	return refused(code, "removing voter %d would leave no live majority: the voters %d are not fetching "+
+		"from the controller; start or remove them first", removed, down)
 }
 
 func (o outcome) message() protocol.NullString {

@@ -6,15 +6,20 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
+	"barnabas/core/task"
+	"barnabas/core/wire"
 )
 
-// lag is what the leader remembers of a voter's fetches, for operators. Nothing is decided by it.
+// lag is what the leader remembers of a voter's fetches, for operators and for voter changes.
 type lag struct {
 	directory protocol.UUID
 	fetched   env.Timestamp // when it last fetched; -1: it has not in this epoch
 	caughtUp  env.Timestamp // when it last had all that the log had at that time; -1: not in this epoch
 	end       record.Offset // of the log when it last fetched
 	has       record.Offset // of the log, by then
+
+	arrived    task.Instant     // when the last fetch arrived, on the monotonic clock
+	connection *wire.Connection // of the last fetch
 }
 
 func (q *Quorum) forgetFetches() {
@@ -22,7 +27,7 @@ func (q *Quorum) forgetFetches() {
 }
 
 // noteFetch remembers a voter's fetch. Who asks for what lies behind the end of the last time had caught up with that time.
-func (q *Quorum) noteFetch(f raft.Fetch) {
+func (q *Quorum) noteFetch(f raft.Fetch, c *wire.Connection) {
 	all := &q.observers
 	if q.isVoter(f.Replica, f.Directory) {
 		all = &q.lags
@@ -31,7 +36,7 @@ func (q *Quorum) noteFetch(f raft.Fetch) {
 	if seen == nil {
 		return
 	}
-	seen.directory = f.Directory
+	seen.directory, seen.arrived, seen.connection = f.Directory, q.env.Loop.Now(), c
 	now := q.env.Clock.Wall()
 	switch {
 	case f.Offset >= q.log.End():
@@ -40,6 +45,14 @@ func (q *Quorum) noteFetch(f raft.Fetch) {
 		seen.caughtUp = seen.fetched
 	}
 	seen.fetched, seen.end, seen.has = now, q.log.End(), f.Offset
+}
+
+// isLive reports whether a voter is this node, or has fetched recently over a connection that is
+// still open. An idle voter fetches at least once per fetchWaitMax.
+func (q *Quorum) isLive(id int32) bool {
+	seen, ok := q.lags.Get(id)
+	return id == q.options.Self ||
+		ok && !seen.connection.Closed() && q.env.Loop.Now().Sub(seen.arrived) < 2*fetchWaitMax
 }
 
 // observersMost bounds how many observers are remembered, and observerPatience for how long one is that does not fetch any more.

@@ -175,7 +175,7 @@ func (q *Quorum) fetch(r *wire.Request, m *protocol.FetchRequest) {
 	}
 	a := q.node.Fetch(p.fetch)
 	if a.Error == protocol.ErrNone {
-		q.noteFetch(p.fetch)
+		q.noteFetch(p.fetch, r.Connection())
 		q.raiseIfNew()
 	}
 	q.after()

@@ -188,6 +188,9 @@ type Connection struct {
 // WhenOver has f called when the connection has ended, instead of what was given before.
 func (c *Connection) WhenOver(f func()) { c.over = f }
 
+// Closed reports whether the connection has ended.
+func (c *Connection) Closed() bool { return c.closed }
+
 // ID returns the connection's number in this process.
 func (c *Connection) ID() uint64 { return c.conn.ID() }
 

@@ -104,6 +104,13 @@ func (a *asking) removeVoter() {
 	})
 }
 
+// unregisterBroker names a broker that was never registered.
+func (a *asking) unregisterBroker() {
+	a.send(&protocol.UnregisterBrokerRequest{BrokerId: 1000}, 0, func(response protocol.Message, _ int16) {
+		a.expectChange(response.(*protocol.UnregisterBrokerResponse).ErrorCode, protocol.ErrBrokerIdNotRegistered)
+	})
+}
+
 // partitions asks for the topic's partitions, a few at a time.
 func (a *asking) partitions() {
 	request := protocol.NewDescribeTopicPartitionsRequest()

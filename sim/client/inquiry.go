@@ -71,6 +71,7 @@ func questions() map[string]question {
 		"markers-without-a-place": {protocol.KeyWriteTxnMarkers, (*asking).writeMarkers},
 		"add-voter":               {protocol.KeyAddRaftVoter, (*asking).addVoter},
 		"remove-voter":            {protocol.KeyRemoveRaftVoter, (*asking).removeVoter},
+		"unregister-broker":       {protocol.KeyUnregisterBroker, (*asking).unregisterBroker},
 	}
 }
 

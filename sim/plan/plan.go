@@ -161,7 +161,7 @@ func Questions() []string {
 		"reassign", "reassignments", "quotas", "scram", "quorum", "cluster", "producers", "resources", "partitions-of-topics", "update-features",
 		"streams-heartbeat", "streams-group", "share-heartbeat", "share-group", "share-offsets", "alter-share-offsets", "delete-share-offsets",
 		"add-voter", "remove-voter", "transactions", "transaction", "partitions-in-nobodys", "offsets-in-nobodys", "end-of-nobodys", "commit-in-nobodys",
-		"markers-without-a-place", "shake-hands", "authenticate", "alter-user", "alter-quotas", "meter",
+		"markers-without-a-place", "shake-hands", "authenticate", "alter-user", "alter-quotas", "meter", "unregister-broker",
 	}
 }
 

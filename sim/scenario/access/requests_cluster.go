@@ -55,6 +55,7 @@ func (w *table) alteringRequests() []protocol.Message {
 		&protocol.ElectLeadersRequest{TimeoutMs: timeoutMs, TopicPartitions: []protocol.ElectLeadersTopicPartitions{{Topic: topic, Partitions: []int32{0}}}},
 		&protocol.AlterUserScramCredentialsRequest{Upsertions: []protocol.ScramCredentialUpsertion{drawCredential(w.r, nobody, sha256Kind).upsertion()}},
 		move, features, voter, &protocol.RemoveRaftVoterRequest{VoterId: noVoter},
+		&protocol.UnregisterBrokerRequest{BrokerId: noVoter},
 	}
 }
 

@@ -1,0 +1,39 @@
+package api
+
+import (
+	"fmt"
+
+	"barnabas/core/metadata"
+	"barnabas/core/protocol"
+)
+
+// decideUnregisterBroker removes a broker from the cluster metadata.
+//
+// Key 64, version 0 (flexible).
+//
+//   - BROKER_ID_NOT_REGISTERED: there is no such broker.
+//   - As in Kafka, the broker may still be running or have replicas. A running broker exits.
+func decideUnregisterBroker(
+	s Seat, m *protocol.UnregisterBrokerRequest, done func(*protocol.UnregisterBrokerResponse),
+) {
+	records, response := s.Controller().UnregisterBroker(m)
+	respond := committed(m, response, refuseUnregisterBroker, done)
+	s.CommitInPieces(records, func(err error) {
+		if err == nil && response.ErrorCode == protocol.ErrNone {
+			s.Tell([]string{fmt.Sprintf("broker %d was unregistered", m.BrokerId)})
+		}
+		respond(err)
+	})
+}
+
+func refuseUnregisterBroker(_ *protocol.UnregisterBrokerRequest, err error) *protocol.UnregisterBrokerResponse {
+	response := protocol.NewUnregisterBrokerResponse()
+	response.ErrorCode, response.ErrorMessage = codeOf(err)
+	return response
+}
+
+func knowsUnregistered(
+	image *metadata.Image, m *protocol.UnregisterBrokerRequest, response *protocol.UnregisterBrokerResponse,
+) bool {
+	return response.ErrorCode != protocol.ErrNone || image.Brokers.At(m.BrokerId) == nil
+}

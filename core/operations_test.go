@@ -1,0 +1,223 @@
+package core_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"barnabas/core/config"
+	"barnabas/core/protocol"
+)
+
+// newDedicatedCluster starts three dedicated controllers and two brokers. The first listener of each
+// broker is advertised on a closed port. The second is reachable unless isFirewalled.
+func newDedicatedCluster(t *testing.T, isFirewalled bool) (c *cluster, controllers, brokers []*node) {
+	c = newNodes(t, 1, 5, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093,2@n1:9093,3@n2:9093"})
+	controllers, brokers = c.nodes[:3], c.nodes[3:]
+	for _, n := range c.nodes {
+		host := c.Network.HostOf(n.machine.Node)
+		if n.id <= 3 {
+			n.set("process.roles", "controller")
+			n.set("listeners", "CONTROLLER://"+host+":9093")
+		} else {
+			inside := 9092
+			if isFirewalled {
+				inside = 29092
+			}
+			n.set("process.roles", "broker")
+			n.set("listener.security.protocol.map", "OUTSIDE:PLAINTEXT,INSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT")
+			n.set("inter.broker.listener.name", "INSIDE")
+			n.set("listeners", fmt.Sprintf("OUTSIDE://%s:9094,INSIDE://%[1]s:9092", host))
+			n.set("advertised.listeners", fmt.Sprintf("OUTSIDE://%s:19092,INSIDE://%[1]s:%d", host, inside))
+		}
+		n.start()
+	}
+	c.allReady()
+	c.pass(12 * time.Second) // a controller suspects no broker during its first session timeout
+	return c, controllers, brokers
+}
+
+// activeAmong waits until one of the nodes is the active controller.
+func (c *cluster) activeAmong(nodes []*node) *node {
+	c.t.Helper()
+	at := -1
+	c.wait("an active controller", func() bool {
+		at = slices.IndexFunc(nodes, func(n *node) bool { return n.ready && n.broker.Quorum().Leads() })
+		return at >= 0
+	})
+	return nodes[at]
+}
+
+func TestLiveBrokerIsNotFencedWhenTheControllerChanges(t *testing.T) {
+	for _, isFirewalled := range []bool{false, true} {
+		c, controllers, brokers := newDedicatedCluster(t, isFirewalled)
+		c.activeAmong(controllers).crash(false)
+		brokers[0].machine.Node.Pause() // so it finds the new controller late
+		active := c.activeAmong(controllers)
+		c.pass(3 * time.Second)
+		brokers[0].machine.Node.Resume()
+		c.pass(10 * time.Second)
+		if log := strings.Join(active.said, "\n"); strings.Contains(log, "lead its partitions now") {
+			t.Errorf("firewalled %t: a live broker was fenced:\n%s", isFirewalled, log)
+		}
+	}
+}
+
+func TestDedicatedControllerFencesCrashedBrokerQuickly(t *testing.T) {
+	for _, controllerCrashes := range []bool{false, true} {
+		c, controllers, brokers := newDedicatedCluster(t, false)
+		if controllerCrashes {
+			c.activeAmong(controllers).crash(false)
+		}
+		for round := range 2 { // the second round needs a probe of the new registration
+			brokers[0].crash(false)
+			active, start := c.activeAmong(controllers), c.Kernel.Now()
+			c.wait("the broker is fenced", func() bool { return active.broker.Image().Brokers.At(4).Fenced })
+			if took := c.Kernel.Now().Sub(start); took > 2*time.Second {
+				t.Errorf("controller crashes %t, round %d: fenced after %v", controllerCrashes, round, took)
+			}
+			brokers[0].start()
+			c.wait("the broker is ready", func() bool { return brokers[0].ready })
+			c.pass(10 * time.Second)
+		}
+	}
+}
+
+func (c *cluster) removeVoter(at *node, id int32, directory protocol.UUID) protocol.Error {
+	m := protocol.NewRemoveRaftVoterRequest()
+	m.VoterId, m.VoterDirectoryId = id, directory
+	response, ok := c.ask(at, m).(*protocol.RemoveRaftVoterResponse)
+	if !ok {
+		c.t.Fatalf("removing voter %d: %v", id, c.lastError)
+	}
+	return response.ErrorCode
+}
+
+func (n *node) directoryID() protocol.UUID { return n.broker.Directory().Identity.Directory }
+
+func TestVoterRemovalNeedsLiveMajority(t *testing.T) {
+	for name, fail := range map[string]func(*cluster, *node){
+		"killed just now": func(c *cluster, n *node) { n.crash(false); c.pass(20 * time.Millisecond) },
+		"partitioned":     func(c *cluster, n *node) { c.cut(n); c.pass(1500 * time.Millisecond) },
+	} {
+		c := newCluster(t, 1, 3)
+		c.allReady()
+		active := c.controller()
+		c.wait("kraft.version is 1", func() bool { return active.broker.Quorum().KRaftVersion() == 1 })
+		c.pass(time.Second)
+		live, down := c.nodes[active.id%3], c.nodes[(active.id+1)%3]
+		directory := down.directoryID()
+		fail(c, down)
+		for _, n := range []*node{live, active} {
+			if code := c.removeVoter(active, n.id, n.directoryID()); code != protocol.ErrInvalidRequest {
+				t.Fatalf("%s: removing live voter %d: got %v, want INVALID_REQUEST", name, n.id, code)
+			}
+		}
+		if code := c.removeVoter(active, down.id, directory); code != protocol.ErrNone {
+			t.Errorf("%s: removing the failed voter: %v", name, code)
+		}
+		c.createWith("t", live, 2)
+	}
+}
+
+func TestDefaultReplicationFactorFollowsVoters(t *testing.T) {
+	c := newNodes(t, 1, 3, config.Pair{Name: "controller.quorum.voters", Value: ""},
+		config.Pair{Name: "controller.quorum.bootstrap.servers", Value: "n0:9093"})
+	for _, n := range c.nodes {
+		n.start()
+	}
+	c.allReady()
+	first, round := c.nodes[0], 0
+	check := func(want int) {
+		t.Helper()
+		c.pass(time.Second)
+		round++
+		for _, n := range c.nodes {
+			created, automatic := fmt.Sprint("created-", round, "-", n.id), fmt.Sprint("automatic-", round, "-", n.id)
+			c.createWith(created, n, -1)
+			c.ask(n, &protocol.MetadataRequest{
+				AllowAutoTopicCreation: true, Topics: []protocol.MetadataRequestTopic{{Name: protocol.String(automatic)}},
+			})
+			for _, topic := range []string{created, automatic} {
+				if got := len(n.partition(topic).Replicas); got != want {
+					t.Errorf("replicas of %s: got %d, want %d", topic, got, want)
+				}
+			}
+		}
+	}
+	check(1)
+	upgrade := protocol.NewUpdateFeaturesRequest()
+	upgrade.FeatureUpdates = []protocol.FeatureUpdateKey{{Feature: "kraft.version", MaxVersionLevel: 1, UpgradeType: 1}}
+	c.ask(first, upgrade)
+	for _, n := range c.nodes[1:] {
+		m := protocol.NewAddRaftVoterRequest()
+		m.VoterId, m.VoterDirectoryId = n.id, n.directoryID()
+		m.Listeners = []protocol.AddRaftVoterListener{{Name: "CONTROLLER", Host: c.Network.HostOf(n.machine.Node), Port: 9093}}
+		c.ask(first, m)
+		check(int(n.id))
+	}
+	for i, n := range c.nodes[1:] {
+		c.removeVoter(first, n.id, n.directoryID())
+		check(2 - i)
+	}
+}
+
+func TestUnregisterBroker(t *testing.T) {
+	for _, isRunning := range []bool{false, true} {
+		c := newNodes(t, 1, 3, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"})
+		for _, n := range c.nodes {
+			if n.id > 1 {
+				n.set("process.roles", "broker")
+			}
+			n.start()
+		}
+		c.allReady()
+		via, removed := c.nodes[1], c.nodes[2]
+		create := func(topic protocol.CreatableTopic) protocol.Error {
+			m := &protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{topic}}
+			return c.ask(via, m).(*protocol.CreateTopicsResponse).Topics[0].ErrorCode
+		}
+		for name, replicas := range [][]int32{{3, 1, 2}, {3}} {
+			create(protocol.CreatableTopic{
+				Name: fmt.Sprint(name), NumPartitions: -1, ReplicationFactor: -1,
+				Assignments: []protocol.CreatableReplicaAssignment{{BrokerIds: replicas}},
+			})
+			if !c.produce(fmt.Sprint(name), "kept") {
+				t.Fatal("produce failed")
+			}
+		}
+		if !isRunning {
+			c.stop(removed)
+		}
+		for _, want := range []protocol.Error{protocol.ErrNone, protocol.ErrBrokerIdNotRegistered} {
+			response, ok := c.ask(via, &protocol.UnregisterBrokerRequest{BrokerId: 3}).(*protocol.UnregisterBrokerResponse)
+			if !ok || response.ErrorCode != want {
+				t.Fatalf("running %t: got %+v, want %v", isRunning, response, want)
+			}
+		}
+		if p := via.partition("0"); p.Leader == 3 || p.IsInISR(3) || via.partition("1").Leader != -1 {
+			t.Errorf("running %t: broker 3 still leads or is in the ISR: %+v", isRunning, *p)
+		}
+		code := create(protocol.CreatableTopic{Name: "new", NumPartitions: 1, ReplicationFactor: 3})
+		if code != protocol.ErrInvalidReplicationFactor {
+			t.Errorf("running %t: three replicas on two brokers: %v", isRunning, code)
+		}
+		if isRunning {
+			c.wait("the broker exits", func() bool { return len(removed.failed) > 0 })
+			if !strings.Contains(removed.failed[0], "was unregistered") {
+				t.Errorf("the broker exited with %q", removed.failed)
+			}
+			removed.crash(false)
+		}
+		removed.start()
+		c.allReady()
+		c.wait("the broker rejoins the ISR", func() bool { return via.partition("0").IsInISR(3) })
+		for _, topic := range []string{"0", "1"} {
+			if got := c.consume(topic); !slices.Equal(got, []string{"kept"}) {
+				t.Errorf("running %t: topic %s has %q", isRunning, topic, got)
+			}
+		}
+	}
+}
