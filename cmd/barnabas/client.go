@@ -278,7 +278,7 @@ func refusal(err error, message string) error {
 		return nil
 	}
 	code, found := codeOf(err)
-	if !found {
+	if !found && (message == "" || !errors.As(err, &code)) {
 		return err
 	}
 	if message == "" || strings.HasPrefix(message, code.Name()) {

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -36,10 +38,21 @@ func (v *clusterView) noteGone(row *protocol.DescribeQuorumResponsePartitionData
 		if m.Error != stateGone {
 			continue
 		}
+		v.noteFencedVoter(m.Broker)
 		for _, r := range slices.Concat(row.CurrentVoters, row.Observers) {
 			if r.ReplicaId == m.Broker && r.LastFetchTimestamp > 0 {
 				m.GoneSince = time.UnixMilli(r.LastFetchTimestamp).UTC().Format(time.RFC3339)
 			}
+		}
+	}
+}
+
+// noteFencedVoter marks the voter of a fenced broker as silent once it has missed a fetch, without
+// waiting for voterPatience.
+func (v *clusterView) noteFencedVoter(id int32) {
+	for i := range v.voters {
+		if x := &v.voters[i]; x.Voter == id && x.sinceFetch > time.Second {
+			x.State = voterSilent
 		}
 	}
 }
@@ -55,14 +68,13 @@ func (m *memberView) state() string {
 	return m.Error
 }
 
-// judgeAll counts the partitions that are in trouble. The controller may not have noticed yet that a broker is dead: one that can't be reached
-// is in sync with nobody.
-func (v *clusterView) judgeAll() {
-	v.Leaderless, v.UnderReplicas, v.trouble = 0, 0, nil
-	for _, x := range v.partitions {
-		x.ISR = slices.DeleteFunc(slices.Clone(x.ISR), func(id int32) bool {
-			return slices.ContainsFunc(v.brokers, func(m memberView) bool { return m.Broker == id && m.Error != "" })
-		})
-		v.judge(x)
+// showUnreachable names the brokers that are in an ISR and can't be reached from here. Either they
+// have just crashed and the controller has yet to fence them, or only this client can't reach them.
+func (v *clusterView) showUnreachable(b *strings.Builder) {
+	for _, m := range v.brokers {
+		if m.Error != "" && m.Error != stateGone && m.InSync > 0 {
+			fmt.Fprintf(b, "broker %d is unreachable from here, but the controller has it in the ISR of %s\n",
+				m.Broker, amount(m.InSync, "partition"))
+		}
 	}
 }

@@ -18,6 +18,9 @@ leader, or fewer replicas in sync than it has replicas. Of a cluster of several 
 much of the metadata each has, and whether it is silent. A broker that is gone has a row as long as it has replicas.
 A cluster that began as one broker has that one as its only voter: nothing fails over while it is down.
 
+Leaders and ISRs are the controller's. A broker that is unreachable from here is marked as such, and counts as in sync until the
+controller removes it. In a cluster of several brokers, topics with a single replica are named; they do not change the exit code.
+
 With --output json there is an object a line: the cluster, its brokers, the partitions in trouble, then the voters if there are several.
 
 Exit codes: 0 all is well, 1 could not be asked, 2 wrong usage, 6 a broker can't be reached, a voter is silent, there is no controller, or a
@@ -33,15 +36,15 @@ type clusterView struct {
 	Leaderless    int    `json:"leaderless_partitions"`
 	UnderReplicas int    `json:"under_replicated_partitions"`
 
-	Thin []thinView `json:"thin_topics,omitempty"`
+	Thin          []thinView `json:"thin_topics,omitempty"`
+	SingleReplica []string   `json:"single_replica_topics,omitempty"`
 
-	brokers    []memberView
-	partitions []kadm.PartitionDetail
-	trouble    []troubleView
-	single     int // partitions with one replica
-	voters     []voterView
+	brokers []memberView
+	trouble []troubleView
+	voters  []voterView
 
-	quorumError string // why nobody could tell the voters
+	replicasWanted int    // the replication factor to suggest
+	quorumError    string // why nobody could tell the voters
 }
 
 type memberView struct {
@@ -88,7 +91,6 @@ func prepareClusterStatus(p *program, flags *pflag.FlagSet) func() int {
 				a.close()
 			}
 		}
-		view.judgeAll()
 		code := p.print(view.show(f.json()))
 		if code == exitDone && !view.isWell() {
 			return exitViolation
@@ -122,9 +124,6 @@ func viewOfCluster(m kadm.Metadata) *clusterView {
 	for _, topic := range m.Topics.Sorted() {
 		for _, x := range topic.Partitions.Sorted() {
 			view.Partitions++
-			if len(x.Replicas) == 1 {
-				view.single++
-			}
 			count(x.Leader, func(m *memberView) { m.Leads++ })
 			for _, id := range x.Replicas {
 				count(id, func(m *memberView) { m.Replicas++ })
@@ -132,10 +131,10 @@ func viewOfCluster(m kadm.Metadata) *clusterView {
 			for _, id := range x.ISR {
 				count(id, func(m *memberView) { m.InSync++ })
 			}
-			view.partitions = append(view.partitions, x)
+			view.judge(x)
 		}
 	}
-	view.judgeAll()
+	view.noteSingleReplicaTopics(m)
 	return view
 }
 
@@ -186,7 +185,9 @@ func (v *clusterView) show(asJSON bool) string {
 	_ = table.Flush()
 	v.showVoters(&b)
 	v.showThin(&b)
+	v.showSingleReplicaTopics(&b)
 	fmt.Fprintf(&b, "\nwithout leader %d  under-replicated %d\n", v.Leaderless, v.UnderReplicas)
+	v.showUnreachable(&b)
 	if len(v.trouble) == 0 {
 		return b.String()
 	}

@@ -34,6 +34,7 @@ BROKER  ADDRESS  RACK  LEADS  REPLICAS  IN SYNC  STATE
 3       -        -     0      1         0        gone
 
 without leader 1  under-replicated 2
+broker 2 is unreachable from here, but the controller has it in the ISR of 1 partition
 PARTITION  LEADER  REPLICAS  ISR
 orders[1]  1       1,2       1
 orders[2]  none    2,3       
@@ -123,7 +124,7 @@ func TestShowThinTopics(t *testing.T) {
 	view := viewOfCluster(m)
 	want := "\n__consumer_offsets has partitions with 1 replica on 2 brokers, and groups depend on it: " +
 		"barnabas cluster reassign __consumer_offsets -r 2\n"
-	if got := view.show(false); strings.Count(got, "reassign") != 1 || !strings.Contains(got, want) || !view.isWell() {
+	if got := view.show(false); strings.Count(got, "reassign __") != 1 || !strings.Contains(got, want) || !view.isWell() {
 		t.Errorf("well: %t\n%s", view.isWell(), got)
 	}
 	if got := view.show(true); !strings.Contains(got, `"thin_topics":[{"topic":"__consumer_offsets","replicas":1,"wanted":2}]`) {
@@ -135,7 +136,7 @@ func TestShowThinTopics(t *testing.T) {
 	}
 }
 
-// TestShowABrokerThatIsGone says since when, and counts partitions as under-replicated before the controller does.
+// TestShowABrokerThatIsGone says since when.
 func TestShowABrokerThatIsGone(t *testing.T) {
 	on := []int32{1, 2, 3}
 	view := viewOfCluster(kadm.Metadata{
@@ -149,9 +150,48 @@ func TestShowABrokerThatIsGone(t *testing.T) {
 	if got := view.show(false); !strings.Contains(got, "  gone since 1970-01-01T00:00:02Z\n") {
 		t.Errorf("got\n%s", got)
 	}
-	view.brokers[1].Error = "cannot reach it"
-	view.judgeAll()
-	if got := view.trouble[0].ISR; view.UnderReplicas != 1 || len(got) != 1 || got[0] != 1 {
-		t.Errorf("%d partitions are under-replicated, and %d are in sync", view.UnderReplicas, got)
+}
+
+// A voter whose broker is fenced is shown as silent as soon as it has missed a fetch.
+func TestVoterOfFencedBrokerIsSilent(t *testing.T) {
+	row := &protocol.DescribeQuorumResponsePartitionData{LeaderId: 1, CurrentVoters: []protocol.DescribeQuorumReplicaState{
+		{ReplicaId: 1, LastFetchTimestamp: 5000},
+		{ReplicaId: 2, LastFetchTimestamp: 2000},
+		{ReplicaId: 3, LastFetchTimestamp: 2000},
+		{ReplicaId: 4, LastFetchTimestamp: 4800},
+	}}
+	view := &clusterView{
+		voters:  viewOfVoters(row),
+		brokers: []memberView{{Broker: 1}, {Broker: 2}, {Broker: 3, Error: stateGone}, {Broker: 4, Error: stateGone}},
+	}
+	view.noteGone(row)
+	for i, want := range []string{voterLeads, voterFollows, voterSilent, voterFollows} {
+		if got := view.voters[i].State; got != want {
+			t.Errorf("voter %d: got %s, want %s", i+1, got, want)
+		}
+	}
+}
+
+// Single-replica topics are named however many voters there are.
+func TestShowSingleReplicaTopics(t *testing.T) {
+	m := kadm.Metadata{Brokers: kadm.BrokerDetails{{NodeID: 1}, {NodeID: 2}, {NodeID: 3}}, Topics: kadm.TopicDetails{}}
+	add := func(name string, replicas ...int32) {
+		m.Topics[name] = kadm.TopicDetail{
+			Topic: name, Partitions: kadm.PartitionDetails{0: {Topic: name, Leader: 1, Replicas: replicas, ISR: replicas}},
+		}
+	}
+	add("replicated", 1, 2)
+	for _, name := range "abcdefghijkl" {
+		add(string(name), 1)
+	}
+	view := viewOfCluster(m)
+	view.voters = []voterView{{Voter: 1}, {Voter: 2}, {Voter: 3}}
+	want := ": a, b, c, d, e, f, g, h, i, j and 2 more\n  add replicas: barnabas cluster reassign -r 3\n"
+	if got := view.show(false); !strings.Contains(got, want) || !view.isWell() {
+		t.Errorf("healthy: %t\n%s", view.isWell(), got)
+	}
+	want = `"single_replica_topics":["a","b","c","d","e","f","g","h","i","j","k","l"]`
+	if got := view.show(true); !strings.Contains(got, want) {
+		t.Errorf("got\n%s", got)
 	}
 }

@@ -45,3 +45,34 @@ func (v *clusterView) showThin(b *strings.Builder) {
 			t.Topic, amount(t.Replicas, "replica"), amount(len(v.brokers), "broker"), t.Topic, t.Wanted)
 	}
 }
+
+// noteSingleReplicaTopics lists the topics with an unreplicated partition, if there are several
+// brokers in service. Internal topics are reported by viewOfThin.
+func (v *clusterView) noteSingleReplicaTopics(m kadm.Metadata) {
+	v.replicasWanted = min(replicasWanted, len(m.Brokers))
+	if v.replicasWanted < 2 {
+		return
+	}
+	for _, t := range m.Topics.Sorted() {
+		isSingle := func(p kadm.PartitionDetail) bool { return len(p.Replicas) == 1 }
+		isThin := func(thin thinView) bool { return thin.Topic == t.Topic }
+		if slices.ContainsFunc(t.Partitions.Sorted(), isSingle) && !slices.ContainsFunc(v.Thin, isThin) {
+			v.SingleReplica = append(v.SingleReplica, t.Topic)
+		}
+	}
+}
+
+// singleReplicaShown is how many of those topics the table output names. JSON has all of them.
+const singleReplicaShown = 10
+
+func (v *clusterView) showSingleReplicaTopics(b *strings.Builder) {
+	if len(v.SingleReplica) == 0 {
+		return
+	}
+	names := strings.Join(v.SingleReplica[:min(len(v.SingleReplica), singleReplicaShown)], ", ")
+	if more := len(v.SingleReplica) - singleReplicaShown; more > 0 {
+		names += fmt.Sprintf(" and %d more", more)
+	}
+	fmt.Fprintf(b, "\ntopics with one replica, unavailable while its broker is down: %s\n", names)
+	fmt.Fprintf(b, "  add replicas: barnabas cluster reassign -r %d\n", v.replicasWanted)
+}

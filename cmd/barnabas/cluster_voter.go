@@ -29,7 +29,7 @@ Exit codes: 0 it votes, 1 it does not, 2 wrong usage.
 `
 
 const clusterVoterRemoveHelp = `The node goes on as a broker, and follows the metadata. It may be gone for good, too: a voter that is lost counts against the majority until
-it is removed. The only voter can't be removed.
+it is removed. The only voter can't be removed. A removal is rejected unless a majority of the remaining voters is running.
 
 Exit codes: 0 it votes no more, 1 it still does, 2 wrong usage.
 `
@@ -49,6 +49,24 @@ func prepareClusterVoterRemove(p *program, flags *pflag.FlagSet) func() int {
 
 // onVoter runs what changes one voter.
 func (p *program) onVoter(path string, f *clusterFlags, flags *pflag.FlagSet, change func(*votersOf, int32) error) func() int {
+	return p.onNode(path, f, flags, func(a *asker, id int32) error {
+		v := &votersOf{program: p, asker: a}
+		if err := v.learn(); err != nil {
+			return err
+		}
+		if err := change(v, id); err != nil {
+			return err
+		}
+		if err := v.learn(); err != nil {
+			return err
+		}
+		p.say("the voters are the nodes %s", join(v.ids()))
+		return nil
+	})
+}
+
+// onNode runs a command whose only argument is a node.id.
+func (p *program) onNode(path string, f *clusterFlags, flags *pflag.FlagSet, run func(*asker, int32) error) func() int {
 	return func() int {
 		err := f.check()
 		if err == nil && flags.NArg() != 1 {
@@ -68,17 +86,9 @@ func (p *program) onVoter(path string, f *clusterFlags, flags *pflag.FlagSet, ch
 			return p.failed(path, err)
 		}
 		defer a.close()
-		v := &votersOf{program: p, asker: a}
-		if err = v.learn(); err == nil {
-			err = change(v, int32(id))
-		}
-		if err == nil {
-			err = v.learn()
-		}
-		if err != nil {
+		if err := run(a, int32(id)); err != nil {
 			return p.failed(path, err)
 		}
-		p.say("the voters are the nodes %s", join(v.ids()))
 		return exitDone
 	}
 }

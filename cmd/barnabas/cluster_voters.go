@@ -17,6 +17,8 @@ type voterView struct {
 	LogEnd int64  `json:"log_end"` // how far it has the metadata; -1: not known
 	Behind int64  `json:"behind"`
 	State  string `json:"state"` // leads, follows, silent
+
+	sinceFetch time.Duration // 0 if unknown
 }
 
 const (
@@ -66,10 +68,13 @@ func viewOfVoters(row *protocol.DescribeQuorumResponsePartitionData) (all []vote
 	}
 	for _, r := range row.CurrentVoters {
 		view := voterView{Voter: r.ReplicaId, LogEnd: r.LogEndOffset, Behind: end - max(r.LogEndOffset, 0), State: voterFollows}
+		if r.LastFetchTimestamp >= 0 {
+			view.sinceFetch = time.Duration(now-r.LastFetchTimestamp) * time.Millisecond
+		}
 		switch {
 		case r.ReplicaId == row.LeaderId:
 			view.State = voterLeads
-		case r.LogEndOffset < 0 || r.LastFetchTimestamp >= 0 && now-r.LastFetchTimestamp > voterPatience.Milliseconds():
+		case r.LogEndOffset < 0 || view.sinceFetch > voterPatience:
 			view.State = voterSilent
 		}
 		all = append(all, view)
@@ -116,9 +121,6 @@ func (v *clusterView) showSteps(b *strings.Builder) {
 	}
 	if len(v.voters)+len(next) < votersMeant {
 		fmt.Fprintf(b, "  %d voters can do without one: start another node\n", votersMeant)
-	}
-	if v.single > 0 {
-		fmt.Fprintf(b, "partitions with one replica %d: barnabas cluster reassign -r %d gives them more\n", v.single, min(votersMeant, len(v.brokers)))
 	}
 }
 

@@ -137,6 +137,10 @@ func commands() *command {
 				name: "elect", short: "elect preferred leaders, or others where none is left", usage: "[TOPIC[:PARTITION]...] [flags]",
 				long: clusterElectHelp, prepare: prepareClusterElect, arguments: true,
 			},
+			{
+				name: "unregister", short: "remove a stopped broker from the cluster", usage: "NODE [flags]", long: clusterUnregisterHelp,
+				prepare: prepareClusterUnregister, arguments: true,
+			},
 			{name: "feature", short: "look at what all brokers do or none does, and change it", below: []*command{
 				{
 					name: "list", short: "show the features and their levels", usage: "[flags]", long: featureListHelp,

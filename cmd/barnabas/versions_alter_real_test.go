@@ -50,6 +50,11 @@ func (v *versions) altering(key, version int16) {
 		}}
 		answer := v.raw.ask(version, request).(*kmsg.AlterPartitionAssignmentsResponse)
 		v.want(answer.Topics[0].Partitions[0].ErrorCode, errorNone, answer)
+	case 64:
+		request := kmsg.NewPtrUnregisterBrokerRequest()
+		request.BrokerID = 7
+		answer := v.raw.ask(version, request).(*kmsg.UnregisterBrokerResponse)
+		v.want(answer.ErrorCode, errorBrokerIDNotRegistered, answer)
 	case 80: // a single broker has kraft.version=0, and its voter stays
 		answer := v.raw.ask(version, kmsg.NewPtrAddRaftVoterRequest()).(*kmsg.AddRaftVoterResponse)
 		v.want(answer.ErrorCode, errorUnsupportedVersion, answer)

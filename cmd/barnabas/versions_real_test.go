@@ -9,9 +9,10 @@ import (
 )
 
 const (
-	errorNone               = 0
-	errorUnsupportedVersion = 35
-	errorElectionNotNeeded  = 84
+	errorNone                  = 0
+	errorUnsupportedVersion    = 35
+	errorElectionNotNeeded     = 84
+	errorBrokerIDNotRegistered = 102
 )
 
 // servedVersions are those of Kafka 4.3, for what is served. Produce is announced from 0 and served from 3.
@@ -63,6 +64,7 @@ var servedVersions = []kmsg.ApiVersionsResponseApiKey{
 	{ApiKey: 57, MinVersion: 0, MaxVersion: 2},
 	{ApiKey: 60, MinVersion: 0, MaxVersion: 2},
 	{ApiKey: 61, MinVersion: 0, MaxVersion: 0},
+	{ApiKey: 64, MinVersion: 0, MaxVersion: 0},
 	{ApiKey: 65, MinVersion: 0, MaxVersion: 0},
 	{ApiKey: 66, MinVersion: 0, MaxVersion: 2},
 	{ApiKey: 68, MinVersion: 0, MaxVersion: 1},
@@ -168,7 +170,7 @@ func (v *versions) ask(key, version int16) {
 		v.describing(key, version)
 	case 8, 9, 11, 12, 13, 14, 15, 42, 47, 68, 69:
 		v.grouping(key, version)
-	case 33, 37, 43, 44, 45, 80, 81:
+	case 33, 37, 43, 44, 45, 64, 80, 81:
 		v.altering(key, version)
 	case 24, 25, 26, 27, 28, 65, 66:
 		v.transacting(key, version)

@@ -1,0 +1,66 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/spf13/pflag"
+
+	"barnabas/core/protocol"
+)
+
+const clusterUnregisterHelp = `A broker that has stopped stays registered: new topics may get replicas on it, and its version limits
+feature upgrades. This command removes the registration. To decommission broker 3:
+
+  barnabas cluster reassign --drain 3    move its replicas to other brokers
+  barnabas cluster voter remove 3        if it is a voter; then stop it
+  barnabas cluster unregister 3
+
+The broker must be stopped. No data is deleted, and it registers again if it is restarted.
+
+Exit codes: 0 unregistered, 1 the broker is running or not registered, or the request failed, 2 wrong usage.
+`
+
+func prepareClusterUnregister(p *program, flags *pflag.FlagSet) func() int {
+	var f clusterFlags
+	f.declare(p, flags)
+	return p.onNode("barnabas cluster unregister", &f, flags, p.unregister)
+}
+
+// unregister removes a stopped broker's registration, and names the steps that remain.
+func (p *program) unregister(a *asker, id int32) error {
+	m, err := a.metadata(nil)
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(m.Brokers, func(b protocol.MetadataResponseBroker) bool { return b.NodeId == id }) {
+		return fmt.Errorf("broker %d is in service: stop it, and wait until barnabas cluster status no longer lists its address", id)
+	}
+	voters := &votersOf{program: p, asker: a}
+	if err := voters.learn(); err != nil {
+		return err
+	}
+	message, err := a.ask(&protocol.UnregisterBrokerRequest{BrokerId: id})
+	if err != nil {
+		return err
+	}
+	if response := message.(*protocol.UnregisterBrokerResponse); response.ErrorCode != protocol.ErrNone {
+		return refusal(response.ErrorCode, response.ErrorMessage.Value)
+	}
+	p.say("broker %d is unregistered", id)
+	replicas := 0
+	for _, topic := range m.Topics {
+		for _, partition := range topic.Partitions {
+			if slices.Contains(partition.ReplicaNodes, id) {
+				replicas++
+			}
+		}
+	}
+	if replicas > 0 {
+		p.say("it is still assigned %s: barnabas cluster reassign --drain %d", amount(replicas, "replica"), id)
+	}
+	if slices.Contains(voters.ids(), id) {
+		p.say("it is still a voter: barnabas cluster voter remove %d", id)
+	}
+	return nil
+}
