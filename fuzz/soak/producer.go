@@ -79,7 +79,7 @@ func (p *producer) runTransactions(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// transact runs one transaction, and aborts one in four.
+// transact runs one transaction, and aborts every fourth, beginning with the first.
 func (p *producer) transact(ctx context.Context, client *kgo.Client) error {
 	if err := client.BeginTransaction(); err != nil {
 		return err
@@ -97,7 +97,7 @@ func (p *producer) transact(ctx context.Context, client *kgo.Client) error {
 			return err
 		}
 	}
-	commit := rand.N(4) > 0
+	commit := transaction%4 != 0
 	if commit {
 		p.history.setOutcome(transaction, inDoubt)
 	}
