@@ -20,6 +20,8 @@ const (
 	LimitFillBytes                    // bytes of one write-back to a partition log, unless a single batch is larger (rule A2)
 	LimitCheckpointChunk              // bytes of a checkpoint file that are checksummed, preallocated or read at once (rule T2)
 	LimitCarryWindow                  // bytes of journaled batches that recovery copies before it waits for a sync
+	LimitNodeElements                 // array elements in one request between nodes, if its API allows that many
+	LimitReplicaFetch                 // bytes of records in one response to a follower's fetch
 	limits
 )
 
@@ -37,7 +39,8 @@ func limitRows() [limits]limitRow {
 		LimitKeyTable: {"key-table", 1 << 30, 400}, LimitSnapshotPart: {"snapshot-part", 1 << 20, 500}, LimitSnapshotBatch: {"snapshot-batch", 64 << 10, 1},
 		LimitSessions: {"sessions", 200_000, 1}, LimitSessionIdle: {"session-idle", 120_000, 1},
 		LimitFillBytes: {"fill-bytes", 1 << 20, 512}, LimitCheckpointChunk: {"checkpoint-chunk", 1 << 20, 4096},
-		LimitCarryWindow: {"carry-window", 1 << 20, 2048},
+		LimitCarryWindow:  {"carry-window", 1 << 20, 2048},
+		LimitNodeElements: {"node-elements", 100_000, 16}, LimitReplicaFetch: {"replica-fetch", 10 << 20, 4096},
 	}
 }
 
