@@ -345,7 +345,8 @@ func (b *Broker) Stop() *task.Pending[task.Done] {
 func (b *Broker) replicaOptions() replica.Options {
 	s := b.options.Settings
 	return replica.Options{
-		Self: b.self, FetchBytesMax: 10 << 20,
+		// A fetch response must fit into a frame, with its partition headers.
+		Self: b.self, FetchBytesMax: min(b.env.Limits.Of(env.LimitReplicaFetch), s.Int("socket.request.max.bytes")/2),
 		PartitionBytesMax: s.Int("replica.fetch.max.bytes"), FetchWaitMax: s.Duration("replica.fetch.wait.max.ms"),
 		FetchBackoff: s.Duration("replica.fetch.backoff.ms"), RequestTimeout: s.Duration("replica.fetch.wait.max.ms") + fetchPatience,
 		FrameBytesMax: s.Int("socket.request.max.bytes"),

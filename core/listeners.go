@@ -25,7 +25,7 @@ type listener struct {
 func (b *Broker) listen(t *task.Task) error {
 	options := env.ConnOptions{
 		FrameBytesMax: b.options.Settings.Int("socket.request.max.bytes"), FramesHeldMax: 64,
-		Inspect: wire.NewInspect(b.env.Work, b.options.Settings.Long("decompressed.max.bytes")),
+		Inspect: wire.NewInspectWithin(b.env.Work, b.options.Settings.Long("decompressed.max.bytes"), b.env.Limits),
 	}
 	mapping, err := b.mapping()
 	if err != nil {

@@ -78,9 +78,21 @@ const batchRecordsMax = 500
 // append appends the records of one decision, with nothing between them, and calls done when all are committed. If only the first are,
 // they hold by themselves: each says something about one partition, and what they lead to comes last.
 func (b *Broker) append(records []protocol.Record, done func(error)) {
+	appendInBatches(b.quorum.Append, records, done)
+}
+
+// appendInBatches stops at the first batch that is rejected, because the later records depend on
+// it. appendBatch reports a rejection before it returns. A batch that fails later, when the
+// leadership ends, takes all following batches with it.
+func appendInBatches(appendBatch func([]protocol.Record, func(error)), records []protocol.Record, done func(error)) {
 	for len(records) > batchRecordsMax {
-		b.quorum.Append(records[:batchRecordsMax], func(error) {})
+		var rejected error
+		appendBatch(records[:batchRecordsMax], func(err error) { rejected = err })
+		if rejected != nil {
+			done(rejected)
+			return
+		}
 		records = records[batchRecordsMax:]
 	}
-	b.quorum.Append(records, done)
+	appendBatch(records, done)
 }

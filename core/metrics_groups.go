@@ -1,6 +1,7 @@
 package core
 
 import (
+	"slices"
 	"time"
 
 	"barnabas/core/metadata"
@@ -60,8 +61,19 @@ func (m *Metrics) askLags(t *task.Task, b *Broker, leader int32, rows []GroupMet
 	if !known {
 		return
 	}
-	peer := wire.NewPeer(b.env, address, "metrics", b.options.Settings.Int("socket.request.max.bytes"))
+	frameBytesMax := b.options.Settings.Int("socket.request.max.bytes")
+	peer := wire.NewPeer(b.env, address, wire.ClientMetrics, frameBytesMax)
 	defer peer.Close()
+	// Each partition has a topic entry of its own, so it takes two elements.
+	for part := range slices.Chunk(rows, wire.ElementsMax(b.env.Limits, protocol.KeyListOffsets, frameBytesMax)/2) {
+		if !m.fetchLags(t, peer, part) {
+			return
+		}
+	}
+}
+
+// fetchLags adds the lags of as many rows as fit into one request, and reports whether the leader responded.
+func (m *Metrics) fetchLags(t *task.Task, peer *wire.Peer, rows []GroupMetrics) bool {
 	type place struct {
 		topic     string
 		partition int32
@@ -86,7 +98,7 @@ func (m *Metrics) askLags(t *task.Task, b *Broker, leader int32, rows []GroupMet
 		}
 		reply, err := peer.Ask(request, listOffsetsVersion, endsPatience).Wait(t)
 		if err != nil {
-			return
+			return false
 		}
 		found[i] = make(map[place]int64)
 		for _, topic := range reply.Message.(*protocol.ListOffsetsResponse).Topics {
@@ -105,6 +117,7 @@ func (m *Metrics) askLags(t *task.Task, b *Broker, leader int32, rows []GroupMet
 			m.ByGroup = append(m.ByGroup, row)
 		}
 	}
+	return true
 }
 
 // The version of ListOffsets that is asked, and the timestamps by which it means the beginning and the end.

@@ -129,7 +129,7 @@ func (b *Broker) controllerAt(address string, row *api.Row) *wire.Peer {
 	if p, ok := peers.Get(address); ok {
 		return p
 	}
-	p := wire.NewPeer(b.toNodes, address, "broker", b.options.Settings.Int("socket.request.max.bytes"))
+	p := wire.NewPeer(b.toNodes, address, wire.ClientBroker, b.options.Settings.Int("socket.request.max.bytes"))
 	if row.Key == protocol.KeyBrokerHeartbeat {
 		p.WhenLost(b.beatSoon.Raise)
 	}

@@ -75,7 +75,8 @@ func (p *produce) enlist(part *replica.Partition, facts *record.Facts, at int) e
 // that they were asked for. One question about all of them takes one record of the coordinator. A step looks at a few (rule T2), and always
 // at the first.
 func (p *produce) toEnlist(of *record.Facts, from int) (topics []protocol.AddPartitionsToTxnTopic) {
-	at, most := 0, from+p.handlers.turns.most
+	fit := (p.handlers.elementsMax(protocol.KeyAddPartitionsToTxn) - 1) / 2 // the transaction, and a topic per partition
+	at, most := 0, from+min(p.handlers.turns.most, fit)
 	for i := range p.message.TopicData {
 		topic := &p.message.TopicData[i]
 		for k := range topic.PartitionData {

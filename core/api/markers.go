@@ -2,6 +2,7 @@ package api
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"barnabas/core/coordinator"
@@ -29,7 +30,7 @@ type ending struct {
 	end     txn.End
 	done    func()
 	left    ordered.Map[string, []int32] // partitions that need one
-	asked   int                          // brokers that have not answered yet
+	asked   int                          // requests without a response yet
 	stopped bool                         // another coordinator ends it
 }
 
@@ -50,7 +51,8 @@ func (e *ending) send() {
 	if e.stopped || e.shard.IsOver() {
 		return
 	}
-	byLeader := ordered.Map[int32, *protocol.WriteTxnMarkersRequest]{}
+	e.asked = 1 // the round itself, until all requests are sent
+	byLeader := ordered.Map[int32, *markerRequests]{}
 	left := ordered.Map[string, []int32]{}
 	for name, partitions := range e.left.All {
 		topic := h.image().Topics.At(name)
@@ -72,28 +74,43 @@ func (e *ending) send() {
 		e.finish()
 		return
 	}
-	e.asked = byLeader.Len() + 1
-	for leader, request := range byLeader.All {
-		e.ask(leader, request)
+	for leader, requests := range byLeader.All {
+		for _, request := range requests.all {
+			e.ask(leader, request)
+		}
 	}
 	e.answered(nil)
 }
 
-func (e *ending) addTo(byLeader *ordered.Map[int32, *protocol.WriteTxnMarkersRequest], leader int32, name string, partition int32) {
-	request := byLeader.At(leader)
-	if request == nil {
-		request = &protocol.WriteTxnMarkersRequest{Markers: []protocol.WritableTxnMarker{{
+// markerRequests are the requests of one round for one leader.
+type markerRequests struct {
+	all  []*protocol.WriteTxnMarkersRequest
+	room int // elements that the last request can still take
+}
+
+// addTo adds a partition to the leader's last request, or to a new one if that is full (rule T7).
+func (e *ending) addTo(byLeader *ordered.Map[int32, *markerRequests], leader int32, name string, partition int32) {
+	requests := byLeader.At(leader)
+	if requests == nil {
+		requests = &markerRequests{}
+		byLeader.Set(leader, requests)
+	}
+	if requests.room < 2 && (len(requests.all) == 0 || !mutant.On(mutant.MarkersUnsplit)) {
+		requests.all = append(requests.all, &protocol.WriteTxnMarkersRequest{Markers: []protocol.WritableTxnMarker{{
 			ProducerId: e.end.Producer, ProducerEpoch: e.end.Epoch, TransactionResult: e.end.Committed, CoordinatorEpoch: e.shard.Epoch(),
 			TransactionVersion: int8(e.end.Version),
-		}}}
-		byLeader.Set(leader, request)
+		}}})
+		requests.room = e.markers.handlers.elementsMax(protocol.KeyWriteTxnMarkers) - 1
+		e.asked++
 	}
-	marker := &request.Markers[0]
+	marker := &requests.all[len(requests.all)-1].Markers[0]
 	if n := len(marker.Topics); n == 0 || marker.Topics[n-1].Name != name {
 		marker.Topics = append(marker.Topics, protocol.WritableTxnMarkerTopic{Name: name})
+		requests.room--
 	}
 	topic := &marker.Topics[len(marker.Topics)-1]
 	topic.PartitionIndexes = append(topic.PartitionIndexes, partition)
+	requests.room--
 }
 
 func (e *ending) ask(leader int32, request *protocol.WriteTxnMarkersRequest) {
@@ -121,10 +138,8 @@ func (e *ending) ask(leader int32, request *protocol.WriteTxnMarkersRequest) {
 func (e *ending) answered(answer *protocol.WriteTxnMarkersResponse) {
 	if answer != nil {
 		for _, marker := range answer.Markers {
-			for _, topic := range marker.Topics {
-				for _, p := range topic.Partitions {
-					e.note(topic.Name, p.PartitionIndex, p.ErrorCode)
-				}
+			for i := range marker.Topics {
+				e.note(&marker.Topics[i])
 			}
 		}
 	}
@@ -152,21 +167,20 @@ func (e *ending) finish() {
 	e.done()
 }
 
-// note takes a partition off the list that has its marker. One where the producer has a later epoch has had it: the coordinator gives none
-// before the transaction is complete.
-func (e *ending) note(topic string, partition int32, code protocol.Error) {
-	switch {
-	case errors.Is(code, protocol.ErrTransactionCoordinatorFenced):
-		e.stopped = true
-	case code == protocol.ErrNone, errors.Is(code, protocol.ErrInvalidProducerEpoch):
-		var left []int32
-		for _, p := range e.left.At(topic) {
-			if p != partition {
-				left = append(left, p)
-			}
+// note takes the partitions off the list that have their marker. One where the producer has a later epoch has had it: the coordinator gives
+// none before the transaction is complete.
+func (e *ending) note(topic *protocol.WritableTxnMarkerTopicResult) {
+	written := make(map[int32]bool, len(topic.Partitions))
+	for _, p := range topic.Partitions {
+		switch code := p.ErrorCode; {
+		case errors.Is(code, protocol.ErrTransactionCoordinatorFenced):
+			e.stopped = true
+		case code == protocol.ErrNone, errors.Is(code, protocol.ErrInvalidProducerEpoch):
+			written[p.PartitionIndex] = true
 		}
-		if e.left.Set(topic, left); len(left) == 0 {
-			e.left.Delete(topic)
-		}
+	}
+	left := slices.DeleteFunc(e.left.At(topic.Name), func(p int32) bool { return written[p] })
+	if e.left.Set(topic.Name, left); len(left) == 0 {
+		e.left.Delete(topic.Name)
 	}
 }

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"time"
 
 	"barnabas/core/ordered"
@@ -23,7 +24,7 @@ const (
 // those that do not answer in time, nothing is known.
 func (h *Handlers) askEnds(wanted []partitionOf, done func(map[partitionOf]int64)) {
 	ends := make(map[partitionOf]int64)
-	var byLeader ordered.Map[int32, *protocol.ListOffsetsRequest]
+	var byLeader ordered.Map[int32, []protocol.ListOffsetsTopic]
 	for _, at := range wanted {
 		known := h.image().Partition(at.topic, at.partition)
 		if known == nil {
@@ -33,28 +34,21 @@ func (h *Handlers) askEnds(wanted []partitionOf, done func(map[partitionOf]int64
 			ends[at] = int64(p.VisibleEnd())
 			continue
 		}
-		request := byLeader.At(known.Leader)
-		if request == nil {
-			request = protocol.NewListOffsetsRequest()
-			request.ReplicaId = -1
-			byLeader.Set(known.Leader, request)
-		}
 		p := protocol.NewListOffsetsPartition()
 		p.PartitionIndex, p.Timestamp = at.partition, -1
-		request.Topics = append(request.Topics, protocol.ListOffsetsTopic{Name: known.Topic, Partitions: []protocol.ListOffsetsPartition{p}})
+		topic := protocol.ListOffsetsTopic{Name: known.Topic, Partitions: []protocol.ListOffsetsPartition{p}}
+		byLeader.Set(known.Leader, append(byLeader.At(known.Leader), topic))
 	}
-	left := byLeader.Len() + 1
+	left := 1
 	answered := func() {
 		if left--; left == 0 {
 			done(ends)
 		}
 	}
-	for leader, request := range byLeader.All {
-		peer := h.states.peers.to(leader)
-		if peer == nil {
-			answered()
-			continue
-		}
+	ask := func(peer *wire.Peer, topics []protocol.ListOffsetsTopic) {
+		request := protocol.NewListOffsetsRequest()
+		request.ReplicaId, request.Topics = -1, topics
+		left++
 		peer.Ask(request, endsVersion, endsPatience).Then(func(reply *wire.Reply, err error) {
 			if err == nil {
 				for _, t := range reply.Message.(*protocol.ListOffsetsResponse).Topics {
@@ -68,6 +62,13 @@ func (h *Handlers) askEnds(wanted []partitionOf, done func(map[partitionOf]int64
 			}
 			answered()
 		})
+	}
+	for leader, topics := range byLeader.All {
+		if peer := h.states.peers.to(leader); peer != nil {
+			for part := range slices.Chunk(topics, h.elementsMax(protocol.KeyListOffsets)/2) { // a topic and its partition
+				ask(peer, part)
+			}
+		}
 	}
 	answered()
 }

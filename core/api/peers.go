@@ -12,6 +12,11 @@ type peers struct {
 	all      ordered.Map[string, *wire.Peer] // by address
 }
 
+// elementsMax returns how many elements one request to another broker may have (rule T7).
+func (h *Handlers) elementsMax(key int16) int {
+	return wire.ElementsMax(h.env.Limits, key, h.options.FrameBytesMax)
+}
+
 // to returns the way to another broker, or nil if its address is not known.
 func (p *peers) to(broker int32) *wire.Peer {
 	h := p.handlers

@@ -33,6 +33,9 @@ import (
 //     order is kept and connections are not read: back-pressure, not an error. Held until its time is up it gets
 //     KAFKA_STORAGE_ERROR, and nothing of it was appended.
 //
+//   - When followers fall behind an acks=all producer, its connection starts no further request until
+//     they have fetched enough, or for the request's timeout at most (rule S23).
+//
 //   - A batch is stored byte for byte, but for base offset and leader epoch, with three exceptions: LogAppendTime, a max
 //     timestamp or timestamp type that is not what the records say, and the topic's own compression.type. All of them change
 //     the CRC too.
@@ -177,6 +180,9 @@ func (p *produce) partition(topic *protocol.TopicProduceData, data *protocol.Par
 	}
 	if acks == replica.AcksNone {
 		acks = replica.AcksLeader // nobody is told, but the frame is held until then: a slow disk slows the client down
+	}
+	if acks == replica.AcksAll && !at.Duplicate && part.Charge(len(data.Records.Bytes)) {
+		part.AwaitFollowers(p.request.Arrived.Add(timeoutOf(p.message.TimeoutMs)), p.request.Connection().Pause())
 	}
 	part.Await(at, acks, p.wait(row, part))
 	return true

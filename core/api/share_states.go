@@ -36,7 +36,7 @@ type shareStates struct {
 }
 
 func newShareStates(h *Handlers) *shareStates {
-	s := &shareStates{handlers: h, peers: peers{handlers: h, name: "share groups"}}
+	s := &shareStates{handlers: h, peers: peers{handlers: h, name: wire.ClientShareGroups}}
 	s.topic = internalTopic{handlers: h, options: &h.options.Shares.Topic, name: sharesTopic, waits: "share groups", kept: true}
 	o := h.options.Shares.Coordinator
 	o.Topic = sharesTopic
@@ -193,7 +193,12 @@ func (s *shareStates) ask(form stateForm, c *stateCall, reply func(stateReply)) 
 		h.env.Loop.Later(func() { unknown(env.ErrNoAnswer) })
 		return
 	}
-	m, version := form.request(c)
+	// A write with too many state batches goes in parts, one after the other. Each part is a valid
+	// write, and after an error the caller repeats all of them.
+	part, rest := *c, *c
+	fit := min(len(c.Batches), h.elementsMax(protocol.KeyWriteShareGroupState)-2) // the topic and the partition
+	part.Batches, rest.Batches = c.Batches[:fit], c.Batches[fit:]
+	m, version := form.request(&part)
 	peer.Ask(m, version, statePatience).Then(func(answer *wire.Reply, err error) {
 		if err != nil {
 			unknown(err)
@@ -201,6 +206,10 @@ func (s *shareStates) ask(form stateForm, c *stateCall, reply func(stateReply)) 
 		}
 		got := form.reply(answer.Message)
 		answer.Release()
+		if got.err == nil && len(rest.Batches) > 0 {
+			s.ask(form, &rest, reply)
+			return
+		}
 		reply(got)
 	})
 }

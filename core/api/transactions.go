@@ -34,7 +34,7 @@ type transactions struct {
 }
 
 func newTransactions(h *Handlers) *transactions {
-	t := &transactions{handlers: h, markers: markers{handlers: h}, peers: peers{handlers: h, name: "transactions"}}
+	t := &transactions{handlers: h, markers: markers{handlers: h}, peers: peers{handlers: h, name: wire.ClientTransactions}}
 	t.topic = internalTopic{handlers: h, options: &h.options.Transactions.Topic, name: transactionsTopic, waits: "transactions"}
 	o := h.options.Transactions.Coordinator
 	o.Topic = transactionsTopic

@@ -183,7 +183,7 @@ var brokerRows = []Row{
 	},
 	{
 		Name: "replica.fetch.max.bytes", Rule: atLeast(Int, 0), Default: "1048576",
-		Meaning:    "the most a follower asks of one partition at once",
+		Meaning:    "the most an in-sync follower asks of one partition at once; other followers ask for four times as much",
 		Simulation: []string{"1", "16384", "1048576"},
 	},
 	{

@@ -15,7 +15,13 @@ func (m *Manager) Audit(a *assert.Audit, image *metadata.Image) {
 	if len(m.partitions) != m.byNumber.Len() {
 		a.Wrong("there are %d replicas, and %d are found", m.byNumber.Len(), len(m.partitions))
 	}
-	named := make(map[*fetcher]int)
+	named, paused := make(map[*fetcher]int), make(map[*Partition]int)
+	for _, w := range m.backpressure.paused {
+		paused[w.partition]++
+	}
+	if len(paused) > 0 && !m.backpressure.poll.IsSet() {
+		a.Wrong("producers are paused, and no timer will resume them")
+	}
 	for _, p := range m.byNumber.All {
 		known := image.Partition(p.Log.TopicID, p.ID)
 		if m.partitions[Key{p.Log.TopicID, p.ID}] != p || known == nil || !slices.Contains(known.Replicas, m.self) {
@@ -24,6 +30,9 @@ func (m *Manager) Audit(a *assert.Audit, image *metadata.Image) {
 		}
 		p.auditMetadata(a, known)
 		p.auditWaits(a)
+		if p.pausedProducers != paused[p] {
+			a.Wrong("paused producers of %s: counted %d, want %d", p.Log.Name, p.pausedProducers, paused[p])
+		}
 		if p.following.isNamed {
 			named[p.following.by]++
 		}

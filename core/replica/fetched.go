@@ -20,8 +20,9 @@ func (f *fetcher) accept(response *protocol.FetchResponse) {
 			if p == nil || !p.expects(f) {
 				continue
 			}
-			if p.acceptFetched(row) {
+			if p.following.isBusy = false; p.acceptFetched(row) {
 				f.rest(p, f.manager.after(f.manager.options.FetchBackoff))
+				f.awaitRoomFor(p)
 			} else if until, waits := p.slowDown(len(row.Records.Bytes)); waits {
 				f.rest(p, until)
 			}
@@ -66,8 +67,9 @@ func (p *Partition) acceptFetched(row *protocol.FetchPartitionData) (backOff boo
 		_, err := p.Log.AppendAsFollower(p.upToEpoch(row.Records.Bytes))
 		lacked := p.lacksRoom
 		p.lacksRoom = errors.Is(err, storage.ErrFull)
+		p.following.isBusy = errors.Is(err, storage.ErrBusy)
 		if err != nil {
-			if !lacked { // the disk stays full for long
+			if !lacked && !p.following.isBusy { // the disk stays full for long
 				p.manager.env.Talk.Say("replica of " + p.Log.Name + ": " + err.Error())
 			}
 			return !p.asksToLeave()

@@ -19,13 +19,14 @@ type fetcher struct {
 	peer    *wire.Peer
 	address string // that the peer is at
 
-	session int32        // that the leader has, or had; 0: none
-	epoch   int32        // of the next request; 0: it names everything, and begins a session
-	named   int          // how many partitions the session has
-	touched []*Partition // of which the next request may ask something else
-	left    []Key        // that the session has, and that are not asked for any more
-	resting []rest
-	leaving bool // the last request has rows of replicas that ask to leave the in-sync ones
+	session    int32        // that the leader has, or had; 0: none
+	epoch      int32        // of the next request; 0: it names everything, and begins a session
+	named      int          // how many partitions the session has
+	touched    []*Partition // of which the next request may ask something else
+	left       []Key        // that the session has, and that are not asked for any more
+	resting    []rest
+	awaitsRoom bool // a partition rests because the journal was busy, and roomMayExist will be called
+	leaving    bool // the last request has rows of replicas that ask to leave the in-sync ones
 }
 
 // fetcherOf returns the fetcher for the leading broker, started if there was none.
@@ -97,7 +98,7 @@ func (f *fetcher) reach() *wire.Peer {
 	}
 	if f.peer == nil {
 		f.address = address
-		f.peer = wire.NewPeer(f.manager.env, address, "replica-fetcher", f.manager.options.FrameBytesMax)
+		f.peer = wire.NewPeer(f.manager.env, address, wire.ClientFetcher, f.manager.options.FrameBytesMax)
 	}
 	return f.peer
 }

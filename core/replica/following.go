@@ -2,12 +2,14 @@ package replica
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/task"
+	"barnabas/core/wire"
 )
 
 // following is how a replica stands in the fetches to its leader.
@@ -16,6 +18,7 @@ type following struct {
 	isTouched bool                    // the next request may ask something else of it
 	isNamed   bool                    // the leader knows its row
 	isResting bool                    // it is left out for a while
+	isBusy    bool                    // the journal had no room for the last response, so the rest ends when it has
 	leaves    bool                    // the row says that the replica lacks something; what comes is not for it
 	row       protocol.FetchPartition // as it was named last
 	committed record.Offset           // the leader's high watermark, as it was told last; this replica may have less
@@ -80,6 +83,28 @@ func (f *fetcher) endRests() {
 	}
 }
 
+// awaitRoomFor ends the partition's rest early if it only waits for room in the journal.
+func (f *fetcher) awaitRoomFor(p *Partition) {
+	if p.following.isBusy && !f.awaitsRoom {
+		f.awaitsRoom = true
+		p.AwaitRoom(f.roomMayExist)
+	}
+}
+
+func (f *fetcher) roomMayExist() {
+	f.awaitsRoom = false
+	f.resting = slices.DeleteFunc(f.resting, func(r rest) bool {
+		p := r.partition
+		if p.following.by != f || !p.following.isBusy {
+			return false
+		}
+		p.following.isResting = false
+		p.touch()
+		return true
+	})
+	f.wake.Raise()
+}
+
 func (f *fetcher) nextRestEnds() task.Instant {
 	if len(f.resting) == 0 {
 		return task.Never
@@ -124,23 +149,43 @@ func (f *fetcher) request() (request *protocol.FetchRequest, stable bool) {
 		}
 	}
 	request, f.leaving = f.newRequest(), false
+	if isComplete := f.fill(request); !isComplete || f.awaitsRoom {
+		request.MaxWaitMs = min(request.MaxWaitMs, shortFetchWaitMs)
+	}
+	return request, true
+}
+
+// shortFetchWaitMs bounds how long the leader parks a fetch while other partitions wait for the next one.
+const shortFetchWaitMs = 20
+
+// fill adds as many changes of the session as fit into one request (rule T7), and reports whether
+// all did. The others are first in the next request. Without a session the partitions take turns.
+func (f *fetcher) fill(request *protocol.FetchRequest) (isComplete bool) {
+	const rowMax = 2 // elements: a topic and a partition
+	room := wire.ElementsMax(f.manager.env.Limits, protocol.KeyFetch, f.manager.options.FrameBytesMax)
+	if mutant.On(mutant.FetchUnsplit) {
+		room = math.MaxInt
+	}
+	reserved := min(rowMax*len(f.left), room/2) // for forgotten partitions
 	touched := f.touched
 	f.touched = nil
-	for _, p := range touched {
-		if p.following.by == f && p.following.isTouched {
+	for ; len(touched) > 0 && room-reserved >= rowMax; touched = touched[1:] {
+		if p := touched[0]; p.following.by == f && p.following.isTouched {
 			p.following.isTouched = false
-			f.name(request, p)
+			room -= f.name(request, p)
 		}
 	}
-	for _, key := range f.left {
+	f.touched = append(touched, f.touched...)
+	for ; len(f.left) > 0 && room >= rowMax; f.left = f.left[1:] {
+		key := f.left[0]
 		if p := f.manager.partitions[key]; p == nil || p.following.by != f || !p.following.isNamed {
 			request.ForgottenTopicsData = append(request.ForgottenTopicsData, protocol.FetchForgottenTopic{
 				TopicId: key.Topic, Partitions: []int32{key.Partition},
 			})
+			room -= rowMax
 		}
 	}
-	f.left = nil
-	return request, true
+	return len(touched)+len(f.left) == 0
 }
 
 // forgetSession has everything named again.
@@ -173,8 +218,8 @@ func (f *fetcher) newRequest() *protocol.FetchRequest {
 	return request
 }
 
-// name adds the partition's row to the request, unless the leader knows it.
-func (f *fetcher) name(request *protocol.FetchRequest, p *Partition) {
+// name adds the partition's row to the request, unless the leader knows it, and returns how many elements it added.
+func (f *fetcher) name(request *protocol.FetchRequest, p *Partition) (elements int) {
 	row := protocol.NewFetchPartition()
 	row.Partition, row.CurrentLeaderEpoch, row.FetchOffset = p.ID, int32(p.epoch), int64(p.fetchOffset())
 	row.LastFetchedEpoch, row.LogStartOffset = int32(p.Log.Epochs().Latest()), int64(p.Log.StableStart())
@@ -188,7 +233,7 @@ func (f *fetcher) name(request *protocol.FetchRequest, p *Partition) {
 		row.PartitionMaxBytes = 1
 	}
 	if p.following.isNamed && row == p.following.row {
-		return
+		return 0
 	}
 	if !p.following.isNamed {
 		p.following.isNamed = true
@@ -197,7 +242,9 @@ func (f *fetcher) name(request *protocol.FetchRequest, p *Partition) {
 	p.following.row = row
 	if n := len(request.Topics); n == 0 || request.Topics[n-1].TopicId != p.Log.TopicID {
 		request.Topics = append(request.Topics, protocol.FetchTopic{TopicId: p.Log.TopicID})
+		elements++
 	}
 	topic := &request.Topics[len(request.Topics)-1]
 	topic.Partitions = append(topic.Partitions, row)
+	return elements + 1
 }

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/core/task"
+	"barnabas/core/wire"
 )
 
 // A leader watches which followers keep up, and asks the controller to change the in-sync replicas (KIP-497). From the moment in
@@ -119,10 +120,13 @@ func containsAll(all, some []int32) bool {
 	return !slices.ContainsFunc(some, func(id int32) bool { return !slices.Contains(all, id) })
 }
 
-// isrChanges are partitions whose in-sync replicas should change. One request is on its way at a time, with all of them.
+// isrChanges are partitions whose in-sync replicas should change. A round sends all that are due, in as many
+// requests as it takes (rule T7), one request at a time.
 type isrChanges struct {
 	manager *Manager
 	due     ordered.Map[storage.LogNumber, *Partition]
+	round   []*Partition // of the current round
+	sent    int          // how many of them are in requests already
 	asking  bool
 }
 
@@ -145,14 +149,29 @@ func (c *isrChanges) ask() {
 	if c.asking || c.due.Len() == 0 || m.stopped {
 		return
 	}
-	asked := c.due
+	c.round, c.sent = nil, 0
+	for _, p := range c.due.All {
+		p.watch.review = false
+		c.round = append(c.round, p)
+	}
 	c.due = ordered.Map[storage.LogNumber, *Partition]{}
+	c.sendNext()
+}
+
+// sendNext sends the next request of the round, and reports whether there was one.
+func (c *isrChanges) sendNext() bool {
+	m := c.manager
 	request := protocol.NewAlterPartitionRequest()
 	request.BrokerId, request.BrokerEpoch = m.self, m.options.BrokerEpochOf(m.self)
-	for _, p := range asked.All {
-		p.watch.review = false
+	room := wire.ElementsMax(m.env.Limits, protocol.KeyAlterPartition, m.options.FrameBytesMax)
+	for ; c.sent < len(c.round) && !m.stopped; c.sent++ {
+		p := c.round[c.sent]
 		if p.role != roleLeader || m.byNumber.At(p.Log.Number) != p || !p.wantsISR() {
 			continue
+		}
+		room -= 2 + len(p.replicas) // at most a topic, the partition and its ISR
+		if room < 0 && len(request.Topics) > 0 && !mutant.On(mutant.AlterPartitionUnsplit) {
+			break
 		}
 		row := protocol.AlterPartitionRequestPartitionData{
 			PartitionIndex: p.ID, LeaderEpoch: int32(p.epoch), PartitionEpoch: p.watch.partitionEpoch,
@@ -174,10 +193,11 @@ func (c *isrChanges) ask() {
 		topic.Partitions = append(topic.Partitions, row)
 	}
 	if len(request.Topics) == 0 {
-		return
+		return false
 	}
 	c.asking = true
 	m.options.AlterPartition(request, func(answer *protocol.AlterPartitionResponse) { c.answered(request, answer) })
+	return true
 }
 
 // answered takes the controller's answer over. What it agreed to comes with the metadata. A replica that was asked for goes on counting
@@ -199,14 +219,13 @@ func (c *isrChanges) answered(request *protocol.AlterPartitionRequest, answer *p
 			}
 		}
 	}
+	if c.sendNext() {
+		return
+	}
 	m.env.Loop.At(m.after(isrPause), func() {
 		c.asking = false
-		for _, topic := range request.Topics {
-			for i := range topic.Partitions {
-				if p := m.partitions[Key{topic.TopicId, topic.Partitions[i].PartitionIndex}]; p != nil {
-					p.reviewISR()
-				}
-			}
+		for _, p := range c.round {
+			p.reviewISR()
 		}
 		c.ask()
 	})

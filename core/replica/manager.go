@@ -78,6 +78,9 @@ type Manager struct {
 	traffic    ordered.Map[string, *Traffic] // by topic and id
 	news       news
 	changes    isrChanges
+
+	backpressure backpressure
+
 	asLeader   copyQuota // of slowed partitions that lead here, together
 	asFollower copyQuota // of those that follow
 	// leaderChanged, if not nil, is told of partitions whose leader or epoch changed.
@@ -90,6 +93,7 @@ func NewManager(e env.Env, directory *storage.Directory, o Options) *Manager {
 		env: e, options: o, self: o.Self, directory: directory, partitions: make(map[Key]*Partition),
 	}
 	m.news.manager, m.changes.manager = m, m
+	m.backpressure = backpressure{manager: m, catchUps: make(map[int32]catchUp)}
 	m.asLeader.rate, m.asFollower.rate = o.LeaderRate, o.FollowerRate
 	e.Loop.AtStepEnd(m.wakeGrown)
 	m.keepHouse()

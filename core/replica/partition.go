@@ -38,6 +38,7 @@ const (
 type follower struct {
 	stableEnd   record.Offset // what it last fetched from; -1 before it did in this epoch
 	stableStart record.Offset // where its log starts, as it last said; -1 before it did
+	backlog     backlog
 	pace
 }
 
@@ -71,6 +72,7 @@ type Partition struct {
 	following  following
 	watch      isrWatch
 	slowed     slowed
+	producerPacing
 }
 
 // Leader returns the leading broker's id and the epoch, as this broker knows them.
@@ -281,8 +283,12 @@ func (p *Partition) FollowerFetched(id int32, stableEnd, stableStart record.Offs
 		return
 	}
 	p.manager.env.Probe.Sometimes(env.MarkFollowerFetched)
+	advanced := stableEnd > f.stableEnd
 	f.stableEnd, f.stableStart = stableEnd, stableStart
 	f.note(p.manager.env.Loop.Now(), stableEnd, p.Log.End())
+	if advanced {
+		p.creditFetch(id, f)
+	}
 	p.advance()
 	p.lowMayHaveMoved()
 	if !slices.Contains(p.isr, id) || p.lacksCommitted(stableEnd) {
@@ -365,7 +371,7 @@ func (p *Partition) apply(m *metadata.Partition, minISR int) {
 // becomeLeader begins the epoch in the log at once, even if nothing will be written in it (KAFKA-7415).
 func (p *Partition) becomeLeader() {
 	p.role = roleLeader
-	p.epochStart = p.Log.End()
+	p.epochStart, p.chargedEnd = p.Log.End(), 0
 	if p.epoch > p.Log.Epochs().Latest() {
 		p.Log.BeginEpoch(p.epoch)
 	}

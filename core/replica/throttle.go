@@ -15,11 +15,19 @@ type Slowed struct {
 }
 
 // slowed is the same of one replica.
-type slowed struct{ asLeader, asFollower bool }
+type slowed struct {
+	asLeader, asFollower bool
+	followers            func(partition, broker int32) bool // Slowed.Followers
+}
 
 func (p *Partition) slow(s Slowed) {
 	self := p.manager.self
-	p.slowed = slowed{s.Leaders != nil && s.Leaders(p.ID, self), s.Followers != nil && s.Followers(p.ID, self)}
+	p.slowed = slowed{s.Leaders != nil && s.Leaders(p.ID, self), s.Followers != nil && s.Followers(p.ID, self), s.Followers}
+}
+
+// isThrottled reports whether the leader or the follower throttles the follower while it is out of sync.
+func (p *Partition) isThrottled(follower int32) bool {
+	return p.slowed.asLeader || p.slowed.followers != nil && p.slowed.followers(p.ID, follower)
 }
 
 // copyQuota bounds the bytes that are copied in a second. A batch goes as a whole, and what it took too much is waited for afterwards.
@@ -66,11 +74,19 @@ func (p *Partition) slowDown(bytes int) (until task.Instant, waits bool) {
 	return q.free, q.isFull(now)
 }
 
+// catchUpFactor is how many times replica.fetch.max.bytes a follower outside the ISR fetches at once,
+// so that it is faster than the in-sync followers, which set the pace of acks=all producers.
+const catchUpFactor = 4
+
 // copiedAtOnce returns how many bytes this follower asks for at once.
 func (p *Partition) copiedAtOnce() int32 {
 	most := p.manager.options.PartitionBytesMax
-	if p.slowed.asFollower && !p.IsInSync(p.manager.self) {
+	switch {
+	case p.IsInSync(p.manager.self):
+	case p.slowed.asFollower:
 		most = min(most, p.manager.asFollower.most())
+	default:
+		most = catchUpFactor * min(most, math.MaxInt32/catchUpFactor)
 	}
 	return int32(most)
 }
@@ -89,6 +105,9 @@ func (p *Partition) MayCopy(follower int32) int {
 
 // CountCopied notes what a follower is sent.
 func (p *Partition) CountCopied(follower int32, bytes int) {
+	if f := p.followers.At(follower); f != nil {
+		f.backlog.sent, f.backlog.sentAt = bytes, p.manager.env.Loop.Now()
+	}
 	if p.slowed.asLeader && !p.IsInSync(follower) {
 		p.manager.asLeader.took(p.manager.env.Loop.Now(), bytes)
 	}

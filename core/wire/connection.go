@@ -208,11 +208,16 @@ func (c *Connection) LocalAddress() string { return c.conn.LocalAddress() }
 
 // Mute has the connection begin no further requests for so long, as Kafka does with clients that it throttles.
 func (c *Connection) Mute(d time.Duration) {
+	c.server.loop.At(c.server.loop.Now().Add(d), c.Pause())
+}
+
+// Pause keeps the connection from starting further requests until resume is called, once.
+func (c *Connection) Pause() (resume func()) {
 	c.holding++
-	c.server.loop.At(c.server.loop.Now().Add(d), func() {
+	return func() {
 		c.holding--
 		c.start()
-	})
+	}
 }
 
 // watchIdle closes the connection when it is due, or looks again when it may be.

@@ -76,10 +76,16 @@ const openedFactor = 32
 // nothing of the frame but slices into it. Compressed batches are opened at a place of work, one after another, as long as
 // no more than openedMax bytes come out of one.
 func NewInspect(work env.Work, openedMax int64) env.Inspect {
+	return NewInspectWithin(work, openedMax, nil)
+}
+
+// NewInspectWithin is NewInspect for a node whose limits the simulator may have lowered.
+func NewInspectWithin(work env.Work, openedMax int64, limits env.Limits) env.Inspect {
+	nodeElements := limits.Of(env.LimitNodeElements)
 	openers := make([]opener, work.Places())
 	return func(frame []byte, last env.Facts) env.Facts {
 		f := fresh(last)
-		if f.decode(frame); f.Err == nil && f.Header.RequestApiKey == protocol.KeyProduce {
+		if f.decodeWithin(frame, nodeElements); f.Err == nil && f.Header.RequestApiKey == protocol.KeyProduce {
 			f.look = look{work: work, openers: openers, most: openedMax, left: openedMax + openedFactor*int64(len(frame))}
 			f.Records = f.look.produce(&f.produce, f.Records)
 		}
@@ -88,7 +94,10 @@ func NewInspect(work env.Work, openedMax int64) env.Inspect {
 }
 
 // decode sets Header and Message, or Err.
-func (f *Facts) decode(frame []byte) {
+func (f *Facts) decode(frame []byte) { f.decodeWithin(frame, env.LimitNodeElements.Usual()) }
+
+// decodeWithin is decode with the value of env.LimitNodeElements.
+func (f *Facts) decodeWithin(frame []byte, nodeElements int) {
 	r := &f.reader
 	r.Reset(frame, budget(frame))
 	r.Keep(&f.names)
@@ -99,9 +108,10 @@ func (f *Facts) decode(frame []byte) {
 	if f.Header.RequestApiKey != protocol.KeyProduce {
 		message = protocol.NewRequest(f.Header.RequestApiKey)
 	}
-	r.Limit(mayName(f.Header.RequestApiKey))
+	limit := elementLimit(&f.Header, nodeElements)
+	r.Limit(limit)
 	message.Decode(r, f.Header.RequestApiVersion)
-	f.Named = mayName(f.Header.RequestApiKey) - r.Left()
+	f.Named = limit - r.Left()
 	f.memory = budget(frame) - r.Budget()
 	// Bytes that are left over are let be, as in Kafka: librdkafka 2.16 sends three behind a Metadata request for all topics.
 	if f.Err = r.Err(); f.Err == nil {

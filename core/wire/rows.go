@@ -5,7 +5,8 @@ import (
 )
 
 // An answer has a row for most of what a request names, whose memory and time no look at the request's own size bounds. A
-// cluster of more partitions is asked about in parts.
+// cluster of more partitions is asked about in parts. Nodes split their requests to fit these limits (ElementsMax), so raising
+// one breaks rolling upgrades: an older node would reject the larger requests.
 const (
 	namedMaxData = 100_000 // topics, partitions and other elements in a Produce or Fetch, or settings to alter: few rows answer those
 	namedMax     = 20_000  // … in what clients and tools ask about partitions, or topics to make with their settings

@@ -1,0 +1,186 @@
+package replica
+
+import (
+	"slices"
+	"time"
+
+	"barnabas/core/mutant"
+	"barnabas/core/record"
+	"barnabas/core/task"
+)
+
+// Backpressure slows acks=all producers to the pace of replication (rule S23). A batch is always
+// appended. If its partition is congested afterwards, the producer's connection starts no further
+// request until the congestion is over. A partition is congested while
+//
+//   - an in-sync follower has more than a window of bytes left to fetch;
+//   - an in-sync follower has not caught up for a quarter of replica.lag.time.max.ms: the backlog is
+//     drained, because only reaching the log end keeps the follower in the ISR; or
+//   - a follower outside the ISR is catching up, and producers have appended a window more than
+//     half of what it has fetched.
+//
+// A follower that has stopped fetching causes no congestion.
+
+const (
+	// catchUpPatience is how long producers wait for the next fetch of a follower outside the ISR. A
+	// follower that needs longer for one fetch is too slow to be waited for.
+	catchUpPatience = time.Second
+	// congestionPoll is how often paused producers are checked for deadlines and stalled followers.
+	congestionPoll = 50 * time.Millisecond
+)
+
+// backlog is a leader's account of the bytes that one follower has to fetch from one partition.
+type backlog struct {
+	bytes  int          // appended with acks=all while the follower was in sync, and not fetched yet
+	sent   int          // in the last fetch response
+	sentAt task.Instant // of that response
+}
+
+// catchUp is the account of one follower broker for all partitions on which it is out of sync. They
+// share it because they share the follower's bandwidth.
+type catchUp struct {
+	debt  int          // bytes appended with acks=all, minus half of the bytes fetched
+	until task.Instant // the follower counts as stalled from then on
+}
+
+// pausedProducer is a connection that waits for one partition.
+type pausedProducer struct {
+	partition *Partition
+	deadline  task.Instant
+	resume    func()
+}
+
+// backpressure holds the paused producers of a broker.
+type backpressure struct {
+	manager   *Manager
+	catchUps  map[int32]catchUp // by broker
+	paused    []pausedProducer  // in FIFO order, so that no connection starves
+	poll      task.Timer
+	scheduled bool // release is queued on the loop
+}
+
+// window returns the backlog that keeps a follower busy: one fetch in flight and one ready.
+func (b *backpressure) window() int {
+	o := &b.manager.options
+	return 2 * min(o.PartitionBytesMax, o.FetchBytesMax)
+}
+
+// Charge accounts for a batch that a producer has just appended with acks=all. It reports whether
+// the producer has to pause until AwaitFollowers resumes it.
+func (p *Partition) Charge(bytes int) (mustPause bool) {
+	if p.followers.Len() == 0 || mutant.On(mutant.NoBackpressure) {
+		return false
+	}
+	b := &p.manager.backpressure
+	p.chargedEnd = p.Log.End()
+	for id, f := range p.followers.All {
+		if p.countsForHighWatermark(id) {
+			f.backlog.bytes += bytes
+		} else if p.isCatchingUp(id, f) {
+			c := b.catchUps[id]
+			c.debt += bytes
+			b.catchUps[id] = c
+		}
+	}
+	return p.pausedProducers > 0 || p.isCongested()
+}
+
+// AwaitFollowers calls resume once, when the partition is no longer congested or shortly after the
+// deadline. It does not call resume before it returns.
+func (p *Partition) AwaitFollowers(deadline task.Instant, resume func()) {
+	b := &p.manager.backpressure
+	p.pausedProducers++
+	b.paused = append(b.paused, pausedProducer{p, deadline, resume})
+	b.armPoll()
+}
+
+// countsForHighWatermark reports whether the follower is in the maximal ISR.
+func (p *Partition) countsForHighWatermark(id int32) bool {
+	return slices.Contains(p.isr, id) || slices.Contains(p.watch.joining, id)
+}
+
+// isCatchingUp reports whether producers leave room for a follower outside the ISR. They do not for
+// a throttled replica, which the operator wants to be slower than the clients.
+func (p *Partition) isCatchingUp(id int32, f *follower) bool {
+	m := p.manager
+	now := m.env.Loop.Now()
+	return p.lacksCommitted(f.stableEnd) && now < m.backpressure.catchUps[id].until &&
+		now.Sub(f.fetched) <= catchUpPatience && !p.isThrottled(id) && !mutant.On(mutant.CatchUpUnpaced)
+}
+
+func (p *Partition) isCongested() bool {
+	m := p.manager
+	if p.role != roleLeader || m.stopped {
+		return false
+	}
+	now, window, patience := m.env.Loop.Now(), m.backpressure.window(), m.options.LagMax/4
+	for id, f := range p.followers.All {
+		switch {
+		case f.stableEnd < 0 || f.stableEnd >= p.chargedEnd:
+		case !p.countsForHighWatermark(id):
+			if m.backpressure.catchUps[id].debt > window && p.isCatchingUp(id, f) {
+				return true
+			}
+		case now.Sub(f.fetched) > patience: // stalled
+		case f.backlog.bytes > window, now.Sub(f.caughtUp) > patience:
+			return true
+		}
+	}
+	return false
+}
+
+// creditFetch accounts for the last fetch response once the follower's offset has advanced. Bytes
+// that a follower fetches repeatedly without storing them earn no credit.
+func (p *Partition) creditFetch(id int32, f *follower) {
+	b, now := &p.manager.backpressure, p.manager.env.Loop.Now()
+	sent := f.backlog.sent
+	f.backlog.bytes, f.backlog.sent = max(f.backlog.bytes-sent, 0), 0
+	if f.stableEnd >= p.chargedEnd {
+		f.backlog.bytes = 0
+	}
+	if sent > 0 && !p.countsForHighWatermark(id) && now.Sub(f.backlog.sentAt) <= catchUpPatience {
+		c := b.catchUps[id]
+		if now >= c.until || !p.lacksCommitted(f.stableEnd) {
+			c.debt = 0
+		}
+		b.catchUps[id] = catchUp{debt: max(c.debt-sent/2, 0), until: now.Add(catchUpPatience)}
+	}
+	if len(b.paused) > 0 && !b.scheduled {
+		b.scheduled = true
+		p.manager.env.Loop.Later(b.release)
+	}
+}
+
+// release resumes the producers that need not wait any longer. A resumed connection starts its next
+// request at once, which may congest the partition again for the producers behind it.
+func (b *backpressure) release() {
+	b.scheduled = false
+	now, count, kept := b.manager.env.Loop.Now(), len(b.paused), 0
+	for i := range count {
+		w := b.paused[i]
+		if now < w.deadline && w.partition.isCongested() {
+			b.paused[kept] = w
+			kept++
+			continue
+		}
+		w.partition.pausedProducers--
+		w.resume() // may append to b.paused
+	}
+	b.paused = slices.Delete(b.paused, kept, count)
+	b.armPoll()
+}
+
+func (b *backpressure) armPoll() {
+	switch {
+	case len(b.paused) == 0:
+		b.poll.Stop()
+	case !b.poll.IsSet():
+		b.manager.env.Loop.Arm(&b.poll, b.manager.after(congestionPoll), b.release)
+	}
+}
+
+// producerPacing is a partition's part of the backpressure state.
+type producerPacing struct {
+	chargedEnd      record.Offset // the log end after the last batch that was charged
+	pausedProducers int           // entries of backpressure.paused
+}

@@ -1,0 +1,46 @@
+package wire
+
+import (
+	"barnabas/core/env"
+	"barnabas/core/protocol"
+)
+
+// The client IDs of connections on which nodes send each other requests of unbounded size.
+const (
+	ClientBroker       = "broker"
+	ClientFetcher      = "replica-fetcher"
+	ClientTransactions = "transactions"
+	ClientShareGroups  = "share groups"
+	ClientMetrics      = "metrics"
+)
+
+// elementBytesMax bounds the encoded size of one element of a request between nodes, and of its row
+// in the response. The largest is a topic with a name of 249 bytes.
+const elementBytesMax = 320
+
+// ElementsMax returns how many array elements, at all levels together, a node may put into one
+// request to another node (rule T7). frameBytesMax is socket.request.max.bytes, which is assumed to
+// be the same on both nodes.
+func ElementsMax(limits env.Limits, key int16, frameBytesMax int) int {
+	fit := max(frameBytesMax/elementBytesMax, env.LimitNodeElements.Least())
+	return min(mayName(key), limits.Of(env.LimitNodeElements), fit)
+}
+
+// elementLimit returns how many elements a receiver accepts in a request. nodeElements is the value
+// of env.LimitNodeElements, which lowers the limit only in the simulator. It applies to the requests
+// that nodes split, and not to those that a broker forwards for a client.
+func elementLimit(h *protocol.RequestHeader, nodeElements int) int {
+	limit := mayName(h.RequestApiKey)
+	if nodeElements >= limit {
+		return limit
+	}
+	switch h.ClientId.Value {
+	case ClientFetcher, ClientTransactions, ClientShareGroups, ClientMetrics:
+		return nodeElements
+	case ClientBroker:
+		if h.RequestApiKey == protocol.KeyAlterPartition {
+			return nodeElements
+		}
+	}
+	return limit
+}
