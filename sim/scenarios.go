@@ -90,6 +90,7 @@ func planOfScenario(seed uint64, setup scenario.Setup) *plan.Plan {
 		s.Set(one.Name, one.Value)
 	}
 	s.settleSettings()
+	s.Limits = append(s.Limits, setup.Limits...)
 	if setup.Usual {
 		return s.Plan
 	}

@@ -41,6 +41,8 @@ type Setup struct {
 	Steady bool
 	// UsualLimits are the limits of core that are never drawn smaller.
 	UsualLimits []env.Limit
+	// Limits are limits of core that the scenario sets itself.
+	Limits []plan.Limit
 }
 
 // With returns the setup with more settings of all nodes: a name, its value, the next name, and so on.

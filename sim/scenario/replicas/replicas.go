@@ -17,6 +17,8 @@ func All() []scenario.Scenario {
 		{Name: "replicas-quorum", Doc: "voters are cut off, deposed, replaced, removed and added", Setup: quorumSetup, Play: playQuorum},
 		{Name: "replicas-returns", Doc: "a replica or a controller comes back, after keys were deleted, a topic grew, or others decided", Setup: returnsSetup, Play: playReturns},
 		{Name: "replicas-votes", Doc: "one voter answers drawn fetches and votes, and keeps its word after a crash", Setup: votesSetup, Play: playVotes},
+		{Name: "replicas-limits", Doc: "fetches, ISR changes and markers exceed the size of one request", Setup: limitsSetup, Play: playLimits},
+		{Name: "replicas-backpressure", Doc: "followers stay in the ISR, and rejoin it, under full acks=all load", Setup: backpressureSetup, Play: playBackpressure},
 	}
 }
 
