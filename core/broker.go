@@ -140,6 +140,7 @@ func (b *Broker) start(t *task.Task) (Started, error) {
 	if err := b.join(t); err != nil {
 		return Started{}, err
 	}
+	b.warnOfIgnoredRestrictions()
 	b.handlers = api.NewHandlers(b.env, b.apiOptions(), b.Image, b.replicas, route{b})
 	b.server.WhenAnswering(b.handlers.HasRequestQuotas, b.handlers.Answering)
 	b.server.Serve()
@@ -381,7 +382,8 @@ func (b *Broker) apiOptions() api.Options {
 		ReadNearest: s.String("replica.selector.class") == config.RackAwareSelector,
 		Groups:      b.groupOptions(), Transactions: b.transactionOptions(), Shares: b.shareOptions(),
 		AddressOf: b.addressForBrokers, FrameBytesMax: s.Int("socket.request.max.bytes"),
-		Settings: func() *config.Settings { return b.settings }, Promise: promise(durability(s), b.env.Disk.Describe()),
+		VerifySettings: b.options.VerifySettings,
+		Settings:       func() *config.Settings { return b.settings }, Promise: promise(durability(s), b.env.Disk.Describe()),
 	}
 }
 

@@ -59,11 +59,11 @@ func (b *Broker) meet(t *task.Task) error {
 		FrameBytesMax: b.options.Settings.Int("socket.request.max.bytes"), FramesHeldMax: 64,
 		Inspect: wire.NewInspectWithin(b.env.Work, 0, b.env.Limits),
 	}
-	mapping, err := b.mapping()
-	if err != nil {
-		return err
-	}
 	for i, m := range b.options.Settings.Meeting() {
+		mapping, err := b.mapping(m.Name)
+		if err != nil {
+			return err
+		}
 		if m.Protocol == config.TLS {
 			b.nodes.NameClients(i, mapping)
 		}

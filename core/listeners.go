@@ -27,11 +27,11 @@ func (b *Broker) listen(t *task.Task) error {
 		FrameBytesMax: b.options.Settings.Int("socket.request.max.bytes"), FramesHeldMax: 64,
 		Inspect: wire.NewInspectWithin(b.env.Work, b.options.Settings.Long("decompressed.max.bytes"), b.env.Limits),
 	}
-	mapping, err := b.mapping()
-	if err != nil {
-		return err
-	}
 	for i, l := range b.options.Listeners {
+		mapping, err := b.mapping(l.Name)
+		if err != nil {
+			return err
+		}
 		if l.Protocol == config.TLS {
 			b.server.NameClients(i, mapping)
 		}
@@ -48,11 +48,11 @@ func (b *Broker) listen(t *task.Task) error {
 }
 
 // mapping returns what clients are called that show certificates.
-func (b *Broker) mapping() (*security.Mapping, error) {
+func (b *Broker) mapping(listener string) (*security.Mapping, error) {
 	const name = "ssl.principal.mapping.rules"
-	m, err := security.ReadMapping(b.options.Settings.String(name))
+	m, err := security.ReadMapping(b.options.Settings.Of(listener, name))
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+		return nil, fmt.Errorf("listener %s: %s: %w", listener, name, err)
 	}
 	return m, nil
 }

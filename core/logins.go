@@ -49,7 +49,8 @@ func (b *Broker) strangers(l config.Listener, inside env.ConnOptions) (env.ConnO
 				row.Answer(r, row.Refuse(r.Message, err))
 			}
 		},
-		Session: s.SessionMax(l.Name), Delay: s.Duration("connection.failed.authentication.delay.ms"),
+		Session: func(mechanism, user string) time.Duration { return s.SessionMax(l, mechanism, user) },
+		Delay:   s.Duration("connection.failed.authentication.delay.ms"),
 	}
 }
 

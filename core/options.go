@@ -39,6 +39,9 @@ type Options struct {
 	// OnSettings, if not nil, is told what is in force when the metadata change it, on the loop: for settings of the world
 	// outside, as those of listeners.
 	OnSettings func(*config.Settings)
+	// VerifySettings, if not nil, reports why settings that AlterConfigs would produce cannot take effect
+	// outside core. Workers call it.
+	VerifySettings func(*config.Settings) error
 	// OnCommitted, if not nil, is given each batch of the metadata log when this broker learns that it is committed, on the loop: for who
 	// judges a cluster from outside.
 	OnCommitted func(batch []byte)

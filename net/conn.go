@@ -18,8 +18,8 @@ type conn struct {
 	options       env.ConnOptions
 	local, remote string
 	peer          string
-	taken         bool   // by a listener
-	ip            string // of the peer, when taken
+	taken         bool  // by a listener
+	slot          *slot // its share of the limits, when taken
 	pressed       pressed
 	reader        reader
 
@@ -63,9 +63,6 @@ func (n *Network) adopt(socket *stdnet.TCPConn, options env.ConnOptions, dialled
 		local: socket.LocalAddr().String(), remote: socket.RemoteAddr().String(),
 		gone: make(chan struct{}), over: make(chan struct{}),
 	}
-	if c.taken {
-		c.ip = ipOf(socket.RemoteAddr())
-	}
 	if err := c.carry(socket, dialled); err != nil {
 		_ = socket.Close()
 		return nil, err
@@ -97,7 +94,12 @@ func (c *conn) RemoteAddress() string { return c.remote }
 func (c *conn) Peer() string { return c.peer }
 
 // Allow has other options hold from the next frame on. The reader takes them over when the frame is released that is held now.
-func (c *conn) Allow(options env.ConnOptions) { c.allowed.Store(&options) }
+func (c *conn) Allow(options env.ConnOptions) {
+	c.allowed.Store(&options)
+	if c.taken {
+		c.network.authenticated(c.slot)
+	}
+}
 
 // BytesSent returns how much has left.
 func (c *conn) BytesSent() int64 { return c.sent.Load() }

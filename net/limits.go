@@ -1,6 +1,7 @@
 package net
 
 import (
+	"container/list"
 	"fmt"
 	stdnet "net"
 	"time"
@@ -17,7 +18,57 @@ type Limits struct {
 	OverridesPerIP      map[string]int
 	// ConnectionsPerSecond bounds how many are taken in a second; one more waits, and all behind it.
 	ConnectionsPerSecond int
+	// OfListener holds additional limits by listener name.
+	OfListener map[string]ListenerLimits
 }
+
+// ListenerLimits apply to one listener, whatever its pool.
+type ListenerLimits struct{ ConnectionsMax, ConnectionsPerSecond int }
+
+// Pool is a group of listeners whose connections are counted together, so that clients cannot use up
+// the connections that brokers and voters need.
+type Pool uint8
+
+// The pools.
+const (
+	// ClientPool is subject to all limits. Inter-broker connections count toward its ConnectionsMax.
+	ClientPool Pool = iota
+	// InterBrokerPool is exempt from ConnectionsMax and ConnectionsPerSecond.
+	InterBrokerPool
+	// ControllerPool has its own count for each limit.
+	ControllerPool
+	pools
+)
+
+// ListenerOptions describe how a listener is used.
+type ListenerOptions struct {
+	Pool Pool
+	// ServesNodes means that other nodes connect here. At a limit, a new connection then replaces the oldest
+	// unauthenticated one instead of being refused.
+	ServesNodes bool
+	// HasSASL means that a connection is unauthenticated until Allow is called.
+	HasSASL bool
+}
+
+// usage counts the open connections of a pool or a listener.
+type usage struct {
+	open            int
+	perIP           map[string]int // of a pool
+	pace            pace
+	unauthenticated list.List // of a listener that serves nodes: *slot, oldest first
+}
+
+// slot is an accepted connection's share of the limits. Its fields are guarded by Network.mu.
+type slot struct {
+	ip             string
+	pool, listener *usage
+	socket         *stdnet.TCPConn
+	pending        *list.Element // in listener.unauthenticated, or nil
+	isReleased     bool
+}
+
+// nodeReserveMax bounds the file descriptors that are reserved for connections of other nodes.
+const nodeReserveMax = 512
 
 // Counts are what listeners did since the start.
 type Counts struct {
@@ -41,30 +92,95 @@ func (n *Network) Counts() Counts {
 
 func beyond(n, most int) bool { return most != 0 && n >= most }
 
-// admit counts a connection from the address, or refuses it. On the goroutine of a listening socket.
-func (n *Network) admit(ip string) bool {
+// usageOf returns the counts of a listener. Requires: n.mu is held.
+func (n *Network) usageOf(listener string) *usage {
+	if n.listenerUsage[listener] == nil {
+		n.listenerUsage[listener] = new(usage)
+	}
+	return n.listenerUsage[listener]
+}
+
+// admit returns a slot for a new connection, or nil if a limit refuses it.
+func (n *Network) admit(listener string, socket *stdnet.TCPConn) *slot {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	most, ofIP := n.limits.ConnectionsMax, n.mostOf(ip)
-	switch {
-	case beyond(n.taken, n.options.ConnectionsRoom):
+	options := n.options.Listeners[listener]
+	s := &slot{ip: ipOf(socket.RemoteAddr()), pool: &n.poolUsage[options.Pool], listener: n.usageOf(listener), socket: socket}
+	if limit := n.mostOf(s.ip); beyond(s.pool.perIP[s.ip], limit) {
 		n.counts.Refused++
-		n.refusals.say(n, fmt.Sprintf(
-			"refusing a connection: %d are open, and what else the process may open is for files; raise its limit (ulimit -n) for more", n.taken))
-		return false
-	case beyond(n.taken, most):
-		n.counts.Refused++
-		n.refusals.say(n, fmt.Sprintf("refusing a connection: max.connections=%d are open", max(0, most)))
-		return false
-	case beyond(n.perIP[ip], ofIP):
-		n.counts.Refused++
-		n.refusals.say(n, fmt.Sprintf("refusing a connection: max.connections.per.ip=%d of %s are open", max(0, ofIP), ip))
-		return false
+		n.refusals.say(n, fmt.Sprintf("refusing a connection: max.connections.per.ip=%d of %s are open", max(0, limit), s.ip))
+		return nil
 	}
-	n.taken++
-	n.perIP[ip]++
-	return true
+	if reason := n.exceeded(listener, options.Pool); reason != "" {
+		n.counts.Refused++
+		oldest := s.listener.unauthenticated.Front()
+		if oldest == nil {
+			n.refusals.say(n, "refusing a connection: "+reason)
+			return nil
+		}
+		n.refusals.say(n, "closing the oldest unauthenticated connection: "+reason)
+		evicted := oldest.Value.(*slot)
+		evicted.release()
+		n.group.Go(func() { _ = evicted.socket.Close() }) // Close waits for the socket's reader
+	}
+	if s.pool.perIP == nil {
+		s.pool.perIP = make(map[string]int)
+	}
+	s.pool.open++
+	s.pool.perIP[s.ip]++
+	s.listener.open++
+	if options.ServesNodes && (options.HasSASL || n.options.TLS[listener] != nil) {
+		s.pending = s.listener.unauthenticated.PushBack(s)
+	}
+	return s
 }
+
+// exceeded names the limit that one more connection to the listener would exceed, or returns "".
+func (n *Network) exceeded(listener string, pool Pool) string {
+	clients, brokers, voters := n.poolUsage[ClientPool].open, n.poolUsage[InterBrokerPool].open, n.poolUsage[ControllerPool].open
+	all := clients + brokers + voters
+	counted := [pools]int{ClientPool: clients + brokers, ControllerPool: voters}[pool]
+	switch own := n.limits.OfListener[listener].ConnectionsMax; {
+	case beyond(all+n.reservedForOthers(pool), n.options.ConnectionsRoom):
+		return fmt.Sprintf("%d are open, and what else the process may open is for files; raise its limit (ulimit -n) for more", all)
+	case beyond(n.usageOf(listener).open, own):
+		return fmt.Sprintf("max.connections=%d of listener %s are open", max(0, own), listener)
+	case pool != InterBrokerPool && beyond(counted, n.limits.ConnectionsMax):
+		return fmt.Sprintf("max.connections=%d are open", max(0, n.limits.ConnectionsMax))
+	}
+	return ""
+}
+
+// reservedForOthers returns how many file descriptors a pool must leave unused for the other pools of nodes.
+func (n *Network) reservedForOthers(pool Pool) (reserved int) {
+	var exists [pools]bool
+	for _, o := range n.options.Listeners {
+		exists[o.Pool] = true
+	}
+	for _, other := range []Pool{InterBrokerPool, ControllerPool} {
+		if exists[other] && other != pool {
+			reserved += max(0, min(n.options.ConnectionsRoom/8, nodeReserveMax)-n.poolUsage[other].open)
+		}
+	}
+	return reserved
+}
+
+// authenticated protects a connection from being replaced.
+func (n *Network) authenticated(s *slot) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	s.leavePending()
+}
+
+func (s *slot) leavePending() {
+	if s.pending != nil {
+		s.listener.unauthenticated.Remove(s.pending)
+		s.pending = nil
+	}
+}
+
+// AcceptAll ends the hold of Options.HoldClients. Call it once.
+func (n *Network) AcceptAll() { close(n.accepting) }
 
 func (n *Network) mostOf(ip string) int {
 	if most, ok := n.limits.OverridesPerIP[ip]; ok {
@@ -88,13 +204,19 @@ func (n *Network) misunderstood(line string) {
 }
 
 // pause returns how long a connection that was taken has to wait for its turn.
-func (n *Network) pause(now time.Time) time.Duration {
+func (n *Network) pause(listener string, now time.Time) time.Duration {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	wait := n.pace.take(now, n.limits.ConnectionsPerSecond)
+	rate := n.limits.OfListener[listener].ConnectionsPerSecond
+	wait := n.usageOf(listener).pace.take(now, rate)
+	if pool := n.options.Listeners[listener].Pool; pool != InterBrokerPool {
+		if shared := n.poolUsage[pool].pace.take(now, n.limits.ConnectionsPerSecond); shared > max(wait, 0) {
+			wait, rate = shared, n.limits.ConnectionsPerSecond
+		}
+	}
 	if wait > 0 {
 		n.counts.Delayed++
-		n.delays.say(n, fmt.Sprintf("delaying connections: max.connection.creation.rate=%d a second", n.limits.ConnectionsPerSecond))
+		n.delays.say(n, fmt.Sprintf("delaying connections: max.connection.creation.rate=%d a second", rate))
 	}
 	return wait
 }
@@ -116,12 +238,22 @@ func (p *pace) take(now time.Time, perSecond int) time.Duration {
 }
 
 // giveBack ends what admit began.
-func (n *Network) giveBack(ip string) {
+func (n *Network) giveBack(s *slot) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.taken--
-	if n.perIP[ip]--; n.perIP[ip] == 0 {
-		delete(n.perIP, ip)
+	s.release()
+}
+
+func (s *slot) release() {
+	if s.isReleased {
+		return
+	}
+	s.isReleased = true
+	s.leavePending()
+	s.listener.open--
+	s.pool.open--
+	if s.pool.perIP[s.ip]--; s.pool.perIP[s.ip] == 0 {
+		delete(s.pool.perIP, s.ip)
 	}
 }
 

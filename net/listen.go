@@ -143,12 +143,19 @@ const (
 // take is the goroutine of one listening socket. An error that is not our own closing (no file descriptor left, a peer
 // that is gone already) passes: it tries again after a pause.
 func (l *listener) take(socket *stdnet.TCPListener) {
+	if n := l.network; n.options.HoldClients && n.options.Listeners[l.options.Listener].Pool != ControllerPool {
+		select {
+		case <-n.accepting:
+		case <-l.gone:
+			return
+		}
+	}
 	pause := pauseMin
 	for {
 		taken, err := socket.AcceptTCP()
 		if err == nil {
 			pause = pauseMin
-			if !l.wait(l.network.pause(time.Now())) {
+			if !l.wait(l.network.pause(l.options.Listener, time.Now())) {
 				_ = taken.Close()
 				return
 			}
@@ -183,16 +190,17 @@ func (l *listener) wait(d time.Duration) bool {
 
 func (l *listener) taken(socket *stdnet.TCPConn) {
 	n := l.network
-	ip := ipOf(socket.RemoteAddr())
-	if !n.admit(ip) {
+	slot := n.admit(l.options.Listener, socket)
+	if slot == nil {
 		_ = socket.Close()
 		return
 	}
 	c, err := n.adopt(socket, l.options, "")
 	if err != nil {
-		n.giveBack(ip)
+		n.giveBack(slot)
 		return
 	}
+	c.slot = slot
 	if _, ok := c.carrier.(*encrypted); ok {
 		n.group.Go(func() { l.greet(c) })
 		return
@@ -224,7 +232,7 @@ func (c *conn) refuse() {
 	c.closing, c.dead = true, true
 	c.abandon()
 	if c.taken {
-		c.network.giveBack(c.ip)
+		c.network.giveBack(c.slot)
 	}
 	c.network.leave(c)
 }

@@ -38,6 +38,10 @@ type Options struct {
 	// ConnectionsRoom is how many connections that listeners take the process has descriptors for, whatever the limits allow.
 	// Zero: no bound.
 	ConnectionsRoom int
+	// Listeners describes the listeners by name. A missing one serves only clients.
+	Listeners map[string]ListenerOptions
+	// HoldClients leaves connections in the kernel's backlog until AcceptAll, except those to controller listeners.
+	HoldClients bool
 	// FrameMemoryMax bounds the memory of received frames: beyond it nothing is read, and peers wait. Zero: no bound.
 	FrameMemoryMax int64
 	// HalfSentTimeout is how long an unfinished frame may take to come, and a second more for each 16 KiB that came. Zero: 30
@@ -83,26 +87,27 @@ type Network struct {
 	group   sync.WaitGroup // every goroutine; only the loop's goroutine adds to it, and those that are in it
 	hands   chan struct{}  // one for each handshake that may compute at once
 
+	accepting chan struct{} // closed by AcceptAll
+
 	// The loop's alone.
 	dirty   []*conn // have something to send, or to close
 	sents   []func()
 	attempt attempt
 
-	mu        sync.Mutex
-	limits    Limits
-	pace      pace
-	counts    Counts
-	conns     map[*conn]struct{}
-	taken     int            // connections that listeners took and that stand
-	perIP     map[string]int // the same by address
-	refusals  seldom
-	delays    seldom
-	failures  seldom
-	strangers seldom
-	stalled   seldom
-	relieved  time.Time // when it was last looked who holds memory that others wait for
-	listeners map[*listener]struct{}
-	stopped   bool
+	mu            sync.Mutex
+	limits        Limits
+	counts        Counts
+	conns         map[*conn]struct{}
+	poolUsage     [pools]usage
+	listenerUsage map[string]*usage
+	refusals      seldom
+	delays        seldom
+	failures      seldom
+	strangers     seldom
+	stalled       seldom
+	relieved      time.Time // when it was last looked who holds memory that others wait for
+	listeners     map[*listener]struct{}
+	stopped       bool
 }
 
 // New returns the network of the host's loop. It ends with the host. Call before the host runs.
@@ -112,7 +117,8 @@ func New(h *host.Host, options Options) *Network {
 	}
 	n := &Network{
 		host: h, options: options,
-		conns: make(map[*conn]struct{}), perIP: make(map[string]int), listeners: make(map[*listener]struct{}),
+		conns: make(map[*conn]struct{}), listeners: make(map[*listener]struct{}),
+		listenerUsage: make(map[string]*usage), accepting: make(chan struct{}),
 	}
 	if options.HalfSentTimeout == 0 {
 		n.options.HalfSentTimeout = halfSentTimeout

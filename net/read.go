@@ -102,7 +102,7 @@ func (c *conn) read() {
 	<-c.over
 	_ = c.carrier.Close()
 	if c.taken {
-		c.network.giveBack(c.ip)
+		c.network.giveBack(c.slot)
 	}
 	c.network.leave(c)
 }

@@ -85,10 +85,13 @@ func (c *conn) shakeHands(within time.Duration) error {
 func (l *listener) greet(c *conn) {
 	if err := c.shakeHands(handshakeTimeout); err != nil {
 		c.refuse()
-		if !errors.Is(err, io.EOF) { // who only looks whether the port is open
+		if !errors.Is(err, io.EOF) && !errors.Is(err, stdnet.ErrClosed) { // a port probe, or closed at a limit
 			l.network.misunderstood(fmt.Sprintf("closing a connection of %s to %s, which speaks TLS: %s", c.remote, l.address, explainHandshake(err)))
 		}
 		return
+	}
+	if !l.network.options.Listeners[l.options.Listener].HasSASL {
+		l.network.authenticated(c.slot)
 	}
 	l.network.host.Post(&accepted{l, c}, false)
 }

@@ -25,6 +25,9 @@ var notDrawn = map[string]string{
 
 	"sasl.oauthbearer.jwks.endpoint.url": "of tokens", "sasl.oauthbearer.expected.audience": "of tokens", "sasl.oauthbearer.expected.issuer": "of tokens",
 	"sasl.oauthbearer.sub.claim.name": "of tokens", "sasl.oauthbearer.clock.skew.seconds": "of tokens",
+	"sasl.oauthbearer.jwks.endpoint.refresh.ms": "of tokens", "config.providers": "of the real process",
+	"java.security.auth.login.config": "of the real process",
+
 	"metrics.token.file":    "of the real network",
 	"ssl.keystore.location": "of TLS", "ssl.keystore.type": "of TLS", "ssl.keystore.password": "of TLS", "ssl.key.password": "of TLS",
 	"ssl.keystore.key": "of TLS", "ssl.keystore.certificate.chain": "of TLS", "ssl.truststore.location": "of TLS", "ssl.truststore.type": "of TLS",

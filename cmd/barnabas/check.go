@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"barnabas/linearizability"
+	"barnabas/net/textfile"
 	"barnabas/sim/page"
 )
 
@@ -99,7 +100,7 @@ func (p *program) check(f checkFlags, path string) int {
 
 func (p *program) readHistory(path string) (*linearizability.History, error) {
 	if path == "-" {
-		return linearizability.Read(p.stdin)
+		return decodeHistory(p.stdin)
 	}
 	file, err := os.Open(path)
 	if err != nil {
@@ -110,7 +111,15 @@ func (p *program) readHistory(path string) (*linearizability.History, error) {
 		return nil, err
 	}
 	defer file.Close()
-	return linearizability.Read(file)
+	return decodeHistory(file)
+}
+
+func decodeHistory(r io.Reader) (*linearizability.History, error) {
+	text, err := textfile.NewReader(r)
+	if err != nil {
+		return nil, err
+	}
+	return linearizability.Read(text)
 }
 
 // judge judges with as much of Porcupine as is asked for.

@@ -80,7 +80,7 @@ func (f *clusterFlags) json() bool { return f.output == "json" }
 
 // check reads the file that the flags name, and says what is wrong with them.
 func (f *clusterFlags) check() (err error) {
-	if f.p.security, err = readSecurity(f.commandConfig); err != nil {
+	if f.p.security, err = readSecurity(f.commandConfig, f.p.environ); err != nil {
 		return err
 	}
 	if servers := f.p.security.settings["bootstrap.servers"]; servers != "" && !f.isNamed() {

@@ -30,7 +30,7 @@ func mechanismOf(l *config.Login) sasl.Mechanism {
 			if err != nil {
 				return oauth.Auth{}, fmt.Errorf("the token can't be read: %w", err)
 			}
-			return oauth.Auth{Token: strings.TrimSpace(string(token))}, nil
+			return oauth.Auth{Token: strings.TrimSpace(token)}, nil
 		})
 	}
 	return saslplain.Auth{User: l.User, Pass: l.Password}.AsMechanism()

@@ -9,13 +9,15 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 
-	"barnabas/cmd/barnabas/internal/text"
+	"barnabas/cmd/barnabas/internal/providers"
 	"barnabas/core/config"
 	"barnabas/net/secure"
+	"barnabas/net/textfile"
 )
 
 // commandConfigVariable names the file that --command-config does.
@@ -30,7 +32,7 @@ type clientSecurity struct {
 }
 
 // readSecurity reads a file of properties as Java's clients have it. What is not about security is left alone.
-func readSecurity(file string) (s clientSecurity, err error) {
+func readSecurity(file string, environ []string) (s clientSecurity, err error) {
 	s.file = file
 	if file == "" {
 		return s, nil
@@ -39,13 +41,19 @@ func readSecurity(file string) (s clientSecurity, err error) {
 	if err != nil {
 		return s, fmt.Errorf("--command-config: %w", err)
 	}
-	properties, err := text.Decode(content)
+	properties, err := textfile.Decode(content)
 	if err != nil {
 		return s, usagef("--command-config %s: %v", file, err)
 	}
 	pairs, err := config.Properties(file, properties)
 	if err != nil {
 		return s, errUsage{err.Error()}
+	}
+	if pairs, err = providers.Resolve(pairs, environ, isClientSecurityConfig); err != nil {
+		return s, usagef("--command-config: %v", err)
+	}
+	if pairs, err = withJAASFile(pairs, environ); err != nil {
+		return s, err
 	}
 	s.settings = map[string]string{"ssl.endpoint.identification.algorithm": "https", "security.protocol": "PLAINTEXT"}
 	for _, p := range pairs {
@@ -54,6 +62,9 @@ func readSecurity(file string) (s clientSecurity, err error) {
 	protocol := config.Protocol(strings.ToUpper(s.settings["security.protocol"]))
 	if protocol != config.Plaintext && !protocol.HasTLS() && !protocol.HasSASL() {
 		return s, usagef("--command-config %s: security.protocol=%s is none of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL", file, protocol)
+	}
+	if err := checkLibrdkafkaNames(s.settings, protocol); err != nil {
+		return s, usagef("--command-config %s: %v", file, err)
 	}
 	if protocol.HasTLS() {
 		s.tls, err = secure.New(func(name string) string { return s.settings[name] }, false)
@@ -65,6 +76,41 @@ func readSecurity(file string) (s clientSecurity, err error) {
 		return s, fmt.Errorf("--command-config %s: %w", file, err)
 	}
 	return s, nil
+}
+
+func isClientSecurityConfig(name string) bool {
+	return name == "security.protocol" || name == config.JAASFileConfig || strings.HasPrefix(name, "ssl.") || strings.HasPrefix(name, "sasl.")
+}
+
+// librdkafkaNames are librdkafka's security configs, each with the Java configs that replace it.
+var librdkafkaNames = []struct {
+	name    string
+	instead []string
+}{
+	{"ssl.ca.location", []string{"ssl.truststore.location", "ssl.truststore.certificates"}},
+	{"ssl.ca.pem", []string{"ssl.truststore.certificates", "ssl.truststore.location"}},
+	{"ssl.certificate.location", []string{"ssl.keystore.location", "ssl.keystore.certificate.chain"}},
+	{"ssl.certificate.pem", []string{"ssl.keystore.certificate.chain", "ssl.keystore.location"}},
+	{"ssl.key.location", []string{"ssl.keystore.location", "ssl.keystore.key"}},
+	{"ssl.key.pem", []string{"ssl.keystore.key", "ssl.keystore.location"}},
+	{"sasl.mechanisms", []string{"sasl.mechanism"}},
+	{"sasl.username", []string{"sasl.jaas.config", config.JAASFileContent}},
+}
+
+// checkLibrdkafkaNames rejects a librdkafka config that the protocol needs, unless its Java counterpart is set too.
+func checkLibrdkafkaNames(settings map[string]string, protocol config.Protocol) error {
+	var problems []string
+	isSet := func(name string) bool { return settings[name] != "" }
+	for _, l := range librdkafkaNames {
+		isNeeded := protocol.HasTLS() && strings.HasPrefix(l.name, "ssl.") || protocol.HasSASL() && strings.HasPrefix(l.name, "sasl.")
+		if isNeeded && isSet(l.name) && !slices.ContainsFunc(l.instead, isSet) {
+			problems = append(problems, l.instead[0]+" instead of "+l.name)
+		}
+	}
+	if problems == nil {
+		return nil
+	}
+	return fmt.Errorf("it has librdkafka's config names, and this command reads Java's; set %s", strings.Join(problems, ", "))
 }
 
 // reach connects to a broker, and begins TLS if it speaks that.
@@ -96,6 +142,8 @@ func (s *clientSecurity) explain(err error) error {
 	switch {
 	case errors.As(err, &header), errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
 		return errTLS{"it speaks no TLS there, and " + s.file + " says security.protocol=" + s.settings["security.protocol"]}
+	case strings.Contains(err.Error(), "insecure algorithm"): // x509 has this cause only in the text
+		return errTLS{"its certificate is signed with SHA-1 or MD5, which is not accepted; reissue it with SHA-256"}
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return errTLS{"none of the authorities that " + s.file + " names vouches for its certificate"}
 	case isTimeout(err):

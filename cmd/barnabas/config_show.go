@@ -59,7 +59,7 @@ func (p *program) settings(path string, f startFlags) (*config.Settings, []confi
 
 // surprises are what is no error, and not what whoever comes from a cluster of Kafka's expects.
 func (p *program) surprises(settings *config.Settings) []config.Warning {
-	var warnings []config.Warning
+	warnings := warnOfJAASFile(settings, p.environ)
 	if w := config.WarnOfKafkas(p.environ); w != "" {
 		warnings = append(warnings, w)
 	}

@@ -39,7 +39,7 @@ func prepareGroupStuck(p *program, flags *pflag.FlagSet) func() int {
 		case *output != "table" && *output != "json":
 			return p.misused(groupStuckPath, usagef("--output %s: take table or json", *output))
 		}
-		asker, err := newMonitorAsker(*commandConfig, *tokenFile)
+		asker, err := newMonitorAsker(*commandConfig, *tokenFile, p.environ)
 		if err != nil {
 			return p.failed(groupStuckPath, err)
 		}

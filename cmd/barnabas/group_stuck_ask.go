@@ -8,11 +8,11 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 	"time"
 
 	"barnabas/cmd/barnabas/internal/monitor"
+	"barnabas/net/textfile"
 )
 
 // stuckPatience is how long a broker may take to answer.
@@ -24,15 +24,14 @@ type monitorAsker struct {
 	token    string         // for HTTPS alone
 }
 
-func newMonitorAsker(commandConfig, tokenFile string) (a monitorAsker, err error) {
-	if a.security, err = readSecurity(commandConfig); err != nil || tokenFile == "" {
+func newMonitorAsker(commandConfig, tokenFile string, environ []string) (a monitorAsker, err error) {
+	if a.security, err = readSecurity(commandConfig, environ); err != nil || tokenFile == "" {
 		return a, err
 	}
-	content, err := os.ReadFile(tokenFile)
+	token, err := textfile.FirstLine(tokenFile)
 	if err != nil {
 		return a, fmt.Errorf("--token-file: %w", err)
 	}
-	token, _, _ := strings.Cut(string(content), "\n")
 	if a.token = strings.TrimSpace(token); a.token == "" {
 		return a, fmt.Errorf("--token-file: %s is empty", tokenFile)
 	}

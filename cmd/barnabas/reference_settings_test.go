@@ -28,6 +28,8 @@ If Kafka has a setting, it has the same name here. A value can stand in several 
 If a setting of Kafka's has no effect here, the broker warns of it once. It refuses an unknown setting, and names the nearest
 one. In a file an unknown setting is only a warning, since such files may also have settings of vendors and plug-ins.
 
+A config that restricts access in Kafka takes effect or is rejected; see [SECURITY](SECURITY.md#kafkas-security-configs).
+
 Passwords are never shown: not by DescribeConfigs, in the log, or by a command. The same holds for values of unknown settings.
 
 ## Of brokers

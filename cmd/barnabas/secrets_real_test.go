@@ -17,7 +17,9 @@ func TestRealSecretsStayHidden(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	b := startBroker(t, folder, "--config", file, "--set", "sasl.jaas.config="+secret)
+	b := startBroker(t, folder, "--config", file, "--set", "broker.rack=${file:"+file+":my.plugin.password}",
+		"--set", "config.providers=file", "--set", "config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider",
+		"--set", "sasl.jaas.config="+secret)
 	var said strings.Builder
 	run := func(code int, words ...string) {
 		t.Helper()
@@ -29,9 +31,10 @@ func TestRealSecretsStayHidden(t *testing.T) {
 		said.WriteString(p.out.String() + p.talk.String())
 	}
 	at := "--bootstrap-server=" + b.address()
-	for _, name := range []string{"ssl.key.password", "listener.name.plaintext.plain.sasl.jaas.config", "config.providers.vault.param.token"} {
+	for _, name := range []string{"ssl.key.password", "listener.name.plaintext.ssl.key.password", "config.providers.vault.param.token"} {
 		run(0, "config", "alter", at, "--broker", "1", "--set", name+"="+secret)
 	}
+	run(1, "config", "alter", at, "--broker", "1", "--set", "listener.name.plaintext.plain.sasl.jaas.config="+secret)
 	run(1, "config", "alter", at, "--broker", "1", "--set", "ssl.key.pasword="+secret)
 	run(2, "config", "alter", at, "--broker", "1", "--set", "ssl.key.password:"+secret)
 	run(0, "config", "describe", at)

@@ -15,6 +15,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/net/secure"
 	"barnabas/net/server"
+	"barnabas/net/textfile"
 )
 
 // door keeps strangers from metrics where other machines reach them, if the broker has a listener with TLS. Nil: everybody may come in.
@@ -46,12 +47,11 @@ func (s *site) token() (string, error) {
 	if isOurs {
 		path = filepath.Join(s.settings.Folder(), "metrics-token")
 	}
-	content, err := os.ReadFile(path)
+	token, err := textfile.FirstLine(path)
 	if isOurs && errors.Is(err, os.ErrNotExist) {
-		content = []byte(rand.Text() + "\n")
-		err = secure.WriteSecret(path, content)
+		token = rand.Text()
+		err = secure.WriteSecret(path, []byte(token+"\n"))
 	}
-	token, _, _ := strings.Cut(string(content), "\n")
 	if token = strings.TrimSpace(token); token == "" && err == nil {
 		err = fmt.Errorf("%s is empty", path)
 	}

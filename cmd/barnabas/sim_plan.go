@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"barnabas/cmd/barnabas/internal/text"
 	"barnabas/core/mutant"
+	"barnabas/net/textfile"
 	"barnabas/sim"
 	"barnabas/sim/page"
 	"barnabas/sim/plan"
@@ -89,7 +89,7 @@ func readPlan(path string) (*plan.Plan, error) {
 		return nil, fmt.Errorf("could not read the plan: %w", err)
 	}
 	var read *plan.Plan
-	written, err := text.Decode(file)
+	written, err := textfile.Decode(file)
 	if err == nil {
 		read, err = plan.Parse(written)
 	}

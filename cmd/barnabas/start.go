@@ -16,10 +16,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"barnabas/cmd/barnabas/internal/faults"
-	"barnabas/cmd/barnabas/internal/text"
+	"barnabas/cmd/barnabas/internal/providers"
 	"barnabas/core/config"
 	"barnabas/core/env"
 	"barnabas/net/fault"
+	"barnabas/net/textfile"
 )
 
 const startHelp = `A setting comes from, in rising order of precedence: the table (barnabas help settings), the file given
@@ -203,7 +204,7 @@ func (f startFlags) pairs(environ []string) ([]config.Pair, error) {
 		if err != nil {
 			return nil, fmt.Errorf("could not read the settings: %w", err)
 		}
-		properties, err := text.Decode(file)
+		properties, err := textfile.Decode(file)
 		if err != nil {
 			return nil, usagef("%s: %v", f.config, err)
 		}
@@ -241,8 +242,14 @@ func (f startFlags) pairs(environ []string) ([]config.Pair, error) {
 	if f.logFormat != "" {
 		pairs = append(pairs, flagPair("--log-format", "logging.format", f.logFormat))
 	}
+	pairs, err := providers.Resolve(pairs, environ, func(name string) bool { return config.HasEffect(config.OfBroker, name) })
+	if err != nil {
+		return nil, errUsage{err.Error()}
+	}
+	if pairs, err = withJAASFile(pairs, environ); err != nil {
+		return nil, err
+	}
 	if f.tls {
-		var err error
 		if pairs, err = f.withTLS(pairs); err != nil {
 			return nil, err
 		}

@@ -153,13 +153,17 @@ func (f startFlags) settingsOfBroker(
 			set("listener.name.controller.ssl.client.auth", "required") // nodes show each other their certificates
 		}
 	}
-	set("listener.security.protocol.map", fmt.Sprintf("CONTROLLER:%s,%s:%s", nodes, clients, clients))
-	set("listeners", string(clients)+"://"+all[i].clients.Address()+",CONTROLLER://"+all[i].voters.Address())
+	name := whole.Listeners()[0].Name // kept, so that configs with its prefix apply
+	if name == "CONTROLLER" {
+		return nil, nil, usagef("--brokers needs the listener name CONTROLLER for itself; rename the listener")
+	}
+	set("listener.security.protocol.map", fmt.Sprintf("CONTROLLER:%s,%s:%s", nodes, name, clients))
+	set("listeners", name+"://"+all[i].clients.Address()+",CONTROLLER://"+all[i].voters.Address())
 	set("advertised.listeners", "")
 	set("inter.broker.listener.name", "")
 	set("security.inter.broker.protocol", "")
 	if told := whole.Listeners()[0].Advertised; told != "" {
-		set("advertised.listeners", string(clients)+"://"+portsOn(told, i))
+		set("advertised.listeners", name+"://"+portsOn(told, i))
 	}
 	if metrics := whole.String("metrics.listen"); metrics != "" {
 		set("metrics.listen", portsOn(metrics, i))

@@ -14,6 +14,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/net/secure"
+	"barnabas/net/textfile"
 )
 
 // clientFile is what start --tls writes for clients, in the folder where it was called.
@@ -55,7 +56,10 @@ func (f *startFlags) withTLS(pairs []config.Pair) ([]config.Pair, error) {
 	}
 	if isGiven("ssl.keystore.location", "ssl.keystore.key") < 0 {
 		made := secure.TrialIn(absolute(whole.Folder()))
-		pairs = append(pairs, flagPair(flag, "ssl.keystore.location", made.Keys), flagPair(flag, "ssl.truststore.location", made.Authority))
+		pairs = append(pairs, flagPair(flag, "ssl.keystore.location", made.Keys))
+		if isGiven("ssl.truststore.certificates") < 0 {
+			pairs = append(pairs, flagPair(flag, "ssl.truststore.location", made.Authority))
+		}
 	}
 	return pairs, nil
 }
@@ -65,10 +69,10 @@ const passwordFile = "admin-password"
 
 // password returns the administrator's password of earlier starts, or makes one up. It is kept when the broker starts.
 func (f *startFlags) password(folder string) (string, error) {
-	kept, err := os.ReadFile(filepath.Join(folder, passwordFile))
+	kept, err := textfile.Read(filepath.Join(folder, passwordFile))
 	switch {
-	case err == nil && len(bytes.TrimSpace(kept)) > 0:
-		return string(bytes.TrimSpace(kept)), nil
+	case err == nil && strings.TrimSpace(kept) != "":
+		return strings.TrimSpace(kept), nil
 	case err != nil && !errors.Is(err, os.ErrNotExist):
 		return "", err
 	case *f.made == "":

@@ -2,10 +2,9 @@ package main
 
 import (
 	"fmt"
-	"os"
-	"strings"
 
 	"barnabas/core/config"
+	"barnabas/net/textfile"
 )
 
 // withPassword adds the password that stands in the file of admin.password.file.
@@ -26,13 +25,13 @@ func withPassword(pairs []config.Pair) ([]config.Pair, error) {
 	if isGiven {
 		return nil, usagef("admin.password.file (%v) and admin.password: take one of them", of.Origin)
 	}
-	content, err := os.ReadFile(of.Value)
+	password, err := textfile.FirstLine(of.Value)
 	if err != nil {
 		return nil, fmt.Errorf("admin.password.file (%v): %w", of.Origin, err)
 	}
-	password, _, _ := strings.Cut(string(content), "\n")
-	if password = strings.TrimSuffix(password, "\r"); password == "" {
+	if password == "" {
 		return nil, fmt.Errorf("admin.password.file (%v): the first line of %s is empty", of.Origin, of.Value)
 	}
+	of.Origin.Reference = of.Value
 	return append(pairs, config.Pair{Name: "admin.password", Value: password, Origin: of.Origin}), nil
 }

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/term"
 
 	"barnabas/core/config"
+	"barnabas/net/textfile"
 )
 
 const userCreateHelp = `Makes up a password, makes the user, and writes NAME.client.properties. That file has everything a client needs: Java's
@@ -121,14 +122,15 @@ func (f *passwordFlags) password(p *program) (string, error) {
 	case f.ask:
 		text, err = p.askPassword()
 	case f.file == "-":
-		text, err = bufio.NewReader(p.stdin).ReadString('\n')
+		var in *bufio.Reader
+		if in, err = textfile.NewReader(p.stdin); err == nil {
+			text, err = in.ReadString('\n')
+		}
 		if errors.Is(err, io.EOF) {
 			err = nil
 		}
 	case f.file != "":
-		var content []byte
-		content, err = os.ReadFile(f.file)
-		text = string(content)
+		text, err = textfile.FirstLine(f.file)
 	default:
 		return rand.Text(), nil
 	}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"fmt"
 
 	"barnabas/core/config"
@@ -10,17 +11,21 @@ import (
 )
 
 func (h *Handlers) incrementalAlterConfigs(r *wire.Request, m *protocol.IncrementalAlterConfigsRequest) {
-	askAllowed(h, r, &m.Resources, func(of *protocol.IncrementalAlterConfigsResource) error {
-		return h.checkConfigs(r, OperationAlterConfigs, of.ResourceType, of.ResourceName)
-	}, func(to, from *protocol.IncrementalAlterConfigsResponse) {
-		to.Responses = append(to.Responses, from.Responses...)
+	h.verifyBrokerChanges(r, incrementalBrokerChanges(m), func(rejected rejectedChanges) {
+		askAllowed(h, r, &m.Resources, func(of *protocol.IncrementalAlterConfigsResource) error {
+			return cmp.Or(h.checkConfigs(r, OperationAlterConfigs, of.ResourceType, of.ResourceName), rejected.of(of.ResourceType, of.ResourceName))
+		}, func(to, from *protocol.IncrementalAlterConfigsResponse) {
+			to.Responses = append(to.Responses, from.Responses...)
+		})
 	})
 }
 
 func (h *Handlers) alterConfigs(r *wire.Request, m *protocol.AlterConfigsRequest) {
-	askAllowed(h, r, &m.Resources, func(of *protocol.AlterConfigsResource) error {
-		return h.checkConfigs(r, OperationAlterConfigs, of.ResourceType, of.ResourceName)
-	}, func(to, from *protocol.AlterConfigsResponse) { to.Responses = append(to.Responses, from.Responses...) })
+	h.verifyBrokerChanges(r, replacingBrokerChanges(m), func(rejected rejectedChanges) {
+		askAllowed(h, r, &m.Resources, func(of *protocol.AlterConfigsResource) error {
+			return cmp.Or(h.checkConfigs(r, OperationAlterConfigs, of.ResourceType, of.ResourceName), rejected.of(of.ResourceType, of.ResourceName))
+		}, func(to, from *protocol.AlterConfigsResponse) { to.Responses = append(to.Responses, from.Responses...) })
+	})
 }
 
 // decideIncrementalAlterConfigs sets, deletes, appends to and subtracts from settings of topics, brokers and groups (KIP-339).
@@ -30,6 +35,8 @@ func (h *Handlers) alterConfigs(r *wire.Request, m *protocol.AlterConfigsRequest
 //   - Each resource gets all that is asked for it, or nothing.
 //   - Of brokers, settings change that Kafka changes while one runs: for one broker, or for all (an empty name). Any other is
 //     INVALID_REQUEST, a bad value INVALID_CONFIG. Kafka's settings that have no effect here are kept and shown, no more.
+//   - A config that restricts access in Kafka and would not be enforced is INVALID_CONFIG, and so is a store
+//     that the broker cannot load.
 //   - Subscriptions to client metrics are checked, kept and shown. No client is asked for metrics.
 //   - A group's own settings hold from the next heartbeat of each member on. The group need not be there yet.
 //   - What was taken and has no effect here is named in the answer's message, though its code is NONE.

@@ -123,7 +123,8 @@ func idle(of int8, name, value string, source config.DescribedSource) config.Des
 	}
 }
 
-// withoutEffect returns what a broker, or "" for all, was given and has no effect here. Tools compare what they set with what they read.
+// withoutEffect returns the dynamic configs of a broker, or "" for all, that have a listener prefix or no
+// effect here. Tools compare what they set with what they read.
 func (h *Handlers) withoutEffect(broker string) (all []config.Description) {
 	image := h.image()
 	add := func(of string, source config.DescribedSource, but string) {
@@ -132,10 +133,14 @@ func (h *Handlers) withoutEffect(broker string) (all []config.Description) {
 			return
 		}
 		for name, value := range given.Values.All {
-			if _, own := image.BrokerSetting(but, name); config.HasEffect(metadata.ResourceBroker, name) || own && but != of {
+			if _, own := image.BrokerSetting(but, name); config.IsDescribed(name) || own && but != of {
 				continue
 			}
-			all = append(all, idle(metadata.ResourceBroker, name, value, source))
+			d := idle(metadata.ResourceBroker, name, value, source)
+			if config.IsDynamic(name) {
+				d.Meaning = "overrides the config for one listener"
+			}
+			all = append(all, d)
 		}
 	}
 	if broker != "" {
@@ -147,7 +152,7 @@ func (h *Handlers) withoutEffect(broker string) (all []config.Description) {
 
 // describeSetting makes the row of one setting. Nobody is told a secret.
 func (h *Handlers) describeSetting(m *protocol.DescribeConfigsRequest, d *config.Description, broker bool) protocol.DescribeConfigsResourceResult {
-	secret := d.Type.IsSecret()
+	secret := d.Type.IsSecret() || d.IsSensitive
 	shown := func(value string, has bool) protocol.NullString {
 		if secret || !has {
 			return protocol.NullString{}

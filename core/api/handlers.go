@@ -32,7 +32,9 @@ type Options struct {
 	IsOverheard func(*wire.Connection) bool
 	// Settings returns those of the broker that are in force; topics may have their own.
 	Settings func() *config.Settings
-	Groups   GroupOptions
+	// VerifySettings, if not nil, reports why altered settings cannot take effect. Workers call it.
+	VerifySettings func(*config.Settings) error
+	Groups         GroupOptions
 
 	Shares ShareOptions
 

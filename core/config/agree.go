@@ -9,7 +9,7 @@ import (
 )
 
 // agree checks what no row can check alone.
-func (s *Settings) agree() ([]Warning, error) {
+func (s *Settings) agree(jaasFile Pair) ([]Warning, error) {
 	s.giveWay("journal.checkpoint.bytes", "journal.max.bytes", 4)
 	var errs []error
 	for _, b := range bounds {
@@ -30,7 +30,11 @@ func (s *Settings) agree() ([]Warning, error) {
 	errs = append(errs, s.readVoters(), s.checkRights())
 	warnings, err := s.readListeners()
 	if err == nil {
-		err = s.checkUsers()
+		var more []Warning
+		if more, err = s.readLoginModules(jaasFile); err == nil {
+			err = s.checkUsers()
+		}
+		warnings = slices.Concat(warnings, more, s.warnOfPlainJWKS())
 	}
 	return slices.Concat(warnings, s.warnOfNobody(), s.warnOfTrial()), errors.Join(append(errs, err)...)
 }
@@ -65,7 +69,7 @@ func (s *Settings) describe(name string) string {
 	if e.unset {
 		return name + " (not set)"
 	}
-	return fmt.Sprintf("%s=%s (%v)", name, table[place(name)].shown(e.text), e.origin)
+	return fmt.Sprintf("%s=%s (%v)", name, e.display(table[place(name)]), e.origin)
 }
 
 func contains(words []string, word string) bool {

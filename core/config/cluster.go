@@ -115,11 +115,8 @@ func (s *Settings) ControllerListener() Listener {
 		return l
 	}
 	l.Name = strings.ToUpper(names[0])
-	if protocols, err := s.protocols(); err == nil && s.values[place("listener.security.protocol.map")].given {
-		if protocol, err := s.protocolOf(names[0], protocols); err == nil {
-			l.Protocol = protocol
-		}
-	}
+	protocols, _ := s.protocols() // Parse has rejected a malformed map
+	l.Protocol, _ = s.controllerProtocol(names[0], protocols)
 	return l
 }
 

@@ -112,11 +112,11 @@ func TestParse(t *testing.T) {
 
 func TestSettingsWithoutEffectAreWarnedOfOnce(t *testing.T) {
 	_, warnings, err := Parse(pairs(
-		"log.flush.interval.ms=junk", "num.io.threads=8", "log.flush.interval.ms=1", "listener.name.plaintext.principal.builder.class=x",
+		"log.flush.interval.ms=junk", "num.io.threads=8", "log.flush.interval.ms=1", "listener.name.plaintext.num.network.threads=x",
 		"background.threads=3",
 	))
 	want := []Warning{"settings of Kafka that have no effect here: log.flush.interval.ms, num.io.threads, " +
-		"listener.name.plaintext.principal.builder.class, background.threads"}
+		"listener.name.plaintext.num.network.threads, background.threads"}
 	if err != nil || !slices.Equal(warnings, want) {
 		t.Errorf("got %q, %v\nwant %q", warnings, err, want)
 	}

@@ -10,6 +10,8 @@ type Description struct {
 	Source   DescribedSource
 	Type     Type
 	Meaning  string
+	// IsSensitive hides the value whatever its type: a config provider supplied it.
+	IsSensitive bool
 	// Synonyms are the places its value could come from, in falling order of precedence; the first is where it does.
 	Synonyms []DescribedSynonym
 }
@@ -41,7 +43,7 @@ func (s *Settings) Describe() []Description {
 		e := &s.values[i]
 		all[i] = Description{
 			Name: row.Name, Value: e.text, HasValue: !e.unset, Type: row.Rule.Type, Meaning: row.Meaning,
-			Synonyms: s.synonyms(Synonym{row.Name, 1}), Source: SourceDefault,
+			Synonyms: s.synonyms(Synonym{row.Name, 1}), Source: SourceDefault, IsSensitive: e.isProvidedText(row),
 		}
 		if e.given {
 			all[i].Source = all[i].Synonyms[0].Source

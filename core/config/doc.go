@@ -7,6 +7,8 @@
 //	known to Kafka   accepted, and named together in one warning: nothing here reads them
 //	unknown          refused, with the nearest name that exists; in a file, only warned of
 //
+// A Kafka config that restricts access is never merely warned of: it takes effect or is rejected.
+//
 // Reading is two pure steps: Properties and Environment turn text into pairs, Parse turns pairs into Settings. Pairs come
 // in rising order of precedence, so a later one wins.
 //

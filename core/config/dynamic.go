@@ -24,6 +24,9 @@ func IsDynamic(name string) bool {
 	if i := find(name); i >= 0 && table[i].Name == name && table[i].Dynamic {
 		return true
 	}
+	if _, row, ok := cutOfListener(name); ok {
+		return table[row].Dynamic
+	}
 	_, ok := dynamicTopicRow(name)
 	return ok
 }
@@ -35,7 +38,9 @@ func HasEffect(of int8, name string) bool {
 		row, ok := FindTopic(name)
 		return ok && row.Effect
 	case OfBroker:
-		return find(name) >= 0
+		_, _, isOfListener := cutOfListener(name)
+		_, _, isJAAS := cutJAAS(name)
+		return find(name) >= 0 || isOfListener || isJAAS
 	case OfGroup:
 		_, ok := findGroup(name)
 		return ok
@@ -58,10 +63,39 @@ func dynamicTopicRow(name string) (TopicRow, bool) {
 // brokers. What may not change, or can't be read, counts as not given, as a controller that allows more may have let it in.
 func (s *Settings) With(own, all func(name string) (string, bool)) *Settings {
 	start := s.started()
-	with := &Settings{values: slices.Clone(start), static: start, listeners: s.listeners, interBroker: s.interBroker, meeting: s.meeting, ofListeners: s.ofListeners, jaas: s.jaas}
+	staticOfListeners := s.ofListeners
+	if s.static != nil {
+		staticOfListeners = s.staticOfListeners
+	}
+	with := &Settings{
+		values: slices.Clone(start), static: start, listeners: s.listeners, interBroker: s.interBroker, meeting: s.meeting,
+		ofListeners: slices.Clone(staticOfListeners), staticOfListeners: staticOfListeners, jaas: s.jaas,
+	}
 	with.all = with.lay(all)
+	with.layListeners(all)
 	with.own = with.lay(own)
+	with.layListeners(own)
 	return with
+}
+
+// layListeners applies the dynamic configs that have the prefix of one of this node's listeners.
+func (s *Settings) layListeners(given func(name string) (string, bool)) {
+	for _, l := range s.AllListeners() {
+		for i := range table {
+			if !table[i].PerListener || !table[i].Dynamic {
+				continue
+			}
+			o := ofListener{scope: strings.ToLower(l.Name), row: i}
+			text, ok := given(o.name())
+			if !ok {
+				continue
+			}
+			if v, err := table[i].Rule.read(text); err == nil {
+				o.entry = entry{value: v, given: true}
+				s.override(o)
+			}
+		}
+	}
 }
 
 // started returns the values that the process was started with.
@@ -98,6 +132,9 @@ func (s *Settings) lay(given func(name string) (string, bool)) layer {
 // see IsDynamic.
 func (s *Settings) ValidateBrokerConfig(name, text string) error {
 	i := find(name)
+	if _, row, ok := cutOfListener(name); ok {
+		i = row
+	}
 	if i < 0 {
 		return fmt.Errorf("%s: there is no such setting; the nearest is %s", name, Nearest(name, names()))
 	}
@@ -126,10 +163,16 @@ func (s *Settings) ValidateBrokerConfig(name, text string) error {
 // IsKnown says whether a broker may be given the setting.
 func IsKnown(name string) bool { return find(name) >= 0 || isWithoutEffect(name) }
 
+// IsDescribed reports whether Describe and DescribeDefaults cover the broker config.
+func IsDescribed(name string) bool { return find(name) >= 0 }
+
 // Words returns the words of a broker's list, or none.
 func (s *Settings) Words(name string) []string {
 	if i := find(name); i >= 0 {
 		return slices.Clone(s.values[i].list)
+	}
+	if scope, row, ok := cutOfListener(name); ok {
+		return slices.Clone(s.valueOf(scope, table[row].Name).list)
 	}
 	return nil
 }

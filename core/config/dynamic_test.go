@@ -95,7 +95,8 @@ func TestWhatMayChangeWhileABrokerRuns(t *testing.T) {
 // What Kafka changes on a running broker changes here, too, but for where it listens, and how clients log in there.
 func TestWhatKafkaChangesChangesHere(t *testing.T) {
 	kafkaSettings(t, func(of, name, _, when string) {
-		if of != "broker" || find(name) < 0 || name == "listeners" || name == "listener.security.protocol.map" || strings.HasPrefix(name, "sasl.") {
+		if of != "broker" || find(name) < 0 || name == "listeners" || name == "listener.security.protocol.map" || strings.HasPrefix(name, "sasl.") ||
+			name == ProvidersConfig {
 			return
 		}
 		if IsDynamic(name) != (when != "read-only") {

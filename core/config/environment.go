@@ -34,6 +34,13 @@ func Environment(variables []string) []Pair {
 // kafkasPrefix is what the variables begin with that Kafka's container images read.
 const kafkasPrefix = "KAFKA_"
 
+// imagePrefixes follow KAFKA_ in the other variables with which container images configure a broker,
+// its stores and its users.
+var imagePrefixes = []string{
+	"CFG_", "LISTENER_NAME_", "CONFIG_PROVIDERS_", "SSL_", "SASL_", "TLS_", "CERTIFICATE_", "CLIENT_", "INTER_BROKER_",
+	"CONTROLLER_", "PRINCIPAL_", "CREATE_TOPIC_POLICY_", "ALTER_CONFIG_POLICY_",
+}
+
 // WarnOfKafkas names the variables that would give a setting in Kafka's container images: who moves from one finds a broker that
 // listens elsewhere, and nothing that says why. Others beginning alike, as KAFKA_HOME, are no settings. The text is empty if there
 // is none.
@@ -42,7 +49,7 @@ func WarnOfKafkas(variables []string) Warning {
 	for _, variable := range variables {
 		name, _, _ := strings.Cut(variable, "=")
 		rest, kafkas := strings.CutPrefix(name, kafkasPrefix)
-		if kafkas && find(settingOf(rest)) >= 0 {
+		if kafkas && (HasEffect(OfBroker, settingOf(rest)) || beginsWith(rest, imagePrefixes)) {
 			names = append(names, name)
 		}
 	}

@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -30,10 +31,15 @@ func (m *loginModule) option(name string) string {
 
 // readJAAS reads a text with one login module, as Kafka does.
 func readJAAS(text string) (m loginModule, err error) {
-	words, err := jaasWords(text)
+	words, err := jaasWords(text, "=;")
 	if err != nil {
 		return m, err
 	}
+	return parseModule(words)
+}
+
+// parseModule parses CLASS FLAG NAME=VALUE ... ; where the last value of a repeated option applies.
+func parseModule(words []jaasWord) (m loginModule, err error) {
 	if len(words) < 3 || !words[len(words)-1].is(";") {
 		return m, errors.New(`does not end with a semicolon; write CLASS required username="NAME" password="PASSWORD";`)
 	}
@@ -51,6 +57,7 @@ func readJAAS(text string) (m loginModule, err error) {
 		case len(words) < 3 || words[0].isMark || !words[1].is("=") || words[2].isMark:
 			return m, errors.New(`has an option that is not written as name="value"`)
 		}
+		m.options = slices.DeleteFunc(m.options, func(o option) bool { return o.name == words[0].text })
 		m.options = append(m.options, option{words[0].text, words[2].text})
 	}
 	return m, nil
@@ -64,27 +71,44 @@ type jaasWord struct {
 
 func (w jaasWord) is(mark string) bool { return w.isMark && w.text == mark }
 
-// jaasWords cuts the text. A word may stand in quotes, within which a backslash stands before a quote.
-func jaasWords(text string) (words []jaasWord, err error) {
-	for i := 0; i < len(text); {
-		switch c := text[i]; c {
-		case ' ', '\t', '\r', '\n':
-			i++
-		case '=', ';':
-			words = append(words, jaasWord{string(c), true})
-			i++
-		case '"', '\'':
-			word, end := quoted(text, i)
-			if end < 0 {
+// jaasWords splits the text at white space and at the given marks, and drops comments. A word may be
+// quoted, with backslash escapes.
+func jaasWords(text, marks string) (words []jaasWord, err error) {
+	const space = " \t\f\r\n"
+	for text != "" {
+		end := 1
+		switch c := text[:1]; {
+		case strings.Contains(space, c):
+		case strings.HasPrefix(text, "//"):
+			if end = strings.IndexAny(text, "\r\n"); end < 0 {
+				end = len(text)
+			}
+		case strings.HasPrefix(text, "/*"):
+			comment, _, isClosed := strings.Cut(text[2:], "*/")
+			if !isClosed {
+				return nil, errors.New("has a comment that does not end")
+			}
+			end = len(comment) + 4
+		case strings.Contains(marks, c):
+			words = append(words, jaasWord{c, true})
+		case c == `"` || c == "'":
+			var word string
+			if word, end = quoted(text, 0); end < 0 {
 				return nil, errors.New("has a quote that does not end")
 			}
 			words = append(words, jaasWord{text: word})
-			i = end
 		default:
-			end := i + strings.IndexAny(text[i:]+";", " \t\r\n=;\"'")
-			words = append(words, jaasWord{text: text[i:end]})
-			i = end
+			if end = strings.IndexAny(text, space+marks+`"'`); end < 0 {
+				end = len(text)
+			}
+			word := text[:end]
+			if isValue := len(words) > 0 && words[len(words)-1].is("="); !isValue { // a password may contain slashes
+				word, _, _ = strings.Cut(word, "/*")
+				word, _, _ = strings.Cut(word, "//")
+			}
+			words, end = append(words, jaasWord{text: word}), len(word)
 		}
+		text = text[end:]
 	}
 	return words, nil
 }
@@ -114,44 +138,51 @@ var loginModules = map[string]string{
 	"SCRAM-SHA-512": "org.apache.kafka.common.security.scram.ScramLoginModule",
 }
 
-// check says what of the text has no meaning here.
-func (m *loginModule) check(mechanism string) error {
+// restrictTo checks the module against the mechanism, and removes and returns the options that Kafka's
+// own module would ignore. An option that changes Kafka's behavior and is not implemented is an error.
+func (m *loginModule) restrictTo(mechanism string) (ignored []string, err error) {
 	if m.class != loginModules[mechanism] {
-		return fmt.Errorf("names the class %s; for %s there is only %s", printable(m.class), mechanism, loginModules[mechanism])
+		return nil, fmt.Errorf("names the class %s; for %s there is only %s", printable(m.class), mechanism, loginModules[mechanism])
 	}
+	isToken := mechanism == tokenMechanism
+	hasCredentials := !isToken && m.option("username") != "" && m.option("password") != ""
+	var kept []option
 	for _, o := range m.options {
-		user, isUser := strings.CutPrefix(o.name, "user_")
 		switch {
-		case mechanism != tokenMechanism && (o.name == "username" || o.name == "password"):
-		case isUser && user != "" && mechanism == "PLAIN":
+		case hasCredentials && (o.name == "username" || o.name == "password"),
+			mechanism == "PLAIN" && beginsWith(o.name, []string{"user_"}),
+			isToken && strings.HasPrefix(o.name, "ssl."): // for the connection to the JWKS endpoint
+			kept = append(kept, o)
+		case isToken && strings.HasPrefix(o.name, "unsecured"):
+			return nil, fmt.Errorf("has the option %s, but unsigned tokens are not supported; remove it", printable(o.name))
+		case o.name == "tokenauth" && strings.EqualFold(o.value, "true"):
+			return nil, errors.New("has the option tokenauth, but delegation tokens are not supported; use a SCRAM user")
 		default:
-			return fmt.Errorf("has the option %s, which %s does not know here", printable(o.name), mechanism)
+			ignored = append(ignored, printable(o.name))
 		}
 	}
-	if (m.option("username") == "") != (m.option("password") == "") {
-		return errors.New("has only one of username and password")
-	}
-	return nil
+	m.options = kept
+	return ignored, nil
 }
 
 // ClientLogin returns how a client logs in, by its settings.
 func ClientLogin(settings map[string]string) (*Login, error) {
-	mechanism, text := settings["sasl.mechanism"], settings["sasl.jaas.config"]
+	mechanism := settings["sasl.mechanism"]
 	if mechanism == tokenMechanism {
 		return tokenLogin(settings["sasl.oauthbearer.token.endpoint.url"])
 	}
 	if loginModules[mechanism] == "" {
 		return nil, fmt.Errorf("sasl.mechanism=%s is none of SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER", mechanism)
 	}
-	m, err := readJAAS(text)
+	m, source, err := clientModule(settings, mechanism)
 	if err == nil {
-		err = m.check(mechanism)
+		_, err = m.restrictTo(mechanism)
 	}
 	if err == nil && m.option("username") == "" {
 		err = errors.New("has no username and password")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("sasl.jaas.config %w", err)
+		return nil, fmt.Errorf("%s %w", source, err)
 	}
 	return &Login{Mechanism: mechanism, User: m.option("username"), Password: m.option("password")}, nil
 }

@@ -34,16 +34,14 @@ func TestJAASTextsThatSayWhatIsNotHereAreRefused(t *testing.T) {
 		scram + ` username="hush";`:               "does not say required",
 		scram + ` required username="hush;`:       "quote",
 		scram + ` required username;`:             "name=",
-		scram + ` required username="hush";`:      "only one of username and password",
-		scram + ` required user_alice="hush";`:    "user_alice",
-		scram + ` required tokenauth="hush";`:     "tokenauth",
+		scram + ` required tokenauth="true";`:     "tokenauth",
 		plain + ` required user_alice="hush";`:    "names the class",
 		`com.acme.Login required a="hush";`:       "com.acme.Login",
 		scram + ` required a="1"; ` + plain + `;`: "more than one",
 	} {
 		m, err := readJAAS(text)
 		if err == nil {
-			err = m.check("SCRAM-SHA-256")
+			_, err = m.restrictTo("SCRAM-SHA-256")
 		}
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hush") {
 			t.Errorf("%s: %v, want %q and no password", text, err, want)
@@ -53,5 +51,8 @@ func TestJAASTextsThatSayWhatIsNotHereAreRefused(t *testing.T) {
 
 func FuzzJAAS(f *testing.F) {
 	f.Add(`a required b="c\"";`)
-	f.Fuzz(func(t *testing.T, text string) { _, _ = readJAAS(text) })
+	f.Fuzz(func(t *testing.T, text string) {
+		_, _ = readJAAS(text)
+		_, _ = readJAASFile(text)
+	})
 }

@@ -88,20 +88,33 @@ func (s *Settings) readListeners() ([]Warning, error) {
 	return warnings, errors.Join(s.readAdvertised(), s.readInterBroker())
 }
 
-// protocolForControllers returns what is spoken on a listener for controllers, or why it is not opened. Kafka takes PLAINTEXT for it where no
-// protocols are given.
+// protocolForControllers returns what is spoken on a listener for controllers, or why it is not opened.
 func (s *Settings) protocolForControllers(name string, protocols []string) (protocol Protocol, why string) {
 	if !s.IsVoter() {
 		return "", "process.roles does not have this node vote"
 	}
-	if !s.values[place("listener.security.protocol.map")].given {
-		return Plaintext, ""
-	}
-	protocol, err := s.protocolOf(name, protocols)
+	protocol, err := s.controllerProtocol(name, protocols)
 	if err != nil {
 		return "", err.Error()
 	}
 	return protocol, ""
+}
+
+// controllerProtocol returns the protocol of a controller listener. If the protocol map lacks the
+// listener, that is the protocol it is named after, or else PLAINTEXT; this fallback comes with an
+// error if the map was set explicitly.
+func (s *Settings) controllerProtocol(name string, protocols []string) (Protocol, error) {
+	protocol, err := s.protocolOf(name, protocols)
+	if err == nil {
+		return protocol, nil
+	}
+	if protocol = Protocol(strings.ToUpper(name)); !slices.Contains(served, protocol) {
+		protocol = Plaintext
+	}
+	if !s.values[place("listener.security.protocol.map")].given {
+		err = nil
+	}
+	return protocol, err
 }
 
 // readAdvertised finds what clients of each listener are told.
@@ -197,7 +210,7 @@ func (s *Settings) protocols() ([]string, error) {
 		if !found {
 			return nil, fmt.Errorf("%s: %q is no pair; write NAME:PLAINTEXT", s.describe("listener.security.protocol.map"), pair)
 		}
-		flat = append(flat, name, protocol)
+		flat = append(flat, strings.TrimSpace(name), strings.ToUpper(strings.TrimSpace(protocol)))
 	}
 	return flat, nil
 }

@@ -20,7 +20,7 @@ func (s *Settings) warnOfOpen(given []Pair, unread []string) []Warning {
 	case s.hasTLS() && s.hasSASL():
 		lacks = "it is not among what TLS and SASL go by here"
 	case s.hasTLS():
-		lacks = "nobody is authenticated by SASL, and " + openToAll
+		lacks = "no listener uses SASL, and TLS does not depend on it"
 	case s.hasSASL():
 		lacks = "there is no TLS, and who is between clients and this broker reads what they say"
 	}
@@ -43,12 +43,12 @@ func (s *Settings) warnOfOpen(given []Pair, unread []string) []Warning {
 
 // hasSASL says whether any listener asks who clients are.
 func (s *Settings) hasSASL() bool {
-	return slices.ContainsFunc(slices.Concat(s.listeners, s.meeting), func(l Listener) bool { return l.Protocol.HasSASL() })
+	return slices.ContainsFunc(s.AllListeners(), func(l Listener) bool { return l.Protocol.HasSASL() })
 }
 
 // hasTLS says whether any listener speaks within TLS.
 func (s *Settings) hasTLS() bool {
-	return slices.ContainsFunc(slices.Concat(s.listeners, s.meeting), func(l Listener) bool { return l.Protocol.HasTLS() })
+	return slices.ContainsFunc(s.AllListeners(), func(l Listener) bool { return l.Protocol.HasTLS() })
 }
 
 // closedElsewhere returns the listeners with TLS or SASL that were named anywhere, and are not opened so.

@@ -19,6 +19,9 @@ type Origin struct {
 	Source Source
 	Name   string // of the file, the environment variable or the flag
 	Line   int    // in the file, from 1
+	// Reference is the value as it was written, if a config provider or another file supplied the actual
+	// value. Listings and messages show it instead of the value.
+	Reference string
 }
 
 // String returns the origin as it appears in errors and listings.

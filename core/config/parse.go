@@ -2,7 +2,6 @@ package config
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -20,13 +19,13 @@ func Parse(pairs []Pair) (*Settings, []Warning, error) {
 		_, _, isOfListener := cutOfListener(p.Name)
 		_, _, isJAAS := cutJAAS(p.Name)
 		switch {
-		case find(p.Name) >= 0:
+		case find(p.Name) >= 0, p.Name == JAASFileContent:
 			given[p.Name] = p
 		case isOfListener:
 			errs = append(errs, s.readOfListener(p))
 		case isJAAS:
 			s.readOfMechanism(p)
-		case isUsualTokenClass(p):
+		case isBuiltInPlugin(p), isProviderConfig(p.Name):
 		case isWithoutEffect(p.Name), wasKafkas(p.Name):
 			if !slices.Contains(unread, p.Name) {
 				unread = append(unread, p.Name)
@@ -45,11 +44,14 @@ func Parse(pairs []Pair) (*Settings, []Warning, error) {
 	if err := errors.Join(errs...); err != nil {
 		return nil, nil, err
 	}
-	more, err := s.agree()
-	if err = errors.Join(err, s.checkPlugIns(pairs), s.checkTokenClasses(pairs)); err != nil {
+	if err := s.checkResolved(pairs); err != nil {
 		return nil, nil, err
 	}
-	return s, slices.Concat(warnOfUnread(unread), s.warnOfOpen(pairs, unread), warnOfStrange(strange), more), nil
+	more, err := s.agree(given[JAASFileContent])
+	if err = errors.Join(err, s.checkRestrictions(pairs)); err != nil {
+		return nil, nil, err
+	}
+	return s, slices.Concat(warnOfUnread(unread), s.warnOfOpen(pairs, unread), warnOfStrange(strange), s.warnOfUnusedScopes(), more), nil
 }
 
 // Defaults returns the settings of a broker that was given none.
@@ -72,10 +74,7 @@ func readRow(row Row, given map[string]Pair) (entry, error) {
 	if !ok {
 		p = Pair{Name: row.Name, Value: row.Default}
 	}
-	v, err := row.Rule.read(p.Value)
-	if err != nil {
-		err = fmt.Errorf("%s=%s (%v) %w", p.Name, v.text, p.Origin, err)
-	}
+	v, err := readPair(row.Rule, p)
 	return entry{value: v, origin: p.Origin, given: ok}, err
 }
 

@@ -13,6 +13,9 @@ type Row struct {
 	Dynamic bool
 	// PerListener says that listener.name.LISTENER. may stand before the name. Then the value holds for that listener alone.
 	PerListener bool
+	// Mechanisms lists the SASL mechanisms that can override the listener's value, with the prefix
+	// listener.name.LISTENER.MECHANISM.
+	Mechanisms []string
 	// Simulation is what the simulator draws from; nil where the topology decides or nothing would change.
 	Simulation []string
 }
@@ -75,8 +78,9 @@ var brokerRows = []Row{
 		Meaning: "listeners where other nodes of the cluster reach this one if it votes on the metadata",
 	},
 	{
-		Name: "max.connections", Rule: atLeast(Int, 0), Default: "2147483647", Dynamic: true,
-		Meaning: "connections open at once, and never more than the process's limit of open files leaves beside storage; one more is closed",
+		Name: "max.connections", Rule: atLeast(Int, 0), Default: "2147483647", Dynamic: true, PerListener: true,
+		Meaning: "maximum open connections, also bounded by the open file limit; further ones are closed. A separate inter-broker " +
+			"listener is exempt, and controller listeners are counted separately. With a listener prefix: an additional limit for that listener",
 	},
 	{
 		Name: "max.connections.per.ip", Rule: atLeast(Int, 0), Default: "2147483647", Dynamic: true,
@@ -84,11 +88,11 @@ var brokerRows = []Row{
 	},
 	{
 		Name: "max.connections.per.ip.overrides", Rule: Rule{Type: List}, Default: "", Dynamic: true,
-		Meaning: "addresses with another bound, ADDRESS:NUMBER",
+		Meaning: "IP addresses or host names with their own limit, ADDRESS:NUMBER",
 	},
 	{
-		Name: "max.connection.creation.rate", Rule: atLeast(Int, 1), Default: "2147483647", Dynamic: true,
-		Meaning: "connections taken in a second, of all listeners together; more wait to be taken",
+		Name: "max.connection.creation.rate", Rule: atLeast(Int, 1), Default: "2147483647", Dynamic: true, PerListener: true,
+		Meaning: "connections accepted per second; further ones wait. Listeners are counted as for max.connections",
 	},
 	{
 		Name: "queued.max.request.bytes", Rule: atLeast(Long, -1), Default: "268435456",

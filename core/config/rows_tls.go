@@ -52,14 +52,14 @@ var tlsRows = []Row{
 	},
 	{
 		Name: "ssl.cipher.suites", Rule: Rule{Type: List}, Default: "", PerListener: true, Dynamic: true,
-		Meaning: "what TLS 1.2 may encrypt with, by Java's names; not set: all that are safe; those of TLS 1.3 are always the same",
+		Meaning: "allowed cipher suites, by their IANA names; not set: all secure ones. TLS 1.3 requires TLS_AES_128_GCM_SHA256 in the list",
 	},
 	{
 		Name: "ssl.endpoint.identification.algorithm", Rule: Rule{Type: String}, Default: "https", PerListener: true, Dynamic: true,
 		Meaning: "https: another broker's certificate must name the host that was dialled; empty: any name will do",
 	},
 	{
-		Name: "ssl.principal.mapping.rules", Rule: Rule{Type: String}, Default: "DEFAULT",
+		Name: "ssl.principal.mapping.rules", Rule: Rule{Type: String}, Default: "DEFAULT", PerListener: true,
 		Meaning: "what a client is called that shows a certificate, by the certificate's subject: Kafka's rules; DEFAULT: the whole subject",
 	},
 }

@@ -1,5 +1,10 @@
 package config
 
+var (
+	allMechanisms = []string{"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN", tokenMechanism}
+	tokensOnly    = []string{tokenMechanism}
+)
+
 // userRows say how clients prove who they are.
 var userRows = []Row{
 	{
@@ -23,7 +28,15 @@ var userRows = []Row{
 		Meaning: "the file whose first line is that password",
 	},
 	{
-		Name: "connections.max.reauth.ms", Rule: atLeast(Duration, 0), Default: "0", PerListener: true,
+		Name: JAASFileConfig, Rule: Rule{Type: String}, Default: "",
+		Meaning: "a JAAS file with a KafkaServer section, for mechanisms without a sasl.jaas.config; not set: the file that KAFKA_OPTS names",
+	},
+	{
+		Name: ProvidersConfig, Rule: Rule{Type: List}, Default: "",
+		Meaning: "names of the config providers that resolve ${NAME:...} placeholders; config.providers.NAME.class selects each one",
+	},
+	{
+		Name: "connections.max.reauth.ms", Rule: atLeast(Duration, 0), Default: "0", PerListener: true, Mechanisms: allMechanisms,
 		Meaning: "how long a login holds before the client has to log in anew; 0: as long as the connection",
 	},
 	{
@@ -35,23 +48,27 @@ var userRows = []Row{
 		Meaning: "the longest request of a client that has not logged in",
 	},
 	{
-		Name: tokenKeys, Rule: Rule{Type: String}, Default: "", PerListener: true,
-		Meaning: "the file with the public keys by which tokens are signed (OAUTHBEARER), as JWKS: file:/PATH; it is read again when it changes",
+		Name: tokenKeys, Rule: Rule{Type: String}, Default: "", PerListener: true, Mechanisms: tokensOnly,
+		Meaning: "the JWKS with the public keys that verify OAUTHBEARER tokens: https://HOST/PATH, or file:/PATH",
 	},
 	{
-		Name: tokenAudience, Rule: Rule{Type: List}, Default: "", PerListener: true,
+		Name: tokenRefresh, Rule: atLeast(Duration, 0), Default: "3600000", PerListener: true, Mechanisms: tokensOnly,
+		Meaning: "how often a JWKS URL is fetched again, at most once a second; a file is read every 10 seconds",
+	},
+	{
+		Name: tokenAudience, Rule: Rule{Type: List}, Default: "", PerListener: true, Mechanisms: tokensOnly,
 		Meaning: "for whom tokens are: each names one of these words in its claim aud",
 	},
 	{
-		Name: tokenIssuer, Rule: Rule{Type: String}, Default: "", PerListener: true,
+		Name: tokenIssuer, Rule: Rule{Type: String}, Default: "", PerListener: true, Mechanisms: tokensOnly,
 		Meaning: "who makes the tokens: each names it in its claim iss",
 	},
 	{
-		Name: "sasl.oauthbearer.sub.claim.name", Rule: Rule{Type: String}, Default: "sub", PerListener: true,
+		Name: "sasl.oauthbearer.sub.claim.name", Rule: Rule{Type: String}, Default: "sub", PerListener: true, Mechanisms: tokensOnly,
 		Meaning: "the claim of a token that names the user",
 	},
 	{
-		Name: "sasl.oauthbearer.clock.skew.seconds", Rule: between(Int, 0, 3600), Default: "30", PerListener: true,
+		Name: "sasl.oauthbearer.clock.skew.seconds", Rule: between(Int, 0, 3600), Default: "30", PerListener: true, Mechanisms: tokensOnly,
 		Meaning: "how far the clocks of this machine and of those who make tokens may differ",
 	},
 }

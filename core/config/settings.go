@@ -21,8 +21,9 @@ type Settings struct {
 	jaas        []jaas
 
 	// Of settings with what the metadata say on top, see With.
-	static   []entry // what the process was started with
-	own, all layer   // what is said for this broker, and for all
+	static            []entry // what the process was started with
+	staticOfListeners []ofListener
+	own, all          layer // what is said for this broker, and for all
 }
 
 type entry struct {
@@ -74,11 +75,12 @@ func (s *Settings) Origin(name string) Origin { return s.values[place(name)].ori
 func (s *Settings) All() []Setting {
 	all := make([]Setting, len(table))
 	for i, e := range s.values {
-		all[i] = Setting{Name: table[i].Name, Value: table[i].shown(e.text), Origin: e.origin}
+		all[i] = Setting{Name: table[i].Name, Value: e.display(table[i]), Origin: e.origin}
 	}
 	for _, o := range s.ofListeners {
-		row := table[o.row]
-		all = append(all, Setting{Name: ofListenerPrefix + o.listener + "." + row.Name, Value: row.shown(o.text), Origin: o.origin})
+		if s.isUsed(&o) {
+			all = append(all, Setting{Name: o.name(), Value: o.display(table[o.row]), Origin: o.origin})
+		}
 	}
 	for _, j := range s.jaas {
 		all = append(all, Setting{Name: j.pair.Name, Value: hidden, Origin: j.pair.Origin})

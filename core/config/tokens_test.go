@@ -36,8 +36,8 @@ func TestKafkasSettingsOfTokensAreRead(t *testing.T) {
 func TestTokensOfEverybodyAreRefused(t *testing.T) {
 	for change, want := range map[string]string{
 		"sasl.oauthbearer.jwks.endpoint.url=":                                  "does not say who signs them",
-		"sasl.oauthbearer.jwks.endpoint.url=https://login.example.com/keys":    "the keys come from a file only",
-		"listener.name.clients.sasl.oauthbearer.jwks.endpoint.url=http://a/b":  "the keys come from a file only",
+		"sasl.oauthbearer.jwks.endpoint.url=/etc/keys.json":                    "must be an https://",
+		"listener.name.clients.sasl.oauthbearer.jwks.endpoint.url=ftp://a/b":   "must be an https://",
 		"sasl.oauthbearer.expected.audience=":                                  "does not say for whom they are",
 		"sasl.oauthbearer.expected.issuer=":                                    "does not say who makes them",
 		"sasl.oauthbearer.sub.claim.name=":                                     "names no claim",

@@ -34,6 +34,7 @@ type jaas struct {
 	listener, mechanism string // in capitals
 	pair                Pair
 	module              loginModule
+	isFromFile          bool
 }
 
 const jaasEnd = ".sasl.jaas.config"
@@ -42,8 +43,11 @@ const jaasEnd = ".sasl.jaas.config"
 func cutJAAS(name string) (listener, mechanism string, ok bool) {
 	rest, isOfListener := strings.CutPrefix(name, ofListenerPrefix)
 	rest, isJAAS := strings.CutSuffix(rest, jaasEnd)
-	listener, mechanism, found := strings.Cut(rest, ".")
-	return strings.ToUpper(listener), strings.ToUpper(mechanism), isOfListener && isJAAS && found
+	dot := strings.LastIndexByte(rest, '.')
+	if !isOfListener || !isJAAS || dot < 0 {
+		return "", "", false
+	}
+	return strings.ToUpper(rest[:dot]), strings.ToUpper(rest[dot+1:]), true
 }
 
 // readOfMechanism keeps such a text. It is read only where the mechanism is enabled.
@@ -114,7 +118,7 @@ func (s *Settings) checkUsers() error {
 	if len(s.listeners) > 0 && s.isCluster() {
 		errs = append(errs, s.checkLogin(s.listeners[s.interBroker], BetweenBrokers))
 	}
-	if s.isCluster() {
+	if s.isCluster() || len(s.voters) == 1 && !s.IsVoter() {
 		errs = append(errs, s.checkLogin(s.ControllerListener(), ToControllers))
 	}
 	return errors.Join(errs...)
@@ -140,19 +144,6 @@ func (s *Settings) checkListenerUsers(l Listener) error {
 			errs = append(errs, s.checkTokens(l.Name))
 		}
 	}
-	for i := range s.jaas {
-		j := &s.jaas[i]
-		if j.listener != strings.ToUpper(l.Name) || !slices.Contains(mechanisms, j.mechanism) || loginModules[j.mechanism] == "" {
-			continue
-		}
-		var err error
-		if j.module, err = readJAAS(j.pair.Value); err == nil {
-			err = j.module.check(j.mechanism)
-		}
-		if err != nil {
-			errs = append(errs, fmt.Errorf("%s (%v) %w", j.pair.Name, j.pair.Origin, err))
-		}
-	}
 	return errors.Join(errs...)
 }
 
@@ -173,20 +164,18 @@ func (s *Settings) checkLogin(l Listener, mechanism string) error {
 	return nil
 }
 
-// valueOf returns the value of a setting that counts for one listener.
-func (s *Settings) valueOf(listener, name string) value {
-	i := place(name)
-	for _, o := range s.ofListeners {
-		if o.row == i && strings.EqualFold(o.listener, listener) {
-			return o.value
-		}
+// SessionMax returns how long a user's SASL session lasts before re-authentication; 0 means no limit.
+// Nodes do not re-authenticate, so the users that they authenticate as have no limit.
+func (s *Settings) SessionMax(l Listener, mechanism, user string) time.Duration {
+	isNode := func(on Listener, mechanismConfig string) bool {
+		login := s.Login(on, mechanismConfig)
+		return on.Name == l.Name && login != nil && login.User == user && login.Password != ""
 	}
-	return s.values[i].value
-}
-
-// SessionMax returns how long a login holds on a listener; 0: as long as the connection.
-func (s *Settings) SessionMax(listener string) time.Duration {
-	return milliseconds(s.valueOf(listener, "connections.max.reauth.ms").number)
+	if user == Administrator && s.AdminPassword() != "" || isNode(s.ControllerListener(), ToControllers) ||
+		len(s.listeners) > 0 && isNode(s.listeners[s.interBroker], BetweenBrokers) {
+		return 0
+	}
+	return milliseconds(s.mechanismValue(l.Name, mechanism, "connections.max.reauth.ms").number)
 }
 
 // StrangersBytesMax returns how long a request on a listener may be before the client has logged in.

@@ -340,6 +340,11 @@ func (c *Controller) altered(of resource, a alteration) (protocol.NullString, *r
 		return a.value, refuse(protocol.ErrInvalidRequest, "%s: there is no operation %d; take 0 (set), 1 (delete), 2 (append) or 3 (subtract)",
 			of, a.operation)
 	}
+	if of.kind == metadata.ResourceBroker {
+		if err := c.options.Settings.CheckDynamicRestriction(of.name, a.name, value); err != nil {
+			return a.value, refuse(protocol.ErrInvalidConfig, "%s: %v", of, err)
+		}
+	}
 	if of.kind == metadata.ResourceBroker && !config.HasEffect(of.kind, a.name) {
 		return protocol.String(value), nil // kept and shown, no more
 	}
@@ -398,7 +403,7 @@ func (c *Controller) words(of resource, name string) []string {
 	if !ok && of.kind == metadata.ResourceBroker {
 		text, ok = c.image.BrokerSetting("", name)
 	}
-	if ok && !config.HasEffect(of.kind, name) && text != "" {
+	if ok && (!config.HasEffect(of.kind, name) || config.ListenerOf(name) != "") && text != "" {
 		return strings.Split(text, ",")
 	}
 	if of.kind == metadata.ResourceClientMetrics {

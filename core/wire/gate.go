@@ -16,8 +16,8 @@ type Gate struct {
 	Refuse func(r *Request, err error)
 	// Inside is what a client may do to us once it is known. Until then the listener's own options hold.
 	Inside env.ConnOptions
-	// Session is how long a login holds before the client has to begin anew; 0: as long as the connection.
-	Session time.Duration
+	// Session returns how long a user's session lasts before re-authentication; 0 means no limit.
+	Session func(mechanism, user string) time.Duration
 	// Delay is how long a client waits until it is told that it was refused. So nobody can try many passwords on one connection after the other.
 	Delay time.Duration
 }

@@ -25,6 +25,7 @@ type login struct {
 	session      time.Duration // how long the last login holds; 0: as long as the connection
 	ends         task.Instant  // when the client has to have begun anew; task.Never: it need not
 	timer        *task.Timer
+	mechanism    string // of the last SaslHandshake
 }
 
 func newLogin(g *Gate, c *Connection) *login {
@@ -122,7 +123,7 @@ func (l *login) shakeHands(r *Request, m *protocol.SaslHandshakeRequest) {
 		l.endWith(r, a, fmt.Sprintf("it wants to log in with %q; this listener takes %q", m.Mechanism, l.gate.Mechanisms))
 		return
 	}
-	l.begun = l.connection.server.loop.Now()
+	l.begun, l.mechanism = l.connection.server.loop.Now(), m.Mechanism
 	l.conversation, l.isRaw = l.gate.Begin(m.Mechanism), r.Header.RequestApiVersion == 0
 	r.Answer(a, nil)
 }
@@ -199,17 +200,13 @@ func (l *login) enter(who *Identity) error {
 	return nil
 }
 
-// sessionOf returns how long a login holds. Users of the settings, by whom nodes know each other, need not begin anew.
+// sessionOf returns the session lifetime: the shorter of the listener's limit and the credential's.
 func (l *login) sessionOf(who *Identity) time.Duration {
-	switch {
-	case who.Lasts > 0 && l.gate.Session > 0:
-		return min(who.Lasts, l.gate.Session)
-	case who.Lasts > 0:
+	limit := l.gate.Session(l.mechanism, who.Name)
+	if limit == 0 || who.Lasts > 0 && who.Lasts < limit {
 		return who.Lasts
-	case who.Holds != nil:
-		return l.gate.Session
 	}
-	return 0
+	return limit
 }
 
 // EndRevoked ends the connections of clients that are not who they were: their users were removed.

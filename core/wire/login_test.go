@@ -30,7 +30,8 @@ const (
 func newGated(t *testing.T, session time.Duration, atOnce bool) *gated {
 	g := &gated{world: newWorld(t)}
 	g.gate = &wire.Gate{
-		Mechanisms: []string{"PLAIN"}, Begin: func(string) wire.Conversation { return g }, Inside: connOptions(), Session: session, Delay: refusalDelay,
+		Mechanisms: []string{"PLAIN"}, Begin: func(string) wire.Conversation { return g }, Inside: connOptions(), Delay: refusalDelay,
+		Session: func(string, string) time.Duration { return session },
 	}
 	g.atOnce = true
 	e := g.env(g.there)

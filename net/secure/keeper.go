@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,9 +17,10 @@ type Settings func(name string) string
 
 // Keeper has the certificates of one listener, or of a client. Make one with New. It may be used from any goroutine.
 type Keeper struct {
-	settings Settings
-	serves   bool
-	now      atomic.Pointer[kept]
+	settings    Settings
+	serves      bool
+	now         atomic.Pointer[kept]
+	isSuspended atomic.Bool
 
 	mu      sync.Mutex   // one renewal at a time
 	renewed atomic.Int64 // by Fresh, in nanoseconds
@@ -26,16 +28,36 @@ type Keeper struct {
 
 // kept is what the settings and their files say at a time.
 type kept struct {
-	content [sha256.Size]byte // of all that was read
-	options options
-	keys    []tls.Certificate
-	trusted *x509.CertPool // nil: the authorities of this machine
+	content  [sha256.Size]byte // of all that was read
+	options  options
+	keys     []tls.Certificate
+	trusted  *x509.CertPool // nil: the authorities of this machine
+	policy   string         // the values of policyNames
+	warnings []string
 }
 
 // settingNames are what counts beside the content of files.
 var settingNames = []string{
 	"ssl.enabled.protocols", "ssl.cipher.suites", "ssl.client.auth", "ssl.endpoint.identification.algorithm", "ssl.keystore.location",
 	"ssl.truststore.location", "ssl.key.password", "ssl.keystore.password", "ssl.truststore.password", "ssl.keystore.key", "ssl.keystore.certificate.chain", "ssl.truststore.certificates",
+}
+
+// policyNames are the settings that decide which clients are accepted.
+var policyNames = []string{
+	"ssl.truststore.location", "ssl.truststore.certificates", "ssl.client.auth", "ssl.enabled.protocols", "ssl.cipher.suites",
+}
+
+func (s Settings) values(names []string) string {
+	var values []string
+	for _, name := range names {
+		values = append(values, s(name))
+	}
+	return fmt.Sprintf("%q", values)
+}
+
+// Equal reports whether both describe the same TLS configuration.
+func (s Settings) Equal(other Settings) bool {
+	return s.values(settingNames) == other.values(settingNames)
 }
 
 // New reads the certificates that the settings name. serves says that they are those of a listener, which needs a key of its own.
@@ -55,12 +77,19 @@ func (k *Keeper) Renew() (changed bool, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	next, err := k.read()
-	if err != nil || next.content == k.now.Load().content {
-		return false, err
+	if changed = err == nil && next.content != k.now.Load().content; changed {
+		k.now.Store(next)
 	}
-	k.now.Store(next)
-	return true, nil
+	k.isSuspended.Store(err != nil && k.settings.values(policyNames) != k.now.Load().policy)
+	return changed, err
 }
+
+// IsSuspended reports whether handshakes fail because the settings for accepting clients have changed and
+// cannot be loaded. The previous ones might accept clients that the operator has excluded.
+func (k *Keeper) IsSuspended() bool { return k.isSuspended.Load() }
+
+// Warnings name the store entries that were skipped or that peers may reject.
+func (k *Keeper) Warnings() []string { return k.now.Load().warnings }
 
 // Fresh renews at most every ten seconds, for users who have no clock of their own.
 func (k *Keeper) Fresh(now time.Time) *Keeper {
@@ -71,51 +100,62 @@ func (k *Keeper) Fresh(now time.Time) *Keeper {
 }
 
 // read reads the stores.
-func (k *Keeper) read() (*kept, error) {
-	s, now, sum := k.settings, &kept{}, sha256.New()
-	for _, name := range settingNames {
-		_, _ = fmt.Fprintf(sum, "%q", s(name))
-	}
-	var err error
-	if now.options, err = readOptions(s); err != nil {
+func (k *Keeper) read() (now *kept, err error) {
+	s, sum := k.settings, sha256.New()
+	now = &kept{policy: s.values(policyNames)}
+	sum.Write([]byte(s.values(settingNames)))
+	if now.options, err = readOptions(s, k.serves); err != nil {
 		return nil, err
 	}
-	switch {
-	case s.has("ssl.keystore.key", "ssl.keystore.certificate.chain"):
-		text := s("ssl.keystore.key") + "\n" + s("ssl.keystore.certificate.chain")
-		keys, certificates := cutPEM(text)
-		if now.keys, err = keysOfPEM(keys, certificates, s("ssl.key.password")); err != nil {
-			return nil, fmt.Errorf("ssl.keystore.key and ssl.keystore.certificate.chain: %w", err)
+	// load parses the inline PEM if there is any, or else the file. kind is ssl.keystore or ssl.truststore.
+	load := func(kind string, inline []string, parse func(store) ([]string, error)) (err error) {
+		location, password := s(kind+".location"), s(kind+".password")
+		st := store{password: password, keyPassword: first(s("ssl.key.password"), password), passwordConfig: kind + ".password"}
+		source := strings.Join(inline, " and ")
+		switch {
+		case s.has(inline...) && location != "" && k.serves:
+			return fmt.Errorf("%s.location would be ignored in favor of %s; remove one of them", kind, source)
+		case s.has(inline...):
+			for _, name := range inline {
+				st.bytes = append(st.bytes, s(name)+"\n"...)
+			}
+		case location == "":
+			return nil
+		default:
+			source = kind + ".location=" + location
+			st.bytes, err = readFile(location)
+			sum.Write(st.bytes)
 		}
-	case s.has("ssl.keystore.location"):
-		content, err := readFile(s("ssl.keystore.location"))
+		var warnings []string
 		if err == nil {
-			sum.Write(content)
-			password := s("ssl.keystore.password")
-			now.keys, err = store{content, password, first(s("ssl.key.password"), password)}.keys()
+			warnings, err = parse(st)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("ssl.keystore.location=%s: %w", s("ssl.keystore.location"), err)
+			return fmt.Errorf("%s: %w", source, err)
 		}
-	case k.serves:
+		for _, warning := range warnings {
+			now.warnings = append(now.warnings, source+": "+warning)
+		}
+		return nil
+	}
+	err = load("ssl.keystore", []string{"ssl.keystore.key", "ssl.keystore.certificate.chain"}, func(st store) (warnings []string, err error) {
+		now.keys, warnings, err = st.keys()
+		return warnings, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	if now.keys == nil && k.serves {
 		return nil, errors.New("there is no certificate for it: name one with ssl.keystore.location, or try things out with --tls, which makes one")
 	}
-	switch {
-	case s.has("ssl.truststore.certificates"):
-		text := s("ssl.truststore.certificates")
-		if now.trusted, err = poolOf(store{bytes: []byte(text)}); err != nil {
-			return nil, fmt.Errorf("ssl.truststore.certificates: %w", err)
-		}
-	case s.has("ssl.truststore.location"):
-		content, err := readFile(s("ssl.truststore.location"))
-		if err == nil {
-			sum.Write(content)
-			now.trusted, err = poolOf(store{bytes: content, password: s("ssl.truststore.password")})
-		}
-		if err != nil {
-			return nil, fmt.Errorf("ssl.truststore.location=%s: %w", s("ssl.truststore.location"), err)
-		}
-	case k.serves && now.options.clients != tls.NoClientCert: // else every public authority would vouch for clients
+	err = load("ssl.truststore", []string{"ssl.truststore.certificates"}, func(st store) (warnings []string, err error) {
+		now.trusted, warnings, err = st.trusted()
+		return warnings, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	if now.trusted == nil && k.serves && now.options.clients != tls.NoClientCert { // else every public authority would vouch for clients
 		return nil, fmt.Errorf("ssl.client.auth=%s needs ssl.truststore.location, with the authorities that vouch for clients", s("ssl.client.auth"))
 	}
 	sum.Sum(now.content[:0])
@@ -131,20 +171,13 @@ func first(words ...string) string {
 	return ""
 }
 
-func poolOf(s store) (*x509.CertPool, error) {
-	all, err := s.certificates()
-	if err != nil {
-		return nil, err
-	}
-	pool := x509.NewCertPool()
-	for _, c := range all {
-		pool.AddCert(c)
-	}
-	return pool, nil
-}
-
 // Server returns the configuration for clients that connect now.
 func (k *Keeper) Server() *tls.Config {
+	if k.IsSuspended() {
+		return &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+			return nil, errors.New("the listener's changed TLS configs cannot be loaded")
+		}}
+	}
 	now := k.now.Load()
 	c := now.options.config()
 	c.Certificates, c.ClientAuth, c.ClientCAs = now.keys, now.options.clients, now.trusted
@@ -158,7 +191,9 @@ func (k *Keeper) Client(host string) *tls.Config {
 	c := now.options.config()
 	c.Certificates, c.ServerName = now.keys, host
 	c.InsecureSkipVerify = true // VerifyConnection does it, as Java does
-	c.VerifyConnection = func(s tls.ConnectionState) error { return now.verify(s.PeerCertificates, host) }
+	c.VerifyConnection = func(s tls.ConnectionState) error {
+		return errors.Join(now.options.checkNegotiated(s), now.verify(s.PeerCertificates, host))
+	}
 	return c
 }
 

@@ -10,14 +10,16 @@ import (
 // options are what the settings say beside certificates.
 type options struct {
 	least, most uint16   // versions
-	suites      []uint16 // nil: Go's own choice
+	versions    []uint16 // nil: all from least to most
+	suites      []uint16 // of TLS 1.2; nil: Go's own choice
+	suites13    []uint16 // of TLS 1.3; nil: all
 	clients     tls.ClientAuthType
 	identifies  bool // a broker's certificate must name the host that was dialled
 }
 
 var versions = map[string]uint16{"TLSv1": tls.VersionTLS10, "TLSv1.1": tls.VersionTLS11, "TLSv1.2": tls.VersionTLS12, "TLSv1.3": tls.VersionTLS13}
 
-func readOptions(s Settings) (o options, err error) {
+func readOptions(s Settings, serves bool) (o options, err error) {
 	for _, word := range words(s("ssl.enabled.protocols")) {
 		v, ok := versions[word]
 		if !ok {
@@ -26,12 +28,12 @@ func readOptions(s Settings) (o options, err error) {
 		if o.least == 0 || v < o.least {
 			o.least = v
 		}
-		o.most = max(o.most, v)
+		o.most, o.versions = max(o.most, v), append(o.versions, v)
 	}
 	if o.least == 0 {
 		o.least, o.most = tls.VersionTLS12, tls.VersionTLS13
 	}
-	if err = o.readSuites(words(s("ssl.cipher.suites"))); err != nil {
+	if err = o.readSuites(words(s("ssl.cipher.suites")), serves); err != nil {
 		return o, err
 	}
 	switch auth := s("ssl.client.auth"); auth { // the other modes of crypto/tls take any certificate, also one that nobody vouches for
@@ -48,31 +50,48 @@ func readOptions(s Settings) (o options, err error) {
 	return o, nil
 }
 
-// readSuites finds the suites among Go's. Names are the same in Java. Those of TLS 1.3 can't be chosen.
-func (o *options) readSuites(names []string) error {
+// readSuites selects the listed suites, and disables a TLS version for which none is listed, as Java does.
+// crypto/tls cannot be told which TLS 1.3 suites to use: checkNegotiated enforces those afterwards, and a
+// server must allow the suite that it picks by default.
+func (o *options) readSuites(names []string, serves bool) error {
 	if len(names) == 0 {
 		return nil
 	}
-	isOfTLS13 := false
-	for _, name := range names {
-		i := slices.IndexFunc(tls.CipherSuites(), func(s *tls.CipherSuite) bool { return s.Name == name })
+	for _, suite := range tls.CipherSuites() { // this omits the insecure ones
 		switch {
-		case i < 0: // an old one that Go finds unsafe, or never had
-		case slices.Contains(tls.CipherSuites()[i].SupportedVersions, tls.VersionTLS12):
-			o.suites = append(o.suites, tls.CipherSuites()[i].ID)
+		case !slices.Contains(names, suite.Name):
+		case slices.Contains(suite.SupportedVersions, tls.VersionTLS12):
+			o.suites = append(o.suites, suite.ID)
 		default:
-			isOfTLS13 = true
+			o.suites13 = append(o.suites13, suite.ID)
 		}
 	}
-	switch {
-	case len(o.suites) > 0:
-		return nil
-	case isOfTLS13 && o.most == tls.VersionTLS13:
+	if o.suites == nil {
 		o.least = tls.VersionTLS13
-		return nil
 	}
-	return fmt.Errorf("ssl.cipher.suites=%s names none that is safe; leave it out, or take TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 and its like",
-		strings.Join(names, ","))
+	if o.suites13 == nil {
+		o.most = min(o.most, tls.VersionTLS12)
+	}
+	switch list := strings.Join(names, ","); {
+	case o.least > o.most:
+		return fmt.Errorf("ssl.cipher.suites=%s names none that is safe and fits ssl.enabled.protocols; "+
+			"remove it, or add TLS_AES_128_GCM_SHA256 and TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", list)
+	case serves && o.most == tls.VersionTLS13 && !slices.Contains(o.suites13, tls.TLS_AES_128_GCM_SHA256):
+		return fmt.Errorf("ssl.cipher.suites=%s cannot be enforced for TLS 1.3; "+
+			"add TLS_AES_128_GCM_SHA256, or list only TLS 1.2 suites", list)
+	}
+	return nil
+}
+
+// checkNegotiated enforces the restrictions that tls.Config cannot express.
+func (o options) checkNegotiated(s tls.ConnectionState) error {
+	if o.versions != nil && !slices.Contains(o.versions, s.Version) {
+		return fmt.Errorf("%s is not in ssl.enabled.protocols", tls.VersionName(s.Version))
+	}
+	if s.Version == tls.VersionTLS13 && o.suites13 != nil && !slices.Contains(o.suites13, s.CipherSuite) {
+		return fmt.Errorf("%s is not in ssl.cipher.suites", tls.CipherSuiteName(s.CipherSuite))
+	}
+	return nil
 }
 
 func words(list string) (all []string) {
@@ -86,5 +105,8 @@ func words(list string) (all []string) {
 
 // config returns what holds for both sides. Whole records are sent from the first one on, since answers of a broker are long.
 func (o options) config() *tls.Config {
-	return &tls.Config{MinVersion: o.least, MaxVersion: o.most, CipherSuites: o.suites, DynamicRecordSizingDisabled: true}
+	return &tls.Config{
+		MinVersion: o.least, MaxVersion: o.most, CipherSuites: o.suites, VerifyConnection: o.checkNegotiated,
+		DynamicRecordSizingDisabled: true,
+	}
 }

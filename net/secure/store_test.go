@@ -92,9 +92,6 @@ func TestKeysWithAPassword(t *testing.T) {
 			t.Fatal(err)
 		}
 		for password, want := range map[string]string{"changeit": "", "change1t": "the password is wrong", "": "ssl.key.password is not set"} {
-			if i == 4 { // as OpenSSL 1.0 did
-				want = "openssl pkcs8 -topk8"
-			}
 			_, err := New(settingsFrom("ssl.keystore.location="+path, "ssl.key.password="+password), true)
 			if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
 				t.Errorf("key %d with %q: %v, want %q", i, password, err, want)

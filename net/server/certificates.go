@@ -5,6 +5,7 @@ import (
 	stdnet "net"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"barnabas/core/config"
@@ -22,8 +23,10 @@ type certificates struct {
 type keeper struct {
 	*secure.Keeper
 	listener config.Listener
-	trouble  string    // that was told
-	warned   time.Time // that it runs out
+
+	mu      sync.Mutex // the watcher and the event loop both renew
+	trouble string     // that was told
+	warned  time.Time  // that it runs out
 }
 
 // readCertificates reads them. Errors: a listener has none, or one that can't be used.
@@ -39,6 +42,9 @@ func (s *Server) readCertificates() (*certificates, error) {
 		if err != nil {
 			return nil, fmt.Errorf("listener %s speaks TLS: %w", l.Name, err)
 		}
+		for _, warning := range k.Warnings() {
+			s.options.Say(fmt.Sprintf("listener %s: %s", l.Name, warning))
+		}
 		c.keepers = append(c.keepers, &keeper{Keeper: k, listener: l})
 	}
 	return c, nil
@@ -52,8 +58,20 @@ func TLSOf(now func() *config.Settings, l config.Listener) secure.Settings {
 		if name == "ssl.client.auth" && l.Protocol == config.SASLTLS && !s.HasOwn(l.Name, name) {
 			return "none"
 		}
+		// A listener's own store hides the broker's store in the other form, file or inline PEM.
+		for _, other := range alternatives[name] {
+			if !s.HasOwn(l.Name, name) && s.HasOwn(l.Name, other) && s.Of(l.Name, other) != "" {
+				return ""
+			}
+		}
 		return s.Of(l.Name, name)
 	}
+}
+
+var alternatives = map[string][]string{
+	"ssl.truststore.location": {"ssl.truststore.certificates"}, "ssl.truststore.certificates": {"ssl.truststore.location"},
+	"ssl.keystore.location": {"ssl.keystore.key", "ssl.keystore.certificate.chain"},
+	"ssl.keystore.key":      {"ssl.keystore.location"}, "ssl.keystore.certificate.chain": {"ssl.keystore.location"},
 }
 
 // byListener is what the network takes.
@@ -98,27 +116,49 @@ const (
 	warnEvery   = day
 )
 
-// look renews the certificate if its files changed.
-func (k *keeper) look(now time.Time, say func(string)) {
+// renew reloads the stores and logs the outcome if it changed.
+func (k *keeper) renew(say func(string)) {
+	var lines []string
+	k.mu.Lock()
 	changed, err := k.Renew()
 	trouble := ""
-	if err != nil {
+	switch {
+	case k.IsSuspended():
+		trouble = fmt.Sprintf("listener %s rejects new connections until its changed TLS configs can be loaded: %v", k.listener.Name, err)
+	case err != nil:
 		trouble = fmt.Sprintf("listener %s goes on with its old certificate: %v", k.listener.Name, err)
-	}
-	if trouble != k.trouble && trouble != "" {
-		say(trouble)
-	}
-	k.trouble = trouble
-	expires := k.Expires()
-	if changed {
-		say(fmt.Sprintf("listener %s has a new certificate, which is valid until %s", k.listener.Name, expires.UTC().Format(time.DateOnly)))
+	case changed:
+		lines = append(lines, fmt.Sprintf("listener %s reloaded its TLS configuration; its certificate is valid until %s",
+			k.listener.Name, k.Expires().UTC().Format(time.DateOnly)))
+		for _, warning := range k.Warnings() {
+			lines = append(lines, fmt.Sprintf("listener %s: %s", k.listener.Name, warning))
+		}
 		k.warned = time.Time{}
 	}
+	if trouble != k.trouble && trouble != "" {
+		lines = append(lines, trouble)
+	}
+	k.trouble = trouble
+	k.mu.Unlock()
+	for _, line := range lines { // outside the lock: say may wait for the event loop
+		say(line)
+	}
+}
+
+// look renews the certificate if its files changed.
+func (k *keeper) look(now time.Time, say func(string)) {
+	k.renew(say)
+	expires := k.Expires()
 	left := expires.Sub(now)
-	if expires.IsZero() || left > expiresSoon || now.Sub(k.warned) < warnEvery {
+	k.mu.Lock()
+	isDue := !expires.IsZero() && left <= expiresSoon && now.Sub(k.warned) >= warnEvery
+	if isDue {
+		k.warned = now
+	}
+	k.mu.Unlock()
+	if !isDue {
 		return
 	}
-	k.warned = now
 	if left <= 0 {
 		say(fmt.Sprintf("the certificate of listener %s has run out on %s: clients refuse it; put a new one in its place", k.listener.Name, expires.UTC().Format(time.DateTime)))
 		return

@@ -5,6 +5,7 @@
 package server
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -62,6 +63,7 @@ type Server struct {
 	now          atomic.Pointer[config.Settings] // in force
 	certificates *certificates
 	tokens       tokenKeys
+	hosts        hostCache
 }
 
 // New returns a server that touches neither disk nor network before Run.
@@ -80,7 +82,12 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		return err
 	}
 	s.certificates = certificates
-	if s.tokens, err = s.readTokenKeys(); err != nil {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	if s.tokens, err = s.readTokenKeys(ctx); err != nil {
+		return err
+	}
+	if err := s.hosts.resolve(ctx, settings); err != nil {
 		return err
 	}
 	share := shareOf(disk.DescriptorsMax()/max(s.options.Brokers, 1), settings)
@@ -94,12 +101,10 @@ func (s *Server) Run(stop <-chan struct{}) error {
 	s.host.AtEnd(files.Stop)
 	s.files = files
 	options := s.networkOptions(share)
-	options.TLS = certificates.byListener()
+	options.TLS, options.HoldClients = certificates.byListener(), true
 	s.network = net.New(s.host, options)
-	ended := make(chan struct{})
-	defer close(ended)
-	go certificates.watch(ended)
-	go s.tokens.watch(ended, certificates.say)
+	go certificates.watch(ctx.Done())
+	s.tokens.watch(ctx, certificates.say)
 	var faults api.Faults
 	if s.options.Faults != nil {
 		faults = s.options.Faults.Of(int32(settings.Int("node.id")))
@@ -114,13 +119,12 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		Faults: faults, CheckToken: s.tokens.check,
 		Settings: settings, Listeners: s.listeners(), Host: hostName(),
 		Folder: absolute(settings.Folder()), OpenFilesMax: share.files, ClusterID: s.options.ClusterID, StopsWithAll: s.options.Brokers > 1,
-		OnSettings: func(now *config.Settings) {
-			s.now.Store(now)
-			s.network.SetLimits(limits(now))
-		},
+		OnSettings:     func(now *config.Settings) { s.applySettings(ctx, now) },
+		VerifySettings: func(candidate *config.Settings) error { return s.verifySettings(ctx, candidate) },
 	})
 	s.broker.Ready().Then(func(started core.Started, err error) {
 		if err == nil {
+			s.admitClients(ctx)
 			certificates.compare(started.Addresses)
 			err = s.options.Ready(Started{Started: started, Disk: files.Describe()})
 		}

@@ -1,32 +1,53 @@
 package server
 
 import (
+	"context"
 	"fmt"
-	"slices"
 	"time"
 
+	"barnabas/core/config"
+	"barnabas/net/secure"
 	"barnabas/net/tokens"
 )
 
 // tokenKeys are those that sign the tokens of clients, by the names of the listeners that take tokens.
 type tokenKeys map[string]*tokens.Keeper
 
-// readTokenKeys reads them. Errors: a listener takes tokens, and has no keys.
-func (s *Server) readTokenKeys() (tokenKeys, error) {
+// readTokenKeys loads the JWKS of each listener that accepts tokens.
+func (s *Server) readTokenKeys(ctx context.Context) (tokenKeys, error) {
 	all := make(tokenKeys)
 	settings := s.options.Settings
-	for _, l := range slices.Concat(settings.Listeners(), settings.Meeting()) {
+	for _, l := range settings.AllListeners() {
 		t, takes := settings.Tokens(l)
-		if !takes || all[l.Name] != nil {
+		if !takes {
 			continue
 		}
-		k, err := tokens.New(tokens.Settings{Keys: t.Keys, Audiences: t.Audiences, Issuer: t.Issuer, Subject: t.Subject, Skew: t.Skew})
+		k, err := newTokenKeeper(ctx, t)
 		if err != nil {
-			return nil, fmt.Errorf("listener %s takes tokens, and the keys that sign them can't be read: %w", l.Name, err)
+			return nil, fmt.Errorf("listener %s: cannot load sasl.oauthbearer.jwks.endpoint.url: %w", l.Name, err)
+		}
+		for _, warning := range k.Warnings() {
+			s.options.Say(fmt.Sprintf("listener %s: %s", l.Name, warning))
 		}
 		all[l.Name] = k
 	}
 	return all, nil
+}
+
+func newTokenKeeper(ctx context.Context, t config.Tokens) (*tokens.Keeper, error) {
+	endpoint, err := secure.New(func(name string) string {
+		if name == "ssl.endpoint.identification.algorithm" {
+			return "https"
+		}
+		return t.TLS(name)
+	}, false)
+	if err != nil {
+		return nil, fmt.Errorf("options of the JAAS config: %w", err)
+	}
+	return tokens.New(ctx, tokens.Settings{
+		Keys: t.Keys, Refresh: t.Refresh, TLS: endpoint.Client,
+		Audiences: t.Audiences, Issuer: t.Issuer, Subject: t.Subject, Skew: t.Skew,
+	})
 }
 
 // check is what the broker asks about a token.
@@ -38,31 +59,9 @@ func (k tokenKeys) check(listener, token string) (user string, lasts time.Durati
 	return keeper.Check(token)
 }
 
-// watch reads the keys again and again until ended is closed.
-func (k tokenKeys) watch(ended <-chan struct{}, say func(string)) {
-	if len(k) == 0 {
-		return
-	}
-	ticker, troubles := time.NewTicker(readEvery), make(map[string]string)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ticker.C:
-		case <-ended:
-			return
-		}
-		for listener, keeper := range k {
-			changed, err := keeper.Renew()
-			trouble := ""
-			if err != nil {
-				trouble = fmt.Sprintf("listener %s goes on with the old keys of tokens: %v", listener, err)
-			}
-			if trouble != "" && trouble != troubles[listener] {
-				say(trouble)
-			}
-			if troubles[listener] = trouble; changed {
-				say(fmt.Sprintf("listener %s has new keys of tokens", listener))
-			}
-		}
+// watch refreshes the keys in the background until ctx ends.
+func (k tokenKeys) watch(ctx context.Context, say func(string)) {
+	for listener, keeper := range k {
+		go keeper.Watch(ctx, func(line string) { say(fmt.Sprintf("listener %s: %s", listener, line)) })
 	}
 }

@@ -1,7 +1,7 @@
 // Package tokens checks tokens by which clients say who they are (OAUTHBEARER): JSON web tokens (RFC 7519) that somebody else has signed.
 //
-// A Keeper has the public keys of one listener, and reads them again when their file changes. Only signatures of a private key count. Tokens
-// without a signature, and those that are signed with a secret, are refused.
+// A Keeper holds the public keys of one listener, from a JWKS file or URL, and refreshes them. Unsigned
+// tokens and tokens signed with a shared secret are rejected.
 //
-// What it does not do: it asks nobody for keys or tokens over the network.
+// What it does not do: it requests no tokens.
 package tokens

@@ -5,6 +5,8 @@ import (
 	"io"
 	"net/url"
 	"os"
+
+	"barnabas/net/textfile"
 )
 
 // PathOf returns the path that an address such as file:/etc/keys.json names. Errors: it names no file of this machine.
@@ -23,23 +25,34 @@ func PathOf(address string) (string, error) {
 	return path, nil
 }
 
-// fileBytesMax is how long a file with keys or a token may be.
-const fileBytesMax = 1 << 20
+// bytesMax bounds a JWKS or a token file.
+const bytesMax = 1 << 20
 
-// ReadFile reads what an address names.
-func ReadFile(address string) ([]byte, error) {
+// ReadFile reads the text of a file: URL.
+func ReadFile(address string) (string, error) {
 	path, err := PathOf(address)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
 	defer f.Close()
-	content, err := io.ReadAll(io.LimitReader(f, fileBytesMax+1))
-	if err == nil && len(content) > fileBytesMax {
-		err = fmt.Errorf("%s is longer than a file with keys or a token: %d bytes at most", path, fileBytesMax)
+	text, err := readLimited(f)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", path, err)
 	}
-	return content, err
+	return text, nil
+}
+
+func readLimited(r io.Reader) (string, error) {
+	content, err := io.ReadAll(io.LimitReader(r, bytesMax+1))
+	if err != nil {
+		return "", err
+	}
+	if len(content) > bytesMax {
+		return "", fmt.Errorf("it exceeds the limit of %d bytes", bytesMax)
+	}
+	return textfile.Decode(content)
 }

@@ -1,7 +1,8 @@
 package tokens
 
 import (
-	"bytes"
+	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,7 +15,9 @@ import (
 
 // Settings say which tokens are taken.
 type Settings struct {
-	Keys      string // the address of the file with the keys that sign them: file:/PATH
+	Keys      string                        // the URL of the JWKS: https://, http:// or file:
+	Refresh   time.Duration                 // how often the JWKS is fetched over HTTP
+	TLS       func(host string) *tls.Config // for the JWKS endpoint; nil: the system's CAs
 	Audiences []string
 	Issuer    string
 	Subject   string // the claim that names the user
@@ -25,48 +28,43 @@ type Settings struct {
 type Keeper struct {
 	settings Settings
 	parser   *jwt.Parser
-	keys     atomic.Pointer[[]key]
+	source   source
+	set      atomic.Pointer[keySet]
+
+	demands       chan chan struct{} // requests for a refresh; Watch closes each when it is done
+	lastDemand    atomic.Pointer[time.Time]
+	isUnreachable atomic.Bool // the last fetch failed
 
 	mu   sync.Mutex // one renewal at a time
-	text []byte     // that the keys were read from
+	text string     // that the keys were read from
 }
 
 // New reads the keys. Errors: there are none that can be used.
-func New(settings Settings) (*Keeper, error) {
+func New(ctx context.Context, settings Settings) (*Keeper, error) {
 	if len(settings.Audiences) == 0 || settings.Issuer == "" { // the parser would take everybody's tokens
 		return nil, errors.New("nothing says for whom tokens are, or who makes them")
 	}
-	k := &Keeper{settings: settings, parser: jwt.NewParser(
+	source, err := newSource(settings)
+	if err != nil {
+		return nil, err
+	}
+	k := &Keeper{settings: settings, source: source, demands: make(chan chan struct{}, 1), parser: jwt.NewParser(
 		jwt.WithValidMethods(allAlgorithms), jwt.WithAudience(settings.Audiences...), jwt.WithIssuer(settings.Issuer),
 		jwt.WithExpirationRequired(), jwt.WithLeeway(settings.Skew), jwt.WithStrictDecoding(),
 	)}
-	if _, err := k.Renew(); err != nil {
+	if _, err := k.Renew(ctx); err != nil {
 		return nil, err
 	}
 	return k, nil
-}
-
-// Renew reads the file again, and says whether it changed. Errors: it can't be read, or has no key. Then the keys that were there go on to count.
-func (k *Keeper) Renew() (changed bool, err error) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	text, err := ReadFile(k.settings.Keys)
-	if err != nil || k.text != nil && bytes.Equal(text, k.text) {
-		return false, err
-	}
-	keys, err := readKeys(text)
-	if err != nil {
-		return false, fmt.Errorf("%s %w", k.settings.Keys, err)
-	}
-	k.keys.Store(&keys)
-	k.text = text
-	return true, nil
 }
 
 // Check says whose token that is, and how long it is good. Errors say what is wrong with it.
 func (k *Keeper) Check(token string) (user string, lasts time.Duration, err error) {
 	claims := jwt.MapClaims{}
 	_, err = k.parser.ParseWithClaims(token, claims, k.find)
+	if errors.Is(err, errNoKey) && k.demandRefresh() {
+		_, err = k.parser.ParseWithClaims(token, claims, k.find)
+	}
 	if err != nil {
 		return "", 0, explain(err)
 	}
@@ -97,7 +95,7 @@ func (k *Keeper) find(token *jwt.Token) (any, error) {
 	}
 	id, named := token.Header["kid"].(string)
 	var set jwt.VerificationKeySet
-	for _, key := range *k.keys.Load() {
+	for _, key := range k.set.Load().keys {
 		if (!named || key.id == id) && slices.Contains(key.algorithms, token.Method.Alg()) {
 			set.Keys = append(set.Keys, key.public)
 		}

@@ -105,7 +105,7 @@ func sign(t *testing.T, m jwt.SigningMethod, id string, key any, c jwt.MapClaims
 
 func TestTokensThatAreTaken(t *testing.T) {
 	i := newIssuer(t)
-	k, err := tokens.New(i.settings())
+	k, err := tokens.New(t.Context(), i.settings())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +125,7 @@ func TestTokensThatAreTaken(t *testing.T) {
 	}
 	named := i.settings()
 	named.Subject = "client_id"
-	if k, err = tokens.New(named); err != nil {
+	if k, err = tokens.New(t.Context(), named); err != nil {
 		t.Fatal(err)
 	}
 	if user, _, err := k.Check(sign(t, jwt.SigningMethodES256, "e", i.ec, claims(jwt.MapClaims{"client_id": "shop"}))); user != "shop" || err != nil {
@@ -135,7 +135,7 @@ func TestTokensThatAreTaken(t *testing.T) {
 
 func TestTokensThatAreRefused(t *testing.T) {
 	i, stranger := newIssuer(t), newIssuer(t)
-	k, err := tokens.New(i.settings())
+	k, err := tokens.New(t.Context(), i.settings())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -182,14 +182,14 @@ func TestTokensThatAreRefused(t *testing.T) {
 
 func TestKeysAreReadAgain(t *testing.T) {
 	i, next := newIssuer(t), newIssuer(t)
-	k, err := tokens.New(i.settings())
+	k, err := tokens.New(t.Context(), i.settings())
 	if err != nil {
 		t.Fatal(err)
 	}
 	old, renewed := sign(t, jwt.SigningMethodES256, "e", i.ec, claims(nil)), sign(t, jwt.SigningMethodES256, "f", next.ec, claims(nil))
 	look := func(what string, isChanged, isBroken, takesOld, takesNew bool) {
 		t.Helper()
-		changed, err := k.Renew()
+		changed, err := k.Renew(t.Context())
 		_, _, errOld := k.Check(old)
 		_, _, errNew := k.Check(renewed)
 		if changed != isChanged || (err != nil) != isBroken || (errOld == nil) != takesOld || (errNew == nil) != takesNew {
@@ -215,13 +215,13 @@ func TestKeysThatCannotBeUsed(t *testing.T) {
 		set(`{"kty":"oct","k":"c2VjcmV0"}`): "no public key",
 		set(strings.Replace(published("r", i.rsa.Public()), `"sig"`, `"enc"`, 1)):                                         "no public key",
 		set(`{"kty":"EC","crv":"secp256k1","x":"AA","y":"AA"}`):                                                           "no public key",
-		set(`{"kty":"EC","crv":"P-256","x":"AA","y":"AA"}`):                                                               "can't be read",
+		set(`{"kty":"EC","crv":"P-256","x":"AA","y":"!"}`):                                                                "can't be read",
 		set(`{"kty":"EC","crv":"P-256","x":"` + encoded(make([]byte, 32)) + `","y":"` + encoded(make([]byte, 32)) + `"}`): "no key on the curve",
 		set(published("r", &rsa.PublicKey{N: short, E: 65537})):                                                           "too short",
 		set(`{"kty":"RSA","n":"AQAB","e":""}`):                                                                            "can't be read",
 	} {
 		i.publish(t, text)
-		if _, err := tokens.New(i.settings()); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := tokens.New(t.Context(), i.settings()); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v; want %q", text, err, want)
 		}
 	}
@@ -237,7 +237,7 @@ func TestTheKeyOfTheStandard(t *testing.T) {
 	)
 	i := newIssuer(t)
 	i.publish(t, set(key))
-	k, err := tokens.New(i.settings())
+	k, err := tokens.New(t.Context(), i.settings())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -266,7 +266,7 @@ func FuzzTokens(f *testing.F) {
 	if err := os.WriteFile(file, []byte(key), 0o600); err != nil {
 		f.Fatal(err)
 	}
-	k, err := tokens.New(tokens.Settings{Keys: "file:" + file, Audiences: []string{"a"}, Issuer: "i", Subject: "sub"})
+	k, err := tokens.New(f.Context(), tokens.Settings{Keys: "file:" + file, Audiences: []string{"a"}, Issuer: "i", Subject: "sub"})
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"math/big"
 	"slices"
+	"strings"
 )
 
 // key is one that signs tokens.
@@ -46,35 +47,62 @@ type written struct {
 	Y         string `json:"y"`
 }
 
-// readKeys reads a set of keys. Those that sign no tokens are left out. Errors: a key that can't be read, or none is left.
-func readKeys(text []byte) (keys []key, err error) {
-	var set struct {
-		Keys []written `json:"keys"`
+// keySet is a parsed JWKS.
+type keySet struct {
+	keys    []key
+	skipped []string // why signing keys are unusable
+}
+
+// readKeys parses a JWKS key by key. The set is nil if the text is not a JWKS, and comes with an error if
+// it has no usable key.
+func readKeys(text string) (*keySet, error) {
+	var jwks struct {
+		Keys []json.RawMessage `json:"keys"`
 	}
-	if err := json.Unmarshal(text, &set); err != nil {
+	if err := json.Unmarshal([]byte(text), &jwks); err != nil {
 		return nil, fmt.Errorf("is no JSON with a list of keys (JWKS): %w", err)
 	}
-	for i, w := range set.Keys {
-		if w.Use != "" && w.Use != "sig" {
+	if jwks.Keys == nil {
+		return nil, errors.New(`has no public keys: a JWKS has a member "keys"; in an OpenID configuration, jwks_uri names the JWKS`)
+	}
+	set := &keySet{}
+	for i, raw := range jwks.Keys {
+		var w written
+		var k key
+		err := json.Unmarshal(raw, &w)
+		switch {
+		case err != nil:
+			err = errors.New("is not a JSON object with string members")
+		case w.Use != "" && w.Use != "sig":
 			continue
-		}
-		k := key{id: w.ID}
-		k.public, k.algorithms, err = w.read()
-		if err != nil {
-			return nil, fmt.Errorf("key %d (%q) %w", i+1, w.ID, err)
+		default:
+			k.id = w.ID
+			k.public, k.algorithms, err = w.read()
 		}
 		if w.Algorithm != "" {
 			k.algorithms = slices.DeleteFunc(slices.Clone(k.algorithms), func(a string) bool { return a != w.Algorithm })
 		}
-		if len(k.algorithms) > 0 {
-			keys = append(keys, k)
+		if err == nil && len(k.algorithms) == 0 {
+			err = errors.New("has an unsupported type, curve or algorithm")
 		}
+		if err != nil {
+			set.skipped = append(set.skipped, fmt.Sprintf("skipped JWKS key %d (%q), which %v", i+1, w.ID, err))
+			continue
+		}
+		set.keys = append(set.keys, k)
 	}
-	if len(keys) == 0 {
-		return nil, errors.New("has no public key that signs tokens: take one for RS256, ES256 or EdDSA")
+	if len(set.skipped) > skippedMax {
+		set.skipped = append(set.skipped[:skippedMax], fmt.Sprintf("skipped %d more JWKS keys", len(set.skipped)-skippedMax))
 	}
-	return keys, nil
+	if len(set.keys) == 0 {
+		const problem = "has no public key that signs tokens: take one for RS256, ES256 or EdDSA"
+		return set, errors.New(strings.Join(append([]string{problem}, set.skipped...), "; "))
+	}
+	return set, nil
 }
+
+// skippedMax bounds the log lines that one JWKS can cause.
+const skippedMax = 10
 
 // read returns the key and what it may sign with. That is nothing if the key is a secret, which whoever checks a token could also sign with.
 func (w *written) read() (public any, algorithms []string, err error) {
@@ -94,11 +122,11 @@ func (w *written) read() (public any, algorithms []string, err error) {
 			return nil, nil, nil
 		}
 		size := (c.curve.Params().BitSize + 7) / 8
-		x, y := decoded(w.X), decoded(w.Y)
-		if len(x) != size || len(y) != size {
+		x, y := number(w.X), number(w.Y) // some issuers drop or add a leading zero byte
+		if x == nil || y == nil || max(x.BitLen(), y.BitLen()) > 8*size {
 			return nil, nil, fmt.Errorf("is no key on the curve %s: x or y can't be read", w.Curve)
 		}
-		k, err := ecdsa.ParseUncompressedPublicKey(c.curve, slices.Concat([]byte{4}, x, y))
+		k, err := ecdsa.ParseUncompressedPublicKey(c.curve, slices.Concat([]byte{4}, x.FillBytes(make([]byte, size)), y.FillBytes(make([]byte, size))))
 		if err != nil {
 			return nil, nil, fmt.Errorf("is no key on the curve %s: %w", w.Curve, err)
 		}
@@ -116,8 +144,11 @@ func (w *written) read() (public any, algorithms []string, err error) {
 	return nil, nil, nil
 }
 
+// toRawURL maps both base64 alphabets, with or without padding, to the one that RFC 7518 prescribes.
+var toRawURL = strings.NewReplacer("+", "-", "/", "_", "=", "", " ", "")
+
 func decoded(text string) []byte {
-	p, err := base64.RawURLEncoding.DecodeString(text)
+	p, err := base64.RawURLEncoding.DecodeString(toRawURL.Replace(text))
 	if err != nil {
 		return nil
 	}

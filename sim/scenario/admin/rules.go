@@ -179,8 +179,8 @@ func otherBrokerRules() []rule {
 		texts("num.io.threads", typeInt, "", "4 8", ""),
 		texts("metric.reporters", typeList, "", "one two three", ""),
 		texts("delegation.token.secret.key", typePassword, "", "secret hidden", ""),
-		texts("listener.name.outside.ssl.key.password", typePassword, "", "secret", ""),
-		texts("listener.name.outside.plain.sasl.jaas.config", typePassword, "", "secret", ""),
+		texts("listener.name.outside.sasl.oauthbearer.client.credentials.client.secret", typePassword, "", "secret", ""),
+		texts("listener.name.outside.sasl.jaas.config", typePassword, "", "secret", ""),
 		texts("rsm.config.key", typeUnknown, "", "secret", ""),
 	} {
 		u.idle = true

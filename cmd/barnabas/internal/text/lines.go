@@ -127,3 +127,5 @@ func Headers(words []string) ([]kgo.RecordHeader, error) {
 	}
 	return headers, nil
 }
+
+const byteOrderMark = "\uFEFF"

@@ -1,0 +1,66 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"barnabas/core/config"
+	"barnabas/net/textfile"
+)
+
+// javaOptionsVariable is where Kafka's scripts take JVM options from, and so the usual place to name a JAAS file.
+const javaOptionsVariable = "KAFKA_OPTS"
+
+// jaasFileInOptions returns the JAAS file that KAFKA_OPTS names, or "".
+func jaasFileInOptions(environ []string) (path string) {
+	for _, variable := range environ {
+		options, ok := strings.CutPrefix(variable, javaOptionsVariable+"=")
+		if !ok {
+			continue
+		}
+		for option := range strings.FieldsSeq(options) {
+			if value, ok := strings.CutPrefix(strings.Trim(option, `"'`), "-D"+config.JAASFileConfig+"="); ok {
+				path = strings.TrimPrefix(strings.Trim(value, `="'`), "file:") // Java also takes == and a URL
+			}
+		}
+	}
+	return path
+}
+
+// withJAASFile adds the content of the JAAS file that the pairs name, or else KAFKA_OPTS. KAFKA_OPTS may be
+// meant for other programs, so an unreadable file there is not an error; without it, its users do not exist.
+func withJAASFile(pairs []config.Pair, environ []string) ([]config.Pair, error) {
+	named := config.Pair{
+		Name: config.JAASFileConfig, Value: jaasFileInOptions(environ),
+		Origin: config.Origin{Source: config.FromEnvironment, Name: javaOptionsVariable},
+	}
+	isExplicit := false
+	for _, p := range pairs {
+		if p.Name == config.JAASFileConfig {
+			named, isExplicit = p, true
+		}
+	}
+	path := strings.TrimSpace(named.Value)
+	if path == "" {
+		return pairs, nil
+	}
+	text, err := textfile.Read(path)
+	switch {
+	case err == nil:
+		return append(slices.Clip(pairs), named, config.Pair{Name: config.JAASFileContent, Value: text, Origin: named.Origin}), nil
+	case isExplicit:
+		return nil, fmt.Errorf("%s (%v): %w", named.Name, named.Origin, err)
+	}
+	return pairs, nil
+}
+
+// warnOfJAASFile reports a JAAS file in KAFKA_OPTS that withJAASFile could not read.
+func warnOfJAASFile(settings *config.Settings, environ []string) []config.Warning {
+	path := jaasFileInOptions(environ)
+	if path == "" || settings.Origin(config.JAASFileConfig).Source != config.FromTable {
+		return nil
+	}
+	_, err := textfile.Read(path)
+	return []config.Warning{config.Warning(fmt.Sprintf("the JAAS file in %s is ignored: %v", javaOptionsVariable, err))}
+}

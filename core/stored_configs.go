@@ -1,0 +1,26 @@
+package core
+
+import (
+	"fmt"
+	"strconv"
+
+	"barnabas/core/config"
+	"barnabas/core/metadata"
+)
+
+// warnOfIgnoredRestrictions names the dynamic configs of this node that restrict access in Kafka and
+// are not applied. They do not stop the start, because only a running cluster can delete them.
+func (b *Broker) warnOfIgnoredRestrictions() {
+	for _, broker := range []string{strconv.Itoa(int(b.self)), ""} {
+		stored, ok := b.image.Configs.Get(metadata.ResourceOf(metadata.ResourceBroker, broker))
+		if !ok {
+			continue
+		}
+		for name, value := range stored.Values.All {
+			if config.IsIgnoredRestriction(name, value) {
+				b.env.Talk.Say(fmt.Sprintf("the dynamic config %q is not enforced: move it to the static configs, "+
+					"and remove it with barnabas config alter --unset", name))
+			}
+		}
+	}
+}

@@ -1,0 +1,143 @@
+package server_test
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/net/brokertest"
+	"barnabas/net/secure"
+)
+
+func newAuthority(t *testing.T) secure.Trial {
+	t.Helper()
+	trial := secure.TrialIn(t.TempDir())
+	if _, err := trial.Ensure([]string{"127.0.0.1"}, time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	return trial
+}
+
+// clientTLS presents the certificate of one authority, and accepts a broker only from the other.
+func clientTLS(t *testing.T, own, broker secure.Trial) *tls.Config {
+	t.Helper()
+	k, err := secure.New(func(name string) string {
+		return map[string]string{"ssl.keystore.location": own.Keys, "ssl.truststore.location": broker.Authority}[name]
+	}, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := k.Client("127.0.0.1")
+	c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &c.Certificates[0], nil }
+	return c
+}
+
+func newAdmin(t *testing.T, address string, options ...kgo.Opt) *kadm.Client {
+	t.Helper()
+	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(address), kgo.RequestRetries(0))...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(client.Close)
+	return kadm.NewClient(client)
+}
+
+func alter(ctx context.Context, admin *kadm.Client, name, value string) error {
+	responses, err := admin.AlterBrokerConfigs(ctx, []kadm.AlterConfig{{Name: name, Value: &value}}, 1)
+	if err != nil || responses[0].Err == nil {
+		return err
+	}
+	return fmt.Errorf("%w: %s", responses[0].Err, responses[0].ErrMessage)
+}
+
+// ask sends an ApiVersions request and waits for the start of the response.
+func ask(c net.Conn) error {
+	defer c.Close()
+	_ = c.SetDeadline(time.Now().Add(time.Minute))
+	if _, err := c.Write([]byte{0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0, 0}); err != nil {
+		return err
+	}
+	_, err := c.Read(make([]byte, 1))
+	return err
+}
+
+// askTLS dials as soon as the port is open.
+func askTLS(ctx context.Context, address string, config *tls.Config) error {
+	retry := time.Tick(200 * time.Microsecond)
+	for {
+		if c, err := net.Dial("tcp", address); err == nil {
+			return ask(tls.Client(c, config))
+		}
+		select {
+		case <-retry:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+func TestDynamicStoresHoldFromTheFirstConnection(t *testing.T) {
+	old, next := newAuthority(t), newAuthority(t)
+	free, err := net.Listen("tcp", "127.0.0.1:0") // the port must stay the same across the restart
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = free.Close()
+	b := brokertest.Start(t, "listeners=SSL://"+free.Addr().String(), "ssl.client.auth=required",
+		"ssl.keystore.location="+old.Keys, "ssl.truststore.location="+old.Authority)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	admin := newAdmin(t, b.Address(), kgo.DialTLSConfig(clientTLS(t, old, old)))
+	const prefix = "listener.name.ssl."
+	for name, want := range map[string]string{
+		prefix + "ssl.keystore.location":              "no such file",
+		prefix + "ssl.truststore.location":            "no such file",
+		"listener.name.other.ssl.truststore.location": "no listener",
+		prefix + "principal.builder.class":            "can't be loaded",
+	} {
+		if err := alter(ctx, admin, name, filepath.Join(t.TempDir(), "missing")); !errors.Is(err, kerr.InvalidConfig) || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", name, err, want)
+		}
+	}
+	if err := errors.Join(alter(ctx, admin, prefix+"ssl.truststore.location", next.Authority),
+		alter(ctx, admin, prefix+"ssl.keystore.location", next.Keys)); err != nil {
+		t.Fatal(err)
+	}
+	address, trusted, revoked, stale := b.Address(), clientTLS(t, next, next), clientTLS(t, old, next), clientTLS(t, old, old)
+	if err := askTLS(ctx, address, trusted); err != nil {
+		t.Errorf("new stores: %v", err)
+	}
+	if askTLS(ctx, address, revoked) == nil {
+		t.Error("a client of the removed CA is served")
+	}
+	b.Stop()
+	early := make(chan error)
+	go func() { early <- askTLS(ctx, address, stale) }()
+	b.Restart()
+	if <-early == nil {
+		t.Error("the static stores apply to a connection during the restart")
+	}
+	if err := askTLS(ctx, address, trusted); err != nil {
+		t.Errorf("after the restart: %v", err)
+	}
+}
+
+func TestHostNamesAndListenerLimits(t *testing.T) {
+	b := brokertest.Start(t, "max.connections.per.ip=0", "max.connections.per.ip.overrides=localhost:100")
+	if err := alter(t.Context(), newAdmin(t, b.Address()), "listener.name.plaintext.max.connections", "0"); err != nil {
+		t.Fatal(err)
+	}
+	if c, err := net.Dial("tcp", b.Address()); err == nil && ask(c) == nil {
+		t.Error("a connection beyond the listener's limit is served")
+	}
+}

@@ -1,0 +1,106 @@
+package tokens
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+const (
+	// pollInterval is how often a file is read, and how soon a failed fetch is retried.
+	pollInterval = 10 * time.Second
+	refreshMin   = time.Second
+	// demandInterval is the minimum time between fetches caused by unknown key ids, which any
+	// unauthenticated client can send.
+	demandInterval = 10 * time.Second
+	// demandWait is how long the authentication that caused a fetch waits for it. It occupies a worker.
+	demandWait = time.Second
+)
+
+// Renew reloads the keys and reports whether they changed. If the JWKS cannot be read or parsed, the
+// previous keys stay in use. A well-formed JWKS without a usable key revokes them, and is an error too.
+func (k *Keeper) Renew(ctx context.Context) (changed bool, err error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	text, err := k.source.read(ctx)
+	k.isUnreachable.Store(err != nil)
+	if err != nil || k.text != "" && text == k.text {
+		return false, err
+	}
+	set, err := readKeys(text)
+	if set != nil {
+		k.set.Store(set)
+		k.text = ""
+	}
+	if err != nil {
+		return false, fmt.Errorf("%s %w", k.source.name, err)
+	}
+	k.text = text
+	return true, nil
+}
+
+// Warnings name the keys of the current JWKS that were skipped.
+func (k *Keeper) Warnings() []string { return k.set.Load().skipped }
+
+// Watch reloads the keys periodically and on demand until ctx ends, and logs each change of state.
+func (k *Keeper) Watch(ctx context.Context, log func(string)) {
+	failure := ""
+	for {
+		interval := pollInterval
+		if k.source.client != nil {
+			interval = max(k.settings.Refresh, refreshMin)
+		}
+		if failure != "" {
+			interval = min(interval, pollInterval)
+		}
+		done := make(chan struct{})
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(interval):
+		case done = <-k.demands:
+		}
+		changed, err := k.Renew(ctx)
+		close(done)
+		previous := failure
+		failure = ""
+		switch {
+		case errors.Is(err, context.Canceled):
+		case err != nil:
+			failure = fmt.Sprintf("JWKS refresh failed, %d keys stay in use: %v", len(k.set.Load().keys), err)
+			if failure != previous {
+				log(failure)
+			}
+		case changed || previous != "":
+			log(fmt.Sprintf("loaded %d keys from %s", len(k.set.Load().keys), k.source.name))
+			for _, warning := range k.Warnings() {
+				log(warning)
+			}
+		}
+	}
+}
+
+// demandRefresh asks Watch for a fetch, at most once per demandInterval, and reports whether the fetch
+// finished within demandWait. It does not wait for an endpoint that is known to be down.
+func (k *Keeper) demandRefresh() bool {
+	now, last := time.Now(), k.lastDemand.Load()
+	if k.source.client == nil || last != nil && now.Sub(*last) < demandInterval || !k.lastDemand.CompareAndSwap(last, &now) {
+		return false
+	}
+	done := make(chan struct{})
+	select {
+	case k.demands <- done:
+	default:
+		return false
+	}
+	if k.isUnreachable.Load() {
+		return false
+	}
+	select {
+	case <-done:
+		return true
+	case <-time.After(demandWait):
+		return false
+	}
+}
