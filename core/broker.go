@@ -263,7 +263,9 @@ func (b *Broker) applyImage() {
 	for _, id := range changed {
 		b.checkMessageBytes(b.image.Topic(id))
 	}
-	b.replicas.Apply(&b.image, changed)
+	if b.replicas.Apply(&b.image, changed); b.replicas.HasSummariesDue() {
+		b.beatSoon.Raise()
+	}
 	if b.handlers != nil && slices.ContainsFunc(changed, func(id protocol.UUID) bool { return b.image.Topic(id) == nil }) {
 		b.handlers.TopicsDeleted()
 	}

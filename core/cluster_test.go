@@ -418,6 +418,8 @@ func TestAllBrokersMayDieTogether(t *testing.T) {
 			}
 			c.allReady()
 		}
+		c.awaitVerifiedISR("t")
+		c.pass(2 * time.Second) // the new leader learns its high watermark from its followers
 		if got := c.consume("t"); len(told) != 12 || !slices.Equal(got, told) {
 			t.Errorf("seed %d: %q is there, and %q was acknowledged", seed, got, told)
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/controller"
+	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
@@ -77,8 +78,8 @@ func (b *Broker) join(t *task.Task) error {
 	return nil
 }
 
-// registration is what this broker says of itself. It names its previous epoch only if it still has all that it promised in it
-// (rule S10).
+// registration returns this broker's request. It names the previous broker epoch unless recovery
+// found a sign of loss, and says whether the previous process shut down cleanly (rule S10).
 func (b *Broker) registration() *protocol.BrokerRegistrationRequest {
 	m := protocol.NewBrokerRegistrationRequest()
 	m.BrokerId, m.IncarnationId, m.ClusterId = b.self, b.incarnation, b.directory.Identity.ClusterID
@@ -89,6 +90,9 @@ func (b *Broker) registration() *protocol.BrokerRegistrationRequest {
 	m.Features = supportedFeatures()
 	if b.directory.KeptPromises() {
 		m.PreviousBrokerEpoch = b.directory.BrokerEpoch()
+	}
+	if m.Shutdown = metadata.ShutdownUnclean; b.directory.ClosedCleanly() {
+		m.Shutdown = metadata.ShutdownClean
 	}
 	for i := range b.listeners {
 		at, _ := b.listeners[i].endpoint(b.options.Host)
@@ -103,7 +107,7 @@ const registerPause = 200 * time.Millisecond
 // register returns when this broker is registered and its image says so.
 func (b *Broker) register(t *task.Task) error {
 	m := b.registration()
-	told := false
+	began, announced := b.env.Loop.Now(), false
 	for {
 		answer := await(t, asks[*protocol.BrokerRegistrationRequest, *protocol.BrokerRegistrationResponse](b), m)
 		switch code := answer.ErrorCode; code {
@@ -114,12 +118,12 @@ func (b *Broker) register(t *task.Task) error {
 				return ok && me.Incarnation == b.incarnation
 			})
 		case protocol.ErrNotController, protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError: // its disk is broken, and another one takes over
+			began = b.env.Loop.Now()
 		case protocol.ErrUnsupportedVersion:
 			return errors.New("the cluster has features that this version does not know: see barnabas cluster feature list")
 		case protocol.ErrDuplicateBrokerRegistration:
-			if !told {
-				b.env.Talk.Say(fmt.Sprintf("another broker with node.id=%d is in the cluster: waiting until it is gone", b.self))
-				told = true
+			if err := b.awaitDuplicate(b.env.Loop.Now().Sub(began), &announced); err != nil {
+				return err
 			}
 		default:
 			return fmt.Errorf("the controller does not register this broker: %w", code)
@@ -167,6 +171,9 @@ func (b *Broker) sayAlive(m *protocol.BrokerHeartbeatRequest, done func(*protoco
 func (b *Broker) heartbeat() *protocol.BrokerHeartbeatRequest {
 	m := protocol.NewBrokerHeartbeatRequest()
 	m.BrokerId, m.BrokerEpoch, m.CurrentMetadataOffset, m.OfflineLogDirs = b.self, b.epoch, int64(b.image.End)-1, b.offlineFolders()
+	if m.LogSummaries = metadata.EncodeLogSummaries(b.replicas.TakeSummaries()); b.replicas.HasSummariesDue() {
+		b.beatSoon.Raise()
+	}
 	return m
 }
 

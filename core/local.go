@@ -4,6 +4,7 @@ import (
 	"barnabas/core/api"
 	"barnabas/core/config"
 	"barnabas/core/controller"
+	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
 )
@@ -26,6 +27,10 @@ func (l local) BrokerRegistration(m *protocol.BrokerRegistrationRequest, done fu
 		done(refused[*protocol.BrokerRegistrationResponse](l.b, m, protocol.ErrInconsistentClusterId))
 		return
 	}
+	if l.b.sessions.isDuplicate(m) {
+		done(refused[*protocol.BrokerRegistrationResponse](l.b, m, protocol.ErrDuplicateBrokerRegistration))
+		return
+	}
 	records, answer := l.b.controller.BrokerRegistration(m, l.b.quorum.End(), l.b.sessions.lives(m.BrokerId))
 	if answer.ErrorCode == protocol.ErrNone {
 		l.b.sessions.begun(m.BrokerId)
@@ -41,6 +46,11 @@ func (l local) BrokerRegistration(m *protocol.BrokerRegistrationRequest, done fu
 
 // BrokerHeartbeat decides, and answers when what came of it is committed.
 func (l local) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, done func(*protocol.BrokerHeartbeatResponse)) {
+	summaries, err := metadata.DecodeLogSummaries(m.LogSummaries)
+	if err != nil {
+		done(refused[*protocol.BrokerHeartbeatResponse](l.b, m, protocol.ErrInvalidRequest))
+		return
+	}
 	records, answer := l.b.controller.BrokerHeartbeat(m, func() bool { return l.b.sessions.handedOver(m.BrokerId) })
 	if answer.ErrorCode == protocol.ErrNone {
 		l.b.sessions.heard(m.BrokerId)
@@ -62,6 +72,10 @@ func (l local) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, done func(*pr
 		l.b.sessions.heardOfRoom(m.BrokerId, len(m.OfflineLogDirs) > 0)
 		if l.b.controller.Heard(m.BrokerId) {
 			l.b.append(l.b.controller.CompleteMoves(), func(error) {})
+		}
+		elections, lines := l.b.controller.ReportLogs(m.BrokerId, summaries, l.b.env.Loop.Now(), l.b.sessions.length())
+		if l.b.tell(lines); len(elections) > 0 {
+			l.b.append(elections, func(error) {})
 		}
 	}
 }

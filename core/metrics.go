@@ -34,6 +34,7 @@ type Metrics struct {
 	UnderMinISR     int // of those it leads: acks=all is refused
 	Offline         int // ranges of offsets in doubt
 	LogBytes        int64
+	DataLosses      int64 // truncations below the high watermark
 
 	JournalBytes, JournalBytesMax int
 	Journal                       storage.JournalCounts
@@ -121,6 +122,7 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 	if b.replicas == nil {
 		return m
 	}
+	m.DataLosses = b.replicas.DataLosses()
 	if b.handlers != nil {
 		m.countGroups(t, b)
 		for q := range b.handlers.Queues {

@@ -30,6 +30,8 @@ type sessions struct {
 	leaving   ordered.Map[int32, bool]             // brokers whose partitions are being given to others
 	term      int                                  // how often the controller here has begun to decide
 
+	reconnectBy ordered.Map[int32, task.Instant] // see expectReconnect
+
 	balanced task.Instant // when leaders were last brought back to their places
 	looked   task.Instant // when partitions were last looked at that wait for something
 }
@@ -71,6 +73,7 @@ func (s *sessions) begin() {
 	s.broker.controller.AwaitAll()
 	for id := range s.broker.controller.Image().Brokers.All {
 		s.heard(id)
+		s.expectReconnect(id, discoveryTime)
 	}
 	s.suspectAll()
 }

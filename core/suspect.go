@@ -36,6 +36,7 @@ func (s *sessions) cameBy(id int32, c *wire.Connection) {
 	c.WhenOver(func() {
 		if s.ways.At(id) == c {
 			s.ways.Delete(id)
+			s.expectReconnect(id, reconnectTime)
 			s.suspect(id)
 		}
 	})

@@ -74,6 +74,7 @@ func (c *Controller) checkISR(leader int32, topic protocol.UUID, asked *protocol
 		if !c.mayLead(member.BrokerId) || member.BrokerEpoch != c.epochOf(member.BrokerId) {
 			return nil, protocol.ErrIneligibleReplica
 		}
+		t.markVerified(member.BrokerId)
 	}
 	return t, protocol.ErrNone
 }

@@ -18,19 +18,24 @@ type Registration struct {
 	LogDirs     []protocol.UUID
 	Rack        protocol.NullString
 	Features    []protocol.BrokerFeature // that it knows; none: it does not say
-	// Whole says that the broker still has everything that its previous incarnation promised (rule S10).
+	// Whole says that the broker knows of no loss since its previous incarnation registered (rule S10).
 	Whole bool
+	// Unverified says that no clean shutdown proves that, and that the broker can report its logs.
+	Unverified bool
 }
 
 // Register registers a broker's new incarnation, fenced. The previous one leads no partitions any more. If the broker may have lost
 // something, it also leaves the replicas that have everything (withdraw). If it has lost nothing it stays, also while it is fenced: after a
-// power cut nobody knows who will come back, and partitions would wait for the last one. A leader that lives has it taken out then. end is
-// the offset the first record will have; the registration's own is the broker epoch.
+// power cut nobody knows who will come back, and partitions would wait for the last one. A leader that lives has it taken out then.
+// Replicas that stay are unverified, unless the broker shut down cleanly. end is the offset the first record will have; the registration's own is the broker epoch.
 func (c *Controller) Register(r Registration, end record.Offset) (records []protocol.Record, epoch int64) {
 	if !mutant.On(mutant.EpochNotRaised) {
 		records = c.retire(r.ID, func(t *target) {
 			if newDisk := c.hasNewDisk(&r, t.was); (newDisk || !r.Whole) && !mutant.On(mutant.NewDiskInSync) {
 				t.withdraw(r.ID, newDisk)
+			}
+			if r.Unverified {
+				t.markUnverified(r.ID)
 			}
 		})
 	}
@@ -71,6 +76,7 @@ func (c *Controller) BrokerRegistration(
 		ID: m.BrokerId, Incarnation: m.IncarnationId, LogDirs: m.LogDirs, Rack: m.Rack,
 		Whole: known && m.PreviousBrokerEpoch == old.Epoch,
 	}
+	r.Unverified = m.Shutdown == metadata.ShutdownUnclean || m.Shutdown == metadata.ShutdownClean && !r.Whole
 	for _, f := range m.Features {
 		r.Features = append(r.Features, protocol.BrokerFeature(f))
 	}

@@ -56,6 +56,8 @@ type Controller struct {
 	options Options
 	full    ordered.Map[int32, bool] // brokers without room for records
 	unheard ordered.Map[int32, bool] // brokers of which nothing was heard since a move was asked for
+
+	reporters ordered.Map[int32, *reporter] // the logs that brokers have reported
 }
 
 // New returns a controller that knows nothing; replay the log into it.
@@ -81,6 +83,7 @@ func (c *Controller) Restore(batches [][]byte, end record.Offset) error {
 // ResetTo forgets what was appended and not committed: the controller goes on from this image, which is committed.
 func (c *Controller) ResetTo(image *metadata.Image) {
 	c.image, c.full, c.unheard = *image.Copy(), ordered.Map[int32, bool]{}, ordered.Map[int32, bool]{}
+	c.reporters = ordered.Map[int32, *reporter]{}
 }
 
 // Image returns what has been appended. It must not be changed.

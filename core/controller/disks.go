@@ -22,7 +22,8 @@ var (
 
 // isKnown says whether a partition's directory names one.
 func isKnown(directory protocol.UUID) bool {
-	return !directory.IsZero() && directory != unassignedDirectory && directory != lostDirectory
+	return !directory.IsZero() && directory != unassignedDirectory && directory != lostDirectory &&
+		directory != metadata.UnverifiedDirectory()
 }
 
 // withdraw has the replica of a broker that registers anew leave those that have everything, since it may have lost some of it. As long as
@@ -46,16 +47,19 @@ func (t *target) withdraw(id int32, newDisk bool) {
 
 // noteLost notes that a replica has nothing. If it had nothing before, this may be the disk that it had at first.
 func (t *target) noteLost(id int32) {
-	at := slices.Index(t.was.Replicas, id)
-	if at < 0 {
-		return
+	directory := lostDirectory
+	if was := t.directoryOf(id); len(t.disks) > 0 && (was == lostDirectory || was == unassignedDirectory) {
+		directory = unassignedDirectory
 	}
-	t.disks = make([]protocol.UUID, len(t.was.Replicas))
-	copy(t.disks, t.was.Directories)
-	if t.disks[at] == lostDirectory {
-		t.disks[at] = unassignedDirectory
-	} else if t.disks[at] != unassignedDirectory {
-		t.disks[at] = lostDirectory
+	t.setDirectory(id, directory)
+}
+
+// setDirectory changes the directory that the metadata records for a replica.
+func (t *target) setDirectory(id int32, directory protocol.UUID) {
+	if at := slices.Index(t.was.Replicas, id); at >= 0 {
+		disks := make([]protocol.UUID, len(t.was.Replicas))
+		copy(disks, t.disks)
+		disks[at], t.disks = directory, disks
 	}
 }
 
@@ -100,6 +104,9 @@ func (t *target) directories(leader int32) []protocol.UUID {
 		b, ok := t.controller.image.Brokers.Get(id)
 		isOf := slices.Contains(t.isr, id) || t.was.IsInISR(id) || slices.Contains(t.was.ELR, id) || !slices.Contains(t.was.Replicas, id)
 		switch {
+		case t.isUnverified(id) && t.isMember(id): // the mark stays
+		case t.isUnverified(id):
+			all[i] = t.controller.directoryFor(id)
 		case isOf && ok && len(b.LogDirs) > 0 && !slices.Contains(b.LogDirs, all[i]):
 			all[i] = b.LogDirs[0]
 		case all[i] == lostDirectory && leader != metadata.NoLeader: // it begins to copy what the leader has

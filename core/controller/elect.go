@@ -33,8 +33,8 @@ func (t *target) elect() int32 {
 
 // lead notes that who leads is in sync.
 func (t *target) lead(id int32) int32 {
-	if len(t.isr) == 0 {
-		t.isr = []int32{id}
+	if !t.hasVerifiedISR() { // an eligible replica replaces the unverified ones, which become eligible
+		t.isr, t.elr = []int32{id}, slices.Concat(t.elr, t.isr)
 	}
 	return id
 }
@@ -42,10 +42,13 @@ func (t *target) lead(id int32) int32 {
 // leadAnew notes that what the leader has is what the partition has from now on.
 func (t *target) leadAnew(id int32) int32 {
 	t.isr, t.elr, t.recovering = []int32{id}, nil, true
+	t.markVerified(id)
 	return id
 }
 
-// isEligible says whether the replica has all that is committed: it is in sync, or nobody is and it was when it left (KIP-966).
+// isEligible reports whether the replica is known to have every committed record: it is verified, and
+// is in the ISR, or in the ELR (KIP-966) while the ISR has no verified member.
 func (t *target) isEligible(id int32) bool {
-	return mutant.On(mutant.UncleanElected) || slices.Contains(t.isr, id) || len(t.isr) == 0 && slices.Contains(t.elr, id)
+	return mutant.On(mutant.UncleanElected) ||
+		!t.isUnverified(id) && (slices.Contains(t.isr, id) || !t.hasVerifiedISR() && slices.Contains(t.elr, id))
 }

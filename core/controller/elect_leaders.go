@@ -86,6 +86,12 @@ func (c *Controller) electLeader(topic string, partition int32, election int8, a
 	if len(alive) == 0 {
 		return nil, 0, refuse(protocol.ErrEligibleLeadersNotAvailable, "no replica of %s-%d is there", topic, partition)
 	}
+	if id, ok := c.reportedBest(p); ok {
+		return p, id, nil
+	}
+	if at := slices.IndexFunc(alive, p.IsUnverified); at >= 0 {
+		return p, alive[at], nil
+	}
 	is := c.target(p)
 	if at := slices.IndexFunc(alive, is.mayHaveSome); at >= 0 {
 		return p, alive[at], nil

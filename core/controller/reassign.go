@@ -131,6 +131,9 @@ func (t *target) complete() {
 	if len(isr) < len(t.isr) && slices.ContainsFunc(isr, t.controller.unheard.At) {
 		return
 	}
+	if slices.ContainsFunc(isr, t.isUnverified) { // the replicas that leave may have the only complete logs
+		return
+	}
 	t.replicas, t.isr, t.adding, t.removing = stay, isr, nil, nil
 }
 

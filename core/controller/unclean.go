@@ -18,7 +18,7 @@ func (c *Controller) ElectUnclean(most int) (records []protocol.Record) {
 	for name, topic := range c.image.Topics.All {
 		asked := false
 		for id, p := range topic.Partitions.All {
-			if p.Leader != metadata.NoLeader {
+			if p.Leader != metadata.NoLeader || len(c.alive(p.Unverified())) > 0 { // a log comparison decides these
 				continue
 			}
 			if !asked && !c.mayLose(name) {

@@ -385,8 +385,10 @@ func (i *Image) fence(id int32, fenced bool) error {
 // IsInISR says whether the broker is among the in-sync replicas.
 func (p *Partition) IsInISR(broker int32) bool { return slices.Contains(p.ISR, broker) }
 
-// IsEligible says whether the broker may lead: it is in sync, or the partition has no replica in sync and it is one that
-// had everything when it left.
+// IsEligible reports whether the broker may be elected: its replica is verified, and is in the ISR,
+// or in the ELR while the ISR has no verified member.
 func (p *Partition) IsEligible(broker int32) bool {
-	return p.IsInISR(broker) || len(p.ISR) == 0 && slices.Contains(p.ELR, broker)
+	unverified := p.Unverified()
+	return !slices.Contains(unverified, broker) &&
+		(p.IsInISR(broker) || len(Except(p.ISR, unverified)) == 0 && slices.Contains(p.ELR, broker))
 }

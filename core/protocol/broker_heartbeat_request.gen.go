@@ -11,6 +11,7 @@ type BrokerHeartbeatRequest struct {
 	WantShutDown          bool
 	OfflineLogDirs        []UUID // 1+, tag 0
 	CordonedLogDirs       []UUID // 2+, nullable, tag 1
+	LogSummaries          []byte // tag 63
 }
 
 // NewBrokerHeartbeatRequest returns one with Kafka's defaults.
@@ -65,6 +66,9 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 		if version >= 2 && m.CordonedLogDirs != nil {
 			sent |= 1 << 1
 		}
+		if len(m.LogSummaries) > 0 {
+			sent |= 1 << 63
+		}
 		for t := c.tags(sent, "BrokerHeartbeatRequest"); t.next(c); {
 			switch {
 			case t.tag == 0 && version >= 1:
@@ -81,6 +85,8 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 				for i := range m.CordonedLogDirs {
 					c.uuid(&m.CordonedLogDirs[i], "BrokerHeartbeatRequest.CordonedLogDirs")
 				}
+			case t.tag == 63:
+				c.bytes(&m.LogSummaries, false, "BrokerHeartbeatRequest.LogSummaries")
 			default:
 				t.skip(c)
 			}

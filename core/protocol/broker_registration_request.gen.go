@@ -13,6 +13,7 @@ type BrokerRegistrationRequest struct {
 	IsMigratingZkBroker bool       // 1+
 	LogDirs             []UUID     // 2+
 	PreviousBrokerEpoch int64      // 3+
+	Shutdown            int8       // tag 63
 }
 
 // NewBrokerRegistrationRequest returns one with Kafka's defaults.
@@ -85,7 +86,20 @@ func (m *BrokerRegistrationRequest) code(c *coder, version int16) {
 	if version >= 3 {
 		c.int64(&m.PreviousBrokerEpoch, "BrokerRegistrationRequest.PreviousBrokerEpoch")
 	}
-	c.noTags("BrokerRegistrationRequest")
+	if c.flexible {
+		sent := uint64(0)
+		if m.Shutdown != 0 {
+			sent |= 1 << 63
+		}
+		for t := c.tags(sent, "BrokerRegistrationRequest"); t.next(c); {
+			switch {
+			case t.tag == 63:
+				c.int8(&m.Shutdown, "BrokerRegistrationRequest.Shutdown")
+			default:
+				t.skip(c)
+			}
+		}
+	}
 }
 
 // BrokerRegistrationListener is a part of [BrokerRegistrationRequest].

@@ -83,7 +83,7 @@ func TestEveryKeyAndVersionEncodesAsKmsgDoes(t *testing.T) {
 	}
 	fields := 0
 	for key, list := range kmsgFieldsFound {
-		if fields += len(list); key[0].NumField() != len(list) {
+		if fields += len(list); kafkasFields(key[0]) != len(list) {
 			t.Errorf("%s has %d fields, of which %d were compared", key[0].Name(), key[0].NumField(), len(list))
 		}
 	}
@@ -227,12 +227,12 @@ func kmsgFields(t *testing.T, ours, theirs reflect.Type) []int {
 			left = append(left, j)
 		}
 	}
-	if len(left) != ours.NumField() {
-		t.Fatalf("%s has %d fields, kmsg's %s %d", ours.Name(), ours.NumField(), theirs.Name(), len(left))
+	if len(left) != kafkasFields(ours) {
+		t.Fatalf("%s has %d fields, kmsg's %s %d", ours.Name(), kafkasFields(ours), theirs.Name(), len(left))
 	}
-	fields := make([]int, ours.NumField())
+	fields := make([]int, kafkasFields(ours))
 	var unnamed []int
-	for i := range ours.NumField() {
+	for i := range fields {
 		at := slices.IndexFunc(left, func(j int) bool {
 			return strings.EqualFold(theirs.Field(j).Name, ours.Field(i).Name)
 		})
@@ -248,6 +248,18 @@ func kmsgFields(t *testing.T, ours, theirs reflect.Type) []int {
 	}
 	kmsgFieldsFound[key] = fields
 	return fields
+}
+
+// extensions are the tagged fields that Kafka does not have. Each is the last field of its message.
+var extensions = map[string]bool{"BrokerHeartbeatRequest.LogSummaries": true, "BrokerRegistrationRequest.Shutdown": true}
+
+// kafkasFields returns the number of a struct's fields, without an extension.
+func kafkasFields(ours reflect.Type) int {
+	n := ours.NumField()
+	if n > 0 && extensions[ours.Name()+"."+ours.Field(n-1).Name] {
+		return n - 1
+	}
+	return n
 }
 
 // kmsgFieldsFound keeps what kmsgFields found, by both types.

@@ -48,6 +48,8 @@
 // The file errors.txt lists the error codes: CODE NAME [retriable] : what it means. The folder test holds definitions
 // that become test files and stand in no table.
 //
+// Tag 63 is an extension that only Barnabas nodes send to each other. A peer that does not know it skips it.
+//
 // # Code
 //
 // There are two forms of generated code. Hot messages, marked in their definition, have straight code: an encoder and a

@@ -105,20 +105,6 @@ func (p *Partition) upToEpoch(batches []byte) []byte {
 	return batches
 }
 
-func (p *Partition) truncate(end record.Offset) {
-	p.following.committed = 0 // it was about another history
-	if end < p.highWater {
-		// What we thought committed is gone from the leader (rule S13): say so loudly, then obey.
-		p.manager.env.Talk.Say("replica of " + p.Log.Name + " is told to cut below its high watermark")
-		p.highWater = end
-	}
-	if end < p.Log.Start() {
-		p.Log.Reset(end) // nothing is left of it, and offsets go on at the leader's
-		return
-	}
-	p.highWater = min(p.highWater, p.Log.Truncate(end))
-}
-
 // outOfRange handles a leader whose log does not hold our end: ours is empty of it, or beyond it.
 func (p *Partition) outOfRange(leaderStart record.Offset) (backOff bool) {
 	if leaderStart > p.Log.End() {

@@ -57,7 +57,7 @@ func (p *Partition) CheckFollower(id int32, brokerEpoch int64) error {
 	if known := p.manager.options.BrokerEpochOf; known != nil && brokerEpoch < max(f.brokerEpoch, known(id)) && !mutant.On(mutant.FormerProcessCounted) {
 		return protocol.ErrNotLeaderOrFollower
 	}
-	if brokerEpoch > f.brokerEpoch && !slices.Contains(p.isr, id) {
+	if brokerEpoch > f.brokerEpoch && !p.isVerifiedInSync(id) {
 		f.stableEnd = -1 // the follower has restarted and may have lost records; its end is unknown until a fetch of it is accepted
 	}
 	f.brokerEpoch = brokerEpoch
@@ -91,7 +91,7 @@ func (p *Partition) mayStay(id int32, f *follower) bool {
 func (p *Partition) wantedISR() (isr []int32) {
 	for _, id := range p.replicas {
 		f := p.followers.At(id)
-		if id == p.manager.self || f != nil && (slices.Contains(p.isr, id) && p.mayStay(id, f) || !slices.Contains(p.isr, id) && p.mayJoin(id, f)) {
+		if id == p.manager.self || f != nil && (p.isVerifiedInSync(id) && p.mayStay(id, f) || !p.isVerifiedInSync(id) && p.mayJoin(id, f)) {
 			isr = append(isr, id)
 		}
 	}
@@ -113,7 +113,7 @@ func (p *Partition) reviewISR() {
 // that was asked for and should not be in sync any more. Until that is known nothing is committed without that replica.
 func (p *Partition) wantsISR() bool {
 	wanted := p.wantedISR()
-	return len(wanted) != len(p.isr) || !containsAll(p.isr, wanted) || len(p.watch.joining) > 0
+	return len(wanted) != len(p.isr) || !containsAll(p.isr, wanted) || len(p.watch.joining) > 0 || p.hasUnverifiedISR()
 }
 
 func containsAll(all, some []int32) bool {

@@ -81,6 +81,8 @@ type Manager struct {
 
 	backpressure backpressure
 
+	unverified []*Partition // have unverified replicas, as of the last Apply
+	dataLosses int64
 	asLeader   copyQuota // of slowed partitions that lead here, together
 	asFollower copyQuota // of those that follow
 	// leaderChanged, if not nil, is told of partitions whose leader or epoch changed.
@@ -182,6 +184,7 @@ func (m *Manager) Apply(image *metadata.Image, topics []protocol.UUID) {
 		}
 	}
 	m.brokersMayHaveChanged()
+	m.reviewAllUnverified()
 }
 
 func (m *Manager) applyPartition(partition *metadata.Partition, minISR int, config storage.LogConfig, rules Rules) *Partition {

@@ -73,6 +73,8 @@ type Partition struct {
 	watch      isrWatch
 	slowed     slowed
 	producerPacing
+
+	verification verification
 }
 
 // Leader returns the leading broker's id and the epoch, as this broker knows them.
@@ -294,6 +296,7 @@ func (p *Partition) FollowerFetched(id int32, stableEnd, stableStart record.Offs
 	if !slices.Contains(p.isr, id) || p.lacksCommitted(stableEnd) {
 		p.reviewISR()
 	}
+	p.reviewUnverified()
 }
 
 // FollowerHolds returns where the follower's log starts and ends, as it last reported to this leader; the end is -1 if it did not.
@@ -318,6 +321,7 @@ func (p *Partition) apply(m *metadata.Partition, minISR int) {
 		p.settled = len(m.Replicas)
 	}
 	p.applyWatch(m.PartitionEpoch)
+	p.applyUnverified(m)
 	epoch := record.LeaderEpoch(m.LeaderEpoch)
 	was := p.role
 	changed := epoch != p.epoch || m.Leader != p.leader

@@ -10,7 +10,8 @@ import (
 
 // Under durability=replicated the system's memory holds what was promised. It outlives the process, and goes with the power. So the
 // directory remembers in a small file under which boot of the machine its newest broker epoch began. When the next process finds the
-// same epoch and the same boot, nothing was lost in between.
+// same epoch and another boot, it knows that it may have lost records. The same boot proves
+// nothing: the file system may have been mounted again (rule S10).
 //
 // The file is not synced, since it only counts as long as the system's memory does. Versions that do not know it pass over it, and then
 // have another epoch.

@@ -12,8 +12,8 @@ import (
 
 // Large appends may have been acknowledged when only the system's memory had them (written.go). A start can't know what became of them: the
 // power may have gone, or a sync may have failed right before the process died. So it reads each batch that nothing declares durable, checks
-// it, and writes it anew, which makes the next sync worth something (rule S15). A batch that is not whole ends the log, if the machine was
-// started since: its power took the end of what was written. Otherwise it was there when it was acknowledged, and is in doubt now.
+// it, and writes it anew, which makes the next sync worth something (rule S15). The log is truncated at the first torn batch. The
+// page cache was lost then, with or without a reboot: a file system that fails and is mounted again loses it too.
 
 // judgeAppends does that for all logs. Errors: the disk's.
 func (d *Directory) judgeAppends(t *task.Task) error {
@@ -99,8 +99,9 @@ func (l *Log) nextWritten() *batch {
 func (l *Log) cutLost(b *batch, why error) {
 	d, end := l.directory, l.end
 	left := l.Truncate(b.base)
+	d.sameBoot = false // the page cache did not survive, whatever the boot id says
 	d.env.Probe.Sometimes(env.MarkAppendsCut)
-	d.env.Talk.Say(fmt.Sprintf("LOST: %s ends at offset %d, and ended at %d before the machine lost its power; under durability=replicated the device need not have the last records (%v)",
+	d.env.Talk.Say(fmt.Sprintf("LOST: %s ends at offset %d, and ended at %d before a power loss or a file system failure; under durability=replicated the device need not have the last records (%v)",
 		l.Name, left, end, why))
 }
 
@@ -124,7 +125,7 @@ func (l *Log) readFiled(t *task.Task, b *batch, cuts uint64) ([]byte, pin, error
 		return nil, nil, err
 	}
 	why := fmt.Errorf("%s does not have at position %d what was written there", l.path(s), b.position)
-	if l.judges && !d.sameBoot && b.base >= l.basis { // compaction has seen all below that, so it was durable
+	if l.judges && b.base >= l.basis { // compaction has seen all below that, so it was durable
 		l.cutLost(b, why)
 	} else {
 		l.lose(b, why)

@@ -103,7 +103,7 @@ func TestLargeAppendsInTheSystemsMemoryAreSyncedSoon(t *testing.T) {
 }
 
 // A sync fails, and the process dies before it can note that. The system shows what it will never write, or no longer what was written. The next
-// start writes anew what it finds, so a power loss after the next sync takes nothing, and what is missing is in doubt: it was acknowledged.
+// start writes anew what it finds, so a power loss after the next sync takes nothing, and truncates the log at the first batch that is missing.
 func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 	whole, missed := 0, 0
 	for seed := range uint64(40) {
@@ -129,14 +129,15 @@ func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 		for _, when := range []string{"after the kill", "after a power loss"} {
 			d := r.mustOpen()
 			l = d.Find(topic, 0)
-			if l.End() != end {
-				t.Fatalf("seed %d, %s: the log ends at %d, and it was %d", seed, when, l.End(), end)
+			if l.End() != end && when != "after the kill" || len(l.Doubts()) > 0 {
+				t.Fatalf("seed %d, %s: log end: got %d, want %d; corrupt ranges: %v", seed, when, l.End(), end, l.Doubts())
 			}
-			in := 0 // doubt
+			end = l.End()
+			in := 0 // truncated batches
 			r.tell(func(s *task.Task) {
 				for _, p := range batches {
 					h := head(p)
-					if l.doubtAt(h.BaseOffset) != nil {
+					if h.BaseOffset >= end {
 						in++
 						continue
 					}
@@ -160,7 +161,7 @@ func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 				}
 			})
 			if in > 0 && d.KeptPromises() {
-				t.Errorf("seed %d, %s: %d batches are in doubt, and it says that it kept its promises", seed, when, in)
+				t.Errorf("seed %d, %s: %d batches were truncated, and it says that it kept its promises", seed, when, in)
 			}
 			if in == 0 {
 				whole++
@@ -197,6 +198,23 @@ func TestACleanStopHidesNoLoss(t *testing.T) {
 	r.crash(simdisk.ProcessDeath)
 	if d := r.mustOpen(); d.KeptPromises() && d.BrokerEpoch() >= 0 {
 		t.Errorf("after a clean stop, it names epoch %d", d.BrokerEpoch())
+	}
+}
+
+// A directory that crashed is not made clean by a process that stops before it has registered (rule S10).
+func TestACleanStopHidesNoCrash(t *testing.T) {
+	r := newRig(3, simdisk.Adversarial)
+	r.cachedLog()
+	r.crash(simdisk.ProcessDeath)
+	if r.mustOpen().ClosedCleanly() {
+		t.Fatal("a crashed directory reports a clean shutdown")
+	}
+	if err := r.stop(); err != nil {
+		t.Fatal(err)
+	}
+	r.crash(simdisk.ProcessDeath)
+	if d := r.mustOpen(); d.BrokerEpoch() >= 0 {
+		t.Errorf("broker epoch after a crash and a clean stop: got %d, want -1", d.BrokerEpoch())
 	}
 }
 

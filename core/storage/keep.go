@@ -188,7 +188,7 @@ func (l *Log) trim() {
 // durable then. If all of it is in order, the directory is handed over to Apache Kafka too (see export.go).
 func (d *Directory) Close(t *task.Task) error {
 	d.stopping = true
-	if !d.registered && d.epoch >= 0 && !d.KeptPromises() { // or the next process would take this stop for a proof that nothing was lost
+	if !d.registered && d.epoch >= 0 && !d.ClosedCleanly() { // or the next process would take this stop for a proof that nothing was lost
 		d.epoch = -1
 		d.control(journal.Entry{Kind: journal.BrokerEpoch, Flags: journal.FlagRequired, Base: -1}, nil)
 	}

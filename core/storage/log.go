@@ -108,6 +108,9 @@ func (l *Log) Settle(offset record.Offset) {
 	l.producers.transactions.settle(l.settled)
 }
 
+// KnownCommitted returns an offset that the high watermark had reached: in this process, or by the last checkpoint.
+func (l *Log) KnownCommitted() record.Offset { return max(l.settled, l.anchor) }
+
 // CheckProducer decides whether the batch may follow, see Producers. Nothing is changed.
 func (l *Log) CheckProducer(h *record.Header) (*Duplicate, error) {
 	if h.ProducerID == record.NoProducer {

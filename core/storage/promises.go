@@ -1,7 +1,12 @@
 package storage
 
-// KeptPromises says whether recovery found everything that this directory had promised (rule S10): it was left cleanly, or every
-// promise was synced before it was made, or the machine has run ever since; and nothing is in doubt.
+// ClosedCleanly reports whether the previous process shut down cleanly, and nothing was lost since.
+// Only that proves that the logs are complete (rule S10).
+func (d *Directory) ClosedCleanly() bool { return d.Recovered.Clean && d.KeptPromises() }
+
+// KeptPromises reports whether recovery found no sign of loss: the directory was closed cleanly, or
+// every acknowledgement waited for a sync, or the machine was not rebooted; and no log is corrupt.
+// That is no proof, because a restored snapshot or a lost page cache may leave no sign.
 func (d *Directory) KeptPromises() bool {
 	for _, l := range d.logs.All {
 		if len(l.doubts) > 0 {

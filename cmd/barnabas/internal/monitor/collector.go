@@ -114,6 +114,7 @@ func (c *collector) partitions(s series, m *core.Metrics) {
 	s.one(rowUnder, float64(m.UnderReplicated))
 	s.one(rowUnderMinISR, float64(m.UnderMinISR))
 	s.one(rowOffline, float64(m.Offline))
+	s.one(rowDataLoss, float64(m.DataLosses))
 	s.one(rowLogBytes, float64(m.LogBytes))
 }
 

@@ -55,6 +55,7 @@ var (
 	rowUnder       = row("under_replicated_partitions", gauge, "partitions led here that have fewer replicas in sync than replicas")
 	rowUnderMinISR = row("under_min_isr_partitions", gauge, "partitions led here that refuse acks=all, since too few replicas are in sync")
 	rowOffline     = row("offline_ranges", gauge, "ranges of offsets that are not served, because their bytes are damaged")
+	rowDataLoss    = row("data_loss_truncations_total", counter, "truncations of a replica here below its high watermark: committed records were lost")
 	rowLogBytes    = row("log_size_bytes", gauge, "record bytes of all replicas here")
 
 	rowJournalUsed    = row("journal_used_bytes", gauge, "the part of the journal that is needed")

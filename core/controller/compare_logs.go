@@ -1,0 +1,216 @@
+package controller
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"barnabas/core/metadata"
+	"barnabas/core/protocol"
+	"barnabas/core/task"
+)
+
+// When no verified replica can lead a partition, its replicas report their logs in heartbeats, and
+// the controller elects the most complete one (rule S10, after KIP-966's unclean recovery). At most
+// one replica is assumed to have lost records without noticing. So of two members of the ISR or the
+// ELR, one has every committed record. Reports are not in the metadata: brokers repeat them.
+
+// reporter is what one broker process has reported to this controller.
+type reporter struct {
+	brokerEpoch int64
+	since       task.Instant // its first heartbeat
+	logs        map[partitionKey]*report
+}
+
+type partitionKey struct {
+	topic     protocol.UUID
+	partition int32
+}
+
+// report is the summary of one replica's log.
+type report struct {
+	metadata.LogSummary
+	broker    int32
+	since     task.Instant // when it was first received for this leader epoch
+	announced bool         // the operator was told that the partition is waiting
+}
+
+// ReportLogs takes the log summaries of an accepted heartbeat, and elects leaders for those of its
+// partitions that can be decided now. An election waits for more reports for at most timeout. The
+// lines are for the operator.
+func (c *Controller) ReportLogs(
+	broker int32, summaries []metadata.LogSummary, now task.Instant, timeout time.Duration,
+) (records []protocol.Record, lines []string) {
+	from := c.reporters.At(broker)
+	if from == nil || from.brokerEpoch != c.epochOf(broker) {
+		from = &reporter{brokerEpoch: c.epochOf(broker), since: now}
+		c.reporters.Set(broker, from)
+	}
+	if len(summaries) == 0 {
+		from.logs = nil
+		return nil, nil
+	}
+	var elected, waiting []string
+	decided := make(map[partitionKey]bool)
+	for _, s := range summaries {
+		p, key := c.image.Partition(s.TopicID, s.Partition), partitionKey{s.TopicID, s.Partition}
+		if p == nil || p.LeaderEpoch != s.LeaderEpoch || !p.AwaitsLogComparison() || decided[key] {
+			continue
+		}
+		r := from.add(broker, s, now)
+		reports := c.reportsOf(p)
+		if best := c.bestLog(p, reports, now.Add(-timeout)); best != nil {
+			decided[key] = true
+			records = append(records, c.electLog(p, best, reports)...)
+			elected = append(elected, fmt.Sprintf("%s-%d continues at offset %d", p.Topic, p.ID, best.End))
+		} else if now.Sub(r.since) > timeout && p.IsUnverified(broker) && !r.announced {
+			r.announced = true
+			waiting = append(waiting, fmt.Sprintf("%s-%d", p.Topic, p.ID))
+		}
+	}
+	if len(elected) > 0 {
+		lines = append(lines, "compared replica logs after an unclean shutdown and elected leaders: "+firstOf(elected))
+	}
+	if len(waiting) > 0 {
+		lines = append(lines, fmt.Sprintf("no leader for %s: broker %d did not shut down cleanly and may lack committed records. "+
+			"Start the other replicas, or accept the risk with barnabas cluster elect --unclean", firstOf(waiting), broker))
+	}
+	return records, lines
+}
+
+// firstOf returns the first item, and how many more there are.
+func firstOf(items []string) string {
+	if len(items) == 1 {
+		return items[0]
+	}
+	return fmt.Sprintf("%s (and %d more)", items[0], len(items)-1)
+}
+
+func (from *reporter) add(broker int32, s metadata.LogSummary, now task.Instant) *report {
+	key := partitionKey{s.TopicID, s.Partition}
+	r := from.logs[key]
+	if r == nil || r.LeaderEpoch != s.LeaderEpoch {
+		if from.logs == nil {
+			from.logs = make(map[partitionKey]*report)
+		}
+		r = &report{broker: broker, since: now}
+		from.logs[key] = r
+	}
+	r.LogSummary = s
+	return r
+}
+
+// reportsOf returns the current reports of the replicas that could lead, in the order of the replicas.
+func (c *Controller) reportsOf(p *metadata.Partition) (reports []*report) {
+	for _, id := range p.Replicas {
+		from := c.reporters.At(id)
+		if from == nil || from.brokerEpoch != c.epochOf(id) || !c.mayLead(id) {
+			continue
+		}
+		if r := from.logs[partitionKey{p.TopicID, p.ID}]; r != nil && r.LeaderEpoch == p.LeaderEpoch {
+			reports = append(reports, r)
+		}
+	}
+	return reports
+}
+
+// bestLog returns the log to elect, or nil if the partition has to wait for more reports. Waits
+// that began before the deadline have timed out.
+func (c *Controller) bestLog(p *metadata.Partition, reports []*report, deadline task.Instant) *report {
+	members := filter(reports, func(r *report) bool { return p.IsInISROrELR(r.broker) })
+	if len(members) == 0 {
+		return nil
+	}
+	best := slices.MaxFunc(members, compareLogs)
+	complete := len(reports) == len(p.Replicas)
+	switch {
+	case len(reports) < len(c.alive(p.Replicas)) && best.since > deadline:
+		return nil // a live replica is about to report
+	case len(members) > 1:
+		return best
+	case complete:
+	case c.reporters.At(best.broker).since > deadline:
+		return nil // the other brokers may be starting too
+	case c.mayLose(p.Topic):
+		complete = true
+	case len(reports) == 1 && len(p.ISR)+len(p.ELR) > 1:
+		return nil // nothing confirms this log, and an absent replica has every committed record
+	}
+	return challenge(best, reports, complete)
+}
+
+// challenge compares the log of the only member with those of replicas that had left the ISR. They
+// may have what the member lost, but they may also have a divergent suffix that was never committed.
+// It returns nil if only a replica that has not reported can tell which is the case.
+func challenge(member *report, reports []*report, complete bool) *report {
+	others := filter(reports, func(r *report) bool { return r != member && !r.Corrupt })
+	extensions := filter(others, func(r *report) bool { return r.Covers(&member.LogSummary) })
+	if len(extensions) > 0 {
+		// A suffix from before the member's latest epoch was abandoned when that epoch began.
+		best := slices.MaxFunc(extensions, compareLogs)
+		isAbandoned := best.LastEpoch() >= 0 && best.LastEpoch() < member.LatestEpoch()
+		if best.End > member.End && !isAbandoned || best.End == member.End && member.Corrupt {
+			return best
+		}
+	}
+	// A divergent log wins if its records are from an epoch after all that the member's history has seen.
+	seen := member.LatestEpoch()
+	for _, r := range extensions {
+		seen = max(seen, r.LatestEpoch())
+	}
+	switch newer := filter(others, func(r *report) bool { return r.LastEpoch() > seen }); {
+	case len(newer) == 0:
+		return member
+	case complete:
+		return slices.MaxFunc(newer, compareLogs)
+	}
+	return nil
+}
+
+// compareLogs orders logs from the least to the most complete.
+func compareLogs(a, b *report) int {
+	byEpoch := cmp.Compare(a.LastEpoch(), b.LastEpoch())
+	switch {
+	case a.Corrupt && !b.Corrupt:
+		return -1
+	case b.Corrupt && !a.Corrupt:
+		return 1
+	case a.LastEpoch() < 0 || b.LastEpoch() < 0: // an empty log is known by its offsets alone
+		byEpoch = 0
+	}
+	return cmp.Or(byEpoch, cmp.Compare(a.End, b.End), cmp.Compare(a.Start, b.Start))
+}
+
+// electLog makes the best log's replica, and the members with an identical log, the verified ISR.
+func (c *Controller) electLog(p *metadata.Partition, best *report, reports []*report) []protocol.Record {
+	t := c.target(p)
+	t.isr = nil
+	for _, r := range reports {
+		if r == best || p.IsInISROrELR(r.broker) && compareLogs(r, best) == 0 {
+			t.isr = append(t.isr, r.broker)
+			t.markVerified(r.broker)
+		}
+		delete(c.reporters.At(r.broker).logs, partitionKey{p.TopicID, p.ID})
+	}
+	records, _ := t.record()
+	return records
+}
+
+// reportedBest returns the replica with the most complete reported log, for an unclean election.
+func (c *Controller) reportedBest(p *metadata.Partition) (broker int32, ok bool) {
+	reports := c.reportsOf(p)
+	members := filter(reports, func(r *report) bool { return p.IsInISROrELR(r.broker) })
+	if len(members) == 0 {
+		return 0, false
+	}
+	best := slices.MaxFunc(members, compareLogs)
+	if len(members) == 1 {
+		best = challenge(best, reports, true)
+	}
+	return best.broker, true
+}
+
+func filter(reports []*report, keep func(*report) bool) []*report {
+	return slices.DeleteFunc(slices.Clone(reports), func(r *report) bool { return !keep(r) })
+}

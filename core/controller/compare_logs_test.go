@@ -1,0 +1,165 @@
+package controller_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"barnabas/core/controller"
+	"barnabas/core/metadata"
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/task"
+)
+
+const comparisonTimeout = 9 * time.Second
+
+// crashAndRestart registers a broker after an unclean shutdown, with its own disk, and unfences it.
+func (r *rig) crashAndRestart(id int32) {
+	records, _ := r.c.Register(controller.Registration{
+		ID: id, Incarnation: protocol.UUID{byte(id), byte(len(r.log))}, LogDirs: []protocol.UUID{{1, 15: byte(id)}},
+		Whole: true, Unverified: true,
+	}, r.end())
+	r.append(records)
+	r.append(r.c.Unfence(id))
+}
+
+// logOf returns a log with the end offset and pairs of epoch and start offset.
+func logOf(end record.Offset, epochs ...int) metadata.LogSummary {
+	s := metadata.LogSummary{End: end}
+	for i := 0; i < len(epochs); i += 2 {
+		s.Epochs = append(s.Epochs, metadata.EpochStart{Epoch: record.LeaderEpoch(epochs[i]), Start: record.Offset(epochs[i+1])})
+	}
+	return s
+}
+
+// reportLogs has the brokers with a log of t-0 report it, and returns what the controller logs.
+func (r *rig) reportLogs(logs map[int32]metadata.LogSummary, at time.Duration) (lines []string) {
+	for id := int32(1); id <= 3; id++ {
+		if s, ok := logs[id]; ok {
+			p := r.partition("t", 0)
+			s.TopicID, s.LeaderEpoch = p.TopicID, p.LeaderEpoch
+			records, said := r.c.ReportLogs(id, []metadata.LogSummary{s}, task.Instant(0).Add(at), comparisonTimeout)
+			r.append(records)
+			lines = append(lines, said...)
+		}
+	}
+	return lines
+}
+
+func (r *rig) leaderAndISR() string {
+	return fmt.Sprintf("%d%v", r.partition("t", 0).Leader, r.partition("t", 0).ISR)
+}
+
+// All brokers are fenced in the order of their ids, and those with a log return after a crash.
+func TestLogComparison(t *testing.T) {
+	type logs = map[int32]metadata.LogSummary
+	corrupt := func(s metadata.LogSummary) metadata.LogSummary { s.Corrupt = true; return s }
+	from := func(start record.Offset, s metadata.LogSummary) metadata.LogSummary { s.Start = start; return s }
+	full, old := logOf(100, 0, 0), logOf(10, 0, 0)
+	for _, c := range []struct {
+		name         string
+		minISR       string // the last so many brokers stay eligible
+		logs         logs
+		now, timeout string // leader and ISR at once, and after the timeout
+	}{
+		{"identical logs", "3", logs{1: full, 2: full, 3: full}, "1[1 2 3]", ""},
+		{"one is restored", "3", logs{1: old, 2: full, 3: full}, "2[2 3]", ""},
+		{"two of three return", "3", logs{1: old, 2: full}, "2[2]", ""},
+		{"a later epoch beats a longer log", "3", logs{1: logOf(200, 0, 0), 2: logOf(100, 0, 0, 1, 50)}, "2[2]", ""},
+		{"an epoch without records does not", "3", logs{1: logOf(10, 0, 0, 1, 10), 2: full}, "2[2]", ""},
+		{"an intact log beats a corrupt one", "3", logs{1: corrupt(logOf(101, 0, 0)), 2: full}, "2[2]", ""},
+		{"deleted records stay deleted", "3", logs{1: full, 2: from(50, full)}, "2[2]", ""},
+		{"an emptied log is not a short one", "3", logs{1: old, 2: from(100, logOf(100))}, "2[2]", ""},
+		{"one of two members returns alone", "2", logs{2: old}, "-1[]", "-1[]"},
+		{"one member and a former member return", "2", logs{1: old, 2: full}, "-1[]", "2[2]"},
+		{"no member returns", "1", logs{1: full, 2: full}, "-1[]", "-1[]"},
+		{"the only member returns alone", "1", logs{3: full}, "-1[]", "3[3]"},
+		{"the only member is restored", "1", logs{1: logOf(50, 0, 0), 2: full, 3: old}, "2[2]", ""},
+		{"it is restored to an earlier epoch", "1", logs{2: logOf(100, 0, 0, 1, 20), 3: old}, "-1[]", "2[2]"},
+		{"it is restored to before the log start", "1", logs{2: from(90, logOf(100, 4, 90)), 3: old}, "-1[]", "2[2]"},
+		{"it is corrupt", "1", logs{1: old, 2: full, 3: corrupt(full)}, "2[2]", ""},
+		{"a suffix that it abandoned loses", "1", logs{1: old, 2: full, 3: logOf(20, 0, 0, 2, 20)}, "3[3]", ""},
+		{"a divergent suffix loses", "1", logs{1: old, 2: logOf(30, 0, 0, 1, 10), 3: logOf(20, 0, 0, 2, 20)}, "3[3]", ""},
+		{"a newer divergent log needs all reports", "1", logs{2: logOf(30, 0, 0, 1, 10), 3: logOf(20, 0, 0)}, "-1[]", "-1[]"},
+		{"it wins then", "1", logs{1: old, 2: logOf(30, 0, 0, 1, 10), 3: logOf(20, 0, 0)}, "2[2]", ""},
+		{
+			"unless a later leader had the member's log", "1",
+			logs{1: logOf(20, 0, 0, 2, 20), 2: logOf(30, 0, 0, 1, 10), 3: logOf(20, 0, 0)},
+			"3[3]", "",
+		},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := newRig(t, 3)
+			r.alterMinISR(4, "", c.minISR)
+			r.create(assigned("t", []int32{1, 2, 3}))
+			for id := int32(1); id <= 3; id++ {
+				r.append(r.c.Fence(id))
+			}
+			for id := int32(1); id <= 3; id++ {
+				if _, returns := c.logs[id]; returns {
+					r.crashAndRestart(id)
+				}
+			}
+			if p := r.partition("t", 0); p.Leader != metadata.NoLeader {
+				t.Fatalf("broker %d was elected before any log was compared", p.Leader)
+			}
+			if r.reportLogs(c.logs, 0); r.leaderAndISR() != c.now {
+				t.Fatalf("at once: got %s, want %s", r.leaderAndISR(), c.now)
+			}
+			lines := r.reportLogs(c.logs, comparisonTimeout+time.Second)
+			if c.timeout != "" && r.leaderAndISR() != c.timeout {
+				t.Fatalf("after the timeout: got %s, want %s", r.leaderAndISR(), c.timeout)
+			}
+			p := r.partition("t", 0)
+			if p.IsUnverified(p.Leader) {
+				t.Errorf("the leader %d is unverified", p.Leader)
+			}
+			if announced := strings.Contains(fmt.Sprint(lines), "no leader for t-0"); announced != p.AwaitsLogComparison() {
+				t.Errorf("awaits a comparison: %t, and the controller logs %q", p.AwaitsLogComparison(), lines)
+			}
+		})
+	}
+}
+
+// No election picks an unverified replica while a leader could still confirm it.
+func TestUnverifiedReplicaIsElectedOnlyAfterConfirmation(t *testing.T) {
+	r := newRig(t, 2)
+	r.create(assigned("t", []int32{1, 2}))
+	r.crashAndRestart(1)
+	preferred := func() {
+		m := protocol.NewElectLeadersRequest()
+		m.TopicPartitions = nil
+		records, _ := r.c.ElectLeaders(m)
+		r.append(records)
+	}
+	if preferred(); r.leaderAndISR() != "2[1 2]" {
+		t.Fatalf("before the confirmation: got %s, want 2[1 2]", r.leaderAndISR())
+	}
+	r.inSync(1, 2)
+	if preferred(); r.leaderAndISR() != "1[1 2]" {
+		t.Fatalf("after the confirmation: got %s, want 1[1 2]", r.leaderAndISR())
+	}
+}
+
+// A leader that is fenced stays eligible while the rest of the ISR is unverified, whatever min.insync.replicas is.
+func TestFencedLeaderStaysEligibleBesideUnverifiedReplicas(t *testing.T) {
+	r := newRig(t, 2)
+	r.create(assigned("t", []int32{1, 2}))
+	r.crashAndRestart(2)
+	if r.append(r.c.Fence(1)); r.lists() != "-1[2][1][]" {
+		t.Fatalf("got %s, want -1[2][1][]", r.lists())
+	}
+	if r.append(r.c.Unfence(1)); r.leaderAndISR() != "1[1]" {
+		t.Fatalf("got %s, want 1[1]", r.leaderAndISR())
+	}
+}
+
+func TestOnlyReplicaLeadsWithoutComparison(t *testing.T) {
+	r := newRig(t, 1)
+	r.create(assigned("t", []int32{1}))
+	if r.crashAndRestart(1); r.leaderAndISR() != "1[1]" {
+		t.Fatalf("got %s, want 1[1]", r.leaderAndISR())
+	}
+}

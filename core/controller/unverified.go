@@ -1,0 +1,37 @@
+package controller
+
+import (
+	"slices"
+
+	"barnabas/core/metadata"
+	"barnabas/core/mutant"
+)
+
+// A replica becomes unverified when its broker registers after an unclean shutdown. It is verified
+// again when a leader names it in an ISR, or by a log comparison (compare_logs.go).
+
+// markUnverified marks a member of the ISR or the ELR. The only replica of a partition has nothing
+// to be compared with, so a single broker starts at once.
+func (t *target) markUnverified(id int32) {
+	if len(t.replicas) > 1 && t.isMember(id) && !mutant.On(mutant.CrashedReplicaTrusted) {
+		t.setDirectory(id, metadata.UnverifiedDirectory())
+	}
+}
+
+func (t *target) markVerified(id int32) {
+	if t.isUnverified(id) {
+		t.setDirectory(id, t.controller.directoryFor(id))
+	}
+}
+
+func (t *target) isUnverified(id int32) bool {
+	return t.directoryOf(id) == metadata.UnverifiedDirectory()
+}
+
+func (t *target) isMember(id int32) bool {
+	return slices.Contains(t.isr, id) || slices.Contains(t.elr, id)
+}
+
+func (t *target) hasVerifiedISR() bool {
+	return slices.ContainsFunc(t.isr, func(id int32) bool { return !t.isUnverified(id) })
+}

@@ -1,0 +1,72 @@
+package core
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"barnabas/core/metadata"
+	"barnabas/core/mutant"
+	"barnabas/core/protocol"
+)
+
+// A copy of a data directory has the same ids as the original, so its registration looks like a
+// restart. The controller tells them apart by whether the registered process is still running (rule
+// S18). It does not wait for the session to expire if that process has lost its heartbeat connection
+// and the new one has the same endpoints, so a restart after kill -9 stays fast.
+
+const (
+	// reconnectTime is how long a running broker may take to replace a closed heartbeat connection.
+	reconnectTime = 200 * time.Millisecond
+	// discoveryTime is how long a running broker may take to find a new controller.
+	discoveryTime = time.Second
+	// duplicateTimeout is how long a copy waits before it exits, as Kafka's brokers do by default.
+	duplicateTimeout = time.Minute
+)
+
+// expectReconnect gives a broker without a heartbeat connection time to open one.
+func (s *sessions) expectReconnect(id int32, within time.Duration) {
+	s.reconnectBy.Set(id, s.broker.env.Loop.Now().Add(within))
+}
+
+// isDuplicate reports whether another process that is registered with the same id may still be running.
+func (s *sessions) isDuplicate(m *protocol.BrokerRegistrationRequest) bool {
+	b, id := s.broker, m.BrokerId
+	old, known := b.controller.Image().Brokers.Get(id)
+	switch {
+	case !known || m.IncarnationId == old.Incarnation || m.IncarnationId == b.incarnation:
+		return false
+	case m.Shutdown == metadata.ShutdownUnreported || mutant.On(mutant.CloneEvictsBroker):
+		return false
+	case m.Shutdown == metadata.ShutdownClean && m.PreviousBrokerEpoch == old.Epoch:
+		return false // the registered process itself closed this directory
+	case id == b.self:
+		return true
+	case !s.lives(id):
+		return false
+	case s.ways.At(id) != nil:
+		return true
+	case old.Fenced:
+		return false
+	}
+	sameEndpoints := slices.EqualFunc(old.EndPoints, m.Listeners,
+		func(e protocol.BrokerEndpoint, l protocol.BrokerRegistrationListener) bool {
+			return e == protocol.BrokerEndpoint(l)
+		})
+	return !sameEndpoints || b.env.Loop.Now() < s.reconnectBy.At(id)
+}
+
+// awaitDuplicate is called for each registration that was rejected as a duplicate, with the time
+// since the first. A copy must not wait forever: it would take over at the original's next restart.
+func (b *Broker) awaitDuplicate(waited time.Duration, announced *bool) error {
+	registered, ok := b.image.Brokers.Get(b.self)
+	if ok && waited >= duplicateTimeout && slices.Contains(registered.LogDirs, b.directory.Identity.Directory) {
+		return fmt.Errorf("another broker with node.id=%d is running, and %s is a copy of its data directory: %w",
+			b.self, b.options.Folder, protocol.ErrDuplicateBrokerRegistration)
+	}
+	if !*announced && waited > discoveryTime { // a restart waits about that long
+		*announced = true
+		b.env.Talk.Say(fmt.Sprintf("another broker with node.id=%d is in the cluster: waiting until it is gone", b.self))
+	}
+	return nil
+}

@@ -1,0 +1,24 @@
+package metadata
+
+import (
+	"reflect"
+	"testing"
+
+	"barnabas/core/protocol"
+)
+
+func TestLogSummariesRoundTripAndRejectTruncatedInput(t *testing.T) {
+	want := []LogSummary{{
+		TopicID: protocol.UUID{1, 15: 2}, Partition: 3, LeaderEpoch: 9, Start: 5, End: 1 << 40, Corrupt: true,
+		Epochs: []EpochStart{{Epoch: 2, Start: 5}, {Epoch: 8, Start: 77}},
+	}}
+	p := EncodeLogSummaries(want)
+	if got, err := DecodeLogSummaries(p); err != nil || !reflect.DeepEqual(got, want) {
+		t.Fatalf("got %+v, %v; want %+v", got, err, want)
+	}
+	for n := 1; n < len(p); n++ {
+		if got, err := DecodeLogSummaries(p[:n]); err == nil {
+			t.Errorf("%d of %d bytes decode to %+v", n, len(p), got)
+		}
+	}
+}

@@ -1,0 +1,111 @@
+package replica
+
+import (
+	"slices"
+
+	"barnabas/core/metadata"
+	"barnabas/core/record"
+)
+
+// A partition with unverified replicas (rule S10) needs one of two things from its brokers. If it
+// has a leader, the leader confirms each of them as in sync, or removes it from the ISR. If it has
+// none, every replica reports its log to the controller.
+
+const (
+	// summariesPerHeartbeat bounds a heartbeat, and the elections that the controller decides for it.
+	summariesPerHeartbeat = 500
+	// summaryEpochs is how many of a log's newest leader epochs a summary lists.
+	summaryEpochs = 16
+)
+
+// verification is a partition's share of that work.
+type verification struct {
+	unverified []int32 // as in the metadata
+	listed     bool    // in Manager.unverified
+	summaryDue bool
+}
+
+// applyUnverified takes the unverified replicas from the metadata. Call it before the leader epoch is applied.
+func (p *Partition) applyUnverified(m *metadata.Partition) {
+	v := &p.verification
+	wasAwaiting := len(v.unverified) > 0 && p.epoch == record.LeaderEpoch(m.LeaderEpoch)
+	v.unverified = m.Unverified()
+	v.summaryDue = m.AwaitsLogComparison() && (v.summaryDue || !wasAwaiting)
+	if len(v.unverified) > 0 && !v.listed {
+		v.listed = true
+		p.manager.unverified = append(p.manager.unverified, p)
+	}
+}
+
+// isVerifiedInSync reports whether the broker is in the ISR and known to have every committed record.
+func (p *Partition) isVerifiedInSync(id int32) bool {
+	return slices.Contains(p.isr, id) && !slices.Contains(p.verification.unverified, id)
+}
+
+// hasUnverifiedISR reports whether the ISR has a member that the leader has not confirmed.
+func (p *Partition) hasUnverifiedISR() bool {
+	return slices.ContainsFunc(p.verification.unverified, p.IsInSync)
+}
+
+// reviewUnverified has the ISR reviewed once an unverified member's new process has fetched and is unfenced.
+func (p *Partition) reviewUnverified() {
+	if p.role != roleLeader {
+		return
+	}
+	o := &p.manager.options
+	for _, id := range p.verification.unverified {
+		f := p.followers.At(id)
+		if f != nil && f.stableEnd >= 0 && p.IsInSync(id) && o.IsAlive(id) && f.brokerEpoch == o.BrokerEpochOf(id) {
+			p.reviewISR()
+			return
+		}
+	}
+}
+
+// reviewAllUnverified is called when the metadata has changed, which may have unfenced a broker.
+func (m *Manager) reviewAllUnverified() {
+	m.unverified = slices.DeleteFunc(m.unverified, func(p *Partition) bool {
+		p.verification.listed = len(p.verification.unverified) > 0 && m.byNumber.At(p.Log.Number) == p
+		return !p.verification.listed
+	})
+	for _, p := range m.unverified {
+		p.reviewUnverified()
+	}
+}
+
+// HasSummariesDue reports whether the next heartbeat should be sent at once.
+func (m *Manager) HasSummariesDue() bool {
+	return slices.ContainsFunc(m.unverified, func(p *Partition) bool { return p.verification.summaryDue })
+}
+
+// TakeSummaries returns the log summaries for a heartbeat. When all have been sent, the next
+// heartbeat begins to repeat them: a heartbeat may be lost, and the controller may change.
+func (m *Manager) TakeSummaries() (summaries []metadata.LogSummary) {
+	if !m.HasSummariesDue() {
+		for _, p := range m.unverified {
+			p.verification.summaryDue = p.leader == metadata.NoLeader
+		}
+	}
+	for _, p := range m.unverified {
+		if !p.verification.summaryDue || len(summaries) == summariesPerHeartbeat {
+			continue
+		}
+		p.verification.summaryDue = false
+		if p.Log.StableEnd() == p.Log.End() { // only durable records are reported (rule S1)
+			summaries = append(summaries, p.summary())
+		}
+	}
+	return summaries
+}
+
+func (p *Partition) summary() metadata.LogSummary {
+	s := metadata.LogSummary{
+		TopicID: p.Log.TopicID, Partition: p.ID, LeaderEpoch: int32(p.epoch),
+		Start: p.Log.Start(), End: p.Log.End(), Corrupt: len(p.Log.Doubts()) > 0,
+	}
+	epochs := p.Log.Epochs().All()
+	for _, e := range epochs[max(len(epochs)-summaryEpochs, 0):] {
+		s.Epochs = append(s.Epochs, metadata.EpochStart(e))
+	}
+	return s
+}
