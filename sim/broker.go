@@ -29,7 +29,8 @@ type broker struct {
 	node      *kernel.Node     // of the host
 	machine   *simdisk.Machine // the host's disk
 	settings  *config.Settings
-	with      *config.Settings // of the present process
+	with      *config.Settings  // of the present process
+	listeners []config.Listener // of the present process
 	process   *core.Broker
 	up        bool          // ready, in the present process
 	made      bool          // it was ready once: there is a log directory
@@ -121,7 +122,7 @@ func (b *broker) start() {
 			}
 		}
 	}
-	b.process = core.Open(e, o)
+	b.listeners, b.process = o.Listeners, core.Open(e, o)
 	b.process.Ready().Then(func(s core.Started, err error) { b.ready(err) })
 }
 
@@ -171,6 +172,7 @@ func (c committed) isIn(log *storage.Log) bool {
 
 // crash ends the process: kill -9, or with the power.
 func (b *broker) crash(power bool) {
+	b.world.cluster.killClone()
 	if b.world.story != nil && b.process != nil {
 		b.tellCrash(power)
 	}

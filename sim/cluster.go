@@ -53,6 +53,8 @@ type cluster struct {
 	desk    *kernel.Node             // of the mover
 	away    *broker                  // that is not to come back before all is healed, or nil
 	filled  *broker                  // whose disk was the one that stayed full, or nil
+	rewound *rewound                 // or nil
+	clone   *clone                   // or nil
 	// fewUntil is until when each partition had fewer replicas in sync than min.insync.replicas asks for: Never if it still has.
 	fewUntil map[logKey]task.Instant
 	// unledUntil is until when each partition had no leader: Never if it still has none.
@@ -112,6 +114,8 @@ func (c *cluster) committed(b *broker, batch []byte) {
 	if err := cmp.Or(c.image.ApplyBatch(slices.Clone(batch)), c.noteSeats(batch, &h)); err != nil {
 		c.world.judge("MetadataApplies", err.Error())
 	}
+	c.checkRewound()
+	c.checkClone()
 	c.forgive()
 	c.judgeMajority(b, h.EndOffset())
 	changed := c.image.TakeChanged()
@@ -160,6 +164,9 @@ func (c *cluster) unsettled() string {
 		for id, p := range t.Partitions.All {
 			if p.Leader == metadata.NoLeader || len(p.ISR) < len(p.Replicas) || p.IsMoving() {
 				return fmt.Sprintf("%s-%d is led by %d, and in sync are %d of %d, of which %d are leaving", name, id, p.Leader, p.ISR, p.Replicas, p.Removing)
+			}
+			if unverified := p.Unverified(); len(unverified) > 0 {
+				return fmt.Sprintf("%s-%d has the unverified replicas %d", name, id, unverified)
 			}
 		}
 	}

@@ -61,7 +61,8 @@ func (c *cluster) goOnWithout() {
 	draw := func(n int, which uint64) int {
 		return int(w.kernel.Random.Below(uint64(n), streamWithout, w.plan.Seed, which))
 	}
-	if c.isChanging() || c.image.End == 0 {
+	c.killClone()
+	if c.isChanging() || c.image.End == 0 || c.rewound != nil {
 		return // who can be done without is not known yet; and the first start needs all nodes
 	}
 	c.holds = true
@@ -174,6 +175,8 @@ func (c *cluster) standsWithout(o *outage) string {
 		for id, p := range t.Partitions.All {
 			switch {
 			case !slices.ContainsFunc(p.ISR, func(id int32) bool { return !o.excuses(id) }): // nobody else has everything
+			case p.AwaitsLogComparison() && len(slices.DeleteFunc(slices.Clone(p.Replicas), o.excuses)) < 2 &&
+				slices.ContainsFunc(slices.Concat(p.ISR, p.ELR), o.excuses): // no second log confirms the unverified one (rule S10)
 			case p.Leader == metadata.NoLeader || isOut && p.Leader == o.out.id:
 				return fmt.Sprintf("%s-%d is led by %d, and in sync are %d", name, id, p.Leader, p.ISR)
 			case c.world.leading(p) == nil:

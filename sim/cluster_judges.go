@@ -169,7 +169,7 @@ func (c *cluster) lookAtLeader(b *broker, p *replica.Partition, began bool) {
 	}
 	most := c.world.committed[key]
 	// What later leaders have committed is no business of a broker that learns late that it led in this epoch.
-	if began && !b.unclean && most.by < epoch && (p.Log.End() < most.end || most.end > 0 && !most.isIn(p.Log)) {
+	if began && (!b.unclean || c.isRewound(b)) && most.by < epoch && (p.Log.End() < most.end || most.end > 0 && !most.isIn(p.Log)) {
 		c.world.judge("LeaderHasCommitted", fmt.Sprintf("%s: all was committed up to offset %d, in epoch %d, and broker %d leads in epoch %d with other records, or none from offset %d on",
 			p.Log.Name, most.end-1, most.by, b.id, epoch, min(p.Log.End(), most.end-1)))
 	}

@@ -91,7 +91,7 @@ func (c *cluster) hasCaughtUp(p *metadata.Partition, id, leader int32) bool {
 // mayLosePlace says whether something may have kept the broker from its leader, or from the controller, for as long as it takes to lose its place.
 func (c *cluster) mayLosePlace(id, leader int32) bool {
 	w, settings := c.world, c.world.brokers[0].settings
-	if n := &w.plan.Network; c.holds || n.SlowPercent > 0 || n.LossIn > 0 || n.TailIn > 0 || n.WindowBytes > 0 {
+	if c.holds || !isReliable(&w.plan.Network) {
 		return true // a fault stays, or the network is slower than who writes
 	}
 	lag := settings.Duration("replica.lag.time.max.ms")

@@ -47,7 +47,7 @@ func (c *cluster) mayLosePower(b *broker) bool {
 // and min.insync.replicas is 1 for it. Then the controller would go by what is left of the other one's records. With a higher setting this one
 // stays eligible, and leads when it is back.
 func (c *cluster) isNeeded(b *broker) bool {
-	if c.coversSwapped(b) {
+	if c.coversSwapped(b) || c.rewound != nil {
 		return true
 	}
 	if !slices.ContainsFunc(c.world.brokers, func(other *broker) bool { return other != b && other.unclean }) {
@@ -81,7 +81,7 @@ func (c *cluster) minISR(topic string) int {
 // forgive is called when metadata were committed. A broker that lost what it had acknowledged is a sound one again when it is in sync nowhere.
 func (c *cluster) forgive() {
 	for _, b := range c.world.brokers {
-		if b.unclean && !c.countsOn(b) {
+		if b.unclean && !c.isRewound(b) && !c.countsOn(b) {
 			b.unclean = false
 			metadata := b.watch.promised[metadataKey] // which are always synced
 			b.forgetPromises()

@@ -123,6 +123,7 @@ func (s *swarm) drawClusterFaults() {
 		s.add(f)
 	})
 	s.drawRenewals()
+	s.drawCopies()
 	s.drawVoters()
 	s.drawClusterDisks(disk)
 	s.number()

@@ -31,7 +31,7 @@ func (w *world) scheduleFaults() {
 		})
 	}
 	for _, b := range w.brokers {
-		if w.plan.Has(plan.Rollback, b.id) {
+		if w.plan.Has(plan.Rollback, b.id) || w.plan.Has(plan.Restore, b.id) {
 			w.keepPast(b)
 		}
 	}
@@ -49,6 +49,10 @@ func (w *world) happen(f *plan.Fault) {
 	if hinders := f.Kind == plan.Pause || f.Kind == plan.Split || f.Kind == plan.Depose || f.Kind == plan.Succeed; hinders && w.cluster != nil && !w.cluster.mayHinder() {
 		return
 	}
+	if w.cluster != nil && w.cluster.rewound != nil {
+		return // see faults_restore.go
+	}
+	w.cluster.killClone()
 	w.hinder(f)
 	if w.story != nil {
 		w.tellFault(f)
@@ -134,6 +138,14 @@ func (w *world) happen(f *plan.Fault) {
 		b.failLoad(f)
 	case plan.Command:
 		w.command(b, f)
+	case plan.Restore, plan.Remount:
+		if w.cluster != nil {
+			w.cluster.rewind(f)
+		}
+	case plan.Clone:
+		if w.cluster != nil {
+			w.cluster.cloneSoon(f)
+		}
 	}
 }
 

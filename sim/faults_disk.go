@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/protocol"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 )
@@ -38,6 +39,9 @@ type trouble struct {
 type past struct {
 	simdisk.Snapshot
 	harmed bool // it had less than it had said, and no power loss had shown it yet
+
+	wasReady bool          // the broker was serving
+	folder   protocol.UUID // the id of its directory
 }
 
 // diskError is a fault that entitles a process which met it to give up.
@@ -128,7 +132,7 @@ func (w *world) keepPast(b *broker) {
 			return
 		}
 		if b.starts > 0 {
-			b.trouble.past = append(b.trouble.past, past{b.machine.Snapshot(), b.trouble.harmed || b.lies()})
+			b.trouble.past = append(b.trouble.past, past{b.machine.Snapshot(), b.trouble.harmed || b.lies(), b.up && !b.trouble.damaged, b.folder})
 		}
 		if len(b.trouble.past) > pastMax {
 			b.trouble.past = b.trouble.past[1:]

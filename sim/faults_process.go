@@ -100,6 +100,7 @@ func (w *world) stop(b *broker, f *plan.Fault) {
 	if !b.up || !b.node.Alive() || w.cluster != nil && w.cluster.isNeeded(b) {
 		return
 	}
+	w.cluster.killClone()
 	life, process := b.node.Life(), b.process
 	gone := func(cleanly bool) {
 		if b.node.Life() != life || w.healed && !cleanly {

@@ -55,6 +55,10 @@ func (l *eventLog) step(n *kernel.Node) {
 	l.given = l.given[:0]
 	w := l.world
 	b := w.owner(n.ID)
+	if b == nil && n.Key < firstClientKey {
+		l.line("clone", "", given)
+		return
+	}
 	if b == nil {
 		l.line(fmt.Sprintf("client-%d", n.Key-firstClientKey), "", given)
 		return

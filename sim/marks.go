@@ -39,6 +39,7 @@ var seenOutside = append(requestMarks(), strings.Fields(`
 	session-quiet session-lost
 	damaged-one-of-two brokers-rolled disk-replaced disk-replaced-in-sync went-on-without-one finished-in-silence broker-out-of-sync-after-power-loss
 	moved-while-moving
+	directory-restored page-cache-lost clone-started
 	former-process-woke former-process-ended cluster-grown voter-added voter-removed
 	offset-expired-in-time
 	user-served user-refused producer-throttled consumer-throttled topic-came-back-otherwise rival-make-TOPIC_ALREADY_EXISTS rival-grow-INVALID_PARTITIONS rival-count-UNKNOWN_TOPIC_OR_PARTITION

@@ -50,7 +50,7 @@ func TestARunWithoutItsLastFaultIsTheSameUntilThen(t *testing.T) {
 		p.Virtual = last.At - 1 // both end before it happens
 		with := RunPlan(p, Options{}).Digest
 		p.Faults = p.Faults[:len(p.Faults)-1]
-		if without := RunPlan(p, Options{}).Digest; without != with && last.Kind != plan.Rollback && last.Kind != plan.Grow {
+		if without := RunPlan(p, Options{}).Digest; without != with && last.Kind != plan.Rollback && last.Kind != plan.Restore && last.Kind != plan.Grow {
 			t.Errorf("seed %d: what has not happened yet changes the run", seed)
 		}
 		tried++

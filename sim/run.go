@@ -38,6 +38,7 @@ type world struct {
 	cluster     *cluster        // of worlds with several brokers, or nil
 	brokers     []*broker
 	formers     []*broker // whose place another machine has taken
+	clones      int       // started so far
 	owners      []*broker // of all, by the number of their node
 	clients     []*client.Client
 	clientNodes []*kernel.Node

@@ -125,7 +125,10 @@ func (c *played) unrestOfNode(id int32, whole bool) string {
 
 func (c *played) unrestOfPartition(p *metadata.Partition, whole bool) string {
 	if p.Leader == metadata.NoLeader {
-		if whole || slices.ContainsFunc(p.ISR, c.IsServing) {
+		// An unverified replica needs a second log to be compared with, unless it is the only member (rule S10).
+		serving := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return !c.IsServing(id) })
+		isComparable := slices.ContainsFunc(serving, p.IsUnverified) && (len(serving) > 1 || len(p.ISR)+len(p.ELR) == 1)
+		if whole || isComparable || slices.ContainsFunc(serving, p.IsEligible) {
 			return "has no leader"
 		}
 		return ""
@@ -138,6 +141,8 @@ func (c *played) unrestOfPartition(p *metadata.Partition, whole bool) string {
 		return "is being moved"
 	case slices.ContainsFunc(p.Before(), func(id int32) bool { return c.IsServing(id) != p.IsInISR(id) }):
 		return "has other replicas in sync than those that serve"
+	case slices.ContainsFunc(p.ISR, p.IsUnverified):
+		return "has unverified replicas in sync"
 	case whole && led.HighWatermark() < led.Log.End():
 		return "has records that are not committed"
 	}
@@ -175,6 +180,20 @@ func (c *played) Wipe(id int32) {
 	c.w.count("D13")
 	c.w.cluster.noteSwapped(b)
 	b.replaceDisk()
+}
+
+func (c *played) Restore(id int32, backup simdisk.Snapshot) {
+	c.w.broker(id).machine.Restore(backup)
+	c.w.cluster.noteRewound(c.w.broker(id), plan.Restore)
+}
+
+func (c *played) LoseCache(id int32) {
+	c.w.broker(id).machine.LoseCache()
+	c.w.cluster.noteRewound(c.w.broker(id), plan.Remount)
+}
+
+func (c *played) Clone(id int32, lasts time.Duration) {
+	c.w.kernel.At(c.w.kernel.Now(), func() { c.w.cluster.startClone(c.w.broker(id), lasts) })
 }
 
 func (c *played) Freeze(id int32) {

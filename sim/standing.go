@@ -73,7 +73,7 @@ type waiting struct {
 
 // hinder notes a fault that is about to happen. Clocks that go wrong may hinder nobody, and crashes are noticed when they happen.
 func (w *world) hinder(f *plan.Fault) {
-	if b := w.broker(f.Broker); b != nil && f.Kind != plan.Clock && f.Kind != plan.Aim {
+	if b := w.broker(f.Broker); b != nil && f.Kind != plan.Clock && f.Kind != plan.Aim && f.Kind != plan.Clone {
 		w.hinderUntil(b, w.kernel.Now().Add(f.For))
 	}
 }
@@ -232,7 +232,7 @@ func (w *world) mayBeLate(b *broker, within time.Duration) bool {
 // followed returns how far followers have brought the high watermark. Where the network is bad they may be as far behind as it is slower than
 // producers, and a record that waits for them does not stand still as long as they move.
 func (w *world) followed(part ledger.Partition) int64 {
-	if n := &w.plan.Network; len(w.brokers) == 1 || n.SlowPercent == 0 && n.LossIn == 0 && n.TailIn == 0 && n.WindowBytes == 0 {
+	if len(w.brokers) == 1 || isReliable(&w.plan.Network) {
 		return 0
 	}
 	if p := w.shared(part.Index); p != nil {

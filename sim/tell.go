@@ -86,6 +86,12 @@ func (w *world) tellFault(f *plan.Fault) {
 		text = "damages something that is stored on it"
 	case plan.Rollback:
 		text = "goes back to what it was some time before"
+	case plan.Restore:
+		text = "will be restored from a snapshot, when all brokers are killed"
+	case plan.Remount:
+		text = "will lose its page cache without a reboot, when all brokers are killed"
+	case plan.Clone:
+		text = "will be copied, and the copy started beside the broker"
 	case plan.Replace:
 		text = "is lost, and an empty one takes its place"
 	case plan.FailLoad:

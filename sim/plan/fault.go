@@ -15,6 +15,7 @@ type Fault struct {
 	Broker int32         // whom it meets
 	Down   time.Duration // until the broker's next process starts
 	For    time.Duration // how long it lasts; of clock, how far it goes wrong; of crash-topic, how long after the topic was made; of succeed, … the successor serves
+	// For of restore and remount: how much later than the others the broker starts.
 	// limp: how many times slower; fail, lie: one in so many; full: free bytes; rollback: which snapshot; aim: which instant of
 	// which operation, see Instant; depose: how many microseconds after the old leader cut its tail it crashes, 0 is not at all;
 	// rot-last: which commit from the end; split: which ways are closed; fail-load: how many operations fail
@@ -22,7 +23,7 @@ type Fault struct {
 	Files  string // the files it is aimed at
 	How    string // of split: from whom; of damage and rot-last: what becomes of the block; of aim: at which operations
 	// power: with others at once; damage: the process is killed; fail-load: files can't be opened, and else not be read; others that crash:
-	// with the power; replace: while the broker is in sync
+	// with the power; replace: while the broker is in sync; restore, remount: dedicated controllers are killed too
 	Flag bool
 	// Says is what is to fail, of command, in the words of package fault.
 	Says string
@@ -61,6 +62,9 @@ const (
 	Succeed                   // P3: the process stands still, another machine takes its place, and then it wakes
 	ChangeVoter               // an operator adds the broker to the voters, or removes it
 	Command                   // requests fail in ways that somebody has asked for
+	Restore                   // D13: all brokers are killed, and this one returns with an older copy of its directory
+	Remount                   // D2: all brokers are killed, and this one loses its page cache without a reboot
+	Clone                     // a copy of the broker's directory starts beside it
 	kinds
 )
 
@@ -106,6 +110,9 @@ func rows() [kinds]row {
 		Succeed:       {name: "succeed", broker: true, down: true, lasts: true},
 		ChangeVoter:   {name: "voter", broker: true, hows: []string{AddVoter, RemoveVoter}},
 		Command:       {name: "command", broker: true, says: true},
+		Restore:       {name: "restore", broker: true, down: true, lasts: true, number: "back", least: 1, most: 1 << 20, flag: "controllers", losesData: true},
+		Remount:       {name: "remount", broker: true, down: true, lasts: true, flag: "controllers", losesData: true},
+		Clone:         {name: "clone", broker: true, lasts: true},
 	}
 }
 

@@ -71,6 +71,16 @@ type Cluster interface {
 	Asked(request protocol.Message, version int16)
 }
 
+// Copies are the faults with copies of a data directory. The Cluster of a simulation run implements them.
+type Copies interface {
+	// Restore gives a broker that is not running an older state of its disk.
+	Restore(id int32, backup simdisk.Snapshot)
+	// LoseCache drops the unsynced writes of a broker that is not running, without a reboot.
+	LoseCache(id int32)
+	// Clone runs a copy of a broker's directory on another machine for a while. The broker must not be a voter.
+	Clone(id int32, lasts time.Duration)
+}
+
 // Start has the scenario play in a task of the process with this env. It calls done when the scenario has come to its end.
 func Start(s Scenario, e env.Env, c Cluster, d *Draws, done func()) {
 	r := &Run{Cluster: c, Draws: d, shared: &shared{env: e}}

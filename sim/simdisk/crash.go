@@ -33,6 +33,13 @@ func (m *Machine) PowerLost() {
 	m.crash(PowerLoss, m.keyed())
 }
 
+// LoseCache drops what was not synced, as a power loss does, but keeps the boot id: the file system
+// failed and was mounted again.
+func (m *Machine) LoseCache() {
+	m.PowerLost()
+	m.boots--
+}
+
 // crash applies one crash state, chosen by c.
 func (m *Machine) crash(kind Crash, c chooser) {
 	m.recall()

@@ -16,6 +16,7 @@ func All() []scenario.Scenario {
 		{Name: "replicas-throttles", Doc: "moves copy at their throttled rate, and are cancelled or disturbed", Setup: throttlesSetup, Play: playThrottles},
 		{Name: "replicas-quorum", Doc: "voters are cut off, deposed, replaced, removed and added", Setup: quorumSetup, Play: playQuorum},
 		{Name: "replicas-returns", Doc: "a replica or a controller comes back, after keys were deleted, a topic grew, or others decided", Setup: returnsSetup, Play: playReturns},
+		{Name: "replicas-restores", Doc: "a replica is restored, remounted or cloned, and no committed record is lost", Setup: restoresSetup, Play: playRestores},
 		{Name: "replicas-votes", Doc: "one voter answers drawn fetches and votes, and keeps its word after a crash", Setup: votesSetup, Play: playVotes},
 		{Name: "replicas-limits", Doc: "fetches, ISR changes and markers exceed the size of one request", Setup: limitsSetup, Play: playLimits},
 		{Name: "replicas-backpressure", Doc: "followers stay in the ISR, and rejoin it, under full acks=all load", Setup: backpressureSetup, Play: playBackpressure},

@@ -1,0 +1,93 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"barnabas/core"
+	"barnabas/sim/plan"
+	"barnabas/sim/simnet"
+	"barnabas/sim/simworld"
+)
+
+// A copy of a running broker's directory is started on another machine. The controller must reject it while the
+// original is alive (rule S18). A copy may replace an original whose session has expired, so the copy is killed
+// before any other fault, and is only started on a network that delays no heartbeat for that long.
+
+// clone is the process that runs on the copy.
+type clone struct {
+	of      *broker
+	epoch   int64 // the original's broker epoch
+	machine *simworld.Machine
+}
+
+// isReliable reports whether the network delivers every message promptly.
+func isReliable(n *simnet.Faults) bool {
+	return n.SlowPercent == 0 && n.LossIn == 0 && n.TailIn == 0 && n.WindowBytes == 0
+}
+
+// cloneSoon injects plan.Clone. A copy of a voter would also vote, which Raft does not tolerate.
+func (c *cluster) cloneSoon(f *plan.Fault) {
+	w := c.world
+	w.whenAllowed(f, func() bool {
+		registered, ok := c.image.Brokers.Get(f.Broker)
+		return ok && !registered.Fenced && !c.votes(w.broker(f.Broker)) && isReliable(&w.plan.Network) &&
+			c.isUndisturbed() && w.controller() != nil
+	}, func() { c.startClone(w.broker(f.Broker), f.For) })
+}
+
+func (c *cluster) startClone(b *broker, lasts time.Duration) {
+	w := c.world
+	machine := w.simulated.Add(b.machine.Profile())
+	w.clones++
+	machine.Node.Key = uint64(cloneKey + w.clones)
+	machine.Node.Crashed = func(cause any, stack string) {
+		w.panicked(fmt.Sprintf("the clone of broker %d", b.id), cause, stack)
+	}
+	machine.Disk.Restore(b.machine.Snapshot())
+	host := fmt.Sprintf("clone-%d", w.clones)
+	w.network.Name(machine.Node, host)
+	listeners := slices.Clone(b.listeners)
+	for i := range listeners {
+		l := &listeners[i]
+		l.Address = strings.Replace(l.Address, simworld.HostName(int(b.id)), host, 1)
+		l.Advertised = strings.Replace(l.Advertised, simworld.HostName(int(b.id)), host, 1)
+	}
+	e := machine.Start()
+	e.Clock, e.Limits = clock{b, e.Loop}, w.plan.EnvLimits()
+	core.Open(e, core.Options{Settings: b.with, Folder: dataFolder, Listeners: listeners})
+
+	started := &clone{of: b, epoch: c.image.Brokers.At(b.id).Epoch, machine: machine}
+	c.clone = started
+	w.sometimes("clone-started")
+	w.trace(func() string { return fmt.Sprintf("a copy of broker %d starts beside it", b.id) })
+	w.kernel.At(w.kernel.Now().Add(lasts), func() {
+		if c.clone == started {
+			c.killClone()
+		}
+	})
+}
+
+// cloneKey is the first node key of clones: above those of successors, and below those of clients.
+const cloneKey = formerKey + formerKey/2
+
+func (c *cluster) killClone() {
+	if c != nil && c.clone != nil {
+		c.clone.machine.Crash(false)
+		c.clone = nil
+	}
+}
+
+// checkClone checks that the original broker keeps its registration.
+func (c *cluster) checkClone() {
+	if c.clone == nil {
+		return
+	}
+	if registered, ok := c.image.Brokers.Get(c.clone.of.id); ok && registered.Epoch != c.clone.epoch {
+		c.world.judge("CloneRegistered", fmt.Sprintf(
+			"a copy of broker %d was registered with broker epoch %d while the original, with epoch %d, was running",
+			registered.ID, registered.Epoch, c.clone.epoch))
+	}
+}

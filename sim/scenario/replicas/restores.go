@@ -1,0 +1,142 @@
+package replicas
+
+// In this scenario one replica loses committed records without noticing, or is cloned. The other
+// replicas are intact, so every acknowledged record must still be there afterward (rules S10 and S18).
+
+import (
+	"fmt"
+	"time"
+
+	"barnabas/sim/scenario"
+)
+
+const (
+	restoreTopic      = "restored"
+	restorePartitions = 3
+)
+
+func restoresSetup(d *scenario.Draws) scenario.Setup {
+	setup := scenario.Pick(d, scenario.Setup{Brokers: 3}, scenario.Setup{Brokers: 4, Voters: 1, Apart: true})
+	return setup.With("min.insync.replicas", scenario.Pick(d, "1", "2"), "durability", scenario.Pick(d, "fsync", "replicated"))
+}
+
+type restores struct {
+	r       *scenario.Run
+	copies  scenario.Copies
+	victim  int32
+	written [restorePartitions][]string
+}
+
+func playRestores(r *scenario.Run) {
+	s := &restores{r: r, copies: r.Cluster.(scenario.Copies), victim: scenario.Pick(r, r.Brokers()...)}
+	var replicas [][]int32
+	for range restorePartitions {
+		replicas = append(replicas, scenario.Shuffled(r, r.Brokers()))
+	}
+	r.MakeTopicOn(restoreTopic, replicas)
+	s.write()
+	if s.hasDedicatedController() {
+		r.Step("a copy of broker %d starts beside it", s.victim)
+		s.copies.Clone(s.victim, time.Second)
+		s.write()
+		r.Sleep(time.Second + slack)
+	}
+	if r.Setting("durability") == "replicated" && r.OneIn(2) {
+		s.remount()
+	} else {
+		s.restore()
+	}
+	s.restart()
+}
+
+func (s *restores) hasDedicatedController() bool { return len(s.r.Nodes()) > len(s.r.Brokers()) }
+
+func (s *restores) write() {
+	for i := range s.written {
+		for range s.r.Between(1, 3) {
+			value := fmt.Sprint(len(s.written[i]))
+			s.r.Write(restoreTopic, int32(i), s.r.Values(value))
+			s.written[i] = append(s.written[i], value)
+		}
+	}
+}
+
+func (s *restores) remount() {
+	s.write()
+	s.r.Step("all brokers are killed, and broker %d loses its page cache", s.victim)
+	s.killAll()
+	s.copies.LoseCache(s.victim)
+}
+
+// restore takes a backup of the running or stopped victim, and restores it after more records and elections.
+func (s *restores) restore() {
+	r := s.r
+	cold := r.OneIn(3)
+	r.Step("back up broker %d, stopped: %t", s.victim, cold)
+	if cold {
+		r.Stop(s.victim)
+	}
+	backup := r.Disk(s.victim).Snapshot()
+	if cold {
+		r.Start(s.victim)
+		r.Calm()
+	}
+	for range r.Below(3) {
+		r.Lead(restoreTopic, int32(r.Below(restorePartitions)), scenario.Pick(r, r.Brokers()...))
+		s.write()
+	}
+	s.write()
+	r.Calm()
+	r.Sleep(slack) // every voter has synced the metadata
+	if s.hasDedicatedController() && r.OneIn(2) {
+		r.Step("the brokers stop in turn, broker %d last", s.victim)
+		for _, id := range append(without(r.Brokers(), s.victim), s.victim) {
+			r.End(id)
+			r.Settle()
+		}
+	} else {
+		r.Step("all brokers are killed")
+		s.killAll()
+	}
+	s.copies.Restore(s.victim, backup)
+}
+
+func (s *restores) killAll() {
+	for _, id := range s.r.Brokers() {
+		s.r.Kill(id)
+	}
+}
+
+// restart starts the brokers. After a crash of the whole cluster, two of the three must be enough.
+func (s *restores) restart() {
+	r := s.r
+	returning := scenario.Shuffled(r, r.Brokers())
+	if !s.hasDedicatedController() && r.OneIn(2) {
+		r.Step("only the brokers %d return", returning[1:])
+		r.Start(returning[1:]...)
+		r.Settle()
+		s.compare()
+		returning = returning[:1]
+	}
+	r.Start(returning...)
+	r.Calm()
+	s.write()
+	s.compare()
+}
+
+func (s *restores) compare() {
+	for i, want := range s.written {
+		var got []string
+		s.r.Within(scenario.Patience, func() string {
+			p := replicaAt(s.r, s.r.Leader(restoreTopic, int32(i)), restoreTopic, int32(i))
+			if p.HighWatermark() < p.Log.End() {
+				return fmt.Sprintf("the high watermark of partition %d does not reach the log end", i)
+			}
+			return ""
+		})
+		for _, record := range s.r.Read(restoreTopic, int32(i), 0, false) {
+			got = append(got, string(record.Value))
+		}
+		scenario.Same(s.r, fmt.Sprintf("the records of partition %d", i), got, want)
+	}
+}
