@@ -22,7 +22,7 @@ func (d *Door) guard(inside http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		token, isToken := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 		isKnown := isToken && subtle.ConstantTimeCompare([]byte(token), []byte(d.Token)) == 1
-		if isKnown || r.URL.Path == "/livez" || r.URL.Path == "/readyz" {
+		if isKnown || isHealthCheck(r) {
 			inside.ServeHTTP(w, r)
 			return
 		}

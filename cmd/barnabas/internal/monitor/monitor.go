@@ -13,7 +13,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
-	"golang.org/x/net/netutil"
 
 	"barnabas/core"
 	"barnabas/disk"
@@ -48,9 +47,6 @@ type Server struct {
 	ended    chan struct{}
 }
 
-// connectionsMax is how many connections are served at once; others wait. Each takes a descriptor, which storage may need.
-const connectionsMax = 32
-
 // Start listens at address and serves until Close, to everybody if door is nil. Errors: the address can't be listened on.
 func Start(address, version string, b Broker, door *Door) (*Server, error) {
 	l, err := net.Listen("tcp", address)
@@ -61,12 +57,13 @@ func Start(address, version string, b Broker, door *Door) (*Server, error) {
 		l = tls.NewListener(l, door.TLS)
 	}
 	s := &Server{listener: l, isSafe: door != nil, ended: make(chan struct{}), server: http.Server{
-		Handler: door.guard(handler(version, b)), ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 5 * time.Second,
+		Handler: checkHost(address, l.Addr(), door.guard(handler(version, b))), ConnState: new(connections).track,
+		ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 5 * time.Second,
 		WriteTimeout: 30 * time.Second, IdleTimeout: 30 * time.Second, MaxHeaderBytes: 16 << 10,
 	}}
 	go func() {
 		defer close(s.ended)
-		_ = s.server.Serve(netutil.LimitListener(l, connectionsMax)) // ends by Close
+		_ = s.server.Serve(l) // ends by Close
 	}()
 	return s, nil
 }

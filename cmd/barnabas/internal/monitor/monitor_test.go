@@ -1,12 +1,14 @@
 package monitor
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"regexp"
 	"strings"
@@ -188,7 +190,7 @@ func TestTopicsAreBounded(t *testing.T) {
 	}
 }
 
-func TestSomeConnectionsAreServedAtOnceAndOthersWait(t *testing.T) {
+func TestIdleConnectionsDoNotHideHealth(t *testing.T) {
 	s := serving(t, &still{})
 	dial := func() net.Conn {
 		c, err := net.Dial("tcp", s.Address())
@@ -198,22 +200,54 @@ func TestSomeConnectionsAreServedAtOnceAndOthersWait(t *testing.T) {
 		t.Cleanup(func() { _ = c.Close() })
 		return c
 	}
-	var silent []net.Conn
-	for range connectionsMax {
-		silent = append(silent, dial())
+	probe := func() *bufio.Reader {
+		c := dial()
+		_ = c.SetDeadline(time.Now().Add(20 * time.Second)) // less than the server's idle timeout
+		if _, err := io.WriteString(c, "GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n"); err != nil {
+			t.Fatal(err)
+		}
+		r := bufio.NewReader(c)
+		response, err := http.ReadResponse(r, nil)
+		if err != nil || response.StatusCode != http.StatusOK {
+			t.Fatalf("/livez: %v, %v", response, err)
+		}
+		_ = response.Body.Close()
+		return r
 	}
-	late := dial()
-	if _, err := io.WriteString(late, "GET /livez HTTP/1.0\r\n\r\n"); err != nil {
-		t.Fatal(err)
+	oldest := probe()
+	for range 2 * connectionsMax {
+		probe()
 	}
-	_ = late.SetReadDeadline(time.Now().Add(50 * time.Millisecond))
-	answer := make([]byte, 12)
-	if n, err := late.Read(answer); !errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("one more is served: %q, %v", answer[:n], err)
+	if _, err := oldest.ReadByte(); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("the oldest idle connection is still open: %v", err)
 	}
-	_ = silent[0].Close()
-	_ = late.SetReadDeadline(time.Time{})
-	if _, err := io.ReadFull(late, answer); err != nil || string(answer) != "HTTP/1.0 200" {
-		t.Errorf("when one has gone: %q, %v", answer, err)
+}
+
+func TestHostIsCheckedOnLoopback(t *testing.T) {
+	loopback, everywhere := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}, &net.TCPAddr{IP: net.IPv4zero}
+	for _, c := range []struct {
+		bound      net.Addr
+		host, path string
+		want       int
+	}{
+		{loopback, "page.example:9644", "/metrics", http.StatusForbidden},
+		{loopback, "localhost.page.example", "/queues", http.StatusForbidden},
+		{loopback, "page.example:9644", "/livez", http.StatusOK},
+		{loopback, "LOCALHOST:9644", "/metrics", http.StatusOK},
+		{loopback, "[::1]:9644", "/metrics", http.StatusOK},
+		{loopback, "host.docker.internal:9644", "/metrics", http.StatusOK},
+		{loopback, "configured.example:9644", "/metrics", http.StatusOK},
+		{everywhere, "broker1.example.com:9644", "/metrics", http.StatusOK},
+	} {
+		w, served := httptest.NewRecorder(), http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
+		checkHost("configured.example:9644", c.bound, served).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://"+c.host+c.path, nil))
+		if w.Code != c.want {
+			t.Errorf("%s%s on %v: got %d, want %d", c.host, c.path, c.bound, w.Code, c.want)
+		}
+	}
+	s := serving(t, &still{})
+	w := httptest.NewRecorder()
+	if s.server.Handler.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://page.example/metrics", nil)); w.Code != http.StatusForbidden {
+		t.Errorf("the server responds to a foreign Host with %d", w.Code)
 	}
 }

@@ -1,0 +1,49 @@
+package monitor
+
+import (
+	"crypto/tls"
+	"net"
+	"net/http"
+	"slices"
+	"sync"
+)
+
+// connectionsMax bounds the open connections. Each takes a descriptor, which storage may need.
+const connectionsMax = 32
+
+// connections enforces connectionsMax by closing an old connection for each new one. If new ones
+// waited instead, idle clients could make /livez time out and have a healthy broker restarted.
+type connections struct {
+	mu   sync.Mutex
+	open []connection // by the time of their last change of state
+}
+
+type connection struct {
+	net.Conn
+	isActive bool // a request is being served
+}
+
+// track is an http.Server.ConnState hook. It evicts the connection that has been idle longest, or
+// else the oldest request.
+func (all *connections) track(c net.Conn, state http.ConnState) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	at := slices.IndexFunc(all.open, func(other connection) bool { return other.Conn == c })
+	switch {
+	case at >= 0:
+		all.open = slices.Delete(all.open, at, at+1)
+	case state != http.StateNew:
+		return // it was evicted
+	case len(all.open) >= connectionsMax:
+		at = max(0, slices.IndexFunc(all.open, func(other connection) bool { return !other.isActive }))
+		evicted := all.open[at].Conn
+		if encrypted, ok := evicted.(*tls.Conn); ok {
+			evicted = encrypted.NetConn() // closing TLS writes to the peer, which can block
+		}
+		_ = evicted.Close()
+		all.open = slices.Delete(all.open, at, at+1)
+	}
+	if state != http.StateClosed {
+		all.open = append(all.open, connection{c, state == http.StateActive})
+	}
+}
