@@ -53,7 +53,7 @@ func (b *Broker) describeControllers(r *wire.Request, m *protocol.DescribeCluste
 		return refuse(protocol.ErrUnsupportedEndpointType, "there is no type %d, only 1 (brokers) and 2 (controllers)", m.EndpointType)
 	case b.quorum == nil:
 		return answer
-	case !b.allows(r, api.Right{Operation: api.OperationAlter, Resource: api.ResourceCluster, Name: api.ClusterName}):
+	case !b.guard.AllowsCluster(r, api.OperationAlter):
 		return refuse(protocol.ErrClusterAuthorizationFailed, "who asks for controllers must be allowed to alter the cluster")
 	}
 	for _, c := range b.quorum.Controllers() {

@@ -30,9 +30,12 @@ type Broker struct {
 	env     env.Env // whose connections go to the listeners that other brokers have for each other
 	toNodes env.Env // … that nodes have for controllers
 	options Options
-	may     api.May // says who may do what; nil: everybody may do everything
-	trial   *trial  // of the rules; nil: they count
+	trial   *trial // of the rules; nil: they count
 	self    int32
+
+	guard           *api.Guard // authorizes against the committed metadata
+	controllerGuard *api.Guard // authorizes what the controller decides, see latestImage
+	auditLog        *auditLog
 
 	listeners   []listener
 	rows        *api.Rows // of all requests
@@ -91,7 +94,8 @@ func Open(e env.Env, o Options) *Broker {
 		rows: api.NewRows(), incarnation: e.Random.UUID(env.StreamIncarnationID), epoch: -1, beatSoon: task.NewSignal(e.Loop),
 		begun: e.Loop.Now(),
 	}
-	b.sessions.broker, b.may = b, b.authorizer()
+	b.sessions.broker, b.auditLog = b, &auditLog{env: e}
+	b.guard, b.controllerGuard = b.newGuard(b.Image), b.newGuard(b.latestImage)
 	e.Loop.Go("start", func(t *task.Task) {
 		started, err := b.start(t)
 		b.ready.Complete(started, err)
@@ -376,7 +380,7 @@ func (b *Broker) apiOptions() api.Options {
 	s := b.options.Settings
 	return api.Options{
 		KRaftVersion: b.kraftVersion,
-		Self:         b.self, May: b.may, OnTrial: b.onTrial(), HasACLs: b.options.Settings.HasAuthorizer(), Faults: b.options.Faults, Epoch: func() int64 { return b.epoch }, ClusterID: b.directory.Identity.ClusterID, AutoCreateTopics: s.Bool("auto.create.topics.enable"),
+		Self:         b.self, Guard: b.guard, HasACLs: b.options.Settings.HasAuthorizer(), Faults: b.options.Faults, Epoch: func() int64 { return b.epoch }, ClusterID: b.directory.Identity.ClusterID, AutoCreateTopics: s.Bool("auto.create.topics.enable"),
 		NumPartitions:    int32(s.Int("num.partitions")),
 		FetchSessionsMax: s.Int("max.incremental.fetch.session.cache.slots"),
 		FetchBytesMax:    s.Int("fetch.max.bytes"), EndpointOf: b.endpointForClient, IsOverheard: b.isOverheard,

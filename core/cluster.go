@@ -127,11 +127,7 @@ func (b *Broker) handleNode(r *wire.Request) {
 		b.early = append(b.early, r)
 		return
 	}
-	if !b.allows(r, api.Right{Operation: api.OperationClusterAction, Resource: api.ResourceCluster, Name: api.ClusterName}) {
-		r.Refuse(fmt.Errorf("%w: %s is no node of this cluster", protocol.ErrClusterAuthorizationFailed, r.RemoteAddress()))
-		return
-	}
-	if b.quorum.Handle(r) {
+	if _, ok := r.Message.(*protocol.EnvelopeRequest); ok && !b.unwrap(r) {
 		return
 	}
 	if _, ok := r.Message.(*protocol.DescribeConfigsRequest); ok && b.handlers != nil {
@@ -139,6 +135,9 @@ func (b *Broker) handleNode(r *wire.Request) {
 		return
 	}
 	row := b.rows.Of(r.Message)
+	if !b.authorizeAtController(r, row) || b.quorum.Handle(r) {
+		return
+	}
 	switch {
 	case row == nil || row.By != api.ByController:
 		r.Refuse(errNotForControllers)
@@ -148,6 +147,6 @@ func (b *Broker) handleNode(r *wire.Request) {
 		if m, ok := r.Message.(*protocol.BrokerHeartbeatRequest); ok {
 			b.sessions.cameBy(m.BrokerId, r.Connection())
 		}
-		row.Decide(local{b}, r.Message, func(answer protocol.Message) { row.Answer(r, answer) })
+		b.decideFor(r, row, r.Message, func(answer protocol.Message) { row.Answer(r, answer) })
 	}
 }

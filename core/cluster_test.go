@@ -45,8 +45,9 @@ type node struct {
 	ready   bool
 	said    []string
 	failed  []string
-	given   []config.Pair // settings of this broker alone
-	may     api.May       // who may do what there; nil: its settings say that
+	given   []config.Pair                 // settings of this broker alone
+	may     api.May                       // who may do what there; nil: its settings say that
+	network func(env.Network) env.Network // wraps the network of its next process; may be nil
 }
 
 func newCluster(t *testing.T, seed uint64, count int, given ...config.Pair) *cluster {
@@ -96,6 +97,9 @@ func (n *node) start() {
 	}
 	e := n.machine.Start()
 	e.Talk = n
+	if n.network != nil {
+		e.Network = n.network(e.Network)
+	}
 	n.broker = core.Open(e, core.Options{Settings: s, Listeners: s.Listeners(), Folder: "data", StopsWithAll: c.together, May: n.may})
 	n.broker.Ready().Then(func(_ core.Started, err error) {
 		if n.ready = err == nil; err != nil {

@@ -43,7 +43,7 @@ func (b *Broker) strangers(l config.Listener, inside env.ConnOptions) (env.ConnO
 	outside.FrameBytesMax = min(inside.FrameBytesMax, s.StrangersBytesMax(l.Name))
 	outside.FramesHeldMax, outside.Inspect = wire.StrangersHeldMax, wire.InspectStranger
 	return outside, &wire.Gate{
-		Mechanisms: s.Mechanisms(l.Name), Begin: from.begin, Inside: inside,
+		Mechanisms: s.Mechanisms(l.Name), Begin: from.begin, OnFailure: b.auditLog.loginFailed, Inside: inside,
 		Refuse: func(r *wire.Request, err error) {
 			if row := b.rows.Of(r.Message); row != nil {
 				row.Answer(r, row.Refuse(r.Message, err))
@@ -122,6 +122,14 @@ type scramLogin struct {
 	holds  func() bool
 }
 
+// User returns the name in the client's first message.
+func (c *scramLogin) User() string {
+	if c.server == nil {
+		return ""
+	}
+	return c.server.User
+}
+
 // Next takes the first message of the client, and then the last.
 func (c *scramLogin) Next(message []byte, done func([]byte, *wire.Identity, error)) {
 	if c.server != nil {
@@ -145,8 +153,15 @@ func (c *scramLogin) Next(message []byte, done func([]byte, *wire.Identity, erro
 	})
 }
 
-// plainLogin is a client that says its password. A user of the metadata has the same one as for SCRAM.
-type plainLogin struct{ from *logins }
+// plainLogin is a client that sends its password. For a user in the metadata it must match every
+// SCRAM credential: otherwise a password that was replaced for one mechanism would still work.
+type plainLogin struct {
+	from *logins
+	user string
+}
+
+// User returns the name in the client's message.
+func (c *plainLogin) User() string { return c.user }
 
 // Next takes the only message of the client.
 func (c *plainLogin) Next(message []byte, done func([]byte, *wire.Identity, error)) {
@@ -155,6 +170,7 @@ func (c *plainLogin) Next(message []byte, done func([]byte, *wire.Identity, erro
 		done(nil, nil, err)
 		return
 	}
+	c.user = name
 	if u := c.from.settled(name, security.Plain); u != nil {
 		if security.SamePassword(u.Password, password) {
 			done(nil, &wire.Identity{Principal: security.User(name)}, nil)
@@ -163,29 +179,46 @@ func (c *plainLogin) Next(message []byte, done func([]byte, *wire.Identity, erro
 		}
 		return
 	}
-	kind, credential, holds := security.ScramSHA256, security.Credential{}, func() bool { return false }
-	for _, k := range security.Scrams() {
-		if found, ok := c.from.broker.image.Kept.Credential(k, name); ok {
-			kind, credential, holds = k, found, c.from.holds(k, name)
+	type stored struct {
+		kind       security.Scram
+		credential security.Credential
+		holds      func() bool
+	}
+	var all []stored
+	for _, kind := range security.Scrams() {
+		if found, ok := c.from.broker.image.Kept.Credential(kind, name); ok {
+			if mutant.On(mutant.PlainChecksOneCredential) {
+				all = nil
+			}
+			all = append(all, stored{kind, found, c.from.holds(kind, name)})
 		}
 	}
-	if credential.StoredKey == nil {
-		credential = c.from.decoy(kind, name)
+	if all == nil {
+		all = []stored{{security.ScramSHA256, c.from.decoy(security.ScramSHA256, name), func() bool { return false }}}
 	}
-	fits := false
+	differs := true
 	c.from.broker.env.Work.Do(func(int) {
-		fits = kind.Fits(credential, kind.Salt(password, credential.Salt, credential.Iterations))
+		differs = slices.ContainsFunc(all, func(s stored) bool {
+			return !s.kind.Fits(s.credential, s.kind.Salt(password, s.credential.Salt, s.credential.Iterations))
+		})
 	}).Then(func(task.Done, error) {
-		if !fits {
+		if differs {
 			done(nil, nil, security.ErrRefused)
 			return
 		}
+		holds := func() bool { return !slices.ContainsFunc(all, func(s stored) bool { return !s.holds() }) }
 		done(nil, &wire.Identity{Principal: security.User(name), Holds: holds}, nil)
 	})
 }
 
 // bearerLogin is a client that shows a token.
-type bearerLogin struct{ from *logins }
+type bearerLogin struct {
+	from *logins
+	user string
+}
+
+// User returns the user of the token, once its signature is verified.
+func (c *bearerLogin) User() string { return c.user }
 
 // Next takes the only message of the client. What is wrong with the token is told: whoever has it learns nothing else.
 func (c *bearerLogin) Next(message []byte, done func([]byte, *wire.Identity, error)) {
@@ -201,11 +234,12 @@ func (c *bearerLogin) Next(message []byte, done func([]byte, *wire.Identity, err
 	var user string
 	var lasts time.Duration
 	c.from.broker.env.Work.Do(func(int) { user, lasts, err = check(c.from.listener, token) }).Then(func(task.Done, error) {
+		c.user = user
 		if err == nil && actsAs != "" && actsAs != user {
 			err = fmt.Errorf("the token is of %q, and can't be used as %q", user, actsAs)
 		}
-		if err == nil && c.from.isSettled(user) {
-			err = fmt.Errorf("user %q logs in with a password, not with a token", user)
+		if err == nil && c.from.isReserved(user) {
+			err = fmt.Errorf("user %q is reserved by the broker's configuration, and a token cannot name it", user)
 		}
 		if err != nil {
 			done(nil, nil, err)
@@ -215,9 +249,27 @@ func (c *bearerLogin) Next(message []byte, done func([]byte, *wire.Identity, err
 	})
 }
 
-// isSettled says whether a user of the settings has that name. Who makes tokens may let people choose theirs, and must not make administrators.
-func (l *logins) isSettled(name string) bool {
-	return slices.ContainsFunc(l.users, func(u *settled) bool { return u.Name == name })
+// isReserved reports whether a token must not name the user: a configured user of any listener, the
+// user as which this node logs in, or ANONYMOUS, which nodes are on a listener without
+// authentication. These are often super users, and an identity provider may let people choose names.
+func (l *logins) isReserved(name string) bool {
+	o := &l.broker.options
+	isNamed := func(u config.User) bool { return u.Name == name }
+	if mutant.On(mutant.TokenNamesNodeUser) {
+		return slices.ContainsFunc(o.Settings.Users(l.listener), isNamed)
+	}
+	controllers := o.Settings.ControllerListener()
+	for _, listener := range slices.Concat(o.Listeners, o.Settings.Meeting(), []config.Listener{controllers}) {
+		if slices.ContainsFunc(o.Settings.Users(listener.Name), isNamed) {
+			return true
+		}
+	}
+	own := []*config.Login{o.Settings.Login(controllers, config.ToControllers)}
+	if len(o.Listeners) > 0 {
+		own = append(own, o.Settings.Login(o.Listeners[o.Settings.InterBroker()], config.BetweenBrokers))
+	}
+	return name == security.Anonymous.Name ||
+		slices.ContainsFunc(own, func(login *config.Login) bool { return login != nil && login.Password != "" && login.User == name })
 }
 
 // loginOf returns how this node logs in to others, or nil where nobody asks.

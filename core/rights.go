@@ -4,13 +4,28 @@ import (
 	"strings"
 
 	"barnabas/core/api"
+	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/security"
 	"barnabas/core/wire"
 )
 
+// newGuard returns a guard that authorizes against the given metadata.
+func (b *Broker) newGuard(image func() *metadata.Image) *api.Guard {
+	return &api.Guard{May: b.authorizer(image), OnDenied: b.auditLog.denied, OnTrial: b.onTrial(), Image: image}
+}
+
+// latestImage returns the metadata that a controller decides on, which includes uncommitted records:
+// a decision follows them in the log. On other nodes it is the committed metadata.
+func (b *Broker) latestImage() *metadata.Image {
+	if b.quorum != nil && b.quorum.Leads() {
+		return b.controller.Image()
+	}
+	return &b.image
+}
+
 // authorizer returns what says who may do what, or nil where everybody may do everything.
-func (b *Broker) authorizer() api.May {
+func (b *Broker) authorizer(image func() *metadata.Image) api.May {
 	settings := b.options.Settings
 	if b.options.May != nil || !settings.HasAuthorizer() {
 		return b.options.May
@@ -19,32 +34,23 @@ func (b *Broker) authorizer() api.May {
 	for _, user := range settings.SuperUsers() {
 		a.SuperUsers = append(a.SuperUsers, security.PrincipalOf(user))
 	}
-	if settings.Bool("authorizer.trial") {
+	if settings.Bool("authorizer.trial") && b.trial == nil {
 		b.trial = &trial{broker: b}
 	}
 	may := func(r *wire.Request, right api.Right) bool {
-		who := clientOf(r)
+		who, rules := r.Client(), &image().Kept.Rules
 		if b.image.End == 0 { // nobody knows the ACLs yet
 			return a.IsSuper(who.Principal)
 		}
-		if right.Name == api.AnyName {
-			return a.DecideAny(&b.image.Kept.Rules, &who, right.Operation, right.Resource)
+		if right.Resource == api.ResourceAnyTopic {
+			return a.DecideAny(rules, &who, right.Operation, api.ResourceTopic)
 		}
-		return a.Decide(&b.image.Kept.Rules, &who, right.Operation, right.Resource, right.Name).Allowed
+		return a.Decide(rules, &who, right.Operation, right.Resource, right.Name).Allowed
 	}
 	if mutant.On(mutant.DecisionOutlivesRules) {
 		return remembering(may)
 	}
 	return may
-}
-
-// clientOf says who sent a request.
-func clientOf(r *wire.Request) security.Client {
-	host := r.RemoteAddress()
-	if i := strings.LastIndexByte(host, ':'); i >= 0 {
-		host = strings.Trim(host[:i], "[]")
-	}
-	return security.Client{Principal: r.Connection().Principal(), Host: host}
 }
 
 // remembering is a mutant: it decides once.
@@ -55,7 +61,7 @@ func remembering(may api.May) api.May {
 	}
 	decided := make(map[question]bool)
 	return func(r *wire.Request, right api.Right) bool {
-		q := question{clientOf(r), right}
+		q := question{r.Client(), right}
 		q.right.Name = strings.Clone(right.Name)
 		allowed, known := decided[q]
 		if !known {

@@ -27,9 +27,18 @@ const (
 // Ask has the controller answer a request: here if this node leads, else with a request to the node that does. A request that has certainly
 // had no effect is sent again, and so is one without an answer if it may have its effect twice. What can't be answered is refused: as
 // NOT_CONTROLLER if no controller took it, and as timed out if nobody knows what came of it.
-func (r route) Ask(m protocol.Message, done func(protocol.Message)) {
+func (r route) Ask(m protocol.Message, done func(protocol.Message)) { r.Forward(nil, m, done) }
+
+// Forward is Ask on behalf of the client of a request, whom the controller authorizes.
+func (r route) Forward(from *wire.Request, m protocol.Message, done func(protocol.Message)) {
+	if mutant.On(mutant.ForwardedAsBroker) {
+		from = nil
+	}
 	b, row := r.b, r.b.rows.Of(m)
-	q := &routed{broker: b, row: row, message: m, limit: b.env.Loop.Now().Add(leaderPatience), refusal: protocol.ErrNotController}
+	q := &routed{
+		broker: b, row: row, from: from, message: m,
+		limit: b.env.Loop.Now().Add(leaderPatience), refusal: protocol.ErrNotController,
+	}
 	q.done = func(answer protocol.Message) {
 		b.whenImage(func() bool { return row.IsKnown(&b.image, m, answer) }, func() { done(answer) })
 	}
@@ -40,6 +49,7 @@ func (r route) Ask(m protocol.Message, done func(protocol.Message)) {
 type routed struct {
 	broker  *Broker
 	row     *api.Row
+	from    *wire.Request // names the client; nil: this broker asks for itself
 	message protocol.Message
 	limit   task.Instant // then it is tried no more
 	refusal protocol.Error
@@ -53,28 +63,56 @@ func (q *routed) try() {
 	case b.quorum.Leads() && mutant.On(mutant.BusyTakesNoChange) && !b.quorum.IsAlone() && !q.row.MayRepeat() && b.image.End < b.quorum.End():
 		q.done(q.row.Refuse(q.message, protocol.ErrNotController))
 	case b.quorum.Leads(), b.quorum.IsAlone() && mutant.On(mutant.DecidesBeforeLeading):
-		q.row.Decide(local{b}, q.message, q.done)
-	case known:
-		described, _ := protocol.APIByKey(q.row.Key)
-		patience := controllerPatience
-		if q.row.MayRepeat() && !mutant.On(mutant.ReplacedWaitedFor) {
-			patience = repeatPatience
+		if q.from == nil {
+			q.row.Decide(local{b}, q.message, q.done)
+		} else {
+			b.decideFor(q.from, q.row, q.message, q.done)
 		}
-		b.controllerAt(address, q.row).Ask(q.message, described.Max, patience).Then(func(reply *wire.Reply, err error) {
-			switch {
-			case err != nil:
-				q.unanswered(address, err)
-			case q.row.IsNotController(reply.Message):
-				reply.Release()
-				q.again()
-			default:
-				q.done(reply.Message)
-				reply.Release()
-			}
-		})
-	default:
+	case !known:
 		q.again()
+	case q.from == nil:
+		q.send(address, q.message, q.done)
+	default:
+		q.forward(address)
 	}
+}
+
+// version returns the version in which another node is asked.
+func (q *routed) version() int16 {
+	described, _ := protocol.APIByKey(q.row.Key)
+	return described.Max
+}
+
+// patience returns how long the controller may take to respond.
+func (q *routed) patience() time.Duration {
+	if q.row.MayRepeat() && !mutant.On(mutant.ReplacedWaitedFor) {
+		return repeatPatience
+	}
+	return controllerPatience
+}
+
+// send sends m, which is the request, a part of it or its Envelope. If the request has to be tried
+// again, done is not called.
+func (q *routed) send(address string, m protocol.Message, done func(protocol.Message)) {
+	described, _ := protocol.APIByKey(m.APIKey())
+	q.broker.controllerAt(address, q.row).Ask(m, described.Max, q.patience()).Then(func(reply *wire.Reply, err error) {
+		if err != nil {
+			q.unanswered(address, err)
+			return
+		}
+		response := reply.Message
+		if envelope, ok := response.(*protocol.EnvelopeResponse); ok {
+			if response, err = wire.UnwrapResponse(envelope, q.row.Key, q.version()); err != nil {
+				response = q.row.Refuse(q.message, err)
+			}
+		}
+		if q.row.IsNotController(response) {
+			q.again()
+		} else {
+			done(response)
+		}
+		reply.Release()
+	})
 }
 
 // unanswered decides what becomes of a request without an answer.

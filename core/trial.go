@@ -45,7 +45,7 @@ func (t *trial) tell(r *wire.Request, right api.Right) {
 	if t.told == nil || now >= t.until {
 		t.told, t.until = make(map[denied]bool), now.Add(toldAgainAfter)
 	}
-	who := clientOf(r)
+	who := r.Client()
 	d := denied{who.Principal, right.Operation, right.Resource, right.Name}
 	if len(t.told) > toldMax || t.told[d] {
 		return
@@ -57,20 +57,5 @@ func (t *trial) tell(r *wire.Request, right api.Right) {
 		return
 	}
 	of := security.ACL{Resource: right.Resource, Name: right.Name}.Of()
-	if right.Name == api.AnyName {
-		of = fmt.Sprintf("any %s", right.Resource)
-	}
 	t.broker.env.Talk.Say(fmt.Sprintf("ACLs would refuse: %q from %s: %s %s", who.Principal, who.Host, right.Operation, of))
-}
-
-// allows says whether a client of a controller may do something.
-func (b *Broker) allows(r *wire.Request, right api.Right) bool {
-	if b.may == nil || b.may(r, right) {
-		return true
-	}
-	if b.trial == nil {
-		return false
-	}
-	b.trial.tell(r, right)
-	return true
 }

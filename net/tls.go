@@ -21,6 +21,7 @@ type TLS interface {
 	// Client is for the same listener of another broker, which is dialled by this host name or address.
 	Client(host string) *tls.Config
 	// Subject returns who a client is by the certificate that was verified; "": it showed none.
+	// A certificate without a subject gives security.EmptySubject.
 	Subject(state *tls.ConnectionState) string
 }
 
@@ -41,6 +42,10 @@ var records = sync.Pool{New: func() any { return new([recordBytes]byte) }}
 
 // handshakeTimeout is how long a client may take until it is known to speak TLS.
 const handshakeTimeout = 10 * time.Second
+
+// handshakeBytesMax bounds what a peer may send during the handshake. TLS buffers it outside the
+// budget for requests, before the peer is authenticated.
+const handshakeBytesMax = 64 << 10
 
 // carry gives the connection its carrier. dialled is the HOST:PORT that this broker asked for, or "" if the peer connected to it.
 func (c *conn) carry(socket *stdnet.TCPConn, dialled string) (err error) {
@@ -178,6 +183,7 @@ type beneath struct {
 	hands  chan struct{} // nil: none is needed
 
 	shaking   bool
+	received  int  // bytes, during the handshake
 	exhausted bool // the reader wants only what is here already
 }
 
@@ -210,9 +216,14 @@ func (b *beneath) Read(p []byte) (int, error) {
 	switch {
 	case b.exhausted:
 		return 0, errExhausted{}
+	case b.shaking && b.received >= handshakeBytesMax:
+		return 0, fmt.Errorf("the TLS handshake is longer than %d bytes", handshakeBytesMax)
 	case b.shaking:
 		b.give()
 		defer b.take()
+		n, err := b.socket.Read(p[:min(len(p), handshakeBytesMax-b.received)])
+		b.received += n
+		return n, err
 	}
 	return b.socket.Read(p)
 }

@@ -3,6 +3,7 @@ package net_test
 import (
 	"bytes"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"io"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/env/envtest"
+	"barnabas/core/security"
 	"barnabas/core/task"
 	"barnabas/net"
 	"barnabas/net/secure"
@@ -195,5 +197,29 @@ func TestRecordsOfOneByte(t *testing.T) {
 	got := make([]byte, len(sent))
 	if _, err := io.ReadFull(c, got); err != nil || !bytes.Equal(got, sent) {
 		t.Errorf("%q came back, %v", got, err)
+	}
+}
+
+// A certificate chain is buffered before it is verified, so its length is bounded.
+func TestLongHandshakeIsRejected(t *testing.T) {
+	var said atomic.Value
+	w, k := newEncryptedWorld(t, "required", net.Options{Say: func(line string) { said.Store(line) }})
+	listener := w.listenSafely(t, func(c env.Conn) env.ConnHandler { return &handler{conn: c} })
+	config := k.Client("localhost")
+	long := config.Certificates[0]
+	long.Certificate = [][]byte{long.Certificate[0], make([]byte, 100<<10)}
+	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &long, nil }
+	_ = connectSafely(t, listener.Address(), config).Handshake() // in TLS 1.3 the client finishes first
+	w.until(t, "a line about it", func() bool { return said.Load() != nil })
+	if line := said.Load().(string); !strings.Contains(line, "the TLS handshake is longer than 65536 bytes") {
+		t.Errorf("logged %q", line)
+	}
+}
+
+func TestEmptySubjectDiffersFromNoCertificate(t *testing.T) {
+	chain := []*x509.Certificate{{RawSubject: []byte{0x30, 0}}}
+	state := &tls.ConnectionState{PeerCertificates: chain, VerifiedChains: [][]*x509.Certificate{chain}}
+	if got := keeperFor(t, "required").Subject(state); got != security.EmptySubject {
+		t.Errorf("subject: got %q, want %q", got, security.EmptySubject)
 	}
 }

@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"barnabas/core"
 	"barnabas/core/config"
@@ -106,6 +107,8 @@ func (b *broker) start() {
 	o := core.Options{
 		Settings: b.settings, Folder: dataFolder,
 		Listeners: b.listenersAlone(),
+		// A simulated token is the name of its user, and is always valid.
+		CheckToken: func(_, token string) (string, time.Duration, error) { return token, time.Hour, nil },
 	}
 	if w.plan.Has(plan.Command, b.id) {
 		o.Faults = commanded{b.commanded.Of(b.id), b}

@@ -28,7 +28,7 @@ func homes() map[string]string {
 		ReadAboveStableEnd RefusedWithoutReason ForbiddenServed RightRefused StrangerServed UserRefused RecordsWithheld
 		QuotaExceeded ThrottledWithoutQuota`)
 	add("sim/client", `QueueLost TwoHolders DoneAgain CountFell TriedTooOften QueueStands GivenUncommitted`)
-	add("sim/scenario", `UnlikeModel NotInTime CostsTooMuch`)
+	add("sim/scenario", `UnlikeModel NotInTime CostsTooMuch ForwardedUnauthorized IdentityConfused`)
 	for _, a := range linearizability.Anomalies() {
 		add("linearizability", a.String())
 	}

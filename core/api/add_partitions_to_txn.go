@@ -32,7 +32,7 @@ func (h *Handlers) addPartitionsToTxn(r *wire.Request, m *protocol.AddPartitions
 }
 
 func (h *Handlers) addForBrokers(r *wire.Request, m *protocol.AddPartitionsToTxnRequest) {
-	if !h.allowsCluster(r, OperationClusterAction) {
+	if !h.AllowsCluster(r, OperationClusterAction) {
 		h.refuse(r, protocol.ErrClusterAuthorizationFailed)
 		return
 	}

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"fmt"
 
 	"barnabas/core/config"
@@ -12,20 +11,38 @@ import (
 
 func (h *Handlers) incrementalAlterConfigs(r *wire.Request, m *protocol.IncrementalAlterConfigsRequest) {
 	h.verifyBrokerChanges(r, incrementalBrokerChanges(m), func(rejected rejectedChanges) {
-		askAllowed(h, r, &m.Resources, func(of *protocol.IncrementalAlterConfigsResource) error {
-			return cmp.Or(h.checkConfigs(r, OperationAlterConfigs, of.ResourceType, of.ResourceName), rejected.of(of.ResourceType, of.ResourceName))
-		}, func(to, from *protocol.IncrementalAlterConfigsResponse) {
-			to.Responses = append(to.Responses, from.Responses...)
-		})
+		h.ask(r, func(i int) error { return rejected.of(m.Resources[i].ResourceType, m.Resources[i].ResourceName) })
 	})
 }
 
 func (h *Handlers) alterConfigs(r *wire.Request, m *protocol.AlterConfigsRequest) {
 	h.verifyBrokerChanges(r, replacingBrokerChanges(m), func(rejected rejectedChanges) {
-		askAllowed(h, r, &m.Resources, func(of *protocol.AlterConfigsResource) error {
-			return cmp.Or(h.checkConfigs(r, OperationAlterConfigs, of.ResourceType, of.ResourceName), rejected.of(of.ResourceType, of.ResourceName))
-		}, func(to, from *protocol.AlterConfigsResponse) { to.Responses = append(to.Responses, from.Responses...) })
+		h.ask(r, func(i int) error { return rejected.of(m.Resources[i].ResourceType, m.Resources[i].ResourceName) })
 	})
+}
+
+func incrementalAlterConfigsItems() *items {
+	return itemsOf(
+		func(m *protocol.IncrementalAlterConfigsRequest) *[]protocol.IncrementalAlterConfigsResource {
+			return &m.Resources
+		},
+		func(a *protocol.IncrementalAlterConfigsResponse) *[]protocol.IncrementalAlterConfigsResourceResponse {
+			return &a.Responses
+		},
+		func(g *Guard, r *wire.Request, of *protocol.IncrementalAlterConfigsResource) error {
+			return g.checkConfigs(r, OperationAlterConfigs, of.ResourceType, of.ResourceName)
+		},
+	)
+}
+
+func alterConfigsItems() *items {
+	return itemsOf(
+		func(m *protocol.AlterConfigsRequest) *[]protocol.AlterConfigsResource { return &m.Resources },
+		func(a *protocol.AlterConfigsResponse) *[]protocol.AlterConfigsResourceResponse { return &a.Responses },
+		func(g *Guard, r *wire.Request, of *protocol.AlterConfigsResource) error {
+			return g.checkConfigs(r, OperationAlterConfigs, of.ResourceType, of.ResourceName)
+		},
+	)
 }
 
 // decideIncrementalAlterConfigs sets, deletes, appends to and subtracts from settings of topics, brokers and groups (KIP-339).

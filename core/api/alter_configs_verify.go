@@ -65,7 +65,7 @@ func (r rejectedChanges) of(kind int8, name string) error {
 // verifyBrokerChanges calls then with the changes that would not take effect on this broker. It reads
 // no file for a client that lacks the AlterConfigs permission.
 func (h *Handlers) verifyBrokerChanges(r *wire.Request, changes []brokerChange, then func(rejectedChanges)) {
-	if h.options.VerifySettings == nil || len(changes) == 0 || !h.mayCluster(r, OperationAlterConfigs) && h.options.OnTrial == nil {
+	if h.options.VerifySettings == nil || len(changes) == 0 || !h.mayCluster(r, OperationAlterConfigs) && h.OnTrial == nil {
 		then(nil)
 		return
 	}

@@ -2,7 +2,10 @@ package api
 
 import (
 	"fmt"
+	"slices"
 
+	"barnabas/core/config"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/security"
 	"barnabas/core/task"
@@ -17,7 +20,42 @@ func (h *Handlers) alterUserScramCredentials(t *task.Task, r *wire.Request) {
 		h.env.Talk.Say(fmt.Sprintf("warning: %s sends what is as good as the password of user %q, and nothing encrypts it: change users over TLS, or on this machine",
 			r.RemoteAddress(), m.Upsertions[0].Name))
 	}
+	if err := checkNodeUsers(h.options.Settings(), m); err != nil {
+		h.refuse(r, err)
+		return
+	}
 	h.asks(t, r)
+}
+
+// checkNodeUsers rejects a change of a user that a SCRAM JAAS config defines, because the configured
+// password would stay valid. Storing that same password is allowed: Kafka needs it in the metadata.
+// Both the broker and the controller check, since each knows only its own listeners.
+func checkNodeUsers(s *config.Settings, m *protocol.AlterUserScramCredentialsRequest) error {
+	if mutant.On(mutant.NodeUserAltered) {
+		return nil
+	}
+	for _, user := range s.NodeUsers() {
+		changes := slices.ContainsFunc(m.Deletions, func(d protocol.ScramCredentialDeletion) bool { return d.Name == user.Name })
+		hashed := 0
+		for i := 0; i < len(m.Upsertions) && !changes; i++ {
+			if u := &m.Upsertions[i]; u.Name == user.Name {
+				hashed++ // hashing is expensive, and a valid request has one credential per mechanism
+				changes = hashed > len(security.Scrams()) || !isCredentialOf(u, user.Password)
+			}
+		}
+		if changes {
+			return fmt.Errorf("%w: user %q is defined by sasl.jaas.config of a listener for nodes; change it there",
+				protocol.ErrUnacceptableCredential, user.Name)
+		}
+	}
+	return nil
+}
+
+func isCredentialOf(u *protocol.ScramCredentialUpsertion, password string) bool {
+	kind, iterations := security.Scram(u.Mechanism), int(u.Iterations)
+	return slices.Contains(security.Scrams(), kind) &&
+		iterations >= security.IterationsMin && iterations <= security.IterationsMax && len(u.Salt) > 0 &&
+		security.SamePassword(string(kind.Salt(password, u.Salt, iterations)), string(u.SaltedPassword))
 }
 
 // decideAlterUserScramCredentials gives users passwords for SCRAM, and takes them away.
@@ -29,6 +67,10 @@ func (h *Handlers) alterUserScramCredentials(t *task.Task, r *wire.Request) {
 func decideAlterUserScramCredentials(
 	s Seat, m *protocol.AlterUserScramCredentialsRequest, done func(*protocol.AlterUserScramCredentialsResponse),
 ) {
+	if err := checkNodeUsers(s.Settings(), m); err != nil {
+		done(refuseAlterUserScramCredentials(m, err))
+		return
+	}
 	records, answer := s.Controller().AlterUserScramCredentials(m)
 	s.CommitInPieces(records, func(err error) {
 		if err != nil {

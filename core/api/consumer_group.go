@@ -44,7 +44,7 @@ func (h *Handlers) consumerGroupHeartbeat(r *wire.Request, m *protocol.ConsumerG
 		return
 	}
 	from, answered := clientOf(r), false
-	if h.options.May != nil {
+	if h.May != nil {
 		from.MaySee, from.Rules = func(topic string) bool { return h.allows(r, OperationDescribe, ResourceTopic, topic) }, h.image().Kept.RulesVersion
 	}
 	shard.Look(func() { answered = groups.KeepAlive(from, m, reply) })
@@ -87,7 +87,7 @@ func (h *Handlers) consumerGroupDescribe(r *wire.Request, m *protocol.ConsumerGr
 
 // checkAssigned says whether the client may know all topics of the group: else it is told of none, nor of the members.
 func (h *Handlers) checkAssigned(r *wire.Request, row *protocol.ConsumerGroupDescribeDescribedGroup) error {
-	if h.options.May == nil {
+	if h.May == nil {
 		return nil
 	}
 	for i := range row.Members {

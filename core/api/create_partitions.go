@@ -8,13 +8,24 @@ import (
 )
 
 func (h *Handlers) createPartitions(r *wire.Request, m *protocol.CreatePartitionsRequest) {
-	askAllowed(h, r, &m.Topics, func(t *protocol.CreatePartitionsTopic) error {
-		err, topic := h.check(r, OperationAlter, ResourceTopic, t.Name), h.image().Topics.At(t.Name)
-		if err != nil || m.ValidateOnly || topic == nil || int(t.Count) <= topic.Partitions.Len() {
-			return err // or the controller refuses it
+	h.ask(r, func(i int) error {
+		t := &m.Topics[i]
+		topic := h.image().Topics.At(t.Name)
+		if m.ValidateOnly || topic == nil || int(t.Count) <= topic.Partitions.Len() {
+			return nil // nothing will be created
 		}
 		return h.change(r, 3, int(t.Count)-topic.Partitions.Len())
-	}, func(to, from *protocol.CreatePartitionsResponse) { to.Results = append(to.Results, from.Results...) })
+	})
+}
+
+func createPartitionsItems() *items {
+	return itemsOf(
+		func(m *protocol.CreatePartitionsRequest) *[]protocol.CreatePartitionsTopic { return &m.Topics },
+		func(a *protocol.CreatePartitionsResponse) *[]protocol.CreatePartitionsTopicResult { return &a.Results },
+		func(g *Guard, r *wire.Request, t *protocol.CreatePartitionsTopic) error {
+			return g.check(r, OperationAlter, ResourceTopic, t.Name)
+		},
+	)
 }
 
 // decideCreatePartitions adds partitions to topics.

@@ -4,22 +4,53 @@ import (
 	"fmt"
 
 	"barnabas/core/metadata"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/wire"
 )
 
 func (h *Handlers) createTopics(r *wire.Request, m *protocol.CreateTopicsRequest) {
-	askAllowed(h, r, &m.Topics, func(t *protocol.CreatableTopic) error {
-		if err := h.checkTopic(r, OperationCreate, t.Name); err != nil || m.ValidateOnly || h.image().Topics.At(t.Name) != nil {
-			return err // or the controller refuses it
+	h.ask(r, func(i int) error {
+		t := &m.Topics[i]
+		if m.ValidateOnly || h.image().Topics.At(t.Name) != nil {
+			return nil // nothing will be created
 		}
-		partitions := max(int(t.NumPartitions), len(t.Assignments))
-		if partitions <= 0 {
-			partitions = int(h.options.NumPartitions)
-		}
-		return h.change(r, 6, partitions)
-	},
-		func(to, from *protocol.CreateTopicsResponse) { to.Topics = append(to.Topics, from.Topics...) })
+		return h.change(r, 6, h.partitionsOf(t))
+	})
+}
+
+// partitionsOf returns how many partitions a new topic will have.
+func (h *Handlers) partitionsOf(t *protocol.CreatableTopic) int {
+	if partitions := max(int(t.NumPartitions), len(t.Assignments)); partitions > 0 {
+		return partitions
+	}
+	return int(h.options.NumPartitions)
+}
+
+// autoCreate creates topics that a request needs as a side effect, with the client's principal and
+// within its controller_mutation_rate. A client that is over the quota is not throttled, since its
+// connection may carry records; the topics are rejected instead.
+func (h *Handlers) autoCreate(r *wire.Request, topics []protocol.CreatableTopic, done func([]protocol.CreatableTopicResult)) {
+	m := &protocol.CreateTopicsRequest{Topics: topics, TimeoutMs: 30_000}
+	finish := func(answer protocol.Message) { done(answer.(*protocol.CreateTopicsResponse).Topics) }
+	if mutant.On(mutant.MadeWithoutRight) && r.Header.RequestApiKey == protocol.KeyMetadata {
+		h.controller.Ask(m, finish)
+		return
+	}
+	h.forward(r, m, func(i int) error {
+		_, err := h.quotas.admitChange(r, h.partitionsOf(&topics[i]))
+		return err
+	}, finish)
+}
+
+func createTopicsItems() *items {
+	return itemsOf(
+		func(m *protocol.CreateTopicsRequest) *[]protocol.CreatableTopic { return &m.Topics },
+		func(a *protocol.CreateTopicsResponse) *[]protocol.CreatableTopicResult { return &a.Topics },
+		func(g *Guard, r *wire.Request, t *protocol.CreatableTopic) error {
+			return g.checkTopic(r, OperationCreate, t.Name)
+		},
+	)
 }
 
 // decideCreateTopics makes topics, and answers when they are committed.

@@ -11,6 +11,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/security"
 	"barnabas/core/share"
 	"barnabas/core/storage"
 	"barnabas/core/task"
@@ -47,16 +48,27 @@ func (q *queue) bury() {
 	l.read()
 }
 
-// deadTopicOf returns where the dead letters of a group go. The name of a group may have characters that no topic's has.
+// deadTopicOf returns the dead-letter topic of a group. Read on the group is all that it takes to
+// write there, so two groups must never share one. If prefix+group is not a usable topic name, it is
+// folded into one and ends with a digest of the group id. So does a name that already ends that way.
 func deadTopicOf(prefix, group string) string {
+	const (
+		nameBytesMax = 249
+		separator    = "--"
+		suffixBytes  = len(separator) + 16
+	)
 	name := strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("._-", r) {
 			return r
 		}
 		return '_'
 	}, prefix+group)
-	const most = 249 // bytes of a topic's name
-	return name[:min(len(name), most)]
+	digits, hasSuffix := strings.CutPrefix(name[max(0, len(name)-suffixBytes):], separator)
+	hasSuffix = hasSuffix && strings.Trim(digits, "0123456789abcdef") == ""
+	if strings.HasSuffix(name, group) && len(name) <= nameBytesMax && !hasSuffix && !protocol.IsInternal(name) {
+		return name
+	}
+	return fmt.Sprintf("%.*s%s%016x", nameBytesMax-suffixBytes, name, separator, security.Digest(group))
 }
 
 // read finds the batch that has the first of the records.

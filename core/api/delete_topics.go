@@ -4,35 +4,50 @@ import (
 	"fmt"
 
 	"barnabas/core/metadata"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/wire"
 )
 
 // deleteTopics removes topics by name or id; the controller decides.
 //
-// Key 20, versions 1–6 (flexible from 4). Before version 6 topics are a list of names.
+// Key 20, versions 1–6 (flexible from 4). Before version 6 topics are a list of names, which
+// package wire moves to Topics.
 func (h *Handlers) deleteTopics(r *wire.Request, m *protocol.DeleteTopicsRequest) {
-	if r.Header.RequestApiVersion < 6 {
-		for _, name := range m.TopicNames {
-			m.Topics = append(m.Topics, protocol.DeleteTopicState{Name: protocol.String(name)})
+	h.ask(r, func(i int) error {
+		if topic := topicToDelete(h.image(), &m.Topics[i]); topic != nil {
+			return h.change(r, 5, topic.Partitions.Len())
 		}
-		m.TopicNames = nil
+		return nil
+	})
+}
+
+func topicToDelete(image *metadata.Image, t *protocol.DeleteTopicState) *metadata.Topic {
+	if t.Name.Valid {
+		return image.Topics.At(t.Name.Value)
 	}
-	askAllowed(h, r, &m.Topics, func(t *protocol.DeleteTopicState) error {
-		topic := h.image().Topics.At(t.Name.Value)
-		if !t.Name.Valid {
-			if topic = h.image().Topic(t.TopicId); topic == nil {
-				return nil // the controller says so
-			}
-		}
-		if topic == nil {
-			return h.checkTopic(r, OperationDelete, t.Name.Value)
-		}
-		if err := h.checkTopic(r, OperationDelete, topic.Name); err != nil {
-			return err
-		}
-		return h.change(r, 5, topic.Partitions.Len())
-	}, func(to, from *protocol.DeleteTopicsResponse) { to.Responses = append(to.Responses, from.Responses...) })
+	return image.Topic(t.TopicId)
+}
+
+func deleteTopicsItems() *items {
+	return itemsOf(
+		func(m *protocol.DeleteTopicsRequest) *[]protocol.DeleteTopicState { return &m.Topics },
+		func(a *protocol.DeleteTopicsResponse) *[]protocol.DeletableTopicResult { return &a.Responses },
+		authorizeDeletion,
+	)
+}
+
+// authorizeDeletion lets an unknown topic id pass. At a broker the controller will resolve and
+// authorize it, and at the controller there is nothing to delete.
+func authorizeDeletion(g *Guard, r *wire.Request, t *protocol.DeleteTopicState) error {
+	if t.Name.Valid {
+		return g.checkTopic(r, OperationDelete, t.Name.Value)
+	}
+	topic := g.Image().Topic(t.TopicId)
+	if topic == nil || mutant.On(mutant.UnknownIDUnchecked) && r.Connection().Client() != r.Client() {
+		return nil
+	}
+	return g.checkTopic(r, OperationDelete, topic.Name)
 }
 
 // decideDeleteTopics answers when the removal is committed.
@@ -74,9 +89,6 @@ func refuseDeleteTopics(m *protocol.DeleteTopicsRequest, err error) *protocol.De
 		answer.Responses = append(answer.Responses, protocol.DeletableTopicResult{
 			Name: m.Topics[i].Name, TopicId: m.Topics[i].TopicId, ErrorCode: code, ErrorMessage: text,
 		})
-	}
-	for _, name := range m.TopicNames {
-		answer.Responses = append(answer.Responses, protocol.DeletableTopicResult{Name: protocol.String(name), ErrorCode: code, ErrorMessage: text})
 	}
 	return answer
 }

@@ -13,7 +13,7 @@ import (
 //   - Only partition 0 of __cluster_metadata has a quorum. Others are UNKNOWN_TOPIC_OR_PARTITION.
 //   - Voters are told with the addresses of their brokers, which clients can reach.
 func (h *Handlers) describeQuorum(r *wire.Request, m *protocol.DescribeQuorumRequest) {
-	h.controller.Ask(m, func(a protocol.Message) {
+	h.controller.Forward(r, m, func(a protocol.Message) {
 		answer := a.(*protocol.DescribeQuorumResponse)
 		if r.Header.RequestApiVersion >= 2 {
 			answer.Nodes = h.voters(r, answer)

@@ -78,7 +78,7 @@ func (h *Handlers) fetchOffsets(r *wire.Request, m *protocol.OffsetFetchRequestG
 				fail(groupError(err))
 				return
 			}
-			if all && h.options.May != nil {
+			if all && h.May != nil {
 				answer.Topics = slices.DeleteFunc(answer.Topics, func(t protocol.OffsetFetchResponseTopics) bool {
 					name := t.Name
 					if topic := h.image().Topic(t.TopicId); version >= 10 && topic != nil {

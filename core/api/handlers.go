@@ -42,10 +42,8 @@ type Options struct {
 	// AddressOf returns where this broker reaches another one.
 	AddressOf     func(broker int32) (string, bool)
 	FrameBytesMax int
-	// May says what clients may do; nil: everything.
-	May May
-	// OnTrial, if not nil, is told what May denies, and nothing is refused.
-	OnTrial func(r *wire.Request, right Right)
+	// Guard authorizes requests against the committed metadata.
+	Guard *Guard
 	// HasACLs says that it goes by ACLs, which clients can ask for and change.
 	HasACLs bool
 	// Faults has requests of clients fail on command; nil: none does.
@@ -58,6 +56,7 @@ type Options struct {
 
 // Handlers answer the requests of one broker.
 type Handlers struct {
+	*Guard
 	env        env.Env
 	options    Options
 	rows       *Rows
@@ -84,7 +83,7 @@ type Handlers struct {
 // NewHandlers returns handlers over the broker's parts.
 func NewHandlers(e env.Env, o Options, image func() *metadata.Image, replicas *replica.Manager, c Controller) *Handlers {
 	h := &Handlers{
-		env: e, options: o, image: image, replicas: replicas, controller: c,
+		Guard: o.Guard, env: e, options: o, image: image, replicas: replicas, controller: c,
 		turns: turns{env: e, most: e.Limits.Of(env.LimitTurn)}, coldReadsMax: e.Limits.Of(env.LimitColdReads),
 		held:       held{directory: replicas.Directory(), probe: e.Probe},
 		workplaces: make([]workplace, e.Work.Places()),
@@ -142,7 +141,7 @@ func (h *Handlers) handle(t *task.Task, r *wire.Request) {
 		r.Refuse(fmt.Errorf("no handler for API key %d", r.Header.RequestApiKey))
 		return
 	}
-	if row.needs != 0 && !h.allowsCluster(r, row.needs) {
+	if row.needs != 0 && !h.AllowsCluster(r, row.needs) {
 		h.refuse(r, protocol.ErrClusterAuthorizationFailed)
 		return
 	}

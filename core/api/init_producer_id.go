@@ -28,7 +28,7 @@ func (h *Handlers) initProducerID(r *wire.Request, m *protocol.InitProducerIdReq
 	switch {
 	case m.TransactionalId.Valid:
 		err = h.check(r, OperationWrite, ResourceTransactionalID, m.TransactionalId.Value)
-	case !h.may(r, OperationWrite, ResourceTopic, AnyName):
+	case !h.may(r, OperationWrite, ResourceAnyTopic, ""):
 		err = h.check(r, OperationIdempotentWrite, ResourceCluster, ClusterName)
 	}
 	if err != nil {

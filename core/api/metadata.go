@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"barnabas/core/metadata"
-	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -17,6 +16,7 @@ import (
 //   - A null list (an empty one in version 0) asks for all topics.
 //   - Topics asked by a name nobody has are made when the client and auto.create.topics.enable allow it; the answer waits
 //     until they are there. They get the num.partitions and default.replication.factor of this broker, not the controller's.
+//     Creation takes the Create operation, and counts toward controller_mutation_rate.
 //     Internal topics are not made: their settings are not those of others.
 //   - Each topic is described as of one moment; many of them may be as of several.
 //   - Brokers are told at the addresses of the listener on which the client came in. Those that lack it are left out, and what they
@@ -27,24 +27,21 @@ func (h *Handlers) metadata(t *task.Task, r *wire.Request, m *protocol.MetadataR
 		r.Answer(h.describe(t, r, m, nil), nil)
 		return
 	}
-	create := &protocol.CreateTopicsRequest{TimeoutMs: 30_000}
 	factor := int16(h.options.Settings().Int("default.replication.factor"))
-	for _, name := range missing {
-		create.Topics = append(create.Topics, protocol.CreatableTopic{
-			Name: name, NumPartitions: h.options.NumPartitions, ReplicationFactor: factor,
-		})
-	}
+	topics := rowsFor(missing, func(name *string) protocol.CreatableTopic {
+		return protocol.CreatableTopic{Name: *name, NumPartitions: h.options.NumPartitions, ReplicationFactor: factor}
+	})
 	inTurns := t != nil
-	h.controller.Ask(create, func(a protocol.Message) {
-		created := a.(*protocol.CreateTopicsResponse)
+	h.autoCreate(r, topics, func(results []protocol.CreatableTopicResult) {
 		refused := make(map[string]protocol.Error)
-		for i := range created.Topics {
-			if row := &created.Topics[i]; row.ErrorCode != protocol.ErrNone {
+		for i := range results {
+			switch row := &results[i]; row.ErrorCode {
+			case protocol.ErrNone, protocol.ErrThrottlingQuotaExceeded: // the topic is unknown, so the client retries
+			case protocol.ErrNotController, protocol.ErrRequestTimedOut:
+				// Clients expect another code here, after which they ask again.
+				refused[row.Name] = protocol.ErrLeaderNotAvailable
+			default:
 				refused[row.Name] = row.ErrorCode
-				if row.ErrorCode == protocol.ErrNotController || row.ErrorCode == protocol.ErrRequestTimedOut {
-					// Clients expect another code here, after which they ask again.
-					refused[row.Name] = protocol.ErrLeaderNotAvailable
-				}
 			}
 		}
 		answer := func(t *task.Task) { r.Answer(h.describe(t, r, m, refused), nil) }
@@ -68,7 +65,7 @@ func (h *Handlers) missing(r *wire.Request, m *protocol.MetadataRequest) []strin
 	for i := range m.Topics {
 		name := m.Topics[i].Name
 		if _, known := image.Topics.Get(name.Value); !isByID(&m.Topics[i]) && !known && !seen[name.Value] && !protocol.IsInternal(name.Value) &&
-			h.allows(r, OperationDescribe, ResourceTopic, name.Value) && (mutant.On(mutant.MadeWithoutRight) || h.checkTopic(r, OperationCreate, name.Value) == nil) {
+			h.allows(r, OperationDescribe, ResourceTopic, name.Value) {
 			seen[name.Value] = true
 			names = append(names, name.Value)
 		}

@@ -102,15 +102,26 @@ func (h *Handlers) change(r *wire.Request, strictFrom int16, partitions int) err
 		return nil
 	}
 	if r.Header.RequestApiVersion >= strictFrom {
-		if wait := q.use(&q.changes, r, quota.Changes, 0); wait > 0 {
-			q.throttle(r, quota.Changes, wait)
-			return fmt.Errorf("%w: the client makes and deletes too many partitions; it may go on in %v", protocol.ErrThrottlingQuotaExceeded, wait)
-		}
-		q.use(&q.changes, r, quota.Changes, quota.Of(partitions))
-		return nil
+		wait, err := q.admitChange(r, partitions)
+		q.throttle(r, quota.Changes, wait)
+		return err
 	}
 	q.throttle(r, quota.Changes, q.use(&q.changes, r, quota.Changes, quota.Of(partitions)))
 	return nil
+}
+
+// admitChange counts partitions that are created or deleted, unless the client is over its quota.
+// Then it returns how long the client has to wait, and an error.
+func (q *quotas) admitChange(r *wire.Request, partitions int) (time.Duration, error) {
+	if !q.has(quota.Changes) || partitions > changedMax {
+		return 0, nil
+	}
+	if wait := q.use(&q.changes, r, quota.Changes, 0); wait > 0 {
+		return wait, fmt.Errorf("%w: the client makes and deletes too many partitions; it may go on in %v",
+			protocol.ErrThrottlingQuotaExceeded, wait)
+	}
+	q.use(&q.changes, r, quota.Changes, quota.Of(partitions))
+	return 0, nil
 }
 
 // HasRequestQuotas says whether it matters how long requests take.

@@ -190,7 +190,7 @@ func TestEveryRequestAsksForKafkasRights(t *testing.T) {
 func TestAProducerIDNeedsARight(t *testing.T) {
 	r := newRig(t)
 	for _, has := range []api.Right{
-		{}, {api.OperationIdempotentWrite, api.ResourceCluster, api.ClusterName}, {api.OperationWrite, api.ResourceTopic, api.AnyName},
+		{}, {api.OperationIdempotentWrite, api.ResourceCluster, api.ClusterName}, {api.OperationWrite, api.ResourceAnyTopic, ""},
 	} {
 		r.may = func(_ *wire.Request, right api.Right) bool { return right == has }
 		want := protocol.ErrNone

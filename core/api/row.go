@@ -31,6 +31,9 @@ type Row struct {
 	serve func(t *task.Task, r *wire.Request)
 	// needs is what a client must be allowed to do to the cluster, or nothing is attempted. 0: the handler asks for what the request names.
 	needs Operation
+	// items lists the resources of a request that the controller authorizes one by one. A request
+	// with neither needs nor items takes ClusterAction at a controller's listener.
+	items *items
 	// names tells what the request names. Nil: nothing that rights or faults know.
 	names func(m protocol.Message, name naming)
 	// refuse makes the answer to a request of which nothing was done, because of the same error for all that it names.
@@ -73,6 +76,7 @@ func newRows(h *Handlers) *Rows {
 var atControllers = []int16{
 	protocol.KeyFetch, protocol.KeyApiVersions, protocol.KeyDescribeConfigs, protocol.KeyVote, protocol.KeyBeginQuorumEpoch,
 	protocol.KeyEndQuorumEpoch, protocol.KeyFetchSnapshot, protocol.KeyDescribeCluster, protocol.KeyUpdateRaftVoter,
+	protocol.KeyEnvelope,
 }
 
 // AtController returns the keys of all requests that a controller's listener serves, in ascending order.

@@ -19,7 +19,7 @@ func TestEveryRowRefuses(t *testing.T) {
 
 // Without faults and rights a request costs no memory on its way to its handler, nor where that checks what it names.
 func TestADoorThatIsOpenTakesNoMemory(t *testing.T) {
-	h := &Handlers{rows: &Rows{}}
+	h := &Handlers{Guard: &Guard{}, rows: &Rows{}}
 	h.turns.most = 1
 	passed := 0
 	h.rows[protocol.KeyProduce] = &Row{Key: protocol.KeyProduce, serve: func(_ *task.Task, r *wire.Request) {

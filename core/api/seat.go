@@ -16,6 +16,8 @@ type Controller interface {
 	// Ask has the controller answer a request whose row says that it decides. The answer comes when the change is committed and this
 	// broker's image holds it; or it says that nothing was done, or that nobody knows.
 	Ask(m protocol.Message, done func(protocol.Message))
+	// Forward is Ask on behalf of the client of r, whom the controller authorizes again.
+	Forward(r *wire.Request, m protocol.Message, done func(protocol.Message))
 }
 
 // Seat is the place at the node that leads the metadata, where requests are decided.
@@ -72,9 +74,10 @@ func committed[Q, R protocol.Message](m Q, answer R, refuse func(Q, error) R, do
 }
 
 // asks is what Handlers do with most requests that the controller decides: it answers.
-func (h *Handlers) asks(_ *task.Task, r *wire.Request) { h.ask(r, r.Message) }
+func (h *Handlers) asks(_ *task.Task, r *wire.Request) { h.ask(r, nil) }
 
-// ask hands a request to the controller, and its answer to the client.
-func (h *Handlers) ask(r *wire.Request, m protocol.Message) {
-	h.controller.Ask(m, func(answer protocol.Message) { h.rows.Of(m).Answer(r, answer) })
+// ask forwards a request to the controller, and sends its response to the client. See forward for admit.
+func (h *Handlers) ask(r *wire.Request, admit func(item int) error) {
+	row := h.rows.Of(r.Message)
+	h.forward(r, r.Message, admit, func(answer protocol.Message) { row.Answer(r, answer) })
 }

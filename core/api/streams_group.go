@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"slices"
 
 	"barnabas/core/group"
 	"barnabas/core/protocol"
@@ -62,20 +63,45 @@ func (h *Handlers) streamsGroupHeartbeat(r *wire.Request, m *protocol.StreamsGro
 	}, fail)
 }
 
-// checkTopology says whether the client may know all topics that its application reads.
+// checkTopology requires Describe on every topic of a topology.
 func (h *Handlers) checkTopology(r *wire.Request, topology *protocol.StreamsGroupHeartbeatTopology) error {
-	if topology == nil || h.options.May == nil {
+	if h.May == nil {
 		return nil
 	}
-	for i := range topology.Subtopologies {
-		s := &topology.Subtopologies[i]
-		for _, name := range s.SourceTopics {
-			if err := h.check(r, OperationDescribe, ResourceTopic, name); err != nil {
-				return err
-			}
+	return h.checkDescribable(r, topicsOfTopology(topology))
+}
+
+func (h *Handlers) checkDescribable(r *wire.Request, topics []string) error {
+	for _, name := range topics {
+		if err := h.check(r, OperationDescribe, ResourceTopic, name); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// topicsOfTopology returns the source, repartition and changelog topics of a topology, which may be nil.
+func topicsOfTopology(topology *protocol.StreamsGroupHeartbeatTopology) (names []string) {
+	for i := 0; topology != nil && i < len(topology.Subtopologies); i++ {
+		s := &topology.Subtopologies[i]
+		names = append(append(names, s.SourceTopics...), s.RepartitionSinkTopics...)
+		for _, topic := range slices.Concat(s.RepartitionSourceTopics, s.StateChangelogTopics) {
+			names = append(names, topic.Name)
+		}
+	}
+	return names
+}
+
+// topicsOfDescribed is topicsOfTopology for a described group.
+func topicsOfDescribed(row *protocol.StreamsGroupDescribeDescribedGroup) (names []string) {
+	for i := 0; row.Topology != nil && i < len(row.Topology.Subtopologies); i++ {
+		s := &row.Topology.Subtopologies[i]
+		names = append(append(names, s.SourceTopics...), s.RepartitionSinkTopics...)
+		for _, topic := range slices.Concat(s.RepartitionSourceTopics, s.StateChangelogTopics) {
+			names = append(names, topic.Name)
+		}
+	}
+	return names
 }
 
 // streamsGroupDescribe shows streams groups, their topologies and their members.
@@ -85,14 +111,7 @@ func (h *Handlers) streamsGroupDescribe(r *wire.Request, m *protocol.StreamsGrou
 	d := describing[protocol.StreamsGroupDescribeDescribedGroup]{
 		groups: m.GroupIds, describe: (*group.Groups).DescribeStreams, refused: refusedStreamsGroup,
 		check: func(row *protocol.StreamsGroupDescribeDescribedGroup) error {
-			for i := 0; row.Topology != nil && i < len(row.Topology.Subtopologies); i++ {
-				for _, name := range row.Topology.Subtopologies[i].SourceTopics {
-					if err := h.check(r, OperationDescribe, ResourceTopic, name); err != nil {
-						return err
-					}
-				}
-			}
-			return nil
+			return h.checkDescribable(r, topicsOfDescribed(row))
 		},
 	}
 	if !h.image().HasStreamsGroups() {
@@ -121,12 +140,7 @@ func refuseStreamsGroupDescribe(m *protocol.StreamsGroupDescribeRequest, err err
 
 func namesInStreamsGroupHeartbeat(m *protocol.StreamsGroupHeartbeatRequest, name naming) {
 	name.group(m.GroupId)
-	if m.Topology == nil {
-		return
-	}
-	for i := range m.Topology.Subtopologies {
-		for _, topic := range m.Topology.Subtopologies[i].SourceTopics {
-			name.topic(topic, protocol.UUID{})
-		}
+	for _, topic := range topicsOfTopology(m.Topology) {
+		name.topic(topic, protocol.UUID{})
 	}
 }

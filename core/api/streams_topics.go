@@ -19,7 +19,7 @@ type betweenTopics struct {
 // make has topics made, if the client may do that. The answer says what has gone wrong so far.
 func (b *betweenTopics) make(r *wire.Request, wanted []protocol.CreatableTopic, answer *protocol.StreamsGroupHeartbeatResponse) {
 	h := b.handlers
-	request := &protocol.CreateTopicsRequest{TimeoutMs: 30_000}
+	var topics []protocol.CreatableTopic
 	for _, topic := range wanted {
 		if why := b.refused.At(topic.Name); why != "" {
 			b.tell(answer, why)
@@ -27,22 +27,22 @@ func (b *betweenTopics) make(r *wire.Request, wanted []protocol.CreatableTopic, 
 		if b.making.At(topic.Name) {
 			continue
 		}
-		if !h.mayCluster(r, OperationCreate) && !h.allows(r, OperationCreate, ResourceTopic, topic.Name) {
+		if !h.mayCluster(r, OperationCreate) && !h.authorize(r, OperationCreate, ResourceTopic, topic.Name) {
 			b.tell(answer, fmt.Sprintf("the client may not create %s", topic.Name))
 			continue
 		}
 		b.making.Set(topic.Name, true)
-		request.Topics = append(request.Topics, topic)
+		topics = append(topics, topic)
 	}
-	if len(request.Topics) == 0 {
+	if len(topics) == 0 {
 		return
 	}
-	h.controller.Ask(request, func(answer protocol.Message) {
-		for i := range request.Topics {
-			b.making.Delete(request.Topics[i].Name)
-			b.refused.Delete(request.Topics[i].Name)
+	h.autoCreate(r, topics, func(results []protocol.CreatableTopicResult) {
+		for i := range topics {
+			b.making.Delete(topics[i].Name)
+			b.refused.Delete(topics[i].Name)
 		}
-		for _, row := range answer.(*protocol.CreateTopicsResponse).Topics {
+		for _, row := range results {
 			if row.ErrorCode != protocol.ErrNone && row.ErrorCode != protocol.ErrTopicAlreadyExists {
 				b.refused.Set(row.Name, fmt.Sprintf("%s: %s", row.Name, row.ErrorMessage.Value))
 			}

@@ -78,7 +78,7 @@ func (h *Handlers) table() []Row {
 			refuse: refusesCode(func(a *protocol.ApiVersionsResponse) *protocol.Error { return &a.ErrorCode }),
 		},
 		{
-			Key: protocol.KeyCreateTopics, By: ByController, serve: serves(h.createTopics),
+			Key: protocol.KeyCreateTopics, By: ByController, serve: serves(h.createTopics), items: createTopicsItems(),
 			names: names(namesInCreateTopics),
 			code: firstCode(
 				func(a *protocol.CreateTopicsResponse) []protocol.CreatableTopicResult { return a.Topics },
@@ -88,7 +88,7 @@ func (h *Handlers) table() []Row {
 			Notes: "at most 10,000 partitions and 512 KiB of lists in one request",
 		},
 		{
-			Key: protocol.KeyDeleteTopics, By: ByController, serve: serves(h.deleteTopics),
+			Key: protocol.KeyDeleteTopics, By: ByController, serve: serves(h.deleteTopics), items: deleteTopicsItems(),
 			names: names(namesInDeleteTopics),
 			code: firstCode(
 				func(a *protocol.DeleteTopicsResponse) []protocol.DeletableTopicResult { return a.Responses },
@@ -168,7 +168,7 @@ func (h *Handlers) table() []Row {
 			Notes: "there are no loggers, and no defaults of client metrics, which are kept and have no effect",
 		},
 		{
-			Key: protocol.KeyAlterConfigs, By: ByController, serve: serves(h.alterConfigs),
+			Key: protocol.KeyAlterConfigs, By: ByController, serve: serves(h.alterConfigs), items: alterConfigsItems(),
 			names: names(namesInAlterConfigs),
 			code: firstCode(
 				func(a *protocol.AlterConfigsResponse) []protocol.AlterConfigsResourceResponse { return a.Responses },
@@ -190,7 +190,7 @@ func (h *Handlers) table() []Row {
 			}),
 		},
 		{
-			Key: protocol.KeyCreatePartitions, By: ByController, serve: serves(h.createPartitions),
+			Key: protocol.KeyCreatePartitions, By: ByController, serve: serves(h.createPartitions), items: createPartitionsItems(),
 			names: names(namesInCreatePartitions),
 			code: firstCode(
 				func(a *protocol.CreatePartitionsResponse) []protocol.CreatePartitionsTopicResult { return a.Results },
@@ -211,7 +211,7 @@ func (h *Handlers) table() []Row {
 			decide: decides(decideElectLeaders), refuse: refuses(refuseElectLeaders), fit: fits(fitElectLeaders),
 		},
 		{
-			Key: protocol.KeyIncrementalAlterConfigs, By: ByController, serve: serves(h.incrementalAlterConfigs),
+			Key: protocol.KeyIncrementalAlterConfigs, By: ByController, serve: serves(h.incrementalAlterConfigs), items: incrementalAlterConfigsItems(),
 			names: names(namesInIncrementalAlterConfigs),
 			code: firstCode(
 				func(a *protocol.IncrementalAlterConfigsResponse) []protocol.IncrementalAlterConfigsResourceResponse {

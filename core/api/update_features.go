@@ -17,7 +17,7 @@ func (h *Handlers) updateFeatures(r *wire.Request, m *protocol.UpdateFeaturesReq
 			u.AllowDowngrade, u.UpgradeType = false, safeDowngrade
 		}
 	}
-	h.controller.Ask(m, func(a protocol.Message) {
+	h.controller.Forward(r, m, func(a protocol.Message) {
 		if answer := a.(*protocol.UpdateFeaturesResponse); answer.ErrorCode == protocol.ErrNone {
 			answer.Results = rowsFor(m.FeatureUpdates, func(u *protocol.FeatureUpdateKey) protocol.UpdatableFeatureResult {
 				return protocol.UpdatableFeatureResult{Feature: u.Feature}

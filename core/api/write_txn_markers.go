@@ -21,7 +21,7 @@ import (
 //   - The answer comes when the markers are committed.
 //   - A marker of an old epoch, of the producer or of its coordinator, is refused.
 func (h *Handlers) writeTxnMarkers(r *wire.Request, m *protocol.WriteTxnMarkersRequest) {
-	if !h.mayCluster(r, OperationAlter) && !h.allowsCluster(r, OperationClusterAction) {
+	if !h.mayCluster(r, OperationAlter) && !h.AllowsCluster(r, OperationClusterAction) {
 		h.refuse(r, protocol.ErrClusterAuthorizationFailed)
 		return
 	}

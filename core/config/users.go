@@ -62,8 +62,8 @@ func (s *Settings) Mechanisms(listener string) []string {
 	return s.valueOf(listener, "sasl.enabled.mechanisms").list
 }
 
-// Users returns those of the settings who may log in on a listener. This node is one of them where it logs in with SCRAM: other nodes have the
-// same text, and know each other before any of them has the metadata.
+// Users returns the configured users who may log in on a listener. The username of a SCRAM JAAS
+// config is one only on a listener for nodes, which authenticate each other before they have the metadata.
 func (s *Settings) Users(listener string) (users []User) {
 	if password := s.AdminPassword(); password != "" {
 		users = append(users, User{Name: Administrator, Password: password})
@@ -72,8 +72,8 @@ func (s *Settings) Users(listener string) (users []User) {
 		if !strings.EqualFold(j.listener, listener) {
 			continue
 		}
-		if name := j.module.option("username"); name != "" && j.mechanism != "PLAIN" {
-			users = append(users, User{name, j.module.option("password"), j.mechanism})
+		if s.definesNodeUser(&j) {
+			users = append(users, j.user())
 		}
 		for _, o := range j.module.options {
 			if name, isUser := strings.CutPrefix(o.name, "user_"); isUser {

@@ -58,6 +58,7 @@ type Conn interface {
 	LocalAddress() string
 	RemoteAddress() string
 	// Peer returns the subject of the certificate by which the client proved who it is, as Java writes it; "": it showed none.
+	// A certificate without a subject gives security.EmptySubject.
 	Peer() string
 	// Send queues bytes that leave, in order, after the step. The parts belong to the connection until sent is called, as
 	// an input of a later step, once and also when the connection is closed before. sent may be nil.

@@ -15,6 +15,9 @@ func (q *Quorum) isLost() bool {
 	return len(q.peers) > 0 && leader != q.options.Self && q.peerOf(leader) == nil && (leader != raft.NoVoter || !q.node.Votes())
 }
 
+// DescribeRequest returns the DescribeQuorum request for the metadata log.
+func DescribeRequest() *protocol.DescribeQuorumRequest { return aboutQuorum() }
+
 // aboutQuorum asks who votes.
 func aboutQuorum() *protocol.DescribeQuorumRequest {
 	m := protocol.NewDescribeQuorumRequest()

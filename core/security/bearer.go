@@ -16,7 +16,7 @@ const Bearer = "OAUTHBEARER"
 func ReadBearer(message []byte) (token, actsAs string, err error) {
 	const separator = "\x01"
 	header, pairs, found := strings.Cut(string(message), separator)
-	fields := strings.Split(header, ",")
+	fields := strings.SplitN(header, ",", 4)
 	if !found || len(fields) != 3 || fields[2] != "" || !strings.HasSuffix(pairs, separator) {
 		return "", "", errors.New("the message of OAUTHBEARER is cut short")
 	}
@@ -28,7 +28,7 @@ func ReadBearer(message []byte) (token, actsAs string, err error) {
 			return "", "", err
 		}
 	}
-	for _, pair := range strings.Split(pairs, separator) {
+	for pair := range strings.SplitSeq(pairs, separator) {
 		name, value, _ := strings.Cut(pair, "=")
 		scheme, shown, _ := strings.Cut(value, " ")
 		if name == "auth" && strings.EqualFold(scheme, "Bearer") && token == "" {

@@ -11,6 +11,9 @@ const Plain = "PLAIN"
 
 // ReadPlain returns who a client wants to be, and with which password.
 func ReadPlain(message []byte) (user, password string, err error) {
+	if err := checkLength("the message of PLAIN", message, proofBytesMax); err != nil {
+		return "", "", err
+	}
 	parts := strings.Split(string(message), "\x00")
 	switch {
 	case len(parts) != 3:

@@ -25,8 +25,25 @@ type ScramServer struct {
 	challenge  string
 }
 
+// Limits of SASL messages, which come from unauthenticated clients. The first message of SCRAM is
+// kept until the exchange ends, outside the budget for requests.
+const (
+	firstBytesMax = 4 << 10
+	proofBytesMax = 16 << 10 // the final message of SCRAM, and the message of PLAIN
+)
+
+func checkLength(what string, message []byte, most int) error {
+	if len(message) > most {
+		return fmt.Errorf("%s has %d bytes, the limit is %d", what, len(message), most)
+	}
+	return nil
+}
+
 // BeginScram reads a client's first message, which says who it wants to be.
 func BeginScram(kind Scram, message []byte) (*ScramServer, error) {
+	if err := checkLength("the first message of SCRAM", message, firstBytesMax); err != nil {
+		return nil, err
+	}
 	s := &ScramServer{kind: kind}
 	parts := strings.SplitN(string(message), ",", 3)
 	if len(parts) != 3 {
@@ -70,6 +87,9 @@ func (s *ScramServer) Challenge(c Credential, nonce string) []byte {
 
 // Finish returns the answer to a client's last message, if that proves that the client knows the password, or else ErrRefused.
 func (s *ScramServer) Finish(message []byte) ([]byte, error) {
+	if err := checkLength("the last message of SCRAM", message, proofBytesMax); err != nil {
+		return nil, err
+	}
 	text := string(message)
 	at := strings.LastIndex(text, ",p=")
 	if at < 0 {

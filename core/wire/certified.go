@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/mutant"
 	"barnabas/core/security"
 )
 
@@ -17,12 +18,19 @@ func (s *Server) NameClients(listener int, by *security.Mapping) {
 
 // certified returns who a client is as far as its certificate tells. Errors: the client has one, and no rule says what to call it.
 func (s *Server) certified(c env.Conn, listener int) (security.Principal, error) {
-	if listener >= len(s.names) || s.names[listener] == nil || c.Peer() == "" {
+	subject := c.Peer()
+	if listener >= len(s.names) || s.names[listener] == nil || subject == "" {
 		return security.Anonymous, nil
 	}
-	name, err := s.names[listener].Name(c.Peer())
+	if subject == security.EmptySubject {
+		if mutant.On(mutant.EmptySubjectAnonymous) {
+			return security.Anonymous, nil
+		}
+		subject = ""
+	}
+	name, err := s.names[listener].Name(subject)
 	if err != nil {
-		return security.Principal{}, fmt.Errorf("%w: %q", err, c.Peer())
+		return security.Principal{}, fmt.Errorf("%w: %q", err, subject)
 	}
 	return security.User(name), nil
 }

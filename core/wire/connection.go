@@ -247,6 +247,10 @@ func (c *Connection) OnFrame(f *env.Frame) {
 	c.used = c.server.loop.Now()
 	c.server.traffic.received(f)
 	if c.login != nil {
+		if !c.login.admits() {
+			f.Release()
+			return
+		}
 		if c.login.isRaw {
 			c.login.token(f)
 			return

@@ -32,6 +32,8 @@ type Facts struct {
 	produce protocol.ProduceRequest
 	look    look
 	memory  int // that decoding took
+
+	embedded *Facts // the request inside an Envelope
 }
 
 // keptMax is how many topics, and how many partitions, of a request there may be for its memory to be used again.
@@ -89,6 +91,7 @@ func NewInspectWithin(work env.Work, openedMax int64, limits env.Limits) env.Ins
 			f.look = look{work: work, openers: openers, most: openedMax, left: openedMax + openedFactor*int64(len(frame))}
 			f.Records = f.look.produce(&f.produce, f.Records)
 		}
+		f.decodeEnvelope()
 		return f
 	}
 }

@@ -14,6 +14,9 @@ type Gate struct {
 	Begin func(mechanism string) Conversation
 	// Refuse answers a request with an error, in all that it names.
 	Refuse func(r *Request, err error)
+	// OnFailure, if not nil, is told of each failed authentication. user is the name that the
+	// client claimed, or "".
+	OnFailure func(c *Connection, mechanism, user string, err error)
 	// Inside is what a client may do to us once it is known. Until then the listener's own options hold.
 	Inside env.ConnOptions
 	// Session returns how long a user's session lasts before re-authentication; 0 means no limit.
@@ -27,6 +30,8 @@ type Conversation interface {
 	// Next takes what the client says, and calls done with the answer. who is not nil once the client has proved who it is. An error refuses
 	// the client, which is told its text.
 	Next(message []byte, done func(answer []byte, who *Identity, err error))
+	// User returns the name that the client has claimed so far, or "".
+	User() string
 }
 
 // Identity is who a client has proved to be.

@@ -19,6 +19,7 @@ type login struct {
 	gate         *Gate
 	connection   *Connection
 	conversation Conversation  // nil: none goes on
+	requests     int           // received before the client authenticated
 	isRaw        bool          // its messages come without a header (SaslHandshake 0)
 	who          *Identity     // nil: not known yet
 	begun        task.Instant  // when the last conversation was
@@ -47,6 +48,29 @@ func (l *login) watch() {
 			l.refuse(fmt.Sprintf("it did not say who it is within %v", gatePatience))
 		}
 	})
+}
+
+// unauthenticatedRequestsMax bounds the requests before authentication, and with them the responses
+// that an unauthenticated client can leave unread. A SCRAM login takes four.
+const unauthenticatedRequestsMax = 16
+
+// admits counts a request, and closes the connection if it is one too many.
+func (l *login) admits() bool {
+	if l.who != nil {
+		return true
+	}
+	if l.requests++; l.requests > unauthenticatedRequestsMax {
+		l.refuse(fmt.Sprintf("more than %d requests before authentication", unauthenticatedRequestsMax))
+	}
+	return !l.connection.closed
+}
+
+// failed counts and reports a failed authentication.
+func (l *login) failed(mechanism, user string, err error) {
+	l.connection.server.traffic.Strangers++
+	if l.gate.OnFailure != nil {
+		l.gate.OnFailure(l.connection, mechanism, user, err)
+	}
 }
 
 // againAfter is how soon a client may begin anew. Otherwise it could keep the broker busy with nothing else.
@@ -119,8 +143,8 @@ func (l *login) shakeHands(r *Request, m *protocol.SaslHandshakeRequest) {
 	a.Mechanisms = slices.Clone(l.gate.Mechanisms)
 	if !slices.Contains(l.gate.Mechanisms, m.Mechanism) {
 		a.ErrorCode = protocol.ErrUnsupportedSaslMechanism
-		l.connection.server.traffic.Strangers++
-		l.endWith(r, a, fmt.Sprintf("it wants to log in with %q; this listener takes %q", m.Mechanism, l.gate.Mechanisms))
+		l.failed(m.Mechanism, "", a.ErrorCode)
+		l.endWith(r, a, fmt.Sprintf("it wants to log in with %.100q; this listener takes %q", m.Mechanism, l.gate.Mechanisms))
 		return
 	}
 	l.begun, l.mechanism = l.connection.server.loop.Now(), m.Mechanism
@@ -173,7 +197,8 @@ func (l *login) listen(message []byte, answer func([]byte), refuse func(error)) 
 			answer(said)
 			return
 		}
-		c.server.traffic.Strangers++
+		err = fmt.Errorf("%.500s", err.Error()) // it may quote the client, and is kept during the delay
+		l.failed(l.mechanism, l.conversation.User(), err)
 		c.server.loop.At(c.server.loop.Now().Add(l.gate.Delay), func() { refuse(err) })
 	})
 }

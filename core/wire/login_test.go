@@ -50,6 +50,8 @@ func newGated(t *testing.T, session time.Duration, atOnce bool) *gated {
 	return g
 }
 
+func (g *gated) User() string { return "" }
+
 // Next takes a password.
 func (g *gated) Next(message []byte, done func([]byte, *wire.Identity, error)) {
 	name, password, err := security.ReadPlain(message)
@@ -109,6 +111,14 @@ func TestWhoIsNotKnownGetsNothing(t *testing.T) {
 	}
 	if len(g.said) == 0 || !strings.Contains(g.said[0], "say who it is") {
 		t.Errorf("the operator reads %q", g.said)
+	}
+}
+
+func TestRequestsBeforeAuthenticationAreBounded(t *testing.T) {
+	g := newGated(t, 0, true)
+	c := g.dial()
+	if c.ask(strings.Repeat("V", 20)); len(g.begun) != 16 || !c.closed {
+		t.Errorf("%d requests were served, closed: %v", len(g.begun), c.closed)
 	}
 }
 

@@ -54,6 +54,8 @@ type Peer struct {
 	silent      func() // what a question's timer calls
 	lost        func() // see WhenLost
 
+	announced announced // see Serves
+
 	retired bool // see Retire
 	reached bool // what was asked has left
 }

@@ -21,6 +21,7 @@ type Request struct {
 	Note    any // what its handler keeps about it until it is answered; nothing here looks at it
 
 	connection *Connection
+	forwarded  *forwarded // nil: it did not arrive in an Envelope
 	frame      *env.Frame
 	answer     protocol.Message
 	release    func()
@@ -121,7 +122,7 @@ func (r *Request) writeApart() {
 // write encodes the answer. One that does not fit the version is a fault of the handler's. It costs one client its connection, and not
 // all clients their broker.
 func (r *Request) write(w *protocol.Writer) {
-	if err := protocol.EncodeResponse(w, r.Header.RequestApiVersion, r.Header.CorrelationId, r.answer); err != nil {
+	if err := r.encodeResponse(w); err != nil {
 		api, _ := protocol.APIByKey(r.Header.RequestApiKey)
 		r.unwritten = fmt.Errorf("the answer to %s for its %s request (version %d) can't be written, which is a fault of this broker: %w",
 			r.RemoteAddress(), api.Name, r.Header.RequestApiVersion, err)

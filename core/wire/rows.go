@@ -47,6 +47,11 @@ func tidy(m protocol.Message) {
 		m.Topics = merged(m.Topics, func(t *protocol.MetadataRequestTopic) (topicKey, *[]struct{}) {
 			return topicKey{t.Name.Value, t.TopicId}, nil
 		})
+	case *protocol.DeleteTopicsRequest: // versions before 6 list names
+		for _, name := range m.TopicNames {
+			m.Topics = append(m.Topics, protocol.DeleteTopicState{Name: protocol.String(name)})
+		}
+		m.TopicNames = nil
 	case *protocol.DescribeConfigsRequest:
 		m.Resources = merged(m.Resources, func(r *protocol.DescribeConfigsResource) (resourceKey, *[]struct{}) {
 			return resourceKey{r.ResourceType, r.ResourceName}, nil

@@ -1,6 +1,7 @@
 package secure
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
@@ -10,6 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"barnabas/core/security"
 )
 
 // Settings returns the text of one of Kafka's settings, such as ssl.keystore.location, or "" if it is not given.
@@ -202,7 +205,7 @@ func (k *Keeper) Subject(state *tls.ConnectionState) string {
 	if len(state.VerifiedChains) == 0 {
 		return ""
 	}
-	return Subject(state.PeerCertificates[0])
+	return cmp.Or(Subject(state.PeerCertificates[0]), security.EmptySubject)
 }
 
 // Expires returns when the first of the listener's certificates runs out.

@@ -75,6 +75,8 @@ var promises = map[string]string{
 	"UnexpectedError":         "A request fails only with an error that fits what happened.",
 	"UnlikeModel":             "Each answer is the one that follows from all requests before it.",
 	"NotInTime":               "What a cluster has to do, it does in time.",
+	"ForwardedUnauthorized":   "The controller executes a request only if the current ACLs allow it to the client.",
+	"IdentityConfused":        "A client is served only as the principal that it has proved to be.",
 	"DurableWhenSaid":         "The journal calls nothing durable before it is synced.",
 	"CostsTooMuch":            "Work takes no more time, messages, writes or memory than it needs.",
 	"WrongAnswer":             "Who asks is told what is so.",

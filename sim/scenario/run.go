@@ -68,6 +68,12 @@ func (r *Run) Excessive(format string, arguments ...any) {
 	r.task.Sleep(task.Never)
 }
 
+// Broken reports a violation of the named invariant, and does not return.
+func (r *Run) Broken(invariant, format string, arguments ...any) {
+	r.Violate(invariant, r.detail(fmt.Sprintf(format, arguments...)))
+	r.task.Sleep(task.Never)
+}
+
 func (r *Run) detail(text string) string {
 	if r.step == "" {
 		return text

@@ -19,6 +19,8 @@ func All() []scenario.Scenario {
 		{Name: "access-quotas", Doc: "quotas are set and found, and hold back producers and consumers", Setup: quotasSetup, Play: playQuotas},
 		{Name: "access-changes", Doc: "quotas hold back clients that make and delete partitions", Setup: changesSetup, Play: playChanges},
 		{Name: "access-connections", Doc: "clients send many requests at once or bad ones, are silent, or hang up", Setup: connectionsSetup, Play: playConnections},
+		{Name: "access-forwarded", Doc: "a user loses its ACLs while a broker stalls, and sends it requests for the controller", Setup: forwardedSetup, Play: playForwarded},
+		{Name: "access-identities", Doc: "certificates, tokens and old passwords claim the identities of others", Setup: identitiesSetup, Play: playIdentities},
 	}
 }
 

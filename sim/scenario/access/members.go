@@ -180,6 +180,6 @@ func (w *members) streams() {
 		r.Expect(askLoaded[protocol.Message](w.of("sam", 1), request))
 		r.Sleep(time.Second)
 		scenario.Same(r, "whether the changelog topic exists", r.Partition(changelog, 0) != nil, mayCreate)
-		w.judgeDescribed(group, sources, &protocol.StreamsGroupDescribeRequest{GroupIds: []string{group}, IncludeAuthorizedOperations: true})
+		w.judgeDescribed(group, append([]string{changelog}, sources...), &protocol.StreamsGroupDescribeRequest{GroupIds: []string{group}, IncludeAuthorizedOperations: true})
 	}
 }

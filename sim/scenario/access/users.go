@@ -201,7 +201,7 @@ func (w *users) judgeVisits() {
 	})
 }
 
-// logIn tries a credential, which may count or not. PLAIN goes by a user's credential for SHA-512, or else by that for SHA-256.
+// logIn tries a credential, which may count or not. PLAIN must match all credentials of the user, and no two have the same password.
 func (w *users) logIn() {
 	r := w.r
 	if len(w.drawn) == 0 {
@@ -212,7 +212,7 @@ func (w *users) logIn() {
 		c = scenario.Pick(r, w.present...)
 	}
 	isPlain := c.password != "" && r.OneIn(2)
-	counts := w.find(c.user, c.kind) == c && c.user != administrator && (!isPlain || c.kind == sha512Kind || w.find(c.user, sha512Kind) == nil)
+	counts := w.find(c.user, c.kind) == c && c.user != administrator && (!isPlain || w.find(c.user, sha256Kind) == nil || w.find(c.user, sha512Kind) == nil)
 	if c.user == administrator && r.OneIn(2) {
 		c, isPlain, counts = &credential{user: administrator, kind: c.kind, password: adminPassword}, !r.OneIn(4), true
 	}

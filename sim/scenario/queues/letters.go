@@ -2,6 +2,7 @@ package queues
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strconv"
@@ -26,7 +27,14 @@ func sortedLetters(all []letter) []letter {
 	return slices.SortedStableFunc(slices.Values(all), func(a, b letter) int { return cmp.Compare(a.offset, b.offset) })
 }
 
-func letterTopic(g *group) string { return letterPrefix + strings.ReplaceAll(g.name, ":", "_") }
+// letterTopic returns a group's dead-letter topic. A name that had to be folded ends with a digest.
+func letterTopic(g *group) string {
+	if !strings.Contains(g.name, ":") {
+		return letterPrefix + g.name
+	}
+	digest := sha256.Sum256([]byte(g.name))
+	return fmt.Sprintf("%s%s--%x", letterPrefix, strings.ReplaceAll(g.name, ":", "_"), digest[:8])
+}
 
 // readLetters returns the dead letters of a queue by their offsets. Each must be its record, with headers that say where it comes from.
 func readLetters(r *scenario.Run, q *queue) (all []letter) {

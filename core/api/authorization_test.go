@@ -1,0 +1,67 @@
+package api_test
+
+import (
+	"fmt"
+	"testing"
+
+	"barnabas/core/api"
+	"barnabas/core/protocol"
+	"barnabas/core/wire"
+)
+
+// A row that says neither needs nor items would take ClusterAction from clients.
+func TestForwardedRowsDeclareTheirAuthorization(t *testing.T) {
+	for _, row := range api.Table() {
+		if row.By == api.ByController && row.ClusterOperation() == api.OperationClusterAction {
+			t.Errorf("API key %d is forwarded, and has neither needs nor items", row.Key)
+		}
+	}
+}
+
+func TestEveryTopicOfATopologyNeedsDescribe(t *testing.T) {
+	r := newRig(t)
+	r.ask(&protocol.FindCoordinatorRequest{CoordinatorKeys: []string{"app"}}, 6)
+	r.may = denyTopic("secret")
+	names, infos := []string{"secret"}, []protocol.StreamsGroupHeartbeatTopicInfo{{Name: "secret"}}
+	for _, s := range []protocol.StreamsGroupHeartbeatSubtopology{
+		{SourceTopics: names}, {RepartitionSinkTopics: names}, {RepartitionSourceTopics: infos}, {StateChangelogTopics: infos},
+	} {
+		m := minimal(protocol.KeyStreamsGroupHeartbeat, 0).(*protocol.StreamsGroupHeartbeatRequest)
+		m.Topology.Subtopologies = []protocol.StreamsGroupHeartbeatSubtopology{s}
+		var code protocol.Error
+		r.until("the coordinator", func() bool {
+			code = r.ask(m, 0).(*protocol.StreamsGroupHeartbeatResponse).ErrorCode
+			return code != protocol.ErrCoordinatorLoadInProgress
+		})
+		if code != protocol.ErrTopicAuthorizationFailed {
+			t.Errorf("%+v: got %v", s, code)
+		}
+	}
+}
+
+func autoCreate(r *rig, name string) protocol.Error {
+	m := &protocol.MetadataRequest{AllowAutoTopicCreation: true, Topics: []protocol.MetadataRequestTopic{{Name: protocol.String(name)}}}
+	return r.ask(m, 12).(*protocol.MetadataResponse).Topics[0].ErrorCode
+}
+
+func TestAutoCreationCountsTowardTheMutationQuota(t *testing.T) {
+	r := newRig(t, "num.partitions", "10")
+	r.limits([]entity{clientID("test")}, rate("controller_mutation_rate", 1))
+	for i := range 5 {
+		want := protocol.ErrNone
+		if i >= 2 { // the burst is 11 partitions, and the request that exceeds it is still served
+			want = protocol.ErrUnknownTopicOrPartition
+		}
+		if got := autoCreate(r, fmt.Sprint("auto-", i)); got != want {
+			t.Errorf("topic %d: got %v, want %v", i, got, want)
+		}
+	}
+}
+
+func TestAutoCreationNeedsCreate(t *testing.T) {
+	r := newRig(t)
+	r.may = func(_ *wire.Request, right api.Right) bool { return right.Operation != api.OperationCreate }
+	if got := autoCreate(r, "auto"); got != protocol.ErrTopicAuthorizationFailed {
+		t.Errorf("got %v", got)
+	}
+}

@@ -1,0 +1,78 @@
+package core
+
+import (
+	"fmt"
+	"time"
+
+	"barnabas/core/api"
+	"barnabas/core/env"
+	"barnabas/core/protocol"
+	"barnabas/core/task"
+	"barnabas/core/wire"
+)
+
+// auditLog logs denied requests and failed logins. Each kind has its own rate limit, so a flood of
+// one does not hide the other. Text from clients is quoted and truncated.
+type auditLog struct {
+	env             env.Env
+	denials, logins auditWindow
+}
+
+// The limits for one kind of event in one window.
+const (
+	auditInterval          = time.Minute
+	auditLinesMax          = 200
+	auditLinesPerSourceMax = 20
+)
+
+// auditWindow is what was logged of one kind of event in the current interval.
+type auditWindow struct {
+	until      task.Instant
+	logged     map[string]bool // by line
+	perSource  map[string]int
+	suppressed int // events since the last line, repeats included
+}
+
+// denied logs a denied request. Its source is the principal.
+func (a *auditLog) denied(r *wire.Request, right api.Right) {
+	who := r.Client()
+	a.log(&a.denials, who.Principal.Name, func() string {
+		request, _ := protocol.APIByKey(r.Header.RequestApiKey)
+		return fmt.Sprintf("audit: request denied: principal=%.256q address=%.64q operation=%q resource=%q name=%.256q request=%q",
+			who.Principal.String(), who.Host, right.Operation.String(), right.Resource.String(), right.Name, request.Name)
+	})
+}
+
+// loginFailed logs a failed authentication. Its source is the address, since the name is unproven.
+func (a *auditLog) loginFailed(c *wire.Connection, mechanism, user string, err error) {
+	host := c.Client().Host
+	a.log(&a.logins, host, func() string {
+		return fmt.Sprintf("audit: login failed: user=%.256q address=%.64q mechanism=%.64q reason=%.256q",
+			user, host, mechanism, err.Error())
+	})
+}
+
+func (a *auditLog) log(w *auditWindow, source string, format func() string) {
+	if now := a.env.Loop.Now(); w.logged == nil || now >= w.until {
+		w.until, w.logged, w.perSource = now.Add(auditInterval), make(map[string]bool), make(map[string]int)
+	}
+	if len(w.logged) >= auditLinesMax || w.perSource[source] >= auditLinesPerSourceMax {
+		w.suppressed++
+		return
+	}
+	line := format()
+	if w.logged[line] {
+		w.suppressed++
+		return
+	}
+	w.logged[line] = true
+	w.perSource[source]++
+	if w.suppressed > 0 {
+		line += fmt.Sprintf(" suppressed=%d", w.suppressed)
+		w.suppressed = 0
+	}
+	if len(w.logged) == auditLinesMax || w.perSource[source] == auditLinesPerSourceMax {
+		line += " limit=reached"
+	}
+	a.env.Talk.Say(line)
+}

@@ -1,0 +1,32 @@
+package config
+
+import (
+	"slices"
+	"strings"
+
+	"barnabas/core/mutant"
+)
+
+// NodeUsers returns the users that SCRAM JAAS configs define on the inter-broker listener and the
+// controller listeners.
+func (s *Settings) NodeUsers() (users []User) {
+	for i := range s.jaas {
+		if j := &s.jaas[i]; s.definesNodeUser(j) {
+			users = append(users, j.user())
+		}
+	}
+	return users
+}
+
+func (j *jaas) user() User {
+	return User{j.module.option("username"), j.module.option("password"), j.mechanism}
+}
+
+func (s *Settings) definesNodeUser(j *jaas) bool {
+	if j.mechanism == "PLAIN" || j.module.option("username") == "" {
+		return false
+	}
+	isNamed := func(l Listener) bool { return strings.EqualFold(l.Name, j.listener) }
+	return len(s.listeners) > 0 && isNamed(s.listeners[s.interBroker]) || isNamed(s.ControllerListener()) ||
+		slices.ContainsFunc(s.meeting, isNamed) || mutant.On(mutant.JAASLoginForClients)
+}

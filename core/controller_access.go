@@ -1,0 +1,77 @@
+package core
+
+import (
+	"barnabas/core/api"
+	"barnabas/core/protocol"
+	"barnabas/core/wire"
+)
+
+// This file authorizes the requests at a controller's listener, and those that are forwarded to the
+// controller in this process.
+
+// unwrap replaces an Envelope by the request inside it, or responds with an error and returns false.
+//
+// Key 58, version 0 (flexible). Only a principal with ClusterAction may speak for others.
+func (b *Broker) unwrap(r *wire.Request) bool {
+	code := protocol.ErrNotController
+	switch {
+	case !b.quorum.Leads():
+	case !b.guard.AllowsCluster(r, api.OperationClusterAction):
+		code = protocol.ErrClusterAuthorizationFailed
+	default:
+		code = r.Unwrap(b.rows.IsForwardable)
+	}
+	if code != protocol.ErrNone {
+		r.Answer(&protocol.EnvelopeResponse{ErrorCode: code}, nil)
+	}
+	return code == protocol.ErrNone
+}
+
+// authorizeAtController checks the operation on the cluster that a request takes. If that is
+// denied, it responds and returns false. row may be nil.
+func (b *Broker) authorizeAtController(r *wire.Request, row *api.Row) bool {
+	if operation := row.ClusterOperation(); operation == 0 || b.guardOf(row).AllowsCluster(r, operation) {
+		return true
+	}
+	const denied = protocol.ErrClusterAuthorizationFailed
+	switch r.Message.(type) {
+	case *protocol.VoteRequest:
+		r.Answer(&protocol.VoteResponse{ErrorCode: denied}, nil)
+	case *protocol.BeginQuorumEpochRequest:
+		r.Answer(&protocol.BeginQuorumEpochResponse{ErrorCode: denied}, nil)
+	case *protocol.EndQuorumEpochRequest:
+		r.Answer(&protocol.EndQuorumEpochResponse{ErrorCode: denied}, nil)
+	case *protocol.FetchSnapshotRequest:
+		r.Answer(&protocol.FetchSnapshotResponse{ErrorCode: denied}, nil)
+	case *protocol.UpdateRaftVoterRequest:
+		response := protocol.NewUpdateRaftVoterResponse()
+		response.ErrorCode = denied
+		r.Answer(response, nil)
+	default:
+		switch {
+		case row == nil || row.By != api.ByController && row.Key != protocol.KeyFetch:
+			r.Refuse(errNotForControllers)
+		case row.By == api.ByController && !b.quorum.Leads(): // this node's ACLs may be stale
+			row.Answer(r, row.Refuse(r.Message, protocol.ErrNotController))
+		default:
+			row.Answer(r, row.Refuse(r.Message, denied))
+		}
+	}
+	return false
+}
+
+// decideFor has the controller in this process decide the part of m that the client of r is
+// authorized for.
+func (b *Broker) decideFor(r *wire.Request, row *api.Row, m protocol.Message, done func(protocol.Message)) {
+	decide := func(m protocol.Message, done func(protocol.Message)) { row.Decide(local{b}, m, done) }
+	row.Authorized(b.guardOf(row), r, m, decide, done)
+}
+
+// guardOf returns the guard for a request to the controller. The nodes' own requests go by committed
+// ACLs: an uncommitted one must not lock out the voters that would commit it.
+func (b *Broker) guardOf(row *api.Row) *api.Guard {
+	if row.ClusterOperation() == api.OperationClusterAction {
+		return b.guard
+	}
+	return b.controllerGuard
+}

@@ -1,0 +1,95 @@
+package access
+
+import (
+	"fmt"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+func forwardedSetup(d *scenario.Draws) scenario.Setup {
+	return guarded(scenario.Pick(d, scenario.Setup{Brokers: 3}, scenario.Setup{Brokers: 3, Voters: 1, Apart: true}), false)
+}
+
+// playForwarded revokes a user's ACLs while a broker is stalled and fenced. The broker then receives
+// the user's requests before it has the revocation, so only the controller can deny them.
+func playForwarded(r *scenario.Run) {
+	const user, old, recent = "ann", "old", "recent"
+	m, stale := &rules{r: r}, scenario.Pick(r, r.Brokers()...)
+	for stale == r.Controller() {
+		stale = scenario.Pick(r, r.Brokers()...)
+	}
+	r.MakeTopic(old, 1)
+	granted := []rule{ruleFor(user, allow, onCluster(opAll)), ruleFor(user, allow, on(opAll, ofTopic, "*"))}
+	for i := range granted {
+		granted[i].Host = scenario.Pick(r, "*", r.ClientHost())
+	}
+	m.create(granted...)
+
+	r.Step("%s is authorized, and broker %d forwards its request", user, stale)
+	grow := &protocol.CreatePartitionsRequest{TimeoutMs: timeoutMs, Topics: []protocol.CreatePartitionsTopic{{Name: old, Count: 2}}}
+	r.Expect(scenario.Ask[protocol.Message](r.Connect(stale, scenario.Who{User: user}), grow, r.Version(grow, 0, scenario.Latest)))
+	r.Calm()
+
+	byID := &protocol.DeleteTopicsRequest{TimeoutMs: timeoutMs}
+	requests := append(revokedRequests(r, user, old), byID)
+	conns := each(requests, func(protocol.Message) *scenario.Conn {
+		c := r.Connect(stale, scenario.Who{User: user})
+		r.Expect(scenario.Ask[protocol.Message](c, protocol.NewApiVersionsRequest(), 0))
+		return c
+	})
+
+	r.Step("broker %d stalls, and %s loses its ACLs", stale, user)
+	r.Freeze(stale)
+	r.Settle()
+	m.delete(each(granted, filterFor)...)
+	byID.Topics = []protocol.DeleteTopicState{{TopicId: r.MakeTopicOn(recent, [][]int32{{r.Serving()[0]}})}}
+	before := forwardedState(r)
+	var sent []*scenario.Sent
+	for i, request := range requests {
+		sent = append(sent, conns[i].Send(request, scenario.Latest))
+	}
+	r.Sleep(slack)
+	r.Step("broker %d resumes with the requests of %s", stale, user)
+	r.Thaw(stale)
+	for i, s := range sent {
+		// The broker may have to find the controller again, and lose a request on the way.
+		if code := scenario.Code(scenario.Answer[protocol.Message](s)); !isRefusal(code) && code != protocol.ErrRequestTimedOut {
+			r.Broken("ForwardedUnauthorized", "%T of %s, who has no ACL, got %v", requests[i], user, code)
+		}
+	}
+	r.Calm()
+	if after := forwardedState(r); after != before {
+		r.Broken("ForwardedUnauthorized", "denied requests changed the metadata from %s to %s", before, after)
+	}
+}
+
+// revokedRequests returns requests that change the metadata, and that the user's former ACLs allow.
+func revokedRequests(r *scenario.Run, user, topic string) []protocol.Message {
+	return []protocol.Message{
+		&protocol.CreateAclsRequest{Creations: []rule{ruleFor(user, allow, on(opAll, ofGroup, "*"))}},
+		&protocol.CreateTopicsRequest{TimeoutMs: timeoutMs, Topics: []protocol.CreatableTopic{
+			{Name: "created", NumPartitions: 1, ReplicationFactor: 1},
+		}},
+		&protocol.CreatePartitionsRequest{TimeoutMs: timeoutMs, Topics: []protocol.CreatePartitionsTopic{{Name: topic, Count: 3}}},
+		&protocol.IncrementalAlterConfigsRequest{Resources: []protocol.IncrementalAlterConfigsResource{{
+			ResourceType: scenario.TopicSettings, ResourceName: topic,
+			Configs: []protocol.IncrementalAlterableConfig{{Name: "retention.ms", Value: protocol.String("1")}},
+		}}},
+		&protocol.AlterUserScramCredentialsRequest{Upsertions: []protocol.ScramCredentialUpsertion{
+			drawCredential(r, user, sha256Kind).upsertion(),
+		}},
+		&protocol.MetadataRequest{AllowAutoTopicCreation: true, Topics: []protocol.MetadataRequestTopic{{Name: protocol.String(topic + "-auto")}}},
+	}
+}
+
+// forwardedState describes what those requests would change.
+func forwardedState(r *scenario.Run) string {
+	image := r.Image()
+	state := fmt.Sprintf("%d ACLs, %d credentials", image.Kept.ACLs.Len(), image.Kept.Credentials.Len())
+	for name, t := range image.Topics.All {
+		retention, _ := image.Setting(name, "retention.ms")
+		state += fmt.Sprintf(", topic %s (%d partitions, retention.ms=%s)", name, t.Partitions.Len(), retention)
+	}
+	return state
+}

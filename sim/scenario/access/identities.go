@@ -1,0 +1,103 @@
+package access
+
+import (
+	"barnabas/core/config"
+	"barnabas/core/protocol"
+	"barnabas/core/security"
+	"barnabas/sim/scenario"
+)
+
+// The users of the SCRAM JAAS configs: one on the controllers' listener, one on the clients'.
+const (
+	nodeUser, nodePassword = "node", "of the nodes"
+	jaasUser, jaasPassword = "ops", "from an old file"
+)
+
+func identitiesSetup(d *scenario.Draws) scenario.Setup {
+	const mechanism = "SCRAM-SHA-256"
+	jaas := func(user, password string) string {
+		return (&config.Login{Mechanism: mechanism, User: user, Password: password}).JAAS()
+	}
+	return withUsers(d, scenario.Setup{Brokers: 3}, allMechanisms+",OAUTHBEARER").With(
+		"super.users", "User:ANONYMOUS;User:"+nodeUser, config.ToControllers, mechanism,
+		"listener.name.controller.scram-sha-256.sasl.jaas.config", jaas(nodeUser, nodePassword),
+		"listener.name.users.scram-sha-256.sasl.jaas.config", jaas(jaasUser, jaasPassword),
+		"sasl.oauthbearer.jwks.endpoint.url", "file:/keys.json",
+		"sasl.oauthbearer.expected.audience", "kafka", "sasl.oauthbearer.expected.issuer", "issuer")
+}
+
+func playIdentities(r *scenario.Run) {
+	tellApart(&rules{r: r})
+	for _, passage := range scenario.Shuffled(r, []func(*scenario.Run){emptySubject, reservedTokens, clientJAAS, nodeJAAS, replacedPassword}) {
+		passage(r)
+	}
+}
+
+// emptySubject connects with a certificate that has no subject. ANONYMOUS is a super user.
+func emptySubject(r *scenario.Run) {
+	r.Step("a client shows a certificate without a subject")
+	request := &protocol.CreateAclsRequest{Creations: []rule{ruleFor(nobody, allow, onCluster(opAll))}}
+	c := r.Connect(scenario.Pick(r, r.Serving()...), scenario.Who{User: security.EmptySubject})
+	if code := scenario.Code(scenario.Ask[protocol.Message](c, request, scenario.Latest)); code != protocol.ErrClusterAuthorizationFailed {
+		r.Broken("IdentityConfused", "CreateAcls of a client without a subject got %v", code)
+	}
+}
+
+func reservedTokens(r *scenario.Run) {
+	for _, user := range []string{nodeUser, administrator, "ANONYMOUS", "ann"} {
+		r.Step("a client shows a token of %s", user)
+		l := dialUsers(r, scenario.Pick(r, r.Serving()...))
+		l.choose("OAUTHBEARER")
+		_, isTaken := l.say("n,,\x01auth=Bearer " + user + "\x01\x01")
+		if isTaken != (user == "ann") {
+			r.Broken("IdentityConfused", "the token of %s is accepted: %t", user, isTaken)
+		}
+		if isTaken {
+			l.judgeUser(user)
+		}
+	}
+}
+
+// clientJAAS checks that the JAAS config of a client listener defines no user.
+func clientJAAS(r *scenario.Run) {
+	r.Step("%s logs in with the password of the JAAS config, and with that of the metadata", jaasUser)
+	stored := drawCredential(r, jaasUser, sha256Kind)
+	expectLogin(r, &credential{user: jaasUser, kind: sha256Kind, password: jaasPassword}, false, false)
+	r.Expect(upsert(r, stored))
+	expectLogin(r, stored, false, true)
+}
+
+// nodeJAAS checks that no change of the nodes' user is acknowledged, since none would take effect.
+func nodeJAAS(r *scenario.Run) {
+	r.Step("the password of %s is stored, changed and deleted", nodeUser)
+	r.Expect(upsert(r, drawCredential(r, nodeUser, sha256Kind).withPassword(nodePassword)))
+	deletion := &protocol.AlterUserScramCredentialsRequest{Deletions: []protocol.ScramCredentialDeletion{{Name: nodeUser, Mechanism: sha256Kind}}}
+	for _, response := range []protocol.Message{
+		upsert(r, drawCredential(r, nodeUser, sha256Kind)), scenario.Change[protocol.Message](r, deletion, scenario.Latest),
+	} {
+		if code := scenario.Code(response); code != protocol.ErrUnacceptableCredential {
+			r.Broken("IdentityConfused", "a change of %s got %v, and its configured password stays valid", nodeUser, code)
+		}
+	}
+}
+
+// replacedPassword changes a password for one SCRAM mechanism. PLAIN must not accept the old one.
+func replacedPassword(r *scenario.Run) {
+	r.Step("bob's password is replaced for SCRAM-SHA-256 only")
+	old := drawCredential(r, "bob", sha512Kind).withPassword("first")
+	r.Expect(upsert(r, old, drawCredential(r, "bob", sha256Kind).withPassword("first")))
+	expectLogin(r, old, true, true)
+	r.Expect(upsert(r, drawCredential(r, "bob", sha256Kind)))
+	expectLogin(r, old, true, false)
+}
+
+func upsert(r *scenario.Run, credentials ...*credential) protocol.Message {
+	request := &protocol.AlterUserScramCredentialsRequest{Upsertions: each(credentials, (*credential).upsertion)}
+	return scenario.Change[protocol.Message](r, request, scenario.Latest)
+}
+
+func expectLogin(r *scenario.Run, c *credential, isPlain, want bool) {
+	if got := dialUsers(r, scenario.Pick(r, r.Serving()...)).enter(c, isPlain); got != want {
+		r.Broken("IdentityConfused", "the login of %s succeeds: %t, want %t", c.user, got, want)
+	}
+}
