@@ -215,7 +215,8 @@ func showSettings(rows []settingRow, asJSON bool) string {
 		case row.Value != nil:
 			value = *row.Value
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", row.Topic+row.Group+row.Broker, row.Setting, value, row.Source)
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n",
+			escapeControls(row.Topic+row.Group+row.Broker), escapeControls(row.Setting), escapeControls(value), row.Source)
 	}
 	_ = table.Flush()
 	return b.String()

@@ -27,8 +27,7 @@ func showItem(to io.Writer, i storage.Item) error {
 	if i.Wrong != "" {
 		fmt.Fprintf(&b, "  DAMAGED: %s", i.Wrong)
 	}
-	b.WriteByte('\n')
-	_, err := io.WriteString(to, b.String())
+	_, err := io.WriteString(to, escapeControls(b.String())+"\n")
 	return err
 }
 

@@ -30,6 +30,10 @@ says how it answers a request. ` + "`core/protocol/definitions`" + ` describes a
 The listener of a controller serves the requests that nodes send each other (` + "`core/cluster.go`" + `). It also serves admin clients that
 connect to controllers, as Kafka's tools do with ` + "`--bootstrap-controller`" + ` (` + "`core/admins.go`" + `).
 
+A broker forwards a request that the controller decides in an Envelope (KIP-590), with the client's principal and address. Only a
+controller's listener serves Envelope, to principals with ClusterAction. The controller authorizes the embedded request, and a
+request sent to it directly, as a broker would. See [SECURITY](SECURITY.md#requests-that-the-controller-decides).
+
 `)
 	fmt.Fprintf(&b, "## APIs\n\n%d of %d are served.\n\n", len(served), count(protocol.APIs))
 	b.WriteString("| Key | API | Kafka 4.3 | Flexible from | Served | Notes |\n|---|---|---|---|---|---|\n")

@@ -50,6 +50,7 @@ type startFlags struct {
 	metrics, logFormat string
 
 	tls  bool
+	acls bool
 	made *string // the administrator's password, if --tls makes one up
 }
 
@@ -81,6 +82,7 @@ func (f *startFlags) declareSettings(flags *pflag.FlagSet) {
 	f.made = new(string)
 	flags.BoolVar(&f.tls, "tls", false,
 		"encrypt what is said, and ask clients who they are; without ssl.keystore.location, with a certificate of its own making, for trying things out")
+	flags.BoolVar(&f.acls, "acls", false, "with --tls: enforce ACLs, with admin as the super user; otherwise every user may do everything")
 	flags.StringVar(&f.data, "data", "", "the data `folder` (default "+config.DefaultFolder+" in the current folder)")
 	flags.StringVar(&f.metrics, "metrics-listen", "", "`HOST:PORT` for /metrics, /livez and /readyz over HTTP (default: nowhere)")
 	flags.StringVar(&f.logFormat, "log-format", "", "`FORMAT` of what is written to stderr: text or json (default text)")
@@ -248,6 +250,12 @@ func (f startFlags) pairs(environ []string) ([]config.Pair, error) {
 	}
 	if pairs, err = withJAASFile(pairs, environ); err != nil {
 		return nil, err
+	}
+	if f.acls {
+		if !f.tls {
+			return nil, usagef("--acls needs the users of --tls; with your own listeners, set authorizer.class.name and super.users")
+		}
+		pairs = append(pairs, flagPair("--acls", "authorizer.class.name", config.StandardAuthorizer))
 	}
 	if f.tls {
 		if pairs, err = f.withTLS(pairs); err != nil {

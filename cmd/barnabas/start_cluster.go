@@ -153,6 +153,9 @@ func (f startFlags) settingsOfBroker(
 			set("listener.name.controller.ssl.client.auth", "required") // nodes show each other their certificates
 		}
 	}
+	if f.acls {
+		nodes = clients // nodes log in as admin, the super user
+	}
 	name := whole.Listeners()[0].Name // kept, so that configs with its prefix apply
 	if name == "CONTROLLER" {
 		return nil, nil, usagef("--brokers needs the listener name CONTROLLER for itself; rename the listener")

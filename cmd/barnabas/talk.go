@@ -35,8 +35,8 @@ func (b *logbook) say(line string) { b.note(slog.LevelInfo, "", line) }
 // warn notes what its operator should know.
 func (b *logbook) warn(line string) { b.note(slog.LevelWarn, "warning: ", line) }
 
-// happened notes a change of state, with its time.
-func (b *logbook) happened(line string) { b.note(slog.LevelInfo, b.time(), line) }
+// happened notes a change of state, with its time. The line may contain text from clients.
+func (b *logbook) happened(line string) { b.note(slog.LevelInfo, b.time(), escapeControls(line)) }
 
 func (b *logbook) note(level slog.Level, before, line string) {
 	if b.json != nil {

@@ -41,6 +41,28 @@ func TestRealTLS(t *testing.T) {
 	}
 }
 
+// With --acls a new user may do nothing until an ACL allows it, whichever broker it reaches.
+func TestRealTLSWithACLs(t *testing.T) {
+	b := startBroker(t, filepath.Join(t.TempDir(), "data"), "--tls", "--acls", "--brokers", "3")
+	admin, user := filepath.Join(b.command.Dir, clientFile), filepath.Join(t.TempDir(), "shop.properties")
+	run := func(code int, config string, words ...string) string {
+		t.Helper()
+		p := newTrial()
+		p.dial = dialTCP
+		if got := p.guarded(append(words, "--command-config", config)); got != code {
+			t.Errorf("%v: exit %d, want %d\n%s%s", words, got, code, p.out.String(), p.talk.String())
+		}
+		return p.talk.String()
+	}
+	if said := run(0, admin, "user", "create", "shop", "--out", user); strings.Contains(said, "ACLs are off") {
+		t.Error(said)
+	}
+	run(1, user, "topic", "create", "orders")
+	run(0, admin, "acl", "allow", "shop", "create", "orders")
+	run(0, user, "topic", "create", "orders")
+	b.stop(t)
+}
+
 // TestWhereMetricsHaveADoor: where other machines reach them, if the broker keeps strangers out elsewhere too.
 func TestWhereMetricsHaveADoor(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "data")

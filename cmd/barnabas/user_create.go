@@ -14,6 +14,8 @@ import (
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/term"
 
 	"barnabas/core/config"
@@ -93,8 +95,20 @@ func (p *program) givesPassword(path string, flags *pflag.FlagSet, may func(name
 			return p.failed(path, err)
 		}
 		p.say("%s has what a client needs, with the password", f.out)
+		if len(has) == 0 && s.lacksAuthorizer() {
+			p.say("warning: ACLs are off, so user %s may do everything, including changing other users; "+
+				"start the brokers with --tls --acls, or set authorizer.class.name", plainWord(name))
+		}
 		return exitDone
 	}
+}
+
+// lacksAuthorizer reports whether the broker says that it does not enforce ACLs.
+func (s *session) lacksAuthorizer() bool {
+	m := allACLs()
+	m.ResourceType = kmsg.ACLResourceTypeCluster // keeps the response small
+	response, err := m.RequestWith(s.ctx, s.Client)
+	return err == nil && response.ErrorCode == kerr.SecurityDisabled.Code
 }
 
 // simpleNames can be a part of the name of a file.
