@@ -16,6 +16,7 @@ func (l local) Controller() *controller.Controller { return l.b.controller }
 func (l local) Quorum() *quorum.Quorum             { return l.b.quorum }
 func (l local) Settings() *config.Settings         { return l.b.options.Settings }
 func (l local) Tell(lines []string)                { l.b.tell(lines) }
+func (l local) ElectUnclean()                      { l.b.sessions.electUnclean() }
 
 func (l local) Commit(records []protocol.Record, done func(error)) { l.b.quorum.Append(records, done) }
 

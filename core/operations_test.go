@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"barnabas/core/config"
+	"barnabas/core/env"
+	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 )
 
@@ -219,5 +221,46 @@ func TestUnregisterBroker(t *testing.T) {
 				t.Errorf("running %t: topic %s has %q", isRunning, topic, got)
 			}
 		}
+	}
+}
+
+// Unclean elections that exceed one step follow each other without waiting for the periodic check.
+func TestManyUncleanElectionsFinishAtOnce(t *testing.T) {
+	c := newNodes(t, 1, 3, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"},
+		config.Pair{Name: "journal.segment.bytes", Value: "1048576"})
+	for _, n := range c.nodes {
+		if n.id > 1 {
+			n.set("process.roles", "broker")
+		}
+		n.start()
+	}
+	c.allReady()
+	topic := protocol.CreatableTopic{Name: "t", NumPartitions: -1, ReplicationFactor: -1}
+	for i := range int32(2*env.LimitLeaderChanges.Usual() + 1) {
+		assignment := protocol.CreatableReplicaAssignment{PartitionIndex: i, BrokerIds: []int32{2, 3}}
+		topic.Assignments = append(topic.Assignments, assignment)
+	}
+	c.ask(c.nodes[0], &protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{topic}})
+	c.stop(c.nodes[2])
+	c.stop(c.nodes[1])
+	c.nodes[2].start()
+	c.wait("broker 3 is ready", func() bool { return c.nodes[2].ready })
+	leaderless := func() (count int) {
+		for _, p := range c.nodes[0].broker.Image().Topics.At("t").Partitions.All {
+			if p.Leader == metadata.NoLeader {
+				count++
+			}
+		}
+		return count
+	}
+	if got := leaderless(); got != len(topic.Assignments) {
+		t.Fatalf("leaderless partitions before: got %d, want %d", got, len(topic.Assignments))
+	}
+	c.ask(c.nodes[0], &protocol.AlterConfigsRequest{Resources: []protocol.AlterConfigsResource{{
+		ResourceType: metadata.ResourceTopic, ResourceName: "t",
+		Configs: []protocol.AlterableConfig{{Name: "unclean.leader.election.enable", Value: protocol.String("true")}},
+	}}})
+	if c.pass(time.Second); leaderless() != 0 {
+		t.Errorf("leaderless partitions after a second: got %d, want 0", leaderless())
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -129,11 +130,21 @@ func (s *sessions) lookAtPartitions() {
 }
 
 // electUnclean has partitions led that may lose records rather than be without a leader.
+// If there are more than one step may change, it continues when those are committed.
 func (s *sessions) electUnclean() {
 	b := s.broker
-	records := b.controller.ElectUnclean(fencedAtOnce)
+	most := b.env.Limits.Of(env.LimitLeaderChanges)
+	records := b.controller.ElectUnclean(most)
 	b.tell(b.controller.Losses(records))
-	b.append(records, func(error) {})
+	b.append(records, func(err error) {
+		if err == nil && len(records) >= most {
+			b.env.Loop.Later(func() {
+				if b.quorum.Leads() && !b.isOver() {
+					s.electUnclean()
+				}
+			})
+		}
+	})
 }
 
 // handedOver says whether all brokers in service know who leads what a broker has led that wants to stop. It has just given that away
@@ -176,9 +187,6 @@ func (s *sessions) fenceSilent() {
 	}
 }
 
-// fencedAtOnce is of how many partitions a step changes the leader or the in-sync replicas when a broker is gone.
-const fencedAtOnce = 500
-
 // fence takes a broker out of service. There may be thousands of partitions, so others get them in pieces, and the rest goes on meanwhile. It
 // is fenced with the last piece: a controller that ends before finds the broker in service, and begins again.
 func (s *sessions) fence(id int32) {
@@ -186,7 +194,7 @@ func (s *sessions) fence(id int32) {
 	s.leaving.Set(id, true)
 	b.env.Loop.Go("give a broker's partitions to others", func(t *task.Task) {
 		for s.term == term && b.quorum.Leads() && !b.isOver() {
-			records, all := b.controller.FencePiece(id, fencedAtOnce)
+			records, all := b.controller.FencePiece(id, b.env.Limits.Of(env.LimitLeaderChanges))
 			b.tell(b.controller.Losses(records))
 			b.append(records, func(error) {})
 			if all {

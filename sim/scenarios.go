@@ -70,7 +70,11 @@ const unseenSettings = `journal.segment.bytes journal.max.bytes journal.checkpoi
 
 // unseenLimits are the limits that change no answer.
 func unseenLimits() []env.Limit {
-	return []env.Limit{env.LimitTurn, env.LimitVisit, env.LimitGroupLoad, env.LimitCommitted, env.LimitSnapshotPart, env.LimitSnapshotBatch}
+	return []env.Limit{
+		env.LimitTurn, env.LimitVisit, env.LimitGroupLoad, env.LimitCommitted, env.LimitSnapshotPart, env.LimitSnapshotBatch,
+		env.LimitColdKept, env.LimitDirectWrite, env.LimitDirectRows, env.LimitManyLogs, env.LimitAgeingScan,
+		env.LimitWalkLogs, env.LimitWalkRows, env.LimitHoles, env.LimitEagerCommit,
+	}
 }
 
 // planOfScenario draws the cluster of a scenario; see scenario.Setup.

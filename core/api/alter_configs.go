@@ -70,7 +70,7 @@ func decideIncrementalAlterConfigs(
 			s.Tell(alteredLines(records, err))
 			done(answer)
 		})
-	electUnclean(s)
+	s.ElectUnclean()
 }
 
 func refuseIncrementalAlterConfigs(m *protocol.IncrementalAlterConfigsRequest, err error) *protocol.IncrementalAlterConfigsResponse {
@@ -95,18 +95,7 @@ func decideAlterConfigs(s Seat, m *protocol.AlterConfigsRequest, done func(*prot
 		s.Tell(alteredLines(records, err))
 		done(answer)
 	})
-	electUnclean(s)
-}
-
-// electedAtOnce is how many partitions a change of settings gives a leader. The controller sees to the others later.
-const electedAtOnce = 500
-
-// electUnclean has partitions led that may lose records since a setting changed.
-func electUnclean(s Seat) {
-	if records := s.Controller().ElectUnclean(electedAtOnce); len(records) > 0 {
-		s.Tell(s.Controller().Losses(records))
-		s.CommitInPieces(records, func(error) {})
-	}
+	s.ElectUnclean()
 }
 
 func refuseAlterConfigs(m *protocol.AlterConfigsRequest, err error) *protocol.AlterConfigsResponse {

@@ -3,14 +3,12 @@ package api
 import (
 	"slices"
 
+	"barnabas/core/env"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/wire"
 )
-
-// describePartitionsMax is how many partitions one answer has at most, as in Kafka (max.request.partition.size.limit).
-const describePartitionsMax = 2000
 
 // describeTopicPartitions describes topics a page at a time (KIP-966).
 //
@@ -27,7 +25,8 @@ func (h *Handlers) describeTopicPartitions(r *wire.Request, m *protocol.Describe
 		return
 	}
 	page := partitionPage{
-		handlers: h, request: r, image: h.image(), near: h.near(r), left: min(max(int(m.ResponsePartitionLimit), 1), describePartitionsMax), answer: answer,
+		handlers: h, request: r, image: h.image(), near: h.near(r), answer: answer,
+		left: min(max(int(m.ResponsePartitionLimit), 1), h.env.Limits.Of(env.LimitDescribePage)),
 	}
 	for _, name := range page.names(m) {
 		first := int32(0)

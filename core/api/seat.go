@@ -31,6 +31,8 @@ type Seat interface {
 	CommitInPieces(records []protocol.Record, done func(error))
 	// AllKnow calls done when all brokers in service know what was appended before, or with why that can't be said here.
 	AllKnow(done func(error))
+	// ElectUnclean runs the unclean leader elections that the current configs allow.
+	ElectUnclean()
 	// Tell tells the operator what a request has changed.
 	Tell(lines []string)
 

@@ -137,9 +137,8 @@ type sharePart struct {
 
 // Bounds of one fetch.
 const (
-	sharePartitionBytes = 1 << 20 // of one partition
-	shareRecordsMost    = 500     // if the client does not say how many it wants
-	passedMost          = 16      // reads in which nothing is for consumers
+	shareRecordsMost = 500 // if the client does not say how many it wants
+	passedMost       = 16  // reads in which nothing is for consumers
 )
 
 // look reads what there is, and answers if that is enough; else it waits until something moves, or loads what is not in memory.
@@ -208,11 +207,11 @@ func (f *shareFetch) read(bytesMax int) (reads []shareRead, cold []coldRead) {
 	f.passing = false
 	most := min(len(s.places), f.handlers.turns.most)
 	left := min(int(f.message.MaxBytes), f.handlers.options.FetchBytesMax, bytesMax)
-	first := true
+	first, partitionBytes := true, f.handlers.env.Limits.Of(env.LimitSharePartition)
 	for i := range most {
 		place := s.places[(s.turn+f.seen+i)%len(s.places)]
 		one := shareRead{place: place}
-		one.err = f.readPlace(&one, min(left/(most-i), sharePartitionBytes), first, &cold)
+		one.err = f.readPlace(&one, min(left/(most-i), partitionBytes), first, &cold)
 		if one.slice != nil {
 			left, first = left-one.slice.Bytes, false
 		}

@@ -22,6 +22,30 @@ const (
 	LimitCarryWindow                  // bytes of journaled batches that recovery copies before it waits for a sync
 	LimitNodeElements                 // array elements in one request between nodes, if its API allows that many
 	LimitReplicaFetch                 // bytes of records in one response to a follower's fetch
+
+	LimitColdKept         // bytes in the cold read cache above which fully read runs are evicted
+	LimitColdCache        // capacity of the cold read cache in bytes
+	LimitRead             // bytes of the first read from a partition file
+	LimitSequentialRead   // bytes up to which sequential reads double
+	LimitDirectWrite      // bytes of large appends in one write to a partition file, unless one batch is larger
+	LimitDirectRows       // batches in such a write; two journal entries of them must fit into a small segment
+	LimitDirectPending    // bytes of unwritten large appends above which producers wait
+	LimitManyLogs         // logs awaiting write-back from which more fillers run and producers wait for the oldest
+	LimitAgeingScan       // stale entries that one search for the oldest such log reorders (rule T2)
+	LimitWalkLogs         // logs that a checkpoint or another pass over all logs visits in one step
+	LimitWalkRows         // rows that it encodes in one step; the segments and producers of a log are not split
+	LimitRemoveStep       // bytes by which a deleted file is truncated at once, rounded up to blocks
+	LimitReplacedSegments // segments that compaction replaces with one journal entry
+	LimitForgottenAborts  // aborted transactions that such an entry removes from the index
+	LimitHoles            // offset gaps that a log remembers, one for each concurrent reader at a gap
+	LimitUnsyncedJournal  // unsynced journal bytes that trigger a sync before the interval ends (rule J6)
+	LimitEagerCommit      // bytes from which a commit does not wait for the one in flight
+	LimitPrewrite         // bytes of one write that preallocates a journal segment, rounded up to blocks
+	LimitMetadataFetch    // bytes of the metadata log in one fetch
+	LimitLeaderChanges    // partitions that the controller changes in one step of fencing or unclean election
+	LimitDescribePage     // partitions in a DescribeTopicPartitions response (Kafka's max.request.partition.size.limit)
+	LimitSharePartition   // bytes of one partition in a ShareFetch response
+
 	limits
 )
 
@@ -41,6 +65,29 @@ func limitRows() [limits]limitRow {
 		LimitFillBytes: {"fill-bytes", 1 << 20, 512}, LimitCheckpointChunk: {"checkpoint-chunk", 1 << 20, 4096},
 		LimitCarryWindow:  {"carry-window", 1 << 20, 2048},
 		LimitNodeElements: {"node-elements", 100_000, 16}, LimitReplicaFetch: {"replica-fetch", 10 << 20, 4096},
+
+		LimitColdKept:         {"cold-kept", 8 << 20, 1},
+		LimitColdCache:        {"cold-cache", 32 << 20, 16384},
+		LimitRead:             {"read", 256 << 10, 512},
+		LimitSequentialRead:   {"sequential-read", 1 << 20, 512},
+		LimitDirectWrite:      {"direct-write", 4 << 20, 1},
+		LimitDirectRows:       {"direct-rows", 128, 1},
+		LimitDirectPending:    {"direct-pending", 16 << 20, 4096},
+		LimitManyLogs:         {"many-logs", 64, 1},
+		LimitAgeingScan:       {"ageing-scan", 256, 1},
+		LimitWalkLogs:         {"walk-logs", 128, 1},
+		LimitWalkRows:         {"walk-rows", 4096, 4},
+		LimitRemoveStep:       {"remove-step", 8 << 20, 4096},
+		LimitReplacedSegments: {"replaced-segments", 1024, 2},
+		LimitForgottenAborts:  {"forgotten-aborts", 1024, 1},
+		LimitHoles:            {"holes", 64, 2},
+		LimitUnsyncedJournal:  {"unsynced-journal", 32 << 20, 1},
+		LimitEagerCommit:      {"eager-commit", 256 << 10, 1},
+		LimitPrewrite:         {"prewrite", 8 << 20, 64 << 10},
+		LimitMetadataFetch:    {"metadata-fetch", 1 << 20, 256},
+		LimitLeaderChanges:    {"leader-changes", 500, 1},
+		LimitDescribePage:     {"describe-page", 2000, 1},
+		LimitSharePartition:   {"share-partition", 1 << 20, 1},
 	}
 }
 

@@ -141,7 +141,7 @@ func (q *Quorum) readVoters(t *task.Task) error {
 		}
 	}
 	for at < q.log.End() {
-		end, err := q.readControls(t, at, fetchBytes)
+		end, err := q.readControls(t, at, q.fetchBytes())
 		if err != nil {
 			return err
 		}

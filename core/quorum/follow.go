@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
@@ -13,12 +14,13 @@ import (
 
 const (
 	fetchWaitMax = 500 * time.Millisecond
-	fetchBytes   = 1 << 20
 	fetchBackoff = 50 * time.Millisecond
 )
 
 // fetchWait is how long a leader may wait for news before it answers: not so long that this node takes it for dead.
 func (q *Quorum) fetchWait() time.Duration { return min(fetchWaitMax, q.options.FetchTimeout/2) }
+
+func (q *Quorum) fetchBytes() int { return q.env.Limits.Of(env.LimitMetadataFetch) }
 
 // follow fetches the log from whoever leads, for as long as this node takes part.
 func (q *Quorum) follow(t *task.Task) {
@@ -63,6 +65,7 @@ func (q *Quorum) fetchRequest(f raft.Fetch) *protocol.FetchRequest {
 	m := protocol.NewFetchRequest()
 	m.ClusterId = protocol.String(q.directory.Identity.ClusterID)
 	m.ReplicaState = protocol.FetchReplicaState{ReplicaId: f.Replica, ReplicaEpoch: -1}
+	fetchBytes := int32(q.fetchBytes())
 	m.MaxWaitMs, m.MaxBytes = int32(q.fetchWait().Milliseconds()), fetchBytes
 	var row protocol.FetchPartition
 	row.Default()

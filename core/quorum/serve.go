@@ -216,7 +216,7 @@ func (q *Quorum) answerFetch(p *parked, a raft.FetchAnswer) bool {
 		return false
 	}
 	if a.Error == protocol.ErrNone && !a.Diverges && !a.NeedsSnapshot && p.fetch.Offset < q.log.End() {
-		err := q.log.Read(slice, p.fetch.Offset, q.log.End(), fetchBytes, true)
+		err := q.log.Read(slice, p.fetch.Offset, q.log.End(), q.fetchBytes(), true)
 		if errors.Is(err, storage.ErrNotInMemory) {
 			q.log.Load(p.fetch.Offset).Then(func(task.Done, error) { q.tellParked() })
 			return false

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/storage"
@@ -60,7 +61,7 @@ func (q *Quorum) fetchSnapshot(r *wire.Request, m *protocol.FetchSnapshotRequest
 			code = protocol.ErrPositionOutOfRange
 		}
 		if answered.ErrorCode = code; code == protocol.ErrNone {
-			end := min(int64(len(p)), asked.Position+int64(min(max(m.MaxBytes, 1), fetchBytes)))
+			end := min(int64(len(p)), asked.Position+int64(min(max(int(m.MaxBytes), 1), q.env.Limits.Of(env.LimitSnapshotPart))))
 			answered.Size, answered.Position = int64(len(p)), asked.Position
 			if mutant.On(mutant.PartsFromStart) {
 				p, end = p[:end-asked.Position], end-asked.Position

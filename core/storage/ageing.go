@@ -14,9 +14,6 @@ type ageing struct {
 // Before says whether a comes before b.
 func (a ageing) Before(b ageing) bool { return a.at.Before(b.at) }
 
-// turnsOver is how many rows of the list are put in order again at once (rule T2).
-const turnsOver = 256
-
 // age lists a log that lacks something.
 func (d *Directory) age(l *Log) {
 	if l.ages || d.recovering {
@@ -30,7 +27,7 @@ func (d *Directory) age(l *Log) {
 
 // eldest returns the log at the head of the list and how far behind the journal's end what it lacks stands, or nil.
 func (d *Directory) eldest() (*Log, int) {
-	for range turnsOver {
+	for range d.knobs.ageingScan {
 		if d.ageing.Len() == 0 {
 			break
 		}
@@ -67,13 +64,10 @@ func (d *Directory) takeOld() *Log {
 	return l
 }
 
-// manyLogs is how many logs must lack something for producers to wait for the eldest: fewer are filled within a moment, and one
-// that lacks much has its producers wait anyhow (isLate).
-const manyLogs = 64
-
 // oldAge says whether there is such a log, and whether there are many, and what they lack is about to leave the arena.
+// Fewer logs are written back quickly, and one that lags far makes its producers wait anyway (isLate).
 func (d *Directory) oldAge() (isOld, areLate bool) {
 	_, distance := d.eldest()
 	most := d.options.Journal.ArenaBytesMax
-	return oldShare*distance >= most, lateShare*distance >= most && d.ageing.Len() >= manyLogs
+	return oldShare*distance >= most, lateShare*distance >= most && d.ageing.Len() >= d.knobs.manyLogs
 }

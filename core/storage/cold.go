@@ -8,14 +8,6 @@ import (
 	"barnabas/core/record"
 )
 
-// coldBytesMax is how much of partition files is kept in memory for readers that lag. Beyond coldBytesKept, runs go that were read to
-// their end, unless others read the same log just behind: memory that is soon used again is still in the processor's caches, which
-// saves a quarter of the CPU a GB.
-const (
-	coldBytesMax  = 32 << 20
-	coldBytesKept = 8 << 20
-)
-
 // run is a run of whole, checked batches of a log, read from a segment's file.
 type run struct {
 	log     LogNumber
@@ -66,7 +58,12 @@ func (r *run) Release() {
 
 // coldCache holds runs, the oldest go first. A run is a copy, so nothing that happens to a file reaches who holds one
 // (rule A3).
+//
+// Above bytesKept, fully read runs are evicted unless another reader follows close behind. Memory
+// that is reused soon is still in the CPU caches, which saves a quarter of the CPU time per GB.
 type coldCache struct {
+	bytesKept, bytesMax int
+
 	disk  env.Disk
 	bytes int
 	runs  []*run // in order of birth
@@ -74,8 +71,11 @@ type coldCache struct {
 	logs map[LogNumber][]*run
 }
 
-func newColdCache(disk env.Disk) coldCache {
-	return coldCache{disk: disk, logs: make(map[LogNumber][]*run)}
+func newColdCache(e env.Env) coldCache {
+	return coldCache{
+		bytesKept: e.Limits.Of(env.LimitColdKept), bytesMax: e.Limits.Of(env.LimitColdCache),
+		disk: e.Disk, logs: make(map[LogNumber][]*run),
+	}
 }
 
 // find returns the batch that holds the offset, pinned. A view is for those alone who only send it.
@@ -116,14 +116,14 @@ func (c *coldCache) add(r *run) {
 
 // makeRoom drops the oldest, but never the last one: somebody waits for it.
 func (c *coldCache) makeRoom() {
-	for i := 0; i < len(c.runs)-1 && c.bytes > coldBytesKept; {
+	for i := 0; i < len(c.runs)-1 && c.bytes > c.bytesKept; {
 		if r := c.runs[i]; r.spent && !r.reading.shared {
 			c.drop(r)
 		} else {
 			i++
 		}
 	}
-	for len(c.runs) > 1 && c.bytes > coldBytesMax {
+	for len(c.runs) > 1 && c.bytes > c.bytesMax {
 		c.runs[0].reading.shared = c.runs[0].again
 		c.drop(c.runs[0])
 	}
@@ -153,7 +153,7 @@ func (c *coldCache) roomAhead() bool {
 			bytes += len(r.memory)
 		}
 	}
-	return bytes < coldBytesMax/2
+	return bytes < c.bytesMax/2
 }
 
 func (c *coldCache) drop(r *run) {

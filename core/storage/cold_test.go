@@ -11,7 +11,7 @@ import (
 func TestWhatWasReadToItsEndGoesFirst(t *testing.T) {
 	const size = 1 << 20
 	r := newRig(1, simdisk.Ordered)
-	c := newColdCache(r.begin().Disk)
+	c := newColdCache(r.begin())
 	spent, wanted := 0, 0
 	count := func() {
 		spent, wanted = 0, 0
@@ -26,13 +26,13 @@ func TestWhatWasReadToItsEndGoesFirst(t *testing.T) {
 	for i := range record.Offset(12) {
 		c.add(&run{log: 1, reading: new(reading), memory: c.disk.Buffer(size), batches: []coldBatch{{base: i, end: i + 1}}, spent: i%2 == 0})
 	}
-	if count(); spent != 2 || wanted != 6 || c.bytes != coldBytesKept {
+	if count(); spent != 2 || wanted != 6 || c.bytes != c.bytesKept {
 		t.Errorf("of 12 MiB there are %d runs that were read and %d that were not, %d bytes", spent, wanted, c.bytes)
 	}
 	for i := range record.Offset(40) {
 		c.add(&run{log: 2, reading: new(reading), memory: c.disk.Buffer(size), batches: []coldBatch{{base: i, end: i + 1}}})
 	}
-	if count(); spent != 0 || wanted != coldBytesMax/size || c.runs[0].log != 2 {
+	if count(); spent != 0 || wanted != c.bytesMax/size || c.runs[0].log != 2 {
 		t.Errorf("of 60 MiB there are %d runs that were read and %d that were not", spent, wanted)
 	}
 }
@@ -40,7 +40,7 @@ func TestWhatWasReadToItsEndGoesFirst(t *testing.T) {
 // What follows a run without a gap is known, and how much of it is still to be read.
 func TestRunsThatFollowEachOther(t *testing.T) {
 	r := newRig(1, simdisk.Ordered)
-	c := newColdCache(r.begin().Disk)
+	c := newColdCache(r.begin())
 	var runs []*run
 	for _, base := range []record.Offset{0, 10, 20, 30, 50, 60} { // a gap before 50
 		a := &run{log: 1, reading: new(reading), memory: c.disk.Buffer(1), batches: []coldBatch{{base: base, end: base + 10}}, found: base == 10}
@@ -58,7 +58,7 @@ func TestRunsThatFollowEachOther(t *testing.T) {
 func TestWhatSeveralReadStays(t *testing.T) {
 	for _, behind := range []int{0, 3} {
 		r := newRig(1, simdisk.Ordered)
-		c, of := newColdCache(r.begin().Disk), new(reading)
+		c, of := newColdCache(r.begin()), new(reading)
 		var runs []*run
 		read := func(i int) {
 			if i >= 0 {
@@ -74,7 +74,7 @@ func TestWhatSeveralReadStays(t *testing.T) {
 				read(i - behind)
 			}
 		}
-		if want := map[int]int{0: coldBytesKept, 3: coldBytesMax}[behind]; c.bytes != want {
+		if want := map[int]int{0: c.bytesKept, 3: c.bytesMax}[behind]; c.bytes != want {
 			t.Errorf("with a reader %d runs behind the first, %d bytes are kept, want %d", behind, c.bytes, want)
 		}
 	}

@@ -74,6 +74,7 @@ type Directory struct {
 	transacting
 
 	fillBytes  int // env.LimitFillBytes
+	knobs      knobs
 	files      files
 	cold       coldCache
 	trash      trash
@@ -133,7 +134,8 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	}
 	o.Journal.Folder, o.Journal.Synced = o.Folder, o.Durability == Fsync
 	d.files = files{disk: e.Disk, most: max(o.OpenFilesMax, openFilesMin)}
-	d.cold = newColdCache(e.Disk)
+	d.cold = newColdCache(e)
+	d.knobs = newKnobs(e.Limits)
 	d.work, d.idle, d.trash.wake = task.NewSignal(e.Loop), task.NewSignal(e.Loop), task.NewSignal(e.Loop)
 	d.proveDue = task.NewSignal(e.Loop)
 	d.scrubStop, d.awayStop, d.compactStop = task.NewSignal(e.Loop), task.NewSignal(e.Loop), task.NewSignal(e.Loop)

@@ -69,15 +69,12 @@ func (o *endings) needs(h *record.Header) bool {
 	return hasBatches || isNewest && newest == lastSign{h.ProducerEpoch, h.MaxTimestamp}
 }
 
-// forgottenMax bounds how many aborted transactions one entry of the journal takes off the list.
-const forgottenMax = 1024
-
 // takeMarker handles a control batch. Errors: errUnreadable.
 func (s *sieve) takeMarker(w *sieving, p []byte, h *record.Header) error {
 	isNeeded := h.Count > 0 && !h.Attributes.IsMarker() || s.endings.needs(h) || h.BaseOffset >= min(s.deletesStay, s.keys.end)
 	_, isListed := s.endings.abortOf(h.ProducerID, h.BaseOffset)
 	switch {
-	case isNeeded || isListed && len(s.forgotten) == forgottenMax:
+	case isNeeded || isListed && len(s.forgotten) == s.forgottenMax:
 		s.write(h, p[:h.Length])
 		return nil
 	case h.Count == 0: // Apache Kafka leaves that of some markers

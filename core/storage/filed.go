@@ -16,10 +16,7 @@ import (
 //
 // The body: the offset that the segment begins with int64, checksum of the payload uint32, and the batches as in the rows of a
 // checkpoint.
-const (
-	filedHeadBytes = 12
-	filedRowsMax   = 128 // of one entry: a commit repeats the table of the one before, and both have to fit into a small segment
-)
+const filedHeadBytes = 12
 
 // filed is what such an entry says.
 type filed struct {

@@ -61,7 +61,7 @@ func (d *Directory) fillLogs(t *task.Task, f *filler) {
 
 // next takes the log that the filler is to go on with, or returns nil.
 func (d *Directory) next(f *filler) *Log {
-	if f.ofMany && d.ageing.Len() < manyLogs {
+	if f.ofMany && d.ageing.Len() < d.knobs.manyLogs {
 		return nil
 	}
 	if l := d.takeOld(); l != nil || f.ofMany {
@@ -115,7 +115,7 @@ func (d *Directory) wakeFillers() {
 	n := len(d.large)
 	if old, _ := d.oldAge(); old {
 		n += fillersMax
-		if d.ageing.Len() >= manyLogs && !d.stopping {
+		if d.ageing.Len() >= d.knobs.manyLogs && !d.stopping {
 			n = fillersOfMany
 			d.runFillers(n)
 		}

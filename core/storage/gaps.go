@@ -1,6 +1,11 @@
 package storage
 
-import "barnabas/core/record"
+import (
+	"slices"
+
+	"barnabas/core/env"
+	"barnabas/core/record"
+)
 
 // Apache Kafka compacts: batches may be missing anywhere in a log that it left, but at its end. Whoever asks for an offset that
 // is gone gets the next batch. Only the files tell where offsets are missing, so what a load found of it is remembered: a reader
@@ -8,9 +13,6 @@ import "barnabas/core/record"
 
 // hole is a range of offsets that no batch of the log holds.
 type hole struct{ from, end record.Offset }
-
-// holesMax is how many holes of a log are remembered, the latest: as many as there may be readers at holes at once.
-const holesMax = 64
 
 // pastHoles returns the offset, or where the holes that it lies in end.
 func (l *Log) pastHoles(at record.Offset) record.Offset {
@@ -26,9 +28,14 @@ func (l *Log) pastHoles(at record.Offset) record.Offset {
 // there may be one for it.
 func (l *Log) MissingTo(from record.Offset) record.Offset { return min(l.pastHoles(from), l.end) }
 
-// noteHole remembers that no batch holds the offsets.
+// noteHole remembers that no batch holds the offsets. A hole that continues another is merged with
+// it, so that a reader never needs more than one entry, however many empty segments it crosses.
 func (l *Log) noteHole(from, end record.Offset) {
-	if len(l.holes) == holesMax {
+	if i := slices.IndexFunc(l.holes, func(h hole) bool { return h.end == from }); i >= 0 {
+		from = l.holes[i].from
+		l.holes = slices.Delete(l.holes, i, i+1)
+	}
+	if len(l.holes) == l.directory.env.Limits.Of(env.LimitHoles) {
 		l.holes = append(l.holes[:0], l.holes[1:]...)
 	}
 	l.holes = append(l.holes, hole{from, end})

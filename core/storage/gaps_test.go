@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -129,5 +130,19 @@ func readsGaps(t *testing.T, r *rig, when string, left [][]byte) {
 	}
 	if all := read(r, l); !bytes.Equal(all, slices.Concat(left...)) {
 		t.Errorf("%s: all of it has %d bytes", when, len(all))
+	}
+}
+
+// Each load finds the gap of one segment. If a run of empty segments evicted its own first gap, the
+// reader would start over forever.
+func TestAdjacentGapsDoNotEvictEachOther(t *testing.T) {
+	l := &Log{directory: &Directory{}}
+	gaps := 2 * record.Offset(env.LimitHoles.Usual())
+	for range gaps {
+		at := l.pastHoles(0)
+		l.noteHole(at, at+10)
+	}
+	if got := l.pastHoles(0); got != 10*gaps {
+		t.Errorf("offset after the gaps: got %d, want %d", got, 10*gaps)
 	}
 }

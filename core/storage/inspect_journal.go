@@ -229,7 +229,7 @@ func (in *inspection) journalCheckpoint() error {
 	if err != nil {
 		return err
 	}
-	d := &Directory{epoch: -1}
+	d := &Directory{epoch: -1, knobs: newKnobs(nil)}
 	if err := d.decode(c.State); err != nil {
 		return in.tell("state", err.Error())
 	}

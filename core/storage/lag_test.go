@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/env"
 	"barnabas/sim/simdisk"
 )
 
@@ -47,7 +48,7 @@ func TestManyLogsThatGetLittleAreFilledInTime(t *testing.T) {
 	d := r.mustOpen()
 	var logs []*Log
 	r.step(func() {
-		for i := range 2 * manyLogs {
+		for i := range 2 * env.LimitManyLogs.Usual() {
 			logs = append(logs, d.Create(topic, int32(i), fmt.Sprintf("orders-%d", i)))
 		}
 	})

@@ -12,13 +12,6 @@ import (
 	"barnabas/core/task"
 )
 
-// readBytes is how much a read of a file brings in, and readBytesMax for who reads a log from one run to the next: as much as
-// clients take of a partition at once.
-const (
-	readBytes    = 256 << 10
-	readBytesMax = 1 << 20
-)
-
 // errChanged ends what was begun before the log was cut, emptied or dropped.
 var errChanged = errors.New("the log was changed meanwhile")
 
@@ -141,9 +134,9 @@ func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
 	cuts := l.cuts
 	ahead := offset == l.reading.next
 	if ahead && l.reading.bytes > 0 {
-		l.reading.bytes = min(2*l.reading.bytes, readBytesMax)
+		l.reading.bytes = min(2*l.reading.bytes, d.knobs.sequentialRead)
 	} else {
-		l.reading.bytes = readBytes
+		l.reading.bytes = d.knobs.read
 	}
 	sc := &scanner{log: l, segment: s, cuts: cuts, want: l.reading.bytes}
 	p := l.reading.place

@@ -187,6 +187,7 @@ func (p *pass) groups() (groups [][]*logSegment) {
 	l := p.log
 	var group []*logSegment
 	bytes, entries := 0, uint32(0)
+	segmentsMax := l.directory.env.Limits.Of(env.LimitReplacedSegments)
 	for _, s := range l.segments {
 		if s.end > p.end || s.base >= p.keys.end {
 			break
@@ -200,7 +201,7 @@ func (p *pass) groups() (groups [][]*logSegment) {
 			continue
 		}
 		bytes, entries = bytes+int(s.size), entries+max(s.indexes.offsetEntries, s.indexes.timeEntries)
-		fits := len(group) > 0 && len(group) < replacedRowsMax && bytes <= min(l.config.SegmentBytes, math.MaxInt32) &&
+		fits := len(group) > 0 && len(group) < segmentsMax && bytes <= min(l.config.SegmentBytes, math.MaxInt32) &&
 			int64(s.end-group[0].base) <= math.MaxInt32 && int(entries)*12 <= l.config.IndexBytesMax
 		if !fits && len(group) > 0 {
 			groups, group = append(groups, group), nil

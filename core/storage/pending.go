@@ -37,13 +37,6 @@ const (
 // are written to the system's memory. Up to there, who fills logs leaves the device to others now and then (pace).
 const busyLag = 4
 
-// groupBytesMax is how much is written to a file at once, unless a single batch is larger, and pendingBytesMax how much may be pending before
-// producers wait.
-const (
-	groupBytesMax   = 4 << 20
-	pendingBytesMax = 16 << 20
-)
-
 // group is what goes to a file in one write.
 type group struct {
 	base, end record.Offset
@@ -100,7 +93,9 @@ func (d *Directory) isBusy() bool {
 }
 
 // pendingMost is how much may be pending before producers wait: one spare segment is kept for a full disk, and has to take it.
-func (d *Directory) pendingMost() int { return min(pendingBytesMax, d.options.Journal.SegmentBytes/2) }
+func (d *Directory) pendingMost() int {
+	return min(d.knobs.directPending, d.options.Journal.SegmentBytes/2)
+}
 
 // mayFile says whether the journal may hold entries of large appends, and has the next checkpoint allow it.
 func (d *Directory) mayFile() bool {
@@ -143,13 +138,13 @@ func (l *Log) hold(p []byte, h *record.Header, arriving int) []byte {
 
 // groupFor returns the group that a batch of so many bytes joins.
 func (l *Log) groupFor(base record.Offset, begins bool, bytes, arriving int) *group {
-	size := max(bytes, min(arriving, groupBytesMax))
+	size := max(bytes, min(arriving, l.directory.knobs.directWrite))
 	if n := len(l.pending); n > 0 {
 		last := l.pending[n-1]
-		if !begins && !last.writing && last.rows < filedRowsMax && last.memory.Rest() >= bytes {
+		if !begins && !last.writing && last.rows < l.directory.knobs.directRows && last.memory.Rest() >= bytes {
 			return last
 		}
-		size = max(size, min(2*last.bytes, groupBytesMax)) // there is more than the disk takes one by one
+		size = max(size, min(2*last.bytes, l.directory.knobs.directWrite)) // there is more than the disk takes one by one
 	}
 	g := &group{base: base, begins: begins, memory: l.directory.journal.Beside(l.segments[len(l.segments)-1].size, size)}
 	l.pending = append(l.pending, g)

@@ -36,7 +36,7 @@ func TestASegmentRemovedUnderItsReaderIsNotDamaged(t *testing.T) {
 		if _, err := r.directory.env.Disk.Open("data/orders-0/00000000000000000000.log", env.OpenExisting).Wait(s); err == nil {
 			t.Fatal("the file is still there: the test tests nothing")
 		}
-		reader := &scanner{log: l, segment: first, cuts: l.cuts, want: readBytes}
+		reader := &scanner{log: l, segment: first, cuts: l.cuts, want: l.directory.knobs.read}
 		err := reader.walk(s, func(*record.Header, []byte) bool { return true }, nil)
 		if !errors.Is(err, errChanged) || len(l.Doubts()) > 0 {
 			t.Errorf("the reader is told %v, and in doubt are %d", err, l.Doubts())

@@ -52,7 +52,6 @@ type segmentKey struct {
 // entries uint32, offset sum uint32, time sum uint32. Then the forgotten markers, each int64.
 const (
 	replacedRowBytes  = 12
-	replacedRowsMax   = 1024 // of one entry
 	replacementBytes  = 18
 	rewrittenRowBytes = 56
 )

@@ -41,7 +41,7 @@ func (p *pass) begin(group []*logSegment) (*rewriting, error) {
 	w := &rewriting{pass: p, group: group, segment: s, sieve: &sieve{
 		keys: p.keys, epochs: Epochs{starts: append([]EpochStart(nil), l.epochs.starts...)}, lasts: l.producers.lasts(last.end),
 		now: now, retention: l.config.DeleteRetention.Milliseconds(), deletesStay: stay, endings: p.endings,
-		next: first.base, changed: len(group) > 1,
+		next: first.base, changed: len(group) > 1, forgottenMax: l.directory.env.Limits.Of(env.LimitForgottenAborts),
 	}}
 	return w, nil
 }

@@ -17,13 +17,14 @@ import (
 // What it writes covers every offset: where nothing is left of neighbouring batches of one leader epoch, one empty batch stands for
 // them. So readers and followers see no gap, and damage can't pass for one.
 type sieve struct {
-	keys        *keyTable
-	epochs      Epochs
-	lasts       map[int64]record.Offset // the last offset that each producer has in the log
-	now         int64                   // by the wall clock, in milliseconds
-	retention   int64                   // how long a record that deletes a key stays after the first pass over it
-	deletesStay record.Offset           // such records stay in any case from here on, and so do markers
-	endings     *endings
+	keys         *keyTable
+	epochs       Epochs
+	lasts        map[int64]record.Offset // the last offset that each producer has in the log
+	now          int64                   // by the wall clock, in milliseconds
+	retention    int64                   // how long a record that deletes a key stays after the first pass over it
+	deletesStay  record.Offset           // such records stay in any case from here on, and so do markers
+	endings      *endings
+	forgottenMax int // env.LimitForgottenAborts
 
 	out     []byte // what is to be written next
 	written []batch

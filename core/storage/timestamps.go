@@ -79,7 +79,7 @@ func (l *Log) findInFile(t *task.Task, s *logSegment, timestamp int64, from, lim
 	if err := l.ensureIndex(t, s); err != nil {
 		return false, err
 	}
-	sc := &scanner{log: l, segment: s, cuts: cuts, want: readBytes, next: s.base}
+	sc := &scanner{log: l, segment: s, cuts: cuts, want: l.directory.knobs.read, next: s.base}
 	if last, ok := s.index.LookupTimestamp(timestamp - 1 + 2*int64(mutant.One(mutant.TimestampOffByOne))); ok {
 		sc.seek(last)
 	}
@@ -155,7 +155,7 @@ func (l *Log) greatestFrom(t *task.Task, from, limit record.Offset) (found Locat
 
 // visitBatches visits the batches of a segment that end behind from, and ends with the first that reaches the limit.
 func (l *Log) visitBatches(t *task.Task, s *logSegment, from, limit record.Offset, visit func(Located)) error {
-	sc := &scanner{log: l, segment: s, cuts: l.cuts, want: readBytes, next: s.base}
+	sc := &scanner{log: l, segment: s, cuts: l.cuts, want: l.directory.knobs.read, next: s.base}
 	if err := l.ensureIndex(t, s); err != nil {
 		return err
 	}

@@ -311,11 +311,8 @@ func (d *Directory) removeFolder(t *task.Task, path string, hurried func() bool)
 	return nil
 }
 
-// removeStepBytes is how much of a file goes at once: giving a large file back in one piece can hold up every commit on the
-// same file system for hundreds of milliseconds.
-const removeStepBytes = 8 << 20
-
-// removeFile truncates the file away in small steps, and removes it.
+// removeFile truncates the file in small steps and then removes it. Freeing a large file at once can
+// stall every commit on the same file system for hundreds of milliseconds.
 func (d *Directory) removeFile(t *task.Task, path string, hurried func() bool) error {
 	file, err := d.env.Disk.Open(path, env.OpenExisting).Wait(t)
 	if errors.Is(err, env.ErrNotExist) {
@@ -325,8 +322,9 @@ func (d *Directory) removeFile(t *task.Task, path string, hurried func() bool) e
 		return err
 	}
 	size, err := file.Size().Wait(t)
-	for err == nil && size > removeStepBytes && !hurried() {
-		size = (size - 1) &^ (removeStepBytes - 1) // whole blocks: to cut within one means to read it, which may fail for good
+	step := int64(roundUp(d.env.Limits.Of(env.LimitRemoveStep)))
+	for err == nil && size > step && !hurried() {
+		size = (size - 1) / step * step // whole blocks: to cut within one means to read it, which may fail for good
 		if _, err = file.Truncate(size).Wait(t); err == nil {
 			t.Sleep(d.env.Loop.Now().Add(removePause))
 		}

@@ -93,13 +93,14 @@ func TestAFileWhoseEndCannotBeReadIsReplacedAndRemoved(t *testing.T) {
 			wait(s, d.env.Disk.SyncDir("data"))
 			spoil("data/small", 1)
 		}
+		step := int64(env.LimitRemoveStep.Usual())
 		file := wait(s, d.env.Disk.Open("data/large", env.OpenNew))
-		wait(s, file.WriteAt(make([]byte, 100), 2*removeStepBytes+env.BlockBytes))
-		wait(s, file.WriteAt(make([]byte, env.BlockBytes), removeStepBytes))
+		wait(s, file.WriteAt(make([]byte, 100), 2*step+env.BlockBytes))
+		wait(s, file.WriteAt(make([]byte, env.BlockBytes), step))
 		wait(s, file.Sync())
 		wait(s, d.env.Disk.SyncDir("data"))
 		file.Close()
-		spoil("data/large", removeStepBytes/env.BlockBytes+1)
+		spoil("data/large", env.LimitRemoveStep.Usual()/env.BlockBytes+1)
 		if err := d.removeFile(s, "data/large", patient); err != nil {
 			t.Errorf("it can't be removed: %v", err)
 		}

@@ -25,13 +25,6 @@ import (
 // To write a log down whenever it is first changed would give one moment for all. But each place that changes a log would have to
 // remember that, and only a crash would show one that forgets.
 
-// shareLogs and shareRows are how many logs, and how many rows of logs or the like, one share has at most. One log's segments,
-// epochs and producers are never divided, so a share may exceed shareRows by those of one log.
-const (
-	shareLogs = 128
-	shareRows = 4096
-)
-
 // shareRest is how long the simulator lets other things happen between two logs.
 const shareRest = 3 * time.Millisecond
 
@@ -51,7 +44,7 @@ func (d *Directory) walk(t *task.Task) *walk { return &walk{d: d, t: t, last: d.
 
 // next returns the next log, or nil at the end. It may wait before.
 func (w *walk) next() *Log {
-	if w.logs == shareLogs || w.rows > shareRows {
+	if w.logs == w.d.knobs.walkLogs || w.rows > w.d.knobs.walkRows {
 		w.rest()
 	}
 	if w.t != nil && w.d.env.Probe.Chance(env.SiteShareEnd) {
@@ -143,7 +136,7 @@ func (s *picture) take(t *task.Task) {
 	p := s.piece()
 	*p = binary.BigEndian.AppendUint32(*p, uint32(len(wastes)))
 	for _, w := range wastes {
-		if s.rows++; s.rows > shareRows {
+		if s.rows++; s.rows > s.d.knobs.walkRows {
 			s.rest()
 		}
 		p := s.piece()
@@ -160,7 +153,7 @@ func (s *picture) take(t *task.Task) {
 
 // log writes a log down as it is now. Its rows may take more than one share: those that are there now never change.
 func (s *picture) log(l *Log) {
-	for !l.raiseAnchor(min(l.saved, l.settled), shareRows) {
+	for !l.raiseAnchor(min(l.saved, l.settled), s.d.knobs.walkRows) {
 		s.rest()
 		if s.d.logs.At(l.Number) != l {
 			s.gone = append(s.gone, l.Number)
@@ -183,11 +176,11 @@ func (s *picture) log(l *Log) {
 		s.risky = append(s.risky, risk{l, l.cuts})
 	}
 	for len(rows) > 0 {
-		n := min(len(rows), shareRows/4)
+		n := min(len(rows), max(s.d.knobs.walkRows/4, 1))
 		p := s.piece()
 		*p = encodeRows(*p, rows[:n])
 		rows = rows[n:]
-		if s.rows += n; len(rows) > 0 && s.rows > shareRows {
+		if s.rows += n; len(rows) > 0 && s.rows > s.d.knobs.walkRows {
 			s.rest()
 		}
 	}

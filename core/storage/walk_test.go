@@ -80,7 +80,7 @@ func TestACheckpointIsTakenInShares(t *testing.T) {
 		}
 		written++
 	})
-	if steps < logs/shareLogs || most > shareLogs || rows > shareRows+shareRows/2 || changes < 12 {
+	if steps < logs/d.knobs.walkLogs || most > d.knobs.walkLogs || rows > d.knobs.walkRows+d.knobs.walkRows/2 || changes < 12 {
 		t.Errorf("%d shares, of up to %d logs and %d rows; %d changes meanwhile", steps, most, rows, changes)
 	}
 	r.pass(20 * time.Millisecond)
@@ -101,7 +101,7 @@ func TestTheScrubberLooksAtAShareOfLogsAtOnce(t *testing.T) {
 	r, d := many(logs)
 	var shares []LogNumber
 	d.watch = func(w *walk) {
-		if w.logs > shareLogs {
+		if w.logs > d.knobs.walkLogs {
 			t.Errorf("%d logs in one step", w.logs)
 		}
 		shares = append(shares, w.at)
@@ -111,7 +111,7 @@ func TestTheScrubberLooksAtAShareOfLogsAtOnce(t *testing.T) {
 		d.run("scrub", d.scrub)
 	})
 	r.pass(time.Second)
-	if len(shares) != logs/shareLogs {
+	if len(shares) != logs/d.knobs.walkLogs {
 		t.Errorf("%d logs in shares that end at %d", logs, shares)
 	}
 	shares = nil

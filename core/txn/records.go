@@ -106,16 +106,27 @@ func (s *Transactions) scheduleExpiry() {
 	})
 }
 
-// expiredMost is how many ids one decision forgets: their records have to fit into a batch.
-const expiredMost = 100
+const (
+	// expiredMost is how many ids one decision deletes.
+	expiredMost = 100
+	// expiryPause separates the decisions of one check.
+	expiryPause = time.Millisecond
+)
 
+// expire deletes the ids that have expired by wall. Those that do not fit into one batch follow in
+// further decisions.
 func (s *Transactions) expire(wall int64) {
 	var gone []string
+	bytes := 0
 	for id, t := range s.byID.All {
-		isUnused := t.state != ongoing && !t.state.isEnding()
-		if isUnused && wall-t.updated > s.options.Expiration.Milliseconds() && len(gone) < expiredMost {
-			gone = append(gone, id)
+		if t.state == ongoing || t.state.isEnding() || wall-t.updated <= s.options.Expiration.Milliseconds() {
+			continue
 		}
+		if bytes += len(id); len(gone) == expiredMost || len(gone) > 0 && bytes > s.options.PartitionsBytesMax {
+			s.host.At(s.host.Now().Add(expiryPause), func() { s.expire(wall) })
+			break
+		}
+		gone = append(gone, id)
 	}
 	for _, id := range gone {
 		key, err := protocol.AppendKey(nil, &protocol.TransactionLogKey{TransactionalId: id})

@@ -118,7 +118,7 @@ func (j *Journal) grow(t *task.Task, bytes int) {
 
 // enlarge writes zeros behind a spare's end. If that fails, the spare is what it was.
 func (j *Journal) enlarge(t *task.Task, s *segment, bytes int) error {
-	piece := j.env.Disk.Buffer(min(j.options.pieceBytes(), bytes-int(s.bytes)))
+	piece := j.env.Disk.Buffer(min(j.pieceBytes(), bytes-int(s.bytes)))
 	defer j.env.Disk.FreeBuffer(piece)
 	clear(piece)
 	for at := int(s.bytes); at < bytes; at += len(piece) {

@@ -37,13 +37,6 @@ const (
 	retryDelay     = 100 * time.Millisecond // after ENOSPC and EDQUOT: the same bytes, the same place (rule S5)
 )
 
-// syncBytes is how much is written and not synced before a sync is due, whatever the time: the device should not be given a
-// second's worth of everything at once (rule J6).
-const syncBytes = 32 << 20
-
-// groupBytes is the size of an open commit that does not wait for the one in flight.
-const groupBytes = 256 << 10
-
 // ErrFull is returned when data may not enter the journal until somebody makes room on the disk (rule J14).
 var ErrFull = errors.New("the journal is full")
 
@@ -64,6 +57,9 @@ type Journal struct {
 	env     env.Env
 	options Options
 	id      identity
+
+	syncBytes  int // env.LimitUnsyncedJournal
+	eagerBytes int // env.LimitEagerCommit
 
 	format       uint16 // of the next checkpoint
 	generation   uint64
@@ -375,7 +371,7 @@ func (j *Journal) Flush() {
 	}
 	if c := j.open; c != nil {
 		busy := j.inFlight.Len() + j.queue.Len()
-		large := busy == 1 && c.payload >= groupBytes
+		large := busy == 1 && c.payload >= j.eagerBytes
 		if busy == 0 || large || j.env.Probe.Chance(env.SiteCommitEarly) {
 			j.seal()
 		}

@@ -45,6 +45,7 @@ type Recovered struct {
 // more (rule J5), which is never passed over in silence.
 func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Redo) (*Journal, Recovered, error) {
 	j := &Journal{env: e, options: o, arena: newArena(e.Disk, o.ArenaBytesMax), slots: newSlots(e, o.Folder), first: 1}
+	j.syncBytes, j.eagerBytes = e.Limits.Of(env.LimitUnsyncedJournal), e.Limits.Of(env.LimitEagerCommit)
 	j.onSuccessorDue, j.onPrepare = j.succeed, j.prepareNow
 	j.id.directory = directory
 	found, err := j.slots.readCheckpoints(t)

@@ -87,17 +87,15 @@ func parseSegmentHeader(p []byte, number uint32) (id identity, bytes uint32, ok 
 
 // A new segment is written in pieces, each with a sync. They are small where commits wait for the device, so as not to hold those up (rule A2).
 // They are large where commits go to the system's memory: these fill a segment in less time than many syncs take, and then wait for the next.
-const (
-	prewriteBytes       = 1 << 20
-	prewriteCachedBytes = 8 << 20
-)
+const prewriteBytes = 1 << 20
 
 // pieceBytes returns the size of those pieces.
-func (o *Options) pieceBytes() int {
-	if o.Synced {
-		return prewriteBytes
+func (j *Journal) pieceBytes() int {
+	bytes := roundUp(j.env.Limits.Of(env.LimitPrewrite))
+	if j.options.Synced {
+		return min(bytes, prewriteBytes)
 	}
-	return prewriteCachedBytes
+	return bytes
 }
 
 // makeSegment makes a segment's file, writes it full of zeros and then its header, and makes all of it durable. Written
@@ -115,7 +113,7 @@ func (j *Journal) makeSegment(t *task.Task, s *segment) (err error) {
 		}
 	}()
 	s.file = file
-	piece := disk.Buffer(min(j.options.pieceBytes(), int(s.bytes)))
+	piece := disk.Buffer(min(j.pieceBytes(), int(s.bytes)))
 	defer disk.FreeBuffer(piece)
 	clear(piece)
 	for at := 0; at < int(s.bytes); at += len(piece) {

@@ -20,7 +20,7 @@ func (j *Journal) markDirty(s *segment) {
 
 func (j *Journal) scheduleSync() {
 	switch {
-	case j.syncTo > j.marks.Durable || j.unsynced >= syncBytes:
+	case j.syncTo > j.marks.Durable || j.unsynced >= j.syncBytes:
 		j.sync()
 	case len(j.dirty) > 0 && j.syncTimer == nil:
 		j.syncTimer = j.env.Loop.At(j.env.Loop.Now().Add(syncInterval), func() {

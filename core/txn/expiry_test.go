@@ -1,0 +1,44 @@
+package txn
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+)
+
+// All expired ids are deleted in one check, in batches that are bounded in count and in bytes.
+func TestIDsExpireInSeveralBatches(t *testing.T) {
+	const ids = 2*expiredMost + 1
+	d := newDesk(t)
+	d.pass(time.Minute)
+	for i := range int64(ids) {
+		id := fmt.Sprint("id-", i)
+		if i < 20 {
+			id = "long-" + id + strings.Repeat("x", 2000)
+		}
+		m := protocol.NewInitProducerIdRequest()
+		m.TransactionalId, m.TransactionTimeoutMs = protocol.String(id), 30_000
+		d.decide(func() { d.machine.Init(m, i, func(int64, int16, error) {}) })
+	}
+	d.pass(24 * time.Hour)
+	if got := d.machine.byID.Len(); got != ids {
+		t.Fatalf("ids before the check: got %d, want %d", got, ids)
+	}
+	written := len(d.log)
+	d.pass(expiryInterval)
+	if got := d.machine.byID.Len(); got != 0 {
+		t.Errorf("ids after the check: got %d, want 0", got)
+	}
+	for _, batch := range d.log[written:] {
+		if h, err := record.Check(batch); err != nil || h.Count > expiredMost || len(batch) > d.machine.BytesMax() {
+			t.Errorf("a batch has %d tombstones and %d bytes: %v", h.Count, len(batch), err)
+		}
+	}
+	if d.start(); d.machine.byID.Len() != 0 {
+		t.Errorf("ids after a reload: got %d, want 0", d.machine.byID.Len())
+	}
+}

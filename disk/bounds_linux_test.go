@@ -1,0 +1,105 @@
+package disk
+
+import (
+	"bytes"
+	"os"
+	"testing"
+	"unsafe"
+
+	"barnabas/core/env"
+	"barnabas/core/task"
+)
+
+// numberedBlocks returns blocks that all differ, as one buffer and as a list.
+func numberedBlocks(d env.Disk, count int) (all []byte, blocks [][]byte) {
+	all = d.Buffer(count * env.BlockBytes)
+	for i := range count {
+		block := all[i*env.BlockBytes:][:env.BlockBytes]
+		copy(block, bytes.Repeat([]byte{byte(i), byte(i >> 8)}, env.BlockBytes/2))
+		blocks = append(blocks, block)
+	}
+	return all, blocks
+}
+
+func wantFile(t *testing.T, path string, want []byte) {
+	t.Helper()
+	if got, err := os.ReadFile(path); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("the file differs from what was written: got %d bytes, want %d: %v", len(got), len(want), err)
+	}
+}
+
+// writeBlocks is called directly, because WriteParts would hide EINVAL by using the page cache.
+func TestWriteOfMorePartsThanOneSystemCallTakes(t *testing.T) {
+	w := openWorld(t, t.TempDir(), Options{})
+	f, err := os.Create(w.Folder + "/f")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	all, blocks := numberedBlocks(w.Disk, 2*partsMost+1)
+	if err := writeBlocks(int(f.Fd()), blocks, 0, false); err != nil {
+		t.Fatal(err)
+	}
+	wantFile(t, f.Name(), all)
+}
+
+func TestMoreWritesThanTheRingHolds(t *testing.T) {
+	needRing(t)
+	w := openWorld(t, t.TempDir(), Options{Ring: true})
+	all, blocks := numberedBlocks(w.Disk, 4*ringPlaces)
+	w.Run(func(s *task.Task) {
+		f := must(t, s, w.Disk.Open(w.Folder+"/f", env.OpenNew))
+		defer f.Close()
+		must(t, s, f.WriteSync(blocks[0], 0)) // later writes use the ring
+		var writes []*task.Pending[task.Done]
+		for i, block := range blocks {
+			writes = append(writes, f.WriteSync(block, int64(i*env.BlockBytes)))
+		}
+		for _, write := range writes {
+			must(t, s, write)
+		}
+	})
+	wantFile(t, w.Folder+"/f", all)
+}
+
+// Views beyond the limit are read into buffers instead.
+func TestMoreViewsThanMappings(t *testing.T) {
+	viewed(t, func(s *task.Task, d *Disk, f env.File, _ env.View, want []byte) {
+		var held []env.View
+		for i := range mappingsMost + 10 {
+			// Each size is a distinct part. The first request reads it, and the second may map it.
+			for range 2 {
+				v := must(t, s, f.View(env.BlockBytes+100, 1+i, func([]byte) (any, error) { return nil, nil }))
+				if held = append(held, v); !bytes.Equal(v.Bytes(), want[:1+i]) {
+					t.Errorf("view %d has the wrong bytes", i)
+				}
+			}
+		}
+		if got := d.Views().Mapped; got != mappingsMost {
+			t.Errorf("mapped views: got %d, want %d", got, mappingsMost)
+		}
+		for _, v := range held {
+			v.Release()
+		}
+	})
+}
+
+func TestLargeBuffersAreAlignedAndReturned(t *testing.T) {
+	var m memory
+	defer m.unmap()
+	var held [][]byte
+	for range keepBytes/(2*hugeBytes) + 3 {
+		p := m.take(hugeBytes + 1)
+		if at := uintptr(unsafe.Pointer(&p[0])); at%hugeBytes != 0 {
+			t.Errorf("a buffer begins at %#x, within a huge page", at)
+		}
+		p[len(p)-1] = 1
+		held = append(held, p)
+	}
+	for _, p := range held {
+		m.give(p)
+	}
+	if mapped := len(m.large) * 2 * hugeBytes; m.kept != keepBytes || mapped != keepBytes {
+		t.Errorf("%d bytes are kept and %d mapped, want %d", m.kept, mapped, keepBytes)
+	}
+}
