@@ -9,7 +9,9 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
+	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
@@ -63,7 +65,9 @@ func (r *rig) unpack(t *testing.T, archive string) {
 	e = r.begin()
 	r.tell(func(s *task.Task) { // it was there for long
 		for _, folder := range []string{"data/orders-0", "data/__cluster_metadata-0", "data", ""} {
-			wait(s, e.Disk.SyncDir(folder))
+			if _, err := e.Disk.SyncDir(folder).Wait(s); err != nil && !errors.Is(err, env.ErrNotExist) {
+				panic(err)
+			}
 		}
 	})
 	r.crash(simdisk.ProcessDeath)
@@ -115,5 +119,58 @@ func TestFoldersOfEveryFormatOpen(t *testing.T) {
 			}
 			r.crash(simdisk.PowerLoss)
 		}
+	}
+}
+
+// Release 4107762 left these directories after kill -9. Each holds 5,001 acknowledged records in
+// batches of up to 900 KB; a value is the record's offset, padded with zeros to 1,000 digits. Under
+// durability=replicated the last megabytes were not synced and are only in the segment files. The
+// mixed sample also has synced batches, journaled ones between the large ones, and two segments.
+func TestDirectoriesKilledWithLargeBatchesOpen(t *testing.T) {
+	const records = 5001
+	for name, durability := range map[string]Durability{"replicated": Replicated, "replicated-mixed": Replicated, "fsync": Fsync} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(1, simdisk.PosixMin)
+			r.useDefaultSizes()
+			r.options.Durability = durability
+			r.unpack(t, "testdata/killed-"+name+".tar.gz")
+			for i, when := range []string{"at first", "after a kill", "after a power loss", "after a stop"} {
+				var l *Log
+				for _, x := range r.mustOpen().Logs().All {
+					if x.Name == "orders-0" {
+						l = x
+					}
+				}
+				if l == nil || l.End() != records || len(l.Doubts()) > 0 {
+					t.Fatalf("%s: the log is missing, truncated or corrupt", when)
+				}
+				if unsynced := l.End() - l.saved; i == 0 && unsynced < 2000 {
+					t.Fatalf("the sample has only %d unsynced records", unsynced)
+				}
+				var all []keyedRecord
+				var err error
+				r.tell(func(s *task.Task) { all, err = readKeyed(s, l) })
+				if err != nil || len(all) != records {
+					t.Fatalf("%s: got %d records, want %d: %v", when, len(all), records, err)
+				}
+				for n, x := range all {
+					if x.offset != record.Offset(n) || x.value != fmt.Sprintf("%01000d", n) {
+						t.Fatalf("%s: record %d has offset %d and value %q", when, n, x.offset, x.value)
+					}
+				}
+				switch i {
+				case 0:
+					r.crash(simdisk.ProcessDeath)
+					continue
+				case 1:
+					r.pass(3 * time.Second) // the files are synced
+				case 2:
+					if err := r.stop(); err != nil {
+						t.Fatal(err)
+					}
+				}
+				r.crash(simdisk.PowerLoss)
+			}
+		})
 	}
 }
