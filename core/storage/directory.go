@@ -76,6 +76,7 @@ type Directory struct {
 	fillBytes  int // env.LimitFillBytes
 	knobs      knobs
 	files      files
+	evicting   bool // a task syncs and closes files, see freeDescriptors
 	cold       coldCache
 	trash      trash
 	recovering bool
@@ -150,11 +151,12 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	if err != nil {
 		return nil, err
 	}
+	d.files.onFailure = d.journal.Fail
 	d.journal.OnMarks(d.onMarks)
 	d.journal.OnRoom(d.roomMoved)
 	d.journal.OnWant(func(err error) {
 		if errors.Is(err, env.ErrTooManyFiles) {
-			d.files.shrink(0) // those that are only kept open are in its way
+			d.freeDescriptors() // those that are only kept open are in its way
 		} else {
 			d.full()
 		}

@@ -131,7 +131,7 @@ func (d *Directory) giveAway(t *task.Task) error {
 	if err := d.writeAnew(t, root+segment.CleanShutdownFile, segment.EncodeSignedShutdown(d.epoch, d.signature())); err != nil {
 		return err
 	}
-	d.files.shrink(0)
+	d.files.closeIdle(true)
 	if _, err := d.env.Disk.SyncDir(d.options.Folder).Wait(t); err != nil {
 		return err
 	}

@@ -2,19 +2,28 @@ package storage
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 
 	"barnabas/core/env"
+	"barnabas/core/mutant"
 	"barnabas/core/task"
 )
 
 // files are the open files of partition logs: at most so many, the least recently used are closed first, so that many
 // partitions work under a small limit of descriptors.
+//
+// A file with unsynced writes is synced before it is closed (rule S15). Linux remembers a failed
+// write-back only while the inode is cached, and only an open descriptor keeps it there: a sync
+// after reopening the file could succeed although the bytes are lost.
 type files struct {
 	disk   env.Disk
 	most   int
 	open   map[string]*openFile
 	recent openFile // a ring of all that are open: recent.next was used last, recent.prev longest ago
+
+	failure   error       // the first failed sync; no later one counts
+	onFailure func(error) // is told of a failed sync before a close, which no log is waiting for
 }
 
 // openFile is a file in use, or kept for its next use.
@@ -22,7 +31,9 @@ type openFile struct {
 	env.File
 	path       string
 	uses       int
-	stale      bool // forgotten: closed after the last use
+	stale      bool  // forgotten: closed after the last use
+	unsynced   bool  // a write completed since the last sync began
+	syncing    turns // the kernel reports an error to only one of two concurrent syncs
 	prev, next *openFile
 }
 
@@ -48,8 +59,9 @@ func (o *openFile) unlink() {
 func (f *files) insist(t *task.Task, do func(t *task.Task) error) error {
 	err := do(t)
 	if errors.Is(err, env.ErrTooManyFiles) && !errors.Is(err, errSync) {
-		f.shrink(0)
-		err = do(t)
+		if err = f.evict(t, 0); err == nil {
+			err = do(t)
+		}
 	}
 	return err
 }
@@ -61,7 +73,9 @@ func (f *files) take(t *task.Task, path string, mode env.OpenMode) (*openFile, e
 		f.touch(o)
 		return o, nil
 	}
-	f.shrink(f.most - 1)
+	if err := f.evict(t, f.most-1); err != nil {
+		return nil, err
+	}
 	var file env.File
 	err := f.insist(t, func(t *task.Task) (err error) {
 		file, err = f.disk.Open(path, mode).Wait(t)
@@ -105,11 +119,65 @@ func (f *files) drop(o *openFile) {
 	}
 }
 
-// shrink closes files that are not in use, least recently used first, until at most so many are open. It returns how many it closed.
-func (f *files) shrink(most int) (closed int) {
-	for o := f.recent.prev; len(f.open) > max(most, 0) && o != nil && o != &f.recent; {
-		before := o.prev
+// sync makes the completed writes of a file durable. Requires: the caller has taken the file.
+// Errors: errSync.
+func (f *files) sync(t *task.Task, o *openFile) error {
+	o.syncing.take(t)
+	defer o.syncing.leave()
+	if f.failure != nil {
+		return f.failure
+	}
+	o.unsynced = false
+	_, err := o.Sync().Take(t)
+	if err != nil && mutant.On(mutant.SyncRetried) {
+		_, err = o.Sync().Take(t)
+	}
+	if err != nil && !mutant.On(mutant.SyncErrorIgnored) {
+		f.failure = fmt.Errorf("%w: %w", errSync, err)
+	}
+	return f.failure
+}
+
+// oldestIdle returns the least recently used file that is not in use, or nil.
+func (f *files) oldestIdle() *openFile {
+	for o := f.recent.prev; o != nil && o != &f.recent; o = o.prev {
 		if o.uses == 0 {
+			return o
+		}
+	}
+	return nil
+}
+
+// evict closes files that are not in use, least recently used first, until at most so many are
+// open. Errors: errSync.
+func (f *files) evict(t *task.Task, most int) error {
+	// A sync and a close for each file: one that is written all the time must not keep the loop going.
+	for steps := 2 * len(f.open); steps > 0 && len(f.open) > most; steps-- {
+		o := f.oldestIdle()
+		if o == nil {
+			break
+		}
+		if !o.unsynced {
+			f.drop(o)
+			continue
+		}
+		o.uses++
+		err := f.sync(t, o)
+		f.release(o)
+		if err != nil {
+			f.onFailure(err)
+			return err
+		}
+	}
+	return nil
+}
+
+// closeIdle closes the files that are not in use, and returns how many. Those with unsynced writes
+// stay open, unless the caller will never rely on those writes.
+func (f *files) closeIdle(unsyncedToo bool) (closed int) {
+	for o := f.recent.prev; o != nil && o != &f.recent; {
+		before := o.prev
+		if o.uses == 0 && (unsyncedToo || !o.unsynced) {
 			f.drop(o)
 			closed++
 		}

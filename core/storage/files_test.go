@@ -1,9 +1,12 @@
 package storage
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"barnabas/core/env"
 	"barnabas/core/task"
@@ -63,9 +66,102 @@ func TestTheLeastRecentlyUsedFileIsClosed(t *testing.T) {
 			t.Errorf("a file in use was let go: %+v", held)
 		}
 		f.release(held)
-		f.shrink(0)
+		f.closeIdle(false)
 		want()
 		f.release(take("7"))
 		want("7")
 	})
+}
+
+// lossyDisk loses the writes to one file, as a failed write-back does. Only a sync through the
+// handle that wrote reports it: Linux may forget the error once the file is closed.
+type lossyDisk struct {
+	env.Disk
+	path    string
+	loop    *task.Loop
+	machine *simdisk.Machine
+}
+
+type lossyFile struct {
+	env.File
+	disk *lossyDisk
+	lost bool
+}
+
+func (d *lossyDisk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
+	if path != d.path {
+		return d.Disk.Open(path, mode)
+	}
+	opened := task.NewPending[env.File](d.loop)
+	d.loop.Go("open", func(t *task.Task) {
+		file, err := d.Disk.Open(path, mode).Wait(t)
+		opened.Complete(&lossyFile{File: file, disk: d}, err)
+	})
+	return opened
+}
+
+func (f *lossyFile) WriteCached(p []byte, offset int64) *task.Pending[task.Done] {
+	f.lost = true
+	return f.File.WriteCached(make([]byte, len(p)), offset)
+}
+
+func (f *lossyFile) WriteParts(parts [][]byte, offset int64) *task.Pending[task.Done] {
+	return f.WriteCached(slices.Concat(parts...), offset)
+}
+
+func (f *lossyFile) Sync() *task.Pending[task.Done] {
+	if f.lost {
+		f.disk.machine.FailSync("*.log")
+	}
+	return f.File.Sync()
+}
+
+// More logs are written back than files may be open, and the write-back of the first one fails.
+// The directory must go offline, so that the journal keeps the acknowledged batch.
+func TestWriteBackErrorOfAnEvictedFileIsNoticed(t *testing.T) {
+	for _, durability := range []Durability{Fsync, Replicated} {
+		r := newRig(1, simdisk.PosixMin)
+		r.options.Durability = durability
+		e := r.begin()
+		e.Disk = &lossyDisk{e.Disk, firstSegment, e.Loop, r.machine}
+		var d *Directory
+		batch := made(0, 1, 0, "acknowledged")
+		r.tell(func(t *task.Task) {
+			d, _ = Open(t, e, r.options)
+			for i := range int32(3 * r.options.OpenFilesMax) {
+				lead(d.Create(topic, i, fmt.Sprint("orders-", i)), slices.Clone(batch), 0)
+			}
+			t.Yield()
+			wait(t, d.journal.AwaitDurable(d.journal.LastSequence()))
+		})
+		r.step(func() {
+			d.forced = true
+			d.work.Raise()
+		})
+		r.pass(5 * time.Second)
+		if !errors.Is(d.Failure(), errSync) {
+			t.Errorf("%v: directory failure: got %v, want a failed sync", durability, d.Failure())
+		}
+		r.crash(simdisk.PowerLoss)
+		if got := read(r, r.mustOpen().Find(topic, 0)); !bytes.Equal(got, batch) {
+			t.Errorf("%v: got %q, want %q", durability, got, batch)
+		}
+	}
+}
+
+// When the journal needs a descriptor and all open files have unsynced writes, they are synced and closed.
+func TestUnsyncedFilesMakeRoomForTheJournal(t *testing.T) {
+	r := newRig(1, simdisk.Adversarial)
+	batches := r.appendUnsynced(t, 5000)
+	d := r.directory
+	r.machine.Inject(simdisk.Rule{
+		Kinds: simdisk.Of(simdisk.OpWriteAt), Files: "journal-*.segment", Times: 1,
+		Effect: simdisk.FailBefore, Error: env.ErrTooManyFiles,
+	})
+	r.step(func() { _ = put(d.Find(topic, 0), 1) })
+	r.pass(50 * time.Millisecond)
+	durable, _ := r.machine.DurableBytes(firstSegment)
+	if synced := bytes.HasPrefix(durable, slices.Concat(batches...)); !synced || d.files.open[firstSegment] != nil {
+		t.Errorf("synced: %t, open files: %d", synced, len(d.files.open))
+	}
 }

@@ -201,7 +201,7 @@ func (l *Log) writeBlocks(t *task.Task, s *logSegment, blocks []byte, position i
 	switch {
 	case d.isCached():
 		_, err = file.WriteCached(blocks, position).Take(t)
-		s.unsynced, s.cached = true, true
+		s.unsynced, s.cached, file.unsynced = true, true, true
 	case mutant.On(mutant.FiledBeforeSync):
 		_, err = file.WriteAt(blocks, position).Take(t)
 	default:

@@ -261,6 +261,7 @@ func (l *Log) writePiece(t *task.Task, s *logSegment, parts [][]byte, position i
 		return err
 	}
 	defer d.files.release(file)
+	defer func() { file.unsynced = true }() // a direct write may fall back to the page cache
 	if !s.cached && !d.isCached() {
 		_, err = file.WriteParts(parts, position).Take(t)
 		return err

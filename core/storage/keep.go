@@ -217,7 +217,7 @@ func (d *Directory) Close(t *task.Task) error {
 		err = d.export(t)
 	}
 	if failed := d.journal.Close(t); failed != nil {
-		d.files.shrink(0)
+		d.files.closeIdle(true)
 		return failed
 	}
 	if err == nil {
@@ -226,7 +226,7 @@ func (d *Directory) Close(t *task.Task) error {
 	if err != nil {
 		d.env.Talk.Say(err.Error())
 	}
-	d.files.shrink(0)
+	d.files.closeIdle(true)
 	return nil
 }
 

@@ -2,7 +2,6 @@ package storage
 
 import (
 	"errors"
-	"fmt"
 
 	"barnabas/core/env"
 	"barnabas/core/mutant"
@@ -127,13 +126,8 @@ func (l *Log) syncSegment(t *task.Task, s *logSegment, closed bool) error {
 	defer d.files.release(file)
 	s.unsynced, s.cached = false, false
 	if !mutant.On(mutant.UnsyncedTrusted) {
-		_, err := file.Sync().Take(t)
-		if err != nil && mutant.On(mutant.SyncRetried) {
-			_, err = file.Sync().Take(t)
-		}
-		if err != nil && !mutant.On(mutant.SyncErrorIgnored) {
-			// A failed sync proves that bytes may be lost; another one would prove nothing.
-			return fmt.Errorf("%w: %w", errSync, err)
+		if err := d.files.sync(t, file); err != nil {
+			return err
 		}
 	}
 	if !closed || l.cuts != cuts {

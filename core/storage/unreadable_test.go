@@ -138,7 +138,7 @@ func TestAFileThatCantBeOpenedOnceKeepsItsRecords(t *testing.T) {
 	r.checkpoint()
 	r.step(func() { d.Find(topic, 0).Truncate(1) }) // within a block that nobody remembers
 	r.pass(time.Second)
-	r.step(func() { d.files.shrink(0) }) // so that the file is opened again
+	r.step(func() { d.files.closeIdle(true) }) // so that the file is opened again
 	failed := r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpOpen), Files: "*.log", Times: 1, Effect: simdisk.FailBefore, Error: env.ErrIO})
 	r.step(func() { lead(d.Find(topic, 0), made(1, 1, 0, "second"), 0) })
 	r.checkpoint() // which knows the block, so that it may be written

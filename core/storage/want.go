@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/storage/journal"
+	"barnabas/core/task"
 )
 
 // wantDelay is how long after a checkpoint the next one tries whether a want is over: nothing else says so.
@@ -22,12 +23,27 @@ func (d *Directory) retry(err error) bool {
 		d.note(env.ErrNoSpace, err)
 		return true
 	case errors.Is(err, env.ErrTooManyFiles):
-		if d.files.shrink(0) == 0 { // else there are some now
+		if !d.freeDescriptors() { // else there are some now
 			d.note(env.ErrTooManyFiles, err)
 		}
 		return true
 	}
 	return false
+}
+
+// freeDescriptors closes the files that are not in use: at once, or after a sync if they have
+// unsynced writes. It says whether there were any.
+func (d *Directory) freeDescriptors() bool {
+	closed, needsSync := d.files.closeIdle(false), d.files.oldestIdle() != nil
+	if needsSync && !d.evicting && !d.isOver() {
+		d.evicting = true
+		d.run("sync and close files", func(t *task.Task) {
+			_ = d.files.evict(t, 0) // an error takes the directory offline
+			d.evicting = false
+			d.stopped()
+		})
+	}
+	return closed > 0 || needsSync
 }
 
 // IsFull says whether the disk had no room for what logs or the journal need when that was last tried.
