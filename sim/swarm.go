@@ -215,6 +215,7 @@ func Draw(o Options) *plan.Plan {
 	s.drawRivals()
 	s.drawLives()
 	s.drawLimits()
+	s.drawWriteBack()
 	s.drawLongAbsence(calm)
 	s.focusClients()
 	s.wideClients()
