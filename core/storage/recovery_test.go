@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
@@ -114,16 +115,18 @@ func TestKillsDuringRecoveryLoseNothing(t *testing.T) {
 	}
 }
 
-// One bad byte makes a batch corrupt, but the rest of its bytes must not be destroyed, also when
-// recovery is killed.
+// The journal's copy of a batch is corrupt, so the batch becomes a gap. The copy in the segment
+// file must not be destroyed, also when recovery is killed.
 func TestRecoveryQuarantinesACorruptBatch(t *testing.T) {
 	r := newRig(1, simdisk.Adversarial)
-	batches := r.appendUnsynced(t, 5000, 9000, 5000)
+	batches := r.appendUnsynced(t, 5000, 800, 5000)
+	r.tell(func(t *task.Task) { wait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
+	r.pass(50 * time.Millisecond) // a later commit says that the batch was durable
 	r.crash(simdisk.ProcessDeath)
-	file, _ := r.machine.Bytes(firstSegment)
-	corrupt := file[len(batches[0])+len(batches[1]):][:len(batches[2])]
-	corrupt[6000] ^= 1
-	r.rewrite(firstSegment, file)
+	path := "data/" + journal.SegmentName(1)
+	file, _ := r.machine.Bytes(path)
+	file[bytes.Index(file, bytes.Repeat([]byte("b"), 800))] ^= 1
+	r.rewrite(path, file)
 	for delay := time.Duration(0); !r.crashDuringOpen(delay, simdisk.ProcessDeath); {
 		delay += 20 * time.Microsecond
 	}
@@ -134,7 +137,7 @@ func TestRecoveryQuarantinesACorruptBatch(t *testing.T) {
 	r.crash(simdisk.PowerLoss)
 	if !slices.ContainsFunc(r.machine.Files(), func(name string) bool {
 		p, _ := r.machine.Bytes(name)
-		return strings.HasPrefix(name, "data/"+QuarantinedBatchPrefix) && bytes.Equal(p, corrupt)
+		return strings.HasPrefix(name, "data/"+QuarantinedBatchPrefix) && bytes.Equal(p, batches[2])
 	}) {
 		t.Errorf("no copy of the corrupt batch in %v", r.machine.Files())
 	}
