@@ -69,7 +69,7 @@ func HasPlaceholder(value string, declared []string) bool {
 // checkResolved rejects placeholders that the caller of Parse left in configs that take effect.
 func (s *Settings) checkResolved(pairs []Pair) error {
 	var errs []error
-	for _, p := range Effective(pairs) {
+	for _, p := range effectivePairs(pairs) {
 		if p.Origin.Reference == "" && HasPlaceholder(p.Value, s.List(ProvidersConfig)) && HasEffect(OfBroker, p.Name) {
 			errs = append(errs, fmt.Errorf("%s (%v) %w", p.Name, p.Origin, errUnresolved))
 		}

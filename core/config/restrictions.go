@@ -103,7 +103,7 @@ func (s *Settings) wouldLoad(p *plugin, scope string) bool {
 // checkRestrictions rejects the static configs that restrict access and cannot take effect.
 func (s *Settings) checkRestrictions(pairs []Pair) error {
 	var errs []error
-	for _, pair := range Effective(pairs) {
+	for _, pair := range effectivePairs(pairs) {
 		var err error
 		if p, scope := findPlugin(pair.Name); p != nil && s.wouldLoad(p, scope) {
 			err = p.check(pair.Value)
@@ -128,8 +128,8 @@ func lacksListenerPrefix(name string) bool {
 	return p != nil || base == jaasEnd[1:] || row >= 0 && table[row].Mechanisms != nil
 }
 
-// Effective returns the last pair of each name, in the order of the input.
-func Effective(pairs []Pair) (effective []Pair) {
+// effectivePairs returns the last pair of each name, in the order of the input.
+func effectivePairs(pairs []Pair) (effective []Pair) {
 	last := make(map[string]int, len(pairs))
 	for i, p := range pairs {
 		last[p.Name] = i
@@ -151,11 +151,9 @@ func IsIgnoredRestriction(name, value string) bool {
 	return strings.HasPrefix(name, ofListenerPrefix) && HasEffect(OfBroker, name) && !IsDynamic(name)
 }
 
-// TrustConfigs are the configs that decide which TLS clients a listener accepts.
-func TrustConfigs() []string {
-	return []string{
-		"ssl.truststore.location", "ssl.truststore.certificates", "ssl.client.auth", "ssl.enabled.protocols", "ssl.cipher.suites",
-	}
+// trustConfigs decide which TLS clients a listener accepts.
+var trustConfigs = []string{
+	"ssl.truststore.location", "ssl.truststore.certificates", "ssl.client.auth", "ssl.enabled.protocols", "ssl.cipher.suites",
 }
 
 // CheckDynamicRestriction rejects an AlterConfigs value that would be stored without being enforced.
@@ -188,7 +186,7 @@ func (s *Settings) CheckDynamicRestriction(broker, name, value string) error {
 	// A restarted controller accepts connections before it has read the metadata.
 	case isTLS && contains(s.List("controller.listener.names"), scope):
 		problem = "belongs to a controller listener, which opens before dynamic configs are known; " + inPlace
-	case scope == "" && controller.Protocol.HasTLS() && slices.Contains(TrustConfigs(), base) && !s.HasOwn(controller.Name, base):
+	case scope == "" && controller.Protocol.HasTLS() && slices.Contains(trustConfigs, base) && !s.HasOwn(controller.Name, base):
 		problem = "also applies to the controller listener, which opens before dynamic configs are known; " +
 			"prefix it with " + ofListenerPrefix + "LISTENER., " + inPlace
 	default:

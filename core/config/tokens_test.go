@@ -62,3 +62,18 @@ func TestNodesUseNoTokens(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestTokenConfigsOfOneMechanism(t *testing.T) {
+	const prefix = "listener.name.clients."
+	s, warnings, err := Parse(pairs(append(slices.Clone(secured), prefix+"oauthbearer."+tokenAudience+"=partners",
+		prefix+tokenAudience+"=listener", prefix+tokenKeys+"=http://idp.example.com:8080/certs")...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := s.Tokens(s.Listeners()[0]); !slices.Equal(got.Audiences, []string{"partners"}) {
+		t.Errorf("audiences: got %q, want partners", got.Audiences)
+	}
+	if len(warnings) != 1 || !strings.Contains(string(warnings[0]), "without TLS") {
+		t.Errorf("warnings: got %q, want one about http://", warnings)
+	}
+}

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"barnabas/core/config"
 	"barnabas/net/brokertest"
 	"barnabas/net/secure"
 )
@@ -72,11 +73,11 @@ func ask(c net.Conn) error {
 }
 
 // askTLS dials as soon as the port is open.
-func askTLS(ctx context.Context, address string, config *tls.Config) error {
+func askTLS(ctx context.Context, address string, settings *tls.Config) error {
 	retry := time.Tick(200 * time.Microsecond)
 	for {
 		if c, err := net.Dial("tcp", address); err == nil {
-			return ask(tls.Client(c, config))
+			return ask(tls.Client(c, settings))
 		}
 		select {
 		case <-retry:
@@ -139,5 +140,16 @@ func TestHostNamesAndListenerLimits(t *testing.T) {
 	}
 	if c, err := net.Dial("tcp", b.Address()); err == nil && ask(c) == nil {
 		t.Error("a connection beyond the listener's limit is served")
+	}
+}
+
+func TestMappingRulesOfOneListener(t *testing.T) {
+	trial := newAuthority(t)
+	b := brokertest.Start(t, "listeners=SSL://127.0.0.1:0", "ssl.client.auth=required", "ssl.keystore.location="+trial.Keys,
+		"ssl.truststore.location="+trial.Authority, "listener.name.ssl.ssl.principal.mapping.rules=RULE:^.*$/intern/",
+		"authorizer.class.name="+config.StandardAuthorizer, "super.users=User:intern")
+	admin := newAdmin(t, b.Address(), kgo.DialTLSConfig(clientTLS(t, trial, trial)))
+	if _, err := admin.CreateTopic(t.Context(), 1, 1, nil, "orders"); err != nil {
+		t.Errorf("the mapped principal is not a super user: %v", err)
 	}
 }
