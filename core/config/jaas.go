@@ -103,6 +103,9 @@ func jaasWords(text, marks string) (words []jaasWord, err error) {
 			}
 			word := text[:end]
 			if isValue := len(words) > 0 && words[len(words)-1].is("="); !isValue { // a password may contain slashes
+				if c == "#" {
+					return nil, errors.New("has a # comment, which JAAS does not allow; use // instead")
+				}
 				word, _, _ = strings.Cut(word, "/*")
 				word, _, _ = strings.Cut(word, "//")
 			}

@@ -44,6 +44,7 @@ func TestInvalidJAASFiles(t *testing.T) {
 		`KafkaServer { ` + plainModule + ` required user_a="${hush}"; };`:       "not expanded",
 		`KafkaServer { ` + plainModule + ` required user_a="hush" };`:           "semicolon",
 		`KafkaServer { ` + plainModule + ` required user_a="hush";`:             "malformed section",
+		"# hush\nKafkaServer { };":                                              "use //",
 		`KafkaServer { }; KafkaServer { };`:                                     "two sections",
 		`KafkaServer { ` + plainModule + ` required /* user_a="hush"; };`:       "comment",
 		`KafkaServer { ` + plainModule + ` required user_a="hush" "hush"; }; }`: "name=",

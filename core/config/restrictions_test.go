@@ -184,6 +184,16 @@ func TestControllerListenerNamedAfterAProtocol(t *testing.T) {
 	}
 }
 
+func TestControllerListenerMissingFromTheProtocolMap(t *testing.T) {
+	s, _, err := Parse(pairs("process.roles=broker", "controller.listener.names=SSL", "listener.security.protocol.map=PLAINTEXT:PLAINTEXT"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := s.ControllerListener().Protocol; got != TLS {
+		t.Errorf("dials %s, want %s", got, TLS)
+	}
+}
+
 func TestConfigOfMissingListenerIsNotShownAsInForce(t *testing.T) {
 	const name = "listener.name.clients.ssl.client.auth"
 	s, warnings, err := Parse(pairs("listeners=CLIENT://:1", "listener.security.protocol.map=CLIENT:SSL", name+"=required"))
