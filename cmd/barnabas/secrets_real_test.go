@@ -17,7 +17,7 @@ func TestRealSecretsStayHidden(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	b := startBroker(t, folder, "--config", file, "--set", "broker.rack=${file:"+file+":my.plugin.password}",
+	b := startBroker(t, folder, "--config", file, "--set", "ssl.keystore.type=${file:"+file+":my.plugin.password}",
 		"--set", "config.providers=file", "--set", "config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider",
 		"--set", "sasl.jaas.config="+secret)
 	var said strings.Builder
