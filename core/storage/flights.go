@@ -94,7 +94,7 @@ func (d *Directory) onMarks(m journal.Marks) {
 		touched := f.touched
 		left := touched[:0]
 		for _, t := range touched {
-			if !durable && (t.log.always || d.options.Durability == Fsync) {
+			if !durable && (t.log.always || d.options.Durability == Fsync || t.log.syncSequence > m.Durable) {
 				left = append(left, t)
 				continue
 			}

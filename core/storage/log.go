@@ -56,6 +56,7 @@ type Log struct {
 	proves   bool          // it is on the directory's list of logs whose files are to be synced soon
 	judges   bool          // a start looks whether its files have what is nowhere else
 	compactState
+	transactionSync
 	holes    []hole // where some are missing, as reads found
 	doubts   []doubt
 	reading  reading
@@ -125,7 +126,7 @@ func (l *Log) AppendAsLeader(p []byte, h record.Header, epoch record.LeaderEpoch
 	if err := l.roomToLead(len(p)); err != nil {
 		return -1, err
 	}
-	if !l.directory.admits(h.Attributes) {
+	if !l.admits(h.Attributes) {
 		return -1, ErrBusy
 	}
 	assert.That(h.Length == len(p), "a leader appends one batch at a time")
@@ -172,7 +173,7 @@ func (l *Log) AppendAsFollower(p []byte) (record.Offset, error) {
 		if err := l.room(h.Length); err != nil {
 			return l.end, err
 		}
-		if !l.directory.admits(h.Attributes) {
+		if !l.admits(h.Attributes) {
 			return l.end, ErrBusy
 		}
 		l.store(p[:h.Length], &h, len(p))
@@ -208,7 +209,7 @@ func (l *Log) appendEntry(p []byte, h *record.Header) (journal.Location, []byte)
 }
 
 // journalBatch journals a batch that will stand at a position of its file. A large one begins within a block as it will there.
-func (l *Log) journalBatch(p []byte, h *record.Header, begins bool, position uint32) (journal.Location, []byte) {
+func (l *Log) journalBatch(p []byte, h *record.Header, begins bool, position uint32) (at journal.Location, memory []byte) {
 	d := l.directory
 	e := journal.Entry{
 		Kind: journal.Append, Flags: journal.FlagRequired, Log: uint64(l.Number),
@@ -221,10 +222,16 @@ func (l *Log) journalBatch(p []byte, h *record.Header, begins bool, position uin
 	if begins {
 		e.Flags |= journal.FlagStartsSegment
 	}
+	needsSync := l.needsSync(h)
 	if len(p) < placedBytesMin && (len(p) < placeableBytes || !d.env.Probe.Chance(env.SiteBatchPlaced)) {
-		return d.journal.Append(e, p, l.always)
+		at, memory = d.journal.Append(e, p, needsSync)
+	} else {
+		at, memory = d.journal.AppendWithin(e, p, needsSync, int(position%env.BlockBytes))
 	}
-	return d.journal.AppendWithin(e, p, l.always, int(position%env.BlockBytes))
+	if needsSync {
+		l.syncSequence = d.journal.LastSequence()
+	}
+	return at, memory
 }
 
 // follows says whether a batch may be appended: it begins where the log ends, or it is the first of an empty log and holds the

@@ -70,7 +70,7 @@ func (l *Log) goesFirst(h *record.Header, arriving int) bool {
 		return false
 	case len(l.pending) > 0: // it can't come before them
 		return true
-	case d.options.LargeBytes == 0 || arriving < d.options.LargeBytes || l.always || isCoordinated(l.Name):
+	case d.options.LargeBytes == 0 || arriving < d.options.LargeBytes || l.always || l.bypassesCache || isCoordinated(l.Name):
 		return false
 	}
 	// Where acknowledgements wait for the system's memory alone, that takes the file's part at once.

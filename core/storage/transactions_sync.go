@@ -1,0 +1,80 @@
+package storage
+
+import (
+	"strings"
+	"time"
+
+	"barnabas/core/mutant"
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/task"
+)
+
+// A transaction spans several logs, often on several brokers, and under durability=replicated a
+// power loss takes a different tail from each. Transactions therefore ignore that setting (rule
+// S23): a transactional batch, a marker or a record of the transaction coordinator becomes stable
+// only when it is durable.
+//
+// Recovery truncates a log at the first large append that the page cache lost, so such a batch is
+// durable only if no unsynced large append precedes it. Before its first transactional batch, a log
+// stops using the page cache for large appends and syncs those that it has made.
+
+// transactionSync is the state that a log keeps for rule S23. It is not persisted.
+type transactionSync struct {
+	bypassesCache bool   // large appends go through the journal
+	cacheFlushing bool   // a task is syncing the earlier large appends
+	cacheFlushed  bool   // they are durable, and the journal has an entry that says so
+	syncSequence  uint64 // the stable end does not pass an unsynced commit until this one is durable
+}
+
+// flushRetryDelay is the pause before another attempt to sync a log's large appends.
+const flushRetryDelay = 50 * time.Millisecond
+
+// admits reports whether a batch with these attributes may be appended now. If not, AwaitRoom tells
+// when to retry.
+func (l *Log) admits(a record.Attributes) bool {
+	d := l.directory
+	allowed := d.admits(a)
+	if !a.IsTransactional() || !d.isCached() || l.cacheFlushed || mutant.On(mutant.TransactionInPageCache) {
+		return allowed
+	}
+	l.bypassesCache = true
+	l.enter()
+	if l.lastWritten() != nil {
+		if !l.cacheFlushing {
+			l.cacheFlushing = true
+			d.run("sync large appends before a transaction", l.flushCache)
+		}
+		return false
+	}
+	l.tellSynced() // a checkpoint may have synced the files, and not be durable itself yet
+	l.cacheFlushed = true
+	return allowed
+}
+
+// flushCache syncs the log's large appends and wakes the appends that wait for it.
+func (l *Log) flushCache(t *task.Task) {
+	d := l.directory
+	defer d.stopped()
+	if !d.stopping && d.logs.At(l.Number) == l {
+		if err := l.prove(t); err != nil && !d.retry(err) {
+			d.journal.Fail(err)
+		} else if l.lastWritten() != nil {
+			t.Sleep(d.env.Loop.Now().Add(flushRetryDelay))
+		}
+	}
+	l.cacheFlushing = false
+	d.roomMoved()
+}
+
+// needsSync reports whether a batch of this log must be durable before it is stable, whatever the
+// durability setting is.
+func (l *Log) needsSync(h *record.Header) bool {
+	if mutant.On(mutant.TransactionNotSynced) {
+		return l.always
+	}
+	return l.always || h.Attributes.IsTransactional() || strings.HasPrefix(l.Name, transactionLogPrefix)
+}
+
+// transactionLogPrefix begins the names of the transaction coordinator's logs.
+var transactionLogPrefix = protocol.TransactionState.String() + "-"
