@@ -107,6 +107,9 @@ func (h *Handlers) addPartitions(
 	}
 	h.transactions.decide(r, OperationWrite, m.TransactionalId, bytes, func(t *txn.Transactions) {
 		if m.VerifyOnly {
+			if t.RejectAhead(m.TransactionalId, m.ProducerId, m.ProducerEpoch, fail) {
+				return
+			}
 			done(rows(func(topic string, p int32) protocol.Error {
 				return fenced(t.Verify(m.TransactionalId, m.ProducerId, m.ProducerEpoch, topic, p), version, fencedSince)
 			}))

@@ -13,11 +13,14 @@ import (
 	"barnabas/core/replica"
 	"barnabas/core/storage"
 	"barnabas/core/task"
+	"barnabas/core/txn"
+	"barnabas/core/wire"
 )
 
-// A transaction that is open for longer than its coordinator allows holds up consumers of committed records for ever: no coordinator knows
-// it any more. Apache Kafka left it so, or __transaction_state was lost. Leaders look for such ones, ask all coordinators, and abort what
-// nobody knows.
+// A transaction that no coordinator will end holds the last stable offset forever. Apache Kafka may
+// have left it, or an unclean election or a restore took its marker or its coordinator's records.
+// Leaders look for transactions that are open for longer than any may be, and abort those whose
+// partition is in no ongoing or ending transaction of the producer.
 
 const (
 	lateInterval = time.Minute     // between two looks
@@ -79,22 +82,27 @@ func (l *lateTransactions) look(number storage.LogNumber, p *replica.Partition) 
 	}
 }
 
-// endAll aborts what is late and unknown to all coordinators.
+// endAll aborts the late transactions that no coordinator will end.
 func (l *lateTransactions) endAll(t *task.Task) {
 	for _, number := range slices.Clone(l.open.Keys()) {
 		for i, x := range slices.Clone(l.open.At(number)) {
-			if l.handlers.env.Loop.Now().Sub(x.since) <= l.most() || x.told {
+			if l.handlers.env.Loop.Now().Sub(x.since) <= l.most() {
 				continue
 			}
-			state, err := l.handlers.stateOfProducer(t, x.producer)
+			known, err := l.handlers.transactionOf(t, x.producer)
 			p := l.handlers.replicas.ByNumber(number)
 			if err != nil || l.stopped || p == nil || !p.IsLeader() || p.Log.OpenSince(x.producer) != x.first {
 				continue // it is asked again at the next look
 			}
 			what := fmt.Sprintf("%s-%d: a transaction of producer %d has been open from offset %d on for longer than any may be", p.Topic, p.ID, x.producer, x.first)
-			if state != "" {
-				l.open.At(number)[i].told = true
-				l.handlers.env.Talk.Say(fmt.Sprintf("%s; its coordinator has it as %s: barnabas transaction describe %s:%d", what, state, p.Topic, p.ID))
+			if slices.ContainsFunc(known.Topics, func(topic protocol.DescribeTransactionsTopicData) bool {
+				return topic.Topic == p.Topic && slices.Contains(topic.Partitions, p.ID)
+			}) {
+				if !x.told {
+					l.open.At(number)[i].told = true
+					l.handlers.env.Talk.Say(fmt.Sprintf("%s; its coordinator has it as %s: barnabas transaction describe %s:%d",
+						what, known.TransactionState, p.Topic, p.ID))
+				}
 				continue
 			}
 			l.handlers.env.Talk.Say(what + "; no coordinator knows it, so it is aborted")
@@ -125,57 +133,95 @@ func (h *Handlers) LateTransaction(number storage.LogNumber) (late time.Duration
 	return late
 }
 
-// stateOfProducer asks all coordinators for the state of the transactional id that a producer has, or "" if none knows the producer.
-// Errors: one of them can't say.
-func (h *Handlers) stateOfProducer(t *task.Task, producer int64) (string, error) {
+// describedTransaction is a transactional id as its coordinator describes it.
+type describedTransaction = protocol.DescribeTransactionsTransactionState
+
+// transactionOf asks all coordinators for the transactional id of a producer. The result is empty if
+// none knows the producer. Errors: a coordinator did not respond.
+func (h *Handlers) transactionOf(t *task.Task, producer int64) (known describedTransaction, err error) {
 	topic := h.image().Topics.At(transactionsTopic)
 	if topic == nil {
-		return "", nil
+		return known, nil
 	}
 	var coordinators []int32
 	for _, p := range topic.Partitions.All {
 		if p.Leader == metadata.NoLeader {
-			return "", protocol.ErrCoordinatorNotAvailable
+			return known, protocol.ErrCoordinatorNotAvailable
 		}
 		if !slices.Contains(coordinators, p.Leader) {
 			coordinators = append(coordinators, p.Leader)
 		}
 	}
-	request := protocol.NewListTransactionsRequest()
-	request.ProducerIdFilters = []int64{producer}
-	for _, id := range coordinators {
-		if state, err := h.stateAt(t, id, request); err != nil || state != "" {
-			return state, err
+	for _, coordinator := range coordinators {
+		id, err := h.transactionalIDAt(t, coordinator, producer)
+		if err != nil {
+			return known, err
+		}
+		if id != "" {
+			return h.describeAt(t, coordinator, id)
 		}
 	}
-	return "", nil
+	return known, nil
 }
 
-// listVersion is the one in which brokers ask each other for transactions.
-const listVersion = 1
+// The versions in which brokers ask each other for transactions.
+const (
+	listVersion     = 1
+	describeVersion = 0
+)
 
-// stateAt asks one coordinator.
-func (h *Handlers) stateAt(t *task.Task, coordinator int32, m *protocol.ListTransactionsRequest) (string, error) {
-	stateIn := func(answer *protocol.ListTransactionsResponse) (string, error) {
-		switch {
-		case answer.ErrorCode != protocol.ErrNone:
-			return "", answer.ErrorCode
-		case len(answer.TransactionStates) > 0:
-			return strings.Clone(answer.TransactionStates[0].TransactionState), nil
+// transactionalIDAt asks one coordinator for the transactional id of a producer, or "".
+func (h *Handlers) transactionalIDAt(t *task.Task, coordinator int32, producer int64) (string, error) {
+	m := protocol.NewListTransactionsRequest()
+	m.ProducerIdFilters = []int64{producer}
+	var answer *protocol.ListTransactionsResponse
+	if coordinator == h.options.Self {
+		answer = h.transactionsHere(nil, m)
+	} else {
+		reply, err := h.askTransactionPeer(t, coordinator, m, listVersion)
+		if err != nil {
+			return "", err
 		}
+		defer reply.Release()
+		answer = reply.Message.(*protocol.ListTransactionsResponse)
+	}
+	if answer.ErrorCode != protocol.ErrNone {
+		return "", answer.ErrorCode
+	}
+	if len(answer.TransactionStates) == 0 {
 		return "", nil
 	}
+	return strings.Clone(answer.TransactionStates[0].TransactionalId), nil
+}
+
+// describeAt asks a coordinator for the state and the partitions of a transactional id.
+func (h *Handlers) describeAt(t *task.Task, coordinator int32, id string) (known describedTransaction, err error) {
 	if coordinator == h.options.Self {
-		return stateIn(h.transactionsHere(nil, m))
+		h.transactions.look(nil, OperationDescribe, id,
+			func(s *txn.Transactions) { known = s.Describe(id) }, func(refused error) { err = refused })
+	} else {
+		m := &protocol.DescribeTransactionsRequest{TransactionalIds: []string{id}}
+		reply, err := h.askTransactionPeer(t, coordinator, m, describeVersion)
+		if err != nil {
+			return known, err
+		}
+		rows := reply.Message.(*protocol.DescribeTransactionsResponse).TransactionStates
+		reply.Release()
+		if len(rows) != 1 {
+			return known, protocol.ErrCoordinatorNotAvailable
+		}
+		known = rows[0]
 	}
-	peer := h.transactions.peers.to(coordinator)
+	if known.ErrorCode != protocol.ErrNone {
+		err = known.ErrorCode
+	}
+	return known, err
+}
+
+func (h *Handlers) askTransactionPeer(t *task.Task, broker int32, m protocol.Message, version int16) (*wire.Reply, error) {
+	peer := h.transactions.peers.to(broker)
 	if peer == nil {
-		return "", protocol.ErrCoordinatorNotAvailable
+		return nil, protocol.ErrCoordinatorNotAvailable
 	}
-	reply, err := peer.Ask(m, listVersion, latePatience).Wait(t)
-	if err != nil {
-		return "", err
-	}
-	defer reply.Release()
-	return stateIn(reply.Message.(*protocol.ListTransactionsResponse))
+	return peer.Ask(m, version, latePatience).Wait(t)
 }

@@ -1,6 +1,7 @@
 package txn
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -15,12 +16,15 @@ var ErrNeedsID = errors.New("an unused producer id is needed")
 // Init makes a producer the only one that has the transactional id. unused is a producer id that nobody had, or -1.
 //
 // Errors: INVALID_TRANSACTION_TIMEOUT; CONCURRENT_TRANSACTIONS while the transaction before is ending, also because this call aborts it;
-// PRODUCER_FENCED for a producer that another one has replaced; NOT_COORDINATOR for one that is newer than what is known here.
+// PRODUCER_FENCED for a producer that another one has replaced; those of RejectAhead.
 func (s *Transactions) Init(m *protocol.InitProducerIdRequest, unused int64, reply func(producer int64, epoch int16, err error)) {
 	fail := func(err error) { s.host.Answer(func(error) { reply(noProducer, noEpoch, err) }) }
 	timeout := time.Duration(m.TransactionTimeoutMs) * time.Millisecond
 	if timeout <= 0 || timeout > s.options.TimeoutMax {
 		fail(fmt.Errorf("%w: %v, transaction.max.timeout.ms is %v", protocol.ErrInvalidTransactionTimeout, timeout, s.options.TimeoutMax))
+		return
+	}
+	if s.RejectAhead(m.TransactionalId.Value, m.ProducerId, m.ProducerEpoch, func(err error) { reply(noProducer, noEpoch, err) }) {
 		return
 	}
 	t := s.byID.At(m.TransactionalId.Value)
@@ -35,9 +39,6 @@ func (s *Transactions) Init(m *protocol.InitProducerIdRequest, unused int64, rep
 	}
 	comesBack := m.ProducerId != noProducer
 	switch isPrevious := m.ProducerId == t.previous && m.ProducerEpoch >= epochLast; {
-	case m.ProducerId == t.producer && m.ProducerEpoch > t.epoch:
-		fail(notGiven(m.ProducerEpoch, t))
-		return
 	case comesBack && m.ProducerId != t.producer && m.ProducerId != t.next && !isPrevious:
 		fail(protocol.ErrProducerFenced)
 		return
@@ -77,14 +78,26 @@ func (s *Transactions) Init(m *protocol.InitProducerIdRequest, unused int64, rep
 	s.host.Answer(func(err error) { reply(producer, epoch, err) })
 }
 
-// notGiven is the answer to a producer with an epoch that this coordinator has not given: another one did, which has taken its place. To fence
-// the producer would end it for good.
-func notGiven(epoch int16, t *transaction) error {
-	return fmt.Errorf("%w: producer %d has epoch %d, and the newest that is known here is %d", protocol.ErrNotCoordinator, t.producer, epoch, t.epoch)
+// RejectAhead rejects a producer whose epoch is newer than the stored one, and reports whether it
+// did. Either another coordinator has replaced this one and issued the epoch, or the log has lost
+// records. Fencing is fatal for a client, so the coordinator first rewrites the transaction's record,
+// which a replaced one cannot commit. Errors: PRODUCER_FENCED once the record is committed; otherwise
+// the retriable error of the commit.
+func (s *Transactions) RejectAhead(id string, producer int64, epoch int16, reply func(error)) bool {
+	t := s.byID.At(id)
+	if t == nil || t.producer != producer || epoch <= t.epoch {
+		return false
+	}
+	fenced := fmt.Errorf("%w: producer %d has epoch %d, but the coordinator's newest is %d",
+		protocol.ErrProducerFenced, producer, epoch, t.epoch)
+	s.append(t)
+	s.host.Answer(func(err error) { reply(cmp.Or(err, fenced)) })
+	return true
 }
 
-// find returns the transaction that a producer means. Errors: INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED, NOT_COORDINATOR;
+// find returns the transaction that a producer means. Errors: INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED;
 // CONCURRENT_TRANSACTIONS for the id that EndTxn gave a producer without epochs left, until that transaction is complete.
+// Requires: RejectAhead has returned false.
 func (s *Transactions) find(id string, producer int64, epoch int16) (*transaction, error) {
 	t := s.byID.At(id)
 	switch {
@@ -94,8 +107,6 @@ func (s *Transactions) find(id string, producer int64, epoch int16) (*transactio
 		return nil, protocol.ErrConcurrentTransactions
 	case t.producer != producer:
 		return nil, fmt.Errorf("%w: transactional id %.100q belongs to producer %d", protocol.ErrInvalidProducerIdMapping, id, t.producer)
-	case epoch > t.epoch:
-		return nil, notGiven(epoch, t)
 	case t.epoch != epoch:
 		return nil, fmt.Errorf("%w: epoch %d of producer %d, its newest is %d", protocol.ErrProducerFenced, epoch, producer, t.epoch)
 	}
@@ -105,6 +116,9 @@ func (s *Transactions) find(id string, producer int64, epoch int16) (*transactio
 // Add puts partitions into the transaction, which begins with the first. Errors: as of find; CONCURRENT_TRANSACTIONS while the one before
 // is ending; INVALID_REQUEST for more partitions than a transaction may have.
 func (s *Transactions) Add(id string, producer int64, epoch int16, topics []protocol.AddPartitionsToTxnTopic, reply func(error)) {
+	if s.RejectAhead(id, producer, epoch, reply) {
+		return
+	}
 	t, err := s.find(id, producer, epoch)
 	if err == nil && t.state.isEnding() {
 		err = protocol.ErrConcurrentTransactions
@@ -158,7 +172,7 @@ func bytesOf(topics []protocol.AddPartitionsToTxnTopic) (n int) {
 }
 
 // Verify says whether a partition is in the producer's open transaction. Errors: as of find; TRANSACTION_ABORTABLE if it is not;
-// CONCURRENT_TRANSACTIONS while that is ending.
+// CONCURRENT_TRANSACTIONS while that is ending. Requires: RejectAhead has returned false.
 func (s *Transactions) Verify(id string, producer int64, epoch int16, topic string, partition int32) error {
 	t, err := s.find(id, producer, epoch)
 	switch {
@@ -196,6 +210,9 @@ func (s *Transactions) End(
 			done(t.producer, t.epoch, nil) // the answer was lost
 			return
 		}
+	}
+	if s.RejectAhead(m.TransactionalId, m.ProducerId, m.ProducerEpoch, func(err error) { reply(noProducer, noEpoch, err) }) {
+		return
 	}
 	t, err := s.find(m.TransactionalId, m.ProducerId, m.ProducerEpoch)
 	switch {

@@ -26,6 +26,7 @@ type desk struct {
 	marked  []func() // of ends whose markers are not written yet
 	machine *Transactions
 	unused  int64
+	failure error // of every commit
 }
 
 func newDesk(t *testing.T) *desk {
@@ -78,7 +79,7 @@ func (d *desk) decide(f func()) {
 	answers, after := d.answers, d.after
 	d.answers, d.after = nil, nil
 	for _, f := range answers {
-		f(nil)
+		f(d.failure)
 	}
 	for _, f := range after {
 		f()
@@ -190,10 +191,27 @@ func TestANewProducerFencesTheOld(t *testing.T) {
 func TestAReplacedCoordinatorFencesNobody(t *testing.T) {
 	d := newDesk(t)
 	d.expect("the first", d.init(-1, -1), "1001/0")
+	d.failure = protocol.ErrNotCoordinator
 	d.expect("a partition", d.add(1001, 1), "NOT_COORDINATOR")
 	d.expect("an end", d.end(1001, 1, true, false), "NOT_COORDINATOR")
 	d.expect("a new beginning", d.init(1001, 1), "NOT_COORDINATOR")
+	d.failure = nil
 	d.expect("the one that it knows", d.add(1001, 0), "1001/0")
+}
+
+// The coordinator's log has lost the record of the producer's epoch.
+func TestAProducerAheadOfItsCoordinatorIsFenced(t *testing.T) {
+	d := newDesk(t)
+	d.expect("the first", d.init(-1, -1), "1001/0")
+	before := len(d.log)
+	d.expect("a partition", d.add(1001, 1), "PRODUCER_FENCED")
+	d.expect("an end", d.end(1001, 1, true, true), "PRODUCER_FENCED")
+	d.expect("a new epoch", d.init(1001, 1), "PRODUCER_FENCED")
+	if got := len(d.log) - before; got != 3 {
+		t.Errorf("records that prove that the coordinator was not replaced: got %d, want 3", got)
+	}
+	d.start()
+	d.expect("a new producer", d.init(-1, -1), "1001/1")
 }
 
 func TestATransactionEndsWithItsTime(t *testing.T) {

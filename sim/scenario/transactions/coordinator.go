@@ -134,9 +134,9 @@ func (w *world) askWrongly() {
 	refused := func(broker int32, request protocol.Message, code protocol.Error) {
 		w.Expect(scenario.Ask[protocol.Message](w.To(broker), request, scenario.Latest), code)
 	}
-	home, ahead := w.leader(t.home()), identity{who.id, who.epoch + 1} // only a newer coordinator can have given that epoch
-	refused(home, initRequest(t, ahead, w.drawTimeout()), protocol.ErrNotCoordinator)
-	refused(home, w.drawEnd(ahead).request(t), protocol.ErrNotCoordinator)
+	home, ahead := w.leader(t.home()), identity{who.id, who.epoch + 1} // as after a loss of the coordinator's records
+	refused(home, initRequest(t, ahead, w.drawTimeout()), protocol.ErrProducerFenced)
+	refused(home, w.drawEnd(ahead).request(t), protocol.ErrProducerFenced)
 	refused(home, initRequest(&transactor{}, nobody, w.drawTimeout()), protocol.ErrInvalidRequest)
 	refused(home, &protocol.ListTransactionsRequest{TransactionalIdPattern: protocol.String("(")}, protocol.ErrInvalidRegularExpression)
 	refused(w.leader(p.place), w.produceRequest(nil, w.drawBatch(p, who, true)), protocol.ErrTransactionalIdAuthorizationFailed)

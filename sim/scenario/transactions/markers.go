@@ -179,7 +179,8 @@ const (
 	hangInterval = time.Minute
 )
 
-// hang leaves two transactions open. The leader must abort the one that no coordinator knows, neither early nor late, and leave the other alone.
+// hang leaves open a transaction whose producer no coordinator knows. The leader must abort it, neither early nor late. It must also abort
+// one in another partition whose producer is known, since the coordinator has no transaction there and will send no marker.
 func (w *world) hang(producers []identity) {
 	p, unknown := w.partitions[0], producers[0]
 	for _, one := range w.partitions {
@@ -187,11 +188,13 @@ func (w *world) hang(producers []identity) {
 			w.endLoosely(one, who)
 		}
 	}
-	if !w.OneIn(4) {
+	hanging := map[*partition]identity{p: unknown}
+	if len(w.partitions) > 1 {
 		w.makeTransactors(2)
 		known := w.holder(w.drawTransactor())
-		w.writeLoosely(p, known)
-		defer w.endLoosely(p, known)
+		other := w.partitions[1]
+		w.writeLoosely(other, known)
+		hanging[other] = known
 	}
 	w.writeLoosely(p, unknown)
 	if len(w.Nodes()) == 1 && w.OneIn(2) { // the time of the producer's next transaction begins anew
@@ -203,7 +206,11 @@ func (w *world) hang(producers []identity) {
 	w.Sleep(time.Duration(w.timeoutMax())*time.Millisecond + hangMargin - time.Second)
 	w.checkPartition(p)
 	w.Sleep(2*hangInterval + 5*time.Second)
-	coordinator := max(0, p.writers[unknown.id].coordinator)
-	w.takeMarkers(p, ending{p.latest(unknown), false, coordinator}, coordinator)
+	for _, p := range w.partitions {
+		if who, hangs := hanging[p]; hangs {
+			coordinator := max(0, p.writers[who.id].coordinator)
+			w.takeMarkers(p, ending{p.latest(who), false, coordinator}, coordinator)
+		}
+	}
 	w.checkAll()
 }
