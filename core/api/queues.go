@@ -142,6 +142,11 @@ const statePause = 100 * time.Millisecond
 func (q *queue) read() {
 	q.state, q.isStale, q.gaveUp = nil, false, 0
 	q.lock.Stop()
+	q.truncateState(q.load)
+}
+
+// load reads the state as the partition's leader.
+func (q *queue) load() {
 	q.call(&protocol.ReadShareGroupStateRequest{GroupId: q.key.Group, Topics: []protocol.ReadStateData{{
 		TopicId: q.key.Topic, Partitions: []protocol.ReadShareGroupStatePartitionData{{Partition: q.key.Partition, LeaderEpoch: q.epoch}},
 	}}}, func(read stateReply) {

@@ -18,7 +18,7 @@ var sharesTopic = protocol.ShareGroupState.String()
 // ShareOptions are the settings of share groups' records.
 type ShareOptions struct {
 	Coordinator coordinator.Options[*share.States] // New and Say are filled in here
-	States      share.Options                      // Exists is, too
+	States      share.Options                      // Exists and LeaderEpoch are, too
 	Topic       InternalTopic
 	SessionsMax int // group.share.max.share.sessions
 	// DeadLetterPrefix begins the names of the topics to which records are copied that groups give up.
@@ -43,6 +43,12 @@ func newShareStates(h *Handlers) *shareStates {
 	o.New = func(shard *coordinator.Shard[*share.States]) *share.States {
 		options := h.options.Shares.States
 		options.Exists = func(topic protocol.UUID) bool { return h.image().Topic(topic) != nil }
+		options.LeaderEpoch = func(k share.Key) int32 {
+			if p := h.image().Partition(k.Topic, k.Partition); p != nil {
+				return int32(p.LeaderEpoch)
+			}
+			return 0
+		}
 		return share.NewStates(shard, options)
 	}
 	o.Say = func(partition int32, text string) {

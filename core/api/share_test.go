@@ -299,3 +299,16 @@ func confirmedByFormer(t *testing.T) string {
 	}
 	return a.poll("accept 0")
 }
+
+// A start offset beyond the end of an earlier leader epoch is no sign of lost records if an operator
+// has set it since.
+func TestAResetIsNotMistakenForLostRecords(t *testing.T) {
+	r := shareRig(t, 0)
+	r.produced("led", batch("a"))
+	r.sharer("a").wants("0-0×1")
+	r.crash(true)
+	r.start()
+	r.produced("led", batch("b", "c", "d"))
+	r.initialize(2, 3)
+	r.sharer("b").wants("3-3×1")
+}

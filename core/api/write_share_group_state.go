@@ -12,6 +12,7 @@ import (
 //
 //   - A leader that another one has replaced is refused, and so is one that does not know that the group's offsets were reset.
 //   - The same may come twice.
+//   - A DeliveryCompleteCount of share.Replaces truncates the state after the log has lost records.
 type writesState struct{}
 
 func (writesState) calls(m protocol.Message) (all []stateCall) {

@@ -37,6 +37,8 @@ type Options struct {
 	PruneEvery time.Duration // share.coordinator.state.topic.prune.interval.ms
 	// Exists says whether the cluster has the topic.
 	Exists func(topic protocol.UUID) bool
+	// LeaderEpoch returns the present leader epoch of the key's partition.
+	LeaderEpoch func(Key) int32
 }
 
 // State is what is kept of one group in one partition.

@@ -11,6 +11,7 @@ import (
 
 // Initialize has the state begin at an offset; -1: the partition's leader decides where. Whoever resets a group gives each reset a greater
 // epoch than the one before. A request that comes once more, or late, changes nothing: records may have been confirmed since.
+// A start offset refers to the log of the partition's present leader epoch, which is stored with it.
 // Errors: FENCED_STATE_EPOCH, INVALID_REQUEST.
 func (s *States) Initialize(key Key, epoch int32, start record.Offset, reply func(error)) {
 	k := s.byKey.At(key.String())
@@ -31,6 +32,9 @@ func (s *States) Initialize(key Key, epoch int32, start record.Offset, reply fun
 	k.Epoch, k.Start, k.Done, k.Batches = epoch, start, 0, nil
 	if start < 0 {
 		k.Done = -1
+	}
+	if start > 0 {
+		k.LeaderEpoch = max(k.LeaderEpoch, s.options.LeaderEpoch(key))
 	}
 	s.snapshot(k)
 	s.host.Answer(reply)
@@ -76,6 +80,9 @@ func (s *States) Write(key Key, more *State, reply func(error)) {
 		return
 	case !inOrder(more.Batches) || more.Start < -1:
 		reply(fmt.Errorf("%w: the batches are not in order, or make no sense", protocol.ErrInvalidRequest))
+		return
+	case more.Done == Replaces:
+		s.replace(k, more, reply)
 		return
 	}
 	s.update(k, more)

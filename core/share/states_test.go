@@ -38,7 +38,8 @@ func newShelf(t testing.TB) *shelf {
 	s := &shelf{t: t, loop: task.NewLoop(0, nil), topics: map[protocol.UUID]bool{{1}: true, {2}: true}}
 	s.options = Options{
 		UpdatesMax: 3, ColdAfter: time.Minute, PruneEvery: time.Minute,
-		Exists: func(topic protocol.UUID) bool { return s.topics[topic] },
+		Exists:      func(topic protocol.UUID) bool { return s.topics[topic] },
+		LeaderEpoch: func(Key) int32 { return 0 },
 	}
 	s.begin()
 	return s

@@ -97,7 +97,7 @@ func (k *keeping) initialize() {
 	for _, s := range some {
 		row := protocol.InitializeShareGroupStatePartitionData{Partition: s.index, StateEpoch: k.near(s.epoch), StartOffset: int64(k.Between(-1, 4))}
 		request.Topics = append(request.Topics, protocol.InitializeStateData{TopicId: s.id, Partitions: []protocol.InitializeShareGroupStatePartitionData{row}})
-		want = append(want, s.initialize(row.StateEpoch, row.StartOffset))
+		want = append(want, s.initialize(row.StateEpoch, row.StartOffset, int32(k.Partition(s.topic, s.index).LeaderEpoch)))
 	}
 	k.Step("initialize %+v", request)
 	for _, t := range askKeeper[*protocol.InitializeShareGroupStateResponse](k, request).Results {
@@ -106,8 +106,8 @@ func (k *keeping) initialize() {
 	scenario.Same(k.Run, "the codes of initialized states", got, want)
 }
 
-// initialize begins each epoch once. The leader epoch stays.
-func (s *shareState) initialize(epoch int32, start int64) protocol.Error {
+// initialize begins each epoch once. A start offset above 0 raises the leader epoch to that of the partition.
+func (s *shareState) initialize(epoch int32, start int64, leaderEpoch int32) protocol.Error {
 	switch {
 	case epoch < 0:
 		return protocol.ErrInvalidRequest
@@ -115,6 +115,9 @@ func (s *shareState) initialize(epoch int32, start int64) protocol.Error {
 		return protocol.ErrFencedStateEpoch
 	case !s.exists || epoch > s.epoch:
 		s.exists, s.epoch, s.start, s.done, s.marks = true, epoch, start, int32(min(start, 0)), [offsetsKept]mark{}
+		if start > 0 {
+			s.leaderEpoch = max(s.leaderEpoch, leaderEpoch)
+		}
 	}
 	return protocol.ErrNone
 }

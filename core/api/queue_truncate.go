@@ -1,0 +1,46 @@
+package api
+
+import (
+	"fmt"
+
+	"barnabas/core/mutant"
+	"barnabas/core/record"
+)
+
+// truncateState removes from the stored share state the offsets whose records the log has lost, and
+// then calls done. New records reuse those offsets, and the group would skip them (rule S24).
+//
+// The state describes the log as of the state's leader epoch, so it is valid up to where that epoch
+// ends in this log, however far the log has grown since. Reading the state as the leader overwrites
+// that epoch, so this runs first, with requests that fence no leader. The epoch is read after the
+// offsets: if an earlier leader writes in between, the epoch is at least as new as they are.
+func (q *queue) truncateState(done func()) {
+	if q.epoch == 0 || mutant.On(mutant.ShareStateAheadOfLog) {
+		done()
+		return
+	}
+	call := stateCall{key: q.key}
+	call.LeaderEpoch = -1
+	read, _ := readsState{}.request(&call)
+	summarize, _ := summarizesState{}.request(&call)
+	q.call(read, func(stored stateReply) {
+		q.call(summarize, func(summary stateReply) {
+			log := q.partition.Log
+			_, end := log.Epochs().EndOf(record.LeaderEpoch(summary.LeaderEpoch), log.End())
+			if summary.LeaderEpoch >= q.epoch || end < 0 || stored.End() <= end {
+				done()
+				return
+			}
+			call.State = stored.Truncated(end)
+			call.LeaderEpoch = q.epoch
+			write, _ := writesState{}.request(&call)
+			q.call(write, func(stateReply) {
+				q.handlers.env.Talk.Say(fmt.Sprintf(
+					"share group %.100q had reached offset %d of %s, but leader epoch %d ends at offset %d: "+
+						"the group receives the records from there on",
+					q.key.Group, stored.End(), log.Name, summary.LeaderEpoch, end))
+				done()
+			})
+		})
+	})
+}

@@ -1,0 +1,55 @@
+package share
+
+import (
+	"fmt"
+	"math"
+
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+)
+
+// Replaces is the value of State.Done in a write that replaces the stored state instead of being
+// merged into it. The start offset can fall only this way. A coordinator that does not know the
+// value takes it for "unknown" and merges the write, which changes nothing.
+const Replaces = -2
+
+// End returns the first offset that the state says nothing about.
+func (s *State) End() record.Offset {
+	if n := len(s.Batches); n > 0 {
+		return max(s.Start, s.Batches[n-1].Last+1)
+	}
+	return s.Start
+}
+
+// Truncated returns the write that makes the state forget all offsets from end on.
+func (s *State) Truncated(end record.Offset) State {
+	t := State{Epoch: s.Epoch, Start: min(s.Start, end), Done: Replaces}
+	for _, b := range s.Batches {
+		if b.First < end {
+			b.Last = min(b.Last, end-1)
+			t.Batches = append(t.Batches, b)
+		}
+	}
+	return t
+}
+
+// replace stores a truncated state together with its leader epoch, in one record. It applies once
+// per leader epoch, so a retry that arrives late undoes no acknowledgement.
+func (s *States) replace(k *kept, with *State, reply func(error)) {
+	if with.Epoch != k.Epoch {
+		reply(fmt.Errorf("%w: the state is in epoch %d", protocol.ErrFencedStateEpoch, k.Epoch))
+		return
+	}
+	if with.LeaderEpoch > k.LeaderEpoch {
+		k.LeaderEpoch, k.Start, k.Batches = with.LeaderEpoch, with.Start, merge(nil, with.Batches, with.Start)
+		done := record.Offset(0)
+		for _, b := range k.Batches {
+			if b.State.isDone() {
+				done += b.Last - b.First + 1
+			}
+		}
+		k.Done = int32(min(done, math.MaxInt32))
+		s.snapshot(k)
+	}
+	s.host.Answer(reply)
+}

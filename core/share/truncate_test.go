@@ -1,0 +1,40 @@
+package share
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+
+	"barnabas/core/protocol"
+)
+
+func TestTruncatedStateReplacesTheStoredOneOnce(t *testing.T) {
+	s := newShelf(t)
+	want := func(state string) {
+		t.Helper()
+		if got, err := s.read(orders, -1); err != nil || fmt.Sprint(got) != state {
+			t.Fatalf("state: got %v (%v), want %s", got, err, state)
+		}
+	}
+	write := func(w State, leaderEpoch int32) error {
+		w.LeaderEpoch = leaderEpoch
+		return s.write(orders, w)
+	}
+	stored := State{Epoch: 1, Start: 20, Batches: []Batch{{25, 39, Acknowledged, 1}, {50, 79, Acknowledged, 1}}}
+	err := errors.Join(s.initialize(orders, 1, 0), write(stored, 0), write(stored.Truncated(30), 1))
+	s.begin()
+	want("{1 1 20 5 [{25 29 2 1}]}")
+
+	err = errors.Join(err, write(stored.Truncated(10), 2))
+	want("{1 2 10 0 []}")
+
+	err = errors.Join(err, write(State{Epoch: 1, Start: 15}, 2), write(stored.Truncated(10), 2)) // a late retry
+	want("{1 2 15 0 []}")
+
+	if err = errors.Join(err, s.initialize(orders, 2, 0)); err != nil {
+		t.Fatal(err)
+	}
+	if err := write(stored.Truncated(30), 3); !errors.Is(err, protocol.ErrFencedStateEpoch) {
+		t.Errorf("truncation after a reset: got %v, want FENCED_STATE_EPOCH", err)
+	}
+}
