@@ -10,12 +10,23 @@ import (
 	"barnabas/core/protocol"
 )
 
-// groupShare is the part of the largest batch that the members of one group may take: a decision about it must fit into a batch with what
-// its request brings along.
+// groupShare divides a coordinator's largest batch: one request may bring one part, and the state
+// that its decision rewrites may take the others.
 const groupShare = 4
 
-// groupBytesLeast is what a group's record may take at least. More is allowed where __consumer_offsets takes larger batches.
+// groupBytesLeast is what one member's subscription or assignment may take. A larger
+// max.message.bytes of __consumer_offsets raises it.
 const groupBytesLeast = 1 << 20
+
+// fetchFramingShare is the part of a follower's largest response that is left for all but the batch.
+const fetchFramingShare = 64
+
+// coordinatorBatchBytesMax returns the largest batch that a coordinator appends. The journal has to
+// take it, and it has to fit into the response to a follower's fetch.
+func (b *Broker) coordinatorBatchBytesMax() int {
+	frame := b.options.Settings.Int("socket.request.max.bytes")
+	return min(b.directory.BatchBytesMax(), frame-frame/fetchFramingShare)
+}
 
 // commitBytesMost bounds the records of one commit of offsets. Kafka takes a quarter of it.
 const commitBytesMost = 4 << 20
@@ -23,21 +34,23 @@ const commitBytesMost = 4 << 20
 // groupOptions returns the settings of consumer groups.
 func (b *Broker) groupOptions() api.GroupOptions {
 	s := b.options.Settings
+	batchMax := b.coordinatorBatchBytesMax()
 	o := api.GroupOptions{
-		Coordinator: coordinator.Options[*group.Groups]{CommitTimeout: s.Duration("offsets.commit.timeout.ms")},
+		Coordinator: coordinator.Options[*group.Groups]{CommitTimeout: s.Duration("offsets.commit.timeout.ms"), BatchBytesMax: batchMax},
 		Groups: group.Settings{
 			SessionMin: s.Duration("group.min.session.timeout.ms"), SessionMax: s.Duration("group.max.session.timeout.ms"),
 			InitialDelay: s.Duration("group.initial.rebalance.delay.ms"), SizeMax: s.Int("group.max.size"),
 			MetadataBytesMax:  s.Int("offset.metadata.max.bytes"),
 			Retention:         time.Duration(s.Int("offsets.retention.minutes")) * time.Minute,
 			RetentionInterval: s.Duration("offsets.retention.check.interval.ms"),
-			GroupBytesMax: func() int {
+			GroupBytesMax:     func() int { return batchMax - batchMax/groupShare },
+			MemberBytesMax: func() int {
 				own := b.settingsOf(protocol.ConsumerOffsets.String()).Int("max.message.bytes")
-				return min(max(own, groupBytesLeast), b.directory.BatchBytesMax()/groupShare)
+				return min(max(own, groupBytesLeast), batchMax/groupShare)
 			},
 			Consumer: b.consumerSettings(), Share: b.shareGroupSettings(), Streams: b.streamsSettings(),
 		},
-		CommitBytesMax: min(commitBytesMost, b.directory.BatchBytesMax()/groupShare),
+		CommitBytesMax: min(commitBytesMost, batchMax/groupShare),
 		Topic: api.InternalTopic{
 			Partitions: int32(s.Int("offsets.topic.num.partitions")), SegmentBytes: s.Int("offsets.topic.segment.bytes"),
 		},

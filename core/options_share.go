@@ -13,7 +13,9 @@ const shareBatchBytes = 50
 func (b *Broker) shareOptions() api.ShareOptions {
 	s := b.options.Settings
 	o := api.ShareOptions{
-		Coordinator: coordinator.Options[*share.States]{CommitTimeout: s.Duration("share.coordinator.write.timeout.ms")},
+		Coordinator: coordinator.Options[*share.States]{
+			CommitTimeout: s.Duration("share.coordinator.write.timeout.ms"), BatchBytesMax: b.coordinatorBatchBytesMax(),
+		},
 		States: share.Options{
 			UpdatesMax: s.Int("share.coordinator.snapshot.update.records.per.snapshot"),
 			ColdAfter:  s.Duration("share.coordinator.cold.partition.snapshot.interval.ms"),
@@ -39,7 +41,7 @@ func (b *Broker) shareSettings(group string) api.ShareSettings {
 	return api.ShareSettings{
 		Settings: share.Settings{
 			Lock: own.Duration("share.record.lock.duration.ms"), TriesMax: int16(own.Int("share.delivery.count.limit")),
-			LocksMax: min(own.Int("share.partition.max.record.locks"), b.directory.BatchBytesMax()/groupShare/shareBatchBytes),
+			LocksMax: min(own.Int("share.partition.max.record.locks"), b.coordinatorBatchBytesMax()/groupShare/shareBatchBytes),
 			Renews:   own.Bool("share.renew.acknowledge.enable"),
 			Retry:    b.settings.Duration("share.retry.backoff.ms"), RetryMax: b.settings.Duration("share.retry.backoff.max.ms"),
 			Copies: b.settings.String("share.dead.letter.prefix") != "",

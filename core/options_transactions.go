@@ -13,10 +13,12 @@ const partitionsBytesMost = 256 << 10
 func (b *Broker) transactionOptions() api.TransactionOptions {
 	s := b.options.Settings
 	o := api.TransactionOptions{
-		Coordinator: coordinator.Options[*txn.Transactions]{CommitTimeout: s.Duration("offsets.commit.timeout.ms")},
+		Coordinator: coordinator.Options[*txn.Transactions]{
+			CommitTimeout: s.Duration("offsets.commit.timeout.ms"), BatchBytesMax: b.coordinatorBatchBytesMax(),
+		},
 		Transactions: txn.Options{
 			TimeoutMax: s.Duration("transaction.max.timeout.ms"), Expiration: s.Duration("transactional.id.expiration.ms"),
-			PartitionsBytesMax: min(partitionsBytesMost, b.directory.BatchBytesMax()/groupShare),
+			PartitionsBytesMax: min(partitionsBytesMost, b.coordinatorBatchBytesMax()/groupShare),
 		},
 		Topic: api.InternalTopic{
 			Partitions: int32(s.Int("transaction.state.log.num.partitions")), MinISR: s.Int("transaction.state.log.min.isr"),

@@ -30,7 +30,7 @@ func TestALogIsLoadedForTwoEpochsAtOnce(t *testing.T) {
 	r.start() // and nothing of the log is in memory
 	var all []*machine
 	c := coordinator.New(r.env, coordinator.Options[*machine]{
-		Topic: "kept", CommitTimeout: time.Second, Say: func(_ int32, text string) { t.Error(text) },
+		Topic: "kept", CommitTimeout: time.Second, BatchBytesMax: 1 << 20, Say: func(_ int32, text string) { t.Error(text) },
 		New: func(*coordinator.Shard[*machine]) *machine { all = append(all, &machine{}); return all[len(all)-1] },
 	})
 	p := r.process.Replicas().Find(r.process.Image().Topics.At("kept").ID, 0)

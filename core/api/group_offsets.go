@@ -1,7 +1,6 @@
 package api
 
 import (
-	"barnabas/core/group"
 	"barnabas/core/protocol"
 	"barnabas/core/wire"
 )
@@ -37,15 +36,20 @@ func (h *Handlers) offsetCommit(r *wire.Request, m *protocol.OffsetCommitRequest
 		fail(protocol.ErrInvalidCommitOffsetSize)
 		return
 	}
-	h.groups.decide(r, OperationRead, m.GroupId, bytes, func(g *group.Groups) {
-		g.CommitOffsets(r.Header.RequestApiVersion, m, func(all *protocol.OffsetCommitResponse, err error) {
+	shard, err := h.groups.shardOf(r, OperationRead, m.GroupId)
+	if err != nil {
+		fail(err)
+		return
+	}
+	shard.DecideExactly(bytes, func() {
+		shard.Machine().CommitOffsets(r.Header.RequestApiVersion, m, func(all *protocol.OffsetCommitResponse, err error) {
 			if err != nil {
 				fail(groupError(err))
 				return
 			}
 			answer(all)
 		})
-	}, fail)
+	}, func(err error) { fail(groupError(err)) })
 }
 
 func refuseOffsetCommit(m *protocol.OffsetCommitRequest, err error) *protocol.OffsetCommitResponse {

@@ -53,3 +53,24 @@ func TestWhatNobodyCoordinatesIsAborted(t *testing.T) {
 		t.Errorf("the operator was told: %s", said)
 	}
 }
+
+// The coordinator knows the producer but has no transaction in the partition, as after the loss of a
+// marker, so no marker will come.
+func TestHangingTransactionOfAKnownProducerIsAborted(t *testing.T) {
+	r := groupRig(t, "transaction.max.timeout.ms", "60000", "transaction.partition.verification.enable", "false",
+		"transaction.state.log.num.partitions", "1")
+	b := record.NewBuilder(nil, record.TransactionalBatch, 0)
+	b.SetProducer(r.initProducer(), 0, 0)
+	b.Append(1000, nil, []byte("v"))
+	m := produce("orders", -1, b.Finish(0), 9)
+	m.TransactionalId = protocol.String("shop")
+	if code := codeIn(r.ask(m, 9)); code != protocol.ErrNone {
+		t.Fatal(code)
+	}
+	if r.pass(2 * time.Minute); committedEnd(r, "orders") != 0 {
+		t.Fatal("the transaction was aborted too early")
+	}
+	if r.pass(2 * time.Minute); committedEnd(r, "orders") != 2 {
+		t.Error("the transaction still holds the last stable offset")
+	}
+}

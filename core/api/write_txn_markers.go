@@ -117,7 +117,7 @@ func (h *Handlers) endInGroups(m *protocol.WritableTxnMarker, partition int32, m
 		done(protocol.ErrNotLeaderOrFollower) // as in Kafka, also while the groups are being loaded
 		return
 	}
-	shard.DecideWithin(0, func() {
+	shard.DecideWithin(offsetRecordBytes, func() {
 		if err := shard.CheckEnd(m.ProducerId, m.ProducerEpoch, m.CoordinatorEpoch, int16(m.TransactionVersion)); err != nil {
 			done(err)
 			return

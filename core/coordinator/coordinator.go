@@ -38,6 +38,7 @@ type Machine interface {
 type Options[M Machine] struct {
 	Topic         string                             // the internal topic
 	CommitTimeout time.Duration                      // how long an answer waits for its records to be committed
+	BatchBytesMax int                                // the largest batch that the log and its followers accept
 	New           func(host *Shard[M]) M             // makes the machine of a new leader epoch
 	Say           func(partition int32, text string) // tells the operator what went wrong with a partition
 }

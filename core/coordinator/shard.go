@@ -38,6 +38,7 @@ type Shard[M Machine] struct {
 // decision is something to decide that may append records.
 type decision struct {
 	bytes     int  // that its request may add
+	exact     bool // it appends nothing but those bytes
 	transacts bool // what it appends is of a transaction
 	decide    func()
 	refuse    func(error)
@@ -69,6 +70,12 @@ func (s *Shard[M]) Decide(bytes int, decide func(), refuse func(error)) {
 	s.begin(&decision{bytes: bytes, decide: decide, refuse: refuse})
 }
 
+// DecideExactly is Decide for a decision that appends at most these bytes, whatever the machine's
+// state is. It does not wait for the room that the machine's largest decision needs.
+func (s *Shard[M]) DecideExactly(bytes int, decide func(), refuse func(error)) {
+	s.begin(&decision{bytes: bytes, exact: true, decide: decide, refuse: refuse})
+}
+
 func (s *Shard[M]) begin(d *decision) {
 	if s.held.Len() > 0 || !s.attempt(d) {
 		s.held.Push(d)
@@ -84,7 +91,12 @@ func (s *Shard[M]) Look(decide func()) {
 
 // attempt makes a decision, or refuses it. False says that the journal has no room for it yet.
 func (s *Shard[M]) attempt(d *decision) bool {
-	err := s.mayAppend(d.bytes + s.machine.BytesMax() + record.HeaderBytes)
+	bytes := d.bytes + record.HeaderBytes
+	if !d.exact {
+		// A decision is rejected for its own size only, never for that of the machine's other state.
+		bytes = max(bytes, min(bytes+s.machine.BytesMax(), s.coordinator.options.BatchBytesMax))
+	}
+	err := s.mayAppend(bytes)
 	if err == nil && d.transacts {
 		err = s.partition.Log.MayTransact()
 	}
@@ -103,6 +115,9 @@ func (s *Shard[M]) attempt(d *decision) bool {
 func (s *Shard[M]) mayAppend(bytes int) error {
 	if s.over {
 		return protocol.ErrNotCoordinator
+	}
+	if most := s.coordinator.options.BatchBytesMax; bytes > most {
+		return fmt.Errorf("%w: a batch of %d bytes, and the limit is %d", protocol.ErrMessageTooLarge, bytes, most)
 	}
 	return s.partition.MayAppend(bytes)
 }
@@ -177,6 +192,9 @@ func (s *Shard[M]) finish() {
 
 func (s *Shard[M]) append(batch []byte) error {
 	h, err := record.ParseHeader(batch)
+	if err == nil && len(batch) > s.coordinator.options.BatchBytesMax {
+		err = s.mayAppend(len(batch))
+	}
 	if err != nil {
 		return err
 	}

@@ -5,9 +5,9 @@ import (
 	"barnabas/core/replica"
 )
 
-// DecideWithin is Decide for what a producer's transaction writes, or for its end.
+// DecideWithin is DecideExactly for what a producer's transaction writes, or for its end.
 func (s *Shard[M]) DecideWithin(bytes int, decide func(), refuse func(error)) {
-	s.begin(&decision{bytes: bytes, transacts: true, decide: decide, refuse: refuse})
+	s.begin(&decision{bytes: bytes, exact: true, transacts: true, decide: decide, refuse: refuse})
 }
 
 // Within has what the present decision appends belong to a producer's transaction. It comes before the first record.

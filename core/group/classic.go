@@ -105,7 +105,7 @@ func (c *classic) weigh() int {
 	for _, m := range c.members.All {
 		n += m.bytes()
 	}
-	c.groups.largest = max(c.groups.largest, n)
+	c.groups.reserve(n)
 	return n
 }
 

@@ -55,7 +55,8 @@ func (s *Groups) JoinGroup(from Client, version int16, m *protocol.JoinGroupRequ
 	defer s.forgetIfEmpty(c.group)
 	j := join{classic: c, from: from, version: version, request: m, reply: reply, refuse: refuse}
 	switch {
-	case !c.accepts(m.MemberId) || c.weigh()-j.formerBytes()+j.bytes() > s.options.Settings.GroupBytesMax():
+	case !c.accepts(m.MemberId), j.bytes() > s.options.Settings.MemberBytesMax(),
+		c.weigh()-j.formerBytes()+j.bytes() > s.groupBytesMax():
 		refuse(protocol.ErrGroupMaxSizeReached, "")
 	case !c.supports(m.ProtocolType, m.Protocols):
 		refuse(protocol.ErrInconsistentGroupProtocol, m.MemberId)

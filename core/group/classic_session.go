@@ -77,12 +77,14 @@ func (c *classic) assign(parts []protocol.SyncGroupRequestAssignment) {
 	for _, m := range c.members.All {
 		m.assignment = nil
 	}
+	largest := 0
 	for _, part := range parts {
+		largest = max(largest, len(part.Assignment))
 		if m := c.members.At(part.MemberId); m != nil {
 			m.assignment = bytes.Clone(part.Assignment)
 		}
 	}
-	if c.weigh() > c.groups.options.Settings.GroupBytesMax() {
+	if largest > c.groups.options.Settings.MemberBytesMax() || c.weigh() > c.groups.groupBytesMax() {
 		for _, m := range c.members.All {
 			m.assignment = nil
 			c.answerSync(m, protocol.ErrUnknownServerError)

@@ -53,6 +53,7 @@ func (d *desk) options() Options {
 		Settings: Settings{
 			SessionMin: time.Second, SessionMax: time.Hour, InitialDelay: time.Second, SizeMax: 10, MetadataBytesMax: 100,
 			Retention: time.Hour, RetentionInterval: 10 * time.Minute, GroupBytesMax: func() int { return 1 << 20 },
+			MemberBytesMax: func() int { return 1 << 20 },
 		},
 		Topics: d.topics, Work: env.Inline{Loop: d.loop},
 		NewID: func() (id [16]byte) { d.ids++; id[0] = d.ids; return id },

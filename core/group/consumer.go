@@ -30,13 +30,15 @@ type consumer struct {
 	members       ordered.Map[string, *consumerMember]
 	static        ordered.Map[string, string] // group.instance.id → member id
 	subscriptions ordered.Map[string, *subscription]
+	named         topicCounts                   // of the subscriptions
 	expressions   ordered.Map[string, []string] // regular expression → topics that it stands for
 	owners        map[place]string              // partition → id of the member that has it, or is still giving it up
 
 	// What a replay does not bring back.
-	seen    int64 // the version of the topics that the group knows; 0: none
-	bytes   int   // bounds what the log may keep of the group
-	planner planner
+	seen           int64 // the version of the topics that the group knows; 0: none
+	bytes          int   // bounds a decision about the group
+	downgradeBytes int   // bounds the decision that converts it to a classic group
+	planner        planner
 }
 
 // memberState is where a member stands between two epochs. The numbers are Kafka's.

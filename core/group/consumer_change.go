@@ -9,8 +9,11 @@ import (
 )
 
 // mayBegin says whether a group may come to speak the new protocol. There is none yet, or one of the classic protocol. Its members must be
-// consumers whose subscriptions and partitions can be read.
-func (s *Groups) mayBegin(g *group) error {
+// consumers whose subscriptions and partitions can be read. joiner bounds the bytes of the member that asks.
+func (s *Groups) mayBegin(g *group, joiner int) error {
+	if joiner > s.groupBytesMax() {
+		return errGroupTooLarge
+	}
 	if g == nil || g.classic.members.Len() == 0 {
 		return g.mayBecome(typeConsumer)
 	}
@@ -25,6 +28,8 @@ func (s *Groups) mayBegin(g *group) error {
 		return refuse("they are no consumers")
 	case c.members.Len() >= settings.SizeMax:
 		return refuse("it would be larger than group.consumer.max.size")
+	case joiner+c.upgradeBytes() > s.groupBytesMax():
+		return refuse("its members' subscriptions do not fit into one batch; stop all members first")
 	}
 	for _, m := range c.members.All {
 		if _, ok := c.upgraded(m); !ok {
@@ -151,7 +156,8 @@ func (c *consumer) endsWithout(gone ...*consumerMember) bool {
 		left++
 	}
 	speaks := slices.ContainsFunc(gone, func(m *consumerMember) bool { return !m.isClassic() })
-	return speaks && left > 0 && left <= c.groups.options.Settings.SizeMax && c.groups.consumerSettings().Downgrade
+	return speaks && left > 0 && left <= c.groups.options.Settings.SizeMax && c.groups.consumerSettings().Downgrade &&
+		c.mayDowngrade()
 }
 
 // downgrade has the group speak the classic protocol again, with all members but those that are gone. They keep what they have until they

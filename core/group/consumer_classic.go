@@ -24,7 +24,8 @@ func (s *Groups) joinConsumer(c *consumer, from Client, version int16, r *protoc
 	case !settings.Upgrade && !settings.Downgrade, !readable:
 		refuse(protocol.ErrInconsistentGroupProtocol, id)
 		return
-	case c.members.At(id) == nil && !held && (c.members.Len() >= settings.SizeMax || c.bytes+s.JoinBytes(r) > s.consumerBytesMax()):
+	case (&join{request: r}).bytes() > s.options.Settings.MemberBytesMax(), s.JoinBytes(r) > s.groupBytesMax(),
+		c.members.At(id) == nil && !held && (c.members.Len() >= settings.SizeMax || c.bytes+s.JoinBytes(r) > s.groupBytesMax()):
 		refuse(protocol.ErrGroupMaxSizeReached, "")
 		return
 	case id == "" && !r.GroupInstanceId.Valid && version >= memberIDSince:

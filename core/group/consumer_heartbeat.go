@@ -42,10 +42,11 @@ func (s *Groups) CheckConsumerHeartbeat(version int16, m *protocol.ConsumerGroup
 		return fmt.Errorf("%w: there is no %q; take one of %s", protocol.ErrUnsupportedAssignor, m.ServerAssignor.Value, strings.Join(known, ", "))
 	}
 	if m.SubscribedTopicRegex.Value != "" {
-		_, err := compile(m.SubscribedTopicRegex.Value)
-		return err
+		if _, err := compile(m.SubscribedTopicRegex.Value); err != nil {
+			return err
+		}
 	}
-	return nil
+	return s.checkSubscription(m.SubscribedTopicNames)
 }
 
 // KeepAlive answers a heartbeat that neither brings nor gets anything new, which most are. It appends nothing, and the client knows
@@ -126,7 +127,7 @@ func (s *Groups) speaker(from Client, m *protocol.ConsumerGroupHeartbeatRequest)
 			// Kafka says that there is no such group, for which clients give up. This way they join again.
 			return nil, nil, fmt.Errorf("%w: the group has no members of this protocol", protocol.ErrUnknownMemberId)
 		}
-		return nil, nil, s.mayBegin(g)
+		return nil, nil, s.mayBegin(g, s.joinerBytes(from, m))
 	}
 	member := c.members.At(m.MemberId)
 	if m.InstanceId.Valid {
@@ -148,8 +149,8 @@ func (s *Groups) speaker(from Client, m *protocol.ConsumerGroupHeartbeatRequest)
 		return c, member, member.checkEpoch(m)
 	case member == nil && c.members.Len() >= s.consumerSettings().SizeMax:
 		return nil, nil, fmt.Errorf("%w: it has %d members", protocol.ErrGroupMaxSizeReached, c.members.Len())
-	case member == nil && c.bytes+s.HeartbeatBytes(from, m) > s.consumerBytesMax():
-		return nil, nil, fmt.Errorf("%w: what it has to keep of its members and their partitions takes too much room", protocol.ErrGroupMaxSizeReached)
+	case member == nil && c.bytes+s.joinerBytes(from, m) > s.groupBytesMax():
+		return nil, nil, errGroupTooLarge
 	}
 	return c, member, nil
 }

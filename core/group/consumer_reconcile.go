@@ -55,11 +55,11 @@ func (p progress) isSame(q progress) bool {
 
 // wanted returns what the target gives the member, without topics that the member has stopped reading since.
 func (c *consumer) wanted(m *consumerMember) places {
-	if c.targetEpoch == c.epoch {
+	if c.targetEpoch == c.epoch || len(m.target) == 0 {
 		return m.target
 	}
 	reads := make(map[place]bool)
-	c.topicsOf(m.reads, func(name string) {
+	c.topicsOf(m.reads).each(func(name string) {
 		id, _ := c.groups.options.Topics.Topic(name)
 		reads[place{topic: id}] = true
 	})

@@ -1,63 +1,131 @@
 package group
 
-import "barnabas/core/protocol"
+import (
+	"fmt"
 
-// What the log may keep of a consumer group, at most. A decision may write all of it anew, when the group changes its protocol.
-const (
-	consumerMemberBytes = 8 * memberOverhead // keys and fixed fields of a member's records, and their removal
-	consumerTopicBytes  = 64                 // a topic in the records of one member
-	consumerPlaceBytes  = 16                 // a partition in them
-	consumerShare       = 3                  // how many times GroupBytesMax a group may take; the largest batch is larger
+	"barnabas/core/protocol"
 )
 
-func (s *Groups) consumerBytesMax() int { return consumerShare * s.options.Settings.GroupBytesMax() }
+// The records of one decision are one batch, so that a failover sees all of them or none. A group
+// is therefore limited by the largest decision that it can make, not by all that the log keeps of
+// it. Each member's subscription is a record of its own, written only by that member's request.
 
-// weigh bounds what the log may keep of the group, and notes it for Groups.BytesMax.
-func (c *consumer) weigh() {
-	n, partitions := 0, 0
-	for _, m := range c.members.All {
-		n += consumerMemberBytes + 8*(len(c.group.id)+len(m.id))
-		if m.metadata != nil {
-			n += metadataBytes(m.metadata)
-		}
+// Upper bounds on the parts of a group's records, in bytes.
+const (
+	consumerMemberBytes = 8 * memberOverhead // keys and fixed fields of a member's records and tombstones
+	consumerTopicBytes  = 64                 // one topic in the assignments of one member
+	consumerPlaceBytes  = 16                 // one partition in them
+)
+
+// errGroupTooLarge rejects a member with which a decision would not fit into a batch.
+var errGroupTooLarge = fmt.Errorf("%w: the group's members and partitions would not fit into one batch of %s",
+	protocol.ErrGroupMaxSizeReached, protocol.ConsumerOffsets)
+
+func (s *Groups) groupBytesMax() int { return s.options.Settings.GroupBytesMax() }
+
+// reserve raises the room that every decision of the shard asks for. A group that has outgrown its
+// limit writes no assignment, so it needs no more than the limit.
+func (s *Groups) reserve(bytes int) { s.largest = max(s.largest, min(bytes, s.groupBytesMax())) }
+
+// mayAssign reports whether an assignment of this size fits into a batch, and logs it if not. Joins
+// are checked, but topics can gain partitions at any time.
+func (s *Groups) mayAssign(id string, bytes int) bool {
+	if bytes > s.groupBytesMax() {
+		s.options.Say(fmt.Sprintf("group %.100q keeps its assignment: a new one takes up to %d bytes, and the limit is %d",
+			id, bytes, s.groupBytesMax()))
 	}
-	for _, s := range c.subscriptions.All {
-		topics := 0
-		c.topicsOf(s, func(name string) { topics += consumerTopicBytes + 2*len(name) })
-		n += s.members * topics
-	}
-	c.allTopics(func(name string) {
-		_, count := c.groups.options.Topics.Topic(name)
-		partitions += int(count)
-	})
-	for expression, topics := range c.expressions.All {
-		n += memberOverhead + len(c.group.id) + len(expression)
-		for _, name := range topics {
-			n += len(name) + 4
-		}
-	}
-	c.bytes = n + partitions*consumerPlaceBytes
-	c.groups.largest = max(c.groups.largest, c.bytes)
+	return bytes <= s.groupBytesMax()
 }
 
+// checkSubscription rejects a list of topics that is too large for a member's record.
+func (s *Groups) checkSubscription(names []string) error {
+	if n, most := namesBytes(names), s.options.Settings.MemberBytesMax(); n > most {
+		return fmt.Errorf("%w: the subscription takes %d bytes, and the limit is %d: raise max.message.bytes of %s",
+			protocol.ErrGroupMaxSizeReached, n, most, protocol.ConsumerOffsets)
+	}
+	return nil
+}
+
+func namesBytes(names []string) (n int) {
+	for _, name := range names {
+		n += len(name) + 4
+	}
+	return n
+}
+
+// memberKeysBytes bounds the keys, fixed fields and tombstones of one member.
+func memberKeysBytes(group, member string) int {
+	return consumerMemberBytes + 8*(len(group)+len(member))
+}
+
+// assignmentBytes bounds what a topic takes in the assignments of so many members together.
+func assignmentBytes(partitions int32, members int) int {
+	return min(int(partitions), members)*consumerTopicBytes + int(partitions)*consumerPlaceBytes
+}
+
+// weigh bounds the largest decision about the group, and reserves room for it. That decision
+// rewrites a static member under a new id, all regular expressions and all target assignments.
+func (c *consumer) weigh() {
+	n, largestMember, classicRecord := 0, 0, 0
+	for _, m := range c.members.All {
+		n += memberKeysBytes(c.group.id, m.id)
+		if m.metadata != nil {
+			largestMember = max(largestMember, metadataBytes(m.metadata)+m.reads.bytes)
+		}
+		if m.isClassic() {
+			classicRecord += m.classicBytes()
+		}
+	}
+	c.allTopics(func(name string) {
+		_, partitions := c.groups.options.Topics.Topic(name)
+		n += assignmentBytes(partitions, c.members.Len())
+		if classicRecord > 0 {
+			classicRecord += min(int(partitions), c.members.Len()) * len(name)
+		}
+	})
+	for expression, topics := range c.expressions.All {
+		n += c.expressionBytes(expression, topics)
+	}
+	c.bytes = n + 2*largestMember
+	c.downgradeBytes = c.bytes + classicRecord
+	c.groups.reserve(c.downgradeBytes)
+}
+
+// mayDowngrade reports whether the group fits into the single record of a classic group. If not, it
+// remains a consumer group, which serves classic members too.
+func (c *consumer) mayDowngrade() bool {
+	c.weigh()
+	return c.downgradeBytes <= c.groups.groupBytesMax()
+}
+
+func (c *consumer) expressionBytes(expression string, topics []string) int {
+	return memberOverhead + len(c.group.id) + len(expression) + namesBytes(topics)
+}
+
+// metadataBytes bounds a member's metadata, without the names of its topics.
 func metadataBytes(v *protocol.ConsumerGroupMemberMetadataValue) int {
-	n := len(v.ClientId) + len(v.ClientHost) + 2*len(v.InstanceId.Value) + len(v.RackId.Value) + 2*len(v.SubscribedTopicRegex.Value) + len(v.ServerAssignor.Value)
+	n := len(v.ClientId) + len(v.ClientHost) + len(v.InstanceId.Value) + len(v.RackId.Value) +
+		len(v.SubscribedTopicRegex.Value) + len(v.ServerAssignor.Value)
 	if v.ClassicMemberMetadata != nil {
-		for i := range v.ClassicMemberMetadata.SupportedProtocols {
-			p := &v.ClassicMemberMetadata.SupportedProtocols[i]
-			n += 2*len(p.Metadata) + len(p.Name) + 8
+		for _, p := range v.ClassicMemberMetadata.SupportedProtocols {
+			n += len(p.Metadata) + len(p.Name) + 8
 		}
 	}
 	return n
 }
 
-// HeartbeatBytes bounds what a heartbeat brings along: the member, and the partitions of what it reads. It may also bring a group of the
-// classic protocol to the new one, with all its members.
+// classicBytes bounds what a classic member brings to the record of a classic group.
+func (m *consumerMember) classicBytes() (n int) {
+	for _, p := range m.metadata.ClassicMemberMetadata.SupportedProtocols {
+		n = max(n, len(p.Metadata))
+	}
+	return n + len(m.metadata.ClientId) + len(m.metadata.ClientHost) + len(m.metadata.InstanceId.Value)
+}
+
+// HeartbeatBytes bounds what a heartbeat adds to its decision: the member, the partitions of its
+// topics, and all members of a classic group that it converts. A larger heartbeat is rejected.
 func (s *Groups) HeartbeatBytes(from Client, m *protocol.ConsumerGroupHeartbeatRequest) int {
-	n := consumerMemberBytes + 8*(len(m.GroupId)+len(m.MemberId)) + len(from.ID) + len(from.Host) + 2*len(m.InstanceId.Value) + len(m.RackId.Value) +
-		2*len(m.SubscribedTopicRegex.Value)
-	matched, _ := s.matches.current(m.SubscribedTopicRegex.Value, s.options.Topics)
-	n += s.topicsBytes(m.SubscribedTopicNames) + s.topicsBytes(matched)
+	n := s.joinerBytes(from, m)
 	switch g := s.groups.At(m.GroupId); {
 	case g == nil:
 	case g.consumer() == nil:
@@ -65,7 +133,14 @@ func (s *Groups) HeartbeatBytes(from Client, m *protocol.ConsumerGroupHeartbeatR
 	case g.consumer().seen != s.options.Topics.Version():
 		g.modern.weigh() // topics may have more partitions by now
 	}
-	return n
+	return min(n, s.groupBytesMax())
+}
+
+// joinerBytes bounds the member of a heartbeat and the partitions of its topics.
+func (s *Groups) joinerBytes(from Client, m *protocol.ConsumerGroupHeartbeatRequest) int {
+	matched, _ := s.matches.current(m.SubscribedTopicRegex.Value, s.options.Topics)
+	return memberKeysBytes(m.GroupId, m.MemberId) + len(from.ID) + len(from.Host) + 2*len(m.InstanceId.Value) +
+		len(m.RackId.Value) + 2*len(m.SubscribedTopicRegex.Value) + s.topicsBytes(m.SubscribedTopicNames) + s.topicsBytes(matched)
 }
 
 // topicsBytes bounds what it takes to assign the topics to one member.
@@ -77,13 +152,23 @@ func (s *Groups) topicsBytes(names []string) (n int) {
 	return n
 }
 
-// upgradeBytes bounds what the log keeps of the group when it speaks the new protocol.
+// upgradeBytes bounds the decision that converts the group to the consumer protocol. It writes all
+// members, their present assignments, and a new target.
 func (c *classic) upgradeBytes() (n int) {
+	counted := make(map[string]bool)
 	for _, m := range c.members.All {
 		u, _ := c.upgraded(m)
-		n += consumerMemberBytes + 8*(len(c.group.id)+len(m.id))
-		if u.metadata != nil {
-			n += metadataBytes(u.metadata) + c.groups.topicsBytes(u.metadata.SubscribedTopicNames)
+		n += memberKeysBytes(c.group.id, m.id) + len(u.has)*(consumerTopicBytes+consumerPlaceBytes)
+		if u.metadata == nil {
+			continue
+		}
+		n += metadataBytes(u.metadata)
+		for _, name := range u.metadata.SubscribedTopicNames {
+			if n += len(name) + 2; !counted[name] {
+				counted[name] = true
+				_, partitions := c.groups.options.Topics.Topic(name)
+				n += assignmentBytes(partitions, c.members.Len()+1)
+			}
 		}
 	}
 	return n

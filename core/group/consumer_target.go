@@ -2,7 +2,6 @@ package group
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 
 	"barnabas/core/ordered"
@@ -11,13 +10,17 @@ import (
 
 // assign makes a target for the present group epoch. See planner for that of a large group.
 func (c *consumer) assign() {
-	if c.bytes > c.groups.consumerBytesMax() {
-		c.groups.options.Say(fmt.Sprintf("consumer group %s keeps its partitions as they are: a new assignment of all that it reads takes %d bytes, "+
-			"more than the log takes at once", c.group.id, c.bytes))
+	if !c.groups.mayAssign(c.group.id, c.bytes) {
 		return
 	}
-	p := c.puzzle()
-	if c.targetEpoch == 0 || c.members.Len()+p.partitions() <= c.groups.consumerSettings().AtOnceMax {
+	size := c.members.Len()
+	c.allTopics(func(name string) {
+		_, partitions := c.groups.options.Topics.Topic(name)
+		size += int(partitions)
+	})
+	var p *puzzle
+	if c.targetEpoch == 0 || size <= c.groups.consumerSettings().AtOnceMax {
+		p = c.puzzle()
 		c.settle(p, p.solve())
 		return
 	}
@@ -62,6 +65,7 @@ type puzzle struct {
 }
 
 type puzzleTopic struct {
+	name       string
 	id         protocol.UUID
 	partitions int32
 	readers    []int  // places in the puzzle's members
@@ -72,36 +76,36 @@ type puzzleMember struct {
 	id       string
 	instance protocol.NullString
 	before   places
+	topics   topicList
 }
 
-func (p *puzzle) partitions() (n int) {
+// findReaders fills in the readers of each topic. It takes members × topics steps, so it is part of
+// solving, which a large group does off the loop.
+func (p *puzzle) findReaders() {
+	at := make(map[string]*puzzleTopic, len(p.topics))
 	for i := range p.topics {
-		n += int(p.topics[i].partitions)
+		at[p.topics[i].name] = &p.topics[i]
 	}
-	return n
+	for number := range p.members {
+		p.members[number].topics.each(func(name string) {
+			if t := at[name]; t != nil && (len(t.readers) == 0 || t.readers[len(t.readers)-1] != number) {
+				t.readers = append(t.readers, number)
+			}
+		})
+	}
 }
 
 // puzzle returns what has to be assigned now.
 func (c *consumer) puzzle() *puzzle {
 	p := &puzzle{assignor: c.assignor(), epoch: c.epoch}
-	at := make(map[string]int)
 	c.allTopics(func(name string) {
 		id, partitions := c.groups.options.Topics.Topic(name)
 		if partitions > 0 {
-			at[name] = len(p.topics)
-			p.topics = append(p.topics, puzzleTopic{id: id, partitions: partitions})
+			p.topics = append(p.topics, puzzleTopic{name: name, id: id, partitions: partitions})
 		}
 	})
 	for _, m := range c.members.All {
-		number := len(p.members)
-		p.members = append(p.members, puzzleMember{id: m.id, instance: m.instance(), before: m.target})
-		c.topicsOf(m.reads, func(name string) {
-			if i, exists := at[name]; exists {
-				if t := &p.topics[i]; len(t.readers) == 0 || t.readers[len(t.readers)-1] != number {
-					t.readers = append(t.readers, number)
-				}
-			}
-		})
+		p.members = append(p.members, puzzleMember{id: m.id, instance: m.instance(), before: m.target, topics: c.topicsOf(m.reads)})
 	}
 	slices.SortFunc(p.topics, func(a, b puzzleTopic) int { return bytes.Compare(a.id[:], b.id[:]) })
 	return p
@@ -127,6 +131,7 @@ func (c *consumer) assignor() string {
 
 // solve returns the partitions that each member is to have.
 func (p *puzzle) solve() []places {
+	p.findReaders()
 	var all [][]place
 	if p.assignor == AssignorRange {
 		all = p.inRanges()

@@ -2,6 +2,7 @@ package group
 
 import (
 	"encoding/binary"
+	"fmt"
 	"slices"
 
 	"barnabas/core/protocol"
@@ -16,6 +17,7 @@ type subscription struct {
 	expression string // "": none
 	hidden     []string
 	members    int
+	bytes      int // of the names in a record
 }
 
 func (c *consumer) subscribe(m *consumerMember) {
@@ -31,7 +33,9 @@ func (c *consumer) subscribe(m *consumerMember) {
 	if s == nil {
 		s = &subscription{
 			key: string(key), names: m.metadata.SubscribedTopicNames, expression: m.metadata.SubscribedTopicRegex.Value, hidden: m.hidden,
+			bytes: namesBytes(m.metadata.SubscribedTopicNames),
 		}
+		c.named.add(s.names, 1)
 		c.subscriptions.Set(s.key, s)
 	}
 	s.members++
@@ -44,31 +48,43 @@ func (c *consumer) unsubscribe(m *consumerMember) {
 	}
 	if m.reads.members--; m.reads.members == 0 {
 		c.subscriptions.Delete(m.reads.key)
+		c.named.add(m.reads.names, -1)
 	}
 	m.reads = nil
 }
 
-// topicsOf calls f with each topic of a subscription. A topic may come twice.
-func (c *consumer) topicsOf(s *subscription, f func(name string)) {
-	if s == nil {
-		return
-	}
-	for _, name := range s.names {
+// topicList is the topics of a subscription. Its slices are never changed, so it may leave the loop.
+type topicList struct{ names, matched, hidden []string }
+
+// each calls f with each topic. A topic may come twice.
+func (l topicList) each(f func(name string)) {
+	for _, name := range l.names {
 		f(name)
 	}
-	for _, name := range c.expressions.At(s.expression) {
-		if _, isHidden := slices.BinarySearch(s.hidden, name); !isHidden {
+	for _, name := range l.matched {
+		if _, isHidden := slices.BinarySearch(l.hidden, name); !isHidden {
 			f(name)
 		}
 	}
 }
 
+// topicsOf returns the topics of a subscription, which may be nil.
+func (c *consumer) topicsOf(s *subscription) topicList {
+	if s == nil {
+		return topicList{}
+	}
+	return topicList{s.names, c.expressions.At(s.expression), s.hidden}
+}
+
 // allTopics calls f with each topic that members read, once.
 func (c *consumer) allTopics(f func(name string)) {
+	for _, name := range c.named.Keys() {
+		f(name)
+	}
 	known := make(map[string]bool)
 	for _, s := range c.subscriptions.All {
-		c.topicsOf(s, func(name string) {
-			if !known[name] {
+		topicList{matched: c.expressions.At(s.expression), hidden: s.hidden}.each(func(name string) {
+			if !known[name] && c.named.At(name) == 0 {
 				known[name] = true
 				f(name)
 			}
@@ -79,11 +95,11 @@ func (c *consumer) allTopics(f func(name string)) {
 // reads says whether members read the topic.
 func (c *consumer) reads(topic string) bool {
 	for _, s := range c.subscriptions.All {
-		if slices.Contains(s.names, topic) || slices.Contains(c.expressions.At(s.expression), topic) {
+		if slices.Contains(c.expressions.At(s.expression), topic) {
 			return true
 		}
 	}
-	return false
+	return c.named.At(topic) > 0
 }
 
 // hashOf returns a number that changes when topics that members read come, go, or get partitions. It is 0 when there are none. Kafka computes
@@ -152,16 +168,31 @@ func (c *consumer) wantedExpressions() (all []string) {
 	return all
 }
 
+// expressionsShare is the part of GroupBytesMax that the regular expressions of one decision may take.
+const expressionsShare = 4
+
 // rematch writes down which topics the members' expressions stand for, and says whether that has changed. It is complete if all of them
-// were matched with the topics that there are now; Groups.Match does that.
+// were matched with the topics that there are now; Groups.Match does that. Expressions that do not fit into this
+// decision are left to the next heartbeat.
 func (c *consumer) rematch() (changed, complete bool) {
 	s, complete := c.groups, true
+	most := s.groupBytesMax() / expressionsShare
+	left := most
 	for _, expression := range c.wantedExpressions() {
 		now, matched := s.matches.current(expression, s.options.Topics)
 		before, known := c.expressions.Get(expression)
 		if !matched {
 			complete = false
 		} else if !known || !slices.Equal(before, now) {
+			bytes := c.expressionBytes(expression, now)
+			if bytes > most {
+				s.options.Say(fmt.Sprintf("group %.100q keeps the topics of expression %.100q: its matches take %d bytes, and the limit is %d",
+					c.group.id, expression, bytes, most))
+				continue
+			}
+			if left -= bytes; left < 0 {
+				return changed, false
+			}
 			s.put(&protocol.ConsumerGroupRegularExpressionKey{GroupId: c.group.id, RegularExpression: expression},
 				&protocol.ConsumerGroupRegularExpressionValue{Topics: now, Version: s.options.Topics.Version(), Timestamp: int64(s.host.Wall())})
 			changed = true

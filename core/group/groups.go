@@ -38,12 +38,13 @@ type Settings struct {
 	MetadataBytesMax       int           // offset.metadata.max.bytes
 	Retention              time.Duration // offsets.retention.minutes
 	RetentionInterval      time.Duration // offsets.retention.check.interval.ms
-	// GroupBytesMax bounds what a group's members may bring along together: it has to fit into one record.
-	// The broker's topics may change that while it runs.
+	// GroupBytesMax bounds what one decision about a group appends: it has to fit into one batch.
 	GroupBytesMax func() int
-	Consumer      ConsumerSettings
-	Share         ShareSettings
-	Streams       StreamsSettings
+	// MemberBytesMax bounds one member's subscription or assignment. It may change at any time.
+	MemberBytesMax func() int
+	Consumer       ConsumerSettings
+	Share          ShareSettings
+	Streams        StreamsSettings
 }
 
 // Topics is what groups know of the cluster's topics.
@@ -73,7 +74,7 @@ type Groups struct {
 	options Options
 	groups  ordered.Map[string, *group]
 	pending ordered.Map[int64, *transaction] // offsets of transactions that did not end yet, by producer id
-	largest int                              // bound on the bytes of any group's record
+	largest int                              // bound on the bytes of any group's decision
 	expiry  expiry
 	matches matches
 

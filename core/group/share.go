@@ -22,12 +22,13 @@ type share struct {
 	targetEpoch   int32
 	targetWritten bool
 	members       ordered.Map[string, *shareMember]
+	named         topicCounts // of the members' subscriptions
 	states        states
 	statesWritten bool
 
 	// What a replay does not bring back.
 	seen    int64 // the version of the topics that the group knows; 0: none
-	bytes   int   // bounds what the log may keep of the group
+	bytes   int   // bounds a decision about the group
 	planner planner
 	asks    bool     // the states' coordinators are being asked
 	again   alarm    // when they are asked once more
@@ -38,6 +39,7 @@ type share struct {
 type shareMember struct {
 	id              string
 	metadata        *protocol.ShareGroupMemberMetadataValue // as the log has it; it is replaced, never changed. nil: not known yet
+	topicsBytes     int                                     // of the subscribed topics' names in that record
 	epoch, previous int32                                   // the member epoch, and the one before it
 	assigned        places                                  // what it may read
 	progressWritten bool
@@ -88,19 +90,18 @@ func (c *share) remove(m *shareMember) {
 	c.update(true)
 }
 
-// allTopics calls f with each topic that members read, once, in the order of the members.
+// topics returns the topics that the member subscribes to.
+func (m *shareMember) topics() []string {
+	if m.metadata == nil {
+		return nil
+	}
+	return m.metadata.SubscribedTopicNames
+}
+
+// allTopics calls f with each topic that members read, once.
 func (c *share) allTopics(f func(name string)) {
-	known := make(map[string]bool)
-	for _, m := range c.members.All {
-		if m.metadata == nil {
-			continue
-		}
-		for _, name := range m.metadata.SubscribedTopicNames {
-			if !known[name] {
-				known[name] = true
-				f(name)
-			}
-		}
+	for _, name := range c.named.Keys() {
+		f(name)
 	}
 }
 
@@ -111,36 +112,47 @@ func (c *share) update(changed bool) {
 	if changed || c.seen != version {
 		c.seen = version
 		c.forgetDeleted()
-		c.beginStates()
+		if c.weigh(); c.bytes <= c.groups.groupBytesMax() {
+			c.beginStates()
+		}
 		if hash := hashOf(c.groups.options.Topics, c.allTopics); changed || hash != c.hash {
 			c.putEpoch(c.epoch+1, hash)
 		}
-		c.weigh()
 	}
-	if c.epoch > c.targetEpoch && c.members.Len() > 0 {
+	if c.epoch > c.targetEpoch && c.members.Len() > 0 && c.groups.mayAssign(c.group.id, c.bytes) {
 		c.assign()
 	}
 }
 
-// weigh bounds what the log may keep of the group, and notes it for Groups.BytesMax.
+// weigh bounds the largest decision about the group, and reserves room for it. That decision rewrites
+// one member, all target assignments, and up to twice the list of partitions that have a state.
 func (c *share) weigh() {
-	n, partitions := 0, len(c.states.begun)+len(c.states.beginning)
+	n, largestMember := 0, 0
 	for _, m := range c.members.All {
-		n += consumerMemberBytes + 8*(len(c.group.id)+len(m.id))
+		n += memberKeysBytes(c.group.id, m.id) + consumerTopicBytes // it may share a partition with others
 		if v := m.metadata; v != nil {
-			n += len(v.ClientId) + len(v.ClientHost) + len(v.RackId.Value)
-			for _, name := range v.SubscribedTopicNames {
-				n += consumerTopicBytes + 2*len(name)
-			}
+			largestMember = max(largestMember, len(v.ClientId)+len(v.ClientHost)+len(v.RackId.Value)+m.topicsBytes)
 		}
 	}
+	stateTopic := func(name string) { n += 4 * (consumerTopicBytes + len(name)) }
 	c.allTopics(func(name string) {
-		_, count := c.groups.options.Topics.Topic(name)
-		partitions += int(count)
-		n += 4 * (consumerTopicBytes + len(name)) // in the record of the states
+		_, partitions := c.groups.options.Topics.Topic(name)
+		n += assignmentBytes(partitions, c.members.Len()) + int(partitions)*consumerPlaceBytes
+		stateTopic(name)
 	})
-	c.bytes = n + (partitions+c.members.Len())*consumerPlaceBytes
-	c.groups.largest = max(c.groups.largest, c.bytes)
+	for _, all := range []places{c.states.begun, c.states.beginning} {
+		all.byTopic(func(topic protocol.UUID, of places) {
+			if name := c.states.names[topic]; c.named.At(name) == 0 {
+				n += len(of) * consumerPlaceBytes
+				stateTopic(name)
+			}
+		})
+	}
+	for _, t := range c.states.ending {
+		stateTopic(t.TopicName)
+	}
+	c.bytes = n + largestMember
+	c.groups.reserve(c.bytes)
 }
 
 // loaded begins the members' sessions: each has its whole timeout to find this coordinator. What the former one asked for may be lost.

@@ -22,7 +22,7 @@ func (s *Groups) CheckShareHeartbeat(m *protocol.ShareGroupHeartbeatRequest) err
 	case m.MemberEpoch == 0 && len(m.SubscribedTopicNames) == 0:
 		return bad("a member that joins says what it reads")
 	}
-	return nil
+	return s.checkSubscription(m.SubscribedTopicNames)
 }
 
 // KeepShareAlive answers a heartbeat that neither brings nor gets anything new, which most are. It appends nothing, so the answer need not
@@ -94,14 +94,14 @@ func (c *share) heartbeatAnswer(m *shareMember) *protocol.ShareGroupHeartbeatRes
 
 // wanted returns what the target gives the member, without topics that the member has stopped reading since.
 func (c *share) wanted(m *shareMember) places {
-	if c.targetEpoch == c.epoch {
+	if c.targetEpoch == c.epoch || len(m.target) == 0 {
 		return m.target
 	}
 	var all places
 	for _, name := range m.metadata.SubscribedTopicNames {
-		all = all.with(m.target.of(c.groups.options.Topics.ID(name)))
+		all = append(all, m.target.of(c.groups.options.Topics.ID(name))...)
 	}
-	return all
+	return setOf(all)
 }
 
 // shareSpeaker finds the group, and the member that the request speaks for. Both may be missing when a member joins. Nothing has changed when
@@ -115,14 +115,17 @@ func (s *Groups) shareSpeaker(from Client, m *protocol.ShareGroupHeartbeatReques
 			// Kafka says that there is no such group, for which clients give up. This way they join again.
 			return nil, nil, fmt.Errorf("%w: there is no share group %s", protocol.ErrUnknownMemberId, m.GroupId)
 		}
+		if s.shareJoinerBytes(from, m) > s.groupBytesMax() {
+			return nil, nil, errGroupTooLarge
+		}
 		return nil, nil, g.mayBecomeShare()
 	}
 	member := c.members.At(m.MemberId)
 	switch {
 	case joins && member == nil && c.members.Len() >= c.settings().SizeMax:
 		return nil, nil, fmt.Errorf("%w: it has %d members", protocol.ErrGroupMaxSizeReached, c.members.Len())
-	case joins && member == nil && c.bytes+s.ShareHeartbeatBytes(from, m) > s.consumerBytesMax():
-		return nil, nil, fmt.Errorf("%w: what it has to keep of its members and their partitions takes too much room", protocol.ErrGroupMaxSizeReached)
+	case joins && member == nil && c.bytes+s.shareJoinerBytes(from, m) > s.groupBytesMax():
+		return nil, nil, errGroupTooLarge
 	case joins:
 	case member == nil:
 		return nil, nil, fmt.Errorf("%w: member %s is not in the group", protocol.ErrUnknownMemberId, m.MemberId)
@@ -173,6 +176,10 @@ func (s *Groups) ShareHeartbeatBytes(from Client, m *protocol.ShareGroupHeartbea
 	if c, is := kindOf[*share](s.groups.At(m.GroupId)); is && c.seen != s.options.Topics.Version() {
 		c.weigh() // topics may have more partitions by now
 	}
-	return consumerMemberBytes + 8*(len(m.GroupId)+len(m.MemberId)) + len(from.ID) + len(from.Host) + len(m.RackId.Value) +
+	return min(s.shareJoinerBytes(from, m), s.groupBytesMax())
+}
+
+func (s *Groups) shareJoinerBytes(from Client, m *protocol.ShareGroupHeartbeatRequest) int {
+	return memberKeysBytes(m.GroupId, m.MemberId) + len(from.ID) + len(from.Host) + len(m.RackId.Value) +
 		4*s.topicsBytes(m.SubscribedTopicNames)
 }

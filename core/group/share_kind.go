@@ -23,10 +23,7 @@ func (c *share) mayGiveWay() bool { return c.isIdle() }
 
 func (c *share) epochNow() int32 { return c.epoch }
 
-func (c *share) reads(topic string) (reads bool) {
-	c.allTopics(func(name string) { reads = reads || name == topic })
-	return reads
-}
+func (c *share) reads(topic string) bool { return c.named.At(topic) > 0 }
 
 func (c *share) unreadSince(_ string, committed int64) (since int64, unread bool) {
 	return committed, true

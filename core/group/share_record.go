@@ -16,7 +16,12 @@ func (s *Groups) applyShare(key, value protocol.Message) {
 	case *protocol.ShareGroupMemberMetadataKey:
 		v, _ := value.(*protocol.ShareGroupMemberMetadataValue)
 		s.changeShare(k.GroupId, v != nil, func(c *share) {
-			c.ofMember(k.MemberId, v != nil, func(m *shareMember) { m.metadata = v })
+			c.ofMember(k.MemberId, v != nil, func(m *shareMember) {
+				c.named.add(m.topics(), -1)
+				m.metadata = v
+				m.topicsBytes = namesBytes(m.topics())
+				c.named.add(m.topics(), 1)
+			})
 		})
 	case *protocol.ShareGroupMetadataKey:
 		v, _ := value.(*protocol.ShareGroupMetadataValue)

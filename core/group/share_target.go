@@ -9,8 +9,11 @@ import (
 
 // assign makes a target for the present group epoch, of the partitions that have a state. See planner for that of a large group.
 func (c *share) assign() {
-	p := c.puzzle()
-	if c.targetEpoch == 0 || c.members.Len()+p.partitions() <= c.settings().AtOnceMax {
+	size := c.members.Len()
+	c.allTopics(func(name string) { size += len(c.states.begun.of(c.groups.options.Topics.ID(name))) })
+	var p *puzzle
+	if c.targetEpoch == 0 || size <= c.settings().AtOnceMax {
+		p = c.puzzle()
 		c.settle(p, p.share())
 		return
 	}
@@ -43,24 +46,14 @@ func (c *share) settle(p *puzzle, solution []places) {
 // puzzle returns what has to be assigned now.
 func (c *share) puzzle() *puzzle {
 	p := &puzzle{epoch: c.epoch}
-	at := make(map[string]int)
 	c.allTopics(func(name string) {
 		topic := c.groups.options.Topics.ID(name)
 		if begun := c.states.begun.of(topic); len(begun) > 0 {
-			at[name] = len(p.topics)
-			p.topics = append(p.topics, puzzleTopic{id: topic, partitions: begun[len(begun)-1].partition + 1, begun: begun})
+			p.topics = append(p.topics, puzzleTopic{name: name, id: topic, partitions: begun[len(begun)-1].partition + 1, begun: begun})
 		}
 	})
 	for _, m := range c.members.All {
-		p.members = append(p.members, puzzleMember{id: m.id, before: m.target})
-		if m.metadata == nil {
-			continue
-		}
-		for _, name := range m.metadata.SubscribedTopicNames {
-			if i, exists := at[name]; exists {
-				p.topics[i].readers = append(p.topics[i].readers, len(p.members)-1)
-			}
-		}
+		p.members = append(p.members, puzzleMember{id: m.id, before: m.target, topics: topicList{names: m.topics()}})
 	}
 	slices.SortFunc(p.topics, func(a, b puzzleTopic) int { return bytes.Compare(a.id[:], b.id[:]) })
 	return p
@@ -69,6 +62,7 @@ func (c *share) puzzle() *puzzle {
 // share returns the partitions that each member is to have. First each partition gets one member, as if the others could not read it too. Then
 // everybody who has got none joins where the fewest are, so that no member idles, and no partition has two members more than another one.
 func (p *puzzle) share() []places {
+	p.findReaders()
 	all := p.evenly()
 	crowd, begun := make(map[place]int), make(map[place]bool)
 	for i := range p.topics {

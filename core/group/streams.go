@@ -150,7 +150,7 @@ func (c *streams) update(changed bool) {
 		c.putEpoch(max(c.epoch+1, 2), l.hash, validated, standbys) // members that wait for the first target are in epoch 1
 		c.weigh()
 	}
-	if c.epoch > c.targetEpoch && c.members.Len() > 0 && !c.delay.isSet() {
+	if c.epoch > c.targetEpoch && c.members.Len() > 0 && !c.delay.isSet() && c.groups.mayAssign(c.group.id, c.bytes) {
 		c.assign()
 	}
 }
@@ -169,7 +169,9 @@ func (c *streams) weigh() {
 	if c.topology != nil {
 		n += len(versioned(c.topology, 0))
 		for _, s := range c.arrange().subtopologies {
-			most += int(s.tasks) * (len(s.id) + consumerPlaceBytes)
+			if c.layout.isReady() { // otherwise no task is assigned
+				most += int(s.tasks) * (len(s.id) + consumerPlaceBytes)
+			}
 		}
 	}
 	for _, m := range c.members.All {
@@ -179,7 +181,7 @@ func (c *streams) weigh() {
 		}
 	}
 	c.bytes = n + 4*most*(1+c.settings().StandbysOf(c.group.id))
-	c.groups.largest = max(c.groups.largest, c.bytes)
+	c.groups.reserve(c.bytes)
 }
 
 // loaded begins the members' sessions: each has its whole timeout to find this coordinator.

@@ -209,7 +209,7 @@ func (c *streams) mayJoin(member *streamsMember, m *protocol.StreamsGroupHeartbe
 	switch {
 	case member == nil && others >= c.settings().SizeMax:
 		return fmt.Errorf("%w: it has %d members", protocol.ErrGroupMaxSizeReached, others)
-	case member == nil && c.bytes+c.groups.StreamsHeartbeatBytes(m) > c.groups.consumerBytesMax():
+	case member == nil && c.bytes+c.groups.StreamsHeartbeatBytes(m) > c.groups.groupBytesMax():
 		return fmt.Errorf("%w: what it has to keep of its members and their tasks takes too much room", protocol.ErrGroupMaxSizeReached)
 	case c.topology == nil || others == 0 || m.Topology.Epoch < c.topology.Epoch:
 		return nil

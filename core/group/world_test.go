@@ -48,6 +48,7 @@ func (w *world) load(log [][]byte, change ...func(*Settings)) *Groups {
 	s := Settings{
 		SessionMin: time.Second, SessionMax: time.Hour, InitialDelay: time.Second, SizeMax: 1000, MetadataBytesMax: 100,
 		Retention: time.Hour, RetentionInterval: time.Hour, GroupBytesMax: func() int { return 1 << 20 },
+		MemberBytesMax: func() int { return 1 << 20 },
 		Consumer: ConsumerSettings{
 			SizeMax: 1000, Assignors: []string{AssignorUniform, AssignorRange},
 			AtOnceMax: 1000, Upgrade: true, Downgrade: true,
