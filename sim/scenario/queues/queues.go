@@ -20,6 +20,7 @@ func All() []scenario.Scenario {
 		{Name: "queues-outages", Doc: "a queue goes on while its leader, its share coordinator or its dead letters are away", Setup: forOutages, Play: outages},
 		{Name: "queues-states", Doc: "share states are begun, written, read and deleted, while their log is pruned", Setup: forStates, Play: states},
 		{Name: "queues-members", Doc: "members of a share group come, go and change their topics", Setup: forMembers, Play: members},
+		{Name: "queues-power-loss", Doc: "a power loss takes records that a share group has acknowledged", Setup: forPowerLoss, Play: powerLoss},
 	}
 }
 

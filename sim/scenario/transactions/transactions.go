@@ -22,6 +22,7 @@ func All() []scenario.Scenario {
 		{Name: "transactions-sequences", Doc: "idempotent producers repeat batches, leave gaps, change epochs and expire", Setup: expiring, Play: sequences},
 		{Name: "transactions-faults", Doc: "brokers are lost while a transaction ends", Setup: threeAndController, Play: faults},
 		{Name: "transactions-clocks", Doc: "transactions time out, and transactional ids expire", Setup: forgetful, Play: clocks},
+		{Name: "transactions-power-loss", Doc: "all brokers lose power under durability=replicated", Setup: forPowerLoss, Play: powerLoss},
 	}
 }
 

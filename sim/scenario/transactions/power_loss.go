@@ -1,0 +1,133 @@
+package transactions
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/scenario"
+)
+
+func forPowerLoss(d *scenario.Draws) scenario.Setup { return mostlyOne(d).WithPageCache() }
+
+// pipeline is a producer that writes to all partitions of a topic and commits an input offset in
+// each transaction. Its model is the values and the offset of its acknowledged commits.
+type pipeline struct {
+	*scenario.Run
+	producer  scenario.Producer
+	committed [pipelinePartitions][]string
+	offset    int64
+}
+
+const (
+	pipelineName       = "pipeline" // of the topic, the group and the transactional id
+	pipelinePartitions = 2
+)
+
+// powerLoss cuts the power of all brokers under durability=replicated, during and after transactions
+// that share their partitions with plain large appends. No part of a transaction may be lost.
+func powerLoss(r *scenario.Run) {
+	r.MakeTopic(pipelineName, pipelinePartitions)
+	r.Coordinator(scenario.OfGroup, pipelineName)
+	p := &pipeline{Run: r}
+	answer := askPipeline[*protocol.InitProducerIdResponse](p, scenario.OfTransaction,
+		initRequest(&transactor{name: pipelineName}, nobody, timeoutMaxDefault))
+	p.producer = scenario.Producer{ID: answer.ProducerId, Epoch: answer.ProducerEpoch}
+	for round, syncs := range scenario.Shuffled(r, []bool{true, true, false, false}) {
+		p.writePlain() // the first large append of a process only enables the next ones
+		r.Sleep(300 * time.Millisecond)
+		p.writePlain()
+		p.writeTransaction(round)
+		if r.OneIn(4) {
+			r.LosePower()
+		}
+		p.commit()
+		// Unsynced plain records may be lost, which the invariants about replicas do not allow for.
+		if len(r.Nodes()) == 1 {
+			p.writePlain()
+		}
+		if syncs {
+			r.SyncJournals()
+		}
+		r.LosePower()
+		p.check()
+	}
+}
+
+func askPipeline[T protocol.Message](p *pipeline, kind scenario.Kind, request protocol.Message) T {
+	answer := scenario.AskCoordinator[T](p.Run, kind, pipelineName, request, scenario.Latest)
+	p.Expect(answer)
+	return answer
+}
+
+func (p *pipeline) writePlain() {
+	for index := range int32(pipelinePartitions) {
+		p.Write(pipelineName, index, p.Values(strings.Repeat("plain", p.Between(1, 2000))))
+	}
+}
+
+func (p *pipeline) writeTransaction(round int) {
+	p.Step("transaction %d is written", round)
+	for index := range int32(pipelinePartitions) {
+		for sequence := range int32(p.Between(1, 3)) {
+			value := fmt.Sprintf("%d.%d", round, sequence)
+			b := p.Values(value + strings.Repeat(" ", p.Below(6000)))
+			b.Producer, b.Transactional = &scenario.Producer{ID: p.producer.ID, Epoch: p.producer.Epoch, Sequence: sequence}, true
+			request := p.ProduceRequest(pipelineName, index, b.Bytes())
+			request.TransactionalId = protocol.String(pipelineName)
+			toLeader := func() *scenario.Conn { return p.To(p.Leader(pipelineName, index)) }
+			p.Expect(scenario.AskAgain[*protocol.ProduceResponse](toLeader, request, produceAddsSince,
+				protocol.ErrNotEnoughReplicas, protocol.ErrConcurrentTransactions))
+			p.committed[index] = append(p.committed[index], value)
+		}
+	}
+	p.offset++
+	input := staging{who: identity{p.producer.ID, p.producer.Epoch}, as: noMember}
+	input.rows = []staged{{p.producer.ID, place{pipelineName, 0}, position{offset: p.offset}}}
+	askPipeline[*protocol.TxnOffsetCommitResponse](p, scenario.OfGroup,
+		input.request(&transactor{name: pipelineName}, &group{name: pipelineName}))
+}
+
+func (p *pipeline) commit() {
+	p.Step("the transaction commits")
+	answer := askPipeline[*protocol.EndTxnResponse](p, scenario.OfTransaction, &protocol.EndTxnRequest{
+		TransactionalId: pipelineName, ProducerId: p.producer.ID, ProducerEpoch: p.producer.Epoch, Committed: true,
+	})
+	p.producer.ID, p.producer.Epoch = answer.ProducerId, answer.ProducerEpoch
+}
+
+// check requires that no transaction stays open, and that all committed records and offsets exist.
+func (p *pipeline) check() {
+	for index := range int32(pipelinePartitions) {
+		p.Within(scenario.Patience, func() string {
+			stable, end := p.Offset(pipelineName, index, scenario.End, true), p.Offset(pipelineName, index, scenario.End, false)
+			if stable < end {
+				p.requireRecords(index, false) // names the cause if records are missing
+				return fmt.Sprintf("last stable offset of partition %d: got %d, want %d", index, stable, end)
+			}
+			return ""
+		})
+		p.requireRecords(index, true)
+	}
+	request := &protocol.OffsetFetchRequest{RequireStable: true, Groups: []protocol.OffsetFetchRequestGroup{{
+		GroupId: pipelineName, MemberEpoch: -1,
+		Topics: []protocol.OffsetFetchRequestTopics{{Name: pipelineName, PartitionIndexes: []int32{0}}},
+	}}}
+	toCoordinator := func() *scenario.Conn { return p.To(p.Coordinator(scenario.OfGroup, pipelineName)) }
+	const byNameUntil = 9
+	answer := scenario.AskAgain[*protocol.OffsetFetchResponse](toCoordinator, request, byNameUntil,
+		protocol.ErrUnstableOffsetCommit, protocol.ErrCoordinatorLoadInProgress, protocol.ErrNotCoordinator)
+	p.Expect(answer)
+	scenario.Same(p.Run, "the committed input offset", answer.Groups[0].Topics[0].Partitions[0].CommittedOffset, p.offset)
+}
+
+func (p *pipeline) requireRecords(index int32, readCommitted bool) {
+	var got []string
+	for _, b := range p.ReadBatches(pipelineName, index, 0, readCommitted) {
+		if b.Transactional && !b.Control {
+			got = append(got, strings.TrimSpace(string(b.Records[0].Value)))
+		}
+	}
+	scenario.Same(p.Run, fmt.Sprintf("the transactional records of partition %d", index), got, p.committed[index])
+}
