@@ -8,7 +8,7 @@ import (
 )
 
 // truncateState removes from the stored share state the offsets whose records the log has lost, and
-// then calls done. New records reuse those offsets, and the group would skip them (rule S24).
+// then calls done. New records reuse those offsets, and the group would skip them (rule S25).
 //
 // The state describes the log as of the state's leader epoch, so it is valid up to where that epoch
 // ends in this log, however far the log has grown since. Reading the state as the leader overwrites

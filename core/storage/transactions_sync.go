@@ -12,14 +12,14 @@ import (
 
 // A transaction spans several logs, often on several brokers, and under durability=replicated a
 // power loss takes a different tail from each. Transactions therefore ignore that setting (rule
-// S23): a transactional batch, a marker or a record of the transaction coordinator becomes stable
+// S24): a transactional batch, a marker or a record of the transaction coordinator becomes stable
 // only when it is durable.
 //
 // Recovery truncates a log at the first large append that the page cache lost, so such a batch is
 // durable only if no unsynced large append precedes it. Before its first transactional batch, a log
 // stops using the page cache for large appends and syncs those that it has made.
 
-// transactionSync is the state that a log keeps for rule S23. It is not persisted.
+// transactionSync is the state that a log keeps for rule S24. It is not persisted.
 type transactionSync struct {
 	bypassesCache bool   // large appends go through the journal
 	cacheFlushing bool   // a task is syncing the earlier large appends
