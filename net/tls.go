@@ -21,7 +21,7 @@ type TLS interface {
 	// Client is for the same listener of another broker, which is dialled by this host name or address.
 	Client(host string) *tls.Config
 	// Subject returns who a client is by the certificate that was verified; "": it showed none.
-	// A certificate without a subject gives security.EmptySubject.
+	// A certificate without a subject gives env.EmptySubject.
 	Subject(state *tls.ConnectionState) string
 }
 

@@ -13,7 +13,6 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/env/envtest"
-	"barnabas/core/security"
 	"barnabas/core/task"
 	"barnabas/net"
 	"barnabas/net/secure"
@@ -219,7 +218,7 @@ func TestLongHandshakeIsRejected(t *testing.T) {
 func TestEmptySubjectDiffersFromNoCertificate(t *testing.T) {
 	chain := []*x509.Certificate{{RawSubject: []byte{0x30, 0}}}
 	state := &tls.ConnectionState{PeerCertificates: chain, VerifiedChains: [][]*x509.Certificate{chain}}
-	if got := keeperFor(t, "required").Subject(state); got != security.EmptySubject {
-		t.Errorf("subject: got %q, want %q", got, security.EmptySubject)
+	if got := keeperFor(t, "required").Subject(state); got != env.EmptySubject {
+		t.Errorf("subject: got %q, want %q", got, env.EmptySubject)
 	}
 }

@@ -50,6 +50,10 @@ type Listener interface {
 	Close()
 }
 
+// EmptySubject is the Peer of a connection whose verified certificate has an empty subject, since
+// "" means that there is no certificate. No distinguished name is written this way.
+const EmptySubject = "<empty>"
+
 // Conn is one connection.
 type Conn interface {
 	// ID tells connections of one process apart; it is never reused.
@@ -58,7 +62,7 @@ type Conn interface {
 	LocalAddress() string
 	RemoteAddress() string
 	// Peer returns the subject of the certificate by which the client proved who it is, as Java writes it; "": it showed none.
-	// A certificate without a subject gives security.EmptySubject.
+	// A certificate without a subject gives EmptySubject.
 	Peer() string
 	// Send queues bytes that leave, in order, after the step. The parts belong to the connection until sent is called, as
 	// an input of a later step, once and also when the connection is closed before. sent may be nil.

@@ -14,7 +14,3 @@ func User(name string) Principal { return Principal{UserType, name} }
 
 // String returns the principal as Kafka writes it: User:name.
 func (p Principal) String() string { return p.Type + ":" + p.Name }
-
-// EmptySubject is what a connection reports as its peer if the verified certificate has an empty
-// subject, since "" means that there is no certificate. No distinguished name is written this way.
-const EmptySubject = "<empty>"

@@ -22,7 +22,7 @@ func (s *Server) certified(c env.Conn, listener int) (security.Principal, error)
 	if listener >= len(s.names) || s.names[listener] == nil || subject == "" {
 		return security.Anonymous, nil
 	}
-	if subject == security.EmptySubject {
+	if subject == env.EmptySubject {
 		if mutant.On(mutant.EmptySubjectAnonymous) {
 			return security.Anonymous, nil
 		}

@@ -13,8 +13,8 @@ import (
 func TestClientsAreNamedAfterTheirCertificates(t *testing.T) {
 	for _, c := range []struct{ subject, rules, want string }{
 		{"", "DEFAULT", "[User:ANONYMOUS User:ANONYMOUS]"},
-		{security.EmptySubject, "DEFAULT", "[User: User:ANONYMOUS]"},
-		{security.EmptySubject, "RULE:CN=(.*)/$1/", "[closed User:ANONYMOUS]"},
+		{env.EmptySubject, "DEFAULT", "[User: User:ANONYMOUS]"},
+		{env.EmptySubject, "RULE:CN=(.*)/$1/", "[closed User:ANONYMOUS]"},
 		{"CN=Duke,O=Org", "DEFAULT", "[User:CN=Duke,O=Org User:ANONYMOUS]"},
 		{"CN=Duke,O=Org", "RULE:CN=(.*),O=.*/$1/L", "[User:duke User:ANONYMOUS]"},
 		{"CN=Duke,O=Org", "RULE:CN=(.*),O=Other/$1/", "[closed User:ANONYMOUS]"},

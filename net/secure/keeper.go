@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"barnabas/core/security"
+	"barnabas/core/env"
 )
 
 // Settings returns the text of one of Kafka's settings, such as ssl.keystore.location, or "" if it is not given.
@@ -205,7 +205,7 @@ func (k *Keeper) Subject(state *tls.ConnectionState) string {
 	if len(state.VerifiedChains) == 0 {
 		return ""
 	}
-	return cmp.Or(Subject(state.PeerCertificates[0]), security.EmptySubject)
+	return cmp.Or(Subject(state.PeerCertificates[0]), env.EmptySubject)
 }
 
 // Expires returns when the first of the listener's certificates runs out.

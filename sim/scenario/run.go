@@ -68,9 +68,15 @@ func (r *Run) Excessive(format string, arguments ...any) {
 	r.task.Sleep(task.Never)
 }
 
-// Broken reports a violation of the named invariant, and does not return.
-func (r *Run) Broken(invariant, format string, arguments ...any) {
-	r.Violate(invariant, r.detail(fmt.Sprintf(format, arguments...)))
+// Unauthorized reports that the controller executed a request that the ACLs deny, and does not return.
+func (r *Run) Unauthorized(format string, arguments ...any) {
+	r.Violate("ForwardedUnauthorized", r.detail(fmt.Sprintf(format, arguments...)))
+	r.task.Sleep(task.Never)
+}
+
+// Misidentified reports that a credential yields the wrong principal, or none, and does not return.
+func (r *Run) Misidentified(format string, arguments ...any) {
+	r.Violate("IdentityConfused", r.detail(fmt.Sprintf(format, arguments...)))
 	r.task.Sleep(task.Never)
 }
 

@@ -55,12 +55,12 @@ func playForwarded(r *scenario.Run) {
 	for i, s := range sent {
 		// The broker may have to find the controller again, and lose a request on the way.
 		if code := scenario.Code(scenario.Answer[protocol.Message](s)); !isRefusal(code) && code != protocol.ErrRequestTimedOut {
-			r.Broken("ForwardedUnauthorized", "%T of %s, who has no ACL, got %v", requests[i], user, code)
+			r.Unauthorized("%T of %s, who has no ACL, got %v", requests[i], user, code)
 		}
 	}
 	r.Calm()
 	if after := forwardedState(r); after != before {
-		r.Broken("ForwardedUnauthorized", "denied requests changed the metadata from %s to %s", before, after)
+		r.Unauthorized("denied requests changed the metadata from %s to %s", before, after)
 	}
 }
 

@@ -2,8 +2,8 @@ package access
 
 import (
 	"barnabas/core/config"
+	"barnabas/core/env"
 	"barnabas/core/protocol"
-	"barnabas/core/security"
 	"barnabas/sim/scenario"
 )
 
@@ -37,9 +37,9 @@ func playIdentities(r *scenario.Run) {
 func emptySubject(r *scenario.Run) {
 	r.Step("a client shows a certificate without a subject")
 	request := &protocol.CreateAclsRequest{Creations: []rule{ruleFor(nobody, allow, onCluster(opAll))}}
-	c := r.Connect(scenario.Pick(r, r.Serving()...), scenario.Who{User: security.EmptySubject})
+	c := r.Connect(scenario.Pick(r, r.Serving()...), scenario.Who{User: env.EmptySubject})
 	if code := scenario.Code(scenario.Ask[protocol.Message](c, request, scenario.Latest)); code != protocol.ErrClusterAuthorizationFailed {
-		r.Broken("IdentityConfused", "CreateAcls of a client without a subject got %v", code)
+		r.Misidentified("CreateAcls of a client without a subject got %v", code)
 	}
 }
 
@@ -50,7 +50,7 @@ func reservedTokens(r *scenario.Run) {
 		l.choose("OAUTHBEARER")
 		_, isTaken := l.say("n,,\x01auth=Bearer " + user + "\x01\x01")
 		if isTaken != (user == "ann") {
-			r.Broken("IdentityConfused", "the token of %s is accepted: %t", user, isTaken)
+			r.Misidentified("the token of %s is accepted: %t", user, isTaken)
 		}
 		if isTaken {
 			l.judgeUser(user)
@@ -76,7 +76,7 @@ func nodeJAAS(r *scenario.Run) {
 		upsert(r, drawCredential(r, nodeUser, sha256Kind)), scenario.Change[protocol.Message](r, deletion, scenario.Latest),
 	} {
 		if code := scenario.Code(response); code != protocol.ErrUnacceptableCredential {
-			r.Broken("IdentityConfused", "a change of %s got %v, and its configured password stays valid", nodeUser, code)
+			r.Misidentified("a change of %s got %v, and its configured password stays valid", nodeUser, code)
 		}
 	}
 }
@@ -98,6 +98,6 @@ func upsert(r *scenario.Run, credentials ...*credential) protocol.Message {
 
 func expectLogin(r *scenario.Run, c *credential, isPlain, want bool) {
 	if got := dialUsers(r, scenario.Pick(r, r.Serving()...)).enter(c, isPlain); got != want {
-		r.Broken("IdentityConfused", "the login of %s succeeds: %t, want %t", c.user, got, want)
+		r.Misidentified("the login of %s succeeds: %t, want %t", c.user, got, want)
 	}
 }
