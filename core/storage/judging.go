@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"barnabas/core/env"
 	"barnabas/core/mutant"
@@ -12,8 +13,11 @@ import (
 
 // Large appends may have been acknowledged when only the system's memory had them (written.go). A start can't know what became of them: the
 // power may have gone, or a sync may have failed right before the process died. So it reads each batch that nothing declares durable, checks
-// it, and writes it anew, which makes the next sync worth something (rule S15). The log is truncated at the first torn batch. The
-// page cache was lost then, with or without a reboot: a file system that fails and is mounted again loses it too.
+// it, and writes it anew, which makes the next sync worth something (rule S15).
+//
+// After a reboot, the log is truncated at the first torn batch. Without one it is truncated only if part
+// of the batch was never written: the file system failed, and was mounted again. Any other mismatch is
+// corruption, and the batches behind it are kept.
 
 // judgeAppends does that for all logs. Errors: the disk's.
 func (d *Directory) judgeAppends(t *task.Task) error {
@@ -114,23 +118,39 @@ func (l *Log) readFiled(t *task.Task, b *batch, cuts uint64) ([]byte, pin, error
 	if l.cuts != cuts || d.logs.At(l.Number) != l {
 		err = errChanged
 	}
+	isUnwritten := true
 	if err == nil && n >= within+int(b.bytes) {
 		p := held.bytes[within:][:b.bytes]
 		if h, wrong := record.Check(p); wrong == nil && h.Length == int(b.bytes) && h.CRC == b.sum && l.fits(p, b) {
 			return p, held, nil
 		}
+		isUnwritten = hasZeroSector(p, within)
 	}
 	held.Release()
 	if err != nil {
 		return nil, nil, err
 	}
 	why := fmt.Errorf("%s does not have at position %d what was written there", l.path(s), b.position)
-	if l.judges && b.base >= l.basis { // compaction has seen all below that, so it was durable
+	if l.judges && (!d.sameBoot || isUnwritten) && b.base >= l.basis { // compaction has seen all below that, so it was durable
 		l.cutLost(b, why)
 	} else {
 		l.lose(b, why)
 	}
 	return nil, nil, errChanged
+}
+
+// hasZeroSector reports whether a sector's share of p is all zeros, as a write leaves it that never
+// reached the device. p begins at that offset of a block.
+func hasZeroSector(p []byte, offset int) bool {
+	const sectorBytes = 512
+	for n := sectorBytes - offset%sectorBytes; len(p) > 0; n = sectorBytes {
+		n = min(n, len(p))
+		if !slices.ContainsFunc(p[:n], func(b byte) bool { return b != 0 }) {
+			return true
+		}
+		p = p[n:]
+	}
+	return false
 }
 
 // readWritten reads a part of the segment's file, of which a file that is gone, and a block that can't be read, have nothing. Errors: the disk's.

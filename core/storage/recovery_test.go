@@ -115,6 +115,29 @@ func TestKillsDuringRecoveryLoseNothing(t *testing.T) {
 	}
 }
 
+// Without a reboot, a flipped bit is corruption of one batch, and missing bytes are a lost page cache.
+func TestRecoveryTellsCorruptionFromALostPageCache(t *testing.T) {
+	for name, c := range map[string]struct {
+		harm         func(batch []byte)
+		end, corrupt int
+	}{
+		"flipped bit":     {func(batch []byte) { batch[6000] ^= 1 }, 4, 1},
+		"unwritten block": {func(batch []byte) { clear(batch[2000:][:env.BlockBytes]) }, 2, 0},
+	} {
+		r := newRig(1, simdisk.Adversarial)
+		batches := r.appendUnsynced(t, 5000, 9000, 5000)
+		r.crash(simdisk.ProcessDeath)
+		file, _ := r.machine.Bytes(firstSegment)
+		c.harm(file[len(batches[0])+len(batches[1]):])
+		r.rewrite(firstSegment, file)
+		d := r.mustOpen()
+		if l := d.Find(topic, 0); int(l.End()) != c.end || len(l.Doubts()) != c.corrupt || d.KeptPromises() {
+			t.Errorf("%s: got log end %d and corrupt ranges %v, want %d and %d; the loss is reported: %t",
+				name, l.End(), l.Doubts(), c.end, c.corrupt, !d.KeptPromises())
+		}
+	}
+}
+
 // The journal's copy of a batch is corrupt, so the batch becomes a gap. The copy in the segment
 // file must not be destroyed, also when recovery is killed.
 func TestRecoveryQuarantinesACorruptBatch(t *testing.T) {
