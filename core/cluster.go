@@ -56,7 +56,7 @@ func (b *Broker) quorumOptions() quorum.Options {
 func (b *Broker) meet(t *task.Task) error {
 	b.nodes = wire.NewServer(b.env, wire.Limits{IdleMax: -1}, b.handleNode)
 	options := env.ConnOptions{
-		FrameBytesMax: b.options.Settings.Int("socket.request.max.bytes"), FramesHeldMax: 64,
+		FrameBytesMax: b.options.Settings.Int("socket.request.max.bytes"), FramesHeldMax: RequestsHeldMax,
 		Inspect: wire.NewInspectWithin(b.env.Work, 0, b.env.Limits),
 	}
 	for i, m := range b.options.Settings.Meeting() {

@@ -15,6 +15,9 @@ import (
 	"barnabas/core/wire"
 )
 
+// RequestsHeldMax is how many requests of one connection a broker reads ahead of its responses.
+const RequestsHeldMax = 64
+
 // listener is a place where clients and other brokers connect.
 type listener struct {
 	config.Listener
@@ -24,7 +27,7 @@ type listener struct {
 // listen opens the listeners. Each connection knows the place of its own among them.
 func (b *Broker) listen(t *task.Task) error {
 	options := env.ConnOptions{
-		FrameBytesMax: b.options.Settings.Int("socket.request.max.bytes"), FramesHeldMax: 64,
+		FrameBytesMax: b.options.Settings.Int("socket.request.max.bytes"), FramesHeldMax: RequestsHeldMax,
 		Inspect: wire.NewInspectWithin(b.env.Work, b.options.Settings.Long("decompressed.max.bytes"), b.env.Limits),
 	}
 	for i, l := range b.options.Listeners {

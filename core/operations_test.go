@@ -264,3 +264,34 @@ func TestManyUncleanElectionsFinishAtOnce(t *testing.T) {
 		t.Errorf("leaderless partitions after a second: got %d, want 0", leaderless())
 	}
 }
+
+// A log summary lists only the 16 newest leader epochs. Logs with more are still compared.
+func TestLogComparisonOfManyLeaderEpochs(t *testing.T) {
+	c := newCluster(t, 1, 3)
+	c.allReady()
+	c.create("t", c.nodes[0])
+	var want []string
+	for i := range 16 + 4 {
+		if want = append(want, fmt.Sprint(i)); !c.produce("t", want[i]) {
+			t.Fatalf("produce %d failed", i)
+		}
+		leader := c.leader("t")
+		c.stop(leader)
+		leader.start()
+		c.allReady()
+		c.awaitVerifiedISR("t")
+	}
+	for _, n := range c.nodes {
+		n.crash(true)
+		n.said = nil
+	}
+	for _, n := range c.nodes {
+		n.start()
+	}
+	c.allReady()
+	c.awaitVerifiedISR("t")
+	c.pass(time.Second) // the new leader's high watermark advances when the followers have fetched
+	if got := c.consume("t"); !slices.Equal(got, want) || !c.said("compared replica logs") {
+		t.Errorf("records: got %q, want %q; logs were compared: %t", got, want, c.said("compared replica logs"))
+	}
+}

@@ -84,7 +84,7 @@ func TestLogComparisonOfManyPartitions(t *testing.T) {
 	c := newCluster(t, 1, 3, config.Pair{Name: "journal.segment.bytes", Value: "1048576"})
 	c.allReady()
 	m := protocol.NewCreateTopicsRequest()
-	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 1100, ReplicationFactor: 3}}
+	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 2*500 + 100, ReplicationFactor: 3}}
 	c.ask(c.nodes[0], m)
 	c.awaitVerifiedISR("t")
 	for _, n := range c.nodes {

@@ -95,6 +95,9 @@ func playLargeGroup(r *rig, request func(id string, m *largeMember) protocol.Mes
 }
 
 func TestLargeConsumerGroup(t *testing.T) {
+	if 2*largeGroup <= 1000 { // members and partitions
+		t.Fatal("the group is too small to be assigned off the loop")
+	}
 	r, names := largeRig(t, largeGroup, 23)
 	playLargeGroup(r, func(id string, m *largeMember) protocol.Message {
 		request := protocol.NewConsumerGroupHeartbeatRequest()
@@ -205,7 +208,8 @@ func TestMemberSizeLimit(t *testing.T) {
 func TestOffsetCommitSizeLimit(t *testing.T) {
 	r, _ := largeRig(t, 1, 1)
 	row := protocol.OffsetCommitRequestPartition{CommittedMetadata: protocol.String(strings.Repeat("x", 4000))}
-	for rows, want := range map[int]protocol.Error{1000: protocol.ErrNone, 1050: protocol.ErrInvalidCommitOffsetSize} {
+	const metadataFits = 4 << 20 / 4000 // rows, without the overhead of their records
+	for rows, want := range map[int]protocol.Error{metadataFits - 48: protocol.ErrNone, metadataFits + 2: protocol.ErrInvalidCommitOffsetSize} {
 		code := codeIn(r.ask(&protocol.OffsetCommitRequest{
 			GroupId: "billing", GenerationIdOrMemberEpoch: -1, RetentionTimeMs: -1,
 			Topics: []protocol.OffsetCommitRequestTopic{{Name: "orders", Partitions: slices.Repeat([]protocol.OffsetCommitRequestPartition{row}, rows)}},

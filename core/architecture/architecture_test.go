@@ -20,6 +20,9 @@ func TestArchitecture(t *testing.T) {
 	if err := r.checkLayout(); err != nil {
 		t.Fatal(err)
 	}
+	if err := r.checkLimits(untestedLimits); err != nil {
+		t.Fatal(err)
+	}
 	r.addUnused()
 	r.checkCounts(filepath.Join(root, "core/architecture/testdata/exceptions.txt"))
 	for _, f := range r.sorted() {

@@ -23,7 +23,7 @@ type listed struct {
 	Error                                                        *struct{ Err string }
 }
 
-// unit is one parsed package of ours; pkg and info are set for those under core.
+// unit is one parsed package of ours; pkg and info are set for those under core, and for disk.
 type unit struct {
 	path  string // import path
 	fset  *token.FileSet
@@ -160,12 +160,16 @@ func (r *report) checkListed(fset *token.FileSet, imports types.Importer, l list
 	}
 	r.checkImports(tests, true)
 
-	if ruled {
+	isDisk := l.ImportPath == module+"/disk"
+	if ruled || isDisk {
 		if err := u.typeCheck(imports); err != nil {
 			r.broken[dir.file] = true
 			r.add(dir, "does not type-check, so nobody can check it: %v", err)
 			return nil
 		}
+		r.collectLimits(u)
+	}
+	if ruled {
 		r.checkCode(u)
 	}
 	return nil

@@ -19,6 +19,7 @@ type report struct {
 	excuses  map[place]*excuse
 	checked  map[string]bool // files of core that some variant compiles
 	broken   map[string]bool // directories already told of as a whole
+	limits   limitFacts
 }
 
 // place is a line of a file, relative to the module's root.
@@ -39,7 +40,7 @@ type excuse struct {
 func newReport(root string) *report {
 	return &report{
 		root: root, findings: map[string]bool{}, excuses: map[place]*excuse{}, checked: map[string]bool{},
-		broken: map[string]bool{},
+		broken: map[string]bool{}, limits: newLimitFacts(),
 	}
 }
 

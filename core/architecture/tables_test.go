@@ -182,6 +182,10 @@ var machineSuffixes = []string{
 	"mips64", "mips64le",
 }
 
+// untestedLimits is the number of limits in testdata/limits.txt that predate the rule and have
+// neither a knob nor a test. It may only decrease.
+const untestedLimits = 51
+
 // linesMax is the wall for a file written by hand.
 const linesMax = 800
 

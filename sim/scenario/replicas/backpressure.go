@@ -9,13 +9,14 @@ import (
 	"strings"
 	"time"
 
+	"barnabas/core"
 	"barnabas/core/protocol"
 	"barnabas/sim/scenario"
 )
 
 const (
 	busyTopic    = "busy"
-	busyInFlight = 70 // requests per connection; a broker holds 64
+	busyInFlight = core.RequestsHeldMax + 6 // requests per connection
 	busyLagMax   = time.Second
 	busySlowdown = 50  // of the followers' disks, which keeps the number of batches small
 	busyBehind   = 100 // batches that a follower misses
