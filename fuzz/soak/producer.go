@@ -87,7 +87,7 @@ func (p *producer) transact(ctx context.Context, client *kgo.Client) error {
 	transaction, records := p.history.begin(), 1+rand.N(40)
 	results := make(chan error, records)
 	for range records {
-		p.produce(ctx, client, randomPartition(), transaction, func(err error) { results <- err })
+		p.produce(ctx, client, partitions-1-rand.N(transactionalPartitions), transaction, func(err error) { results <- err })
 	}
 	if err := client.Flush(ctx); err != nil {
 		return err
