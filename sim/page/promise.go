@@ -48,6 +48,7 @@ var promises = map[string]string{
 	"LeaderAppendOnly":      "A leader never takes back what is in its log.",
 	"LedInOldEpoch":         "A broker that was restarted leads only in a new epoch.",
 	"OneLeader":             "A partition has one leader in each epoch.",
+	"CloneRegistered":       "A copy of a running broker is not registered in its place.",
 	"LeaderHasCommitted":    "Whoever becomes leader has every record that was committed.",
 	"InSyncHasCommitted":    "Every replica that counts as in sync has every committed record on its disk.",
 	"OneController":         "There is one controller in each epoch.",
