@@ -64,6 +64,8 @@ type broker struct {
 	lost      int            // connections that these are to end, and whose clients have not heard of it
 	audits    audits
 	commits   ledger.Commits // of the present process
+
+	journalWrites []journalWrite // oldest first
 }
 
 func newBroker(w *world, id int32, settings *config.Settings) *broker {

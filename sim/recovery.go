@@ -83,6 +83,7 @@ func (b *broker) judgeDisk() {
 // watchDisk judges that no commit of the journal calls an earlier one durable before that is synced. A power loss at the right moment would show
 // that too, but seldom comes then.
 func (b *broker) watchDisk(p simdisk.Progress) {
+	b.watchJournalLatency(p)
 	switch isWrite := p.Kind == simdisk.OpWriteAt || p.Kind == simdisk.OpWriteSync; {
 	case isWrite && p.Stage == simdisk.Begun:
 		if early := b.commits.BeginWrite(p.Number, p.Path, p.Memory); early != "" {

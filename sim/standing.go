@@ -92,6 +92,7 @@ func (w *world) lookAround() {
 	isSplit := slices.ContainsFunc(w.splits, func(s *split) bool { return s.undo != nil })
 	for i, b := range w.brokers {
 		w.hinderUntil(b, b.paused)
+		b.noteHungDisk()
 		if !b.up || b.stopping || b.starts != s.starts[i] || w.formerOf(b.id) != nil {
 			s.starts[i] = b.starts
 			w.hinderUntil(b, now.Add(w.unnoticed(isSplit)))
