@@ -40,6 +40,8 @@ func playFunctions(r *scenario.Run) {
 	checkPrecedence(r)
 	checkListeners(r)
 	checkLogins(r)
+	checkPlaceholders(r)
+	checkJAASFile(r)
 	checkStorageOptions(r)
 	checkThrottledReplicas(r)
 	checkHistogram(r)
