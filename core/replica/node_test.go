@@ -52,7 +52,8 @@ func (n *node) start(t *task.Task, address string) error {
 	self, image := int32(n.settings.Int("node.id")), func() *metadata.Image { return &n.image }
 	n.replicas = replica.NewManager(n.env, directory, n.replicaOptions(self))
 	n.handlers = api.NewHandlers(n.env, api.Options{
-		Self: self, ClusterID: "story", FetchBytesMax: 1 << 20, FetchSessionsMax: 10, FrameBytesMax: 1 << 20, AddressOf: n.addressOf,
+		Guard: &api.Guard{},
+		Self:  self, ClusterID: "story", FetchBytesMax: 1 << 20, FetchSessionsMax: 10, FrameBytesMax: 1 << 20, AddressOf: n.addressOf,
 		EndpointOf: func(b *metadata.Broker, _ *wire.Connection) (protocol.BrokerEndpoint, bool) {
 			return b.EndPoints[0], true
 		},

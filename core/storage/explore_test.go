@@ -150,7 +150,7 @@ func (p *play) recovered(moments []scene) (found scene, err error) {
 // goOn uses a recovered directory, stops it, and opens it again.
 func (p *play) goOn(from scene) error {
 	p.adopt(from)
-	forgets := !p.directory.KeptPromises() // it never registers, and its clean stop must not hide that something is missing
+	forgets := !p.directory.ClosedCleanly() // it never registers, so its clean stop must not hide the crash (rule S10)
 	err := p.proceed(func(t *task.Task) error {
 		for _, l := range p.directory.Logs().All {
 			if err := p.append(t, l, 2, 3000, -1); err != nil {
