@@ -14,10 +14,29 @@ import (
 // ensureIndex has the segment's index in memory: from its files where they are what they must be, else built anew from the
 // batches, which are checked on the way. Errors: the disk's; errChanged.
 func (l *Log) ensureIndex(t *task.Task, s *logSegment) error {
+	cuts := l.cuts
+	for s.index == nil && s.isIndexing { // a rebuild reads the whole segment, so concurrent readers share one
+		done := task.NewPending[task.Done](t.Loop())
+		s.indexWaiters = append(s.indexWaiters, done)
+		if _, _ = done.Wait(t); l.cuts != cuts || l.segmentAt(s.base) != s {
+			return errChanged
+		}
+	}
 	if s.index != nil {
 		return nil
 	}
-	cuts := l.cuts
+	s.isIndexing = true
+	err := l.loadIndex(t, s, cuts)
+	waiters := s.indexWaiters
+	s.isIndexing, s.indexWaiters = false, nil
+	for _, done := range waiters {
+		done.Complete(task.Done{}, nil)
+	}
+	return err
+}
+
+// loadIndex reads or rebuilds the index. Errors: as of ensureIndex.
+func (l *Log) loadIndex(t *task.Task, s *logSegment, cuts uint64) error {
 	x, ok, err := l.readIndex(t, s)
 	if err != nil {
 		return err
@@ -34,6 +53,15 @@ func (l *Log) ensureIndex(t *task.Task, s *logSegment) error {
 		s.index = x
 	}
 	return nil
+}
+
+// activeRow returns the row of the batch with the offset, if s is the active segment and the log still has the row.
+func (l *Log) activeRow(s *logSegment, offset record.Offset) *batch {
+	i := l.row(offset)
+	if n := len(l.segments); n == 0 || s != l.segments[n-1] || i == len(l.tail) || l.tail[i].base > offset || l.tail[i].gap {
+		return nil
+	}
+	return &l.tail[i]
 }
 
 // segmentAt returns the segment that begins at the offset, or nil.
@@ -83,6 +111,9 @@ func (l *Log) buildIndex(t *task.Task, s *logSegment, cuts uint64) (*segment.Ind
 	sc := &scanner{log: l, segment: s, cuts: cuts, want: scanBytes}
 	sc.next = s.base
 	err := sc.walk(t, func(h *record.Header, _ []byte) bool {
+		if l.activeRow(s, h.BaseOffset) != nil {
+			return false // the rows describe the rest, and the file may grow faster than it is read
+		}
 		x.Append(h.LastOffset(), sc.at, h.MaxTimestamp)
 		return true
 	}, nil)

@@ -147,11 +147,14 @@ func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
 			return err
 		}
 	}
-	if err := l.ensureIndex(t, s); err != nil {
-		return err
-	}
-	if known {
+	// After a crash the active segment has no index, and a rebuild reads up to 1 GiB. Followers fetch
+	// the end of the log, where the rows have the positions.
+	if b := l.activeRow(s, offset); known {
 		sc.at, sc.next = p.at, offset
+	} else if b != nil && s.index == nil {
+		sc.at, sc.next = b.position, b.base
+	} else if err := l.ensureIndex(t, s); err != nil {
+		return err
 	} else {
 		sc.seek(offset)
 	}

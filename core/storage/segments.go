@@ -9,6 +9,7 @@ import (
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/segment"
+	"barnabas/core/task"
 )
 
 // logSegment is one segment of a log in Kafka's layout: what is known of it without opening its files. Its bytes are those of
@@ -36,6 +37,9 @@ type logSegment struct {
 	made     bool           // its file is there
 	unsynced bool           // its file has bytes that were not synced
 	cached   bool           // some of them in the system's memory
+
+	isIndexing   bool                       // a task is in loadIndex
+	indexWaiters []*task.Pending[task.Done] // for that task
 }
 
 // indexSums say what the index files of a segment must hold.

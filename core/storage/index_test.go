@@ -1,0 +1,71 @@
+package storage
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"barnabas/core/record"
+	"barnabas/core/task"
+	"barnabas/sim/simdisk"
+)
+
+// crashedWithLargeSegment returns a recovered log whose active segment has 8 MB and no index, and a
+// counter of the bytes that are read from it.
+func crashedWithLargeSegment(t *testing.T) (r *rig, l *Log, bytesRead *int) {
+	r = newRig(1, simdisk.Adversarial)
+	r.useDefaultSizes()
+	r.options.CheckpointBytes = 1 << 20
+	l = r.cachedLog()
+	for range 80 {
+		r.step(func() {
+			l.Settle(l.End())
+			lead(l, made(l.End(), 1, 0, strings.Repeat("v", 100_000)), 0)
+		})
+		r.pass(100 * time.Millisecond)
+	}
+	r.pass(3 * time.Second)
+	r.step(func() {
+		r.directory.forced = true
+		r.directory.work.Raise()
+	})
+	r.pass(time.Second) // a checkpoint keeps only the batches above the high watermark
+	r.crash(simdisk.ProcessDeath)
+	l = r.mustOpen().Find(topic, 0)
+	bytesRead = new(int)
+	r.machine.Told = func(p simdisk.Progress) {
+		if p.Stage == simdisk.Begun && p.Kind == simdisk.OpReadAt && p.Path == firstSegment {
+			*bytesRead += len(p.Memory)
+		}
+	}
+	return r, l, bytesRead
+}
+
+func (r *rig) loadAll(l *Log, offsets ...record.Offset) {
+	r.tell(func(t *task.Task) {
+		var loads []*task.Pending[task.Done]
+		for _, offset := range offsets {
+			loads = append(loads, l.Load(offset))
+		}
+		for _, load := range loads {
+			wait(t, load)
+		}
+	})
+}
+
+// After a crash, a follower fetches the end of the log. It must not wait for a scan of the segment.
+func TestReadingTheLogEndAfterACrashNeedsNoIndex(t *testing.T) {
+	r, l, bytesRead := crashedWithLargeSegment(t)
+	r.loadAll(l, l.End()-1)
+	if *bytesRead == 0 || *bytesRead > 1<<20 {
+		t.Errorf("bytes read for the last batch: got %d, want 1 to %d", *bytesRead, 1<<20)
+	}
+}
+
+func TestConcurrentReadersShareOneIndexRebuild(t *testing.T) {
+	r, l, bytesRead := crashedWithLargeSegment(t)
+	r.loadAll(l, 5, 15, 25, 35)
+	if size := int(l.Bytes()); *bytesRead < size/2 || *bytesRead > 2*size {
+		t.Errorf("bytes read: got %d, want about one scan of %d", *bytesRead, size)
+	}
+}
