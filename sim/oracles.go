@@ -87,7 +87,12 @@ func (b *broker) judgeEnough(p *replica.Partition, high record.Offset) {
 		return
 	}
 	image := b.process.Image()
-	settings := b.settings.OfTopic(func(name string) (string, bool) { return image.Setting(p.Topic, name) }) // internal topics have their own
+	settings := b.settings.OfTopic(func(name string) (string, bool) {
+		if value, ok := image.Setting(p.Topic, name); ok { // internal topics have their own
+			return value, true
+		}
+		return image.BrokerSetting("", name) // the dynamic cluster default overrides the static config
+	})
 	if n, least := len(p.ISR()), min(settings.Int("min.insync.replicas"), len(known.Before())); n < least {
 		b.world.judge("HighWatermarkBacked", fmt.Sprintf("%s: broker %d's high watermark is %d with %d replicas in sync, and must not move with fewer than %d",
 			p.Log.Name, b.id, high, n, least))

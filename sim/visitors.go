@@ -148,7 +148,9 @@ func (w *world) keepsUsers(door string, since task.Instant) bool {
 	for _, b := range w.brokers {
 		if w.doorOf(b) == door {
 			idle := b.settings.Duration("connections.max.idle.ms")
-			return b.up && b.upSince <= since && !w.stopping(w.addressOf(b), since) && (idle < 0 || idle > time.Minute)
+			address := w.addressOf(b)
+			return b.up && b.upSince <= since && !w.stopping(address, since) && !w.wasCommanded(address, since) &&
+				(idle < 0 || idle > time.Minute)
 		}
 	}
 	return false
