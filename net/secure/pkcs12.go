@@ -35,8 +35,8 @@ var macHashes = map[string]func() hash.Hash{
 // typedValue is the shape of both a ContentInfo and a SafeBag.
 type typedValue struct {
 	Type       asn1.ObjectIdentifier
-	Value      asn1.RawValue `asn1:"tag:0,explicit"`
-	Attributes []bagAttribute   `asn1:"set,optional"`
+	Value      asn1.RawValue  `asn1:"tag:0,explicit"`
+	Attributes []bagAttribute `asn1:"set,optional"`
 }
 
 type bagAttribute struct {
