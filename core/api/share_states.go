@@ -202,8 +202,7 @@ func (s *shareStates) ask(form stateForm, c *stateCall, reply func(stateReply)) 
 	// A write with too many state batches goes in parts, one after the other. Each part is a valid
 	// write, and after an error the caller repeats all of them.
 	part, rest := *c, *c
-	fit := min(len(c.Batches), h.elementsMax(protocol.KeyWriteShareGroupState)-2) // the topic and the partition
-	part.Batches, rest.Batches = c.Batches[:fit], c.Batches[fit:]
+	part.State, rest.State = c.Split(h.elementsMax(protocol.KeyWriteShareGroupState) - 2) // the topic and the partition
 	m, version := form.request(&part)
 	peer.Ask(m, version, statePatience).Then(func(answer *wire.Reply, err error) {
 		if err != nil {

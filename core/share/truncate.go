@@ -33,6 +33,29 @@ func (s *State) Truncated(end record.Offset) State {
 	return t
 }
 
+// Split divides a write into one of at most n batches, and one of the remaining batches that must
+// follow it. A replacement applies once, so only the first part replaces and the second is merged.
+func (s *State) Split(n int) (first, rest State) {
+	n = min(n, len(s.Batches))
+	first, rest = *s, *s
+	first.Batches, rest.Batches = s.Batches[:n], s.Batches[n:]
+	if s.Done == Replaces {
+		rest.Done = s.countDone()
+	}
+	return first, rest
+}
+
+// countDone returns the number of records in the batches whose delivery is complete.
+func (s *State) countDone() int32 {
+	done := record.Offset(0)
+	for _, b := range s.Batches {
+		if b.State.isDone() {
+			done += b.Last - b.First + 1
+		}
+	}
+	return int32(min(done, math.MaxInt32))
+}
+
 // replace stores a truncated state together with its leader epoch, in one record. It applies once
 // per leader epoch, so a retry that arrives late undoes no acknowledgement.
 func (s *States) replace(k *kept, with *State, reply func(error)) {
@@ -42,13 +65,7 @@ func (s *States) replace(k *kept, with *State, reply func(error)) {
 	}
 	if with.LeaderEpoch > k.LeaderEpoch {
 		k.LeaderEpoch, k.Start, k.Batches = with.LeaderEpoch, with.Start, merge(nil, with.Batches, with.Start)
-		done := record.Offset(0)
-		for _, b := range k.Batches {
-			if b.State.isDone() {
-				done += b.Last - b.First + 1
-			}
-		}
-		k.Done = int32(min(done, math.MaxInt32))
+		k.Done = k.countDone()
 		s.snapshot(k)
 	}
 	s.host.Answer(reply)

@@ -38,3 +38,24 @@ func TestTruncatedStateReplacesTheStoredOneOnce(t *testing.T) {
 		t.Errorf("truncation after a reset: got %v, want FENCED_STATE_EPOCH", err)
 	}
 }
+
+// A truncated state that takes several requests keeps the acknowledgements in all of them.
+func TestTruncatedStateIsWrittenInParts(t *testing.T) {
+	s := newShelf(t)
+	stored := State{Epoch: 1, Start: 20, Batches: []Batch{
+		{21, 22, Acknowledged, 1}, {24, 25, Acknowledged, 1}, {27, 39, Acknowledged, 1},
+	}}
+	err := errors.Join(s.initialize(orders, 1, 0), s.write(orders, stored))
+	rest := stored.Truncated(30)
+	rest.LeaderEpoch = 1
+	for len(rest.Batches) > 0 {
+		var part State
+		part, rest = rest.Split(1)
+		err = errors.Join(err, s.write(orders, part))
+	}
+	const want = "{1 1 20 7 [{21 22 2 1} {24 25 2 1} {27 29 2 1}]}"
+	got, readErr := s.read(orders, -1)
+	if err = errors.Join(err, readErr); err != nil || fmt.Sprint(got) != want {
+		t.Errorf("state: got %v (%v), want %s", got, err, want)
+	}
+}
