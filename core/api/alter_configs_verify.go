@@ -80,7 +80,7 @@ func (h *Handlers) verifyBrokerChanges(r *wire.Request, changes []brokerChange, 
 			defaults = c
 		}
 	}
-	// The controller accepts or rejects each resource by itself, so each must be valid without the other.
+	// The controller accepts or rejects each resource separately, so each must be valid without the other.
 	var brokers []string
 	var candidates []*config.Settings
 	for _, c := range []*brokerChange{own, defaults} {

@@ -15,7 +15,7 @@ import (
 
 const largeGroup = 1000 // members, and topics that each subscribes to
 
-// largeRig returns a broker with the default journal, and the names of so many new topics.
+// largeRig returns a broker with the default journal, and the names of the topics that it created.
 func largeRig(t *testing.T, topics, nameBytes int, given ...string) (*rig, []string) {
 	r := groupRig(t, append([]string{
 		"journal.segment.bytes", "16777216", "message.max.bytes", "1048588", "journal.commit.max.bytes", "1048576",

@@ -117,7 +117,7 @@ func (q *quotas) admitChange(r *wire.Request, partitions int) (time.Duration, er
 		return 0, nil
 	}
 	if wait := q.use(&q.changes, r, quota.Changes, 0); wait > 0 {
-		return wait, fmt.Errorf("%w: the client makes and deletes too many partitions; it may go on in %v",
+		return wait, fmt.Errorf("%w: controller_mutation_rate is exceeded; retry in %v",
 			protocol.ErrThrottlingQuotaExceeded, wait)
 	}
 	q.use(&q.changes, r, quota.Changes, quota.Of(partitions))

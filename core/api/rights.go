@@ -55,9 +55,9 @@ type May func(r *wire.Request, right Right) bool
 // Guard authorizes requests against one view of the metadata.
 type Guard struct {
 	May May // nil: everything is allowed
-	// OnDenied is told of each denial that fails a request or a part of it.
+	// OnDenied is called for each denial that fails a request or a part of it.
 	OnDenied func(r *wire.Request, right Right)
-	// OnTrial, if not nil, is told what May denies, and nothing is refused.
+	// OnTrial, if not nil, is called for what May denies, and the request is allowed.
 	OnTrial func(r *wire.Request, right Right)
 	// Image resolves topic ids.
 	Image func() *metadata.Image

@@ -24,10 +24,11 @@ type Registration struct {
 	Unverified bool
 }
 
-// Register registers a broker's new incarnation, fenced. The previous one leads no partitions any more. If the broker may have lost
-// something, it also leaves the replicas that have everything (withdraw). If it has lost nothing it stays, also while it is fenced: after a
-// power cut nobody knows who will come back, and partitions would wait for the last one. A leader that lives has it taken out then.
-// Replicas that stay are unverified, unless the broker shut down cleanly. end is the offset the first record will have; the registration's own is the broker epoch.
+// Register registers a broker's new incarnation as fenced, and ends the previous one's leaderships.
+// A broker with a sign of loss leaves each ISR and ELR (withdraw). Any other stays, even while it is
+// fenced, until a live leader removes it: otherwise partitions would wait for the last broker to
+// return after a power loss. Replicas that stay are unverified unless the shutdown was clean. end is
+// the offset of the first record; the offset of the registration record is the broker epoch.
 func (c *Controller) Register(r Registration, end record.Offset) (records []protocol.Record, epoch int64) {
 	if !mutant.On(mutant.EpochNotRaised) {
 		records = c.retire(r.ID, func(t *target) {

@@ -60,7 +60,7 @@ func TestLogComparison(t *testing.T) {
 	full, old := logOf(100, 0, 0), logOf(10, 0, 0)
 	for _, c := range []struct {
 		name         string
-		minISR       string // the last so many brokers stay eligible
+		minISR       string // this number of brokers, fenced last, stay eligible
 		logs         logs
 		now, timeout string // leader and ISR at once, and after the timeout
 	}{

@@ -5,15 +5,15 @@ type Limit uint8
 
 // The limits of core.
 const (
-	LimitUnsent          Limit = iota // bytes of answers that a client may leave unread, before no more of its requests are begun
-	LimitAhead                        // bytes that a client may send behind a request that waits for news, before that waits no longer
+	LimitUnsent          Limit = iota // unread response bytes above which a connection starts no further request
+	LimitAhead                        // bytes queued behind a long poll above which it completes early
 	LimitTurn                         // partitions of one request that a step handles
 	LimitColdReads                    // partitions that are loaded at once for one fetch
-	LimitVisit                        // partitions that a step looks at of its own accord
+	LimitVisit                        // partitions that background work visits in one step
 	LimitGroupLoad                    // bytes of a group coordinator's log that a step replays
 	LimitCommitted                    // bytes of the metadata log that its state machine is given at once
-	LimitKeyTable                     // bytes of the table of keys with which compaction learns what is superseded, if its setting has more
-	LimitSnapshotPart                 // bytes of a metadata snapshot that a node takes over at once
+	LimitKeyTable                     // upper bound on the bytes of compaction's key table
+	LimitSnapshotPart                 // bytes of a metadata snapshot that a node fetches at once
 	LimitSnapshotBatch                // bytes of a batch of such a snapshot
 	LimitSessions                     // partitions in all fetch sessions of clients together
 	LimitSessionIdle                  // milliseconds for which a fetch session keeps its place when others want it

@@ -58,7 +58,7 @@ func memberKeysBytes(group, member string) int {
 	return consumerMemberBytes + 8*(len(group)+len(member))
 }
 
-// assignmentBytes bounds what a topic takes in the assignments of so many members together.
+// assignmentBytes bounds what a topic takes in the assignments of all members together.
 func assignmentBytes(partitions int32, members int) int {
 	return min(int(partitions), members)*consumerTopicBytes + int(partitions)*consumerPlaceBytes
 }

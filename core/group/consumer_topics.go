@@ -171,9 +171,9 @@ func (c *consumer) wantedExpressions() (all []string) {
 // expressionsShare is the part of GroupBytesMax that the regular expressions of one decision may take.
 const expressionsShare = 4
 
-// rematch writes down which topics the members' expressions stand for, and says whether that has changed. It is complete if all of them
-// were matched with the topics that there are now; Groups.Match does that. Expressions that do not fit into this
-// decision are left to the next heartbeat.
+// rematch records the topics that the members' regular expressions match, and reports whether they
+// changed. It is complete if Groups.Match has evaluated every expression against the current topics.
+// Expressions that do not fit into this decision are left to the next heartbeat.
 func (c *consumer) rematch() (changed, complete bool) {
 	s, complete := c.groups, true
 	most := s.groupBytesMax() / expressionsShare

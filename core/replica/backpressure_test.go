@@ -82,7 +82,7 @@ func (l *wideLeader) in(f func()) {
 	l.pass(10 * time.Millisecond)
 }
 
-// produce appends batches to partition 0 as so many acks=all producers would, one each.
+// produce appends batches to partition 0, each from its own acks=all producer.
 func (l *wideLeader) produce(batches int, timeout time.Duration) {
 	b := record.NewBuilder(nil, 0, 0)
 	b.Append(0, nil, []byte("value"))

@@ -14,7 +14,7 @@ func (p *Partition) truncate(end record.Offset) {
 	}
 	if end < p.Log.Start() {
 		p.highWater = min(p.highWater, end)
-		p.Log.Reset(end) // nothing is left of it, and offsets go on at the leader's
+		p.Log.Reset(end) // the log is empty, and continues at the leader's offset
 		return
 	}
 	p.highWater = min(p.highWater, p.Log.Truncate(end))

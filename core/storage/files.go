@@ -22,8 +22,8 @@ type files struct {
 	open   map[string]*openFile
 	recent openFile // a ring of all that are open: recent.next was used last, recent.prev longest ago
 
-	failure   error       // the first failed sync; no later one counts
-	onFailure func(error) // is told of a failed sync before a close, which no log is waiting for
+	failure   error       // the first failed sync; later syncs prove nothing
+	onFailure func(error) // reports a failed sync during eviction, which no log waits for
 }
 
 // openFile is a file in use, or kept for its next use.
@@ -148,8 +148,8 @@ func (f *files) oldestIdle() *openFile {
 	return nil
 }
 
-// evict closes files that are not in use, least recently used first, until at most so many are
-// open. Errors: errSync.
+// evict closes files that are not in use, least recently used first, until no more than most
+// are open. Errors: errSync.
 func (f *files) evict(t *task.Task, most int) error {
 	// A sync and a close for each file: one that is written all the time must not keep the loop going.
 	for steps := 2 * len(f.open); steps > 0 && len(f.open) > most; steps-- {

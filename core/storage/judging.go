@@ -11,9 +11,9 @@ import (
 	"barnabas/core/task"
 )
 
-// Large appends may have been acknowledged when only the system's memory had them (written.go). A start can't know what became of them: the
-// power may have gone, or a sync may have failed right before the process died. So it reads each batch that nothing declares durable, checks
-// it, and writes it anew, which makes the next sync worth something (rule S15).
+// Large appends may have been acknowledged from the page cache (written.go). A power loss, or a sync
+// that failed just before the process died, may have lost them. So recovery verifies and rewrites
+// each batch that is not known to be durable, and the next sync covers it (rule S15).
 //
 // After a reboot, the log is truncated at the first torn batch. Without one it is truncated only if part
 // of the batch was never written: the file system failed, and was mounted again. Any other mismatch is

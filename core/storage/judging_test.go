@@ -102,8 +102,9 @@ func TestLargeAppendsInTheSystemsMemoryAreSyncedSoon(t *testing.T) {
 	}
 }
 
-// A sync fails, and the process dies before it can note that. The system shows what it will never write, or no longer what was written. The next
-// start writes anew what it finds, so a power loss after the next sync takes nothing, and truncates the log at the first batch that is missing.
+// A sync fails, and the process dies before it notices. The page cache keeps or drops the pages that
+// were never written. Recovery truncates the log at the first missing batch and rewrites the others,
+// so a power loss after the next sync loses nothing.
 func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 	whole, missed := 0, 0
 	for seed := range uint64(40) {

@@ -24,7 +24,7 @@ type transactionSync struct {
 	bypassesCache bool   // large appends go through the journal
 	cacheFlushing bool   // a task is syncing the earlier large appends
 	cacheFlushed  bool   // they are durable, and the journal has an entry that says so
-	syncSequence  uint64 // the stable end does not pass an unsynced commit until this one is durable
+	syncSequence  uint64 // the durable end offset does not pass an unsynced commit until this one is durable
 }
 
 // flushRetryDelay is the pause before another attempt to sync a log's large appends.

@@ -14,7 +14,7 @@ type Gate struct {
 	Begin func(mechanism string) Conversation
 	// Refuse answers a request with an error, in all that it names.
 	Refuse func(r *Request, err error)
-	// OnFailure, if not nil, is told of each failed authentication. user is the name that the
+	// OnFailure, if not nil, is called for each failed authentication. user is the name that the
 	// client claimed, or "".
 	OnFailure func(c *Connection, mechanism, user string, err error)
 	// Inside is what a client may do to us once it is known. Until then the listener's own options hold.

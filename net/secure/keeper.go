@@ -158,7 +158,7 @@ func (k *Keeper) read() (now *kept, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if now.trusted == nil && k.serves && now.options.clients != tls.NoClientCert { // else every public authority would vouch for clients
+	if now.trusted == nil && k.serves && now.options.clients != tls.NoClientCert { // otherwise every public CA would be trusted
 		return nil, fmt.Errorf("ssl.client.auth=%s needs ssl.truststore.location, with the authorities that vouch for clients", s("ssl.client.auth"))
 	}
 	sum.Sum(now.content[:0])
