@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"barnabas/core/metadata"
@@ -49,6 +50,11 @@ func (c *cluster) noteFew(topics []protocol.UUID) {
 			} else if !known || c.unledUntil[key] == task.Never {
 				c.unledUntil[key] = c.world.kernel.Now()
 			}
+			if c.lacksSecondLog(p) {
+				c.unconfirmedUntil[key] = task.Never
+			} else if c.unconfirmedUntil[key] == task.Never {
+				c.unconfirmedUntil[key] = c.world.kernel.Now()
+			}
 			if isFew := len(p.ISR) < min(c.minISR(p.Topic), len(p.Before())); isFew {
 				c.fewUntil[key] = task.Never
 			} else if c.fewUntil[key] == task.Never {
@@ -56,6 +62,29 @@ func (c *cluster) noteFew(topics []protocol.UUID) {
 			}
 		}
 	}
+}
+
+// lacksSecondLog reports whether the partition has no leader because its log comparison needs a
+// member of the ISR or the ELR that is fenced, and no two replicas are unfenced (rule S10).
+func (c *cluster) lacksSecondLog(p *metadata.Partition) bool {
+	fenced := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool {
+		b, ok := c.image.Brokers.Get(id)
+		return ok && !b.Fenced
+	})
+	return p.AwaitsLogComparison() && len(p.Replicas)-len(fenced) < 2 && slices.ContainsFunc(fenced, p.IsInISROrELR)
+}
+
+// shareStateUnconfirmedUntil implements the hook of that name.
+func (w *world) shareStateUnconfirmedUntil(key string) task.Instant {
+	if w.cluster == nil {
+		return 0
+	}
+	t := w.cluster.image.Topics.At(coordinatedIn(coordinatesShares))
+	if t == nil {
+		return 0
+	}
+	p := t.Partitions.At(shardOf(key, t.Partitions.Len()))
+	return min(w.cluster.unconfirmedUntil[logKey{p.TopicID, p.ID}], w.kernel.Now())
 }
 
 // isLate says whether something may have held up the broker at the address, or what it was sent, within the last so much time. Some worlds have

@@ -26,7 +26,9 @@ func (w *world) clientOptions(id uint64, fetchVersion int16) client.Options {
 			Made: w.madeTopic, Deleted: w.judgeDeleted, Once: w.weak.neverRetry, Sometimes: w.sometimes, Answered: w.answered,
 			Coordinates: w.coordinates, Stopping: w.stopping, Commanded: w.wasCommanded, Current: w.currentSince, Leads: w.leads, Silent: w.judgeSilence,
 			Reigns: w.reigns, TooFew: w.tooFew, Late: w.isLate,
-			Causeless: w.causeless, Seated: w.isSeated, Session: w.sessionOfMembers, Heard: w.heard, Calm: w.isCalm, Commands: w.plan.Has(plan.Command, 0),
+
+			ShareStateUnconfirmedUntil: w.shareStateUnconfirmedUntil,
+			Causeless:                  w.causeless, Seated: w.isSeated, Session: w.sessionOfMembers, Heard: w.heard, Calm: w.isCalm, Commands: w.plan.Has(plan.Command, 0),
 			Process:   func(address string) uint64 { return w.brokerAt(address).starts },
 			Writes:    func() time.Duration { return w.longest("write") },
 			Transacts: hasTransactors(w.plan),

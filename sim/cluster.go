@@ -57,6 +57,9 @@ type cluster struct {
 	clone   *clone                   // or nil
 	// fewUntil is until when each partition had fewer replicas in sync than min.insync.replicas asks for: Never if it still has.
 	fewUntil map[logKey]task.Instant
+	// unconfirmedUntil is until when each partition waited for a second replica to confirm an
+	// unverified one (rule S10): Never if it still waits.
+	unconfirmedUntil map[logKey]task.Instant
 	// unledUntil is until when each partition had no leader: Never if it still has none.
 	unledUntil map[logKey]task.Instant
 	lineups    map[logKey]lineup // who led each partition, and was in sync, when its metadata last changed
@@ -87,6 +90,8 @@ type leadership struct {
 func newCluster(w *world) *cluster {
 	return &cluster{
 		world: w, batches: make(map[record.Offset]uint64), reigns: make(map[int32]reign), leaders: make(map[leadership]led),
+		unconfirmedUntil: make(map[logKey]task.Instant),
+
 		fewUntil: make(map[logKey]task.Instant), unledUntil: make(map[logKey]task.Instant), outUntil: make(map[int32]task.Instant), lineups: make(map[logKey]lineup),
 	}
 }

@@ -83,6 +83,9 @@ type Hooks struct {
 	Reigns func(p ledger.Partition, address string) (number int32, ok bool)
 	// TooFew says whether fewer replicas of the partition were in sync, at any time since then, than min.insync.replicas asks for.
 	TooFew func(p ledger.Partition, since task.Instant) bool
+	// ShareStateUnconfirmedUntil returns the last time at which the partition with that share state had
+	// no leader because no second replica could confirm its log (rule S10), or 0.
+	ShareStateUnconfirmedUntil func(key string) task.Instant
 	// Causeless says why the broker at the address has no cause to answer a request of that time, about a group or a transactional id, that it
 	// does not coordinate it, or can't decide now. "" means that it may have one. It knew all metadata at the other time.
 	Causeless func(kind int8, key, address string, code protocol.Error, asked, current task.Instant) (why string)

@@ -214,6 +214,7 @@ func (f *Foreman) emptyOne(t *task.Task, i int) {
 		if s.start >= s.end || s.end == 0 {
 			return
 		}
+		s.moved = max(s.moved, c.options.Hooks.ShareStateUnconfirmedUntil(f.queue.lanes[i].stateKey))
 		if now := c.env.Loop.Now(); now.Sub(s.moved) > standsMost {
 			c.options.Hooks.Violate("QueueStands", fmt.Sprintf("for %v now the group has not got beyond offset %d of %s, which ends at %d: %s",
 				now.Sub(s.moved), s.start, f.queue.lanes[i], s.end, f.queue.lanes[i].tell(s.start)))

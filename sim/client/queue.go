@@ -53,6 +53,8 @@ type lane struct {
 	first   int64 // the group has to do everything from this offset on; -1: not known
 	records map[int64]*job
 	lost    int // answers that may have held records of it, and that nobody got
+
+	stateKey string // the coordinator key of its share state
 }
 
 // NewQueue returns an empty one.

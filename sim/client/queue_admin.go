@@ -147,7 +147,8 @@ func (c *Client) askState(t *task.Task, l *lane, request func(topic protocol.UUI
 
 func (c *Client) askStateOnce(t *task.Task, l *lane, request func(topic protocol.UUID) protocol.Message, version int16, code func(protocol.Message) protocol.Error) bool {
 	_, id := c.leader(t, l.Partition)
-	address := c.coordinatorOf(t, coordinatesShare, fmt.Sprintf("%s:%s:%d", queueGroup, id, l.Index))
+	l.stateKey = fmt.Sprintf("%s:%s:%d", queueGroup, id, l.Index)
+	address := c.coordinatorOf(t, coordinatesShare, l.stateKey)
 	if address == "" {
 		return false
 	}
