@@ -86,6 +86,10 @@ soak DURATION='3m' *FLAGS='':
     go build -o barnabas ./cmd/barnabas
     go run ./fuzz/soak --duration {{quote(DURATION)}} {{FLAGS}}
 
+# Send N request sequences of each workload to Apache Kafka and to Barnabas, and compare the results (needs Java; FLAGS: --help).
+differential N='500' *FLAGS='':
+    .ci/kafka/differential run --sequences {{quote(N)}} {{FLAGS}}
+
 # Cut the power of the real broker's disk under load, so many times; then have a broker with a bug lose something (root).
 power-cut CUTS='50':
     go test ./cmd/barnabas -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.cuts {{CUTS}}

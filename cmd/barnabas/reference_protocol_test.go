@@ -14,6 +14,12 @@ import (
 //go:embed clients.md
 var clientsTable string
 
+// differencesSection lists the intended differences from Apache Kafka. The tests of
+// fuzz/differential check that the differential test excuses exactly these.
+//
+//go:embed differences.md
+var differencesSection string
+
 // protocolReference is docs/PROTOCOL.md.
 func protocolReference() string {
 	served := make(map[int16]api.Row)
@@ -48,6 +54,7 @@ request sent to it directly, as a broker would. See [SECURITY](SECURITY.md#reque
 		}
 		markdownRow(&b, fmt.Sprint(row.Key), row.Name, versions, flexible, answered, own.Notes)
 	}
+	b.WriteString("\n" + differencesSection)
 	b.WriteString(`
 ## Records
 
