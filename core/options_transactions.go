@@ -18,6 +18,7 @@ func (b *Broker) transactionOptions() api.TransactionOptions {
 		},
 		Transactions: txn.Options{
 			TimeoutMax: s.Duration("transaction.max.timeout.ms"), Expiration: s.Duration("transactional.id.expiration.ms"),
+			ExpirationInterval: s.Duration("transaction.remove.expired.transaction.cleanup.interval.ms"),
 			PartitionsBytesMax: min(partitionsBytesMost, b.coordinatorBatchBytesMax()/groupShare),
 		},
 		Topic: api.InternalTopic{

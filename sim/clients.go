@@ -31,6 +31,7 @@ func (w *world) clientOptions(id uint64, fetchVersion int16) client.Options {
 			Causeless:                  w.causeless, Seated: w.isSeated, Session: w.sessionOfMembers, Heard: w.heard, Calm: w.isCalm, Commands: w.plan.Has(plan.Command, 0),
 			Process:   func(address string) uint64 { return w.brokerAt(address).starts },
 			Writes:    func() time.Duration { return w.longest("write") },
+			ClockSkew: func() time.Duration { return time.Duration(w.shiftMax-w.shiftMin) * time.Millisecond },
 			Transacts: hasTransactors(w.plan),
 		},
 	}

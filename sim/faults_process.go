@@ -142,7 +142,7 @@ func (w *world) stopping(address string, since task.Instant) bool {
 func (w *world) shiftClock(b *broker, by time.Duration) {
 	w.count("T1")
 	b.shift = by.Milliseconds()
-	w.shiftMax = max(w.shiftMax, b.shift)
+	w.shiftMin, w.shiftMax = min(w.shiftMin, b.shift), max(w.shiftMax, b.shift)
 	if w.ledger.ByBroker {
 		w.ledger.Behind = max(w.ledger.Behind, -b.shift)
 	}

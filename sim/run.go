@@ -66,6 +66,7 @@ type world struct {
 	told        bool         // somebody outside the brokers reported a violation
 	refused     bool         // the only broker rightly refuses to start on a damaged disk, and the run is over
 	shiftMax    int64        // of any wall clock ever, in milliseconds
+	shiftMin    int64        // likewise, zero or negative
 	imageMemory imageMemory
 	budget      budget
 	positions   int64        // of all consumers together, when last looked at

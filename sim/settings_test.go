@@ -39,6 +39,8 @@ var notDrawn = map[string]string{
 	"broker.heartbeat.interval.ms": "of clusters", "replica.lag.time.max.ms": "of clusters", "auto.leader.rebalance.enable": "of clusters",
 	"leader.imbalance.check.interval.seconds": "of clusters", "default.replication.factor": "of clusters", "controller.listener.names": "of clusters",
 
+	"transaction.remove.expired.transaction.cleanup.interval.ms": "of transactions",
+
 	"transaction.max.timeout.ms": "of transactions", "transactional.id.expiration.ms": "of transactions",
 	"transaction.partition.verification.enable": "of transactions",
 	"transaction.state.log.replication.factor":  "of transactions",

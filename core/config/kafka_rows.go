@@ -193,7 +193,6 @@ var withoutEffect = []kafkaRow{
 	{"ssl.trustmanager.algorithm", String, ofOne},
 	{"telemetry.max.bytes", Int, atStart},
 	{"transaction.abort.timed.out.transaction.cleanup.interval.ms", Int, atStart},
-	{"transaction.remove.expired.transaction.cleanup.interval.ms", Int, atStart},
 	{"transaction.state.log.load.buffer.size", Int, atStart},
 	{"transaction.two.phase.commit.enable", Bool, atStart},
 	{"unclean.leader.election.interval.ms", Long, atStart},

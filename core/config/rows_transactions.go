@@ -11,6 +11,10 @@ var transactionRows = []Row{
 		Meaning: "a transactional id that nobody uses is forgotten after so long",
 	},
 	{
+		Name: "transaction.remove.expired.transaction.cleanup.interval.ms", Rule: atLeast(Duration, 1), Default: "3600000",
+		Meaning: "how often coordinators delete expired transactional ids",
+	},
+	{
 		Name: "transaction.partition.verification.enable", Rule: Rule{Type: Bool}, Default: "true", Dynamic: true,
 		Meaning: "whether a partition asks the coordinator before it takes the first batch of an older client's transaction",
 	},

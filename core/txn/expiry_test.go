@@ -29,7 +29,7 @@ func TestIDsExpireInSeveralBatches(t *testing.T) {
 		t.Fatalf("ids before the check: got %d, want %d", got, ids)
 	}
 	written := len(d.log)
-	d.pass(expiryInterval)
+	d.pass(time.Hour)
 	if got := d.machine.byID.Len(); got != 0 {
 		t.Errorf("ids after the check: got %d, want 0", got)
 	}
@@ -40,5 +40,17 @@ func TestIDsExpireInSeveralBatches(t *testing.T) {
 	}
 	if d.start(); d.machine.byID.Len() != 0 {
 		t.Errorf("ids after a reload: got %d, want 0", d.machine.byID.Len())
+	}
+}
+
+func TestReloadsDoNotPostponeExpiry(t *testing.T) {
+	d := newDesk(t)
+	d.init(-1, -1)
+	for range 2 * 25 {
+		d.pass(31 * time.Minute)
+		d.start()
+	}
+	if got := d.machine.byID.Len(); got != 0 {
+		t.Errorf("ids: got %d, want 0", got)
 	}
 }

@@ -95,12 +95,12 @@ func (t *transaction) beforeEnd() int16 {
 	return t.epoch - 1
 }
 
-// expiryInterval is how often ids are looked at that nobody uses any more.
-const expiryInterval = time.Hour
-
-// scheduleExpiry forgets ids that were not used for long.
+// scheduleExpiry schedules the next check for expired ids. Checks fall on multiples of the interval by
+// the wall clock, so that restarts and coordinator changes do not postpone them.
 func (s *Transactions) scheduleExpiry() {
-	s.host.At(s.host.Now().Add(expiryInterval), func() {
+	interval := s.options.ExpirationInterval
+	delay := interval - time.Duration(int64(s.host.Wall())%interval.Milliseconds())*time.Millisecond
+	s.host.At(s.host.Now().Add(delay), func() {
 		s.expire(int64(s.ages.Now(s.host.Now(), s.host.Wall(), s.options.Expiration)))
 		s.scheduleExpiry()
 	})

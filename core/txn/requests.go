@@ -37,7 +37,7 @@ func (s *Transactions) Init(m *protocol.InitProducerIdRequest, unused int64, rep
 		s.byID.Set(t.id, t)
 		m.ProducerId = noProducer // its memory was lost here: it gets a new id
 	}
-	comesBack := m.ProducerId != noProducer
+	comesBack, isRetry := m.ProducerId != noProducer, t.isRetry(m.ProducerId, m.ProducerEpoch)
 	switch isPrevious := m.ProducerId == t.previous && m.ProducerEpoch >= epochLast; {
 	case comesBack && m.ProducerId != t.producer && m.ProducerId != t.next && !isPrevious:
 		fail(protocol.ErrProducerFenced)
@@ -52,14 +52,14 @@ func (s *Transactions) Init(m *protocol.InitProducerIdRequest, unused int64, rep
 		s.fence(t)
 		fail(protocol.ErrConcurrentTransactions)
 		return
-	case t.epoch >= epochLast && (!comesBack || m.ProducerEpoch == t.epoch):
+	case t.epoch >= epochLast && (!comesBack || m.ProducerEpoch == t.epoch), t.epoch > epochLast && isRetry:
 		if unused < 0 {
 			reply(noProducer, noEpoch, ErrNeedsID)
 			return
 		}
 		last := noEpoch
 		if comesBack {
-			last = t.epoch
+			last = m.ProducerEpoch
 		}
 		t.previous, t.producer, t.epoch, t.last = t.producer, unused, 0, last
 	case !comesBack && mutant.On(mutant.ZombieMayRetry):
@@ -68,7 +68,7 @@ func (s *Transactions) Init(m *protocol.InitProducerIdRequest, unused int64, rep
 		t.epoch, t.last = t.epoch+1, noEpoch
 	case m.ProducerEpoch == t.epoch:
 		t.epoch, t.last = t.epoch+1, t.epoch
-	case m.ProducerEpoch != t.last:
+	case !isRetry:
 		fail(protocol.ErrProducerFenced)
 		return
 	} // else it asks again, since it did not get the answer
@@ -76,6 +76,18 @@ func (s *Transactions) Init(m *protocol.InitProducerIdRequest, unused int64, rep
 	s.change(t, empty)
 	producer, epoch := t.producer, t.epoch
 	s.host.Answer(func(err error) { reply(producer, epoch, err) })
+}
+
+// isRetry reports whether the producer id and epoch are those that the last epoch bump replaced, and
+// that their producer may still retry with.
+func (t *transaction) isRetry(producer int64, epoch int16) bool {
+	if t.last == noEpoch || epoch != t.last {
+		return false
+	}
+	if t.last > t.epoch { // the epochs ran out, and the producer id changed
+		return producer == t.previous
+	}
+	return producer == t.producer
 }
 
 // RejectAhead rejects a producer whose epoch is newer than the stored one, and reports whether it
@@ -107,7 +119,7 @@ func (s *Transactions) find(id string, producer int64, epoch int16) (*transactio
 		return nil, protocol.ErrConcurrentTransactions
 	case t.producer != producer:
 		return nil, fmt.Errorf("%w: transactional id %.100q belongs to producer %d", protocol.ErrInvalidProducerIdMapping, id, t.producer)
-	case t.epoch != epoch:
+	case t.epoch != epoch, epoch > epochLast:
 		return nil, fmt.Errorf("%w: epoch %d of producer %d, its newest is %d", protocol.ErrProducerFenced, epoch, producer, t.epoch)
 	}
 	return t, nil
@@ -201,15 +213,9 @@ func (s *Transactions) End(
 		s.answer(err, func(err error) { reply(producer, epoch, err) })
 	}
 	t := s.byID.At(m.TransactionalId)
-	if isRepeat := bumps && t != nil && m.ProducerEpoch == t.last && (m.ProducerId == t.producer || m.ProducerId == t.previous); isRepeat {
-		switch {
-		case t.state.isEnding():
-			done(noProducer, noEpoch, protocol.ErrConcurrentTransactions)
-			return
-		case t.state == completeCommit && m.Committed, t.state == completeAbort && !m.Committed:
-			done(t.producer, t.epoch, nil) // the answer was lost
-			return
-		}
+	if bumps && t != nil && t.state != empty && t.state != ongoing && t.isRetry(m.ProducerId, m.ProducerEpoch) {
+		s.retryEnd(t, m.Committed, unused, reply)
+		return
 	}
 	if s.RejectAhead(m.TransactionalId, m.ProducerId, m.ProducerEpoch, func(err error) { reply(noProducer, noEpoch, err) }) {
 		return
@@ -243,7 +249,7 @@ func (s *Transactions) End(
 			t.next, producer, epoch = unused, unused, 0
 		}
 	}
-	if t.started < 0 {
+	if t.state != ongoing {
 		t.started = int64(s.host.Wall())
 	}
 	to := prepareAbort
@@ -253,4 +259,24 @@ func (s *Transactions) End(
 	s.change(t, to)
 	s.mark(t)
 	done(producer, epoch, nil)
+}
+
+// retryEnd responds to an EndTxn with the epoch that the end of the last transaction replaced: the
+// response was lost, or the coordinator aborted the transaction.
+func (s *Transactions) retryEnd(t *transaction, commit bool, unused int64, reply func(int64, int16, error)) {
+	var err error
+	switch {
+	case t.state.isEnding():
+		err = protocol.ErrConcurrentTransactions
+	case commit != (t.state == completeCommit):
+		err = fmt.Errorf("%w: transactional id %.100q is in state %s", protocol.ErrInvalidTxnState, t.id, t.state)
+	case t.epoch > epochLast && unused < 0:
+		reply(noProducer, noEpoch, ErrNeedsID)
+		return
+	case t.epoch > epochLast: // the coordinator's abort took the epoch that no producer gets
+		t.previous, t.producer, t.epoch = t.producer, unused, 0
+		s.change(t, t.state)
+	}
+	producer, epoch := t.producer, t.epoch
+	s.answer(err, func(err error) { reply(producer, epoch, err) })
 }

@@ -31,6 +31,8 @@ type Host interface {
 type Options struct {
 	TimeoutMax time.Duration // transaction.max.timeout.ms
 	Expiration time.Duration // transactional.id.expiration.ms
+	// ExpirationInterval is transaction.remove.expired.transaction.cleanup.interval.ms.
+	ExpirationInterval time.Duration
 	// PartitionsBytesMax bounds what the names and numbers of one transaction's partitions take: its record has to fit into one batch.
 	PartitionsBytesMax int
 	// Version returns the finalised transaction.version.
@@ -81,7 +83,7 @@ type transaction struct {
 	previous int64 // the producer id before this one
 	next     int64 // the one that follows when the transaction has ended, since epochs have run out
 	epoch    int16
-	last     int16 // the epoch before, if the same producer had it and asked for another one
+	last     int16 // the previous epoch, if its producer may still retry with it
 	timeout  time.Duration
 	state    state
 	topics   ordered.Map[string, []int32] // ascending partitions
@@ -113,13 +115,13 @@ func (s *Transactions) BytesMax() int { return recordBytesMax + s.options.Partit
 // Resigned has nothing to do: nobody waits here for a later decision.
 func (s *Transactions) Resigned(error) {}
 
-// Loaded goes on with the transactions that the log tells of: their time begins anew, and where it was decided how one ends, markers go out
-// when that is known to be committed.
+// Loaded resumes the transactions of the log. An ongoing one gets the rest of its timeout, and the
+// markers of a prepared one are sent once its record is known to be committed.
 func (s *Transactions) Loaded() {
 	for _, t := range s.byID.All {
 		switch {
 		case t.state == ongoing:
-			s.watch(t)
+			s.watch(t, t.remaining(s.host.Wall()))
 		case t.state.isEnding() && !mutant.On(mutant.DecisionForgotten):
 			s.mark(t)
 		}
@@ -140,24 +142,39 @@ func (s *Transactions) change(t *transaction, to state) {
 	t.changes++
 	t.timer.Stop()
 	if to == ongoing {
-		s.watch(t)
+		s.watch(t, t.timeout)
 	}
 }
 
-// watch aborts the transaction when its time is up.
-func (s *Transactions) watch(t *transaction) {
+// remaining returns the rest of the timeout by the recorded start. The start may come from another
+// broker's clock, so the result never exceeds the whole timeout.
+func (t *transaction) remaining(wall env.Timestamp) time.Duration {
+	elapsed := int64(wall) - t.started - 1 // both times are truncated to milliseconds
+	return t.timeout - time.Duration(min(max(elapsed, 0), t.timeout.Milliseconds()))*time.Millisecond
+}
+
+// watch aborts the transaction if it is still ongoing after the delay.
+func (s *Transactions) watch(t *transaction, delay time.Duration) {
 	t.timer.Stop()
 	changes := t.changes
-	t.timer = s.host.At(s.host.Now().Add(t.timeout), func() {
+	t.timer = s.host.At(s.host.Now().Add(delay), func() {
 		if t.changes == changes && s.byID.At(t.id) == t {
 			s.fence(t)
 		}
 	})
 }
 
-// fence aborts the transaction in a new epoch, so that its producer writes nothing more.
+// fence aborts the transaction in a new epoch, so that its producer can neither write to it nor commit
+// it. Under transaction.version 2 the abort counts as the producer's own (KIP-890): an EndTxn that
+// aborts or an InitProducerId with the previous epoch is a retry, and returns the new epoch.
 func (s *Transactions) fence(t *transaction) {
-	t.epoch, t.last, t.version = t.epoch+int16(1-mutant.One(mutant.EpochKeptAtTimeout)), noEpoch, 0
+	t.last, t.version = noEpoch, 0
+	if t.epoch <= epochLast && !mutant.On(mutant.EpochKeptAtTimeout) {
+		if s.options.Version() >= versionBumps {
+			t.last, t.version = t.epoch, versionBumps
+		}
+		t.epoch++
+	}
 	s.change(t, prepareAbort)
 	s.mark(t)
 }

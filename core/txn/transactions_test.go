@@ -26,19 +26,22 @@ type desk struct {
 	marked  []func() // of ends whose markers are not written yet
 	machine *Transactions
 	unused  int64
-	failure error // of every commit
+	failure error         // of every commit
+	version int16         // transaction.version
+	skew    time.Duration // of the wall clock
 }
 
 func newDesk(t *testing.T) *desk {
-	d := &desk{t: t, loop: task.NewLoop(0, nil), unused: 1000}
+	d := &desk{t: t, loop: task.NewLoop(0, nil), unused: 1000, version: 2}
 	d.start()
 	return d
 }
 
 func (d *desk) start() {
 	d.machine = New(d, Options{
-		TimeoutMax: time.Minute, Expiration: 24 * time.Hour, PartitionsBytesMax: 10_000, Version: func() int16 { return 2 },
-		Mark: func(e End, done func()) { d.ends, d.marked = append(d.ends, e), append(d.marked, done) },
+		TimeoutMax: time.Minute, Expiration: 24 * time.Hour, PartitionsBytesMax: 10_000, ExpirationInterval: time.Hour,
+		Version: func() int16 { return d.version },
+		Mark:    func(e End, done func()) { d.ends, d.marked = append(d.ends, e), append(d.marked, done) },
 	})
 	for _, p := range d.log {
 		if err := d.machine.Replay(p); err != nil {
@@ -48,8 +51,10 @@ func (d *desk) start() {
 	d.decide(d.machine.Loaded)
 }
 
-func (d *desk) Now() task.Instant   { return d.now }
-func (d *desk) Wall() env.Timestamp { return env.Timestamp(d.now / task.Instant(time.Millisecond)) }
+func (d *desk) Now() task.Instant { return d.now }
+func (d *desk) Wall() env.Timestamp {
+	return env.Timestamp(d.now.Add(d.skew) / task.Instant(time.Millisecond))
+}
 
 func (d *desk) At(when task.Instant, decide func()) *task.Timer {
 	machine := d.machine
@@ -176,7 +181,7 @@ func TestANewProducerFencesTheOld(t *testing.T) {
 	d.add(1001, 0)
 	d.expect("another one, while a transaction is open", d.init(-1, -1), "CONCURRENT_TRANSACTIONS")
 	d.expect("another one, while that ends", d.init(-1, -1), "CONCURRENT_TRANSACTIONS")
-	if got := fmt.Sprint(d.ends); got != "[{1001 1 false 0 [{orders [0 2]}]}]" {
+	if got := fmt.Sprint(d.ends); got != "[{1001 1 false 2 [{orders [0 2]}]}]" {
 		t.Errorf("markers: %s", got)
 	}
 	d.written()
@@ -223,7 +228,7 @@ func TestATransactionEndsWithItsTime(t *testing.T) {
 	if d.pass(9 * time.Second); len(d.ends) != 0 {
 		t.Errorf("aborted after 29 of 30 s: %v", d.ends)
 	}
-	if d.pass(2 * time.Second); fmt.Sprint(d.ends) != "[{1001 1 false 0 [{orders [0 2]}]}]" {
+	if d.pass(2 * time.Second); fmt.Sprint(d.ends) != "[{1001 1 false 2 [{orders [0 2]}]}]" {
 		t.Errorf("after 31 of 30 s: %v", d.ends)
 	}
 	d.expect("its producer", d.add(1001, 0), "PRODUCER_FENCED")
@@ -265,7 +270,7 @@ func TestEachEndHasItsEpoch(t *testing.T) {
 	d.expect("the commit once more, when it is complete", d.end(1001, 0, true, true), "1001/1")
 	d.start()
 	d.expect("the commit once more, at a third one", d.end(1001, 0, true, true), "1001/1")
-	d.expect("a late one", d.end(1001, 0, false, true), "PRODUCER_FENCED")
+	d.expect("a late one", d.end(1001, 0, false, true), "INVALID_TXN_STATE")
 	d.expect("an abort of nothing", d.end(1001, 1, false, true), "1001/2")
 	d.written()
 	d.machine.byID.At("shop").epoch = epochLast

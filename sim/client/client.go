@@ -91,6 +91,8 @@ type Hooks struct {
 	Causeless func(kind int8, key, address string, code protocol.Error, asked, current task.Instant) (why string)
 	// Seated says whether the broker at the address has coordinated a group or a transactional id since that time, and known it.
 	Seated func(kind int8, key, address string, since task.Instant) bool
+	// ClockSkew returns the largest difference between the errors of brokers' wall clocks so far.
+	ClockSkew func() time.Duration
 	// Session returns how long brokers wait for a sign of a member that speaks the new protocol.
 	Session func() time.Duration
 	// Late says whether something may have held up that broker, or what it was sent, within the last so much time.

@@ -2,6 +2,7 @@ package client
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"barnabas/core/protocol"
@@ -204,8 +205,16 @@ func (p *process) initialise(t *task.Task) bool {
 	return true
 }
 
-// timeout returns how long its transactions may take, as the coordinator was told: in whole milliseconds.
-func (p *process) timeout() time.Duration { return p.plan.Timeout.Truncate(time.Millisecond) }
+// timeout returns how long the current transaction is guaranteed to stay open, in whole milliseconds. A
+// coordinator that has loaded the transaction from its log measures its age by the wall clock (C18).
+func (p *process) timeout() time.Duration {
+	timeout, o := p.plan.Timeout.Truncate(time.Millisecond), &p.client.options
+	stayed := func(address string) bool { return o.Hooks.Seated(coordinatesTransaction, p.id, address, p.began) }
+	if skew := o.Hooks.ClockSkew(); skew > 0 && !slices.ContainsFunc(o.Brokers, stayed) {
+		return timeout - skew
+	}
+	return timeout
+}
 
 // isReplaced says whether another process has asked for the id since, or may have.
 func (p *process) isReplaced() bool { return p.Transactor.begun > p.begun || p.shared.refused[p.id] }
