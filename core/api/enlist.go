@@ -25,6 +25,8 @@ const (
 	// that of TxnOffsetCommit.
 	enlistsSince       = 12
 	commitEnlistsSince = 5
+	// commitAbortableSince is the first version of TxnOffsetCommit that knows TRANSACTION_ABORTABLE.
+	commitAbortableSince = 4
 )
 
 // enlisted is what a coordinator said of one partition.
@@ -42,7 +44,7 @@ func (p *produce) enlist(part *replica.Partition, facts *record.Facts, at int) e
 	if !facts.Attributes.IsTransactional() || part.Log.IsWithin(id, facts.ProducerEpoch) || mutant.On(mutant.FirstWriteNotVerified) {
 		return nil
 	}
-	if again, err := part.Log.CheckProducer(&facts.Header); again != nil || err != nil {
+	if err := part.Log.CheckWriter(id, facts.ProducerEpoch); err != nil {
 		return err
 	}
 	if e := p.enlistedIn(part, id); e != nil {
@@ -91,9 +93,14 @@ func (p *produce) toEnlist(of *record.Facts, from int) (topics []protocol.AddPar
 			if err != nil || !part.IsLeader() || part.Log.IsWithin(of.ProducerID, of.ProducerEpoch) || p.enlistedIn(part, of.ProducerID) != nil {
 				continue
 			}
-			if again, err := part.Log.CheckProducer(&facts.Header); again != nil || err != nil {
+			if part.Log.CheckWriter(of.ProducerID, of.ProducerEpoch) != nil {
 				continue
 			}
+			first := facts.BaseSequence
+			if p.request.Header.RequestApiVersion >= enlistsSince {
+				first = 0 // each transaction has its own epoch
+			}
+			part.Log.ExpectSequence(of.ProducerID, of.ProducerEpoch, first)
 			p.enlisted = append(p.enlisted, enlisted{partition: part, producer: of.ProducerID, ended: part.Log.EndedOf(of.ProducerID)})
 			if n := len(topics); n == 0 || topics[n-1].Name != part.Topic {
 				topics = append(topics, protocol.AddPartitionsToTxnTopic{Name: part.Topic})
@@ -156,10 +163,31 @@ func refusedWrite(code protocol.Error, version int16) error {
 		}
 	case protocol.ErrConcurrentTransactions:
 		if version < enlistsSince {
-			return protocol.ErrNotEnoughReplicas // older clients try again after this one
+			return unverified{code}
 		}
 	case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress, protocol.ErrRequestTimedOut:
-		return protocol.ErrNotEnoughReplicas
+		return unverified{code}
+	}
+	return code
+}
+
+// unverified is a retriable failure of the transaction coordinator. Its code is NOT_ENOUGH_REPLICAS, as
+// in Kafka, because all producers retry that one. Its message names the real cause.
+type unverified struct{ cause protocol.Error }
+
+func (u unverified) Error() string {
+	return "the transaction coordinator could not confirm that the partition is in the transaction: " + u.cause.Error()
+}
+
+func (unverified) Unwrap() error { return protocol.ErrNotEnoughReplicas }
+
+// rejectedCommit returns the error of a TxnOffsetCommit for the transaction coordinator's code.
+func rejectedCommit(code protocol.Error, version int16) error {
+	switch {
+	case code == protocol.ErrProducerFenced:
+		return protocol.ErrInvalidProducerEpoch
+	case code == protocol.ErrTransactionAbortable && version < commitAbortableSince:
+		return protocol.ErrInvalidTxnState
 	}
 	return code
 }

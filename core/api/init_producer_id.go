@@ -31,6 +31,9 @@ func (h *Handlers) initProducerID(r *wire.Request, m *protocol.InitProducerIdReq
 	case !h.may(r, OperationWrite, ResourceAnyTopic, ""):
 		err = h.check(r, OperationIdempotentWrite, ResourceCluster, ClusterName)
 	}
+	if err == nil && (m.ProducerId == -1) != (m.ProducerEpoch == -1) {
+		err = protocol.ErrInvalidRequest // a producer names both its id and its epoch, or neither
+	}
 	if err != nil {
 		h.refuse(r, err)
 		return

@@ -53,19 +53,14 @@ func newTransactions(h *Handlers) *transactions {
 	return t
 }
 
-// mayServe says whether this cluster has transactions. A broker of a release without them would serve aborted records as committed, so
-// all brokers have to know them. And a cluster that can still go back to such a release goes on without until an operator raises
-// transaction.version. Errors: COORDINATOR_NOT_AVAILABLE.
+// mayServe checks that all brokers support transactions, because one that does not would serve aborted
+// records as committed. transaction.version only selects the protocol that clients use.
+// Errors: COORDINATOR_NOT_AVAILABLE.
 func (t *transactions) mayServe() error {
-	image := t.handlers.image()
-	for id, b := range image.Brokers.All {
+	for id, b := range t.handlers.image().Brokers.All {
 		if !slices.ContainsFunc(b.Features, func(f protocol.BrokerFeature) bool { return f.Name == metadata.FeatureTransaction }) {
 			return fmt.Errorf("%w: broker %d runs a version without transactions", protocol.ErrCoordinatorNotAvailable, id)
 		}
-	}
-	if image.Features.At(metadata.FeatureTransaction) == 0 && image.Topics.At(transactionsTopic) == nil {
-		return fmt.Errorf("%w: the cluster was made by a version without transactions: barnabas cluster feature upgrade %s=2",
-			protocol.ErrCoordinatorNotAvailable, metadata.FeatureTransaction)
 	}
 	return nil
 }

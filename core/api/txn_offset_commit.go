@@ -55,23 +55,31 @@ func (h *Handlers) txnOffsetCommit(r *wire.Request, m *protocol.TxnOffsetCommitR
 		VerifyOnly: r.Header.RequestApiVersion < commitEnlistsSince,
 		Topics:     []protocol.AddPartitionsToTxnTopic{{Name: offsetsTopic, Partitions: []int32{shard.Partition()}}},
 	}
+	ended := shard.EndedOf(m.ProducerId)
 	h.enlist(&within, func(codes []protocol.Error) {
 		if codes[0] != protocol.ErrNone {
-			fail(codes[0])
+			fail(rejectedCommit(codes[0], r.Header.RequestApiVersion))
 			return
 		}
-		h.stageOffsets(r, m, shard, bytes, missing, fail)
+		h.stageOffsets(r, m, shard, bytes, ended, missing, fail)
 	})
 }
 
 // stageOffsets has the group's state machine keep the offsets until the transaction ends.
+// ended is the shard's EndedOf from before the transaction was verified.
 func (h *Handlers) stageOffsets(
-	r *wire.Request, m *protocol.TxnOffsetCommitRequest, shard *coordinator.Shard[*group.Groups], bytes int,
+	r *wire.Request, m *protocol.TxnOffsetCommitRequest, shard *coordinator.Shard[*group.Groups], bytes, ended int,
 	missing *protocol.TxnOffsetCommitResponse, fail func(error),
 ) {
 	shard.DecideWithin(bytes, func() {
 		if err := shard.CheckProducer(m.ProducerId, m.ProducerEpoch); err != nil {
 			fail(err)
+			return
+		}
+		// A marker that overtook the verification would leave the offsets to the next transaction. From
+		// version 5 on, such a marker has a newer epoch.
+		if r.Header.RequestApiVersion < commitEnlistsSince && shard.EndedOf(m.ProducerId) != ended {
+			fail(protocol.ErrInvalidTxnState)
 			return
 		}
 		shard.Machine().CommitWithin(m, func(answer *protocol.TxnOffsetCommitResponse, err error) {

@@ -64,3 +64,6 @@ func (s *Shard[M]) CheckEnd(producer int64, epoch int16, coordinator int32, vers
 func (s *Shard[M]) CheckProducer(producer int64, epoch int16) error {
 	return s.partition.Log.CheckWriter(producer, epoch)
 }
+
+// EndedOf returns a number that changes with each transaction marker of the producer in the log.
+func (s *Shard[M]) EndedOf(producer int64) int { return s.partition.Log.EndedOf(producer) }

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -48,6 +49,30 @@ func (p *producer) last() (b producedBatch, ok bool) {
 type Producers struct {
 	byID         ordered.Map[int64, *producer]
 	transactions transactions
+	first        ordered.Map[int64, firstSequence] // by epochKey, for producers that are not in byID
+}
+
+// firstSequence is the lowest sequence with which an unknown producer has tried to begin a transaction.
+// It exists only in the memory of the leader that saw the attempt.
+type firstSequence struct {
+	sequence int32
+	seen     int64 // when expire first saw it, or 0
+}
+
+// epochKey is distinct for each epoch of the first 2^48 producer ids.
+func epochKey(producer int64, epoch int16) int64 { return producer<<16 | int64(uint16(epoch)) }
+
+// ExpectSequence notes that an unknown producer begins its transaction at this sequence or below, so
+// that a later batch cannot overtake a first one that is rejected and retried.
+func (l *Log) ExpectSequence(producer int64, epoch int16, sequence int32) {
+	p := &l.producers
+	if _, known := p.byID.Get(producer); known {
+		return
+	}
+	key := epochKey(producer, epoch)
+	if f, ok := p.first.Get(key); !ok || sequence < f.sequence {
+		p.first.Set(key, firstSequence{sequence: sequence})
+	}
 }
 
 // Len returns how many producers are remembered.
@@ -66,10 +91,14 @@ type Duplicate struct {
 // is alive would be refused for ever. The price is a gap that nobody notices. If a producer sends two batches at once, and the first is
 // refused because this broker did not lead yet, the second may be taken as the first ever seen. The first then gets
 // OUT_OF_ORDER_SEQUENCE_NUMBER each time it is sent again. Nothing that was acknowledged is lost. Java's client takes a new epoch then,
-// and its records arrive after later ones (KIP-360).
+// and its records arrive after later ones (KIP-360). Within transactions, ExpectSequence closes the gap.
 func (p *Producers) check(h *record.Header) (*Duplicate, error) {
 	known, ok := p.byID.Get(h.ProducerID)
 	if !ok {
+		if f, ok := p.first.Get(epochKey(h.ProducerID, h.ProducerEpoch)); ok && h.BaseSequence > f.sequence {
+			return nil, fmt.Errorf("%w: the transaction of producer %d begins with sequence %d, want %d",
+				protocol.ErrOutOfOrderSequenceNumber, h.ProducerID, h.BaseSequence, f.sequence)
+		}
 		return nil, nil // no memory: expired, or the log start moved; any sequence is taken
 	}
 	if h.ProducerEpoch < known.epoch {
@@ -115,6 +144,7 @@ func (p *Producers) note(b *batch) {
 	if !ok {
 		known = newProducer(b.producerEpoch)
 		p.byID.Set(b.producerID, known)
+		p.first.Delete(epochKey(b.producerID, b.producerEpoch))
 	}
 	if b.producerEpoch != known.epoch {
 		known.epoch, known.window = b.producerEpoch, known.window[:0]
@@ -185,6 +215,13 @@ func (p *Producers) cut(end record.Offset) {
 // expire forgets producers whose newest batch or marker is more than so many milliseconds old, and returns how many those are. A batch
 // without a timestamp is as old as the first call that saw it. Who has a transaction open is not forgotten.
 func (p *Producers) expire(now, age int64) int {
+	for _, key := range slices.Clone(p.first.Keys()) {
+		f := p.first.At(key)
+		f.seen = cmp.Or(f.seen, now)
+		if p.first.Set(key, f); f.seen < now-age {
+			p.first.Delete(key)
+		}
+	}
 	return p.remove(func(id int64, known *producer) bool {
 		if _, open := p.transactions.open.Get(id); open {
 			return false

@@ -111,3 +111,17 @@ func TestTheProducerOfAnEntryIsFrozen(t *testing.T) {
 		t.Errorf("read back as %+v", b)
 	}
 }
+
+func TestExpectedSequenceExpires(t *testing.T) {
+	l := &Log{}
+	l.ExpectSequence(7, 0, 3)
+	for _, c := range []struct {
+		now  int64
+		want error
+	}{{1000, protocol.ErrOutOfOrderSequenceNumber}, {1100, protocol.ErrOutOfOrderSequenceNumber}, {1101, nil}} {
+		l.producers.expire(c.now, 100)
+		if _, err := l.CheckProducer(&record.Header{ProducerID: 7, BaseSequence: 4}); !errors.Is(err, c.want) {
+			t.Errorf("at %d ms: got %v, want %v", c.now, err, c.want)
+		}
+	}
+}

@@ -42,9 +42,10 @@ func (w *world) setClock() {
 	w.checkTransactors()
 }
 
-// timeOut lets a transaction run out of time. Its time runs from its first partition on, and begins anew when the coordinator reads its log.
+// timeOut lets a transaction time out. Its timeout runs from its first partition on, also across a
+// restart of the coordinator. Afterwards its producer cannot commit, but can abort or get a new epoch.
 func (w *world) timeOut(t *transactor, g *group) {
-	timeout, p := time.Duration(w.Between(6_000, 20_000))*time.Millisecond, scenario.Pick(w, w.partitions...)
+	timeout, p := time.Duration(w.Between(20_000, 40_000))*time.Millisecond, scenario.Pick(w, w.partitions...)
 	w.initProducer(t, nobody, int32(timeout.Milliseconds()))
 	if w.OneIn(4) {
 		w.shake(t.home())
@@ -65,7 +66,6 @@ func (w *world) timeOut(t *transactor, g *group) {
 	w.stageOne(t, g, p.place)
 	if w.OneIn(3) {
 		w.shake(t.home())
-		latest = w.Now().Add(timeout)
 	}
 	w.Step("the transaction of %s runs out of its %v", t.name, timeout)
 	w.Task().Sleep(earliest.Add(-moment))
@@ -76,6 +76,9 @@ func (w *world) timeOut(t *transactor, g *group) {
 	w.complete(t)
 	w.produce(t, w.drawNewVersion(), w.drawBatch(p, zombie, true))
 	w.endTransaction(t, w.drawEnd(zombie))
+	if w.OneIn(2) {
+		w.initProducer(t, zombie, w.drawTimeout())
+	}
 	w.checkAll()
 }
 
@@ -105,11 +108,10 @@ func (w *world) expireIDs(g *group) {
 		use(t)
 	}
 	w.shake(open.home())
-	loaded := w.Wall()
 	for range scenario.Pick(w, 4, 4, 4, 4, 8) {
 		w.Sleep(idInterval/4 + time.Minute)
 		for _, t := range idle {
-			w.checkUnused(t, used[t], loaded)
+			w.checkUnused(t, used[t])
 		}
 		if t := scenario.Pick(w, idle[1:]...); !w.OneIn(3) {
 			use(t)
@@ -121,9 +123,9 @@ func (w *world) expireIDs(g *group) {
 	w.checkAll()
 }
 
-// checkUnused checks that a transactional id is forgotten neither early nor late. The coordinator has looked each hour since it was loaded.
-func (w *world) checkUnused(t *transactor, used, loaded int64) {
-	due, lastLook := used+w.expiration(), w.Wall()-(w.Wall()-loaded)%idInterval.Milliseconds()
+// checkUnused checks that a transactional id is forgotten neither early nor late. The coordinator checks at each full hour.
+func (w *world) checkUnused(t *transactor, used int64) {
+	due, lastLook := used+w.expiration(), w.Wall()-w.Wall()%idInterval.Milliseconds()
 	switch isGone := w.describe(t).ErrorCode == protocol.ErrTransactionalIdNotFound; {
 	case t.current == nobody:
 	case isGone && w.Wall() < due:

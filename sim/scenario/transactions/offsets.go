@@ -123,6 +123,9 @@ const (
 	stageAddsSince    = 5
 )
 
+// stageAbortableSince is the first version of TxnOffsetCommit that knows TRANSACTION_ABORTABLE.
+const stageAbortableSince = 4
+
 // staging is a TxnOffsetCommit.
 type staging struct {
 	who     identity
@@ -208,9 +211,12 @@ func (w *world) judgeStaged(t *transactor, g *group, s staging, row staged) []pr
 	switch code := t.enlist(s.who, g.home(), s.version >= stageAddsSince, w.stepBegan); code {
 	case protocol.ErrNone:
 	case protocol.ErrProducerFenced:
-		return []protocol.Error{inVersion(code, s.version, fencedSince), protocol.ErrInvalidProducerEpoch}
+		return []protocol.Error{protocol.ErrInvalidProducerEpoch}
 	case protocol.ErrTransactionAbortable:
-		return []protocol.Error{code, protocol.ErrInvalidTxnState}
+		if s.version < stageAbortableSince {
+			code = protocol.ErrInvalidTxnState
+		}
+		return []protocol.Error{code}
 	default:
 		return []protocol.Error{code}
 	}

@@ -22,6 +22,33 @@ type partition struct {
 	aborted    []aborted
 	writers    map[int64]*writer
 	compacted  bool // batches may be gone
+	attempts   map[identity]attempt
+}
+
+// attempt has the lowest sequences with which a producer that the partition does not know has tried to
+// begin a transaction. Only the leader that saw an attempt remembers it, and only until it restarts.
+type attempt struct {
+	ever   int32
+	recent int32 // since the last restart or leader change; math.MaxInt32 if there was no attempt
+}
+
+// noteAttempt records that the leader asks the coordinator about a transaction that begins at sequence.
+func (p *partition) noteAttempt(who identity, sequence int32) {
+	a, ok := p.attempts[who]
+	if !ok {
+		a = attempt{math.MaxInt32, math.MaxInt32}
+	}
+	p.attempts[who] = attempt{min(a.ever, sequence), min(a.recent, sequence)}
+}
+
+// overtakes reports whether the batch must be rejected, and whether it may be, because an earlier batch
+// of its producer was rejected and will be retried.
+func (p *partition) overtakes(b *scenario.Batch) (must, may bool) {
+	a, ok := p.attempts[identityOf(b)]
+	if !ok || p.writers[b.Producer.ID] != nil {
+		return false, false
+	}
+	return b.Producer.Sequence > a.recent, b.Producer.Sequence > a.ever
 }
 
 // aborted is a transaction that has records in the partition, and an abort marker.
@@ -53,7 +80,10 @@ func (k *writer) last() (sequence int32, at int64) {
 // next returns the sequence with which a producer goes on.
 func (p *partition) next(who identity) int32 {
 	k := p.writers[who.id]
-	if k == nil || k.epoch != who.epoch {
+	if k == nil {
+		return p.attempts[who].ever
+	}
+	if k.epoch != who.epoch {
 		return 0
 	}
 	last, _ := k.last()

@@ -107,6 +107,11 @@ func (w *world) writeWithin(t *transactor, partitions ...*partition) {
 		version = w.drawOldVersion()
 		w.addPartitions(t, who, true, places...)
 	}
+	for _, one := range writes {
+		if _, may := one.to.overtakes(one.batch); may || version >= produceAddsSince && one.to.writers[who.id] == nil {
+			one.batch.Producer.Sequence = 0
+		}
+	}
 	w.produce(t, version, writes...)
 }
 

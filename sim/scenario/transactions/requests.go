@@ -57,6 +57,16 @@ func (w *world) successor(t *transactor, got identity) identity {
 	return got
 }
 
+// checkRetry checks the identity in the response to a retry: the current one, or a new producer id if
+// the coordinator's abort took the last epoch.
+func (w *world) checkRetry(t *transactor, request string, got identity) {
+	if t.current.epoch > epochLast {
+		t.current = w.fresh(got)
+	}
+	scenario.Same(w.Run, "the response to a retried "+request, got, t.current)
+	t.isHeld = true
+}
+
 func initRequest(t *transactor, who identity, timeoutMs int32) *protocol.InitProducerIdRequest {
 	return &protocol.InitProducerIdRequest{TransactionalId: protocol.String(t.name), TransactionTimeoutMs: timeoutMs, ProducerId: who.id, ProducerEpoch: who.epoch}
 }
@@ -88,7 +98,7 @@ func (w *world) initProducer(t *transactor, who identity, timeoutMs int32) {
 		t.replace(w.successor(t, got), who)
 	case who == t.repeater && t.state != ongoing:
 		w.Expect(answer)
-		scenario.Same(w.Run, "the answer to a repeated InitProducerId", got, t.current)
+		w.checkRetry(t, "InitProducerId", got)
 	default:
 		w.Expect(answer, inVersion(protocol.ErrProducerFenced, version, initFencedSince))
 		return
@@ -195,9 +205,9 @@ func (w *world) judgeEnd(t *transactor, e end, coordinator int32, answer *protoc
 		w.Expect(answer, protocol.ErrConcurrentTransactions)
 	case isRepeat && t.hasEnded(e.commits):
 		w.Expect(answer)
-		scenario.Same(w.Run, "the answer to a repeated EndTxn", got, t.current)
-	case isRepeat:
-		w.Expect(answer, code, protocol.ErrInvalidTxnState)
+		w.checkRetry(t, "EndTxn", got)
+	case isRepeat && t.hasEnded(!e.commits):
+		w.Expect(answer, protocol.ErrInvalidTxnState)
 	case code != protocol.ErrNone:
 		w.Expect(answer, inVersion(code, e.version, fencedSince))
 	case bumps && (t.state == ongoing || !e.commits): // an abort without a transaction brings a new epoch, too

@@ -118,18 +118,18 @@ func (t *transactor) enlist(who identity, p place, adds bool, now int64) protoco
 
 // decide notes how the transaction ends.
 func (t *transactor) decide(e ending, bumped bool, now int64) {
+	if t.state != ongoing {
+		t.started, t.isGuess = now, true
+	}
 	t.ending, t.endBumped, t.state = e, bumped, prepareAbort
 	if e.commits {
 		t.state = prepareCommit
 	}
-	if t.started < 0 {
-		t.started, t.isGuess = now, true
-	}
 }
 
-// fence aborts the open transaction in an epoch that no producer gets.
+// fence aborts the open transaction in a new epoch. Its producer learns that epoch only by a retry.
 func (t *transactor) fence(coordinator int32) {
-	t.replace(identity{t.current.id, t.current.epoch + 1}, nobody)
+	t.replace(identity{t.current.id, t.current.epoch + 1}, t.current)
 	t.isHeld = false
-	t.decide(ending{t.current, false, coordinator}, false, t.started)
+	t.decide(ending{t.current, false, coordinator}, true, t.started)
 }

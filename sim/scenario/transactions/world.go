@@ -3,6 +3,7 @@ package transactions
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 
@@ -54,7 +55,9 @@ func newWorld(r *scenario.Run) *world { return &world{Run: r, given: make(map[in
 // follow makes models of a new topic's partitions.
 func (w *world) follow(topic string) {
 	for index := range int32(w.Image().Topics.At(topic).Partitions.Len()) {
-		w.partitions = append(w.partitions, &partition{place: place{topic, index}, writers: make(map[int64]*writer)})
+		w.partitions = append(w.partitions, &partition{
+			place: place{topic, index}, writers: make(map[int64]*writer), attempts: make(map[identity]attempt),
+		})
 	}
 }
 
@@ -134,6 +137,11 @@ func (w *world) shake(p place) {
 func (w *world) recovered() {
 	for _, t := range w.transactors {
 		t.reload()
+	}
+	for _, p := range w.partitions {
+		for who, a := range p.attempts {
+			p.attempts[who] = attempt{a.ever, math.MaxInt32}
+		}
 	}
 	w.checkAll()
 }

@@ -3,6 +3,7 @@ package transactions
 // This file sends batches, and judges the answers to Produce.
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -99,8 +100,12 @@ func (w *world) judgeProduce(t *transactor, version int16, answer *protocol.Prod
 	for i, one := range writes {
 		what := fmt.Sprintf("a batch of %+v for %v", one.batch.Producer, one.to)
 		stored, code := one.to.judge(one.batch)
-		if stored == nil && code == protocol.ErrNone && one.batch.Transactional && !one.to.isWithin(identityOf(one.batch)) {
-			code = w.admit(t, version, one)
+		if code != protocol.ErrInvalidProducerEpoch && one.batch.Transactional && !one.to.isWithin(identityOf(one.batch)) {
+			code = cmp.Or(w.admit(t, version, one), code)
+		}
+		must, may := one.to.overtakes(one.batch)
+		if code == protocol.ErrNone && (must || may && rows[i].ErrorCode != protocol.ErrNone) {
+			code = protocol.ErrOutOfOrderSequenceNumber
 		}
 		if w.expect(what, rows[i].ErrorCode, code); code != protocol.ErrNone {
 			continue
@@ -122,6 +127,11 @@ func (w *world) judgeProduce(t *transactor, version int16, answer *protocol.Prod
 func (w *world) admit(t *transactor, version int16, one write) protocol.Error {
 	if version < produceAddsSince && w.Setting("transaction.partition.verification.enable") == "false" {
 		return protocol.ErrNone
+	}
+	if version >= produceAddsSince {
+		one.to.noteAttempt(identityOf(one.batch), 0)
+	} else {
+		one.to.noteAttempt(identityOf(one.batch), one.batch.Producer.Sequence)
 	}
 	code := t.enlist(identityOf(one.batch), one.to.place, version >= produceAddsSince, w.stepBegan)
 	switch {
