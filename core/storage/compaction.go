@@ -36,6 +36,7 @@ type compacting struct {
 	toCompact     bool // the next checkpoint takes them
 	replacedWaits bool // a checkpoint is due for that, or to let replaced files go
 	compactStop   *task.Signal
+	wakeCompactor bool      // the next checkpoint raises compactStop when it ends
 	sieving       []sieving // what each place of work keeps
 }
 
@@ -67,7 +68,13 @@ func (d *Directory) ConfigureCompaction(o CompactionOptions) {
 // compactLogs compacts what needs it most, until the directory fails or closes.
 func (d *Directory) compactLogs(t *task.Task) {
 	for !d.stopping && d.journal.Failure() == nil {
-		if l := d.filthiest(t); l != nil && d.compactOne(t, l) {
+		l, unsaved := d.filthiest(t)
+		if l == nil && unsaved { // on a quiet broker the next checkpoint may be far away
+			d.forced = true
+			d.awaitCheckpoint(t)
+			l, _ = d.filthiest(t)
+		}
+		if l != nil && d.compactOne(t, l) {
 			continue
 		}
 		if !d.stopping && d.journal.Failure() == nil {
@@ -77,10 +84,20 @@ func (d *Directory) compactLogs(t *task.Task) {
 	d.stopped()
 }
 
-// filthiest returns the log of which the greatest share is new, among those that are due, or nil. Where a log is due but for records that
-// its files do not have durably yet, a checkpoint is asked for: on a quiet broker the next one may be far away.
-func (d *Directory) filthiest(t *task.Task) (filthiest *Log) {
-	most, unsaved := int64(-1), false
+// awaitCheckpoint waits for the checkpoint that the caller has made due, at most for the backoff.
+func (d *Directory) awaitCheckpoint(t *task.Task) {
+	if d.stopping {
+		return
+	}
+	d.wakeCompactor = true
+	d.work.Raise()
+	d.compactStop.Wait(t, d.env.Loop.Now().Add(max(d.options.Compaction.Backoff, time.Millisecond)))
+}
+
+// filthiest returns the log of which the greatest share is new, among those that are due, or nil.
+// unsaved reports whether a log would be due if its segment files were durable.
+func (d *Directory) filthiest(t *task.Task) (filthiest *Log, unsaved bool) {
+	most := int64(-1)
 	wall := int64(d.env.Clock.Wall())
 	d.each(t, func(l *Log) {
 		if l.config.Compact && l.config.Delete {
@@ -93,11 +110,7 @@ func (d *Directory) filthiest(t *task.Task) (filthiest *Log) {
 			unsaved = unsaved || due
 		}
 	})
-	if filthiest == nil && unsaved {
-		d.forced = true
-		d.work.Raise()
-	}
-	return filthiest
+	return filthiest, unsaved
 }
 
 // filth returns which share of the log is new since its last pass, in millionths, of what may be compacted now; and whether that is
@@ -175,8 +188,7 @@ func (d *Directory) compactOne(t *task.Task, l *Log) bool {
 func (d *Directory) mayReplace(t *task.Task) bool {
 	if !d.compacts || !d.journal.MayHold(journal.Replaced) {
 		d.toCompact, d.replacedWaits = true, true
-		d.work.Raise()
-		d.compactStop.Wait(t, d.env.Loop.Now().Add(d.options.Compaction.Backoff))
+		d.awaitCheckpoint(t)
 	}
 	return d.compacts && d.journal.MayHold(journal.Replaced) && !d.stopping && d.journal.Failure() == nil
 }

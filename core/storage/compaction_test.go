@@ -154,6 +154,29 @@ func TestAQuietLogIsCompacted(t *testing.T) {
 	})
 }
 
+// The checkpoints that a first pass needs do not cost further backoffs.
+func TestCompactionStartsWithinOneBackoff(t *testing.T) {
+	r := newRig(2, simdisk.PosixMin)
+	compactsOften(&r.options)
+	r.options.Compaction.Backoff, r.options.CheckpointBytes = 15*time.Second, 1<<30
+	d := r.mustOpen()
+	r.step(func() {
+		l := d.Create(topic, 0, "orders-0")
+		l.Configure(compactedConfig())
+		for i := range 100 {
+			lead(l, keyedBatch(int64(i), keyed{"k", fmt.Sprint(i, strings.Repeat("v", 100))}), 0)
+		}
+	})
+	r.pass(time.Second)
+	r.step(func() { d.Find(topic, 0).Settle(100) })
+	r.pass(15 * time.Second)
+	r.tell(func(story *task.Task) {
+		if left, err := readKeyed(story, d.Find(topic, 0)); err != nil || len(left) > 20 {
+			t.Errorf("records of one key: got %d of 100, want at most 20: %v", len(left), err)
+		}
+	})
+}
+
 // How compaction goes about may change while it waits, however long that wait would have been.
 func TestCompactionIsConfiguredWhileItWaits(t *testing.T) {
 	r := newRig(2, simdisk.PosixMin)

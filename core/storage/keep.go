@@ -87,6 +87,10 @@ func (d *Directory) keepOnce(t *task.Task) error {
 func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 	d.replacedWaits, d.folderWaits, d.toFileWaits, d.transactsWaits, d.filedBytes = false, false, false, false, 0
 	d.forced, d.eased, d.marks, d.wantDue = false, false, d.journal.Marks(), d.env.Loop.Now().Add(wantDelay)
+	if d.wakeCompactor {
+		d.wakeCompactor = false
+		defer d.compactStop.Raise()
+	}
 	chosen := make([]*Log, 0, min(d.logs.Len(), d.knobs.walkLogs))
 	d.each(t, func(l *Log) {
 		i := l.firstUnsaved()
