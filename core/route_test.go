@@ -79,3 +79,31 @@ func TestOldUpdateFeaturesAtAnotherBroker(t *testing.T) {
 		t.Errorf("%+v, %v", answer, c.lastError)
 	}
 }
+
+func TestAutoCreatedTopicDefaults(t *testing.T) {
+	c := newNodes(t, 1, 3, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"})
+	controller, unset, set := c.nodes[0], c.nodes[1], c.nodes[2]
+	controller.set("num.partitions", "5")
+	controller.set("default.replication.factor", "2")
+	unset.set("process.roles", "broker")
+	set.set("process.roles", "broker")
+	set.set("num.partitions", "1")
+	set.set("default.replication.factor", "1")
+	for _, n := range c.nodes {
+		n.start()
+	}
+	c.allReady()
+	for _, want := range []struct {
+		topic                string
+		broker               *node
+		partitions, replicas int
+	}{{"unset", unset, 5, 2}, {"set", set, 1, 1}} {
+		c.ask(want.broker, &protocol.MetadataRequest{
+			AllowAutoTopicCreation: true, Topics: []protocol.MetadataRequestTopic{{Name: protocol.String(want.topic)}},
+		})
+		got := controller.broker.Image().Topics.At(want.topic).Partitions
+		if replicas := len(got.At(0).Replicas); got.Len() != want.partitions || replicas != want.replicas {
+			t.Errorf("%s: got %d partitions and %d replicas, want %d and %d", want.topic, got.Len(), replicas, want.partitions, want.replicas)
+		}
+	}
+}

@@ -15,7 +15,8 @@ import (
 //
 //   - A null list (an empty one in version 0) asks for all topics.
 //   - Topics asked by a name nobody has are made when the client and auto.create.topics.enable allow it; the answer waits
-//     until they are there. They get the num.partitions and default.replication.factor of this broker, not the controller's.
+//     until they are there. They get the num.partitions and default.replication.factor of this broker if it sets them,
+//     and otherwise the controller's.
 //     Creation takes the Create operation, and counts toward controller_mutation_rate.
 //     Internal topics are not made: their settings are not those of others.
 //   - Each topic is described as of one moment; many of them may be as of several.
@@ -27,9 +28,16 @@ func (h *Handlers) metadata(t *task.Task, r *wire.Request, m *protocol.MetadataR
 		r.Answer(h.describe(t, r, m, nil), nil)
 		return
 	}
-	factor := int16(h.options.Settings().Int("default.replication.factor"))
+	partitions, factor := int32(-1), int16(-1)
+	settings := h.options.Settings()
+	if settings.IsExplicit("num.partitions") {
+		partitions = h.options.NumPartitions
+	}
+	if settings.IsExplicit("default.replication.factor") {
+		factor = int16(settings.Int("default.replication.factor"))
+	}
 	topics := rowsFor(missing, func(name *string) protocol.CreatableTopic {
-		return protocol.CreatableTopic{Name: *name, NumPartitions: h.options.NumPartitions, ReplicationFactor: factor}
+		return protocol.CreatableTopic{Name: *name, NumPartitions: partitions, ReplicationFactor: factor}
 	})
 	inTurns := t != nil
 	h.autoCreate(r, topics, func(results []protocol.CreatableTopicResult) {

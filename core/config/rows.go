@@ -128,7 +128,7 @@ var brokerRows = []Row{
 	},
 	{
 		Name: "auto.create.topics.enable", Rule: Rule{Type: Bool}, Default: "true",
-		Meaning: "a topic comes into being when a client asks for it",
+		Meaning: "create a topic when a client asks for it, with this broker's `num.partitions` and `default.replication.factor` if it sets them, and otherwise the controller's",
 	},
 	{
 		Name: "delete.topic.enable", Rule: Rule{Type: Bool}, Default: "true",

@@ -42,6 +42,9 @@ type Setting struct {
 // Has says whether the setting has a value; most have one always.
 func (s *Settings) Has(name string) bool { return !s.values[place(name)].unset }
 
+// IsExplicit reports whether the value was configured, rather than being the default.
+func (s *Settings) IsExplicit(name string) bool { return s.values[place(name)].given }
+
 // Int returns a setting of type Int.
 func (s *Settings) Int(name string) int { return int(s.get(name, Int).number) }
 
