@@ -82,7 +82,7 @@ func TestAFormattedFolderBeginsItsCluster(t *testing.T) {
 			for name := range image.Features.All {
 				features = append(features, name)
 			}
-			if s.ClusterID != formattedCluster || image.Features.At("metadata.version") != 30 || slices.Contains(features, "group.version") ||
+			if s.ClusterID != formattedCluster || image.Features.At("metadata.version") != 30 || image.HasConsumerProtocol() ||
 				!slices.Contains(features, "transaction.version") || !knows(image, "alice", "secret") {
 				t.Fatalf("standalone %t, cut off after %d: cluster %s with %v; kept: %s", standalone, cut, s.ClusterID, features, &image.Kept)
 			}

@@ -110,7 +110,7 @@ func (c *Controller) Bootstrap(given ...protocol.Record) (records []protocol.Rec
 		}) {
 			given = append(slices.Clone(given), c.fixMinISR()...)
 		}
-		return append(records, given...)
+		return append(append(records, given...), disableOmittedGroupVersion(given)...)
 	}
 	return append(append(records,
 		at(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureMetadata, FeatureLevel: metadata.MetadataVersionMax}),
