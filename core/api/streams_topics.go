@@ -16,6 +16,9 @@ type betweenTopics struct {
 	refused  ordered.Map[string, string] // why a topic could not be made the last time
 }
 
+// refusedMax bounds the remembered errors of topic creations, whose names clients choose.
+const refusedMax = 10_000
+
 // make has topics made, if the client may do that. The answer says what has gone wrong so far.
 func (b *betweenTopics) make(r *wire.Request, wanted []protocol.CreatableTopic, answer *protocol.StreamsGroupHeartbeatResponse) {
 	h := b.handlers
@@ -42,6 +45,9 @@ func (b *betweenTopics) make(r *wire.Request, wanted []protocol.CreatableTopic, 
 			b.making.Delete(topics[i].Name)
 			b.refused.Delete(topics[i].Name)
 		}
+		if b.refused.Len() > refusedMax {
+			b.refused = ordered.Map[string, string]{}
+		}
 		for _, row := range results {
 			if row.ErrorCode != protocol.ErrNone && row.ErrorCode != protocol.ErrTopicAlreadyExists {
 				b.refused.Set(row.Name, fmt.Sprintf("%s: %s", row.Name, row.ErrorMessage.Value))
@@ -50,12 +56,16 @@ func (b *betweenTopics) make(r *wire.Request, wanted []protocol.CreatableTopic, 
 	})
 }
 
+// statusDetailMax is the length beyond which a status gets no further errors. It must fit into a
+// protocol string.
+const statusDetailMax = 8 << 10
+
 // tell adds what has gone wrong to what the client is told of missing topics.
 func (b *betweenTopics) tell(answer *protocol.StreamsGroupHeartbeatResponse, why string) {
 	const missing = 3 // the status MISSING_INTERNAL_TOPICS
 	for i := range answer.Status {
-		if answer.Status[i].StatusCode == missing {
-			answer.Status[i].StatusDetail += " " + why
+		if answer.Status[i].StatusCode == missing && len(answer.Status[i].StatusDetail) < statusDetailMax {
+			answer.Status[i].StatusDetail += fmt.Sprintf(" %.1000s", why)
 		}
 	}
 }

@@ -101,7 +101,7 @@ const memberOverhead = 64
 
 // weigh returns what the group's record may take, and notes it for Groups.BytesMax.
 func (c *classic) weigh() int {
-	n := len(c.group.id)
+	n := len(c.group.id) + len(c.protocolType.Value) + len(c.protocol.Value) + len(c.leader)
 	for _, m := range c.members.All {
 		n += m.bytes()
 	}

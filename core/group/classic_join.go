@@ -3,7 +3,9 @@ package group
 import (
 	"bytes"
 	"encoding/hex"
+	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"barnabas/core/mutant"
@@ -145,7 +147,11 @@ func (s *Groups) newMemberID(from Client, r *protocol.JoinGroupRequest) string {
 		name = r.GroupInstanceId.Value
 	}
 	h := hex.EncodeToString(id[:])
-	return name + "-" + h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
+	suffix := "-" + h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
+	if most := math.MaxInt16 - len(suffix); len(name) > most { // the id must fit into a protocol string
+		name = strings.ToValidUTF8(name[:most], "")
+	}
+	return name + suffix
 }
 
 // expect waits for a member to join with the id that it was given.

@@ -26,10 +26,10 @@ func (c *consumer) mayCommitWithin(m *protocol.TxnOffsetCommitRequest) (committe
 	switch {
 	case member == nil:
 		return nil, protocol.ErrUnknownMemberId
-	case member.epoch != m.GenerationId:
-		return nil, protocol.ErrIllegalGeneration
+	case m.GenerationId > member.epoch:
+		return nil, member.isStale()
 	}
-	return nil, nil
+	return member, nil
 }
 
 func (c *consumer) mayDeleteOffsets() protocol.Error { return protocol.ErrNone }

@@ -53,6 +53,9 @@ func namesBytes(names []string) (n int) {
 	return n
 }
 
+// groupKeysBytes bounds the tombstones of a group without members, and of one of its offsets.
+func groupKeysBytes(group string) int { return 6 * (len(group) + memberOverhead) }
+
 // memberKeysBytes bounds the keys, fixed fields and tombstones of one member.
 func memberKeysBytes(group, member string) int {
 	return consumerMemberBytes + 8*(len(group)+len(member))

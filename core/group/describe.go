@@ -76,7 +76,8 @@ func (s *Groups) Describe(id string, version int16, reply func(*protocol.Describ
 // describeUnknownSince is the version of DescribeGroups from which on a group that does not exist is an error. Before, it was a dead one.
 const describeUnknownSince = 6
 
-// Delete removes a group without members, and its offsets. What others keep of a share group goes first.
+// Delete removes a group without members, and its offsets, including those in open transactions.
+// What others keep of a share group goes first.
 func (s *Groups) Delete(id string, reply func(*protocol.DeletableGroupResult, error)) {
 	row := &protocol.DeletableGroupResult{GroupId: id}
 	if c, err := s.restingShare(id); err == nil && !c.states.isEmpty() {
@@ -94,14 +95,19 @@ func (s *Groups) Delete(id string, reply func(*protocol.DeletableGroupResult, er
 		return
 	}
 	defer later(s, reply, row)
-	g := s.groups.At(id)
+	g, pending := s.groups.At(id), s.pendingOffsets(id)
 	switch {
-	case g == nil:
+	case g == nil && len(pending) == 0:
 		row.ErrorCode = protocol.ErrGroupIdNotFound
 		return
+	case g == nil:
+		g = s.obtain(id)
 	case g.kind().size() > 0:
 		row.ErrorCode = protocol.ErrNonEmptyGroup
 		return
+	}
+	for _, key := range pending {
+		s.dropOffset(g, key.Topic, key.Partition)
 	}
 	for _, topic := range append([]string(nil), g.offsets.Keys()...) {
 		for _, partition := range append([]int32(nil), g.offsets.At(topic).partitions.Keys()...) {
@@ -123,9 +129,12 @@ func (s *Groups) dropGroup(g *group) {
 
 // OffsetsBytes bounds what it takes to write down that all offsets of a group are gone.
 func (s *Groups) OffsetsBytes(id string) (n int) {
+	for _, key := range s.pendingOffsets(id) {
+		n += memberOverhead + len(id) + len(key.Topic)
+	}
 	g := s.groups.At(id)
 	if g == nil {
-		return 0
+		return n
 	}
 	for topic, t := range g.offsets.All {
 		n += t.partitions.Len() * (memberOverhead + len(id) + len(topic))

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"slices"
 	"time"
 
 	"barnabas/core/env"
@@ -41,20 +42,21 @@ const neverExpires = time.Duration(1<<63 - 1)
 // sweep looks at the groups from one on, and removes what has outlived the retention now. When there is much to remove, another decision goes on.
 func (s *Groups) sweep(next *alarm, from string, now int64, retention time.Duration, done func()) {
 	left := expiredBytes
-	for _, id := range append([]string(nil), s.groups.Keys()...) {
-		if id < from {
-			continue
-		}
+	for i, _ := slices.BinarySearch(s.groups.Keys(), from); i < s.groups.Len(); {
+		id := s.groups.Keys()[i]
 		if left -= s.expire(s.groups.At(id), now, left, retention); left <= 0 { // this group may have more to remove
 			next.set(s.host, 0, func() { s.sweep(next, id, now, retention, done) })
 			return
+		}
+		if s.groups.At(id) != nil {
+			i++
 		}
 	}
 	done()
 }
 
 // expire removes offsets of a group as long as the records for it stay within so many bytes, and returns how many they take. A group
-// without members and offsets goes too.
+// without members and offsets goes too, but as in Kafka not in the sweep for deleted topics.
 func (s *Groups) expire(g *group, now int64, most int, retention time.Duration) (taken int) {
 	for _, topic := range append([]string(nil), g.offsets.Keys()...) {
 		t := g.offsets.At(topic)
@@ -70,8 +72,12 @@ func (s *Groups) expire(g *group, now int64, most int, retention time.Duration) 
 			}
 		}
 	}
-	if g.offsets.Len() == 0 && g.kind().isIdle() {
+	switch {
+	case retention == neverExpires:
+		s.forgetIfEmpty(g)
+	case g.offsets.Len() == 0 && g.kind().isIdle():
 		s.dropGroup(g)
+		taken += groupKeysBytes(g.id)
 	}
 	return taken
 }

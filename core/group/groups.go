@@ -142,6 +142,7 @@ func (s *Groups) obtain(id string) *group {
 		g = &group{id: id}
 		g.classic = newClassic(s, g)
 		s.groups.Set(id, g)
+		s.reserve(groupKeysBytes(id))
 	}
 	return g
 }

@@ -48,7 +48,8 @@ type coordinated interface {
 	stop()
 }
 
-// committer is a member that commits offsets, each partition by itself.
+// committer is a member that commits offsets. As in Kafka, one partition that it may not commit
+// fails the whole request.
 type committer interface {
 	mayCommit(epoch int32, topic protocol.UUID, partition int32) protocol.Error
 }

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"math"
 	"strings"
 	"testing"
 	"time"
@@ -112,4 +113,17 @@ func TestUnknownMembersAndPartitionsAreNamed(t *testing.T) {
 			}
 		})
 	})
+}
+
+// A member id is derived from the instance id or the client id, which may have the maximum length.
+func TestLongestInstanceID(t *testing.T) {
+	d := newDesk(t)
+	j := d.join("", strings.Repeat("i", math.MaxInt16))
+	d.pass(2 * time.Second)
+	if code := d.sync(j.answer.MemberId, 1).ErrorCode; code != protocol.ErrNone {
+		t.Errorf("SyncGroup: %s", code)
+	}
+	if d.again().groups.At("billing").classic.members.At(j.answer.MemberId) == nil {
+		t.Error("the member is missing after a replay")
+	}
 }

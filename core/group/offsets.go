@@ -15,7 +15,7 @@ type committed struct {
 	metadata  string
 	committed int64         // when, in time of day
 	expires   int64         // when it goes, in time of day; -1: the broker's settings say
-	topic     protocol.UUID // of the topic that had the name then; zero: an older version wrote the record
+	topic     protocol.UUID // of the topic that had the name then; zero: it is unknown
 }
 
 // topicOffsets is what a group committed for the partitions of a topic.
@@ -32,6 +32,11 @@ const (
 // setOffset notes a committed offset. Of two records the later one counts, also when the earlier one was part of a transaction that
 // ended after it.
 func (s *Groups) setOffset(id, topic string, partition int32, c committed) {
+	// Old record versions, and those with their own retention, have no topic id. Binding them to the
+	// present topic lets its deletion remove them even if the name is reused at once.
+	if c.topic.IsZero() {
+		c.topic = s.options.Topics.ID(topic)
+	}
 	g := s.obtain(id)
 	t := g.offsets.At(topic)
 	if t == nil {
@@ -85,6 +90,13 @@ func isOf(topics Topics, name string, id protocol.UUID) bool {
 // deleted meanwhile would pass for one of the next topic of that name.
 func (s *Groups) CommitOffsets(version int16, m *protocol.OffsetCommitRequest, reply func(*protocol.OffsetCommitResponse, error)) {
 	g, member, err := s.mayCommit(version, m)
+	for _, topic := range m.Topics {
+		for _, p := range topic.Partitions {
+			if err == nil && topic.TopicId == s.options.Topics.ID(topic.Name) && !s.isTooLarge(p.CommittedMetadata) {
+				err = checkOwner(member, m.GenerationIdOrMemberEpoch, topic.TopicId, p.PartitionIndex)
+			}
+		}
+	}
 	now := int64(s.host.Wall())
 	answer := &protocol.OffsetCommitResponse{Topics: make([]protocol.OffsetCommitResponseTopic, len(m.Topics))}
 	for i := range m.Topics {
@@ -97,11 +109,8 @@ func (s *Groups) CommitOffsets(version int16, m *protocol.OffsetCommitRequest, r
 			if err == nil && topic.TopicId != id {
 				code = goneSince(version)
 			}
-			if err == nil && characters(p.CommittedMetadata.Value) > s.options.Settings.MetadataBytesMax {
+			if err == nil && s.isTooLarge(p.CommittedMetadata) {
 				code = protocol.ErrOffsetMetadataTooLarge
-			}
-			if code == protocol.ErrNone && member != nil {
-				code = member.mayCommit(m.GenerationIdOrMemberEpoch, id, p.PartitionIndex)
 			}
 			row.Partitions = append(row.Partitions, protocol.OffsetCommitResponsePartition{PartitionIndex: p.PartitionIndex, ErrorCode: code})
 			if code != protocol.ErrNone {
@@ -118,6 +127,21 @@ func (s *Groups) CommitOffsets(version int16, m *protocol.OffsetCommitRequest, r
 		}
 	}
 	later(s, reply, answer)
+}
+
+// checkOwner returns an error if the member, which may be nil, may not commit the partition in the epoch.
+func checkOwner(member committer, epoch int32, topic protocol.UUID, partition int32) error {
+	if member != nil {
+		if code := member.mayCommit(epoch, topic, partition); code != protocol.ErrNone {
+			return code
+		}
+	}
+	return nil
+}
+
+// isTooLarge reports whether an offset's metadata exceeds offset.metadata.max.bytes.
+func (s *Groups) isTooLarge(metadata protocol.NullString) bool {
+	return characters(metadata.Value) > s.options.Settings.MetadataBytesMax
 }
 
 // characters returns how long a text is to Kafka, which counts as Java does: what takes more than 16 bits counts twice.

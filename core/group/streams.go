@@ -1,7 +1,6 @@
 package group
 
 import (
-	"slices"
 	"time"
 
 	"barnabas/core/ordered"
@@ -122,7 +121,8 @@ func (c *streams) awaitRevocation(m *streamsMember) {
 	m.rebalance.set(c.groups.host, m.rebalanceTimeout(), func() { c.remove(m) })
 }
 
-// remove takes a member out. What it had is free at once.
+// remove takes a member out. What it had is free at once. As in Kafka, the next heartbeat computes
+// the new target.
 func (c *streams) remove(m *streamsMember) {
 	c.dropMember(m.id)
 	if c.members.Len() == 0 {
@@ -130,7 +130,8 @@ func (c *streams) remove(m *streamsMember) {
 		c.delay.stop()
 	}
 	c.endpoints++
-	c.update(true)
+	c.putEpoch(c.epoch+1, c.hash, c.validated, c.standbys)
+	c.weigh()
 }
 
 // update begins a new group epoch if something has changed: members, the topology, its topics, or how many copies of a task there are to be.
@@ -165,13 +166,11 @@ func (c *streams) arrange() *layout {
 
 // weigh bounds what the log may keep of the group, and notes it for Groups.BytesMax.
 func (c *streams) weigh() {
-	n, most := 0, 0
+	n := 0
 	if c.topology != nil {
 		n += len(versioned(c.topology, 0))
-		for _, s := range c.arrange().subtopologies {
-			if c.layout.isReady() { // otherwise no task is assigned
-				most += int(s.tasks) * (len(s.id) + consumerPlaceBytes)
-			}
+		if l := c.arrange(); l.isReady() { // otherwise no task is assigned
+			n += l.taskBytes() * (1 + c.settings().StandbysOf(c.group.id))
 		}
 	}
 	for _, m := range c.members.All {
@@ -180,7 +179,7 @@ func (c *streams) weigh() {
 			n += len(versioned(m.metadata, 0))
 		}
 	}
-	c.bytes = n + 4*most*(1+c.settings().StandbysOf(c.group.id))
+	c.bytes = n
 	c.groups.reserve(c.bytes)
 }
 
@@ -205,21 +204,6 @@ func (c *streams) stop() {
 	}
 }
 
-// topics returns all topics that the topology reads.
-func (c *streams) topics() (names []string) {
-	if c.topology == nil {
-		return nil
-	}
-	for i := range c.topology.Subtopologies {
-		s := &c.topology.Subtopologies[i]
-		names = append(names, s.SourceTopics...)
-		for k := range s.RepartitionSourceTopics {
-			names = append(names, s.RepartitionSourceTopics[k].Name)
-		}
-	}
-	return names
-}
-
 func (c *streams) reads(topic string) bool {
-	return c.members.Len() > 0 && slices.Contains(c.topics(), topic)
+	return c.members.Len() > 0 && c.topology != nil && c.arrange().sources[topic]
 }

@@ -43,6 +43,7 @@ func (c *streams) settle(p *division, solution []taskSet) {
 type division struct {
 	epoch    int32
 	tasks    []spot
+	stateful []spot // the tasks that get standbys
 	standbys int
 	members  []worker // by id
 }
@@ -61,6 +62,9 @@ func (c *streams) division() *division {
 		for i := range l.subtopologies {
 			for p := range l.subtopologies[i].tasks {
 				d.tasks = append(d.tasks, spot{l.subtopologies[i].id, p})
+				if l.subtopologies[i].isStateful {
+					d.stateful = append(d.stateful, spot{l.subtopologies[i].id, p})
+				}
 			}
 		}
 	}
@@ -153,7 +157,7 @@ func (d *division) copy(owner map[spot]int, copies map[spot][]int) {
 		return
 	}
 	kept := make([]int, len(d.members)) // copies that each member keeps
-	for _, at := range d.tasks {
+	for _, at := range d.stateful {
 		taken := map[int]bool{d.members[owner[at]].process: true}
 		for range d.standbys {
 			best := nobody

@@ -1,7 +1,9 @@
 package group
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"barnabas/core/protocol"
 )
@@ -19,11 +21,15 @@ func (s *Groups) DescribeStreams(id string, reply func(*protocol.StreamsGroupDes
 	}
 	row.GroupState, row.GroupEpoch, row.AssignmentEpoch = c.standing(), c.epoch, c.targetEpoch
 	if c.topology != nil {
-		row.Topology = describedTopology(c.topology)
+		var counts map[string]int32
+		if l := c.arrange(); l.isReady() && c.isValidated() {
+			counts = l.internal
+		}
+		row.Topology = describedTopology(c.topology, counts)
 	}
 	for _, m := range c.members.All {
 		member := protocol.StreamsGroupDescribeMember{
-			MemberId: m.id, MemberEpoch: m.epoch, Assignment: describedTasks(m.assigned.with(m.revoking)), TargetAssignment: describedTasks(m.target),
+			MemberId: m.id, MemberEpoch: m.epoch, Assignment: describedTasks(m.assigned), TargetAssignment: describedTasks(m.target),
 		}
 		if v := m.metadata; v != nil {
 			member.InstanceId, member.RackId, member.ClientId, member.ClientHost = v.InstanceId, v.RackId, v.ClientId, v.ClientHost
@@ -49,22 +55,26 @@ func describedTasks(all taskSet) protocol.StreamsGroupDescribeAssignment {
 	return protocol.StreamsGroupDescribeAssignment{ActiveTasks: rows(roleActive), StandbyTasks: rows(roleStandby), WarmupTasks: rows(roleWarmup)}
 }
 
-func describedTopology(v *protocol.StreamsGroupTopologyValue) *protocol.StreamsGroupDescribeTopology {
+// describedTopology lists topics by name. The counts, if any, replace the partition counts that the
+// application has given for its internal topics.
+func describedTopology(v *protocol.StreamsGroupTopologyValue, counts map[string]int32) *protocol.StreamsGroupDescribeTopology {
 	infos := func(rows []protocol.StreamsGroupTopologyTopicInfo) (all []protocol.StreamsGroupDescribeTopicInfo) {
 		for i := range rows {
 			row := protocol.StreamsGroupDescribeTopicInfo{Name: rows[i].Name, Partitions: rows[i].Partitions, ReplicationFactor: rows[i].ReplicationFactor}
+			row.Partitions = cmp.Or(counts[row.Name], row.Partitions)
 			for _, c := range rows[i].TopicConfigs {
 				row.TopicConfigs = append(row.TopicConfigs, protocol.StreamsGroupDescribeKeyValue(c))
 			}
 			all = append(all, row)
 		}
+		slices.SortStableFunc(all, func(a, b protocol.StreamsGroupDescribeTopicInfo) int { return cmp.Compare(a.Name, b.Name) })
 		return all
 	}
 	t := &protocol.StreamsGroupDescribeTopology{Epoch: v.Epoch, Subtopologies: []protocol.StreamsGroupDescribeSubtopology{}}
 	for i := range v.Subtopologies {
 		s := &v.Subtopologies[i]
 		t.Subtopologies = append(t.Subtopologies, protocol.StreamsGroupDescribeSubtopology{
-			SubtopologyId: s.SubtopologyId, SourceTopics: s.SourceTopics, RepartitionSinkTopics: s.RepartitionSinkTopics,
+			SubtopologyId: s.SubtopologyId, SourceTopics: sorted(s.SourceTopics), RepartitionSinkTopics: sorted(s.RepartitionSinkTopics),
 			StateChangelogTopics: infos(s.StateChangelogTopics), RepartitionSourceTopics: infos(s.RepartitionSourceTopics),
 		})
 	}

@@ -8,6 +8,7 @@ func sharesFolder(t *testing.T) bool {
 	w := newWorld(t, func(s *Settings) { s.Streams.StandbysOf = func(string) int { return 1 } })
 	w.make("lines", 1)
 	one, two, three := &thread{w: w, id: "one", process: "p"}, &thread{w: w, id: "two", process: "q"}, &thread{w: w, id: "three", process: "q"}
+	one.isTable, two.isTable, three.isTable = true, true, true
 	for range 5 {
 		for _, c := range []*thread{one, two, three} {
 			c.act(false)

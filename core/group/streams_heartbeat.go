@@ -27,14 +27,20 @@ func (s *Groups) CheckStreamsHeartbeat(m *protocol.StreamsGroupHeartbeatRequest)
 		return bad("offsets of tasks can't be told yet")
 	case len(m.WarmupTasks) > 0:
 		return bad("there are no warm-up tasks yet")
+	case (m.ActiveTasks == nil) != (m.StandbyTasks == nil) || (m.ActiveTasks == nil) != (m.WarmupTasks == nil):
+		return bad("active, standby and warm-up tasks must be all null or all non-null")
 	case joins && m.RebalanceTimeoutMs < 0:
 		return bad("a member that joins has a rebalance timeout")
-	case joins && (m.ActiveTasks == nil || m.StandbyTasks == nil || m.WarmupTasks == nil || len(m.ActiveTasks)+len(m.StandbyTasks) > 0):
+	case joins && (m.ActiveTasks == nil || len(m.ActiveTasks)+len(m.StandbyTasks) > 0):
 		return bad("a member that joins has given up its tasks, and says so")
 	case joins && m.Topology == nil:
 		return bad("a member that joins brings the topology")
 	case !joins && m.Topology != nil:
 		return bad("only a member that joins brings the topology")
+	}
+	if n, most := streamsMemberBytes(m), s.options.Settings.MemberBytesMax(); n > most {
+		return fmt.Errorf("%w: the member's metadata and topology take %d bytes, and the limit is %d: raise max.message.bytes of %s",
+			protocol.ErrGroupMaxSizeReached, n, most, protocol.ConsumerOffsets)
 	}
 	if m.Topology != nil {
 		return checkTopology(topologyOf(m.Topology))
@@ -75,15 +81,15 @@ func (s *Groups) StreamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeat
 
 func (s *Groups) streamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeatRequest) (*protocol.StreamsGroupHeartbeatResponse, []protocol.CreatableTopic, error) {
 	c, member, err := s.streamsSpeaker(m)
+	if m.MemberEpoch == epochLeft && m.ShutdownApplication && c != nil && c.size() > 0 {
+		c.stopper = m.MemberId // also if the member was already removed
+	}
 	if err != nil {
 		return nil, nil, err
 	}
 	if m.MemberEpoch == epochLeft {
-		if m.ShutdownApplication {
-			c.stopper = m.MemberId
-		}
 		c.remove(member)
-		return &protocol.StreamsGroupHeartbeatResponse{MemberId: m.MemberId, MemberEpoch: epochLeft}, nil, nil
+		return &protocol.StreamsGroupHeartbeatResponse{MemberId: m.MemberId, MemberEpoch: epochLeft, Status: []protocol.Status{}}, nil, nil
 	}
 	report := taskReport{told: true}
 	if c == nil {
@@ -96,7 +102,7 @@ func (s *Groups) streamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeat
 	}
 	var had taskSet
 	if member != nil {
-		had = member.assigned
+		had, report.isRetry = member.assigned, m.MemberEpoch > 0 && m.MemberEpoch != member.epoch
 	}
 	if delay := c.settings().DelayOf(m.GroupId); c.members.Len() == 0 && delay > 0 {
 		c.delay.set(s.host, delay, func() { c.update(false) })
@@ -141,7 +147,7 @@ func (c *streams) reportOf(m *protocol.StreamsGroupHeartbeatRequest) (taskReport
 			all = appendTasks(all, role(r), rows[i].SubtopologyId, rows[i].Partitions, nil, 0)
 		}
 	}
-	return taskReport{told: m.ActiveTasks != nil || m.StandbyTasks != nil, has: setOfTasks(all)}, nil
+	return taskReport{told: m.ActiveTasks != nil, has: setOfTasks(all)}, nil
 }
 
 // heartbeatAnswer tells a member how far it is, and what keeps the application from running. The list is always there, also when it is empty:
@@ -180,11 +186,15 @@ func (s *Groups) streamsSpeaker(m *protocol.StreamsGroupHeartbeatRequest) (*stre
 	joins := m.MemberEpoch == 0
 	if !is {
 		switch {
+		case m.MemberEpoch == epochLeft:
+			return nil, nil, fmt.Errorf("%w: there is no streams group %s", protocol.ErrGroupIdNotFound, m.GroupId)
 		case !joins:
 			// Kafka says that there is no such group, which ends the application. This way its members join again.
 			return nil, nil, fmt.Errorf("%w: there is no streams group %s", protocol.ErrUnknownMemberId, m.GroupId)
 		case g != nil && g.classic.members.Len() > 0:
 			return nil, nil, fmt.Errorf("%w: group %s has members that speak the classic protocol: end them first", protocol.ErrGroupIdNotFound, m.GroupId)
+		case s.streamsJoinerBytes(m) > s.groupBytesMax():
+			return nil, nil, errGroupTooLarge
 		}
 		return nil, nil, g.mayBecome(typeStreams)
 	}
@@ -193,7 +203,7 @@ func (s *Groups) streamsSpeaker(m *protocol.StreamsGroupHeartbeatRequest) (*stre
 	case joins:
 		return c, member, c.mayJoin(member, m)
 	case member == nil:
-		return nil, nil, fmt.Errorf("%w: member %s is not in the group", protocol.ErrUnknownMemberId, m.MemberId)
+		return c, nil, fmt.Errorf("%w: member %s is not in the group", protocol.ErrUnknownMemberId, m.MemberId)
 	case m.MemberEpoch == epochLeft:
 		return c, member, nil
 	}
@@ -209,8 +219,9 @@ func (c *streams) mayJoin(member *streamsMember, m *protocol.StreamsGroupHeartbe
 	switch {
 	case member == nil && others >= c.settings().SizeMax:
 		return fmt.Errorf("%w: it has %d members", protocol.ErrGroupMaxSizeReached, others)
-	case member == nil && c.bytes+c.groups.StreamsHeartbeatBytes(m) > c.groups.groupBytesMax():
-		return fmt.Errorf("%w: what it has to keep of its members and their tasks takes too much room", protocol.ErrGroupMaxSizeReached)
+	case others == 0 && c.groups.streamsJoinerBytes(m) > c.groups.groupBytesMax(),
+		others > 0 && member == nil && c.bytes+c.groups.streamsJoinerBytes(m) > c.groups.groupBytesMax():
+		return errGroupTooLarge
 	case c.topology == nil || others == 0 || m.Topology.Epoch < c.topology.Epoch:
 		return nil
 	case !isSameTopology(c.topology, topologyOf(m.Topology)):
@@ -294,20 +305,30 @@ func (s *Groups) StreamsHeartbeatBytes(m *protocol.StreamsGroupHeartbeatRequest)
 	if c, is := kindOf[*streams](s.groups.At(m.GroupId)); is && c.layout != nil && c.layout.version != s.options.Topics.Version() {
 		c.weigh() // topics may have more partitions by now
 	}
-	n := consumerMemberBytes + 8*(len(m.GroupId)+len(m.MemberId)) + len(m.RackId.Value) + len(m.ProcessId.Value)
+	return min(s.streamsJoinerBytes(m), s.groupBytesMax())
+}
+
+// streamsJoinerBytes bounds the member of a heartbeat, and its topology with the tasks. Explicit
+// partition counts are included even while source topics are missing.
+func (s *Groups) streamsJoinerBytes(m *protocol.StreamsGroupHeartbeatRequest) int {
+	n := memberKeysBytes(m.GroupId, m.MemberId) + streamsMemberBytes(m)
+	if m.Topology != nil {
+		n += newLayout(topologyOf(m.Topology), s.options.Topics).taskBytes()
+	}
+	return n
+}
+
+// streamsMemberBytes bounds the metadata and the topology in a heartbeat.
+func streamsMemberBytes(m *protocol.StreamsGroupHeartbeatRequest) int {
+	n := len(m.RackId.Value) + len(m.ProcessId.Value)
 	for _, t := range m.ClientTags {
 		n += len(t.Key) + len(t.Value) + 8
 	}
 	if m.UserEndpoint != nil {
 		n += len(m.UserEndpoint.Host)
 	}
-	if m.Topology == nil {
-		return n
-	}
-	v := topologyOf(m.Topology)
-	n += len(versioned(v, 0))
-	for _, l := range newLayout(v, s.options.Topics).subtopologies {
-		n += 4 * int(l.tasks) * (len(l.id) + consumerPlaceBytes)
+	if m.Topology != nil {
+		n += len(versioned(topologyOf(m.Topology), 0))
 	}
 	return n
 }

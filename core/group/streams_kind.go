@@ -18,7 +18,7 @@ func (c *streams) standing() string {
 	switch {
 	case c.members.Len() == 0:
 		return "Empty"
-	case c.topology == nil || !c.arrange().isReady():
+	case !c.isValidated():
 		return "NotReady"
 	case c.epoch > c.targetEpoch:
 		return "Assigning"
@@ -30,6 +30,9 @@ func (c *streams) standing() string {
 	}
 	return "Stable"
 }
+
+// isValidated reports whether all topics of the topology were in order at the last heartbeat.
+func (c *streams) isValidated() bool { return c.topology != nil && c.validated == c.topology.Epoch }
 
 func (c *streams) size() int { return c.members.Len() }
 
@@ -53,33 +56,32 @@ func (c *streams) committer(version int16, m *protocol.OffsetCommitRequest) (com
 	if m.GenerationIdOrMemberEpoch < 0 && c.members.Len() == 0 {
 		return nil, nil
 	}
-	if version < memberEpochSince {
+	if version < memberEpochSince && c.members.At(m.MemberId) != nil {
 		return nil, protocol.ErrUnsupportedVersion
 	}
-	return c.speaksFor(m.MemberId, m.GenerationIdOrMemberEpoch, protocol.ErrStaleMemberEpoch)
+	return c.speaksFor(m.MemberId, m.GenerationIdOrMemberEpoch)
 }
 
 func (c *streams) mayCommitWithin(m *protocol.TxnOffsetCommitRequest) (committer, error) {
-	return c.speaksFor(m.MemberId, m.GenerationId, protocol.ErrIllegalGeneration)
+	return c.speaksFor(m.MemberId, m.GenerationId)
 }
 
 // speaksFor returns the member, for what it commits in an epoch that it has come to.
-func (c *streams) speaksFor(id string, epoch int32, stale protocol.Error) (committer, error) {
+func (c *streams) speaksFor(id string, epoch int32) (committer, error) {
 	m := c.members.At(id)
 	switch {
 	case m == nil:
 		return nil, protocol.ErrUnknownMemberId
 	case epoch > m.epoch:
-		return nil, stale
+		return nil, protocol.ErrStaleMemberEpoch
 	}
-	return &streamsCommitter{c, m, stale}, nil
+	return &streamsCommitter{c, m}, nil
 }
 
 // streamsCommitter is a member that commits offsets.
 type streamsCommitter struct {
 	group  *streams
 	member *streamsMember
-	stale  protocol.Error
 }
 
 // mayCommit: in an earlier epoch a member may commit what it has worked on ever since. Nobody else can have committed meanwhile.
@@ -94,7 +96,7 @@ func (s *streamsCommitter) mayCommit(epoch int32, topic protocol.UUID, partition
 			}
 		}
 	}
-	return s.stale
+	return protocol.ErrStaleMemberEpoch
 }
 
 func (c *streams) mayFetch(m *protocol.OffsetFetchRequestGroup) protocol.Error {

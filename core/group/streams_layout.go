@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 )
 
@@ -24,15 +23,19 @@ type layout struct {
 	version       int64 // of the topics
 	hash          int64 // changes when topics that the topology reads come, go, or get partitions
 	subtopologies []sublayout
+	byID          map[string]*sublayout
+	sources       map[string]bool           // the topics that the subtopologies read
+	internal      map[string]int32          // the partition count of each repartition and changelog topic
 	wanted        []protocol.CreatableTopic // topics between subtopologies, and changelogs, that have to be made
 	problem       *protocol.Status          // why there can be no tasks; nil: there can
 }
 
 // sublayout is one subtopology.
 type sublayout struct {
-	id     string
-	tasks  int32 // as many as the largest of its topics has partitions
-	topics []sourceTopic
+	id         string
+	tasks      int32 // as many as the largest of its topics has partitions
+	topics     []sourceTopic
+	isStateful bool // it has a changelog topic, from which standby tasks are restored
 }
 
 type sourceTopic struct {
@@ -44,14 +47,7 @@ type sourceTopic struct {
 func (l *layout) isReady() bool { return l.problem == nil }
 
 // of returns a subtopology, or nil.
-func (l *layout) of(subtopology string) *sublayout {
-	for i := range l.subtopologies {
-		if l.subtopologies[i].id == subtopology {
-			return &l.subtopologies[i]
-		}
-	}
-	return nil
-}
+func (l *layout) of(subtopology string) *sublayout { return l.byID[subtopology] }
 
 // reads says whether the subtopology reads the topic.
 func (l *layout) reads(subtopology string, topic protocol.UUID) bool {
@@ -59,204 +55,126 @@ func (l *layout) reads(subtopology string, topic protocol.UUID) bool {
 	return s != nil && slices.ContainsFunc(s.topics, func(t sourceTopic) bool { return t.id == topic })
 }
 
-// between is a topic between subtopologies. Kafka Streams calls it a repartition topic.
-type between struct {
-	info   protocol.StreamsGroupTopologyTopicInfo
-	fixed  bool  // the application says how many partitions it has, or another topic does that it is joined with
-	number int32 // of partitions; 0: not known yet
-}
-
-// laying is a layout in the making.
-type laying struct {
-	topology *protocol.StreamsGroupTopologyValue
-	topics   Topics
-	between  ordered.Map[string, *between]
-}
-
 // newLayout works the topology out. All numbers come from the same topics.
 func newLayout(topology *protocol.StreamsGroupTopologyValue, topics Topics) *layout {
-	l := &layout{version: topics.Version()}
-	w := &laying{topology: topology, topics: topics}
-	fail := func(code int8, text string, args ...any) *layout {
-		l.problem = &protocol.Status{StatusCode: code, StatusDetail: fmt.Sprintf(text, args...)}
-		return l
+	l := &layout{
+		version: topics.Version(), hash: hashTopology(topology, topics), subtopologies: make([]sublayout, len(topology.Subtopologies)),
+		byID: make(map[string]*sublayout), sources: make(map[string]bool), internal: make(map[string]int32),
+	}
+	r := newRepartitioning(topology, func(name string) int32 {
+		_, partitions := topics.Topic(name)
+		return partitions
+	})
+	err := r.checkDerived() // only a topology that an older release has stored can fail here with all its sources
+	if err == nil {
+		err = r.copartition()
 	}
 	var missing []string
 	for i := range topology.Subtopologies {
-		s := &topology.Subtopologies[i]
-		for _, t := range s.RepartitionSourceTopics {
-			w.between.Set(t.Name, &between{info: t, fixed: t.Partitions > 0, number: t.Partitions})
-		}
-	}
-	l.hash = w.hash()
-	for i := range topology.Subtopologies {
-		for _, name := range topology.Subtopologies[i].SourceTopics {
-			if w.between.At(name) == nil && w.partitionsOf(name) == 0 && !slices.Contains(missing, name) {
+		s := &l.subtopologies[i]
+		s.id = topology.Subtopologies[i].SubtopologyId
+		s.isStateful = len(topology.Subtopologies[i].StateChangelogTopics) > 0
+		l.byID[s.id] = s
+		for _, name := range sourcesOf(&topology.Subtopologies[i]) {
+			partitions := r.partitionsOf(name)
+			l.sources[name] = true
+			s.tasks, s.topics = max(s.tasks, partitions), append(s.topics, sourceTopic{name, topics.ID(name), partitions})
+			if partitions == 0 && r.topics.At(name) == nil {
 				missing = append(missing, name)
 			}
 		}
 	}
 	if len(missing) > 0 {
-		slices.Sort(missing)
-		return fail(statusMissingSources, "Source topics %s are missing.", strings.Join(missing, ", "))
+		return l.withStatus(statusMissingSources, "Source topics %s are missing.", summarize(missing))
 	}
-	if wrong := w.number(); wrong != "" {
-		return fail(statusWrongPartitions, "%s", wrong)
+	if err == nil {
+		err = l.addInternalTopics(r)
 	}
-	for i := range topology.Subtopologies {
-		l.subtopologies = append(l.subtopologies, w.sublayout(&topology.Subtopologies[i]))
+	if err != nil {
+		l.wanted = nil
+		return l.withStatus(statusWrongPartitions, "%v", err)
 	}
-	if wrong := w.want(l); wrong != "" {
-		return fail(statusWrongPartitions, "%s", wrong)
+	for i := range l.wanted {
+		missing = append(missing, l.wanted[i].Name)
 	}
-	if len(l.wanted) > 0 {
-		names := make([]string, len(l.wanted))
-		for i := range l.wanted {
-			names[i] = l.wanted[i].Name
-		}
-		return fail(statusMissingInternal, "Internal topics are missing: %s.", strings.Join(names, ", "))
+	if len(missing) > 0 {
+		return l.withStatus(statusMissingInternal, "Internal topics are missing: %s.", summarize(missing))
 	}
 	return l
 }
 
-// hash returns a number that changes when a topic changes that the application reads or keeps its states in.
-func (w *laying) hash() int64 {
-	return hashOf(w.topics, func(f func(string)) {
-		for i := range w.topology.Subtopologies {
-			for _, name := range w.sourcesOf(&w.topology.Subtopologies[i]) {
+func (l *layout) withStatus(code int8, format string, args ...any) *layout {
+	l.problem = &protocol.Status{StatusCode: code, StatusDetail: fmt.Sprintf(format, args...)}
+	return l
+}
+
+// summarizedMax bounds the topics that a status names, so that it fits into a protocol string.
+const summarizedMax = 10
+
+func summarize(topics []string) string {
+	topics = sorted(topics)
+	if more := len(topics) - summarizedMax; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(topics[:summarizedMax], ", "), more)
+	}
+	return strings.Join(topics, ", ")
+}
+
+// hashTopology returns a number that changes when a source, repartition or changelog topic changes.
+func hashTopology(topology *protocol.StreamsGroupTopologyValue, topics Topics) int64 {
+	return hashOf(topics, func(f func(string)) {
+		for i := range topology.Subtopologies {
+			for _, name := range sourcesOf(&topology.Subtopologies[i]) {
 				f(name)
 			}
-			for k := range w.topology.Subtopologies[i].StateChangelogTopics {
-				f(w.topology.Subtopologies[i].StateChangelogTopics[k].Name)
+			for _, t := range topology.Subtopologies[i].StateChangelogTopics {
+				f(t.Name)
 			}
 		}
 	})
 }
 
 // sourcesOf returns all topics that a subtopology reads, each once.
-func (w *laying) sourcesOf(s *protocol.StreamsGroupTopologySubtopology) []string {
+func sourcesOf(s *protocol.StreamsGroupTopologySubtopology) []string {
 	names := slices.Clone(s.SourceTopics)
 	for i := range s.RepartitionSourceTopics {
-		if !slices.Contains(names, s.RepartitionSourceTopics[i].Name) {
-			names = append(names, s.RepartitionSourceTopics[i].Name)
-		}
-	}
-	return names
-}
-
-// partitionsOf returns how many partitions a topic has or is to have; 0: that is not known.
-func (w *laying) partitionsOf(name string) int32 {
-	if b := w.between.At(name); b != nil {
-		return b.number
-	}
-	_, partitions := w.topics.Topic(name)
-	return partitions
-}
-
-// most returns how many partitions the largest topic has that a subtopology reads.
-func (w *laying) most(s *protocol.StreamsGroupTopologySubtopology) (most int32) {
-	for _, name := range w.sourcesOf(s) {
-		most = max(most, w.partitionsOf(name))
-	}
-	return most
-}
-
-func (w *laying) sublayout(s *protocol.StreamsGroupTopologySubtopology) sublayout {
-	l := sublayout{id: s.SubtopologyId, tasks: w.most(s)}
-	for _, name := range w.sourcesOf(s) {
-		l.topics = append(l.topics, sourceTopic{name, w.topics.ID(name), w.partitionsOf(name)})
-	}
-	return l
-}
-
-// number finds out how many partitions each topic between subtopologies has: as many as the largest topic of those that write to it, unless
-// the application says another number, or it is joined with a topic that has one. It returns what can't be right.
-func (w *laying) number() (wrong string) {
-	for range w.between.Len() + 1 { // each round settles one more, if they depend on each other
-		for name, b := range w.between.All {
-			if b.fixed {
-				continue
-			}
-			for i := range w.topology.Subtopologies {
-				if s := &w.topology.Subtopologies[i]; slices.Contains(s.RepartitionSinkTopics, name) {
-					b.number = max(b.number, w.most(s))
-				}
-			}
-		}
-		for i := range w.topology.Subtopologies {
-			s := &w.topology.Subtopologies[i]
-			for k := range s.CopartitionGroups {
-				if wrong = w.join(s, &s.CopartitionGroups[k]); wrong != "" {
-					return wrong
-				}
-			}
-		}
-	}
-	for name, b := range w.between.All {
-		if b.number == 0 {
-			return fmt.Sprintf("The number of partitions of %s can't be told: nothing that exists is written to it.", name)
-		}
-	}
-	return ""
-}
-
-// join gives the topics that are joined with each other the same number of partitions.
-func (w *laying) join(s *protocol.StreamsGroupTopologySubtopology, g *protocol.StreamsGroupTopologyCopartitionGroup) (wrong string) {
-	var names []string
-	for _, i := range g.SourceTopics {
-		names = append(names, s.SourceTopics[i])
-	}
-	for _, i := range g.RepartitionSourceTopics {
 		names = append(names, s.RepartitionSourceTopics[i].Name)
 	}
-	number, most, by := int32(0), int32(0), ""
-	for _, name := range names {
-		n, b := w.partitionsOf(name), w.between.At(name)
-		most = max(most, n)
-		switch {
-		case b != nil && !b.fixed:
-		case number == 0:
-			number, by = n, name
-		case number != n:
-			return fmt.Sprintf("Topics that are joined have different numbers of partitions: %s has %d, and %s has %d.", by, number, name, n)
-		}
-	}
-	for _, name := range names {
-		if b := w.between.At(name); b != nil && !b.fixed {
-			if b.number = most; number > 0 {
-				b.number, b.fixed = number, true
-			}
-		}
-	}
-	return ""
+	return sorted(names)
 }
 
-// want notes which topics have to be made. It returns what is wrong with those that exist.
-func (w *laying) want(l *layout) (wrong string) {
-	add := func(t *protocol.StreamsGroupTopologyTopicInfo, partitions int32) bool {
-		switch _, has := w.topics.Topic(t.Name); {
-		case has == 0:
+// addInternalTopics records the partition counts of the internal topics, and the topics to create.
+// It returns an error if an existing one has another count.
+func (l *layout) addInternalTopics(r *repartitioning) error {
+	add := func(t *protocol.StreamsGroupTopologyTopicInfo, partitions int32) error {
+		l.internal[t.Name] = partitions
+		if has := r.existing(t.Name); has == 0 {
 			l.wanted = append(l.wanted, creatable(t, partitions))
-		case has != partitions:
-			wrong = fmt.Sprintf("Topic %s has %d partitions, and the application needs %d.", t.Name, has, partitions)
-			return false
+		} else if has != partitions {
+			return fmt.Errorf("topic %s has %d partitions, and the application needs %d", t.Name, has, partitions)
 		}
-		return true
+		return nil
 	}
-	for _, b := range w.between.All {
-		if !add(&b.info, b.number) {
-			return wrong
+	for _, t := range r.topics.All {
+		if err := add(&t.info, t.count); err != nil {
+			return err
 		}
 	}
-	for i := range w.topology.Subtopologies {
-		s := &w.topology.Subtopologies[i]
-		for k := range s.StateChangelogTopics {
-			if !add(&s.StateChangelogTopics[k], l.subtopologies[i].tasks) {
-				return wrong
+	for i := range r.topology.Subtopologies {
+		for _, t := range r.topology.Subtopologies[i].StateChangelogTopics {
+			if err := add(&t, l.subtopologies[i].tasks); err != nil {
+				return err
 			}
 		}
 	}
-	return ""
+	return nil
+}
+
+// taskBytes bounds what the tasks take in the target and current assignments, without standbys.
+func (l *layout) taskBytes() (n int) {
+	for i := range l.subtopologies {
+		n += 4 * int(l.subtopologies[i].tasks) * (len(l.subtopologies[i].id) + consumerPlaceBytes)
+	}
+	return n
 }
 
 func creatable(t *protocol.StreamsGroupTopologyTopicInfo, partitions int32) protocol.CreatableTopic {

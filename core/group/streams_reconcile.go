@@ -8,8 +8,9 @@ import (
 
 // taskReport is what a member says of its tasks. Heartbeats that bring nothing new leave it out.
 type taskReport struct {
-	told bool
-	has  taskSet
+	told    bool
+	has     taskSet
+	isRetry bool // the heartbeat has the previous member epoch
 }
 
 func (r taskReport) gaveUp(revoking taskSet) bool { return r.told && !r.has.touches(revoking) }
@@ -17,7 +18,10 @@ func (r taskReport) gaveUp(revoking taskSet) bool { return r.told && !r.has.touc
 // reconcile brings a member as far towards the target as its tasks allow. It first gives up what the target takes from it, and stays in its
 // epoch until it has. Then it comes to the target's epoch, and gets what is free.
 func (c *streams) reconcile(m *streamsMember, r taskReport) {
-	epoch, previous, state := m.epoch, m.previous, memberStable
+	epoch, previous, state := m.epoch, m.epoch, memberStable
+	if r.isRetry { // the response may be lost again
+		previous = m.previous
+	}
 	assigned, loses := m.assigned.split(m.target)
 	var revoking taskSet
 	waits := m.state == memberUnrevoked && !r.gaveUp(m.revoking)

@@ -26,6 +26,7 @@ type thread struct {
 	full    bool // it says everything anew, since an answer was lost
 	sent    taskSet
 	status  []int8
+	isTable bool // subtopology 0 is stateful too
 }
 
 func wordCount(version int32) *protocol.StreamsGroupHeartbeatTopology {
@@ -45,6 +46,9 @@ func (c *thread) act(lost bool) {
 	r := protocol.NewStreamsGroupHeartbeatRequest()
 	if c.epoch == 0 {
 		r.Topology, r.RebalanceTimeoutMs, r.ProcessId = wordCount(c.version), 5000, protocol.String(c.process)
+		if c.isTable {
+			r.Topology.Subtopologies[0].StateChangelogTopics = []protocol.StreamsGroupHeartbeatTopicInfo{{Name: "lines"}}
+		}
 	}
 	if c.epoch == 0 || c.full || !c.has.isSame(c.sent) {
 		rows := func(r role) []protocol.StreamsGroupHeartbeatRequestTaskIds {
@@ -202,7 +206,7 @@ func restingTasks(w *world, all []*thread, standbys int) {
 			w.t.Fatalf("%s does not come to rest: status %v\n%s", c.id, c.status, dump(w.groups))
 		}
 	}
-	if want := 6 * min(standbys, len(processes)-1); active != 6 || most-least > 1 || copies != want {
+	if want := 3 * min(standbys, len(processes)-1); active != 6 || most-least > 1 || copies != want {
 		w.t.Fatalf("%d tasks are worked on, by members with %d to %d each, and there are %d copies, not %d\n%s", active, least, most, copies, want, dump(w.groups))
 	}
 }
@@ -286,6 +290,18 @@ func TestWhichStreamsHeartbeatsAreRefused(t *testing.T) {
 		"no topic name": {protocol.ErrStreamsInvalidTopology, func(r *protocol.StreamsGroupHeartbeatRequest) {
 			r.Topology.Subtopologies[1].StateChangelogTopics[0].Name = "a/b"
 		}},
+		"no source": {protocol.ErrStreamsInvalidTopology, func(r *protocol.StreamsGroupHeartbeatRequest) {
+			r.Topology.Subtopologies = []testSubtopology{{SubtopologyId: "0"}}
+		}},
+		"internal source": {protocol.ErrStreamsInvalidTopology, func(r *protocol.StreamsGroupHeartbeatRequest) {
+			r.Topology.Subtopologies[0].SourceTopics = []string{"__consumer_offsets"}
+		}},
+		"unwritten repartition topic": {protocol.ErrStreamsInvalidTopology, func(r *protocol.StreamsGroupHeartbeatRequest) {
+			r.Topology.Subtopologies[0].RepartitionSinkTopics = nil
+		}},
+		"some task lists null": {protocol.ErrInvalidRequest, func(r *protocol.StreamsGroupHeartbeatRequest) {
+			r.MemberEpoch, r.Topology, r.StandbyTasks = 5, nil, nil
+		}},
 		"beyond topics": {protocol.ErrStreamsInvalidTopology, func(r *protocol.StreamsGroupHeartbeatRequest) {
 			r.Topology.Subtopologies[0].CopartitionGroups = []protocol.StreamsGroupHeartbeatCopartitionGroup{{SourceTopics: []int16{1}}}
 		}},
@@ -317,4 +333,22 @@ func TestAMemberThatLeavesMayEndTheApplication(t *testing.T) {
 			t.Errorf("the member that stays is told %+v", answer.Status)
 		}
 	})
+}
+
+// The previous epoch is for a member that missed a response. It ends when the member has used the
+// current one and its assignment has changed since.
+func TestPreviousStreamsEpochEnds(t *testing.T) {
+	w := newWorld(t)
+	w.make("lines", 1)
+	one := &thread{w: w, id: "one", process: "p"}
+	one.act(false)
+	previous := one.epoch
+	one.act(false)
+	w.make("lines", 0)
+	one.act(false)
+	m := streamsJoin(nil)
+	m.MemberId, m.MemberEpoch = one.id, previous
+	if code := w.streamsHeartbeat(m).ErrorCode; code != protocol.ErrFencedMemberEpoch {
+		t.Errorf("heartbeat in epoch %d after %d: got %s, want FENCED_MEMBER_EPOCH", previous, one.epoch, code)
+	}
 }

@@ -57,12 +57,19 @@ func checkTopology(v *protocol.StreamsGroupTopologyValue) error {
 		if len(s.SourceTopicRegex) > 0 {
 			return fmt.Errorf("%w: topics are read by regular expression, which streams groups can't do yet", protocol.ErrInvalidRequest)
 		}
-		for _, t := range slices.Concat(s.StateChangelogTopics, s.RepartitionSourceTopics) {
-			if err := metadata.CheckTopicName(t.Name); err != nil {
+		names := sourcesOf(s)
+		if len(names) == 0 {
+			return bad("subtopology %q has no source topic", s.SubtopologyId)
+		}
+		for _, t := range s.StateChangelogTopics {
+			names = append(names, t.Name)
+		}
+		for _, name := range append(names, s.RepartitionSinkTopics...) {
+			if err := metadata.CheckTopicName(name); err != nil {
 				return bad("%v", err)
 			}
-			if protocol.IsInternal(t.Name) {
-				return bad("%s is a topic of the brokers", t.Name)
+			if protocol.IsInternal(name) {
+				return bad("%s is a topic of the brokers", name)
 			}
 		}
 		for _, t := range s.StateChangelogTopics {
@@ -75,6 +82,9 @@ func checkTopology(v *protocol.StreamsGroupTopologyValue) error {
 				return bad("subtopology %q has no such topics as are to have the same partitions", s.SubtopologyId)
 			}
 		}
+	}
+	if err := newRepartitioning(v, func(string) int32 { return 1 }).checkDerived(); err != nil {
+		return bad("%v", err)
 	}
 	return nil
 }

@@ -213,7 +213,10 @@ func (s *Thread) topology() *protocol.StreamsGroupHeartbeatTopology {
 		return []protocol.StreamsGroupHeartbeatTopicInfo{{Name: s.plan.Group + "-" + name}}
 	}
 	return &protocol.StreamsGroupHeartbeatTopology{Subtopologies: []protocol.StreamsGroupHeartbeatSubtopology{
-		{SubtopologyId: firstSubtopology, SourceTopics: []string{s.plan.Topic}, RepartitionSinkTopics: []string{s.plan.Group + "-" + betweenTopic}},
+		{
+			SubtopologyId: firstSubtopology, SourceTopics: []string{s.plan.Topic}, RepartitionSinkTopics: []string{s.plan.Group + "-" + betweenTopic},
+			StateChangelogTopics: []protocol.StreamsGroupHeartbeatTopicInfo{{Name: s.plan.Topic}}, // a table, so that it has standbys
+		},
 		{SubtopologyId: secondSubtopology, RepartitionSourceTopics: info(betweenTopic), StateChangelogTopics: info(changelogTopic)},
 	}}
 }

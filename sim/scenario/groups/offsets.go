@@ -121,6 +121,9 @@ func (g *group) commit(r *protocol.OffsetCommitRequest, version int16) {
 		}
 	}
 	m, refusal := g.committer(r, version)
+	if m != nil && g.consumer != nil && g.hasStalePartition(r, m) {
+		refusal = m.staleError()
+	}
 	for _, row := range r.Topics {
 		t := g.topic(row.Name)
 		for _, p := range row.Partitions {
@@ -173,19 +176,33 @@ func (m *member) staleError() protocol.Error {
 	return protocol.ErrStaleMemberEpoch
 }
 
-// commitOne takes one offset of a committer. In a classic group a commit counts as a sign of life. In one of the new protocol, an earlier epoch is
-// good for partitions that the member has had ever since (KIP-1251).
+// hasStalePartition reports whether a partition fails the whole request. An earlier epoch is good
+// for the partitions that the member has had ever since (KIP-1251).
+func (g *group) hasStalePartition(r *protocol.OffsetCommitRequest, m *member) bool {
+	epoch := r.GenerationIdOrMemberEpoch
+	for _, row := range r.Topics {
+		t := g.topic(row.Name)
+		for _, p := range row.Partitions {
+			got, has := m.assigned.with(m.revoking)[place{t.id, p.PartitionIndex}]
+			if epoch != m.epoch && t.has(p.PartitionIndex) && !g.isTooLarge(p) && (!has || epoch < got) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (g *group) isTooLarge(p protocol.OffsetCommitRequestPartition) bool {
+	return len(utf16.Encode([]rune(p.CommittedMetadata.Value))) > g.number("offset.metadata.max.bytes")
+}
+
+// commitOne takes one offset of a committer. In a classic group a commit counts as a sign of life.
 func (g *group) commitOne(r *protocol.OffsetCommitRequest, m *member, n named, p protocol.OffsetCommitRequestPartition) protocol.Error {
 	if m != nil && g.consumer == nil {
 		g.watch(m)
 	}
-	if len(utf16.Encode([]rune(p.CommittedMetadata.Value))) > g.number("offset.metadata.max.bytes") {
+	if g.isTooLarge(p) {
 		return protocol.ErrOffsetMetadataTooLarge
-	}
-	if epoch := r.GenerationIdOrMemberEpoch; m != nil && g.consumer != nil && epoch != m.epoch {
-		if got, has := m.assigned.with(m.revoking)[place{g.topic(n.topic).id, n.partition}]; !has || epoch < got {
-			return m.staleError()
-		}
 	}
 	g.offsets[n] = committed{p.CommittedOffset, p.CommittedLeaderEpoch, p.CommittedMetadata.Value, g.at, time.Duration(r.RetentionTimeMs) * time.Millisecond}
 	return protocol.ErrNone

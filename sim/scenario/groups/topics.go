@@ -34,7 +34,7 @@ func (s *stage) makeTopic(t *topic, partitions int32) {
 	t.id, t.partitions = s.MakeTopic(t.name, partitions), partitions
 }
 
-// deleteTopic deletes a topic. Its offsets go with it, and so do idle groups that have no others.
+// deleteTopic deletes a topic. Its offsets go with it, and so do groups that consisted of them alone.
 func (s *stage) deleteTopic(t *topic) {
 	s.Step("delete %s", t.name)
 	s.DeleteTopic(t.name)
@@ -42,9 +42,7 @@ func (s *stage) deleteTopic(t *topic) {
 	t.partitions = 0
 	for _, g := range s.groups {
 		maps.DeleteFunc(g.offsets, func(n named, _ committed) bool { return n.topic == t.name })
-		if len(g.offsets) == 0 && g.isIdle() {
-			g.forget()
-		}
+		g.forgetIfUnused()
 	}
 }
 

@@ -13,13 +13,18 @@ func (g *group) commit(m *member) {
 	epoch := max(1, scenario.Pick(g, m.epoch, m.epoch+1, m.epoch-1, m.previous, m.previous-1))
 	request.GroupId, request.MemberId, request.GenerationIdOrMemberEpoch = application, m.id, epoch
 	var got, want []protocol.Error
-	for _, topic := range sources() {
+	only := scenario.Pick(g, g.topology.Subtopologies...).SourceTopics[0]
+	for _, topic := range scenario.Pick(g, sources(), []string{only}, []string{only}) {
 		row := protocol.OffsetCommitRequestTopic{TopicId: g.TopicID(topic)}
-		for partition := range partitionsOf(g.Run, topic) {
+		count := partitionsOf(g.Run, topic)
+		for partition := scenario.Pick(g, 0, count-1); partition < count; partition++ {
 			row.Partitions = append(row.Partitions, protocol.OffsetCommitRequestPartition{PartitionIndex: partition})
 			want = append(want, g.commitCode(m, epoch, topic, partition))
 		}
 		request.Topics = append(request.Topics, row)
+	}
+	if slices.Contains(want, protocol.ErrStaleMemberEpoch) { // one stale partition fails the request
+		want = slices.Repeat([]protocol.Error{protocol.ErrStaleMemberEpoch}, len(want))
 	}
 	g.Step("%s in epoch %d commits in epoch %d, and has %v", m.id, m.epoch, epoch, m.since)
 	for _, t := range ask[*protocol.OffsetCommitResponse](g.Run, application, request).Topics {

@@ -23,6 +23,7 @@ type group struct {
 	epoch, targetEpoch int32
 	known              string // the topics and the number of standbys, as of that epoch
 	isDelayed          bool
+	isReady            bool // the topics were in order at the last heartbeat
 	isStopping         bool // a member has asked all to end
 	joined, shakes     int
 }
@@ -60,7 +61,12 @@ func (g *group) send(m *member, request *protocol.StreamsGroupHeartbeatRequest, 
 	g.Expect(answer)
 	m.seen = window{began, g.Now()}
 	row := g.follow(changes)
+	epoch, revoking := m.epoch, m.revoking
 	g.reconcile(m, request.ActiveTasks != nil, has)
+	if isRetry := request.MemberEpoch > 0 && request.MemberEpoch != epoch; !isRetry &&
+		(!slices.Equal(had, m.assigned) || !slices.Equal(revoking, m.revoking)) {
+		m.previous = epoch // the member has shown that it knows this epoch
+	}
 	scenario.Same(g.Run, "the id and epoch of a member", []any{answer.MemberId, answer.MemberEpoch}, []any{m.id, m.epoch})
 	if answer.ActiveTasks != nil || request.MemberEpoch != m.epoch || !slices.Equal(had, m.assigned) {
 		if answer.ActiveTasks == nil || answer.StandbyTasks == nil || answer.WarmupTasks == nil {
@@ -96,6 +102,7 @@ func (g *group) follow(changes bool) protocol.StreamsGroupDescribeDescribedGroup
 		g.takeTarget(row)
 	}
 	g.epoch, g.targetEpoch, g.known = row.GroupEpoch, row.AssignmentEpoch, known
+	g.isReady = layoutOf(g.Run, g.topology).statuses == nil
 	return row
 }
 
@@ -191,9 +198,9 @@ func (g *group) state() string {
 	switch {
 	case len(g.members) == 0:
 		return "Empty"
-	case layoutOf(g.Run, g.topology).statuses != nil:
+	case !g.isReady:
 		return "NotReady"
-	case g.isDelayed:
+	case g.epoch > g.targetEpoch:
 		return "Assigning"
 	case slices.ContainsFunc(g.members, func(m *member) bool {
 		return m.epoch != g.targetEpoch || len(m.revoking) > 0 || !slices.Equal(m.assigned, m.target)
@@ -217,7 +224,7 @@ func (g *group) judgeDescribed(row protocol.StreamsGroupDescribeDescribedGroup) 
 		}
 		scenario.Same(g.Run, "member "+m.id, []any{got.MemberEpoch, got.ProcessId, got.RackId.Value, tag, port, got.TopologyEpoch, got.ClientId},
 			[]any{m.epoch, m.process, m.rack, m.tag, m.port, m.topologyEpoch, "scenario"})
-		scenario.Same(g.Run, "the described tasks of "+m.id, setOf(got.Assignment.ActiveTasks, got.Assignment.StandbyTasks), m.holds())
+		scenario.Same(g.Run, "the described tasks of "+m.id, setOf(got.Assignment.ActiveTasks, got.Assignment.StandbyTasks), m.assigned)
 		scenario.Same(g.Run, "the target of "+m.id, setOf(got.TargetAssignment.ActiveTasks, got.TargetAssignment.StandbyTasks), m.target)
 	}
 }

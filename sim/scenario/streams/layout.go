@@ -4,6 +4,7 @@ package streams
 // topics, and the status if it can't run. It requires that each subtopology stands behind those that write to it.
 
 import (
+	"cmp"
 	"slices"
 
 	"barnabas/core/protocol"
@@ -28,7 +29,7 @@ func layoutOf(r *scenario.Run, t *topology) (l layout) {
 			return layout{statuses: []int8{missingSources}}
 		}
 	}
-	written := make(map[string]int32) // the most tasks that write to each topic
+	written := make(map[string][]int32) // the source and explicit partition counts upstream of each topic
 	for _, s := range t.Subtopologies {
 		count, fits := l.add(r, &s, written)
 		if !fits {
@@ -38,7 +39,7 @@ func layoutOf(r *scenario.Run, t *topology) (l layout) {
 			l.tasks = append(l.tasks, duty{subtopology: s.SubtopologyId, partition: partition})
 		}
 		for _, name := range s.RepartitionSinkTopics {
-			written[name] = max(written[name], count)
+			written[name] = append(written[name], upstreamCounts(r, &s, written)...)
 		}
 	}
 	for _, topic := range l.internal {
@@ -52,12 +53,31 @@ func layoutOf(r *scenario.Run, t *topology) (l layout) {
 	return l
 }
 
+// upstreamCounts returns the partition counts that reach a subtopology. Co-partitioning has no part in them.
+func upstreamCounts(r *scenario.Run, s *subtopology, written map[string][]int32) (counts []int32) {
+	for _, name := range s.SourceTopics {
+		counts = append(counts, partitionsOf(r, name))
+	}
+	for _, topic := range s.RepartitionSourceTopics {
+		if topic.Partitions > 0 {
+			counts = append(counts, topic.Partitions)
+		} else {
+			counts = append(counts, written[topic.Name]...)
+		}
+	}
+	return counts
+}
+
 // add notes the internal topics of a subtopology, and returns the number of its tasks.
-func (l *layout) add(r *scenario.Run, s *subtopology, written map[string]int32) (count int32, fits bool) {
+func (l *layout) add(r *scenario.Run, s *subtopology, written map[string][]int32) (count int32, fits bool) {
 	between := slices.Clone(s.RepartitionSourceTopics)
 	for i := range between {
-		if between[i].Partitions == 0 {
-			between[i].Partitions = written[between[i].Name]
+		if between[i].Partitions > 0 {
+			continue
+		}
+		upstream, has := written[between[i].Name], partitionsOf(r, between[i].Name)
+		if between[i].Partitions = slices.Max(upstream); slices.Min(upstream) <= has && has < slices.Max(upstream) {
+			between[i].Partitions = has
 		}
 	}
 	for _, g := range s.CopartitionGroups {
@@ -80,6 +100,7 @@ func (l *layout) add(r *scenario.Run, s *subtopology, written map[string]int32) 
 }
 
 // copartition gives joined repartition topics the number of partitions that is fixed for one of the group, or else the greatest.
+// For that, a topic that exists counts with the partitions that it has.
 func copartition(r *scenario.Run, s *subtopology, g protocol.StreamsGroupHeartbeatCopartitionGroup, between []topicInfo) (fits bool) {
 	var fixed []int32
 	var number int32
@@ -87,7 +108,8 @@ func copartition(r *scenario.Run, s *subtopology, g protocol.StreamsGroupHeartbe
 		fixed = append(fixed, partitionsOf(r, s.SourceTopics[i]))
 	}
 	for _, i := range g.RepartitionSourceTopics {
-		if number = max(number, between[i].Partitions); s.RepartitionSourceTopics[i].Partitions > 0 {
+		number = max(number, cmp.Or(partitionsOf(r, between[i].Name), between[i].Partitions))
+		if s.RepartitionSourceTopics[i].Partitions > 0 {
 			fixed = append(fixed, between[i].Partitions)
 		}
 	}
@@ -100,8 +122,18 @@ func copartition(r *scenario.Run, s *subtopology, g protocol.StreamsGroupHeartbe
 	return len(slices.Compact(fixed)) <= 1
 }
 
-// judgeTopology compares a described topology with the one that a member has brought.
+// judgeTopology compares a described topology with the one that a member has brought. Topics are in the order of their names, and the
+// internal topics of a runnable topology have their partition counts.
 func judgeTopology(r *scenario.Run, got *protocol.StreamsGroupDescribeTopology, want *topology) {
+	l := layoutOf(r, want)
+	described := func(topics []topicInfo) []topicInfo {
+		if l.statuses != nil {
+			return topics
+		}
+		return slices.DeleteFunc(slices.Clone(l.internal), func(t topicInfo) bool {
+			return !slices.ContainsFunc(topics, func(own topicInfo) bool { return own.Name == t.Name })
+		})
+	}
 	if got == nil || got.Epoch != want.Epoch || len(got.Subtopologies) != len(want.Subtopologies) {
 		r.Wrong("the described topology is %+v, and right is %+v", got, want)
 	}
@@ -113,6 +145,9 @@ func judgeTopology(r *scenario.Run, got *protocol.StreamsGroupDescribeTopology, 
 		d := got.Subtopologies[at]
 		scenario.Same(r, "the topics of subtopology "+s.SubtopologyId,
 			[]any{d.SourceTopics, d.RepartitionSinkTopics, d.RepartitionSourceTopics, d.StateChangelogTopics},
-			[]any{s.SourceTopics, s.RepartitionSinkTopics, s.RepartitionSourceTopics, s.StateChangelogTopics})
+			[]any{
+				slices.Sorted(slices.Values(s.SourceTopics)), slices.Sorted(slices.Values(s.RepartitionSinkTopics)),
+				described(s.RepartitionSourceTopics), described(s.StateChangelogTopics),
+			})
 	}
 }

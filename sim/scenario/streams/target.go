@@ -56,7 +56,13 @@ func (g *group) judgeStandbys(d duty, before []taskSet) {
 	}
 	slices.Sort(processes)
 	slices.Sort(holding)
-	if want := min(1+g.standbys, len(slices.Compact(processes))); len(holding) != want || len(slices.Compact(slices.Clone(holding))) != want {
+	standbys := 0 // of a stateless task
+	if slices.ContainsFunc(g.topology.Subtopologies, func(s subtopology) bool {
+		return s.SubtopologyId == d.subtopology && len(s.StateChangelogTopics) > 0
+	}) {
+		standbys = g.standbys
+	}
+	if want := min(1+standbys, len(slices.Compact(processes))); len(holding) != want || len(slices.Compact(slices.Clone(holding))) != want {
 		g.Wrong("task %v is in the processes %v, and right are %d different ones", d, holding, want)
 	}
 	for i, m := range g.members {

@@ -41,8 +41,12 @@ func tasks(r *scenario.Run) {
 func (g *group) drawSources(epoch int32) *topology {
 	t, names := &topology{Epoch: epoch}, scenario.Shuffled(g, sources())
 	for _, id := range scenario.Some(g, []string{"0", "1"}) {
-		n := g.Between(1, min(len(names), 2))
-		t.Subtopologies, names = append(t.Subtopologies, subtopology{SubtopologyId: id, SourceTopics: names[:n]}), names[n:]
+		n := min(len(names), scenario.Pick(g, 1, 1, 2))
+		s := subtopology{SubtopologyId: id, SourceTopics: names[:n]}
+		if n == 1 { // it is stateful, and its source topic is its changelog, so that the two grow together
+			s.StateChangelogTopics = []topicInfo{{Name: names[0]}}
+		}
+		t.Subtopologies, names = append(t.Subtopologies, s), names[n:]
 	}
 	return t
 }
@@ -199,7 +203,8 @@ func (g *group) leave(m *member) {
 func (g *group) remove(m *member) {
 	g.members = slices.DeleteFunc(g.members, func(other *member) bool { return other == m })
 	g.Expect(ask[*protocol.StreamsGroupHeartbeatResponse](g.Run, application, m.heartbeat()), protocol.ErrUnknownMemberId)
-	g.judgeDescribed(g.follow(true))
+	g.epoch++ // the next heartbeat computes the target
+	g.judgeDescribed(describeGroup(g.Run, application))
 }
 
 // restart has all members leave. The group may be deleted then, and nothing of it may come back.
@@ -225,9 +230,9 @@ func (g *group) misuse(m *member) {
 	switch foreign, way := all.without(m.assigned), g.Below(5); {
 	case way == 0 && m.previous > 1:
 		request.MemberEpoch = m.previous - 1
-	case way == 1 && m.previous > 0:
+	case way == 1 && m.previous > 0 && m.previous < m.epoch:
 		request.MemberEpoch, request.ActiveTasks, request.StandbyTasks, request.WarmupTasks = m.previous, nil, nil, nil
-	case way == 2 && m.previous > 0 && len(foreign) > 0:
+	case way == 2 && m.previous > 0 && m.previous < m.epoch && len(foreign) > 0:
 		request.MemberEpoch = m.previous
 		m.assigned.with(foreign[0]).report(request)
 	case way == 3 && len(all) > 0:

@@ -56,8 +56,6 @@ func topologies(r *scenario.Run) {
 }
 
 // drawTopology draws subtopologies, each of which may read what earlier ones write. Their names are in another order.
-//
-// Kafka numbers all repartition topics before it joins any. So a subtopology that joins repartition topics writes only to topics of a fixed size.
 func drawTopology(r *scenario.Run) *topology {
 	t, names := &topology{Epoch: int32(r.Below(3))}, scenario.Shuffled(r, []string{"0", "1", "2", "3"})
 	for _, id := range names[:r.Between(1, 4)] {
@@ -104,7 +102,6 @@ func drawRepartition(r *scenario.Run, t *topology, name string) topicInfo {
 	for i, at := 0, r.Below(len(t.Subtopologies)); i < len(t.Subtopologies); i++ {
 		if s := &t.Subtopologies[i]; i == len(t.Subtopologies)-1 && at%2 == 0 || i == at {
 			s.RepartitionSinkTopics = append(s.RepartitionSinkTopics, name)
-			isFixed = isFixed || len(s.CopartitionGroups) > 0 && len(s.RepartitionSourceTopics) > 0
 		}
 	}
 	if isFixed {
@@ -203,7 +200,11 @@ func (a *solo) refuseJoin() {
 	t := &topology{Subtopologies: []subtopology{{SubtopologyId: "0", SourceTopics: []string{"in0"}}}}
 	request, s := joinRequest(application, "one", t), &t.Subtopologies[0]
 	ofTopology := []func(){
-		func() { t.Subtopologies = append(t.Subtopologies, subtopology{SubtopologyId: "1"}, *s) },
+		func() {
+			t.Subtopologies = append(t.Subtopologies, subtopology{SubtopologyId: "1", SourceTopics: sources()}, *s)
+		},
+		func() { s.SourceTopics = scenario.Pick(a, nil, []string{"a b"}, []string{"__consumer_offsets"}) },
+		func() { s.RepartitionSourceTopics = []topicInfo{{Name: "unwritten"}} },
 		func() { s.StateChangelogTopics = []topicInfo{{Name: "log", Partitions: 1}} },
 		func() { s.StateChangelogTopics = []topicInfo{{Name: scenario.Pick(a, "a b", "__consumer_offsets")}} },
 		func() { s.RepartitionSourceTopics = []topicInfo{{Name: scenario.Pick(a, "", "__transaction_state")}} },

@@ -220,7 +220,12 @@ func (w *world) judgeStaged(t *transactor, g *group, s staging, row staged) []pr
 	default:
 		return []protocol.Error{code}
 	}
-	if codes := g.refuses(s.as); codes != nil {
+	// An earlier member epoch is checked for each valid row (KIP-1251). The member owns no partition, so any such row fails the request.
+	isEarlier := g.kind == consumer && s.as.id == g.member.id && s.as.generation < g.member.generation
+	hasValidRow := slices.ContainsFunc(s.rows, func(other staged) bool {
+		return w.Partition(other.topic, other.index) != nil && len(other.metadata) <= metadataMax
+	})
+	if codes := g.refuses(s.as); codes != nil && (!isEarlier || hasValidRow) {
 		return codes
 	}
 	if len(row.metadata) > metadataMax {
