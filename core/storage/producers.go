@@ -93,6 +93,17 @@ type Duplicate struct {
 // OUT_OF_ORDER_SEQUENCE_NUMBER each time it is sent again. Nothing that was acknowledged is lost. Java's client takes a new epoch then,
 // and its records arrive after later ones (KIP-360). Within transactions, ExpectSequence closes the gap.
 func (p *Producers) check(h *record.Header) (*Duplicate, error) {
+	if again, err := p.checkSequence(h); again != nil || err != nil {
+		return again, err
+	}
+	if _, open := p.transactions.open.Get(h.ProducerID); open && !h.Attributes.IsTransactional() {
+		return nil, fmt.Errorf("%w: a plain batch of producer %d, which has a transaction open", protocol.ErrInvalidTxnState, h.ProducerID)
+	}
+	return nil, nil
+}
+
+// checkSequence is the part of check that concerns the epoch and the sequence.
+func (p *Producers) checkSequence(h *record.Header) (*Duplicate, error) {
 	known, ok := p.byID.Get(h.ProducerID)
 	if !ok {
 		if f, ok := p.first.Get(epochKey(h.ProducerID, h.ProducerEpoch)); ok && h.BaseSequence > f.sequence {
@@ -104,9 +115,6 @@ func (p *Producers) check(h *record.Header) (*Duplicate, error) {
 	if h.ProducerEpoch < known.epoch {
 		return nil, fmt.Errorf("%w: epoch %d of producer %d, its newest is %d",
 			protocol.ErrInvalidProducerEpoch, h.ProducerEpoch, h.ProducerID, known.epoch)
-	}
-	if _, open := p.transactions.open.Get(h.ProducerID); open && !h.Attributes.IsTransactional() {
-		return nil, fmt.Errorf("%w: a plain batch of producer %d, which has a transaction open", protocol.ErrInvalidTxnState, h.ProducerID)
 	}
 	if h.BaseSequence == -1 && h.Attributes.IsTransactional() { // a coordinator wrote it for the producer, and does not number what it writes
 		return nil, nil

@@ -125,3 +125,15 @@ func TestExpectedSequenceExpires(t *testing.T) {
 		}
 	}
 }
+
+// As in Kafka, the sequence of a non-transactional batch is checked before the open transaction is.
+func TestPlainBatchDuringTransaction(t *testing.T) {
+	p := &Producers{}
+	p.note(&batch{base: 100, end: 101, producerID: 7, attributes: record.TransactionalBatch})
+	for sequence, want := range []error{nil, protocol.ErrInvalidTxnState, protocol.ErrOutOfOrderSequenceNumber} {
+		again, err := p.check(&record.Header{ProducerID: 7, BaseSequence: int32(sequence)})
+		if !errors.Is(err, want) || (again != nil) != (sequence == 0) {
+			t.Errorf("sequence %d: got duplicate %v and error %v, want error %v", sequence, again, err, want)
+		}
+	}
+}

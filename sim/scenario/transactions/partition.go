@@ -105,8 +105,6 @@ func (p *partition) judge(b *scenario.Batch) (repeated *scenario.Batch, code pro
 		return nil, protocol.ErrNone
 	case who.epoch < k.epoch:
 		return nil, protocol.ErrInvalidProducerEpoch
-	case k.open >= 0 && !b.Transactional:
-		return nil, protocol.ErrInvalidTxnState
 	}
 	for _, before := range k.window {
 		if *before.Producer == *b.Producer && len(before.Records) == len(b.Records) {
@@ -115,6 +113,9 @@ func (p *partition) judge(b *scenario.Batch) (repeated *scenario.Batch, code pro
 	}
 	if b.Producer.Sequence != p.next(who) {
 		return nil, protocol.ErrOutOfOrderSequenceNumber
+	}
+	if k.open >= 0 && !b.Transactional {
+		return nil, protocol.ErrInvalidTxnState
 	}
 	return nil, protocol.ErrNone
 }
