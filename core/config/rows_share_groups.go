@@ -27,7 +27,7 @@ var shareGroupRows = slices.Concat(
 		"how many records of a partition a group may be working on at once", false),
 	[]Row{
 		{
-			Name: "group.share.max.size", Rule: between(Int, 10, 1000), Default: "1000",
+			Name: "group.share.max.size", Rule: between(Int, 1, 1000), Default: "1000",
 			Meaning: "the most members a share group may have",
 		},
 	},
