@@ -56,6 +56,7 @@ type kept struct {
 	key       Key
 	snapshots int32         // the number of its newest snapshot; -1: there is none yet
 	updates   int           // since then
+	changesAt uint64        // States.changes at its newest snapshot
 	created   int64         // by the wall clock, in milliseconds
 	written   int64         // the newest snapshot
 	at        record.Offset // where its newest snapshot is that is committed; -1: none is yet
@@ -66,8 +67,9 @@ type States struct {
 	host    Host
 	options Options
 	byKey   ordered.Map[string, *kept]
-	largest int  // the bytes of the largest snapshot so far
-	settled bool // everything is committed that was read from the log
+	largest int    // the bytes of the largest snapshot so far
+	changes uint64 // records in the log, not counting the snapshots that tidy writes
+	settled bool   // everything is committed that was read from the log
 }
 
 // NewStates returns the states of an empty log.
@@ -102,6 +104,13 @@ func (s *States) Loaded() {
 
 // snapshot writes the whole state.
 func (s *States) snapshot(k *kept) {
+	s.changes++
+	s.rewrite(k)
+}
+
+// rewrite writes a snapshot that changes nothing, so that the records before it can be pruned.
+func (s *States) rewrite(k *kept) {
+	k.changesAt = s.changes
 	k.snapshots, k.updates, k.written = k.snapshots+1, 0, int64(s.host.Wall())
 	at := s.host.Next()
 	v := &protocol.ShareSnapshotValue{

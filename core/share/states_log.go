@@ -43,6 +43,7 @@ func (s *States) apply(at record.Offset, key, value []byte) error {
 	if err != nil {
 		return err
 	}
+	s.changes++
 	var k Key
 	switch m := decoded.(type) {
 	case *protocol.ShareSnapshotKey:
@@ -80,7 +81,8 @@ func storedBatch(first, last int64, state int8, count int16) Batch {
 func (s *States) applySnapshot(at record.Offset, key Key, v *protocol.ShareSnapshotValue) error {
 	k := &kept{
 		key: key, snapshots: v.SnapshotEpoch, created: v.CreateTimestamp, written: v.WriteTimestamp, at: at,
-		State: State{Epoch: v.StateEpoch, LeaderEpoch: v.LeaderEpoch, Start: record.Offset(v.StartOffset), Done: v.DeliveryCompleteCount},
+		changesAt: s.changes,
+		State:     State{Epoch: v.StateEpoch, LeaderEpoch: v.LeaderEpoch, Start: record.Offset(v.StartOffset), Done: v.DeliveryCompleteCount},
 	}
 	for _, b := range v.StateBatches {
 		k.Batches = append(k.Batches, storedBatch(b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount))
@@ -133,20 +135,24 @@ func (s *States) dropDeleted() {
 
 func (s *States) tidyLater(after time.Duration) { s.host.At(s.host.Now().Add(after), s.tidy) }
 
-// tidy deletes the records that nobody needs: those before the newest snapshot of each state. A state that is seldom changed gets a new
-// snapshot after a while, or it would keep all records behind its last one.
-func (s *States) tidy() {
-	left, now := tidiedBytes, int64(s.host.Wall())
+// tidy prunes the records before the oldest snapshot that is still needed.
+func (s *States) tidy() { s.rewriteCold(int64(s.host.Wall()) - s.options.ColdAfter.Milliseconds()) }
+
+// rewriteCold writes a new snapshot of each state whose last one is from the cutoff time or before,
+// and then prunes. An idle state would otherwise retain the records of all busy ones. While all
+// states are idle, nothing is written.
+func (s *States) rewriteCold(cutoff int64) {
+	left := tidiedBytes
 	for _, k := range s.byKey.All {
-		if k.updates == 0 || now-k.written < s.options.ColdAfter.Milliseconds() {
+		if k.changesAt == s.changes || k.written > cutoff {
 			continue
 		}
 		if left <= 0 {
-			s.tidyLater(0)
+			s.host.At(s.host.Now(), func() { s.rewriteCold(cutoff) })
 			return
 		}
 		left -= headBytes + len(k.key.Group) + len(k.Batches)*batchBytes
-		s.snapshot(k)
+		s.rewrite(k)
 	}
 	s.prune()
 	s.tidyLater(s.options.PruneEvery)

@@ -97,6 +97,7 @@ func (s *States) update(k *kept, more *State) {
 		return
 	}
 	k.updates++
+	s.changes++
 	v := &protocol.ShareUpdateValue{
 		SnapshotEpoch: k.snapshots, LeaderEpoch: more.LeaderEpoch, StartOffset: int64(more.Start), DeliveryCompleteCount: more.Done,
 	}
@@ -130,6 +131,7 @@ func (s *States) Delete(key Key, reply func(error)) {
 }
 
 func (s *States) remove(k *kept) {
+	s.changes++
 	s.append(k.snapshotKey(), nil)
 	s.byKey.Delete(k.key.String())
 }

@@ -214,9 +214,14 @@ func TestTheLogIsPruned(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s.pass(61 * time.Second)
-	if s.start != 1 {
-		t.Errorf("the log begins at %d, though the other state has one record there", s.start)
+	end := s.next - 1 // the newest snapshot of the busy state
+	s.pass(121 * time.Second)
+	if s.start < end {
+		t.Errorf("log start offset with an idle state: got %d, want at least %d", s.start, end)
+	}
+	end = s.next
+	if s.pass(10 * time.Minute); s.next != end {
+		t.Errorf("%d records were written while all states were idle", s.next-end)
 	}
 	delete(s.topics, other.Topic)
 	s.decide(s.states.DropDeleted)

@@ -265,12 +265,13 @@ func (k *keeping) shake() {
 	}
 }
 
-// awaitPruning deletes a topic, and changes the other states. Then nobody needs what the log had before, and it must go.
+// awaitPruning deletes a topic and changes some of the other states. The log must then be pruned up
+// to that point, even if the remaining states are idle.
 func (k *keeping) awaitPruning() {
 	k.DeleteTopic("jobs1")
 	k.states = slices.DeleteFunc(k.states, func(s *shareState) bool { return s.topic == "jobs1" })
 	end, isChanged := k.Offset(statesTopic, 0, scenario.End, false), false
-	for i, s := range k.states {
+	for i, s := range k.states[:k.Between(1, len(k.states))] {
 		row := protocol.WriteShareGroupStatePartitionData{Partition: s.index, StateEpoch: s.epoch, LeaderEpoch: s.leaderEpoch, StartOffset: s.start}
 		k.send(k.states[i:i+1], []protocol.WriteShareGroupStatePartitionData{row})
 		isChanged = isChanged || s.exists
