@@ -3,6 +3,7 @@ package core
 import (
 	"barnabas/core/api"
 	"barnabas/core/coordinator"
+	"barnabas/core/replica"
 	"barnabas/core/share"
 )
 
@@ -27,6 +28,7 @@ func (b *Broker) shareOptions() api.ShareOptions {
 		},
 		SessionsMax: s.Int("group.share.max.share.sessions"), SettingsOf: b.shareSettings,
 		DeadLetterPrefix: s.String("share.dead.letter.prefix"),
+		RulesOf:          func(topic string) replica.Rules { return rulesOf(b.settingsOf(topic)) },
 	}
 	if s.Has("share.coordinator.state.topic.replication.factor") {
 		o.Topic.ReplicationFactor = int16(s.Int("share.coordinator.state.topic.replication.factor"))

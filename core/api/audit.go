@@ -76,10 +76,16 @@ func (s *session) audit(a *assert.Audit) {
 func (s *shareSessions) audit(a *assert.Audit) {
 	places := 0
 	for key, one := range s.byMember.All {
-		places += len(one.places)
-		if one.isOver || one.key != key || len(one.byID) != len(one.places) || !s.connections.At(one.connection) {
+		count := len(one.places)
+		for _, p := range one.retained {
+			if p.isGone { // otherwise it is fetched again, and in places too
+				count++
+			}
+		}
+		places += count
+		if one.isOver || one.key != key || len(one.byID) != count || !s.connections.At(one.connection) {
 			a.Wrong("the session of share group %s with member %s is over, or its connection is, or %d of its %d partitions are found",
-				one.group, one.holder.Member, len(one.byID), len(one.places))
+				one.group, one.holder.Member, len(one.byID), count)
 		}
 	}
 	if places != s.places {
@@ -96,7 +102,7 @@ func (q *queues) audit(a *assert.Audit) {
 	}
 	members := make(map[*queue]int)
 	for _, s := range q.handlers.shareSessions.byMember.All {
-		for _, p := range s.places {
+		for _, p := range s.byID { //core:unordered they are counted
 			if p.queue != nil {
 				members[p.queue]++
 			}

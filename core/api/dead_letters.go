@@ -1,13 +1,13 @@
 package api
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"strconv"
+	"math"
 	"strings"
 	"time"
 
-	"barnabas/core/compress"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
@@ -20,6 +20,9 @@ import (
 
 // With share.dead.letter.prefix, a record that a share group gives up is copied to a topic of the group first. The copy is committed before the
 // record is over, so a crash may make a second one, and loses none.
+//
+// No dead letter blocks its share partition. A batch that is too large for the topic is split, and a
+// single record falls back through the letterForms. Whatever is left out is logged.
 
 // letter is copies on their way, of records of one batch.
 type letter struct {
@@ -28,6 +31,10 @@ type letter struct {
 	first, last record.Offset
 	topic       string
 	batch       []byte // nil: the log has none of the records any more
+	count       int    // records in batch
+	form        letterForm
+	rules       replica.Rules // of the dead-letter topic
+	bytesMax    int           // for a batch of several records
 	err         error
 }
 
@@ -41,6 +48,7 @@ func (q *queue) bury() {
 	}
 	dead, has := q.state.Dead()
 	if !has {
+		q.letterBytes = 0
 		return
 	}
 	q.burying = true
@@ -87,32 +95,94 @@ func (l *letter) read() {
 		})
 		return
 	case errors.Is(err, protocol.ErrOffsetOutOfRange):
-		l.last = min(l.last, log.Start()-1)
-		l.done(nil)
+		l.skipDeleted(log.Start())
 		return
 	case err != nil:
 		l.done(err)
 		return
 	}
 	header, err := headerOf(slice)
+	if slice.Bytes == 0 && log.MissingTo(l.first) > l.first {
+		header.BaseOffset, err = log.MissingTo(l.first), nil
+	}
 	if err != nil || header.BaseOffset > l.first { // compaction has taken it away
-		if err == nil {
-			l.last = min(l.last, header.BaseOffset-1)
-		}
 		slice.Release()
-		l.done(err)
+		if err != nil {
+			l.done(err)
+		} else {
+			l.skipDeleted(header.BaseOffset)
+		}
 		return
 	}
 	l.last = min(l.last, header.LastOffset())
-	from := slice.Parts[0]
-	h.env.Work.Do(func(int) { l.err = l.write(from, &header) }).Then(func(task.Done, error) {
+	l.rules = h.options.Shares.RulesOf(l.topic)
+	l.bytesMax = min(l.sizeLimit(), cmp.Or(l.queue.letterBytes, math.MaxInt))
+	from, now := slice.Parts[0], int64(h.env.Clock.Wall())
+	encode := func(place int) { l.err = l.encode(&h.workplaces[place], from, &header, now) }
+	h.env.Work.Do(encode).Then(func(task.Done, error) {
 		slice.Release()
-		if l.err != nil || l.batch == nil {
+		switch {
+		case l.err != nil:
 			l.done(l.err)
-			return
+		case l.batch == nil:
+			l.skipDeleted(l.last + 1)
+		case len(l.batch) > l.sizeLimit():
+			l.done(fmt.Errorf("%w: a batch of %d bytes, and the limit is %d",
+				protocol.ErrMessageTooLarge, len(l.batch), l.sizeLimit()))
+		default:
+			l.send()
 		}
-		l.send()
 	})
+}
+
+// sizeLimit returns the size of the largest batch that the topic accepts, as far as this broker knows.
+func (l *letter) sizeLimit() int {
+	return min(l.rules.MessageBytesMax, l.rules.SegmentBytesMax, l.queue.handlers.options.FrameBytesMax/2)
+}
+
+// skipDeleted completes the records before end, which the log no longer has.
+func (l *letter) skipDeleted(end record.Offset) {
+	if l.last = min(l.last, end-1); l.last >= l.first {
+		l.queue.logDeleted(l.first, l.last)
+	}
+	l.done(nil)
+}
+
+func (q *queue) logDeleted(first, last record.Offset) {
+	q.handlers.env.Talk.Say(fmt.Sprintf(
+		"share group %.100q: offsets %d to %d of %s were deleted before their dead letters were written",
+		q.key.Group, first, last, q.partition.Log.Name))
+}
+
+// followLogStart drops the records that the log no longer has.
+func (q *queue) followLogStart() {
+	start := q.partition.Log.Start()
+	if start <= q.state.Start() {
+		return
+	}
+	if dead, has := q.state.Dead(); has && dead.First < start {
+		q.logDeleted(dead.First, start-1)
+	}
+	q.state.Lost(start)
+}
+
+// shrink retries with a smaller batch after one was too large.
+func (l *letter) shrink(err error) {
+	q := l.queue
+	switch {
+	case l.count > 1:
+		q.letterBytes = len(l.batch) / 2
+	case l.form < letterReference:
+		l.form++
+	default:
+		q.handlers.env.Talk.Say(fmt.Sprintf(
+			"share group %.100q: offset %d of %s has no dead letter, because %s rejects even its headers: %v",
+			q.key.Group, l.last, q.partition.Log.Name, l.topic, err))
+		l.batch = nil
+		l.done(nil)
+		return
+	}
+	l.read()
 }
 
 func headerOf(s *storage.Slice) (record.Header, error) {
@@ -120,43 +190,6 @@ func headerOf(s *storage.Slice) (record.Header, error) {
 		return record.Header{}, fmt.Errorf("%w: there is no batch", protocol.ErrKafkaStorageError)
 	}
 	return record.ParseHeader(s.Parts[0])
-}
-
-// write makes a batch of the records. Their headers say where they come from, and why.
-func (l *letter) write(batch []byte, h *record.Header) error {
-	records, err := compress.Opened(h.Attributes.Codec(), batch[record.HeaderBytes:h.Length])
-	if err != nil {
-		return err
-	}
-	d := &l.dead
-	why := fmt.Sprintf("%v; member %s had it last", d.Why, d.Member)
-	var b *record.Builder
-	err = record.Walk(records, h.Count, func(r *record.Record) error {
-		at := h.BaseOffset + record.Offset(r.OffsetDelta)
-		if at < l.first || at > l.last {
-			return nil
-		}
-		if b == nil {
-			b = record.NewBuilder(nil, 0, -1)
-		}
-		headers := append([]record.RecordHeader(nil), r.Headers...)
-		for _, one := range [][2]string{
-			{"topic", l.queue.partition.Topic},
-			{"partition", strconv.Itoa(int(l.queue.partition.ID))},
-			{"offset", strconv.FormatInt(int64(at), 10)},
-			{"group", l.queue.key.Group},
-			{"delivery.count", strconv.Itoa(int(d.Tries))},
-			{"message", why},
-		} {
-			headers = append(headers, record.RecordHeader{Key: "__dlq.errors." + one[0], Value: []byte(one[1])})
-		}
-		b.AppendWith(h.BaseTimestamp+r.TimestampDelta, r.Key, r.Value, headers)
-		return nil
-	})
-	if b != nil {
-		l.batch = b.Finish(0)
-	}
-	return err
 }
 
 // send writes the copies to the topic, which is made if it is not there.
@@ -234,6 +267,10 @@ func (l *letter) done(err error) {
 	if q.isOver {
 		return
 	}
+	if errors.Is(err, protocol.ErrMessageTooLarge) || errors.Is(err, protocol.ErrRecordListTooLarge) {
+		l.shrink(err)
+		return
+	}
 	if err != nil {
 		if q.lettersSaid != err.Error() {
 			q.lettersSaid = err.Error()
@@ -245,6 +282,11 @@ func (l *letter) done(err error) {
 			q.bury()
 		})
 		return
+	}
+	if l.form == letterReference && l.batch != nil {
+		q.handlers.env.Talk.Say(fmt.Sprintf(
+			"share group %.100q: offset %d of %s is too large for %s, so its dead letter only refers to it",
+			q.key.Group, l.last, q.partition.Log.Name, l.topic))
 	}
 	q.burying, q.lettersSaid = false, ""
 	q.state.Copied(l.first, l.last)

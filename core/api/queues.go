@@ -50,6 +50,7 @@ type queue struct {
 	quiet       task.Instant // until when nothing more is told of that
 	burying     bool         // copies of records that were given up are on their way
 	lettersSaid string       // why that failed last
+	letterBytes int          // if positive, a batch size below one that the dead-letter topic rejected
 }
 
 // unwritten is what members have said and what is not confirmed yet.
@@ -79,6 +80,16 @@ func (q *queues) join(group string, topic protocol.UUID, p *replica.Partition) *
 		one.next()
 	}
 	return one
+}
+
+// loaded returns the group's share partition if its state is in memory, or nil.
+func (q *queues) loaded(group string, p *replica.Partition) *queue {
+	if all := q.byLog.At(p.Log.Number); all != nil {
+		if one := all.At(group); one != nil && one.state != nil && !one.isOver {
+			return one
+		}
+	}
+	return nil
 }
 
 // LeaderChanged is told that a replica on this broker has another leader or another leader epoch, or was dropped.
@@ -318,7 +329,7 @@ func (q *queue) watch() {
 	})
 }
 
-// leave gives back what a member's session has here. The session is over, or does not want the partition any more.
+// leave gives back what a member's session has here. The session is over, or cannot use the partition any more.
 func (q *queue) leave(h *share.Holder) {
 	q.members--
 	if q.isOver || q.state == nil {

@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"slices"
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
@@ -37,7 +38,7 @@ func (h *Handlers) shareAcknowledge(r *wire.Request, m *protocol.ShareAcknowledg
 		t := &m.Topics[i]
 		for k := range t.Partitions {
 			p := &t.Partitions[k]
-			a := placeAcks{placeID: placeID{t.TopicId, p.PartitionIndex}}
+			a := placeAcks{placeID: placeID{t.TopicId, p.PartitionIndex}, mayRenew: m.IsRenewAck}
 			for _, b := range p.AcknowledgementBatches {
 				a.all = append(a.all, share.Acks{First: record.Offset(b.FirstOffset), Last: record.Offset(b.LastOffset), Types: b.AcknowledgeTypes})
 			}
@@ -48,6 +49,7 @@ func (h *Handlers) shareAcknowledge(r *wire.Request, m *protocol.ShareAcknowledg
 		if isLast {
 			h.shareSessions.end(session)
 		}
+		h.shareSessions.dropUnlocked(session)
 		settings := h.options.Shares.SettingsOf(session.group)
 		answer := protocol.NewShareAcknowledgeResponse()
 		if r.Header.RequestApiVersion >= 2 {
@@ -89,8 +91,11 @@ func (h *Handlers) ackLeader(r *wire.Request, row *ackRow, nodes []protocol.Shar
 // placeAcks is what a member says of records of one partition.
 type placeAcks struct {
 	placeID
-	all []share.Acks
+	all      []share.Acks
+	mayRenew bool // the request has IsRenewAck
 }
+
+func isRenewal(a share.Acks) bool { return slices.Contains(a.Types, int8(share.Renew)) }
 
 // ackRow says whether that counts.
 type ackRow struct {
@@ -106,7 +111,7 @@ func acksIn(m *protocol.ShareFetchRequest) (acks []placeAcks) {
 			if len(p.AcknowledgementBatches) == 0 {
 				continue
 			}
-			a := placeAcks{placeID: placeID{t.TopicId, p.PartitionIndex}}
+			a := placeAcks{placeID: placeID{t.TopicId, p.PartitionIndex}, mayRenew: m.IsRenewAck}
 			for _, b := range p.AcknowledgementBatches {
 				a.all = append(a.all, share.Acks{First: record.Offset(b.FirstOffset), Last: record.Offset(b.LastOffset), Types: b.AcknowledgeTypes})
 			}
@@ -143,12 +148,20 @@ func (h *Handlers) acknowledgeIn(r *wire.Request, s *shareSession, a *placeAcks,
 		done(err)
 		return
 	}
-	place := s.byID[a.placeID]
-	if place == nil || place.queue == nil || place.queue.state == nil || place.queue.isOver {
+	if len(a.all) == 0 {
+		done(nil)
+		return
+	}
+	if !a.mayRenew && slices.ContainsFunc(a.all, isRenewal) {
+		done(fmt.Errorf("%w: a RENEW acknowledgement requires IsRenewAck", protocol.ErrInvalidRequest))
+		return
+	}
+	q := h.queues.loaded(s.group, p)
+	if q == nil {
 		done(fmt.Errorf("%w: the member has no records of this partition", protocol.ErrInvalidRecordState))
 		return
 	}
-	q, settings := place.queue, h.options.Shares.SettingsOf(s.group)
+	settings := h.options.Shares.SettingsOf(s.group)
 	changes, err := q.state.Acknowledge(s.holder, q.now(), &settings.Settings, a.all)
 	if err != nil {
 		done(err)

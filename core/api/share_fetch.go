@@ -26,10 +26,16 @@ import (
 //   - A request belongs to a session, see share_sessions.go. The first one brings no acknowledgements.
 //   - Records are locked in the step that answers. They come back when the member says so, takes too long, or its connection ends.
 //   - A fetch that brings acknowledgements does not wait for records: the answer says whether they count.
+//   - A fetch with MaxRecords 0 acquires nothing and does not wait. A fetch with IsRenewAck is one.
 //   - Batches are sent whole. AcquiredRecords says which of their records are the member's.
 func (h *Handlers) shareFetch(r *wire.Request, m *protocol.ShareFetchRequest) {
 	if err := h.mayShare(r, m.GroupId.Value, m.MemberId.Value); err != nil {
 		h.refuse(r, err)
+		return
+	}
+	if m.IsRenewAck && (m.MaxRecords != 0 || m.MaxBytes != 0 || m.MinBytes != 0 || m.MaxWaitMs != 0) {
+		h.refuse(r, fmt.Errorf("%w: with IsRenewAck, MaxRecords, MaxBytes, MinBytes and MaxWaitMs must be 0",
+			protocol.ErrInvalidRequest))
 		return
 	}
 	acks := acksIn(m)
@@ -73,7 +79,7 @@ func (h *Handlers) shareFetch(r *wire.Request, m *protocol.ShareFetchRequest) {
 		}
 	}
 	h.acknowledge(r, session, acks, func(rows []ackRow) {
-		if f.acked = rows; len(rows) > 0 {
+		if f.acked = rows; len(rows) > 0 || m.MaxRecords <= 0 {
 			f.deadline = 0
 		}
 		look()
@@ -114,7 +120,7 @@ type shareFetch struct {
 	crowded  bool     // it waits until clients have read more of their answers
 	loading  int
 	broken   []brokenRead
-	seen     int // partitions of a large session that had nothing, in this round
+	scan     shareScan
 
 	passing bool // there is more to pass over than one step should
 	nodes   []protocol.ShareFetchNodeEndpoint
@@ -135,17 +141,14 @@ type sharePart struct {
 	part, from, to int
 }
 
-// Bounds of one fetch.
-const (
-	shareRecordsMost = 500 // if the client does not say how many it wants
-	passedMost       = 16  // reads in which nothing is for consumers
-)
+// passedMost bounds the reads of one partition in one step that find nothing for consumers.
+const passedMost = 16
 
 // look reads what there is, and answers if that is enough; else it waits until something moves, or loads what is not in memory.
 func (f *shareFetch) look() {
 	h := f.handlers
 	switch {
-	case f.loading > 0 || f.request.Answered():
+	case f.loading > 0 || f.scan.isYielding || f.request.Answered():
 		return
 	case f.request.Closed() || f.session.isOver:
 		f.answer(nil)
@@ -160,6 +163,9 @@ func (f *shareFetch) look() {
 		f.answer(nil)
 		return
 	}
+	if f.scan.window == 0 {
+		f.scan = shareScan{turn: f.session.turn, isFinal: h.env.Loop.Now() >= f.deadline}
+	}
 	reads, cold := f.read(most)
 	bytes, urgent := 0, false
 	for i := range reads {
@@ -168,7 +174,7 @@ func (f *shareFetch) look() {
 			bytes += reads[i].slice.Bytes
 		}
 	}
-	late := h.env.Loop.Now() >= f.deadline
+	late := f.scan.isFinal && (bytes > 0 || f.isLastWindow())
 	switch {
 	case urgent || late && len(cold) == 0 || bytes > 0 && bytes >= min(int(f.message.MinBytes), most):
 		f.answer(reads)
@@ -178,15 +184,10 @@ func (f *shareFetch) look() {
 	default:
 		releaseReads(reads)
 		if f.passing {
-			h.turns.next(f.look)
+			f.yield()
 			return
 		}
-		if f.seen += h.turns.most; f.seen < len(f.session.places) {
-			h.turns.next(f.look)
-			return
-		}
-		f.seen = 0
-		f.park()
+		f.finishWindow()
 	}
 }
 
@@ -200,16 +201,16 @@ func releaseReads(reads []shareRead) {
 
 // read reads the partitions of the session in turn, as far as the answer has room, and the member's quota. It looks at no more of them than one step may.
 func (f *shareFetch) read(bytesMax int) (reads []shareRead, cold []coldRead) {
-	s := f.session
 	if f.message.IsRenewAck {
 		return nil, nil // the member has enough to do
 	}
 	f.passing = false
-	most := min(len(s.places), f.handlers.turns.most)
+	places, rotation := f.window()
+	most := len(places)
 	left := min(int(f.message.MaxBytes), f.handlers.options.FetchBytesMax, bytesMax)
 	first, partitionBytes := true, f.handlers.env.Limits.Of(env.LimitSharePartition)
 	for i := range most {
-		place := s.places[(s.turn+f.seen+i)%len(s.places)]
+		place := places[(rotation+i)%most]
 		one := shareRead{place: place}
 		one.err = f.readPlace(&one, min(left/(most-i), partitionBytes), first, &cold)
 		if one.slice != nil {
@@ -233,6 +234,9 @@ func (f *shareFetch) readPlace(one *shareRead, bytesMax int, whole bool, cold *[
 		place.leave(f.session)
 		return err
 	}
+	if f.message.MaxRecords <= 0 {
+		return nil
+	}
 	if place.queue != nil && place.queue.isOver && !place.queue.isFenced {
 		place.queue = nil
 	}
@@ -246,7 +250,7 @@ func (f *shareFetch) readPlace(one *shareRead, bytesMax int, whole bool, cold *[
 	if !q.isReady() {
 		return nil
 	}
-	q.state.Lost(p.Log.Start())
+	q.followLogStart()
 	for passed := 0; q.isReady(); passed++ {
 		if passed == passedMost {
 			f.passing = true
@@ -347,10 +351,7 @@ func (f *shareFetch) answer(reads []shareRead) {
 	answer.AcquisitionLockTimeoutMs = int32(f.settings.Lock.Milliseconds())
 	rows := make([]shareRow, 0, len(reads)+len(f.acked))
 	most := int(f.message.MaxRecords)
-	if most <= 0 {
-		most = shareRecordsMost
-	}
-	f.session.turn++
+	f.session.turn += f.scan.window + 1
 	bytes := 0
 	for i := range reads {
 		one := &reads[i]
@@ -471,18 +472,23 @@ func (f *shareFetch) nameLeader(id placeID, row *protocol.ShareFetchPartitionDat
 	}
 }
 
-// park waits until one of the partitions moves, a record comes back, or the time is up.
-func (f *shareFetch) park() {
-	h := f.handlers
-	f.watcher = &replica.Watcher{Notify: f.again}
-	for _, place := range f.session.places {
+// watch has the fetch woken when one of the partitions grows or one of its records is released.
+func (f *shareFetch) watch(places []*sharePlace) {
+	if f.watcher == nil {
+		f.watcher = &replica.Watcher{Notify: f.again}
+	}
+	for _, place := range places {
 		if q := place.queue; q != nil {
 			q.partition.Watch(f.watcher)
 			q.waiting, f.parked = append(q.waiting, f), append(f.parked, q)
 		}
 	}
+}
+
+// park waits for a watched partition or the deadline.
+func (f *shareFetch) park() {
 	if f.timer == nil {
-		f.timer = h.env.Loop.At(f.deadline, f.again)
+		f.timer = f.handlers.env.Loop.At(f.deadline, f.again)
 		f.request.WhenPressed(f.hurry)
 	}
 }
@@ -492,10 +498,14 @@ func (f *shareFetch) unpark() {
 	for _, q := range f.parked {
 		q.waiting = slices.DeleteFunc(q.waiting, func(one *shareFetch) bool { return one == f })
 	}
-	f.parked = nil
+	f.watcher, f.parked = nil, nil
 }
 
 func (f *shareFetch) again() {
+	if f.scan.window > 0 {
+		f.scan.isStale = true
+		return
+	}
 	f.unpark()
 	f.look()
 }

@@ -13,6 +13,7 @@ import (
 // Key 90, versions 0–1 (flexible). Version 1 has the lag.
 //
 //   - Without topics, all that the group has read are told. Of a partition that it has not, the start is -1, and that is no error.
+//   - A group that does not exist has no offsets, which is no error either.
 func (h *Handlers) describeShareGroupOffsets(r *wire.Request, m *protocol.DescribeShareGroupOffsetsRequest) {
 	answer := &protocol.DescribeShareGroupOffsetsResponse{Groups: make([]protocol.DescribeShareGroupOffsetsResponseGroup, len(m.Groups))}
 	each(len(m.Groups), func() { r.Answer(answer, nil) }, func(i int, done func()) {
@@ -28,12 +29,7 @@ func (h *Handlers) describeShareGroupOffsets(r *wire.Request, m *protocol.Descri
 			return
 		}
 		h.groups.look(r, OperationDescribe, asked.GroupId, func(g *group.Groups) {
-			begun, err := g.ShareStates(asked.GroupId)
-			if err != nil {
-				fail(err)
-				return
-			}
-			summary := h.shareOffsetsRows(r, asked, row, begun)
+			summary := h.shareOffsetsRows(r, asked, row, g.ShareStates(asked.GroupId))
 			h.states.Ask(summary, func(told protocol.Message) {
 				fillShareOffsets(row, told.(*protocol.ReadShareGroupStateSummaryResponse))
 				h.askEnds(endsWanted(row), func(ends map[partitionOf]int64) {
@@ -130,6 +126,7 @@ func endsWanted(row *protocol.DescribeShareGroupOffsetsResponseGroup) (wanted []
 //
 // Key 91, version 0 (flexible).
 //
+//   - A group that does not exist is created.
 //   - Each request begins an epoch of the states: no leader goes on with what it knew before.
 func (h *Handlers) alterShareGroupOffsets(r *wire.Request, m *protocol.AlterShareGroupOffsetsRequest) {
 	fail := func(err error) { h.refuse(r, err) }
@@ -138,7 +135,7 @@ func (h *Handlers) alterShareGroupOffsets(r *wire.Request, m *protocol.AlterShar
 		return
 	}
 	refused := make(map[string][]protocol.AlterShareGroupOffsetsResponsePartition)
-	bytes := 0
+	bytes := offsetRecordBytes + 2*len(m.GroupId)
 	for i := range m.Topics {
 		t := &m.Topics[i]
 		bytes += 2*len(t.TopicName) + offsetRecordBytes*(1+len(t.Partitions))

@@ -30,8 +30,9 @@ type shareSession struct {
 	epoch      int32
 	holder     *share.Holder
 	places     []*sharePlace
-	byID       map[placeID]*sharePlace
-	turn       int // where the next fetch begins: the first partition that has records would fill every answer
+	retained   []*sharePlace           // no longer fetched, but the member may still hold locks in them
+	byID       map[placeID]*sharePlace // places and retained
+	turn       int                     // where the next fetch begins: the first partition that has records would fill every answer
 	isOver     bool
 }
 
@@ -43,8 +44,9 @@ type placeID struct {
 // sharePlace is a partition that the member wants.
 type sharePlace struct {
 	placeID
-	queue  *queue // nil: it was not looked at yet, or its leader has changed
-	isGone bool   // the member does not want it any more
+	queue      *queue // nil: it was not looked at yet, or its leader has changed
+	isGone     bool   // the member does not want it any more
+	isRetained bool   // listed in the session's retained partitions
 }
 
 // The epochs that begin and end a session.
@@ -62,18 +64,26 @@ func shareSessionKey(r *wire.Request, group, member string) string {
 // sharePlacesMost bounds the partitions of all sessions together: what a group knows of each takes memory.
 const sharePlacesMost = 200_000
 
-// begin makes a session in place of the member's last one. Errors: SHARE_SESSION_LIMIT_REACHED.
+// begin creates a session. It replaces the member's previous session and inherits its locks.
+// Errors: SHARE_SESSION_LIMIT_REACHED.
 func (s *shareSessions) begin(r *wire.Request, group, member string) (*shareSession, error) {
 	key := shareSessionKey(r, group, member)
-	if before := s.byMember.At(key); before != nil {
-		s.end(before)
-	}
-	if s.byMember.Len() >= s.most {
+	previous := s.byMember.At(key)
+	if previous == nil && s.byMember.Len() >= s.most {
 		return nil, fmt.Errorf("%w: there are %d", protocol.ErrShareSessionLimitReached, s.most)
 	}
 	session := &shareSession{
 		key: key, connection: r.Connection().ID(), group: group, byID: map[placeID]*sharePlace{},
 		holder: &share.Holder{Member: member, Host: clientOf(r).Host},
+	}
+	if previous != nil {
+		previous.isOver = true
+		for _, p := range previous.places {
+			p.isGone = true
+		}
+		previous.retainForgotten()
+		session.holder, session.byID, session.retained = previous.holder, previous.byID, previous.retained
+		s.dropUnlocked(session)
 	}
 	s.byMember.Set(key, session)
 	if !s.connections.At(session.connection) {
@@ -123,9 +133,9 @@ func (s *shareSessions) end(session *shareSession) {
 		return
 	}
 	session.isOver = true
-	s.places -= len(session.places)
+	s.places -= len(session.byID)
 	s.byMember.Delete(session.key)
-	for _, p := range session.places {
+	for _, p := range slices.Concat(session.places, session.retained) {
 		p.leave(session)
 	}
 }
@@ -142,7 +152,10 @@ func (s *shareSessions) want(session *shareSession, topics []protocol.ShareFetch
 	for i := range topics {
 		for k := range topics[i].Partitions {
 			id := placeID{topics[i].TopicId, topics[i].Partitions[k].PartitionIndex}
-			if session.byID[id] != nil {
+			if p := session.byID[id]; p != nil {
+				if p.isGone {
+					p.isGone, session.places = false, append(session.places, p)
+				}
 				continue
 			}
 			if s.places == sharePlacesMost {
@@ -156,22 +169,49 @@ func (s *shareSessions) want(session *shareSession, topics []protocol.ShareFetch
 	return nil
 }
 
-// forget takes out the partitions that the member does not want any more.
+// forget stops fetching the given partitions. The member keeps its locks in them: clients forget a
+// partition at a rebalance, while the application may still be processing its records.
 func (s *shareSessions) forget(session *shareSession, topics []protocol.ShareFetchForgottenTopic) {
-	if len(topics) == 0 {
-		return
-	}
 	for _, t := range topics {
 		for _, partition := range t.Partitions {
-			id := placeID{t.TopicId, partition}
-			if p := session.byID[id]; p != nil {
-				delete(session.byID, id)
+			if p := session.byID[placeID{t.TopicId, partition}]; p != nil {
 				p.isGone = true
-				p.leave(session)
 			}
 		}
 	}
-	before := len(session.places)
-	session.places = slices.DeleteFunc(session.places, func(p *sharePlace) bool { return p.isGone })
-	s.places -= before - len(session.places)
+	if len(topics) > 0 {
+		session.retainForgotten()
+	}
+	s.dropUnlocked(session)
+}
+
+// retainForgotten moves the forgotten partitions from places to retained.
+func (s *shareSession) retainForgotten() {
+	s.places = slices.DeleteFunc(s.places, func(p *sharePlace) bool {
+		if p.isGone && !p.isRetained {
+			p.isRetained, s.retained = true, append(s.retained, p)
+		}
+		return p.isGone
+	})
+}
+
+// dropUnlocked removes the retained partitions that are fetched again or have no locks left.
+func (s *shareSessions) dropUnlocked(session *shareSession) {
+	if session.isOver {
+		return
+	}
+	var unlocked []*sharePlace
+	session.retained = slices.DeleteFunc(session.retained, func(p *sharePlace) bool {
+		q := p.queue
+		p.isRetained = p.isGone && q != nil && !q.isOver && q.state != nil && q.state.HasLocks(session.holder)
+		if p.isGone && !p.isRetained {
+			delete(session.byID, p.placeID)
+			unlocked = append(unlocked, p)
+		}
+		return !p.isRetained
+	})
+	s.places -= len(unlocked)
+	for _, p := range unlocked {
+		p.leave(session)
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/coordinator"
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/replica"
 	"barnabas/core/share"
 	"barnabas/core/wire"
 )
@@ -23,6 +24,8 @@ type ShareOptions struct {
 	SessionsMax int // group.share.max.share.sessions
 	// DeadLetterPrefix begins the names of the topics to which records are copied that groups give up.
 	DeadLetterPrefix string
+	// RulesOf returns what a topic requires of batches, wherever its leaders are.
+	RulesOf func(topic string) replica.Rules
 	// SettingsOf returns those of a group that are in force.
 	SettingsOf func(group string) ShareSettings
 }

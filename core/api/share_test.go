@@ -19,6 +19,7 @@ type sharer struct {
 	peer  *wire.Peer
 	id    string
 	epoch int32
+	edit  func(*protocol.ShareFetchRequest) // if set, applied to the next fetch
 }
 
 // shareRig is a broker with the topic "led", of which the group has begun to read at an offset; -1: where its settings say.
@@ -74,7 +75,10 @@ func (m *sharer) begin(wait time.Duration, say ...string) *question {
 	if m.epoch == 0 || len(say) > 0 {
 		request.Topics = []protocol.ShareFetchFetchTopic{{TopicId: idOf("led"), Partitions: []protocol.ShareFetchFetchPartition{{AcknowledgementBatches: acks(say...)}}}}
 	}
-	m.epoch++
+	if m.edit != nil {
+		m.edit(request)
+	}
+	m.epoch, m.edit = m.epoch+1, nil
 	return m.rig.askOver(m.peer, 2, request)[0]
 }
 
@@ -137,11 +141,12 @@ func TestMembersOfAShareGroupDivideAPartition(t *testing.T) {
 	b.wants("INVALID_RECORD_STATE", "accept 2")
 	b.wants("", "accept 3-4")
 	a.wants("", "accept 2")
-	a.wants("INVALID_REQUEST", "accept 4-5")
+	a.wants("INVALID_RECORD_STATE", "accept 4-5")
 
 	// Who goes gives everything back, and who waits gets it at once.
 	r.produced("led", batch("5", "6"))
 	a.wants("5-6×1")
+	a.wants("INVALID_REQUEST", "accept 6-7")
 	waiting := b.begin(time.Minute)
 	r.pass(time.Second)
 	if got := told(waiting); got != "waits" {

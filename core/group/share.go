@@ -27,12 +27,13 @@ type share struct {
 	statesWritten bool
 
 	// What a replay does not bring back.
-	seen    int64 // the version of the topics that the group knows; 0: none
-	bytes   int   // bounds a decision about the group
-	planner planner
-	asks    bool     // the states' coordinators are being asked
-	again   alarm    // when they are asked once more
-	waiting []func() // are told when they have answered
+	seen     int64 // the version of the topics that the group knows; 0: none
+	bytes    int   // bounds a decision about the group
+	planner  planner
+	asks     bool     // the states' coordinators are being asked
+	altering int      // AlterShareGroupOffsets requests in progress: the group must not expire under them
+	again    alarm    // when they are asked once more
+	waiting  []func() // are told when they have answered
 }
 
 // shareMember is one member of a share group.
@@ -58,6 +59,15 @@ type ShareSettings struct {
 }
 
 func newShare(s *Groups, g *group) *share { return &share{groups: s, group: g} }
+
+// createShare creates an empty share group. Requires: mayBecomeShare.
+func (s *Groups) createShare(id string) *share {
+	g, epoch := s.vacate(id)
+	c := newShare(s, g)
+	c.epoch = epoch
+	g.become(c)
+	return c
+}
 
 func (c *share) settings() *ShareSettings { return &c.groups.options.Settings.Share }
 

@@ -25,24 +25,55 @@ func (s *Groups) restingShare(id string) (*share, error) {
 	return c, err
 }
 
-// ShareStates returns the partitions for which a share group has a state. Errors: GROUP_ID_NOT_FOUND.
-func (s *Groups) ShareStates(id string) ([]protocol.TopicPartitionsInfo, error) {
-	c, err := s.findShare(id)
-	if err != nil {
-		return nil, err
+// ShareStates returns the partitions for which a share group has a state: none if there is no such group.
+func (s *Groups) ShareStates(id string) (rows []protocol.TopicPartitionsInfo) {
+	c, exists := kindOf[*share](s.groups.At(id))
+	if !exists {
+		return nil
 	}
-	var rows []protocol.TopicPartitionsInfo
 	c.states.begun.byTopic(func(topic protocol.UUID, of places) {
 		rows = append(rows, protocol.TopicPartitionsInfo{TopicId: topic, TopicName: c.states.names[topic], Partitions: of.numbers()})
 	})
-	return rows, nil
+	return rows
+}
+
+// shareToAlter returns the empty share group whose offsets a request sets, and creates it if needed.
+// It reserves room to record the topics that are new to the group.
+// Errors: GROUP_ID_NOT_FOUND for a group of another type, NON_EMPTY_GROUP, GROUP_MAX_SIZE_REACHED.
+func (s *Groups) shareToAlter(m *protocol.AlterShareGroupOffsetsRequest) (c *share, err error) {
+	g, bytes := s.groups.At(m.GroupId), memberKeysBytes(m.GroupId, "")
+	if _, exists := kindOf[*share](g); exists {
+		c, err = s.restingShare(m.GroupId)
+	} else {
+		err = g.mayBecomeShare()
+	}
+	if err != nil {
+		return nil, err
+	}
+	var added []string
+	for _, t := range m.Topics {
+		if len(t.Partitions) > 0 && (c == nil || len(c.states.begun.of(s.options.Topics.ID(t.TopicName))) == 0) {
+			added = append(added, t.TopicName)
+		}
+	}
+	if bytes += s.topicsBytes(added); c != nil {
+		bytes += c.bytes
+	}
+	if len(added) > 0 && bytes > s.groupBytesMax() {
+		return nil, errGroupTooLarge
+	}
+	s.reserve(bytes)
+	if c == nil {
+		c = s.createShare(m.GroupId)
+	}
+	return c, nil
 }
 
 // AlterShareOffsets has a share group without members begin elsewhere. Each call begins an epoch of the states, so that no leader goes on with
 // what it remembers, and no request that comes late takes the new beginning back.
 func (s *Groups) AlterShareOffsets(m *protocol.AlterShareGroupOffsetsRequest, reply func(*protocol.AlterShareGroupOffsetsResponse, error)) {
 	answer := protocol.NewAlterShareGroupOffsetsResponse()
-	c, err := s.restingShare(m.GroupId)
+	c, err := s.shareToAlter(m)
 	if err != nil {
 		answer.ErrorCode, answer.ErrorMessage = refusal(err)
 		later(s, reply, answer)
@@ -77,7 +108,9 @@ func (s *Groups) AlterShareOffsets(m *protocol.AlterShareGroupOffsetsRequest, re
 		answer.Responses = append(answer.Responses, row)
 	}
 	back := s.away(func(err error) { reply(nil, err) })
+	c.altering++
 	s.ask(begin, func(told protocol.Message) {
+		c.altering--
 		if !back() {
 			return
 		}

@@ -61,10 +61,7 @@ func (s *Groups) shareHeartbeat(from Client, m *protocol.ShareGroupHeartbeatRequ
 		return &protocol.ShareGroupHeartbeatResponse{MemberId: protocol.String(m.MemberId), MemberEpoch: epochLeft}, nil
 	}
 	if c == nil {
-		g, epoch := s.vacate(m.GroupId)
-		c = newShare(s, g)
-		c.epoch = epoch
-		g.become(c)
+		c = s.createShare(m.GroupId)
 	}
 	var had places
 	if member != nil {

@@ -17,7 +17,7 @@ func (c *share) names() (kind, protocolType, state string) {
 func (c *share) size() int { return c.members.Len() }
 
 // isIdle: where a group has begun to read stays until somebody deletes it.
-func (c *share) isIdle() bool { return c.members.Len() == 0 && c.states.isEmpty() }
+func (c *share) isIdle() bool { return c.members.Len() == 0 && c.states.isEmpty() && c.altering == 0 }
 
 func (c *share) mayGiveWay() bool { return c.isIdle() }
 

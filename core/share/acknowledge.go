@@ -89,6 +89,8 @@ func (p *Partition) runs(all []Acks) (runs []run, err error) {
 		switch {
 		case a.First <= before || a.Last < a.First || a.Last == math.MaxInt64:
 			return nil, fmt.Errorf("%w: offsets %d to %d are not in order", protocol.ErrInvalidRequest, a.First, a.Last)
+		case a.Last >= p.end && len(p.spans) == 0: // as after a leader change
+			return nil, fmt.Errorf("%w: no records are in flight", protocol.ErrInvalidRecordState)
 		case a.Last >= p.end:
 			return nil, fmt.Errorf("%w: offset %d was not given out", protocol.ErrInvalidRequest, a.Last)
 		case len(a.Types) != 1 && int64(len(a.Types)) != int64(a.Last-a.First)+1:

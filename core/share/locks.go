@@ -1,6 +1,7 @@
 package share
 
 import (
+	"slices"
 	"time"
 
 	"barnabas/core/mutant"
@@ -62,4 +63,9 @@ func (p *Partition) Due(now task.Instant) task.Instant {
 		}
 	}
 	return due
+}
+
+// HasLocks reports whether any record is acquired by the holder.
+func (p *Partition) HasLocks(h *Holder) bool {
+	return slices.ContainsFunc(p.spans, func(s span) bool { return s.holder == h })
 }

@@ -10,7 +10,7 @@ import (
 	"barnabas/core/task"
 )
 
-// Holder is one session of one member. Records are locked for it.
+// Holder identifies the member that records are locked for. A session that replaces another keeps it.
 type Holder struct{ Member, Host string }
 
 // span is a range of offsets of which the same is known.

@@ -42,16 +42,20 @@ func (a *asking) describeShare() {
 func (a *asking) shareOffsets() {
 	request := &protocol.DescribeShareGroupOffsetsRequest{Groups: []protocol.DescribeShareGroupOffsetsRequestGroup{{GroupId: nobodysID}}}
 	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		a.isNobodys(answer.(*protocol.DescribeShareGroupOffsetsResponse).Groups[0].ErrorCode)
+		if row := answer.(*protocol.DescribeShareGroupOffsetsResponse).Groups[0]; row.ErrorCode != protocol.ErrNone {
+			a.expect(row.ErrorCode, protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable,
+				protocol.ErrCoordinatorLoadInProgress)
+		}
 	})
 }
 
+// alterShareOffsets names no group, because the request would create it.
 func (a *asking) alterShareOffsets() {
-	request := &protocol.AlterShareGroupOffsetsRequest{GroupId: nobodysID, Topics: []protocol.AlterShareGroupOffsetsRequestTopic{{
+	request := &protocol.AlterShareGroupOffsetsRequest{Topics: []protocol.AlterShareGroupOffsetsRequestTopic{{
 		TopicName: a.plan.Partition.Topic, Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{PartitionIndex: a.plan.Partition.Index}},
 	}}}
 	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		a.isNobodys(answer.(*protocol.AlterShareGroupOffsetsResponse).ErrorCode)
+		a.expect(answer.(*protocol.AlterShareGroupOffsetsResponse).ErrorCode, protocol.ErrInvalidGroupId)
 	})
 }
 

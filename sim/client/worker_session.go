@@ -96,7 +96,6 @@ func (w *Worker) ask(t *task.Task, s *shareSession, wants []int32, said []*words
 	for _, index := range s.wants {
 		if !slices.Contains(wants, index) {
 			gone.Partitions = append(gone.Partitions, index)
-			w.giveBack(func(g *gift) bool { return g.from == s && g.lane.Index == index })
 		}
 	}
 	if len(gone.Partitions) > 0 {

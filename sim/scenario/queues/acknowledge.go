@@ -9,12 +9,13 @@ import (
 
 // drawAcks draws what a member says of some of its partitions. At times a part of that is wrong.
 func (w *walk) drawAcks(s *session) (all []acks) {
-	for _, q := range scenario.Shuffled(w, s.wants) {
+	for _, q := range scenario.Shuffled(w, s.queues()) {
 		a, held := acks{queue: q}, q.held(s)
 		switch code := w.refusalOf(s, q); {
 		case code != protocol.ErrNone:
 			a = acksOf(q, 0, 0, accept)
 			a.refusal = []protocol.Error{code}
+		case len(held) == 0 && slices.Contains(s.forgot, q):
 		case w.OneIn(5):
 			a = w.drawWrongAcks(q, held)
 		case len(held) > 0:
@@ -112,7 +113,9 @@ func (w *walk) drawSenselessAcks(q *queue, offset int64) acks {
 	case 3:
 		b.AcknowledgeTypes = []int8{scenario.Pick(w, gap-1, renew+1)}
 	case 4:
-		b.LastOffset = q.end()
+		if b.LastOffset = q.end(); offset < q.start { // its records were deleted, so none may be in flight
+			a.refusal = append(a.refusal, protocol.ErrInvalidRecordState)
+		}
 	}
 	return a
 }
@@ -130,7 +133,7 @@ func (w *walk) acknowledge(s *session, all []acks, closes bool) {
 	if request.IsRenewAck {
 		scenario.Same(w.Run, "the time of a lock", int64(answer.AcquisitionLockTimeoutMs), s.group.lock.Milliseconds())
 	}
-	if w.losesTrack(s.wants) {
+	if w.losesTrack(s.queues()) {
 		return
 	}
 	for _, a := range all {
@@ -142,6 +145,9 @@ func (w *walk) acknowledge(s *session, all []acks, closes bool) {
 			}
 			w.judgeLeader(a.queue, protocol.ShareFetchLeaderIdAndEpoch(row.CurrentLeader), nodes)
 		}
+	}
+	for _, q := range s.forgot {
+		q.unwatch(when)
 	}
 	if closes {
 		w.forget(s, when)

@@ -14,7 +14,7 @@ type fetching struct {
 	adds, forgets []*queue
 	acks          []acks
 	closes        bool
-	most          int32 // records; 0: it does not say
+	most          int32 // records
 }
 
 // patientWait is the wait of a fetch that must be answered long before.
@@ -32,14 +32,14 @@ func (w *walk) fetch(s *session, f fetching) {
 	if sent.Ended.Sub(sent.At) >= patientWait {
 		w.Missing("a fetch has waited until its end, though there was something to answer")
 	}
-	if w.losesTrack(slices.Concat(s.wants, f.forgets)) {
+	if w.losesTrack(s.queues()) {
 		return
 	}
 	for _, a := range f.acks {
 		w.judgeAcks(s, a, w.namedRow(answer, a.queue).AcknowledgeErrorCode, when)
 	}
-	for _, q := range f.forgets {
-		q.leave(s, when)
+	for _, q := range s.forgot {
+		q.unwatch(when)
 	}
 	if f.closes {
 		w.forget(s, when)
@@ -68,6 +68,13 @@ func (w *walk) fetchRequest(s *session, f fetching) *protocol.ShareFetchRequest 
 		request.ForgottenTopicsData = append(request.ForgottenTopicsData, protocol.ShareFetchForgottenTopic{TopicId: q.id, Partitions: []int32{q.index}})
 	}
 	s.wants = slices.DeleteFunc(s.wants, func(q *queue) bool { return slices.Contains(f.forgets, q) })
+	s.forgot = slices.DeleteFunc(s.forgot, func(q *queue) bool {
+		return slices.Contains(s.wants, q) || slices.Contains(f.forgets, q)
+	})
+	s.forgot = append(s.forgot, f.forgets...)
+	if request.IsRenewAck {
+		return request
+	}
 	request.MaxRecords, request.MaxBytes = f.most, scenario.Pick[int32](w, 1<<20, 1<<20, 1<<20, 700, 1)
 	request.MinBytes, request.MaxWaitMs = int32(w.Below(2)), scenario.Pick[int32](w, 0, 5, 30)
 	if (len(f.acks) > 0 || f.closes || w.isOwed(s)) && !w.OneIn(8) {
@@ -115,9 +122,6 @@ func (w *walk) namedRow(answer *protocol.ShareFetchResponse, q *queue) *protocol
 // judgeFetched compares the records and errors of an answer with the model.
 func (w *walk) judgeFetched(s *session, request *protocol.ShareFetchRequest, answer *protocol.ShareFetchResponse, when window) {
 	most, given, bytes, batches := int(request.MaxRecords), 0, 0, 0
-	if most == 0 {
-		most = recordsMost
-	}
 	for _, t := range answer.Responses {
 		for i := range t.Partitions {
 			given, bytes = given+len(deliveriesIn(&t.Partitions[i])), bytes+len(t.Partitions[i].Records.Bytes)
@@ -159,7 +163,7 @@ func mayWait(request *protocol.ShareFetchRequest) bool {
 			return false
 		}
 	}
-	return request.ShareSessionEpoch != lastEpoch
+	return request.ShareSessionEpoch != lastEpoch && request.MaxRecords > 0
 }
 
 // judgeDeliveries requires the first of the free records, each with its next count. The answer may end with any batch, and else where a limit

@@ -188,8 +188,12 @@ func (w *walk) deleteGroup(g *group) {
 	w.drop(w.queuesOf(g))
 	w.Step("delete group %s", g.name)
 	w.Expect(askGroup[*protocol.DeleteGroupsResponse](w.Run, g.name, &protocol.DeleteGroupsRequest{GroupsNames: []string{g.name}}))
-	request := &protocol.DescribeShareGroupOffsetsRequest{Groups: []protocol.DescribeShareGroupOffsetsRequestGroup{{GroupId: g.name}}}
-	w.Expect(askGroup[*protocol.DescribeShareGroupOffsetsResponse](w.Run, g.name, request), protocol.ErrGroupIdNotFound)
+	request := &protocol.ShareGroupDescribeRequest{GroupIds: []string{g.name}}
+	w.Expect(askGroup[*protocol.ShareGroupDescribeResponse](w.Run, g.name, request), protocol.ErrGroupIdNotFound)
+	if w.OneIn(2) {
+		w.alter(g) // creates the group again
+		return
+	}
 	w.judgeDropped(g, w.queuesOf(g))
 }
 

@@ -188,6 +188,12 @@ func (q *queue) leave(s *session, when window) {
 		q.giveBack(offset, memberGone, when)
 		q.isUnwritten = true
 	}
+	q.unwatch(when)
+}
+
+// unwatch notes that a session may have dropped the share partition, which ends its retry delays
+// unless a member holds locks.
+func (q *queue) unwatch(when window) {
 	if other, _ := q.holder(); other == nil {
 		q.doubtWaits(when.from)
 	}

@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/sim/scenario"
 )
 
@@ -29,10 +28,8 @@ func cluster(d *scenario.Draws) scenario.Setup {
 	return withLocks(scenario.Setup{Brokers: scenario.Pick(d, 1, 1, 3)})
 }
 
-// withLocks also has a fetch look at all partitions of its session in one step. One that takes several steps may miss what happens between them,
-// and then waits for as long as it may (docs/CLAIMS.md).
+// withLocks allows very short and very long lock durations.
 func withLocks(s scenario.Setup) scenario.Setup {
-	s.UsualLimits = []env.Limit{env.LimitTurn}
 	return s.With("group.share.min.record.lock.duration.ms", "1000", "group.share.max.record.lock.duration.ms", millis(longLock))
 }
 

@@ -10,25 +10,30 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// open begins a session in place of the member's last one with that broker.
+// open begins a session in place of the member's last one with that broker, whose locks it inherits.
 func (w *walk) open(g *group, member string, broker int32, wants []*queue) *session {
 	at := slices.IndexFunc(w.sessions, func(s *session) bool { return s.group == g && s.member == member && s.conn.Broker == broker })
 	if at >= 0 && g.retry > 0 {
 		w.close(w.sessions[at])
-	} else if at >= 0 {
-		w.forget(w.sessions[at], window{})
 	}
-	if at < 0 || g.retry > 0 {
-		w.keepClear()
-	}
+	w.keepClear()
 	s := newSession(w.Run, g, member, broker)
+	if at >= 0 && g.retry == 0 {
+		s.forgot = w.sessions[at].queues()
+		for _, q := range s.forgot {
+			for _, offset := range q.held(w.sessions[at]) {
+				q.at(offset).holder = s
+			}
+		}
+		w.sessions = slices.Delete(w.sessions, at, at+1)
+	}
 	w.sessions = append(w.sessions, s)
 	w.fetch(s, fetching{adds: wants, most: w.drawMost()})
 	return s
 }
 
 func (w *walk) drawMost() int32 {
-	return int32(scenario.Pick(w, 0, 1, 2, 3, 4, 8, w.batchMost, 2*w.batchMost))
+	return int32(scenario.Pick(w, 0, recordsMost, 1, 2, 3, 4, 8, w.batchMost, 2*w.batchMost))
 }
 
 // take has a member fetch, in a new session or in one that may forget and add partitions.
@@ -71,10 +76,10 @@ func (w *walk) answer() {
 
 // forget has the model end a session.
 func (w *walk) forget(s *session, when window) {
-	for _, q := range s.wants {
+	for _, q := range s.queues() {
 		q.leave(s, when)
 	}
-	s.wants, w.sessions = nil, slices.DeleteFunc(w.sessions, func(other *session) bool { return other == s })
+	s.wants, s.forgot, w.sessions = nil, nil, slices.DeleteFunc(w.sessions, func(other *session) bool { return other == s })
 }
 
 func (w *walk) close(s *session) {
@@ -86,7 +91,7 @@ func (w *walk) close(s *session) {
 // closeReaders closes the sessions that want a queue.
 func (w *walk) closeReaders(q *queue) {
 	for _, s := range slices.Clone(w.sessions) {
-		if slices.Contains(s.wants, q) {
+		if slices.Contains(s.queues(), q) {
 			w.close(s)
 		}
 	}
@@ -111,7 +116,7 @@ func (w *walk) endSession() {
 		answer := scenario.Ask[*protocol.ShareAcknowledgeResponse](w.To(s.conn.Broker), s.acknowledgeRequest(s.epoch+1), scenario.Latest)
 		return differs("the answer in a session that has ended", answer.ErrorCode, protocol.ErrShareSessionNotFound)
 	})
-	if !w.losesTrack(s.wants) {
+	if !w.losesTrack(s.queues()) {
 		w.forget(s, window{began, w.Now()})
 	}
 }

@@ -15,6 +15,7 @@ type session struct {
 	conn   *scenario.Conn // on which it was begun
 	epoch  int32          // of its next request
 	wants  []*queue
+	forgot []*queue // no longer fetched, but the member keeps its locks in them
 }
 
 // The types of acknowledgements, and the epoch that closes a session.
@@ -67,6 +68,9 @@ func (s *session) String() string {
 	return fmt.Sprintf("%s of %s at broker %d", s.member, s.group.name, s.conn.Broker)
 }
 
+// queues returns the share partitions in which the member may hold locks.
+func (s *session) queues() []*queue { return slices.Concat(s.wants, s.forgot) }
+
 // nextEpoch returns the epoch of the next request, and counts it.
 func (s *session) nextEpoch() int32 {
 	s.epoch++
@@ -77,7 +81,11 @@ func (s *session) nextEpoch() int32 {
 func (s *session) fetchRequest(epoch int32, named []*queue, all []acks) *protocol.ShareFetchRequest {
 	request := protocol.NewShareFetchRequest()
 	request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String(s.group.name), protocol.String(s.member), epoch
-	request.MinBytes, request.MaxBytes, request.MaxRecords, request.IsRenewAck = 1, 1<<20, recordsMost, renews(all)
+	if request.IsRenewAck = renews(all); request.IsRenewAck {
+		request.MaxBytes = 0
+	} else {
+		request.MinBytes, request.MaxBytes, request.MaxRecords = 1, 1<<20, recordsMost
+	}
 	for _, q := range named {
 		if !slices.ContainsFunc(all, func(a acks) bool { return a.queue == q }) {
 			all = append(slices.Clip(all), acks{queue: q})
@@ -97,7 +105,7 @@ func (s *session) fetchRequest(epoch int32, named []*queue, all []acks) *protoco
 	return request
 }
 
-// recordsMost is how many records a member gets that does not say how many it wants.
+// recordsMost is the default MaxRecords of a fetch.
 const recordsMost = 500
 
 func (s *session) acknowledgeRequest(epoch int32, all ...acks) *protocol.ShareAcknowledgeRequest {

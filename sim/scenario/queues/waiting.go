@@ -62,7 +62,7 @@ func (l *line) giveBack(s *session, got window) window {
 	case 3:
 		request := s.fetchRequest(s.nextEpoch(), nil, nil)
 		request.ForgottenTopicsData = []protocol.ShareFetchForgottenTopic{{TopicId: l.id, Partitions: []int32{l.index}}}
-		return l.during(func() { l.got(s.conn.Send(request, scenario.Latest)) })
+		l.got(s.conn.Send(request, scenario.Latest)) // the lock outlasts the forgotten partition
 	}
 	return got.after(l.group.lock)
 }

@@ -156,9 +156,9 @@ func (w *walk) finish(q *queue) {
 			w.addAck(&a, offset, accept)
 		}
 		if len(a.batches) > 0 {
-			w.fetch(s, fetching{acks: []acks{a}})
+			w.fetch(s, fetching{acks: []acks{a}, most: recordsMost})
 		} else if len(q.free()) > 0 {
-			w.fetch(s, fetching{})
+			w.fetch(s, fetching{most: recordsMost})
 		} else {
 			w.wait()
 		}
@@ -168,7 +168,7 @@ func (w *walk) finish(q *queue) {
 		if w.isLost {
 			return ""
 		}
-		w.fetch(s, fetching{})
+		w.fetch(s, fetching{most: recordsMost})
 		return w.unlikeStored(q)
 	})
 }

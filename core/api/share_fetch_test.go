@@ -1,0 +1,143 @@
+package api_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"barnabas/core/protocol"
+)
+
+func forgetLed(m *protocol.ShareFetchRequest) {
+	m.ForgottenTopicsData = []protocol.ShareFetchForgottenTopic{{TopicId: idOf("led"), Partitions: []int32{0}}}
+}
+
+func TestShareLocksOutlastAForgottenPartition(t *testing.T) {
+	r := shareRig(t, 0)
+	a, b := r.sharer("a"), r.sharer("b")
+	r.produced("led", batch("0", "1", "2"))
+	a.wants("0-2×1")
+	a.edit = forgetLed
+	a.wants("")
+	b.wants("")
+	r.produced("led", batch("3"))
+	a.wants("")
+	a.edit = forgetLed
+	a.wants("", "accept 0", "release 1")
+	b.wants("1-1×2 3-3×1")
+	a.epoch = -1
+	a.wants("")
+	b.wants("2-2×2")
+}
+
+func TestShareLocksOutlastAReplacedSession(t *testing.T) {
+	r := shareRig(t, 0)
+	r.produced("led", batch("0", "1"))
+	old, a, b := r.sharer("a"), r.sharer("a"), r.sharer("b")
+	old.wants("0-1×1")
+	a.wants("")
+	r.asker.Do(old.peer.Close)
+	b.wants("")
+	a.wants("1-1×2", "accept 0", "release 1")
+}
+
+func TestShareFetchForNoRecordsAcquiresNone(t *testing.T) {
+	r := shareRig(t, 0)
+	a := r.sharer("a")
+	a.wants("")
+	r.produced("led", batch("0", "1"))
+	a.edit = func(m *protocol.ShareFetchRequest) { m.MaxRecords, m.MaxBytes = 0, 0 }
+	a.wants("")
+	a.wants("0-1×1")
+}
+
+func TestRenewalsAreValidated(t *testing.T) {
+	r := shareRig(t, 0)
+	a := r.sharer("a")
+	r.produced("led", batch("0"))
+	a.wants("0-0×1")
+	a.wants("INVALID_REQUEST", "renew 0")
+	a.edit = func(m *protocol.ShareFetchRequest) {
+		m.IsRenewAck, m.MaxRecords, m.MaxBytes, m.MinBytes, m.MaxWaitMs = true, 0, 0, 0, 0
+	}
+	a.wants("", "renew 0")
+	a.edit = func(m *protocol.ShareFetchRequest) { m.IsRenewAck = true }
+	a.wants("INVALID_REQUEST", "renew 0")
+}
+
+// wideSharer returns a member whose session has 600 partitions, of which "led" is at the given index.
+// The others have no share state, so they never have records.
+func wideSharer(t *testing.T, index int) *sharer {
+	r := shareRig(t, 0)
+	records, wide := topic("wide", 1, []int32{1}, []int32{1}), []protocol.ShareFetchFetchPartition{{}}
+	for id := int32(1); id < 599; id++ {
+		p := *records[1].Message.(*protocol.PartitionRecord)
+		p.PartitionId = id
+		records = append(records, protocol.Record{Message: &p})
+		wide = append(wide, protocol.ShareFetchFetchPartition{PartitionIndex: id})
+	}
+	r.publish(records...)
+	a := r.sharer("a")
+	a.edit = func(m *protocol.ShareFetchRequest) {
+		m.Topics = []protocol.ShareFetchFetchTopic{
+			{TopicId: idOf("wide"), Partitions: wide[:index]}, m.Topics[0], {TopicId: idOf("wide"), Partitions: wide[index:]},
+		}
+	}
+	a.wants("")
+	return a
+}
+
+func TestShareFetchReadsAllPartitionsWithoutWaiting(t *testing.T) {
+	a := wideSharer(t, 599)
+	for _, want := range []string{"0-0×1", "1-1×1", "2-2×1"} {
+		a.rig.produced("led", batch("x"))
+		a.edit = func(m *protocol.ShareFetchRequest) { m.MaxWaitMs = 0 }
+		a.wants(want)
+	}
+}
+
+// One step releases two batches. The small one wakes the fetch and is too little for a response. The
+// large one follows when the fetch has read that partition, and before it has read all the others.
+func TestShareFetchIsWokenDuringItsScan(t *testing.T) {
+	for _, index := range []int{100, 300, 599} { // one of them is in the window that the scan starts with
+		a := wideSharer(t, index)
+		r := a.rig
+		small, large := r.sharer("b"), r.sharer("c")
+		large.peer = small.peer
+		r.produced("led", batch(strings.Repeat("x", 1000)))
+		large.wants("0-0×1")
+		r.produced("led", batch("x"))
+		small.wants("1-1×1")
+		a.edit = func(m *protocol.ShareFetchRequest) { m.MinBytes = 500 }
+		waiting := a.begin(time.Minute)
+		r.pass(50 * time.Millisecond)
+		r.asker.Do(small.peer.Close)
+		r.pass(50 * time.Millisecond)
+		if got := told(waiting); got != "0-1×2" {
+			t.Errorf("partition %d of the session: got %q, want 0-1×2", index, got)
+		}
+	}
+}
+
+func TestAlterShareGroupOffsetsCreatesTheGroup(t *testing.T) {
+	r := groupRig(t, "group.share.max.size", "1")
+	describe := &protocol.DescribeShareGroupOffsetsRequest{
+		Groups: []protocol.DescribeShareGroupOffsetsRequestGroup{{GroupId: "new"}},
+	}
+	offsets := func() protocol.DescribeShareGroupOffsetsResponseGroup {
+		return r.ask(describe, 1).(*protocol.DescribeShareGroupOffsetsResponse).Groups[0]
+	}
+	if got := offsets(); got.ErrorCode != protocol.ErrNone || len(got.Topics) > 0 {
+		t.Errorf("offsets of an unknown group: got %+v, want none and no error", got)
+	}
+	alter := &protocol.AlterShareGroupOffsetsRequest{GroupId: "new", Topics: []protocol.AlterShareGroupOffsetsRequestTopic{
+		{TopicName: "orders", Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{StartOffset: 2}}},
+	}}
+	got := r.ask(alter, 0).(*protocol.AlterShareGroupOffsetsResponse)
+	if got.ErrorCode != protocol.ErrNone || got.Responses[0].Partitions[0].ErrorCode != protocol.ErrNone {
+		t.Fatalf("AlterShareGroupOffsets: %+v", got)
+	}
+	if start := offsets().Topics[0].Partitions[0].StartOffset; start != 2 {
+		t.Errorf("start offset: got %d, want 2", start)
+	}
+}
