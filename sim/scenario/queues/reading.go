@@ -28,7 +28,7 @@ func (w *walk) open(g *group, member string, broker int32, wants []*queue) *sess
 		w.sessions = slices.Delete(w.sessions, at, at+1)
 	}
 	w.sessions = append(w.sessions, s)
-	w.fetch(s, fetching{adds: wants, most: w.drawMost()})
+	w.fetch(s, fetching{adds: wants, most: max(1, w.drawMost())}) // a fetch for none loads no state
 	return s
 }
 
