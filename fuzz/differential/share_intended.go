@@ -16,8 +16,7 @@ func init() {
 		name: "Acknowledgement in a share partition that the leader has not loaded",
 		matches: func(d difference) bool {
 			return strings.Contains(d.kafka, "unloaded ack ") &&
-				(shareCodeDiffers(d, "UNKNOWN_TOPIC_OR_PARTITION", "INVALID_RECORD_STATE") ||
-					shareCodeDiffers(d, "NONE", "INVALID_RECORD_STATE"))
+				shareCodeDiffers(d, "UNKNOWN_TOPIC_OR_PARTITION", "INVALID_RECORD_STATE")
 		},
 	}, intendedDifference{
 		name: "Start offset in DescribeShareGroupOffsets",

@@ -16,6 +16,8 @@ type sharePartition struct {
 	hasState bool
 	isLoaded bool          // records were acquired, and some member has fetched it or held locks ever since
 	records  []shareRecord // by offset
+
+	isRequested bool // a fetch has asked for its records since the last eviction
 }
 
 type shareRecord struct {
@@ -40,6 +42,10 @@ const shareDeliveryLimit = 5
 func (r *shareRecord) release() { r.holder, r.isDone = nil, r.deliveries >= shareDeliveryLimit }
 
 func (r shareRecord) isAvailable() bool { return r.holder == nil && !r.isDone }
+
+// isComparable reports whether the result of an acknowledgement is independent of timing: the share
+// partition is either certainly loaded or certainly not.
+func (p *sharePartition) isComparable() bool { return p.hasState && (p.isLoaded || !p.isRequested) }
 
 func (p *sharePartition) reset(hasState bool, start int64) {
 	p.hasState, p.isLoaded = hasState, false
@@ -167,7 +173,7 @@ func (plan shareAckPlan) resolve(c *shareClient, m *shareMember) *shareAcks {
 		}
 	}
 	switch {
-	case !p.hasState:
+	case !p.isComparable():
 		return nil
 	case plan.offsets == "first":
 	case plan.offsets == "beyond":

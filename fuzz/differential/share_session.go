@@ -55,6 +55,9 @@ func (c *shareClient) fetch(m *shareMember, version int16, partitions []int32, l
 		if req.IsRenewAck = req.IsRenewAck && version >= 2; limit > 0 && !req.IsRenewAck {
 			req.MaxWaitMillis, req.MinBytes, req.MaxBytes = 10, 1, 1<<20
 			req.MaxRecords, req.BatchSize = int32(limit), int32(limit)
+			for _, p := range partitions {
+				c.partitions[p].isRequested = true
+			}
 		}
 		if limit < shareDrain/2 {
 			req.ShareAcquireMode = 1
@@ -139,7 +142,7 @@ func (c *shareClient) acknowledgeRequest(m *shareMember, epoch int32, a *shareAc
 }
 
 func (c *shareClient) acknowledge(m *shareMember, version int16, a *shareAcks) string {
-	if a == nil || a.types == nil || !c.partitions[a.partition].hasState {
+	if a == nil || a.types == nil || !c.partitions[a.partition].isComparable() {
 		return "nothing to acknowledge"
 	}
 	resp := callOn[*kmsg.ShareAcknowledgeResponse](c.session, m.id, version, c.acknowledgeRequest(m, m.sessionEpoch, a))
@@ -221,9 +224,9 @@ func (c *shareClient) expireLocks(m *shareMember, partition int32) string {
 		return "no records"
 	}
 	before := slices.Clone(p.records)
-	c.setGroupConfig(c.group, "share.record.lock.duration.ms=1000")
+	c.setLockDuration(1000)
 	result := c.fetch(m, 2, []int32{partition}, shareDrain, nil)
-	c.setGroupConfig(c.group, "share.record.lock.duration.ms=600000")
+	c.setLockDuration(600_000)
 	for i, r := range before {
 		if r.isAvailable() {
 			p.records[i].release()
@@ -231,6 +234,17 @@ func (c *shareClient) expireLocks(m *shareMember, partition int32) string {
 	}
 	c.awaitReleased(partition)
 	return result + "\nafter the timeout: " + c.fetch(c.member("late"), 2, []int32{partition}, shareDrain, nil)
+}
+
+// setLockDuration waits until fetches use the new duration, which is after DescribeConfigs shows it.
+func (c *shareClient) setLockDuration(millis int32) {
+	c.setGroupConfig(c.group, fmt.Sprint("share.record.lock.duration.ms=", millis))
+	m := c.member("config")
+	c.await("the lock duration", func() bool {
+		resp := callOn[*kmsg.ShareFetchResponse](c.session, m.id, 2, c.fetchRequest(m, nil, nil))
+		m.sessionEpoch++
+		return resp.AcquisitionLockTimeoutMillis == millis
+	})
 }
 
 // evict waits until the broker has dropped the group's share partitions from memory, which Kafka
@@ -246,6 +260,7 @@ func (c *shareClient) evict() {
 		})
 		c.fetch(m, 2, nil, 0, nil)
 		for p := range int32(sharePartitions) {
+			c.partitions[p].isRequested = false
 			// Kafka accepts an offset below the start offset only in a share partition that it has loaded.
 			probe := &shareAcks{partition: p, first: -1, last: -1, types: []int8{ackAccept}}
 			req := c.acknowledgeRequest(m, 1+p, probe)
