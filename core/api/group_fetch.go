@@ -61,7 +61,8 @@ func (h *Handlers) fetchOffsets(r *wire.Request, m *protocol.OffsetFetchRequestG
 			row := protocol.OffsetFetchResponseTopics{TopicId: t.TopicId}
 			for _, partition := range t.PartitionIndexes {
 				row.Partitions = append(row.Partitions, protocol.OffsetFetchResponsePartitions{
-					PartitionIndex: partition, CommittedOffset: -1, CommittedLeaderEpoch: -1, ErrorCode: protocol.ErrUnknownTopicId,
+					PartitionIndex: partition, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: protocol.String(""),
+					ErrorCode: protocol.ErrUnknownTopicId,
 				})
 			}
 			unknown = append(unknown, row)
@@ -87,7 +88,9 @@ func (h *Handlers) fetchOffsets(r *wire.Request, m *protocol.OffsetFetchRequestG
 					return !h.allows(r, OperationDescribe, ResourceTopic, name)
 				})
 			}
-			answer.Topics = append(answer.Topics, unknown...)
+			if answer.ErrorCode == protocol.ErrNone {
+				answer.Topics = append(answer.Topics, unknown...)
+			}
 			done(answer)
 		})
 	}, fail)
@@ -106,7 +109,8 @@ func (h *Handlers) splitFetch(r *wire.Request, m *protocol.OffsetFetchRequestGro
 			if err != nil {
 				code, _ := codeOf(err)
 				row.Partitions = append(row.Partitions, protocol.OffsetFetchResponsePartitions{
-					PartitionIndex: p, CommittedOffset: -1, CommittedLeaderEpoch: -1, ErrorCode: code,
+					PartitionIndex: p, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: protocol.String(""),
+					ErrorCode: code,
 				})
 			}
 			return err != nil
@@ -134,7 +138,8 @@ func flatten(answer *protocol.OffsetFetchResponse, m *protocol.OffsetFetchReques
 			row := protocol.OffsetFetchResponseTopic{Name: t.Name}
 			for _, partition := range t.PartitionIndexes {
 				row.Partitions = append(row.Partitions, protocol.OffsetFetchResponsePartition{
-					PartitionIndex: partition, CommittedOffset: -1, CommittedLeaderEpoch: -1, ErrorCode: one.ErrorCode,
+					PartitionIndex: partition, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: protocol.String(""),
+					ErrorCode: one.ErrorCode,
 				})
 			}
 			answer.Topics = append(answer.Topics, row)

@@ -18,7 +18,7 @@ func (s *Groups) joinConsumer(c *consumer, from Client, version int16, r *protoc
 		later(s, reply, &protocol.JoinGroupResponse{ErrorCode: err, GenerationId: -1, MemberId: id})
 	}
 	id, settings := r.MemberId, s.consumerSettings()
-	subscription, readable := c.readProtocols(id, r)
+	subscription, readable := c.readProtocols(r)
 	held := r.GroupInstanceId.Valid && c.static.At(r.GroupInstanceId.Value) != ""
 	switch {
 	case !settings.Upgrade && !settings.Downgrade, !readable:
@@ -49,7 +49,11 @@ func (s *Groups) joinConsumer(c *consumer, from Client, version int16, r *protoc
 			c.replace(old, id)
 		}
 	}
-	changed := c.redescribe(id, classicMetadata(from, r, subscription))
+	metadata := classicMetadata(from, r, subscription)
+	if m := c.members.At(id); m != nil && !r.GroupInstanceId.Valid {
+		metadata.InstanceId = m.instance() // a static member stays static
+	}
+	changed := c.redescribe(id, metadata)
 	c.update(changed)
 	m := c.members.At(id)
 	c.reconcile(m, report{told: true, has: placesNamed(s.options.Topics, subscription.OwnedPartitions)})
@@ -60,15 +64,15 @@ func (s *Groups) joinConsumer(c *consumer, from Client, version int16, r *protoc
 	})
 }
 
-// readProtocols reads a member's subscription. It says no if that can't be read, or if the member has no protocol that all other members of
-// the classic kind have.
-func (c *consumer) readProtocols(id string, r *protocol.JoinGroupRequest) (*protocol.ConsumerProtocolSubscription, bool) {
+// readProtocols reads a member's subscription. It says no if that can't be read, or if the member has no protocol that all members of
+// the classic kind have, including itself if it rejoins.
+func (c *consumer) readProtocols(r *protocol.JoinGroupRequest) (*protocol.ConsumerProtocolSubscription, bool) {
 	if r.ProtocolType != consumerType || len(r.Protocols) == 0 {
 		return nil, false
 	}
 	fits := slices.ContainsFunc(r.Protocols, func(p protocol.JoinGroupRequestProtocol) bool {
 		for _, m := range c.members.All {
-			if m.id != id && m.isClassic() && !m.supports(p.Name) {
+			if m.isClassic() && !m.supports(p.Name) {
 				return false
 			}
 		}

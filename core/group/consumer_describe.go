@@ -2,6 +2,7 @@ package group
 
 import (
 	"fmt"
+	"slices"
 
 	"barnabas/core/protocol"
 )
@@ -25,7 +26,7 @@ func (s *Groups) DescribeConsumer(id string, reply func(*protocol.ConsumerGroupD
 		return
 	}
 	row.GroupState, row.GroupEpoch, row.AssignmentEpoch, row.AssignorName = c.state(), c.epoch, c.targetEpoch, c.assignor()
-	names := c.topicNames()
+	names := c.describedTopicNames()
 	for _, m := range c.members.All {
 		// Partitions that the member has yet to give up are still its own.
 		member := protocol.ConsumerGroupDescribeMember{
@@ -43,7 +44,23 @@ func (s *Groups) DescribeConsumer(id string, reply func(*protocol.ConsumerGroupD
 	}
 }
 
-// described returns partitions with the names of their topics. Topics that nobody reads any more, or that are gone, are left out.
+// describedTopicNames returns the names of the subscribed topics by id. A member can still own
+// partitions of a topic that it has unsubscribed from; only then are all topics included.
+func (c *consumer) describedTopicNames() map[protocol.UUID]string {
+	names, topics := c.topicNames(), c.groups.options.Topics
+	isUnnamed := func(p place) bool { return names[p.topic] == "" }
+	for _, m := range c.members.All {
+		if slices.ContainsFunc(m.assigned, isUnnamed) || slices.ContainsFunc(m.revoking, isUnnamed) {
+			for _, name := range topics.Names() {
+				names[topics.ID(name)] = name
+			}
+			break
+		}
+	}
+	return names
+}
+
+// described returns partitions with the names of their topics. Deleted topics are left out.
 func described(all places, names map[protocol.UUID]string) (a protocol.ConsumerGroupDescribeAssignment) {
 	all.byTopic(func(topic protocol.UUID, of places) {
 		if name, known := names[topic]; known {

@@ -20,13 +20,13 @@ func (s *Groups) CheckConsumerHeartbeat(version int16, m *protocol.ConsumerGroup
 	joins := m.MemberEpoch == 0
 	known := s.consumerSettings().Assignors
 	switch {
-	case m.GroupId == "":
+	case isBlank(m.GroupId):
 		return bad("it names no group")
-	case m.MemberId == "" && (version >= memberIDMade || !joins):
+	case isBlank(m.MemberId) && (version >= memberIDMade || !joins):
 		return bad("it has no member id")
-	case m.InstanceId.Valid && m.InstanceId.Value == "":
+	case m.InstanceId.Valid && isBlank(m.InstanceId.Value):
 		return bad("its instance id is empty")
-	case m.RackId.Valid && m.RackId.Value == "":
+	case m.RackId.Valid && isBlank(m.RackId.Value):
 		return bad("its rack id is empty")
 	case m.MemberEpoch < epochLeftStatic:
 		return bad(fmt.Sprintf("there is no member epoch %d", m.MemberEpoch))
@@ -48,6 +48,9 @@ func (s *Groups) CheckConsumerHeartbeat(version int16, m *protocol.ConsumerGroup
 	}
 	return s.checkSubscription(m.SubscribedTopicNames)
 }
+
+// isBlank reports whether Kafka treats an id as empty: it has only spaces and control characters.
+func isBlank(id string) bool { return !strings.ContainsFunc(id, func(r rune) bool { return r > ' ' }) }
 
 // KeepAlive answers a heartbeat that neither brings nor gets anything new, which most are. It appends nothing, and the client knows
 // already what it is told, so the answer need not wait. False: the request has to be decided on.
@@ -131,7 +134,11 @@ func (s *Groups) speaker(from Client, m *protocol.ConsumerGroupHeartbeatRequest)
 	}
 	member := c.members.At(m.MemberId)
 	if m.InstanceId.Valid {
-		if at, known := c.static.Get(m.InstanceId.Value); known && at != m.MemberId {
+		at, known := c.static.Get(m.InstanceId.Value)
+		if !known && !joins {
+			return nil, nil, fmt.Errorf("%w: no member has the instance id %s", protocol.ErrUnknownMemberId, m.InstanceId.Value)
+		}
+		if known && at != m.MemberId {
 			holder := c.members.At(at)
 			switch {
 			case !joins:

@@ -18,11 +18,14 @@ func (c *consumer) reconcile(m *consumerMember, r report) {
 	keeps, loses := m.assigned.split(c.wanted(m))
 	waits := m.state == memberUnrevoked && !r.gaveUp(m.revoking)
 	switch {
+	case waits && len(loses) > 0 && mutant.On(mutant.RevocationReplaced):
+		next.assigned, next.revoking = keeps, loses
 	case waits:
-		next.assigned, next.revoking = keeps, m.revoking.with(loses)
-		if mutant.On(mutant.RevocationReplaced) && len(loses) > 0 {
-			next.revoking = loses
-		}
+		// A newer target waits for the acknowledgement, so that each revocation gets a whole rebalance
+		// timeout. Only partitions of unsubscribed topics are added to the pending one.
+		_, unsubscribed := loses.split(c.subscribedOnly(m, loses))
+		_, next.assigned = m.assigned.split(unsubscribed)
+		next.revoking = m.revoking.with(unsubscribed)
 	case len(loses) > 0 && !r.gaveUp(loses):
 		next.assigned, next.revoking, next.state = keeps, loses, memberUnrevoked
 	default:
@@ -58,13 +61,21 @@ func (c *consumer) wanted(m *consumerMember) places {
 	if c.targetEpoch == c.epoch || len(m.target) == 0 {
 		return m.target
 	}
+	return c.subscribedOnly(m, m.target)
+}
+
+// subscribedOnly returns those of the partitions whose topics the member subscribes to.
+func (c *consumer) subscribedOnly(m *consumerMember, partitions places) places {
+	if len(partitions) == 0 {
+		return nil
+	}
 	reads := make(map[place]bool)
 	c.topicsOf(m.reads).each(func(name string) {
 		id, _ := c.groups.options.Topics.Topic(name)
 		reads[place{topic: id}] = true
 	})
 	var all places
-	for _, p := range m.target {
+	for _, p := range partitions {
 		if reads[place{topic: p.topic}] {
 			all = append(all, p)
 		}

@@ -60,14 +60,17 @@ func (s *Groups) Describe(id string, version int16, reply func(*protocol.Describ
 		return
 	}
 	c := g.classic
-	row.GroupState, row.ProtocolType, row.ProtocolData = c.state.String(), c.protocolType.Value, c.protocol.Value
+	row.GroupState, row.ProtocolType = c.state.String(), c.protocolType.Value
+	if c.state == stateStable {
+		row.ProtocolData = c.protocol.Value
+	}
 	for _, m := range c.members.All {
 		member := protocol.DescribedGroupMember{
 			MemberId: m.id, GroupInstanceId: m.instance, ClientId: m.client.ID, ClientHost: m.client.Host,
+			MemberAssignment: m.assignment,
 		}
 		if c.state == stateStable {
 			member.MemberMetadata, _ = m.has(c.protocol.Value)
-			member.MemberAssignment = m.assignment
 		}
 		row.Members = append(row.Members, member)
 	}

@@ -70,16 +70,16 @@ func (m *member) metadata(name string) []byte {
 	return nil
 }
 
-// suitsAll says whether all members of the classic protocol have a protocol, but for one.
-func (g *group) suitsAll(name string, but *member) bool {
-	return g.first(func(m *member) bool { return m != but && m.isClassic() && m.metadata(name) == nil }) == nil
+// suitsAll says whether all members of the classic protocol have a protocol.
+func (g *group) suitsAll(name string) bool {
+	return g.first(func(m *member) bool { return m.isClassic() && m.metadata(name) == nil }) == nil
 }
 
 // vote returns the protocol that most members prefer among those that all have. A tie goes by name.
 func (g *group) vote() string {
 	var votes []string
 	for _, m := range g.members {
-		at := slices.IndexFunc(m.protocols, func(p protocol.JoinGroupRequestProtocol) bool { return g.suitsAll(p.Name, nil) })
+		at := slices.IndexFunc(m.protocols, func(p protocol.JoinGroupRequestProtocol) bool { return g.suitsAll(p.Name) })
 		votes = append(votes, m.protocols[at].Name)
 	}
 	return elected(votes)[0]

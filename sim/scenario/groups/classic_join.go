@@ -49,7 +49,7 @@ func (g *group) joinClassic(j joining) (required string) {
 	switch {
 	case !g.hasRoom(g.member(j.id)):
 		g.refused(j.call, protocol.ErrGroupMaxSizeReached)
-	case j.request.ProtocolType == "" || len(g.members) > 0 && j.request.ProtocolType != g.protocolType || !g.fits(j, nil):
+	case j.request.ProtocolType == "" || len(g.members) > 0 && j.request.ProtocolType != g.protocolType || !g.fits(j):
 		g.refused(j.call, protocol.ErrInconsistentGroupProtocol)
 	case j.needsID():
 		id := g.requiredID(j)
@@ -79,9 +79,9 @@ func (g *group) hasRoom(m *member) bool {
 	return m != nil || len(g.members) < g.number("group.max.size")
 }
 
-// fits says whether the client has a protocol that all members have, but for one.
-func (g *group) fits(j joining, but *member) bool {
-	return slices.ContainsFunc(j.request.Protocols, func(p protocol.JoinGroupRequestProtocol) bool { return g.suitsAll(p.Name, but) })
+// fits says whether the client has a protocol that all members have.
+func (g *group) fits(j joining) bool {
+	return slices.ContainsFunc(j.request.Protocols, func(p protocol.JoinGroupRequestProtocol) bool { return g.suitsAll(p.Name) })
 }
 
 func (j joining) needsID() bool { return j.id == "" && !j.instance.Valid && j.version >= idFirstSince }

@@ -84,6 +84,9 @@ func (g *group) free(m *member) places {
 func (g *group) reconcile(m *member, owned places) {
 	holds := func(some places) bool { return len(some) > 0 && (owned == nil || len(some.without(owned)) < len(some)) }
 	loses := m.assigned.without(m.target)
+	if holds(m.revoking) { // until it acknowledges, it loses only partitions of unsubscribed topics
+		loses = loses.where(func(p place) bool { return !g.mayHave(m, p) })
+	}
 	m.assigned = m.assigned.without(loses)
 	switch epoch := g.consumer.targetEpoch; {
 	case holds(m.revoking):

@@ -51,7 +51,7 @@ func (g *group) heartbeatError(r *heartbeatRequest) protocol.Error {
 		return code
 	case g.consumer != nil && holder != nil && holder != m:
 		return protocol.ErrFencedInstanceId
-	case g.consumer == nil || m == nil:
+	case g.consumer == nil || m == nil || r.InstanceId.Valid && holder == nil:
 		return protocol.ErrUnknownMemberId
 	case r.MemberEpoch == m.epoch:
 		return protocol.ErrNone

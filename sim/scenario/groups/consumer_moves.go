@@ -159,7 +159,7 @@ func (g *group) changeTimes() {
 // sendNonsense sends heartbeats that make no sense in themselves. They must change nothing.
 func (g *group) sendNonsense() {
 	spoilers := []func(r *heartbeatRequest){
-		func(r *heartbeatRequest) { r.MemberId = "" },
+		func(r *heartbeatRequest) { r.MemberId = scenario.Pick(g, "", " ") },
 		func(r *heartbeatRequest) { r.InstanceId = protocol.String("") },
 		func(r *heartbeatRequest) { r.RackId = protocol.String("") },
 		func(r *heartbeatRequest) { r.MemberEpoch = epochAway - 1 },

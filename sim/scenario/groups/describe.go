@@ -63,17 +63,20 @@ func (g *group) judgeClassic(d protocol.DescribeGroupsDescribedGroup, version in
 		return
 	}
 	scenario.Same(g.Run, "the classic group", got, []any{g.id, protocol.ErrNone, g.state.String(), g.protocolType})
+	chosen := ""
 	if g.state == stable {
-		scenario.Same(g.Run, "the group's protocol", d.ProtocolData, g.chosen)
+		chosen = g.chosen
 	}
+	scenario.Same(g.Run, "the group's protocol", d.ProtocolData, chosen)
 	var members, want []string
 	for _, row := range d.Members {
 		members = append(members, classicRow(row))
 	}
 	for _, m := range g.members {
 		row := protocol.DescribedGroupMember{MemberId: m.id, GroupInstanceId: since(version, 4, m.instance), ClientId: m.client, ClientHost: g.host()}
+		row.MemberAssignment = m.assignment
 		if g.state == stable {
-			row.MemberMetadata, row.MemberAssignment = m.metadata(g.chosen), m.assignment
+			row.MemberMetadata = m.metadata(g.chosen)
 		}
 		want = append(want, classicRow(row))
 	}
@@ -107,7 +110,7 @@ func (g *group) judgeConsumer(d description, version int16) {
 // described returns a member's row in ConsumerGroupDescribe. Partitions that it has yet to give up are still its own.
 func (g *group) described(m *member, version int16) protocol.ConsumerGroupDescribeMember {
 	partitions := func(all places) (a protocol.ConsumerGroupDescribeAssignment) {
-		for _, row := range g.byName(g.visible(all)) {
+		for _, row := range g.byName(all.where(func(p place) bool { return g.topicWith(p.topic) != nil })) {
 			a.TopicPartitions = append(a.TopicPartitions,
 				protocol.ConsumerGroupDescribeTopicPartitions{TopicId: g.topic(row.Topic).id, TopicName: row.Topic, Partitions: row.Partitions})
 		}

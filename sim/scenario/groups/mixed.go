@@ -100,7 +100,7 @@ func (g *group) joinConsumer(j joining) (required string) {
 	m, holder := g.member(j.id), g.holder(j.instance)
 	_, code := g.find(j.who)
 	switch {
-	case g.Setting("group.consumer.migration.policy") == "disabled" || !g.fits(j, m) || !j.isOfConsumer():
+	case g.Setting("group.consumer.migration.policy") == "disabled" || !g.fits(j) || !j.isOfConsumer():
 		g.refused(j.call, protocol.ErrInconsistentGroupProtocol)
 	case m == nil && holder == nil && len(g.members) >= g.number("group.consumer.max.size"):
 		g.refused(j.call, protocol.ErrGroupMaxSizeReached)

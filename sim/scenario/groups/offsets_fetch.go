@@ -102,6 +102,9 @@ func offsetRow(n named, c committed, version int16, code protocol.Error) string 
 func (g *group) judgeOffsets(broker int32, q question, version int16, answer fetched) {
 	code := g.fetchError(broker, q)
 	if scenario.Same(g.Run, "the group and its error in OffsetFetch", []any{answer.GroupId, answer.ErrorCode}, []any{g.id, code}); code != protocol.ErrNone {
+		if version >= groupsSince {
+			scenario.Same(g.Run, "the number of topics beside a group error", len(answer.Topics), 0)
+		}
 		return
 	}
 	var got, want []string
