@@ -32,6 +32,7 @@ func TestIntendedDifferencesAreDocumented(t *testing.T) {
 	}
 	slices.Sort(documented)
 	slices.Sort(excused)
+	excused = slices.Compact(excused) // a row can have several matchers
 	if !slices.Equal(documented, excused) {
 		t.Errorf("docs/PROTOCOL.md lists %q, but the program excuses %q", documented, excused)
 	}

@@ -12,7 +12,9 @@ import (
 // The offsets workload uses a group without members, as admin clients and consumers with manual
 // assignment do. The consumer group workloads reuse its requests.
 func init() {
-	register("offsets", workload[*groupClient]{setup: newGroupClient, generate: generateOffsets})
+	register("offsets", workload[*groupClient]{
+		setup: newGroupClient, generate: generateOffsets, observe: (*groupClient).observeGroup,
+	})
 }
 
 // groupClient is the state that the consumer group workloads have in common.
@@ -63,8 +65,12 @@ func generateOffsets(r *rand.Rand) []step[*groupClient] {
 		switch r.IntN(10) {
 		case 0, 1, 2, 3:
 			version, size := 2+int16(r.IntN(9)), pick(r, 0, 0, 3, 4096, 4097)
-			add(func(c *groupClient) string { return c.commit(version, who, target, offset, size) },
-				"commit v%d %v=%d member=%q epoch=%d metadata=%d", version, target, offset, who.memberID, who.epoch, size)
+			add(func(c *groupClient) string {
+				if size > 4096 && c.describe().kind == "" {
+					return "skipped: Kafka would create a group that becomes visible only with a later write"
+				}
+				return c.commit(version, who, target, offset, size)
+			}, "commit v%d %v=%d member=%q epoch=%d metadata=%d", version, target, offset, who.memberID, who.epoch, size)
 		case 4, 5:
 			version := 1 + int16(r.IntN(10))
 			add(func(c *groupClient) string { return c.fetchOffsets(version, who, &target) },
