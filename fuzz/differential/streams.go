@@ -115,6 +115,9 @@ func (g *streamsGenerator) offsets(member string) {
 	default:
 		version, offset := pick[int16](g.Rand, 8, 9, 9, 9, 10, 10), g.Int64N(100)
 		g.add(func(c *streamsClient) string {
+			if member == "" && c.stored == nil {
+				return "skipped: this would create a classic group"
+			}
 			result := c.commit(version, c.identity(member, epoch), target, offset, 0)
 			return result + "\n" + c.fetchOffsets(9, adminCommitter, nil)
 		}, "commit v%d %v=%d member=%s epoch=%s", version, target, offset, member, epoch)

@@ -30,13 +30,15 @@ type streamsClient struct {
 	counts   map[string]int32          // of each topic; kept for a deleted source topic
 	barriers int
 	// contested is set from when the group has a second member until it is empty. Meanwhile the
-	// epochs and tasks of a member depend on the assignor.
+	// epochs and tasks of a member depend on the assignor. It is also set when a member gets back
+	// tasks that it is still revoking, for which Kafka takes one more heartbeat.
 	contested bool
 }
 
 type streamsMember struct {
 	epoch, previous int32
 	active, standby []kmsg.TaskIDs
+	isRevoking      bool // it has lost tasks, and not reported that yet
 }
 
 // A topologyVersion is a variant of the sequence's topology.
@@ -111,7 +113,13 @@ func (c *streamsClient) send(req *streamsRequest) string {
 	} else if req.MemberEpoch == m.previous {
 		m.previous = 0 // whether Kafka accepts a second retry depends on what the first one changed
 	}
+	isReady := !slices.ContainsFunc(resp.Status, func(s kmsg.StreamsGroupHeartbeatResponseStatus) bool {
+		return strings.HasSuffix(streamsStatuses[s.StatusCode], "_TOPICS")
+	})
+	c.contested = c.contested || m.isRevoking && isReady
+	m.isRevoking = m.isRevoking && req.ActiveTasks == nil
 	if resp.ActiveTasks != nil {
+		m.isRevoking = m.isRevoking || len(taskNames(resp.ActiveTasks)) < len(taskNames(m.active))
 		m.active, m.standby = resp.ActiveTasks, resp.StandbyTasks
 	}
 	var statuses []string
@@ -186,7 +194,7 @@ func (c *streamsClient) heartbeat(member, epoch, content string) string {
 	case "only-active":
 		req.StandbyTasks, req.WarmupTasks = nil, nil
 	case "unknown-task":
-		req.ActiveTasks = append(req.ActiveTasks, kmsg.TaskIDs{SubtopologyID: "0", Partitions: []int32{99}})
+		req.StandbyTasks = []kmsg.TaskIDs{{SubtopologyID: "0", Partitions: []int32{99}}}
 	case "tags":
 		req.ClientTags = []kmsg.StreamsGroupHeartbeatRequestClientTag{{Key: "zone", Value: epoch}}
 	case "endpoint":
