@@ -158,7 +158,10 @@ func (h *Handlers) acknowledgeIn(r *wire.Request, s *shareSession, a *placeAcks,
 	}
 	q := h.queues.loaded(s.group, p)
 	if q == nil {
-		done(fmt.Errorf("%w: the member has no records of this partition", protocol.ErrInvalidRecordState))
+		if err = share.CheckAcks(a.all); err == nil {
+			err = fmt.Errorf("%w: the member has no records of this partition", protocol.ErrInvalidRecordState)
+		}
+		done(err)
 		return
 	}
 	settings := h.options.Shares.SettingsOf(s.group)

@@ -65,6 +65,13 @@ func TestRenewalsAreValidated(t *testing.T) {
 	a.wants("INVALID_REQUEST", "renew 0")
 }
 
+func TestMalformedAcknowledgementInAnUnloadedPartition(t *testing.T) {
+	a := shareRig(t, 0).sharer("a")
+	a.edit = func(m *protocol.ShareFetchRequest) { m.Topics = nil }
+	a.wants("")
+	a.wants("INVALID_REQUEST", "accept 1-0")
+}
+
 // wideSharer returns a member whose session has 600 partitions, of which "led" is at the given index.
 // The others have no share state, so they never have records.
 func wideSharer(t *testing.T, index int) *sharer {

@@ -82,25 +82,39 @@ func (p *Partition) acknowledge(s *span, a Ack, now task.Instant, o *Settings) {
 	}
 }
 
-// runs checks what a member says, and leaves out what lies below the start.
-func (p *Partition) runs(all []Acks) (runs []run, err error) {
+// CheckAcks validates acknowledgement batches without regard to any state. Errors: INVALID_REQUEST.
+func CheckAcks(all []Acks) error {
 	before := record.Offset(-1)
 	for _, a := range all {
 		switch {
 		case a.First <= before || a.Last < a.First || a.Last == math.MaxInt64:
-			return nil, fmt.Errorf("%w: offsets %d to %d are not in order", protocol.ErrInvalidRequest, a.First, a.Last)
+			return fmt.Errorf("%w: offsets %d to %d are not in order", protocol.ErrInvalidRequest, a.First, a.Last)
+		case len(a.Types) != 1 && int64(len(a.Types)) != int64(a.Last-a.First)+1:
+			return fmt.Errorf("%w: %d types for offsets %d to %d", protocol.ErrInvalidRequest, len(a.Types), a.First, a.Last)
+		}
+		before = a.Last
+		for _, t := range a.Types {
+			if t < int8(Gap) || t > int8(Renew) {
+				return fmt.Errorf("%w: there is no acknowledgement of type %d", protocol.ErrInvalidRequest, t)
+			}
+		}
+	}
+	return nil
+}
+
+// runs checks what a member says, and leaves out what lies below the start.
+func (p *Partition) runs(all []Acks) (runs []run, err error) {
+	if err := CheckAcks(all); err != nil {
+		return nil, err
+	}
+	for _, a := range all {
+		switch {
 		case a.Last >= p.end && len(p.spans) == 0: // as after a leader change
 			return nil, fmt.Errorf("%w: no records are in flight", protocol.ErrInvalidRecordState)
 		case a.Last >= p.end:
 			return nil, fmt.Errorf("%w: offset %d was not given out", protocol.ErrInvalidRequest, a.Last)
-		case len(a.Types) != 1 && int64(len(a.Types)) != int64(a.Last-a.First)+1:
-			return nil, fmt.Errorf("%w: %d types for offsets %d to %d", protocol.ErrInvalidRequest, len(a.Types), a.First, a.Last)
 		}
-		before = a.Last
 		for i, t := range a.Types {
-			if t < int8(Gap) || t > int8(Renew) {
-				return nil, fmt.Errorf("%w: there is no acknowledgement of type %d", protocol.ErrInvalidRequest, t)
-			}
 			r := run{a.First + record.Offset(i), a.First + record.Offset(i), Ack(t)}
 			if len(a.Types) == 1 {
 				r.last = a.Last
