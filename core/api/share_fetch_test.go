@@ -147,4 +147,8 @@ func TestAlterShareGroupOffsetsCreatesTheGroup(t *testing.T) {
 	if start := offsets().Topics[0].Partitions[0].StartOffset; start != 2 {
 		t.Errorf("start offset: got %d, want 2", start)
 	}
+	alter.GroupId = ""
+	if code := r.ask(alter, 0).(*protocol.AlterShareGroupOffsetsResponse).ErrorCode; code != protocol.ErrInvalidGroupId {
+		t.Errorf("empty group id: got %s, want INVALID_GROUP_ID", code.Name())
+	}
 }

@@ -134,6 +134,10 @@ func (h *Handlers) alterShareGroupOffsets(r *wire.Request, m *protocol.AlterShar
 		fail(errNoShareGroups)
 		return
 	}
+	if err := named(m.GroupId); err != nil {
+		fail(err)
+		return
+	}
 	refused := make(map[string][]protocol.AlterShareGroupOffsetsResponsePartition)
 	bytes := offsetRecordBytes + 2*len(m.GroupId)
 	for i := range m.Topics {
@@ -174,6 +178,10 @@ func (h *Handlers) deleteShareGroupOffsets(r *wire.Request, m *protocol.DeleteSh
 	fail := func(err error) { h.refuse(r, err) }
 	if !h.image().HasShareGroups() {
 		fail(errNoShareGroups)
+		return
+	}
+	if err := named(m.GroupId); err != nil {
+		fail(err)
 		return
 	}
 	refused := protocol.NewDeleteShareGroupOffsetsResponse()
