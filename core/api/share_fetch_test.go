@@ -1,7 +1,6 @@
 package api_test
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -103,25 +102,20 @@ func TestShareFetchReadsAllPartitionsWithoutWaiting(t *testing.T) {
 	}
 }
 
-// One step releases two batches. The small one wakes the fetch and is too little for a response. The
-// large one follows when the fetch has read that partition, and before it has read all the others.
+// One step commits records in two partitions. The first wakes the fetch and has nothing for it. The
+// second follows when the fetch has read that partition, and before it has read all the others.
 func TestShareFetchIsWokenDuringItsScan(t *testing.T) {
-	for _, index := range []int{100, 300, 599} { // one of them is in the window that the scan starts with
+	for _, index := range []int{200, 300, 599} { // one of them is in the window that the scan starts with
 		a := wideSharer(t, index)
 		r := a.rig
-		small, large := r.sharer("b"), r.sharer("c")
-		large.peer = small.peer
-		r.produced("led", batch(strings.Repeat("x", 1000)))
-		large.wants("0-0×1")
-		r.produced("led", batch("x"))
-		small.wants("1-1×1")
-		a.edit = func(m *protocol.ShareFetchRequest) { m.MinBytes = 500 }
 		waiting := a.begin(time.Minute)
 		r.pass(50 * time.Millisecond)
-		r.asker.Do(small.peer.Close)
+		both := produce("wide", -1, batch("x"), 9)
+		both.TopicData = append(both.TopicData, produce("led", -1, batch("x"), 9).TopicData...)
+		r.ask(both, 9)
 		r.pass(50 * time.Millisecond)
-		if got := told(waiting); got != "0-1×2" {
-			t.Errorf("partition %d of the session: got %q, want 0-1×2", index, got)
+		if got := told(waiting); got != "0-0×1" {
+			t.Errorf("partition %d of the session: got %q, want 0-0×1", index, got)
 		}
 	}
 }
