@@ -73,7 +73,11 @@ func (h *Handlers) fetchOffsets(r *wire.Request, m *protocol.OffsetFetchRequestG
 	}
 	all := m.Topics == nil
 	unknown = append(unknown, h.splitFetch(r, m, version)...)
-	h.groups.look(r, OperationDescribe, m.GroupId, func(g *group.Groups) {
+	look := h.groups.look
+	if stable {
+		look = h.groups.lookCurrent
+	}
+	look(r, OperationDescribe, m.GroupId, func(g *group.Groups) {
 		g.FetchOffsets(m, stable, func(answer *protocol.OffsetFetchResponseGroup, err error) {
 			if err != nil {
 				fail(groupError(err))

@@ -144,3 +144,14 @@ func TestTransactionalIDsExpireAtConfiguredInterval(t *testing.T) {
 	r.pass(2 * time.Second)
 	r.expect("after 6 s", describe, 0, protocol.ErrTransactionalIdNotFound)
 }
+
+// Broker 2 is in sync and never fetches, as if it had replaced this coordinator.
+func TestReplacedCoordinatorReturnsNoStableOffsets(t *testing.T) {
+	r := txnRig{rig: scripted(t)}
+	r.publish(topic("__consumer_offsets", 1, []int32{1, 2}, []int32{1, 2})...)
+	r.pass(100 * time.Millisecond)
+	fetch := &protocol.OffsetFetchRequest{GroupId: "billing", RequireStable: true}
+	r.expect("in a cluster without transactions", fetch, 7, protocol.ErrNone)
+	r.publish(topic("__transaction_state", 1, []int32{1}, []int32{1})...)
+	r.expect("in a cluster with transactions", fetch, 7, protocol.ErrCoordinatorNotAvailable)
+}
