@@ -17,14 +17,19 @@ var (
 	readUncommitted = kgo.ReadUncommitted()
 )
 
-// consume reads every partition from offset 0 to its end record. Once finished is closed there are
-// no more faults, and it fails if a partition delivers nothing for longer than stallLimit.
-func consume(
-	ctx context.Context, c *cluster, topic string, isolation kgo.IsolationLevel, finished <-chan struct{},
-) (view, error) {
-	var v view
-	offsets := map[int32]kgo.Offset{}
-	lastProgress := map[int32]time.Time{} // of the partitions that have not reached their end record
+// consumer reads every partition of a topic from offset 0.
+type consumer struct {
+	client    *kgo.Client
+	topic     string
+	isolation kgo.IsolationLevel
+	view      view
+	next      [partitions]int64 // the offset after the last record or marker received
+	// lastProgress has the partitions that have not reached their end record.
+	lastProgress map[int32]time.Time
+}
+
+func newConsumer(c *cluster, topic string, isolation kgo.IsolationLevel) (*consumer, error) {
+	offsets, lastProgress := map[int32]kgo.Offset{}, map[int32]time.Time{}
 	for p := range int32(partitions) {
 		offsets[p], lastProgress[p] = kgo.NewOffset().At(0), time.Now()
 	}
@@ -32,49 +37,83 @@ func consume(
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: offsets}),
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchIsolationLevel(isolation),
+		kgo.KeepControlRecords(), // see isStaleEpoch
 		kgo.FetchMaxPartitionBytes(4<<20),
 		kgo.FetchMaxWait(500*time.Millisecond),
 	)
-	if err != nil {
-		return v, err
-	}
-	defer client.Close()
+	return &consumer{client: client, topic: topic, isolation: isolation, lastProgress: lastProgress}, err
+}
 
-	for len(lastProgress) > 0 {
-		pollCtx, cancel := context.WithTimeout(ctx, time.Second)
-		fetches := client.PollFetches(pollCtx)
-		cancel()
-		if err := context.Cause(ctx); err != nil {
-			return v, err
+// consume reads every partition from offset 0 to its end record. Once finished is closed there are
+// no more faults, and it fails if a partition delivers nothing for longer than stallLimit.
+func consume(
+	ctx context.Context, cl *cluster, topic string, isolation kgo.IsolationLevel, finished <-chan struct{},
+) (view, error) {
+	c, err := newConsumer(cl, topic, isolation)
+	if err != nil {
+		return view{}, err
+	}
+	defer c.client.Close()
+
+	for len(c.lastProgress) > 0 {
+		if err := c.poll(ctx); err != nil {
+			return c.view, err
 		}
-		for _, e := range fetches.Errors() {
-			if !isTransient(e.Err) {
-				return v, fmt.Errorf("fetching %s-%d: %w", topic, e.Partition, e.Err)
-			}
-		}
-		now := time.Now()
-		for r := range fetches.RecordsAll() {
-			id, err := decodeValue(topic, r.Value)
-			if err != nil {
-				return v, fmt.Errorf("%s-%d, offset %d: %w", topic, r.Partition, r.Offset, err)
-			}
-			v[r.Partition] = append(v[r.Partition], observation{r.Offset, id})
-			if id.producer == endProducer {
-				delete(lastProgress, r.Partition)
-			} else if _, reading := lastProgress[r.Partition]; reading {
-				lastProgress[r.Partition] = now
-			}
-		}
-		for p, last := range lastProgress {
+		for p, last := range c.lastProgress {
 			if !isClosed(finished) {
-				lastProgress[p] = now
-			} else if now.Sub(last) > stallLimit {
-				return v, fmt.Errorf("stall: a consumer (read_committed=%t) got nothing from %s-%d for %v after %d records",
-					isolation == readCommitted, topic, p, stallLimit, len(v[p]))
+				c.lastProgress[p] = time.Now()
+			} else if time.Since(last) > stallLimit {
+				return c.view, fmt.Errorf("stall: a consumer (read_committed=%t) got nothing from %s-%d for %v after %d records",
+					isolation == readCommitted, topic, p, stallLimit, len(c.view[p]))
 			}
 		}
 	}
-	return v, nil
+	return c.view, nil
+}
+
+// poll waits up to a second for records and adds them to the view.
+func (c *consumer) poll(ctx context.Context) error {
+	pollCtx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	fetches := c.client.PollFetches(pollCtx)
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	for _, e := range fetches.Errors() {
+		if !isTransient(e.Err) && !c.isStaleEpoch(e.Err) {
+			return fmt.Errorf("fetching %s-%d: %w", c.topic, e.Partition, e.Err)
+		}
+	}
+	now := time.Now()
+	for r := range fetches.RecordsAll() {
+		c.next[r.Partition] = r.Offset + 1
+		if r.Attrs.IsControl() {
+			continue
+		}
+		id, err := decodeValue(c.topic, r.Value)
+		if err != nil {
+			return fmt.Errorf("%s-%d, offset %d: %w", c.topic, r.Partition, r.Offset, err)
+		}
+		c.view[r.Partition] = append(c.view[r.Partition], observation{r.Offset, id})
+		if id.producer == endProducer {
+			delete(c.lastProgress, r.Partition)
+		} else if _, reading := c.lastProgress[r.Partition]; reading {
+			c.lastProgress[r.Partition] = now
+		}
+	}
+	return nil
+}
+
+// isStaleEpoch reports whether err is a truncation that covers only aborted records.
+//
+// franz-go advances its offset past the records that it filters out, but takes its leader epoch
+// only from those that it returns. If the filtered ones begin a new epoch, it validates their
+// offset against the previous epoch and reports a loss although the log is intact. Markers are
+// therefore not filtered, and the loss of a marker is an error. The read_uncommitted view verifies
+// that aborted records are still there.
+func (c *consumer) isStaleEpoch(err error) bool {
+	loss, ok := errors.AsType[*kgo.ErrDataLoss](err)
+	return ok && c.isolation == readCommitted && loss.ResetTo >= c.next[loss.Partition]
 }
 
 // isTransient reports whether a process fault explains a fetch error. Truncation, an offset out of
