@@ -35,7 +35,7 @@ type broker struct {
 	logFile      string
 	readyFile    string
 	process      *process      // nil while stopped
-	paused       bool          // by SIGSTOP
+	paused       atomic.Bool   // by SIGSTOP
 	recoveryTime time.Duration // of the last stopped process that finished recovery
 }
 

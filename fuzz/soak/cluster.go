@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -17,7 +18,7 @@ import (
 const shutdownLimit = time.Minute
 
 // cluster starts, stops and pauses the brokers, and tells the stall detector whether a majority is
-// up. Only client may be called concurrently.
+// up. Only client and dialUnlessPaused may be called concurrently.
 type cluster struct {
 	binary  string
 	brokers []*broker
@@ -91,6 +92,18 @@ func (c *cluster) client(options ...kgo.Opt) (*kgo.Client, error) {
 	}, options...)...)
 }
 
+// dialUnlessPaused fails at once for a broker that has SIGSTOP. The kernel accepts connections for
+// such a broker, and franz-go times out its queued requests one after the other, each on a new
+// connection. A metadata request behind them would learn of the failover several seconds late.
+func (c *cluster) dialUnlessPaused(ctx context.Context, network, address string) (net.Conn, error) {
+	for _, b := range c.brokers {
+		if b.address == address && b.paused.Load() {
+			return nil, &net.OpError{Op: "dial", Net: network, Err: os.NewSyscallError("connect", syscall.ECONNREFUSED)}
+		}
+	}
+	return new(net.Dialer).DialContext(ctx, network, address)
+}
+
 func (c *cluster) start(b *broker) error {
 	defer c.updateAvailability()
 	return b.start(c.binary, c.fail)
@@ -137,14 +150,14 @@ func (c *cluster) setPaused(b *broker, paused bool) {
 		signal = syscall.SIGSTOP
 	}
 	b.process.cmd.Process.Signal(signal) // fails only after an exit, which is reported separately
-	b.paused = paused
+	b.paused.Store(paused)
 	c.updateAvailability()
 }
 
 func (c *cluster) updateAvailability() {
 	up := 0
 	for _, b := range c.brokers {
-		if b.process != nil && b.process.signal.Load() == 0 && !b.paused {
+		if b.process != nil && b.process.signal.Load() == 0 && !b.paused.Load() {
 			up++
 		}
 	}

@@ -123,7 +123,7 @@ func (p *producer) newClient() (*kgo.Client, error) {
 	}
 	if p.id == probeProducer {
 		options = append(options, kgo.ProduceRequestTimeout(500*time.Millisecond),
-			kgo.RequestTimeoutOverhead(500*time.Millisecond))
+			kgo.RequestTimeoutOverhead(500*time.Millisecond), kgo.Dialer(p.load.cluster.dialUnlessPaused))
 	}
 	if p.transactional {
 		options = append(options, kgo.TransactionalID(p.name))
