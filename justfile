@@ -125,6 +125,10 @@ shrink-figures BUDGET='5m':
 mutants:
     BARNABAS_MUTANTS=all .ci/run mutants
 
+# Fuzz every target. CI fuzzes a third of them in each run.
+fuzz:
+    BARNABAS_FUZZ=all .ci/run fuzz
+
 # Make the regression plan of a mutant anew.
 regression MUTANT FIRST='50001':
     go build -tags mutants -o barnabas ./cmd/barnabas
