@@ -72,7 +72,7 @@ func TestDeadLettersFitTheirTopic(t *testing.T) {
 			logged: "offset 1 of led-0 is too large",
 		},
 		{
-			name: "above 64 MiB", batch: zstdBatch(t, batch("a", strings.Repeat("x", 65<<20), "b")),
+			name: "above 64 MiB", batch: zstdBatch(t, batch("a", strings.Repeat("x", 64<<20+1), "b")),
 			want: []string{"0  1", "1  0", "2  1"}, logged: "offset 1 of led-0 is too large",
 		},
 		{name: "no room for headers", limit: 100, batch: batch("a", "b", "c"), logged: "offset 2 of led-0 has no dead letter"},

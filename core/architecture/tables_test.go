@@ -85,6 +85,7 @@ var testsToo = []string{"net", "disk", "sim", "linearizability"}
 
 // stdlib is what core may import of the standard library: everywhere (nil), or only in the rooms named.
 var stdlib = map[string][]string{
+	"bufio":           nil,
 	"bytes":           nil,
 	"cmp":             nil,
 	"encoding/base64": nil,
@@ -184,7 +185,7 @@ var machineSuffixes = []string{
 
 // untestedLimits is the number of limits in testdata/limits.txt that predate the rule and have
 // neither a knob nor a test. It may only decrease.
-const untestedLimits = 51
+const untestedLimits = 50
 
 // linesMax is the wall for a file written by hand.
 const linesMax = 800
