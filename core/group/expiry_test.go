@@ -38,7 +38,7 @@ func TestReloadedOffsetDoesNotOutliveItsTopic(t *testing.T) {
 	}
 }
 
-// The world fails a decision that appends more than the room that was reserved for it.
+// The test host fails an operation that appends more bytes than were reserved for it.
 func TestEmptyGroupsExpireInBoundedBatches(t *testing.T) {
 	w := newWorld(t)
 	w.in(w.groups.Loaded)
