@@ -79,7 +79,7 @@ bench FOLDER='bench-data' *FLAGS='':
 
 # Kill the real broker under load, so many times.
 kill-loop ROUNDS='200':
-    go test ./cmd/barnabas -run '^TestRealKill$' -count=1 -v -timeout 1h -kill.rounds {{ROUNDS}}
+    go test ./cmd/barnabas/e2e -run '^TestRealKill$' -count=1 -v -timeout 1h -kill.rounds {{ROUNDS}}
 
 # Run real brokers with default configs at full speed under process faults, and verify every acknowledged record (FLAGS: --help).
 soak DURATION='3m' *FLAGS='':
@@ -92,13 +92,13 @@ differential N='500' *FLAGS='':
 
 # Cut the power of the real broker's disk under load, so many times; then have a broker with a bug lose something (root).
 power-cut CUTS='50':
-    go test ./cmd/barnabas -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.cuts {{CUTS}}
-    go test -tags mutants ./cmd/barnabas -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.cuts {{CUTS}} -power.mutant ack-before-sync
+    go test ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.cuts {{CUTS}}
+    go test -tags mutants ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.cuts {{CUTS}} -power.mutant ack-before-sync
 
 # Send the real broker the hostile corpus; measure what its heaviest requests cost, and strangers before they log in, alone on the machine (Linux).
 hostile:
-    go test ./cmd/barnabas -run '^TestRealCorpus$' -count=1 -v -timeout 30m -hostile.all
-    go test ./cmd/barnabas -run '^$' -bench '^BenchmarkReal(Hostile|Strangers)$' -benchtime 1x -timeout 30m
+    go test ./cmd/barnabas/e2e -run '^TestRealCorpus$' -count=1 -v -timeout 30m -hostile.all
+    go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkReal(Hostile|Strangers)$' -benchtime 1x -timeout 30m
 
 # How many events a core-second the simulator does.
 sim-speed:
@@ -163,7 +163,7 @@ checker-speed:
 
 # Measure time to ready, bytes written, and commit latency on this machine, which should do nothing else.
 figures FOLDER='':
-    go test ./cmd/barnabas -run '^$' -bench '^BenchmarkRealFigures$' -benchtime 1x -timeout 1h -figures.folder '{{FOLDER}}'
+    go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealFigures$' -benchtime 1x -timeout 1h -figures.folder '{{FOLDER}}'
 
 # Crash small worlds of the storage everywhere, in every way (100,000 states); then walk so many states of each small quorum and partition.
 explore STATES='3000000':
@@ -198,7 +198,7 @@ share-figures FOLDER='share-data' BYTES='500000000':
 
 # Measure three brokers on one machine: how long a partition has no leader, and what thousands of partitions cost.
 cluster-figures KILLS='20':
-    go test ./cmd/barnabas -run '^$' -bench '^BenchmarkRealCluster$' -benchtime 1x -timeout 1h -cluster.kills {{KILLS}}
+    go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealCluster$' -benchtime 1x -timeout 1h -cluster.kills {{KILLS}}
 
 # Measure what consumer groups and compaction cost, on a disk (FOLDER) that does nothing else.
 group-figures FOLDER='group-data' *FIGURES='':

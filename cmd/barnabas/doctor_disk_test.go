@@ -3,10 +3,14 @@ package main
 import (
 	"bytes"
 	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"barnabas/core/env"
@@ -129,4 +133,33 @@ func TestOverlayNames(t *testing.T) {
 	if after := footprint(t, folder); after != before {
 		t.Errorf("%s\nnow\n%s", before, after)
 	}
+}
+
+// footprint is everything there is to see of a folder but when it was read: names, sizes, times, bytes.
+func footprint(t *testing.T, folder string) string {
+	t.Helper()
+	var text strings.Builder
+	err := filepath.WalkDir(folder, func(path string, _ fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		info, err := os.Lstat(path)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(&text, "%s %v %d %d", path, info.Mode(), info.Size(), info.ModTime().UnixNano())
+		if info.Mode().IsRegular() {
+			p, err := os.ReadFile(path)
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(&text, " %08x", crc32.ChecksumIEEE(p))
+		}
+		text.WriteByte('\n')
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text.String()
 }

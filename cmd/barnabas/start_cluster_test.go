@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"barnabas/core/config"
 )
@@ -83,7 +84,7 @@ func TestStartClusterGoesOnWithoutOne(t *testing.T) {
 				go func() {
 					others.Wait()
 					for _, err := os.Stat(ready); err != nil; _, err = os.Stat(ready) {
-						pause()
+						time.Sleep(time.Millisecond)
 					}
 					close(stop)
 				}()

@@ -23,6 +23,11 @@ import (
 
 var updateStories = flag.Bool("stories.update", false, "write what comes out into the stories, to be looked through")
 
+// TestMain lets the stories run this test binary as the program.
+func TestMain(m *testing.M) {
+	testscript.Main(m, map[string]func(){"barnabas": main})
+}
+
 // TestStories runs testdata/stories: what a user types, and what comes out. A story has a broker of its own on a free port
 // of localhost, in this process, with the settings of its file broker.properties; BARNABAS_BOOTSTRAP_SERVER names
 // it. Its requests fail on command if there is a file faults. Beyond testscript's own words there are

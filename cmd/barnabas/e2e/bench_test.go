@@ -1,4 +1,4 @@
-package main
+package e2e
 
 import (
 	"strings"
@@ -81,48 +81,6 @@ func startLoaded(t *testing.T) (*broker, func(...kgo.Opt) (*kgo.Client, error)) 
 	}
 	return b, func(more ...kgo.Opt) (*kgo.Client, error) {
 		return kgo.NewClient(append(more, kgo.SeedBrokers(b.address()), kgo.ProducerLinger(0), kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
-	}
-}
-
-// TestBenchReport shows what is printed, with the server's part and without.
-func TestBenchReport(t *testing.T) {
-	f := &benchFlags{partitions: 4, bytes: 1024, producers: 1, consumers: 2, outstanding: 10, rate: 100, acks: "all", codec: "none", payload: "random"}
-	r := &benchReport{Mode: "e2e", Durability: "fsync", flags: f}
-	r.server = serverUse{before: bench.Process{CPU: time.Second}, after: bench.Process{CPU: 3 * time.Second, RSS: 50e6, RSSMost: 60e6}, known: true}
-	r.take(bench.Result{Records: 200, Bytes: 200 * 1024, Window: 2 * time.Second, Errors: 1})
-	want := `e2e: 100 records/s, records of 1024 bytes (random), 4 partitions, acks all, compression none, durability fsync
-  throughput  100 records/s, 0.1 MB/s (200 records in 2.00 s)
-  server      2.00 s CPU, 9765.62 s a GB; RSS 50 MB, at most 60 MB
-  errors      1
-`
-	if got := r.show(false); got != want {
-		t.Errorf("got\n%s\nwant\n%s", got, want)
-	}
-	want = `{"mode":"e2e","durability":"fsync","settings":{"partitions":4,"record_bytes":1024,"producers":1,"consumers":2,"outstanding":10,` +
-		`"rate":100,"acks":"all","compression":"none","linger_ms":0,"payload":"random"},"records":200,"bytes":204800,"seconds":2,` +
-		`"records_per_second":100,"bytes_per_second":102400,"errors":1,` +
-		`"server":{"cpu_seconds":2,"cpu_seconds_per_gb":9765.625,"rss_bytes":50000000,"rss_max_bytes":60000000}}` + "\n"
-	if got := r.show(true); got != want {
-		t.Errorf("got\n%s\nwant\n%s", got, want)
-	}
-}
-
-func TestBenchUsage(t *testing.T) {
-	for words, want := range map[string]string{
-		"bench prodce":             `barnabas bench: there is no bench "prodce"; the nearest is barnabas bench produce`,
-		"bench produce consume":    "barnabas bench: one mode at a time",
-		"bench --record-bytes 1":   "barnabas bench: --record-bytes 1 is out of bounds: take 8 to 1000000",
-		"bench --rate -1":          "barnabas bench: --duration and --prefill-bytes are more than 0",
-		"bench --rate NaN":         "barnabas bench: --duration and --prefill-bytes are more than 0",
-		"bench --payload zeros":    `barnabas bench: --payload "zeros" is none of random, text`,
-		"bench --acks most":        `barnabas bench: --acks "most" is none of all, 1, 0`,
-		"bench --server-pid -3":    "barnabas bench: --server-pid -3 is out of bounds",
-		"bench -c retention.sm=10": "barnabas bench: there is no topic setting retention.sm; the nearest is retention.ms",
-	} {
-		p := newTrial()
-		if code := p.guarded(strings.Fields(words)); code != 2 || !strings.HasPrefix(p.talk.String(), want) {
-			t.Errorf("%s: exit %d, %s\nwant %s", words, code, p.talk.String(), want)
-		}
 	}
 }
 

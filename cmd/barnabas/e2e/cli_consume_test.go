@@ -1,4 +1,4 @@
-package main
+package e2e
 
 import (
 	"errors"
@@ -95,7 +95,7 @@ func TestRealConsumeToEndWithoutBroker(t *testing.T) {
 		}
 	}
 	path := realBinary(t)
-	var talk lines
+	var talk strings.Builder
 	command := exec.Command(path, "consume", "topic", "-e", "-b", b.address())
 	command.Stderr = &talk
 	out, err := command.StdoutPipe()
@@ -106,11 +106,12 @@ func TestRealConsumeToEndWithoutBroker(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.kill() // the pipe is full, and what is in it is not all
-	deadline := time.AfterFunc(2*clientPatience, func() { _ = command.Process.Kill() })
+	deadline := time.AfterFunc(time.Minute, func() { _ = command.Process.Kill() })
 	defer deadline.Stop()
 	_, _ = io.Copy(io.Discard, out)
 	_ = command.Wait()
-	if code := command.ProcessState.ExitCode(); code != 1 || !strings.Contains(talk.last(), "no record for 30s: cannot reach ") {
+	lines := strings.Split(strings.TrimSuffix(talk.String(), "\n"), "\n")
+	if code := command.ProcessState.ExitCode(); code != 1 || !strings.Contains(lines[len(lines)-1], "no record for 30s: cannot reach ") {
 		t.Errorf("exit %d: %s", code, talk.String())
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package e2e
 
 import (
 	"bytes"
@@ -160,7 +160,7 @@ func TestRealDoctor(t *testing.T) {
 		{
 			name: "lost checkpoint", code: 0,
 			harm: func(t *testing.T, folder string) {
-				for _, name := range checkpointNames {
+				for _, name := range []string{"journal-0.checkpoint", "journal-1.checkpoint"} {
 					if p := read(filepath.Join(folder, name)); binary.BigEndian.Uint64([]byte(p[16:]))%2 == 0 {
 						edit(t, filepath.Join(folder, name), func(p []byte) []byte { p[100] ^= 1; return p })
 					}

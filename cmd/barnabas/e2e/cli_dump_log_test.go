@@ -1,4 +1,4 @@
-package main
+package e2e
 
 import (
 	"bytes"
@@ -10,13 +10,6 @@ import (
 	"strings"
 	"testing"
 )
-
-// dumped runs dump-log in this process.
-func dumped(words ...string) (out, talk string, code int) {
-	p := newTrial()
-	code = p.guarded(append([]string{"dump-log"}, words...))
-	return p.out.String(), p.talk.String(), code
-}
 
 // TestRealDumpLog looks at every file of folders that brokers left, stopped and killed: no file is unknown, none is damaged, and
 // looking leaves no trace.
@@ -30,13 +23,13 @@ func TestRealDumpLog(t *testing.T) {
 			if err != nil || entry.IsDir() || entry.Name() == ".lock" {
 				return err
 			}
-			out, talk, code := dumped(path, "--entries", "--records")
+			out, talk, code := runToEnd(t, "dump-log", path, "--entries", "--records")
 			if code != 0 || talk != "" || !strings.HasSuffix(out, "  damaged 0\n") {
 				t.Errorf("%s: exit %d, said %q\n%s", path, code, talk, out)
 			}
 			name, _ := filepath.Rel(folder, path)
 			all[name] = out
-			out, _, _ = dumped(path, "--entries", "--records", "--output", "json")
+			out, _, _ = runToEnd(t, "dump-log", path, "--entries", "--records", "--output", "json")
 			for line := range strings.Lines(out) {
 				if !json.Valid([]byte(line)) {
 					t.Errorf("%s: no JSON: %s", path, line)
@@ -111,45 +104,10 @@ func TestRealDumpLogOfDamage(t *testing.T) {
 			p[c.at(p)] ^= 0x10
 			return p
 		})
-		out, talk, code := dumped(path)
+		out, talk, code := runToEnd(t, "dump-log", path)
 		if code != 6 || !strings.Contains(talk, path+": DAMAGED in 1 places\n") || !regexp.MustCompile(c.want).MatchString(out) {
 			t.Errorf("%s: exit %d, said %s nothing is like %s in\n%s", c.name, code, talk, c.want, out)
 		}
 		edit(t, path, func([]byte) []byte { return before })
-	}
-}
-
-// TestDumpLogOfNoSuchFile gives what can't be looked at: the rest is looked at all the same.
-func TestDumpLogOfNoSuchFile(t *testing.T) {
-	folder := t.TempDir()
-	good, strange := filepath.Join(folder, "leader-epoch-checkpoint"), filepath.Join(folder, "note")
-	aside := filepath.Join(folder, "quarantine-commit-00000000000000000007")
-	for path, text := range map[string]string{good: "0\n1\n3 14\n", strange: "a note", aside: "JCMT"} {
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for _, c := range []struct {
-		words     []string
-		code      int
-		out, talk string
-	}{
-		{[]string{filepath.Join(folder, "absent"), good}, 1, "epoch       epoch 3  start 14\n", "no such file"},
-		{[]string{strange, good}, 1, "epoch       epoch 3  start 14\n", "neither its name nor its first bytes"},
-		{[]string{aside, good}, 6, "DAMAGED: no header of a commit stands here", "DAMAGED in 1 places"},
-		{[]string{folder}, 1, "", "it is no plain file"},
-		{[]string{good, "--output", "json"}, 0, `{"item":"epoch","epoch":3,"start":14}` + "\n", ""},
-		{nil, 2, "", "no FILE is given"},
-		{[]string{good, "--output", "yaml"}, 2, "", "is none of table, json"},
-	} {
-		out, talk, code := dumped(c.words...)
-		if code != c.code || !strings.Contains(out, c.out) || !strings.Contains(talk, c.talk) {
-			t.Errorf("%v: exit %d\n%s%s", c.words, code, out, talk)
-		}
-	}
-	p := newTrial()
-	p.stdout = fullDisk{}
-	if code := p.guarded([]string{"dump-log", good}); code != 1 || p.talk.String() != "barnabas: no space\n" {
-		t.Errorf("exit %d: %s", code, p.talk.String())
 	}
 }

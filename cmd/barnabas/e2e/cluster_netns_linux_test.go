@@ -1,4 +1,4 @@
-package main
+package e2e
 
 import (
 	"flag"
@@ -18,7 +18,7 @@ import (
 
 // The part 52-cluster of .ci runs one round, in namespaces of its own. For more:
 //
-//	unshare --user --map-root-user --net --mount go test ./cmd/barnabas -run '^TestClusterApart$' -count=1 -v -timeout 1h -cluster.rounds 20
+//	unshare --user --map-root-user --net --mount go test ./cmd/barnabas/e2e -run '^TestClusterApart$' -count=1 -v -timeout 1h -cluster.rounds 20
 var clusterRounds = flag.Int("cluster.rounds", 0, "how often TestClusterApart kills, freezes and cuts off a broker; 0 leaves it out, since it takes a network of its own")
 
 // TestClusterApart runs three brokers as one cluster, each in a network namespace of its own, as on three machines. Under load the leader of

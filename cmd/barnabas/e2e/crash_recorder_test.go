@@ -1,6 +1,7 @@
-package main
+package e2e
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -15,6 +16,9 @@ import (
 )
 
 var killHistory = flag.String("kill.history", "", "write what clients did and saw to this `file`, for barnabas check")
+
+// checkedWindows is the number of windows searched for a linearization, as in barnabas check.
+const checkedWindows = 16
 
 // recorder writes down what real clients do and see, as a history that is judged like a simulated one.
 type recorder struct {
@@ -136,7 +140,7 @@ func (h *history) judge(t *testing.T) *linearizability.Report {
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
 	begun := time.Now()
-	report, err := linearizability.Examine(h.recorder.h, linearizability.Windows{Most: someWindows})
+	report, err := linearizability.Examine(h.recorder.h, linearizability.Windows{Most: checkedWindows})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -160,7 +164,12 @@ func (h *history) leave(t *testing.T, wrong bool) {
 	}
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
-	if err := writeHistory(path, h.recorder.h); err != nil {
+	file, err := os.Create(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = h.recorder.h.WriteTo(file)
+	if err = errors.Join(err, file.Close()); err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("what clients saw is left: barnabas check %s", path)

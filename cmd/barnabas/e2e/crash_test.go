@@ -1,4 +1,4 @@
-package main
+package e2e
 
 import (
 	"flag"
@@ -18,7 +18,7 @@ import (
 
 // Continuous integration runs 20 rounds. For a longer look: just kill-loop 200, or
 //
-//	go test ./cmd/barnabas -run '^TestRealKill$' -count=1 -v -timeout 1h -kill.rounds 200
+//	go test ./cmd/barnabas/e2e -run '^TestRealKill$' -count=1 -v -timeout 1h -kill.rounds 200
 var (
 	killRounds = flag.Int("kill.rounds", 2, "how often TestRealKill kills the broker under load")
 	killSeed   = flag.Uint64("kill.seed", 0, "the seed of its choices; 0 takes a new one")

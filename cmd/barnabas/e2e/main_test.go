@@ -1,4 +1,4 @@
-package main
+package e2e
 
 import (
 	"context"
@@ -13,14 +13,23 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rogpeppe/go-internal/testscript"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/core/mutant"
 )
 
-// The tests of *_real_test.go build the binary once, run it on loopback, and talk to it as its users do: with franz-go
-// and with frames that kmsg, which is not ours, writes and reads.
+const mainPackage = "barnabas/cmd/barnabas"
+
+// The exit codes and names that the binary documents.
+const (
+	exitDone      = 0
+	exitFailed    = 1
+	exitUsage     = 2
+	exitViolation = 6
+
+	clientFile     = "barnabas.client.properties" // written by start --tls
+	mutantVariable = "MUSEUM_MUTANT"
+)
 
 // patience is how long anything may take before a test gives up on it. It decides no test that passes.
 const patience = 30 * time.Second
@@ -28,38 +37,53 @@ const patience = 30 * time.Second
 // binaryFolder holds what is built for all tests of the package.
 var binaryFolder string
 
-// TestMain also makes this test's own binary the program, for the stories of testdata.
 func TestMain(m *testing.M) {
-	testscript.Main(folderMain(m.Run), map[string]func(){"barnabas": main})
-}
-
-// folderMain runs the tests with a folder for what is built.
-type folderMain func() int
-
-func (run folderMain) Run() int {
-	folder, err := os.MkdirTemp("", "barnabas-test-")
+	dir, err := os.MkdirTemp("", "barnabas-test-")
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
-		return 1
+		os.Exit(1)
 	}
-	defer os.RemoveAll(folder)
-	binaryFolder = folder
-	return run()
+	defer os.RemoveAll(dir)
+	binaryFolder = dir
+	m.Run()
 }
 
 // built is the program, made when the first test needs it, so that tests that don't are as fast as before. It carries
 // mutants when the tests do.
 var built = sync.OnceValues(func() (string, error) {
+	if err := trackSources(); err != nil {
+		return "", err
+	}
 	path := filepath.Join(binaryFolder, "barnabas.exe") // the name has to end so in one world, and may in the others
 	words := []string{"build", "-o", path}
 	if mutant.Available {
 		words = append(words, "-tags", "mutants")
 	}
-	if out, err := exec.Command("go", append(words, ".")...).CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", append(words, mainPackage)...).CombinedOutput(); err != nil {
 		return "", fmt.Errorf("go build: %w\n%s", err, out)
 	}
 	return path, nil
 })
+
+// trackSources opens the source directories of the binary. The test cache records what a test
+// opens but not what a subprocess reads, so without this a cached result would outlive a change
+// to a package that these tests do not import.
+func trackSources() error {
+	const format = `{{if and .Module .Module.Main}}{{println .Module.GoMod}}{{println .Dir}}` +
+		`{{range .EmbedFiles}}{{$.Dir}}/{{println .}}{{end}}{{end}}`
+	out, err := exec.Command("go", "list", "-deps", "-f", format, mainPackage).Output()
+	if err != nil {
+		return fmt.Errorf("go list: %w", err)
+	}
+	for _, path := range strings.FieldsFunc(string(out), func(r rune) bool { return r == '\n' }) {
+		file, err := os.Open(path)
+		if err != nil {
+			return err
+		}
+		_ = file.Close()
+	}
+	return nil
+}
 
 // realBinary returns the path of the program, for tests that run it in processes of its own.
 func realBinary(t testing.TB) string {
@@ -87,6 +111,14 @@ func execute(t testing.TB, words ...string) *process {
 	t.Helper()
 	path := realBinary(t)
 	return run(t, exec.Command(path, words...))
+}
+
+// runToEnd runs the binary until it exits, and returns its output and exit code.
+func runToEnd(t testing.TB, args ...string) (stdout, stderr string, code int) {
+	t.Helper()
+	p := execute(t, args...)
+	code = p.code(t)
+	return read(p.out), p.said(), code
 }
 
 // run is execute for a command that was made.

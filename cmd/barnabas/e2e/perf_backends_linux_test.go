@@ -1,4 +1,4 @@
-package main
+package e2e
 
 import (
 	"flag"
@@ -21,7 +21,7 @@ var (
 // BenchmarkRealBackends compares the values of disk.backend under two loads, and prints the medians and their ratio. It decides the
 // default, on a machine that does nothing else:
 //
-//	go test ./cmd/barnabas -run '^$' -bench '^BenchmarkRealBackends$' -benchtime 1x
+//	go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealBackends$' -benchtime 1x
 func BenchmarkRealBackends(b *testing.B) {
 	brokers := make(map[string]*broker)
 	for _, backend := range []string{"posix", "io_uring"} {

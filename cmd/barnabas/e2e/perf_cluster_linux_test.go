@@ -1,4 +1,4 @@
-package main
+package e2e
 
 import (
 	"flag"
@@ -28,7 +28,7 @@ type figureCluster struct {
 // BenchmarkRealCluster prints how long a partition has no leader when the leader's process is killed, and what thousands of partitions
 // with three replicas cost. The machine should do nothing else:
 //
-//	go test ./cmd/barnabas -run '^$' -bench '^BenchmarkRealCluster$' -benchtime 1x -timeout 30m
+//	go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealCluster$' -benchtime 1x -timeout 30m
 func BenchmarkRealCluster(b *testing.B) {
 	c := &figureCluster{files: writeProperties(b, figureFolder(b))}
 	var addresses []string

@@ -1,4 +1,4 @@
-package main
+package e2e
 
 import (
 	"crypto/rand"
@@ -18,7 +18,7 @@ var readCacheMB = flag.Int("cache.megabytes", 64, "how much BenchmarkRealReadCac
 // BenchmarkRealReadCache reads one topic again and again, and between two passes a part of a longer one that nobody reads twice. It
 // prints how many bytes the device gave for each byte that consumers got, with read.cache.bytes at 0 and with room for the first topic:
 //
-//	go test ./cmd/barnabas -run '^$' -bench '^BenchmarkRealReadCache$' -benchtime 1x
+//	go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealReadCache$' -benchtime 1x
 func BenchmarkRealReadCache(b *testing.B) {
 	const passes, recordBytes = 4, 100_000
 	bytes := *readCacheMB << 20

@@ -1,4 +1,4 @@
-package main
+package e2e
 
 import (
 	"errors"
@@ -20,7 +20,7 @@ import (
 
 // These are for just power-cut, which needs root and a kernel with loop devices, FUSE and ext4:
 //
-//	go test ./cmd/barnabas -run '^TestPowerCut$' -count=1 -v -timeout 1h -power.cuts 50
+//	go test ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 1h -power.cuts 50
 //	go test -tags mutants … -power.mutant ack-before-sync
 var (
 	powerCuts   = flag.Int("power.cuts", 0, "how often TestPowerCut cuts the power under load; 0 leaves it out")

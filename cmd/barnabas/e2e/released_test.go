@@ -1,4 +1,4 @@
-package main
+package e2e
 
 import (
 	"slices"
@@ -23,7 +23,7 @@ func TestWhatWasReleasedIsThere(t *testing.T) {
 	for of, wanted := range names {
 		var text string
 		if of == "SETTINGS" || of == "METRICS" {
-			text = read("../../docs/" + of + ".md")
+			text = read("../../../docs/" + of + ".md")
 		} else {
 			help := execute(t, append(strings.Fields(of), "--help")...)
 			help.code(t)

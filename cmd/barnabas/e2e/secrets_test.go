@@ -1,4 +1,4 @@
-package main
+package e2e
 
 import (
 	"bytes"
@@ -23,12 +23,11 @@ func TestRealSecretsStayHidden(t *testing.T) {
 	var said strings.Builder
 	run := func(code int, words ...string) {
 		t.Helper()
-		p := newTrial()
-		p.dial = dialTCP
-		if got := p.guarded(words); got != code {
-			t.Errorf("%v: exit %d\n%s%s", words, got, p.out.String(), p.talk.String())
+		stdout, stderr, got := runToEnd(t, words...)
+		if got != code {
+			t.Errorf("%v: exit %d\n%s%s", words, got, stdout, stderr)
 		}
-		said.WriteString(p.out.String() + p.talk.String())
+		said.WriteString(stdout + stderr)
 	}
 	at := "--bootstrap-server=" + b.address()
 	for _, name := range []string{"ssl.key.password", "listener.name.plaintext.ssl.key.password", "config.providers.vault.param.token"} {

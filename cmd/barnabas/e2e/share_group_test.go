@@ -1,4 +1,4 @@
-package main
+package e2e
 
 import (
 	"context"
@@ -40,7 +40,7 @@ func sharing(t *testing.T, records, bytes int) *brokertest.Broker {
 	of := kmsg.NewIncrementalAlterConfigsRequestResource()
 	of.ResourceType, of.ResourceName = kmsg.ConfigResourceTypeGroupConfig, "workers"
 	row := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
-	row.Name, row.Value = startOfShares, &earliest
+	row.Name, row.Value = "share.auto.offset.reset", &earliest
 	of.Configs = append(of.Configs, row)
 	m.Resources = append(m.Resources, of)
 	answer, err := m.RequestWith(within(t), c)

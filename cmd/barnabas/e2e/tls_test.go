@@ -1,14 +1,10 @@
-package main
+package e2e
 
 import (
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
-
-	"barnabas/core/config"
-	"barnabas/net/secure"
 )
 
 // TestRealTLS starts a broker and a cluster as somebody who tries them out, and comes in with the file that they write.
@@ -19,12 +15,11 @@ func TestRealTLS(t *testing.T) {
 			file := filepath.Join(b.command.Dir, clientFile)
 			run := func(code int, words ...string) string {
 				t.Helper()
-				p := newTrial()
-				p.dial = dialTCP
-				if got := p.guarded(words); got != code {
-					t.Errorf("%v: exit %d\n%s%s", words, got, p.out.String(), p.talk.String())
+				stdout, stderr, got := runToEnd(t, words...)
+				if got != code {
+					t.Errorf("%v: exit %d\n%s%s", words, got, stdout, stderr)
 				}
-				return p.out.String() + p.talk.String()
+				return stdout + stderr
 			}
 			run(0, "topic", "create", "orders", "--partitions", "3", "--command-config", file)
 			if all := run(0, "topic", "list", "--command-config", file); !strings.Contains(all, "orders") {
@@ -47,12 +42,11 @@ func TestRealTLSWithACLs(t *testing.T) {
 	admin, user := filepath.Join(b.command.Dir, clientFile), filepath.Join(t.TempDir(), "shop.properties")
 	run := func(code int, config string, words ...string) string {
 		t.Helper()
-		p := newTrial()
-		p.dial = dialTCP
-		if got := p.guarded(append(words, "--command-config", config)); got != code {
-			t.Errorf("%v: exit %d, want %d\n%s%s", words, got, code, p.out.String(), p.talk.String())
+		stdout, stderr, got := runToEnd(t, append(words, "--command-config", config)...)
+		if got != code {
+			t.Errorf("%v: exit %d, want %d\n%s%s", words, got, code, stdout, stderr)
 		}
-		return p.talk.String()
+		return stderr
 	}
 	if said := run(0, admin, "user", "create", "shop", "--out", user); strings.Contains(said, "ACLs are off") {
 		t.Error(said)
@@ -61,41 +55,4 @@ func TestRealTLSWithACLs(t *testing.T) {
 	run(0, admin, "acl", "allow", "shop", "create", "orders")
 	run(0, user, "topic", "create", "orders")
 	b.stop(t)
-}
-
-// TestWhereMetricsHaveADoor: where other machines reach them, if the broker keeps strangers out elsewhere too.
-func TestWhereMetricsHaveADoor(t *testing.T) {
-	folder := filepath.Join(t.TempDir(), "data")
-	trial := secure.TrialIn(folder)
-	if _, err := trial.Ensure([]string{"localhost"}, time.Now()); err != nil {
-		t.Fatal(err)
-	}
-	for _, c := range []struct {
-		listener, address string
-		closed            bool
-	}{
-		{"SSL://localhost:0", "0.0.0.0:9644", true}, {"SSL://localhost:0", "localhost:9644", false}, {"PLAINTEXT://localhost:0", "0.0.0.0:9644", false},
-	} {
-		settings, _, err := config.Parse([]config.Pair{
-			{Name: "listeners", Value: c.listener}, {Name: "log.dirs", Value: folder}, {Name: "ssl.keystore.location", Value: trial.Keys},
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		s := site{settings: settings}
-		door, err := s.door(c.address)
-		if err != nil || (door != nil) != c.closed {
-			t.Errorf("%s, metrics at %s: %v, %v", c.listener, c.address, door, err)
-		}
-		if door == nil {
-			continue
-		}
-		kept, err := os.ReadFile(filepath.Join(folder, "metrics-token"))
-		if err != nil || strings.TrimSpace(string(kept)) != door.Token || len(door.Token) < 20 {
-			t.Errorf("the token is %q, and the file has %q, %v", door.Token, kept, err)
-		}
-		if again, err := s.door(c.address); err != nil || again.Token != door.Token {
-			t.Errorf("the next start has another token: %v", err)
-		}
-	}
 }

@@ -1,0 +1,6 @@
+// Package e2e holds the end-to-end tests and benchmarks of the barnabas binary.
+//
+// The tests build the binary once per run, start it on loopback, and use it as a user would:
+// through its commands, through franz-go, and through raw frames that franz-go's kmsg encodes and
+// decodes. They import nothing from package main. With -short, no process is started.
+package e2e
