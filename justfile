@@ -53,15 +53,15 @@ swarm N='1000':
     ./barnabas sim run --profile replicas --seeds {{N}} --jobs 2 --keep-going
 
 # Simulate so many seeds, and say how much of each package of core they executed; of PACKAGE, name each branch that they did not.
-unreached SEEDS='200' PACKAGE='':
+sim-coverage SEEDS='200' PACKAGE='':
     #!/usr/bin/env bash
     set -euo pipefail
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
-    .ci/unreached build "$work/barnabas"
+    cmd/barnabas/perf/sim-coverage build "$work/barnabas"
     GOCOVERDIR=$work "$work/barnabas" sim run --seeds {{quote(SEEDS)}} --jobs 2 --keep-going | tail -n 1
-    .ci/unreached packages "$work"
-    [[ -z {{quote(PACKAGE)}} ]] || .ci/unreached branches "$work" {{quote(PACKAGE)}}
+    cmd/barnabas/perf/sim-coverage packages "$work"
+    [[ -z {{quote(PACKAGE)}} ]] || cmd/barnabas/perf/sim-coverage branches "$work" {{quote(PACKAGE)}}
 
 # Measure a broker of its own with the load of `barnabas bench`, on a disk (FOLDER) that should do nothing else.
 bench FOLDER='bench-data' *FLAGS='':
@@ -88,7 +88,7 @@ soak DURATION='3m' *FLAGS='':
 
 # Send N request sequences of each workload to Apache Kafka and to Barnabas, and compare the results (needs Java; FLAGS: --help).
 differential N='500' *FLAGS='':
-    .ci/kafka/differential run --sequences {{quote(N)}} {{FLAGS}}
+    cmd/barnabas/compat/kafka/differential run --sequences {{quote(N)}} {{FLAGS}}
 
 # Cut the power of the real broker's disk under load, so many times; then have a broker with a bug lose something (root).
 power-cut CUTS='50':
@@ -117,11 +117,11 @@ costs RELEASE:
     go test ./sim -run '^TestCosts$' -count=1 -costs.write {{RELEASE}}
 
 # Shrink what ten mutants or more do in the swarm, five minutes each at most, and say how small it became.
-shrink-figures BUDGET='5m':
+perf-shrink BUDGET='5m':
     go build -tags mutants -o barnabas ./cmd/barnabas
-    .ci/shrink-figures {{BUDGET}}
+    cmd/barnabas/perf/shrink {{BUDGET}}
 
-# Find all mutants in the swarm, and note that in .ci/mutants-found: until their package changes, CI tries them in turns only.
+# Find all mutants in the swarm, and note that in sim/testdata/campaign/mutant-seeds.txt: until their package changes, CI tries them in turns only.
 mutants:
     BARNABAS_MUTANTS=all .ci/run mutants
 
@@ -149,9 +149,9 @@ failures:
     done
 
 # What the heap gives for a produce request, and how many commits one needs, in a running broker.
-requests FOLDER='requests-data':
+perf-allocations FOLDER='requests-data':
     go build -o barnabas ./cmd/barnabas
-    .ci/requests ./barnabas {{FOLDER}}
+    cmd/barnabas/perf/allocations ./barnabas {{FOLDER}}
 
 # How long the steps are that requests about very many partitions take (rule T2).
 turns PARTITIONS='10000':
@@ -162,7 +162,7 @@ checker-speed:
     go test ./linearizability -run '^$' -bench . -benchtime 5x
 
 # Measure time to ready, bytes written, and commit latency on this machine, which should do nothing else.
-figures FOLDER='':
+perf-broker FOLDER='':
     go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealFigures$' -benchtime 1x -timeout 1h -figures.folder '{{FOLDER}}'
 
 # Crash small worlds of the storage everywhere, in every way (100,000 states); then walk so many states of each small quorum and partition.
@@ -176,31 +176,41 @@ sweep:
 
 # Take a folder from Apache Kafka, give it back, and take it again (needs Java).
 kafka-and-back FOLDER:
-    .ci/kafka/make-folder {{FOLDER}}
-    .ci/kafka/kafka-and-back {{FOLDER}}
+    cmd/barnabas/compat/kafka/create-data-dir {{FOLDER}}
+    cmd/barnabas/compat/kafka/round-trip {{FOLDER}}
 
 # Write anew what Apache Kafka makes of its messages, for the tests of core/protocol (needs a JDK).
 kafka-messages:
-    .ci/kafka/messages
+    cmd/barnabas/compat/kafka/messages
 
 # Measure this broker and Apache Kafka with the same load, alternately, on a disk (FOLDER) that does nothing else; WHAT is
 # durability, or tls (needs Java).
 compare FOLDER='compare-data' ROUNDS='5' WHAT='durability':
-    .ci/kafka/compare {{FOLDER}} {{ROUNDS}} {{WHAT}}
+    cmd/barnabas/perf/compare {{FOLDER}} {{ROUNDS}} {{WHAT}}
 
 # Measure transactions a second, and what a commit takes, here and in Apache Kafka, on a disk (FOLDER) that does nothing else (needs Java).
-transaction-figures FOLDER='transaction-data' SECONDS='10':
-    .ci/kafka/transaction-figures {{FOLDER}} {{SECONDS}}
+perf-transactions FOLDER='transaction-data' SECONDS='10':
+    cmd/barnabas/perf/transactions {{FOLDER}} {{SECONDS}}
 
 # Measure a share group of ten members beside plain consumers, here and in Apache Kafka, on a disk (FOLDER) that does nothing else (needs Java).
-share-figures FOLDER='share-data' BYTES='500000000':
-    .ci/kafka/share-figures {{FOLDER}} {{BYTES}}
+perf-share-groups FOLDER='share-data' BYTES='500000000':
+    cmd/barnabas/perf/share-groups {{FOLDER}} {{BYTES}}
 
 # Measure three brokers on one machine: how long a partition has no leader, and what thousands of partitions cost.
-cluster-figures KILLS='20':
+perf-cluster KILLS='20':
     go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealCluster$' -benchtime 1x -timeout 1h -cluster.kills {{KILLS}}
 
 # Measure what consumer groups and compaction cost, on a disk (FOLDER) that does nothing else.
-group-figures FOLDER='group-data' *FIGURES='':
+perf-groups FOLDER='group-data' *FIGURES='':
     go build -o barnabas ./cmd/barnabas
-    go run ./.ci/clients/groups ./barnabas {{FOLDER}} {{FIGURES}}
+    go run ./cmd/barnabas/perf/groups ./barnabas {{FOLDER}} {{FIGURES}}
+
+# Former names.
+alias transaction-figures := perf-transactions
+alias share-figures := perf-share-groups
+alias cluster-figures := perf-cluster
+alias group-figures := perf-groups
+alias shrink-figures := perf-shrink
+alias figures := perf-broker
+alias requests := perf-allocations
+alias unreached := sim-coverage

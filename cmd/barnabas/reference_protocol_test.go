@@ -9,7 +9,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// clientsTable is what clients can do, as .ci/clients/matrix/run found it; CI holds it against what they do.
+// clientsTable is what clients can do, as cmd/barnabas/compat/clients/matrix/run found it; CI holds it against what they do.
 //
 //go:embed clients.md
 var clientsTable string
@@ -72,7 +72,7 @@ records and snapshots of ` + "`__cluster_metadata`" + `, and the keys and values
 	b.WriteString(`
 ## Clients
 
-What works with which client. CI tries every row with the real binary (` + "`.ci/clients/matrix/run`" + `). An empty field was not
+What works with which client. CI tries every row with the real binary (` + "`cmd/barnabas/compat/clients/matrix/run`" + `). An empty field was not
 tried, mostly because the client lacks the feature. kcat, which is librdkafka, has tests of its own, with every combination of
 acks, codec and idempotence (` + "`.ci/parts/40-kcat`" + `).
 

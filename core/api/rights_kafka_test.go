@@ -20,7 +20,7 @@ import (
 )
 
 // TestKafkaRefusesTheSame sends each request of the table, in its first and its last version, to this broker and to Apache Kafka, as clients with
-// different rights. It fails where one of the two refuses what the other serves. .ci/kafka/rights starts both for it.
+// different rights. It fails where one of the two refuses what the other serves. cmd/barnabas/compat/kafka/authorization starts both for it.
 //
 // ACLs tell the clients apart by their addresses, which all are of loopback: 127.0.0.1 may do everything.
 func TestKafkaRefusesTheSame(t *testing.T) {
@@ -111,7 +111,7 @@ const admin = "127.0.0.1"
 func openDoor(t *testing.T, variable string, cases []rightsCase) *door {
 	d := &door{t: t, address: os.Getenv(variable)}
 	if d.address == "" {
-		t.Fatalf("%s is not set: run .ci/kafka/rights", variable)
+		t.Fatalf("%s is not set: run cmd/barnabas/compat/kafka/authorization", variable)
 	}
 	rules := rightsCase{host: admin}.rules
 	for kind, name := range map[api.Resource]string{api.ResourceTopic: "*", api.ResourceGroup: "*", api.ResourceTransactionalID: "*", api.ResourceCluster: api.ClusterName} {

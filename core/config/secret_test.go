@@ -7,7 +7,7 @@ import (
 )
 
 // kafkaSettings calls each for every setting that Kafka 4.3 has: whose it is, its name, its type, and for a broker's when it changes.
-// .ci/kafka/settings writes the file.
+// cmd/barnabas/compat/kafka/configs writes the file.
 func kafkaSettings(t *testing.T, each func(of, name, kind, changes string)) {
 	t.Helper()
 	text, err := os.ReadFile("testdata/kafka-settings.txt")

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// The files in testdata/kafka are Apache Kafka's word, as written by .ci/kafka/messages: encoded messages, and defaults.
+// The files in testdata/kafka are Apache Kafka's word, as written by cmd/barnabas/compat/kafka/messages: encoded messages, and defaults.
 
 // TestKafkasMessages decodes and encodes what Kafka has encoded: every version of what is neither request nor response,
 // and of the messages that kmsg does not keep to their versions. In one each field has a value, in one none has that

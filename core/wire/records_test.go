@@ -65,7 +65,7 @@ func aboutRecords(f record.Facts) record.Facts {
 	return f
 }
 
-// The files are of Kafka's own client: .ci/kafka/Batches.java.
+// The files are of Kafka's own client: cmd/barnabas/compat/kafka/Batches.java.
 func TestBatchesOfKafkasClientAreOpened(t *testing.T) {
 	for number, name := range []string{"none", "gzip", "snappy", "lz4", "zstd"} {
 		p, err := os.ReadFile("testdata/java/" + name + ".batch")

@@ -6,10 +6,10 @@
 //
 // To keep the brokers running between runs:
 //
-//	.ci/kafka/differential start DIR 21400
-//	.ci/kafka/differential test DIR --workloads classic --seed 7 --sequences 1 --verbose
-//	.ci/kafka/differential restart DIR   # rebuilds and restarts Barnabas only
-//	.ci/kafka/differential stop DIR
+//	cmd/barnabas/compat/kafka/differential start DIR 21400
+//	cmd/barnabas/compat/kafka/differential test DIR --workloads classic --seed 7 --sequences 1 --verbose
+//	cmd/barnabas/compat/kafka/differential restart DIR   # rebuilds and restarts Barnabas only
+//	cmd/barnabas/compat/kafka/differential stop DIR
 //
 // Both brokers are single nodes with the configs in broker.properties. Sequences run concurrently,
 // each with its own group ids, transactional ids and topics. A sequence runs in lockstep: each step

@@ -30,7 +30,7 @@ var (
 	figuresFolder = flag.String("figures.folder", "", "where the data folders are made (default: a temporary one)")
 )
 
-// BenchmarkRealFigures prints the figures of docs/PERFORMANCE.md (just figures). The machine should do nothing else.
+// BenchmarkRealFigures prints the figures of docs/PERFORMANCE.md (just perf-broker). The machine should do nothing else.
 func BenchmarkRealFigures(b *testing.B) {
 	b.Run("ready", readyFigures)
 	b.Run("latency", latencyFigures)

@@ -3,8 +3,8 @@ import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** How many transactions a second one producer makes, one after the other, and what their commits take: Rate NAME HOST:PORT SECONDS. */
-public class Rate {
+/** How many transactions a second one producer makes, one after the other, and what their commits take: TransactionRate NAME HOST:PORT SECONDS. */
+public class TransactionRate {
     public static void main(String[] args) throws Exception {
         var to = Map.<String, Object>of("bootstrap.servers", args[1]);
         var row = new StringBuilder("| " + args[0] + " |");

@@ -13,7 +13,7 @@ import (
 	"barnabas/core/record"
 )
 
-// kafkaDumpVariable names a program that is Apache Kafka's kafka-dump-log. .ci/kafka/dump-log is one.
+// kafkaDumpVariable names a program that is Apache Kafka's kafka-dump-log. cmd/barnabas/compat/kafka/dump-log is one.
 const kafkaDumpVariable = "BARNABAS_KAFKA_DUMP"
 
 // written is a partition's folder that we have written: three closed segments of many batches, one of a single batch, and

@@ -13,7 +13,7 @@ import (
 )
 
 // kafkaFolderVariable names a log directory that Apache Kafka has written; the folder with ".running" after its name is
-// a copy taken while it ran. .ci/kafka/make-folder makes both.
+// a copy taken while it ran. cmd/barnabas/compat/kafka/create-data-dir makes both.
 const kafkaFolderVariable = "BARNABAS_KAFKA_FOLDER"
 
 // kafkaIntervalBytes is Kafka's default of index.interval.bytes.

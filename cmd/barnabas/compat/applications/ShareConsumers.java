@@ -9,7 +9,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.*;
 
 /** Kafka's own share consumers divide a topic of one partition: each record is done once, also what one of them gives back or rejects. */
-public class Queue {
+public class ShareConsumers {
     public static void main(String[] args) throws Exception {
         int records = 1000;
         Map<String, Object> base = Map.of("bootstrap.servers", System.getenv("BOOTSTRAP"));

@@ -6,8 +6,8 @@ import org.apache.kafka.common.*;
 import org.apache.kafka.common.errors.*;
 import org.apache.kafka.common.serialization.*;
 
-/** Reads numbers, writes each to another topic, and commits both together: Loop INPUT OUTPUT. It goes on until it is killed. */
-public class Loop {
+/** Reads numbers, writes each to another topic, and commits both together: TransactionLoop INPUT OUTPUT. It goes on until it is killed. */
+public class TransactionLoop {
     public static void main(String[] args) throws Exception {
         String bootstrap = System.getenv("BOOTSTRAP"), target = args[1];
         try (var consumer = new KafkaConsumer<>(Map.of("bootstrap.servers", bootstrap, "group.id", target, "enable.auto.commit", false,

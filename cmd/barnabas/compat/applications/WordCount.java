@@ -8,10 +8,10 @@ import org.apache.kafka.streams.kstream.*;
 import org.apache.kafka.streams.state.*;
 
 /**
- * A Kafka Streams application that counts words: Words STATE-FOLDER TOTAL [GUARANTEE [INPUT [PROTOCOL]]]. When the counts come to the
+ * A Kafka Streams application that counts words: WordCount STATE-FOLDER TOTAL [GUARANTEE [INPUT [PROTOCOL]]]. When the counts come to the
  * total, and everything that was read is committed, it prints them and goes on until it is killed.
  */
-public class Words {
+public class WordCount {
     public static void main(String[] args) throws Exception {
         String guarantee = args.length > 2 ? args[2] : "at_least_once", input = args.length > 3 ? args[3] : "lines";
         String protocol = args.length > 4 ? args[4] : "classic";

@@ -1,4 +1,4 @@
-"""Reads numbers, writes each to another topic, and commits both together: loop.py INPUT OUTPUT. It goes on until it is killed."""
+"""Reads numbers, writes each to another topic, and commits both together: transaction_loop.py INPUT OUTPUT. It goes on until it is killed."""
 import os
 import sys
 

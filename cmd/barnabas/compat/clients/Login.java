@@ -4,7 +4,7 @@ import java.util.concurrent.*;
 import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 
-/** Apache Kafka's Java client logs in with each mechanism, and with the file that barnabas user create has written. See .ci/clients/matrix/login. */
+/** Apache Kafka's Java client logs in with each mechanism, and with the file that barnabas user create has written. See cmd/barnabas/compat/clients/matrix/login. */
 public class Login {
     static boolean failed;
 

@@ -1,4 +1,4 @@
-"""confluent-kafka-python, which is librdkafka, logs in with each mechanism. See .ci/clients/matrix/login."""
+"""confluent-kafka-python, which is librdkafka, logs in with each mechanism. See cmd/barnabas/compat/clients/matrix/login."""
 import os
 import sys
 import time

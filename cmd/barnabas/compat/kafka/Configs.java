@@ -13,7 +13,7 @@ import org.apache.kafka.storage.internals.log.LogConfig;
  * Has Apache Kafka tell which settings it knows, a line each: whose it is, its name, its type, and for those of brokers
  * whether it changes while one runs ("per-broker", "cluster-wide", or "read-only").
  */
-public final class Settings {
+public final class Configs {
     public static void main(String[] args) {
         PrintStream out = new PrintStream(System.out, false);
         Map<String, String> modes = DynamicBrokerConfig.dynamicConfigUpdateModes();

@@ -1,7 +1,7 @@
-// Command stored prints how the batches of a topic's partition 0 are stored, one line for each way: the codec, whether an
+// Command batchinfo prints how the batches of a topic's partition 0 are stored, one line for each way: the codec, whether an
 // idempotent producer wrote them, and how many there are.
 //
-//	go run ./.ci/clients/stored ADDRESS TOPIC
+//	go run ./cmd/barnabas/compat/clients/batchinfo ADDRESS TOPIC
 //
 // Clients decompress what they fetch and say nothing of how it was stored. This looks at the batches as they come, and
 // uses nothing of the broker's own code.

@@ -1,4 +1,4 @@
-module barnabas/ci/matrix
+module barnabas/compat/matrix
 
 go 1.26.0
 

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"barnabas/ci/matrix/feature"
+	"barnabas/compat/matrix/feature"
 )
 
 var bootstrap = kgo.SeedBrokers(os.Getenv("BOOTSTRAP"))

@@ -10,7 +10,7 @@ import (
 	"github.com/segmentio/kafka-go"
 	"github.com/segmentio/kafka-go/compress"
 
-	"barnabas/ci/matrix/feature"
+	"barnabas/compat/matrix/feature"
 )
 
 var (

@@ -11,7 +11,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"barnabas/ci/matrix/feature"
+	"barnabas/compat/matrix/feature"
 )
 
 var (
