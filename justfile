@@ -22,9 +22,9 @@ properties N='3000':
         go test "./$folder" -rapid.seed=0 -rapid.checks={{N}}
     done
 
-# Check format, vet and staticcheck, with and without the museum's mutants.
+# Check formatting, and run shellcheck, vet and staticcheck, with and without build tags.
 lint:
-    .ci/run format vet staticcheck
+    .ci/run format shellcheck vet staticcheck
 
 # Format what is written by hand.
 fmt:

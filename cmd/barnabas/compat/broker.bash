@@ -7,6 +7,8 @@
 #
 # It makes the folder $work for the part's files, and removes it with the broker at the end.
 
+# shellcheck shell=bash disable=SC2034 # the sourcing script reads the variables
+
 work=$(mktemp -d)
 broker_pid=
 trap 'kill_broker KILL; rm -rf "$work"' EXIT

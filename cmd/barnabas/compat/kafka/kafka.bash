@@ -7,6 +7,8 @@
 #
 # KAFKA_JARS names another folder with a pom.xml and a jars.sha256. KAFKA_JAVA has options for Java, instead of those for short runs.
 
+# shellcheck shell=bash
+
 kafka_here=${KAFKA_JARS:-$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)}
 kafka_sums=$kafka_here/jars.sha256
 # One folder for each list, so that a new list never meets old jars.
