@@ -5,17 +5,13 @@ import (
 	"time"
 
 	"barnabas/core/assert"
-	"barnabas/core/env"
 	"barnabas/core/task"
-	"barnabas/sim/kernel"
+	"barnabas/sim/internal/rng"
 )
 
 // Brokers keep much twice: counters, indexes, caches, timers and holds follow from other state. One that does not fit any more may do harm much
 // later, or in a way that looks like bad luck. So brokers are asked now and then to compute all of it anew (core.Broker.Audit), and more often
 // after a change of leaders, when most of it changes.
-
-// streamAudit decides when.
-const streamAudit env.Stream = kernel.StreamWorkload + 33
 
 // auditsApart is how far two audits are apart at most, half of that on average. After a change of leaders that is auditsClose, so many times.
 const (
@@ -47,7 +43,7 @@ func (b *broker) auditIfDue() {
 		apart = auditsClose
 	}
 	s.count++
-	s.next = now.Add(1 + time.Duration(w.kernel.Random.Below(uint64(apart), streamAudit, uint64(b.id), s.count)))
+	s.next = now.Add(1 + time.Duration(w.kernel.Random.Below(uint64(apart), rng.StreamAudits, uint64(b.id), s.count)))
 	a := assert.Audit{}
 	b.process.Audit(&a)
 	for _, wrong := range a.Found {

@@ -1,8 +1,13 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
+
+	"barnabas/core/config"
+	"barnabas/sim/plan"
 )
 
 // BadOptions is the Invariant of a violation that says why Run did not run anything. No broker did anything wrong then.
@@ -28,4 +33,46 @@ func refuse(o Options) (wrong []Violation) {
 			"there is nothing to simulate: Options.Virtual is %v; set how long the run lasts in virtual time, such as time.Minute", o.Virtual)})
 	}
 	return wrong
+}
+
+// Check says whether the plan can be run at all: whether its settings are good, and the partitions there that it uses.
+func Check(p *plan.Plan) error {
+	settings, err := settingsOf(p, nil)
+	if err = cmp.Or(err, checkScenarios(p)); err != nil {
+		return err
+	}
+	all := partitionsOf(p)
+	for i := range p.Clients {
+		for _, producer := range p.Clients[i].Producers {
+			if producer.Partition >= all {
+				return fmt.Errorf("a producer of partition %d of %s, which has %d", producer.Partition, producer.Topic, all)
+			}
+		}
+		for _, consumer := range p.Clients[i].Consumers {
+			if consumer.Partition >= all {
+				return fmt.Errorf("a consumer of partition %d of %s, which has %d", consumer.Partition, consumer.Topic, all)
+			}
+		}
+		for _, member := range p.Clients[i].Members {
+			least := settings[0].Duration("group.min.session.timeout.ms")
+			if member.Session < least && member.Protocol != plan.StreamsProtocol { // whose settings say how long the session is
+				return fmt.Errorf("a member of group %s whose session of %v is shorter than group.min.session.timeout.ms, which is %v", member.Group, member.Session, least)
+			}
+		}
+	}
+	return nil
+}
+
+// checkScenarios says which scenario of the plan does not exist.
+func checkScenarios(p *plan.Plan) error {
+	var names []string
+	for _, s := range Scenarios() {
+		names = append(names, s.Name)
+	}
+	for _, one := range p.Scenarios {
+		if !slices.Contains(names, one.Name) {
+			return fmt.Errorf("there is no scenario %q; the nearest is %s", one.Name, config.Nearest(one.Name, names))
+		}
+	}
+	return nil
 }

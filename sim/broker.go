@@ -13,6 +13,7 @@ import (
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/net/fault"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/kernel"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
@@ -325,15 +326,13 @@ func (t talk) Fail(reason error) {
 // probe takes rare paths: the plan turns some of the sites on, each of which then says yes once in a while.
 type probe struct{ b *broker }
 
-const streamChance env.Stream = kernel.StreamProbe + 1
-
 func (p probe) Chance(site env.Site) bool {
 	w := p.b.world
 	if !w.chances[site] || w.healed {
 		return false
 	}
 	p.b.chances[site]++
-	return w.kernel.Random.OneIn(8, streamChance, uint64(p.b.id), uint64(site), p.b.chances[site])
+	return w.kernel.Random.OneIn(8, rng.StreamBuggify, uint64(p.b.id), uint64(site), p.b.chances[site])
 }
 
 func (p probe) Sometimes(mark env.Mark) {

@@ -6,33 +6,16 @@ import (
 	"time"
 
 	"barnabas/core"
-	"barnabas/core/env"
 	"barnabas/core/task"
 	"barnabas/sim/client"
 	"barnabas/sim/kernel"
-	"barnabas/sim/plan"
 )
 
 // What is right in the end may be slow, or cost many times as much, and nobody notices while others wait for faults anyway. So when all faults
 // and all clients are gone, one client tries each kind of operation. Each has its time then, and all together their cost.
 
-// checkupID is beyond every other client's.
-const checkupID = 1<<33 + 9
-
 // checkupTime is how long all of it may take at most.
 const checkupTime = 3 * time.Minute
-
-// streamRetention is of the draw of how long offsets are kept.
-const streamRetention env.Stream = env.StreamSimulator + 346
-
-// drawRetention has the offsets of groups without members expire, in some worlds in which nobody else needs them.
-func (s *swarm) drawRetention() {
-	needs := func(c plan.Client) bool { return len(c.Members)+len(c.Transactors)+len(c.Workers) > 0 }
-	if !s.profile.fast && s.random.OneIn(4, streamRetention) && !slices.ContainsFunc(s.Clients, needs) {
-		s.Set("offsets.retention.minutes", "1")
-		s.Set("offsets.retention.check.interval.ms", "2000")
-	}
-}
 
 // checkUp has a client try everything, and judges how long that takes, and what it costs.
 func (w *world) checkUp() {

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/linearizability"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
@@ -15,7 +16,7 @@ import (
 
 // clientOptions are what every client of this world has.
 func (w *world) clientOptions(id uint64, fetchVersion int16) client.Options {
-	forgetful, troubled, resets := memoryOf(w.plan) < week, w.plan.MayEndDirectory(), w.mayReset()
+	forgetful, troubled, resets := planinfo.ProducerIDExpiration(w.plan) < planinfo.Week, w.plan.MayEndDirectory(), w.mayReset()
 	o := client.Options{
 		ID: id, Random: w.kernel.Random, FetchVersion: fetchVersion,
 		Hooks: client.Hooks{
@@ -49,7 +50,7 @@ func (w *world) clientOptions(id uint64, fetchVersion int16) client.Options {
 // mayReset says whether a replica may come back behind its leader's log start. It begins anew there, and knows nothing of the
 // producers from before when it leads one day, as in Kafka. One is that far behind when it has left the ISR, or when its disk went back.
 func (w *world) mayReset() bool {
-	goes := w.retention.Age >= 0 && w.retention.Age < week || w.retention.Bytes != ledger.Forever.Bytes
+	goes := w.retention.Age >= 0 && w.retention.Age < planinfo.Week || w.retention.Bytes != ledger.Forever.Bytes
 	for i := range w.plan.Clients {
 		goes = goes || len(w.plan.Clients[i].Deletions) > 0
 	}
@@ -124,10 +125,6 @@ func (w *world) image() *metadata.Image {
 	}
 	return &w.cluster.image
 }
-
-// firstClientKey is the key of the first client's node: beyond those of brokers, so that they keep their draws when there are
-// fewer of the others.
-const firstClientKey = 1000
 
 func (w *world) startClient(o client.Options) *client.Client {
 	host := w.simulated.Add(simdisk.Plain(simdisk.Ordered)) // clients use no disk

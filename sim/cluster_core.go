@@ -7,6 +7,8 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
@@ -59,7 +61,7 @@ func (c *cluster) goOnWithout() {
 		return
 	}
 	draw := func(n int, which uint64) int {
-		return int(w.kernel.Random.Below(uint64(n), streamWithout, w.plan.Seed, which))
+		return int(w.kernel.Random.Below(uint64(n), rng.StreamOutage, w.plan.Seed, which))
 	}
 	c.killClone()
 	if c.isChanging() || c.image.End == 0 || c.rewound != nil {
@@ -127,7 +129,7 @@ func (c *cluster) renewWithout(o *outage, draw func(n int, which uint64) int) {
 			c.administrator().Move(ledger.Partition{Topic: p.Topic, Index: p.ID}, replicas)
 		}
 	}
-	w.crash(others[draw(len(others), 3)], false, downMax/4)
+	w.crash(others[draw(len(others), 3)], false, planinfo.MaxDowntime/4)
 }
 
 // begin has the fault happen. It lasts until everything is healed.

@@ -3,7 +3,6 @@ package sim
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
@@ -15,9 +14,6 @@ import (
 // A process that was given up may only have stood still: its machine slept, or was suspended. Meanwhile an operator has started a successor with the
 // same node.id, the same name and a new disk. When the former process wakes, it goes on where it was, with the connections that it has. Nothing
 // that it does may count for its successor, and it has to end by itself.
-
-// formerKey is the key of the first successor's node: beyond those of brokers, and below those of clients.
-const formerKey = firstClientKey / 2
 
 // giveUp has the broker's process stand still until the others go on without it, and then be replaced.
 func (c *cluster) giveUp(b *broker, f *plan.Fault) {
@@ -140,18 +136,4 @@ func (w *world) owns(b *broker) {
 		w.owners = append(w.owners, nil)
 	}
 	w.owners[b.node.ID] = b
-}
-
-// drawFormers has processes be given up that wake again.
-func (s *swarm) drawFormers(every time.Duration) {
-	d := &drawer{random: s.random, stream: streamElectedFormers}
-	if !d.oneIn(4) {
-		return
-	}
-	for i := range s.Brokers() {
-		s.happen(every*time.Duration(s.Brokers()), plan.Succeed, int32(i+1), func(d *drawer, f plan.Fault) {
-			f.Down, f.For = d.upTo(downMax), d.upTo(time.Second<<d.below(4))
-			s.add(f)
-		})
-	}
 }

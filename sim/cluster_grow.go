@@ -8,6 +8,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/metadata"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 	"barnabas/sim/simworld"
@@ -52,7 +53,7 @@ func (c *cluster) beginAlone() {
 
 // aloneSettings are those of a broker that knows of no others.
 func aloneSettings(p *plan.Plan) (*config.Settings, error) {
-	pairs := slices.DeleteFunc(pairsOf(p), func(pair config.Pair) bool { return pair.Name == replicasByDefault })
+	pairs := slices.DeleteFunc(planinfo.ConfigPairs(p), func(pair config.Pair) bool { return pair.Name == replicasByDefault })
 	set := func(name, value string) config.Pair {
 		return config.Pair{Name: name, Value: value, Origin: config.Origin{Source: config.FromSimulation}}
 	}

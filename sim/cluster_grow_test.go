@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"barnabas/core/config"
+	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/plan"
 )
 
@@ -12,16 +13,18 @@ import (
 // that listener from the beginning.
 func TestABrokerThatBeginsAloneHasAListenerForUsers(t *testing.T) {
 	p := &plan.Plan{Settings: []plan.Setting{
-		{Name: adminPassword, Value: "a password"},
+		{Name: planinfo.AdminPasswordConfig, Value: "a password"},
 		{Name: "sasl.enabled.mechanisms", Value: "SCRAM-SHA-512"},
-		{Name: "inter.broker.listener.name", Value: usersListener},
+		{Name: "inter.broker.listener.name", Value: planinfo.SASLListener},
 		{Name: config.BetweenBrokers, Value: "SCRAM-SHA-512"},
 	}}
 	s, err := aloneSettings(p)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !slices.ContainsFunc(s.Listeners(), func(l config.Listener) bool { return l.Name == usersListener && l.Protocol == config.SASLPlaintext }) {
+	if !slices.ContainsFunc(s.Listeners(), func(l config.Listener) bool {
+		return l.Name == planinfo.SASLListener && l.Protocol == config.SASLPlaintext
+	}) {
 		t.Errorf("the listeners are %v", s.Listeners())
 	}
 }

@@ -7,9 +7,6 @@ import (
 	"barnabas/sim/plan"
 )
 
-// moverID is beyond every other client's.
-const moverID = 1<<33 + 3
-
 // lead has an administrator let another replica lead one of all partitions, those of consumer groups too: mostly without need.
 func (c *cluster) lead(f *plan.Fault) {
 	var all []*metadata.Partition

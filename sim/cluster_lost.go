@@ -8,6 +8,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
+	"barnabas/sim/internal/planinfo"
 )
 
 // A replica that falls out of sync, or a broker that leads no more, is back soon, and no record is lost. So a broker that loses its place without
@@ -91,7 +92,7 @@ func (c *cluster) hasCaughtUp(p *metadata.Partition, id, leader int32) bool {
 // mayLosePlace says whether something may have kept the broker from its leader, or from the controller, for as long as it takes to lose its place.
 func (c *cluster) mayLosePlace(id, leader int32) bool {
 	w, settings := c.world, c.world.brokers[0].settings
-	if c.holds || !isReliable(&w.plan.Network) {
+	if c.holds || !planinfo.IsReliable(&w.plan.Network) {
 		return true // a fault stays, or the network is slower than who writes
 	}
 	lag := settings.Duration("replica.lag.time.max.ms")

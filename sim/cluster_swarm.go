@@ -1,85 +1,17 @@
 package sim
 
 import (
-	"strconv"
+	"slices"
 	"time"
 
-	"barnabas/core/env"
+	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
 )
 
-// The streams of the draws about several brokers.
-const (
-	streamElected env.Stream = env.StreamSimulator + 300 + iota
-	streamElectedFault
-	streamElectedAcks
-	streamElectedBrokers
-	streamElectedMoves
-	streamWithout
-	streamElectedShape
-	_
-	streamRenewals
-	streamElectedGrowth
-	streamElectedVoters
-	streamElectedFormers
-)
-
-// drawTopology draws how many brokers there are. With five of them two candidates may each find some who vote for them. In one world of three
-// only some of them vote: one or three, which may keep no records.
-func (s *swarm) drawTopology() int {
-	if d := (&drawer{random: s.random, stream: streamElectedShape}); d.oneIn(3) {
-		keep := 1 + int(d.below(5))
-		s.Voters = 1 + 2*int(d.below(2))
-		if s.Apart = d.oneIn(2) || keep == 1 || keep < s.Voters; s.Apart {
-			return keep + s.Voters
-		}
-		return keep
-	}
-	d := &drawer{random: s.random, stream: streamElectedBrokers}
-	return []int{3, 3, 3, 5, 5, 5, 5, 2}[d.below(8)]
-}
-
-// drawClusterSettings draws the settings of several brokers. Time-outs are short, so that a run has many elections.
-func (s *swarm) drawClusterSettings() {
-	if s.Brokers() == 1 {
-		return
-	}
-	d := &drawer{random: s.random, stream: streamElected}
-	ms := func(name string, least, most time.Duration) {
-		s.Set(name, strconv.FormatInt(d.between(least, most).Milliseconds(), 10))
-	}
-	ms("controller.quorum.fetch.timeout.ms", 500*time.Millisecond, 2*time.Second)
-	if ms("controller.quorum.election.timeout.ms", 300*time.Millisecond, time.Second); s.Brokers() >= 5 {
-		s.Set("controller.quorum.election.timeout.ms", "200") // the least there is: two candidates stand at once more often
-	}
-	ms("broker.session.timeout.ms", time.Second, 4*time.Second)
-	ms("broker.heartbeat.interval.ms", 100*time.Millisecond, 500*time.Millisecond)
-	ms("replica.lag.time.max.ms", 500*time.Millisecond, 4*time.Second)
-	s.Set("leader.imbalance.check.interval.seconds", strconv.Itoa(1+int(d.below(20))))
-	s.Set("min.insync.replicas", strconv.Itoa(1+int(d.below(2))))
-	if s.profile.strict {
-		s.Set("min.insync.replicas", "3")
-	}
-	if s.Voters > 0 {
-		keep := s.Brokers()
-		if s.Apart {
-			keep -= s.Voters
-		}
-		s.Set("default.replication.factor", strconv.Itoa(min(keep, 3)))
-	}
-	if s.Set("durability", "fsync"); d.oneIn(4) && !s.profile.fast {
-		s.Set("durability", "replicated")
-	}
-	s.Set("log.cleaner.delete.retention.ms", "86400000") // a replica that is away for longer keeps keys that were deleted meanwhile, as in Kafka
-	if d.oneIn(2) {
-		s.Set("metadata.log.max.record.bytes.between.snapshots", strconv.Itoa(500<<d.below(6)))
-		s.Set("metadata.log.segment.ms", strconv.Itoa(500<<d.below(5)))
-	}
-}
-
 // drawClusterFaults has processes end, stand still and lose sight of each other, and disks slow down.
 func (s *swarm) drawClusterFaults() {
-	d := &drawer{random: s.random, stream: streamElectedFault}
+	d := &drawer{random: s.random, stream: rng.StreamClusterFaults}
 	pick := func(least, most time.Duration) time.Duration {
 		every := d.between(least, most)
 		if d.oneIn(3) {
@@ -116,7 +48,7 @@ func (s *swarm) drawClusterFaults() {
 		}
 	}
 	s.happen(pick(3*time.Second, 20*time.Second), plan.Depose, 0, func(d *drawer, f plan.Fault) {
-		f.For, f.Down, f.Flag = d.between(time.Second, 8*time.Second), d.upTo(downMax), d.oneIn(2)
+		f.For, f.Down, f.Flag = d.between(time.Second, 8*time.Second), d.upTo(planinfo.MaxDowntime), d.oneIn(2)
 		if !d.oneIn(3) {
 			f.Number = 1 + d.below(1000<<d.below(9))
 		}
@@ -148,18 +80,18 @@ func (s *swarm) drawClusterDisks(disk diskRates) {
 
 // drawRenewals has operators start all brokers anew, disks be damaged, and machines be replaced.
 func (s *swarm) drawRenewals() {
-	d := &drawer{random: s.random, stream: streamRenewals}
+	d := &drawer{random: s.random, stream: rng.StreamReplacements}
 	every, replaces := d.between(10*time.Second, 40*time.Second), d.between(5*time.Second, 40*time.Second)
 	if d.oneIn(4) {
 		s.happen(every, plan.Roll, 0, func(d *drawer, f plan.Fault) {
-			f.Down, f.Flag = d.upTo(downMax), d.oneIn(2)
+			f.Down, f.Flag = d.upTo(planinfo.MaxDowntime), d.oneIn(2)
 			s.add(f)
 		})
 	}
 	if d.oneIn(5) {
 		for i := range s.Brokers() {
 			s.happen(replaces*time.Duration(s.Brokers()), plan.RotLast, int32(i+1), func(d *drawer, f plan.Fault) {
-				f.How, f.Number, f.Down = plan.Rots()[d.below(4)], 1+d.below(4), d.upTo(downMax)
+				f.How, f.Number, f.Down = plan.Rots()[d.below(4)], 1+d.below(4), d.upTo(planinfo.MaxDowntime)
 				s.add(f)
 			})
 		}
@@ -170,7 +102,7 @@ func (s *swarm) drawRenewals() {
 	}
 	for i := range s.Brokers() {
 		s.happen(replaces*time.Duration(s.Brokers()), plan.Replace, int32(i+1), func(d *drawer, f plan.Fault) {
-			f.Down, f.Flag = d.upTo(downMax), !d.oneIn(4)
+			f.Down, f.Flag = d.upTo(planinfo.MaxDowntime), !d.oneIn(4)
 			s.add(f)
 		})
 	}
@@ -178,11 +110,11 @@ func (s *swarm) drawRenewals() {
 
 // drawVoters has some clusters begin as a single broker, and in some worlds operators change who votes.
 func (s *swarm) drawVoters() {
-	d := &drawer{random: s.random, stream: streamElectedGrowth}
+	d := &drawer{random: s.random, stream: rng.StreamClusterGrowth}
 	if d.oneIn(6) && !s.Apart && !s.profile.strict {
-		s.add(plan.Fault{At: d.upTo(s.Virtual / 3), Kind: plan.Grow, Down: d.upTo(downMax), Flag: d.oneIn(2)})
+		s.add(plan.Fault{At: d.upTo(s.Virtual / 3), Kind: plan.Grow, Down: d.upTo(planinfo.MaxDowntime), Flag: d.oneIn(2)})
 	}
-	d = &drawer{random: s.random, stream: streamElectedVoters}
+	d = &drawer{random: s.random, stream: rng.StreamVoterChanges}
 	every := d.between(time.Second, 10*time.Second)
 	if !d.oneIn(4) {
 		return
@@ -199,35 +131,56 @@ func (s *swarm) drawVoters() {
 	}
 }
 
-// drawMoves has somebody move partitions to other brokers, again and again, in half of the worlds.
-func (s *swarm) drawMoves() {
-	d := &drawer{random: s.random, stream: streamElectedMoves}
-	if s.Brokers() == 1 || s.profile.fast || !d.oneIn(2) {
+// drawFormers has processes be given up that wake again.
+func (s *swarm) drawFormers(every time.Duration) {
+	d := &drawer{random: s.random, stream: rng.StreamZombies}
+	if !d.oneIn(4) {
 		return
 	}
-	every := d.between(500*time.Millisecond, 10*time.Second)
-	for _, topic := range s.Topics {
-		q := plan.Inquiry{Topic: topic}
-		for at := d.upTo(2 * every); at < s.Virtual; at += time.Microsecond + d.upTo(2*every) {
-			q.Asks = append(q.Asks, plan.Ask{ID: uint64(len(q.Asks)), At: at, What: "reassign"})
+	for i := range s.Brokers() {
+		s.happen(every*time.Duration(s.Brokers()), plan.Succeed, int32(i+1), func(d *drawer, f plan.Fault) {
+			f.Down, f.For = d.upTo(planinfo.MaxDowntime), d.upTo(time.Second<<d.below(4))
+			s.add(f)
+		})
+	}
+}
+
+// drawCopies draws the faults in which a directory is restored, remounted or cloned.
+func (s *swarm) drawCopies() {
+	d := &drawer{random: s.random, stream: rng.StreamReplacements, key: 1 << 40}
+	kind, every := plan.Restore, d.between(15*time.Second, 40*time.Second)*time.Duration(s.Brokers())
+	if s.Value("durability") == "replicated" && d.oneIn(2) {
+		kind = plan.Remount
+	}
+	rewinds := d.oneIn(3) && !s.profile.sound && !s.profile.fast
+	for i := range s.Brokers() {
+		if rewinds && s.Keeps(i+1) {
+			s.happen(every, kind, int32(i+1), func(d *drawer, f plan.Fault) {
+				f.Down, f.For, f.Flag = d.upTo(planinfo.MaxDowntime), d.upTo(100*time.Millisecond), d.oneIn(2)
+				if kind == plan.Restore {
+					f.Number = 1 + d.below(planinfo.MaxDiskSnapshots)
+				}
+				s.add(f)
+			})
 		}
-		if len(q.Asks) > 0 {
-			s.addClient(plan.Client{Inquiries: []plan.Inquiry{q}})
+		if !s.Votes(i+1) && planinfo.IsReliable(&s.Network) && !s.profile.fast {
+			s.happen(every, plan.Clone, int32(i+1), func(d *drawer, f plan.Fault) {
+				f.For = d.between(time.Second, 5*time.Second)
+				s.add(f)
+			})
 		}
 	}
 }
 
-// elevateAcks has all producers but a few wait for all in-sync replicas: others are promised little where leaders change.
-func (s *swarm) elevateAcks() {
-	if s.Brokers() == 1 {
+// drawLongAbsence has one replica stay away for long, in some of the worlds where the others go on without it.
+func (s *swarm) drawLongAbsence(calm bool) {
+	d := &drawer{random: s.random, stream: rng.StreamLongOutage}
+	if calm || s.Brokers() == 1 || s.profile.fast || !d.oneIn(3) || s.Virtual < 30*time.Second {
 		return
 	}
-	for i := range s.Clients {
-		d := &drawer{random: s.random, stream: streamElectedAcks, key: uint64(i) << 32}
-		for k := range s.Clients[i].Producers {
-			if !d.oneIn(6) {
-				s.Clients[i].Producers[k].Acks = -1
-			}
-		}
-	}
+	at := d.upTo(s.Virtual / 4)
+	away := plan.Fault{At: at, Kind: plan.Crash, Broker: int32(1 + d.below(uint64(s.Brokers()))), Down: 25*time.Second + d.upTo(s.Virtual/4)}
+	s.Faults = slices.DeleteFunc(s.Faults, func(f plan.Fault) bool { return f.At > at && f.At < at+away.Down && f.Kind != plan.Clock })
+	s.add(away)
+	s.number()
 }

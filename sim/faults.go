@@ -3,15 +3,8 @@ package sim
 import (
 	"time"
 
-	"barnabas/core/env"
-	"barnabas/sim/kernel"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
-)
-
-// The streams of fault times and of what a fault draws when it happens.
-const (
-	streamWhen env.Stream = kernel.StreamFault + iota
-	streamSize
 )
 
 // crashTries is how often a crash waits for the disk to be at work, and killTries how often after damage.
@@ -39,7 +32,7 @@ func (w *world) scheduleFaults() {
 
 // size draws a number below n for a fault that happens.
 func (w *world) size(n uint64, f *plan.Fault, which uint64) uint64 {
-	return w.kernel.Random.Below(n, streamSize, f.ID, which)
+	return w.kernel.Random.Below(n, rng.StreamFaultDetails, f.ID, which)
 }
 
 // happen has one fault happen, if the world is such that it can.
@@ -148,9 +141,6 @@ func (w *world) happen(f *plan.Fault) {
 		}
 	}
 }
-
-// minority is the largest number of so many brokers that the others can do without: of one, that one.
-func minority(brokers int) int { return max(1, (brokers-1)/2) }
 
 func (w *world) down() (n int) {
 	for _, b := range w.brokers {

@@ -14,9 +14,6 @@ import (
 // files, a commit that rots before anything followed it. Each of these faults waits for its moment, and gives up
 // when none comes.
 
-// aimPatience is how long an aimed crash waits for its operation.
-const aimPatience = 5 * time.Second
-
 // aim has the broker's process end, or its machine lose its power, before, during or after an operation that is to come.
 func (w *world) aim(b *broker, f *plan.Fault) {
 	sights := plan.Sights()

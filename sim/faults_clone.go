@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"barnabas/core"
+	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/plan"
-	"barnabas/sim/simnet"
 	"barnabas/sim/simworld"
 )
 
@@ -23,17 +23,12 @@ type clone struct {
 	machine *simworld.Machine
 }
 
-// isReliable reports whether the network delivers every message promptly.
-func isReliable(n *simnet.Faults) bool {
-	return n.SlowPercent == 0 && n.LossIn == 0 && n.TailIn == 0 && n.WindowBytes == 0
-}
-
 // cloneSoon injects plan.Clone. A copy of a voter would also vote, which Raft does not tolerate.
 func (c *cluster) cloneSoon(f *plan.Fault) {
 	w := c.world
 	w.whenAllowed(f, func() bool {
 		registered, ok := c.image.Brokers.Get(f.Broker)
-		return ok && !registered.Fenced && !c.votes(w.broker(f.Broker)) && isReliable(&w.plan.Network) &&
+		return ok && !registered.Fenced && !c.votes(w.broker(f.Broker)) && planinfo.IsReliable(&w.plan.Network) &&
 			c.isUndisturbed() && w.controller() != nil
 	}, func() { c.startClone(w.broker(f.Broker), f.For) })
 }
@@ -69,9 +64,6 @@ func (c *cluster) startClone(b *broker, lasts time.Duration) {
 		}
 	})
 }
-
-// cloneKey is the first node key of clones: above those of successors, and below those of clients.
-const cloneKey = formerKey + formerKey/2
 
 func (c *cluster) killClone() {
 	if c != nil && c.clone != nil {

@@ -9,6 +9,8 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 )
@@ -119,11 +121,8 @@ func (b *broker) lies() bool {
 	return false
 }
 
-// pastMax is how many snapshots of a disk are kept, and pastEvery how far they are apart.
-const (
-	pastMax   = 4
-	pastEvery = 3 * time.Second
-)
+// pastEvery is the interval between two snapshots of a disk.
+const pastEvery = 3 * time.Second
 
 // keepPast takes snapshots of the broker's disk, as a virtual machine's host does.
 func (w *world) keepPast(b *broker) {
@@ -134,7 +133,7 @@ func (w *world) keepPast(b *broker) {
 		if b.starts > 0 {
 			b.trouble.past = append(b.trouble.past, past{b.machine.Snapshot(), b.trouble.harmed || b.lies(), b.up && !b.trouble.damaged, b.folder})
 		}
-		if len(b.trouble.past) > pastMax {
+		if len(b.trouble.past) > planinfo.MaxDiskSnapshots {
 			b.trouble.past = b.trouble.past[1:]
 		}
 		w.keepPast(b)
@@ -197,7 +196,7 @@ func (b *broker) gaveUp(reason error) bool {
 			w.sometimes("broker-got-new-disk")
 			b.replaceDisk()
 		}
-		w.startAgain(b, time.Duration(w.kernel.Random.Below(uint64(downMax), streamSize, uint64(b.id), b.starts, 1)))
+		w.startAgain(b, time.Duration(w.kernel.Random.Below(uint64(planinfo.MaxDowntime), rng.StreamFaultDetails, uint64(b.id), b.starts, 1)))
 	})
 	return true
 }
@@ -208,7 +207,7 @@ func (b *broker) comeBack() {
 	w.kernel.At(w.kernel.Now(), func() {
 		if b.node.Life() == life {
 			b.crash(false)
-			w.startAgain(b, downMax/2)
+			w.startAgain(b, planinfo.MaxDowntime/2)
 		}
 	})
 }

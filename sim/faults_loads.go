@@ -1,8 +1,6 @@
 package sim
 
 import (
-	"time"
-
 	"barnabas/core/env"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
@@ -36,24 +34,4 @@ func (b *broker) failReads(f *plan.Fault, files string) {
 	}
 	b.trouble.errors = append(b.trouble.errors, diskError{Injection: b.machine.Inject(rule)})
 	b.world.sometimes("load-failed")
-}
-
-// drawFailedLoads has that happen in some worlds, mostly where there are groups.
-func (s *swarm) drawFailedLoads() {
-	d := &drawer{random: s.random, stream: streamLoads}
-	grouped := s.isGrouped()
-	if s.profile.sound || !d.oneIn(2) || !grouped && !d.oneIn(5) {
-		return
-	}
-	every := d.between(500*time.Millisecond, 4*time.Second)
-	for i := range s.Brokers() {
-		s.happen(every, plan.FailLoad, int32(i+1), func(d *drawer, f plan.Fault) {
-			loads := plan.Loads()
-			if f.How = loads[d.below(uint64(len(loads)))]; grouped && d.oneIn(2) {
-				f.How = plan.LoadGroups
-			}
-			f.For, f.Number, f.Flag = 50*time.Millisecond<<d.below(6), 1+d.below(3), d.oneIn(2)
-			s.add(f)
-		})
-	}
 }

@@ -6,7 +6,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"time"
 
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
@@ -70,35 +69,4 @@ func (b *broker) refusedForNothing(reason error) {
 	b.world.violate("RefusedRecoverable", fmt.Sprintf("broker %d does not start any more, though only what can be made anew, or stands elsewhere too, was damaged: %v",
 		b.id, reason))
 	b.world.refused = true
-}
-
-// spares are the files whose damage takes nothing.
-var spares = [...]string{"journal-*.checkpoint", "journal-*.checkpoint", "*.index", "*.timeindex"}
-
-// drawMendable has such damage happen often, in worlds that are for that.
-func (s *swarm) drawMendable() {
-	if !s.profile.mendable {
-		return
-	}
-	d := &drawer{random: s.random, stream: streamTwice, key: 1 << 62}
-	every := d.between(500*time.Millisecond, 4*time.Second)
-	for at := d.upTo(2 * every); at < s.Virtual; at += time.Microsecond + d.upTo(2*every) {
-		s.drawSpareDamage(d, plan.Fault{At: at, Kind: plan.Damage, Broker: 1})
-	}
-	s.number()
-}
-
-// drawSpareDamage has half of the worlds with damage harm only what is there twice, or can be made anew: with other damage in the same
-// world more would be excused.
-func (s *swarm) drawSpareDamage(d *drawer, f plan.Fault) {
-	rots := plan.Rots()
-	f.Files, f.How = spares[d.below(uint64(len(spares)))], plan.Unreadable
-	if d.oneIn(2) {
-		f.How = rots[d.below(4)]
-	}
-	f.Flag, f.Down = d.oneIn(2), d.upTo(downMax)
-	if (&drawer{random: s.random, stream: streamTwice, key: uint64(f.At)}).oneIn(2) {
-		f.Files, f.How = "", plan.Twice
-	}
-	s.add(f)
 }

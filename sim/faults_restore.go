@@ -152,30 +152,3 @@ func (c *cluster) anyPartition(is func(*metadata.Partition) bool) bool {
 	}
 	return false
 }
-
-// drawCopies draws the faults in which a directory is restored, remounted or cloned.
-func (s *swarm) drawCopies() {
-	d := &drawer{random: s.random, stream: streamRenewals, key: 1 << 40}
-	kind, every := plan.Restore, d.between(15*time.Second, 40*time.Second)*time.Duration(s.Brokers())
-	if s.Value("durability") == "replicated" && d.oneIn(2) {
-		kind = plan.Remount
-	}
-	rewinds := d.oneIn(3) && !s.profile.sound && !s.profile.fast
-	for i := range s.Brokers() {
-		if rewinds && s.Keeps(i+1) {
-			s.happen(every, kind, int32(i+1), func(d *drawer, f plan.Fault) {
-				f.Down, f.For, f.Flag = d.upTo(downMax), d.upTo(100*time.Millisecond), d.oneIn(2)
-				if kind == plan.Restore {
-					f.Number = 1 + d.below(pastMax)
-				}
-				s.add(f)
-			})
-		}
-		if !s.Votes(i+1) && isReliable(&s.Network) && !s.profile.fast {
-			s.happen(every, plan.Clone, int32(i+1), func(d *drawer, f plan.Fault) {
-				f.For = d.between(time.Second, 5*time.Second)
-				s.add(f)
-			})
-		}
-	}
-}

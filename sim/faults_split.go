@@ -2,7 +2,6 @@ package sim
 
 import (
 	"fmt"
-	"time"
 
 	"barnabas/sim/kernel"
 	"barnabas/sim/plan"
@@ -73,19 +72,4 @@ func (w *world) splitFrom(b, one *broker, f *plan.Fault) {
 	w.trace(func() string { return fmt.Sprintf("broker %d is split from %s for %v", b.id, f.How, f.For) })
 	w.splits = append(w.splits, s)
 	w.kernel.At(w.kernel.Now().Add(f.For), s.end)
-}
-
-// drawSplits has some worlds with one broker split: it and clients do not reach each other, or one way only.
-func (s *swarm) drawSplits() {
-	d := &drawer{random: s.random, stream: streamSplit}
-	if !d.oneIn(3) {
-		return
-	}
-	s.happen(d.between(3*time.Second, 24*time.Second), plan.Split, 1, func(d *drawer, f plan.Fault) {
-		f.How, f.For = plan.FromClients, 100*time.Millisecond<<d.below(8)+d.upTo(100*time.Millisecond)
-		if d.oneIn(3) {
-			f.Number = plan.OnlyOut + d.below(2)
-		}
-		s.add(f)
-	})
 }

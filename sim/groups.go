@@ -6,6 +6,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/ledger"
 	"barnabas/sim/simworld"
 )
@@ -39,12 +40,9 @@ func shardOf(group string, partitions int) int32 {
 	return int32(max(int64(hash), -int64(hash)) % int64(partitions))
 }
 
-// operatorID is beyond every other client's.
-const operatorID = 1<<33 + 2
-
 // startOperator has somebody look after consumer groups, in half of the worlds that have any.
 func (w *world) startOperator() {
-	if len(w.plan.Groups()) == 0 || w.kernel.Random.OneIn(2, streamOperated) {
+	if len(w.plan.Groups()) == 0 || w.kernel.Random.OneIn(2, rng.StreamGroupOperator) {
 		return
 	}
 	operated := client.OperatorPlan{Topic: w.plan.Topics[0], StopAt: task.Instant(0).Add(w.plan.Virtual)}

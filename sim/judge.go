@@ -4,9 +4,8 @@ import (
 	"strings"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/linearizability"
-	"barnabas/sim/kernel"
+	"barnabas/sim/internal/rng"
 )
 
 // Porcupine judges some windows of the histories of some seeds, beside the fast checker, which judges all of every seed.
@@ -16,16 +15,13 @@ const (
 	porcupinePatience = 20 * time.Second
 )
 
-// streamPorcupine decides which seeds.
-const streamPorcupine env.Stream = kernel.StreamWorkload + 30
-
 // judgeHistory judges what clients saw. Nothing happens in the world any more, so the digest is what it would be without.
 func (w *world) judgeHistory() {
 	w.judgeRivals()
 	w.judgeTransactions()
 	h := w.witness.History()
 	report, err := linearizability.Check(h)
-	if err == nil && w.kernel.Random.OneIn(porcupineIn, streamPorcupine, w.plan.Seed) {
+	if err == nil && w.kernel.Random.OneIn(porcupineIn, rng.StreamPorcupine, w.plan.Seed) {
 		report, err = linearizability.Examine(h, linearizability.Windows{Most: porcupineWindows, Patience: porcupinePatience})
 	}
 	if err != nil {

@@ -6,11 +6,12 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/simworld"
 )
 
 func TestAFeatureMeetsAFaultAtTheSameTimeOnTheSameBroker(t *testing.T) {
-	simulated := simworld.New(randomOf(1))
+	simulated := simworld.New(rng.ForSeed(1))
 	w := &world{simulated: simulated, kernel: simulated.Kernel, meetings: newMeetings()}
 	one, other := &broker{world: w, id: 1}, &broker{world: w, id: 2}
 	held, read := int(w.meetings.of[env.MarkProduceHeld]), int(w.meetings.of[env.MarkGroupsRead])

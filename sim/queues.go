@@ -1,118 +1,14 @@
 package sim
 
 import (
-	"strconv"
-	"time"
-
-	"barnabas/core/env"
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/ledger"
-	"barnabas/sim/plan"
 )
 
 // In some worlds the members of a share group divide a queue. Package client says what must not happen to its records.
-
-// streamQueues is of the draws about them.
-const streamQueues env.Stream = env.StreamSimulator + 350
-
-// foremanID is the client that looks after the queue, beyond every other client's.
-const foremanID = 1<<33 + 5
-
-// drawQueues has some worlds have workers. Nothing that was acknowledged may be lost there.
-func (s *swarm) drawQueues(calm bool) {
-	d := &drawer{random: s.random, stream: streamQueues}
-	mayLose := s.Brokers() == 1 && s.MayEndDirectory() || s.Value("durability") == "replicated" && !s.profile.queues
-	if s.profile.fast || mayLose || !s.profile.queues && !d.oneIn(6) {
-		return
-	}
-	if s.profile.queues {
-		s.Set("durability", "fsync")
-	}
-	for _, one := range []plan.Setting{
-		{Name: "share.coordinator.state.topic.num.partitions", Value: "3"},
-		{Name: "offsets.topic.num.partitions", Value: "3"},
-		{Name: "transaction.state.log.num.partitions", Value: "3"},
-		{Name: "group.share.min.session.timeout.ms", Value: "1000"},
-		{Name: "group.share.session.timeout.ms", Value: strconv.Itoa(int(queueSession.Milliseconds()))},
-		{Name: "group.share.min.heartbeat.interval.ms", Value: "100"},
-		{Name: "group.share.heartbeat.interval.ms", Value: "500"},
-	} {
-		s.Set(one.Name, one.Value)
-	}
-	s.Set("group.share.min.record.lock.duration.ms", strconv.Itoa(int(queueLock.Milliseconds())))
-	s.Set("group.share.record.lock.duration.ms", strconv.Itoa(int(queueLock.Milliseconds())))
-	s.drawShareSettings(d)
-	every := d.between(50*time.Millisecond, 800*time.Millisecond)
-	for i := range 2 + d.below(4) {
-		w, all := plan.Worker{ID: i}, plan.Shifts()
-		for at := d.upTo(2 * every); at < s.Virtual; at += time.Microsecond + d.upTo(2*every) {
-			what := all[d.below(uint64(len(all)))]
-			if d.oneIn(3) {
-				what = "accept"
-			}
-			w.Shifts = append(w.Shifts, plan.Ask{ID: uint64(len(w.Shifts)), At: at, What: what})
-		}
-		s.addClient(plan.Client{Workers: []plan.Worker{w}})
-	}
-	if !calm && s.Brokers() > 1 {
-		s.drawQueueFaults(d)
-	}
-}
-
-// How long a record is locked, and how long the group waits for a sign of a worker.
-const (
-	queueLock    = 2 * time.Second
-	queueSession = 3 * time.Second
-)
-
-// drawQueueFaults has other brokers lead the queue, coordinate its group and keep its states, and brokers crash in the middle of what they do for
-// each other there.
-func (s *swarm) drawQueueFaults(d *drawer) {
-	if d.oneIn(2) {
-		every := d.between(500*time.Millisecond, 8*time.Second)
-		for at := d.upTo(2 * every); at < s.Virtual; at += time.Microsecond + d.upTo(2*every) {
-			s.add(plan.Fault{At: at, Kind: plan.Lead})
-		}
-	}
-	if d.oneIn(2) {
-		s.drawCrashesWithin(d, plan.QueueMoments())
-	}
-	s.number()
-}
-
-// drawShareSettings draws the other settings of share groups, each in some worlds.
-func (s *swarm) drawShareSettings(d *drawer) {
-	for _, one := range []plan.Setting{
-		{Name: "group.share.max.session.timeout.ms", Value: "70000"},
-		{Name: "group.share.max.heartbeat.interval.ms", Value: "16000"},
-		{Name: "group.share.min.assignment.interval.ms", Value: "100"},
-		{Name: "group.share.assignment.interval.ms", Value: "2000"},
-		{Name: "group.share.max.assignment.interval.ms", Value: "20000"},
-		{Name: "group.share.max.record.lock.duration.ms", Value: "70000"},
-		{Name: "group.share.min.delivery.count.limit", Value: "3"},
-		{Name: "group.share.delivery.count.limit", Value: "7"},
-		{Name: "group.share.max.delivery.count.limit", Value: "12"},
-		{Name: "group.share.min.partition.max.record.locks", Value: "110"},
-		{Name: "group.share.partition.max.record.locks", Value: "120"},
-		{Name: "group.share.max.partition.max.record.locks", Value: "5000"},
-		{Name: "group.share.max.size", Value: "100"},
-		{Name: "group.share.max.share.sessions", Value: "50"},
-		{Name: "share.retry.backoff.max.ms", Value: "300"},
-		{Name: "share.dead.letter.prefix", Value: "dead-"},
-		{Name: "share.coordinator.write.timeout.ms", Value: "1000"},
-		{Name: "share.coordinator.state.topic.replication.factor", Value: "2"},
-		{Name: "share.coordinator.state.topic.min.isr", Value: "1"},
-		{Name: "share.coordinator.state.topic.segment.bytes", Value: "1048576"},
-	} {
-		if d.oneIn(4) {
-			s.Set(one.Name, one.Value)
-		}
-	}
-	if s.Value("share.coordinator.state.topic.replication.factor") == "2" { // else a queue stands still while one of the two is ill
-		s.Set("share.coordinator.state.topic.min.isr", "1")
-	}
-}
 
 // queueing is what a world has where there are workers.
 type queueing struct {
@@ -139,10 +35,11 @@ func (w *world) startQueues() {
 
 // drawQueue draws what the queue is like.
 func (w *world) drawQueue() client.QueuePlan {
-	d := &drawer{random: w.kernel.Random, stream: streamQueues, key: 1 << 32}
+	choose := func(n, key uint64) uint64 { return w.kernel.Random.Below(n, rng.StreamShareGroups, 1<<32+key) }
 	return client.QueuePlan{
-		Lock: queueLock, Session: queueSession, TriesMax: int16(w.brokers[0].settings.Int("group.share.delivery.count.limit")), Reign: w.queueReign,
-		Partitions: 1 + int32(d.below(3)), Grows: d.oneIn(2), Latest: d.oneIn(2), Committed: d.oneIn(2), Resets: d.oneIn(2),
+		Lock: planinfo.ShareLockDuration, Session: planinfo.ShareSessionTimeout, TriesMax: int16(w.brokers[0].settings.Int("group.share.delivery.count.limit")), Reign: w.queueReign,
+		Partitions: 1 + int32(choose(3, 1)), Grows: choose(2, 2) == 0, Latest: choose(2, 3) == 0,
+		Committed: choose(2, 4) == 0, Resets: choose(2, 5) == 0,
 	}
 }
 

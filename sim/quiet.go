@@ -4,18 +4,14 @@ import (
 	"fmt"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/metadata"
-	"barnabas/sim/kernel"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
 
 // Traffic hides who was not woken: the next request has him look again. So when all clients are gone, an operator does one thing, and then
 // nobody asks for anything. What follows from it the brokers must do by themselves.
-
-// streamQuiet decides what the operator does.
-const streamQuiet env.Stream = kernel.StreamWorkload + 32
 
 // quietTime is how long the brokers may take, and operatorTime how long the operator is there.
 const (
@@ -31,7 +27,7 @@ func (c *cluster) doOneThing() {
 	}
 	what := c.moveQuietly()
 	if what == "" {
-		b := w.brokers[w.kernel.Random.Below(uint64(len(w.brokers)), streamQuiet, w.plan.Seed, 2)]
+		b := w.brokers[w.kernel.Random.Below(uint64(len(w.brokers)), rng.StreamIdleCheck, w.plan.Seed, 2)]
 		what = fmt.Sprintf("broker %d was started anew", b.id)
 		w.stop(b, &plan.Fault{Down: time.Second})
 	}
@@ -59,7 +55,7 @@ func (c *cluster) doOneThing() {
 func (c *cluster) moveQuietly() string {
 	w := c.world
 	draw := func(n int, which uint64) int {
-		return int(w.kernel.Random.Below(uint64(n), streamQuiet, w.plan.Seed, which))
+		return int(w.kernel.Random.Below(uint64(n), rng.StreamIdleCheck, w.plan.Seed, which))
 	}
 	var all []*metadata.Partition
 	for _, t := range c.image.Topics.All {

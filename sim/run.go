@@ -13,6 +13,8 @@ import (
 	"barnabas/core/task"
 	"barnabas/linearizability"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/kernel"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
@@ -124,14 +126,14 @@ func run(p *plan.Plan, o Options) Result {
 func newWorld(p *plan.Plan, o Options) *world {
 	weak := weaknessOf(o.Weakness)
 	p = weak.weaken(p)
-	simulated := simworld.New(randomOf(p.Seed))
+	simulated := simworld.New(rng.ForSeed(p.Seed))
 	w := &world{
 		options: o, weak: weak, plan: p, simulated: simulated, kernel: simulated.Kernel, network: simulated.Network, retention: retentionOf(p),
 		committed: make(map[logKey]committed), faults: make(map[string]uint64), result: Result{Seed: p.Seed}, meetings: newMeetings(),
 		rows: api.NewRows(), codeWalks: make(map[reflect.Type]codeWalk),
 	}
 	w.ledger = ledger.New(w.judge, w.wallMax)
-	w.ledger.Memory = memoryOf(p)
+	w.ledger.Memory = planinfo.ProducerIDExpiration(p)
 	w.ledger.ByBroker, w.ledger.Packs = p.Value("log.message.timestamp.type") == "LogAppendTime", p.Value("compression.type") != ""
 	w.witness = witness.New(w.kernel.Now)
 	if o.Costs {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/task"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
 	"barnabas/sim/simdisk"
@@ -17,7 +18,7 @@ const scenarioTime = 4 * time.Hour
 
 // play runs one scenario in a world of its own.
 func play(one plan.Scenario, o Options) Result {
-	s, draws := scenariosOf(one.Name)[0], scenario.NewDraws(randomOf(one.Seed))
+	s, draws := scenariosOf(one.Name)[0], scenario.NewDraws(rng.ForSeed(one.Seed))
 	setup := s.Setup(draws)
 	w := newWorld(planOfScenario(one.Seed, setup), o)
 	c := &played{w: w, own: make(map[int32][]plan.Setting), frozen: make(map[int32]bool), cut: make(map[int32]bool)}

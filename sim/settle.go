@@ -216,9 +216,6 @@ func (w *world) audit() {
 	w.auditor = w.startClient(o)
 }
 
-// auditorID is beyond every client's.
-const auditorID = 1 << 33
-
 // judgeEnd judges what was read at the end.
 func (w *world) judgeEnd() {
 	type row struct{ from, to int64 }

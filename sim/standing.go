@@ -8,6 +8,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
@@ -15,10 +16,6 @@ import (
 // Nothing may stand still while enough replicas live, also before faults end. A broker that is stuck until the next fault has it start anew
 // passes every look at the end. So the world counts the time in which nothing hindered the brokers that clients need, and judges who has
 // waited through more of it than real brokers ever take.
-
-// patience is how much of such time a record may wait to be acknowledged, or to be read. Sound brokers take half of it at most, in the worst
-// of networks.
-const patience = 10 * time.Second
 
 // dialPatience is how long after a split a dial that began within it waits for an answer.
 const dialPatience = 10 * time.Second
@@ -233,7 +230,7 @@ func (w *world) mayBeLate(b *broker, within time.Duration) bool {
 // followed returns how far followers have brought the high watermark. Where the network is bad they may be as far behind as it is slower than
 // producers, and a record that waits for them does not stand still as long as they move.
 func (w *world) followed(part ledger.Partition) int64 {
-	if len(w.brokers) == 1 || isReliable(&w.plan.Network) {
+	if len(w.brokers) == 1 || planinfo.IsReliable(&w.plan.Network) {
 		return 0
 	}
 	if p := w.shared(part.Index); p != nil {
@@ -252,7 +249,7 @@ func standsStill[T comparable](w *world, all map[T]waiting, who T, part ledger.P
 		all[who] = waiting{at, calm}
 		return
 	}
-	if waited := calm - before.calm; waited > patience {
+	if waited := calm - before.calm; waited > planinfo.StallTimeout {
 		w.violate("Standstill", fmt.Sprintf("after %v in which nothing hindered that, %s%s", waited, what(), w.describe()))
 	}
 }

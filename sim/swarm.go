@@ -2,149 +2,12 @@ package sim
 
 import (
 	"strconv"
-	"time"
 
 	"barnabas/core/env"
-	"barnabas/sim/kernel"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 )
-
-// The streams of the swarm's draws.
-const (
-	streamTopology env.Stream = kernel.StreamSwarm + iota
-	streamSetting
-	streamFault
-	streamClient
-	streamNet
-	streamFault2
-	streamChurn
-	streamOld
-	streamDiskFault
-	streamSite
-	streamAimed
-	streamWander
-	streamFocus
-	streamFocusFault
-	streamFocusClient
-	streamWide
-	streamLarge
-	streamEnds
-	streamUnanswered
-	_
-	streamPartitions
-	streamSeveral
-	streamAilment
-	streamSplit
-	streamSpare
-	streamInquiry
-	streamSession
-	streamSolo
-	streamDefaults
-	streamTwice
-	streamCodecs
-	streamLoads
-	streamCommand
-	streamVisitor
-)
-
-// Profile is a named way to draw worlds.
-type Profile struct {
-	Name string
-	Doc  string
-
-	brokers   int  // 0: the seed decides
-	calm      bool // no fault
-	sound     bool // disks neither fail nor lose anything, but for what a power loss takes
-	ailing    bool // disks err in every way, often, and keep what they say they have; processes and power go
-	full      bool // a journal so small that it is full at times
-	fast      bool // a fixed small workload and the fastest world
-	reference bool // the load of rule O6
-	splits    bool // networks split often
-	groups    bool // every seed has a consumer group
-	mendable  bool // the disk is damaged often, where that takes nothing
-	alone     bool // every seed has a topic with one client, which alters its settings
-	several   bool // there are several brokers, as many as the seed says
-	strict    bool // every replica has to be in sync for a write
-	reigns    bool // another broker coordinates the groups every other second
-	compacts  bool // compaction is nearly always at work, and crashes interrupt it
-	transacts bool // every seed has clients that write in transactions
-	guarded   bool // every seed has ACLs, and users that they are about
-	commanded bool // requests of clients fail on command
-	queues    bool // every seed has a share group
-	visitors  bool // every seed has users who come and go
-	scenarios bool // a seed has scenarios, and nothing else
-}
-
-// Profiles returns the ways to draw worlds.
-func Profiles() []Profile {
-	return []Profile{
-		{Name: "swarm", Doc: "everything drawn by the seed; one seed in ten has no fault"},
-		{Name: "calm", Doc: "topology, settings and work drawn by the seed, no fault", calm: true},
-		{Name: "sound", Doc: "swarm with disks that neither fail nor lose anything, but for what a power loss takes", sound: true},
-		{Name: "ailing", Doc: "swarm whose disks err often and in every way, and keep what they say they have", ailing: true},
-		{Name: "split", Doc: "swarm with three brokers, whose network splits often", brokers: 3, splits: true},
-		{Name: "single", Doc: "swarm with one broker and its own metadata quorum", brokers: 1},
-		{Name: "replicas", Doc: "swarm with three brokers, which all have every partition", brokers: 3},
-		{Name: "full", Doc: "swarm with one broker, whose journal is so small that it is full at times", brokers: 1, full: true},
-		{Name: "groups", Doc: "swarm in which every seed has a consumer group", groups: true},
-		{Name: "settings", Doc: "sound with one broker, and a topic whose only client alters its settings and knows each right answer", brokers: 1, sound: true, alone: true},
-		{Name: "cluster", Doc: "swarm with several brokers, of which some may only vote, or only keep records", several: true},
-		{Name: "reigns", Doc: "groups with three brokers, which take turns in coordinating them", brokers: 3, groups: true, reigns: true},
-		{Name: "compaction", Doc: "sound with one broker, which is compacting nearly always, and crashes again and again", brokers: 1, sound: true, compacts: true},
-		{Name: "strict", Doc: "groups with three brokers, which refuse writes while one of them is away", brokers: 3, groups: true, strict: true},
-		{Name: "mendable", Doc: "sound with one broker, whose disk is damaged often, but only what stands twice or can be made anew", brokers: 1, sound: true, mendable: true},
-		{Name: "transactions", Doc: "cluster in which every seed has clients that write in transactions, and chains that read, work and write", several: true, transacts: true},
-		{Name: "queues", Doc: "cluster in which every seed has a share group, whose members divide a queue", several: true, queues: true},
-		{Name: "rights", Doc: "swarm in which every seed has ACLs, an administrator who changes them, and users that they are about", guarded: true},
-		{Name: "commands", Doc: "swarm in which requests of clients fail in every world, in ways that Kafka's clients meet", commanded: true},
-		{Name: "users", Doc: "swarm in which every world has users who are made and removed, and brokers that ask who clients are", visitors: true},
-		{Name: "scenarios", Doc: "only the scenarios of swarm: small clusters, whose answers are compared with models", scenarios: true},
-		{Name: "speed", Doc: "no fault, a fixed small workload and the fastest world: for measuring the simulator", brokers: 1, calm: true, fast: true},
-		{
-			Name: "reference", Doc: "5 brokers, 16 clients, 40 acks=all batches and 1 fault a virtual second: for measuring the simulator",
-			brokers: 5, fast: true, reference: true,
-		},
-	}
-}
-
-func profileOf(name string) Profile {
-	for _, p := range Profiles() {
-		if p.Name == name {
-			return p
-		}
-	}
-	return Profile{Name: name}
-}
-
-// drawer draws by name-less keys in one stream after another; each call has its own key.
-type drawer struct {
-	random env.Random
-	stream env.Stream
-	key    uint64
-}
-
-func (d *drawer) below(n uint64) uint64 {
-	d.key++
-	return d.random.Below(n, d.stream, d.key)
-}
-
-func (d *drawer) oneIn(n uint64) bool { return d.below(n) == 0 }
-
-// between draws a duration, evenly on a logarithmic scale of factors of two.
-func (d *drawer) between(least, most time.Duration) time.Duration {
-	steps := uint64(0)
-	for x := least; x < most; x *= 2 {
-		steps++
-	}
-	base := least << d.below(steps+1)
-	return min(most, base+time.Duration(d.below(uint64(base)))).Truncate(time.Microsecond)
-}
-
-// upTo draws a duration below the bound.
-func (d *drawer) upTo(bound time.Duration) time.Duration {
-	return time.Duration(d.below(uint64(bound))).Truncate(time.Microsecond)
-}
 
 // swarm draws one plan.
 type swarm struct {
@@ -155,17 +18,14 @@ type swarm struct {
 	wide    wide
 }
 
-// randomOf is the randomness of a seed, for drawing its plan and for what is too small to be in it.
-func randomOf(seed uint64) env.Random { return env.NewRandom(seed, 0xba12aba5) }
-
 // Draw decides everything about a run: it is a function of the options' seed, time, profile, scenario, brokers and clients.
 func Draw(o Options) *plan.Plan {
-	s := &swarm{Plan: &plan.Plan{Seed: o.Seed, Virtual: o.Virtual}, profile: profileOf(o.Profile), random: randomOf(o.Seed)}
+	s := &swarm{Plan: &plan.Plan{Seed: o.Seed, Virtual: o.Virtual}, profile: profileOf(o.Profile), random: rng.ForSeed(o.Seed)}
 	if o.Scenario != "" || s.profile.scenarios {
 		s.Disks, s.Topics, s.Scenarios = []simdisk.Profile{simdisk.Plain(simdisk.Ordered)}, []string{"unused"}, drawScenarios(o, s.random)
 		return s.Plan
 	}
-	topology := &drawer{random: s.random, stream: streamTopology}
+	topology := &drawer{random: s.random, stream: rng.StreamTopology}
 	chances := topology.oneIn(2)
 	calm := topology.oneIn(10) && !s.profile.reference || s.profile.calm
 	several, brokers := topology.oneIn(2) || s.profile.several, 1
@@ -238,23 +98,4 @@ func Draw(o Options) *plan.Plan {
 		s.Scenarios = drawScenarios(o, s.random)
 	}
 	return s.Plan
-}
-
-func (s *swarm) drawDisks(brokers int) {
-	for i := range brokers {
-		disk := simdisk.Plain(simdisk.Ordered)
-		if !s.profile.fast {
-			disk = simdisk.Drawn(s.random, uint64(i))
-		}
-		s.Disks = append(s.Disks, disk)
-	}
-}
-
-// drawChances turns half of the sites on.
-func (s *swarm) drawChances() {
-	for site := range env.Sites {
-		if s.random.OneIn(2, streamSite, uint64(site)) {
-			s.Chances = append(s.Chances, env.Site(site).String())
-		}
-	}
 }

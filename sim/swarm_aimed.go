@@ -3,6 +3,8 @@ package sim
 import (
 	"time"
 
+	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
 )
 
@@ -16,7 +18,7 @@ type aimedRates struct {
 
 // drawAimedFaults draws them in a stream of their own, so that they change no other draw.
 func (s *swarm) drawAimedFaults(disk *diskRates) (r aimedRates) {
-	d := &drawer{random: s.random, stream: streamAimed}
+	d := &drawer{random: s.random, stream: rng.StreamTargetedFaults}
 	pick := func(oneIn uint64, least, most time.Duration, possible bool) time.Duration {
 		on, every := d.oneIn(oneIn), d.between(least, most)
 		if !on || !possible {
@@ -40,43 +42,39 @@ func (s *swarm) drawAimedEvents(r aimedRates) {
 	for i := range s.Brokers() {
 		s.happen(r.aim, plan.Aim, int32(i+1), func(d *drawer, f plan.Fault) {
 			f.How, f.Number = sights[d.below(uint64(len(sights)))].Name, 1+d.below(18)
-			f.For, f.Down, f.Flag = aimPatience, d.upTo(downMax), d.oneIn(2)
+			f.For, f.Down, f.Flag = aimPatience, d.upTo(planinfo.MaxDowntime), d.oneIn(2)
 			s.add(f)
 		})
 	}
 	s.happen(r.depose, plan.Depose, 0, func(d *drawer, f plan.Fault) {
-		f.For, f.Down, f.Flag = 50*time.Millisecond<<d.below(7), d.upTo(downMax), d.oneIn(2)
+		f.For, f.Down, f.Flag = 50*time.Millisecond<<d.below(7), d.upTo(planinfo.MaxDowntime), d.oneIn(2)
 		if !d.oneIn(4) {
 			f.Number = 1 + d.below(1000<<d.below(9))
 		}
 		s.add(f)
 	})
 	s.happen(r.rotLast, plan.RotLast, 1, func(d *drawer, f plan.Fault) {
-		f.How, f.Number, f.Down, f.Flag = rots[d.below(4)], 1+d.below(2), d.upTo(downMax), d.oneIn(2)
+		f.How, f.Number, f.Down, f.Flag = rots[d.below(4)], 1+d.below(2), d.upTo(planinfo.MaxDowntime), d.oneIn(2)
 		s.add(f)
 	})
 	s.happen(r.topic, plan.CrashTopic, 1, func(d *drawer, f plan.Fault) {
-		f.For, f.Down, f.Flag = time.Microsecond+d.upTo(time.Millisecond<<d.below(10)), d.upTo(downMax), d.oneIn(2)
+		f.For, f.Down, f.Flag = time.Microsecond+d.upTo(time.Millisecond<<d.below(10)), d.upTo(planinfo.MaxDowntime), d.oneIn(2)
 		s.add(f)
 	})
 }
 
-// drawWandering has some consumers fetch from anywhere now and then, and topics that are made again stay empty for a while.
-func (s *swarm) drawWandering() {
-	if s.profile.fast {
-		return
-	}
-	for i := range s.Clients {
-		d := &drawer{random: s.random, stream: streamWander, key: uint64(i) << 32}
-		for k := range s.Clients[i].Consumers {
-			if d.oneIn(3) {
-				s.Clients[i].Consumers[k].Wanders = 1 + d.below(20)
-			}
+// aimPatience is how long an aimed crash waits for its operation.
+const aimPatience = 5 * time.Second
+
+// drawCrashesWithin has brokers crash at these moments: before others know what one has decided, or written.
+func (s *swarm) drawCrashesWithin(d *drawer, moments []string) {
+	every := d.between(500*time.Millisecond, 8*time.Second)
+	for at := d.upTo(2 * every); at < s.Virtual; at += time.Microsecond + d.upTo(2*every) {
+		f := plan.Fault{At: at, Kind: plan.CrashWithin, How: moments[d.below(uint64(len(moments)))], Down: d.upTo(planinfo.MaxDowntime), Flag: d.oneIn(2)}
+		if !d.oneIn(3) {
+			f.For = d.upTo(100 * time.Microsecond << d.below(8))
 		}
-		for k := range s.Clients[i].Churns {
-			if d.oneIn(2) {
-				s.Clients[i].Churns[k].Idle = d.between(50*time.Millisecond, time.Second)
-			}
-		}
+		s.add(f)
 	}
+	s.number()
 }

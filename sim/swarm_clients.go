@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
 )
 
@@ -18,7 +19,7 @@ func (s *swarm) drawClients(o Options, topology *drawer) {
 		count = 8
 	}
 	for i := range count {
-		d := &drawer{random: s.random, stream: streamClient, key: uint64(i) << 40}
+		d := &drawer{random: s.random, stream: rng.StreamClients, key: uint64(i) << 40}
 		versions := []int16{4, 7, 11, 12, 13, 15, 16, 17, 18}
 		c := plan.Client{ID: uint64(i), FetchVersion: versions[d.below(uint64(len(versions)))]}
 		if !d.oneIn(6) || i == 0 || s.profile.fast {
@@ -100,7 +101,7 @@ func (s *swarm) drawConsumer(d *drawer) plan.Consumer {
 // drawChurn has an administrator, in some worlds, make and delete a topic of one name again and again. Only a broker with
 // a controller of its own can.
 func (s *swarm) drawChurn() {
-	d := &drawer{random: s.random, stream: streamChurn}
+	d := &drawer{random: s.random, stream: rng.StreamTopicChurn}
 	if s.Brokers() > 1 || s.profile.fast || !d.oneIn(2) {
 		return
 	}
@@ -126,7 +127,7 @@ func (s *swarm) drawChurn() {
 
 // drawOldRecords has some consumers read old records again, and in some worlds an administrator delete them.
 func (s *swarm) drawOldRecords() {
-	d := &drawer{random: s.random, stream: streamOld}
+	d := &drawer{random: s.random, stream: rng.StreamOldRecords}
 	if s.profile.fast {
 		return
 	}
@@ -146,4 +147,77 @@ func (s *swarm) drawOldRecords() {
 		deletion.Turns = append(deletion.Turns, plan.Turn{ID: uint64(len(deletion.Turns)), At: at})
 	}
 	s.Clients = append(s.Clients, plan.Client{ID: uint64(len(s.Clients)), FetchVersion: 13, Deletions: []plan.Deletion{deletion}})
+}
+
+// addClient adds a client behind all others.
+func (s *swarm) addClient(c plan.Client) {
+	c.ID, c.FetchVersion = uint64(len(s.Clients)), 13
+	s.Clients = append(s.Clients, c)
+}
+
+// drawWandering has some consumers fetch from anywhere now and then, and topics that are made again stay empty for a while.
+func (s *swarm) drawWandering() {
+	if s.profile.fast {
+		return
+	}
+	for i := range s.Clients {
+		d := &drawer{random: s.random, stream: rng.StreamRandomSeeks, key: uint64(i) << 32}
+		for k := range s.Clients[i].Consumers {
+			if d.oneIn(3) {
+				s.Clients[i].Consumers[k].Wanders = 1 + d.below(20)
+			}
+		}
+		for k := range s.Clients[i].Churns {
+			if d.oneIn(2) {
+				s.Clients[i].Churns[k].Idle = d.between(50*time.Millisecond, time.Second)
+			}
+		}
+	}
+}
+
+// drawSessions has half of the consumers fetch in sessions, as real ones do.
+func (s *swarm) drawSessions() {
+	for i := range s.Clients {
+		d := &drawer{random: s.random, stream: rng.StreamFetchSessions, key: uint64(i) << 32}
+		for k := range s.Clients[i].Consumers {
+			s.Clients[i].Consumers[k].Session = d.oneIn(2) && !s.profile.fast
+		}
+	}
+}
+
+// drawLives has half of the topics that are made again come back with other partitions and settings.
+func (s *swarm) drawLives() {
+	for i := range s.Clients {
+		for k := range s.Clients[i].Churns {
+			d := &drawer{random: s.random, stream: rng.StreamTopicIncarnations, key: uint64(i)<<32 | uint64(k)<<16}
+			if !d.oneIn(2) {
+				continue
+			}
+			for range 1 + d.below(2) {
+				life := plan.Life{Partitions: int32(1 + d.below(4))}
+				if d.oneIn(2) {
+					life.Settings = append(life.Settings, plan.Setting{Name: "retention.ms", Value: strconv.Itoa(1000 << d.below(6))})
+				}
+				if d.oneIn(2) {
+					life.Settings = append(life.Settings, plan.Setting{Name: "segment.ms", Value: strconv.Itoa(100 << d.below(8))})
+				}
+				s.Clients[i].Churns[k].Lives = append(s.Clients[i].Churns[k].Lives, life)
+			}
+		}
+	}
+}
+
+// elevateAcks has all producers but a few wait for all in-sync replicas: others are promised little where leaders change.
+func (s *swarm) elevateAcks() {
+	if s.Brokers() == 1 {
+		return
+	}
+	for i := range s.Clients {
+		d := &drawer{random: s.random, stream: rng.StreamClusterAcks, key: uint64(i) << 32}
+		for k := range s.Clients[i].Producers {
+			if !d.oneIn(6) {
+				s.Clients[i].Producers[k].Acks = -1
+			}
+		}
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
 )
 
@@ -15,7 +16,7 @@ func (s *swarm) drawDefaults() {
 	if s.profile.fast {
 		return
 	}
-	d := &drawer{random: s.random, stream: streamDefaults}
+	d := &drawer{random: s.random, stream: rng.StreamBrokerDefaults}
 	set := func(oneIn uint64, possible bool, name string, values ...string) (drawn bool) {
 		on, value := d.oneIn(oneIn), values[d.below(uint64(len(values)))]
 		if on && possible {
@@ -50,7 +51,7 @@ func (s *swarm) drawDefaults() {
 // drawCodecs has some producers compress, seldom with the slow codecs. Not where consumers wait for long until there are many bytes: nobody
 // knows how many compressed records have; nor where a bound of what they hold is drawn, or brokers open them.
 func (s *swarm) drawCodecs() {
-	d := &drawer{random: s.random, stream: streamCodecs}
+	d := &drawer{random: s.random, stream: rng.StreamCodecs}
 	waits := func(c plan.Consumer) bool { return c.BytesMin > 1 && c.WaitMax > 10*time.Second }
 	for i := range s.Clients {
 		c := &s.Clients[i]

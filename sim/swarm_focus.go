@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 )
@@ -33,7 +35,7 @@ const (
 
 // focusOf draws what the seed is aimed at. It changes no other draw: what it adds has streams of its own.
 func (s *swarm) focusOf(calm bool, brokers int) focus {
-	d := &drawer{random: s.random, stream: streamFocus}
+	d := &drawer{random: s.random, stream: rng.StreamFocus}
 	f := focus(1 + d.below(uint64(focuses)-1))
 	switch {
 	case !d.oneIn(4), s.profile.fast, brokers > 1, s.profile.full, calm && f != oldReaders && f != heldTurns, s.profile.sound && f == failedSyncs:
@@ -106,7 +108,7 @@ func (s *swarm) focusChances() {
 
 // focusFaults adds the faults of the situation.
 func (s *swarm) focusFaults() {
-	d := &drawer{random: s.random, stream: streamFocusFault}
+	d := &drawer{random: s.random, stream: rng.StreamFocusFaults}
 	often := d.between(700*time.Millisecond, 3*time.Second)
 	if s.focus == tornCommits { // few cuts leave both ends of a commit and not its middle
 		often /= 2
@@ -118,7 +120,7 @@ func (s *swarm) focusFaults() {
 		case tornCommits:
 			s.happenHere(often, plan.Aim, id, func(d *drawer, f plan.Fault) {
 				f.How, f.Number = "large-commit", 2+3*d.below(3) // while the first, second or third of them is written
-				f.For, f.Down, f.Flag = aimPatience, d.upTo(downMax/4), !d.oneIn(5)
+				f.For, f.Down, f.Flag = aimPatience, d.upTo(planinfo.MaxDowntime/4), !d.oneIn(5)
 				s.add(f)
 			})
 		case roundJournal:
@@ -128,12 +130,12 @@ func (s *swarm) focusFaults() {
 				if !f.Flag || f.How == "checkpoint-sync" { // what the process leaves in memory, and then the power at the next start
 					f.Number, f.Flag = f.Number+9, false
 				}
-				f.For, f.Down = aimPatience, d.upTo(downMax/4)
+				f.For, f.Down = aimPatience, d.upTo(planinfo.MaxDowntime/4)
 				s.add(f)
 			})
 		case slowCheckpoints:
 			s.happenHere(2*often, plan.Aim, id, func(d *drawer, f plan.Fault) {
-				f.How, f.Number, f.For, f.Down, f.Flag = "slow-checkpoint", 1+d.below(2), aimPatience, d.upTo(downMax/4), d.oneIn(2)
+				f.How, f.Number, f.For, f.Down, f.Flag = "slow-checkpoint", 1+d.below(2), aimPatience, d.upTo(planinfo.MaxDowntime/4), d.oneIn(2)
 				s.add(f)
 			})
 		case failedSyncs:
@@ -142,7 +144,7 @@ func (s *swarm) focusFaults() {
 				s.add(f)
 			})
 			s.happenHere(3*often, plan.Power, id, func(d *drawer, f plan.Fault) {
-				f.Down = d.upTo(downMax / 4)
+				f.Down = d.upTo(planinfo.MaxDowntime / 4)
 				s.add(f)
 			})
 		}
@@ -152,7 +154,7 @@ func (s *swarm) focusFaults() {
 
 // happenHere is happen with keys of the focus's own.
 func (s *swarm) happenHere(every time.Duration, kind plan.Kind, broker int32, draw func(d *drawer, f plan.Fault)) {
-	d := &drawer{random: s.random, stream: streamFocusFault, key: uint64(kind+1)<<48 | uint64(broker)<<32}
+	d := &drawer{random: s.random, stream: rng.StreamFocusFaults, key: uint64(kind+1)<<48 | uint64(broker)<<32}
 	for at := d.upTo(2 * every); at < s.Virtual; at += time.Microsecond + d.upTo(2*every) {
 		draw(d, plan.Fault{At: at, Kind: kind, Broker: broker})
 	}
@@ -160,7 +162,7 @@ func (s *swarm) happenHere(every time.Duration, kind plan.Kind, broker int32, dr
 
 // focusClients adds the work of the situation.
 func (s *swarm) focusClients() {
-	d := &drawer{random: s.random, stream: streamFocusClient}
+	d := &drawer{random: s.random, stream: rng.StreamFocusClients}
 	c := plan.Client{ID: uint64(len(s.Clients)), FetchVersion: 13}
 	switch s.focus {
 	case unfocused:

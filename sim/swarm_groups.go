@@ -5,22 +5,14 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/core/env"
+	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
-)
-
-// The streams of the draws about consumer groups.
-const (
-	streamGroup env.Stream = env.StreamSimulator + 210 + iota
-	streamMember
-	streamOffsetsTopic
-	streamRenewed
-	streamOperated
 )
 
 // isGrouped says whether the seed has a consumer group.
 func (s *swarm) isGrouped() bool {
-	return !s.profile.fast && (s.profile.groups || s.random.OneIn(3, streamGroup, 0))
+	return !s.profile.fast && (s.profile.groups || s.random.OneIn(3, rng.StreamGroups, 0))
 }
 
 // drawGroups has some members read a topic together, and come and go.
@@ -29,7 +21,7 @@ func (s *swarm) drawGroups() {
 		return
 	}
 	s.setSessions()
-	d := &drawer{random: s.random, stream: streamGroup, key: 1}
+	d := &drawer{random: s.random, stream: rng.StreamGroups, key: 1}
 	topic, members := s.Topics[d.below(uint64(len(s.Topics)))], 1+d.below(4)
 	every, expires := d.between(time.Second, 16*time.Second), time.Duration(0)
 	if d.oneIn(5) {
@@ -43,7 +35,7 @@ func (s *swarm) drawGroups() {
 	}
 	c := plan.Client{}
 	for i := range members {
-		d := &drawer{random: s.random, stream: streamMember, key: i << 32}
+		d := &drawer{random: s.random, stream: rng.StreamMembers, key: i << 32}
 		m := drawMember(d, classic)
 		m.ID, m.Group, m.Topic = i, "group", topic
 		static := d.oneIn(3)
@@ -87,7 +79,7 @@ func (s *swarm) drawAbsence(d *drawer, members []plan.Member) {
 	if begins < absence {
 		return
 	}
-	s.Faults = slices.DeleteFunc(s.Faults, func(f plan.Fault) bool { return f.At+downMax > begins })
+	s.Faults = slices.DeleteFunc(s.Faults, func(f plan.Fault) bool { return f.At+planinfo.MaxDowntime > begins })
 	s.add(plan.Fault{At: begins, Kind: plan.Pause, Broker: 1 + int32(d.below(uint64(s.Brokers()))), For: absence})
 	s.number()
 	for i := range members {
@@ -121,7 +113,7 @@ func drawMember(d *drawer, protocols []string) plan.Member {
 // drawRenewed has a group read a topic that comes and goes, where there is one. Its members name topics by their ids: an old client would
 // take one for the next, in Kafka too.
 func (s *swarm) drawRenewed() {
-	d := &drawer{random: s.random, stream: streamRenewed}
+	d := &drawer{random: s.random, stream: rng.StreamRecreatedTopicGroup}
 	if !d.oneIn(3) && !s.profile.groups {
 		return
 	}

@@ -3,14 +3,11 @@ package sim
 import (
 	"time"
 
-	"barnabas/core/env"
-	"barnabas/sim/kernel"
+	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
 	"barnabas/sim/simnet"
 )
-
-// streamLone is of the draws of worlds with a lone writer.
-const streamLone env.Stream = kernel.StreamSwarm + 200
 
 // A leader that forgets somebody who waits is seldom found out: the next record, or the next fetch of a follower, has it look again. So some
 // worlds have the partition on two brokers, and one producer, which sends nothing before its last batch is acknowledged. One replica after
@@ -18,13 +15,13 @@ const streamLone env.Stream = kernel.StreamSwarm + 200
 
 // loneAbsence is how long a replica is away, at least, and lonePause how long both are there in between.
 const (
-	loneAbsence = patience + 5*time.Second
+	loneAbsence = planinfo.StallTimeout + 5*time.Second
 	lonePause   = 4 * time.Second
 )
 
 // drawLone makes the world such a one.
 func (s *swarm) drawLone(calm bool) {
-	d := &drawer{random: s.random, stream: streamLone}
+	d := &drawer{random: s.random, stream: rng.StreamLoneProducer}
 	var keep []int32
 	for i := range s.Brokers() {
 		if id := int32(i + 1); s.Keeps(int(id)) {

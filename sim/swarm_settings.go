@@ -1,16 +1,14 @@
 package sim
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"barnabas/core/config"
+	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/kernel"
-	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 )
@@ -18,7 +16,7 @@ import (
 // drawnSettings draws each setting whose row has values for the simulator.
 func (s *swarm) drawnSettings() []config.Pair {
 	return config.Draw(func(name string, n int) int {
-		return int(s.random.Below(uint64(n), streamSetting, kernel.HashBytes([]byte(name))))
+		return int(s.random.Below(uint64(n), rng.StreamConfigs, kernel.HashBytes([]byte(name))))
 	})
 }
 
@@ -49,7 +47,7 @@ func (s *swarm) drawSettings() {
 
 // settleSettings lowers sizes to what the other settings allow.
 func (s *swarm) settleSettings() {
-	pairs := pairsOf(s.Plan)
+	pairs := planinfo.ConfigPairs(s.Plan)
 	config.Settle(pairs)
 	for _, pair := range pairs {
 		s.Set(pair.Name, pair.Value)
@@ -86,108 +84,56 @@ func (s *swarm) setFast() {
 	}
 }
 
-func pairsOf(p *plan.Plan) (pairs []config.Pair) {
-	for _, s := range p.Settings {
-		pairs = append(pairs, config.Pair{Name: s.Name, Value: s.Value, Origin: config.Origin{Source: config.FromSimulation}})
+// drawClusterSettings draws the settings of several brokers. Time-outs are short, so that a run has many elections.
+func (s *swarm) drawClusterSettings() {
+	if s.Brokers() == 1 {
+		return
 	}
-	return pairs
-}
-
-// settingsOf returns each broker's: the same ones, but for the node's id and those that it has of its own.
-func settingsOf(p *plan.Plan, own map[int32][]plan.Setting) (all []*config.Settings, err error) {
-	for i := range p.Brokers() {
-		its := plan.Plan{Settings: slices.Clone(p.Settings)}
-		for _, one := range own[int32(i+1)] {
-			its.Set(one.Name, one.Value)
+	d := &drawer{random: s.random, stream: rng.StreamClusterConfigs}
+	ms := func(name string, least, most time.Duration) {
+		s.Set(name, strconv.FormatInt(d.between(least, most).Milliseconds(), 10))
+	}
+	ms("controller.quorum.fetch.timeout.ms", 500*time.Millisecond, 2*time.Second)
+	if ms("controller.quorum.election.timeout.ms", 300*time.Millisecond, time.Second); s.Brokers() >= 5 {
+		s.Set("controller.quorum.election.timeout.ms", "200") // the least there is: two candidates stand at once more often
+	}
+	ms("broker.session.timeout.ms", time.Second, 4*time.Second)
+	ms("broker.heartbeat.interval.ms", 100*time.Millisecond, 500*time.Millisecond)
+	ms("replica.lag.time.max.ms", 500*time.Millisecond, 4*time.Second)
+	s.Set("leader.imbalance.check.interval.seconds", strconv.Itoa(1+int(d.below(20))))
+	s.Set("min.insync.replicas", strconv.Itoa(1+int(d.below(2))))
+	if s.profile.strict {
+		s.Set("min.insync.replicas", "3")
+	}
+	if s.Voters > 0 {
+		keep := s.Brokers()
+		if s.Apart {
+			keep -= s.Voters
 		}
-		pairs := append(pairsOf(&its), config.Pair{Name: "node.id", Value: fmt.Sprint(i + 1)})
-		pairs = append(pairs, placeOf(p, i+1)...)
-		s, _, err := config.Parse(pairs)
-		if err != nil {
-			return nil, fmt.Errorf("the plan's settings are refused: %w", err)
-		}
-		all = append(all, s)
+		s.Set("default.replication.factor", strconv.Itoa(min(keep, 3)))
 	}
-	return all, nil
+	if s.Set("durability", "fsync"); d.oneIn(4) && !s.profile.fast {
+		s.Set("durability", "replicated")
+	}
+	s.Set("log.cleaner.delete.retention.ms", "86400000") // a replica that is away for longer keeps keys that were deleted meanwhile, as in Kafka
+	if d.oneIn(2) {
+		s.Set("metadata.log.max.record.bytes.between.snapshots", strconv.Itoa(500<<d.below(6)))
+		s.Set("metadata.log.segment.ms", strconv.Itoa(500<<d.below(5)))
+	}
 }
 
-// Check says whether the plan can be run at all: whether its settings are good, and the partitions there that it uses.
-func Check(p *plan.Plan) error {
-	settings, err := settingsOf(p, nil)
-	if err = cmp.Or(err, checkScenarios(p)); err != nil {
-		return err
+// drawRetention has the offsets of groups without members expire, in some worlds in which nobody else needs them.
+func (s *swarm) drawRetention() {
+	needs := func(c plan.Client) bool { return len(c.Members)+len(c.Transactors)+len(c.Workers) > 0 }
+	if !s.profile.fast && s.random.OneIn(4, rng.StreamOffsetRetention) && !slices.ContainsFunc(s.Clients, needs) {
+		s.Set("offsets.retention.minutes", "1")
+		s.Set("offsets.retention.check.interval.ms", "2000")
 	}
-	all := partitionsOf(p)
-	for i := range p.Clients {
-		for _, producer := range p.Clients[i].Producers {
-			if producer.Partition >= all {
-				return fmt.Errorf("a producer of partition %d of %s, which has %d", producer.Partition, producer.Topic, all)
-			}
-		}
-		for _, consumer := range p.Clients[i].Consumers {
-			if consumer.Partition >= all {
-				return fmt.Errorf("a consumer of partition %d of %s, which has %d", consumer.Partition, consumer.Topic, all)
-			}
-		}
-		for _, member := range p.Clients[i].Members {
-			least := settings[0].Duration("group.min.session.timeout.ms")
-			if member.Session < least && member.Protocol != plan.StreamsProtocol { // whose settings say how long the session is
-				return fmt.Errorf("a member of group %s whose session of %v is shorter than group.min.session.timeout.ms, which is %v", member.Group, member.Session, least)
-			}
-		}
-	}
-	return nil
 }
 
-// partitionsOf returns how many partitions each topic has.
-func partitionsOf(p *plan.Plan) int32 {
-	n, err := strconv.ParseInt(p.Value("num.partitions"), 10, 32)
-	if err != nil {
-		return 1
+// raise gives a setting at least that value.
+func (s *swarm) raise(name string, least int) {
+	if n, _ := strconv.Atoi(s.Value(name)); n < least {
+		s.Set(name, strconv.Itoa(least))
 	}
-	return int32(n)
-}
-
-// retentionOf works out what the settings let a broker delete unasked. Kafka's default, a week, is beyond any run.
-func retentionOf(p *plan.Plan) ledger.Retention {
-	r := ledger.Forever
-	if policy := p.Value("log.cleanup.policy"); policy != "" && !strings.Contains(policy, "delete") {
-		return r
-	}
-	if ms := p.Value("log.retention.ms"); ms != "" && ms != "-1" {
-		r.Age = milliseconds(ms)
-	}
-	if bytes := p.Value("log.retention.bytes"); bytes != "" && bytes != "-1" {
-		r.Bytes, _ = strconv.ParseInt(bytes, 10, 64)
-	}
-	return r
-}
-
-// retentionOfTopic is retentionOf for a topic that has settings of its own.
-func retentionOfTopic(p *plan.Plan, settings []plan.Setting) ledger.Retention {
-	r := retentionOf(p)
-	for _, s := range settings {
-		switch s.Name {
-		case "retention.ms":
-			r.Age = milliseconds(s.Value)
-		case "retention.bytes":
-			r.Bytes, _ = strconv.ParseInt(s.Value, 10, 64)
-		}
-	}
-	return r
-}
-
-func milliseconds(s string) time.Duration {
-	n, _ := strconv.ParseInt(s, 10, 64)
-	return time.Duration(n) * time.Millisecond
-}
-
-const week = 7 * 24 * time.Hour
-
-// memoryOf is how long brokers remember an idempotent producer: far beyond any run, unless a shorter time was drawn.
-func memoryOf(p *plan.Plan) time.Duration {
-	if d := milliseconds(p.Value("producer.id.expiration.ms")); d > 0 && d < 12*time.Hour {
-		return d
-	}
-	return week
 }

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
 )
 
@@ -24,7 +25,7 @@ func (s *swarm) wideOf() (w wide) {
 	if s.profile.fast || s.profile.full {
 		return w
 	}
-	d := &drawer{random: s.random, stream: streamWide}
+	d := &drawer{random: s.random, stream: rng.StreamScale}
 	w.large = d.oneIn(8) && s.focus == unfocused // which may need a journal too small for them
 	if d.oneIn(4) || s.focus == heldTurns || s.isGrouped() {
 		w.parts = 2 + int(d.below(3))
@@ -46,13 +47,6 @@ func (s *swarm) wideSettings() {
 	s.raise("internal.log.segment.bytes", 256<<10)
 }
 
-// raise gives a setting at least that value.
-func (s *swarm) raise(name string, least int) {
-	if n, _ := strconv.Atoi(s.Value(name)); n < least {
-		s.Set(name, strconv.Itoa(least))
-	}
-}
-
 func (s *swarm) wideClients() {
 	s.drawEnds()
 	if s.several() {
@@ -60,7 +54,7 @@ func (s *swarm) wideClients() {
 	}
 	s.drawUnanswered()
 	if s.wide.large {
-		d := &drawer{random: s.random, stream: streamLarge}
+		d := &drawer{random: s.random, stream: rng.StreamLargeBatches}
 		p := s.drawProducer(d, 1, 0)
 		s.drawSends(d, &p, work{interval: d.between(250*time.Millisecond, time.Second), records: 3, bytes: 1 + d.below(1000)}, s.Virtual)
 		for i := range p.Sends {
@@ -78,7 +72,7 @@ func (s *swarm) several() bool { return s.wide.parts > 1 }
 // drawPartitions has clients use all partitions, and one of them send batches for several in one request.
 func (s *swarm) drawPartitions() {
 	for i := range s.Clients {
-		c, d := &s.Clients[i], &drawer{random: s.random, stream: streamPartitions, key: uint64(i) << 32}
+		c, d := &s.Clients[i], &drawer{random: s.random, stream: rng.StreamPartitions, key: uint64(i) << 32}
 		for k := range c.Producers {
 			c.Producers[k].Partition = int32(d.below(uint64(s.wide.parts)))
 		}
@@ -86,7 +80,7 @@ func (s *swarm) drawPartitions() {
 			c.Consumers[k].Partition = int32(d.below(uint64(s.wide.parts)))
 		}
 	}
-	d := &drawer{random: s.random, stream: streamSeveral}
+	d := &drawer{random: s.random, stream: rng.StreamMultiPartitionProducer}
 	c, first := plan.Client{Linger: d.between(time.Millisecond, 50*time.Millisecond)}, s.drawProducer(d, 1, 0)
 	w := work{interval: d.between(50*time.Millisecond, 400*time.Millisecond), records: 1 + d.below(3), bytes: 1 + d.below(1000)}
 	for i := range s.wide.parts {
@@ -104,7 +98,7 @@ func (s *swarm) drawEnds() {
 		return
 	}
 	for i := range s.Clients {
-		d := &drawer{random: s.random, stream: streamEnds, key: uint64(i) << 32}
+		d := &drawer{random: s.random, stream: rng.StreamEndOffsetQueries, key: uint64(i) << 32}
 		for k := range s.Clients[i].Consumers {
 			if d.oneIn(3) {
 				s.Clients[i].Consumers[k].Ends = 1 + d.below(40)
@@ -119,17 +113,11 @@ func (s *swarm) drawUnanswered() {
 		return
 	}
 	for i := range s.Clients {
-		d := &drawer{random: s.random, stream: streamUnanswered, key: uint64(i) << 32}
+		d := &drawer{random: s.random, stream: rng.StreamAcksZero, key: uint64(i) << 32}
 		for k := range s.Clients[i].Producers {
 			if p := &s.Clients[i].Producers[k]; d.oneIn(5) && !p.Idempotent {
 				p.Acks = 0
 			}
 		}
 	}
-}
-
-// addClient adds a client behind all others.
-func (s *swarm) addClient(c plan.Client) {
-	c.ID, c.FetchVersion = uint64(len(s.Clients)), 13
-	s.Clients = append(s.Clients, c)
 }

@@ -3,7 +3,6 @@ package sim
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"barnabas/core/env"
 	"barnabas/core/record"
@@ -11,20 +10,13 @@ import (
 	"barnabas/core/task"
 	"barnabas/linearizability"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
 )
 
 // In some worlds clients write in transactions to topics of their own, over several partitions, and others read what was committed. Package
 // linearizability judges what they saw.
-
-// streamTransactions is of the draws about them.
-const streamTransactions env.Stream = env.StreamSimulator + 340
-
-// watchersID is the client that reads the topics of transactions, beyond every other client's.
-const watchersID = 1<<33 + 3
-
-// transactedPartitions is how many partitions each topic of theirs has.
-const transactedPartitions = 3
 
 // transacting is what a world has where clients write in transactions.
 type transacting struct {
@@ -32,53 +24,6 @@ type transacting struct {
 	all     []*client.Transactor
 	reading bool // the last look at everything has begun
 	read    bool // … and is over
-}
-
-// drawTransactions has some worlds have transactors and chains. Nothing that was acknowledged may be lost there.
-func (s *swarm) drawTransactions(calm bool) {
-	d := &drawer{random: s.random, stream: streamTransactions}
-	if s.profile.transacts {
-		s.Set("durability", "fsync")
-	}
-	mayLose := s.Brokers() == 1 && s.MayEndDirectory() || s.Value("durability") == "replicated"
-	if s.profile.fast || mayLose || !s.profile.transacts && !d.oneIn(4) {
-		return
-	}
-	s.Set("transaction.state.log.num.partitions", "3")
-	s.Set("offsets.topic.num.partitions", "3")
-	every, newer := d.between(100*time.Millisecond, 1600*time.Millisecond), d.below(3)
-	plain := 1 + d.below(3)
-	for i := range plain + d.below(3) {
-		a := plan.Transactor{ID: i, Newer: newer == 0 || newer == 1 && d.oneIn(2), Timeout: d.between(time.Second, 8*time.Second)}
-		if a.Chain = i >= plain; a.Chain {
-			a.Reads = int32(d.below(transactedPartitions))
-		}
-		deals := plan.Deals()
-		for at := d.upTo(2 * every); at < s.Virtual; at += time.Microsecond + d.upTo(2*every) {
-			what := "commit"
-			if d.oneIn(2) {
-				what = deals[d.below(uint64(len(deals)))]
-			}
-			a.Deals = append(a.Deals, plan.Ask{ID: uint64(len(a.Deals)), At: at, What: what})
-		}
-		s.addClient(plan.Client{Transactors: []plan.Transactor{a}})
-	}
-	if !calm && d.oneIn(2) {
-		s.drawCrashesWithin(d, plan.Moments())
-	}
-}
-
-// drawCrashesWithin has brokers crash at these moments: before others know what one has decided, or written.
-func (s *swarm) drawCrashesWithin(d *drawer, moments []string) {
-	every := d.between(500*time.Millisecond, 8*time.Second)
-	for at := d.upTo(2 * every); at < s.Virtual; at += time.Microsecond + d.upTo(2*every) {
-		f := plan.Fault{At: at, Kind: plan.CrashWithin, How: moments[d.below(uint64(len(moments)))], Down: d.upTo(downMax), Flag: d.oneIn(2)}
-		if !d.oneIn(3) {
-			f.For = d.upTo(100 * time.Microsecond << d.below(8))
-		}
-		s.add(f)
-	}
-	s.number()
 }
 
 // crashWithin has the broker crash if a crash waits for this moment.
@@ -105,11 +50,11 @@ func (w *world) startTransactors() {
 	for i := range w.plan.Clients {
 		for _, a := range w.plan.Clients[i].Transactors {
 			if w.transacting == nil {
-				w.transacting = &transacting{shared: client.NewTransacting(transactedPartitions)}
+				w.transacting = &transacting{shared: client.NewTransacting(planinfo.TransactionPartitions)}
 			}
 			segments := ""
 			if len(w.transacting.all) == 0 {
-				segments = []string{"4096", "1048576"}[w.kernel.Random.Below(2, streamTransactions, 0)]
+				segments = []string{"4096", "1048576"}[w.kernel.Random.Below(2, rng.StreamTransactions, 0)]
 			}
 			p := client.TransactorPlan{Transactor: a, StopAt: task.Instant(0).Add(w.plan.Virtual)}
 			w.transacting.all = append(w.transacting.all, w.clients[i].StartTransactor(w.transacting.shared, p, segments))
@@ -155,7 +100,7 @@ func (w *world) unreadTransactions() string {
 	}
 	if !x.reading {
 		x.reading = true
-		w.startClient(w.clientOptions(watchersID+1, 12)).ReadLeft(x.shared, func() { x.read = true })
+		w.startClient(w.clientOptions(transactionFinalReaderID, 12)).ReadLeft(x.shared, func() { x.read = true })
 	}
 	return "what transactions have left was not read to its end"
 }

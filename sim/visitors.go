@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"barnabas/core/config"
-	"barnabas/core/env"
 	"barnabas/core/security"
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/plan"
 	"barnabas/sim/simworld"
 )
@@ -17,62 +17,11 @@ import (
 // Some worlds have users. Their brokers have a listener more, where they ask clients who they are, and in some of them brokers and controllers
 // ask each other, too.
 
-const (
-	usersListener = "USERS"
-	usersPort     = 9094
-	adminPassword = "admin.password"
-	ofControllers = config.ToControllers
-)
-
-// streamReturns is of the draws about users who log in again.
-const streamReturns env.Stream = env.StreamSimulator + 323
-
-// drawVisitors has some worlds have users who come and go.
-func (s *swarm) drawVisitors() {
-	d := &drawer{random: s.random, stream: streamVisitor}
-	more := &drawer{random: s.random, stream: streamReturns}
-	if isDrawn := (d.oneIn(8) || more.oneIn(3)) && !s.profile.fast; !isDrawn && !s.profile.visitors || s.isGuarded() { // whose brokers know each other without passwords
-		return
-	}
-	s.Set(adminPassword, "a password")
-	s.Set("sasl.enabled.mechanisms", "SCRAM-SHA-256,SCRAM-SHA-512,PLAIN")
-	if d.oneIn(2) {
-		s.Set("connections.max.reauth.ms", fmt.Sprint(1000+d.below(10_000)))
-	}
-	if d.oneIn(2) {
-		s.Set("connection.failed.authentication.delay.ms", fmt.Sprint(d.below(300)))
-	}
-	if d.oneIn(2) {
-		s.Set("sasl.server.max.receive.size", "1024")
-	}
-	if between, controllers := d.oneIn(2), d.oneIn(2); s.Brokers() > 1 {
-		if between {
-			s.Set("inter.broker.listener.name", usersListener)
-			s.Set(config.BetweenBrokers, "SCRAM-SHA-512")
-		}
-		if controllers {
-			s.Set(ofControllers, "SCRAM-SHA-512")
-		}
-	}
-	whats, every := plan.Visits()[:4], d.between(200*time.Millisecond, 2*time.Second)
-	for i := range 1 + d.below(2) {
-		g := plan.Visitor{ID: i, User: fmt.Sprint("visitor-", i)}
-		for at := d.upTo(2 * every); at < s.Virtual; at += time.Microsecond + d.upTo(2*every) {
-			what := whats[d.below(uint64(len(whats)))]
-			if d.oneIn(3) {
-				what = "ask"
-			}
-			if more.oneIn(4) {
-				what = []string{"return", "return", "renew"}[more.below(3)]
-			}
-			g.Visits = append(g.Visits, plan.Visit{ID: uint64(len(g.Visits)), At: at, What: what})
-		}
-		s.addClient(plan.Client{Visitors: []plan.Visitor{g}})
-	}
-}
+// usersPort is the port of the listener that authenticates clients.
+const usersPort = 9094
 
 // hasUsers says whether brokers of the plan ask clients who they are.
-func hasUsers(p *plan.Plan) bool { return p.Value(adminPassword) != "" }
+func hasUsers(p *plan.Plan) bool { return p.Value(planinfo.AdminPasswordConfig) != "" }
 
 // withUsers adds the listener to the place that a broker has in a cluster.
 func withUsers(p *plan.Plan, id int, place []config.Pair) []config.Pair {
@@ -83,13 +32,13 @@ func withUsers(p *plan.Plan, id int, place []config.Pair) []config.Pair {
 		switch place[i].Name {
 		case "listeners":
 			if p.Keeps(id) {
-				place[i].Value += fmt.Sprintf(",%s://%s:%d", usersListener, simworld.HostName(id), usersPort)
+				place[i].Value += fmt.Sprintf(",%s://%s:%d", planinfo.SASLListener, simworld.HostName(id), usersPort)
 			}
 		case "listener.security.protocol.map":
-			if p.Value(ofControllers) != "" {
+			if p.Value(config.ToControllers) != "" {
 				place[i].Value = strings.Replace(place[i].Value, "CONTROLLER:PLAINTEXT", "CONTROLLER:SASL_PLAINTEXT", 1)
 			}
-			place[i].Value += "," + usersListener + ":SASL_PLAINTEXT"
+			place[i].Value += "," + planinfo.SASLListener + ":SASL_PLAINTEXT"
 		}
 	}
 	return place
@@ -100,7 +49,7 @@ func (b *broker) listenersAlone() []config.Listener {
 	host := b.world.network.HostOf(b.node)
 	all := config.PlainListener(fmt.Sprintf("%s:%d", host, simworld.BrokerPort))
 	if hasUsers(b.world.plan) {
-		all = append(all, config.Listener{Name: usersListener, Address: fmt.Sprintf("%s:%d", host, usersPort), Protocol: config.SASLPlaintext})
+		all = append(all, config.Listener{Name: planinfo.SASLListener, Address: fmt.Sprintf("%s:%d", host, usersPort), Protocol: config.SASLPlaintext})
 	}
 	return all
 }
@@ -119,8 +68,8 @@ func (w *world) startVisitors() {
 				continue // the plan was made smaller
 			}
 			w.clients[i].StartVisitor(client.VisitorPlan{
-				Visitor: g, Doors: doors, StopAt: task.Instant(0).Add(w.plan.Virtual), Behind: w.isBehind, Keeps: w.keepsUsers, Session: milliseconds(w.plan.Value("connections.max.reauth.ms")),
-				Admin: security.Login{Mechanism: "SCRAM-SHA-256", User: config.Administrator, Password: w.plan.Value(adminPassword)},
+				Visitor: g, Doors: doors, StopAt: task.Instant(0).Add(w.plan.Virtual), Behind: w.isBehind, Keeps: w.keepsUsers, Session: planinfo.ParseMillis(w.plan.Value("connections.max.reauth.ms")),
+				Admin: security.Login{Mechanism: "SCRAM-SHA-256", User: config.Administrator, Password: w.plan.Value(planinfo.AdminPasswordConfig)},
 			})
 		}
 	}

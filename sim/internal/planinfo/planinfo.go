@@ -1,0 +1,73 @@
+// Package planinfo holds what the generator of plans (package swarm) and their runner (package sim)
+// must agree on: shared constants, and facts that both derive from a plan.
+package planinfo
+
+import (
+	"strconv"
+	"time"
+
+	"barnabas/core/config"
+	"barnabas/sim/plan"
+	"barnabas/sim/simnet"
+)
+
+const (
+	// MaxDowntime is the longest time that an ordinary fault keeps a broker down.
+	MaxDowntime = 3 * time.Second
+
+	// MaxDiskSnapshots is the number of snapshots kept of each disk, for faults that restore one.
+	MaxDiskSnapshots = 4
+
+	// StallTimeout is how much fault-free time a record may wait to be acknowledged or read. Correct
+	// brokers need at most half of it, even on the worst network.
+	StallTimeout = 10 * time.Second
+
+	// Week is longer than any run, so a retention or expiration of a week never takes effect.
+	Week = 7 * 24 * time.Hour
+
+	// TransactionPartitions is the partition count of each topic of the transactional workload.
+	TransactionPartitions = 3
+)
+
+// The record lock duration and the session timeout of the share group workload.
+const (
+	ShareLockDuration   = 2 * time.Second
+	ShareSessionTimeout = 3 * time.Second
+)
+
+const (
+	// SASLListener is the name of the additional listener that authenticates clients.
+	SASLListener = "USERS"
+
+	// AdminPasswordConfig is the config that a plan sets if and only if its brokers have that listener.
+	AdminPasswordConfig = "admin.password"
+)
+
+// ConfigPairs returns the broker configs of the plan in the form that package config parses.
+func ConfigPairs(p *plan.Plan) (pairs []config.Pair) {
+	origin := config.Origin{Source: config.FromSimulation}
+	for _, s := range p.Settings {
+		pairs = append(pairs, config.Pair{Name: s.Name, Value: s.Value, Origin: origin})
+	}
+	return pairs
+}
+
+// ParseMillis parses a config value in milliseconds. It returns 0 for an empty value.
+func ParseMillis(s string) time.Duration {
+	n, _ := strconv.ParseInt(s, 10, 64)
+	return time.Duration(n) * time.Millisecond
+}
+
+// ProducerIDExpiration returns how long brokers keep the state of an idempotent producer, or Week if
+// it cannot expire during a run.
+func ProducerIDExpiration(p *plan.Plan) time.Duration {
+	if d := ParseMillis(p.Value("producer.id.expiration.ms")); d > 0 && d < 12*time.Hour {
+		return d
+	}
+	return Week
+}
+
+// IsReliable reports whether the network delivers every message promptly.
+func IsReliable(n *simnet.Faults) bool {
+	return n.SlowPercent == 0 && n.LossIn == 0 && n.TailIn == 0 && n.WindowBytes == 0
+}
