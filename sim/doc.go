@@ -1,7 +1,7 @@
 // Package sim runs a whole cluster in one thread: brokers of the real core, simulated clocks, networks and disks, clients
 // that speak real frames, faults, and oracles that judge all of it.
 //
-// A seed first becomes a plan (swarm.go, package plan): topology, settings, timed faults, a script for every client. The run
+// A seed first becomes a plan (packages swarm and plan): topology, settings, timed faults, a script for every client. The run
 // is a function of the plan: the same digest, bit for bit, in any process. Plans are kept, replayed and made small (package
 // shrink); those under testdata/regressions once found something. Faults and work go on for the time asked, then
 // everything is healed, and within 30 virtual seconds the cluster must have settled: every idempotent batch acknowledged,

@@ -16,7 +16,7 @@ import (
 	"barnabas/sim/scenario/transactions"
 )
 
-// After the cluster with faults at any time, a run plays some scenarios (package scenario). This file draws which ones, and their clusters.
+// After the cluster with faults at any time, a run plays some scenarios (package scenario).
 
 // Scenarios returns all scenarios.
 func Scenarios() []scenario.Scenario {

@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/task"
 	"barnabas/sim/internal/rng"
+	"barnabas/sim/internal/swarm"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
 	"barnabas/sim/simdisk"
@@ -20,7 +21,7 @@ const scenarioTime = 4 * time.Hour
 func play(one plan.Scenario, o Options) Result {
 	s, draws := scenariosOf(one.Name)[0], scenario.NewDraws(rng.ForSeed(one.Seed))
 	setup := s.Setup(draws)
-	w := newWorld(planOfScenario(one.Seed, setup), o)
+	w := newWorld(swarm.GenerateScenario(one.Seed, setup, scenarioTime), o)
 	c := &played{w: w, own: make(map[int32][]plan.Setting), frozen: make(map[int32]bool), cut: make(map[int32]bool)}
 	for id, own := range setup.Own {
 		c.own[id] = own

@@ -9,7 +9,7 @@
 // A plan is exact for one version of the code. When a broker does something a microsecond earlier, a power loss may miss the write that
 // the plan was shrunk onto. It is still worth running, but no proof any more that the bug would be found again.
 //
-// What it does not do: it knows neither how plans are drawn (package sim) nor how they are run.
+// What it does not do: it knows neither how plans are generated (package swarm) nor how they are run (package sim).
 package plan
 
 import (

@@ -1,4 +1,4 @@
-package sim
+package swarm
 
 import (
 	"slices"
@@ -18,14 +18,13 @@ const scenarioEvery = 10 * time.Second
 
 // drawScenarios has seeds take turns with the scenarios, so that a campaign plays each equally often.
 func drawScenarios(o Options, random env.Random) (drawn []plan.Scenario) {
-	all := scenariosOf(o.Scenario)
 	count := uint64(o.Virtual / scenarioEvery)
-	if o.Scenario != "" {
+	if o.SingleScenario {
 		count = 1
 	}
 	for i := range count {
-		s := all[(o.Seed*count+i)%uint64(len(all))]
-		drawn = append(drawn, plan.Scenario{Name: s.Name, Seed: random.Below(1<<32, rng.StreamScenarioSeeds, i)})
+		name := o.Scenarios[(o.Seed*count+i)%uint64(len(o.Scenarios))]
+		drawn = append(drawn, plan.Scenario{Name: name, Seed: random.Below(1<<32, rng.StreamScenarioSeeds, i)})
 	}
 	return drawn
 }
@@ -45,9 +44,10 @@ func unseenLimits() []env.Limit {
 	}
 }
 
-// planOfScenario draws the cluster of a scenario; see scenario.Setup.
-func planOfScenario(seed uint64, setup scenario.Setup) *plan.Plan {
-	s := &swarm{Plan: &plan.Plan{Seed: seed, Virtual: scenarioTime, Voters: setup.Voters, Apart: setup.Apart, Topics: []string{"unused"}}, random: rng.ForSeed(seed)}
+// GenerateScenario returns the plan for the cluster of a scenario that may run for the given virtual
+// time. See scenario.Setup.
+func GenerateScenario(seed uint64, setup scenario.Setup, timeout time.Duration) *plan.Plan {
+	s := &swarm{Plan: &plan.Plan{Seed: seed, Virtual: timeout, Voters: setup.Voters, Apart: setup.Apart, Topics: []string{"unused"}}, random: rng.ForSeed(seed)}
 	d := &drawer{random: s.random, stream: rng.StreamScenarioCluster}
 	for range setup.Brokers {
 		s.Disks = append(s.Disks, simdisk.Plain([]simdisk.Strictness{simdisk.Ordered, simdisk.PosixMin, simdisk.Adversarial}[d.below(3)]))

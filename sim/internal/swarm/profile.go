@@ -1,4 +1,4 @@
-package sim
+package swarm
 
 // Profile is a named way to draw worlds.
 type Profile struct {

@@ -1,7 +1,8 @@
-package sim
+package swarm
 
 import (
 	"strconv"
+	"time"
 
 	"barnabas/core/env"
 	"barnabas/sim/internal/rng"
@@ -18,10 +19,24 @@ type swarm struct {
 	wide    wide
 }
 
-// Draw decides everything about a run: it is a function of the options' seed, time, profile, scenario, brokers and clients.
-func Draw(o Options) *plan.Plan {
+// Options are the inputs of Generate.
+type Options struct {
+	Seed    uint64
+	Virtual time.Duration // how long faults and workloads run, in virtual time
+	Profile string        // the name of one of Profiles; "" means "swarm"
+	Brokers int           // 0 lets the seed choose
+	Clients int           // 0 lets the seed choose
+
+	// Scenarios are the names of the scenarios to choose from.
+	Scenarios []string
+	// SingleScenario makes the plan consist of one of Scenarios and nothing else.
+	SingleScenario bool
+}
+
+// Generate returns the plan for the options. It is a pure function of them.
+func Generate(o Options) *plan.Plan {
 	s := &swarm{Plan: &plan.Plan{Seed: o.Seed, Virtual: o.Virtual}, profile: profileOf(o.Profile), random: rng.ForSeed(o.Seed)}
-	if o.Scenario != "" || s.profile.scenarios {
+	if o.SingleScenario || s.profile.scenarios {
 		s.Disks, s.Topics, s.Scenarios = []simdisk.Profile{simdisk.Plain(simdisk.Ordered)}, []string{"unused"}, drawScenarios(o, s.random)
 		return s.Plan
 	}
