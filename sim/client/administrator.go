@@ -27,25 +27,25 @@ type AdministratorPlan struct {
 // known what the cluster must say and do afterwards, whichever broker is asked. A request without a good answer is sent again. What never comes
 // true is reported when the world has settled.
 type Administrator struct {
-	client  *Client
-	plan    AdministratorPlan
-	task    *task.Task
-	job     plan.Ask
-	draws   uint64           // in this job
-	lines   map[string]*line // for requests that wait for other members of a group
-	tries   int              // of the last request
-	unsure  bool             // an earlier try of it may take effect at any later time
-	muddled bool             // an earlier change of a setting may take effect after later ones
-	waits   string           // for what it waits
-	done    bool
+	client               *Client
+	plan                 AdministratorPlan
+	task                 *task.Task
+	job                  plan.Ask
+	randomCount          uint64           // in this job
+	conns                map[string]*Conn // for requests that wait for other members of a group
+	attempts             int              // of the last request
+	indeterminate        bool             // an earlier try of it may take effect at any later time
+	configsIndeterminate bool             // an earlier change of a setting may take effect after later ones
+	waitingFor           string           // for what it waits
+	done                 bool
 }
 
 // StartAdministrator starts one.
 func (c *Client) StartAdministrator(p AdministratorPlan) *Administrator {
-	a := &Administrator{client: c, plan: p, lines: make(map[string]*line)}
+	a := &Administrator{client: c, plan: p, conns: make(map[string]*Conn)}
 	jobs := map[string]func(*Administrator){
-		"grow": (*Administrator).grow, "hold": (*Administrator).hold, "move": (*Administrator).move, "transact": (*Administrator).transact,
-		"commit": (*Administrator).commit, "alter": (*Administrator).alter,
+		"grow": (*Administrator).runGrowJob, "hold": (*Administrator).runHoldJob, "move": (*Administrator).runReassignJob, "transact": (*Administrator).runTxnJob,
+		"commit": (*Administrator).runCommitJob, "alter": (*Administrator).runAlterJob,
 	}
 	c.env.Loop.Go("administrate", func(t *task.Task) {
 		a.task = t
@@ -54,7 +54,7 @@ func (c *Client) StartAdministrator(p AdministratorPlan) *Administrator {
 			if a.now() >= p.StopAt {
 				break
 			}
-			a.job, a.draws = job, 0
+			a.job, a.randomCount = job, 0
 			jobs[job.What](a)
 			c.options.Hooks.Sometimes("administrator-" + job.What)
 		}
@@ -68,123 +68,123 @@ func (a *Administrator) Done() bool { return a.done }
 
 // Pending describes what it is at.
 func (a *Administrator) Pending() string {
-	return fmt.Sprintf("an administrator is at job %d (%s), and waits for this: %s", a.job.ID, a.job.What, a.waits)
+	return fmt.Sprintf("an administrator is at job %d (%s), and waits for this: %s", a.job.ID, a.job.What, a.waitingFor)
 }
 
 func (a *Administrator) now() task.Instant { return a.client.env.Loop.Now() }
 
-// draw draws a number below n for the present job.
-func (a *Administrator) draw(n int) int {
-	a.draws++
-	return int(a.client.draw(uint64(n), streamAdministrator, a.plan.ID, a.job.ID, kernel.HashBytes([]byte(a.job.What)), a.draws))
+// random draws a number below n for the present job.
+func (a *Administrator) random(n int) int {
+	a.randomCount++
+	return int(a.client.Random(uint64(n), streamAdministrator, a.plan.ID, a.job.ID, kernel.HashBytes([]byte(a.job.What)), a.randomCount))
 }
 
-func (a *Administrator) oneIn(n int) bool { return a.draw(n) == 0 }
+func (a *Administrator) oneIn(n int) bool { return a.random(n) == 0 }
 
-// pause waits for up to so long.
-func (a *Administrator) pause(most time.Duration) {
-	a.task.Sleep(a.now().Add(time.Duration(a.draw(int(most)))))
+// sleepUpTo waits for up to so long.
+func (a *Administrator) sleepUpTo(most time.Duration) {
+	a.task.Sleep(a.now().Add(time.Duration(a.random(int(most)))))
 }
 
-// wrong reports what can't be right.
-func (a *Administrator) wrong(invariant, format string, arguments ...any) {
+// reportViolation reports what can't be right.
+func (a *Administrator) reportViolation(invariant, format string, arguments ...any) {
 	a.client.options.Hooks.Violate(invariant, fmt.Sprintf("%s, job %d (%s): ", a.name(), a.job.ID, a.job.What)+fmt.Sprintf(format, arguments...))
 }
 
-// jobName is what the names of all that administrators make begin with.
-const jobName = "job-"
+// jobPrefix is what the names of all that administrators make begin with.
+const jobPrefix = "job-"
 
 // IsAdministered says whether a topic is an administrator's: nobody else may change where it is.
-func IsAdministered(topic string) bool { return strings.HasPrefix(topic, jobName) }
+func IsAdministered(topic string) bool { return strings.HasPrefix(topic, jobPrefix) }
 
 // name is what the job's topic, its groups and its transactional ids begin with.
 func (a *Administrator) name() string {
-	return fmt.Sprintf("%s%d-%d", jobName, a.client.options.ID, a.job.ID)
+	return fmt.Sprintf("%s%d-%d", jobPrefix, a.client.options.ID, a.job.ID)
 }
 
-// part returns a partition of the job's topic.
-func (a *Administrator) part(index int) ledger.Partition {
+// partition returns a partition of the job's topic.
+func (a *Administrator) partition(index int) ledger.Partition {
 	return ledger.Partition{Topic: a.name(), Index: int32(index)}
 }
 
 // await asks again and again until something is true.
 func (a *Administrator) await(what string, isTrue func() bool) {
 	for pause := 20 * time.Millisecond; !isTrue(); pause = min(2*pause, time.Second) {
-		a.waits = what
+		a.waitingFor = what
 		a.task.Sleep(a.now().Add(pause))
 	}
-	a.waits = ""
+	a.waitingFor = ""
 }
 
-// anybody returns the address of a drawn broker.
-func (a *Administrator) anybody() string {
-	return a.client.options.Brokers[a.draw(len(a.client.options.Brokers))]
+// randomBroker returns the address of a drawn broker.
+func (a *Administrator) randomBroker() string {
+	return a.client.options.Brokers[a.random(len(a.client.options.Brokers))]
 }
 
 // leader returns who serves clients of a partition.
 func (a *Administrator) leader(index int) func() string {
 	return func() string {
-		address, _ := a.client.leader(a.task, a.part(index))
+		address, _ := a.client.Leader(a.task, a.partition(index))
 		return address
 	}
 }
 
 // coordinator returns who coordinates a group or a transactional id, or "" as long as nobody knows.
 func (a *Administrator) coordinator(kind int8, key string) func() string {
-	finder := &process{Transactor: &Transactor{client: a.client, plan: TransactorPlan{Transactor: plan.Transactor{ID: a.plan.ID}}, deal: a.job}}
+	finder := &txnInstance{Transactor: &Transactor{client: a.client, plan: TransactorPlan{Transactor: plan.Transactor{ID: a.plan.ID}}, step: a.job}}
 	return func() string { return finder.findCoordinator(a.task, kind, key) }
 }
 
-// request is one that is sent until there is an answer that counts.
-type request struct {
-	message     protocol.Message
-	least, most int16 // versions, if not all
-	to          func() string
-	waits       time.Duration // for others, beyond what an answer takes
+// retriedRequest is one that is sent until there is an answer that counts.
+type retriedRequest struct {
+	message                protocol.Message
+	minVersion, maxVersion int16 // versions, if not all
+	target                 func() string
+	extraTimeout           time.Duration // for others, beyond what an answer takes
 }
 
 // send sends a request until it has an answer that is not to be followed by another try. take returns the error code of an answer.
-func (a *Administrator) send(r request, take func(answer protocol.Message) protocol.Error) protocol.Error {
+func (a *Administrator) send(r retriedRequest, take func(answer protocol.Message) protocol.Error) protocol.Error {
 	api, _ := protocol.APIByKey(r.message.APIKey())
-	least, most := max(r.least, api.Min), api.Max
-	if r.most > 0 {
-		most = min(most, r.most)
+	least, most := max(r.minVersion, api.Min), api.Max
+	if r.maxVersion > 0 {
+		most = min(most, r.maxVersion)
 	}
-	version, hooks := least+int16(a.draw(int(most-least)+1)), &a.client.options.Hooks
-	was := a.waits
-	defer func() { a.waits = was }()
-	for a.tries, a.unsure = 1, false; ; a.tries++ {
-		if address := r.to(); address != "" {
-			over := a.client.peer(address, true)
-			if r.waits > 0 {
-				if a.lines[address] == nil {
-					a.lines[address] = a.client.newLine(address, memberName)
+	version, hooks := least+int16(a.random(int(most-least)+1)), &a.client.options.Hooks
+	was := a.waitingFor
+	defer func() { a.waitingFor = was }()
+	for a.attempts, a.indeterminate = 1, false; ; a.attempts++ {
+		if address := r.target(); address != "" {
+			over := a.client.SharedConn(address, true)
+			if r.extraTimeout > 0 {
+				if a.conns[address] == nil {
+					a.conns[address] = a.client.NewConn(address, MemberClientID)
 				}
-				over = a.lines[address]
+				over = a.conns[address]
 			}
 			asked := a.now()
-			reply, err := over.Ask(r.message, version, requestTimeout+r.waits).Wait(a.task)
+			reply, err := over.Send(r.message, version, RequestTimeout+r.extraTimeout).Wait(a.task)
 			hooks.Operation()
-			a.waits = "an answer to " + api.Name
+			a.waitingFor = "an answer to " + api.Name
 			if err == nil {
 				code := take(reply.Message)
 				reply.Release()
-				if !passes(code) && !hooks.Commanded(address, asked) {
+				if !IsRetriable(code) && !hooks.Commanded(address, asked) {
 					return code
 				}
-				a.unsure = a.unsure || code == protocol.ErrRequestTimedOut
-				a.waits += ", and was last told " + code.Error()
+				a.indeterminate = a.indeterminate || code == protocol.ErrRequestTimedOut
+				a.waitingFor += ", and was last told " + code.Error()
 			} else {
-				a.unsure = true
+				a.indeterminate = true
 			}
 		}
 		clear(a.client.topics) // who leads may have changed
-		a.client.backOff(a.task)
+		a.client.BackOff(a.task)
 	}
 }
 
-// passes says whether the same request may get another answer later.
-func passes(code protocol.Error) bool {
+// IsRetriable says whether the same request may get another answer later.
+func IsRetriable(code protocol.Error) bool {
 	return slices.Contains([]protocol.Error{
 		protocol.ErrNotController, protocol.ErrRequestTimedOut, protocol.ErrNotLeaderOrFollower, protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicId,
 		protocol.ErrLeaderNotAvailable, protocol.ErrKafkaStorageError, protocol.ErrNotEnoughReplicas, protocol.ErrNotEnoughReplicasAfterAppend,
@@ -197,7 +197,7 @@ func passes(code protocol.Error) bool {
 func (a *Administrator) expect(m protocol.Message, code protocol.Error, wanted ...protocol.Error) bool {
 	if code != protocol.ErrNone && !slices.Contains(wanted, code) {
 		api, _ := protocol.APIByKey(m.APIKey())
-		a.wrong("WrongAnswer", "%s: %v", api.Name, code)
+		a.reportViolation("WrongAnswer", "%s: %v", api.Name, code)
 	}
 	return code == protocol.ErrNone
 }

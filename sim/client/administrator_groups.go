@@ -11,57 +11,57 @@ import (
 	"barnabas/core/task"
 )
 
-// attendant is a member of a group that an administrator has for a job. It reads nothing: what counts is which partitions it is given.
-type attendant struct {
+// jobMember is a member of a group that an administrator has for a job. It reads nothing: what counts is which partitions it is given.
+type jobMember struct {
 	*Administrator
-	id        string
-	epoch     int32 // of the member, or the generation
-	rebalance time.Duration
-	owns      []int32 // partitions that it has not given up
-	told      []int32 // … that the coordinator lets it have
-	known     task.Instant
-	reign     reign
+	id               string
+	epoch            int32 // of the member, or the generation
+	rebalanceTimeout time.Duration
+	owned            []int32 // partitions that it has not given up
+	assigned         []int32 // … that the coordinator lets it have
+	confirmedAt      task.Instant
+	term             coordinatorTerm
 }
 
-func (a *Administrator) attendant(name string, rebalance time.Duration) *attendant {
-	return &attendant{Administrator: a, id: name, rebalance: rebalance}
+func (a *Administrator) newJobMember(name string, rebalance time.Duration) *jobMember {
+	return &jobMember{Administrator: a, id: name, rebalanceTimeout: rebalance}
 }
 
-// attendantSession is how long a classic member may be silent.
-const attendantSession = 10 * time.Second
+// jobMemberSessionTimeout is how long a classic member may be silent.
+const jobMemberSessionTimeout = 10 * time.Second
 
-// grow adds partitions to a topic that a group reads. The group has to read them, too.
-func (a *Administrator) grow() {
-	count := 1 + a.draw(2)
-	a.makeTopic(count, nil)
-	m := a.attendant("", attendantSession)
-	take, leave := m.takeClassic, m.leaveClassic
+// runGrowJob adds partitions to a topic that a group reads. The group has to read them, too.
+func (a *Administrator) runGrowJob() {
+	count := 1 + a.random(2)
+	a.createTopic(count, nil)
+	m := a.newJobMember("", jobMemberSessionTimeout)
+	take, leave := m.joinClassic, m.leaveClassic
 	if a.oneIn(2) {
-		m.id, take, leave = "reader", m.take, m.leave
+		m.id, take, leave = "reader", m.joinConsumer, m.leaveConsumer
 	}
 	take(count)
-	for range 1 + a.draw(2) {
-		count += 1 + a.draw(2)
+	for range 1 + a.random(2) {
+		count += 1 + a.random(2)
 		a.addPartitions(count)
 		take(count)
 	}
 	leave()
-	a.removeTopic()
+	a.deleteTopic()
 }
 
-// all returns the numbers of so many partitions.
-func all(count int) (parts []int32) {
+// partitionIndexes returns the numbers of so many partitions.
+func partitionIndexes(count int) (parts []int32) {
 	for i := range count {
 		parts = append(parts, int32(i))
 	}
 	return parts
 }
 
-// takeClassic has the member, which is the only one, join the group anew, and assign all partitions to itself, as a client does that sees new ones.
-func (m *attendant) takeClassic(count int) {
+// joinClassic has the member, which is the only one, join the group anew, and assign all partitions to itself, as a client does that sees new ones.
+func (m *jobMember) joinClassic(count int) {
 	subscription, assignment := protocol.NewConsumerProtocolSubscription(), protocol.NewConsumerProtocolAssignment()
 	subscription.Topics = []string{m.name()}
-	assignment.AssignedPartitions = []protocol.ConsumerProtocolAssignmentTopicPartition{{Topic: m.name(), Partitions: all(count)}}
+	assignment.AssignedPartitions = []protocol.ConsumerProtocolAssignmentTopicPartition{{Topic: m.name(), Partitions: partitionIndexes(count)}}
 	metadata, err := protocol.AppendVersioned(nil, subscription, 0)
 	if err != nil {
 		panic(err)
@@ -73,10 +73,10 @@ func (m *attendant) takeClassic(count int) {
 	m.await(fmt.Sprintf("the only member of group %s has assigned %d partitions to itself", m.name(), count), func() bool {
 		join := protocol.NewJoinGroupRequest()
 		join.GroupId, join.MemberId, join.ProtocolType = m.name(), m.id, "consumer"
-		join.SessionTimeoutMs, join.RebalanceTimeoutMs = int32(attendantSession.Milliseconds()), int32(m.rebalance.Milliseconds())
-		join.Protocols = []protocol.JoinGroupRequestProtocol{{Name: assignor, Metadata: metadata}}
+		join.SessionTimeoutMs, join.RebalanceTimeoutMs = int32(jobMemberSessionTimeout.Milliseconds()), int32(m.rebalanceTimeout.Milliseconds())
+		join.Protocols = []protocol.JoinGroupRequestProtocol{{Name: assignorName, Metadata: metadata}}
 		leads := false
-		code := m.ask(join, 4, func(answer protocol.Message) protocol.Error {
+		code := m.sendToCoordinator(join, 4, func(answer protocol.Message) protocol.Error {
 			told := answer.(*protocol.JoinGroupResponse)
 			if m.id, m.epoch = strings.Clone(told.MemberId), told.GenerationId; told.ErrorCode == protocol.ErrNone {
 				leads = told.Leader == told.MemberId
@@ -91,12 +91,12 @@ func (m *attendant) takeClassic(count int) {
 		}
 		sync := protocol.NewSyncGroupRequest()
 		sync.GroupId, sync.GenerationId, sync.MemberId = m.name(), m.epoch, m.id
-		sync.ProtocolType, sync.ProtocolName = protocol.String("consumer"), protocol.String(assignor)
+		sync.ProtocolType, sync.ProtocolName = protocol.String("consumer"), protocol.String(assignorName)
 		sync.Assignments = []protocol.SyncGroupRequestAssignment{{MemberId: m.id, Assignment: given}}
-		code = m.ask(sync, 5, func(answer protocol.Message) protocol.Error {
+		code = m.sendToCoordinator(sync, 5, func(answer protocol.Message) protocol.Error {
 			told := answer.(*protocol.SyncGroupResponse)
 			if told.ErrorCode == protocol.ErrNone && !bytes.Equal(told.Assignment, given) {
-				m.wrong("WrongAnswer", "the only member of a group has joined anew in generation %d, assigned %d partitions to itself, and was told another assignment: %x", m.epoch, count, told.Assignment)
+				m.reportViolation("WrongAnswer", "the only member of a group has joined anew in generation %d, assigned %d partitions to itself, and was told another assignment: %x", m.epoch, count, told.Assignment)
 			}
 			return told.ErrorCode
 		})
@@ -104,113 +104,113 @@ func (m *attendant) takeClassic(count int) {
 	})
 }
 
-// ask sends a request to the group's coordinator.
-func (m *attendant) ask(r protocol.Message, least int16, take func(protocol.Message) protocol.Error) protocol.Error {
+// sendToCoordinator sends a request to the group's coordinator.
+func (m *jobMember) sendToCoordinator(r protocol.Message, least int16, take func(protocol.Message) protocol.Error) protocol.Error {
 	to := func() string {
-		address := m.coordinator(coordinatesGroup, m.name())()
-		m.reign = m.client.reignAt(m.name(), address)
+		address := m.coordinator(GroupCoordinator, m.name())()
+		m.term = m.client.coordinatorTerm(m.name(), address)
 		return address
 	}
-	return m.send(request{message: r, least: least, to: to, waits: m.rebalance}, take)
+	return m.send(retriedRequest{message: r, minVersion: least, target: to, extraTimeout: m.rebalanceTimeout}, take)
 }
 
-func (m *attendant) leaveClassic() {
+func (m *jobMember) leaveClassic() {
 	r := protocol.NewLeaveGroupRequest()
 	r.GroupId, r.Members = m.name(), []protocol.MemberIdentity{{MemberId: m.id}}
-	m.expect(r, m.ask(r, 3, func(answer protocol.Message) protocol.Error { return answer.(*protocol.LeaveGroupResponse).ErrorCode }), protocol.ErrUnknownMemberId)
+	m.expect(r, m.sendToCoordinator(r, 3, func(answer protocol.Message) protocol.Error { return answer.(*protocol.LeaveGroupResponse).ErrorCode }), protocol.ErrUnknownMemberId)
 }
 
-// beat sends a heartbeat of the new protocol, which says everything. It says whether the member is in the group.
-func (m *attendant) beat() bool {
-	_, id := m.client.leader(m.task, m.part(0))
+// heartbeat sends a heartbeat of the new protocol, which says everything. It says whether the member is in the group.
+func (m *jobMember) heartbeat() bool {
+	_, id := m.client.Leader(m.task, m.partition(0))
 	r := protocol.NewConsumerGroupHeartbeatRequest()
-	r.GroupId, r.MemberId, r.MemberEpoch, r.RebalanceTimeoutMs = m.name(), m.id, m.epoch, int32(m.rebalance.Milliseconds())
+	r.GroupId, r.MemberId, r.MemberEpoch, r.RebalanceTimeoutMs = m.name(), m.id, m.epoch, int32(m.rebalanceTimeout.Milliseconds())
 	r.SubscribedTopicNames, r.TopicPartitions = []string{m.name()}, []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
-	if m.epoch > 0 && len(m.owns) > 0 {
-		r.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{{TopicId: id, Partitions: m.owns}}
+	if m.epoch > 0 && len(m.owned) > 0 {
+		r.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{{TopicId: id, Partitions: m.owned}}
 	}
-	was, asked := m.reign, m.now()
-	code := m.ask(r, 1, func(answer protocol.Message) protocol.Error {
+	was, asked := m.term, m.now()
+	code := m.sendToCoordinator(r, 1, func(answer protocol.Message) protocol.Error {
 		told := answer.(*protocol.ConsumerGroupHeartbeatResponse)
 		if told.ErrorCode != protocol.ErrNone {
 			return told.ErrorCode
 		}
 		if m.epoch = told.MemberEpoch; told.Assignment != nil {
-			m.told = nil
+			m.assigned = nil
 			for _, topic := range told.Assignment.TopicPartitions {
-				m.told = append(m.told, topic.Partitions...)
+				m.assigned = append(m.assigned, topic.Partitions...)
 			}
-			slices.Sort(m.told)
+			slices.Sort(m.assigned)
 		}
 		return protocol.ErrNone
 	})
 	if m.expect(r, code, protocol.ErrUnknownMemberId, protocol.ErrFencedMemberEpoch, protocol.ErrStaleMemberEpoch) {
-		m.known = asked
+		m.confirmedAt = asked
 		return true
 	}
-	if hooks, silent := &m.client.options.Hooks, asked.Sub(m.known); r.MemberEpoch > 0 && code == protocol.ErrUnknownMemberId && len(m.owns) == 0 && m.tries == 1 &&
-		was == m.reign && was.lasts(m.client) && silent < hooks.Session()/2 && !hooks.Late(was.address, m.now().Sub(m.known)+hooks.Session()) {
-		m.wrong("RefusedWithoutReason", "member %s, which has nothing to give up, was in the group %v before, and is not any more; its session is %v", m.id, silent, hooks.Session())
+	if hooks, silent := &m.client.options.Hooks, asked.Sub(m.confirmedAt); r.MemberEpoch > 0 && code == protocol.ErrUnknownMemberId && len(m.owned) == 0 && m.attempts == 1 &&
+		was == m.term && was.isCurrent(m.client) && silent < hooks.Session()/2 && !hooks.Late(was.address, m.now().Sub(m.confirmedAt)+hooks.Session()) {
+		m.reportViolation("RefusedWithoutReason", "member %s, which has nothing to give up, was in the group %v before, and is not any more; its session is %v", m.id, silent, hooks.Session())
 	}
-	m.epoch, m.owns, m.told = 0, nil, nil
+	m.epoch, m.owned, m.assigned = 0, nil, nil
 	return false
 }
 
-// take has the member, which is the only one, read all partitions.
-func (m *attendant) take(count int) {
+// joinConsumer has the member, which is the only one, read all partitions.
+func (m *jobMember) joinConsumer(count int) {
 	m.await(fmt.Sprintf("the only member of group %s is to read %d partitions", m.name(), count), func() bool {
-		if !m.beat() {
+		if !m.heartbeat() {
 			return false
 		}
-		m.owns = m.told
-		return slices.Equal(m.owns, all(count))
+		m.owned = m.assigned
+		return slices.Equal(m.owned, partitionIndexes(count))
 	})
 }
 
-func (m *attendant) leave() {
+func (m *jobMember) leaveConsumer() {
 	r := protocol.NewConsumerGroupHeartbeatRequest()
-	r.GroupId, r.MemberId, r.MemberEpoch = m.name(), m.id, leaves
-	code := m.ask(r, 1, func(answer protocol.Message) protocol.Error {
+	r.GroupId, r.MemberId, r.MemberEpoch = m.name(), m.id, leaveEpoch
+	code := m.sendToCoordinator(r, 1, func(answer protocol.Message) protocol.Error {
 		return answer.(*protocol.ConsumerGroupHeartbeatResponse).ErrorCode
 	})
 	m.expect(r, code, protocol.ErrUnknownMemberId, protocol.ErrGroupIdNotFound)
 }
 
-// hold has a member keep its partitions for long, which it may. Another one, which may take less time for that, waits for them, and has to stay in
+// runHoldJob has a member keep its partitions for long, which it may. Another one, which may take less time for that, waits for them, and has to stay in
 // the group.
-func (a *Administrator) hold() {
-	a.makeTopic(2, nil)
-	holds, waits := a.attendant("holds", time.Minute), a.attendant("waits", time.Duration(200+a.draw(1000))*time.Millisecond)
-	holds.take(2)
-	for until := a.now().Add(3 * waits.rebalance); a.now() < until; a.pause(200 * time.Millisecond) {
-		waits.beat()
-		holds.beat()
+func (a *Administrator) runHoldJob() {
+	a.createTopic(2, nil)
+	holds, waits := a.newJobMember("holds", time.Minute), a.newJobMember("waits", time.Duration(200+a.random(1000))*time.Millisecond)
+	holds.joinConsumer(2)
+	for until := a.now().Add(3 * waits.rebalanceTimeout); a.now() < until; a.sleepUpTo(200 * time.Millisecond) {
+		waits.heartbeat()
+		holds.heartbeat()
 	}
 	a.await("two members of group "+a.name()+" read a partition each", func() bool {
-		for _, m := range []*attendant{holds, waits} {
-			if m.beat() {
-				m.owns = m.told
+		for _, m := range []*jobMember{holds, waits} {
+			if m.heartbeat() {
+				m.owned = m.assigned
 			}
 		}
-		return len(holds.owns) == 1 && len(waits.owns) == 1
+		return len(holds.owned) == 1 && len(waits.owned) == 1
 	})
-	holds.leave()
-	waits.leave()
-	a.removeTopic()
+	holds.leaveConsumer()
+	waits.leaveConsumer()
+	a.deleteTopic()
 }
 
-// commit commits offsets of a group that has no members, deletes some, and asks for them each time. What was answered counts.
-func (a *Administrator) commit() {
-	parts, group := 1+a.draw(3), a.name()
-	a.makeTopic(parts, nil)
+// runCommitJob commits offsets of a group that has no members, deletes some, and asks for them each time. What was answered counts.
+func (a *Administrator) runCommitJob() {
+	parts, group := 1+a.random(3), a.name()
+	a.createTopic(parts, nil)
 	committed := make([]int64, parts)
 	for i := range committed {
 		committed[i] = -1
 	}
-	to := a.coordinator(coordinatesGroup, group)
-	for range 2 + a.draw(6) {
-		index := a.draw(parts)
-		if offset := int64(a.draw(1000)); offset > 200 || committed[index] < 0 {
+	to := a.coordinator(GroupCoordinator, group)
+	for range 2 + a.random(6) {
+		index := a.random(parts)
+		if offset := int64(a.random(1000)); offset > 200 || committed[index] < 0 {
 			committed[index] = offset
 			a.commitOffset(group, to, int32(index), offset)
 		} else {
@@ -218,7 +218,7 @@ func (a *Administrator) commit() {
 			m := &protocol.OffsetDeleteRequest{GroupId: group, Topics: []protocol.OffsetDeleteRequestTopic{{
 				Name: a.name(), Partitions: []protocol.OffsetDeleteRequestPartition{{PartitionIndex: int32(index)}},
 			}}}
-			a.expect(m, a.send(request{message: m, to: to}, func(answer protocol.Message) protocol.Error {
+			a.expect(m, a.send(retriedRequest{message: m, target: to}, func(answer protocol.Message) protocol.Error {
 				told := answer.(*protocol.OffsetDeleteResponse)
 				if told.ErrorCode == protocol.ErrNone {
 					return told.Topics[0].Partitions[0].ErrorCode
@@ -226,15 +226,15 @@ func (a *Administrator) commit() {
 				return told.ErrorCode
 			}), protocol.ErrGroupIdNotFound) // its last offset was deleted
 		}
-		if a.unsure { // what is late may still change it
+		if a.indeterminate { // what is late may still change it
 			break
 		}
-		a.judgeOffsets(group, to, committed)
+		a.checkOffsets(group, to, committed)
 		if a.oneIn(3) {
-			a.pause(time.Second)
+			a.sleepUpTo(time.Second)
 		}
 	}
-	a.removeTopic()
+	a.deleteTopic()
 }
 
 func (a *Administrator) commitOffset(group string, to func() string, index int32, offset int64) {
@@ -243,23 +243,23 @@ func (a *Administrator) commitOffset(group string, to func() string, index int32
 	m.Topics = []protocol.OffsetCommitRequestTopic{{Name: a.name(), Partitions: []protocol.OffsetCommitRequestPartition{{
 		PartitionIndex: index, CommittedOffset: offset, CommittedLeaderEpoch: -1,
 	}}}}
-	a.expect(m, a.send(request{message: m, most: 9, to: to}, func(answer protocol.Message) protocol.Error {
+	a.expect(m, a.send(retriedRequest{message: m, maxVersion: 9, target: to}, func(answer protocol.Message) protocol.Error {
 		return answer.(*protocol.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode
 	}))
 }
 
-// judgeOffsets asks for the offsets of the group, and compares them with what was committed. A coordinator that was replaced, and does not know it,
+// checkOffsets asks for the offsets of the group, and compares them with what was committed. A coordinator that was replaced, and does not know it,
 // may tell older ones.
-func (a *Administrator) judgeOffsets(group string, to func() string, committed []int64) {
-	var asked reign
+func (a *Administrator) checkOffsets(group string, to func() string, committed []int64) {
+	var asked coordinatorTerm
 	m := protocol.NewOffsetFetchRequest()
-	m.Groups = []protocol.OffsetFetchRequestGroup{{GroupId: group, MemberEpoch: -1, Topics: []protocol.OffsetFetchRequestTopics{{Name: a.name(), PartitionIndexes: all(len(committed))}}}}
+	m.Groups = []protocol.OffsetFetchRequestGroup{{GroupId: group, MemberEpoch: -1, Topics: []protocol.OffsetFetchRequestTopics{{Name: a.name(), PartitionIndexes: partitionIndexes(len(committed))}}}}
 	coordinator := func() string {
 		address := to()
-		asked = a.client.reignAt(group, address)
+		asked = a.client.coordinatorTerm(group, address)
 		return address
 	}
-	a.expect(m, a.send(request{message: m, least: 8, most: 9, to: coordinator}, func(answer protocol.Message) protocol.Error {
+	a.expect(m, a.send(retriedRequest{message: m, minVersion: 8, maxVersion: 9, target: coordinator}, func(answer protocol.Message) protocol.Error {
 		told := answer.(*protocol.OffsetFetchResponse).Groups[0]
 		if told.ErrorCode != protocol.ErrNone {
 			return told.ErrorCode
@@ -268,8 +268,8 @@ func (a *Administrator) judgeOffsets(group string, to func() string, committed [
 			if row.ErrorCode != protocol.ErrNone {
 				return row.ErrorCode
 			}
-			if want := committed[row.PartitionIndex]; row.CommittedOffset != want && asked.lasts(a.client) {
-				a.wrong("WrongAnswer", "group %s has committed offset %d in partition %d, and the coordinator says %d", group, want, row.PartitionIndex, row.CommittedOffset)
+			if want := committed[row.PartitionIndex]; row.CommittedOffset != want && asked.isCurrent(a.client) {
+				a.reportViolation("WrongAnswer", "group %s has committed offset %d in partition %d, and the coordinator says %d", group, want, row.PartitionIndex, row.CommittedOffset)
 			}
 		}
 		return protocol.ErrNone

@@ -17,36 +17,36 @@ const (
 	opSubtract
 )
 
-// set gives the topic a setting of its own; "" takes it away.
-func (a *Administrator) set(name, value string) {
+// setConfig gives the topic a setting of its own; "" takes it away.
+func (a *Administrator) setConfig(name, value string) {
 	if value == "" {
-		a.change(name, opDelete, "")
+		a.alterConfig(name, opDelete, "")
 		return
 	}
-	a.change(name, opSet, value)
+	a.alterConfig(name, opSet, value)
 }
 
-func (a *Administrator) change(name string, how int8, value string) {
+func (a *Administrator) alterConfig(name string, how int8, value string) {
 	one := protocol.IncrementalAlterableConfig{Name: name, ConfigOperation: how, Value: protocol.String(value)}
 	if how == opDelete {
 		one.Value = protocol.NullString{}
 	}
 	m := protocol.NewIncrementalAlterConfigsRequest()
 	m.Resources = []protocol.IncrementalAlterConfigsResource{{
-		ResourceType: resourceTopic, ResourceName: a.name(), Configs: []protocol.IncrementalAlterableConfig{one},
+		ResourceType: ResourceTopic, ResourceName: a.name(), Configs: []protocol.IncrementalAlterableConfig{one},
 	}}
-	a.expect(m, a.send(request{message: m, to: a.anybody}, func(answer protocol.Message) protocol.Error {
+	a.expect(m, a.send(retriedRequest{message: m, target: a.randomBroker}, func(answer protocol.Message) protocol.Error {
 		return answer.(*protocol.IncrementalAlterConfigsResponse).Responses[0].ErrorCode
 	}))
-	a.muddled = a.muddled || a.unsure
+	a.configsIndeterminate = a.configsIndeterminate || a.indeterminate
 }
 
-// ownSettings asks the broker at the address which settings the topic has of its own.
-func (a *Administrator) ownSettings(address string) map[string]string {
+// topicOverrides asks the broker at the address which settings the topic has of its own.
+func (a *Administrator) topicOverrides(address string) map[string]string {
 	own := make(map[string]string)
 	m := protocol.NewDescribeConfigsRequest()
-	m.Resources = []protocol.DescribeConfigsResource{{ResourceType: resourceTopic, ResourceName: a.name()}}
-	a.expect(m, a.send(request{message: m, least: 1, to: func() string { return address }}, func(answer protocol.Message) protocol.Error {
+	m.Resources = []protocol.DescribeConfigsResource{{ResourceType: ResourceTopic, ResourceName: a.name()}}
+	a.expect(m, a.send(retriedRequest{message: m, minVersion: 1, target: func() string { return address }}, func(answer protocol.Message) protocol.Error {
 		row := &answer.(*protocol.DescribeConfigsResponse).Results[0]
 		clear(own)
 		for _, one := range row.Configs {
@@ -60,43 +60,43 @@ func (a *Administrator) ownSettings(address string) map[string]string {
 	return own
 }
 
-// alter changes settings of the topic in all ways, one after the other. Then every broker says the same of them, and goes by them.
-func (a *Administrator) alter() {
-	a.muddled = false
+// runAlterJob changes settings of the topic in all ways, one after the other. Then every broker says the same of them, and goes by them.
+func (a *Administrator) runAlterJob() {
+	a.configsIndeterminate = false
 	own := map[string]string{"max.message.bytes": "1000"}
-	a.makeTopic(1, nil, "max.message.bytes", "1000")
+	a.createTopic(1, nil, "max.message.bytes", "1000")
 	numbers := []string{"max.message.bytes", "retention.ms", "segment.ms", "delete.retention.ms"}
-	for range 1 + a.draw(5) {
-		name := numbers[a.draw(len(numbers))]
-		switch value := fmt.Sprint(1000 * (1 + a.draw(3))); a.draw(5) {
+	for range 1 + a.random(5) {
+		name := numbers[a.random(len(numbers))]
+		switch value := fmt.Sprint(1000 * (1 + a.random(3))); a.random(5) {
 		case 0, 1:
 			own[name] = value
-			a.set(name, value)
+			a.setConfig(name, value)
 		case 2:
 			delete(own, name)
-			a.set(name, "")
+			a.setConfig(name, "")
 		case 3: // a list, which has this word by default
 			own["cleanup.policy"] = "delete,compact"
-			a.set("cleanup.policy", "delete")
-			a.change("cleanup.policy", opAppend, "compact")
+			a.setConfig("cleanup.policy", "delete")
+			a.alterConfig("cleanup.policy", opAppend, "compact")
 		case 4:
 			own["cleanup.policy"] = "compact"
-			a.set("cleanup.policy", "compact,delete")
-			a.change("cleanup.policy", opSubtract, "delete")
+			a.setConfig("cleanup.policy", "compact,delete")
+			a.alterConfig("cleanup.policy", opSubtract, "delete")
 		}
 	}
-	if a.muddled {
-		a.removeTopic()
+	if a.configsIndeterminate {
+		a.deleteTopic()
 		return
 	}
 	for _, address := range a.client.options.Brokers {
-		a.await(fmt.Sprintf("the broker at %s says that %s has %v", address, a.name(), own), func() bool { return maps.Equal(a.ownSettings(address), own) })
+		a.await(fmt.Sprintf("the broker at %s says that %s has %v", address, a.name(), own), func() bool { return maps.Equal(a.topicOverrides(address), own) })
 	}
 	tooLarge, isBound := 2900, slices.Contains([]string{"1000", "2000"}, own["max.message.bytes"])
 	a.await(fmt.Sprintf("%s takes a batch of %d bytes: %t", a.name(), tooLarge, !isBound), func() bool {
 		m := protocol.NewProduceRequest()
-		code := a.write(0, tooLarge)
+		code := a.produce(0, tooLarge)
 		return a.expect(m, code, protocol.ErrMessageTooLarge) != isBound
 	})
-	a.removeTopic()
+	a.deleteTopic()
 }

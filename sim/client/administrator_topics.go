@@ -10,8 +10,8 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// makeTopic makes the topic of the present job. A partition has the replicas that the cluster gives it, or those that are named.
-func (a *Administrator) makeTopic(partitions int, replicas []int32, settings ...string) {
+// createTopic makes the topic of the present job. A partition has the replicas that the cluster gives it, or those that are named.
+func (a *Administrator) createTopic(partitions int, replicas []int32, settings ...string) {
 	topic := protocol.NewCreatableTopic()
 	topic.Name, topic.NumPartitions, topic.ReplicationFactor = a.name(), int32(partitions), -1
 	if replicas != nil {
@@ -23,11 +23,11 @@ func (a *Administrator) makeTopic(partitions int, replicas []int32, settings ...
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics, m.TimeoutMs = []protocol.CreatableTopic{topic}, 1000
 	for {
-		code := a.send(request{message: m, least: 4, to: a.anybody}, func(answer protocol.Message) protocol.Error {
+		code := a.send(retriedRequest{message: m, minVersion: 4, target: a.randomBroker}, func(answer protocol.Message) protocol.Error {
 			return answer.(*protocol.CreateTopicsResponse).Topics[0].ErrorCode
 		})
 		if code == protocol.ErrInvalidReplicaAssignment { // not all brokers have registered yet
-			a.client.backOff(a.task)
+			a.client.BackOff(a.task)
 			continue
 		}
 		a.expect(m, code, protocol.ErrTopicAlreadyExists)
@@ -35,15 +35,15 @@ func (a *Administrator) makeTopic(partitions int, replicas []int32, settings ...
 	}
 }
 
-// removeTopic deletes it, where topics may be deleted.
-func (a *Administrator) removeTopic() {
-	_, id := a.client.leader(a.task, a.part(0))
+// deleteTopic deletes it, where topics may be deleted.
+func (a *Administrator) deleteTopic() {
+	_, id := a.client.Leader(a.task, a.partition(0))
 	a.client.options.Hooks.Ledger.Remove(id)
 	m := protocol.NewDeleteTopicsRequest()
 	m.TopicNames, m.TimeoutMs = []string{a.name()}, 1000
-	code := a.send(request{message: m, most: 5, to: a.anybody}, func(answer protocol.Message) protocol.Error {
+	code := a.send(retriedRequest{message: m, maxVersion: 5, target: a.randomBroker}, func(answer protocol.Message) protocol.Error {
 		code := answer.(*protocol.DeleteTopicsResponse).Responses[0].ErrorCode
-		if code == protocol.ErrUnknownTopicOrPartition && a.tries > 1 {
+		if code == protocol.ErrUnknownTopicOrPartition && a.attempts > 1 {
 			return protocol.ErrNone
 		}
 		return code
@@ -55,9 +55,9 @@ func (a *Administrator) removeTopic() {
 func (a *Administrator) addPartitions(count int) {
 	m := protocol.NewCreatePartitionsRequest()
 	m.Topics, m.TimeoutMs = []protocol.CreatePartitionsTopic{{Name: a.name(), Count: int32(count)}}, 1000
-	code := a.send(request{message: m, to: a.anybody}, func(answer protocol.Message) protocol.Error {
+	code := a.send(retriedRequest{message: m, target: a.randomBroker}, func(answer protocol.Message) protocol.Error {
 		code := answer.(*protocol.CreatePartitionsResponse).Results[0].ErrorCode
-		if code == protocol.ErrInvalidPartitions && a.tries > 1 {
+		if code == protocol.ErrInvalidPartitions && a.attempts > 1 {
 			return protocol.ErrNone // there are as many already
 		}
 		return code
@@ -65,8 +65,8 @@ func (a *Administrator) addPartitions(count int) {
 	a.expect(m, code)
 }
 
-// write writes a batch of one record, and returns the answer's code.
-func (a *Administrator) write(index, bytes int) protocol.Error {
+// produce writes a batch of one record, and returns the answer's code.
+func (a *Administrator) produce(index, bytes int) protocol.Error {
 	b := record.NewBuilder(nil, 0, 0)
 	b.Append(a.client.options.Hooks.Wall(), []byte("key"), make([]byte, bytes))
 	m := protocol.NewProduceRequest()
@@ -74,31 +74,31 @@ func (a *Administrator) write(index, bytes int) protocol.Error {
 	m.TopicData = []protocol.TopicProduceData{{
 		Name: a.name(), PartitionData: []protocol.PartitionProduceData{{Index: int32(index), Records: protocol.Records{Bytes: b.Finish(0)}}},
 	}}
-	part, was := a.part(index), tenure{}
+	part, was := a.partition(index), Leadership{}
 	to := func() string {
 		address := a.leader(index)()
-		was = a.client.tenure(part, address)
+		was = a.client.Leadership(part, address)
 		return address
 	}
-	return a.send(request{message: m, least: 3, most: 12, to: to}, func(answer protocol.Message) protocol.Error {
+	return a.send(retriedRequest{message: m, minVersion: 3, maxVersion: 12, target: to}, func(answer protocol.Message) protocol.Error {
 		code := answer.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0].ErrorCode
 		hooks := &a.client.options.Hooks
-		if code == protocol.ErrNotEnoughReplicas && was.leads && !hooks.TooFew(part, was.current) && !hooks.Commanded(was.address, was.current) {
-			a.wrong("RefusedWithoutReason", "produce to %s: %v, and enough replicas were in sync all the time", part, code)
+		if code == protocol.ErrNotEnoughReplicas && was.IsLeader && !hooks.TooFew(part, was.metadataAt) && !hooks.Commanded(was.address, was.metadataAt) {
+			a.reportViolation("RefusedWithoutReason", "produce to %s: %v, and enough replicas were in sync all the time", part, code)
 			return protocol.ErrNone
 		}
 		return code
 	})
 }
 
-// endOf returns the latest offset of a partition, for consumers of committed records or of all.
-func (a *Administrator) endOf(part ledger.Partition, committed bool) (offset int64) {
+// endOffset returns the latest offset of a partition, for consumers of committed records or of all.
+func (a *Administrator) endOffset(part ledger.Partition, committed bool) (offset int64) {
 	m := protocol.NewListOffsetsRequest()
 	if m.ReplicaId = -1; committed {
 		m.IsolationLevel = 1
 	}
-	m.Topics = []protocol.ListOffsetsTopic{{Name: part.Topic, Partitions: []protocol.ListOffsetsPartition{{PartitionIndex: part.Index, CurrentLeaderEpoch: -1, Timestamp: latest}}}}
-	a.expect(m, a.send(request{message: m, least: 2, to: a.leader(int(part.Index))}, func(answer protocol.Message) protocol.Error {
+	m.Topics = []protocol.ListOffsetsTopic{{Name: part.Topic, Partitions: []protocol.ListOffsetsPartition{{PartitionIndex: part.Index, CurrentLeaderEpoch: -1, Timestamp: LatestTimestamp}}}}
+	a.expect(m, a.send(retriedRequest{message: m, minVersion: 2, target: a.leader(int(part.Index))}, func(answer protocol.Message) protocol.Error {
 		row := &answer.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 		offset = row.Offset
 		return row.ErrorCode
@@ -106,9 +106,9 @@ func (a *Administrator) endOf(part ledger.Partition, committed bool) (offset int
 	return offset
 }
 
-// move has a partition go to other brokers, slowly, and changes its mind meanwhile. In the end it is where it was to go last, and clients write
+// runReassignJob has a partition go to other brokers, slowly, and changes its mind meanwhile. In the end it is where it was to go last, and clients write
 // all the time.
-func (a *Administrator) move() {
+func (a *Administrator) runReassignJob() {
 	var ids []int32
 	for i := range a.client.options.Brokers {
 		ids = append(ids, a.client.options.Apart+int32(i)+1)
@@ -117,34 +117,34 @@ func (a *Administrator) move() {
 		return
 	}
 	some := func(most int) []int32 {
-		from, all := a.draw(len(ids)), slices.Concat(ids, ids)
-		return all[from : from+1+a.draw(most)]
+		from, all := a.random(len(ids)), slices.Concat(ids, ids)
+		return all[from : from+1+a.random(most)]
 	}
 	asked := [][]int32{some(len(ids) - 1)}
-	a.makeTopic(1, asked[0], "min.insync.replicas", "2", "leader.replication.throttled.replicas", "*")
-	for range 2 + a.draw(3) {
-		a.expect(protocol.NewProduceRequest(), a.write(0, 1500))
+	a.createTopic(1, asked[0], "min.insync.replicas", "2", "leader.replication.throttled.replicas", "*")
+	for range 2 + a.random(3) {
+		a.expect(protocol.NewProduceRequest(), a.produce(0, 1500))
 	}
 	unsure := false
-	for range 1 + a.draw(3) {
+	for range 1 + a.random(3) {
 		to := some(min(3, len(ids)))
 		if a.oneIn(3) {
 			to = asked[len(asked)-1] // once more
 		}
 		a.reassign(to)
-		unsure, asked = unsure || a.unsure, append(asked, to)
+		unsure, asked = unsure || a.indeterminate, append(asked, to)
 		if a.oneIn(2) {
-			a.expect(protocol.NewProduceRequest(), a.write(0, 100))
+			a.expect(protocol.NewProduceRequest(), a.produce(0, 100))
 		}
 		if a.oneIn(3) {
-			a.pause(time.Second)
+			a.sleepUpTo(time.Second)
 		}
 	}
 	goesBack := a.oneIn(2) && a.reassign(nil)
 	if a.oneIn(2) {
-		a.expect(protocol.NewProduceRequest(), a.write(0, 100))
+		a.expect(protocol.NewProduceRequest(), a.produce(0, 100))
 	}
-	a.set("leader.replication.throttled.replicas", "")
+	a.setConfig("leader.replication.throttled.replicas", "")
 	right := asked[len(asked)-1:]
 	if goesBack || unsure {
 		right = asked
@@ -153,7 +153,7 @@ func (a *Administrator) move() {
 		is, moves := a.replicas()
 		return !moves && slices.ContainsFunc(right, func(r []int32) bool { return slices.Equal(slices.Sorted(slices.Values(r)), is) })
 	})
-	a.removeTopic()
+	a.deleteTopic()
 }
 
 // reassign moves the partition, or ends its move. It says whether that was answered well.
@@ -162,7 +162,7 @@ func (a *Administrator) reassign(to []int32) bool {
 	m.TimeoutMs = 1000
 	m.Topics = []protocol.ReassignableTopic{{Name: a.name(), Partitions: []protocol.ReassignablePartition{{Replicas: to}}}}
 	for {
-		code := a.send(request{message: m, to: a.anybody}, func(answer protocol.Message) protocol.Error {
+		code := a.send(retriedRequest{message: m, target: a.randomBroker}, func(answer protocol.Message) protocol.Error {
 			told := answer.(*protocol.AlterPartitionReassignmentsResponse)
 			if told.ErrorCode != protocol.ErrNone {
 				return told.ErrorCode
@@ -170,12 +170,12 @@ func (a *Administrator) reassign(to []int32) bool {
 			return told.Responses[0].Partitions[0].ErrorCode
 		})
 		if to == nil {
-			return a.expect(m, code, protocol.ErrNoReassignmentInProgress, protocol.ErrInvalidReplicaAssignment) || a.tries > 1
+			return a.expect(m, code, protocol.ErrNoReassignmentInProgress, protocol.ErrInvalidReplicaAssignment) || a.attempts > 1
 		}
 		if code != protocol.ErrInvalidReplicaAssignment { // not all have registered yet
 			return a.expect(m, code)
 		}
-		a.client.backOff(a.task)
+		a.client.BackOff(a.task)
 	}
 }
 
@@ -184,14 +184,14 @@ func (a *Administrator) replicas() (ids []int32, moves bool) {
 	ask := protocol.NewListPartitionReassignmentsRequest()
 	ask.TimeoutMs = 1000
 	ask.Topics = []protocol.ListPartitionReassignmentsTopics{{Name: a.name(), PartitionIndexes: []int32{0}}}
-	a.expect(ask, a.send(request{message: ask, to: a.anybody}, func(answer protocol.Message) protocol.Error {
+	a.expect(ask, a.send(retriedRequest{message: ask, target: a.randomBroker}, func(answer protocol.Message) protocol.Error {
 		told := answer.(*protocol.ListPartitionReassignmentsResponse)
 		moves = len(told.Topics) > 0
 		return told.ErrorCode
 	}))
 	m := protocol.NewMetadataRequest()
 	m.Topics, m.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{{Name: protocol.String(a.name())}}, false
-	a.expect(m, a.send(request{message: m, least: 4, to: a.anybody}, func(answer protocol.Message) protocol.Error {
+	a.expect(m, a.send(retriedRequest{message: m, minVersion: 4, target: a.randomBroker}, func(answer protocol.Message) protocol.Error {
 		row := &answer.(*protocol.MetadataResponse).Topics[0]
 		if row.ErrorCode == protocol.ErrNone {
 			ids = slices.Sorted(slices.Values(row.Partitions[0].ReplicaNodes))

@@ -3,11 +3,11 @@ package client
 import "barnabas/core/protocol"
 
 // createPartitions asks for as many partitions as there are, which is refused, or only whether there could be more.
-func (a *asking) createPartitions() {
+func (a *apiChecker) createPartitions() {
 	part := a.plan.Partition
 	count, want := int32(1), protocol.ErrInvalidPartitions
 	request := protocol.NewCreatePartitionsRequest()
-	if request.ValidateOnly = a.draw(2, 3) == 0; request.ValidateOnly {
+	if request.ValidateOnly = a.random(2, 3) == 0; request.ValidateOnly {
 		count, want = 100, protocol.ErrNone
 	}
 	request.TimeoutMs = 1000
@@ -15,39 +15,39 @@ func (a *asking) createPartitions() {
 	a.send(request, 0, func(answer protocol.Message, _ int16) {
 		if rows := answer.(*protocol.CreatePartitionsResponse).Results; len(rows) == 1 {
 			a.expectChange(rows[0].ErrorCode, want)
-		} else if a.alone {
-			a.wrong("%d rows", len(rows))
+		} else if a.standalone {
+			a.failf("%d rows", len(rows))
 		}
 	})
 }
 
 // electLeaders asks for an election that a single broker does not need.
-func (a *asking) electLeaders() {
+func (a *apiChecker) electLeaders() {
 	request := protocol.NewElectLeadersRequest()
 	request.TimeoutMs = 1000
 	request.TopicPartitions = []protocol.ElectLeadersTopicPartitions{{Topic: a.plan.Partition.Topic, Partitions: []int32{a.plan.Partition.Index}}}
 	a.send(request, 0, func(answer protocol.Message, _ int16) {
 		told := answer.(*protocol.ElectLeadersResponse)
-		if !a.alone || !a.expectChange(told.ErrorCode, protocol.ErrNone) {
+		if !a.standalone || !a.expectChange(told.ErrorCode, protocol.ErrNone) {
 			return
 		}
 		if len(told.ReplicaElectionResults) != 1 || len(told.ReplicaElectionResults[0].PartitionResult) != 1 {
-			a.wrong("%v", told.ReplicaElectionResults)
+			a.failf("%v", told.ReplicaElectionResults)
 			return
 		}
 		a.expect(told.ReplicaElectionResults[0].PartitionResult[0].ErrorCode, protocol.ErrElectionNotNeeded, protocol.ErrNone)
 	})
 }
 
-// reassign moves the partition to where it is, or ends a move that nobody began.
-func (a *asking) reassign() {
+// alterReassignments moves the partition to where it is, or ends a move that nobody began.
+func (a *apiChecker) alterReassignments() {
 	if a.client.options.Movable {
-		a.move()
+		a.reassignRandomly()
 		return
 	}
 	row := protocol.ReassignablePartition{PartitionIndex: a.plan.Partition.Index, Replicas: []int32{1}}
 	want := protocol.ErrNone
-	if a.draw(2, 3) == 0 {
+	if a.random(2, 3) == 0 {
 		row.Replicas, want = nil, protocol.ErrNoReassignmentInProgress
 	}
 	request := protocol.NewAlterPartitionReassignmentsRequest()
@@ -55,20 +55,20 @@ func (a *asking) reassign() {
 	request.Topics = []protocol.ReassignableTopic{{Name: a.plan.Partition.Topic, Partitions: []protocol.ReassignablePartition{row}}}
 	a.send(request, 0, func(answer protocol.Message, _ int16) {
 		told := answer.(*protocol.AlterPartitionReassignmentsResponse)
-		if a.alone && a.expect(told.ErrorCode, protocol.ErrNone) {
+		if a.standalone && a.expect(told.ErrorCode, protocol.ErrNone) {
 			a.expect(told.Responses[0].Partitions[0].ErrorCode, want)
 		}
 	})
 }
 
-// move has the partition go to any brokers, or stay where it was before its move.
-func (a *asking) move() {
+// reassignRandomly has the partition go to any brokers, or stay where it was before its move.
+func (a *apiChecker) reassignRandomly() {
 	row := protocol.ReassignablePartition{PartitionIndex: a.plan.Partition.Index}
-	if brokers := uint64(len(a.client.options.Brokers)); a.draw(6, 3) > 0 {
-		first, count := a.draw(brokers, 4), 1+a.draw(min(3, brokers), 5)
+	if brokers := uint64(len(a.client.options.Brokers)); a.random(6, 3) > 0 {
+		first, count := a.random(brokers, 4), 1+a.random(min(3, brokers), 5)
 		step := uint64(1)
 		if brokers%2 == 1 { // so that any two of them may be neighbours
-			step += a.draw(2, 6)
+			step += a.random(2, 6)
 		}
 		for i := range count {
 			row.Replicas = append(row.Replicas, a.client.options.Apart+int32((first+i*step)%brokers)+1)
@@ -90,20 +90,20 @@ func (a *asking) move() {
 	})
 }
 
-// reassignments asks which partitions are being moved: none, where there is nobody to move them.
-func (a *asking) reassignments() {
+// listReassignments asks which partitions are being moved: none, where there is nobody to move them.
+func (a *apiChecker) listReassignments() {
 	request := protocol.NewListPartitionReassignmentsRequest()
 	request.TimeoutMs = 1000
 	a.send(request, 0, func(answer protocol.Message, _ int16) {
 		told := answer.(*protocol.ListPartitionReassignmentsResponse)
 		if a.expect(told.ErrorCode, protocol.ErrNone) && len(told.Topics) > 0 && !a.client.options.Movable {
-			a.wrong("%d topics are being moved", len(told.Topics))
+			a.failf("%d topics are being moved", len(told.Topics))
 		}
 	})
 }
 
 // acls asks who may do what. Without an authorizer there is no answer to that, and there can be no rules.
-func (a *asking) acls() {
+func (a *apiChecker) acls() {
 	want := protocol.ErrSecurityDisabled
 	if a.client.options.Hooks.Setting("authorizer.class.name") != "" {
 		want = protocol.ErrNone
@@ -133,10 +133,10 @@ func (a *asking) acls() {
 	})
 }
 
-// scram asks for users with passwords, all of them or one: there are none.
-func (a *asking) scram() {
+// describeScramCredentials asks for users with passwords, all of them or one: there are none.
+func (a *apiChecker) describeScramCredentials() {
 	request := protocol.NewDescribeUserScramCredentialsRequest()
-	if a.draw(2, 3) == 0 {
+	if a.random(2, 3) == 0 {
 		request.Users = []protocol.UserName{{Name: "somebody"}}
 	}
 	a.send(request, 0, func(answer protocol.Message, _ int16) {
@@ -148,21 +148,21 @@ func (a *asking) scram() {
 			return // users come and go
 		}
 		if len(told.Results) != len(request.Users) {
-			a.wrong("%d users, and %d were asked for", len(told.Results), len(request.Users))
+			a.failf("%d users, and %d were asked for", len(told.Results), len(request.Users))
 			return
 		}
 		for i, user := range request.Users {
 			if row := &told.Results[i]; row.User != user.Name || row.ErrorCode != protocol.ErrResourceNotFound {
-				a.wrong("of a user that is not there: %+v", row)
+				a.failf("of a user that is not there: %+v", row)
 			}
 		}
 	})
 }
 
 // updateFeatures asks for a level that the cluster has, or for one that nobody knows.
-func (a *asking) updateFeatures() {
+func (a *apiChecker) updateFeatures() {
 	level, want := int16(30), protocol.ErrNone
-	if a.draw(2, 3) == 0 {
+	if a.random(2, 3) == 0 {
 		level, want = 99, protocol.ErrInvalidUpdateVersion
 	}
 	request := protocol.NewUpdateFeaturesRequest()

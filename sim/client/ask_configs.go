@@ -10,46 +10,46 @@ import (
 
 // The types of resources that have settings.
 const (
-	resourceTopic  int8 = 2
+	ResourceTopic  int8 = 2
 	resourceBroker int8 = 4
 )
 
 // Settings is what all clients together know of topics' settings that they change. Of one that several change at once, or whose change
 // had no answer, nothing is known until it is changed alone.
-type Settings struct{ rows []setting }
+type Settings struct{ configs []ConfigState }
 
-type setting struct {
-	topic, name, value string
-	changes            int  // that were ever begun
-	open               int  // that had no answer
-	sure               bool // value is in force
+type ConfigState struct {
+	Topic, Name, Value string
+	Changes            int  // that were ever begun
+	inFlight           int  // that had no answer
+	Known              bool // value is in force
 }
 
-func (s *Settings) of(topic, name string) *setting {
-	at := slices.IndexFunc(s.rows, func(r setting) bool { return r.topic == topic && r.name == name })
+func (s *Settings) Get(topic, name string) *ConfigState {
+	at := slices.IndexFunc(s.configs, func(r ConfigState) bool { return r.Topic == topic && r.Name == name })
 	if at < 0 {
-		at = len(s.rows)
-		s.rows = append(s.rows, setting{topic: topic, name: name})
+		at = len(s.configs)
+		s.configs = append(s.configs, ConfigState{Topic: topic, Name: name})
 	}
-	return &s.rows[at]
+	return &s.configs[at]
 }
 
-// begin notes that a change is asked for, and returns what notes its end.
-func (s *Settings) begin(topic, name, value string) (end func(done bool)) {
-	r := s.of(topic, name)
-	r.changes++
-	r.open++
-	r.sure = false
-	mine := r.changes
+// BeginChange notes that a change is asked for, and returns what notes its end.
+func (s *Settings) BeginChange(topic, name, value string) (end func(done bool)) {
+	r := s.Get(topic, name)
+	r.Changes++
+	r.inFlight++
+	r.Known = false
+	mine := r.Changes
 	return func(done bool) {
-		r := s.of(topic, name)
-		r.open--
-		r.sure, r.value = done && r.changes == mine && r.open == 0, value
+		r := s.Get(topic, name)
+		r.inFlight--
+		r.Known, r.Value = done && r.Changes == mine && r.inFlight == 0, value
 	}
 }
 
-// altered are settings of topics that may change at any time: what they do is judged by nobody, and must harm nobody.
-var altered = []struct {
+// harmlessConfigs are settings of topics that may change at any time: what they do is judged by nobody, and must harm nobody.
+var harmlessConfigs = []struct {
 	name   string
 	values []string
 }{
@@ -59,20 +59,20 @@ var altered = []struct {
 	{"flush.ms", []string{"1", "1000"}}, // has no effect here, and is shown
 }
 
-// alterConfig changes one setting of the topic.
-func (a *asking) alterConfig() {
-	one := altered[a.draw(uint64(len(altered)), 3)]
-	value, topic := one.values[a.draw(uint64(len(one.values)), 4)], a.plan.Partition.Topic
+// incrementalAlterConfigs changes one setting of the topic.
+func (a *apiChecker) incrementalAlterConfigs() {
+	one := harmlessConfigs[a.random(uint64(len(harmlessConfigs)), 3)]
+	value, topic := one.values[a.random(uint64(len(one.values)), 4)], a.plan.Partition.Topic
 	request := protocol.NewIncrementalAlterConfigsRequest()
 	request.Resources = []protocol.IncrementalAlterConfigsResource{{
-		ResourceType: resourceTopic, ResourceName: topic,
+		ResourceType: ResourceTopic, ResourceName: topic,
 		Configs: []protocol.IncrementalAlterableConfig{{Name: one.name, Value: protocol.String(value)}},
 	}}
-	if !a.alone { // nobody changes anything there
+	if !a.standalone { // nobody changes anything there
 		a.send(request, 0, func(protocol.Message, int16) {})
 		return
 	}
-	end := a.settings.begin(topic, one.name, value)
+	end := a.topicConfigs.BeginChange(topic, one.name, value)
 	a.send(request, 0, func(answer protocol.Message, _ int16) {
 		row := &answer.(*protocol.IncrementalAlterConfigsResponse).Responses[0]
 		if a.expectChange(row.ErrorCode, protocol.ErrNone) {
@@ -82,26 +82,26 @@ func (a *asking) alterConfig() {
 }
 
 // alterConfigs has one setting of its own replace all that the topic has.
-func (a *asking) alterConfigs() {
+func (a *apiChecker) alterConfigs() {
 	topic := a.plan.Partition.Topic
-	one := altered[a.draw(uint64(len(altered)), 3)]
-	value := one.values[a.draw(uint64(len(one.values)), 4)]
+	one := harmlessConfigs[a.random(uint64(len(harmlessConfigs)), 3)]
+	value := one.values[a.random(uint64(len(one.values)), 4)]
 	request := protocol.NewAlterConfigsRequest()
 	request.Resources = []protocol.AlterConfigsResource{{
-		ResourceType: resourceTopic, ResourceName: topic,
+		ResourceType: ResourceTopic, ResourceName: topic,
 		Configs: []protocol.AlterableConfig{{Name: one.name, Value: protocol.String(value)}},
 	}}
-	if !a.alone {
+	if !a.standalone {
 		a.send(request, 0, func(protocol.Message, int16) {})
 		return
 	}
 	var ends []func(done bool)
-	for _, other := range altered {
+	for _, other := range harmlessConfigs {
 		to := "" // the default
 		if other.name == one.name {
 			to = value
 		}
-		ends = append(ends, a.settings.begin(topic, other.name, to))
+		ends = append(ends, a.topicConfigs.BeginChange(topic, other.name, to))
 	}
 	a.send(request, 0, func(answer protocol.Message, _ int16) {
 		row := &answer.(*protocol.AlterConfigsResponse).Responses[0]
@@ -113,19 +113,19 @@ func (a *asking) alterConfigs() {
 	})
 }
 
-// configs reads settings: those that clients changed, or those that the broker was started with.
-func (a *asking) configs() {
+// describeConfigs reads settings: those that clients changed, or those that the broker was started with.
+func (a *apiChecker) describeConfigs() {
 	topic := a.plan.Partition.Topic
 	request := protocol.NewDescribeConfigsRequest()
-	request.IncludeSynonyms = a.draw(2, 3) == 0
-	resource := protocol.DescribeConfigsResource{ResourceType: resourceTopic, ResourceName: topic}
-	ofBroker := a.draw(3, 4) == 0
+	request.IncludeSynonyms = a.random(2, 3) == 0
+	resource := protocol.DescribeConfigsResource{ResourceType: ResourceTopic, ResourceName: topic}
+	ofBroker := a.random(3, 4) == 0
 	if ofBroker {
 		id := slices.Index(a.client.options.Brokers, a.address) + 1 + int(a.client.options.Apart)
 		resource = protocol.DescribeConfigsResource{ResourceType: resourceBroker, ResourceName: strconv.Itoa(id)}
 	}
 	request.Resources = []protocol.DescribeConfigsResource{resource}
-	known := slices.Clone(a.settings.rows)
+	known := slices.Clone(a.topicConfigs.configs)
 	a.send(request, 0, func(answer protocol.Message, _ int16) {
 		row := &answer.(*protocol.DescribeConfigsResponse).Results[0]
 		if !a.expect(row.ErrorCode, protocol.ErrNone) {
@@ -141,32 +141,32 @@ func (a *asking) configs() {
 				if row.Rule.Type.IsSecret() {
 					want = "" // nobody is told
 					if told[row.Name] != "" {
-						a.wrong("%s is told", row.Name)
+						a.failf("%s is told", row.Name)
 					}
 				}
 				if want != "" && told[row.Name] != want {
-					a.wrong("%s is %q, and the broker was started with %q", row.Name, told[row.Name], want)
+					a.failf("%s is %q, and the broker was started with %q", row.Name, told[row.Name], want)
 				}
 			}
 			return
 		}
 		for _, before := range known {
-			now := a.settings.of(before.topic, before.name)
-			if before.topic == topic && before.sure && now.changes == before.changes && before.value != "" && told[before.name] != before.value {
-				a.wrong("%s is %q, and was set to %q", before.name, told[before.name], before.value)
+			now := a.topicConfigs.Get(before.Topic, before.Name)
+			if before.Topic == topic && before.Known && now.Changes == before.Changes && before.Value != "" && told[before.Name] != before.Value {
+				a.failf("%s is %q, and was set to %q", before.Name, told[before.Name], before.Value)
 			}
 		}
 	})
 }
 
-// resources lists what has settings: all, or topics alone. Version 0 knows neither.
-func (a *asking) resources() {
+// listConfigResources lists what has settings: all, or topics alone. Version 0 knows neither.
+func (a *apiChecker) listConfigResources() {
 	request := protocol.NewListConfigResourcesRequest()
-	if a.draw(2, 3) == 0 {
-		request.ResourceTypes = []int8{resourceTopic, resourceTopic}
+	if a.random(2, 3) == 0 {
+		request.ResourceTypes = []int8{ResourceTopic, ResourceTopic}
 	}
 	least := int16(1)
-	if a.draw(4, 4) == 0 && len(request.ResourceTypes) == 0 {
+	if a.random(4, 4) == 0 && len(request.ResourceTypes) == 0 {
 		least = 0
 	}
 	a.send(request, least, func(answer protocol.Message, version int16) {
@@ -176,8 +176,8 @@ func (a *asking) resources() {
 		}
 		listed := make(map[protocol.ConfigResource]bool)
 		for _, r := range told.ConfigResources {
-			if listed[r] || len(request.ResourceTypes) > 0 && r.ResourceType != resourceTopic || version == 0 {
-				a.wrong("version %d lists %+v, of types %v", version, r, request.ResourceTypes)
+			if listed[r] || len(request.ResourceTypes) > 0 && r.ResourceType != ResourceTopic || version == 0 {
+				a.failf("version %d lists %+v, of types %v", version, r, request.ResourceTypes)
 			}
 			listed[r] = true
 		}
@@ -185,9 +185,9 @@ func (a *asking) resources() {
 			return
 		}
 		if !slices.ContainsFunc(told.ConfigResources, func(r protocol.ConfigResource) bool {
-			return r.ResourceType == resourceTopic && r.ResourceName == a.plan.Partition.Topic
-		}) && a.alone {
-			a.wrong("the topic is not among %d resources", len(told.ConfigResources))
+			return r.ResourceType == ResourceTopic && r.ResourceName == a.plan.Partition.Topic
+		}) && a.standalone {
+			a.failf("the topic is not among %d resources", len(told.ConfigResources))
 		}
 	})
 }

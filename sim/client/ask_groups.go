@@ -5,42 +5,42 @@ import "barnabas/core/protocol"
 // Nobody is in the group that is asked about here, so whoever speaks for a member of it is told so: by a broker that does not coordinate it, or
 // that does not know it.
 
-// isNobodys says whether the code tells a client that there is no such group, and reports any other.
-func (a *asking) isNobodys(code protocol.Error) {
+// expectUnknownGroup says whether the code tells a client that there is no such group, and reports any other.
+func (a *apiChecker) expectUnknownGroup(code protocol.Error) {
 	a.expect(code, protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress,
 		protocol.ErrGroupIdNotFound, protocol.ErrUnknownMemberId)
 }
 
-func (a *asking) beatStreams() {
+func (a *apiChecker) streamsGroupHeartbeat() {
 	request := protocol.NewStreamsGroupHeartbeatRequest()
-	request.GroupId, request.MemberId, request.MemberEpoch = nobodysID, nobodysID, 7
+	request.GroupId, request.MemberId, request.MemberEpoch = unknownID, unknownID, 7
 	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		a.isNobodys(answer.(*protocol.StreamsGroupHeartbeatResponse).ErrorCode)
+		a.expectUnknownGroup(answer.(*protocol.StreamsGroupHeartbeatResponse).ErrorCode)
 	})
 }
 
-func (a *asking) describeStreams() {
-	a.send(&protocol.StreamsGroupDescribeRequest{GroupIds: []string{nobodysID}}, 0, func(answer protocol.Message, _ int16) {
-		a.isNobodys(answer.(*protocol.StreamsGroupDescribeResponse).Groups[0].ErrorCode)
+func (a *apiChecker) describeStreamsGroup() {
+	a.send(&protocol.StreamsGroupDescribeRequest{GroupIds: []string{unknownID}}, 0, func(answer protocol.Message, _ int16) {
+		a.expectUnknownGroup(answer.(*protocol.StreamsGroupDescribeResponse).Groups[0].ErrorCode)
 	})
 }
 
-func (a *asking) beatShare() {
+func (a *apiChecker) shareGroupHeartbeat() {
 	request := protocol.NewShareGroupHeartbeatRequest()
-	request.GroupId, request.MemberId, request.MemberEpoch = nobodysID, nobodysID, 7
+	request.GroupId, request.MemberId, request.MemberEpoch = unknownID, unknownID, 7
 	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		a.isNobodys(answer.(*protocol.ShareGroupHeartbeatResponse).ErrorCode)
+		a.expectUnknownGroup(answer.(*protocol.ShareGroupHeartbeatResponse).ErrorCode)
 	})
 }
 
-func (a *asking) describeShare() {
-	a.send(&protocol.ShareGroupDescribeRequest{GroupIds: []string{nobodysID}}, 0, func(answer protocol.Message, _ int16) {
-		a.isNobodys(answer.(*protocol.ShareGroupDescribeResponse).Groups[0].ErrorCode)
+func (a *apiChecker) describeShareGroup() {
+	a.send(&protocol.ShareGroupDescribeRequest{GroupIds: []string{unknownID}}, 0, func(answer protocol.Message, _ int16) {
+		a.expectUnknownGroup(answer.(*protocol.ShareGroupDescribeResponse).Groups[0].ErrorCode)
 	})
 }
 
-func (a *asking) shareOffsets() {
-	request := &protocol.DescribeShareGroupOffsetsRequest{Groups: []protocol.DescribeShareGroupOffsetsRequestGroup{{GroupId: nobodysID}}}
+func (a *apiChecker) describeShareOffsets() {
+	request := &protocol.DescribeShareGroupOffsetsRequest{Groups: []protocol.DescribeShareGroupOffsetsRequestGroup{{GroupId: unknownID}}}
 	a.send(request, 0, func(answer protocol.Message, _ int16) {
 		if row := answer.(*protocol.DescribeShareGroupOffsetsResponse).Groups[0]; row.ErrorCode != protocol.ErrNone {
 			a.expect(row.ErrorCode, protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable,
@@ -50,7 +50,7 @@ func (a *asking) shareOffsets() {
 }
 
 // alterShareOffsets names no group, because the request would create it.
-func (a *asking) alterShareOffsets() {
+func (a *apiChecker) alterShareOffsets() {
 	request := &protocol.AlterShareGroupOffsetsRequest{Topics: []protocol.AlterShareGroupOffsetsRequestTopic{{
 		TopicName: a.plan.Partition.Topic, Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{PartitionIndex: a.plan.Partition.Index}},
 	}}}
@@ -59,11 +59,11 @@ func (a *asking) alterShareOffsets() {
 	})
 }
 
-func (a *asking) deleteShareOffsets() {
-	request := &protocol.DeleteShareGroupOffsetsRequest{GroupId: nobodysID, Topics: []protocol.DeleteShareGroupOffsetsRequestTopic{
+func (a *apiChecker) deleteShareOffsets() {
+	request := &protocol.DeleteShareGroupOffsetsRequest{GroupId: unknownID, Topics: []protocol.DeleteShareGroupOffsetsRequestTopic{
 		{TopicName: a.plan.Partition.Topic},
 	}}
 	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		a.isNobodys(answer.(*protocol.DeleteShareGroupOffsetsResponse).ErrorCode)
+		a.expectUnknownGroup(answer.(*protocol.DeleteShareGroupOffsetsResponse).ErrorCode)
 	})
 }

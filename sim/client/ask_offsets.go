@@ -7,32 +7,32 @@ import (
 
 // The timestamps with a meaning of their own, besides earliest and latest, and the first version that has each.
 const (
-	greatest        = -3
-	earliestLocal   = -4
-	latestTiered    = -5
-	earliestPending = -6
+	MaxTimestamp                   = -3
+	earliestLocalTimestamp         = -4
+	latestTieredTimestamp          = -5
+	earliestPendingUploadTimestamp = -6
 )
 
-func sinceVersion(time int64) int16 {
-	return map[int64]int16{greatest: 7, earliestLocal: 8, latestTiered: 9, earliestPending: 11}[time]
+func minListOffsetsVersion(time int64) int16 {
+	return map[int64]int16{MaxTimestamp: 7, earliestLocalTimestamp: 8, latestTieredTimestamp: 9, earliestPendingUploadTimestamp: 11}[time]
 }
 
-// offsets looks up offsets by all that stands for a time, also while leaders change, and by times around those of known records.
-func (a *asking) offsets() {
+// listOffsets looks up offsets by all that stands for a time, also while leaders change, and by times around those of known records.
+func (a *apiChecker) listOffsets() {
 	hooks, part := &a.client.options.Hooks, a.plan.Partition
-	time := -1 - int64(a.draw(9, 3))
-	if time < earliestPending {
+	time := -1 - int64(a.random(9, 3))
+	if time < earliestPendingUploadTimestamp {
 		known := hooks.Ledger.Known(part)
-		stamp, ok := hooks.Ledger.StampOf(part, a.client.aim(part, known.Start, known.End, streamAsk, a.plan.ID, a.id, 4))
+		stamp, ok := hooks.Ledger.StampOf(part, a.client.RandomOffset(part, known.Start, known.End, streamAPIChecker, a.plan.ID, a.stepID, 4))
 		if !ok {
 			return
 		}
-		time = stamp - 1 + int64(a.draw(3, 5))
+		time = stamp - 1 + int64(a.random(3, 5))
 	}
-	request := offsetsRequest(part, time)
+	request := listOffsetsRequest(part, time)
 	found, ok := protocol.ListOffsetsPartitionResponse{}, false
-	before, asked, was := hooks.Ledger.Known(part), a.client.env.Loop.Now(), a.client.tenure(part, a.address)
-	a.send(request, sinceVersion(time), func(answer protocol.Message, version int16) {
+	before, asked, was := hooks.Ledger.Known(part), a.client.env.Loop.Now(), a.client.Leadership(part, a.address)
+	a.send(request, minListOffsetsVersion(time), func(answer protocol.Message, version int16) {
 		found = answer.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 		hooks.Answered("list-offsets", found.ErrorCode)
 		if found.ErrorCode == protocol.ErrOffsetNotAvailable && version >= 5 || found.ErrorCode == protocol.ErrLeaderNotAvailable && version < 5 {
@@ -42,17 +42,17 @@ func (a *asking) offsets() {
 			return
 		}
 		switch time {
-		case earliest, earliestLocal:
+		case EarliestTimestamp, earliestLocalTimestamp:
 			hooks.Witness.Starts(a.reader, asked, found.Offset)
 			hooks.Ledger.SeeStart(part, found.Offset)
-		case latest:
+		case LatestTimestamp:
 			hooks.Witness.Latest(a.reader, asked, found.Offset, found.LeaderEpoch)
-			if a.alone && !hooks.Damaged() && found.Offset < before.End {
-				a.wrong("the log ends at %d, and %d was acknowledged or read before", found.Offset, before.End-1)
+			if a.standalone && !hooks.Damaged() && found.Offset < before.End {
+				a.failf("the log ends at %d, and %d was acknowledged or read before", found.Offset, before.End-1)
 			}
-		case latestTiered, earliestPending:
+		case latestTieredTimestamp, earliestPendingUploadTimestamp:
 			if found.Offset != -1 {
-				a.wrong("offset %d for time %d, though nothing is tiered", found.Offset, time)
+				a.failf("offset %d for time %d, though nothing is tiered", found.Offset, time)
 			}
 		default:
 			ok = true
@@ -62,11 +62,11 @@ func (a *asking) offsets() {
 		return
 	}
 	start := int64(1 << 62)
-	if is := a.client.tenure(part, a.address); is.leads && was.leads && is.number == was.number && before.Lasts && !hooks.Resets && !hooks.Damaged() {
+	if is := a.client.Leadership(part, a.address); is.IsLeader && was.IsLeader && is.Epoch == was.Epoch && before.Lasts && !hooks.Resets && !hooks.Damaged() {
 		start = before.Start
 	}
-	if a.alone && !hooks.Damaged() { // elsewhere a leader that was replaced, and does not know it, knows less
-		a.send(offsetsRequest(part, earliest), 0, func(answer protocol.Message, _ int16) {
+	if a.standalone && !hooks.Damaged() { // elsewhere a leader that was replaced, and does not know it, knows less
+		a.send(listOffsetsRequest(part, EarliestTimestamp), 0, func(answer protocol.Message, _ int16) {
 			if row := &answer.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]; row.ErrorCode == protocol.ErrNone {
 				start = row.Offset
 			}
@@ -75,7 +75,7 @@ func (a *asking) offsets() {
 	hooks.Ledger.JudgeTime(part, time, found.Offset, found.Timestamp, before, start)
 }
 
-func offsetsRequest(part ledger.Partition, time int64) *protocol.ListOffsetsRequest {
+func listOffsetsRequest(part ledger.Partition, time int64) *protocol.ListOffsetsRequest {
 	row := protocol.NewListOffsetsPartition()
 	row.PartitionIndex, row.CurrentLeaderEpoch, row.Timestamp = part.Index, -1, time
 	request := protocol.NewListOffsetsRequest()
@@ -84,14 +84,14 @@ func offsetsRequest(part ledger.Partition, time int64) *protocol.ListOffsetsRequ
 	return request
 }
 
-// endOfEpoch asks where a leader epoch ended.
-func (a *asking) endOfEpoch() {
+// offsetForLeaderEpoch asks where a leader epoch ended.
+func (a *apiChecker) offsetForLeaderEpoch() {
 	hooks, part := &a.client.options.Hooks, a.plan.Partition
-	known := a.client.epoch(part)
+	known := a.client.LeaderEpoch(part)
 	row := protocol.NewOffsetForLeaderPartition()
 	row.Partition, row.CurrentLeaderEpoch, row.LeaderEpoch = part.Index, known, known
-	if known > 0 && a.draw(2, 3) == 0 {
-		row.LeaderEpoch = int32(a.draw(uint64(known), 4))
+	if known > 0 && a.random(2, 3) == 0 {
+		row.LeaderEpoch = int32(a.random(uint64(known), 4))
 	}
 	request := protocol.NewOffsetForLeaderEpochRequest()
 	request.ReplicaId = -1
@@ -104,9 +104,9 @@ func (a *asking) endOfEpoch() {
 		}
 		switch {
 		case told.LeaderEpoch > row.LeaderEpoch, (told.LeaderEpoch < 0) != (told.EndOffset < 0):
-			a.wrong("epoch %d ended at %d, for epoch %d", told.LeaderEpoch, told.EndOffset, row.LeaderEpoch)
-		case row.LeaderEpoch == known && a.alone && !hooks.Damaged() && told.EndOffset >= 0 && told.EndOffset < before.End:
-			a.wrong("the present epoch %d ends at %d, and %d was acknowledged or read before", known, told.EndOffset, before.End-1)
+			a.failf("epoch %d ended at %d, for epoch %d", told.LeaderEpoch, told.EndOffset, row.LeaderEpoch)
+		case row.LeaderEpoch == known && a.standalone && !hooks.Damaged() && told.EndOffset >= 0 && told.EndOffset < before.End:
+			a.failf("the present epoch %d ends at %d, and %d was acknowledged or read before", known, told.EndOffset, before.End-1)
 		}
 	})
 }

@@ -5,11 +5,11 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// aim draws an offset of the partition from from on and below end. Off-by-one errors live at borders, and chance seldom finds them: so
+// RandomOffset draws an offset of the partition from from on and below end. Off-by-one errors live at borders, and chance seldom finds them: so
 // half of the draws are at the start, the end, the edge of a batch or that of a segment, or next to it.
-func (c *Client) aim(part ledger.Partition, from, end int64, stream env.Stream, keys ...uint64) int64 {
+func (c *Client) RandomOffset(part ledger.Partition, from, end int64, stream env.Stream, keys ...uint64) int64 {
 	draw := func(n, key uint64) int64 {
-		return int64(c.draw(n, stream, append(append([]uint64{}, keys...), key)...))
+		return int64(c.Random(n, stream, append(append([]uint64{}, keys...), key)...))
 	}
 	if end <= from {
 		return from

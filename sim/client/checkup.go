@@ -9,8 +9,8 @@ import (
 	"barnabas/core/task"
 )
 
-// streamCheckup is of the draws of a checkup.
-const streamCheckup env.Stream = env.StreamSimulator + 345
+// streamHealthCheck is of the draws of a checkup.
+const streamHealthCheck env.Stream = env.StreamSimulator + 345
 
 // CheckupPlan is what a checkup tries.
 type CheckupPlan struct {
@@ -31,25 +31,25 @@ type Counted struct {
 // Checkup is a client that tries each kind of operation when all is calm, and no other client is there. So it knows each answer, and how long any
 // may take. What it does in one round it does again in the next, which must cost no more.
 type Checkup struct {
-	client *Client
-	plan   CheckupPlan
-	task   *task.Task
-	round  int
-	what   string
-	draws  uint64
-	sent   Counted
-	done   bool
+	client      *Client
+	plan        CheckupPlan
+	task        *task.Task
+	round       int
+	operation   string
+	randomCount uint64
+	expected    Counted
+	done        bool
 
-	topic   string
-	id      protocol.UUID
-	leaders []string // of its partitions
-	ends    []int64
+	topic      string
+	topicID    protocol.UUID
+	leaders    []string // of its partitions
+	endOffsets []int64
 }
 
 // CheckupRounds is how often everything is tried.
 const CheckupRounds = 2
 
-const checkupPartitions = 4
+const healthCheckPartitions = 4
 
 // StartCheckup starts one.
 func (c *Client) StartCheckup(p CheckupPlan) *Checkup {
@@ -57,7 +57,7 @@ func (c *Client) StartCheckup(p CheckupPlan) *Checkup {
 	c.env.Loop.Go("check up", func(t *task.Task) {
 		u.task = t
 		for u.round = range CheckupRounds {
-			u.goRound()
+			u.runRound()
 		}
 		u.done = true
 	})
@@ -69,25 +69,25 @@ func (u *Checkup) Done() bool { return u.done }
 
 // Pending says what it is at.
 func (u *Checkup) Pending() string {
-	return fmt.Sprintf("a client that is alone waits for an answer, when it wants to %s for the time %d", u.what, u.round+1)
+	return fmt.Sprintf("a client that is alone waits for an answer, when it wants to %s for the time %d", u.operation, u.round+1)
 }
 
 func (u *Checkup) now() task.Instant { return u.client.env.Loop.Now() }
 
-func (u *Checkup) wrong(format string, arguments ...any) {
-	u.client.options.Hooks.Violate("WrongAnswer", fmt.Sprintf("%s, by a client that is alone, for the time %d: ", u.what, u.round+1)+fmt.Sprintf(format, arguments...))
+func (u *Checkup) failf(format string, arguments ...any) {
+	u.client.options.Hooks.Violate("WrongAnswer", fmt.Sprintf("%s, by a client that is alone, for the time %d: ", u.operation, u.round+1)+fmt.Sprintf(format, arguments...))
 }
 
-// anyBroker draws one.
-func (u *Checkup) anyBroker() string {
-	u.draws++
+// randomBroker draws one.
+func (u *Checkup) randomBroker() string {
+	u.randomCount++
 	all := u.client.options.Brokers
-	return all[u.client.draw(uint64(len(all)), streamCheckup, u.draws)]
+	return all[u.client.Random(uint64(len(all)), streamHealthCheck, u.randomCount)]
 }
 
-// do does one thing, again after a refusal, and tells how long all of that took. Another broker may need a moment until it knows what was changed.
-func (u *Checkup) do(what string, try func() protocol.Error) {
-	u.what = what
+// measure does one thing, again after a refusal, and tells how long all of that took. Another broker may need a moment until it knows what was changed.
+func (u *Checkup) measure(what string, try func() protocol.Error) {
+	u.operation = what
 	for began := u.now(); ; u.task.Sleep(u.now().Add(5 * time.Millisecond)) {
 		if code := try(); code == protocol.ErrNone {
 			u.plan.Took(u.round, what, u.now().Sub(began))
@@ -96,9 +96,9 @@ func (u *Checkup) do(what string, try func() protocol.Error) {
 	}
 }
 
-// ask sends a request, and returns the code that read finds in its answer.
-func (u *Checkup) ask(address string, m protocol.Message, version int16, read func(protocol.Message) protocol.Error) protocol.Error {
-	reply, err := u.client.peer(address, true).Ask(m, version, requestTimeout).Wait(u.task)
+// send sends a request, and returns the code that read finds in its answer.
+func (u *Checkup) send(address string, m protocol.Message, version int16, read func(protocol.Message) protocol.Error) protocol.Error {
+	reply, err := u.client.SharedConn(address, true).Send(m, version, RequestTimeout).Wait(u.task)
 	u.client.options.Hooks.Operation()
 	if err != nil {
 		return protocol.ErrNetworkException
@@ -107,49 +107,49 @@ func (u *Checkup) ask(address string, m protocol.Message, version int16, read fu
 	return read(reply.Message)
 }
 
-// goRound does everything once, with a topic of its own.
-func (u *Checkup) goRound() {
-	u.topic, u.sent = fmt.Sprint("checkup-", u.round), Counted{}
-	u.do("make a topic", u.makeTopic)
-	u.do("find its leaders", u.findLeaders)
-	u.ends = make([]int64, checkupPartitions)
-	for p := range int32(checkupPartitions) {
-		u.do("write", func() protocol.Error { return u.write(p, 3) })
+// runRound does everything once, with a topic of its own.
+func (u *Checkup) runRound() {
+	u.topic, u.expected = fmt.Sprint("checkup-", u.round), Counted{}
+	u.measure("make a topic", u.createTopic)
+	u.measure("find its leaders", u.findLeaders)
+	u.endOffsets = make([]int64, healthCheckPartitions)
+	for p := range int32(healthCheckPartitions) {
+		u.measure("write", func() protocol.Error { return u.produce(p, 3) })
 	}
-	u.do("find the ends", u.findEnds)
-	u.readInSessions()
+	u.measure("find the ends", u.checkEndOffsets)
+	u.fetchInSessions()
 	if u.plan.Groups {
-		u.commit()
+		u.commitOffset()
 	}
 	if u.plan.Transactions {
-		u.transact()
+		u.runTransactions()
 	}
-	u.do("alter a setting", u.alter)
-	u.do("delete records", u.deleteRecords)
-	u.count()
+	u.measure("alter a setting", u.alterConfig)
+	u.measure("delete records", u.deleteRecords)
+	u.checkMetrics()
 	if u.client.options.Hooks.Setting("delete.topic.enable") != "false" {
-		u.do("delete the topic", u.deleteTopic)
+		u.measure("delete the topic", u.deleteTopic)
 	}
 }
 
-func (u *Checkup) makeTopic() protocol.Error {
+func (u *Checkup) createTopic() protocol.Error {
 	topic := protocol.NewCreatableTopic()
-	topic.Name, topic.NumPartitions, topic.ReplicationFactor = u.topic, checkupPartitions, -1
+	topic.Name, topic.NumPartitions, topic.ReplicationFactor = u.topic, healthCheckPartitions, -1
 	topic.Configs = []protocol.CreatableTopicConfig{{Name: "retention.ms", Value: protocol.String("-1")}, {Name: "retention.bytes", Value: protocol.String("-1")}}
 	request := protocol.NewCreateTopicsRequest()
 	request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, 1000
-	return u.ask(u.anyBroker(), request, 7, func(m protocol.Message) protocol.Error {
+	return u.send(u.randomBroker(), request, 7, func(m protocol.Message) protocol.Error {
 		row := &m.(*protocol.CreateTopicsResponse).Topics[0]
-		u.id = row.TopicId
+		u.topicID = row.TopicId
 		return row.ErrorCode
 	})
 }
 
 func (u *Checkup) findLeaders() protocol.Error {
-	u.leaders = make([]string, checkupPartitions)
+	u.leaders = make([]string, healthCheckPartitions)
 	request := protocol.NewMetadataRequest()
 	request.Topics, request.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{{Name: protocol.String(u.topic)}}, false
-	return u.ask(u.anyBroker(), request, 12, func(m protocol.Message) protocol.Error {
+	return u.send(u.randomBroker(), request, 12, func(m protocol.Message) protocol.Error {
 		answer := m.(*protocol.MetadataResponse)
 		if code := answer.Topics[0].ErrorCode; code != protocol.ErrNone {
 			return code
@@ -157,7 +157,7 @@ func (u *Checkup) findLeaders() protocol.Error {
 		for _, p := range answer.Topics[0].Partitions {
 			for _, b := range answer.Brokers {
 				if b.NodeId == p.LeaderId {
-					u.leaders[p.PartitionIndex] = joinAddress(b.Host, b.Port)
+					u.leaders[p.PartitionIndex] = JoinAddress(b.Host, b.Port)
 				}
 			}
 			if u.leaders[p.PartitionIndex] == "" {
@@ -168,17 +168,17 @@ func (u *Checkup) findLeaders() protocol.Error {
 	})
 }
 
-// findEnds asks where all partitions end.
-func (u *Checkup) findEnds() protocol.Error {
-	for p := range int32(checkupPartitions) {
+// checkEndOffsets asks where all partitions end.
+func (u *Checkup) checkEndOffsets() protocol.Error {
+	for p := range int32(healthCheckPartitions) {
 		row := protocol.NewListOffsetsPartition()
-		row.PartitionIndex, row.CurrentLeaderEpoch, row.Timestamp = p, -1, latest
+		row.PartitionIndex, row.CurrentLeaderEpoch, row.Timestamp = p, -1, LatestTimestamp
 		request := protocol.NewListOffsetsRequest()
 		request.ReplicaId, request.Topics = -1, []protocol.ListOffsetsTopic{{Name: u.topic, Partitions: []protocol.ListOffsetsPartition{row}}}
-		code := u.ask(u.leaders[p], request, 7, func(m protocol.Message) protocol.Error {
+		code := u.send(u.leaders[p], request, 7, func(m protocol.Message) protocol.Error {
 			found := &m.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
-			if found.ErrorCode == protocol.ErrNone && found.Offset != u.ends[p] {
-				u.wrong("partition %d ends at %d, and %d records were acknowledged", p, found.Offset, u.ends[p])
+			if found.ErrorCode == protocol.ErrNone && found.Offset != u.endOffsets[p] {
+				u.failf("partition %d ends at %d, and %d records were acknowledged", p, found.Offset, u.endOffsets[p])
 			}
 			return found.ErrorCode
 		})
@@ -189,13 +189,13 @@ func (u *Checkup) findEnds() protocol.Error {
 	return protocol.ErrNone
 }
 
-func (u *Checkup) alter() protocol.Error {
+func (u *Checkup) alterConfig() protocol.Error {
 	request := protocol.NewIncrementalAlterConfigsRequest()
 	request.Resources = []protocol.IncrementalAlterConfigsResource{{
-		ResourceType: resourceTopic, ResourceName: u.topic,
+		ResourceType: ResourceTopic, ResourceName: u.topic,
 		Configs: []protocol.IncrementalAlterableConfig{{Name: "retention.ms", Value: protocol.String("86400000")}},
 	}}
-	return u.ask(u.anyBroker(), request, 1, func(m protocol.Message) protocol.Error {
+	return u.send(u.randomBroker(), request, 1, func(m protocol.Message) protocol.Error {
 		return m.(*protocol.IncrementalAlterConfigsResponse).Responses[0].ErrorCode
 	})
 }
@@ -206,10 +206,10 @@ func (u *Checkup) deleteRecords() protocol.Error {
 	row.Offset = 1
 	request := protocol.NewDeleteRecordsRequest()
 	request.TimeoutMs, request.Topics = 1000, []protocol.DeleteRecordsTopic{{Name: u.topic, Partitions: []protocol.DeleteRecordsPartition{row}}}
-	return u.ask(u.leaders[0], request, 2, func(m protocol.Message) protocol.Error {
+	return u.send(u.leaders[0], request, 2, func(m protocol.Message) protocol.Error {
 		told := &m.(*protocol.DeleteRecordsResponse).Topics[0].Partitions[0]
 		if told.ErrorCode == protocol.ErrNone && told.LowWatermark != 1 {
-			u.wrong("the low watermark is %d, and was to be 1", told.LowWatermark)
+			u.failf("the low watermark is %d, and was to be 1", told.LowWatermark)
 		}
 		return told.ErrorCode
 	})
@@ -217,27 +217,27 @@ func (u *Checkup) deleteRecords() protocol.Error {
 
 func (u *Checkup) deleteTopic() protocol.Error {
 	row := protocol.NewDeleteTopicState()
-	row.TopicId = u.id
+	row.TopicId = u.topicID
 	row.Name = protocol.NullString{}
 	request := protocol.NewDeleteTopicsRequest()
 	request.Topics, request.TimeoutMs = []protocol.DeleteTopicState{row}, 1000
-	return u.ask(u.anyBroker(), request, 6, func(m protocol.Message) protocol.Error {
+	return u.send(u.randomBroker(), request, 6, func(m protocol.Message) protocol.Error {
 		return m.(*protocol.DeleteTopicsResponse).Responses[0].ErrorCode
 	})
 }
 
-// count compares what brokers have counted with what was sent and read.
-func (u *Checkup) count() {
-	u.what = "count"
+// checkMetrics compares what brokers have counted with what was sent and read.
+func (u *Checkup) checkMetrics() {
+	u.operation = "count"
 	counted, isCounted := Counted{}, false
 	u.plan.Count(u.topic, func(c Counted) { counted, isCounted = c, true })
 	for !isCounted {
 		u.task.Sleep(u.now().Add(time.Millisecond))
 	}
 	if u.client.options.Hooks.Setting("compression.type") != "" { // brokers pack what they are sent
-		counted.Bytes = u.sent.Bytes
+		counted.Bytes = u.expected.Bytes
 	}
-	if counted != u.sent {
-		u.wrong("the metrics of all brokers say %+v of a topic that nobody else has, and right is %+v", counted, u.sent)
+	if counted != u.expected {
+		u.failf("the metrics of all brokers say %+v of a topic that nobody else has, and right is %+v", counted, u.expected)
 	}
 }

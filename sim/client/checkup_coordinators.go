@@ -7,128 +7,128 @@ import (
 	"barnabas/core/record"
 )
 
-const checkupID = "checkup"
+const healthCheckID = "checkup"
 
-// coordinator finds who coordinates.
-func (u *Checkup) coordinator(kind int8) (address string) {
-	u.do("find a coordinator", func() protocol.Error {
+// findCoordinator finds who coordinates.
+func (u *Checkup) findCoordinator(kind int8) (address string) {
+	u.measure("find a coordinator", func() protocol.Error {
 		request := protocol.NewFindCoordinatorRequest()
-		request.KeyType, request.CoordinatorKeys = kind, []string{checkupID}
-		return u.ask(u.anyBroker(), request, 6, func(m protocol.Message) protocol.Error {
+		request.KeyType, request.CoordinatorKeys = kind, []string{healthCheckID}
+		return u.send(u.randomBroker(), request, 6, func(m protocol.Message) protocol.Error {
 			row := &m.(*protocol.FindCoordinatorResponse).Coordinators[0]
-			address = joinAddress(string(append([]byte(nil), row.Host...)), row.Port)
+			address = JoinAddress(string(append([]byte(nil), row.Host...)), row.Port)
 			return row.ErrorCode
 		})
 	})
 	return address
 }
 
-// commit commits an offset for a group without members, and asks for it.
-func (u *Checkup) commit() {
-	at, offset := u.coordinator(coordinatesGroup), int64(u.round+1)
-	u.do("commit an offset", func() protocol.Error {
+// commitOffset commits an offset for a group without members, and asks for it.
+func (u *Checkup) commitOffset() {
+	at, offset := u.findCoordinator(GroupCoordinator), int64(u.round+1)
+	u.measure("commit an offset", func() protocol.Error {
 		request := protocol.NewOffsetCommitRequest()
-		request.GroupId, request.GenerationIdOrMemberEpoch = checkupID, noGeneration
+		request.GroupId, request.GenerationIdOrMemberEpoch = healthCheckID, NoGeneration
 		row := protocol.NewOffsetCommitRequestPartition()
 		row.CommittedOffset = offset
 		request.Topics = []protocol.OffsetCommitRequestTopic{{Name: u.topic, Partitions: []protocol.OffsetCommitRequestPartition{row}}}
-		return u.ask(at, request, 8, func(m protocol.Message) protocol.Error {
+		return u.send(at, request, 8, func(m protocol.Message) protocol.Error {
 			return m.(*protocol.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode
 		})
 	})
 	committed := u.now()
-	u.isCommitted(at, offset)
+	u.checkCommittedOffset(at, offset)
 	if u.round < CheckupRounds-1 || u.plan.Retention == 0 {
 		return
 	}
 	// Nobody is in the group, so its offset is kept for so long, and no longer.
 	u.task.Sleep(committed.Add(u.plan.Retention - expirySlack))
-	u.isCommitted(at, offset)
+	u.checkCommittedOffset(at, offset)
 	u.task.Sleep(committed.Add(u.plan.Retention + u.plan.RetentionCheck + expirySlack))
-	u.isCommitted(at, -1)
+	u.checkCommittedOffset(at, -1)
 	u.client.options.Hooks.Sometimes("offset-expired-in-time")
 }
 
 // expirySlack is how much longer an offset may take to go, or earlier it may be asked for.
 const expirySlack = 2 * time.Second
 
-// isCommitted asks for the group's offset, which has to be that.
-func (u *Checkup) isCommitted(at string, offset int64) {
-	u.do("ask for a committed offset", func() protocol.Error {
+// checkCommittedOffset asks for the group's offset, which has to be that.
+func (u *Checkup) checkCommittedOffset(at string, offset int64) {
+	u.measure("ask for a committed offset", func() protocol.Error {
 		request := protocol.NewOffsetFetchRequest()
-		request.GroupId, request.Topics = checkupID, []protocol.OffsetFetchRequestTopic{{Name: u.topic, PartitionIndexes: []int32{0}}}
-		return u.ask(at, request, 7, func(m protocol.Message) protocol.Error {
+		request.GroupId, request.Topics = healthCheckID, []protocol.OffsetFetchRequestTopic{{Name: u.topic, PartitionIndexes: []int32{0}}}
+		return u.send(at, request, 7, func(m protocol.Message) protocol.Error {
 			answer := m.(*protocol.OffsetFetchResponse)
 			if answer.ErrorCode != protocol.ErrNone {
 				return answer.ErrorCode
 			}
 			if row := &answer.Topics[0].Partitions[0]; row.ErrorCode == protocol.ErrNone && row.CommittedOffset != offset {
-				u.wrong("offset %d is told, and right is %d", row.CommittedOffset, offset)
+				u.failf("offset %d is told, and right is %d", row.CommittedOffset, offset)
 			}
 			return answer.Topics[0].Partitions[0].ErrorCode
 		})
 	})
 }
 
-// transact goes through two transactions, one right after the other.
-func (u *Checkup) transact() {
-	at := u.coordinator(coordinatesTransaction)
+// runTransactions goes through two transactions, one right after the other.
+func (u *Checkup) runTransactions() {
+	at := u.findCoordinator(TransactionCoordinator)
 	producer, epoch, sequence := int64(-1), int16(-1), int32(0)
-	u.do("begin as a transactional producer", func() protocol.Error {
+	u.measure("begin as a transactional producer", func() protocol.Error {
 		request := protocol.NewInitProducerIdRequest()
-		request.TransactionalId, request.TransactionTimeoutMs, request.ProducerId, request.ProducerEpoch = protocol.String(checkupID), 10_000, -1, -1
-		return u.ask(at, request, 4, func(m protocol.Message) protocol.Error {
+		request.TransactionalId, request.TransactionTimeoutMs, request.ProducerId, request.ProducerEpoch = protocol.String(healthCheckID), 10_000, -1, -1
+		return u.send(at, request, 4, func(m protocol.Message) protocol.Error {
 			answer := m.(*protocol.InitProducerIdResponse)
 			producer, epoch = answer.ProducerId, answer.ProducerEpoch
 			return answer.ErrorCode
 		})
 	})
 	for range 2 {
-		u.do("begin a transaction", func() protocol.Error {
+		u.measure("begin a transaction", func() protocol.Error {
 			request := &protocol.AddPartitionsToTxnRequest{
-				V3AndBelowTransactionalId: checkupID, V3AndBelowProducerId: producer, V3AndBelowProducerEpoch: epoch,
+				V3AndBelowTransactionalId: healthCheckID, V3AndBelowProducerId: producer, V3AndBelowProducerEpoch: epoch,
 				V3AndBelowTopics: []protocol.AddPartitionsToTxnTopic{{Name: u.topic, Partitions: []int32{0}}},
 			}
-			return u.ask(at, request, 3, func(m protocol.Message) protocol.Error {
+			return u.send(at, request, 3, func(m protocol.Message) protocol.Error {
 				return m.(*protocol.AddPartitionsToTxnResponse).ResultsByTopicV3AndBelow[0].ResultsByPartition[0].PartitionErrorCode
 			})
 		})
-		u.do("write in a transaction", func() protocol.Error {
+		u.measure("write in a transaction", func() protocol.Error {
 			b := record.NewBuilder(nil, record.TransactionalBatch, -1)
 			b.SetProducer(producer, epoch, sequence)
 			b.Append(u.client.options.Hooks.Wall(), nil, []byte("in a transaction"))
 			batch := b.Finish(0)
 			request := protocol.NewProduceRequest()
-			request.TransactionalId, request.Acks, request.TimeoutMs = protocol.String(checkupID), -1, int32(requestTimeout.Milliseconds())
+			request.TransactionalId, request.Acks, request.TimeoutMs = protocol.String(healthCheckID), -1, int32(RequestTimeout.Milliseconds())
 			request.TopicData = []protocol.TopicProduceData{{Name: u.topic, PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: batch}}}}}
-			return u.ask(u.leaders[0], request, 9, func(m protocol.Message) protocol.Error { return u.wrote(m, 0, 1, int64(len(batch))) })
+			return u.send(u.leaders[0], request, 9, func(m protocol.Message) protocol.Error { return u.handleProduceResponse(m, 0, 1, int64(len(batch))) })
 		})
 		sequence++
-		u.do("commit a transaction", func() protocol.Error {
-			request := &protocol.EndTxnRequest{TransactionalId: checkupID, ProducerId: producer, ProducerEpoch: epoch, Committed: true}
-			return u.ask(at, request, 3, func(m protocol.Message) protocol.Error { return m.(*protocol.EndTxnResponse).ErrorCode })
+		u.measure("commit a transaction", func() protocol.Error {
+			request := &protocol.EndTxnRequest{TransactionalId: healthCheckID, ProducerId: producer, ProducerEpoch: epoch, Committed: true}
+			return u.send(at, request, 3, func(m protocol.Message) protocol.Error { return m.(*protocol.EndTxnResponse).ErrorCode })
 		})
-		u.do("read what was committed", u.awaitStable)
+		u.measure("read what was committed", u.awaitLastStableOffset)
 	}
 }
 
-// awaitStable waits until consumers of committed records may read the marker of the last transaction.
-func (u *Checkup) awaitStable() protocol.Error {
-	u.ends[0]++ // the marker, which brokers count as Kafka's do
-	u.sent.Records, u.sent.Batches, u.sent.Bytes = u.sent.Records+1, u.sent.Batches+1, u.sent.Bytes+int64(len(record.AppendMarker(nil, record.Marker{Committed: true}, 0, 0, 0)))
+// awaitLastStableOffset waits until consumers of committed records may read the marker of the last transaction.
+func (u *Checkup) awaitLastStableOffset() protocol.Error {
+	u.endOffsets[0]++ // the marker, which brokers count as Kafka's do
+	u.expected.Records, u.expected.Batches, u.expected.Bytes = u.expected.Records+1, u.expected.Batches+1, u.expected.Bytes+int64(len(record.AppendMarker(nil, record.Marker{Committed: true}, 0, 0, 0)))
 	for {
 		row := protocol.NewListOffsetsPartition()
-		row.CurrentLeaderEpoch, row.Timestamp = -1, latest
+		row.CurrentLeaderEpoch, row.Timestamp = -1, LatestTimestamp
 		request := protocol.NewListOffsetsRequest()
 		request.ReplicaId, request.IsolationLevel = -1, 1
 		request.Topics = []protocol.ListOffsetsTopic{{Name: u.topic, Partitions: []protocol.ListOffsetsPartition{row}}}
 		end := int64(-1)
-		u.ask(u.leaders[0], request, 7, func(m protocol.Message) protocol.Error {
+		u.send(u.leaders[0], request, 7, func(m protocol.Message) protocol.Error {
 			found := &m.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 			end = found.Offset
 			return found.ErrorCode
 		})
-		if end >= u.ends[0] {
+		if end >= u.endOffsets[0] {
 			return protocol.ErrNone
 		}
 		u.task.Sleep(u.now().Add(5 * time.Millisecond))

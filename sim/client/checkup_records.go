@@ -12,77 +12,77 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// producing returns a request that writes so many records to a partition, and their bytes.
-func (u *Checkup) producing(p int32, count int) (*protocol.ProduceRequest, int64) {
+// produceRequest returns a request that writes so many records to a partition, and their bytes.
+func (u *Checkup) produceRequest(p int32, count int) (*protocol.ProduceRequest, int64) {
 	b := record.NewBuilder(nil, 0, -1)
 	for i := range count {
-		b.Append(u.client.options.Hooks.Wall(), nil, fmt.Appendf(nil, "%d.%d", p, u.ends[p]+int64(i)))
+		b.Append(u.client.options.Hooks.Wall(), nil, fmt.Appendf(nil, "%d.%d", p, u.endOffsets[p]+int64(i)))
 	}
 	batch := b.Finish(0)
 	request := protocol.NewProduceRequest()
-	request.Acks, request.TimeoutMs = -1, int32(requestTimeout.Milliseconds())
+	request.Acks, request.TimeoutMs = -1, int32(RequestTimeout.Milliseconds())
 	request.TopicData = []protocol.TopicProduceData{{Name: u.topic, PartitionData: []protocol.PartitionProduceData{{Index: p, Records: protocol.Records{Bytes: batch}}}}}
 	return request, int64(len(batch))
 }
 
-// write writes so many records to a partition.
-func (u *Checkup) write(p int32, count int) protocol.Error {
-	request, bytes := u.producing(p, count)
-	return u.ask(u.leaders[p], request, 9, func(m protocol.Message) protocol.Error { return u.wrote(m, p, count, bytes) })
+// produce writes so many records to a partition.
+func (u *Checkup) produce(p int32, count int) protocol.Error {
+	request, bytes := u.produceRequest(p, count)
+	return u.send(u.leaders[p], request, 9, func(m protocol.Message) protocol.Error { return u.handleProduceResponse(m, p, count, bytes) })
 }
 
-func (u *Checkup) wrote(m protocol.Message, p int32, count int, bytes int64) protocol.Error {
+func (u *Checkup) handleProduceResponse(m protocol.Message, p int32, count int, bytes int64) protocol.Error {
 	row := &m.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
 	if row.ErrorCode == protocol.ErrNone {
-		if row.BaseOffset != u.ends[p] {
-			u.wrong("the next record of partition %d is at %d, and %d were acknowledged before", p, row.BaseOffset, u.ends[p])
+		if row.BaseOffset != u.endOffsets[p] {
+			u.failf("the next record of partition %d is at %d, and %d were acknowledged before", p, row.BaseOffset, u.endOffsets[p])
 		}
-		u.ends[p] += int64(count)
-		u.sent.Records, u.sent.Batches, u.sent.Bytes = u.sent.Records+int64(count), u.sent.Batches+1, u.sent.Bytes+bytes
+		u.endOffsets[p] += int64(count)
+		u.expected.Records, u.expected.Batches, u.expected.Bytes = u.expected.Records+int64(count), u.expected.Batches+1, u.expected.Bytes+bytes
 	}
 	return row.ErrorCode
 }
 
-// reading is a fetch session over several partitions.
-type reading struct {
+// sessionReader is a fetch session over several partitions.
+type sessionReader struct {
 	*Checkup
-	line  *line
-	id    int32
-	epoch int32
-	parts []int32 // that the leader has
-	next  []int64 // of each partition of the topic
+	conn       *Conn
+	sessionID  int32
+	epoch      int32
+	partitions []int32 // that the leader has
+	positions  []int64 // of each partition of the topic
 }
 
-// readInSessions reads everything, from each leader in one session.
-func (u *Checkup) readInSessions() {
-	next := make([]int64, checkupPartitions)
+// fetchInSessions reads everything, from each leader in one session.
+func (u *Checkup) fetchInSessions() {
+	next := make([]int64, healthCheckPartitions)
 	for p, address := range u.leaders {
 		if slices.Index(u.leaders, address) < p {
 			continue // it was asked already
 		}
-		r := &reading{Checkup: u, line: u.client.newLine(address, "sim-checkup"), next: next}
+		r := &sessionReader{Checkup: u, conn: u.client.NewConn(address, "sim-checkup"), positions: next}
 		for q := range u.leaders {
 			if u.leaders[q] == address {
-				r.parts = append(r.parts, int32(q))
+				r.partitions = append(r.partitions, int32(q))
 			}
 		}
-		u.do("read", r.readAll)
-		u.do("hear of a new record", r.await)
-		u.do("forget a partition", r.forget)
-		r.line.Close()
+		u.measure("read", r.readAll)
+		u.measure("hear of a new record", r.awaitNewRecord)
+		u.measure("forget a partition", r.forgetPartition)
+		r.conn.Close()
 	}
 }
 
 // fetch asks once, for the partitions that are named, and returns which were told of.
-func (r *reading) fetch(wait time.Duration, named, forgotten []int32) *task.Pending[*wire.Reply] {
+func (r *sessionReader) fetch(wait time.Duration, named, forgotten []int32) *task.Pending[*wire.Reply] {
 	request := protocol.NewFetchRequest()
 	request.ReplicaId = -1
 	request.MaxWaitMs, request.MinBytes, request.MaxBytes = int32(wait.Milliseconds()), 1, 1<<20
-	request.SessionId, request.SessionEpoch = r.id, r.epoch
-	topic := protocol.FetchTopic{TopicId: r.Checkup.id}
+	request.SessionId, request.SessionEpoch = r.sessionID, r.epoch
+	topic := protocol.FetchTopic{TopicId: r.Checkup.topicID}
 	for _, p := range named {
 		row := protocol.NewFetchPartition()
-		row.Partition, row.FetchOffset, row.PartitionMaxBytes = p, r.next[p], 1<<20
+		row.Partition, row.FetchOffset, row.PartitionMaxBytes = p, r.positions[p], 1<<20
 		row.CurrentLeaderEpoch, row.LastFetchedEpoch, row.LogStartOffset = -1, -1, -1
 		topic.Partitions = append(topic.Partitions, row)
 	}
@@ -90,13 +90,13 @@ func (r *reading) fetch(wait time.Duration, named, forgotten []int32) *task.Pend
 		request.Topics = []protocol.FetchTopic{topic}
 	}
 	if len(forgotten) > 0 {
-		request.ForgottenTopicsData = []protocol.FetchForgottenTopic{{TopicId: r.Checkup.id, Partitions: forgotten}}
+		request.ForgottenTopicsData = []protocol.FetchForgottenTopic{{TopicId: r.Checkup.topicID, Partitions: forgotten}}
 	}
-	return r.line.Ask(request, 13, wait+requestTimeout)
+	return r.conn.Send(request, 13, wait+RequestTimeout)
 }
 
-// take reads an answer, which tells of these partitions and brings all that there is in them.
-func (r *reading) take(pending *task.Pending[*wire.Reply], of []int32) protocol.Error {
+// checkResponse reads an answer, which tells of these partitions and brings all that there is in them.
+func (r *sessionReader) checkResponse(pending *task.Pending[*wire.Reply], of []int32) protocol.Error {
 	reply, err := pending.Wait(r.task)
 	r.client.options.Hooks.Operation()
 	if err != nil {
@@ -118,74 +118,74 @@ func (r *reading) take(pending *task.Pending[*wire.Reply], of []int32) protocol.
 				return row.ErrorCode
 			}
 			told = append(told, row.PartitionIndex)
-			r.sent.Fetched += int64(len(row.Records.Bytes))
+			r.expected.Fetched += int64(len(row.Records.Bytes))
 			err := ledger.ReadBatches(row.Records.Bytes, func(offset int64, _ []byte) {
-				if offset == r.next[row.PartitionIndex] {
-					r.next[row.PartitionIndex]++
+				if offset == r.positions[row.PartitionIndex] {
+					r.positions[row.PartitionIndex]++
 				}
 			})
-			if err == nil && r.next[row.PartitionIndex] < r.ends[row.PartitionIndex] { // the broker has to read the rest from its disk
+			if err == nil && r.positions[row.PartitionIndex] < r.endOffsets[row.PartitionIndex] { // the broker has to read the rest from its disk
 				r.epoch = 0
 				return protocol.ErrOffsetNotAvailable
 			}
-			if err != nil || r.next[row.PartitionIndex] != r.ends[row.PartitionIndex] {
-				r.wrong("partition %d was read up to %d, of %d: %v", row.PartitionIndex, r.next[row.PartitionIndex], r.ends[row.PartitionIndex], err)
+			if err != nil || r.positions[row.PartitionIndex] != r.endOffsets[row.PartitionIndex] {
+				r.failf("partition %d was read up to %d, of %d: %v", row.PartitionIndex, r.positions[row.PartitionIndex], r.endOffsets[row.PartitionIndex], err)
 			}
 		}
 	}
 	slices.Sort(told)
 	if !slices.Equal(told, of) {
-		r.wrong("a fetch in its session is told of partitions %v, and there is news of %v", told, of)
+		r.failf("a fetch in its session is told of partitions %v, and there is news of %v", told, of)
 	}
-	if r.id = answer.SessionId; r.id != 0 {
+	if r.sessionID = answer.SessionId; r.sessionID != 0 {
 		r.epoch++
 	}
 	return protocol.ErrNone
 }
 
-func (r *reading) readAll() protocol.Error {
-	r.id, r.epoch = 0, 0
-	return r.take(r.fetch(time.Second, r.parts, nil), r.parts)
+func (r *sessionReader) readAll() protocol.Error {
+	r.sessionID, r.epoch = 0, 0
+	return r.checkResponse(r.fetch(time.Second, r.partitions, nil), r.partitions)
 }
 
-// await waits for a record that is written meanwhile.
-func (r *reading) await() protocol.Error {
-	if r.id == 0 { // there is no room for a session
+// awaitNewRecord waits for a record that is written meanwhile.
+func (r *sessionReader) awaitNewRecord() protocol.Error {
+	if r.sessionID == 0 { // there is no room for a session
 		return protocol.ErrNone
 	}
-	if code := r.renew(); code != protocol.ErrNone {
+	if code := r.reopenIfLost(); code != protocol.ErrNone {
 		return code
 	}
-	last := r.parts[len(r.parts)-1]
-	pending := r.fetch(3*time.Second, r.parts, nil) // which says how far the consumer has come
-	if code := r.write(last, 1); code != protocol.ErrNone {
+	last := r.partitions[len(r.partitions)-1]
+	pending := r.fetch(3*time.Second, r.partitions, nil) // which says how far the consumer has come
+	if code := r.produce(last, 1); code != protocol.ErrNone {
 		r.epoch = 0
 		return code
 	}
-	return r.take(pending, []int32{last})
+	return r.checkResponse(pending, []int32{last})
 }
 
-// renew begins the session anew, if it was lost.
-func (r *reading) renew() protocol.Error {
+// reopenIfLost begins the session anew, if it was lost.
+func (r *sessionReader) reopenIfLost() protocol.Error {
 	if r.epoch > 0 {
 		return protocol.ErrNone
 	}
 	return r.readAll()
 }
 
-// forget takes a partition out of the session. Nothing is told of it any more, whatever is written.
-func (r *reading) forget() protocol.Error {
-	if r.id == 0 || len(r.parts) < 2 {
+// forgetPartition takes a partition out of the session. Nothing is told of it any more, whatever is written.
+func (r *sessionReader) forgetPartition() protocol.Error {
+	if r.sessionID == 0 || len(r.partitions) < 2 {
 		return protocol.ErrNone
 	}
-	if code := r.renew(); code != protocol.ErrNone {
+	if code := r.reopenIfLost(); code != protocol.ErrNone {
 		return code
 	}
-	first, last := r.parts[0], r.parts[len(r.parts)-1]
+	first, last := r.partitions[0], r.partitions[len(r.partitions)-1]
 	for _, p := range []int32{last, first} {
-		if code := r.write(p, 1); code != protocol.ErrNone {
+		if code := r.produce(p, 1); code != protocol.ErrNone {
 			return code
 		}
 	}
-	return r.take(r.fetch(time.Second, nil, []int32{last}), []int32{first})
+	return r.checkResponse(r.fetch(time.Second, nil, []int32{last}), []int32{first})
 }

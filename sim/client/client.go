@@ -24,22 +24,22 @@ import (
 // The streams of the client's draws.
 const (
 	streamBootstrap env.Stream = kernel.StreamWorkload + iota
-	streamAgain
+	streamRetries
 	streamBatch
 	streamBackOff
 	_
 	_
 	streamReread
-	streamLookUp
+	streamTimestampLookup
 	streamDelete
-	streamWander
-	streamEnd
-	streamAsk
-	streamStamp
-	streamRival
-	streamLife
+	streamRandomFetch
+	streamEndOffset
+	streamAPIChecker
+	streamTimestamp
+	streamRacingAdmin
+	streamChurnPartition
 	streamSequence
-	streamVisitor
+	streamSASLUser
 )
 
 // Hooks are how the client tells of what it does.
@@ -142,39 +142,39 @@ type Client struct {
 	Members   []*Member
 	Threads   []*Thread
 
-	env     env.Env
-	options Options
-	peers   map[string]*[2]*line
-	topics  map[string]*topic
-	lives   map[ledger.Partition]protocol.UUID // ids of topics that were made here, and may be deleted
-	drawnAt task.Instant                       // when the last draw was made, and how many there were in that moment
-	draws   uint64
-	open    map[route]*envelope // requests that wait for more
-	encoder compress.Encoder
+	env           env.Env
+	options       Options
+	conns         map[string]*[2]*Conn
+	topics        map[string]*topicMetadata
+	churnTopicIDs map[ledger.Partition]protocol.UUID // ids of topics that were made here, and may be deleted
+	lastRandomAt  task.Instant                       // when the last draw was made, and how many there were in that moment
+	randomCount   uint64
+	lingering     map[produceRoute]*pendingProduce // requests that wait for more
+	encoder       compress.Encoder
 }
 
-// topic is what the client knows of a topic.
-type topic struct {
+// topicMetadata is what the client knows of a topic.
+type topicMetadata struct {
 	id      protocol.UUID
 	leaders map[int32]string // addresses; missing: not known
 	epochs  map[int32]int32  // of leaders
 }
 
-// requestTimeout is how long a client waits for an answer beyond what it asked the broker to wait.
-const requestTimeout = 4 * time.Second
+// RequestTimeout is how long a client waits for an answer beyond what it asked the broker to wait.
+const RequestTimeout = 4 * time.Second
 
 // streamsProtocol is how plans call members that are threads of Kafka Streams.
 const streamsProtocol = plan.StreamsProtocol
 
-const frameBytesMax = 64 << 20
+const MaxFrameBytes = 64 << 20
 
 // Start starts the client's tasks on the loop of e.
 func Start(e env.Env, o Options) *Client {
 	c := &Client{
-		env: e, options: o, peers: make(map[string]*[2]*line), topics: make(map[string]*topic),
-		lives: make(map[ledger.Partition]protocol.UUID), open: make(map[route]*envelope),
+		env: e, options: o, conns: make(map[string]*[2]*Conn), topics: make(map[string]*topicMetadata),
+		churnTopicIDs: make(map[ledger.Partition]protocol.UUID), lingering: make(map[produceRoute]*pendingProduce),
 	}
-	maps.Copy(c.lives, o.Lives)
+	maps.Copy(c.churnTopicIDs, o.Lives)
 	for _, plan := range o.Producers {
 		c.Producers = append(c.Producers, c.startProducer(plan, plan.ID))
 	}
@@ -189,7 +189,7 @@ func Start(e env.Env, o Options) *Client {
 	}
 	for _, plan := range o.Members {
 		if plan.Protocol == streamsProtocol {
-			c.Threads = append(c.Threads, c.startThread(plan))
+			c.Threads = append(c.Threads, c.startStreamsThread(plan))
 			continue
 		}
 		c.Members = append(c.Members, c.startMember(plan))
@@ -206,15 +206,15 @@ func Start(e env.Env, o Options) *Client {
 	return c
 }
 
-// peer returns one of the two connections to a broker.
-func (c *Client) peer(address string, second bool) *line {
-	pair, ok := c.peers[address]
+// SharedConn returns one of the two connections to a broker.
+func (c *Client) SharedConn(address string, second bool) *Conn {
+	pair, ok := c.conns[address]
 	if !ok {
-		pair = &[2]*line{}
+		pair = &[2]*Conn{}
 		for i := range pair {
-			pair[i] = c.newLine(address, "sim")
+			pair[i] = c.NewConn(address, "sim")
 		}
-		c.peers[address] = pair
+		c.conns[address] = pair
 	}
 	if second {
 		return pair[1]
@@ -222,32 +222,32 @@ func (c *Client) peer(address string, second bool) *line {
 	return pair[0]
 }
 
-// below draws a number below n. Its keys are the moment and how many draws it had before, so that what is gone from the
+// randomByTime draws a number below n. Its keys are the moment and how many draws it had before, so that what is gone from the
 // plan leaves the draws of later moments as they were.
-func (c *Client) below(n uint64, stream env.Stream) uint64 {
-	if now := c.env.Loop.Now(); now != c.drawnAt {
-		c.drawnAt, c.draws = now, 0
+func (c *Client) randomByTime(n uint64, stream env.Stream) uint64 {
+	if now := c.env.Loop.Now(); now != c.lastRandomAt {
+		c.lastRandomAt, c.randomCount = now, 0
 	}
-	c.draws++
-	return c.options.Random.Below(n, stream, c.options.ID, uint64(c.drawnAt), c.draws)
+	c.randomCount++
+	return c.options.Random.Below(n, stream, c.options.ID, uint64(c.lastRandomAt), c.randomCount)
 }
 
-// draw draws a number below n for something that has its own count of draws, so that it changes no other draw.
-func (c *Client) draw(n uint64, stream env.Stream, keys ...uint64) uint64 {
+// Random draws a number below n for something that has its own count of draws, so that it changes no other draw.
+func (c *Client) Random(n uint64, stream env.Stream, keys ...uint64) uint64 {
 	return c.options.Random.Below(n, stream, append([]uint64{c.options.ID}, keys...)...)
 }
 
-// isAlone says whether the broker that the client knows decides alone on what there is, so that nothing excuses an answer from before.
-func (c *Client) isAlone() bool { return len(c.options.Brokers) == 1 && !c.options.Movable }
+// IsStandalone says whether the broker that the client knows decides alone on what there is, so that nothing excuses an answer from before.
+func (c *Client) IsStandalone() bool { return len(c.options.Brokers) == 1 && !c.options.Movable }
 
-// backOff waits a drawn while before trying again.
-func (c *Client) backOff(t *task.Task) {
-	t.Sleep(c.env.Loop.Now().Add(time.Duration(10+c.below(90, streamBackOff)) * time.Millisecond))
+// BackOff waits a drawn while before trying again.
+func (c *Client) BackOff(t *task.Task) {
+	t.Sleep(c.env.Loop.Now().Add(time.Duration(10+c.randomByTime(90, streamBackOff)) * time.Millisecond))
 }
 
-// leader returns the address of the partition's leader and the topic's id, asking brokers until one knows.
-func (c *Client) leader(t *task.Task, p ledger.Partition) (string, protocol.UUID) {
-	if id, ok := c.lives[p]; ok {
+// Leader returns the address of the partition's leader and the topic's id, asking brokers until one knows.
+func (c *Client) Leader(t *task.Task, p ledger.Partition) (string, protocol.UUID) {
+	if id, ok := c.churnTopicIDs[p]; ok {
 		return c.options.Brokers[0], id // topics come and go in worlds with one broker only
 	}
 	for {
@@ -256,22 +256,22 @@ func (c *Client) leader(t *task.Task, p ledger.Partition) (string, protocol.UUID
 				return address, known.id
 			}
 		}
-		c.refresh(t, p.Topic)
+		c.refreshMetadata(t, p.Topic)
 		if known := c.topics[p.Topic]; known == nil || known.leaders[p.Index] == "" {
-			c.backOff(t)
+			c.BackOff(t)
 		}
 	}
 }
 
-// forget drops what is known of the partition's leader: it turned out to be wrong, or unreachable.
-func (c *Client) forget(p ledger.Partition, address string) {
+// ForgetLeader drops what is known of the partition's leader: it turned out to be wrong, or unreachable.
+func (c *Client) ForgetLeader(p ledger.Partition, address string) {
 	if known := c.topics[p.Topic]; known != nil && known.leaders[p.Index] == address {
 		delete(known.leaders, p.Index)
 	}
 }
 
-// epoch returns the leader epoch of the partition as it is known, or -1.
-func (c *Client) epoch(p ledger.Partition) int32 {
+// LeaderEpoch returns the leader epoch of the partition as it is known, or -1.
+func (c *Client) LeaderEpoch(p ledger.Partition) int32 {
 	if known := c.topics[p.Topic]; known != nil && p.Life == 0 {
 		if epoch, ok := known.epochs[p.Index]; ok {
 			return epoch
@@ -280,13 +280,13 @@ func (c *Client) epoch(p ledger.Partition) int32 {
 	return -1
 }
 
-// refresh asks a drawn broker for the topic's metadata; the topic is made if it is not there.
-func (c *Client) refresh(t *task.Task, name string) {
-	address := c.options.Brokers[c.below(uint64(len(c.options.Brokers)), streamBootstrap)]
+// refreshMetadata asks a drawn broker for the topic's metadata; the topic is made if it is not there.
+func (c *Client) refreshMetadata(t *task.Task, name string) {
+	address := c.options.Brokers[c.randomByTime(uint64(len(c.options.Brokers)), streamBootstrap)]
 	request := protocol.NewMetadataRequest()
 	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(name)}}
 	request.AllowAutoTopicCreation = true
-	reply, err := c.peer(address, true).Ask(request, 12, requestTimeout).Wait(t)
+	reply, err := c.SharedConn(address, true).Send(request, 12, RequestTimeout).Wait(t)
 	c.options.Hooks.Operation()
 	if err != nil {
 		return
@@ -295,14 +295,14 @@ func (c *Client) refresh(t *task.Task, name string) {
 	answer := reply.Message.(*protocol.MetadataResponse)
 	addresses := make(map[int32]string)
 	for _, b := range answer.Brokers {
-		addresses[b.NodeId] = joinAddress(b.Host, b.Port)
+		addresses[b.NodeId] = JoinAddress(b.Host, b.Port)
 	}
 	for i := range answer.Topics {
 		row := &answer.Topics[i]
 		if row.ErrorCode != protocol.ErrNone || row.Name.Value != name {
 			continue
 		}
-		known := &topic{id: row.TopicId, leaders: make(map[int32]string), epochs: make(map[int32]int32)}
+		known := &topicMetadata{id: row.TopicId, leaders: make(map[int32]string), epochs: make(map[int32]int32)}
 		for _, p := range row.Partitions {
 			if address, ok := addresses[p.LeaderId]; ok {
 				known.leaders[p.PartitionIndex], known.epochs[p.PartitionIndex] = address, p.LeaderEpoch

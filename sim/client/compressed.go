@@ -8,8 +8,8 @@ import (
 	"barnabas/core/record"
 )
 
-// compressed returns the batch as the producer sends it.
-func (p *Producer) compressed(plain []byte) []byte {
+// compress returns the batch as the producer sends it.
+func (p *Producer) compress(plain []byte) []byte {
 	codec, ok := compress.ByName(p.plan.Codec)
 	if !ok {
 		return plain

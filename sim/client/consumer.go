@@ -23,33 +23,33 @@ type ConsumerPlan struct {
 // Consumer is one running consumer: it reads its partition from the start, for ever, and begins at the start of the log
 // again when what it would read next is gone.
 type Consumer struct {
-	client   *Client
-	plan     ConsumerPlan
-	reader   witness.Reader
-	wanderer witness.Reader // what it fetches out of its row is another one's to the witness
-	position int64
-	from     int64 // the earliest offset of the present row
-	atEnd    bool  // the last answer ended at the high watermark
-	over     bool
-	rereadAt task.Instant // no new beginning before
-	rereads  uint64
-	lookUps  int // done
-	wanders  uint64
-	ends     uint64
-	epoch    int32  // of the leader that is asked, who refuses if it is not his; -1: any
-	address  string // of the broker that has answered last
-	spots    int    // done
-	session  session
-	refused  int              // answers in a row that refused the record at the position
-	peers    map[string]*line // its own: a long poll holds back what comes after it on its connection
+	client           *Client
+	plan             ConsumerPlan
+	reader           witness.Reader
+	randomReader     witness.Reader // what it fetches out of its row is another one's to the witness
+	position         int64
+	firstOffset      int64 // the earliest offset of the present row
+	atEnd            bool  // the last answer ended at the high watermark
+	stopped          bool
+	nextRereadAt     task.Instant // no new beginning before
+	rereadRolls      uint64
+	timestampLookups int // done
+	randomFetchRolls uint64
+	endOffsetRolls   uint64
+	leaderEpoch      int32  // of the leader that is asked, who refuses if it is not his; -1: any
+	address          string // of the broker that has answered last
+	finalFetches     int    // done
+	session          fetchSession
+	storageErrors    int              // answers in a row that refused the record at the position
+	conns            map[string]*Conn // its own: a long poll holds back what comes after it on its connection
 }
 
 func (c *Client) startConsumer(plan ConsumerPlan) *Consumer {
 	consumer := &Consumer{
-		client: c, plan: plan, epoch: -1, peers: make(map[string]*line), reader: c.options.Hooks.Witness.AddReader(plan.Partition),
+		client: c, plan: plan, leaderEpoch: -1, conns: make(map[string]*Conn), reader: c.options.Hooks.Witness.AddReader(plan.Partition),
 	}
 	if plan.Wanders > 0 || plan.Spots > 0 {
-		consumer.wanderer = c.options.Hooks.Witness.AddReader(plan.Partition)
+		consumer.randomReader = c.options.Hooks.Witness.AddReader(plan.Partition)
 	}
 	c.env.Loop.Go("consume", consumer.run)
 	return consumer
@@ -62,7 +62,7 @@ func (c *Consumer) Partition() ledger.Partition { return c.plan.Partition }
 func (c *Consumer) Position() int64 { return c.position }
 
 // From returns the earliest offset of what was read in a row.
-func (c *Consumer) From() int64 { return c.from }
+func (c *Consumer) From() int64 { return c.firstOffset }
 
 // Reader returns its number for the witness.
 func (c *Consumer) Reader() witness.Reader { return c.reader }
@@ -71,92 +71,92 @@ func (c *Consumer) Reader() witness.Reader { return c.reader }
 func (c *Consumer) AtEnd() bool { return c.atEnd }
 
 // Over says whether the consumer was stopped.
-func (c *Consumer) Over() bool { return c.over }
+func (c *Consumer) Over() bool { return c.stopped }
 
 // Abandon has the consumer stop: its topic is about to go.
-func (c *Consumer) Abandon() { c.over = true }
+func (c *Consumer) Abandon() { c.stopped = true }
 
-// recordBytesMin is the least a record of the run takes in a batch.
-const recordBytesMin = ledger.ValueBytes + 7
+// minRecordBytes is the least a record of the run takes in a batch.
+const minRecordBytes = ledger.ValueBytes + 7
 
 // MayWait says whether the consumer may rightly go on waiting though the log ends at end: what is left may be less than
 // it asked for, and it asked to wait for longer than a run lasts.
 func (c *Consumer) MayWait(end int64) bool {
-	return c.plan.WaitMax > 10*time.Second && (end-c.position)*recordBytesMin < int64(c.plan.BytesMin)
+	return c.plan.WaitMax > 10*time.Second && (end-c.position)*minRecordBytes < int64(c.plan.BytesMin)
 }
 
 func (c *Consumer) run(t *task.Task) {
-	for !c.over {
+	for !c.stopped {
 		c.poll(t)
 	}
 }
 
 // poll asks the leader for records once, and deals with the answer.
 func (c *Consumer) poll(t *task.Task) {
-	address, topicID := c.client.leader(t, c.plan.Partition)
+	address, topicID := c.client.Leader(t, c.plan.Partition)
 	version := c.client.options.FetchVersion
-	if c.plan.Ends > 0 && version >= fetchVersionOfEpochs {
-		c.epoch = c.client.epoch(c.plan.Partition)
+	if c.plan.Ends > 0 && version >= minFetchVersionWithEpoch {
+		c.leaderEpoch = c.client.LeaderEpoch(c.plan.Partition)
 	}
 	c.client.options.Hooks.Witness.Poll(c.reader)
-	request := c.request(topicID, version)
-	if c.plan.Session && version >= fetchVersionOfSessions {
-		c.session.join(request, address)
+	request := c.fetchRequest(topicID, version)
+	if c.plan.Session && version >= minFetchVersionWithSession {
+		c.session.apply(request, address)
 		if c.session.epoch == 0 {
-			c.session.began = standing{process: c.client.options.Hooks.Process(address)}
+			c.session.origin = sessionOrigin{process: c.client.options.Hooks.Process(address)}
 		}
 	}
-	leads, was, asked := c.client.options.Hooks.Leads(c.plan.Partition, address), c.client.tenure(c.plan.Partition, address), c.client.env.Loop.Now()
-	reply, err := c.peer(address).Ask(request, version, c.plan.WaitMax+requestTimeout).Wait(t)
+	leads, was, asked := c.client.options.Hooks.Leads(c.plan.Partition, address), c.client.Leadership(c.plan.Partition, address), c.client.env.Loop.Now()
+	reply, err := c.conn(address).Send(request, version, c.plan.WaitMax+RequestTimeout).Wait(t)
 	c.client.options.Hooks.Operation()
 	if err != nil {
 		c.client.options.Hooks.Sometimes("fetch-no-answer")
-		c.session.begin()
-		c.client.forget(c.plan.Partition, address)
-		c.client.backOff(t)
+		c.session.reset()
+		c.client.ForgetLeader(c.plan.Partition, address)
+		c.client.BackOff(t)
 		return
 	}
 	c.address = address
-	began := c.session.began
-	code := c.answered(reply.Message.(*protocol.FetchResponse))
-	c.judgeSession(code, began, asked)
+	began := c.session.origin
+	code := c.handleFetchResponse(reply.Message.(*protocol.FetchResponse))
+	c.checkSessionError(code, began, asked)
 	reply.Release()
-	if fences := code == protocol.ErrFencedLeaderEpoch || code == protocol.ErrUnknownLeaderEpoch; !fences || c.epoch == was.number {
-		c.client.judgeNotLeader("fetch", c.plan.Partition, code, was, asked)
+	if fences := code == protocol.ErrFencedLeaderEpoch || code == protocol.ErrUnknownLeaderEpoch; !fences || c.leaderEpoch == was.Epoch {
+		c.client.checkNotLeader("fetch", c.plan.Partition, code, was, asked)
 	}
 	switch code {
 	case protocol.ErrNone:
-		c.lookAtEnd(t, address)
+		c.maybeListEndOffset(t, address)
 		if c.atEnd {
-			c.reread()
-			c.lookUp(t, address)
-			c.lookAtSpots(t, address, topicID)
-			c.wander(t, address, topicID)
+			c.maybeReread()
+			c.lookUpTimestamps(t, address)
+			c.runFinalFetches(t, address, topicID)
+			c.maybeFetchRandomOffset(t, address, topicID)
 		}
 		return
 	case protocol.ErrOffsetOutOfRange:
-		if c.restart(t, address, leads) {
+		if c.resetToLogStart(t, address, leads) {
 			return
 		}
 	case protocol.ErrKafkaStorageError:
-		if c.passOver() {
+		if c.skipCorruptRecord() {
 			return
 		}
 	}
-	c.client.forget(c.plan.Partition, address)
-	c.client.backOff(t)
+	c.client.ForgetLeader(c.plan.Partition, address)
+	c.client.BackOff(t)
 }
 
-// answered takes over what was fetched, and returns the error of the one row there is.
-func (c *Consumer) answered(answer *protocol.FetchResponse) protocol.Error {
+// handleFetchResponse takes over what was fetched, and returns the error of the one row there is.
+func (c *Consumer) handleFetchResponse(answer *protocol.FetchResponse) protocol.Error {
 	inSession := c.session.epoch > 0
-	quiet := c.plan.Session && c.session.answered(answer)
+	quiet := c.plan.Session && c.session.advance(answer)
 	switch {
-	case c.over:
+	case c.stopped:
 		return protocol.ErrNone
 	case quiet:
 		c.client.options.Hooks.Sometimes("session-quiet")
-		c.atEnd = c.position >= c.session.high
+		c.atEnd = c.position >= c.session.highWatermark
 		return protocol.ErrNone
 	case inSession && (answer.ErrorCode == protocol.ErrFetchSessionIdNotFound || answer.ErrorCode == protocol.ErrInvalidFetchSessionEpoch):
 		c.client.options.Hooks.Sometimes("session-lost")
@@ -165,53 +165,53 @@ func (c *Consumer) answered(answer *protocol.FetchResponse) protocol.Error {
 		return protocol.ErrUnknownServerError
 	}
 	row := &answer.Responses[0].Partitions[0]
-	return c.take(row)
+	return c.handlePartition(row)
 }
 
-// restart asks where the log starts, and goes on there if that is beyond the position. leads says whether the broker was the leader when
+// resetToLogStart asks where the log starts, and goes on there if that is beyond the position. leads says whether the broker was the leader when
 // the position was refused.
-func (c *Consumer) restart(t *task.Task, address string, leads bool) bool {
-	row, ok := c.offsetOf(t, address, earliest)
+func (c *Consumer) resetToLogStart(t *task.Task, address string, leads bool) bool {
+	row, ok := c.listOffset(t, address, EarliestTimestamp)
 	if !ok {
 		return false
 	}
 	if row.Offset <= c.position {
-		c.judgeBeyondEnd(row.Offset, leads)
+		c.checkPositionBeyondEnd(row.Offset, leads)
 		return false
 	}
 	c.client.options.Hooks.Sometimes("consumer-followed-start")
 	c.client.options.Hooks.Ledger.SeeStart(c.plan.Partition, row.Offset)
-	c.position, c.from = row.Offset, row.Offset
+	c.position, c.firstOffset = row.Offset, row.Offset
 	c.client.options.Hooks.Witness.Seek(c.reader, c.position)
 	return true
 }
 
-// offsetOf asks for the offset of a time. ok is false when there is no good answer.
-func (c *Consumer) offsetOf(t *task.Task, address string, time int64) (found protocol.ListOffsetsPartitionResponse, ok bool) {
+// listOffset asks for the offset of a time. ok is false when there is no good answer.
+func (c *Consumer) listOffset(t *task.Task, address string, time int64) (found protocol.ListOffsetsPartitionResponse, ok bool) {
 	request := protocol.NewListOffsetsRequest()
 	request.ReplicaId = -1
 	row := protocol.NewListOffsetsPartition()
 	row.PartitionIndex, row.CurrentLeaderEpoch, row.Timestamp = c.plan.Partition.Index, -1, time
 	request.Topics = []protocol.ListOffsetsTopic{{Name: c.plan.Partition.Topic, Partitions: []protocol.ListOffsetsPartition{row}}}
-	was, asked := c.client.tenure(c.plan.Partition, address), c.client.env.Loop.Now()
-	reply, err := c.peer(address).Ask(request, 7, requestTimeout).Wait(t)
+	was, asked := c.client.Leadership(c.plan.Partition, address), c.client.env.Loop.Now()
+	reply, err := c.conn(address).Send(request, 7, RequestTimeout).Wait(t)
 	c.client.options.Hooks.Operation()
 	if err != nil {
 		return found, false
 	}
 	defer reply.Release()
 	answer := reply.Message.(*protocol.ListOffsetsResponse)
-	if c.over || len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
+	if c.stopped || len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
 		return found, false
 	}
 	found = answer.Topics[0].Partitions[0]
 	switch {
 	case found.ErrorCode != protocol.ErrNone:
 		c.client.options.Hooks.Answered("list-offsets", found.ErrorCode)
-		c.client.judgeNotLeader("list offsets", c.plan.Partition, found.ErrorCode, was, asked)
-	case time == earliest:
+		c.client.checkNotLeader("list offsets", c.plan.Partition, found.ErrorCode, was, asked)
+	case time == EarliestTimestamp:
 		c.client.options.Hooks.Witness.Starts(c.reader, asked, found.Offset)
-	case time == latest:
+	case time == LatestTimestamp:
 		c.client.options.Hooks.Witness.Latest(c.reader, asked, found.Offset, found.LeaderEpoch)
 	}
 	return found, found.ErrorCode == protocol.ErrNone
@@ -219,29 +219,29 @@ func (c *Consumer) offsetOf(t *task.Task, address string, time int64) (found pro
 
 // The timestamps that ask for a log's start, and for its end as consumers see it.
 const (
-	earliest = -2
-	latest   = -1
+	EarliestTimestamp = -2
+	LatestTimestamp   = -1
 )
 
-func (c *Consumer) peer(address string) *line {
-	p, ok := c.peers[address]
+func (c *Consumer) conn(address string) *Conn {
+	p, ok := c.conns[address]
 	if !ok {
-		p = c.client.newLine(address, "sim-consumer")
-		c.peers[address] = p
+		p = c.client.NewConn(address, "sim-consumer")
+		c.conns[address] = p
 	}
 	return p
 }
 
-// shownIn returns the epoch of the leader who has just answered, or -1 if another one leads by now: who was replaced may learn late that it had
+// servingEpoch returns the epoch of the leader who has just answered, or -1 if another one leads by now: who was replaced may learn late that it had
 // committed what its successor has shown already.
-func (c *Consumer) shownIn(address string) int32 {
+func (c *Consumer) servingEpoch(address string) int32 {
 	if !c.client.options.Hooks.Leads(c.plan.Partition, address) {
 		return -1
 	}
-	return c.epoch
+	return c.leaderEpoch
 }
 
-func (c *Consumer) request(topicID protocol.UUID, version int16) *protocol.FetchRequest {
+func (c *Consumer) fetchRequest(topicID protocol.UUID, version int16) *protocol.FetchRequest {
 	request := protocol.NewFetchRequest()
 	request.MaxWaitMs, request.MinBytes, request.MaxBytes = int32(c.plan.WaitMax.Milliseconds()), c.plan.BytesMin, c.plan.BytesMax
 	if version < 15 {
@@ -249,7 +249,7 @@ func (c *Consumer) request(topicID protocol.UUID, version int16) *protocol.Fetch
 	}
 	row := protocol.NewFetchPartition()
 	row.Partition, row.FetchOffset, row.PartitionMaxBytes = c.plan.Partition.Index, c.position, c.plan.BytesMax
-	row.CurrentLeaderEpoch, row.LastFetchedEpoch, row.LogStartOffset = c.epoch, -1, -1
+	row.CurrentLeaderEpoch, row.LastFetchedEpoch, row.LogStartOffset = c.leaderEpoch, -1, -1
 	topic := protocol.FetchTopic{Partitions: []protocol.FetchPartition{row}}
 	if version >= 13 {
 		topic.TopicId = topicID
@@ -260,8 +260,8 @@ func (c *Consumer) request(topicID protocol.UUID, version int16) *protocol.Fetch
 	return request
 }
 
-// take takes over a row of what was fetched, and returns its error.
-func (c *Consumer) take(row *protocol.FetchPartitionData) protocol.Error {
+// handlePartition takes over a row of what was fetched, and returns its error.
+func (c *Consumer) handlePartition(row *protocol.FetchPartitionData) protocol.Error {
 	hooks := &c.client.options.Hooks
 	part := c.plan.Partition
 	hooks.Answered("fetch", row.ErrorCode)
@@ -270,10 +270,10 @@ func (c *Consumer) take(row *protocol.FetchPartitionData) protocol.Error {
 	case protocol.ErrNotLeaderOrFollower, protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicId:
 		return row.ErrorCode
 	case protocol.ErrOffsetOutOfRange:
-		c.judgeOutOfRange(row)
+		c.checkOutOfRange(row)
 		return row.ErrorCode
 	case protocol.ErrFencedLeaderEpoch, protocol.ErrUnknownLeaderEpoch:
-		if c.epoch < 0 {
+		if c.leaderEpoch < 0 {
 			hooks.Violate("UnexpectedError", fmt.Sprintf("fetch of %s for any epoch: %v", part, row.ErrorCode))
 		}
 		return row.ErrorCode
@@ -292,20 +292,20 @@ func (c *Consumer) take(row *protocol.FetchPartitionData) protocol.Error {
 	if row.LogStartOffset > row.HighWatermark {
 		hooks.Violate("StartAboveHighWatermark", fmt.Sprintf("%s begins at offset %d, and only what is before offset %d is committed", part, row.LogStartOffset, row.HighWatermark))
 	}
-	c.client.judgeWithheld("fetch of "+part.String(), row, c.position, row.HighWatermark)
+	c.client.checkEmptyFetch("fetch of "+part.String(), row, c.position, row.HighWatermark)
 	hooks.Ledger.SeeStart(part, row.LogStartOffset)
-	c.refused = 0
+	c.storageErrors = 0
 	var err error
-	hooks.Witness.Polled(c.reader, c.shownIn(c.address), func(saw func(offset int64, value []byte)) { err = c.read(row, saw) })
+	hooks.Witness.Polled(c.reader, c.servingEpoch(c.address), func(saw func(offset int64, value []byte)) { err = c.readRecords(row, saw) })
 	if err != nil {
 		hooks.Violate("CorruptBatch", fmt.Sprintf("%s at %d: %v", part, c.position, err))
 	}
-	c.atEnd, c.session.high = c.position >= row.HighWatermark, row.HighWatermark
+	c.atEnd, c.session.highWatermark = c.position >= row.HighWatermark, row.HighWatermark
 	return protocol.ErrNone
 }
 
-// read takes over the records.
-func (c *Consumer) read(row *protocol.FetchPartitionData, saw func(offset int64, value []byte)) error {
+// readRecords takes over the records.
+func (c *Consumer) readRecords(row *protocol.FetchPartitionData, saw func(offset int64, value []byte)) error {
 	hooks, part := &c.client.options.Hooks, c.plan.Partition
 	return ledger.ReadBatches(row.Records.Bytes, func(offset int64, value []byte) {
 		switch {

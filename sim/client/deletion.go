@@ -36,12 +36,12 @@ func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 	if end <= from {
 		return
 	}
-	before := c.aim(plan.Partition, from+1, end+1, streamDelete, turn)
-	all := c.draw(6, streamDelete, turn, 9) == 0 // up to the high watermark, wherever that is
+	before := c.RandomOffset(plan.Partition, from+1, end+1, streamDelete, turn)
+	all := c.Random(6, streamDelete, turn, 9) == 0 // up to the high watermark, wherever that is
 	if all {
 		before = -1
 	}
-	address, _ := c.leader(t, plan.Partition)
+	address, _ := c.Leader(t, plan.Partition)
 	row := protocol.NewDeleteRecordsPartition()
 	row.PartitionIndex, row.Offset = plan.Partition.Index, before
 	request := protocol.NewDeleteRecordsRequest()
@@ -53,17 +53,17 @@ func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 	} else {
 		book.AskDelete(plan.Partition, before)
 	}
-	was, asked := c.tenure(plan.Partition, address), c.env.Loop.Now()
-	reply, err := c.peer(address, true).Ask(request, 2, requestTimeout).Wait(t)
+	was, asked := c.Leadership(plan.Partition, address), c.env.Loop.Now()
+	reply, err := c.SharedConn(address, true).Send(request, 2, RequestTimeout).Wait(t)
 	c.options.Hooks.Operation()
 	if err != nil {
-		c.forget(plan.Partition, address)
+		c.ForgetLeader(plan.Partition, address)
 		return
 	}
 	defer reply.Release()
 	answer := reply.Message.(*protocol.DeleteRecordsResponse).Topics[0].Partitions[0]
 	c.options.Hooks.Answered("delete-records", answer.ErrorCode)
-	c.judgeNotLeader("delete records", plan.Partition, answer.ErrorCode, was, asked)
+	c.checkNotLeader("delete records", plan.Partition, answer.ErrorCode, was, asked)
 	switch answer.ErrorCode {
 	case protocol.ErrNone:
 		if answer.LowWatermark < before {
@@ -80,10 +80,10 @@ func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 		}
 		c.options.Hooks.Changed("DeleteRecords")
 	case protocol.ErrNotLeaderOrFollower, protocol.ErrUnknownTopicOrPartition: // it may have begun before another broker led
-		c.forget(plan.Partition, address)
+		c.ForgetLeader(plan.Partition, address)
 	case protocol.ErrOffsetOutOfRange:
 		ended(-1)
-		if c.isAlone() && !c.options.Hooks.Damaged() {
+		if c.IsStandalone() && !c.options.Hooks.Damaged() {
 			c.options.Hooks.Violate("UnexpectedError", fmt.Sprintf("delete records of %s below %d: %v, and all below %d is acknowledged",
 				plan.Partition, before, answer.ErrorCode, end))
 		}

@@ -12,34 +12,34 @@ import (
 
 // The classic protocol: members join a generation, the leader among them assigns the partitions, and each syncs to learn its part.
 
-// assignor is the name of the one way to assign partitions that members know.
-const assignor = "sim"
+// assignorName is the name of the one way to assign partitions that members know.
+const assignorName = "sim"
 
-// instance returns the member's group.instance.id for a request that has a place for it.
-func (m *Member) instance(version, since int16) protocol.NullString {
+// instanceID returns the member's group.instance.id for a request that has a place for it.
+func (m *Member) instanceID(version, since int16) protocol.NullString {
 	if m.plan.Instance == "" || version < since {
 		return protocol.NullString{}
 	}
 	return protocol.String(m.plan.Instance)
 }
 
-// join takes part in the next generation, and says whether the member knows its part of it.
-func (m *Member) join(t *task.Task) bool {
+// joinClassic takes part in the next generation, and says whether the member knows its part of it.
+func (m *Member) joinClassic(t *task.Task) bool {
 	subscription := protocol.NewConsumerProtocolSubscription()
 	subscription.Topics = []string{m.plan.Topic}
-	subscription.UserData = binary.BigEndian.AppendUint32(nil, m.changes) // a member that has changed begins a rebalance
+	subscription.UserData = binary.BigEndian.AppendUint32(nil, m.subscriptionVersion) // a member that has changed begins a rebalance
 	metadata, err := protocol.AppendVersioned(nil, subscription, 0)
 	if err != nil {
 		panic(err)
 	}
 	request := protocol.NewJoinGroupRequest()
-	request.GroupId, request.MemberId, request.GroupInstanceId = m.plan.Group, m.id, m.instance(m.speaks.join, staticJoinSince)
+	request.GroupId, request.MemberId, request.GroupInstanceId = m.plan.Group, m.id, m.instanceID(m.versions.join, minStaticJoinVersion)
 	request.SessionTimeoutMs, request.RebalanceTimeoutMs = int32(m.plan.Session.Milliseconds()), int32(m.plan.Rebalance.Milliseconds())
-	request.ProtocolType, request.Protocols = "consumer", []protocol.JoinGroupRequestProtocol{{Name: assignor, Metadata: metadata}}
-	m.find(t)
+	request.ProtocolType, request.Protocols = "consumer", []protocol.JoinGroupRequestProtocol{{Name: assignorName, Metadata: metadata}}
+	m.findCoordinator(t)
 	m.joining, m.rejoin = true, false
-	asked, call, reign := m.group.Now(), m.client.env.Loop.Now(), m.reign()
-	reply := m.ask(t, request, m.speaks.join, m.plan.Rebalance+requestTimeout)
+	asked, call, reign := m.group.Now(), m.client.env.Loop.Now(), m.coordinatorTerm()
+	reply := m.sendToCoordinator(t, request, m.versions.join, m.plan.Rebalance+RequestTimeout)
 	m.joining = false
 	if reply == nil {
 		return false
@@ -47,38 +47,38 @@ func (m *Member) join(t *task.Task) bool {
 	answer := reply.Message.(*protocol.JoinGroupResponse)
 	if answer.ErrorCode != protocol.ErrNone {
 		defer reply.Release()
-		m.refused("join-group", answer.ErrorCode, call)
+		m.handleError("join-group", answer.ErrorCode, call)
 		if answer.ErrorCode == protocol.ErrMemberIdRequired {
 			m.id = strings.Clone(answer.MemberId)
 		}
 		return false
 	}
 	m.id, m.generation = strings.Clone(answer.MemberId), answer.GenerationId
-	m.known(m.client.env.Loop.Now(), reign)
-	if reign.lasts(m.client) {
+	m.confirmMembership(m.client.env.Loop.Now(), reign)
+	if reign.isCurrent(m.client) {
 		m.group.Joined(asked, m.name(), m.generation)
 	}
-	parts := m.assign(answer)
+	parts := m.computeAssignment(answer)
 	reply.Release()
-	if m.behave(t, true) || m.rejoin {
+	if m.runDueAction(t, true) || m.rejoin {
 		return false
 	}
-	return m.sync(t, parts)
+	return m.syncGroup(t, parts)
 }
 
-// assign returns what the leader assigns to everybody, or nothing if the member is not the leader. Partitions go round, so that they
+// computeAssignment returns what the leader assigns to everybody, or nothing if the member is not the leader. Partitions go round, so that they
 // change hands in each generation.
-func (m *Member) assign(answer *protocol.JoinGroupResponse) (all []protocol.SyncGroupRequestAssignment) {
+func (m *Member) computeAssignment(answer *protocol.JoinGroupResponse) (all []protocol.SyncGroupRequestAssignment) {
 	if answer.Leader != answer.MemberId || answer.SkipAssignment {
 		return nil
 	}
 	members := answer.Members
 	parts := make([][]int32, len(members))
-	m.gives = make(map[ledger.Partition]string)
+	m.leaderAssignment = make(map[ledger.Partition]string)
 	for p := range m.plan.Partitions {
 		to := (int(p) + int(answer.GenerationId)) % len(members)
 		parts[to] = append(parts[to], p)
-		m.gives[ledger.Partition{Topic: m.plan.Topic, Index: p}] = ownerOf(strings.Clone(members[to].MemberId), strings.Clone(members[to].GroupInstanceId.Value))
+		m.leaderAssignment[ledger.Partition{Topic: m.plan.Topic, Index: p}] = ownerName(strings.Clone(members[to].MemberId), strings.Clone(members[to].GroupInstanceId.Value))
 	}
 	for i, own := range parts {
 		assignment := protocol.NewConsumerProtocolAssignment()
@@ -94,47 +94,47 @@ func (m *Member) assign(answer *protocol.JoinGroupResponse) (all []protocol.Sync
 	return all
 }
 
-// sync asks for the member's part of the generation, and says whether it was told.
-func (m *Member) sync(t *task.Task, parts []protocol.SyncGroupRequestAssignment) bool {
+// syncGroup asks for the member's part of the generation, and says whether it was told.
+func (m *Member) syncGroup(t *task.Task, parts []protocol.SyncGroupRequestAssignment) bool {
 	request := protocol.NewSyncGroupRequest()
 	request.GroupId, request.GenerationId, request.MemberId = m.plan.Group, m.generation, m.id
-	request.GroupInstanceId, request.Assignments = m.instance(m.speaks.sync, staticSyncSince), parts
-	if m.speaks.sync >= 5 {
-		request.ProtocolType, request.ProtocolName = protocol.String("consumer"), protocol.String(assignor)
+	request.GroupInstanceId, request.Assignments = m.instanceID(m.versions.sync, minStaticSyncVersion), parts
+	if m.versions.sync >= 5 {
+		request.ProtocolType, request.ProtocolName = protocol.String("consumer"), protocol.String(assignorName)
 	}
-	asked, call, reign, generation := m.group.Now(), m.client.env.Loop.Now(), m.reign(), m.generation
-	m.synced = generation
-	reply := m.ask(t, request, m.speaks.sync, m.plan.Rebalance+requestTimeout)
+	asked, call, reign, generation := m.group.Now(), m.client.env.Loop.Now(), m.coordinatorTerm(), m.generation
+	m.syncedGeneration = generation
+	reply := m.sendToCoordinator(t, request, m.versions.sync, m.plan.Rebalance+RequestTimeout)
 	if reply == nil {
 		return false
 	}
 	defer reply.Release()
 	answer := reply.Message.(*protocol.SyncGroupResponse)
 	if answer.ErrorCode != protocol.ErrNone {
-		m.refused("sync-group", answer.ErrorCode, call)
+		m.handleError("sync-group", answer.ErrorCode, call)
 		return false
 	}
-	m.known(call, reign)
-	own := m.assignment(answer.Assignment)
+	m.confirmMembership(call, reign)
+	own := m.decodeAssignment(answer.Assignment)
 	if parts != nil {
-		m.group.Assigned(generation, m.gives)
+		m.group.Assigned(generation, m.leaderAssignment)
 	}
-	m.group.Owns(asked, m.owner(), generation, own)
-	if !m.begin(t, own) {
+	m.group.Owns(asked, m.ownerName(), generation, own)
+	if !m.startConsuming(t, own) {
 		return false
 	}
-	m.commitLate(t)
+	m.maybeSendStaleCommit(t)
 	return true
 }
 
-// assignment reads the member's part. One that joined after the leader had looked has none.
-func (m *Member) assignment(b []byte) (own []ledger.Partition) {
+// decodeAssignment reads the member's part. One that joined after the leader had looked has none.
+func (m *Member) decodeAssignment(b []byte) (own []ledger.Partition) {
 	if len(b) == 0 {
 		return nil
 	}
 	const versionBytes = 2
 	assignment := protocol.NewConsumerProtocolAssignment()
-	r := protocol.NewReader(b[min(versionBytes, len(b)):], frameBytesMax)
+	r := protocol.NewReader(b[min(versionBytes, len(b)):], MaxFrameBytes)
 	assignment.Decode(r, 0)
 	if r.Err() != nil {
 		m.client.options.Hooks.Violate("UnexpectedError", fmt.Sprintf("member %s of group %s: its assignment %x: %v", m.name(), m.plan.Group, b, r.Err()))
@@ -147,29 +147,29 @@ func (m *Member) assignment(b []byte) (own []ledger.Partition) {
 	return own
 }
 
-// beat sends heartbeats while the member is in a generation.
-func (m *Member) beat(t *task.Task) {
+// heartbeatLoop sends heartbeats while the member is in a generation.
+func (m *Member) heartbeatLoop(t *task.Task) {
 	for {
 		t.Sleep(m.client.env.Loop.Now().Add(m.plan.Session / 4))
-		if m.generation == noGeneration || m.joining || m.stands {
+		if m.generation == NoGeneration || m.joining || m.hung {
 			continue
 		}
 		switch {
-		case !m.speaks.consumer:
-			m.heartbeat(t)
+		case !m.versions.consumerProtocol:
+			m.classicHeartbeat(t)
 		case !m.rejoin:
-			m.pulse(t)
+			m.consumerHeartbeat(t)
 		}
 	}
 }
 
-// heartbeat sends one, and says whether the generation goes on.
-func (m *Member) heartbeat(t *task.Task) bool {
+// classicHeartbeat sends one, and says whether the generation goes on.
+func (m *Member) classicHeartbeat(t *task.Task) bool {
 	request := protocol.NewHeartbeatRequest()
 	request.GroupId, request.GenerationId, request.MemberId = m.plan.Group, m.generation, m.id
-	request.GroupInstanceId = m.instance(m.speaks.heartbeat, staticSyncSince)
-	call, reign := m.client.env.Loop.Now(), m.reign()
-	reply := m.ask(t, request, m.speaks.heartbeat, requestTimeout)
+	request.GroupInstanceId = m.instanceID(m.versions.heartbeat, minStaticSyncVersion)
+	call, reign := m.client.env.Loop.Now(), m.coordinatorTerm()
+	reply := m.sendToCoordinator(t, request, m.versions.heartbeat, RequestTimeout)
 	if reply == nil {
 		return false
 	}
@@ -179,9 +179,9 @@ func (m *Member) heartbeat(t *task.Task) bool {
 		return false
 	}
 	if code != protocol.ErrNone {
-		m.refused("heartbeat", code, call)
+		m.handleError("heartbeat", code, call)
 	} else if m.assigned {
-		m.known(call, reign)
+		m.confirmMembership(call, reign)
 	}
 	return code == protocol.ErrNone
 }
@@ -192,43 +192,45 @@ func (m *Member) leave(t *task.Task) {
 		return
 	}
 	m.leaving = true
-	if m.speaks.consumer {
-		m.part(t)
+	if m.versions.consumerProtocol {
+		m.leaveConsumer(t)
 		return
 	}
 	request := protocol.NewLeaveGroupRequest()
 	request.GroupId = m.plan.Group
-	if m.speaks.leave < staticSyncSince {
+	if m.versions.leave < minStaticSyncVersion {
 		request.MemberId = m.id
 	} else {
-		request.Members = []protocol.MemberIdentity{{MemberId: m.id, GroupInstanceId: m.instance(m.speaks.leave, staticSyncSince)}}
+		request.Members = []protocol.MemberIdentity{{MemberId: m.id, GroupInstanceId: m.instanceID(m.versions.leave, minStaticSyncVersion)}}
 	}
-	if reply := m.ask(t, request, m.speaks.leave, requestTimeout); reply != nil {
+	if reply := m.sendToCoordinator(t, request, m.versions.leave, RequestTimeout); reply != nil {
 		m.client.options.Hooks.Answered("leave-group", reply.Message.(*protocol.LeaveGroupResponse).ErrorCode)
 		reply.Release()
 	}
 }
 
-// reign is the time in which one broker coordinates a group and knows it. What it says meanwhile without writing it down is true;
+// coordinatorTerm is the time in which one broker coordinates a group and knows it. What it says meanwhile without writing it down is true;
 // others may still tell what was.
-type reign struct {
-	number  int32
-	ok      bool
+type coordinatorTerm struct {
+	epoch   int32
+	valid   bool
 	group   string
 	address string
 }
 
-func (m *Member) reign() reign { return m.client.reignAt(m.plan.Group, m.coordinator) }
+func (m *Member) coordinatorTerm() coordinatorTerm {
+	return m.client.coordinatorTerm(m.plan.Group, m.coordinator)
+}
 
-// reignAt returns the present reign of the broker at the address over the group.
-func (c *Client) reignAt(group, address string) reign {
-	r := reign{group: group, address: address}
-	r.number, r.ok = c.options.Hooks.Coordinates(r.group, r.address)
+// coordinatorTerm returns the present reign of the broker at the address over the group.
+func (c *Client) coordinatorTerm(group, address string) coordinatorTerm {
+	r := coordinatorTerm{group: group, address: address}
+	r.epoch, r.valid = c.options.Hooks.Coordinates(r.group, r.address)
 	return r
 }
 
-// lasts says whether the reign has lasted until now.
-func (r reign) lasts(c *Client) bool {
+// isCurrent says whether the reign has lasted until now.
+func (r coordinatorTerm) isCurrent(c *Client) bool {
 	number, ok := c.options.Hooks.Coordinates(r.group, r.address)
-	return r.ok && ok && number == r.number && !c.options.Hooks.Damaged()
+	return r.valid && ok && number == r.epoch && !c.options.Hooks.Damaged()
 }

@@ -8,8 +8,8 @@ import (
 // A group may read a topic that an administrator deletes, and makes again under its name. To the group the next topic is another one: it
 // reads that from the start. Requests name topics by their ids, so nothing that is said of one can reach the next.
 
-// renews returns who deletes the topic and makes it again, or nil.
-func (c *Client) renews(topic string) *Churn {
+// churnOf returns who deletes the topic and makes it again, or nil.
+func (c *Client) churnOf(topic string) *Churn {
 	for _, churn := range c.Churns {
 		if churn.plan.Topic == topic {
 			return churn
@@ -18,50 +18,50 @@ func (c *Client) renews(topic string) *Churn {
 	return nil
 }
 
-// abandon has the member read no more of a topic that is about to be deleted. Looking for the log's start goes by the topic's name, and
+// abandonTopic has the member read no more of a topic that is about to be deleted. Looking for the log's start goes by the topic's name, and
 // might find the next one's.
-func (m *Member) abandon(topic string) {
-	for _, p := range m.parts {
+func (m *Member) abandonTopic(topic string) {
+	for _, p := range m.owned {
 		if m.plan.Topic == topic {
 			p.Abandon()
 		}
 	}
 }
 
-// follow wants another generation when the topic was made again since this one began. A coordinator of the new protocol sees that for
+// rejoinIfTopicRecreated wants another generation when the topic was made again since this one began. A coordinator of the new protocol sees that for
 // itself.
-func (m *Member) follow() {
-	if m.renewed != nil && !m.speaks.consumer && m.renewed.there != 0 && m.renewed.there != m.life {
+func (m *Member) rejoinIfTopicRecreated() {
+	if m.churn != nil && !m.versions.consumerProtocol && m.churn.liveIncarnation != 0 && m.churn.liveIncarnation != m.topicIncarnation {
 		m.rejoin = true
-		m.changes++
+		m.subscriptionVersion++
 	}
 }
 
-// present returns those of the partitions whose topic is there. A member of the classic protocol is told names, which mean the topic that
+// livePartitions returns those of the partitions whose topic is there. A member of the classic protocol is told names, which mean the topic that
 // is there now.
-func (m *Member) present(own []ledger.Partition) (there []ledger.Partition) {
-	if m.renewed == nil {
+func (m *Member) livePartitions(own []ledger.Partition) (there []ledger.Partition) {
+	if m.churn == nil {
 		return own
 	}
-	m.life = m.renewed.there
+	m.topicIncarnation = m.churn.liveIncarnation
 	for _, p := range own {
 		if p.Life == 0 {
-			p.Life = m.life
+			p.Life = m.topicIncarnation
 		}
-		if p.Life == m.life && m.life != 0 {
+		if p.Life == m.topicIncarnation && m.topicIncarnation != 0 {
 			there = append(there, p)
 		}
 	}
 	return there
 }
 
-// lifeOf returns which topic of its name has the id, if that is known already.
-func (m *Member) lifeOf(id protocol.UUID) (life int, known bool) {
-	if m.renewed == nil {
+// incarnationOf returns which topic of its name has the id, if that is known already.
+func (m *Member) incarnationOf(id protocol.UUID) (life int, known bool) {
+	if m.churn == nil {
 		return 0, true
 	}
-	for life := 1; life <= m.renewed.life; life++ {
-		if m.client.lives[ledger.Partition{Topic: m.plan.Topic, Life: life}] == id {
+	for life := 1; life <= m.churn.incarnation; life++ {
+		if m.client.churnTopicIDs[ledger.Partition{Topic: m.plan.Topic, Life: life}] == id {
 			return life, true
 		}
 	}

@@ -11,15 +11,15 @@ import (
 	"barnabas/core/wire"
 )
 
-// make has the administrator make the topic.
-func (g *guest) make() {
+// createTopic has the administrator make the topic.
+func (g *aclUser) createTopic() {
 	for {
 		address := g.client.options.Brokers[0]
 		topic := protocol.NewCreatableTopic()
 		topic.Name, topic.NumPartitions, topic.ReplicationFactor = g.plan.Topic, 1, -1
 		request := protocol.NewCreateTopicsRequest()
 		request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, 1000
-		reply, err := g.client.peer(address, true).Ask(request, 7, requestTimeout).Wait(g.task)
+		reply, err := g.client.SharedConn(address, true).Send(request, 7, RequestTimeout).Wait(g.task)
 		g.client.options.Hooks.Operation()
 		if err == nil {
 			code := reply.Message.(*protocol.CreateTopicsResponse).Topics[0].ErrorCode
@@ -27,12 +27,12 @@ func (g *guest) make() {
 				return
 			}
 		}
-		g.client.backOff(g.task)
+		g.client.BackOff(g.task)
 	}
 }
 
 // produceTo sends a batch of one record over a connection, and returns its offset.
-func (g *guest) produceTo(l *line) (offset int64, code protocol.Error, ok bool) {
+func (g *aclUser) produceTo(l *Conn) (offset int64, code protocol.Error, ok bool) {
 	b := record.NewBuilder(nil, 0, 0)
 	b.Append(g.client.options.Hooks.Wall(), []byte("key"), []byte("of a guest"))
 	m := protocol.NewProduceRequest()
@@ -40,33 +40,33 @@ func (g *guest) produceTo(l *line) (offset int64, code protocol.Error, ok bool) 
 	m.TopicData = []protocol.TopicProduceData{{
 		Name: g.plan.Topic, PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: b.Finish(0)}}},
 	}}
-	reply, err := l.Ask(m, 9, requestTimeout).Wait(g.task)
+	reply, err := l.Send(m, 9, RequestTimeout).Wait(g.task)
 	g.client.options.Hooks.Operation()
 	if err != nil {
-		g.client.forget(g.part, l.address)
+		g.client.ForgetLeader(g.partition, l.address)
 		return 0, 0, false
 	}
 	row := reply.Message.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
 	reply.Release()
 	if row.ErrorCode == protocol.ErrNotLeaderOrFollower {
-		g.client.forget(g.part, l.address)
+		g.client.ForgetLeader(g.partition, l.address)
 	}
 	if row.ErrorCode == protocol.ErrNone {
-		g.end = max(g.end, row.BaseOffset+1)
+		g.logEndOffset = max(g.logEndOffset, row.BaseOffset+1)
 	}
 	return row.BaseOffset, row.ErrorCode, true
 }
 
 // write has the guest write a record.
-func (g *guest) write() {
-	address, _ := g.client.leader(g.task, g.part)
-	if _, code, ok := g.produceTo(g.line(address)); ok {
-		g.judge(security.OperationWrite, address, code)
+func (g *aclUser) write() {
+	address, _ := g.client.Leader(g.task, g.partition)
+	if _, code, ok := g.produceTo(g.userConn(address)); ok {
+		g.checkAuthorization(security.OperationWrite, address, code)
 	}
 }
 
-// fetch begins a fetch of the partition.
-func (g *guest) fetch(l *line, from int64, wait time.Duration, session, epoch int32) *task.Pending[*wire.Reply] {
+// startFetch begins a fetch of the partition.
+func (g *aclUser) startFetch(l *Conn, from int64, wait time.Duration, session, epoch int32) *task.Pending[*wire.Reply] {
 	row := protocol.NewFetchPartition()
 	row.CurrentLeaderEpoch, row.LastFetchedEpoch, row.LogStartOffset, row.FetchOffset, row.PartitionMaxBytes = -1, -1, -1, from, 1<<20
 	m := protocol.NewFetchRequest()
@@ -75,11 +75,11 @@ func (g *guest) fetch(l *line, from int64, wait time.Duration, session, epoch in
 	if epoch > 0 {
 		m.Topics = nil
 	}
-	return l.Ask(m, 12, requestTimeout+wait)
+	return l.Send(m, 12, RequestTimeout+wait)
 }
 
-// fetched returns what a fetch was told, and the end of the records in it.
-func (g *guest) fetched(pending *task.Pending[*wire.Reply]) (answer protocol.FetchResponse, code protocol.Error, end int64, ok bool) {
+// awaitFetch returns what a fetch was told, and the end of the records in it.
+func (g *aclUser) awaitFetch(pending *task.Pending[*wire.Reply]) (answer protocol.FetchResponse, code protocol.Error, end int64, ok bool) {
 	reply, err := pending.Wait(g.task)
 	g.client.options.Hooks.Operation()
 	if err != nil {
@@ -102,50 +102,50 @@ func (g *guest) fetched(pending *task.Pending[*wire.Reply]) (answer protocol.Fet
 }
 
 const (
-	noSession    = -1
-	firstSession = 0
+	sessionlessEpoch    = -1
+	initialSessionEpoch = 0
 )
 
 // read has the guest read from the start.
-func (g *guest) read() {
-	address, _ := g.client.leader(g.task, g.part)
-	if _, code, _, ok := g.fetched(g.fetch(g.line(address), 0, 0, 0, noSession)); ok {
-		g.judge(security.OperationRead, address, code)
+func (g *aclUser) read() {
+	address, _ := g.client.Leader(g.task, g.partition)
+	if _, code, _, ok := g.awaitFetch(g.startFetch(g.userConn(address), 0, 0, 0, sessionlessEpoch)); ok {
+		g.checkAuthorization(security.OperationRead, address, code)
 	}
 }
 
-// wait has the guest wait for a record, and the administrator take the right to read it away before it comes.
-func (g *guest) wait() {
-	if !g.may(security.OperationRead) {
+// revokeDuringFetch has the guest wait for a record, and the administrator take the right to read it away before it comes.
+func (g *aclUser) revokeDuringFetch() {
+	if !g.isAllowed(security.OperationRead) {
 		g.read()
 		return
 	}
-	address, _ := g.client.leader(g.task, g.part)
-	if _, code, ok := g.produceTo(g.client.peer(address, true)); !ok || code != protocol.ErrNone { // to know where the log ends
+	address, _ := g.client.Leader(g.task, g.partition)
+	if _, code, ok := g.produceTo(g.client.SharedConn(address, true)); !ok || code != protocol.ErrNone { // to know where the log ends
 		return
 	}
-	waiting := g.fetch(g.line(address), g.end, 3*time.Second, 0, noSession)
-	g.remove()
-	forbidden := !g.may(security.OperationRead)
-	offset, code, ok := g.produceTo(g.client.peer(address, true))
-	_, _, end, answered := g.fetched(waiting)
-	if forbidden && ok && answered && code == protocol.ErrNone && end > offset && g.client.options.Hooks.Leads(g.part, address) {
-		g.wrong("ForbiddenServed", "a fetch has waited, and brings record %d, which was written when nobody allowed it any more", offset)
+	waiting := g.startFetch(g.userConn(address), g.logEndOffset, 3*time.Second, 0, sessionlessEpoch)
+	g.deleteACLs()
+	forbidden := !g.isAllowed(security.OperationRead)
+	offset, code, ok := g.produceTo(g.client.SharedConn(address, true))
+	_, _, end, answered := g.awaitFetch(waiting)
+	if forbidden && ok && answered && code == protocol.ErrNone && end > offset && g.client.options.Hooks.Leads(g.partition, address) {
+		g.reportViolation("ForbiddenServed", "a fetch has waited, and brings record %d, which was written when nobody allowed it any more", offset)
 	}
 }
 
-// pair has the administrator make two rules about all topics with the same beginning, and take one of them away. The other one still counts.
-func (g *guest) pair() {
+// deleteOneOfTwoACLs has the administrator make two rules about all topics with the same beginning, and take one of them away. The other one still counts.
+func (g *aclUser) deleteOneOfTwoACLs() {
 	rule := security.ACL{
-		Resource: security.ResourceTopic, Pattern: security.PatternPrefixed, Name: g.plan.Topic[:1+g.draw(uint64(len(g.plan.Topic)))], Principal: g.user(),
+		Resource: security.ResourceTopic, Pattern: security.PatternPrefixed, Name: g.plan.Topic[:1+g.random(uint64(len(g.plan.Topic)))], Principal: g.principal(),
 		Host: security.Wildcard, Permission: security.Allow, Operation: security.OperationRead,
 	}
 	other, try := rule, g.read
-	if other.Operation = security.OperationWrite; g.draw(2) == 0 {
+	if other.Operation = security.OperationWrite; g.random(2) == 0 {
 		rule, other, try = other, rule, g.write
 	}
-	name := g.name
-	if slices.Contains(g.rules, rule) || slices.Contains(g.rules, other) || !g.create(rule) || !g.create(other) || g.name != name {
+	name := g.userNumber
+	if slices.Contains(g.acls, rule) || slices.Contains(g.acls, other) || !g.createACL(rule) || !g.createACL(other) || g.userNumber != name {
 		return
 	}
 	m := protocol.NewDeleteAclsRequest()
@@ -153,38 +153,38 @@ func (g *guest) pair() {
 		ResourceTypeFilter: int8(other.Resource), ResourceNameFilter: protocol.String(other.Name), PatternTypeFilter: int8(other.Pattern),
 		PrincipalFilter: protocol.String(other.Principal.String()), HostFilter: protocol.String(other.Host), Operation: int8(other.Operation), PermissionType: int8(other.Permission),
 	}}
-	if g.change(m, func(answer protocol.Message) protocol.Error {
+	if g.alterACLs(m, func(answer protocol.Message) protocol.Error {
 		return answer.(*protocol.DeleteAclsResponse).FilterResults[0].ErrorCode
 	}) {
-		g.rules = slices.DeleteFunc(g.rules, func(r security.ACL) bool { return r == other })
+		g.acls = slices.DeleteFunc(g.acls, func(r security.ACL) bool { return r == other })
 		try()
 	}
 }
 
-// resume has the guest go on with a fetch session of the administrator's. For the guest there is none.
-func (g *guest) resume() {
-	address, _ := g.client.leader(g.task, g.part)
-	first, code, _, ok := g.fetched(g.fetch(g.client.peer(address, true), 0, 0, 0, firstSession))
+// resumeForeignSession has the guest go on with a fetch session of the administrator's. For the guest there is none.
+func (g *aclUser) resumeForeignSession() {
+	address, _ := g.client.Leader(g.task, g.partition)
+	first, code, _, ok := g.awaitFetch(g.startFetch(g.client.SharedConn(address, true), 0, 0, 0, initialSessionEpoch))
 	if !ok || code != protocol.ErrNone || first.SessionId == 0 {
 		return
 	}
-	_, code, _, ok = g.fetched(g.fetch(g.line(address), 0, 0, first.SessionId, 1))
+	_, code, _, ok = g.awaitFetch(g.startFetch(g.userConn(address), 0, 0, first.SessionId, 1))
 	if ok && code != protocol.ErrFetchSessionIdNotFound {
-		g.wrong("ForbiddenServed", "the broker at %s goes on with a fetch session of somebody else, and answers %v", address, code)
+		g.reportViolation("ForbiddenServed", "the broker at %s goes on with a fetch session of somebody else, and answers %v", address, code)
 	}
 }
 
-// look has the guest ask for the topic's partitions.
-func (g *guest) look() {
-	address, _ := g.client.leader(g.task, g.part)
+// describe has the guest ask for the topic's partitions.
+func (g *aclUser) describe() {
+	address, _ := g.client.Leader(g.task, g.partition)
 	m := protocol.NewMetadataRequest()
 	m.Topics, m.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{{Name: protocol.String(g.plan.Topic)}}, false
-	reply, err := g.line(address).Ask(m, 12, requestTimeout).Wait(g.task)
+	reply, err := g.userConn(address).Send(m, 12, RequestTimeout).Wait(g.task)
 	g.client.options.Hooks.Operation()
 	if err != nil {
 		return
 	}
 	code := reply.Message.(*protocol.MetadataResponse).Topics[0].ErrorCode
 	reply.Release()
-	g.judge(security.OperationDescribe, address, code)
+	g.checkAuthorization(security.OperationDescribe, address, code)
 }

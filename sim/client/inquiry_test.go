@@ -10,7 +10,7 @@ import (
 
 func TestWhatPlansMayAskHasAJudge(t *testing.T) {
 	want := slices.Sorted(slices.Values(plan.Questions()))
-	if got := slices.Sorted(maps.Keys(questions())); !slices.Equal(got, want) {
+	if got := slices.Sorted(maps.Keys(apiChecks())); !slices.Equal(got, want) {
 		t.Errorf("questions %v, want %v", got, want)
 	}
 }

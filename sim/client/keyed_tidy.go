@@ -12,57 +12,57 @@ import (
 )
 
 // At the end compaction must get its work done. The client has the topic compacted as often as there is anything new, writes some more, and
-// from then on only closes segments: that is what makes a pass due. Within tidyMax nothing may be left that newer records have replaced, and
+// from then on only closes segments: that is what makes a pass due. Within compactionTimeout nothing may be left that newer records have replaced, and
 // no deletion that everybody has had time to learn of.
 const (
-	tidyWrites = 12
-	tidyEvery  = 300 * time.Millisecond
-	tidyMax    = 2 * time.Minute
+	finalWrites            = 12
+	compactionPollInterval = 300 * time.Millisecond
+	compactionTimeout      = 2 * time.Minute
 )
 
-// tidy judges that.
-func (k *Keyed) tidy(t *task.Task) {
-	k.hasten(t)
-	from := k.book.End() // a deletion from before may have begun to wait for as long as was set then
-	for range tidyWrites {
-		k.write(t)
+// checkCompactionCompletes judges that.
+func (k *Keyed) checkCompactionCompletes(t *task.Task) {
+	k.compactEagerly(t)
+	from := k.model.End() // a deletion from before may have begun to wait for as long as was set then
+	for range finalWrites {
+		k.writeRandomBatch(t)
 	}
-	to, until := k.book.End(), k.client.env.Loop.Now().Add(tidyMax)
+	to, until := k.model.End(), k.client.env.Loop.Now().Add(compactionTimeout)
 	for {
-		k.closeSegment(t)
-		t.Sleep(k.client.env.Loop.Now().Add(tidyEvery))
-		left := k.book.Left(k.read(t), from, to)
+		k.rollSegment(t)
+		t.Sleep(k.client.env.Loop.Now().Add(compactionPollInterval))
+		left := k.model.Left(k.readAll(t), from, to)
 		if left == "" {
 			return
 		}
 		if k.client.env.Loop.Now() >= until {
-			k.client.options.Hooks.Violate("CompactionUndone", fmt.Sprintf("%s: after %v of passes, %s", k.plan.Topic, tidyMax, left))
+			k.client.options.Hooks.Violate("CompactionUndone", fmt.Sprintf("%s: after %v of passes, %s", k.plan.Topic, compactionTimeout, left))
 			return
 		}
 	}
 }
 
-// hasten has everything compacted soon, and deletions go with the next pass.
-func (k *Keyed) hasten(t *task.Task) {
-	resource := protocol.IncrementalAlterConfigsResource{ResourceType: resourceTopic, ResourceName: k.plan.Topic}
+// compactEagerly has everything compacted soon, and deletions go with the next pass.
+func (k *Keyed) compactEagerly(t *task.Task) {
+	resource := protocol.IncrementalAlterConfigsResource{ResourceType: ResourceTopic, ResourceName: k.plan.Topic}
 	for _, name := range []string{"min.cleanable.dirty.ratio", "min.compaction.lag.ms", "delete.retention.ms"} {
 		resource.Configs = append(resource.Configs, protocol.IncrementalAlterableConfig{Name: name, Value: protocol.String("0")})
 	}
 	request := protocol.NewIncrementalAlterConfigsRequest()
 	request.Resources = []protocol.IncrementalAlterConfigsResource{resource}
-	ask(k, t, request, 1, func(m *protocol.IncrementalAlterConfigsResponse) bool {
+	retryOnLeader(k, t, request, 1, func(m *protocol.IncrementalAlterConfigsResponse) bool {
 		return m.Responses[0].ErrorCode == protocol.ErrNone
 	})
 	k.plan.Retention = 0
 }
 
-// closeSegment writes as much as a segment holds, under one key.
-func (k *Keyed) closeSegment(t *task.Task) {
+// rollSegment writes as much as a segment holds, under one key.
+func (k *Keyed) rollSegment(t *task.Task) {
 	for range 5 {
 		r := ledger.KeyedRecord{Key: "filler", Value: strings.Repeat("=", 1000)}
 		b, now := record.NewBuilder(nil, 0, -1), k.client.options.Hooks.Wall()
-		b.SetProducer(k.hands[0].id, k.hands[0].epoch, k.hands[0].sequence)
+		b.SetProducer(k.producers[0].id, k.producers[0].epoch, k.producers[0].sequence)
 		b.Append(now, []byte(r.Key), []byte(r.Value))
-		k.append(t, &k.hands[0], b, []ledger.KeyedRecord{r}, now)
+		k.produceAndRecord(t, &k.producers[0], b, []ledger.KeyedRecord{r}, now)
 	}
 }

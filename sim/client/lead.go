@@ -9,8 +9,8 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// streamLead is of the draws about partitions that an administrator moves, or has led by others.
-const streamLead env.Stream = env.StreamSimulator + 330
+// streamReassign is of the draws about partitions that an administrator moves, or has led by others.
+const streamReassign env.Stream = env.StreamSimulator + 330
 
 // Lead has an administrator let another replica lead the partition: the last of the replicas becomes the preferred leader, and is elected.
 // What stays without an answer is not tried again.
@@ -18,44 +18,44 @@ func (c *Client) Lead(p ledger.Partition, replicas []int32) {
 	last := len(replicas) - 1
 	order := append([]int32{replicas[last]}, replicas[:last]...)
 	c.env.Loop.Go("move a leader", func(t *task.Task) {
-		if !c.command(t, moveTo(p, order), 0) {
+		if !c.sendAdminRequest(t, reassignmentRequest(p, order), 0) {
 			return
 		}
 		elect := protocol.NewElectLeadersRequest()
 		elect.TimeoutMs = 1000
 		elect.TopicPartitions = []protocol.ElectLeadersTopicPartitions{{Topic: p.Topic, Partitions: []int32{p.Index}}}
-		if c.command(t, elect, 1) {
+		if c.sendAdminRequest(t, elect, 1) {
 			c.options.Hooks.Sometimes("leader-moved-without-need")
 		}
 	})
 }
 
-// movePatience is how many brokers are asked for a move, one after the other.
-const movePatience = 10
+// maxReassignAttempts is how many brokers are asked for a move, one after the other.
+const maxReassignAttempts = 10
 
 // Move has an administrator move the partition to these brokers.
 func (c *Client) Move(p ledger.Partition, replicas []int32) {
 	c.env.Loop.Go("move a partition", func(t *task.Task) {
-		for range movePatience {
-			if c.command(t, moveTo(p, replicas), 0) {
+		for range maxReassignAttempts {
+			if c.sendAdminRequest(t, reassignmentRequest(p, replicas), 0) {
 				return
 			}
-			c.backOff(t)
+			c.BackOff(t)
 		}
 	})
 }
 
-func moveTo(p ledger.Partition, replicas []int32) *protocol.AlterPartitionReassignmentsRequest {
+func reassignmentRequest(p ledger.Partition, replicas []int32) *protocol.AlterPartitionReassignmentsRequest {
 	move := protocol.NewAlterPartitionReassignmentsRequest()
 	move.TimeoutMs = 1000
 	move.Topics = []protocol.ReassignableTopic{{Name: p.Topic, Partitions: []protocol.ReassignablePartition{{PartitionIndex: p.Index, Replicas: slices.Clone(replicas)}}}}
 	return move
 }
 
-// command sends a request to any broker, which asks the controller, and says whether it was done.
-func (c *Client) command(t *task.Task, request protocol.Message, version int16) bool {
-	address := c.options.Brokers[c.below(uint64(len(c.options.Brokers)), streamLead)]
-	reply, err := c.peer(address, true).Ask(request, version, requestTimeout).Wait(t)
+// sendAdminRequest sends a request to any broker, which asks the controller, and says whether it was done.
+func (c *Client) sendAdminRequest(t *task.Task, request protocol.Message, version int16) bool {
+	address := c.options.Brokers[c.randomByTime(uint64(len(c.options.Brokers)), streamReassign)]
+	reply, err := c.SharedConn(address, true).Send(request, version, RequestTimeout).Wait(t)
 	c.options.Hooks.Operation()
 	if err != nil {
 		return false

@@ -10,9 +10,9 @@ import (
 	"barnabas/sim/plan"
 )
 
-// shape returns how the topic is in its present life.
-func (c *Churn) shape() plan.Life {
-	if at := (c.life - 1) % (len(c.plan.Lives) + 1); at > 0 {
+// topicSpec returns how the topic is in its present life.
+func (c *Churn) topicSpec() plan.Life {
+	if at := (c.incarnation - 1) % (len(c.plan.Lives) + 1); at > 0 {
 		return c.plan.Lives[at-1]
 	}
 	return plan.Life{Partitions: 1, Settings: c.plan.Settings}
@@ -21,20 +21,20 @@ func (c *Churn) shape() plan.Life {
 // partitions returns those that the topic has in its present life. Its own clients use one of them, and others may read all.
 func (c *Churn) partitions(shape plan.Life) (all []ledger.Partition) {
 	for i := range shape.Partitions {
-		all = append(all, ledger.Partition{Topic: c.plan.Topic, Life: c.life, Index: i})
+		all = append(all, ledger.Partition{Topic: c.plan.Topic, Life: c.incarnation, Index: i})
 	}
 	return all
 }
 
-// judgeShape looks at the topic that was just made: it has what it was made with, and nothing of those that were called so before.
-func (c *Churn) judgeShape(t *task.Task, shape plan.Life) {
+// checkConfigs looks at the topic that was just made: it has what it was made with, and nothing of those that were called so before.
+func (c *Churn) checkConfigs(t *task.Task, shape plan.Life) {
 	if len(c.plan.Lives) == 0 {
 		return
 	}
 	hooks := &c.client.options.Hooks
 	request := protocol.NewDescribeConfigsRequest()
-	request.Resources = []protocol.DescribeConfigsResource{{ResourceType: resourceTopic, ResourceName: c.plan.Topic}}
-	reply := c.ask(t, request, 4)
+	request.Resources = []protocol.DescribeConfigsResource{{ResourceType: ResourceTopic, ResourceName: c.plan.Topic}}
+	reply := c.send(t, request, 4)
 	defer reply.Release()
 	row := &reply.Message.(*protocol.DescribeConfigsResponse).Results[0]
 	if row.ErrorCode != protocol.ErrNone {
@@ -46,10 +46,10 @@ func (c *Churn) judgeShape(t *task.Task, shape plan.Life) {
 		at := slices.IndexFunc(shape.Settings, func(s plan.Setting) bool { return s.Name == told.Name })
 		switch {
 		case at < 0 && told.ConfigSource == ofTopic:
-			hooks.Violate("WrongAnswer", fmt.Sprintf("topic %s has %s=%s in its life %d, which was made without it", c.plan.Topic, told.Name, told.Value.Value, c.life))
+			hooks.Violate("WrongAnswer", fmt.Sprintf("topic %s has %s=%s in its life %d, which was made without it", c.plan.Topic, told.Name, told.Value.Value, c.incarnation))
 		case at >= 0 && told.Value.Value != shape.Settings[at].Value:
 			hooks.Violate("WrongAnswer", fmt.Sprintf("topic %s has %s=%s in its life %d, which was made with %s",
-				c.plan.Topic, told.Name, told.Value.Value, c.life, shape.Settings[at].Value))
+				c.plan.Topic, told.Name, told.Value.Value, c.incarnation, shape.Settings[at].Value))
 		}
 	}
 	c.client.options.Hooks.Sometimes("topic-came-back-otherwise")

@@ -11,62 +11,62 @@ import (
 	"barnabas/core/wire"
 )
 
-// line is the client's connection to a broker. It tells which requests are sent, and which of them are not answered.
-type line struct {
+// Conn is the client's connection to a broker. It tells which requests are sent, and which of them are not answered.
+type Conn struct {
 	*wire.Peer
-	client  *Client
-	address string
-	waits   bool // for what others do: a request may take as long as they like
-	dials   int  // connections that were made
+	client   *Client
+	address  string
+	mayBlock bool // for what others do: a request may take as long as they like
+	dials    int  // connections that were made
 }
 
-// memberName is how members of consumer groups call themselves at coordinators, which let them wait for each other.
-const memberName = "member"
+// MemberClientID is how members of consumer groups call themselves at coordinators, which let them wait for each other.
+const MemberClientID = "member"
 
-func (c *Client) newLine(address, name string) *line { return c.newLineOf(address, name, "") }
+func (c *Client) NewConn(address, name string) *Conn { return c.NewConnAs(address, name, "") }
 
-// newLineOf returns a connection of a user that brokers know by name; "": of one that shows none.
-func (c *Client) newLineOf(address, name, user string) *line {
+// NewConnAs returns a connection of a user that brokers know by name; "": of one that shows none.
+func (c *Client) NewConnAs(address, name, user string) *Conn {
 	e := c.env
 	if user != "" {
-		e.Network = showing{e.Network, user}
+		e.Network = principalNetwork{e.Network, user}
 	}
-	l := &line{client: c, address: address, waits: name == memberName}
-	e.Network = dialling{e.Network, &l.dials}
-	l.Peer = wire.NewPeer(e, address, name, frameBytesMax)
+	l := &Conn{client: c, address: address, mayBlock: name == MemberClientID}
+	e.Network = dialCounter{e.Network, &l.dials}
+	l.Peer = wire.NewPeer(e, address, name, MaxFrameBytes)
 	l.NumberFrom(math.MaxInt32 - 20) // so that every client comes to the end of the numbers
 	return l
 }
 
-// Ask sends a request and returns its answer.
-func (l *line) Ask(m protocol.Message, version int16, timeout time.Duration) *task.Pending[*wire.Reply] {
+// Send sends a request and returns its answer.
+func (l *Conn) Send(m protocol.Message, version int16, timeout time.Duration) *task.Pending[*wire.Reply] {
 	hooks := &l.client.options.Hooks
 	hooks.Asked(m.APIKey(), version)
-	asked, current := l.client.env.Loop.Now(), l.client.current(l.address)
+	asked, current := l.client.env.Loop.Now(), l.client.metadataCurrentAt(l.address)
 	answer := l.Peer.Ask(m, version, timeout)
 	answer.Then(func(reply *wire.Reply, err error) {
 		if err == nil {
 			for _, refusal := range hooks.Heard(l.address, m, reply.Message, asked, current) {
-				l.client.refusedWithout("%s", refusal)
+				l.client.reportUnjustifiedError("%s", refusal)
 			}
 		}
 		// With a request whose time is over go those behind it.
 		if late := l.client.env.Loop.Now().Sub(asked) >= timeout; late || !errors.Is(err, wire.ErrPeerSilent) {
-			l.judge(m.APIKey(), version, asked, err)
+			l.checkNoResponse(m.APIKey(), version, asked, err)
 		}
 	})
 	return answer
 }
 
-// judge judges that there is no answer. Who sent the request tries again, and would never tell.
-func (l *line) judge(key, version int16, asked task.Instant, err error) {
+// checkNoResponse judges that there is no answer. Who sent the request tries again, and would never tell.
+func (l *Conn) checkNoResponse(key, version int16, asked task.Instant, err error) {
 	api, _ := protocol.APIByKey(key)
 	switch {
 	case err == nil:
-	case errors.Is(err, wire.ErrPeerSilent) && l.waits:
+	case errors.Is(err, wire.ErrPeerSilent) && l.mayBlock:
 	case errors.Is(err, wire.ErrPeerSilent):
 		l.client.options.Hooks.Silent(l.address, api.Name, asked)
-	case !isOfNetwork(err):
+	case !IsNetworkError(err):
 		l.client.options.Hooks.Violate("UnexpectedError", fmt.Sprintf("%s in version %d has no good answer: %v", api.Name, version, err))
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// judgeOutOfRange judges a fetch that was refused with OFFSET_OUT_OF_RANGE by the ends that the answer itself tells. Every leader, also
+// checkOutOfRange judges a fetch that was refused with OFFSET_OUT_OF_RANGE by the ends that the answer itself tells. Every leader, also
 // one that was replaced, holds what lies between its log start and its high watermark.
-func (c *Consumer) judgeOutOfRange(row *protocol.FetchPartitionData) {
+func (c *Consumer) checkOutOfRange(row *protocol.FetchPartitionData) {
 	if row.LogStartOffset < 0 { // old versions do not tell it
 		return
 	}
@@ -18,10 +18,10 @@ func (c *Consumer) judgeOutOfRange(row *protocol.FetchPartitionData) {
 	}
 }
 
-// judgeBeyondEnd judges a broker that says that its log ends before the consumer's position. leads says whether it was the leader when it
+// checkPositionBeyondEnd judges a broker that says that its log ends before the consumer's position. leads says whether it was the leader when it
 // was asked. The leader holds everything that a consumer has ever been given, so it may not say that. A broker that was replaced, and does
 // not know it yet, may: it lacks what its successor has committed. The consumer then looks for the leader again.
-func (c *Consumer) judgeBeyondEnd(start int64, leads bool) {
+func (c *Consumer) checkPositionBeyondEnd(start int64, leads bool) {
 	if !leads {
 		c.client.options.Hooks.Sometimes("consumer-met-former-leader")
 		return

@@ -6,8 +6,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// refusals counts what a consumer at the position says to be wrong.
-func refusals(position int64, judge func(c *Consumer)) (violations int) {
+// countViolations counts what a consumer at the position says to be wrong.
+func countViolations(position int64, judge func(c *Consumer)) (violations int) {
 	hooks := Hooks{Violate: func(string, string) { violations++ }, Sometimes: func(string) {}}
 	judge(&Consumer{client: &Client{options: Options{Hooks: hooks}}, position: position})
 	return violations
@@ -15,7 +15,7 @@ func refusals(position int64, judge func(c *Consumer)) (violations int) {
 
 func TestOnlyAFormerLeaderMayLackWhatAConsumerHasRead(t *testing.T) {
 	for leads, want := range map[bool]int{false: 0, true: 1} {
-		if got := refusals(63, func(c *Consumer) { c.judgeBeyondEnd(0, leads) }); got != want {
+		if got := countViolations(63, func(c *Consumer) { c.checkPositionBeyondEnd(0, leads) }); got != want {
 			t.Errorf("leader: %v: %d violations, want %d", leads, got, want)
 		}
 	}
@@ -34,7 +34,7 @@ func TestNoLeaderMayRefuseAnOffsetUpToItsHighWatermark(t *testing.T) {
 		{"the start is not told", 5, -1, 9, 0},
 	} {
 		row := &protocol.FetchPartitionData{LogStartOffset: c.start, HighWatermark: c.high}
-		if got := refusals(c.position, func(consumer *Consumer) { consumer.judgeOutOfRange(row) }); got != c.want {
+		if got := countViolations(c.position, func(consumer *Consumer) { consumer.checkOutOfRange(row) }); got != c.want {
 			t.Errorf("%s: %d violations, want %d", c.name, got, c.want)
 		}
 	}

@@ -17,89 +17,89 @@ type RivalPlan struct {
 	Told func(linearizability.TopicRequest)
 }
 
-// rivalPatience is after how many requests without a good answer a rival stops: each may have its effect at any later time, and who judges
+// maxIndeterminate is after how many requests without a good answer a rival stops: each may have its effect at any later time, and who judges
 // has to think of all of them.
-const rivalPatience = 4
+const maxIndeterminate = 4
 
-// rival is a running one.
-type rival struct {
-	client  *Client
-	plan    RivalPlan
-	number  uint32
-	task    *task.Task
-	act     uint64
-	seen    protocol.UUID // the id that it was told last
-	open    int
-	refused bool // the state of the topic forbade what it asked for last
+// racingAdmin is a running one.
+type racingAdmin struct {
+	client        *Client
+	plan          RivalPlan
+	witnessID     uint32
+	task          *task.Task
+	stepID        uint64
+	lastTopicID   protocol.UUID // the id that it was told last
+	indeterminate int
+	conflicted    bool // the state of the topic forbade what it asked for last
 	// address is the broker that is asked, which asks the controller.
 	address string
 }
 
 func (c *Client) startRival(p RivalPlan) {
-	r := &rival{client: c, plan: p, number: c.options.Hooks.Witness.AddClient()}
+	r := &racingAdmin{client: c, plan: p, witnessID: c.options.Hooks.Witness.AddClient()}
 	c.env.Loop.Go("rival", func(t *task.Task) {
 		r.task = t
 		for _, act := range p.Acts {
 			t.Sleep(task.Instant(0).Add(act.At))
-			if c.env.Loop.Now() >= p.StopAt || r.open >= rivalPatience {
+			if c.env.Loop.Now() >= p.StopAt || r.indeterminate >= maxIndeterminate {
 				return
 			}
-			r.act = act.ID
-			r.do(act.What)
+			r.stepID = act.ID
+			r.runStep(act.What)
 		}
 	})
 }
 
-func (r *rival) draw(n, key uint64) uint64 {
-	return r.client.draw(n, streamRival, r.plan.ID, r.act, key)
+func (r *racingAdmin) random(n, key uint64) uint64 {
+	return r.client.Random(n, streamRacingAdmin, r.plan.ID, r.stepID, key)
 }
 
-// rivalSetting is the setting of the topic that rivals change. It matters to nobody: the topic has no records.
-const rivalSetting = "retention.ms"
+// contestedConfig is the setting of the topic that rivals change. It matters to nobody: the topic has no records.
+const contestedConfig = "retention.ms"
 
-// value draws a value for it, or "" for the default.
-func (r *rival) value() string {
-	return []string{"", "86400000", "172800000", "259200000"}[r.draw(4, 1)]
+// randomValue draws a value for it, or "" for the default.
+func (r *racingAdmin) randomValue() string {
+	return []string{"", "86400000", "172800000", "259200000"}[r.random(4, 1)]
 }
 
-func (r *rival) do(what string) {
+func (r *racingAdmin) runStep(what string) {
 	switch what {
 	case "make":
-		r.make()
+		r.createTopic()
 	case "delete":
-		r.delete(protocol.UUID{})
+		r.deleteTopic(protocol.UUID{})
 	case "delete-by-id":
-		if !r.seen.IsZero() {
-			r.delete(r.seen)
+		if !r.lastTopicID.IsZero() {
+			r.deleteTopic(r.lastTopicID)
 		}
 	case "grow":
-		r.grow()
+		r.createPartitions()
 	case "alter":
-		r.alter()
+		r.alterConfig()
 	case "count":
-		r.count()
+		r.fetchMetadata()
 	case "describe":
-		r.describe()
+		r.describeConfig()
 	}
-	if r.refused { // then what forbade the change must be there to see
-		r.count()
+	if r.conflicted { // then what forbade the change must be there to see
+		r.fetchMetadata()
 	}
 }
 
-// ask sends the request once. read returns the error code of its answer: an error that says that the state of the topic forbids it is among
+// send sends the request once. read returns the error code of its answer: an error that says that the state of the topic forbids it is among
 // conflicts.
-func (r *rival) ask(what linearizability.TopicDeed, m protocol.Message, version int16, told linearizability.TopicState,
+func (r *racingAdmin) send(what linearizability.TopicDeed, m protocol.Message, version int16, told linearizability.TopicState,
 	read func(answer protocol.Message, told *linearizability.TopicState) protocol.Error, conflicts ...protocol.Error,
 ) {
 	hooks := &r.client.options.Hooks
-	request := linearizability.TopicRequest{Client: r.number, Call: int64(r.client.env.Loop.Now()), Return: linearizability.Never, What: what, Told: told}
+	request := linearizability.TopicRequest{Client: r.witnessID, Call: int64(r.client.env.Loop.Now()), Return: linearizability.Never, What: what, Told: told}
 	brokers := r.client.options.Brokers
-	r.address = brokers[r.draw(uint64(len(brokers)), 3)]
+	r.address = brokers[r.random(uint64(len(brokers)), 3)]
 	looks := what == linearizability.CountTopic || what == linearizability.DescribeTopic
-	if looks && !r.client.isAlone() { // the broker may know less than the controller has decided, in Kafka too: it tells how things were since then
+	if looks && !r.client.IsStandalone() { // the broker may know less than the controller has decided, in Kafka too: it tells how things were since then
 		request.Call = min(request.Call, int64(hooks.Current(r.address)))
 	}
-	reply, err := r.client.peer(r.address, true).Ask(m, version, requestTimeout).Wait(r.task)
+	reply, err := r.client.SharedConn(r.address, true).Send(m, version, RequestTimeout).Wait(r.task)
 	hooks.Operation()
 	request.Outcome = linearizability.Unknown
 	if err == nil {
@@ -108,20 +108,20 @@ func (r *rival) ask(what linearizability.TopicDeed, m protocol.Message, version 
 		hooks.Answered("rival-"+what.String(), code)
 		request.Outcome = r.outcome(&request, code, conflicts)
 	}
-	r.refused = request.Outcome == linearizability.Conflict
+	r.conflicted = request.Outcome == linearizability.Conflict
 	switch {
 	case request.Outcome != linearizability.Unknown:
 		request.Return = int64(r.client.env.Loop.Now())
 	case looks:
 		return // who learned nothing says nothing
 	default:
-		r.open++
+		r.indeterminate++
 	}
 	r.plan.Told(request)
 }
 
 // outcome returns what an error code says of the request.
-func (r *rival) outcome(request *linearizability.TopicRequest, code protocol.Error, conflicts []protocol.Error) linearizability.Outcome {
+func (r *racingAdmin) outcome(request *linearizability.TopicRequest, code protocol.Error, conflicts []protocol.Error) linearizability.Outcome {
 	switch code {
 	case protocol.ErrNone:
 		return linearizability.OK
@@ -131,7 +131,7 @@ func (r *rival) outcome(request *linearizability.TopicRequest, code protocol.Err
 	case protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:
 		return linearizability.Unknown
 	case protocol.ErrNotController:
-		if !r.client.isAlone() { // another node may have led meanwhile, and have what was asked for
+		if !r.client.IsStandalone() { // another node may have led meanwhile, and have what was asked for
 			return linearizability.Unknown
 		}
 		if r.client.options.Hooks.Stopping(r.address, task.Instant(request.Call)) { // it takes no changes
@@ -142,7 +142,7 @@ func (r *rival) outcome(request *linearizability.TopicRequest, code protocol.Err
 			return linearizability.Failed
 		}
 	case protocol.ErrInvalidReplicationFactor: // too few brokers are up
-		if !r.client.isAlone() {
+		if !r.client.IsStandalone() {
 			return linearizability.Failed
 		}
 	}
@@ -155,27 +155,27 @@ func (r *rival) outcome(request *linearizability.TopicRequest, code protocol.Err
 	return linearizability.Failed
 }
 
-func (r *rival) make() {
-	value, count := r.value(), int32(1+r.draw(3, 2))
+func (r *racingAdmin) createTopic() {
+	value, count := r.randomValue(), int32(1+r.random(3, 2))
 	topic := protocol.NewCreatableTopic()
-	topic.Name, topic.NumPartitions, topic.ReplicationFactor = r.plan.Topic, count, int16(1+r.draw(uint64(len(r.client.options.Brokers)), 4))
+	topic.Name, topic.NumPartitions, topic.ReplicationFactor = r.plan.Topic, count, int16(1+r.random(uint64(len(r.client.options.Brokers)), 4))
 	if value != "" {
-		topic.Configs = []protocol.CreatableTopicConfig{{Name: rivalSetting, Value: protocol.String(value)}}
+		topic.Configs = []protocol.CreatableTopicConfig{{Name: contestedConfig, Value: protocol.String(value)}}
 	}
 	request := protocol.NewCreateTopicsRequest()
 	request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, 1000
-	r.ask(linearizability.MakeTopic, request, 7, linearizability.TopicState{Partitions: count, Setting: value},
+	r.send(linearizability.MakeTopic, request, 7, linearizability.TopicState{Partitions: count, Setting: value},
 		func(answer protocol.Message, told *linearizability.TopicState) protocol.Error {
 			row := &answer.(*protocol.CreateTopicsResponse).Topics[0]
 			if row.ErrorCode == protocol.ErrNone {
-				r.seen, told.ID = row.TopicId, row.TopicId.String()
+				r.lastTopicID, told.ID = row.TopicId, row.TopicId.String()
 			}
 			return row.ErrorCode
 		}, protocol.ErrTopicAlreadyExists)
 }
 
-// delete deletes the topic by its name, or the one with the id.
-func (r *rival) delete(id protocol.UUID) {
+// deleteTopic deletes the topic by its name, or the one with the id.
+func (r *racingAdmin) deleteTopic(id protocol.UUID) {
 	row, told := protocol.NewDeleteTopicState(), linearizability.TopicState{}
 	if id.IsZero() {
 		row.Name = protocol.String(r.plan.Topic)
@@ -185,63 +185,63 @@ func (r *rival) delete(id protocol.UUID) {
 	}
 	request := protocol.NewDeleteTopicsRequest()
 	request.Topics, request.TimeoutMs = []protocol.DeleteTopicState{row}, 1000
-	r.ask(linearizability.DeleteTopic, request, 6, told, func(answer protocol.Message, _ *linearizability.TopicState) protocol.Error {
+	r.send(linearizability.DeleteTopic, request, 6, told, func(answer protocol.Message, _ *linearizability.TopicState) protocol.Error {
 		return answer.(*protocol.DeleteTopicsResponse).Responses[0].ErrorCode
 	})
 }
 
-func (r *rival) grow() {
-	count := int32(1 + r.draw(6, 2))
+func (r *racingAdmin) createPartitions() {
+	count := int32(1 + r.random(6, 2))
 	request := protocol.NewCreatePartitionsRequest()
 	request.TimeoutMs = 1000
 	request.Topics = []protocol.CreatePartitionsTopic{{Name: r.plan.Topic, Count: count}}
-	r.ask(linearizability.GrowTopic, request, 3, linearizability.TopicState{Partitions: count},
+	r.send(linearizability.GrowTopic, request, 3, linearizability.TopicState{Partitions: count},
 		func(answer protocol.Message, _ *linearizability.TopicState) protocol.Error {
 			return answer.(*protocol.CreatePartitionsResponse).Results[0].ErrorCode
 		}, protocol.ErrInvalidPartitions)
 }
 
-func (r *rival) alter() {
-	value := r.value()
-	change := protocol.IncrementalAlterableConfig{Name: rivalSetting, Value: protocol.String(value)}
+func (r *racingAdmin) alterConfig() {
+	value := r.randomValue()
+	change := protocol.IncrementalAlterableConfig{Name: contestedConfig, Value: protocol.String(value)}
 	if value == "" {
 		const deletes = 1
 		change.ConfigOperation, change.Value = deletes, protocol.NullString{}
 	}
 	request := protocol.NewIncrementalAlterConfigsRequest()
 	request.Resources = []protocol.IncrementalAlterConfigsResource{{
-		ResourceType: resourceTopic, ResourceName: r.plan.Topic, Configs: []protocol.IncrementalAlterableConfig{change},
+		ResourceType: ResourceTopic, ResourceName: r.plan.Topic, Configs: []protocol.IncrementalAlterableConfig{change},
 	}}
-	r.ask(linearizability.AlterTopic, request, 1, linearizability.TopicState{Setting: value},
+	r.send(linearizability.AlterTopic, request, 1, linearizability.TopicState{Setting: value},
 		func(answer protocol.Message, _ *linearizability.TopicState) protocol.Error {
 			return answer.(*protocol.IncrementalAlterConfigsResponse).Responses[0].ErrorCode
 		})
 }
 
-// count looks at the topic's id and partitions.
-func (r *rival) count() {
+// fetchMetadata looks at the topic's id and partitions.
+func (r *racingAdmin) fetchMetadata() {
 	request := protocol.NewMetadataRequest()
 	request.AllowAutoTopicCreation = false
 	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(r.plan.Topic)}}
-	r.ask(linearizability.CountTopic, request, 12, linearizability.TopicState{}, func(answer protocol.Message, told *linearizability.TopicState) protocol.Error {
+	r.send(linearizability.CountTopic, request, 12, linearizability.TopicState{}, func(answer protocol.Message, told *linearizability.TopicState) protocol.Error {
 		row := &answer.(*protocol.MetadataResponse).Topics[0]
 		if row.ErrorCode == protocol.ErrNone {
-			r.seen = row.TopicId
+			r.lastTopicID = row.TopicId
 			*told = linearizability.TopicState{ID: row.TopicId.String(), Partitions: int32(len(row.Partitions))}
 		}
 		return row.ErrorCode
 	})
 }
 
-// describe looks at the topic's setting.
-func (r *rival) describe() {
+// describeConfig looks at the topic's setting.
+func (r *racingAdmin) describeConfig() {
 	request := protocol.NewDescribeConfigsRequest()
-	request.Resources = []protocol.DescribeConfigsResource{{ResourceType: resourceTopic, ResourceName: r.plan.Topic}}
-	r.ask(linearizability.DescribeTopic, request, 4, linearizability.TopicState{}, func(answer protocol.Message, told *linearizability.TopicState) protocol.Error {
+	request.Resources = []protocol.DescribeConfigsResource{{ResourceType: ResourceTopic, ResourceName: r.plan.Topic}}
+	r.send(linearizability.DescribeTopic, request, 4, linearizability.TopicState{}, func(answer protocol.Message, told *linearizability.TopicState) protocol.Error {
 		row := &answer.(*protocol.DescribeConfigsResponse).Results[0]
 		for _, c := range row.Configs {
 			const ofTopic = 1
-			if c.Name == rivalSetting && c.ConfigSource == ofTopic {
+			if c.Name == contestedConfig && c.ConfigSource == ofTopic {
 				told.Setting = string([]byte(c.Value.Value)) // it lies in the answer's memory
 			}
 		}

@@ -7,17 +7,17 @@ import "math"
 //
 // The arithmetic is the client's own: with the broker's, both would be wrong in the same way.
 
-// firstSequence draws the sequence of a producer's first record.
-func (c *Client) firstSequence(producer ...uint64) int32 {
-	late := c.draw(300, streamSequence, producer...)
+// FirstSequence draws the sequence of a producer's first record.
+func (c *Client) FirstSequence(producer ...uint64) int32 {
+	late := c.Random(300, streamSequence, producer...)
 	if late >= 100 {
 		return 0
 	}
 	return math.MaxInt32 - int32(late)
 }
 
-// sequenceAfter returns the sequence so many records later. Requires: count >= 0.
-func sequenceAfter(sequence, count int32) int32 {
+// SequenceAfter returns the sequence so many records later. Requires: count >= 0.
+func SequenceAfter(sequence, count int32) int32 {
 	if left := math.MaxInt32 - sequence; count > left {
 		return count - left - 1
 	}

@@ -14,7 +14,7 @@ func TestSequencesGoOnWithZeroBehindTheGreatest(t *testing.T) {
 		{math.MaxInt32, 1, 0},
 		{math.MaxInt32 - 1, 5, 3},
 	} {
-		if got := sequenceAfter(x.sequence, x.count); got != x.want {
+		if got := SequenceAfter(x.sequence, x.count); got != x.want {
 			t.Errorf("%d records after %d comes %d, want %d", x.count, x.sequence, got, x.want)
 		}
 	}

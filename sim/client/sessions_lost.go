@@ -9,51 +9,51 @@ import (
 // A client that is told that its session is unknown begins another one. So a broker that forgets sessions would do all that is promised, and send
 // everything twice.
 
-// standing is where a session was begun: it lasts as long as the broker's process, and some as long as the connection.
-type standing struct {
+// sessionOrigin is where a session was begun: it lasts as long as the broker's process, and some as long as the connection.
+type sessionOrigin struct {
 	process uint64
 	dials   int
 }
 
-// dialling counts the connections that are made.
-type dialling struct {
+// dialCounter counts the connections that are made.
+type dialCounter struct {
 	env.Network
 	count *int
 }
 
-func (d dialling) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
+func (d dialCounter) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
 	*d.count++
 	return d.Network.Dial(address, options, handler)
 }
 
-// isLate says whether what was sent before a session began may have come to the broker since, and begun another one.
-func (l *line) isLate(began task.Instant) bool {
-	return l.client.options.Hooks.Late(l.address, l.client.env.Loop.Now().Sub(began)+requestTimeout)
+// mayBeDelayed says whether what was sent before a session began may have come to the broker since, and begun another one.
+func (l *Conn) mayBeDelayed(began task.Instant) bool {
+	return l.client.options.Hooks.Late(l.address, l.client.env.Loop.Now().Sub(began)+RequestTimeout)
 }
 
-func (l *line) standing() standing {
-	return standing{l.client.options.Hooks.Process(l.address), l.dials}
+func (l *Conn) sessionOrigin() sessionOrigin {
+	return sessionOrigin{l.client.options.Hooks.Process(l.address), l.dials}
 }
 
-// judgeSession judges that a session is unknown at the broker, or at another request than its client. What the client sent since it began has been
+// checkSessionError judges that a session is unknown at the broker, or at another request than its client. What the client sent since it began has been
 // answered.
-func (l *line) judgeSession(what string, code protocol.Error, began standing, asked task.Instant) {
+func (l *Conn) checkSessionError(what string, code protocol.Error, began sessionOrigin, asked task.Instant) {
 	switch code {
 	case protocol.ErrFetchSessionIdNotFound, protocol.ErrInvalidFetchSessionEpoch, protocol.ErrShareSessionNotFound, protocol.ErrInvalidShareSessionEpoch:
 	default:
 		return
 	}
 	hooks := &l.client.options.Hooks
-	if now := l.standing(); now == began && !hooks.Commands && !hooks.Stopping(l.address, asked) && !hooks.Commanded(l.address, asked) {
-		l.client.refusedWithout("%s at %s: %v, and neither the broker nor the connection is another one since the session began", what, l.address, code)
+	if now := l.sessionOrigin(); now == began && !hooks.Commands && !hooks.Stopping(l.address, asked) && !hooks.Commanded(l.address, asked) {
+		l.client.reportUnjustifiedError("%s at %s: %v, and neither the broker nor the connection is another one since the session began", what, l.address, code)
 	}
 }
 
-// judgeSession does so for a consumer, whose session may go on over another connection. A broker without room for sessions ends the oldest ones.
-func (c *Consumer) judgeSession(code protocol.Error, began standing, asked task.Instant) {
+// checkSessionError does so for a consumer, whose session may go on over another connection. A broker without room for sessions ends the oldest ones.
+func (c *Consumer) checkSessionError(code protocol.Error, began sessionOrigin, asked task.Instant) {
 	if c.client.options.Hooks.Setting("max.incremental.fetch.session.cache.slots") == "" {
-		l := c.peer(c.address)
+		l := c.conn(c.address)
 		began.dials = l.dials
-		l.judgeSession("fetch of "+c.plan.Partition.String(), code, began, asked)
+		l.checkSessionError("fetch of "+c.plan.Partition.String(), code, began, asked)
 	}
 }

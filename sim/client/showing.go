@@ -6,13 +6,13 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// showing is the network of a user that brokers know by name. The simulated network hands the name over, as a certificate would.
-type showing struct {
+// principalNetwork is the network of a user that brokers know by name. The simulated network hands the name over, as a certificate would.
+type principalNetwork struct {
 	env.Network
 	user string
 }
 
-func (s showing) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
+func (s principalNetwork) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
 	options.Listener = simnet.Shows(s.user)
 	return s.Network.Dial(address, options, handler)
 }

@@ -10,63 +10,63 @@ import (
 	"barnabas/core/task"
 )
 
-// read reads from some offset to the end, and compares each record and batch with what was written.
-func (s *Solo) read(t *task.Task) { s.readFrom(t, s.aim()) }
+// fetchFromRandomOffset reads from some offset to the end, and compares each record and batch with what was written.
+func (s *Solo) fetchFromRandomOffset(t *task.Task) { s.fetchToEnd(t, s.randomOffset()) }
 
-func (s *Solo) readFrom(t *task.Task, position int64) {
+func (s *Solo) fetchToEnd(t *task.Task, position int64) {
 	least, most := int16(0), int16(12)
 	topic := protocol.FetchTopic{Topic: s.plan.Topic}
 	if s.oneIn(3) {
-		topic, least, most = protocol.FetchTopic{TopicId: s.topic}, 13, newest
+		topic, least, most = protocol.FetchTopic{TopicId: s.topicID}, 13, latestVersion
 	}
 	request := protocol.NewFetchRequest()
-	request.MaxWaitMs, request.MinBytes, request.MaxBytes, request.IsolationLevel = 100, int32(s.draw(2)), 1<<20, int8(s.draw(2))
+	request.MaxWaitMs, request.MinBytes, request.MaxBytes, request.IsolationLevel = 100, int32(s.random(2)), 1<<20, int8(s.random(2))
 	row := protocol.NewFetchPartition()
-	row.CurrentLeaderEpoch, row.LastFetchedEpoch, row.LogStartOffset, row.PartitionMaxBytes = -1, -1, -1, 1+int32(s.draw(1<<(4+s.draw(16))))
+	row.CurrentLeaderEpoch, row.LastFetchedEpoch, row.LogStartOffset, row.PartitionMaxBytes = -1, -1, -1, 1+int32(s.random(1<<(4+s.random(16))))
 	for position < s.end {
 		row.FetchOffset = position
 		topic.Partitions = []protocol.FetchPartition{row}
 		request.Topics = []protocol.FetchTopic{topic}
 		was := position
-		soloAsk(s, t, request, least, most, func(m *protocol.FetchResponse, a *asked) protocol.Error {
+		sendAndCheck(s, t, request, least, most, func(m *protocol.FetchResponse, a *attempt) protocol.Error {
 			least, most = a.version, a.version
 			if m.ErrorCode != protocol.ErrNone {
 				return m.ErrorCode
 			}
 			if len(m.Responses) != 1 || len(m.Responses[0].Partitions) != 1 {
-				s.wrong("version %d answers one partition with %d topics", a.version, len(m.Responses))
+				s.failf("version %d answers one partition with %d topics", a.version, len(m.Responses))
 				return protocol.ErrNone
 			}
 			told := &m.Responses[0].Partitions[0]
 			if told.ErrorCode == protocol.ErrNone {
-				position = s.judgeRead(told, position, a.version)
+				position = s.checkFetched(told, position, a.version)
 			}
 			return told.ErrorCode
 		})
 		if position == was {
-			s.wrong("nothing is read at %d", position)
+			s.failf("nothing is read at %d", position)
 			return
 		}
 	}
 }
 
-// judgeRead judges what was fetched, and returns where to go on.
-func (s *Solo) judgeRead(told *protocol.FetchPartitionData, position int64, version int16) int64 {
+// checkFetched judges what was fetched, and returns where to go on.
+func (s *Solo) checkFetched(told *protocol.FetchPartitionData, position int64, version int16) int64 {
 	if told.HighWatermark != s.end || told.LastStableOffset != s.end || version >= 5 && told.LogStartOffset != s.start {
-		s.wrong("version %d says that the log is [%d, %d), and %d is stable", version, told.LogStartOffset, told.HighWatermark, told.LastStableOffset)
+		s.failf("version %d says that the log is [%d, %d), and %d is stable", version, told.LogStartOffset, told.HighWatermark, told.LastStableOffset)
 	}
 	for p := told.Records.Bytes; len(p) > 0; {
 		h, err := record.Check(p)
 		if err != nil {
-			s.wrong("version %d at %d: %v", version, position, err)
+			s.failf("version %d at %d: %v", version, position, err)
 			return s.end
 		}
 		if int64(h.EndOffset()) <= position {
-			s.wrong("version %d gives a batch of [%d, %d) at %d", version, h.BaseOffset, h.EndOffset(), position)
+			s.failf("version %d gives a batch of [%d, %d) at %d", version, h.BaseOffset, h.EndOffset(), position)
 			return s.end
 		}
-		if why := s.compare(&h, p[:h.Length], position); why != "" {
-			s.wrong("version %d, batch of [%d, %d) with codec %d: %s", version, h.BaseOffset, h.EndOffset(), h.Attributes.Codec(), why)
+		if why := s.compareBatch(&h, p[:h.Length], position); why != "" {
+			s.failf("version %d, batch of [%d, %d) with codec %d: %s", version, h.BaseOffset, h.EndOffset(), h.Attributes.Codec(), why)
 			return s.end
 		}
 		position, p = int64(h.EndOffset()), p[h.Length:]
@@ -75,7 +75,7 @@ func (s *Solo) judgeRead(told *protocol.FetchPartitionData, position int64, vers
 }
 
 // batchOf returns the batch that has the offset, or nil.
-func (s *Solo) batchOf(offset int64) *soloBatch {
+func (s *Solo) batchOf(offset int64) *modelBatch {
 	for i := range s.batches {
 		if b := &s.batches[i]; b.base <= offset && offset < b.end() {
 			return b
@@ -84,24 +84,24 @@ func (s *Solo) batchOf(offset int64) *soloBatch {
 	return nil
 }
 
-// compare compares a batch with what was written, from an offset on. Compaction finds nothing to take, as each key is there once, but may
+// compareBatch compares a batch with what was written, from an offset on. Compaction finds nothing to take, as each key is there once, but may
 // make batches anew.
-func (s *Solo) compare(h *record.Header, batch []byte, from int64) (why string) {
+func (s *Solo) compareBatch(h *record.Header, batch []byte, from int64) (why string) {
 	base := int64(h.BaseOffset)
 	mine := s.batchOf(max(base, from))
 	if mine == nil {
 		return "nobody has written that"
 	}
-	if !s.compacts {
-		if base != mine.base || int64(h.EndOffset()) != mine.end() || h.Attributes.Codec() != mine.codec || h.Attributes.IsLogAppendTime() != (mine.given >= 0) {
-			return fmt.Sprintf("it was written as [%d, %d) with codec %d and time %d", mine.base, mine.end(), mine.codec, mine.given)
+	if !s.mayBeCompacted {
+		if base != mine.base || int64(h.EndOffset()) != mine.end() || h.Attributes.Codec() != mine.codec || h.Attributes.IsLogAppendTime() != (mine.logAppendTime >= 0) {
+			return fmt.Sprintf("it was written as [%d, %d) with codec %d and time %d", mine.base, mine.end(), mine.codec, mine.logAppendTime)
 		}
-		if h.MaxTimestamp != mine.newest() {
-			return fmt.Sprintf("its greatest time is %d, and was %d", h.MaxTimestamp, mine.newest())
+		if h.MaxTimestamp != mine.maxTimestamp() {
+			return fmt.Sprintf("its greatest time is %d, and was %d", h.MaxTimestamp, mine.maxTimestamp())
 		}
 		mine.bytes = h.Length
 	}
-	mine.epoch = int32(h.LeaderEpoch)
+	mine.leaderEpoch = int32(h.LeaderEpoch)
 	var decoder compress.Decoder
 	stream, err := decoder.Open(h.Attributes.Codec(), batch[record.HeaderBytes:], compress.Unbounded)
 	var records []byte
@@ -127,9 +127,9 @@ func (s *Solo) compare(h *record.Header, batch []byte, from int64) (why string) 
 		if h.Attributes.IsLogAppendTime() {
 			at = h.MaxTimestamp
 		}
-		if string(r.Key) != want.key || string(r.Value) != want.value || at != b.stamp(i) {
+		if string(r.Key) != want.key || string(r.Value) != want.value || at != b.timestamp(i) {
 			return fmt.Errorf("offset %d has key %q, time %d and %d bytes, and was written with key %q, time %d and %d bytes", offset, r.Key, at, len(r.Value),
-				want.key, b.stamp(i), len(want.value))
+				want.key, b.timestamp(i), len(want.value))
 		}
 		return nil
 	})

@@ -5,9 +5,9 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// sources returns the partitions of the application's source that the thread's tasks read.
-func (s *Thread) sources() (all []ledger.Partition) {
-	for _, at := range s.has {
+// sourcePartitions returns the partitions of the application's source that the thread's tasks read.
+func (s *Thread) sourcePartitions() (all []ledger.Partition) {
+	for _, at := range s.tasks {
 		if at.Topic == firstSubtopology {
 			all = append(all, ledger.Partition{Topic: s.plan.Topic, Index: at.Index})
 		}
@@ -19,23 +19,23 @@ func (s *Thread) sources() (all []ledger.Partition) {
 // was held up. By then the tasks may be another thread's.
 func (s *Thread) commitTasks(t *task.Task) {
 	if s.generation <= 0 {
-		s.late = nil
+		s.previousCommit = nil
 		return
 	}
 	s.commits++
-	if c := s.late; c != nil && c.id == s.id && c.generation != s.generation && s.client.draw(4, streamLate, s.plan.ID, s.commits) == 0 {
-		s.late = nil
-		s.send(t, c)
+	if c := s.previousCommit; c != nil && c.memberID == s.id && c.generation != s.generation && s.client.Random(4, streamStaleCommit, s.plan.ID, s.commits) == 0 {
+		s.previousCommit = nil
+		s.sendCommit(t, c)
 		return
 	}
-	parts := s.sources()
-	if len(parts) == 0 || s.client.draw(3, streamCommit, s.plan.ID, s.commits) > 0 {
+	parts := s.sourcePartitions()
+	if len(parts) == 0 || s.client.Random(3, streamCommit, s.plan.ID, s.commits) > 0 {
 		return
 	}
-	c := &commitment{id: s.id, generation: s.generation, parts: parts}
+	c := &offsetCommit{memberID: s.id, generation: s.generation, partitions: parts}
 	for range parts {
 		c.offsets = append(c.offsets, int64(s.commits))
 	}
-	s.late = c
-	s.send(t, c)
+	s.previousCommit = c
+	s.sendCommit(t, c)
 }

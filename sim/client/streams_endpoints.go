@@ -11,28 +11,28 @@ import (
 // endpointPort is at which threads say that others can ask them for what they know.
 const endpointPort = 7000
 
-// endpoints is what a thread was told of where the partitions of the source are worked on.
-type endpoints struct {
-	epoch int32 // of what it was told last; brokers leave out what has not changed since
-	rows  []endpoint
+// endpointCache is what a thread was told of where the partitions of the source are worked on.
+type endpointCache struct {
+	epoch   int32 // of what it was told last; brokers leave out what has not changed since
+	entries []endpoint
 }
 
 type endpoint struct {
-	thread string
-	index  int32
+	thread    string
+	partition int32
 }
 
-// learn takes over what an answer says.
-func (e *endpoints) learn(answer *protocol.StreamsGroupHeartbeatResponse) {
+// update takes over what an answer says.
+func (e *endpointCache) update(answer *protocol.StreamsGroupHeartbeatResponse) {
 	e.epoch = answer.EndpointInformationEpoch
 	if answer.PartitionsByUserEndpoint == nil {
 		return
 	}
-	e.rows = nil
+	e.entries = nil
 	for _, of := range answer.PartitionsByUserEndpoint {
 		for _, topic := range of.ActivePartitions {
 			for _, index := range topic.Partitions {
-				e.rows = append(e.rows, endpoint{string(append([]byte(nil), of.UserEndpoint.Host...)), index})
+				e.entries = append(e.entries, endpoint{string(append([]byte(nil), of.UserEndpoint.Host...)), index})
 			}
 		}
 	}
@@ -40,8 +40,8 @@ func (e *endpoints) learn(answer *protocol.StreamsGroupHeartbeatResponse) {
 
 // Misled says which partition of the source the other thread works on, and this one believes elsewhere, or nothing.
 func (s *Thread) Misled(other *Thread) string {
-	for _, at := range other.sources() {
-		if !slices.Contains(s.known.rows, endpoint{other.id, at.Index}) {
+	for _, at := range other.sourcePartitions() {
+		if !slices.Contains(s.endpoints.entries, endpoint{other.id, at.Index}) {
 			return fmt.Sprintf("thread %s of application %s does not know that %s works on %s", s.name(), s.plan.Group, other.id, ledger.Partition(at))
 		}
 	}

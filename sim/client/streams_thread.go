@@ -13,8 +13,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// streamThread is of the draws of threads.
-const streamThread env.Stream = env.StreamSimulator + 206
+// streamStreamsThread is of the draws of threads.
+const streamStreamsThread env.Stream = env.StreamSimulator + 206
 
 // Thread is a thread of a Kafka Streams application (KIP-1071). It processes nothing, but takes tasks and gives them up as real ones do. The
 // application has two subtopologies: the first reads a topic and writes to another one, which the second reads. Two threads are one process,
@@ -23,48 +23,48 @@ const streamThread env.Stream = env.StreamSimulator + 206
 // It is a member of a group that speaks another protocol, so it finds and asks its coordinator as other members do.
 type Thread struct {
 	*Member
-	has    []ledger.Partition // tasks that it works on, by the names of taskOf
-	gets   []ledger.Partition // those that it is to have
-	said   []ledger.Partition // those that the coordinator knows it has
-	status []protocol.Status
-	moves  uint64
-	busy   task.Instant // until then it closes tasks; 0: it does not
-	known  endpoints
+	tasks         []ledger.Partition // tasks that it works on, by the names of activeTask
+	targetTasks   []ledger.Partition // those that it is to have
+	reportedTasks []ledger.Partition // those that the coordinator knows it has
+	status        []protocol.Status
+	transitions   uint64
+	closingUntil  task.Instant // until then it closes tasks; 0: it does not
+	endpoints     endpointCache
 }
 
 // The subtopologies, and what is between them.
 const (
 	firstSubtopology, secondSubtopology = "first", "second"
-	betweenTopic, changelogTopic        = "between-repartition", "counts-changelog"
+	repartitionTopic, changelogTopic    = "between-repartition", "counts-changelog"
 )
 
-func (c *Client) startThread(p MemberPlan) *Thread {
+func (c *Client) startStreamsThread(p MemberPlan) *Thread {
 	s := &Thread{Member: c.newMember(p)}
 	s.group.Judges("TwoActive")
 	c.env.Loop.Go("thread", s.run)
 	return s
 }
 
-// taskOf names a task as if it were a partition of a topic.
-func taskOf(subtopology string, partition int32) ledger.Partition {
+// activeTask names a task as if it were a partition of a topic.
+func activeTask(subtopology string, partition int32) ledger.Partition {
 	return ledger.Partition{Topic: subtopology, Index: partition}
 }
 
-// copyOf names a copy of a task's state.
-func copyOf(subtopology string, partition int32) ledger.Partition {
-	return ledger.Partition{Topic: copied + subtopology, Index: partition}
+// standbyTask names a copy of a task's state.
+func standbyTask(subtopology string, partition int32) ledger.Partition {
+	return ledger.Partition{Topic: standbyPrefix + subtopology, Index: partition}
 }
 
-const copied = "copy of "
+const standbyPrefix = "copy of "
 
-// isCopy says whether a task is a copy, and of which subtopology.
-func isCopy(at ledger.Partition) (subtopology string, is bool) {
-	return strings.CutPrefix(at.Topic, copied)
+// parseStandby says whether a task is a copy, and of which subtopology.
+func parseStandby(at ledger.Partition) (subtopology string, is bool) {
+	return strings.CutPrefix(at.Topic, standbyPrefix)
 }
 
-// folderOf names the folder that a process has for a task, or for its copy.
-func (s *Thread) folderOf(of ledger.Partition) ledger.Partition {
-	subtopology, _ := isCopy(of)
+// stateDir names the folder that a process has for a task, or for its copy.
+func (s *Thread) stateDir(of ledger.Partition) ledger.Partition {
+	subtopology, _ := parseStandby(of)
 	return ledger.Partition{Topic: fmt.Sprintf("folder of process %s for %s", s.processID(), subtopology), Index: of.Index}
 }
 
@@ -72,50 +72,50 @@ func (s *Thread) processID() string { return fmt.Sprintf("%d.%d", s.client.optio
 
 func (s *Thread) run(t *task.Task) {
 	for {
-		if s.live(t) {
+		if s.runDueThreadAction(t) {
 			continue
 		}
 		if s.rejoin {
-			s.busy, s.generation, s.rejoin, s.has, s.gets, s.said, s.pulses = 0, noGeneration, false, nil, nil, nil, 0
+			s.closingUntil, s.generation, s.rejoin, s.tasks, s.targetTasks, s.reportedTasks, s.heartbeatStreak = 0, NoGeneration, false, nil, nil, nil, 0
 		}
 		if s.id == "" {
-			s.id = fmt.Sprintf("thread-%d-%d-%d", s.client.options.ID, s.plan.ID, s.process)
+			s.id = fmt.Sprintf("thread-%d-%d-%d", s.client.options.ID, s.plan.ID, s.incarnation)
 		}
-		s.change()
+		s.reconcileTasks()
 		if s.commitTasks(t); s.rejoin {
 			continue
 		}
-		s.beatOnce(t)
+		s.streamsHeartbeat(t)
 		t.Sleep(s.client.env.Loop.Now().Add(s.plan.Session / 8))
 	}
 }
 
-// change closes and opens tasks, as the coordinator wants. Some of that takes long.
-func (s *Thread) change() {
+// reconcileTasks closes and opens tasks, as the coordinator wants. Some of that takes long.
+func (s *Thread) reconcileTasks() {
 	now := s.client.env.Loop.Now()
-	if slices.Equal(s.has, s.gets) {
-		s.busy = 0
+	if slices.Equal(s.tasks, s.targetTasks) {
+		s.closingUntil = 0
 		return
 	}
-	if s.busy == 0 {
-		s.moves++
-		if s.busy = now; s.client.draw(2, streamThread, s.plan.ID, s.moves) == 0 {
-			s.busy = now.Add(time.Duration(s.client.draw(uint64(s.plan.Rebalance/2), streamThread, s.plan.ID, s.moves, 1)))
+	if s.closingUntil == 0 {
+		s.transitions++
+		if s.closingUntil = now; s.client.Random(2, streamStreamsThread, s.plan.ID, s.transitions) == 0 {
+			s.closingUntil = now.Add(time.Duration(s.client.Random(uint64(s.plan.Rebalance/2), streamStreamsThread, s.plan.ID, s.transitions, 1)))
 		}
 	}
-	if now >= s.busy {
-		s.has, s.busy = s.gets, 0
+	if now >= s.closingUntil {
+		s.tasks, s.closingUntil = s.targetTasks, 0
 	}
 }
 
-// live does the next deed that is due. It says whether the thread begins anew.
-func (s *Thread) live(t *task.Task) bool {
+// runDueThreadAction does the next deed that is due. It says whether the thread begins anew.
+func (s *Thread) runDueThreadAction(t *task.Task) bool {
 	now := s.client.env.Loop.Now()
-	if len(s.deeds) == 0 || task.Instant(0).Add(s.deeds[0].At) > now || now >= s.plan.StopAt {
+	if len(s.actions) == 0 || task.Instant(0).Add(s.actions[0].At) > now || now >= s.plan.StopAt {
 		return false
 	}
-	deed := s.deeds[0]
-	s.deeds = s.deeds[1:]
+	deed := s.actions[0]
+	s.actions = s.actions[1:]
 	until := min(now.Add(deed.For), s.plan.StopAt)
 	if deed.Kind == plan.Hang || deed.Kind == plan.Idle {
 		t.Sleep(until)
@@ -123,34 +123,34 @@ func (s *Thread) live(t *task.Task) bool {
 	}
 	if deed.Kind == plan.Leave && s.generation > 0 {
 		request := protocol.NewStreamsGroupHeartbeatRequest()
-		request.GroupId, request.MemberId, request.MemberEpoch = s.plan.Group, s.id, leaves
-		if reply := s.ask(t, request, 0, requestTimeout); reply != nil {
+		request.GroupId, request.MemberId, request.MemberEpoch = s.plan.Group, s.id, leaveEpoch
+		if reply := s.sendToCoordinator(t, request, 0, RequestTimeout); reply != nil {
 			reply.Release()
 		}
 	}
-	s.die()
-	s.has, s.gets, s.said, s.known = nil, nil, nil, endpoints{}
+	s.crash()
+	s.tasks, s.targetTasks, s.reportedTasks, s.endpoints = nil, nil, nil, endpointCache{}
 	t.Sleep(until)
 	return true
 }
 
-// beatOnce sends a heartbeat, and takes over what the coordinator says.
-func (s *Thread) beatOnce(t *task.Task) {
+// streamsHeartbeat sends a heartbeat, and takes over what the coordinator says.
+func (s *Thread) streamsHeartbeat(t *task.Task) {
 	request := protocol.NewStreamsGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.MemberEpoch = s.plan.Group, s.id, max(s.generation, 0)
-	held := slices.Clone(s.has)
+	held := slices.Clone(s.tasks)
 	if request.MemberEpoch == 0 {
 		request.Topology, request.RebalanceTimeoutMs, request.ProcessId = s.topology(), int32(s.plan.Rebalance.Milliseconds()), protocol.String(s.processID())
 		request.UserEndpoint = &protocol.StreamsGroupHeartbeatRequestEndpoint{Host: s.id, Port: endpointPort}
 	}
-	request.EndpointInformationEpoch = s.known.epoch
-	if s.pulses == 0 || !slices.Equal(held, s.said) {
+	request.EndpointInformationEpoch = s.endpoints.epoch
+	if s.heartbeatStreak == 0 || !slices.Equal(held, s.reportedTasks) {
 		none := func() []protocol.StreamsGroupHeartbeatRequestTaskIds {
 			return []protocol.StreamsGroupHeartbeatRequestTaskIds{}
 		}
 		request.ActiveTasks, request.StandbyTasks, request.WarmupTasks = none(), none(), none()
 		for _, at := range held {
-			subtopology, copied := isCopy(at)
+			subtopology, copied := parseStandby(at)
 			row := protocol.StreamsGroupHeartbeatRequestTaskIds{SubtopologyId: subtopology, Partitions: []int32{at.Index}}
 			if copied {
 				request.StandbyTasks = append(request.StandbyTasks, row)
@@ -159,49 +159,49 @@ func (s *Thread) beatOnce(t *task.Task) {
 			}
 		}
 	}
-	s.find(t)
-	call, reign, process := s.client.env.Loop.Now(), s.reign(), s.process
-	reply := s.ask(t, request, 0, requestTimeout)
+	s.findCoordinator(t)
+	call, reign, process := s.client.env.Loop.Now(), s.coordinatorTerm(), s.incarnation
+	reply := s.sendToCoordinator(t, request, 0, RequestTimeout)
 	if reply == nil {
-		if s.process == process {
-			s.pulses = 0
+		if s.incarnation == process {
+			s.heartbeatStreak = 0
 		}
 		return
 	}
 	defer reply.Release()
 	answer := reply.Message.(*protocol.StreamsGroupHeartbeatResponse)
 	if answer.ErrorCode != protocol.ErrNone {
-		s.refused("streams-heartbeat", answer.ErrorCode, call)
-		s.pulses = 0
+		s.handleError("streams-heartbeat", answer.ErrorCode, call)
+		s.heartbeatStreak = 0
 		return
 	}
-	s.pulses++
-	s.said, s.generation, s.status = held, answer.MemberEpoch, slices.Clone(answer.Status)
-	s.known.learn(answer)
+	s.heartbeatStreak++
+	s.reportedTasks, s.generation, s.status = held, answer.MemberEpoch, slices.Clone(answer.Status)
+	s.endpoints.update(answer)
 	var owns []ledger.Partition
 	for _, at := range held {
-		if owns = append(owns, s.folderOf(at)); !strings.HasPrefix(at.Topic, copied) {
+		if owns = append(owns, s.stateDir(at)); !strings.HasPrefix(at.Topic, standbyPrefix) {
 			owns = append(owns, at)
 		}
 	}
-	s.group.Keeps(s.holder(), int64(call), int64(s.client.env.Loop.Now()), owns, reign.lasts(s.client))
+	s.group.Keeps(s.incarnationName(), int64(call), int64(s.client.env.Loop.Now()), owns, reign.isCurrent(s.client))
 	if answer.ActiveTasks != nil {
-		s.gets = nil
+		s.targetTasks = nil
 		for _, row := range answer.ActiveTasks {
 			for _, p := range row.Partitions {
-				s.gets = append(s.gets, taskOf(subtopologyOf(row.SubtopologyId), p))
+				s.targetTasks = append(s.targetTasks, activeTask(internSubtopology(row.SubtopologyId), p))
 			}
 		}
 		for _, row := range answer.StandbyTasks {
 			for _, p := range row.Partitions {
-				s.gets = append(s.gets, copyOf(subtopologyOf(row.SubtopologyId), p))
+				s.targetTasks = append(s.targetTasks, standbyTask(internSubtopology(row.SubtopologyId), p))
 			}
 		}
 	}
 }
 
-// subtopologyOf returns the name as a constant: the answer's memory is used again.
-func subtopologyOf(name string) string {
+// internSubtopology returns the name as a constant: the answer's memory is used again.
+func internSubtopology(name string) string {
 	if name == firstSubtopology {
 		return firstSubtopology
 	}
@@ -214,20 +214,20 @@ func (s *Thread) topology() *protocol.StreamsGroupHeartbeatTopology {
 	}
 	return &protocol.StreamsGroupHeartbeatTopology{Subtopologies: []protocol.StreamsGroupHeartbeatSubtopology{
 		{
-			SubtopologyId: firstSubtopology, SourceTopics: []string{s.plan.Topic}, RepartitionSinkTopics: []string{s.plan.Group + "-" + betweenTopic},
+			SubtopologyId: firstSubtopology, SourceTopics: []string{s.plan.Topic}, RepartitionSinkTopics: []string{s.plan.Group + "-" + repartitionTopic},
 			StateChangelogTopics: []protocol.StreamsGroupHeartbeatTopicInfo{{Name: s.plan.Topic}}, // a table, so that it has standbys
 		},
-		{SubtopologyId: secondSubtopology, RepartitionSourceTopics: info(betweenTopic), StateChangelogTopics: info(changelogTopic)},
+		{SubtopologyId: secondSubtopology, RepartitionSourceTopics: info(repartitionTopic), StateChangelogTopics: info(changelogTopic)},
 	}}
 }
 
 // Tasks returns what the thread works on.
-func (s *Thread) Tasks() []ledger.Partition { return s.has }
+func (s *Thread) Tasks() []ledger.Partition { return s.tasks }
 
 // AllTasks returns all tasks that the application has.
 func (s *Thread) AllTasks() (all []ledger.Partition) {
 	for p := range s.plan.Partitions {
-		all = append(all, taskOf(firstSubtopology, p), taskOf(secondSubtopology, p))
+		all = append(all, activeTask(firstSubtopology, p), activeTask(secondSubtopology, p))
 	}
 	return all
 }
@@ -242,8 +242,8 @@ func (s *Thread) Pending() string {
 		return fmt.Sprintf("thread %s of application %s is not in its group", s.name(), s.plan.Group)
 	case len(s.status) > 0:
 		return fmt.Sprintf("thread %s of application %s is told: %s", s.name(), s.plan.Group, s.status[0].StatusDetail)
-	case !slices.Equal(s.has, s.gets):
-		return fmt.Sprintf("thread %s of application %s has %d tasks, and is to have %d", s.name(), s.plan.Group, len(s.has), len(s.gets))
+	case !slices.Equal(s.tasks, s.targetTasks):
+		return fmt.Sprintf("thread %s of application %s has %d tasks, and is to have %d", s.name(), s.plan.Group, len(s.tasks), len(s.targetTasks))
 	}
 	return ""
 }

@@ -12,8 +12,8 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// streamTransactor is of the draws of who writes in transactions.
-const streamTransactor env.Stream = env.StreamSimulator + 290
+// streamTxn is of the draws of who writes in transactions.
+const streamTxn env.Stream = env.StreamSimulator + 290
 
 // The topics of transactors: producers write to the first, and chains read that and write to the second.
 const (
@@ -23,18 +23,18 @@ const (
 
 // Transacting is what all transactors of a world have in common.
 type Transacting struct {
-	History    linearizability.TransactionHistory
-	Partitions int32           // of each topic
-	topic      string          // the only one, where they are not those of the world; see transact
-	made       bool            // the topics are there
-	writers    int             // that are no chains, and not done yet
-	refused    map[string]bool // transactional ids that an answer may be missing for, so that anybody may be replaced
-	ends       map[ledger.Partition]int64
+	History       linearizability.TransactionHistory
+	Partitions    int32           // of each topic
+	topic         string          // the only one, where they are not those of the world; see transact
+	topicsCreated bool            // the topics are there
+	activeWriters int             // that are no chains, and not done yet
+	maybeFenced   map[string]bool // transactional ids that an answer may be missing for, so that anybody may be replaced
+	endOffsets    map[ledger.Partition]int64
 }
 
 // NewTransacting returns what transactors share before there are any.
 func NewTransacting(partitions int32) *Transacting {
-	return &Transacting{Partitions: partitions, refused: make(map[string]bool), ends: make(map[ledger.Partition]int64)}
+	return &Transacting{Partitions: partitions, maybeFenced: make(map[string]bool), endOffsets: make(map[ledger.Partition]int64)}
 }
 
 // Parts returns the partitions of both topics.
@@ -51,23 +51,25 @@ func (s *Transacting) Parts() (all []ledger.Partition) {
 	return all
 }
 
-// begin notes that the producer begins a transaction, and returns its number.
-func (s *Transacting) begin(producer uint32) uint32 {
+// beginTransaction notes that the producer begins a transaction, and returns its number.
+func (s *Transacting) beginTransaction(producer uint32) uint32 {
 	h := &s.History
 	h.Transactions = append(h.Transactions, linearizability.Transaction{Producer: producer, Ends: linearizability.Never, Outcome: linearizability.Unknown})
 	return uint32(len(h.Transactions) - 1)
 }
 
-// stands notes where a record is.
-func (s *Transacting) stands(p ledger.Partition, offset int64) { s.ends[p] = max(s.ends[p], offset+1) }
+// observeOffset notes where a record is.
+func (s *Transacting) observeOffset(p ledger.Partition, offset int64) {
+	s.endOffsets[p] = max(s.endOffsets[p], offset+1)
+}
 
-// valueOf names a record in its bytes.
-func valueOf(v linearizability.TransactionalValue) []byte {
+// encodeTxnValue names a record in its bytes.
+func encodeTxnValue(v linearizability.TransactionalValue) []byte {
 	return fmt.Appendf(nil, "%d.%d", v.Transaction, v.Write)
 }
 
-// parseValue reads it back. What is no such name is a value that nobody wrote.
-func parseValue(p []byte) linearizability.TransactionalValue {
+// decodeTxnValue reads it back. What is no such name is a value that nobody wrote.
+func decodeTxnValue(p []byte) linearizability.TransactionalValue {
 	for i, c := range p {
 		if c != '.' {
 			continue
@@ -81,8 +83,8 @@ func parseValue(p []byte) linearizability.TransactionalValue {
 	return linearizability.TransactionalValue{Transaction: 1<<32 - 1}
 }
 
-// makeTopics makes both topics, where nobody has yet. Nothing of them is ever deleted.
-func (c *Client) makeTopics(t *task.Task, s *Transacting, segmentBytes string) {
+// createTxnTopics makes both topics, where nobody has yet. Nothing of them is ever deleted.
+func (c *Client) createTxnTopics(t *task.Task, s *Transacting, segmentBytes string) {
 	request := protocol.NewCreateTopicsRequest()
 	request.TimeoutMs = 1000
 	for _, name := range []string{PaymentsTopic, TotalsTopic} {
@@ -95,26 +97,26 @@ func (c *Client) makeTopics(t *task.Task, s *Transacting, segmentBytes string) {
 		}
 		request.Topics = append(request.Topics, topic)
 	}
-	for !s.made {
-		address := c.options.Brokers[c.below(uint64(len(c.options.Brokers)), streamBootstrap)]
-		reply, err := c.peer(address, true).Ask(request, 7, requestTimeout).Wait(t)
+	for !s.topicsCreated {
+		address := c.options.Brokers[c.randomByTime(uint64(len(c.options.Brokers)), streamBootstrap)]
+		reply, err := c.SharedConn(address, true).Send(request, 7, RequestTimeout).Wait(t)
 		c.options.Hooks.Operation()
 		if err == nil {
-			s.made = true
+			s.topicsCreated = true
 			for _, row := range reply.Message.(*protocol.CreateTopicsResponse).Topics {
-				s.made = s.made && (row.ErrorCode == protocol.ErrNone || row.ErrorCode == protocol.ErrTopicAlreadyExists)
+				s.topicsCreated = s.topicsCreated && (row.ErrorCode == protocol.ErrNone || row.ErrorCode == protocol.ErrTopicAlreadyExists)
 			}
 			reply.Release()
 		}
-		if !s.made {
-			c.backOff(t)
+		if !s.topicsCreated {
+			c.BackOff(t)
 		}
 	}
 }
 
-// awaitTopics waits until somebody has made them.
-func (c *Client) awaitTopics(t *task.Task, s *Transacting) {
-	for !s.made {
+// awaitTxnTopics waits until somebody has made them.
+func (c *Client) awaitTxnTopics(t *task.Task, s *Transacting) {
+	for !s.topicsCreated {
 		t.Sleep(c.env.Loop.Now().Add(50 * time.Millisecond))
 	}
 }

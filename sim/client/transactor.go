@@ -21,29 +21,29 @@ type TransactorPlan struct {
 // Transactor has a transactional id, and goes through its transactions one after the other. Now and then its process forgets everything, sleeps for
 // longer than its transaction may take, or is replaced by another one and goes on nevertheless.
 type Transactor struct {
-	client *Client
-	shared *Transacting
-	plan   TransactorPlan
-	id     string
-	deal   plan.Ask // it is at
-	draws  uint64   // in this deal
-	begun  int      // how many processes have asked for the id
-	input  *committedReader
-	idle   bool         // the chain found nothing to work on
-	why    string       // the last answer that kept it waiting
-	busy   task.Instant // since when it has been told that its last transaction has not ended; 0: it was not
-	done   bool
+	client          *Client
+	state           *Transacting
+	plan            TransactorPlan
+	id              string
+	step            plan.Ask // it is at
+	randomCount     uint64   // in this deal
+	initCount       int      // how many processes have asked for the id
+	input           *txnReader
+	idle            bool         // the chain found nothing to work on
+	lastError       string       // the last answer that kept it waiting
+	concurrentSince task.Instant // since when it has been told that its last transaction has not ended; 0: it was not
+	done            bool
 }
 
 // StartTransactor starts one. The first of a world makes the topics.
 func (c *Client) StartTransactor(s *Transacting, p TransactorPlan, segmentBytes string) *Transactor {
-	a := &Transactor{client: c, shared: s, plan: p, id: fmt.Sprintf("transactor-%d-%d", c.options.ID, p.ID)}
+	a := &Transactor{client: c, state: s, plan: p, id: fmt.Sprintf("transactor-%d-%d", c.options.ID, p.ID)}
 	if !p.Chain {
-		s.writers++
+		s.activeWriters++
 	}
 	c.env.Loop.Go(a.id, func(t *task.Task) {
 		if segmentBytes != "" {
-			c.makeTopics(t, s, segmentBytes)
+			c.createTxnTopics(t, s, segmentBytes)
 		}
 		a.run(t)
 	})
@@ -55,178 +55,182 @@ func (a *Transactor) Done() bool { return a.done }
 
 // Pending describes what it is at.
 func (a *Transactor) Pending() string {
-	text := fmt.Sprintf("%s is at its deal %d (%s)", a.id, a.deal.ID, a.deal.What)
-	if a.why != "" {
-		text += ", and was last told: " + a.why
+	text := fmt.Sprintf("%s is at its deal %d (%s)", a.id, a.step.ID, a.step.What)
+	if a.lastError != "" {
+		text += ", and was last told: " + a.lastError
 	}
 	return text
 }
 
-// draw draws a number below n for the present deal.
-func (a *Transactor) draw(n uint64) uint64 {
-	a.draws++
-	return a.client.draw(n, streamTransactor, a.plan.ID, a.deal.ID, a.draws)
+// random draws a number below n for the present deal.
+func (a *Transactor) random(n uint64) uint64 {
+	a.randomCount++
+	return a.client.Random(n, streamTxn, a.plan.ID, a.step.ID, a.randomCount)
 }
 
-func (a *Transactor) oneIn(n uint64) bool { return a.draw(n) == 0 }
+func (a *Transactor) oneIn(n uint64) bool { return a.random(n) == 0 }
 
 func (a *Transactor) now() task.Instant { return a.client.env.Loop.Now() }
 
 func (a *Transactor) run(t *task.Task) {
-	a.client.awaitTopics(t, a.shared)
-	p := a.begin(t)
+	a.client.awaitTxnTopics(t, a.state)
+	p := a.startInstance(t)
 	for _, deal := range a.plan.Deals {
 		t.Sleep(task.Instant(0).Add(deal.At))
 		if a.now() >= a.plan.StopAt {
 			break
 		}
-		a.deal, a.draws = deal, 0
-		p = a.transact(t, p)
+		a.step, a.randomCount = deal, 0
+		p = a.runTransaction(t, p)
 	}
 	if !a.plan.Chain {
 		a.done = true
-		a.shared.writers--
+		a.state.activeWriters--
 		return
 	}
 	for !a.done { // work on what is left
-		a.deal, a.draws = plan.Ask{ID: a.deal.ID + 1, What: "commit"}, 0
-		over := a.shared.writers == 0
-		p = a.transact(t, p)
+		a.step, a.randomCount = plan.Ask{ID: a.step.ID + 1, What: "commit"}, 0
+		over := a.state.activeWriters == 0
+		p = a.runTransaction(t, p)
 		a.done = over && a.idle && a.input.atEnd()
-		a.client.backOff(t)
+		a.client.BackOff(t)
 	}
 }
 
-// transact goes through one transaction, and returns the process that goes on.
-func (a *Transactor) transact(t *task.Task, p *process) *process {
+// runTransaction goes through one transaction, and returns the process that goes on.
+func (a *Transactor) runTransaction(t *task.Task, p *txnInstance) *txnInstance {
 	hooks := &a.client.options.Hooks
-	if p.over || p.unsure && !p.renew(t) {
-		p = a.begin(t)
+	if p.fenced || p.indeterminate && !p.bumpEpoch(t) {
+		p = a.startInstance(t)
 	}
-	if !p.work(t) {
-		return a.after(t, p)
+	if !p.beginAndWrite(t) {
+		return a.abortIfOpen(t, p)
 	}
-	switch a.deal.What {
+	switch a.step.What {
 	case "commit", "abort":
-		p.end(t, a.deal.What == "commit")
+		p.endTransaction(t, a.step.What == "commit")
 	case "forget": // a new process aborts what this one has open
 		hooks.Sometimes("transaction-forgotten")
-		return a.begin(t)
+		return a.startInstance(t)
 	case "oversleep":
-		t.Sleep(a.now().Add(a.plan.Timeout/2 + time.Duration(a.draw(uint64(a.plan.Timeout)))))
-		if p.goOn(t) {
-			p.end(t, true)
+		t.Sleep(a.now().Add(a.plan.Timeout/2 + time.Duration(a.random(uint64(a.plan.Timeout)))))
+		if p.continueWriting(t) {
+			p.endTransaction(t, true)
 		}
 	case "replace":
-		next := a.begin(t)
-		if next.work(t) {
-			next.end(t, true)
+		next := a.startInstance(t)
+		if next.beginAndWrite(t) {
+			next.endTransaction(t, true)
 		}
-		if p.goOn(t) {
-			p.end(t, true)
+		if p.continueWriting(t) {
+			p.endTransaction(t, true)
 		}
-		return a.after(t, next)
+		return a.abortIfOpen(t, next)
 	}
-	return a.after(t, p)
+	return a.abortIfOpen(t, p)
 }
 
-// after has a process that can't go on with its transaction end it: by an abort, or as one that another process replaces.
-func (a *Transactor) after(t *task.Task, p *process) *process {
-	if p.open && !p.over {
-		p.end(t, false)
+// abortIfOpen has a process that can't go on with its transaction end it: by an abort, or as one that another process replaces.
+func (a *Transactor) abortIfOpen(t *task.Task, p *txnInstance) *txnInstance {
+	if p.inTxn && !p.fenced {
+		p.endTransaction(t, false)
 	}
 	return p
 }
 
-// process is a client's process with the transactional id, from its InitProducerId on.
-type process struct {
+// txnInstance is a client's process with the transactional id, from its InitProducerId on.
+type txnInstance struct {
 	*Transactor
-	number    uint32 // in the history
-	producer  int64
-	epoch     int16
-	sequences map[ledger.Partition]int32 // the next of each partition
-	announced map[ledger.Partition]bool  // partitions that are in the present transaction, as an older client says
-	open      bool                       // it is in a transaction
-	sent      bool                       // … and has sent something of it
-	began     task.Instant               // that one
-	present   uint32                     // its number in the history
-	committed int64                      // where a chain begins to read next; -1: it has to ask
-	unsure    bool                       // something that it sent may arrive yet, and would count for its next transaction
-	late      bool                       // a transaction of this epoch took longer than it may
-	over      bool                       // it was replaced, or believes so
-	begun     int                        // so many processes had asked for the id when it did so last
+	historyID       uint32 // in the history
+	producerID      int64
+	epoch           int16
+	sequences       map[ledger.Partition]int32 // the next of each partition
+	addedPartitions map[ledger.Partition]bool  // partitions that are in the present transaction, as an older client says
+	inTxn           bool                       // it is in a transaction
+	sentInTxn       bool                       // … and has sent something of it
+	txnStartedAt    task.Instant               // that one
+	txnID           uint32                     // its number in the history
+	inputOffset     int64                      // where a chain begins to read next; -1: it has to ask
+	indeterminate   bool                       // something that it sent may arrive yet, and would count for its next transaction
+	timedOut        bool                       // a transaction of this epoch took longer than it may
+	fenced          bool                       // it was replaced, or believes so
+	initNumber      int                        // so many processes had asked for the id when it did so last
 }
 
-// begin starts a process, which makes itself the only one with the id.
-func (a *Transactor) begin(t *task.Task) *process {
-	p := &process{Transactor: a, producer: -1, epoch: -1}
-	for !p.initialise(t) {
-		a.client.backOff(t)
+// startInstance starts a process, which makes itself the only one with the id.
+func (a *Transactor) startInstance(t *task.Task) *txnInstance {
+	p := &txnInstance{Transactor: a, producerID: -1, epoch: -1}
+	for !p.initProducerID(t) {
+		a.client.BackOff(t)
 	}
-	h := &a.shared.History
-	p.number = uint32(len(h.Producers))
+	h := &a.state.History
+	p.historyID = uint32(len(h.Producers))
 	h.Producers = append(h.Producers, linearizability.TransactionalProducer{ID: a.id, Ready: int64(a.now())})
 	return p
 }
 
-// renew has the process take a new epoch, so that what it sent before can't count any more. It says whether that went well.
-func (p *process) renew(t *task.Task) bool {
+// bumpEpoch has the process take a new epoch, so that what it sent before can't count any more. It says whether that went well.
+func (p *txnInstance) bumpEpoch(t *task.Task) bool {
 	p.client.options.Hooks.Sometimes("transactor-renewed")
-	return p.initialise(t)
+	return p.initProducerID(t)
 }
 
-// initialise asks for the id until there is an answer that counts, and says whether it is the process's.
-func (p *process) initialise(t *task.Task) bool {
+// initProducerID asks for the id until there is an answer that counts, and says whether it is the process's.
+func (p *txnInstance) initProducerID(t *task.Task) bool {
 	request := protocol.NewInitProducerIdRequest()
 	request.TransactionalId, request.TransactionTimeoutMs = protocol.String(p.id), int32(p.plan.Timeout.Milliseconds())
-	request.ProducerId, request.ProducerEpoch = p.producer, p.epoch
-	version := int16(p.draw(6))
-	if p.producer >= 0 {
-		version = 3 + int16(p.draw(3)) // older ones have no place for the producer id with which a process comes back
+	request.ProducerId, request.ProducerEpoch = p.producerID, p.epoch
+	version := int16(p.random(6))
+	if p.producerID >= 0 {
+		version = 3 + int16(p.random(3)) // older ones have no place for the producer id with which a process comes back
 	}
-	wasReplaced := p.isReplaced()
-	p.Transactor.begun++
-	p.begun = p.Transactor.begun
-	code, unsure := p.coordinate(t, coordinatesTransaction, p.id, request, version, func(m protocol.Message) protocol.Error {
+	wasReplaced := p.mayBeFenced()
+	p.Transactor.initCount++
+	p.initNumber = p.Transactor.initCount
+	code, unsure := p.sendToCoordinator(t, TransactionCoordinator, p.id, request, version, func(m protocol.Message) protocol.Error {
 		answer := m.(*protocol.InitProducerIdResponse)
 		if answer.ErrorCode == protocol.ErrNone {
-			p.producer, p.epoch = answer.ProducerId, answer.ProducerEpoch
+			p.producerID, p.epoch = answer.ProducerId, answer.ProducerEpoch
 		}
 		return answer.ErrorCode
 	})
-	p.shared.refused[p.id] = p.shared.refused[p.id] || unsure
+	p.state.maybeFenced[p.id] = p.state.maybeFenced[p.id] || unsure
 	if code != protocol.ErrNone {
-		if p.over = true; !wasReplaced && !p.unsure {
-			p.refuse("InitProducerId", code)
+		if p.fenced = true; !wasReplaced && !p.indeterminate {
+			p.checkFatalError("InitProducerId", code)
 		}
 		return false
 	}
-	p.sequences, p.announced, p.open, p.unsure, p.committed = make(map[ledger.Partition]int32), make(map[ledger.Partition]bool), false, false, -1
+	p.sequences, p.addedPartitions, p.inTxn, p.indeterminate, p.inputOffset = make(map[ledger.Partition]int32), make(map[ledger.Partition]bool), false, false, -1
 	return true
 }
 
-// timeout returns how long the current transaction is guaranteed to stay open, in whole milliseconds. A
+// guaranteedTimeout returns how long the current transaction is guaranteed to stay open, in whole milliseconds. A
 // coordinator that has loaded the transaction from its log measures its age by the wall clock (C18).
-func (p *process) timeout() time.Duration {
+func (p *txnInstance) guaranteedTimeout() time.Duration {
 	timeout, o := p.plan.Timeout.Truncate(time.Millisecond), &p.client.options
-	stayed := func(address string) bool { return o.Hooks.Seated(coordinatesTransaction, p.id, address, p.began) }
+	stayed := func(address string) bool {
+		return o.Hooks.Seated(TransactionCoordinator, p.id, address, p.txnStartedAt)
+	}
 	if skew := o.Hooks.ClockSkew(); skew > 0 && !slices.ContainsFunc(o.Brokers, stayed) {
 		return timeout - skew
 	}
 	return timeout
 }
 
-// isReplaced says whether another process has asked for the id since, or may have.
-func (p *process) isReplaced() bool { return p.Transactor.begun > p.begun || p.shared.refused[p.id] }
+// mayBeFenced says whether another process has asked for the id since, or may have.
+func (p *txnInstance) mayBeFenced() bool {
+	return p.Transactor.initCount > p.initNumber || p.state.maybeFenced[p.id]
+}
 
-// refuse notes that the process was told that it can't go on. There has to be a reason for that: another process, or a transaction that took
+// checkFatalError notes that the process was told that it can't go on. There has to be a reason for that: another process, or a transaction that took
 // too long.
-func (p *process) refuse(request string, code protocol.Error) {
+func (p *txnInstance) checkFatalError(request string, code protocol.Error) {
 	hooks := &p.client.options.Hooks
 	hooks.Answered("transaction", code)
-	p.why = fmt.Sprintf("%s: %v", request, code)
-	if age := p.now().Sub(p.began); !p.isReplaced() && !p.late && (!p.open || age < p.timeout()) {
+	p.lastError = fmt.Sprintf("%s: %v", request, code)
+	if age := p.now().Sub(p.txnStartedAt); !p.mayBeFenced() && !p.timedOut && (!p.inTxn || age < p.guaranteedTimeout()) {
 		hooks.Violate("RefusedWithoutReason", fmt.Sprintf("%s of %s, producer %d in epoch %d: %v; nobody else has its id, and its transaction (%t) is %v old, of %v",
-			request, p.id, p.producer, p.epoch, code, p.open, age, p.plan.Timeout))
+			request, p.id, p.producerID, p.epoch, code, p.inTxn, age, p.plan.Timeout))
 	}
 }

@@ -7,24 +7,24 @@ import (
 
 // The kinds of coordinators that a client looks for.
 const (
-	coordinatesGroup       = 0
-	coordinatesTransaction = 1
-	coordinatesShare       = 2
+	GroupCoordinator       = 0
+	TransactionCoordinator = 1
+	shareCoordinator       = 2
 )
 
-// coordinate sends a request to whoever coordinates the transactional id, or the group, until there is an answer that counts. unsure says that
+// sendToCoordinator sends a request to whoever coordinates the transactional id, or the group, until there is an answer that counts. unsure says that
 // an earlier try may have had an effect, or may have one yet.
-func (p *process) coordinate(
+func (p *txnInstance) sendToCoordinator(
 	t *task.Task, kind int8, key string, request protocol.Message, version int16, take func(protocol.Message) protocol.Error,
 ) (code protocol.Error, unsure bool) {
 	c := p.client
-	for ; ; c.backOff(t) {
+	for ; ; c.BackOff(t) {
 		address := p.findCoordinator(t, kind, key)
 		if address == "" {
 			continue
 		}
-		at, asked := c.seat(kind, key, address), p.now()
-		reply, err := c.peer(address, true).Ask(request, version, requestTimeout).Wait(t)
+		at, asked := c.coordinatorRef(kind, key, address), p.now()
+		reply, err := c.SharedConn(address, true).Send(request, version, RequestTimeout).Wait(t)
 		c.options.Hooks.Operation()
 		if err != nil {
 			unsure = true
@@ -35,10 +35,10 @@ func (p *process) coordinate(
 		c.options.Hooks.Answered("transaction", code)
 		// Where another process has asked, the coordinator may not have given this epoch. And a group's passes on what that of the transaction says.
 		api, _ := protocol.APIByKey(request.APIKey())
-		if !p.isReplaced() && api.Key != protocol.KeyTxnOffsetCommit {
-			c.judgeSeat(api.Name, at, code, asked)
+		if !p.mayBeFenced() && api.Key != protocol.KeyTxnOffsetCommit {
+			c.checkCoordinatorError(api.Name, at, code, asked)
 		}
-		p.judgeBusy(api.Name, code)
+		p.checkConcurrentTransactions(api.Name, code)
 		switch code {
 		case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress, protocol.ErrRequestTimedOut:
 			unsure = true // it may have been written down
@@ -48,22 +48,22 @@ func (p *process) coordinate(
 				return code, unsure
 			} // else it tells what was: another broker coordinates that by now
 		}
-		p.why = code.Error()
+		p.lastError = code.Error()
 	}
 }
 
 // findCoordinator asks any broker who coordinates, and returns its address, or "".
-func (p *process) findCoordinator(t *task.Task, kind int8, key string) (address string) {
+func (p *txnInstance) findCoordinator(t *task.Task, kind int8, key string) (address string) {
 	c := p.client
-	version := 1 + int16(p.draw(6))
+	version := 1 + int16(p.random(6))
 	request := protocol.NewFindCoordinatorRequest()
-	if request.KeyType = kind; version >= findSeveralSince {
+	if request.KeyType = kind; version >= minBatchedFindVersion {
 		request.CoordinatorKeys = []string{key}
 	} else {
 		request.Key = key
 	}
-	at := c.options.Brokers[c.below(uint64(len(c.options.Brokers)), streamBootstrap)]
-	reply, err := c.peer(at, true).Ask(request, version, requestTimeout).Wait(t)
+	at := c.options.Brokers[c.randomByTime(uint64(len(c.options.Brokers)), streamBootstrap)]
+	reply, err := c.SharedConn(at, true).Send(request, version, RequestTimeout).Wait(t)
 	c.options.Hooks.Operation()
 	if err != nil {
 		return ""
@@ -71,12 +71,12 @@ func (p *process) findCoordinator(t *task.Task, kind int8, key string) (address 
 	defer reply.Release()
 	answer := reply.Message.(*protocol.FindCoordinatorResponse)
 	host, port, code := answer.Host, answer.Port, answer.ErrorCode
-	if version >= findSeveralSince {
+	if version >= minBatchedFindVersion {
 		host, port, code = answer.Coordinators[0].Host, answer.Coordinators[0].Port, answer.Coordinators[0].ErrorCode
 	}
 	if code != protocol.ErrNone {
-		p.why = "FindCoordinator: " + code.Error()
+		p.lastError = "FindCoordinator: " + code.Error()
 		return ""
 	}
-	return joinAddress(string(append([]byte(nil), host...)), port) // the frame goes
+	return JoinAddress(string(append([]byte(nil), host...)), port) // the frame goes
 }

@@ -7,45 +7,45 @@ import (
 	"barnabas/core/protocol"
 )
 
-// unanswered is a connection for requests that have no answer: produce with acks=0. All that its client ever learns is that it
+// noAcksConn is a connection for requests that have no answer: produce with acks=0. All that its client ever learns is that it
 // was closed, which is how brokers refuse such a request.
-type unanswered struct {
+type noAcksConn struct {
 	producer *Producer
 	address  string
 	conn     env.Conn
 	unsent   [][][]byte // encoded while dialling
-	over     bool
+	closed   bool
 }
 
-// sendAway sends the batch to the leader, once, and forgets it. What was sent before on the same connection stands before it,
+// sendWithoutAcks sends the batch to the leader, once, and forgets it. What was sent before on the same connection stands before it,
 // if it stands at all.
-func (p *Producer) sendAway(b *batch, address string, topicID protocol.UUID) {
+func (p *Producer) sendWithoutAcks(b *batch, address string, topicID protocol.UUID) {
 	c := p.client
-	if p.away == nil || p.away.over || p.away.address != address {
-		if p.away != nil {
-			p.away.close()
+	if p.noAcks == nil || p.noAcks.closed || p.noAcks.address != address {
+		if p.noAcks != nil {
+			p.noAcks.close()
 		}
-		p.away = &unanswered{producer: p, address: address}
-		p.away.dial()
+		p.noAcks = &noAcksConn{producer: p, address: address}
+		p.noAcks.dial()
 	}
 	w := protocol.NewWriter(make([]byte, 0, len(b.bytes)+512))
 	header := protocol.RequestHeader{RequestApiVersion: p.plan.Version, CorrelationId: int32(b.plan.ID), ClientId: protocol.String("sim")}
-	if err := protocol.EncodeRequest(w, header, p.request(b, topicID)); err != nil {
+	if err := protocol.EncodeRequest(w, header, p.produceRequest(b, topicID)); err != nil {
 		panic(err)
 	}
 	c.options.Hooks.Ledger.Sent(p.plan.Partition, b.values, len(b.bytes))
 	c.options.Hooks.Operation()
-	p.away.send(w.Pieces(nil))
-	p.end(b)
+	p.noAcks.send(w.Pieces(nil))
+	p.complete(b)
 }
 
-func (u *unanswered) dial() {
-	options := env.ConnOptions{FrameBytesMax: frameBytesMax, FramesHeldMax: 1}
+func (u *noAcksConn) dial() {
+	options := env.ConnOptions{FrameBytesMax: MaxFrameBytes, FramesHeldMax: 1}
 	u.producer.client.env.Network.Dial(u.address, options, u).Then(func(c env.Conn, err error) {
 		switch {
 		case err != nil:
-			u.lost()
-		case u.over:
+			u.onLost()
+		case u.closed:
 			c.Close()
 		default:
 			u.conn = c
@@ -57,7 +57,7 @@ func (u *unanswered) dial() {
 	})
 }
 
-func (u *unanswered) send(parts [][]byte) {
+func (u *noAcksConn) send(parts [][]byte) {
 	if u.conn == nil {
 		u.unsent = append(u.unsent, parts)
 		return
@@ -65,33 +65,33 @@ func (u *unanswered) send(parts [][]byte) {
 	u.conn.Send(parts, nil)
 }
 
-func (u *unanswered) close() {
-	u.over = true
+func (u *noAcksConn) close() {
+	u.closed = true
 	if u.conn != nil {
 		u.conn.Close()
 	}
 }
 
 // MayBeRefused says that a broker refuses such a request by closing the connection.
-func (u *unanswered) MayBeRefused() {}
+func (u *noAcksConn) MayBeRefused() {}
 
-// lost has the next batch look for the leader anew.
-func (u *unanswered) lost() {
-	u.over = true
-	u.producer.client.forget(u.producer.plan.Partition, u.address)
+// onLost has the next batch look for the leader anew.
+func (u *noAcksConn) onLost() {
+	u.closed = true
+	u.producer.client.ForgetLeader(u.producer.plan.Partition, u.address)
 	u.producer.client.options.Hooks.Sometimes("produce-closed-unanswered")
 }
 
 // OnFrame is an answer where there is none.
-func (u *unanswered) OnFrame(f *env.Frame) {
+func (u *noAcksConn) OnFrame(f *env.Frame) {
 	u.producer.client.options.Hooks.Violate("UnexpectedError", fmt.Sprintf("produce to %s with acks=0 is answered, with %d bytes",
 		u.producer.plan.Partition, len(f.Bytes)))
 	f.Release()
 }
 
 // OnClose is told that the connection ended.
-func (u *unanswered) OnClose(error) {
-	if !u.over {
-		u.lost()
+func (u *noAcksConn) OnClose(error) {
+	if !u.closed {
+		u.onLost()
 	}
 }

@@ -10,30 +10,30 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// comeBack has the user connect and log in again, long after the password was made.
-func (g *visitor) comeBack() {
-	if g.login == nil {
+// reconnect has the user connect and log in again, long after the password was made.
+func (g *saslUser) reconnect() {
+	if g.credentials == nil {
 		return
 	}
-	door := int(g.draw(uint64(len(g.plan.Doors)), 1))
-	g.leave(&g.own[door])
-	g.askAt(door)
+	door := int(g.random(uint64(len(g.plan.Doors)), 1))
+	g.closeConn(&g.userConns[door])
+	g.checkAccess(door)
 }
 
-// sessionMin is the least session in which a client may log in anew: brokers let it do so after a second.
-const sessionMin = 1500 * time.Millisecond
+// minReauthSession is the least session in which a client may log in anew: brokers let it do so after a second.
+const minReauthSession = 1500 * time.Millisecond
 
-// renew has the user log in anew on a connection, and go on there when the first session is over.
-func (g *visitor) renew() {
+// reauthenticate has the user log in anew on a connection, and go on there when the first session is over.
+func (g *saslUser) reauthenticate() {
 	session, now := g.plan.Session, g.client.env.Loop.Now
-	if g.login == nil || !g.isThere || session < sessionMin {
+	if g.credentials == nil || !g.exists || session < minReauthSession {
 		return
 	}
-	door := int(g.draw(uint64(len(g.plan.Doors)), 1))
-	over := &g.own[door]
-	g.leave(over)
+	door := int(g.random(uint64(len(g.plan.Doors)), 1))
+	over := &g.userConns[door]
+	g.closeConn(over)
 	began := now()
-	if g.askAt(door); *over == nil {
+	if g.checkAccess(door); *over == nil {
 		return
 	}
 	known := now()
@@ -41,21 +41,21 @@ func (g *visitor) renew() {
 	again := now()
 	m := protocol.NewSaslHandshakeRequest()
 	m.Mechanism = security.Plain
-	if _, err := g.send(door, over, g.login, m); err != nil || *over == nil {
+	if _, err := g.send(door, over, g.credentials, m); err != nil || *over == nil {
 		return
 	}
 	proof := protocol.NewSaslAuthenticateRequest()
-	proof.AuthBytes = security.WritePlain(g.login.User, g.login.Password)
-	answer, err := g.send(door, over, g.login, proof)
+	proof.AuthBytes = security.WritePlain(g.credentials.User, g.credentials.Password)
+	answer, err := g.send(door, over, g.credentials, proof)
 	if err != nil || answer.(*protocol.SaslAuthenticateResponse).ErrorCode != protocol.ErrNone || now().Sub(began) >= session {
 		return
 	}
 	g.task.Sleep(known.Add(session + again.Sub(known)/4))
 	request := protocol.NewMetadataRequest()
 	request.Topics = []protocol.MetadataRequestTopic{}
-	_, err = g.send(door, over, g.login, request)
+	_, err = g.send(door, over, g.credentials, request)
 	if errors.Is(err, env.ErrClosed) && !errors.Is(err, simnet.ErrReset) && now().Sub(again) < session && g.plan.Keeps(g.plan.Doors[door], began) {
-		g.wrong("UserRefused", door, "user %s has logged in anew on its connection, and was cut off when the first session of %v was over", g.login.User, session)
+		g.reportViolation("UserRefused", door, "user %s has logged in anew on its connection, and was cut off when the first session of %v was over", g.credentials.User, session)
 	}
 	if err == nil {
 		g.client.options.Hooks.Sometimes("user-renewed")

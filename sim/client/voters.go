@@ -11,13 +11,13 @@ import (
 // answer, or that there was none.
 func (c *Client) ChangeVoters(change protocol.Message, raise bool, patience time.Duration, done func(code protocol.Error, answered bool)) {
 	c.env.Loop.Go("change the voters", func(t *task.Task) {
-		l := c.newLine(c.options.Brokers[c.below(uint64(len(c.options.Brokers)), streamLead)], "sim")
-		l.waits = true // for voters that are away
+		l := c.NewConn(c.options.Brokers[c.randomByTime(uint64(len(c.options.Brokers)), streamReassign)], "sim")
+		l.mayBlock = true // for voters that are away
 		defer l.Close()
 		if raise {
 			m := protocol.NewUpdateFeaturesRequest()
 			m.FeatureUpdates = []protocol.FeatureUpdateKey{{Feature: "kraft.version", MaxVersionLevel: 1, UpgradeType: 1}}
-			reply, err := l.Ask(m, 1, patience).Wait(t)
+			reply, err := l.Send(m, 1, patience).Wait(t)
 			if err != nil {
 				done(protocol.ErrNone, false)
 				return
@@ -29,7 +29,7 @@ func (c *Client) ChangeVoters(change protocol.Message, raise bool, patience time
 			}
 		}
 		version := int16(0)
-		reply, err := l.Ask(change, version, patience).Wait(t)
+		reply, err := l.Send(change, version, patience).Wait(t)
 		c.options.Hooks.Operation()
 		if err != nil {
 			done(protocol.ErrNone, false)

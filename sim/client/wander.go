@@ -8,61 +8,61 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// wander has the consumer, now and then, fetch once from any offset it has been at: readers that begin in the midst of old
+// maybeFetchRandomOffset has the consumer, now and then, fetch once from any offset it has been at: readers that begin in the midst of old
 // segments go through indexes, which one that reads on never does.
-func (c *Consumer) wander(t *task.Task, address string, topicID protocol.UUID) {
+func (c *Consumer) maybeFetchRandomOffset(t *task.Task, address string, topicID protocol.UUID) {
 	if c.plan.Wanders == 0 || c.client.env.Loop.Now() >= c.plan.StopAt {
 		return
 	}
-	c.wanders++
-	if c.client.draw(c.plan.Wanders, streamWander, uint64(c.reader), c.wanders) == 0 {
-		c.spot(t, address, topicID, c.wanders<<1)
+	c.randomFetchRolls++
+	if c.client.Random(c.plan.Wanders, streamRandomFetch, uint64(c.reader), c.randomFetchRolls) == 0 {
+		c.fetchRandomOffset(t, address, topicID, c.randomFetchRolls<<1)
 	}
 }
 
-// lookAtSpots fetches from so many drawn offsets, once at the end.
-func (c *Consumer) lookAtSpots(t *task.Task, address string, topicID protocol.UUID) {
-	for ; c.spots < c.plan.Spots; c.spots++ {
-		if c.position <= c.from {
-			c.spots = c.plan.Spots
+// runFinalFetches fetches from so many drawn offsets, once at the end.
+func (c *Consumer) runFinalFetches(t *task.Task, address string, topicID protocol.UUID) {
+	for ; c.finalFetches < c.plan.Spots; c.finalFetches++ {
+		if c.position <= c.firstOffset {
+			c.finalFetches = c.plan.Spots
 			return
 		}
-		if !c.spot(t, address, topicID, uint64(c.spots)<<1|1) && !c.client.options.Hooks.Damaged() {
+		if !c.fetchRandomOffset(t, address, topicID, uint64(c.finalFetches)<<1|1) && !c.client.options.Hooks.Damaged() {
 			return
 		}
 	}
 }
 
-// spot fetches once from a drawn offset below the position, and says whether there was an answer. What it is given begins
+// fetchRandomOffset fetches once from a drawn offset below the position, and says whether there was an answer. What it is given begins
 // there.
-func (c *Consumer) spot(t *task.Task, address string, topicID protocol.UUID, key uint64) bool {
-	if c.position <= c.from {
+func (c *Consumer) fetchRandomOffset(t *task.Task, address string, topicID protocol.UUID, key uint64) bool {
+	if c.position <= c.firstOffset {
 		return false
 	}
-	at := c.client.aim(c.plan.Partition, c.from, c.position, streamWander, uint64(c.reader), key, 1)
+	at := c.client.RandomOffset(c.plan.Partition, c.firstOffset, c.position, streamRandomFetch, uint64(c.reader), key, 1)
 	version := c.client.options.FetchVersion
-	request := c.request(topicID, version)
+	request := c.fetchRequest(topicID, version)
 	request.MinBytes, request.MaxWaitMs = 1, 100
 	row := &request.Topics[0].Partitions[0]
-	row.FetchOffset, row.PartitionMaxBytes = at, 1+int32(c.client.draw(4000, streamWander, uint64(c.reader), key, 2))
+	row.FetchOffset, row.PartitionMaxBytes = at, 1+int32(c.client.Random(4000, streamRandomFetch, uint64(c.reader), key, 2))
 	hooks := &c.client.options.Hooks
-	hooks.Witness.Seek(c.wanderer, at)
-	hooks.Witness.Poll(c.wanderer)
-	reply, err := c.peer(address).Ask(request, version, requestTimeout).Wait(t)
+	hooks.Witness.Seek(c.randomReader, at)
+	hooks.Witness.Poll(c.randomReader)
+	reply, err := c.conn(address).Send(request, version, RequestTimeout).Wait(t)
 	hooks.Operation()
 	if err != nil {
 		return false
 	}
 	defer reply.Release()
 	answer := reply.Message.(*protocol.FetchResponse)
-	if c.over || answer.ErrorCode != protocol.ErrNone || len(answer.Responses) != 1 || len(answer.Responses[0].Partitions) != 1 {
+	if c.stopped || answer.ErrorCode != protocol.ErrNone || len(answer.Responses) != 1 || len(answer.Responses[0].Partitions) != 1 {
 		return false
 	}
 	data, part := &answer.Responses[0].Partitions[0], c.plan.Partition
 	if data.ErrorCode != protocol.ErrNone {
 		return data.ErrorCode == protocol.ErrOffsetOutOfRange // it may have expired since it was read
 	}
-	hooks.Witness.Polled(c.wanderer, c.shownIn(address), func(saw func(offset int64, value []byte)) {
+	hooks.Witness.Polled(c.randomReader, c.servingEpoch(address), func(saw func(offset int64, value []byte)) {
 		next := at
 		err = ledger.ReadBatches(data.Records.Bytes, func(offset int64, value []byte) {
 			if offset < next {

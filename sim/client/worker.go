@@ -10,36 +10,36 @@ import (
 	"barnabas/sim/plan"
 )
 
-// streamWorker is of the draws of workers.
-const streamWorker env.Stream = env.StreamSimulator + 295
+// streamShareConsumer is of the draws of workers.
+const streamShareConsumer env.Stream = env.StreamSimulator + 295
 
 // Worker is a member of the share group. As in Java's client, one task reads and acknowledges, and another one sends heartbeats.
 type Worker struct {
-	client *Client
-	queue  *Queue
-	plan   plan.Worker
-	stopAt task.Instant
-	task   plan.Ask // it is at
-	draws  uint64
+	client      *Client
+	model       *Queue
+	plan        plan.Worker
+	stopAt      task.Instant
+	step        plan.Ask // it is at
+	randomCount uint64
 
-	place    place
-	sessions []*shareSession // with leaders of its partitions
-	turn     int             // which of them it asks next
-	has      []*gift
-	waits    bool    // for records that may never come …
-	waitsFor []int32 // … of these partitions
-	writer   *Transactor
-	writing  *process // that may have a transaction open; nil: none
-	done     bool
+	membership       shareMembership
+	sessions         []*shareSession // with leaders of its partitions
+	nextLeader       int             // which of them it asks next
+	acquired         []*delivery
+	longPolling      bool    // for records that may never come …
+	polledPartitions []int32 // … of these partitions
+	txnProducer      *Transactor
+	txnInstance      *txnInstance // that may have a transaction open; nil: none
+	done             bool
 }
 
 // StartWorker starts one.
 func (c *Client) StartWorker(q *Queue, p plan.Worker, stopAt task.Instant) *Worker {
-	w := &Worker{client: c, queue: q, plan: p, stopAt: stopAt}
-	q.writers, q.workers = q.writers+1, q.workers+1
-	w.place.begin(w)
+	w := &Worker{client: c, model: q, plan: p, stopAt: stopAt}
+	q.activeWriters, q.activeConsumers = q.activeWriters+1, q.activeConsumers+1
+	w.membership.restart(w)
 	c.env.Loop.Go(w.name(), w.run)
-	c.env.Loop.Go("heartbeats of "+w.name(), w.beat)
+	c.env.Loop.Go("heartbeats of "+w.name(), w.heartbeatLoop)
 	return w
 }
 
@@ -48,14 +48,14 @@ func (w *Worker) Done() bool { return w.done }
 
 // Pending says what it is at.
 func (w *Worker) Pending() string {
-	return fmt.Sprintf("%s has not left the queue: it is in epoch %d of the group, and has partitions %v", w.name(), w.place.epoch, w.place.assigned)
+	return fmt.Sprintf("%s has not left the queue: it is in epoch %d of the group, and has partitions %v", w.name(), w.membership.epoch, w.membership.assigned)
 }
 
 func (w *Worker) name() string { return fmt.Sprintf("worker-%d-%d", w.client.options.ID, w.plan.ID) }
 
-func (w *Worker) draw(n uint64) uint64 {
-	w.draws++
-	return w.client.draw(n, streamWorker, w.plan.ID, w.task.ID, w.draws)
+func (w *Worker) random(n uint64) uint64 {
+	w.randomCount++
+	return w.client.Random(n, streamShareConsumer, w.plan.ID, w.step.ID, w.randomCount)
 }
 
 func (w *Worker) now() task.Instant { return w.client.env.Loop.Now() }
@@ -63,50 +63,50 @@ func (w *Worker) now() task.Instant { return w.client.env.Loop.Now() }
 func (w *Worker) sleep(t *task.Task, d time.Duration) { t.Sleep(w.now().Add(d)) }
 
 func (w *Worker) run(t *task.Task) {
-	for !w.queue.open {
+	for !w.model.ready {
 		w.sleep(t, 50*time.Millisecond)
 	}
-	w.place.away = false
+	w.membership.inactive = false
 	for _, shift := range w.plan.Shifts {
 		t.Sleep(task.Instant(0).Add(shift.At))
 		if w.now() >= w.stopAt {
 			break
 		}
-		w.task, w.draws = shift, 0
-		w.work(t)
+		w.step, w.randomCount = shift, 0
+		w.runStep(t)
 	}
-	w.abandon(t)
-	w.queue.writers--
-	for w.task.ID = 1 << 33; !w.queue.closing; { // somebody writes yet
-		w.client.backOff(t)
+	w.abortOpenTransaction(t)
+	w.model.activeWriters--
+	for w.step.ID = 1 << 33; !w.model.draining; { // somebody writes yet
+		w.client.BackOff(t)
 	}
-	for !w.queue.over {
-		if w.queue.pausing {
-			w.rest(t)
+	for !w.model.finished {
+		if w.model.pausing {
+			w.pauseUntilReset(t)
 		}
-		w.task.ID++
-		w.draws = 0
-		w.waits, w.waitsFor = true, slices.Clone(w.place.assigned)
-		w.fetch(t, waitsMost)
-		w.waits = false
-		w.say(t, func(*gift) int8 { return ackAccept })
+		w.step.ID++
+		w.randomCount = 0
+		w.longPolling, w.polledPartitions = true, slices.Clone(w.membership.assigned)
+		w.fetch(t, maxLongPoll)
+		w.longPolling = false
+		w.acknowledgeAll(t, func(*delivery) int8 { return ackAccept })
 	}
 	w.leaveGroup(t)
-	w.queue.workers--
+	w.model.activeConsumers--
 	w.done = true
 }
 
-// waitsMost is longer than the queue may stand: a worker that nobody wakes has it do so.
-const waitsMost = standsMost + 5*time.Second
+// maxLongPoll is longer than the queue may stand: a worker that nobody wakes has it do so.
+const maxLongPoll = maxShareStall + 5*time.Second
 
-// rest has the worker leave until the group has begun anew.
-func (w *Worker) rest(t *task.Task) {
+// pauseUntilReset has the worker leave until the group has begun anew.
+func (w *Worker) pauseUntilReset(t *task.Task) {
 	w.leaveGroup(t)
-	for w.queue.resting++; w.queue.pausing; {
-		w.client.backOff(t)
+	for w.model.pausedConsumers++; w.model.pausing; {
+		w.client.BackOff(t)
 	}
-	w.queue.resting--
-	w.place.away = false
+	w.model.pausedConsumers--
+	w.membership.inactive = false
 }
 
 // What a worker may say of a record, by Kafka's numbers.
@@ -118,57 +118,57 @@ const (
 	ackRenew
 )
 
-// work is one thing that the worker does.
-func (w *Worker) work(t *task.Task) {
-	wait := func() time.Duration { return time.Duration(w.draw(uint64(time.Second))) }
-	accept := func(*gift) int8 { return ackAccept }
-	switch w.task.What {
+// runStep is one thing that the worker does.
+func (w *Worker) runStep(t *task.Task) {
+	wait := func() time.Duration { return time.Duration(w.random(uint64(time.Second))) }
+	accept := func(*delivery) int8 { return ackAccept }
+	switch w.step.What {
 	case "write":
-		w.write(t)
+		w.produce(t)
 	case "transact":
-		w.transact(t)
+		w.produceInTransaction(t)
 	case "accept":
 		w.fetch(t, wait())
-		w.say(t, accept)
+		w.acknowledgeAll(t, accept)
 	case "differ": // each record ends in its own way
 		w.fetch(t, wait())
-		w.say(t, func(*gift) int8 { return int8(1 + w.draw(4)) })
+		w.acknowledgeAll(t, func(*delivery) int8 { return int8(1 + w.random(4)) })
 	case "hang": // maybe for longer than the lock lasts
 		w.fetch(t, wait())
-		w.sleep(t, time.Duration(w.draw(uint64(2*w.queue.Lock))))
-		w.say(t, accept)
+		w.sleep(t, time.Duration(w.random(uint64(2*w.model.Lock))))
+		w.acknowledgeAll(t, accept)
 	case "stall": // the whole process, maybe until the group has given it up
 		w.fetch(t, wait())
-		w.place.stalls = true
-		w.sleep(t, time.Duration(w.draw(uint64(2*w.queue.Session))))
-		w.place.stalls = false
-		w.say(t, accept)
+		w.membership.stalled = true
+		w.sleep(t, time.Duration(w.random(uint64(2*w.model.Session))))
+		w.membership.stalled = false
+		w.acknowledgeAll(t, accept)
 	case "die":
 		w.fetch(t, wait())
-		w.leave()
-		w.place.begin(w)
-		w.place.away = false
+		w.dropSessions()
+		w.membership.restart(w)
+		w.membership.inactive = false
 	case "leave":
 		w.fetch(t, wait())
-		w.goHome(t)
+		w.closeSessions(t)
 		w.leaveGroup(t)
 		w.sleep(t, wait())
-		w.place.begin(w)
-		w.place.away = false
+		w.membership.restart(w)
+		w.membership.inactive = false
 	}
 }
 
-// leave ends all connections, and with them the sessions.
-func (w *Worker) leave() {
+// dropSessions ends all connections, and with them the sessions.
+func (w *Worker) dropSessions() {
 	for _, s := range slices.Clone(w.sessions) {
-		w.drop(s)
+		w.dropSession(s)
 	}
 }
 
-// drop ends a session. What the worker had there may be anybody's.
-func (w *Worker) drop(s *shareSession) {
-	s.isOver = true
-	s.line.Close()
-	w.giveBack(func(g *gift) bool { return g.from == s })
+// dropSession ends a session. What the worker had there may be anybody's.
+func (w *Worker) dropSession(s *shareSession) {
+	s.closed = true
+	s.conn.Close()
+	w.markReturned(func(g *delivery) bool { return g.session == s })
 	w.sessions = slices.DeleteFunc(w.sessions, func(one *shareSession) bool { return one == s })
 }

@@ -9,96 +9,96 @@ import (
 	"barnabas/core/task"
 )
 
-// place is a worker's place in the share group, as its heartbeats have it.
-type place struct {
-	process     int // of the worker: each has an id of its own
-	id          string
-	epoch       int32 // 0: it has to join
-	assigned    []int32
-	coordinator string // its address; "": not known
-	untold      bool   // the coordinator has to say once more which partitions it has
-	away        bool   // the worker is not in the group, and does not want to be
-	stalls      bool   // the process stands still
-	beats       bool   // a heartbeat is on its way
+// shareMembership is a worker's place in the share group, as its heartbeats have it.
+type shareMembership struct {
+	incarnation         int // of the worker: each has an id of its own
+	id                  string
+	epoch               int32 // 0: it has to join
+	assigned            []int32
+	coordinator         string // its address; "": not known
+	needsFullAssignment bool   // the coordinator has to say once more which partitions it has
+	inactive            bool   // the worker is not in the group, and does not want to be
+	stalled             bool   // the process stands still
+	heartbeatInFlight   bool   // a heartbeat is on its way
 }
 
-// begin has the worker be another process, which is not in the group yet.
-func (p *place) begin(w *Worker) {
-	*p = place{process: p.process + 1, away: true, beats: p.beats}
-	p.id = fmt.Sprintf("%s-%d", w.name(), p.process)
+// restart has the worker be another process, which is not in the group yet.
+func (p *shareMembership) restart(w *Worker) {
+	*p = shareMembership{incarnation: p.incarnation + 1, inactive: true, heartbeatInFlight: p.heartbeatInFlight}
+	p.id = fmt.Sprintf("%s-%d", w.name(), p.incarnation)
 }
 
-// beatEvery is how often a worker sends a heartbeat.
-const beatEvery = 400 * time.Millisecond
+// shareHeartbeatInterval is how often a worker sends a heartbeat.
+const shareHeartbeatInterval = 400 * time.Millisecond
 
-// beat sends heartbeats for as long as the worker is there.
-func (w *Worker) beat(t *task.Task) {
+// heartbeatLoop sends heartbeats for as long as the worker is there.
+func (w *Worker) heartbeatLoop(t *task.Task) {
 	for !w.done {
-		if p := &w.place; !p.away && !p.stalls {
-			p.beats = true
-			w.beatOnce(t)
-			p.beats = false
+		if p := &w.membership; !p.inactive && !p.stalled {
+			p.heartbeatInFlight = true
+			w.heartbeat(t)
+			p.heartbeatInFlight = false
 		}
-		w.hurry()
-		w.sleep(t, beatEvery)
+		w.interruptLongPoll()
+		w.sleep(t, shareHeartbeatInterval)
 	}
 }
 
-// hurry has the worker wait no longer for records if it is to leave, or to read somewhere else.
-func (w *Worker) hurry() {
-	if w.waits && (w.queue.pausing || w.queue.over || !slices.Equal(w.waitsFor, w.place.assigned)) {
-		w.waits = false
-		w.leave()
+// interruptLongPoll has the worker wait no longer for records if it is to leave, or to read somewhere else.
+func (w *Worker) interruptLongPoll() {
+	if w.longPolling && (w.model.pausing || w.model.finished || !slices.Equal(w.polledPartitions, w.membership.assigned)) {
+		w.longPolling = false
+		w.dropSessions()
 	}
 }
 
-// beatOnce has the worker join the group, or stay in it, and takes over which partitions it has.
-func (w *Worker) beatOnce(t *task.Task) {
-	c, id := w.client, w.place.id
-	if w.place.coordinator == "" {
-		if at := c.coordinatorOf(t, coordinatesGroup, queueGroup); at == "" || w.place.id != id {
+// heartbeat has the worker join the group, or stay in it, and takes over which partitions it has.
+func (w *Worker) heartbeat(t *task.Task) {
+	c, id := w.client, w.membership.id
+	if w.membership.coordinator == "" {
+		if at := c.findCoordinator(t, GroupCoordinator, shareGroupID); at == "" || w.membership.id != id {
 			return
 		} else {
-			w.place.coordinator = at
+			w.membership.coordinator = at
 		}
 	}
 	request := protocol.NewShareGroupHeartbeatRequest()
-	request.GroupId, request.MemberId, request.MemberEpoch = queueGroup, id, w.place.epoch
-	if w.place.epoch == 0 || w.place.untold {
+	request.GroupId, request.MemberId, request.MemberEpoch = shareGroupID, id, w.membership.epoch
+	if w.membership.epoch == 0 || w.membership.needsFullAssignment {
 		request.SubscribedTopicNames = []string{QueueTopic}
 	}
-	address, asked := w.place.coordinator, w.now()
-	seat := c.seat(coordinatesGroup, queueGroup, address)
-	reply, err := c.peer(address, true).Ask(request, 1, requestTimeout).Wait(t)
+	address, asked := w.membership.coordinator, w.now()
+	seat := c.coordinatorRef(GroupCoordinator, shareGroupID, address)
+	reply, err := c.SharedConn(address, true).Send(request, 1, RequestTimeout).Wait(t)
 	c.options.Hooks.Operation()
 	if err != nil {
-		if w.place.id == id {
-			w.place.coordinator, w.place.untold = "", true
+		if w.membership.id == id {
+			w.membership.coordinator, w.membership.needsFullAssignment = "", true
 		}
 		return
 	}
 	defer reply.Release()
-	if w.place.id != id {
+	if w.membership.id != id {
 		return
 	}
 	answer := reply.Message.(*protocol.ShareGroupHeartbeatResponse)
 	c.options.Hooks.Answered("share-heartbeat", answer.ErrorCode)
-	c.judgeSeat("ShareGroupHeartbeat", seat, answer.ErrorCode, asked)
+	c.checkCoordinatorError("ShareGroupHeartbeat", seat, answer.ErrorCode, asked)
 	switch answer.ErrorCode {
 	case protocol.ErrNone:
-		w.place.epoch, w.place.untold = answer.MemberEpoch, false
+		w.membership.epoch, w.membership.needsFullAssignment = answer.MemberEpoch, false
 		if answer.Assignment != nil {
-			w.place.assigned = []int32{}
+			w.membership.assigned = []int32{}
 			for _, topic := range answer.Assignment.TopicPartitions {
-				w.place.assigned = append(w.place.assigned, topic.Partitions...)
+				w.membership.assigned = append(w.membership.assigned, topic.Partitions...)
 			}
-			slices.Sort(w.place.assigned)
-			w.queue.shared = w.queue.shared || len(w.place.assigned) > 0
+			slices.Sort(w.membership.assigned)
+			w.model.groupStarted = w.model.groupStarted || len(w.membership.assigned) > 0
 		}
 	case protocol.ErrUnknownMemberId, protocol.ErrFencedMemberEpoch:
-		w.place.epoch, w.place.assigned = 0, nil
+		w.membership.epoch, w.membership.assigned = 0, nil
 	case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress:
-		w.place.coordinator = ""
+		w.membership.coordinator = ""
 	default: // Kafka's clients give up
 		if !c.options.Hooks.Commanded(address, asked) {
 			c.options.Hooks.Violate("UnexpectedError", fmt.Sprintf("heartbeat of %s in a share group: %v", id, answer.ErrorCode))
@@ -108,17 +108,17 @@ func (w *Worker) beatOnce(t *task.Task) {
 
 // leaveGroup has the worker say goodbye, until that was heard.
 func (w *Worker) leaveGroup(t *task.Task) {
-	w.leave()
-	for w.place.away = true; w.place.beats; {
+	w.dropSessions()
+	for w.membership.inactive = true; w.membership.heartbeatInFlight; {
 		w.sleep(t, 10*time.Millisecond)
 	}
-	if w.place.epoch == 0 && w.place.coordinator == "" {
+	if w.membership.epoch == 0 && w.membership.coordinator == "" {
 		return // it was never in it, or was given up
 	}
 	request := protocol.NewShareGroupHeartbeatRequest()
-	request.GroupId, request.MemberId, request.MemberEpoch = queueGroup, w.place.id, leaves
-	w.client.askCoordinator(t, request, 1, func(m protocol.Message) protocol.Error {
+	request.GroupId, request.MemberId, request.MemberEpoch = shareGroupID, w.membership.id, leaveEpoch
+	w.client.retryOnShareGroupCoordinator(t, request, 1, func(m protocol.Message) protocol.Error {
 		return m.(*protocol.ShareGroupHeartbeatResponse).ErrorCode
 	}, protocol.ErrUnknownMemberId)
-	w.place.epoch, w.place.assigned = 0, nil
+	w.membership.epoch, w.membership.assigned = 0, nil
 }

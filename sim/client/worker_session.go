@@ -12,30 +12,30 @@ import (
 
 // shareSession is a worker's session with a broker that leads some of its partitions. It ends with its connection.
 type shareSession struct {
-	line     *line
-	address  string
-	topic    protocol.UUID
-	wants    []int32 // the partitions that the broker knows of
-	epoch    int32   // of the next request; 0 begins the session
-	isOver   bool
-	suspects []suspect
-	began    standing // at the broker
-	beganAt  task.Instant
+	conn       *Conn
+	address    string
+	topicID    protocol.UUID
+	partitions []int32 // the partitions that the broker knows of
+	epoch      int32   // of the next request; 0 begins the session
+	closed     bool
+	conflicts  []lockConflict
+	origin     sessionOrigin // at the broker
+	openedAt   task.Instant
 }
 
-// next returns the session with the leader whose turn it is, and those of the worker's partitions that it leads. There is none while the worker
+// nextSession returns the session with the leader whose turn it is, and those of the worker's partitions that it leads. There is none while the worker
 // has no partitions.
-func (w *Worker) next(t *task.Task) (s *shareSession, wants []int32) {
-	assigned := w.place.assigned
+func (w *Worker) nextSession(t *task.Task) (s *shareSession, wants []int32) {
+	assigned := w.membership.assigned
 	if len(assigned) == 0 {
 		return nil, nil
 	}
-	w.turn++
+	w.nextLeader++
 	leaders, topic := make([]string, len(assigned)), protocol.UUID{}
 	for i, index := range assigned {
-		leaders[i], topic = w.client.leader(t, ledger.Partition{Topic: QueueTopic, Index: index})
+		leaders[i], topic = w.client.Leader(t, ledger.Partition{Topic: QueueTopic, Index: index})
 	}
-	address := leaders[w.turn%len(leaders)]
+	address := leaders[w.nextLeader%len(leaders)]
 	for i, index := range assigned {
 		if leaders[i] == address {
 			wants = append(wants, index)
@@ -43,57 +43,57 @@ func (w *Worker) next(t *task.Task) (s *shareSession, wants []int32) {
 	}
 	for _, s := range slices.Clone(w.sessions) {
 		if !slices.Contains(leaders, s.address) {
-			w.drop(s)
+			w.dropSession(s)
 		}
 	}
 	if at := slices.IndexFunc(w.sessions, func(s *shareSession) bool { return s.address == address }); at >= 0 {
 		return w.sessions[at], wants
 	}
-	s = &shareSession{line: w.client.newLine(address, "sim-worker"), address: address, topic: topic}
+	s = &shareSession{conn: w.client.NewConn(address, "sim-worker"), address: address, topicID: topic}
 	w.sessions = append(w.sessions, s)
 	return s, wants
 }
 
 // fetch asks the next leader for records.
 func (w *Worker) fetch(t *task.Task, wait time.Duration) {
-	s, wants := w.next(t)
+	s, wants := w.nextSession(t)
 	if s == nil {
-		w.client.backOff(t)
+		w.client.BackOff(t)
 		return
 	}
-	if len(wants) < len(w.place.assigned) {
+	if len(wants) < len(w.membership.assigned) {
 		wait = min(wait, time.Second) // other leaders may have some
 	}
-	w.ask(t, s, wants, nil, wait)
+	w.shareFetch(t, s, wants, nil, wait)
 }
 
-// ask has a leader give records out, of the partitions that the worker wants now, and tells it what became of others.
-func (w *Worker) ask(t *task.Task, s *shareSession, wants []int32, said []*words, wait time.Duration) {
+// shareFetch has a leader give records out, of the partitions that the worker wants now, and tells it what became of others.
+func (w *Worker) shareFetch(t *task.Task, s *shareSession, wants []int32, said []*ackBatch, wait time.Duration) {
 	request := protocol.NewShareFetchRequest()
-	request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String(queueGroup), protocol.String(w.place.id), s.epoch
-	request.MaxWaitMs, request.MinBytes, request.MaxBytes = int32(wait.Milliseconds()), 1, 1+int32(w.draw(1<<16))
-	request.MaxRecords = 1 + int32(w.draw(20))
+	request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String(shareGroupID), protocol.String(w.membership.id), s.epoch
+	request.MaxWaitMs, request.MinBytes, request.MaxBytes = int32(wait.Milliseconds()), 1, 1+int32(w.random(1<<16))
+	request.MaxRecords = 1 + int32(w.random(20))
 	request.BatchSize = request.MaxRecords
-	topic := protocol.ShareFetchFetchTopic{TopicId: s.topic}
+	topic := protocol.ShareFetchFetchTopic{TopicId: s.topicID}
 	for _, one := range said {
-		row := protocol.ShareFetchFetchPartition{PartitionIndex: one.lane.Index}
-		for i, g := range one.gifts {
+		row := protocol.ShareFetchFetchPartition{PartitionIndex: one.partition.Index}
+		for i, g := range one.deliveries {
 			row.AcknowledgementBatches = append(row.AcknowledgementBatches, protocol.ShareFetchAcknowledgementBatch{
-				FirstOffset: g.offset, LastOffset: g.offset, AcknowledgeTypes: []int8{one.acks[i]},
+				FirstOffset: g.offset, LastOffset: g.offset, AcknowledgeTypes: []int8{one.types[i]},
 			})
 		}
 		topic.Partitions = append(topic.Partitions, row)
 	}
 	for _, index := range wants {
-		if !slices.Contains(s.wants, index) {
+		if !slices.Contains(s.partitions, index) {
 			topic.Partitions = append(topic.Partitions, protocol.ShareFetchFetchPartition{PartitionIndex: index})
 		}
 	}
 	if len(topic.Partitions) > 0 {
 		request.Topics = []protocol.ShareFetchFetchTopic{topic}
 	}
-	gone := protocol.ShareFetchForgottenTopic{TopicId: s.topic}
-	for _, index := range s.wants {
+	gone := protocol.ShareFetchForgottenTopic{TopicId: s.topicID}
+	for _, index := range s.partitions {
 		if !slices.Contains(wants, index) {
 			gone.Partitions = append(gone.Partitions, index)
 		}
@@ -101,56 +101,56 @@ func (w *Worker) ask(t *task.Task, s *shareSession, wants []int32, said []*words
 	if len(gone.Partitions) > 0 {
 		request.ForgottenTopicsData = []protocol.ShareFetchForgottenTopic{gone}
 	}
-	s.wants = slices.Clone(wants)
-	version, asked := 1+int16(w.draw(2)), w.now()
+	s.partitions = slices.Clone(wants)
+	version, asked := 1+int16(w.random(2)), w.now()
 	reigns := make(map[int32]int32)
 	for _, index := range wants {
-		reigns[index] = w.reign(s, index)
+		reigns[index] = w.leaderEpoch(s, index)
 	}
-	w.send(t, s, request, version, wait+requestTimeout, func(m protocol.Message) protocol.Error {
+	w.sendInSession(t, s, request, version, wait+RequestTimeout, func(m protocol.Message) protocol.Error {
 		answer := m.(*protocol.ShareFetchResponse)
 		code := answer.ErrorCode
 		for _, topic := range answer.Responses {
 			for i := range topic.Partitions {
 				row := &topic.Partitions[i]
-				if at := slices.IndexFunc(said, func(one *words) bool { return one.lane.Index == row.PartitionIndex }); at >= 0 {
-					w.told(said[at], row.AcknowledgeErrorCode)
+				if at := slices.IndexFunc(said, func(one *ackBatch) bool { return one.partition.Index == row.PartitionIndex }); at >= 0 {
+					w.handleAckResult(said[at], row.AcknowledgeErrorCode)
 				}
 				if row.ErrorCode != protocol.ErrNone {
 					code = row.ErrorCode
-					w.client.forget(ledger.Partition{Topic: QueueTopic, Index: row.PartitionIndex}, s.address)
+					w.client.ForgetLeader(ledger.Partition{Topic: QueueTopic, Index: row.PartitionIndex}, s.address)
 					continue
 				}
 				reign := reigns[row.PartitionIndex]
-				if w.reign(s, row.PartitionIndex) != reign {
+				if w.leaderEpoch(s, row.PartitionIndex) != reign {
 					reign = -1
 				}
-				w.take(s, row, asked, reign)
+				w.handleAcquired(s, row, asked, reign)
 			}
 		}
 		return code
 	})
 }
 
-// reign returns the leader epoch in which the broker leads the partition, or -1 if that is not certain.
-func (w *Worker) reign(s *shareSession, index int32) int32 {
-	if epoch, ok := w.queue.Reign(ledger.Partition{Topic: QueueTopic, Index: index}, s.address); ok {
+// leaderEpoch returns the leader epoch in which the broker leads the partition, or -1 if that is not certain.
+func (w *Worker) leaderEpoch(s *shareSession, index int32) int32 {
+	if epoch, ok := w.model.Reign(ledger.Partition{Topic: QueueTopic, Index: index}, s.address); ok {
 		return epoch
 	}
 	return -1
 }
 
-// giveBack has the worker have some records no longer.
-func (w *Worker) giveBack(is func(*gift) bool) {
-	w.has = slices.DeleteFunc(w.has, func(g *gift) bool {
-		g.isBack = g.isBack || is(g)
+// markReturned has the worker have some records no longer.
+func (w *Worker) markReturned(is func(*delivery) bool) {
+	w.acquired = slices.DeleteFunc(w.acquired, func(g *delivery) bool {
+		g.returned = g.returned || is(g)
 		return is(g)
 	})
 }
 
-// take takes over the records that are locked for the worker.
-func (w *Worker) take(s *shareSession, row *protocol.ShareFetchPartitionData, asked task.Instant, reign int32) {
-	hooks, l := &w.client.options.Hooks, w.queue.lanes[row.PartitionIndex]
+// handleAcquired takes over the records that are locked for the worker.
+func (w *Worker) handleAcquired(s *shareSession, row *protocol.ShareFetchPartitionData, asked task.Instant, reign int32) {
+	hooks, l := &w.client.options.Hooks, w.model.partitions[row.PartitionIndex]
 	there := make(map[int64][]byte)
 	if err := ledger.ReadBatches(row.Records.Bytes, func(offset int64, value []byte) { there[offset] = value }); err != nil {
 		hooks.Violate("CorruptBatch", fmt.Sprintf("%s, for a share group: %v", l, err))
@@ -162,19 +162,19 @@ func (w *Worker) take(s *shareSession, row *protocol.ShareFetchPartitionData, as
 				hooks.Violate("QueueLost", fmt.Sprintf("offset %d of %s is given out, and its record is not in the answer", offset, l))
 				continue
 			}
-			w.has = slices.DeleteFunc(w.has, func(g *gift) bool { return g.lane == l && g.offset == offset }) // its lock was over
-			g := &gift{lane: l, offset: offset, count: a.DeliveryCount, reign: reign, asked: asked, told: w.now(), from: s}
-			w.queue.give(g, value, hooks.Violate)
-			w.has = append(w.has, g)
+			w.acquired = slices.DeleteFunc(w.acquired, func(g *delivery) bool { return g.partition == l && g.offset == offset }) // its lock was over
+			g := &delivery{partition: l, offset: offset, count: a.DeliveryCount, leaderEpoch: reign, requestedAt: asked, receivedAt: w.now(), session: s}
+			w.model.checkDelivery(g, value, hooks.Violate)
+			w.acquired = append(w.acquired, g)
 		}
 	}
 }
 
-// send sends a request of the session. What goes wrong ends it.
-func (w *Worker) send(t *task.Task, s *shareSession, request protocol.Message, version int16, timeout time.Duration, take func(protocol.Message) protocol.Error) {
+// sendInSession sends a request of the session. What goes wrong ends it.
+func (w *Worker) sendInSession(t *task.Task, s *shareSession, request protocol.Message, version int16, timeout time.Duration, take func(protocol.Message) protocol.Error) {
 	hooks := &w.client.options.Hooks
 	asked := w.now()
-	reply, err := s.line.Ask(request, version, timeout).Wait(t)
+	reply, err := s.conn.Send(request, version, timeout).Wait(t)
 	hooks.Operation()
 	code := protocol.ErrUnknownServerError
 	if err == nil {
@@ -182,62 +182,62 @@ func (w *Worker) send(t *task.Task, s *shareSession, request protocol.Message, v
 		reply.Release()
 		hooks.Answered("share", code)
 		if s.epoch == 0 {
-			s.began, s.beganAt = s.line.standing(), w.now()
-		} else if !s.line.isLate(s.beganAt) {
-			s.line.judgeSession("a member of a share group", code, s.began, asked)
+			s.origin, s.openedAt = s.conn.sessionOrigin(), w.now()
+		} else if !s.conn.mayBeDelayed(s.openedAt) {
+			s.conn.checkSessionError("a member of a share group", code, s.origin, asked)
 		}
 	} else {
-		for _, index := range s.wants {
-			w.client.forget(ledger.Partition{Topic: QueueTopic, Index: index}, s.address)
+		for _, index := range s.partitions {
+			w.client.ForgetLeader(ledger.Partition{Topic: QueueTopic, Index: index}, s.address)
 			if request.APIKey() == protocol.KeyShareFetch {
-				w.queue.lanes[index].lost++ // it may have brought records
+				w.model.partitions[index].lostResponses++ // it may have brought records
 			}
 		}
 	}
-	if code != protocol.ErrNone || s.isOver {
-		w.drop(s)
-		w.client.backOff(t)
+	if code != protocol.ErrNone || s.closed {
+		w.dropSession(s)
+		w.client.BackOff(t)
 		return
 	}
-	for len(s.suspects) > 0 && s.suspects[0].at <= asked { // the session was there then, and is now
-		hooks.Violate("TwoHolders", s.suspects[0].what)
-		s.suspects = s.suspects[1:]
+	for len(s.conflicts) > 0 && s.conflicts[0].at <= asked { // the session was there then, and is now
+		hooks.Violate("TwoHolders", s.conflicts[0].detail)
+		s.conflicts = s.conflicts[1:]
 	}
 	if s.epoch++; s.epoch < 0 {
 		s.epoch = 1
 	}
 }
 
-// say tells the leaders what became of the records that the worker has.
-func (w *Worker) say(t *task.Task, of func(*gift) int8) {
+// acknowledgeAll tells the leaders what became of the records that the worker has.
+func (w *Worker) acknowledgeAll(t *task.Task, of func(*delivery) int8) {
 	for _, s := range slices.Clone(w.sessions) {
-		var said []*words
+		var said []*ackBatch
 		renews := false
-		for _, g := range w.has {
-			if g.from != s {
+		for _, g := range w.acquired {
+			if g.session != s {
 				continue
 			}
-			at := slices.IndexFunc(said, func(one *words) bool { return one.lane == g.lane })
+			at := slices.IndexFunc(said, func(one *ackBatch) bool { return one.partition == g.partition })
 			if at < 0 {
-				at, said = len(said), append(said, &words{lane: g.lane, round: w.queue.round})
+				at, said = len(said), append(said, &ackBatch{partition: g.partition, resets: w.model.resets})
 			}
-			said[at].gifts = append(said[at].gifts, g)
+			said[at].deliveries = append(said[at].deliveries, g)
 		}
 		for _, one := range said {
 			one.sort()
-			for _, g := range one.gifts {
+			for _, g := range one.deliveries {
 				ack := of(g)
-				one.acks, renews = append(one.acks, ack), renews || ack == ackRenew
+				one.types, renews = append(one.types, ack), renews || ack == ackRenew
 				if ack == ackAccept || ack == ackReject {
-					g.job().unsure = true
+					g.record().maybeAcknowledged = true
 				}
 			}
 		}
-		w.giveBack(func(g *gift) bool { return g.from == s })
+		w.markReturned(func(g *delivery) bool { return g.session == s })
 		switch {
-		case len(said) == 0 || s.isOver:
-		case !renews && w.draw(3) == 0:
-			w.ask(t, s, s.wants, said, 0)
+		case len(said) == 0 || s.closed:
+		case !renews && w.random(3) == 0:
+			w.shareFetch(t, s, s.partitions, said, 0)
 		default:
 			w.acknowledge(t, s, said, renews)
 		}
@@ -245,32 +245,32 @@ func (w *Worker) say(t *task.Task, of func(*gift) int8) {
 }
 
 // acknowledge says it in a request of its own.
-func (w *Worker) acknowledge(t *task.Task, s *shareSession, said []*words, renews bool) {
+func (w *Worker) acknowledge(t *task.Task, s *shareSession, said []*ackBatch, renews bool) {
 	request := protocol.NewShareAcknowledgeRequest()
-	request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String(queueGroup), protocol.String(w.place.id), s.epoch
+	request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String(shareGroupID), protocol.String(w.membership.id), s.epoch
 	version := int16(2)
 	if request.IsRenewAck = renews; !renews {
-		version = 1 + int16(w.draw(2))
+		version = 1 + int16(w.random(2))
 	}
-	topic := protocol.AcknowledgeTopic{TopicId: s.topic}
+	topic := protocol.AcknowledgeTopic{TopicId: s.topicID}
 	for _, one := range said {
-		row := protocol.AcknowledgePartition{PartitionIndex: one.lane.Index}
-		for i, g := range one.gifts {
+		row := protocol.AcknowledgePartition{PartitionIndex: one.partition.Index}
+		for i, g := range one.deliveries {
 			row.AcknowledgementBatches = append(row.AcknowledgementBatches, protocol.ShareAcknowledgeAcknowledgementBatch{
-				FirstOffset: g.offset, LastOffset: g.offset, AcknowledgeTypes: []int8{one.acks[i]},
+				FirstOffset: g.offset, LastOffset: g.offset, AcknowledgeTypes: []int8{one.types[i]},
 			})
 		}
 		topic.Partitions = append(topic.Partitions, row)
 	}
 	request.Topics = []protocol.AcknowledgeTopic{topic}
-	w.send(t, s, request, version, requestTimeout, func(m protocol.Message) protocol.Error {
+	w.sendInSession(t, s, request, version, RequestTimeout, func(m protocol.Message) protocol.Error {
 		answer := m.(*protocol.ShareAcknowledgeResponse)
 		if answer.ErrorCode != protocol.ErrNone {
 			return answer.ErrorCode
 		}
 		worst := protocol.ErrNone
 		for i, row := range answer.Responses[0].Partitions {
-			w.told(said[i], row.ErrorCode)
+			w.handleAckResult(said[i], row.ErrorCode)
 			if row.ErrorCode != protocol.ErrInvalidRecordState && row.ErrorCode != protocol.ErrNone { // else a lock was over, and the session goes on
 				worst = row.ErrorCode
 			}
@@ -279,36 +279,36 @@ func (w *Worker) acknowledge(t *task.Task, s *shareSession, said []*words, renew
 	})
 }
 
-// told takes over whether what the worker said of a partition's records counts. Nothing does of what was refused as a whole.
-func (w *Worker) told(said *words, code protocol.Error) {
+// handleAckResult takes over whether what the worker said of a partition's records counts. Nothing does of what was refused as a whole.
+func (w *Worker) handleAckResult(said *ackBatch, code protocol.Error) {
 	w.client.options.Hooks.Answered("acknowledge", code)
-	if said.round != w.queue.round {
+	if said.resets != w.model.resets {
 		return
 	}
-	for i, g := range said.gifts {
-		j := g.job()
-		isEnd := said.acks[i] == ackAccept || said.acks[i] == ackReject
+	for i, g := range said.deliveries {
+		j := g.record()
+		isEnd := said.types[i] == ackAccept || said.types[i] == ackReject
 		switch {
 		case code == protocol.ErrNone && isEnd:
-			j.confirmed, j.at, j.by = true, w.now(), g
-		case code == protocol.ErrNone && said.acks[i] == ackRenew:
-			w.has = append(w.has, g)
-		case code == protocol.ErrInvalidRecordState && isEnd && len(j.gifts) == 1:
-			j.unsure = false
+			j.acknowledged, j.acknowledgedAt, j.acknowledgedBy = true, w.now(), g
+		case code == protocol.ErrNone && said.types[i] == ackRenew:
+			w.acquired = append(w.acquired, g)
+		case code == protocol.ErrInvalidRecordState && isEnd && len(j.deliveries) == 1:
+			j.maybeAcknowledged = false
 		}
 	}
 }
 
-// goHome ends the sessions as a client does that closes.
-func (w *Worker) goHome(t *task.Task) {
+// closeSessions ends the sessions as a client does that closes.
+func (w *Worker) closeSessions(t *task.Task) {
 	for _, s := range slices.Clone(w.sessions) {
-		w.giveBack(func(g *gift) bool { return g.from == s })
+		w.markReturned(func(g *delivery) bool { return g.session == s })
 		if s.epoch == 0 {
 			continue
 		}
 		request := protocol.NewShareAcknowledgeRequest()
-		request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String(queueGroup), protocol.String(w.place.id), -1
-		w.send(t, s, request, 1, requestTimeout, func(m protocol.Message) protocol.Error { return m.(*protocol.ShareAcknowledgeResponse).ErrorCode })
+		request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String(shareGroupID), protocol.String(w.membership.id), -1
+		w.sendInSession(t, s, request, 1, RequestTimeout, func(m protocol.Message) protocol.Error { return m.(*protocol.ShareAcknowledgeResponse).ErrorCode })
 	}
-	w.leave()
+	w.dropSessions()
 }
