@@ -30,10 +30,10 @@ func (w *world) checkUp() {
 	if retention > time.Minute {
 		retention = 0
 	}
-	u := c.StartCheckup(client.CheckupPlan{
-		Retention: retention, RetentionCheck: settings.Duration("offsets.retention.check.interval.ms"),
-		Groups: w.plan.Value("offsets.topic.num.partitions") != "", Transactions: hasTransactors(w.plan), Count: w.countTopic,
-		Took: func(round int, what string, span time.Duration) {
+	u := c.StartHealthCheck(client.HealthCheckPlan{
+		OffsetRetention: retention, OffsetRetentionCheck: settings.Duration("offsets.retention.check.interval.ms"),
+		Groups: w.plan.Value("offsets.topic.num.partitions") != "", Transactions: hasTransactors(w.plan), ReadMetrics: w.countTopic,
+		RecordLatency: func(round int, what string, span time.Duration) {
 			w.trace(func() string { return fmt.Sprintf("a client that is alone could %s in %v", what, span) })
 			if most := w.longest(what); span > most {
 				w.judge("TookTooLong", fmt.Sprintf("a client that is alone, in a calm cluster, wanted to %s for the time %d: that took %v, and may take %v%s",
@@ -82,8 +82,8 @@ func (w *world) slowDisks() (most time.Duration) {
 }
 
 // countTopic sums up what the metrics of all brokers say of a topic.
-func (w *world) countTopic(name string, done func(client.Counted)) {
-	var sum client.Counted
+func (w *world) countTopic(name string, done func(client.TopicMetrics)) {
+	var sum client.TopicMetrics
 	left := 0
 	for _, b := range w.brokers {
 		if b.process == nil {

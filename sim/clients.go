@@ -86,16 +86,16 @@ func (w *world) scriptOf(p *plan.Client) client.Options {
 		o.Members = append(o.Members, client.MemberPlan{Member: member, Partitions: partitionsOf(w.plan), StopAt: stopAt})
 	}
 	for _, inquiry := range p.Inquiries {
-		o.Inquiries = append(o.Inquiries, client.InquiryPlan{
+		o.Inquiries = append(o.Inquiries, client.APICheckerPlan{
 			Inquiry: inquiry, Partition: ledger.Partition{Topic: inquiry.Topic, Index: inquiry.Partition}, StopAt: stopAt,
 		})
 	}
 	for _, guest := range p.Guests {
-		o.Guests = append(o.Guests, client.GuestPlan{Guest: guest, StopAt: stopAt})
+		o.Guests = append(o.Guests, client.ACLUserPlan{Guest: guest, StopAt: stopAt})
 	}
 	for _, rival := range p.Rivals {
-		o.Rivals = append(o.Rivals, client.RivalPlan{
-			Rival: rival, StopAt: stopAt, Told: func(r linearizability.TopicRequest) { w.contested = append(w.contested, r) },
+		o.Rivals = append(o.Rivals, client.RacingAdminPlan{
+			Rival: rival, StopAt: stopAt, Record: func(r linearizability.TopicRequest) { w.contested = append(w.contested, r) },
 		})
 	}
 	return o

@@ -35,9 +35,9 @@ func (w *world) startKeyed() {
 	if w.plan.Has(plan.Clock, 0) { // the time may be over at any time
 		retention = 0
 	}
-	w.keyed = w.startClient(w.clientOptions(keyedClientID, 11)).StartKeyed(client.KeyedPlan{
-		Topic: keyedTopic, SegmentBytes: keyedSegmentBytes, Retention: retention,
-		Compacts: w.plan.Value("log.cleaner.enable") != "false", StopAt: task.Instant(0).Add(w.plan.Virtual),
+	w.keyed = w.startClient(w.clientOptions(keyedClientID, 11)).StartCompactedTopic(client.CompactedTopicPlan{
+		Topic: keyedTopic, SegmentBytes: keyedSegmentBytes, TombstoneRetention: retention,
+		CompactionEnabled: w.plan.Value("log.cleaner.enable") != "false", StopAt: task.Instant(0).Add(w.plan.Virtual),
 	})
 }
 

@@ -47,8 +47,8 @@ type world struct {
 	clientHosts []*simworld.Machine // on which they run
 	altered     client.Settings     // of topics
 	auditor     *client.Client
-	keyed       *client.Keyed // of the compacted topic, or nil
-	solos       []*client.Solo
+	keyed       *client.CompactedTopic // of the compacted topic, or nil
+	solos       []*client.TopicModel
 	transacting *transacting // or nil
 	queueing    *queueing    // or nil
 	admins      []*client.Administrator

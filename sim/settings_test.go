@@ -58,7 +58,7 @@ var notAltered = map[string]string{"unclean.leader.election.enable": "it gives u
 
 // Whoever adds a setting that changes what happens has the swarm draw it, or a client alter it, and a judge know what is right then.
 func TestEverySettingHasAPlaceInTheSwarm(t *testing.T) {
-	altered, defaults := client.Altered(), make(map[string]bool)
+	altered, defaults := client.AlteredConfigs(), make(map[string]bool)
 	for _, row := range config.TopicRows() {
 		if row.Effect && !slices.Contains(altered, row.Name) && notAltered[row.Name] == "" {
 			t.Errorf("%s: no client of the swarm alters it; see soloSettings of sim/client", row.Name)

@@ -17,13 +17,13 @@ func (w *world) startSolos() {
 			if checks == 0 {
 				checks = 5 * time.Minute
 			}
-			p := client.SoloPlan{
-				Solo: solo, StopAt: task.Instant(0).Add(w.plan.Virtual), Honest: !w.plan.Has(plan.Clock, 0), Forget: planinfo.ProducerIDExpiration(w.plan) < planinfo.Week, Checks: checks,
+			p := client.TopicModelPlan{
+				Solo: solo, StopAt: task.Instant(0).Add(w.plan.Virtual), ClocksAccurate: !w.plan.Has(plan.Clock, 0), ProducerIDsExpire: planinfo.ProducerIDExpiration(w.plan) < planinfo.Week, RetentionCheckInterval: checks,
 			}
 			if w.plan.Value("auto.create.topics.enable") == "false" {
-				p.Others = w.plan.Topics
+				p.OtherTopics = w.plan.Topics
 			}
-			w.solos = append(w.solos, w.clients[i].StartSolo(p))
+			w.solos = append(w.solos, w.clients[i].StartTopicModel(p))
 		}
 	}
 }

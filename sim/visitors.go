@@ -67,8 +67,8 @@ func (w *world) startVisitors() {
 			if !hasUsers(w.plan) {
 				continue // the plan was made smaller
 			}
-			w.clients[i].StartVisitor(client.VisitorPlan{
-				Visitor: g, Doors: doors, StopAt: task.Instant(0).Add(w.plan.Virtual), Behind: w.isBehind, Keeps: w.keepsUsers, Session: planinfo.ParseMillis(w.plan.Value("connections.max.reauth.ms")),
+			w.clients[i].StartSASLUser(client.SASLUserPlan{
+				Visitor: g, Listeners: doors, StopAt: task.Instant(0).Add(w.plan.Virtual), MayBeStale: w.isBehind, KeepsConnections: w.keepsUsers, SessionLifetime: planinfo.ParseMillis(w.plan.Value("connections.max.reauth.ms")),
 				Admin: security.Login{Mechanism: "SCRAM-SHA-256", User: config.Administrator, Password: w.plan.Value(planinfo.AdminPasswordConfig)},
 			})
 		}

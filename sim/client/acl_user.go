@@ -16,8 +16,8 @@ import (
 // streamACLUser is of the draws of guests and their administrators.
 const streamACLUser env.Stream = env.StreamSimulator + 310
 
-// GuestPlan is what a user does that ACLs are about, and what the administrator does who makes them.
-type GuestPlan struct {
+// ACLUserPlan is what a user does that ACLs are about, and what the administrator does who makes them.
+type ACLUserPlan struct {
 	plan.Guest
 	StopAt task.Instant
 }
@@ -28,7 +28,7 @@ type GuestPlan struct {
 // A change without an answer may have its effect at any later time. So the guest has another name from then on, which no rule is about yet.
 type aclUser struct {
 	client       *Client
-	plan         GuestPlan
+	plan         ACLUserPlan
 	task         *task.Task
 	partition    ledger.Partition
 	userNumber   int // of the present user
@@ -40,7 +40,7 @@ type aclUser struct {
 	logEndOffset int64            // of the log, as it was last told
 }
 
-func (c *Client) startGuest(p GuestPlan) {
+func (c *Client) StartACLUser(p ACLUserPlan) {
 	g := &aclUser{client: c, plan: p, partition: ledger.Partition{Topic: p.Topic}, userConns: make(map[string]*Conn), adminConns: make(map[string]*Conn)}
 	c.env.Loop.Go("guest", func(t *task.Task) {
 		g.task = t

@@ -13,8 +13,8 @@ import (
 	"barnabas/sim/witness"
 )
 
-// InquiryPlan is what tools and administrators ask now and then about one partition, its topic, the brokers and the cluster.
-type InquiryPlan struct {
+// APICheckerPlan is what tools and administrators ask now and then about one partition, its topic, the brokers and the cluster.
+type APICheckerPlan struct {
 	plan.Inquiry
 	Partition ledger.Partition
 	StopAt    task.Instant
@@ -79,7 +79,7 @@ func apiChecks() map[string]apiCheck {
 type apiChecker struct {
 	client       *Client
 	task         *task.Task
-	plan         *InquiryPlan
+	plan         *APICheckerPlan
 	stepID       uint64
 	reader       witness.Reader
 	address      string
@@ -89,8 +89,8 @@ type apiChecker struct {
 	topicConfigs *Settings
 }
 
-// startInquiry has a task ask all there is to ask, one after the other.
-func (c *Client) startInquiry(p InquiryPlan) {
+// StartAPIChecker has a task ask all there is to ask, one after the other.
+func (c *Client) StartAPIChecker(p APICheckerPlan) {
 	a := &apiChecker{
 		client: c, plan: &p, standalone: c.IsStandalone(), topicConfigs: c.options.Hooks.Settings,
 		reader: c.options.Hooks.Witness.AddReader(p.Partition),

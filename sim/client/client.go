@@ -122,12 +122,12 @@ type Options struct {
 	Churns    []ChurnPlan
 	Deletions []DeletionPlan
 	Members   []MemberPlan
-	Inquiries []InquiryPlan
+	Inquiries []APICheckerPlan
 	Movable   bool // partitions can be moved: there is a controller that does it
 	// Apart is how many nodes keep no records: their ids come before those of Brokers.
 	Apart        int32
-	Rivals       []RivalPlan
-	Guests       []GuestPlan
+	Rivals       []RacingAdminPlan
+	Guests       []ACLUserPlan
 	FetchVersion int16
 	Linger       time.Duration                      // that a batch waits for others to go with
 	Lives        map[ledger.Partition]protocol.UUID // ids of topics that come and go
@@ -195,13 +195,13 @@ func Start(e env.Env, o Options) *Client {
 		c.Members = append(c.Members, c.startMember(plan))
 	}
 	for _, plan := range o.Inquiries {
-		c.startInquiry(plan)
+		c.StartAPIChecker(plan)
 	}
 	for _, plan := range o.Rivals {
-		c.startRival(plan)
+		c.StartRacingAdmin(plan)
 	}
 	for _, plan := range o.Guests {
-		c.startGuest(plan)
+		c.StartACLUser(plan)
 	}
 	return c
 }

@@ -14,20 +14,20 @@ import (
 // streamCompactedTopic is of the draws about a compacted topic.
 const streamCompactedTopic env.Stream = env.StreamSimulator + 260
 
-// KeyedPlan is a compacted topic of one partition, with the only client that uses it.
-type KeyedPlan struct {
-	Topic        string
-	SegmentBytes string
-	Retention    time.Duration // of deletions; 0: they may go at any time
-	Compacts     bool          // brokers compact at all, and their clocks are right
-	StopAt       task.Instant
+// CompactedTopicPlan is a compacted topic of one partition, with the only client that uses it.
+type CompactedTopicPlan struct {
+	Topic              string
+	SegmentBytes       string
+	TombstoneRetention time.Duration // of deletions; 0: they may go at any time
+	CompactionEnabled  bool          // brokers compact at all, and their clocks are right
+	StopAt             task.Instant
 }
 
-// Keyed writes few keys again and again, and between two writes reads all that is there. It is the only one who does, so that it knows what
+// CompactedTopic writes few keys again and again, and between two writes reads all that is there. It is the only one who does, so that it knows what
 // must be left, whatever compaction does meanwhile.
-type Keyed struct {
+type CompactedTopic struct {
 	client    *Client
-	plan      KeyedPlan
+	plan      CompactedTopicPlan
 	model     *ledger.Keyed
 	producers [3]idempotentProducer
 	writes    uint64
@@ -44,20 +44,20 @@ type idempotentProducer struct {
 	lastBaseOffset int64  // where that stands
 }
 
-// StartKeyed starts it.
-func (c *Client) StartKeyed(plan KeyedPlan) *Keyed {
-	k := &Keyed{client: c, plan: plan, model: ledger.NewKeyed()}
+// StartCompactedTopic starts it.
+func (c *Client) StartCompactedTopic(plan CompactedTopicPlan) *CompactedTopic {
+	k := &CompactedTopic{client: c, plan: plan, model: ledger.NewKeyed()}
 	c.env.Loop.Go("compacted topic", k.run)
 	return k
 }
 
 // Finish has everything read once more.
-func (k *Keyed) Finish() { k.finishing = true }
+func (k *CompactedTopic) Finish() { k.finishing = true }
 
 // Done says whether that was done.
-func (k *Keyed) Done() bool { return k.done }
+func (k *CompactedTopic) Done() bool { return k.done }
 
-func (k *Keyed) run(t *task.Task) {
+func (k *CompactedTopic) run(t *task.Task) {
 	k.createTopic(t)
 	for i := range k.producers {
 		k.producers[i].sequence = k.client.FirstSequence(uint64(i))
@@ -77,7 +77,7 @@ func (k *Keyed) run(t *task.Task) {
 		t.Sleep(k.client.env.Loop.Now().Add(100 * time.Millisecond))
 	}
 	k.check(t)
-	if k.plan.Compacts && k.singleBroker() {
+	if k.plan.CompactionEnabled && k.singleBroker() {
 		k.checkCompactionCompletes(t)
 		k.check(t)
 	}
@@ -85,7 +85,7 @@ func (k *Keyed) run(t *task.Task) {
 }
 
 // retryOnLeader asks the partition's leader until its answer is good.
-func retryOnLeader[T protocol.Message](k *Keyed, t *task.Task, request protocol.Message, version int16, good func(T) bool) {
+func retryOnLeader[T protocol.Message](k *CompactedTopic, t *task.Task, request protocol.Message, version int16, good func(T) bool) {
 	retryOn(k, t, func() string {
 		if k.singleBroker() {
 			return k.client.options.Brokers[0]
@@ -95,10 +95,10 @@ func retryOnLeader[T protocol.Message](k *Keyed, t *task.Task, request protocol.
 	}, request, version, good)
 }
 
-func (k *Keyed) partition() ledger.Partition { return ledger.Partition{Topic: k.plan.Topic} }
+func (k *CompactedTopic) partition() ledger.Partition { return ledger.Partition{Topic: k.plan.Topic} }
 
 // retryOn asks whoever whom names until the answer is good.
-func retryOn[T protocol.Message](k *Keyed, t *task.Task, whom func() string, request protocol.Message, version int16, good func(T) bool) {
+func retryOn[T protocol.Message](k *CompactedTopic, t *task.Task, whom func() string, request protocol.Message, version int16, good func(T) bool) {
 	for {
 		address := whom()
 		reply, err := k.client.SharedConn(address, true).Send(request, version, RequestTimeout).Wait(t)
@@ -115,10 +115,10 @@ func retryOn[T protocol.Message](k *Keyed, t *task.Task, whom func() string, req
 }
 
 // singleBroker says whether there is one broker.
-func (k *Keyed) singleBroker() bool { return len(k.client.options.Brokers) == 1 }
+func (k *CompactedTopic) singleBroker() bool { return len(k.client.options.Brokers) == 1 }
 
 // createTopic makes the topic.
-func (k *Keyed) createTopic(t *task.Task) {
+func (k *CompactedTopic) createTopic(t *task.Task) {
 	topic := protocol.NewCreatableTopic()
 	topic.Name, topic.NumPartitions, topic.ReplicationFactor = k.plan.Topic, 1, -1
 	topic.Configs = []protocol.CreatableTopicConfig{
@@ -134,7 +134,7 @@ func (k *Keyed) createTopic(t *task.Task) {
 	})
 }
 
-func (k *Keyed) initProducerID(t *task.Task, h *idempotentProducer) {
+func (k *CompactedTopic) initProducerID(t *task.Task, h *idempotentProducer) {
 	request := protocol.NewInitProducerIdRequest()
 	request.TransactionalId = protocol.NullString{}
 	request.TransactionTimeoutMs, request.ProducerId, request.ProducerEpoch = 60000, -1, -1
@@ -148,7 +148,7 @@ func (k *Keyed) initProducerID(t *task.Task, h *idempotentProducer) {
 }
 
 // writeRandomBatch writes one batch, and waits until it is acknowledged.
-func (k *Keyed) writeRandomBatch(t *task.Task) {
+func (k *CompactedTopic) writeRandomBatch(t *task.Task) {
 	k.writes++
 	h := &k.producers[0]
 	if k.client.Random(20, streamCompactedTopic, k.writes, 9) == 0 {
@@ -176,7 +176,7 @@ func (k *Keyed) writeRandomBatch(t *task.Task) {
 }
 
 // produceAndRecord has the producer send the batch of these records, and notes where they stand.
-func (k *Keyed) produceAndRecord(t *task.Task, h *idempotentProducer, b *record.Builder, records []ledger.KeyedRecord, now int64) {
+func (k *CompactedTopic) produceAndRecord(t *task.Task, h *idempotentProducer, b *record.Builder, records []ledger.KeyedRecord, now int64) {
 	h.sequence = SequenceAfter(h.sequence, int32(len(records)))
 	h.lastBatch = b.Finish(0)
 	h.lastBaseOffset = k.sendLastBatch(t, h)
@@ -187,7 +187,7 @@ func (k *Keyed) produceAndRecord(t *task.Task, h *idempotentProducer, b *record.
 }
 
 // sendLastBatch sends the producer's last batch until it is acknowledged, and returns where it stands.
-func (k *Keyed) sendLastBatch(t *task.Task, h *idempotentProducer) (base int64) {
+func (k *CompactedTopic) sendLastBatch(t *task.Task, h *idempotentProducer) (base int64) {
 	request := protocol.NewProduceRequest()
 	request.Acks, request.TimeoutMs = -1, 1000
 	request.TopicData = []protocol.TopicProduceData{{Name: k.plan.Topic, PartitionData: []protocol.PartitionProduceData{{
@@ -203,7 +203,7 @@ func (k *Keyed) sendLastBatch(t *task.Task, h *idempotentProducer) (base int64) 
 
 // resendLastBatch sends a producer's last batch once more, as one does that got no answer. Compaction may have removed its records, but not the memory
 // of it.
-func (k *Keyed) resendLastBatch(t *task.Task, h *idempotentProducer) {
+func (k *CompactedTopic) resendLastBatch(t *task.Task, h *idempotentProducer) {
 	if h.lastBatch == nil {
 		return
 	}
@@ -214,9 +214,9 @@ func (k *Keyed) resendLastBatch(t *task.Task, h *idempotentProducer) {
 const maxReadAttempts = 3
 
 // check reads everything and has it judged.
-func (k *Keyed) check(t *task.Task) {
+func (k *CompactedTopic) check(t *task.Task) {
 	for try := 1; ; try++ {
-		after := k.client.options.Hooks.Wall() - k.plan.Retention.Milliseconds()
+		after := k.client.options.Hooks.Wall() - k.plan.TombstoneRetention.Milliseconds()
 		right := k.model.Judge(k.readAll(t), after, func(invariant, detail string) {
 			if try == maxReadAttempts {
 				k.client.options.Hooks.Violate(invariant, k.plan.Topic+": "+detail)
@@ -229,7 +229,7 @@ func (k *Keyed) check(t *task.Task) {
 }
 
 // readAll reads the topic from its start to its end.
-func (k *Keyed) readAll(t *task.Task) (all []ledger.KeyedRecord) {
+func (k *CompactedTopic) readAll(t *task.Task) (all []ledger.KeyedRecord) {
 	for position, end := int64(0), k.model.End(); position < end; {
 		request := protocol.NewFetchRequest()
 		request.ReplicaId, request.MaxWaitMs, request.MinBytes, request.MaxBytes = -1, 100, 0, 1<<20

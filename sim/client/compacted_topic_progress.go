@@ -21,7 +21,7 @@ const (
 )
 
 // checkCompactionCompletes judges that.
-func (k *Keyed) checkCompactionCompletes(t *task.Task) {
+func (k *CompactedTopic) checkCompactionCompletes(t *task.Task) {
 	k.compactEagerly(t)
 	from := k.model.End() // a deletion from before may have begun to wait for as long as was set then
 	for range finalWrites {
@@ -43,7 +43,7 @@ func (k *Keyed) checkCompactionCompletes(t *task.Task) {
 }
 
 // compactEagerly has everything compacted soon, and deletions go with the next pass.
-func (k *Keyed) compactEagerly(t *task.Task) {
+func (k *CompactedTopic) compactEagerly(t *task.Task) {
 	resource := protocol.IncrementalAlterConfigsResource{ResourceType: ResourceTopic, ResourceName: k.plan.Topic}
 	for _, name := range []string{"min.cleanable.dirty.ratio", "min.compaction.lag.ms", "delete.retention.ms"} {
 		resource.Configs = append(resource.Configs, protocol.IncrementalAlterableConfig{Name: name, Value: protocol.String("0")})
@@ -53,11 +53,11 @@ func (k *Keyed) compactEagerly(t *task.Task) {
 	retryOnLeader(k, t, request, 1, func(m *protocol.IncrementalAlterConfigsResponse) bool {
 		return m.Responses[0].ErrorCode == protocol.ErrNone
 	})
-	k.plan.Retention = 0
+	k.plan.TombstoneRetention = 0
 }
 
 // rollSegment writes as much as a segment holds, under one key.
-func (k *Keyed) rollSegment(t *task.Task) {
+func (k *CompactedTopic) rollSegment(t *task.Task) {
 	for range 5 {
 		r := ledger.KeyedRecord{Key: "filler", Value: strings.Repeat("=", 1000)}
 		b, now := record.NewBuilder(nil, 0, -1), k.client.options.Hooks.Wall()

@@ -12,32 +12,32 @@ import (
 // streamHealthCheck is of the draws of a checkup.
 const streamHealthCheck env.Stream = env.StreamSimulator + 345
 
-// CheckupPlan is what a checkup tries.
-type CheckupPlan struct {
+// HealthCheckPlan is what a checkup tries.
+type HealthCheckPlan struct {
 	Groups, Transactions bool // there is a small log for them
-	// Retention is how long the offset of a group without members is kept, and RetentionCheck how often brokers look for such; 0: for too long.
-	Retention, RetentionCheck time.Duration
-	// Took is told how long an operation took, in which round.
-	Took func(round int, what string, span time.Duration)
-	// Count sums up what all brokers have counted of a topic, and calls done with that.
-	Count func(topic string, done func(Counted))
+	// OffsetRetention is how long the offset of a group without members is kept, and OffsetRetentionCheck how often brokers look for such; 0: for too long.
+	OffsetRetention, OffsetRetentionCheck time.Duration
+	// RecordLatency is told how long an operation took, in which round.
+	RecordLatency func(round int, what string, span time.Duration)
+	// ReadMetrics sums up what all brokers have counted of a topic, and calls done with that.
+	ReadMetrics func(topic string, done func(TopicMetrics))
 }
 
-// Counted is what all brokers together have counted of a topic.
-type Counted struct {
+// TopicMetrics is what all brokers together have counted of a topic.
+type TopicMetrics struct {
 	Records, Bytes, Batches, Fetched int64
 }
 
-// Checkup is a client that tries each kind of operation when all is calm, and no other client is there. So it knows each answer, and how long any
+// HealthCheck is a client that tries each kind of operation when all is calm, and no other client is there. So it knows each answer, and how long any
 // may take. What it does in one round it does again in the next, which must cost no more.
-type Checkup struct {
+type HealthCheck struct {
 	client      *Client
-	plan        CheckupPlan
+	plan        HealthCheckPlan
 	task        *task.Task
 	round       int
 	operation   string
 	randomCount uint64
-	expected    Counted
+	expected    TopicMetrics
 	done        bool
 
 	topic      string
@@ -46,17 +46,17 @@ type Checkup struct {
 	endOffsets []int64
 }
 
-// CheckupRounds is how often everything is tried.
-const CheckupRounds = 2
+// healthCheckRounds is how often everything is tried.
+const healthCheckRounds = 2
 
 const healthCheckPartitions = 4
 
-// StartCheckup starts one.
-func (c *Client) StartCheckup(p CheckupPlan) *Checkup {
-	u := &Checkup{client: c, plan: p}
+// StartHealthCheck starts one.
+func (c *Client) StartHealthCheck(p HealthCheckPlan) *HealthCheck {
+	u := &HealthCheck{client: c, plan: p}
 	c.env.Loop.Go("check up", func(t *task.Task) {
 		u.task = t
-		for u.round = range CheckupRounds {
+		for u.round = range healthCheckRounds {
 			u.runRound()
 		}
 		u.done = true
@@ -65,39 +65,39 @@ func (c *Client) StartCheckup(p CheckupPlan) *Checkup {
 }
 
 // Done says whether everything was tried.
-func (u *Checkup) Done() bool { return u.done }
+func (u *HealthCheck) Done() bool { return u.done }
 
 // Pending says what it is at.
-func (u *Checkup) Pending() string {
+func (u *HealthCheck) Pending() string {
 	return fmt.Sprintf("a client that is alone waits for an answer, when it wants to %s for the time %d", u.operation, u.round+1)
 }
 
-func (u *Checkup) now() task.Instant { return u.client.env.Loop.Now() }
+func (u *HealthCheck) now() task.Instant { return u.client.env.Loop.Now() }
 
-func (u *Checkup) failf(format string, arguments ...any) {
+func (u *HealthCheck) failf(format string, arguments ...any) {
 	u.client.options.Hooks.Violate("WrongAnswer", fmt.Sprintf("%s, by a client that is alone, for the time %d: ", u.operation, u.round+1)+fmt.Sprintf(format, arguments...))
 }
 
 // randomBroker draws one.
-func (u *Checkup) randomBroker() string {
+func (u *HealthCheck) randomBroker() string {
 	u.randomCount++
 	all := u.client.options.Brokers
 	return all[u.client.Random(uint64(len(all)), streamHealthCheck, u.randomCount)]
 }
 
 // measure does one thing, again after a refusal, and tells how long all of that took. Another broker may need a moment until it knows what was changed.
-func (u *Checkup) measure(what string, try func() protocol.Error) {
+func (u *HealthCheck) measure(what string, try func() protocol.Error) {
 	u.operation = what
 	for began := u.now(); ; u.task.Sleep(u.now().Add(5 * time.Millisecond)) {
 		if code := try(); code == protocol.ErrNone {
-			u.plan.Took(u.round, what, u.now().Sub(began))
+			u.plan.RecordLatency(u.round, what, u.now().Sub(began))
 			return
 		}
 	}
 }
 
 // send sends a request, and returns the code that read finds in its answer.
-func (u *Checkup) send(address string, m protocol.Message, version int16, read func(protocol.Message) protocol.Error) protocol.Error {
+func (u *HealthCheck) send(address string, m protocol.Message, version int16, read func(protocol.Message) protocol.Error) protocol.Error {
 	reply, err := u.client.SharedConn(address, true).Send(m, version, RequestTimeout).Wait(u.task)
 	u.client.options.Hooks.Operation()
 	if err != nil {
@@ -108,8 +108,8 @@ func (u *Checkup) send(address string, m protocol.Message, version int16, read f
 }
 
 // runRound does everything once, with a topic of its own.
-func (u *Checkup) runRound() {
-	u.topic, u.expected = fmt.Sprint("checkup-", u.round), Counted{}
+func (u *HealthCheck) runRound() {
+	u.topic, u.expected = fmt.Sprint("checkup-", u.round), TopicMetrics{}
 	u.measure("make a topic", u.createTopic)
 	u.measure("find its leaders", u.findLeaders)
 	u.endOffsets = make([]int64, healthCheckPartitions)
@@ -132,7 +132,7 @@ func (u *Checkup) runRound() {
 	}
 }
 
-func (u *Checkup) createTopic() protocol.Error {
+func (u *HealthCheck) createTopic() protocol.Error {
 	topic := protocol.NewCreatableTopic()
 	topic.Name, topic.NumPartitions, topic.ReplicationFactor = u.topic, healthCheckPartitions, -1
 	topic.Configs = []protocol.CreatableTopicConfig{{Name: "retention.ms", Value: protocol.String("-1")}, {Name: "retention.bytes", Value: protocol.String("-1")}}
@@ -145,7 +145,7 @@ func (u *Checkup) createTopic() protocol.Error {
 	})
 }
 
-func (u *Checkup) findLeaders() protocol.Error {
+func (u *HealthCheck) findLeaders() protocol.Error {
 	u.leaders = make([]string, healthCheckPartitions)
 	request := protocol.NewMetadataRequest()
 	request.Topics, request.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{{Name: protocol.String(u.topic)}}, false
@@ -169,7 +169,7 @@ func (u *Checkup) findLeaders() protocol.Error {
 }
 
 // checkEndOffsets asks where all partitions end.
-func (u *Checkup) checkEndOffsets() protocol.Error {
+func (u *HealthCheck) checkEndOffsets() protocol.Error {
 	for p := range int32(healthCheckPartitions) {
 		row := protocol.NewListOffsetsPartition()
 		row.PartitionIndex, row.CurrentLeaderEpoch, row.Timestamp = p, -1, LatestTimestamp
@@ -189,7 +189,7 @@ func (u *Checkup) checkEndOffsets() protocol.Error {
 	return protocol.ErrNone
 }
 
-func (u *Checkup) alterConfig() protocol.Error {
+func (u *HealthCheck) alterConfig() protocol.Error {
 	request := protocol.NewIncrementalAlterConfigsRequest()
 	request.Resources = []protocol.IncrementalAlterConfigsResource{{
 		ResourceType: ResourceTopic, ResourceName: u.topic,
@@ -201,7 +201,7 @@ func (u *Checkup) alterConfig() protocol.Error {
 }
 
 // deleteRecords deletes the first record of a partition.
-func (u *Checkup) deleteRecords() protocol.Error {
+func (u *HealthCheck) deleteRecords() protocol.Error {
 	row := protocol.NewDeleteRecordsPartition()
 	row.Offset = 1
 	request := protocol.NewDeleteRecordsRequest()
@@ -215,7 +215,7 @@ func (u *Checkup) deleteRecords() protocol.Error {
 	})
 }
 
-func (u *Checkup) deleteTopic() protocol.Error {
+func (u *HealthCheck) deleteTopic() protocol.Error {
 	row := protocol.NewDeleteTopicState()
 	row.TopicId = u.topicID
 	row.Name = protocol.NullString{}
@@ -227,10 +227,10 @@ func (u *Checkup) deleteTopic() protocol.Error {
 }
 
 // checkMetrics compares what brokers have counted with what was sent and read.
-func (u *Checkup) checkMetrics() {
+func (u *HealthCheck) checkMetrics() {
 	u.operation = "count"
-	counted, isCounted := Counted{}, false
-	u.plan.Count(u.topic, func(c Counted) { counted, isCounted = c, true })
+	counted, isCounted := TopicMetrics{}, false
+	u.plan.ReadMetrics(u.topic, func(c TopicMetrics) { counted, isCounted = c, true })
 	for !isCounted {
 		u.task.Sleep(u.now().Add(time.Millisecond))
 	}

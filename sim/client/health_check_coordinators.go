@@ -10,7 +10,7 @@ import (
 const healthCheckID = "checkup"
 
 // findCoordinator finds who coordinates.
-func (u *Checkup) findCoordinator(kind int8) (address string) {
+func (u *HealthCheck) findCoordinator(kind int8) (address string) {
 	u.measure("find a coordinator", func() protocol.Error {
 		request := protocol.NewFindCoordinatorRequest()
 		request.KeyType, request.CoordinatorKeys = kind, []string{healthCheckID}
@@ -24,7 +24,7 @@ func (u *Checkup) findCoordinator(kind int8) (address string) {
 }
 
 // commitOffset commits an offset for a group without members, and asks for it.
-func (u *Checkup) commitOffset() {
+func (u *HealthCheck) commitOffset() {
 	at, offset := u.findCoordinator(GroupCoordinator), int64(u.round+1)
 	u.measure("commit an offset", func() protocol.Error {
 		request := protocol.NewOffsetCommitRequest()
@@ -38,13 +38,13 @@ func (u *Checkup) commitOffset() {
 	})
 	committed := u.now()
 	u.checkCommittedOffset(at, offset)
-	if u.round < CheckupRounds-1 || u.plan.Retention == 0 {
+	if u.round < healthCheckRounds-1 || u.plan.OffsetRetention == 0 {
 		return
 	}
 	// Nobody is in the group, so its offset is kept for so long, and no longer.
-	u.task.Sleep(committed.Add(u.plan.Retention - expirySlack))
+	u.task.Sleep(committed.Add(u.plan.OffsetRetention - expirySlack))
 	u.checkCommittedOffset(at, offset)
-	u.task.Sleep(committed.Add(u.plan.Retention + u.plan.RetentionCheck + expirySlack))
+	u.task.Sleep(committed.Add(u.plan.OffsetRetention + u.plan.OffsetRetentionCheck + expirySlack))
 	u.checkCommittedOffset(at, -1)
 	u.client.options.Hooks.Sometimes("offset-expired-in-time")
 }
@@ -53,7 +53,7 @@ func (u *Checkup) commitOffset() {
 const expirySlack = 2 * time.Second
 
 // checkCommittedOffset asks for the group's offset, which has to be that.
-func (u *Checkup) checkCommittedOffset(at string, offset int64) {
+func (u *HealthCheck) checkCommittedOffset(at string, offset int64) {
 	u.measure("ask for a committed offset", func() protocol.Error {
 		request := protocol.NewOffsetFetchRequest()
 		request.GroupId, request.Topics = healthCheckID, []protocol.OffsetFetchRequestTopic{{Name: u.topic, PartitionIndexes: []int32{0}}}
@@ -71,7 +71,7 @@ func (u *Checkup) checkCommittedOffset(at string, offset int64) {
 }
 
 // runTransactions goes through two transactions, one right after the other.
-func (u *Checkup) runTransactions() {
+func (u *HealthCheck) runTransactions() {
 	at := u.findCoordinator(TransactionCoordinator)
 	producer, epoch, sequence := int64(-1), int16(-1), int32(0)
 	u.measure("begin as a transactional producer", func() protocol.Error {
@@ -113,7 +113,7 @@ func (u *Checkup) runTransactions() {
 }
 
 // awaitLastStableOffset waits until consumers of committed records may read the marker of the last transaction.
-func (u *Checkup) awaitLastStableOffset() protocol.Error {
+func (u *HealthCheck) awaitLastStableOffset() protocol.Error {
 	u.endOffsets[0]++ // the marker, which brokers count as Kafka's do
 	u.expected.Records, u.expected.Batches, u.expected.Bytes = u.expected.Records+1, u.expected.Batches+1, u.expected.Bytes+int64(len(record.AppendMarker(nil, record.Marker{Committed: true}, 0, 0, 0)))
 	for {

@@ -13,7 +13,7 @@ import (
 )
 
 // produceRequest returns a request that writes so many records to a partition, and their bytes.
-func (u *Checkup) produceRequest(p int32, count int) (*protocol.ProduceRequest, int64) {
+func (u *HealthCheck) produceRequest(p int32, count int) (*protocol.ProduceRequest, int64) {
 	b := record.NewBuilder(nil, 0, -1)
 	for i := range count {
 		b.Append(u.client.options.Hooks.Wall(), nil, fmt.Appendf(nil, "%d.%d", p, u.endOffsets[p]+int64(i)))
@@ -26,12 +26,12 @@ func (u *Checkup) produceRequest(p int32, count int) (*protocol.ProduceRequest, 
 }
 
 // produce writes so many records to a partition.
-func (u *Checkup) produce(p int32, count int) protocol.Error {
+func (u *HealthCheck) produce(p int32, count int) protocol.Error {
 	request, bytes := u.produceRequest(p, count)
 	return u.send(u.leaders[p], request, 9, func(m protocol.Message) protocol.Error { return u.handleProduceResponse(m, p, count, bytes) })
 }
 
-func (u *Checkup) handleProduceResponse(m protocol.Message, p int32, count int, bytes int64) protocol.Error {
+func (u *HealthCheck) handleProduceResponse(m protocol.Message, p int32, count int, bytes int64) protocol.Error {
 	row := &m.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
 	if row.ErrorCode == protocol.ErrNone {
 		if row.BaseOffset != u.endOffsets[p] {
@@ -45,7 +45,7 @@ func (u *Checkup) handleProduceResponse(m protocol.Message, p int32, count int, 
 
 // sessionReader is a fetch session over several partitions.
 type sessionReader struct {
-	*Checkup
+	*HealthCheck
 	conn       *Conn
 	sessionID  int32
 	epoch      int32
@@ -54,13 +54,13 @@ type sessionReader struct {
 }
 
 // fetchInSessions reads everything, from each leader in one session.
-func (u *Checkup) fetchInSessions() {
+func (u *HealthCheck) fetchInSessions() {
 	next := make([]int64, healthCheckPartitions)
 	for p, address := range u.leaders {
 		if slices.Index(u.leaders, address) < p {
 			continue // it was asked already
 		}
-		r := &sessionReader{Checkup: u, conn: u.client.NewConn(address, "sim-checkup"), positions: next}
+		r := &sessionReader{HealthCheck: u, conn: u.client.NewConn(address, "sim-checkup"), positions: next}
 		for q := range u.leaders {
 			if u.leaders[q] == address {
 				r.partitions = append(r.partitions, int32(q))
@@ -79,7 +79,7 @@ func (r *sessionReader) fetch(wait time.Duration, named, forgotten []int32) *tas
 	request.ReplicaId = -1
 	request.MaxWaitMs, request.MinBytes, request.MaxBytes = int32(wait.Milliseconds()), 1, 1<<20
 	request.SessionId, request.SessionEpoch = r.sessionID, r.epoch
-	topic := protocol.FetchTopic{TopicId: r.Checkup.topicID}
+	topic := protocol.FetchTopic{TopicId: r.HealthCheck.topicID}
 	for _, p := range named {
 		row := protocol.NewFetchPartition()
 		row.Partition, row.FetchOffset, row.PartitionMaxBytes = p, r.positions[p], 1<<20
@@ -90,7 +90,7 @@ func (r *sessionReader) fetch(wait time.Duration, named, forgotten []int32) *tas
 		request.Topics = []protocol.FetchTopic{topic}
 	}
 	if len(forgotten) > 0 {
-		request.ForgottenTopicsData = []protocol.FetchForgottenTopic{{TopicId: r.Checkup.topicID, Partitions: forgotten}}
+		request.ForgottenTopicsData = []protocol.FetchForgottenTopic{{TopicId: r.HealthCheck.topicID, Partitions: forgotten}}
 	}
 	return r.conn.Send(request, 13, wait+RequestTimeout)
 }

@@ -9,12 +9,12 @@ import (
 	"barnabas/sim/plan"
 )
 
-// RivalPlan is what one of several administrators does to the topic that all of them change.
-type RivalPlan struct {
+// RacingAdminPlan is what one of several administrators does to the topic that all of them change.
+type RacingAdminPlan struct {
 	plan.Rival
 	StopAt task.Instant
-	// Told gets every request that may have had an effect, with what was told of it.
-	Told func(linearizability.TopicRequest)
+	// Record gets every request that may have had an effect, with what was told of it.
+	Record func(linearizability.TopicRequest)
 }
 
 // maxIndeterminate is after how many requests without a good answer a rival stops: each may have its effect at any later time, and who judges
@@ -24,7 +24,7 @@ const maxIndeterminate = 4
 // racingAdmin is a running one.
 type racingAdmin struct {
 	client        *Client
-	plan          RivalPlan
+	plan          RacingAdminPlan
 	witnessID     uint32
 	task          *task.Task
 	stepID        uint64
@@ -35,7 +35,7 @@ type racingAdmin struct {
 	address string
 }
 
-func (c *Client) startRival(p RivalPlan) {
+func (c *Client) StartRacingAdmin(p RacingAdminPlan) {
 	r := &racingAdmin{client: c, plan: p, witnessID: c.options.Hooks.Witness.AddClient()}
 	c.env.Loop.Go("rival", func(t *task.Task) {
 		r.task = t
@@ -117,7 +117,7 @@ func (r *racingAdmin) send(what linearizability.TopicDeed, m protocol.Message, v
 	default:
 		r.indeterminate++
 	}
-	r.plan.Told(request)
+	r.plan.Record(request)
 }
 
 // outcome returns what an error code says of the request.

@@ -13,24 +13,24 @@ import (
 	"barnabas/sim/plan"
 )
 
-// VisitorPlan is a user who comes and goes.
-type VisitorPlan struct {
+// SASLUserPlan is a user who comes and goes.
+type SASLUserPlan struct {
 	plan.Visitor
-	Doors  []string // the addresses where brokers ask who clients are
-	Admin  security.Login
-	StopAt task.Instant
-	// Behind says whether the broker at a door was out of service at any time since then. It may go by what it knew before.
-	Behind func(door string, since task.Instant) bool
-	// Keeps says whether the broker at a door has had no reason to end connections since then, other than a session that is over.
-	Keeps   func(door string, since task.Instant) bool
-	Session time.Duration // how long a login holds; 0: as long as the connection
+	Listeners []string // the addresses where brokers ask who clients are
+	Admin     security.Login
+	StopAt    task.Instant
+	// MayBeStale says whether the broker at a door was out of service at any time since then. It may go by what it knew before.
+	MayBeStale func(door string, since task.Instant) bool
+	// KeepsConnections says whether the broker at a door has had no reason to end connections since then, other than a session that is over.
+	KeepsConnections func(door string, since task.Instant) bool
+	SessionLifetime  time.Duration // how long a login holds; 0: as long as the connection
 }
 
 // saslUser is that user, and the administrator who makes and removes it. Both do one thing after the other, so it is known at any time whether the
 // user may be served. Where a request of the administrator's has no answer, nobody knows, and the user gets another name.
 type saslUser struct {
 	client      *Client
-	plan        *VisitorPlan
+	plan        *SASLUserPlan
 	task        *task.Task
 	step        plan.Visit
 	userNumber  int
@@ -41,9 +41,9 @@ type saslUser struct {
 	userConns   []*wire.Peer // … of the user; nil: none, or it broke
 }
 
-// StartVisitor starts it.
-func (c *Client) StartVisitor(p VisitorPlan) {
-	g := &saslUser{client: c, plan: &p, adminConns: make([]*wire.Peer, len(p.Doors)), userConns: make([]*wire.Peer, len(p.Doors))}
+// StartSASLUser starts it.
+func (c *Client) StartSASLUser(p SASLUserPlan) {
+	g := &saslUser{client: c, plan: &p, adminConns: make([]*wire.Peer, len(p.Listeners)), userConns: make([]*wire.Peer, len(p.Listeners))}
 	c.env.Loop.Go("visit as "+p.User, func(t *task.Task) {
 		g.task = t
 		for _, v := range p.Visits {
@@ -66,7 +66,7 @@ func (c *Client) StartVisitor(p VisitorPlan) {
 				g.reauthenticate()
 			}
 		}
-		for i := range p.Doors {
+		for i := range p.Listeners {
 			g.closeConn(&g.adminConns[i])
 			g.closeConn(&g.userConns[i])
 		}
@@ -90,7 +90,7 @@ func (g *saslUser) name() string { return fmt.Sprintf("%s-%d", g.plan.User, g.us
 // send sends a request over the connection, which is made if there is none. It is given up after an error.
 func (g *saslUser) send(door int, over **wire.Peer, as *security.Login, m protocol.Message) (protocol.Message, error) {
 	if *over == nil {
-		*over = wire.NewPeer(wire.LogIn(g.client.env, as), g.plan.Doors[door], "visitor", MaxFrameBytes)
+		*over = wire.NewPeer(wire.LogIn(g.client.env, as), g.plan.Listeners[door], "visitor", MaxFrameBytes)
 	}
 	api, _ := protocol.APIByKey(m.APIKey())
 	g.client.options.Hooks.Asked(api.Key, api.Max)
@@ -112,7 +112,7 @@ const saslRequestTimeout = 40 * time.Second
 
 // alterCredentials has the administrator change the user, and says whether that is certain.
 func (g *saslUser) alterCredentials(m *protocol.AlterUserScramCredentialsRequest) bool {
-	door := int(g.random(uint64(len(g.plan.Doors)), 1))
+	door := int(g.random(uint64(len(g.plan.Listeners)), 1))
 	g.changedAt = g.client.env.Loop.Now()
 	answer, err := g.send(door, &g.adminConns[door], &g.plan.Admin, m)
 	if errors.Is(err, wire.ErrNotTakenIn) {
@@ -125,7 +125,7 @@ func (g *saslUser) alterCredentials(m *protocol.AlterUserScramCredentialsRequest
 			return true
 		case protocol.ErrNotController, protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:
 		case protocol.ErrResourceNotFound: // a broker may have passed the request on twice, and the first time had its effect
-			if len(g.plan.Doors) == 1 {
+			if len(g.plan.Listeners) == 1 {
 				g.reportViolation("WrongAnswer", door, "a change of user %s: %v", g.name(), row.ErrorCode)
 			}
 		default:
@@ -141,7 +141,7 @@ func (g *saslUser) alterCredentials(m *protocol.AlterUserScramCredentialsRequest
 }
 
 func (g *saslUser) reportViolation(invariant string, door int, format string, arguments ...any) {
-	g.client.options.Hooks.Violate(invariant, g.plan.Doors[door]+": "+fmt.Sprintf(format, arguments...))
+	g.client.options.Hooks.Violate(invariant, g.plan.Listeners[door]+": "+fmt.Sprintf(format, arguments...))
 }
 
 // upsertUser gives the user a new password, with which it is there.
@@ -191,7 +191,7 @@ func (g *saslUser) deleteUser() {
 
 func (g *saslUser) requestAnyBroker() {
 	if g.credentials != nil {
-		g.checkAccess(int(g.random(uint64(len(g.plan.Doors)), 1)))
+		g.checkAccess(int(g.random(uint64(len(g.plan.Listeners)), 1)))
 	}
 }
 
@@ -200,7 +200,7 @@ func (g *saslUser) checkAccess(door int) {
 	request := protocol.NewMetadataRequest()
 	request.Topics, request.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{}, false
 	_, err := g.send(door, &g.userConns[door], g.credentials, request)
-	isBehind := g.plan.Behind(g.plan.Doors[door], g.changedAt)
+	isBehind := g.plan.MayBeStale(g.plan.Listeners[door], g.changedAt)
 	switch {
 	case err == nil && !g.exists && !isBehind:
 		g.reportViolation("StrangerServed", door, "user %s was removed, and is served", g.credentials.User)
@@ -217,7 +217,7 @@ func (g *saslUser) checkAccess(door int) {
 
 // tryWrongPassword tries a wrong password.
 func (g *saslUser) tryWrongPassword() {
-	door := int(g.random(uint64(len(g.plan.Doors)), 1))
+	door := int(g.random(uint64(len(g.plan.Listeners)), 1))
 	mechanisms := []string{security.ScramSHA256.String(), security.ScramSHA512.String(), security.Plain}
 	as := &security.Login{Mechanism: mechanisms[g.random(3, 2)], User: g.name(), Password: "wrong"}
 	if g.random(4, 3) == 0 {

@@ -15,7 +15,7 @@ func (g *saslUser) reconnect() {
 	if g.credentials == nil {
 		return
 	}
-	door := int(g.random(uint64(len(g.plan.Doors)), 1))
+	door := int(g.random(uint64(len(g.plan.Listeners)), 1))
 	g.closeConn(&g.userConns[door])
 	g.checkAccess(door)
 }
@@ -25,11 +25,11 @@ const minReauthSession = 1500 * time.Millisecond
 
 // reauthenticate has the user log in anew on a connection, and go on there when the first session is over.
 func (g *saslUser) reauthenticate() {
-	session, now := g.plan.Session, g.client.env.Loop.Now
+	session, now := g.plan.SessionLifetime, g.client.env.Loop.Now
 	if g.credentials == nil || !g.exists || session < minReauthSession {
 		return
 	}
-	door := int(g.random(uint64(len(g.plan.Doors)), 1))
+	door := int(g.random(uint64(len(g.plan.Listeners)), 1))
 	over := &g.userConns[door]
 	g.closeConn(over)
 	began := now()
@@ -54,7 +54,7 @@ func (g *saslUser) reauthenticate() {
 	request := protocol.NewMetadataRequest()
 	request.Topics = []protocol.MetadataRequestTopic{}
 	_, err = g.send(door, over, g.credentials, request)
-	if errors.Is(err, env.ErrClosed) && !errors.Is(err, simnet.ErrReset) && now().Sub(again) < session && g.plan.Keeps(g.plan.Doors[door], began) {
+	if errors.Is(err, env.ErrClosed) && !errors.Is(err, simnet.ErrReset) && now().Sub(again) < session && g.plan.KeepsConnections(g.plan.Listeners[door], began) {
 		g.reportViolation("UserRefused", door, "user %s has logged in anew on its connection, and was cut off when the first session of %v was over", g.credentials.User, session)
 	}
 	if err == nil {

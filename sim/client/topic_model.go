@@ -16,24 +16,24 @@ import (
 // streamTopicModel is of the draws of the only client of a topic.
 const streamTopicModel env.Stream = env.StreamSimulator + 300
 
-// SoloPlan is what the only client of a topic does.
-type SoloPlan struct {
+// TopicModelPlan is what the only client of a topic does.
+type TopicModelPlan struct {
 	plan.Solo
-	StopAt task.Instant
-	Honest bool          // brokers' clocks are right
-	Forget bool          // brokers forget idempotent producers within a run
-	Checks time.Duration // how often brokers look for segments that may go
-	Others []string      // topics that it makes too, since brokers make none when they are asked for them
+	StopAt                 task.Instant
+	ClocksAccurate         bool          // brokers' clocks are right
+	ProducerIDsExpire      bool          // brokers forget idempotent producers within a run
+	RetentionCheckInterval time.Duration // how often brokers look for segments that may go
+	OtherTopics            []string      // topics that it makes too, since brokers make none when they are asked for them
 }
 
-// Solo is the only client of a topic of its own. It alters the topic's settings, writes all kinds of batches under them, and asks all
+// TopicModel is the only client of a topic of its own. It alters the topic's settings, writes all kinds of batches under them, and asks all
 // there is to ask of it. Nobody else writes there, and it does one thing after the other, so it knows each right answer exactly, where
 // other clients know only what an answer must not be.
 //
 // It is for worlds with one broker, in which nothing that was acknowledged may be lost.
-type Solo struct {
+type TopicModel struct {
 	client     *Client
-	plan       *SoloPlan
+	plan       *TopicModelPlan
 	topicID    protocol.UUID
 	overrides  map[string]string // the settings that the topic has of its own
 	producerID int64
@@ -55,37 +55,37 @@ type Solo struct {
 	done          bool
 }
 
-// StartSolo starts it.
-func (c *Client) StartSolo(p SoloPlan) *Solo {
-	s := &Solo{client: c, plan: &p, overrides: make(map[string]string)}
+// StartTopicModel starts it.
+func (c *Client) StartTopicModel(p TopicModelPlan) *TopicModel {
+	s := &TopicModel{client: c, plan: &p, overrides: make(map[string]string)}
 	c.env.Loop.Go("the only client of "+p.Topic, s.run)
 	return s
 }
 
 // Finish has it look at everything once more.
-func (s *Solo) Finish() { s.finishing = true }
+func (s *TopicModel) Finish() { s.finishing = true }
 
 // Done says whether it has.
-func (s *Solo) Done() bool { return s.done }
+func (s *TopicModel) Done() bool { return s.done }
 
 // Pending describes what it is at.
-func (s *Solo) Pending() string {
+func (s *TopicModel) Pending() string {
 	return fmt.Sprintf("the only client of %s waits for an answer: step %d, %s", s.plan.Topic, s.step.ID, s.step.What)
 }
 
 // topicModelSteps returns what it does, by the names that plans have.
-func topicModelSteps() map[string]func(s *Solo, t *task.Task) {
-	return map[string]func(s *Solo, t *task.Task){
-		"write": (*Solo).produce, "read": (*Solo).fetchFromRandomOffset, "alter": (*Solo).alterConfigs, "settings": (*Solo).describeConfigs, "times": (*Solo).checkTimestampLookups,
-		"epochs": (*Solo).checkEpochs, "delete": (*Solo).deleteRecords, "expire": (*Solo).checkRetention, "producers": (*Solo).checkProducers, "size": (*Solo).checkLogSize,
-		"metadata": (*Solo).checkMetadata,
+func topicModelSteps() map[string]func(s *TopicModel, t *task.Task) {
+	return map[string]func(s *TopicModel, t *task.Task){
+		"write": (*TopicModel).produce, "read": (*TopicModel).fetchFromRandomOffset, "alter": (*TopicModel).alterConfigs, "settings": (*TopicModel).describeConfigs, "times": (*TopicModel).checkTimestampLookups,
+		"epochs": (*TopicModel).checkEpochs, "delete": (*TopicModel).deleteRecords, "expire": (*TopicModel).checkRetention, "producers": (*TopicModel).checkProducers, "size": (*TopicModel).checkLogSize,
+		"metadata": (*TopicModel).checkMetadata,
 	}
 }
 
-func (s *Solo) run(t *task.Task) {
+func (s *TopicModel) run(t *task.Task) {
 	now := s.client.env.Loop.Now
 	s.beginStep(plan.Ask{What: "create"})
-	for _, name := range s.plan.Others {
+	for _, name := range s.plan.OtherTopics {
 		s.createDefaultTopic(t, name)
 	}
 	s.createTopic(t)
@@ -114,18 +114,18 @@ func (s *Solo) run(t *task.Task) {
 	s.done = true
 }
 
-func (s *Solo) beginStep(step plan.Ask) { s.step, s.randomCount = step, 0 }
+func (s *TopicModel) beginStep(step plan.Ask) { s.step, s.randomCount = step, 0 }
 
 // random draws a number below n for the present step.
-func (s *Solo) random(n uint64) uint64 {
+func (s *TopicModel) random(n uint64) uint64 {
 	s.randomCount++
 	return s.client.Random(n, streamTopicModel, s.plan.ID, s.step.ID, kernel.HashBytes([]byte(s.step.What)), s.randomCount)
 }
 
-func (s *Solo) oneIn(n uint64) bool { return s.random(n) == 0 }
+func (s *TopicModel) oneIn(n uint64) bool { return s.random(n) == 0 }
 
 // randomOffset draws an offset of the log, half the time at or next to a border of batches or segments.
-func (s *Solo) randomOffset() int64 {
+func (s *TopicModel) randomOffset() int64 {
 	if s.oneIn(2) && len(s.batches) > 0 {
 		b := &s.batches[s.random(uint64(len(s.batches)))]
 		return min(max(b.base-1+int64(s.random(3)), s.start), s.end)
@@ -137,7 +137,7 @@ func (s *Solo) randomOffset() int64 {
 }
 
 // failf reports an answer that can't be right.
-func (s *Solo) failf(format string, arguments ...any) {
+func (s *TopicModel) failf(format string, arguments ...any) {
 	s.client.options.Hooks.Violate("WrongAnswer", fmt.Sprintf("%s, step %d (%s), log [%d, %d): ", s.plan.Topic, s.step.ID, s.step.What, s.start, s.end)+
 		fmt.Sprintf(format, arguments...))
 }
@@ -152,7 +152,7 @@ type attempt struct {
 
 // sendAndCheck sends the request, in a drawn version from the least to the most, until there is an answer that counts: judge returns an error
 // code that may pass, or none.
-func sendAndCheck[T protocol.Message](s *Solo, t *task.Task, m protocol.Message, least, most int16, judge func(answer T, a *attempt) protocol.Error) {
+func sendAndCheck[T protocol.Message](s *TopicModel, t *task.Task, m protocol.Message, least, most int16, judge func(answer T, a *attempt) protocol.Error) {
 	api, _ := protocol.APIByKey(m.APIKey())
 	least, most = max(least, api.Min), min(most, api.Max)
 	hooks := &s.client.options.Hooks
@@ -182,7 +182,7 @@ func sendAndCheck[T protocol.Message](s *Solo, t *task.Task, m protocol.Message,
 }
 
 // isRetriable says whether an error is no verdict: the same request may get another answer later.
-func (s *Solo) isRetriable(code protocol.Error, address string, sent task.Instant) bool {
+func (s *TopicModel) isRetriable(code protocol.Error, address string, sent task.Instant) bool {
 	hooks := &s.client.options.Hooks
 	switch code {
 	case protocol.ErrRequestTimedOut, protocol.ErrOffsetNotAvailable, protocol.ErrLeaderNotAvailable, protocol.ErrCoordinatorLoadInProgress:
@@ -203,7 +203,7 @@ const brokerTimeout = time.Second
 const latestVersion = 1 << 14
 
 // createTopic makes the topic, after it was only asked whether it could be made.
-func (s *Solo) createTopic(t *task.Task) {
+func (s *TopicModel) createTopic(t *task.Task) {
 	s.overrides["retention.ms"], s.overrides["retention.bytes"] = "-1", "-1"
 	if s.oneIn(2) {
 		one := topicConfigs[s.random(uint64(len(topicConfigs)))]
@@ -243,7 +243,7 @@ func ignoreExpected(code, right protocol.Error) protocol.Error {
 	return code
 }
 
-func (s *Solo) checkCreated(m *protocol.CreateTopicsResponse, a *attempt, again bool) protocol.Error {
+func (s *TopicModel) checkCreated(m *protocol.CreateTopicsResponse, a *attempt, again bool) protocol.Error {
 	if len(m.Topics) != 1 || m.Topics[0].Name != s.plan.Topic {
 		s.failf("created were %+v", m.Topics)
 		return protocol.ErrNone
@@ -259,7 +259,7 @@ func (s *Solo) checkCreated(m *protocol.CreateTopicsResponse, a *attempt, again 
 }
 
 // createDefaultTopic makes a topic as brokers make them.
-func (s *Solo) createDefaultTopic(t *task.Task, name string) {
+func (s *TopicModel) createDefaultTopic(t *task.Task, name string) {
 	topic := protocol.NewCreatableTopic()
 	topic.Name, topic.NumPartitions, topic.ReplicationFactor = name, -1, -1
 	request := protocol.NewCreateTopicsRequest()
@@ -277,7 +277,7 @@ func (s *Solo) createDefaultTopic(t *task.Task, name string) {
 }
 
 // deleteTopic deletes the topic, if brokers allow that.
-func (s *Solo) deleteTopic(t *task.Task) {
+func (s *TopicModel) deleteTopic(t *task.Task) {
 	request, want := protocol.NewDeleteTopicsRequest(), protocol.ErrNone
 	if s.client.options.Hooks.Setting("delete.topic.enable") == "false" {
 		want = protocol.ErrTopicDeletionDisabled
@@ -310,7 +310,7 @@ func (s *Solo) deleteTopic(t *task.Task) {
 }
 
 // checkTopicUnknown asks for the topic when it is not there. It is not to be made by that.
-func (s *Solo) checkTopicUnknown(t *task.Task) {
+func (s *TopicModel) checkTopicUnknown(t *task.Task) {
 	request := protocol.NewMetadataRequest()
 	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(s.plan.Topic)}}
 	request.AllowAutoTopicCreation = s.client.options.Hooks.Setting("auto.create.topics.enable") == "false"
@@ -323,12 +323,12 @@ func (s *Solo) checkTopicUnknown(t *task.Task) {
 	})
 }
 
-func (s *Solo) initProducer(t *task.Task) {
+func (s *TopicModel) initProducer(t *task.Task) {
 	s.producerID, s.sequence = s.allocateProducerID(t), s.client.FirstSequence(s.plan.ID)
 }
 
 // allocateProducerID returns the id of a new producer.
-func (s *Solo) allocateProducerID(t *task.Task) (id int64) {
+func (s *TopicModel) allocateProducerID(t *task.Task) (id int64) {
 	request := protocol.NewInitProducerIdRequest()
 	request.TransactionalId = protocol.NullString{}
 	request.TransactionTimeoutMs, request.ProducerId, request.ProducerEpoch = 60000, -1, -1

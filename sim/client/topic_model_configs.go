@@ -46,8 +46,8 @@ var topicConfigs = []topicConfig{
 	{"segment.ms", "log.roll.ms", "", []string{"100", "10000"}},
 }
 
-// Altered returns the settings of topics that some client alters while others are at work, in ascending order.
-func Altered() []string {
+// AlteredConfigs returns the settings of topics that some client alters while others are at work, in ascending order.
+func AlteredConfigs() []string {
 	names := []string{"retention.bytes", "retention.ms"}
 	for _, one := range topicConfigs {
 		names = append(names, one.name)
@@ -60,7 +60,7 @@ func SortedKeys(m map[string]string) []string { return slices.Sorted(maps.Keys(m
 
 // effectiveConfig returns the value that counts for the topic, and where it comes from, by Kafka's numbers. known is false where the broker has
 // several settings for it.
-func (s *Solo) effectiveConfig(one *topicConfig) (value string, source int8, known bool) {
+func (s *TopicModel) effectiveConfig(one *topicConfig) (value string, source int8, known bool) {
 	const ofTopic, ofBroker, byDefault = 1, 4, 5
 	if value, ok := s.overrides[one.name]; ok {
 		return value, ofTopic, true
@@ -72,25 +72,25 @@ func (s *Solo) effectiveConfig(one *topicConfig) (value string, source int8, kno
 }
 
 // configValue returns the value of a setting that has a default.
-func (s *Solo) configValue(name string) string {
+func (s *TopicModel) configValue(name string) string {
 	value, _, _ := s.effectiveConfig(&topicConfigs[slices.IndexFunc(topicConfigs, func(one topicConfig) bool { return one.name == name })])
 	return value
 }
 
 // isCompacted says whether records need a key, and whether nothing but compaction may take any.
-func (s *Solo) isCompacted() (compact, only bool) {
+func (s *TopicModel) isCompacted() (compact, only bool) {
 	policy := s.configValue("cleanup.policy")
 	return strings.Contains(policy, "compact"), policy == "compact"
 }
 
 // updateMayBeCompacted notes that the log may be written anew from now on.
-func (s *Solo) updateMayBeCompacted() {
+func (s *TopicModel) updateMayBeCompacted() {
 	compact, _ := s.isCompacted()
 	s.mayBeCompacted = s.mayBeCompacted || compact
 }
 
 // alterConfigs changes some settings at once: all of them, or none if one is bad or it was only asked whether they might be changed.
-func (s *Solo) alterConfigs(t *task.Task) {
+func (s *TopicModel) alterConfigs(t *task.Task) {
 	to := maps.Clone(s.overrides)
 	request := protocol.NewIncrementalAlterConfigsRequest()
 	resource := protocol.IncrementalAlterConfigsResource{ResourceType: ResourceTopic, ResourceName: s.plan.Topic}
@@ -138,7 +138,7 @@ func (s *Solo) alterConfigs(t *task.Task) {
 }
 
 // replaceConfigs has these settings replace all that the topic has of its own.
-func (s *Solo) replaceConfigs(t *task.Task, to map[string]string) {
+func (s *TopicModel) replaceConfigs(t *task.Task, to map[string]string) {
 	resource := protocol.AlterConfigsResource{ResourceType: ResourceTopic, ResourceName: s.plan.Topic}
 	for _, name := range SortedKeys(to) {
 		resource.Configs = append(resource.Configs, protocol.AlterableConfig{Name: name, Value: protocol.String(to[name])})
@@ -157,7 +157,7 @@ func (s *Solo) replaceConfigs(t *task.Task, to map[string]string) {
 }
 
 // describeConfigs asks for the settings: all or some, and of a topic that is not there.
-func (s *Solo) describeConfigs(t *task.Task) {
+func (s *TopicModel) describeConfigs(t *task.Task) {
 	const nobody = "no-such-topic"
 	request := protocol.NewDescribeConfigsRequest()
 	request.IncludeSynonyms = s.oneIn(2)
@@ -184,7 +184,7 @@ func (s *Solo) describeConfigs(t *task.Task) {
 	})
 }
 
-func (s *Solo) checkConfigs(keys []string, synonyms bool, told []protocol.DescribeConfigsResourceResult) {
+func (s *TopicModel) checkConfigs(keys []string, synonyms bool, told []protocol.DescribeConfigsResourceResult) {
 	rows := make(map[string]*protocol.DescribeConfigsResourceResult)
 	for i := range told {
 		if rows[told[i].Name] != nil || len(keys) > 0 && !slices.Contains(keys, told[i].Name) {

@@ -11,9 +11,9 @@ import (
 )
 
 // fetchFromRandomOffset reads from some offset to the end, and compares each record and batch with what was written.
-func (s *Solo) fetchFromRandomOffset(t *task.Task) { s.fetchToEnd(t, s.randomOffset()) }
+func (s *TopicModel) fetchFromRandomOffset(t *task.Task) { s.fetchToEnd(t, s.randomOffset()) }
 
-func (s *Solo) fetchToEnd(t *task.Task, position int64) {
+func (s *TopicModel) fetchToEnd(t *task.Task, position int64) {
 	least, most := int16(0), int16(12)
 	topic := protocol.FetchTopic{Topic: s.plan.Topic}
 	if s.oneIn(3) {
@@ -51,7 +51,7 @@ func (s *Solo) fetchToEnd(t *task.Task, position int64) {
 }
 
 // checkFetched judges what was fetched, and returns where to go on.
-func (s *Solo) checkFetched(told *protocol.FetchPartitionData, position int64, version int16) int64 {
+func (s *TopicModel) checkFetched(told *protocol.FetchPartitionData, position int64, version int16) int64 {
 	if told.HighWatermark != s.end || told.LastStableOffset != s.end || version >= 5 && told.LogStartOffset != s.start {
 		s.failf("version %d says that the log is [%d, %d), and %d is stable", version, told.LogStartOffset, told.HighWatermark, told.LastStableOffset)
 	}
@@ -75,7 +75,7 @@ func (s *Solo) checkFetched(told *protocol.FetchPartitionData, position int64, v
 }
 
 // batchOf returns the batch that has the offset, or nil.
-func (s *Solo) batchOf(offset int64) *modelBatch {
+func (s *TopicModel) batchOf(offset int64) *modelBatch {
 	for i := range s.batches {
 		if b := &s.batches[i]; b.base <= offset && offset < b.end() {
 			return b
@@ -86,7 +86,7 @@ func (s *Solo) batchOf(offset int64) *modelBatch {
 
 // compareBatch compares a batch with what was written, from an offset on. Compaction finds nothing to take, as each key is there once, but may
 // make batches anew.
-func (s *Solo) compareBatch(h *record.Header, batch []byte, from int64) (why string) {
+func (s *TopicModel) compareBatch(h *record.Header, batch []byte, from int64) (why string) {
 	base := int64(h.BaseOffset)
 	mine := s.batchOf(max(base, from))
 	if mine == nil {

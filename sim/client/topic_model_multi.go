@@ -46,18 +46,18 @@ type selection struct {
 }
 
 // checkMultiTopicRequest asks one question about several topics.
-func (s *Solo) checkMultiTopicRequest(t *task.Task) {
+func (s *TopicModel) checkMultiTopicRequest(t *task.Task) {
 	if s.listed == nil {
 		s.createListedTopics(t)
 	}
-	[]func(*Solo, *task.Task){
-		(*Solo).checkPagination, (*Solo).checkPagination, (*Solo).checkMultiMetadata, (*Solo).checkMultiConfigs, (*Solo).checkMultiOffsets, (*Solo).checkMultiDeleteRecords,
-		(*Solo).checkMultiLogDirs,
+	[]func(*TopicModel, *task.Task){
+		(*TopicModel).checkPagination, (*TopicModel).checkPagination, (*TopicModel).checkMultiMetadata, (*TopicModel).checkMultiConfigs, (*TopicModel).checkMultiOffsets, (*TopicModel).checkMultiDeleteRecords,
+		(*TopicModel).checkMultiLogDirs,
 	}[s.random(7)](s, t)
 }
 
 // createListedTopics makes the topics with one request, and writes to all partitions with another one.
-func (s *Solo) createListedTopics(t *task.Task) {
+func (s *TopicModel) createListedTopics(t *task.Task) {
 	request := protocol.NewCreateTopicsRequest()
 	request.TimeoutMs = int32(brokerTimeout.Milliseconds())
 	for i, name := range []string{"a", "b", "c"} {
@@ -82,13 +82,13 @@ func (s *Solo) createListedTopics(t *task.Task) {
 		}
 		return protocol.ErrNone
 	})
-	if !s.plan.Forget { // else what is sent again may be written twice
+	if !s.plan.ProducerIDsExpire { // else what is sent again may be written twice
 		s.fillListedTopics(t)
 	}
 }
 
 // fillListedTopics writes one batch to each partition, each of another size.
-func (s *Solo) fillListedTopics(t *task.Task) {
+func (s *TopicModel) fillListedTopics(t *task.Task) {
 	producer := s.allocateProducerID(t)
 	request := protocol.NewProduceRequest()
 	request.Acks, request.TimeoutMs = -1, int32(brokerTimeout.Milliseconds())
@@ -121,7 +121,7 @@ func (s *Solo) fillListedTopics(t *task.Task) {
 }
 
 // randomSelection draws some of the topics, and some partitions of each, in a drawn order.
-func (s *Solo) randomSelection() (all []selection) {
+func (s *TopicModel) randomSelection() (all []selection) {
 	first := s.random(uint64(len(s.listed)))
 	for i := range s.listed {
 		if len(all) > 0 && s.oneIn(3) {
@@ -151,7 +151,7 @@ func selectedPartitions(all []selection) (spots []topicPartition) {
 }
 
 // checkPartitions judges which partitions an answer has told of, each once.
-func (s *Solo) checkPartitions(of string, told, want []topicPartition) {
+func (s *TopicModel) checkPartitions(of string, told, want []topicPartition) {
 	slices.SortFunc(told, topicPartition.compare)
 	if !slices.Equal(told, want) {
 		s.failf("%s of %v; there are %v", of, told, want)
@@ -159,7 +159,7 @@ func (s *Solo) checkPartitions(of string, told, want []topicPartition) {
 }
 
 // listedPartitions returns all partitions of the topics of these names, or of all.
-func (s *Solo) listedPartitions(names []string) (spots []topicPartition) {
+func (s *TopicModel) listedPartitions(names []string) (spots []topicPartition) {
 	for _, one := range s.listed {
 		for index := range one.partitions {
 			if names == nil || slices.Contains(names, one.name) {
@@ -171,7 +171,7 @@ func (s *Solo) listedPartitions(names []string) (spots []topicPartition) {
 }
 
 // checkPagination asks for the partitions of several topics, or of all, a few at a time, from the beginning or from anywhere.
-func (s *Solo) checkPagination(t *task.Task) {
+func (s *TopicModel) checkPagination(t *task.Task) {
 	request := protocol.NewDescribeTopicPartitionsRequest()
 	request.ResponsePartitionLimit = 1 + int32(s.random(6))
 	var names []string
@@ -228,7 +228,7 @@ func (s *Solo) checkPagination(t *task.Task) {
 }
 
 // checkMultiMetadata asks for several topics, or for all.
-func (s *Solo) checkMultiMetadata(t *task.Task) {
+func (s *TopicModel) checkMultiMetadata(t *task.Task) {
 	request := protocol.NewMetadataRequest()
 	request.AllowAutoTopicCreation, request.Topics = false, nil
 	var names []string
@@ -253,7 +253,7 @@ func (s *Solo) checkMultiMetadata(t *task.Task) {
 }
 
 // checkMultiConfigs asks for one setting of several topics, each of which has another value.
-func (s *Solo) checkMultiConfigs(t *task.Task) {
+func (s *TopicModel) checkMultiConfigs(t *task.Task) {
 	const name = "file.delete.delay.ms"
 	request, some := protocol.NewDescribeConfigsRequest(), s.randomSelection()
 	for _, one := range some {
@@ -278,7 +278,7 @@ func (s *Solo) checkMultiConfigs(t *task.Task) {
 }
 
 // checkMultiOffsets asks where several logs start or end.
-func (s *Solo) checkMultiOffsets(t *task.Task) {
+func (s *TopicModel) checkMultiOffsets(t *task.Task) {
 	request, some, want := protocol.NewListOffsetsRequest(), s.randomSelection(), make(map[topicPartition]int64)
 	request.ReplicaId = -1
 	for _, one := range some {
@@ -312,7 +312,7 @@ func (s *Solo) checkMultiOffsets(t *task.Task) {
 }
 
 // checkMultiDeleteRecords deletes records of several logs, of each up to another offset.
-func (s *Solo) checkMultiDeleteRecords(t *task.Task) {
+func (s *TopicModel) checkMultiDeleteRecords(t *task.Task) {
 	request, some := protocol.NewDeleteRecordsRequest(), s.randomSelection()
 	request.TimeoutMs = int32(brokerTimeout.Milliseconds())
 	for _, one := range some {
@@ -348,7 +348,7 @@ func (s *Solo) checkMultiDeleteRecords(t *task.Task) {
 }
 
 // checkMultiLogDirs asks how large several logs are, or all.
-func (s *Solo) checkMultiLogDirs(t *task.Task) {
+func (s *TopicModel) checkMultiLogDirs(t *task.Task) {
 	request, want := protocol.NewDescribeLogDirsRequest(), s.listedPartitions(nil)
 	request.Topics = nil
 	if !s.oneIn(3) {

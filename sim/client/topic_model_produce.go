@@ -31,7 +31,7 @@ func (b *modelBatch) timestamp(i int) int64 {
 	if b.logAppendTime >= 0 {
 		return b.logAppendTime
 	}
-	return b.records[i].timestamp
+	return b.records[i].stamp
 }
 
 // maxTimestamp returns the greatest time of a record.
@@ -45,7 +45,7 @@ func (b *modelBatch) maxTimestamp() int64 {
 
 // modelRecord is a record as it was sent.
 type modelRecord struct {
-	timestamp  int64
+	stamp      int64
 	key, value string // a key of "" is none
 }
 
@@ -60,7 +60,7 @@ type outgoingBatch struct {
 var timestampOffsets = []time.Duration{0, 0, 0, 0, -10 * time.Minute, 5 * time.Minute, -2 * time.Hour, 2 * time.Hour}
 
 // produce sends one batch, of any codec, size, time and version, and judges what becomes of it by the settings in force.
-func (s *Solo) produce(t *task.Task) {
+func (s *TopicModel) produce(t *task.Task) {
 	w := s.randomBatch()
 	request := protocol.NewProduceRequest()
 	request.Acks, request.TimeoutMs = -1, int32(brokerTimeout.Milliseconds())
@@ -88,7 +88,7 @@ func (s *Solo) produce(t *task.Task) {
 			return protocol.ErrNone
 		case !sure && row.ErrorCode == protocol.ErrMessageTooLarge:
 			return protocol.ErrNone
-		case row.ErrorCode == protocol.ErrInvalidTimestamp && !s.plan.Honest && s.configValue("message.timestamp.type") == "CreateTime":
+		case row.ErrorCode == protocol.ErrInvalidTimestamp && !s.plan.ClocksAccurate && s.configValue("message.timestamp.type") == "CreateTime":
 			return protocol.ErrNone // by a clock that was wrong
 		}
 		return row.ErrorCode
@@ -100,21 +100,21 @@ func (w *outgoingBatch) String() string {
 }
 
 // randomBatch draws a batch.
-func (s *Solo) randomBatch() *outgoingBatch {
+func (s *TopicModel) randomBatch() *outgoingBatch {
 	w := &outgoingBatch{modelBatch: modelBatch{base: s.end, logAppendTime: -1, leaderEpoch: -1, codec: int(s.random(8))}}
 	if w.codec > int(compress.Zstd) {
 		w.codec = int(compress.None)
 	}
 	now := s.client.options.Hooks.Wall()
-	if s.plan.Honest {
+	if s.plan.ClocksAccurate {
 		now += timestampOffsets[s.random(uint64(len(timestampOffsets)))].Milliseconds()
 	}
 	timeless := s.oneIn(12) // some producers send records without a time
 	compacted, _ := s.isCompacted()
 	for i := range 1 + s.random(4) {
-		r := modelRecord{timestamp: now - int64(s.random(5)), key: fmt.Sprintf("%d-%d", s.step.ID, i)} // which no other record has
+		r := modelRecord{stamp: now - int64(s.random(5)), key: fmt.Sprintf("%d-%d", s.step.ID, i)} // which no other record has
 		if timeless {
-			r.timestamp = record.NoTimestamp
+			r.stamp = record.NoTimestamp
 		}
 		if compacted && s.oneIn(16) {
 			r.key = ""
@@ -138,7 +138,7 @@ func (s *Solo) randomBatch() *outgoingBatch {
 }
 
 // encode makes the batch of its records.
-func (w *outgoingBatch) encode(s *Solo) {
+func (w *outgoingBatch) encode(s *TopicModel) {
 	b := record.NewBuilder(nil, 0, -1)
 	b.SetProducer(s.producerID, 0, s.sequence)
 	for _, r := range w.records {
@@ -146,7 +146,7 @@ func (w *outgoingBatch) encode(s *Solo) {
 		if r.key != "" {
 			key = []byte(r.key)
 		}
-		b.Append(r.timestamp, key, []byte(r.value))
+		b.Append(r.stamp, key, []byte(r.value))
 	}
 	plain := b.Finish(0)
 	w.encoded, w.uncompressedBytes, w.lastSequence = plain, len(plain)-record.HeaderBytes, SequenceAfter(s.sequence, int32(len(w.records))-1)
@@ -167,10 +167,10 @@ func (w *outgoingBatch) encode(s *Solo) {
 	w.encoded = packed
 }
 
-func (s *Solo) maxMessageBytes() int { return s.intConfig("max.message.bytes") }
+func (s *TopicModel) maxMessageBytes() int { return s.intConfig("max.message.bytes") }
 
 // intConfig returns a setting that is a number.
-func (s *Solo) intConfig(name string) int {
+func (s *TopicModel) intConfig(name string) int {
 	n, err := strconv.Atoi(s.configValue(name))
 	if err != nil {
 		panic(err)
@@ -179,7 +179,7 @@ func (s *Solo) intConfig(name string) int {
 }
 
 // maxDecompressedBytes is how many bytes a compressed batch may have when it is opened.
-func (s *Solo) maxDecompressedBytes() int {
+func (s *TopicModel) maxDecompressedBytes() int {
 	n, err := strconv.Atoi(s.client.options.Hooks.Setting("decompressed.max.bytes"))
 	if err != nil {
 		return 1 << 30 // the default
@@ -188,7 +188,7 @@ func (s *Solo) maxDecompressedBytes() int {
 }
 
 // storedCodec returns the codec that a batch is stored with.
-func (s *Solo) storedCodec(w *outgoingBatch) int {
+func (s *TopicModel) storedCodec(w *outgoingBatch) int {
 	if codec, ok := compress.ByName(s.configValue("compression.type")); ok {
 		return int(codec)
 	}
@@ -197,7 +197,7 @@ func (s *Solo) storedCodec(w *outgoingBatch) int {
 
 // expectedProduceError returns what must become of the batch: no error, or which. Of one that is compressed anew nobody knows how large it gets, so it is
 // not sure that one near the bound is taken.
-func (s *Solo) expectedProduceError(w *outgoingBatch, version int16) (want protocol.Error, sure bool) {
+func (s *TopicModel) expectedProduceError(w *outgoingBatch, version int16) (want protocol.Error, sure bool) {
 	keyed, _ := s.isCompacted()
 	most, codec := s.maxMessageBytes(), s.storedCodec(w)
 	switch {
@@ -219,11 +219,11 @@ func (s *Solo) expectedProduceError(w *outgoingBatch, version int16) (want proto
 
 // hasInvalidTimestamp says whether some record is further from now than the topic allows. Where records need keys, one without a key is refused for that,
 // and its time does not matter.
-func (s *Solo) hasInvalidTimestamp(w *outgoingBatch, keyed bool) bool {
+func (s *TopicModel) hasInvalidTimestamp(w *outgoingBatch, keyed bool) bool {
 	now := s.client.options.Hooks.Wall()
 	for _, r := range w.records {
 		before, after := s.intConfig("message.timestamp.before.max.ms"), s.intConfig("message.timestamp.after.max.ms")
-		if (r.key != "" || !keyed) && r.timestamp >= 0 && (now-r.timestamp > int64(before) || r.timestamp-now > int64(after)) {
+		if (r.key != "" || !keyed) && r.stamp >= 0 && (now-r.stamp > int64(before) || r.stamp-now > int64(after)) {
 			return true
 		}
 	}
@@ -231,8 +231,8 @@ func (s *Solo) hasInvalidTimestamp(w *outgoingBatch, keyed bool) bool {
 }
 
 // checkAccepted judges what is told of a batch that was taken. Nobody else writes, so its offset is known.
-func (s *Solo) checkAccepted(w *outgoingBatch, row *protocol.PartitionProduceResponse, a *attempt) {
-	again := a.count > 1 && s.plan.Forget && row.BaseOffset == s.end+int64(len(w.records)) // it was taken before, and that was forgotten
+func (s *TopicModel) checkAccepted(w *outgoingBatch, row *protocol.PartitionProduceResponse, a *attempt) {
+	again := a.count > 1 && s.plan.ProducerIDsExpire && row.BaseOffset == s.end+int64(len(w.records)) // it was taken before, and that was forgotten
 	if again {
 		s.appendToModel(w, row, a)
 		s.indeterminate = s.configValue("message.timestamp.type") == "LogAppendTime" // nobody has told when the first one was appended
@@ -245,12 +245,12 @@ func (s *Solo) checkAccepted(w *outgoingBatch, row *protocol.PartitionProduceRes
 }
 
 // appendToModel takes the batch for the log's last one.
-func (s *Solo) appendToModel(w *outgoingBatch, row *protocol.PartitionProduceResponse, a *attempt) {
+func (s *TopicModel) appendToModel(w *outgoingBatch, row *protocol.PartitionProduceResponse, a *attempt) {
 	b := w.modelBatch
 	b.base, b.codec = s.end, s.storedCodec(w)
 	if s.configValue("message.timestamp.type") == "LogAppendTime" {
 		b.logAppendTime = row.LogAppendTimeMs
-		if now := s.client.options.Hooks.Wall(); b.logAppendTime <= 0 || s.plan.Honest && (b.logAppendTime < a.firstSentAt || b.logAppendTime > now) {
+		if now := s.client.options.Hooks.Wall(); b.logAppendTime <= 0 || s.plan.ClocksAccurate && (b.logAppendTime < a.firstSentAt || b.logAppendTime > now) {
 			s.failf("version %d says that a batch was appended at %d, and that was between %d and %d", a.version, b.logAppendTime, a.firstSentAt, now)
 		}
 	} else if row.LogAppendTimeMs != -1 {
@@ -261,7 +261,7 @@ func (s *Solo) appendToModel(w *outgoingBatch, row *protocol.PartitionProduceRes
 }
 
 // checkRejected judges what is told of a batch that was refused: which record is to blame.
-func (s *Solo) checkRejected(w *outgoingBatch, row *protocol.PartitionProduceResponse, a *attempt) {
+func (s *TopicModel) checkRejected(w *outgoingBatch, row *protocol.PartitionProduceResponse, a *attempt) {
 	if row.BaseOffset != -1 {
 		s.failf("version %d put a batch at offset %d, with %v", a.version, row.BaseOffset, row.ErrorCode)
 	}

@@ -12,13 +12,13 @@ import (
 const missingPartition = 7
 
 // advanceLogStart takes account of a log start that moved.
-func (s *Solo) advanceLogStart(start int64) {
+func (s *TopicModel) advanceLogStart(start int64) {
 	s.start = start
 	s.batches = slices.DeleteFunc(s.batches, func(b modelBatch) bool { return b.end() <= start })
 }
 
 // findRecord returns the first record from the log's start on that fits, with its batch; nil if there is none.
-func (s *Solo) findRecord(fits func(stamp int64) bool) (offset, stamp int64, b *modelBatch) {
+func (s *TopicModel) findRecord(fits func(stamp int64) bool) (offset, stamp int64, b *modelBatch) {
 	for i := range s.batches {
 		b := &s.batches[i]
 		for k := range b.records {
@@ -31,7 +31,7 @@ func (s *Solo) findRecord(fits func(stamp int64) bool) (offset, stamp int64, b *
 }
 
 // expectedOffset returns the right answer to a lookup by time.
-func (s *Solo) expectedOffset(time int64) (offset, stamp int64, b *modelBatch) {
+func (s *TopicModel) expectedOffset(time int64) (offset, stamp int64, b *modelBatch) {
 	switch time {
 	case LatestTimestamp:
 		return s.end, -1, nil
@@ -54,7 +54,7 @@ func (s *Solo) expectedOffset(time int64) (offset, stamp int64, b *modelBatch) {
 }
 
 // checkTimestampLookups looks up offsets by a time with a meaning of its own, or one around that of a record.
-func (s *Solo) checkTimestampLookups(t *task.Task) {
+func (s *TopicModel) checkTimestampLookups(t *task.Task) {
 	for range 1 + s.random(4) {
 		time := -1 - int64(s.random(6))
 		if len(s.batches) > 0 && s.oneIn(2) {
@@ -66,7 +66,7 @@ func (s *Solo) checkTimestampLookups(t *task.Task) {
 }
 
 // listOffset looks one up. The same request names a partition that is not there, and the one that is a second time.
-func (s *Solo) listOffset(t *task.Task, time int64) (found int64) {
+func (s *TopicModel) listOffset(t *task.Task, time int64) (found int64) {
 	row := protocol.NewListOffsetsPartition()
 	row.CurrentLeaderEpoch, row.Timestamp = -1, time
 	other := row
@@ -100,7 +100,7 @@ func (s *Solo) listOffset(t *task.Task, time int64) (found int64) {
 }
 
 // checkMetadata asks for the topic, by its name or its id, and something about several others.
-func (s *Solo) checkMetadata(t *task.Task) {
+func (s *TopicModel) checkMetadata(t *task.Task) {
 	s.leaderEpoch(t)
 	if s.step.What == "metadata" {
 		s.checkMultiTopicRequest(t)
@@ -108,7 +108,7 @@ func (s *Solo) checkMetadata(t *task.Task) {
 }
 
 // leaderEpoch does that, and returns the epoch of the partition's leader.
-func (s *Solo) leaderEpoch(t *task.Task) (epoch int32) {
+func (s *TopicModel) leaderEpoch(t *task.Task) (epoch int32) {
 	request, least := protocol.NewMetadataRequest(), int16(0)
 	topic := protocol.MetadataRequestTopic{Name: protocol.String(s.plan.Topic)}
 	if s.step.What != "metadata" && s.step.What != "create" {
@@ -156,7 +156,7 @@ type epochStart struct {
 }
 
 // checkEpochs asks where an epoch ended: one that wrote records, one that wrote none, one from before the first record, or one to come.
-func (s *Solo) checkEpochs(t *task.Task) {
+func (s *TopicModel) checkEpochs(t *task.Task) {
 	if s.fetchToEnd(t, s.start); slices.ContainsFunc(s.batches, func(b modelBatch) bool { return b.leaderEpoch < 0 }) {
 		return
 	}
@@ -175,7 +175,7 @@ func (s *Solo) checkEpochs(t *task.Task) {
 	}
 }
 
-func (s *Solo) checkEpochEnd(t *task.Task, known []epochStart, leader, epoch int32) {
+func (s *TopicModel) checkEpochEnd(t *task.Task, known []epochStart, leader, epoch int32) {
 	want, end := int32(-1), int64(-1) // of one to come nothing is known
 	if next := slices.IndexFunc(known, func(e epochStart) bool { return e.epoch > epoch }); next == 0 {
 		want, end = epoch, known[0].start
@@ -208,10 +208,12 @@ func (s *Solo) checkEpochEnd(t *task.Task, known []epochStart, leader, epoch int
 }
 
 // leaderEpochAdvanced says whether there is a newer epoch: the broker was started again.
-func (s *Solo) leaderEpochAdvanced(t *task.Task, since int32) bool { return s.leaderEpoch(t) > since }
+func (s *TopicModel) leaderEpochAdvanced(t *task.Task, since int32) bool {
+	return s.leaderEpoch(t) > since
+}
 
 // checkProducers asks for the producers that are remembered: this one, with its last batch.
-func (s *Solo) checkProducers(t *task.Task) {
+func (s *TopicModel) checkProducers(t *task.Task) {
 	if s.step.ID > 0 {
 		s.allocateProducerID(t) // which writes nothing, so nobody remembers it
 	}
@@ -224,7 +226,7 @@ func (s *Solo) checkProducers(t *task.Task) {
 		}
 		row := &m.Topics[0].Partitions[1]
 		switch all := row.ActiveProducers; {
-		case row.ErrorCode != protocol.ErrNone || s.plan.Forget:
+		case row.ErrorCode != protocol.ErrNone || s.plan.ProducerIDsExpire:
 		case len(all) > 1 || len(all) == 1 != s.hasWritten:
 			s.failf("%d producers, and one has written: %t", len(all), s.hasWritten)
 		case len(all) == 1 && (all[0].ProducerId != s.producerID || all[0].ProducerEpoch != 0 || SequenceAfter(all[0].LastSequence, 1) != s.sequence || all[0].LastTimestamp != s.lastBatchTimestamp ||
@@ -236,7 +238,7 @@ func (s *Solo) checkProducers(t *task.Task) {
 }
 
 // checkLogSize asks how many bytes the log has: those of all batches, as long as none is gone.
-func (s *Solo) checkLogSize(t *task.Task) {
+func (s *TopicModel) checkLogSize(t *task.Task) {
 	s.fetchToEnd(t, s.start)
 	want, whole := 0, s.start == 0 && !s.mayBeCompacted
 	for i := range s.batches {
@@ -264,7 +266,7 @@ func (s *Solo) checkLogSize(t *task.Task) {
 }
 
 // deleteRecords deletes records up to an offset of the log, to its end or beyond it.
-func (s *Solo) deleteRecords(t *task.Task) {
+func (s *TopicModel) deleteRecords(t *task.Task) {
 	to, want := s.randomOffset(), protocol.ErrNone
 	switch s.random(6) {
 	case 0:
@@ -308,9 +310,9 @@ func (s *Solo) deleteRecords(t *task.Task) {
 const retentionPollInterval = 250 * time.Millisecond
 
 // checkRetention lets records go for a while, by their age or by the size of the log, and sees to it that they do, and no others.
-func (s *Solo) checkRetention(t *task.Task) {
+func (s *TopicModel) checkRetention(t *task.Task) {
 	compact, _ := s.isCompacted()
-	if compact || !s.plan.Honest || s.plan.Checks > 2*time.Second || s.start == s.end {
+	if compact || !s.plan.ClocksAccurate || s.plan.RetentionCheckInterval > 2*time.Second || s.start == s.end {
 		return
 	}
 	name, value, age := "retention.bytes", "0", int64(-1)
@@ -319,7 +321,7 @@ func (s *Solo) checkRetention(t *task.Task) {
 	}
 	s.setRetention(t, name, value)
 	looks, epoch := 0, s.leaderEpoch(t)
-	for looks < int(2*s.plan.Checks/retentionPollInterval)+12 {
+	for looks < int(2*s.plan.RetentionCheckInterval/retentionPollInterval)+12 {
 		t.Sleep(s.client.env.Loop.Now().Add(retentionPollInterval))
 		if now := s.leaderEpoch(t); now != epoch {
 			looks, epoch = 0, now // a broker that was started again begins its rounds anew
@@ -350,7 +352,7 @@ func (s *Solo) checkRetention(t *task.Task) {
 }
 
 // setRetention sets how long records are kept.
-func (s *Solo) setRetention(t *task.Task, name, value string) {
+func (s *TopicModel) setRetention(t *task.Task, name, value string) {
 	request := protocol.NewIncrementalAlterConfigsRequest()
 	request.Resources = []protocol.IncrementalAlterConfigsResource{{
 		ResourceType: ResourceTopic, ResourceName: s.plan.Topic, Configs: []protocol.IncrementalAlterableConfig{{Name: name, Value: protocol.String(value)}},
