@@ -7,7 +7,7 @@ import (
 
 	"barnabas/core"
 	"barnabas/core/task"
-	"barnabas/sim/client"
+	"barnabas/sim/internal/workload/admin"
 	"barnabas/sim/kernel"
 )
 
@@ -30,7 +30,7 @@ func (w *world) checkUp() {
 	if retention > time.Minute {
 		retention = 0
 	}
-	u := c.StartHealthCheck(client.HealthCheckPlan{
+	u := admin.StartHealthCheck(c, admin.HealthCheckPlan{
 		OffsetRetention: retention, OffsetRetentionCheck: settings.Duration("offsets.retention.check.interval.ms"),
 		Groups: w.plan.Value("offsets.topic.num.partitions") != "", Transactions: hasTransactors(w.plan), ReadMetrics: w.countTopic,
 		RecordLatency: func(round int, what string, span time.Duration) {
@@ -82,8 +82,8 @@ func (w *world) slowDisks() (most time.Duration) {
 }
 
 // countTopic sums up what the metrics of all brokers say of a topic.
-func (w *world) countTopic(name string, done func(client.TopicMetrics)) {
-	var sum client.TopicMetrics
+func (w *world) countTopic(name string, done func(admin.TopicMetrics)) {
+	var sum admin.TopicMetrics
 	left := 0
 	for _, b := range w.brokers {
 		if b.process == nil {

@@ -9,6 +9,8 @@ import (
 	"barnabas/linearizability"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/workload/access"
+	"barnabas/sim/internal/workload/admin"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
@@ -85,20 +87,25 @@ func (w *world) scriptOf(p *plan.Client) client.Options {
 	for _, member := range p.Members {
 		o.Members = append(o.Members, client.MemberPlan{Member: member, Partitions: partitionsOf(w.plan), StopAt: stopAt})
 	}
+	return o
+}
+
+// startWorkloads starts the workloads of a client that begin right after its producers, consumers and group members.
+func (w *world) startWorkloads(c *client.Client, p *plan.Client) {
+	stopAt := instant(w.plan.Virtual)
 	for _, inquiry := range p.Inquiries {
-		o.Inquiries = append(o.Inquiries, client.APICheckerPlan{
+		admin.StartAPIChecker(c, admin.APICheckerPlan{
 			Inquiry: inquiry, Partition: ledger.Partition{Topic: inquiry.Topic, Index: inquiry.Partition}, StopAt: stopAt,
 		})
 	}
-	for _, guest := range p.Guests {
-		o.Guests = append(o.Guests, client.ACLUserPlan{Guest: guest, StopAt: stopAt})
-	}
 	for _, rival := range p.Rivals {
-		o.Rivals = append(o.Rivals, client.RacingAdminPlan{
+		admin.StartRacingAdmin(c, admin.RacingAdminPlan{
 			Rival: rival, StopAt: stopAt, Record: func(r linearizability.TopicRequest) { w.contested = append(w.contested, r) },
 		})
 	}
-	return o
+	for _, guest := range p.Guests {
+		access.StartACLUser(c, access.ACLUserPlan{Guest: guest, StopAt: stopAt})
+	}
 }
 
 // lasts says whether an acknowledgement is for good: not of a leader alone where another one may be elected.

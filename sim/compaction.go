@@ -2,8 +2,8 @@ package sim
 
 import (
 	"barnabas/core/task"
-	"barnabas/sim/client"
 	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/workload/admin"
 	"barnabas/sim/plan"
 )
 
@@ -35,7 +35,7 @@ func (w *world) startKeyed() {
 	if w.plan.Has(plan.Clock, 0) { // the time may be over at any time
 		retention = 0
 	}
-	w.keyed = w.startClient(w.clientOptions(keyedClientID, 11)).StartCompactedTopic(client.CompactedTopicPlan{
+	w.keyed = admin.StartCompactedTopic(w.startClient(w.clientOptions(keyedClientID, 11)), admin.CompactedTopicPlan{
 		Topic: keyedTopic, SegmentBytes: keyedSegmentBytes, TombstoneRetention: retention,
 		CompactionEnabled: w.plan.Value("log.cleaner.enable") != "false", StopAt: task.Instant(0).Add(w.plan.Virtual),
 	})

@@ -12,11 +12,11 @@ import (
 
 // Every invariant that is reported anywhere has a home, and the home is where it is reported.
 func TestEveryInvariantHasItsHome(t *testing.T) {
-	report := regexp.MustCompile(`(?:violate|judge|Violate|wrong|say)\((?:\w+, )?"(\w+)"`)
+	report := regexp.MustCompile(`(?:violate|judge|Violate|wrong|say|reportViolation)\((?:\w+, )?"(\w+)"`)
 	named := map[string]bool{ // through a variable, or a literal
 		"LostWrite": true, "InconsistentOffset": true, "DigestMismatch": true, "TaskIdle": true, "TwoActive": true,
 	}
-	for _, folder := range []string{".", "ledger", "client", "scenario"} {
+	for _, folder := range []string{".", "ledger", "client", "internal/workload/admin", "internal/workload/access", "scenario"} {
 		files, err := filepath.Glob(filepath.Join(folder, "*.go"))
 		if err != nil || len(files) == 0 {
 			t.Fatal(files, err)
@@ -32,6 +32,9 @@ func TestEveryInvariantHasItsHome(t *testing.T) {
 			for _, m := range report.FindAllStringSubmatch(string(text), -1) {
 				named[m[1]] = true
 				want := filepath.ToSlash(filepath.Join("sim", folder))
+				if strings.HasPrefix(folder, "internal/workload/") { // workloads report through the client
+					want = "sim/client"
+				}
 				if in := OracleIn(m[1]); in != want && in != "core" {
 					t.Errorf("%s reports %s, whose home is %q", file, m[1], in)
 				}

@@ -56,7 +56,7 @@ func TestEveryServedRequestIsSentInTheSwarm(t *testing.T) {
 		t.Errorf("%s is not sent, and there are clients that do", version)
 	}
 	for name := range missing {
-		t.Errorf("%s: no client of the swarm sends it; see questions of sim/client", name)
+		t.Errorf("%s: no client of the swarm sends it; see apiChecks of sim/internal/workload/admin", name)
 	}
 	if len(marks) > MarksMax || len(slices.Compact(slices.Sorted(slices.Values(marks)))) != len(marks) {
 		t.Errorf("%d marks, of which some have the same name, or there is no room for all", len(marks))

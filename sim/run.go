@@ -15,6 +15,7 @@ import (
 	"barnabas/sim/client"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
+	"barnabas/sim/internal/workload/admin"
 	"barnabas/sim/kernel"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
@@ -47,8 +48,8 @@ type world struct {
 	clientHosts []*simworld.Machine // on which they run
 	altered     client.Settings     // of topics
 	auditor     *client.Client
-	keyed       *client.CompactedTopic // of the compacted topic, or nil
-	solos       []*client.TopicModel
+	keyed       *admin.CompactedTopic // of the compacted topic, or nil
+	solos       []*admin.TopicModel
 	transacting *transacting // or nil
 	queueing    *queueing    // or nil
 	admins      []*client.Administrator
@@ -219,6 +220,7 @@ func (w *world) build() {
 	w.startStory()
 	for i := range w.plan.Clients {
 		w.clients = append(w.clients, w.startClient(w.scriptOf(&w.plan.Clients[i])))
+		w.startWorkloads(w.clients[i], &w.plan.Clients[i])
 	}
 	w.startKeyed()
 	w.startOperator()

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/config"
-	"barnabas/sim/client"
+	"barnabas/sim/internal/workload/admin"
 )
 
 // notDrawn are the settings that change what a broker does, and that no simulated world has yet, or can have.
@@ -58,10 +58,10 @@ var notAltered = map[string]string{"unclean.leader.election.enable": "it gives u
 
 // Whoever adds a setting that changes what happens has the swarm draw it, or a client alter it, and a judge know what is right then.
 func TestEverySettingHasAPlaceInTheSwarm(t *testing.T) {
-	altered, defaults := client.AlteredConfigs(), make(map[string]bool)
+	altered, defaults := admin.AlteredConfigs(), make(map[string]bool)
 	for _, row := range config.TopicRows() {
 		if row.Effect && !slices.Contains(altered, row.Name) && notAltered[row.Name] == "" {
-			t.Errorf("%s: no client of the swarm alters it; see soloSettings of sim/client", row.Name)
+			t.Errorf("%s: no client of the swarm alters it; see topicConfigs of sim/internal/workload/admin", row.Name)
 		}
 		for _, of := range row.Broker {
 			defaults[of.Name] = row.Effect

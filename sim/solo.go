@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"barnabas/core/task"
-	"barnabas/sim/client"
 	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/workload/admin"
 	"barnabas/sim/plan"
 )
 
@@ -17,13 +17,13 @@ func (w *world) startSolos() {
 			if checks == 0 {
 				checks = 5 * time.Minute
 			}
-			p := client.TopicModelPlan{
+			p := admin.TopicModelPlan{
 				Solo: solo, StopAt: task.Instant(0).Add(w.plan.Virtual), ClocksAccurate: !w.plan.Has(plan.Clock, 0), ProducerIDsExpire: planinfo.ProducerIDExpiration(w.plan) < planinfo.Week, RetentionCheckInterval: checks,
 			}
 			if w.plan.Value("auto.create.topics.enable") == "false" {
 				p.OtherTopics = w.plan.Topics
 			}
-			w.solos = append(w.solos, w.clients[i].StartTopicModel(p))
+			w.solos = append(w.solos, admin.StartTopicModel(w.clients[i], p))
 		}
 	}
 }

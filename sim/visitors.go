@@ -8,8 +8,8 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/security"
 	"barnabas/core/task"
-	"barnabas/sim/client"
 	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/workload/access"
 	"barnabas/sim/plan"
 	"barnabas/sim/simworld"
 )
@@ -67,7 +67,7 @@ func (w *world) startVisitors() {
 			if !hasUsers(w.plan) {
 				continue // the plan was made smaller
 			}
-			w.clients[i].StartSASLUser(client.SASLUserPlan{
+			access.StartSASLUser(w.clients[i], access.SASLUserPlan{
 				Visitor: g, Listeners: doors, StopAt: task.Instant(0).Add(w.plan.Virtual), MayBeStale: w.isBehind, KeepsConnections: w.keepsUsers, SessionLifetime: planinfo.ParseMillis(w.plan.Value("connections.max.reauth.ms")),
 				Admin: security.Login{Mechanism: "SCRAM-SHA-256", User: config.Administrator, Password: w.plan.Value(planinfo.AdminPasswordConfig)},
 			})

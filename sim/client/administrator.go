@@ -47,7 +47,7 @@ func (c *Client) StartAdministrator(p AdministratorPlan) *Administrator {
 		"grow": (*Administrator).runGrowJob, "hold": (*Administrator).runHoldJob, "move": (*Administrator).runReassignJob, "transact": (*Administrator).runTxnJob,
 		"commit": (*Administrator).runCommitJob, "alter": (*Administrator).runAlterJob,
 	}
-	c.env.Loop.Go("administrate", func(t *task.Task) {
+	c.Go("administrate", func(t *task.Task) {
 		a.task = t
 		for _, job := range p.Jobs {
 			t.Sleep(task.Instant(0).Add(job.At))
@@ -56,7 +56,7 @@ func (c *Client) StartAdministrator(p AdministratorPlan) *Administrator {
 			}
 			a.job, a.randomCount = job, 0
 			jobs[job.What](a)
-			c.options.Hooks.Sometimes("administrator-" + job.What)
+			c.Hooks().Sometimes("administrator-" + job.What)
 		}
 		a.done = true
 	})
@@ -71,7 +71,7 @@ func (a *Administrator) Pending() string {
 	return fmt.Sprintf("an administrator is at job %d (%s), and waits for this: %s", a.job.ID, a.job.What, a.waitingFor)
 }
 
-func (a *Administrator) now() task.Instant { return a.client.env.Loop.Now() }
+func (a *Administrator) now() task.Instant { return a.client.Now() }
 
 // random draws a number below n for the present job.
 func (a *Administrator) random(n int) int {
@@ -88,7 +88,7 @@ func (a *Administrator) sleepUpTo(most time.Duration) {
 
 // reportViolation reports what can't be right.
 func (a *Administrator) reportViolation(invariant, format string, arguments ...any) {
-	a.client.options.Hooks.Violate(invariant, fmt.Sprintf("%s, job %d (%s): ", a.name(), a.job.ID, a.job.What)+fmt.Sprintf(format, arguments...))
+	a.client.Hooks().Violate(invariant, fmt.Sprintf("%s, job %d (%s): ", a.name(), a.job.ID, a.job.What)+fmt.Sprintf(format, arguments...))
 }
 
 // jobPrefix is what the names of all that administrators make begin with.
@@ -118,7 +118,7 @@ func (a *Administrator) await(what string, isTrue func() bool) {
 
 // randomBroker returns the address of a drawn broker.
 func (a *Administrator) randomBroker() string {
-	return a.client.options.Brokers[a.random(len(a.client.options.Brokers))]
+	return a.client.Brokers()[a.random(len(a.client.Brokers()))]
 }
 
 // leader returns who serves clients of a partition.
@@ -150,7 +150,7 @@ func (a *Administrator) send(r retriedRequest, take func(answer protocol.Message
 	if r.maxVersion > 0 {
 		most = min(most, r.maxVersion)
 	}
-	version, hooks := least+int16(a.random(int(most-least)+1)), &a.client.options.Hooks
+	version, hooks := least+int16(a.random(int(most-least)+1)), a.client.Hooks()
 	was := a.waitingFor
 	defer func() { a.waitingFor = was }()
 	for a.attempts, a.indeterminate = 1, false; ; a.attempts++ {
@@ -181,16 +181,6 @@ func (a *Administrator) send(r retriedRequest, take func(answer protocol.Message
 		clear(a.client.topics) // who leads may have changed
 		a.client.BackOff(a.task)
 	}
-}
-
-// IsRetriable says whether the same request may get another answer later.
-func IsRetriable(code protocol.Error) bool {
-	return slices.Contains([]protocol.Error{
-		protocol.ErrNotController, protocol.ErrRequestTimedOut, protocol.ErrNotLeaderOrFollower, protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicId,
-		protocol.ErrLeaderNotAvailable, protocol.ErrKafkaStorageError, protocol.ErrNotEnoughReplicas, protocol.ErrNotEnoughReplicasAfterAppend,
-		protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress, protocol.ErrOffsetNotAvailable,
-		protocol.ErrUnstableOffsetCommit, protocol.ErrConcurrentTransactions, protocol.ErrInvalidReplicationFactor, protocol.ErrReassignmentInProgress,
-	}, code)
 }
 
 // expect reports an error code that is none of those wanted, and says whether there is no error.

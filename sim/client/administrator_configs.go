@@ -89,7 +89,7 @@ func (a *Administrator) runAlterJob() {
 		a.deleteTopic()
 		return
 	}
-	for _, address := range a.client.options.Brokers {
+	for _, address := range a.client.Brokers() {
 		a.await(fmt.Sprintf("the broker at %s says that %s has %v", address, a.name(), own), func() bool { return maps.Equal(a.topicOverrides(address), own) })
 	}
 	tooLarge, isBound := 2900, slices.Contains([]string{"1000", "2000"}, own["max.message.bytes"])

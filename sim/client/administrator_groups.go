@@ -148,7 +148,7 @@ func (m *jobMember) heartbeat() bool {
 		m.confirmedAt = asked
 		return true
 	}
-	if hooks, silent := &m.client.options.Hooks, asked.Sub(m.confirmedAt); r.MemberEpoch > 0 && code == protocol.ErrUnknownMemberId && len(m.owned) == 0 && m.attempts == 1 &&
+	if hooks, silent := m.client.Hooks(), asked.Sub(m.confirmedAt); r.MemberEpoch > 0 && code == protocol.ErrUnknownMemberId && len(m.owned) == 0 && m.attempts == 1 &&
 		was == m.term && was.isCurrent(m.client) && silent < hooks.Session()/2 && !hooks.Late(was.address, m.now().Sub(m.confirmedAt)+hooks.Session()) {
 		m.reportViolation("RefusedWithoutReason", "member %s, which has nothing to give up, was in the group %v before, and is not any more; its session is %v", m.id, silent, hooks.Session())
 	}

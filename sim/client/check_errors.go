@@ -14,7 +14,7 @@ import (
 
 // reportUnjustifiedError reports a refusal that has no cause.
 func (c *Client) reportUnjustifiedError(format string, arguments ...any) {
-	c.options.Hooks.Violate("RefusedWithoutReason", fmt.Sprintf(format, arguments...))
+	c.Hooks().Violate("RefusedWithoutReason", fmt.Sprintf(format, arguments...))
 }
 
 // Leadership is how a partition was led when a request was sent.
@@ -27,7 +27,7 @@ type Leadership struct {
 
 func (c *Client) Leadership(part ledger.Partition, address string) Leadership {
 	t := Leadership{address: address, metadataAt: c.metadataCurrentAt(address)}
-	t.Epoch, t.IsLeader = c.options.Hooks.Reigns(part, address)
+	t.Epoch, t.IsLeader = c.Hooks().Reigns(part, address)
 	return t
 }
 
@@ -36,7 +36,7 @@ func (c *Client) metadataCurrentAt(address string) task.Instant {
 	if !c.options.Movable {
 		return 0
 	}
-	return c.options.Hooks.Current(address)
+	return c.Hooks().Current(address)
 }
 
 // checkNotLeader judges that a broker says that it does not lead the partition, in answer to a request of that time.
@@ -47,18 +47,18 @@ func (c *Client) checkNotLeader(request string, part ledger.Partition, code prot
 	default:
 		return
 	}
-	hooks := &c.options.Hooks
+	hooks := c.Hooks()
 	is := c.Leadership(part, was.address)
 	if is.IsLeader && was.IsLeader && is.Epoch == was.Epoch && !hooks.Stopping(was.address, asked) && !hooks.Commanded(was.address, asked) {
 		c.reportUnjustifiedError("%s of %s: %v after %v: that broker has led the partition all the time",
-			request, part, code, c.env.Loop.Now().Sub(asked))
+			request, part, code, c.Now().Sub(asked))
 	}
 }
 
 // checkErrorJustified judges the code with which a broker refused a batch that was sent at that time.
 func (p *Producer) checkErrorJustified(row *protocol.PartitionProduceResponse, was Leadership, asked task.Instant) {
-	c, now := p.client, p.client.env.Loop.Now()
-	hooks := &c.options.Hooks
+	c, now := p.client, p.client.Now()
+	hooks := c.Hooks()
 	if hooks.Commanded(was.address, asked) {
 		return
 	}
@@ -95,8 +95,8 @@ func (c *Client) coordinatorRef(kind int8, key, address string) coordinatorRef {
 func (c *Client) checkCoordinatorError(request string, s coordinatorRef, code protocol.Error, asked task.Instant) {
 	switch code {
 	case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress, protocol.ErrRequestTimedOut:
-		if why := c.options.Hooks.Causeless(s.kind, s.key, s.address, code, asked, s.metadataAt); why != "" {
-			c.reportUnjustifiedError("%s about %s: %v after %v: %s", request, s.key, code, c.env.Loop.Now().Sub(asked), why)
+		if why := c.Hooks().Causeless(s.kind, s.key, s.address, code, asked, s.metadataAt); why != "" {
+			c.reportUnjustifiedError("%s about %s: %v after %v: %s", request, s.key, code, c.Now().Sub(asked), why)
 		}
 	}
 }
@@ -119,7 +119,7 @@ func (m *Member) sessionTimeout() time.Duration {
 	if !m.versions.consumerProtocol {
 		return m.plan.Session
 	}
-	return m.client.options.Hooks.Session()
+	return m.client.Hooks().Session()
 }
 
 // checkUnknownMember judges that the coordinator does not know the member any more.
@@ -127,8 +127,8 @@ func (m *Member) checkUnknownMember(request string, asked task.Instant) {
 	patience := min(m.sessionTimeout(), m.plan.Rebalance)
 	silent := asked.Sub(m.lastConfirmed.confirmedAt)
 	// The answer from which the member is known may have been late itself: the coordinator counts from when it gave it.
-	since := m.client.env.Loop.Now().Sub(m.lastConfirmed.confirmedAt) + patience
-	if m.leaving || m.lastConfirmed.id != m.id || !m.lastConfirmed.term.isCurrent(m.client) || silent > patience-patience/4 || m.client.options.Hooks.Late(m.lastConfirmed.term.address, since) {
+	since := m.client.Now().Sub(m.lastConfirmed.confirmedAt) + patience
+	if m.leaving || m.lastConfirmed.id != m.id || !m.lastConfirmed.term.isCurrent(m.client) || silent > patience-patience/4 || m.client.Hooks().Late(m.lastConfirmed.term.address, since) {
 		return
 	}
 	m.client.reportUnjustifiedError("%s: the coordinator does not know member %s of group %s any more, which it knew %v before; its session is %v, and a rebalance %v",

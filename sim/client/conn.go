@@ -13,7 +13,7 @@ import (
 
 // Conn is the client's connection to a broker. It tells which requests are sent, and which of them are not answered.
 type Conn struct {
-	*wire.Peer
+	peer     *wire.Peer
 	client   *Client
 	address  string
 	mayBlock bool // for what others do: a request may take as long as they like
@@ -23,6 +23,23 @@ type Conn struct {
 // MemberClientID is how members of consumer groups call themselves at coordinators, which let them wait for each other.
 const MemberClientID = "member"
 
+// SharedConn returns one of the two connections to a broker.
+func (c *Client) SharedConn(address string, second bool) *Conn {
+	pair, ok := c.conns[address]
+	if !ok {
+		pair = &[2]*Conn{}
+		for i := range pair {
+			pair[i] = c.NewConn(address, "sim")
+		}
+		c.conns[address] = pair
+	}
+	if second {
+		return pair[1]
+	}
+	return pair[0]
+}
+
+// NewConn returns a connection of its own to a broker. name is the client id.
 func (c *Client) NewConn(address, name string) *Conn { return c.NewConnAs(address, name, "") }
 
 // NewConnAs returns a connection of a user that brokers know by name; "": of one that shows none.
@@ -33,17 +50,23 @@ func (c *Client) NewConnAs(address, name, user string) *Conn {
 	}
 	l := &Conn{client: c, address: address, mayBlock: name == MemberClientID}
 	e.Network = dialCounter{e.Network, &l.dials}
-	l.Peer = wire.NewPeer(e, address, name, MaxFrameBytes)
-	l.NumberFrom(math.MaxInt32 - 20) // so that every client comes to the end of the numbers
+	l.peer = wire.NewPeer(e, address, name, MaxFrameBytes)
+	l.peer.NumberFrom(math.MaxInt32 - 20) // so that every client comes to the end of the numbers
 	return l
 }
 
+// Address returns the address of the broker.
+func (l *Conn) Address() string { return l.address }
+
+// Close closes the connection.
+func (l *Conn) Close() { l.peer.Close() }
+
 // Send sends a request and returns its answer.
 func (l *Conn) Send(m protocol.Message, version int16, timeout time.Duration) *task.Pending[*wire.Reply] {
-	hooks := &l.client.options.Hooks
+	hooks := l.client.Hooks()
 	hooks.Asked(m.APIKey(), version)
-	asked, current := l.client.env.Loop.Now(), l.client.metadataCurrentAt(l.address)
-	answer := l.Peer.Ask(m, version, timeout)
+	asked, current := l.client.Now(), l.client.metadataCurrentAt(l.address)
+	answer := l.peer.Ask(m, version, timeout)
 	answer.Then(func(reply *wire.Reply, err error) {
 		if err == nil {
 			for _, refusal := range hooks.Heard(l.address, m, reply.Message, asked, current) {
@@ -51,7 +74,7 @@ func (l *Conn) Send(m protocol.Message, version int16, timeout time.Duration) *t
 			}
 		}
 		// With a request whose time is over go those behind it.
-		if late := l.client.env.Loop.Now().Sub(asked) >= timeout; late || !errors.Is(err, wire.ErrPeerSilent) {
+		if late := l.client.Now().Sub(asked) >= timeout; late || !errors.Is(err, wire.ErrPeerSilent) {
 			l.checkNoResponse(m.APIKey(), version, asked, err)
 		}
 	})
@@ -65,8 +88,8 @@ func (l *Conn) checkNoResponse(key, version int16, asked task.Instant, err error
 	case err == nil:
 	case errors.Is(err, wire.ErrPeerSilent) && l.mayBlock:
 	case errors.Is(err, wire.ErrPeerSilent):
-		l.client.options.Hooks.Silent(l.address, api.Name, asked)
+		l.client.Hooks().Silent(l.address, api.Name, asked)
 	case !IsNetworkError(err):
-		l.client.options.Hooks.Violate("UnexpectedError", fmt.Sprintf("%s in version %d has no good answer: %v", api.Name, version, err))
+		l.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("%s in version %d has no good answer: %v", api.Name, version, err))
 	}
 }

@@ -46,12 +46,12 @@ type Consumer struct {
 
 func (c *Client) startConsumer(plan ConsumerPlan) *Consumer {
 	consumer := &Consumer{
-		client: c, plan: plan, leaderEpoch: -1, conns: make(map[string]*Conn), reader: c.options.Hooks.Witness.AddReader(plan.Partition),
+		client: c, plan: plan, leaderEpoch: -1, conns: make(map[string]*Conn), reader: c.Hooks().Witness.AddReader(plan.Partition),
 	}
 	if plan.Wanders > 0 || plan.Spots > 0 {
-		consumer.randomReader = c.options.Hooks.Witness.AddReader(plan.Partition)
+		consumer.randomReader = c.Hooks().Witness.AddReader(plan.Partition)
 	}
-	c.env.Loop.Go("consume", consumer.run)
+	c.Go("consume", consumer.run)
 	return consumer
 }
 
@@ -98,19 +98,19 @@ func (c *Consumer) poll(t *task.Task) {
 	if c.plan.Ends > 0 && version >= minFetchVersionWithEpoch {
 		c.leaderEpoch = c.client.LeaderEpoch(c.plan.Partition)
 	}
-	c.client.options.Hooks.Witness.Poll(c.reader)
+	c.client.Hooks().Witness.Poll(c.reader)
 	request := c.fetchRequest(topicID, version)
 	if c.plan.Session && version >= minFetchVersionWithSession {
 		c.session.apply(request, address)
 		if c.session.epoch == 0 {
-			c.session.origin = sessionOrigin{process: c.client.options.Hooks.Process(address)}
+			c.session.origin = sessionOrigin{process: c.client.Hooks().Process(address)}
 		}
 	}
-	leads, was, asked := c.client.options.Hooks.Leads(c.plan.Partition, address), c.client.Leadership(c.plan.Partition, address), c.client.env.Loop.Now()
+	leads, was, asked := c.client.Hooks().Leads(c.plan.Partition, address), c.client.Leadership(c.plan.Partition, address), c.client.Now()
 	reply, err := c.conn(address).Send(request, version, c.plan.WaitMax+RequestTimeout).Wait(t)
-	c.client.options.Hooks.Operation()
+	c.client.Hooks().Operation()
 	if err != nil {
-		c.client.options.Hooks.Sometimes("fetch-no-answer")
+		c.client.Hooks().Sometimes("fetch-no-answer")
 		c.session.reset()
 		c.client.ForgetLeader(c.plan.Partition, address)
 		c.client.BackOff(t)
@@ -155,11 +155,11 @@ func (c *Consumer) handleFetchResponse(answer *protocol.FetchResponse) protocol.
 	case c.stopped:
 		return protocol.ErrNone
 	case quiet:
-		c.client.options.Hooks.Sometimes("session-quiet")
+		c.client.Hooks().Sometimes("session-quiet")
 		c.atEnd = c.position >= c.session.highWatermark
 		return protocol.ErrNone
 	case inSession && (answer.ErrorCode == protocol.ErrFetchSessionIdNotFound || answer.ErrorCode == protocol.ErrInvalidFetchSessionEpoch):
-		c.client.options.Hooks.Sometimes("session-lost")
+		c.client.Hooks().Sometimes("session-lost")
 		return answer.ErrorCode
 	case answer.ErrorCode != protocol.ErrNone || len(answer.Responses) != 1 || len(answer.Responses[0].Partitions) != 1:
 		return protocol.ErrUnknownServerError
@@ -179,10 +179,10 @@ func (c *Consumer) resetToLogStart(t *task.Task, address string, leads bool) boo
 		c.checkPositionBeyondEnd(row.Offset, leads)
 		return false
 	}
-	c.client.options.Hooks.Sometimes("consumer-followed-start")
-	c.client.options.Hooks.Ledger.SeeStart(c.plan.Partition, row.Offset)
+	c.client.Hooks().Sometimes("consumer-followed-start")
+	c.client.Hooks().Ledger.SeeStart(c.plan.Partition, row.Offset)
 	c.position, c.firstOffset = row.Offset, row.Offset
-	c.client.options.Hooks.Witness.Seek(c.reader, c.position)
+	c.client.Hooks().Witness.Seek(c.reader, c.position)
 	return true
 }
 
@@ -193,9 +193,9 @@ func (c *Consumer) listOffset(t *task.Task, address string, time int64) (found p
 	row := protocol.NewListOffsetsPartition()
 	row.PartitionIndex, row.CurrentLeaderEpoch, row.Timestamp = c.plan.Partition.Index, -1, time
 	request.Topics = []protocol.ListOffsetsTopic{{Name: c.plan.Partition.Topic, Partitions: []protocol.ListOffsetsPartition{row}}}
-	was, asked := c.client.Leadership(c.plan.Partition, address), c.client.env.Loop.Now()
+	was, asked := c.client.Leadership(c.plan.Partition, address), c.client.Now()
 	reply, err := c.conn(address).Send(request, 7, RequestTimeout).Wait(t)
-	c.client.options.Hooks.Operation()
+	c.client.Hooks().Operation()
 	if err != nil {
 		return found, false
 	}
@@ -207,21 +207,15 @@ func (c *Consumer) listOffset(t *task.Task, address string, time int64) (found p
 	found = answer.Topics[0].Partitions[0]
 	switch {
 	case found.ErrorCode != protocol.ErrNone:
-		c.client.options.Hooks.Answered("list-offsets", found.ErrorCode)
+		c.client.Hooks().Answered("list-offsets", found.ErrorCode)
 		c.client.checkNotLeader("list offsets", c.plan.Partition, found.ErrorCode, was, asked)
 	case time == EarliestTimestamp:
-		c.client.options.Hooks.Witness.Starts(c.reader, asked, found.Offset)
+		c.client.Hooks().Witness.Starts(c.reader, asked, found.Offset)
 	case time == LatestTimestamp:
-		c.client.options.Hooks.Witness.Latest(c.reader, asked, found.Offset, found.LeaderEpoch)
+		c.client.Hooks().Witness.Latest(c.reader, asked, found.Offset, found.LeaderEpoch)
 	}
 	return found, found.ErrorCode == protocol.ErrNone
 }
-
-// The timestamps that ask for a log's start, and for its end as consumers see it.
-const (
-	EarliestTimestamp = -2
-	LatestTimestamp   = -1
-)
 
 func (c *Consumer) conn(address string) *Conn {
 	p, ok := c.conns[address]
@@ -235,7 +229,7 @@ func (c *Consumer) conn(address string) *Conn {
 // servingEpoch returns the epoch of the leader who has just answered, or -1 if another one leads by now: who was replaced may learn late that it had
 // committed what its successor has shown already.
 func (c *Consumer) servingEpoch(address string) int32 {
-	if !c.client.options.Hooks.Leads(c.plan.Partition, address) {
+	if !c.client.Hooks().Leads(c.plan.Partition, address) {
 		return -1
 	}
 	return c.leaderEpoch
@@ -262,7 +256,7 @@ func (c *Consumer) fetchRequest(topicID protocol.UUID, version int16) *protocol.
 
 // handlePartition takes over a row of what was fetched, and returns its error.
 func (c *Consumer) handlePartition(row *protocol.FetchPartitionData) protocol.Error {
-	hooks := &c.client.options.Hooks
+	hooks := c.client.Hooks()
 	part := c.plan.Partition
 	hooks.Answered("fetch", row.ErrorCode)
 	switch row.ErrorCode {
@@ -306,7 +300,7 @@ func (c *Consumer) handlePartition(row *protocol.FetchPartitionData) protocol.Er
 
 // readRecords takes over the records.
 func (c *Consumer) readRecords(row *protocol.FetchPartitionData, saw func(offset int64, value []byte)) error {
-	hooks, part := &c.client.options.Hooks, c.plan.Partition
+	hooks, part := c.client.Hooks(), c.plan.Partition
 	return ledger.ReadBatches(row.Records.Bytes, func(offset int64, value []byte) {
 		switch {
 		case offset < c.position: // the batch began before the position

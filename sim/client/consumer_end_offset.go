@@ -9,17 +9,17 @@ const minFetchVersionWithEpoch = 9
 // leader still. The answer names an epoch, and is held against what was shown in that epoch or an earlier one. To know in
 // which one it was, such a consumer has its fetches answered by the epoch it knows only.
 func (c *Consumer) maybeListEndOffset(t *task.Task, address string) {
-	if c.plan.Ends == 0 || c.stopped || c.client.env.Loop.Now() >= c.plan.StopAt {
+	if c.plan.Ends == 0 || c.stopped || c.client.Now() >= c.plan.StopAt {
 		return
 	}
 	c.endOffsetRolls++
 	if c.client.Random(c.plan.Ends, streamEndOffset, uint64(c.reader), c.endOffsetRolls) != 0 {
 		return
 	}
-	if brokers := c.client.options.Brokers; c.client.Random(2, streamEndOffset, uint64(c.reader), c.endOffsetRolls, 1) == 0 {
+	if brokers := c.client.Brokers(); c.client.Random(2, streamEndOffset, uint64(c.reader), c.endOffsetRolls, 1) == 0 {
 		address = brokers[c.client.Random(uint64(len(brokers)), streamEndOffset, uint64(c.reader), c.endOffsetRolls, 2)]
 	}
 	if _, ok := c.listOffset(t, address, LatestTimestamp); ok {
-		c.client.options.Hooks.Sometimes("consumer-told-end")
+		c.client.Hooks().Sometimes("consumer-told-end")
 	}
 }

@@ -13,7 +13,7 @@ func (c *Consumer) checkOutOfRange(row *protocol.FetchPartitionData) {
 		return
 	}
 	if row.LogStartOffset <= c.position && c.position <= row.HighWatermark {
-		c.client.options.Hooks.Violate("UnexpectedError", fmt.Sprintf("fetch of %s at %d: %v, though it holds %d to %d",
+		c.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("fetch of %s at %d: %v, though it holds %d to %d",
 			c.plan.Partition, c.position, protocol.ErrOffsetOutOfRange, row.LogStartOffset, row.HighWatermark))
 	}
 }
@@ -23,9 +23,9 @@ func (c *Consumer) checkOutOfRange(row *protocol.FetchPartitionData) {
 // not know it yet, may: it lacks what its successor has committed. The consumer then looks for the leader again.
 func (c *Consumer) checkPositionBeyondEnd(start int64, leads bool) {
 	if !leads {
-		c.client.options.Hooks.Sometimes("consumer-met-former-leader")
+		c.client.Hooks().Sometimes("consumer-met-former-leader")
 		return
 	}
-	c.client.options.Hooks.Violate("UnexpectedError", fmt.Sprintf("fetch of %s at %d: %v, though its log starts at %d",
+	c.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("fetch of %s at %d: %v, though its log starts at %d",
 		c.plan.Partition, c.position, protocol.ErrOffsetOutOfRange, start))
 }

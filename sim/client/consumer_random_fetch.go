@@ -11,7 +11,7 @@ import (
 // maybeFetchRandomOffset has the consumer, now and then, fetch once from any offset it has been at: readers that begin in the midst of old
 // segments go through indexes, which one that reads on never does.
 func (c *Consumer) maybeFetchRandomOffset(t *task.Task, address string, topicID protocol.UUID) {
-	if c.plan.Wanders == 0 || c.client.env.Loop.Now() >= c.plan.StopAt {
+	if c.plan.Wanders == 0 || c.client.Now() >= c.plan.StopAt {
 		return
 	}
 	c.randomFetchRolls++
@@ -27,7 +27,7 @@ func (c *Consumer) runFinalFetches(t *task.Task, address string, topicID protoco
 			c.finalFetches = c.plan.Spots
 			return
 		}
-		if !c.fetchRandomOffset(t, address, topicID, uint64(c.finalFetches)<<1|1) && !c.client.options.Hooks.Damaged() {
+		if !c.fetchRandomOffset(t, address, topicID, uint64(c.finalFetches)<<1|1) && !c.client.Hooks().Damaged() {
 			return
 		}
 	}
@@ -45,7 +45,7 @@ func (c *Consumer) fetchRandomOffset(t *task.Task, address string, topicID proto
 	request.MinBytes, request.MaxWaitMs = 1, 100
 	row := &request.Topics[0].Partitions[0]
 	row.FetchOffset, row.PartitionMaxBytes = at, 1+int32(c.client.Random(4000, streamRandomFetch, uint64(c.reader), key, 2))
-	hooks := &c.client.options.Hooks
+	hooks := c.client.Hooks()
 	hooks.Witness.Seek(c.randomReader, at)
 	hooks.Witness.Poll(c.randomReader)
 	reply, err := c.conn(address).Send(request, version, RequestTimeout).Wait(t)

@@ -12,23 +12,23 @@ const minRereadInterval = 100 * time.Millisecond
 
 // maybeReread has the consumer begin somewhere before, now and then: old records are read from elsewhere than new ones.
 func (c *Consumer) maybeReread() {
-	now := c.client.env.Loop.Now()
+	now := c.client.Now()
 	if c.plan.Rereads == 0 || c.position <= c.firstOffset || now >= c.plan.StopAt || now < c.nextRereadAt {
 		return
 	}
 	c.rereadRolls++
 	if c.client.Random(c.plan.Rereads, streamReread, uint64(c.reader), c.rereadRolls) == 0 {
-		c.client.options.Hooks.Sometimes("consumer-read-again")
+		c.client.Hooks().Sometimes("consumer-read-again")
 		c.nextRereadAt = now.Add(minRereadInterval)
 		c.position = c.client.RandomOffset(c.plan.Partition, c.firstOffset, c.position, streamReread, uint64(c.reader), c.rereadRolls, 1)
-		c.client.options.Hooks.Witness.Seek(c.reader, c.position)
+		c.client.Hooks().Witness.Seek(c.reader, c.position)
 	}
 }
 
 // lookUpTimestamps looks up offsets by the times of records that are known, and has the answers judged. It asks for the start
 // afterwards: what lies beyond it was there at each look.
 func (c *Consumer) lookUpTimestamps(t *task.Task, address string) {
-	book := c.client.options.Hooks.Ledger
+	book := c.client.Hooks().Ledger
 	for ; c.timestampLookups < c.plan.LookUps; c.timestampLookups++ {
 		at := c.client.RandomOffset(c.plan.Partition, book.Start(c.plan.Partition), c.position, streamTimestampLookup, uint64(c.reader), uint64(c.timestampLookups))
 		stamp, ok := book.StampOf(c.plan.Partition, at)
@@ -46,7 +46,7 @@ func (c *Consumer) lookUpTimestamps(t *task.Task, address string) {
 		known := book.Known(c.plan.Partition)
 		found, ok := c.listOffset(t, address, stamp)
 		if !ok {
-			if !c.client.options.Hooks.Damaged() {
+			if !c.client.Hooks().Damaged() {
 				return
 			}
 			continue
@@ -55,7 +55,7 @@ func (c *Consumer) lookUpTimestamps(t *task.Task, address string) {
 		if !ok {
 			return
 		}
-		if c.client.options.Hooks.Damaged() {
+		if c.client.Hooks().Damaged() {
 			continue // what is refused can't be found
 		}
 		book.JudgeTime(c.plan.Partition, stamp, found.Offset, found.Timestamp, known, start.Offset)

@@ -17,11 +17,11 @@ type DeletionPlan struct {
 }
 
 func (c *Client) startDeletion(plan DeletionPlan) {
-	c.options.Hooks.Witness.Expires(plan.Partition)
-	c.env.Loop.Go("delete records", func(t *task.Task) {
+	c.Hooks().Witness.Expires(plan.Partition)
+	c.Go("delete records", func(t *task.Task) {
 		for _, turn := range plan.Turns {
 			t.Sleep(task.Instant(0).Add(turn.At))
-			if c.env.Loop.Now() >= plan.StopAt {
+			if c.Now() >= plan.StopAt {
 				return
 			}
 			c.deleteRecords(t, plan, turn.ID)
@@ -31,7 +31,7 @@ func (c *Client) startDeletion(plan DeletionPlan) {
 
 // deleteRecords asks the leader to delete some of what is acknowledged, once: whether it was done does not matter.
 func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
-	book := c.options.Hooks.Ledger
+	book := c.Hooks().Ledger
 	from, end := book.Start(plan.Partition), book.AckedEnd(plan.Partition)
 	if end <= from {
 		return
@@ -53,43 +53,43 @@ func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 	} else {
 		book.AskDelete(plan.Partition, before)
 	}
-	was, asked := c.Leadership(plan.Partition, address), c.env.Loop.Now()
+	was, asked := c.Leadership(plan.Partition, address), c.Now()
 	reply, err := c.SharedConn(address, true).Send(request, 2, RequestTimeout).Wait(t)
-	c.options.Hooks.Operation()
+	c.Hooks().Operation()
 	if err != nil {
 		c.ForgetLeader(plan.Partition, address)
 		return
 	}
 	defer reply.Release()
 	answer := reply.Message.(*protocol.DeleteRecordsResponse).Topics[0].Partitions[0]
-	c.options.Hooks.Answered("delete-records", answer.ErrorCode)
+	c.Hooks().Answered("delete-records", answer.ErrorCode)
 	c.checkNotLeader("delete records", plan.Partition, answer.ErrorCode, was, asked)
 	switch answer.ErrorCode {
 	case protocol.ErrNone:
 		if answer.LowWatermark < before {
-			c.options.Hooks.Violate("UnexpectedError", fmt.Sprintf("%s: records below %d were deleted, and the low watermark is %d",
+			c.Hooks().Violate("UnexpectedError", fmt.Sprintf("%s: records below %d were deleted, and the low watermark is %d",
 				plan.Partition, before, answer.LowWatermark))
 		}
 		if all {
 			before = answer.LowWatermark
 			ended(before)
 		}
-		if c.options.Hooks.Leads(plan.Partition, address) { // else others may lead who had not deleted that, as in Kafka
+		if c.Hooks().Leads(plan.Partition, address) { // else others may lead who had not deleted that, as in Kafka
 			book.Deleted(plan.Partition, before)
-			c.options.Hooks.Deleted(plan.Partition, before)
+			c.Hooks().Deleted(plan.Partition, before)
 		}
-		c.options.Hooks.Changed("DeleteRecords")
+		c.Hooks().Changed("DeleteRecords")
 	case protocol.ErrNotLeaderOrFollower, protocol.ErrUnknownTopicOrPartition: // it may have begun before another broker led
 		c.ForgetLeader(plan.Partition, address)
 	case protocol.ErrOffsetOutOfRange:
 		ended(-1)
-		if c.IsStandalone() && !c.options.Hooks.Damaged() {
-			c.options.Hooks.Violate("UnexpectedError", fmt.Sprintf("delete records of %s below %d: %v, and all below %d is acknowledged",
+		if c.IsStandalone() && !c.Hooks().Damaged() {
+			c.Hooks().Violate("UnexpectedError", fmt.Sprintf("delete records of %s below %d: %v, and all below %d is acknowledged",
 				plan.Partition, before, answer.ErrorCode, end))
 		}
 	case protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:
 		// Too late; no room; a new leader that does not know yet what is committed.
 	default:
-		c.options.Hooks.Violate("UnexpectedError", fmt.Sprintf("delete records of %s below %d: %v", plan.Partition, before, answer.ErrorCode))
+		c.Hooks().Violate("UnexpectedError", fmt.Sprintf("delete records of %s below %d: %v", plan.Partition, before, answer.ErrorCode))
 	}
 }

@@ -47,23 +47,23 @@ type groupAdmin struct {
 
 // StartOperator starts one.
 func (c *Client) StartOperator(plan OperatorPlan) {
-	o := &groupAdmin{client: c, plan: plan, witnessID: c.options.Hooks.Witness.AddClient()}
-	c.env.Loop.Go("operate groups", o.run)
+	o := &groupAdmin{client: c, plan: plan, witnessID: c.Hooks().Witness.AddClient()}
+	c.Go("operate groups", o.run)
 }
 
 func (o *groupAdmin) run(t *task.Task) {
 	o.task = t
-	for o.client.env.Loop.Now() < o.plan.StopAt {
+	for o.client.Now() < o.plan.StopAt {
 		o.groupCount++
 		o.group, o.coordinator, o.sessionDeadline = fmt.Sprintf("operated-%d", o.groupCount), "", task.Never
 		if o.runLifecycle() {
-			o.client.options.Hooks.Sometimes("group-operated")
+			o.client.Hooks().Sometimes("group-operated")
 		}
 		for range 1 + o.random(8) {
 			for _, w := range o.plan.Watched {
 				o.observeOffsets(w)
 			}
-			t.Sleep(o.client.env.Loop.Now().Add(time.Duration(o.random(uint64(300 * time.Millisecond)))))
+			t.Sleep(o.client.Now().Add(time.Duration(o.random(uint64(300 * time.Millisecond)))))
 		}
 	}
 }
@@ -124,14 +124,14 @@ func (o *groupAdmin) checkListGroups(v expectedGroup) (told bool) {
 	} else if filter == 1 && version >= 5 {
 		request.TypesFilter = []string{groupType(v)}
 	}
-	address, asked := o.findCoordinator(), o.client.env.Loop.Now()
+	address, asked := o.findCoordinator(), o.client.Now()
 	queryCoordinator(o, request, version, func(m *protocol.ListGroupsResponse) {
 		if told = o.expect("list", m.ErrorCode, protocol.ErrNone); !told {
 			return
 		}
 		at := slices.IndexFunc(m.Groups, func(g protocol.ListedGroup) bool { return g.GroupId == o.group })
 		switch {
-		case at < 0 && o.client.options.Hooks.Stopping(address, asked): // it may have handed its groups over, and lists none then
+		case at < 0 && o.client.Hooks().Stopping(address, asked): // it may have handed its groups over, and lists none then
 			told = false
 		case (at >= 0) != (v.state != "Dead"):
 			o.failf("list: it is there: %t, and its state is %s", at >= 0, v.state)
@@ -266,9 +266,9 @@ func (o *groupAdmin) observeOffsets(w Watched) {
 	o.group, o.coordinator, o.sessionDeadline = w.Group, "", task.Never
 	defer func() { o.group, o.coordinator = group, "" }()
 	o.findCoordinator()
-	call := o.client.env.Loop.Now()
+	call := o.client.Now()
 	for i, told := range o.fetchOffsets(w.Group, w.Parts) {
-		o.client.options.Hooks.Witness.Register(linearizability.Get, o.witnessID, call, offsetRegisterKey(w.Group, w.Parts[i]), offsetValue(told.offset, told.metadata), linearizability.OK)
+		o.client.Hooks().Witness.Register(linearizability.Get, o.witnessID, call, offsetRegisterKey(w.Group, w.Parts[i]), offsetValue(told.offset, told.metadata), linearizability.OK)
 	}
 }
 
@@ -314,7 +314,7 @@ func (o *groupAdmin) joinConsumer() (*soleMember, bool) {
 	request.GroupId, request.MemberId, request.RebalanceTimeoutMs = o.group, m.id, 60_000
 	request.SubscribedTopicNames, request.TopicPartitions = []string{o.plan.Topic}, []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
 	o.findCoordinator()
-	o.sessionDeadline = o.client.env.Loop.Now().Add(minSessionTimeout)
+	o.sessionDeadline = o.client.Now().Add(minSessionTimeout)
 	queryCoordinator(o, request, 1, func(answer *protocol.ConsumerGroupHeartbeatResponse) {
 		told = o.expect("join", answer.ErrorCode, protocol.ErrNone)
 		m.epoch = answer.MemberEpoch
@@ -343,11 +343,11 @@ func (o *groupAdmin) leave(m *soleMember) (told bool) {
 // findCoordinator asks for the group's coordinator until somebody knows it.
 func (o *groupAdmin) findCoordinator() string {
 	for o.coordinator == "" {
-		brokers := o.client.options.Brokers
+		brokers := o.client.Brokers()
 		request := protocol.NewFindCoordinatorRequest()
 		request.Key = o.group
 		reply, err := o.client.SharedConn(brokers[o.random(uint64(len(brokers)))], true).Send(request, 2, RequestTimeout).Wait(o.task)
-		o.client.options.Hooks.Operation()
+		o.client.Hooks().Operation()
 		if err == nil {
 			if answer := reply.Message.(*protocol.FindCoordinatorResponse); answer.ErrorCode == protocol.ErrNone {
 				o.coordinator = JoinAddress(answer.Host, answer.Port)
@@ -369,12 +369,12 @@ func queryCoordinator[T protocol.Message](o *groupAdmin, request protocol.Messag
 	address := o.findCoordinator()
 	reign := o.client.coordinatorTerm(o.group, address)
 	reply, err := o.client.SharedConn(address, false).Send(request, version, groupAdminTimeout).Wait(o.task)
-	o.client.options.Hooks.Operation()
+	o.client.Hooks().Operation()
 	if err != nil {
 		return
 	}
 	defer reply.Release()
-	if reign.isCurrent(o.client) && o.client.env.Loop.Now() < o.sessionDeadline {
+	if reign.isCurrent(o.client) && o.client.Now() < o.sessionDeadline {
 		judge(reply.Message.(T))
 	}
 }
@@ -392,5 +392,5 @@ func (o *groupAdmin) expect(what string, code, want protocol.Error) bool {
 }
 
 func (o *groupAdmin) failf(format string, arguments ...any) {
-	o.client.options.Hooks.Violate("WrongAnswer", "group "+o.group+", whom only its operator knows: "+fmt.Sprintf(format, arguments...))
+	o.client.Hooks().Violate("WrongAnswer", "group "+o.group+", whom only its operator knows: "+fmt.Sprintf(format, arguments...))
 }

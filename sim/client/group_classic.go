@@ -38,7 +38,7 @@ func (m *Member) joinClassic(t *task.Task) bool {
 	request.ProtocolType, request.Protocols = "consumer", []protocol.JoinGroupRequestProtocol{{Name: assignorName, Metadata: metadata}}
 	m.findCoordinator(t)
 	m.joining, m.rejoin = true, false
-	asked, call, reign := m.group.Now(), m.client.env.Loop.Now(), m.coordinatorTerm()
+	asked, call, reign := m.group.Now(), m.client.Now(), m.coordinatorTerm()
 	reply := m.sendToCoordinator(t, request, m.versions.join, m.plan.Rebalance+RequestTimeout)
 	m.joining = false
 	if reply == nil {
@@ -54,7 +54,7 @@ func (m *Member) joinClassic(t *task.Task) bool {
 		return false
 	}
 	m.id, m.generation = strings.Clone(answer.MemberId), answer.GenerationId
-	m.confirmMembership(m.client.env.Loop.Now(), reign)
+	m.confirmMembership(m.client.Now(), reign)
 	if reign.isCurrent(m.client) {
 		m.group.Joined(asked, m.name(), m.generation)
 	}
@@ -102,7 +102,7 @@ func (m *Member) syncGroup(t *task.Task, parts []protocol.SyncGroupRequestAssign
 	if m.versions.sync >= 5 {
 		request.ProtocolType, request.ProtocolName = protocol.String("consumer"), protocol.String(assignorName)
 	}
-	asked, call, reign, generation := m.group.Now(), m.client.env.Loop.Now(), m.coordinatorTerm(), m.generation
+	asked, call, reign, generation := m.group.Now(), m.client.Now(), m.coordinatorTerm(), m.generation
 	m.syncedGeneration = generation
 	reply := m.sendToCoordinator(t, request, m.versions.sync, m.plan.Rebalance+RequestTimeout)
 	if reply == nil {
@@ -137,7 +137,7 @@ func (m *Member) decodeAssignment(b []byte) (own []ledger.Partition) {
 	r := protocol.NewReader(b[min(versionBytes, len(b)):], MaxFrameBytes)
 	assignment.Decode(r, 0)
 	if r.Err() != nil {
-		m.client.options.Hooks.Violate("UnexpectedError", fmt.Sprintf("member %s of group %s: its assignment %x: %v", m.name(), m.plan.Group, b, r.Err()))
+		m.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("member %s of group %s: its assignment %x: %v", m.name(), m.plan.Group, b, r.Err()))
 	}
 	for _, topic := range assignment.AssignedPartitions {
 		for _, p := range topic.Partitions {
@@ -150,7 +150,7 @@ func (m *Member) decodeAssignment(b []byte) (own []ledger.Partition) {
 // heartbeatLoop sends heartbeats while the member is in a generation.
 func (m *Member) heartbeatLoop(t *task.Task) {
 	for {
-		t.Sleep(m.client.env.Loop.Now().Add(m.plan.Session / 4))
+		t.Sleep(m.client.Now().Add(m.plan.Session / 4))
 		if m.generation == NoGeneration || m.joining || m.hung {
 			continue
 		}
@@ -168,7 +168,7 @@ func (m *Member) classicHeartbeat(t *task.Task) bool {
 	request := protocol.NewHeartbeatRequest()
 	request.GroupId, request.GenerationId, request.MemberId = m.plan.Group, m.generation, m.id
 	request.GroupInstanceId = m.instanceID(m.versions.heartbeat, minStaticSyncVersion)
-	call, reign := m.client.env.Loop.Now(), m.coordinatorTerm()
+	call, reign := m.client.Now(), m.coordinatorTerm()
 	reply := m.sendToCoordinator(t, request, m.versions.heartbeat, RequestTimeout)
 	if reply == nil {
 		return false
@@ -204,7 +204,7 @@ func (m *Member) leave(t *task.Task) {
 		request.Members = []protocol.MemberIdentity{{MemberId: m.id, GroupInstanceId: m.instanceID(m.versions.leave, minStaticSyncVersion)}}
 	}
 	if reply := m.sendToCoordinator(t, request, m.versions.leave, RequestTimeout); reply != nil {
-		m.client.options.Hooks.Answered("leave-group", reply.Message.(*protocol.LeaveGroupResponse).ErrorCode)
+		m.client.Hooks().Answered("leave-group", reply.Message.(*protocol.LeaveGroupResponse).ErrorCode)
 		reply.Release()
 	}
 }
@@ -225,12 +225,12 @@ func (m *Member) coordinatorTerm() coordinatorTerm {
 // coordinatorTerm returns the present reign of the broker at the address over the group.
 func (c *Client) coordinatorTerm(group, address string) coordinatorTerm {
 	r := coordinatorTerm{group: group, address: address}
-	r.epoch, r.valid = c.options.Hooks.Coordinates(r.group, r.address)
+	r.epoch, r.valid = c.Hooks().Coordinates(r.group, r.address)
 	return r
 }
 
 // isCurrent says whether the reign has lasted until now.
 func (r coordinatorTerm) isCurrent(c *Client) bool {
-	number, ok := c.options.Hooks.Coordinates(r.group, r.address)
-	return r.valid && ok && number == r.epoch && !c.options.Hooks.Damaged()
+	number, ok := c.Hooks().Coordinates(r.group, r.address)
+	return r.valid && ok && number == r.epoch && !c.Hooks().Damaged()
 }

@@ -48,7 +48,7 @@ func (m *Member) consumerHeartbeat(t *task.Task) bool {
 		}
 	}
 	m.findCoordinator(t)
-	asked, call, reign, process := m.group.Now(), m.client.env.Loop.Now(), m.coordinatorTerm(), m.incarnation
+	asked, call, reign, process := m.group.Now(), m.client.Now(), m.coordinatorTerm(), m.incarnation
 	reply := m.sendToCoordinator(t, request, m.versions.heartbeat, RequestTimeout)
 	if reply == nil {
 		if m.incarnation == process {
@@ -75,7 +75,7 @@ func (m *Member) consumerHeartbeat(t *task.Task) bool {
 	if proves && request.MemberEpoch == 0 {
 		m.group.Joined(asked, m.name(), m.generation)
 	}
-	m.group.Keeps(m.incarnationName(), int64(call), int64(m.client.env.Loop.Now()), held, proves)
+	m.group.Keeps(m.incarnationName(), int64(call), int64(m.client.Now()), held, proves)
 	if answer.Assignment != nil {
 		m.target = nil
 		for _, topic := range answer.Assignment.TopicPartitions {
@@ -139,7 +139,7 @@ func (m *Member) leaveConsumer(t *task.Task) {
 		request.MemberEpoch = staticLeaveEpoch
 	}
 	if reply := m.sendToCoordinator(t, request, m.versions.heartbeat, RequestTimeout); reply != nil {
-		m.client.options.Hooks.Answered("consumer-leave", reply.Message.(*protocol.ConsumerGroupHeartbeatResponse).ErrorCode)
+		m.client.Hooks().Answered("consumer-leave", reply.Message.(*protocol.ConsumerGroupHeartbeatResponse).ErrorCode)
 		reply.Release()
 	}
 }

@@ -80,18 +80,19 @@ type ownedPartition struct {
 	confirmed bool  // the offset was committed by this member in this generation
 }
 
+// NoGeneration is the generation of a client that is not a member of the group.
 const NoGeneration = -1
 
 func (c *Client) startMember(plan MemberPlan) *Member {
 	m := c.newMember(plan)
-	c.env.Loop.Go("member", m.run)
-	c.env.Loop.Go("heartbeats", m.heartbeatLoop)
+	c.Go("member", m.run)
+	c.Go("heartbeats", m.heartbeatLoop)
 	return m
 }
 
 func (c *Client) newMember(plan MemberPlan) *Member {
 	m := &Member{
-		client: c, plan: plan, group: c.options.Hooks.Ledger.Group(plan.Group), witnessID: c.options.Hooks.Witness.AddClient(),
+		client: c, plan: plan, group: c.Hooks().Ledger.Group(plan.Group), witnessID: c.Hooks().Witness.AddClient(),
 		versions: groupVersionsFor(plan.Protocol), coordinatorConns: make(map[string]*Conn),
 		fetchConns: make(map[string]*Conn), generation: NoGeneration, actions: slices.Clone(plan.Deeds), churn: c.churnOf(plan.Topic),
 	}
@@ -146,7 +147,7 @@ func (m *Member) Pending() string {
 		return fmt.Sprintf("member %s of group %s has %d partitions, and is to have %d", m.name(), m.plan.Group, len(m.owned), len(m.target))
 	}
 	for _, p := range m.owned {
-		end := m.client.options.Hooks.Ledger.End(p.Partition())
+		end := m.client.Hooks().Ledger.End(p.Partition())
 		if p.position < end || p.committed < p.position && p.position > 0 {
 			return fmt.Sprintf("member %s of group %s is at %d of %d in %s, and has committed %d",
 				m.name(), m.plan.Group, p.position, end, p.Partition(), p.committed)
@@ -202,7 +203,7 @@ func (m *Member) commitAndRevoke(t *task.Task) {
 // runDueAction does the next deed that is due at this moment: while the member waits to learn its part, or at any other time. It says whether
 // the member has to begin anew.
 func (m *Member) runDueAction(t *task.Task, syncing bool) bool {
-	now := m.client.env.Loop.Now()
+	now := m.client.Now()
 	at := slices.IndexFunc(m.actions, func(d plan.Deed) bool { return task.Instant(0).Add(d.At) <= now })
 	if at < 0 || now >= m.plan.StopAt {
 		return false
@@ -216,7 +217,7 @@ func (m *Member) runDueAction(t *task.Task, syncing bool) bool {
 		return false
 	}
 	m.actions = slices.Delete(m.actions, at, at+1)
-	m.client.options.Hooks.Sometimes("member-" + deed.Kind)
+	m.client.Hooks().Sometimes("member-" + deed.Kind)
 	until := now.Add(deed.For)
 	if deed.Kind == plan.Idle && syncing {
 		m.delaySync(t, until)
@@ -243,8 +244,8 @@ func (m *Member) delaySync(t *task.Task, until task.Instant) {
 	if m.generation == m.syncedGeneration {
 		return // it has asked, though it may not have heard the answer
 	}
-	for reign := m.coordinatorTerm(); reign.isCurrent(m.client) && !m.rejoin && m.client.env.Loop.Now() < until; {
-		t.Sleep(m.client.env.Loop.Now().Add(100 * time.Millisecond))
+	for reign := m.coordinatorTerm(); reign.isCurrent(m.client) && !m.rejoin && m.client.Now() < until; {
+		t.Sleep(m.client.Now().Add(100 * time.Millisecond))
 	}
 }
 
@@ -254,7 +255,7 @@ func (m *Member) crash() {
 	m.coordinator, m.id, m.generation = "", "", NoGeneration
 	m.joining, m.assigned, m.rejoin, m.leaving = false, false, false, false
 	m.owned, m.previousCommit, m.target, m.reported, m.heartbeatStreak = nil, nil, nil, nil, 0
-	for _, address := range m.client.options.Brokers {
+	for _, address := range m.client.Brokers() {
 		for _, peers := range []map[string]*Conn{m.coordinatorConns, m.fetchConns} {
 			if peer := peers[address]; peer != nil {
 				peer.Close()
@@ -269,7 +270,7 @@ func (m *Member) consume(t *task.Task) {
 		return
 	}
 	if len(m.owned) == 0 || m.owned[0].stopped {
-		t.Sleep(m.client.env.Loop.Now().Add(m.plan.Session / 8))
+		t.Sleep(m.client.Now().Add(m.plan.Session / 8))
 		return
 	}
 	wait, behind := m.plan.Session/4/time.Duration(len(m.owned)), false
@@ -291,7 +292,7 @@ func (m *Member) consume(t *task.Task) {
 		return
 	}
 	m.commits++
-	if m.client.env.Loop.Now() < m.nextCommitAt {
+	if m.client.Now() < m.nextCommitAt {
 		if m.client.Random(4, streamVerifyCommit, m.plan.ID, m.commits) == 0 {
 			m.verifyCommitted(t)
 		}
@@ -303,7 +304,7 @@ func (m *Member) consume(t *task.Task) {
 	if m.client.Random(3, streamCommit, m.plan.ID, m.commits) > 0 {
 		m.commit(t)
 		if m.plan.Expires > 0 {
-			m.nextCommitAt = m.client.env.Loop.Now().Add(2*m.plan.Expires + time.Second)
+			m.nextCommitAt = m.client.Now().Add(2*m.plan.Expires + time.Second)
 		}
 		if m.assigned && m.client.Random(4, streamVerifyCommit, m.plan.ID, m.commits) == 0 {
 			m.verifyCommitted(t)
@@ -314,17 +315,17 @@ func (m *Member) consume(t *task.Task) {
 // findCoordinator returns the address of the group's coordinator, asking brokers until one knows.
 func (m *Member) findCoordinator(t *task.Task) string {
 	for process := m.incarnation; m.coordinator == "" && m.incarnation == process; {
-		brokers := m.client.options.Brokers
+		brokers := m.client.Brokers()
 		address := brokers[m.client.randomByTime(uint64(len(brokers)), streamBootstrap)]
 		reply, err := m.coordinatorConn(address).Send(m.versions.findCoordinatorRequest(m.plan.Group), m.versions.find, RequestTimeout).Wait(t)
-		m.client.options.Hooks.Operation()
+		m.client.Hooks().Operation()
 		if err == nil {
 			answer := reply.Message.(*protocol.FindCoordinatorResponse)
 			found := protocol.Coordinator{ErrorCode: answer.ErrorCode, Host: answer.Host, Port: answer.Port}
 			if len(answer.Coordinators) == 1 {
 				found = answer.Coordinators[0]
 			}
-			m.client.options.Hooks.Answered("find-coordinator", found.ErrorCode)
+			m.client.Hooks().Answered("find-coordinator", found.ErrorCode)
 			if found.ErrorCode == protocol.ErrNone && m.incarnation == process {
 				m.coordinator = JoinAddress(found.Host, found.Port)
 			}
@@ -355,7 +356,7 @@ func (m *Member) sendToCoordinator(t *task.Task, request protocol.Message, versi
 	}
 	at := m.client.coordinatorRef(GroupCoordinator, m.plan.Group, address)
 	reply, err := m.coordinatorConn(address).Send(request, version, timeout).Wait(t)
-	m.client.options.Hooks.Operation()
+	m.client.Hooks().Operation()
 	m.lastCoordinator = at
 	switch {
 	case m.incarnation != process:
@@ -374,7 +375,7 @@ func (m *Member) sendToCoordinator(t *task.Task, request protocol.Message, versi
 
 // handleError deals with an error that the coordinator answered to a request of that time, and says whether the request certainly had no effect.
 func (m *Member) handleError(request string, code protocol.Error, asked task.Instant) (certainly bool) {
-	m.client.options.Hooks.Answered(request, code)
+	m.client.Hooks().Answered(request, code)
 	if code == protocol.ErrUnknownMemberId {
 		m.checkUnknownMember(request, asked)
 	}
@@ -390,7 +391,7 @@ func (m *Member) handleError(request string, code protocol.Error, asked task.Ins
 		m.coordinator = ""
 		return false
 	default:
-		m.client.options.Hooks.Violate("UnexpectedError", fmt.Sprintf("member %s of group %s: %s: %v", m.name(), m.plan.Group, request, code))
+		m.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("member %s of group %s: %s: %v", m.name(), m.plan.Group, request, code))
 	}
 	return true
 }

@@ -86,8 +86,8 @@ func (m *Member) sendCommit(t *task.Task, c *offsetCommit) []linearizability.Out
 		topic.Partitions = append(topic.Partitions, row)
 	}
 	request.Topics = []protocol.OffsetCommitRequestTopic{topic}
-	hooks := &m.client.options.Hooks
-	asked, name, call := m.group.Now(), m.name(), m.client.env.Loop.Now()
+	hooks := m.client.Hooks()
+	asked, name, call := m.group.Now(), m.name(), m.client.Now()
 	holder, reign := m.incarnationName(), m.coordinatorTerm()
 	reply := m.sendToCoordinator(t, request, m.versions.commit, RequestTimeout)
 	outcomes := make([]linearizability.Outcome, len(c.partitions))
@@ -101,7 +101,7 @@ func (m *Member) sendCommit(t *task.Task, c *offsetCommit) []linearizability.Out
 				if !hooks.Damaged() {
 					m.group.Committed(asked, name, c.generation, m.KeepsOffsets(), !m.versions.consumerProtocol)
 					if m.versions.consumerProtocol && reign.isCurrent(m.client) {
-						m.group.Took(holder, int64(call), int64(m.client.env.Loop.Now()), p)
+						m.group.Took(holder, int64(call), int64(m.client.Now()), p)
 					}
 				}
 			case m.handleError("commit", code, call):
@@ -134,7 +134,7 @@ func (m *Member) fetchOffsets(t *task.Task, parts []ledger.Partition) []committe
 	for _, p := range parts {
 		indexes = append(indexes, p.Index)
 	}
-	request, call := protocol.NewOffsetFetchRequest(), m.client.env.Loop.Now()
+	request, call := protocol.NewOffsetFetchRequest(), m.client.Now()
 	if m.versions.fetch < minBatchedOffsetFetchVersion {
 		request.GroupId, request.Topics = m.plan.Group, []protocol.OffsetFetchRequestTopic{{Name: m.plan.Topic, PartitionIndexes: indexes}}
 	} else {
@@ -187,7 +187,7 @@ func (m *Member) startConsuming(t *task.Task, own []ledger.Partition) bool {
 	var from []committedOffset
 	own = m.livePartitions(own)
 	if len(own) > 0 {
-		call, reign := m.client.env.Loop.Now(), m.coordinatorTerm()
+		call, reign := m.client.Now(), m.coordinatorTerm()
 		if from = m.fetchOffsets(t, own); from == nil || len(m.livePartitions(own)) < len(own) {
 			return false
 		}
@@ -195,7 +195,7 @@ func (m *Member) startConsuming(t *task.Task, own []ledger.Partition) bool {
 			m.recordFetchedOffsets(call, reign, own, from)
 		}
 	}
-	hooks := &m.client.options.Hooks
+	hooks := m.client.Hooks()
 	if !m.versions.consumerProtocol { // a member of the new protocol keeps what it has
 		m.owned = nil
 	}
@@ -215,20 +215,20 @@ func (m *Member) recordFetchedOffsets(call task.Instant, reign coordinatorTerm, 
 		return
 	}
 	for i, p := range parts {
-		m.client.options.Hooks.Witness.Register(linearizability.Get, m.witnessID, call, m.registerKey(p), offsetValue(told[i].offset, told[i].metadata), linearizability.OK)
+		m.client.Hooks().Witness.Register(linearizability.Get, m.witnessID, call, m.registerKey(p), offsetValue(told[i].offset, told[i].metadata), linearizability.OK)
 	}
 }
 
 // newConsumer returns a consumer that the member has poll.
 func (m *Member) newConsumer(p ledger.Partition, from int64) *Consumer {
 	c := &Consumer{
-		client: m.client, leaderEpoch: -1, conns: m.fetchConns, reader: m.client.options.Hooks.Witness.AddReader(p), position: from, firstOffset: from,
+		client: m.client, leaderEpoch: -1, conns: m.fetchConns, reader: m.client.Hooks().Witness.AddReader(p), position: from, firstOffset: from,
 		plan: ConsumerPlan{
 			Consumer:  plan.Consumer{Topic: p.Topic, Partition: p.Index, BytesMin: 1, BytesMax: 1 << 20},
 			Partition: p, StopAt: m.plan.StopAt,
 		},
 	}
-	m.client.options.Hooks.Witness.Seek(c.reader, from)
+	m.client.Hooks().Witness.Seek(c.reader, from)
 	return c
 }
 
@@ -244,7 +244,7 @@ func (m *Member) verifyCommitted(t *task.Task) {
 	if len(own) == 0 {
 		return
 	}
-	call, reign, process, generation := m.client.env.Loop.Now(), m.coordinatorTerm(), m.incarnation, m.generation
+	call, reign, process, generation := m.client.Now(), m.coordinatorTerm(), m.incarnation, m.generation
 	told := m.fetchOffsets(t, own)
 	if told == nil || m.plan.Expires > 0 && (!m.classicHeartbeat(t) || m.incarnation != process || m.generation != generation) {
 		return

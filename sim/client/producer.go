@@ -2,8 +2,6 @@ package client
 
 import (
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
 
 	"barnabas/core/protocol"
@@ -76,13 +74,13 @@ func (c *Client) startProducer(plan ProducerPlan, i uint64) *Producer {
 		timeout: time.Second + time.Duration(i%100)*time.Millisecond, sequence: c.FirstSequence(plan.ID, i),
 	}
 	p.register()
-	c.env.Loop.Go("produce", p.run)
+	c.Go("produce", p.run)
 	return p
 }
 
 // register tells those who judge of a producer: order and duplicates are promised within it.
 func (p *Producer) register() {
-	hooks := &p.client.options.Hooks
+	hooks := p.client.Hooks()
 	class := ledger.Class{Partition: p.plan.Partition, Idempotent: p.plan.Idempotent && !hooks.Resets, Lasting: p.plan.Lasting, Once: p.plan.Acks == 0}
 	p.ledgerID = hooks.Ledger.AddProducer(class)
 	class.Idempotent = class.Idempotent && !hooks.Forgetful
@@ -134,7 +132,7 @@ func (p *Producer) run(t *task.Task) {
 			p.restartWithNewID(t)
 		}
 		address, topicID := c.Leader(t, p.plan.Partition)
-		if p.abandoned || c.env.Loop.Now() >= p.plan.StopAt {
+		if p.abandoned || c.Now() >= p.plan.StopAt {
 			break
 		}
 		b := p.newBatch(send)
@@ -143,7 +141,7 @@ func (p *Producer) run(t *task.Task) {
 			continue
 		}
 		p.send(b, address, topicID, false)
-		c.env.Loop.Go("a batch", func(t *task.Task) { p.deliver(t, b) })
+		c.Go("a batch", func(t *task.Task) { p.deliver(t, b) })
 	}
 	p.stopped = true
 }
@@ -164,7 +162,7 @@ func (p *Producer) window() int {
 const maxOutOfOrderErrors = 20
 
 func (p *Producer) restartWithNewID(t *task.Task) {
-	p.client.options.Hooks.Sometimes("producer-began-anew")
+	p.client.Hooks().Sometimes("producer-began-anew")
 	p.needsNewID, p.hasAck, p.sequence = false, false, p.client.FirstSequence(p.plan.ID, p.incarnation, p.batchCount)
 	p.register()
 	p.initProducerID(t)
@@ -184,19 +182,19 @@ func (p *Producer) dropPending() {
 func (p *Producer) initProducerID(t *task.Task) {
 	c := p.client
 	for !p.abandoned {
-		address := c.options.Brokers[c.randomByTime(uint64(len(c.options.Brokers)), streamBootstrap)]
+		address := c.RandomBroker()
 		request := protocol.NewInitProducerIdRequest()
 		request.TransactionalId = protocol.NullString{}
 		request.TransactionTimeoutMs, request.ProducerId, request.ProducerEpoch = 60000, -1, -1
 		reply, err := c.SharedConn(address, true).Send(request, 4, RequestTimeout).Wait(t)
-		c.options.Hooks.Operation()
+		c.Hooks().Operation()
 		if err == nil {
 			answer := reply.Message.(*protocol.InitProducerIdResponse)
 			p.id, p.epoch = answer.ProducerId, answer.ProducerEpoch
 			code := answer.ErrorCode
 			reply.Release()
 			if code == protocol.ErrNone {
-				c.options.Hooks.Ledger.GiveID(p.id)
+				c.Hooks().Ledger.GiveID(p.id)
 				return
 			}
 		}
@@ -212,10 +210,10 @@ func (p *Producer) newBatch(send *plan.Send) *batch {
 	if p.plan.Idempotent {
 		builder.SetProducer(p.id, p.epoch, p.sequence)
 	}
-	now := c.options.Hooks.Wall()
+	now := c.Hooks().Wall()
 	for i := range send.Records {
 		at := now - int64(c.Random(4, streamTimestamp, p.plan.ID, p.incarnation, send.ID, i))
-		v := c.options.Hooks.Ledger.Issue(p.ledgerID, at)
+		v := c.Hooks().Ledger.Issue(p.ledgerID, at)
 		value := make([]byte, ledger.ValueBytes+int(c.Random(send.Bytes, streamBatch, p.plan.ID, p.incarnation, send.ID, i)))
 		v.Encode(value)
 		builder.Append(at, nil, value)
@@ -228,7 +226,7 @@ func (p *Producer) newBatch(send *plan.Send) *batch {
 	}
 	p.batchCount++
 	p.queue = append(p.queue, b)
-	b.sent = c.options.Hooks.Witness.Send(b.values)
+	b.sent = c.Hooks().Witness.Send(b.values)
 	return b
 }
 
@@ -253,14 +251,14 @@ func (p *Producer) send(b *batch, address string, topicID protocol.UUID, second 
 	c := p.client
 	request := p.produceRequest(b, topicID)
 	b.inFlight++
-	c.options.Hooks.Ledger.Sent(p.plan.Partition, b.values, len(b.bytes))
-	asked, was := c.env.Loop.Now(), c.Leadership(p.plan.Partition, address)
+	c.Hooks().Ledger.Sent(p.plan.Partition, b.values, len(b.bytes))
+	asked, was := c.Now(), c.Leadership(p.plan.Partition, address)
 	c.enqueueProduce(produceRoute{address, second, p.plan.Acks, p.plan.Version}, request, func(row *protocol.PartitionProduceResponse, err error) {
 		b.inFlight--
 		b.lastResult = produceResult{address: address, err: err}
 		if err == nil {
 			b.lastResult.code, b.lastResult.baseOffset, b.lastResult.message = row.ErrorCode, row.BaseOffset, row.ErrorMessage.Value
-			p.checkStorageError(row, c.env.Loop.Now().Sub(asked))
+			p.checkStorageError(row, c.Now().Sub(asked))
 			p.checkErrorJustified(row, was, asked)
 		}
 		if err != nil || linearizability.OutcomeOf(int16(b.lastResult.code)) == linearizability.Unknown {
@@ -274,7 +272,7 @@ func (p *Producer) send(b *batch, address string, topicID protocol.UUID, second 
 // checkStorageError looks at what was refused for want of room. A journal that only waits for partition logs holds producers back
 // for as long as they have asked for; errors are for what does not go away by itself, as a full disk.
 func (p *Producer) checkStorageError(row *protocol.PartitionProduceResponse, after time.Duration) {
-	hooks := &p.client.options.Hooks
+	hooks := p.client.Hooks()
 	if row.ErrorCode == protocol.ErrKafkaStorageError && !hooks.Trouble && !hooks.Full && after < p.timeout {
 		hooks.Violate("UnexpectedError", fmt.Sprintf("produce to %s: %v after %v of %v, on a sound disk: %s",
 			p.plan.Partition, row.ErrorCode, after, p.timeout, row.ErrorMessage.Value))
@@ -283,7 +281,7 @@ func (p *Producer) checkStorageError(row *protocol.PartitionProduceResponse, aft
 
 // handleResult looks at an answer.
 func (p *Producer) handleResult(b *batch) {
-	hooks := &p.client.options.Hooks
+	hooks := p.client.Hooks()
 	o := b.lastResult
 	if o.err != nil {
 		hooks.Sometimes("produce-no-answer")
@@ -323,7 +321,7 @@ func (p *Producer) complete(b *batch) {
 func (p *Producer) deliver(t *task.Task, b *batch) {
 	c := p.client
 	if patience := b.plan.Again; patience > 0 {
-		if !b.responded.Wait(t, c.env.Loop.Now().Add(patience)) && !b.done {
+		if !b.responded.Wait(t, c.Now().Add(patience)) && !b.done {
 			p.resend(t, b, true)
 		}
 	}
@@ -335,20 +333,20 @@ func (p *Producer) deliver(t *task.Task, b *batch) {
 			return
 		}
 		c.ForgetLeader(p.plan.Partition, b.lastResult.address)
-		if b.lastResult.code == protocol.ErrOutOfOrderSequenceNumber && c.options.Hooks.MayForget && attempt > maxOutOfOrderErrors {
+		if b.lastResult.code == protocol.ErrOutOfOrderSequenceNumber && c.Hooks().MayForget && attempt > maxOutOfOrderErrors {
 			p.needsNewID = true
 			p.dropPending()
 			return
 		}
-		if c.options.Hooks.Once && p.plan.Idempotent && !p.abandoned {
+		if c.Hooks().Once && p.plan.Idempotent && !p.abandoned {
 			p.needsNewID = true // the next sequence would leave a gap
 			p.dropPending()
 			return
 		}
-		if p.abandoned || c.options.Hooks.Once || !p.plan.Idempotent && attempt > b.maxRetries {
-			c.options.Hooks.Sometimes("batch-given-up")
+		if p.abandoned || c.Hooks().Once || !p.plan.Idempotent && attempt > b.maxRetries {
+			c.Hooks().Sometimes("batch-given-up")
 			if !b.indeterminate {
-				c.options.Hooks.Witness.Failed(b.sent)
+				c.Hooks().Witness.Failed(b.sent)
 			}
 			p.complete(b)
 			return
@@ -363,16 +361,9 @@ func (p *Producer) resend(t *task.Task, b *batch, second bool) {
 	if b.done {
 		return
 	}
-	p.client.options.Hooks.Sometimes("batch-sent-again")
+	p.client.Hooks().Sometimes("batch-sent-again")
 	for _, v := range b.values {
-		p.client.options.Hooks.Ledger.Retry(v)
+		p.client.Hooks().Ledger.Retry(v)
 	}
 	p.send(b, address, topicID, second)
-}
-
-func JoinAddress(host string, port int32) string {
-	if strings.ContainsRune(host, ':') {
-		host = "[" + host + "]"
-	}
-	return host + ":" + strconv.Itoa(int(port))
 }

@@ -33,8 +33,8 @@ func (p *Producer) sendWithoutAcks(b *batch, address string, topicID protocol.UU
 	if err := protocol.EncodeRequest(w, header, p.produceRequest(b, topicID)); err != nil {
 		panic(err)
 	}
-	c.options.Hooks.Ledger.Sent(p.plan.Partition, b.values, len(b.bytes))
-	c.options.Hooks.Operation()
+	c.Hooks().Ledger.Sent(p.plan.Partition, b.values, len(b.bytes))
+	c.Hooks().Operation()
 	p.noAcks.send(w.Pieces(nil))
 	p.complete(b)
 }
@@ -79,12 +79,12 @@ func (u *noAcksConn) MayBeRefused() {}
 func (u *noAcksConn) onLost() {
 	u.closed = true
 	u.producer.client.ForgetLeader(u.producer.plan.Partition, u.address)
-	u.producer.client.options.Hooks.Sometimes("produce-closed-unanswered")
+	u.producer.client.Hooks().Sometimes("produce-closed-unanswered")
 }
 
 // OnFrame is an answer where there is none.
 func (u *noAcksConn) OnFrame(f *env.Frame) {
-	u.producer.client.options.Hooks.Violate("UnexpectedError", fmt.Sprintf("produce to %s with acks=0 is answered, with %d bytes",
+	u.producer.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("produce to %s with acks=0 is answered, with %d bytes",
 		u.producer.plan.Partition, len(f.Bytes)))
 	f.Release()
 }

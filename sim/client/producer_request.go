@@ -40,7 +40,7 @@ func (c *Client) enqueueProduce(r produceRoute, request *protocol.ProduceRequest
 	}
 	e = &pendingProduce{request, []pendingBatch{{onResponse: answered}}}
 	c.lingering[r] = e
-	c.env.Loop.At(c.env.Loop.Now().Add(c.options.Linger), func() {
+	c.env.Loop.At(c.Now().Add(c.options.Linger), func() {
 		if c.lingering[r] == e {
 			delete(c.lingering, r)
 			c.flushProduce(r, e)
@@ -75,10 +75,10 @@ func (e *pendingProduce) add(other *protocol.ProduceRequest, answered func(row *
 // flushProduce sends the request, and hands out the rows of its answer.
 func (c *Client) flushProduce(r produceRoute, e *pendingProduce) {
 	if len(e.batches) > 1 {
-		c.options.Hooks.Sometimes("produce-of-several")
+		c.Hooks().Sometimes("produce-of-several")
 	}
 	c.SharedConn(r.address, r.secondConn).Send(e.request, r.version, RequestTimeout).Then(func(reply *wire.Reply, err error) {
-		c.options.Hooks.Operation()
+		c.Hooks().Operation()
 		if err != nil {
 			for _, p := range e.batches {
 				p.onResponse(nil, err)

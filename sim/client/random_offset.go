@@ -21,9 +21,9 @@ func (c *Client) RandomOffset(part ledger.Partition, from, end int64, stream env
 	case 1:
 		at = end - 1
 	case 2, 3:
-		at = c.options.Hooks.Ledger.BatchAt(part, at) - 1 + draw(3, 3)
+		at = c.Hooks().Ledger.BatchAt(part, at) - 1 + draw(3, 3)
 	case 4, 5:
-		if bases := c.options.Hooks.Segments(part); len(bases) > 0 {
+		if bases := c.Hooks().Segments(part); len(bases) > 0 {
 			at = bases[draw(uint64(len(bases)), 4)] - 1 + draw(3, 3)
 		}
 	}

@@ -17,7 +17,7 @@ const streamReassign env.Stream = env.StreamSimulator + 330
 func (c *Client) Lead(p ledger.Partition, replicas []int32) {
 	last := len(replicas) - 1
 	order := append([]int32{replicas[last]}, replicas[:last]...)
-	c.env.Loop.Go("move a leader", func(t *task.Task) {
+	c.Go("move a leader", func(t *task.Task) {
 		if !c.sendAdminRequest(t, reassignmentRequest(p, order), 0) {
 			return
 		}
@@ -25,7 +25,7 @@ func (c *Client) Lead(p ledger.Partition, replicas []int32) {
 		elect.TimeoutMs = 1000
 		elect.TopicPartitions = []protocol.ElectLeadersTopicPartitions{{Topic: p.Topic, Partitions: []int32{p.Index}}}
 		if c.sendAdminRequest(t, elect, 1) {
-			c.options.Hooks.Sometimes("leader-moved-without-need")
+			c.Hooks().Sometimes("leader-moved-without-need")
 		}
 	})
 }
@@ -35,7 +35,7 @@ const maxReassignAttempts = 10
 
 // Move has an administrator move the partition to these brokers.
 func (c *Client) Move(p ledger.Partition, replicas []int32) {
-	c.env.Loop.Go("move a partition", func(t *task.Task) {
+	c.Go("move a partition", func(t *task.Task) {
 		for range maxReassignAttempts {
 			if c.sendAdminRequest(t, reassignmentRequest(p, replicas), 0) {
 				return
@@ -54,9 +54,9 @@ func reassignmentRequest(p ledger.Partition, replicas []int32) *protocol.AlterPa
 
 // sendAdminRequest sends a request to any broker, which asks the controller, and says whether it was done.
 func (c *Client) sendAdminRequest(t *task.Task, request protocol.Message, version int16) bool {
-	address := c.options.Brokers[c.randomByTime(uint64(len(c.options.Brokers)), streamReassign)]
+	address := c.Brokers()[c.randomByTime(uint64(len(c.Brokers())), streamReassign)]
 	reply, err := c.SharedConn(address, true).Send(request, version, RequestTimeout).Wait(t)
-	c.options.Hooks.Operation()
+	c.Hooks().Operation()
 	if err != nil {
 		return false
 	}

@@ -33,7 +33,7 @@ const maxShareStall = 20 * time.Second
 // StartForeman starts it.
 func (c *Client) StartForeman(q *Queue, stopAt task.Instant) *Foreman {
 	f := &Foreman{client: c, model: q, stopAt: stopAt}
-	c.env.Loop.Go("foreman", f.run)
+	c.Go("foreman", f.run)
 	return f
 }
 
@@ -43,9 +43,9 @@ func (f *Foreman) run(t *task.Task) {
 	c.configureShareGroup(t, q)
 	f.trackNewPartitions()
 	grows := f.stopAt / 2
-	for q.ready = true; c.env.Loop.Now() < f.stopAt || q.activeWriters > 0; {
-		t.Sleep(c.env.Loop.Now().Add(time.Duration(1+c.randomByTime(2000, streamTxn)) * time.Millisecond))
-		if q.Grows && q.groupStarted && c.env.Loop.Now() > grows && len(q.partitions) == int(q.Partitions) {
+	for q.ready = true; c.Now() < f.stopAt || q.activeWriters > 0; {
+		t.Sleep(c.Now().Add(time.Duration(1+c.randomByTime(2000, streamTxn)) * time.Millisecond))
+		if q.Grows && q.groupStarted && c.Now() > grows && len(q.partitions) == int(q.Partitions) {
 			c.addSharePartition(t, q)
 		}
 		f.trackNewPartitions()
@@ -60,7 +60,7 @@ func (f *Foreman) run(t *task.Task) {
 		c.resetShareOffsets(t, q)
 		q.reset()
 		q.pausing = false
-		c.options.Hooks.Sometimes("queue-begun-again")
+		c.Hooks().Sometimes("queue-begun-again")
 		f.awaitDrained(t)
 	}
 	for q.finished = true; q.activeConsumers > 0; {
@@ -172,7 +172,7 @@ func (f *Foreman) readSummary(t *task.Task, i int) {
 	}, int16(f.client.randomByTime(2, streamTxn)), func(m protocol.Message) protocol.Error {
 		row, s := &m.(*protocol.ReadShareGroupStateSummaryResponse).Results[0].Partitions[0], &f.progress[i]
 		if row.ErrorCode == protocol.ErrNone && row.StartOffset != s.startOffset {
-			s.startOffset, s.advancedAt = row.StartOffset, f.client.env.Loop.Now()
+			s.startOffset, s.advancedAt = row.StartOffset, f.client.Now()
 			if s.firstStartOffset < 0 {
 				s.firstStartOffset = s.startOffset
 			}
@@ -187,7 +187,7 @@ func (f *Foreman) awaitDrained(t *task.Task) {
 	f.trackNewPartitions()
 	for i := range f.progress {
 		s := &f.progress[i]
-		s.startOffset, s.advancedAt = -1, c.env.Loop.Now()
+		s.startOffset, s.advancedAt = -1, c.Now()
 	}
 	for i, l := range q.partitions {
 		var log []linearizability.CommittedRead
@@ -198,7 +198,7 @@ func (f *Foreman) awaitDrained(t *task.Task) {
 			isOver = len(log) == 0 || log[len(log)-1].Offset < f.progress[i].startOffset // else a write has arrived late
 		}
 		if offset, is := q.findUnprocessed(l, log); is {
-			c.options.Hooks.Violate("QueueLost", fmt.Sprintf("the group is at offset %d of %s, and nobody has done offset %d: %s", f.progress[i].startOffset, l, offset, l.describeRecord(offset)))
+			c.Hooks().Violate("QueueLost", fmt.Sprintf("the group is at offset %d of %s, and nobody has done offset %d: %s", f.progress[i].startOffset, l, offset, l.describeRecord(offset)))
 		}
 	}
 }
@@ -214,9 +214,9 @@ func (f *Foreman) awaitPartitionDrained(t *task.Task, i int) {
 		if s.startOffset >= s.logEndOffset || s.logEndOffset == 0 {
 			return
 		}
-		s.advancedAt = max(s.advancedAt, c.options.Hooks.ShareStateUnconfirmedUntil(f.model.partitions[i].stateKey))
-		if now := c.env.Loop.Now(); now.Sub(s.advancedAt) > maxShareStall {
-			c.options.Hooks.Violate("QueueStands", fmt.Sprintf("for %v now the group has not got beyond offset %d of %s, which ends at %d: %s",
+		s.advancedAt = max(s.advancedAt, c.Hooks().ShareStateUnconfirmedUntil(f.model.partitions[i].stateKey))
+		if now := c.Now(); now.Sub(s.advancedAt) > maxShareStall {
+			c.Hooks().Violate("QueueStands", fmt.Sprintf("for %v now the group has not got beyond offset %d of %s, which ends at %d: %s",
 				now.Sub(s.advancedAt), s.startOffset, f.model.partitions[i], s.logEndOffset, f.model.partitions[i].describeRecord(s.startOffset)))
 			s.advancedAt = now
 		}

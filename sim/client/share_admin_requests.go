@@ -8,30 +8,6 @@ import (
 	"barnabas/core/task"
 )
 
-// resourceGroup is the type of groups among the resources that have settings.
-const resourceGroup int8 = 32
-
-// retryOnAnyBroker sends a request to drawn brokers until one says that it was done.
-func (c *Client) retryOnAnyBroker(t *task.Task, request protocol.Message, version int16, code func(protocol.Message) protocol.Error, fine ...protocol.Error) {
-	for ; ; c.BackOff(t) {
-		address := c.options.Brokers[c.randomByTime(uint64(len(c.options.Brokers)), streamBootstrap)]
-		if got, ok := c.sendOnce(t, address, request, version, code); ok && (got == protocol.ErrNone || slices.Contains(fine, got)) {
-			return
-		}
-	}
-}
-
-// sendOnce asks one broker once. ok is false if there was no answer.
-func (c *Client) sendOnce(t *task.Task, address string, request protocol.Message, version int16, code func(protocol.Message) protocol.Error) (got protocol.Error, ok bool) {
-	reply, err := c.SharedConn(address, true).Send(request, version, RequestTimeout).Wait(t)
-	c.options.Hooks.Operation()
-	if err != nil {
-		return protocol.ErrUnknownServerError, false
-	}
-	defer reply.Release()
-	return code(reply.Message), true
-}
-
 // createShareTopic makes the topic. Nothing of it is ever deleted.
 func (c *Client) createShareTopic(t *task.Task, q *Queue) {
 	request := protocol.NewCreateTopicsRequest()
@@ -53,7 +29,7 @@ func (c *Client) addSharePartition(t *task.Task, q *Queue) {
 	}, protocol.ErrInvalidPartitions) // an earlier try has done it
 	q.addPartition()
 	delete(c.topics, QueueTopic)
-	c.options.Hooks.Sometimes("queue-grown")
+	c.Hooks().Sometimes("queue-grown")
 }
 
 // configureShareGroup gives the group its settings, and waits until all brokers know them.
@@ -66,7 +42,7 @@ func (c *Client) configureShareGroup(t *task.Task, q *Queue) {
 		settings["share.isolation.level"] = "read_committed"
 	}
 	request := protocol.NewIncrementalAlterConfigsRequest()
-	resource := protocol.IncrementalAlterConfigsResource{ResourceType: resourceGroup, ResourceName: shareGroupID}
+	resource := protocol.IncrementalAlterConfigsResource{ResourceType: ResourceGroup, ResourceName: shareGroupID}
 	for _, name := range SortedKeys(settings) {
 		resource.Configs = append(resource.Configs, protocol.IncrementalAlterableConfig{Name: name, Value: protocol.String(settings[name])})
 	}
@@ -75,8 +51,8 @@ func (c *Client) configureShareGroup(t *task.Task, q *Queue) {
 		return m.(*protocol.IncrementalAlterConfigsResponse).Responses[0].ErrorCode
 	})
 	look := protocol.NewDescribeConfigsRequest()
-	look.Resources = []protocol.DescribeConfigsResource{{ResourceType: resourceGroup, ResourceName: shareGroupID, ConfigurationKeys: SortedKeys(settings)}}
-	for _, address := range c.options.Brokers {
+	look.Resources = []protocol.DescribeConfigsResource{{ResourceType: ResourceGroup, ResourceName: shareGroupID, ConfigurationKeys: SortedKeys(settings)}}
+	for _, address := range c.Brokers() {
 		for known := false; !known; {
 			c.sendOnce(t, address, look, 4, func(m protocol.Message) protocol.Error {
 				row := &m.(*protocol.DescribeConfigsResponse).Results[0]
@@ -128,7 +104,7 @@ func (c *Client) retryOnShareGroupCoordinator(t *task.Task, request protocol.Mes
 		}
 		got, ok := c.sendOnce(t, address, request, version, code)
 		if ok {
-			c.options.Hooks.Answered("share-admin", got)
+			c.Hooks().Answered("share-admin", got)
 		}
 		if ok && (got == protocol.ErrNone || slices.Contains(fine, got)) {
 			return
@@ -148,28 +124,13 @@ func (c *Client) retryShareStateRequest(t *task.Task, l *sharePartition, request
 func (c *Client) sendShareStateRequest(t *task.Task, l *sharePartition, request func(topic protocol.UUID) protocol.Message, version int16, code func(protocol.Message) protocol.Error) bool {
 	_, id := c.Leader(t, l.Partition)
 	l.stateKey = fmt.Sprintf("%s:%s:%d", shareGroupID, id, l.Index)
-	address := c.findCoordinator(t, shareCoordinator, l.stateKey)
+	address := c.findCoordinator(t, ShareCoordinator, l.stateKey)
 	if address == "" {
 		return false
 	}
 	got, ok := c.sendOnce(t, address, request(id), version, code)
 	if ok {
-		c.options.Hooks.Answered("share-state", got)
+		c.Hooks().Answered("share-state", got)
 	}
 	return ok && got == protocol.ErrNone
-}
-
-// findCoordinator asks any broker who coordinates, and returns its address, or "".
-func (c *Client) findCoordinator(t *task.Task, kind int8, key string) (address string) {
-	request := protocol.NewFindCoordinatorRequest()
-	request.KeyType, request.CoordinatorKeys = kind, []string{key}
-	at := c.options.Brokers[c.randomByTime(uint64(len(c.options.Brokers)), streamBootstrap)]
-	c.sendOnce(t, at, request, 6, func(m protocol.Message) protocol.Error {
-		found := m.(*protocol.FindCoordinatorResponse).Coordinators[0]
-		if found.ErrorCode == protocol.ErrNone {
-			address = JoinAddress(found.Host, found.Port)
-		}
-		return found.ErrorCode
-	})
-	return address
 }

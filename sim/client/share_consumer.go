@@ -38,8 +38,8 @@ func (c *Client) StartWorker(q *Queue, p plan.Worker, stopAt task.Instant) *Work
 	w := &Worker{client: c, model: q, plan: p, stopAt: stopAt}
 	q.activeWriters, q.activeConsumers = q.activeWriters+1, q.activeConsumers+1
 	w.membership.restart(w)
-	c.env.Loop.Go(w.name(), w.run)
-	c.env.Loop.Go("heartbeats of "+w.name(), w.heartbeatLoop)
+	c.Go(w.name(), w.run)
+	c.Go("heartbeats of "+w.name(), w.heartbeatLoop)
 	return w
 }
 
@@ -58,7 +58,7 @@ func (w *Worker) random(n uint64) uint64 {
 	return w.client.Random(n, streamShareConsumer, w.plan.ID, w.step.ID, w.randomCount)
 }
 
-func (w *Worker) now() task.Instant { return w.client.env.Loop.Now() }
+func (w *Worker) now() task.Instant { return w.client.Now() }
 
 func (w *Worker) sleep(t *task.Task, d time.Duration) { t.Sleep(w.now().Add(d)) }
 

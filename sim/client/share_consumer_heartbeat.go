@@ -70,7 +70,7 @@ func (w *Worker) heartbeat(t *task.Task) {
 	address, asked := w.membership.coordinator, w.now()
 	seat := c.coordinatorRef(GroupCoordinator, shareGroupID, address)
 	reply, err := c.SharedConn(address, true).Send(request, 1, RequestTimeout).Wait(t)
-	c.options.Hooks.Operation()
+	c.Hooks().Operation()
 	if err != nil {
 		if w.membership.id == id {
 			w.membership.coordinator, w.membership.needsFullAssignment = "", true
@@ -82,7 +82,7 @@ func (w *Worker) heartbeat(t *task.Task) {
 		return
 	}
 	answer := reply.Message.(*protocol.ShareGroupHeartbeatResponse)
-	c.options.Hooks.Answered("share-heartbeat", answer.ErrorCode)
+	c.Hooks().Answered("share-heartbeat", answer.ErrorCode)
 	c.checkCoordinatorError("ShareGroupHeartbeat", seat, answer.ErrorCode, asked)
 	switch answer.ErrorCode {
 	case protocol.ErrNone:
@@ -100,8 +100,8 @@ func (w *Worker) heartbeat(t *task.Task) {
 	case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress:
 		w.membership.coordinator = ""
 	default: // Kafka's clients give up
-		if !c.options.Hooks.Commanded(address, asked) {
-			c.options.Hooks.Violate("UnexpectedError", fmt.Sprintf("heartbeat of %s in a share group: %v", id, answer.ErrorCode))
+		if !c.Hooks().Commanded(address, asked) {
+			c.Hooks().Violate("UnexpectedError", fmt.Sprintf("heartbeat of %s in a share group: %v", id, answer.ErrorCode))
 		}
 	}
 }

@@ -25,7 +25,7 @@ func (w *Worker) produce(t *task.Task) {
 	written.Commits, written.Ends = true, int64(w.now()) // nothing holds them back
 	b := record.NewBuilder(nil, 0, -1)
 	for i := range 1 + w.random(30) {
-		b.Append(c.options.Hooks.Wall(), nil, encodeTxnValue(linearizability.TransactionalValue{Transaction: number, Write: uint32(i)}))
+		b.Append(c.Hooks().Wall(), nil, encodeTxnValue(linearizability.TransactionalValue{Transaction: number, Write: uint32(i)}))
 	}
 	request := protocol.NewProduceRequest()
 	request.Acks, request.TimeoutMs = -1, 1000
@@ -60,7 +60,7 @@ func (w *Worker) produceInTransaction(t *task.Task) {
 		w.txnInstance = nil
 	case how == 0:
 		w.txnInstance = nil
-		w.client.options.Hooks.Sometimes("queue-held-by-transaction")
+		w.client.Hooks().Sometimes("queue-held-by-transaction")
 	default:
 		p.endTransaction(t, all && how > 1)
 		w.txnInstance = p

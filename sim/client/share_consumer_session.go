@@ -150,7 +150,7 @@ func (w *Worker) markReturned(is func(*delivery) bool) {
 
 // handleAcquired takes over the records that are locked for the worker.
 func (w *Worker) handleAcquired(s *shareSession, row *protocol.ShareFetchPartitionData, asked task.Instant, reign int32) {
-	hooks, l := &w.client.options.Hooks, w.model.partitions[row.PartitionIndex]
+	hooks, l := w.client.Hooks(), w.model.partitions[row.PartitionIndex]
 	there := make(map[int64][]byte)
 	if err := ledger.ReadBatches(row.Records.Bytes, func(offset int64, value []byte) { there[offset] = value }); err != nil {
 		hooks.Violate("CorruptBatch", fmt.Sprintf("%s, for a share group: %v", l, err))
@@ -172,7 +172,7 @@ func (w *Worker) handleAcquired(s *shareSession, row *protocol.ShareFetchPartiti
 
 // sendInSession sends a request of the session. What goes wrong ends it.
 func (w *Worker) sendInSession(t *task.Task, s *shareSession, request protocol.Message, version int16, timeout time.Duration, take func(protocol.Message) protocol.Error) {
-	hooks := &w.client.options.Hooks
+	hooks := w.client.Hooks()
 	asked := w.now()
 	reply, err := s.conn.Send(request, version, timeout).Wait(t)
 	hooks.Operation()
@@ -281,7 +281,7 @@ func (w *Worker) acknowledge(t *task.Task, s *shareSession, said []*ackBatch, re
 
 // handleAckResult takes over whether what the worker said of a partition's records counts. Nothing does of what was refused as a whole.
 func (w *Worker) handleAckResult(said *ackBatch, code protocol.Error) {
-	w.client.options.Hooks.Answered("acknowledge", code)
+	w.client.Hooks().Answered("acknowledge", code)
 	if said.resets != w.model.resets {
 		return
 	}

@@ -41,7 +41,7 @@ const (
 func (c *Client) startStreamsThread(p MemberPlan) *Thread {
 	s := &Thread{Member: c.newMember(p)}
 	s.group.Judges("TwoActive")
-	c.env.Loop.Go("thread", s.run)
+	c.Go("thread", s.run)
 	return s
 }
 
@@ -86,13 +86,13 @@ func (s *Thread) run(t *task.Task) {
 			continue
 		}
 		s.streamsHeartbeat(t)
-		t.Sleep(s.client.env.Loop.Now().Add(s.plan.Session / 8))
+		t.Sleep(s.client.Now().Add(s.plan.Session / 8))
 	}
 }
 
 // reconcileTasks closes and opens tasks, as the coordinator wants. Some of that takes long.
 func (s *Thread) reconcileTasks() {
-	now := s.client.env.Loop.Now()
+	now := s.client.Now()
 	if slices.Equal(s.tasks, s.targetTasks) {
 		s.closingUntil = 0
 		return
@@ -110,7 +110,7 @@ func (s *Thread) reconcileTasks() {
 
 // runDueThreadAction does the next deed that is due. It says whether the thread begins anew.
 func (s *Thread) runDueThreadAction(t *task.Task) bool {
-	now := s.client.env.Loop.Now()
+	now := s.client.Now()
 	if len(s.actions) == 0 || task.Instant(0).Add(s.actions[0].At) > now || now >= s.plan.StopAt {
 		return false
 	}
@@ -160,7 +160,7 @@ func (s *Thread) streamsHeartbeat(t *task.Task) {
 		}
 	}
 	s.findCoordinator(t)
-	call, reign, process := s.client.env.Loop.Now(), s.coordinatorTerm(), s.incarnation
+	call, reign, process := s.client.Now(), s.coordinatorTerm(), s.incarnation
 	reply := s.sendToCoordinator(t, request, 0, RequestTimeout)
 	if reply == nil {
 		if s.incarnation == process {
@@ -184,7 +184,7 @@ func (s *Thread) streamsHeartbeat(t *task.Task) {
 			owns = append(owns, at)
 		}
 	}
-	s.group.Keeps(s.incarnationName(), int64(call), int64(s.client.env.Loop.Now()), owns, reign.isCurrent(s.client))
+	s.group.Keeps(s.incarnationName(), int64(call), int64(s.client.Now()), owns, reign.isCurrent(s.client))
 	if answer.ActiveTasks != nil {
 		s.targetTasks = nil
 		for _, row := range answer.ActiveTasks {

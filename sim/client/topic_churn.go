@@ -36,8 +36,8 @@ type Churn struct {
 }
 
 func (c *Client) startChurn(plan ChurnPlan) *Churn {
-	churn := &Churn{client: c, plan: plan, witnessID: c.options.Hooks.Witness.AddClient()}
-	c.env.Loop.Go("churn", churn.run)
+	churn := &Churn{client: c, plan: plan, witnessID: c.Hooks().Witness.AddClient()}
+	c.Go("churn", churn.run)
 	return churn
 }
 
@@ -50,7 +50,7 @@ func (c *Churn) Pending() string {
 }
 
 func (c *Churn) run(t *task.Task) {
-	book := c.client.options.Hooks.Ledger
+	book := c.client.Hooks().Ledger
 	for {
 		c.incarnation++
 		shape := c.topicSpec()
@@ -63,17 +63,17 @@ func (c *Churn) run(t *task.Task) {
 			book.Made(p, id)
 			book.Retains(p, retention)
 			if retention != ledger.Forever {
-				c.client.options.Hooks.Witness.Expires(p)
+				c.client.Hooks().Witness.Expires(p)
 			}
 			c.client.churnTopicIDs[p] = id
 		}
-		c.client.options.Hooks.Made()
+		c.client.Hooks().Made()
 		c.liveIncarnation = c.incarnation
 		if c.plan.Idle > 0 {
-			t.Sleep(c.client.env.Loop.Now().Add(c.plan.Idle))
+			t.Sleep(c.client.Now().Add(c.plan.Idle))
 		}
 		c.startClients(part)
-		if c.incarnation > len(c.plan.Deletes) || max(c.client.env.Loop.Now(), task.Instant(0).Add(c.plan.Deletes[c.incarnation-1])) >= c.plan.StopAt {
+		if c.incarnation > len(c.plan.Deletes) || max(c.client.Now(), task.Instant(0).Add(c.plan.Deletes[c.incarnation-1])) >= c.plan.StopAt {
 			c.stopped = true
 			return
 		}
@@ -95,7 +95,7 @@ func (c *Churn) run(t *task.Task) {
 func (c *Churn) startClients(part ledger.Partition) {
 	producer := ProducerPlan{Producer: c.plan.Producer, Partition: part, Lasting: c.plan.Lasting, StopAt: c.plan.StopAt}
 	producer.Version = 13
-	for len(producer.Sends) > 0 && task.Instant(0).Add(producer.Sends[0].At) < c.client.env.Loop.Now() {
+	for len(producer.Sends) > 0 && task.Instant(0).Add(producer.Sends[0].At) < c.client.Now() {
 		producer.Sends = producer.Sends[1:] // they were for the topic before
 	}
 	c.producer = c.client.startProducer(producer, uint64(c.incarnation))
@@ -107,7 +107,7 @@ func (c *Churn) startClients(part ledger.Partition) {
 // beginChange begins to make or delete the topic.
 func (c *Churn) beginChange() task.Instant {
 	c.indeterminate = false
-	return c.client.env.Loop.Now()
+	return c.client.Now()
 }
 
 // conflictOutcome is the outcome when a topic is there already, or not any more: that of an earlier request whose answer was lost, if
@@ -122,9 +122,9 @@ func (c *Churn) conflictOutcome() linearizability.Outcome {
 // send asks the one broker until it answers.
 func (c *Churn) send(t *task.Task, request protocol.Message, version int16) *wire.Reply {
 	for {
-		c.sentAt = c.client.env.Loop.Now()
-		reply, err := c.client.SharedConn(c.client.options.Brokers[0], true).Send(request, version, RequestTimeout).Wait(t)
-		c.client.options.Hooks.Operation()
+		c.sentAt = c.client.Now()
+		reply, err := c.client.SharedConn(c.client.Brokers()[0], true).Send(request, version, RequestTimeout).Wait(t)
+		c.client.Hooks().Operation()
 		if err == nil {
 			return reply
 		}
@@ -135,14 +135,14 @@ func (c *Churn) send(t *task.Task, request protocol.Message, version int16) *wir
 
 // checkBrokerStopping judges that the broker takes no changes: it must be stopping. Nothing came of the request then.
 func (c *Churn) checkBrokerStopping() {
-	if hooks := &c.client.options.Hooks; !hooks.Stopping(c.client.options.Brokers[0], c.sentAt) {
+	if hooks := c.client.Hooks(); !hooks.Stopping(c.client.Brokers()[0], c.sentAt) {
 		hooks.Violate("UnexpectedError", fmt.Sprintf("change topic %s: %v, and the broker is not stopping", c.plan.Topic, protocol.ErrNotController))
 	}
 }
 
 // recordChange notes what came of making or deleting the topic.
 func (c *Churn) recordChange(kind linearizability.Kind, call task.Instant, id protocol.UUID, outcome linearizability.Outcome) {
-	c.client.options.Hooks.Witness.Changed(kind, c.witnessID, call, c.plan.Topic, id, outcome)
+	c.client.Hooks().Witness.Changed(kind, c.witnessID, call, c.plan.Topic, id, outcome)
 }
 
 // createTopic makes the topic and returns its id. Nobody else makes one of that name, so one that is there already is the
@@ -161,7 +161,7 @@ func (c *Churn) createTopic(t *task.Task) protocol.UUID {
 		reply := c.send(t, request, 7)
 		row := reply.Message.(*protocol.CreateTopicsResponse).Topics[0]
 		reply.Release()
-		c.client.options.Hooks.Answered("create-topic", row.ErrorCode)
+		c.client.Hooks().Answered("create-topic", row.ErrorCode)
 		switch row.ErrorCode {
 		case protocol.ErrNone:
 			c.recordChange(linearizability.Create, call, row.TopicId, linearizability.OK)
@@ -177,7 +177,7 @@ func (c *Churn) createTopic(t *task.Task) protocol.UUID {
 		case protocol.ErrNotController:
 			c.checkBrokerStopping()
 		default:
-			c.client.options.Hooks.Violate("UnexpectedError", fmt.Sprintf("create topic %s: %v", c.plan.Topic, row.ErrorCode))
+			c.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("create topic %s: %v", c.plan.Topic, row.ErrorCode))
 		}
 		c.client.BackOff(t)
 	}
@@ -208,7 +208,7 @@ func (c *Churn) deleteTopic(t *task.Task, id protocol.UUID) {
 		reply := c.send(t, request, 6)
 		code := reply.Message.(*protocol.DeleteTopicsResponse).Responses[0].ErrorCode
 		reply.Release()
-		c.client.options.Hooks.Answered("delete-topic", code)
+		c.client.Hooks().Answered("delete-topic", code)
 		switch code {
 		case protocol.ErrNone, protocol.ErrUnknownTopicId:
 			outcome := linearizability.OK
@@ -216,7 +216,7 @@ func (c *Churn) deleteTopic(t *task.Task, id protocol.UUID) {
 				outcome = c.conflictOutcome()
 			}
 			c.recordChange(linearizability.Delete, call, id, outcome)
-			c.client.options.Hooks.Changed("C2")
+			c.client.Hooks().Changed("C2")
 			c.checkDeleted(t, id)
 			return
 		case protocol.ErrKafkaStorageError, protocol.ErrRequestTimedOut:
@@ -224,7 +224,7 @@ func (c *Churn) deleteTopic(t *task.Task, id protocol.UUID) {
 		case protocol.ErrNotController:
 			c.checkBrokerStopping()
 		default:
-			c.client.options.Hooks.Violate("UnexpectedError", fmt.Sprintf("delete topic %s: %v", c.plan.Topic, code))
+			c.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("delete topic %s: %v", c.plan.Topic, code))
 		}
 		c.client.BackOff(t)
 	}
@@ -239,7 +239,7 @@ func (c *Churn) checkDeleted(t *task.Task, id protocol.UUID) {
 		return
 	}
 	if code := answer.Responses[0].Partitions[0].ErrorCode; code != protocol.ErrUnknownTopicId {
-		c.client.options.Hooks.Violate("DeletedTopicServes", "topic "+c.plan.Topic+", life "+strconv.Itoa(c.incarnation)+
+		c.client.Hooks().Violate("DeletedTopicServes", "topic "+c.plan.Topic+", life "+strconv.Itoa(c.incarnation)+
 			": a fetch after its deletion was confirmed answers "+fmt.Sprint(code))
 	}
 }

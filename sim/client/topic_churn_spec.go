@@ -31,7 +31,7 @@ func (c *Churn) checkConfigs(t *task.Task, shape plan.Life) {
 	if len(c.plan.Lives) == 0 {
 		return
 	}
-	hooks := &c.client.options.Hooks
+	hooks := c.client.Hooks()
 	request := protocol.NewDescribeConfigsRequest()
 	request.Resources = []protocol.DescribeConfigsResource{{ResourceType: ResourceTopic, ResourceName: c.plan.Topic}}
 	reply := c.send(t, request, 4)
@@ -52,5 +52,5 @@ func (c *Churn) checkConfigs(t *task.Task, shape plan.Life) {
 				c.plan.Topic, told.Name, told.Value.Value, c.incarnation, shape.Settings[at].Value))
 		}
 	}
-	c.client.options.Hooks.Sometimes("topic-came-back-otherwise")
+	c.client.Hooks().Sometimes("topic-came-back-otherwise")
 }

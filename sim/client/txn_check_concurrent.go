@@ -20,7 +20,7 @@ func (p *txnInstance) checkConcurrentTransactions(request string, code protocol.
 		p.concurrentSince = 0
 		return
 	}
-	now, hooks := p.now(), &p.client.options.Hooks
+	now, hooks := p.now(), p.client.Hooks()
 	if p.concurrentSince == 0 {
 		p.concurrentSince = now
 	}

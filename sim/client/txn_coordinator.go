@@ -5,13 +5,6 @@ import (
 	"barnabas/core/task"
 )
 
-// The kinds of coordinators that a client looks for.
-const (
-	GroupCoordinator       = 0
-	TransactionCoordinator = 1
-	shareCoordinator       = 2
-)
-
 // sendToCoordinator sends a request to whoever coordinates the transactional id, or the group, until there is an answer that counts. unsure says that
 // an earlier try may have had an effect, or may have one yet.
 func (p *txnInstance) sendToCoordinator(
@@ -25,14 +18,14 @@ func (p *txnInstance) sendToCoordinator(
 		}
 		at, asked := c.coordinatorRef(kind, key, address), p.now()
 		reply, err := c.SharedConn(address, true).Send(request, version, RequestTimeout).Wait(t)
-		c.options.Hooks.Operation()
+		c.Hooks().Operation()
 		if err != nil {
 			unsure = true
 			continue
 		}
 		code = take(reply.Message)
 		reply.Release()
-		c.options.Hooks.Answered("transaction", code)
+		c.Hooks().Answered("transaction", code)
 		// Where another process has asked, the coordinator may not have given this epoch. And a group's passes on what that of the transaction says.
 		api, _ := protocol.APIByKey(request.APIKey())
 		if !p.mayBeFenced() && api.Key != protocol.KeyTxnOffsetCommit {
@@ -44,7 +37,7 @@ func (p *txnInstance) sendToCoordinator(
 			unsure = true // it may have been written down
 		case protocol.ErrConcurrentTransactions, protocol.ErrUnstableOffsetCommit, protocol.ErrUnknownTopicOrPartition:
 		default:
-			if code == protocol.ErrNone || c.options.Hooks.Seated(kind, key, address, asked) {
+			if code == protocol.ErrNone || c.Hooks().Seated(kind, key, address, asked) {
 				return code, unsure
 			} // else it tells what was: another broker coordinates that by now
 		}
@@ -62,9 +55,9 @@ func (p *txnInstance) findCoordinator(t *task.Task, kind int8, key string) (addr
 	} else {
 		request.Key = key
 	}
-	at := c.options.Brokers[c.randomByTime(uint64(len(c.options.Brokers)), streamBootstrap)]
+	at := c.RandomBroker()
 	reply, err := c.SharedConn(at, true).Send(request, version, RequestTimeout).Wait(t)
-	c.options.Hooks.Operation()
+	c.Hooks().Operation()
 	if err != nil {
 		return ""
 	}

@@ -41,7 +41,7 @@ func (c *Client) StartTransactor(s *Transacting, p TransactorPlan, segmentBytes 
 	if !p.Chain {
 		s.activeWriters++
 	}
-	c.env.Loop.Go(a.id, func(t *task.Task) {
+	c.Go(a.id, func(t *task.Task) {
 		if segmentBytes != "" {
 			c.createTxnTopics(t, s, segmentBytes)
 		}
@@ -70,7 +70,7 @@ func (a *Transactor) random(n uint64) uint64 {
 
 func (a *Transactor) oneIn(n uint64) bool { return a.random(n) == 0 }
 
-func (a *Transactor) now() task.Instant { return a.client.env.Loop.Now() }
+func (a *Transactor) now() task.Instant { return a.client.Now() }
 
 func (a *Transactor) run(t *task.Task) {
 	a.client.awaitTxnTopics(t, a.state)
@@ -99,7 +99,7 @@ func (a *Transactor) run(t *task.Task) {
 
 // runTransaction goes through one transaction, and returns the process that goes on.
 func (a *Transactor) runTransaction(t *task.Task, p *txnInstance) *txnInstance {
-	hooks := &a.client.options.Hooks
+	hooks := a.client.Hooks()
 	if p.fenced || p.indeterminate && !p.bumpEpoch(t) {
 		p = a.startInstance(t)
 	}
@@ -171,7 +171,7 @@ func (a *Transactor) startInstance(t *task.Task) *txnInstance {
 
 // bumpEpoch has the process take a new epoch, so that what it sent before can't count any more. It says whether that went well.
 func (p *txnInstance) bumpEpoch(t *task.Task) bool {
-	p.client.options.Hooks.Sometimes("transactor-renewed")
+	p.client.Hooks().Sometimes("transactor-renewed")
 	return p.initProducerID(t)
 }
 
@@ -226,7 +226,7 @@ func (p *txnInstance) mayBeFenced() bool {
 // checkFatalError notes that the process was told that it can't go on. There has to be a reason for that: another process, or a transaction that took
 // too long.
 func (p *txnInstance) checkFatalError(request string, code protocol.Error) {
-	hooks := &p.client.options.Hooks
+	hooks := p.client.Hooks()
 	hooks.Answered("transaction", code)
 	p.lastError = fmt.Sprintf("%s: %v", request, code)
 	if age := p.now().Sub(p.txnStartedAt); !p.mayBeFenced() && !p.timedOut && (!p.inTxn || age < p.guaranteedTimeout()) {

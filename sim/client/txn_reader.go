@@ -62,9 +62,9 @@ func (r *txnReader) poll(t *task.Task, bytesMax int32, wait time.Duration) (all 
 		request.IsolationLevel = 0
 	}
 	request.Topics = []protocol.FetchTopic{topic}
-	was, asked := c.Leadership(r.partition, address), c.env.Loop.Now()
+	was, asked := c.Leadership(r.partition, address), c.Now()
 	reply, err := c.SharedConn(address, false).Send(request, version, RequestTimeout).Wait(t)
-	c.options.Hooks.Operation()
+	c.Hooks().Operation()
 	if err != nil {
 		c.ForgetLeader(r.partition, address)
 		return nil, false
@@ -83,7 +83,7 @@ func (r *txnReader) poll(t *task.Task, bytesMax int32, wait time.Duration) (all 
 
 // handlePartition reads the records of an answer.
 func (r *txnReader) handlePartition(row *protocol.FetchPartitionData) (all []txnRecord) {
-	hooks := &r.client.options.Hooks
+	hooks := r.client.Hooks()
 	if row.LastStableOffset > row.HighWatermark {
 		hooks.Violate("ReadAboveHighWatermark", fmt.Sprintf("%s: last stable offset %d, high watermark %d", r.partition, row.LastStableOffset, row.HighWatermark))
 	}
@@ -137,7 +137,7 @@ func (r *txnReader) atEnd() bool {
 
 // recordReads adds what was read to a history.
 func (r *txnReader) recordReads(to *[]linearizability.CommittedRead, all []txnRecord) {
-	now := int64(r.client.env.Loop.Now())
+	now := int64(r.client.Now())
 	for _, one := range all {
 		r.state.observeOffset(r.partition, one.offset)
 		*to = append(*to, linearizability.CommittedRead{Reader: r.historyID, Offset: one.offset, Value: one.value, Return: now})
@@ -146,10 +146,10 @@ func (r *txnReader) recordReads(to *[]linearizability.CommittedRead, all []txnRe
 
 // WatchTransactions has a consumer read a partition from its start while others write, until then: committed records, or all.
 func (c *Client) WatchTransactions(s *Transacting, part ledger.Partition, all bool, stopAt task.Instant) {
-	c.env.Loop.Go("read "+part.String(), func(t *task.Task) {
+	c.Go("read "+part.String(), func(t *task.Task) {
 		c.awaitTxnTopics(t, s)
 		r := c.newTxnReader(s, part, 0, all)
-		for c.env.Loop.Now() < stopAt {
+		for c.Now() < stopAt {
 			all, ok := r.poll(t, 1+int32(c.randomByTime(4096, streamTxn)), 500*time.Millisecond)
 			if r.recordReads(&s.History.Reads, all); !ok || c.randomByTime(4, streamTxn) == 0 {
 				c.BackOff(t)
@@ -163,7 +163,7 @@ const finalReadTimeout = 10 * time.Second
 
 // ReadLeft reads all that is there, of all partitions, as consumers of committed records do and as others do, and calls done.
 func (c *Client) ReadLeft(s *Transacting, done func()) {
-	c.env.Loop.Go("read what transactions have left", func(t *task.Task) {
+	c.Go("read what transactions have left", func(t *task.Task) {
 		c.awaitTxnTopics(t, s)
 		for _, part := range s.Parts() {
 			c.newTxnReader(s, part, 0, false).readAll(t, &s.History.Left)
@@ -177,11 +177,11 @@ func (c *Client) ReadLeft(s *Transacting, done func()) {
 // readAll reads the partition to its end.
 func (r *txnReader) readAll(t *task.Task, to *[]linearizability.CommittedRead) {
 	c := r.client
-	for moved := c.env.Loop.Now(); ; {
+	for moved := c.Now(); ; {
 		all, ok := r.poll(t, 1<<20, 100*time.Millisecond)
 		r.recordReads(to, all)
 		// A leader that has started anew learns its high watermark only when enough replicas are in sync.
-		if now := c.env.Loop.Now(); len(all) > 0 || r.position < r.state.endOffsets[r.partition] && c.options.Hooks.TooFew(r.partition, now) {
+		if now := c.Now(); len(all) > 0 || r.position < r.state.endOffsets[r.partition] && c.Hooks().TooFew(r.partition, now) {
 			moved = now
 		} else if ok && r.atEnd() && (r.position >= r.state.endOffsets[r.partition] || now.Sub(moved) >= finalReadTimeout) {
 			return

@@ -98,9 +98,9 @@ func (c *Client) createTxnTopics(t *task.Task, s *Transacting, segmentBytes stri
 		request.Topics = append(request.Topics, topic)
 	}
 	for !s.topicsCreated {
-		address := c.options.Brokers[c.randomByTime(uint64(len(c.options.Brokers)), streamBootstrap)]
+		address := c.RandomBroker()
 		reply, err := c.SharedConn(address, true).Send(request, 7, RequestTimeout).Wait(t)
-		c.options.Hooks.Operation()
+		c.Hooks().Operation()
 		if err == nil {
 			s.topicsCreated = true
 			for _, row := range reply.Message.(*protocol.CreateTopicsResponse).Topics {
@@ -117,6 +117,6 @@ func (c *Client) createTxnTopics(t *task.Task, s *Transacting, segmentBytes stri
 // awaitTxnTopics waits until somebody has made them.
 func (c *Client) awaitTxnTopics(t *task.Task, s *Transacting) {
 	for !s.topicsCreated {
-		t.Sleep(c.env.Loop.Now().Add(50 * time.Millisecond))
+		t.Sleep(c.Now().Add(50 * time.Millisecond))
 	}
 }

@@ -51,7 +51,7 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 	first := len(*all)
 	for i := range writes {
 		writes[i].Partition, writes[i].Offset = part.String(), -1
-		b.Append(c.options.Hooks.Wall(), nil, encodeTxnValue(linearizability.TransactionalValue{Transaction: p.txnID, Write: uint32(first + i)}))
+		b.Append(c.Hooks().Wall(), nil, encodeTxnValue(linearizability.TransactionalValue{Transaction: p.txnID, Write: uint32(first + i)}))
 	}
 	*all = append(*all, writes...)
 	request := protocol.NewProduceRequest()
@@ -71,7 +71,7 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 		request.TopicData = []protocol.TopicProduceData{data}
 		was, asked := c.Leadership(part, address), p.now()
 		reply, err := c.SharedConn(address, p.oneIn(2)).Send(request, version, RequestTimeout).Wait(t)
-		c.options.Hooks.Operation()
+		c.Hooks().Operation()
 		if err != nil {
 			unsure, p.indeterminate = true, true
 			c.ForgetLeader(part, address)
@@ -88,7 +88,7 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 				p.state.observeOffset(part, row.BaseOffset+int64(i))
 			}
 			p.sequences[part] += int32(len(writes))
-			c.options.Hooks.Acked()
+			c.Hooks().Acked()
 			return true
 		case protocol.ErrNotLeaderOrFollower, protocol.ErrRequestTimedOut, protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicId,
 			protocol.ErrNotEnoughReplicas, protocol.ErrNotEnoughReplicasAfterAppend, protocol.ErrKafkaStorageError, protocol.ErrConcurrentTransactions:
@@ -149,7 +149,7 @@ func (p *txnInstance) endTransaction(t *task.Task, commits bool) {
 		return answer.ErrorCode
 	})
 	present = &p.state.History.Transactions[p.txnID]
-	hooks := &p.client.options.Hooks
+	hooks := p.client.Hooks()
 	p.timedOut = p.timedOut || p.now().Sub(p.txnStartedAt) >= p.guaranteedTimeout()
 	switch {
 	case code == protocol.ErrNone:

@@ -10,8 +10,8 @@ import (
 // ChangeVoters has an administrator add or remove a voter. If raise, the cluster has to learn first that voters can change. Then done is told the
 // answer, or that there was none.
 func (c *Client) ChangeVoters(change protocol.Message, raise bool, patience time.Duration, done func(code protocol.Error, answered bool)) {
-	c.env.Loop.Go("change the voters", func(t *task.Task) {
-		l := c.NewConn(c.options.Brokers[c.randomByTime(uint64(len(c.options.Brokers)), streamReassign)], "sim")
+	c.Go("change the voters", func(t *task.Task) {
+		l := c.NewConn(c.Brokers()[c.randomByTime(uint64(len(c.Brokers())), streamReassign)], "sim")
 		l.mayBlock = true // for voters that are away
 		defer l.Close()
 		if raise {
@@ -30,7 +30,7 @@ func (c *Client) ChangeVoters(change protocol.Message, raise bool, patience time
 		}
 		version := int16(0)
 		reply, err := l.Send(change, version, patience).Wait(t)
-		c.options.Hooks.Operation()
+		c.Hooks().Operation()
 		if err != nil {
 			done(protocol.ErrNone, false)
 			return

@@ -9,7 +9,7 @@ type Guest struct {
 	Deeds []Ask // each of which is one of GuestDeeds
 }
 
-// GuestDeeds returns what guests and their administrators do. Package sim/client says which request each is, and what the right answer is.
+// GuestDeeds returns what guests and their administrators do. Package sim/internal/workload/access says which request each is, and what the right answer is.
 func GuestDeeds() []string {
 	return []string{"allow", "deny", "remove", "write", "read", "wait", "resume", "look", "pair"}
 }

@@ -154,7 +154,7 @@ type Ask struct {
 	What string // one of Questions
 }
 
-// Questions returns what may be asked. Package sim/client says which request each is, and what the right answer is.
+// Questions returns what may be asked. Package sim/internal/workload/admin says which request each is, and what the right answer is.
 func Questions() []string {
 	return []string{
 		"versions", "offsets", "end-of-epoch", "acls", "configs", "alter-configs", "alter-config", "log-dirs", "create-partitions", "elect-leaders",

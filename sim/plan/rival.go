@@ -16,7 +16,7 @@ type Act struct {
 	What string // one of Acts
 }
 
-// Acts returns what rivals do. Package sim/client says which request each is.
+// Acts returns what rivals do. Package sim/internal/workload/admin says which request each is.
 func Acts() []string {
 	return []string{"make", "delete", "delete-by-id", "grow", "alter", "count", "describe"}
 }

@@ -10,7 +10,7 @@ type Solo struct {
 	Steps []Ask // each of which is one of SoloSteps
 }
 
-// SoloSteps returns what the only client of a topic may do. Package sim/client says what each is, and what the right answers are.
+// SoloSteps returns what the only client of a topic may do. Package sim/internal/workload/admin says what each is, and what the right answers are.
 func SoloSteps() []string {
 	return []string{"write", "read", "alter", "settings", "times", "epochs", "delete", "expire", "producers", "size", "metadata"}
 }

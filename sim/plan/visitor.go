@@ -19,7 +19,7 @@ type Visit struct {
 	What string // one of Visits
 }
 
-// Visits returns what visitors do. Package sim/client says what each is.
+// Visits returns what visitors do. Package sim/internal/workload/access says what each is.
 func Visits() []string { return []string{"make", "remove", "ask", "guess", "return", "renew"} }
 
 func (w *writer) visitor(g *Visitor) {

@@ -1,0 +1,81 @@
+package client
+
+import (
+	"barnabas/core/protocol"
+	"barnabas/core/task"
+	"barnabas/sim/ledger"
+)
+
+// topicMetadata is what the client knows of a topic.
+type topicMetadata struct {
+	id      protocol.UUID
+	leaders map[int32]string // addresses; missing: not known
+	epochs  map[int32]int32  // of leaders
+}
+
+// Leader returns the address of the partition's leader and the topic's id, asking brokers until one knows.
+func (c *Client) Leader(t *task.Task, p ledger.Partition) (string, protocol.UUID) {
+	if id, ok := c.churnTopicIDs[p]; ok {
+		return c.Brokers()[0], id // topics come and go in worlds with one broker only
+	}
+	for {
+		if known := c.topics[p.Topic]; known != nil {
+			if address, ok := known.leaders[p.Index]; ok {
+				return address, known.id
+			}
+		}
+		c.refreshMetadata(t, p.Topic)
+		if known := c.topics[p.Topic]; known == nil || known.leaders[p.Index] == "" {
+			c.BackOff(t)
+		}
+	}
+}
+
+// ForgetLeader drops what is known of the partition's leader: it turned out to be wrong, or unreachable.
+func (c *Client) ForgetLeader(p ledger.Partition, address string) {
+	if known := c.topics[p.Topic]; known != nil && known.leaders[p.Index] == address {
+		delete(known.leaders, p.Index)
+	}
+}
+
+// LeaderEpoch returns the leader epoch of the partition as it is known, or -1.
+func (c *Client) LeaderEpoch(p ledger.Partition) int32 {
+	if known := c.topics[p.Topic]; known != nil && p.Life == 0 {
+		if epoch, ok := known.epochs[p.Index]; ok {
+			return epoch
+		}
+	}
+	return -1
+}
+
+// refreshMetadata asks a drawn broker for the topic's metadata; the topic is made if it is not there.
+func (c *Client) refreshMetadata(t *task.Task, name string) {
+	address := c.RandomBroker()
+	request := protocol.NewMetadataRequest()
+	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(name)}}
+	request.AllowAutoTopicCreation = true
+	reply, err := c.SharedConn(address, true).Send(request, 12, RequestTimeout).Wait(t)
+	c.Hooks().Operation()
+	if err != nil {
+		return
+	}
+	defer reply.Release()
+	answer := reply.Message.(*protocol.MetadataResponse)
+	addresses := make(map[int32]string)
+	for _, b := range answer.Brokers {
+		addresses[b.NodeId] = JoinAddress(b.Host, b.Port)
+	}
+	for i := range answer.Topics {
+		row := &answer.Topics[i]
+		if row.ErrorCode != protocol.ErrNone || row.Name.Value != name {
+			continue
+		}
+		known := &topicMetadata{id: row.TopicId, leaders: make(map[int32]string), epochs: make(map[int32]int32)}
+		for _, p := range row.Partitions {
+			if address, ok := addresses[p.LeaderId]; ok {
+				known.leaders[p.PartitionIndex], known.epochs[p.PartitionIndex] = address, p.LeaderEpoch
+			}
+		}
+		c.topics[name] = known
+	}
+}

@@ -1,0 +1,68 @@
+package client
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"barnabas/core/env"
+	"barnabas/core/protocol"
+	"barnabas/core/wire"
+)
+
+// Special timestamps of ListOffsets.
+const (
+	LatestTimestamp                = -1
+	EarliestTimestamp              = -2
+	MaxTimestamp                   = -3
+	EarliestLocalTimestamp         = -4
+	LatestTieredTimestamp          = -5
+	EarliestPendingUploadTimestamp = -6
+)
+
+// Resource types of the config APIs.
+const (
+	ResourceTopic  int8 = 2
+	ResourceBroker int8 = 4
+	ResourceGroup  int8 = 32
+)
+
+// Key types of FindCoordinator.
+const (
+	GroupCoordinator       = 0
+	TransactionCoordinator = 1
+	ShareCoordinator       = 2
+)
+
+// IsNetworkError says whether a request had no answer because there was no way to the broker, or the broker was gone.
+func IsNetworkError(err error) bool {
+	for _, known := range []error{env.ErrClosed, env.ErrRefused, env.ErrNoAnswer, wire.ErrPeerSilent} {
+		if errors.Is(err, known) {
+			return true
+		}
+	}
+	return false
+}
+
+// IsRetriable says whether the same request may get another answer later.
+func IsRetriable(code protocol.Error) bool {
+	return slices.Contains([]protocol.Error{
+		protocol.ErrNotController, protocol.ErrRequestTimedOut, protocol.ErrNotLeaderOrFollower, protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicId,
+		protocol.ErrLeaderNotAvailable, protocol.ErrKafkaStorageError, protocol.ErrNotEnoughReplicas, protocol.ErrNotEnoughReplicasAfterAppend,
+		protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress, protocol.ErrOffsetNotAvailable,
+		protocol.ErrUnstableOffsetCommit, protocol.ErrConcurrentTransactions, protocol.ErrInvalidReplicationFactor, protocol.ErrReassignmentInProgress,
+	}, code)
+}
+
+// JoinAddress returns host:port, with an IPv6 host in brackets.
+func JoinAddress(host string, port int32) string {
+	if strings.ContainsRune(host, ':') {
+		host = "[" + host + "]"
+	}
+	return host + ":" + strconv.Itoa(int(port))
+}
+
+// SortedKeys returns the keys of m in ascending order, so that requests built from m are deterministic.
+func SortedKeys(m map[string]string) []string { return slices.Sorted(maps.Keys(m)) }

@@ -1,0 +1,44 @@
+package client
+
+import (
+	"slices"
+
+	"barnabas/core/protocol"
+	"barnabas/core/task"
+)
+
+// retryOnAnyBroker sends a request to drawn brokers until one says that it was done.
+func (c *Client) retryOnAnyBroker(t *task.Task, request protocol.Message, version int16, code func(protocol.Message) protocol.Error, fine ...protocol.Error) {
+	for ; ; c.BackOff(t) {
+		address := c.RandomBroker()
+		if got, ok := c.sendOnce(t, address, request, version, code); ok && (got == protocol.ErrNone || slices.Contains(fine, got)) {
+			return
+		}
+	}
+}
+
+// sendOnce asks one broker once. ok is false if there was no answer.
+func (c *Client) sendOnce(t *task.Task, address string, request protocol.Message, version int16, code func(protocol.Message) protocol.Error) (got protocol.Error, ok bool) {
+	reply, err := c.SharedConn(address, true).Send(request, version, RequestTimeout).Wait(t)
+	c.Hooks().Operation()
+	if err != nil {
+		return protocol.ErrUnknownServerError, false
+	}
+	defer reply.Release()
+	return code(reply.Message), true
+}
+
+// findCoordinator asks any broker who coordinates, and returns its address, or "".
+func (c *Client) findCoordinator(t *task.Task, kind int8, key string) (address string) {
+	request := protocol.NewFindCoordinatorRequest()
+	request.KeyType, request.CoordinatorKeys = kind, []string{key}
+	at := c.RandomBroker()
+	c.sendOnce(t, at, request, 6, func(m protocol.Message) protocol.Error {
+		found := m.(*protocol.FindCoordinatorResponse).Coordinators[0]
+		if found.ErrorCode == protocol.ErrNone {
+			address = JoinAddress(found.Host, found.Port)
+		}
+		return found.ErrorCode
+	})
+	return address
+}

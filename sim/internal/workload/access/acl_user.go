@@ -1,0 +1,201 @@
+package access
+
+import (
+	"fmt"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/core/security"
+	"barnabas/core/task"
+	"barnabas/sim/client"
+	"barnabas/sim/internal/workload"
+	"barnabas/sim/kernel"
+	"barnabas/sim/ledger"
+	"barnabas/sim/plan"
+)
+
+// ACLUserPlan is what a user does that ACLs are about, and what the administrator does who makes them.
+type ACLUserPlan struct {
+	plan.Guest
+	StopAt task.Instant
+}
+
+// aclUser is a running one. The administrator may do everything. They do one thing after the other, so it is known which rules there are, and what
+// must be served: an answer to a change means that all brokers in service go by it.
+//
+// A change without an answer may have its effect at any later time. So the guest has another name from then on, which no rule is about yet.
+type aclUser struct {
+	client       *client.Client
+	plan         ACLUserPlan
+	task         *task.Task
+	partition    ledger.Partition
+	userNumber   int // of the present user
+	acls         []security.ACL
+	step         plan.Ask
+	randomCount  uint64
+	userConns    map[string]*client.Conn // of the present user, by address
+	adminConns   map[string]*client.Conn // of the administrator, who may have to wait until all brokers know something
+	logEndOffset int64                   // of the log, as it was last told
+}
+
+func StartACLUser(c *client.Client, p ACLUserPlan) {
+	g := &aclUser{client: c, plan: p, partition: ledger.Partition{Topic: p.Topic}, userConns: make(map[string]*client.Conn), adminConns: make(map[string]*client.Conn)}
+	c.Go("guest", func(t *task.Task) {
+		g.task = t
+		g.createTopic()
+		deeds := map[string]func(*aclUser){
+			"allow": (*aclUser).allow, "deny": (*aclUser).deny, "remove": (*aclUser).deleteACLs, "write": (*aclUser).write, "read": (*aclUser).read,
+			"wait": (*aclUser).revokeDuringFetch, "resume": (*aclUser).resumeForeignSession, "look": (*aclUser).describe, "pair": (*aclUser).deleteOneOfTwoACLs,
+		}
+		for _, d := range p.Deeds {
+			t.Sleep(task.Instant(0).Add(d.At))
+			if c.Now() >= p.StopAt {
+				return
+			}
+			g.step, g.randomCount = d, 0
+			deeds[d.What](g)
+		}
+	})
+}
+
+func (g *aclUser) random(n uint64) uint64 {
+	g.randomCount++
+	return g.client.Random(n, workload.StreamACLUser, g.plan.ID, g.step.ID, kernel.HashBytes([]byte(g.step.What)), g.randomCount)
+}
+
+func (g *aclUser) principal() security.Principal {
+	return security.User(fmt.Sprint("guest-", g.plan.ID, "-", g.userNumber))
+}
+
+func (g *aclUser) reportViolation(invariant, format string, arguments ...any) {
+	g.client.Hooks().Violate(invariant, fmt.Sprintf("%s and topic %s, deed %d (%s), rules %v: ", g.principal(), g.plan.Topic, g.step.ID, g.step.What, g.acls)+
+		fmt.Sprintf(format, arguments...))
+}
+
+// userConn returns the guest's connection to a broker.
+func (g *aclUser) userConn(address string) *client.Conn {
+	l := g.userConns[address]
+	if l == nil {
+		l = g.client.NewConnAs(address, "guest", g.principal().Name)
+		g.userConns[address] = l
+	}
+	return l
+}
+
+// aclChangeTimeout is longer than it takes until a broker that is silent is out of service.
+const aclChangeTimeout = 40 * time.Second
+
+// alterACLs has the administrator ask any broker for a change of the rules. It says whether that was answered well.
+func (g *aclUser) alterACLs(m protocol.Message, code func(protocol.Message) protocol.Error) bool {
+	brokers := g.client.Brokers()
+	address := brokers[g.random(uint64(len(brokers)))]
+	l := g.adminConns[address]
+	if l == nil {
+		l = g.client.NewConn(address, client.MemberClientID)
+		g.adminConns[address] = l
+	}
+	api, _ := protocol.APIByKey(m.APIKey())
+	reply, err := l.Send(m, api.Min+int16(g.random(uint64(api.Max-api.Min+1))), aclChangeTimeout).Wait(g.task)
+	g.client.Hooks().Operation()
+	if err == nil {
+		told := code(reply.Message)
+		reply.Release()
+		switch told {
+		case protocol.ErrNone:
+			return true
+		case protocol.ErrNotController, protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:
+		default:
+			g.reportViolation("UnexpectedError", "%s: %v", api.Name, told)
+		}
+	}
+	for _, address := range brokers {
+		if l := g.userConns[address]; l != nil {
+			l.Close()
+		}
+	}
+	g.userNumber, g.acls, g.userConns = g.userNumber+1, nil, make(map[string]*client.Conn)
+	return false
+}
+
+func (g *aclUser) allow() { g.addRandomACL(security.Allow) }
+func (g *aclUser) deny()  { g.addRandomACL(security.Deny) }
+
+// addRandomACL makes a rule about the guest, or about everybody.
+func (g *aclUser) addRandomACL(permission security.Permission) {
+	rule := security.ACL{
+		Resource: security.ResourceTopic, Pattern: security.PatternLiteral, Name: g.plan.Topic, Principal: g.principal(), Host: security.Wildcard, Permission: permission,
+		Operation: []security.Operation{security.OperationRead, security.OperationWrite, security.OperationAll, security.OperationDescribe}[g.random(4)],
+	}
+	switch g.random(4) {
+	case 0:
+		rule.Name, rule.Pattern = g.plan.Topic[:1+g.random(uint64(len(g.plan.Topic)))], security.PatternPrefixed
+	case 1:
+		rule.Name = security.Wildcard
+	}
+	g.createACL(rule)
+}
+
+// createACL has the administrator make a rule.
+func (g *aclUser) createACL(rule security.ACL) bool {
+	m := protocol.NewCreateAclsRequest()
+	m.Creations = []protocol.AclCreation{{
+		ResourceType: int8(rule.Resource), ResourceName: rule.Name, ResourcePatternType: int8(rule.Pattern), Principal: rule.Principal.String(),
+		Host: rule.Host, Operation: int8(rule.Operation), PermissionType: int8(rule.Permission),
+	}}
+	if !g.alterACLs(m, func(answer protocol.Message) protocol.Error {
+		return answer.(*protocol.CreateAclsResponse).Results[0].ErrorCode
+	}) {
+		return false
+	}
+	g.acls = append(g.acls, rule)
+	return true
+}
+
+// deleteACLs removes all rules of the guest that allow something, or all that deny something, or all.
+func (g *aclUser) deleteACLs() {
+	permission := security.Permission(1 + g.random(3))
+	m := protocol.NewDeleteAclsRequest()
+	m.Filters = []protocol.DeleteAclsFilter{{
+		ResourceTypeFilter: int8(security.ResourceAny), PatternTypeFilter: int8(security.PatternAny), PrincipalFilter: protocol.String(g.principal().String()),
+		Operation: int8(security.OperationAny), PermissionType: int8(permission),
+	}}
+	if !g.alterACLs(m, func(answer protocol.Message) protocol.Error {
+		return answer.(*protocol.DeleteAclsResponse).FilterResults[0].ErrorCode
+	}) {
+		return
+	}
+	var left []security.ACL
+	for _, rule := range g.acls {
+		if permission != security.PermissionAny && rule.Permission != permission {
+			left = append(left, rule)
+		}
+	}
+	g.acls = left
+}
+
+// isAllowed says what the rules say: one that denies wins, and all of these name the topic.
+func (g *aclUser) isAllowed(o security.Operation) (allowed bool) {
+	for _, rule := range g.acls {
+		is := rule.Operation == o || rule.Operation == security.OperationAll
+		if rule.Permission == security.Deny && is {
+			return false
+		}
+		implied := o == security.OperationDescribe && (rule.Operation == security.OperationRead || rule.Operation == security.OperationWrite)
+		allowed = allowed || rule.Permission == security.Allow && (is || implied)
+	}
+	return allowed
+}
+
+// checkAuthorization compares what a broker said with what the rules say. A broker that is cut off may go by old ones until it notices. It serves nobody then:
+// it says that it does not lead, has too few replicas to write anything, or can't use its disk.
+func (g *aclUser) checkAuthorization(o security.Operation, address string, code protocol.Error) {
+	refused := code == protocol.ErrTopicAuthorizationFailed
+	if client.IsRetriable(code) || refused != g.isAllowed(o) || !g.client.Hooks().Leads(g.partition, address) {
+		return
+	}
+	if refused {
+		g.reportViolation("RightRefused", "%s is allowed, and the broker at %s refuses it", o, address)
+	} else {
+		g.reportViolation("ForbiddenServed", "%s is not allowed, and the broker at %s answers %v", o, address, code)
+	}
+}

@@ -1,0 +1,191 @@
+package access
+
+import (
+	"slices"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/security"
+	"barnabas/core/task"
+	"barnabas/core/wire"
+	"barnabas/sim/client"
+)
+
+// createTopic has the administrator make the topic.
+func (g *aclUser) createTopic() {
+	for {
+		address := g.client.Brokers()[0]
+		topic := protocol.NewCreatableTopic()
+		topic.Name, topic.NumPartitions, topic.ReplicationFactor = g.plan.Topic, 1, -1
+		request := protocol.NewCreateTopicsRequest()
+		request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, 1000
+		reply, err := g.client.SharedConn(address, true).Send(request, 7, client.RequestTimeout).Wait(g.task)
+		g.client.Hooks().Operation()
+		if err == nil {
+			code := reply.Message.(*protocol.CreateTopicsResponse).Topics[0].ErrorCode
+			if reply.Release(); code == protocol.ErrNone || code == protocol.ErrTopicAlreadyExists {
+				return
+			}
+		}
+		g.client.BackOff(g.task)
+	}
+}
+
+// produceTo sends a batch of one record over a connection, and returns its offset.
+func (g *aclUser) produceTo(l *client.Conn) (offset int64, code protocol.Error, ok bool) {
+	b := record.NewBuilder(nil, 0, 0)
+	b.Append(g.client.Hooks().Wall(), []byte("key"), []byte("of a guest"))
+	m := protocol.NewProduceRequest()
+	m.Acks, m.TimeoutMs = -1, 1000
+	m.TopicData = []protocol.TopicProduceData{{
+		Name: g.plan.Topic, PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: b.Finish(0)}}},
+	}}
+	reply, err := l.Send(m, 9, client.RequestTimeout).Wait(g.task)
+	g.client.Hooks().Operation()
+	if err != nil {
+		g.client.ForgetLeader(g.partition, l.Address())
+		return 0, 0, false
+	}
+	row := reply.Message.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
+	reply.Release()
+	if row.ErrorCode == protocol.ErrNotLeaderOrFollower {
+		g.client.ForgetLeader(g.partition, l.Address())
+	}
+	if row.ErrorCode == protocol.ErrNone {
+		g.logEndOffset = max(g.logEndOffset, row.BaseOffset+1)
+	}
+	return row.BaseOffset, row.ErrorCode, true
+}
+
+// write has the guest write a record.
+func (g *aclUser) write() {
+	address, _ := g.client.Leader(g.task, g.partition)
+	if _, code, ok := g.produceTo(g.userConn(address)); ok {
+		g.checkAuthorization(security.OperationWrite, address, code)
+	}
+}
+
+// startFetch begins a fetch of the partition.
+func (g *aclUser) startFetch(l *client.Conn, from int64, wait time.Duration, session, epoch int32) *task.Pending[*wire.Reply] {
+	row := protocol.NewFetchPartition()
+	row.CurrentLeaderEpoch, row.LastFetchedEpoch, row.LogStartOffset, row.FetchOffset, row.PartitionMaxBytes = -1, -1, -1, from, 1<<20
+	m := protocol.NewFetchRequest()
+	m.MaxWaitMs, m.MinBytes, m.MaxBytes, m.SessionId, m.SessionEpoch = int32(wait.Milliseconds()), 1, 1<<20, session, epoch
+	m.Topics = []protocol.FetchTopic{{Topic: g.plan.Topic, Partitions: []protocol.FetchPartition{row}}}
+	if epoch > 0 {
+		m.Topics = nil
+	}
+	return l.Send(m, 12, client.RequestTimeout+wait)
+}
+
+// awaitFetch returns what a fetch was told, and the end of the records in it.
+func (g *aclUser) awaitFetch(pending *task.Pending[*wire.Reply]) (answer protocol.FetchResponse, code protocol.Error, end int64, ok bool) {
+	reply, err := pending.Wait(g.task)
+	g.client.Hooks().Operation()
+	if err != nil {
+		return answer, 0, 0, false
+	}
+	defer reply.Release()
+	answer = *reply.Message.(*protocol.FetchResponse)
+	if code = answer.ErrorCode; code != protocol.ErrNone || len(answer.Responses) == 0 {
+		return answer, code, 0, true
+	}
+	row := &answer.Responses[0].Partitions[0]
+	for p := row.Records.Bytes; len(p) > 0; {
+		h, err := record.Check(p)
+		if err != nil {
+			break
+		}
+		end, p = int64(h.EndOffset()), p[h.Length:]
+	}
+	return answer, row.ErrorCode, end, true
+}
+
+const (
+	sessionlessEpoch    = -1
+	initialSessionEpoch = 0
+)
+
+// read has the guest read from the start.
+func (g *aclUser) read() {
+	address, _ := g.client.Leader(g.task, g.partition)
+	if _, code, _, ok := g.awaitFetch(g.startFetch(g.userConn(address), 0, 0, 0, sessionlessEpoch)); ok {
+		g.checkAuthorization(security.OperationRead, address, code)
+	}
+}
+
+// revokeDuringFetch has the guest wait for a record, and the administrator take the right to read it away before it comes.
+func (g *aclUser) revokeDuringFetch() {
+	if !g.isAllowed(security.OperationRead) {
+		g.read()
+		return
+	}
+	address, _ := g.client.Leader(g.task, g.partition)
+	if _, code, ok := g.produceTo(g.client.SharedConn(address, true)); !ok || code != protocol.ErrNone { // to know where the log ends
+		return
+	}
+	waiting := g.startFetch(g.userConn(address), g.logEndOffset, 3*time.Second, 0, sessionlessEpoch)
+	g.deleteACLs()
+	forbidden := !g.isAllowed(security.OperationRead)
+	offset, code, ok := g.produceTo(g.client.SharedConn(address, true))
+	_, _, end, answered := g.awaitFetch(waiting)
+	if forbidden && ok && answered && code == protocol.ErrNone && end > offset && g.client.Hooks().Leads(g.partition, address) {
+		g.reportViolation("ForbiddenServed", "a fetch has waited, and brings record %d, which was written when nobody allowed it any more", offset)
+	}
+}
+
+// deleteOneOfTwoACLs has the administrator make two rules about all topics with the same beginning, and take one of them away. The other one still counts.
+func (g *aclUser) deleteOneOfTwoACLs() {
+	rule := security.ACL{
+		Resource: security.ResourceTopic, Pattern: security.PatternPrefixed, Name: g.plan.Topic[:1+g.random(uint64(len(g.plan.Topic)))], Principal: g.principal(),
+		Host: security.Wildcard, Permission: security.Allow, Operation: security.OperationRead,
+	}
+	other, try := rule, g.read
+	if other.Operation = security.OperationWrite; g.random(2) == 0 {
+		rule, other, try = other, rule, g.write
+	}
+	name := g.userNumber
+	if slices.Contains(g.acls, rule) || slices.Contains(g.acls, other) || !g.createACL(rule) || !g.createACL(other) || g.userNumber != name {
+		return
+	}
+	m := protocol.NewDeleteAclsRequest()
+	m.Filters = []protocol.DeleteAclsFilter{{
+		ResourceTypeFilter: int8(other.Resource), ResourceNameFilter: protocol.String(other.Name), PatternTypeFilter: int8(other.Pattern),
+		PrincipalFilter: protocol.String(other.Principal.String()), HostFilter: protocol.String(other.Host), Operation: int8(other.Operation), PermissionType: int8(other.Permission),
+	}}
+	if g.alterACLs(m, func(answer protocol.Message) protocol.Error {
+		return answer.(*protocol.DeleteAclsResponse).FilterResults[0].ErrorCode
+	}) {
+		g.acls = slices.DeleteFunc(g.acls, func(r security.ACL) bool { return r == other })
+		try()
+	}
+}
+
+// resumeForeignSession has the guest go on with a fetch session of the administrator's. For the guest there is none.
+func (g *aclUser) resumeForeignSession() {
+	address, _ := g.client.Leader(g.task, g.partition)
+	first, code, _, ok := g.awaitFetch(g.startFetch(g.client.SharedConn(address, true), 0, 0, 0, initialSessionEpoch))
+	if !ok || code != protocol.ErrNone || first.SessionId == 0 {
+		return
+	}
+	_, code, _, ok = g.awaitFetch(g.startFetch(g.userConn(address), 0, 0, first.SessionId, 1))
+	if ok && code != protocol.ErrFetchSessionIdNotFound {
+		g.reportViolation("ForbiddenServed", "the broker at %s goes on with a fetch session of somebody else, and answers %v", address, code)
+	}
+}
+
+// describe has the guest ask for the topic's partitions.
+func (g *aclUser) describe() {
+	address, _ := g.client.Leader(g.task, g.partition)
+	m := protocol.NewMetadataRequest()
+	m.Topics, m.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{{Name: protocol.String(g.plan.Topic)}}, false
+	reply, err := g.userConn(address).Send(m, 12, client.RequestTimeout).Wait(g.task)
+	g.client.Hooks().Operation()
+	if err != nil {
+		return
+	}
+	code := reply.Message.(*protocol.MetadataResponse).Topics[0].ErrorCode
+	reply.Release()
+	g.checkAuthorization(security.OperationDescribe, address, code)
+}

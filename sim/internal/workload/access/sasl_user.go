@@ -1,0 +1,235 @@
+package access
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/core/security"
+	"barnabas/core/task"
+	"barnabas/core/wire"
+	"barnabas/sim/client"
+	"barnabas/sim/internal/workload"
+	"barnabas/sim/plan"
+)
+
+// SASLUserPlan is a user who comes and goes.
+type SASLUserPlan struct {
+	plan.Visitor
+	Listeners []string // the addresses where brokers ask who clients are
+	Admin     security.Login
+	StopAt    task.Instant
+	// MayBeStale says whether the broker at a door was out of service at any time since then. It may go by what it knew before.
+	MayBeStale func(door string, since task.Instant) bool
+	// KeepsConnections says whether the broker at a door has had no reason to end connections since then, other than a session that is over.
+	KeepsConnections func(door string, since task.Instant) bool
+	SessionLifetime  time.Duration // how long a login holds; 0: as long as the connection
+}
+
+// saslUser is that user, and the administrator who makes and removes it. Both do one thing after the other, so it is known at any time whether the
+// user may be served. Where a request of the administrator's has no answer, nobody knows, and the user gets another name.
+type saslUser struct {
+	client      *client.Client
+	plan        *SASLUserPlan
+	task        *task.Task
+	step        plan.Visit
+	userNumber  int
+	credentials *security.Login // nil: the user was never made
+	exists      bool
+	changedAt   task.Instant // when the administrator began to make or remove it last
+	adminConns  []*wire.Peer // connections to each door
+	userConns   []*wire.Peer // … of the user; nil: none, or it broke
+}
+
+// StartSASLUser starts it.
+func StartSASLUser(c *client.Client, p SASLUserPlan) {
+	g := &saslUser{client: c, plan: &p, adminConns: make([]*wire.Peer, len(p.Listeners)), userConns: make([]*wire.Peer, len(p.Listeners))}
+	c.Go("visit as "+p.User, func(t *task.Task) {
+		g.task = t
+		for _, v := range p.Visits {
+			t.Sleep(task.Instant(0).Add(v.At))
+			if c.Now() >= p.StopAt {
+				break
+			}
+			switch g.step = v; v.What {
+			case "make":
+				g.upsertUser()
+			case "remove":
+				g.deleteUser()
+			case "ask":
+				g.requestAnyBroker()
+			case "guess":
+				g.tryWrongPassword()
+			case "return":
+				g.reconnect()
+			case "renew":
+				g.reauthenticate()
+			}
+		}
+		for i := range p.Listeners {
+			g.closeConn(&g.adminConns[i])
+			g.closeConn(&g.userConns[i])
+		}
+	})
+}
+
+func (g *saslUser) random(n, key uint64) uint64 {
+	return g.client.Random(n, workload.StreamSASLUser, g.plan.ID, g.step.ID, key)
+}
+
+func (g *saslUser) closeConn(p **wire.Peer) {
+	if *p != nil {
+		(*p).Close()
+		*p = nil
+	}
+}
+
+// name is what the user is called.
+func (g *saslUser) name() string { return fmt.Sprintf("%s-%d", g.plan.User, g.userNumber) }
+
+// send sends a request over the connection, which is made if there is none. It is given up after an error.
+func (g *saslUser) send(door int, over **wire.Peer, as *security.Login, m protocol.Message) (protocol.Message, error) {
+	if *over == nil {
+		*over = wire.NewPeer(wire.LogIn(g.client.Env(), as), g.plan.Listeners[door], "visitor", client.MaxFrameBytes)
+	}
+	api, _ := protocol.APIByKey(m.APIKey())
+	g.client.Hooks().Asked(api.Key, api.Max)
+	reply, err := (*over).Ask(m, api.Max, saslRequestTimeout).Wait(g.task)
+	g.client.Hooks().Operation()
+	if err != nil {
+		g.closeConn(over)
+		if !client.IsNetworkError(err) && !errors.Is(err, wire.ErrNotTakenIn) && !errors.Is(err, wire.ErrFalseServer) {
+			g.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("user %s: %s has no good answer: %v", as.User, api.Name, err))
+		}
+		return nil, err
+	}
+	defer reply.Release()
+	return reply.Message, nil
+}
+
+// saslRequestTimeout is longer than it takes until a broker that is silent is out of service: an administrator waits until all know of a change.
+const saslRequestTimeout = 40 * time.Second
+
+// alterCredentials has the administrator change the user, and says whether that is certain.
+func (g *saslUser) alterCredentials(m *protocol.AlterUserScramCredentialsRequest) bool {
+	door := int(g.random(uint64(len(g.plan.Listeners)), 1))
+	g.changedAt = g.client.Now()
+	answer, err := g.send(door, &g.adminConns[door], &g.plan.Admin, m)
+	if errors.Is(err, wire.ErrNotTakenIn) {
+		g.reportViolation("UserRefused", door, "the administrator is refused: %v", err)
+	}
+	if err == nil {
+		row := answer.(*protocol.AlterUserScramCredentialsResponse).Results[0]
+		switch row.ErrorCode {
+		case protocol.ErrNone:
+			return true
+		case protocol.ErrNotController, protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:
+		case protocol.ErrResourceNotFound: // a broker may have passed the request on twice, and the first time had its effect
+			if len(g.plan.Listeners) == 1 {
+				g.reportViolation("WrongAnswer", door, "a change of user %s: %v", g.name(), row.ErrorCode)
+			}
+		default:
+			g.reportViolation("WrongAnswer", door, "a change of user %s: %v", g.name(), row.ErrorCode)
+		}
+	}
+	g.userNumber++
+	g.credentials, g.exists = nil, false
+	for i := range g.userConns {
+		g.closeConn(&g.userConns[i])
+	}
+	return false
+}
+
+func (g *saslUser) reportViolation(invariant string, door int, format string, arguments ...any) {
+	g.client.Hooks().Violate(invariant, g.plan.Listeners[door]+": "+fmt.Sprintf(format, arguments...))
+}
+
+// upsertUser gives the user a new password, with which it is there.
+func (g *saslUser) upsertUser() {
+	kind := security.Scrams()[g.random(2, 2)]
+	login := &security.Login{Mechanism: kind.String(), User: g.name(), Password: fmt.Sprint("password ", g.step.ID)}
+	salt := []byte(login.Password)
+	salted := kind.Salt(login.Password, salt, security.IterationsMin)
+	login.Remember(salt, security.IterationsMin, salted)
+	m := protocol.NewAlterUserScramCredentialsRequest()
+	m.Upsertions = []protocol.ScramCredentialUpsertion{{
+		Name: login.User, Mechanism: int8(kind), Iterations: security.IterationsMin, Salt: salt, SaltedPassword: salted,
+	}}
+	if g.credentials != nil && g.exists && g.credentials.Mechanism != login.Mechanism { // it logs in with one kind at a time
+		m.Deletions = []protocol.ScramCredentialDeletion{{Name: login.User, Mechanism: int8(scramMechanism(g.credentials))}}
+	}
+	if !g.alterCredentials(m) {
+		return
+	}
+	g.credentials, g.exists = login, true
+	for i := range g.userConns { // they would log in again with the old password
+		g.closeConn(&g.userConns[i])
+	}
+}
+
+func scramMechanism(l *security.Login) security.Scram {
+	kind, _ := security.FindScram(l.Mechanism)
+	return kind
+}
+
+func (g *saslUser) deleteUser() {
+	if !g.exists {
+		return
+	}
+	m := protocol.NewAlterUserScramCredentialsRequest()
+	m.Deletions = []protocol.ScramCredentialDeletion{{Name: g.credentials.User, Mechanism: int8(scramMechanism(g.credentials))}}
+	if !g.alterCredentials(m) {
+		return
+	}
+	g.exists = false
+	for door := range g.userConns { // connections from before
+		if g.userConns[door] != nil {
+			g.checkAccess(door)
+		}
+	}
+}
+
+func (g *saslUser) requestAnyBroker() {
+	if g.credentials != nil {
+		g.checkAccess(int(g.random(uint64(len(g.plan.Listeners)), 1)))
+	}
+}
+
+// checkAccess asks a broker for something as the user, and judges whether it is served.
+func (g *saslUser) checkAccess(door int) {
+	request := protocol.NewMetadataRequest()
+	request.Topics, request.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{}, false
+	_, err := g.send(door, &g.userConns[door], g.credentials, request)
+	isBehind := g.plan.MayBeStale(g.plan.Listeners[door], g.changedAt)
+	switch {
+	case err == nil && !g.exists && !isBehind:
+		g.reportViolation("StrangerServed", door, "user %s was removed, and is served", g.credentials.User)
+	case errors.Is(err, wire.ErrNotTakenIn) && g.exists && !isBehind:
+		g.reportViolation("UserRefused", door, "user %s is there, and is refused: %v", g.credentials.User, err)
+	case errors.Is(err, wire.ErrFalseServer) && g.exists && !isBehind:
+		g.reportViolation("UserRefused", door, "user %s is there, and the broker can't prove to it that it is one: %v", g.credentials.User, err)
+	case err == nil && g.exists:
+		g.client.Hooks().Sometimes("user-served")
+	case errors.Is(err, wire.ErrNotTakenIn):
+		g.client.Hooks().Sometimes("user-refused")
+	}
+}
+
+// tryWrongPassword tries a wrong password.
+func (g *saslUser) tryWrongPassword() {
+	door := int(g.random(uint64(len(g.plan.Listeners)), 1))
+	mechanisms := []string{security.ScramSHA256.String(), security.ScramSHA512.String(), security.Plain}
+	as := &security.Login{Mechanism: mechanisms[g.random(3, 2)], User: g.name(), Password: "wrong"}
+	if g.random(4, 3) == 0 {
+		as.User = g.plan.Admin.User
+	}
+	var over *wire.Peer
+	request := protocol.NewMetadataRequest()
+	request.Topics = slices.Clip(request.Topics)
+	if _, err := g.send(door, &over, as, request); err == nil || errors.Is(err, wire.ErrFalseServer) { // it took a proof that proves nothing
+		g.reportViolation("StrangerServed", door, "somebody without the password of user %s is served", as.User)
+	}
+	g.closeConn(&over)
+}

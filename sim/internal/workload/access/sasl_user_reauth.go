@@ -1,0 +1,63 @@
+package access
+
+import (
+	"errors"
+	"time"
+
+	"barnabas/core/env"
+	"barnabas/core/protocol"
+	"barnabas/core/security"
+	"barnabas/sim/simnet"
+)
+
+// reconnect has the user connect and log in again, long after the password was made.
+func (g *saslUser) reconnect() {
+	if g.credentials == nil {
+		return
+	}
+	door := int(g.random(uint64(len(g.plan.Listeners)), 1))
+	g.closeConn(&g.userConns[door])
+	g.checkAccess(door)
+}
+
+// minReauthSession is the least session in which a client may log in anew: brokers let it do so after a second.
+const minReauthSession = 1500 * time.Millisecond
+
+// reauthenticate has the user log in anew on a connection, and go on there when the first session is over.
+func (g *saslUser) reauthenticate() {
+	session, now := g.plan.SessionLifetime, g.client.Now
+	if g.credentials == nil || !g.exists || session < minReauthSession {
+		return
+	}
+	door := int(g.random(uint64(len(g.plan.Listeners)), 1))
+	over := &g.userConns[door]
+	g.closeConn(over)
+	began := now()
+	if g.checkAccess(door); *over == nil {
+		return
+	}
+	known := now()
+	g.task.Sleep(known.Add(max(session/2, 1100*time.Millisecond)))
+	again := now()
+	m := protocol.NewSaslHandshakeRequest()
+	m.Mechanism = security.Plain
+	if _, err := g.send(door, over, g.credentials, m); err != nil || *over == nil {
+		return
+	}
+	proof := protocol.NewSaslAuthenticateRequest()
+	proof.AuthBytes = security.WritePlain(g.credentials.User, g.credentials.Password)
+	answer, err := g.send(door, over, g.credentials, proof)
+	if err != nil || answer.(*protocol.SaslAuthenticateResponse).ErrorCode != protocol.ErrNone || now().Sub(began) >= session {
+		return
+	}
+	g.task.Sleep(known.Add(session + again.Sub(known)/4))
+	request := protocol.NewMetadataRequest()
+	request.Topics = []protocol.MetadataRequestTopic{}
+	_, err = g.send(door, over, g.credentials, request)
+	if errors.Is(err, env.ErrClosed) && !errors.Is(err, simnet.ErrReset) && now().Sub(again) < session && g.plan.KeepsConnections(g.plan.Listeners[door], began) {
+		g.reportViolation("UserRefused", door, "user %s has logged in anew on its connection, and was cut off when the first session of %v was over", g.credentials.User, session)
+	}
+	if err == nil {
+		g.client.Hooks().Sometimes("user-renewed")
+	}
+}

@@ -1,0 +1,174 @@
+package admin
+
+import "barnabas/core/protocol"
+
+// createPartitions asks for as many partitions as there are, which is refused, or only whether there could be more.
+func (a *apiChecker) createPartitions() {
+	part := a.plan.Partition
+	count, want := int32(1), protocol.ErrInvalidPartitions
+	request := protocol.NewCreatePartitionsRequest()
+	if request.ValidateOnly = a.random(2, 3) == 0; request.ValidateOnly {
+		count, want = 100, protocol.ErrNone
+	}
+	request.TimeoutMs = 1000
+	request.Topics = []protocol.CreatePartitionsTopic{{Name: part.Topic, Count: count}}
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		if rows := answer.(*protocol.CreatePartitionsResponse).Results; len(rows) == 1 {
+			a.expectChange(rows[0].ErrorCode, want)
+		} else if a.standalone {
+			a.failf("%d rows", len(rows))
+		}
+	})
+}
+
+// electLeaders asks for an election that a single broker does not need.
+func (a *apiChecker) electLeaders() {
+	request := protocol.NewElectLeadersRequest()
+	request.TimeoutMs = 1000
+	request.TopicPartitions = []protocol.ElectLeadersTopicPartitions{{Topic: a.plan.Partition.Topic, Partitions: []int32{a.plan.Partition.Index}}}
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		told := answer.(*protocol.ElectLeadersResponse)
+		if !a.standalone || !a.expectChange(told.ErrorCode, protocol.ErrNone) {
+			return
+		}
+		if len(told.ReplicaElectionResults) != 1 || len(told.ReplicaElectionResults[0].PartitionResult) != 1 {
+			a.failf("%v", told.ReplicaElectionResults)
+			return
+		}
+		a.expect(told.ReplicaElectionResults[0].PartitionResult[0].ErrorCode, protocol.ErrElectionNotNeeded, protocol.ErrNone)
+	})
+}
+
+// alterReassignments moves the partition to where it is, or ends a move that nobody began.
+func (a *apiChecker) alterReassignments() {
+	if a.client.Options().Movable {
+		a.reassignRandomly()
+		return
+	}
+	row := protocol.ReassignablePartition{PartitionIndex: a.plan.Partition.Index, Replicas: []int32{1}}
+	want := protocol.ErrNone
+	if a.random(2, 3) == 0 {
+		row.Replicas, want = nil, protocol.ErrNoReassignmentInProgress
+	}
+	request := protocol.NewAlterPartitionReassignmentsRequest()
+	request.TimeoutMs = 1000
+	request.Topics = []protocol.ReassignableTopic{{Name: a.plan.Partition.Topic, Partitions: []protocol.ReassignablePartition{row}}}
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		told := answer.(*protocol.AlterPartitionReassignmentsResponse)
+		if a.standalone && a.expect(told.ErrorCode, protocol.ErrNone) {
+			a.expect(told.Responses[0].Partitions[0].ErrorCode, want)
+		}
+	})
+}
+
+// reassignRandomly has the partition go to any brokers, or stay where it was before its move.
+func (a *apiChecker) reassignRandomly() {
+	row := protocol.ReassignablePartition{PartitionIndex: a.plan.Partition.Index}
+	if brokers := uint64(len(a.client.Brokers())); a.random(6, 3) > 0 {
+		first, count := a.random(brokers, 4), 1+a.random(min(3, brokers), 5)
+		step := uint64(1)
+		if brokers%2 == 1 { // so that any two of them may be neighbours
+			step += a.random(2, 6)
+		}
+		for i := range count {
+			row.Replicas = append(row.Replicas, a.client.Options().Apart+int32((first+i*step)%brokers)+1)
+		}
+	}
+	request := protocol.NewAlterPartitionReassignmentsRequest()
+	request.TimeoutMs = 1000
+	request.Topics = []protocol.ReassignableTopic{{Name: a.plan.Partition.Topic, Partitions: []protocol.ReassignablePartition{row}}}
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		told := answer.(*protocol.AlterPartitionReassignmentsResponse)
+		if !a.expectChange(told.ErrorCode, protocol.ErrNone) {
+			return
+		}
+		if row.Replicas == nil {
+			a.expectChange(told.Responses[0].Partitions[0].ErrorCode, protocol.ErrNone, protocol.ErrNoReassignmentInProgress, protocol.ErrInvalidReplicaAssignment)
+			return
+		}
+		a.expectChange(told.Responses[0].Partitions[0].ErrorCode, protocol.ErrNone, protocol.ErrInvalidReplicaAssignment) // not all have registered yet
+	})
+}
+
+// listReassignments asks which partitions are being moved: none, where there is nobody to move them.
+func (a *apiChecker) listReassignments() {
+	request := protocol.NewListPartitionReassignmentsRequest()
+	request.TimeoutMs = 1000
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		told := answer.(*protocol.ListPartitionReassignmentsResponse)
+		if a.expect(told.ErrorCode, protocol.ErrNone) && len(told.Topics) > 0 && !a.client.Options().Movable {
+			a.failf("%d topics are being moved", len(told.Topics))
+		}
+	})
+}
+
+// acls asks who may do what. Without an authorizer there is no answer to that, and there can be no rules.
+func (a *apiChecker) acls() {
+	want := protocol.ErrSecurityDisabled
+	if a.client.Hooks().Setting("authorizer.class.name") != "" {
+		want = protocol.ErrNone
+	}
+	request := protocol.NewDescribeAclsRequest()
+	request.ResourceTypeFilter, request.PatternTypeFilter, request.Operation, request.PermissionType = 1, 1, 1, 1 // any
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		a.expect(answer.(*protocol.DescribeAclsResponse).ErrorCode, want)
+	})
+	if want == protocol.ErrNone {
+		return // guests and their administrators change some
+	}
+	const topic, literal, read, allow = 2, 3, 3, 3
+	create := protocol.NewCreateAclsRequest()
+	create.Creations = []protocol.AclCreation{{
+		ResourceType: topic, ResourcePatternType: literal, ResourceName: "nowhere", Principal: "User:nobody", Host: "*", Operation: read, PermissionType: allow,
+	}}
+	a.send(create, 0, func(answer protocol.Message, _ int16) {
+		a.expect(answer.(*protocol.CreateAclsResponse).Results[0].ErrorCode, want)
+	})
+	remove := protocol.NewDeleteAclsRequest()
+	remove.Filters = []protocol.DeleteAclsFilter{{
+		ResourceTypeFilter: topic, PatternTypeFilter: literal, PrincipalFilter: protocol.String("User:nobody"), Operation: 1, PermissionType: 1,
+	}}
+	a.send(remove, 0, func(answer protocol.Message, _ int16) {
+		a.expect(answer.(*protocol.DeleteAclsResponse).FilterResults[0].ErrorCode, want)
+	})
+}
+
+// describeScramCredentials asks for users with passwords, all of them or one: there are none.
+func (a *apiChecker) describeScramCredentials() {
+	request := protocol.NewDescribeUserScramCredentialsRequest()
+	if a.random(2, 3) == 0 {
+		request.Users = []protocol.UserName{{Name: "somebody"}}
+	}
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		told := answer.(*protocol.DescribeUserScramCredentialsResponse)
+		if !a.expect(told.ErrorCode, protocol.ErrNone) {
+			return
+		}
+		if len(request.Users) == 0 && a.client.Hooks().Setting("admin.password") != "" {
+			return // users come and go
+		}
+		if len(told.Results) != len(request.Users) {
+			a.failf("%d users, and %d were asked for", len(told.Results), len(request.Users))
+			return
+		}
+		for i, user := range request.Users {
+			if row := &told.Results[i]; row.User != user.Name || row.ErrorCode != protocol.ErrResourceNotFound {
+				a.failf("of a user that is not there: %+v", row)
+			}
+		}
+	})
+}
+
+// updateFeatures asks for a level that the cluster has, or for one that nobody knows.
+func (a *apiChecker) updateFeatures() {
+	level, want := int16(30), protocol.ErrNone
+	if a.random(2, 3) == 0 {
+		level, want = 99, protocol.ErrInvalidUpdateVersion
+	}
+	request := protocol.NewUpdateFeaturesRequest()
+	request.TimeoutMs = 1000
+	request.FeatureUpdates = []protocol.FeatureUpdateKey{{Feature: "metadata.version", MaxVersionLevel: level, UpgradeType: 1}}
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		a.expectChange(answer.(*protocol.UpdateFeaturesResponse).ErrorCode, want)
+	})
+}

@@ -1,0 +1,16 @@
+package admin
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"barnabas/sim/plan"
+)
+
+func TestWhatPlansMayAskHasAJudge(t *testing.T) {
+	want := slices.Sorted(slices.Values(plan.Questions()))
+	if got := slices.Sorted(maps.Keys(apiChecks())); !slices.Equal(got, want) {
+		t.Errorf("questions %v, want %v", got, want)
+	}
+}

@@ -1,0 +1,200 @@
+package admin
+
+import (
+	"fmt"
+	"slices"
+
+	"barnabas/core/protocol"
+	"barnabas/sim/client"
+)
+
+// apiVersions asks what the broker understands: what its clients use, each in the versions that are described, and once.
+func (a *apiChecker) apiVersions() {
+	request := protocol.NewApiVersionsRequest()
+	request.ClientSoftwareName, request.ClientSoftwareVersion = "sim", "1"
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		told := answer.(*protocol.ApiVersionsResponse)
+		if !a.expect(told.ErrorCode, protocol.ErrNone) {
+			return
+		}
+		announced := make(map[int16]bool)
+		for _, v := range told.ApiKeys {
+			if api, known := protocol.APIByKey(v.ApiKey); !known || announced[v.ApiKey] || v.MinVersion != api.AdvertisedMin || v.MaxVersion != api.Max {
+				a.failf("%+v is announced, of %+v", v, api)
+			}
+			announced[v.ApiKey] = true
+		}
+		for _, q := range apiChecks() {
+			if !announced[q.key] {
+				a.failf("key %d is not announced", q.key)
+			}
+		}
+	})
+}
+
+// clusterOperations are the bits of what everybody may do with the cluster where nobody is refused anything.
+const clusterOperations = 1<<5 | 1<<7 | 1<<8 | 1<<9 | 1<<10 | 1<<11 | 1<<12
+
+// describeCluster asks for the brokers, who must be those that there are, or for the controllers, who are not told here.
+func (a *apiChecker) describeCluster() {
+	request, want, least := protocol.NewDescribeClusterRequest(), protocol.ErrNone, int16(0)
+	if a.random(5, 3) == 0 {
+		request.EndpointType, want, least = 2, protocol.ErrMismatchedEndpointType, 1
+	}
+	operations := int32(-1 << 31) // not asked for
+	if request.IncludeClusterAuthorizedOperations = a.random(2, 4) == 0; request.IncludeClusterAuthorizedOperations {
+		operations = clusterOperations
+	}
+	a.send(request, least, func(answer protocol.Message, _ int16) {
+		told := answer.(*protocol.DescribeClusterResponse)
+		if !a.expect(told.ErrorCode, want) {
+			return
+		}
+		if told.ClusterAuthorizedOperations != operations || told.ClusterId == "" {
+			a.failf("cluster %q, in which everybody may do %b, and not %b", told.ClusterId, told.ClusterAuthorizedOperations, operations)
+		}
+		for _, b := range told.Brokers {
+			at := int(b.BrokerId-a.client.Options().Apart) - 1
+			if all := a.client.Brokers(); at < 0 || at >= len(all) || all[at] != client.JoinAddress(b.Host, b.Port) {
+				a.failf("there is no broker %d at %s:%d", b.BrokerId, b.Host, b.Port)
+			}
+		}
+		if a.standalone && (len(told.Brokers) != 1 || told.ControllerId != 1) {
+			a.failf("%d brokers and controller %d, and there is one broker", len(told.Brokers), told.ControllerId)
+		}
+	})
+}
+
+// describeQuorum asks how the metadata log stands.
+func (a *apiChecker) describeQuorum() {
+	const topic = "__cluster_metadata"
+	request := protocol.NewDescribeQuorumRequest()
+	request.Topics = []protocol.DescribeQuorumRequestTopicData{{TopicName: topic, Partitions: []protocol.DescribeQuorumRequestPartitionData{{}}}}
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		told := answer.(*protocol.DescribeQuorumResponse)
+		if !a.expect(told.ErrorCode, protocol.ErrNone) || !a.standalone {
+			return
+		}
+		row := &told.Topics[0].Partitions[0]
+		if a.expect(row.ErrorCode, protocol.ErrNone) && (row.LeaderId != 1 || len(row.CurrentVoters) != 1 || row.CurrentVoters[0].LogEndOffset < row.HighWatermark) {
+			a.failf("led by %d, high watermark %d, voters %v", row.LeaderId, row.HighWatermark, row.CurrentVoters)
+		}
+	})
+}
+
+// addVoter asks for a voter that does not exist, so none comes to be.
+func (a *apiChecker) addVoter() {
+	request := protocol.NewAddRaftVoterRequest()
+	request.ClusterId, request.VoterId, request.VoterDirectoryId, request.TimeoutMs = protocol.NullString{}, 1000, protocol.UUID{1}, 1
+	request.Listeners = []protocol.AddRaftVoterListener{{Name: "CONTROLLER", Host: "nowhere", Port: 9093}}
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		if code := answer.(*protocol.AddRaftVoterResponse).ErrorCode; code == protocol.ErrNone || code == protocol.ErrDuplicateVoter {
+			a.failf("node 1000 does not exist, and adding it to the voters ends with %v", code)
+		}
+	})
+}
+
+// removeVoter asks for a voter to go that there never was.
+func (a *apiChecker) removeVoter() {
+	request := protocol.NewRemoveRaftVoterRequest()
+	request.ClusterId, request.VoterId, request.VoterDirectoryId = protocol.NullString{}, 1000, protocol.UUID{1}
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		if answer.(*protocol.RemoveRaftVoterResponse).ErrorCode == protocol.ErrNone {
+			a.failf("node 1000 does not exist, and was removed from the voters")
+		}
+	})
+}
+
+// unregisterBroker names a broker that was never registered.
+func (a *apiChecker) unregisterBroker() {
+	a.send(&protocol.UnregisterBrokerRequest{BrokerId: 1000}, 0, func(response protocol.Message, _ int16) {
+		a.expectChange(response.(*protocol.UnregisterBrokerResponse).ErrorCode, protocol.ErrBrokerIdNotRegistered)
+	})
+}
+
+// describeTopicPartitions asks for the topic's partitions, a few at a time.
+func (a *apiChecker) describeTopicPartitions() {
+	request := protocol.NewDescribeTopicPartitionsRequest()
+	request.Topics = []protocol.DescribeTopicPartitionsTopicRequest{{Name: a.plan.Partition.Topic}}
+	request.ResponsePartitionLimit = 1 + int32(a.random(3, 3))
+	next := int32(0)
+	for more := true; more; {
+		more = false
+		a.send(request, 0, func(answer protocol.Message, _ int16) {
+			told := answer.(*protocol.DescribeTopicPartitionsResponse)
+			if len(told.Topics) != 1 {
+				a.failf("%d topics, and one was asked for", len(told.Topics))
+				return
+			}
+			if !a.expect(told.Topics[0].ErrorCode, protocol.ErrNone) {
+				return
+			}
+			if told.Topics[0].TopicId != a.topicID {
+				a.failf("topic id %v, which was %v", told.Topics[0].TopicId, a.topicID)
+			}
+			if rows := len(told.Topics[0].Partitions); rows > int(request.ResponsePartitionLimit) {
+				a.failf("%d partitions, and %d were asked for at most", rows, request.ResponsePartitionLimit)
+			}
+			for _, row := range told.Topics[0].Partitions {
+				if row.PartitionIndex != next {
+					a.failf("partition %d follows %d", row.PartitionIndex, next-1)
+				}
+				if a.standalone && (row.LeaderId != 1 || !slices.Equal(row.ReplicaNodes, []int32{1}) || !slices.Equal(row.IsrNodes, []int32{1}) || len(row.OfflineReplicas) > 0) {
+					a.failf("there is one broker: %+v", row)
+				}
+				next = row.PartitionIndex + 1
+			}
+			if c := told.NextCursor; c != nil {
+				request.Cursor = &protocol.DescribeTopicPartitionsRequestCursor{TopicName: c.TopicName, PartitionIndex: c.PartitionIndex}
+				more = c.PartitionIndex == next
+			}
+			if count := a.client.Hooks().Setting("num.partitions"); !more && a.standalone && count != "" && fmt.Sprint(next) != count {
+				a.failf("%d partitions, and there are %s", next, count)
+			}
+		})
+	}
+}
+
+// describeLogDirs asks for the replica's size, which is not nothing while records are there.
+func (a *apiChecker) describeLogDirs() {
+	hooks, part := a.client.Hooks(), a.plan.Partition
+	request := protocol.NewDescribeLogDirsRequest()
+	request.Topics = []protocol.DescribableLogDirTopic{{Topic: part.Topic, Partitions: []int32{part.Index}}}
+	before := hooks.Ledger.Known(part)
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		told := answer.(*protocol.DescribeLogDirsResponse)
+		if !a.expect(told.ErrorCode, protocol.ErrNone) || len(told.Results) != 1 {
+			return
+		}
+		row := &told.Results[0]
+		if !a.expect(row.ErrorCode, protocol.ErrNone) || !a.standalone {
+			return
+		}
+		if len(row.Topics) != 1 || len(row.Topics[0].Partitions) != 1 {
+			a.failf("the replica is not there")
+			return
+		}
+		size := row.Topics[0].Partitions[0].PartitionSize
+		if kept := hooks.Ledger.Known(part).Start < before.End; size < 0 || size == 0 && kept && before.Lasts && !hooks.Damaged() {
+			a.failf("%d bytes, with records up to %d", size, before.End-1)
+		}
+	})
+}
+
+// describeProducers asks for the idempotent producers that the leader remembers: it must have given each its id.
+func (a *apiChecker) describeProducers() {
+	hooks, part := a.client.Hooks(), a.plan.Partition
+	request := protocol.NewDescribeProducersRequest()
+	request.Topics = []protocol.DescribeProducersTopicRequest{{Name: part.Topic, PartitionIndexes: []int32{part.Index}}}
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		row := &answer.(*protocol.DescribeProducersResponse).Topics[0].Partitions[0]
+		if !a.expect(row.ErrorCode, protocol.ErrNone) {
+			return
+		}
+		for _, p := range row.ActiveProducers {
+			if !hooks.Ledger.HasID(p.ProducerId) || p.ProducerEpoch != 0 || p.LastSequence < 0 {
+				a.failf("a producer %d with epoch %d and sequence %d", p.ProducerId, p.ProducerEpoch, p.LastSequence)
+			}
+		}
+	})
+}

@@ -1,0 +1,154 @@
+package admin
+
+import (
+	"slices"
+	"strconv"
+
+	"barnabas/core/config"
+	"barnabas/core/protocol"
+	"barnabas/sim/client"
+)
+
+// harmlessConfigs are settings of topics that may change at any time: what they do is judged by nobody, and must harm nobody.
+var harmlessConfigs = []struct {
+	name   string
+	values []string
+}{
+	{"index.interval.bytes", []string{"0", "100", "4096"}},
+	{"file.delete.delay.ms", []string{"0", "100", "60000"}},
+	{"segment.ms", []string{"100", "10000", "604800000"}},
+	{"flush.ms", []string{"1", "1000"}}, // has no effect here, and is shown
+}
+
+// incrementalAlterConfigs changes one setting of the topic.
+func (a *apiChecker) incrementalAlterConfigs() {
+	one := harmlessConfigs[a.random(uint64(len(harmlessConfigs)), 3)]
+	value, topic := one.values[a.random(uint64(len(one.values)), 4)], a.plan.Partition.Topic
+	request := protocol.NewIncrementalAlterConfigsRequest()
+	request.Resources = []protocol.IncrementalAlterConfigsResource{{
+		ResourceType: client.ResourceTopic, ResourceName: topic,
+		Configs: []protocol.IncrementalAlterableConfig{{Name: one.name, Value: protocol.String(value)}},
+	}}
+	if !a.standalone { // nobody changes anything there
+		a.send(request, 0, func(protocol.Message, int16) {})
+		return
+	}
+	end := a.topicConfigs.BeginChange(topic, one.name, value)
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		row := &answer.(*protocol.IncrementalAlterConfigsResponse).Responses[0]
+		if a.expectChange(row.ErrorCode, protocol.ErrNone) {
+			end(true)
+		}
+	})
+}
+
+// alterConfigs has one setting of its own replace all that the topic has.
+func (a *apiChecker) alterConfigs() {
+	topic := a.plan.Partition.Topic
+	one := harmlessConfigs[a.random(uint64(len(harmlessConfigs)), 3)]
+	value := one.values[a.random(uint64(len(one.values)), 4)]
+	request := protocol.NewAlterConfigsRequest()
+	request.Resources = []protocol.AlterConfigsResource{{
+		ResourceType: client.ResourceTopic, ResourceName: topic,
+		Configs: []protocol.AlterableConfig{{Name: one.name, Value: protocol.String(value)}},
+	}}
+	if !a.standalone {
+		a.send(request, 0, func(protocol.Message, int16) {})
+		return
+	}
+	var ends []func(done bool)
+	for _, other := range harmlessConfigs {
+		to := "" // the default
+		if other.name == one.name {
+			to = value
+		}
+		ends = append(ends, a.topicConfigs.BeginChange(topic, other.name, to))
+	}
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		row := &answer.(*protocol.AlterConfigsResponse).Responses[0]
+		if a.expectChange(row.ErrorCode, protocol.ErrNone) {
+			for _, end := range ends {
+				end(true)
+			}
+		}
+	})
+}
+
+// describeConfigs reads settings: those that clients changed, or those that the broker was started with.
+func (a *apiChecker) describeConfigs() {
+	topic := a.plan.Partition.Topic
+	request := protocol.NewDescribeConfigsRequest()
+	request.IncludeSynonyms = a.random(2, 3) == 0
+	resource := protocol.DescribeConfigsResource{ResourceType: client.ResourceTopic, ResourceName: topic}
+	ofBroker := a.random(3, 4) == 0
+	if ofBroker {
+		id := slices.Index(a.client.Brokers(), a.address) + 1 + int(a.client.Options().Apart)
+		resource = protocol.DescribeConfigsResource{ResourceType: client.ResourceBroker, ResourceName: strconv.Itoa(id)}
+	}
+	request.Resources = []protocol.DescribeConfigsResource{resource}
+	known := a.topicConfigs.Snapshot()
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		row := &answer.(*protocol.DescribeConfigsResponse).Results[0]
+		if !a.expect(row.ErrorCode, protocol.ErrNone) {
+			return
+		}
+		told := make(map[string]string)
+		for _, c := range row.Configs {
+			told[c.Name] = c.Value.Value
+		}
+		if ofBroker {
+			for _, row := range config.Rows() {
+				want := a.client.Hooks().Setting(row.Name)
+				if row.Rule.Type.IsSecret() {
+					want = "" // nobody is told
+					if told[row.Name] != "" {
+						a.failf("%s is told", row.Name)
+					}
+				}
+				if want != "" && told[row.Name] != want {
+					a.failf("%s is %q, and the broker was started with %q", row.Name, told[row.Name], want)
+				}
+			}
+			return
+		}
+		for _, before := range known {
+			now := a.topicConfigs.Get(before.Topic, before.Name)
+			if before.Topic == topic && before.Known && now.Changes == before.Changes && before.Value != "" && told[before.Name] != before.Value {
+				a.failf("%s is %q, and was set to %q", before.Name, told[before.Name], before.Value)
+			}
+		}
+	})
+}
+
+// listConfigResources lists what has settings: all, or topics alone. Version 0 knows neither.
+func (a *apiChecker) listConfigResources() {
+	request := protocol.NewListConfigResourcesRequest()
+	if a.random(2, 3) == 0 {
+		request.ResourceTypes = []int8{client.ResourceTopic, client.ResourceTopic}
+	}
+	least := int16(1)
+	if a.random(4, 4) == 0 && len(request.ResourceTypes) == 0 {
+		least = 0
+	}
+	a.send(request, least, func(answer protocol.Message, version int16) {
+		told := answer.(*protocol.ListConfigResourcesResponse)
+		if !a.expect(told.ErrorCode, protocol.ErrNone) {
+			return
+		}
+		listed := make(map[protocol.ConfigResource]bool)
+		for _, r := range told.ConfigResources {
+			if listed[r] || len(request.ResourceTypes) > 0 && r.ResourceType != client.ResourceTopic || version == 0 {
+				a.failf("version %d lists %+v, of types %v", version, r, request.ResourceTypes)
+			}
+			listed[r] = true
+		}
+		if version == 0 {
+			return
+		}
+		if !slices.ContainsFunc(told.ConfigResources, func(r protocol.ConfigResource) bool {
+			return r.ResourceType == client.ResourceTopic && r.ResourceName == a.plan.Partition.Topic
+		}) && a.standalone {
+			a.failf("the topic is not among %d resources", len(told.ConfigResources))
+		}
+	})
+}

@@ -1,0 +1,106 @@
+package admin
+
+import (
+	"barnabas/core/protocol"
+	"barnabas/sim/client"
+	"barnabas/sim/internal/workload"
+	"barnabas/sim/ledger"
+)
+
+func minListOffsetsVersion(time int64) int16 {
+	return map[int64]int16{client.MaxTimestamp: 7, client.EarliestLocalTimestamp: 8, client.LatestTieredTimestamp: 9, client.EarliestPendingUploadTimestamp: 11}[time]
+}
+
+// listOffsets looks up offsets by all that stands for a time, also while leaders change, and by times around those of known records.
+func (a *apiChecker) listOffsets() {
+	hooks, part := a.client.Hooks(), a.plan.Partition
+	time := -1 - int64(a.random(9, 3))
+	if time < client.EarliestPendingUploadTimestamp {
+		known := hooks.Ledger.Known(part)
+		stamp, ok := hooks.Ledger.StampOf(part, a.client.RandomOffset(part, known.Start, known.End, workload.StreamAPIChecker, a.plan.ID, a.stepID, 4))
+		if !ok {
+			return
+		}
+		time = stamp - 1 + int64(a.random(3, 5))
+	}
+	request := listOffsetsRequest(part, time)
+	found, ok := protocol.ListOffsetsPartitionResponse{}, false
+	before, asked, was := hooks.Ledger.Known(part), a.client.Now(), a.client.Leadership(part, a.address)
+	a.send(request, minListOffsetsVersion(time), func(answer protocol.Message, version int16) {
+		found = answer.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
+		hooks.Answered("list-offsets", found.ErrorCode)
+		if found.ErrorCode == protocol.ErrOffsetNotAvailable && version >= 5 || found.ErrorCode == protocol.ErrLeaderNotAvailable && version < 5 {
+			return // a new leader does not know yet what was committed
+		}
+		if !a.expect(found.ErrorCode, protocol.ErrNone) {
+			return
+		}
+		switch time {
+		case client.EarliestTimestamp, client.EarliestLocalTimestamp:
+			hooks.Witness.Starts(a.reader, asked, found.Offset)
+			hooks.Ledger.SeeStart(part, found.Offset)
+		case client.LatestTimestamp:
+			hooks.Witness.Latest(a.reader, asked, found.Offset, found.LeaderEpoch)
+			if a.standalone && !hooks.Damaged() && found.Offset < before.End {
+				a.failf("the log ends at %d, and %d was acknowledged or read before", found.Offset, before.End-1)
+			}
+		case client.LatestTieredTimestamp, client.EarliestPendingUploadTimestamp:
+			if found.Offset != -1 {
+				a.failf("offset %d for time %d, though nothing is tiered", found.Offset, time)
+			}
+		default:
+			ok = true
+		}
+	})
+	if !ok {
+		return
+	}
+	start := int64(1 << 62)
+	if is := a.client.Leadership(part, a.address); is.IsLeader && was.IsLeader && is.Epoch == was.Epoch && before.Lasts && !hooks.Resets && !hooks.Damaged() {
+		start = before.Start
+	}
+	if a.standalone && !hooks.Damaged() { // elsewhere a leader that was replaced, and does not know it, knows less
+		a.send(listOffsetsRequest(part, client.EarliestTimestamp), 0, func(answer protocol.Message, _ int16) {
+			if row := &answer.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]; row.ErrorCode == protocol.ErrNone {
+				start = row.Offset
+			}
+		})
+	}
+	hooks.Ledger.JudgeTime(part, time, found.Offset, found.Timestamp, before, start)
+}
+
+func listOffsetsRequest(part ledger.Partition, time int64) *protocol.ListOffsetsRequest {
+	row := protocol.NewListOffsetsPartition()
+	row.PartitionIndex, row.CurrentLeaderEpoch, row.Timestamp = part.Index, -1, time
+	request := protocol.NewListOffsetsRequest()
+	request.ReplicaId = -1
+	request.Topics = []protocol.ListOffsetsTopic{{Name: part.Topic, Partitions: []protocol.ListOffsetsPartition{row}}}
+	return request
+}
+
+// offsetForLeaderEpoch asks where a leader epoch ended.
+func (a *apiChecker) offsetForLeaderEpoch() {
+	hooks, part := a.client.Hooks(), a.plan.Partition
+	known := a.client.LeaderEpoch(part)
+	row := protocol.NewOffsetForLeaderPartition()
+	row.Partition, row.CurrentLeaderEpoch, row.LeaderEpoch = part.Index, known, known
+	if known > 0 && a.random(2, 3) == 0 {
+		row.LeaderEpoch = int32(a.random(uint64(known), 4))
+	}
+	request := protocol.NewOffsetForLeaderEpochRequest()
+	request.ReplicaId = -1
+	request.Topics = []protocol.OffsetForLeaderTopic{{Topic: part.Topic, Partitions: []protocol.OffsetForLeaderPartition{row}}}
+	before := hooks.Ledger.Known(part)
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		told := &answer.(*protocol.OffsetForLeaderEpochResponse).Topics[0].Partitions[0]
+		if !a.expect(told.ErrorCode, protocol.ErrNone, protocol.ErrFencedLeaderEpoch, protocol.ErrUnknownLeaderEpoch) {
+			return
+		}
+		switch {
+		case told.LeaderEpoch > row.LeaderEpoch, (told.LeaderEpoch < 0) != (told.EndOffset < 0):
+			a.failf("epoch %d ended at %d, for epoch %d", told.LeaderEpoch, told.EndOffset, row.LeaderEpoch)
+		case row.LeaderEpoch == known && a.standalone && !hooks.Damaged() && told.EndOffset >= 0 && told.EndOffset < before.End:
+			a.failf("the present epoch %d ends at %d, and %d was acknowledged or read before", known, told.EndOffset, before.End-1)
+		}
+	})
+}

@@ -1,0 +1,46 @@
+package admin
+
+import "barnabas/core/protocol"
+
+// unusedClientID is a client id that no client has, and the only one that inquiries set quotas for.
+const unusedClientID = "nobody"
+
+// describeQuotas asks for the quotas of nobody, which other inquiries set and take away.
+func (a *apiChecker) describeQuotas() {
+	request := protocol.NewDescribeClientQuotasRequest()
+	request.Components = []protocol.ComponentData{{EntityType: "client-id", Match: protocol.String(unusedClientID)}}
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		told := answer.(*protocol.DescribeClientQuotasResponse)
+		if !a.expect(told.ErrorCode, protocol.ErrNone) {
+			return
+		}
+		for _, row := range told.Entries {
+			if len(row.Entity) != 1 || row.Entity[0].EntityName.Value != unusedClientID || len(row.Values) != 1 || row.Values[0].Key != "producer_byte_rate" {
+				a.failf("told is %+v", row)
+			}
+		}
+	})
+}
+
+// alterQuotas sets such a quota, or takes it away, or wants one that there can't be.
+func (a *apiChecker) alterQuotas() {
+	change, want := protocol.OpData{Key: "producer_byte_rate", Value: 1000}, protocol.ErrNone
+	switch a.random(3, 3) {
+	case 0:
+		change.Value, change.Remove = 0, true
+	case 1:
+		change.Value, want = -1, protocol.ErrInvalidRequest
+	}
+	request := protocol.NewAlterClientQuotasRequest()
+	request.Entries = []protocol.AlterClientQuotasRequestEntryData{{
+		Entity: []protocol.AlterClientQuotasRequestEntityData{{EntityType: "client-id", EntityName: protocol.String(unusedClientID)}}, Ops: []protocol.OpData{change},
+	}}
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		told := answer.(*protocol.AlterClientQuotasResponse)
+		if len(told.Entries) != 1 {
+			a.failf("one entity was named, and told are %+v", told.Entries)
+			return
+		}
+		a.expectChange(told.Entries[0].ErrorCode, want)
+	})
+}

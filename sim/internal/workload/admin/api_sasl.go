@@ -1,0 +1,34 @@
+package admin
+
+import "barnabas/core/protocol"
+
+// saslHandshake and authenticate want to log in where nobody asks who clients are.
+func (a *apiChecker) saslHandshake() {
+	request := protocol.NewSaslHandshakeRequest()
+	request.Mechanism = "PLAIN"
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		a.expect(answer.(*protocol.SaslHandshakeResponse).ErrorCode, protocol.ErrIllegalSaslState)
+	})
+}
+
+func (a *apiChecker) saslAuthenticate() {
+	request := protocol.NewSaslAuthenticateRequest()
+	request.AuthBytes = []byte("\x00nobody\x00secret")
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		a.expect(answer.(*protocol.SaslAuthenticateResponse).ErrorCode, protocol.ErrIllegalSaslState)
+	})
+}
+
+// alterScramCredentials wants a user to go that there never was.
+func (a *apiChecker) alterScramCredentials() {
+	request := protocol.NewAlterUserScramCredentialsRequest()
+	request.Deletions = []protocol.ScramCredentialDeletion{{Name: "nobody", Mechanism: 1}}
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		told := answer.(*protocol.AlterUserScramCredentialsResponse)
+		if len(told.Results) != 1 || told.Results[0].User != "nobody" {
+			a.failf("one user was named, and told are %+v", told.Results)
+			return
+		}
+		a.expectChange(told.Results[0].ErrorCode, protocol.ErrResourceNotFound)
+	})
+}

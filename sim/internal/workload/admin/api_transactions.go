@@ -1,0 +1,96 @@
+package admin
+
+import "barnabas/core/protocol"
+
+// Nobody has the transactional id that is asked about here. So whoever asks about one is told that there is none: by a broker that coordinates nothing, or that
+// does not know the id.
+
+// expectUnknownTransaction says whether the code tells a client that there is no such transaction, and reports any other.
+func (a *apiChecker) expectUnknownTransaction(code protocol.Error) {
+	none := []protocol.Error{protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress}
+	if a.client.Hooks().Transacts { // others have transactions, so there is a coordinator
+		none = append(none, protocol.ErrInvalidProducerIdMapping, protocol.ErrTransactionalIdNotFound)
+	}
+	a.expect(code, none...)
+}
+
+const (
+	unknownID         = "nobody's"
+	unknownProducerID = int64(1) << 40
+)
+
+func (a *apiChecker) listTransactions() {
+	a.send(protocol.NewListTransactionsRequest(), 0, func(answer protocol.Message, _ int16) {
+		told := answer.(*protocol.ListTransactionsResponse)
+		if a.client.Hooks().Transacts {
+			a.expect(told.ErrorCode, protocol.ErrNone, protocol.ErrCoordinatorLoadInProgress)
+		} else if a.expect(told.ErrorCode, protocol.ErrNone) && len(told.TransactionStates) > 0 {
+			a.failf("%d transactions", len(told.TransactionStates))
+		}
+	})
+}
+
+func (a *apiChecker) describeTransactions() {
+	a.send(&protocol.DescribeTransactionsRequest{TransactionalIds: []string{unknownID}}, 0, func(answer protocol.Message, _ int16) {
+		a.expectUnknownTransaction(answer.(*protocol.DescribeTransactionsResponse).TransactionStates[0].ErrorCode)
+	})
+}
+
+func (a *apiChecker) addPartitionsToTxn() {
+	topics := []protocol.AddPartitionsToTxnTopic{{Name: a.plan.Partition.Topic, Partitions: []int32{a.plan.Partition.Index}}}
+	request := &protocol.AddPartitionsToTxnRequest{
+		V3AndBelowTransactionalId: unknownID, V3AndBelowProducerId: unknownProducerID, V3AndBelowTopics: topics,
+	}
+	least, most := int16(0), int16(3)
+	if a.random(2, 3) == 0 {
+		least, most = 4, 5
+		request = &protocol.AddPartitionsToTxnRequest{Transactions: []protocol.AddPartitionsToTxnTransaction{{
+			TransactionalId: unknownID, ProducerId: unknownProducerID, VerifyOnly: true, Topics: topics,
+		}}}
+	}
+	a.sendInRange(request, least, most, func(answer protocol.Message, version int16) {
+		told := answer.(*protocol.AddPartitionsToTxnResponse)
+		rows := told.ResultsByTopicV3AndBelow
+		if version >= 4 {
+			rows = told.ResultsByTransaction[0].TopicResults
+		}
+		a.expectUnknownTransaction(rows[0].ResultsByPartition[0].PartitionErrorCode)
+	})
+}
+
+func (a *apiChecker) addOffsetsToTxn() {
+	request := &protocol.AddOffsetsToTxnRequest{TransactionalId: unknownID, ProducerId: unknownProducerID, GroupId: unknownID}
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		a.expectUnknownTransaction(answer.(*protocol.AddOffsetsToTxnResponse).ErrorCode)
+	})
+}
+
+func (a *apiChecker) endTxn() {
+	request := &protocol.EndTxnRequest{TransactionalId: unknownID, ProducerId: unknownProducerID, Committed: true}
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		a.expectUnknownTransaction(answer.(*protocol.EndTxnResponse).ErrorCode)
+	})
+}
+
+func (a *apiChecker) txnOffsetCommit() {
+	request := protocol.NewTxnOffsetCommitRequest()
+	request.TransactionalId, request.ProducerId, request.GroupId = unknownID, unknownProducerID, unknownID
+	offset := protocol.NewTxnOffsetCommitRequestPartition()
+	offset.PartitionIndex = a.plan.Partition.Index
+	request.Topics = []protocol.TxnOffsetCommitRequestTopic{{
+		Name: a.plan.Partition.Topic, Partitions: []protocol.TxnOffsetCommitRequestPartition{offset},
+	}}
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		a.expectUnknownTransaction(answer.(*protocol.TxnOffsetCommitResponse).Topics[0].Partitions[0].ErrorCode)
+	})
+}
+
+// writeTxnMarkers ends a transaction where there is no partition.
+func (a *apiChecker) writeTxnMarkers() {
+	request := &protocol.WriteTxnMarkersRequest{Markers: []protocol.WritableTxnMarker{{
+		ProducerId: unknownProducerID, Topics: []protocol.WritableTxnMarkerTopic{{Name: unknownID, PartitionIndexes: []int32{0}}},
+	}}}
+	a.send(request, 0, func(answer protocol.Message, _ int16) {
+		a.expect(answer.(*protocol.WriteTxnMarkersResponse).Markers[0].Topics[0].Partitions[0].ErrorCode, protocol.ErrUnknownTopicOrPartition)
+	})
+}

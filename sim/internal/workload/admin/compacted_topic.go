@@ -1,0 +1,250 @@
+package admin
+
+import (
+	"fmt"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/task"
+	"barnabas/sim/client"
+	"barnabas/sim/internal/workload"
+	"barnabas/sim/ledger"
+)
+
+// CompactedTopicPlan is a compacted topic of one partition, with the only client that uses it.
+type CompactedTopicPlan struct {
+	Topic              string
+	SegmentBytes       string
+	TombstoneRetention time.Duration // of deletions; 0: they may go at any time
+	CompactionEnabled  bool          // brokers compact at all, and their clocks are right
+	StopAt             task.Instant
+}
+
+// CompactedTopic writes few keys again and again, and between two writes reads all that is there. It is the only one who does, so that it knows what
+// must be left, whatever compaction does meanwhile.
+type CompactedTopic struct {
+	client    *client.Client
+	plan      CompactedTopicPlan
+	model     *ledger.Keyed
+	producers [3]idempotentProducer
+	writes    uint64
+	finishing bool // the last reading is due
+	done      bool
+}
+
+// idempotentProducer is one idempotent producer. The first writes most, so that compaction comes to the last batch of the others.
+type idempotentProducer struct {
+	id             int64
+	epoch          int16
+	sequence       int32  // of its next record
+	lastBatch      []byte // its last batch
+	lastBaseOffset int64  // where that stands
+}
+
+// StartCompactedTopic starts it.
+func StartCompactedTopic(c *client.Client, plan CompactedTopicPlan) *CompactedTopic {
+	k := &CompactedTopic{client: c, plan: plan, model: ledger.NewKeyed()}
+	c.Go("compacted topic", k.run)
+	return k
+}
+
+// Finish has everything read once more.
+func (k *CompactedTopic) Finish() { k.finishing = true }
+
+// Done says whether that was done.
+func (k *CompactedTopic) Done() bool { return k.done }
+
+func (k *CompactedTopic) run(t *task.Task) {
+	k.createTopic(t)
+	for i := range k.producers {
+		k.producers[i].sequence = k.client.FirstSequence(uint64(i))
+		k.initProducerID(t, &k.producers[i])
+	}
+	for k.client.Now() < k.plan.StopAt {
+		k.writeRandomBatch(t)
+		if k.client.Random(25, workload.StreamCompactedTopic, k.writes, 7) == 0 {
+			k.resendLastBatch(t, &k.producers[k.client.Random(uint64(len(k.producers)), workload.StreamCompactedTopic, k.writes, 8)])
+		}
+		if k.client.Random(25, workload.StreamCompactedTopic, k.writes, 1) == 0 {
+			k.check(t)
+		}
+		t.Sleep(k.client.Now().Add(time.Duration(k.client.Random(uint64(150*time.Millisecond), workload.StreamCompactedTopic, k.writes, 2))))
+	}
+	for !k.finishing {
+		t.Sleep(k.client.Now().Add(100 * time.Millisecond))
+	}
+	k.check(t)
+	if k.plan.CompactionEnabled && k.singleBroker() {
+		k.checkCompactionCompletes(t)
+		k.check(t)
+	}
+	k.done = true
+}
+
+// retryOnLeader asks the partition's leader until its answer is good.
+func retryOnLeader[T protocol.Message](k *CompactedTopic, t *task.Task, request protocol.Message, version int16, good func(T) bool) {
+	retryOn(k, t, func() string {
+		if k.singleBroker() {
+			return k.client.Brokers()[0]
+		}
+		address, _ := k.client.Leader(t, k.partition())
+		return address
+	}, request, version, good)
+}
+
+func (k *CompactedTopic) partition() ledger.Partition { return ledger.Partition{Topic: k.plan.Topic} }
+
+// retryOn asks whoever whom names until the answer is good.
+func retryOn[T protocol.Message](k *CompactedTopic, t *task.Task, whom func() string, request protocol.Message, version int16, good func(T) bool) {
+	for {
+		address := whom()
+		reply, err := k.client.SharedConn(address, true).Send(request, version, client.RequestTimeout).Wait(t)
+		k.client.Hooks().Operation()
+		if err == nil {
+			ok := good(reply.Message.(T))
+			if reply.Release(); ok {
+				return
+			}
+		}
+		k.client.ForgetLeader(k.partition(), address)
+		k.client.BackOff(t)
+	}
+}
+
+// singleBroker says whether there is one broker.
+func (k *CompactedTopic) singleBroker() bool { return len(k.client.Brokers()) == 1 }
+
+// createTopic makes the topic.
+func (k *CompactedTopic) createTopic(t *task.Task) {
+	topic := protocol.NewCreatableTopic()
+	topic.Name, topic.NumPartitions, topic.ReplicationFactor = k.plan.Topic, 1, -1
+	topic.Configs = []protocol.CreatableTopicConfig{
+		{Name: "cleanup.policy", Value: protocol.String("compact")}, {Name: "internal.segment.bytes", Value: protocol.String(k.plan.SegmentBytes)},
+	}
+	request := protocol.NewCreateTopicsRequest()
+	request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, 1000
+	retryOn(k, t, k.client.RandomBroker, request, 7, func(m *protocol.CreateTopicsResponse) bool {
+		return m.Topics[0].ErrorCode == protocol.ErrNone || m.Topics[0].ErrorCode == protocol.ErrTopicAlreadyExists
+	})
+}
+
+func (k *CompactedTopic) initProducerID(t *task.Task, h *idempotentProducer) {
+	request := protocol.NewInitProducerIdRequest()
+	request.TransactionalId = protocol.NullString{}
+	request.TransactionTimeoutMs, request.ProducerId, request.ProducerEpoch = 60000, -1, -1
+	retryOnLeader(k, t, request, 4, func(m *protocol.InitProducerIdResponse) bool {
+		if h.id, h.epoch = m.ProducerId, m.ProducerEpoch; m.ErrorCode != protocol.ErrNone {
+			return false
+		}
+		k.client.Hooks().Ledger.GiveID(h.id)
+		return true
+	})
+}
+
+// writeRandomBatch writes one batch, and waits until it is acknowledged.
+func (k *CompactedTopic) writeRandomBatch(t *task.Task) {
+	k.writes++
+	h := &k.producers[0]
+	if k.client.Random(20, workload.StreamCompactedTopic, k.writes, 9) == 0 {
+		h = &k.producers[1+k.client.Random(uint64(len(k.producers)-1), workload.StreamCompactedTopic, k.writes, 10)]
+	}
+	b := record.NewBuilder(nil, 0, -1)
+	b.SetProducer(h.id, h.epoch, h.sequence)
+	now := k.client.Hooks().Wall()
+	var records []ledger.KeyedRecord
+	for i := range 1 + k.client.Random(3, workload.StreamCompactedTopic, k.writes, 3) {
+		keys := uint64(9)
+		if k.client.Random(3, workload.StreamCompactedTopic, k.writes, 11, i) == 0 {
+			keys = 200 // most of which are left as they are for long
+		}
+		r := ledger.KeyedRecord{Key: fmt.Sprint("key ", k.client.Random(keys, workload.StreamCompactedTopic, k.writes, 4, i)), Deletes: k.client.Random(5, workload.StreamCompactedTopic, k.writes, 5, i) == 0}
+		var value []byte
+		if !r.Deletes {
+			value = fmt.Appendf(nil, "%d.%d %0*d", k.writes, i, int(k.client.Random(400, workload.StreamCompactedTopic, k.writes, 6, i)), 0)
+			r.Value = string(value)
+		}
+		b.Append(now, []byte(r.Key), value)
+		records = append(records, r)
+	}
+	k.produceAndRecord(t, h, b, records, now)
+}
+
+// produceAndRecord has the producer send the batch of these records, and notes where they stand.
+func (k *CompactedTopic) produceAndRecord(t *task.Task, h *idempotentProducer, b *record.Builder, records []ledger.KeyedRecord, now int64) {
+	h.sequence = client.SequenceAfter(h.sequence, int32(len(records)))
+	h.lastBatch = b.Finish(0)
+	h.lastBaseOffset = k.sendLastBatch(t, h)
+	for i, r := range records {
+		r.Offset = h.lastBaseOffset + int64(i)
+		k.model.Wrote(r, now)
+	}
+}
+
+// sendLastBatch sends the producer's last batch until it is acknowledged, and returns where it stands.
+func (k *CompactedTopic) sendLastBatch(t *task.Task, h *idempotentProducer) (base int64) {
+	request := protocol.NewProduceRequest()
+	request.Acks, request.TimeoutMs = -1, 1000
+	request.TopicData = []protocol.TopicProduceData{{Name: k.plan.Topic, PartitionData: []protocol.PartitionProduceData{{
+		Records: protocol.Records{Bytes: h.lastBatch},
+	}}}}
+	retryOnLeader(k, t, request, 9, func(m *protocol.ProduceResponse) bool {
+		row := &m.Responses[0].PartitionResponses[0]
+		base = row.BaseOffset
+		return row.ErrorCode == protocol.ErrNone
+	})
+	return base
+}
+
+// resendLastBatch sends a producer's last batch once more, as one does that got no answer. Compaction may have removed its records, but not the memory
+// of it.
+func (k *CompactedTopic) resendLastBatch(t *task.Task, h *idempotentProducer) {
+	if h.lastBatch == nil {
+		return
+	}
+	k.model.Repeated(h.lastBaseOffset, k.sendLastBatch(t, h), func(invariant, detail string) { k.client.Hooks().Violate(invariant, k.plan.Topic+": "+detail) })
+}
+
+// maxReadAttempts is how often everything is read before what is wrong counts: a deletion may go while its key is being read.
+const maxReadAttempts = 3
+
+// check reads everything and has it judged.
+func (k *CompactedTopic) check(t *task.Task) {
+	for try := 1; ; try++ {
+		after := k.client.Hooks().Wall() - k.plan.TombstoneRetention.Milliseconds()
+		right := k.model.Judge(k.readAll(t), after, func(invariant, detail string) {
+			if try == maxReadAttempts {
+				k.client.Hooks().Violate(invariant, k.plan.Topic+": "+detail)
+			}
+		})
+		if right || try == maxReadAttempts {
+			return
+		}
+	}
+}
+
+// readAll reads the topic from its start to its end.
+func (k *CompactedTopic) readAll(t *task.Task) (all []ledger.KeyedRecord) {
+	for position, end := int64(0), k.model.End(); position < end; {
+		request := protocol.NewFetchRequest()
+		request.ReplicaId, request.MaxWaitMs, request.MinBytes, request.MaxBytes = -1, 100, 0, 1<<20
+		row := protocol.NewFetchPartition()
+		row.FetchOffset, row.PartitionMaxBytes, row.CurrentLeaderEpoch, row.LastFetchedEpoch, row.LogStartOffset = position, 1<<20, -1, -1, -1
+		request.Topics = []protocol.FetchTopic{{Topic: k.plan.Topic, Partitions: []protocol.FetchPartition{row}}}
+		retryOnLeader(k, t, request, 11, func(m *protocol.FetchResponse) bool {
+			if len(m.Responses) != 1 || m.Responses[0].Partitions[0].ErrorCode != protocol.ErrNone {
+				return false
+			}
+			row := &m.Responses[0].Partitions[0]
+			end = max(end, row.HighWatermark)
+			next, err := ledger.ReadKeyed(row.Records.Bytes, position, func(r ledger.KeyedRecord) { all = append(all, r) })
+			if err != nil {
+				k.client.Hooks().Violate("CorruptBatch", k.plan.Topic+": "+err.Error())
+			}
+			moved := next > position
+			position = next
+			return moved || position >= end // a new leader does not know at once how much is committed
+		})
+	}
+	return all
+}

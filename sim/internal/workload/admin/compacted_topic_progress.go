@@ -1,0 +1,69 @@
+package admin
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/task"
+	"barnabas/sim/client"
+	"barnabas/sim/ledger"
+)
+
+// At the end compaction must get its work done. The client has the topic compacted as often as there is anything new, writes some more, and
+// from then on only closes segments: that is what makes a pass due. Within compactionTimeout nothing may be left that newer records have replaced, and
+// no deletion that everybody has had time to learn of.
+const (
+	finalWrites            = 12
+	compactionPollInterval = 300 * time.Millisecond
+	compactionTimeout      = 2 * time.Minute
+)
+
+// checkCompactionCompletes judges that.
+func (k *CompactedTopic) checkCompactionCompletes(t *task.Task) {
+	k.compactEagerly(t)
+	from := k.model.End() // a deletion from before may have begun to wait for as long as was set then
+	for range finalWrites {
+		k.writeRandomBatch(t)
+	}
+	to, until := k.model.End(), k.client.Now().Add(compactionTimeout)
+	for {
+		k.rollSegment(t)
+		t.Sleep(k.client.Now().Add(compactionPollInterval))
+		left := k.model.Left(k.readAll(t), from, to)
+		if left == "" {
+			return
+		}
+		if k.client.Now() >= until {
+			k.client.Hooks().Violate("CompactionUndone", fmt.Sprintf("%s: after %v of passes, %s", k.plan.Topic, compactionTimeout, left))
+			return
+		}
+	}
+}
+
+// compactEagerly has everything compacted soon, and deletions go with the next pass.
+func (k *CompactedTopic) compactEagerly(t *task.Task) {
+	resource := protocol.IncrementalAlterConfigsResource{ResourceType: client.ResourceTopic, ResourceName: k.plan.Topic}
+	for _, name := range []string{"min.cleanable.dirty.ratio", "min.compaction.lag.ms", "delete.retention.ms"} {
+		resource.Configs = append(resource.Configs, protocol.IncrementalAlterableConfig{Name: name, Value: protocol.String("0")})
+	}
+	request := protocol.NewIncrementalAlterConfigsRequest()
+	request.Resources = []protocol.IncrementalAlterConfigsResource{resource}
+	retryOnLeader(k, t, request, 1, func(m *protocol.IncrementalAlterConfigsResponse) bool {
+		return m.Responses[0].ErrorCode == protocol.ErrNone
+	})
+	k.plan.TombstoneRetention = 0
+}
+
+// rollSegment writes as much as a segment holds, under one key.
+func (k *CompactedTopic) rollSegment(t *task.Task) {
+	for range 5 {
+		r := ledger.KeyedRecord{Key: "filler", Value: strings.Repeat("=", 1000)}
+		b, now := record.NewBuilder(nil, 0, -1), k.client.Hooks().Wall()
+		b.SetProducer(k.producers[0].id, k.producers[0].epoch, k.producers[0].sequence)
+		b.Append(now, []byte(r.Key), []byte(r.Value))
+		k.produceAndRecord(t, &k.producers[0], b, []ledger.KeyedRecord{r}, now)
+	}
+}

@@ -1,0 +1,241 @@
+package admin
+
+import (
+	"fmt"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/core/task"
+	"barnabas/sim/client"
+	"barnabas/sim/internal/workload"
+)
+
+// HealthCheckPlan is what a checkup tries.
+type HealthCheckPlan struct {
+	Groups, Transactions bool // there is a small log for them
+	// OffsetRetention is how long the offset of a group without members is kept, and OffsetRetentionCheck how often brokers look for such; 0: for too long.
+	OffsetRetention, OffsetRetentionCheck time.Duration
+	// RecordLatency is told how long an operation took, in which round.
+	RecordLatency func(round int, what string, span time.Duration)
+	// ReadMetrics sums up what all brokers have counted of a topic, and calls done with that.
+	ReadMetrics func(topic string, done func(TopicMetrics))
+}
+
+// TopicMetrics is what all brokers together have counted of a topic.
+type TopicMetrics struct {
+	Records, Bytes, Batches, Fetched int64
+}
+
+// HealthCheck is a client that tries each kind of operation when all is calm, and no other client is there. So it knows each answer, and how long any
+// may take. What it does in one round it does again in the next, which must cost no more.
+type HealthCheck struct {
+	client      *client.Client
+	plan        HealthCheckPlan
+	task        *task.Task
+	round       int
+	operation   string
+	randomCount uint64
+	expected    TopicMetrics
+	done        bool
+
+	topic      string
+	topicID    protocol.UUID
+	leaders    []string // of its partitions
+	endOffsets []int64
+}
+
+// healthCheckRounds is how often everything is tried.
+const healthCheckRounds = 2
+
+const healthCheckPartitions = 4
+
+// StartHealthCheck starts one.
+func StartHealthCheck(c *client.Client, p HealthCheckPlan) *HealthCheck {
+	u := &HealthCheck{client: c, plan: p}
+	c.Go("check up", func(t *task.Task) {
+		u.task = t
+		for u.round = range healthCheckRounds {
+			u.runRound()
+		}
+		u.done = true
+	})
+	return u
+}
+
+// Done says whether everything was tried.
+func (u *HealthCheck) Done() bool { return u.done }
+
+// Pending says what it is at.
+func (u *HealthCheck) Pending() string {
+	return fmt.Sprintf("a client that is alone waits for an answer, when it wants to %s for the time %d", u.operation, u.round+1)
+}
+
+func (u *HealthCheck) now() task.Instant { return u.client.Now() }
+
+func (u *HealthCheck) failf(format string, arguments ...any) {
+	u.client.Hooks().Violate("WrongAnswer", fmt.Sprintf("%s, by a client that is alone, for the time %d: ", u.operation, u.round+1)+fmt.Sprintf(format, arguments...))
+}
+
+// randomBroker draws one.
+func (u *HealthCheck) randomBroker() string {
+	u.randomCount++
+	all := u.client.Brokers()
+	return all[u.client.Random(uint64(len(all)), workload.StreamHealthCheck, u.randomCount)]
+}
+
+// measure does one thing, again after a refusal, and tells how long all of that took. Another broker may need a moment until it knows what was changed.
+func (u *HealthCheck) measure(what string, try func() protocol.Error) {
+	u.operation = what
+	for began := u.now(); ; u.task.Sleep(u.now().Add(5 * time.Millisecond)) {
+		if code := try(); code == protocol.ErrNone {
+			u.plan.RecordLatency(u.round, what, u.now().Sub(began))
+			return
+		}
+	}
+}
+
+// send sends a request, and returns the code that read finds in its answer.
+func (u *HealthCheck) send(address string, m protocol.Message, version int16, read func(protocol.Message) protocol.Error) protocol.Error {
+	reply, err := u.client.SharedConn(address, true).Send(m, version, client.RequestTimeout).Wait(u.task)
+	u.client.Hooks().Operation()
+	if err != nil {
+		return protocol.ErrNetworkException
+	}
+	defer reply.Release()
+	return read(reply.Message)
+}
+
+// runRound does everything once, with a topic of its own.
+func (u *HealthCheck) runRound() {
+	u.topic, u.expected = fmt.Sprint("checkup-", u.round), TopicMetrics{}
+	u.measure("make a topic", u.createTopic)
+	u.measure("find its leaders", u.findLeaders)
+	u.endOffsets = make([]int64, healthCheckPartitions)
+	for p := range int32(healthCheckPartitions) {
+		u.measure("write", func() protocol.Error { return u.produce(p, 3) })
+	}
+	u.measure("find the ends", u.checkEndOffsets)
+	u.fetchInSessions()
+	if u.plan.Groups {
+		u.commitOffset()
+	}
+	if u.plan.Transactions {
+		u.runTransactions()
+	}
+	u.measure("alter a setting", u.alterConfig)
+	u.measure("delete records", u.deleteRecords)
+	u.checkMetrics()
+	if u.client.Hooks().Setting("delete.topic.enable") != "false" {
+		u.measure("delete the topic", u.deleteTopic)
+	}
+}
+
+func (u *HealthCheck) createTopic() protocol.Error {
+	topic := protocol.NewCreatableTopic()
+	topic.Name, topic.NumPartitions, topic.ReplicationFactor = u.topic, healthCheckPartitions, -1
+	topic.Configs = []protocol.CreatableTopicConfig{{Name: "retention.ms", Value: protocol.String("-1")}, {Name: "retention.bytes", Value: protocol.String("-1")}}
+	request := protocol.NewCreateTopicsRequest()
+	request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, 1000
+	return u.send(u.randomBroker(), request, 7, func(m protocol.Message) protocol.Error {
+		row := &m.(*protocol.CreateTopicsResponse).Topics[0]
+		u.topicID = row.TopicId
+		return row.ErrorCode
+	})
+}
+
+func (u *HealthCheck) findLeaders() protocol.Error {
+	u.leaders = make([]string, healthCheckPartitions)
+	request := protocol.NewMetadataRequest()
+	request.Topics, request.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{{Name: protocol.String(u.topic)}}, false
+	return u.send(u.randomBroker(), request, 12, func(m protocol.Message) protocol.Error {
+		answer := m.(*protocol.MetadataResponse)
+		if code := answer.Topics[0].ErrorCode; code != protocol.ErrNone {
+			return code
+		}
+		for _, p := range answer.Topics[0].Partitions {
+			for _, b := range answer.Brokers {
+				if b.NodeId == p.LeaderId {
+					u.leaders[p.PartitionIndex] = client.JoinAddress(b.Host, b.Port)
+				}
+			}
+			if u.leaders[p.PartitionIndex] == "" {
+				return protocol.ErrLeaderNotAvailable
+			}
+		}
+		return protocol.ErrNone
+	})
+}
+
+// checkEndOffsets asks where all partitions end.
+func (u *HealthCheck) checkEndOffsets() protocol.Error {
+	for p := range int32(healthCheckPartitions) {
+		row := protocol.NewListOffsetsPartition()
+		row.PartitionIndex, row.CurrentLeaderEpoch, row.Timestamp = p, -1, client.LatestTimestamp
+		request := protocol.NewListOffsetsRequest()
+		request.ReplicaId, request.Topics = -1, []protocol.ListOffsetsTopic{{Name: u.topic, Partitions: []protocol.ListOffsetsPartition{row}}}
+		code := u.send(u.leaders[p], request, 7, func(m protocol.Message) protocol.Error {
+			found := &m.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
+			if found.ErrorCode == protocol.ErrNone && found.Offset != u.endOffsets[p] {
+				u.failf("partition %d ends at %d, and %d records were acknowledged", p, found.Offset, u.endOffsets[p])
+			}
+			return found.ErrorCode
+		})
+		if code != protocol.ErrNone {
+			return code
+		}
+	}
+	return protocol.ErrNone
+}
+
+func (u *HealthCheck) alterConfig() protocol.Error {
+	request := protocol.NewIncrementalAlterConfigsRequest()
+	request.Resources = []protocol.IncrementalAlterConfigsResource{{
+		ResourceType: client.ResourceTopic, ResourceName: u.topic,
+		Configs: []protocol.IncrementalAlterableConfig{{Name: "retention.ms", Value: protocol.String("86400000")}},
+	}}
+	return u.send(u.randomBroker(), request, 1, func(m protocol.Message) protocol.Error {
+		return m.(*protocol.IncrementalAlterConfigsResponse).Responses[0].ErrorCode
+	})
+}
+
+// deleteRecords deletes the first record of a partition.
+func (u *HealthCheck) deleteRecords() protocol.Error {
+	row := protocol.NewDeleteRecordsPartition()
+	row.Offset = 1
+	request := protocol.NewDeleteRecordsRequest()
+	request.TimeoutMs, request.Topics = 1000, []protocol.DeleteRecordsTopic{{Name: u.topic, Partitions: []protocol.DeleteRecordsPartition{row}}}
+	return u.send(u.leaders[0], request, 2, func(m protocol.Message) protocol.Error {
+		told := &m.(*protocol.DeleteRecordsResponse).Topics[0].Partitions[0]
+		if told.ErrorCode == protocol.ErrNone && told.LowWatermark != 1 {
+			u.failf("the low watermark is %d, and was to be 1", told.LowWatermark)
+		}
+		return told.ErrorCode
+	})
+}
+
+func (u *HealthCheck) deleteTopic() protocol.Error {
+	row := protocol.NewDeleteTopicState()
+	row.TopicId = u.topicID
+	row.Name = protocol.NullString{}
+	request := protocol.NewDeleteTopicsRequest()
+	request.Topics, request.TimeoutMs = []protocol.DeleteTopicState{row}, 1000
+	return u.send(u.randomBroker(), request, 6, func(m protocol.Message) protocol.Error {
+		return m.(*protocol.DeleteTopicsResponse).Responses[0].ErrorCode
+	})
+}
+
+// checkMetrics compares what brokers have counted with what was sent and read.
+func (u *HealthCheck) checkMetrics() {
+	u.operation = "count"
+	counted, isCounted := TopicMetrics{}, false
+	u.plan.ReadMetrics(u.topic, func(c TopicMetrics) { counted, isCounted = c, true })
+	for !isCounted {
+		u.task.Sleep(u.now().Add(time.Millisecond))
+	}
+	if u.client.Hooks().Setting("compression.type") != "" { // brokers pack what they are sent
+		counted.Bytes = u.expected.Bytes
+	}
+	if counted != u.expected {
+		u.failf("the metrics of all brokers say %+v of a topic that nobody else has, and right is %+v", counted, u.expected)
+	}
+}

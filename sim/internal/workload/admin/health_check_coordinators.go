@@ -1,0 +1,137 @@
+package admin
+
+import (
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/sim/client"
+)
+
+const healthCheckID = "checkup"
+
+// findCoordinator finds who coordinates.
+func (u *HealthCheck) findCoordinator(kind int8) (address string) {
+	u.measure("find a coordinator", func() protocol.Error {
+		request := protocol.NewFindCoordinatorRequest()
+		request.KeyType, request.CoordinatorKeys = kind, []string{healthCheckID}
+		return u.send(u.randomBroker(), request, 6, func(m protocol.Message) protocol.Error {
+			row := &m.(*protocol.FindCoordinatorResponse).Coordinators[0]
+			address = client.JoinAddress(string(append([]byte(nil), row.Host...)), row.Port)
+			return row.ErrorCode
+		})
+	})
+	return address
+}
+
+// commitOffset commits an offset for a group without members, and asks for it.
+func (u *HealthCheck) commitOffset() {
+	at, offset := u.findCoordinator(client.GroupCoordinator), int64(u.round+1)
+	u.measure("commit an offset", func() protocol.Error {
+		request := protocol.NewOffsetCommitRequest()
+		request.GroupId, request.GenerationIdOrMemberEpoch = healthCheckID, client.NoGeneration
+		row := protocol.NewOffsetCommitRequestPartition()
+		row.CommittedOffset = offset
+		request.Topics = []protocol.OffsetCommitRequestTopic{{Name: u.topic, Partitions: []protocol.OffsetCommitRequestPartition{row}}}
+		return u.send(at, request, 8, func(m protocol.Message) protocol.Error {
+			return m.(*protocol.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode
+		})
+	})
+	committed := u.now()
+	u.checkCommittedOffset(at, offset)
+	if u.round < healthCheckRounds-1 || u.plan.OffsetRetention == 0 {
+		return
+	}
+	// Nobody is in the group, so its offset is kept for so long, and no longer.
+	u.task.Sleep(committed.Add(u.plan.OffsetRetention - expirySlack))
+	u.checkCommittedOffset(at, offset)
+	u.task.Sleep(committed.Add(u.plan.OffsetRetention + u.plan.OffsetRetentionCheck + expirySlack))
+	u.checkCommittedOffset(at, -1)
+	u.client.Hooks().Sometimes("offset-expired-in-time")
+}
+
+// expirySlack is how much longer an offset may take to go, or earlier it may be asked for.
+const expirySlack = 2 * time.Second
+
+// checkCommittedOffset asks for the group's offset, which has to be that.
+func (u *HealthCheck) checkCommittedOffset(at string, offset int64) {
+	u.measure("ask for a committed offset", func() protocol.Error {
+		request := protocol.NewOffsetFetchRequest()
+		request.GroupId, request.Topics = healthCheckID, []protocol.OffsetFetchRequestTopic{{Name: u.topic, PartitionIndexes: []int32{0}}}
+		return u.send(at, request, 7, func(m protocol.Message) protocol.Error {
+			answer := m.(*protocol.OffsetFetchResponse)
+			if answer.ErrorCode != protocol.ErrNone {
+				return answer.ErrorCode
+			}
+			if row := &answer.Topics[0].Partitions[0]; row.ErrorCode == protocol.ErrNone && row.CommittedOffset != offset {
+				u.failf("offset %d is told, and right is %d", row.CommittedOffset, offset)
+			}
+			return answer.Topics[0].Partitions[0].ErrorCode
+		})
+	})
+}
+
+// runTransactions goes through two transactions, one right after the other.
+func (u *HealthCheck) runTransactions() {
+	at := u.findCoordinator(client.TransactionCoordinator)
+	producer, epoch, sequence := int64(-1), int16(-1), int32(0)
+	u.measure("begin as a transactional producer", func() protocol.Error {
+		request := protocol.NewInitProducerIdRequest()
+		request.TransactionalId, request.TransactionTimeoutMs, request.ProducerId, request.ProducerEpoch = protocol.String(healthCheckID), 10_000, -1, -1
+		return u.send(at, request, 4, func(m protocol.Message) protocol.Error {
+			answer := m.(*protocol.InitProducerIdResponse)
+			producer, epoch = answer.ProducerId, answer.ProducerEpoch
+			return answer.ErrorCode
+		})
+	})
+	for range 2 {
+		u.measure("begin a transaction", func() protocol.Error {
+			request := &protocol.AddPartitionsToTxnRequest{
+				V3AndBelowTransactionalId: healthCheckID, V3AndBelowProducerId: producer, V3AndBelowProducerEpoch: epoch,
+				V3AndBelowTopics: []protocol.AddPartitionsToTxnTopic{{Name: u.topic, Partitions: []int32{0}}},
+			}
+			return u.send(at, request, 3, func(m protocol.Message) protocol.Error {
+				return m.(*protocol.AddPartitionsToTxnResponse).ResultsByTopicV3AndBelow[0].ResultsByPartition[0].PartitionErrorCode
+			})
+		})
+		u.measure("write in a transaction", func() protocol.Error {
+			b := record.NewBuilder(nil, record.TransactionalBatch, -1)
+			b.SetProducer(producer, epoch, sequence)
+			b.Append(u.client.Hooks().Wall(), nil, []byte("in a transaction"))
+			batch := b.Finish(0)
+			request := protocol.NewProduceRequest()
+			request.TransactionalId, request.Acks, request.TimeoutMs = protocol.String(healthCheckID), -1, int32(client.RequestTimeout.Milliseconds())
+			request.TopicData = []protocol.TopicProduceData{{Name: u.topic, PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: batch}}}}}
+			return u.send(u.leaders[0], request, 9, func(m protocol.Message) protocol.Error { return u.handleProduceResponse(m, 0, 1, int64(len(batch))) })
+		})
+		sequence++
+		u.measure("commit a transaction", func() protocol.Error {
+			request := &protocol.EndTxnRequest{TransactionalId: healthCheckID, ProducerId: producer, ProducerEpoch: epoch, Committed: true}
+			return u.send(at, request, 3, func(m protocol.Message) protocol.Error { return m.(*protocol.EndTxnResponse).ErrorCode })
+		})
+		u.measure("read what was committed", u.awaitLastStableOffset)
+	}
+}
+
+// awaitLastStableOffset waits until consumers of committed records may read the marker of the last transaction.
+func (u *HealthCheck) awaitLastStableOffset() protocol.Error {
+	u.endOffsets[0]++ // the marker, which brokers count as Kafka's do
+	u.expected.Records, u.expected.Batches, u.expected.Bytes = u.expected.Records+1, u.expected.Batches+1, u.expected.Bytes+int64(len(record.AppendMarker(nil, record.Marker{Committed: true}, 0, 0, 0)))
+	for {
+		row := protocol.NewListOffsetsPartition()
+		row.CurrentLeaderEpoch, row.Timestamp = -1, client.LatestTimestamp
+		request := protocol.NewListOffsetsRequest()
+		request.ReplicaId, request.IsolationLevel = -1, 1
+		request.Topics = []protocol.ListOffsetsTopic{{Name: u.topic, Partitions: []protocol.ListOffsetsPartition{row}}}
+		end := int64(-1)
+		u.send(u.leaders[0], request, 7, func(m protocol.Message) protocol.Error {
+			found := &m.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
+			end = found.Offset
+			return found.ErrorCode
+		})
+		if end >= u.endOffsets[0] {
+			return protocol.ErrNone
+		}
+		u.task.Sleep(u.now().Add(5 * time.Millisecond))
+	}
+}

@@ -1,0 +1,192 @@
+package admin
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/task"
+	"barnabas/core/wire"
+	"barnabas/sim/client"
+	"barnabas/sim/ledger"
+)
+
+// produceRequest returns a request that writes so many records to a partition, and their bytes.
+func (u *HealthCheck) produceRequest(p int32, count int) (*protocol.ProduceRequest, int64) {
+	b := record.NewBuilder(nil, 0, -1)
+	for i := range count {
+		b.Append(u.client.Hooks().Wall(), nil, fmt.Appendf(nil, "%d.%d", p, u.endOffsets[p]+int64(i)))
+	}
+	batch := b.Finish(0)
+	request := protocol.NewProduceRequest()
+	request.Acks, request.TimeoutMs = -1, int32(client.RequestTimeout.Milliseconds())
+	request.TopicData = []protocol.TopicProduceData{{Name: u.topic, PartitionData: []protocol.PartitionProduceData{{Index: p, Records: protocol.Records{Bytes: batch}}}}}
+	return request, int64(len(batch))
+}
+
+// produce writes so many records to a partition.
+func (u *HealthCheck) produce(p int32, count int) protocol.Error {
+	request, bytes := u.produceRequest(p, count)
+	return u.send(u.leaders[p], request, 9, func(m protocol.Message) protocol.Error { return u.handleProduceResponse(m, p, count, bytes) })
+}
+
+func (u *HealthCheck) handleProduceResponse(m protocol.Message, p int32, count int, bytes int64) protocol.Error {
+	row := &m.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
+	if row.ErrorCode == protocol.ErrNone {
+		if row.BaseOffset != u.endOffsets[p] {
+			u.failf("the next record of partition %d is at %d, and %d were acknowledged before", p, row.BaseOffset, u.endOffsets[p])
+		}
+		u.endOffsets[p] += int64(count)
+		u.expected.Records, u.expected.Batches, u.expected.Bytes = u.expected.Records+int64(count), u.expected.Batches+1, u.expected.Bytes+bytes
+	}
+	return row.ErrorCode
+}
+
+// sessionReader is a fetch session over several partitions.
+type sessionReader struct {
+	*HealthCheck
+	conn       *client.Conn
+	sessionID  int32
+	epoch      int32
+	partitions []int32 // that the leader has
+	positions  []int64 // of each partition of the topic
+}
+
+// fetchInSessions reads everything, from each leader in one session.
+func (u *HealthCheck) fetchInSessions() {
+	next := make([]int64, healthCheckPartitions)
+	for p, address := range u.leaders {
+		if slices.Index(u.leaders, address) < p {
+			continue // it was asked already
+		}
+		r := &sessionReader{HealthCheck: u, conn: u.client.NewConn(address, "sim-checkup"), positions: next}
+		for q := range u.leaders {
+			if u.leaders[q] == address {
+				r.partitions = append(r.partitions, int32(q))
+			}
+		}
+		u.measure("read", r.readAll)
+		u.measure("hear of a new record", r.awaitNewRecord)
+		u.measure("forget a partition", r.forgetPartition)
+		r.conn.Close()
+	}
+}
+
+// fetch asks once, for the partitions that are named, and returns which were told of.
+func (r *sessionReader) fetch(wait time.Duration, named, forgotten []int32) *task.Pending[*wire.Reply] {
+	request := protocol.NewFetchRequest()
+	request.ReplicaId = -1
+	request.MaxWaitMs, request.MinBytes, request.MaxBytes = int32(wait.Milliseconds()), 1, 1<<20
+	request.SessionId, request.SessionEpoch = r.sessionID, r.epoch
+	topic := protocol.FetchTopic{TopicId: r.HealthCheck.topicID}
+	for _, p := range named {
+		row := protocol.NewFetchPartition()
+		row.Partition, row.FetchOffset, row.PartitionMaxBytes = p, r.positions[p], 1<<20
+		row.CurrentLeaderEpoch, row.LastFetchedEpoch, row.LogStartOffset = -1, -1, -1
+		topic.Partitions = append(topic.Partitions, row)
+	}
+	if len(named) > 0 {
+		request.Topics = []protocol.FetchTopic{topic}
+	}
+	if len(forgotten) > 0 {
+		request.ForgottenTopicsData = []protocol.FetchForgottenTopic{{TopicId: r.HealthCheck.topicID, Partitions: forgotten}}
+	}
+	return r.conn.Send(request, 13, wait+client.RequestTimeout)
+}
+
+// checkResponse reads an answer, which tells of these partitions and brings all that there is in them.
+func (r *sessionReader) checkResponse(pending *task.Pending[*wire.Reply], of []int32) protocol.Error {
+	reply, err := pending.Wait(r.task)
+	r.client.Hooks().Operation()
+	if err != nil {
+		r.epoch = 0
+		return protocol.ErrNetworkException
+	}
+	defer reply.Release()
+	answer := reply.Message.(*protocol.FetchResponse)
+	if answer.ErrorCode != protocol.ErrNone {
+		r.epoch = 0
+		return answer.ErrorCode
+	}
+	var told []int32
+	for _, topic := range answer.Responses {
+		for i := range topic.Partitions {
+			row := &topic.Partitions[i]
+			if row.ErrorCode != protocol.ErrNone {
+				r.epoch = 0
+				return row.ErrorCode
+			}
+			told = append(told, row.PartitionIndex)
+			r.expected.Fetched += int64(len(row.Records.Bytes))
+			err := ledger.ReadBatches(row.Records.Bytes, func(offset int64, _ []byte) {
+				if offset == r.positions[row.PartitionIndex] {
+					r.positions[row.PartitionIndex]++
+				}
+			})
+			if err == nil && r.positions[row.PartitionIndex] < r.endOffsets[row.PartitionIndex] { // the broker has to read the rest from its disk
+				r.epoch = 0
+				return protocol.ErrOffsetNotAvailable
+			}
+			if err != nil || r.positions[row.PartitionIndex] != r.endOffsets[row.PartitionIndex] {
+				r.failf("partition %d was read up to %d, of %d: %v", row.PartitionIndex, r.positions[row.PartitionIndex], r.endOffsets[row.PartitionIndex], err)
+			}
+		}
+	}
+	slices.Sort(told)
+	if !slices.Equal(told, of) {
+		r.failf("a fetch in its session is told of partitions %v, and there is news of %v", told, of)
+	}
+	if r.sessionID = answer.SessionId; r.sessionID != 0 {
+		r.epoch++
+	}
+	return protocol.ErrNone
+}
+
+func (r *sessionReader) readAll() protocol.Error {
+	r.sessionID, r.epoch = 0, 0
+	return r.checkResponse(r.fetch(time.Second, r.partitions, nil), r.partitions)
+}
+
+// awaitNewRecord waits for a record that is written meanwhile.
+func (r *sessionReader) awaitNewRecord() protocol.Error {
+	if r.sessionID == 0 { // there is no room for a session
+		return protocol.ErrNone
+	}
+	if code := r.reopenIfLost(); code != protocol.ErrNone {
+		return code
+	}
+	last := r.partitions[len(r.partitions)-1]
+	pending := r.fetch(3*time.Second, r.partitions, nil) // which says how far the consumer has come
+	if code := r.produce(last, 1); code != protocol.ErrNone {
+		r.epoch = 0
+		return code
+	}
+	return r.checkResponse(pending, []int32{last})
+}
+
+// reopenIfLost begins the session anew, if it was lost.
+func (r *sessionReader) reopenIfLost() protocol.Error {
+	if r.epoch > 0 {
+		return protocol.ErrNone
+	}
+	return r.readAll()
+}
+
+// forgetPartition takes a partition out of the session. Nothing is told of it any more, whatever is written.
+func (r *sessionReader) forgetPartition() protocol.Error {
+	if r.sessionID == 0 || len(r.partitions) < 2 {
+		return protocol.ErrNone
+	}
+	if code := r.reopenIfLost(); code != protocol.ErrNone {
+		return code
+	}
+	first, last := r.partitions[0], r.partitions[len(r.partitions)-1]
+	for _, p := range []int32{last, first} {
+		if code := r.produce(p, 1); code != protocol.ErrNone {
+			return code
+		}
+	}
+	return r.checkResponse(r.fetch(time.Second, nil, []int32{last}), []int32{first})
+}

@@ -1,0 +1,179 @@
+package admin
+
+import (
+	"fmt"
+	"strconv"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/core/task"
+	"barnabas/core/wire"
+	"barnabas/sim/client"
+)
+
+// quotaClient is a client with a quota of its own, and the administrator who sets it. It wants more than the quota allows, and judges that it does not
+// get that, and that it waits for nothing without a quota.
+//
+// What it produces is for a topic that does not exist: a request counts whatever becomes of it.
+type quotaClient struct {
+	checker      *apiChecker
+	task         *task.Task
+	clientID     string
+	peer         *wire.Peer
+	disconnected bool          // the connection broke: another one need not wait for what was done over it
+	burstWindow  time.Duration // for so long it may save up what it does not use
+}
+
+const (
+	produceQuota       = 10_000 // bytes a second
+	fetchQuota         = 500
+	quotaClientTimeout = 60 * time.Second // longer than it is ever told to wait
+)
+
+// startQuotaClient has such a client begin.
+func (a *apiChecker) startQuotaClient() {
+	m := &quotaClient{checker: a, clientID: fmt.Sprintf("meter-%d-%d-%d", a.client.Options().ID, a.plan.ID, a.stepID)}
+	m.peer = wire.NewPeer(a.client.Env(), a.address, m.clientID, client.MaxFrameBytes)
+	m.peer.WhenLost(func() { m.disconnected = true })
+	m.burstWindow = max(m.numericConfig("quota.window.num", 11)-1, 1) * m.numericConfig("quota.window.size.seconds", 1) * time.Second
+	sizes := make([]int, 4)
+	for i := range sizes {
+		sizes[i] = 1 + int(a.random(produceQuota/2, uint64(10+i)))
+	}
+	sizes[0] += int(m.burstWindow.Seconds()) * produceQuota
+	address := a.address
+	a.client.Go("use up a quota", func(t *task.Task) {
+		m.task = t
+		defer m.peer.Close()
+		if m.checkUnthrottled(address) && m.setQuotas(address, false) && m.exceedProduceQuota(sizes) && m.exceedFetchQuota() && m.setQuotas(address, true) {
+			m.checkUnthrottled(address)
+		}
+	})
+}
+
+func (m *quotaClient) numericConfig(name string, without time.Duration) time.Duration {
+	n, err := strconv.Atoi(m.checker.client.Hooks().Setting(name))
+	if err != nil {
+		return without
+	}
+	return time.Duration(n)
+}
+
+// send hands the answer to judge. It says whether there was one, over the same connection as those before.
+func (m *quotaClient) send(request protocol.Message, judge func(answer protocol.Message)) bool {
+	hooks, version := m.checker.client.Hooks(), int16(12)
+	if api, _ := protocol.APIByKey(request.APIKey()); version > api.Max {
+		version = api.Max
+	}
+	hooks.Asked(request.APIKey(), version)
+	reply, err := m.peer.Ask(request, version, quotaClientTimeout).Wait(m.task)
+	hooks.Operation()
+	if err != nil {
+		return false
+	}
+	defer reply.Release()
+	if m.disconnected {
+		return false
+	}
+	judge(reply.Message)
+	return true
+}
+
+func (m *quotaClient) now() task.Instant { return m.checker.client.Now() }
+
+func (m *quotaClient) reportViolation(invariant, format string, arguments ...any) {
+	m.checker.client.Hooks().Violate(invariant, m.clientID+": "+fmt.Sprintf(format, arguments...))
+}
+
+// setQuotas sets the quotas, or takes them away, and says whether the broker goes by that.
+func (m *quotaClient) setQuotas(address string, remove bool) (known bool) {
+	alter := protocol.NewAlterClientQuotasRequest()
+	entry := protocol.AlterClientQuotasRequestEntryData{
+		Entity: []protocol.AlterClientQuotasRequestEntityData{{EntityType: "client-id", EntityName: protocol.String(m.clientID)}},
+		Ops:    []protocol.OpData{{Key: "producer_byte_rate", Value: produceQuota}, {Key: "consumer_byte_rate", Value: fetchQuota}},
+	}
+	if remove {
+		entry.Ops = []protocol.OpData{{Key: "producer_byte_rate", Remove: true}, {Key: "consumer_byte_rate", Remove: true}}
+	}
+	alter.Entries = []protocol.AlterClientQuotasRequestEntryData{entry}
+	if !m.send(alter, func(answer protocol.Message) {
+		known = answer.(*protocol.AlterClientQuotasResponse).Entries[0].ErrorCode == protocol.ErrNone
+	}) || !known {
+		return false
+	}
+	describe := protocol.NewDescribeClientQuotasRequest() // a broker that is out of service may not know it
+	describe.Components = []protocol.ComponentData{{EntityType: "client-id", Match: protocol.String(m.clientID)}}
+	return m.send(describe, func(answer protocol.Message) {
+		known = len(answer.(*protocol.DescribeClientQuotasResponse).Entries) == 0 == remove
+	}) && known
+}
+
+func (m *quotaClient) produceRequest(bytes int) *protocol.ProduceRequest {
+	request := protocol.NewProduceRequest()
+	request.Acks, request.TimeoutMs = 1, 1000
+	request.TopicData = []protocol.TopicProduceData{{
+		Name: "nowhere", PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: make([]byte, bytes)}}},
+	}}
+	return request
+}
+
+// checkUnthrottled judges that it need not wait.
+func (m *quotaClient) checkUnthrottled(address string) bool {
+	sent := m.now()
+	return m.send(m.produceRequest(3*produceQuota), func(answer protocol.Message) {
+		ms := answer.(*protocol.ProduceResponse).ThrottleTimeMs
+		if late := m.checker.client.Hooks().Late(address, m.now().Sub(sent)+time.Minute); ms > 0 && !late { // it may be a fault on command
+			m.reportViolation("ThrottledWithoutQuota", "it has no quota, and should wait %d ms", ms)
+		}
+	})
+}
+
+// exceedProduceQuota sends requests, each as soon as the one before is answered. Together they are more than the quota allows.
+func (m *quotaClient) exceedProduceQuota(sizes []int) bool {
+	begun, sent := m.now(), 0
+	for _, bytes := range sizes {
+		if !m.send(m.produceRequest(bytes), func(protocol.Message) {
+			m.checkRate("sent", sent, produceQuota, begun)
+		}) {
+			return false
+		}
+		sent += bytes
+	}
+	m.checker.client.Hooks().Sometimes("producer-throttled")
+	return true
+}
+
+// checkRate judges what it had since then when the broker has answered another request. One that failed on command does not count.
+func (m *quotaClient) checkRate(what string, bytes, rate int, begun task.Instant) {
+	took := m.now().Sub(begun)
+	if most := int((took+m.burstWindow).Seconds()*float64(rate)) + 1; bytes > most && !m.checker.client.Hooks().Commanded(m.checker.address, begun) {
+		m.reportViolation("QuotaExceeded", "%d bytes were %s within %v, and its quota allows %d", bytes, what, took, most)
+	}
+}
+
+// exceedFetchQuota reads a partition again and again.
+func (m *quotaClient) exceedFetchQuota() bool {
+	begun, got, largest := m.now(), 0, 0
+	for range 8 {
+		request := protocol.NewFetchRequest()
+		request.MaxBytes, request.MinBytes, request.MaxWaitMs = 1<<20, 0, 0
+		row := protocol.NewFetchPartition()
+		row.Partition, row.PartitionMaxBytes = m.checker.plan.Partition.Index, 1<<20
+		request.Topics = []protocol.FetchTopic{{Topic: m.checker.plan.Partition.Topic, Partitions: []protocol.FetchPartition{row}}}
+		if !m.send(request, func(answer protocol.Message) {
+			told, bytes := answer.(*protocol.FetchResponse), 0
+			for i := range told.Responses {
+				for k := range told.Responses[i].Partitions {
+					bytes += told.Responses[i].Partitions[k].Records.Len()
+				}
+			}
+			if got, largest = got+bytes, max(largest, bytes); told.ThrottleTimeMs > 0 {
+				m.checker.client.Hooks().Sometimes("consumer-throttled")
+			}
+			m.checkRate("read", got-largest, fetchQuota, begun) // the last batch may be more than is left
+		}) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,252 @@
+package admin
+
+import (
+	"fmt"
+
+	"barnabas/core/protocol"
+	"barnabas/core/task"
+	"barnabas/linearizability"
+	"barnabas/sim/client"
+	"barnabas/sim/internal/workload"
+	"barnabas/sim/plan"
+)
+
+// RacingAdminPlan is what one of several administrators does to the topic that all of them change.
+type RacingAdminPlan struct {
+	plan.Rival
+	StopAt task.Instant
+	// Record gets every request that may have had an effect, with what was told of it.
+	Record func(linearizability.TopicRequest)
+}
+
+// maxIndeterminate is after how many requests without a good answer a rival stops: each may have its effect at any later time, and who judges
+// has to think of all of them.
+const maxIndeterminate = 4
+
+// racingAdmin is a running one.
+type racingAdmin struct {
+	client        *client.Client
+	plan          RacingAdminPlan
+	witnessID     uint32
+	task          *task.Task
+	stepID        uint64
+	lastTopicID   protocol.UUID // the id that it was told last
+	indeterminate int
+	conflicted    bool // the state of the topic forbade what it asked for last
+	// address is the broker that is asked, which asks the controller.
+	address string
+}
+
+func StartRacingAdmin(c *client.Client, p RacingAdminPlan) {
+	r := &racingAdmin{client: c, plan: p, witnessID: c.Hooks().Witness.AddClient()}
+	c.Go("rival", func(t *task.Task) {
+		r.task = t
+		for _, act := range p.Acts {
+			t.Sleep(task.Instant(0).Add(act.At))
+			if c.Now() >= p.StopAt || r.indeterminate >= maxIndeterminate {
+				return
+			}
+			r.stepID = act.ID
+			r.runStep(act.What)
+		}
+	})
+}
+
+func (r *racingAdmin) random(n, key uint64) uint64 {
+	return r.client.Random(n, workload.StreamRacingAdmin, r.plan.ID, r.stepID, key)
+}
+
+// contestedConfig is the setting of the topic that rivals change. It matters to nobody: the topic has no records.
+const contestedConfig = "retention.ms"
+
+// randomValue draws a value for it, or "" for the default.
+func (r *racingAdmin) randomValue() string {
+	return []string{"", "86400000", "172800000", "259200000"}[r.random(4, 1)]
+}
+
+func (r *racingAdmin) runStep(what string) {
+	switch what {
+	case "make":
+		r.createTopic()
+	case "delete":
+		r.deleteTopic(protocol.UUID{})
+	case "delete-by-id":
+		if !r.lastTopicID.IsZero() {
+			r.deleteTopic(r.lastTopicID)
+		}
+	case "grow":
+		r.createPartitions()
+	case "alter":
+		r.alterConfig()
+	case "count":
+		r.fetchMetadata()
+	case "describe":
+		r.describeConfig()
+	}
+	if r.conflicted { // then what forbade the change must be there to see
+		r.fetchMetadata()
+	}
+}
+
+// send sends the request once. read returns the error code of its answer: an error that says that the state of the topic forbids it is among
+// conflicts.
+func (r *racingAdmin) send(what linearizability.TopicDeed, m protocol.Message, version int16, told linearizability.TopicState,
+	read func(answer protocol.Message, told *linearizability.TopicState) protocol.Error, conflicts ...protocol.Error,
+) {
+	hooks := r.client.Hooks()
+	request := linearizability.TopicRequest{Client: r.witnessID, Call: int64(r.client.Now()), Return: linearizability.Never, What: what, Told: told}
+	brokers := r.client.Brokers()
+	r.address = brokers[r.random(uint64(len(brokers)), 3)]
+	looks := what == linearizability.CountTopic || what == linearizability.DescribeTopic
+	if looks && !r.client.IsStandalone() { // the broker may know less than the controller has decided, in Kafka too: it tells how things were since then
+		request.Call = min(request.Call, int64(hooks.Current(r.address)))
+	}
+	reply, err := r.client.SharedConn(r.address, true).Send(m, version, client.RequestTimeout).Wait(r.task)
+	hooks.Operation()
+	request.Outcome = linearizability.Unknown
+	if err == nil {
+		code := read(reply.Message, &request.Told)
+		reply.Release()
+		hooks.Answered("rival-"+what.String(), code)
+		request.Outcome = r.outcome(&request, code, conflicts)
+	}
+	r.conflicted = request.Outcome == linearizability.Conflict
+	switch {
+	case request.Outcome != linearizability.Unknown:
+		request.Return = int64(r.client.Now())
+	case looks:
+		return // who learned nothing says nothing
+	default:
+		r.indeterminate++
+	}
+	r.plan.Record(request)
+}
+
+// outcome returns what an error code says of the request.
+func (r *racingAdmin) outcome(request *linearizability.TopicRequest, code protocol.Error, conflicts []protocol.Error) linearizability.Outcome {
+	switch code {
+	case protocol.ErrNone:
+		return linearizability.OK
+	case protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicId:
+		request.Gone = true
+		return linearizability.Conflict
+	case protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:
+		return linearizability.Unknown
+	case protocol.ErrNotController:
+		if !r.client.IsStandalone() { // another node may have led meanwhile, and have what was asked for
+			return linearizability.Unknown
+		}
+		if r.client.Hooks().Stopping(r.address, task.Instant(request.Call)) { // it takes no changes
+			return linearizability.Failed
+		}
+	case protocol.ErrTopicDeletionDisabled:
+		if r.client.Hooks().Setting("delete.topic.enable") == "false" {
+			return linearizability.Failed
+		}
+	case protocol.ErrInvalidReplicationFactor: // too few brokers are up
+		if !r.client.IsStandalone() {
+			return linearizability.Failed
+		}
+	}
+	for _, known := range conflicts {
+		if code == known {
+			return linearizability.Conflict
+		}
+	}
+	r.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("%v topic %s: %v", request.What, r.plan.Topic, code))
+	return linearizability.Failed
+}
+
+func (r *racingAdmin) createTopic() {
+	value, count := r.randomValue(), int32(1+r.random(3, 2))
+	topic := protocol.NewCreatableTopic()
+	topic.Name, topic.NumPartitions, topic.ReplicationFactor = r.plan.Topic, count, int16(1+r.random(uint64(len(r.client.Brokers())), 4))
+	if value != "" {
+		topic.Configs = []protocol.CreatableTopicConfig{{Name: contestedConfig, Value: protocol.String(value)}}
+	}
+	request := protocol.NewCreateTopicsRequest()
+	request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, 1000
+	r.send(linearizability.MakeTopic, request, 7, linearizability.TopicState{Partitions: count, Setting: value},
+		func(answer protocol.Message, told *linearizability.TopicState) protocol.Error {
+			row := &answer.(*protocol.CreateTopicsResponse).Topics[0]
+			if row.ErrorCode == protocol.ErrNone {
+				r.lastTopicID, told.ID = row.TopicId, row.TopicId.String()
+			}
+			return row.ErrorCode
+		}, protocol.ErrTopicAlreadyExists)
+}
+
+// deleteTopic deletes the topic by its name, or the one with the id.
+func (r *racingAdmin) deleteTopic(id protocol.UUID) {
+	row, told := protocol.NewDeleteTopicState(), linearizability.TopicState{}
+	if id.IsZero() {
+		row.Name = protocol.String(r.plan.Topic)
+	} else {
+		row.TopicId, told.ID = id, id.String()
+		row.Name = protocol.NullString{}
+	}
+	request := protocol.NewDeleteTopicsRequest()
+	request.Topics, request.TimeoutMs = []protocol.DeleteTopicState{row}, 1000
+	r.send(linearizability.DeleteTopic, request, 6, told, func(answer protocol.Message, _ *linearizability.TopicState) protocol.Error {
+		return answer.(*protocol.DeleteTopicsResponse).Responses[0].ErrorCode
+	})
+}
+
+func (r *racingAdmin) createPartitions() {
+	count := int32(1 + r.random(6, 2))
+	request := protocol.NewCreatePartitionsRequest()
+	request.TimeoutMs = 1000
+	request.Topics = []protocol.CreatePartitionsTopic{{Name: r.plan.Topic, Count: count}}
+	r.send(linearizability.GrowTopic, request, 3, linearizability.TopicState{Partitions: count},
+		func(answer protocol.Message, _ *linearizability.TopicState) protocol.Error {
+			return answer.(*protocol.CreatePartitionsResponse).Results[0].ErrorCode
+		}, protocol.ErrInvalidPartitions)
+}
+
+func (r *racingAdmin) alterConfig() {
+	value := r.randomValue()
+	change := protocol.IncrementalAlterableConfig{Name: contestedConfig, Value: protocol.String(value)}
+	if value == "" {
+		const deletes = 1
+		change.ConfigOperation, change.Value = deletes, protocol.NullString{}
+	}
+	request := protocol.NewIncrementalAlterConfigsRequest()
+	request.Resources = []protocol.IncrementalAlterConfigsResource{{
+		ResourceType: client.ResourceTopic, ResourceName: r.plan.Topic, Configs: []protocol.IncrementalAlterableConfig{change},
+	}}
+	r.send(linearizability.AlterTopic, request, 1, linearizability.TopicState{Setting: value},
+		func(answer protocol.Message, _ *linearizability.TopicState) protocol.Error {
+			return answer.(*protocol.IncrementalAlterConfigsResponse).Responses[0].ErrorCode
+		})
+}
+
+// fetchMetadata looks at the topic's id and partitions.
+func (r *racingAdmin) fetchMetadata() {
+	request := protocol.NewMetadataRequest()
+	request.AllowAutoTopicCreation = false
+	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(r.plan.Topic)}}
+	r.send(linearizability.CountTopic, request, 12, linearizability.TopicState{}, func(answer protocol.Message, told *linearizability.TopicState) protocol.Error {
+		row := &answer.(*protocol.MetadataResponse).Topics[0]
+		if row.ErrorCode == protocol.ErrNone {
+			r.lastTopicID = row.TopicId
+			*told = linearizability.TopicState{ID: row.TopicId.String(), Partitions: int32(len(row.Partitions))}
+		}
+		return row.ErrorCode
+	})
+}
+
+// describeConfig looks at the topic's setting.
+func (r *racingAdmin) describeConfig() {
+	request := protocol.NewDescribeConfigsRequest()
+	request.Resources = []protocol.DescribeConfigsResource{{ResourceType: client.ResourceTopic, ResourceName: r.plan.Topic}}
+	r.send(linearizability.DescribeTopic, request, 4, linearizability.TopicState{}, func(answer protocol.Message, told *linearizability.TopicState) protocol.Error {
+		row := &answer.(*protocol.DescribeConfigsResponse).Results[0]
+		for _, c := range row.Configs {
+			const ofTopic = 1
+			if c.Name == contestedConfig && c.ConfigSource == ofTopic {
+				told.Setting = string([]byte(c.Value.Value)) // it lies in the answer's memory
+			}
+		}
+		return row.ErrorCode
+	})
+}

@@ -1,0 +1,343 @@
+package admin
+
+import (
+	"fmt"
+	"time"
+
+	"barnabas/core/compress"
+	"barnabas/core/protocol"
+	"barnabas/core/task"
+	"barnabas/sim/client"
+	"barnabas/sim/internal/workload"
+	"barnabas/sim/kernel"
+	"barnabas/sim/ledger"
+	"barnabas/sim/plan"
+)
+
+// TopicModelPlan is what the only client of a topic does.
+type TopicModelPlan struct {
+	plan.Solo
+	StopAt                 task.Instant
+	ClocksAccurate         bool          // brokers' clocks are right
+	ProducerIDsExpire      bool          // brokers forget idempotent producers within a run
+	RetentionCheckInterval time.Duration // how often brokers look for segments that may go
+	OtherTopics            []string      // topics that it makes too, since brokers make none when they are asked for them
+}
+
+// TopicModel is the only client of a topic of its own. It alters the topic's settings, writes all kinds of batches under them, and asks all
+// there is to ask of it. Nobody else writes there, and it does one thing after the other, so it knows each right answer exactly, where
+// other clients know only what an answer must not be.
+//
+// It is for worlds with one broker, in which nothing that was acknowledged may be lost.
+type TopicModel struct {
+	client     *client.Client
+	plan       *TopicModelPlan
+	topicID    protocol.UUID
+	overrides  map[string]string // the settings that the topic has of its own
+	producerID int64
+	sequence   int32 // of its next record
+	hasWritten bool  // it has written any
+
+	lastBatchTimestamp int64 // the greatest time in its last batch
+	maxTimestamp       int64 // the greatest time of any record ever
+	start, end         int64 // of the log
+	batches            []modelBatch
+	mayBeCompacted     bool // compaction may have written the log anew
+	listed             []*listedTopic
+
+	step          plan.Ask // what it is at
+	randomCount   uint64   // in this step
+	encoder       compress.Encoder
+	finishing     bool // the last look is due
+	indeterminate bool // what the log has can't be known any more
+	done          bool
+}
+
+// StartTopicModel starts it.
+func StartTopicModel(c *client.Client, p TopicModelPlan) *TopicModel {
+	s := &TopicModel{client: c, plan: &p, overrides: make(map[string]string)}
+	c.Go("the only client of "+p.Topic, s.run)
+	return s
+}
+
+// Finish has it look at everything once more.
+func (s *TopicModel) Finish() { s.finishing = true }
+
+// Done says whether it has.
+func (s *TopicModel) Done() bool { return s.done }
+
+// Pending describes what it is at.
+func (s *TopicModel) Pending() string {
+	return fmt.Sprintf("the only client of %s waits for an answer: step %d, %s", s.plan.Topic, s.step.ID, s.step.What)
+}
+
+// topicModelSteps returns what it does, by the names that plans have.
+func topicModelSteps() map[string]func(s *TopicModel, t *task.Task) {
+	return map[string]func(s *TopicModel, t *task.Task){
+		"write": (*TopicModel).produce, "read": (*TopicModel).fetchFromRandomOffset, "alter": (*TopicModel).alterConfigs, "settings": (*TopicModel).describeConfigs, "times": (*TopicModel).checkTimestampLookups,
+		"epochs": (*TopicModel).checkEpochs, "delete": (*TopicModel).deleteRecords, "expire": (*TopicModel).checkRetention, "producers": (*TopicModel).checkProducers, "size": (*TopicModel).checkLogSize,
+		"metadata": (*TopicModel).checkMetadata,
+	}
+}
+
+func (s *TopicModel) run(t *task.Task) {
+	now := s.client.Now
+	s.beginStep(plan.Ask{What: "create"})
+	for _, name := range s.plan.OtherTopics {
+		s.createDefaultTopic(t, name)
+	}
+	s.createTopic(t)
+	s.initProducer(t)
+	steps := topicModelSteps()
+	for _, step := range s.plan.Steps {
+		t.Sleep(task.Instant(0).Add(step.At))
+		if now() >= s.plan.StopAt || s.indeterminate {
+			break
+		}
+		s.beginStep(step)
+		steps[step.What](s, t)
+	}
+	for !s.finishing {
+		t.Sleep(now().Add(100 * time.Millisecond))
+	}
+	for _, last := range []string{"read", "settings", "times", "epochs", "producers", "metadata"} {
+		if s.indeterminate {
+			break
+		}
+		s.beginStep(plan.Ask{ID: 1 << 32, What: last})
+		steps[last](s, t)
+	}
+	s.beginStep(plan.Ask{What: "remove"})
+	s.deleteTopic(t)
+	s.done = true
+}
+
+func (s *TopicModel) beginStep(step plan.Ask) { s.step, s.randomCount = step, 0 }
+
+// random draws a number below n for the present step.
+func (s *TopicModel) random(n uint64) uint64 {
+	s.randomCount++
+	return s.client.Random(n, workload.StreamTopicModel, s.plan.ID, s.step.ID, kernel.HashBytes([]byte(s.step.What)), s.randomCount)
+}
+
+func (s *TopicModel) oneIn(n uint64) bool { return s.random(n) == 0 }
+
+// randomOffset draws an offset of the log, half the time at or next to a border of batches or segments.
+func (s *TopicModel) randomOffset() int64 {
+	if s.oneIn(2) && len(s.batches) > 0 {
+		b := &s.batches[s.random(uint64(len(s.batches)))]
+		return min(max(b.base-1+int64(s.random(3)), s.start), s.end)
+	}
+	if bases := s.client.Hooks().Segments(ledger.Partition{Topic: s.plan.Topic}); s.oneIn(4) && len(bases) > 0 {
+		return min(max(bases[s.random(uint64(len(bases)))]-1+int64(s.random(3)), s.start), s.end)
+	}
+	return s.start + int64(s.random(uint64(s.end-s.start+1)))
+}
+
+// failf reports an answer that can't be right.
+func (s *TopicModel) failf(format string, arguments ...any) {
+	s.client.Hooks().Violate("WrongAnswer", fmt.Sprintf("%s, step %d (%s), log [%d, %d): ", s.plan.Topic, s.step.ID, s.step.What, s.start, s.end)+
+		fmt.Sprintf(format, arguments...))
+}
+
+// attempt is a request on its way to an answer.
+type attempt struct {
+	version     int16
+	firstSentAt int64 // when it was sent first, by the client's clock
+	count       int
+	want        protocol.Error // that would be right, if not none
+}
+
+// sendAndCheck sends the request, in a drawn version from the least to the most, until there is an answer that counts: judge returns an error
+// code that may pass, or none.
+func sendAndCheck[T protocol.Message](s *TopicModel, t *task.Task, m protocol.Message, least, most int16, judge func(answer T, a *attempt) protocol.Error) {
+	api, _ := protocol.APIByKey(m.APIKey())
+	least, most = max(least, api.Min), min(most, api.Max)
+	hooks := s.client.Hooks()
+	a := &attempt{version: least + int16(s.random(uint64(most-least+1))), firstSentAt: hooks.Wall()}
+	for {
+		a.count++
+		sent, address := s.client.Now(), s.client.Brokers()[0]
+		reply, err := s.client.SharedConn(address, true).Send(m, a.version, client.RequestTimeout).Wait(t)
+		hooks.Operation()
+		switch {
+		case err == nil:
+			code := judge(reply.Message.(T), a)
+			reply.Release()
+			if code == protocol.ErrNone {
+				return
+			}
+			if !s.isRetriable(code, address, sent) {
+				s.failf("%s version %d: %v, want %v", api.Name, a.version, code, a.want)
+				return
+			}
+		case !client.IsNetworkError(err):
+			s.failf("%s version %d: %v", api.Name, a.version, err)
+			return
+		}
+		s.client.BackOff(t)
+	}
+}
+
+// isRetriable says whether an error is no verdict: the same request may get another answer later.
+func (s *TopicModel) isRetriable(code protocol.Error, address string, sent task.Instant) bool {
+	hooks := s.client.Hooks()
+	switch code {
+	case protocol.ErrRequestTimedOut, protocol.ErrOffsetNotAvailable, protocol.ErrLeaderNotAvailable, protocol.ErrCoordinatorLoadInProgress:
+		return true
+	case protocol.ErrKafkaStorageError:
+		// A journal that waits for partition logs holds producers back for as long as they have asked for.
+		return hooks.Full || hooks.Trouble || s.client.Now().Sub(sent) >= brokerTimeout
+	case protocol.ErrNotController, protocol.ErrNotLeaderOrFollower:
+		return hooks.Stopping(address, sent)
+	}
+	return false
+}
+
+// brokerTimeout is how long a broker may take for a request that says how long.
+const brokerTimeout = time.Second
+
+// latestVersion is the newest version of any request.
+const latestVersion = 1 << 14
+
+// createTopic makes the topic, after it was only asked whether it could be made.
+func (s *TopicModel) createTopic(t *task.Task) {
+	s.overrides["retention.ms"], s.overrides["retention.bytes"] = "-1", "-1"
+	if s.oneIn(2) {
+		one := topicConfigs[s.random(uint64(len(topicConfigs)))]
+		s.overrides[one.name] = one.values[s.random(uint64(len(one.values)))]
+	}
+	topic := protocol.NewCreatableTopic()
+	topic.Name, topic.NumPartitions, topic.ReplicationFactor = s.plan.Topic, 1, 1
+	for _, name := range client.SortedKeys(s.overrides) {
+		topic.Configs = append(topic.Configs, protocol.CreatableTopicConfig{Name: name, Value: protocol.String(s.overrides[name])})
+	}
+	request := protocol.NewCreateTopicsRequest()
+	request.Topics, request.TimeoutMs, request.ValidateOnly = []protocol.CreatableTopic{topic}, int32(brokerTimeout.Milliseconds()), true
+	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.CreateTopicsResponse, a *attempt) protocol.Error {
+		return s.checkCreated(m, a, false)
+	})
+	s.checkTopicUnknown(t)
+	request.ValidateOnly = false
+	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.CreateTopicsResponse, a *attempt) protocol.Error {
+		return s.checkCreated(m, a, a.count > 1)
+	})
+	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.CreateTopicsResponse, _ *attempt) protocol.Error {
+		if len(m.Topics) != 1 || m.Topics[0].ErrorCode == protocol.ErrNone {
+			s.failf("it could be created twice: %+v", m.Topics)
+			return protocol.ErrNone
+		}
+		return ignoreExpected(m.Topics[0].ErrorCode, protocol.ErrTopicAlreadyExists)
+	})
+	s.updateMayBeCompacted()
+	s.checkMetadata(t)
+}
+
+// ignoreExpected returns no error for the one that is right.
+func ignoreExpected(code, right protocol.Error) protocol.Error {
+	if code == right {
+		return protocol.ErrNone
+	}
+	return code
+}
+
+func (s *TopicModel) checkCreated(m *protocol.CreateTopicsResponse, a *attempt, again bool) protocol.Error {
+	if len(m.Topics) != 1 || m.Topics[0].Name != s.plan.Topic {
+		s.failf("created were %+v", m.Topics)
+		return protocol.ErrNone
+	}
+	row := &m.Topics[0]
+	if again && row.ErrorCode == protocol.ErrTopicAlreadyExists {
+		return protocol.ErrNone
+	}
+	if row.ErrorCode == protocol.ErrNone && a.version >= 5 && (row.NumPartitions != 1 || row.ReplicationFactor != 1) {
+		s.failf("%d partitions with %d replicas were made, and one with one was asked for", row.NumPartitions, row.ReplicationFactor)
+	}
+	return row.ErrorCode
+}
+
+// createDefaultTopic makes a topic as brokers make them.
+func (s *TopicModel) createDefaultTopic(t *task.Task, name string) {
+	topic := protocol.NewCreatableTopic()
+	topic.Name, topic.NumPartitions, topic.ReplicationFactor = name, -1, -1
+	request := protocol.NewCreateTopicsRequest()
+	request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, int32(brokerTimeout.Milliseconds())
+	sendAndCheck(s, t, request, 4, latestVersion, func(m *protocol.CreateTopicsResponse, a *attempt) protocol.Error {
+		row := &m.Topics[0]
+		if row.ErrorCode == protocol.ErrTopicAlreadyExists && a.count > 1 {
+			return protocol.ErrNone
+		}
+		if want := s.client.Hooks().Setting("num.partitions"); row.ErrorCode == protocol.ErrNone && a.version >= 5 && want != "" && fmt.Sprint(row.NumPartitions) != want {
+			s.failf("%s has %d partitions, and num.partitions is %s", name, row.NumPartitions, want)
+		}
+		return row.ErrorCode
+	})
+}
+
+// deleteTopic deletes the topic, if brokers allow that.
+func (s *TopicModel) deleteTopic(t *task.Task) {
+	request, want := protocol.NewDeleteTopicsRequest(), protocol.ErrNone
+	if s.client.Hooks().Setting("delete.topic.enable") == "false" {
+		want = protocol.ErrTopicDeletionDisabled
+	}
+	least, most := int16(0), int16(5)
+	if request.TopicNames = []string{s.plan.Topic}; s.oneIn(2) {
+		row := protocol.NewDeleteTopicState()
+		row.TopicId = s.topicID
+		request.TopicNames, request.Topics, least, most = nil, []protocol.DeleteTopicState{row}, 6, latestVersion
+	}
+	request.TimeoutMs = int32(brokerTimeout.Milliseconds())
+	sendAndCheck(s, t, request, least, most, func(m *protocol.DeleteTopicsResponse, a *attempt) protocol.Error {
+		if len(m.Responses) != 1 {
+			s.failf("version %d answers one topic with %d", a.version, len(m.Responses))
+			return protocol.ErrNone
+		}
+		code := m.Responses[0].ErrorCode
+		if a.count > 1 && (code == protocol.ErrUnknownTopicOrPartition || code == protocol.ErrUnknownTopicId) {
+			return protocol.ErrNone
+		}
+		if a.want = want; code == protocol.ErrNone && want != code {
+			s.failf("version %d deleted it, though topics are not to be deleted", a.version)
+			return protocol.ErrNone
+		}
+		return ignoreExpected(code, want)
+	})
+	if want == protocol.ErrNone {
+		s.checkTopicUnknown(t)
+	}
+}
+
+// checkTopicUnknown asks for the topic when it is not there. It is not to be made by that.
+func (s *TopicModel) checkTopicUnknown(t *task.Task) {
+	request := protocol.NewMetadataRequest()
+	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(s.plan.Topic)}}
+	request.AllowAutoTopicCreation = s.client.Hooks().Setting("auto.create.topics.enable") == "false"
+	sendAndCheck(s, t, request, 4, latestVersion, func(m *protocol.MetadataResponse, _ *attempt) protocol.Error {
+		if len(m.Topics) != 1 || m.Topics[0].ErrorCode == protocol.ErrNone {
+			s.failf("it is there, and nobody has made it: %+v", m.Topics)
+			return protocol.ErrNone
+		}
+		return ignoreExpected(m.Topics[0].ErrorCode, protocol.ErrUnknownTopicOrPartition)
+	})
+}
+
+func (s *TopicModel) initProducer(t *task.Task) {
+	s.producerID, s.sequence = s.allocateProducerID(t), s.client.FirstSequence(s.plan.ID)
+}
+
+// allocateProducerID returns the id of a new producer.
+func (s *TopicModel) allocateProducerID(t *task.Task) (id int64) {
+	request := protocol.NewInitProducerIdRequest()
+	request.TransactionalId = protocol.NullString{}
+	request.TransactionTimeoutMs, request.ProducerId, request.ProducerEpoch = 60000, -1, -1
+	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.InitProducerIdResponse, _ *attempt) protocol.Error {
+		if m.ErrorCode == protocol.ErrNone {
+			if id = m.ProducerId; m.ProducerEpoch != 0 {
+				s.failf("a new producer has epoch %d", m.ProducerEpoch)
+			}
+			s.client.Hooks().Ledger.GiveID(id)
+		}
+		return m.ErrorCode
+	})
+	return id
+}

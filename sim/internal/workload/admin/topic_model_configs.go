@@ -1,0 +1,214 @@
+package admin
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"barnabas/core/protocol"
+	"barnabas/core/task"
+	"barnabas/sim/client"
+)
+
+// topicConfig is a setting of topics that the only client of one alters.
+type topicConfig struct {
+	name         string
+	brokerConfig string // the broker's setting that gives the default
+	defaultValue string // the default, where the broker was not started with another one
+	values       []string
+}
+
+const maxInt64Text = "9223372036854775807"
+
+// topicConfigs are all that change what happens to a topic, but for how long records are kept: those have a step of their own, see expire.
+var topicConfigs = []topicConfig{
+	{"cleanup.policy", "log.cleanup.policy", "delete", []string{"delete", "compact", "compact,delete"}},
+	{"compression.gzip.level", "compression.gzip.level", "-1", []string{"1", "9"}},
+	{"compression.lz4.level", "compression.lz4.level", "9", []string{"1", "17"}},
+	{"compression.type", "compression.type", "producer", []string{"producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"}},
+	{"compression.zstd.level", "compression.zstd.level", "3", []string{"-5", "6"}},
+	{"delete.retention.ms", "log.cleaner.delete.retention.ms", "86400000", []string{"0", "1000"}},
+	{"file.delete.delay.ms", "log.segment.delete.delay.ms", "60000", []string{"0", "100"}},
+	{"follower.replication.throttled.replicas", "", "", []string{"*", "0:1"}}, // a topic with one replica copies nothing
+	{"index.interval.bytes", "log.index.interval.bytes", "4096", []string{"0", "100"}},
+	{"internal.segment.bytes", "internal.log.segment.bytes", "", []string{"2000", "16384", "1073741824"}},
+	{"leader.replication.throttled.replicas", "", "", []string{"*", "0:1"}},
+	{"max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms", maxInt64Text, []string{"2000", maxInt64Text}},
+	{"max.message.bytes", "message.max.bytes", "1048588", []string{"300", "1000", "5000"}},
+	{"message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms", "3600000", []string{"600000", maxInt64Text}},
+	{"message.timestamp.before.max.ms", "log.message.timestamp.before.max.ms", maxInt64Text, []string{"3600000"}},
+	{"message.timestamp.type", "log.message.timestamp.type", "CreateTime", []string{"CreateTime", "LogAppendTime", "LogAppendTime"}},
+	{"min.cleanable.dirty.ratio", "log.cleaner.min.cleanable.ratio", "0.5", []string{"0", "1"}},
+	{"min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms", "0", []string{"0", "300"}},
+	{"min.insync.replicas", "min.insync.replicas", "1", []string{"1", "2"}}, // one replica is all there is, so it is enough
+	{"segment.bytes", "log.segment.bytes", "1073741824", []string{"1048576"}},
+	{"segment.index.bytes", "log.index.size.max.bytes", "10485760", []string{"96"}},
+	{"segment.jitter.ms", "log.roll.jitter.ms", "", []string{"50"}},
+	{"segment.ms", "log.roll.ms", "", []string{"100", "10000"}},
+}
+
+// AlteredConfigs returns the settings of topics that some client alters while others are at work, in ascending order.
+func AlteredConfigs() []string {
+	names := []string{"retention.bytes", "retention.ms"}
+	for _, one := range topicConfigs {
+		names = append(names, one.name)
+	}
+	slices.Sort(names)
+	return names
+}
+
+// effectiveConfig returns the value that counts for the topic, and where it comes from, by Kafka's numbers. known is false where the broker has
+// several settings for it.
+func (s *TopicModel) effectiveConfig(one *topicConfig) (value string, source int8, known bool) {
+	const ofTopic, ofBroker, byDefault = 1, 4, 5
+	if value, ok := s.overrides[one.name]; ok {
+		return value, ofTopic, true
+	}
+	if value = s.client.Hooks().Setting(one.brokerConfig); value != "" {
+		return value, ofBroker, true
+	}
+	return one.defaultValue, byDefault, one.defaultValue != ""
+}
+
+// configValue returns the value of a setting that has a default.
+func (s *TopicModel) configValue(name string) string {
+	value, _, _ := s.effectiveConfig(&topicConfigs[slices.IndexFunc(topicConfigs, func(one topicConfig) bool { return one.name == name })])
+	return value
+}
+
+// isCompacted says whether records need a key, and whether nothing but compaction may take any.
+func (s *TopicModel) isCompacted() (compact, only bool) {
+	policy := s.configValue("cleanup.policy")
+	return strings.Contains(policy, "compact"), policy == "compact"
+}
+
+// updateMayBeCompacted notes that the log may be written anew from now on.
+func (s *TopicModel) updateMayBeCompacted() {
+	compact, _ := s.isCompacted()
+	s.mayBeCompacted = s.mayBeCompacted || compact
+}
+
+// alterConfigs changes some settings at once: all of them, or none if one is bad or it was only asked whether they might be changed.
+func (s *TopicModel) alterConfigs(t *task.Task) {
+	to := maps.Clone(s.overrides)
+	request := protocol.NewIncrementalAlterConfigsRequest()
+	resource := protocol.IncrementalAlterConfigsResource{ResourceType: client.ResourceTopic, ResourceName: s.plan.Topic}
+	for range 1 + s.random(3) {
+		one := topicConfigs[s.random(uint64(len(topicConfigs)))]
+		if slices.ContainsFunc(resource.Configs, func(c protocol.IncrementalAlterableConfig) bool { return c.Name == one.name }) {
+			continue
+		}
+		row := protocol.IncrementalAlterableConfig{Name: one.name, ConfigOperation: 1} // delete
+		if delete(to, one.name); !s.oneIn(3) {
+			value := one.values[s.random(uint64(len(one.values)))]
+			row.ConfigOperation, row.Value, to[one.name] = 0, protocol.String(value), value
+		}
+		resource.Configs = append(resource.Configs, row)
+	}
+	want := protocol.ErrNone
+	if s.oneIn(5) {
+		bad := []protocol.IncrementalAlterableConfig{
+			{Name: "retention.ms", Value: protocol.String("a while")},
+			{Name: "no.such.setting", Value: protocol.String("1")},
+			{Name: "retention.bytes", ConfigOperation: 2, Value: protocol.String("1")}, // nothing is appended to a number
+		}
+		resource.Configs, want = append(resource.Configs, bad[s.random(3)]), protocol.ErrInvalidConfig
+	}
+	request.Resources, request.ValidateOnly = []protocol.IncrementalAlterConfigsResource{resource}, s.oneIn(5)
+	if want == protocol.ErrNone && !request.ValidateOnly && s.oneIn(4) {
+		s.replaceConfigs(t, to)
+		return
+	}
+	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.IncrementalAlterConfigsResponse, _ *attempt) protocol.Error {
+		if len(m.Responses) != 1 || m.Responses[0].ResourceName != s.plan.Topic || m.Responses[0].ResourceType != client.ResourceTopic {
+			s.failf("altered were %+v", m.Responses)
+			return protocol.ErrNone
+		}
+		if code := m.Responses[0].ErrorCode; code == protocol.ErrNone && want != protocol.ErrNone {
+			s.failf("%+v was taken", resource.Configs)
+			return protocol.ErrNone
+		}
+		return ignoreExpected(m.Responses[0].ErrorCode, want)
+	})
+	if want == protocol.ErrNone && !request.ValidateOnly {
+		s.overrides = to
+		s.updateMayBeCompacted()
+	}
+}
+
+// replaceConfigs has these settings replace all that the topic has of its own.
+func (s *TopicModel) replaceConfigs(t *task.Task, to map[string]string) {
+	resource := protocol.AlterConfigsResource{ResourceType: client.ResourceTopic, ResourceName: s.plan.Topic}
+	for _, name := range client.SortedKeys(to) {
+		resource.Configs = append(resource.Configs, protocol.AlterableConfig{Name: name, Value: protocol.String(to[name])})
+	}
+	request := protocol.NewAlterConfigsRequest()
+	request.Resources = []protocol.AlterConfigsResource{resource}
+	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.AlterConfigsResponse, _ *attempt) protocol.Error {
+		if len(m.Responses) != 1 || m.Responses[0].ResourceName != s.plan.Topic {
+			s.failf("altered were %+v", m.Responses)
+			return protocol.ErrNone
+		}
+		return m.Responses[0].ErrorCode
+	})
+	s.overrides = to
+	s.updateMayBeCompacted()
+}
+
+// describeConfigs asks for the settings: all or some, and of a topic that is not there.
+func (s *TopicModel) describeConfigs(t *task.Task) {
+	const nobody = "no-such-topic"
+	request := protocol.NewDescribeConfigsRequest()
+	request.IncludeSynonyms = s.oneIn(2)
+	mine := protocol.DescribeConfigsResource{ResourceType: client.ResourceTopic, ResourceName: s.plan.Topic}
+	if s.oneIn(3) {
+		for range 1 + s.random(3) {
+			mine.ConfigurationKeys = append(mine.ConfigurationKeys, topicConfigs[s.random(uint64(len(topicConfigs)))].name)
+		}
+	}
+	request.Resources = []protocol.DescribeConfigsResource{{ResourceType: client.ResourceTopic, ResourceName: nobody}, mine, mine} // named twice is named once
+	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.DescribeConfigsResponse, _ *attempt) protocol.Error {
+		rows := m.Results
+		if len(rows) != 2 || rows[0].ResourceName != nobody || rows[1].ResourceName != s.plan.Topic {
+			s.failf("%d resources were told, and two asked for", len(rows))
+			return protocol.ErrNone
+		}
+		if rows[0].ErrorCode != protocol.ErrUnknownTopicOrPartition {
+			s.failf("a topic that is not there has settings: %v", rows[0].ErrorCode)
+		}
+		if rows[1].ErrorCode == protocol.ErrNone {
+			s.checkConfigs(mine.ConfigurationKeys, request.IncludeSynonyms, rows[1].Configs)
+		}
+		return rows[1].ErrorCode
+	})
+}
+
+func (s *TopicModel) checkConfigs(keys []string, synonyms bool, told []protocol.DescribeConfigsResourceResult) {
+	rows := make(map[string]*protocol.DescribeConfigsResourceResult)
+	for i := range told {
+		if rows[told[i].Name] != nil || len(keys) > 0 && !slices.Contains(keys, told[i].Name) {
+			s.failf("%s is told, of %v", told[i].Name, keys)
+		}
+		rows[told[i].Name] = &told[i]
+	}
+	for i := range topicConfigs {
+		one := &topicConfigs[i]
+		value, source, known := s.effectiveConfig(one)
+		if !known || len(keys) > 0 && !slices.Contains(keys, one.name) {
+			continue
+		}
+		row := rows[one.name]
+		switch {
+		case row == nil && one.name == "internal.segment.bytes": // for tests: told only where the topic has it
+			if _, own := s.overrides[one.name]; own {
+				s.failf("%s is not told", one.name)
+			}
+		case row == nil:
+			s.failf("%s is not told", one.name)
+		case row.Value.Value != value || row.ConfigSource != source || row.ReadOnly || row.IsSensitive:
+			s.failf("%s is %q from %d, and should be %q from %d", one.name, row.Value.Value, row.ConfigSource, value, source)
+		case synonyms && (len(row.Synonyms) == 0 || row.Synonyms[0].Value.Value != value || row.Synonyms[0].Source != source):
+			s.failf("%s comes from %+v, and should be %q from %d", one.name, row.Synonyms, value, source)
+		}
+	}
+}

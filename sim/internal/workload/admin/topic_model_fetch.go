@@ -1,0 +1,143 @@
+package admin
+
+import (
+	"fmt"
+	"io"
+
+	"barnabas/core/compress"
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/task"
+)
+
+// fetchFromRandomOffset reads from some offset to the end, and compares each record and batch with what was written.
+func (s *TopicModel) fetchFromRandomOffset(t *task.Task) { s.fetchToEnd(t, s.randomOffset()) }
+
+func (s *TopicModel) fetchToEnd(t *task.Task, position int64) {
+	least, most := int16(0), int16(12)
+	topic := protocol.FetchTopic{Topic: s.plan.Topic}
+	if s.oneIn(3) {
+		topic, least, most = protocol.FetchTopic{TopicId: s.topicID}, 13, latestVersion
+	}
+	request := protocol.NewFetchRequest()
+	request.MaxWaitMs, request.MinBytes, request.MaxBytes, request.IsolationLevel = 100, int32(s.random(2)), 1<<20, int8(s.random(2))
+	row := protocol.NewFetchPartition()
+	row.CurrentLeaderEpoch, row.LastFetchedEpoch, row.LogStartOffset, row.PartitionMaxBytes = -1, -1, -1, 1+int32(s.random(1<<(4+s.random(16))))
+	for position < s.end {
+		row.FetchOffset = position
+		topic.Partitions = []protocol.FetchPartition{row}
+		request.Topics = []protocol.FetchTopic{topic}
+		was := position
+		sendAndCheck(s, t, request, least, most, func(m *protocol.FetchResponse, a *attempt) protocol.Error {
+			least, most = a.version, a.version
+			if m.ErrorCode != protocol.ErrNone {
+				return m.ErrorCode
+			}
+			if len(m.Responses) != 1 || len(m.Responses[0].Partitions) != 1 {
+				s.failf("version %d answers one partition with %d topics", a.version, len(m.Responses))
+				return protocol.ErrNone
+			}
+			told := &m.Responses[0].Partitions[0]
+			if told.ErrorCode == protocol.ErrNone {
+				position = s.checkFetched(told, position, a.version)
+			}
+			return told.ErrorCode
+		})
+		if position == was {
+			s.failf("nothing is read at %d", position)
+			return
+		}
+	}
+}
+
+// checkFetched judges what was fetched, and returns where to go on.
+func (s *TopicModel) checkFetched(told *protocol.FetchPartitionData, position int64, version int16) int64 {
+	if told.HighWatermark != s.end || told.LastStableOffset != s.end || version >= 5 && told.LogStartOffset != s.start {
+		s.failf("version %d says that the log is [%d, %d), and %d is stable", version, told.LogStartOffset, told.HighWatermark, told.LastStableOffset)
+	}
+	for p := told.Records.Bytes; len(p) > 0; {
+		h, err := record.Check(p)
+		if err != nil {
+			s.failf("version %d at %d: %v", version, position, err)
+			return s.end
+		}
+		if int64(h.EndOffset()) <= position {
+			s.failf("version %d gives a batch of [%d, %d) at %d", version, h.BaseOffset, h.EndOffset(), position)
+			return s.end
+		}
+		if why := s.compareBatch(&h, p[:h.Length], position); why != "" {
+			s.failf("version %d, batch of [%d, %d) with codec %d: %s", version, h.BaseOffset, h.EndOffset(), h.Attributes.Codec(), why)
+			return s.end
+		}
+		position, p = int64(h.EndOffset()), p[h.Length:]
+	}
+	return position
+}
+
+// batchOf returns the batch that has the offset, or nil.
+func (s *TopicModel) batchOf(offset int64) *modelBatch {
+	for i := range s.batches {
+		if b := &s.batches[i]; b.base <= offset && offset < b.end() {
+			return b
+		}
+	}
+	return nil
+}
+
+// compareBatch compares a batch with what was written, from an offset on. Compaction finds nothing to take, as each key is there once, but may
+// make batches anew.
+func (s *TopicModel) compareBatch(h *record.Header, batch []byte, from int64) (why string) {
+	base := int64(h.BaseOffset)
+	mine := s.batchOf(max(base, from))
+	if mine == nil {
+		return "nobody has written that"
+	}
+	if !s.mayBeCompacted {
+		if base != mine.base || int64(h.EndOffset()) != mine.end() || h.Attributes.Codec() != mine.codec || h.Attributes.IsLogAppendTime() != (mine.logAppendTime >= 0) {
+			return fmt.Sprintf("it was written as [%d, %d) with codec %d and time %d", mine.base, mine.end(), mine.codec, mine.logAppendTime)
+		}
+		if h.MaxTimestamp != mine.maxTimestamp() {
+			return fmt.Sprintf("its greatest time is %d, and was %d", h.MaxTimestamp, mine.maxTimestamp())
+		}
+		mine.bytes = h.Length
+	}
+	mine.leaderEpoch = int32(h.LeaderEpoch)
+	var decoder compress.Decoder
+	stream, err := decoder.Open(h.Attributes.Codec(), batch[record.HeaderBytes:], compress.Unbounded)
+	var records []byte
+	if err == nil {
+		records, err = io.ReadAll(stream)
+	}
+	if err != nil {
+		return err.Error()
+	}
+	next := max(base, from)
+	err = record.Walk(records, h.Count, func(r *record.Record) error {
+		offset := base + int64(r.OffsetDelta)
+		if offset < next {
+			return nil
+		}
+		b := s.batchOf(offset)
+		if b == nil || offset != next {
+			return fmt.Errorf("offset %d stands where %d should", offset, next)
+		}
+		next = offset + 1
+		i := int(offset - b.base)
+		want, at := b.records[i], h.BaseTimestamp+r.TimestampDelta
+		if h.Attributes.IsLogAppendTime() {
+			at = h.MaxTimestamp
+		}
+		if string(r.Key) != want.key || string(r.Value) != want.value || at != b.timestamp(i) {
+			return fmt.Errorf("offset %d has key %q, time %d and %d bytes, and was written with key %q, time %d and %d bytes", offset, r.Key, at, len(r.Value),
+				want.key, b.timestamp(i), len(want.value))
+		}
+		return nil
+	})
+	if err == nil && next != int64(h.EndOffset()) {
+		err = fmt.Errorf("offset %d is missing", next)
+	}
+	if err != nil {
+		return err.Error()
+	}
+	return ""
+}

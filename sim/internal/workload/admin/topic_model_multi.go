@@ -1,0 +1,380 @@
+package admin
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/task"
+	"barnabas/sim/client"
+)
+
+// The only client of a topic also makes a few topics in order to ask for several at once: in lists, in pages, and for all that there are.
+// Nobody else uses them, so it knows what each list must have.
+
+// listedPrefix begins their names, and no others.
+const listedPrefix = "listed-"
+
+// missingTopic is the name of one that is never made.
+const missingTopic = listedPrefix + "never"
+
+// listedTopic is one of them.
+type listedTopic struct {
+	name        string
+	deleteDelay string // its file.delete.delay.ms
+	partitions  []offsetRange
+}
+
+// offsetRange is where a partition's log starts and ends.
+type offsetRange struct{ start, end int64 }
+
+// topicPartition is a partition of a topic.
+type topicPartition struct {
+	topic string
+	index int32
+}
+
+func (a topicPartition) compare(b topicPartition) int {
+	return cmp.Or(strings.Compare(a.topic, b.topic), cmp.Compare(a.index, b.index))
+}
+
+// selection is a topic with some of its partitions.
+type selection struct {
+	*listedTopic
+	indexes []int32
+}
+
+// checkMultiTopicRequest asks one question about several topics.
+func (s *TopicModel) checkMultiTopicRequest(t *task.Task) {
+	if s.listed == nil {
+		s.createListedTopics(t)
+	}
+	[]func(*TopicModel, *task.Task){
+		(*TopicModel).checkPagination, (*TopicModel).checkPagination, (*TopicModel).checkMultiMetadata, (*TopicModel).checkMultiConfigs, (*TopicModel).checkMultiOffsets, (*TopicModel).checkMultiDeleteRecords,
+		(*TopicModel).checkMultiLogDirs,
+	}[s.random(7)](s, t)
+}
+
+// createListedTopics makes the topics with one request, and writes to all partitions with another one.
+func (s *TopicModel) createListedTopics(t *task.Task) {
+	request := protocol.NewCreateTopicsRequest()
+	request.TimeoutMs = int32(brokerTimeout.Milliseconds())
+	for i, name := range []string{"a", "b", "c"} {
+		one := &listedTopic{name: listedPrefix + name, deleteDelay: []string{"1000", "2000", "3000"}[i], partitions: make([]offsetRange, 1+s.random(4))}
+		s.listed = append(s.listed, one)
+		topic := protocol.NewCreatableTopic()
+		topic.Name, topic.NumPartitions, topic.ReplicationFactor = one.name, int32(len(one.partitions)), 1
+		for _, setting := range [][2]string{{"file.delete.delay.ms", one.deleteDelay}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}, {"cleanup.policy", "delete"}} {
+			topic.Configs = append(topic.Configs, protocol.CreatableTopicConfig{Name: setting[0], Value: protocol.String(setting[1])})
+		}
+		request.Topics = append(request.Topics, topic)
+	}
+	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.CreateTopicsResponse, a *attempt) protocol.Error {
+		if len(m.Topics) != len(s.listed) {
+			s.failf("%d topics were asked for, and %d are told of", len(s.listed), len(m.Topics))
+			return protocol.ErrNone
+		}
+		for i := range m.Topics {
+			if code := m.Topics[i].ErrorCode; code != protocol.ErrNone && (code != protocol.ErrTopicAlreadyExists || a.count == 1) {
+				return code
+			}
+		}
+		return protocol.ErrNone
+	})
+	if !s.plan.ProducerIDsExpire { // else what is sent again may be written twice
+		s.fillListedTopics(t)
+	}
+}
+
+// fillListedTopics writes one batch to each partition, each of another size.
+func (s *TopicModel) fillListedTopics(t *task.Task) {
+	producer := s.allocateProducerID(t)
+	request := protocol.NewProduceRequest()
+	request.Acks, request.TimeoutMs = -1, int32(brokerTimeout.Milliseconds())
+	for i, one := range s.listed {
+		data := protocol.TopicProduceData{Name: one.name}
+		for index := range one.partitions {
+			b := record.NewBuilder(nil, 0, -1)
+			b.SetProducer(producer, 0, 0)
+			for range 1 + i + 3*index {
+				b.Append(s.client.Hooks().Wall(), []byte("key"), []byte("value"))
+			}
+			data.PartitionData = append(data.PartitionData, protocol.PartitionProduceData{Index: int32(index), Records: protocol.Records{Bytes: b.Finish(0)}})
+			one.partitions[index].end = int64(1 + i + 3*index)
+		}
+		request.TopicData = append(request.TopicData, data)
+	}
+	sendAndCheck(s, t, request, 3, 12, func(m *protocol.ProduceResponse, _ *attempt) protocol.Error {
+		for i := range m.Responses {
+			for _, row := range m.Responses[i].PartitionResponses {
+				if row.ErrorCode != protocol.ErrNone {
+					return row.ErrorCode
+				}
+				if row.BaseOffset != 0 {
+					s.failf("the first batch of partition %d of %s is at offset %d", row.Index, m.Responses[i].Name, row.BaseOffset)
+				}
+			}
+		}
+		return protocol.ErrNone
+	})
+}
+
+// randomSelection draws some of the topics, and some partitions of each, in a drawn order.
+func (s *TopicModel) randomSelection() (all []selection) {
+	first := s.random(uint64(len(s.listed)))
+	for i := range s.listed {
+		if len(all) > 0 && s.oneIn(3) {
+			continue
+		}
+		one := selection{listedTopic: s.listed[(int(first)+i)%len(s.listed)]}
+		from := s.random(uint64(len(one.partitions)))
+		for k := range one.partitions {
+			if k == 0 || !s.oneIn(3) {
+				one.indexes = append(one.indexes, int32((int(from)+k)%len(one.partitions)))
+			}
+		}
+		all = append(all, one)
+	}
+	return all
+}
+
+// selectedPartitions returns the partitions of some topics, in order.
+func selectedPartitions(all []selection) (spots []topicPartition) {
+	for _, one := range all {
+		for _, index := range one.indexes {
+			spots = append(spots, topicPartition{one.name, index})
+		}
+	}
+	slices.SortFunc(spots, topicPartition.compare)
+	return spots
+}
+
+// checkPartitions judges which partitions an answer has told of, each once.
+func (s *TopicModel) checkPartitions(of string, told, want []topicPartition) {
+	slices.SortFunc(told, topicPartition.compare)
+	if !slices.Equal(told, want) {
+		s.failf("%s of %v; there are %v", of, told, want)
+	}
+}
+
+// listedPartitions returns all partitions of the topics of these names, or of all.
+func (s *TopicModel) listedPartitions(names []string) (spots []topicPartition) {
+	for _, one := range s.listed {
+		for index := range one.partitions {
+			if names == nil || slices.Contains(names, one.name) {
+				spots = append(spots, topicPartition{one.name, int32(index)})
+			}
+		}
+	}
+	return spots
+}
+
+// checkPagination asks for the partitions of several topics, or of all, a few at a time, from the beginning or from anywhere.
+func (s *TopicModel) checkPagination(t *task.Task) {
+	request := protocol.NewDescribeTopicPartitionsRequest()
+	request.ResponsePartitionLimit = 1 + int32(s.random(6))
+	var names []string
+	if !s.oneIn(3) {
+		for _, one := range s.randomSelection() {
+			names = append(names, one.name)
+		}
+		names = append(names, missingTopic, names[0]) // named twice is named once
+		for _, name := range names {
+			request.Topics = append(request.Topics, protocol.DescribeTopicPartitionsTopicRequest{Name: name})
+		}
+	}
+	want := s.listedPartitions(names)
+	if s.oneIn(3) {
+		from := topicPartition{[]string{s.listed[0].name, s.listed[1].name, listedPrefix + "aa"}[s.random(3)], int32(s.random(5))}
+		request.Cursor = &protocol.DescribeTopicPartitionsRequestCursor{TopicName: from.topic, PartitionIndex: from.index}
+		want = slices.DeleteFunc(want, func(x topicPartition) bool { return x.compare(from) < 0 })
+	}
+	var told []topicPartition
+	for next := (*protocol.DescribeTopicPartitionsResponseCursor)(nil); ; {
+		sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.DescribeTopicPartitionsResponse, _ *attempt) protocol.Error {
+			rows := 0
+			for i := range m.Topics {
+				name := m.Topics[i].Name.Value
+				if rows += len(m.Topics[i].Partitions); !strings.HasPrefix(name, listedPrefix) {
+					continue // others come and go
+				}
+				if code := m.Topics[i].ErrorCode; (code == protocol.ErrUnknownTopicOrPartition) != (name == missingTopic) {
+					s.failf("%s: %v", name, code)
+				}
+				for _, row := range m.Topics[i].Partitions {
+					told = append(told, topicPartition{name, row.PartitionIndex})
+				}
+			}
+			if rows > int(request.ResponsePartitionLimit) {
+				s.failf("%d partitions, and %d were asked for at most", rows, request.ResponsePartitionLimit)
+			}
+			next = m.NextCursor
+			return protocol.ErrNone
+		})
+		if next == nil {
+			break
+		}
+		to, last := topicPartition{next.TopicName, next.PartitionIndex}, request.Cursor
+		if last != nil && to.compare(topicPartition{last.TopicName, last.PartitionIndex}) <= 0 {
+			s.failf("the page from %+v is followed by one from %+v", last, to)
+			return
+		}
+		request.Cursor = &protocol.DescribeTopicPartitionsRequestCursor{TopicName: to.topic, PartitionIndex: to.index}
+	}
+	if !slices.Equal(told, want) {
+		s.failf("pages of %d partitions tell of %v; there are %v", request.ResponsePartitionLimit, told, want)
+	}
+}
+
+// checkMultiMetadata asks for several topics, or for all.
+func (s *TopicModel) checkMultiMetadata(t *task.Task) {
+	request := protocol.NewMetadataRequest()
+	request.AllowAutoTopicCreation, request.Topics = false, nil
+	var names []string
+	if !s.oneIn(3) {
+		for _, one := range s.randomSelection() {
+			names = append(names, one.name)
+			request.Topics = append(request.Topics, protocol.MetadataRequestTopic{Name: protocol.String(one.name)})
+		}
+	}
+	sendAndCheck(s, t, request, 4, latestVersion, func(m *protocol.MetadataResponse, _ *attempt) protocol.Error {
+		var told []topicPartition
+		for i := range m.Topics {
+			for _, row := range m.Topics[i].Partitions {
+				if name := m.Topics[i].Name.Value; strings.HasPrefix(name, listedPrefix) {
+					told = append(told, topicPartition{name, row.PartitionIndex})
+				}
+			}
+		}
+		s.checkPartitions("metadata", told, s.listedPartitions(names))
+		return protocol.ErrNone
+	})
+}
+
+// checkMultiConfigs asks for one setting of several topics, each of which has another value.
+func (s *TopicModel) checkMultiConfigs(t *task.Task) {
+	const name = "file.delete.delay.ms"
+	request, some := protocol.NewDescribeConfigsRequest(), s.randomSelection()
+	for _, one := range some {
+		request.Resources = append(request.Resources, protocol.DescribeConfigsResource{ResourceType: client.ResourceTopic, ResourceName: one.name, ConfigurationKeys: []string{name}})
+	}
+	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.DescribeConfigsResponse, _ *attempt) protocol.Error {
+		if len(m.Results) != len(some) {
+			s.failf("%d resources were told, and %d asked for", len(m.Results), len(some))
+			return protocol.ErrNone
+		}
+		for i, one := range some {
+			row := &m.Results[i]
+			if row.ErrorCode != protocol.ErrNone {
+				return row.ErrorCode
+			}
+			if row.ResourceName != one.name || len(row.Configs) != 1 || row.Configs[0].Value.Value != one.deleteDelay {
+				s.failf("%+v; right is %s=%s of %s", row, name, one.deleteDelay, one.name)
+			}
+		}
+		return protocol.ErrNone
+	})
+}
+
+// checkMultiOffsets asks where several logs start or end.
+func (s *TopicModel) checkMultiOffsets(t *task.Task) {
+	request, some, want := protocol.NewListOffsetsRequest(), s.randomSelection(), make(map[topicPartition]int64)
+	request.ReplicaId = -1
+	for _, one := range some {
+		topic := protocol.ListOffsetsTopic{Name: one.name}
+		for _, index := range one.indexes {
+			row := protocol.NewListOffsetsPartition()
+			row.PartitionIndex, row.CurrentLeaderEpoch, row.Timestamp = index, -1, client.LatestTimestamp
+			if want[topicPartition{one.name, index}] = one.partitions[index].end; s.oneIn(2) {
+				row.Timestamp, want[topicPartition{one.name, index}] = client.EarliestTimestamp, one.partitions[index].start
+			}
+			topic.Partitions = append(topic.Partitions, row)
+		}
+		request.Topics = append(request.Topics, topic)
+	}
+	sendAndCheck(s, t, request, 1, latestVersion, func(m *protocol.ListOffsetsResponse, a *attempt) protocol.Error {
+		var told []topicPartition
+		for i := range m.Topics {
+			for _, row := range m.Topics[i].Partitions {
+				if row.ErrorCode != protocol.ErrNone {
+					return row.ErrorCode
+				}
+				at := topicPartition{m.Topics[i].Name, row.PartitionIndex}
+				if told = append(told, at); row.Offset != want[at] {
+					s.failf("version %d finds offset %d of %v; right is %d", a.version, row.Offset, at, want[at])
+				}
+			}
+		}
+		s.checkPartitions("offsets", told, selectedPartitions(some))
+		return protocol.ErrNone
+	})
+}
+
+// checkMultiDeleteRecords deletes records of several logs, of each up to another offset.
+func (s *TopicModel) checkMultiDeleteRecords(t *task.Task) {
+	request, some := protocol.NewDeleteRecordsRequest(), s.randomSelection()
+	request.TimeoutMs = int32(brokerTimeout.Milliseconds())
+	for _, one := range some {
+		topic := protocol.DeleteRecordsTopic{Name: one.name}
+		for _, index := range one.indexes {
+			part := &one.partitions[index]
+			part.start += int64(s.random(uint64(part.end - part.start + 1)))
+			row := protocol.NewDeleteRecordsPartition()
+			row.PartitionIndex, row.Offset = index, part.start
+			topic.Partitions = append(topic.Partitions, row)
+		}
+		request.Topics = append(request.Topics, topic)
+	}
+	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.DeleteRecordsResponse, a *attempt) protocol.Error {
+		var told []topicPartition
+		for i := range m.Topics {
+			for _, row := range m.Topics[i].Partitions {
+				if row.ErrorCode != protocol.ErrNone {
+					return row.ErrorCode
+				}
+				at := topicPartition{m.Topics[i].Name, row.PartitionIndex}
+				for _, one := range some {
+					if one.name == at.topic && row.LowWatermark != one.partitions[at.index].start {
+						s.failf("version %d moved the low watermark of %v to %d; right is %d", a.version, at, row.LowWatermark, one.partitions[at.index].start)
+					}
+				}
+				told = append(told, at)
+			}
+		}
+		s.checkPartitions("low watermarks", told, selectedPartitions(some))
+		return protocol.ErrNone
+	})
+}
+
+// checkMultiLogDirs asks how large several logs are, or all.
+func (s *TopicModel) checkMultiLogDirs(t *task.Task) {
+	request, want := protocol.NewDescribeLogDirsRequest(), s.listedPartitions(nil)
+	request.Topics = nil
+	if !s.oneIn(3) {
+		some := s.randomSelection()
+		for _, one := range some {
+			request.Topics = append(request.Topics, protocol.DescribableLogDirTopic{Topic: one.name, Partitions: one.indexes})
+		}
+		want = selectedPartitions(some)
+	}
+	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.DescribeLogDirsResponse, _ *attempt) protocol.Error {
+		if len(m.Results) != 1 || m.ErrorCode != protocol.ErrNone {
+			return m.ErrorCode
+		}
+		if m.Results[0].ErrorCode != protocol.ErrNone {
+			return m.Results[0].ErrorCode
+		}
+		var told []topicPartition
+		for _, topic := range m.Results[0].Topics {
+			for _, row := range topic.Partitions {
+				if strings.HasPrefix(topic.Name, listedPrefix) {
+					told = append(told, topicPartition{topic.Name, row.PartitionIndex})
+				}
+			}
+		}
+		s.checkPartitions("sizes", told, want)
+		return protocol.ErrNone
+	})
+}

@@ -1,0 +1,279 @@
+package admin
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"barnabas/core/compress"
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/task"
+	"barnabas/sim/client"
+)
+
+// modelBatch is an acknowledged batch.
+type modelBatch struct {
+	base          int64
+	records       []modelRecord
+	codec         int   // that it is stored with
+	logAppendTime int64 // the time that the broker gave to all records, or -1
+	lastSequence  int32 // sequence
+	leaderEpoch   int32 // of its leader; -1: not read yet
+	bytes         int   // that it takes; 0: not read yet
+}
+
+func (b *modelBatch) end() int64 { return b.base + int64(len(b.records)) }
+
+// timestamp returns the time of a record as it is stored.
+func (b *modelBatch) timestamp(i int) int64 {
+	if b.logAppendTime >= 0 {
+		return b.logAppendTime
+	}
+	return b.records[i].stamp
+}
+
+// maxTimestamp returns the greatest time of a record.
+func (b *modelBatch) maxTimestamp() int64 {
+	most := b.timestamp(0)
+	for i := range b.records {
+		most = max(most, b.timestamp(i))
+	}
+	return most
+}
+
+// modelRecord is a record as it was sent.
+type modelRecord struct {
+	stamp      int64
+	key, value string // a key of "" is none
+}
+
+// outgoingBatch is a batch that is about to be sent.
+type outgoingBatch struct {
+	modelBatch
+	encoded           []byte
+	uncompressedBytes int // bytes of the records when they are not compressed
+}
+
+// timestampOffsets are how far records may lie from now. Each is minutes away from every bound that the topic is given, as a request may take long.
+var timestampOffsets = []time.Duration{0, 0, 0, 0, -10 * time.Minute, 5 * time.Minute, -2 * time.Hour, 2 * time.Hour}
+
+// produce sends one batch, of any codec, size, time and version, and judges what becomes of it by the settings in force.
+func (s *TopicModel) produce(t *task.Task) {
+	w := s.randomBatch()
+	request := protocol.NewProduceRequest()
+	request.Acks, request.TimeoutMs = -1, int32(brokerTimeout.Milliseconds())
+	data := protocol.TopicProduceData{PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: w.encoded}}}}
+	least, most := int16(0), int16(12) // up to there topics have names, and then ids
+	if data.Name = s.plan.Topic; s.oneIn(4) {
+		data.Name, data.TopicId, least, most = "", s.topicID, 13, latestVersion
+	}
+	request.TopicData = []protocol.TopicProduceData{data}
+	sendAndCheck(s, t, request, least, most, func(m *protocol.ProduceResponse, a *attempt) protocol.Error {
+		if len(m.Responses) != 1 || len(m.Responses[0].PartitionResponses) != 1 {
+			s.failf("%+v answers one batch", m.Responses)
+			return protocol.ErrNone
+		}
+		row := &m.Responses[0].PartitionResponses[0]
+		want, sure := s.expectedProduceError(w, a.version)
+		a.want = want
+		switch {
+		case row.ErrorCode == protocol.ErrNone && want != protocol.ErrNone && sure:
+			s.failf("version %d took a batch that is %v: %s", a.version, want, w)
+		case row.ErrorCode == protocol.ErrNone:
+			s.checkAccepted(w, row, a)
+		case row.ErrorCode == want:
+			s.checkRejected(w, row, a)
+			return protocol.ErrNone
+		case !sure && row.ErrorCode == protocol.ErrMessageTooLarge:
+			return protocol.ErrNone
+		case row.ErrorCode == protocol.ErrInvalidTimestamp && !s.plan.ClocksAccurate && s.configValue("message.timestamp.type") == "CreateTime":
+			return protocol.ErrNone // by a clock that was wrong
+		}
+		return row.ErrorCode
+	})
+}
+
+func (w *outgoingBatch) String() string {
+	return fmt.Sprintf("%d records of %d bytes, codec %d, %d bytes as sent", len(w.records), w.uncompressedBytes, w.codec, len(w.encoded))
+}
+
+// randomBatch draws a batch.
+func (s *TopicModel) randomBatch() *outgoingBatch {
+	w := &outgoingBatch{modelBatch: modelBatch{base: s.end, logAppendTime: -1, leaderEpoch: -1, codec: int(s.random(8))}}
+	if w.codec > int(compress.Zstd) {
+		w.codec = int(compress.None)
+	}
+	now := s.client.Hooks().Wall()
+	if s.plan.ClocksAccurate {
+		now += timestampOffsets[s.random(uint64(len(timestampOffsets)))].Milliseconds()
+	}
+	timeless := s.oneIn(12) // some producers send records without a time
+	compacted, _ := s.isCompacted()
+	for i := range 1 + s.random(4) {
+		r := modelRecord{stamp: now - int64(s.random(5)), key: fmt.Sprintf("%d-%d", s.step.ID, i)} // which no other record has
+		if timeless {
+			r.stamp = record.NoTimestamp
+		}
+		if compacted && s.oneIn(16) {
+			r.key = ""
+		}
+		r.value = strings.Repeat(strconv.Itoa(int(s.step.ID%10)), int(s.random(1<<(3+s.random(8)))))
+		if w.codec != int(compress.None) && s.maxDecompressedBytes() < 1<<20 && s.oneIn(20) {
+			r.value = strings.Repeat("=", s.maxDecompressedBytes())
+		}
+		w.records = append(w.records, r)
+	}
+	if w.encode(s); w.codec == int(compress.None) && s.oneIn(4) { // as large as the topic takes, or nearly so
+		last := &w.records[len(w.records)-1]
+		if more := s.maxMessageBytes() - len(w.encoded) - 1 + int(s.random(3)); more > 0 && more < 20_000 {
+			last.value += strings.Repeat("=", more)
+		} else if more < 0 && -more <= len(last.value) {
+			last.value = last.value[:len(last.value)+more]
+		}
+		w.encode(s)
+	}
+	return w
+}
+
+// encode makes the batch of its records.
+func (w *outgoingBatch) encode(s *TopicModel) {
+	b := record.NewBuilder(nil, 0, -1)
+	b.SetProducer(s.producerID, 0, s.sequence)
+	for _, r := range w.records {
+		var key []byte
+		if r.key != "" {
+			key = []byte(r.key)
+		}
+		b.Append(r.stamp, key, []byte(r.value))
+	}
+	plain := b.Finish(0)
+	w.encoded, w.uncompressedBytes, w.lastSequence = plain, len(plain)-record.HeaderBytes, client.SequenceAfter(s.sequence, int32(len(w.records))-1)
+	if w.codec == int(compress.None) {
+		return
+	}
+	h, err := record.ParseHeader(plain)
+	if err != nil {
+		panic(err)
+	}
+	level := map[compress.Codec]int{compress.Gzip: 1, compress.LZ4: 1, compress.Zstd: 1}[compress.Codec(w.codec)]
+	from := strings.NewReader(string(plain[record.HeaderBytes:]))
+	packed, err := s.encoder.Append(slices.Clone(plain[:record.HeaderBytes]), compress.Codec(w.codec), level, from, int64(w.uncompressedBytes), 1<<20)
+	if err != nil {
+		panic(err)
+	}
+	record.Repack(packed, &h, w.codec)
+	w.encoded = packed
+}
+
+func (s *TopicModel) maxMessageBytes() int { return s.intConfig("max.message.bytes") }
+
+// intConfig returns a setting that is a number.
+func (s *TopicModel) intConfig(name string) int {
+	n, err := strconv.Atoi(s.configValue(name))
+	if err != nil {
+		panic(err)
+	}
+	return n
+}
+
+// maxDecompressedBytes is how many bytes a compressed batch may have when it is opened.
+func (s *TopicModel) maxDecompressedBytes() int {
+	n, err := strconv.Atoi(s.client.Hooks().Setting("decompressed.max.bytes"))
+	if err != nil {
+		return 1 << 30 // the default
+	}
+	return n
+}
+
+// storedCodec returns the codec that a batch is stored with.
+func (s *TopicModel) storedCodec(w *outgoingBatch) int {
+	if codec, ok := compress.ByName(s.configValue("compression.type")); ok {
+		return int(codec)
+	}
+	return w.codec
+}
+
+// expectedProduceError returns what must become of the batch: no error, or which. Of one that is compressed anew nobody knows how large it gets, so it is
+// not sure that one near the bound is taken.
+func (s *TopicModel) expectedProduceError(w *outgoingBatch, version int16) (want protocol.Error, sure bool) {
+	keyed, _ := s.isCompacted()
+	most, codec := s.maxMessageBytes(), s.storedCodec(w)
+	switch {
+	case len(w.encoded) > most, w.codec != int(compress.None) && w.uncompressedBytes > s.maxDecompressedBytes():
+		return protocol.ErrMessageTooLarge, true
+	case w.codec == int(compress.Zstd) && version < 7:
+		return protocol.ErrUnsupportedCompressionType, true
+	case s.configValue("message.timestamp.type") == "CreateTime" && s.hasInvalidTimestamp(w, keyed):
+		return protocol.ErrInvalidTimestamp, true
+	case keyed && slices.ContainsFunc(w.records, func(r modelRecord) bool { return r.key == "" }):
+		return protocol.ErrInvalidRecord, true
+	case codec == w.codec:
+		return protocol.ErrNone, true
+	case codec == int(compress.None) && record.HeaderBytes+w.uncompressedBytes > most:
+		return protocol.ErrMessageTooLarge, true
+	}
+	return protocol.ErrNone, codec == int(compress.None) || 2*w.uncompressedBytes+200 < most
+}
+
+// hasInvalidTimestamp says whether some record is further from now than the topic allows. Where records need keys, one without a key is refused for that,
+// and its time does not matter.
+func (s *TopicModel) hasInvalidTimestamp(w *outgoingBatch, keyed bool) bool {
+	now := s.client.Hooks().Wall()
+	for _, r := range w.records {
+		before, after := s.intConfig("message.timestamp.before.max.ms"), s.intConfig("message.timestamp.after.max.ms")
+		if (r.key != "" || !keyed) && r.stamp >= 0 && (now-r.stamp > int64(before) || r.stamp-now > int64(after)) {
+			return true
+		}
+	}
+	return false
+}
+
+// checkAccepted judges what is told of a batch that was taken. Nobody else writes, so its offset is known.
+func (s *TopicModel) checkAccepted(w *outgoingBatch, row *protocol.PartitionProduceResponse, a *attempt) {
+	again := a.count > 1 && s.plan.ProducerIDsExpire && row.BaseOffset == s.end+int64(len(w.records)) // it was taken before, and that was forgotten
+	if again {
+		s.appendToModel(w, row, a)
+		s.indeterminate = s.configValue("message.timestamp.type") == "LogAppendTime" // nobody has told when the first one was appended
+	}
+	if row.BaseOffset != s.end || a.version >= 5 && row.LogStartOffset != s.start || len(row.RecordErrors) > 0 {
+		s.failf("version %d put a batch at offset %d, with the log's start at %d: %s", a.version, row.BaseOffset, row.LogStartOffset, w)
+		return
+	}
+	s.appendToModel(w, row, a)
+}
+
+// appendToModel takes the batch for the log's last one.
+func (s *TopicModel) appendToModel(w *outgoingBatch, row *protocol.PartitionProduceResponse, a *attempt) {
+	b := w.modelBatch
+	b.base, b.codec = s.end, s.storedCodec(w)
+	if s.configValue("message.timestamp.type") == "LogAppendTime" {
+		b.logAppendTime = row.LogAppendTimeMs
+		if now := s.client.Hooks().Wall(); b.logAppendTime <= 0 || s.plan.ClocksAccurate && (b.logAppendTime < a.firstSentAt || b.logAppendTime > now) {
+			s.failf("version %d says that a batch was appended at %d, and that was between %d and %d", a.version, b.logAppendTime, a.firstSentAt, now)
+		}
+	} else if row.LogAppendTimeMs != -1 {
+		s.failf("version %d says that a batch was appended at %d, and its records have their own times", a.version, row.LogAppendTimeMs)
+	}
+	s.batches, s.end = append(s.batches, b), b.end()
+	s.sequence, s.hasWritten, s.lastBatchTimestamp, s.maxTimestamp = client.SequenceAfter(b.lastSequence, 1), true, b.maxTimestamp(), max(s.maxTimestamp, b.maxTimestamp())
+}
+
+// checkRejected judges what is told of a batch that was refused: which record is to blame.
+func (s *TopicModel) checkRejected(w *outgoingBatch, row *protocol.PartitionProduceResponse, a *attempt) {
+	if row.BaseOffset != -1 {
+		s.failf("version %d put a batch at offset %d, with %v", a.version, row.BaseOffset, row.ErrorCode)
+	}
+	if a.version < 8 || row.ErrorCode != protocol.ErrInvalidRecord && row.ErrorCode != protocol.ErrInvalidTimestamp {
+		return
+	}
+	blamed := -1
+	if len(row.RecordErrors) > 0 {
+		blamed = int(row.RecordErrors[0].BatchIndex)
+	}
+	if blamed < 0 || blamed >= len(w.records) || row.ErrorCode == protocol.ErrInvalidRecord && w.records[blamed].key != "" {
+		s.failf("version %d refused a batch for its record %d with %v: %+v", a.version, blamed, row.ErrorCode, w.records)
+	}
+}

@@ -1,0 +1,365 @@
+package admin
+
+import (
+	"slices"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/core/task"
+	"barnabas/sim/client"
+)
+
+// missingPartition is a partition that the topic does not have.
+const missingPartition = 7
+
+// advanceLogStart takes account of a log start that moved.
+func (s *TopicModel) advanceLogStart(start int64) {
+	s.start = start
+	s.batches = slices.DeleteFunc(s.batches, func(b modelBatch) bool { return b.end() <= start })
+}
+
+// findRecord returns the first record from the log's start on that fits, with its batch; nil if there is none.
+func (s *TopicModel) findRecord(fits func(stamp int64) bool) (offset, stamp int64, b *modelBatch) {
+	for i := range s.batches {
+		b := &s.batches[i]
+		for k := range b.records {
+			if at := b.base + int64(k); at >= s.start && fits(b.timestamp(k)) {
+				return at, b.timestamp(k), b
+			}
+		}
+	}
+	return -1, -1, nil
+}
+
+// expectedOffset returns the right answer to a lookup by time.
+func (s *TopicModel) expectedOffset(time int64) (offset, stamp int64, b *modelBatch) {
+	switch time {
+	case client.LatestTimestamp:
+		return s.end, -1, nil
+	case client.EarliestTimestamp, client.EarliestLocalTimestamp:
+		return s.start, -1, nil
+	case client.LatestTieredTimestamp, client.EarliestPendingUploadTimestamp:
+		return -1, -1, nil
+	case client.MaxTimestamp:
+		most := int64(0)
+		for i := range s.batches {
+			for k := range s.batches[i].records {
+				if s.batches[i].base+int64(k) >= s.start {
+					most = max(most, s.batches[i].timestamp(k))
+				}
+			}
+		}
+		time = most
+	}
+	return s.findRecord(func(stamp int64) bool { return stamp >= max(time, 0) })
+}
+
+// checkTimestampLookups looks up offsets by a time with a meaning of its own, or one around that of a record.
+func (s *TopicModel) checkTimestampLookups(t *task.Task) {
+	for range 1 + s.random(4) {
+		time := -1 - int64(s.random(6))
+		if len(s.batches) > 0 && s.oneIn(2) {
+			b := &s.batches[s.random(uint64(len(s.batches)))]
+			time = max(b.timestamp(int(s.random(uint64(len(b.records)))))-1+int64(s.random(3)), 0)
+		}
+		s.listOffset(t, time)
+	}
+}
+
+// listOffset looks one up. The same request names a partition that is not there, and the one that is a second time.
+func (s *TopicModel) listOffset(t *task.Task, time int64) (found int64) {
+	row := protocol.NewListOffsetsPartition()
+	row.CurrentLeaderEpoch, row.Timestamp = -1, time
+	other := row
+	other.PartitionIndex = missingPartition
+	request := protocol.NewListOffsetsRequest()
+	request.ReplicaId = -1
+	request.Topics = []protocol.ListOffsetsTopic{{Name: s.plan.Topic, Partitions: []protocol.ListOffsetsPartition{other, row, row}}}
+	sendAndCheck(s, t, request, minListOffsetsVersion(time), latestVersion, func(m *protocol.ListOffsetsResponse, a *attempt) protocol.Error {
+		if len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 3 {
+			s.failf("%+v answers three rows", m.Topics)
+			return protocol.ErrNone
+		}
+		rows := m.Topics[0].Partitions
+		if rows[0].PartitionIndex != missingPartition || rows[0].ErrorCode != protocol.ErrUnknownTopicOrPartition || rows[2].ErrorCode != protocol.ErrInvalidRequest {
+			s.failf("a partition that is not there: %v; one that was named before: %v", rows[0].ErrorCode, rows[2].ErrorCode)
+		}
+		if found = rows[1].Offset; rows[1].ErrorCode != protocol.ErrNone {
+			return rows[1].ErrorCode
+		}
+		offset, stamp, b := s.expectedOffset(time)
+		if s.step.What == "expire" {
+			return protocol.ErrNone // the start moves
+		}
+		if found != offset || rows[1].Timestamp != stamp || a.version >= 4 && b != nil && b.leaderEpoch >= 0 && rows[1].LeaderEpoch != b.leaderEpoch {
+			s.failf("version %d finds offset %d with time %d and epoch %d for %d; right are offset %d and time %d",
+				a.version, found, rows[1].Timestamp, rows[1].LeaderEpoch, time, offset, stamp)
+		}
+		return protocol.ErrNone
+	})
+	return found
+}
+
+// checkMetadata asks for the topic, by its name or its id, and something about several others.
+func (s *TopicModel) checkMetadata(t *task.Task) {
+	s.leaderEpoch(t)
+	if s.step.What == "metadata" {
+		s.checkMultiTopicRequest(t)
+	}
+}
+
+// leaderEpoch does that, and returns the epoch of the partition's leader.
+func (s *TopicModel) leaderEpoch(t *task.Task) (epoch int32) {
+	request, least := protocol.NewMetadataRequest(), int16(0)
+	topic := protocol.MetadataRequestTopic{Name: protocol.String(s.plan.Topic)}
+	if s.step.What != "metadata" && s.step.What != "create" {
+		least = 7 // which tells the epoch
+	}
+	if s.topicID != (protocol.UUID{}) && s.oneIn(3) {
+		topic, least = protocol.MetadataRequestTopic{TopicId: s.topicID}, 12
+	}
+	request.Topics = []protocol.MetadataRequestTopic{topic}
+	if s.step.What == "create" {
+		least = 10
+	}
+	sendAndCheck(s, t, request, least, latestVersion, func(m *protocol.MetadataResponse, a *attempt) protocol.Error {
+		if len(m.Topics) != 1 || len(m.Brokers) != 1 || a.version >= 1 && m.ControllerId != m.Brokers[0].NodeId {
+			s.failf("version %d: %d topics and %d brokers, led by %d", a.version, len(m.Topics), len(m.Brokers), m.ControllerId)
+			return protocol.ErrNone
+		}
+		row := &m.Topics[0]
+		if row.ErrorCode != protocol.ErrNone {
+			return row.ErrorCode
+		}
+		if s.step.What == "create" {
+			s.topicID = row.TopicId
+		}
+		self := []int32{m.Brokers[0].NodeId}
+		if row.Name.Value != s.plan.Topic || row.IsInternal || a.version >= 10 && row.TopicId != s.topicID || len(row.Partitions) != 1 {
+			s.failf("version %d: %+v", a.version, row)
+			return protocol.ErrNone
+		}
+		part := &row.Partitions[0]
+		if part.ErrorCode == protocol.ErrNone &&
+			(part.PartitionIndex != 0 || part.LeaderId != self[0] || !slices.Equal(part.ReplicaNodes, self) || !slices.Equal(part.IsrNodes, self)) {
+			s.failf("version %d: %+v", a.version, part)
+		}
+		epoch = part.LeaderEpoch
+		return part.ErrorCode
+	})
+	return epoch
+}
+
+// epochStart is where an epoch begins.
+type epochStart struct {
+	epoch int32
+	start int64
+}
+
+// checkEpochs asks where an epoch ended: one that wrote records, one that wrote none, one from before the first record, or one to come.
+func (s *TopicModel) checkEpochs(t *task.Task) {
+	if s.fetchToEnd(t, s.start); slices.ContainsFunc(s.batches, func(b modelBatch) bool { return b.leaderEpoch < 0 }) {
+		return
+	}
+	leader := s.leaderEpoch(t)
+	var known []epochStart
+	for i := range s.batches {
+		if b := &s.batches[i]; len(known) == 0 || known[len(known)-1].epoch != b.leaderEpoch {
+			known = append(known, epochStart{b.leaderEpoch, max(b.base, s.start)})
+		}
+	}
+	if len(known) == 0 || known[len(known)-1].epoch != leader {
+		known = append(known, epochStart{leader, s.end})
+	}
+	for range 1 + s.random(3) {
+		s.checkEpochEnd(t, known, leader, int32(s.random(uint64(leader)+2)))
+	}
+}
+
+func (s *TopicModel) checkEpochEnd(t *task.Task, known []epochStart, leader, epoch int32) {
+	want, end := int32(-1), int64(-1) // of one to come nothing is known
+	if next := slices.IndexFunc(known, func(e epochStart) bool { return e.epoch > epoch }); next == 0 {
+		want, end = epoch, known[0].start
+	} else if next > 0 {
+		want, end = known[next-1].epoch, known[next].start
+	} else if epoch == leader {
+		want, end = leader, s.end
+	}
+	row := protocol.NewOffsetForLeaderPartition()
+	row.CurrentLeaderEpoch, row.LeaderEpoch = leader, epoch
+	other := row
+	other.Partition = missingPartition
+	request := protocol.NewOffsetForLeaderEpochRequest()
+	request.ReplicaId = -1
+	request.Topics = []protocol.OffsetForLeaderTopic{{Topic: s.plan.Topic, Partitions: []protocol.OffsetForLeaderPartition{other, row}}}
+	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.OffsetForLeaderEpochResponse, a *attempt) protocol.Error {
+		if len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 2 || m.Topics[0].Partitions[0].ErrorCode != protocol.ErrUnknownTopicOrPartition {
+			s.failf("%+v answers a partition that is not there, and one that is", m.Topics)
+			return protocol.ErrNone
+		}
+		told := &m.Topics[0].Partitions[1]
+		if told.ErrorCode == protocol.ErrFencedLeaderEpoch && s.leaderEpochAdvanced(t, leader) {
+			return protocol.ErrNone
+		}
+		if told.ErrorCode == protocol.ErrNone && (told.LeaderEpoch != want || told.EndOffset != end) {
+			s.failf("version %d: for epoch %d, epoch %d ended at %d; right are epoch %d and %d, of %v", a.version, epoch, told.LeaderEpoch, told.EndOffset, want, end, known)
+		}
+		return told.ErrorCode
+	})
+}
+
+// leaderEpochAdvanced says whether there is a newer epoch: the broker was started again.
+func (s *TopicModel) leaderEpochAdvanced(t *task.Task, since int32) bool {
+	return s.leaderEpoch(t) > since
+}
+
+// checkProducers asks for the producers that are remembered: this one, with its last batch.
+func (s *TopicModel) checkProducers(t *task.Task) {
+	if s.step.ID > 0 {
+		s.allocateProducerID(t) // which writes nothing, so nobody remembers it
+	}
+	request := protocol.NewDescribeProducersRequest()
+	request.Topics = []protocol.DescribeProducersTopicRequest{{Name: s.plan.Topic, PartitionIndexes: []int32{missingPartition, 0}}}
+	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.DescribeProducersResponse, _ *attempt) protocol.Error {
+		if len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 2 || m.Topics[0].Partitions[0].ErrorCode != protocol.ErrUnknownTopicOrPartition {
+			s.failf("%+v answers a partition that is not there, and one that is", m.Topics)
+			return protocol.ErrNone
+		}
+		row := &m.Topics[0].Partitions[1]
+		switch all := row.ActiveProducers; {
+		case row.ErrorCode != protocol.ErrNone || s.plan.ProducerIDsExpire:
+		case len(all) > 1 || len(all) == 1 != s.hasWritten:
+			s.failf("%d producers, and one has written: %t", len(all), s.hasWritten)
+		case len(all) == 1 && (all[0].ProducerId != s.producerID || all[0].ProducerEpoch != 0 || client.SequenceAfter(all[0].LastSequence, 1) != s.sequence || all[0].LastTimestamp != s.lastBatchTimestamp ||
+			all[0].CoordinatorEpoch != -1 || all[0].CurrentTxnStartOffset != -1):
+			s.failf("%+v; right are producer %d, the sequence before %d and time %d", all[0], s.producerID, s.sequence, s.lastBatchTimestamp)
+		}
+		return row.ErrorCode
+	})
+}
+
+// checkLogSize asks how many bytes the log has: those of all batches, as long as none is gone.
+func (s *TopicModel) checkLogSize(t *task.Task) {
+	s.fetchToEnd(t, s.start)
+	want, whole := 0, s.start == 0 && !s.mayBeCompacted
+	for i := range s.batches {
+		want, whole = want+s.batches[i].bytes, whole && s.batches[i].bytes > 0
+	}
+	request := protocol.NewDescribeLogDirsRequest()
+	request.Topics = []protocol.DescribableLogDirTopic{{Topic: s.plan.Topic, Partitions: []int32{0, missingPartition}}}
+	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.DescribeLogDirsResponse, _ *attempt) protocol.Error {
+		if len(m.Results) != 1 || m.ErrorCode != protocol.ErrNone {
+			return m.ErrorCode
+		}
+		if m.Results[0].ErrorCode != protocol.ErrNone {
+			return m.Results[0].ErrorCode
+		}
+		topics := m.Results[0].Topics
+		if len(topics) != 1 || len(topics[0].Partitions) != 1 || topics[0].Partitions[0].PartitionIndex != 0 {
+			s.failf("%+v, and there is one partition", topics)
+			return protocol.ErrNone
+		}
+		if row := &topics[0].Partitions[0]; whole && row.PartitionSize != int64(want) || row.OffsetLag != 0 || row.IsFutureKey {
+			s.failf("%+v; its batches have %d bytes", row, want)
+		}
+		return protocol.ErrNone
+	})
+}
+
+// deleteRecords deletes records up to an offset of the log, to its end or beyond it.
+func (s *TopicModel) deleteRecords(t *task.Task) {
+	to, want := s.randomOffset(), protocol.ErrNone
+	switch s.random(6) {
+	case 0:
+		to = -1
+	case 1:
+		to, want = s.end+1+int64(s.random(2)), protocol.ErrOffsetOutOfRange
+	case 2:
+		to = int64(s.random(uint64(s.start + 1)))
+	}
+	if _, only := s.isCompacted(); only {
+		want = protocol.ErrPolicyViolation
+	}
+	row := protocol.NewDeleteRecordsPartition()
+	row.Offset = to
+	other := row
+	other.PartitionIndex = missingPartition
+	request := protocol.NewDeleteRecordsRequest()
+	request.TimeoutMs = int32(brokerTimeout.Milliseconds())
+	request.Topics = []protocol.DeleteRecordsTopic{{Name: s.plan.Topic, Partitions: []protocol.DeleteRecordsPartition{row, other}}}
+	if to < 0 {
+		to = s.end
+	}
+	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.DeleteRecordsResponse, a *attempt) protocol.Error {
+		if len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 2 || m.Topics[0].Partitions[1].ErrorCode != protocol.ErrUnknownTopicOrPartition {
+			s.failf("%+v answers one partition that is there, and one that is not", m.Topics)
+			return protocol.ErrNone
+		}
+		told := &m.Topics[0].Partitions[0]
+		if told.ErrorCode == protocol.ErrNone {
+			if want != protocol.ErrNone || told.LowWatermark != max(to, s.start) {
+				s.failf("version %d deleted what is below %d, and the low watermark is %d; right is %v", a.version, to, told.LowWatermark, want)
+			}
+			s.advanceLogStart(max(to, s.start))
+			return protocol.ErrNone
+		}
+		return ignoreExpected(told.ErrorCode, want)
+	})
+}
+
+// retentionPollInterval is how long expire waits between two looks.
+const retentionPollInterval = 250 * time.Millisecond
+
+// checkRetention lets records go for a while, by their age or by the size of the log, and sees to it that they do, and no others.
+func (s *TopicModel) checkRetention(t *task.Task) {
+	compact, _ := s.isCompacted()
+	if compact || !s.plan.ClocksAccurate || s.plan.RetentionCheckInterval > 2*time.Second || s.start == s.end {
+		return
+	}
+	name, value, age := "retention.bytes", "0", int64(-1)
+	if s.oneIn(2) {
+		name, value, age = "retention.ms", "1000", 1000
+	}
+	s.setRetention(t, name, value)
+	looks, epoch := 0, s.leaderEpoch(t)
+	for looks < int(2*s.plan.RetentionCheckInterval/retentionPollInterval)+12 {
+		t.Sleep(s.client.Now().Add(retentionPollInterval))
+		if now := s.leaderEpoch(t); now != epoch {
+			looks, epoch = 0, now // a broker that was started again begins its rounds anew
+		}
+		looks++
+		if s.listOffset(t, client.EarliestTimestamp) == s.end {
+			break
+		}
+	}
+	now := s.client.Hooks().Wall()
+	s.setRetention(t, name, "-1")
+	start := s.listOffset(t, client.EarliestTimestamp)
+	young := s.end // the first offset whose record is too young to go
+	for i := range s.batches {
+		if b := &s.batches[i]; age >= 0 && young == s.end && b.maxTimestamp() >= now-age {
+			young = max(b.base, s.start)
+		}
+	}
+	whole := slices.ContainsFunc(s.batches, func(b modelBatch) bool { return b.base == start })
+	switch {
+	case start != s.end && (start < s.start || start > s.start && !whole), start > young:
+		s.failf("with %s=%s the log starts at %d; right is no more than %d", name, value, start, young)
+	case age >= 0 && s.maxTimestamp >= now-age, s.mayBeCompacted: // a segment may be as young as a record that was deleted from it
+	case start != s.end && s.leaderEpoch(t) == epoch: // a crash may take back what was not durable yet
+		s.failf("with %s=%s, the log still starts at %d after %v", name, value, start, time.Duration(looks)*retentionPollInterval)
+	}
+	s.advanceLogStart(start)
+}
+
+// setRetention sets how long records are kept.
+func (s *TopicModel) setRetention(t *task.Task, name, value string) {
+	request := protocol.NewIncrementalAlterConfigsRequest()
+	request.Resources = []protocol.IncrementalAlterConfigsResource{{
+		ResourceType: client.ResourceTopic, ResourceName: s.plan.Topic, Configs: []protocol.IncrementalAlterableConfig{{Name: name, Value: protocol.String(value)}},
+	}}
+	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.IncrementalAlterConfigsResponse, _ *attempt) protocol.Error {
+		return m.Responses[0].ErrorCode
+	})
+	s.overrides[name] = value
+}
