@@ -9,26 +9,26 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// simulated is a process on a simulated disk.
-type simulated struct {
+// simProcess is a process on a simulated disk.
+type simProcess struct {
 	diskRunner
 	host *simworld.Machine
 	loop *task.Loop
 }
 
-func newSimulated() *simulated {
-	return simulatedOn(simworld.New(env.NewRandom(1, 7)).Add(simdisk.Plain(simdisk.PosixMin)))
+func newSimProcess() *simProcess {
+	return simProcessOn(simworld.New(env.NewRandom(1, 7)).Add(simdisk.Plain(simdisk.PosixMin)))
 }
 
-func simulatedOn(host *simworld.Machine) *simulated {
+func simProcessOn(host *simworld.Machine) *simProcess {
 	e := host.Start()
-	return &simulated{diskRunner: diskRunner{disk: e.Disk}, host: host, loop: e.Loop}
+	return &simProcess{diskRunner: diskRunner{disk: e.Disk}, host: host, loop: e.Loop}
 }
 
-func (s *simulated) run(story func(t *task.Task)) {
+func (s *simProcess) run(body func(t *task.Task)) {
 	ended := false
 	s.loop.Go("story", func(t *task.Task) {
-		story(t)
+		body(t)
 		ended = true
 	})
 	s.host.Node.Poke()
@@ -40,7 +40,7 @@ func (s *simulated) run(story func(t *task.Task)) {
 }
 
 // replay runs operations one by one and returns their outcomes.
-func (s *simulated) replay(ops []diskOp) (outcomes []string) {
+func (s *simProcess) replay(ops []diskOp) (outcomes []string) {
 	s.run(func(t *task.Task) {
 		for _, o := range ops {
 			outcomes = append(outcomes, s.begin(o)(t))
@@ -50,7 +50,7 @@ func (s *simulated) replay(ops []diskOp) (outcomes []string) {
 }
 
 // state is what the machine holds, as a process sees it.
-func (s *simulated) state() (state diskState) {
+func (s *simProcess) state() (state diskState) {
 	s.run(func(t *task.Task) {
 		var err error
 		if state, err = readState(t, s.disk, ""); err != nil {
@@ -60,9 +60,9 @@ func (s *simulated) state() (state diskState) {
 	return state
 }
 
-// judge looks for an order in which the simulated disk gives these outcomes and ends as allowed says. Every batch is
+// orderChecker looks for an order in which the simulated disk gives these outcomes and ends as allowed says. Every batch is
 // over before the next begins, so only the order within batches is free.
-type judge struct {
+type orderChecker struct {
 	script   [][]diskOp
 	outcomes [][]string // of all batches that were waited for
 	allowed  func(order []diskOp) bool
@@ -70,14 +70,14 @@ type judge struct {
 }
 
 // find tries the batches from number at on, after the operations in order.
-func (j *judge) find(at int, order []diskOp) bool {
+func (j *orderChecker) find(at int, order []diskOp) bool {
 	if at == len(j.outcomes) {
 		return j.allowed(order)
 	}
 	found := false
 	permute(j.script[at], j.outcomes[at], func(ops []diskOp, want []string) bool {
 		j.replays++
-		got := newSimulated().replay(slices.Concat(order, ops))
+		got := newSimProcess().replay(slices.Concat(order, ops))
 		if slices.Equal(got[len(order):], want) && j.find(at+1, slices.Concat(order, ops)) {
 			found = true
 		}
@@ -89,17 +89,17 @@ func (j *judge) find(at int, order []diskOp) bool {
 // permute calls visit with every order of the operations that makes a difference, and their outcomes alike, until it
 // returns false.
 func permute(ops []diskOp, outcomes []string, visit func([]diskOp, []string) bool) {
-	var take func(ops, restOps []diskOp, words, restWords []string) bool
-	take = func(ops, restOps []diskOp, words, restWords []string) bool {
+	var take func(ops, restOps []diskOp, results, restResults []string) bool
+	take = func(ops, restOps []diskOp, results, restResults []string) bool {
 		if len(restOps) == 0 {
-			return visit(ops, words)
+			return visit(ops, results)
 		}
 		for i := range restOps {
-			if len(ops) > 0 && ops[len(ops)-1].number > restOps[i].number && commute(ops[len(ops)-1], restOps[i]) {
+			if len(ops) > 0 && ops[len(ops)-1].id > restOps[i].id && commute(ops[len(ops)-1], restOps[i]) {
 				continue // the other order of these two was there already
 			}
 			if !take(append(slices.Clip(ops), restOps[i]), slices.Delete(slices.Clone(restOps), i, i+1),
-				append(slices.Clip(words), restWords[i]), slices.Delete(slices.Clone(restWords), i, i+1)) {
+				append(slices.Clip(results), restResults[i]), slices.Delete(slices.Clone(restResults), i, i+1)) {
 				return false
 			}
 		}
@@ -112,22 +112,22 @@ func permute(ops []diskOp, outcomes []string, visit func([]diskOp, []string) boo
 // a read depends on writes elsewhere, since these move the file's end.
 func commute(a, b diskOp) bool {
 	if a.isTransfer() && b.isTransfer() {
-		return (a.verb == "read") == (b.verb == "read")
+		return (a.kind == "read") == (b.kind == "read")
 	}
-	return a.isOnFile() != b.isOnFile() || a.verb == "sync" || b.verb == "sync"
+	return a.isOnFile() != b.isOnFile() || a.kind == "sync" || b.kind == "sync"
 }
 
-// leaves says whether the simulated disk holds this after the operations, when all of them have completed.
-func leaves(order []diskOp, want diskState) bool {
-	s := newSimulated()
+// canLeaveState says whether the simulated disk holds this after the operations, when all of them have completed.
+func canLeaveState(order []diskOp, want diskState) bool {
+	s := newSimProcess()
 	s.replay(order)
 	return slices.Equal(s.state(), want)
 }
 
-// dies says whether it may hold this when the process dies after the operations, with others in progress.
-func dies(order, last []diskOp, want diskState) (allowed bool) {
+// canCrashIntoState says whether it may hold this when the process dies after the operations, with others in progress.
+func canCrashIntoState(order, last []diskOp, want diskState) (allowed bool) {
 	permute(last, make([]string, len(last)), func(last []diskOp, _ []string) bool {
-		s := newSimulated()
+		s := newSimProcess()
 		s.replay(order)
 		s.run(func(*task.Task) {
 			for _, o := range last {
@@ -146,5 +146,5 @@ func dies(order, last []diskOp, want diskState) (allowed bool) {
 
 // machineState is what a machine without a process holds.
 func machineState(m *simdisk.Machine) diskState {
-	return simulatedOn(simworld.New(env.NewRandom(2, 7)).AddWith(m)).state()
+	return simProcessOn(simworld.New(env.NewRandom(2, 7)).AddWith(m)).state()
 }

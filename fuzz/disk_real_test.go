@@ -33,33 +33,33 @@ func firstSeed() uint64 {
 	return rand.Uint64() >> 16
 }
 
-// realDisk is a process on the real disk, its loop in small.
-type realDisk struct {
+// realProcess is a process on the real disk, its loop in small.
+type realProcess struct {
 	diskRunner
 	posix *disk.Disk
 	loop  *task.Loop
 	inbox chan task.Input
-	begun time.Time
+	start time.Time
 }
 
-// openReal opens the real disk in one of its ways, chosen by the seed.
-func openReal(folder string, seed uint64) *realDisk {
-	r := &realDisk{loop: task.NewLoop(0, nil), inbox: make(chan task.Input, 1024), begun: time.Now()}
-	options := disk.Options{Folder: folder, Buffered: seed%4 == 0, Workers: []int{0, 0, 1, 2}[seed/4%4], Ring: seed/16%2 == 1}
+// newRealProcess opens the real disk in one of its ways, chosen by the seed.
+func newRealProcess(dataDir string, seed uint64) *realProcess {
+	r := &realProcess{loop: task.NewLoop(0, nil), inbox: make(chan task.Input, 1024), start: time.Now()}
+	options := disk.Options{Folder: dataDir, Buffered: seed%4 == 0, Workers: []int{0, 0, 1, 2}[seed/4%4], Ring: seed/16%2 == 1}
 	r.posix = disk.New(r.loop, func(in task.Input) { r.inbox <- in }, options)
-	r.disk, r.folder = r.posix, folder+"/"
+	r.disk, r.dir = r.posix, dataDir+"/"
 	return r
 }
 
-func (r *realDisk) run(story func(t *task.Task)) {
+func (r *realProcess) run(body func(t *task.Task)) {
 	ended := false
 	r.loop.Go("story", func(t *task.Task) {
-		story(t)
+		body(t)
 		ended = true
 	})
 	var completions []task.Input
 	for {
-		r.loop.Step(task.Instant(time.Since(r.begun)), completions, nil)
+		r.loop.Step(task.Instant(time.Since(r.start)), completions, nil)
 		if ended {
 			return
 		}
@@ -67,18 +67,18 @@ func (r *realDisk) run(story func(t *task.Task)) {
 	}
 }
 
-// lockOf is the lock of a folder, beside it.
-func lockOf(folder string) string { return folder + ".lock" }
+// lockPath is the lock of a folder, beside it.
+func lockPath(dir string) string { return dir + ".lock" }
 
-// stateOf reads a folder as the next process does: when it has the lock.
-func stateOf(t *testing.T, folder string) (state diskState) {
+// readRealState reads a folder as the next process does: when it has the lock.
+func readRealState(t *testing.T, dataDir string) (state diskState) {
 	t.Helper()
-	r := openReal(folder, 1)
+	r := newRealProcess(dataDir, 1)
 	defer r.posix.Stop()
 	r.run(func(s *task.Task) {
-		_, err := r.disk.Lock(lockOf(folder)).Wait(s)
+		_, err := r.disk.Lock(lockPath(dataDir)).Wait(s)
 		if err == nil {
-			state, err = readState(s, r.disk, r.folder)
+			state, err = readState(s, r.disk, r.dir)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -95,8 +95,8 @@ func TestDiskScripts(t *testing.T) {
 	}
 	first, replays := firstSeed(), 0
 	for seed := first; seed < first+uint64(*diskScripts); seed++ {
-		script, folder := drawScript(seed), t.TempDir()
-		r := openReal(folder, seed)
+		script, dir := generateScript(seed), t.TempDir()
+		r := newRealProcess(dir, seed)
 		var outcomes [][]string
 		r.run(func(s *task.Task) {
 			for _, ops := range script {
@@ -107,10 +107,10 @@ func TestDiskScripts(t *testing.T) {
 			}
 		})
 		r.posix.Stop()
-		left := stateOf(t, folder)
-		j := judge{script: script, outcomes: outcomes, allowed: func(order []diskOp) bool { return leaves(order, left) }}
+		left := readRealState(t, dir)
+		j := orderChecker{script: script, outcomes: outcomes, allowed: func(order []diskOp) bool { return canLeaveState(order, left) }}
 		if !j.find(0, nil) {
-			t.Fatalf("-disk.seed %d: the simulated disk does not allow this:\n%s%v", seed, tellScript(script, outcomes), left)
+			t.Fatalf("-disk.seed %d: the simulated disk does not allow this:\n%s%v", seed, formatScript(script, outcomes), left)
 		}
 		replays += j.replays
 	}
@@ -119,42 +119,42 @@ func TestDiskScripts(t *testing.T) {
 
 // The variables by which the test starts itself as the process that is killed.
 const (
-	scriptSeed   = "DISK_SCRIPT_SEED"
-	scriptFolder = "DISK_SCRIPT_FOLDER"
+	scriptSeedEnv = "DISK_SCRIPT_SEED"
+	scriptDirEnv  = "DISK_SCRIPT_FOLDER"
 )
 
 // TestDiskScriptsKilled ends each script with kill -9 while its last batch is in progress.
 func TestDiskScriptsKilled(t *testing.T) {
-	if os.Getenv(scriptSeed) != "" {
-		dieInScript(t)
+	if os.Getenv(scriptSeedEnv) != "" {
+		childMain(t)
 	}
 	if testing.Short() {
 		t.Skip("-short: real processes that are killed")
 	}
 	first := firstSeed()
 	for seed := first; seed < first+uint64(*diskKills); seed++ {
-		script, folder := drawScript(seed), t.TempDir()
-		outcomes := killInScript(t, seed, folder)
-		left := stateOf(t, filepath.Join(folder, "disk"))
+		script, dir := generateScript(seed), t.TempDir()
+		outcomes := runKilledChild(t, seed, dir)
+		left := readRealState(t, filepath.Join(dir, "disk"))
 		last := script[len(script)-1]
-		j := judge{script: script, outcomes: outcomes, allowed: func(order []diskOp) bool { return dies(order, last, left) }}
+		j := orderChecker{script: script, outcomes: outcomes, allowed: func(order []diskOp) bool { return canCrashIntoState(order, last, left) }}
 		if !j.find(0, nil) {
-			t.Fatalf("-disk.seed %d: the simulated disk does not allow this:\n%s%v", seed, tellScript(script, outcomes), left)
+			t.Fatalf("-disk.seed %d: the simulated disk does not allow this:\n%s%v", seed, formatScript(script, outcomes), left)
 		}
 	}
 	t.Logf("%d scripts from seed %d", *diskKills, first)
 }
 
-// killInScript runs a script in a process that kills itself, and returns what that had seen by then.
-func killInScript(t *testing.T, seed uint64, folder string) (outcomes [][]string) {
+// runKilledChild runs a script in a process that kills itself, and returns what that had seen by then.
+func runKilledChild(t *testing.T, seed uint64, dir string) (outcomes [][]string) {
 	t.Helper()
 	child := exec.Command(os.Args[0], "-test.run=^TestDiskScriptsKilled$")
-	child.Env = append(os.Environ(), scriptSeed+"="+strconv.FormatUint(seed, 10), scriptFolder+"="+folder)
-	said, err := child.CombinedOutput()
+	child.Env = append(os.Environ(), scriptSeedEnv+"="+strconv.FormatUint(seed, 10), scriptDirEnv+"="+dir)
+	output, err := child.CombinedOutput()
 	if child.ProcessState == nil || child.ProcessState.ExitCode() != -1 {
-		t.Fatalf("the process was not killed: %v\n%s", err, said)
+		t.Fatalf("the process was not killed: %v\n%s", err, output)
 	}
-	text, err := os.ReadFile(filepath.Join(folder, "outcomes"))
+	text, err := os.ReadFile(filepath.Join(dir, "outcomes"))
 	if err == nil {
 		err = json.Unmarshal(text, &outcomes)
 	}
@@ -164,17 +164,17 @@ func killInScript(t *testing.T, seed uint64, folder string) (outcomes [][]string
 	return outcomes
 }
 
-// dieInScript is the process that is killed.
-func dieInScript(t *testing.T) {
-	seed, _ := strconv.ParseUint(os.Getenv(scriptSeed), 10, 64)
-	folder := os.Getenv(scriptFolder)
-	script := drawScript(seed)
-	if err := os.Mkdir(filepath.Join(folder, "disk"), 0o700); err != nil {
+// childMain is the process that is killed.
+func childMain(t *testing.T) {
+	seed, _ := strconv.ParseUint(os.Getenv(scriptSeedEnv), 10, 64)
+	dir := os.Getenv(scriptDirEnv)
+	script := generateScript(seed)
+	if err := os.Mkdir(filepath.Join(dir, "disk"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	r := openReal(filepath.Join(folder, "disk"), seed)
+	r := newRealProcess(filepath.Join(dir, "disk"), seed)
 	r.run(func(s *task.Task) {
-		if _, err := r.disk.Lock(lockOf(filepath.Join(folder, "disk"))).Wait(s); err != nil {
+		if _, err := r.disk.Lock(lockPath(filepath.Join(dir, "disk"))).Wait(s); err != nil {
 			t.Fatal(err)
 		}
 		outcomes := [][]string{}
@@ -183,7 +183,7 @@ func dieInScript(t *testing.T) {
 		}
 		text, err := json.Marshal(outcomes)
 		if err == nil {
-			err = os.WriteFile(filepath.Join(folder, "outcomes"), text, 0o600)
+			err = os.WriteFile(filepath.Join(dir, "outcomes"), text, 0o600)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -192,8 +192,8 @@ func dieInScript(t *testing.T) {
 			r.begin(o)
 		}
 		delay := time.Duration(env.NewRandom(seed, 10).Below(300, 1)) * time.Microsecond
-		for begun := time.Now(); time.Since(begun) < delay; {
-			_ = begun // the pool works meanwhile
+		for start := time.Now(); time.Since(start) < delay; {
+			_ = start // the pool works meanwhile
 		}
 		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 		select {}

@@ -16,8 +16,8 @@ import (
 
 // diskOp is one operation.
 type diskOp struct {
-	number  int // its own in the script, which is also what it writes
-	verb    string
+	id      int // its own in the script, which is also what it writes
+	kind    string
 	handle  int
 	path    string
 	to      string
@@ -28,61 +28,61 @@ type diskOp struct {
 }
 
 func (o diskOp) String() string {
-	switch o.verb {
+	switch o.kind {
 	case "open":
 		return fmt.Sprintf("open %d %s mode %d", o.handle, o.path, o.mode)
 	case "rename":
 		return "rename " + o.path + " " + o.to
 	case "list", "mkdir", "remove", "syncdir":
-		return o.verb + " " + o.path
+		return o.kind + " " + o.path
 	case "close", "size", "sync":
-		return fmt.Sprint(o.verb, " ", o.handle)
+		return fmt.Sprint(o.kind, " ", o.handle)
 	case "truncate":
 		return fmt.Sprint("truncate ", o.handle, " ", o.offset)
 	}
-	return fmt.Sprintf("%s %d at %d, %d bytes, aligned %v", o.verb, o.handle, o.offset, o.length, o.aligned)
+	return fmt.Sprintf("%s %d at %d, %d bytes, aligned %v", o.kind, o.handle, o.offset, o.length, o.aligned)
 }
 
 func (o diskOp) isTransfer() bool {
-	return o.verb == "read" || o.verb == "write" || o.verb == "writesync"
+	return o.kind == "read" || o.kind == "write" || o.kind == "writesync"
 }
 
 func (o diskOp) isOnFile() bool {
-	return o.isTransfer() || o.verb == "truncate" || o.verb == "size" || o.verb == "sync"
+	return o.isTransfer() || o.kind == "truncate" || o.kind == "size" || o.kind == "sync"
 }
 
 const (
 	scriptHandles = 4
 	// Every operation of a batch has this much of each file for itself.
-	shareBlocks = 4
-	shareBytes  = shareBlocks * env.BlockBytes
-	batchMax    = 4
+	regionBlocks = 4
+	regionBytes  = regionBlocks * env.BlockBytes
+	batchMax     = 4
 )
 
 var (
-	scriptFiles   = []string{"a", "b", "d/a", "d/b", "e/a"}
-	scriptFolders = []string{"d", "e"}
+	scriptFiles = []string{"a", "b", "d/a", "d/b", "e/a"}
+	scriptDirs  = []string{"d", "e"}
 )
 
-// drawScript draws a script by its seed.
-func drawScript(seed uint64) (script [][]diskOp) {
+// generateScript draws a script by its seed.
+func generateScript(seed uint64) (script [][]diskOp) {
 	random := env.NewRandom(seed, 9)
 	number := 0
-	for _, folder := range scriptFolders {
-		script = append(script, []diskOp{{verb: "mkdir", path: folder}})
+	for _, dir := range scriptDirs {
+		script = append(script, []diskOp{{kind: "mkdir", path: dir}})
 	}
 	var opens []diskOp
 	for handle := range scriptHandles {
-		opens = append(opens, diskOp{verb: "open", handle: handle, path: scriptFiles[handle], mode: env.OpenCreate})
+		opens = append(opens, diskOp{kind: "open", handle: handle, path: scriptFiles[handle], mode: env.OpenCreate})
 	}
 	script = append(script, opens)
 	for batch := range 4 + random.Below(10, 1) {
-		draw := func(what, n uint64) uint64 { return random.Below(n, 2, batch, what) }
+		choose := func(what, n uint64) uint64 { return random.Below(n, 2, batch, what) }
 		var ops []diskOp
 		var rules batchRules
-		for i := range 1 + draw(0, batchMax) {
+		for i := range 1 + choose(0, batchMax) {
 			number++
-			op := drawOp(func(what, n uint64) uint64 { return random.Below(n, 3, batch, i, what) }, number, int64(i))
+			op := generateOp(func(what, n uint64) uint64 { return random.Below(n, 3, batch, i, what) }, number, int64(i))
 			if rules.admit(op) {
 				ops = append(ops, op)
 			}
@@ -92,59 +92,59 @@ func drawScript(seed uint64) (script [][]diskOp) {
 	return script
 }
 
-// drawOp draws one operation; share is which part of the files it may touch.
-func drawOp(draw func(what, n uint64) uint64, number int, share int64) diskOp {
+// generateOp draws one operation; share is which part of the files it may touch.
+func generateOp(choose func(what, n uint64) uint64, number int, share int64) diskOp {
 	o := diskOp{
-		number: number, handle: int(draw(1, scriptHandles)),
-		path: scriptFiles[draw(2, uint64(len(scriptFiles)))], to: scriptFiles[draw(3, uint64(len(scriptFiles)))],
-		mode: env.OpenMode(draw(4, 3)),
+		id: number, handle: int(choose(1, scriptHandles)),
+		path: scriptFiles[choose(2, uint64(len(scriptFiles)))], to: scriptFiles[choose(3, uint64(len(scriptFiles)))],
+		mode: env.OpenMode(choose(4, 3)),
 	}
 	// Most blocks of a share lie on one side of an end that is not one of a block.
-	within := int64(draw(5, shareBytes))
-	o.offset, o.length = share*shareBytes+within, int(1+draw(6, uint64(shareBytes-within)))
-	if draw(7, 2) == 0 { // whole blocks
-		first := int64(draw(5, shareBlocks))
-		o.offset, o.length, o.aligned = share*shareBytes+first*env.BlockBytes, int(1+draw(6, uint64(shareBlocks-first)))*env.BlockBytes, true
+	within := int64(choose(5, regionBytes))
+	o.offset, o.length = share*regionBytes+within, int(1+choose(6, uint64(regionBytes-within)))
+	if choose(7, 2) == 0 { // whole blocks
+		first := int64(choose(5, regionBlocks))
+		o.offset, o.length, o.aligned = share*regionBytes+first*env.BlockBytes, int(1+choose(6, uint64(regionBlocks-first)))*env.BlockBytes, true
 	}
-	switch at := draw(0, 40); {
+	switch at := choose(0, 40); {
 	case at < 10:
-		o.verb = "write"
+		o.kind = "write"
 	case at < 14:
-		o.verb = "writesync"
-		o.offset, o.length, o.aligned = share*shareBytes, shareBytes-int(draw(6, shareBlocks))*env.BlockBytes, true
+		o.kind = "writesync"
+		o.offset, o.length, o.aligned = share*regionBytes, regionBytes-int(choose(6, regionBlocks))*env.BlockBytes, true
 	case at < 19:
-		o.verb = "read"
+		o.kind = "read"
 	case at < 22:
-		o.verb, o.offset = "truncate", int64(draw(5, batchMax*shareBytes))
+		o.kind, o.offset = "truncate", int64(choose(5, batchMax*regionBytes))
 	case at < 24:
-		o.verb = "size"
+		o.kind = "size"
 	case at < 26:
-		o.verb = "sync"
+		o.kind = "sync"
 	case at < 32:
-		o.verb = "open"
+		o.kind = "open"
 	case at < 33:
-		o.verb = "close"
+		o.kind = "close"
 	case at < 35:
-		o.verb = "rename"
+		o.kind = "rename"
 	case at < 36:
-		o.verb = "remove"
+		o.kind = "remove"
 	case at < 37:
-		o.verb, o.path = "list", []string{"d", "e", "."}[draw(2, 3)]
+		o.kind, o.path = "list", []string{"d", "e", "."}[choose(2, 3)]
 	case at < 38:
-		o.verb, o.path = "syncdir", scriptFolders[draw(2, 2)]
+		o.kind, o.path = "syncdir", scriptDirs[choose(2, 2)]
 	case at < 39:
-		o.verb, o.path = "mkdir", scriptFolders[draw(2, 2)]
+		o.kind, o.path = "mkdir", scriptDirs[choose(2, 2)]
 	default:
-		o.verb, o.path, o.to = []string{"remove", "rename"}[draw(8, 2)], scriptFolders[draw(2, 2)], scriptFolders[draw(3, 2)]
+		o.kind, o.path, o.to = []string{"remove", "rename"}[choose(8, 2)], scriptDirs[choose(2, 2)], scriptDirs[choose(3, 2)]
 	}
 	return o
 }
 
 // batchRules say what may be in progress together.
 type batchRules struct {
-	transfers, lengths, names, folders bool
-	touched                            [scriptHandles]bool
-	opened                             [scriptHandles]bool
+	transfers, lengths, names, dirs bool
+	touched                         [scriptHandles]bool
+	opened                          [scriptHandles]bool
 }
 
 func (r *batchRules) admit(o diskOp) bool {
@@ -154,45 +154,45 @@ func (r *batchRules) admit(o diskOp) bool {
 			return false
 		}
 		r.transfers, r.touched[o.handle] = true, true
-	case o.verb == "truncate" || o.verb == "size":
+	case o.kind == "truncate" || o.kind == "size":
 		// A file grows while it is written, so its length in between is anybody's guess.
 		if r.transfers || r.lengths || r.opened[o.handle] {
 			return false
 		}
 		r.lengths, r.touched[o.handle] = true, true
-	case o.verb == "sync":
+	case o.kind == "sync":
 		if r.opened[o.handle] {
 			return false
 		}
 		r.touched[o.handle] = true
-	case o.verb == "open" || o.verb == "close":
-		if r.touched[o.handle] || r.opened[o.handle] || r.folders {
+	case o.kind == "open" || o.kind == "close":
+		if r.touched[o.handle] || r.opened[o.handle] || r.dirs {
 			return false
 		}
 		r.opened[o.handle], r.names = true, true
 	default:
 		// To make a path or to list a folder takes several calls, and so do checks before a rename.
-		alone := o.verb == "mkdir" || o.verb == "list" || o.path == "d" || o.path == "e"
-		if r.folders || alone && r.names {
+		alone := o.kind == "mkdir" || o.kind == "list" || o.path == "d" || o.path == "e"
+		if r.dirs || alone && r.names {
 			return false
 		}
 		r.names = true
-		r.folders = alone
+		r.dirs = alone
 	}
 	return true
 }
 
 // diskRunner runs a script on one disk.
 type diskRunner struct {
-	disk   env.Disk
-	folder string // with a slash, or ""
-	files  [scriptHandles]env.File
+	disk  env.Disk
+	dir   string // with a slash, or ""
+	files [scriptHandles]env.File
 }
 
 // begin starts an operation and returns how to wait for its outcome.
 func (r *diskRunner) begin(o diskOp) func(*task.Task) string {
-	path := func(p string) string { return r.folder + p }
-	switch o.verb {
+	path := func(p string) string { return r.dir + p }
+	switch o.kind {
 	case "open":
 		r.close(o.handle)
 		opened := r.disk.Open(path(o.path), o.mode)
@@ -207,27 +207,27 @@ func (r *diskRunner) begin(o diskOp) func(*task.Task) string {
 		r.close(o.handle)
 		return func(*task.Task) string { return "ok" }
 	case "list":
-		return told(r.disk.List(path(o.path)), func(names []string) string { return strings.Join(names, " ") })
+		return valueOutcome(r.disk.List(path(o.path)), func(names []string) string { return strings.Join(names, " ") })
 	case "mkdir":
-		return done(r.disk.MakeFolder(path(o.path)))
+		return doneOutcome(r.disk.MakeFolder(path(o.path)))
 	case "remove":
-		return done(r.disk.Remove(path(o.path)))
+		return doneOutcome(r.disk.Remove(path(o.path)))
 	case "rename":
-		return done(r.disk.Rename(path(o.path), path(o.to)))
+		return doneOutcome(r.disk.Rename(path(o.path), path(o.to)))
 	case "syncdir":
-		return done(r.disk.SyncDir(path(o.path)))
+		return doneOutcome(r.disk.SyncDir(path(o.path)))
 	}
 	f := r.files[o.handle]
 	if f == nil {
 		return func(*task.Task) string { return "no file" }
 	}
-	switch o.verb {
+	switch o.kind {
 	case "size":
-		return told(f.Size(), func(n int64) string { return fmt.Sprint(n) })
+		return valueOutcome(f.Size(), func(n int64) string { return fmt.Sprint(n) })
 	case "truncate":
-		return done(f.Truncate(o.offset))
+		return doneOutcome(f.Truncate(o.offset))
 	case "sync":
-		return done(f.Sync())
+		return doneOutcome(f.Sync())
 	}
 	return r.transfer(f, o)
 }
@@ -238,15 +238,15 @@ func (r *diskRunner) transfer(f env.File, o diskOp) func(*task.Task) string {
 		p = r.disk.Buffer(o.length)
 	}
 	var outcome func(*task.Task) string
-	switch o.verb {
+	switch o.kind {
 	case "read":
-		outcome = told(f.ReadAt(p, o.offset), func(n int) string { return summary(p[:n]) })
+		outcome = valueOutcome(f.ReadAt(p, o.offset), func(n int) string { return summary(p[:n]) })
 	case "write":
 		o.fill(p)
-		outcome = done(f.WriteAt(p, o.offset))
+		outcome = doneOutcome(f.WriteAt(p, o.offset))
 	case "writesync":
 		o.fill(p)
-		outcome = done(f.WriteSync(p, o.offset))
+		outcome = doneOutcome(f.WriteSync(p, o.offset))
 	}
 	return func(s *task.Task) string {
 		word := outcome(s)
@@ -261,7 +261,7 @@ func (r *diskRunner) transfer(f env.File, o diskOp) func(*task.Task) string {
 func (o diskOp) fill(p []byte) {
 	for i := range p {
 		at := o.offset + int64(i)
-		p[i] = byte(o.number) ^ byte(at) ^ byte(at>>9)*31 | 1
+		p[i] = byte(o.id) ^ byte(at) ^ byte(at>>9)*31 | 1
 	}
 }
 
@@ -285,17 +285,17 @@ func (r *diskRunner) batch(s *task.Task, ops []diskOp) []string {
 	return outcomes
 }
 
-func done(p *task.Pending[task.Done]) func(*task.Task) string {
-	return told(p, func(task.Done) string { return "ok" })
+func doneOutcome(p *task.Pending[task.Done]) func(*task.Task) string {
+	return valueOutcome(p, func(task.Done) string { return "ok" })
 }
 
-func told[T any](p *task.Pending[T], tell func(T) string) func(*task.Task) string {
+func valueOutcome[T any](p *task.Pending[T], format func(T) string) func(*task.Task) string {
 	return func(s *task.Task) string {
 		value, err := p.Wait(s)
 		if err != nil {
 			return errorName(err)
 		}
-		return tell(value)
+		return format(value)
 	}
 }
 
@@ -321,27 +321,27 @@ type diskState []string
 
 func (d *diskState) add(path string, content []byte) { *d = append(*d, path+": "+summary(content)) }
 
-func (d *diskState) addFolder(path string) { *d = append(*d, path+": folder") }
+func (d *diskState) addDir(path string) { *d = append(*d, path+": folder") }
 
 func (d diskState) String() string { return strings.Join(d, "\n") }
 
 // readState reads all of a folder.
 func readState(s *task.Task, disk env.Disk, root string) (state diskState, err error) {
-	err = readFolder(s, disk, root, "", &state)
+	err = readDir(s, disk, root, "", &state)
 	return state, err
 }
 
-func readFolder(s *task.Task, disk env.Disk, root, folder string, state *diskState) error {
-	names, err := disk.List(root + folder + ".").Wait(s)
+func readDir(s *task.Task, disk env.Disk, root, dir string, state *diskState) error {
+	names, err := disk.List(root + dir + ".").Wait(s)
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
-		path := folder + name
+		path := dir + name
 		f, err := disk.Open(root+path, env.OpenExisting).Wait(s)
 		if errors.Is(err, env.ErrExist) {
-			state.addFolder(path)
-			if err := readFolder(s, disk, root, path+"/", state); err != nil {
+			state.addDir(path)
+			if err := readDir(s, disk, root, path+"/", state); err != nil {
 				return err
 			}
 			continue
@@ -365,7 +365,7 @@ func readFolder(s *task.Task, disk env.Disk, root, folder string, state *diskSta
 }
 
 // tell writes a script down, with outcomes as far as there are any.
-func tellScript(script [][]diskOp, outcomes [][]string) string {
+func formatScript(script [][]diskOp, outcomes [][]string) string {
 	var b strings.Builder
 	for i, ops := range script {
 		for j, o := range ops {

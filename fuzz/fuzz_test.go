@@ -47,26 +47,26 @@ func FuzzStartOnDamagedFolder(f *testing.F) {
 	f.Add(uint8(1), uint32(4096), []byte{0, 0, 0, 0})
 	f.Add(uint8(2), uint32(4096+24), []byte{0xff})
 	f.Add(uint8(3), uint32(8192+130), []byte{1, 2, 3})
-	f.Fuzz(func(t *testing.T, which uint8, at uint32, damage []byte) {
+	f.Fuzz(func(t *testing.T, which uint8, at uint32, corruption []byte) {
 		m := simworld.New(env.NewRandom(1, 2)).Add(simdisk.Plain(simdisk.Ordered))
-		if err := start(m); err != nil {
+		if err := startBroker(m); err != nil {
 			t.Fatalf("first start: %v", err)
 		}
 		m.Crash(false)
 
 		files := m.Disk.Files()
-		overwrite(m, files[int(which)%len(files)], int64(at%(1<<17)), damage)
-		if err := start(m); errors.Is(err, errNeither) {
+		overwrite(m, files[int(which)%len(files)], int64(at%(1<<17)), corruption)
+		if err := startBroker(m); errors.Is(err, errStartHung) {
 			t.Fatal(err) // any other error is as good as a start
 		}
 		m.Kernel.End()
 	})
 }
 
-var errNeither = errors.New("the broker neither started nor said why not")
+var errStartHung = errors.New("the broker neither started nor said why not")
 
-// start starts a broker and runs the world until it is up, or has said why not.
-func start(m *simworld.Machine) error {
+// startBroker starts a broker and runs the world until it is up, or has said why not.
+func startBroker(m *simworld.Machine) error {
 	settings, _, err := config.Parse([]config.Pair{
 		{Name: "journal.segment.bytes", Value: "65536"},
 		{Name: "journal.max.bytes", Value: "4194304"},
@@ -84,16 +84,16 @@ func start(m *simworld.Machine) error {
 		m.Kernel.Run(m.Kernel.Now().Add(1e6))
 	}
 	if !done {
-		return errNeither
+		return errStartHung
 	}
 	return outcome
 }
 
 // overwrite puts bytes into a file behind the broker's back.
-func overwrite(m *simworld.Machine, path string, at int64, damage []byte) {
+func overwrite(m *simworld.Machine, path string, at int64, corruption []byte) {
 	m.Start().Disk.Open(path, env.OpenExisting).Then(func(file env.File, err error) {
-		if err == nil && len(damage) > 0 {
-			file.WriteAt(damage, at)
+		if err == nil && len(corruption) > 0 {
+			file.WriteAt(corruption, at)
 		}
 	})
 	m.Kernel.Run(m.Kernel.Now().Add(1e9))

@@ -28,17 +28,17 @@ func (d *decisions) next() uint64 {
 func (d *decisions) below(n uint64) uint64 { return d.next() % n }
 
 // upTo decides on a time.
-func (d *decisions) upTo(most time.Duration) time.Duration {
-	return (most * time.Duration(d.next()) / 255).Truncate(time.Microsecond)
+func (d *decisions) upTo(limit time.Duration) time.Duration {
+	return (limit * time.Duration(d.next()) / 255).Truncate(time.Microsecond)
 }
 
-// fuzzedTime is how long work and faults go on.
-const fuzzedTime = 2 * time.Second
+// fuzzedDuration is how long work and faults go on.
+const fuzzedDuration = 2 * time.Second
 
-// decide turns decisions into a plan: without any, one broker with a good disk, whose client sends twenty batches.
-func decide(bytes []byte) *plan.Plan {
+// decodePlan turns decisions into a plan: without any, one broker with a good disk, whose client sends twenty batches.
+func decodePlan(bytes []byte) *plan.Plan {
 	d := &decisions{bytes}
-	p := &plan.Plan{Virtual: fuzzedTime, Topics: []string{"topic-0"}}
+	p := &plan.Plan{Virtual: fuzzedDuration, Topics: []string{"topic-0"}}
 	p.Seed = d.next()<<8 | d.next() // of what is too small to be decided on
 	brokers := 1 + 2*int(d.below(2))
 	for range brokers {
@@ -72,7 +72,7 @@ func decide(bytes []byte) *plan.Plan {
 		if kind == 0 {
 			return p
 		}
-		f := plan.Fault{ID: id, At: d.upTo(fuzzedTime), Kind: kinds[kind%uint64(len(kinds))]}
+		f := plan.Fault{ID: id, At: d.upTo(fuzzedDuration), Kind: kinds[kind%uint64(len(kinds))]}
 		if f.Kind != plan.Lead {
 			f.Broker = int32(1 + d.below(uint64(brokers)))
 		}
@@ -98,7 +98,7 @@ func FuzzSchedule(f *testing.F) {
 	f.Add([]byte{1, 1, 1})
 	f.Add(append(make([]byte, 84), 1, 100, 0, 20, 2, 200, 0, 10))
 	f.Fuzz(func(t *testing.T, bytes []byte) {
-		p := decide(bytes)
+		p := decodePlan(bytes)
 		read, err := plan.Parse(p.String())
 		if err != nil {
 			t.Fatal(err)
@@ -119,7 +119,7 @@ func FuzzSchedule(f *testing.F) {
 
 // Without a decision, a run is benign, and does what it is there for.
 func TestNoDecisionIsBenign(t *testing.T) {
-	p := decide(nil)
+	p := decodePlan(nil)
 	if len(p.Faults) != 0 || p.Brokers() != 1 || p.Clients[0].Producers[0].Sends[3].Again != 0 {
 		t.Fatalf("%s", p)
 	}

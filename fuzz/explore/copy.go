@@ -9,12 +9,12 @@ import (
 
 // layout says where the parts of a type lie that matter to Copy and to Print.
 type layout struct {
-	of     reflect.Type
-	kind   reflect.Kind
-	fields []field // of a struct
-	each   *layout // the elements of an array or slice, or what a pointer points to
-	length int     // of an array
-	plain  bool    // there are no slices in it
+	typ       reflect.Type
+	kind      reflect.Kind
+	fields    []field // of a struct
+	elem      *layout // the elements of an array or slice, or what a pointer points to
+	length    int     // of an array
+	sliceFree bool    // there are no slices in it
 }
 
 type field struct {
@@ -29,7 +29,7 @@ func layoutOf(t reflect.Type) *layout {
 	if known, ok := layouts.Load(t); ok {
 		return known.(*layout)
 	}
-	l := &layout{of: t, kind: t.Kind(), plain: true}
+	l := &layout{typ: t, kind: t.Kind(), sliceFree: true}
 	switch t.Kind() {
 	case reflect.Interface, reflect.Func:
 		return nil
@@ -37,16 +37,16 @@ func layoutOf(t reflect.Type) *layout {
 		for i := range t.NumField() {
 			if of := layoutOf(t.Field(i).Type); of != nil {
 				l.fields = append(l.fields, field{t.Field(i).Offset, of})
-				l.plain = l.plain && of.plain
+				l.sliceFree = l.sliceFree && of.sliceFree
 			}
 		}
 	case reflect.Array:
-		l.each, l.length = layoutOf(t.Elem()), t.Len()
-		l.plain = l.each == nil || l.each.plain
+		l.elem, l.length = layoutOf(t.Elem()), t.Len()
+		l.sliceFree = l.elem == nil || l.elem.sliceFree
 	case reflect.Slice:
-		l.each, l.plain = layoutOf(t.Elem()), false
+		l.elem, l.sliceFree = layoutOf(t.Elem()), false
 	case reflect.Pointer:
-		l.each = layoutOf(t.Elem())
+		l.elem = layoutOf(t.Elem())
 	case reflect.Bool, reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64,
 		reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
 	default:
@@ -60,32 +60,32 @@ func layoutOf(t reflect.Type) *layout {
 func Copy[T any](v *T) *T {
 	c := new(T)
 	*c = *v
-	layoutOf(reflect.TypeFor[T]()).part(unsafe.Pointer(c))
+	layoutOf(reflect.TypeFor[T]()).cloneSlices(unsafe.Pointer(c))
 	return c
 }
 
-// part gives every slice at p an array of its own.
-func (l *layout) part(p unsafe.Pointer) {
+// cloneSlices gives every slice at p an array of its own.
+func (l *layout) cloneSlices(p unsafe.Pointer) {
 	switch {
-	case l == nil || l.plain:
+	case l == nil || l.sliceFree:
 	case l.kind == reflect.Struct:
 		for _, f := range l.fields {
-			f.layout.part(unsafe.Add(p, f.offset))
+			f.layout.cloneSlices(unsafe.Add(p, f.offset))
 		}
 	case l.kind == reflect.Array:
 		for i := range l.length {
-			l.each.part(unsafe.Add(p, uintptr(i)*l.each.of.Size()))
+			l.elem.cloneSlices(unsafe.Add(p, uintptr(i)*l.elem.typ.Size()))
 		}
 	case l.kind == reflect.Slice:
-		old := reflect.NewAt(l.of, p).Elem()
+		old := reflect.NewAt(l.typ, p).Elem()
 		if old.IsNil() {
 			return
 		}
-		own := reflect.MakeSlice(l.of, old.Len(), old.Len())
+		own := reflect.MakeSlice(l.typ, old.Len(), old.Len())
 		reflect.Copy(own, old)
 		old.Set(own)
 		for i := range own.Len() {
-			l.each.part(unsafe.Add(own.UnsafePointer(), uintptr(i)*l.of.Elem().Size()))
+			l.elem.cloneSlices(unsafe.Add(own.UnsafePointer(), uintptr(i)*l.typ.Elem().Size()))
 		}
 	}
 }

@@ -6,21 +6,21 @@ import (
 	"testing"
 )
 
-// hands are three nodes that pass a ball on. One of them may put it down.
-type hands struct {
+// ballGame are three nodes that pass a ball on. One of them may put it down.
+type ballGame struct {
 	Ball  int32
 	Down  bool
 	moves int // it makes no difference
 }
 
-func (h *hands) Moves(into []Move) []Move {
+func (h *ballGame) Moves(into []Move) []Move {
 	if h.Down {
 		return into
 	}
 	return append(into, A, B, C, 0)
 }
 
-func (h *hands) After(m Move) (*hands, error) {
+func (h *ballGame) After(m Move) (*ballGame, error) {
 	after := *h
 	after.moves++
 	if m == 0 {
@@ -34,34 +34,34 @@ func (h *hands) After(m Move) (*hands, error) {
 	return &after, nil
 }
 
-func (h *hands) Key() uint64 {
+func (h *ballGame) Key() uint64 {
 	return Key(PrintOf(&struct {
 		Ball int32
 		Down bool
 	}{h.Ball, h.Down}))
 }
 
-func (h *hands) Tell(m Move) string { return fmt.Sprintf("%d from %d", m, h.Ball) }
+func (h *ballGame) Tell(m Move) string { return fmt.Sprintf("%d from %d", m, h.Ball) }
 
 // Nodes that are alike are one state, whoever of them has the ball.
 func TestWalkVisitsEqualStatesOnce(t *testing.T) {
-	if r := Walk(&hands{Ball: A}, 100); r.States != 2 || !r.Whole || r.Err != nil || r.Moves != 4 {
+	if r := Walk(&ballGame{Ball: A}, 100); r.States != 2 || !r.Whole || r.Err != nil || r.Moves != 4 {
 		t.Errorf("expected a ball that is held, and one that is down: %v", r)
 	}
-	if r := Walk(&hands{Ball: A}, 1); r.Whole {
+	if r := Walk(&ballGame{Ball: A}, 1); r.Whole {
 		t.Errorf("expected no more than one state: %v", r)
 	}
 }
 
 func TestWalkTellsTheStoryOfAnError(t *testing.T) {
-	r := Walk(&hands{Ball: A, moves: 2}, 100)
+	r := Walk(&ballGame{Ball: A, moves: 2}, 100)
 	if r.Err == nil || r.Whole || len(r.Story) != 1 || r.Story[0] != "0 from 101" {
 		t.Errorf("expected the ball to be put down: %v", r)
 	}
 }
 
-// part is plain data of all the forms that there are.
-type part struct {
+// sample is plain data of all the forms that there are.
+type sample struct {
 	Owner  int32
 	Set    []struct{ Node, End int32 }
 	List   []int16
@@ -72,17 +72,17 @@ type part struct {
 func TestPrintsFollowTheNames(t *testing.T) {
 	a, b, c := int32(A), int32(B), int32(C)
 	pair := func(a, b int32) []struct{ Node, End int32 } { return []struct{ Node, End int32 }{{a, 1}, {b, 2}} }
-	one := part{Owner: A, Set: pair(B, C), List: []int16{1, 2}, Next: &c, hidden: nil}
+	one := sample{Owner: A, Set: pair(B, C), List: []int16{1, 2}, Next: &c, hidden: nil}
 	for _, row := range []struct {
 		name  string
-		other part
+		other sample
 		equal bool
 	}{
-		{"other names", part{Owner: B, Set: pair(C, A), List: []int16{1, 2}, Next: &a}, true},
-		{"the set in another order", part{Owner: A, Set: []struct{ Node, End int32 }{{C, 2}, {B, 1}}, List: []int16{1, 2}, Next: &c}, true},
-		{"the list in another order", part{Owner: A, Set: pair(B, C), List: []int16{2, 1}, Next: &c}, false},
-		{"other roles", part{Owner: A, Set: pair(B, C), List: []int16{1, 2}, Next: &b}, false},
-		{"one less", part{Owner: A, Set: pair(B, C), List: []int16{1, 2}}, false},
+		{"other names", sample{Owner: B, Set: pair(C, A), List: []int16{1, 2}, Next: &a}, true},
+		{"the set in another order", sample{Owner: A, Set: []struct{ Node, End int32 }{{C, 2}, {B, 1}}, List: []int16{1, 2}, Next: &c}, true},
+		{"the list in another order", sample{Owner: A, Set: pair(B, C), List: []int16{2, 1}, Next: &c}, false},
+		{"other roles", sample{Owner: A, Set: pair(B, C), List: []int16{1, 2}, Next: &b}, false},
+		{"one less", sample{Owner: A, Set: pair(B, C), List: []int16{1, 2}}, false},
 	} {
 		if equal := Key(PrintOf(&one)) == Key(PrintOf(&row.other)); equal != row.equal {
 			t.Errorf("%s: equal is %t", row.name, equal)
@@ -91,7 +91,7 @@ func TestPrintsFollowTheNames(t *testing.T) {
 }
 
 func TestCopiesShareNoSlices(t *testing.T) {
-	one := part{List: []int16{1, 2}}
+	one := sample{List: []int16{1, 2}}
 	other := Copy(&one)
 	other.List[0] = 3
 	if one.List[0] != 1 || other.List[1] != 2 || other.Set != nil {

@@ -14,12 +14,12 @@ const (
 	C
 )
 
-// orders are all ways to give the three names to three nodes.
-var orders = [...][3]uint64{{A, B, C}, {A, C, B}, {B, A, C}, {B, C, A}, {C, A, B}, {C, B, A}}
+// permutations are all ways to give the three names to three nodes.
+var permutations = [...][3]uint64{{A, B, C}, {A, C, B}, {B, A, C}, {B, C, A}, {C, A, B}, {C, B, A}}
 
 // Print is the fingerprint of a part of a world, once for each way to name its nodes. Worlds that differ in nothing but the names
 // have one key, so only one of them is visited.
-type Print [len(orders)]uint64
+type Print [len(permutations)]uint64
 
 // Key joins the prints of a world's parts, in any order. A part should say whose it is.
 func Key(parts ...*Print) uint64 {
@@ -35,7 +35,7 @@ func Key(parts ...*Print) uint64 {
 // PrintOf returns the print of plain data. Slices in which nodes are named count as sets, and all others as lists.
 func PrintOf[T any](v *T) *Print {
 	p := &Print{}
-	layoutOf(reflect.TypeFor[T]()).print(unsafe.Pointer(v), p)
+	layoutOf(reflect.TypeFor[T]()).hash(unsafe.Pointer(v), p)
 	return p
 }
 
@@ -45,11 +45,11 @@ func mix(hash, x uint64) uint64 {
 	return high ^ low ^ bits.RotateLeft64(hash, 23)
 }
 
-// number adds a number, and says whether it is a name.
-func (p *Print) number(x uint64) (named bool) {
+// add adds a number, and says whether it is a name.
+func (p *Print) add(x uint64) (named bool) {
 	if x-A < 3 {
 		for i := range p {
-			p[i] = mix(p[i], orders[i][x-A])
+			p[i] = mix(p[i], permutations[i][x-A])
 		}
 		return true
 	}
@@ -59,55 +59,55 @@ func (p *Print) number(x uint64) (named bool) {
 	return false
 }
 
-// print adds what lies at an address, and says whether a node is named there.
-func (l *layout) print(at unsafe.Pointer, p *Print) (named bool) {
+// hash adds what lies at an address, and says whether a node is named there.
+func (l *layout) hash(at unsafe.Pointer, p *Print) (named bool) {
 	if l == nil {
 		return false
 	}
 	switch l.kind {
 	case reflect.Struct:
 		for _, f := range l.fields {
-			named = f.layout.print(unsafe.Add(at, f.offset), p) || named
+			named = f.layout.hash(unsafe.Add(at, f.offset), p) || named
 		}
 		return named
 	case reflect.Array:
-		return l.list(at, l.length, p)
+		return l.hashList(at, l.length, p)
 	case reflect.Slice:
 		slice := *(*[]struct{})(at)
-		return l.list(unsafe.Pointer(unsafe.SliceData(slice)), len(slice), p)
+		return l.hashList(unsafe.Pointer(unsafe.SliceData(slice)), len(slice), p)
 	case reflect.Pointer:
 		if at = *(*unsafe.Pointer)(at); at == nil {
-			return p.number(0)
+			return p.add(0)
 		}
-		p.number(1)
-		return l.each.print(at, p)
+		p.add(1)
+		return l.elem.hash(at, p)
 	case reflect.Bool, reflect.Int8, reflect.Uint8:
-		return p.number(uint64(*(*uint8)(at)))
+		return p.add(uint64(*(*uint8)(at)))
 	case reflect.Int16, reflect.Uint16:
-		return p.number(uint64(*(*uint16)(at)))
+		return p.add(uint64(*(*uint16)(at)))
 	case reflect.Int32, reflect.Uint32:
-		return p.number(uint64(*(*uint32)(at)))
+		return p.add(uint64(*(*uint32)(at)))
 	default:
-		return p.number(*(*uint64)(at))
+		return p.add(*(*uint64)(at))
 	}
 }
 
-// list adds the elements one after the other, or as a set if they name nodes.
-func (l *layout) list(at unsafe.Pointer, length int, p *Print) (named bool) {
-	p.number(uint64(length))
-	if l.each == nil || length == 0 {
+// hashList adds the elements one after the other, or as a set if they name nodes.
+func (l *layout) hashList(at unsafe.Pointer, length int, p *Print) (named bool) {
+	p.add(uint64(length))
+	if l.elem == nil || length == 0 {
 		return false
 	}
-	if l.each.kind == reflect.Uint8 && length%8 == 0 { // an id: a number that is longer
+	if l.elem.kind == reflect.Uint8 && length%8 == 0 { // an id: a number that is longer
 		for i := 0; i < length; i += 8 {
-			named = p.number(*(*uint64)(unsafe.Add(at, i))) || named
+			named = p.add(*(*uint64)(unsafe.Add(at, i))) || named
 		}
 		return named
 	}
 	list, set := *p, *p
 	for i := range length {
 		var element Print
-		named = l.each.print(unsafe.Add(at, uintptr(i)*l.each.of.Size()), &element) || named
+		named = l.elem.hash(unsafe.Add(at, uintptr(i)*l.elem.typ.Size()), &element) || named
 		for k, e := range element {
 			list[k], set[k] = mix(list[k], e), set[k]+mix(e, 5)
 		}

@@ -52,7 +52,7 @@ type step struct {
 }
 
 // Walk visits the states that can be reached from a world, at most so many, and ends at the first error.
-func Walk[W World[W]](start W, most int) (r Result) {
+func Walk[W World[W]](start W, limit int) (r Result) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // a walk makes little garbage beside what it keeps
 	seen := map[uint64]struct{}{start.Key(): {}}
 	steps := []step{{from: -1}}
@@ -67,15 +67,15 @@ func Walk[W World[W]](start W, most int) (r Result) {
 				after, err := w.After(m)
 				if err != nil {
 					r.States, r.Err = len(steps), err
-					r.Story = retell(start, append(wayTo(steps, first+i), m))
+					r.Story = describePath(start, append(pathTo(steps, first+i), m))
 					return r
 				}
 				key := after.Key()
 				if _, known := seen[key]; known {
 					continue
 				}
-				if len(steps) == most {
-					r.States = most
+				if len(steps) == limit {
+					r.States = limit
 					return r
 				}
 				seen[key] = struct{}{}
@@ -90,23 +90,23 @@ func Walk[W World[W]](start W, most int) (r Result) {
 	return r
 }
 
-// wayTo returns the moves that lead to a state.
-func wayTo(steps []step, state int) []Move {
+// pathTo returns the moves that lead to a state.
+func pathTo(steps []step, state int) []Move {
 	if steps[state].from < 0 {
 		return nil
 	}
-	return append(wayTo(steps, int(steps[state].from)), steps[state].move)
+	return append(pathTo(steps, int(steps[state].from)), steps[state].move)
 }
 
-// retell makes the moves once more, and describes each in the world where it happened.
-func retell[W World[W]](w W, moves []Move) (story []string) {
+// describePath makes the moves once more, and describes each in the world where it happened.
+func describePath[W World[W]](w W, moves []Move) (trace []string) {
 	for _, m := range moves {
-		story = append(story, w.Tell(m))
+		trace = append(trace, w.Tell(m))
 		after, err := w.After(m)
 		if err != nil {
-			return story
+			return trace
 		}
 		w = after
 	}
-	return story
+	return trace
 }

@@ -50,7 +50,7 @@ func (c *corpus) add(name string, stream []byte) {
 	c.cases = append(c.cases, Case{Name: name, Stream: stream})
 }
 
-func (c *corpus) open(name string, stream []byte) {
+func (c *corpus) addOpen(name string, stream []byte) {
 	c.cases = append(c.cases, Case{Name: name, Stream: stream, Open: true})
 }
 
@@ -73,8 +73,8 @@ func framed(parts ...[]byte) []byte {
 	return p
 }
 
-// head returns a request header without a client's name.
-func head(key, version int16, flexible bool) []byte {
+// requestHeader returns a request header without a client's name.
+func requestHeader(key, version int16, flexible bool) []byte {
 	p := binary.BigEndian.AppendUint16(nil, uint16(key))
 	p = binary.BigEndian.AppendUint16(p, uint16(version))
 	p = append(p, 0, 0, 0, 7, 0xff, 0xff) // correlation id, no client id
@@ -92,7 +92,7 @@ func (c *corpus) lengths() {
 		})
 	}
 	for _, n := range []uint32{8, 100, 1 << 20, 104857600} {
-		c.open(fmt.Sprintf("length/%d, and a little of it", n), append(binary.BigEndian.AppendUint32(nil, n), head(3, 1, false)...))
+		c.addOpen(fmt.Sprintf("length/%d, and a little of it", n), append(binary.BigEndian.AppendUint32(nil, n), requestHeader(3, 1, false)...))
 	}
 	for _, s := range [][2]string{
 		{"HTTP", "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"},
@@ -105,9 +105,9 @@ func (c *corpus) lengths() {
 	} {
 		c.add("length/"+s[0], []byte(s[1]))
 	}
-	c.open("length/PostgreSQL", []byte("\x00\x00\x00\x08\x04\xd2\x16\x2f")) // which asks for TLS so
-	c.open("length/nothing at all", nil)
-	c.open("length/half a length", []byte{0, 0})
+	c.addOpen("length/PostgreSQL", []byte("\x00\x00\x00\x08\x04\xd2\x16\x2f")) // which asks for TLS so
+	c.addOpen("length/nothing at all", nil)
+	c.addOpen("length/half a length", []byte{0, 0})
 	for i := range 40 {
 		c.add(fmt.Sprintf("length/noise %d", i), framed(c.noise(8+i*37)))
 	}
@@ -116,20 +116,20 @@ func (c *corpus) lengths() {
 // headers are about what begins a request.
 func (c *corpus) headers() {
 	for _, key := range []int16{-1, -32768, 32767, 93, 1000, 4, 5, 6, 7} {
-		c.add(fmt.Sprintf("header/key %d", key), framed(head(key, 0, false)))
+		c.add(fmt.Sprintf("header/key %d", key), framed(requestHeader(key, 0, false)))
 	}
 	for api := range protocol.APIs {
 		for _, version := range []int16{-1, api.Max + 1, 32767} {
-			c.add(fmt.Sprintf("header/%s version %d", api.Name, version), framed(head(api.Key, version, false)))
+			c.add(fmt.Sprintf("header/%s version %d", api.Name, version), framed(requestHeader(api.Key, version, false)))
 		}
 	}
 	for _, length := range []int16{-2, -32768, 1, 32767} {
-		p := head(3, 1, false)
+		p := requestHeader(3, 1, false)
 		binary.BigEndian.PutUint16(p[8:], uint16(length))
 		c.add(fmt.Sprintf("header/a client id of %d bytes", length), framed(p))
 	}
 	for cut := range 10 {
-		c.add(fmt.Sprintf("header/cut off after %d bytes", cut), framed(head(18, 0, false)[:cut]))
+		c.add(fmt.Sprintf("header/cut off after %d bytes", cut), framed(requestHeader(18, 0, false)[:cut]))
 	}
 }
 
@@ -137,14 +137,14 @@ func (c *corpus) headers() {
 func (c *corpus) bodies() {
 	for api := range protocol.APIs {
 		for _, version := range slices.Compact([]int16{api.Min, api.Max}) {
-			whole := request(protocol.NewRequest(api.Key), version)
+			whole := encodeRequest(protocol.NewRequest(api.Key), version)
 			flexible := api.RequestHeaderVersion(version) == 2
-			header := head(api.Key, version, flexible)
+			header := requestHeader(api.Key, version, flexible)
 			name := fmt.Sprintf("body/%s version %d ", api.Name, version)
 			c.add(name+"without its last byte", framed(whole[4:len(whole)-1]))
 			// What is behind a request is let be, as in Kafka, so that it is answered: but for produce, whose default is acks=0.
 			if more := framed(whole[4:], []byte{0}); api.Key == protocol.KeyProduce {
-				c.open(name+"and a byte more", more)
+				c.addOpen(name+"and a byte more", more)
 			} else {
 				c.add(name+"and a byte more", more)
 			}
@@ -153,14 +153,14 @@ func (c *corpus) bodies() {
 			c.add(name+"of noise", framed(header, c.noise(200)))
 		}
 	}
-	c.add("body/a request twice, and noise", append(append(request(protocol.NewMetadataRequest(), 1), request(protocol.NewMetadataRequest(), 1)...), framed(c.noise(30))...))
+	c.add("body/a request twice, and noise", append(append(encodeRequest(protocol.NewMetadataRequest(), 1), encodeRequest(protocol.NewMetadataRequest(), 1)...), framed(c.noise(30))...))
 }
 
-// request encodes one.
-func request(m protocol.Message, version int16) []byte {
+// encodeRequest encodes one.
+func encodeRequest(m protocol.Message, version int16) []byte {
 	w := protocol.NewWriter(nil)
 	if err := protocol.EncodeRequest(w, protocol.RequestHeader{RequestApiVersion: version, CorrelationId: 7}, m); err != nil {
-		return framed(head(m.APIKey(), version, false)) // its defaults are no request of that version
+		return framed(requestHeader(m.APIKey(), version, false)) // its defaults are no request of that version
 	}
 	return w.Bytes()
 }
@@ -175,22 +175,22 @@ func repeat(b byte, n int) []byte {
 
 // tags are about tagged fields.
 func (c *corpus) tags() {
-	const most = "\xff\xff\xff\xff\x0f"
+	const limit = "\xff\xff\xff\xff\x0f"
 	for _, s := range [][2]string{
-		{"4 billion of them in the header", most},
+		{"4 billion of them in the header", limit},
 		{"a varint that does not end", "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff"},
-		{"one of 4 billion bytes", "\x01\x05" + most},
+		{"one of 4 billion bytes", "\x01\x05" + limit},
 		{"one of more bytes than there are", "\x01\x05\x40abc"},
 		{"the same twice", "\x02\x05\x00\x05\x00"},
 		{"descending", "\x02\x05\x00\x04\x00"},
 		{"50 million of them", "\x80\xe1\xeb\x17"},
 	} {
 		for _, api := range []struct{ key, version int16 }{{18, 3}, {3, 12}, {1, 12}, {0, 9}, {19, 5}} {
-			p := head(api.key, api.version, true)
+			p := requestHeader(api.key, api.version, true)
 			c.add(fmt.Sprintf("tags/key %d, header: %s", api.key, s[0]), framed(p[:len(p)-1], []byte(s[1])))
 			c.add(fmt.Sprintf("tags/key %d, body: %s", api.key, s[0]), framed(p, []byte(s[1])))
 		}
 		// ApiVersions: two short strings, then the tags. The first bodies of the studies that found such bombs.
-		c.add("tags/ApiVersions: "+s[0], framed(head(18, 3, true), []byte("\x02a\x02b"+s[1])))
+		c.add("tags/ApiVersions: "+s[0], framed(requestHeader(18, 3, true), []byte("\x02a\x02b"+s[1])))
 	}
 }

@@ -22,7 +22,7 @@ func (c *corpus) heavy() {
 	// An array of so many elements of nothing: empty strings, which are two bytes each.
 	empty := func(key, version int16, before string, element string, after string) []byte {
 		count := (size - len(before) - len(after)) / len(element)
-		p := append(head(key, version, false), before...)
+		p := append(requestHeader(key, version, false), before...)
 		p = binary.BigEndian.AppendUint32(p, uint32(count))
 		for range count {
 			p = append(p, element...)
@@ -34,12 +34,12 @@ func (c *corpus) heavy() {
 	c.add("rows/DeleteTopics of empty names", empty(20, 1, "", "\x00\x00", "\x00\x00\x00\x00"))
 	c.add("rows/ListOffsets of topics without partitions", empty(2, 1, "\xff\xff\xff\xff", "\x00\x01t\x00\x00\x00\x00", ""))
 	c.add("rows/Produce to a million partitions", empty(0, 3, "\xff\xff\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x01t", "\x00\x00\x00\x07\xff\xff\xff\xff", ""))
-	c.add("tags/50 million of them", framed(head(18, 3, true), []byte("\x02a\x02b\x80\xe1\xeb\x17")))
-	c.add("tags/4 billion of them", framed(head(18, 3, true), []byte("\x02a\x02b\xff\xff\xff\xff\x0f")))
-	c.add("tags/8 MiB of them", framed(head(18, 3, true), []byte("\x02a\x02b\x80\x80\x80\x02"), make([]byte, size)))
+	c.add("tags/50 million of them", framed(requestHeader(18, 3, true), []byte("\x02a\x02b\x80\xe1\xeb\x17")))
+	c.add("tags/4 billion of them", framed(requestHeader(18, 3, true), []byte("\x02a\x02b\xff\xff\xff\xff\x0f")))
+	c.add("tags/8 MiB of them", framed(requestHeader(18, 3, true), []byte("\x02a\x02b\x80\x80\x80\x02"), make([]byte, size)))
 	// What is just not refused.
 	some := func(key, version int16, n uint32, before, element, after string) []byte {
-		p := binary.BigEndian.AppendUint32(append(head(key, version, false), before...), n)
+		p := binary.BigEndian.AppendUint32(append(requestHeader(key, version, false), before...), n)
 		for i := range n {
 			p = append(p, 0, 8)
 			p = fmt.Appendf(p, "%08d", i)
@@ -53,39 +53,39 @@ func (c *corpus) heavy() {
 	// What is one partition's takes as long as if it were many partitions'.
 	produce, fetch := protocol.NewProduceRequest(), protocol.NewFetchRequest()
 	produce.Acks, produce.TimeoutMs = 1, 30_000
-	data, asked := protocol.TopicProduceData{Name: c.topic}, protocol.FetchTopic{Topic: c.topic}
+	data, requested := protocol.TopicProduceData{Name: c.topic}, protocol.FetchTopic{Topic: c.topic}
 	for i := range int32(3_000) {
-		data.PartitionData = append(data.PartitionData, protocol.PartitionProduceData{Records: protocol.Records{Bytes: goodBatch()}})
+		data.PartitionData = append(data.PartitionData, protocol.PartitionProduceData{Records: protocol.Records{Bytes: validBatch()}})
 		p := protocol.NewFetchPartition()
 		p.Partition = i
-		asked.Partitions = append(asked.Partitions, p)
+		requested.Partitions = append(requested.Partitions, p)
 	}
-	produce.TopicData, fetch.Topics = []protocol.TopicProduceData{data}, []protocol.FetchTopic{asked}
-	c.add("rows/Produce of 3,000 batches", request(produce, 9))
-	c.add("rows/Fetch of 3,000 partitions", request(fetch, 11))
-	c.add("rows/8 MiB of nothing", framed(head(3, 1, false), make([]byte, size)))
+	produce.TopicData, fetch.Topics = []protocol.TopicProduceData{data}, []protocol.FetchTopic{requested}
+	c.add("rows/Produce of 3,000 batches", encodeRequest(produce, 9))
+	c.add("rows/Fetch of 3,000 partitions", encodeRequest(fetch, 11))
+	c.add("rows/8 MiB of nothing", framed(requestHeader(3, 1, false), make([]byte, size)))
 	names := protocol.NewMetadataRequest()
 	for i := range 9_000 {
 		names.Topics = append(names.Topics, protocol.MetadataRequestTopic{Name: protocol.String(fmt.Sprintf("no name %04d", i))})
 	}
-	c.add("rows/Metadata of 9,000 topics that can't be made", request(names, 8))
+	c.add("rows/Metadata of 9,000 topics that can't be made", encodeRequest(names, 8))
 	c.lists(size / 2) // what is decoded takes as much again
 }
 
 // lists are settings that hold as many words as a string takes.
 func (c *corpus) lists(size int) {
-	const most, leader, follower = 32_000, "leader.replication.throttled.replicas", "follower.replication.throttled.replicas"
-	replicas := protocol.String(strings.Repeat("0:1,", most/4) + "0:1")
+	const limit, leader, follower = 32_000, "leader.replication.throttled.replicas", "follower.replication.throttled.replicas"
+	replicas := protocol.String(strings.Repeat("0:1,", limit/4) + "0:1")
 	create := protocol.NewCreateTopicsRequest()
 	create.ValidateOnly = true
-	for i := range size / most {
+	for i := range size / limit {
 		create.Topics = append(create.Topics, protocol.CreatableTopic{
 			Name: fmt.Sprintf("lists-%d", i), NumPartitions: 1, ReplicationFactor: 1, Configs: []protocol.CreatableTopicConfig{{Name: leader, Value: replicas}},
 		})
 	}
-	c.add("rows/CreateTopics with long lists", request(create, 7))
+	c.add("rows/CreateTopics with long lists", encodeRequest(create, 7))
 	var words []byte
-	for i := range most / 3 { // each another one
+	for i := range limit / 3 { // each another one
 		words = append(words, byte('0'+i%120), byte('0'+i/120), ',')
 	}
 	alter := protocol.NewIncrementalAlterConfigsRequest()
@@ -94,7 +94,7 @@ func (c *corpus) lists(size int) {
 		topic.Configs = append(topic.Configs, protocol.IncrementalAlterableConfig{Name: name, ConfigOperation: 2, Value: protocol.String(string(words))})
 	}
 	alter.Resources = []protocol.IncrementalAlterConfigsResource{topic}
-	c.add("rows/IncrementalAlterConfigs that appends long lists", request(alter, 1))
+	c.add("rows/IncrementalAlterConfigs that appends long lists", encodeRequest(alter, 1))
 }
 
 // rows are about requests that ask for much.
@@ -109,18 +109,18 @@ func (c *corpus) rows() {
 		t.Partitions = append(t.Partitions, row)
 	}
 	fetch.Topics = []protocol.FetchTopic{t}
-	c.add("rows/Fetch of one partition 90,000 times", request(fetch, 4))
+	c.add("rows/Fetch of one partition 90,000 times", encodeRequest(fetch, 4))
 	metadata := protocol.NewMetadataRequest()
 	metadata.AllowAutoTopicCreation = false
 	for range 9_000 {
 		metadata.Topics = append(metadata.Topics, protocol.MetadataRequestTopic{Name: protocol.String(c.topic)})
 	}
-	c.add("rows/Metadata of one topic 9,000 times", request(metadata, 8))
+	c.add("rows/Metadata of one topic 9,000 times", encodeRequest(metadata, 8))
 	configs := protocol.NewDescribeConfigsRequest()
 	for range 9_000 {
 		configs.Resources = append(configs.Resources, protocol.DescribeConfigsResource{ResourceType: 2, ResourceName: c.topic})
 	}
-	c.add("rows/DescribeConfigs of one topic 9,000 times", request(configs, 1))
+	c.add("rows/DescribeConfigs of one topic 9,000 times", encodeRequest(configs, 1))
 	listOffsets := protocol.NewListOffsetsRequest()
 	listOffsets.Topics = []protocol.ListOffsetsTopic{{Name: c.topic}}
 	for range 19_000 {
@@ -128,29 +128,29 @@ func (c *corpus) rows() {
 		p.Timestamp = 5
 		listOffsets.Topics[0].Partitions = append(listOffsets.Topics[0].Partitions, p)
 	}
-	c.add("rows/ListOffsets of one partition 19,000 times", request(listOffsets, 7))
+	c.add("rows/ListOffsets of one partition 19,000 times", encodeRequest(listOffsets, 7))
 	for _, name := range []string{"", ".", "..", "../../etc/passwd", "a/b", "a\x00b", "\xff\xfe", "\x1b[31mred", string(repeat('x', 250)), string(repeat('x', 30_000))} {
 		m := protocol.NewMetadataRequest()
 		m.AllowAutoTopicCreation = true
 		m.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(name)}}
-		c.add(fmt.Sprintf("rows/a topic called %.20q of %d bytes", name, len(name)), request(m, 8))
+		c.add(fmt.Sprintf("rows/a topic called %.20q of %d bytes", name, len(name)), encodeRequest(m, 8))
 		create := protocol.NewCreateTopicsRequest()
 		create.Topics = []protocol.CreatableTopic{{Name: name, NumPartitions: 1, ReplicationFactor: 1}}
-		c.add(fmt.Sprintf("rows/making a topic called %.20q of %d bytes", name, len(name)), request(create, 7))
+		c.add(fmt.Sprintf("rows/making a topic called %.20q of %d bytes", name, len(name)), encodeRequest(create, 7))
 	}
 	for _, n := range []int32{-2, 0, 1 << 30, 1<<31 - 1} {
 		create := protocol.NewCreateTopicsRequest()
 		create.Topics = []protocol.CreatableTopic{{Name: "many", NumPartitions: n, ReplicationFactor: 1}}
-		c.add(fmt.Sprintf("rows/making a topic of %d partitions", n), request(create, 7))
+		c.add(fmt.Sprintf("rows/making a topic of %d partitions", n), encodeRequest(create, 7))
 	}
 	for _, offset := range []int64{-1 << 63, -2, 1<<63 - 1} {
 		m := protocol.NewFetchRequest()
 		p := protocol.NewFetchPartition()
 		p.FetchOffset, p.PartitionMaxBytes = offset, -1
 		m.Topics, m.MaxWaitMs, m.MinBytes, m.MaxBytes = []protocol.FetchTopic{{Topic: c.topic, Partitions: []protocol.FetchPartition{p}}}, 0, -1, -1
-		c.add(fmt.Sprintf("rows/Fetch from offset %d", offset), request(m, 4))
+		c.add(fmt.Sprintf("rows/Fetch from offset %d", offset), encodeRequest(m, 4))
 	}
-	pipelined := request(protocol.NewMetadataRequest(), 8)
+	pipelined := encodeRequest(protocol.NewMetadataRequest(), 8)
 	var many []byte
 	for range 2000 {
 		many = append(many, pipelined...)

@@ -15,16 +15,16 @@ import (
 func latency(c *kgo.Client, end func() bool) (median, high time.Duration) {
 	var all []time.Duration
 	for !end() {
-		begun := time.Now()
+		start := time.Now()
 		c.ProduceSync(context.Background(), &kgo.Record{Topic: "beside", Value: make([]byte, 100)})
-		all = append(all, time.Since(begun))
+		all = append(all, time.Since(start))
 	}
 	slices.Sort(all)
 	return all[len(all)/2], all[len(all)*99/100]
 }
 
-// compaction measures how fast a log is compacted that is all there, and what that does to producers beside it.
-func compaction(b *broker) error {
+// measureCompaction measures how fast a log is compacted that is all there, and what that does to producers beside it.
+func measureCompaction(b *broker) error {
 	const records, size, keys = 512 << 10, 1 << 10, 10_000
 	b.stop(syscall.SIGTERM)
 	if err := b.start("log.cleaner.backoff.ms=100"); err != nil {
@@ -34,10 +34,10 @@ func compaction(b *broker) error {
 	for name, value := range map[string]string{"segment.bytes": "67108864", "min.cleanable.dirty.ratio": "0.01"} {
 		configs[name] = kadm.StringPtr(value)
 	}
-	if err := b.topic("topic", 1, configs); err != nil {
+	if err := b.createTopic("topic", 1, configs); err != nil {
 		return err
 	}
-	if err := b.topic("beside", 1, nil); err != nil {
+	if err := b.createTopic("beside", 1, nil); err != nil {
 		return err
 	}
 	ctx := context.Background()
@@ -49,8 +49,8 @@ func compaction(b *broker) error {
 	if err := c.Flush(ctx); err != nil {
 		return err
 	}
-	begun := time.Now()
-	medianBefore, highBefore := latency(c, func() bool { return time.Since(begun) > 10*time.Second })
+	began := time.Now()
+	medianBefore, highBefore := latency(c, func() bool { return time.Since(began) > 10*time.Second })
 	admin := kadm.NewClient(c)
 	bytes := func() int64 {
 		folders, err := admin.DescribeAllLogDirs(ctx, kadm.TopicsSet{"topic": {0: {}}})
@@ -65,15 +65,15 @@ func compaction(b *broker) error {
 	if _, err := admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "cleanup.policy", Value: kadm.StringPtr("compact")}}, "topic"); err != nil {
 		return err
 	}
-	begun = time.Now()
+	began = time.Now()
 	done := make(chan time.Duration, 1)
 	go func() { // it is done when all but the last segments are small
 		for bytes() > full/4 {
 			time.Sleep(20 * time.Millisecond)
 		}
-		done <- time.Since(begun)
+		done <- time.Since(began)
 	}()
-	median, high := latency(c, func() bool { return len(done) > 0 || time.Since(begun) > 5*time.Minute })
+	median, high := latency(c, func() bool { return len(done) > 0 || time.Since(began) > 5*time.Minute })
 	if len(done) == 0 {
 		return fmt.Errorf("after 5 minutes %d of %d MiB are left", bytes()>>20, full>>20)
 	}

@@ -22,11 +22,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-var figures = []struct {
+var measurements = []struct {
 	name    string
 	measure func(*broker) error
 }{
-	{"death", death}, {"load", load}, {"crowd", crowd}, {"compaction", compaction},
+	{"death", measureMemberFailure}, {"load", measureLoad}, {"crowd", measureLargeGroup}, {"compaction", measureCompaction},
 }
 
 func main() {
@@ -35,21 +35,21 @@ func main() {
 		os.Exit(2)
 	}
 	if os.Args[1] == "member" {
-		member(os.Args[2], os.Args[3])
+		runMember(os.Args[2], os.Args[3])
 		return
 	}
 	wanted := strings.Join(os.Args[3:], " ")
-	for _, f := range figures {
+	for _, f := range measurements {
 		if wanted != "" && !strings.Contains(wanted, f.name) {
 			continue
 		}
-		b := &broker{binary: os.Args[1], folder: os.Args[2]}
+		b := &broker{binary: os.Args[1], dir: os.Args[2]}
 		err := b.start()
 		if err == nil {
 			err = f.measure(b)
 		}
 		b.stop(syscall.SIGTERM)
-		if err = errors.Join(err, os.RemoveAll(b.folder)); err != nil {
+		if err = errors.Join(err, os.RemoveAll(b.dir)); err != nil {
 			fmt.Fprintf(os.Stderr, "%s: %v\n", f.name, err)
 			os.Exit(1)
 		}
@@ -58,18 +58,18 @@ func main() {
 
 // broker is the one that is measured.
 type broker struct {
-	binary, folder, address string
-	process                 *exec.Cmd
+	binary, dir, address string
+	process              *exec.Cmd
 }
 
 func (b *broker) start(settings ...string) error {
-	ready := b.folder + ".ready"
+	ready := b.dir + ".ready"
 	_ = os.Remove(ready)
-	arguments := []string{"start", "--listen", "localhost:0", "--data", b.folder, "--ready-file", ready, "--set", "group.initial.rebalance.delay.ms=0"}
+	args := []string{"start", "--listen", "localhost:0", "--data", b.dir, "--ready-file", ready, "--set", "group.initial.rebalance.delay.ms=0"}
 	for _, s := range settings {
-		arguments = append(arguments, "--set", s)
+		args = append(args, "--set", s)
 	}
-	b.process = exec.Command(b.binary, arguments...)
+	b.process = exec.Command(b.binary, args...)
 	if err := b.process.Start(); err != nil {
 		return err
 	}
@@ -87,10 +87,10 @@ func (b *broker) stop(signal os.Signal) {
 	_ = b.process.Wait()
 }
 
-// used returns the broker's processor time so far, and its memory in MiB.
-func (b *broker) used() (time.Duration, int) {
-	folder := filepath.Join("/proc", strconv.Itoa(b.process.Process.Pid))
-	stat, _ := os.ReadFile(filepath.Join(folder, "stat"))
+// usage returns the broker's processor time so far, and its memory in MiB.
+func (b *broker) usage() (time.Duration, int) {
+	dir := filepath.Join("/proc", strconv.Itoa(b.process.Process.Pid))
+	stat, _ := os.ReadFile(filepath.Join(dir, "stat"))
 	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
 	user, _ := strconv.Atoi(fields[11])
 	system, _ := strconv.Atoi(fields[12])
@@ -106,25 +106,25 @@ func (b *broker) client(options ...kgo.Opt) *kgo.Client {
 	return c
 }
 
-func (b *broker) topic(name string, partitions int32, configs map[string]*string) error {
+func (b *broker) createTopic(name string, partitions int32, configs map[string]*string) error {
 	c := b.client()
 	defer c.Close()
 	_, err := kadm.NewClient(c).CreateTopic(context.Background(), partitions, 1, configs, name)
 	return err
 }
 
-const session = 6 * time.Second
+const sessionTimeout = 6 * time.Second
 
-func inGroup(group string) []kgo.Opt {
+func groupOptions(group string) []kgo.Opt {
 	return []kgo.Opt{
-		kgo.ConsumerGroup(group), kgo.ConsumeTopics("topic"), kgo.SessionTimeout(session), kgo.HeartbeatInterval(time.Second),
+		kgo.ConsumerGroup(group), kgo.ConsumeTopics("topic"), kgo.SessionTimeout(sessionTimeout), kgo.HeartbeatInterval(time.Second),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxWait(500 * time.Millisecond),
 	}
 }
 
-// member reads in the group until it is killed, and says when it has partitions.
-func member(address, group string) {
-	c, err := kgo.NewClient(append(inGroup(group), kgo.SeedBrokers(address), kgo.OnPartitionsAssigned(
+// runMember reads in the group until it is killed, and says when it has partitions.
+func runMember(address, group string) {
+	c, err := kgo.NewClient(append(groupOptions(group), kgo.SeedBrokers(address), kgo.OnPartitionsAssigned(
 		func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
 			fmt.Println(len(partitions["topic"]))
 		}))...)
@@ -136,9 +136,9 @@ func member(address, group string) {
 	}
 }
 
-// death measures how long after a member's session its partitions are read again.
-func death(b *broker) error {
-	if err := b.topic("topic", 4, nil); err != nil {
+// measureMemberFailure measures how long after a member's session its partitions are read again.
+func measureMemberFailure(b *broker) error {
+	if err := b.createTopic("topic", 4, nil); err != nil {
 		return err
 	}
 	ctx := context.Background()
@@ -151,7 +151,7 @@ func death(b *broker) error {
 		lines := bufio.NewScanner(out)
 		lines.Scan()
 		shared := make(chan struct{}, 9)
-		other := b.client(append(inGroup("group"), kgo.OnPartitionsAssigned(
+		other := b.client(append(groupOptions("group"), kgo.OnPartitionsAssigned(
 			func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) { shared <- struct{}{} }))...)
 		go func() {
 			for lines.Scan() { // what the child has left
@@ -171,17 +171,17 @@ func death(b *broker) error {
 			cancel()
 		}
 		fmt.Printf("death: all partitions are read again %v after a member's death, with a session timeout of %v and a heartbeat each second\n",
-			time.Since(died).Round(10*time.Millisecond), session)
+			time.Since(died).Round(10*time.Millisecond), sessionTimeout)
 		producer.Close()
 		other.Close()
 	}
 	return nil
 }
 
-// load measures how long it takes until a million committed offsets can be asked for after kill -9.
-func load(b *broker) error {
+// measureLoad measures how long it takes until a million committed offsets can be asked for after kill -9.
+func measureLoad(b *broker) error {
 	const partitions, groups = 1000, 1000
-	if err := b.topic("topic", partitions, nil); err != nil {
+	if err := b.createTopic("topic", partitions, nil); err != nil {
 		return err
 	}
 	c := b.client()
@@ -190,19 +190,19 @@ func load(b *broker) error {
 	for n := range int32(partitions) {
 		offsets.AddOffset("topic", n, 0, -1)
 	}
-	begun := time.Now()
+	began := time.Now()
 	for n := range groups {
 		if err := admin.CommitAllOffsets(context.Background(), fmt.Sprint("group-", n), offsets); err != nil {
 			return err
 		}
 	}
-	took := time.Since(begun)
+	took := time.Since(began)
 	c.Close()
 	b.stop(syscall.SIGKILL)
 	if err := b.start(); err != nil {
 		return err
 	}
-	begun = time.Now()
+	began = time.Now()
 	c = b.client()
 	defer c.Close()
 	for n := 0; n < groups; n += 10 { // of every partition of the internal topic
@@ -214,29 +214,29 @@ func load(b *broker) error {
 			return fmt.Errorf("group %d has %d offsets", n, len(all["topic"]))
 		}
 	}
-	_, memory := b.used()
+	_, memory := b.usage()
 	fmt.Printf("load: %d offsets, committed in %v, are there %v after a start, in %d MiB\n", partitions*groups, took.Round(time.Millisecond),
-		time.Since(begun).Round(time.Millisecond), memory)
+		time.Since(began).Round(time.Millisecond), memory)
 	return nil
 }
 
-// crowd measures what groups cost that have nothing to read.
-func crowd(b *broker) error {
-	if err := b.topic("topic", 10, nil); err != nil {
+// measureLargeGroup measures what groups cost that have nothing to read.
+func measureLargeGroup(b *broker) error {
+	if err := b.createTopic("topic", 10, nil); err != nil {
 		return err
 	}
-	_, before := b.used()
+	_, before := b.usage()
 	for g := range 100 {
 		for range 10 {
-			c := b.client(append(inGroup(fmt.Sprint("group-", g)), kgo.HeartbeatInterval(3*time.Second), kgo.SessionTimeout(45*time.Second), kgo.FetchMaxWait(5*time.Second))...)
+			c := b.client(append(groupOptions(fmt.Sprint("group-", g)), kgo.HeartbeatInterval(3*time.Second), kgo.SessionTimeout(45*time.Second), kgo.FetchMaxWait(5*time.Second))...)
 			go c.PollFetches(context.Background())
 		}
 	}
 	time.Sleep(30 * time.Second)
-	begun, _ := b.used()
+	start, _ := b.usage()
 	time.Sleep(30 * time.Second)
-	used, after := b.used()
+	used, after := b.usage()
 	fmt.Printf("crowd: 100 groups of 10 members, each with a heartbeat every 3 s and a fetch every 5 s, take %.1f %% of a core and %d MiB\n",
-		100*(used-begun).Seconds()/30, after-before)
+		100*(used-start).Seconds()/30, after-before)
 	return nil
 }
