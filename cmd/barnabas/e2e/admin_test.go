@@ -18,12 +18,12 @@ func TestRealAdmin(t *testing.T) {
 	}
 	t.Parallel()
 	b := startBroker(t, t.TempDir())
-	admin := kadm.NewClient(client(t, b))
-	ctx := within(t)
+	admin := kadm.NewClient(newClient(t, b))
+	ctx := testContext(t)
 	if _, err := admin.CreateTopic(ctx, 2, 1, nil, "topic"); err != nil {
 		t.Fatal(err)
 	}
-	produced(t, b, "topic", 0)
+	checkProduceOffset(t, b, "topic", 0)
 
 	meta, err := admin.BrokerMetadata(ctx)
 	if err != nil || len(meta.Brokers) != 1 || meta.Cluster == "" {
@@ -55,7 +55,7 @@ func TestRealAdmin(t *testing.T) {
 			t.Errorf("settings of %s: %v", row.Name, row.Err)
 		}
 	}
-	tooLarge(t, b, "topic")
+	checkMessageTooLarge(t, b, "topic")
 	altered, err = admin.AlterBrokerConfigs(ctx, []kadm.AlterConfig{{Name: "log.retention.ms", Value: &minute}})
 	if err != nil || altered[0].Err != nil {
 		t.Fatalf("settings of all brokers: %+v, %v", altered, err)
@@ -108,7 +108,7 @@ func TestRealAdmin(t *testing.T) {
 // TestRealLogDirectoryIsAbsolute: tools know nothing of the folder that the broker was started in.
 func TestRealLogDirectoryIsAbsolute(t *testing.T) {
 	b := startBroker(t, "data")
-	dirs, err := kadm.NewClient(client(t, b)).DescribeAllLogDirs(within(t), nil)
+	dirs, err := kadm.NewClient(newClient(t, b)).DescribeAllLogDirs(testContext(t), nil)
 	if err != nil || len(dirs[1]) != 1 {
 		t.Fatalf("%+v, %v", dirs, err)
 	}
@@ -123,21 +123,21 @@ func TestRealLogDirectoryIsAbsolute(t *testing.T) {
 // comes either way, and idle partitions stay in the session.
 func TestRealFetchSessions(t *testing.T) {
 	b := startBroker(t, t.TempDir())
-	admin := kadm.NewClient(client(t, b))
-	if _, err := admin.CreateTopic(within(t), 3, 1, nil, "topic"); err != nil {
+	admin := kadm.NewClient(newClient(t, b))
+	if _, err := admin.CreateTopic(testContext(t), 3, 1, nil, "topic"); err != nil {
 		t.Fatal(err)
 	}
 	consumers := []*kgo.Client{
-		client(t, b, kgo.ConsumeTopics("topic")), client(t, b, kgo.ConsumeTopics("topic"), kgo.DisableFetchSessions()),
+		newClient(t, b, kgo.ConsumeTopics("topic")), newClient(t, b, kgo.ConsumeTopics("topic"), kgo.DisableFetchSessions()),
 	}
-	producer := client(t, b, kgo.DefaultProduceTopic("topic"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	producer := newClient(t, b, kgo.DefaultProduceTopic("topic"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	for round := range 6 {
 		record := &kgo.Record{Value: fmt.Append(nil, round), Partition: int32(round % 3)}
-		if err := producer.ProduceSync(within(t), record).FirstErr(); err != nil {
+		if err := producer.ProduceSync(testContext(t), record).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
 		for i, consumer := range consumers {
-			fetches := consumer.PollFetches(within(t))
+			fetches := consumer.PollFetches(testContext(t))
 			records := fetches.Records()
 			if err := fetches.Err(); err != nil || len(records) != 1 || string(records[0].Value) != fmt.Sprint(round) {
 				t.Fatalf("consumer %d, round %d: %v, %v", i, round, records, err)

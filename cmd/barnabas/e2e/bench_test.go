@@ -15,19 +15,19 @@ import (
 // TestRealBenchShowsAStall stops a broker for a while under a scheduled load of one record at a time. Every record that was
 // due meanwhile had to wait, and must count as late: not only the one that was on its way (coordinated omission).
 func TestRealBenchShowsAStall(t *testing.T) {
-	b, newClient := startLoaded(t)
+	b, newClient := startBenchBroker(t)
 	const rate, stall = 200, 500 * time.Millisecond
 	stalled := make(chan time.Duration, 1)
-	result, err := bench.Run(within(t), bench.Plan{
+	result, err := bench.Run(testContext(t), bench.Plan{
 		Mode: bench.Produce, Topic: "load", Partitions: 1, RecordBytes: 100, Producers: 1, Outstanding: 1, Rate: rate, Duration: 2 * time.Second,
 		Producer: newClient, Consumer: newClient, Progress: func(int64, string) {}, End: func() {},
 		Begin: func() {
 			time.AfterFunc(500*time.Millisecond, func() {
-				begun := time.Now()
-				_ = b.command.Process.Signal(syscall.SIGSTOP)
+				start := time.Now()
+				_ = b.cmd.Process.Signal(syscall.SIGSTOP)
 				time.Sleep(stall)
-				_ = b.command.Process.Signal(syscall.SIGCONT)
-				stalled <- time.Since(begun)
+				_ = b.cmd.Process.Signal(syscall.SIGCONT)
+				stalled <- time.Since(start)
 			})
 		},
 	})
@@ -46,8 +46,8 @@ func TestRealBenchShowsAStall(t *testing.T) {
 		t.Errorf("%d records were late, want %d at least", late, want)
 	}
 	// The first of them was due up to one turn of the schedule after the broker stopped, and waited for that much less.
-	if most := time.Duration(result.Latency.Max()) * time.Microsecond; most < stall*9/10 || most > took+patience {
-		t.Errorf("the latest took %v, with a stall of %v", most, took)
+	if slowest := time.Duration(result.Latency.Max()) * time.Microsecond; slowest < stall*9/10 || slowest > took+waitTimeout {
+		t.Errorf("the latest took %v, with a stall of %v", slowest, took)
 	}
 	if n := result.Latency.TotalCount(); n < rate*2-1 || n > rate*2+1 {
 		t.Errorf("%d records of a schedule of %d", n, rate*2)
@@ -57,13 +57,13 @@ func TestRealBenchShowsAStall(t *testing.T) {
 // TestRealBenchTimesOneRecordAtATime: a record that may not leave before its predecessor is acknowledged is not due before, either. So
 // the latencies of one producer fit into the time it took.
 func TestRealBenchTimesOneRecordAtATime(t *testing.T) {
-	_, newClient := startLoaded(t)
-	begun := time.Now()
-	result, err := bench.Run(within(t), bench.Plan{
+	_, newClient := startBenchBroker(t)
+	start := time.Now()
+	result, err := bench.Run(testContext(t), bench.Plan{
 		Mode: bench.Produce, Topic: "load", Partitions: 1, RecordBytes: 100, Producers: 1, Outstanding: 1, Duration: 500 * time.Millisecond,
 		Producer: newClient, Progress: func(int64, string) {}, Begin: func() {}, End: func() {},
 	})
-	took := time.Since(begun)
+	took := time.Since(start)
 	if err != nil || result.FirstError != nil || result.Errors != 0 || result.Latency.TotalCount() < 2 {
 		t.Fatal(err, result.FirstError, result.Errors, result.Latency.TotalCount())
 	}
@@ -72,11 +72,11 @@ func TestRealBenchTimesOneRecordAtATime(t *testing.T) {
 	}
 }
 
-// startLoaded starts a broker with a topic to put a load on, and returns what makes clients for that.
-func startLoaded(t *testing.T) (*broker, func(...kgo.Opt) (*kgo.Client, error)) {
+// startBenchBroker starts a broker with a topic to put a load on, and returns what makes clients for that.
+func startBenchBroker(t *testing.T) (*broker, func(...kgo.Opt) (*kgo.Client, error)) {
 	t.Helper()
 	b := startBroker(t, t.TempDir())
-	if _, err := kadm.NewClient(client(t, b)).CreateTopic(within(t), 1, 1, nil, "load"); err != nil {
+	if _, err := kadm.NewClient(newClient(t, b)).CreateTopic(testContext(t), 1, 1, nil, "load"); err != nil {
 		t.Fatal(err)
 	}
 	return b, func(more ...kgo.Opt) (*kgo.Client, error) {
@@ -86,14 +86,14 @@ func startLoaded(t *testing.T) (*broker, func(...kgo.Opt) (*kgo.Client, error)) 
 
 // TestRealBenchTellsWhenItEnds: the last record of a schedule leaves before the window is over. What the broker used is looked at all the same.
 func TestRealBenchTellsWhenItEnds(t *testing.T) {
-	_, newClient := startLoaded(t)
-	var told []string
-	_, err := bench.Run(within(t), bench.Plan{
+	_, newClient := startBenchBroker(t)
+	var calls []string
+	_, err := bench.Run(testContext(t), bench.Plan{
 		Mode: bench.Produce, Topic: "load", Partitions: 1, RecordBytes: 100, Producers: 1, Outstanding: 1, Rate: 0.0001, Duration: time.Hour,
 		Producer: newClient, Progress: func(int64, string) {},
-		Begin: func() { told = append(told, "begin") }, End: func() { told = append(told, "end") },
+		Begin: func() { calls = append(calls, "begin") }, End: func() { calls = append(calls, "end") },
 	})
-	if got := strings.Join(told, " "); err != nil || got != "begin end" {
+	if got := strings.Join(calls, " "); err != nil || got != "begin end" {
 		t.Errorf("it told %q, and ended with %v", got, err)
 	}
 }

@@ -16,27 +16,27 @@ import (
 // TestRealBrokerSettings changes what may change of a running broker, with kadm and with our own command, and sees that it
 // counts at once, after a start, and no more when it was taken back.
 func TestRealBrokerSettings(t *testing.T) {
-	folder := t.TempDir()
-	b := startBroker(t, folder, "--set", "max.connections.per.ip=50", "--set", "node.id=1")
-	admin := kadm.NewClient(client(t, b))
+	dir := t.TempDir()
+	b := startBroker(t, dir, "--set", "max.connections.per.ip=50", "--set", "node.id=1")
+	admin := kadm.NewClient(newClient(t, b))
 	const name = "max.connections.per.ip"
 	alter := func(op kadm.IncrementalOp, setting, value string, brokers ...int32) error {
 		t.Helper()
-		answer, err := admin.AlterBrokerConfigs(within(t), []kadm.AlterConfig{{Op: op, Name: setting, Value: &value}}, brokers...)
-		if err != nil || len(answer) != 1 {
-			t.Fatalf("%s: %+v, %v", setting, answer, err)
+		response, err := admin.AlterBrokerConfigs(testContext(t), []kadm.AlterConfig{{Op: op, Name: setting, Value: &value}}, brokers...)
+		if err != nil || len(response) != 1 {
+			t.Fatalf("%s: %+v, %v", setting, response, err)
 		}
-		if answer[0].Err != nil && !strings.Contains(answer[0].ErrMessage, setting) {
-			t.Errorf("%s: the message is %q", setting, answer[0].ErrMessage)
+		if response[0].Err != nil && !strings.Contains(response[0].ErrMessage, setting) {
+			t.Errorf("%s: the message is %q", setting, response[0].ErrMessage)
 		}
-		return answer[0].Err
+		return response[0].Err
 	}
 	shown := func(want string) {
 		t.Helper()
 		request := kmsg.NewPtrDescribeConfigsRequest()
 		request.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "1"}}
 		request.IncludeSynonyms = true
-		for _, c := range dial(t, b).ask(4, request).(*kmsg.DescribeConfigsResponse).Resources[0].Configs {
+		for _, c := range dialRaw(t, b).roundTrip(4, request).(*kmsg.DescribeConfigsResponse).Resources[0].Configs {
 			if c.Name != name && c.Name != "node.id" {
 				continue
 			}
@@ -53,7 +53,7 @@ func TestRealBrokerSettings(t *testing.T) {
 		}
 	}
 	// refuses says whether one of 20 connections is closed. Those that stay answer nothing, as they are asked nothing.
-	refuses := func() bool {
+	rejects := func() bool {
 		var open []net.Conn
 		for range 20 {
 			conn, err := net.Dial("tcp", b.address())
@@ -81,17 +81,17 @@ func TestRealBrokerSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 	shown("9 DYNAMIC_BROKER_CONFIG 9 30 50 2147483647")
-	if !refuses() {
+	if !rejects() {
 		t.Error("more connections are taken than max.connections.per.ip is now")
 	}
 	b.stop(t)
-	b = startBroker(t, folder, "--set", "max.connections.per.ip=50", "--set", "node.id=1", "--listen", b.address())
-	if !refuses() {
+	b = startBroker(t, dir, "--set", "max.connections.per.ip=50", "--set", "node.id=1", "--listen", b.address())
+	if !rejects() {
 		t.Error("after a start, more connections are taken than were allowed before")
 	}
-	alterCommand := execute(t, "config", "alter", "-b", b.address(), "--broker", "1", "--unset", name)
-	if code := alterCommand.code(t); code != 0 {
-		t.Fatalf("exit %d: %s", code, alterCommand.said())
+	alterCommand := startCLI(t, "config", "alter", "-b", b.address(), "--broker", "1", "--unset", name)
+	if code := alterCommand.waitExit(t); code != 0 {
+		t.Fatalf("exit %d: %s", code, alterCommand.stderr())
 	}
 	shown("30 DYNAMIC_DEFAULT_BROKER_CONFIG 30 50 2147483647")
 

@@ -18,14 +18,14 @@ import (
 // TestRealConsumeInterrupted: whoever follows a topic until he has seen enough has not failed.
 func TestRealConsumeInterrupted(t *testing.T) {
 	b := startBroker(t, t.TempDir())
-	fill(t, b, "topic", 1)
-	p := execute(t, "consume", "topic", "-b", b.address())
-	await(t, p, "a record", func() bool { return read(p.out) != "" })
-	if err := p.command.Process.Signal(os.Interrupt); err != nil {
+	produceRecords(t, b, "topic", 1)
+	p := startCLI(t, "consume", "topic", "-b", b.address())
+	waitFor(t, p, "a record", func() bool { return readFile(p.stdoutPath) != "" })
+	if err := p.cmd.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
 	}
-	if code := p.code(t); code != 0 || p.said() != "" {
-		t.Errorf("exit %d, %s", code, p.said())
+	if code := p.waitExit(t); code != 0 || p.stderr() != "" {
+		t.Errorf("exit %d, %s", code, p.stderr())
 	}
 }
 
@@ -39,46 +39,46 @@ func TestRealConsumeWithoutCoordinator(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	if err := c.ProduceSync(within(t), kgo.StringRecord("one")).FirstErr(); err != nil {
+	if err := c.ProduceSync(testContext(t), kgo.StringRecord("one")).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
 	b.Fail("OffsetCommit delay=20s")
-	p := execute(t, "consume", "topic", "--group", "billing", "-b", b.Address())
-	await(t, p, "a record", func() bool { return read(p.out) != "" })
-	if err := p.command.Process.Signal(os.Interrupt); err != nil {
+	p := startCLI(t, "consume", "topic", "--group", "billing", "-b", b.Address())
+	waitFor(t, p, "a record", func() bool { return readFile(p.stdoutPath) != "" })
+	if err := p.cmd.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
 	}
 	want := regexp.MustCompile(`\Abarnabas consume: joining group billing; .*\nbarnabas consume: could not write down how far group billing has read, .*\n\z`)
-	if code := p.code(t); code != 0 || !want.MatchString(p.said()) {
-		t.Errorf("exit %d, %s", code, p.said())
+	if code := p.waitExit(t); code != 0 || !want.MatchString(p.stderr()) {
+		t.Errorf("exit %d, %s", code, p.stderr())
 	}
 }
 
-// await waits until the condition holds.
-func await(t *testing.T, p *process, what string, holds func() bool) {
+// waitFor waits until the condition holds.
+func waitFor(t *testing.T, p *process, what string, condition func() bool) {
 	t.Helper()
-	for begun := time.Now(); !holds(); pause() {
-		if time.Since(begun) > patience {
-			t.Fatalf("%s: not within %v:\n%s", what, patience, p.said())
+	for start := time.Now(); !condition(); pollSleep() {
+		if time.Since(start) > waitTimeout {
+			t.Fatalf("%s: not within %v:\n%s", what, waitTimeout, p.stderr())
 		}
 	}
 }
 
 // TestRealConsumeLosesBroker kills the broker under a consumer, which says so once, and goes on when it is back.
 func TestRealConsumeLosesBroker(t *testing.T) {
-	folder := t.TempDir()
-	b := startBroker(t, folder)
-	fill(t, b, "topic", 1)
-	p := execute(t, "consume", "topic", "-b", b.address())
-	await(t, p, "the first record", func() bool { return strings.Count(read(p.out), "\n") == 1 })
+	dir := t.TempDir()
+	b := startBroker(t, dir)
+	produceRecords(t, b, "topic", 1)
+	p := startCLI(t, "consume", "topic", "-b", b.address())
+	waitFor(t, p, "the first record", func() bool { return strings.Count(readFile(p.stdoutPath), "\n") == 1 })
 	b.kill()
-	await(t, p, "a word about the lost broker", func() bool { return p.said() != "" })
-	b = startBroker(t, folder, "--listen", b.address())
-	fill(t, b, "topic", 1)
-	await(t, p, "the second record", func() bool { return strings.Count(read(p.out), "\n") == 2 })
+	waitFor(t, p, "a word about the lost broker", func() bool { return p.stderr() != "" })
+	b = startBroker(t, dir, "--listen", b.address())
+	produceRecords(t, b, "topic", 1)
+	waitFor(t, p, "the second record", func() bool { return strings.Count(readFile(p.stdoutPath), "\n") == 2 })
 	want := regexp.MustCompile(`\Abarnabas consume: cannot reach \S+:` + b.port() + `: connection refused; trying again
 barnabas consume: \S+:` + b.port() + ` answers again\n\z`)
-	await(t, p, "a word about its return", func() bool { return want.MatchString(p.said()) })
+	waitFor(t, p, "a word about its return", func() bool { return want.MatchString(p.stderr()) })
 }
 
 // TestRealConsumeToEndWithoutBroker kills the broker while records are missing: with -e there is an end, and it is a failure.
@@ -88,16 +88,16 @@ func TestRealConsumeToEndWithoutBroker(t *testing.T) {
 	}
 	t.Parallel()
 	b := startBroker(t, t.TempDir())
-	c := client(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	c := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	for range 10 {
-		if err := c.ProduceSync(within(t), kgo.StringRecord(strings.Repeat("x", 900_000))).FirstErr(); err != nil {
+		if err := c.ProduceSync(testContext(t), kgo.StringRecord(strings.Repeat("x", 900_000))).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
 	}
-	path := realBinary(t)
-	var talk strings.Builder
+	path := binaryPath(t)
+	var stderr strings.Builder
 	command := exec.Command(path, "consume", "topic", "-e", "-b", b.address())
-	command.Stderr = &talk
+	command.Stderr = &stderr
 	out, err := command.StdoutPipe()
 	if err = errors.Join(err, command.Start()); err != nil {
 		t.Fatal(err)
@@ -110,8 +110,8 @@ func TestRealConsumeToEndWithoutBroker(t *testing.T) {
 	defer deadline.Stop()
 	_, _ = io.Copy(io.Discard, out)
 	_ = command.Wait()
-	lines := strings.Split(strings.TrimSuffix(talk.String(), "\n"), "\n")
+	lines := strings.Split(strings.TrimSuffix(stderr.String(), "\n"), "\n")
 	if code := command.ProcessState.ExitCode(); code != 1 || !strings.Contains(lines[len(lines)-1], "no record for 30s: cannot reach ") {
-		t.Errorf("exit %d: %s", code, talk.String())
+		t.Errorf("exit %d: %s", code, stderr.String())
 	}
 }

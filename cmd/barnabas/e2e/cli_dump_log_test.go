@@ -16,20 +16,20 @@ import (
 func TestRealDumpLog(t *testing.T) {
 	t.Parallel()
 	for _, kill := range []bool{false, true} {
-		folder := stoppedFolder(t, kill)
-		before := footprint(t, folder)
+		dir := populatedDataDir(t, kill)
+		before := snapshotDir(t, dir)
 		all := make(map[string]string)
-		err := filepath.WalkDir(folder, func(path string, entry fs.DirEntry, err error) error {
+		err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 			if err != nil || entry.IsDir() || entry.Name() == ".lock" {
 				return err
 			}
-			out, talk, code := runToEnd(t, "dump-log", path, "--entries", "--records")
-			if code != 0 || talk != "" || !strings.HasSuffix(out, "  damaged 0\n") {
-				t.Errorf("%s: exit %d, said %q\n%s", path, code, talk, out)
+			out, stderr, code := runCLI(t, "dump-log", path, "--entries", "--records")
+			if code != 0 || stderr != "" || !strings.HasSuffix(out, "  damaged 0\n") {
+				t.Errorf("%s: exit %d, said %q\n%s", path, code, stderr, out)
 			}
-			name, _ := filepath.Rel(folder, path)
+			name, _ := filepath.Rel(dir, path)
 			all[name] = out
-			out, _, _ = runToEnd(t, "dump-log", path, "--entries", "--records", "--output", "json")
+			out, _, _ = runCLI(t, "dump-log", path, "--entries", "--records", "--output", "json")
 			for line := range strings.Lines(out) {
 				if !json.Valid([]byte(line)) {
 					t.Errorf("%s: no JSON: %s", path, line)
@@ -41,7 +41,7 @@ func TestRealDumpLog(t *testing.T) {
 			t.Fatal(err)
 		}
 		for name, wants := range map[string][]string{
-			firstJournal: {
+			firstJournalSegment: {
 				`header      format 1  features 0  number 1  bytes 16777216  journal \S{22}  directory \S{22}\n`,
 				`commit      position 4096  sequence 1  generation 1  bytes 4096  payload 0  table \d+  copied 0  durable 0  hash [0-9a-f]{16}  previous 0{16}  flags none  checksums good\n`,
 				`  entry     kind setting  durability fsync\n`,
@@ -70,7 +70,7 @@ func TestRealDumpLog(t *testing.T) {
 				}
 			}
 		}
-		if after := footprint(t, folder); after != before {
+		if after := snapshotDir(t, dir); after != before {
 			t.Errorf("dump-log changed the folder:\n%s\nnow\n%s", before, after)
 		}
 	}
@@ -78,36 +78,36 @@ func TestRealDumpLog(t *testing.T) {
 
 // TestRealDumpLogOfDamage damages one thing at a time and shows that it is told, and where.
 func TestRealDumpLogOfDamage(t *testing.T) {
-	folder := stoppedFolder(t, false)
+	dir := populatedDataDir(t, false)
 	sealed := strings.TrimSuffix(ordersLog, ".log")
 	for _, c := range []struct {
 		name string
 		at   func(p []byte) int // that is flipped
 		want string
 	}{
-		{firstJournal, func([]byte) int { return 30 }, `header .* DAMAGED: the header block fails its checksum\n`},
-		{firstJournal, func([]byte) int { return 4096 + 60 }, `commit      position 4096  sequence 1  DAMAGED: no header of a commit stands here, or it is damaged, and commits up to \d+ were durable\ncommit      position 8192  sequence 2 .*checksums good\n`},
-		{firstJournal, func(p []byte) int { return bytes.LastIndex(p, []byte("orders 0003")) }, `DAMAGED: payload of commit \d+ fails its checksum, and commits up to \d+ were durable\n`},
+		{firstJournalSegment, func([]byte) int { return 30 }, `header .* DAMAGED: the header block fails its checksum\n`},
+		{firstJournalSegment, func([]byte) int { return 4096 + 60 }, `commit      position 4096  sequence 1  DAMAGED: no header of a commit stands here, or it is damaged, and commits up to \d+ were durable\ncommit      position 8192  sequence 2 .*checksums good\n`},
+		{firstJournalSegment, func(p []byte) int { return bytes.LastIndex(p, []byte("orders 0003")) }, `DAMAGED: payload of commit \d+ fails its checksum, and commits up to \d+ were durable\n`},
 		{"journal-0.checkpoint", func([]byte) int { return 120 }, `header      DAMAGED: the checkpoint fails its checksum, or is cut off\n`},
 		{ordersLog, func([]byte) int { return 40 }, `\Afile .*\ndamage      position 0  bytes \d+  expected 0  DAMAGED: record batch fails its CRC-32C.*\nbatch       base 1  last 1 .*missing from 0\n`},
 		{sealed + ".timeindex", func([]byte) int { return 7 }, `entry       timestamp \d+  last \d+  DAMAGED: time index: not in its format: the batch up to`},
 		{"orders-0/partition.metadata", func([]byte) int { return 0 }, `topic       DAMAGED: partition\.metadata, line 1`},
 		{"meta.properties", func([]byte) int { return 7 }, `properties  DAMAGED: meta\.properties`},
 	} {
-		path := filepath.Join(folder, c.name)
+		path := filepath.Join(dir, c.name)
 		before, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		edit(t, path, func(p []byte) []byte {
+		editFile(t, path, func(p []byte) []byte {
 			p = bytes.Clone(p)
 			p[c.at(p)] ^= 0x10
 			return p
 		})
-		out, talk, code := runToEnd(t, "dump-log", path)
-		if code != 6 || !strings.Contains(talk, path+": DAMAGED in 1 places\n") || !regexp.MustCompile(c.want).MatchString(out) {
-			t.Errorf("%s: exit %d, said %s nothing is like %s in\n%s", c.name, code, talk, c.want, out)
+		out, stderr, code := runCLI(t, "dump-log", path)
+		if code != 6 || !strings.Contains(stderr, path+": DAMAGED in 1 places\n") || !regexp.MustCompile(c.want).MatchString(out) {
+			t.Errorf("%s: exit %d, said %s nothing is like %s in\n%s", c.name, code, stderr, c.want, out)
 		}
-		edit(t, path, func([]byte) []byte { return before })
+		editFile(t, path, func([]byte) []byte { return before })
 	}
 }

@@ -10,11 +10,11 @@ import (
 // TestRealProduceIntoClosedPipe is produce | head -1: all lines are sent all the same.
 func TestRealProduceIntoClosedPipe(t *testing.T) {
 	b := startBroker(t, t.TempDir())
-	path := realBinary(t)
+	path := binaryPath(t)
 	const count = 50_000 // what is said of them is more than a pipe holds
-	var talk strings.Builder
+	var stderr strings.Builder
 	command := exec.Command(path, "produce", "topic", "-b", b.address())
-	command.Stdin, command.Stderr = strings.NewReader(strings.Repeat("line\n", count)), &talk
+	command.Stdin, command.Stderr = strings.NewReader(strings.Repeat("line\n", count)), &stderr
 	out, err := command.StdoutPipe()
 	if err = errors.Join(err, command.Start()); err != nil {
 		t.Fatal(err)
@@ -24,10 +24,10 @@ func TestRealProduceIntoClosedPipe(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = command.Wait()
-	if code := command.ProcessState.ExitCode(); code != 1 || !strings.Contains(talk.String(), "though 50000 records were acknowledged: ") {
-		t.Errorf("exit %d: %s", code, talk.String())
+	if code := command.ProcessState.ExitCode(); code != 1 || !strings.Contains(stderr.String(), "though 50000 records were acknowledged: ") {
+		t.Errorf("exit %d: %s", code, stderr.String())
 	}
-	if end := endOf(t, b, "topic"); end != count {
+	if end := endOffset(t, b, "topic"); end != count {
 		t.Errorf("%d records of %d are there", end, count)
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"barnabas/net/brokertest"
 )
 
-// joinApplication has a Kafka Streams application begin that counts the words of a topic.
-func joinApplication(t *testing.T, c *kgo.Client, group, source string) {
+// joinStreamsGroup has a Kafka Streams application begin that counts the words of a topic.
+func joinStreamsGroup(t *testing.T, c *kgo.Client, group, source string) {
 	t.Helper()
 	m := kmsg.NewPtrStreamsGroupHeartbeatRequest()
 	process := "process"
@@ -24,10 +24,10 @@ func joinApplication(t *testing.T, c *kgo.Client, group, source string) {
 	m.Topology = &kmsg.StreamsGroupHeartbeatRequestTopology{Subtopologies: []kmsg.StreamsGroupHeartbeatRequestTopologySubtopology{{
 		SubtopologyID: "0", SourceTopics: []string{source}, StateChangelogTopics: []kmsg.TopicInfo{counts},
 	}}}
-	for begun := time.Now(); ; pause() {
-		at := kadm.NewClient(c).FindGroupCoordinators(within(t), group)[group]
+	for start := time.Now(); ; pollSleep() {
+		at := kadm.NewClient(c).FindGroupCoordinators(testContext(t), group)[group]
 		if at.Err == nil {
-			reply, err := c.Broker(int(at.NodeID)).Request(within(t), m)
+			reply, err := c.Broker(int(at.NodeID)).Request(testContext(t), m)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -35,7 +35,7 @@ func joinApplication(t *testing.T, c *kgo.Client, group, source string) {
 				return
 			}
 		}
-		if time.Since(begun) > patience {
+		if time.Since(start) > waitTimeout {
 			t.Fatalf("the application can't join: %+v", at)
 		}
 	}
@@ -50,23 +50,23 @@ func TestRealPartitionsThatEndApplications(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	if answer, err := kadm.NewClient(c).CreateTopics(within(t), 1, 1, nil, "lines", "others"); err != nil || answer.Error() != nil {
-		t.Fatal(err, answer.Error())
+	if response, err := kadm.NewClient(c).CreateTopics(testContext(t), 1, 1, nil, "lines", "others"); err != nil || response.Error() != nil {
+		t.Fatal(err, response.Error())
 	}
-	joinApplication(t, c, "words", "lines")
+	joinStreamsGroup(t, c, "words", "lines")
 	for _, one := range []struct {
-		code  int
-		said  string
-		words []string
+		code   int
+		output string
+		args   []string
 	}{
 		{exitUsage, "barnabas topic alter: nobody can be asked here: add --yes to add partitions to lines, and end the Kafka Streams application words\n", []string{"lines", "-p", "2"}},
-		{exitDone, "", []string{"lines", "-p", "2", "--dry-run"}},
-		{exitDone, "", []string{"others", "-p", "2"}},
-		{exitDone, "", []string{"lines", "-p", "2", "--yes"}},
+		{exitOK, "", []string{"lines", "-p", "2", "--dry-run"}},
+		{exitOK, "", []string{"others", "-p", "2"}},
+		{exitOK, "", []string{"lines", "-p", "2", "--yes"}},
 	} {
-		p := execute(t, append([]string{"topic", "alter", "-b", b.Address()}, one.words...)...)
-		if code := p.code(t); code != one.code || !strings.HasPrefix(p.said(), one.said) || one.said == "" && p.said() != "" {
-			t.Errorf("%v: exit %d, %s", one.words, code, p.said())
+		p := startCLI(t, append([]string{"topic", "alter", "-b", b.Address()}, one.args...)...)
+		if code := p.waitExit(t); code != one.code || !strings.HasPrefix(p.stderr(), one.output) || one.output == "" && p.stderr() != "" {
+			t.Errorf("%v: exit %d, %s", one.args, code, p.stderr())
 		}
 	}
 }

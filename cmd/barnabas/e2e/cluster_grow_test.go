@@ -15,17 +15,17 @@ import (
 // TestRealBrokerGrows has the folder of a broker that was started without any settings become a cluster: the same broker with a listener
 // for others, and a second one that joins it.
 func TestRealBrokerGrows(t *testing.T) {
-	folder := t.TempDir()
-	alone := startBroker(t, filepath.Join(folder, "one"))
-	if err := client(t, alone, kgo.AllowAutoTopicCreation()).ProduceSync(within(t), &kgo.Record{Topic: "old", Value: []byte("teapot")}).FirstErr(); err != nil {
+	dir := t.TempDir()
+	alone := startBroker(t, filepath.Join(dir, "one"))
+	if err := newClient(t, alone, kgo.AllowAutoTopicCreation()).ProduceSync(testContext(t), &kgo.Record{Topic: "old", Value: []byte("teapot")}).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
 	alone.stop(t)
 	ports := freePorts(t, 3)
 	properties := func(name, text string, values ...any) string {
-		file := filepath.Join(folder, name+".properties")
+		file := filepath.Join(dir, name+".properties")
 		text = fmt.Sprintf("controller.listener.names=CONTROLLER\nbroker.session.timeout.ms=1500\nbroker.heartbeat.interval.ms=300\nlog.dirs=%s\n",
-			filepath.ToSlash(filepath.Join(folder, name))) + fmt.Sprintf(text, values...)
+			filepath.ToSlash(filepath.Join(dir, name))) + fmt.Sprintf(text, values...)
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -35,22 +35,22 @@ func TestRealBrokerGrows(t *testing.T) {
 	second := launchNode(t, properties("two",
 		"node.id=2\nprocess.roles=broker\nlisteners=PLAINTEXT://localhost:%d\ncontroller.quorum.bootstrap.servers=localhost:%d\n", ports[2], ports[1]))
 	for _, b := range []*broker{first, second} {
-		b.await(t, time.Now())
+		b.waitReady(t, time.Now())
 	}
-	admin := kadm.NewClient(client(t, second))
-	if _, err := admin.CreateTopic(within(t), 1, 2, nil, "new"); err != nil {
+	admin := kadm.NewClient(newClient(t, second))
+	if _, err := admin.CreateTopic(testContext(t), 1, 2, nil, "new"); err != nil {
 		t.Fatal(err)
 	}
-	if err := client(t, second).ProduceSync(within(t), &kgo.Record{Topic: "new", Value: []byte("cup")}).FirstErr(); err != nil {
+	if err := newClient(t, second).ProduceSync(testContext(t), &kgo.Record{Topic: "new", Value: []byte("cup")}).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	if got := consume(t, second, "old", kgo.NewOffset().AtStart(), 1); string(got[0].Value) != "teapot" {
+	if got := consumeRecords(t, second, "old", kgo.NewOffset().AtStart(), 1); string(got[0].Value) != "teapot" {
 		t.Errorf("the record is %q", got[0].Value)
 	}
-	wantStatus(t, second, exitDone, `{"voter":1,`, `"controller":1,`)
-	status := execute(t, "cluster", "status", "-b", second.address())
-	if code, said := status.code(t), read(status.out); code != exitDone || !strings.Contains(said, "node 1 is the only voter") {
-		t.Errorf("exit %d:\n%s%s", code, said, status.said())
+	checkClusterStatus(t, second, exitOK, `{"voter":1,`, `"controller":1,`)
+	status := startCLI(t, "cluster", "status", "-b", second.address())
+	if code, output := status.waitExit(t), readFile(status.stdoutPath); code != exitOK || !strings.Contains(output, "node 1 is the only voter") {
+		t.Errorf("exit %d:\n%s%s", code, output, status.stderr())
 	}
 	second.stop(t)
 	first.stop(t)

@@ -28,63 +28,63 @@ func TestClusterApart(t *testing.T) {
 	if *clusterRounds == 0 {
 		t.Skip("-cluster.rounds is 0")
 	}
-	a := newApart(t)
-	for range lastingWriters {
-		a.writers = append(a.writers, newWriter(t, a.history, a.nodes[0], len(a.writers), lastingTopic, append(a.reach(), kgo.RequiredAcks(kgo.AllISRAcks()))...))
+	a := newNetnsCluster(t)
+	for range longLivedWriters {
+		a.writers = append(a.writers, newWriter(t, a.history, a.nodes[0], len(a.writers), longLivedTopic, append(a.clientOptions(), kgo.RequiredAcks(kgo.AllISRAcks()))...))
 	}
-	a.progress("everybody")
+	a.waitProgress("everybody")
 	for range *clusterRounds {
 		for _, way := range []struct {
-			name       string
-			whom       func() int
-			harm, mend func(at int)
+			name         string
+			target       func() int
+			inject, heal func(at int)
 		}{
-			{"killed", a.whole, func(at int) { a.nodes[at].kill() }, func(at int) {
+			{"killed", a.waitInSync, func(at int) { a.nodes[at].kill() }, func(at int) {
 				a.nodes[at] = a.launch(at)
-				a.nodes[at].await(t, time.Now())
+				a.nodes[at].waitReady(t, time.Now())
 			}},
 			{"frozen", a.controller, func(at int) { a.signal(at, syscall.SIGSTOP) }, func(at int) { a.signal(at, syscall.SIGCONT) }},
-			{"cut off", a.whole, func(at int) { a.ip("link set wire%d down", at+1) }, func(at int) { a.ip("link set wire%d up", at+1) }},
+			{"cut off", a.waitInSync, func(at int) { a.ip("link set wire%d down", at+1) }, func(at int) { a.ip("link set wire%d up", at+1) }},
 		} {
-			at := way.whom()
-			begun := time.Now()
-			way.harm(at)
-			a.progress(fmt.Sprintf("broker %d, which is %s", at+1, way.name))
-			took := time.Since(begun)
-			way.mend(at)
-			a.whole()
+			at := way.target()
+			start := time.Now()
+			way.inject(at)
+			a.waitProgress(fmt.Sprintf("broker %d, which is %s", at+1, way.name))
+			took := time.Since(start)
+			way.heal(at)
+			a.waitInSync()
 			t.Logf("broker %d was %s: the others acknowledged after %v, and all replicas were in sync again after %v",
-				at+1, way.name, took.Round(time.Millisecond), time.Since(begun).Round(time.Millisecond))
+				at+1, way.name, took.Round(time.Millisecond), time.Since(start).Round(time.Millisecond))
 		}
 	}
 	for _, w := range a.writers {
-		w.finish(within(t))
+		w.finish(testContext(t))
 	}
-	a.whole()
+	a.waitInSync()
 	for _, problem := range a.history.verify(a.nodes[0], true) {
 		t.Error(problem)
 	}
-	a.history.complete(a.writers)
-	report := a.history.judge(t)
-	a.history.leave(t, !report.Clean())
+	a.history.checkComplete(a.writers)
+	report := a.history.checkLinearizability(t)
+	a.history.save(t, !report.Clean())
 	for i := range report.Findings {
-		t.Error(a.history.h.Describe(&report.Findings[i]))
+		t.Error(a.history.ops.Describe(&report.Findings[i]))
 	}
-	t.Logf("%d records acknowledged, %d read", a.history.count(), a.history.read)
+	t.Logf("%d records acknowledged, %d read", a.history.ackedCount(), a.history.readCount)
 }
 
-// apart is three brokers, each of which has a network of its own.
-type apart struct {
+// netnsCluster is three brokers, each of which has a network of its own.
+type netnsCluster struct {
 	t       *testing.T
-	folder  string
+	dir     string
 	nodes   []*broker
 	history *history
 	writers []*writer
 	admin   *kadm.Client
 }
 
-func newApart(t *testing.T) *apart {
-	a := &apart{t: t, folder: t.TempDir(), history: newHistory(t)}
+func newNetnsCluster(t *testing.T) *netnsCluster {
+	a := &netnsCluster{t: t, dir: t.TempDir(), history: newHistory(t)}
 	// The names of network namespaces are files: this process must be the only one to see them.
 	if out, err := exec.Command("mount", "-t", "tmpfs", "none", "/run").CombinedOutput(); err != nil {
 		t.Fatalf("this test needs network and mount namespaces of its own (unshare --user --map-root-user --net --mount): %v: %s", err, out)
@@ -105,17 +105,17 @@ func newApart(t *testing.T) *apart {
 		a.nodes = append(a.nodes, a.launch(i))
 	}
 	for _, n := range a.nodes {
-		n.await(t, time.Now())
+		n.waitReady(t, time.Now())
 	}
-	a.admin = kadm.NewClient(client(t, a.nodes[0], a.reach()...))
-	if _, err := a.admin.CreateTopics(within(t), killPartitions, 3, nil, killTopics...); err != nil {
+	a.admin = kadm.NewClient(newClient(t, a.nodes[0], a.clientOptions()...))
+	if _, err := a.admin.CreateTopics(testContext(t), killPartitions, 3, nil, killTopics...); err != nil {
 		t.Fatal(err)
 	}
 	return a
 }
 
-// reach has a client find any of the brokers, and give up soon on one that does not answer.
-func (a *apart) reach() []kgo.Opt {
+// clientOptions has a client find any of the brokers, and give up soon on one that does not answer.
+func (a *netnsCluster) clientOptions() []kgo.Opt {
 	return []kgo.Opt{
 		kgo.SeedBrokers("10.0.0.1:9092", "10.0.0.2:9092", "10.0.0.3:9092"), kgo.DialTimeout(time.Second),
 		kgo.ProduceRequestTimeout(time.Second), kgo.RequestTimeoutOverhead(time.Second),
@@ -123,18 +123,18 @@ func (a *apart) reach() []kgo.Opt {
 }
 
 // ip runs the command of this name.
-func (a *apart) ip(format string, arguments ...any) {
+func (a *netnsCluster) ip(format string, arguments ...any) {
 	a.t.Helper()
-	words := strings.Fields(fmt.Sprintf(format, arguments...))
-	if out, err := exec.Command("ip", words...).CombinedOutput(); err != nil {
-		a.t.Fatalf("ip %s: %v: %s", strings.Join(words, " "), err, out)
+	args := strings.Fields(fmt.Sprintf(format, arguments...))
+	if out, err := exec.Command("ip", args...).CombinedOutput(); err != nil {
+		a.t.Fatalf("ip %s: %v: %s", strings.Join(args, " "), err, out)
 	}
 }
 
 // launch starts a broker on its machine.
-func (a *apart) launch(at int) *broker {
+func (a *netnsCluster) launch(at int) *broker {
 	a.t.Helper()
-	file := filepath.Join(a.folder, fmt.Sprintf("server%d.properties", at+1))
+	file := filepath.Join(a.dir, fmt.Sprintf("server%d.properties", at+1))
 	text := fmt.Sprintf(`process.roles=broker,controller
 node.id=%d
 controller.quorum.voters=1@10.0.0.1:9093,2@10.0.0.2:9093,3@10.0.0.3:9093
@@ -147,45 +147,45 @@ min.insync.replicas=2
 broker.session.timeout.ms=1500
 broker.heartbeat.interval.ms=300
 replica.lag.time.max.ms=3000
-`, at+1, at+1, at+1, filepath.Join(a.folder, fmt.Sprint("data", at+1)))
+`, at+1, at+1, at+1, filepath.Join(a.dir, fmt.Sprint("data", at+1)))
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		a.t.Fatal(err)
 	}
-	b := &broker{ready: filepath.Join(a.t.TempDir(), "ready")}
-	b.process = run(a.t, exec.Command("nsenter", fmt.Sprintf("--net=/run/netns/machine%d", at+1),
-		realBinary(a.t), "start", "--config", file, "--ready-file", b.ready))
+	b := &broker{readyFile: filepath.Join(a.t.TempDir(), "ready")}
+	b.process = startProcess(a.t, exec.Command("nsenter", fmt.Sprintf("--net=/run/netns/machine%d", at+1),
+		binaryPath(a.t), "start", "--config", file, "--ready-file", b.readyFile))
 	return b
 }
 
-func (a *apart) signal(at int, signal syscall.Signal) {
+func (a *netnsCluster) signal(at int, signal syscall.Signal) {
 	a.t.Helper()
-	if err := a.nodes[at].command.Process.Signal(signal); err != nil {
+	if err := a.nodes[at].cmd.Process.Signal(signal); err != nil {
 		a.t.Fatal(err)
 	}
 }
 
-// progress waits until every writer has been told of more records.
-func (a *apart) progress(without string) {
+// waitProgress waits until every writer has been told of more records.
+func (a *netnsCluster) waitProgress(without string) {
 	a.t.Helper()
-	begun := time.Now()
+	start := time.Now()
 	for _, w := range a.writers {
-		for before := w.acked.Load(); w.acked.Load() < before+100; pause() {
-			if time.Since(begun) > patience {
-				a.t.Fatalf("writer %d is told of nothing, without %s:\n%s", w.number, without, a.said())
+		for before := w.acked.Load(); w.acked.Load() < before+100; pollSleep() {
+			if time.Since(start) > waitTimeout {
+				a.t.Fatalf("writer %d is told of nothing, without %s:\n%s", w.id, without, a.logs())
 			}
 		}
 	}
 }
 
-// whole waits until all replicas are in sync, and returns who leads the first partition that is written to.
-func (a *apart) whole() (leader int) {
+// waitInSync waits until all replicas are in sync, and returns who leads the first partition that is written to.
+func (a *netnsCluster) waitInSync() (leader int) {
 	a.t.Helper()
-	for begun := time.Now(); time.Since(begun) < patience; time.Sleep(20 * time.Millisecond) {
-		topics, err := a.admin.ListTopics(within(a.t), killTopics...)
+	for start := time.Now(); time.Since(start) < waitTimeout; time.Sleep(20 * time.Millisecond) {
+		topics, err := a.admin.ListTopics(testContext(a.t), killTopics...)
 		if err != nil {
 			continue
 		}
-		leader = int(topics[lastingTopic].Partitions[0].Leader) - 1
+		leader = int(topics[longLivedTopic].Partitions[0].Leader) - 1
 		inSync := leader >= 0
 		for _, topic := range killTopics {
 			for _, p := range topics[topic].Partitions {
@@ -193,56 +193,56 @@ func (a *apart) whole() (leader int) {
 			}
 			inSync = inSync && len(topics[topic].Partitions) == killPartitions
 		}
-		if inSync && a.agree() {
+		if inSync && a.leadersAgree() {
 			return leader
 		}
 	}
-	a.t.Fatalf("the replicas are not all in sync:\n%s", a.said())
+	a.t.Fatalf("the replicas are not all in sync:\n%s", a.logs())
 	return 0
 }
 
-// agree says whether all brokers tell of the same leaders. One that was cut off goes by old metadata for a moment, and answers for partitions
+// leadersAgree says whether all brokers tell of the same leaders. One that was cut off goes by old metadata for a moment, and answers for partitions
 // that others lead by now.
-func (a *apart) agree() bool {
+func (a *netnsCluster) leadersAgree() bool {
 	a.t.Helper()
-	var told [3]string
-	for i := range told {
+	var views [3]string
+	for i := range views {
 		request := kmsg.NewPtrMetadataRequest()
 		for _, name := range killTopics {
 			topic := kmsg.NewMetadataRequestTopic()
 			topic.Topic = kmsg.StringPtr(name)
 			request.Topics = append(request.Topics, topic)
 		}
-		answer, err := request.RequestWith(within(a.t), a.writers[0].client.Broker(i+1))
+		response, err := request.RequestWith(testContext(a.t), a.writers[0].client.Broker(i+1))
 		if err != nil {
 			return false
 		}
-		for _, topic := range answer.Topics {
+		for _, topic := range response.Topics {
 			for _, p := range topic.Partitions {
-				told[i] += fmt.Sprintln(*topic.Topic, p.Partition, p.Leader, p.LeaderEpoch)
+				views[i] += fmt.Sprintln(*topic.Topic, p.Partition, p.Leader, p.LeaderEpoch)
 			}
 		}
 	}
-	return told[0] == told[1] && told[1] == told[2]
+	return views[0] == views[1] && views[1] == views[2]
 }
 
 // controller returns who decides for all.
-func (a *apart) controller() int {
+func (a *netnsCluster) controller() int {
 	a.t.Helper()
 	request := kmsg.NewPtrDescribeQuorumRequest()
 	topic := kmsg.NewDescribeQuorumRequestTopic()
 	topic.Topic, topic.Partitions = "__cluster_metadata", []kmsg.DescribeQuorumRequestTopicPartition{{}}
 	request.Topics = append(request.Topics, topic)
-	answer, err := request.RequestWith(within(a.t), a.writers[0].client)
-	if err != nil || len(answer.Topics) != 1 || answer.Topics[0].Partitions[0].ErrorCode != 0 {
-		a.t.Fatalf("asking for the controller: %+v, %v", answer, err)
+	response, err := request.RequestWith(testContext(a.t), a.writers[0].client)
+	if err != nil || len(response.Topics) != 1 || response.Topics[0].Partitions[0].ErrorCode != 0 {
+		a.t.Fatalf("asking for the controller: %+v, %v", response, err)
 	}
-	return int(answer.Topics[0].Partitions[0].LeaderID) - 1
+	return int(response.Topics[0].Partitions[0].LeaderID) - 1
 }
 
-func (a *apart) said() (text string) {
+func (a *netnsCluster) logs() (text string) {
 	for i, n := range a.nodes {
-		text += fmt.Sprintf("broker %d said:\n%s\n", i+1, n.said())
+		text += fmt.Sprintf("broker %d said:\n%s\n", i+1, n.stderr())
 	}
 	return text
 }

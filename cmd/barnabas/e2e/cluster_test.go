@@ -28,8 +28,8 @@ func freePorts(t testing.TB, count int) (ports []int) {
 	return ports
 }
 
-// writeProperties writes a server.properties for each of three nodes, and returns the files.
-func writeProperties(t testing.TB, folder string) (files []string) {
+// writeClusterConfigs writes a server.properties for each of three nodes, and returns the files.
+func writeClusterConfigs(t testing.TB, dir string) (files []string) {
 	t.Helper()
 	ports := freePorts(t, 6)
 	for i := range 3 {
@@ -43,8 +43,8 @@ log.dirs=%s
 # so that the test need not wait for long
 broker.session.timeout.ms=1500
 broker.heartbeat.interval.ms=300
-`, i+1, ports[0], ports[1], ports[2], ports[3+i], ports[i], filepath.ToSlash(filepath.Join(folder, fmt.Sprint("data", i+1))))
-		file := filepath.Join(folder, fmt.Sprintf("server%d.properties", i+1))
+`, i+1, ports[0], ports[1], ports[2], ports[3+i], ports[i], filepath.ToSlash(filepath.Join(dir, fmt.Sprint("data", i+1))))
+		file := filepath.Join(dir, fmt.Sprintf("server%d.properties", i+1))
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -56,32 +56,32 @@ broker.heartbeat.interval.ms=300
 // launchNode starts a node of a cluster. Its await returns when it is ready.
 func launchNode(t testing.TB, file string) *broker {
 	t.Helper()
-	b := &broker{ready: filepath.Join(t.TempDir(), "ready")}
-	b.process = execute(t, "start", "--config", file, "--ready-file", b.ready)
+	b := &broker{readyFile: filepath.Join(t.TempDir(), "ready")}
+	b.process = startCLI(t, "start", "--config", file, "--ready-file", b.readyFile)
 	return b
 }
 
 // TestRealCluster runs three processes that are one cluster, and kills whoever leads a topic, again and again, while records are written
 // with acks=all. All that was acknowledged is there afterwards, once.
 func TestRealCluster(t *testing.T) {
-	files := writeProperties(t, t.TempDir())
+	files := writeClusterConfigs(t, t.TempDir())
 	var nodes []*broker
 	for _, file := range files {
 		nodes = append(nodes, launchNode(t, file))
 	}
 	var addresses []string
 	for _, n := range nodes {
-		n.await(t, time.Now())
+		n.waitReady(t, time.Now())
 		addresses = append(addresses, n.address())
 	}
-	c := client(t, nodes[0], kgo.SeedBrokers(addresses...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	c := newClient(t, nodes[0], kgo.SeedBrokers(addresses...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	admin := kadm.NewClient(c)
-	if _, err := admin.CreateTopic(within(t), 1, -1, nil, "orders"); err != nil {
+	if _, err := admin.CreateTopic(testContext(t), 1, -1, nil, "orders"); err != nil {
 		t.Fatal(err)
 	}
 	leader := func() int {
-		for begun := time.Now(); time.Since(begun) < patience; pause() {
-			topics, err := admin.ListTopics(within(t), "orders")
+		for start := time.Now(); time.Since(start) < waitTimeout; pollSleep() {
+			topics, err := admin.ListTopics(testContext(t), "orders")
 			if err != nil || topics["orders"].Err != nil {
 				continue
 			}
@@ -93,7 +93,7 @@ func TestRealCluster(t *testing.T) {
 		t.Fatal("the replicas are not all in sync")
 		return 0
 	}
-	var told []string
+	var acked []string
 	var lock sync.Mutex
 	next := 0
 	write := func(count int) *sync.WaitGroup {
@@ -102,14 +102,14 @@ func TestRealCluster(t *testing.T) {
 			value := fmt.Sprint("v", next)
 			next++
 			all.Add(1)
-			c.Produce(within(t), &kgo.Record{Topic: "orders", Value: []byte(value)}, func(_ *kgo.Record, err error) {
+			c.Produce(testContext(t), &kgo.Record{Topic: "orders", Value: []byte(value)}, func(_ *kgo.Record, err error) {
 				defer all.Done()
 				if err != nil {
 					t.Errorf("%s: %v", value, err)
 					return
 				}
 				lock.Lock()
-				told = append(told, value)
+				acked = append(acked, value)
 				lock.Unlock()
 			})
 		}
@@ -123,40 +123,40 @@ func TestRealCluster(t *testing.T) {
 		write(100).Wait()
 		under.Wait()
 		nodes[at] = launchNode(t, files[at])
-		nodes[at].await(t, time.Now())
+		nodes[at].waitReady(t, time.Now())
 	}
 	leader()
 	seen := make(map[string]int)
-	for _, r := range consume(t, nodes[0], "orders", kgo.NewOffset().AtStart(), len(told)) {
+	for _, r := range consumeRecords(t, nodes[0], "orders", kgo.NewOffset().AtStart(), len(acked)) {
 		seen[string(r.Value)]++
 	}
-	for _, value := range told {
+	for _, value := range acked {
 		if seen[value] != 1 {
 			t.Errorf("%s was acknowledged, and is there %d times", value, seen[value])
 		}
 	}
-	if len(told) != next {
-		t.Errorf("%d of %d records were acknowledged", len(told), next)
+	if len(acked) != next {
+		t.Errorf("%d of %d records were acknowledged", len(acked), next)
 	}
 	// A group goes on where it was, also when its coordinator dies.
 	member := func(want int) (values []string) {
-		c := client(t, nodes[0], kgo.SeedBrokers(addresses...), kgo.ConsumerGroup("readers"), kgo.ConsumeTopics("orders"),
+		c := newClient(t, nodes[0], kgo.SeedBrokers(addresses...), kgo.ConsumerGroup("readers"), kgo.ConsumeTopics("orders"),
 			kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.DisableAutoCommit())
 		defer c.Close()
-		for ctx := within(t); len(values) < want; {
+		for ctx := testContext(t); len(values) < want; {
 			fetches := c.PollFetches(ctx)
 			if ctx.Err() != nil {
 				t.Fatalf("the group has read %d records of %d: %v", len(values), want, fetches.Errors())
 			}
 			fetches.EachRecord(func(r *kgo.Record) { values = append(values, string(r.Value)) })
 		}
-		if err := c.CommitUncommittedOffsets(within(t)); err != nil {
+		if err := c.CommitUncommittedOffsets(testContext(t)); err != nil {
 			t.Fatal(err)
 		}
 		return values
 	}
-	member(len(told))
-	coordinator := admin.FindGroupCoordinators(within(t), "readers")["readers"]
+	member(len(acked))
+	coordinator := admin.FindGroupCoordinators(testContext(t), "readers")["readers"]
 	if coordinator.Err != nil {
 		t.Fatal(coordinator.Err)
 	}
@@ -168,11 +168,11 @@ func TestRealCluster(t *testing.T) {
 		t.Errorf("the group goes on with %s", got[0])
 	}
 	nodes[at] = launchNode(t, files[at])
-	nodes[at].await(t, time.Now())
+	nodes[at].waitReady(t, time.Now())
 	for i, n := range nodes {
 		n.stop(t)
-		if said := n.said(); strings.Contains(said, "failed") || strings.Contains(said, "refusing") {
-			t.Errorf("node %d said:\n%s", i+1, said)
+		if output := n.stderr(); strings.Contains(output, "failed") || strings.Contains(output, "refusing") {
+			t.Errorf("node %d said:\n%s", i+1, output)
 		}
 	}
 }

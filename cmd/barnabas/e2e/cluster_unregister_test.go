@@ -24,7 +24,7 @@ func TestRealUnreachableBrokerIsUnregistered(t *testing.T) {
 			t.Fatal(err)
 		}
 		b := launchNode(t, name+".properties")
-		b.await(t, time.Now())
+		b.waitReady(t, time.Now())
 		return b
 	}
 	first := launch(1, "listeners=OUTSIDE://localhost:%d,INSIDE://localhost:%d,CONTROLLER://localhost:%d\n",
@@ -32,25 +32,25 @@ func TestRealUnreachableBrokerIsUnregistered(t *testing.T) {
 	second := launch(2, "process.roles=broker\ncontroller.quorum.bootstrap.servers=localhost:%d\n"+
 		"listeners=OUTSIDE://localhost:%d,INSIDE://localhost:%[3]d\n"+
 		"advertised.listeners=OUTSIDE://localhost:%d,INSIDE://localhost:%[3]d\n", ports[2], ports[3], ports[4], ports[5])
-	run := func(code int, want string, words ...string) {
+	run := func(code int, want string, args ...string) {
 		t.Helper()
-		p := execute(t, append(words, "-b", first.address())...)
-		got := p.code(t)
-		if output := read(p.out) + p.said(); got != code || !strings.Contains(output, want) {
-			t.Errorf("%s: got exit code %d, want %d and %q:\n%s", words, got, code, want, output)
+		p := startCLI(t, append(args, "-b", first.address())...)
+		got := p.waitExit(t)
+		if output := readFile(p.stdoutPath) + p.stderr(); got != code || !strings.Contains(output, want) {
+			t.Errorf("%s: got exit code %d, want %d and %q:\n%s", args, got, code, want, output)
 		}
 	}
 	inside := &broker{addresses: []string{fmt.Sprint("localhost:", ports[1])}}
-	if _, err := kadm.NewClient(client(t, inside)).CreateTopic(within(t), 1, 2, nil, "orders"); err != nil {
+	if _, err := kadm.NewClient(newClient(t, inside)).CreateTopic(testContext(t), 1, 2, nil, "orders"); err != nil {
 		t.Fatal(err)
 	}
 	run(exitViolation, "under-replicated 0\nbroker 2 is unreachable from here", "cluster", "status")
 	run(exitFailed, "broker 2 is in service", "cluster", "unregister", "2")
 	run(exitFailed, "broker 7 is not registered", "cluster", "unregister", "7")
 	second.stop(t)
-	run(exitDone, "still assigned 1 replica", "cluster", "unregister", "2")
+	run(exitOK, "still assigned 1 replica", "cluster", "unregister", "2")
 	run(exitFailed, "INVALID_REPLICATION_FACTOR", "topic", "create", "new", "-r", "2")
-	run(exitDone, "", "cluster", "reassign", "--drain", "2", "-r", "1", "--yes")
-	run(exitDone, "under-replicated 0", "cluster", "status")
+	run(exitOK, "", "cluster", "reassign", "--drain", "2", "-r", "1", "--yes")
+	run(exitOK, "under-replicated 0", "cluster", "status")
 	first.stop(t)
 }

@@ -22,100 +22,100 @@ const checkedWindows = 16
 
 // recorder writes down what real clients do and see, as a history that is judged like a simulated one.
 type recorder struct {
-	begun      time.Time
-	h          *linearizability.History
-	partitions map[partition]uint32
+	start      time.Time
+	ops        *linearizability.History
+	partitions map[topicPartition]uint32
 	writers    map[int]uint32 // clients, by the numbers of writers
 	reader     uint32         // all readings are one client, which reads a partition from where it left off, or begins anew
-	from       map[partition]int64
+	seeks      map[topicPartition]int64
 }
 
 func newRecorder() *recorder {
 	r := &recorder{
-		begun: time.Now(), h: &linearizability.History{}, partitions: make(map[partition]uint32), writers: make(map[int]uint32),
-		from: make(map[partition]int64),
+		start: time.Now(), ops: &linearizability.History{}, partitions: make(map[topicPartition]uint32), writers: make(map[int]uint32),
+		seeks: make(map[topicPartition]int64),
 	}
 	for _, topic := range killTopics {
 		for number := range int32(killPartitions) {
-			r.partitions[partition{topic, number}] = r.h.AddPartition(linearizability.Partition{
-				Name: fmt.Sprintf("%s-%d", topic, number), Expires: topic == shortTopic,
+			r.partitions[topicPartition{topic, number}] = r.ops.AddPartition(linearizability.Partition{
+				Name: fmt.Sprintf("%s-%d", topic, number), Expires: topic == retentionTopic,
 			})
 		}
 	}
-	r.reader = r.h.AddClient(linearizability.Client{})
+	r.reader = r.ops.AddClient(linearizability.Client{})
 	return r
 }
 
 // now is a moment of the one clock of this process.
-func (r *recorder) now() int64 { return int64(time.Since(r.begun)) }
+func (r *recorder) now() int64 { return int64(time.Since(r.start)) }
 
 // addWriter adds a producer. One that is not idempotent sends again when it does not know. With one broker, what is
 // acknowledged by the leader alone is as good as the rest.
 func (r *recorder) addWriter(w *writer) {
 	class := linearizability.Idempotent
-	if w.topic == leaderTopic {
+	if w.topic == nonIdempotentTopic {
 		class = linearizability.Retrying
 	}
-	r.writers[w.number] = r.h.AddClient(linearizability.Client{Class: class})
+	r.writers[w.id] = r.ops.AddClient(linearizability.Client{Class: class})
 }
 
-func (r *recorder) value(of identity) linearizability.Value {
-	return linearizability.MakeValue(r.writers[of.writer], uint32(of.number))
+func (r *recorder) value(of recordID) linearizability.Value {
+	return linearizability.MakeValue(r.writers[of.writer], uint32(of.sequence))
 }
 
-// sends notes that a record is sent. What comes of it is not known, until it is acknowledged.
-func (r *recorder) sends(p partition, of identity) (at int) {
-	return r.h.Add(linearizability.Operation{
+// recordSend notes that a record is sent. What comes of it is not known, until it is acknowledged.
+func (r *recorder) recordSend(p topicPartition, of recordID) (at int) {
+	return r.ops.Add(linearizability.Operation{
 		Kind: linearizability.Send, Outcome: linearizability.Unknown, Client: r.writers[of.writer], Partition: r.partitions[p],
 		Epoch: linearizability.NoEpoch, Offset: -1, First: r.value(of), Count: 1, Call: r.now(), Return: linearizability.Never,
 	})
 }
 
-func (r *recorder) acknowledged(at int, offset int64) {
-	o := &r.h.Operations[at]
+func (r *recorder) recordAck(at int, offset int64) {
+	o := &r.ops.Operations[at]
 	o.Outcome, o.Offset, o.Return = linearizability.OK, offset, r.now()
 }
 
-// begins notes that reading goes on, or begins anew, at the offset.
-func (r *recorder) begins(p partition, offset int64) { r.from[p] = offset }
+// recordSeek notes that reading goes on, or begins anew, at the offset.
+func (r *recorder) recordSeek(p topicPartition, offset int64) { r.seeks[p] = offset }
 
-// polling is one poll, which may return records of many partitions.
-type polling struct {
+// pollCall is one poll, which may return records of many partitions.
+type pollCall struct {
 	*history
-	call int64
-	open map[partition]int // its place in the history, for each partition
+	call    int64
+	opIndex map[topicPartition]int // its place in the history, for each partition
 }
 
-func (h *history) poll() *polling { return &polling{h, h.now(), make(map[partition]int)} }
+func (h *history) beginPoll() *pollCall { return &pollCall{h, h.now(), make(map[topicPartition]int)} }
 
-// returns notes a record that the poll returned.
-func (o *polling) returns(p partition, record *kgo.Record, of identity) {
+// addRecord notes a record that the poll returned.
+func (o *pollCall) addRecord(p topicPartition, record *kgo.Record, of recordID) {
 	o.mutex.Lock()
 	defer o.mutex.Unlock()
-	from, chosen := o.from[p]
-	at, ok := o.open[p]
+	from, chosen := o.seeks[p]
+	at, ok := o.opIndex[p]
 	if !ok || chosen {
 		if ok {
 			o.call = o.now() // a client polls once at a time
 		}
-		at = o.h.Add(linearizability.Operation{
+		at = o.ops.Add(linearizability.Operation{
 			Kind: linearizability.Poll, Client: o.reader, Partition: o.partitions[p], Epoch: linearizability.NoEpoch, Offset: -1,
 			Call: o.call, Return: o.now(),
 		})
-		o.open[p] = at
+		o.opIndex[p] = at
 	}
-	operation := &o.h.Operations[at]
+	operation := &o.ops.Operations[at]
 	if chosen {
 		operation.Offset = from
-		delete(o.from, p)
+		delete(o.seeks, p)
 	}
-	operation.Runs = extend(operation.Runs, linearizability.Run{
+	operation.Runs = appendRun(operation.Runs, linearizability.Run{
 		Offset: record.Offset, First: o.value(of), Count: 1, Epoch: record.LeaderEpoch,
 	})
 }
 
-// extend adds a record to runs.
-func extend(runs []linearizability.Run, next linearizability.Run) []linearizability.Run {
+// appendRun adds a record to runs.
+func appendRun(runs []linearizability.Run, next linearizability.Run) []linearizability.Run {
 	if n := len(runs); n > 0 {
 		last := &runs[n-1]
 		if last.Offset+int64(last.Count) == next.Offset && last.First+linearizability.Value(last.Count) == next.First && last.Epoch == next.Epoch {
@@ -126,38 +126,38 @@ func extend(runs []linearizability.Run, next linearizability.Run) []linearizabil
 	return append(runs, next)
 }
 
-// lists notes where logs were said to start, or to end. There is but one broker, so whoever answers leads.
-func (r *recorder) lists(kind linearizability.Kind, call int64, p partition, offset kadm.ListedOffset) {
-	r.h.Add(linearizability.Operation{
+// recordListOffsets notes where logs were said to start, or to end. There is but one broker, so whoever answers leads.
+func (r *recorder) recordListOffsets(kind linearizability.Kind, call int64, p topicPartition, offset kadm.ListedOffset) {
+	r.ops.Add(linearizability.Operation{
 		Kind: kind, Client: r.reader, Partition: r.partitions[p], Epoch: linearizability.NoEpoch, Offset: offset.Offset,
 		Final: kind == linearizability.Latest, Call: call, Return: r.now(),
 	})
 }
 
-// judge judges all that was recorded.
-func (h *history) judge(t *testing.T) *linearizability.Report {
+// checkLinearizability judges all that was recorded.
+func (h *history) checkLinearizability(t *testing.T) *linearizability.Report {
 	t.Helper()
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
-	begun := time.Now()
-	report, err := linearizability.Examine(h.recorder.h, linearizability.Windows{Most: checkedWindows})
+	start := time.Now()
+	report, err := linearizability.Examine(h.recorder.ops, linearizability.Windows{Most: checkedWindows})
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%d operations of clients judged in %v: %d findings", len(h.recorder.h.Operations), time.Since(begun).Round(time.Millisecond), len(report.Findings))
+	t.Logf("%d operations of clients judged in %v: %d findings", len(h.recorder.ops.Operations), time.Since(start).Round(time.Millisecond), len(report.Findings))
 	return report
 }
 
-// leave leaves the history behind where -kill.history says, or anywhere if something is wrong with it.
-func (h *history) leave(t *testing.T, wrong bool) {
+// save leaves the history behind where -kill.history says, or anywhere if something is wrong with it.
+func (h *history) save(t *testing.T, failed bool) {
 	t.Helper()
 	path := *killHistory
-	if path == "" && wrong {
-		folder, err := os.MkdirTemp("", "barnabas-history-")
+	if path == "" && failed {
+		dir, err := os.MkdirTemp("", "barnabas-history-")
 		if err != nil {
 			t.Fatal(err)
 		}
-		path = filepath.Join(folder, "history")
+		path = filepath.Join(dir, "history")
 	}
 	if path == "" {
 		return
@@ -168,7 +168,7 @@ func (h *history) leave(t *testing.T, wrong bool) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = h.recorder.h.WriteTo(file)
+	_, err = h.recorder.ops.WriteTo(file)
 	if err = errors.Join(err, file.Close()); err != nil {
 		t.Fatal(err)
 	}

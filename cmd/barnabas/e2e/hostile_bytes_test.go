@@ -11,18 +11,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// disconnects counts the connections a client loses.
-type disconnects struct{ count atomic.Int64 }
+// disconnectCounter counts the connections a client loses.
+type disconnectCounter struct{ count atomic.Int64 }
 
-func (d *disconnects) OnBrokerDisconnect(kgo.BrokerMetadata, net.Conn) { d.count.Add(1) }
+func (d *disconnectCounter) OnBrokerDisconnect(kgo.BrokerMetadata, net.Conn) { d.count.Add(1) }
 
 // TestRealHostileBytes sends what no client should, while another client produces: it must lose nothing, not even its
 // connection.
 func TestRealHostileBytes(t *testing.T) {
 	b := startBroker(t, t.TempDir())
-	lost := &disconnects{}
-	good := client(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.WithHooks(lost))
-	ctx, sent := within(t), int64(0)
+	lost := &disconnectCounter{}
+	good := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.WithHooks(lost))
+	ctx, sent := testContext(t), int64(0)
 	produce := func() {
 		t.Helper()
 		result := good.ProduceSync(ctx, kgo.StringRecord("value"))
@@ -48,38 +48,38 @@ func TestRealHostileBytes(t *testing.T) {
 		{"huge count in a known request", "\x00\x00\x00\x10\x00\x03\x00\x00\x00\x00\x00\x01\xff\xff\x7f\xff\xff\xff\x00\x00"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r := dial(t, b)
+			r := dialRaw(t, b)
 			if _, err := r.Write([]byte(c.bytes)); err != nil {
 				t.Fatal(err)
 			}
 			produce()
-			r.closed()
+			r.expectClosed()
 			produce()
 		})
 	}
 
 	// Half a frame may be a slow client: it is waited for, and completed it is answered. Nobody else waits.
-	slow := dial(t, b)
+	slow := dialRaw(t, b)
 	half := len(whole) / 2
 	fmt.Fprint(slow, whole[:half])
 	produce()
 	fmt.Fprint(slow, whole[half:])
-	slow.last = 1
+	slow.correlationID = 1
 	slow.receive(metadata)
 
 	// A client that goes away in the middle of a frame takes nothing with it.
-	gone := dial(t, b)
+	gone := dialRaw(t, b)
 	fmt.Fprint(gone, whole[:half])
 	if err := gone.Conn.(*net.TCPConn).CloseWrite(); err != nil {
 		t.Fatal(err)
 	}
-	gone.closed()
+	gone.expectClosed()
 	produce()
 
 	if n := lost.count.Load(); n != 0 {
 		t.Errorf("the other client lost %d connections", n)
 	}
-	if said := b.said(); strings.Contains(said, "panic") || strings.Contains(said, "goroutine") {
-		t.Error(said)
+	if output := b.stderr(); strings.Contains(output, "panic") || strings.Contains(output, "goroutine") {
+		t.Error(output)
 	}
 }

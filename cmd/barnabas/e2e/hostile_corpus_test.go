@@ -26,8 +26,8 @@ var hostileAll = flag.Bool("hostile.all", false, "send the real broker the whole
 // another client meanwhile, which loses nothing.
 func TestRealCorpus(t *testing.T) {
 	b := startBroker(t, t.TempDir())
-	good := client(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"))
-	produce := func() error { return good.ProduceSync(within(t), kgo.StringRecord("value")).FirstErr() }
+	good := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"))
+	produce := func() error { return good.ProduceSync(testContext(t), kgo.StringRecord("value")).FirstErr() }
 	if err := produce(); err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func TestRealCorpus(t *testing.T) {
 	for range 4 {
 		group.Go(func() {
 			for c := range todo {
-				if err := provoke(b, c); err != nil {
+				if err := sendHostileCase(b, c); err != nil {
 					t.Errorf("%s: %v", c.Name, err)
 				}
 			}
@@ -63,24 +63,24 @@ func TestRealCorpus(t *testing.T) {
 	if err := produce(); err != nil {
 		t.Errorf("afterwards: %v", err)
 	}
-	if line := b.said(); strings.Contains(line, "panic") || strings.Contains(line, "goroutine ") {
+	if line := b.stderr(); strings.Contains(line, "panic") || strings.Contains(line, "goroutine ") {
 		t.Errorf("the broker panicked:\n%s", line)
 	}
-	if peak := memory(b, "VmHWM"); peak > 400 {
+	if peak := procStatusMiB(b, "VmHWM"); peak > 400 {
 		t.Errorf("the broker took %d MiB", peak)
 	}
 	b.stop(t)
 	t.Logf("%d cases", len(cases))
 }
 
-// provoke sends a case on a connection of its own: something whole comes back, or the connection ends.
-func provoke(b *broker, c hostile.Case) error {
+// sendHostileCase sends a case on a connection of its own: something whole comes back, or the connection ends.
+func sendHostileCase(b *broker, c hostile.Case) error {
 	socket, err := net.Dial("tcp", b.address())
 	if err != nil {
 		return err
 	}
 	defer socket.Close()
-	_ = socket.SetDeadline(time.Now().Add(patience))
+	_ = socket.SetDeadline(time.Now().Add(waitTimeout))
 	if _, err := socket.Write(c.Stream); err != nil {
 		return nil // it was closed before it had all
 	}
@@ -107,15 +107,15 @@ func provoke(b *broker, c hostile.Case) error {
 	return nil
 }
 
-// memory returns a figure of the process in MiB, or 0 where there is none.
-func memory(b *broker, name string) int {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", b.command.Process.Pid))
+// procStatusMiB returns a figure of the process in MiB, or 0 where there is none.
+func procStatusMiB(b *broker, name string) int {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", b.cmd.Process.Pid))
 	if err != nil {
 		return 0
 	}
 	for line := range strings.Lines(string(text)) {
-		if words := strings.Fields(line); words[0] == name+":" {
-			kib, _ := strconv.Atoi(words[1])
+		if fields := strings.Fields(line); fields[0] == name+":" {
+			kib, _ := strconv.Atoi(fields[1])
 			return kib >> 10
 		}
 	}
@@ -131,27 +131,27 @@ func BenchmarkRealHostile(t *testing.B) {
 	fmt.Println()
 	const growthMax, waitMax = 16, 100 * time.Millisecond
 	b := startBroker(t, t.TempDir())
-	good := client(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.ProducerLinger(0))
+	good := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.ProducerLinger(0))
 	produce := func() time.Duration {
-		begun := time.Now()
-		if err := good.ProduceSync(within(t), kgo.StringRecord("value")).FirstErr(); err != nil {
+		start := time.Now()
+		if err := good.ProduceSync(testContext(t), kgo.StringRecord("value")).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
-		return time.Since(begun)
+		return time.Since(start)
 	}
 	for range 200 { // what a broker in use takes
 		produce()
 	}
 	for _, c := range hostile.Heavy("topic") {
-		before := memory(b, "VmRSS")
-		if err := os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", b.command.Process.Pid), []byte("5"), 0); err != nil {
+		before := procStatusMiB(b, "VmRSS")
+		if err := os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", b.cmd.Process.Pid), []byte("5"), 0); err != nil {
 			t.Fatal(err)
 		}
 		done := make(chan error, 1)
 		go func() {
 			var err error
 			for range 5 { // again and again
-				err = errors.Join(err, provoke(b, c))
+				err = errors.Join(err, sendHostileCase(b, c))
 			}
 			done <- err
 		}()
@@ -166,7 +166,7 @@ func BenchmarkRealHostile(t *testing.B) {
 			default:
 			}
 		}
-		growth := memory(b, "VmHWM") - before
+		growth := procStatusMiB(b, "VmHWM") - before
 		fmt.Printf("%-50s %9d bytes: %3d MiB more than %3d MiB, longest wait %v\n", c.Name, len(c.Stream), growth, before, longest.Round(100*time.Microsecond))
 		if growth >= growthMax {
 			t.Errorf("%s: the broker grows by %d MiB, less than %d are allowed", c.Name, growth, growthMax)

@@ -11,39 +11,39 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// startLimited is startBroker for a process that may have only so many descriptors.
-func startLimited(t *testing.T, most int, words ...string) *broker {
+// startWithFDLimit is startBroker for a process that may have only so many descriptors.
+func startWithFDLimit(t *testing.T, limit int, args ...string) *broker {
 	t.Helper()
-	path := realBinary(t)
-	b := &broker{ready: filepath.Join(t.TempDir(), "ready")}
-	under := []string{"-c", fmt.Sprintf(`ulimit -n %d && exec "$0" "$@"`, most), path, "start"}
-	words = append(words, "--data", t.TempDir(), "--ready-file", b.ready, "--listen", "localhost:0")
-	begun := time.Now()
-	b.process = run(t, exec.Command("sh", append(under, words...)...))
-	b.await(t, begun)
+	path := binaryPath(t)
+	b := &broker{readyFile: filepath.Join(t.TempDir(), "ready")}
+	under := []string{"-c", fmt.Sprintf(`ulimit -n %d && exec "$0" "$@"`, limit), path, "start"}
+	args = append(args, "--data", t.TempDir(), "--ready-file", b.readyFile, "--listen", "localhost:0")
+	start := time.Now()
+	b.process = startProcess(t, exec.Command("sh", append(under, args...)...))
+	b.waitReady(t, start)
 	return b
 }
 
 // TestRealIdleConnectionsLeaveRoomForFiles opens more connections than the process may have descriptors. Who was there before
 // goes on to store records, in new segments of the journal and of its log.
 func TestRealIdleConnectionsLeaveRoomForFiles(t *testing.T) {
-	const most = 200
-	b := startLimited(t, most, "--set", "journal.segment.bytes=1048576", "--set", "journal.max.bytes=16777216", "--set", "journal.commit.max.bytes=524288",
+	const limit = 200
+	b := startWithFDLimit(t, limit, "--set", "journal.segment.bytes=1048576", "--set", "journal.max.bytes=16777216", "--set", "journal.commit.max.bytes=524288",
 		"--set", "journal.checkpoint.bytes=1048576", "--set", "message.max.bytes=500000", "--set", "log.segment.bytes=1048576")
-	r := dial(t, b)
-	id := r.describe("topic").TopicID
-	for range most + 20 {
-		dial(t, b)
+	r := dialRaw(t, b)
+	id := r.ensureTopic("topic").TopicID
+	for range limit + 20 {
+		dialRaw(t, b)
 	}
-	records := batch(nobody, strings.Repeat("x", 400_000))
+	records := encodeBatch(noProducer, strings.Repeat("x", 400_000))
 	for i := range 40 {
-		answer := r.ask(13, produceRequest("", id, records)).(*kmsg.ProduceResponse).Topics[0].Partitions[0]
-		if answer.ErrorCode != 0 {
-			t.Fatalf("batch %d: error %d, %v\n%s", i, answer.ErrorCode, answer.ErrorMessage, b.said())
+		response := r.roundTrip(13, produceRequest("", id, records)).(*kmsg.ProduceResponse).Topics[0].Partitions[0]
+		if response.ErrorCode != 0 {
+			t.Fatalf("batch %d: error %d, %v\n%s", i, response.ErrorCode, response.ErrorMessage, b.stderr())
 		}
 	}
-	if !strings.Contains(b.said(), "refusing a connection: ") {
-		t.Errorf("nobody is told of refused connections:\n%s", b.said())
+	if !strings.Contains(b.stderr(), "refusing a connection: ") {
+		t.Errorf("nobody is told of refused connections:\n%s", b.stderr())
 	}
 	b.stop(t)
 }
@@ -51,23 +51,23 @@ func TestRealIdleConnectionsLeaveRoomForFiles(t *testing.T) {
 // TestRealManyTopicsNeedFewDescriptors has more logs than the process may open files. All of them are filled, and a clean stop is one.
 func TestRealManyTopicsNeedFewDescriptors(t *testing.T) {
 	const topics = 100
-	b := startLimited(t, 64, "--set", "journal.checkpoint.bytes=1048576")
-	r := dial(t, b)
-	records := batch(nobody, strings.Repeat("x", 20_000))
+	b := startWithFDLimit(t, 64, "--set", "journal.checkpoint.bytes=1048576")
+	r := dialRaw(t, b)
+	records := encodeBatch(noProducer, strings.Repeat("x", 20_000))
 	var ids [topics][16]byte
 	for i := range ids {
-		ids[i] = r.describe(fmt.Sprint("topic", i)).TopicID
+		ids[i] = r.ensureTopic(fmt.Sprint("topic", i)).TopicID
 	}
 	for range 5 {
 		for i, id := range ids {
-			answer := r.ask(13, produceRequest("", id, records)).(*kmsg.ProduceResponse).Topics[0].Partitions[0]
-			if answer.ErrorCode != 0 {
-				t.Fatalf("topic %d: error %d\n%s", i, answer.ErrorCode, b.said())
+			response := r.roundTrip(13, produceRequest("", id, records)).(*kmsg.ProduceResponse).Topics[0].Partitions[0]
+			if response.ErrorCode != 0 {
+				t.Fatalf("topic %d: error %d\n%s", i, response.ErrorCode, b.stderr())
 			}
 		}
 	}
 	b.stop(t)
-	if said := b.said(); !strings.Contains(said, "open.files.max=1024 is lowered to 16") || strings.Contains(said, "too many open files") {
-		t.Errorf("it says\n%s", said)
+	if output := b.stderr(); !strings.Contains(output, "open.files.max=1024 is lowered to 16") || strings.Contains(output, "too many open files") {
+		t.Errorf("it says\n%s", output)
 	}
 }

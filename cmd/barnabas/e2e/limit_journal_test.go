@@ -24,31 +24,31 @@ func TestRealOverload(t *testing.T) {
 	const connections, ahead, batchBytes = 4, 5, 512 << 10
 	b := startBroker(t, t.TempDir(), "--set", "journal.max.bytes=33554432", "--set", "journal.segment.bytes=4194304",
 		"--set", "journal.checkpoint.bytes=4194304")
-	id := dial(t, b).describe("overload").TopicID
-	records := batch(nobody, strings.Repeat("x", batchBytes))
+	id := dialRaw(t, b).ensureTopic("overload").TopicID
+	records := encodeBatch(noProducer, strings.Repeat("x", batchBytes))
 	rounds := *overloadMB << 20 / batchBytes / connections
 	var held time.Duration
 	var mutex sync.Mutex
 	var work sync.WaitGroup
 	var acked atomic.Int64
-	begun := time.Now()
+	start := time.Now()
 	for range connections {
-		r := dial(t, b)
+		r := dialRaw(t, b)
 		work.Go(func() {
 			request := produceRequest("overload", id, records)
 			request.SetVersion(13)
 			sent := make(chan time.Time, ahead)
-			answered := make(chan struct{})
+			responded := make(chan struct{})
 			go func() {
-				defer close(answered)
+				defer close(responded)
 				for at := range sent {
-					answer := kmsg.NewPtrProduceResponse()
-					answer.SetVersion(13)
-					if err := answer.ReadFrom(r.frame()[5:]); err != nil { // correlation id, and no tags
+					response := kmsg.NewPtrProduceResponse()
+					response.SetVersion(13)
+					if err := response.ReadFrom(r.readFrame()[5:]); err != nil { // correlation id, and no tags
 						t.Error(err)
 						return
 					}
-					row := &answer.Topics[0].Partitions[0]
+					row := &response.Topics[0].Partitions[0]
 					if row.ErrorCode != 0 {
 						t.Errorf("error %d after %v: %v", row.ErrorCode, time.Since(at), *row.ErrorMessage)
 					} else {
@@ -64,22 +64,22 @@ func TestRealOverload(t *testing.T) {
 				r.send(request)
 			}
 			close(sent)
-			<-answered
+			<-responded
 		})
 	}
 	work.Wait()
-	took := time.Since(begun)
+	took := time.Since(start)
 	t.Logf("%d batches of %d KiB in %v, %.0f MB/s; the longest answer took %v", acked.Load(), batchBytes>>10,
 		took.Round(time.Millisecond), float64(acked.Load())*batchBytes/1e6/took.Seconds(), held.Round(time.Millisecond))
-	if end := endOf(t, b, "overload"); end != acked.Load() || end != int64(rounds*connections) {
+	if end := endOffset(t, b, "overload"); end != acked.Load() || end != int64(rounds*connections) {
 		t.Errorf("the log ends at %d, %d of %d were acknowledged", end, acked.Load(), rounds*connections)
 	}
 }
 
-// endOf is the end offset of partition 0.
-func endOf(t *testing.T, b *broker, topic string) int64 {
+// endOffset is the end offset of partition 0.
+func endOffset(t *testing.T, b *broker, topic string) int64 {
 	t.Helper()
-	ends, err := kadm.NewClient(client(t, b)).ListEndOffsets(within(t), topic)
+	ends, err := kadm.NewClient(newClient(t, b)).ListEndOffsets(testContext(t), topic)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,21 +14,21 @@ import (
 func TestRealWaitingRequestsGiveWay(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir(), "--set", "queued.max.request.bytes=4194304")
-	good := client(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.ProducerBatchCompression(kgo.NoCompression()))
-	id := dial(t, b).describe("empty").TopicID
+	good := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	id := dialRaw(t, b).ensureTopic("empty").TopicID
 	long, behind := strings.Repeat("x", 30_000), kmsg.NewPtrMetadataRequest()
 	for range 30 {
 		behind.Topics = append(behind.Topics, kmsg.MetadataRequestTopic{Topic: &long})
 	}
 	for range 8 {
-		r := dial(t, b)
+		r := dialRaw(t, b)
 		fetch := fetchRequest("", id, 0, time.Hour)
 		fetch.SetVersion(18)
 		r.send(fetch)
 		frame := kmsg.NewRequestFormatter().AppendRequest(nil, behind, 2)
 		go func() { _, _ = r.Write(frame) }() // the last ones find no memory, and wait
 	}
-	ctx := within(t)
+	ctx := testContext(t)
 	for range 20 {
 		if err := good.ProduceSync(ctx, kgo.StringRecord(strings.Repeat("x", 500_000))).FirstErr(); err != nil {
 			t.Fatal(err)

@@ -16,18 +16,18 @@ func TestRealUnreadAnswers(t *testing.T) {
 		t.Skip("waits until the broker's patience ends")
 	}
 	t.Parallel()
-	const most = "12582912"
-	b := startBroker(t, t.TempDir(), "--set", "queued.max.response.bytes="+most)
-	good := client(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.ConsumeTopics("topic"),
+	const limit = "12582912"
+	b := startBroker(t, t.TempDir(), "--set", "queued.max.response.bytes="+limit)
+	good := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.ConsumeTopics("topic"),
 		kgo.ProducerBatchCompression(kgo.NoCompression()))
-	ctx, sent := within(t), 0
+	ctx, sent := testContext(t), 0
 	produce := func(bytes int) {
 		t.Helper()
-		begun := time.Now()
+		start := time.Now()
 		if err := good.ProduceSync(ctx, kgo.StringRecord(strings.Repeat("x", bytes))).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
-		if took := time.Since(begun); took > 3*time.Second {
+		if took := time.Since(start); took > 3*time.Second {
 			t.Errorf("a producer waited %v for those who do not read", took)
 		}
 		sent++
@@ -35,25 +35,25 @@ func TestRealUnreadAnswers(t *testing.T) {
 	for range 10 {
 		produce(900_000)
 	}
-	id := dial(t, b).describe("topic").TopicID
+	id := dialRaw(t, b).ensureTopic("topic").TopicID
 	for range 3 {
-		r := dial(t, b)
+		r := dialRaw(t, b)
 		_ = r.Conn.(*net.TCPConn).SetReadBuffer(4096)
 		request := fetchRequest("", id, 0, 0)
 		request.SetVersion(18)
 		request.MaxBytes = 8_000_000 // two of these are more than may be, and each more than sockets take
 		r.send(request)
 	}
-	for begun := time.Now(); !strings.Contains(b.said(), "queued.max.response.bytes="+most); pause() {
-		if time.Since(begun) > patience {
-			t.Fatalf("nobody is closed:\n%s", b.said())
+	for start := time.Now(); !strings.Contains(b.stderr(), "queued.max.response.bytes="+limit); pollSleep() {
+		if time.Since(start) > waitTimeout {
+			t.Fatalf("nobody is closed:\n%s", b.stderr())
 		}
 		produce(1)
 	}
 	for got := 0; got < sent; {
 		got += good.PollFetches(ctx).NumRecords()
 		if ctx.Err() != nil {
-			t.Fatalf("the consumer has %d records of %d:\n%s", got, sent, b.said())
+			t.Fatalf("the consumer has %d records of %d:\n%s", got, sent, b.stderr())
 		}
 	}
 }

@@ -22,20 +22,20 @@ const mainPackage = "barnabas/cmd/barnabas"
 
 // The exit codes and names that the binary documents.
 const (
-	exitDone      = 0
+	exitOK        = 0
 	exitFailed    = 1
 	exitUsage     = 2
 	exitViolation = 6
 
-	clientFile     = "barnabas.client.properties" // written by start --tls
-	mutantVariable = "MUSEUM_MUTANT"
+	clientConfigFile = "barnabas.client.properties" // written by start --tls
+	mutantEnv        = "MUSEUM_MUTANT"
 )
 
-// patience is how long anything may take before a test gives up on it. It decides no test that passes.
-const patience = 30 * time.Second
+// waitTimeout is how long anything may take before a test gives up on it. It decides no test that passes.
+const waitTimeout = 30 * time.Second
 
-// binaryFolder holds what is built for all tests of the package.
-var binaryFolder string
+// binaryDir holds what is built for all tests of the package.
+var binaryDir string
 
 func TestMain(m *testing.M) {
 	dir, err := os.MkdirTemp("", "barnabas-test-")
@@ -44,22 +44,22 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	}
 	defer os.RemoveAll(dir)
-	binaryFolder = dir
+	binaryDir = dir
 	m.Run()
 }
 
-// built is the program, made when the first test needs it, so that tests that don't are as fast as before. It carries
+// buildBinary is the program, made when the first test needs it, so that tests that don't are as fast as before. It carries
 // mutants when the tests do.
-var built = sync.OnceValues(func() (string, error) {
+var buildBinary = sync.OnceValues(func() (string, error) {
 	if err := trackSources(); err != nil {
 		return "", err
 	}
-	path := filepath.Join(binaryFolder, "barnabas.exe") // the name has to end so in one world, and may in the others
-	words := []string{"build", "-o", path}
+	path := filepath.Join(binaryDir, "barnabas.exe") // the name has to end so in one world, and may in the others
+	args := []string{"build", "-o", path}
 	if mutant.Available {
-		words = append(words, "-tags", "mutants")
+		args = append(args, "-tags", "mutants")
 	}
-	if out, err := exec.Command("go", append(words, mainPackage)...).CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", append(args, mainPackage)...).CombinedOutput(); err != nil {
 		return "", fmt.Errorf("go build: %w\n%s", err, out)
 	}
 	return path, nil
@@ -85,13 +85,13 @@ func trackSources() error {
 	return nil
 }
 
-// realBinary returns the path of the program, for tests that run it in processes of its own.
-func realBinary(t testing.TB) string {
+// binaryPath returns the path of the program, for tests that run it in processes of its own.
+func binaryPath(t testing.TB) string {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("-short: real processes")
 	}
-	path, err := built()
+	path, err := buildBinary()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,57 +100,57 @@ func realBinary(t testing.TB) string {
 
 // process is one run of the program.
 type process struct {
-	command *exec.Cmd
-	talk    string // the file that has its stderr
-	out     string // the file that has its stdout
-	ended   chan struct{}
+	cmd        *exec.Cmd
+	stderrPath string // the file that has its stderr
+	stdoutPath string // the file that has its stdout
+	exited     chan struct{}
 }
 
-// execute runs the program with these words. It is killed at the end of the test, if it still runs.
-func execute(t testing.TB, words ...string) *process {
+// startCLI runs the program with these words. It is killed at the end of the test, if it still runs.
+func startCLI(t testing.TB, args ...string) *process {
 	t.Helper()
-	path := realBinary(t)
-	return run(t, exec.Command(path, words...))
+	path := binaryPath(t)
+	return startProcess(t, exec.Command(path, args...))
 }
 
-// runToEnd runs the binary until it exits, and returns its output and exit code.
-func runToEnd(t testing.TB, args ...string) (stdout, stderr string, code int) {
+// runCLI runs the binary until it exits, and returns its output and exit code.
+func runCLI(t testing.TB, args ...string) (stdout, stderr string, code int) {
 	t.Helper()
-	p := execute(t, args...)
-	code = p.code(t)
-	return read(p.out), p.said(), code
+	p := startCLI(t, args...)
+	code = p.waitExit(t)
+	return readFile(p.stdoutPath), p.stderr(), code
 }
 
-// run is execute for a command that was made.
-func run(t testing.TB, command *exec.Cmd) *process {
+// startProcess is execute for a command that was made.
+func startProcess(t testing.TB, command *exec.Cmd) *process {
 	t.Helper()
-	folder := t.TempDir()
+	dir := t.TempDir()
 	p := &process{
-		command: command, ended: make(chan struct{}),
-		talk: filepath.Join(folder, "stderr"), out: filepath.Join(folder, "stdout"),
+		cmd: command, exited: make(chan struct{}),
+		stderrPath: filepath.Join(dir, "stderr"), stdoutPath: filepath.Join(dir, "stdout"),
 	}
-	talk, err := os.Create(p.talk)
-	out, errOut := os.Create(p.out)
+	stderr, err := os.Create(p.stderrPath)
+	out, errOut := os.Create(p.stdoutPath)
 	if err = errors.Join(err, errOut); err != nil {
 		t.Fatal(err)
 	}
-	p.command.Stderr, p.command.Stdout, p.command.Dir = talk, out, folder
-	if err := p.command.Start(); err != nil {
+	p.cmd.Stderr, p.cmd.Stdout, p.cmd.Dir = stderr, out, dir
+	if err := p.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	_, _ = talk.Close(), out.Close() // the process has its own
+	_, _ = stderr.Close(), out.Close() // the process has its own
 	go func() {
-		_ = p.command.Wait()
-		close(p.ended)
+		_ = p.cmd.Wait()
+		close(p.exited)
 	}()
 	t.Cleanup(func() { p.kill() })
 	return p
 }
 
-// said is its stderr so far.
-func (p *process) said() string { return read(p.talk) }
+// stderr is its stderr so far.
+func (p *process) stderr() string { return readFile(p.stderrPath) }
 
-func read(path string) string {
+func readFile(path string) string {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return err.Error()
@@ -160,27 +160,27 @@ func read(path string) string {
 
 // kill ends the process as kill -9 does, and waits until it is gone.
 func (p *process) kill() {
-	_ = p.command.Process.Kill()
-	<-p.ended
+	_ = p.cmd.Process.Kill()
+	<-p.exited
 }
 
-// code waits for the end of the process and returns its exit code.
-func (p *process) code(t testing.TB) int {
+// waitExit waits for the end of the process and returns its exit code.
+func (p *process) waitExit(t testing.TB) int {
 	t.Helper()
 	select {
-	case <-p.ended:
-	case <-time.After(patience):
-		t.Fatalf("%v does not end:\n%s", p.command.Args, p.said())
+	case <-p.exited:
+	case <-time.After(waitTimeout):
+		t.Fatalf("%v does not end:\n%s", p.cmd.Args, p.stderr())
 	}
-	return p.command.ProcessState.ExitCode()
+	return p.cmd.ProcessState.ExitCode()
 }
 
 // broker is a process that takes records.
 type broker struct {
 	*process
-	addresses []string // the lines of its ready file
-	ready     string   // that file
-	took      time.Duration
+	addresses   []string // the lines of its ready file
+	readyFile   string   // that file
+	startupTime time.Duration
 }
 
 // address is the first one it listens on.
@@ -194,43 +194,43 @@ func (b *broker) port() string {
 
 // startBroker runs barnabas start on the folder and waits until it is ready. It listens on a free port of localhost,
 // unless the words name another listener.
-func startBroker(t testing.TB, folder string, words ...string) *broker {
+func startBroker(t testing.TB, dir string, args ...string) *broker {
 	t.Helper()
-	_, _ = built() // so that it does not count
-	begun := time.Now()
-	b := launch(t, folder, words...)
-	b.await(t, begun)
+	_, _ = buildBinary() // so that it does not count
+	start := time.Now()
+	b := launchBroker(t, dir, args...)
+	b.waitReady(t, start)
 	return b
 }
 
-// await waits until the broker is ready, which began to start at that time.
-func (b *broker) await(t testing.TB, begun time.Time) {
+// waitReady waits until the broker is ready, which began to start at that time.
+func (b *broker) waitReady(t testing.TB, start time.Time) {
 	t.Helper()
 	for !b.isReady(t) {
-		if time.Since(begun) > patience {
-			t.Fatalf("not ready after %v:\n%s", patience, b.said())
+		if time.Since(start) > waitTimeout {
+			t.Fatalf("not ready after %v:\n%s", waitTimeout, b.stderr())
 		}
-		pause()
+		pollSleep()
 	}
-	b.took = time.Since(begun)
+	b.startupTime = time.Since(start)
 }
 
-// launch is startBroker without the wait.
-func launch(t testing.TB, folder string, words ...string) *broker {
+// launchBroker is startBroker without the wait.
+func launchBroker(t testing.TB, dir string, args ...string) *broker {
 	t.Helper()
-	b := &broker{ready: filepath.Join(t.TempDir(), "ready")}
-	all := append([]string{"start", "--data", folder, "--ready-file", b.ready}, words...)
-	if !strings.Contains(strings.Join(words, " "), "--listen") {
+	b := &broker{readyFile: filepath.Join(t.TempDir(), "ready")}
+	all := append([]string{"start", "--data", dir, "--ready-file", b.readyFile}, args...)
+	if !strings.Contains(strings.Join(args, " "), "--listen") {
 		all = append(all, "--listen", "localhost:0")
 	}
-	b.process = execute(t, all...)
+	b.process = startCLI(t, all...)
 	return b
 }
 
 // isReady says whether the ready file is there. An end before that fails the test.
 func (b *broker) isReady(t testing.TB) bool {
 	t.Helper()
-	text, err := os.ReadFile(b.ready)
+	text, err := os.ReadFile(b.readyFile)
 	if err == nil {
 		// It must appear whole, so one look is enough.
 		if !strings.HasSuffix(string(text), "\n") {
@@ -240,38 +240,38 @@ func (b *broker) isReady(t testing.TB) bool {
 		return true
 	}
 	select {
-	case <-b.ended:
-		t.Fatalf("the broker ended with code %d before it was ready:\n%s", b.command.ProcessState.ExitCode(), b.said())
+	case <-b.exited:
+		t.Fatalf("the broker ended with code %d before it was ready:\n%s", b.cmd.ProcessState.ExitCode(), b.stderr())
 	default:
 	}
 	return false
 }
 
-// pause is between two looks at a condition that nothing announces.
-func pause() { time.Sleep(time.Millisecond) }
+// pollSleep is between two looks at a condition that nothing announces.
+func pollSleep() { time.Sleep(time.Millisecond) }
 
 // stop asks the broker to end, and holds it to exit code 0.
 func (b *broker) stop(t testing.TB) {
 	t.Helper()
-	if err := b.command.Process.Signal(syscall.SIGTERM); err != nil {
+	if err := b.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	if code := b.code(t); code != 0 {
-		t.Fatalf("exit %d after SIGTERM:\n%s", code, b.said())
+	if code := b.waitExit(t); code != 0 {
+		t.Fatalf("exit %d after SIGTERM:\n%s", code, b.stderr())
 	}
 }
 
-// within is a context that ends with the test or its patience.
-func within(t testing.TB) context.Context {
+// testContext is a context that ends with the test or its patience.
+func testContext(t testing.TB) context.Context {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-// client is a franz-go client of the broker, or of other addresses if options give some. An idempotent producer would
+// newClient is a franz-go client of the broker, or of other addresses if options give some. An idempotent producer would
 // wait for a broker that died for ever; here it gives up with its context.
-func client(t testing.TB, b *broker, options ...kgo.Opt) *kgo.Client {
+func newClient(t testing.TB, b *broker, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	c, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(b.address()), kgo.MetadataMinAge(10 * time.Millisecond), kgo.AllowIdempotentProduceCancellation(),

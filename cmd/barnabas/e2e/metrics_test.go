@@ -16,18 +16,18 @@ import (
 func TestRealProduceMakesNoGarbage(t *testing.T) {
 	for _, durability := range []string{"fsync", "replicated"} {
 		b := startBroker(t, t.TempDir(), "--metrics-listen", "localhost:0", "--set", "durability="+durability)
-		r := dial(t, b)
-		id := r.describe("small").TopicID
-		request := produceRequest("small", id, batch(nobody, "a record"))
+		r := dialRaw(t, b)
+		id := r.ensureTopic("small").TopicID
+		request := produceRequest("small", id, encodeBatch(noProducer, "a record"))
 		const warm, counted = 200, 6000 // the runtime counts in lumps: a few thousand objects may be missing, or too many
 		for range warm {
-			r.ask(13, request)
+			r.roundTrip(13, request)
 		}
-		before := objects(t, b)
+		before := heapAllocations(t, b)
 		for range counted {
-			r.ask(13, request)
+			r.roundTrip(13, request)
 		}
-		each := (objects(t, b) - before) / counted
+		each := (heapAllocations(t, b) - before) / counted
 		t.Logf("%s: %.2f objects a request", durability, each)
 		if each > 2 {
 			t.Errorf("%s: %.2f objects a request, at most 2 are allowed", durability, each)
@@ -36,10 +36,10 @@ func TestRealProduceMakesNoGarbage(t *testing.T) {
 	}
 }
 
-// objects is how many objects the broker's heap has given so far.
-func objects(t *testing.T, b *broker) float64 {
+// heapAllocations is how many objects the broker's heap has given so far.
+func heapAllocations(t *testing.T, b *broker) float64 {
 	t.Helper()
-	text := scrape(t, b)
+	text := scrapeMetrics(t, b)
 	found := regexp.MustCompile(`(?m)^go_memstats_mallocs_total (\S+)$`).FindStringSubmatch(text)
 	if found == nil {
 		t.Fatalf("no count of objects in %s", text)
@@ -51,15 +51,15 @@ func objects(t *testing.T, b *broker) float64 {
 	return n
 }
 
-// scrape is the broker's page of metrics.
-func scrape(t *testing.T, b *broker) string {
+// scrapeMetrics is the broker's page of metrics.
+func scrapeMetrics(t *testing.T, b *broker) string {
 	t.Helper()
-	answer, err := http.Get(regexp.MustCompile(`http://\S+/metrics`).FindString(b.said()))
+	response, err := http.Get(regexp.MustCompile(`http://\S+/metrics`).FindString(b.stderr()))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,11 +69,11 @@ func scrape(t *testing.T, b *broker) string {
 // TestRealRequestsTakeTime: also those that are answered at once.
 func TestRealRequestsTakeTime(t *testing.T) {
 	b := startBroker(t, t.TempDir(), "--metrics-listen", "localhost:0")
-	fill(t, b, "topic", 1)
-	if _, err := kadm.NewClient(client(t, b)).ListStartOffsets(within(t), "topic"); err != nil {
+	produceRecords(t, b, "topic", 1)
+	if _, err := kadm.NewClient(newClient(t, b)).ListStartOffsets(testContext(t), "topic"); err != nil {
 		t.Fatal(err)
 	}
-	sums := regexp.MustCompile(`(?m)^barnabas_request_seconds_sum\{api="(\w+)"\} (\S+)$`).FindAllStringSubmatch(scrape(t, b), -1)
+	sums := regexp.MustCompile(`(?m)^barnabas_request_seconds_sum\{api="(\w+)"\} (\S+)$`).FindAllStringSubmatch(scrapeMetrics(t, b), -1)
 	seen := ""
 	for _, sum := range sums {
 		if seen += sum[1] + " "; sum[2] == "0" {

@@ -25,8 +25,8 @@ var (
 func BenchmarkRealBackends(b *testing.B) {
 	brokers := make(map[string]*broker)
 	for _, backend := range []string{"posix", "io_uring"} {
-		brokers[backend] = startBroker(b, figureFolder(b), "--set", "disk.backend="+backend)
-		if _, err := kadm.NewClient(client(b, brokers[backend])).CreateTopic(within(b), 4, 1, nil, "load"); err != nil {
+		brokers[backend] = startBroker(b, benchDir(b), "--set", "disk.backend="+backend)
+		if _, err := kadm.NewClient(newClient(b, brokers[backend])).CreateTopic(testContext(b), 4, 1, nil, "load"); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -40,11 +40,11 @@ func BenchmarkRealBackends(b *testing.B) {
 			for backend, server := range brokers {
 				used := [3]float64{}
 				var before, after bench.Process
-				result, err := bench.Run(within(b), bench.Plan{
+				result, err := bench.Run(testContext(b), bench.Plan{
 					Mode: bench.Produce, Topic: "load", Partitions: 4, RecordBytes: 100, Producers: load.producers, Outstanding: load.outstanding,
 					Warmup: time.Second, Duration: *backendsTime, Progress: func(int64, string) {},
-					Begin: func() { before, _ = bench.Look(server.command.Process.Pid) },
-					End:   func() { after, _ = bench.Look(server.command.Process.Pid) },
+					Begin: func() { before, _ = bench.Look(server.cmd.Process.Pid) },
+					End:   func() { after, _ = bench.Look(server.cmd.Process.Pid) },
 					Producer: func(more ...kgo.Opt) (*kgo.Client, error) {
 						return kgo.NewClient(append(more, kgo.SeedBrokers(server.address()), kgo.ProducerLinger(0), kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
 					},

@@ -27,31 +27,31 @@ var (
 	figuresRounds = flag.Int("figures.rounds", 3, "how often each kind of start is measured; the median is shown")
 	figuresAcks   = flag.Int("figures.acks", 4000, "how many acknowledgements are measured in each row")
 	figuresSettle = flag.Duration("figures.settle", 25*time.Second, "how long fill and retention are at work before it is measured")
-	figuresFolder = flag.String("figures.folder", "", "where the data folders are made (default: a temporary one)")
+	figuresDir    = flag.String("figures.folder", "", "where the data folders are made (default: a temporary one)")
 )
 
 // BenchmarkRealFigures prints the figures of docs/PERFORMANCE.md (just perf-broker). The machine should do nothing else.
 func BenchmarkRealFigures(b *testing.B) {
-	b.Run("ready", readyFigures)
-	b.Run("latency", latencyFigures)
+	b.Run("ready", benchmarkStartup)
+	b.Run("latency", benchmarkLatency)
 }
 
-func figureFolder(t testing.TB) string {
+func benchDir(t testing.TB) string {
 	t.Helper()
-	if *figuresFolder == "" {
+	if *figuresDir == "" {
 		return t.TempDir()
 	}
-	folder, err := os.MkdirTemp(*figuresFolder, "figures-")
+	dir, err := os.MkdirTemp(*figuresDir, "figures-")
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { os.RemoveAll(folder) })
-	return folder
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return dir
 }
 
-// readyFigures measures from exec to the ready file after a kill -9 under load, and again after a kill as soon as it was ready,
+// benchmarkStartup measures from exec to the ready file after a kill -9 under load, and again after a kill as soon as it was ready,
 // and how many bytes were written for each one that was acknowledged until then.
-func readyFigures(t *testing.B) {
+func benchmarkStartup(t *testing.B) {
 	fmt.Printf("\n%8s %10s %10s %10s %12s %12s %18s %6s\n",
 		"MB", "partitions", "acked MB/s", "peak RSS", "ready", "ready again", "written per acked", "load")
 	for _, c := range []struct{ megabytes, partitions int }{
@@ -60,36 +60,36 @@ func readyFigures(t *testing.B) {
 		var first, again []time.Duration
 		var rate, written, rss float64
 		for range *figuresRounds {
-			folder := figureFolder(t)
-			b := startBroker(t, folder)
-			create(t, b, "load", c.partitions)
-			begun := time.Now()
-			acked := loadBytes(t, b, "load", c.partitions, int64(c.megabytes)<<20)
-			rate = float64(acked) / 1e6 / time.Since(begun).Seconds()
-			written = float64(statusOf(t, b, "io", ioWritten)) / float64(acked)
-			rss = float64(statusOf(t, b, "status", peakRSS)) / 1024
+			dir := benchDir(t)
+			b := startBroker(t, dir)
+			createRetentionTopic(t, b, "load", c.partitions)
+			start := time.Now()
+			acked := produceBytes(t, b, "load", c.partitions, int64(c.megabytes)<<20)
+			rate = float64(acked) / 1e6 / time.Since(start).Seconds()
+			written = float64(procValue(t, b, "io", ioWritten)) / float64(acked)
+			rss = float64(procValue(t, b, "status", peakRSS)) / 1024
 			b.kill()
-			b = startBroker(t, folder)
-			first = append(first, b.took)
+			b = startBroker(t, dir)
+			first = append(first, b.startupTime)
 			b.kill()
-			b = startBroker(t, folder)
-			again = append(again, b.took)
+			b = startBroker(t, dir)
+			again = append(again, b.startupTime)
 			b.kill()
-			os.RemoveAll(folder)
+			os.RemoveAll(dir)
 		}
 		fmt.Printf("%8d %10d %10.0f %7.0f MB %12v %12v %18.2f %6s\n", c.megabytes, c.partitions, rate, rss,
-			quantile(first, 500).Round(time.Millisecond), quantile(again, 500).Round(time.Millisecond), written, load())
+			quantile(first, 500).Round(time.Millisecond), quantile(again, 500).Round(time.Millisecond), written, loadAverage())
 	}
 }
 
-// load is the machine's load average of the last minute: a figure taken under load is another one.
-func load() string {
-	one, _, _ := strings.Cut(read("/proc/loadavg"), " ")
+// loadAverage is the machine's load average of the last minute: a figure taken under load is another one.
+func loadAverage() string {
+	one, _, _ := strings.Cut(readFile("/proc/loadavg"), " ")
 	return one
 }
 
-// create makes a topic. Old segments go after ten seconds, new ones begin every five.
-func create(t testing.TB, b *broker, topic string, partitions int) {
+// createRetentionTopic makes a topic. Old segments go after ten seconds, new ones begin every five.
+func createRetentionTopic(t testing.TB, b *broker, topic string, partitions int) {
 	t.Helper()
 	settings := map[string]*string{}
 	for name, value := range map[string]string{
@@ -97,16 +97,16 @@ func create(t testing.TB, b *broker, topic string, partitions int) {
 	} {
 		settings[name] = &value
 	}
-	if _, err := kadm.NewClient(client(t, b)).CreateTopic(within(t), int32(partitions), 1, settings, topic); err != nil {
+	if _, err := kadm.NewClient(newClient(t, b)).CreateTopic(testContext(t), int32(partitions), 1, settings, topic); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// loadBytes produces so many bytes, spread over the partitions, and goes on in the background until the broker dies. It
+// produceBytes produces so many bytes, spread over the partitions, and goes on in the background until the broker dies. It
 // returns how many were acknowledged.
-func loadBytes(t testing.TB, b *broker, topic string, partitions int, bytes int64) int64 {
+func produceBytes(t testing.TB, b *broker, topic string, partitions int, bytes int64) int64 {
 	t.Helper()
-	c := client(t, b, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(5*time.Millisecond),
+	c := newClient(t, b, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(5*time.Millisecond),
 		kgo.MaxBufferedRecords(20_000), kgo.RecordRetries(0), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	var acked atomic.Int64
 	value := make([]byte, 1024)
@@ -130,9 +130,9 @@ var (
 	peakRSS   = regexp.MustCompile(`(?m)^VmHWM:\s+(\d+) kB$`)
 )
 
-func statusOf(t testing.TB, b *broker, file string, line *regexp.Regexp) int64 {
+func procValue(t testing.TB, b *broker, file string, line *regexp.Regexp) int64 {
 	t.Helper()
-	text := read(fmt.Sprintf("/proc/%d/%s", b.command.Process.Pid, file))
+	text := readFile(fmt.Sprintf("/proc/%d/%s", b.cmd.Process.Pid, file))
 	m := line.FindStringSubmatch(text)
 	if m == nil {
 		t.Fatal(text)
@@ -141,24 +141,24 @@ func statusOf(t testing.TB, b *broker, file string, line *regexp.Regexp) int64 {
 	return n
 }
 
-// latencyFigures measures acknowledgements of single records at the steady state of fill, checkpoints and retention, beside
+// benchmarkLatency measures acknowledgements of single records at the steady state of fill, checkpoints and retention, beside
 // the device's own synced writes of 4 KiB in the same seconds.
-func latencyFigures(t *testing.B) {
+func benchmarkLatency(t *testing.B) {
 	fmt.Printf("\n%10s %10s %10s %12s %12s %12s %6s\n", "durability", "partitions", "", "p50", "p99", "p99.9", "load")
 	for _, c := range []struct {
 		partitions int
 		durability string
 	}{{1, "fsync"}, {1000, "fsync"}, {1, "replicated"}, {1000, "replicated"}} {
 		partitions := c.partitions
-		folder := figureFolder(t)
-		b := startBroker(t, folder, "--set", "durability="+c.durability, "--set", "journal.checkpoint.bytes=8388608", "--set", "journal.max.bytes=268435456",
+		dir := benchDir(t)
+		b := startBroker(t, dir, "--set", "durability="+c.durability, "--set", "journal.checkpoint.bytes=8388608", "--set", "journal.max.bytes=268435456",
 			"--set", "log.retention.check.interval.ms=1000", "--set", "log.initial.task.delay.ms=1000")
-		create(t, b, "steady", partitions)
-		loadBytes(t, b, "steady", partitions, 256<<20) // several turns of the journal
+		createRetentionTopic(t, b, "steady", partitions)
+		produceBytes(t, b, "steady", partitions, 256<<20) // several turns of the journal
 		stop, background := make(chan struct{}), sync.WaitGroup{}
-		background.Go(func() { trickle(t, b, partitions, stop) })
+		background.Go(func() { produceSteadily(t, b, partitions, stop) })
 		time.Sleep(*figuresSettle)
-		acks, device := measure(t, b, folder)
+		acks, device := measureLatencies(t, b, dir)
 		checkRetention(t, b, partitions)
 		close(stop)
 		background.Wait()
@@ -170,15 +170,15 @@ func latencyFigures(t *testing.B) {
 			fmt.Printf("%10s %10d %10s %12v %12v %12v\n", c.durability, partitions, row.name, quantile(row.took, 500), quantile(row.took, 990), quantile(row.took, 999))
 		}
 		fmt.Printf("%10s %10d %10s %11.2fx %11.2fx %11.2fx %6s\n", c.durability, partitions, "ratio",
-			ratio(acks, device, 500), ratio(acks, device, 990), ratio(acks, device, 999), load())
-		os.RemoveAll(folder)
+			quantileRatio(acks, device, 500), quantileRatio(acks, device, 990), quantileRatio(acks, device, 999), loadAverage())
+		os.RemoveAll(dir)
 	}
 }
 
 // checkRetention sees to it that this was measured while old segments went.
 func checkRetention(t testing.TB, b *broker, partitions int) {
 	t.Helper()
-	starts, err := kadm.NewClient(client(t, b)).ListStartOffsets(within(t), "steady")
+	starts, err := kadm.NewClient(newClient(t, b)).ListStartOffsets(testContext(t), "steady")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -193,9 +193,9 @@ func checkRetention(t testing.TB, b *broker, partitions int) {
 	}
 }
 
-// trickle keeps fill and retention at work: 8 MB a second over all partitions.
-func trickle(t testing.TB, b *broker, partitions int, stop chan struct{}) {
-	c := client(t, b, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(5*time.Millisecond),
+// produceSteadily keeps fill and retention at work: 8 MB a second over all partitions.
+func produceSteadily(t testing.TB, b *broker, partitions int, stop chan struct{}) {
+	c := newClient(t, b, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(5*time.Millisecond),
 		kgo.ProducerBatchCompression(kgo.NoCompression()))
 	value := make([]byte, 1024)
 	next := time.NewTicker(time.Millisecond)
@@ -213,12 +213,12 @@ func trickle(t testing.TB, b *broker, partitions int, stop chan struct{}) {
 	}
 }
 
-// measure alternates an acknowledged record with a synced write to a file of the same file system.
-func measure(t testing.TB, b *broker, folder string) (acks, device []time.Duration) {
+// measureLatencies alternates an acknowledged record with a synced write to a file of the same file system.
+func measureLatencies(t testing.TB, b *broker, dir string) (acks, device []time.Duration) {
 	t.Helper()
-	create(t, b, "one", 1)
-	c := client(t, b)
-	name := filepath.Join(filepath.Dir(folder), "device-"+filepath.Base(folder))
+	createRetentionTopic(t, b, "one", 1)
+	c := newClient(t, b)
+	name := filepath.Join(filepath.Dir(dir), "device-"+filepath.Base(dir))
 	descriptor, err := unix.Open(name, unix.O_RDWR|unix.O_CREAT|unix.O_DIRECT|unix.O_DSYNC, 0o600)
 	if err != nil {
 		t.Fatal(err)
@@ -234,14 +234,14 @@ func measure(t testing.TB, b *broker, folder string) (acks, device []time.Durati
 		err = errors.Join(err, errWrite)
 	}
 	for i := range *figuresAcks {
-		begun := time.Now()
+		start := time.Now()
 		if errAck := c.ProduceSync(context.Background(), &kgo.Record{Topic: "one", Value: []byte("x")}).FirstErr(); errAck != nil {
 			t.Fatal(errAck)
 		}
-		acks = append(acks, time.Since(begun))
-		begun = time.Now()
+		acks = append(acks, time.Since(start))
+		start = time.Now()
 		_, errWrite := unix.Pwrite(descriptor, memory, int64(i%4096)*4096)
-		device = append(device, time.Since(begun))
+		device = append(device, time.Since(start))
 		err = errors.Join(err, errWrite)
 	}
 	if err != nil {
@@ -255,6 +255,6 @@ func quantile(took []time.Duration, thousandths int) time.Duration {
 	return sorted[min(len(sorted)*thousandths/1000, len(sorted)-1)].Round(time.Microsecond)
 }
 
-func ratio(a, b []time.Duration, thousandths int) float64 {
+func quantileRatio(a, b []time.Duration, thousandths int) float64 {
 	return float64(quantile(a, thousandths)) / float64(quantile(b, thousandths))
 }

@@ -18,11 +18,11 @@ var (
 	clusterPartitions = flag.Int("cluster.partitions", 5000, "how many partitions it makes in the end")
 )
 
-// figureCluster is three processes with the timeouts that a broker has when nothing is set, on one machine.
-type figureCluster struct {
-	files []string
-	nodes []*broker
-	admin *kadm.Client
+// benchCluster is three processes with the timeouts that a broker has when nothing is set, on one machine.
+type benchCluster struct {
+	configFiles []string
+	nodes       []*broker
+	admin       *kadm.Client
 }
 
 // BenchmarkRealCluster prints how long a partition has no leader when the leader's process is killed, and what thousands of partitions
@@ -30,95 +30,95 @@ type figureCluster struct {
 //
 //	go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealCluster$' -benchtime 1x -timeout 30m
 func BenchmarkRealCluster(b *testing.B) {
-	c := &figureCluster{files: writeProperties(b, figureFolder(b))}
+	c := &benchCluster{configFiles: writeClusterConfigs(b, benchDir(b))}
 	var addresses []string
-	for _, file := range c.files {
-		text, _, _ := strings.Cut(read(file), "# so that")
+	for _, file := range c.configFiles {
+		text, _, _ := strings.Cut(readFile(file), "# so that")
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			b.Fatal(err)
 		}
 		c.nodes = append(c.nodes, launchNode(b, file))
 	}
 	for _, n := range c.nodes {
-		n.await(b, time.Now())
+		n.waitReady(b, time.Now())
 		addresses = append(addresses, n.address())
 	}
-	producer := client(b, c.nodes[0], kgo.SeedBrokers(addresses...), kgo.ProducerLinger(0))
+	producer := newClient(b, c.nodes[0], kgo.SeedBrokers(addresses...), kgo.ProducerLinger(0))
 	c.admin = kadm.NewClient(producer)
-	if _, err := c.admin.CreateTopic(within(b), 1, -1, nil, "orders"); err != nil {
+	if _, err := c.admin.CreateTopic(testContext(b), 1, -1, nil, "orders"); err != nil {
 		b.Fatal(err)
 	}
 	var took []time.Duration
 	for range *clusterKills {
 		c.waitFor(b, "all replicas are in sync", 1, func(p kadm.PartitionDetail) bool { return len(p.ISR) == 3 })
-		if err := producer.ProduceSync(within(b), &kgo.Record{Topic: "orders"}).FirstErr(); err != nil {
+		if err := producer.ProduceSync(testContext(b), &kgo.Record{Topic: "orders"}).FirstErr(); err != nil {
 			b.Fatal(err)
 		}
-		topics, err := c.admin.ListTopics(within(b), "orders")
+		topics, err := c.admin.ListTopics(testContext(b), "orders")
 		if err != nil {
 			b.Fatal(err)
 		}
 		at := topics["orders"].Partitions[0].Leader - 1
-		begun := time.Now()
+		start := time.Now()
 		c.nodes[at].kill()
-		if err := producer.ProduceSync(within(b), &kgo.Record{Topic: "orders"}).FirstErr(); err != nil {
+		if err := producer.ProduceSync(testContext(b), &kgo.Record{Topic: "orders"}).FirstErr(); err != nil {
 			b.Fatal(err)
 		}
-		took = append(took, time.Since(begun))
-		c.startAgain(b, int(at))
+		took = append(took, time.Since(start))
+		c.restart(b, int(at))
 	}
 	slices.Sort(took)
 	fmt.Printf("\nafter kill -9 of a leader the next record is acknowledged after %v in the median, %v at most, of %d\n",
 		took[len(took)/2].Round(time.Millisecond), took[len(took)-1].Round(time.Millisecond), len(took))
 
-	begun := time.Now()
+	start := time.Now()
 	const topics = 10
 	count := int32(*clusterPartitions / topics)
 	for i := range topics {
-		if _, err := c.admin.CreateTopic(within(b), count, 3, nil, fmt.Sprint("many-", i)); err != nil {
+		if _, err := c.admin.CreateTopic(testContext(b), count, 3, nil, fmt.Sprint("many-", i)); err != nil {
 			b.Fatal(err)
 		}
 	}
-	made := time.Since(begun)
+	created := time.Since(start)
 	c.waitFor(b, "all partitions are led", *clusterPartitions, func(p kadm.PartitionDetail) bool { return p.Leader > 0 && len(p.ISR) == 3 })
-	fmt.Printf("%d partitions with three replicas: made after %v, led and in sync after %v\n", *clusterPartitions, made.Round(time.Millisecond), time.Since(begun).Round(time.Millisecond))
+	fmt.Printf("%d partitions with three replicas: made after %v, led and in sync after %v\n", *clusterPartitions, created.Round(time.Millisecond), time.Since(start).Round(time.Millisecond))
 	for i, n := range c.nodes {
-		fmt.Printf("broker %d: %d MiB at most\n", i+1, statusOf(b, n, "status", peakRSS)>>10)
+		fmt.Printf("broker %d: %d MiB at most\n", i+1, procValue(b, n, "status", peakRSS)>>10)
 	}
-	begun = time.Now()
+	start = time.Now()
 	c.nodes[2].kill()
 	c.waitFor(b, "others lead", *clusterPartitions, func(p kadm.PartitionDetail) bool { return p.Leader > 0 && p.Leader != 3 })
-	fmt.Printf("after kill -9 of one broker others lead all of them after %v\n", time.Since(begun).Round(time.Millisecond))
-	begun = time.Now()
-	c.startAgain(b, 2)
+	fmt.Printf("after kill -9 of one broker others lead all of them after %v\n", time.Since(start).Round(time.Millisecond))
+	start = time.Now()
+	c.restart(b, 2)
 	c.waitFor(b, "all replicas are in sync", *clusterPartitions, func(p kadm.PartitionDetail) bool { return len(p.ISR) == 3 })
-	fmt.Printf("started again, it is in sync with all after %v\n", time.Since(begun).Round(time.Millisecond))
+	fmt.Printf("started again, it is in sync with all after %v\n", time.Since(start).Round(time.Millisecond))
 }
 
-func (c *figureCluster) startAgain(b *testing.B, at int) {
+func (c *benchCluster) restart(b *testing.B, at int) {
 	b.Helper()
-	c.nodes[at] = launchNode(b, c.files[at])
-	c.nodes[at].await(b, time.Now())
+	c.nodes[at] = launchNode(b, c.configFiles[at])
+	c.nodes[at].waitReady(b, time.Now())
 }
 
 // waitFor waits until so many partitions, or more, are as they should be, and none is not.
-func (c *figureCluster) waitFor(b *testing.B, what string, count int, isSo func(kadm.PartitionDetail) bool) {
+func (c *benchCluster) waitFor(b *testing.B, what string, count int, matches func(kadm.PartitionDetail) bool) {
 	b.Helper()
-	for begun := time.Now(); time.Since(begun) < 4*patience; pause() {
-		topics, err := c.admin.ListTopics(within(b))
+	for start := time.Now(); time.Since(start) < 4*waitTimeout; pollSleep() {
+		topics, err := c.admin.ListTopics(testContext(b))
 		if err != nil {
 			continue
 		}
-		so, all := 0, 0
+		matching, all := 0, 0
 		for _, t := range topics {
 			for _, p := range t.Partitions {
 				all++
-				if isSo(p) {
-					so++
+				if matches(p) {
+					matching++
 				}
 			}
 		}
-		if so == all && all >= count {
+		if matching == all && all >= count {
 			return
 		}
 	}

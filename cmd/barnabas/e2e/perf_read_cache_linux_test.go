@@ -24,12 +24,12 @@ func BenchmarkRealReadCache(b *testing.B) {
 	bytes := *readCacheMB << 20
 	fmt.Printf("\n%16s %12s %12s %8s\n", "read.cache.bytes", "served MB", "device MB", "ratio")
 	for _, cache := range []int{0, bytes * 5 / 4} {
-		server := startBroker(b, figureFolder(b), "--set", "read.cache.bytes="+strconv.Itoa(cache), "--set", "arena.max.bytes=16777216",
+		server := startBroker(b, benchDir(b), "--set", "read.cache.bytes="+strconv.Itoa(cache), "--set", "arena.max.bytes=16777216",
 			"--set", "arena.chunk.bytes=1048576")
-		produce := client(b, server, kgo.ProducerBatchMaxBytes(1_000_000))
+		produce := newClient(b, server, kgo.ProducerBatchMaxBytes(1_000_000))
 		for topic, records := range map[string]int{"often": bytes / recordBytes, "once": passes * bytes / recordBytes} {
 			configs := map[string]*string{"segment.bytes": kadm.StringPtr("16777216")}
-			if _, err := kadm.NewClient(produce).CreateTopic(within(b), 1, 1, configs, topic); err != nil {
+			if _, err := kadm.NewClient(produce).CreateTopic(testContext(b), 1, 1, configs, topic); err != nil {
 				b.Fatal(err)
 			}
 			for range records {
@@ -45,10 +45,10 @@ func BenchmarkRealReadCache(b *testing.B) {
 				b.Fatal(err)
 			}
 		}
-		before, served := readFromDevice(b, server), 0
-		once := client(b, server, kgo.ConsumeTopics("once"))
+		before, served := deviceReadBytes(b, server), 0
+		once := newClient(b, server, kgo.ConsumeTopics("once"))
 		for range passes {
-			often := client(b, server, kgo.ConsumeTopics("often"))
+			often := newClient(b, server, kgo.ConsumeTopics("often"))
 			for _, consumer := range []*kgo.Client{often, once} {
 				for left := bytes / recordBytes; left > 0; {
 					fetches := consumer.PollRecords(b.Context(), left)
@@ -61,16 +61,16 @@ func BenchmarkRealReadCache(b *testing.B) {
 			}
 			often.Close()
 		}
-		device := readFromDevice(b, server) - before
+		device := deviceReadBytes(b, server) - before
 		fmt.Printf("%16d %12d %12d %8.2f\n", cache, served>>20, device>>20, float64(device)/float64(served))
 		server.stop(b)
 	}
 }
 
-// readFromDevice returns how many bytes the broker has had the device read.
-func readFromDevice(b *testing.B, server *broker) int {
+// deviceReadBytes returns how many bytes the broker has had the device read.
+func deviceReadBytes(b *testing.B, server *broker) int {
 	b.Helper()
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", server.command.Process.Pid))
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", server.cmd.Process.Pid))
 	found := regexp.MustCompile(`(?m)^read_bytes: (\d+)$`).FindSubmatch(text)
 	if err != nil || found == nil {
 		b.Fatal(err, string(text))

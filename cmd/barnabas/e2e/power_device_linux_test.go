@@ -26,14 +26,14 @@ type devicePage [pageBytes]byte
 type device struct {
 	size int64
 
-	writeTakes, flushTakes time.Duration
+	writeLatency, flushLatency time.Duration
 
-	mutex   sync.Mutex
-	stable  map[int64]*devicePage
-	live    map[int64]*devicePage // what is read: stable, and all of the cache
-	cache   []deviceWrite         // in the order of arrival
-	flushes int
-	dead    bool // the power is gone: whatever comes now changes nothing that counts
+	mutex      sync.Mutex
+	durable    map[int64]*devicePage
+	live       map[int64]*devicePage // what is read: stable, and all of the cache
+	cache      []deviceWrite         // in the order of arrival
+	flushes    int
+	poweredOff bool // the power is gone: whatever comes now changes nothing that counts
 }
 
 type deviceWrite struct {
@@ -52,7 +52,7 @@ func loadDevice(path string) (*device, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &device{size: info.Size(), stable: make(map[int64]*devicePage)}
+	d := &device{size: info.Size(), durable: make(map[int64]*devicePage)}
 	for at := int64(0); ; at += pageBytes {
 		if at, err = file.Seek(at, unix.SEEK_DATA); errors.Is(err, unix.ENXIO) {
 			break // nothing but a hole up to the end
@@ -62,15 +62,15 @@ func loadDevice(path string) (*device, error) {
 		if _, err := file.ReadAt(p[:], at); err != nil {
 			return nil, err
 		}
-		d.stable[at/pageBytes] = p
+		d.durable[at/pageBytes] = p
 	}
-	d.live = maps.Clone(d.stable)
+	d.live = maps.Clone(d.durable)
 	return d, nil
 }
 
-// copy is another device that holds the same.
-func (d *device) copy() *device {
-	return &device{size: d.size, stable: maps.Clone(d.stable), live: maps.Clone(d.live)}
+// clone is another device that holds the same.
+func (d *device) clone() *device {
+	return &device{size: d.size, durable: maps.Clone(d.durable), live: maps.Clone(d.live)}
 }
 
 // save writes what is written for good into a file, with holes where there is nothing.
@@ -82,7 +82,7 @@ func (d *device) save(path string) error {
 	defer file.Close()
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
-	for number, p := range d.stable {
+	for number, p := range d.durable {
 		if _, err := file.WriteAt(p[:], number*pageBytes); err != nil {
 			return err
 		}
@@ -111,7 +111,7 @@ func (d *device) write(p []byte, offset int64) {
 	w.apply(d.live)
 	d.cache = append(d.cache, w)
 	d.mutex.Unlock()
-	time.Sleep(d.writeTakes)
+	time.Sleep(d.writeLatency)
 }
 
 // apply changes pages.
@@ -133,24 +133,24 @@ func (d *device) flush() {
 	d.mutex.Lock()
 	count := len(d.cache)
 	d.mutex.Unlock()
-	time.Sleep(d.flushTakes)
+	time.Sleep(d.flushLatency)
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
-	if d.dead {
+	if d.poweredOff {
 		return
 	}
 	d.flushes++
 	// Another flush may have ended meanwhile, which has taken some of these away.
 	count = min(count, len(d.cache))
 	for _, w := range d.cache[:count] {
-		w.apply(d.stable)
+		w.apply(d.durable)
 	}
 	d.cache = append([]deviceWrite(nil), d.cache[count:]...)
 }
 
 // awaitWrites waits until the cache holds so many writes, for a limited time.
-func (d *device) awaitWrites(count int, most time.Duration) {
-	for begun := time.Now(); time.Since(begun) < most; runtime.Gosched() {
+func (d *device) awaitWrites(count int, limit time.Duration) {
+	for start := time.Now(); time.Since(start) < limit; runtime.Gosched() {
 		d.mutex.Lock()
 		held := len(d.cache)
 		d.mutex.Unlock()
@@ -160,45 +160,45 @@ func (d *device) awaitWrites(count int, most time.Duration) {
 	}
 }
 
-// cut is the end of the power: it returns the device as it is found afterwards. Of what the cache held, any part is there,
+// powerOff is the end of the power: it returns the device as it is found afterwards. Of what the cache held, any part is there,
 // in whole sectors; what overlaps is there in the order it came.
-func (d *device) cut(random *rand.Rand) (left *device, story string) {
+func (d *device) powerOff(random *rand.Rand) (left *device, summary string) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
-	d.dead = true
-	left = &device{size: d.size, stable: maps.Clone(d.stable)}
-	mood := cutMoods[random.IntN(len(cutMoods))]
+	d.poweredOff = true
+	left = &device{size: d.size, durable: maps.Clone(d.durable)}
+	mode := cutModes[random.IntN(len(cutModes))]
 	kept, torn := 0, 0
 	prefix := random.IntN(len(d.cache) + 1)
 	for i, w := range d.cache {
-		switch mood {
+		switch mode {
 		case "nothing of the cache":
 		case "all of the cache":
-			w.apply(left.stable)
+			w.apply(left.durable)
 			kept++
 		case "the first of the cache":
 			if i < prefix {
-				w.apply(left.stable)
+				w.apply(left.durable)
 				kept++
 			}
 		case "any of the cache":
 			if random.IntN(2) == 0 {
-				w.apply(left.stable)
+				w.apply(left.durable)
 				kept++
 			}
 		case "any sectors of the cache":
-			if w.tear(left.stable, random) {
+			if w.tear(left.durable, random) {
 				torn++
 			} else {
 				kept++
 			}
 		}
 	}
-	left.live = maps.Clone(left.stable)
-	return left, fmt.Sprintf("%s: of %d writes %d whole, %d torn", mood, len(d.cache), kept, torn)
+	left.live = maps.Clone(left.durable)
+	return left, fmt.Sprintf("%s: of %d writes %d whole, %d torn", mode, len(d.cache), kept, torn)
 }
 
-var cutMoods = []string{
+var cutModes = []string{
 	"nothing of the cache", "all of the cache", "the first of the cache", "any of the cache", "any sectors of the cache",
 }
 

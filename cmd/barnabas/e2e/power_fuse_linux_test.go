@@ -42,35 +42,35 @@ const deviceFile = "device"
 // fuseServer shows a device as a file, on which the kernel can put a loop device. What a file system on that writes arrives
 // here, and so does each flush of the device's cache: a loop device passes it on as a sync of its file.
 type fuseServer struct {
-	device  *device
-	channel int
-	folder  string
-	serving sync.WaitGroup
+	device     *device
+	fd         int
+	mountPoint string
+	serving    sync.WaitGroup
 }
 
-func serveDevice(d *device, folder string) (*fuseServer, error) {
+func serveDevice(d *device, dir string) (*fuseServer, error) {
 	channel, err := unix.Open("/dev/fuse", unix.O_RDWR|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil, fmt.Errorf("/dev/fuse: %w", err)
 	}
 	options := fmt.Sprintf("fd=%d,rootmode=40000,user_id=0,group_id=0", channel)
-	if err := unix.Mount("power", folder, "fuse", unix.MS_NOSUID|unix.MS_NODEV, options); err != nil {
+	if err := unix.Mount("power", dir, "fuse", unix.MS_NOSUID|unix.MS_NODEV, options); err != nil {
 		unix.Close(channel)
 		return nil, fmt.Errorf("mount of a FUSE file system: %w", err)
 	}
-	s := &fuseServer{device: d, channel: channel, folder: folder}
+	s := &fuseServer{device: d, fd: channel, mountPoint: dir}
 	s.serving.Go(s.serve)
 	return s, nil
 }
 
 // stop takes the file away. Requires: nobody uses it.
 func (s *fuseServer) stop() error {
-	err := unix.Unmount(s.folder, 0)
+	err := unix.Unmount(s.mountPoint, 0)
 	if err != nil {
-		_ = unix.Unmount(s.folder, unix.MNT_DETACH)
+		_ = unix.Unmount(s.mountPoint, unix.MNT_DETACH)
 	}
 	s.serving.Wait()
-	return errors.Join(err, unix.Close(s.channel))
+	return errors.Join(err, unix.Close(s.fd))
 }
 
 // serve answers requests until the file system is unmounted.
@@ -79,18 +79,18 @@ func (s *fuseServer) serve() {
 	defer requests.Wait()
 	for {
 		p := make([]byte, fuseWriteMax+pageBytes)
-		n, err := unix.Read(s.channel, p)
+		n, err := unix.Read(s.fd, p)
 		if err == unix.EINTR || err == unix.ENOENT {
 			continue
 		}
 		if err != nil {
 			return // ENODEV: it is over
 		}
-		requests.Go(func() { s.answer(p[:n]) })
+		requests.Go(func() { s.respond(p[:n]) })
 	}
 }
 
-func (s *fuseServer) answer(p []byte) {
+func (s *fuseServer) respond(p []byte) {
 	opcode, unique, node := binary.LittleEndian.Uint32(p[4:]), binary.LittleEndian.Uint64(p[8:]), binary.LittleEndian.Uint64(p[16:])
 	if opcode == fuseForget || opcode == fuseBatchForget || opcode == fuseInterrupt {
 		return // wants no answer
@@ -99,7 +99,7 @@ func (s *fuseServer) answer(p []byte) {
 	head := binary.LittleEndian.AppendUint32(nil, uint32(fuseOutHeader+len(body)))
 	head = binary.LittleEndian.AppendUint32(head, uint32(-int32(number)))
 	head = binary.LittleEndian.AppendUint64(head, unique)
-	_, _ = unix.Write(s.channel, append(head, body...)) // who asked may have gone
+	_, _ = unix.Write(s.fd, append(head, body...)) // who asked may have gone
 }
 
 func (s *fuseServer) handle(opcode uint32, node uint64, p []byte) (body []byte, number unix.Errno) {
@@ -107,16 +107,16 @@ func (s *fuseServer) handle(opcode uint32, node uint64, p []byte) (body []byte, 
 	u64 := func(at int) uint64 { return binary.LittleEndian.Uint64(p[at:]) }
 	switch opcode {
 	case fuseInit:
-		return initAnswer(), 0
+		return initResponse(), 0
 	case fuseLookup:
 		if string(p) != deviceFile+"\x00" {
 			return nil, unix.ENOENT
 		}
-		return append(words(fuseFile, 0, fuseForever, fuseForever, 0), s.attributes(fuseFile)...), 0
+		return append(encodeUint64s(fuseFile, 0, fuseForever, fuseForever, 0), s.attributes(fuseFile)...), 0
 	case fuseGetattr:
-		return append(words(fuseForever, 0), s.attributes(node)...), 0
+		return append(encodeUint64s(fuseForever, 0), s.attributes(node)...), 0
 	case fuseOpen:
-		return words(0, fuseDirectIO), 0
+		return encodeUint64s(0, fuseDirectIO), 0
 	case fuseRead:
 		body = make([]byte, min(int64(u32(16)), max(s.device.size-int64(u64(8)), 0)))
 		s.device.read(body, int64(u64(8)))
@@ -124,7 +124,7 @@ func (s *fuseServer) handle(opcode uint32, node uint64, p []byte) (body []byte, 
 	case fuseWrite:
 		size := u32(16)
 		s.device.write(p[40:][:size], int64(u64(8)))
-		return words(uint64(size)), 0
+		return encodeUint64s(uint64(size)), 0
 	case fuseFsync:
 		s.device.flush()
 		return nil, 0
@@ -134,7 +134,7 @@ func (s *fuseServer) handle(opcode uint32, node uint64, p []byte) (body []byte, 
 	return nil, unix.ENOSYS
 }
 
-func initAnswer() []byte {
+func initResponse() []byte {
 	p := binary.LittleEndian.AppendUint32(nil, fuseMajor)
 	for _, v := range []uint32{fuseMinor, 0, fuseBigWrites | fuseMaxPages, 16 | 12<<16, fuseWriteMax, 1, fuseWriteMax / pageBytes} {
 		p = binary.LittleEndian.AppendUint32(p, v)
@@ -148,14 +148,14 @@ func (s *fuseServer) attributes(node uint64) []byte {
 	if node == fuseFile {
 		size, mode = uint64(s.device.size), unix.S_IFREG|0o600
 	}
-	p := words(node, size, size/512, 0, 0, 0, 0) // number, size, blocks, and times until half of their nanoseconds
+	p := encodeUint64s(node, size, size/512, 0, 0, 0, 0) // number, size, blocks, and times until half of their nanoseconds
 	for _, v := range []uint32{0, mode, 1, 0, 0, 0, pageBytes, 0} {
 		p = binary.LittleEndian.AppendUint32(p, v)
 	}
 	return p
 }
 
-func words(values ...uint64) (p []byte) {
+func encodeUint64s(values ...uint64) (p []byte) {
 	for _, v := range values {
 		p = binary.LittleEndian.AppendUint64(p, v)
 	}

@@ -13,9 +13,9 @@ import (
 // deviceBytes is the size of the test's disk.
 const deviceBytes = 512 << 20
 
-// makeFileSystem returns a device with an empty ext4.
-func makeFileSystem(folder string) (*device, error) {
-	path := filepath.Join(folder, "empty.image")
+// createFileSystem returns a device with an empty ext4.
+func createFileSystem(dir string) (*device, error) {
+	path := filepath.Join(dir, "empty.image")
 	defer os.Remove(path)
 	image, err := os.Create(path)
 	if err == nil {
@@ -25,24 +25,24 @@ func makeFileSystem(folder string) (*device, error) {
 		return nil, err
 	}
 	// All at once, so that the kernel has nothing to initialise in the background.
-	if err := tool("mkfs.ext4", "-q", "-F", "-E", "lazy_itable_init=0,lazy_journal_init=0,nodiscard", path); err != nil {
+	if err := runTool("mkfs.ext4", "-q", "-F", "-E", "lazy_itable_init=0,lazy_journal_init=0,nodiscard", path); err != nil {
 		return nil, err
 	}
 	return loadDevice(path)
 }
 
-// mounted is a device in use: shown as a file, and the file system in that file mounted through a loop device.
+// mountedDevice is a device in use: shown as a file, and the file system in that file mounted through a loop device.
 //
 // The kernel waits for this process when it reads or writes there, so this process must not wait for the kernel: what
 // touches a file of either is left to other programs. Killed, it leaves them with errors, and nothing that hangs.
-type mounted struct {
+type mountedDevice struct {
 	server *fuseServer
-	folder string // the root of the file system
+	root   string // the root of the file system
 }
 
 // mountDevice mounts the file system of the device below the folder, with these options. One that was not unmounted is repaired by its
 // journal here.
-func mountDevice(d *device, below, options string) (*mounted, error) {
+func mountDevice(d *device, below, options string) (*mountedDevice, error) {
 	shown, root := filepath.Join(below, "shown"), filepath.Join(below, "root")
 	if err := errors.Join(os.MkdirAll(shown, 0o700), os.MkdirAll(root, 0o700)); err != nil {
 		return nil, err
@@ -51,26 +51,26 @@ func mountDevice(d *device, below, options string) (*mounted, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := tool("mount", "-t", "ext4", "-o", "loop,noatime,"+options, filepath.Join(shown, deviceFile), root); err != nil {
+	if err := runTool("mount", "-t", "ext4", "-o", "loop,noatime,"+options, filepath.Join(shown, deviceFile), root); err != nil {
 		return nil, errors.Join(err, server.stop())
 	}
-	return &mounted{server, root}, nil
+	return &mountedDevice{server, root}, nil
 }
 
 // unmount ends it all. Requires: no process uses the file system. One that was killed may have writes under way in its io_uring, and
 // until they have ended the file system is busy.
-func (m *mounted) unmount() error {
-	err := tool("umount", m.folder)
-	for begun := time.Now(); err != nil && time.Since(begun) < patience; pause() {
-		err = tool("umount", m.folder)
+func (m *mountedDevice) unmount() error {
+	err := runTool("umount", m.root)
+	for start := time.Now(); err != nil && time.Since(start) < waitTimeout; pollSleep() {
+		err = runTool("umount", m.root)
 	}
 	return errors.Join(err, m.server.stop())
 }
 
-// tool runs a program of the system.
-func tool(name string, words ...string) error {
-	if out, err := exec.Command(name, words...).CombinedOutput(); err != nil {
-		return fmt.Errorf("%s %s: %w: %s", name, strings.Join(words, " "), err, out)
+// runTool runs a program of the system.
+func runTool(name string, args ...string) error {
+	if out, err := exec.Command(name, args...).CombinedOutput(); err != nil {
+		return fmt.Errorf("%s %s: %w: %s", name, strings.Join(args, " "), err, out)
 	}
 	return nil
 }

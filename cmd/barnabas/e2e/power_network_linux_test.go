@@ -7,42 +7,42 @@ import (
 	"syscall"
 )
 
-// line is what clients reach the broker by. When the power is cut, so is the line, a moment before: what a client was told
+// network is what clients reach the broker by. When the power is cut, so is the line, a moment before: what a client was told
 // has then been promised by a broker whose disk still had power.
-type line struct {
+type network struct {
 	mutex sync.RWMutex
 	down  bool
-	ends  map[*lineEnd]bool
+	conns map[*networkConn]bool
 }
 
 // dial connects a client.
-func (l *line) dial(ctx context.Context, network, host string) (net.Conn, error) {
+func (l *network) dial(ctx context.Context, network, host string) (net.Conn, error) {
 	var dialer net.Dialer
 	conn, err := dialer.DialContext(ctx, network, host)
 	if err != nil {
 		return nil, err
 	}
-	end := &lineEnd{Conn: conn, line: l}
+	end := &networkConn{Conn: conn, network: l}
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	if l.down {
 		conn.Close()
 		return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.ECONNREFUSED}
 	}
-	if l.ends == nil {
-		l.ends = make(map[*lineEnd]bool)
+	if l.conns == nil {
+		l.conns = make(map[*networkConn]bool)
 	}
-	l.ends[end] = true
+	l.conns[end] = true
 	return end, nil
 }
 
-// cut has nothing reach a client any more, at once. It returns how to close the connections, which takes longer.
-func (l *line) cut() (closeAll func()) {
+// disconnect has nothing reach a client any more, at once. It returns how to close the connections, which takes longer.
+func (l *network) disconnect() (closeAll func()) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	l.down = true
-	ends := l.ends
-	l.ends = nil
+	ends := l.conns
+	l.conns = nil
 	return func() {
 		for end := range ends {
 			end.Conn.Close()
@@ -50,33 +50,33 @@ func (l *line) cut() (closeAll func()) {
 	}
 }
 
-func (l *line) mend() {
+func (l *network) reconnect() {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	l.down = false
 }
 
-// lineEnd is the client's end of a connection.
-type lineEnd struct {
+// networkConn is the client's end of a connection.
+type networkConn struct {
 	net.Conn
-	line *line
+	network *network
 }
 
 // Read passes on what comes as long as the line is up.
-func (e *lineEnd) Read(p []byte) (int, error) {
+func (e *networkConn) Read(p []byte) (int, error) {
 	n, err := e.Conn.Read(p)
-	e.line.mutex.RLock()
-	defer e.line.mutex.RUnlock()
-	if e.line.ends[e] {
+	e.network.mutex.RLock()
+	defer e.network.mutex.RUnlock()
+	if e.network.conns[e] {
 		return n, err
 	}
 	return 0, &net.OpError{Op: "read", Err: syscall.ECONNRESET}
 }
 
 // Close ends the connection.
-func (e *lineEnd) Close() error {
-	e.line.mutex.Lock()
-	delete(e.line.ends, e)
-	e.line.mutex.Unlock()
+func (e *networkConn) Close() error {
+	e.network.mutex.Lock()
+	delete(e.network.conns, e)
+	e.network.mutex.Unlock()
 	return e.Conn.Close()
 }

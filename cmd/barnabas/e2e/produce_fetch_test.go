@@ -24,8 +24,8 @@ var codecs = []struct {
 	{"zstd", kgo.ZstdCompression(), 4},
 }
 
-// values are texts that compress well and differ.
-func values(of string, count int) (records []*kgo.Record) {
+// makeRecords are texts that compress well and differ.
+func makeRecords(of string, count int) (records []*kgo.Record) {
 	for i := range count {
 		value := fmt.Appendf(nil, "%s %04d %s", of, i, bytes.Repeat([]byte("abcd"), 20))
 		records = append(records, &kgo.Record{Key: fmt.Append(nil, i), Value: value})
@@ -36,7 +36,7 @@ func values(of string, count int) (records []*kgo.Record) {
 // TestRealProduceAndConsume goes through acknowledgements, idempotence and compression. Topics make themselves.
 func TestRealProduceAndConsume(t *testing.T) {
 	b := startBroker(t, t.TempDir())
-	t.Logf("ready in %v on an empty folder", b.took)
+	t.Logf("ready in %v on an empty folder", b.startupTime)
 	producers := []struct {
 		name    string
 		options []kgo.Opt
@@ -50,16 +50,16 @@ func TestRealProduceAndConsume(t *testing.T) {
 		for _, codec := range codecs {
 			t.Run(p.name+"-"+codec.name, func(t *testing.T) {
 				topic := p.name + "-" + codec.name
-				producer := client(t, b, append(p.options, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic(topic),
+				producer := newClient(t, b, append(p.options, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic(topic),
 					kgo.ProducerBatchCompression(codec.codec), kgo.ProducerLinger(5*time.Millisecond))...)
-				sent := values(topic, 100)
-				results := producer.ProduceSync(within(t), sent...)
+				sent := makeRecords(topic, 100)
+				results := producer.ProduceSync(testContext(t), sent...)
 				for i, r := range results {
 					if r.Err != nil || p.name != "zero" && r.Record.Offset != int64(i) {
 						t.Fatalf("record %d: offset %d, %v", i, r.Record.Offset, r.Err)
 					}
 				}
-				same(t, sent, consume(t, b, topic, kgo.NewOffset().AtStart(), len(sent)))
+				requireSameRecords(t, sent, consumeRecords(t, b, topic, kgo.NewOffset().AtStart(), len(sent)))
 				for _, header := range storedHeaders(t, b, topic) {
 					if got := header.Attributes & 7; got != codec.number {
 						t.Errorf("the batch at %d is stored with codec %d, want %d", header.FirstOffset, got, codec.number)
@@ -70,19 +70,19 @@ func TestRealProduceAndConsume(t *testing.T) {
 	}
 }
 
-// consume reads count records of partition 0, from there on.
-func consume(t *testing.T, b *broker, topic string, from kgo.Offset, count int) (got []*kgo.Record) {
+// consumeRecords reads count records of partition 0, from there on.
+func consumeRecords(t *testing.T, b *broker, topic string, from kgo.Offset, count int) (got []*kgo.Record) {
 	t.Helper()
-	c := client(t, b, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: from}}))
+	c := newClient(t, b, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: from}}))
 	defer c.Close()
-	ctx := within(t)
+	ctx := testContext(t)
 	for len(got) < count {
-		got = append(got, poll(t, ctx, c)...)
+		got = append(got, pollRecords(t, ctx, c)...)
 	}
 	return got
 }
 
-func poll(t *testing.T, ctx context.Context, c *kgo.Client) []*kgo.Record {
+func pollRecords(t *testing.T, ctx context.Context, c *kgo.Client) []*kgo.Record {
 	t.Helper()
 	fetches := c.PollFetches(ctx)
 	if errs := fetches.Errors(); len(errs) > 0 {
@@ -91,7 +91,7 @@ func poll(t *testing.T, ctx context.Context, c *kgo.Client) []*kgo.Record {
 	return fetches.Records()
 }
 
-func same(t *testing.T, want, got []*kgo.Record) {
+func requireSameRecords(t *testing.T, want, got []*kgo.Record) {
 	t.Helper()
 	if len(got) != len(want) {
 		t.Fatalf("%d records, want %d", len(got), len(want))
@@ -103,15 +103,15 @@ func same(t *testing.T, want, got []*kgo.Record) {
 	}
 }
 
-// fill produces records one by one, their timestamps a second apart, so that each is a batch.
-func fill(t *testing.T, b *broker, topic string, count int, options ...kgo.Opt) []*kgo.Record {
+// produceRecords produces records one by one, their timestamps a second apart, so that each is a batch.
+func produceRecords(t *testing.T, b *broker, topic string, count int, options ...kgo.Opt) []*kgo.Record {
 	t.Helper()
-	c := client(t, b, append(options, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic(topic))...)
+	c := newClient(t, b, append(options, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic(topic))...)
 	defer c.Close()
-	records := values(topic, count)
+	records := makeRecords(topic, count)
 	for i, r := range records {
 		r.Timestamp = time.Unix(1_700_000_000+int64(i), 0)
-		if err := c.ProduceSync(within(t), r).FirstErr(); err != nil {
+		if err := c.ProduceSync(testContext(t), r).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -121,7 +121,7 @@ func fill(t *testing.T, b *broker, topic string, count int, options ...kgo.Opt) 
 // TestRealConsumeFrom starts consumers at the start, an offset, a time, the end, and a little before it.
 func TestRealConsumeFrom(t *testing.T) {
 	b := startBroker(t, t.TempDir())
-	records := fill(t, b, "topic", 20)
+	records := produceRecords(t, b, "topic", 20)
 	for _, c := range []struct {
 		name string
 		from kgo.Offset
@@ -135,17 +135,17 @@ func TestRealConsumeFrom(t *testing.T) {
 		{"end - 3", kgo.NewOffset().AtEnd().Relative(-3), 17},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			got := consume(t, b, "topic", c.from, len(records)-c.want)
-			same(t, records[c.want:], got)
+			got := consumeRecords(t, b, "topic", c.from, len(records)-c.want)
+			requireSameRecords(t, records[c.want:], got)
 			if got[0].Offset != int64(c.want) || got[0].Timestamp.UnixMilli() != records[c.want].Timestamp.UnixMilli() {
 				t.Errorf("begins at offset %d of %v, want %d", got[0].Offset, got[0].Timestamp, c.want)
 			}
 		})
 	}
 	t.Run("end", func(t *testing.T) {
-		consumer := client(t, b, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{"topic": {0: kgo.NewOffset().AtEnd()}}))
+		consumer := newClient(t, b, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{"topic": {0: kgo.NewOffset().AtEnd()}}))
 		// What a consumer at the end sees depends on when it asks where that is: it goes on asking until it has an answer.
-		ctx, found := within(t), make(chan *kgo.Record, 1)
+		ctx, found := testContext(t), make(chan *kgo.Record, 1)
 		go func() {
 			for ctx.Err() == nil {
 				if records := consumer.PollFetches(ctx).Records(); len(records) > 0 {
@@ -154,7 +154,7 @@ func TestRealConsumeFrom(t *testing.T) {
 				}
 			}
 		}()
-		producer := client(t, b, kgo.DefaultProduceTopic("topic"))
+		producer := newClient(t, b, kgo.DefaultProduceTopic("topic"))
 		for {
 			if err := producer.ProduceSync(ctx, kgo.StringRecord("later")).FirstErr(); err != nil {
 				t.Fatal(err)
@@ -174,15 +174,15 @@ func TestRealConsumeFrom(t *testing.T) {
 // TestRealListOffsets asks for ends and times of batches of one record and of many, compressed and not.
 func TestRealListOffsets(t *testing.T) {
 	b := startBroker(t, t.TempDir())
-	fill(t, b, "plain", 10, kgo.ProducerBatchCompression(kgo.NoCompression()))
-	fill(t, b, "zstd", 10, kgo.ProducerBatchCompression(kgo.ZstdCompression()))
-	batch := values("batch", 10)
+	produceRecords(t, b, "plain", 10, kgo.ProducerBatchCompression(kgo.NoCompression()))
+	produceRecords(t, b, "zstd", 10, kgo.ProducerBatchCompression(kgo.ZstdCompression()))
+	batch := makeRecords("batch", 10)
 	for i, r := range batch {
 		r.Timestamp = time.Unix(1_700_000_000+int64(i), 0)
 	}
-	c := client(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("batch"), kgo.ProducerBatchCompression(kgo.NoCompression()),
+	c := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("batch"), kgo.ProducerBatchCompression(kgo.NoCompression()),
 		kgo.ProducerLinger(20*time.Millisecond))
-	if err := c.ProduceSync(within(t), batch...).FirstErr(); err != nil {
+	if err := c.ProduceSync(testContext(t), batch...).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
 	admin := kadm.NewClient(c)
@@ -192,7 +192,7 @@ func TestRealListOffsets(t *testing.T) {
 		}
 	}
 	for _, topic := range []string{"plain", "zstd", "batch"} {
-		for _, ask := range []struct {
+		for _, query := range []struct {
 			name            string
 			list            func(context.Context, ...string) (kadm.ListedOffsets, error)
 			want, timestamp int64
@@ -206,13 +206,13 @@ func TestRealListOffsets(t *testing.T) {
 			{"between two", after(1_700_000_004_001), 5, 1_700_000_005_000},
 			{"after all", after(1_700_000_009_001), 10, -1}, // kadm makes the end of the protocol's -1
 		} {
-			all, err := ask.list(within(t), topic)
+			all, err := query.list(testContext(t), topic)
 			if err != nil {
 				t.Fatal(err)
 			}
 			got, found := all.Lookup(topic, 0)
-			if !found || got.Err != nil || got.Offset != ask.want || got.Timestamp != ask.timestamp {
-				t.Errorf("%s of %s: %+v, want offset %d of %d", ask.name, topic, got, ask.want, ask.timestamp)
+			if !found || got.Err != nil || got.Offset != query.want || got.Timestamp != query.timestamp {
+				t.Errorf("%s of %s: %+v, want offset %d of %d", query.name, topic, got, query.want, query.timestamp)
 			}
 		}
 	}
@@ -230,11 +230,11 @@ func TestRealBothIPVersions(t *testing.T) {
 			if host == "::1" {
 				address = "[::1]:" + b.port()
 			}
-			c := client(t, b, kgo.SeedBrokers(address), kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"))
-			if err := c.ProduceSync(within(t), kgo.StringRecord(host)).FirstErr(); err != nil {
+			c := newClient(t, b, kgo.SeedBrokers(address), kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"))
+			if err := c.ProduceSync(testContext(t), kgo.StringRecord(host)).FirstErr(); err != nil {
 				t.Fatal(err)
 			}
-			brokers, err := kadm.NewClient(c).ListBrokers(within(t))
+			brokers, err := kadm.NewClient(c).ListBrokers(testContext(t))
 			if err != nil || len(brokers) != 1 || brokers[0].Host != host || fmt.Sprint(brokers[0].Port) != b.port() {
 				t.Errorf("brokers %+v, %v; want %s", brokers, err, address)
 			}

@@ -14,22 +14,22 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// raw is a connection that sends the frames it is told to, at the versions it is told to.
-type raw struct {
+// rawConn is a connection that sends the frames it is told to, at the versions it is told to.
+type rawConn struct {
 	t *testing.T
 	net.Conn
-	last int32 // correlation id
+	correlationID int32 // correlation id
 }
 
-// dial connects to the broker without a client library in between.
-func dial(t *testing.T, b *broker) *raw {
+// dialRaw connects to the broker without a client library in between.
+func dialRaw(t *testing.T, b *broker) *rawConn {
 	t.Helper()
 	conn, err := net.Dial("tcp", b.address())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	return &raw{t: t, Conn: conn}
+	return &rawConn{t: t, Conn: conn}
 }
 
 func hasIPv6() bool {
@@ -42,21 +42,21 @@ func hasIPv6() bool {
 }
 
 // send writes a request and does not wait.
-func (r *raw) send(request kmsg.Request) {
+func (r *rawConn) send(request kmsg.Request) {
 	r.t.Helper()
-	r.last++
-	frame := kmsg.NewRequestFormatter(kmsg.FormatterClientID("raw")).AppendRequest(nil, request, r.last)
+	r.correlationID++
+	frame := kmsg.NewRequestFormatter(kmsg.FormatterClientID("raw")).AppendRequest(nil, request, r.correlationID)
 	if _, err := r.Write(frame); err != nil {
 		r.t.Fatal(err)
 	}
 }
 
 // receive reads the response to the last request, and holds it to be what kmsg would write, byte for byte.
-func (r *raw) receive(request kmsg.Request) kmsg.Response {
+func (r *rawConn) receive(request kmsg.Request) kmsg.Response {
 	r.t.Helper()
-	body := r.frame()
-	if id := int32(binary.BigEndian.Uint32(body)); id != r.last {
-		r.t.Fatalf("correlation id %d, want %d", id, r.last)
+	body := r.readFrame()
+	if id := int32(binary.BigEndian.Uint32(body)); id != r.correlationID {
+		r.t.Fatalf("correlation id %d, want %d", id, r.correlationID)
 	}
 	body = body[4:]
 	response := request.ResponseKind()
@@ -76,10 +76,10 @@ func (r *raw) receive(request kmsg.Request) kmsg.Response {
 	return response
 }
 
-// frame reads one frame.
-func (r *raw) frame() []byte {
+// readFrame reads one frame.
+func (r *rawConn) readFrame() []byte {
 	r.t.Helper()
-	if err := r.SetReadDeadline(time.Now().Add(patience)); err != nil {
+	if err := r.SetReadDeadline(time.Now().Add(waitTimeout)); err != nil {
 		r.t.Fatal(err)
 	}
 	var size [4]byte
@@ -93,16 +93,16 @@ func (r *raw) frame() []byte {
 	return body
 }
 
-// ask sends a request at a version and returns the response.
-func (r *raw) ask(version int16, request kmsg.Request) kmsg.Response {
+// roundTrip sends a request at a version and returns the response.
+func (r *rawConn) roundTrip(version int16, request kmsg.Request) kmsg.Response {
 	r.t.Helper()
 	request.SetVersion(version)
 	r.send(request)
 	return r.receive(request)
 }
 
-// silentFor says whether nothing arrives for so long.
-func (r *raw) silentFor(d time.Duration) bool {
+// staysSilent says whether nothing arrives for so long.
+func (r *rawConn) staysSilent(d time.Duration) bool {
 	r.t.Helper()
 	if err := r.SetReadDeadline(time.Now().Add(d)); err != nil {
 		r.t.Fatal(err)
@@ -111,10 +111,10 @@ func (r *raw) silentFor(d time.Duration) bool {
 	return errors.Is(err, os.ErrDeadlineExceeded)
 }
 
-// closed waits until the broker has closed the connection, which must not say anything before.
-func (r *raw) closed() {
+// expectClosed waits until the broker has closed the connection, which must not say anything before.
+func (r *rawConn) expectClosed() {
 	r.t.Helper()
-	if err := r.SetReadDeadline(time.Now().Add(patience)); err != nil {
+	if err := r.SetReadDeadline(time.Now().Add(waitTimeout)); err != nil {
 		r.t.Fatal(err)
 	}
 	n, err := r.Read(make([]byte, 1))
@@ -123,18 +123,18 @@ func (r *raw) closed() {
 	}
 }
 
-// producer is who a batch is from; the zero value of a fresh one is idempotent.
-type producer struct {
+// producerState is who a batch is from; the zero value of a fresh one is idempotent.
+type producerState struct {
 	id       int64
 	epoch    int16
 	sequence int32
 }
 
-// nobody makes batches that are not idempotent.
-var nobody = producer{-1, -1, -1}
+// noProducer makes batches that are not idempotent.
+var noProducer = producerState{-1, -1, -1}
 
-// batch encodes one record batch, uncompressed.
-func batch(from producer, texts ...string) []byte {
+// encodeBatch encodes one record batch, uncompressed.
+func encodeBatch(from producerState, texts ...string) []byte {
 	var records []byte
 	for i, text := range texts {
 		record := kmsg.Record{OffsetDelta: int32(i), Value: []byte(text)}
@@ -157,7 +157,7 @@ func batch(from producer, texts ...string) []byte {
 // produceRequest is one batch for partition 0.
 func produceRequest(topic string, id [16]byte, records []byte) *kmsg.ProduceRequest {
 	request := kmsg.NewPtrProduceRequest()
-	request.Acks, request.TimeoutMillis = -1, int32(patience.Milliseconds())
+	request.Acks, request.TimeoutMillis = -1, int32(waitTimeout.Milliseconds())
 	partition := kmsg.NewProduceRequestTopicPartition()
 	partition.Records = records
 	of := kmsg.NewProduceRequestTopic()
@@ -178,18 +178,18 @@ func fetchRequest(topic string, id [16]byte, offset int64, wait time.Duration) *
 	return request
 }
 
-// describe asks for one topic by name, which makes it if it is not there.
-func (r *raw) describe(topic string) kmsg.MetadataResponseTopic {
+// ensureTopic asks for one topic by name, which makes it if it is not there.
+func (r *rawConn) ensureTopic(topic string) kmsg.MetadataResponseTopic {
 	r.t.Helper()
 	request := kmsg.NewPtrMetadataRequest()
 	request.AllowAutoTopicCreation = true
 	request.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
-	for begun := time.Now(); ; pause() {
-		found := r.ask(13, request).(*kmsg.MetadataResponse).Topics[0]
+	for start := time.Now(); ; pollSleep() {
+		found := r.roundTrip(13, request).(*kmsg.MetadataResponse).Topics[0]
 		if found.ErrorCode == 0 && len(found.Partitions) > 0 && found.Partitions[0].ErrorCode == 0 {
 			return found
 		}
-		if time.Since(begun) > patience {
+		if time.Since(start) > waitTimeout {
 			r.t.Fatalf("topic %s: %+v", topic, found)
 		}
 	}
@@ -198,11 +198,11 @@ func (r *raw) describe(topic string) kmsg.MetadataResponseTopic {
 // storedHeaders reads partition 0 of the topic as it is stored, and returns the headers of its batches.
 func storedHeaders(t *testing.T, b *broker, topic string) (headers []kmsg.RecordBatch) {
 	t.Helper()
-	r := dial(t, b)
+	r := dialRaw(t, b)
 	defer r.Close()
-	id := r.describe(topic).TopicID
-	answer := r.ask(18, fetchRequest("", id, 0, 0)).(*kmsg.FetchResponse)
-	rest := answer.Topics[0].Partitions[0].RecordBatches
+	id := r.ensureTopic(topic).TopicID
+	response := r.roundTrip(18, fetchRequest("", id, 0, 0)).(*kmsg.FetchResponse)
+	rest := response.Topics[0].Partitions[0].RecordBatches
 	for len(rest) > 0 {
 		var header kmsg.RecordBatch
 		if err := header.ReadFrom(rest); err != nil {
@@ -212,7 +212,7 @@ func storedHeaders(t *testing.T, b *broker, topic string) (headers []kmsg.Record
 		rest = rest[12+header.Length:]
 	}
 	if len(headers) == 0 {
-		t.Fatalf("%s holds nothing: %+v", topic, answer.Topics[0].Partitions[0])
+		t.Fatalf("%s holds nothing: %+v", topic, response.Topics[0].Partitions[0])
 	}
 	return headers
 }

@@ -10,11 +10,11 @@ import (
 // about these are written from the tables that the broker uses, which other tests check.
 func TestWhatWasReleasedIsThere(t *testing.T) {
 	names := make(map[string][]string) // by command or page
-	for line := range strings.Lines(read("testdata/released.txt")) {
-		if words := strings.Fields(line); words[0] != "#" {
-			last := len(words) - 1
-			of := strings.Join(words[:last], " ")
-			names[of] = append(names[of], words[last])
+	for line := range strings.Lines(readFile("testdata/released.txt")) {
+		if fields := strings.Fields(line); fields[0] != "#" {
+			last := len(fields) - 1
+			of := strings.Join(fields[:last], " ")
+			names[of] = append(names[of], fields[last])
 		}
 	}
 	if len(names) < 20 {
@@ -23,11 +23,11 @@ func TestWhatWasReleasedIsThere(t *testing.T) {
 	for of, wanted := range names {
 		var text string
 		if of == "SETTINGS" || of == "METRICS" {
-			text = read("../../../docs/" + of + ".md")
+			text = readFile("../../../docs/" + of + ".md")
 		} else {
-			help := execute(t, append(strings.Fields(of), "--help")...)
-			help.code(t)
-			text = read(help.out)
+			help := startCLI(t, append(strings.Fields(of), "--help")...)
+			help.waitExit(t)
+			text = readFile(help.stdoutPath)
 		}
 		there := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" \t\n|`,", r) })
 		for _, name := range wanted {

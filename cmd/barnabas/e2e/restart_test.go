@@ -12,25 +12,25 @@ import (
 // TestRealRestart stops and kills a broker, and looks for everything it held: records, topics with ids and settings, the
 // cluster's id, what idempotent producers sent last, and the producer ids it gave out.
 func TestRealRestart(t *testing.T) {
-	folder := t.TempDir()
-	b := startBroker(t, folder)
-	sent := fill(t, b, "records", 50)
+	dir := t.TempDir()
+	b := startBroker(t, dir)
+	sent := produceRecords(t, b, "records", 50)
 	limit := "1000"
-	admin := kadm.NewClient(client(t, b))
-	small, err := admin.CreateTopic(within(t), 2, 1, map[string]*string{"max.message.bytes": &limit}, "small")
+	admin := kadm.NewClient(newClient(t, b))
+	small, err := admin.CreateTopic(testContext(t), 2, 1, map[string]*string{"max.message.bytes": &limit}, "small")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := admin.CreateTopic(within(t), 1, 1, nil, "gone"); err != nil {
+	if _, err := admin.CreateTopic(testContext(t), 1, 1, nil, "gone"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := admin.DeleteTopics(within(t), "gone"); err != nil {
+	if _, err := admin.DeleteTopics(testContext(t), "gone"); err != nil {
 		t.Fatal(err)
 	}
 	cluster := clusterID(t, b)
-	r := dial(t, b)
-	id := r.describe("idempotent").TopicID
-	from := producer{id: initProducer(r), sequence: 0}
+	r := dialRaw(t, b)
+	id := r.ensureTopic("idempotent").TopicID
+	from := producerState{id: initProducer(r), sequence: 0}
 	if at := produceOnce(t, r, id, from); at != 0 {
 		t.Fatalf("the first batch is at %d", at)
 	}
@@ -42,25 +42,25 @@ func TestRealRestart(t *testing.T) {
 		} else {
 			end(t)
 		}
-		b = startBroker(t, folder)
-		t.Logf("ready in %v after round %d", b.took, round)
-		if b.took > 5*time.Second {
-			t.Errorf("ready after %v", b.took)
+		b = startBroker(t, dir)
+		t.Logf("ready in %v after round %d", b.startupTime, round)
+		if b.startupTime > 5*time.Second {
+			t.Errorf("ready after %v", b.startupTime)
 		}
-		same(t, sent, consume(t, b, "records", kgo.NewOffset().AtStart(), len(sent)))
-		produced(t, b, "records", int64(len(sent)))
+		requireSameRecords(t, sent, consumeRecords(t, b, "records", kgo.NewOffset().AtStart(), len(sent)))
+		checkProduceOffset(t, b, "records", int64(len(sent)))
 		sent = append(sent, &kgo.Record{Value: []byte("value")})
 
-		listed, err := kadm.NewClient(client(t, b)).ListTopics(within(t))
+		listed, err := kadm.NewClient(newClient(t, b)).ListTopics(testContext(t))
 		if err != nil || len(listed) != 3 || listed["small"].ID != small.ID || len(listed["small"].Partitions) != 2 {
 			t.Errorf("topics %+v, %v", listed, err)
 		}
-		tooLarge(t, b, "small")
+		checkMessageTooLarge(t, b, "small")
 		if got := clusterID(t, b); got != cluster {
 			t.Errorf("cluster %s, was %s", got, cluster)
 		}
 
-		r := dial(t, b)
+		r := dialRaw(t, b)
 		if at := produceOnce(t, r, id, from); at != int64(round) {
 			t.Errorf("the last batch, sent again, is at %d, was at %d", at, round)
 		}
@@ -78,23 +78,23 @@ func TestRealRestart(t *testing.T) {
 
 func clusterID(t *testing.T, b *broker) string {
 	t.Helper()
-	metadata, err := kadm.NewClient(client(t, b)).BrokerMetadata(within(t))
+	metadata, err := kadm.NewClient(newClient(t, b)).BrokerMetadata(testContext(t))
 	if err != nil || metadata.Cluster == "" {
 		t.Fatalf("%+v, %v", metadata, err)
 	}
 	return metadata.Cluster
 }
 
-func initProducer(r *raw) int64 {
+func initProducer(r *rawConn) int64 {
 	r.t.Helper()
-	return r.ask(5, kmsg.NewPtrInitProducerIDRequest()).(*kmsg.InitProducerIDResponse).ProducerID
+	return r.roundTrip(5, kmsg.NewPtrInitProducerIDRequest()).(*kmsg.InitProducerIDResponse).ProducerID
 }
 
 // produceOnce sends one batch of one record and returns its offset.
-func produceOnce(t *testing.T, r *raw, topic [16]byte, from producer) int64 {
+func produceOnce(t *testing.T, r *rawConn, topic [16]byte, from producerState) int64 {
 	t.Helper()
-	answer := r.ask(13, produceRequest("", topic, batch(from, "value"))).(*kmsg.ProduceResponse)
-	partition := answer.Topics[0].Partitions[0]
+	response := r.roundTrip(13, produceRequest("", topic, encodeBatch(from, "value"))).(*kmsg.ProduceResponse)
+	partition := response.Topics[0].Partitions[0]
 	if partition.ErrorCode != 0 {
 		t.Fatalf("%+v", partition)
 	}

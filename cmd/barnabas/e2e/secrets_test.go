@@ -12,22 +12,22 @@ import (
 // TestRealSecretsStayHidden gives a broker a password in every way there is, and looks for it in all that the broker and our commands say.
 func TestRealSecretsStayHidden(t *testing.T) {
 	const secret = "hunter2"
-	folder, file := filepath.Join(t.TempDir(), "data"), filepath.Join(t.TempDir(), "server.properties")
+	dir, file := filepath.Join(t.TempDir(), "data"), filepath.Join(t.TempDir(), "server.properties")
 	text := "ssl.key.password=" + secret + "\nmy.plugin.password=" + secret + "\n"
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	b := startBroker(t, folder, "--config", file, "--set", "ssl.keystore.type=${file:"+file+":my.plugin.password}",
+	b := startBroker(t, dir, "--config", file, "--set", "ssl.keystore.type=${file:"+file+":my.plugin.password}",
 		"--set", "config.providers=file", "--set", "config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider",
 		"--set", "sasl.jaas.config="+secret)
-	var said strings.Builder
-	run := func(code int, words ...string) {
+	var output strings.Builder
+	run := func(code int, args ...string) {
 		t.Helper()
-		stdout, stderr, got := runToEnd(t, words...)
+		stdout, stderr, got := runCLI(t, args...)
 		if got != code {
-			t.Errorf("%v: exit %d\n%s%s", words, got, stdout, stderr)
+			t.Errorf("%v: exit %d\n%s%s", args, got, stdout, stderr)
 		}
-		said.WriteString(stdout + stderr)
+		output.WriteString(stdout + stderr)
 	}
 	at := "--bootstrap-server=" + b.address()
 	for _, name := range []string{"ssl.key.password", "listener.name.plaintext.ssl.key.password", "config.providers.vault.param.token"} {
@@ -42,7 +42,7 @@ func TestRealSecretsStayHidden(t *testing.T) {
 	run(2, "start", "--set", "ssl.key.password "+secret)
 	b.stop(t)
 	stored := false
-	err := filepath.WalkDir(folder, func(path string, entry fs.DirEntry, err error) error {
+	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || entry.Name() == ".lock" {
 			return err
 		}
@@ -55,12 +55,12 @@ func TestRealSecretsStayHidden(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	run(0, "doctor", "--data", folder)
-	said.WriteString(b.said())
-	if !stored || !strings.Contains(said.String(), "ssl.key.password=[hidden]") {
-		t.Errorf("the password was not altered, or nobody was told:\n%s", b.said())
+	run(0, "doctor", "--data", dir)
+	output.WriteString(b.stderr())
+	if !stored || !strings.Contains(output.String(), "ssl.key.password=[hidden]") {
+		t.Errorf("the password was not altered, or nobody was told:\n%s", b.stderr())
 	}
-	for line := range strings.Lines(said.String()) {
+	for line := range strings.Lines(output.String()) {
 		if strings.Contains(line, secret) {
 			t.Error(line)
 		}

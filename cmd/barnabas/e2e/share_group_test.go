@@ -18,8 +18,8 @@ import (
 	"barnabas/net/brokertest"
 )
 
-// sharing starts a broker with so many records of at least so many bytes in the topic "jobs", which has one partition, and a share group that begins with the first.
-func sharing(t *testing.T, records, bytes int) *brokertest.Broker {
+// startShareBroker starts a broker with so many records of at least so many bytes in the topic "jobs", which has one partition, and a share group that begins with the first.
+func startShareBroker(t *testing.T, records, bytes int) *brokertest.Broker {
 	t.Helper()
 	b := brokertest.Start(t, "offsets.topic.num.partitions=1", "share.coordinator.state.topic.num.partitions=1",
 		"group.share.min.heartbeat.interval.ms=200", "group.share.heartbeat.interval.ms=200")
@@ -32,7 +32,7 @@ func sharing(t *testing.T, records, bytes int) *brokertest.Broker {
 	for i := range records {
 		all = append(all, kgo.StringRecord(fmt.Sprintf("%sjob-%d", strings.Repeat("x", bytes), i)))
 	}
-	if err := c.ProduceSync(within(t), all...).FirstErr(); err != nil {
+	if err := c.ProduceSync(testContext(t), all...).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
 	m := kmsg.NewPtrIncrementalAlterConfigsRequest()
@@ -43,9 +43,9 @@ func sharing(t *testing.T, records, bytes int) *brokertest.Broker {
 	row.Name, row.Value = "share.auto.offset.reset", &earliest
 	of.Configs = append(of.Configs, row)
 	m.Resources = append(m.Resources, of)
-	answer, err := m.RequestWith(within(t), c)
-	if err != nil || answer.Resources[0].ErrorCode != 0 {
-		t.Fatal(err, answer)
+	response, err := m.RequestWith(testContext(t), c)
+	if err != nil || response.Resources[0].ErrorCode != 0 {
+		t.Fatal(err, response)
 	}
 	return b
 }
@@ -55,8 +55,8 @@ func sharing(t *testing.T, records, bytes int) *brokertest.Broker {
 func TestRealShareGroup(t *testing.T) {
 	t.Parallel()
 	const records = 300
-	b := sharing(t, records, 0)
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	b := startShareBroker(t, records, 0)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	done, tries := map[string]int{}, map[string]int32{}
@@ -122,9 +122,9 @@ func TestRealShareGroup(t *testing.T) {
 func TestRealConsumeShared(t *testing.T) {
 	t.Parallel()
 	const records = 100
-	b := sharing(t, records, 1000)
-	words := []string{"consume", "jobs", "--share", "workers", "-b", b.Address()}
-	killed := exec.Command(realBinary(t), words...)
+	b := startShareBroker(t, records, 1000)
+	args := []string{"consume", "jobs", "--share", "workers", "-b", b.Address()}
+	killed := exec.Command(binaryPath(t), args...)
 	pipe, err := killed.StdoutPipe() // which is too small for the records, so that it can't say that they are done
 	if err = errors.Join(err, killed.Start()); err != nil {
 		t.Fatal(err)
@@ -134,23 +134,23 @@ func TestRealConsumeShared(t *testing.T) {
 	}
 	var others []*process
 	for range 9 {
-		others = append(others, execute(t, words...))
+		others = append(others, startCLI(t, args...))
 	}
 	_ = killed.Process.Kill()
 	_ = killed.Wait()
 	done := func() (all []string) {
 		for _, p := range others {
-			all = append(all, strings.Fields(read(p.out))...)
+			all = append(all, strings.Fields(readFile(p.stdoutPath))...)
 		}
 		return all
 	}
-	await(t, others[0], "all records", func() bool { return len(done()) >= records })
+	waitFor(t, others[0], "all records", func() bool { return len(done()) >= records })
 	for _, p := range others {
-		if err := p.command.Process.Signal(os.Interrupt); err != nil {
+		if err := p.cmd.Process.Signal(os.Interrupt); err != nil {
 			t.Fatal(err)
 		}
-		if code := p.code(t); code != 0 || p.said() != "" {
-			t.Errorf("exit %d, %s", code, p.said())
+		if code := p.waitExit(t); code != 0 || p.stderr() != "" {
+			t.Errorf("exit %d, %s", code, p.stderr())
 		}
 	}
 	if all := done(); len(all) != records || len(slices.Compact(slices.Sorted(slices.Values(all)))) != records {
@@ -167,11 +167,11 @@ func TestRealConsumeSharedToEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	if err := c.ProduceSync(within(t), kgo.StringRecord("one"), kgo.StringRecord("two")).FirstErr(); err != nil {
+	if err := c.ProduceSync(testContext(t), kgo.StringRecord("one"), kgo.StringRecord("two")).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	p := execute(t, "consume", "jobs", "--share", "workers", "-e", "-b", b.Address())
-	if code := p.code(t); code != exitDone || strings.Join(strings.Fields(read(p.out)), " ") != "one two" {
-		t.Errorf("exit %d with %q: %s", code, read(p.out), p.said())
+	p := startCLI(t, "consume", "jobs", "--share", "workers", "-e", "-b", b.Address())
+	if code := p.waitExit(t); code != exitOK || strings.Join(strings.Fields(readFile(p.stdoutPath)), " ") != "one two" {
+		t.Errorf("exit %d with %q: %s", code, readFile(p.stdoutPath), p.stderr())
 	}
 }

@@ -14,20 +14,20 @@ import (
 
 // TestRealStartThatFails shows the exit code and the reason given.
 func TestRealStartThatFails(t *testing.T) {
-	folder := t.TempDir()
-	b := startBroker(t, folder)
+	dir := t.TempDir()
+	b := startBroker(t, dir)
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, []byte("num.partitions=x\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
-		name  string
-		words []string
-		code  int
-		want  []string // parts of the last line but "see: …"
+		name string
+		args []string
+		code int
+		want []string // parts of the last line but "see: …"
 	}{
 		{"taken port", []string{"--listen", b.address(), "--data", t.TempDir()}, 1, []string{b.address(), "in use", "another program listens there"}},
-		{"folder in use", []string{"--listen", "localhost:0", "--data", folder}, 1, []string{folder, "another broker runs in"}},
+		{"folder in use", []string{"--listen", "localhost:0", "--data", dir}, 1, []string{dir, "another broker runs in"}},
 		{"a file as folder", []string{"--listen", "localhost:0", "--data", file}, 1, []string{file, "is no folder"}},
 		{"folder below a file", []string{"--listen", "localhost:0", "--data", filepath.Join(file, "data")}, 1, []string{file, "is no folder"}},
 		{"address of another machine", []string{"--listen", "192.0.2.1:0", "--data", t.TempDir()}, 1, []string{"192.0.2.1"}},
@@ -39,29 +39,29 @@ func TestRealStartThatFails(t *testing.T) {
 		{"listener without port", []string{"--listen", "localhost"}, 2, []string{"HOST:PORT"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			p := execute(t, append([]string{"start"}, c.words...)...)
-			code := p.code(t)
-			said := strings.Split(strings.TrimSpace(p.said()), "\n")
-			last := said[len(said)-1]
-			if code == 2 && len(said) > 1 {
-				last = said[len(said)-2]
+			p := startCLI(t, append([]string{"start"}, c.args...)...)
+			code := p.waitExit(t)
+			output := strings.Split(strings.TrimSpace(p.stderr()), "\n")
+			last := output[len(output)-1]
+			if code == 2 && len(output) > 1 {
+				last = output[len(output)-2]
 			}
 			for _, want := range c.want {
 				if code != c.code || !strings.Contains(last, want) {
 					t.Fatalf("exit %d, want %d, with %q in the line\n%s", code, c.code, want, last)
 				}
 			}
-			if data := read(p.out); data != "" {
+			if data := readFile(p.stdoutPath); data != "" {
 				t.Errorf("stdout has %q", data)
 			}
 		})
 	}
-	produced(t, b, describedTopic(t, b), 0) // it did not suffer from the others
+	checkProduceOffset(t, b, createDefaultTopic(t, b), 0) // it did not suffer from the others
 }
 
-func describedTopic(t *testing.T, b *broker) string {
+func createDefaultTopic(t *testing.T, b *broker) string {
 	t.Helper()
-	dial(t, b).describe("topic")
+	dialRaw(t, b).ensureTopic("topic")
 	return "topic"
 }
 
@@ -70,18 +70,18 @@ func TestRealStop(t *testing.T) {
 	for _, signal := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM} {
 		t.Run(signal.String(), func(t *testing.T) {
 			b := startBroker(t, t.TempDir())
-			r := dial(t, b)
-			id := r.describe("topic").TopicID
+			r := dialRaw(t, b)
+			id := r.ensureTopic("topic").TopicID
 			waiting := fetchRequest("", id, 0, 10*time.Minute)
 			waiting.SetVersion(18)
 			r.send(waiting)
-			if err := b.command.Process.Signal(signal); err != nil {
+			if err := b.cmd.Process.Signal(signal); err != nil {
 				t.Fatal(err)
 			}
-			if code := b.code(t); code != 0 || !strings.HasSuffix(b.said(), "stopped\n") {
-				t.Errorf("exit %d:\n%s", code, b.said())
+			if code := b.waitExit(t); code != 0 || !strings.HasSuffix(b.stderr(), "stopped\n") {
+				t.Errorf("exit %d:\n%s", code, b.stderr())
 			}
-			if data := read(b.out); data != "" {
+			if data := readFile(b.stdoutPath); data != "" {
 				t.Errorf("stdout has %q", data)
 			}
 		})
@@ -90,7 +90,7 @@ func TestRealStop(t *testing.T) {
 
 // TestRealStartWhenNobodyReadsTheLog has a stderr that is a pipe without a reader.
 func TestRealStartWhenNobodyReadsTheLog(t *testing.T) {
-	path := realBinary(t)
+	path := binaryPath(t)
 	reader, writer, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -104,9 +104,9 @@ func TestRealStartWhenNobodyReadsTheLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	go func() {
-		begun := time.Now()
-		for _, err := os.Stat(ready); err != nil && time.Since(begun) < patience; _, err = os.Stat(ready) {
-			pause()
+		start := time.Now()
+		for _, err := os.Stat(ready); err != nil && time.Since(start) < waitTimeout; _, err = os.Stat(ready) {
+			pollSleep()
 		}
 		_ = command.Process.Signal(syscall.SIGTERM)
 	}()
@@ -118,8 +118,8 @@ func TestRealStartWhenNobodyReadsTheLog(t *testing.T) {
 // TestRealReadyFile listens twice: a line each, with ports that are open when the file is there. What an earlier start
 // left goes away before.
 func TestRealReadyFile(t *testing.T) {
-	folder := t.TempDir()
-	b := startBroker(t, folder, "--listen", "127.0.0.1:0", "--listen", "localhost:0")
+	dir := t.TempDir()
+	b := startBroker(t, dir, "--listen", "127.0.0.1:0", "--listen", "localhost:0")
 	if len(b.addresses) != 2 || !strings.HasPrefix(b.addresses[0], "127.0.0.1:") || !strings.HasPrefix(b.addresses[1], "localhost:") {
 		t.Errorf("the ready file has %q", b.addresses)
 	}
@@ -131,21 +131,21 @@ func TestRealReadyFile(t *testing.T) {
 		}
 		_ = conn.Close()
 	}
-	if b.took > 5*time.Second {
-		t.Errorf("ready after %v", b.took)
+	if b.startupTime > 5*time.Second {
+		t.Errorf("ready after %v", b.startupTime)
 	}
-	t.Logf("ready in %v", b.took)
-	for _, word := range []string{"barnabas ", "listeners ", b.address(), "data ", folder, "file system ", "disk ", "durability ", "ready in "} {
-		if !strings.Contains(b.said(), word) {
-			t.Errorf("it does not say %q:\n%s", word, b.said())
+	t.Logf("ready in %v", b.startupTime)
+	for _, word := range []string{"barnabas ", "listeners ", b.address(), "data ", dir, "file system ", "disk ", "durability ", "ready in "} {
+		if !strings.Contains(b.stderr(), word) {
+			t.Errorf("it does not say %q:\n%s", word, b.stderr())
 		}
 	}
 	// This one can't start, and must not leave a file that says it did.
-	late := execute(t, "start", "--data", folder, "--listen", "localhost:0", "--ready-file", b.ready)
-	if code := late.code(t); code != 1 {
-		t.Errorf("exit %d:\n%s", code, late.said())
+	late := startCLI(t, "start", "--data", dir, "--listen", "localhost:0", "--ready-file", b.readyFile)
+	if code := late.waitExit(t); code != 1 {
+		t.Errorf("exit %d:\n%s", code, late.stderr())
 	}
-	if _, err := os.Stat(b.ready); !os.IsNotExist(err) {
+	if _, err := os.Stat(b.readyFile); !os.IsNotExist(err) {
 		t.Errorf("the old ready file is still there: %v", err)
 	}
 }
@@ -158,7 +158,7 @@ func TestRealWarnings(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := startBroker(t, t.TempDir(), "--config", file)
-	warnings := slices.DeleteFunc(strings.Split(b.said(), "\n"), func(line string) bool { return !strings.Contains(line, "warning") })
+	warnings := slices.DeleteFunc(strings.Split(b.stderr(), "\n"), func(line string) bool { return !strings.Contains(line, "warning") })
 	want := "warning: settings of Kafka that have no effect here: "
 	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], want) {
 		t.Fatalf("%q", warnings)
@@ -168,7 +168,7 @@ func TestRealWarnings(t *testing.T) {
 			t.Errorf("%s is not there once: %s", name, warnings[0])
 		}
 	}
-	if n := len(dial(t, b).describe("topic").Partitions); n != 2 {
+	if n := len(dialRaw(t, b).ensureTopic("topic").Partitions); n != 2 {
 		t.Errorf("%d partitions, num.partitions is 2", n)
 	}
 }

@@ -12,12 +12,12 @@ func TestRealTLS(t *testing.T) {
 	for _, brokers := range []string{"1", "3"} {
 		t.Run(brokers+" brokers", func(t *testing.T) {
 			b := startBroker(t, filepath.Join(t.TempDir(), "data"), "--tls", "--brokers", brokers)
-			file := filepath.Join(b.command.Dir, clientFile)
-			run := func(code int, words ...string) string {
+			file := filepath.Join(b.cmd.Dir, clientConfigFile)
+			run := func(code int, args ...string) string {
 				t.Helper()
-				stdout, stderr, got := runToEnd(t, words...)
+				stdout, stderr, got := runCLI(t, args...)
 				if got != code {
-					t.Errorf("%v: exit %d\n%s%s", words, got, stdout, stderr)
+					t.Errorf("%v: exit %d\n%s%s", args, got, stdout, stderr)
 				}
 				return stdout + stderr
 			}
@@ -25,8 +25,8 @@ func TestRealTLS(t *testing.T) {
 			if all := run(0, "topic", "list", "--command-config", file); !strings.Contains(all, "orders") {
 				t.Error(all)
 			}
-			if said := run(1, "topic", "list", "-b", b.address()); !strings.Contains(said, "--command-config") {
-				t.Errorf("who comes in clear is not told how to come in: %s", said)
+			if output := run(1, "topic", "list", "-b", b.address()); !strings.Contains(output, "--command-config") {
+				t.Errorf("who comes in clear is not told how to come in: %s", output)
 			}
 			if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
 				t.Errorf("%v, %v", info, err)
@@ -39,17 +39,17 @@ func TestRealTLS(t *testing.T) {
 // With --acls a new user may do nothing until an ACL allows it, whichever broker it reaches.
 func TestRealTLSWithACLs(t *testing.T) {
 	b := startBroker(t, filepath.Join(t.TempDir(), "data"), "--tls", "--acls", "--brokers", "3")
-	admin, user := filepath.Join(b.command.Dir, clientFile), filepath.Join(t.TempDir(), "shop.properties")
-	run := func(code int, config string, words ...string) string {
+	admin, user := filepath.Join(b.cmd.Dir, clientConfigFile), filepath.Join(t.TempDir(), "shop.properties")
+	run := func(code int, config string, args ...string) string {
 		t.Helper()
-		stdout, stderr, got := runToEnd(t, append(words, "--command-config", config)...)
+		stdout, stderr, got := runCLI(t, append(args, "--command-config", config)...)
 		if got != code {
-			t.Errorf("%v: exit %d, want %d\n%s%s", words, got, code, stdout, stderr)
+			t.Errorf("%v: exit %d, want %d\n%s%s", args, got, code, stdout, stderr)
 		}
 		return stderr
 	}
-	if said := run(0, admin, "user", "create", "shop", "--out", user); strings.Contains(said, "ACLs are off") {
-		t.Error(said)
+	if output := run(0, admin, "user", "create", "shop", "--out", user); strings.Contains(output, "ACLs are off") {
+		t.Error(output)
 	}
 	run(1, user, "topic", "create", "orders")
 	run(0, admin, "acl", "allow", "shop", "create", "orders")

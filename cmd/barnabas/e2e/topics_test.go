@@ -14,62 +14,62 @@ import (
 // TestRealTopics makes, lists and deletes topics.
 func TestRealTopics(t *testing.T) {
 	b := startBroker(t, t.TempDir(), "--set", "num.partitions=4")
-	admin := kadm.NewClient(client(t, b))
+	admin := kadm.NewClient(newClient(t, b))
 	limit := "1000"
 	configs := map[string]*string{"max.message.bytes": &limit}
-	made, err := admin.CreateTopic(within(t), 3, 1, configs, "small")
-	if err != nil || made.ID == (kadm.TopicID{}) || made.NumPartitions != 3 || made.ReplicationFactor != 1 {
-		t.Fatalf("%+v, %v", made, err)
+	created, err := admin.CreateTopic(testContext(t), 3, 1, configs, "small")
+	if err != nil || created.ID == (kadm.TopicID{}) || created.NumPartitions != 3 || created.ReplicationFactor != 1 {
+		t.Fatalf("%+v, %v", created, err)
 	}
-	if made, err := admin.CreateTopic(within(t), -1, -1, nil, "defaults"); err != nil || made.NumPartitions != 4 {
-		t.Fatalf("%+v, %v", made, err)
+	if created, err := admin.CreateTopic(testContext(t), -1, -1, nil, "defaults"); err != nil || created.NumPartitions != 4 {
+		t.Fatalf("%+v, %v", created, err)
 	}
-	listed, err := admin.ListTopics(within(t))
-	if err != nil || len(listed) != 2 || listed["small"].ID != made.ID || len(listed["small"].Partitions) != 3 {
+	listed, err := admin.ListTopics(testContext(t))
+	if err != nil || len(listed) != 2 || listed["small"].ID != created.ID || len(listed["small"].Partitions) != 3 {
 		t.Fatalf("%+v, %v", listed, err)
 	}
-	tooLarge(t, b, "small")
-	produced(t, b, "small", 0)
+	checkMessageTooLarge(t, b, "small")
+	checkProduceOffset(t, b, "small", 0)
 
 	// By id, and by an id that nobody has.
-	r := dial(t, b)
+	r := dialRaw(t, b)
 	request := kmsg.NewPtrMetadataRequest()
-	request.Topics = []kmsg.MetadataRequestTopic{{TopicID: made.ID}, {TopicID: [16]byte{1}}}
-	described := r.ask(13, request).(*kmsg.MetadataResponse).Topics
+	request.Topics = []kmsg.MetadataRequestTopic{{TopicID: created.ID}, {TopicID: [16]byte{1}}}
+	described := r.roundTrip(13, request).(*kmsg.MetadataResponse).Topics
 	if *described[0].Topic != "small" || described[1].ErrorCode != kerr.UnknownTopicID.Code {
 		t.Errorf("%+v", described)
 	}
 
-	deleted, err := admin.DeleteTopics(within(t), "small", "absent")
+	deleted, err := admin.DeleteTopics(testContext(t), "small", "absent")
 	if err != nil || deleted["small"].Err != nil || !errors.Is(deleted["absent"].Err, kerr.UnknownTopicOrPartition) {
 		t.Fatalf("%+v, %v", deleted, err)
 	}
-	if listed, err := admin.ListTopics(within(t)); err != nil || listed.Has("small") {
+	if listed, err := admin.ListTopics(testContext(t)); err != nil || listed.Has("small") {
 		t.Errorf("%+v, %v", listed, err)
 	}
-	again, err := admin.CreateTopic(within(t), 1, 1, nil, "small")
-	if err != nil || again.ID == made.ID {
+	again, err := admin.CreateTopic(testContext(t), 1, 1, nil, "small")
+	if err != nil || again.ID == created.ID {
 		t.Errorf("%+v, %v", again, err)
 	}
-	produced(t, b, "small", 0) // as in an empty topic
+	checkProduceOffset(t, b, "small", 0) // as in an empty topic
 }
 
-// produced produces one record to partition 0 and says where it must be.
-func produced(t *testing.T, b *broker, topic string, want int64) {
+// checkProduceOffset produces one record to partition 0 and says where it must be.
+func checkProduceOffset(t *testing.T, b *broker, topic string, want int64) {
 	t.Helper()
-	c := client(t, b, kgo.DefaultProduceTopic(topic), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	c := newClient(t, b, kgo.DefaultProduceTopic(topic), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	defer c.Close()
-	if r, err := c.ProduceSync(within(t), kgo.StringRecord("value")).First(); err != nil || r.Offset != want {
+	if r, err := c.ProduceSync(testContext(t), kgo.StringRecord("value")).First(); err != nil || r.Offset != want {
 		t.Errorf("produced at offset %d, %v; want %d", r.Offset, err, want)
 	}
 }
 
-// tooLarge produces a batch that is too large for a topic made with max.message.bytes=1000.
-func tooLarge(t *testing.T, b *broker, topic string) {
+// checkMessageTooLarge produces a batch that is too large for a topic made with max.message.bytes=1000.
+func checkMessageTooLarge(t *testing.T, b *broker, topic string) {
 	t.Helper()
-	c := client(t, b, kgo.DefaultProduceTopic(topic), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	c := newClient(t, b, kgo.DefaultProduceTopic(topic), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	defer c.Close()
-	err := c.ProduceSync(within(t), kgo.StringRecord(strings.Repeat("x", 2000))).FirstErr()
+	err := c.ProduceSync(testContext(t), kgo.StringRecord(strings.Repeat("x", 2000))).FirstErr()
 	if !errors.Is(err, kerr.MessageTooLarge) {
 		t.Errorf("2000 bytes in a topic with max.message.bytes=1000: %v", err)
 	}
@@ -78,8 +78,8 @@ func tooLarge(t *testing.T, b *broker, topic string) {
 // TestRealTopicsRefused asks for topics that can't be, and shows the error and that its message says what is wrong.
 func TestRealTopicsRefused(t *testing.T) {
 	b := startBroker(t, t.TempDir())
-	admin := kadm.NewClient(client(t, b))
-	if _, err := admin.CreateTopic(within(t), 1, 1, nil, "there"); err != nil {
+	admin := kadm.NewClient(newClient(t, b))
+	if _, err := admin.CreateTopic(testContext(t), 1, 1, nil, "there"); err != nil {
 		t.Fatal(err)
 	}
 	text := func(s string) *string { return &s }
@@ -104,15 +104,15 @@ func TestRealTopicsRefused(t *testing.T) {
 		{"new", 1, 1, map[string]*string{"retention.ms": text("soon")}, kerr.InvalidConfig, "soon"},
 		{"new", 1, 1, map[string]*string{"retention.ms": nil}, kerr.InvalidConfig, "retention.ms"},
 	} {
-		answer, err := admin.CreateTopic(within(t), c.partitions, c.factor, c.configs, c.topic)
-		if !errors.Is(err, c.want) || !strings.Contains(answer.ErrMessage, c.message) {
-			t.Errorf("%s, %d partitions, factor %d: %v %q; want %v with %q", c.topic, c.partitions, c.factor, err, answer.ErrMessage, c.want, c.message)
+		response, err := admin.CreateTopic(testContext(t), c.partitions, c.factor, c.configs, c.topic)
+		if !errors.Is(err, c.want) || !strings.Contains(response.ErrMessage, c.message) {
+			t.Errorf("%s, %d partitions, factor %d: %v %q; want %v with %q", c.topic, c.partitions, c.factor, err, response.ErrMessage, c.want, c.message)
 		}
 	}
-	if validated, err := admin.ValidateCreateTopics(within(t), 1, 1, nil, "new"); err != nil || validated["new"].Err != nil {
+	if validated, err := admin.ValidateCreateTopics(testContext(t), 1, 1, nil, "new"); err != nil || validated["new"].Err != nil {
 		t.Errorf("%+v, %v", validated, err)
 	}
-	if listed, err := admin.ListTopics(within(t)); err != nil || len(listed) != 1 {
+	if listed, err := admin.ListTopics(testContext(t)); err != nil || len(listed) != 1 {
 		t.Errorf("a refused topic is there: %+v, %v", listed, err)
 	}
 }
@@ -120,8 +120,8 @@ func TestRealTopicsRefused(t *testing.T) {
 // TestRealNoAutoCreation switches it off.
 func TestRealNoAutoCreation(t *testing.T) {
 	b := startBroker(t, t.TempDir(), "--set", "auto.create.topics.enable=false")
-	c := client(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.UnknownTopicRetries(0))
-	if err := c.ProduceSync(within(t), kgo.StringRecord("value")).FirstErr(); !errors.Is(err, kerr.UnknownTopicOrPartition) {
+	c := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.UnknownTopicRetries(0))
+	if err := c.ProduceSync(testContext(t), kgo.StringRecord("value")).FirstErr(); !errors.Is(err, kerr.UnknownTopicOrPartition) {
 		t.Errorf("produced to a topic that nobody made: %v", err)
 	}
 }

@@ -24,15 +24,15 @@ type upgradeLoad struct {
 	stop    context.CancelFunc
 	running sync.WaitGroup
 
-	lock   sync.Mutex
-	next   int            // the value of the next record
-	told   map[int]bool   // that were acknowledged
-	read   map[string]int // by the group
-	failed int
+	mutex    sync.Mutex
+	next     int            // the value of the next record
+	acked    map[int]bool   // that were acknowledged
+	consumed map[string]int // by the group
+	failed   int
 }
 
-// begin writes one record after the other, and commits what the group has read each time.
-func (l *upgradeLoad) begin(addresses []string) {
+// start writes one record after the other, and commits what the group has read each time.
+func (l *upgradeLoad) start(addresses []string) {
 	ctx, stop := context.WithCancel(context.Background())
 	l.stop = stop
 	l.running.Go(func() {
@@ -42,13 +42,13 @@ func (l *upgradeLoad) begin(addresses []string) {
 			l.next++
 			all.Add(1)
 			l.client.Produce(context.Background(), &kgo.Record{Topic: "orders", Value: []byte(strconv.Itoa(value))}, func(_ *kgo.Record, err error) {
-				l.lock.Lock()
-				defer l.lock.Unlock()
+				l.mutex.Lock()
+				defer l.mutex.Unlock()
 				if err != nil {
 					l.failed++
 					l.t.Logf("record %d: %v", value, err)
 				} else {
-					l.told[value] = true
+					l.acked[value] = true
 				}
 				all.Done()
 			})
@@ -65,9 +65,9 @@ func (l *upgradeLoad) begin(addresses []string) {
 		defer member.Close()
 		for ctx.Err() == nil {
 			member.PollFetches(ctx).EachRecord(func(r *kgo.Record) {
-				l.lock.Lock()
-				l.read[string(r.Value)]++
-				l.lock.Unlock()
+				l.mutex.Lock()
+				l.consumed[string(r.Value)]++
+				l.mutex.Unlock()
 			})
 			if err := member.CommitUncommittedOffsets(ctx); err != nil && ctx.Err() == nil {
 				l.t.Logf("the group's offsets: %v", err)
@@ -78,9 +78,9 @@ func (l *upgradeLoad) begin(addresses []string) {
 
 // progress returns how many records were acknowledged, and how many the group has read.
 func (l *upgradeLoad) progress() (told, read int) {
-	l.lock.Lock()
-	defer l.lock.Unlock()
-	return len(l.told), len(l.read)
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	return len(l.acked), len(l.consumed)
 }
 
 // TestUpgrade takes a cluster of a released version to this one under load, one broker after the other, and back. Most are stopped, and one
@@ -89,10 +89,10 @@ func TestUpgrade(t *testing.T) {
 	if *upgradeFrom == "" {
 		t.Skip("-upgrade.from names no binary of a released version")
 	}
-	files := writeProperties(t, t.TempDir())
+	files := writeClusterConfigs(t, t.TempDir())
 	launch := func(binary, file string) *broker {
-		b := &broker{ready: filepath.Join(t.TempDir(), "ready")}
-		b.process = run(t, exec.Command(binary, "start", "--config", file, "--ready-file", b.ready))
+		b := &broker{readyFile: filepath.Join(t.TempDir(), "ready")}
+		b.process = startProcess(t, exec.Command(binary, "start", "--config", file, "--ready-file", b.readyFile))
 		return b
 	}
 	var nodes []*broker
@@ -101,19 +101,19 @@ func TestUpgrade(t *testing.T) {
 	}
 	var addresses []string
 	for _, n := range nodes {
-		n.await(t, time.Now())
+		n.waitReady(t, time.Now())
 		addresses = append(addresses, n.address())
 	}
-	l := &upgradeLoad{t: t, told: make(map[int]bool), read: make(map[string]int)}
-	l.client = client(t, nodes[0], kgo.SeedBrokers(addresses...))
+	l := &upgradeLoad{t: t, acked: make(map[int]bool), consumed: make(map[string]int)}
+	l.client = newClient(t, nodes[0], kgo.SeedBrokers(addresses...))
 	admin := kadm.NewClient(l.client)
-	if _, err := admin.CreateTopic(within(t), 1, 3, nil, "orders"); err != nil {
+	if _, err := admin.CreateTopic(testContext(t), 1, 3, nil, "orders"); err != nil {
 		t.Fatal(err)
 	}
 	inSync := func() {
 		t.Helper()
-		for begun := time.Now(); time.Since(begun) < 2*patience; time.Sleep(50 * time.Millisecond) {
-			topics, err := admin.ListTopicsWithInternal(within(t))
+		for began := time.Now(); time.Since(began) < 2*waitTimeout; time.Sleep(50 * time.Millisecond) {
+			topics, err := admin.ListTopicsWithInternal(testContext(t))
 			if err != nil || len(topics) == 0 {
 				continue
 			}
@@ -129,10 +129,10 @@ func TestUpgrade(t *testing.T) {
 				return
 			}
 		}
-		t.Fatalf("the replicas are not all in sync:\n%s\n%s\n%s", nodes[0].said(), nodes[1].said(), nodes[2].said())
+		t.Fatalf("the replicas are not all in sync:\n%s\n%s\n%s", nodes[0].stderr(), nodes[1].stderr(), nodes[2].stderr())
 	}
-	l.begin(addresses)
-	for _, to := range []struct{ what, binary string }{{"this version", realBinary(t)}, {"the released version", *upgradeFrom}} {
+	l.start(addresses)
+	for _, to := range []struct{ what, binary string }{{"this version", binaryPath(t)}, {"the released version", *upgradeFrom}} {
 		for i, file := range files {
 			inSync()
 			toldBefore, readBefore := l.progress()
@@ -142,13 +142,13 @@ func TestUpgrade(t *testing.T) {
 				nodes[i].stop(t)
 			}
 			nodes[i] = launch(to.binary, file)
-			nodes[i].await(t, time.Now())
-			for begun := time.Now(); ; time.Sleep(10 * time.Millisecond) {
+			nodes[i].waitReady(t, time.Now())
+			for began := time.Now(); ; time.Sleep(10 * time.Millisecond) {
 				if told, read := l.progress(); told >= toldBefore+100 && read >= readBefore+100 {
 					break
 				}
-				if time.Since(begun) > patience {
-					t.Fatalf("broker %d runs %s, and clients stand still:\n%s", i+1, to.what, nodes[i].said())
+				if time.Since(began) > waitTimeout {
+					t.Fatalf("broker %d runs %s, and clients stand still:\n%s", i+1, to.what, nodes[i].stderr())
 				}
 			}
 		}
@@ -158,18 +158,18 @@ func TestUpgrade(t *testing.T) {
 	l.stop()
 	l.running.Wait()
 	seen := make(map[string]int)
-	for _, r := range consume(t, nodes[0], "orders", kgo.NewOffset().AtStart(), len(l.told)) {
+	for _, r := range consumeRecords(t, nodes[0], "orders", kgo.NewOffset().AtStart(), len(l.acked)) {
 		seen[string(r.Value)]++
 	}
 	for value := range l.next {
-		if times := seen[fmt.Sprint(value)]; l.told[value] && times != 1 || times > 1 {
-			t.Errorf("record %d, acknowledged: %t, is there %d times", value, l.told[value], times)
+		if times := seen[fmt.Sprint(value)]; l.acked[value] && times != 1 || times > 1 {
+			t.Errorf("record %d, acknowledged: %t, is there %d times", value, l.acked[value], times)
 		}
 	}
 	if l.failed > 0 {
 		t.Errorf("%d of %d records were not acknowledged", l.failed, l.next)
 	}
-	t.Logf("%d records were acknowledged, and the group has read %d", len(l.told), len(l.read))
+	t.Logf("%d records were acknowledged, and the group has read %d", len(l.acked), len(l.consumed))
 	for _, n := range nodes {
 		n.stop(t)
 	}

@@ -2,8 +2,8 @@ package e2e
 
 import "github.com/twmb/franz-go/pkg/kmsg"
 
-// sharing asks one of the requests of share groups and of streams groups. Those about states and offsets name none, and have an answer without rows.
-func (v *versions) sharing(key, version int16) {
+// testShareAPI asks one of the requests of share groups and of streams groups. Those about states and offsets name none, and have an answer without rows.
+func (v *versionTester) testShareAPI(key, version int16) {
 	v.t.Helper()
 	group, member := "crew", "member"
 	request := kmsg.RequestForKey(key)
@@ -13,10 +13,10 @@ func (v *versions) sharing(key, version int16) {
 	case *kmsg.ShareAcknowledgeRequest: // in the session that the last fetch has begun
 		r.GroupID, r.MemberID, r.ShareSessionEpoch = &group, &member, int32(version)
 	}
-	switch answer := v.raw.ask(version, request).(type) {
+	switch response := v.rawConn.roundTrip(version, request).(type) {
 	case *kmsg.ShareFetchResponse:
-		v.want(answer.ErrorCode, errorNone, answer)
+		v.checkCode(response.ErrorCode, errorNone, response)
 	case *kmsg.ShareAcknowledgeResponse:
-		v.want(answer.ErrorCode, errorNone, answer)
+		v.checkCode(response.ErrorCode, errorNone, response)
 	}
 }

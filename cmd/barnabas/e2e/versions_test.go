@@ -93,15 +93,15 @@ var servedVersions = []kmsg.ApiVersionsResponseApiKey{
 func TestRealVersions(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir())
-	r := dial(t, b)
-	greeting := r.ask(4, kmsg.NewPtrApiVersionsRequest()).(*kmsg.ApiVersionsResponse)
+	r := dialRaw(t, b)
+	greeting := r.roundTrip(4, kmsg.NewPtrApiVersionsRequest()).(*kmsg.ApiVersionsResponse)
 	if !slices.EqualFunc(greeting.ApiKeys, servedVersions, func(a, b kmsg.ApiVersionsResponseApiKey) bool {
 		return a.ApiKey == b.ApiKey && a.MinVersion == b.MinVersion && a.MaxVersion == b.MaxVersion
 	}) {
 		t.Errorf("served: %+v", greeting.ApiKeys)
 	}
-	v := versions{raw: r, topic: "topic", ids: map[int64]bool{}}
-	v.id = r.describe(v.topic).TopicID
+	v := versionTester{rawConn: r, topic: "topic", producerIDs: map[int64]bool{}}
+	v.topicID = r.ensureTopic(v.topic).TopicID
 	for _, api := range servedVersions {
 		first := api.MinVersion
 		if api.ApiKey == 0 {
@@ -110,30 +110,30 @@ func TestRealVersions(t *testing.T) {
 		for version := first; version <= api.MaxVersion; version++ {
 			t.Run(fmt.Sprintf("%s-%d", kmsg.NameForKey(api.ApiKey), version), func(t *testing.T) {
 				v.t = t
-				v.ask(api.ApiKey, version)
+				v.testAPI(api.ApiKey, version)
 			})
 		}
 	}
 }
 
-// versions is what the requests are about.
-type versions struct {
-	*raw
-	topic    string
-	id       [16]byte
-	produced int64
-	ids      map[int64]bool // producer ids given
+// versionTester is what the requests are about.
+type versionTester struct {
+	*rawConn
+	topic       string
+	topicID     [16]byte
+	produced    int64
+	producerIDs map[int64]bool // producer ids given
 }
 
-// named returns name and id as the version has them: one of both.
-func (v *versions) named(byID bool) (string, [16]byte) {
+// topicRef returns name and id as the version has them: one of both.
+func (v *versionTester) topicRef(byID bool) (string, [16]byte) {
 	if byID {
-		return "", v.id
+		return "", v.topicID
 	}
 	return v.topic, [16]byte{}
 }
 
-func (v *versions) ask(key, version int16) {
+func (v *versionTester) testAPI(key, version int16) {
 	v.t.Helper()
 	switch key {
 	case 0:
@@ -149,8 +149,8 @@ func (v *versions) ask(key, version int16) {
 	case 18:
 		request := kmsg.NewPtrApiVersionsRequest()
 		request.ClientSoftwareName, request.ClientSoftwareVersion = "raw", "1"
-		answer := v.raw.ask(version, request).(*kmsg.ApiVersionsResponse)
-		v.want(answer.ErrorCode, errorNone, answer)
+		response := v.rawConn.roundTrip(version, request).(*kmsg.ApiVersionsResponse)
+		v.checkCode(response.ErrorCode, errorNone, response)
 	case 19:
 		v.createTopics(version)
 	case 20:
@@ -160,146 +160,146 @@ func (v *versions) ask(key, version int16) {
 	case 32:
 		v.describeConfigs(version)
 	case 22:
-		answer := v.raw.ask(version, kmsg.NewPtrInitProducerIDRequest()).(*kmsg.InitProducerIDResponse)
-		v.want(answer.ErrorCode, errorNone, answer)
-		if v.ids[answer.ProducerID] || answer.ProducerEpoch != 0 {
-			v.t.Errorf("producer id %d with epoch %d is not new", answer.ProducerID, answer.ProducerEpoch)
+		response := v.rawConn.roundTrip(version, kmsg.NewPtrInitProducerIDRequest()).(*kmsg.InitProducerIDResponse)
+		v.checkCode(response.ErrorCode, errorNone, response)
+		if v.producerIDs[response.ProducerID] || response.ProducerEpoch != 0 {
+			v.t.Errorf("producer id %d with epoch %d is not new", response.ProducerID, response.ProducerEpoch)
 		}
-		v.ids[answer.ProducerID] = true
+		v.producerIDs[response.ProducerID] = true
 	case 16, 23, 29, 30, 31, 35, 46, 48, 49, 50, 55, 60, 61, 74, 75, 17, 36, 51:
-		v.describing(key, version)
+		v.testDescribeAPI(key, version)
 	case 8, 9, 11, 12, 13, 14, 15, 42, 47, 68, 69:
-		v.grouping(key, version)
+		v.testGroupAPI(key, version)
 	case 33, 37, 43, 44, 45, 64, 80, 81:
-		v.altering(key, version)
+		v.testAlterAPI(key, version)
 	case 24, 25, 26, 27, 28, 65, 66:
-		v.transacting(key, version)
+		v.testTransactionAPI(key, version)
 	case 57:
 		v.updateFeatures(version)
 	case 76, 77, 78, 79, 83, 84, 85, 86, 87, 88, 89, 90, 91, 92:
-		v.sharing(key, version)
+		v.testShareAPI(key, version)
 	default:
 		v.t.Errorf("nothing asks for key %d", key)
 	}
 }
 
-func (v *versions) want(got, want int16, answer kmsg.Response) {
+func (v *versionTester) checkCode(got, want int16, response kmsg.Response) {
 	v.t.Helper()
 	if got != want {
-		v.t.Errorf("error %d, want %d: %+v", got, want, answer)
+		v.t.Errorf("error %d, want %d: %+v", got, want, response)
 	}
 }
 
-func (v *versions) produce(version int16) {
-	name, id := v.named(version >= 13)
-	answer := v.raw.ask(version, produceRequest(name, id, batch(nobody, "value"))).(*kmsg.ProduceResponse)
-	partition := answer.Topics[0].Partitions[0]
-	v.want(partition.ErrorCode, errorNone, answer)
+func (v *versionTester) produce(version int16) {
+	name, id := v.topicRef(version >= 13)
+	response := v.rawConn.roundTrip(version, produceRequest(name, id, encodeBatch(noProducer, "value"))).(*kmsg.ProduceResponse)
+	partition := response.Topics[0].Partitions[0]
+	v.checkCode(partition.ErrorCode, errorNone, response)
 	if partition.BaseOffset != v.produced {
 		v.t.Errorf("appended at %d, want %d", partition.BaseOffset, v.produced)
 	}
 	v.produced++
 }
 
-func (v *versions) fetch(version int16) {
-	name, id := v.named(version >= 13)
-	answer := v.raw.ask(version, fetchRequest(name, id, 0, 0))
-	if got, want := len(records(v.t, answer)), len(batch(nobody, "value"))*int(v.produced); got != want {
+func (v *versionTester) fetch(version int16) {
+	name, id := v.topicRef(version >= 13)
+	response := v.rawConn.roundTrip(version, fetchRequest(name, id, 0, 0))
+	if got, want := len(fetchedRecords(v.t, response)), len(encodeBatch(noProducer, "value"))*int(v.produced); got != want {
 		v.t.Errorf("%d bytes, want %d", got, want)
 	}
 }
 
-func (v *versions) listOffsets(version int16) {
+func (v *versionTester) listOffsets(version int16) {
 	request := kmsg.NewPtrListOffsetsRequest()
 	partition := kmsg.NewListOffsetsRequestTopicPartition()
 	partition.Timestamp = -1
 	topic := kmsg.NewListOffsetsRequestTopic()
 	topic.Topic, topic.Partitions = v.topic, []kmsg.ListOffsetsRequestTopicPartition{partition}
 	request.Topics = []kmsg.ListOffsetsRequestTopic{topic}
-	answer := v.raw.ask(version, request).(*kmsg.ListOffsetsResponse)
-	row := answer.Topics[0].Partitions[0]
-	v.want(row.ErrorCode, errorNone, answer)
+	response := v.rawConn.roundTrip(version, request).(*kmsg.ListOffsetsResponse)
+	row := response.Topics[0].Partitions[0]
+	v.checkCode(row.ErrorCode, errorNone, response)
 	if row.Offset != v.produced {
 		v.t.Errorf("the end is %d, want %d", row.Offset, v.produced)
 	}
 }
 
-func (v *versions) metadata(version int16) {
-	ask := func(topics ...kmsg.MetadataRequestTopic) *kmsg.MetadataResponse {
+func (v *versionTester) metadata(version int16) {
+	query := func(topics ...kmsg.MetadataRequestTopic) *kmsg.MetadataResponse {
 		request := kmsg.NewPtrMetadataRequest()
 		request.Topics = topics
-		return v.raw.ask(version, request).(*kmsg.MetadataResponse)
+		return v.rawConn.roundTrip(version, request).(*kmsg.MetadataResponse)
 	}
-	asked := map[string]*kmsg.MetadataResponse{"all": ask(), "name": ask(kmsg.MetadataRequestTopic{Topic: &v.topic})}
+	requested := map[string]*kmsg.MetadataResponse{"all": query(), "name": query(kmsg.MetadataRequestTopic{Topic: &v.topic})}
 	if version >= 12 {
-		asked["id"] = ask(kmsg.MetadataRequestTopic{TopicID: v.id})
+		requested["id"] = query(kmsg.MetadataRequestTopic{TopicID: v.topicID})
 	}
-	for how, answer := range asked {
-		if len(answer.Topics) != 1 || len(answer.Brokers) != 1 {
-			v.t.Fatalf("%s: %+v", how, answer)
+	for how, response := range requested {
+		if len(response.Topics) != 1 || len(response.Brokers) != 1 {
+			v.t.Fatalf("%s: %+v", how, response)
 		}
-		topic := answer.Topics[0]
-		v.want(topic.ErrorCode, errorNone, answer)
-		if topic.Topic == nil || *topic.Topic != v.topic || len(topic.Partitions) != 1 || version >= 10 && topic.TopicID != v.id ||
-			topic.Partitions[0].Leader != answer.Brokers[0].NodeID {
+		topic := response.Topics[0]
+		v.checkCode(topic.ErrorCode, errorNone, response)
+		if topic.Topic == nil || *topic.Topic != v.topic || len(topic.Partitions) != 1 || version >= 10 && topic.TopicID != v.topicID ||
+			topic.Partitions[0].Leader != response.Brokers[0].NodeID {
 			v.t.Errorf("%s: %+v", how, topic)
 		}
 	}
 }
 
-func (v *versions) findCoordinator(version int16) {
+func (v *versionTester) findCoordinator(version int16) {
 	request := kmsg.NewPtrFindCoordinatorRequest()
 	request.CoordinatorKey, request.CoordinatorKeys = "group", []string{"group"}
-	answer := v.raw.ask(version, request).(*kmsg.FindCoordinatorResponse)
-	code := answer.ErrorCode
+	response := v.rawConn.roundTrip(version, request).(*kmsg.FindCoordinatorResponse)
+	code := response.ErrorCode
 	if version >= 4 {
-		code = answer.Coordinators[0].ErrorCode
+		code = response.Coordinators[0].ErrorCode
 	}
-	v.want(code, errorNone, answer)
+	v.checkCode(code, errorNone, response)
 }
 
-func (v *versions) createTopics(version int16) {
+func (v *versionTester) createTopics(version int16) {
 	request := kmsg.NewPtrCreateTopicsRequest()
 	topic := kmsg.NewCreateTopicsRequestTopic()
 	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = fmt.Sprint("made-", version), 2, 1
 	request.Topics, request.TimeoutMillis = []kmsg.CreateTopicsRequestTopic{topic}, 1000
-	answer := v.raw.ask(version, request).(*kmsg.CreateTopicsResponse)
-	v.want(answer.Topics[0].ErrorCode, errorNone, answer)
+	response := v.rawConn.roundTrip(version, request).(*kmsg.CreateTopicsResponse)
+	v.checkCode(response.Topics[0].ErrorCode, errorNone, response)
 }
 
 // deleteTopics removes what createTopics made at a version one above, so that there is one for each.
-func (v *versions) deleteTopics(version int16) {
+func (v *versionTester) deleteTopics(version int16) {
 	name := fmt.Sprint("made-", version+1)
 	request := kmsg.NewPtrDeleteTopicsRequest()
 	request.TopicNames, request.TimeoutMillis = []string{name}, 1000
-	request.Topics = []kmsg.DeleteTopicsRequestTopic{{TopicID: v.describe(name).TopicID}}
-	answer := v.raw.ask(version, request).(*kmsg.DeleteTopicsResponse)
-	v.want(answer.Topics[0].ErrorCode, errorNone, answer)
+	request.Topics = []kmsg.DeleteTopicsRequestTopic{{TopicID: v.ensureTopic(name).TopicID}}
+	response := v.rawConn.roundTrip(version, request).(*kmsg.DeleteTopicsResponse)
+	v.checkCode(response.Topics[0].ErrorCode, errorNone, response)
 }
 
 // deleteRecords removes what lies below offset 0, which is nothing.
-func (v *versions) deleteRecords(version int16) {
+func (v *versionTester) deleteRecords(version int16) {
 	request := kmsg.NewPtrDeleteRecordsRequest()
 	request.Topics = []kmsg.DeleteRecordsRequestTopic{{
 		Topic: v.topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: 0}},
 	}}
 	request.TimeoutMillis = 1000
-	row := v.raw.ask(version, request).(*kmsg.DeleteRecordsResponse).Topics[0].Partitions[0]
+	row := v.rawConn.roundTrip(version, request).(*kmsg.DeleteRecordsResponse).Topics[0].Partitions[0]
 	if row.ErrorCode != errorNone || row.LowWatermark != 0 {
 		v.t.Errorf("%+v", row)
 	}
 }
 
 // describeConfigs asks for one setting with all there is to say of it.
-func (v *versions) describeConfigs(version int16) {
+func (v *versionTester) describeConfigs(version int16) {
 	request := kmsg.NewPtrDescribeConfigsRequest()
 	request.Resources = []kmsg.DescribeConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: v.topic, ConfigNames: []string{"segment.ms"},
 	}}
 	request.IncludeSynonyms = true
-	answer := v.raw.ask(version, request).(*kmsg.DescribeConfigsResponse)
-	v.want(answer.Resources[0].ErrorCode, errorNone, answer)
-	if c := answer.Resources[0].Configs; len(c) != 1 || *c[0].Value != "604800000" || len(c[0].ConfigSynonyms) != 1 {
+	response := v.rawConn.roundTrip(version, request).(*kmsg.DescribeConfigsResponse)
+	v.checkCode(response.Resources[0].ErrorCode, errorNone, response)
+	if c := response.Resources[0].Configs; len(c) != 1 || *c[0].Value != "604800000" || len(c[0].ConfigSynonyms) != 1 {
 		v.t.Errorf("%+v", c)
 	}
 }
@@ -308,18 +308,18 @@ func (v *versions) describeConfigs(version int16) {
 // (KIP-511). Anything else of an unknown version or key can't be answered at all.
 func TestRealUnknownVersions(t *testing.T) {
 	b := startBroker(t, t.TempDir())
-	r := dial(t, b)
+	r := dialRaw(t, b)
 	request := kmsg.NewPtrApiVersionsRequest()
 	request.SetVersion(127)
 	r.send(request)
 	request.SetVersion(0)
-	answer := r.receive(request).(*kmsg.ApiVersionsResponse)
-	if answer.ErrorCode != errorUnsupportedVersion || len(answer.ApiKeys) != 1 ||
-		answer.ApiKeys[0].ApiKey != 18 || answer.ApiKeys[0].MaxVersion != 4 {
-		t.Errorf("%+v", answer)
+	response := r.receive(request).(*kmsg.ApiVersionsResponse)
+	if response.ErrorCode != errorUnsupportedVersion || len(response.ApiKeys) != 1 ||
+		response.ApiKeys[0].ApiKey != 18 || response.ApiKeys[0].MaxVersion != 4 {
+		t.Errorf("%+v", response)
 	}
-	if answer := r.ask(4, request).(*kmsg.ApiVersionsResponse); answer.ErrorCode != errorNone {
-		t.Errorf("the second question, of a known version: %+v", answer)
+	if response := r.roundTrip(4, request).(*kmsg.ApiVersionsResponse); response.ErrorCode != errorNone {
+		t.Errorf("the second question, of a known version: %+v", response)
 	}
 	for _, unknown := range []struct {
 		name    string
@@ -333,10 +333,10 @@ func TestRealUnknownVersions(t *testing.T) {
 		{"CreateAcls 0", kmsg.NewPtrCreateACLsRequest(), 0},
 	} {
 		t.Run(unknown.name, func(t *testing.T) {
-			r := dial(t, b)
+			r := dialRaw(t, b)
 			unknown.request.SetVersion(unknown.version)
 			r.send(unknown.request)
-			r.closed()
+			r.expectClosed()
 		})
 	}
 }
