@@ -107,6 +107,7 @@ func TestRealAdmin(t *testing.T) {
 
 // TestRealLogDirectoryIsAbsolute: tools know nothing of the folder that the broker was started in.
 func TestRealLogDirectoryIsAbsolute(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, "data")
 	dirs, err := kadm.NewClient(newClient(t, b)).DescribeAllLogDirs(testContext(t), nil)
 	if err != nil || len(dirs[1]) != 1 {
@@ -122,6 +123,7 @@ func TestRealLogDirectoryIsAbsolute(t *testing.T) {
 // TestRealFetchSessions consumes with sessions, which franz-go keeps by default, and without: what is produced meanwhile
 // comes either way, and idle partitions stay in the session.
 func TestRealFetchSessions(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	admin := kadm.NewClient(newClient(t, b))
 	if _, err := admin.CreateTopic(testContext(t), 3, 1, nil, "topic"); err != nil {

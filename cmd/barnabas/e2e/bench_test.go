@@ -15,6 +15,7 @@ import (
 // TestRealBenchShowsAStall stops a broker for a while under a scheduled load of one record at a time. Every record that was
 // due meanwhile had to wait, and must count as late: not only the one that was on its way (coordinated omission).
 func TestRealBenchShowsAStall(t *testing.T) {
+	// Not parallel: it measures latency.
 	b, newClient := startBenchBroker(t)
 	const rate, stall = 200, 500 * time.Millisecond
 	stalled := make(chan time.Duration, 1)
@@ -57,6 +58,7 @@ func TestRealBenchShowsAStall(t *testing.T) {
 // TestRealBenchTimesOneRecordAtATime: a record that may not leave before its predecessor is acknowledged is not due before, either. So
 // the latencies of one producer fit into the time it took.
 func TestRealBenchTimesOneRecordAtATime(t *testing.T) {
+	// Not parallel: it measures latency.
 	_, newClient := startBenchBroker(t)
 	start := time.Now()
 	result, err := bench.Run(testContext(t), bench.Plan{
@@ -86,6 +88,7 @@ func startBenchBroker(t *testing.T) (*broker, func(...kgo.Opt) (*kgo.Client, err
 
 // TestRealBenchTellsWhenItEnds: the last record of a schedule leaves before the window is over. What the broker used is looked at all the same.
 func TestRealBenchTellsWhenItEnds(t *testing.T) {
+	t.Parallel()
 	_, newClient := startBenchBroker(t)
 	var calls []string
 	_, err := bench.Run(testContext(t), bench.Plan{

@@ -16,6 +16,7 @@ import (
 // TestRealBrokerSettings changes what may change of a running broker, with kadm and with our own command, and sees that it
 // counts at once, after a start, and no more when it was taken back.
 func TestRealBrokerSettings(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	b := startBroker(t, dir, "--set", "max.connections.per.ip=50", "--set", "node.id=1")
 	admin := kadm.NewClient(newClient(t, b))

@@ -17,6 +17,7 @@ import (
 
 // TestRealConsumeInterrupted: whoever follows a topic until he has seen enough has not failed.
 func TestRealConsumeInterrupted(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	produceRecords(t, b, "topic", 1)
 	p := startCLI(t, "consume", "topic", "-b", b.address())
@@ -54,18 +55,9 @@ func TestRealConsumeWithoutCoordinator(t *testing.T) {
 	}
 }
 
-// waitFor waits until the condition holds.
-func waitFor(t *testing.T, p *process, what string, condition func() bool) {
-	t.Helper()
-	for start := time.Now(); !condition(); pollSleep() {
-		if time.Since(start) > waitTimeout {
-			t.Fatalf("%s: not within %v:\n%s", what, waitTimeout, p.stderr())
-		}
-	}
-}
-
 // TestRealConsumeLosesBroker kills the broker under a consumer, which says so once, and goes on when it is back.
 func TestRealConsumeLosesBroker(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	b := startBroker(t, dir)
 	produceRecords(t, b, "topic", 1)
@@ -86,7 +78,6 @@ func TestRealConsumeToEndWithoutBroker(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits until the client's patience ends")
 	}
-	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	c := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	for range 10 {
@@ -108,8 +99,14 @@ func TestRealConsumeToEndWithoutBroker(t *testing.T) {
 	b.kill() // the pipe is full, and what is in it is not all
 	deadline := time.AfterFunc(time.Minute, func() { _ = command.Process.Kill() })
 	defer deadline.Stop()
-	_, _ = io.Copy(io.Discard, out)
-	_ = command.Wait()
+	exited := make(chan struct{})
+	go func() {
+		defer close(exited)
+		_, _ = io.Copy(io.Discard, out)
+		_ = command.Wait()
+	}()
+	t.Parallel() // only now, so that the command's 30 seconds pass while the serial tests run
+	<-exited
 	lines := strings.Split(strings.TrimSuffix(stderr.String(), "\n"), "\n")
 	if code := command.ProcessState.ExitCode(); code != 1 || !strings.Contains(lines[len(lines)-1], "no record for 30s: cannot reach ") {
 		t.Errorf("exit %d: %s", code, stderr.String())

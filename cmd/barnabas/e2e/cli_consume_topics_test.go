@@ -16,6 +16,7 @@ func sortLines(text string) string {
 
 // TestRealConsumeSeveralTopics reads topics by their names and by patterns.
 func TestRealConsumeSeveralTopics(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	for _, topic := range []string{"orders-a", "orders-b", "old-orders-a"} {
 		produceRecords(t, b, topic, 2)

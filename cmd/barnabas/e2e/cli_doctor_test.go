@@ -86,7 +86,7 @@ func snapshotDir(t *testing.T, dir string) string {
 }
 
 // runReadOnly runs a command that must leave no trace in the folder, and returns what it wrote and its exit code.
-func runReadOnly(t *testing.T, dir string, args ...string) (out, talk string, code int) {
+func runReadOnly(t *testing.T, dir string, args ...string) (stdout, stderr string, code int) {
 	t.Helper()
 	before := snapshotDir(t, dir)
 	p := startCLI(t, args...)
@@ -99,6 +99,7 @@ func runReadOnly(t *testing.T, dir string, args ...string) (out, talk string, co
 
 // TestRealDoctor puts a folder into every state there is, and shows what the doctor says of it, and that it touches nothing.
 func TestRealDoctor(t *testing.T) {
+	t.Parallel()
 	const anyLine = `(.*\n)*`
 	for _, c := range []struct {
 		name    string
@@ -233,6 +234,7 @@ func TestRealDoctor(t *testing.T) {
 
 // TestRealDoctorBesideBroker: a folder in use is not damaged, though another start would be refused.
 func TestRealDoctorBesideBroker(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	startBroker(t, dir)
 	for _, output := range []string{"table", "json"} {
@@ -253,6 +255,7 @@ func removeFile(t *testing.T, path string) {
 
 // TestRealDoctorOfOtherFolders looks at what no broker left in peace.
 func TestRealDoctorOfOtherFolders(t *testing.T) {
+	t.Parallel()
 	empty, used := t.TempDir(), filepath.Join(t.TempDir(), "data")
 	out, _, code := runReadOnly(t, empty, "doctor", "--data", empty)
 	if code != 0 || !strings.HasSuffix(out, "verdict     a start would: make a new log directory here\n") {

@@ -78,6 +78,7 @@ func TestRealDumpLog(t *testing.T) {
 
 // TestRealDumpLogOfDamage damages one thing at a time and shows that it is told, and where.
 func TestRealDumpLogOfDamage(t *testing.T) {
+	t.Parallel()
 	dir := populatedDataDir(t, false)
 	sealed := strings.TrimSuffix(ordersLog, ".log")
 	for _, c := range []struct {

@@ -9,6 +9,7 @@ import (
 
 // TestRealProduceIntoClosedPipe is produce | head -1: all lines are sent all the same.
 func TestRealProduceIntoClosedPipe(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	path := binaryPath(t)
 	const count = 50_000 // what is said of them is more than a pipe holds

@@ -10,6 +10,7 @@ import (
 
 // TestRealTopicCommands looks at a running broker's topics.
 func TestRealTopicCommands(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	admin := kadm.NewClient(newClient(t, b))
 	ms := "86400000"

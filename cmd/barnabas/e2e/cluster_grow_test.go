@@ -15,6 +15,7 @@ import (
 // TestRealBrokerGrows has the folder of a broker that was started without any settings become a cluster: the same broker with a listener
 // for others, and a second one that joins it.
 func TestRealBrokerGrows(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	alone := startBroker(t, filepath.Join(dir, "one"))
 	if err := newClient(t, alone, kgo.AllowAutoTopicCreation()).ProduceSync(testContext(t), &kgo.Record{Topic: "old", Value: []byte("teapot")}).FirstErr(); err != nil {

@@ -26,7 +26,7 @@ var clusterRounds = flag.Int("cluster.rounds", 0, "how often TestClusterApart ki
 // In the end all that clients did and saw is judged.
 func TestClusterApart(t *testing.T) {
 	if *clusterRounds == 0 {
-		t.Skip("-cluster.rounds is 0")
+		t.Skip("-cluster.rounds is 0; .ci/parts/52-cluster runs this test")
 	}
 	a := newNetnsCluster(t)
 	for range longLivedWriters {

@@ -14,6 +14,7 @@ import (
 // TestRealReassign has three processes, two of them in one rack. A topic of one replica gets two, which are never in one rack, and leaves a
 // broker altogether, with its groups' offsets, while it is written.
 func TestRealReassign(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	var nodes []*broker
 	for i, file := range writeClusterConfigs(t, dir) {

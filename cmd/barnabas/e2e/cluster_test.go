@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,20 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
-
-// freePorts returns ports that nobody listens on: the nodes of a cluster have to know each other's before they start.
-func freePorts(t testing.TB, count int) (ports []int) {
-	t.Helper()
-	for range count {
-		l, err := net.Listen("tcp", "localhost:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		ports = append(ports, l.Addr().(*net.TCPAddr).Port)
-	}
-	return ports
-}
 
 // writeClusterConfigs writes a server.properties for each of three nodes, and returns the files.
 func writeClusterConfigs(t testing.TB, dir string) (files []string) {
@@ -64,6 +49,7 @@ func launchNode(t testing.TB, file string) *broker {
 // TestRealCluster runs three processes that are one cluster, and kills whoever leads a topic, again and again, while records are written
 // with acks=all. All that was acknowledged is there afterwards, once.
 func TestRealCluster(t *testing.T) {
+	t.Parallel()
 	files := writeClusterConfigs(t, t.TempDir())
 	var nodes []*broker
 	for _, file := range files {

@@ -14,6 +14,7 @@ import (
 // Broker 2 advertises an address that nothing listens on, like a broker behind a firewall. The
 // status still has the controller's ISR. Once the broker has stopped, it can be unregistered.
 func TestRealUnreachableBrokerIsUnregistered(t *testing.T) {
+	t.Parallel()
 	dir, ports := t.TempDir(), freePorts(t, 6)
 	launch := func(id int, format string, values ...any) *broker {
 		name := filepath.Join(dir, fmt.Sprint(id))

@@ -35,6 +35,7 @@ const fullVerifyInterval = 10
 // the kernel's memory, so this looks at recovery and at what is promised before it is written; TestPowerCut takes the
 // kernel's memory too.
 func TestRealKill(t *testing.T) {
+	t.Parallel()
 	seed := *killSeed
 	if seed == 0 {
 		seed = rand.Uint64()
@@ -93,8 +94,9 @@ type crashLoop struct {
 func newCrashLoop(t *testing.T, seed uint64, dir string, durabilities ...string) *crashLoop {
 	random := rand.New(rand.NewPCG(seed, 0))
 	return &crashLoop{
-		t: t, random: random, dataDir: dir, listen: "127.0.0.1:0", journalSegmentBytes: 128 << 10 << random.IntN(4),
-		durabilities: durabilities, history: newHistory(t),
+		t: t, random: random, dataDir: dir, listen: fmt.Sprint("127.0.0.1:", freePorts(t, 1)[0]),
+		journalSegmentBytes: 128 << 10 << random.IntN(4),
+		durabilities:        durabilities, history: newHistory(t),
 	}
 }
 
@@ -102,7 +104,6 @@ func newCrashLoop(t *testing.T, seed uint64, dir string, durabilities ...string)
 func (k *crashLoop) setUp() {
 	k.t.Helper()
 	k.startBroker()
-	k.listen = k.broker.address() // so that producers find it again
 	admin := kadm.NewClient(newClient(k.t, k.broker))
 	for _, topic := range killTopics {
 		configs := map[string]*string{}

@@ -11,6 +11,7 @@ import (
 
 // TestRealDeleteRecords deletes as a user does, kills the broker at once, and finds the records gone.
 func TestRealDeleteRecords(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	b := startBroker(t, dir)
 	if _, err := kadm.NewClient(newClient(t, b)).CreateTopic(testContext(t), 1, 1, nil, "topic"); err != nil {

@@ -3,4 +3,6 @@
 // The tests build the binary once per run, start it on loopback, and use it as a user would:
 // through its commands, through franz-go, and through raw frames that franz-go's kmsg encodes and
 // decodes. They import nothing from package main. With -short, no process is started.
+//
+// A test calls t.Parallel unless it measures something. It must take any fixed port from freePorts.
 package e2e

@@ -19,6 +19,7 @@ func (d *disconnectCounter) OnBrokerDisconnect(kgo.BrokerMetadata, net.Conn) { d
 // TestRealHostileBytes sends what no client should, while another client produces: it must lose nothing, not even its
 // connection.
 func TestRealHostileBytes(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	lost := &disconnectCounter{}
 	good := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.WithHooks(lost))

@@ -25,6 +25,7 @@ var hostileAll = flag.Bool("hostile.all", false, "send the real broker the whole
 // TestRealCorpus sends the broker what no client should. It answers or closes each connection, keeps its memory, and serves
 // another client meanwhile, which loses nothing.
 func TestRealCorpus(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	good := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"))
 	produce := func() error { return good.ProduceSync(testContext(t), kgo.StringRecord("value")).FirstErr() }

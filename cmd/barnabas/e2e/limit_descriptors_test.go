@@ -27,6 +27,7 @@ func startWithFDLimit(t *testing.T, limit int, args ...string) *broker {
 // TestRealIdleConnectionsLeaveRoomForFiles opens more connections than the process may have descriptors. Who was there before
 // goes on to store records, in new segments of the journal and of its log.
 func TestRealIdleConnectionsLeaveRoomForFiles(t *testing.T) {
+	t.Parallel()
 	const limit = 200
 	b := startWithFDLimit(t, limit, "--set", "journal.segment.bytes=1048576", "--set", "journal.max.bytes=16777216", "--set", "journal.commit.max.bytes=524288",
 		"--set", "journal.checkpoint.bytes=1048576", "--set", "message.max.bytes=500000", "--set", "log.segment.bytes=1048576")
@@ -50,6 +51,7 @@ func TestRealIdleConnectionsLeaveRoomForFiles(t *testing.T) {
 
 // TestRealManyTopicsNeedFewDescriptors has more logs than the process may open files. All of them are filled, and a clean stop is one.
 func TestRealManyTopicsNeedFewDescriptors(t *testing.T) {
+	t.Parallel()
 	const topics = 100
 	b := startWithFDLimit(t, 64, "--set", "journal.checkpoint.bytes=1048576")
 	r := dialRaw(t, b)

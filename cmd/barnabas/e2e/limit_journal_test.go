@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -18,6 +17,7 @@ var overloadMB = flag.Int("overload.megabytes", 192, "how much TestRealOverload 
 // fraction of it. A journal that waits for partition logs holds producers back: nobody is answered with an error,
 // and everything is there in the end, once.
 func TestRealOverload(t *testing.T) {
+	// Not parallel: it saturates the disk.
 	if testing.Short() {
 		t.Skip("writes much")
 	}
@@ -74,15 +74,4 @@ func TestRealOverload(t *testing.T) {
 	if end := endOffset(t, b, "overload"); end != acked.Load() || end != int64(rounds*connections) {
 		t.Errorf("the log ends at %d, %d of %d were acknowledged", end, acked.Load(), rounds*connections)
 	}
-}
-
-// endOffset is the end offset of partition 0.
-func endOffset(t *testing.T, b *broker, topic string) int64 {
-	t.Helper()
-	ends, err := kadm.NewClient(newClient(t, b)).ListEndOffsets(testContext(t), topic)
-	if err != nil {
-		t.Fatal(err)
-	}
-	end, _ := ends.Lookup(topic, 0)
-	return end.Offset
 }

@@ -10,6 +10,7 @@ import (
 // TestRealLongPoll has fetches wait at the end of a topic. They must stay silent until there is something, speak as soon
 // as there is, and answer when their time is up.
 func TestRealLongPoll(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	consumer, producer := dialRaw(t, b), dialRaw(t, b)
 	id := producer.ensureTopic("topic").TopicID

@@ -14,6 +14,7 @@ import (
 // TestRealProduceMakesNoGarbage counts what the heap of a running broker gives for produce requests of one record each: two
 // objects each at most. Batches, and what is parked, queued and written for them, lie in memory that is used again.
 func TestRealProduceMakesNoGarbage(t *testing.T) {
+	// Not parallel: background allocations would count if requests were slow.
 	for _, durability := range []string{"fsync", "replicated"} {
 		b := startBroker(t, t.TempDir(), "--metrics-listen", "localhost:0", "--set", "durability="+durability)
 		r := dialRaw(t, b)
@@ -68,6 +69,7 @@ func scrapeMetrics(t *testing.T, b *broker) string {
 
 // TestRealRequestsTakeTime: also those that are answered at once.
 func TestRealRequestsTakeTime(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, t.TempDir(), "--metrics-listen", "localhost:0")
 	produceRecords(t, b, "topic", 1)
 	if _, err := kadm.NewClient(newClient(t, b)).ListStartOffsets(testContext(t), "topic"); err != nil {

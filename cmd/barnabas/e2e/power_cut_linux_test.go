@@ -39,7 +39,7 @@ const powerDirEnv = "POWER_TEST_FOLDER"
 // With a mutant it looks for the opposite: that such a broker loses something shows that the test can see it.
 func TestPowerCut(t *testing.T) {
 	if *powerCuts == 0 {
-		t.Skip("just power-cut runs it")
+		t.Skip("-power.cuts is 0; .ci/parts/55-power-cut and just power-cut run this test")
 	}
 	dir := os.Getenv(powerDirEnv)
 	if dir == "" {

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"testing"
@@ -24,17 +23,9 @@ var codecs = []struct {
 	{"zstd", kgo.ZstdCompression(), 4},
 }
 
-// makeRecords are texts that compress well and differ.
-func makeRecords(of string, count int) (records []*kgo.Record) {
-	for i := range count {
-		value := fmt.Appendf(nil, "%s %04d %s", of, i, bytes.Repeat([]byte("abcd"), 20))
-		records = append(records, &kgo.Record{Key: fmt.Append(nil, i), Value: value})
-	}
-	return records
-}
-
 // TestRealProduceAndConsume goes through acknowledgements, idempotence and compression. Topics make themselves.
 func TestRealProduceAndConsume(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	t.Logf("ready in %v on an empty folder", b.startupTime)
 	producers := []struct {
@@ -70,56 +61,9 @@ func TestRealProduceAndConsume(t *testing.T) {
 	}
 }
 
-// consumeRecords reads count records of partition 0, from there on.
-func consumeRecords(t *testing.T, b *broker, topic string, from kgo.Offset, count int) (got []*kgo.Record) {
-	t.Helper()
-	c := newClient(t, b, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: from}}))
-	defer c.Close()
-	ctx := testContext(t)
-	for len(got) < count {
-		got = append(got, pollRecords(t, ctx, c)...)
-	}
-	return got
-}
-
-func pollRecords(t *testing.T, ctx context.Context, c *kgo.Client) []*kgo.Record {
-	t.Helper()
-	fetches := c.PollFetches(ctx)
-	if errs := fetches.Errors(); len(errs) > 0 {
-		t.Fatalf("fetch: %+v", errs)
-	}
-	return fetches.Records()
-}
-
-func requireSameRecords(t *testing.T, want, got []*kgo.Record) {
-	t.Helper()
-	if len(got) != len(want) {
-		t.Fatalf("%d records, want %d", len(got), len(want))
-	}
-	for i := range want {
-		if got[i].Offset != got[0].Offset+int64(i) || !bytes.Equal(got[i].Value, want[i].Value) || !bytes.Equal(got[i].Key, want[i].Key) {
-			t.Fatalf("record %d is %q=%q at offset %d, want %q=%q", i, got[i].Key, got[i].Value, got[i].Offset, want[i].Key, want[i].Value)
-		}
-	}
-}
-
-// produceRecords produces records one by one, their timestamps a second apart, so that each is a batch.
-func produceRecords(t *testing.T, b *broker, topic string, count int, options ...kgo.Opt) []*kgo.Record {
-	t.Helper()
-	c := newClient(t, b, append(options, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic(topic))...)
-	defer c.Close()
-	records := makeRecords(topic, count)
-	for i, r := range records {
-		r.Timestamp = time.Unix(1_700_000_000+int64(i), 0)
-		if err := c.ProduceSync(testContext(t), r).FirstErr(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return records
-}
-
 // TestRealConsumeFrom starts consumers at the start, an offset, a time, the end, and a little before it.
 func TestRealConsumeFrom(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	records := produceRecords(t, b, "topic", 20)
 	for _, c := range []struct {
@@ -173,6 +117,7 @@ func TestRealConsumeFrom(t *testing.T) {
 
 // TestRealListOffsets asks for ends and times of batches of one record and of many, compressed and not.
 func TestRealListOffsets(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	produceRecords(t, b, "plain", 10, kgo.ProducerBatchCompression(kgo.NoCompression()))
 	produceRecords(t, b, "zstd", 10, kgo.ProducerBatchCompression(kgo.ZstdCompression()))
@@ -220,6 +165,7 @@ func TestRealListOffsets(t *testing.T) {
 
 // TestRealBothIPVersions goes in through either loopback address and must be sent back to the one it came in on.
 func TestRealBothIPVersions(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	for _, host := range []string{"127.0.0.1", "::1"} {
 		t.Run(host, func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 // What was written against a release keeps working: its commands have their flags, and its settings and metrics are there. The pages
 // about these are written from the tables that the broker uses, which other tests check.
 func TestWhatWasReleasedIsThere(t *testing.T) {
+	t.Parallel()
 	names := make(map[string][]string) // by command or page
 	for line := range strings.Lines(readFile("testdata/released.txt")) {
 		if fields := strings.Fields(line); fields[0] != "#" {

@@ -12,6 +12,7 @@ import (
 // TestRealRestart stops and kills a broker, and looks for everything it held: records, topics with ids and settings, the
 // cluster's id, what idempotent producers sent last, and the producer ids it gave out.
 func TestRealRestart(t *testing.T) {
+	// Not parallel: it measures startup time.
 	dir := t.TempDir()
 	b := startBroker(t, dir)
 	sent := produceRecords(t, b, "records", 50)

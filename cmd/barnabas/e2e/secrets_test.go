@@ -11,6 +11,7 @@ import (
 
 // TestRealSecretsStayHidden gives a broker a password in every way there is, and looks for it in all that the broker and our commands say.
 func TestRealSecretsStayHidden(t *testing.T) {
+	t.Parallel()
 	const secret = "hunter2"
 	dir, file := filepath.Join(t.TempDir(), "data"), filepath.Join(t.TempDir(), "server.properties")
 	text := "ssl.key.password=" + secret + "\nmy.plugin.password=" + secret + "\n"

@@ -14,6 +14,7 @@ import (
 // TestRealStartOfThreeBrokers runs a cluster in one process. It finds its records again after a stop, also when one of its folders can't be
 // opened any more.
 func TestRealStartOfThreeBrokers(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	b := startBroker(t, dir, "--brokers", "3")
 	if len(b.addresses) != 3 || !strings.Contains(b.stderr(), "die together") {

@@ -14,6 +14,7 @@ import (
 
 // TestRealStartThatFails shows the exit code and the reason given.
 func TestRealStartThatFails(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	b := startBroker(t, dir)
 	file := filepath.Join(t.TempDir(), "file")
@@ -67,6 +68,7 @@ func createDefaultTopic(t *testing.T, b *broker) string {
 
 // TestRealStop ends brokers by both signals, also with a connection open and a fetch waiting.
 func TestRealStop(t *testing.T) {
+	t.Parallel()
 	for _, signal := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM} {
 		t.Run(signal.String(), func(t *testing.T) {
 			b := startBroker(t, t.TempDir())
@@ -90,6 +92,7 @@ func TestRealStop(t *testing.T) {
 
 // TestRealStartWhenNobodyReadsTheLog has a stderr that is a pipe without a reader.
 func TestRealStartWhenNobodyReadsTheLog(t *testing.T) {
+	t.Parallel()
 	path := binaryPath(t)
 	reader, writer, err := os.Pipe()
 	if err != nil {
@@ -118,6 +121,7 @@ func TestRealStartWhenNobodyReadsTheLog(t *testing.T) {
 // TestRealReadyFile listens twice: a line each, with ports that are open when the file is there. What an earlier start
 // left goes away before.
 func TestRealReadyFile(t *testing.T) {
+	// Not parallel: it measures startup time.
 	dir := t.TempDir()
 	b := startBroker(t, dir, "--listen", "127.0.0.1:0", "--listen", "localhost:0")
 	if len(b.addresses) != 2 || !strings.HasPrefix(b.addresses[0], "127.0.0.1:") || !strings.HasPrefix(b.addresses[1], "localhost:") {
@@ -152,6 +156,7 @@ func TestRealReadyFile(t *testing.T) {
 
 // TestRealWarnings: settings of Kafka without effect are named once, in one line, and nothing else is warned about.
 func TestRealWarnings(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "server.properties")
 	text := "num.io.threads=8\nlog.flush.interval.ms=1000\nbackground.threads=3\nnum.partitions=2\nnum.io.threads=4\n"
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {

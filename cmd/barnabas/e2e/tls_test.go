@@ -9,6 +9,7 @@ import (
 
 // TestRealTLS starts a broker and a cluster as somebody who tries them out, and comes in with the file that they write.
 func TestRealTLS(t *testing.T) {
+	t.Parallel()
 	for _, brokers := range []string{"1", "3"} {
 		t.Run(brokers+" brokers", func(t *testing.T) {
 			b := startBroker(t, filepath.Join(t.TempDir(), "data"), "--tls", "--brokers", brokers)
@@ -38,6 +39,7 @@ func TestRealTLS(t *testing.T) {
 
 // With --acls a new user may do nothing until an ACL allows it, whichever broker it reaches.
 func TestRealTLSWithACLs(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, filepath.Join(t.TempDir(), "data"), "--tls", "--acls", "--brokers", "3")
 	admin, user := filepath.Join(b.cmd.Dir, clientConfigFile), filepath.Join(t.TempDir(), "shop.properties")
 	run := func(code int, config string, args ...string) string {

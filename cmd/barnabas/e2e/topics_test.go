@@ -13,6 +13,7 @@ import (
 
 // TestRealTopics makes, lists and deletes topics.
 func TestRealTopics(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, t.TempDir(), "--set", "num.partitions=4")
 	admin := kadm.NewClient(newClient(t, b))
 	limit := "1000"
@@ -54,29 +55,9 @@ func TestRealTopics(t *testing.T) {
 	checkProduceOffset(t, b, "small", 0) // as in an empty topic
 }
 
-// checkProduceOffset produces one record to partition 0 and says where it must be.
-func checkProduceOffset(t *testing.T, b *broker, topic string, want int64) {
-	t.Helper()
-	c := newClient(t, b, kgo.DefaultProduceTopic(topic), kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	defer c.Close()
-	if r, err := c.ProduceSync(testContext(t), kgo.StringRecord("value")).First(); err != nil || r.Offset != want {
-		t.Errorf("produced at offset %d, %v; want %d", r.Offset, err, want)
-	}
-}
-
-// checkMessageTooLarge produces a batch that is too large for a topic made with max.message.bytes=1000.
-func checkMessageTooLarge(t *testing.T, b *broker, topic string) {
-	t.Helper()
-	c := newClient(t, b, kgo.DefaultProduceTopic(topic), kgo.ProducerBatchCompression(kgo.NoCompression()))
-	defer c.Close()
-	err := c.ProduceSync(testContext(t), kgo.StringRecord(strings.Repeat("x", 2000))).FirstErr()
-	if !errors.Is(err, kerr.MessageTooLarge) {
-		t.Errorf("2000 bytes in a topic with max.message.bytes=1000: %v", err)
-	}
-}
-
 // TestRealTopicsRefused asks for topics that can't be, and shows the error and that its message says what is wrong.
 func TestRealTopicsRefused(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	admin := kadm.NewClient(newClient(t, b))
 	if _, err := admin.CreateTopic(testContext(t), 1, 1, nil, "there"); err != nil {
@@ -119,6 +100,7 @@ func TestRealTopicsRefused(t *testing.T) {
 
 // TestRealNoAutoCreation switches it off.
 func TestRealNoAutoCreation(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, t.TempDir(), "--set", "auto.create.topics.enable=false")
 	c := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"), kgo.UnknownTopicRetries(0))
 	if err := c.ProduceSync(testContext(t), kgo.StringRecord("value")).FirstErr(); !errors.Is(err, kerr.UnknownTopicOrPartition) {

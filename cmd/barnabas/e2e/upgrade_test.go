@@ -87,7 +87,7 @@ func (l *upgradeLoad) progress() (told, read int) {
 // dies. No acknowledged record is lost or there twice, and the group reads on all the time. .ci/parts/53-upgrade runs it.
 func TestUpgrade(t *testing.T) {
 	if *upgradeFrom == "" {
-		t.Skip("-upgrade.from names no binary of a released version")
+		t.Skip("-upgrade.from is not set; .ci/parts/53-upgrade runs this test")
 	}
 	files := writeClusterConfigs(t, t.TempDir())
 	launch := func(binary, file string) *broker {

@@ -307,6 +307,7 @@ func (v *versionTester) describeConfigs(version int16) {
 // TestRealUnknownVersions: ApiVersions of a version from the future is answered in the way every client understands
 // (KIP-511). Anything else of an unknown version or key can't be answered at all.
 func TestRealUnknownVersions(t *testing.T) {
+	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	r := dialRaw(t, b)
 	request := kmsg.NewPtrApiVersionsRequest()

@@ -1,0 +1,126 @@
+package e2e
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// testContext is a context that ends with the test or its patience.
+func testContext(t testing.TB) context.Context {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
+	t.Cleanup(cancel)
+	return ctx
+}
+
+// newClient is a franz-go client of the broker, or of other addresses if options give some. An idempotent producer would
+// wait for a broker that died for ever; here it gives up with its context.
+func newClient(t testing.TB, b *broker, options ...kgo.Opt) *kgo.Client {
+	t.Helper()
+	c, err := kgo.NewClient(append([]kgo.Opt{
+		kgo.SeedBrokers(b.address()), kgo.MetadataMinAge(10 * time.Millisecond), kgo.AllowIdempotentProduceCancellation(),
+	}, options...)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	return c
+}
+
+// makeRecords are texts that compress well and differ.
+func makeRecords(of string, count int) (records []*kgo.Record) {
+	for i := range count {
+		value := fmt.Appendf(nil, "%s %04d %s", of, i, bytes.Repeat([]byte("abcd"), 20))
+		records = append(records, &kgo.Record{Key: fmt.Append(nil, i), Value: value})
+	}
+	return records
+}
+
+// consumeRecords reads count records of partition 0, from there on.
+func consumeRecords(t *testing.T, b *broker, topic string, from kgo.Offset, count int) (got []*kgo.Record) {
+	t.Helper()
+	c := newClient(t, b, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: from}}))
+	defer c.Close()
+	ctx := testContext(t)
+	for len(got) < count {
+		got = append(got, pollRecords(t, ctx, c)...)
+	}
+	return got
+}
+
+func pollRecords(t *testing.T, ctx context.Context, c *kgo.Client) []*kgo.Record {
+	t.Helper()
+	fetches := c.PollFetches(ctx)
+	if errs := fetches.Errors(); len(errs) > 0 {
+		t.Fatalf("fetch: %+v", errs)
+	}
+	return fetches.Records()
+}
+
+func requireSameRecords(t *testing.T, want, got []*kgo.Record) {
+	t.Helper()
+	if len(got) != len(want) {
+		t.Fatalf("%d records, want %d", len(got), len(want))
+	}
+	for i := range want {
+		if got[i].Offset != got[0].Offset+int64(i) || !bytes.Equal(got[i].Value, want[i].Value) || !bytes.Equal(got[i].Key, want[i].Key) {
+			t.Fatalf("record %d is %q=%q at offset %d, want %q=%q", i, got[i].Key, got[i].Value, got[i].Offset, want[i].Key, want[i].Value)
+		}
+	}
+}
+
+// produceRecords produces records one by one, their timestamps a second apart, so that each is a batch.
+func produceRecords(t *testing.T, b *broker, topic string, count int, options ...kgo.Opt) []*kgo.Record {
+	t.Helper()
+	c := newClient(t, b, append(options, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic(topic))...)
+	defer c.Close()
+	records := makeRecords(topic, count)
+	for i, r := range records {
+		r.Timestamp = time.Unix(1_700_000_000+int64(i), 0)
+		if err := c.ProduceSync(testContext(t), r).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return records
+}
+
+// checkProduceOffset produces one record to partition 0 and says where it must be.
+func checkProduceOffset(t *testing.T, b *broker, topic string, want int64) {
+	t.Helper()
+	c := newClient(t, b, kgo.DefaultProduceTopic(topic), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	defer c.Close()
+	if r, err := c.ProduceSync(testContext(t), kgo.StringRecord("value")).First(); err != nil || r.Offset != want {
+		t.Errorf("produced at offset %d, %v; want %d", r.Offset, err, want)
+	}
+}
+
+// checkMessageTooLarge produces a batch that is too large for a topic made with max.message.bytes=1000.
+func checkMessageTooLarge(t *testing.T, b *broker, topic string) {
+	t.Helper()
+	c := newClient(t, b, kgo.DefaultProduceTopic(topic), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	defer c.Close()
+	err := c.ProduceSync(testContext(t), kgo.StringRecord(strings.Repeat("x", 2000))).FirstErr()
+	if !errors.Is(err, kerr.MessageTooLarge) {
+		t.Errorf("2000 bytes in a topic with max.message.bytes=1000: %v", err)
+	}
+}
+
+// endOffset is the end offset of partition 0.
+func endOffset(t *testing.T, b *broker, topic string) int64 {
+	t.Helper()
+	ends, err := kadm.NewClient(newClient(t, b)).ListEndOffsets(testContext(t), topic)
+	if err != nil {
+		t.Fatal(err)
+	}
+	end, _ := ends.Lookup(topic, 0)
+	return end.Offset
+}
