@@ -3,6 +3,7 @@ package controller
 import (
 	"slices"
 
+	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 )
@@ -47,13 +48,9 @@ func (c *Controller) checkISR(leader int32, topic protocol.UUID, asked *protocol
 		return nil, protocol.ErrUnknownTopicOrPartition
 	case asked.LeaderEpoch > p.LeaderEpoch || asked.PartitionEpoch > p.PartitionEpoch:
 		return nil, protocol.ErrNotController // the broker knows more than this controller
-	case mutant.On(mutant.DeposedObeyed): // without the fences that follow
-	case asked.LeaderEpoch < p.LeaderEpoch:
-		return nil, protocol.ErrFencedLeaderEpoch
-	case p.Leader != leader:
-		return nil, protocol.ErrInvalidRequest
-	case asked.PartitionEpoch < p.PartitionEpoch:
-		return nil, protocol.ErrInvalidUpdateVersion
+	}
+	if code := checkLeadership(p, leader, asked); code != protocol.ErrNone {
+		return nil, code
 	}
 	members := asked.NewIsrWithEpochs
 	for _, id := range asked.NewIsr { // version 2 names no epochs
@@ -77,6 +74,23 @@ func (c *Controller) checkISR(leader int32, topic protocol.UUID, asked *protocol
 		t.markVerified(member.BrokerId)
 	}
 	return t, protocol.ErrNone
+}
+
+// checkLeadership fences a request that is not from the partition's current leader, or that is based
+// on an outdated partition epoch.
+func checkLeadership(p *metadata.Partition, leader int32, request *protocol.AlterPartitionRequestPartitionData) protocol.Error {
+	if mutant.On(mutant.DeposedObeyed) {
+		return protocol.ErrNone
+	}
+	switch {
+	case request.LeaderEpoch < p.LeaderEpoch:
+		return protocol.ErrFencedLeaderEpoch
+	case p.Leader != leader:
+		return protocol.ErrInvalidRequest
+	case request.PartitionEpoch < p.PartitionEpoch:
+		return protocol.ErrInvalidUpdateVersion
+	}
+	return protocol.ErrNone
 }
 
 // epochOf returns the epoch of a broker that is registered, or -1.

@@ -30,15 +30,21 @@ type Registration struct {
 // return after a power loss. Replicas that stay are unverified unless the shutdown was clean. end is
 // the offset of the first record; the offset of the registration record is the broker epoch.
 func (c *Controller) Register(r Registration, end record.Offset) (records []protocol.Record, epoch int64) {
-	if !mutant.On(mutant.EpochNotRaised) {
-		records = c.retire(r.ID, func(t *target) {
-			if newDisk := c.hasNewDisk(&r, t.was); (newDisk || !r.Whole) && !mutant.On(mutant.NewDiskInSync) {
-				t.withdraw(r.ID, newDisk)
-			}
-			if r.Unverified {
-				t.markUnverified(r.ID)
-			}
-		})
+	records = c.retire(r.ID, func(t *target) {
+		newDisk := c.hasNewDisk(&r, t.was)
+		mayHaveLostData := newDisk || !r.Whole
+		if mutant.On(mutant.NewDiskInSync) {
+			mayHaveLostData = false
+		}
+		if mayHaveLostData {
+			t.withdraw(r.ID, newDisk)
+		}
+		if r.Unverified {
+			t.markUnverified(r.ID)
+		}
+	})
+	if mutant.On(mutant.EpochNotRaised) {
+		records = nil
 	}
 	epoch = int64(end) + int64(len(records))
 	register := &protocol.RegisterBrokerRecord{}

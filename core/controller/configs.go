@@ -111,6 +111,9 @@ func (c *Controller) AlterConfigs(m *protocol.AlterConfigsRequest) (records []pr
 func (c *Controller) alterAll(
 	all []asked, validateOnly bool, answer func(of resource, code protocol.Error, text protocol.NullString),
 ) (records []protocol.Record) {
+	if mutant.On(mutant.ValidatedAndDone) {
+		validateOnly = false
+	}
 	named := make(map[resource]int)
 	for i := range all {
 		named[all[i].of]++
@@ -134,7 +137,7 @@ func (c *Controller) alterAll(
 			continue
 		}
 		answer(a.of, protocol.ErrNone, withoutEffect(a.of.kind, given))
-		if !validateOnly || mutant.On(mutant.ValidatedAndDone) {
+		if !validateOnly {
 			records = append(records, changes...)
 		}
 	}

@@ -130,9 +130,11 @@ func (c *Controller) AllocateProducerIDs(broker int32) (records []protocol.Recor
 	if b, ok := c.image.Brokers.Get(broker); ok {
 		epoch = b.Epoch
 	}
-	return []protocol.Record{at(0, &protocol.ProducerIdsRecord{
-		BrokerId: broker, BrokerEpoch: epoch, NextProducerId: end - producerIDBlock*int64(mutant.One(mutant.ProducerBlockReused)),
-	})}, first, end
+	block := &protocol.ProducerIdsRecord{BrokerId: broker, BrokerEpoch: epoch, NextProducerId: end}
+	if mutant.On(mutant.ProducerBlockReused) {
+		block.NextProducerId = first
+	}
+	return []protocol.Record{at(0, block)}, first, end
 }
 
 // String describes the controller's state in a line.

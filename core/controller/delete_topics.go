@@ -27,11 +27,12 @@ func (c *Controller) DeleteTopics(m *protocol.DeleteTopicsRequest) (records []pr
 			row.ErrorCode, row.ErrorMessage = err.code, protocol.String(err.text)
 		} else {
 			row.Name, row.TopicId = protocol.String(t.Name), t.ID
-			if !mutant.On(mutant.DeletionNotWritten) {
-				records = append(records, at(0, &protocol.RemoveTopicRecord{TopicId: t.ID}))
-			}
+			records = append(records, at(0, &protocol.RemoveTopicRecord{TopicId: t.ID}))
 		}
 		answer.Responses = append(answer.Responses, row)
+	}
+	if mutant.On(mutant.DeletionNotWritten) {
+		records = nil
 	}
 	return records, answer
 }

@@ -32,9 +32,12 @@ func (c *Controller) IsFull(broker int32) bool { return c.full.At(broker) }
 
 // GiveWay has partitions that brokers without room lead be led by others, as far as these may lead them.
 func (c *Controller) GiveWay() (records []protocol.Record) {
+	if mutant.On(mutant.FullLeadsOn) {
+		return nil
+	}
 	for _, topic := range c.image.Topics.All {
 		for _, p := range topic.Partitions.All {
-			if p.Leader != metadata.NoLeader && c.full.At(p.Leader) && !mutant.On(mutant.FullLeadsOn) {
+			if p.Leader != metadata.NoLeader && c.full.At(p.Leader) {
 				change, _ := c.target(p).record()
 				records = append(records, change...)
 			}

@@ -49,6 +49,8 @@ func (t *target) leadAnew(id int32) int32 {
 // isEligible reports whether the replica is known to have every committed record: it is verified, and
 // is in the ISR, or in the ELR (KIP-966) while the ISR has no verified member.
 func (t *target) isEligible(id int32) bool {
-	return mutant.On(mutant.UncleanElected) ||
-		!t.isUnverified(id) && (slices.Contains(t.isr, id) || !t.hasVerifiedISR() && slices.Contains(t.elr, id))
+	if mutant.On(mutant.UncleanElected) {
+		return true
+	}
+	return !t.isUnverified(id) && (slices.Contains(t.isr, id) || !t.hasVerifiedISR() && slices.Contains(t.elr, id))
 }

@@ -37,7 +37,10 @@ func (t *target) noteEligible() {
 func (t *target) forgetEligible(leader int32) {
 	t.elr = metadata.Except(t.elr, append(metadata.Except(t.elr, t.replicas), t.isr...))
 	settled := len(metadata.Except(t.replicas, t.adding)) // leaders count so, too: those that a move adds count from its end on
-	commits := len(t.isr) >= min(t.controller.sharedMinISR(t.was.Topic), settled) && !mutant.On(mutant.EligibleForEver)
+	commits := len(t.isr) >= min(t.controller.sharedMinISR(t.was.Topic), settled)
+	if mutant.On(mutant.EligibleForEver) {
+		commits = false
+	}
 	commits = commits && (leader != metadata.NoLeader || !slices.ContainsFunc(t.isr, t.isUnverified))
 	if len(t.isr) > 0 && (!t.controller.hasEligible() || commits) {
 		t.elr = nil // what these commit may be missing there

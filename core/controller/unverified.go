@@ -13,7 +13,10 @@ import (
 // markUnverified marks a member of the ISR or the ELR. The only replica of a partition has nothing
 // to be compared with, so a single broker starts at once.
 func (t *target) markUnverified(id int32) {
-	if len(t.replicas) > 1 && t.isMember(id) && !mutant.On(mutant.CrashedReplicaTrusted) {
+	if mutant.On(mutant.CrashedReplicaTrusted) {
+		return
+	}
+	if len(t.replicas) > 1 && t.isMember(id) {
 		t.setDirectory(id, metadata.UnverifiedDirectory())
 	}
 }

@@ -173,21 +173,27 @@ func (s *Shard[M]) finish() {
 		}
 	}
 	end := s.partition.Log.End()
-	if mutant.On(mutant.OffsetsAnsweredEarly) || mutant.On(mutant.UncommittedOffsetsTold) && batch == nil {
+	if mutant.On(mutant.OffsetsAnsweredEarly) {
+		end = 0
+	}
+	if mutant.On(mutant.UncommittedOffsetsTold) && batch == nil {
 		end = 0
 	}
 	if len(after) > 0 {
 		s.follow(s.partition.Log.End(), after)
 	}
-	switch {
-	case len(answers) == 0:
-	case mutant.On(mutant.AnswersWaitForCompany):
-		s.coordinator.env.Loop.At(s.Now().Add(400*time.Millisecond), func() { s.await(end, answers) })
-	case mutant.On(mutant.AnswersWaitLonger):
-		s.coordinator.env.Loop.At(s.Now().Add(time.Duration(s.commits)*2*time.Millisecond), func() { s.await(end, answers) })
-	default:
-		s.await(end, answers)
+	if len(answers) == 0 {
+		return
 	}
+	if mutant.On(mutant.AnswersWaitForCompany) {
+		s.coordinator.env.Loop.At(s.Now().Add(400*time.Millisecond), func() { s.await(end, answers) })
+		return
+	}
+	if mutant.On(mutant.AnswersWaitLonger) {
+		s.coordinator.env.Loop.At(s.Now().Add(time.Duration(s.commits)*2*time.Millisecond), func() { s.await(end, answers) })
+		return
+	}
+	s.await(end, answers)
 }
 
 func (s *Shard[M]) append(batch []byte) error {
@@ -285,7 +291,10 @@ func (s *Shard[M]) arm(timer *task.Timer, when task.Instant, decide func()) {
 			return
 		}
 		s.Decide(0, decide, func(error) {
-			if !s.over && !timer.IsSet() && !mutant.On(mutant.RefusedExpiryForgotten) {
+			if mutant.On(mutant.RefusedExpiryForgotten) {
+				return
+			}
+			if !s.over && !timer.IsSet() {
 				s.arm(timer, s.Now().Add(refusedAgain), decide)
 			}
 		})

@@ -42,7 +42,8 @@ func (s *Shard[M]) load(t *task.Task) {
 		if next <= at { // a hole reaches to the end
 			break
 		}
-		if at = next; mutant.On(mutant.LoadedInPart) {
+		at = next
+		if mutant.On(mutant.LoadedInPart) {
 			break
 		}
 	}

@@ -212,10 +212,14 @@ func (j *join) again() {
 	same := slices.EqualFunc(m.protocols, r.Protocols, func(a, b protocol.JoinGroupRequestProtocol) bool {
 		return a.Name == b.Name && bytes.Equal(a.Metadata, b.Metadata)
 	})
+	isLeader := c.leader == m.id
+	if mutant.On(mutant.NewPartitionsUnread) {
+		isLeader = false
+	}
 	switch {
 	case c.state == stateEmpty:
 		j.refuse(protocol.ErrUnknownMemberId, r.MemberId)
-	case c.state == stateCompleting && same, c.state == stateStable && same && (c.leader != m.id || mutant.On(mutant.NewPartitionsUnread)):
+	case c.state == stateCompleting && same, c.state == stateStable && same && !isLeader:
 		// The client did not get the answer to its last join, or nothing has changed: this generation goes on.
 		later(c.groups, j.reply, c.invitation(m))
 	default:

@@ -74,8 +74,9 @@ func (c *classic) begin() {
 		c.joinAlarm.set(c.groups.host, c.rebalanceTimeout(), c.begin) // the sessions of the static members decide meanwhile
 		return
 	}
-	if c.members.At(c.leader) == nil || !mutant.On(mutant.GenerationNotRaised) {
-		c.generation++
+	c.generation++
+	if mutant.On(mutant.GenerationNotRaised) && c.members.At(c.leader) != nil {
+		c.generation--
 	}
 	if c.members.Len() == 0 {
 		c.protocol, c.leader = protocol.NullString{}, ""
@@ -100,9 +101,10 @@ func (c *classic) begin() {
 		}
 		c.watch(m, m.sessionTimeout)
 	}
-	if !mutant.On(mutant.UnsyncedWaitedFor) {
-		c.syncAlarm.set(c.groups.host, c.rebalanceTimeout(), c.removeUnsynced)
+	if mutant.On(mutant.UnsyncedWaitedFor) {
+		return
 	}
+	c.syncAlarm.set(c.groups.host, c.rebalanceTimeout(), c.removeUnsynced)
 }
 
 // removeUnsynced removes the members that never asked for their part of this generation.

@@ -16,9 +16,12 @@ func (c *classic) watch(m *member, d time.Duration) {
 // lost is told that a member's session is over. A member that waits for an answer of ours is not to blame, unless it is new: a client
 // without an id may be gone, and have joined again as somebody else.
 func (c *classic) lost(m *member) {
+	awaitsResponse := m.join != nil && !m.isNew || m.sync != nil
 	if mutant.On(mutant.WaitingIsSilent) {
 		c.answerSync(m, protocol.ErrUnknownMemberId)
-	} else if m.join != nil && !m.isNew || m.sync != nil {
+		awaitsResponse = false
+	}
+	if awaitsResponse {
 		return
 	}
 	if m.join != nil {

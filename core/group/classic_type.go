@@ -34,7 +34,10 @@ func (c *classic) unreadSince(topic string, committed int64) (since int64, unrea
 			return c.since, true
 		}
 	case c.state == stateStable && c.subscribed != nil && !c.subscribed[topic]:
-	case !mutant.On(mutant.OffsetsExpireInUse):
+	default:
+		if mutant.On(mutant.OffsetsExpireInUse) {
+			return committed, true
+		}
 		return 0, false
 	}
 	return committed, true
@@ -45,10 +48,14 @@ func (c *classic) committer(_ int16, m *protocol.OffsetCommitRequest) (committer
 		return nil, nil
 	}
 	member, err := c.check(m.MemberId, m.GroupInstanceId)
+	isStale := m.GenerationIdOrMemberEpoch != c.generation
+	if mutant.On(mutant.OldGenerationCommits) {
+		isStale = false
+	}
 	switch {
 	case err != nil:
 		return nil, err
-	case m.GenerationIdOrMemberEpoch != c.generation && !mutant.On(mutant.OldGenerationCommits):
+	case isStale:
 		return nil, protocol.ErrIllegalGeneration
 	case c.state == stateCompleting:
 		return nil, protocol.ErrRebalanceInProgress

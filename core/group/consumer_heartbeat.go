@@ -66,9 +66,11 @@ func (s *Groups) KeepAlive(from Client, m *protocol.ConsumerGroupHeartbeatReques
 		m.InstanceId.Valid && m.InstanceId != member.instance() {
 		return false
 	}
-	if !mutant.On(mutant.PulseNotCounted) {
-		c.watch(member)
+	if mutant.On(mutant.PulseNotCounted) {
+		reply(c.heartbeatAnswer(member), nil)
+		return true
 	}
+	c.watch(member)
 	reply(c.heartbeatAnswer(member), nil)
 	return true
 }

@@ -18,14 +18,15 @@ func (c *consumer) reconcile(m *consumerMember, r report) {
 	keeps, loses := m.assigned.split(c.wanted(m))
 	waits := m.state == memberUnrevoked && !r.gaveUp(m.revoking)
 	switch {
-	case waits && len(loses) > 0 && mutant.On(mutant.RevocationReplaced):
-		next.assigned, next.revoking = keeps, loses
 	case waits:
 		// A newer target waits for the acknowledgement, so that each revocation gets a whole rebalance
 		// timeout. Only partitions of unsubscribed topics are added to the pending one.
 		_, unsubscribed := loses.split(c.subscribedOnly(m, loses))
 		_, next.assigned = m.assigned.split(unsubscribed)
 		next.revoking = m.revoking.with(unsubscribed)
+		if mutant.On(mutant.RevocationReplaced) && len(loses) > 0 {
+			next.assigned, next.revoking = keeps, loses
+		}
 	case len(loses) > 0 && !r.gaveUp(loses):
 		next.assigned, next.revoking, next.state = keeps, loses, memberUnrevoked
 	default:
@@ -43,8 +44,12 @@ func (c *consumer) reconcile(m *consumerMember, r report) {
 		return
 	}
 	c.putProgress(m, next)
+	isRevoking := next.state == memberUnrevoked
+	if mutant.On(mutant.WaitingMemberHurried) {
+		isRevoking = next.state != memberStable
+	}
 	switch {
-	case next.state == memberStable || next.state != memberUnrevoked && !mutant.On(mutant.WaitingMemberHurried):
+	case !isRevoking:
 		m.rebalance.stop()
 	case !waits && !m.isClassic():
 		c.awaitRevocation(m)
@@ -87,7 +92,11 @@ func (c *consumer) subscribedOnly(m *consumerMember, partitions places) places {
 func (c *consumer) free(m *consumerMember, gets places) places {
 	var all places
 	for _, p := range gets {
-		if owner, taken := c.owners[p.key()]; !taken || owner == m.id || mutant.On(mutant.GivenBeforeReleased) {
+		owner, taken := c.owners[p.key()]
+		if mutant.On(mutant.GivenBeforeReleased) {
+			taken = false
+		}
+		if !taken || owner == m.id {
 			all = append(all, p)
 		}
 	}

@@ -82,7 +82,10 @@ func (g *group) find(topics Topics, topic string, partition int32) (committed, b
 // isOf says whether the name still means the topic with the id. Where one of the two is not known, it does.
 func isOf(topics Topics, name string, id protocol.UUID) bool {
 	now := topics.ID(name)
-	return now.IsZero() || id.IsZero() || now == id || mutant.On(mutant.OffsetsOutliveTopic)
+	if mutant.On(mutant.OffsetsOutliveTopic) {
+		return true
+	}
+	return now.IsZero() || id.IsZero() || now == id
 }
 
 // CommitOffsets notes how far a group has read. The answer comes when no crash takes that back. Rows of the request have names and ids of

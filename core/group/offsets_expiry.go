@@ -24,7 +24,10 @@ func (s *Groups) scheduleExpiry() {
 
 // expireRound begins to look at all groups.
 func (s *Groups) expireRound() {
-	kept := s.options.Settings.Retention / time.Duration(1+mutant.One(mutant.OffsetsExpireEarly))
+	kept := s.options.Settings.Retention
+	if mutant.On(mutant.OffsetsExpireEarly) {
+		kept /= 2
+	}
 	s.sweep(&s.expiry.alarm, "", int64(s.expiry.ages.Now(s.host.Now(), s.host.Wall(), kept)), kept, s.scheduleExpiry)
 }
 
@@ -85,7 +88,10 @@ func (s *Groups) expire(g *group, now int64, most int, retention time.Duration) 
 // hasExpired says whether an offset has outlived the retention.
 func (g *group) hasExpired(topic string, o *committed, now int64, retention time.Duration) bool {
 	since, unread := g.kind().unreadSince(topic, o.committed)
-	if !unread || mutant.On(mutant.OffsetsNeverExpire) {
+	if mutant.On(mutant.OffsetsNeverExpire) {
+		return false
+	}
+	if !unread {
 		return false
 	}
 	if o.expires >= 0 {

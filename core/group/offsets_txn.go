@@ -142,9 +142,12 @@ func (s *Groups) EndTransaction(producer int64, isCommitted bool) error {
 		return nil
 	}
 	s.pending.Delete(producer)
+	if mutant.On(mutant.StagedOffsetsKept) {
+		return nil
+	}
 	var failed error
 	for _, w := range t.writes {
-		if !isCommitted || w.key == nil || mutant.On(mutant.StagedOffsetsKept) {
+		if !isCommitted || w.key == nil {
 			continue
 		}
 		if err := s.apply(w.at, w.key, w.value); err != nil {

@@ -129,7 +129,10 @@ func (c *share) forgetDeleted() {
 
 // start is where a state begins: -1 leaves that to the partition's leader, who knows share.auto.offset.reset.
 func (s *states) start(topic protocol.UUID) int64 {
-	if len(s.begun.of(topic)) > 0 && !mutant.On(mutant.QueueGrownAtLatest) {
+	if mutant.On(mutant.QueueGrownAtLatest) {
+		return -1
+	}
+	if len(s.begun.of(topic)) > 0 {
 		return 0
 	}
 	return -1

@@ -63,8 +63,15 @@ func (c *streams) isFree(m *streamsMember, t streamTask) bool {
 		if h.member == m.id { // it has given up what it should
 			continue
 		}
-		if t.role == roleActive && h.role == roleActive && !mutant.On(mutant.TaskGivenTwice) ||
-			c.members.At(h.member).process() == m.process() && !mutant.On(mutant.TaskMovesWithinProcess) {
+		bothActive := t.role == roleActive && h.role == roleActive
+		sameProcess := c.members.At(h.member).process() == m.process()
+		if mutant.On(mutant.TaskGivenTwice) {
+			bothActive = false
+		}
+		if mutant.On(mutant.TaskMovesWithinProcess) {
+			sameProcess = false
+		}
+		if bothActive || sameProcess {
 			return false
 		}
 	}

@@ -86,7 +86,10 @@ type streamsCommitter struct {
 
 // mayCommit: in an earlier epoch a member may commit what it has worked on ever since. Nobody else can have committed meanwhile.
 func (s *streamsCommitter) mayCommit(epoch int32, topic protocol.UUID, partition int32) protocol.Error {
-	if epoch == s.member.epoch || mutant.On(mutant.FormerOwnerCommits) {
+	if mutant.On(mutant.FormerOwnerCommits) {
+		return protocol.ErrNone
+	}
+	if epoch == s.member.epoch {
 		return protocol.ErrNone
 	}
 	for _, has := range []taskSet{s.member.assigned, s.member.revoking} {

@@ -284,7 +284,10 @@ func (i *Image) changePartition(m *protocol.PartitionChangeRecord) error {
 	}
 	if m.Leader != leaderUnchanged {
 		p.Leader = m.Leader
-		p.LeaderEpoch += 1 - int32(mutant.One(mutant.LeaderEpochKept))
+		p.LeaderEpoch++
+		if mutant.On(mutant.LeaderEpochKept) {
+			p.LeaderEpoch = old.LeaderEpoch
+		}
 	}
 	i.byID[m.TopicId].Partitions.Set(p.ID, &p)
 	i.changed = append(i.changed, m.TopicId)
@@ -319,9 +322,10 @@ func (i *Image) removeTopic(m *protocol.RemoveTopicRecord) error {
 	delete(i.byID, m.TopicId)
 	i.changed = append(i.changed, m.TopicId)
 	i.Topics.Delete(t.Name)
-	if !mutant.On(mutant.SettingsOutliveTopic) {
-		i.Configs.Delete(ResourceOf(ResourceTopic, t.Name))
+	if mutant.On(mutant.SettingsOutliveTopic) {
+		return nil
 	}
+	i.Configs.Delete(ResourceOf(ResourceTopic, t.Name))
 	return nil
 }
 

@@ -17,12 +17,13 @@ func (k *Kept) TakeUsersChanged() bool {
 }
 
 func (k *Kept) setCredential(m *protocol.UserScramCredentialRecord) {
-	borrowed := m.ServerKey
-	m.Salt, m.StoredKey, m.ServerKey = bytes.Clone(m.Salt), bytes.Clone(m.StoredKey), bytes.Clone(m.ServerKey) // of the log's memory
+	// The record's byte slices point into the log's buffers, which are reused.
+	salt, storedKey, serverKey := bytes.Clone(m.Salt), bytes.Clone(m.StoredKey), bytes.Clone(m.ServerKey)
 	if mutant.On(mutant.ServerKeyBorrowed) {
-		m.ServerKey = borrowed
+		serverKey = m.ServerKey
 	}
-	if _, had := k.Credentials.Get(credential(m.Mechanism, m.Name)); had && mutant.On(mutant.OldPasswordTaken) {
+	m.Salt, m.StoredKey, m.ServerKey = salt, storedKey, serverKey
+	if mutant.On(mutant.OldPasswordTaken) && k.Credentials.At(credential(m.Mechanism, m.Name)) != nil {
 		return
 	}
 	k.Credentials.Set(credential(m.Mechanism, m.Name), m)

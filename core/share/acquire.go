@@ -136,7 +136,10 @@ type taking struct {
 func (t *taking) take(first, last record.Offset) bool {
 	for i := t.cut(first); i < len(t.spans) && t.spans[i].First <= last; i++ {
 		s := &t.spans[i]
-		isFree := s.State == Available && s.until <= t.now || s.State == Acquired && mutant.On(mutant.QueueTakenTwice)
+		isFree := s.State == Available && s.until <= t.now
+		if mutant.On(mutant.QueueTakenTwice) && s.State == Acquired {
+			isFree = true
+		}
 		if !isFree || s.Count >= t.settings.TriesMax {
 			continue
 		}

@@ -15,6 +15,10 @@ import (
 // Errors: FENCED_STATE_EPOCH, INVALID_REQUEST.
 func (s *States) Initialize(key Key, epoch int32, start record.Offset, reply func(error)) {
 	k := s.byKey.At(key.String())
+	isDuplicate := k != nil && epoch == k.Epoch
+	if mutant.On(mutant.QueueBegunTwice) {
+		isDuplicate = false
+	}
 	switch {
 	case key.Partition < 0 || epoch < 0 || start < -1:
 		reply(fmt.Errorf("%w: no partition, epoch and start are below 0", protocol.ErrInvalidRequest))
@@ -22,7 +26,7 @@ func (s *States) Initialize(key Key, epoch int32, start record.Offset, reply fun
 	case k != nil && epoch < k.Epoch:
 		reply(fmt.Errorf("%w: the state is in epoch %d", protocol.ErrFencedStateEpoch, k.Epoch))
 		return
-	case k != nil && epoch == k.Epoch && !mutant.On(mutant.QueueBegunTwice):
+	case isDuplicate:
 		s.host.Answer(reply)
 		return
 	case k == nil:
@@ -58,10 +62,13 @@ func (s *States) Read(key Key, leaderEpoch int32, reply func(State, error)) {
 // find returns the state for a leader of the partition. An epoch of -1 is of nobody in particular.
 func (s *States) find(key Key, leaderEpoch int32) (*kept, error) {
 	k := s.byKey.At(key.String())
+	if mutant.On(mutant.FormerQueueWrites) {
+		leaderEpoch = -1
+	}
 	switch {
 	case k == nil:
 		return nil, fmt.Errorf("%w: nobody has initialized the state of group %.100q there", protocol.ErrInvalidRequest, key.Group)
-	case leaderEpoch >= 0 && leaderEpoch < k.LeaderEpoch && !mutant.On(mutant.FormerQueueWrites):
+	case leaderEpoch >= 0 && leaderEpoch < k.LeaderEpoch:
 		return nil, fmt.Errorf("%w: epoch %d has read the state", protocol.ErrFencedLeaderEpoch, k.LeaderEpoch)
 	}
 	return k, nil
@@ -71,11 +78,15 @@ func (s *States) find(key Key, leaderEpoch int32) (*kept, error) {
 // INVALID_REQUEST.
 func (s *States) Write(key Key, more *State, reply func(error)) {
 	k, err := s.find(key, more.LeaderEpoch)
+	isFenced := err == nil && more.Epoch >= 0 && more.Epoch < k.Epoch
+	if mutant.On(mutant.QueueResetForgotten) {
+		isFenced = false
+	}
 	switch {
 	case err != nil:
 		reply(err)
 		return
-	case more.Epoch >= 0 && more.Epoch < k.Epoch && !mutant.On(mutant.QueueResetForgotten):
+	case isFenced:
 		reply(fmt.Errorf("%w: the state is in epoch %d", protocol.ErrFencedStateEpoch, k.Epoch))
 		return
 	case !inOrder(more.Batches) || more.Start < -1:
@@ -113,7 +124,7 @@ func (s *States) update(k *kept, more *State) {
 // add merges what a leader has decided into the state.
 func (k *kept) add(more *State) {
 	k.LeaderEpoch, k.Start = max(k.LeaderEpoch, more.LeaderEpoch), max(k.Start, more.Start)
-	if more.Start >= 0 && mutant.On(mutant.QueueWritesOvertake) {
+	if mutant.On(mutant.QueueWritesOvertake) && more.Start >= 0 {
 		k.Start = more.Start
 	}
 	if more.Done >= 0 {

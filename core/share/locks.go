@@ -47,8 +47,11 @@ func (p *Partition) giveBackIf(is func(*span) bool, why Why, now task.Instant, o
 
 // Forgive prolongs all locks: the broker stood still for so long, and could not hear the members.
 func (p *Partition) Forgive(d time.Duration) {
+	if mutant.On(mutant.QueuePauseCounted) {
+		return
+	}
 	for i := range p.spans {
-		if s := &p.spans[i]; s.State == Acquired && !mutant.On(mutant.QueuePauseCounted) {
+		if s := &p.spans[i]; s.State == Acquired {
 			s.until = s.until.Add(d)
 		}
 	}

@@ -64,8 +64,10 @@ type Partition struct {
 // another start, and pass records over.
 func NewPartition(s *State, start, logEnd record.Offset) *Partition {
 	if s.Start < 0 {
-		unwritten := uint64(1 - mutant.One(mutant.QueueStartUnwritten))
-		return &Partition{start: start, end: start, changes: unwritten, first: unwritten}
+		if mutant.On(mutant.QueueStartUnwritten) {
+			return &Partition{start: start, end: start}
+		}
+		return &Partition{start: start, end: start, changes: 1, first: 1}
 	}
 	p := &Partition{start: s.Start, end: s.Start}
 	for _, b := range s.Batches {

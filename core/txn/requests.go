@@ -62,10 +62,11 @@ func (s *Transactions) Init(m *protocol.InitProducerIdRequest, unused int64, rep
 			last = m.ProducerEpoch
 		}
 		t.previous, t.producer, t.epoch, t.last = t.producer, unused, 0, last
-	case !comesBack && mutant.On(mutant.ZombieMayRetry):
-		t.epoch, t.last = t.epoch+1, t.epoch
 	case !comesBack:
 		t.epoch, t.last = t.epoch+1, noEpoch
+		if mutant.On(mutant.ZombieMayRetry) {
+			t.last = t.epoch - 1
+		}
 	case m.ProducerEpoch == t.epoch:
 		t.epoch, t.last = t.epoch+1, t.epoch
 	case !isRetry:

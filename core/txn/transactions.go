@@ -122,7 +122,10 @@ func (s *Transactions) Loaded() {
 		switch {
 		case t.state == ongoing:
 			s.watch(t, t.remaining(s.host.Wall()))
-		case t.state.isEnding() && !mutant.On(mutant.DecisionForgotten):
+		case t.state.isEnding():
+			if mutant.On(mutant.DecisionForgotten) {
+				continue
+			}
 			s.mark(t)
 		}
 	}
@@ -136,7 +139,9 @@ func (s *Transactions) change(t *transaction, to state) {
 	t.state, t.updated = to, int64(s.host.Wall())
 	s.append(t)
 	if goesOn {
-		t.changes += mutant.One(mutant.TransactionWithoutEnd)
+		if mutant.On(mutant.TransactionWithoutEnd) {
+			t.changes++
+		}
 		return
 	}
 	t.changes++
@@ -169,7 +174,11 @@ func (s *Transactions) watch(t *transaction, delay time.Duration) {
 // aborts or an InitProducerId with the previous epoch is a retry, and returns the new epoch.
 func (s *Transactions) fence(t *transaction) {
 	t.last, t.version = noEpoch, 0
-	if t.epoch <= epochLast && !mutant.On(mutant.EpochKeptAtTimeout) {
+	canBump := t.epoch <= epochLast
+	if mutant.On(mutant.EpochKeptAtTimeout) {
+		canBump = false
+	}
+	if canBump {
 		if s.options.Version() >= versionBumps {
 			t.last, t.version = t.epoch, versionBumps
 		}
