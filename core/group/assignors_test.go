@@ -27,7 +27,7 @@ func drawPuzzle(t *rapid.T) *puzzle {
 				before = append(before, had)
 			}
 		}
-		p.members = append(p.members, puzzleMember{id: fmt.Sprint(n), before: setOf(before)})
+		p.members = append(p.members, puzzleMember{id: fmt.Sprint(n), before: newSortedSet(before)})
 		for i := range p.topics {
 			if same || rapid.Bool().Draw(t, "reads") {
 				p.topics[i].readers = append(p.topics[i].readers, n)
@@ -79,9 +79,9 @@ func TestRangesCanBeJoined(t *testing.T) {
 		p.topics = append(p.topics, puzzleTopic{id: protocol.UUID{byte(i)}, partitions: 7, readers: []int{0, 1, 2}})
 	}
 	for member, want := range [][]int32{{5, 6}, {3, 4}, {0, 1, 2}} {
-		p.solve()[member].byTopic(func(topic protocol.UUID, of places) {
-			if !slices.Equal(of.numbers(), want) {
-				t.Errorf("member %d gets %v of topic %d, not %v", member, of.numbers(), topic[0], want)
+		forEachTopic(p.solve()[member], func(topic protocol.UUID, partitions places) {
+			if !slices.Equal(partitionIndexes(partitions), want) {
+				t.Errorf("member %d gets %v of topic %d, not %v", member, partitionIndexes(partitions), topic[0], want)
 			}
 		})
 	}

@@ -56,8 +56,8 @@ func (m *modern) act(lost bool) {
 	}
 	if m.epoch == 0 || m.full || !m.has.isSame(m.sent) {
 		r.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
-		m.has.byTopic(func(topic protocol.UUID, of places) {
-			r.TopicPartitions = append(r.TopicPartitions, protocol.ConsumerGroupHeartbeatRequestTopicPartitions{TopicId: topic, Partitions: of.numbers()})
+		forEachTopic(m.has, func(topic protocol.UUID, partitions places) {
+			r.TopicPartitions = append(r.TopicPartitions, protocol.ConsumerGroupHeartbeatRequestTopicPartitions{TopicId: topic, Partitions: partitionIndexes(partitions)})
 		})
 	}
 	sent := m.has
@@ -78,7 +78,7 @@ func (m *modern) act(lost bool) {
 						all = append(all, place{topic: t.TopicId, partition: p})
 					}
 				}
-				m.told = setOf(all)
+				m.told = newSortedSet(all)
 			}
 		}
 	})
@@ -177,8 +177,8 @@ func (m *older) instance() protocol.NullString {
 // subscription is what the client says of itself when it joins.
 func (m *older) subscription() *protocol.ConsumerProtocolSubscription {
 	v := &protocol.ConsumerProtocolSubscription{Topics: m.topics}
-	m.has.byTopic(func(topic protocol.UUID, of places) {
-		v.OwnedPartitions = append(v.OwnedPartitions, protocol.ConsumerProtocolSubscriptionTopicPartition{Topic: string(topic[:1]), Partitions: of.numbers()})
+	forEachTopic(m.has, func(topic protocol.UUID, partitions places) {
+		v.OwnedPartitions = append(v.OwnedPartitions, protocol.ConsumerProtocolSubscriptionTopicPartition{Topic: string(topic[:1]), Partitions: partitionIndexes(partitions)})
 	})
 	return v
 }
@@ -254,7 +254,7 @@ func (m *older) sync(joined *protocol.JoinGroupResponse) {
 				}
 			}
 			before := m.has
-			m.has = setOf(all)
+			m.has = newSortedSet(all)
 			if both, _ := before.split(m.has); len(both) < len(before) {
 				m.joined = false // others wait for what it has given up
 			}

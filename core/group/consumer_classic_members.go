@@ -136,7 +136,7 @@ func placesNamed(topics Topics, rows []protocol.ConsumerProtocolSubscriptionTopi
 			}
 		}
 	}
-	return setOf(all)
+	return newSortedSet(all)
 }
 
 // classicMember returns a member that speaks the classic protocol, for a request of that.
@@ -185,9 +185,9 @@ func (c *consumer) topicNames() map[protocol.UUID]string {
 // classicAssignment returns partitions as clients of the classic protocol know them, in the version that the member speaks.
 func (c *consumer) classicAssignment(m *consumerMember, all places, names map[protocol.UUID]string) []byte {
 	v := &protocol.ConsumerProtocolAssignment{}
-	all.byTopic(func(topic protocol.UUID, of places) {
+	forEachTopic(all, func(topic protocol.UUID, partitions places) {
 		if name, known := names[topic]; known {
-			v.AssignedPartitions = append(v.AssignedPartitions, protocol.ConsumerProtocolAssignmentTopicPartition{Topic: name, Partitions: of.numbers()})
+			v.AssignedPartitions = append(v.AssignedPartitions, protocol.ConsumerProtocolAssignmentTopicPartition{Topic: name, Partitions: partitionIndexes(partitions)})
 		}
 	})
 	version := protocol.NewReader(m.metadata.ClassicMemberMetadata.SupportedProtocols[0].Metadata, subscriptionBudget).Int16("version")

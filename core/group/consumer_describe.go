@@ -62,10 +62,10 @@ func (c *consumer) describedTopicNames() map[protocol.UUID]string {
 
 // described returns partitions with the names of their topics. Deleted topics are left out.
 func described(all places, names map[protocol.UUID]string) (a protocol.ConsumerGroupDescribeAssignment) {
-	all.byTopic(func(topic protocol.UUID, of places) {
+	forEachTopic(all, func(topic protocol.UUID, partitions places) {
 		if name, known := names[topic]; known {
 			a.TopicPartitions = append(a.TopicPartitions, protocol.ConsumerGroupDescribeTopicPartitions{
-				TopicId: topic, TopicName: name, Partitions: of.numbers(),
+				TopicId: topic, TopicName: name, Partitions: partitionIndexes(partitions),
 			})
 		}
 	})

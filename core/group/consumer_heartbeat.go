@@ -246,8 +246,8 @@ func (c *consumer) heartbeatAnswer(m *consumerMember) *protocol.ConsumerGroupHea
 
 func assignmentOf(all places) *protocol.ConsumerGroupHeartbeatAssignment {
 	a := &protocol.ConsumerGroupHeartbeatAssignment{}
-	all.byTopic(func(topic protocol.UUID, of places) {
-		a.TopicPartitions = append(a.TopicPartitions, protocol.ConsumerGroupHeartbeatResponseTopicPartitions{TopicId: topic, Partitions: of.numbers()})
+	forEachTopic(all, func(topic protocol.UUID, partitions places) {
+		a.TopicPartitions = append(a.TopicPartitions, protocol.ConsumerGroupHeartbeatResponseTopicPartitions{TopicId: topic, Partitions: partitionIndexes(partitions)})
 	})
 	return a
 }
@@ -293,4 +293,15 @@ func (c *consumer) check(id string, instance protocol.NullString) (*consumerMemb
 		return nil, fmt.Errorf("%w: member %s is not in the group", protocol.ErrUnknownMemberId, id)
 	}
 	return m, nil
+}
+
+// reported returns the partitions that a member says it has.
+func reported(rows []protocol.ConsumerGroupHeartbeatRequestTopicPartitions) places {
+	var all []place
+	for i := range rows {
+		for _, partition := range rows[i].Partitions {
+			all = append(all, place{topic: rows[i].TopicId, partition: partition})
+		}
+	}
+	return newSortedSet(all)
 }

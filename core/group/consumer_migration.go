@@ -79,7 +79,7 @@ func (c *classic) upgraded(m *member) (u upgrade, ok bool) {
 			}
 		}
 	}
-	u.has = setOf(all)
+	u.has = newSortedSet(all)
 	return u, r.Err() == nil && len(assignment.UserData) == 0
 }
 

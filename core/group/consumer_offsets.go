@@ -44,7 +44,7 @@ func (m *consumerMember) mayCommit(epoch int32, topic protocol.UUID, partition i
 		return protocol.ErrNone
 	}
 	for _, has := range []places{m.assigned, m.revoking} {
-		if i, found := slices.BinarySearchFunc(has, place{topic: topic, partition: partition}, comparePlaces); found && epoch >= has[i].since {
+		if i, found := slices.BinarySearchFunc(has, place{topic: topic, partition: partition}, place.compare); found && epoch >= has[i].since {
 			return protocol.ErrNone
 		}
 	}

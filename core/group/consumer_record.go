@@ -82,7 +82,7 @@ func (c *consumer) applyTarget(id string, v *protocol.ConsumerGroupTargetAssignm
 				all = append(all, place{topic: v.TopicPartitions[i].TopicId, partition: partition})
 			}
 		}
-		m.target = setOf(all)
+		m.target = newSortedSet(all)
 	}
 	c.forget(m)
 }
@@ -136,13 +136,13 @@ func placesOf(rows []protocol.ConsumerGroupCurrentMemberAssignmentTopicPartition
 			all = append(all, p)
 		}
 	}
-	return setOf(all)
+	return newSortedSet(all)
 }
 
 func rowsOf(all places) (rows []protocol.ConsumerGroupCurrentMemberAssignmentTopicPartitions) {
-	all.byTopic(func(topic protocol.UUID, of places) {
-		row := protocol.ConsumerGroupCurrentMemberAssignmentTopicPartitions{TopicId: topic, Partitions: of.numbers()}
-		for _, p := range of {
+	forEachTopic(all, func(topic protocol.UUID, partitions places) {
+		row := protocol.ConsumerGroupCurrentMemberAssignmentTopicPartitions{TopicId: topic, Partitions: partitionIndexes(partitions)}
+		for _, p := range partitions {
 			row.AssignmentEpochs = append(row.AssignmentEpochs, p.since)
 		}
 		rows = append(rows, row)
@@ -162,9 +162,9 @@ func (c *consumer) putProgress(m *consumerMember, p progress) {
 // putTarget writes down which partitions a member is to have.
 func (c *consumer) putTarget(id string, target places) {
 	v := &protocol.ConsumerGroupTargetAssignmentMemberValue{}
-	target.byTopic(func(topic protocol.UUID, of places) {
+	forEachTopic(target, func(topic protocol.UUID, partitions places) {
 		v.TopicPartitions = append(v.TopicPartitions, protocol.ConsumerGroupTargetAssignmentMemberTopicPartition{
-			TopicId: topic, Partitions: of.numbers(),
+			TopicId: topic, Partitions: partitionIndexes(partitions),
 		})
 	})
 	c.groups.put(&protocol.ConsumerGroupTargetAssignmentMemberKey{GroupId: c.group.id, MemberId: id}, v)

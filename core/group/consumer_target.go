@@ -140,7 +140,7 @@ func (p *puzzle) solve() []places {
 	}
 	solution := make([]places, len(all))
 	for i := range all {
-		solution[i] = setOf(all[i])
+		solution[i] = newSortedSet(all[i])
 	}
 	return solution
 }

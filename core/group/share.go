@@ -151,9 +151,9 @@ func (c *share) weigh() {
 		stateTopic(name)
 	})
 	for _, all := range []places{c.states.begun, c.states.beginning} {
-		all.byTopic(func(topic protocol.UUID, of places) {
+		forEachTopic(all, func(topic protocol.UUID, partitions places) {
 			if name := c.states.names[topic]; c.named.At(name) == 0 {
-				n += len(of) * consumerPlaceBytes
+				n += len(partitions) * consumerPlaceBytes
 				stateTopic(name)
 			}
 		})

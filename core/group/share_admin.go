@@ -1,6 +1,7 @@
 package group
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 
@@ -31,8 +32,8 @@ func (s *Groups) ShareStates(id string) (rows []protocol.TopicPartitionsInfo) {
 	if !exists {
 		return nil
 	}
-	c.states.begun.byTopic(func(topic protocol.UUID, of places) {
-		rows = append(rows, protocol.TopicPartitionsInfo{TopicId: topic, TopicName: c.states.names[topic], Partitions: of.numbers()})
+	forEachTopic(c.states.begun, func(topic protocol.UUID, partitions places) {
+		rows = append(rows, protocol.TopicPartitionsInfo{TopicId: topic, TopicName: c.states.names[topic], Partitions: partitionIndexes(partitions)})
 	})
 	return rows
 }
@@ -52,7 +53,7 @@ func (s *Groups) shareToAlter(m *protocol.AlterShareGroupOffsetsRequest) (c *sha
 	}
 	var added []string
 	for _, t := range m.Topics {
-		if len(t.Partitions) > 0 && (c == nil || len(c.states.begun.of(s.options.Topics.ID(t.TopicName))) == 0) {
+		if len(t.Partitions) > 0 && (c == nil || len(filterByTopic(c.states.begun, s.options.Topics.ID(t.TopicName))) == 0) {
 			added = append(added, t.TopicName)
 		}
 	}
@@ -99,7 +100,7 @@ func (s *Groups) AlterShareOffsets(m *protocol.AlterShareGroupOffsetsRequest, re
 			}
 			row.Partitions = append(row.Partitions, result)
 		}
-		if len(asked.Partitions) > 0 && len(c.states.begun.of(id)) == 0 {
+		if len(asked.Partitions) > 0 && len(filterByTopic(c.states.begun, id)) == 0 {
 			asked.Partitions = append(asked.Partitions, c.others(asked.Partitions, partitions)...)
 		}
 		if len(asked.Partitions) > 0 {
@@ -141,7 +142,7 @@ func (c *share) altered(asked *protocol.InitializeShareGroupStateRequest, told p
 			all = append(all, place{topic: t.TopicId, partition: p.Partition})
 		}
 	}
-	tried := states{beginning: setOf(all), begun: c.states.begun}
+	tried := states{beginning: newSortedSet(all), begun: c.states.begun}
 	next := c.states
 	next.begun = next.begun.with(tried.complete(began(told)))
 	next.beginning = next.beginning.without(next.begun)
@@ -194,7 +195,7 @@ func (s *Groups) DeleteShareOffsets(m *protocol.DeleteShareGroupOffsetsRequest, 
 		name := m.Topics[i].TopicName
 		id := s.options.Topics.ID(name)
 		row := protocol.DeleteShareGroupOffsetsResponseTopic{TopicName: name, TopicId: id}
-		if id.IsZero() || len(c.states.begun.of(id))+len(c.states.beginning.of(id)) == 0 && !c.states.isEnding(id) {
+		if id.IsZero() || len(filterByTopic(c.states.begun, id))+len(filterByTopic(c.states.beginning, id)) == 0 && !c.states.isEnding(id) {
 			row.ErrorCode, row.ErrorMessage = protocol.ErrUnknownTopicOrPartition, protocol.String("the group has read nothing of "+name)
 		} else {
 			topics = append(topics, id)
@@ -224,7 +225,7 @@ func (c *share) endStates(topics []protocol.UUID, done func(error)) {
 		if !next.isEnding(id) {
 			next.ending = append(next.ending, protocol.ShareGroupStatePartitionMetadataTopicInfo{TopicId: id, TopicName: next.names[id]})
 		}
-		next.begun, next.beginning = next.begun.without(next.begun.of(id)), next.beginning.without(next.beginning.of(id))
+		next.begun, next.beginning = next.begun.without(filterByTopic(next.begun, id)), next.beginning.without(filterByTopic(next.beginning, id))
 	}
 	if len(topics) > 0 {
 		c.putStates(next)
@@ -249,11 +250,11 @@ func (c *share) endStates(topics []protocol.UUID, done func(error)) {
 func (c *share) endAll(done func(error)) {
 	var topics []protocol.UUID
 	for _, all := range []places{c.states.begun, c.states.beginning} {
-		all.byTopic(func(topic protocol.UUID, _ places) { topics = append(topics, topic) })
+		forEachTopic(all, func(topic protocol.UUID, _ places) { topics = append(topics, topic) })
 	}
 	for _, t := range c.states.ending {
 		topics = append(topics, t.TopicId)
 	}
-	slices.SortFunc(topics, func(a, b protocol.UUID) int { return comparePlaces(place{topic: a}, place{topic: b}) })
+	slices.SortFunc(topics, func(a, b protocol.UUID) int { return bytes.Compare(a[:], b[:]) })
 	c.endStates(slices.Compact(topics), done)
 }

@@ -76,8 +76,8 @@ func (s *Groups) shareHeartbeat(from Client, m *protocol.ShareGroupHeartbeatRequ
 	answer := c.heartbeatAnswer(member)
 	if m.SubscribedTopicNames != nil || !had.isSame(member.assigned) {
 		answer.Assignment = &protocol.ShareGroupHeartbeatAssignment{}
-		member.assigned.byTopic(func(topic protocol.UUID, of places) {
-			answer.Assignment.TopicPartitions = append(answer.Assignment.TopicPartitions, protocol.ShareGroupHeartbeatTopicPartitions{TopicId: topic, Partitions: of.numbers()})
+		forEachTopic(member.assigned, func(topic protocol.UUID, partitions places) {
+			answer.Assignment.TopicPartitions = append(answer.Assignment.TopicPartitions, protocol.ShareGroupHeartbeatTopicPartitions{TopicId: topic, Partitions: partitionIndexes(partitions)})
 		})
 	}
 	return answer, nil
@@ -96,9 +96,9 @@ func (c *share) wanted(m *shareMember) places {
 	}
 	var all places
 	for _, name := range m.metadata.SubscribedTopicNames {
-		all = append(all, m.target.of(c.groups.options.Topics.ID(name))...)
+		all = append(all, filterByTopic(m.target, c.groups.options.Topics.ID(name))...)
 	}
-	return setOf(all)
+	return newSortedSet(all)
 }
 
 // shareSpeaker finds the group, and the member that the request speaks for. Both may be missing when a member joins. Nothing has changed when

@@ -77,7 +77,7 @@ func (m *shareMember) applyTarget(v *protocol.ShareGroupTargetAssignmentMemberVa
 	for i := range v.TopicPartitions {
 		all = appendPlaces(all, v.TopicPartitions[i].TopicId, v.TopicPartitions[i].Partitions)
 	}
-	m.target = setOf(all)
+	m.target = newSortedSet(all)
 }
 
 func (m *shareMember) applyProgress(v *protocol.ShareGroupCurrentMemberAssignmentValue) {
@@ -89,14 +89,7 @@ func (m *shareMember) applyProgress(v *protocol.ShareGroupCurrentMemberAssignmen
 	for i := range v.AssignedPartitions {
 		all = appendPlaces(all, v.AssignedPartitions[i].TopicId, v.AssignedPartitions[i].Partitions)
 	}
-	m.epoch, m.previous, m.assigned = v.MemberEpoch, v.PreviousMemberEpoch, setOf(all)
-}
-
-func appendPlaces(all []place, topic protocol.UUID, partitions []int32) []place {
-	for _, partition := range partitions {
-		all = append(all, place{topic: topic, partition: partition})
-	}
-	return all
+	m.epoch, m.previous, m.assigned = v.MemberEpoch, v.PreviousMemberEpoch, newSortedSet(all)
 }
 
 func (c *share) putEpoch(epoch int32, hash int64) {
@@ -109,8 +102,8 @@ func (c *share) putMember(id string, v *protocol.ShareGroupMemberMetadataValue) 
 
 func (c *share) putTarget(id string, target places) {
 	v := &protocol.ShareGroupTargetAssignmentMemberValue{}
-	target.byTopic(func(topic protocol.UUID, of places) {
-		v.TopicPartitions = append(v.TopicPartitions, protocol.ShareGroupTargetAssignmentMemberTopicPartition{TopicId: topic, Partitions: of.numbers()})
+	forEachTopic(target, func(topic protocol.UUID, partitions places) {
+		v.TopicPartitions = append(v.TopicPartitions, protocol.ShareGroupTargetAssignmentMemberTopicPartition{TopicId: topic, Partitions: partitionIndexes(partitions)})
 	})
 	c.groups.put(&protocol.ShareGroupTargetAssignmentMemberKey{GroupId: c.group.id, MemberId: id}, v)
 }
@@ -126,8 +119,8 @@ func (c *share) putProgress(m *shareMember, epoch int32, assigned places) {
 	if epoch != m.epoch {
 		v.PreviousMemberEpoch = m.epoch
 	}
-	assigned.byTopic(func(topic protocol.UUID, of places) {
-		v.AssignedPartitions = append(v.AssignedPartitions, protocol.ShareGroupCurrentMemberAssignmentTopicPartitions{TopicId: topic, Partitions: of.numbers()})
+	forEachTopic(assigned, func(topic protocol.UUID, partitions places) {
+		v.AssignedPartitions = append(v.AssignedPartitions, protocol.ShareGroupCurrentMemberAssignmentTopicPartitions{TopicId: topic, Partitions: partitionIndexes(partitions)})
 	})
 	c.groups.put(&protocol.ShareGroupCurrentMemberAssignmentKey{GroupId: c.group.id, MemberId: m.id}, v)
 }

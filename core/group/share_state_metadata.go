@@ -34,7 +34,7 @@ func statesOf(v *protocol.ShareGroupStatePartitionMetadataValue) (s states) {
 			s.names[rows[i].TopicId] = rows[i].TopicName
 			all = appendPlaces(all, rows[i].TopicId, rows[i].Partitions)
 		}
-		return setOf(all)
+		return newSortedSet(all)
 	}
 	s.beginning, s.begun, s.ending = read(v.InitializingTopics), read(v.InitializedTopics), v.DeletingTopics
 	return s
@@ -46,27 +46,11 @@ func (s *states) isEnding(topic protocol.UUID) bool {
 	return slices.ContainsFunc(s.ending, func(t protocol.ShareGroupStatePartitionMetadataTopicInfo) bool { return t.TopicId == topic })
 }
 
-// of returns the part of a set that belongs to a topic.
-func (a places) of(topic protocol.UUID) places {
-	from, _ := slices.BinarySearchFunc(a, place{topic: topic}, comparePlaces)
-	to := from
-	for to < len(a) && a[to].topic == topic {
-		to++
-	}
-	return a[from:to]
-}
-
-// without returns the set less those of b.
-func (a places) without(b places) places {
-	_, alone := a.split(b)
-	return alone
-}
-
 // putStates writes down which partitions have a state.
 func (c *share) putStates(s states) {
 	rows := func(all places) (rows []protocol.TopicPartitionsInfo) {
-		all.byTopic(func(topic protocol.UUID, of places) {
-			rows = append(rows, protocol.TopicPartitionsInfo{TopicId: topic, TopicName: s.names[topic], Partitions: of.numbers()})
+		forEachTopic(all, func(topic protocol.UUID, partitions places) {
+			rows = append(rows, protocol.TopicPartitionsInfo{TopicId: topic, TopicName: s.names[topic], Partitions: partitionIndexes(partitions)})
 		})
 		return rows
 	}
@@ -96,7 +80,7 @@ func (c *share) beginStates() {
 		for i := range all {
 			all[i] = place{topic: topic, partition: int32(i)}
 		}
-		if missing := all.without(c.states.begun.of(topic)).without(c.states.beginning.of(topic)); len(missing) > 0 {
+		if missing := all.without(filterByTopic(c.states.begun, topic)).without(filterByTopic(c.states.beginning, topic)); len(missing) > 0 {
 			next, found = next.named(topic, name), true
 			next.beginning = next.beginning.with(missing)
 		}
@@ -132,7 +116,7 @@ func (s *states) start(topic protocol.UUID) int64 {
 	if mutant.On(mutant.QueueGrownAtLatest) {
 		return -1
 	}
-	if len(s.begun.of(topic)) > 0 {
+	if len(filterByTopic(s.begun, topic)) > 0 {
 		return 0
 	}
 	return -1
@@ -145,9 +129,9 @@ func (c *share) askStates() {
 	}
 	asked := c.states
 	begin := &protocol.InitializeShareGroupStateRequest{GroupId: c.group.id}
-	asked.beginning.byTopic(func(topic protocol.UUID, of places) {
+	forEachTopic(asked.beginning, func(topic protocol.UUID, partitions places) {
 		row := protocol.InitializeStateData{TopicId: topic}
-		for _, p := range of {
+		for _, p := range partitions {
 			row.Partitions = append(row.Partitions, protocol.InitializeShareGroupStatePartitionData{
 				Partition: p.partition, StateEpoch: c.epoch, StartOffset: asked.start(topic),
 			})
@@ -222,7 +206,7 @@ func began(answer protocol.Message) places {
 			}
 		}
 	}
-	return setOf(all)
+	return newSortedSet(all)
 }
 
 // ended returns the topics of which no state is left.
@@ -262,9 +246,9 @@ func (c *share) answered(began places, ended map[protocol.UUID]bool) {
 // complete returns those of the partitions whose states count: the first ones of a topic only when all of them have begun.
 func (s *states) complete(began places) (count places) {
 	began, _ = began.split(s.beginning)
-	began.byTopic(func(topic protocol.UUID, of places) {
-		if len(s.begun.of(topic)) > 0 || len(of) == len(s.beginning.of(topic)) {
-			count = append(count, of...)
+	forEachTopic(began, func(topic protocol.UUID, partitions places) {
+		if len(filterByTopic(s.begun, topic)) > 0 || len(partitions) == len(filterByTopic(s.beginning, topic)) {
+			count = append(count, partitions...)
 		}
 	})
 	return count

@@ -10,7 +10,7 @@ import (
 // assign makes a target for the present group epoch, of the partitions that have a state. See planner for that of a large group.
 func (c *share) assign() {
 	size := c.members.Len()
-	c.allTopics(func(name string) { size += len(c.states.begun.of(c.groups.options.Topics.ID(name))) })
+	c.allTopics(func(name string) { size += len(filterByTopic(c.states.begun, c.groups.options.Topics.ID(name))) })
 	var p *puzzle
 	if c.targetEpoch == 0 || size <= c.settings().AtOnceMax {
 		p = c.puzzle()
@@ -48,7 +48,7 @@ func (c *share) puzzle() *puzzle {
 	p := &puzzle{epoch: c.epoch}
 	c.allTopics(func(name string) {
 		topic := c.groups.options.Topics.ID(name)
-		if begun := c.states.begun.of(topic); len(begun) > 0 {
+		if begun := filterByTopic(c.states.begun, topic); len(begun) > 0 {
 			p.topics = append(p.topics, puzzleTopic{name: name, id: topic, partitions: begun[len(begun)-1].partition + 1, begun: begun})
 		}
 	})
@@ -87,7 +87,7 @@ func (p *puzzle) share() []places {
 	for i := range p.members {
 		var best place
 		for n, at := range choices[i] {
-			_, had := slices.BinarySearchFunc(p.members[i].before, at, comparePlaces)
+			_, had := slices.BinarySearchFunc(p.members[i].before, at, place.compare)
 			if n == 0 || crowd[at] < crowd[best] || had && crowd[at] == crowd[best] {
 				best = at
 			}
@@ -99,7 +99,7 @@ func (p *puzzle) share() []places {
 	}
 	solution := make([]places, len(all))
 	for i := range all {
-		solution[i] = setOf(all[i])
+		solution[i] = newSortedSet(all[i])
 	}
 	return solution
 }
@@ -122,10 +122,10 @@ func (s *Groups) DescribeShare(id string, reply func(*protocol.ShareGroupDescrib
 		if v := m.metadata; v != nil {
 			member.RackId, member.ClientId, member.ClientHost, member.SubscribedTopicNames = v.RackId, v.ClientId, v.ClientHost, v.SubscribedTopicNames
 		}
-		m.assigned.byTopic(func(topic protocol.UUID, of places) {
+		forEachTopic(m.assigned, func(topic protocol.UUID, partitions places) {
 			if name := c.states.names[topic]; name != "" {
 				member.Assignment.TopicPartitions = append(member.Assignment.TopicPartitions, protocol.ShareGroupDescribeTopicPartitions{
-					TopicId: topic, TopicName: name, Partitions: of.numbers(),
+					TopicId: topic, TopicName: name, Partitions: partitionIndexes(partitions),
 				})
 			}
 		})

@@ -106,7 +106,7 @@ func (c *taker) act(lost bool) {
 				for _, t := range answer.Assignment.TopicPartitions {
 					all = appendPlaces(all, t.TopicId, t.Partitions)
 				}
-				c.has = setOf(all)
+				c.has = newSortedSet(all)
 			}
 		}
 	})

@@ -47,7 +47,7 @@ func (s *Groups) DescribeStreams(id string, reply func(*protocol.StreamsGroupDes
 
 func describedTasks(all taskSet) protocol.StreamsGroupDescribeAssignment {
 	rows := func(r role) (rows []protocol.StreamsGroupDescribeTaskIds) {
-		all.bySubtopology(r, func(subtopology string, partitions, _ []int32) {
+		forEachSubtopology(all, r, func(subtopology string, partitions, _ []int32) {
 			rows = append(rows, protocol.StreamsGroupDescribeTaskIds{SubtopologyId: subtopology, Partitions: partitions})
 		})
 		return rows

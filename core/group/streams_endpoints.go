@@ -35,7 +35,7 @@ func (c *streams) byEndpoint() []protocol.EndpointToPartitions {
 
 // partitionsOf returns which partitions tasks read.
 func (c *streams) partitionsOf(all taskSet, r role) (rows []protocol.StreamsGroupHeartbeatTopicPartition) {
-	all.bySubtopology(r, func(subtopology string, partitions, _ []int32) {
+	forEachSubtopology(all, r, func(subtopology string, partitions, _ []int32) {
 		s := c.arrange().of(subtopology)
 		if s == nil {
 			return

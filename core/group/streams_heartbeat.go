@@ -126,7 +126,7 @@ func (s *Groups) streamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeat
 // told returns tasks as a client is told of them. No tasks are an empty list: null means that nothing has changed.
 func told(all taskSet, r role) []protocol.StreamsGroupHeartbeatResponseTaskIds {
 	rows := []protocol.StreamsGroupHeartbeatResponseTaskIds{}
-	all.bySubtopology(r, func(subtopology string, partitions, _ []int32) {
+	forEachSubtopology(all, r, func(subtopology string, partitions, _ []int32) {
 		rows = append(rows, protocol.StreamsGroupHeartbeatResponseTaskIds{SubtopologyId: subtopology, Partitions: partitions})
 	})
 	return rows
@@ -147,7 +147,7 @@ func (c *streams) reportOf(m *protocol.StreamsGroupHeartbeatRequest) (taskReport
 			all = appendTasks(all, role(r), rows[i].SubtopologyId, rows[i].Partitions, nil, 0)
 		}
 	}
-	return taskReport{told: m.ActiveTasks != nil, has: setOfTasks(all)}, nil
+	return taskReport{told: m.ActiveTasks != nil, has: newSortedSet(all)}, nil
 }
 
 // heartbeatAnswer tells a member how far it is, and what keeps the application from running. The list is always there, also when it is empty:

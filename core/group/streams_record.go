@@ -74,7 +74,7 @@ func (m *streamsMember) applyTarget(v *protocol.StreamsGroupTargetAssignmentMemb
 			all = appendTasks(all, role(r), rows[i].SubtopologyId, rows[i].Partitions, nil, 0)
 		}
 	}
-	m.target = setOfTasks(all)
+	m.target = newSortedSet(all)
 }
 
 // appendTasks adds tasks. Where the record does not tell since when a member has them, it is since the epoch.
@@ -112,7 +112,7 @@ func (c *streams) applyProgress(m *streamsMember, v *protocol.StreamsGroupCurren
 				all = appendTasks(all, role(r), rows[i].SubtopologyId, rows[i].Partitions, rows[i].AssignmentEpochs, v.MemberEpoch)
 			}
 		}
-		return setOfTasks(all)
+		return newSortedSet(all)
 	}
 	m.epoch, m.previous, m.state = v.MemberEpoch, v.PreviousMemberEpoch, memberState(v.State-streamsStateFirst)
 	m.assigned = read([roles][]protocol.StreamsGroupCurrentMemberAssignmentTaskIds{v.ActiveTasks, v.StandbyTasks, v.WarmupTasks})
@@ -127,7 +127,7 @@ func (c *streams) applyProgress(m *streamsMember, v *protocol.StreamsGroupCurren
 }
 
 func currentTasks(all taskSet, r role) (rows []protocol.StreamsGroupCurrentMemberAssignmentTaskIds) {
-	all.bySubtopology(r, func(subtopology string, partitions, since []int32) {
+	forEachSubtopology(all, r, func(subtopology string, partitions, since []int32) {
 		row := protocol.StreamsGroupCurrentMemberAssignmentTaskIds{SubtopologyId: subtopology, Partitions: partitions}
 		if r == roleActive {
 			row.AssignmentEpochs = since
@@ -150,7 +150,7 @@ func (c *streams) putProgress(m *streamsMember, epoch, previous int32, state mem
 // putTarget writes down which tasks a member is to have.
 func (c *streams) putTarget(id string, target taskSet) {
 	rows := func(r role) (rows []protocol.StreamsGroupTargetAssignmentMemberTaskIds) {
-		target.bySubtopology(r, func(subtopology string, partitions, _ []int32) {
+		forEachSubtopology(target, r, func(subtopology string, partitions, _ []int32) {
 			rows = append(rows, protocol.StreamsGroupTargetAssignmentMemberTaskIds{SubtopologyId: subtopology, Partitions: partitions})
 		})
 		return rows

@@ -136,7 +136,7 @@ func (d *division) solve() []taskSet {
 	d.copy(owner, copies)
 	all := make([]taskSet, len(d.members))
 	for i := range all {
-		all[i] = setOfTasks(d.members[i].gets)
+		all[i] = newSortedSet(d.members[i].gets)
 	}
 	return all
 }

@@ -53,7 +53,7 @@ func (c *thread) act(lost bool) {
 	if c.epoch == 0 || c.full || !c.has.isSame(c.sent) {
 		rows := func(r role) []protocol.StreamsGroupHeartbeatRequestTaskIds {
 			all := []protocol.StreamsGroupHeartbeatRequestTaskIds{}
-			c.has.bySubtopology(r, func(subtopology string, partitions, _ []int32) {
+			forEachSubtopology(c.has, r, func(subtopology string, partitions, _ []int32) {
 				all = append(all, protocol.StreamsGroupHeartbeatRequestTaskIds{SubtopologyId: subtopology, Partitions: partitions})
 			})
 			return all
@@ -84,7 +84,7 @@ func (c *thread) act(lost bool) {
 						all = appendTasks(all, role(r), row.SubtopologyId, row.Partitions, nil, 0)
 					}
 				}
-				c.told = setOfTasks(all)
+				c.told = newSortedSet(all)
 			}
 		}
 	})

@@ -3,6 +3,7 @@ package group
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
@@ -39,7 +40,7 @@ func topologyOf(m *protocol.StreamsGroupHeartbeatTopology) *protocol.StreamsGrou
 		v.Subtopologies = append(v.Subtopologies, row)
 	}
 	slices.SortFunc(v.Subtopologies, func(a, b protocol.StreamsGroupTopologySubtopology) int {
-		return compareTasks(streamTask{spot: spot{subtopology: a.SubtopologyId}}, streamTask{spot: spot{subtopology: b.SubtopologyId}})
+		return strings.Compare(a.SubtopologyId, b.SubtopologyId)
 	})
 	return v
 }
