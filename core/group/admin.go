@@ -6,12 +6,6 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Kafka's names of the protocols that groups speak.
-const (
-	typeClassic  = "classic"
-	typeConsumer = "consumer"
-)
-
 // List adds the groups that the request asks for.
 func (s *Groups) List(m *protocol.ListGroupsRequest, rows []protocol.ListedGroup) []protocol.ListedGroup {
 	for id, g := range s.groups.All {

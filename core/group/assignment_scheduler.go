@@ -1,30 +1,76 @@
 package group
 
-import (
-	"time"
+import "barnabas/core/task"
 
-	"barnabas/core/task"
-)
-
-// planner has the targets of a large group made apart from the loop, one after the other. The next one is not made before an interval since
-// the last one is over, so that members that come together are assigned together.
-type planner struct {
-	isBusy bool
-	last   task.Instant // when the last target was made
-	next   alarm
+// assignmentJob is a snapshot of a group from which a target assignment is computed. It shares no
+// mutable state with the group, so compute may run off the event loop.
+type assignmentJob[T assignable[T]] struct {
+	epoch   int32 // the group epoch of the snapshot
+	members []string
+	compute func() []sortedSet[T] // returns the target of each member, in the order of members
 }
 
-// plan has begin called when the next target may be made. What begin returns is done apart from the loop, and then settle is called.
-func (p *planner) plan(s *Groups, interval time.Duration, begin func() (solve func()), settle func()) {
+// assignableGroup is a consumer, share or streams group, as an assignmentScheduler sees it.
+type assignableGroup[T assignable[T]] interface {
+	times() Times
+	isCurrent() bool
+	update(changed bool)
+	newAssignmentJob() assignmentJob[T]
+	// isUpToDate reports whether the group still needs the result of the job.
+	isUpToDate(job assignmentJob[T]) bool
+	// hasTarget reports whether the log already holds this target for the member.
+	hasTarget(member string, target sortedSet[T]) bool
+	putTarget(member string, target sortedSet[T])
+	putTargetEpoch(epoch int32)
+}
+
+// assignmentScheduler computes and stores the target assignments of one group.
+type assignmentScheduler[T assignable[T]] struct {
+	isBusy       bool // a background computation is scheduled or running
+	lastAssigned task.Instant
+	timer        alarm
+}
+
+// assignNow computes and stores a target within the current decision.
+func (p *assignmentScheduler[T]) assignNow(s *Groups, g assignableGroup[T], job assignmentJob[T]) {
+	p.store(s, g, job, job.compute())
+}
+
+// assignInBackground computes the target of a large group off the event loop, and stores it in a
+// decision of its own. Only one computation runs at a time. It starts no sooner than the assignment
+// interval after the previous target, so that members that join together are assigned together.
+func (p *assignmentScheduler[T]) assignInBackground(s *Groups, g assignableGroup[T]) {
 	if p.isBusy {
 		return
 	}
 	p.isBusy = true
-	wait := interval - s.host.Now().Sub(p.last)
-	p.next.set(s.host, max(wait, 0), func() {
-		s.apart(begin(), func() {
+	wait := g.times().AssignmentInterval - s.host.Now().Sub(p.lastAssigned)
+	p.timer.set(s.host, max(wait, 0), func() {
+		job := g.newAssignmentJob()
+		var targets []sortedSet[T]
+		finish := func() {
 			p.isBusy = false
-			settle()
+			switch {
+			case !g.isCurrent():
+			case g.isUpToDate(job):
+				p.store(s, g, job, targets)
+			default:
+				g.update(false) // members or topics changed during the computation
+			}
+		}
+		s.options.Work.Do(func(int) { targets = job.compute() }).Then(func(task.Done, error) {
+			s.host.At(s.host.Now(), finish)
 		})
 	})
+}
+
+// store writes the target of each member whose target changed, and then the assignment epoch.
+func (p *assignmentScheduler[T]) store(s *Groups, g assignableGroup[T], job assignmentJob[T], targets []sortedSet[T]) {
+	p.lastAssigned = s.host.Now()
+	for i, member := range job.members {
+		if !g.hasTarget(member, targets[i]) {
+			g.putTarget(member, targets[i])
+		}
+	}
+	g.putTargetEpoch(job.epoch)
 }

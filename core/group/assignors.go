@@ -5,6 +5,31 @@ import (
 	"slices"
 )
 
+// The assignors.
+const (
+	AssignorUniform = "uniform" // everybody gets as many partitions as the others, and keeps what they have
+	AssignorRange   = "range"   // everybody gets the same range of each topic, so that topics can be joined
+)
+
+// AssignorShare is the assignor of share groups, as Kafka calls it.
+const AssignorShare = "simple"
+
+// solve returns the partitions that each member is to have.
+func (p *puzzle) solve() []places {
+	p.findReaders()
+	var all [][]place
+	if p.assignor == AssignorRange {
+		all = p.inRanges()
+	} else {
+		all = p.evenly()
+	}
+	solution := make([]places, len(all))
+	for i := range all {
+		solution[i] = newSortedSet(all[i])
+	}
+	return solution
+}
+
 // inRanges gives the readers of a topic one range of its partitions each. Readers of the same topics get the same ranges of them.
 func (p *puzzle) inRanges() [][]place {
 	all := make([][]place, len(p.members))
@@ -134,4 +159,49 @@ func (s *sharing) even(topic int) bool {
 	}
 	s.give(topic, from, least)
 	return true
+}
+
+// share returns the partitions that each member is to have. First each partition gets one member, as if the others could not read it too. Then
+// everybody who has got none joins where the fewest are, so that no member idles, and no partition has two members more than another one.
+func (p *puzzle) share() []places {
+	p.findReaders()
+	all := p.evenly()
+	crowd, begun := make(map[place]int), make(map[place]bool)
+	for i := range p.topics {
+		for _, at := range p.topics[i].begun {
+			begun[at] = true
+		}
+	}
+	for i := range all {
+		all[i] = slices.DeleteFunc(all[i], func(at place) bool { return !begun[at] })
+		for _, at := range all[i] {
+			crowd[at]++
+		}
+	}
+	choices := make([][]place, len(p.members))
+	for i := range p.topics {
+		for _, reader := range p.topics[i].readers {
+			if len(all[reader]) == 0 {
+				choices[reader] = append(choices[reader], p.topics[i].begun...)
+			}
+		}
+	}
+	for i := range p.members {
+		var best place
+		for n, at := range choices[i] {
+			_, had := slices.BinarySearchFunc(p.members[i].before, at, place.compare)
+			if n == 0 || crowd[at] < crowd[best] || had && crowd[at] == crowd[best] {
+				best = at
+			}
+		}
+		if len(choices[i]) > 0 {
+			all[i] = append(all[i], best)
+			crowd[best]++
+		}
+	}
+	solution := make([]places, len(all))
+	for i := range all {
+		solution[i] = newSortedSet(all[i])
+	}
+	return solution
 }

@@ -96,9 +96,6 @@ func (m *member) bytes() int {
 	return n + len(m.assignment) + len(m.id) + len(m.instance.Value) + len(m.client.ID) + len(m.client.Host) + memberOverhead
 }
 
-// memberOverhead is more than the lengths and numbers of a member take in a record.
-const memberOverhead = 64
-
 // weigh returns what the group's record may take, and notes it for Groups.BytesMax.
 func (c *classic) weigh() int {
 	n := len(c.group.id) + len(c.protocolType.Value) + len(c.protocol.Value) + len(c.leader)
@@ -225,4 +222,16 @@ func (c *classic) isReady() bool {
 		}
 	}
 	return true
+}
+
+// stop ends everything that a classic group waits for.
+func (c *classic) stop() {
+	c.joinAlarm.stop()
+	c.syncAlarm.stop()
+	for _, a := range c.expected.All {
+		a.stop()
+	}
+	for _, m := range c.members.All {
+		m.session.stop()
+	}
 }

@@ -38,17 +38,8 @@ type consumer struct {
 	seen           int64 // the version of the topics that the group knows; 0: none
 	bytes          int   // bounds a decision about the group
 	downgradeBytes int   // bounds the decision that converts it to a classic group
-	planner        planner
+	scheduler      assignmentScheduler[place]
 }
-
-// memberState is where a member stands between two epochs. The numbers are Kafka's.
-type memberState int8
-
-const (
-	memberStable     memberState = 0 // it has all that the target of its epoch gives it
-	memberUnrevoked  memberState = 1 // it has yet to give up partitions
-	memberUnreleased memberState = 2 // it waits for partitions that others have yet to give up
-)
 
 // progress is how far a member has come.
 type progress struct {
@@ -74,12 +65,6 @@ type consumerMember struct {
 	rebalance alarm // when it should have given up its partitions, or have joined or synced in the classic protocol
 }
 
-// The member epochs with which a client leaves.
-const (
-	epochLeft       int32 = -1
-	epochLeftStatic int32 = -2 // a static member that wants its partitions kept for its return
-)
-
 // ConsumerSettings are those of groups of the new protocol; names are Kafka's.
 type ConsumerSettings struct {
 	SizeMax            int      // group.consumer.max.size
@@ -88,13 +73,6 @@ type ConsumerSettings struct {
 	Upgrade, Downgrade bool     // group.consumer.migration.policy
 
 	TimesOf func(group string) Times // they may change at any time
-}
-
-// Times are settings that a group may have of its own: consumer.session.timeout.ms and so on, share.… or streams.….
-type Times struct {
-	Session            time.Duration // ….session.timeout.ms
-	Heartbeat          time.Duration // ….heartbeat.interval.ms
-	AssignmentInterval time.Duration // ….assignment.interval.ms; of groups with more than AtOnceMax members and partitions
 }
 
 func (s *Groups) consumerSettings() *ConsumerSettings { return &s.options.Settings.Consumer }
@@ -195,7 +173,7 @@ func (c *consumer) loaded() {
 
 // stop ends everything that the group waits for.
 func (c *consumer) stop() {
-	c.planner.next.stop()
+	c.scheduler.timer.stop()
 	for _, m := range c.members.All {
 		m.session.stop()
 		m.rebalance.stop()

@@ -3,7 +3,6 @@ package group
 import (
 	"bytes"
 	"slices"
-	"time"
 
 	"barnabas/core/protocol"
 )
@@ -117,13 +116,6 @@ func classicMetadata(from Client, r *protocol.JoinGroupRequest, s *protocol.Cons
 			protocol.ClassicProtocol{Name: p.Name, Metadata: bytes.Clone(p.Metadata)})
 	}
 	return v
-}
-
-// sorted returns the names in order, each once.
-func sorted(names []string) []string {
-	names = slices.Clone(names)
-	slices.Sort(names)
-	return slices.Compact(names)
 }
 
 // placesNamed returns partitions that a client of the classic protocol names. Topics that are gone are left out.
@@ -262,6 +254,3 @@ func (s *Groups) JoinBytes(r *protocol.JoinGroupRequest) int {
 	}
 	return n
 }
-
-// milliseconds returns a time as the protocol has it.
-func milliseconds(d time.Duration) int32 { return int32(d / time.Millisecond) }

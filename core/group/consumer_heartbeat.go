@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"barnabas/core/assert"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 )
@@ -227,13 +226,6 @@ func (c *consumer) redescribe(id string, v *protocol.ConsumerGroupMemberMetadata
 	}
 	c.putMember(id, v)
 	return old == nil || old.key != c.members.At(id).reads.key
-}
-
-// versioned returns a message behind its version.
-func versioned(m protocol.Message, version int16) []byte {
-	b, err := protocol.AppendVersioned(nil, m, version)
-	assert.That(err == nil, "a message can be encoded")
-	return b
 }
 
 // heartbeatAnswer tells a member how far it is.

@@ -131,18 +131,6 @@ func (s *Groups) begin(id string) *consumer {
 	return c
 }
 
-// stop ends everything that a classic group waits for.
-func (c *classic) stop() {
-	c.joinAlarm.stop()
-	c.syncAlarm.stop()
-	for _, a := range c.expected.All {
-		a.stop()
-	}
-	for _, m := range c.members.All {
-		m.session.stop()
-	}
-}
-
 // endsWithout says whether the group goes back to the classic protocol without these members: the others all speak it.
 func (c *consumer) endsWithout(gone ...*consumerMember) bool {
 	left := 0

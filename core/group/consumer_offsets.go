@@ -1,15 +1,10 @@
 package group
 
 import (
-	"errors"
 	"slices"
 
 	"barnabas/core/protocol"
 )
-
-// memberEpochSince is the version of OffsetCommit from which on a member of the new protocol may commit: earlier ones can't tell it that
-// its epoch is over.
-const memberEpochSince = 9
 
 // committer returns the member that an OffsetCommit speaks for. Errors: UNKNOWN_MEMBER_ID, UNSUPPORTED_VERSION, and where the epoch is
 // none that the member has come to, STALE_MEMBER_EPOCH or, in the classic protocol, ILLEGAL_GENERATION.
@@ -64,11 +59,4 @@ func (c *consumer) mayFetch(m *protocol.OffsetFetchRequestGroup) protocol.Error 
 		return member.isStale()
 	}
 	return protocol.ErrNone
-}
-
-// refusal returns the protocol's code in err, and the text that says more.
-func refusal(err error) (protocol.Error, protocol.NullString) {
-	code := protocol.ErrUnknownServerError
-	errors.As(err, &code)
-	return code, protocol.String(err.Error())
 }

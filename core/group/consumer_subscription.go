@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"barnabas/core/protocol"
-	"barnabas/core/task"
 )
 
 // subscription is what members read: topics by name, and those that a regular expression stands for. Members that read the same share
@@ -53,21 +52,6 @@ func (c *consumer) unsubscribe(m *consumerMember) {
 	m.reads = nil
 }
 
-// topicList is the topics of a subscription. Its slices are never changed, so it may leave the loop.
-type topicList struct{ names, matched, hidden []string }
-
-// each calls f with each topic. A topic may come twice.
-func (l topicList) each(f func(name string)) {
-	for _, name := range l.names {
-		f(name)
-	}
-	for _, name := range l.matched {
-		if _, isHidden := slices.BinarySearch(l.hidden, name); !isHidden {
-			f(name)
-		}
-	}
-}
-
 // topicsOf returns the topics of a subscription, which may be nil.
 func (c *consumer) topicsOf(s *subscription) topicList {
 	if s == nil {
@@ -100,29 +84,6 @@ func (c *consumer) reads(topic string) bool {
 		}
 	}
 	return c.named.At(topic) > 0
-}
-
-// hashOf returns a number that changes when topics that members read come, go, or get partitions. It is 0 when there are none. Kafka computes
-// another one, so a group that changes hands starts one epoch more, in which everybody keeps their partitions.
-func hashOf(topics Topics, allTopics func(f func(name string))) int64 {
-	var sum uint64
-	allTopics(func(name string) {
-		id, partitions := topics.Topic(name)
-		if partitions == 0 {
-			return
-		}
-		const offset, prime = 14695981039346656037, 1099511628211 // FNV-1a
-		h := uint64(offset)
-		for _, b := range binary.BigEndian.AppendUint32(id[:], uint32(partitions)) {
-			h = (h ^ uint64(b)) * prime
-		}
-		// The count comes last, so it changes h by a small multiple of the prime. Such changes of two topics would often cancel out in the
-		// sum. So all bits are mixed first, as SplitMix64 does it.
-		h = (h ^ h>>30) * 0xbf58476d1ce4e5b9
-		h = (h ^ h>>27) * 0x94d049bb133111eb
-		sum += h ^ h>>31
-	})
-	return int64(sum)
 }
 
 func (c *consumer) hashTopics() int64 { return hashOf(c.groups.options.Topics, c.allTopics) }
@@ -199,9 +160,4 @@ func (c *consumer) rematch() (changed, complete bool) {
 		}
 	}
 	return changed, complete
-}
-
-// apart has work done apart from the loop, and then calls done as a decision of its own. Work may only use what nobody changes.
-func (s *Groups) apart(work, done func()) {
-	s.options.Work.Do(func(int) { work() }).Then(func(task.Done, error) { s.host.At(s.host.Now(), done) })
 }

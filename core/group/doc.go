@@ -1,9 +1,19 @@
-// Package group is the consumer groups of one partition of __consumer_offsets, and the offsets they committed.
+// Package group implements the group coordinator for one partition of __consumer_offsets: the groups
+// that map to it, and their committed offsets.
 //
-// It is a state machine and does no I/O. A request comes in as a call on Groups; records and answers go out through Host. The
-// records are Kafka's own, so a data folder can go from Kafka to here and back with its groups.
+// It is a state machine and does no I/O. Requests arrive as calls on Groups; records and responses
+// leave through Host. The records use Kafka's format, so a data directory keeps its groups when it
+// moves from Kafka to Barnabas and back.
 //
-// A group speaks one of two protocols. In the classic one, members meet at a barrier (JoinGroup), and one of them, the leader, assigns
-// the partitions (SyncGroup); see classic.go. In the other one (KIP-848) the coordinator assigns them, and each member learns of its
-// part through heartbeats; see consumer.go. A group that only has offsets is a classic one without members.
+// There are four group types, each in the files with its prefix:
+//
+//   - classic: members meet at a barrier (JoinGroup), and their leader assigns the partitions
+//     (SyncGroup). A group that has only offsets is a classic group without members.
+//   - consumer (KIP-848): the coordinator assigns the partitions, and each member learns its
+//     assignment from heartbeat responses. Members that use the classic protocol may join too.
+//   - share (KIP-932): like consumer, but a partition may be assigned to several members, and the
+//     group commits no offsets. Delivery state is kept by package share.
+//   - streams (KIP-1071): the coordinator assigns the tasks of a Kafka Streams topology.
+//
+// group_type.go has the interfaces that the types implement, and the conversions between them.
 package group

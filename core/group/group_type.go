@@ -7,6 +7,14 @@ import (
 	"barnabas/core/protocol"
 )
 
+// The group types, by Kafka's names.
+const (
+	typeClassic  = "classic"
+	typeConsumer = "consumer"
+	typeShare    = "share"
+	typeStreams  = "streams"
+)
+
 // kind is what a group is besides its offsets: who is in it, and under which protocol. A group is of one kind at a time.
 type kind interface {
 	// names returns Kafka's names of the kind, of the protocol type of its members, and of where the group stands.

@@ -37,14 +37,6 @@ func (s *Groups) replayRecord(h *record.Header, at record.Offset, key, value []b
 	return nil
 }
 
-// cloned returns a copy. Of nil it is nil.
-func cloned(p []byte) []byte {
-	if p == nil {
-		return nil
-	}
-	return append([]byte{}, p...)
-}
-
 // replayMarker ends a producer's transaction.
 func (s *Groups) replayMarker(batch []byte, h *record.Header) error {
 	if !h.Attributes.IsMarker() {

@@ -27,13 +27,13 @@ type share struct {
 	statesWritten bool
 
 	// What a replay does not bring back.
-	seen     int64 // the version of the topics that the group knows; 0: none
-	bytes    int   // bounds a decision about the group
-	planner  planner
-	asks     bool     // the states' coordinators are being asked
-	altering int      // AlterShareGroupOffsets requests in progress: the group must not expire under them
-	again    alarm    // when they are asked once more
-	waiting  []func() // are told when they have answered
+	seen      int64 // the version of the topics that the group knows; 0: none
+	bytes     int   // bounds a decision about the group
+	scheduler assignmentScheduler[place]
+	asks      bool     // the states' coordinators are being asked
+	altering  int      // AlterShareGroupOffsets requests in progress: the group must not expire under them
+	again     alarm    // when they are asked once more
+	waiting   []func() // are told when they have answered
 }
 
 // shareMember is one member of a share group.
@@ -178,7 +178,7 @@ func (c *share) loaded() {
 
 // stop ends everything that the group waits for.
 func (c *share) stop() {
-	c.planner.next.stop()
+	c.scheduler.timer.stop()
 	c.again.stop()
 	for _, m := range c.members.All {
 		m.session.stop()

@@ -4,8 +4,6 @@ import "barnabas/core/protocol"
 
 // What a share group is among the kinds of groups. It commits no offsets.
 
-const typeShare = "share"
-
 func (c *share) names() (kind, protocolType, state string) {
 	state = "Stable"
 	if c.members.Len() == 0 {

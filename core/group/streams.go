@@ -30,7 +30,7 @@ type streams struct {
 	// What a replay does not bring back.
 	layout    *layout // of the topology, with the topics as they were last
 	bytes     int     // bounds what the log may keep of the group
-	planner   planner
+	scheduler assignmentScheduler[streamTask]
 	delay     alarm  // until it is over, the group waits for more members
 	endpoints int32  // counts changes of who has which tasks, see endpointEpoch
 	stopper   string // the member that wants the whole application to end
@@ -196,7 +196,7 @@ func (c *streams) loaded() {
 
 // stop ends everything that the group waits for.
 func (c *streams) stop() {
-	c.planner.next.stop()
+	c.scheduler.timer.stop()
 	c.delay.stop()
 	for _, m := range c.members.All {
 		m.session.stop()

@@ -7,8 +7,6 @@ import (
 
 // What a streams group is among the kinds of groups.
 
-const typeStreams = "streams"
-
 func (c *streams) names() (kind, protocolType, state string) {
 	return typeStreams, typeStreams, c.standing()
 }

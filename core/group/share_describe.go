@@ -1,0 +1,32 @@
+package group
+
+import "barnabas/core/protocol"
+
+// DescribeShare returns a share group with its members.
+func (s *Groups) DescribeShare(id string, reply func(*protocol.ShareGroupDescribeDescribedGroup, error)) {
+	row := &protocol.ShareGroupDescribeDescribedGroup{}
+	row.Default()
+	row.GroupId = id
+	defer later(s, reply, row)
+	c, err := s.findShare(id)
+	if err != nil {
+		row.ErrorCode, row.ErrorMessage = refusal(err)
+		return
+	}
+	_, _, row.GroupState = c.names()
+	row.GroupEpoch, row.AssignmentEpoch, row.AssignorName = c.epoch, c.targetEpoch, AssignorShare
+	for _, m := range c.members.All {
+		member := protocol.ShareGroupDescribeMember{MemberId: m.id, MemberEpoch: m.epoch}
+		if v := m.metadata; v != nil {
+			member.RackId, member.ClientId, member.ClientHost, member.SubscribedTopicNames = v.RackId, v.ClientId, v.ClientHost, v.SubscribedTopicNames
+		}
+		forEachTopic(m.assigned, func(topic protocol.UUID, partitions places) {
+			if name := c.states.names[topic]; name != "" {
+				member.Assignment.TopicPartitions = append(member.Assignment.TopicPartitions, protocol.ShareGroupDescribeTopicPartitions{
+					TopicId: topic, TopicName: name, Partitions: partitionIndexes(partitions),
+				})
+			}
+		})
+		row.Members = append(row.Members, member)
+	}
+}
