@@ -8,20 +8,20 @@ import (
 	"barnabas/core/security"
 )
 
-// aclsMax is how many ACLs one request may make or remove, as in Kafka.
-const aclsMax = 10_000
+// maxACLsPerRequest is how many ACLs one request may make or remove, as in Kafka.
+const maxACLsPerRequest = 10_000
 
 // CreateACLs adds rules. One that is there is not added again. Rules that deny come first: if others are lost, nobody may do too much.
-func (c *Controller) CreateACLs(m *protocol.CreateAclsRequest) (records []protocol.Record, answer *protocol.CreateAclsResponse) {
-	answer = protocol.NewCreateAclsResponse()
+func (c *Controller) CreateACLs(m *protocol.CreateAclsRequest) (records []protocol.Record, response *protocol.CreateAclsResponse) {
+	response = protocol.NewCreateAclsResponse()
 	var allows []protocol.Record
 	added := make(map[security.ACL]bool)
 	for i := range m.Creations {
 		rule := aclOf(&m.Creations[i])
 		row := protocol.NewAclCreationResult()
 		err := checkACL(&m.Creations[i], rule)
-		if err == nil && len(added) == aclsMax {
-			err = refuse(protocol.ErrPolicyViolation, "more than %d ACLs in one request", aclsMax)
+		if err == nil && len(added) == maxACLsPerRequest {
+			err = apiErrorf(protocol.ErrPolicyViolation, "more than %d ACLs in one request", maxACLsPerRequest)
 		}
 		switch {
 		case err != nil:
@@ -29,16 +29,16 @@ func (c *Controller) CreateACLs(m *protocol.CreateAclsRequest) (records []protoc
 		case added[rule], c.image.Kept.Rules.Has(rule):
 		default:
 			added[rule] = true
-			record := at(0, rule.Record(c.newACLID(i)))
+			record := versioned(0, rule.Record(c.newACLID(i)))
 			if rule.Permission == security.Deny {
 				records = append(records, record)
 			} else {
 				allows = append(allows, record)
 			}
 		}
-		answer.Results = append(answer.Results, row)
+		response.Results = append(response.Results, row)
 	}
-	return append(records, allows...), answer
+	return append(records, allows...), response
 }
 
 func aclOf(m *protocol.AclCreation) security.ACL {
@@ -50,22 +50,22 @@ func aclOf(m *protocol.AclCreation) security.ACL {
 }
 
 // checkACL refuses what Kafka's controllers refuse.
-func checkACL(m *protocol.AclCreation, a security.ACL) *refusal {
+func checkACL(m *protocol.AclCreation, a security.ACL) *apiError {
 	switch {
 	case !a.Resource.IsKnown() || a.Resource == security.ResourceAny:
-		return refuse(protocol.ErrInvalidRequest, "an ACL is about no resources of type %d", m.ResourceType)
+		return apiErrorf(protocol.ErrInvalidRequest, "an ACL is about no resources of type %d", m.ResourceType)
 	case a.Resource == security.ResourceCluster && a.Name != security.ClusterName:
-		return refuse(protocol.ErrInvalidRequest, "the cluster is called %s in ACLs, not %q", security.ClusterName, a.Name)
+		return apiErrorf(protocol.ErrInvalidRequest, "the cluster is called %s in ACLs, not %q", security.ClusterName, a.Name)
 	case a.Name == "":
-		return refuse(protocol.ErrInvalidRequest, "an ACL needs the name of a resource, or * for all")
+		return apiErrorf(protocol.ErrInvalidRequest, "an ACL needs the name of a resource, or * for all")
 	case a.Pattern != security.PatternLiteral && a.Pattern != security.PatternPrefixed:
-		return refuse(protocol.ErrInvalidRequest, "an ACL has no pattern of type %d, only 3 (literal) and 4 (prefixed)", m.ResourcePatternType)
+		return apiErrorf(protocol.ErrInvalidRequest, "an ACL has no pattern of type %d, only 3 (literal) and 4 (prefixed)", m.ResourcePatternType)
 	case !a.Operation.IsKnown() || a.Operation == security.OperationAny:
-		return refuse(protocol.ErrInvalidRequest, "an ACL is about no operation %d", m.Operation)
+		return apiErrorf(protocol.ErrInvalidRequest, "an ACL is about no operation %d", m.Operation)
 	case a.Permission != security.Allow && a.Permission != security.Deny:
-		return refuse(protocol.ErrInvalidRequest, "an ACL has no permission %d, only 2 (deny) and 3 (allow)", m.PermissionType)
+		return apiErrorf(protocol.ErrInvalidRequest, "an ACL has no permission %d, only 2 (deny) and 3 (allow)", m.PermissionType)
 	case !strings.Contains(m.Principal, ":"):
-		return refuse(protocol.ErrInvalidRequest, "%q is no principal; write User:NAME", m.Principal)
+		return apiErrorf(protocol.ErrInvalidRequest, "%q is no principal; write User:NAME", m.Principal)
 	}
 	return nil
 }
@@ -81,21 +81,21 @@ func (c *Controller) newACLID(index int) protocol.UUID {
 }
 
 // DeleteACLs removes the rules that filters find. Rules that allow go first: if others stay, nobody may do too much.
-func (c *Controller) DeleteACLs(m *protocol.DeleteAclsRequest) (records []protocol.Record, answer *protocol.DeleteAclsResponse) {
-	answer = protocol.NewDeleteAclsResponse()
+func (c *Controller) DeleteACLs(m *protocol.DeleteAclsRequest) (records []protocol.Record, response *protocol.DeleteAclsResponse) {
+	response = protocol.NewDeleteAclsResponse()
 	var denies []protocol.Record
 	removed := make(map[protocol.UUID]bool)
 	for i := range m.Filters {
-		asked := &m.Filters[i]
+		request := &m.Filters[i]
 		filter := security.Filter{
-			Resource: security.Resource(asked.ResourceTypeFilter), Pattern: security.Pattern(asked.PatternTypeFilter),
-			Name: asked.ResourceNameFilter, Principal: asked.PrincipalFilter, Host: asked.HostFilter,
-			Operation: security.Operation(asked.Operation), Permission: security.Permission(asked.PermissionType),
+			Resource: security.Resource(request.ResourceTypeFilter), Pattern: security.Pattern(request.PatternTypeFilter),
+			Name: request.ResourceNameFilter, Principal: request.PrincipalFilter, Host: request.HostFilter,
+			Operation: security.Operation(request.Operation), Permission: security.Permission(request.PermissionType),
 		}
 		row := protocol.NewDeleteAclsFilterResult()
 		if !filter.IsKnown() {
 			row.ErrorCode, row.ErrorMessage = protocol.ErrInvalidRequest, protocol.String("the filter wants something that is not known here")
-			answer.FilterResults = append(answer.FilterResults, row)
+			response.FilterResults = append(response.FilterResults, row)
 			continue
 		}
 		for _, record := range c.image.Kept.ACLs.All {
@@ -103,34 +103,34 @@ func (c *Controller) DeleteACLs(m *protocol.DeleteAclsRequest) (records []protoc
 			if !filter.Finds(&rule) {
 				continue
 			}
-			row.MatchingAcls = append(row.MatchingAcls, matching(record))
+			row.MatchingAcls = append(row.MatchingAcls, matchingACL(record))
 			if removed[record.Id] {
 				continue
 			}
 			removed[record.Id] = true
-			removal := at(0, &protocol.RemoveAccessControlEntryRecord{Id: record.Id})
+			removal := versioned(0, &protocol.RemoveAccessControlEntryRecord{Id: record.Id})
 			if rule.Permission == security.Deny {
 				denies = append(denies, removal)
 			} else {
 				records = append(records, removal)
 			}
 		}
-		answer.FilterResults = append(answer.FilterResults, row)
+		response.FilterResults = append(response.FilterResults, row)
 	}
-	if len(removed) > aclsMax { // a part of them could be overlooked in a long answer
-		answer.FilterResults = nil
+	if len(removed) > maxACLsPerRequest { // a part of them could be overlooked in a long answer
+		response.FilterResults = nil
 		for range m.Filters {
 			row := protocol.NewDeleteAclsFilterResult()
 			row.ErrorCode = protocol.ErrInvalidRequest
-			row.ErrorMessage = protocol.String(refuse(0, "the filters find %d ACLs, and %d is the most that one request removes", len(removed), aclsMax).text)
-			answer.FilterResults = append(answer.FilterResults, row)
+			row.ErrorMessage = protocol.String(apiErrorf(0, "the filters find %d ACLs, and %d is the most that one request removes", len(removed), maxACLsPerRequest).message)
+			response.FilterResults = append(response.FilterResults, row)
 		}
-		return nil, answer
+		return nil, response
 	}
-	return append(records, denies...), answer
+	return append(records, denies...), response
 }
 
-func matching(m *protocol.AccessControlEntryRecord) protocol.DeleteAclsMatchingAcl {
+func matchingACL(m *protocol.AccessControlEntryRecord) protocol.DeleteAclsMatchingAcl {
 	row := protocol.NewDeleteAclsMatchingAcl()
 	row.ResourceType, row.ResourceName, row.PatternType = m.ResourceType, m.ResourceName, m.PatternType
 	row.Principal, row.Host, row.Operation, row.PermissionType = m.Principal, m.Host, m.Operation, m.PermissionType

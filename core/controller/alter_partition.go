@@ -9,20 +9,20 @@ import (
 )
 
 // AlterPartition changes the in-sync replicas of partitions, as their leader asks.
-func (c *Controller) AlterPartition(m *protocol.AlterPartitionRequest) (records []protocol.Record, answer *protocol.AlterPartitionResponse) {
-	answer = protocol.NewAlterPartitionResponse()
+func (c *Controller) AlterPartition(m *protocol.AlterPartitionRequest) (records []protocol.Record, response *protocol.AlterPartitionResponse) {
+	response = protocol.NewAlterPartitionResponse()
 	if b, ok := c.image.Brokers.Get(m.BrokerId); !ok || b.Epoch != m.BrokerEpoch {
-		answer.ErrorCode = protocol.ErrStaleBrokerEpoch
-		return nil, answer
+		response.ErrorCode = protocol.ErrStaleBrokerEpoch
+		return nil, response
 	}
 	for i := range m.Topics {
 		topic := protocol.AlterPartitionResponseTopicData{TopicId: m.Topics[i].TopicId}
 		for k := range m.Topics[i].Partitions {
-			asked := &m.Topics[i].Partitions[k]
-			row := protocol.AlterPartitionResponsePartitionData{PartitionIndex: asked.PartitionIndex}
-			t, code := c.checkISR(m.BrokerId, topic.TopicId, asked)
+			request := &m.Topics[i].Partitions[k]
+			row := protocol.AlterPartitionResponsePartitionData{PartitionIndex: request.PartitionIndex}
+			t, code := c.validateISRChange(m.BrokerId, topic.TopicId, request)
 			if row.ErrorCode = code; code == protocol.ErrNone {
-				change, after := t.record()
+				change, after := t.build()
 				records = append(records, change...)
 				if after.Leader == m.BrokerId {
 					row.LeaderId, row.LeaderEpoch, row.Isr, row.PartitionEpoch = after.Leader, after.LeaderEpoch, after.ISR, after.PartitionEpoch
@@ -32,32 +32,32 @@ func (c *Controller) AlterPartition(m *protocol.AlterPartitionRequest) (records 
 			}
 			topic.Partitions = append(topic.Partitions, row)
 		}
-		answer.Topics = append(answer.Topics, topic)
+		response.Topics = append(response.Topics, topic)
 	}
-	return records, answer
+	return records, response
 }
 
-// checkISR says whether the broker may give a partition these in-sync replicas. A replica comes back with the broker epoch of the
+// validateISRChange says whether the broker may give a partition these in-sync replicas. A replica comes back with the broker epoch of the
 // process that has caught up: a later one may have lost what that one had (KIP-903).
-func (c *Controller) checkISR(leader int32, topic protocol.UUID, asked *protocol.AlterPartitionRequestPartitionData) (*target, protocol.Error) {
-	p := c.image.Partition(topic, asked.PartitionIndex)
+func (c *Controller) validateISRChange(leader int32, topic protocol.UUID, request *protocol.AlterPartitionRequestPartitionData) (*partitionChange, protocol.Error) {
+	p := c.image.Partition(topic, request.PartitionIndex)
 	switch {
 	case p == nil && c.image.Topic(topic) == nil:
 		return nil, protocol.ErrUnknownTopicId
 	case p == nil:
 		return nil, protocol.ErrUnknownTopicOrPartition
-	case asked.LeaderEpoch > p.LeaderEpoch || asked.PartitionEpoch > p.PartitionEpoch:
+	case request.LeaderEpoch > p.LeaderEpoch || request.PartitionEpoch > p.PartitionEpoch:
 		return nil, protocol.ErrNotController // the broker knows more than this controller
 	}
-	if code := checkLeadership(p, leader, asked); code != protocol.ErrNone {
+	if code := checkLeadership(p, leader, request); code != protocol.ErrNone {
 		return nil, code
 	}
-	members := asked.NewIsrWithEpochs
-	for _, id := range asked.NewIsr { // version 2 names no epochs
-		members = append(members, protocol.BrokerState{BrokerId: id, BrokerEpoch: c.epochOf(id)})
+	members := request.NewIsrWithEpochs
+	for _, id := range request.NewIsr { // version 2 names no epochs
+		members = append(members, protocol.BrokerState{BrokerId: id, BrokerEpoch: c.brokerEpoch(id)})
 	}
-	t, recovering := c.target(p), asked.LeaderRecoveryState == leaderRecovering
-	t.isr, t.recovering, t.confirms = nil, recovering, true
+	t, recovering := c.newPartitionChange(p), request.LeaderRecoveryState == leaderRecovering
+	t.isr, t.recovering, t.forceRecord = nil, recovering, true
 	for _, member := range members {
 		if !slices.Contains(p.Replicas, member.BrokerId) || slices.Contains(t.isr, member.BrokerId) {
 			return nil, protocol.ErrInvalidRequest
@@ -68,7 +68,7 @@ func (c *Controller) checkISR(leader int32, topic protocol.UUID, asked *protocol
 		return nil, protocol.ErrInvalidRequest
 	}
 	for _, member := range members {
-		if !c.mayLead(member.BrokerId) || member.BrokerEpoch != c.epochOf(member.BrokerId) {
+		if !c.isActive(member.BrokerId) || member.BrokerEpoch != c.brokerEpoch(member.BrokerId) {
 			return nil, protocol.ErrIneligibleReplica
 		}
 		t.markVerified(member.BrokerId)
@@ -93,8 +93,8 @@ func checkLeadership(p *metadata.Partition, leader int32, request *protocol.Alte
 	return protocol.ErrNone
 }
 
-// epochOf returns the epoch of a broker that is registered, or -1.
-func (c *Controller) epochOf(broker int32) int64 {
+// brokerEpoch returns the epoch of a broker that is registered, or -1.
+func (c *Controller) brokerEpoch(broker int32) int64 {
 	if b, ok := c.image.Brokers.Get(broker); ok {
 		return b.Epoch
 	}

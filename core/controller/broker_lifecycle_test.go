@@ -8,61 +8,61 @@ import (
 	"barnabas/core/protocol"
 )
 
-// ask registers a broker by its request, and returns the answer. Its data are in directory dir.
-func (r *rig) ask(id int32, process, dir byte, previous int64, lives bool) *protocol.BrokerRegistrationResponse {
+// sendRegistration registers a broker by its request, and returns the answer. Its data are in directory dir.
+func (r *harness) sendRegistration(id int32, process, dir byte, previous int64, isAlive bool) *protocol.BrokerRegistrationResponse {
 	m := protocol.NewBrokerRegistrationRequest()
 	m.BrokerId, m.IncarnationId, m.PreviousBrokerEpoch, m.LogDirs = id, protocol.UUID{process}, previous, []protocol.UUID{{1, 15: dir}}
-	records, answer := r.c.BrokerRegistration(m, r.end(), lives)
+	records, response := r.c.BrokerRegistration(m, r.end(), isAlive)
 	r.append(records)
-	return answer
+	return response
 }
 
 // A broker that may have lost something is in sync with nobody, except where nobody else is.
 func TestABrokerThatLostSomethingLeavesTheISR(t *testing.T) {
 	for _, whole := range []bool{true, false} {
-		r := newRig(t, 3)
+		r := newHarness(t, 3)
 		r.create(assigned("t", []int32{1, 2, 3}))
 		r.create(assigned("u", []int32{1}))
 		previous := int64(-1)
 		if whole {
 			previous = r.c.Image().Brokers.At(1).Epoch
 		}
-		answer := r.ask(1, 77, 1, previous, true)
+		response := r.sendRegistration(1, 77, 1, previous, true)
 		want := map[bool][]int32{true: {1, 2, 3}, false: {2, 3}}[whole]
-		if p := r.partition("t", 0); answer.ErrorCode != protocol.ErrNone || p.Leader != 2 || !slices.Equal(p.ISR, want) {
-			t.Errorf("whole %t: %v, t-0 is %+v", whole, answer.ErrorCode, *p)
+		if p := r.partition("t", 0); response.ErrorCode != protocol.ErrNone || p.Leader != 2 || !slices.Equal(p.ISR, want) {
+			t.Errorf("whole %t: %v, t-0 is %+v", whole, response.ErrorCode, *p)
 		}
 		if p := r.partition("u", 0); p.Leader != -1 || !slices.Equal(p.ISR, []int32{1}) {
 			t.Errorf("whole %t: the partition that nobody else has, is %+v", whole, *p)
 		}
-		again := r.ask(1, 77, 1, previous, true)
-		if again.BrokerEpoch != answer.BrokerEpoch || r.c.Image().Brokers.At(1).Epoch != answer.BrokerEpoch {
-			t.Errorf("whole %t: asked again, it has epoch %d and then %d", whole, answer.BrokerEpoch, again.BrokerEpoch)
+		again := r.sendRegistration(1, 77, 1, previous, true)
+		if again.BrokerEpoch != response.BrokerEpoch || r.c.Image().Brokers.At(1).Epoch != response.BrokerEpoch {
+			t.Errorf("whole %t: asked again, it has epoch %d and then %d", whole, response.BrokerEpoch, again.BrokerEpoch)
 		}
 	}
 }
 
 func TestTwoBrokersOfOneIDAreToldApart(t *testing.T) {
-	r := newRig(t, 2)
-	if a := r.ask(1, 77, 9, -1, true); a.ErrorCode != protocol.ErrDuplicateBrokerRegistration {
+	r := newHarness(t, 2)
+	if a := r.sendRegistration(1, 77, 9, -1, true); a.ErrorCode != protocol.ErrDuplicateBrokerRegistration {
 		t.Errorf("another folder while the first lives: %v", a.ErrorCode)
 	}
-	if a := r.ask(1, 77, 9, -1, false); a.ErrorCode != protocol.ErrNone {
+	if a := r.sendRegistration(1, 77, 9, -1, false); a.ErrorCode != protocol.ErrNone {
 		t.Errorf("another folder when the first is silent: %v", a.ErrorCode)
 	}
 }
 
 // heartbeat sends one, and says what came of it. If the broker stops, the others know who leads now or they don't.
-func (r *rig) heartbeat(id int32, epoch, offset int64, stops, known bool) string {
+func (r *harness) heartbeat(id int32, epoch, offset int64, stops, known bool) string {
 	m := protocol.NewBrokerHeartbeatRequest()
 	m.BrokerId, m.BrokerEpoch, m.CurrentMetadataOffset, m.WantShutDown = id, epoch, offset, stops
-	records, answer := r.c.BrokerHeartbeat(m, func() bool { return known })
+	records, response := r.c.BrokerHeartbeat(m, func() bool { return known })
 	r.append(records)
-	return fmt.Sprintf("%d fenced %t stop %t", answer.ErrorCode, answer.IsFenced, answer.ShouldShutDown)
+	return fmt.Sprintf("%d fenced %t stop %t", response.ErrorCode, response.IsFenced, response.ShouldShutDown)
 }
 
 func TestHeartbeats(t *testing.T) {
-	r := newRig(t, 3)
+	r := newHarness(t, 3)
 	r.create(assigned("t", []int32{1, 2, 3}))
 	epoch, second := r.register(1), r.c.Image().Brokers.At(2).Epoch
 	for _, c := range []struct {
@@ -95,7 +95,7 @@ func TestHeartbeats(t *testing.T) {
 
 // A leader's wish counts only if it knows how the partition stands, and for replicas that live under the epoch they caught up in.
 func TestAlterPartition(t *testing.T) {
-	r := newRig(t, 5)
+	r := newHarness(t, 5)
 	r.create(assigned("t", []int32{1, 2, 3, 5}))
 	r.create(assigned("u", []int32{5}))
 	topic := r.partition("t", 0).TopicID
@@ -146,17 +146,17 @@ func TestAlterPartition(t *testing.T) {
 		p := r.partition("t", 0)
 		m := protocol.NewAlterPartitionRequest()
 		m.BrokerId, m.BrokerEpoch = 1, epoch(1)
-		asked := row{LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
+		request := row{LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
 		for id := range int32(2) {
-			asked.NewIsrWithEpochs = append(asked.NewIsrWithEpochs, protocol.BrokerState{BrokerId: id + 1, BrokerEpoch: epoch(id + 1)})
+			request.NewIsrWithEpochs = append(request.NewIsrWithEpochs, protocol.BrokerState{BrokerId: id + 1, BrokerEpoch: epoch(id + 1)})
 		}
-		c.change(m, &asked)
-		m.Topics = []protocol.AlterPartitionRequestTopicData{{TopicId: topic, Partitions: []row{asked}}}
-		records, answer := r.c.AlterPartition(m)
+		c.change(m, &request)
+		m.Topics = []protocol.AlterPartitionRequestTopicData{{TopicId: topic, Partitions: []row{request}}}
+		records, response := r.c.AlterPartition(m)
 		r.append(records)
-		got := protocol.AlterPartitionResponsePartitionData{ErrorCode: answer.ErrorCode}
-		if len(answer.Topics) > 0 {
-			got = answer.Topics[0].Partitions[0]
+		got := protocol.AlterPartitionResponsePartitionData{ErrorCode: response.ErrorCode}
+		if len(response.Topics) > 0 {
+			got = response.Topics[0].Partitions[0]
 		}
 		if now := r.partition("t", 0); got.ErrorCode != c.want || !slices.Equal(now.ISR, c.isr) || c.want == 0 && got.PartitionEpoch != now.PartitionEpoch {
 			t.Errorf("%s: %v, want %v; the partition is %+v", c.when, got.ErrorCode, c.want, *now)

@@ -30,14 +30,14 @@ type Registration struct {
 // return after a power loss. Replicas that stay are unverified unless the shutdown was clean. end is
 // the offset of the first record; the offset of the registration record is the broker epoch.
 func (c *Controller) Register(r Registration, end record.Offset) (records []protocol.Record, epoch int64) {
-	records = c.retire(r.ID, func(t *target) {
-		newDisk := c.hasNewDisk(&r, t.was)
+	records = c.retireBroker(r.ID, func(t *partitionChange) {
+		newDisk := c.hasNewDirectory(&r, t.current)
 		mayHaveLostData := newDisk || !r.Whole
 		if mutant.On(mutant.NewDiskInSync) {
 			mayHaveLostData = false
 		}
 		if mayHaveLostData {
-			t.withdraw(r.ID, newDisk)
+			t.withdrawReplica(r.ID, newDisk)
 		}
 		if r.Unverified {
 			t.markUnverified(r.ID)
@@ -57,27 +57,27 @@ func (c *Controller) Register(r Registration, end record.Offset) (records []prot
 			Name: metadata.FeatureMetadata, MinSupportedVersion: metadata.MetadataVersionMax, MaxSupportedVersion: metadata.MetadataVersionMax,
 		}}
 	}
-	return append(records, at(registrationVersion, register)), epoch
+	return append(records, versioned(registrationRecordVersion, register)), epoch
 }
 
 // BrokerRegistration answers a broker that asks to take part. lives says whether the incarnation that is registered has been heard of
 // lately. If it has, and its data are elsewhere, then two brokers were given one id. If its data are the same, a former process of the broker may have asked.
 func (c *Controller) BrokerRegistration(
-	m *protocol.BrokerRegistrationRequest, end record.Offset, lives bool,
-) (records []protocol.Record, answer *protocol.BrokerRegistrationResponse) {
-	answer = protocol.NewBrokerRegistrationResponse()
+	m *protocol.BrokerRegistrationRequest, end record.Offset, isAlive bool,
+) (records []protocol.Record, response *protocol.BrokerRegistrationResponse) {
+	response = protocol.NewBrokerRegistrationResponse()
 	old, known := c.image.Brokers.Get(m.BrokerId)
 	if known && old.Incarnation == m.IncarnationId { // it did not get the answer
-		answer.BrokerEpoch = old.Epoch
-		return nil, answer
+		response.BrokerEpoch = old.Epoch
+		return nil, response
 	}
-	if known && !old.Fenced && lives && !slices.Equal(old.LogDirs, m.LogDirs) {
-		answer.ErrorCode = protocol.ErrDuplicateBrokerRegistration
-		return nil, answer
+	if known && !old.Fenced && isAlive && !slices.Equal(old.LogDirs, m.LogDirs) {
+		response.ErrorCode = protocol.ErrDuplicateBrokerRegistration
+		return nil, response
 	}
-	if known && lives && slices.Equal(old.LogDirs, m.LogDirs) && isBefore(m.IncarnationId, old.Incarnation) {
-		answer.ErrorCode = protocol.ErrDuplicateBrokerRegistration
-		return nil, answer
+	if known && isAlive && slices.Equal(old.LogDirs, m.LogDirs) && isOlderIncarnation(m.IncarnationId, old.Incarnation) {
+		response.ErrorCode = protocol.ErrDuplicateBrokerRegistration
+		return nil, response
 	}
 	r := Registration{
 		ID: m.BrokerId, Incarnation: m.IncarnationId, LogDirs: m.LogDirs, Rack: m.Rack,
@@ -87,15 +87,15 @@ func (c *Controller) BrokerRegistration(
 	for _, f := range m.Features {
 		r.Features = append(r.Features, protocol.BrokerFeature(f))
 	}
-	if c.checkRegistration(r.Features) != nil {
-		answer.ErrorCode = protocol.ErrUnsupportedVersion
-		return nil, answer
+	if c.checkRegisteredFeatures(r.Features) != nil {
+		response.ErrorCode = protocol.ErrUnsupportedVersion
+		return nil, response
 	}
 	for _, l := range m.Listeners {
 		r.EndPoints = append(r.EndPoints, protocol.BrokerEndpoint(l))
 	}
-	records, answer.BrokerEpoch = c.Register(r, end)
-	return records, answer
+	records, response.BrokerEpoch = c.Register(r, end)
+	return records, response
 }
 
 // BrokerHeartbeat answers a broker that lives. One that is fenced may lead once it knows its own registration: before that, it would
@@ -105,33 +105,33 @@ func (c *Controller) BrokerRegistration(
 // fenced, and may stop. handedOver says whether they do.
 func (c *Controller) BrokerHeartbeat(
 	m *protocol.BrokerHeartbeatRequest, handedOver func() bool,
-) (records []protocol.Record, answer *protocol.BrokerHeartbeatResponse) {
-	answer = protocol.NewBrokerHeartbeatResponse()
+) (records []protocol.Record, response *protocol.BrokerHeartbeatResponse) {
+	response = protocol.NewBrokerHeartbeatResponse()
 	b, known := c.image.Brokers.Get(m.BrokerId)
 	switch {
 	case !known:
-		answer.ErrorCode = protocol.ErrBrokerIdNotRegistered
-		return nil, answer
+		response.ErrorCode = protocol.ErrBrokerIdNotRegistered
+		return nil, response
 	case b.Epoch != m.BrokerEpoch:
-		answer.ErrorCode = protocol.ErrStaleBrokerEpoch
-		return nil, answer
+		response.ErrorCode = protocol.ErrStaleBrokerEpoch
+		return nil, response
 	}
-	answer.IsCaughtUp = m.CurrentMetadataOffset >= b.Epoch
+	response.IsCaughtUp = m.CurrentMetadataOffset >= b.Epoch
 	switch {
 	case m.WantShutDown && !m.WantFence && !b.Fenced && !b.Stopping && c.Leads(m.BrokerId) > 0:
-		records, answer.IsFenced = append(c.retire(m.BrokerId, leaveISR(m.BrokerId)), changeStopping(b)), false
+		records, response.IsFenced = append(c.retireBroker(m.BrokerId, leaveISR(m.BrokerId)), controlledShutdownRecord(b)), false
 	case m.WantShutDown && !m.WantFence && !b.Fenced && b.Stopping && !handedOver():
-		answer.IsFenced = false
+		response.IsFenced = false
 	case m.WantShutDown:
-		records, answer.ShouldShutDown = c.Fence(m.BrokerId), true
+		records, response.ShouldShutDown = c.Fence(m.BrokerId), true
 	case m.WantFence && !b.Fenced:
 		records = c.Fence(m.BrokerId)
-	case !m.WantFence && b.Fenced && answer.IsCaughtUp:
-		records, answer.IsFenced = c.Unfence(m.BrokerId), false
+	case !m.WantFence && b.Fenced && response.IsCaughtUp:
+		records, response.IsFenced = c.Unfence(m.BrokerId), false
 	default:
-		answer.IsFenced = b.Fenced
+		response.IsFenced = b.Fenced
 	}
-	return records, answer
+	return records, response
 }
 
 // Fence takes a broker out of service: it leads nothing and is in sync with nobody, except where it is the last one that is.
@@ -140,20 +140,20 @@ func (c *Controller) Fence(id int32) []protocol.Record {
 	if !ok || b.Fenced {
 		return nil
 	}
-	return append(c.retire(id, leaveISR(id)), changeFence(b, 1))
+	return append(c.retireBroker(id, leaveISR(id)), fenceChangeRecord(b, 1))
 }
 
 // FencePiece returns the next changes of so many partitions at most with which a broker is taken out of service. The last piece fences it, and
 // then that is all.
-func (c *Controller) FencePiece(id int32, most int) (records []protocol.Record, all bool) {
+func (c *Controller) FencePiece(id int32, limit int) (records []protocol.Record, all bool) {
 	b, ok := c.image.Brokers.Get(id)
 	if !ok || b.Fenced {
 		return nil, true
 	}
-	if records = c.retireSome(id, most, leaveISR(id)); len(records) == most {
+	if records = c.retireBrokerUpTo(id, limit, leaveISR(id)); len(records) == limit {
 		return records, false
 	}
-	return append(records, changeFence(b, 1)), true
+	return append(records, fenceChangeRecord(b, 1)), true
 }
 
 // Unfence lets the broker lead: it gets the partitions without a leader in whose ISR it is. Leader epochs rise with it, so
@@ -163,15 +163,15 @@ func (c *Controller) Unfence(id int32) []protocol.Record {
 	if !ok || !b.Fenced {
 		return nil
 	}
-	records := []protocol.Record{changeFence(b, -1)}
+	records := []protocol.Record{fenceChangeRecord(b, -1)}
 	for _, topic := range c.image.Topics.All {
 		for _, p := range topic.Partitions.All {
 			if p.Leader != metadata.NoLeader {
 				continue
 			}
-			t := c.target(p)
-			t.mayLead = func(other int32) bool { return other == id || c.mayLead(other) }
-			change, _ := t.record()
+			t := c.newPartitionChange(p)
+			t.isActive = func(other int32) bool { return other == id || c.isActive(other) }
+			change, _ := t.build()
 			records = append(records, change...)
 		}
 	}
@@ -190,50 +190,50 @@ func (c *Controller) Leads(id int32) (led int) {
 	return led
 }
 
-func changeStopping(b *metadata.Broker) protocol.Record {
+func controlledShutdownRecord(b *metadata.Broker) protocol.Record {
 	change := &protocol.BrokerRegistrationChangeRecord{}
 	change.Default()
 	change.BrokerId, change.BrokerEpoch, change.InControlledShutdown = b.ID, b.Epoch, 1
-	return at(brokerChangeVersion, change)
+	return versioned(brokerChangeVersion, change)
 }
 
-func changeFence(b *metadata.Broker, fenced int8) protocol.Record {
+func fenceChangeRecord(b *metadata.Broker, fenced int8) protocol.Record {
 	change := &protocol.BrokerRegistrationChangeRecord{}
 	change.Default()
 	change.BrokerId, change.BrokerEpoch, change.Fenced = b.ID, b.Epoch, fenced
-	return at(brokerChangeVersion, change)
+	return versioned(brokerChangeVersion, change)
 }
 
 // leaveISR takes a replica out of those that are in sync. The last one stays, unless it becomes eligible instead.
-func leaveISR(id int32) func(*target) {
-	return func(t *target) {
-		if isr := metadata.Except(t.isr, []int32{id}); len(isr) > 0 || t.controller.hasEligible() {
+func leaveISR(id int32) func(*partitionChange) {
+	return func(t *partitionChange) {
+		if isr := metadata.Except(t.isr, []int32{id}); len(isr) > 0 || t.controller.isELREnabled() {
 			t.isr = isr
 		}
 	}
 }
 
-// retire returns the changes of partitions that a broker leads or is a replica of, when it goes and does to each of them what goes says.
+// retireBroker returns the changes of partitions that a broker leads or is a replica of, when it goes and does to each of them what goes says.
 // Another replica that has everything and is alive leads then, or nobody.
-func (c *Controller) retire(id int32, goes func(*target)) []protocol.Record {
-	return c.retireSome(id, math.MaxInt, goes)
+func (c *Controller) retireBroker(id int32, update func(*partitionChange)) []protocol.Record {
+	return c.retireBrokerUpTo(id, math.MaxInt, update)
 }
 
-// retireSome does that for so many partitions at most.
-func (c *Controller) retireSome(id int32, most int, goes func(*target)) (records []protocol.Record) {
+// retireBrokerUpTo does that for so many partitions at most.
+func (c *Controller) retireBrokerUpTo(id int32, limit int, update func(*partitionChange)) (records []protocol.Record) {
 	for _, topic := range c.image.Topics.All {
 		for _, p := range topic.Partitions.All {
 			if !slices.Contains(p.Replicas, id) {
 				continue
 			}
-			t := c.target(p)
-			t.mayLead = func(other int32) bool { return other != id && c.mayLead(other) }
-			if goes(t); p.Leader != id && slices.Equal(t.isr, p.ISR) && slices.Equal(t.elr, p.ELR) && slices.Equal(t.disks, p.Directories) {
+			t := c.newPartitionChange(p)
+			t.isActive = func(other int32) bool { return other != id && c.isActive(other) }
+			if update(t); p.Leader != id && slices.Equal(t.isr, p.ISR) && slices.Equal(t.elr, p.ELR) && slices.Equal(t.directories, p.Directories) {
 				continue
 			}
-			change, _ := t.record()
+			change, _ := t.build()
 			records = append(records, change...)
-			if len(records) == most {
+			if len(records) == limit {
 				return records
 			}
 		}

@@ -8,7 +8,7 @@ import (
 )
 
 func TestAFirstStartFinalisesTheMetadataVersionOnce(t *testing.T) {
-	r := &rig{t: t, c: fresh()}
+	r := &harness{t: t, c: newController()}
 	r.append(r.c.Bootstrap())
 	if level := r.c.Image().Features.At("metadata.version"); level != 30 {
 		t.Errorf("metadata.version is %d", level)
@@ -20,7 +20,7 @@ func TestAFirstStartFinalisesTheMetadataVersionOnce(t *testing.T) {
 
 // Rule S6: a restart never leads on in an old epoch.
 func TestRegisteringAndUnfencingRaiseTheLeaderEpochsOfWhatTheBrokerLed(t *testing.T) {
-	r := newRig(t, 3)
+	r := newHarness(t, 3)
 	r.create(assigned("t", []int32{1, 2}, []int32{2, 1}, []int32{2, 3}, []int32{1, 3}))
 	type row struct{ leader, epoch int32 }
 	f := func(when string, want ...row) {
@@ -55,7 +55,7 @@ func TestRegisteringAndUnfencingRaiseTheLeaderEpochsOfWhatTheBrokerLed(t *testin
 }
 
 func TestABrokerOutsideTheISRIsNotElected(t *testing.T) {
-	r := newRig(t, 2)
+	r := newHarness(t, 2)
 	r.create(assigned("t", []int32{1, 2}))
 	r.register(1)
 	r.register(2)
@@ -69,7 +69,7 @@ func TestABrokerOutsideTheISRIsNotElected(t *testing.T) {
 }
 
 func TestEveryRegistrationHasANewBrokerEpoch(t *testing.T) {
-	r := newRig(t, 1)
+	r := newHarness(t, 1)
 	r.create(topic("t", 5, 1))
 	last := int64(-1)
 	for range 5 {

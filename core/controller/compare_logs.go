@@ -16,11 +16,11 @@ import (
 // one replica is assumed to have lost records without noticing. So of two members of the ISR or the
 // ELR, one has every committed record. Reports are not in the metadata: brokers repeat them.
 
-// reporter is what one broker process has reported to this controller.
-type reporter struct {
-	brokerEpoch int64
-	since       task.Instant // its first heartbeat
-	logs        map[partitionKey]*report
+// brokerLogReports is what one broker process has reported to this controller.
+type brokerLogReports struct {
+	brokerEpoch    int64
+	firstHeartbeat task.Instant // its first heartbeat
+	logs           map[partitionKey]*logReport
 }
 
 type partitionKey struct {
@@ -28,12 +28,12 @@ type partitionKey struct {
 	partition int32
 }
 
-// report is the summary of one replica's log.
-type report struct {
+// logReport is the summary of one replica's log.
+type logReport struct {
 	metadata.LogSummary
-	broker    int32
-	since     task.Instant // when it was first received for this leader epoch
-	announced bool         // the operator was told that the partition is waiting
+	broker     int32
+	receivedAt task.Instant // when it was first received for this leader epoch
+	announced  bool         // the operator was told that the partition is waiting
 }
 
 // ReportLogs takes the log summaries of an accepted heartbeat, and elects leaders for those of its
@@ -43,8 +43,8 @@ func (c *Controller) ReportLogs(
 	broker int32, summaries []metadata.LogSummary, now task.Instant, timeout time.Duration,
 ) (records []protocol.Record, lines []string) {
 	from := c.reporters.At(broker)
-	if from == nil || from.brokerEpoch != c.epochOf(broker) {
-		from = &reporter{brokerEpoch: c.epochOf(broker), since: now}
+	if from == nil || from.brokerEpoch != c.brokerEpoch(broker) {
+		from = &brokerLogReports{brokerEpoch: c.brokerEpoch(broker), firstHeartbeat: now}
 		c.reporters.Set(broker, from)
 	}
 	if len(summaries) == 0 {
@@ -64,37 +64,37 @@ func (c *Controller) ReportLogs(
 			decided[key] = true
 			records = append(records, c.electLog(p, best, reports)...)
 			elected = append(elected, fmt.Sprintf("%s-%d continues at offset %d", p.Topic, p.ID, best.End))
-		} else if now.Sub(r.since) > timeout && p.IsUnverified(broker) && !r.announced {
+		} else if now.Sub(r.receivedAt) > timeout && p.IsUnverified(broker) && !r.announced {
 			r.announced = true
 			waiting = append(waiting, fmt.Sprintf("%s-%d", p.Topic, p.ID))
 		}
 	}
 	if len(elected) > 0 {
-		lines = append(lines, "compared replica logs after an unclean shutdown and elected leaders: "+firstOf(elected))
+		lines = append(lines, "compared replica logs after an unclean shutdown and elected leaders: "+summarizeList(elected))
 	}
 	if len(waiting) > 0 {
 		lines = append(lines, fmt.Sprintf("no leader for %s: broker %d did not shut down cleanly and may lack committed records. "+
-			"Start the other replicas, or accept the risk with barnabas cluster elect --unclean", firstOf(waiting), broker))
+			"Start the other replicas, or accept the risk with barnabas cluster elect --unclean", summarizeList(waiting), broker))
 	}
 	return records, lines
 }
 
-// firstOf returns the first item, and how many more there are.
-func firstOf(items []string) string {
+// summarizeList returns the first item, and how many more there are.
+func summarizeList(items []string) string {
 	if len(items) == 1 {
 		return items[0]
 	}
 	return fmt.Sprintf("%s (and %d more)", items[0], len(items)-1)
 }
 
-func (from *reporter) add(broker int32, s metadata.LogSummary, now task.Instant) *report {
+func (from *brokerLogReports) add(broker int32, s metadata.LogSummary, now task.Instant) *logReport {
 	key := partitionKey{s.TopicID, s.Partition}
 	r := from.logs[key]
 	if r == nil || r.LeaderEpoch != s.LeaderEpoch {
 		if from.logs == nil {
-			from.logs = make(map[partitionKey]*report)
+			from.logs = make(map[partitionKey]*logReport)
 		}
-		r = &report{broker: broker, since: now}
+		r = &logReport{broker: broker, receivedAt: now}
 		from.logs[key] = r
 	}
 	r.LogSummary = s
@@ -102,10 +102,10 @@ func (from *reporter) add(broker int32, s metadata.LogSummary, now task.Instant)
 }
 
 // reportsOf returns the current reports of the replicas that could lead, in the order of the replicas.
-func (c *Controller) reportsOf(p *metadata.Partition) (reports []*report) {
+func (c *Controller) reportsOf(p *metadata.Partition) (reports []*logReport) {
 	for _, id := range p.Replicas {
 		from := c.reporters.At(id)
-		if from == nil || from.brokerEpoch != c.epochOf(id) || !c.mayLead(id) {
+		if from == nil || from.brokerEpoch != c.brokerEpoch(id) || !c.isActive(id) {
 			continue
 		}
 		if r := from.logs[partitionKey{p.TopicID, p.ID}]; r != nil && r.LeaderEpoch == p.LeaderEpoch {
@@ -117,35 +117,35 @@ func (c *Controller) reportsOf(p *metadata.Partition) (reports []*report) {
 
 // bestLog returns the log to elect, or nil if the partition has to wait for more reports. Waits
 // that began before the deadline have timed out.
-func (c *Controller) bestLog(p *metadata.Partition, reports []*report, deadline task.Instant) *report {
-	members := filter(reports, func(r *report) bool { return p.IsInISROrELR(r.broker) })
+func (c *Controller) bestLog(p *metadata.Partition, reports []*logReport, deadline task.Instant) *logReport {
+	members := filterReports(reports, func(r *logReport) bool { return p.IsInISROrELR(r.broker) })
 	if len(members) == 0 {
 		return nil
 	}
 	best := slices.MaxFunc(members, compareLogs)
 	complete := len(reports) == len(p.Replicas)
 	switch {
-	case len(reports) < len(c.alive(p.Replicas)) && best.since > deadline:
+	case len(reports) < len(c.activeBrokers(p.Replicas)) && best.receivedAt > deadline:
 		return nil // a live replica is about to report
 	case len(members) > 1:
 		return best
 	case complete:
-	case c.reporters.At(best.broker).since > deadline:
+	case c.reporters.At(best.broker).firstHeartbeat > deadline:
 		return nil // the other brokers may be starting too
-	case c.mayLose(p.Topic):
+	case c.allowsUncleanElection(p.Topic):
 		complete = true
 	case len(reports) == 1 && len(p.ISR)+len(p.ELR) > 1:
 		return nil // nothing confirms this log, and an absent replica has every committed record
 	}
-	return challenge(best, reports, complete)
+	return compareWithNonMembers(best, reports, complete)
 }
 
-// challenge compares the log of the only member with those of replicas that had left the ISR. They
+// compareWithNonMembers compares the log of the only member with those of replicas that had left the ISR. They
 // may have what the member lost, but they may also have a divergent suffix that was never committed.
 // It returns nil if only a replica that has not reported can tell which is the case.
-func challenge(member *report, reports []*report, complete bool) *report {
-	others := filter(reports, func(r *report) bool { return r != member && !r.Corrupt })
-	extensions := filter(others, func(r *report) bool { return r.Covers(&member.LogSummary) })
+func compareWithNonMembers(member *logReport, reports []*logReport, complete bool) *logReport {
+	others := filterReports(reports, func(r *logReport) bool { return r != member && !r.Corrupt })
+	extensions := filterReports(others, func(r *logReport) bool { return r.Covers(&member.LogSummary) })
 	if len(extensions) > 0 {
 		// A suffix from before the member's latest epoch was abandoned when that epoch began.
 		best := slices.MaxFunc(extensions, compareLogs)
@@ -159,7 +159,7 @@ func challenge(member *report, reports []*report, complete bool) *report {
 	for _, r := range extensions {
 		seen = max(seen, r.LatestEpoch())
 	}
-	switch newer := filter(others, func(r *report) bool { return r.LastEpoch() > seen }); {
+	switch newer := filterReports(others, func(r *logReport) bool { return r.LastEpoch() > seen }); {
 	case len(newer) == 0:
 		return member
 	case complete:
@@ -169,7 +169,7 @@ func challenge(member *report, reports []*report, complete bool) *report {
 }
 
 // compareLogs orders logs from the least to the most complete.
-func compareLogs(a, b *report) int {
+func compareLogs(a, b *logReport) int {
 	byEpoch := cmp.Compare(a.LastEpoch(), b.LastEpoch())
 	switch {
 	case a.Corrupt && !b.Corrupt:
@@ -183,8 +183,8 @@ func compareLogs(a, b *report) int {
 }
 
 // electLog makes the best log's replica, and the members with an identical log, the verified ISR.
-func (c *Controller) electLog(p *metadata.Partition, best *report, reports []*report) []protocol.Record {
-	t := c.target(p)
+func (c *Controller) electLog(p *metadata.Partition, best *logReport, reports []*logReport) []protocol.Record {
+	t := c.newPartitionChange(p)
 	t.isr = nil
 	for _, r := range reports {
 		if r == best || p.IsInISROrELR(r.broker) && compareLogs(r, best) == 0 {
@@ -193,24 +193,24 @@ func (c *Controller) electLog(p *metadata.Partition, best *report, reports []*re
 		}
 		delete(c.reporters.At(r.broker).logs, partitionKey{p.TopicID, p.ID})
 	}
-	records, _ := t.record()
+	records, _ := t.build()
 	return records
 }
 
-// reportedBest returns the replica with the most complete reported log, for an unclean election.
-func (c *Controller) reportedBest(p *metadata.Partition) (broker int32, ok bool) {
+// bestReportedReplica returns the replica with the most complete reported log, for an unclean election.
+func (c *Controller) bestReportedReplica(p *metadata.Partition) (broker int32, ok bool) {
 	reports := c.reportsOf(p)
-	members := filter(reports, func(r *report) bool { return p.IsInISROrELR(r.broker) })
+	members := filterReports(reports, func(r *logReport) bool { return p.IsInISROrELR(r.broker) })
 	if len(members) == 0 {
 		return 0, false
 	}
 	best := slices.MaxFunc(members, compareLogs)
 	if len(members) == 1 {
-		best = challenge(best, reports, true)
+		best = compareWithNonMembers(best, reports, true)
 	}
 	return best.broker, true
 }
 
-func filter(reports []*report, keep func(*report) bool) []*report {
-	return slices.DeleteFunc(slices.Clone(reports), func(r *report) bool { return !keep(r) })
+func filterReports(reports []*logReport, keep func(*logReport) bool) []*logReport {
+	return slices.DeleteFunc(slices.Clone(reports), func(r *logReport) bool { return !keep(r) })
 }

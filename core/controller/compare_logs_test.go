@@ -16,7 +16,7 @@ import (
 const comparisonTimeout = 9 * time.Second
 
 // crashAndRestart registers a broker after an unclean shutdown, with its own disk, and unfences it.
-func (r *rig) crashAndRestart(id int32) {
+func (r *harness) crashAndRestart(id int32) {
 	records, _ := r.c.Register(controller.Registration{
 		ID: id, Incarnation: protocol.UUID{byte(id), byte(len(r.log))}, LogDirs: []protocol.UUID{{1, 15: byte(id)}},
 		Whole: true, Unverified: true,
@@ -35,7 +35,7 @@ func logOf(end record.Offset, epochs ...int) metadata.LogSummary {
 }
 
 // reportLogs has the brokers with a log of t-0 report it, and returns what the controller logs.
-func (r *rig) reportLogs(logs map[int32]metadata.LogSummary, at time.Duration) (lines []string) {
+func (r *harness) reportLogs(logs map[int32]metadata.LogSummary, at time.Duration) (lines []string) {
 	for id := int32(1); id <= 3; id++ {
 		if s, ok := logs[id]; ok {
 			p := r.partition("t", 0)
@@ -48,7 +48,7 @@ func (r *rig) reportLogs(logs map[int32]metadata.LogSummary, at time.Duration) (
 	return lines
 }
 
-func (r *rig) leaderAndISR() string {
+func (r *harness) leaderAndISR() string {
 	return fmt.Sprintf("%d%v", r.partition("t", 0).Leader, r.partition("t", 0).ISR)
 }
 
@@ -91,7 +91,7 @@ func TestLogComparison(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r := newRig(t, 3)
+			r := newHarness(t, 3)
 			r.alterMinISR(4, "", c.minISR)
 			r.create(assigned("t", []int32{1, 2, 3}))
 			for id := int32(1); id <= 3; id++ {
@@ -125,7 +125,7 @@ func TestLogComparison(t *testing.T) {
 
 // No election picks an unverified replica while a leader could still confirm it.
 func TestUnverifiedReplicaIsElectedOnlyAfterConfirmation(t *testing.T) {
-	r := newRig(t, 2)
+	r := newHarness(t, 2)
 	r.create(assigned("t", []int32{1, 2}))
 	r.crashAndRestart(1)
 	preferred := func() {
@@ -137,7 +137,7 @@ func TestUnverifiedReplicaIsElectedOnlyAfterConfirmation(t *testing.T) {
 	if preferred(); r.leaderAndISR() != "2[1 2]" {
 		t.Fatalf("before the confirmation: got %s, want 2[1 2]", r.leaderAndISR())
 	}
-	r.inSync(1, 2)
+	r.alterISR(1, 2)
 	if preferred(); r.leaderAndISR() != "1[1 2]" {
 		t.Fatalf("after the confirmation: got %s, want 1[1 2]", r.leaderAndISR())
 	}
@@ -145,11 +145,11 @@ func TestUnverifiedReplicaIsElectedOnlyAfterConfirmation(t *testing.T) {
 
 // A leader that is fenced stays eligible while the rest of the ISR is unverified, whatever min.insync.replicas is.
 func TestFencedLeaderStaysEligibleBesideUnverifiedReplicas(t *testing.T) {
-	r := newRig(t, 2)
+	r := newHarness(t, 2)
 	r.create(assigned("t", []int32{1, 2}))
 	r.crashAndRestart(2)
-	if r.append(r.c.Fence(1)); r.lists() != "-1[2][1][]" {
-		t.Fatalf("got %s, want -1[2][1][]", r.lists())
+	if r.append(r.c.Fence(1)); r.describeLists() != "-1[2][1][]" {
+		t.Fatalf("got %s, want -1[2][1][]", r.describeLists())
 	}
 	if r.append(r.c.Unfence(1)); r.leaderAndISR() != "1[1]" {
 		t.Fatalf("got %s, want 1[1]", r.leaderAndISR())
@@ -157,7 +157,7 @@ func TestFencedLeaderStaysEligibleBesideUnverifiedReplicas(t *testing.T) {
 }
 
 func TestOnlyReplicaLeadsWithoutComparison(t *testing.T) {
-	r := newRig(t, 1)
+	r := newHarness(t, 1)
 	r.create(assigned("t", []int32{1}))
 	if r.crashAndRestart(1); r.leaderAndISR() != "1[1]" {
 		t.Fatalf("got %s, want 1[1]", r.leaderAndISR())

@@ -21,20 +21,20 @@ const (
 	operationSubtract int8 = 3
 )
 
-// alteration is what is asked for one setting.
-type alteration struct {
+// configOp is what is asked for one setting.
+type configOp struct {
 	name      string
 	operation int8
 	value     protocol.NullString
 }
 
-// resource names what is altered.
-type resource struct {
+// configResource names what is altered.
+type configResource struct {
 	kind int8
 	name string
 }
 
-func (r resource) String() string {
+func (r configResource) String() string {
 	switch {
 	case r.kind == metadata.ResourceTopic:
 		return fmt.Sprintf("topic %q", r.name)
@@ -50,93 +50,93 @@ func (r resource) String() string {
 	return fmt.Sprintf("resource %q of type %d", r.name, r.kind)
 }
 
-// asked is what a request asks for one resource.
-type asked struct {
-	of          resource
-	alterations []alteration
+// resourceOps is what a request asks for one resource.
+type resourceOps struct {
+	resource configResource
+	ops      []configOp
 }
 
 // IncrementalAlterConfigs changes some settings of topics and brokers: for each resource all that is asked, or nothing.
 func (c *Controller) IncrementalAlterConfigs(m *protocol.IncrementalAlterConfigsRequest) (
-	records []protocol.Record, answer *protocol.IncrementalAlterConfigsResponse,
+	records []protocol.Record, response *protocol.IncrementalAlterConfigsResponse,
 ) {
-	all := make([]asked, len(m.Resources))
+	all := make([]resourceOps, len(m.Resources))
 	for i := range m.Resources {
 		r := &m.Resources[i]
-		all[i].of = resource{r.ResourceType, r.ResourceName}
+		all[i].resource = configResource{r.ResourceType, r.ResourceName}
 		for _, a := range r.Configs {
-			all[i].alterations = append(all[i].alterations, alteration{a.Name, a.ConfigOperation, a.Value})
+			all[i].ops = append(all[i].ops, configOp{a.Name, a.ConfigOperation, a.Value})
 		}
 	}
-	answer = protocol.NewIncrementalAlterConfigsResponse()
-	records = c.alterAll(all, m.ValidateOnly, func(of resource, code protocol.Error, text protocol.NullString) {
-		answer.Responses = append(answer.Responses, protocol.IncrementalAlterConfigsResourceResponse{
-			ResourceType: of.kind, ResourceName: of.name, ErrorCode: code, ErrorMessage: text,
+	response = protocol.NewIncrementalAlterConfigsResponse()
+	records = c.alterResources(all, m.ValidateOnly, func(res configResource, code protocol.Error, text protocol.NullString) {
+		response.Responses = append(response.Responses, protocol.IncrementalAlterConfigsResourceResponse{
+			ResourceType: res.kind, ResourceName: res.name, ErrorCode: code, ErrorMessage: text,
 		})
 	})
-	return records, answer
+	return records, response
 }
 
 // AlterConfigs replaces all settings of topics and brokers that they have of their own: those that are not named are
 // deleted.
-func (c *Controller) AlterConfigs(m *protocol.AlterConfigsRequest) (records []protocol.Record, answer *protocol.AlterConfigsResponse) {
-	all := make([]asked, len(m.Resources))
+func (c *Controller) AlterConfigs(m *protocol.AlterConfigsRequest) (records []protocol.Record, response *protocol.AlterConfigsResponse) {
+	all := make([]resourceOps, len(m.Resources))
 	for i := range m.Resources {
 		r := &m.Resources[i]
-		all[i].of = resource{r.ResourceType, r.ResourceName}
+		all[i].resource = configResource{r.ResourceType, r.ResourceName}
 		kept := make(map[string]bool)
 		for _, a := range r.Configs {
-			all[i].alterations = append(all[i].alterations, alteration{a.Name, operationSet, a.Value})
+			all[i].ops = append(all[i].ops, configOp{a.Name, operationSet, a.Value})
 			kept[a.Name] = true
 		}
 		if given, ok := c.image.Configs.Get(metadata.ResourceOf(r.ResourceType, r.ResourceName)); ok {
 			for name := range given.Values.All {
 				if !kept[name] {
-					all[i].alterations = append(all[i].alterations, alteration{name: name, operation: operationDelete})
+					all[i].ops = append(all[i].ops, configOp{name: name, operation: operationDelete})
 				}
 			}
 		}
 	}
-	answer = protocol.NewAlterConfigsResponse()
-	records = c.alterAll(all, m.ValidateOnly, func(of resource, code protocol.Error, text protocol.NullString) {
-		answer.Responses = append(answer.Responses, protocol.AlterConfigsResourceResponse{
-			ResourceType: of.kind, ResourceName: of.name, ErrorCode: code, ErrorMessage: text,
+	response = protocol.NewAlterConfigsResponse()
+	records = c.alterResources(all, m.ValidateOnly, func(res configResource, code protocol.Error, text protocol.NullString) {
+		response.Responses = append(response.Responses, protocol.AlterConfigsResourceResponse{
+			ResourceType: res.kind, ResourceName: res.name, ErrorCode: code, ErrorMessage: text,
 		})
 	})
-	return records, answer
+	return records, response
 }
 
-// alterAll decides about each resource and answers it; the records are those of all that may be altered, or none when this is
+// alterResources decides about each resource and answers it; the records are those of all that may be altered, or none when this is
 // only asked.
-func (c *Controller) alterAll(
-	all []asked, validateOnly bool, answer func(of resource, code protocol.Error, text protocol.NullString),
+func (c *Controller) alterResources(
+	all []resourceOps, validateOnly bool, respond func(res configResource, code protocol.Error, text protocol.NullString),
 ) (records []protocol.Record) {
 	if mutant.On(mutant.ValidatedAndDone) {
 		validateOnly = false
 	}
-	named := make(map[resource]int)
+	named := make(map[configResource]int)
 	for i := range all {
-		named[all[i].of]++
+		named[all[i].resource]++
 	}
 	bytes := 0
 	for _, a := range all {
 		var given []string
-		for _, alteration := range a.alterations {
+		for _, alteration := range a.ops {
 			if alteration.operation != operationDelete { // tools send the value there, too
-				bytes += listBytes(a.of.kind, alteration.name, alteration.value)
+				bytes += listBytes(a.resource.kind, alteration.name, alteration.value)
 				given = append(given, alteration.name)
 			}
 		}
 		var changes []protocol.Record
-		err := checkLists(bytes)
+		err := checkListBytes(bytes)
 		if err == nil {
-			changes, err = c.alter(a.of, a.alterations, named[a.of] > 1)
+			changes, err = c.alterResource(a.resource, a.ops, named[a.resource] > 1)
 		}
 		if err != nil {
-			answer(a.of, err.code, protocol.String(err.Error()))
+			respond(a.resource, err.code, protocol.String(err.Error()))
 			continue
 		}
-		answer(a.of, protocol.ErrNone, withoutEffect(a.of.kind, given))
+		respond(a.resource, protocol.ErrNone, ignoredConfigsMessage(a.resource.kind, given))
 		if !validateOnly {
 			records = append(records, changes...)
 		}
@@ -144,222 +144,222 @@ func (c *Controller) alterAll(
 	return records
 }
 
-// withoutEffect tells who gives settings which of them do nothing here. Clients show it or pass over it.
-func withoutEffect(of int8, names []string) protocol.NullString {
-	idle := slices.DeleteFunc(names, func(name string) bool { return config.HasEffect(of, name) })
-	if len(idle) == 0 {
+// ignoredConfigsMessage tells who gives settings which of them do nothing here. Clients show it or pass over it.
+func ignoredConfigsMessage(resourceType int8, names []string) protocol.NullString {
+	ignored := slices.DeleteFunc(names, func(name string) bool { return config.HasEffect(resourceType, name) })
+	if len(ignored) == 0 {
 		return protocol.NullString{}
 	}
-	return protocol.String("kept, without effect here: " + strings.Join(idle, ", "))
+	return protocol.String("kept, without effect here: " + strings.Join(ignored, ", "))
 }
 
-// listsMax bounds the lists in one request, in bytes: to look at long ones takes long, and everybody waits meanwhile. Other settings
+// maxListConfigBytes bounds the lists in one request, in bytes: to look at long ones takes long, and everybody waits meanwhile. Other settings
 // don't count: tools that mirror a cluster send all those of all topics at once.
-const listsMax = 512 << 10
+const maxListConfigBytes = 512 << 10
 
-func checkLists(bytes int) *refusal {
-	if bytes > listsMax {
-		return refuse(protocol.ErrPolicyViolation, "more than %d bytes of lists in the settings of one request; send them in parts", listsMax)
+func checkListBytes(bytes int) *apiError {
+	if bytes > maxListConfigBytes {
+		return apiErrorf(protocol.ErrPolicyViolation, "more than %d bytes of lists in the settings of one request; send them in parts", maxListConfigBytes)
 	}
 	return nil
 }
 
-// listBytes returns what a setting takes of listsMax.
-func listBytes(of int8, name string, value protocol.NullString) int {
-	if config.TypeOf(of, name) != config.List {
+// listBytes returns what a setting takes of maxListConfigBytes.
+func listBytes(resourceType int8, name string, value protocol.NullString) int {
+	if config.TypeOf(resourceType, name) != config.List {
 		return 0
 	}
 	return len(value.Value)
 }
 
-// alter returns the records that change a resource's settings; what changes nothing has none.
-func (c *Controller) alter(of resource, alterations []alteration, twice bool) ([]protocol.Record, *refusal) {
-	if twice {
-		return nil, refuse(protocol.ErrInvalidRequest, "%s is named twice in this request", of)
+// alterResource returns the records that change a resource's settings; what changes nothing has none.
+func (c *Controller) alterResource(res configResource, alterations []configOp, isDuplicate bool) ([]protocol.Record, *apiError) {
+	if isDuplicate {
+		return nil, apiErrorf(protocol.ErrInvalidRequest, "%s is named twice in this request", res)
 	}
-	if err := c.checkResource(of); err != nil {
+	if err := c.checkResource(res); err != nil {
 		return nil, err
 	}
 	var records []protocol.Record
 	seen := make(map[string]bool)
-	becomes, related := make(map[string]protocol.NullString), false
+	newValues, related := make(map[string]protocol.NullString), false
 	for _, a := range alterations {
 		if seen[a.name] {
-			return nil, refuse(protocol.ErrInvalidRequest, "%s: setting %q is named twice", of, a.name)
+			return nil, apiErrorf(protocol.ErrInvalidRequest, "%s: setting %q is named twice", res, a.name)
 		}
 		seen[a.name] = true
-		value, err := c.altered(of, a)
+		value, err := c.alteredValue(res, a)
 		if err != nil {
 			return nil, err
 		}
 		var old protocol.NullString
-		old.Value, old.Valid = c.given(of, a.name)
+		old.Value, old.Valid = c.dynamicConfig(res, a.name)
 		if value != old {
-			if err := checkStates(of, a.name, value); err != nil {
+			if err := checkShareStateTopicConfig(res, a.name, value); err != nil {
 				return nil, err
 			}
-			records = append(records, at(0, &protocol.ConfigRecord{
-				ResourceType: of.kind, ResourceName: of.name, Name: a.name, Value: value,
+			records = append(records, versioned(0, &protocol.ConfigRecord{
+				ResourceType: res.kind, ResourceName: res.name, Name: a.name, Value: value,
 			}))
-			becomes[a.name], related = value, related || config.IsRelated(a.name)
+			newValues[a.name], related = value, related || config.IsRelated(a.name)
 		}
 	}
-	if _, changes := becomes[minISRSetting]; changes {
-		topic := of.name
-		if of.kind == metadata.ResourceBroker {
+	if _, changes := newValues[minISRConfig]; changes {
+		topic := res.name
+		if res.kind == metadata.ResourceBroker {
 			topic = ""
 		}
-		records = append(records, c.clearEligible(topic)...)
+		records = append(records, c.clearELRRecords(topic)...)
 	}
-	if of.kind == metadata.ResourceTopic && related {
-		return records, c.checkTogether(of.name, func(name string) (string, bool) {
-			if value, ok := becomes[name]; ok {
+	if res.kind == metadata.ResourceTopic && related {
+		return records, c.checkTopicConfig(res.name, func(name string) (string, bool) {
+			if value, ok := newValues[name]; ok {
 				return value.Value, value.Valid
 			}
-			return c.image.Setting(of.name, name)
+			return c.image.Setting(res.name, name)
 		})
 	}
-	if of.kind == metadata.ResourceGroup && len(records) > 0 {
-		return records, c.checkGroup(of.name, becomes)
+	if res.kind == metadata.ResourceGroup && len(records) > 0 {
+		return records, c.checkGroupConfig(res.name, newValues)
 	}
 	return records, nil
 }
 
-// checkGroup refuses a group's settings that contradict each other, or the brokers'.
-func (c *Controller) checkGroup(group string, becomes map[string]protocol.NullString) *refusal {
+// checkGroupConfig refuses a group's settings that contradict each other, or the brokers'.
+func (c *Controller) checkGroupConfig(group string, newValues map[string]protocol.NullString) *apiError {
 	own := func(name string) (string, bool) {
-		if value, ok := becomes[name]; ok {
+		if value, ok := newValues[name]; ok {
 			return value.Value, value.Valid
 		}
 		return c.image.GroupSetting(group, name)
 	}
-	if err := c.settingsFor("").OfGroup(own).Check(); err != nil {
-		return refuse(protocol.ErrInvalidConfig, "group %q: %v", group, err)
+	if err := c.brokerConfig("").OfGroup(own).Check(); err != nil {
+		return apiErrorf(protocol.ErrInvalidConfig, "group %q: %v", group, err)
 	}
 	return nil
 }
 
-// checkTogether refuses a topic's settings that contradict each other, or the brokers'.
-func (c *Controller) checkTogether(topic string, own func(name string) (string, bool)) *refusal {
-	if err := c.settingsFor("").OfTopic(own).Check(); err != nil {
-		return refuse(protocol.ErrInvalidConfig, "topic %q: %v", topic, err)
+// checkTopicConfig refuses a topic's settings that contradict each other, or the brokers'.
+func (c *Controller) checkTopicConfig(topic string, own func(name string) (string, bool)) *apiError {
+	if err := c.brokerConfig("").OfTopic(own).Check(); err != nil {
+		return apiErrorf(protocol.ErrInvalidConfig, "topic %q: %v", topic, err)
 	}
 	return nil
 }
 
-// settingsFor returns the settings of a broker, or "" for what all have, with what the metadata say.
-func (c *Controller) settingsFor(broker string) *config.Settings {
+// brokerConfig returns the settings of a broker, or "" for what all have, with what the metadata say.
+func (c *Controller) brokerConfig(broker string) *config.Settings {
 	return c.options.Settings.With(
 		func(name string) (string, bool) { return c.image.BrokerSetting(broker, name) },
 		func(name string) (string, bool) { return c.image.BrokerSetting("", name) },
 	)
 }
 
-// checkStates refuses a setting of the topic that holds the states of share groups with which records would go that are needed yet. Its coordinators
+// checkShareStateTopicConfig refuses a setting of the topic that holds the states of share groups with which records would go that are needed yet. Its coordinators
 // delete what nobody needs.
-func checkStates(of resource, name string, value protocol.NullString) *refusal {
+func checkShareStateTopicConfig(res configResource, name string, value protocol.NullString) *apiError {
 	needed := map[string]string{"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1"}[name]
-	if of.kind != metadata.ResourceTopic || of.name != protocol.ShareGroupState.String() || needed == "" || value.Valid && value.Value == needed {
+	if res.kind != metadata.ResourceTopic || res.name != protocol.ShareGroupState.String() || needed == "" || value.Valid && value.Value == needed {
 		return nil
 	}
-	return refuse(protocol.ErrInvalidConfig, "%s: %s has to be %s: share groups would forget what they have done", of, name, needed)
+	return apiErrorf(protocol.ErrInvalidConfig, "%s: %s has to be %s: share groups would forget what they have done", res, name, needed)
 }
 
-func (c *Controller) checkResource(of resource) *refusal {
-	switch of.kind {
+func (c *Controller) checkResource(res configResource) *apiError {
+	switch res.kind {
 	case metadata.ResourceTopic:
-		if of.name == "" {
-			return refuse(protocol.ErrInvalidRequest, "there are no settings of topics in general: those are the brokers'")
+		if res.name == "" {
+			return apiErrorf(protocol.ErrInvalidRequest, "there are no settings of topics in general: those are the brokers'")
 		}
-		if _, ok := c.image.Topics.Get(of.name); !ok {
-			return refuse(protocol.ErrUnknownTopicOrPartition, "there is no topic %q", of.name)
+		if _, ok := c.image.Topics.Get(res.name); !ok {
+			return apiErrorf(protocol.ErrUnknownTopicOrPartition, "there is no topic %q", res.name)
 		}
 		return nil
 	case metadata.ResourceGroup:
-		if of.name == "" {
-			return refuse(protocol.ErrInvalidRequest, "there are no settings of groups in general: those are the brokers'")
+		if res.name == "" {
+			return apiErrorf(protocol.ErrInvalidRequest, "there are no settings of groups in general: those are the brokers'")
 		}
 		return nil // it may come later
 	case metadata.ResourceClientMetrics:
-		if of.name == "" {
-			return refuse(protocol.ErrInvalidRequest, "there are no settings of client metrics in general: name a subscription")
+		if res.name == "" {
+			return apiErrorf(protocol.ErrInvalidRequest, "there are no settings of client metrics in general: name a subscription")
 		}
 		return nil // its settings make it
 	case metadata.ResourceBroker:
-		if of.name == "" {
+		if res.name == "" {
 			return nil
 		}
-		id, err := strconv.ParseInt(of.name, 10, 32)
+		id, err := strconv.ParseInt(res.name, 10, 32)
 		if err == nil {
 			_, known := c.image.Brokers.Get(int32(id))
 			known = known || c.options.IsController != nil && c.options.IsController(int32(id))
-			if known && strconv.Itoa(int(id)) == of.name {
+			if known && strconv.Itoa(int(id)) == res.name {
 				return nil
 			}
 		}
-		return refuse(protocol.ErrInvalidRequest, "there is no broker %q; give its id, or an empty name for all brokers", of.name)
+		return apiErrorf(protocol.ErrInvalidRequest, "there is no broker %q; give its id, or an empty name for all brokers", res.name)
 	}
-	return refuse(protocol.ErrInvalidRequest, "settings of resource type %d can't be altered here, only of 2 (topic), 4 (broker), 16 (client metrics) and 32 (group)", of.kind)
+	return apiErrorf(protocol.ErrInvalidRequest, "settings of resource type %d can't be altered here, only of 2 (topic), 4 (broker), 16 (client metrics) and 32 (group)", res.kind)
 }
 
-// given returns what the resource itself was given.
-func (c *Controller) given(of resource, name string) (string, bool) {
-	given, ok := c.image.Configs.Get(metadata.ResourceOf(of.kind, of.name))
+// dynamicConfig returns what the resource itself was given.
+func (c *Controller) dynamicConfig(res configResource, name string) (string, bool) {
+	given, ok := c.image.Configs.Get(metadata.ResourceOf(res.kind, res.name))
 	if !ok {
 		return "", false
 	}
 	return given.Values.Get(name)
 }
 
-// altered returns the value that an alteration leads to; null: none of its own.
-func (c *Controller) altered(of resource, a alteration) (protocol.NullString, *refusal) {
-	if a.name == minISRSetting && of.kind == metadata.ResourceBroker && of.name != "" && a.operation != operationDelete && c.hasEligible() {
-		return a.value, refuse(protocol.ErrInvalidConfig, "%s: min.insync.replicas is the same for all brokers: set it for all, or for topics", of)
+// alteredValue returns the value that an alteration leads to; null: none of its own.
+func (c *Controller) alteredValue(res configResource, a configOp) (protocol.NullString, *apiError) {
+	if a.name == minISRConfig && res.kind == metadata.ResourceBroker && res.name != "" && a.operation != operationDelete && c.isELREnabled() {
+		return a.value, apiErrorf(protocol.ErrInvalidConfig, "%s: min.insync.replicas is the same for all brokers: set it for all, or for topics", res)
 	}
 	if a.operation == operationDelete {
-		if of.kind == metadata.ResourceTopic {
+		if res.kind == metadata.ResourceTopic {
 			return protocol.NullString{}, nil // what it does not have is gone, known or not: tools that mirror topics ask for that
 		}
-		return protocol.NullString{}, c.checkName(of, a.name)
+		return protocol.NullString{}, c.checkConfigName(res, a.name)
 	}
 	if !a.value.Valid {
-		return a.value, refuse(protocol.ErrInvalidRequest, "%s: setting %q has no value; to take it back, delete it", of, a.name)
+		return a.value, apiErrorf(protocol.ErrInvalidRequest, "%s: setting %q has no value; to take it back, delete it", res, a.name)
 	}
-	if err := c.checkName(of, a.name); err != nil {
+	if err := c.checkConfigName(res, a.name); err != nil {
 		return a.value, err
 	}
 	value := a.value.Value
 	switch a.operation {
 	case operationSet:
 	case operationAppend, operationSubtract:
-		if config.TypeOf(of.kind, a.name) != config.List {
-			return a.value, refuse(protocol.ErrInvalidConfig, "%s: nothing can be appended to %s or subtracted from it: it is no list", of, a.name)
+		if config.TypeOf(res.kind, a.name) != config.List {
+			return a.value, apiErrorf(protocol.ErrInvalidConfig, "%s: nothing can be appended to %s or subtracted from it: it is no list", res, a.name)
 		}
-		value = change(c.words(of, a.name), strings.Split(value, ","), a.operation == operationAppend)
+		value = editList(c.listValue(res, a.name), strings.Split(value, ","), a.operation == operationAppend)
 		if len(value) > math.MaxInt16 {
-			return a.value, refuse(protocol.ErrInvalidConfig, "%s: %s would have %d bytes; %d are the most", of, a.name, len(value), math.MaxInt16)
+			return a.value, apiErrorf(protocol.ErrInvalidConfig, "%s: %s would have %d bytes; %d are the most", res, a.name, len(value), math.MaxInt16)
 		}
 	default:
-		return a.value, refuse(protocol.ErrInvalidRequest, "%s: there is no operation %d; take 0 (set), 1 (delete), 2 (append) or 3 (subtract)",
-			of, a.operation)
+		return a.value, apiErrorf(protocol.ErrInvalidRequest, "%s: there is no operation %d; take 0 (set), 1 (delete), 2 (append) or 3 (subtract)",
+			res, a.operation)
 	}
-	if of.kind == metadata.ResourceBroker {
-		if err := c.options.Settings.CheckDynamicRestriction(of.name, a.name, value); err != nil {
-			return a.value, refuse(protocol.ErrInvalidConfig, "%s: %v", of, err)
+	if res.kind == metadata.ResourceBroker {
+		if err := c.options.Settings.CheckDynamicRestriction(res.name, a.name, value); err != nil {
+			return a.value, apiErrorf(protocol.ErrInvalidConfig, "%s: %v", res, err)
 		}
 	}
-	if of.kind == metadata.ResourceBroker && !config.HasEffect(of.kind, a.name) {
+	if res.kind == metadata.ResourceBroker && !config.HasEffect(res.kind, a.name) {
 		return protocol.String(value), nil // kept and shown, no more
 	}
-	if err := c.validate(of.kind, a.name, value); err != nil {
-		return a.value, refuse(protocol.ErrInvalidConfig, "%s: %v", of, err)
+	if err := c.validateConfig(res.kind, a.name, value); err != nil {
+		return a.value, apiErrorf(protocol.ErrInvalidConfig, "%s: %v", res, err)
 	}
 	return protocol.String(value), nil
 }
 
-// validate says what is wrong with giving a resource of this type the setting.
-func (c *Controller) validate(of int8, name, value string) error {
-	switch of {
+// validateConfig says what is wrong with giving a resource of this type the setting.
+func (c *Controller) validateConfig(resourceType int8, name, value string) error {
+	switch resourceType {
 	case metadata.ResourceTopic:
 		return c.options.ValidateConfig(name, value)
 	case metadata.ResourceGroup:
@@ -370,53 +370,53 @@ func (c *Controller) validate(of int8, name, value string) error {
 	return c.options.Settings.ValidateBrokerConfig(name, value)
 }
 
-// checkName refuses settings that can't be altered. What the resource has, though nobody knows it, can still be deleted.
-func (c *Controller) checkName(of resource, name string) *refusal {
-	if _, ok := c.given(of, name); ok {
+// checkConfigName refuses settings that can't be altered. What the resource has, though nobody knows it, can still be deleted.
+func (c *Controller) checkConfigName(res configResource, name string) *apiError {
+	if _, ok := c.dynamicConfig(res, name); ok {
 		return nil
 	}
-	if of.kind == metadata.ResourceTopic {
+	if res.kind == metadata.ResourceTopic {
 		if _, ok := config.FindTopic(name); !ok {
-			return refuse(protocol.ErrInvalidConfig, "%s: %v", of, config.ValidateTopicConfig(name, ""))
+			return apiErrorf(protocol.ErrInvalidConfig, "%s: %v", res, config.ValidateTopicConfig(name, ""))
 		}
 		return nil
 	}
-	if of.kind == metadata.ResourceGroup || of.kind == metadata.ResourceClientMetrics {
-		if config.TypeOf(of.kind, name) == config.Unknown {
-			return refuse(protocol.ErrInvalidConfig, "%s: %v", of, c.validate(of.kind, name, ""))
+	if res.kind == metadata.ResourceGroup || res.kind == metadata.ResourceClientMetrics {
+		if config.TypeOf(res.kind, name) == config.Unknown {
+			return apiErrorf(protocol.ErrInvalidConfig, "%s: %v", res, c.validateConfig(res.kind, name, ""))
 		}
 		return nil
 	}
 	if !config.IsKnown(name) {
-		return refuse(protocol.ErrInvalidConfig, "%s: %v", of, c.options.Settings.ValidateBrokerConfig(name, ""))
+		return apiErrorf(protocol.ErrInvalidConfig, "%s: %v", res, c.options.Settings.ValidateBrokerConfig(name, ""))
 	}
-	if config.IsDynamic(name) || !config.HasEffect(of.kind, name) {
+	if config.IsDynamic(name) || !config.HasEffect(res.kind, name) {
 		return nil
 	}
-	return refuse(protocol.ErrInvalidRequest, "%s: %s does not change while a broker runs; set it where the broker is started, and start it anew",
-		of, name)
+	return apiErrorf(protocol.ErrInvalidRequest, "%s: %s does not change while a broker runs; set it where the broker is started, and start it anew",
+		res, name)
 }
 
-// words returns the words that a list holds now, whoever gave them.
-func (c *Controller) words(of resource, name string) []string {
-	if of.kind == metadata.ResourceTopic {
-		return c.settingsFor("").OfTopic(func(name string) (string, bool) { return c.image.Setting(of.name, name) }).List(name)
+// listValue returns the words that a list holds now, whoever gave them.
+func (c *Controller) listValue(res configResource, name string) []string {
+	if res.kind == metadata.ResourceTopic {
+		return c.brokerConfig("").OfTopic(func(name string) (string, bool) { return c.image.Setting(res.name, name) }).List(name)
 	}
-	text, ok := c.given(of, name)
-	if !ok && of.kind == metadata.ResourceBroker {
+	text, ok := c.dynamicConfig(res, name)
+	if !ok && res.kind == metadata.ResourceBroker {
 		text, ok = c.image.BrokerSetting("", name)
 	}
-	if ok && (!config.HasEffect(of.kind, name) || config.ListenerOf(name) != "") && text != "" {
+	if ok && (!config.HasEffect(res.kind, name) || config.ListenerOf(name) != "") && text != "" {
 		return strings.Split(text, ",")
 	}
-	if of.kind == metadata.ResourceClientMetrics {
+	if res.kind == metadata.ResourceClientMetrics {
 		return nil
 	}
-	return c.settingsFor(of.name).Words(name)
+	return c.brokerConfig(res.name).Words(name)
 }
 
-// change adds the words to a list, those that it does not have, or takes them away.
-func change(list, words []string, add bool) string {
+// editList adds the words to a list, those that it does not have, or takes them away.
+func editList(list, words []string, add bool) string {
 	known := make(map[string]bool) // lists may be long
 	if !add {
 		for _, word := range words {

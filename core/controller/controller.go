@@ -35,29 +35,29 @@ type Options struct {
 
 // The versions its records are written in.
 const (
-	partitionVersion    = 1
-	registrationVersion = 3
-	changeVersion       = 1
-	changeVersionELR    = 2 // with eligible leader replicas; only where Kafka has written some
-	brokerChangeVersion = 2
+	partitionRecordVersion    = 1
+	registrationRecordVersion = 3
+	partitionChangeVersion    = 1
+	partitionChangeELRVersion = 2 // with eligible leader replicas; only where Kafka has written some
+	brokerChangeVersion       = 2
 )
 
 // leaderRecovering says in the metadata that a leader was elected without having been in sync. Kafka's leaders then say that they
 // have recovered; here nobody has to.
 const leaderRecovering int8 = 1
 
-// producerIDBlock is how many producer ids a broker gets at once, as in Kafka.
-const producerIDBlock = 1000
+// producerIDBlockSize is how many producer ids a broker gets at once, as in Kafka.
+const producerIDBlockSize = 1000
 
 // Controller decides about metadata.
 type Controller struct {
-	image   metadata.Image
-	random  env.Random
-	options Options
-	full    ordered.Map[int32, bool] // brokers without room for records
-	unheard ordered.Map[int32, bool] // brokers of which nothing was heard since a move was asked for
+	image          metadata.Image
+	random         env.Random
+	options        Options
+	fullBrokers    ordered.Map[int32, bool] // brokers without room for records
+	awaitedBrokers ordered.Map[int32, bool] // brokers of which nothing was heard since a move was asked for
 
-	reporters ordered.Map[int32, *reporter] // the logs that brokers have reported
+	reporters ordered.Map[int32, *brokerLogReports] // the logs that brokers have reported
 }
 
 // New returns a controller that knows nothing; replay the log into it.
@@ -82,50 +82,50 @@ func (c *Controller) Restore(batches [][]byte, end record.Offset) error {
 
 // ResetTo forgets what was appended and not committed: the controller goes on from this image, which is committed.
 func (c *Controller) ResetTo(image *metadata.Image) {
-	c.image, c.full, c.unheard = *image.Copy(), ordered.Map[int32, bool]{}, ordered.Map[int32, bool]{}
-	c.reporters = ordered.Map[int32, *reporter]{}
+	c.image, c.fullBrokers, c.awaitedBrokers = *image.Copy(), ordered.Map[int32, bool]{}, ordered.Map[int32, bool]{}
+	c.reporters = ordered.Map[int32, *brokerLogReports]{}
 }
 
 // Image returns what has been appended. It must not be changed.
 func (c *Controller) Image() *metadata.Image { return &c.image }
 
-func at(version int16, m protocol.Message) protocol.Record {
+func versioned(version int16, m protocol.Message) protocol.Record {
 	return protocol.Record{Message: m, Version: version}
 }
 
 // Bootstrap returns the records of a cluster's first start, or none. A metadata transaction that its leader did not end is
 // aborted, as Kafka does it. given are the records that the log directory was formatted with, if it was.
-func (c *Controller) Bootstrap(given ...protocol.Record) (records []protocol.Record) {
+func (c *Controller) Bootstrap(formatted ...protocol.Record) (records []protocol.Record) {
 	if c.image.InTransaction() {
 		abort := &protocol.AbortTransactionRecord{Reason: protocol.String("the leader that began it is gone")}
-		records = append(records, at(0, abort))
+		records = append(records, versioned(0, abort))
 	}
 	if _, ok := c.image.Features.Get(metadata.FeatureMetadata); ok {
 		return records
 	}
-	if len(given) > 0 {
-		if slices.ContainsFunc(given, func(r protocol.Record) bool {
+	if len(formatted) > 0 {
+		if slices.ContainsFunc(formatted, func(r protocol.Record) bool {
 			m, ok := r.Message.(*protocol.FeatureLevelRecord)
 			return ok && m.Name == metadata.FeatureEligible && m.FeatureLevel > 0
 		}) {
-			given = append(slices.Clone(given), c.fixMinISR()...)
+			formatted = append(slices.Clone(formatted), c.clusterMinISRRecords()...)
 		}
-		return append(append(records, given...), disableOmittedGroupVersion(given)...)
+		return append(append(records, formatted...), disableOmittedGroupVersion(formatted)...)
 	}
 	return append(append(records,
-		at(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureMetadata, FeatureLevel: metadata.MetadataVersionMax}),
-		at(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureEligible, FeatureLevel: 1}),
-		at(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureGroup, FeatureLevel: 1}),
-		at(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureShare, FeatureLevel: 1}),
-		at(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureStreams, FeatureLevel: 1}),
-		at(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureTransaction, FeatureLevel: 2}),
-	), c.fixMinISR()...)
+		versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureMetadata, FeatureLevel: metadata.MetadataVersionMax}),
+		versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureEligible, FeatureLevel: 1}),
+		versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureGroup, FeatureLevel: 1}),
+		versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureShare, FeatureLevel: 1}),
+		versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureStreams, FeatureLevel: 1}),
+		versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureTransaction, FeatureLevel: 2}),
+	), c.clusterMinISRRecords()...)
 }
 
 // AllocateProducerIDs gives the broker the next block of ids.
 func (c *Controller) AllocateProducerIDs(broker int32) (records []protocol.Record, first, end int64) {
 	first = c.image.NextProducerID
-	end = first + producerIDBlock
+	end = first + producerIDBlockSize
 	epoch := int64(-1)
 	if b, ok := c.image.Brokers.Get(broker); ok {
 		epoch = b.Epoch
@@ -134,7 +134,7 @@ func (c *Controller) AllocateProducerIDs(broker int32) (records []protocol.Recor
 	if mutant.On(mutant.ProducerBlockReused) {
 		block.NextProducerId = first
 	}
-	return []protocol.Record{at(0, block)}, first, end
+	return []protocol.Record{versioned(0, block)}, first, end
 }
 
 // String describes the controller's state in a line.

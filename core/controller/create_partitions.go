@@ -6,63 +6,63 @@ import (
 )
 
 // CreatePartitions adds partitions to topics: to each topic all that is asked, or none.
-func (c *Controller) CreatePartitions(m *protocol.CreatePartitionsRequest) (records []protocol.Record, answer *protocol.CreatePartitionsResponse) {
-	answer = protocol.NewCreatePartitionsResponse()
+func (c *Controller) CreatePartitions(m *protocol.CreatePartitionsRequest) (records []protocol.Record, response *protocol.CreatePartitionsResponse) {
+	response = protocol.NewCreatePartitionsResponse()
 	named := make(map[string]int)
 	for i := range m.Topics {
 		named[m.Topics[i].Name]++
 	}
-	left, places := partitionsMax, c.places()
+	left, brokers := maxPartitionsPerRequest, c.placementBrokers()
 	for i := range m.Topics {
-		asked := &m.Topics[i]
+		request := &m.Topics[i]
 		row := protocol.NewCreatePartitionsTopicResult()
-		row.Name = asked.Name
-		of, err := c.addPartitions(asked, named[asked.Name] > 1, left, places)
+		row.Name = request.Name
+		topicRecords, err := c.addPartitions(request, named[request.Name] > 1, left, brokers)
 		if err != nil {
 			row.ErrorCode, row.ErrorMessage = err.code, protocol.String(err.Error())
-		} else if left -= len(of); !m.ValidateOnly {
-			records = append(records, of...)
+		} else if left -= len(topicRecords); !m.ValidateOnly {
+			records = append(records, topicRecords...)
 		}
-		answer.Results = append(answer.Results, row)
+		response.Results = append(response.Results, row)
 	}
-	return records, answer
+	return records, response
 }
 
-func (c *Controller) addPartitions(asked *protocol.CreatePartitionsTopic, twice bool, most int, places []Place) ([]protocol.Record, *refusal) {
-	if twice {
-		return nil, refuse(protocol.ErrInvalidRequest, "topic %q is named twice in this request", asked.Name)
+func (c *Controller) addPartitions(request *protocol.CreatePartitionsTopic, isDuplicate bool, limit int, brokers []Place) ([]protocol.Record, *apiError) {
+	if isDuplicate {
+		return nil, apiErrorf(protocol.ErrInvalidRequest, "topic %q is named twice in this request", request.Name)
 	}
-	t, ok := c.image.Topics.Get(asked.Name)
+	t, ok := c.image.Topics.Get(request.Name)
 	if !ok {
-		return nil, refuse(protocol.ErrUnknownTopicOrPartition, "there is no topic %q", asked.Name)
+		return nil, apiErrorf(protocol.ErrUnknownTopicOrPartition, "there is no topic %q", request.Name)
 	}
 	count := t.Partitions.Len()
-	more := int(asked.Count) - count
+	added := int(request.Count) - count
 	switch {
-	case protocol.IsInternal(asked.Name):
-		return nil, refuse(protocol.ErrInvalidPartitions, "topic %q keeps its partitions: each group and transactional id is found by their number, "+
-			"so with another one all committed offsets would seem to be gone", asked.Name)
-	case more == 0:
-		return nil, refuse(protocol.ErrInvalidPartitions, "topic %q has %d partitions already", asked.Name, count)
-	case more < 0:
-		return nil, refuse(protocol.ErrInvalidPartitions, "topic %q has %d partitions, and there is no way to %d: partitions are added, never taken away",
-			asked.Name, count, asked.Count)
-	case more > most:
-		return nil, refuse(protocol.ErrPolicyViolation, "more than %d new partitions in one request", partitionsMax)
+	case protocol.IsInternal(request.Name):
+		return nil, apiErrorf(protocol.ErrInvalidPartitions, "topic %q keeps its partitions: each group and transactional id is found by their number, "+
+			"so with another one all committed offsets would seem to be gone", request.Name)
+	case added == 0:
+		return nil, apiErrorf(protocol.ErrInvalidPartitions, "topic %q has %d partitions already", request.Name, count)
+	case added < 0:
+		return nil, apiErrorf(protocol.ErrInvalidPartitions, "topic %q has %d partitions, and there is no way to %d: partitions are added, never taken away",
+			request.Name, count, request.Count)
+	case added > limit:
+		return nil, apiErrorf(protocol.ErrPolicyViolation, "more than %d new partitions in one request", maxPartitionsPerRequest)
 	}
-	assignments, err := c.assignMore(asked, t, more, places)
+	assignments, err := c.assignNewPartitions(request, t, added, brokers)
 	if err != nil {
 		return nil, err
 	}
 	var records []protocol.Record
 	for i, replicas := range assignments {
-		records = append(records, at(partitionVersion, c.newPartition(t.ID, int32(count+i), replicas)))
+		records = append(records, versioned(partitionRecordVersion, c.newPartition(t.ID, int32(count+i), replicas)))
 	}
 	return records, nil
 }
 
-// assignMore returns the replicas of the partitions to add: as many each as the topic's first has.
-func (c *Controller) assignMore(asked *protocol.CreatePartitionsTopic, t *metadata.Topic, more int, places []Place) ([][]int32, *refusal) {
+// assignNewPartitions returns the replicas of the partitions to add: as many each as the topic's first has.
+func (c *Controller) assignNewPartitions(request *protocol.CreatePartitionsTopic, t *metadata.Topic, added int, brokers []Place) ([][]int32, *apiError) {
 	var others [][]int32
 	for _, p := range t.Partitions.All {
 		others = append(others, p.Target())
@@ -71,16 +71,16 @@ func (c *Controller) assignMore(asked *protocol.CreatePartitionsTopic, t *metada
 	if len(others) > 0 {
 		factor = len(others[0])
 	}
-	if asked.Assignments == nil {
-		return spread(places, others, more, factor)
+	if request.Assignments == nil {
+		return placePartitions(brokers, others, added, factor)
 	}
-	if len(asked.Assignments) != more {
-		return nil, refuse(protocol.ErrInvalidReplicaAssignment, "topic %q gets %d partitions more, and %d assignments are given", asked.Name, more, len(asked.Assignments))
+	if len(request.Assignments) != added {
+		return nil, apiErrorf(protocol.ErrInvalidReplicaAssignment, "topic %q gets %d partitions more, and %d assignments are given", request.Name, added, len(request.Assignments))
 	}
-	all := make([][]int32, more)
-	for i, a := range asked.Assignments {
+	all := make([][]int32, added)
+	for i, a := range request.Assignments {
 		if len(a.BrokerIds) != factor {
-			return nil, refuse(protocol.ErrInvalidReplicaAssignment, "an assignment has %d replicas, and topic %q has %d of each partition", len(a.BrokerIds), asked.Name, factor)
+			return nil, apiErrorf(protocol.ErrInvalidReplicaAssignment, "an assignment has %d replicas, and topic %q has %d of each partition", len(a.BrokerIds), request.Name, factor)
 		}
 		if err := c.checkReplicas(t.Partitions.Len()+i, a.BrokerIds); err != nil {
 			return nil, err

@@ -8,16 +8,16 @@ import (
 
 // The bound of 10,000 partitions is that of one request: a topic grows beyond it with another one.
 func TestATopicGrowsBeyondWhatOneRequestAdds(t *testing.T) {
-	r := newRig(t, 1)
+	r := newHarness(t, 1)
 	if row := r.create(topic("many", 10_000, 1)); row.ErrorCode != protocol.ErrNone {
 		t.Fatal(row.ErrorMessage.Value)
 	}
 	grow := func(count int32) protocol.Error {
 		more := protocol.NewCreatePartitionsTopic()
 		more.Name, more.Count, more.Assignments = "many", count, nil
-		records, answer := r.c.CreatePartitions(&protocol.CreatePartitionsRequest{Topics: []protocol.CreatePartitionsTopic{more}})
+		records, response := r.c.CreatePartitions(&protocol.CreatePartitionsRequest{Topics: []protocol.CreatePartitionsTopic{more}})
 		r.append(records)
-		return answer.Results[0].ErrorCode
+		return response.Results[0].ErrorCode
 	}
 	if code := grow(20_001); code != protocol.ErrPolicyViolation {
 		t.Errorf("10,001 partitions more: %q", code)

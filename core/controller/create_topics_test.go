@@ -10,23 +10,23 @@ import (
 )
 
 func TestATopicIsMadeOrRefusedWithTheReason(t *testing.T) {
-	r := newRig(t, 3)
+	r := newHarness(t, 3)
 	r.create(topic("taken", 1, 1))
-	f := func(asked protocol.CreatableTopic, want protocol.Error) {
+	f := func(request protocol.CreatableTopic, want protocol.Error) {
 		t.Helper()
 		before := describe(r.c.Image())
-		row := r.create(asked)
+		row := r.create(request)
 		if row.ErrorCode != want {
-			t.Errorf("topic %.30q: %q (%s), want %q", asked.Name, row.ErrorCode, row.ErrorMessage.Value, want)
+			t.Errorf("topic %.30q: %q (%s), want %q", request.Name, row.ErrorCode, row.ErrorMessage.Value, want)
 		}
 		if want == protocol.ErrNone {
 			return
 		}
-		if !row.ErrorMessage.Valid || row.NumPartitions != -1 || row.ReplicationFactor != -1 || row.Name != asked.Name {
-			t.Errorf("topic %.30q: the refusal is %+v", asked.Name, row)
+		if !row.ErrorMessage.Valid || row.NumPartitions != -1 || row.ReplicationFactor != -1 || row.Name != request.Name {
+			t.Errorf("topic %.30q: the refusal is %+v", request.Name, row)
 		}
 		if describe(r.c.Image()) != before {
-			t.Errorf("topic %.30q: the refusal changed something", asked.Name)
+			t.Errorf("topic %.30q: the refusal changed something", request.Name)
 		}
 	}
 	const (
@@ -40,8 +40,8 @@ func TestATopicIsMadeOrRefusedWithTheReason(t *testing.T) {
 	f(topic("...", 1, 1), none)
 	f(topic(strings.Repeat("n", 249), 1, 1), none)
 	f(topic(strings.Repeat("n", 250), 1, 1), name)
-	for _, bad := range []string{"", ".", "..", "a b", "a/b", "a\x00", "ü", "a\n", "a:b", "__cluster_metadata"} {
-		f(topic(bad, 1, 1), name)
+	for _, invalid := range []string{"", ".", "..", "a b", "a/b", "a\x00", "ü", "a\n", "a:b", "__cluster_metadata"} {
+		f(topic(invalid, 1, 1), name)
 	}
 	f(topic("taken", 1, 1), protocol.ErrTopicAlreadyExists)
 
@@ -88,7 +88,7 @@ func TestATopicIsMadeOrRefusedWithTheReason(t *testing.T) {
 }
 
 func TestDefaultsAreTheControllers(t *testing.T) {
-	r := newRig(t, 1)
+	r := newHarness(t, 1)
 	if row := r.create(topic("many", 10_000, 1)); row.ErrorCode != protocol.ErrNone {
 		t.Errorf("10000 partitions: %s", row.ErrorMessage.Value)
 	}
@@ -99,7 +99,7 @@ func TestDefaultsAreTheControllers(t *testing.T) {
 }
 
 func TestATopicNamedTwiceIsNotMadeAndTheOthersAre(t *testing.T) {
-	r := newRig(t, 1)
+	r := newHarness(t, 1)
 	var codes []protocol.Error
 	for _, row := range r.createAll(false, topic("a", 1, 1), topic("b", 1, 1), topic("a", 2, 1), topic("?", 1, 1), topic("c", 1, 1)) {
 		codes = append(codes, row.ErrorCode)
@@ -120,7 +120,7 @@ func TestATopicNamedTwiceIsNotMadeAndTheOthersAre(t *testing.T) {
 }
 
 func TestValidateOnlySaysWhatWouldHappenAndChangesNothing(t *testing.T) {
-	r := newRig(t, 1)
+	r := newHarness(t, 1)
 	before := describe(r.c.Image())
 	rows := r.createAll(true, topic("a", 3, 1), topic("?", 1, 1))
 	if rows[0].ErrorCode != protocol.ErrNone || rows[0].NumPartitions != 3 || rows[1].ErrorCode != protocol.ErrInvalidTopicException {
@@ -132,7 +132,7 @@ func TestValidateOnlySaysWhatWouldHappenAndChangesNothing(t *testing.T) {
 }
 
 func TestPartitionsAreSpreadAndLedByTheirFirstReplica(t *testing.T) {
-	r := newRig(t, 3)
+	r := newHarness(t, 3)
 	r.create(topic("t", 6, 2))
 	leads := make(map[int32]int)
 	for i := range int32(6) {
@@ -154,7 +154,7 @@ func TestPartitionsAreSpreadAndLedByTheirFirstReplica(t *testing.T) {
 
 // A broker that is away leads no new partition, and gets a replica only where there is no other broker left.
 func TestAFencedBrokerGetsNewPartitionsLast(t *testing.T) {
-	r := newRig(t, 3)
+	r := newHarness(t, 3)
 	r.register(2) // a new incarnation, not unfenced yet
 	r.create(topic("t", 4, 2))
 	r.create(topic("u", 1, 3))
@@ -174,7 +174,7 @@ func TestAFencedBrokerGetsNewPartitionsLast(t *testing.T) {
 }
 
 func TestEveryTopicHasAnIDOfItsOwn(t *testing.T) {
-	r := newRig(t, 1)
+	r := newHarness(t, 1)
 	seen := make(map[protocol.UUID]bool)
 	for i := range 300 {
 		for _, row := range r.createAll(i%3 == 0, topic(fmt.Sprint("a", i), 1, 1), topic(fmt.Sprint("b", i), 1, 1)) {
@@ -187,7 +187,7 @@ func TestEveryTopicHasAnIDOfItsOwn(t *testing.T) {
 }
 
 func TestTopicsAreDeletedByNameOrID(t *testing.T) {
-	r := newRig(t, 1)
+	r := newHarness(t, 1)
 	a, b := r.create(topic("a", 1, 1)), r.create(topic("b", 1, 1))
 	r.create(topic("c", 1, 1))
 	name := func(n string) protocol.DeleteTopicState { return protocol.DeleteTopicState{Name: protocol.String(n)} }
@@ -198,22 +198,22 @@ func TestTopicsAreDeletedByNameOrID(t *testing.T) {
 	m.Topics = []protocol.DeleteTopicState{
 		name("a"), id(b.TopicId), name("nothing"), id(protocol.UUID{7}), name("d"), id(d.TopicId), name("e"), name("e"), both, {}, name(""),
 	}
-	records, answer := r.c.DeleteTopics(m)
+	records, response := r.c.DeleteTopics(m)
 	r.append(records)
 	const twice = protocol.ErrInvalidRequest // Kafka deletes none of these, and has one row for what stands there twice
 	want := []protocol.Error{
 		protocol.ErrNone, protocol.ErrNone, protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicId,
 		twice, twice, twice, protocol.ErrInvalidRequest, protocol.ErrInvalidRequest, protocol.ErrUnknownTopicOrPartition,
 	}
-	if len(answer.Responses) != len(want) {
-		t.Fatalf("%d rows, want %d", len(answer.Responses), len(want))
+	if len(response.Responses) != len(want) {
+		t.Fatalf("%d rows, want %d", len(response.Responses), len(want))
 	}
-	for i, row := range answer.Responses {
+	for i, row := range response.Responses {
 		if row.ErrorCode != want[i] || (want[i] != protocol.ErrNone) != row.ErrorMessage.Valid {
 			t.Errorf("row %d: %q (%s), want %q", i, row.ErrorCode, row.ErrorMessage.Value, want[i])
 		}
 	}
-	if row := answer.Responses[1]; row.Name.Value != "b" || row.TopicId != b.TopicId {
+	if row := response.Responses[1]; row.Name.Value != "b" || row.TopicId != b.TopicId {
 		t.Errorf("the row of b: %+v", row)
 	}
 	if n := r.c.Image().Topics.Len(); n != 3 || r.c.Image().Topic(a.TopicId) != nil || r.c.Image().Topic(e.TopicId) == nil {
@@ -225,7 +225,7 @@ func TestTopicsAreDeletedByNameOrID(t *testing.T) {
 }
 
 func TestSettingsGoWithTheirTopic(t *testing.T) {
-	r := newRig(t, 1)
+	r := newHarness(t, 1)
 	with := topic("a", 1, 1)
 	with.Configs = []protocol.CreatableTopicConfig{{Name: "retention.ms", Value: protocol.String("5")}}
 	r.create(with)

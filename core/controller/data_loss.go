@@ -18,12 +18,12 @@ func (c *Controller) Losses(records []protocol.Record) (lines []string) {
 		p := c.image.Partition(m.TopicId, m.PartitionId)
 		switch {
 		case p == nil:
-		case len(p.ISR)+len(p.ELR) > 0 && len(orWas(m.Isr, p.ISR))+len(orWas(m.EligibleLeaderReplicas, p.ELR)) == 0:
-			last := orWas(m.LastKnownElr, p.LastKnownELR)
+		case len(p.ISR)+len(p.ELR) > 0 && len(orCurrent(m.Isr, p.ISR))+len(orCurrent(m.EligibleLeaderReplicas, p.ELR)) == 0:
+			last := orCurrent(m.LastKnownElr, p.LastKnownELR)
 			lines = append(lines, fmt.Sprintf(
 				"%s-%d has no leader: broker %d was the last one with all records, and came back with another disk. The partition waits for that disk, "+
 					"or for an unclean election (barnabas cluster elect --unclean)", p.Topic, p.ID, last[len(last)-1]))
-		case m.Leader > metadata.NoLeader && m.LeaderRecoveryState == leaderRecovering && c.target(p).isNew():
+		case m.Leader > metadata.NoLeader && m.LeaderRecoveryState == leaderRecovering && c.newPartitionChange(p).allReplicasEmpty():
 			lines = append(lines, fmt.Sprintf("%s-%d begins empty: all of its replicas have new disks", p.Topic, p.ID))
 		case m.Leader > metadata.NoLeader && m.LeaderRecoveryState == leaderRecovering:
 			lines = append(lines, fmt.Sprintf("%s-%d goes on with what broker %d has: records that it does not have are lost", p.Topic, p.ID, m.Leader))
@@ -32,8 +32,8 @@ func (c *Controller) Losses(records []protocol.Record) (lines []string) {
 	return lines
 }
 
-// orWas returns a list of a change, or what it was if the change does not have it.
-func orWas(changed, was []int32) []int32 {
+// orCurrent returns a list of a change, or what it was if the change does not have it.
+func orCurrent(changed, was []int32) []int32 {
 	if changed == nil {
 		return was
 	}

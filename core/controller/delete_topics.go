@@ -7,56 +7,56 @@ import (
 )
 
 // DeleteTopics removes topics by name or id. What is named twice, in whichever way, is not deleted: somebody has mixed something up.
-func (c *Controller) DeleteTopics(m *protocol.DeleteTopicsRequest) (records []protocol.Record, answer *protocol.DeleteTopicsResponse) {
-	answer = &protocol.DeleteTopicsResponse{}
+func (c *Controller) DeleteTopics(m *protocol.DeleteTopicsRequest) (records []protocol.Record, response *protocol.DeleteTopicsResponse) {
+	response = &protocol.DeleteTopicsResponse{}
 	named, found := make(map[protocol.DeleteTopicState]int), make(map[*metadata.Topic]int)
-	for _, asked := range m.Topics {
-		if named[asked]++; named[asked] == 1 && asked.Name.Valid == asked.TopicId.IsZero() {
-			found[c.topicToDelete(&asked)]++
+	for _, request := range m.Topics {
+		if named[request]++; named[request] == 1 && request.Name.Valid == request.TopicId.IsZero() {
+			found[c.topicToDelete(&request)]++
 		}
 	}
-	for _, asked := range m.Topics {
-		times := named[asked]
-		if named[asked] = 0; times == 0 {
+	for _, request := range m.Topics {
+		times := named[request]
+		if named[request] = 0; times == 0 {
 			continue // one row says it
 		}
-		row := protocol.DeletableTopicResult{Name: asked.Name, TopicId: asked.TopicId}
-		t := c.topicToDelete(&asked)
-		err := checkDeletion(&asked, t, times > 1, found[t] > 1)
+		row := protocol.DeletableTopicResult{Name: request.Name, TopicId: request.TopicId}
+		t := c.topicToDelete(&request)
+		err := checkDeletion(&request, t, times > 1, found[t] > 1)
 		if err != nil {
-			row.ErrorCode, row.ErrorMessage = err.code, protocol.String(err.text)
+			row.ErrorCode, row.ErrorMessage = err.code, protocol.String(err.message)
 		} else {
 			row.Name, row.TopicId = protocol.String(t.Name), t.ID
-			records = append(records, at(0, &protocol.RemoveTopicRecord{TopicId: t.ID}))
+			records = append(records, versioned(0, &protocol.RemoveTopicRecord{TopicId: t.ID}))
 		}
-		answer.Responses = append(answer.Responses, row)
+		response.Responses = append(response.Responses, row)
 	}
 	if mutant.On(mutant.DeletionNotWritten) {
 		records = nil
 	}
-	return records, answer
+	return records, response
 }
 
-func (c *Controller) topicToDelete(asked *protocol.DeleteTopicState) *metadata.Topic {
-	if asked.Name.Valid {
-		return c.image.Topics.At(asked.Name.Value)
+func (c *Controller) topicToDelete(request *protocol.DeleteTopicState) *metadata.Topic {
+	if request.Name.Valid {
+		return c.image.Topics.At(request.Name.Value)
 	}
-	return c.image.Topic(asked.TopicId)
+	return c.image.Topic(request.TopicId)
 }
 
 // checkDeletion says why a topic is not deleted: twice is one that stands in the request twice, known one that is also named in another way.
-func checkDeletion(asked *protocol.DeleteTopicState, t *metadata.Topic, twice, known bool) *refusal {
+func checkDeletion(request *protocol.DeleteTopicState, t *metadata.Topic, twice, known bool) *apiError {
 	switch {
-	case asked.Name.Valid && !asked.TopicId.IsZero():
-		return refuse(protocol.ErrInvalidRequest, "topic %q is given with an id, too: give one of them", asked.Name.Value)
-	case !asked.Name.Valid && asked.TopicId.IsZero():
-		return refuse(protocol.ErrInvalidRequest, "a topic is given neither by name nor by id")
+	case request.Name.Valid && !request.TopicId.IsZero():
+		return apiErrorf(protocol.ErrInvalidRequest, "topic %q is given with an id, too: give one of them", request.Name.Value)
+	case !request.Name.Valid && request.TopicId.IsZero():
+		return apiErrorf(protocol.ErrInvalidRequest, "a topic is given neither by name nor by id")
 	case twice || t != nil && known:
-		return refuse(protocol.ErrInvalidRequest, "the topic is named twice in this request, so it is not deleted")
-	case t == nil && asked.Name.Valid:
-		return refuse(protocol.ErrUnknownTopicOrPartition, "there is no topic %q", asked.Name.Value)
+		return apiErrorf(protocol.ErrInvalidRequest, "the topic is named twice in this request, so it is not deleted")
+	case t == nil && request.Name.Valid:
+		return apiErrorf(protocol.ErrUnknownTopicOrPartition, "there is no topic %q", request.Name.Value)
 	case t == nil:
-		return refuse(protocol.ErrUnknownTopicId, "there is no topic with the id %v", asked.TopicId)
+		return apiErrorf(protocol.ErrUnknownTopicId, "there is no topic with the id %v", request.TopicId)
 	}
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // restart registers a broker again, with the log directory that has this number, and takes it into service.
-func (r *rig) restart(id int32, disk byte, whole bool) {
+func (r *harness) restart(id int32, disk byte, whole bool) {
 	records, _ := r.c.Register(controller.Registration{
 		ID: id, Incarnation: protocol.UUID{byte(id), byte(len(r.log))}, LogDirs: []protocol.UUID{{1, 15: disk}}, Whole: whole,
 	}, r.end())
@@ -17,8 +17,8 @@ func (r *rig) restart(id int32, disk byte, whole bool) {
 	r.append(r.c.Unfence(id))
 }
 
-// level gives a feature another level.
-func (r *rig) level(feature string, level int16) {
+// setFeatureLevel gives a feature another level.
+func (r *harness) setFeatureLevel(feature string, level int16) {
 	r.append([]protocol.Record{{Message: &protocol.FeatureLevelRecord{Name: feature, FeatureLevel: level}}})
 }
 
@@ -46,8 +46,8 @@ func TestWhoComesBackWithAnotherDisk(t *testing.T) {
 		"the only replica is new":                  {[]int32{1}, []int32{1}, []back{{1, 9, false}}, "1[1]"},
 		"others are in sync":                       {[]int32{1, 2, 3}, []int32{1}, []back{{1, 9, false}}, "2[2 3]"},
 	} {
-		r := newRig(t, 3)
-		r.level("eligible.leader.replicas.version", 0)
+		r := newHarness(t, 3)
+		r.setFeatureLevel("eligible.leader.replicas.version", 0)
 		r.create(assigned("t", c.replicas))
 		for _, id := range c.stops {
 			r.append(r.c.Fence(id))

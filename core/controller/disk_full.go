@@ -16,19 +16,19 @@ import (
 
 // SetFull notes whether a broker has no room for records, and says whether that is new.
 func (c *Controller) SetFull(broker int32, full bool) bool {
-	if c.full.At(broker) == full {
+	if c.fullBrokers.At(broker) == full {
 		return false
 	}
 	if full {
-		c.full.Set(broker, true)
+		c.fullBrokers.Set(broker, true)
 	} else {
-		c.full.Delete(broker)
+		c.fullBrokers.Delete(broker)
 	}
 	return true
 }
 
 // IsFull says whether a broker has no room for records.
-func (c *Controller) IsFull(broker int32) bool { return c.full.At(broker) }
+func (c *Controller) IsFull(broker int32) bool { return c.fullBrokers.At(broker) }
 
 // GiveWay has partitions that brokers without room lead be led by others, as far as these may lead them.
 func (c *Controller) GiveWay() (records []protocol.Record) {
@@ -37,8 +37,8 @@ func (c *Controller) GiveWay() (records []protocol.Record) {
 	}
 	for _, topic := range c.image.Topics.All {
 		for _, p := range topic.Partitions.All {
-			if p.Leader != metadata.NoLeader && c.full.At(p.Leader) {
-				change, _ := c.target(p).record()
+			if p.Leader != metadata.NoLeader && c.fullBrokers.At(p.Leader) {
+				change, _ := c.newPartitionChange(p).build()
 				records = append(records, change...)
 			}
 		}
@@ -46,9 +46,9 @@ func (c *Controller) GiveWay() (records []protocol.Record) {
 	return records
 }
 
-// withRoomFirst returns the brokers in their order, but those without room last.
-func (c *Controller) withRoomFirst(brokers []int32) []int32 {
-	if c.full.Len() == 0 {
+// fullDisksLast returns the brokers in their order, but those without room last.
+func (c *Controller) fullDisksLast(brokers []int32) []int32 {
+	if c.fullBrokers.Len() == 0 {
 		return brokers
 	}
 	return slices.Concat(

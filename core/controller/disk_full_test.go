@@ -8,7 +8,7 @@ import (
 
 // Who has no room leads only what nobody else in sync can, and gets no replicas that others can take.
 func TestWhoHasNoRoomLeadsWhatNobodyElseCan(t *testing.T) {
-	r := newRig(t, 3)
+	r := newHarness(t, 3)
 	r.create(assigned("t", []int32{1, 2, 3}))
 	r.create(assigned("alone", []int32{1}))
 	leaders := func(when string, first, alone int32) {

@@ -9,19 +9,19 @@ import (
 )
 
 // elect asks for an election, of all partitions if none are named, and returns what was answered and who leads then.
-func (r *rig) elect(election int8, partitions ...int32) string {
+func (r *harness) elect(election int8, partitions ...int32) string {
 	m := protocol.NewElectLeadersRequest()
 	m.ElectionType, m.TopicPartitions = election, nil
 	if partitions != nil {
 		m.TopicPartitions = []protocol.ElectLeadersTopicPartitions{{Topic: "t", Partitions: partitions}}
 	}
-	records, answer := r.c.ElectLeaders(m)
+	records, response := r.c.ElectLeaders(m)
 	r.append(records)
 	text := ""
-	if answer.ErrorCode != protocol.ErrNone {
-		text = answer.ErrorCode.Error()
+	if response.ErrorCode != protocol.ErrNone {
+		text = response.ErrorCode.Error()
 	}
-	for _, topic := range answer.ReplicaElectionResults {
+	for _, topic := range response.ReplicaElectionResults {
 		for _, row := range topic.PartitionResult {
 			text += fmt.Sprintf("%s-%d %s, ", topic.Topic, row.PartitionId, strings.Split(row.ErrorCode.Error(), ":")[0])
 		}
@@ -34,14 +34,14 @@ func (r *rig) elect(election int8, partitions ...int32) string {
 }
 
 // setISR writes who is in sync.
-func (r *rig) setISR(partition int32, isr ...int32) {
+func (r *harness) setISR(partition int32, isr ...int32) {
 	change := protocol.NewPartitionChangeRecord()
 	change.PartitionId, change.TopicId, change.Isr = partition, r.partition("t", partition).TopicID, isr
 	r.append([]protocol.Record{{Message: change, Version: 1}})
 }
 
 func TestPreferredElections(t *testing.T) {
-	r := newRig(t, 3)
+	r := newHarness(t, 3)
 	r.create(assigned("t", []int32{1, 2}, []int32{2, 1}, []int32{3, 1}))
 	f := func(when, want string, partitions ...int32) {
 		t.Helper()
@@ -68,7 +68,7 @@ func TestPreferredElections(t *testing.T) {
 }
 
 func TestUncleanElections(t *testing.T) {
-	r := newRig(t, 3)
+	r := newHarness(t, 3)
 	r.create(assigned("t", []int32{1, 2}, []int32{3, 2}))
 	f := func(when, want string, partitions ...int32) {
 		t.Helper()

@@ -7,40 +7,40 @@ import (
 	"barnabas/core/mutant"
 )
 
-// elect returns who leads, or that nobody does. The leader stays if it may. Who has no room for records leads only where no other can. It notes in the target what follows from that.
-func (t *target) elect() int32 {
-	if t.wish != metadata.NoLeader && slices.Contains(t.replicas, t.wish) {
-		if t.isEligible(t.wish) {
-			return t.lead(t.wish)
+// electLeader returns who leads, or that nobody does. The leader stays if it may. Who has no room for records leads only where no other can. It notes in the target what follows from that.
+func (t *partitionChange) electLeader() int32 {
+	if t.forcedLeader != metadata.NoLeader && slices.Contains(t.replicas, t.forcedLeader) {
+		if t.isEligible(t.forcedLeader) {
+			return t.electClean(t.forcedLeader)
 		}
-		return t.leadAnew(t.wish) // it brings the partition back, and nobody else has more from now on
+		return t.electUnclean(t.forcedLeader) // it brings the partition back, and nobody else has more from now on
 	}
-	for _, id := range t.controller.withRoomFirst(append([]int32{t.was.Leader}, t.replicas...)) {
-		if t.isEligible(id) && t.mayLead(id) {
-			return t.lead(id)
+	for _, id := range t.controller.fullDisksLast(append([]int32{t.current.Leader}, t.replicas...)) {
+		if t.isEligible(id) && t.isActive(id) {
+			return t.electClean(id)
 		}
 	}
 	if len(t.isr)+len(t.elr) > 0 {
 		return metadata.NoLeader
 	}
 	for _, id := range t.replicas {
-		if t.mayLead(id) && (slices.Contains(t.lastKnown, id) && t.hasItsDisk(id) || t.isNew()) {
-			return t.leadAnew(id)
+		if t.isActive(id) && (slices.Contains(t.lastKnownELR, id) && t.hasOriginalDirectory(id) || t.allReplicasEmpty()) {
+			return t.electUnclean(id)
 		}
 	}
 	return metadata.NoLeader
 }
 
-// lead notes that who leads is in sync.
-func (t *target) lead(id int32) int32 {
+// electClean notes that who leads is in sync.
+func (t *partitionChange) electClean(id int32) int32 {
 	if !t.hasVerifiedISR() { // an eligible replica replaces the unverified ones, which become eligible
 		t.isr, t.elr = []int32{id}, slices.Concat(t.elr, t.isr)
 	}
 	return id
 }
 
-// leadAnew notes that what the leader has is what the partition has from now on.
-func (t *target) leadAnew(id int32) int32 {
+// electUnclean notes that what the leader has is what the partition has from now on.
+func (t *partitionChange) electUnclean(id int32) int32 {
 	t.isr, t.elr, t.recovering = []int32{id}, nil, true
 	t.markVerified(id)
 	return id
@@ -48,7 +48,7 @@ func (t *target) leadAnew(id int32) int32 {
 
 // isEligible reports whether the replica is known to have every committed record: it is verified, and
 // is in the ISR, or in the ELR (KIP-966) while the ISR has no verified member.
-func (t *target) isEligible(id int32) bool {
+func (t *partitionChange) isEligible(id int32) bool {
 	if mutant.On(mutant.UncleanElected) {
 		return true
 	}

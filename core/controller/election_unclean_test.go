@@ -8,9 +8,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// set gives a resource a setting; "": takes it away.
-func (r *rig) set(kind int8, of, value string) {
-	m := &protocol.ConfigRecord{ResourceType: kind, ResourceName: of, Name: "unclean.leader.election.enable"}
+// setConfig gives a resource a setting; "": takes it away.
+func (r *harness) setConfig(kind int8, resourceName, value string) {
+	m := &protocol.ConfigRecord{ResourceType: kind, ResourceName: resourceName, Name: "unclean.leader.election.enable"}
 	if value != "" {
 		m.Value = protocol.String(value)
 	}
@@ -22,17 +22,17 @@ func TestATopicMayLoseRecords(t *testing.T) {
 	const ofTopic, ofBroker = 2, 4
 	for _, c := range []struct {
 		name string
-		set  func(*rig)
+		set  func(*harness)
 		want string
 	}{
-		{"as it is", func(*rig) {}, "-1 []"},
-		{"the topic may", func(r *rig) { r.set(ofTopic, "t", "true") }, "2 [2]"},
-		{"all may", func(r *rig) { r.set(ofBroker, "", "true") }, "2 [2]"},
-		{"all but this one", func(r *rig) { r.set(ofBroker, "", "true"); r.set(ofTopic, "t", "false") }, "-1 []"},
-		{"another one", func(r *rig) { r.set(ofTopic, "u", "true") }, "-1 []"},
-		{"not any more", func(r *rig) { r.set(ofTopic, "t", "true"); r.set(ofTopic, "t", "") }, "-1 []"},
+		{"as it is", func(*harness) {}, "-1 []"},
+		{"the topic may", func(r *harness) { r.setConfig(ofTopic, "t", "true") }, "2 [2]"},
+		{"all may", func(r *harness) { r.setConfig(ofBroker, "", "true") }, "2 [2]"},
+		{"all but this one", func(r *harness) { r.setConfig(ofBroker, "", "true"); r.setConfig(ofTopic, "t", "false") }, "-1 []"},
+		{"another one", func(r *harness) { r.setConfig(ofTopic, "u", "true") }, "-1 []"},
+		{"not any more", func(r *harness) { r.setConfig(ofTopic, "t", "true"); r.setConfig(ofTopic, "t", "") }, "-1 []"},
 	} {
-		r := newRig(t, 3)
+		r := newHarness(t, 3)
 		r.create(assigned("t", []int32{1, 2}))
 		r.create(assigned("u", []int32{3, 2}))
 		r.setISR(0, 1)

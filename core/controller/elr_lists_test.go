@@ -7,32 +7,32 @@ import (
 	"barnabas/core/protocol"
 )
 
-// lists tells who leads t-0, and who is in sync, eligible and waited for.
-func (r *rig) lists() string {
+// describeLists tells who leads t-0, and who is in sync, eligible and waited for.
+func (r *harness) describeLists() string {
 	p := r.partition("t", 0)
 	return fmt.Sprintf("%d%v%v%v", p.Leader, p.ISR, p.ELR, p.LastKnownELR)
 }
 
 // alterMinISR changes the setting, of t or of all brokers.
-func (r *rig) alterMinISR(kind int8, name, value string) protocol.Error {
+func (r *harness) alterMinISR(kind int8, name, value string) protocol.Error {
 	m := protocol.NewIncrementalAlterConfigsRequest()
 	m.Resources = []protocol.IncrementalAlterConfigsResource{{ResourceType: kind, ResourceName: name, Configs: []protocol.IncrementalAlterableConfig{{
 		Name: "min.insync.replicas", Value: protocol.String(value),
 	}}}}
-	records, answer := r.c.IncrementalAlterConfigs(m)
+	records, response := r.c.IncrementalAlterConfigs(m)
 	r.append(records)
-	return answer.Responses[0].ErrorCode
+	return response.Responses[0].ErrorCode
 }
 
 // A replica that leaves while too few are in sync to commit anything is eligible, and leads when nobody is in sync (KIP-966).
 func TestEligibleReplicas(t *testing.T) {
-	fence := func(id int32) func(*rig) { return func(r *rig) { r.append(r.c.Fence(id)) } }
-	restart := func(id int32, disk byte, whole bool) func(*rig) {
-		return func(r *rig) { r.restart(id, disk, whole) }
+	fence := func(id int32) func(*harness) { return func(r *harness) { r.append(r.c.Fence(id)) } }
+	restart := func(id int32, disk byte, whole bool) func(*harness) {
+		return func(r *harness) { r.restart(id, disk, whole) }
 	}
-	inSync := func(ids ...int32) func(*rig) { return func(r *rig) { r.inSync(ids...) } }
+	inSync := func(ids ...int32) func(*harness) { return func(r *harness) { r.alterISR(ids...) } }
 	type step struct {
-		do   func(*rig)
+		do   func(*harness)
 		want string
 	}
 	for name, steps := range map[string][]step{
@@ -75,7 +75,7 @@ func TestEligibleReplicas(t *testing.T) {
 		"min.insync.replicas falls, and the leader commits alone": {
 			{fence(1), "2[2 3][][]"},
 			{fence(2), "3[3][2][]"},
-			{func(r *rig) { r.alterMinISR(4, "", "1") }, "3[3][][]"},
+			{func(r *harness) { r.alterMinISR(4, "", "1") }, "3[3][][]"},
 			{fence(3), "-1[][3][3]"},
 			{restart(2, 2, true), "-1[][3][3]"},
 		},
@@ -83,18 +83,18 @@ func TestEligibleReplicas(t *testing.T) {
 			{fence(1), "2[2 3][][]"},
 			{fence(2), "3[3][2][]"},
 			{fence(3), "-1[][2 3][3]"},
-			{func(r *rig) { r.alterMinISR(4, "", "1") }, "-1[][2 3][3]"},
+			{func(r *harness) { r.alterMinISR(4, "", "1") }, "-1[][2 3][3]"},
 			{restart(2, 2, true), "2[2][][]"},
 		},
 	} {
-		r := newRig(t, 3)
+		r := newHarness(t, 3)
 		if code := r.alterMinISR(4, "", "2"); code != protocol.ErrNone {
 			t.Fatal(code)
 		}
 		r.create(assigned("t", []int32{1, 2, 3}))
 		for i, s := range steps {
-			if s.do(r); r.lists() != s.want {
-				t.Errorf("%s: %s after step %d, want %s", name, r.lists(), i+1, s.want)
+			if s.do(r); r.describeLists() != s.want {
+				t.Errorf("%s: %s after step %d, want %s", name, r.describeLists(), i+1, s.want)
 			}
 		}
 	}
@@ -102,15 +102,15 @@ func TestEligibleReplicas(t *testing.T) {
 
 // Leaders and the controller have to mean the same min.insync.replicas.
 func TestMinISRIsTheSameForAllBrokers(t *testing.T) {
-	r := newRig(t, 1)
+	r := newHarness(t, 1)
 	if code := r.alterMinISR(4, "1", "2"); code != protocol.ErrInvalidConfig {
 		t.Errorf("of one broker: %v", code)
 	}
-	r.level("eligible.leader.replicas.version", 0)
+	r.setFeatureLevel("eligible.leader.replicas.version", 0)
 	if code := r.alterMinISR(4, "1", "2"); code != protocol.ErrNone {
 		t.Errorf("of one broker, without eligible replicas: %v", code)
 	}
-	if text, _ := r.update(1, false, 0, protocol.FeatureUpdateKey{Feature: "eligible.leader.replicas.version", MaxVersionLevel: 1}); text != "" {
+	if text, _ := r.updateFeatures(1, false, 0, protocol.FeatureUpdateKey{Feature: "eligible.leader.replicas.version", MaxVersionLevel: 1}); text != "" {
 		t.Error(text)
 	}
 	if value, given := r.c.Image().BrokerSetting("1", "min.insync.replicas"); given {

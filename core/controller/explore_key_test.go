@@ -9,7 +9,7 @@ import (
 )
 
 // Key leaves out what only grows: epochs count by how they differ.
-func (w *small) Key() uint64 {
+func (w *model) Key() uint64 {
 	p, epochs := w.partition(), w.ranks()
 	now := struct {
 		Leader                     int32
@@ -19,10 +19,10 @@ func (w *small) Key() uint64 {
 		Disks                      [3]uint8
 		Recovering                 bool
 		Committed                  []replicas.Record
-		Asked                      []question
-		Left                       smallLeft
-		Brokers                    [3]smallBroker
-	}{Leader: p.Leader, Recovering: p.Recovering, Left: w.left}
+		Asked                      []alterPartitionRequest
+		Left                       eventBudget
+		Brokers                    [3]modelBroker
+	}{Leader: p.Leader, Recovering: p.Recovering, Left: w.budget}
 	for i, b := range w.brokers {
 		id := b.Replica.ID
 		now.Replicas[i], now.Adding[i], now.Removing[i] = slices.Contains(p.Replicas, id), slices.Contains(p.Adding, id), slices.Contains(p.Removing, id)
@@ -49,7 +49,7 @@ func (w *small) Key() uint64 {
 		now.Brokers[i] = own
 	}
 	now.Committed = epochs.ranked(w.committed)
-	for _, q := range w.asked {
+	for _, q := range w.inFlight {
 		from := &w.brokers[q.From-explore.A].Replica
 		isOld := q.PartitionEpoch != from.Knows.PartitionEpoch
 		q.LeaderEpoch, q.PartitionEpoch = epochs.rank(q.LeaderEpoch), epochs.since(p, q.PartitionEpoch)
@@ -67,12 +67,12 @@ func (w *small) Key() uint64 {
 }
 
 // age returns 0 for the process that is registered, and -1 for all before.
-func (w *small) age(id int32, process int64) int64 { return max(-1, process-w.epochOf(id)) }
+func (w *model) age(id int32, process int64) int64 { return max(-1, process-w.epochOf(id)) }
 
-// ranks are the leader epochs that somebody knows, in order.
-type ranks []int32
+// epochRanks are the leader epochs that somebody knows, in order.
+type epochRanks []int32
 
-func (w *small) ranks() (all ranks) {
+func (w *model) ranks() (all epochRanks) {
 	all = append(all, w.partition().LeaderEpoch)
 	for _, b := range w.brokers {
 		all = append(all, b.Replica.Knows.LeaderEpoch)
@@ -83,16 +83,16 @@ func (w *small) ranks() (all ranks) {
 	for _, r := range w.committed {
 		all = append(all, r.Epoch)
 	}
-	for _, q := range w.asked {
+	for _, q := range w.inFlight {
 		all = append(all, q.LeaderEpoch)
 	}
 	slices.Sort(all)
 	return slices.Compact(all)
 }
 
-func (r ranks) rank(epoch int32) int32 { return int32(slices.Index(r, epoch)) }
+func (r epochRanks) rank(epoch int32) int32 { return int32(slices.Index(r, epoch)) }
 
-func (r ranks) ranked(log []replicas.Record) []replicas.Record {
+func (r epochRanks) ranked(log []replicas.Record) []replicas.Record {
 	log = slices.Clone(log)
 	for i := range log {
 		log[i].Epoch = r.rank(log[i].Epoch)
@@ -101,6 +101,6 @@ func (r ranks) ranked(log []replicas.Record) []replicas.Record {
 }
 
 // since returns 0 for the present epoch of the partition, and -1 for all before.
-func (r ranks) since(p *metadata.Partition, epoch int32) int32 {
+func (r epochRanks) since(p *metadata.Partition, epoch int32) int32 {
 	return max(-1, epoch-p.PartitionEpoch)
 }

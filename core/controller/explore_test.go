@@ -10,7 +10,7 @@ import (
 	"barnabas/fuzz/explore"
 )
 
-var exploreMost = flag.Int("explore.most", 0, "let more happen in the small worlds, and visit at most so many states of each")
+var exploreMaxStates = flag.Int("explore.most", 0, "let more happen in the small worlds, and visit at most so many states of each")
 
 var (
 	two   = []int32{explore.A, explore.B}
@@ -27,23 +27,23 @@ func TestSmallPartitions(t *testing.T) {
 		name   string
 		on     []int32
 		minISR int32
-		left   smallLeft
-		more   smallLeft
+		left   eventBudget
+		more   eventBudget
 	}{
-		{"lost disks", two, 1, smallLeft{Records: 1, Restarts: 1, Disks: 1}, smallLeft{Records: 2, Restarts: 2, Disks: 1, Fences: 1}},
-		{"fences", two, 2, smallLeft{Records: 1, Fences: 1}, smallLeft{Records: 2, Fences: 2, Restarts: 1}},
-		{"moves", two, 1, smallLeft{Records: 1, Moves: 1}, smallLeft{Records: 1, Moves: 2, Fences: 1}},
-		{"three replicas", three, 1, smallLeft{Records: 1}, smallLeft{Records: 1, Restarts: 2, Disks: 2, Fences: 1}},
-		{"three replicas move", three, 2, smallLeft{Records: 1, Moves: 1}, smallLeft{Records: 1, Restarts: 2, Disks: 1, Fences: 1, Moves: 1}},
+		{"lost disks", two, 1, eventBudget{Records: 1, Restarts: 1, Disks: 1}, eventBudget{Records: 2, Restarts: 2, Disks: 1, Fences: 1}},
+		{"fences", two, 2, eventBudget{Records: 1, Fences: 1}, eventBudget{Records: 2, Fences: 2, Restarts: 1}},
+		{"moves", two, 1, eventBudget{Records: 1, Moves: 1}, eventBudget{Records: 1, Moves: 2, Fences: 1}},
+		{"three replicas", three, 1, eventBudget{Records: 1}, eventBudget{Records: 1, Restarts: 2, Disks: 2, Fences: 1}},
+		{"three replicas move", three, 2, eventBudget{Records: 1, Moves: 1}, eventBudget{Records: 1, Restarts: 2, Disks: 1, Fences: 1, Moves: 1}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			most := 100_000
-			if *exploreMost > 0 {
-				most, c.left = *exploreMost, c.more
+			limit := 100_000
+			if *exploreMaxStates > 0 {
+				limit, c.left = *exploreMaxStates, c.more
 			}
-			r := explore.Walk(newSmall(t, &smallRules{minISR: c.minISR}, c.left, c.on...), most)
+			r := explore.Walk(newModel(t, &modelRules{minISR: c.minISR}, c.left, c.on...), limit)
 			t.Log(r)
-			if r.Err != nil || !r.Whole && *exploreMost == 0 {
+			if r.Err != nil || !r.Whole && *exploreMaxStates == 0 {
 				t.Fail()
 			}
 		})
@@ -55,17 +55,17 @@ func TestSmallPartitionsFindBugs(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		bug  bug
-		left smallLeft
+		left eventBudget
 		min  int32
 		on   []int32
 	}{
-		{"a replica is not counted between the question and the answer", joiningUncounted, smallLeft{Records: 1, Fences: 1}, 1, two},
-		{"a replica is in sync again before it has what earlier leaders committed", joinsEarly, smallLeft{Records: 1, Fences: 1}, 2, three},
-		{"what a former process had counts for the next one", formerProcessCounts, smallLeft{Records: 1, Restarts: 1, Disks: 1}, 1, two},
-		{"the last replica in sync stays so with an empty disk", lastStaysWithNewDisk, smallLeft{Records: 1, Restarts: 1, Disks: 1}, 1, two},
+		{"a replica is not counted between the question and the answer", joiningUncounted, eventBudget{Records: 1, Fences: 1}, 1, two},
+		{"a replica is in sync again before it has what earlier leaders committed", joinsEarly, eventBudget{Records: 1, Fences: 1}, 2, three},
+		{"what a former process had counts for the next one", formerProcessCounts, eventBudget{Records: 1, Restarts: 1, Disks: 1}, 1, two},
+		{"the last replica in sync stays so with an empty disk", lastStaysWithNewDisk, eventBudget{Records: 1, Restarts: 1, Disks: 1}, 1, two},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r := explore.Walk(newSmall(t, &smallRules{minISR: c.min, bug: c.bug}, c.left, c.on...), 100_000)
+			r := explore.Walk(newModel(t, &modelRules{minISR: c.min, bug: c.bug}, c.left, c.on...), 100_000)
 			t.Log(r)
 			if r.Err == nil {
 				t.Error("it is not found")
@@ -74,8 +74,8 @@ func TestSmallPartitionsFindBugs(t *testing.T) {
 	}
 }
 
-// judge checks that whoever may lead has everything that was committed, and that somebody leads if somebody may.
-func (w *small) judge() error {
+// check checks that whoever may lead has everything that was committed, and that somebody leads if somebody may.
+func (w *model) check() error {
 	for _, b := range w.brokers {
 		if r := &b.Replica; r.Leads() && int(r.HighWater) > len(w.committed) {
 			w.committed = r.Log[:r.HighWater:r.HighWater]
@@ -89,19 +89,19 @@ func (w *small) judge() error {
 	for _, id := range may {
 		log := w.brokers[id-explore.A].Replica.Log
 		if end := len(w.committed); len(log) < end || !slices.Equal(log[:end], w.committed) {
-			return fmt.Errorf("%s may lead with %v, and %v is committed", name(id), log, w.committed)
+			return fmt.Errorf("%s may lead with %v, and %v is committed", brokerName(id), log, w.committed)
 		}
 		if b := w.c.Image().Brokers.At(id); p.Leader == metadata.NoLeader && !b.Fenced {
-			return fmt.Errorf("nobody leads, and %s may", name(id))
+			return fmt.Errorf("nobody leads, and %s may", brokerName(id))
 		}
 	}
 	if p.Leader != metadata.NoLeader && !slices.Contains(may, p.Leader) {
-		return fmt.Errorf("%s leads, and is not in sync", name(p.Leader))
+		return fmt.Errorf("%s leads, and is not in sync", brokerName(p.Leader))
 	}
 	return nil
 }
 
-func name(id int32) string {
+func brokerName(id int32) string {
 	if id < explore.A {
 		return "nobody"
 	}

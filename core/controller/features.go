@@ -26,14 +26,14 @@ type KRaft struct {
 // UpdateFeatures changes the levels of features: all that is asked, or nothing. raise is the level that the quorum is to give kraft.version
 // before the records are appended; 0: none.
 func (c *Controller) UpdateFeatures(m *protocol.UpdateFeaturesRequest, kraft KRaft) (
-	records []protocol.Record, raise int16, answer *protocol.UpdateFeaturesResponse,
+	records []protocol.Record, raise int16, response *protocol.UpdateFeaturesResponse,
 ) {
-	answer = protocol.NewUpdateFeaturesResponse()
+	response = protocol.NewUpdateFeaturesResponse()
 	wanted := make(map[string]int16)
 	for _, u := range m.FeatureUpdates {
 		if _, twice := wanted[u.Feature]; twice {
-			answer.ErrorCode, answer.ErrorMessage = protocol.ErrInvalidRequest, protocol.String(u.Feature+" is named twice")
-			return nil, 0, answer
+			response.ErrorCode, response.ErrorMessage = protocol.ErrInvalidRequest, protocol.String(u.Feature+" is named twice")
+			return nil, 0, response
 		}
 		wanted[u.Feature] = u.MaxVersionLevel
 	}
@@ -41,54 +41,54 @@ func (c *Controller) UpdateFeatures(m *protocol.UpdateFeaturesRequest, kraft KRa
 	if v, changes := wanted[metadata.FeatureMetadata]; changes {
 		version = v
 	}
-	var wrong []string
+	var failures []string
 	for i := range m.FeatureUpdates {
 		u := &m.FeatureUpdates[i]
 		if err := c.checkFeature(u, kraft, version); err != nil {
-			wrong = append(wrong, fmt.Sprintf("%s can't be %d: %v", u.Feature, u.MaxVersionLevel, err))
+			failures = append(failures, fmt.Sprintf("%s can't be %d: %v", u.Feature, u.MaxVersionLevel, err))
 			continue
 		}
-		answer.Results = append(answer.Results, protocol.UpdatableFeatureResult{Feature: u.Feature})
+		response.Results = append(response.Results, protocol.UpdatableFeatureResult{Feature: u.Feature})
 		switch {
 		case u.Feature == metadata.FeatureEligible && u.MaxVersionLevel > 0:
-			records = append(append(records, at(0, &protocol.FeatureLevelRecord{Name: u.Feature, FeatureLevel: u.MaxVersionLevel})), c.fixMinISR()...)
+			records = append(append(records, versioned(0, &protocol.FeatureLevelRecord{Name: u.Feature, FeatureLevel: u.MaxVersionLevel})), c.clusterMinISRRecords()...)
 		case u.Feature != metadata.FeatureKRaft:
-			records = append(records, at(0, &protocol.FeatureLevelRecord{Name: u.Feature, FeatureLevel: u.MaxVersionLevel}))
+			records = append(records, versioned(0, &protocol.FeatureLevelRecord{Name: u.Feature, FeatureLevel: u.MaxVersionLevel}))
 		case u.MaxVersionLevel != kraft.Level:
 			raise = u.MaxVersionLevel
 		}
 	}
-	if len(wrong) > 0 {
-		answer.ErrorCode, answer.ErrorMessage, answer.Results = protocol.ErrInvalidUpdateVersion, protocol.String(strings.Join(wrong, "; ")), nil
+	if len(failures) > 0 {
+		response.ErrorCode, response.ErrorMessage, response.Results = protocol.ErrInvalidUpdateVersion, protocol.String(strings.Join(failures, "; ")), nil
 	}
-	if len(wrong) > 0 || m.ValidateOnly {
-		return nil, 0, answer
+	if len(failures) > 0 || m.ValidateOnly {
+		return nil, 0, response
 	}
-	return records, raise, answer
+	return records, raise, response
 }
 
 // checkFeature says why a feature can't change as is asked. version is the metadata.version after the request.
 func (c *Controller) checkFeature(u *protocol.FeatureUpdateKey, kraft KRaft, version int16) error {
 	f, known := metadata.FindFeature(u.Feature)
-	was, how := c.image.Features.At(u.Feature), u.UpgradeType
+	was, upgradeType := c.image.Features.At(u.Feature), u.UpgradeType
 	if u.Feature == metadata.FeatureKRaft {
 		was, f.Max = kraft.Level, max(f.Max, kraft.Level)
 	}
 	if u.AllowDowngrade { // as version 0 says it
-		how = safeDowngrade
+		upgradeType = safeDowngrade
 	}
 	switch level := u.MaxVersionLevel; {
-	case how < upgrade || how > unsafeDowngrade:
-		return fmt.Errorf("there is no type %d of upgrades", how)
+	case upgradeType < upgrade || upgradeType > unsafeDowngrade:
+		return fmt.Errorf("there is no type %d of upgrades", upgradeType)
 	case !known && was == 0:
 		return errors.New("there is no such feature here")
 	case !known && level > was: // Kafka has left it in the metadata
 		return fmt.Errorf("only levels up to %d are known here", was)
 	case known && (level < f.Min || level > f.Max):
 		return fmt.Errorf("only levels %d to %d are known here", f.Min, f.Max)
-	case level < was && how == upgrade:
+	case level < was && upgradeType == upgrade:
 		return fmt.Errorf("it is %d now, and lower only with a downgrade", was)
-	case level > was && how != upgrade:
+	case level > was && upgradeType != upgrade:
 		return fmt.Errorf("it is %d now, and higher only with an upgrade", was)
 	case level == was:
 		return nil
@@ -102,7 +102,7 @@ func (c *Controller) checkFeature(u *protocol.FeatureUpdateKey, kraft KRaft, ver
 			return err
 		}
 	}
-	return c.checkBrokers(u.Feature, u.MaxVersionLevel)
+	return c.checkBrokerSupport(u.Feature, u.MaxVersionLevel)
 }
 
 // checkDowngrade says whether all that the metadata may say now can be said in an older version.
@@ -115,17 +115,17 @@ func checkDowngrade(was, version int16) error {
 	return nil
 }
 
-// checkBrokers says which registered broker does not know the level.
-func (c *Controller) checkBrokers(feature string, level int16) error {
+// checkBrokerSupport says which registered broker does not know the level.
+func (c *Controller) checkBrokerSupport(feature string, level int16) error {
 	for id, b := range c.image.Brokers.All {
-		if level > 0 && !supports(b.Features, feature, level) {
+		if level > 0 && !supportsFeature(b.Features, feature, level) {
 			return fmt.Errorf("broker %d does not know that", id)
 		}
 	}
 	return nil
 }
 
-func supports(features []protocol.BrokerFeature, name string, level int16) bool {
+func supportsFeature(features []protocol.BrokerFeature, name string, level int16) bool {
 	for _, f := range features {
 		if f.Name == name {
 			return f.MinSupportedVersion <= level && level <= f.MaxSupportedVersion
@@ -134,11 +134,11 @@ func supports(features []protocol.BrokerFeature, name string, level int16) bool 
 	return false
 }
 
-// checkRegistration says which level of the cluster a broker that registers does not know. The first released version names no features,
+// checkRegisteredFeatures says which level of the cluster a broker that registers does not know. The first released version names no features,
 // and may take part in every cluster that it has served.
-func (c *Controller) checkRegistration(features []protocol.BrokerFeature) error {
+func (c *Controller) checkRegisteredFeatures(features []protocol.BrokerFeature) error {
 	for _, f := range metadata.Features() {
-		if level := c.image.Features.At(f.Name); len(features) > 0 && level > 0 && !supports(features, f.Name, level) {
+		if level := c.image.Features.At(f.Name); len(features) > 0 && level > 0 && !supportsFeature(features, f.Name, level) {
 			return fmt.Errorf("the cluster's %s is %d", f.Name, level)
 		}
 	}

@@ -9,20 +9,20 @@ import (
 	"barnabas/core/protocol"
 )
 
-// update asks for levels of features, in one request, and returns what is wrong with them, and what is to become of kraft.version.
-func (r *rig) update(how int8, validateOnly bool, kraft int16, levels ...protocol.FeatureUpdateKey) (string, int16) {
+// updateFeatures asks for levels of features, in one request, and returns what is wrong with them, and what is to become of kraft.version.
+func (r *harness) updateFeatures(how int8, validateOnly bool, kraft int16, levels ...protocol.FeatureUpdateKey) (string, int16) {
 	m := protocol.NewUpdateFeaturesRequest()
 	m.ValidateOnly = validateOnly
 	for _, u := range levels {
 		u.UpgradeType = how
 		m.FeatureUpdates = append(m.FeatureUpdates, u)
 	}
-	records, raise, answer := r.c.UpdateFeatures(m, controller.KRaft{Level: kraft, Check: func(int16) error { return errors.New("not now") }})
+	records, raise, response := r.c.UpdateFeatures(m, controller.KRaft{Level: kraft, Check: func(int16) error { return errors.New("not now") }})
 	r.append(records)
-	if answer.ErrorCode != protocol.ErrNone && (len(answer.Results) > 0 || len(records) > 0) {
+	if response.ErrorCode != protocol.ErrNone && (len(response.Results) > 0 || len(records) > 0) {
 		r.t.Fatal("something was refused, and something done")
 	}
-	return answer.ErrorMessage.Value, raise
+	return response.ErrorMessage.Value, raise
 }
 
 func TestUpdateFeatures(t *testing.T) {
@@ -30,7 +30,7 @@ func TestUpdateFeatures(t *testing.T) {
 	level := func(name string, level int16) protocol.FeatureUpdateKey {
 		return protocol.FeatureUpdateKey{Feature: name, MaxVersionLevel: level}
 	}
-	r := newRig(t, 2)
+	r := newHarness(t, 2)
 	old := protocol.NewBrokerRegistrationRequest() // of the first release, which names no features
 	old.BrokerId, old.IncarnationId = 2, protocol.UUID{42}
 	for _, c := range []struct {
@@ -59,7 +59,7 @@ func TestUpdateFeatures(t *testing.T) {
 		}
 		last := c.of[len(c.of)-1]
 		before := r.c.Image().Features.At(last.Feature)
-		got, raise := r.update(c.how, c.dry, 1, c.of...)
+		got, raise := r.updateFeatures(c.how, c.dry, 1, c.of...)
 		if after := r.c.Image().Features.At(last.Feature); got != c.want || raise != 0 ||
 			last.Feature != "kraft.version" && c.want == "" && !c.dry && after != last.MaxVersionLevel || (c.want != "" || c.dry) && after != before {
 			t.Errorf("%+v: %q, and %s is %d", c, got, last.Feature, after)
@@ -69,7 +69,7 @@ func TestUpdateFeatures(t *testing.T) {
 
 // A broker that does not know what the cluster does can't take part. One of the first release names nothing, and goes on.
 func TestABrokerThatDoesNotKnowAFeature(t *testing.T) {
-	r := newRig(t, 1)
+	r := newHarness(t, 1)
 	for _, c := range []struct {
 		features []protocol.BrokerRegistrationFeature
 		want     protocol.Error
@@ -87,8 +87,8 @@ func TestABrokerThatDoesNotKnowAFeature(t *testing.T) {
 	} {
 		m := protocol.NewBrokerRegistrationRequest()
 		m.BrokerId, m.IncarnationId, m.Features = 7, protocol.UUID{byte(len(c.features)), 1}, c.features
-		if _, answer := r.c.BrokerRegistration(m, r.end(), false); answer.ErrorCode != c.want {
-			t.Errorf("%v: %v", c.features, answer.ErrorCode)
+		if _, response := r.c.BrokerRegistration(m, r.end(), false); response.ErrorCode != c.want {
+			t.Errorf("%v: %v", c.features, response.ErrorCode)
 		}
 	}
 }

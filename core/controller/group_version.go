@@ -14,5 +14,5 @@ func disableOmittedGroupVersion(bootstrap []protocol.Record) []protocol.Record {
 			return nil
 		}
 	}
-	return []protocol.Record{at(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureGroup})}
+	return []protocol.Record{versioned(0, &protocol.FeatureLevelRecord{Name: metadata.FeatureGroup})}
 }

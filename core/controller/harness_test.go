@@ -13,17 +13,17 @@ import (
 	"barnabas/core/record"
 )
 
-// fataler is what testing and rapid have in common here.
-type fataler interface{ Fatal(...any) }
+// testingT is what testing and rapid have in common here.
+type testingT interface{ Fatal(...any) }
 
-// rig is a controller and the log of what it decided.
-type rig struct {
-	t   fataler
+// harness is a controller and the log of what it decided.
+type harness struct {
+	t   testingT
 	c   *controller.Controller
 	log [][]byte
 }
 
-func fresh() *controller.Controller {
+func newController() *controller.Controller {
 	return controller.New(env.NewRandom(1, 2), controller.Options{
 		NumPartitions: 2, ReplicationFactor: 1, Settings: config.Defaults(),
 		ValidateConfig: func(name, value string) error {
@@ -35,9 +35,9 @@ func fresh() *controller.Controller {
 	})
 }
 
-// newRig returns a controller with so many brokers registered and unfenced, 1 to count.
-func newRig(t fataler, count int) *rig {
-	r := &rig{t: t, c: fresh()}
+// newHarness returns a controller with so many brokers registered and unfenced, 1 to count.
+func newHarness(t testingT, count int) *harness {
+	r := &harness{t: t, c: newController()}
 	r.append(r.c.Bootstrap())
 	for id := range int32(count) {
 		r.register(id + 1)
@@ -46,10 +46,10 @@ func newRig(t fataler, count int) *rig {
 	return r
 }
 
-func (r *rig) end() record.Offset { return r.c.Image().End }
+func (r *harness) end() record.Offset { return r.c.Image().End }
 
 // append writes records to the log, as the quorum would, and replays them.
-func (r *rig) append(records []protocol.Record) {
+func (r *harness) append(records []protocol.Record) {
 	if len(records) == 0 {
 		return
 	}
@@ -68,7 +68,7 @@ func (r *rig) append(records []protocol.Record) {
 	}
 }
 
-func (r *rig) register(id int32) (epoch int64) {
+func (r *harness) register(id int32) (epoch int64) {
 	records, epoch := r.c.Register(controller.Registration{
 		ID: id, Incarnation: protocol.UUID{byte(id), byte(len(r.log))}, LogDirs: []protocol.UUID{{1, 15: byte(id)}}, Features: features(),
 		EndPoints: []protocol.BrokerEndpoint{{Name: "PLAINTEXT", Host: "h", Port: 1}}, Whole: true,
@@ -78,16 +78,16 @@ func (r *rig) register(id int32) (epoch int64) {
 }
 
 // create asks for one topic and writes what comes of it.
-func (r *rig) create(topic protocol.CreatableTopic) protocol.CreatableTopicResult {
+func (r *harness) create(topic protocol.CreatableTopic) protocol.CreatableTopicResult {
 	return r.createAll(false, topic)[0]
 }
 
-func (r *rig) createAll(validateOnly bool, topics ...protocol.CreatableTopic) []protocol.CreatableTopicResult {
+func (r *harness) createAll(validateOnly bool, topics ...protocol.CreatableTopic) []protocol.CreatableTopicResult {
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics, m.ValidateOnly = topics, validateOnly
-	records, answer := r.c.CreateTopics(m)
+	records, response := r.c.CreateTopics(m)
 	r.append(records)
-	return answer.Topics
+	return response.Topics
 }
 
 // topic is a request for a topic.
@@ -104,7 +104,7 @@ func assigned(name string, partitions ...[]int32) protocol.CreatableTopic {
 	return t
 }
 
-func (r *rig) partition(topic string, partition int32) *metadata.Partition {
+func (r *harness) partition(topic string, partition int32) *metadata.Partition {
 	return r.c.Image().Topics.At(topic).Partitions.At(partition)
 }
 

@@ -10,19 +10,19 @@ import (
 // A broker was killed and started again. The registration that its former process has sent arrives last. While the new process lives, the former one
 // does not take its place. If the new one is silent, an older state of the disk may have come back.
 func TestAFormerProcessDoesNotReplaceItsSuccessor(t *testing.T) {
-	r := newRig(t, 2)
-	ask := func(process protocol.UUID, lives bool) protocol.Error {
+	r := newHarness(t, 2)
+	ask := func(process protocol.UUID, isAlive bool) protocol.Error {
 		m := protocol.NewBrokerRegistrationRequest()
 		m.BrokerId, m.IncarnationId, m.LogDirs = 1, process, []protocol.UUID{{1, 15: 1}}
-		records, answer := r.c.BrokerRegistration(m, r.end(), lives)
+		records, response := r.c.BrokerRegistration(m, r.end(), isAlive)
 		r.append(records)
-		return answer.ErrorCode
+		return response.ErrorCode
 	}
 	former, successor, next := controller.ProcessID(255, protocol.UUID{15: 9}), controller.ProcessID(256, protocol.UUID{15: 3}), controller.ProcessID(257, protocol.UUID{15: 1})
 	for _, c := range []struct {
 		when    string
 		process protocol.UUID
-		lives   bool
+		isAlive bool
 		want    protocol.Error
 	}{
 		{"the successor comes first", successor, true, protocol.ErrNone},
@@ -32,7 +32,7 @@ func TestAFormerProcessDoesNotReplaceItsSuccessor(t *testing.T) {
 		{"a version that does not number its processes", protocol.UUID{1}, true, protocol.ErrNone},
 		{"and the next one", former, true, protocol.ErrNone},
 	} {
-		if got := ask(c.process, c.lives); got != c.want {
+		if got := ask(c.process, c.isAlive); got != c.want {
 			t.Errorf("%s: %v, want %v", c.when, got, c.want)
 		}
 		if is := r.c.Image().Brokers.At(1).Incarnation == c.process; is != (c.want == protocol.ErrNone) {

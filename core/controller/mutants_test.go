@@ -12,7 +12,7 @@ import (
 func TestSmallPartitionsFindMutants(t *testing.T) {
 	defer mutant.Switch(mutant.None)
 	mutant.Switch(mutant.NewDiskInSync)
-	r := explore.Walk(newSmall(t, &smallRules{minISR: 1}, smallLeft{Records: 1, Restarts: 1, Disks: 1}, two...), 100_000)
+	r := explore.Walk(newModel(t, &modelRules{minISR: 1}, eventBudget{Records: 1, Restarts: 1, Disks: 1}, two...), 100_000)
 	if t.Log(r); r.Err == nil {
 		t.Error("nobody notices a broker that stays in sync with an empty disk")
 	}

@@ -11,9 +11,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// spread spreads a topic over these racks, and returns what its partitions should have.
-func spread(racks []string, factor int, now [][]int32) [][]int32 {
-	all := places(racks...)
+// rebalance spreads a topic over these racks, and returns what its partitions should have.
+func rebalance(racks []string, factor int, now [][]int32) [][]int32 {
+	all := brokersInRacks(racks...)
 	for i := range all {
 		for _, replicas := range now {
 			if slices.Contains(replicas, all[i].Broker) {
@@ -45,7 +45,7 @@ func TestSpread(t *testing.T) {
 		{"a broker is away that should not lead", "[[1 3]]", []string{"a", "a", "a*"}, 0, [][]int32{{3, 1}}},
 		{"too few brokers", "[[]]", []string{"a", "a*"}, 2, [][]int32{{1}}},
 	} {
-		if got := fmt.Sprint(spread(c.racks, c.factor, c.now)); got != c.want {
+		if got := fmt.Sprint(rebalance(c.racks, c.factor, c.now)); got != c.want {
 			t.Errorf("%s: %v, want %s", c.what, got, c.want)
 		}
 	}
@@ -68,7 +68,7 @@ func TestSpreadIsEvenAndStays(t *testing.T) {
 		for i := range now {
 			now[i] = rapid.Permutation([]int32{1, 2, 3, 4, 5, 6, 7}).Draw(rt, "replicas")[:rapid.IntRange(1, 4).Draw(rt, "replicas before")]
 		}
-		got := spread(racks, factor, now)
+		got := rebalance(racks, factor, now)
 		replicas, leads := make([]int, count), make([]int, count)
 		for i, ids := range got {
 			seen := make(map[string]bool)
@@ -90,7 +90,7 @@ func TestSpreadIsEvenAndStays(t *testing.T) {
 		if one && (slices.Max(replicas)-slices.Min(replicas) > 1 || slices.Max(leads)-slices.Min(leads) > 1) {
 			rt.Fatalf("replicas %v, leads %v: %v", replicas, leads, got)
 		}
-		if again := spread(racks, factor, got); fmt.Sprint(again) != fmt.Sprint(got) {
+		if again := rebalance(racks, factor, got); fmt.Sprint(again) != fmt.Sprint(got) {
 			rt.Fatalf("%v, and again %v", got, again)
 		}
 	})

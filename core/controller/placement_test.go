@@ -7,8 +7,8 @@ import (
 	"barnabas/core/controller"
 )
 
-// places are brokers 1, 2, … in these racks. Those in a rack with a star are away.
-func places(racks ...string) (all []controller.Place) {
+// brokersInRacks are brokers 1, 2, … in these racks. Those in a rack with a star are away.
+func brokersInRacks(racks ...string) (all []controller.Place) {
 	for i, rack := range racks {
 		away := rack[len(rack)-1] == '*'
 		if away {
@@ -34,7 +34,7 @@ func TestPlacement(t *testing.T) {
 		{"too few", "[[]]", []string{"a", "b"}, 1, 3},
 		{"all are away", "[[]]", []string{"a*", "b*"}, 1, 1},
 	} {
-		placement, got := controller.NewPlacement(places(c.racks...), nil), [][]int32{}
+		placement, got := controller.NewPlacement(brokersInRacks(c.racks...), nil), [][]int32{}
 		for range c.partitions {
 			got = append(got, placement.New(c.count))
 		}
@@ -46,7 +46,7 @@ func TestPlacement(t *testing.T) {
 
 // Topics with one partition are led by all brokers in turn, and partitions that are added fill up what is uneven.
 func TestNewPartitionsGoWhereThereAreFewest(t *testing.T) {
-	r := newRig(t, 3)
+	r := newHarness(t, 3)
 	leads := make(map[int32]int)
 	for i := range 6 {
 		name := fmt.Sprint("t", i)

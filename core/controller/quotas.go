@@ -10,39 +10,39 @@ import (
 
 // AlterClientQuotas sets quotas, and takes them away. Each entity gets all that is asked for it, or nothing.
 func (c *Controller) AlterClientQuotas(m *protocol.AlterClientQuotasRequest) (
-	records []protocol.Record, answer *protocol.AlterClientQuotasResponse,
+	records []protocol.Record, response *protocol.AlterClientQuotasResponse,
 ) {
 	count := make(map[string]int)
 	for i := range m.Entries {
 		count[metadata.QuotaName(quotaEntity(m.Entries[i].Entity))]++
 	}
-	answer = protocol.NewAlterClientQuotasResponse()
+	response = protocol.NewAlterClientQuotasResponse()
 	for i := range m.Entries {
-		asked := &m.Entries[i]
-		of, err := c.alterQuotas(asked)
-		if count[metadata.QuotaName(quotaEntity(asked.Entity))] > 1 {
-			err = refuse(protocol.ErrInvalidRequest, "an entity is named twice in this request")
+		request := &m.Entries[i]
+		entityRecords, err := c.alterQuotas(request)
+		if count[metadata.QuotaName(quotaEntity(request.Entity))] > 1 {
+			err = apiErrorf(protocol.ErrInvalidRequest, "an entity is named twice in this request")
 		}
 		row := protocol.NewAlterClientQuotasResponseEntryData()
-		for _, e := range asked.Entity {
+		for _, e := range request.Entity {
 			row.Entity = append(row.Entity, protocol.AlterClientQuotasResponseEntityData(e))
 		}
 		row.ErrorMessage = protocol.NullString{}
 		switch {
 		case err != nil:
-			row.ErrorCode, row.ErrorMessage = err.code, protocol.String(err.text)
+			row.ErrorCode, row.ErrorMessage = err.code, protocol.String(err.message)
 		case !m.ValidateOnly:
-			records = append(records, of...)
+			records = append(records, entityRecords...)
 		}
-		answer.Entries = append(answer.Entries, row)
+		response.Entries = append(response.Entries, row)
 	}
-	return records, answer
+	return records, response
 }
 
 // quotaEntity returns the entity as records have it, with names of its own.
-func quotaEntity(asked []protocol.AlterClientQuotasRequestEntityData) []protocol.QuotaEntity {
-	entity := make([]protocol.QuotaEntity, len(asked))
-	for i, e := range asked {
+func quotaEntity(request []protocol.AlterClientQuotasRequestEntityData) []protocol.QuotaEntity {
+	entity := make([]protocol.QuotaEntity, len(request))
+	for i, e := range request {
 		entity[i] = protocol.QuotaEntity{EntityType: strings.Clone(e.EntityType), EntityName: e.EntityName}
 		entity[i].EntityName.Value = strings.Clone(e.EntityName.Value)
 	}
@@ -50,54 +50,54 @@ func quotaEntity(asked []protocol.AlterClientQuotasRequestEntityData) []protocol
 }
 
 // alterQuotas returns the records of what changes for one entity.
-func (c *Controller) alterQuotas(asked *protocol.AlterClientQuotasRequestEntryData) (records []protocol.Record, err *refusal) {
-	entity := quotaEntity(asked.Entity)
+func (c *Controller) alterQuotas(request *protocol.AlterClientQuotasRequestEntryData) (records []protocol.Record, err *apiError) {
+	entity := quotaEntity(request.Entity)
 	if err := checkQuotaEntity(entity); err != nil {
 		return nil, err
 	}
 	seen := make(map[string]bool)
-	for _, o := range asked.Ops {
+	for _, o := range request.Ops {
 		if seen[o.Key] {
-			return nil, refuse(protocol.ErrInvalidRequest, "quota %q is named twice for one entity", o.Key)
+			return nil, apiErrorf(protocol.ErrInvalidRequest, "quota %q is named twice for one entity", o.Key)
 		}
 		seen[o.Key] = true
-		there := c.image.Kept.Quota(entity, o.Key)
+		existing := c.image.Kept.Quota(entity, o.Key)
 		record := &protocol.ClientQuotaRecord{Entity: entity, Key: strings.Clone(o.Key), Remove: o.Remove}
 		if o.Remove {
-			if there != nil {
-				records = append(records, at(0, record))
+			if existing != nil {
+				records = append(records, versioned(0, record))
 			}
 			continue
 		}
 		if err := checkQuota(o.Key, o.Value); err != nil {
 			return nil, err
 		}
-		if record.Value = o.Value; there == nil || !quota.IsSame(there.Value, o.Value) {
-			records = append(records, at(0, record))
+		if record.Value = o.Value; existing == nil || !quota.IsSame(existing.Value, o.Value) {
+			records = append(records, versioned(0, record))
 		}
 	}
 	return records, nil
 }
 
 // checkQuotaEntity refuses what Kafka's controllers refuse.
-func checkQuotaEntity(entity []protocol.QuotaEntity) *refusal {
+func checkQuotaEntity(entity []protocol.QuotaEntity) *apiError {
 	if len(entity) == 0 {
-		return refuse(protocol.ErrInvalidRequest, "a quota needs a user or a client id that it is for")
+		return apiErrorf(protocol.ErrInvalidRequest, "a quota needs a user or a client id that it is for")
 	}
 	for i, e := range entity {
 		switch e.EntityType {
 		case metadata.QuotaUser, metadata.QuotaClientID:
 		case metadata.QuotaIP:
-			return refuse(protocol.ErrInvalidRequest, "there are no quotas of addresses here; see max.connections.per.ip and max.connection.creation.rate")
+			return apiErrorf(protocol.ErrInvalidRequest, "there are no quotas of addresses here; see max.connections.per.ip and max.connection.creation.rate")
 		default:
-			return refuse(protocol.ErrInvalidRequest, "there are no quotas of type %q, only of user and client-id", e.EntityType)
+			return apiErrorf(protocol.ErrInvalidRequest, "there are no quotas of type %q, only of user and client-id", e.EntityType)
 		}
 		if e.EntityName.Valid && e.EntityName.Value == "" {
-			return refuse(protocol.ErrInvalidRequest, "a quota of type %s needs a name, or null for all that have none", e.EntityType)
+			return apiErrorf(protocol.ErrInvalidRequest, "a quota of type %s needs a name, or null for all that have none", e.EntityType)
 		}
 		for _, before := range entity[:i] {
 			if before.EntityType == e.EntityType {
-				return refuse(protocol.ErrInvalidRequest, "a quota is for one %s", e.EntityType)
+				return apiErrorf(protocol.ErrInvalidRequest, "a quota is for one %s", e.EntityType)
 			}
 		}
 	}
@@ -105,15 +105,15 @@ func checkQuotaEntity(entity []protocol.QuotaEntity) *refusal {
 }
 
 // checkQuota does that with a value.
-func checkQuota(key string, value float64) *refusal {
+func checkQuota(key string, value float64) *apiError {
 	kind, known := quota.KindOf(key)
 	switch {
 	case !known:
-		return refuse(protocol.ErrInvalidRequest, "there is no quota %q", key)
+		return apiErrorf(protocol.ErrInvalidRequest, "there is no quota %q", key)
 	case !quota.IsAboveZero(value):
-		return refuse(protocol.ErrInvalidRequest, "quota %s must be greater than 0", key)
+		return apiErrorf(protocol.ErrInvalidRequest, "quota %s must be greater than 0", key)
 	case kind.IsWhole() && !quota.IsWhole(value):
-		return refuse(protocol.ErrInvalidRequest, "quota %s must be a whole number that fits 64 bits", key)
+		return apiErrorf(protocol.ErrInvalidRequest, "quota %s must be a whole number that fits 64 bits", key)
 	}
 	return nil
 }

@@ -19,50 +19,50 @@ import (
 // AlterPartitionReassignments has partitions moved to other replicas, or ends moves that are under way.
 func (c *Controller) AlterPartitionReassignments(
 	m *protocol.AlterPartitionReassignmentsRequest,
-) (records []protocol.Record, answer *protocol.AlterPartitionReassignmentsResponse) {
-	answer = protocol.NewAlterPartitionReassignmentsResponse()
-	answer.AllowReplicationFactorChange = m.AllowReplicationFactorChange
+) (records []protocol.Record, response *protocol.AlterPartitionReassignmentsResponse) {
+	response = protocol.NewAlterPartitionReassignmentsResponse()
+	response.AllowReplicationFactorChange = m.AllowReplicationFactorChange
 	named := make(map[*metadata.Partition]bool)
-	for _, asked := range m.Topics {
-		topic := protocol.ReassignableTopicResponse{Name: asked.Name}
-		for _, wanted := range asked.Partitions {
+	for _, request := range m.Topics {
+		topic := protocol.ReassignableTopicResponse{Name: request.Name}
+		for _, wanted := range request.Partitions {
 			row := protocol.ReassignablePartitionResponse{PartitionIndex: wanted.PartitionIndex}
-			p, t, err := c.move(asked.Name, &wanted, m.AllowReplicationFactorChange)
+			p, t, err := c.planReassignment(request.Name, &wanted, m.AllowReplicationFactorChange)
 			if err == nil && named[p] {
-				err = refuse(protocol.ErrInvalidRequest, "%s-%d is named twice in this request: the first time counts", asked.Name, p.ID)
+				err = apiErrorf(protocol.ErrInvalidRequest, "%s-%d is named twice in this request: the first time counts", request.Name, p.ID)
 			}
 			if err != nil {
 				row.ErrorCode, row.ErrorMessage = err.code, protocol.String(err.Error())
 			} else {
 				named[p] = true
-				change, _ := t.record()
+				change, _ := t.build()
 				records = append(records, change...)
 			}
 			topic.Partitions = append(topic.Partitions, row)
 		}
-		answer.Responses = append(answer.Responses, topic)
+		response.Responses = append(response.Responses, topic)
 	}
-	return records, answer
+	return records, response
 }
 
-// move returns a partition, and how it shall be to become what is asked for.
-func (c *Controller) move(topic string, wanted *protocol.ReassignablePartition, factorMayChange bool) (*metadata.Partition, *target, *refusal) {
+// planReassignment returns a partition, and how it shall be to become what is asked for.
+func (c *Controller) planReassignment(topic string, wanted *protocol.ReassignablePartition, factorMayChange bool) (*metadata.Partition, *partitionChange, *apiError) {
 	known, ok := c.image.Topics.Get(topic)
 	if !ok {
-		return nil, nil, refuse(protocol.ErrUnknownTopicOrPartition, "there is no topic %q", topic)
+		return nil, nil, apiErrorf(protocol.ErrUnknownTopicOrPartition, "there is no topic %q", topic)
 	}
 	p := known.Partitions.At(wanted.PartitionIndex)
 	if p == nil {
-		return nil, nil, refuse(protocol.ErrUnknownTopicOrPartition, "topic %q has no partition %d", topic, wanted.PartitionIndex)
+		return nil, nil, apiErrorf(protocol.ErrUnknownTopicOrPartition, "topic %q has no partition %d", topic, wanted.PartitionIndex)
 	}
 	if wanted.Replicas == nil {
-		t, err := c.moveBack(p)
+		t, err := c.cancelReassignment(p)
 		return p, t, err
 	}
-	if err := c.checkMove(p, wanted.Replicas, factorMayChange); err != nil {
+	if err := c.checkReassignment(p, wanted.Replicas, factorMayChange); err != nil {
 		return nil, nil, err
 	}
-	t := c.target(p)
+	t := c.newPartitionChange(p)
 	t.removing = metadata.Except(p.Replicas, wanted.Replicas)
 	t.replicas = slices.Concat(wanted.Replicas, t.removing)
 	t.adding = metadata.Except(t.replicas, p.Before())
@@ -72,49 +72,49 @@ func (c *Controller) move(topic string, wanted *protocol.ReassignablePartition, 
 	return p, t, nil
 }
 
-// checkMove says why a partition can't be moved to these replicas. Brokers that are away may be among them: the move ends when they
+// checkReassignment says why a partition can't be moved to these replicas. Brokers that are away may be among them: the move ends when they
 // have come back.
-func (c *Controller) checkMove(p *metadata.Partition, replicas []int32, factorMayChange bool) *refusal {
+func (c *Controller) checkReassignment(p *metadata.Partition, replicas []int32, factorMayChange bool) *apiError {
 	if len(replicas) == 0 {
-		return refuse(protocol.ErrInvalidReplicaAssignment, "%s-%d needs at least one replica", p.Topic, p.ID)
+		return apiErrorf(protocol.ErrInvalidReplicaAssignment, "%s-%d needs at least one replica", p.Topic, p.ID)
 	}
 	for k, id := range replicas {
 		if _, ok := c.image.Brokers.Get(id); !ok {
-			return refuse(protocol.ErrInvalidReplicaAssignment, "%s-%d: there is no broker %d", p.Topic, p.ID, id)
+			return apiErrorf(protocol.ErrInvalidReplicaAssignment, "%s-%d: there is no broker %d", p.Topic, p.ID, id)
 		}
 		if slices.Contains(replicas[:k], id) {
-			return refuse(protocol.ErrInvalidReplicaAssignment, "%s-%d: broker %d is named twice", p.Topic, p.ID, id)
+			return apiErrorf(protocol.ErrInvalidReplicaAssignment, "%s-%d: broker %d is named twice", p.Topic, p.ID, id)
 		}
 	}
 	if factor := len(p.Target()); !factorMayChange && len(replicas) != factor {
-		return refuse(protocol.ErrInvalidReplicationFactor, "%s-%d has %d replicas, and would have %d", p.Topic, p.ID, factor, len(replicas))
+		return apiErrorf(protocol.ErrInvalidReplicationFactor, "%s-%d has %d replicas, and would have %d", p.Topic, p.ID, factor, len(replicas))
 	}
 	return nil
 }
 
-// moveBack gives a partition the replicas that it had before its move. They are in the order in which the move left them.
-func (c *Controller) moveBack(p *metadata.Partition) (*target, *refusal) {
+// cancelReassignment gives a partition the replicas that it had before its move. They are in the order in which the move left them.
+func (c *Controller) cancelReassignment(p *metadata.Partition) (*partitionChange, *apiError) {
 	if !p.IsMoving() {
-		return nil, refuse(protocol.ErrNoReassignmentInProgress, "%s-%d is not being moved", p.Topic, p.ID)
+		return nil, apiErrorf(protocol.ErrNoReassignmentInProgress, "%s-%d is not being moved", p.Topic, p.ID)
 	}
 	before := p.Before()
 	if len(p.ISR) > 0 && len(metadata.Except(p.ISR, p.Adding)) == 0 {
-		return nil, refuse(protocol.ErrInvalidReplicaAssignment,
+		return nil, apiErrorf(protocol.ErrInvalidReplicaAssignment,
 			"%s-%d can't go back at once: only %d is in sync, which came with the move; move it to %d instead, which waits until they are", p.Topic, p.ID, p.ISR, before)
 	}
-	t := c.target(p)
+	t := c.newPartitionChange(p)
 	t.replicas, t.removing = slices.Concat(before, p.Adding), p.Adding
 	return t, nil
 }
 
-// complete ends the move of a partition when the replicas that it adds are in sync. Others that stay may be away meanwhile, or nobody
+// maybeCompleteReassignment ends the move of a partition when the replicas that it adds are in sync. Others that stay may be away meanwhile, or nobody
 // could be moved from a broker that is gone. There are three exceptions, in which the old ones are still needed:
 //
 //   - The partition gets fewer replicas than it had. Then those that stay are in sync before others leave, as in Kafka.
 //   - Fewer would stay in sync than there are now, and fewer than min.insync.replicas. Records were acknowledged because so many
 //     brokers have them. Kafka would end the move.
 //   - One that stays in sync may have died, with its disk, before the controller missed it (AwaitAll). Kafka would end the move here, too.
-func (t *target) complete() {
+func (t *partitionChange) maybeCompleteReassignment() {
 	if len(t.adding)+len(t.removing) == 0 {
 		return
 	}
@@ -125,10 +125,10 @@ func (t *target) complete() {
 	if len(isr) == 0 || !containsAll(isr, metadata.Except(t.adding, t.removing)) || len(t.adding) < len(t.removing) && !containsAll(isr, stay) {
 		return
 	}
-	if len(isr) < len(t.isr) && len(isr) < min(t.controller.minISR(t.was.Topic), len(stay)) {
+	if len(isr) < len(t.isr) && len(isr) < min(t.controller.minISR(t.current.Topic), len(stay)) {
 		return
 	}
-	if len(isr) < len(t.isr) && slices.ContainsFunc(isr, t.controller.unheard.At) {
+	if len(isr) < len(t.isr) && slices.ContainsFunc(isr, t.controller.awaitedBrokers.At) {
 		return
 	}
 	if slices.ContainsFunc(isr, t.isUnverified) { // the replicas that leave may have the only complete logs
@@ -141,14 +141,14 @@ func (t *target) complete() {
 // as in sync for a while after it died. The caller calls this when moves are asked for, and when it begins to decide.
 func (c *Controller) AwaitAll() {
 	for id := range c.image.Brokers.All {
-		c.unheard.Set(id, true)
+		c.awaitedBrokers.Set(id, true)
 	}
 }
 
 // Heard is told of a heartbeat. It says whether moves may have waited for that.
 func (c *Controller) Heard(broker int32) bool {
-	waited := c.unheard.At(broker)
-	c.unheard.Delete(broker)
+	waited := c.awaitedBrokers.At(broker)
+	c.awaitedBrokers.Delete(broker)
 	return waited
 }
 
@@ -158,7 +158,7 @@ func (c *Controller) CompleteMoves() (records []protocol.Record) {
 	for _, topic := range c.image.Topics.All {
 		for _, p := range topic.Partitions.All {
 			if p.IsMoving() {
-				change, _ := c.target(p).record()
+				change, _ := c.newPartitionChange(p).build()
 				records = append(records, change...)
 			}
 		}

@@ -9,29 +9,29 @@ import (
 	"barnabas/core/protocol"
 )
 
-// move asks for t-0 to be moved to the replicas, or back with none, and returns what was answered.
-func (r *rig) move(replicas ...int32) string {
+// reassign asks for t-0 to be moved to the replicas, or back with none, and returns what was answered.
+func (r *harness) reassign(replicas ...int32) string {
 	p := protocol.NewReassignablePartition()
 	p.Replicas = replicas
-	return r.moveAll(p)
+	return r.reassignAll(p)
 }
 
-func (r *rig) moveAll(partitions ...protocol.ReassignablePartition) string {
+func (r *harness) reassignAll(partitions ...protocol.ReassignablePartition) string {
 	m := protocol.NewAlterPartitionReassignmentsRequest()
 	m.Topics = []protocol.ReassignableTopic{{Name: "t", Partitions: partitions}}
-	records, answer := r.c.AlterPartitionReassignments(m)
+	records, response := r.c.AlterPartitionReassignments(m)
 	r.append(records)
 	var codes []string
-	for _, row := range answer.Responses[0].Partitions {
+	for _, row := range response.Responses[0].Partitions {
 		codes = append(codes, strings.Split(row.ErrorCode.Error(), ":")[0])
 	}
 	return strings.Join(codes, " ")
 }
 
-// inSync has the leader of t-0 ask for these replicas to be in sync, and returns what was answered.
-func (r *rig) inSync(isr ...int32) string { return r.inSyncAt(r.partition("t", 0), isr) }
+// alterISR has the leader of t-0 ask for these replicas to be in sync, and returns what was answered.
+func (r *harness) alterISR(isr ...int32) string { return r.alterISRAt(r.partition("t", 0), isr) }
 
-func (r *rig) inSyncAt(p *metadata.Partition, isr []int32) string {
+func (r *harness) alterISRAt(p *metadata.Partition, isr []int32) string {
 	row := protocol.AlterPartitionRequestPartitionData{PartitionIndex: p.ID, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
 	for _, id := range isr {
 		row.NewIsrWithEpochs = append(row.NewIsrWithEpochs, protocol.BrokerState{BrokerId: id, BrokerEpoch: r.c.Image().Brokers.At(id).Epoch})
@@ -39,13 +39,13 @@ func (r *rig) inSyncAt(p *metadata.Partition, isr []int32) string {
 	m := protocol.NewAlterPartitionRequest()
 	m.BrokerId, m.BrokerEpoch = p.Leader, r.c.Image().Brokers.At(p.Leader).Epoch
 	m.Topics = []protocol.AlterPartitionRequestTopicData{{TopicId: p.TopicID, Partitions: []protocol.AlterPartitionRequestPartitionData{row}}}
-	records, answer := r.c.AlterPartition(m)
+	records, response := r.c.AlterPartition(m)
 	r.append(records)
-	return strings.Split(answer.Topics[0].Partitions[0].ErrorCode.Error(), ":")[0]
+	return strings.Split(response.Topics[0].Partitions[0].ErrorCode.Error(), ":")[0]
 }
 
-// story tells how t-0 stands.
-func (r *rig) story() string {
+// describePartition tells how t-0 stands.
+func (r *harness) describePartition() string {
 	p := r.partition("t", 0)
 	text := fmt.Sprintf("%v in sync %v led by %d(%d)", p.Replicas, p.ISR, p.Leader, p.LeaderEpoch)
 	if len(p.Adding) > 0 {
@@ -64,34 +64,34 @@ func (r *rig) story() string {
 
 // step is what happens to t-0, what is answered to it, and how the partition stands then.
 type step struct {
-	what, answer, want string
-	do                 func(r *rig) string
+	what, response, want string
+	do                   func(r *harness) string
 }
 
-func toldOf(f func(r *rig, ids ...int32) string, ids ...int32) func(*rig) string {
-	return func(r *rig) string { return f(r, ids...) }
+func stepWith(f func(r *harness, ids ...int32) string, ids ...int32) func(*harness) string {
+	return func(r *harness) string { return f(r, ids...) }
 }
 
 func TestMovingAPartition(t *testing.T) {
-	move := func(ids ...int32) func(*rig) string { return toldOf((*rig).move, ids...) }
-	inSync := func(ids ...int32) func(*rig) string { return toldOf((*rig).inSync, ids...) }
-	cancel := func(r *rig) string { return r.move() }
-	fence := func(id int32) func(*rig) string {
-		return func(r *rig) string { r.append(r.c.Fence(id)); return "" }
+	move := func(ids ...int32) func(*harness) string { return stepWith((*harness).reassign, ids...) }
+	inSync := func(ids ...int32) func(*harness) string { return stepWith((*harness).alterISR, ids...) }
+	cancel := func(r *harness) string { return r.reassign() }
+	fence := func(id int32) func(*harness) string {
+		return func(r *harness) string { r.append(r.c.Fence(id)); return "" }
 	}
-	unfence := func(id int32) func(*rig) string {
-		return func(r *rig) string { r.append(r.c.Unfence(id)); return "" }
+	unfence := func(id int32) func(*harness) string {
+		return func(r *harness) string { r.append(r.c.Unfence(id)); return "" }
 	}
-	heard := func(id int32) func(*rig) string {
-		return func(r *rig) string {
+	heard := func(id int32) func(*harness) string {
+		return func(r *harness) string {
 			if r.c.Heard(id) {
 				r.append(r.c.CompleteMoves())
 			}
 			return ""
 		}
 	}
-	setting := func(value string) func(*rig) string {
-		return func(r *rig) string {
+	cfg := func(value string) func(*harness) string {
+		return func(r *harness) string {
 			r.append([]protocol.Record{{Message: &protocol.ConfigRecord{
 				ResourceType: 2, ResourceName: "t", Name: "min.insync.replicas", Value: protocol.String(value),
 			}}})
@@ -124,9 +124,9 @@ func TestMovingAPartition(t *testing.T) {
 			{"it ends at once", "NONE", "[2] in sync [2] led by 2(1)", move(2)},
 		}},
 		"fewer replicas, and one that stays may be dead": {[]int32{1, 2, 3}, []step{
-			{"nobody was heard of since", "NONE", "[2 3 1] in sync [1 2 3] led by 1(0) removing [1]", func(r *rig) string {
+			{"nobody was heard of since", "NONE", "[2 3 1] in sync [1 2 3] led by 1(0) removing [1]", func(r *harness) string {
 				r.c.AwaitAll()
-				return r.move(2, 3)
+				return r.reassign(2, 3)
 			}},
 			{"one is heard of", "", "[2 3 1] in sync [1 2 3] led by 1(0) removing [1]", heard(2)},
 			{"the other one is, too", "", "[2 3] in sync [2 3] led by 2(1)", heard(3)},
@@ -177,43 +177,43 @@ func TestMovingAPartition(t *testing.T) {
 			{"back", "NONE", "[1 2] in sync [1 2] led by 1(1)", move(1, 2)},
 		}},
 		"as many brokers have a record as min.insync.replicas says": {[]int32{1, 2, 3}, []step{
-			{"two are wanted", "", "[1 2 3] in sync [1 2 3] led by 1(0)", setting("2")},
+			{"two are wanted", "", "[1 2 3] in sync [1 2 3] led by 1(0)", cfg("2")},
 			{"one dies", "", "[1 2 3] in sync [1 3] led by 1(0)", fence(2)},
 			{"another one", "", "[1 2 3] in sync [1] led by 1(0)", fence(3)},
 			{"it begins", "NONE", "[4 2 3 1] in sync [1] led by 1(0) adding [4] removing [1]", move(4, 2, 3)},
 			{"the new one would be alone", "NONE", "[4 2 3 1] in sync [1 4] led by 1(0) adding [4] removing [1]", inSync(1, 4)},
-			{"one is enough", "", "[4 2 3 1] in sync [1 4] led by 1(0) adding [4] removing [1]", setting("1")},
-			{"somebody looks again", "", "[4 2 3] in sync [4] led by 4(1)", func(r *rig) string { r.append(r.c.CompleteMoves()); return "" }},
+			{"one is enough", "", "[4 2 3 1] in sync [1 4] led by 1(0) adding [4] removing [1]", cfg("1")},
+			{"somebody looks again", "", "[4 2 3] in sync [4] led by 4(1)", func(r *harness) string { r.append(r.c.CompleteMoves()); return "" }},
 		}},
 		"what can't be": {[]int32{1, 2}, []step{
-			{"to nobody", "INVALID_REPLICA_ASSIGNMENT", "[1 2] in sync [1 2] led by 1(0)", func(r *rig) string {
-				return r.moveAll(protocol.ReassignablePartition{Replicas: []int32{}})
+			{"to nobody", "INVALID_REPLICA_ASSIGNMENT", "[1 2] in sync [1 2] led by 1(0)", func(r *harness) string {
+				return r.reassignAll(protocol.ReassignablePartition{Replicas: []int32{}})
 			}},
 			{"to a broker that is not there", "INVALID_REPLICA_ASSIGNMENT", "[1 2] in sync [1 2] led by 1(0)", move(1, 9)},
 			{"twice to one", "INVALID_REPLICA_ASSIGNMENT", "[1 2] in sync [1 2] led by 1(0)", move(1, 1)},
-			{"a partition that is not there", "UNKNOWN_TOPIC_OR_PARTITION", "[1 2] in sync [1 2] led by 1(0)", func(r *rig) string {
-				return r.moveAll(protocol.ReassignablePartition{PartitionIndex: 1, Replicas: []int32{1}})
+			{"a partition that is not there", "UNKNOWN_TOPIC_OR_PARTITION", "[1 2] in sync [1 2] led by 1(0)", func(r *harness) string {
+				return r.reassignAll(protocol.ReassignablePartition{PartitionIndex: 1, Replicas: []int32{1}})
 			}},
-			{"named twice", "NONE INVALID_REQUEST", "[3 2 1] in sync [1 2] led by 1(0) adding [3] removing [1]", func(r *rig) string {
-				return r.moveAll(protocol.ReassignablePartition{Replicas: []int32{3, 2}}, protocol.ReassignablePartition{Replicas: []int32{4, 2}})
+			{"named twice", "NONE INVALID_REQUEST", "[3 2 1] in sync [1 2] led by 1(0) adding [3] removing [1]", func(r *harness) string {
+				return r.reassignAll(protocol.ReassignablePartition{Replicas: []int32{3, 2}}, protocol.ReassignablePartition{Replicas: []int32{4, 2}})
 			}},
-			{"with another number of replicas, which it was told not to have", "INVALID_REPLICATION_FACTOR", "[3 2 1] in sync [1 2] led by 1(0) adding [3] removing [1]", func(r *rig) string {
+			{"with another number of replicas, which it was told not to have", "INVALID_REPLICATION_FACTOR", "[3 2 1] in sync [1 2] led by 1(0) adding [3] removing [1]", func(r *harness) string {
 				m := protocol.NewAlterPartitionReassignmentsRequest()
 				m.AllowReplicationFactorChange = false
 				m.Topics = []protocol.ReassignableTopic{{Name: "t", Partitions: []protocol.ReassignablePartition{{Replicas: []int32{1, 2, 3}}}}}
-				records, answer := r.c.AlterPartitionReassignments(m)
+				records, response := r.c.AlterPartitionReassignments(m)
 				r.append(records)
-				return strings.Split(answer.Responses[0].Partitions[0].ErrorCode.Error(), ":")[0]
+				return strings.Split(response.Responses[0].Partitions[0].ErrorCode.Error(), ":")[0]
 			}},
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newRig(t, 4)
+			r := newHarness(t, 4)
 			r.create(assigned("t", c.from))
 			for _, s := range c.steps {
-				answer := s.do(r)
-				if got := r.story(); answer != s.answer || got != s.want {
-					t.Fatalf("%s: %s\n     %s\nwant %s\n     %s", s.what, answer, got, s.answer, s.want)
+				response := s.do(r)
+				if got := r.describePartition(); response != s.response || got != s.want {
+					t.Fatalf("%s: %s\n     %s\nwant %s\n     %s", s.what, response, got, s.response, s.want)
 				}
 			}
 		})

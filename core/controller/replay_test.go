@@ -16,18 +16,18 @@ import (
 // on the way, also when the controller is replaced by one that only knows the log.
 func TestReplayingTheLogGivesTheSameImage(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		r := newRig(rt, 2)
+		r := newHarness(rt, 2)
 		var given int64
 		name := rapid.SampledFrom([]string{"a", "b", "c", "", "?"})
 		broker := rapid.Int32Range(1, 4)
 		rt.Repeat(map[string]func(*rapid.T){
 			"create": func(rt *rapid.T) {
-				asked := topic(name.Draw(rt, "name"), rapid.Int32Range(-1, 4).Draw(rt, "partitions"), rapid.Int16Range(-1, 3).Draw(rt, "factor"))
+				request := topic(name.Draw(rt, "name"), rapid.Int32Range(-1, 4).Draw(rt, "partitions"), rapid.Int16Range(-1, 3).Draw(rt, "factor"))
 				if rapid.Bool().Draw(rt, "setting") {
 					value := protocol.String(rapid.SampledFrom([]string{"1", "x"}).Draw(rt, "value"))
-					asked.Configs = []protocol.CreatableTopicConfig{{Name: "retention.ms", Value: value}}
+					request.Configs = []protocol.CreatableTopicConfig{{Name: "retention.ms", Value: value}}
 				}
-				r.createAll(rapid.Bool().Draw(rt, "validate only"), asked, topic(name.Draw(rt, "other"), 1, 1))
+				r.createAll(rapid.Bool().Draw(rt, "validate only"), request, topic(name.Draw(rt, "other"), 1, 1))
 			},
 			"assign": func(rt *rapid.T) {
 				replicas := rapid.SliceOfN(broker, 1, 3)
@@ -68,7 +68,7 @@ func TestReplayingTheLogGivesTheSameImage(t *testing.T) {
 						isr = append(isr, id)
 					}
 				}
-				r.inSyncAt(p, isr)
+				r.alterISRAt(p, isr)
 			},
 			"ids": func(rt *rapid.T) {
 				records, first, end := r.c.AllocateProducerIDs(broker.Draw(rt, "broker"))
@@ -84,7 +84,7 @@ func TestReplayingTheLogGivesTheSameImage(t *testing.T) {
 				if got, want := describe(replayed(rt, r.log).Image()), describe(r.c.Image()); got != want {
 					rt.Fatalf("replayed:\n%s\nwant:\n%s", got, want)
 				}
-				judge(rt, r)
+				checkImage(rt, r)
 			},
 		})
 	})
@@ -92,7 +92,7 @@ func TestReplayingTheLogGivesTheSameImage(t *testing.T) {
 
 // replayed returns a controller that knows nothing but the log.
 func replayed(t *rapid.T, log [][]byte) *controller.Controller {
-	c := fresh()
+	c := newController()
 	for _, batch := range log {
 		if err := c.Replay(batch); err != nil {
 			t.Fatalf("%v", err)
@@ -101,8 +101,8 @@ func replayed(t *rapid.T, log [][]byte) *controller.Controller {
 	return c
 }
 
-// judge holds what must be so in every image: leaders are in the ISR, the ISR is among the replicas, epochs fit each other.
-func judge(t *rapid.T, r *rig) {
+// checkImage holds what must be so in every image: leaders are in the ISR, the ISR is among the replicas, epochs fit each other.
+func checkImage(t *rapid.T, r *harness) {
 	for name, topic := range r.c.Image().Topics.All {
 		for id, p := range topic.Partitions.All {
 			if err := func() error {
@@ -111,9 +111,9 @@ func judge(t *rapid.T, r *rig) {
 					return fmt.Errorf("leader %d is not in the ISR %v", p.Leader, p.ISR)
 				case len(p.ISR) == 0 && (p.Leader >= 0 || len(p.ELR)+len(p.LastKnownELR) == 0):
 					return fmt.Errorf("nobody is in sync, eligible or waited for, and %d leads", p.Leader)
-				case !contain(p.Replicas, p.ELR) || slices.ContainsFunc(p.ELR, p.IsInISR):
+				case !containsAll(p.Replicas, p.ELR) || slices.ContainsFunc(p.ELR, p.IsInISR):
 					return fmt.Errorf("ISR %v, eligible %v of replicas %v", p.ISR, p.ELR, p.Replicas)
-				case !contain(p.Replicas, p.ISR) || !contain(p.Replicas, p.Adding) || !contain(p.Replicas, p.Removing):
+				case !containsAll(p.Replicas, p.ISR) || !containsAll(p.Replicas, p.Adding) || !containsAll(p.Replicas, p.Removing):
 					return fmt.Errorf("ISR %v of replicas %v, adding %v, removing %v", p.ISR, p.Replicas, p.Adding, p.Removing)
 				case p.LeaderEpoch > p.PartitionEpoch:
 					return fmt.Errorf("leader epoch %d, partition epoch %d", p.LeaderEpoch, p.PartitionEpoch)
@@ -128,6 +128,6 @@ func judge(t *rapid.T, r *rig) {
 	}
 }
 
-func contain(all, some []int32) bool {
+func containsAll(all, some []int32) bool {
 	return !slices.ContainsFunc(some, func(id int32) bool { return !slices.Contains(all, id) })
 }

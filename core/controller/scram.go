@@ -5,34 +5,34 @@ import (
 	"barnabas/core/security"
 )
 
-// userAltered is what a request asks for one user.
-type userAltered struct {
+// scramAlteration is what a request asks for one user.
+type scramAlteration struct {
 	records []protocol.Record
-	err     *refusal
+	err     *apiError
 	seen    map[int8]bool // mechanisms
 }
 
 // AlterUserScramCredentials gives users passwords, and takes them away. Each user gets all that is asked for it, or nothing.
 func (c *Controller) AlterUserScramCredentials(m *protocol.AlterUserScramCredentialsRequest) (
-	records []protocol.Record, answer *protocol.AlterUserScramCredentialsResponse,
+	records []protocol.Record, response *protocol.AlterUserScramCredentialsResponse,
 ) {
-	users := make(map[string]*userAltered)
+	users := make(map[string]*scramAlteration)
 	var names []string
-	alter := func(name string, mechanism int8, message protocol.Message, err *refusal) {
+	alter := func(name string, mechanism int8, message protocol.Message, err *apiError) {
 		u := users[name]
 		if u == nil {
-			u = &userAltered{seen: make(map[int8]bool)}
+			u = &scramAlteration{seen: make(map[int8]bool)}
 			users[name] = u
 			names = append(names, name)
 		}
 		switch {
 		case u.seen[mechanism]:
-			u.err = refuse(protocol.ErrDuplicateResource, "user %q is altered twice for one mechanism", name)
+			u.err = apiErrorf(protocol.ErrDuplicateResource, "user %q is altered twice for one mechanism", name)
 		case u.err == nil:
 			u.err = err
 		}
 		u.seen[mechanism] = true
-		u.records = append(u.records, at(0, message))
+		u.records = append(u.records, versioned(0, message))
 	}
 	for i := range m.Deletions {
 		d := &m.Deletions[i]
@@ -49,53 +49,53 @@ func (c *Controller) AlterUserScramCredentials(m *protocol.AlterUserScramCredent
 		}
 		alter(u.Name, u.Mechanism, record, err)
 	}
-	answer = protocol.NewAlterUserScramCredentialsResponse()
+	response = protocol.NewAlterUserScramCredentialsResponse()
 	for _, name := range names {
 		u := users[name]
 		row := protocol.NewAlterUserScramCredentialsResult()
 		row.User, row.ErrorMessage = name, protocol.NullString{}
 		if u.err != nil {
-			row.ErrorCode, row.ErrorMessage = u.err.code, protocol.String(u.err.text)
+			row.ErrorCode, row.ErrorMessage = u.err.code, protocol.String(u.err.message)
 		} else {
 			records = append(records, u.records...)
 		}
-		answer.Results = append(answer.Results, row)
+		response.Results = append(response.Results, row)
 	}
-	return records, answer
+	return records, response
 }
 
-func checkUser(name string, mechanism int8) *refusal {
+func checkUser(name string, mechanism int8) *apiError {
 	kind := security.Scram(mechanism)
 	switch {
 	case name == "":
-		return refuse(protocol.ErrUnacceptableCredential, "a user needs a name")
+		return apiErrorf(protocol.ErrUnacceptableCredential, "a user needs a name")
 	case kind != security.ScramSHA256 && kind != security.ScramSHA512:
-		return refuse(protocol.ErrUnsupportedSaslMechanism, "there is no kind of SCRAM with number %d", mechanism)
+		return apiErrorf(protocol.ErrUnsupportedSaslMechanism, "there is no kind of SCRAM with number %d", mechanism)
 	}
 	return nil
 }
 
-func (c *Controller) checkCredentialDeletion(d *protocol.ScramCredentialDeletion) *refusal {
+func (c *Controller) checkCredentialDeletion(d *protocol.ScramCredentialDeletion) *apiError {
 	if err := checkUser(d.Name, d.Mechanism); err != nil {
 		return err
 	}
 	if _, ok := c.image.Kept.Credential(security.Scram(d.Mechanism), d.Name); !ok {
-		return refuse(protocol.ErrResourceNotFound, "user %q has no password for %v", d.Name, security.Scram(d.Mechanism))
+		return apiErrorf(protocol.ErrResourceNotFound, "user %q has no password for %v", d.Name, security.Scram(d.Mechanism))
 	}
 	return nil
 }
 
-func checkCredential(u *protocol.ScramCredentialUpsertion) *refusal {
+func checkCredential(u *protocol.ScramCredentialUpsertion) *apiError {
 	if err := checkUser(u.Name, u.Mechanism); err != nil {
 		return err
 	}
 	switch {
 	case u.Iterations < security.IterationsMin:
-		return refuse(protocol.ErrUnacceptableCredential, "too few iterations: %d is the least", security.IterationsMin)
+		return apiErrorf(protocol.ErrUnacceptableCredential, "too few iterations: %d is the least", security.IterationsMin)
 	case u.Iterations > security.IterationsMax:
-		return refuse(protocol.ErrUnacceptableCredential, "too many iterations: %d is the most", security.IterationsMax)
+		return apiErrorf(protocol.ErrUnacceptableCredential, "too many iterations: %d is the most", security.IterationsMax)
 	case len(u.Salt) == 0 || len(u.SaltedPassword) == 0:
-		return refuse(protocol.ErrUnacceptableCredential, "a credential needs a salt and a salted password")
+		return apiErrorf(protocol.ErrUnacceptableCredential, "a credential needs a salt and a salted password")
 	}
 	return nil
 }

@@ -31,9 +31,9 @@ func TestPasswordsAreChecked(t *testing.T) {
 	} {
 		m := protocol.NewAlterUserScramCredentialsRequest()
 		m.Upsertions, m.Deletions = c.ups, c.dels
-		records, answer := fresh().AlterUserScramCredentials(m)
-		if len(answer.Results) != 1 || answer.Results[0].ErrorCode != c.want {
-			t.Errorf("%s: %+v, want %v", name, answer.Results, c.want)
+		records, response := newController().AlterUserScramCredentials(m)
+		if len(response.Results) != 1 || response.Results[0].ErrorCode != c.want {
+			t.Errorf("%s: %+v, want %v", name, response.Results, c.want)
 		}
 		if want := len(c.ups); c.want == protocol.ErrNone && len(records) != want || c.want != protocol.ErrNone && len(records) != 0 {
 			t.Errorf("%s: %d records", name, len(records))

@@ -21,9 +21,9 @@ func (c *Controller) UnregisterBroker(
 		response.ErrorMessage = protocol.String(fmt.Sprintf("broker %d is not registered", m.BrokerId))
 		return nil, response
 	}
-	records := c.retire(b.ID, func(t *target) {
-		t.withdraw(b.ID, false)
+	records := c.retireBroker(b.ID, func(t *partitionChange) {
+		t.withdrawReplica(b.ID, false)
 		leaveISR(b.ID)(t)
 	})
-	return append(records, at(0, &protocol.UnregisterBrokerRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch})), response
+	return append(records, versioned(0, &protocol.UnregisterBrokerRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch})), response
 }

@@ -12,29 +12,29 @@ import (
 
 // markUnverified marks a member of the ISR or the ELR. The only replica of a partition has nothing
 // to be compared with, so a single broker starts at once.
-func (t *target) markUnverified(id int32) {
+func (t *partitionChange) markUnverified(id int32) {
 	if mutant.On(mutant.CrashedReplicaTrusted) {
 		return
 	}
-	if len(t.replicas) > 1 && t.isMember(id) {
+	if len(t.replicas) > 1 && t.isInISROrELR(id) {
 		t.setDirectory(id, metadata.UnverifiedDirectory())
 	}
 }
 
-func (t *target) markVerified(id int32) {
+func (t *partitionChange) markVerified(id int32) {
 	if t.isUnverified(id) {
 		t.setDirectory(id, t.controller.directoryFor(id))
 	}
 }
 
-func (t *target) isUnverified(id int32) bool {
+func (t *partitionChange) isUnverified(id int32) bool {
 	return t.directoryOf(id) == metadata.UnverifiedDirectory()
 }
 
-func (t *target) isMember(id int32) bool {
+func (t *partitionChange) isInISROrELR(id int32) bool {
 	return slices.Contains(t.isr, id) || slices.Contains(t.elr, id)
 }
 
-func (t *target) hasVerifiedISR() bool {
+func (t *partitionChange) hasVerifiedISR() bool {
 	return slices.ContainsFunc(t.isr, func(id int32) bool { return !t.isUnverified(id) })
 }

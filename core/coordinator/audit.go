@@ -7,22 +7,22 @@ func (c *Coordinator[M]) Audit(a *assert.Audit, isLed func(partition int32) bool
 	for id, s := range c.shards.All {
 		name := s.partition.Log.Name
 		switch {
-		case s.over || !s.partition.IsLeader() || !isLed(id):
+		case s.resigned || !s.partition.IsLeader() || !isLed(id):
 			a.Wrong("%s has a coordinator, and this broker does not lead it", name)
-		case s.held.Len() > 0 && !s.awaiting:
-			a.Wrong("%d decisions of %s wait for room, and nobody tells them when there is some", s.held.Len(), name)
-		case a.Quiet && s.held.Len()+s.unsent.Len() > 0:
-			a.Wrong("%d decisions and %d answers of %s still wait", s.held.Len(), s.unsent.Len(), name)
+		case s.blocked.Len() > 0 && !s.awaitsSpace:
+			a.Wrong("%d decisions of %s wait for room, and nobody tells them when there is some", s.blocked.Len(), name)
+		case a.Quiet && s.blocked.Len()+s.pendingCommits.Len() > 0:
+			a.Wrong("%d decisions and %d answers of %s still wait", s.blocked.Len(), s.pendingCommits.Len(), name)
 		case !s.loaded && a.Quiet:
 			a.Wrong("%s is still being read", name)
 		}
-		for _, waits := range s.unsent.All {
+		for _, waits := range s.pendingCommits.All {
 			if !waits.timer.IsSet() {
 				a.Wrong("an answer of %s waits, and its time does not run", name)
 			}
 		}
 		// A timer that has fired may wait for room like a request: then the machine is ahead of its timers.
-		if m, is := any(s.machine).(interface{ Audit(*assert.Audit) }); is && s.loaded && s.held.Len() == 0 {
+		if m, is := any(s.machine).(interface{ Audit(*assert.Audit) }); is && s.loaded && s.blocked.Len() == 0 {
 			m.Audit(a)
 		}
 	}

@@ -22,33 +22,33 @@ type Shard[M Machine] struct {
 	partition   *replica.Partition
 	machine     M
 	loaded      bool
-	over        bool // another epoch began, or the broker stops
+	resigned    bool // another epoch began, or the broker stops
 
-	held     ordered.Queue[*decision] // they wait for room in the journal
-	awaiting bool                     // the journal was asked to say when there is some
+	blocked     ordered.Queue[*decision] // they wait for room in the journal
+	awaitsSpace bool                     // the journal was asked to say when there is some
 
-	batch   *record.Builder // what the present decision appends; nil: nothing yet
-	marker  []byte          // or the end of a transaction
-	answers []func(error)   // what it answers
-	after   []func()        // what follows from it when it is committed
-	unsent  ordered.Map[uint64, *commit]
-	commits uint64
+	batch          *record.Builder // what the present decision appends; nil: nothing yet
+	marker         []byte          // or the end of a transaction
+	responses      []func(error)   // what it answers
+	onCommit       []func()        // what follows from it when it is committed
+	pendingCommits ordered.Map[uint64, *pendingCommit]
+	lastCommitID   uint64
 }
 
 // decision is something to decide that may append records.
 type decision struct {
-	bytes     int  // that its request may add
-	exact     bool // it appends nothing but those bytes
-	transacts bool // what it appends is of a transaction
-	decide    func()
-	refuse    func(error)
+	bytes         int  // that its request may add
+	exact         bool // it appends nothing but those bytes
+	transactional bool // what it appends is of a transaction
+	decide        func()
+	reject        func(error)
 }
 
-// commit is what waits until a decision's records are committed.
-type commit struct {
-	answers []func(error)
-	wait    *replica.Wait
-	timer   task.Timer
+// pendingCommit is what waits until a decision's records are committed.
+type pendingCommit struct {
+	responses []func(error)
+	wait      *replica.Wait
+	timer     task.Timer
 }
 
 func newShard[M Machine](c *Coordinator[M], p *replica.Partition) *Shard[M] {
@@ -66,78 +66,78 @@ func (s *Shard[M]) Partition() int32 { return s.partition.ID }
 
 // Decide has the machine decide: now, or when the journal has room again, in the order of the calls. bytes bounds what the request
 // itself may append. refuse is called instead when nothing can be appended, and then nothing was decided.
-func (s *Shard[M]) Decide(bytes int, decide func(), refuse func(error)) {
-	s.begin(&decision{bytes: bytes, decide: decide, refuse: refuse})
+func (s *Shard[M]) Decide(bytes int, decide func(), reject func(error)) {
+	s.submit(&decision{bytes: bytes, decide: decide, reject: reject})
 }
 
 // DecideExactly is Decide for a decision that appends at most these bytes, whatever the machine's
 // state is. It does not wait for the room that the machine's largest decision needs.
-func (s *Shard[M]) DecideExactly(bytes int, decide func(), refuse func(error)) {
-	s.begin(&decision{bytes: bytes, exact: true, decide: decide, refuse: refuse})
+func (s *Shard[M]) DecideExactly(bytes int, decide func(), reject func(error)) {
+	s.submit(&decision{bytes: bytes, exact: true, decide: decide, reject: reject})
 }
 
-func (s *Shard[M]) begin(d *decision) {
-	if s.held.Len() > 0 || !s.attempt(d) {
-		s.held.Push(d)
-		s.awaitRoom()
+func (s *Shard[M]) submit(d *decision) {
+	if s.blocked.Len() > 0 || !s.tryDecide(d) {
+		s.blocked.Push(d)
+		s.awaitSpace()
 	}
 }
 
 // Look has the machine answer from its state, or decide something that appends nothing. It never waits for room.
 func (s *Shard[M]) Look(decide func()) {
 	decide()
-	s.finish()
+	s.flush()
 }
 
-// attempt makes a decision, or refuses it. False says that the journal has no room for it yet.
-func (s *Shard[M]) attempt(d *decision) bool {
+// tryDecide makes a decision, or refuses it. False says that the journal has no room for it yet.
+func (s *Shard[M]) tryDecide(d *decision) bool {
 	bytes := d.bytes + record.HeaderBytes
 	if !d.exact {
 		// A decision is rejected for its own size only, never for that of the machine's other state.
 		bytes = max(bytes, min(bytes+s.machine.BytesMax(), s.coordinator.options.BatchBytesMax))
 	}
-	err := s.mayAppend(bytes)
-	if err == nil && d.transacts {
+	err := s.checkAppend(bytes)
+	if err == nil && d.transactional {
 		err = s.partition.Log.MayTransact()
 	}
 	if errors.Is(err, storage.ErrBusy) {
 		return false
 	}
 	if err != nil {
-		d.refuse(err)
+		d.reject(err)
 		return true
 	}
 	d.decide()
-	s.finish()
+	s.flush()
 	return true
 }
 
-func (s *Shard[M]) mayAppend(bytes int) error {
-	if s.over {
+func (s *Shard[M]) checkAppend(bytes int) error {
+	if s.resigned {
 		return protocol.ErrNotCoordinator
 	}
-	if most := s.coordinator.options.BatchBytesMax; bytes > most {
-		return fmt.Errorf("%w: a batch of %d bytes, and the limit is %d", protocol.ErrMessageTooLarge, bytes, most)
+	if limit := s.coordinator.options.BatchBytesMax; bytes > limit {
+		return fmt.Errorf("%w: a batch of %d bytes, and the limit is %d", protocol.ErrMessageTooLarge, bytes, limit)
 	}
 	return s.partition.MayAppend(bytes)
 }
 
-func (s *Shard[M]) awaitRoom() {
-	if s.awaiting {
+func (s *Shard[M]) awaitSpace() {
+	if s.awaitsSpace {
 		return
 	}
-	s.awaiting = true
+	s.awaitsSpace = true
 	s.partition.AwaitRoom(func() {
-		s.awaiting = false
-		for s.held.Len() > 0 {
-			if !s.attempt(s.held.First()) {
-				s.awaitRoom()
+		s.awaitsSpace = false
+		for s.blocked.Len() > 0 {
+			if !s.tryDecide(s.blocked.First()) {
+				s.awaitSpace()
 				return
 			}
-			if s.over { // resign has emptied the queue
+			if s.resigned { // resign has emptied the queue
 				return
 			}
-			s.held.Pop()
+			s.blocked.Pop()
 		}
 	})
 }
@@ -152,20 +152,20 @@ func (s *Shard[M]) Append(key, value []byte) {
 
 // Answer has f called when everything that the log holds after this decision is committed. Its error says that this is not known:
 // the partition is led elsewhere now, or it took too long.
-func (s *Shard[M]) Answer(f func(error)) { s.answers = append(s.answers, f) }
+func (s *Shard[M]) Answer(f func(error)) { s.responses = append(s.responses, f) }
 
-// finish appends the decision's records and lets its answers wait for them. An answer may begin the next decision at once.
-func (s *Shard[M]) finish() {
-	answers, after, batch := s.answers, s.after, s.marker
+// flush appends the decision's records and lets its answers wait for them. An answer may begin the next decision at once.
+func (s *Shard[M]) flush() {
+	responses, onCommit, batch := s.responses, s.onCommit, s.marker
 	if s.batch != nil {
 		batch = s.batch.Finish(0)
 	}
-	s.batch, s.marker, s.answers, s.after = nil, nil, nil, nil
+	s.batch, s.marker, s.responses, s.onCommit = nil, nil, nil, nil
 	if batch != nil {
 		if err := s.append(batch); err != nil {
 			// The machine has decided what the log does not hold, so it is built anew.
 			s.coordinator.options.Say(s.partition.ID, fmt.Sprintf("its state is read again, since a record could not be appended: %v", err))
-			for _, f := range answers {
+			for _, f := range responses {
 				f(err)
 			}
 			s.coordinator.LeaderChanged(s.partition)
@@ -179,27 +179,27 @@ func (s *Shard[M]) finish() {
 	if mutant.On(mutant.UncommittedOffsetsTold) && batch == nil {
 		end = 0
 	}
-	if len(after) > 0 {
-		s.follow(s.partition.Log.End(), after)
+	if len(onCommit) > 0 {
+		s.runWhenCommitted(s.partition.Log.End(), onCommit)
 	}
-	if len(answers) == 0 {
+	if len(responses) == 0 {
 		return
 	}
 	if mutant.On(mutant.AnswersWaitForCompany) {
-		s.coordinator.env.Loop.At(s.Now().Add(400*time.Millisecond), func() { s.await(end, answers) })
+		s.coordinator.env.Loop.At(s.Now().Add(400*time.Millisecond), func() { s.respondWhenCommitted(end, responses) })
 		return
 	}
 	if mutant.On(mutant.AnswersWaitLonger) {
-		s.coordinator.env.Loop.At(s.Now().Add(time.Duration(s.commits)*2*time.Millisecond), func() { s.await(end, answers) })
+		s.coordinator.env.Loop.At(s.Now().Add(time.Duration(s.lastCommitID)*2*time.Millisecond), func() { s.respondWhenCommitted(end, responses) })
 		return
 	}
-	s.await(end, answers)
+	s.respondWhenCommitted(end, responses)
 }
 
 func (s *Shard[M]) append(batch []byte) error {
 	h, err := record.ParseHeader(batch)
 	if err == nil && len(batch) > s.coordinator.options.BatchBytesMax {
-		err = s.mayAppend(len(batch))
+		err = s.checkAppend(len(batch))
 	}
 	if err != nil {
 		return err
@@ -208,19 +208,19 @@ func (s *Shard[M]) append(batch []byte) error {
 	return err
 }
 
-// await sends the answers when the high watermark has reached that end of the log.
-func (s *Shard[M]) await(logEnd record.Offset, answers []func(error)) {
-	s.commits++
-	number, c := s.commits, &commit{answers: answers}
-	s.unsent.Set(number, c)
-	end := func(err error) {
-		if _, waits := s.unsent.Get(number); !waits {
+// respondWhenCommitted sends the answers when the high watermark has reached that end of the log.
+func (s *Shard[M]) respondWhenCommitted(logEnd record.Offset, responses []func(error)) {
+	s.lastCommitID++
+	number, c := s.lastCommitID, &pendingCommit{responses: responses}
+	s.pendingCommits.Set(number, c)
+	complete := func(err error) {
+		if _, waits := s.pendingCommits.Get(number); !waits {
 			return
 		}
-		s.unsent.Delete(number)
+		s.pendingCommits.Delete(number)
 		c.wait.GiveUp()
 		c.timer.Stop()
-		for _, f := range c.answers {
+		for _, f := range c.responses {
 			f(err)
 		}
 	}
@@ -228,31 +228,31 @@ func (s *Shard[M]) await(logEnd record.Offset, answers []func(error)) {
 		if err != nil {
 			err = protocol.ErrNotCoordinator
 		}
-		end(err)
+		complete(err)
 	})
 	s.partition.Await(replica.Appended{End: logEnd}, replica.AcksAll, c.wait)
-	if _, waits := s.unsent.Get(number); waits {
+	if _, waits := s.pendingCommits.Get(number); waits {
 		loop := s.coordinator.env.Loop
-		loop.Arm(&c.timer, loop.Now().Add(s.coordinator.options.CommitTimeout), func() { end(protocol.ErrRequestTimedOut) })
+		loop.Arm(&c.timer, loop.Now().Add(s.coordinator.options.CommitTimeout), func() { complete(protocol.ErrRequestTimedOut) })
 	}
 }
 
 // resign ends the machine: it decides nothing more, and what waits gets the error.
 func (s *Shard[M]) resign(err error) {
-	if s.over {
+	if s.resigned {
 		return
 	}
-	s.over = true
-	for _, d := range s.held.Rest() {
-		d.refuse(err)
+	s.resigned = true
+	for _, d := range s.blocked.Rest() {
+		d.reject(err)
 	}
 	s.machine.Resigned(err)
-	unsent := s.unsent
-	s.unsent = ordered.Map[uint64, *commit]{}
+	unsent := s.pendingCommits
+	s.pendingCommits = ordered.Map[uint64, *pendingCommit]{}
 	for _, c := range unsent.All {
 		c.wait.GiveUp()
 		c.timer.Stop()
-		for _, f := range c.answers {
+		for _, f := range c.responses {
 			f(err)
 		}
 	}
@@ -264,12 +264,12 @@ func (s *Shard[M]) Now() task.Instant { return s.coordinator.env.Loop.Now() }
 // Wall returns the time of day.
 func (s *Shard[M]) Wall() env.Timestamp { return s.coordinator.env.Clock.Wall() }
 
-// stoodStill is how late a timer may be before the loop counts as having stood still, and stoodStillMost how much more time
+// stallThreshold is how late a timer may be before the loop counts as having stood still, and maxStallExtension how much more time
 // a timer gets for it at most.
 const (
-	stoodStill     = time.Second
-	stoodStillMost = 30 * time.Second
-	refusedAgain   = time.Second
+	stallThreshold       = time.Second
+	maxStallExtension    = 30 * time.Second
+	rejectedTimerBackoff = time.Second
 )
 
 // At has decide called as a decision of its own at the instant, or later if nothing can be appended then. When the loop stood still,
@@ -282,20 +282,20 @@ func (s *Shard[M]) At(when task.Instant, decide func()) *task.Timer {
 
 func (s *Shard[M]) arm(timer *task.Timer, when task.Instant, decide func()) {
 	s.coordinator.env.Loop.Arm(timer, when, func() {
-		if s.over {
+		if s.resigned {
 			return
 		}
 		now := s.Now()
-		if late := now.Sub(when); late > stoodStill {
-			s.arm(timer, now.Add(min(late, stoodStillMost)), decide)
+		if late := now.Sub(when); late > stallThreshold {
+			s.arm(timer, now.Add(min(late, maxStallExtension)), decide)
 			return
 		}
 		s.Decide(0, decide, func(error) {
 			if mutant.On(mutant.RefusedExpiryForgotten) {
 				return
 			}
-			if !s.over && !timer.IsSet() {
-				s.arm(timer, s.Now().Add(refusedAgain), decide)
+			if !s.resigned && !timer.IsSet() {
+				s.arm(timer, s.Now().Add(rejectedTimerBackoff), decide)
 			}
 		})
 	})

@@ -13,8 +13,8 @@ import (
 	"barnabas/core/task"
 )
 
-// loadAgain is how long a load waits when the log can't be read: there may be no descriptor for its file, or the disk may hang.
-const loadAgain = 100 * time.Millisecond
+// loadRetryBackoff is how long a load waits when the log can't be read: there may be no descriptor for its file, or the disk may hang.
+const loadRetryBackoff = 100 * time.Millisecond
 
 // load replays the log as of the election into the machine. Nothing that waits is held across a turn but offsets: the shard may be
 // over when the task goes on.
@@ -22,20 +22,20 @@ func (s *Shard[M]) load(t *task.Task) {
 	log := s.partition.Log
 	release := log.HoldCompaction() // a record that deletes a key must not go before the key's older one was replayed
 	defer release()
-	said := false
-	for at, end := log.Start(), log.End(); at < end && !s.over; t.Yield() {
-		next, err := s.replay(t, at, end)
-		if s.over {
+	logged := false
+	for at, end := log.Start(), log.End(); at < end && !s.resigned; t.Yield() {
+		next, err := s.replayChunk(t, at, end)
+		if s.resigned {
 			return
 		}
 		if err != nil {
-			if !said {
+			if !logged {
 				s.coordinator.options.Say(s.partition.ID, fmt.Sprintf("offset %d can't be replayed: %v", at, err))
 			}
 			// What is damaged is passed over. Any other error may go away: going on without those records would lose what clients were told.
-			said, next = true, log.PastDamage(at)
+			logged, next = true, log.PastDamage(at)
 			if next == at {
-				t.Sleep(s.Now().Add(loadAgain))
+				t.Sleep(s.Now().Add(loadRetryBackoff))
 				continue
 			}
 		}
@@ -47,15 +47,15 @@ func (s *Shard[M]) load(t *task.Task) {
 			break
 		}
 	}
-	if !s.over {
+	if !s.resigned {
 		s.loaded = true
 		s.machine.Loaded()
-		s.finish()
+		s.flush()
 	}
 }
 
-// replay reads one piece of the log and returns where the next begins. It is small, so that loading a long log holds up nobody.
-func (s *Shard[M]) replay(t *task.Task, at, end record.Offset) (record.Offset, error) {
+// replayChunk reads one piece of the log and returns where the next begins. It is small, so that loading a long log holds up nobody.
+func (s *Shard[M]) replayChunk(t *task.Task, at, end record.Offset) (record.Offset, error) {
 	slice, loadBytes := &storage.Slice{}, s.coordinator.env.Limits.Of(env.LimitGroupLoad)
 	err := s.partition.Log.Read(slice, at, end, loadBytes, true)
 	if errors.Is(err, storage.ErrNotInMemory) {
@@ -69,7 +69,7 @@ func (s *Shard[M]) replay(t *task.Task, at, end record.Offset) (record.Offset, e
 			}
 			return at, err
 		}
-		if s.over {
+		if s.resigned {
 			return at, nil
 		}
 		err = s.partition.Log.Read(slice, at, end, loadBytes, true)

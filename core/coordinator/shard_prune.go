@@ -8,7 +8,7 @@ import (
 
 // Prune deletes the records before the offset, which are committed. The machine says that nobody needs them: it would be built without them.
 func (s *Shard[M]) Prune(before record.Offset) {
-	if s.over || before <= s.partition.Log.Start() {
+	if s.resigned || before <= s.partition.Log.Start() {
 		return
 	}
 	if _, err := s.partition.DeleteRecords(min(before, s.partition.HighWatermark())); err != nil {

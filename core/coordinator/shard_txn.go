@@ -6,8 +6,8 @@ import (
 )
 
 // DecideWithin is DecideExactly for what a producer's transaction writes, or for its end.
-func (s *Shard[M]) DecideWithin(bytes int, decide func(), refuse func(error)) {
-	s.begin(&decision{bytes: bytes, exact: true, transacts: true, decide: decide, refuse: refuse})
+func (s *Shard[M]) DecideWithin(bytes int, decide func(), reject func(error)) {
+	s.submit(&decision{bytes: bytes, exact: true, transactional: true, decide: decide, reject: reject})
 }
 
 // Within has what the present decision appends belong to a producer's transaction. It comes before the first record.
@@ -32,14 +32,14 @@ func (s *Shard[M]) End(producer int64, epoch int16, m record.Marker) {
 
 // Committed has f called when everything that the log holds after this decision is committed, however long that takes. If another leader
 // epoch begins before, it is not called: whoever coordinates then finds in the log what follows.
-func (s *Shard[M]) Committed(f func()) { s.after = append(s.after, f) }
+func (s *Shard[M]) Committed(f func()) { s.onCommit = append(s.onCommit, f) }
 
-func (s *Shard[M]) follow(end record.Offset, after []func()) {
+func (s *Shard[M]) runWhenCommitted(end record.Offset, callbacks []func()) {
 	wait := replica.NewWait(func(err error) {
-		if err != nil || s.over {
+		if err != nil || s.resigned {
 			return
 		}
-		for _, f := range after {
+		for _, f := range callbacks {
 			f()
 		}
 	})
@@ -53,7 +53,7 @@ func (s *Shard[M]) Epoch() int32 {
 }
 
 // IsOver says whether this broker has stopped coordinating the partition, or begun another epoch.
-func (s *Shard[M]) IsOver() bool { return s.over }
+func (s *Shard[M]) IsOver() bool { return s.resigned }
 
 // CheckEnd says whether the end of a producer's transaction may be appended. Errors: as of Log.CheckMarker.
 func (s *Shard[M]) CheckEnd(producer int64, epoch int16, coordinator int32, version int16) error {

@@ -10,16 +10,16 @@ import (
 func (s *Groups) List(m *protocol.ListGroupsRequest, rows []protocol.ListedGroup) []protocol.ListedGroup {
 	for id, g := range s.groups.All {
 		row := protocol.ListedGroup{GroupId: id}
-		row.GroupType, row.ProtocolType, row.GroupState = g.kind().names()
-		if isAskedFor(m.StatesFilter, row.GroupState) && isAskedFor(m.TypesFilter, row.GroupType) {
+		row.GroupType, row.ProtocolType, row.GroupState = g.typed().listing()
+		if matchesFilter(m.StatesFilter, row.GroupState) && matchesFilter(m.TypesFilter, row.GroupType) {
 			rows = append(rows, row)
 		}
 	}
 	return rows
 }
 
-// isAskedFor says whether a filter lets the name through. Its case does not count, and an empty filter lets everything through.
-func isAskedFor(filter []string, name string) bool {
+// matchesFilter says whether a filter lets the name through. Its case does not count, and an empty filter lets everything through.
+func matchesFilter(filter []string, name string) bool {
 	return len(filter) == 0 || slices.ContainsFunc(filter, func(f string) bool { return equalFold(f, name) })
 }
 
@@ -45,10 +45,10 @@ func (s *Groups) Describe(id string, version int16, reply func(*protocol.Describ
 	row := &protocol.DescribeGroupsDescribedGroup{}
 	row.Default()
 	row.GroupId, row.GroupState = id, stateDead
-	defer later(s, reply, row)
+	defer respondOnCommit(s, reply, row)
 	g := s.groups.At(id)
-	if g == nil || g.modern != nil {
-		if version >= describeUnknownSince {
+	if g == nil || g.serverSide != nil {
+		if version >= describeGroupNotFoundVersion {
 			row.ErrorCode, row.ErrorMessage = protocol.ErrGroupIdNotFound, protocol.String("there is no group "+id+" of the classic protocol")
 		}
 		return
@@ -60,66 +60,66 @@ func (s *Groups) Describe(id string, version int16, reply func(*protocol.Describ
 	}
 	for _, m := range c.members.All {
 		member := protocol.DescribedGroupMember{
-			MemberId: m.id, GroupInstanceId: m.instance, ClientId: m.client.ID, ClientHost: m.client.Host,
+			MemberId: m.id, GroupInstanceId: m.instanceID, ClientId: m.client.ID, ClientHost: m.client.Host,
 			MemberAssignment: m.assignment,
 		}
 		if c.state == stateStable {
-			member.MemberMetadata, _ = m.has(c.protocol.Value)
+			member.MemberMetadata, _ = m.protocolMetadata(c.protocol.Value)
 		}
 		row.Members = append(row.Members, member)
 	}
 }
 
-// describeUnknownSince is the version of DescribeGroups from which on a group that does not exist is an error. Before, it was a dead one.
-const describeUnknownSince = 6
+// describeGroupNotFoundVersion is the version of DescribeGroups from which on a group that does not exist is an error. Before, it was a dead one.
+const describeGroupNotFoundVersion = 6
 
 // Delete removes a group without members, and its offsets, including those in open transactions.
 // What others keep of a share group goes first.
 func (s *Groups) Delete(id string, reply func(*protocol.DeletableGroupResult, error)) {
 	row := &protocol.DeletableGroupResult{GroupId: id}
-	if c, err := s.restingShare(id); err == nil && !c.states.isEmpty() {
-		c.endAll(func(err error) {
+	if c, err := s.findEmptyShareGroup(id); err == nil && !c.stateMetadata.isEmpty() {
+		c.deleteAllStates(func(err error) {
 			switch {
 			case err != nil:
 				reply(nil, err)
-			case c.isCurrent() && c.size() == 0 && !c.states.isEmpty():
+			case c.isCurrent() && c.numMembers() == 0 && !c.stateMetadata.isEmpty():
 				row.ErrorCode = protocol.ErrCoordinatorNotAvailable
-				later(s, reply, row)
+				respondOnCommit(s, reply, row)
 			default:
 				s.Delete(id, reply)
 			}
 		})
 		return
 	}
-	defer later(s, reply, row)
+	defer respondOnCommit(s, reply, row)
 	g, pending := s.groups.At(id), s.pendingOffsets(id)
 	switch {
 	case g == nil && len(pending) == 0:
 		row.ErrorCode = protocol.ErrGroupIdNotFound
 		return
 	case g == nil:
-		g = s.obtain(id)
-	case g.kind().size() > 0:
+		g = s.getOrCreate(id)
+	case g.typed().numMembers() > 0:
 		row.ErrorCode = protocol.ErrNonEmptyGroup
 		return
 	}
 	for _, key := range pending {
-		s.dropOffset(g, key.Topic, key.Partition)
+		s.deleteOffset(g, key.Topic, key.Partition)
 	}
 	for _, topic := range append([]string(nil), g.offsets.Keys()...) {
 		for _, partition := range append([]int32(nil), g.offsets.At(topic).partitions.Keys()...) {
-			s.dropOffset(g, topic, partition)
+			s.deleteOffset(g, topic, partition)
 		}
 	}
-	s.dropGroup(g)
+	s.deleteGroup(g)
 }
 
-// dropGroup writes down that a group without members and offsets is gone. Its alarms end: they would act on the next group of that name.
-func (s *Groups) dropGroup(g *group) {
-	g.classic.stop()
-	g.classic.drop()
-	if g.modern != nil {
-		g.modern.drop()
+// deleteGroup writes down that a group without members and offsets is gone. Its alarms end: they would act on the next group of that name.
+func (s *Groups) deleteGroup(g *group) {
+	g.classic.stopTimers()
+	g.classic.writeTombstones()
+	if g.serverSide != nil {
+		g.serverSide.writeTombstones()
 	}
 	s.groups.Delete(g.id)
 }
@@ -127,14 +127,14 @@ func (s *Groups) dropGroup(g *group) {
 // OffsetsBytes bounds what it takes to write down that all offsets of a group are gone.
 func (s *Groups) OffsetsBytes(id string) (n int) {
 	for _, key := range s.pendingOffsets(id) {
-		n += memberOverhead + len(id) + len(key.Topic)
+		n += memberOverheadBytes + len(id) + len(key.Topic)
 	}
 	g := s.groups.At(id)
 	if g == nil {
 		return n
 	}
 	for topic, t := range g.offsets.All {
-		n += t.partitions.Len() * (memberOverhead + len(id) + len(topic))
+		n += t.partitions.Len() * (memberOverheadBytes + len(id) + len(topic))
 	}
 	return n
 }

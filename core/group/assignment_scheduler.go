@@ -12,23 +12,23 @@ type assignmentJob[T assignable[T]] struct {
 
 // assignableGroup is a consumer, share or streams group, as an assignmentScheduler sees it.
 type assignableGroup[T assignable[T]] interface {
-	times() Times
+	timeouts() Times
 	isCurrent() bool
-	update(changed bool)
+	updateGroupEpoch(changed bool)
 	newAssignmentJob() assignmentJob[T]
 	// isUpToDate reports whether the group still needs the result of the job.
 	isUpToDate(job assignmentJob[T]) bool
 	// hasTarget reports whether the log already holds this target for the member.
 	hasTarget(member string, target sortedSet[T]) bool
 	putTarget(member string, target sortedSet[T])
-	putTargetEpoch(epoch int32)
+	putAssignmentEpoch(epoch int32)
 }
 
 // assignmentScheduler computes and stores the target assignments of one group.
 type assignmentScheduler[T assignable[T]] struct {
 	isBusy       bool // a background computation is scheduled or running
 	lastAssigned task.Instant
-	timer        alarm
+	timer        timer
 }
 
 // assignNow computes and stores a target within the current decision.
@@ -44,7 +44,7 @@ func (p *assignmentScheduler[T]) assignInBackground(s *Groups, g assignableGroup
 		return
 	}
 	p.isBusy = true
-	wait := g.times().AssignmentInterval - s.host.Now().Sub(p.lastAssigned)
+	wait := g.timeouts().AssignmentInterval - s.host.Now().Sub(p.lastAssigned)
 	p.timer.set(s.host, max(wait, 0), func() {
 		job := g.newAssignmentJob()
 		var targets []sortedSet[T]
@@ -55,7 +55,7 @@ func (p *assignmentScheduler[T]) assignInBackground(s *Groups, g assignableGroup
 			case g.isUpToDate(job):
 				p.store(s, g, job, targets)
 			default:
-				g.update(false) // members or topics changed during the computation
+				g.updateGroupEpoch(false) // members or topics changed during the computation
 			}
 		}
 		s.options.Work.Do(func(int) { targets = job.compute() }).Then(func(task.Done, error) {
@@ -72,5 +72,5 @@ func (p *assignmentScheduler[T]) store(s *Groups, g assignableGroup[T], job assi
 			g.putTarget(member, targets[i])
 		}
 	}
-	g.putTargetEpoch(job.epoch)
+	g.putAssignmentEpoch(job.epoch)
 }

@@ -14,76 +14,76 @@ const (
 // AssignorShare is the assignor of share groups, as Kafka calls it.
 const AssignorShare = "simple"
 
-// solve returns the partitions that each member is to have.
-func (p *puzzle) solve() []places {
-	p.findReaders()
-	var all [][]place
+// assignConsumer returns the partitions that each member is to have.
+func (p *assignmentInput) assignConsumer() []partitionSet {
+	p.findSubscribers()
+	var all [][]topicPartition
 	if p.assignor == AssignorRange {
-		all = p.inRanges()
+		all = p.assignRange()
 	} else {
-		all = p.evenly()
+		all = p.assignUniform()
 	}
-	solution := make([]places, len(all))
+	targets := make([]partitionSet, len(all))
 	for i := range all {
-		solution[i] = newSortedSet(all[i])
+		targets[i] = newSortedSet(all[i])
 	}
-	return solution
+	return targets
 }
 
-// inRanges gives the readers of a topic one range of its partitions each. Readers of the same topics get the same ranges of them.
-func (p *puzzle) inRanges() [][]place {
-	all := make([][]place, len(p.members))
+// assignRange gives the readers of a topic one range of its partitions each. Readers of the same topics get the same ranges of them.
+func (p *assignmentInput) assignRange() [][]topicPartition {
+	all := make([][]topicPartition, len(p.members))
 	for i := range p.topics {
 		t := &p.topics[i]
-		readers := slices.Clone(t.readers)
-		slices.SortStableFunc(readers, func(a, b int) int { return p.compare(a, b) })
+		subscribers := slices.Clone(t.subscribers)
+		slices.SortStableFunc(subscribers, func(a, b int) int { return p.compareMembers(a, b) })
 		next := int32(0)
-		for n, reader := range readers {
-			left := int32(len(readers) - n)
+		for n, subscriber := range subscribers {
+			left := int32(len(subscribers) - n)
 			for end := next + (t.partitions-next+left-1)/left; next < end; next++ {
-				all[reader] = append(all[reader], place{topic: t.id, partition: next})
+				all[subscriber] = append(all[subscriber], topicPartition{topic: t.id, partition: next})
 			}
 		}
 	}
 	return all
 }
 
-// compare orders members by what outlives a restart: by group.instance.id, and those without one behind, by member id.
-func (p *puzzle) compare(a, b int) int {
+// compareMembers orders members by what outlives a restart: by group.instance.id, and those without one behind, by member id.
+func (p *assignmentInput) compareMembers(a, b int) int {
 	x, y := &p.members[a], &p.members[b]
 	switch {
-	case x.instance.Valid && y.instance.Valid:
-		return cmp.Compare(x.instance.Value, y.instance.Value)
-	case x.instance.Valid:
+	case x.instanceID.Valid && y.instanceID.Valid:
+		return cmp.Compare(x.instanceID.Value, y.instanceID.Value)
+	case x.instanceID.Valid:
 		return -1
-	case y.instance.Valid:
+	case y.instanceID.Valid:
 		return 1
 	}
 	return cmp.Compare(x.id, y.id)
 }
 
-// sharing is a uniform assignment in the making.
-type sharing struct {
-	puzzle *puzzle
+// uniformAssignor is a uniform assignment in the making.
+type uniformAssignor struct {
+	input  *assignmentInput
 	load   []int   // partitions of each member
 	owners [][]int // topic → partition → member, or nobody
 }
 
-const nobody = -1
+const noMember = -1
 
-// evenly gives all members as many partitions as the others, as far as they read the same topics. They keep what they have, unless others
+// assignUniform gives all members as many partitions as the others, as far as they read the same topics. They keep what they have, unless others
 // have less.
-func (p *puzzle) evenly() [][]place {
-	s := &sharing{puzzle: p, load: make([]int, len(p.members)), owners: make([][]int, len(p.topics))}
+func (p *assignmentInput) assignUniform() [][]topicPartition {
+	s := &uniformAssignor{input: p, load: make([]int, len(p.members)), owners: make([][]int, len(p.topics))}
 	for i := range p.topics {
-		s.owners[i] = slices.Repeat([]int{nobody}, int(p.topics[i].partitions))
+		s.owners[i] = slices.Repeat([]int{noMember}, int(p.topics[i].partitions))
 	}
-	s.keep()
+	s.keepPrevious()
 	for i := range p.topics {
 		for partition, owner := range s.owners[i] {
-			if owner == nobody {
-				if reader := s.least(p.topics[i].readers); reader != nobody {
-					s.give(i, partition, reader)
+			if owner == noMember {
+				if subscriber := s.leastLoaded(p.topics[i].subscribers); subscriber != noMember {
+					s.assign(i, partition, subscriber)
 				}
 			}
 		}
@@ -91,117 +91,117 @@ func (p *puzzle) evenly() [][]place {
 	for moved := true; moved; {
 		moved = false
 		for i := range p.topics {
-			for s.even(i) {
+			for s.moveOne(i) {
 				moved = true
 			}
 		}
 	}
-	all := make([][]place, len(p.members))
+	all := make([][]topicPartition, len(p.members))
 	for i := range p.topics {
 		for partition, owner := range s.owners[i] {
-			if owner != nobody {
-				all[owner] = append(all[owner], place{topic: p.topics[i].id, partition: int32(partition)})
+			if owner != noMember {
+				all[owner] = append(all[owner], topicPartition{topic: p.topics[i].id, partition: int32(partition)})
 			}
 		}
 	}
 	return all
 }
 
-// keep lets members have what they had before, if they still read it.
-func (s *sharing) keep() {
-	p := s.puzzle
-	at := make(map[place]int, len(p.topics))
+// keepPrevious lets members have what they had before, if they still read it.
+func (s *uniformAssignor) keepPrevious() {
+	p := s.input
+	at := make(map[topicPartition]int, len(p.topics))
 	for i := range p.topics {
-		at[place{topic: p.topics[i].id}] = i
+		at[topicPartition{topic: p.topics[i].id}] = i
 	}
 	for member := range p.members {
-		for _, had := range p.members[member].before {
-			i, exists := at[place{topic: had.topic}]
-			if !exists || had.partition >= p.topics[i].partitions || s.owners[i][had.partition] != nobody {
+		for _, had := range p.members[member].previous {
+			i, exists := at[topicPartition{topic: had.topic}]
+			if !exists || had.partition >= p.topics[i].partitions || s.owners[i][had.partition] != noMember {
 				continue
 			}
-			if _, reads := slices.BinarySearch(p.topics[i].readers, member); reads {
-				s.give(i, int(had.partition), member)
+			if _, reads := slices.BinarySearch(p.topics[i].subscribers, member); reads {
+				s.assign(i, int(had.partition), member)
 			}
 		}
 	}
 }
 
-func (s *sharing) give(topic, partition, member int) {
-	if old := s.owners[topic][partition]; old != nobody {
+func (s *uniformAssignor) assign(topic, partition, member int) {
+	if old := s.owners[topic][partition]; old != noMember {
 		s.load[old]--
 	}
 	s.owners[topic][partition] = member
 	s.load[member]++
 }
 
-// least returns the first of the members with the fewest partitions.
-func (s *sharing) least(members []int) int {
-	least := nobody
+// leastLoaded returns the first of the members with the fewest partitions.
+func (s *uniformAssignor) leastLoaded(members []int) int {
+	best := noMember
 	for _, m := range members {
-		if least == nobody || s.load[m] < s.load[least] {
-			least = m
+		if best == noMember || s.load[m] < s.load[best] {
+			best = m
 		}
 	}
-	return least
+	return best
 }
 
-// even moves one partition of a topic from the member with the most partitions to the one with the fewest, if that makes them more alike.
-func (s *sharing) even(topic int) bool {
-	least, from := s.least(s.puzzle.topics[topic].readers), nobody
+// moveOne moves one partition of a topic from the member with the most partitions to the one with the fewest, if that makes them more alike.
+func (s *uniformAssignor) moveOne(topic int) bool {
+	to, from := s.leastLoaded(s.input.topics[topic].subscribers), noMember
 	for partition, owner := range s.owners[topic] {
-		if owner != nobody && (from == nobody || s.load[owner] >= s.load[s.owners[topic][from]]) {
+		if owner != noMember && (from == noMember || s.load[owner] >= s.load[s.owners[topic][from]]) {
 			from = partition
 		}
 	}
-	if from == nobody || s.load[s.owners[topic][from]]-s.load[least] < 2 {
+	if from == noMember || s.load[s.owners[topic][from]]-s.load[to] < 2 {
 		return false
 	}
-	s.give(topic, from, least)
+	s.assign(topic, from, to)
 	return true
 }
 
-// share returns the partitions that each member is to have. First each partition gets one member, as if the others could not read it too. Then
+// assignShare returns the partitions that each member is to have. First each partition gets one member, as if the others could not read it too. Then
 // everybody who has got none joins where the fewest are, so that no member idles, and no partition has two members more than another one.
-func (p *puzzle) share() []places {
-	p.findReaders()
-	all := p.evenly()
-	crowd, begun := make(map[place]int), make(map[place]bool)
+func (p *assignmentInput) assignShare() []partitionSet {
+	p.findSubscribers()
+	all := p.assignUniform()
+	memberCount, initialized := make(map[topicPartition]int), make(map[topicPartition]bool)
 	for i := range p.topics {
-		for _, at := range p.topics[i].begun {
-			begun[at] = true
+		for _, at := range p.topics[i].initialized {
+			initialized[at] = true
 		}
 	}
 	for i := range all {
-		all[i] = slices.DeleteFunc(all[i], func(at place) bool { return !begun[at] })
+		all[i] = slices.DeleteFunc(all[i], func(at topicPartition) bool { return !initialized[at] })
 		for _, at := range all[i] {
-			crowd[at]++
+			memberCount[at]++
 		}
 	}
-	choices := make([][]place, len(p.members))
+	choices := make([][]topicPartition, len(p.members))
 	for i := range p.topics {
-		for _, reader := range p.topics[i].readers {
-			if len(all[reader]) == 0 {
-				choices[reader] = append(choices[reader], p.topics[i].begun...)
+		for _, subscriber := range p.topics[i].subscribers {
+			if len(all[subscriber]) == 0 {
+				choices[subscriber] = append(choices[subscriber], p.topics[i].initialized...)
 			}
 		}
 	}
 	for i := range p.members {
-		var best place
+		var best topicPartition
 		for n, at := range choices[i] {
-			_, had := slices.BinarySearchFunc(p.members[i].before, at, place.compare)
-			if n == 0 || crowd[at] < crowd[best] || had && crowd[at] == crowd[best] {
+			_, had := slices.BinarySearchFunc(p.members[i].previous, at, topicPartition.compare)
+			if n == 0 || memberCount[at] < memberCount[best] || had && memberCount[at] == memberCount[best] {
 				best = at
 			}
 		}
 		if len(choices[i]) > 0 {
 			all[i] = append(all[i], best)
-			crowd[best]++
+			memberCount[best]++
 		}
 	}
-	solution := make([]places, len(all))
+	targets := make([]partitionSet, len(all))
 	for i := range all {
-		solution[i] = newSortedSet(all[i])
+		targets[i] = newSortedSet(all[i])
 	}
-	return solution
+	return targets
 }

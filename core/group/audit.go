@@ -12,53 +12,53 @@ func (s *Groups) Audit(a *assert.Audit) {
 		if g.id != id {
 			a.Wrong("group %s is found as %s", g.id, id)
 		}
-		switch k := g.kind().(type) {
-		case *classic:
+		switch k := g.typed().(type) {
+		case *classicGroup:
 			k.audit(a)
-		case *consumer:
+		case *consumerGroup:
 			k.audit(a)
-		case *share:
+		case *shareGroup:
 			k.audit(a)
-		case *streams:
+		case *streamsGroup:
 			k.audit(a)
 		}
 	}
-	if a.Quiet && s.absent.Len() > 0 {
-		a.Wrong("%d requests still wait for other brokers", s.absent.Len())
+	if a.Quiet && s.remoteRequests.Len() > 0 {
+		a.Wrong("%d requests still wait for other brokers", s.remoteRequests.Len())
 	}
 }
 
-func (c *classic) audit(a *assert.Audit) {
+func (c *classicGroup) audit(a *assert.Audit) {
 	id := c.group.id
-	for instance, at := range c.static.All {
-		if m := c.members.At(at); m == nil || m.instance.Value != instance {
-			a.Wrong("group %s: the instance id %s stands for member %s, which is not there or has another one", id, instance, at)
+	for instanceID, at := range c.staticMembers.All {
+		if m := c.members.At(at); m == nil || m.instanceID.Value != instanceID {
+			a.Wrong("group %s: the instance id %s stands for member %s, which is not there or has another one", id, instanceID, at)
 		}
 	}
-	for _, at := range c.unsynced.Keys() {
+	for _, at := range c.pendingSync.Keys() {
 		if c.members.At(at) == nil {
 			a.Wrong("group %s waits for member %s, which is gone", id, at)
 		}
 	}
 	for _, m := range c.members.All {
-		if !m.session.isSet() && m.join == nil && m.sync == nil {
+		if !m.sessionTimer.isSet() && m.awaitingJoin == nil && m.awaitingSync == nil {
 			a.Wrong("group %s, %s: nobody gives member %s up if it is silent", id, c.state, m.id)
 		}
 	}
 	switch {
 	case c.members.Len() > 0 && c.members.At(c.leader) == nil:
 		a.Wrong("group %s has members, and its leader %q is none of them", id, c.leader)
-	case c.state == statePreparing && !c.joinAlarm.isSet():
+	case c.state == statePreparingRebalance && !c.joinTimer.isSet():
 		a.Wrong("group %s prepares a generation, and nothing begins it when the time is up", id)
-	case c.state == stateCompleting && c.unsynced.Len() > 0 && !c.syncAlarm.isSet():
-		a.Wrong("group %s waits without end for %d members to ask for their part", id, c.unsynced.Len())
+	case c.state == stateCompletingRebalance && c.pendingSync.Len() > 0 && !c.syncTimer.isSet():
+		a.Wrong("group %s waits without end for %d members to ask for their part", id, c.pendingSync.Len())
 	}
 }
 
-func (c *consumer) audit(a *assert.Audit) {
-	id, owned, readers := c.group.id, 0, make(map[*subscription]int)
+func (c *consumerGroup) audit(a *assert.Audit) {
+	id, owned, subscribers := c.group.id, 0, make(map[*subscription]int)
 	for _, m := range c.members.All {
-		for _, has := range []places{m.assigned, m.revoking} {
+		for _, has := range []partitionSet{m.assigned, m.revoking} {
 			owned += len(has)
 			for _, p := range has {
 				if owner := c.owners[p.key()]; owner != m.id {
@@ -66,11 +66,11 @@ func (c *consumer) audit(a *assert.Audit) {
 				}
 			}
 		}
-		if instance := m.instance(); instance.Valid && c.static.At(instance.Value) != m.id {
-			a.Wrong("group %s: member %s is not found by its instance id %s", id, m.id, instance.Value)
+		if instanceID := m.instanceID(); instanceID.Valid && c.staticMembers.At(instanceID.Value) != m.id {
+			a.Wrong("group %s: member %s is not found by its instance id %s", id, m.id, instanceID.Value)
 		}
-		if m.reads != nil {
-			readers[m.reads]++
+		if m.subscription != nil {
+			subscribers[m.subscription]++
 		}
 		m.audit(a, id)
 	}
@@ -78,8 +78,8 @@ func (c *consumer) audit(a *assert.Audit) {
 		a.Wrong("group %s: members have %d partitions, and %d have owners", id, owned, len(c.owners))
 	}
 	for _, s := range c.subscriptions.All {
-		if s.members != readers[s] {
-			a.Wrong("group %s: %d members read %q, and %d are counted", id, readers[s], s.names, s.members)
+		if s.members != subscribers[s] {
+			a.Wrong("group %s: %d members read %q, and %d are counted", id, subscribers[s], s.names, s.members)
 		}
 	}
 }
@@ -88,44 +88,44 @@ func (c *consumer) audit(a *assert.Audit) {
 func (m *consumerMember) audit(a *assert.Audit, group string) {
 	revokes := m.state == memberUnrevoked
 	switch {
-	case !m.session.isSet():
+	case !m.sessionTimer.isSet():
 		a.Wrong("group %s: nobody gives member %s up if it is silent", group, m.id)
-	case !m.isClassic() && m.rebalance.isSet() != revokes:
-		a.Wrong("group %s: member %s has partitions to give up: %t, and a time limit for that: %t", group, m.id, revokes, m.rebalance.isSet())
+	case !m.isClassic() && m.rebalanceTimer.isSet() != revokes:
+		a.Wrong("group %s: member %s has partitions to give up: %t, and a time limit for that: %t", group, m.id, revokes, m.rebalanceTimer.isSet())
 	}
 }
 
-func (c *share) audit(a *assert.Audit) {
+func (c *shareGroup) audit(a *assert.Audit) {
 	for _, m := range c.members.All {
-		if !m.session.isSet() {
+		if !m.sessionTimer.isSet() {
 			a.Wrong("share group %s: nobody gives member %s up if it is silent", c.group.id, m.id)
 		}
 	}
-	if len(c.states.beginning)+len(c.states.ending) > 0 && !c.asks && !c.again.isSet() {
-		a.Wrong("share group %s: %d states are to begin, and %d topics' to end, and nobody asks for it", c.group.id, len(c.states.beginning), len(c.states.ending))
+	if len(c.stateMetadata.initializing)+len(c.stateMetadata.deleting) > 0 && !c.hasRequestInFlight && !c.retryTimer.isSet() {
+		a.Wrong("share group %s: %d states are to begin, and %d topics' to end, and nobody asks for it", c.group.id, len(c.stateMetadata.initializing), len(c.stateMetadata.deleting))
 	}
 }
 
-func (c *streams) audit(a *assert.Audit) {
-	id, taken := c.group.id, make(map[spot]bool)
+func (c *streamsGroup) audit(a *assert.Audit) {
+	id, taken := c.group.id, make(map[taskID]bool)
 	for _, m := range c.members.All {
 		for _, tasks := range []taskSet{m.assigned, m.revoking} {
 			for _, t := range tasks {
-				taken[t.spot] = true
-				if !slices.Contains(c.holders[t.spot], holder{m.id, t.role}) {
+				taken[t.taskID] = true
+				if !slices.Contains(c.owners[t.taskID], taskOwner{m.id, t.role}) {
 					a.Wrong("streams group %s: member %s has task %s_%d, and does not count as its holder", id, m.id, t.subtopology, t.partition)
 				}
 			}
 		}
 		revokes := m.state == memberUnrevoked
 		switch {
-		case !m.session.isSet():
+		case !m.sessionTimer.isSet():
 			a.Wrong("streams group %s: nobody gives member %s up if it is silent", id, m.id)
-		case m.rebalance.isSet() != revokes:
-			a.Wrong("streams group %s: member %s has tasks to give up: %t, and a time limit for that: %t", id, m.id, revokes, m.rebalance.isSet())
+		case m.rebalanceTimer.isSet() != revokes:
+			a.Wrong("streams group %s: member %s has tasks to give up: %t, and a time limit for that: %t", id, m.id, revokes, m.rebalanceTimer.isSet())
 		}
 	}
-	if len(taken) != len(c.holders) {
-		a.Wrong("streams group %s: members have %d tasks, and %d have holders", id, len(taken), len(c.holders))
+	if len(taken) != len(c.owners) {
+		a.Wrong("streams group %s: members have %d tasks, and %d have holders", id, len(taken), len(c.owners))
 	}
 }

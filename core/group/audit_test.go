@@ -11,7 +11,7 @@ import (
 
 // What a coordinator reads from its log must not stay in the log's memory, which is used again.
 func TestAMemberIsNotReadIntoTheLogsMemory(t *testing.T) {
-	s, subscription := newWorld(t).groups, []byte{0, 1, 0, 0, 0, 0}
+	s, subscription := newHarness(t).groups, []byte{0, 1, 0, 0, 0, 0}
 	key, err := protocol.AppendKey(nil, &protocol.ConsumerGroupMemberMetadataKey{GroupId: "g", MemberId: "m"})
 	if err != nil {
 		t.Fatal(err)
@@ -26,18 +26,18 @@ func TestAMemberIsNotReadIntoTheLogsMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	clear(value)
-	if got := s.groups.At("g").consumer().members.At("m").metadata.ClassicMemberMetadata.SupportedProtocols[0].Metadata; !bytes.Equal(got, subscription) {
+	if got := s.groups.At("g").asConsumer().members.At("m").metadata.ClassicMemberMetadata.SupportedProtocols[0].Metadata; !bytes.Equal(got, subscription) {
 		t.Errorf("the member's subscription has become %v", got)
 	}
 }
 
 func TestAnAuditFindsMembersThatNobodyGivesUp(t *testing.T) {
-	s := newWorld(t).groups
-	c := newConsumer(s, s.obtain("g"))
-	c.group.become(c)
-	m := c.obtain("m")
-	c.watch(m)
-	m.assigned = places{{partition: 3}}
+	s := newHarness(t).groups
+	c := newConsumerGroup(s, s.getOrCreate("g"))
+	c.group.setType(c)
+	m := c.getOrCreateMember("m")
+	c.resetSessionTimer(m)
+	m.assigned = partitionSet{{partition: 3}}
 	c.owners[m.assigned[0].key()] = "m"
 	found := func() string {
 		a := assert.Audit{}
@@ -51,10 +51,10 @@ func TestAnAuditFindsMembersThatNobodyGivesUp(t *testing.T) {
 		want      string
 		put, back func()
 	}{
-		{"a time limit for that: true", func() { c.awaitRevocation(m) }, m.rebalance.stop},
-		{"gives member m up", m.session.stop, func() { c.watch(m) }},
+		{"a time limit for that: true", func() { c.startRevocationTimer(m) }, m.rebalanceTimer.stop},
+		{"gives member m up", m.sessionTimer.stop, func() { c.resetSessionTimer(m) }},
 		{"counts as its owner", func() { c.owners[m.assigned[0].key()] = "n" }, func() { c.owners[m.assigned[0].key()] = "m" }},
-		{"2 have owners", func() { c.owners[place{partition: 4}] = "m" }, func() { delete(c.owners, place{partition: 4}) }},
+		{"2 have owners", func() { c.owners[topicPartition{partition: 4}] = "m" }, func() { delete(c.owners, topicPartition{partition: 4}) }},
 	} {
 		c.put()
 		if got := found(); !strings.Contains(got, c.want) {

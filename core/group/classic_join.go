@@ -12,135 +12,135 @@ import (
 	"barnabas/core/protocol"
 )
 
-// newMemberWait is how long a client that does not know its member id yet may wait in a rebalance. It can't send heartbeats meanwhile, and
+// newMemberJoinTimeout is how long a client that does not know its member id yet may wait in a rebalance. It can't send heartbeats meanwhile, and
 // it may be gone and have asked again.
-const newMemberWait = 5 * time.Minute
+const newMemberJoinTimeout = 5 * time.Minute
 
-// memberIDSince is the version of JoinGroup from which on a dynamic member is given an id first, and joins with it (KIP-394): a client
-// that asks again after a time-out is then not counted twice. skipSince is that from which on a leader may be told that nothing is to be
+// joinMemberIDRequiredVersion is the version of JoinGroup from which on a dynamic member is given an id first, and joins with it (KIP-394): a client
+// that asks again after a time-out is then not counted twice. joinSkipAssignmentVersion is that from which on a leader may be told that nothing is to be
 // assigned (KIP-814).
 const (
-	memberIDSince = 4
-	skipSince     = 9
+	joinMemberIDRequiredVersion = 4
+	joinSkipAssignmentVersion   = 9
 )
 
 // JoinGroup has a member take part in the next generation. The answer comes when that begins.
 func (s *Groups) JoinGroup(from Client, version int16, m *protocol.JoinGroupRequest, reply func(*protocol.JoinGroupResponse, error)) {
-	refuse := func(err protocol.Error, id string) {
-		later(s, reply, &protocol.JoinGroupResponse{ErrorCode: err, GenerationId: -1, MemberId: id})
+	reject := func(err protocol.Error, id string) {
+		respondOnCommit(s, reply, &protocol.JoinGroupResponse{ErrorCode: err, GenerationId: -1, MemberId: id})
 	}
 	session := time.Duration(m.SessionTimeoutMs) * time.Millisecond
 	if session < s.options.Settings.SessionMin || session > s.options.Settings.SessionMax {
-		refuse(protocol.ErrInvalidSessionTimeout, m.MemberId)
+		reject(protocol.ErrInvalidSessionTimeout, m.MemberId)
 		return
 	}
 	if s.groups.At(m.GroupId) == nil && m.MemberId != "" {
-		refuse(protocol.ErrUnknownMemberId, m.MemberId)
+		reject(protocol.ErrUnknownMemberId, m.MemberId)
 		return
 	}
-	if g := s.groups.At(m.GroupId); g != nil && g.modern != nil {
-		if c := g.consumer(); c != nil && c.size() > 0 {
-			s.joinConsumer(c, from, version, m, reply)
+	if g := s.groups.At(m.GroupId); g != nil && g.serverSide != nil {
+		if c := g.asConsumer(); c != nil && c.numMembers() > 0 {
+			s.joinConsumerGroup(c, from, version, m, reply)
 			return
 		}
 		if m.MemberId != "" {
-			refuse(protocol.ErrUnknownMemberId, m.MemberId)
+			reject(protocol.ErrUnknownMemberId, m.MemberId)
 			return
 		}
-		if g.mayBecome(typeClassic) != nil {
-			refuse(protocol.ErrInconsistentGroupProtocol, m.MemberId)
+		if g.checkTypeChange(typeClassic) != nil {
+			reject(protocol.ErrInconsistentGroupProtocol, m.MemberId)
 			return
 		}
-		s.giveWay(g)
+		s.resetToClassic(g)
 	}
-	c := s.obtain(m.GroupId).classic
-	defer s.forgetIfEmpty(c.group)
-	j := join{classic: c, from: from, version: version, request: m, reply: reply, refuse: refuse}
+	c := s.getOrCreate(m.GroupId).classic
+	defer s.removeIfUnused(c.group)
+	j := joinRequest{classic: c, from: from, version: version, request: m, reply: reply, reject: reject}
 	switch {
-	case !c.accepts(m.MemberId), j.bytes() > s.options.Settings.MemberBytesMax(),
-		c.weigh()-j.formerBytes()+j.bytes() > s.groupBytesMax():
-		refuse(protocol.ErrGroupMaxSizeReached, "")
-	case !c.supports(m.ProtocolType, m.Protocols):
-		refuse(protocol.ErrInconsistentGroupProtocol, m.MemberId)
+	case !c.hasCapacityFor(m.MemberId), j.estimateBytes() > s.options.Settings.MemberBytesMax(),
+		c.estimateBytes()-j.replacedBytes()+j.estimateBytes() > s.maxGroupBytes():
+		reject(protocol.ErrGroupMaxSizeReached, "")
+	case !c.supportsProtocols(m.ProtocolType, m.Protocols):
+		reject(protocol.ErrInconsistentGroupProtocol, m.MemberId)
 	case m.MemberId == "":
-		j.anew()
+		j.joinNewMember()
 	default:
-		j.again()
+		j.joinExistingMember()
 	}
 }
 
-// accepts says whether the group has room for the member.
-func (c *classic) accepts(id string) bool {
-	most := c.groups.options.Settings.SizeMax
+// hasCapacityFor says whether the group has room for the member.
+func (c *classicGroup) hasCapacityFor(id string) bool {
+	limit := c.groups.options.Settings.SizeMax
 	switch c.state {
 	case stateEmpty:
 		return true
-	case statePreparing:
-		if m := c.members.At(id); m != nil && m.join != nil {
+	case statePreparingRebalance:
+		if m := c.members.At(id); m != nil && m.awaitingJoin != nil {
 			return true
 		}
 		joined := 0
 		for _, m := range c.members.All {
-			if m.join != nil {
+			if m.awaitingJoin != nil {
 				joined++
 			}
 		}
-		return joined < most
+		return joined < limit
 	default:
-		return c.members.At(id) != nil || c.members.Len() < most
+		return c.members.At(id) != nil || c.members.Len() < limit
 	}
 }
 
-// join is one JoinGroup request.
-type join struct {
-	classic *classic
+// joinRequest is one JoinGroup request.
+type joinRequest struct {
+	classic *classicGroup
 	from    Client
 	version int16
 	request *protocol.JoinGroupRequest
 	reply   func(*protocol.JoinGroupResponse, error)
-	refuse  func(protocol.Error, string)
+	reject  func(protocol.Error, string)
 }
 
-func (j *join) bytes() int {
-	n := memberOverhead
+func (j *joinRequest) estimateBytes() int {
+	n := memberOverheadBytes
 	for i := range j.request.Protocols {
-		n = max(n, len(j.request.Protocols[i].Metadata)+memberOverhead)
+		n = max(n, len(j.request.Protocols[i].Metadata)+memberOverheadBytes)
 	}
 	return n
 }
 
-// formerBytes is what the group keeps of the same member: it is replaced.
-func (j *join) formerBytes() int {
+// replacedBytes is what the group keeps of the same member: it is replaced.
+func (j *joinRequest) replacedBytes() int {
 	id := j.request.MemberId
 	if id == "" && j.request.GroupInstanceId.Valid {
-		id = j.classic.static.At(j.request.GroupInstanceId.Value)
+		id = j.classic.staticMembers.At(j.request.GroupInstanceId.Value)
 	}
 	if m := j.classic.members.At(id); m != nil {
-		return m.bytes()
+		return m.estimateBytes()
 	}
 	return 0
 }
 
-// anew takes in a client that has no member id.
-func (j *join) anew() {
-	c, id := j.classic, j.classic.groups.newMemberID(j.from, j.request)
-	instance := j.request.GroupInstanceId
-	if !instance.Valid && j.version >= memberIDSince {
-		c.expect(id, time.Duration(j.request.SessionTimeoutMs)*time.Millisecond)
-		j.refuse(protocol.ErrMemberIdRequired, id)
+// joinNewMember takes in a client that has no member id.
+func (j *joinRequest) joinNewMember() {
+	c, id := j.classic, j.classic.groups.newClassicMemberID(j.from, j.request)
+	instanceID := j.request.GroupInstanceId
+	if !instanceID.Valid && j.version >= joinMemberIDRequiredVersion {
+		c.addPendingMember(id, time.Duration(j.request.SessionTimeoutMs)*time.Millisecond)
+		j.reject(protocol.ErrMemberIdRequired, id)
 		return
 	}
-	if instance.Valid {
-		if old, known := c.static.Get(instance.Value); known {
-			j.replace(c.members.At(old), id)
+	if instanceID.Valid {
+		if old, known := c.staticMembers.Get(instanceID.Value); known {
+			j.replaceStaticMember(c.members.At(old), id)
 			return
 		}
 	}
-	j.add(id)
+	j.addMember(id)
 }
 
-// newMemberID makes a member's id. Operators recognise the client in it.
-func (s *Groups) newMemberID(from Client, r *protocol.JoinGroupRequest) string {
+// newClassicMemberID makes a member's id. Operators recognise the client in it.
+func (s *Groups) newClassicMemberID(from Client, r *protocol.JoinGroupRequest) string {
 	id := s.options.NewID()
 	name := from.ID
 	if r.GroupInstanceId.Valid {
@@ -148,40 +148,40 @@ func (s *Groups) newMemberID(from Client, r *protocol.JoinGroupRequest) string {
 	}
 	h := hex.EncodeToString(id[:])
 	suffix := "-" + h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
-	if most := math.MaxInt16 - len(suffix); len(name) > most { // the id must fit into a protocol string
-		name = strings.ToValidUTF8(name[:most], "")
+	if limit := math.MaxInt16 - len(suffix); len(name) > limit { // the id must fit into a protocol string
+		name = strings.ToValidUTF8(name[:limit], "")
 	}
 	return name + suffix
 }
 
-// expect waits for a member to join with the id that it was given.
-func (c *classic) expect(id string, wait time.Duration) {
-	a := &alarm{}
+// addPendingMember waits for a member to join with the id that it was given.
+func (c *classicGroup) addPendingMember(id string, wait time.Duration) {
+	a := &timer{}
 	a.set(c.groups.host, wait, func() {
-		c.forget(id)
-		if c.state == statePreparing {
-			c.changed()
+		c.removePendingMember(id)
+		if c.state == statePreparingRebalance {
+			c.maybeRebalance()
 		}
-		c.groups.forgetIfEmpty(c.group)
+		c.groups.removeIfUnused(c.group)
 	})
-	c.expected.Set(id, a)
+	c.pendingMembers.Set(id, a)
 }
 
-// add makes the client a member.
-func (j *join) add(id string) {
+// addMember makes the client a member.
+func (j *joinRequest) addMember(id string) {
 	c, r := j.classic, j.request
-	m := &member{id: id, instance: r.GroupInstanceId, client: j.from, isNew: true}
-	j.update(m)
+	m := &classicMember{id: id, instanceID: r.GroupInstanceId, client: j.from, isNew: true}
+	j.updateMember(m)
 	c.protocolType = protocol.String(r.ProtocolType)
-	c.add(m)
-	c.grown = c.grown || c.state == statePreparing && c.initial
-	c.weigh()
-	c.watch(m, newMemberWait)
-	c.changed()
+	c.addMember(m)
+	c.hasNewMember = c.hasNewMember || c.state == statePreparingRebalance && c.isInitialRebalance
+	c.estimateBytes()
+	c.resetSessionTimer(m, newMemberJoinTimeout)
+	c.maybeRebalance()
 }
 
-// update takes over what the request says of the member, and leaves the member waiting for the next generation.
-func (j *join) update(m *member) {
+// updateMember takes over what the request says of the member, and leaves the member waiting for the next generation.
+func (j *joinRequest) updateMember(m *classicMember) {
 	r := j.request
 	m.sessionTimeout = time.Duration(r.SessionTimeoutMs) * time.Millisecond
 	m.rebalanceTimeout = time.Duration(r.RebalanceTimeoutMs) * time.Millisecond
@@ -192,21 +192,21 @@ func (j *join) update(m *member) {
 	for _, p := range r.Protocols {
 		m.protocols = append(m.protocols, protocol.JoinGroupRequestProtocol{Name: p.Name, Metadata: bytes.Clone(p.Metadata)})
 	}
-	m.join = j.reply
+	m.awaitingJoin = j.reply
 }
 
-// again takes in a client that knows its member id.
-func (j *join) again() {
+// joinExistingMember takes in a client that knows its member id.
+func (j *joinRequest) joinExistingMember() {
 	c, r := j.classic, j.request
-	if _, expected := c.expected.Get(r.MemberId); expected && !r.GroupInstanceId.Valid {
-		c.forget(r.MemberId)
-		j.add(r.MemberId)
+	if _, expected := c.pendingMembers.Get(r.MemberId); expected && !r.GroupInstanceId.Valid {
+		c.removePendingMember(r.MemberId)
+		j.addMember(r.MemberId)
 		return
 	}
-	m, err := c.check(r.MemberId, r.GroupInstanceId)
+	m, err := c.validateMember(r.MemberId, r.GroupInstanceId)
 	if err != nil {
 		code, _ := err.(protocol.Error)
-		j.refuse(code, r.MemberId)
+		j.reject(code, r.MemberId)
 		return
 	}
 	same := slices.EqualFunc(m.protocols, r.Protocols, func(a, b protocol.JoinGroupRequestProtocol) bool {
@@ -218,69 +218,69 @@ func (j *join) again() {
 	}
 	switch {
 	case c.state == stateEmpty:
-		j.refuse(protocol.ErrUnknownMemberId, r.MemberId)
-	case c.state == stateCompleting && same, c.state == stateStable && same && !isLeader:
+		j.reject(protocol.ErrUnknownMemberId, r.MemberId)
+	case c.state == stateCompletingRebalance && same, c.state == stateStable && same && !isLeader:
 		// The client did not get the answer to its last join, or nothing has changed: this generation goes on.
-		later(c.groups, j.reply, c.invitation(m))
+		respondOnCommit(c.groups, j.reply, c.joinResponse(m))
 	default:
-		if m.join != nil { // the client has given up its earlier request
-			later(c.groups, m.join, &protocol.JoinGroupResponse{ErrorCode: protocol.ErrRebalanceInProgress, GenerationId: -1, MemberId: m.id})
+		if m.awaitingJoin != nil { // the client has given up its earlier request
+			respondOnCommit(c.groups, m.awaitingJoin, &protocol.JoinGroupResponse{ErrorCode: protocol.ErrRebalanceInProgress, GenerationId: -1, MemberId: m.id})
 		}
-		j.update(m)
-		c.weigh()
-		c.changed()
+		j.updateMember(m)
+		c.estimateBytes()
+		c.maybeRebalance()
 	}
 }
 
-// replace has a new process take the place of a static member (KIP-345). Its partitions stay with it, so the others need not stop.
-func (j *join) replace(old *member, id string) {
+// replaceStaticMember has a new process take the place of a static member (KIP-345). Its partitions stay with it, so the others need not stop.
+func (j *joinRequest) replaceStaticMember(old *classicMember, id string) {
 	c := j.classic
 	leader, wasLeader := c.leader, c.leader == old.id
-	old.session.stop()
-	if old.join != nil {
-		later(c.groups, old.join, &protocol.JoinGroupResponse{ErrorCode: protocol.ErrFencedInstanceId, GenerationId: -1, MemberId: old.id})
+	old.sessionTimer.stop()
+	if old.awaitingJoin != nil {
+		respondOnCommit(c.groups, old.awaitingJoin, &protocol.JoinGroupResponse{ErrorCode: protocol.ErrFencedInstanceId, GenerationId: -1, MemberId: old.id})
 	}
-	if old.sync != nil {
-		later(c.groups, old.sync, &protocol.SyncGroupResponse{ErrorCode: protocol.ErrFencedInstanceId})
+	if old.awaitingSync != nil {
+		respondOnCommit(c.groups, old.awaitingSync, &protocol.SyncGroupResponse{ErrorCode: protocol.ErrFencedInstanceId})
 	}
-	m := &member{id: id, instance: old.instance, client: j.from, assignment: old.assignment}
-	j.update(m)
+	m := &classicMember{id: id, instanceID: old.instanceID, client: j.from, assignment: old.assignment}
+	j.updateMember(m)
 	c.members.Delete(old.id)
-	c.unsynced.Delete(old.id)
-	c.add(m)
+	c.pendingSync.Delete(old.id)
+	c.addMember(m)
 	if wasLeader {
 		c.leader = id
 	}
-	c.weigh()
-	c.watch(m, m.sessionTimeout)
-	if c.state != stateStable || c.choose() != c.protocol.Value {
-		c.changed()
+	c.estimateBytes()
+	c.resetSessionTimer(m, m.sessionTimeout)
+	if c.state != stateStable || c.selectProtocol() != c.protocol.Value {
+		c.maybeRebalance()
 		return
 	}
-	c.record()
-	answer := c.invitation(m)
-	if wasLeader && j.version < skipSince {
+	c.writeMetadata()
+	response := c.joinResponse(m)
+	if wasLeader && j.version < joinSkipAssignmentVersion {
 		// This client would assign partitions anew, and nobody else would learn of it. So it is not told that it leads.
-		answer.Leader, answer.Members = leader, nil
+		response.Leader, response.Members = leader, nil
 	}
-	answer.SkipAssignment = wasLeader && j.version >= skipSince
-	m.join = nil
-	later(c.groups, j.reply, answer)
+	response.SkipAssignment = wasLeader && j.version >= joinSkipAssignmentVersion
+	m.awaitingJoin = nil
+	respondOnCommit(c.groups, j.reply, response)
 }
 
-// invitation is what a member is told of the present generation. The leader learns of everybody.
-func (c *classic) invitation(m *member) *protocol.JoinGroupResponse {
-	answer := &protocol.JoinGroupResponse{
+// joinResponse is what a member is told of the present generation. The leader learns of everybody.
+func (c *classicGroup) joinResponse(m *classicMember) *protocol.JoinGroupResponse {
+	response := &protocol.JoinGroupResponse{
 		GenerationId: c.generation, ProtocolType: c.protocolType, ProtocolName: c.protocol, Leader: c.leader, MemberId: m.id,
 	}
 	if c.leader != m.id {
-		return answer
+		return response
 	}
 	for _, other := range c.members.All {
-		metadata, _ := other.has(c.protocol.Value)
-		answer.Members = append(answer.Members, protocol.JoinGroupResponseMember{
-			MemberId: other.id, GroupInstanceId: other.instance, Metadata: metadata,
+		metadata, _ := other.protocolMetadata(c.protocol.Value)
+		response.Members = append(response.Members, protocol.JoinGroupResponseMember{
+			MemberId: other.id, GroupInstanceId: other.instanceID, Metadata: metadata,
 		})
 	}
-	return answer
+	return response
 }

@@ -7,17 +7,17 @@ import (
 	"barnabas/core/protocol"
 )
 
-// beater is a consumer as most clients are: it hears of a rebalance from a heartbeat alone, and then joins at once.
-type beater struct {
-	d          *desk
+// heartbeatingConsumer is a consumer as most clients are: it hears of a rebalance from a heartbeat alone, and then joins at once.
+type heartbeatingConsumer struct {
+	d          *fakeHost
 	id         string
 	generation int32
-	every      time.Duration
+	interval   time.Duration
 	joins      int // how many generations it was in
 }
 
 // join joins, asks for a part when the generation begins, and sends heartbeats from then on.
-func (b *beater) join() {
+func (b *heartbeatingConsumer) join() {
 	m := &protocol.JoinGroupRequest{
 		GroupId: "billing", MemberId: b.id, SessionTimeoutMs: 45_000, RebalanceTimeoutMs: 1000, ProtocolType: "consumer",
 		Protocols: []protocol.JoinGroupRequestProtocol{{Name: "range"}},
@@ -25,54 +25,56 @@ func (b *beater) join() {
 	b.d.groups.JoinGroup(Client{ID: "test"}, 9, m, func(a *protocol.JoinGroupResponse, _ error) {
 		switch b.id = a.MemberId; a.ErrorCode {
 		case protocol.ErrMemberIdRequired:
-			b.soon(0, b.join)
+			b.schedule(0, b.join)
 		case protocol.ErrUnknownMemberId:
 			b.id = ""
-			b.soon(0, b.join)
+			b.schedule(0, b.join)
 		case protocol.ErrNone:
 			b.generation = a.GenerationId
 			b.joins++
-			b.soon(0, b.sync)
-			b.soon(b.every, b.beat)
+			b.schedule(0, b.sync)
+			b.schedule(b.interval, b.heartbeat)
 		default:
 			b.d.t.Errorf("%q joins: %s", b.id, a.ErrorCode)
 		}
 	})
 }
 
-func (b *beater) sync() {
+func (b *heartbeatingConsumer) sync() {
 	m := &protocol.SyncGroupRequest{GroupId: "billing", MemberId: b.id, GenerationId: b.generation}
 	b.d.groups.SyncGroup(m, func(*protocol.SyncGroupResponse, error) {})
 }
 
-func (b *beater) beat() {
+func (b *heartbeatingConsumer) heartbeat() {
 	m := &protocol.HeartbeatRequest{GroupId: "billing", MemberId: b.id, GenerationId: b.generation}
 	b.d.groups.Heartbeat(m, func(a *protocol.HeartbeatResponse, _ error) {
 		switch a.ErrorCode {
 		case protocol.ErrNone:
-			b.soon(b.every, b.beat)
+			b.schedule(b.interval, b.heartbeat)
 		case protocol.ErrUnknownMemberId:
 			b.id = ""
-			b.soon(0, b.join)
+			b.schedule(0, b.join)
 		default:
-			b.soon(0, b.join)
+			b.schedule(0, b.join)
 		}
 	})
 }
 
-func (b *beater) soon(after time.Duration, act func()) { b.d.At(b.d.now.Add(after), act) }
+func (b *heartbeatingConsumer) schedule(after time.Duration, act func()) {
+	b.d.At(b.d.now.Add(after), act)
+}
 
 // Members whose rebalance timeout is shorter than the time between their heartbeats come together all the same, whenever one joins.
 func TestMembersThatHearLateOfARebalanceStay(t *testing.T) {
 	for late := 100 * time.Millisecond; late < 4*time.Second; late += 200 * time.Millisecond {
-		d := newDesk(t)
-		all := []*beater{{d: d, every: 3 * time.Second}, {d: d, every: 3 * time.Second}, {d: d, every: 3 * time.Second}}
-		all[0].soon(0, all[0].join)
-		all[1].soon(0, all[1].join)
-		all[2].soon(time.Second+late, all[2].join) // the first generation begins after a second
-		d.pass(20 * time.Second)
+		d := newFakeHost(t)
+		all := []*heartbeatingConsumer{{d: d, interval: 3 * time.Second}, {d: d, interval: 3 * time.Second}, {d: d, interval: 3 * time.Second}}
+		all[0].schedule(0, all[0].join)
+		all[1].schedule(0, all[1].join)
+		all[2].schedule(time.Second+late, all[2].join) // the first generation begins after a second
+		d.advance(20 * time.Second)
 		before := all[0].joins + all[1].joins + all[2].joins
-		d.pass(20 * time.Second)
+		d.advance(20 * time.Second)
 		c := d.groups.groups.At("billing").classic
 		if now := all[0].joins + all[1].joins + all[2].joins; c.state != stateStable || c.members.Len() != 3 || now != before {
 			t.Errorf("the third joins %v late: %s with %d members, which joined %d times in 20 s and %d times in 20 more",
@@ -83,15 +85,15 @@ func TestMembersThatHearLateOfARebalanceStay(t *testing.T) {
 
 // A member that dies is waited for no longer than until its next heartbeat is late.
 func TestADeadMemberIsNotWaitedForLong(t *testing.T) {
-	d := newDesk(t)
-	live, dead := &beater{d: d, every: 500 * time.Millisecond}, &beater{d: d, every: 500 * time.Millisecond}
-	live.soon(0, live.join)
-	dead.soon(0, dead.join)
-	d.pass(5 * time.Second)
-	dead.every = time.Hour // after the heartbeat that is on its way
-	third := &beater{d: d, every: 500 * time.Millisecond}
-	third.soon(600*time.Millisecond, third.join)
-	d.pass(600*time.Millisecond + 1100*time.Millisecond)
+	d := newFakeHost(t)
+	live, dead := &heartbeatingConsumer{d: d, interval: 500 * time.Millisecond}, &heartbeatingConsumer{d: d, interval: 500 * time.Millisecond}
+	live.schedule(0, live.join)
+	dead.schedule(0, dead.join)
+	d.advance(5 * time.Second)
+	dead.interval = time.Hour // after the heartbeat that is on its way
+	third := &heartbeatingConsumer{d: d, interval: 500 * time.Millisecond}
+	third.schedule(600*time.Millisecond, third.join)
+	d.advance(600*time.Millisecond + 1100*time.Millisecond)
 	c := d.groups.groups.At("billing").classic
 	if c.state != stateStable || c.members.Len() != 2 || third.joins != 1 {
 		t.Errorf("%s with %d members", c.state, c.members.Len())

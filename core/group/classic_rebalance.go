@@ -8,70 +8,70 @@ import (
 	"barnabas/core/protocol"
 )
 
-// changed is told that members came, left or changed: either the group needs another generation, or the one that is being prepared may
+// maybeRebalance is told that members came, left or changed: either the group needs another generation, or the one that is being prepared may
 // begin now.
-func (c *classic) changed() {
-	if c.state != statePreparing {
-		c.prepare()
-	} else if !c.initial && c.isReady() {
-		c.begin()
+func (c *classicGroup) maybeRebalance() {
+	if c.state != statePreparingRebalance {
+		c.prepareRebalance()
+	} else if !c.isInitialRebalance && c.haveAllJoined() {
+		c.completeJoin()
 	}
 }
 
-// prepare asks all members to join again. A group that was empty waits a while first, so that the members of a service that starts come
+// prepareRebalance asks all members to join again. A group that was empty waits a while first, so that the members of a service that starts come
 // in together.
-func (c *classic) prepare() {
+func (c *classicGroup) prepareRebalance() {
 	for _, m := range c.members.All {
-		m.pulse.isTold = false
+		m.heartbeats.isNotified = false
 	}
-	if c.state == stateCompleting {
+	if c.state == stateCompletingRebalance {
 		for _, m := range c.members.All {
 			m.assignment = nil
-			c.answerSync(m, protocol.ErrRebalanceInProgress)
+			c.respondToSync(m, protocol.ErrRebalanceInProgress)
 		}
 	}
-	c.unsynced = ordered.Map[string, bool]{}
-	c.syncAlarm.stop()
-	c.move(statePreparing)
+	c.pendingSync = ordered.Map[string, bool]{}
+	c.syncTimer.stop()
+	c.transitionTo(statePreparingRebalance)
 	switch {
-	case c.initial:
+	case c.isInitialRebalance:
 		delay := c.groups.options.Settings.InitialDelay
-		c.grown = false
-		c.waitForMore(delay, c.rebalanceTimeout()-delay)
-	case c.isReady():
-		c.begin()
+		c.hasNewMember = false
+		c.delayInitialRebalance(delay, c.rebalanceTimeout()-delay)
+	case c.haveAllJoined():
+		c.completeJoin()
 	default:
-		c.joinAlarm.set(c.groups.host, c.rebalanceTimeout(), c.joinTimeIsUp)
+		c.joinTimer.set(c.groups.host, c.rebalanceTimeout(), c.onJoinTimeout)
 	}
 }
 
-// waitForMore begins the first generation after the delay. While members keep coming it waits on, for left at most.
-func (c *classic) waitForMore(delay, left time.Duration) {
-	c.joinAlarm.set(c.groups.host, delay, func() {
-		if !c.grown || left <= 0 {
-			c.begin()
+// delayInitialRebalance begins the first generation after the delay. While members keep coming it waits on, for left at most.
+func (c *classicGroup) delayInitialRebalance(delay, left time.Duration) {
+	c.joinTimer.set(c.groups.host, delay, func() {
+		if !c.hasNewMember || left <= 0 {
+			c.completeJoin()
 			return
 		}
-		c.grown = false
-		c.waitForMore(min(delay, left), left-delay)
+		c.hasNewMember = false
+		c.delayInitialRebalance(min(delay, left), left-delay)
 	})
 }
 
-// begin begins a generation with the members that have joined. Dynamic members that have not are removed. Static ones stay, since they
+// completeJoin begins a generation with the members that have joined. Dynamic members that have not are removed. Static ones stay, since they
 // may be restarting.
-func (c *classic) begin() {
-	c.joinAlarm.stop()
+func (c *classicGroup) completeJoin() {
+	c.joinTimer.stop()
 	first := ""
 	for _, id := range append([]string(nil), c.members.Keys()...) {
 		switch m := c.members.At(id); {
-		case m.join != nil && first == "":
+		case m.awaitingJoin != nil && first == "":
 			first = id
-		case m.join == nil && !m.instance.Valid:
-			c.remove(m)
+		case m.awaitingJoin == nil && !m.instanceID.Valid:
+			c.removeMember(m)
 		}
 	}
 	if first == "" && c.members.Len() > 0 {
-		c.joinAlarm.set(c.groups.host, c.rebalanceTimeout(), c.begin) // the sessions of the static members decide meanwhile
+		c.joinTimer.set(c.groups.host, c.rebalanceTimeout(), c.completeJoin) // the sessions of the static members decide meanwhile
 		return
 	}
 	c.generation++
@@ -80,54 +80,54 @@ func (c *classic) begin() {
 	}
 	if c.members.Len() == 0 {
 		c.protocol, c.leader = protocol.NullString{}, ""
-		c.subscribed = c.subscriptions()
-		c.move(stateEmpty)
-		c.record()
+		c.subscribedTopics = c.computeSubscribedTopics()
+		c.transitionTo(stateEmpty)
+		c.writeMetadata()
 		return
 	}
-	if m := c.members.At(c.leader); m == nil || m.join == nil {
+	if m := c.members.At(c.leader); m == nil || m.awaitingJoin == nil {
 		c.leader = first
 	}
-	c.protocol = protocol.String(c.choose())
-	c.subscribed = c.subscriptions()
-	c.move(stateCompleting)
+	c.protocol = protocol.String(c.selectProtocol())
+	c.subscribedTopics = c.computeSubscribedTopics()
+	c.transitionTo(stateCompletingRebalance)
 	for _, m := range c.members.All {
-		c.unsynced.Set(m.id, true)
+		c.pendingSync.Set(m.id, true)
 		m.isNew = false
-		m.pulse.begin(c.groups.host.Now())
-		if m.join != nil {
-			later(c.groups, m.join, c.invitation(m))
-			m.join = nil
+		m.heartbeats.startGeneration(c.groups.host.Now())
+		if m.awaitingJoin != nil {
+			respondOnCommit(c.groups, m.awaitingJoin, c.joinResponse(m))
+			m.awaitingJoin = nil
 		}
-		c.watch(m, m.sessionTimeout)
+		c.resetSessionTimer(m, m.sessionTimeout)
 	}
 	if mutant.On(mutant.UnsyncedWaitedFor) {
 		return
 	}
-	c.syncAlarm.set(c.groups.host, c.rebalanceTimeout(), c.removeUnsynced)
+	c.syncTimer.set(c.groups.host, c.rebalanceTimeout(), c.onSyncTimeout)
 }
 
-// removeUnsynced removes the members that never asked for their part of this generation.
-func (c *classic) removeUnsynced() {
-	if c.unsynced.Len() == 0 {
+// onSyncTimeout removes the members that never asked for their part of this generation.
+func (c *classicGroup) onSyncTimeout() {
+	if c.pendingSync.Len() == 0 {
 		return
 	}
-	for _, id := range append([]string(nil), c.unsynced.Keys()...) {
-		c.remove(c.members.At(id))
+	for _, id := range append([]string(nil), c.pendingSync.Keys()...) {
+		c.removeMember(c.members.At(id))
 	}
-	c.prepare()
+	c.prepareRebalance()
 }
 
-// subscriptions returns the topics that members subscribe to, or nil when that can't be told: of other protocol types, or of a
+// computeSubscribedTopics returns the topics that members subscribe to, or nil when that can't be told: of other protocol types, or of a
 // subscription that is not in Kafka's format.
-func (c *classic) subscriptions() map[string]bool {
-	if c.protocolType.Value != consumerType {
+func (c *classicGroup) computeSubscribedTopics() map[string]bool {
+	if c.protocolType.Value != consumerProtocolType {
 		return nil
 	}
 	topics := make(map[string]bool)
 	for _, m := range c.members.All {
-		metadata, _ := m.has(c.protocol.Value)
-		names, ok := subscribedTo(metadata)
+		metadata, _ := m.protocolMetadata(c.protocol.Value)
+		names, ok := parseSubscribedTopics(metadata)
 		if !ok {
 			return nil
 		}
@@ -138,20 +138,20 @@ func (c *classic) subscriptions() map[string]bool {
 	return topics
 }
 
-// subscribedTo returns the topics of a subscription. Every version of it begins as version 0 does, so later ones can be read too.
-func subscribedTo(metadata []byte) (topics []string, ok bool) {
+// parseSubscribedTopics returns the topics of a subscription. Every version of it begins as version 0 does, so later ones can be read too.
+func parseSubscribedTopics(metadata []byte) (topics []string, ok bool) {
 	const versionBytes = 2
 	if len(metadata) < versionBytes {
 		return nil, false
 	}
 	var subscription protocol.ConsumerProtocolSubscription
-	r := protocol.NewReader(metadata[versionBytes:], subscriptionBudget)
+	r := protocol.NewReader(metadata[versionBytes:], maxSubscriptionDecodeBytes)
 	subscription.Decode(r, 0)
 	return subscription.Topics, r.Err() == nil
 }
 
-// subscriptionBudget bounds the memory that decoding a subscription takes.
-const subscriptionBudget = 16 << 20
+// maxSubscriptionDecodeBytes bounds the memory that decoding a subscription takes.
+const maxSubscriptionDecodeBytes = 16 << 20
 
-// consumerType is the protocol type of consumers. Kafka Connect has one of its own.
-const consumerType = "consumer"
+// consumerProtocolType is the protocol type of consumers. Kafka Connect has one of its own.
+const consumerProtocolType = "consumer"

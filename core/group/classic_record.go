@@ -10,28 +10,28 @@ import (
 // groupValueVersion is the version of a classic group's record that Kafka writes.
 const groupValueVersion = 3
 
-// record writes the group down: its generation, its members, and what each was assigned.
-func (c *classic) record() {
+// writeMetadata writes the group down: its generation, its members, and what each was assigned.
+func (c *classicGroup) writeMetadata() {
 	v := &protocol.GroupMetadataValue{
-		ProtocolType: c.protocolType.Value, Generation: c.generation, Protocol: c.protocol, CurrentStateTimestamp: c.since,
+		ProtocolType: c.protocolType.Value, Generation: c.generation, Protocol: c.protocol, CurrentStateTimestamp: c.stateTimestamp,
 	}
 	if c.leader != "" {
 		v.Leader = protocol.String(c.leader)
 	}
 	for _, m := range c.members.All {
-		subscription, _ := m.has(c.protocol.Value)
+		subscription, _ := m.protocolMetadata(c.protocol.Value)
 		v.Members = append(v.Members, protocol.MemberMetadata{
-			MemberId: m.id, GroupInstanceId: m.instance, ClientId: m.client.ID, ClientHost: m.client.Host,
+			MemberId: m.id, GroupInstanceId: m.instanceID, ClientId: m.client.ID, ClientHost: m.client.Host,
 			RebalanceTimeout: int32(m.rebalanceTimeout / time.Millisecond), SessionTimeout: int32(m.sessionTimeout / time.Millisecond),
 			Subscription: subscription, Assignment: m.assignment,
 		})
 	}
-	c.groups.append(&protocol.GroupMetadataKey{Group: c.group.id}, v, groupValueVersion)
+	c.groups.appendRecord(&protocol.GroupMetadataKey{Group: c.group.id}, v, groupValueVersion)
 }
 
 // restore makes the group what its record says. Members' sessions begin when the whole log is read.
-func (c *classic) restore(v *protocol.GroupMetadataValue) {
-	c.generation, c.protocol, c.leader, c.since = v.Generation, v.Protocol, v.Leader.Value, v.CurrentStateTimestamp
+func (c *classicGroup) restore(v *protocol.GroupMetadataValue) {
+	c.generation, c.protocol, c.leader, c.stateTimestamp = v.Generation, v.Protocol, v.Leader.Value, v.CurrentStateTimestamp
 	if mutant.On(mutant.GenerationsCountedAnew) {
 		c.generation = 0
 	}
@@ -40,34 +40,34 @@ func (c *classic) restore(v *protocol.GroupMetadataValue) {
 	}
 	for i := range v.Members {
 		r := &v.Members[i]
-		m := &member{
-			id: r.MemberId, instance: r.GroupInstanceId, client: Client{ID: r.ClientId, Host: r.ClientHost},
+		m := &classicMember{
+			id: r.MemberId, instanceID: r.GroupInstanceId, client: Client{ID: r.ClientId, Host: r.ClientHost},
 			rebalanceTimeout: time.Duration(r.RebalanceTimeout) * time.Millisecond, sessionTimeout: time.Duration(r.SessionTimeout) * time.Millisecond,
-			protocols:  []protocol.JoinGroupRequestProtocol{{Name: v.Protocol.Value, Metadata: cloned(r.Subscription)}},
-			assignment: cloned(r.Assignment),
+			protocols:  []protocol.JoinGroupRequestProtocol{{Name: v.Protocol.Value, Metadata: cloneBytes(r.Subscription)}},
+			assignment: cloneBytes(r.Assignment),
 		}
 		if r.RebalanceTimeout < 0 {
 			m.rebalanceTimeout = m.sessionTimeout
 		}
 		c.members.Set(m.id, m)
-		if m.instance.Valid {
-			c.static.Set(m.instance.Value, m.id)
+		if m.instanceID.Valid {
+			c.staticMembers.Set(m.instanceID.Value, m.id)
 		}
 	}
 	if c.members.Len() > 0 {
 		c.state = stateStable
 	}
-	c.subscribed = c.subscriptions()
-	c.weigh()
+	c.subscribedTopics = c.computeSubscribedTopics()
+	c.estimateBytes()
 }
 
-// loaded begins the members' sessions: each has its whole timeout to find this coordinator.
-func (c *classic) loaded() {
+// onLoaded begins the members' sessions: each has its whole timeout to find this coordinator.
+func (c *classicGroup) onLoaded() {
 	for _, m := range c.members.All {
-		m.pulse.begin(c.groups.host.Now())
-		c.watch(m, m.sessionTimeout)
+		m.heartbeats.startGeneration(c.groups.host.Now())
+		c.resetSessionTimer(m, m.sessionTimeout)
 	}
 	if c.members.Len() > c.groups.options.Settings.SizeMax {
-		c.prepare()
+		c.prepareRebalance()
 	}
 }

@@ -8,75 +8,75 @@ import (
 	"barnabas/core/protocol"
 )
 
-// watch removes the member if it does not show itself for so long.
-func (c *classic) watch(m *member, d time.Duration) {
-	m.session.set(c.groups.host, d, func() { c.lost(m) })
+// resetSessionTimer removes the member if it does not show itself for so long.
+func (c *classicGroup) resetSessionTimer(m *classicMember, d time.Duration) {
+	m.sessionTimer.set(c.groups.host, d, func() { c.onSessionTimeout(m) })
 }
 
-// lost is told that a member's session is over. A member that waits for an answer of ours is not to blame, unless it is new: a client
+// onSessionTimeout is told that a member's session is over. A member that waits for an answer of ours is not to blame, unless it is new: a client
 // without an id may be gone, and have joined again as somebody else.
-func (c *classic) lost(m *member) {
-	awaitsResponse := m.join != nil && !m.isNew || m.sync != nil
+func (c *classicGroup) onSessionTimeout(m *classicMember) {
+	awaitsResponse := m.awaitingJoin != nil && !m.isNew || m.awaitingSync != nil
 	if mutant.On(mutant.WaitingIsSilent) {
-		c.answerSync(m, protocol.ErrUnknownMemberId)
+		c.respondToSync(m, protocol.ErrUnknownMemberId)
 		awaitsResponse = false
 	}
 	if awaitsResponse {
 		return
 	}
-	if m.join != nil {
-		later(c.groups, m.join, &protocol.JoinGroupResponse{ErrorCode: protocol.ErrUnknownMemberId, GenerationId: -1})
-		m.join = nil
+	if m.awaitingJoin != nil {
+		respondOnCommit(c.groups, m.awaitingJoin, &protocol.JoinGroupResponse{ErrorCode: protocol.ErrUnknownMemberId, GenerationId: -1})
+		m.awaitingJoin = nil
 	}
-	c.remove(m)
-	c.changed()
+	c.removeMember(m)
+	c.maybeRebalance()
 }
 
 // SyncGroup gives a member its part of the present generation. The leader brings everybody's along; until it has, the others wait.
 func (s *Groups) SyncGroup(m *protocol.SyncGroupRequest, reply func(*protocol.SyncGroupResponse, error)) {
-	refuse := func(err error) {
+	reject := func(err error) {
 		code, _ := err.(protocol.Error)
-		later(s, reply, &protocol.SyncGroupResponse{ErrorCode: code})
+		respondOnCommit(s, reply, &protocol.SyncGroupResponse{ErrorCode: code})
 	}
 	g := s.groups.At(m.GroupId)
-	if c := g.consumer(); c != nil {
-		s.syncConsumer(c, m, reply)
+	if c := g.asConsumer(); c != nil {
+		s.syncConsumerGroup(c, m, reply)
 		return
 	}
 	if g == nil || g.classic.members.Len() == 0 {
-		refuse(protocol.ErrUnknownMemberId)
+		reject(protocol.ErrUnknownMemberId)
 		return
 	}
 	c := g.classic
-	member, err := c.check(m.MemberId, m.GroupInstanceId)
+	member, err := c.validateMember(m.MemberId, m.GroupInstanceId)
 	switch {
 	case err != nil:
-		refuse(err)
+		reject(err)
 	case m.GenerationId != c.generation:
-		refuse(protocol.ErrIllegalGeneration)
+		reject(protocol.ErrIllegalGeneration)
 	case m.ProtocolType.Valid && m.ProtocolType != c.protocolType, m.ProtocolName.Valid && m.ProtocolName != c.protocol:
-		refuse(protocol.ErrInconsistentGroupProtocol)
-	case c.state == statePreparing:
-		member.pulse.tell(c.groups.host.Now())
-		refuse(protocol.ErrRebalanceInProgress)
+		reject(protocol.ErrInconsistentGroupProtocol)
+	case c.state == statePreparingRebalance:
+		member.heartbeats.markNotified(c.groups.host.Now())
+		reject(protocol.ErrRebalanceInProgress)
 	case c.state == stateStable:
-		c.unsynced.Delete(member.id)
-		member.sync = reply
-		c.answerSync(member, protocol.ErrNone)
+		c.pendingSync.Delete(member.id)
+		member.awaitingSync = reply
+		c.respondToSync(member, protocol.ErrNone)
 	default:
-		c.unsynced.Delete(member.id)
-		if member.sync != nil { // the client has given up its earlier request
-			c.answerSync(member, protocol.ErrRebalanceInProgress)
+		c.pendingSync.Delete(member.id)
+		if member.awaitingSync != nil { // the client has given up its earlier request
+			c.respondToSync(member, protocol.ErrRebalanceInProgress)
 		}
-		member.sync = reply
+		member.awaitingSync = reply
 		if member.id == c.leader {
-			c.assign(m.Assignments)
+			c.applyAssignment(m.Assignments)
 		}
 	}
 }
 
-// assign takes the leader's assignment, and gives every member that waits its part.
-func (c *classic) assign(parts []protocol.SyncGroupRequestAssignment) {
+// applyAssignment takes the leader's assignment, and gives every member that waits its part.
+func (c *classicGroup) applyAssignment(parts []protocol.SyncGroupRequestAssignment) {
 	for _, m := range c.members.All {
 		m.assignment = nil
 	}
@@ -87,129 +87,129 @@ func (c *classic) assign(parts []protocol.SyncGroupRequestAssignment) {
 			m.assignment = bytes.Clone(part.Assignment)
 		}
 	}
-	if largest > c.groups.options.Settings.MemberBytesMax() || c.weigh() > c.groups.groupBytesMax() {
+	if largest > c.groups.options.Settings.MemberBytesMax() || c.estimateBytes() > c.groups.maxGroupBytes() {
 		for _, m := range c.members.All {
 			m.assignment = nil
-			c.answerSync(m, protocol.ErrUnknownServerError)
+			c.respondToSync(m, protocol.ErrUnknownServerError)
 		}
-		c.prepare()
+		c.prepareRebalance()
 		return
 	}
-	c.move(stateStable)
-	c.record()
+	c.transitionTo(stateStable)
+	c.writeMetadata()
 	for _, m := range c.members.All {
-		c.answerSync(m, protocol.ErrNone)
+		c.respondToSync(m, protocol.ErrNone)
 	}
 }
 
-// answerSync answers the member's SyncGroup, if it waits for one, and begins its session anew.
-func (c *classic) answerSync(m *member, code protocol.Error) {
-	if m.sync == nil {
+// respondToSync answers the member's SyncGroup, if it waits for one, and begins its session anew.
+func (c *classicGroup) respondToSync(m *classicMember, code protocol.Error) {
+	if m.awaitingSync == nil {
 		return
 	}
-	answer := &protocol.SyncGroupResponse{ErrorCode: code}
+	response := &protocol.SyncGroupResponse{ErrorCode: code}
 	switch code {
 	case protocol.ErrNone:
-		answer.ProtocolType, answer.ProtocolName, answer.Assignment = c.protocolType, c.protocol, m.assignment
+		response.ProtocolType, response.ProtocolName, response.Assignment = c.protocolType, c.protocol, m.assignment
 	case protocol.ErrRebalanceInProgress:
-		m.pulse.tell(c.groups.host.Now())
+		m.heartbeats.markNotified(c.groups.host.Now())
 	}
-	later(c.groups, m.sync, answer)
-	m.sync = nil
-	c.watch(m, m.sessionTimeout)
+	respondOnCommit(c.groups, m.awaitingSync, response)
+	m.awaitingSync = nil
+	c.resetSessionTimer(m, m.sessionTimeout)
 }
 
 // Heartbeat keeps a member's session alive, and tells it of a rebalance. It appends nothing. What lets the member go on is answered at
 // once. What ends its membership may rest on a record that is not committed yet, so that answer waits.
 func (s *Groups) Heartbeat(m *protocol.HeartbeatRequest, reply func(*protocol.HeartbeatResponse, error)) {
-	refuse := func(err error) {
+	reject := func(err error) {
 		code, _ := err.(protocol.Error)
-		later(s, reply, &protocol.HeartbeatResponse{ErrorCode: code})
+		respondOnCommit(s, reply, &protocol.HeartbeatResponse{ErrorCode: code})
 	}
 	g := s.groups.At(m.GroupId)
 	if g == nil {
-		refuse(protocol.ErrUnknownMemberId)
+		reject(protocol.ErrUnknownMemberId)
 		return
 	}
-	if c := g.consumer(); c != nil {
-		s.beatConsumer(c, m, reply)
+	if c := g.asConsumer(); c != nil {
+		s.classicHeartbeatInConsumerGroup(c, m, reply)
 		return
 	}
 	c := g.classic
-	member, err := c.check(m.MemberId, m.GroupInstanceId)
+	member, err := c.validateMember(m.MemberId, m.GroupInstanceId)
 	switch {
 	case err != nil:
-		refuse(err)
+		reject(err)
 	case m.GenerationId != c.generation:
-		refuse(protocol.ErrIllegalGeneration)
+		reject(protocol.ErrIllegalGeneration)
 	default:
-		c.watch(member, member.sessionTimeout)
-		member.pulse.beat(c.groups.host.Now())
-		answer := &protocol.HeartbeatResponse{}
-		if c.state == statePreparing {
-			member.pulse.tell(c.groups.host.Now())
-			answer.ErrorCode = protocol.ErrRebalanceInProgress
+		c.resetSessionTimer(member, member.sessionTimeout)
+		member.heartbeats.onHeartbeat(c.groups.host.Now())
+		response := &protocol.HeartbeatResponse{}
+		if c.state == statePreparingRebalance {
+			member.heartbeats.markNotified(c.groups.host.Now())
+			response.ErrorCode = protocol.ErrRebalanceInProgress
 		}
-		reply(answer, nil)
+		reply(response, nil)
 	}
 }
 
 // LeaveGroup takes members out at once, so that their partitions need not wait for their sessions to end.
 func (s *Groups) LeaveGroup(m *protocol.LeaveGroupRequest, reply func(*protocol.LeaveGroupResponse, error)) {
-	answer := &protocol.LeaveGroupResponse{}
+	response := &protocol.LeaveGroupResponse{}
 	g := s.groups.At(m.GroupId)
 	if g == nil {
-		for _, who := range m.Members {
-			answer.Members = append(answer.Members, protocol.MemberResponse{
-				MemberId: who.MemberId, GroupInstanceId: who.GroupInstanceId, ErrorCode: protocol.ErrUnknownMemberId,
+		for _, identity := range m.Members {
+			response.Members = append(response.Members, protocol.MemberResponse{
+				MemberId: identity.MemberId, GroupInstanceId: identity.GroupInstanceId, ErrorCode: protocol.ErrUnknownMemberId,
 			})
 		}
-		later(s, reply, answer)
+		respondOnCommit(s, reply, response)
 		return
 	}
-	if c := g.consumer(); c != nil {
+	if c := g.asConsumer(); c != nil {
 		s.leaveConsumerGroup(c, m, reply)
 		return
 	}
 	left := false
-	for _, who := range m.Members {
-		row := protocol.MemberResponse{MemberId: who.MemberId, GroupInstanceId: who.GroupInstanceId}
-		if err := g.classic.leave(who); err != nil {
+	for _, identity := range m.Members {
+		row := protocol.MemberResponse{MemberId: identity.MemberId, GroupInstanceId: identity.GroupInstanceId}
+		if err := g.classic.leave(identity); err != nil {
 			row.ErrorCode, _ = err.(protocol.Error)
 		} else {
 			left = true
 		}
-		answer.Members = append(answer.Members, row)
+		response.Members = append(response.Members, row)
 	}
-	later(s, reply, answer)
+	respondOnCommit(s, reply, response)
 	if left && g.classic.state != stateEmpty {
-		g.classic.changed()
+		g.classic.maybeRebalance()
 	}
-	s.forgetIfEmpty(g)
+	s.removeIfUnused(g)
 }
 
 // leave takes one member out. An operator may name a static member by its group.instance.id alone.
-func (c *classic) leave(who protocol.MemberIdentity) error {
-	if _, expected := c.expected.Get(who.MemberId); expected {
-		c.forget(who.MemberId)
+func (c *classicGroup) leave(identity protocol.MemberIdentity) error {
+	if _, expected := c.pendingMembers.Get(identity.MemberId); expected {
+		c.removePendingMember(identity.MemberId)
 		return nil
 	}
-	id := who.MemberId
-	if id == "" && who.GroupInstanceId.Valid {
-		id = c.static.At(who.GroupInstanceId.Value)
+	id := identity.MemberId
+	if id == "" && identity.GroupInstanceId.Valid {
+		id = c.staticMembers.At(identity.GroupInstanceId.Value)
 	}
-	m, err := c.check(id, who.GroupInstanceId)
+	m, err := c.validateMember(id, identity.GroupInstanceId)
 	if err != nil {
 		return err
 	}
-	if m.join != nil {
-		later(c.groups, m.join, &protocol.JoinGroupResponse{ErrorCode: protocol.ErrUnknownMemberId, GenerationId: -1})
-		m.join = nil
+	if m.awaitingJoin != nil {
+		respondOnCommit(c.groups, m.awaitingJoin, &protocol.JoinGroupResponse{ErrorCode: protocol.ErrUnknownMemberId, GenerationId: -1})
+		m.awaitingJoin = nil
 	}
-	if m.sync != nil {
-		later(c.groups, m.sync, &protocol.SyncGroupResponse{ErrorCode: protocol.ErrUnknownMemberId})
-		m.sync = nil
+	if m.awaitingSync != nil {
+		respondOnCommit(c.groups, m.awaitingSync, &protocol.SyncGroupResponse{ErrorCode: protocol.ErrUnknownMemberId})
+		m.awaitingSync = nil
 	}
-	c.remove(m)
+	c.removeMember(m)
 	return nil
 }

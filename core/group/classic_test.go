@@ -13,27 +13,27 @@ import (
 	"barnabas/core/task"
 )
 
-// desk is a host without a log: it keeps records, commits every decision at once, and lets time pass as a test says.
-type desk struct {
-	t       *testing.T
-	loop    *task.Loop
-	now     task.Instant
-	wall    env.Timestamp
-	records []write
-	answers []func(error)
-	groups  *Groups
-	ids     byte
-	topics  names
+// fakeHost is a host without a log: it keeps records, commits every decision at once, and lets time pass as a test says.
+type fakeHost struct {
+	t         *testing.T
+	loop      *task.Loop
+	now       task.Instant
+	wall      env.Timestamp
+	records   []pendingWrite
+	responses []func(error)
+	groups    *Groups
+	ids       byte
+	topics    fakeTopics
 }
 
-// names are the topics there are, by name.
-type names map[string]protocol.UUID
+// fakeTopics are the topics there are, by name.
+type fakeTopics map[string]protocol.UUID
 
-func (n names) ID(name string) protocol.UUID { return n[name] }
-func (n names) Names() []string              { return slices.Sorted(maps.Keys(n)) }
-func (n names) Version() int64               { return 1 }
+func (n fakeTopics) ID(name string) protocol.UUID { return n[name] }
+func (n fakeTopics) Names() []string              { return slices.Sorted(maps.Keys(n)) }
+func (n fakeTopics) Version() int64               { return 1 }
 
-func (n names) Topic(name string) (protocol.UUID, int32) {
+func (n fakeTopics) Topic(name string) (protocol.UUID, int32) {
 	id, known := n[name]
 	if !known {
 		return id, 0
@@ -41,14 +41,14 @@ func (n names) Topic(name string) (protocol.UUID, int32) {
 	return id, 1
 }
 
-func newDesk(t *testing.T) *desk {
-	d := &desk{t: t, loop: task.NewLoop(0, nil), wall: 1_000_000, topics: names{"orders": {1}}}
+func newFakeHost(t *testing.T) *fakeHost {
+	d := &fakeHost{t: t, loop: task.NewLoop(0, nil), wall: 1_000_000, topics: fakeTopics{"orders": {1}}}
 	d.groups = New(d, d.options())
-	d.step(func() { d.groups.Loaded() })
+	d.decide(func() { d.groups.Loaded() })
 	return d
 }
 
-func (d *desk) options() Options {
+func (d *fakeHost) options() Options {
 	return Options{
 		Settings: Settings{
 			SessionMin: time.Second, SessionMax: time.Hour, InitialDelay: time.Second, SizeMax: 10, MetadataBytesMax: 100,
@@ -60,40 +60,40 @@ func (d *desk) options() Options {
 	}
 }
 
-func (d *desk) Now() task.Instant   { return d.now }
-func (d *desk) Epoch() int32        { return 1 }
-func (d *desk) Wall() env.Timestamp { return d.wall }
+func (d *fakeHost) Now() task.Instant   { return d.now }
+func (d *fakeHost) Epoch() int32        { return 1 }
+func (d *fakeHost) Wall() env.Timestamp { return d.wall }
 
-func (d *desk) At(when task.Instant, decide func()) *task.Timer {
+func (d *fakeHost) At(when task.Instant, decide func()) *task.Timer {
 	return d.loop.At(when, func() { decide(); d.commit() })
 }
 
-func (d *desk) Append(key, value []byte) {
-	d.records = append(d.records, write{at: record.Offset(len(d.records)), key: key, value: value})
+func (d *fakeHost) Append(key, value []byte) {
+	d.records = append(d.records, pendingWrite{recordOffset: record.Offset(len(d.records)), key: key, value: value})
 }
 
-func (d *desk) Next() record.Offset { return record.Offset(len(d.records)) }
+func (d *fakeHost) Next() record.Offset { return record.Offset(len(d.records)) }
 
-func (d *desk) Within(int64, int16) {}
+func (d *fakeHost) Within(int64, int16) {}
 
-func (d *desk) Answer(f func(error)) { d.answers = append(d.answers, f) }
+func (d *fakeHost) Answer(f func(error)) { d.responses = append(d.responses, f) }
 
-func (d *desk) commit() {
-	answers := d.answers
-	d.answers = nil
-	for _, f := range answers {
+func (d *fakeHost) commit() {
+	responses := d.responses
+	d.responses = nil
+	for _, f := range responses {
 		f(nil)
 	}
 }
 
-// step makes one decision.
-func (d *desk) step(decide func()) {
+// decide makes one decision.
+func (d *fakeHost) decide(decide func()) {
 	decide()
 	d.commit()
 }
 
-// pass lets time pass, in which timers fire at their instants.
-func (d *desk) pass(span time.Duration) {
+// advance lets time pass, in which timers fire at their instants.
+func (d *fakeHost) advance(span time.Duration) {
 	for end := d.now.Add(span); d.now < end; {
 		next := min(d.loop.NextDeadline(), end)
 		d.wall += env.Timestamp(next.Sub(d.now) / time.Millisecond)
@@ -102,62 +102,62 @@ func (d *desk) pass(span time.Duration) {
 	}
 }
 
-// again builds the groups from the records alone.
-func (d *desk) again() *Groups {
+// reload builds the groups from the records alone.
+func (d *fakeHost) reload() *Groups {
 	g := New(d, d.options())
 	for _, w := range d.records {
-		if err := g.apply(w.at, w.key, w.value); err != nil {
+		if err := g.apply(w.recordOffset, w.key, w.value); err != nil {
 			d.t.Fatal(err)
 		}
 	}
 	return g
 }
 
-type joined struct {
-	answer *protocol.JoinGroupResponse
+type joinResult struct {
+	response *protocol.JoinGroupResponse
 }
 
-func (d *desk) join(id, instance string) *joined {
-	j := &joined{}
+func (d *fakeHost) join(id, instanceID string) *joinResult {
+	j := &joinResult{}
 	subscription, _ := protocol.AppendVersioned(nil, &protocol.ConsumerProtocolSubscription{Topics: []string{"orders"}}, 0)
 	m := &protocol.JoinGroupRequest{
 		GroupId: "billing", MemberId: id, SessionTimeoutMs: 10_000, RebalanceTimeoutMs: 30_000, ProtocolType: "consumer",
 		Protocols: []protocol.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription}},
 	}
-	if instance != "" {
-		m.GroupInstanceId = protocol.String(instance)
+	if instanceID != "" {
+		m.GroupInstanceId = protocol.String(instanceID)
 	}
-	d.step(func() {
-		d.groups.JoinGroup(Client{ID: "test"}, 9, m, func(a *protocol.JoinGroupResponse, _ error) { j.answer = a })
+	d.decide(func() {
+		d.groups.JoinGroup(Client{ID: "test"}, 9, m, func(a *protocol.JoinGroupResponse, _ error) { j.response = a })
 	})
 	return j
 }
 
-// member joins as a new dynamic member.
-func (d *desk) member() (string, *joined) {
-	id := d.join("", "").answer.MemberId
+// joinNewMember joins as a new dynamic member.
+func (d *fakeHost) joinNewMember() (string, *joinResult) {
+	id := d.join("", "").response.MemberId
 	return id, d.join(id, "")
 }
 
-func (d *desk) sync(id string, generation int32, parts ...protocol.SyncGroupRequestAssignment) *protocol.SyncGroupResponse {
-	var answer *protocol.SyncGroupResponse
-	d.step(func() {
+func (d *fakeHost) sync(id string, generation int32, parts ...protocol.SyncGroupRequestAssignment) *protocol.SyncGroupResponse {
+	var response *protocol.SyncGroupResponse
+	d.decide(func() {
 		d.groups.SyncGroup(&protocol.SyncGroupRequest{GroupId: "billing", GenerationId: generation, MemberId: id, Assignments: parts},
-			func(a *protocol.SyncGroupResponse, _ error) { answer = a })
+			func(a *protocol.SyncGroupResponse, _ error) { response = a })
 	})
-	return answer
+	return response
 }
 
-func (d *desk) beat(id string, generation int32) (code protocol.Error) {
-	d.step(func() {
+func (d *fakeHost) heartbeat(id string, generation int32) (code protocol.Error) {
+	d.decide(func() {
 		d.groups.Heartbeat(&protocol.HeartbeatRequest{GroupId: "billing", GenerationId: generation, MemberId: id},
 			func(a *protocol.HeartbeatResponse, _ error) { code = a.ErrorCode })
 	})
 	return code
 }
 
-func (d *desk) commitOffset(id string, generation int32, offset int64) (code protocol.Error) {
-	d.step(func() {
+func (d *fakeHost) commitOffset(id string, generation int32, offset int64) (code protocol.Error) {
+	d.decide(func() {
 		d.groups.CommitOffsets(9, &protocol.OffsetCommitRequest{
 			GroupId: "billing", MemberId: id, GenerationIdOrMemberEpoch: generation, RetentionTimeMs: -1,
 			Topics: []protocol.OffsetCommitRequestTopic{{
@@ -168,7 +168,7 @@ func (d *desk) commitOffset(id string, generation int32, offset int64) (code pro
 	return code
 }
 
-func committedIn(s *Groups) (at int64) {
+func committedOffsetIn(s *Groups) (at int64) {
 	at = -1
 	s.Offsets(func(_, _ string, _ int32, offset int64) bool { at = offset; return true })
 	return at
@@ -187,112 +187,112 @@ func describe(s *Groups) string {
 }
 
 func TestTheRecordsAreTheGroup(t *testing.T) {
-	d := newDesk(t)
-	id, j := d.member()
-	d.pass(2 * time.Second)
-	if j.answer == nil || j.answer.GenerationId != 1 || j.answer.Leader != id {
-		t.Fatalf("joined as %+v", j.answer)
+	d := newFakeHost(t)
+	id, j := d.joinNewMember()
+	d.advance(2 * time.Second)
+	if j.response == nil || j.response.GenerationId != 1 || j.response.Leader != id {
+		t.Fatalf("joined as %+v", j.response)
 	}
 	d.sync(id, 1, protocol.SyncGroupRequestAssignment{MemberId: id, Assignment: []byte("all")})
 	if code := d.commitOffset(id, 1, 5); code != protocol.ErrNone {
 		t.Fatalf("the commit got %s", code)
 	}
 	want := "Stable 1 " + id + " range " + id + "=all"
-	for name, s := range map[string]*Groups{"in memory": d.groups, "from the records": d.again()} {
-		if got := describe(s); got != want || committedIn(s) != 5 {
-			t.Errorf("%s the group is %q at %d, want %q at 5", name, got, committedIn(s), want)
+	for name, s := range map[string]*Groups{"in memory": d.groups, "from the records": d.reload()} {
+		if got := describe(s); got != want || committedOffsetIn(s) != 5 {
+			t.Errorf("%s the group is %q at %d, want %q at 5", name, got, committedOffsetIn(s), want)
 		}
 	}
-	d.pass(11 * time.Second) // no heartbeat comes
-	if got, again := describe(d.groups), describe(d.again()); got != "Empty 2  " || again != got {
+	d.advance(11 * time.Second) // no heartbeat comes
+	if got, again := describe(d.groups), describe(d.reload()); got != "Empty 2  " || again != got {
 		t.Errorf("after its session the group is %q, and %q from the records", got, again)
 	}
 }
 
 // A member that never asks for its part holds the others up for the rebalance timeout, and no longer.
 func TestAMemberThatNeverSyncsIsRemoved(t *testing.T) {
-	d := newDesk(t)
-	one, a := d.member()
-	two, b := d.member()
-	d.pass(3 * time.Second)
-	if a.answer == nil || b.answer == nil {
+	d := newFakeHost(t)
+	one, a := d.joinNewMember()
+	two, b := d.joinNewMember()
+	d.advance(3 * time.Second)
+	if a.response == nil || b.response == nil {
 		t.Fatal("the generation did not begin")
 	}
 	leader, other := one, two
-	if a.answer.Leader == two {
+	if a.response.Leader == two {
 		leader, other = two, one
 	}
 	d.sync(leader, 1)
 	for range 9 {
-		d.pass(3 * time.Second)
-		if code := d.beat(leader, 1); code != protocol.ErrNone {
+		d.advance(3 * time.Second)
+		if code := d.heartbeat(leader, 1); code != protocol.ErrNone {
 			t.Fatalf("a heartbeat got %s before the rebalance timeout", code)
 		}
-		d.beat(other, 1) // it lives, and asks for nothing
+		d.heartbeat(other, 1) // it lives, and asks for nothing
 	}
-	d.pass(4 * time.Second)
-	if code := d.beat(leader, 1); code != protocol.ErrRebalanceInProgress {
+	d.advance(4 * time.Second)
+	if code := d.heartbeat(leader, 1); code != protocol.ErrRebalanceInProgress {
 		t.Errorf("after the rebalance timeout a heartbeat got %s", code)
 	}
-	if code := d.beat(other, 1); code != protocol.ErrUnknownMemberId {
+	if code := d.heartbeat(other, 1); code != protocol.ErrUnknownMemberId {
 		t.Errorf("the member that never asked got %s", code)
 	}
 }
 
 // A static member that comes back takes its place, and nobody has to stop. Its former process is fenced.
 func TestAStaticMemberTakesItsPlace(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	j := d.join("", "instance-1")
-	d.pass(2 * time.Second)
-	old := j.answer.MemberId
+	d.advance(2 * time.Second)
+	old := j.response.MemberId
 	d.sync(old, 1, protocol.SyncGroupRequestAssignment{MemberId: old, Assignment: []byte("all")})
 	back := d.join("", "instance-1")
-	if a := back.answer; a == nil || a.GenerationId != 1 || a.MemberId == old || !a.SkipAssignment {
+	if a := back.response; a == nil || a.GenerationId != 1 || a.MemberId == old || !a.SkipAssignment {
 		t.Fatalf("it came back as %+v", a)
 	}
-	if part := d.sync(back.answer.MemberId, 1); string(part.Assignment) != "all" {
+	if part := d.sync(back.response.MemberId, 1); string(part.Assignment) != "all" {
 		t.Errorf("its part is %q", part.Assignment)
 	}
 	var code protocol.Error
-	d.step(func() {
+	d.decide(func() {
 		d.groups.Heartbeat(&protocol.HeartbeatRequest{GroupId: "billing", GenerationId: 1, MemberId: old, GroupInstanceId: protocol.String("instance-1")},
 			func(a *protocol.HeartbeatResponse, _ error) { code = a.ErrorCode })
 	})
 	if code != protocol.ErrFencedInstanceId {
 		t.Errorf("its former process got %s", code)
 	}
-	if got, again := describe(d.groups), describe(d.again()); got != again {
+	if got, again := describe(d.groups), describe(d.reload()); got != again {
 		t.Errorf("the group is %q, and %q from the records", got, again)
 	}
 }
 
 func TestOffsetsExpireWithTheirGroup(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	if code := d.commitOffset("", -1, 7); code != protocol.ErrNone {
 		t.Fatal(code)
 	}
 	d.wall += env.Timestamp(10 * 365 * 24 * time.Hour / time.Millisecond) // somebody sets the clock
-	d.pass(11 * time.Minute)
-	if at := committedIn(d.groups); at != 7 {
+	d.advance(11 * time.Minute)
+	if at := committedOffsetIn(d.groups); at != 7 {
 		t.Fatalf("when the clock was set the offset went: %d", at)
 	}
 	d.wall -= env.Timestamp(10 * 365 * 24 * time.Hour / time.Millisecond)
-	d.pass(45 * time.Minute)
-	if at := committedIn(d.groups); at != 7 {
+	d.advance(45 * time.Minute)
+	if at := committedOffsetIn(d.groups); at != 7 {
 		t.Fatalf("before its time the offset went: %d", at)
 	}
-	d.pass(30 * time.Minute)
-	if got := describe(d.groups); got != "none" || committedIn(d.again()) != -1 {
-		t.Errorf("after its time the group is %q, at %d from the records", got, committedIn(d.again()))
+	d.advance(30 * time.Minute)
+	if got := describe(d.groups); got != "none" || committedOffsetIn(d.reload()) != -1 {
+		t.Errorf("after its time the group is %q, at %d from the records", got, committedOffsetIn(d.reload()))
 	}
 }
 
 // An offset of a topic that was deleted says nothing of the topic that has its name now.
 func TestATopicMadeAnewBeginsAnew(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	d.commitOffset("", -1, 7)
 	fetch := func() (at int64) {
-		d.step(func() {
+		d.decide(func() {
 			d.groups.FetchOffsets(&protocol.OffsetFetchRequestGroup{GroupId: "billing"}, false, func(a *protocol.OffsetFetchResponseGroup, _ error) {
 				at = -1
 				if len(a.Topics) > 0 {
@@ -319,7 +319,7 @@ func TestATopicMadeAnewBeginsAnew(t *testing.T) {
 
 // Offsets in a transaction count when its marker commits them, and then the later record counts.
 func TestTransactionalOffsetsCountWhenTheyAreCommitted(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	offset := func(at int64) (key, value []byte) {
 		key, _ = protocol.AppendKey(nil, &protocol.OffsetCommitKey{Group: "billing", Topic: "orders"})
 		value, _ = protocol.AppendVersioned(nil, &protocol.OffsetCommitValue{Offset: at, ExpireTimestamp: -1}, 3)
@@ -345,17 +345,17 @@ func TestTransactionalOffsetsCountWhenTheyAreCommitted(t *testing.T) {
 	}
 	key, value := offset(50)
 	replay(0, transactional, key, value)
-	if at := committedIn(d.groups); at != -1 {
+	if at := committedOffsetIn(d.groups); at != -1 {
 		t.Fatalf("before its marker the offset counts: %d", at)
 	}
 	marker(1, true)
-	if at := committedIn(d.groups); at != 50 {
+	if at := committedOffsetIn(d.groups); at != 50 {
 		t.Fatalf("after its marker the group is at %d", at)
 	}
 	key, value = offset(60)
 	replay(2, transactional, key, value)
 	marker(3, false)
-	if at := committedIn(d.groups); at != 50 {
+	if at := committedOffsetIn(d.groups); at != 50 {
 		t.Fatalf("an aborted offset counts: %d", at)
 	}
 	key, value = offset(70)
@@ -363,7 +363,7 @@ func TestTransactionalOffsetsCountWhenTheyAreCommitted(t *testing.T) {
 	key, value = offset(71)
 	replay(5, 0, key, value)
 	marker(6, true)
-	if at := committedIn(d.groups); at != 71 {
+	if at := committedOffsetIn(d.groups); at != 71 {
 		t.Errorf("the group is at %d: the later record says 71", at)
 	}
 }

@@ -7,33 +7,33 @@ import (
 
 // What a classic group is among the kinds of groups.
 
-func (c *classic) names() (kind, protocolType, state string) {
+func (c *classicGroup) listing() (kind, protocolType, state string) {
 	return typeClassic, c.protocolType.Value, c.state.String()
 }
 
-func (c *classic) size() int { return c.members.Len() }
+func (c *classicGroup) numMembers() int { return c.members.Len() }
 
-func (c *classic) isIdle() bool {
-	return c.members.Len() == 0 && c.state == stateEmpty && c.expected.Len() == 0
+func (c *classicGroup) isDeletable() bool {
+	return c.members.Len() == 0 && c.state == stateEmpty && c.pendingMembers.Len() == 0
 }
 
-// reads says whether members may subscribe to the topic.
-func (c *classic) reads(topic string) bool {
+// isSubscribedTo says whether members may subscribe to the topic.
+func (c *classicGroup) isSubscribedTo(topic string) bool {
 	if c.members.Len() == 0 {
 		return false
 	}
-	return c.subscribed == nil || c.subscribed[topic]
+	return c.subscribedTopics == nil || c.subscribedTopics[topic]
 }
 
-// unreadSince: offsets of a group in a rebalance stay. Those of a group with members go when nobody subscribes to their topic any more.
-func (c *classic) unreadSince(topic string, committed int64) (since int64, unread bool) {
+// retentionStart: offsets of a group in a rebalance stay. Those of a group with members go when nobody subscribes to their topic any more.
+func (c *classicGroup) retentionStart(topic string, committed int64) (since int64, canExpire bool) {
 	switch {
 	case !c.protocolType.Valid: // nobody was ever a member
 	case c.state == stateEmpty:
-		if c.since > 0 {
-			return c.since, true
+		if c.stateTimestamp > 0 {
+			return c.stateTimestamp, true
 		}
-	case c.state == stateStable && c.subscribed != nil && !c.subscribed[topic]:
+	case c.state == stateStable && c.subscribedTopics != nil && !c.subscribedTopics[topic]:
 	default:
 		if mutant.On(mutant.OffsetsExpireInUse) {
 			return committed, true
@@ -43,11 +43,11 @@ func (c *classic) unreadSince(topic string, committed int64) (since int64, unrea
 	return committed, true
 }
 
-func (c *classic) committer(_ int16, m *protocol.OffsetCommitRequest) (committer, error) {
+func (c *classicGroup) validateOffsetCommit(_ int16, m *protocol.OffsetCommitRequest) (commitValidator, error) {
 	if m.GenerationIdOrMemberEpoch < 0 && c.members.Len() == 0 && c.state == stateEmpty {
 		return nil, nil
 	}
-	member, err := c.check(m.MemberId, m.GroupInstanceId)
+	member, err := c.validateMember(m.MemberId, m.GroupInstanceId)
 	isStale := m.GenerationIdOrMemberEpoch != c.generation
 	if mutant.On(mutant.OldGenerationCommits) {
 		isStale = false
@@ -57,15 +57,15 @@ func (c *classic) committer(_ int16, m *protocol.OffsetCommitRequest) (committer
 		return nil, err
 	case isStale:
 		return nil, protocol.ErrIllegalGeneration
-	case c.state == stateCompleting:
+	case c.state == stateCompletingRebalance:
 		return nil, protocol.ErrRebalanceInProgress
 	}
-	c.watch(member, member.sessionTimeout)
+	c.resetSessionTimer(member, member.sessionTimeout)
 	return nil, nil
 }
 
-func (c *classic) mayCommitWithin(m *protocol.TxnOffsetCommitRequest) (committer, error) {
-	if _, err := c.check(m.MemberId, m.GroupInstanceId); err != nil {
+func (c *classicGroup) validateTxnOffsetCommit(m *protocol.TxnOffsetCommitRequest) (commitValidator, error) {
+	if _, err := c.validateMember(m.MemberId, m.GroupInstanceId); err != nil {
 		return nil, err
 	}
 	if m.GenerationId != c.generation {
@@ -74,17 +74,19 @@ func (c *classic) mayCommitWithin(m *protocol.TxnOffsetCommitRequest) (committer
 	return nil, nil
 }
 
-func (c *classic) mayFetch(*protocol.OffsetFetchRequestGroup) protocol.Error { return protocol.ErrNone }
+func (c *classicGroup) validateOffsetFetch(*protocol.OffsetFetchRequestGroup) protocol.Error {
+	return protocol.ErrNone
+}
 
-func (c *classic) mayDeleteOffsets() protocol.Error {
-	if c.members.Len() > 0 && c.protocolType.Value != consumerType {
+func (c *classicGroup) validateOffsetDelete() protocol.Error {
+	if c.members.Len() > 0 && c.protocolType.Value != consumerProtocolType {
 		return protocol.ErrNonEmptyGroup
 	}
 	return protocol.ErrNone
 }
 
-func (c *classic) drop() {
+func (c *classicGroup) writeTombstones() {
 	if c.protocolType.Valid {
-		c.groups.append(&protocol.GroupMetadataKey{Group: c.group.id}, nil, 0)
+		c.groups.appendRecord(&protocol.GroupMetadataKey{Group: c.group.id}, nil, 0)
 	}
 }

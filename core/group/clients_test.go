@@ -7,92 +7,94 @@ import (
 	"barnabas/core/protocol"
 )
 
-// client is a consumer that takes part in a group, as real ones do.
-type client interface {
-	// act has the client send what is due: to join, a heartbeat, to join again. Lost: the answer does not reach it.
-	act(lost bool)
+// testClient is a consumer that takes part in a group, as real ones do.
+type testClient interface {
+	// poll has the client send what is due: to join, a heartbeat, to join again. Lost: the answer does not reach it.
+	poll(lost bool)
 	// leave ends it in good order.
 	leave()
-	// owns returns the partitions that it may be reading now.
-	owns() places
-	// settled says whether it waits for nothing.
-	settled() bool
+	// owned returns the partitions that it may be reading now.
+	owned() partitionSet
+	// isStable says whether it waits for nothing.
+	isStable() bool
 }
 
 const groupID = "g"
 
-// modern is a client of the new protocol.
-type modern struct {
-	w      *world
-	id     string
-	static string // its group.instance.id
-	topics []string
-	regex  string
-	assign string // the assignor that it wants
-	epoch  int32
-	has    places
-	told   places // what it was last told to have
-	slow   bool   // it takes its time to give up partitions
-	full   bool   // it says everything anew, since an answer was lost
-	sent   places // what it last said it has
+// consumerClient is a client of the new protocol.
+type consumerClient struct {
+	h                *harness
+	id               string
+	instanceID       string // its group.instance.id
+	topics           []string
+	regex            string
+	assignor         string // the assignor that it wants
+	epoch            int32
+	assigned         partitionSet
+	target           partitionSet // what it was last told to have
+	slow             bool         // it takes its time to give up partitions
+	sendsFullRequest bool         // it says everything anew, since an answer was lost
+	reported         partitionSet // what it last said it has
 }
 
-func (m *modern) owns() places  { return m.has }
-func (m *modern) settled() bool { return m.epoch > 0 && m.has.isSame(m.told) && !m.full }
+func (m *consumerClient) owned() partitionSet { return m.assigned }
+func (m *consumerClient) isStable() bool {
+	return m.epoch > 0 && m.assigned.equal(m.target) && !m.sendsFullRequest
+}
 
-func (m *modern) act(lost bool) {
+func (m *consumerClient) poll(lost bool) {
 	if !m.slow {
-		m.has = m.told
+		m.assigned = m.target
 	}
 	r := protocol.NewConsumerGroupHeartbeatRequest()
-	if m.epoch == 0 || m.full {
+	if m.epoch == 0 || m.sendsFullRequest {
 		r.RebalanceTimeoutMs, r.SubscribedTopicNames = 5000, append([]string{}, m.topics...)
 		if m.regex != "" {
 			r.SubscribedTopicRegex = protocol.String(m.regex)
 		}
-		if m.assign != "" {
-			r.ServerAssignor = protocol.String(m.assign)
+		if m.assignor != "" {
+			r.ServerAssignor = protocol.String(m.assignor)
 		}
 	}
-	if m.epoch == 0 || m.full || !m.has.isSame(m.sent) {
+	if m.epoch == 0 || m.sendsFullRequest || !m.assigned.equal(m.reported) {
 		r.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
-		forEachTopic(m.has, func(topic protocol.UUID, partitions places) {
+		forEachTopic(m.assigned, func(topic protocol.UUID, partitions partitionSet) {
 			r.TopicPartitions = append(r.TopicPartitions, protocol.ConsumerGroupHeartbeatRequestTopicPartitions{TopicId: topic, Partitions: partitionIndexes(partitions)})
 		})
 	}
-	sent := m.has
-	m.send(r, func(answer *protocol.ConsumerGroupHeartbeatResponse) {
+	sent := m.assigned
+	m.send(r, func(response *protocol.ConsumerGroupHeartbeatResponse) {
 		switch {
 		case lost:
-			m.full = true
-		case answer.ErrorCode == protocol.ErrUnknownMemberId, answer.ErrorCode == protocol.ErrFencedMemberEpoch:
-			m.epoch, m.has, m.told, m.sent, m.full = 0, nil, nil, nil, false
-		case answer.ErrorCode != protocol.ErrNone:
-			m.w.t.Fatalf("%s got %s", m.id, answer.ErrorMessage)
+			m.sendsFullRequest = true
+		case response.ErrorCode == protocol.ErrUnknownMemberId, response.ErrorCode == protocol.ErrFencedMemberEpoch:
+			m.epoch, m.assigned, m.target, m.reported, m.sendsFullRequest = 0, nil, nil, nil, false
+		case response.ErrorCode != protocol.ErrNone:
+			m.h.t.Fatalf("%s got %s", m.id, response.ErrorMessage)
 		default:
-			m.epoch, m.sent, m.full = answer.MemberEpoch, sent, false
-			if answer.Assignment != nil {
-				var all []place
-				for _, t := range answer.Assignment.TopicPartitions {
+			m.epoch, m.reported, m.sendsFullRequest = response.MemberEpoch, sent, false
+			if response.Assignment != nil {
+				var all []topicPartition
+				for _, t := range response.Assignment.TopicPartitions {
 					for _, p := range t.Partitions {
-						all = append(all, place{topic: t.TopicId, partition: p})
+						all = append(all, topicPartition{topic: t.TopicId, partition: p})
 					}
 				}
-				m.told = newSortedSet(all)
+				m.target = newSortedSet(all)
 			}
 		}
 	})
 }
 
 // send sends a heartbeat the way core/api does.
-func (m *modern) send(r *protocol.ConsumerGroupHeartbeatRequest, then func(*protocol.ConsumerGroupHeartbeatResponse)) {
-	w := m.w
+func (m *consumerClient) send(r *protocol.ConsumerGroupHeartbeatRequest, then func(*protocol.ConsumerGroupHeartbeatResponse)) {
+	w := m.h
 	r.GroupId, r.MemberId, r.MemberEpoch = groupID, m.id, m.epoch
-	if m.static != "" {
-		r.InstanceId = protocol.String(m.static)
+	if m.instanceID != "" {
+		r.InstanceId = protocol.String(m.instanceID)
 	}
-	reply := func(answer *protocol.ConsumerGroupHeartbeatResponse, err error) { then(answer) }
-	w.in(func() {
+	reply := func(response *protocol.ConsumerGroupHeartbeatResponse, err error) { then(response) }
+	w.runStep(func() {
 		if err := w.groups.CheckConsumerHeartbeat(1, r); err != nil {
 			w.t.Fatalf("%v", err)
 		}
@@ -104,50 +106,50 @@ func (m *modern) send(r *protocol.ConsumerGroupHeartbeatRequest, then func(*prot
 		})
 	})
 	for len(w.work) > 0 { // the connection waits until expressions are matched
-		w.pass(0)
+		w.advance(0)
 	}
 }
 
-func (m *modern) leave() {
-	m.epoch, m.has, m.told = epochLeft, nil, nil
+func (m *consumerClient) leave() {
+	m.epoch, m.assigned, m.target = leaveEpoch, nil, nil
 	m.send(protocol.NewConsumerGroupHeartbeatRequest(), func(*protocol.ConsumerGroupHeartbeatResponse) {})
 }
 
-// pause has a static client leave for a while.
-func (m *modern) pause() {
-	m.epoch, m.has, m.told = epochLeftStatic, nil, nil
+// leaveTemporarily has a static client leave for a while.
+func (m *consumerClient) leaveTemporarily() {
+	m.epoch, m.assigned, m.target = staticLeaveEpoch, nil, nil
 	m.send(protocol.NewConsumerGroupHeartbeatRequest(), func(*protocol.ConsumerGroupHeartbeatResponse) {})
 }
 
-// older is a client of the classic protocol. One that cooperates keeps its partitions when it joins again, and gives up what it is told to;
+// classicClient is a client of the classic protocol. One that cooperates keeps its partitions when it joins again, and gives up what it is told to;
 // another one gives up everything first.
-type older struct {
-	w          *world
-	id         string
-	static     string
-	cooperates bool
-	topics     []string
-	generation int32
-	joined     bool
-	waits      bool // for an answer
-	has        places
-	leads      map[string]int32 // the partitions of each topic when it joined as the group's leader; nil: another one leads
+type classicClient struct {
+	h              *harness
+	id             string
+	instanceID     string
+	isCooperative  bool
+	topics         []string
+	generation     int32
+	joined         bool
+	awaitsResponse bool // for an answer
+	assigned       partitionSet
+	leaderMetadata map[string]int32 // the partitions of each topic when it joined as the group's leader; nil: another one leads
 }
 
-func (m *older) owns() places  { return m.has }
-func (m *older) settled() bool { return m.joined && !m.waits }
+func (m *classicClient) owned() partitionSet { return m.assigned }
+func (m *classicClient) isStable() bool      { return m.joined && !m.awaitsResponse }
 
-func (m *older) act(bool) {
+func (m *classicClient) poll(bool) {
 	switch {
-	case m.waits:
-	case m.joined && m.leads != nil && !maps.Equal(m.leads, maps.Collect(m.w.topics.All)): // only the leader looks for topics that change
-		m.check(protocol.ErrRebalanceInProgress)
+	case m.awaitsResponse:
+	case m.joined && m.leaderMetadata != nil && !maps.Equal(m.leaderMetadata, maps.Collect(m.h.topics.All)): // only the leader looks for topics that change
+		m.handleError(protocol.ErrRebalanceInProgress)
 		m.join()
 	case m.joined:
 		r := &protocol.HeartbeatRequest{GroupId: groupID, MemberId: m.id, GenerationId: m.generation}
-		m.w.in(func() {
-			m.w.decide(0, func() {
-				m.w.groups.Heartbeat(r, func(answer *protocol.HeartbeatResponse, _ error) { m.check(answer.ErrorCode) })
+		m.h.runStep(func() {
+			m.h.decide(0, func() {
+				m.h.groups.Heartbeat(r, func(response *protocol.HeartbeatResponse, _ error) { m.handleError(response.ErrorCode) })
 			})
 		})
 	default:
@@ -155,14 +157,14 @@ func (m *older) act(bool) {
 	}
 }
 
-// check has the client begin anew when it is told to.
-func (m *older) check(code protocol.Error) bool {
+// handleError has the client begin anew when it is told to.
+func (m *classicClient) handleError(code protocol.Error) bool {
 	if code == protocol.ErrNone {
 		return true
 	}
 	m.joined = false
-	if code != protocol.ErrRebalanceInProgress && code != protocol.ErrMemberIdRequired || !m.cooperates {
-		m.has = nil
+	if code != protocol.ErrRebalanceInProgress && code != protocol.ErrMemberIdRequired || !m.isCooperative {
+		m.assigned = nil
 	}
 	if code == protocol.ErrUnknownMemberId || code == protocol.ErrFencedInstanceId {
 		m.id = ""
@@ -170,39 +172,39 @@ func (m *older) check(code protocol.Error) bool {
 	return false
 }
 
-func (m *older) instance() protocol.NullString {
-	return protocol.NullString{Value: m.static, Valid: m.static != ""}
+func (m *classicClient) instance() protocol.NullString {
+	return protocol.NullString{Value: m.instanceID, Valid: m.instanceID != ""}
 }
 
 // subscription is what the client says of itself when it joins.
-func (m *older) subscription() *protocol.ConsumerProtocolSubscription {
+func (m *classicClient) subscription() *protocol.ConsumerProtocolSubscription {
 	v := &protocol.ConsumerProtocolSubscription{Topics: m.topics}
-	forEachTopic(m.has, func(topic protocol.UUID, partitions places) {
+	forEachTopic(m.assigned, func(topic protocol.UUID, partitions partitionSet) {
 		v.OwnedPartitions = append(v.OwnedPartitions, protocol.ConsumerProtocolSubscriptionTopicPartition{Topic: string(topic[:1]), Partitions: partitionIndexes(partitions)})
 	})
 	return v
 }
 
-func (m *older) join() {
-	metadata := versioned(m.subscription(), 1)
+func (m *classicClient) join() {
+	metadata := encodeVersioned(m.subscription(), 1)
 	r := &protocol.JoinGroupRequest{
-		GroupId: groupID, MemberId: m.id, GroupInstanceId: m.instance(), SessionTimeoutMs: 10_000, RebalanceTimeoutMs: 5000, ProtocolType: consumerType,
+		GroupId: groupID, MemberId: m.id, GroupInstanceId: m.instance(), SessionTimeoutMs: 10_000, RebalanceTimeoutMs: 5000, ProtocolType: consumerProtocolType,
 		Protocols: []protocol.JoinGroupRequestProtocol{{Name: "range", Metadata: metadata}},
 	}
-	m.waits = true
-	m.w.in(func() {
-		m.w.decide(len(metadata)+m.w.groups.JoinBytes(r), func() {
-			m.w.groups.JoinGroup(Client{}, 9, r, func(answer *protocol.JoinGroupResponse, _ error) {
-				m.waits = false
-				if answer.ErrorCode == protocol.ErrMemberIdRequired {
-					m.id = answer.MemberId
+	m.awaitsResponse = true
+	m.h.runStep(func() {
+		m.h.decide(len(metadata)+m.h.groups.JoinBytes(r), func() {
+			m.h.groups.JoinGroup(Client{}, 9, r, func(response *protocol.JoinGroupResponse, _ error) {
+				m.awaitsResponse = false
+				if response.ErrorCode == protocol.ErrMemberIdRequired {
+					m.id = response.MemberId
 				}
-				if m.check(answer.ErrorCode) {
-					m.id, m.generation, m.leads = answer.MemberId, answer.GenerationId, nil
-					if answer.Leader == m.id {
-						m.leads = maps.Collect(m.w.topics.All)
+				if m.handleError(response.ErrorCode) {
+					m.id, m.generation, m.leaderMetadata = response.MemberId, response.GenerationId, nil
+					if response.Leader == m.id {
+						m.leaderMetadata = maps.Collect(m.h.topics.All)
 					}
-					m.w.loop.Later(func() { m.sync(answer) })
+					m.h.loop.Later(func() { m.sync(response) })
 				}
 			})
 		})
@@ -211,61 +213,61 @@ func (m *older) join() {
 
 // sync asks for the client's partitions. If it leads, it assigns them first: the n-th member gets every n-th partition, unless another one
 // has yet to give it up.
-func (m *older) sync(joined *protocol.JoinGroupResponse) {
+func (m *classicClient) sync(joined *protocol.JoinGroupResponse) {
 	r := &protocol.SyncGroupRequest{GroupId: groupID, MemberId: m.id, GroupInstanceId: m.instance(), GenerationId: m.generation}
 	if joined.Leader == m.id && !joined.SkipAssignment {
-		owners := make(map[place]int)
+		owners := make(map[topicPartition]int)
 		for i, member := range joined.Members {
-			subscription, _ := readSubscription(member.Metadata)
-			for _, p := range placesNamed(m.w, subscription.OwnedPartitions) {
+			subscription, _ := parseSubscription(member.Metadata)
+			for _, p := range partitionsFromNames(m.h, subscription.OwnedPartitions) {
 				owners[p.key()] = i
 			}
 		}
 		for i, member := range joined.Members {
 			v := &protocol.ConsumerProtocolAssignment{}
-			for topic, partitions := range m.w.topics.All {
+			for topic, partitions := range m.h.topics.All {
 				row := protocol.ConsumerProtocolAssignmentTopicPartition{Topic: topic}
 				for p := int32(i); p < partitions && slices.Contains(m.topics, topic); p += int32(len(joined.Members)) {
-					if owner, taken := owners[place{topic: m.w.ID(topic), partition: p}]; !taken || owner == i {
+					if owner, taken := owners[topicPartition{topic: m.h.ID(topic), partition: p}]; !taken || owner == i {
 						row.Partitions = append(row.Partitions, p)
 					}
 				}
 				v.AssignedPartitions = append(v.AssignedPartitions, row)
 			}
-			r.Assignments = append(r.Assignments, protocol.SyncGroupRequestAssignment{MemberId: member.MemberId, Assignment: versioned(v, 1)})
+			r.Assignments = append(r.Assignments, protocol.SyncGroupRequestAssignment{MemberId: member.MemberId, Assignment: encodeVersioned(v, 1)})
 		}
 	}
-	m.waits = true
-	m.w.decide(1<<16, func() {
-		m.w.groups.SyncGroup(r, func(answer *protocol.SyncGroupResponse, _ error) {
-			m.waits = false
-			if !m.check(answer.ErrorCode) {
+	m.awaitsResponse = true
+	m.h.decide(1<<16, func() {
+		m.h.groups.SyncGroup(r, func(response *protocol.SyncGroupResponse, _ error) {
+			m.awaitsResponse = false
+			if !m.handleError(response.ErrorCode) {
 				return
 			}
 			m.joined = true
 			var v protocol.ConsumerProtocolAssignment
-			if _, err := protocol.DecodeVersioned(&v, answer.Assignment); err != nil {
-				m.w.t.Fatalf("%s can't read its assignment: %v", m.id, err)
+			if _, err := protocol.DecodeVersioned(&v, response.Assignment); err != nil {
+				m.h.t.Fatalf("%s can't read its assignment: %v", m.id, err)
 			}
-			var all []place
+			var all []topicPartition
 			for _, t := range v.AssignedPartitions {
 				for _, p := range t.Partitions {
-					all = append(all, place{topic: m.w.ID(t.Topic), partition: p})
+					all = append(all, topicPartition{topic: m.h.ID(t.Topic), partition: p})
 				}
 			}
-			before := m.has
-			m.has = newSortedSet(all)
-			if both, _ := before.split(m.has); len(both) < len(before) {
+			before := m.assigned
+			m.assigned = newSortedSet(all)
+			if both, _ := before.split(m.assigned); len(both) < len(before) {
 				m.joined = false // others wait for what it has given up
 			}
 		})
 	})
 }
 
-func (m *older) leave() {
+func (m *classicClient) leave() {
 	r := &protocol.LeaveGroupRequest{GroupId: groupID, Members: []protocol.MemberIdentity{{MemberId: m.id, GroupInstanceId: m.instance()}}}
-	m.w.in(func() {
-		m.w.decide(0, func() { m.w.groups.LeaveGroup(r, func(*protocol.LeaveGroupResponse, error) {}) })
+	m.h.runStep(func() {
+		m.h.decide(0, func() { m.h.groups.LeaveGroup(r, func(*protocol.LeaveGroupResponse, error) {}) })
 	})
-	m.has = nil
+	m.assigned = nil
 }

@@ -7,7 +7,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// consumer is a group of the protocol of KIP-848. The coordinator assigns the partitions. Three epochs say how far that is:
+// consumerGroup is a group of the protocol of KIP-848. The coordinator assigns the partitions. Three epochs say how far that is:
 //
 //   - The group epoch grows when members, their subscriptions or the topics change.
 //   - The target says which partitions each member is to have. It is made for a group epoch, and carries its number.
@@ -16,53 +16,53 @@ import (
 //
 // So a partition never has two owners, and members that keep theirs never stop.
 //
-// Whatever the log keeps of the group is changed by Groups.put alone, which writes a record and applies it as a replay does.
-type consumer struct {
+// Whatever the log keeps of the group is changed by Groups.appendAndApply alone, which writes a record and applies it as a replay does.
+type consumerGroup struct {
 	groups *Groups
 	group  *group
 
-	epoch         int32 // of the group
-	hash          int64 // of the topics that members read, as of that epoch
-	written       bool  // the log has a record of the group's epoch
-	legacy        bool  // the log has a record that versions before Kafka 4.1 wrote of the group's topics
-	targetEpoch   int32
-	targetWritten bool
-	members       ordered.Map[string, *consumerMember]
-	static        ordered.Map[string, string] // group.instance.id → member id
-	subscriptions ordered.Map[string, *subscription]
-	named         topicCounts                   // of the subscriptions
-	expressions   ordered.Map[string, []string] // regular expression → topics that it stands for
-	owners        map[place]string              // partition → id of the member that has it, or is still giving it up
+	epoch                      int32 // of the group
+	metadataHash               int64 // of the topics that members read, as of that epoch
+	hasMetadataRecord          bool  // the log has a record of the group's epoch
+	hasPartitionMetadataRecord bool  // the log has a record that versions before Kafka 4.1 wrote of the group's topics
+	assignmentEpoch            int32
+	hasTargetRecord            bool
+	members                    ordered.Map[string, *consumerMember]
+	staticMembers              ordered.Map[string, string] // group.instance.id → member id
+	subscriptions              ordered.Map[string, *subscription]
+	subscribedTopics           topicCounts                   // of the subscriptions
+	resolvedRegexes            ordered.Map[string, []string] // regular expression → topics that it stands for
+	owners                     map[topicPartition]string     // partition → id of the member that has it, or is still giving it up
 
 	// What a replay does not bring back.
-	seen           int64 // the version of the topics that the group knows; 0: none
-	bytes          int   // bounds a decision about the group
+	topicsVersion  int64 // the version of the topics that the group knows; 0: none
+	estimatedBytes int   // bounds a decision about the group
 	downgradeBytes int   // bounds the decision that converts it to a classic group
-	scheduler      assignmentScheduler[place]
+	scheduler      assignmentScheduler[topicPartition]
 }
 
-// progress is how far a member has come.
-type progress struct {
-	epoch, previous int32 // the member epoch, and the one before it
-	state           memberState
-	assigned        places // what it may read
-	revoking        places // what it has yet to give up
+// currentAssignment is how far a member has come.
+type currentAssignment struct {
+	epoch, previousEpoch int32 // the member epoch, and the one before it
+	state                memberState
+	assigned             partitionSet // what it may read
+	revoking             partitionSet // what it has yet to give up
 }
 
 // consumerMember is one member of a consumer group.
 type consumerMember struct {
-	id       string
-	metadata *protocol.ConsumerGroupMemberMetadataValue // as the log has it; it is replaced, never changed. nil: not known yet
-	reads    *subscription
-	hidden   []string // topics that its expression stands for, and that its client may not know
-	seen     sight    // when that was found out
-	progress
-	progressWritten bool
-	target          places
-	targetWritten   bool
+	id           string
+	metadata     *protocol.ConsumerGroupMemberMetadataValue // as the log has it; it is replaced, never changed. nil: not known yet
+	subscription *subscription
+	deniedTopics []string          // topics that its expression stands for, and that its client may not know
+	visibility   visibilityVersion // when that was found out
+	currentAssignment
+	hasAssignmentRecord bool
+	target              partitionSet
+	hasTargetRecord     bool
 
-	session   alarm // when the member is given up
-	rebalance alarm // when it should have given up its partitions, or have joined or synced in the classic protocol
+	sessionTimer   timer // when the member is given up
+	rebalanceTimer timer // when it should have given up its partitions, or have joined or synced in the classic protocol
 }
 
 // ConsumerSettings are those of groups of the new protocol; names are Kafka's.
@@ -75,16 +75,16 @@ type ConsumerSettings struct {
 	TimesOf func(group string) Times // they may change at any time
 }
 
-func (s *Groups) consumerSettings() *ConsumerSettings { return &s.options.Settings.Consumer }
+func (s *Groups) consumerConfig() *ConsumerSettings { return &s.options.Settings.Consumer }
 
-func (c *consumer) times() Times { return c.groups.consumerSettings().TimesOf(c.group.id) }
+func (c *consumerGroup) timeouts() Times { return c.groups.consumerConfig().TimesOf(c.group.id) }
 
-func newConsumer(s *Groups, g *group) *consumer {
-	return &consumer{groups: s, group: g, owners: make(map[place]string)}
+func newConsumerGroup(s *Groups, g *group) *consumerGroup {
+	return &consumerGroup{groups: s, group: g, owners: make(map[topicPartition]string)}
 }
 
-// obtain returns the member, and makes it if there is none.
-func (c *consumer) obtain(id string) *consumerMember {
+// getOrCreateMember returns the member, and makes it if there is none.
+func (c *consumerGroup) getOrCreateMember(id string) *consumerMember {
 	m := c.members.At(id)
 	if m == nil {
 		m = &consumerMember{id: id}
@@ -93,29 +93,29 @@ func (c *consumer) obtain(id string) *consumerMember {
 	return m
 }
 
-// isGone says whether the log keeps nothing of the group any more.
-func (c *consumer) isGone() bool {
-	return !c.written && !c.legacy && !c.targetWritten && c.members.Len() == 0 && c.expressions.Len() == 0
+// hasNoRecords says whether the log keeps nothing of the group any more.
+func (c *consumerGroup) hasNoRecords() bool {
+	return !c.hasMetadataRecord && !c.hasPartitionMetadataRecord && !c.hasTargetRecord && c.members.Len() == 0 && c.resolvedRegexes.Len() == 0
 }
 
 // isCurrent says whether this is still the state of the group. What was begun earlier may end after the group was deleted, or has changed
 // to the classic protocol.
-func (c *consumer) isCurrent() bool {
+func (c *consumerGroup) isCurrent() bool {
 	g := c.groups.groups.At(c.group.id)
-	return g.consumer() == c
+	return g.asConsumer() == c
 }
 
 // isReconciled says whether the member has all that the present target gives it.
-func (c *consumer) isReconciled(m *consumerMember) bool {
-	return m.state == memberStable && m.epoch == c.targetEpoch
+func (c *consumerGroup) isReconciled(m *consumerMember) bool {
+	return m.state == memberStable && m.epoch == c.assignmentEpoch
 }
 
 // state returns Kafka's name of where the group stands.
-func (c *consumer) state() string {
+func (c *consumerGroup) state() string {
 	switch {
 	case c.members.Len() == 0:
 		return "Empty"
-	case c.epoch > c.targetEpoch:
+	case c.epoch > c.assignmentEpoch:
 		return "Assigning"
 	}
 	for _, m := range c.members.All {
@@ -126,17 +126,17 @@ func (c *consumer) state() string {
 	return "Stable"
 }
 
-// watch gives the member up if it does not show itself for a session.
-func (c *consumer) watch(m *consumerMember) {
-	m.session.set(c.groups.host, c.sessionOf(m), func() { c.lose(m) })
+// resetSessionTimer gives the member up if it does not show itself for a session.
+func (c *consumerGroup) resetSessionTimer(m *consumerMember) {
+	m.sessionTimer.set(c.groups.host, c.sessionTimeout(m), func() { c.fenceMember(m) })
 }
 
-// sessionOf returns how long the member may be silent. Members that speak the classic protocol say that themselves.
-func (c *consumer) sessionOf(m *consumerMember) time.Duration {
+// sessionTimeout returns how long the member may be silent. Members that speak the classic protocol say that themselves.
+func (c *consumerGroup) sessionTimeout(m *consumerMember) time.Duration {
 	if m.isClassic() {
 		return time.Duration(m.metadata.ClassicMemberMetadata.SessionTimeoutMs) * time.Millisecond
 	}
-	return c.times().Session
+	return c.timeouts().Session
 }
 
 // isClassic says whether the member speaks the classic protocol. A record without that field reads as if it had an empty one.
@@ -144,8 +144,8 @@ func (m *consumerMember) isClassic() bool {
 	return m.metadata != nil && m.metadata.ClassicMemberMetadata != nil && len(m.metadata.ClassicMemberMetadata.SupportedProtocols) > 0
 }
 
-// instance returns the member's group.instance.id, if it has one.
-func (m *consumerMember) instance() protocol.NullString {
+// instanceID returns the member's group.instance.id, if it has one.
+func (m *consumerMember) instanceID() protocol.NullString {
 	if m.metadata == nil {
 		return protocol.NullString{}
 	}
@@ -160,22 +160,22 @@ func (m *consumerMember) rebalanceTimeout() time.Duration {
 	return time.Duration(m.metadata.RebalanceTimeoutMs) * time.Millisecond
 }
 
-// loaded begins the members' sessions: each has its whole timeout to find this coordinator.
-func (c *consumer) loaded() {
+// onLoaded begins the members' sessions: each has its whole timeout to find this coordinator.
+func (c *consumerGroup) onLoaded() {
 	for _, m := range c.members.All {
-		c.watch(m)
+		c.resetSessionTimer(m)
 		if m.state == memberUnrevoked && !m.isClassic() {
-			c.awaitRevocation(m)
+			c.startRevocationTimer(m)
 		}
 	}
-	c.weigh()
+	c.estimateBytes()
 }
 
-// stop ends everything that the group waits for.
-func (c *consumer) stop() {
+// stopTimers ends everything that the group waits for.
+func (c *consumerGroup) stopTimers() {
 	c.scheduler.timer.stop()
 	for _, m := range c.members.All {
-		m.session.stop()
-		m.rebalance.stop()
+		m.sessionTimer.stop()
+		m.rebalanceTimer.stop()
 	}
 }

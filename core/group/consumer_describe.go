@@ -18,20 +18,20 @@ func (s *Groups) DescribeConsumer(id string, reply func(*protocol.ConsumerGroupD
 	row := &protocol.ConsumerGroupDescribeDescribedGroup{}
 	row.Default()
 	row.GroupId = id
-	defer later(s, reply, row)
+	defer respondOnCommit(s, reply, row)
 	g := s.groups.At(id)
-	c := g.consumer()
+	c := g.asConsumer()
 	if c == nil {
-		row.ErrorCode, row.ErrorMessage = refusal(fmt.Errorf("%w: there is no consumer group %s of the new protocol", protocol.ErrGroupIdNotFound, id))
+		row.ErrorCode, row.ErrorMessage = errorCodeAndMessage(fmt.Errorf("%w: there is no consumer group %s of the new protocol", protocol.ErrGroupIdNotFound, id))
 		return
 	}
-	row.GroupState, row.GroupEpoch, row.AssignmentEpoch, row.AssignorName = c.state(), c.epoch, c.targetEpoch, c.assignor()
+	row.GroupState, row.GroupEpoch, row.AssignmentEpoch, row.AssignorName = c.state(), c.epoch, c.assignmentEpoch, c.preferredAssignor()
 	names := c.describedTopicNames()
 	for _, m := range c.members.All {
 		// Partitions that the member has yet to give up are still its own.
 		member := protocol.ConsumerGroupDescribeMember{
-			MemberId: m.id, InstanceId: m.instance(), MemberEpoch: m.epoch, MemberType: memberTypeConsumer,
-			Assignment: described(m.assigned.with(m.revoking), names), TargetAssignment: described(m.target, names),
+			MemberId: m.id, InstanceId: m.instanceID(), MemberEpoch: m.epoch, MemberType: memberTypeConsumer,
+			Assignment: describedAssignment(m.assigned.union(m.revoking), names), TargetAssignment: describedAssignment(m.target, names),
 		}
 		if m.isClassic() {
 			member.MemberType = memberTypeClassic
@@ -46,9 +46,9 @@ func (s *Groups) DescribeConsumer(id string, reply func(*protocol.ConsumerGroupD
 
 // describedTopicNames returns the names of the subscribed topics by id. A member can still own
 // partitions of a topic that it has unsubscribed from; only then are all topics included.
-func (c *consumer) describedTopicNames() map[protocol.UUID]string {
+func (c *consumerGroup) describedTopicNames() map[protocol.UUID]string {
 	names, topics := c.topicNames(), c.groups.options.Topics
-	isUnnamed := func(p place) bool { return names[p.topic] == "" }
+	isUnnamed := func(p topicPartition) bool { return names[p.topic] == "" }
 	for _, m := range c.members.All {
 		if slices.ContainsFunc(m.assigned, isUnnamed) || slices.ContainsFunc(m.revoking, isUnnamed) {
 			for _, name := range topics.Names() {
@@ -60,9 +60,9 @@ func (c *consumer) describedTopicNames() map[protocol.UUID]string {
 	return names
 }
 
-// described returns partitions with the names of their topics. Deleted topics are left out.
-func described(all places, names map[protocol.UUID]string) (a protocol.ConsumerGroupDescribeAssignment) {
-	forEachTopic(all, func(topic protocol.UUID, partitions places) {
+// describedAssignment returns partitions with the names of their topics. Deleted topics are left out.
+func describedAssignment(all partitionSet, names map[protocol.UUID]string) (a protocol.ConsumerGroupDescribeAssignment) {
+	forEachTopic(all, func(topic protocol.UUID, partitions partitionSet) {
 		if name, known := names[topic]; known {
 			a.TopicPartitions = append(a.TopicPartitions, protocol.ConsumerGroupDescribeTopicPartitions{
 				TopicId: topic, TopicName: name, Partitions: partitionIndexes(partitions),

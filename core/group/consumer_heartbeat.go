@@ -10,42 +10,42 @@ import (
 	"barnabas/core/protocol"
 )
 
-// memberIDMade is the version of ConsumerGroupHeartbeat from which on clients make their member ids themselves (KIP-1082).
-const memberIDMade = 1
+// clientMemberIDVersion is the version of ConsumerGroupHeartbeat from which on clients make their member ids themselves (KIP-1082).
+const clientMemberIDVersion = 1
 
 // CheckConsumerHeartbeat says whether a request makes sense in itself.
 func (s *Groups) CheckConsumerHeartbeat(version int16, m *protocol.ConsumerGroupHeartbeatRequest) error {
-	bad := func(text string) error { return fmt.Errorf("%w: %s", protocol.ErrInvalidRequest, text) }
-	joins := m.MemberEpoch == 0
-	known := s.consumerSettings().Assignors
+	invalid := func(text string) error { return fmt.Errorf("%w: %s", protocol.ErrInvalidRequest, text) }
+	isJoin := m.MemberEpoch == 0
+	known := s.consumerConfig().Assignors
 	switch {
 	case isBlank(m.GroupId):
-		return bad("it names no group")
-	case isBlank(m.MemberId) && (version >= memberIDMade || !joins):
-		return bad("it has no member id")
+		return invalid("it names no group")
+	case isBlank(m.MemberId) && (version >= clientMemberIDVersion || !isJoin):
+		return invalid("it has no member id")
 	case m.InstanceId.Valid && isBlank(m.InstanceId.Value):
-		return bad("its instance id is empty")
+		return invalid("its instance id is empty")
 	case m.RackId.Valid && isBlank(m.RackId.Value):
-		return bad("its rack id is empty")
-	case m.MemberEpoch < epochLeftStatic:
-		return bad(fmt.Sprintf("there is no member epoch %d", m.MemberEpoch))
-	case m.MemberEpoch == epochLeftStatic && !m.InstanceId.Valid:
-		return bad("only a static member leaves for a while, and this one has no instance id")
-	case joins && m.RebalanceTimeoutMs < 0:
-		return bad("a member that joins has a rebalance timeout")
-	case joins && (m.TopicPartitions == nil || len(m.TopicPartitions) > 0):
-		return bad("a member that joins has given up its partitions, and says so")
-	case joins && m.SubscribedTopicNames == nil && !m.SubscribedTopicRegex.Valid:
-		return bad("a member that joins says what it reads")
+		return invalid("its rack id is empty")
+	case m.MemberEpoch < staticLeaveEpoch:
+		return invalid(fmt.Sprintf("there is no member epoch %d", m.MemberEpoch))
+	case m.MemberEpoch == staticLeaveEpoch && !m.InstanceId.Valid:
+		return invalid("only a static member leaves for a while, and this one has no instance id")
+	case isJoin && m.RebalanceTimeoutMs < 0:
+		return invalid("a member that joins has a rebalance timeout")
+	case isJoin && (m.TopicPartitions == nil || len(m.TopicPartitions) > 0):
+		return invalid("a member that joins has given up its partitions, and says so")
+	case isJoin && m.SubscribedTopicNames == nil && !m.SubscribedTopicRegex.Valid:
+		return invalid("a member that joins says what it reads")
 	case m.ServerAssignor.Valid && !slices.Contains(known, m.ServerAssignor.Value):
 		return fmt.Errorf("%w: there is no %q; take one of %s", protocol.ErrUnsupportedAssignor, m.ServerAssignor.Value, strings.Join(known, ", "))
 	}
 	if m.SubscribedTopicRegex.Value != "" {
-		if _, err := compile(m.SubscribedTopicRegex.Value); err != nil {
+		if _, err := compileRegex(m.SubscribedTopicRegex.Value); err != nil {
 			return err
 		}
 	}
-	return s.checkSubscription(m.SubscribedTopicNames)
+	return s.checkSubscriptionSize(m.SubscribedTopicNames)
 }
 
 // isBlank reports whether Kafka treats an id as empty: it has only spaces and control characters.
@@ -54,110 +54,110 @@ func isBlank(id string) bool { return !strings.ContainsFunc(id, func(r rune) boo
 // KeepAlive answers a heartbeat that neither brings nor gets anything new, which most are. It appends nothing, and the client knows
 // already what it is told, so the answer need not wait. False: the request has to be decided on.
 func (s *Groups) KeepAlive(from Client, m *protocol.ConsumerGroupHeartbeatRequest, reply func(*protocol.ConsumerGroupHeartbeatResponse, error)) bool {
-	c := s.groups.At(m.GroupId).consumer()
+	c := s.groups.At(m.GroupId).asConsumer()
 	if c == nil || m.MemberEpoch <= 0 || m.SubscribedTopicNames != nil || m.SubscribedTopicRegex.Valid ||
 		m.ServerAssignor.Valid || m.RackId.Valid || m.RebalanceTimeoutMs >= 0 || m.TopicPartitions != nil {
 		return false
 	}
 	member := c.members.At(m.MemberId)
-	if member == nil || member.isClassic() || member.epoch != m.MemberEpoch || !c.isReconciled(member) || c.seen != s.options.Topics.Version() ||
-		member.hasOldSight(s, from) ||
-		m.InstanceId.Valid && m.InstanceId != member.instance() {
+	if member == nil || member.isClassic() || member.epoch != m.MemberEpoch || !c.isReconciled(member) || c.topicsVersion != s.options.Topics.Version() ||
+		member.hasStaleVisibility(s, from) ||
+		m.InstanceId.Valid && m.InstanceId != member.instanceID() {
 		return false
 	}
 	if mutant.On(mutant.PulseNotCounted) {
-		reply(c.heartbeatAnswer(member), nil)
+		reply(c.heartbeatResponse(member), nil)
 		return true
 	}
-	c.watch(member)
-	reply(c.heartbeatAnswer(member), nil)
+	c.resetSessionTimer(member)
+	reply(c.heartbeatResponse(member), nil)
 	return true
 }
 
 // ConsumerHeartbeat has a member join, go on or leave. It tells the client of its member epoch, and of its partitions when they change.
 func (s *Groups) ConsumerHeartbeat(from Client, m *protocol.ConsumerGroupHeartbeatRequest, reply func(*protocol.ConsumerGroupHeartbeatResponse, error)) {
-	decide := s.heartbeat
+	decide := s.consumerHeartbeat
 	if m.MemberEpoch < 0 {
-		decide = s.leaveConsumer
+		decide = s.consumerLeave
 	}
-	answer, err := decide(from, m)
+	response, err := decide(from, m)
 	if err != nil {
-		answer = &protocol.ConsumerGroupHeartbeatResponse{}
-		answer.ErrorCode, answer.ErrorMessage = refusal(err)
+		response = &protocol.ConsumerGroupHeartbeatResponse{}
+		response.ErrorCode, response.ErrorMessage = errorCodeAndMessage(err)
 	}
-	later(s, reply, answer)
+	respondOnCommit(s, reply, response)
 }
 
-func (s *Groups) heartbeat(from Client, m *protocol.ConsumerGroupHeartbeatRequest) (*protocol.ConsumerGroupHeartbeatResponse, error) {
-	c, member, err := s.speaker(from, m)
+func (s *Groups) consumerHeartbeat(from Client, m *protocol.ConsumerGroupHeartbeatRequest) (*protocol.ConsumerGroupHeartbeatResponse, error) {
+	c, member, err := s.resolveConsumerMember(from, m)
 	if err != nil {
 		return nil, err
 	}
 	if c == nil {
-		c = s.begin(m.GroupId)
+		c = s.upgradeToConsumer(m.GroupId)
 	}
 	id := m.MemberId
 	if id == "" {
-		id = s.newConsumerID()
+		id = s.newConsumerMemberID()
 	}
-	if holder := c.members.At(c.static.At(m.InstanceId.Value)); member == nil && m.InstanceId.Valid && holder != nil {
-		c.replace(holder, id)
+	if holder := c.members.At(c.staticMembers.At(m.InstanceId.Value)); member == nil && m.InstanceId.Valid && holder != nil {
+		c.replaceStaticMember(holder, id)
 	}
-	before := progress{}
+	before := currentAssignment{}
 	if member = c.members.At(id); member != nil {
-		before = member.progress
+		before = member.currentAssignment
 	}
-	changed := c.describe(id, from, m)
+	changed := c.updateMember(id, from, m)
 	member = c.members.At(id)
-	changed = c.hide(member, from) || changed
-	c.update(changed)
-	c.reconcile(member, report{told: m.TopicPartitions != nil, has: reported(m.TopicPartitions)})
-	c.watch(member)
-	answer := c.heartbeatAnswer(member)
+	changed = c.updateDeniedTopics(member, from) || changed
+	c.updateGroupEpoch(changed)
+	c.reconcile(member, ownedPartitions{isReported: m.TopicPartitions != nil, partitions: ownedPartitionsOf(m.TopicPartitions)})
+	c.resetSessionTimer(member)
+	response := c.heartbeatResponse(member)
 	full := m.RebalanceTimeoutMs >= 0 && (m.SubscribedTopicNames != nil || m.SubscribedTopicRegex.Valid) && m.TopicPartitions != nil
-	if full || m.MemberEpoch != before.epoch || !before.assigned.isSame(member.assigned) {
-		answer.Assignment = assignmentOf(member.assigned)
+	if full || m.MemberEpoch != before.epoch || !before.assigned.equal(member.assigned) {
+		response.Assignment = heartbeatAssignment(member.assigned)
 	}
-	return answer, nil
+	return response, nil
 }
 
-// speaker finds the group, and the member that the request speaks for. Both may be missing when a member joins. Nothing has changed when it
+// resolveConsumerMember finds the group, and the member that the request speaks for. Both may be missing when a member joins. Nothing has changed when it
 // returns an error.
-func (s *Groups) speaker(from Client, m *protocol.ConsumerGroupHeartbeatRequest) (*consumer, *consumerMember, error) {
+func (s *Groups) resolveConsumerMember(from Client, m *protocol.ConsumerGroupHeartbeatRequest) (*consumerGroup, *consumerMember, error) {
 	g := s.groups.At(m.GroupId)
-	c, joins := g.consumer(), m.MemberEpoch == 0
+	c, isJoin := g.asConsumer(), m.MemberEpoch == 0
 	if c == nil {
-		if !joins {
+		if !isJoin {
 			// Kafka says that there is no such group, for which clients give up. This way they join again.
 			return nil, nil, fmt.Errorf("%w: the group has no members of this protocol", protocol.ErrUnknownMemberId)
 		}
-		return nil, nil, s.mayBegin(g, s.joinerBytes(from, m))
+		return nil, nil, s.checkUpgrade(g, s.consumerJoinBytes(from, m))
 	}
 	member := c.members.At(m.MemberId)
 	if m.InstanceId.Valid {
-		at, known := c.static.Get(m.InstanceId.Value)
-		if !known && !joins {
+		at, known := c.staticMembers.Get(m.InstanceId.Value)
+		if !known && !isJoin {
 			return nil, nil, fmt.Errorf("%w: no member has the instance id %s", protocol.ErrUnknownMemberId, m.InstanceId.Value)
 		}
 		if known && at != m.MemberId {
 			holder := c.members.At(at)
 			switch {
-			case !joins:
+			case !isJoin:
 				return nil, nil, fmt.Errorf("%w: the instance id %s belongs to member %s by now", protocol.ErrFencedInstanceId, m.InstanceId.Value, at)
-			case holder.epoch != epochLeftStatic && !holder.isClassic():
+			case holder.epoch != staticLeaveEpoch && !holder.isClassic():
 				return nil, nil, fmt.Errorf("%w: member %s has the instance id %s", protocol.ErrUnreleasedInstanceId, at, m.InstanceId.Value)
 			}
 			return c, nil, nil
 		}
 	}
 	switch {
-	case !joins && member == nil:
+	case !isJoin && member == nil:
 		return nil, nil, fmt.Errorf("%w: member %s is not in the group", protocol.ErrUnknownMemberId, m.MemberId)
-	case !joins:
+	case !isJoin:
 		return c, member, member.checkEpoch(m)
-	case member == nil && c.members.Len() >= s.consumerSettings().SizeMax:
+	case member == nil && c.members.Len() >= s.consumerConfig().SizeMax:
 		return nil, nil, fmt.Errorf("%w: it has %d members", protocol.ErrGroupMaxSizeReached, c.members.Len())
-	case member == nil && c.bytes+s.joinerBytes(from, m) > s.groupBytesMax():
+	case member == nil && c.estimatedBytes+s.consumerJoinBytes(from, m) > s.maxGroupBytes():
 		return nil, nil, errGroupTooLarge
 	}
 	return c, member, nil
@@ -169,8 +169,8 @@ func (m *consumerMember) checkEpoch(r *protocol.ConsumerGroupHeartbeatRequest) e
 	if r.MemberEpoch == m.epoch {
 		return nil
 	}
-	if r.MemberEpoch == m.previous && r.MemberEpoch < m.epoch && r.TopicPartitions != nil {
-		if _, strange := reported(r.TopicPartitions).split(m.assigned); len(strange) == 0 {
+	if r.MemberEpoch == m.previousEpoch && r.MemberEpoch < m.epoch && r.TopicPartitions != nil {
+		if _, unassigned := ownedPartitionsOf(r.TopicPartitions).split(m.assigned); len(unassigned) == 0 {
 			return nil
 		}
 	}
@@ -178,17 +178,17 @@ func (m *consumerMember) checkEpoch(r *protocol.ConsumerGroupHeartbeatRequest) e
 		m.epoch, r.MemberEpoch)
 }
 
-// replace writes down that a static member has another id.
-func (c *consumer) replace(old *consumerMember, id string) {
-	metadata, target, had := old.metadata, old.target, old.progress
-	c.dropMember(old.id)
+// replaceStaticMember writes down that a static member has another id.
+func (c *consumerGroup) replaceStaticMember(old *consumerMember, id string) {
+	metadata, target, had := old.metadata, old.target, old.currentAssignment
+	c.writeMemberTombstones(old.id)
 	c.putMember(id, metadata)
 	c.putTarget(id, target)
-	c.putProgress(c.members.At(id), progress{assigned: had.assigned.since(0)})
+	c.putCurrentAssignment(c.members.At(id), currentAssignment{assigned: had.assigned.withEpoch(0)})
 }
 
-// describe takes over what the request says of the member, and says whether the member reads something else from now on.
-func (c *consumer) describe(id string, from Client, r *protocol.ConsumerGroupHeartbeatRequest) (changed bool) {
+// updateMember takes over what the request says of the member, and says whether the member reads something else from now on.
+func (c *consumerGroup) updateMember(id string, from Client, r *protocol.ConsumerGroupHeartbeatRequest) (changed bool) {
 	v := protocol.ConsumerGroupMemberMetadataValue{}
 	if m := c.members.At(id); m != nil && m.metadata != nil {
 		v = *m.metadata
@@ -207,77 +207,77 @@ func (c *consumer) describe(id string, from Client, r *protocol.ConsumerGroupHea
 		v.ServerAssignor = r.ServerAssignor
 	}
 	if r.SubscribedTopicNames != nil {
-		v.SubscribedTopicNames = sorted(r.SubscribedTopicNames)
+		v.SubscribedTopicNames = sortedUnique(r.SubscribedTopicNames)
 	}
 	if r.SubscribedTopicRegex.Valid {
 		v.SubscribedTopicRegex = r.SubscribedTopicRegex
 	}
-	return c.redescribe(id, &v)
+	return c.updateMemberMetadata(id, &v)
 }
 
-// redescribe writes down who a member is, if that has changed, and says whether it reads something else from now on.
-func (c *consumer) redescribe(id string, v *protocol.ConsumerGroupMemberMetadataValue) (changed bool) {
+// updateMemberMetadata writes down who a member is, if that has changed, and says whether it reads something else from now on.
+func (c *consumerGroup) updateMemberMetadata(id string, v *protocol.ConsumerGroupMemberMetadataValue) (changed bool) {
 	var old *subscription
 	if m := c.members.At(id); m != nil && m.metadata != nil {
-		if bytes.Equal(versioned(m.metadata, 0), versioned(v, 0)) {
+		if bytes.Equal(encodeVersioned(m.metadata, 0), encodeVersioned(v, 0)) {
 			return false
 		}
-		old = m.reads
+		old = m.subscription
 	}
 	c.putMember(id, v)
-	return old == nil || old.key != c.members.At(id).reads.key
+	return old == nil || old.key != c.members.At(id).subscription.key
 }
 
-// heartbeatAnswer tells a member how far it is.
-func (c *consumer) heartbeatAnswer(m *consumerMember) *protocol.ConsumerGroupHeartbeatResponse {
+// heartbeatResponse tells a member how far it is.
+func (c *consumerGroup) heartbeatResponse(m *consumerMember) *protocol.ConsumerGroupHeartbeatResponse {
 	return &protocol.ConsumerGroupHeartbeatResponse{
 		MemberId: protocol.String(m.id), MemberEpoch: m.epoch,
-		HeartbeatIntervalMs: milliseconds(c.times().Heartbeat),
+		HeartbeatIntervalMs: milliseconds(c.timeouts().Heartbeat),
 	}
 }
 
-func assignmentOf(all places) *protocol.ConsumerGroupHeartbeatAssignment {
+func heartbeatAssignment(all partitionSet) *protocol.ConsumerGroupHeartbeatAssignment {
 	a := &protocol.ConsumerGroupHeartbeatAssignment{}
-	forEachTopic(all, func(topic protocol.UUID, partitions places) {
+	forEachTopic(all, func(topic protocol.UUID, partitions partitionSet) {
 		a.TopicPartitions = append(a.TopicPartitions, protocol.ConsumerGroupHeartbeatResponseTopicPartitions{TopicId: topic, Partitions: partitionIndexes(partitions)})
 	})
 	return a
 }
 
-// newConsumerID makes the id of a member whose client makes none.
-func (s *Groups) newConsumerID() string {
+// newConsumerMemberID makes the id of a member whose client makes none.
+func (s *Groups) newConsumerMemberID() string {
 	id := s.options.NewID()
 	return protocol.UUID(id).String()
 }
 
-// leaveConsumer has a member leave, for good or, if it is a static one, for a while.
-func (s *Groups) leaveConsumer(_ Client, m *protocol.ConsumerGroupHeartbeatRequest) (*protocol.ConsumerGroupHeartbeatResponse, error) {
-	c := s.groups.At(m.GroupId).consumer()
+// consumerLeave has a member leave, for good or, if it is a static one, for a while.
+func (s *Groups) consumerLeave(_ Client, m *protocol.ConsumerGroupHeartbeatRequest) (*protocol.ConsumerGroupHeartbeatResponse, error) {
+	c := s.groups.At(m.GroupId).asConsumer()
 	if c == nil {
 		return nil, fmt.Errorf("%w: there is no consumer group %s", protocol.ErrGroupIdNotFound, m.GroupId)
 	}
-	member, err := c.check(m.MemberId, m.InstanceId)
+	member, err := c.validateMember(m.MemberId, m.InstanceId)
 	if err != nil {
 		return nil, err
 	}
-	if m.MemberEpoch == epochLeftStatic {
-		c.putProgress(member, progress{epoch: epochLeftStatic, previous: member.epoch, assigned: member.assigned.since(0)})
-		member.rebalance.stop()
+	if m.MemberEpoch == staticLeaveEpoch {
+		c.putCurrentAssignment(member, currentAssignment{epoch: staticLeaveEpoch, previousEpoch: member.epoch, assigned: member.assigned.withEpoch(0)})
+		member.rebalanceTimer.stop()
 	} else {
-		c.remove(member)
+		c.removeMembers(member)
 	}
 	return &protocol.ConsumerGroupHeartbeatResponse{MemberId: protocol.String(m.MemberId), MemberEpoch: m.MemberEpoch}, nil
 }
 
-// check says whether a request may speak for the member. Errors: UNKNOWN_MEMBER_ID; FENCED_INSTANCE_ID when the member's
+// validateMember says whether a request may speak for the member. Errors: UNKNOWN_MEMBER_ID; FENCED_INSTANCE_ID when the member's
 // group.instance.id belongs to another one by now.
-func (c *consumer) check(id string, instance protocol.NullString) (*consumerMember, error) {
-	if instance.Valid {
-		switch at, known := c.static.Get(instance.Value); {
+func (c *consumerGroup) validateMember(id string, instanceID protocol.NullString) (*consumerMember, error) {
+	if instanceID.Valid {
+		switch at, known := c.staticMembers.Get(instanceID.Value); {
 		case !known:
-			return nil, fmt.Errorf("%w: no member has the instance id %s", protocol.ErrUnknownMemberId, instance.Value)
+			return nil, fmt.Errorf("%w: no member has the instance id %s", protocol.ErrUnknownMemberId, instanceID.Value)
 		case at != id:
-			return nil, fmt.Errorf("%w: the instance id %s belongs to member %s by now", protocol.ErrFencedInstanceId, instance.Value, at)
+			return nil, fmt.Errorf("%w: the instance id %s belongs to member %s by now", protocol.ErrFencedInstanceId, instanceID.Value, at)
 		}
 	}
 	m := c.members.At(id)
@@ -287,12 +287,12 @@ func (c *consumer) check(id string, instance protocol.NullString) (*consumerMemb
 	return m, nil
 }
 
-// reported returns the partitions that a member says it has.
-func reported(rows []protocol.ConsumerGroupHeartbeatRequestTopicPartitions) places {
-	var all []place
+// ownedPartitionsOf returns the partitions that a member says it has.
+func ownedPartitionsOf(rows []protocol.ConsumerGroupHeartbeatRequestTopicPartitions) partitionSet {
+	var all []topicPartition
 	for i := range rows {
 		for _, partition := range rows[i].Partitions {
-			all = append(all, place{topic: rows[i].TopicId, partition: partition})
+			all = append(all, topicPartition{topic: rows[i].TopicId, partition: partition})
 		}
 	}
 	return newSortedSet(all)

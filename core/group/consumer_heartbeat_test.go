@@ -17,7 +17,7 @@ func heartbeat(change func(*protocol.ConsumerGroupHeartbeatRequest)) *protocol.C
 }
 
 func TestHeartbeatsThatMakeNoSenseAreRefused(t *testing.T) {
-	w := newWorld(t)
+	w := newHarness(t)
 	for name, c := range map[string]struct {
 		want   protocol.Error
 		change func(*protocol.ConsumerGroupHeartbeatRequest)
@@ -36,7 +36,7 @@ func TestHeartbeatsThatMakeNoSenseAreRefused(t *testing.T) {
 	} {
 		code, err := protocol.ErrNone, w.groups.CheckConsumerHeartbeat(1, heartbeat(c.change))
 		if err != nil {
-			code, _ = refusal(err)
+			code, _ = errorCodeAndMessage(err)
 		}
 		if code != c.want {
 			t.Errorf("%s: %v, not %s", name, err, c.want)
@@ -46,29 +46,29 @@ func TestHeartbeatsThatMakeNoSenseAreRefused(t *testing.T) {
 
 // The errors that end a membership: of an epoch that is over, of an instance id that is in use, and of one that went to somebody else.
 func TestFencing(t *testing.T) {
-	w := newWorld(t)
-	w.make("a", 2)
-	code := func(m *modern, change func(*protocol.ConsumerGroupHeartbeatRequest)) (code protocol.Error) {
-		m.send(heartbeat(change), func(answer *protocol.ConsumerGroupHeartbeatResponse) { code = answer.ErrorCode })
+	w := newHarness(t)
+	w.setPartitions("a", 2)
+	code := func(m *consumerClient, change func(*protocol.ConsumerGroupHeartbeatRequest)) (code protocol.Error) {
+		m.send(heartbeat(change), func(response *protocol.ConsumerGroupHeartbeatResponse) { code = response.ErrorCode })
 		return code
 	}
 	nothing := func(*protocol.ConsumerGroupHeartbeatRequest) {}
-	one := &modern{w: w, id: "one", static: "s", topics: []string{"a"}}
-	one.act(false)
+	one := &consumerClient{h: w, id: "one", instanceID: "s", topics: []string{"a"}}
+	one.poll(false)
 	one.epoch++
 	if got := code(one, nothing); got != protocol.ErrFencedMemberEpoch {
 		t.Errorf("a member epoch to come got %s", got)
 	}
 	one.epoch--
-	two := &modern{w: w, id: "two", static: "s", topics: []string{"a"}}
+	two := &consumerClient{h: w, id: "two", instanceID: "s", topics: []string{"a"}}
 	if got := code(two, nothing); got != protocol.ErrUnreleasedInstanceId {
 		t.Errorf("an instance id that is in use got %s", got)
 	}
 	epoch := one.epoch
-	one.pause()
-	two.act(false)
-	if len(two.told) != 2 || two.epoch != epoch {
-		t.Errorf("the static member came back in epoch %d, not %d, with partitions %v", two.epoch, epoch, two.told)
+	one.leaveTemporarily()
+	two.poll(false)
+	if len(two.target) != 2 || two.epoch != epoch {
+		t.Errorf("the static member came back in epoch %d, not %d, with partitions %v", two.epoch, epoch, two.target)
 	}
 	one.epoch = epoch
 	if got := code(one, nothing); got != protocol.ErrFencedInstanceId {
@@ -77,97 +77,99 @@ func TestFencing(t *testing.T) {
 }
 
 func TestAMemberThatKeepsWhatItShouldGiveUpIsGivenUp(t *testing.T) {
-	w := newWorld(t)
-	w.make("a", 2)
-	one := &modern{w: w, id: "one", topics: []string{"a"}}
-	one.act(false)
-	one.act(false)
+	w := newHarness(t)
+	w.setPartitions("a", 2)
+	one := &consumerClient{h: w, id: "one", topics: []string{"a"}}
+	one.poll(false)
+	one.poll(false)
 	one.slow = true
-	two := &modern{w: w, id: "two", topics: []string{"a"}}
+	two := &consumerClient{h: w, id: "two", topics: []string{"a"}}
 	for range 5 { // its rebalance timeout is 5 s
-		two.act(false)
-		one.act(false)
-		if len(two.told) > 0 {
+		two.poll(false)
+		one.poll(false)
+		if len(two.target) > 0 {
 			t.Fatal("a partition went on before its owner had given it up")
 		}
-		w.pass(time.Second)
+		w.advance(time.Second)
 	}
-	w.pass(time.Second)
-	two.act(false)
-	if len(two.told) != 2 {
-		t.Errorf("the other member has %v", two.told)
+	w.advance(time.Second)
+	two.poll(false)
+	if len(two.target) != 2 {
+		t.Errorf("the other member has %v", two.target)
 	}
-	if one.act(false); one.epoch != 0 {
+	if one.poll(false); one.epoch != 0 {
 		t.Error("the member was not given up")
 	}
 }
 
 // A member may commit in an earlier epoch what it has had ever since. Offsets of topics that somebody reads never expire.
 func TestOffsetsOfAConsumerGroup(t *testing.T) {
-	w := newWorld(t)
-	w.make("a", 2)
-	w.make("b", 1)
-	one, two := &modern{w: w, id: "one", topics: []string{"a"}}, &modern{w: w, id: "two", topics: []string{"a"}}
-	commit := func(m *modern, epoch int32, topic string, partition int32) (code protocol.Error) {
+	w := newHarness(t)
+	w.setPartitions("a", 2)
+	w.setPartitions("b", 1)
+	one, two := &consumerClient{h: w, id: "one", topics: []string{"a"}}, &consumerClient{h: w, id: "two", topics: []string{"a"}}
+	commit := func(m *consumerClient, epoch int32, topic string, partition int32) (code protocol.Error) {
 		r := &protocol.OffsetCommitRequest{GroupId: groupID, MemberId: m.id, GenerationIdOrMemberEpoch: epoch, RetentionTimeMs: -1, Topics: []protocol.OffsetCommitRequestTopic{
 			{Name: topic, TopicId: w.ID(topic), Partitions: []protocol.OffsetCommitRequestPartition{{PartitionIndex: partition, CommittedOffset: 5}}},
 		}}
-		w.in(func() {
+		w.runStep(func() {
 			w.decide(1000, func() {
-				w.groups.CommitOffsets(9, r, func(answer *protocol.OffsetCommitResponse, _ error) { code = answer.Topics[0].Partitions[0].ErrorCode })
+				w.groups.CommitOffsets(9, r, func(response *protocol.OffsetCommitResponse, _ error) {
+					code = response.Topics[0].Partitions[0].ErrorCode
+				})
 			})
 		})
 		return code
 	}
-	one.act(false)
+	one.poll(false)
 	first := one.epoch
-	two.act(false)
-	one.act(false)
-	one.act(false)
-	two.act(false)
-	if one.epoch == first || len(one.told) != 1 || len(two.told) != 1 {
-		t.Fatalf("the members have %v and %v", one.told, two.told)
+	two.poll(false)
+	one.poll(false)
+	one.poll(false)
+	two.poll(false)
+	if one.epoch == first || len(one.target) != 1 || len(two.target) != 1 {
+		t.Fatalf("the members have %v and %v", one.target, two.target)
 	}
 	for _, c := range []struct {
-		m         *modern
+		m         *consumerClient
 		epoch     int32
 		partition int32
 		want      protocol.Error
 	}{
-		{one, one.epoch, one.told[0].partition, protocol.ErrNone},
-		{one, first, one.told[0].partition, protocol.ErrNone},
-		{one, first, two.told[0].partition, protocol.ErrStaleMemberEpoch},
-		{two, first, two.told[0].partition, protocol.ErrStaleMemberEpoch},
-		{one, one.epoch + 1, one.told[0].partition, protocol.ErrStaleMemberEpoch},
-		{&modern{id: "three"}, one.epoch, 0, protocol.ErrUnknownMemberId},
+		{one, one.epoch, one.target[0].partition, protocol.ErrNone},
+		{one, first, one.target[0].partition, protocol.ErrNone},
+		{one, first, two.target[0].partition, protocol.ErrStaleMemberEpoch},
+		{two, first, two.target[0].partition, protocol.ErrStaleMemberEpoch},
+		{one, one.epoch + 1, one.target[0].partition, protocol.ErrStaleMemberEpoch},
+		{&consumerClient{id: "three"}, one.epoch, 0, protocol.ErrUnknownMemberId},
 	} {
 		if got := commit(c.m, c.epoch, "a", c.partition); got != c.want {
 			t.Errorf("%s committed partition %d in epoch %d and got %s, not %s", c.m.id, c.partition, c.epoch, got, c.want)
 		}
 	}
 	commit(one, one.epoch, "b", 0)
-	w.in(func() { w.groups.Loaded() })
+	w.runStep(func() { w.groups.Loaded() })
 	for range 7200 { // two hours; offsets expire after one
-		w.pass(time.Second)
-		one.act(false)
+		w.advance(time.Second)
+		one.poll(false)
 	}
 	g := w.groups.groups.At(groupID)
-	if _, kept := g.find(w, "a", one.told[0].partition); !kept {
+	if _, kept := g.committedOffset(w, "a", one.target[0].partition); !kept {
 		t.Error("an offset of a topic that is read expired")
 	}
-	if _, kept := g.find(w, "b", 0); kept {
+	if _, kept := g.committedOffset(w, "b", 0); kept {
 		t.Error("an offset of a topic that nobody reads did not expire")
 	}
 }
 
 // A log from which compaction took the group's first records, and one that has a member's records alone, can be read.
 func TestRecordsInAnyOrderMakeTheSameGroup(t *testing.T) {
-	w := newWorld(t)
-	w.make("a", 3)
+	w := newHarness(t)
+	w.setPartitions("a", 3)
 	for _, id := range []string{"one", "two"} {
-		m := &modern{w: w, id: id, static: id, topics: []string{"a"}}
-		m.act(false)
-		m.act(false)
+		m := &consumerClient{h: w, id: id, instanceID: id, topics: []string{"a"}}
+		m.poll(false)
+		m.poll(false)
 	}
 	var all []record.Record
 	for _, batch := range w.compacted() {
@@ -192,23 +194,23 @@ func TestRecordsInAnyOrderMakeTheSameGroup(t *testing.T) {
 
 // A static member comes back with the new protocol, and reads the same topics. Partitions that came while it was away are read too.
 func TestAGroupThatChangesProtocolReadsNewPartitions(t *testing.T) {
-	w := newWorld(t)
-	w.make("a", 1)
-	before := &older{w: w, static: "s", topics: []string{"a", "b"}}
+	w := newHarness(t)
+	w.setPartitions("a", 1)
+	before := &classicClient{h: w, instanceID: "s", topics: []string{"a", "b"}}
 	for range 20 {
-		before.act(false)
-		w.pass(time.Second)
+		before.poll(false)
+		w.advance(time.Second)
 	}
-	if len(before.has) != 1 {
-		t.Fatalf("the classic client reads %v", before.has)
+	if len(before.assigned) != 1 {
+		t.Fatalf("the classic client reads %v", before.assigned)
 	}
-	w.make("a", 3)
-	after := &modern{w: w, id: "m", static: "s", topics: []string{"a", "b"}}
+	w.setPartitions("a", 3)
+	after := &consumerClient{h: w, id: "m", instanceID: "s", topics: []string{"a", "b"}}
 	for range 3 {
-		after.act(false)
-		w.pass(time.Second)
+		after.poll(false)
+		w.advance(time.Second)
 	}
-	if len(after.has) != 3 {
-		t.Errorf("of 3 partitions the client reads %v", after.has)
+	if len(after.assigned) != 3 {
+		t.Errorf("of 3 partitions the client reads %v", after.assigned)
 	}
 }

@@ -8,104 +8,104 @@ import (
 	"barnabas/core/protocol"
 )
 
-// mayBegin says whether a group may come to speak the new protocol. There is none yet, or one of the classic protocol. Its members must be
+// checkUpgrade says whether a group may come to speak the new protocol. There is none yet, or one of the classic protocol. Its members must be
 // consumers whose subscriptions and partitions can be read. joiner bounds the bytes of the member that asks.
-func (s *Groups) mayBegin(g *group, joiner int) error {
-	if joiner > s.groupBytesMax() {
+func (s *Groups) checkUpgrade(g *group, joinBytes int) error {
+	if joinBytes > s.maxGroupBytes() {
 		return errGroupTooLarge
 	}
 	if g == nil || g.classic.members.Len() == 0 {
-		return g.mayBecome(typeConsumer)
+		return g.checkTypeChange(typeConsumer)
 	}
-	settings, c := s.consumerSettings(), g.classic
-	refuse := func(why string) error {
-		return fmt.Errorf("%w: the members of group %s speak the classic protocol, and it can't change now: %s", protocol.ErrGroupIdNotFound, g.id, why)
+	settings, c := s.consumerConfig(), g.classic
+	reject := func(reason string) error {
+		return fmt.Errorf("%w: the members of group %s speak the classic protocol, and it can't change now: %s", protocol.ErrGroupIdNotFound, g.id, reason)
 	}
 	switch {
 	case !settings.Upgrade:
-		return refuse("group.consumer.migration.policy forbids it")
-	case c.protocolType.Value != consumerType:
-		return refuse("they are no consumers")
+		return reject("group.consumer.migration.policy forbids it")
+	case c.protocolType.Value != consumerProtocolType:
+		return reject("they are no consumers")
 	case c.members.Len() >= settings.SizeMax:
-		return refuse("it would be larger than group.consumer.max.size")
-	case joiner+c.upgradeBytes() > s.groupBytesMax():
-		return refuse("its members' subscriptions do not fit into one batch; stop all members first")
+		return reject("it would be larger than group.consumer.max.size")
+	case joinBytes+c.upgradeBytes() > s.maxGroupBytes():
+		return reject("its members' subscriptions do not fit into one batch; stop all members first")
 	}
 	for _, m := range c.members.All {
-		if _, ok := c.upgraded(m); !ok {
-			return refuse("what member " + m.id + " says of itself can't be read, or its assignor is not one of Kafka's")
+		if _, ok := c.convertMember(m); !ok {
+			return reject("what member " + m.id + " says of itself can't be read, or its assignor is not one of Kafka's")
 		}
 	}
 	return nil
 }
 
-// upgrade is what becomes of a member of a classic group in one of the new protocol.
-type upgrade struct {
+// convertedMember is what becomes of a member of a classic group in one of the new protocol.
+type convertedMember struct {
 	metadata *protocol.ConsumerGroupMemberMetadataValue
-	has      places
+	assigned partitionSet
 }
 
-// upgraded reads what a classic group knows of a member. User data in its assignment would be lost, so there must be none.
-func (c *classic) upgraded(m *member) (u upgrade, ok bool) {
-	metadata, _ := m.has(c.protocol.Value)
+// convertMember reads what a classic group knows of a member. User data in its assignment would be lost, so there must be none.
+func (c *classicGroup) convertMember(m *classicMember) (u convertedMember, ok bool) {
+	metadata, _ := m.protocolMetadata(c.protocol.Value)
 	if metadata == nil {
 		metadata = m.protocols[0].Metadata
 	}
-	subscription, ok := readSubscription(metadata)
+	subscription, ok := parseSubscription(metadata)
 	if !ok {
 		return u, false
 	}
-	u.metadata = classicMetadata(m.client, &protocol.JoinGroupRequest{
-		GroupInstanceId: m.instance, SessionTimeoutMs: milliseconds(m.sessionTimeout), RebalanceTimeoutMs: milliseconds(m.rebalanceTimeout),
+	u.metadata = classicMemberMetadata(m.client, &protocol.JoinGroupRequest{
+		GroupInstanceId: m.instanceID, SessionTimeoutMs: milliseconds(m.sessionTimeout), RebalanceTimeoutMs: milliseconds(m.rebalanceTimeout),
 		Protocols: m.protocols,
 	}, subscription)
 	if len(m.assignment) == 0 { // a generation has begun, and it was not assigned anything yet
-		u.has = placesNamed(c.groups.options.Topics, subscription.OwnedPartitions).since(c.generation)
+		u.assigned = partitionsFromNames(c.groups.options.Topics, subscription.OwnedPartitions).withEpoch(c.generation)
 		return u, true
 	}
-	r := protocol.NewReader(m.assignment, subscriptionBudget)
+	r := protocol.NewReader(m.assignment, maxSubscriptionDecodeBytes)
 	version := r.Int16("version")
 	var assignment protocol.ConsumerProtocolAssignment
 	if r.Err() != nil || version < 0 {
 		return u, false
 	}
-	assignment.Decode(r, min(version, assignmentVersionMax))
-	var all []place
+	assignment.Decode(r, min(version, maxAssignmentVersion))
+	var all []topicPartition
 	for i := range assignment.AssignedPartitions {
 		row := &assignment.AssignedPartitions[i]
 		if id := c.groups.options.Topics.ID(row.Topic); !id.IsZero() {
 			for _, partition := range row.Partitions {
-				all = append(all, place{topic: id, partition: partition, since: c.generation})
+				all = append(all, topicPartition{topic: id, partition: partition, assignmentEpoch: c.generation})
 			}
 		}
 	}
-	u.has = newSortedSet(all)
+	u.assigned = newSortedSet(all)
 	return u, r.Err() == nil && len(assignment.UserData) == 0
 }
 
-// begin has a group speak the new protocol from now on. Its epochs go on where its generations were. Members of the classic protocol keep
+// upgradeToConsumer has a group speak the new protocol from now on. Its epochs go on where its generations were. Members of the classic protocol keep
 // what they have, and those that wait for a generation are told to join again.
-func (s *Groups) begin(id string) *consumer {
-	s.giveWay(s.groups.At(id))
-	g := s.obtain(id)
+func (s *Groups) upgradeToConsumer(id string) *consumerGroup {
+	s.resetToClassic(s.groups.At(id))
+	g := s.getOrCreate(id)
 	old := g.classic
 	var members []string
-	var upgrades []upgrade
+	var upgrades []convertedMember
 	for _, m := range old.members.All {
-		u, _ := old.upgraded(m)
+		u, _ := old.convertMember(m)
 		members, upgrades = append(members, m.id), append(upgrades, u)
-		if m.join != nil {
-			later(s, m.join, &protocol.JoinGroupResponse{ErrorCode: protocol.ErrRebalanceInProgress, GenerationId: -1, MemberId: m.id})
+		if m.awaitingJoin != nil {
+			respondOnCommit(s, m.awaitingJoin, &protocol.JoinGroupResponse{ErrorCode: protocol.ErrRebalanceInProgress, GenerationId: -1, MemberId: m.id})
 		}
-		old.answerSync(m, protocol.ErrRebalanceInProgress)
+		old.respondToSync(m, protocol.ErrRebalanceInProgress)
 	}
 	if old.protocolType.Valid {
-		s.append(&protocol.GroupMetadataKey{Group: id}, nil, 0)
+		s.appendRecord(&protocol.GroupMetadataKey{Group: id}, nil, 0)
 	}
-	old.stop()
-	g.classic = newClassic(s, g)
-	c := newConsumer(s, g)
-	g.become(c)
+	old.stopTimers()
+	g.classic = newClassicGroup(s, g)
+	c := newConsumerGroup(s, g)
+	g.setType(c)
 	c.epoch = old.generation
 	if len(members) == 0 {
 		return c
@@ -114,52 +114,52 @@ func (s *Groups) begin(id string) *consumer {
 		c.putMember(member, upgrades[i].metadata)
 	}
 	// The leader assigned the topics as it knew them then. A hash that is not theirs has the next update begin an epoch with those of today.
-	c.putEpoch(old.generation, ^c.hashTopics())
-	owned := make(map[place]bool)
+	c.putGroupEpoch(old.generation, ^c.computeMetadataHash())
+	owned := make(map[topicPartition]bool)
 	for i, member := range members {
-		has := slices.DeleteFunc(slices.Clone(upgrades[i].has), func(p place) bool { return owned[p.key()] })
+		has := slices.DeleteFunc(slices.Clone(upgrades[i].assigned), func(p topicPartition) bool { return owned[p.key()] })
 		for _, p := range has {
 			owned[p.key()] = true
 		}
 		c.putTarget(member, has)
-		c.putProgress(c.members.At(member), progress{epoch: old.generation, previous: old.generation, assigned: has})
+		c.putCurrentAssignment(c.members.At(member), currentAssignment{epoch: old.generation, previousEpoch: old.generation, assigned: has})
 	}
-	c.putTargetEpoch(old.generation)
+	c.putAssignmentEpoch(old.generation)
 	for _, m := range c.members.All {
-		c.watch(m)
+		c.resetSessionTimer(m)
 	}
 	return c
 }
 
-// endsWithout says whether the group goes back to the classic protocol without these members: the others all speak it.
-func (c *consumer) endsWithout(gone ...*consumerMember) bool {
-	left := 0
+// shouldDowngrade says whether the group goes back to the classic protocol without these members: the others all speak it.
+func (c *consumerGroup) shouldDowngrade(removed ...*consumerMember) bool {
+	remaining := 0
 	for _, m := range c.members.All {
-		if slices.Contains(gone, m) {
+		if slices.Contains(removed, m) {
 			continue
 		}
 		if !m.isClassic() {
 			return false
 		}
-		left++
+		remaining++
 	}
-	speaks := slices.ContainsFunc(gone, func(m *consumerMember) bool { return !m.isClassic() })
-	return speaks && left > 0 && left <= c.groups.options.Settings.SizeMax && c.groups.consumerSettings().Downgrade &&
-		c.mayDowngrade()
+	losesConsumerMember := slices.ContainsFunc(removed, func(m *consumerMember) bool { return !m.isClassic() })
+	return losesConsumerMember && remaining > 0 && remaining <= c.groups.options.Settings.SizeMax && c.groups.consumerConfig().Downgrade &&
+		c.downgradeFits()
 }
 
 // downgrade has the group speak the classic protocol again, with all members but those that are gone. They keep what they have until they
 // have joined for the next generation.
-func (c *consumer) downgrade(gone ...*consumerMember) {
+func (c *consumerGroup) downgrade(removed ...*consumerMember) {
 	s, id, epoch, names := c.groups, c.group.id, c.epoch, c.topicNames()
-	var members []*member
+	var members []*classicMember
 	for _, m := range c.members.All {
-		if slices.Contains(gone, m) {
+		if slices.Contains(removed, m) {
 			continue
 		}
 		v := m.metadata
-		member := &member{
-			id: m.id, instance: v.InstanceId, client: Client{ID: v.ClientId, Host: v.ClientHost}, rebalanceTimeout: m.rebalanceTimeout(),
+		member := &classicMember{
+			id: m.id, instanceID: v.InstanceId, client: Client{ID: v.ClientId, Host: v.ClientHost}, rebalanceTimeout: m.rebalanceTimeout(),
 			sessionTimeout: time.Duration(v.ClassicMemberMetadata.SessionTimeoutMs) * time.Millisecond, assignment: c.classicAssignment(m, m.target, names),
 		}
 		for _, p := range v.ClassicMemberMetadata.SupportedProtocols {
@@ -167,18 +167,18 @@ func (c *consumer) downgrade(gone ...*consumerMember) {
 		}
 		members = append(members, member)
 	}
-	c.drop()
-	g := s.obtain(id)
+	c.writeTombstones()
+	g := s.getOrCreate(id)
 	old := g.classic
-	old.generation, old.protocolType = epoch, protocol.String(consumerType)
+	old.generation, old.protocolType = epoch, protocol.String(consumerProtocolType)
 	for _, m := range members {
-		old.add(m)
-		old.watch(m, m.sessionTimeout)
+		old.addMember(m)
+		old.resetSessionTimer(m, m.sessionTimeout)
 	}
-	old.protocol = protocol.String(old.choose())
-	old.subscribed = old.subscriptions()
-	old.move(stateStable)
-	old.weigh()
-	old.record()
-	old.prepare()
+	old.protocol = protocol.String(old.selectProtocol())
+	old.subscribedTopics = old.computeSubscribedTopics()
+	old.transitionTo(stateStable)
+	old.estimateBytes()
+	old.writeMetadata()
+	old.prepareRebalance()
 }

@@ -6,9 +6,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// committer returns the member that an OffsetCommit speaks for. Errors: UNKNOWN_MEMBER_ID, UNSUPPORTED_VERSION, and where the epoch is
+// validateOffsetCommit returns the member that an OffsetCommit speaks for. Errors: UNKNOWN_MEMBER_ID, UNSUPPORTED_VERSION, and where the epoch is
 // none that the member has come to, STALE_MEMBER_EPOCH or, in the classic protocol, ILLEGAL_GENERATION.
-func (c *consumer) committer(version int16, m *protocol.OffsetCommitRequest) (committer, error) {
+func (c *consumerGroup) validateOffsetCommit(version int16, m *protocol.OffsetCommitRequest) (commitValidator, error) {
 	if m.GenerationIdOrMemberEpoch < 0 && c.members.Len() == 0 {
 		return nil, nil
 	}
@@ -16,38 +16,38 @@ func (c *consumer) committer(version int16, m *protocol.OffsetCommitRequest) (co
 	switch {
 	case member == nil:
 		return nil, protocol.ErrUnknownMemberId
-	case !member.isClassic() && version < memberEpochSince:
+	case !member.isClassic() && version < offsetCommitMemberEpochVersion:
 		return nil, protocol.ErrUnsupportedVersion
 	case m.GenerationIdOrMemberEpoch > member.epoch:
-		return nil, member.isStale()
+		return nil, member.staleEpochError()
 	}
 	return member, nil
 }
 
-// isStale returns the error of a request that speaks for another epoch of the member.
-func (m *consumerMember) isStale() protocol.Error {
+// staleEpochError returns the error of a request that speaks for another epoch of the member.
+func (m *consumerMember) staleEpochError() protocol.Error {
 	if m.isClassic() {
 		return protocol.ErrIllegalGeneration
 	}
 	return protocol.ErrStaleMemberEpoch
 }
 
-// mayCommit says whether the member may commit an offset of the partition. In an earlier epoch it may too, if it has had the partition
+// validateCommit says whether the member may commit an offset of the partition. In an earlier epoch it may too, if it has had the partition
 // ever since (KIP-1251): nobody else can have committed meanwhile.
-func (m *consumerMember) mayCommit(epoch int32, topic protocol.UUID, partition int32) protocol.Error {
+func (m *consumerMember) validateCommit(epoch int32, topic protocol.UUID, partition int32) protocol.Error {
 	if epoch == m.epoch {
 		return protocol.ErrNone
 	}
-	for _, has := range []places{m.assigned, m.revoking} {
-		if i, found := slices.BinarySearchFunc(has, place{topic: topic, partition: partition}, place.compare); found && epoch >= has[i].since {
+	for _, has := range []partitionSet{m.assigned, m.revoking} {
+		if i, found := slices.BinarySearchFunc(has, topicPartition{topic: topic, partition: partition}, topicPartition.compare); found && epoch >= has[i].assignmentEpoch {
 			return protocol.ErrNone
 		}
 	}
-	return m.isStale()
+	return m.staleEpochError()
 }
 
-// mayFetch says whether an OffsetFetch may be answered. Who names no member may always ask.
-func (c *consumer) mayFetch(m *protocol.OffsetFetchRequestGroup) protocol.Error {
+// validateOffsetFetch says whether an OffsetFetch may be answered. Who names no member may always ask.
+func (c *consumerGroup) validateOffsetFetch(m *protocol.OffsetFetchRequestGroup) protocol.Error {
 	if !m.MemberId.Valid && m.MemberEpoch < 0 {
 		return protocol.ErrNone
 	}
@@ -56,7 +56,7 @@ func (c *consumer) mayFetch(m *protocol.OffsetFetchRequestGroup) protocol.Error 
 	case member == nil:
 		return protocol.ErrUnknownMemberId
 	case member.epoch != m.MemberEpoch:
-		return member.isStale()
+		return member.staleEpochError()
 	}
 	return protocol.ErrNone
 }

@@ -2,96 +2,98 @@ package group
 
 import "barnabas/core/mutant"
 
-// report is what a member says of its partitions. Heartbeats that bring nothing new leave it out.
-type report struct {
-	told bool
-	has  places
+// ownedPartitions is what a member says of its partitions. Heartbeats that bring nothing new leave it out.
+type ownedPartitions struct {
+	isReported bool
+	partitions partitionSet
 }
 
-// gaveUp says whether the member has given up all of these partitions.
-func (r report) gaveUp(revoking places) bool { return r.told && !r.has.touches(revoking) }
+// hasRevoked says whether the member has given up all of these partitions.
+func (r ownedPartitions) hasRevoked(revoking partitionSet) bool {
+	return r.isReported && !r.partitions.intersects(revoking)
+}
 
 // reconcile brings a member as far towards the target as its partitions allow. It first gives up what the target takes from it, and stays
 // in its epoch until it has. Then it comes to the target's epoch, and gets what no other member has any more.
-func (c *consumer) reconcile(m *consumerMember, r report) {
-	next := m.progress
-	keeps, loses := m.assigned.split(c.wanted(m))
-	waits := m.state == memberUnrevoked && !r.gaveUp(m.revoking)
+func (c *consumerGroup) reconcile(m *consumerMember, r ownedPartitions) {
+	next := m.currentAssignment
+	kept, toRevoke := m.assigned.split(c.effectiveTarget(m))
+	awaitsRevocation := m.state == memberUnrevoked && !r.hasRevoked(m.revoking)
 	switch {
-	case waits:
+	case awaitsRevocation:
 		// A newer target waits for the acknowledgement, so that each revocation gets a whole rebalance
 		// timeout. Only partitions of unsubscribed topics are added to the pending one.
-		_, unsubscribed := loses.split(c.subscribedOnly(m, loses))
+		_, unsubscribed := toRevoke.split(c.subscribedOnly(m, toRevoke))
 		_, next.assigned = m.assigned.split(unsubscribed)
-		next.revoking = m.revoking.with(unsubscribed)
-		if mutant.On(mutant.RevocationReplaced) && len(loses) > 0 {
-			next.assigned, next.revoking = keeps, loses
+		next.revoking = m.revoking.union(unsubscribed)
+		if mutant.On(mutant.RevocationReplaced) && len(toRevoke) > 0 {
+			next.assigned, next.revoking = kept, toRevoke
 		}
-	case len(loses) > 0 && !r.gaveUp(loses):
-		next.assigned, next.revoking, next.state = keeps, loses, memberUnrevoked
+	case len(toRevoke) > 0 && !r.hasRevoked(toRevoke):
+		next.assigned, next.revoking, next.state = kept, toRevoke, memberUnrevoked
 	default:
-		_, gets := c.wanted(m).split(keeps)
-		free := c.free(m, gets)
-		next.assigned, next.revoking, next.state = keeps.with(free.since(c.targetEpoch)), nil, memberStable
-		if len(free) < len(gets) {
+		_, toAssign := c.effectiveTarget(m).split(kept)
+		free := c.unownedPartitions(m, toAssign)
+		next.assigned, next.revoking, next.state = kept.union(free.withEpoch(c.assignmentEpoch)), nil, memberStable
+		if len(free) < len(toAssign) {
 			next.state = memberUnreleased
 		}
-		if m.epoch != c.targetEpoch {
-			next.epoch, next.previous = c.targetEpoch, m.epoch
+		if m.epoch != c.assignmentEpoch {
+			next.epoch, next.previousEpoch = c.assignmentEpoch, m.epoch
 		}
 	}
-	if next.isSame(m.progress) && m.progressWritten {
+	if next.equal(m.currentAssignment) && m.hasAssignmentRecord {
 		return
 	}
-	c.putProgress(m, next)
+	c.putCurrentAssignment(m, next)
 	isRevoking := next.state == memberUnrevoked
 	if mutant.On(mutant.WaitingMemberHurried) {
 		isRevoking = next.state != memberStable
 	}
 	switch {
 	case !isRevoking:
-		m.rebalance.stop()
-	case !waits && !m.isClassic():
-		c.awaitRevocation(m)
+		m.rebalanceTimer.stop()
+	case !awaitsRevocation && !m.isClassic():
+		c.startRevocationTimer(m)
 	}
 }
 
-// isSame says whether nothing has changed.
-func (p progress) isSame(q progress) bool {
-	return p.epoch == q.epoch && p.previous == q.previous && p.state == q.state && p.assigned.isSame(q.assigned) && p.revoking.isSame(q.revoking)
+// equal says whether nothing has changed.
+func (p currentAssignment) equal(q currentAssignment) bool {
+	return p.epoch == q.epoch && p.previousEpoch == q.previousEpoch && p.state == q.state && p.assigned.equal(q.assigned) && p.revoking.equal(q.revoking)
 }
 
-// wanted returns what the target gives the member, without topics that the member has stopped reading since.
-func (c *consumer) wanted(m *consumerMember) places {
-	if c.targetEpoch == c.epoch || len(m.target) == 0 {
+// effectiveTarget returns what the target gives the member, without topics that the member has stopped reading since.
+func (c *consumerGroup) effectiveTarget(m *consumerMember) partitionSet {
+	if c.assignmentEpoch == c.epoch || len(m.target) == 0 {
 		return m.target
 	}
 	return c.subscribedOnly(m, m.target)
 }
 
 // subscribedOnly returns those of the partitions whose topics the member subscribes to.
-func (c *consumer) subscribedOnly(m *consumerMember, partitions places) places {
+func (c *consumerGroup) subscribedOnly(m *consumerMember, partitions partitionSet) partitionSet {
 	if len(partitions) == 0 {
 		return nil
 	}
-	reads := make(map[place]bool)
-	c.topicsOf(m.reads).each(func(name string) {
+	reads := make(map[topicPartition]bool)
+	c.topicsOf(m.subscription).forEach(func(name string) {
 		id, _ := c.groups.options.Topics.Topic(name)
-		reads[place{topic: id}] = true
+		reads[topicPartition{topic: id}] = true
 	})
-	var all places
+	var all partitionSet
 	for _, p := range partitions {
-		if reads[place{topic: p.topic}] {
+		if reads[topicPartition{topic: p.topic}] {
 			all = append(all, p)
 		}
 	}
 	return all
 }
 
-// free returns those of the partitions that no other member has.
-func (c *consumer) free(m *consumerMember, gets places) places {
-	var all places
-	for _, p := range gets {
+// unownedPartitions returns those of the partitions that no other member has.
+func (c *consumerGroup) unownedPartitions(m *consumerMember, toAssign partitionSet) partitionSet {
+	var all partitionSet
+	for _, p := range toAssign {
 		owner, taken := c.owners[p.key()]
 		if mutant.On(mutant.GivenBeforeReleased) {
 			taken = false
@@ -103,26 +105,26 @@ func (c *consumer) free(m *consumerMember, gets places) places {
 	return all
 }
 
-// awaitRevocation gives the member up if it does not give up its partitions within its rebalance timeout.
-func (c *consumer) awaitRevocation(m *consumerMember) {
-	m.rebalance.set(c.groups.host, m.rebalanceTimeout(), func() { c.lose(m) })
+// startRevocationTimer gives the member up if it does not give up its partitions within its rebalance timeout.
+func (c *consumerGroup) startRevocationTimer(m *consumerMember) {
+	m.rebalanceTimer.set(c.groups.host, m.rebalanceTimeout(), func() { c.fenceMember(m) })
 }
 
-// lose takes a member out that did not show itself, or did not give up its partitions, in time.
-func (c *consumer) lose(m *consumerMember) { c.remove(m) }
+// fenceMember takes a member out that did not show itself, or did not give up its partitions, in time.
+func (c *consumerGroup) fenceMember(m *consumerMember) { c.removeMembers(m) }
 
-// remove takes members out. What they had is free at once. If they were the last ones that speak the new protocol, the group goes back to
+// removeMembers takes members out. What they had is free at once. If they were the last ones that speak the new protocol, the group goes back to
 // the classic one.
-func (c *consumer) remove(members ...*consumerMember) {
+func (c *consumerGroup) removeMembers(members ...*consumerMember) {
 	switch {
 	case len(members) == 0:
 		return
-	case c.endsWithout(members...):
+	case c.shouldDowngrade(members...):
 		c.downgrade(members...)
 		return
 	}
 	for _, m := range members {
-		c.dropMember(m.id)
+		c.writeMemberTombstones(m.id)
 	}
-	c.update(true)
+	c.updateGroupEpoch(true)
 }

@@ -2,43 +2,43 @@ package group
 
 import "barnabas/core/protocol"
 
-// weigh bounds the largest decision about the group, and reserves room for it. That decision
+// estimateBytes bounds the largest decision about the group, and reserves room for it. That decision
 // rewrites a static member under a new id, all regular expressions and all target assignments.
-func (c *consumer) weigh() {
+func (c *consumerGroup) estimateBytes() {
 	n, largestMember, classicRecord := 0, 0, 0
 	for _, m := range c.members.All {
 		n += memberKeysBytes(c.group.id, m.id)
 		if m.metadata != nil {
-			largestMember = max(largestMember, metadataBytes(m.metadata)+m.reads.bytes)
+			largestMember = max(largestMember, metadataBytes(m.metadata)+m.subscription.bytes)
 		}
 		if m.isClassic() {
 			classicRecord += m.classicBytes()
 		}
 	}
-	c.allTopics(func(name string) {
+	c.forEachSubscribedTopic(func(name string) {
 		_, partitions := c.groups.options.Topics.Topic(name)
 		n += assignmentBytes(partitions, c.members.Len())
 		if classicRecord > 0 {
 			classicRecord += min(int(partitions), c.members.Len()) * len(name)
 		}
 	})
-	for expression, topics := range c.expressions.All {
-		n += c.expressionBytes(expression, topics)
+	for regex, topics := range c.resolvedRegexes.All {
+		n += c.regexBytes(regex, topics)
 	}
-	c.bytes = n + 2*largestMember
-	c.downgradeBytes = c.bytes + classicRecord
-	c.groups.reserve(c.downgradeBytes)
+	c.estimatedBytes = n + 2*largestMember
+	c.downgradeBytes = c.estimatedBytes + classicRecord
+	c.groups.reserveBytes(c.downgradeBytes)
 }
 
-// mayDowngrade reports whether the group fits into the single record of a classic group. If not, it
+// downgradeFits reports whether the group fits into the single record of a classic group. If not, it
 // remains a consumer group, which serves classic members too.
-func (c *consumer) mayDowngrade() bool {
-	c.weigh()
-	return c.downgradeBytes <= c.groups.groupBytesMax()
+func (c *consumerGroup) downgradeFits() bool {
+	c.estimateBytes()
+	return c.downgradeBytes <= c.groups.maxGroupBytes()
 }
 
-func (c *consumer) expressionBytes(expression string, topics []string) int {
-	return memberOverhead + len(c.group.id) + len(expression) + namesBytes(topics)
+func (c *consumerGroup) regexBytes(regex string, topics []string) int {
+	return memberOverheadBytes + len(c.group.id) + len(regex) + namesBytes(topics)
 }
 
 // metadataBytes bounds a member's metadata, without the names of its topics.
@@ -64,31 +64,31 @@ func (m *consumerMember) classicBytes() (n int) {
 // HeartbeatBytes bounds what a heartbeat adds to its decision: the member, the partitions of its
 // topics, and all members of a classic group that it converts. A larger heartbeat is rejected.
 func (s *Groups) HeartbeatBytes(from Client, m *protocol.ConsumerGroupHeartbeatRequest) int {
-	n := s.joinerBytes(from, m)
+	n := s.consumerJoinBytes(from, m)
 	switch g := s.groups.At(m.GroupId); {
 	case g == nil:
-	case g.consumer() == nil:
+	case g.asConsumer() == nil:
 		n += g.classic.upgradeBytes()
-	case g.consumer().seen != s.options.Topics.Version():
-		g.modern.weigh() // topics may have more partitions by now
+	case g.asConsumer().topicsVersion != s.options.Topics.Version():
+		g.serverSide.estimateBytes() // topics may have more partitions by now
 	}
-	return min(n, s.groupBytesMax())
+	return min(n, s.maxGroupBytes())
 }
 
-// joinerBytes bounds the member of a heartbeat and the partitions of its topics.
-func (s *Groups) joinerBytes(from Client, m *protocol.ConsumerGroupHeartbeatRequest) int {
-	matched, _ := s.matches.current(m.SubscribedTopicRegex.Value, s.options.Topics)
+// consumerJoinBytes bounds the member of a heartbeat and the partitions of its topics.
+func (s *Groups) consumerJoinBytes(from Client, m *protocol.ConsumerGroupHeartbeatRequest) int {
+	matched, _ := s.regexCache.lookup(m.SubscribedTopicRegex.Value, s.options.Topics)
 	return memberKeysBytes(m.GroupId, m.MemberId) + len(from.ID) + len(from.Host) + 2*len(m.InstanceId.Value) +
 		len(m.RackId.Value) + 2*len(m.SubscribedTopicRegex.Value) + s.topicsBytes(m.SubscribedTopicNames) + s.topicsBytes(matched)
 }
 
 // upgradeBytes bounds the decision that converts the group to the consumer protocol. It writes all
 // members, their present assignments, and a new target.
-func (c *classic) upgradeBytes() (n int) {
+func (c *classicGroup) upgradeBytes() (n int) {
 	counted := make(map[string]bool)
 	for _, m := range c.members.All {
-		u, _ := c.upgraded(m)
-		n += memberKeysBytes(c.group.id, m.id) + len(u.has)*(consumerTopicBytes+consumerPlaceBytes)
+		u, _ := c.convertMember(m)
+		n += memberKeysBytes(c.group.id, m.id) + len(u.assigned)*(assignedTopicBytes+assignedPartitionBytes)
 		if u.metadata == nil {
 			continue
 		}

@@ -15,48 +15,48 @@ import (
 func TestAPartitionNeverHasTwoReaders(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		atOnce := rapid.SampledFrom([]int{0, 1000}).Draw(t, "assigned at once")
-		w := newWorld(t, func(s *Settings) { s.Consumer.AtOnceMax = atOnce })
-		w.make("a", 3)
-		p := &party{world: w, cooperate: rapid.Bool().Draw(t, "classic clients cooperate")}
+		w := newHarness(t, func(s *Settings) { s.Consumer.AtOnceMax = atOnce })
+		w.setPartitions("a", 3)
+		p := &mixedGroup{harness: w, isCooperative: rapid.Bool().Draw(t, "classic clients cooperate")}
 		for range rapid.IntRange(5, 60).Draw(t, "steps") {
 			p.step(t)
 			p.check()
 		}
-		p.settle()
+		p.converge()
 	})
 }
 
-// party is clients of both protocols in one group.
-type party struct {
-	*world
-	clients []client
-	made    int
+// mixedGroup is clients of both protocols in one group.
+type mixedGroup struct {
+	*harness
+	clients []testClient
+	created int
 	epoch   int32
 
-	cooperate bool
+	isCooperative bool
 }
 
 var subscriptions = [][]string{{"a"}, {"a", "b"}, {"b"}}
 
-func (p *party) step(t *rapid.T) {
+func (p *mixedGroup) step(t *rapid.T) {
 	n := len(p.clients)
 	any := func() int { return rapid.IntRange(0, n-1).Draw(t, "client") }
 	switch kind := rapid.IntRange(0, 11).Draw(t, "what happens"); {
 	case n == 0 || kind == 0 && n < 5:
-		p.made++
-		m := &modern{w: p.world, id: fmt.Sprintf("m%d", p.made), topics: rapid.SampledFrom(subscriptions).Draw(t, "topics")}
-		m.assign = rapid.SampledFrom([]string{"", AssignorUniform, AssignorRange}).Draw(t, "assignor")
+		p.created++
+		m := &consumerClient{h: p.harness, id: fmt.Sprintf("m%d", p.created), topics: rapid.SampledFrom(subscriptions).Draw(t, "topics")}
+		m.assignor = rapid.SampledFrom([]string{"", AssignorUniform, AssignorRange}).Draw(t, "assignor")
 		if rapid.Bool().Draw(t, "by expression") {
 			m.topics, m.regex = nil, "[ab]"
 		} else if rapid.Bool().Draw(t, "static") {
-			m.static = m.id
+			m.instanceID = m.id
 		}
 		p.clients = append(p.clients, m)
 	case kind == 1 && n < 5:
-		m := &older{w: p.world, topics: []string{"a", "b"}, cooperates: p.cooperate}
+		m := &classicClient{h: p.harness, topics: []string{"a", "b"}, isCooperative: p.isCooperative}
 		if rapid.Bool().Draw(t, "static") {
-			p.made++
-			m.static = fmt.Sprintf("m%d", p.made)
+			p.created++
+			m.instanceID = fmt.Sprintf("m%d", p.created)
 		}
 		p.clients = append(p.clients, m)
 	case kind == 2: // it dies
@@ -64,57 +64,57 @@ func (p *party) step(t *rapid.T) {
 		p.clients = slices.Delete(p.clients, i, i+1)
 	case kind == 3:
 		i := any()
-		if _, waits := p.clients[i].(*older); waits && !p.clients[i].settled() {
+		if _, waits := p.clients[i].(*classicClient); waits && !p.clients[i].isStable() {
 			return
 		}
 		p.clients[i].leave()
 		p.clients = slices.Delete(p.clients, i, i+1)
 	case kind == 4:
-		p.make(rapid.SampledFrom([]string{"a", "b"}).Draw(t, "topic"), rapid.Int32Range(0, 6).Draw(t, "partitions"))
+		p.setPartitions(rapid.SampledFrom([]string{"a", "b"}).Draw(t, "topic"), rapid.Int32Range(0, 6).Draw(t, "partitions"))
 	case kind == 5: // a static client restarts, maybe with the other protocol
 		i := any()
 		static := ""
 		switch m := p.clients[i].(type) {
-		case *modern:
-			if m.static != "" && m.epoch > 0 {
-				m.pause()
-				static = m.static
+		case *consumerClient:
+			if m.instanceID != "" && m.epoch > 0 {
+				m.leaveTemporarily()
+				static = m.instanceID
 			}
-		case *older:
-			if m.settled() {
-				static = m.static
+		case *classicClient:
+			if m.isStable() {
+				static = m.instanceID
 			}
 		}
-		p.made++
+		p.created++
 		if static != "" && rapid.Bool().Draw(t, "with the new protocol") {
-			p.clients[i] = &modern{w: p.world, id: fmt.Sprintf("m%d", p.made), static: static, topics: []string{"a", "b"}}
+			p.clients[i] = &consumerClient{h: p.harness, id: fmt.Sprintf("m%d", p.created), instanceID: static, topics: []string{"a", "b"}}
 		} else if static != "" {
-			p.clients[i] = &older{w: p.world, static: static, topics: []string{"a", "b"}, cooperates: p.cooperate}
+			p.clients[i] = &classicClient{h: p.harness, instanceID: static, topics: []string{"a", "b"}, isCooperative: p.isCooperative}
 		}
 	case kind == 6:
-		if m, ok := p.clients[any()].(*modern); ok {
+		if m, ok := p.clients[any()].(*consumerClient); ok {
 			m.slow = !m.slow
 		}
 	case kind == 7:
-		p.clients[any()].act(true)
+		p.clients[any()].poll(true)
 	case kind == 8:
-		p.pass(time.Duration(rapid.IntRange(1, 4000).Draw(t, "ms")) * time.Millisecond)
+		p.advance(time.Duration(rapid.IntRange(1, 4000).Draw(t, "ms")) * time.Millisecond)
 		for _, c := range p.clients {
-			c.act(false)
+			c.poll(false)
 		}
 	default:
-		p.clients[any()].act(false)
+		p.clients[any()].poll(false)
 	}
 }
 
-func (p *party) check() {
-	readers := make(map[place]int)
+func (p *mixedGroup) check() {
+	subscribers := make(map[topicPartition]int)
 	for i, c := range p.clients {
-		for _, owned := range c.owns() {
-			if other, taken := readers[owned.key()]; taken {
+		for _, owned := range c.owned() {
+			if other, taken := subscribers[owned.key()]; taken {
 				p.t.Fatalf("clients %d and %d both read %s-%d\n%s", other, i, owned.topic[:1], owned.partition, dump(p.groups))
 			}
-			readers[owned.key()] = i
+			subscribers[owned.key()] = i
 		}
 	}
 	if p.load(p.log).groups.At(groupID) == nil {
@@ -122,14 +122,14 @@ func (p *party) check() {
 	}
 	if g := p.groups.groups.At(groupID); g != nil {
 		epoch := g.classic.generation
-		if g.consumer() != nil {
-			epoch = g.consumer().epoch
+		if g.asConsumer() != nil {
+			epoch = g.asConsumer().epoch
 		}
 		if epoch < p.epoch {
 			p.t.Fatalf("the epoch fell from %d to %d", p.epoch, epoch)
 		}
 		p.epoch = epoch
-		if g.consumer() == nil {
+		if g.asConsumer() == nil {
 			return // what a classic group does between two generations is not in the log
 		}
 	}
@@ -141,29 +141,29 @@ func (p *party) check() {
 	}
 }
 
-// settle gives the clients time, and wants the group to come to rest.
-func (p *party) settle() {
+// converge gives the clients time, and wants the group to come to rest.
+func (p *mixedGroup) converge() {
 	for range 60 {
 		for _, c := range p.clients {
-			if m, ok := c.(*modern); ok {
+			if m, ok := c.(*consumerClient); ok {
 				m.slow = false
 			}
-			c.act(false)
+			c.poll(false)
 		}
-		p.pass(time.Second)
+		p.advance(time.Second)
 		p.check()
 	}
 	read, wanted := 0, make(map[string]bool)
 	for _, c := range p.clients {
-		read += len(c.owns())
+		read += len(c.owned())
 		topics := []string{"a", "b"}
-		if m, ok := c.(*modern); ok && m.regex == "" {
+		if m, ok := c.(*consumerClient); ok && m.regex == "" {
 			topics = m.topics
 		}
 		for _, topic := range topics {
 			wanted[topic] = true
 		}
-		if !c.settled() {
+		if !c.isStable() {
 			p.t.Fatalf("client %+v does not come to rest\n%s", c, dump(p.groups))
 		}
 	}
@@ -174,7 +174,7 @@ func (p *party) settle() {
 		}
 	}
 	g := p.groups.groups.At(groupID)
-	if read != all || len(p.clients) > 0 && g.consumer() != nil && g.consumer().state() != "Stable" {
+	if read != all || len(p.clients) > 0 && g.asConsumer() != nil && g.asConsumer().state() != "Stable" {
 		p.t.Fatalf("%d of %d partitions are read\n%s", read, all, dump(p.groups))
 	}
 }

@@ -70,25 +70,25 @@ type Options struct {
 
 // Groups is the groups of one partition of __consumer_offsets.
 type Groups struct {
-	host    Host
-	options Options
-	groups  ordered.Map[string, *group]
-	pending ordered.Map[int64, *transaction] // offsets of transactions that did not end yet, by producer id
-	largest int                              // bound on the bytes of any group's decision
-	expiry  expiry
-	matches matches
+	host             Host
+	options          Options
+	groups           ordered.Map[string, *group]
+	openTxns         ordered.Map[int64, *openTxn] // offsets of transactions that did not end yet, by producer id
+	maxDecisionBytes int                          // bound on the bytes of any group's decision
+	expiry           offsetExpiry
+	regexCache       regexCache
 
-	absent   ordered.Map[uint64, func(error)] // requests that wait for other brokers, see away
-	requests uint64
+	remoteRequests ordered.Map[uint64, func(error)] // requests that wait for other brokers, see trackRemoteRequest
+	lastRemoteID   uint64
 }
 
 // group is one group. It is a classic one unless modern says what else.
 type group struct {
-	id      string
-	classic *classic
-	modern  coordinated
-	former  []coordinated                      // what the group was before, and the log still tells of; see Groups.tidy
-	offsets ordered.Map[string, *topicOffsets] // by topic
+	id         string
+	classic    *classicGroup
+	serverSide serverSideGroup
+	obsolete   []serverSideGroup                  // what the group was before, and the log still tells of; see Groups.removeObsoleteTypes
+	offsets    ordered.Map[string, *topicOffsets] // by topic
 }
 
 // Client is who sends a request.
@@ -105,20 +105,20 @@ func New(host Host, o Options) *Groups { return &Groups{host: host, options: o} 
 // Loaded begins the groups' sessions, and lets offsets expire.
 func (s *Groups) Loaded() {
 	for _, g := range s.groups.All {
-		g.kind().loaded()
+		g.typed().onLoaded()
 	}
-	s.tidy()
+	s.removeObsoleteTypes()
 	s.expiry.ages.Begin(s.host.Now(), s.host.Wall())
 	s.scheduleExpiry()
 }
 
 // Resigned answers members that wait for the next generation, or for their part of it: another coordinator will know them by the log.
 func (s *Groups) Resigned(err error) {
-	s.refuseAway(err)
+	s.failRemoteRequests(err)
 	for _, g := range s.groups.All {
 		for _, m := range g.classic.members.All {
-			join, sync := m.join, m.sync
-			m.join, m.sync = nil, nil
+			join, sync := m.awaitingJoin, m.awaitingSync
+			m.awaitingJoin, m.awaitingSync = nil, nil
 			if join != nil {
 				join(nil, err)
 			}
@@ -130,25 +130,25 @@ func (s *Groups) Resigned(err error) {
 }
 
 // BytesMax bounds what one decision appends besides what its request brings along: a group's record.
-func (s *Groups) BytesMax() int { return s.largest + recordOverhead }
+func (s *Groups) BytesMax() int { return s.maxDecisionBytes + recordOverheadBytes }
 
-// recordOverhead is more than what a record takes besides the bytes that members bring along, and enough for expiredBytes.
-const recordOverhead = 6 << 10
+// recordOverheadBytes is more than what a record takes besides the bytes that members bring along, and enough for maxExpiryBatchBytes.
+const recordOverheadBytes = 6 << 10
 
-// obtain returns the group, and makes it if there is none.
-func (s *Groups) obtain(id string) *group {
+// getOrCreate returns the group, and makes it if there is none.
+func (s *Groups) getOrCreate(id string) *group {
 	g := s.groups.At(id)
 	if g == nil {
 		g = &group{id: id}
-		g.classic = newClassic(s, g)
+		g.classic = newClassicGroup(s, g)
 		s.groups.Set(id, g)
-		s.reserve(groupKeysBytes(id))
+		s.reserveBytes(groupKeysBytes(id))
 	}
 	return g
 }
 
-// append adds a record to the decision, and returns it.
-func (s *Groups) append(key, value protocol.Message, version int16) (k, v []byte) {
+// appendRecord adds a record to the decision, and returns it.
+func (s *Groups) appendRecord(key, value protocol.Message, version int16) (k, v []byte) {
 	k, err := protocol.AppendKey(nil, key)
 	assert.That(err == nil, "a key can be encoded")
 	if value == nil {
@@ -161,9 +161,9 @@ func (s *Groups) append(key, value protocol.Message, version int16) (k, v []byte
 	return k, v
 }
 
-// later sends an answer when the decision is committed. err replaces it when that is not known.
-func later[A any](s *Groups, reply func(*A, error), answer *A) {
-	s.host.Answer(func(err error) { reply(answer, err) })
+// respondOnCommit sends an answer when the decision is committed. err replaces it when that is not known.
+func respondOnCommit[A any](s *Groups, reply func(*A, error), response *A) {
+	s.host.Answer(func(err error) { reply(response, err) })
 }
 
 // Replay applies a batch of the log.
@@ -175,7 +175,7 @@ func (s *Groups) Replay(batch []byte) error {
 	if h.Attributes.IsControl() {
 		return s.replayMarker(batch, &h)
 	}
-	plain, err := opened(batch, &h)
+	plain, err := decompressRecords(batch, &h)
 	if err != nil {
 		return err
 	}

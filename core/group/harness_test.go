@@ -13,38 +13,38 @@ import (
 	"barnabas/core/task"
 )
 
-// failer is a test that can fail.
-type failer interface {
+// testingT is a test that can fail.
+type testingT interface {
 	Helper()
 	Fatalf(format string, args ...any)
 }
 
-// world is one partition of __consumer_offsets in memory, its groups, and the topics that they read.
-type world struct {
-	t       failer
-	loop    *task.Loop
-	groups  *Groups
-	log     [][]byte
-	batch   *record.Builder
-	bytes   int
-	answers []func(error)
-	topics  ordered.Map[string, int32]
-	version int64
-	work    []func() // begun, and not done yet
-	ids     byte
-	said    []string
-	times   map[string]Times // of groups with their own
-	epoch   int32            // of the coordinator
+// harness is one partition of __consumer_offsets in memory, its groups, and the topics that they read.
+type harness struct {
+	t         testingT
+	loop      *task.Loop
+	groups    *Groups
+	log       [][]byte
+	batch     *record.Builder
+	bytes     int
+	responses []func(error)
+	topics    ordered.Map[string, int32]
+	version   int64
+	work      []func() // begun, and not done yet
+	ids       byte
+	logLines  []string
+	timeouts  map[string]Times // of groups with their own
+	epoch     int32            // of the coordinator
 }
 
-func newWorld(t failer, change ...func(*Settings)) *world {
-	w := &world{t: t, loop: task.NewLoop(task.Instant(time.Hour), nil), version: 1, epoch: 1}
+func newHarness(t testingT, change ...func(*Settings)) *harness {
+	w := &harness{t: t, loop: task.NewLoop(task.Instant(time.Hour), nil), version: 1, epoch: 1}
 	w.groups = w.load(w.log, change...)
 	return w
 }
 
 // load makes the groups that a log adds up to.
-func (w *world) load(log [][]byte, change ...func(*Settings)) *Groups {
+func (w *harness) load(log [][]byte, change ...func(*Settings)) *Groups {
 	s := Settings{
 		SessionMin: time.Second, SessionMax: time.Hour, InitialDelay: time.Second, SizeMax: 1000, MetadataBytesMax: 100,
 		Retention: time.Hour, RetentionInterval: time.Hour, GroupBytesMax: func() int { return 1 << 20 },
@@ -53,7 +53,7 @@ func (w *world) load(log [][]byte, change ...func(*Settings)) *Groups {
 			SizeMax: 1000, Assignors: []string{AssignorUniform, AssignorRange},
 			AtOnceMax: 1000, Upgrade: true, Downgrade: true,
 			TimesOf: func(group string) Times {
-				if own, ok := w.times[group]; ok {
+				if own, ok := w.timeouts[group]; ok {
 					return own
 				}
 				return Times{Session: 10 * time.Second, Heartbeat: time.Second, AssignmentInterval: time.Second}
@@ -68,7 +68,7 @@ func (w *world) load(log [][]byte, change ...func(*Settings)) *Groups {
 	for _, f := range change {
 		f(&s)
 	}
-	g := New(w, Options{Settings: s, Topics: w, Work: w, Say: func(text string) { w.said = append(w.said, text) }, NewID: func() [16]byte {
+	g := New(w, Options{Settings: s, Topics: w, Work: w, Say: func(text string) { w.logLines = append(w.logLines, text) }, NewID: func() [16]byte {
 		w.ids++
 		return [16]byte{15: w.ids}
 	}})
@@ -82,21 +82,21 @@ func (w *world) load(log [][]byte, change ...func(*Settings)) *Groups {
 
 // The world is the groups' Host.
 
-func (w *world) Now() task.Instant { return w.loop.Now() }
+func (w *harness) Now() task.Instant { return w.loop.Now() }
 
-func (w *world) Wall() env.Timestamp {
+func (w *harness) Wall() env.Timestamp {
 	return env.Timestamp(w.loop.Now() / task.Instant(time.Millisecond))
 }
-func (w *world) Epoch() int32         { return w.epoch }
-func (w *world) Answer(f func(error)) { w.answers = append(w.answers, f) }
+func (w *harness) Epoch() int32         { return w.epoch }
+func (w *harness) Answer(f func(error)) { w.responses = append(w.responses, f) }
 
-func (w *world) At(when task.Instant, decide func()) *task.Timer {
+func (w *harness) At(when task.Instant, decide func()) *task.Timer {
 	timer := &task.Timer{}
 	w.loop.Arm(timer, when, func() { w.decide(0, decide) })
 	return timer
 }
 
-func (w *world) Next() record.Offset {
+func (w *harness) Next() record.Offset {
 	next := record.Offset(1000 * len(w.log))
 	if w.batch != nil {
 		next += record.Offset(w.batch.Count())
@@ -104,12 +104,12 @@ func (w *world) Next() record.Offset {
 	return next
 }
 
-func (w *world) Within(producer int64, epoch int16) {
+func (w *harness) Within(producer int64, epoch int16) {
 	w.batch, w.bytes = record.NewBuilder(nil, record.TransactionalBatch, 0), 0
 	w.batch.SetProducer(producer, epoch, -1)
 }
 
-func (w *world) Append(key, value []byte) {
+func (w *harness) Append(key, value []byte) {
 	if w.batch == nil {
 		w.batch, w.bytes = record.NewBuilder(nil, 0, 0), 0
 	}
@@ -118,8 +118,8 @@ func (w *world) Append(key, value []byte) {
 }
 
 // decide has the groups decide. What they append has to fit into the room that was there before.
-func (w *world) decide(brought int, f func()) {
-	room := w.groups.BytesMax() + brought
+func (w *harness) decide(requestBytes int, f func()) {
+	room := w.groups.BytesMax() + requestBytes
 	f()
 	if w.batch != nil {
 		if w.bytes > room {
@@ -128,20 +128,20 @@ func (w *world) decide(brought int, f func()) {
 		w.log = append(w.log, w.batch.Finish(record.Offset(1000*len(w.log))))
 		w.batch = nil
 	}
-	answers := w.answers
-	w.answers = nil
-	for _, f := range answers {
+	responses := w.responses
+	w.responses = nil
+	for _, f := range responses {
 		f(nil)
 	}
 }
 
 // The world is Work: what is done apart from the loop is done as late as possible.
 
-func (w *world) Places() int { return 1 }
-func (w *world) Enter() int  { return 0 }
-func (w *world) Leave(int)   {}
+func (w *harness) Places() int { return 1 }
+func (w *harness) Enter() int  { return 0 }
+func (w *harness) Leave(int)   {}
 
-func (w *world) Do(f func(int)) *task.Pending[task.Done] {
+func (w *harness) Do(f func(int)) *task.Pending[task.Done] {
 	p := task.NewPending[task.Done](w.loop)
 	w.work = append(w.work, func() {
 		f(0)
@@ -152,23 +152,23 @@ func (w *world) Do(f func(int)) *task.Pending[task.Done] {
 
 // The world is Topics.
 
-func (w *world) ID(name string) protocol.UUID {
+func (w *harness) ID(name string) protocol.UUID {
 	id, _ := w.Topic(name)
 	return id
 }
 
-func (w *world) Topic(name string) (id protocol.UUID, partitions int32) {
+func (w *harness) Topic(name string) (id protocol.UUID, partitions int32) {
 	if partitions = w.topics.At(name); partitions > 0 {
 		copy(id[:], name)
 	}
 	return id, partitions
 }
 
-func (w *world) Names() []string { return w.topics.Keys() }
-func (w *world) Version() int64  { return w.version }
+func (w *harness) Names() []string { return w.topics.Keys() }
+func (w *harness) Version() int64  { return w.version }
 
-// make gives a topic so many partitions. With none it is deleted.
-func (w *world) make(topic string, partitions int32) {
+// setPartitions gives a topic so many partitions. With none it is deleted.
+func (w *harness) setPartitions(topic string, partitions int32) {
 	w.topics.Set(topic, partitions)
 	if partitions == 0 {
 		w.topics.Delete(topic)
@@ -176,25 +176,25 @@ func (w *world) make(topic string, partitions int32) {
 	w.version++
 }
 
-type happens func()
+type eventFunc func()
 
-func (f happens) Happen() { f() }
+func (f eventFunc) Happen() { f() }
 
-// in runs f within a step, and then what came of it.
-func (w *world) in(f func()) {
-	w.loop.Step(w.loop.Now(), nil, []task.Input{happens(f)})
+// runStep runs f within a step, and then what came of it.
+func (w *harness) runStep(f func()) {
+	w.loop.Step(w.loop.Now(), nil, []task.Input{eventFunc(f)})
 	for w.loop.Busy() {
 		w.loop.Step(w.loop.Now(), nil, nil)
 	}
 }
 
-// pass lets time pass, and what was begun apart from the loop be done.
-func (w *world) pass(d time.Duration) {
+// advance lets time pass, and what was begun apart from the loop be done.
+func (w *harness) advance(d time.Duration) {
 	for end := w.loop.Now().Add(d); ; {
 		work := w.work
 		w.work = nil
 		for _, f := range work {
-			w.loop.Step(w.loop.Now(), []task.Input{happens(f)}, nil)
+			w.loop.Step(w.loop.Now(), []task.Input{eventFunc(f)}, nil)
 		}
 		next := min(end, max(w.loop.NextDeadline(), w.loop.Now()))
 		w.loop.Step(next, nil, nil)
@@ -205,7 +205,7 @@ func (w *world) pass(d time.Duration) {
 }
 
 // compacted returns what compaction may leave of the log: the last record of each key, in their order.
-func (w *world) compacted() [][]byte {
+func (w *harness) compacted() [][]byte {
 	last := make(map[string]int)
 	var all []record.Record
 	for _, batch := range w.log {
@@ -238,25 +238,25 @@ func dump(s *Groups) string {
 		if dumpShare(&b, id, g) || dumpStreams(&b, id, g) {
 			continue
 		}
-		c := g.consumer()
+		c := g.asConsumer()
 		if c == nil {
 			fmt.Fprintf(&b, "%s: classic, %q, generation %d\n", id, g.classic.protocolType.Value, g.classic.generation)
 			continue
 		}
-		fmt.Fprintf(&b, "%s: epoch %d, hash %d, target %d\n", id, c.epoch, c.hash, c.targetEpoch)
+		fmt.Fprintf(&b, "%s: epoch %d, hash %d, target %d\n", id, c.epoch, c.metadataHash, c.assignmentEpoch)
 		for name, m := range c.members.All {
-			fmt.Fprintf(&b, "  %s: %x %+v target %v\n", name, versioned(m.metadata, 0), m.progress, m.target)
+			fmt.Fprintf(&b, "  %s: %x %+v target %v\n", name, encodeVersioned(m.metadata, 0), m.currentAssignment, m.target)
 		}
-		for expression, topics := range c.expressions.All {
-			fmt.Fprintf(&b, "  %s stands for %v\n", expression, topics)
+		for regex, topics := range c.resolvedRegexes.All {
+			fmt.Fprintf(&b, "  %s stands for %v\n", regex, topics)
 		}
-		for instance, member := range c.static.All {
-			fmt.Fprintf(&b, "  %s is %s\n", instance, member)
+		for instanceID, member := range c.staticMembers.All {
+			fmt.Fprintf(&b, "  %s is %s\n", instanceID, member)
 		}
 		for key, s := range c.subscriptions.All {
 			fmt.Fprintf(&b, "  %d read %q\n", s.members, key)
 		}
-		var owned []place
+		var owned []topicPartition
 		for _, m := range c.members.All {
 			owned = slices.Concat(owned, m.assigned, m.revoking)
 		}
@@ -269,32 +269,32 @@ func dump(s *Groups) string {
 }
 
 func dumpShare(b *strings.Builder, id string, g *group) bool {
-	c, is := kindOf[*share](g)
+	c, is := groupAs[*shareGroup](g)
 	if !is {
 		return false
 	}
-	fmt.Fprintf(b, "%s: share, epoch %d, hash %d, target %d, begun %v, beginning %v, ending %v\n", id, c.epoch, c.hash, c.targetEpoch, c.states.begun,
-		c.states.beginning, c.states.ending)
+	fmt.Fprintf(b, "%s: share, epoch %d, hash %d, target %d, begun %v, beginning %v, ending %v\n", id, c.epoch, c.metadataHash, c.assignmentEpoch, c.stateMetadata.initialized,
+		c.stateMetadata.initializing, c.stateMetadata.deleting)
 	for name, m := range c.members.All {
-		fmt.Fprintf(b, "  %s: %x epoch %d after %d has %v target %v\n", name, versioned(m.metadata, 0), m.epoch, m.previous, m.assigned, m.target)
+		fmt.Fprintf(b, "  %s: %x epoch %d after %d has %v target %v\n", name, encodeVersioned(m.metadata, 0), m.epoch, m.previousEpoch, m.assigned, m.target)
 	}
 	return true
 }
 
 func dumpStreams(b *strings.Builder, id string, g *group) bool {
-	c, is := kindOf[*streams](g)
+	c, is := groupAs[*streamsGroup](g)
 	if !is {
 		return false
 	}
-	fmt.Fprintf(b, "%s: streams, epoch %d, hash %d, target %d, validated %d, standbys %d, topology %v\n", id, c.epoch, c.hash, c.targetEpoch, c.validated,
-		c.standbys, c.topology)
+	fmt.Fprintf(b, "%s: streams, epoch %d, hash %d, target %d, validated %d, standbys %d, topology %v\n", id, c.epoch, c.metadataHash, c.assignmentEpoch, c.validatedTopologyEpoch,
+		c.standbyReplicas, c.topology)
 	held := 0
 	for name, m := range c.members.All {
-		fmt.Fprintf(b, "  %s: %x epoch %d after %d state %d has %v gives up %v target %v\n", name, versioned(m.metadata, 0), m.epoch, m.previous, m.state,
+		fmt.Fprintf(b, "  %s: %x epoch %d after %d state %d has %v gives up %v target %v\n", name, encodeVersioned(m.metadata, 0), m.epoch, m.previousEpoch, m.state,
 			m.assigned, m.revoking, m.target)
 		held += len(m.assigned) + len(m.revoking)
 	}
-	for _, all := range c.holders {
+	for _, all := range c.owners {
 		held -= len(all)
 	}
 	fmt.Fprintf(b, "  %d tasks are not noted\n", held)

@@ -10,43 +10,43 @@ import (
 	"barnabas/core/protocol"
 )
 
-// joinWith joins with so much metadata.
-func (d *desk) joinWith(id string, bytes int) *joined {
-	j := &joined{}
+// joinWithMetadata joins with so much metadata.
+func (d *fakeHost) joinWithMetadata(id string, bytes int) *joinResult {
+	j := &joinResult{}
 	m := &protocol.JoinGroupRequest{
 		GroupId: "billing", MemberId: id, SessionTimeoutMs: 10_000, RebalanceTimeoutMs: 30_000, ProtocolType: "consumer",
 		Protocols: []protocol.JoinGroupRequestProtocol{{Name: "range", Metadata: make([]byte, bytes)}},
 	}
-	d.step(func() {
-		d.groups.JoinGroup(Client{ID: "test"}, 9, m, func(a *protocol.JoinGroupResponse, _ error) { j.answer = a })
+	d.decide(func() {
+		d.groups.JoinGroup(Client{ID: "test"}, 9, m, func(a *protocol.JoinGroupResponse, _ error) { j.response = a })
 	})
 	return j
 }
 
 // What a member has already does not count when it joins again, and how much a group may have is the topic's to say.
 func TestALargeMemberJoinsAgain(t *testing.T) {
-	d := newDesk(t)
-	id := d.joinWith("", 600_000).answer.MemberId
+	d := newFakeHost(t)
+	id := d.joinWithMetadata("", 600_000).response.MemberId
 	for generation := int32(1); generation < 4; generation++ {
-		j := d.joinWith(id, 600_000)
-		d.pass(2 * time.Second)
-		if j.answer == nil || j.answer.ErrorCode != protocol.ErrNone || j.answer.GenerationId != generation {
-			t.Fatalf("generation %d: %+v", generation, j.answer)
+		j := d.joinWithMetadata(id, 600_000)
+		d.advance(2 * time.Second)
+		if j.response == nil || j.response.ErrorCode != protocol.ErrNone || j.response.GenerationId != generation {
+			t.Fatalf("generation %d: %+v", generation, j.response)
 		}
 		d.sync(id, generation)
 	}
-	if code := d.joinWith("", 600_000).answer.ErrorCode; code != protocol.ErrGroupMaxSizeReached {
+	if code := d.joinWithMetadata("", 600_000).response.ErrorCode; code != protocol.ErrGroupMaxSizeReached {
 		t.Errorf("another one as large got %s", code)
 	}
 	d.groups.options.Settings.GroupBytesMax = func() int { return 2 << 20 }
-	if code := d.joinWith("", 600_000).answer.ErrorCode; code != protocol.ErrMemberIdRequired {
+	if code := d.joinWithMetadata("", 600_000).response.ErrorCode; code != protocol.ErrMemberIdRequired {
 		t.Errorf("where there is room another one got %s", code)
 	}
 }
 
 // Java counts what is in a text, and not the bytes it takes.
 func TestMetadataOfOffsetsIsCountedInCharacters(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	for _, c := range []struct {
 		text string
 		want protocol.Error
@@ -57,7 +57,7 @@ func TestMetadataOfOffsetsIsCountedInCharacters(t *testing.T) {
 		{strings.Repeat("😀", 51), protocol.ErrOffsetMetadataTooLarge},
 	} {
 		var code protocol.Error
-		d.step(func() {
+		d.decide(func() {
 			d.groups.CommitOffsets(9, &protocol.OffsetCommitRequest{
 				GroupId: "billing", GenerationIdOrMemberEpoch: -1, RetentionTimeMs: -1,
 				Topics: []protocol.OffsetCommitRequestTopic{{Name: "orders", TopicId: protocol.UUID{1}, Partitions: []protocol.OffsetCommitRequestPartition{
@@ -73,23 +73,23 @@ func TestMetadataOfOffsetsIsCountedInCharacters(t *testing.T) {
 
 // A machine whose clock is wrong loses no committed offsets, however many rounds of expiry that lasts.
 func TestAWrongClockTakesNoOffsets(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	d.commitOffset("", -1, 7)
 	d.wall += env.Timestamp(10 * 365 * 24 * time.Hour / time.Millisecond)
 	for range 5 {
-		if d.pass(11 * time.Minute); committedIn(d.groups) != 7 {
+		if d.advance(11 * time.Minute); committedOffsetIn(d.groups) != 7 {
 			t.Fatal("the offset went before its time")
 		}
 	}
-	if d.pass(2 * time.Hour); committedIn(d.groups) != -1 {
+	if d.advance(2 * time.Hour); committedOffsetIn(d.groups) != -1 {
 		t.Error("the offset stays, though it is old by any clock")
 	}
 }
 
 // What is not there is said to be unknown, of each member and each partition.
 func TestUnknownMembersAndPartitionsAreNamed(t *testing.T) {
-	d := newDesk(t)
-	d.step(func() {
+	d := newFakeHost(t)
+	d.decide(func() {
 		d.groups.LeaveGroup(&protocol.LeaveGroupRequest{GroupId: "none", Members: []protocol.MemberIdentity{{MemberId: "a"}, {MemberId: "b"}}},
 			func(a *protocol.LeaveGroupResponse, _ error) {
 				if a.ErrorCode != protocol.ErrNone || len(a.Members) != 2 || a.Members[1].MemberId != "b" || a.Members[1].ErrorCode != protocol.ErrUnknownMemberId {
@@ -98,7 +98,7 @@ func TestUnknownMembersAndPartitionsAreNamed(t *testing.T) {
 			})
 	})
 	d.commitOffset("", -1, 7)
-	d.step(func() {
+	d.decide(func() {
 		d.groups.DeleteOffsets(&protocol.OffsetDeleteRequest{GroupId: "billing", Topics: []protocol.OffsetDeleteRequestTopic{
 			{Name: "orders", Partitions: []protocol.OffsetDeleteRequestPartition{{}, {PartitionIndex: 1}, {PartitionIndex: -1}}},
 			{Name: "gone", Partitions: []protocol.OffsetDeleteRequestPartition{{}}},
@@ -117,13 +117,13 @@ func TestUnknownMembersAndPartitionsAreNamed(t *testing.T) {
 
 // A member id is derived from the instance id or the client id, which may have the maximum length.
 func TestLongestInstanceID(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	j := d.join("", strings.Repeat("i", math.MaxInt16))
-	d.pass(2 * time.Second)
-	if code := d.sync(j.answer.MemberId, 1).ErrorCode; code != protocol.ErrNone {
+	d.advance(2 * time.Second)
+	if code := d.sync(j.response.MemberId, 1).ErrorCode; code != protocol.ErrNone {
 		t.Errorf("SyncGroup: %s", code)
 	}
-	if d.again().groups.At("billing").classic.members.At(j.answer.MemberId) == nil {
+	if d.reload().groups.At("billing").classic.members.At(j.response.MemberId) == nil {
 		t.Error("the member is missing after a replay")
 	}
 }

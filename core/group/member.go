@@ -15,8 +15,8 @@ const (
 
 // The member epochs with which a client leaves.
 const (
-	epochLeft       int32 = -1
-	epochLeftStatic int32 = -2 // a static member that wants its partitions kept for its return
+	leaveEpoch       int32 = -1
+	staticLeaveEpoch int32 = -2 // a static member that wants its partitions kept for its return
 )
 
 // Times are settings that a group may have of its own: consumer.session.timeout.ms and so on, share.… or streams.….
@@ -26,6 +26,6 @@ type Times struct {
 	AssignmentInterval time.Duration // ….assignment.interval.ms; of groups with more than AtOnceMax members and partitions
 }
 
-// memberEpochSince is the version of OffsetCommit from which on a member of the new protocol may commit: earlier ones can't tell it that
+// offsetCommitMemberEpochVersion is the version of OffsetCommit from which on a member of the new protocol may commit: earlier ones can't tell it that
 // its epoch is over.
-const memberEpochSince = 9
+const offsetCommitMemberEpochVersion = 9

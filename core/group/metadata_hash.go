@@ -2,19 +2,19 @@ package group
 
 import "encoding/binary"
 
-// hashOf returns a number that changes when topics that members read come, go, or get partitions. It is 0 when there are none. Kafka computes
+// metadataHash returns a number that changes when topics that members read come, go, or get partitions. It is 0 when there are none. Kafka computes
 // another one, so a group that changes hands starts one epoch more, in which everybody keeps their partitions.
-func hashOf(topics Topics, allTopics func(f func(name string))) int64 {
+func metadataHash(topics Topics, allTopics func(f func(name string))) int64 {
 	var sum uint64
 	allTopics(func(name string) {
 		id, partitions := topics.Topic(name)
 		if partitions == 0 {
 			return
 		}
-		const offset, prime = 14695981039346656037, 1099511628211 // FNV-1a
-		h := uint64(offset)
+		const fnvOffset, fnvPrime = 14695981039346656037, 1099511628211 // FNV-1a
+		h := uint64(fnvOffset)
 		for _, b := range binary.BigEndian.AppendUint32(id[:], uint32(partitions)) {
-			h = (h ^ uint64(b)) * prime
+			h = (h ^ uint64(b)) * fnvPrime
 		}
 		// The count comes last, so it changes h by a small multiple of the prime. Such changes of two topics would often cancel out in the
 		// sum. So all bits are mixed first, as SplitMix64 does it.

@@ -22,7 +22,7 @@ func TestTheHashChangesWhenTwoTopicsGrowAtOnce(t *testing.T) {
 	both := func(f func(string)) { f("a"); f("b") }
 	for id := range byte(100) {
 		for partitions := int32(1); partitions < 20; partitions++ {
-			if hashOf(twoTopics{id: id, partitions: partitions}, both) == hashOf(twoTopics{id: id, partitions: partitions + 1}, both) {
+			if metadataHash(twoTopics{id: id, partitions: partitions}, both) == metadataHash(twoTopics{id: id, partitions: partitions + 1}, both) {
 				t.Fatalf("topics %d grow from %d partitions by one, and the hash stays", id, partitions)
 			}
 		}

@@ -12,15 +12,15 @@ import (
 func TestAMovedTaskFindsMutants(t *testing.T) {
 	defer mutant.Switch(mutant.None)
 	mutant.Switch(mutant.TaskMovesWithinProcess)
-	if !sharesFolder(t) {
+	if !sharesStateDir(t) {
 		t.Error("TestACopyIsClosedBeforeItsTaskMovesThere does not notice that a thread gets a task whose copy another one still has")
 	}
 	mutant.Switch(mutant.FormerOwnerCommits)
-	if _, gone := formerCommits(t); gone != protocol.ErrNone {
-		t.Errorf("TestAThreadCommitsOnlyForItsTasks does not notice that a thread commits for the task of another one: %v", gone)
+	if _, revoked := commitWithOldEpoch(t); revoked != protocol.ErrNone {
+		t.Errorf("TestAThreadCommitsOnlyForItsTasks does not notice that a thread commits for the task of another one: %v", revoked)
 	}
 	mutant.Switch(mutant.EndpointsCountedAnew)
-	if first, next := toldByNext(t); first != next {
+	if first, next := endpointEpochsAcrossFailover(t); first != next {
 		t.Error("TestEndpointsAreNewWithANewCoordinator does not notice that each coordinator counts from 0")
 	}
 }

@@ -10,51 +10,51 @@ import (
 
 // One group has more offsets to remove than one decision takes.
 func TestAllOffsetsOfADeletedTopicGo(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	for partition := range int32(200) {
-		d.groups.commit(d.groups.obtain("billing"), "orders", partition, committed{offset: 7, expires: -1, topic: d.topics["orders"]})
+		d.groups.commitOffset(d.groups.getOrCreate("billing"), "orders", partition, offsetAndMetadata{offset: 7, expireTimestamp: -1, topicID: d.topics["orders"]})
 	}
 	delete(d.topics, "orders")
 	d.groups.TopicsDeleted()
-	d.pass(time.Second)
-	if at, replayed := committedIn(d.groups), committedIn(d.again()); at != -1 || replayed != -1 {
+	d.advance(time.Second)
+	if at, replayed := committedOffsetIn(d.groups), committedOffsetIn(d.reload()); at != -1 || replayed != -1 {
 		t.Errorf("the group is at %d, and at %d from the records; want no offsets", at, replayed)
 	}
 }
 
 // The record of an offset with its own retention has no topic id.
 func TestReloadedOffsetDoesNotOutliveItsTopic(t *testing.T) {
-	d := newDesk(t)
-	d.groups.commit(d.groups.obtain("billing"), "orders", 0, committed{offset: 7, expires: 1 << 50, topic: d.topics["orders"]})
-	d.groups = d.again()
+	d := newFakeHost(t)
+	d.groups.commitOffset(d.groups.getOrCreate("billing"), "orders", 0, offsetAndMetadata{offset: 7, expireTimestamp: 1 << 50, topicID: d.topics["orders"]})
+	d.groups = d.reload()
 	d.topics["orders"] = protocol.UUID{2}
-	if got := d.groups.fetch("billing", "orders", 0, false).CommittedOffset; got != -1 {
+	if got := d.groups.fetchOffset("billing", "orders", 0, false).CommittedOffset; got != -1 {
 		t.Errorf("offset of the re-created topic: got %d, want none", got)
 	}
 	d.groups.TopicsDeleted()
-	d.pass(time.Second)
-	if got := committedIn(d.again()); got != -1 {
+	d.advance(time.Second)
+	if got := committedOffsetIn(d.reload()); got != -1 {
 		t.Errorf("offset after another replay: got %d, want none", got)
 	}
 }
 
 // The test host fails an operation that appends more bytes than were reserved for it.
 func TestEmptyGroupsExpireInBoundedBatches(t *testing.T) {
-	w := newWorld(t)
-	w.in(w.groups.Loaded)
+	w := newHarness(t)
+	w.runStep(w.groups.Loaded)
 	for i := range 40 {
 		m := streamsJoin(wordCount(0))
 		m.GroupId = fmt.Sprintf("%0*d", 1+i*800, i)
 		w.streamsHeartbeat(m)
 		m = protocol.NewStreamsGroupHeartbeatRequest()
-		m.GroupId, m.MemberId, m.MemberEpoch = fmt.Sprintf("%0*d", 1+i*800, i), "m", epochLeft
+		m.GroupId, m.MemberId, m.MemberEpoch = fmt.Sprintf("%0*d", 1+i*800, i), "m", leaveEpoch
 		w.streamsHeartbeat(m)
 	}
-	w.in(w.groups.TopicsDeleted)
-	if w.pass(time.Second); w.groups.groups.Len() != 40 {
+	w.runStep(w.groups.TopicsDeleted)
+	if w.advance(time.Second); w.groups.groups.Len() != 40 {
 		t.Errorf("empty groups after the deletion of a topic: got %d, want 40", w.groups.groups.Len())
 	}
-	if w.pass(2 * time.Hour); w.groups.groups.Len() != 0 {
+	if w.advance(2 * time.Hour); w.groups.groups.Len() != 0 {
 		t.Errorf("empty groups after the retention check: got %d, want 0", w.groups.groups.Len())
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// stageOffset has producer 5 commit an offset of the group in its transaction.
-func (d *desk) stageOffset(topic string) {
-	d.step(func() {
+// commitTxnOffset has producer 5 commit an offset of the group in its transaction.
+func (d *fakeHost) commitTxnOffset(topic string) {
+	d.decide(func() {
 		d.groups.CommitWithin(&protocol.TxnOffsetCommitRequest{
 			GroupId: "billing", ProducerId: 5, GenerationId: -1,
 			Topics: []protocol.TxnOffsetCommitRequestTopic{{Name: topic, Partitions: []protocol.TxnOffsetCommitRequestPartition{{CommittedOffset: 9}}}},
@@ -17,10 +17,10 @@ func (d *desk) stageOffset(topic string) {
 }
 
 func TestTheFirstOffsetOfAGroupIsUnstableInItsTransaction(t *testing.T) {
-	d := newDesk(t)
-	d.stageOffset("orders")
+	d := newFakeHost(t)
+	d.commitTxnOffset("orders")
 	m := &protocol.OffsetFetchRequestGroup{GroupId: "billing", Topics: []protocol.OffsetFetchRequestTopics{{Name: "orders", PartitionIndexes: []int32{0}}}}
-	d.step(func() {
+	d.decide(func() {
 		d.groups.FetchOffsets(m, true, func(a *protocol.OffsetFetchResponseGroup, _ error) {
 			if got := a.Topics[0].Partitions[0].ErrorCode; got != protocol.ErrUnstableOffsetCommit {
 				t.Errorf("%s, want %s", got, protocol.ErrUnstableOffsetCommit)
@@ -30,28 +30,28 @@ func TestTheFirstOffsetOfAGroupIsUnstableInItsTransaction(t *testing.T) {
 }
 
 func TestAnOffsetThatIsDeletedInItsTransactionStaysDeleted(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	d.topics["returns"] = protocol.UUID{2}
 	d.commitOffset("", -1, 7)
-	d.stageOffset("returns")
+	d.commitTxnOffset("returns")
 	m := &protocol.OffsetDeleteRequest{GroupId: "billing", Topics: []protocol.OffsetDeleteRequestTopic{
 		{Name: "returns", Partitions: []protocol.OffsetDeleteRequestPartition{{}}},
 	}}
-	d.step(func() { d.groups.DeleteOffsets(m, func(*protocol.OffsetDeleteResponse, error) {}) })
-	if got := committedIn(d.again()); got != 7 {
+	d.decide(func() { d.groups.DeleteOffsets(m, func(*protocol.OffsetDeleteResponse, error) {}) })
+	if got := committedOffsetIn(d.reload()); got != 7 {
 		t.Errorf("the records end with offset %d, want 7", got)
 	}
 }
 
 func TestDeleteGroupsRemovesPendingOffsets(t *testing.T) {
 	for _, hasCommitted := range []bool{true, false} {
-		d := newDesk(t)
+		d := newFakeHost(t)
 		d.topics["returns"] = protocol.UUID{2}
 		if hasCommitted {
 			d.commitOffset("", -1, 7)
 		}
-		d.stageOffset("returns")
-		d.step(func() {
+		d.commitTxnOffset("returns")
+		d.decide(func() {
 			d.groups.Delete("billing", func(row *protocol.DeletableGroupResult, _ error) {
 				if row.ErrorCode != protocol.ErrNone {
 					t.Errorf("DeleteGroups: %s", row.ErrorCode)
@@ -61,7 +61,7 @@ func TestDeleteGroupsRemovesPendingOffsets(t *testing.T) {
 		if err := d.groups.EndTransaction(5, true); err != nil {
 			t.Fatal(err)
 		}
-		if at, replayed := committedIn(d.groups), committedIn(d.again()); at != -1 || replayed != -1 {
+		if at, replayed := committedOffsetIn(d.groups), committedOffsetIn(d.reload()); at != -1 || replayed != -1 {
 			t.Errorf("offset after the commit: got %d, and %d after a replay; want none", at, replayed)
 		}
 	}
@@ -70,13 +70,13 @@ func TestDeleteGroupsRemovesPendingOffsets(t *testing.T) {
 // KIP-1251: an earlier member epoch is valid for the partitions that have not moved since. Any
 // other partition fails the whole request.
 func TestCommitWithEarlierMemberEpoch(t *testing.T) {
-	w := newWorld(t)
-	w.make("own", 1)
-	w.make("foreign", 1)
+	w := newHarness(t)
+	w.setPartitions("own", 1)
+	w.setPartitions("foreign", 1)
 	heartbeat := func(member string, epoch int32, topic string) int32 {
 		m := protocol.NewConsumerGroupHeartbeatRequest()
 		m.GroupId, m.MemberId, m.MemberEpoch, m.SubscribedTopicNames = groupID, member, epoch, []string{topic}
-		w.in(func() {
+		w.runStep(func() {
 			w.decide(w.groups.HeartbeatBytes(Client{}, m), func() {
 				w.groups.ConsumerHeartbeat(Client{}, m, func(a *protocol.ConsumerGroupHeartbeatResponse, _ error) { epoch = a.MemberEpoch })
 			})

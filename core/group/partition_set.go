@@ -8,34 +8,36 @@ import (
 	"barnabas/core/protocol"
 )
 
-// place identifies a partition by topic ID. If a member owns the partition, since is the member
+// topicPartition identifies a partition by topic ID. If a member owns the partition, since is the member
 // epoch in which it was assigned. Comparisons ignore that epoch.
-type place struct {
-	topic     protocol.UUID
-	partition int32
-	since     int32
+type topicPartition struct {
+	topic           protocol.UUID
+	partition       int32
+	assignmentEpoch int32
 }
 
-// places is a set of partitions, sorted by topic ID and partition.
-type places = sortedSet[place]
+// partitionSet is a set of partitions, sorted by topic ID and partition.
+type partitionSet = sortedSet[topicPartition]
 
 // key returns the partition without its assignment epoch, for use as a map key.
-func (p place) key() place { return place{topic: p.topic, partition: p.partition} }
+func (p topicPartition) key() topicPartition {
+	return topicPartition{topic: p.topic, partition: p.partition}
+}
 
-func (p place) compare(q place) int {
+func (p topicPartition) compare(q topicPartition) int {
 	if c := bytes.Compare(p.topic[:], q.topic[:]); c != 0 {
 		return c
 	}
 	return cmp.Compare(p.partition, q.partition)
 }
 
-func (p place) withEpoch(epoch int32) place {
-	p.since = epoch
+func (p topicPartition) withEpoch(epoch int32) topicPartition {
+	p.assignmentEpoch = epoch
 	return p
 }
 
 // forEachTopic calls f for each topic in the set, with its partitions.
-func forEachTopic(a places, f func(topic protocol.UUID, partitions places)) {
+func forEachTopic(a partitionSet, f func(topic protocol.UUID, partitions partitionSet)) {
 	for len(a) > 0 {
 		n := 1
 		for n < len(a) && a[n].topic == a[0].topic {
@@ -47,7 +49,7 @@ func forEachTopic(a places, f func(topic protocol.UUID, partitions places)) {
 }
 
 // partitionIndexes returns the partitions' numbers.
-func partitionIndexes(a places) []int32 {
+func partitionIndexes(a partitionSet) []int32 {
 	all := make([]int32, len(a))
 	for i := range a {
 		all[i] = a[i].partition
@@ -56,8 +58,8 @@ func partitionIndexes(a places) []int32 {
 }
 
 // filterByTopic returns the part of a set that belongs to a topic.
-func filterByTopic(a places, topic protocol.UUID) places {
-	from, _ := slices.BinarySearchFunc(a, place{topic: topic}, place.compare)
+func filterByTopic(a partitionSet, topic protocol.UUID) partitionSet {
+	from, _ := slices.BinarySearchFunc(a, topicPartition{topic: topic}, topicPartition.compare)
 	to := from
 	for to < len(a) && a[to].topic == topic {
 		to++
@@ -65,9 +67,9 @@ func filterByTopic(a places, topic protocol.UUID) places {
 	return a[from:to]
 }
 
-func appendPlaces(all []place, topic protocol.UUID, partitions []int32) []place {
+func appendPartitions(all []topicPartition, topic protocol.UUID, partitions []int32) []topicPartition {
 	for _, partition := range partitions {
-		all = append(all, place{topic: topic, partition: partition})
+		all = append(all, topicPartition{topic: topic, partition: partition})
 	}
 	return all
 }

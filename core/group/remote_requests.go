@@ -1,24 +1,24 @@
 package group
 
-// away has a request wait for what other brokers say. refuse is called if this broker stops coordinating the group meanwhile. Otherwise back
+// trackRemoteRequest has a request wait for what other brokers say. refuse is called if this broker stops coordinating the group meanwhile. Otherwise back
 // has to be called when they have answered; it says no if the request was refused.
-func (s *Groups) away(refuse func(error)) (back func() bool) {
-	s.requests++
-	number := s.requests
-	s.absent.Set(number, refuse)
+func (s *Groups) trackRemoteRequest(reject func(error)) (finish func() bool) {
+	s.lastRemoteID++
+	number := s.lastRemoteID
+	s.remoteRequests.Set(number, reject)
 	return func() bool {
-		_, waits := s.absent.Get(number)
-		s.absent.Delete(number)
+		_, waits := s.remoteRequests.Get(number)
+		s.remoteRequests.Delete(number)
 		return waits
 	}
 }
 
-// refuseAway refuses all that are away.
-func (s *Groups) refuseAway(err error) {
-	for s.absent.Len() > 0 {
-		number := s.absent.Keys()[0]
-		refuse := s.absent.At(number)
-		s.absent.Delete(number)
-		refuse(err)
+// failRemoteRequests refuses all that are away.
+func (s *Groups) failRemoteRequests(err error) {
+	for s.remoteRequests.Len() > 0 {
+		number := s.remoteRequests.Keys()[0]
+		reject := s.remoteRequests.At(number)
+		s.remoteRequests.Delete(number)
+		reject(err)
 	}
 }

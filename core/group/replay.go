@@ -10,17 +10,17 @@ import (
 	"barnabas/core/record"
 )
 
-// openedMax bounds what a compressed batch of the internal topic may hold.
-const openedMax = 64 << 20
+// maxDecompressedBytes bounds what a compressed batch of the internal topic may hold.
+const maxDecompressedBytes = 64 << 20
 
-// opened returns the records of a batch, uncompressed. Kafka compresses them if offsets.topic.compression.codec says so.
-func opened(batch []byte, h *record.Header) ([]byte, error) {
+// decompressRecords returns the records of a batch, uncompressed. Kafka compresses them if offsets.topic.compression.codec says so.
+func decompressRecords(batch []byte, h *record.Header) ([]byte, error) {
 	records := batch[record.HeaderBytes:h.Length]
 	if h.Attributes.Codec() == 0 {
 		return records, nil
 	}
 	var decoder compress.Decoder
-	stream, err := decoder.Open(h.Attributes.Codec(), records, openedMax)
+	stream, err := decoder.Open(h.Attributes.Codec(), records, maxDecompressedBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -33,7 +33,7 @@ func (s *Groups) replayRecord(h *record.Header, at record.Offset, key, value []b
 	if !h.Attributes.IsTransactional() {
 		return s.apply(at, key, value)
 	}
-	s.stage(h.ProducerID, at, key, value)
+	s.addPendingWrite(h.ProducerID, at, key, value)
 	return nil
 }
 
@@ -69,17 +69,17 @@ func (s *Groups) apply(at record.Offset, key, value []byte) error {
 	switch k := k.(type) {
 	case *protocol.LegacyOffsetCommitKey:
 		if v, _ := v.(*protocol.LegacyOffsetCommitValue); v != nil {
-			s.setOffset(k.Group, k.Topic, k.Partition, committed{
-				at: at, offset: v.Offset, epoch: -1, metadata: v.Metadata, committed: v.CommitTimestamp, expires: -1,
+			s.setOffset(k.Group, k.Topic, k.Partition, offsetAndMetadata{
+				recordOffset: at, offset: v.Offset, leaderEpoch: -1, metadata: v.Metadata, commitTimestamp: v.CommitTimestamp, expireTimestamp: -1,
 			})
 		} else {
 			s.removeOffset(k.Group, k.Topic, k.Partition, at)
 		}
 	case *protocol.OffsetCommitKey:
 		if v, _ := v.(*protocol.OffsetCommitValue); v != nil {
-			s.setOffset(k.Group, k.Topic, k.Partition, committed{
-				at: at, offset: v.Offset, epoch: v.LeaderEpoch, metadata: v.Metadata, committed: v.CommitTimestamp, expires: v.ExpireTimestamp,
-				topic: v.TopicId,
+			s.setOffset(k.Group, k.Topic, k.Partition, offsetAndMetadata{
+				recordOffset: at, offset: v.Offset, leaderEpoch: v.LeaderEpoch, metadata: v.Metadata, commitTimestamp: v.CommitTimestamp, expireTimestamp: v.ExpireTimestamp,
+				topicID: v.TopicId,
 			})
 		} else {
 			s.removeOffset(k.Group, k.Topic, k.Partition, at)
@@ -89,19 +89,19 @@ func (s *Groups) apply(at record.Offset, key, value []byte) error {
 		s.replayClassic(k.Group, v)
 	default:
 		if m, is := v.(*protocol.ConsumerGroupMemberMetadataValue); is {
-			ownProtocols(m)
+			cloneProtocolMetadata(m)
 		}
-		s.applyModern(k, v)
+		s.applyServerSide(k, v)
 	}
 	return nil
 }
 
-// ownProtocols copies what a member of the classic protocol says of itself out of the log's memory, which is used again.
-func ownProtocols(m *protocol.ConsumerGroupMemberMetadataValue) {
+// cloneProtocolMetadata copies what a member of the classic protocol says of itself out of the log's memory, which is used again.
+func cloneProtocolMetadata(m *protocol.ConsumerGroupMemberMetadataValue) {
 	if m.ClassicMemberMetadata != nil {
 		for i := range m.ClassicMemberMetadata.SupportedProtocols {
 			p := &m.ClassicMemberMetadata.SupportedProtocols[i]
-			p.Metadata = cloned(p.Metadata)
+			p.Metadata = cloneBytes(p.Metadata)
 		}
 	}
 }
@@ -110,22 +110,22 @@ func ownProtocols(m *protocol.ConsumerGroupMemberMetadataValue) {
 func (s *Groups) replayClassic(id string, v *protocol.GroupMetadataValue) {
 	if v == nil {
 		if g := s.groups.At(id); g != nil {
-			g.classic = newClassic(s, g)
-			s.forgetIfEmpty(g)
+			g.classic = newClassicGroup(s, g)
+			s.removeIfUnused(g)
 		}
 		return
 	}
-	g := s.obtain(id)
-	if g.modern != nil {
-		g.former, g.modern = append(g.former, g.modern), nil
+	g := s.getOrCreate(id)
+	if g.serverSide != nil {
+		g.obsolete, g.serverSide = append(g.obsolete, g.serverSide), nil
 	}
-	g.classic = newClassic(s, g)
+	g.classic = newClassicGroup(s, g)
 	g.classic.restore(v)
 }
 
-// forgetIfEmpty removes a group that has neither members nor offsets.
-func (s *Groups) forgetIfEmpty(g *group) {
-	if g.offsets.Len() == 0 && g.modern == nil && len(g.former) == 0 && g.classic.isUnused() {
+// removeIfUnused removes a group that has neither members nor offsets.
+func (s *Groups) removeIfUnused(g *group) {
+	if g.offsets.Len() == 0 && g.serverSide == nil && len(g.obsolete) == 0 && g.classic.isUnused() {
 		s.groups.Delete(g.id)
 	}
 }

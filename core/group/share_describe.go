@@ -7,21 +7,21 @@ func (s *Groups) DescribeShare(id string, reply func(*protocol.ShareGroupDescrib
 	row := &protocol.ShareGroupDescribeDescribedGroup{}
 	row.Default()
 	row.GroupId = id
-	defer later(s, reply, row)
-	c, err := s.findShare(id)
+	defer respondOnCommit(s, reply, row)
+	c, err := s.findShareGroup(id)
 	if err != nil {
-		row.ErrorCode, row.ErrorMessage = refusal(err)
+		row.ErrorCode, row.ErrorMessage = errorCodeAndMessage(err)
 		return
 	}
-	_, _, row.GroupState = c.names()
-	row.GroupEpoch, row.AssignmentEpoch, row.AssignorName = c.epoch, c.targetEpoch, AssignorShare
+	_, _, row.GroupState = c.listing()
+	row.GroupEpoch, row.AssignmentEpoch, row.AssignorName = c.epoch, c.assignmentEpoch, AssignorShare
 	for _, m := range c.members.All {
 		member := protocol.ShareGroupDescribeMember{MemberId: m.id, MemberEpoch: m.epoch}
 		if v := m.metadata; v != nil {
 			member.RackId, member.ClientId, member.ClientHost, member.SubscribedTopicNames = v.RackId, v.ClientId, v.ClientHost, v.SubscribedTopicNames
 		}
-		forEachTopic(m.assigned, func(topic protocol.UUID, partitions places) {
-			if name := c.states.names[topic]; name != "" {
+		forEachTopic(m.assigned, func(topic protocol.UUID, partitions partitionSet) {
+			if name := c.stateMetadata.topicNames[topic]; name != "" {
 				member.Assignment.TopicPartitions = append(member.Assignment.TopicPartitions, protocol.ShareGroupDescribeTopicPartitions{
 					TopicId: topic, TopicName: name, Partitions: partitionIndexes(partitions),
 				})

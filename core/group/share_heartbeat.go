@@ -9,159 +9,159 @@ import (
 
 // CheckShareHeartbeat says whether a request makes sense in itself.
 func (s *Groups) CheckShareHeartbeat(m *protocol.ShareGroupHeartbeatRequest) error {
-	bad := func(text string) error { return fmt.Errorf("%w: %s", protocol.ErrInvalidRequest, text) }
+	invalid := func(text string) error { return fmt.Errorf("%w: %s", protocol.ErrInvalidRequest, text) }
 	switch {
 	case m.GroupId == "":
-		return bad("it names no group")
+		return invalid("it names no group")
 	case m.MemberId == "":
-		return bad("it has no member id")
+		return invalid("it has no member id")
 	case m.RackId.Valid && m.RackId.Value == "":
-		return bad("its rack id is empty")
-	case m.MemberEpoch < epochLeft:
-		return bad(fmt.Sprintf("there is no member epoch %d", m.MemberEpoch))
+		return invalid("its rack id is empty")
+	case m.MemberEpoch < leaveEpoch:
+		return invalid(fmt.Sprintf("there is no member epoch %d", m.MemberEpoch))
 	case m.MemberEpoch == 0 && len(m.SubscribedTopicNames) == 0:
-		return bad("a member that joins says what it reads")
+		return invalid("a member that joins says what it reads")
 	}
-	return s.checkSubscription(m.SubscribedTopicNames)
+	return s.checkSubscriptionSize(m.SubscribedTopicNames)
 }
 
 // KeepShareAlive answers a heartbeat that neither brings nor gets anything new, which most are. It appends nothing, so the answer need not
 // wait. False: the request has to be decided on.
 func (s *Groups) KeepShareAlive(m *protocol.ShareGroupHeartbeatRequest, reply func(*protocol.ShareGroupHeartbeatResponse, error)) bool {
-	c, is := kindOf[*share](s.groups.At(m.GroupId))
+	c, is := groupAs[*shareGroup](s.groups.At(m.GroupId))
 	if !is || m.MemberEpoch <= 0 || m.SubscribedTopicNames != nil || m.RackId.Valid {
 		return false
 	}
 	member := c.members.At(m.MemberId)
-	if member == nil || member.epoch != m.MemberEpoch || member.epoch != c.targetEpoch || c.epoch != c.targetEpoch || c.seen != s.options.Topics.Version() {
+	if member == nil || member.epoch != m.MemberEpoch || member.epoch != c.assignmentEpoch || c.epoch != c.assignmentEpoch || c.topicsVersion != s.options.Topics.Version() {
 		return false
 	}
-	c.watch(member)
-	reply(c.heartbeatAnswer(member), nil)
+	c.resetSessionTimer(member)
+	reply(c.heartbeatResponse(member), nil)
 	return true
 }
 
 // ShareHeartbeat has a member join, go on or leave. It tells the client of its member epoch, and of its partitions when they change.
 func (s *Groups) ShareHeartbeat(from Client, m *protocol.ShareGroupHeartbeatRequest, reply func(*protocol.ShareGroupHeartbeatResponse, error)) {
-	answer, err := s.shareHeartbeat(from, m)
+	response, err := s.shareHeartbeat(from, m)
 	if err != nil {
-		answer = &protocol.ShareGroupHeartbeatResponse{}
-		answer.ErrorCode, answer.ErrorMessage = refusal(err)
+		response = &protocol.ShareGroupHeartbeatResponse{}
+		response.ErrorCode, response.ErrorMessage = errorCodeAndMessage(err)
 	}
-	later(s, reply, answer)
+	respondOnCommit(s, reply, response)
 }
 
 func (s *Groups) shareHeartbeat(from Client, m *protocol.ShareGroupHeartbeatRequest) (*protocol.ShareGroupHeartbeatResponse, error) {
-	c, member, err := s.shareSpeaker(from, m)
+	c, member, err := s.resolveShareMember(from, m)
 	if err != nil {
 		return nil, err
 	}
-	if m.MemberEpoch == epochLeft {
-		c.remove(member)
-		return &protocol.ShareGroupHeartbeatResponse{MemberId: protocol.String(m.MemberId), MemberEpoch: epochLeft}, nil
+	if m.MemberEpoch == leaveEpoch {
+		c.removeMember(member)
+		return &protocol.ShareGroupHeartbeatResponse{MemberId: protocol.String(m.MemberId), MemberEpoch: leaveEpoch}, nil
 	}
 	if c == nil {
-		c = s.createShare(m.GroupId)
+		c = s.createShareGroup(m.GroupId)
 	}
-	var had places
+	var had partitionSet
 	if member != nil {
 		had = member.assigned
 	}
-	c.update(c.describe(from, m))
+	c.updateGroupEpoch(c.updateMember(from, m))
 	member = c.members.At(m.MemberId)
-	if wanted := c.wanted(member); member.epoch != c.targetEpoch || !member.progressWritten || !wanted.isSame(member.assigned) {
-		c.putProgress(member, c.targetEpoch, wanted)
+	if wanted := c.effectiveTarget(member); member.epoch != c.assignmentEpoch || !member.hasAssignmentRecord || !wanted.equal(member.assigned) {
+		c.putCurrentAssignment(member, c.assignmentEpoch, wanted)
 	}
-	c.watch(member)
-	answer := c.heartbeatAnswer(member)
-	if m.SubscribedTopicNames != nil || !had.isSame(member.assigned) {
-		answer.Assignment = &protocol.ShareGroupHeartbeatAssignment{}
-		forEachTopic(member.assigned, func(topic protocol.UUID, partitions places) {
-			answer.Assignment.TopicPartitions = append(answer.Assignment.TopicPartitions, protocol.ShareGroupHeartbeatTopicPartitions{TopicId: topic, Partitions: partitionIndexes(partitions)})
+	c.resetSessionTimer(member)
+	response := c.heartbeatResponse(member)
+	if m.SubscribedTopicNames != nil || !had.equal(member.assigned) {
+		response.Assignment = &protocol.ShareGroupHeartbeatAssignment{}
+		forEachTopic(member.assigned, func(topic protocol.UUID, partitions partitionSet) {
+			response.Assignment.TopicPartitions = append(response.Assignment.TopicPartitions, protocol.ShareGroupHeartbeatTopicPartitions{TopicId: topic, Partitions: partitionIndexes(partitions)})
 		})
 	}
-	return answer, nil
+	return response, nil
 }
 
-func (c *share) heartbeatAnswer(m *shareMember) *protocol.ShareGroupHeartbeatResponse {
+func (c *shareGroup) heartbeatResponse(m *shareMember) *protocol.ShareGroupHeartbeatResponse {
 	return &protocol.ShareGroupHeartbeatResponse{
-		MemberId: protocol.String(m.id), MemberEpoch: m.epoch, HeartbeatIntervalMs: milliseconds(c.times().Heartbeat),
+		MemberId: protocol.String(m.id), MemberEpoch: m.epoch, HeartbeatIntervalMs: milliseconds(c.timeouts().Heartbeat),
 	}
 }
 
-// wanted returns what the target gives the member, without topics that the member has stopped reading since.
-func (c *share) wanted(m *shareMember) places {
-	if c.targetEpoch == c.epoch || len(m.target) == 0 {
+// effectiveTarget returns what the target gives the member, without topics that the member has stopped reading since.
+func (c *shareGroup) effectiveTarget(m *shareMember) partitionSet {
+	if c.assignmentEpoch == c.epoch || len(m.target) == 0 {
 		return m.target
 	}
-	var all places
+	var all partitionSet
 	for _, name := range m.metadata.SubscribedTopicNames {
 		all = append(all, filterByTopic(m.target, c.groups.options.Topics.ID(name))...)
 	}
 	return newSortedSet(all)
 }
 
-// shareSpeaker finds the group, and the member that the request speaks for. Both may be missing when a member joins. Nothing has changed when
+// resolveShareMember finds the group, and the member that the request speaks for. Both may be missing when a member joins. Nothing has changed when
 // it returns an error.
-func (s *Groups) shareSpeaker(from Client, m *protocol.ShareGroupHeartbeatRequest) (*share, *shareMember, error) {
+func (s *Groups) resolveShareMember(from Client, m *protocol.ShareGroupHeartbeatRequest) (*shareGroup, *shareMember, error) {
 	g := s.groups.At(m.GroupId)
-	c, is := kindOf[*share](g)
-	joins := m.MemberEpoch == 0
+	c, is := groupAs[*shareGroup](g)
+	isJoin := m.MemberEpoch == 0
 	if !is {
-		if !joins {
+		if !isJoin {
 			// Kafka says that there is no such group, for which clients give up. This way they join again.
 			return nil, nil, fmt.Errorf("%w: there is no share group %s", protocol.ErrUnknownMemberId, m.GroupId)
 		}
-		if s.shareJoinerBytes(from, m) > s.groupBytesMax() {
+		if s.shareJoinBytes(from, m) > s.maxGroupBytes() {
 			return nil, nil, errGroupTooLarge
 		}
-		return nil, nil, g.mayBecomeShare()
+		return nil, nil, g.checkConversionToShare()
 	}
 	member := c.members.At(m.MemberId)
 	switch {
-	case joins && member == nil && c.members.Len() >= c.settings().SizeMax:
+	case isJoin && member == nil && c.members.Len() >= c.config().SizeMax:
 		return nil, nil, fmt.Errorf("%w: it has %d members", protocol.ErrGroupMaxSizeReached, c.members.Len())
-	case joins && member == nil && c.bytes+s.shareJoinerBytes(from, m) > s.groupBytesMax():
+	case isJoin && member == nil && c.estimatedBytes+s.shareJoinBytes(from, m) > s.maxGroupBytes():
 		return nil, nil, errGroupTooLarge
-	case joins:
+	case isJoin:
 	case member == nil:
 		return nil, nil, fmt.Errorf("%w: member %s is not in the group", protocol.ErrUnknownMemberId, m.MemberId)
-	case m.MemberEpoch == epochLeft:
-	case m.MemberEpoch != member.epoch && (m.MemberEpoch != member.previous || m.MemberEpoch > member.epoch):
+	case m.MemberEpoch == leaveEpoch:
+	case m.MemberEpoch != member.epoch && (m.MemberEpoch != member.previousEpoch || m.MemberEpoch > member.epoch):
 		// It may be one epoch behind: the answer that told it of the present one got lost.
 		return nil, nil, fmt.Errorf("%w: the member is in epoch %d, not in %d; it has to join again", protocol.ErrFencedMemberEpoch, member.epoch, m.MemberEpoch)
 	}
 	return c, member, nil
 }
 
-// mayBecomeShare says whether the group can become a share group. One that has read by offsets can't: it would seem to go on from there.
-func (g *group) mayBecomeShare() error {
-	if err := g.mayBecome(typeShare); err != nil || g == nil {
+// checkConversionToShare says whether the group can become a share group. One that has read by offsets can't: it would seem to go on from there.
+func (g *group) checkConversionToShare() error {
+	if err := g.checkTypeChange(typeShare); err != nil || g == nil {
 		return err
 	}
 	if g.offsets.Len() > 0 || g.classic.members.Len() > 0 {
-		is, _, _ := g.kind().names()
-		return fmt.Errorf("%w: %s is a %s group, and no share group: take another name, or delete it", protocol.ErrGroupIdNotFound, g.id, is)
+		oldType, _, _ := g.typed().listing()
+		return fmt.Errorf("%w: %s is a %s group, and no share group: take another name, or delete it", protocol.ErrGroupIdNotFound, g.id, oldType)
 	}
 	return nil
 }
 
-// describe takes over what the request says of the member, and says whether it joins or reads something else from now on.
-func (c *share) describe(from Client, r *protocol.ShareGroupHeartbeatRequest) (changed bool) {
+// updateMember takes over what the request says of the member, and says whether it joins or reads something else from now on.
+func (c *shareGroup) updateMember(from Client, r *protocol.ShareGroupHeartbeatRequest) (changed bool) {
 	v, m := protocol.ShareGroupMemberMetadataValue{}, c.members.At(r.MemberId)
 	if m != nil && m.metadata != nil {
 		v = *m.metadata
 	}
-	before := versioned(&v, 0)
+	before := encodeVersioned(&v, 0)
 	v.ClientId, v.ClientHost = from.ID, from.Host
 	if r.RackId.Valid {
 		v.RackId = r.RackId
 	}
 	topics := v.SubscribedTopicNames
 	if r.SubscribedTopicNames != nil {
-		v.SubscribedTopicNames = sorted(r.SubscribedTopicNames)
+		v.SubscribedTopicNames = sortedUnique(r.SubscribedTopicNames)
 	}
-	if m != nil && m.metadata != nil && string(before) == string(versioned(&v, 0)) {
+	if m != nil && m.metadata != nil && string(before) == string(encodeVersioned(&v, 0)) {
 		return false
 	}
 	c.putMember(r.MemberId, &v)
@@ -170,13 +170,13 @@ func (c *share) describe(from Client, r *protocol.ShareGroupHeartbeatRequest) (c
 
 // ShareHeartbeatBytes bounds what a heartbeat brings along: the member, and the partitions of what it reads.
 func (s *Groups) ShareHeartbeatBytes(from Client, m *protocol.ShareGroupHeartbeatRequest) int {
-	if c, is := kindOf[*share](s.groups.At(m.GroupId)); is && c.seen != s.options.Topics.Version() {
-		c.weigh() // topics may have more partitions by now
+	if c, is := groupAs[*shareGroup](s.groups.At(m.GroupId)); is && c.topicsVersion != s.options.Topics.Version() {
+		c.estimateBytes() // topics may have more partitions by now
 	}
-	return min(s.shareJoinerBytes(from, m), s.groupBytesMax())
+	return min(s.shareJoinBytes(from, m), s.maxGroupBytes())
 }
 
-func (s *Groups) shareJoinerBytes(from Client, m *protocol.ShareGroupHeartbeatRequest) int {
+func (s *Groups) shareJoinBytes(from Client, m *protocol.ShareGroupHeartbeatRequest) int {
 	return memberKeysBytes(m.GroupId, m.MemberId) + len(from.ID) + len(from.Host) + len(m.RackId.Value) +
 		4*s.topicsBytes(m.SubscribedTopicNames)
 }

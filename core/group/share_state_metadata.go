@@ -8,163 +8,165 @@ import (
 	"barnabas/core/protocol"
 )
 
-// states says for which partitions a share group has a state: where it has begun to read, and what became of the records since. The states
+// statePartitionMetadata says for which partitions a share group has a state: where it has begun to read, and what became of the records since. The states
 // themselves are kept in __share_group_state, mostly by other brokers. They are asked to begin one before any member is assigned the
 // partition, and to delete it before the group forgets the topic.
 //
 // The first states of a topic count when all of them have begun. So if some partitions of a topic have a state and another one has none, that
 // partition is new, and the group reads it from its first record on.
-type states struct {
-	beginning, begun places
-	ending           []protocol.ShareGroupStatePartitionMetadataTopicInfo // by topic id
-	names            map[protocol.UUID]string                             // of the topics
+type statePartitionMetadata struct {
+	initializing, initialized partitionSet
+	deleting                  []protocol.ShareGroupStatePartitionMetadataTopicInfo // by topic id
+	topicNames                map[protocol.UUID]string                             // of the topics
 }
 
-// statesAgain is how long a group waits before it asks once more for what it was refused.
-const statesAgain = time.Second
+// stateRetryBackoff is how long a group waits before it asks once more for what it was refused.
+const stateRetryBackoff = time.Second
 
-func statesOf(v *protocol.ShareGroupStatePartitionMetadataValue) (s states) {
+func stateMetadataFromRecord(v *protocol.ShareGroupStatePartitionMetadataValue) (s statePartitionMetadata) {
 	if v == nil {
 		return s
 	}
-	s.names = make(map[protocol.UUID]string)
-	read := func(rows []protocol.TopicPartitionsInfo) places {
-		var all []place
+	s.topicNames = make(map[protocol.UUID]string)
+	read := func(rows []protocol.TopicPartitionsInfo) partitionSet {
+		var all []topicPartition
 		for i := range rows {
-			s.names[rows[i].TopicId] = rows[i].TopicName
-			all = appendPlaces(all, rows[i].TopicId, rows[i].Partitions)
+			s.topicNames[rows[i].TopicId] = rows[i].TopicName
+			all = appendPartitions(all, rows[i].TopicId, rows[i].Partitions)
 		}
 		return newSortedSet(all)
 	}
-	s.beginning, s.begun, s.ending = read(v.InitializingTopics), read(v.InitializedTopics), v.DeletingTopics
+	s.initializing, s.initialized, s.deleting = read(v.InitializingTopics), read(v.InitializedTopics), v.DeletingTopics
 	return s
 }
 
-func (s *states) isEmpty() bool { return len(s.beginning)+len(s.begun)+len(s.ending) == 0 }
-
-func (s *states) isEnding(topic protocol.UUID) bool {
-	return slices.ContainsFunc(s.ending, func(t protocol.ShareGroupStatePartitionMetadataTopicInfo) bool { return t.TopicId == topic })
+func (s *statePartitionMetadata) isEmpty() bool {
+	return len(s.initializing)+len(s.initialized)+len(s.deleting) == 0
 }
 
-// putStates writes down which partitions have a state.
-func (c *share) putStates(s states) {
-	rows := func(all places) (rows []protocol.TopicPartitionsInfo) {
-		forEachTopic(all, func(topic protocol.UUID, partitions places) {
-			rows = append(rows, protocol.TopicPartitionsInfo{TopicId: topic, TopicName: s.names[topic], Partitions: partitionIndexes(partitions)})
+func (s *statePartitionMetadata) isDeleting(topic protocol.UUID) bool {
+	return slices.ContainsFunc(s.deleting, func(t protocol.ShareGroupStatePartitionMetadataTopicInfo) bool { return t.TopicId == topic })
+}
+
+// putStateMetadata writes down which partitions have a state.
+func (c *shareGroup) putStateMetadata(s statePartitionMetadata) {
+	rows := func(all partitionSet) (rows []protocol.TopicPartitionsInfo) {
+		forEachTopic(all, func(topic protocol.UUID, partitions partitionSet) {
+			rows = append(rows, protocol.TopicPartitionsInfo{TopicId: topic, TopicName: s.topicNames[topic], Partitions: partitionIndexes(partitions)})
 		})
 		return rows
 	}
-	c.groups.put(&protocol.ShareGroupStatePartitionMetadataKey{GroupId: c.group.id}, &protocol.ShareGroupStatePartitionMetadataValue{
-		InitializingTopics: rows(s.beginning), InitializedTopics: rows(s.begun), DeletingTopics: s.ending,
+	c.groups.appendAndApply(&protocol.ShareGroupStatePartitionMetadataKey{GroupId: c.group.id}, &protocol.ShareGroupStatePartitionMetadataValue{
+		InitializingTopics: rows(s.initializing), InitializedTopics: rows(s.initialized), DeletingTopics: s.deleting,
 	})
 }
 
-// named returns a copy of the states with the name of another topic.
-func (s states) named(topic protocol.UUID, name string) states {
-	if s.names == nil {
-		s.names = make(map[protocol.UUID]string)
+// withTopicName returns a copy of the states with the name of another topic.
+func (s statePartitionMetadata) withTopicName(topic protocol.UUID, name string) statePartitionMetadata {
+	if s.topicNames == nil {
+		s.topicNames = make(map[protocol.UUID]string)
 	}
-	s.names[topic] = name // names of ids never change
+	s.topicNames[topic] = name // names of ids never change
 	return s
 }
 
-// beginStates notes the partitions that members read and that have no state yet.
-func (c *share) beginStates() {
-	next, found := c.states, false
-	c.allTopics(func(name string) {
+// initializeStates notes the partitions that members read and that have no state yet.
+func (c *shareGroup) initializeStates() {
+	next, found := c.stateMetadata, false
+	c.forEachSubscribedTopic(func(name string) {
 		topic, partitions := c.groups.options.Topics.Topic(name)
-		if partitions == 0 || c.states.isEnding(topic) {
+		if partitions == 0 || c.stateMetadata.isDeleting(topic) {
 			return
 		}
-		all := make(places, partitions)
+		all := make(partitionSet, partitions)
 		for i := range all {
-			all[i] = place{topic: topic, partition: int32(i)}
+			all[i] = topicPartition{topic: topic, partition: int32(i)}
 		}
-		if missing := all.without(filterByTopic(c.states.begun, topic)).without(filterByTopic(c.states.beginning, topic)); len(missing) > 0 {
-			next, found = next.named(topic, name), true
-			next.beginning = next.beginning.with(missing)
+		if missing := all.difference(filterByTopic(c.stateMetadata.initialized, topic)).difference(filterByTopic(c.stateMetadata.initializing, topic)); len(missing) > 0 {
+			next, found = next.withTopicName(topic, name), true
+			next.initializing = next.initializing.union(missing)
 		}
 	})
 	if found {
-		c.putStates(next)
+		c.putStateMetadata(next)
 	}
-	if len(next.beginning) > 0 {
-		c.askSoon(0)
+	if len(next.initializing) > 0 {
+		c.scheduleStateRequests(0)
 	}
 }
 
-// forgetDeleted forgets the states of topics that are gone: who keeps them does so, too.
-func (c *share) forgetDeleted() {
-	next := c.states
-	kept := func(all places) places {
-		return slices.DeleteFunc(slices.Clone(all), func(p place) bool {
-			topic, partitions := c.groups.options.Topics.Topic(c.states.names[p.topic])
+// removeDeletedTopics forgets the states of topics that are gone: who keeps them does so, too.
+func (c *shareGroup) removeDeletedTopics() {
+	next := c.stateMetadata
+	kept := func(all partitionSet) partitionSet {
+		return slices.DeleteFunc(slices.Clone(all), func(p topicPartition) bool {
+			topic, partitions := c.groups.options.Topics.Topic(c.stateMetadata.topicNames[p.topic])
 			return topic != p.topic || p.partition >= partitions
 		})
 	}
-	next.beginning, next.begun = kept(next.beginning), kept(next.begun)
-	next.ending = slices.DeleteFunc(slices.Clone(next.ending), func(t protocol.ShareGroupStatePartitionMetadataTopicInfo) bool {
+	next.initializing, next.initialized = kept(next.initializing), kept(next.initialized)
+	next.deleting = slices.DeleteFunc(slices.Clone(next.deleting), func(t protocol.ShareGroupStatePartitionMetadataTopicInfo) bool {
 		return c.groups.options.Topics.ID(t.TopicName) != t.TopicId
 	})
-	if len(next.beginning) < len(c.states.beginning) || len(next.begun) < len(c.states.begun) || len(next.ending) < len(c.states.ending) {
-		c.putStates(next)
+	if len(next.initializing) < len(c.stateMetadata.initializing) || len(next.initialized) < len(c.stateMetadata.initialized) || len(next.deleting) < len(c.stateMetadata.deleting) {
+		c.putStateMetadata(next)
 	}
 }
 
-// start is where a state begins: -1 leaves that to the partition's leader, who knows share.auto.offset.reset.
-func (s *states) start(topic protocol.UUID) int64 {
+// initialStartOffset is where a state begins: -1 leaves that to the partition's leader, who knows share.auto.offset.reset.
+func (s *statePartitionMetadata) initialStartOffset(topic protocol.UUID) int64 {
 	if mutant.On(mutant.QueueGrownAtLatest) {
 		return -1
 	}
-	if len(filterByTopic(s.begun, topic)) > 0 {
+	if len(filterByTopic(s.initialized, topic)) > 0 {
 		return 0
 	}
 	return -1
 }
 
-// askStates asks for all states that are to begin or to end, when that is committed.
-func (c *share) askStates() {
-	if c.asks || !c.isCurrent() {
+// sendStateRequests asks for all states that are to begin or to end, when that is committed.
+func (c *shareGroup) sendStateRequests() {
+	if c.hasRequestInFlight || !c.isCurrent() {
 		return
 	}
-	asked := c.states
-	begin := &protocol.InitializeShareGroupStateRequest{GroupId: c.group.id}
-	forEachTopic(asked.beginning, func(topic protocol.UUID, partitions places) {
+	pending := c.stateMetadata
+	initRequest := &protocol.InitializeShareGroupStateRequest{GroupId: c.group.id}
+	forEachTopic(pending.initializing, func(topic protocol.UUID, partitions partitionSet) {
 		row := protocol.InitializeStateData{TopicId: topic}
 		for _, p := range partitions {
 			row.Partitions = append(row.Partitions, protocol.InitializeShareGroupStatePartitionData{
-				Partition: p.partition, StateEpoch: c.epoch, StartOffset: asked.start(topic),
+				Partition: p.partition, StateEpoch: c.epoch, StartOffset: pending.initialStartOffset(topic),
 			})
 		}
-		begin.Topics = append(begin.Topics, row)
+		initRequest.Topics = append(initRequest.Topics, row)
 	})
-	end := &protocol.DeleteShareGroupStateRequest{GroupId: c.group.id}
-	for _, t := range asked.ending {
+	deleteRequest := &protocol.DeleteShareGroupStateRequest{GroupId: c.group.id}
+	for _, t := range pending.deleting {
 		row := protocol.DeleteStateData{TopicId: t.TopicId}
 		if topic, partitions := c.groups.options.Topics.Topic(t.TopicName); topic == t.TopicId {
 			for p := range partitions {
 				row.Partitions = append(row.Partitions, protocol.DeleteShareGroupStatePartitionData{Partition: p})
 			}
 		}
-		end.Topics = append(end.Topics, row)
+		deleteRequest.Topics = append(deleteRequest.Topics, row)
 	}
-	if len(begin.Topics)+len(end.Topics) == 0 {
+	if len(initRequest.Topics)+len(deleteRequest.Topics) == 0 {
 		return
 	}
-	c.asks = true
-	c.groups.ask(begin, func(answer protocol.Message) {
-		began := began(answer)
-		c.groups.ask(end, func(answer protocol.Message) {
-			c.asks = false
+	c.hasRequestInFlight = true
+	c.groups.sendStateRequest(initRequest, func(response protocol.Message) {
+		initialized := initializedPartitions(response)
+		c.groups.sendStateRequest(deleteRequest, func(response protocol.Message) {
+			c.hasRequestInFlight = false
 			if c.isCurrent() {
-				c.answered(began, ended(answer))
+				c.onStateResponses(initialized, deletedTopics(response))
 			}
 		})
 	})
 }
 
-// isNothing says whether a request asks for no state.
-func isNothing(m protocol.Message) bool {
+// isEmptyStateRequest says whether a request asks for no state.
+func isEmptyStateRequest(m protocol.Message) bool {
 	switch m := m.(type) {
 	case *protocol.InitializeShareGroupStateRequest:
 		return len(m.Topics) == 0
@@ -174,10 +176,10 @@ func isNothing(m protocol.Message) bool {
 	return false
 }
 
-// ask asks for states as soon as the present decision is committed, and calls done as a decision of its own. An answer of nil says that nobody
+// sendStateRequest asks for states as soon as the present decision is committed, and calls done as a decision of its own. An answer of nil says that nobody
 // was asked. Who coordinates the group next asks again, if this broker does not any more.
-func (s *Groups) ask(m protocol.Message, done func(answer protocol.Message)) {
-	if isNothing(m) {
+func (s *Groups) sendStateRequest(m protocol.Message, done func(response protocol.Message)) {
+	if isEmptyStateRequest(m) {
 		done(nil)
 		return
 	}
@@ -186,33 +188,33 @@ func (s *Groups) ask(m protocol.Message, done func(answer protocol.Message)) {
 			s.host.At(s.host.Now(), func() { done(nil) })
 			return
 		}
-		s.options.Settings.Share.AskStates(m, func(answer protocol.Message) {
-			s.host.At(s.host.Now(), func() { done(answer) })
+		s.options.Settings.Share.AskStates(m, func(response protocol.Message) {
+			s.host.At(s.host.Now(), func() { done(response) })
 		})
 	})
 }
 
-// began returns the partitions that have a state now. One of a later epoch counts, too.
-func began(answer protocol.Message) places {
-	m, _ := answer.(*protocol.InitializeShareGroupStateResponse)
+// initializedPartitions returns the partitions that have a state now. One of a later epoch counts, too.
+func initializedPartitions(response protocol.Message) partitionSet {
+	m, _ := response.(*protocol.InitializeShareGroupStateResponse)
 	if m == nil {
 		return nil
 	}
-	var all []place
+	var all []topicPartition
 	for _, t := range m.Results {
 		for _, p := range t.Partitions {
 			if p.ErrorCode == protocol.ErrNone || p.ErrorCode == protocol.ErrFencedStateEpoch {
-				all = append(all, place{topic: t.TopicId, partition: p.Partition})
+				all = append(all, topicPartition{topic: t.TopicId, partition: p.Partition})
 			}
 		}
 	}
 	return newSortedSet(all)
 }
 
-// ended returns the topics of which no state is left.
-func ended(answer protocol.Message) map[protocol.UUID]bool {
+// deletedTopics returns the topics of which no state is left.
+func deletedTopics(response protocol.Message) map[protocol.UUID]bool {
 	all := make(map[protocol.UUID]bool)
-	m, _ := answer.(*protocol.DeleteShareGroupStateResponse)
+	m, _ := response.(*protocol.DeleteShareGroupStateResponse)
 	if m == nil {
 		return all
 	}
@@ -222,34 +224,34 @@ func ended(answer protocol.Message) map[protocol.UUID]bool {
 	return all
 }
 
-// answered notes which states have begun and ended. What has begun can be assigned.
-func (c *share) answered(began places, ended map[protocol.UUID]bool) {
-	next := c.states
-	next.begun = next.begun.with(next.complete(began))
-	next.beginning = next.beginning.without(next.begun)
-	next.ending = slices.DeleteFunc(slices.Clone(next.ending), func(t protocol.ShareGroupStatePartitionMetadataTopicInfo) bool { return ended[t.TopicId] })
-	hasBegun := len(next.begun) > len(c.states.begun)
-	if hasBegun || len(next.ending) < len(c.states.ending) {
-		c.putStates(next)
-		c.update(hasBegun)
+// onStateResponses notes which states have begun and ended. What has begun can be assigned.
+func (c *shareGroup) onStateResponses(initialized partitionSet, deleted map[protocol.UUID]bool) {
+	next := c.stateMetadata
+	next.initialized = next.initialized.union(next.newlyInitialized(initialized))
+	next.initializing = next.initializing.difference(next.initialized)
+	next.deleting = slices.DeleteFunc(slices.Clone(next.deleting), func(t protocol.ShareGroupStatePartitionMetadataTopicInfo) bool { return deleted[t.TopicId] })
+	hasNewStates := len(next.initialized) > len(c.stateMetadata.initialized)
+	if hasNewStates || len(next.deleting) < len(c.stateMetadata.deleting) {
+		c.putStateMetadata(next)
+		c.updateGroupEpoch(hasNewStates)
 	}
-	if len(next.beginning)+len(next.ending) > 0 {
-		c.askSoon(statesAgain)
+	if len(next.initializing)+len(next.deleting) > 0 {
+		c.scheduleStateRequests(stateRetryBackoff)
 	}
-	waiting := c.waiting
-	c.waiting = nil
+	waiting := c.waiters
+	c.waiters = nil
 	for _, f := range waiting {
 		f()
 	}
 }
 
-// complete returns those of the partitions whose states count: the first ones of a topic only when all of them have begun.
-func (s *states) complete(began places) (count places) {
-	began, _ = began.split(s.beginning)
-	forEachTopic(began, func(topic protocol.UUID, partitions places) {
-		if len(filterByTopic(s.begun, topic)) > 0 || len(partitions) == len(filterByTopic(s.beginning, topic)) {
-			count = append(count, partitions...)
+// newlyInitialized returns those of the partitions whose states count: the first ones of a topic only when all of them have begun.
+func (s *statePartitionMetadata) newlyInitialized(initialized partitionSet) (complete partitionSet) {
+	initialized, _ = initialized.split(s.initializing)
+	forEachTopic(initialized, func(topic protocol.UUID, partitions partitionSet) {
+		if len(filterByTopic(s.initialized, topic)) > 0 || len(partitions) == len(filterByTopic(s.initializing, topic)) {
+			complete = append(complete, partitions...)
 		}
 	})
-	return count
+	return complete
 }

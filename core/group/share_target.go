@@ -5,42 +5,44 @@ import (
 	"slices"
 )
 
-// assign makes a target for the present group epoch, of the partitions that have a state. A large group computes it in the background.
-func (c *share) assign() {
+// computeTarget makes a target for the present group epoch, of the partitions that have a state. A large group computes it in the background.
+func (c *shareGroup) computeTarget() {
 	size := c.members.Len()
-	c.allTopics(func(name string) { size += len(filterByTopic(c.states.begun, c.groups.options.Topics.ID(name))) })
-	if c.targetEpoch == 0 || size <= c.settings().AtOnceMax {
+	c.forEachSubscribedTopic(func(name string) {
+		size += len(filterByTopic(c.stateMetadata.initialized, c.groups.options.Topics.ID(name)))
+	})
+	if c.assignmentEpoch == 0 || size <= c.config().AtOnceMax {
 		c.scheduler.assignNow(c.groups, c, c.newAssignmentJob())
 		return
 	}
 	c.scheduler.assignInBackground(c.groups, c)
 }
 
-func (c *share) newAssignmentJob() assignmentJob[place] {
-	return c.puzzle().job((*puzzle).share)
+func (c *shareGroup) newAssignmentJob() assignmentJob[topicPartition] {
+	return c.newAssignmentInput().job((*assignmentInput).assignShare)
 }
 
-func (c *share) isUpToDate(job assignmentJob[place]) bool {
-	return job.epoch > c.targetEpoch && job.epoch == c.epoch
+func (c *shareGroup) isUpToDate(job assignmentJob[topicPartition]) bool {
+	return job.epoch > c.assignmentEpoch && job.epoch == c.epoch
 }
 
-func (c *share) hasTarget(member string, target places) bool {
+func (c *shareGroup) hasTarget(member string, target partitionSet) bool {
 	m := c.members.At(member)
-	return m.targetWritten && m.target.isSame(target)
+	return m.hasTargetRecord && m.target.equal(target)
 }
 
-// puzzle returns what has to be assigned now.
-func (c *share) puzzle() *puzzle {
-	p := &puzzle{epoch: c.epoch}
-	c.allTopics(func(name string) {
+// newAssignmentInput returns what has to be assigned now.
+func (c *shareGroup) newAssignmentInput() *assignmentInput {
+	p := &assignmentInput{epoch: c.epoch}
+	c.forEachSubscribedTopic(func(name string) {
 		topic := c.groups.options.Topics.ID(name)
-		if begun := filterByTopic(c.states.begun, topic); len(begun) > 0 {
-			p.topics = append(p.topics, puzzleTopic{name: name, id: topic, partitions: begun[len(begun)-1].partition + 1, begun: begun})
+		if initialized := filterByTopic(c.stateMetadata.initialized, topic); len(initialized) > 0 {
+			p.topics = append(p.topics, topicInput{name: name, id: topic, partitions: initialized[len(initialized)-1].partition + 1, initialized: initialized})
 		}
 	})
 	for _, m := range c.members.All {
-		p.members = append(p.members, puzzleMember{id: m.id, before: m.target, topics: topicList{names: m.topics()}})
+		p.members = append(p.members, memberInput{id: m.id, previous: m.target, topics: topicList{names: m.topics()}})
 	}
-	slices.SortFunc(p.topics, func(a, b puzzleTopic) int { return bytes.Compare(a.id[:], b.id[:]) })
+	slices.SortFunc(p.topics, func(a, b topicInput) int { return bytes.Compare(a.id[:], b.id[:]) })
 	return p
 }

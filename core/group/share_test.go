@@ -11,22 +11,22 @@ import (
 	"barnabas/core/protocol"
 )
 
-// keeper is who keeps the states of share groups, as core/share does.
-type keeper struct {
-	w       *world
-	epochs  map[place]int32
-	starts  map[place]int64
-	refuses bool
-	waits   []func() // answers that are on their way
+// fakeShareCoordinator is who keeps the states of share groups, as core/share does.
+type fakeShareCoordinator struct {
+	h        *harness
+	epochs   map[topicPartition]int32
+	starts   map[topicPartition]int64
+	rejects  bool
+	inFlight []func() // answers that are on their way
 }
 
-func (k *keeper) ask(m protocol.Message, done func(protocol.Message)) {
-	k.waits = append(k.waits, func() { done(k.answer(m)) })
+func (k *fakeShareCoordinator) send(m protocol.Message, done func(protocol.Message)) {
+	k.inFlight = append(k.inFlight, func() { done(k.respond(m)) })
 }
 
-func (k *keeper) answer(m protocol.Message) protocol.Message {
+func (k *fakeShareCoordinator) respond(m protocol.Message) protocol.Message {
 	code := protocol.ErrNone
-	if k.refuses {
+	if k.rejects {
 		code = protocol.ErrCoordinatorNotAvailable
 	}
 	switch m := m.(type) {
@@ -36,7 +36,7 @@ func (k *keeper) answer(m protocol.Message) protocol.Message {
 			row := protocol.InitializeStateResult{TopicId: t.TopicId}
 			for _, p := range t.Partitions {
 				row.Partitions = append(row.Partitions, protocol.InitializeShareGroupStatePartitionResult{Partition: p.Partition, ErrorCode: code})
-				if at := (place{topic: t.TopicId, partition: p.Partition}); !k.refuses && k.epochs[at] < p.StateEpoch {
+				if at := (topicPartition{topic: t.TopicId, partition: p.Partition}); !k.rejects && k.epochs[at] < p.StateEpoch {
 					k.epochs[at], k.starts[at] = p.StateEpoch, p.StartOffset
 				}
 			}
@@ -49,8 +49,8 @@ func (k *keeper) answer(m protocol.Message) protocol.Message {
 			row := protocol.DeleteStateResult{TopicId: t.TopicId}
 			for _, p := range t.Partitions {
 				row.Partitions = append(row.Partitions, protocol.DeleteShareGroupStatePartitionResult{Partition: p.Partition, ErrorCode: code})
-				if !k.refuses {
-					delete(k.epochs, place{topic: t.TopicId, partition: p.Partition})
+				if !k.rejects {
+					delete(k.epochs, topicPartition{topic: t.TopicId, partition: p.Partition})
 				}
 			}
 			a.Results = append(a.Results, row)
@@ -60,64 +60,64 @@ func (k *keeper) answer(m protocol.Message) protocol.Message {
 	return nil
 }
 
-// come has the answers arrive that are on their way.
-func (k *keeper) come() {
-	waits := k.waits
-	k.waits = nil
+// deliverResponses has the answers arrive that are on their way.
+func (k *fakeShareCoordinator) deliverResponses() {
+	waits := k.inFlight
+	k.inFlight = nil
 	for _, f := range waits {
-		k.w.in(f)
+		k.h.runStep(f)
 	}
-	k.w.pass(0)
+	k.h.advance(0)
 }
 
-func newShareWorld(t failer) (*world, *keeper) {
-	k := &keeper{epochs: make(map[place]int32), starts: make(map[place]int64)}
-	k.w = newWorld(t, func(s *Settings) { s.Share.AskStates = k.ask })
-	return k.w, k
+func newShareHarness(t testingT) (*harness, *fakeShareCoordinator) {
+	k := &fakeShareCoordinator{epochs: make(map[topicPartition]int32), starts: make(map[topicPartition]int64)}
+	k.h = newHarness(t, func(s *Settings) { s.Share.AskStates = k.send })
+	return k.h, k
 }
 
-// taker is a consumer of a share group.
-type taker struct {
-	w      *world
-	id     string
-	topics []string
-	epoch  int32
-	has    places
-	full   bool
+// shareConsumer is a consumer of a share group.
+type shareConsumer struct {
+	h                *harness
+	id               string
+	topics           []string
+	epoch            int32
+	assigned         partitionSet
+	sendsFullRequest bool
 }
 
-func (c *taker) act(lost bool) {
+func (c *shareConsumer) poll(lost bool) {
 	r := protocol.NewShareGroupHeartbeatRequest()
-	if c.epoch == 0 || c.full {
+	if c.epoch == 0 || c.sendsFullRequest {
 		r.SubscribedTopicNames = c.topics
 	}
-	c.send(r, func(answer *protocol.ShareGroupHeartbeatResponse) {
+	c.send(r, func(response *protocol.ShareGroupHeartbeatResponse) {
 		switch {
 		case lost:
-			c.full = true
-		case answer.ErrorCode == protocol.ErrUnknownMemberId, answer.ErrorCode == protocol.ErrFencedMemberEpoch:
-			c.epoch, c.has, c.full = 0, nil, false
-		case answer.ErrorCode != protocol.ErrNone:
-			c.w.t.Fatalf("%s got %s", c.id, answer.ErrorMessage.Value)
+			c.sendsFullRequest = true
+		case response.ErrorCode == protocol.ErrUnknownMemberId, response.ErrorCode == protocol.ErrFencedMemberEpoch:
+			c.epoch, c.assigned, c.sendsFullRequest = 0, nil, false
+		case response.ErrorCode != protocol.ErrNone:
+			c.h.t.Fatalf("%s got %s", c.id, response.ErrorMessage.Value)
 		default:
-			c.epoch, c.full = answer.MemberEpoch, false
-			if answer.Assignment != nil {
-				var all []place
-				for _, t := range answer.Assignment.TopicPartitions {
-					all = appendPlaces(all, t.TopicId, t.Partitions)
+			c.epoch, c.sendsFullRequest = response.MemberEpoch, false
+			if response.Assignment != nil {
+				var all []topicPartition
+				for _, t := range response.Assignment.TopicPartitions {
+					all = appendPartitions(all, t.TopicId, t.Partitions)
 				}
-				c.has = newSortedSet(all)
+				c.assigned = newSortedSet(all)
 			}
 		}
 	})
 }
 
 // send sends a heartbeat the way core/api does.
-func (c *taker) send(r *protocol.ShareGroupHeartbeatRequest, then func(*protocol.ShareGroupHeartbeatResponse)) {
-	w := c.w
+func (c *shareConsumer) send(r *protocol.ShareGroupHeartbeatRequest, then func(*protocol.ShareGroupHeartbeatResponse)) {
+	w := c.h
 	r.GroupId, r.MemberId, r.MemberEpoch = groupID, c.id, c.epoch
-	reply := func(answer *protocol.ShareGroupHeartbeatResponse, _ error) { then(answer) }
-	w.in(func() {
+	reply := func(response *protocol.ShareGroupHeartbeatResponse, _ error) { then(response) }
+	w.runStep(func() {
 		if err := w.groups.CheckShareHeartbeat(r); err != nil {
 			w.t.Fatalf("%v", err)
 		}
@@ -127,8 +127,8 @@ func (c *taker) send(r *protocol.ShareGroupHeartbeatRequest, then func(*protocol
 	})
 }
 
-func (c *taker) leave() {
-	c.epoch, c.has = epochLeft, nil
+func (c *shareConsumer) leave() {
+	c.epoch, c.assigned = leaveEpoch, nil
 	c.send(protocol.NewShareGroupHeartbeatRequest(), func(*protocol.ShareGroupHeartbeatResponse) {})
 }
 
@@ -136,13 +136,13 @@ func (c *taker) leave() {
 // not, gives the state that memory has. When all is quiet, every partition has a member, and every member a partition.
 func TestSharingPartitions(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w, k := newShareWorld(t)
-		w.make("a", 3)
-		var all []*taker
+		w, k := newShareHarness(t)
+		w.setPartitions("a", 3)
+		var all []*shareConsumer
 		made := 0
 		check := func() {
 			for _, c := range all {
-				for _, p := range c.has {
+				for _, p := range c.assigned {
 					if k.epochs[p.key()] == 0 {
 						t.Fatalf("%s reads %v, which has no state", c.id, p)
 					}
@@ -160,7 +160,7 @@ func TestSharingPartitions(t *testing.T) {
 			switch kind := rapid.IntRange(0, 9).Draw(t, "what happens"); {
 			case n == 0 || kind == 0 && n < 6:
 				made++
-				all = append(all, &taker{w: w, id: fmt.Sprintf("m%d", made), topics: rapid.SampledFrom(subscriptions).Draw(t, "topics")})
+				all = append(all, &shareConsumer{h: w, id: fmt.Sprintf("m%d", made), topics: rapid.SampledFrom(subscriptions).Draw(t, "topics")})
 			case kind == 1: // it dies
 				i := rapid.IntRange(0, n-1).Draw(t, "member")
 				all = slices.Delete(all, i, i+1)
@@ -169,47 +169,47 @@ func TestSharingPartitions(t *testing.T) {
 				all[i].leave()
 				all = slices.Delete(all, i, i+1)
 			case kind == 3:
-				w.make(rapid.SampledFrom([]string{"a", "b"}).Draw(t, "topic"), rapid.Int32Range(0, 5).Draw(t, "partitions"))
+				w.setPartitions(rapid.SampledFrom([]string{"a", "b"}).Draw(t, "topic"), rapid.Int32Range(0, 5).Draw(t, "partitions"))
 			case kind == 4:
-				w.pass(time.Duration(rapid.IntRange(1, 4000).Draw(t, "ms")) * time.Millisecond)
+				w.advance(time.Duration(rapid.IntRange(1, 4000).Draw(t, "ms")) * time.Millisecond)
 			case kind == 5:
-				k.refuses = rapid.Bool().Draw(t, "states can't be reached")
+				k.rejects = rapid.Bool().Draw(t, "states can't be reached")
 			case kind == 6:
-				k.come()
+				k.deliverResponses()
 			default:
-				all[rapid.IntRange(0, n-1).Draw(t, "member")].act(kind == 7)
+				all[rapid.IntRange(0, n-1).Draw(t, "member")].poll(kind == 7)
 			}
 			check()
 		}
-		k.refuses = false
+		k.rejects = false
 		for range 60 {
 			for _, c := range all {
-				c.act(false)
+				c.poll(false)
 			}
-			k.come()
-			w.pass(time.Second)
+			k.deliverResponses()
+			w.advance(time.Second)
 			check()
 		}
-		readers, wanted := make(map[place]int), 0
+		subscribers, wanted := make(map[topicPartition]int), 0
 		for _, c := range all {
 			partitions := 0
 			for _, topic := range c.topics {
 				partitions += int(w.topics.At(topic))
 			}
-			if len(c.has) == 0 && partitions > 0 {
+			if len(c.assigned) == 0 && partitions > 0 {
 				t.Fatalf("%s idles\n%s", c.id, dump(w.groups))
 			}
-			for _, p := range c.has {
-				readers[p.key()]++
+			for _, p := range c.assigned {
+				subscribers[p.key()]++
 			}
 		}
 		for topic, partitions := range w.topics.All {
-			if slices.ContainsFunc(all, func(c *taker) bool { return slices.Contains(c.topics, topic) }) {
+			if slices.ContainsFunc(all, func(c *shareConsumer) bool { return slices.Contains(c.topics, topic) }) {
 				wanted += int(partitions)
 			}
 		}
-		if len(readers) != wanted {
-			t.Fatalf("%d of %d partitions are read\n%s", len(readers), wanted, dump(w.groups))
+		if len(subscribers) != wanted {
+			t.Fatalf("%d of %d partitions are read\n%s", len(subscribers), wanted, dump(w.groups))
 		}
 	})
 }
@@ -217,39 +217,39 @@ func TestSharingPartitions(t *testing.T) {
 // Where a group begins: where its settings say with a topic that is new to it, and at the first record of a partition that is new to a topic it
 // knows. A reset begins another epoch each time, and what is said of a state then counts, not what came before.
 func TestWhereAShareGroupBegins(t *testing.T) {
-	w, k := newShareWorld(t)
-	w.make("a", 2)
-	at := func(partition int32) place { return place{topic: w.ID("a"), partition: partition} }
-	one := &taker{w: w, id: "one", topics: []string{"a"}}
+	w, k := newShareHarness(t)
+	w.setPartitions("a", 2)
+	at := func(partition int32) topicPartition { return topicPartition{topic: w.ID("a"), partition: partition} }
+	one := &shareConsumer{h: w, id: "one", topics: []string{"a"}}
 	turn := func() {
-		one.act(false)
-		k.come()
-		one.act(false)
+		one.poll(false)
+		k.deliverResponses()
+		one.poll(false)
 	}
 	turn()
-	if len(one.has) != 2 || k.starts[at(0)] != -1 || k.starts[at(1)] != -1 {
-		t.Fatalf("the member has %v, and the states begin at %v", one.has, k.starts)
+	if len(one.assigned) != 2 || k.starts[at(0)] != -1 || k.starts[at(1)] != -1 {
+		t.Fatalf("the member has %v, and the states begin at %v", one.assigned, k.starts)
 	}
-	w.make("a", 3)
+	w.setPartitions("a", 3)
 	turn()
-	if len(one.has) != 3 || k.starts[at(2)] != 0 {
-		t.Fatalf("after the topic has grown, the member has %v, and the states begin at %v", one.has, k.starts)
+	if len(one.assigned) != 3 || k.starts[at(2)] != 0 {
+		t.Fatalf("after the topic has grown, the member has %v, and the states begin at %v", one.assigned, k.starts)
 	}
 	reset := func() (code protocol.Error) {
 		m := &protocol.AlterShareGroupOffsetsRequest{GroupId: groupID, Topics: []protocol.AlterShareGroupOffsetsRequestTopic{
 			{TopicName: "a", Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{PartitionIndex: 1, StartOffset: 42}}},
 		}}
 		code = -1
-		w.in(func() {
+		w.runStep(func() {
 			w.decide(1000, func() {
-				w.groups.AlterShareOffsets(m, func(answer *protocol.AlterShareGroupOffsetsResponse, _ error) {
-					if code = answer.ErrorCode; code == protocol.ErrNone {
-						code = answer.Responses[0].Partitions[0].ErrorCode
+				w.groups.AlterShareOffsets(m, func(response *protocol.AlterShareGroupOffsetsResponse, _ error) {
+					if code = response.ErrorCode; code == protocol.ErrNone {
+						code = response.Responses[0].Partitions[0].ErrorCode
 					}
 				})
 			})
 		})
-		k.come()
+		k.deliverResponses()
 		return code
 	}
 	if got := reset(); got != protocol.ErrNonEmptyGroup {
@@ -266,22 +266,22 @@ func TestWhereAShareGroupBegins(t *testing.T) {
 	}
 	remove := func() (code protocol.Error) {
 		code = -1
-		w.in(func() {
+		w.runStep(func() {
 			w.decide(1000, func() {
 				w.groups.Delete(groupID, func(row *protocol.DeletableGroupResult, _ error) { code = row.ErrorCode })
 			})
 		})
 		for range 5 {
-			k.come()
-			w.pass(time.Second)
+			k.deliverResponses()
+			w.advance(time.Second)
 		}
 		return code
 	}
-	k.refuses = true
+	k.rejects = true
 	if got := remove(); got != protocol.ErrCoordinatorNotAvailable || len(k.epochs) != 3 {
 		t.Errorf("while the states can't be reached, deleting the group got %s, and there are %d", got, len(k.epochs))
 	}
-	k.refuses = false
+	k.rejects = false
 	if got := remove(); got != protocol.ErrNone || len(k.epochs) != 0 || w.groups.groups.Len() != 0 {
 		t.Errorf("deleting the group got %s, and left %d states\n%s", got, len(k.epochs), dump(w.groups))
 	}

@@ -35,33 +35,33 @@ func (a sortedSet[T]) split(b sortedSet[T]) (both, onlyA sortedSet[T]) {
 	return both, onlyA
 }
 
-// with returns the elements that are in a or in b.
-func (a sortedSet[T]) with(b sortedSet[T]) sortedSet[T] {
+// union returns the elements that are in a or in b.
+func (a sortedSet[T]) union(b sortedSet[T]) sortedSet[T] {
 	if len(b) == 0 {
 		return a
 	}
 	return newSortedSet(slices.Concat(a, b))
 }
 
-// without returns the elements of a that are not in b.
-func (a sortedSet[T]) without(b sortedSet[T]) sortedSet[T] {
+// difference returns the elements of a that are not in b.
+func (a sortedSet[T]) difference(b sortedSet[T]) sortedSet[T] {
 	_, onlyA := a.split(b)
 	return onlyA
 }
 
-// touches reports whether the sets have an element in common.
-func (a sortedSet[T]) touches(b sortedSet[T]) bool {
+// intersects reports whether the sets have an element in common.
+func (a sortedSet[T]) intersects(b sortedSet[T]) bool {
 	both, _ := a.split(b)
 	return len(both) > 0
 }
 
-// isSame reports whether the sets have the same elements, ignoring assignment epochs.
-func (a sortedSet[T]) isSame(b sortedSet[T]) bool {
+// equal reports whether the sets have the same elements, ignoring assignment epochs.
+func (a sortedSet[T]) equal(b sortedSet[T]) bool {
 	return slices.EqualFunc(a, b, func(x, y T) bool { return x.compare(y) == 0 })
 }
 
-// since returns a copy in which every element has the given assignment epoch.
-func (a sortedSet[T]) since(epoch int32) sortedSet[T] {
+// withEpoch returns a copy in which every element has the given assignment epoch.
+func (a sortedSet[T]) withEpoch(epoch int32) sortedSet[T] {
 	b := slices.Clone(a)
 	for i := range b {
 		b[i] = b[i].withEpoch(epoch)

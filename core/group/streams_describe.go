@@ -13,17 +13,17 @@ func (s *Groups) DescribeStreams(id string, reply func(*protocol.StreamsGroupDes
 	row := &protocol.StreamsGroupDescribeDescribedGroup{}
 	row.Default()
 	row.GroupId = id
-	defer later(s, reply, row)
-	c, is := kindOf[*streams](s.groups.At(id))
+	defer respondOnCommit(s, reply, row)
+	c, is := groupAs[*streamsGroup](s.groups.At(id))
 	if !is {
-		row.ErrorCode, row.ErrorMessage = refusal(fmt.Errorf("%w: there is no streams group %s", protocol.ErrGroupIdNotFound, id))
+		row.ErrorCode, row.ErrorMessage = errorCodeAndMessage(fmt.Errorf("%w: there is no streams group %s", protocol.ErrGroupIdNotFound, id))
 		return
 	}
-	row.GroupState, row.GroupEpoch, row.AssignmentEpoch = c.standing(), c.epoch, c.targetEpoch
+	row.GroupState, row.GroupEpoch, row.AssignmentEpoch = c.state(), c.epoch, c.assignmentEpoch
 	if c.topology != nil {
 		var counts map[string]int32
-		if l := c.arrange(); l.isReady() && c.isValidated() {
-			counts = l.internal
+		if l := c.configureTopology(); l.isReady() && c.isValidated() {
+			counts = l.internalTopics
 		}
 		row.Topology = describedTopology(c.topology, counts)
 	}
@@ -46,7 +46,7 @@ func (s *Groups) DescribeStreams(id string, reply func(*protocol.StreamsGroupDes
 }
 
 func describedTasks(all taskSet) protocol.StreamsGroupDescribeAssignment {
-	rows := func(r role) (rows []protocol.StreamsGroupDescribeTaskIds) {
+	rows := func(r taskRole) (rows []protocol.StreamsGroupDescribeTaskIds) {
 		forEachSubtopology(all, r, func(subtopology string, partitions, _ []int32) {
 			rows = append(rows, protocol.StreamsGroupDescribeTaskIds{SubtopologyId: subtopology, Partitions: partitions})
 		})
@@ -74,7 +74,7 @@ func describedTopology(v *protocol.StreamsGroupTopologyValue, counts map[string]
 	for i := range v.Subtopologies {
 		s := &v.Subtopologies[i]
 		t.Subtopologies = append(t.Subtopologies, protocol.StreamsGroupDescribeSubtopology{
-			SubtopologyId: s.SubtopologyId, SourceTopics: sorted(s.SourceTopics), RepartitionSinkTopics: sorted(s.RepartitionSinkTopics),
+			SubtopologyId: s.SubtopologyId, SourceTopics: sortedUnique(s.SourceTopics), RepartitionSinkTopics: sortedUnique(s.RepartitionSinkTopics),
 			StateChangelogTopics: infos(s.StateChangelogTopics), RepartitionSourceTopics: infos(s.RepartitionSourceTopics),
 		})
 	}

@@ -6,7 +6,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-func (w *world) describeStreams() (row *protocol.StreamsGroupDescribeDescribedGroup) {
+func (w *harness) describeStreams() (row *protocol.StreamsGroupDescribeDescribedGroup) {
 	w.decide(0, func() {
 		w.groups.DescribeStreams(groupID, func(r *protocol.StreamsGroupDescribeDescribedGroup, _ error) { row = r })
 	})
@@ -14,17 +14,17 @@ func (w *world) describeStreams() (row *protocol.StreamsGroupDescribeDescribedGr
 }
 
 func TestDescribeStreamsGroup(t *testing.T) {
-	w := newWorld(t)
-	w.make("lines", 2)
-	one, two := &thread{w: w, id: "one", process: "p", slow: true}, &thread{w: w, id: "two", process: "q"}
-	one.act(false)
-	one.act(false)
+	w := newHarness(t)
+	w.setPartitions("lines", 2)
+	one, two := &streamThread{h: w, id: "one", process: "p", slow: true}, &streamThread{h: w, id: "two", process: "q"}
+	one.poll(false)
+	one.poll(false)
 	if got := w.describeStreams().Topology.Subtopologies[1].StateChangelogTopics[0].Partitions; got != 2 {
 		t.Errorf("partitions of the changelog topic: got %d, want 2", got)
 	}
-	one.has = one.told
-	two.act(false)
-	one.act(false)
+	one.assigned = one.target
+	two.poll(false)
+	one.poll(false)
 	tasks := 0
 	for _, row := range w.describeStreams().Members[0].Assignment.ActiveTasks {
 		tasks += len(row.Partitions)
@@ -33,7 +33,7 @@ func TestDescribeStreamsGroup(t *testing.T) {
 		t.Errorf("tasks of a member that is revoking 2 of 4: got %d, want 2", tasks)
 	}
 	two.leave()
-	if w.make("lines", 0); w.describeStreams().GroupState != "Assigning" {
+	if w.setPartitions("lines", 0); w.describeStreams().GroupState != "Assigning" {
 		t.Errorf("state between a leave and the next heartbeat: got %s, want Assigning", w.describeStreams().GroupState)
 	}
 }

@@ -9,16 +9,16 @@ import (
 
 // endpointEpoch returns a number that changes when that changes. Only memory knows it. The leader epoch is part of it, so that a client never
 // takes the number of a new coordinator for the one that it has from the last.
-func (c *streams) endpointEpoch() int32 {
+func (c *streamsGroup) endpointEpoch() int32 {
 	if mutant.On(mutant.EndpointsCountedAnew) {
-		return c.endpoints
+		return c.endpointChanges
 	}
-	const bits, most = 16, 1<<31 - 1
-	return (c.groups.host.Epoch()<<bits | c.endpoints&(1<<bits-1)) & most
+	const counterBits, epochMask = 16, 1<<31 - 1
+	return (c.groups.host.Epoch()<<counterBits | c.endpointChanges&(1<<counterBits-1)) & epochMask
 }
 
-// byEndpoint returns the partitions that the members with an address have.
-func (c *streams) byEndpoint() []protocol.EndpointToPartitions {
+// partitionsByEndpoint returns the partitions that the members with an address have.
+func (c *streamsGroup) partitionsByEndpoint() []protocol.EndpointToPartitions {
 	all := []protocol.EndpointToPartitions{}
 	for _, m := range c.members.All {
 		if m.metadata == nil || m.metadata.UserEndpoint == nil {
@@ -34,9 +34,9 @@ func (c *streams) byEndpoint() []protocol.EndpointToPartitions {
 }
 
 // partitionsOf returns which partitions tasks read.
-func (c *streams) partitionsOf(all taskSet, r role) (rows []protocol.StreamsGroupHeartbeatTopicPartition) {
+func (c *streamsGroup) partitionsOf(all taskSet, r taskRole) (rows []protocol.StreamsGroupHeartbeatTopicPartition) {
 	forEachSubtopology(all, r, func(subtopology string, partitions, _ []int32) {
-		s := c.arrange().of(subtopology)
+		s := c.configureTopology().subtopology(subtopology)
 		if s == nil {
 			return
 		}

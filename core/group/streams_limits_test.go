@@ -26,12 +26,12 @@ func streamsJoin(topology *protocol.StreamsGroupHeartbeatTopology) *protocol.Str
 }
 
 // streamsHeartbeat validates and applies a heartbeat. It creates no topics.
-func (w *world) streamsHeartbeat(m *protocol.StreamsGroupHeartbeatRequest) (response *protocol.StreamsGroupHeartbeatResponse) {
+func (w *harness) streamsHeartbeat(m *protocol.StreamsGroupHeartbeatRequest) (response *protocol.StreamsGroupHeartbeatResponse) {
 	if err := w.groups.CheckStreamsHeartbeat(m); err != nil {
-		code, _ := refusal(err)
+		code, _ := errorCodeAndMessage(err)
 		return &protocol.StreamsGroupHeartbeatResponse{ErrorCode: code}
 	}
-	w.in(func() {
+	w.runStep(func() {
 		w.decide(w.groups.StreamsHeartbeatBytes(m), func() {
 			w.groups.StreamsHeartbeat(Client{}, m, func(a *protocol.StreamsGroupHeartbeatResponse, _ []protocol.CreatableTopic, _ error) {
 				response = a
@@ -48,7 +48,7 @@ func withRepartitionCount(partitions int32) *protocol.StreamsGroupHeartbeatTopol
 }
 
 func TestOversizedStreamsHeartbeatIsNotStored(t *testing.T) {
-	w := newWorld(t)
+	w := newHarness(t)
 	if code := w.streamsHeartbeat(streamsJoin(withRepartitionCount(10_000_000))).ErrorCode; code != protocol.ErrGroupMaxSizeReached || len(w.log) > 0 {
 		t.Fatalf("too many tasks, source topic missing: got %s and %d batches", code, len(w.log))
 	}
@@ -70,14 +70,14 @@ func TestStoredInvalidTopologyIsReplaced(t *testing.T) {
 		"no source topic": testTopology(testSubtopology{SubtopologyId: "0"}),
 		"unwritten topic": testTopology(testSubtopology{SubtopologyId: "0", RepartitionSourceTopics: []testTopicInfo{{Name: "r"}}}),
 	} {
-		w := newWorld(t)
-		w.make("lines", 1)
+		w := newHarness(t)
+		w.setPartitions("lines", 1)
 		w.decide(0, func() {
-			w.groups.put(&protocol.StreamsGroupTopologyKey{GroupId: groupID}, topologyOf(stored))
-			w.groups.put(&protocol.StreamsGroupMetadataKey{GroupId: groupID}, &protocol.StreamsGroupMetadataValue{Epoch: 2})
+			w.groups.appendAndApply(&protocol.StreamsGroupTopologyKey{GroupId: groupID}, topologyRecord(stored))
+			w.groups.appendAndApply(&protocol.StreamsGroupMetadataKey{GroupId: groupID}, &protocol.StreamsGroupMetadataValue{Epoch: 2})
 		})
 		w.groups = w.load(w.log)
-		if w.in(w.groups.Loaded); w.groups.BytesMax() > 2*recordOverhead {
+		if w.runStep(w.groups.Loaded); w.groups.BytesMax() > 2*recordOverheadBytes {
 			t.Errorf("%s: decisions reserve %d bytes", name, w.groups.BytesMax())
 		}
 		if code := w.streamsHeartbeat(streamsJoin(wordCount(0))).ErrorCode; code != protocol.ErrNone {
@@ -96,10 +96,10 @@ func TestLongChainOfSubtopologies(t *testing.T) {
 		topology.Subtopologies = append(topology.Subtopologies,
 			testSubtopology{SubtopologyId: fmt.Sprint(i), RepartitionSourceTopics: []testTopicInfo{{Name: name}}})
 	}
-	w := newWorld(t)
-	w.make("lines", 2)
+	w := newHarness(t)
+	w.setPartitions("lines", 2)
 	status := w.streamsHeartbeat(streamsJoin(topology)).Status
-	if len(status) != 1 || status[0].StatusCode != statusMissingInternal || len(status[0].StatusDetail) > math.MaxInt16 {
+	if len(status) != 1 || status[0].StatusCode != statusMissingInternalTopics || len(status[0].StatusDetail) > math.MaxInt16 {
 		t.Errorf("statuses: got %.200v, want missing internal topics in a protocol string", status)
 	}
 }

@@ -63,7 +63,7 @@ func newRepartitioning(topology *protocol.StreamsGroupTopologyValue, existing fu
 	}
 	var inputs []topologyInput
 	for i := range topology.Subtopologies {
-		for _, name := range sourcesOf(&topology.Subtopologies[i]) {
+		for _, name := range sourceTopicsOf(&topology.Subtopologies[i]) {
 			if count := r.partitionsOf(name); count > 0 {
 				inputs = append(inputs, topologyInput{i, count})
 			}
@@ -138,12 +138,12 @@ func (r *repartitioning) copartition() error {
 			set := &repartitionTopic{}
 			set.parent = set
 			for _, k := range g.SourceTopics {
-				if err := r.join(set, s.SourceTopics[k]); err != nil {
+				if err := r.union(set, s.SourceTopics[k]); err != nil {
 					return err
 				}
 			}
 			for _, k := range g.RepartitionSourceTopics {
-				if err := r.join(set, s.RepartitionSourceTopics[k].Name); err != nil {
+				if err := r.union(set, s.RepartitionSourceTopics[k].Name); err != nil {
 					return err
 				}
 			}
@@ -155,8 +155,8 @@ func (r *repartitioning) copartition() error {
 	return nil
 }
 
-// join adds a topic, and all that are co-partitioned with it already, to the set with this root.
-func (r *repartitioning) join(set *repartitionTopic, name string) error {
+// union adds a topic, and all that are co-partitioned with it already, to the set with this root.
+func (r *repartitioning) union(set *repartitionTopic, name string) error {
 	required, by := r.partitionsOf(name), name
 	if t := r.topics.At(name); t != nil && !t.isExplicit() {
 		other := t.root()

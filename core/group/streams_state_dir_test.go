@@ -2,48 +2,48 @@ package group
 
 import "testing"
 
-// sharesFolder has a task move to a process whose other thread keeps a copy of the task's state, and takes its time to close it. It says whether
+// sharesStateDir has a task move to a process whose other thread keeps a copy of the task's state, and takes its time to close it. It says whether
 // both threads have the task at once: the process has one folder for it.
-func sharesFolder(t *testing.T) bool {
-	w := newWorld(t, func(s *Settings) { s.Streams.StandbysOf = func(string) int { return 1 } })
-	w.make("lines", 1)
-	one, two, three := &thread{w: w, id: "one", process: "p"}, &thread{w: w, id: "two", process: "q"}, &thread{w: w, id: "three", process: "q"}
+func sharesStateDir(t *testing.T) bool {
+	w := newHarness(t, func(s *Settings) { s.Streams.StandbysOf = func(string) int { return 1 } })
+	w.setPartitions("lines", 1)
+	one, two, three := &streamThread{h: w, id: "one", process: "p"}, &streamThread{h: w, id: "two", process: "q"}, &streamThread{h: w, id: "three", process: "q"}
 	one.isTable, two.isTable, three.isTable = true, true, true
 	for range 5 {
-		for _, c := range []*thread{one, two, three} {
-			c.act(false)
+		for _, c := range []*streamThread{one, two, three} {
+			c.poll(false)
 		}
 	}
-	if len(two.has) != 2 || len(three.has) > 0 {
-		t.Fatalf("the threads have %v and %v", two.has, three.has)
+	if len(two.assigned) != 2 || len(three.assigned) > 0 {
+		t.Fatalf("the threads have %v and %v", two.assigned, three.assigned)
 	}
 	two.slow = true
 	one.leave()
 	for range 3 {
-		two.act(false)
-		three.act(false)
+		two.poll(false)
+		three.poll(false)
 	}
-	at := three.told
-	for _, has := range two.has {
+	at := three.target
+	for _, has := range two.assigned {
 		for _, gets := range at {
-			if has.spot == gets.spot {
+			if has.taskID == gets.taskID {
 				return true
 			}
 		}
 	}
 	two.slow = false
 	for range 3 {
-		two.act(false)
-		three.act(false)
+		two.poll(false)
+		three.poll(false)
 	}
-	if len(three.has) != 1 {
-		t.Errorf("when the copy is closed, the other thread has %v", three.has)
+	if len(three.assigned) != 1 {
+		t.Errorf("when the copy is closed, the other thread has %v", three.assigned)
 	}
 	return false
 }
 
 func TestACopyIsClosedBeforeItsTaskMovesThere(t *testing.T) {
-	if sharesFolder(t) {
+	if sharesStateDir(t) {
 		t.Error("two threads of a process have a task at once")
 	}
 }

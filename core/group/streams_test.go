@@ -12,21 +12,21 @@ import (
 	"barnabas/core/protocol"
 )
 
-// thread is a thread of a Kafka Streams application. It counts words: subtopology 0 writes to a topic that subtopology 1 reads, and that has a
+// streamThread is a thread of a Kafka Streams application. It counts words: subtopology 0 writes to a topic that subtopology 1 reads, and that has a
 // state.
-type thread struct {
-	w       *world
-	id      string
-	process string
-	epoch   int32
-	version int32 // of the topology
-	has     taskSet
-	told    taskSet
-	slow    bool // it takes its time to give up tasks
-	full    bool // it says everything anew, since an answer was lost
-	sent    taskSet
-	status  []int8
-	isTable bool // subtopology 0 is stateful too
+type streamThread struct {
+	h                *harness
+	id               string
+	process          string
+	epoch            int32
+	topologyEpoch    int32 // of the topology
+	assigned         taskSet
+	target           taskSet
+	slow             bool // it takes its time to give up tasks
+	sendsFullRequest bool // it says everything anew, since an answer was lost
+	reported         taskSet
+	status           []int8
+	isTable          bool // subtopology 0 is stateful too
 }
 
 func wordCount(version int32) *protocol.StreamsGroupHeartbeatTopology {
@@ -39,81 +39,81 @@ func wordCount(version int32) *protocol.StreamsGroupHeartbeatTopology {
 	}}
 }
 
-func (c *thread) act(lost bool) {
+func (c *streamThread) poll(lost bool) {
 	if !c.slow {
-		c.has = c.told
+		c.assigned = c.target
 	}
 	r := protocol.NewStreamsGroupHeartbeatRequest()
 	if c.epoch == 0 {
-		r.Topology, r.RebalanceTimeoutMs, r.ProcessId = wordCount(c.version), 5000, protocol.String(c.process)
+		r.Topology, r.RebalanceTimeoutMs, r.ProcessId = wordCount(c.topologyEpoch), 5000, protocol.String(c.process)
 		if c.isTable {
 			r.Topology.Subtopologies[0].StateChangelogTopics = []protocol.StreamsGroupHeartbeatTopicInfo{{Name: "lines"}}
 		}
 	}
-	if c.epoch == 0 || c.full || !c.has.isSame(c.sent) {
-		rows := func(r role) []protocol.StreamsGroupHeartbeatRequestTaskIds {
+	if c.epoch == 0 || c.sendsFullRequest || !c.assigned.equal(c.reported) {
+		rows := func(r taskRole) []protocol.StreamsGroupHeartbeatRequestTaskIds {
 			all := []protocol.StreamsGroupHeartbeatRequestTaskIds{}
-			forEachSubtopology(c.has, r, func(subtopology string, partitions, _ []int32) {
+			forEachSubtopology(c.assigned, r, func(subtopology string, partitions, _ []int32) {
 				all = append(all, protocol.StreamsGroupHeartbeatRequestTaskIds{SubtopologyId: subtopology, Partitions: partitions})
 			})
 			return all
 		}
 		r.ActiveTasks, r.StandbyTasks, r.WarmupTasks = rows(roleActive), rows(roleStandby), rows(roleWarmup)
 	}
-	sent := c.has
-	c.send(r, func(answer *protocol.StreamsGroupHeartbeatResponse) {
+	sent := c.assigned
+	c.send(r, func(response *protocol.StreamsGroupHeartbeatResponse) {
 		switch {
 		case lost:
-			c.full = true
-		case answer.ErrorCode == protocol.ErrUnknownMemberId, answer.ErrorCode == protocol.ErrFencedMemberEpoch:
-			c.epoch, c.has, c.told, c.sent, c.full = 0, nil, nil, nil, false
-		case answer.ErrorCode != protocol.ErrNone:
-			c.w.t.Fatalf("%s got %s", c.id, answer.ErrorMessage.Value)
+			c.sendsFullRequest = true
+		case response.ErrorCode == protocol.ErrUnknownMemberId, response.ErrorCode == protocol.ErrFencedMemberEpoch:
+			c.epoch, c.assigned, c.target, c.reported, c.sendsFullRequest = 0, nil, nil, nil, false
+		case response.ErrorCode != protocol.ErrNone:
+			c.h.t.Fatalf("%s got %s", c.id, response.ErrorMessage.Value)
 		default:
-			c.epoch, c.sent, c.full, c.status = answer.MemberEpoch, sent, false, nil
-			for _, s := range answer.Status {
+			c.epoch, c.reported, c.sendsFullRequest, c.status = response.MemberEpoch, sent, false, nil
+			for _, s := range response.Status {
 				c.status = append(c.status, s.StatusCode)
 			}
-			if answer.Status == nil {
-				c.w.t.Fatalf("%s is not told of its status", c.id)
+			if response.Status == nil {
+				c.h.t.Fatalf("%s is not told of its status", c.id)
 			}
-			if answer.ActiveTasks != nil {
-				var all []streamTask
-				for r, rows := range [roles][]protocol.StreamsGroupHeartbeatResponseTaskIds{answer.ActiveTasks, answer.StandbyTasks, answer.WarmupTasks} {
+			if response.ActiveTasks != nil {
+				var all []assignedTask
+				for r, rows := range [numRoles][]protocol.StreamsGroupHeartbeatResponseTaskIds{response.ActiveTasks, response.StandbyTasks, response.WarmupTasks} {
 					for _, row := range rows {
-						all = appendTasks(all, role(r), row.SubtopologyId, row.Partitions, nil, 0)
+						all = appendTasks(all, taskRole(r), row.SubtopologyId, row.Partitions, nil, 0)
 					}
 				}
-				c.told = newSortedSet(all)
+				c.target = newSortedSet(all)
 			}
 		}
 	})
 }
 
 // send sends a heartbeat the way core/api does, and has the topics made that are wanted.
-func (c *thread) send(r *protocol.StreamsGroupHeartbeatRequest, then func(*protocol.StreamsGroupHeartbeatResponse)) {
-	w := c.w
+func (c *streamThread) send(r *protocol.StreamsGroupHeartbeatRequest, then func(*protocol.StreamsGroupHeartbeatResponse)) {
+	w := c.h
 	r.GroupId, r.MemberId, r.MemberEpoch = groupID, c.id, c.epoch
-	w.in(func() {
+	w.runStep(func() {
 		if err := w.groups.CheckStreamsHeartbeat(r); err != nil {
 			w.t.Fatalf("%v", err)
 		}
-		if w.groups.KeepStreamsAlive(r, func(answer *protocol.StreamsGroupHeartbeatResponse, _ error) { then(answer) }) {
+		if w.groups.KeepStreamsAlive(r, func(response *protocol.StreamsGroupHeartbeatResponse, _ error) { then(response) }) {
 			return
 		}
 		w.decide(w.groups.StreamsHeartbeatBytes(r), func() {
-			w.groups.StreamsHeartbeat(Client{}, r, func(answer *protocol.StreamsGroupHeartbeatResponse, wanted []protocol.CreatableTopic, _ error) {
-				then(answer)
+			w.groups.StreamsHeartbeat(Client{}, r, func(response *protocol.StreamsGroupHeartbeatResponse, wanted []protocol.CreatableTopic, _ error) {
+				then(response)
 				for _, t := range wanted {
-					w.make(t.Name, t.NumPartitions)
+					w.setPartitions(t.Name, t.NumPartitions)
 				}
 			})
 		})
 	})
 }
 
-func (c *thread) leave() {
-	c.epoch, c.has, c.told = epochLeft, nil, nil
+func (c *streamThread) leave() {
+	c.epoch, c.assigned, c.target = leaveEpoch, nil, nil
 	c.send(protocol.NewStreamsGroupHeartbeatRequest(), func(*protocol.StreamsGroupHeartbeatResponse) {})
 }
 
@@ -122,18 +122,18 @@ func (c *thread) leave() {
 func TestATaskNeverHasTwoOwners(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		atOnce, standbys := rapid.SampledFrom([]int{0, 1000}).Draw(t, "assigned at once"), rapid.IntRange(0, 2).Draw(t, "standbys")
-		w := newWorld(t, func(s *Settings) {
+		w := newHarness(t, func(s *Settings) {
 			s.Streams.AtOnceMax, s.Streams.StandbysOf = atOnce, func(string) int { return standbys }
 		})
-		w.make("lines", 3)
-		var all []*thread
+		w.setPartitions("lines", 3)
+		var all []*streamThread
 		made := 0
 		for range rapid.IntRange(5, 60).Draw(t, "steps") {
 			n := len(all)
 			switch kind := rapid.IntRange(0, 9).Draw(t, "what happens"); {
 			case n == 0 || kind == 0 && n < 6:
 				made++
-				all = append(all, &thread{w: w, id: fmt.Sprintf("t%d", made), process: rapid.SampledFrom([]string{"p", "q", "r"}).Draw(t, "process")})
+				all = append(all, &streamThread{h: w, id: fmt.Sprintf("t%d", made), process: rapid.SampledFrom([]string{"p", "q", "r"}).Draw(t, "process")})
 			case kind == 1: // it dies
 				i := rapid.IntRange(0, n-1).Draw(t, "thread")
 				all = slices.Delete(all, i, i+1)
@@ -144,36 +144,36 @@ func TestATaskNeverHasTwoOwners(t *testing.T) {
 			case kind == 3:
 				all[rapid.IntRange(0, n-1).Draw(t, "thread")].slow = rapid.Bool().Draw(t, "slow")
 			case kind == 4:
-				w.pass(time.Duration(rapid.IntRange(1, 4000).Draw(t, "ms")) * time.Millisecond)
+				w.advance(time.Duration(rapid.IntRange(1, 4000).Draw(t, "ms")) * time.Millisecond)
 			default:
-				all[rapid.IntRange(0, n-1).Draw(t, "thread")].act(kind == 5)
+				all[rapid.IntRange(0, n-1).Draw(t, "thread")].poll(kind == 5)
 			}
 			checkTasks(w, all)
 		}
 		for range 60 {
 			for _, c := range all {
 				c.slow = false
-				c.act(false)
+				c.poll(false)
 			}
-			w.pass(time.Second)
+			w.advance(time.Second)
 			checkTasks(w, all)
 		}
-		restingTasks(w, all, standbys)
+		checkConvergedTasks(w, all, standbys)
 	})
 }
 
-func checkTasks(w *world, all []*thread) {
-	owner, within := make(map[spot]string), make(map[string]string)
+func checkTasks(w *harness, all []*streamThread) {
+	owner, within := make(map[taskID]string), make(map[string]string)
 	for _, c := range all {
-		for _, t := range c.has {
-			if other := owner[t.spot]; t.role == roleActive && other != "" {
-				w.t.Fatalf("%s and %s both work on %v\n%s", other, c.id, t.spot, dump(w.groups))
+		for _, t := range c.assigned {
+			if other := owner[t.taskID]; t.role == roleActive && other != "" {
+				w.t.Fatalf("%s and %s both work on %v\n%s", other, c.id, t.taskID, dump(w.groups))
 			} else if t.role == roleActive {
-				owner[t.spot] = c.id
+				owner[t.taskID] = c.id
 			}
-			at := fmt.Sprint(c.process, t.spot)
+			at := fmt.Sprint(c.process, t.taskID)
 			if other := within[at]; other != "" {
-				w.t.Fatalf("%s and %s of process %s both have %v\n%s", other, c.id, c.process, t.spot, dump(w.groups))
+				w.t.Fatalf("%s and %s of process %s both have %v\n%s", other, c.id, c.process, t.taskID, dump(w.groups))
 			}
 			within[at] = c.id
 		}
@@ -186,76 +186,76 @@ func checkTasks(w *world, all []*thread) {
 	}
 }
 
-func restingTasks(w *world, all []*thread, standbys int) {
+func checkConvergedTasks(w *harness, all []*streamThread, standbys int) {
 	if len(all) == 0 {
 		return
 	}
-	least, most, active, copies, processes := 1000, 0, 0, 0, make(map[string]bool)
+	lowest, highest, active, copies, processes := 1000, 0, 0, 0, make(map[string]bool)
 	for _, c := range all {
 		n := 0
-		for _, t := range c.has {
+		for _, t := range c.assigned {
 			if t.role == roleActive {
 				n++
 			} else {
 				copies++
 			}
 		}
-		least, most, active = min(least, n), max(most, n), active+n
+		lowest, highest, active = min(lowest, n), max(highest, n), active+n
 		processes[c.process] = true
-		if len(c.status) > 0 || !c.has.isSame(c.told) {
+		if len(c.status) > 0 || !c.assigned.equal(c.target) {
 			w.t.Fatalf("%s does not come to rest: status %v\n%s", c.id, c.status, dump(w.groups))
 		}
 	}
-	if want := 3 * min(standbys, len(processes)-1); active != 6 || most-least > 1 || copies != want {
-		w.t.Fatalf("%d tasks are worked on, by members with %d to %d each, and there are %d copies, not %d\n%s", active, least, most, copies, want, dump(w.groups))
+	if want := 3 * min(standbys, len(processes)-1); active != 6 || highest-lowest > 1 || copies != want {
+		w.t.Fatalf("%d tasks are worked on, by members with %d to %d each, and there are %d copies, not %d\n%s", active, lowest, highest, copies, want, dump(w.groups))
 	}
 }
 
 // The first members wait for more, and learn why. Topics between subtopologies are made with the partitions that they need.
 func TestAnApplicationStarts(t *testing.T) {
-	w := newWorld(t, func(s *Settings) { s.Streams.DelayOf = func(string) time.Duration { return 3 * time.Second } })
-	one, two := &thread{w: w, id: "one", process: "p"}, &thread{w: w, id: "two", process: "q"}
-	one.act(false)
-	if !slices.Equal(one.status, []int8{statusMissingSources, statusAssignmentDelays}) {
+	w := newHarness(t, func(s *Settings) { s.Streams.DelayOf = func(string) time.Duration { return 3 * time.Second } })
+	one, two := &streamThread{h: w, id: "one", process: "p"}, &streamThread{h: w, id: "two", process: "q"}
+	one.poll(false)
+	if !slices.Equal(one.status, []int8{statusMissingSourceTopics, statusAssignmentDelayed}) {
 		t.Errorf("without its topic, the application is told %v", one.status)
 	}
-	w.make("lines", 4)
-	one.act(false)
-	if !slices.Equal(one.status, []int8{statusMissingInternal, statusAssignmentDelays}) || w.topics.At("words") != 4 || w.topics.At("counts") != 4 {
+	w.setPartitions("lines", 4)
+	one.poll(false)
+	if !slices.Equal(one.status, []int8{statusMissingInternalTopics, statusAssignmentDelayed}) || w.topics.At("words") != 4 || w.topics.At("counts") != 4 {
 		t.Errorf("with its topic, it is told %v, and there are topics %v", one.status, w.topics.Keys())
 	}
-	one.act(false)
-	two.act(false)
-	if !slices.Equal(one.status, []int8{statusAssignmentDelays}) || len(one.told) > 0 {
-		t.Errorf("with all topics, it is told %v, and has tasks %v", one.status, one.told)
+	one.poll(false)
+	two.poll(false)
+	if !slices.Equal(one.status, []int8{statusAssignmentDelayed}) || len(one.target) > 0 {
+		t.Errorf("with all topics, it is told %v, and has tasks %v", one.status, one.target)
 	}
-	w.pass(3 * time.Second)
-	one.act(false)
-	two.act(false)
-	if len(one.told) != 4 || len(two.told) != 4 {
-		t.Errorf("the members have %d and %d tasks", len(one.told), len(two.told))
+	w.advance(3 * time.Second)
+	one.poll(false)
+	two.poll(false)
+	if len(one.target) != 4 || len(two.target) != 4 {
+		t.Errorf("the members have %d and %d tasks", len(one.target), len(two.target))
 	}
-	w.make("lines", 5)
-	if one.act(false); !slices.Contains(one.status, statusWrongPartitions) {
+	w.setPartitions("lines", 5)
+	if one.poll(false); !slices.Contains(one.status, statusIncorrectlyPartitionedTopics) {
 		t.Errorf("after its topic has grown, it is told %v", one.status)
 	}
 }
 
 // A new version of an application takes the place of the last one when that has ended, and goes on at its offsets. Before, it is refused.
 func TestANewTopology(t *testing.T) {
-	w := newWorld(t)
-	w.make("lines", 1)
-	one := &thread{w: w, id: "one", process: "p"}
+	w := newHarness(t)
+	w.setPartitions("lines", 1)
+	one := &streamThread{h: w, id: "one", process: "p"}
 	for range 3 {
-		one.act(false)
+		one.poll(false)
 	}
 	r := protocol.NewStreamsGroupHeartbeatRequest()
-	next := &thread{w: w, id: "next", process: "p"}
+	next := &streamThread{h: w, id: "next", process: "p"}
 	r.Topology, r.RebalanceTimeoutMs, r.ProcessId = wordCount(0), 5000, protocol.String("p")
 	r.Topology.Subtopologies[1].StateChangelogTopics[0].Name = "sums"
 	r.ActiveTasks, r.StandbyTasks, r.WarmupTasks = []protocol.StreamsGroupHeartbeatRequestTaskIds{}, []protocol.StreamsGroupHeartbeatRequestTaskIds{}, []protocol.StreamsGroupHeartbeatRequestTaskIds{}
 	try := func() (code protocol.Error) {
-		next.send(r, func(answer *protocol.StreamsGroupHeartbeatResponse) { code = answer.ErrorCode })
+		next.send(r, func(response *protocol.StreamsGroupHeartbeatResponse) { code = response.ErrorCode })
 		return code
 	}
 	if got := try(); got != protocol.ErrInvalidRequest {
@@ -268,7 +268,7 @@ func TestANewTopology(t *testing.T) {
 }
 
 func TestWhichStreamsHeartbeatsAreRefused(t *testing.T) {
-	w := newWorld(t)
+	w := newHarness(t)
 	none := []protocol.StreamsGroupHeartbeatRequestTaskIds{}
 	for name, c := range map[string]struct {
 		want   protocol.Error
@@ -312,7 +312,7 @@ func TestWhichStreamsHeartbeatsAreRefused(t *testing.T) {
 		c.change(r)
 		code := protocol.ErrNone
 		if err := w.groups.CheckStreamsHeartbeat(r); err != nil {
-			code, _ = refusal(err)
+			code, _ = errorCodeAndMessage(err)
 		}
 		if code != c.want {
 			t.Errorf("%s: %s, not %s", name, code, c.want)
@@ -321,16 +321,16 @@ func TestWhichStreamsHeartbeatsAreRefused(t *testing.T) {
 }
 
 func TestAMemberThatLeavesMayEndTheApplication(t *testing.T) {
-	w := newWorld(t)
-	w.make("words", 2)
-	stays, leaves := &thread{w: w, id: "stays"}, &thread{w: w, id: "leaves"}
-	stays.joinReading("words")
-	leaves.joinReading("words")
-	leaves.epoch = epochLeft
+	w := newHarness(t)
+	w.setPartitions("words", 2)
+	stays, leaves := &streamThread{h: w, id: "stays"}, &streamThread{h: w, id: "leaves"}
+	stays.joinWithSources("words")
+	leaves.joinWithSources("words")
+	leaves.epoch = leaveEpoch
 	leaves.send(&protocol.StreamsGroupHeartbeatRequest{ShutdownApplication: true}, func(*protocol.StreamsGroupHeartbeatResponse) {})
-	stays.send(protocol.NewStreamsGroupHeartbeatRequest(), func(answer *protocol.StreamsGroupHeartbeatResponse) {
-		if len(answer.Status) != 1 || answer.Status[0].StatusCode != statusShutdown {
-			t.Errorf("the member that stays is told %+v", answer.Status)
+	stays.send(protocol.NewStreamsGroupHeartbeatRequest(), func(response *protocol.StreamsGroupHeartbeatResponse) {
+		if len(response.Status) != 1 || response.Status[0].StatusCode != statusShutdownApplication {
+			t.Errorf("the member that stays is told %+v", response.Status)
 		}
 	})
 }
@@ -338,14 +338,14 @@ func TestAMemberThatLeavesMayEndTheApplication(t *testing.T) {
 // The previous epoch is for a member that missed a response. It ends when the member has used the
 // current one and its assignment has changed since.
 func TestPreviousStreamsEpochEnds(t *testing.T) {
-	w := newWorld(t)
-	w.make("lines", 1)
-	one := &thread{w: w, id: "one", process: "p"}
-	one.act(false)
+	w := newHarness(t)
+	w.setPartitions("lines", 1)
+	one := &streamThread{h: w, id: "one", process: "p"}
+	one.poll(false)
 	previous := one.epoch
-	one.act(false)
-	w.make("lines", 0)
-	one.act(false)
+	one.poll(false)
+	w.setPartitions("lines", 0)
+	one.poll(false)
 	m := streamsJoin(nil)
 	m.MemberId, m.MemberEpoch = one.id, previous
 	if code := w.streamsHeartbeat(m).ErrorCode; code != protocol.ErrFencedMemberEpoch {

@@ -9,8 +9,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// topologyOf returns a topology as the log keeps it.
-func topologyOf(m *protocol.StreamsGroupHeartbeatTopology) *protocol.StreamsGroupTopologyValue {
+// topologyRecord returns a topology as the log keeps it.
+func topologyRecord(m *protocol.StreamsGroupHeartbeatTopology) *protocol.StreamsGroupTopologyValue {
 	infos := func(rows []protocol.StreamsGroupHeartbeatTopicInfo) (all []protocol.StreamsGroupTopologyTopicInfo) {
 		for i := range rows {
 			row := protocol.StreamsGroupTopologyTopicInfo{
@@ -47,49 +47,49 @@ func topologyOf(m *protocol.StreamsGroupHeartbeatTopology) *protocol.StreamsGrou
 
 // checkTopology says whether the topology can be served. Errors: STREAMS_INVALID_TOPOLOGY, INVALID_REQUEST.
 func checkTopology(v *protocol.StreamsGroupTopologyValue) error {
-	bad := func(text string, args ...any) error {
+	invalid := func(text string, args ...any) error {
 		return fmt.Errorf("%w: "+text, append([]any{protocol.ErrStreamsInvalidTopology}, args...)...)
 	}
 	for i := range v.Subtopologies {
 		s := &v.Subtopologies[i]
 		if i > 0 && v.Subtopologies[i-1].SubtopologyId == s.SubtopologyId {
-			return bad("subtopology %q comes twice", s.SubtopologyId)
+			return invalid("subtopology %q comes twice", s.SubtopologyId)
 		}
 		if len(s.SourceTopicRegex) > 0 {
 			return fmt.Errorf("%w: topics are read by regular expression, which streams groups can't do yet", protocol.ErrInvalidRequest)
 		}
-		names := sourcesOf(s)
+		names := sourceTopicsOf(s)
 		if len(names) == 0 {
-			return bad("subtopology %q has no source topic", s.SubtopologyId)
+			return invalid("subtopology %q has no source topic", s.SubtopologyId)
 		}
 		for _, t := range s.StateChangelogTopics {
 			names = append(names, t.Name)
 		}
 		for _, name := range append(names, s.RepartitionSinkTopics...) {
 			if err := metadata.CheckTopicName(name); err != nil {
-				return bad("%v", err)
+				return invalid("%v", err)
 			}
 			if protocol.IsInternal(name) {
-				return bad("%s is a topic of the brokers", name)
+				return invalid("%s is a topic of the brokers", name)
 			}
 		}
 		for _, t := range s.StateChangelogTopics {
 			if t.Partitions != 0 {
-				return bad("changelog topic %s has as many partitions as there are tasks, and not %d", t.Name, t.Partitions)
+				return invalid("changelog topic %s has as many partitions as there are tasks, and not %d", t.Name, t.Partitions)
 			}
 		}
 		for _, g := range s.CopartitionGroups {
-			if !areWithin(g.SourceTopics, len(s.SourceTopics)) || !areWithin(g.RepartitionSourceTopics, len(s.RepartitionSourceTopics)) {
-				return bad("subtopology %q has no such topics as are to have the same partitions", s.SubtopologyId)
+			if !indexesInRange(g.SourceTopics, len(s.SourceTopics)) || !indexesInRange(g.RepartitionSourceTopics, len(s.RepartitionSourceTopics)) {
+				return invalid("subtopology %q has no such topics as are to have the same partitions", s.SubtopologyId)
 			}
 		}
 	}
 	if err := newRepartitioning(v, func(string) int32 { return 1 }).checkDerived(); err != nil {
-		return bad("%v", err)
+		return invalid("%v", err)
 	}
 	return nil
 }
 
-func areWithin(numbers []int16, n int) bool {
+func indexesInRange(numbers []int16, n int) bool {
 	return !slices.ContainsFunc(numbers, func(i int16) bool { return i < 0 || int(i) >= n })
 }

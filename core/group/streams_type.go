@@ -7,18 +7,18 @@ import (
 
 // What a streams group is among the kinds of groups.
 
-func (c *streams) names() (kind, protocolType, state string) {
-	return typeStreams, typeStreams, c.standing()
+func (c *streamsGroup) listing() (kind, protocolType, state string) {
+	return typeStreams, typeStreams, c.state()
 }
 
-// standing returns Kafka's name of where the group stands.
-func (c *streams) standing() string {
+// state returns Kafka's name of where the group stands.
+func (c *streamsGroup) state() string {
 	switch {
 	case c.members.Len() == 0:
 		return "Empty"
 	case !c.isValidated():
 		return "NotReady"
-	case c.epoch > c.targetEpoch:
+	case c.epoch > c.assignmentEpoch:
 		return "Assigning"
 	}
 	for _, m := range c.members.All {
@@ -30,42 +30,44 @@ func (c *streams) standing() string {
 }
 
 // isValidated reports whether all topics of the topology were in order at the last heartbeat.
-func (c *streams) isValidated() bool { return c.topology != nil && c.validated == c.topology.Epoch }
-
-func (c *streams) size() int { return c.members.Len() }
-
-func (c *streams) isIdle() bool { return c.members.Len() == 0 }
-
-func (c *streams) mayGiveWay() bool { return true }
-
-func (c *streams) epochNow() int32 { return c.epoch }
-
-// isGone says whether the log keeps nothing of the group any more.
-func (c *streams) isGone() bool {
-	return !c.written && !c.targetWritten && c.topology == nil && c.members.Len() == 0
+func (c *streamsGroup) isValidated() bool {
+	return c.topology != nil && c.validatedTopologyEpoch == c.topology.Epoch
 }
 
-// unreadSince: while the application runs, all that its topology reads counts as read.
-func (c *streams) unreadSince(topic string, committed int64) (since int64, unread bool) {
-	return committed, !c.reads(topic)
+func (c *streamsGroup) numMembers() int { return c.members.Len() }
+
+func (c *streamsGroup) isDeletable() bool { return c.members.Len() == 0 }
+
+func (c *streamsGroup) canChangeType() bool { return true }
+
+func (c *streamsGroup) groupEpoch() int32 { return c.epoch }
+
+// hasNoRecords says whether the log keeps nothing of the group any more.
+func (c *streamsGroup) hasNoRecords() bool {
+	return !c.hasMetadataRecord && !c.hasTargetRecord && c.topology == nil && c.members.Len() == 0
 }
 
-func (c *streams) committer(version int16, m *protocol.OffsetCommitRequest) (committer, error) {
+// retentionStart: while the application runs, all that its topology reads counts as read.
+func (c *streamsGroup) retentionStart(topic string, committed int64) (since int64, canExpire bool) {
+	return committed, !c.isSubscribedTo(topic)
+}
+
+func (c *streamsGroup) validateOffsetCommit(version int16, m *protocol.OffsetCommitRequest) (commitValidator, error) {
 	if m.GenerationIdOrMemberEpoch < 0 && c.members.Len() == 0 {
 		return nil, nil
 	}
-	if version < memberEpochSince && c.members.At(m.MemberId) != nil {
+	if version < offsetCommitMemberEpochVersion && c.members.At(m.MemberId) != nil {
 		return nil, protocol.ErrUnsupportedVersion
 	}
-	return c.speaksFor(m.MemberId, m.GenerationIdOrMemberEpoch)
+	return c.commitValidatorFor(m.MemberId, m.GenerationIdOrMemberEpoch)
 }
 
-func (c *streams) mayCommitWithin(m *protocol.TxnOffsetCommitRequest) (committer, error) {
-	return c.speaksFor(m.MemberId, m.GenerationId)
+func (c *streamsGroup) validateTxnOffsetCommit(m *protocol.TxnOffsetCommitRequest) (commitValidator, error) {
+	return c.commitValidatorFor(m.MemberId, m.GenerationId)
 }
 
-// speaksFor returns the member, for what it commits in an epoch that it has come to.
-func (c *streams) speaksFor(id string, epoch int32) (committer, error) {
+// commitValidatorFor returns the member, for what it commits in an epoch that it has come to.
+func (c *streamsGroup) commitValidatorFor(id string, epoch int32) (commitValidator, error) {
 	m := c.members.At(id)
 	switch {
 	case m == nil:
@@ -73,17 +75,17 @@ func (c *streams) speaksFor(id string, epoch int32) (committer, error) {
 	case epoch > m.epoch:
 		return nil, protocol.ErrStaleMemberEpoch
 	}
-	return &streamsCommitter{c, m}, nil
+	return &streamsCommitValidator{c, m}, nil
 }
 
-// streamsCommitter is a member that commits offsets.
-type streamsCommitter struct {
-	group  *streams
+// streamsCommitValidator is a member that commits offsets.
+type streamsCommitValidator struct {
+	group  *streamsGroup
 	member *streamsMember
 }
 
-// mayCommit: in an earlier epoch a member may commit what it has worked on ever since. Nobody else can have committed meanwhile.
-func (s *streamsCommitter) mayCommit(epoch int32, topic protocol.UUID, partition int32) protocol.Error {
+// validateCommit: in an earlier epoch a member may commit what it has worked on ever since. Nobody else can have committed meanwhile.
+func (s *streamsCommitValidator) validateCommit(epoch int32, topic protocol.UUID, partition int32) protocol.Error {
 	if mutant.On(mutant.FormerOwnerCommits) {
 		return protocol.ErrNone
 	}
@@ -92,7 +94,7 @@ func (s *streamsCommitter) mayCommit(epoch int32, topic protocol.UUID, partition
 	}
 	for _, has := range []taskSet{s.member.assigned, s.member.revoking} {
 		for _, t := range has {
-			if t.role == roleActive && t.partition == partition && epoch >= t.since && s.group.arrange().reads(t.subtopology, topic) {
+			if t.role == roleActive && t.partition == partition && epoch >= t.assignmentEpoch && s.group.configureTopology().hasSourceTopic(t.subtopology, topic) {
 				return protocol.ErrNone
 			}
 		}
@@ -100,7 +102,7 @@ func (s *streamsCommitter) mayCommit(epoch int32, topic protocol.UUID, partition
 	return protocol.ErrStaleMemberEpoch
 }
 
-func (c *streams) mayFetch(m *protocol.OffsetFetchRequestGroup) protocol.Error {
+func (c *streamsGroup) validateOffsetFetch(m *protocol.OffsetFetchRequestGroup) protocol.Error {
 	if !m.MemberId.Valid && m.MemberEpoch < 0 {
 		return protocol.ErrNone
 	}
@@ -114,4 +116,4 @@ func (c *streams) mayFetch(m *protocol.OffsetFetchRequestGroup) protocol.Error {
 	return protocol.ErrNone
 }
 
-func (c *streams) mayDeleteOffsets() protocol.Error { return protocol.ErrNone }
+func (c *streamsGroup) validateOffsetDelete() protocol.Error { return protocol.ErrNone }

@@ -6,28 +6,28 @@ import (
 	"barnabas/core/task"
 )
 
-// alarm calls a function once, after a while, as a decision of its own. A decision may have to wait for room in the journal. An alarm
+// timer calls a function once, after a while, as a decision of its own. A decision may have to wait for room in the journal. An alarm
 // that was set anew or stopped meanwhile does nothing then.
-type alarm struct{ timer *task.Timer }
+type timer struct{ pending *task.Timer }
 
 // set has f called after d. What the alarm was set for before is forgotten.
-func (a *alarm) set(host Host, d time.Duration, f func()) {
+func (a *timer) set(host Host, d time.Duration, f func()) {
 	a.stop()
-	var mine *task.Timer
-	mine = host.At(host.Now().Add(d), func() {
-		if a.timer == mine {
-			a.timer = nil
+	var armed *task.Timer
+	armed = host.At(host.Now().Add(d), func() {
+		if a.pending == armed {
+			a.pending = nil
 			f()
 		}
 	})
-	a.timer = mine
+	a.pending = armed
 }
 
 // isSet says whether the alarm waits.
-func (a *alarm) isSet() bool { return a.timer != nil }
+func (a *timer) isSet() bool { return a.pending != nil }
 
 // stop forgets what the alarm was set for.
-func (a *alarm) stop() {
-	a.timer.Stop()
-	a.timer = nil
+func (a *timer) stop() {
+	a.pending.Stop()
+	a.pending = nil
 }

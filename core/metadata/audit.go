@@ -51,14 +51,14 @@ func (k *Kept) audit(a *assert.Audit) {
 	fresh := quota.Limits{}
 	for _, m := range k.Quotas.All {
 		kind, isKnown := quota.KindOf(m.Key)
-		of, isClient := LimitedBy(m.Entity)
+		entity, isClient := LimitedBy(m.Entity)
 		if !isKnown || !isClient || !quota.IsAboveZero(m.Value) {
 			continue
 		}
-		if rate := quota.RateOf(m.Value); !k.Limits.Is(kind, of, rate) {
+		if rate := quota.RateOf(m.Value); !k.Limits.Is(kind, entity, rate) {
 			a.Wrong("the quota %s of %s does not hold", m.Key, QuotaName(m.Entity))
 		} else {
-			fresh.Set(kind, of, rate)
+			fresh.Set(kind, entity, rate)
 		}
 	}
 	k.Limits.Audit(a, &fresh)

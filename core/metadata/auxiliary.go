@@ -31,8 +31,8 @@ type Kept struct {
 	usersChanged  bool
 	quotasChanged bool
 
-	lives    ordered.Map[string, int64] // see Life
-	lifeLast int64
+	userGenerations    ordered.Map[string, int64] // see Life
+	lastUserGeneration int64
 }
 
 // TakeRulesChanged says whether ACLs came or went since the last call.
@@ -92,7 +92,7 @@ func (k *Kept) apply(m protocol.Message) (known bool, err error) {
 	return true, nil
 }
 
-func credential(mechanism int8, user string) string { return fmt.Sprintf("%d:%s", mechanism, user) }
+func credentialKey(mechanism int8, user string) string { return fmt.Sprintf("%d:%s", mechanism, user) }
 
 // String says what is kept and may have no effect here, or nothing.
 func (k *Kept) String() string { return k.Idle(false) }
@@ -109,7 +109,7 @@ func (k *Kept) Idle(hasAuthorizer bool) string {
 		name  string
 	}{
 		{acls, "ACLs"},
-		{k.idleQuotas(), "quotas of IP addresses"},
+		{k.unenforcedQuotas(), "quotas of IP addresses"},
 		{k.Tokens.Len(), "delegation tokens"},
 	} {
 		if row.count > 0 {

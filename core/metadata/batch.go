@@ -10,16 +10,16 @@ import (
 
 // transaction is a metadata transaction that is open (KIP-868): its records count together when it ends, or never. Only Apache
 // Kafka writes them, when a cluster begins.
-type transaction struct{ records []pending }
+type transaction struct{ records []pendingRecord }
 
-type pending struct {
+type pendingRecord struct {
 	record protocol.Record
 	offset record.Offset
 }
 
 // InTransaction says that the log ends in the middle of a metadata transaction. Whoever leads then must abort it, as nobody can
 // end it any more.
-func (i *Image) InTransaction() bool { return i.open != nil }
+func (i *Image) InTransaction() bool { return i.openTxn != nil }
 
 // ApplyBatch applies the records of one whole batch of the metadata log. Control batches count for their offsets only.
 func (i *Image) ApplyBatch(batch []byte) error {
@@ -45,25 +45,25 @@ func (i *Image) applyRecords(batch []byte, h *record.Header) error {
 		if err != nil {
 			return fmt.Errorf("offset %d: %w", h.BaseOffset+record.Offset(r.OffsetDelta), err)
 		}
-		return i.take(m, h.BaseOffset+record.Offset(r.OffsetDelta))
+		return i.applyOrBuffer(m, h.BaseOffset+record.Offset(r.OffsetDelta))
 	})
 }
 
-// take applies a record, or keeps it until its transaction ends.
-func (i *Image) take(r protocol.Record, offset record.Offset) error {
+// applyOrBuffer applies a record, or keeps it until its transaction ends.
+func (i *Image) applyOrBuffer(r protocol.Record, offset record.Offset) error {
 	switch r.Message.(type) {
 	case *protocol.BeginTransactionRecord:
-		if i.open != nil {
+		if i.openTxn != nil {
 			return fmt.Errorf("a metadata transaction begins at offset %d in the middle of another", offset)
 		}
-		i.open = &transaction{}
+		i.openTxn = &transaction{}
 		return nil
 	case *protocol.EndTransactionRecord:
-		if i.open == nil {
+		if i.openTxn == nil {
 			return fmt.Errorf("a metadata transaction ends at offset %d, and none is open", offset)
 		}
-		records := i.open.records
-		i.open = nil
+		records := i.openTxn.records
+		i.openTxn = nil
 		for _, p := range records {
 			if err := i.Apply(p.record, p.offset); err != nil {
 				return err
@@ -71,14 +71,14 @@ func (i *Image) take(r protocol.Record, offset record.Offset) error {
 		}
 		return nil
 	case *protocol.AbortTransactionRecord:
-		if i.open == nil {
+		if i.openTxn == nil {
 			return fmt.Errorf("a metadata transaction is aborted at offset %d, and none is open", offset)
 		}
-		i.open = nil
+		i.openTxn = nil
 		return nil
 	}
-	if i.open != nil {
-		i.open.records = append(i.open.records, pending{r, offset})
+	if i.openTxn != nil {
+		i.openTxn.records = append(i.openTxn.records, pendingRecord{r, offset})
 		return nil
 	}
 	return i.Apply(r, offset)
@@ -100,14 +100,14 @@ func (i *Image) Restore(batches [][]byte, end record.Offset) error {
 			return fmt.Errorf("snapshot: %w", err)
 		}
 	}
-	if next.open != nil {
+	if next.openTxn != nil {
 		return errors.New("snapshot: it ends in the middle of a transaction")
 	}
 	for _, t := range i.Topics.All {
 		next.changed = append(next.changed, t.ID)
 	}
 	next.End, next.TopicsEnd, next.brokersChanged = end, end, next.brokersChanged || i.brokersChanged || i.End > 0
-	next.Kept.succeed(&i.Kept)
+	next.Kept.inheritFrom(&i.Kept)
 	*i = next
 	return nil
 }

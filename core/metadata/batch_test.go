@@ -23,7 +23,7 @@ func batchOf(t *testing.T, base record.Offset, messages ...protocol.Message) []b
 	return b.Finish(base)
 }
 
-func named(name string) *protocol.FeatureLevelRecord {
+func featureRecord(name string) *protocol.FeatureLevelRecord {
 	return &protocol.FeatureLevelRecord{Name: name, FeatureLevel: 1}
 }
 
@@ -46,15 +46,15 @@ func TestATransactionCountsWhenItEnds(t *testing.T) {
 			t.Fatalf("features %v, want %v", got, names)
 		}
 	}
-	apply(named("a"), &protocol.BeginTransactionRecord{}, named("b"))
-	apply(named("c"))
+	apply(featureRecord("a"), &protocol.BeginTransactionRecord{}, featureRecord("b"))
+	apply(featureRecord("c"))
 	want("a")
 	if !i.InTransaction() {
 		t.Fatal("a transaction is open")
 	}
-	apply(&protocol.EndTransactionRecord{}, named("d"))
+	apply(&protocol.EndTransactionRecord{}, featureRecord("d"))
 	want("a", "b", "c", "d")
-	apply(&protocol.BeginTransactionRecord{}, named("e"), &protocol.AbortTransactionRecord{}, named("f"))
+	apply(&protocol.BeginTransactionRecord{}, featureRecord("e"), &protocol.AbortTransactionRecord{}, featureRecord("f"))
 	want("a", "b", "c", "d", "f")
 	if i.InTransaction() {
 		t.Fatal("no transaction is open")
@@ -87,7 +87,7 @@ func TestWhatIsNotServedIsKept(t *testing.T) {
 		return m
 	}
 	token := &protocol.DelegationTokenRecord{TokenId: "t"}
-	i := built(
+	i := imageOf(
 		t, acl, scram, quota(false, protocol.String("a")), quota(false, protocol.NullString{}), quota(false, protocol.String("default")),
 		token, &protocol.RegisterControllerRecord{ControllerId: 3}, &protocol.ZkMigrationStateRecord{},
 	)
@@ -112,7 +112,7 @@ func TestWhatIsNotServedIsKept(t *testing.T) {
 
 // Kafka writes level 0 for a feature that a cluster has given up, or never took up.
 func TestAFeatureAtLevelZeroIsNoFeature(t *testing.T) {
-	i := built(t, named("a"), named("b"), &protocol.FeatureLevelRecord{Name: "a"}, &protocol.FeatureLevelRecord{Name: "c"})
+	i := imageOf(t, featureRecord("a"), featureRecord("b"), &protocol.FeatureLevelRecord{Name: "a"}, &protocol.FeatureLevelRecord{Name: "c"})
 	if i.Features.Len() != 1 || i.Features.At("b") != 1 {
 		t.Errorf("features: %+v", i.Features)
 	}
@@ -121,7 +121,7 @@ func TestAFeatureAtLevelZeroIsNoFeature(t *testing.T) {
 func TestEligibleReplicasAreCleared(t *testing.T) {
 	with := partitionRecord(0)
 	with.EligibleLeaderReplicas = []int32{3}
-	i := built(t, topicRecord(), with, partitionRecord(1), &protocol.ClearElrRecord{TopicName: "other"})
+	i := imageOf(t, topicRecord(), with, partitionRecord(1), &protocol.ClearElrRecord{TopicName: "other"})
 	if p := i.Partition(orders, 0); len(p.ELR) != 1 || p.PartitionEpoch != 9 {
 		t.Errorf("another topic's were cleared: %+v", p)
 	}
@@ -139,16 +139,16 @@ func TestEligibleReplicasAreCleared(t *testing.T) {
 // An image that begins with a snapshot goes on with the log from the snapshot's end.
 func TestAnImageBeginsWithASnapshot(t *testing.T) {
 	i := &Image{}
-	if err := i.Restore([][]byte{batchOf(t, 0, topicRecord(), partitionRecord(0)), batchOf(t, 2, named("a"))}, 100); err != nil {
+	if err := i.Restore([][]byte{batchOf(t, 0, topicRecord(), partitionRecord(0)), batchOf(t, 2, featureRecord("a"))}, 100); err != nil {
 		t.Fatal(err)
 	}
 	if i.End != 100 || i.Partition(orders, 0) == nil || i.Features.At("a") != 1 {
 		t.Errorf("restored %+v", i)
 	}
-	if err := i.ApplyBatch(batchOf(t, 99, named("b"))); err == nil {
+	if err := i.ApplyBatch(batchOf(t, 99, featureRecord("b"))); err == nil {
 		t.Error("a batch below the snapshot's end was applied")
 	}
-	if err := i.ApplyBatch(batchOf(t, 100, named("b"))); err != nil {
+	if err := i.ApplyBatch(batchOf(t, 100, featureRecord("b"))); err != nil {
 		t.Error(err)
 	}
 	if err := i.Restore(nil, 100); err == nil {

@@ -31,7 +31,7 @@ type Image struct {
 	NextProducerID int64
 	Kept           Kept
 
-	open    *transaction // a metadata transaction that has not ended
+	openTxn *transaction // a metadata transaction that has not ended
 	byID    map[protocol.UUID]*Topic
 	changed []protocol.UUID
 
@@ -200,9 +200,9 @@ func (i *Image) Apply(r protocol.Record, offset record.Offset) error {
 	case *protocol.BrokerRegistrationChangeRecord:
 		return i.changeBroker(m)
 	case *protocol.FenceBrokerRecord:
-		return i.fence(m.Id, true)
+		return i.setFenced(m.Id, true)
 	case *protocol.UnfenceBrokerRecord:
-		return i.fence(m.Id, false)
+		return i.setFenced(m.Id, false)
 	case *protocol.ClearElrRecord:
 		i.clearELR(m.TopicName)
 	case *protocol.NoOpRecord:
@@ -375,7 +375,7 @@ func (i *Image) changeBroker(m *protocol.BrokerRegistrationChangeRecord) error {
 	return nil
 }
 
-func (i *Image) fence(id int32, fenced bool) error {
+func (i *Image) setFenced(id int32, fenced bool) error {
 	old, ok := i.Brokers.Get(id)
 	if !ok {
 		return fmt.Errorf("broker %d is fenced or unfenced and is not registered", id)

@@ -21,23 +21,23 @@ func partitionRecord(id int32) *protocol.PartitionRecord {
 	}
 }
 
-func change(set func(*protocol.PartitionChangeRecord)) *protocol.PartitionChangeRecord {
+func changeRecord(set func(*protocol.PartitionChangeRecord)) *protocol.PartitionChangeRecord {
 	m := protocol.NewPartitionChangeRecord()
 	m.TopicId, m.PartitionId = orders, 0
 	set(m)
 	return m
 }
 
-func setting(name string, value protocol.NullString) *protocol.ConfigRecord {
+func configRecord(name string, value protocol.NullString) *protocol.ConfigRecord {
 	return &protocol.ConfigRecord{ResourceType: ResourceTopic, ResourceName: "orders", Name: name, Value: value}
 }
 
-func register(id int32, epoch int64) *protocol.RegisterBrokerRecord {
+func registerRecord(id int32, epoch int64) *protocol.RegisterBrokerRecord {
 	return &protocol.RegisterBrokerRecord{BrokerId: id, BrokerEpoch: epoch, Fenced: true, LogDirs: []protocol.UUID{{7}}}
 }
 
-// built returns the image after the messages.
-func built(t *testing.T, messages ...protocol.Message) *Image {
+// imageOf returns the image after the messages.
+func imageOf(t *testing.T, messages ...protocol.Message) *Image {
 	t.Helper()
 	i := &Image{}
 	for at, m := range messages {
@@ -80,9 +80,9 @@ func TestAPartitionChangesByItsRecords(t *testing.T) {
 		},
 	}
 	for _, c := range cases {
-		i := built(t, topicRecord(), partitionRecord(0))
+		i := imageOf(t, topicRecord(), partitionRecord(0))
 		held := i.Partition(orders, 0)
-		if err := i.Apply(protocol.Record{Message: change(c.change)}, 2); err != nil {
+		if err := i.Apply(protocol.Record{Message: changeRecord(c.change)}, 2); err != nil {
 			t.Fatal(err)
 		}
 		got := i.Partition(orders, 0)
@@ -103,8 +103,8 @@ func TestWhatDoesNotFitIsAnError(t *testing.T) {
 	}{
 		{"the topic is created twice", topicRecord()},
 		{"a partition of no topic", &protocol.PartitionRecord{TopicId: protocol.UUID{2}}},
-		{"a change of no partition", change(func(m *protocol.PartitionChangeRecord) { m.PartitionId = 5 })},
-		{"a change in no topic", change(func(m *protocol.PartitionChangeRecord) { m.TopicId = protocol.UUID{2} })},
+		{"a change of no partition", changeRecord(func(m *protocol.PartitionChangeRecord) { m.PartitionId = 5 })},
+		{"a change in no topic", changeRecord(func(m *protocol.PartitionChangeRecord) { m.TopicId = protocol.UUID{2} })},
 		{"no topic is removed", &protocol.RemoveTopicRecord{TopicId: protocol.UUID{2}}},
 		{"no broker is fenced", &protocol.FenceBrokerRecord{Id: 8}},
 		{"no broker is unfenced", &protocol.UnfenceBrokerRecord{Id: 8}},
@@ -112,7 +112,7 @@ func TestWhatDoesNotFitIsAnError(t *testing.T) {
 		{"no meaning here", &protocol.VotersRecord{}},
 	}
 	for _, c := range cases {
-		i := built(t, topicRecord(), partitionRecord(0))
+		i := imageOf(t, topicRecord(), partitionRecord(0))
 		if err := i.Apply(protocol.Record{Message: c.message}, 2); err == nil {
 			t.Errorf("%s: it was applied", c.name)
 		}
@@ -120,7 +120,7 @@ func TestWhatDoesNotFitIsAnError(t *testing.T) {
 }
 
 func TestATopicGoesWithItsSettings(t *testing.T) {
-	i := built(t, topicRecord(), partitionRecord(0), setting("retention.ms", protocol.String("5")),
+	i := imageOf(t, topicRecord(), partitionRecord(0), configRecord("retention.ms", protocol.String("5")),
 		&protocol.RemoveTopicRecord{TopicId: orders})
 	if i.Topic(orders) != nil || i.Partition(orders, 0) != nil || i.Topics.Len() != 0 || i.Configs.Len() != 0 {
 		t.Error("something of it is left")
@@ -137,7 +137,7 @@ func TestATopicGoesWithItsSettings(t *testing.T) {
 }
 
 func TestSettingsAreSetAndTakenBack(t *testing.T) {
-	i := built(t, setting("a", protocol.String("1")), setting("b", protocol.String("")), setting("a", protocol.String("2")))
+	i := imageOf(t, configRecord("a", protocol.String("1")), configRecord("b", protocol.String("")), configRecord("a", protocol.String("2")))
 	if v, ok := i.Setting("orders", "a"); v != "2" || !ok {
 		t.Errorf("a is %q, %v", v, ok)
 	}
@@ -145,7 +145,7 @@ func TestSettingsAreSetAndTakenBack(t *testing.T) {
 		t.Errorf("b is %q, %v", v, ok)
 	}
 	for _, name := range []string{"a", "b", "never set"} {
-		if err := i.Apply(protocol.Record{Message: setting(name, protocol.NullString{})}, 9); err != nil {
+		if err := i.Apply(protocol.Record{Message: configRecord(name, protocol.NullString{})}, 9); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -155,7 +155,7 @@ func TestSettingsAreSetAndTakenBack(t *testing.T) {
 }
 
 func TestBrokersAreFencedAndReplaced(t *testing.T) {
-	i := built(t, register(1, 10), register(2, 11), &protocol.UnfenceBrokerRecord{Id: 1})
+	i := imageOf(t, registerRecord(1, 10), registerRecord(2, 11), &protocol.UnfenceBrokerRecord{Id: 1})
 	held := i.Brokers.At(1)
 	for _, m := range []protocol.Message{
 		&protocol.BrokerRegistrationChangeRecord{BrokerId: 1, Fenced: 0}, // no change of fencing

@@ -28,9 +28,9 @@ func (k *Kept) TakeQuotasChanged() bool {
 func (k *Kept) setQuota(m *protocol.ClientQuotaRecord) {
 	k.quotasChanged = true
 	kind, isKnown := quota.KindOf(m.Key)
-	of, isClient := LimitedBy(m.Entity)
+	entity, isClient := LimitedBy(m.Entity)
 	if isKnown && isClient {
-		k.Limits.Remove(kind, of)
+		k.Limits.Remove(kind, entity)
 	}
 	if m.Remove {
 		k.Quotas.Delete(QuotaName(m.Entity) + m.Key)
@@ -38,7 +38,7 @@ func (k *Kept) setQuota(m *protocol.ClientQuotaRecord) {
 	}
 	k.Quotas.Set(QuotaName(m.Entity)+m.Key, m)
 	if isKnown && isClient && quota.IsAboveZero(m.Value) {
-		k.Limits.Set(kind, of, quota.RateOf(m.Value))
+		k.Limits.Set(kind, entity, quota.RateOf(m.Value))
 	}
 }
 
@@ -55,11 +55,11 @@ func QuotaName(entity []protocol.QuotaEntity) string {
 	}
 	var name strings.Builder
 	for _, e := range entity {
-		who := "default"
+		label := "default"
 		if e.EntityName.Valid {
-			who = fmt.Sprintf("%q", e.EntityName.Value)
+			label = fmt.Sprintf("%q", e.EntityName.Value)
 		}
-		fmt.Fprintf(&name, "%q %s, ", e.EntityType, who)
+		fmt.Fprintf(&name, "%q %s, ", e.EntityType, label)
 	}
 	return name.String()
 }
@@ -84,10 +84,10 @@ func LimitedBy(entity []protocol.QuotaEntity) (of quota.Entity, isClient bool) {
 }
 
 // ClientQuotas returns how many quotas hold clients back.
-func (k *Kept) ClientQuotas() int { return k.Quotas.Len() - k.idleQuotas() }
+func (k *Kept) ClientQuotas() int { return k.Quotas.Len() - k.unenforcedQuotas() }
 
-// idleQuotas returns how many quotas are kept that have no effect.
-func (k *Kept) idleQuotas() (n int) {
+// unenforcedQuotas returns how many quotas are kept that have no effect.
+func (k *Kept) unenforcedQuotas() (n int) {
 	for _, m := range k.Quotas.All {
 		if _, isClient := LimitedBy(m.Entity); !isClient {
 			n++

@@ -23,35 +23,35 @@ func (k *Kept) setCredential(m *protocol.UserScramCredentialRecord) {
 		serverKey = m.ServerKey
 	}
 	m.Salt, m.StoredKey, m.ServerKey = salt, storedKey, serverKey
-	if mutant.On(mutant.OldPasswordTaken) && k.Credentials.At(credential(m.Mechanism, m.Name)) != nil {
+	if mutant.On(mutant.OldPasswordTaken) && k.Credentials.At(credentialKey(m.Mechanism, m.Name)) != nil {
 		return
 	}
-	k.Credentials.Set(credential(m.Mechanism, m.Name), m)
-	if _, lives := k.lives.Get(credential(m.Mechanism, m.Name)); !lives {
-		k.beginLife(credential(m.Mechanism, m.Name))
+	k.Credentials.Set(credentialKey(m.Mechanism, m.Name), m)
+	if _, exists := k.userGenerations.Get(credentialKey(m.Mechanism, m.Name)); !exists {
+		k.newUserGeneration(credentialKey(m.Mechanism, m.Name))
 	}
 	k.usersChanged = true
 }
 
-func (k *Kept) beginLife(of string) {
-	k.lifeLast++
-	k.lives.Set(of, k.lifeLast)
+func (k *Kept) newUserGeneration(key string) {
+	k.lastUserGeneration++
+	k.userGenerations.Set(key, k.lastUserGeneration)
 }
 
 // Life returns a number that a user keeps with a new password, and that nobody else gets who is called so later. 0: there is no such user.
 func (k *Kept) Life(kind security.Scram, user string) int64 {
-	return k.lives.At(credential(int8(kind), user))
+	return k.userGenerations.At(credentialKey(int8(kind), user))
 }
 
-// succeed takes over the lives of users from what was known before a snapshot. Whoever has another password by now may be somebody else, who got
+// inheritFrom takes over the lives of users from what was known before a snapshot. Whoever has another password by now may be somebody else, who got
 // the name while this broker was away.
-func (k *Kept) succeed(before *Kept) {
-	k.lives, k.lifeLast = ordered.Map[string, int64]{}, before.lifeLast
-	for of, m := range k.Credentials.All {
-		if old, had := before.Credentials.Get(of); had && bytes.Equal(old.StoredKey, m.StoredKey) && bytes.Equal(old.Salt, m.Salt) {
-			k.lives.Set(of, before.lives.At(of))
+func (k *Kept) inheritFrom(before *Kept) {
+	k.userGenerations, k.lastUserGeneration = ordered.Map[string, int64]{}, before.lastUserGeneration
+	for key, m := range k.Credentials.All {
+		if old, had := before.Credentials.Get(key); had && bytes.Equal(old.StoredKey, m.StoredKey) && bytes.Equal(old.Salt, m.Salt) {
+			k.userGenerations.Set(key, before.userGenerations.At(key))
 		} else {
-			k.beginLife(of)
+			k.newUserGeneration(key)
 		}
 	}
 	k.usersChanged, k.rulesChanged = true, true
@@ -59,14 +59,14 @@ func (k *Kept) succeed(before *Kept) {
 }
 
 func (k *Kept) removeCredential(mechanism int8, user string) {
-	k.Credentials.Delete(credential(mechanism, user))
-	k.lives.Delete(credential(mechanism, user))
+	k.Credentials.Delete(credentialKey(mechanism, user))
+	k.userGenerations.Delete(credentialKey(mechanism, user))
 	k.usersChanged = true
 }
 
 // Credential returns what a user's password is checked with, if the user has one of this kind.
 func (k *Kept) Credential(kind security.Scram, user string) (security.Credential, bool) {
-	m, ok := k.Credentials.Get(credential(int8(kind), user))
+	m, ok := k.Credentials.Get(credentialKey(int8(kind), user))
 	if !ok {
 		return security.Credential{}, false
 	}

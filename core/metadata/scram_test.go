@@ -50,7 +50,7 @@ func TestAUserWhoIsMadeAgainIsAnother(t *testing.T) {
 	if third := life(); third == second || third == first || third == 0 {
 		t.Errorf("who is made again is the same: %d, %d, %d", first, second, third)
 	}
-	restore(named("a"))
+	restore(featureRecord("a"))
 	if life() != 0 {
 		t.Error("who is gone in the snapshot is still there")
 	}

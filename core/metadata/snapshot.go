@@ -11,7 +11,7 @@ import (
 // Records returns records that add up to this image when they are applied to an empty one, in Kafka's order. Nothing that a record
 // can say is forgotten: who has only these knows what everybody else knows. Requires: no metadata transaction is open.
 func (i *Image) Records() (records []protocol.Record) {
-	assert.That(i.open == nil, "no records are written in the middle of a metadata transaction")
+	assert.That(i.openTxn == nil, "no records are written in the middle of a metadata transaction")
 	add := func(version int16, m protocol.Message) {
 		records = append(records, protocol.Record{Message: m, Version: version})
 	}
@@ -117,15 +117,15 @@ func (k *Kept) records(add func(int16, protocol.Message)) {
 
 // Copy returns an image that says the same and changes on its own.
 func (i *Image) Copy() *Image {
-	open := i.open
-	i.open = nil
+	open := i.openTxn
+	i.openTxn = nil
 	c := &Image{}
 	for _, r := range i.Records() {
 		err := c.Apply(r, i.End)
 		assert.That(err == nil, "the records of an image fit each other")
 	}
-	if i.open = open; open != nil {
-		c.open = &transaction{records: append([]pending(nil), open.records...)}
+	if i.openTxn = open; open != nil {
+		c.openTxn = &transaction{records: append([]pendingRecord(nil), open.records...)}
 	}
 	c.End, c.changed, c.brokersChanged = i.End, nil, false
 	return c

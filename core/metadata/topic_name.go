@@ -2,13 +2,13 @@ package metadata
 
 import "fmt"
 
-// topicNameMax is the longest topic name: a folder's name must hold it, a dash and a partition number.
-const topicNameMax = 249
+// maxTopicNameLength is the longest topic name: a folder's name must hold it, a dash and a partition number.
+const maxTopicNameLength = 249
 
 // CheckTopicName says what is wrong with a topic's name, as Kafka's rules have it.
 func CheckTopicName(name string) error {
-	if name == "" || name == "." || name == ".." || len(name) > topicNameMax {
-		return fmt.Errorf("topic name %q: want 1 to %d characters, and . and .. are none", name, topicNameMax)
+	if name == "" || name == "." || name == ".." || len(name) > maxTopicNameLength {
+		return fmt.Errorf("topic name %q: want 1 to %d characters, and . and .. are none", name, maxTopicNameLength)
 	}
 	for _, r := range name {
 		if !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '.' || r == '_' || r == '-') {

@@ -4,25 +4,25 @@ import "barnabas/core/assert"
 
 // Audit compares the limits with those that there should be, and says whether each that there is will be looked for.
 func (l *Limits) Audit(a *assert.Audit, fresh *Limits) {
-	if len(l.rates) != len(fresh.rates) || l.count != fresh.count || l.number != fresh.number {
+	if len(l.rates) != len(fresh.rates) || l.count != fresh.count || l.total != fresh.total {
 		a.Wrong("there are %d quotas of clients, counted as %v; found are %d, counted as %v", len(fresh.rates), fresh.count, len(l.rates), l.count)
 	}
 }
 
 // Is says whether the very limit is there, with this rate.
-func (l *Limits) Is(kind Kind, of Entity, rate Rate) bool {
-	now, has := l.rates[limit{kind, of}]
+func (l *Limits) Is(kind Kind, entity Entity, rate Rate) bool {
+	now, has := l.rates[limitKey{kind, entity}]
 	return has && now == rate
 }
 
 // Audit looks whether the accounts are found.
 func (b *Book) Audit(a *assert.Audit) {
-	if len(b.accounts) != len(b.all) {
-		a.Wrong("%d clients have accounts, and %d are found", len(b.all), len(b.accounts))
+	if len(b.buckets) != len(b.all) {
+		a.Wrong("%d clients have accounts, and %d are found", len(b.all), len(b.buckets))
 	}
 	for _, one := range b.all {
-		if b.accounts[one.of] != one {
-			a.Wrong("the account of %+v is not found", one.of)
+		if b.buckets[one.key] != one {
+			a.Wrong("the account of %+v is not found", one.key)
 		}
 	}
 }

@@ -14,16 +14,16 @@ const (
 	Kinds                // how many there are
 )
 
-// names are those of Kafka, in its requests and records.
-var names = [Kinds]string{"producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate"}
+// configNames are those of Kafka, in its requests and records.
+var configNames = [Kinds]string{"producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate"}
 
 // String returns Kafka's name of the limit.
-func (k Kind) String() string { return names[k] }
+func (k Kind) String() string { return configNames[k] }
 
 // KindOf returns what the limit with Kafka's name is about.
 func KindOf(name string) (Kind, bool) {
 	for k := range Kinds {
-		if names[k] == name {
+		if configNames[k] == name {
 			return k, true
 		}
 	}
@@ -52,91 +52,91 @@ const (
 // Entity is whom a limit is for.
 type Entity struct{ User, Client Part }
 
-// order is that in which limits are looked for. The first that there is counts, as in Kafka.
-var order = [...]struct{ user, client Which }{
+// precedence is that in which limits are looked for. The first that there is counts, as in Kafka.
+var precedence = [...]struct{ user, client Which }{
 	{One, One}, {One, Each}, {One, Any}, {Each, One}, {Each, Each}, {Each, Any}, {Any, One}, {Any, Each},
 }
 
 // Limits are all that there are. The zero value has none.
 type Limits struct {
-	rates  map[limit]Rate
-	count  [Kinds][len(order)]int // so many of each are there
-	number [Kinds]int             // and so many in all
+	rates map[limitKey]Rate
+	count [Kinds][len(precedence)]int // so many of each are there
+	total [Kinds]int                  // and so many in all
 }
 
 // Has says whether anybody has such a limit.
-func (l *Limits) Has(kind Kind) bool { return l.number[kind] > 0 }
+func (l *Limits) Has(kind Kind) bool { return l.total[kind] > 0 }
 
-type limit struct {
-	kind Kind
-	of   Entity
+type limitKey struct {
+	kind   Kind
+	entity Entity
 }
 
 // Set sets a limit.
-func (l *Limits) Set(kind Kind, of Entity, rate Rate) {
-	l.Remove(kind, of)
+func (l *Limits) Set(kind Kind, entity Entity, rate Rate) {
+	l.Remove(kind, entity)
 	if l.rates == nil {
-		l.rates = make(map[limit]Rate)
+		l.rates = make(map[limitKey]Rate)
 	}
-	l.rates[limit{kind, of}] = rate
-	*l.counted(kind, of)++
-	l.number[kind]++
+	l.rates[limitKey{kind, entity}] = rate
+	*l.counter(kind, entity)++
+	l.total[kind]++
 }
 
 // Remove takes a limit away, if it is there.
-func (l *Limits) Remove(kind Kind, of Entity) {
-	if _, ok := l.rates[limit{kind, of}]; ok {
-		delete(l.rates, limit{kind, of})
-		*l.counted(kind, of)--
-		l.number[kind]--
+func (l *Limits) Remove(kind Kind, entity Entity) {
+	if _, ok := l.rates[limitKey{kind, entity}]; ok {
+		delete(l.rates, limitKey{kind, entity})
+		*l.counter(kind, entity)--
+		l.total[kind]--
 	}
 }
 
-func (l *Limits) counted(kind Kind, of Entity) *int {
-	for i, which := range order {
-		if which.user == of.User.Which && which.client == of.Client.Which {
+func (l *Limits) counter(kind Kind, entity Entity) *int {
+	for i, which := range precedence {
+		if which.user == entity.User.Which && which.client == entity.Client.Which {
 			return &l.count[kind][i]
 		}
 	}
 	return new(int) // for nobody: it is never found
 }
 
-// account says who shares what a limit allows.
-type account struct {
-	kind Kind
-	of   Entity
+// bucketKey says who shares what a limit allows.
+type bucketKey struct {
+	kind   Kind
+	entity Entity
 }
 
 // find returns the limit that holds for a client, if there is one, and who shares it: all clients of a user, all with a client id, or all of
 // the user with the client id.
-func (l *Limits) find(kind Kind, user, client string) (shared account, rate Rate, found bool) {
-	for i, which := range order {
+func (l *Limits) find(kind Kind, user, client string) (key bucketKey, rate Rate, found bool) {
+	for i, which := range precedence {
 		if l.count[kind][i] == 0 {
 			continue
 		}
-		shared = account{kind: kind}
+		key = bucketKey{kind: kind}
 		if which.user != Any {
-			shared.of.User = Part{One, user}
+			key.entity.User = Part{One, user}
 		}
 		if which.client != Any {
-			shared.of.Client = Part{One, client}
+			key.entity.Client = Part{One, client}
 		}
-		asked := limit{kind, shared.of}
+		lookup := limitKey{kind, key.entity}
 		if which.user == Each {
-			asked.of.User = Part{Which: Each}
+			lookup.entity.User = Part{Which: Each}
 		}
 		if which.client == Each {
-			asked.of.Client = Part{Which: Each}
+			lookup.entity.Client = Part{Which: Each}
 		}
-		if rate, found = l.rates[asked]; found {
-			return shared, rate, true
+		if rate, found = l.rates[lookup]; found {
+			return key, rate, true
 		}
 	}
-	return account{}, 0, false
+	return bucketKey{}, 0, false
 }
 
 // clone returns the same with names of its own: those of a request are in memory that is used again.
-func (a account) clone() account {
-	a.of.User.Name, a.of.Client.Name = strings.Clone(a.of.User.Name), strings.Clone(a.of.Client.Name)
+func (a bucketKey) clone() bucketKey {
+	a.entity.User.Name, a.entity.Client.Name = strings.Clone(a.entity.User.Name), strings.Clone(a.entity.Client.Name)
 	return a
 }

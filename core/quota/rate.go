@@ -66,13 +66,13 @@ func RateOf(value float64) Rate {
 	return max(Rate(low), 1)
 }
 
-// infinite are the bits of the greatest double. What is below 0, or no number, has greater ones.
-const infinite = (1<<exponentBits - 1) << fractionBits
+// infinityBits are the bits of the greatest double. What is below 0, or no number, has greater ones.
+const infinityBits = (1<<exponentBits - 1) << fractionBits
 
 // IsAboveZero says whether a double is a number above 0.
 func IsAboveZero(value float64) bool {
 	all := math.Float64bits(value)
-	return all > 0 && all <= infinite
+	return all > 0 && all <= infinityBits
 }
 
 // IsSame says whether two doubles are the same.
@@ -91,24 +91,24 @@ func IsWhole(value float64) bool {
 	return exponent < 63 || exponent == 63 && fraction == 0
 }
 
-// longest is what the use of one thing may take at most, so that a rate that was far too small is no sentence for ever.
-const longest = time.Hour
+// maxThrottle is what the use of one thing may take at most, so that a rate that was far too small is no sentence for ever.
+const maxThrottle = time.Hour
 
-// takes returns how long the rate needs for an amount.
-func (r Rate) takes(n Amount) time.Duration {
+// durationFor returns how long the rate needs for an amount.
+func (r Rate) durationFor(n Amount) time.Duration {
 	high, low := bits.Mul64(uint64(max(n, 0)), uint64(time.Second))
 	if high >= uint64(r) {
-		return longest
+		return maxThrottle
 	}
 	whole, rest := bits.Div64(high, low, uint64(r))
-	if rest > 0 && whole < uint64(longest) {
+	if rest > 0 && whole < uint64(maxThrottle) {
 		whole++
 	}
-	return time.Duration(min(whole, uint64(longest)))
+	return time.Duration(min(whole, uint64(maxThrottle)))
 }
 
-// gives returns how much the rate allows in a time.
-func (r Rate) gives(d time.Duration) Amount {
+// amountIn returns how much the rate allows in a time.
+func (r Rate) amountIn(d time.Duration) Amount {
 	high, low := bits.Mul64(uint64(r), uint64(max(d, 0)))
 	if high >= uint64(time.Second) {
 		return math.MaxInt64

@@ -11,31 +11,31 @@ import (
 )
 
 var (
-	nobody = Part{}
-	each   = Part{Which: Each}
+	anyPart     = Part{}
+	defaultPart = Part{Which: Each}
 )
 
-func one(name string) Part { return Part{One, name} }
+func named(name string) Part { return Part{One, name} }
 
 // The first limit of Kafka's order counts, and who shares it is all that it is for.
 func TestTheMostExactLimitCounts(t *testing.T) {
 	order := []Entity{
-		{one("a"), one("c")}, {one("a"), each}, {one("a"), nobody}, {each, one("c")}, {each, each}, {each, nobody}, {nobody, one("c")}, {nobody, each},
+		{named("a"), named("c")}, {named("a"), defaultPart}, {named("a"), anyPart}, {defaultPart, named("c")}, {defaultPart, defaultPart}, {defaultPart, anyPart}, {anyPart, named("c")}, {anyPart, defaultPart},
 	}
 	shares := []Entity{
-		{one("a"), one("c")},
-		{one("a"), one("c")},
-		{one("a"), nobody},
-		{one("a"), one("c")},
-		{one("a"), one("c")},
-		{one("a"), nobody},
-		{nobody, one("c")},
-		{nobody, one("c")},
+		{named("a"), named("c")},
+		{named("a"), named("c")},
+		{named("a"), anyPart},
+		{named("a"), named("c")},
+		{named("a"), named("c")},
+		{named("a"), anyPart},
+		{anyPart, named("c")},
+		{anyPart, named("c")},
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		var l Limits
-		l.Set(Produce, Entity{one("b"), one("c")}, 1)
-		l.Set(Consume, Entity{one("a"), one("c")}, 1)
+		l.Set(Produce, Entity{named("b"), named("c")}, 1)
+		l.Set(Consume, Entity{named("a"), named("c")}, 1)
 		first := len(order)
 		for _, i := range rapid.SliceOf(rapid.IntRange(0, len(order)-1)).Draw(t, "set") {
 			l.Set(Produce, order[i], Rate(i+10))
@@ -44,12 +44,12 @@ func TestTheMostExactLimitCounts(t *testing.T) {
 			l.Remove(Produce, order[i])
 		}
 		for i := len(order) - 1; i >= 0; i-- {
-			if _, ok := l.rates[limit{Produce, order[i]}]; ok {
+			if _, ok := l.rates[limitKey{Produce, order[i]}]; ok {
 				first = i
 			}
 		}
 		shared, rate, found := l.find(Produce, "a", "c")
-		if found != (first < len(order)) || found && (rate != Rate(first+10) || shared.of != shares[first]) {
+		if found != (first < len(order)) || found && (rate != Rate(first+10) || shared.entity != shares[first]) {
 			t.Fatalf("%d for %+v, want the one at place %d", rate, shared, first)
 		}
 	})
@@ -61,16 +61,16 @@ func TestNobodyGetsMoreThanTheRate(t *testing.T) {
 		rate := Rate(rapid.Int64Range(1, 1<<40).Draw(t, "rate"))
 		b := Book{Window: Window{rapid.IntRange(1, 11).Draw(t, "windows"), time.Second}}
 		var l Limits
-		l.Set(Produce, Entity{User: each}, rate)
+		l.Set(Produce, Entity{User: defaultPart}, rate)
 		now, used, largest := task.Instant(time.Hour), Amount(0), Amount(0)
-		begun := now
+		started := now
 		for range rapid.IntRange(1, 50).Draw(t, "requests") {
 			now = now.Add(time.Duration(rapid.Int64Range(0, int64(3*time.Second)).Draw(t, "pause")))
-			n := Amount(rapid.Int64Range(0, int64(min(rate.gives(time.Minute), 1<<50))).Draw(t, "amount"))
+			n := Amount(rapid.Int64Range(0, int64(min(rate.amountIn(time.Minute), 1<<50))).Draw(t, "amount"))
 			used, largest = used+n, max(largest, n)
 			now = now.Add(b.Use(&l, now, Produce, "a", "", n))
-			if most := rate.gives(now.Sub(begun)+b.Window.whole()) + 50; used > most {
-				t.Fatalf("%d were used in %v, and %d are allowed", used, now.Sub(begun), most)
+			if limit := rate.amountIn(now.Sub(started)+b.Window.maxBurst()) + 50; used > limit {
+				t.Fatalf("%d were used in %v, and %d are allowed", used, now.Sub(started), limit)
 			}
 		}
 	})
@@ -81,9 +81,9 @@ func TestWhoWaitsGoesOn(t *testing.T) {
 	for _, batch := range []int{10, 1000, 100_000} {
 		b, now := Book{Window: Window{11, time.Second}}, task.Instant(time.Hour)
 		var l Limits
-		l.Set(Consume, Entity{Client: one("c")}, Rate(Of(1000)))
-		got, begun := 0, now
-		for now.Sub(begun) < 1000*time.Second {
+		l.Set(Consume, Entity{Client: named("c")}, Rate(Of(1000)))
+		got, started := 0, now
+		for now.Sub(started) < 1000*time.Second {
 			left, wait := b.Left(&l, now, Consume, "a", "c")
 			if now = now.Add(wait + time.Millisecond); wait > 0 {
 				continue
@@ -92,7 +92,7 @@ func TestWhoWaitsGoesOn(t *testing.T) {
 			b.Use(&l, now, Consume, "a", "c", Of(n))
 			got += n
 		}
-		if least, most := 980*1000, 1010*1000+batch; got < least || got > most {
+		if lowest, highest := 980*1000, 1010*1000+batch; got < lowest || got > highest {
 			t.Errorf("batches of %d: %d came in 1000 s at 1000 a second", batch, got)
 		}
 	}
@@ -102,16 +102,16 @@ func TestWhoWaitsGoesOn(t *testing.T) {
 func TestAnotherRateHoldsAtOnce(t *testing.T) {
 	b, now := Book{Window: Window{2, time.Second}}, task.Instant(time.Hour)
 	var l Limits
-	of := Entity{User: one("a")}
-	l.Set(Produce, of, Rate(Of(100)))
+	entity := Entity{User: named("a")}
+	l.Set(Produce, entity, Rate(Of(100)))
 	if wait := b.Use(&l, now, Produce, "a", "", Of(1100)); wait != 10*time.Second {
 		t.Errorf("waits %v", wait)
 	}
-	l.Set(Produce, of, Rate(Of(1000)))
+	l.Set(Produce, entity, Rate(Of(1000)))
 	if wait := b.Use(&l, now, Produce, "a", "", 0); wait != time.Second {
 		t.Errorf("waits %v at ten times the rate", wait)
 	}
-	l.Remove(Produce, of)
+	l.Remove(Produce, entity)
 	if wait := b.Use(&l, now, Produce, "a", "", Of(1100)); wait != 0 || l.Has(Produce) {
 		t.Errorf("waits %v without a limit", wait)
 	}
@@ -121,12 +121,12 @@ func TestAnotherRateHoldsAtOnce(t *testing.T) {
 func TestAccountsAreDropped(t *testing.T) {
 	b, now := Book{Window: Window{11, time.Second}}, task.Instant(time.Hour)
 	var l Limits
-	l.Set(Produce, Entity{Client: each}, Rate(Of(1000)))
+	l.Set(Produce, Entity{Client: defaultPart}, Rate(Of(1000)))
 	for i := range 100_000 {
 		now = now.Add(time.Second / 10)
 		b.Use(&l, now, Produce, "a", fmt.Sprint(i), Of(1))
-		if len(b.all) > 300 || len(b.all) != len(b.accounts) {
-			t.Fatalf("%d accounts, and %d of them are found", len(b.all), len(b.accounts))
+		if len(b.all) > 300 || len(b.all) != len(b.buckets) {
+			t.Fatalf("%d accounts, and %d of them are found", len(b.all), len(b.buckets))
 		}
 	}
 }

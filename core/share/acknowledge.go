@@ -27,8 +27,8 @@ type Acks struct {
 	Types       []int8
 }
 
-// run is records of which a member says the same.
-type run struct {
+// ackRange is records of which a member says the same.
+type ackRange struct {
 	first, last record.Offset
 	ack         Ack
 }
@@ -36,7 +36,7 @@ type run struct {
 // Acknowledge does what a member says, or nothing. It counts when so many changes are written as it returns. What lies below the start is done,
 // and may be said again. Errors: INVALID_REQUEST; INVALID_RECORD_STATE if a record is not locked for the member.
 func (p *Partition) Acknowledge(h *Holder, now task.Instant, o *Settings, all []Acks) (changes uint64, err error) {
-	runs, err := p.runs(all)
+	runs, err := p.ackRanges(all)
 	if err != nil {
 		return 0, err
 	}
@@ -44,7 +44,7 @@ func (p *Partition) Acknowledge(h *Holder, now task.Instant, o *Settings, all []
 		if r.ack == Renew && !o.Renews {
 			return 0, fmt.Errorf("%w: the group does not let members renew locks", protocol.ErrInvalidRecordState)
 		}
-		for i := p.find(r.first); i < len(p.spans) && p.spans[i].First <= r.last; i++ {
+		for i := p.findSpan(r.first); i < len(p.spans) && p.spans[i].First <= r.last; i++ {
 			if s := &p.spans[i]; s.State != Acquired || s.holder != h {
 				return 0, fmt.Errorf("%w: offset %d is not locked for this member", protocol.ErrInvalidRecordState, max(s.First, r.first))
 			}
@@ -52,33 +52,33 @@ func (p *Partition) Acknowledge(h *Holder, now task.Instant, o *Settings, all []
 	}
 	isWritten := len(runs) == 0
 	for _, r := range runs {
-		spans := p.between(r.first, r.last)
+		spans := p.spansBetween(r.first, r.last)
 		for i := range spans {
 			p.acknowledge(&spans[i], r.ack, now, o)
 		}
 		isWritten = isWritten || r.ack != Renew
 	}
-	p.settle()
+	p.compact()
 	if !isWritten {
 		return 0, nil
 	}
-	return p.changes, nil
+	return p.version, nil
 }
 
 func (p *Partition) acknowledge(s *span, a Ack, now task.Instant, o *Settings) {
 	switch a {
 	case Accept:
-		p.become(s, Acknowledged)
+		p.setState(s, Acknowledged)
 	case Gap:
-		p.become(s, Archived)
+		p.setState(s, Archived)
 	case Reject:
 		p.Refused += int64(s.Last-s.First) + 1
-		s.why, s.from = Rejected, s.holder
-		p.giveUp(s, o)
+		s.releaseReason, s.lastHolder = Rejected, s.holder
+		p.archive(s, o)
 	case Release:
-		p.giveBack(s, Released, now, o)
+		p.release(s, Released, now, o)
 	case Renew:
-		s.until, s.renewed = now.Add(o.Lock), s.renewed+1
+		s.deadline, s.renewals = now.Add(o.Lock), s.renewals+1
 	}
 }
 
@@ -102,8 +102,8 @@ func CheckAcks(all []Acks) error {
 	return nil
 }
 
-// runs checks what a member says, and leaves out what lies below the start.
-func (p *Partition) runs(all []Acks) (runs []run, err error) {
+// ackRanges checks what a member says, and leaves out what lies below the start.
+func (p *Partition) ackRanges(all []Acks) (runs []ackRange, err error) {
 	if err := CheckAcks(all); err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func (p *Partition) runs(all []Acks) (runs []run, err error) {
 			return nil, fmt.Errorf("%w: offset %d was not given out", protocol.ErrInvalidRequest, a.Last)
 		}
 		for i, t := range a.Types {
-			r := run{a.First + record.Offset(i), a.First + record.Offset(i), Ack(t)}
+			r := ackRange{a.First + record.Offset(i), a.First + record.Offset(i), Ack(t)}
 			if len(a.Types) == 1 {
 				r.last = a.Last
 			}

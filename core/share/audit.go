@@ -13,17 +13,17 @@ func (p *Partition) Audit(a *assert.Audit) {
 		if (s.State == Acquired) != (s.holder != nil) {
 			a.Wrong("records %d to %d are in state %d, and a member has them: %t", s.First, s.Last, s.State, s.holder != nil)
 		}
-		if at = s.Last + 1; !s.State.isDone() {
+		if at = s.Last + 1; !s.State.isTerminal() {
 			open += int64(s.Last-s.First) + 1
 		}
 	}
 	if at != p.end {
 		a.Wrong("something is known of records up to offset %d, and they end at %d", at, p.end)
 	}
-	if open != p.open {
-		a.Wrong("%d records are open, and %d are counted", open, p.open)
+	if open != p.inFlight {
+		a.Wrong("%d records are open, and %d are counted", open, p.inFlight)
 	}
-	if p.written > p.changes || p.writing != nil && p.writing.upTo > p.changes {
-		a.Wrong("%d changes are written, and there were %d", p.written, p.changes)
+	if p.persistedVersion > p.version || p.pendingWrite != nil && p.pendingWrite.version > p.version {
+		a.Wrong("%d changes are written, and there were %d", p.persistedVersion, p.version)
 	}
 }

@@ -14,23 +14,23 @@ type Settings struct {
 	Copies bool
 }
 
-// together returns how many records may be given out with one that was given out so often before. The more often a record has failed, the
+// batchLimit returns how many records may be given out with one that was given out so often before. The more often a record has failed, the
 // fewer others go with it: one that ends its consumers would take all of them to the limit. The last try is for the record alone.
-func (s *Settings) together(tries int16, most int) int {
+func (s *Settings) batchLimit(deliveryCount int16, maxRecords int) int {
 	half := (s.TriesMax + 1) / 2
 	switch {
-	case tries == 0 || tries < half && tries+1 < s.TriesMax:
-		return most
-	case tries+1 >= s.TriesMax:
+	case deliveryCount == 0 || deliveryCount < half && deliveryCount+1 < s.TriesMax:
+		return maxRecords
+	case deliveryCount+1 >= s.TriesMax:
 		return 1
 	}
-	return max(1, most>>(tries-half+1))
+	return max(1, maxRecords>>(deliveryCount-half+1))
 }
 
-// delay returns how long a record waits that was given out so often.
-func (s *Settings) delay(tries int16) time.Duration {
+// retryBackoff returns how long a record waits that was given out so often.
+func (s *Settings) retryBackoff(deliveryCount int16) time.Duration {
 	d := s.Retry
-	for ; tries > 1 && d < s.RetryMax; tries-- {
+	for ; deliveryCount > 1 && d < s.RetryMax; deliveryCount-- {
 		d *= 2
 	}
 	return min(d, max(s.Retry, s.RetryMax))

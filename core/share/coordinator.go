@@ -50,44 +50,46 @@ type State struct {
 	Batches     []Batch
 }
 
-// kept is a state with what its records need.
-type kept struct {
+// stateEntry is a state with what its records need.
+type stateEntry struct {
 	State
-	key       Key
-	snapshots int32         // the number of its newest snapshot; -1: there is none yet
-	updates   int           // since then
-	changesAt uint64        // States.changes at its newest snapshot
-	created   int64         // by the wall clock, in milliseconds
-	written   int64         // the newest snapshot
-	at        record.Offset // where its newest snapshot is that is committed; -1: none is yet
+	key                  Key
+	snapshotEpoch        int32         // the number of its newest snapshot; -1: there is none yet
+	updatesSinceSnapshot int           // since then
+	changesAtSnapshot    uint64        // States.changes at its newest snapshot
+	createTimestamp      int64         // by the wall clock, in milliseconds
+	writeTimestamp       int64         // the newest snapshot
+	snapshotOffset       record.Offset // where its newest snapshot is that is committed; -1: none is yet
 }
 
 // States is the states of one partition of __share_group_state.
 type States struct {
-	host    Host
-	options Options
-	byKey   ordered.Map[string, *kept]
-	largest int    // the bytes of the largest snapshot so far
-	changes uint64 // records in the log, not counting the snapshots that tidy writes
-	settled bool   // everything is committed that was read from the log
+	host             Host
+	options          Options
+	byKey            ordered.Map[string, *stateEntry]
+	maxSnapshotBytes int    // the bytes of the largest snapshot so far
+	changes          uint64 // records in the log, not counting the snapshots that tidy writes
+	isLogCommitted   bool   // everything is committed that was read from the log
 }
 
 // NewStates returns the states of an empty log.
 func NewStates(host Host, o Options) *States { return &States{host: host, options: o} }
 
 const (
-	// batchBytes is what a batch takes in a record, and headBytes more than the rest of the record besides the group's name.
-	batchBytes = 20
-	headBytes  = 200
-	// tidiedBytes bounds what one decision removes or writes anew, apart from its last record.
-	tidiedBytes = 4 << 10
+	// stateBatchBytes is what a batch takes in a record, and recordHeaderBytes more than the rest of the record besides the group's name.
+	stateBatchBytes   = 20
+	recordHeaderBytes = 200
+	// maxCleanupBytes bounds what one decision removes or writes anew, apart from its last record.
+	maxCleanupBytes = 4 << 10
 )
 
 // BytesMax bounds what one decision appends besides what its request brings along: a snapshot.
-func (s *States) BytesMax() int { return s.largest + tidiedBytes + headBytes }
+func (s *States) BytesMax() int { return s.maxSnapshotBytes + maxCleanupBytes + recordHeaderBytes }
 
 // BytesOf bounds what a request about one state brings along.
-func BytesOf(k Key, batches int) int { return headBytes + 2*len(k.Group) + 2*batches*batchBytes }
+func BytesOf(k Key, batches int) int {
+	return recordHeaderBytes + 2*len(k.Group) + 2*batches*stateBatchBytes
+}
 
 // Len returns how many states there are.
 func (s *States) Len() int { return s.byKey.Len() }
@@ -97,47 +99,47 @@ func (s *States) Resigned(error) {}
 
 // Loaded begins to look after the log.
 func (s *States) Loaded() {
-	s.host.Committed(func() { s.settled = true })
+	s.host.Committed(func() { s.isLogCommitted = true })
 	s.DropDeleted()
-	s.tidyLater(s.options.PruneEvery)
+	s.scheduleCleanup(s.options.PruneEvery)
 }
 
-// snapshot writes the whole state.
-func (s *States) snapshot(k *kept) {
+// writeSnapshot writes the whole state.
+func (s *States) writeSnapshot(k *stateEntry) {
 	s.changes++
-	s.rewrite(k)
+	s.rewriteSnapshot(k)
 }
 
-// rewrite writes a snapshot that changes nothing, so that the records before it can be pruned.
-func (s *States) rewrite(k *kept) {
-	k.changesAt = s.changes
-	k.snapshots, k.updates, k.written = k.snapshots+1, 0, int64(s.host.Wall())
+// rewriteSnapshot writes a snapshot that changes nothing, so that the records before it can be pruned.
+func (s *States) rewriteSnapshot(k *stateEntry) {
+	k.changesAtSnapshot = s.changes
+	k.snapshotEpoch, k.updatesSinceSnapshot, k.writeTimestamp = k.snapshotEpoch+1, 0, int64(s.host.Wall())
 	at := s.host.Next()
 	v := &protocol.ShareSnapshotValue{
-		SnapshotEpoch: k.snapshots, StateEpoch: k.Epoch, LeaderEpoch: k.LeaderEpoch, StartOffset: int64(k.Start),
-		DeliveryCompleteCount: k.Done, CreateTimestamp: k.created, WriteTimestamp: k.written,
+		SnapshotEpoch: k.snapshotEpoch, StateEpoch: k.Epoch, LeaderEpoch: k.LeaderEpoch, StartOffset: int64(k.Start),
+		DeliveryCompleteCount: k.Done, CreateTimestamp: k.createTimestamp, WriteTimestamp: k.writeTimestamp,
 	}
 	for _, b := range k.Batches {
 		v.StateBatches = append(v.StateBatches, protocol.ShareSnapshotStateBatch{
 			FirstOffset: int64(b.First), LastOffset: int64(b.Last), DeliveryState: int8(b.State), DeliveryCount: b.Count,
 		})
 	}
-	s.append(k.snapshotKey(), v)
-	s.grown(k)
-	s.host.Committed(func() { k.at = at })
+	s.appendRecord(k.snapshotKey(), v)
+	s.trackSnapshotSize(k)
+	s.host.Committed(func() { k.snapshotOffset = at })
 }
 
-// grown notes how much the snapshot of a state takes.
-func (s *States) grown(k *kept) {
-	s.largest = max(s.largest, headBytes+len(k.key.Group)+len(k.Batches)*batchBytes)
+// trackSnapshotSize notes how much the snapshot of a state takes.
+func (s *States) trackSnapshotSize(k *stateEntry) {
+	s.maxSnapshotBytes = max(s.maxSnapshotBytes, recordHeaderBytes+len(k.key.Group)+len(k.Batches)*stateBatchBytes)
 }
 
-func (k *kept) snapshotKey() protocol.Message {
+func (k *stateEntry) snapshotKey() protocol.Message {
 	return &protocol.ShareSnapshotKey{GroupId: k.key.Group, TopicId: k.key.Topic, Partition: k.key.Partition}
 }
 
-// append adds a record to the decision.
-func (s *States) append(key, value protocol.Message) {
+// appendRecord adds a record to the decision.
+func (s *States) appendRecord(key, value protocol.Message) {
 	k, err := protocol.AppendKey(nil, key)
 	assert.That(err == nil, "a key can be encoded")
 	if value == nil {

@@ -68,30 +68,30 @@ func (s *States) apply(at record.Offset, key, value []byte) error {
 	return nil
 }
 
-// archiving is what newer versions of Kafka call a record that is on its way to a dead-letter topic. It goes there again, or nowhere.
-const archiving = 3
+// storedArchiving is what newer versions of Kafka call a record that is on its way to a dead-letter topic. It goes there again, or nowhere.
+const storedArchiving = 3
 
-func storedBatch(first, last int64, state int8, count int16) Batch {
-	if state == archiving {
+func batchFromRecord(first, last int64, state int8, count int16) Batch {
+	if state == storedArchiving {
 		state = int8(Available)
 	}
 	return Batch{record.Offset(first), record.Offset(last), Delivery(state), count}
 }
 
 func (s *States) applySnapshot(at record.Offset, key Key, v *protocol.ShareSnapshotValue) error {
-	k := &kept{
-		key: key, snapshots: v.SnapshotEpoch, created: v.CreateTimestamp, written: v.WriteTimestamp, at: at,
-		changesAt: s.changes,
-		State:     State{Epoch: v.StateEpoch, LeaderEpoch: v.LeaderEpoch, Start: record.Offset(v.StartOffset), Done: v.DeliveryCompleteCount},
+	k := &stateEntry{
+		key: key, snapshotEpoch: v.SnapshotEpoch, createTimestamp: v.CreateTimestamp, writeTimestamp: v.WriteTimestamp, snapshotOffset: at,
+		changesAtSnapshot: s.changes,
+		State:             State{Epoch: v.StateEpoch, LeaderEpoch: v.LeaderEpoch, Start: record.Offset(v.StartOffset), Done: v.DeliveryCompleteCount},
 	}
 	for _, b := range v.StateBatches {
-		k.Batches = append(k.Batches, storedBatch(b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount))
+		k.Batches = append(k.Batches, batchFromRecord(b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount))
 	}
-	if !inOrder(k.Batches) {
+	if !areValidBatches(k.Batches) {
 		return fmt.Errorf("the snapshot of %.200q has batches that are not in order, or make no sense", key)
 	}
 	s.byKey.Set(key.String(), k)
-	s.grown(k)
+	s.trackSnapshotSize(k)
 	return nil
 }
 
@@ -101,24 +101,24 @@ func (s *States) applyUpdate(key Key, v *protocol.ShareUpdateValue) error {
 	if k == nil {
 		return nil
 	}
-	more := State{LeaderEpoch: v.LeaderEpoch, Start: record.Offset(v.StartOffset), Done: v.DeliveryCompleteCount}
+	update := State{LeaderEpoch: v.LeaderEpoch, Start: record.Offset(v.StartOffset), Done: v.DeliveryCompleteCount}
 	for _, b := range v.StateBatches {
-		more.Batches = append(more.Batches, storedBatch(b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount))
+		update.Batches = append(update.Batches, batchFromRecord(b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount))
 	}
-	if !inOrder(more.Batches) {
+	if !areValidBatches(update.Batches) {
 		return fmt.Errorf("an update of %.200q has batches that are not in order, or make no sense", key)
 	}
-	k.add(&more)
-	k.updates++
-	s.grown(k)
+	k.mergeUpdate(&update)
+	k.updatesSinceSnapshot++
+	s.trackSnapshotSize(k)
 	return nil
 }
 
 // DropDeleted has the states go whose topics are gone: they would keep the log from being pruned for ever.
-func (s *States) DropDeleted() { s.host.At(s.host.Now(), s.dropDeleted) }
+func (s *States) DropDeleted() { s.host.At(s.host.Now(), s.removeDeletedTopics) }
 
-func (s *States) dropDeleted() {
-	left := tidiedBytes
+func (s *States) removeDeletedTopics() {
+	left := maxCleanupBytes
 	for _, name := range slices.Clone(s.byKey.Keys()) {
 		k := s.byKey.At(name)
 		if s.options.Exists(k.key.Topic) {
@@ -128,44 +128,46 @@ func (s *States) dropDeleted() {
 			s.DropDeleted()
 			return
 		}
-		left -= headBytes + len(k.key.Group)
+		left -= recordHeaderBytes + len(k.key.Group)
 		s.remove(k)
 	}
 }
 
-func (s *States) tidyLater(after time.Duration) { s.host.At(s.host.Now().Add(after), s.tidy) }
+func (s *States) scheduleCleanup(after time.Duration) { s.host.At(s.host.Now().Add(after), s.cleanUp) }
 
-// tidy prunes the records before the oldest snapshot that is still needed.
-func (s *States) tidy() { s.rewriteCold(int64(s.host.Wall()) - s.options.ColdAfter.Milliseconds()) }
+// cleanUp prunes the records before the oldest snapshot that is still needed.
+func (s *States) cleanUp() {
+	s.snapshotColdStates(int64(s.host.Wall()) - s.options.ColdAfter.Milliseconds())
+}
 
-// rewriteCold writes a new snapshot of each state whose last one is from the cutoff time or before,
+// snapshotColdStates writes a new snapshot of each state whose last one is from the cutoff time or before,
 // and then prunes. An idle state would otherwise retain the records of all busy ones. While all
 // states are idle, nothing is written.
-func (s *States) rewriteCold(cutoff int64) {
-	left := tidiedBytes
+func (s *States) snapshotColdStates(cutoff int64) {
+	left := maxCleanupBytes
 	for _, k := range s.byKey.All {
-		if k.changesAt == s.changes || k.written > cutoff {
+		if k.changesAtSnapshot == s.changes || k.writeTimestamp > cutoff {
 			continue
 		}
 		if left <= 0 {
-			s.host.At(s.host.Now(), func() { s.rewriteCold(cutoff) })
+			s.host.At(s.host.Now(), func() { s.snapshotColdStates(cutoff) })
 			return
 		}
-		left -= headBytes + len(k.key.Group) + len(k.Batches)*batchBytes
-		s.rewrite(k)
+		left -= recordHeaderBytes + len(k.key.Group) + len(k.Batches)*stateBatchBytes
+		s.rewriteSnapshot(k)
 	}
 	s.prune()
-	s.tidyLater(s.options.PruneEvery)
+	s.scheduleCleanup(s.options.PruneEvery)
 }
 
 func (s *States) prune() {
-	least := record.Offset(-1)
+	oldest := record.Offset(-1)
 	for _, k := range s.byKey.All {
-		if k.at >= 0 && (least < 0 || k.at < least) {
-			least = k.at
+		if k.snapshotOffset >= 0 && (oldest < 0 || k.snapshotOffset < oldest) {
+			oldest = k.snapshotOffset
 		}
 	}
-	if s.settled && least > 0 {
-		s.host.Prune(least)
+	if s.isLogCommitted && oldest > 0 {
+		s.host.Prune(oldest)
 	}
 }

@@ -30,7 +30,7 @@ func (s *States) Initialize(key Key, epoch int32, start record.Offset, reply fun
 		s.host.Answer(reply)
 		return
 	case k == nil:
-		k = &kept{key: key, snapshots: -1, created: int64(s.host.Wall()), at: -1}
+		k = &stateEntry{key: key, snapshotEpoch: -1, createTimestamp: int64(s.host.Wall()), snapshotOffset: -1}
 		s.byKey.Set(key.String(), k)
 	}
 	k.Epoch, k.Start, k.Done, k.Batches = epoch, start, 0, nil
@@ -40,7 +40,7 @@ func (s *States) Initialize(key Key, epoch int32, start record.Offset, reply fun
 	if start > 0 {
 		k.LeaderEpoch = max(k.LeaderEpoch, s.options.LeaderEpoch(key))
 	}
-	s.snapshot(k)
+	s.writeSnapshot(k)
 	s.host.Answer(reply)
 }
 
@@ -53,14 +53,14 @@ func (s *States) Read(key Key, leaderEpoch int32, reply func(State, error)) {
 		return
 	}
 	if leaderEpoch > k.LeaderEpoch {
-		s.update(k, &State{LeaderEpoch: leaderEpoch, Start: -1, Done: k.Done})
+		s.writeUpdate(k, &State{LeaderEpoch: leaderEpoch, Start: -1, Done: k.Done})
 	}
 	read := k.State
 	s.host.Answer(func(err error) { reply(read, err) })
 }
 
 // find returns the state for a leader of the partition. An epoch of -1 is of nobody in particular.
-func (s *States) find(key Key, leaderEpoch int32) (*kept, error) {
+func (s *States) find(key Key, leaderEpoch int32) (*stateEntry, error) {
 	k := s.byKey.At(key.String())
 	if mutant.On(mutant.FormerQueueWrites) {
 		leaderEpoch = -1
@@ -76,9 +76,9 @@ func (s *States) find(key Key, leaderEpoch int32) (*kept, error) {
 
 // Write adds what a leader has decided since its last write. The same may come twice. Errors: FENCED_LEADER_EPOCH, FENCED_STATE_EPOCH,
 // INVALID_REQUEST.
-func (s *States) Write(key Key, more *State, reply func(error)) {
-	k, err := s.find(key, more.LeaderEpoch)
-	isFenced := err == nil && more.Epoch >= 0 && more.Epoch < k.Epoch
+func (s *States) Write(key Key, update *State, reply func(error)) {
+	k, err := s.find(key, update.LeaderEpoch)
+	isFenced := err == nil && update.Epoch >= 0 && update.Epoch < k.Epoch
 	if mutant.On(mutant.QueueResetForgotten) {
 		isFenced = false
 	}
@@ -89,48 +89,48 @@ func (s *States) Write(key Key, more *State, reply func(error)) {
 	case isFenced:
 		reply(fmt.Errorf("%w: the state is in epoch %d", protocol.ErrFencedStateEpoch, k.Epoch))
 		return
-	case !inOrder(more.Batches) || more.Start < -1:
+	case !areValidBatches(update.Batches) || update.Start < -1:
 		reply(fmt.Errorf("%w: the batches are not in order, or make no sense", protocol.ErrInvalidRequest))
 		return
-	case more.Done == Replaces:
-		s.replace(k, more, reply)
+	case update.Done == Replaces:
+		s.replace(k, update, reply)
 		return
 	}
-	s.update(k, more)
+	s.writeUpdate(k, update)
 	s.host.Answer(reply)
 }
 
-// update changes the state, and writes the change, or the whole state when it was changed often.
-func (s *States) update(k *kept, more *State) {
-	k.add(more)
-	if k.updates+1 > s.options.UpdatesMax {
-		s.snapshot(k)
+// writeUpdate changes the state, and writes the change, or the whole state when it was changed often.
+func (s *States) writeUpdate(k *stateEntry, update *State) {
+	k.mergeUpdate(update)
+	if k.updatesSinceSnapshot+1 > s.options.UpdatesMax {
+		s.writeSnapshot(k)
 		return
 	}
-	k.updates++
+	k.updatesSinceSnapshot++
 	s.changes++
 	v := &protocol.ShareUpdateValue{
-		SnapshotEpoch: k.snapshots, LeaderEpoch: more.LeaderEpoch, StartOffset: int64(more.Start), DeliveryCompleteCount: more.Done,
+		SnapshotEpoch: k.snapshotEpoch, LeaderEpoch: update.LeaderEpoch, StartOffset: int64(update.Start), DeliveryCompleteCount: update.Done,
 	}
-	for _, b := range more.Batches {
+	for _, b := range update.Batches {
 		v.StateBatches = append(v.StateBatches, protocol.ShareUpdateStateBatch{
 			FirstOffset: int64(b.First), LastOffset: int64(b.Last), DeliveryState: int8(b.State), DeliveryCount: b.Count,
 		})
 	}
-	s.append(&protocol.ShareUpdateKey{GroupId: k.key.Group, TopicId: k.key.Topic, Partition: k.key.Partition}, v)
-	s.grown(k)
+	s.appendRecord(&protocol.ShareUpdateKey{GroupId: k.key.Group, TopicId: k.key.Topic, Partition: k.key.Partition}, v)
+	s.trackSnapshotSize(k)
 }
 
-// add merges what a leader has decided into the state.
-func (k *kept) add(more *State) {
-	k.LeaderEpoch, k.Start = max(k.LeaderEpoch, more.LeaderEpoch), max(k.Start, more.Start)
-	if mutant.On(mutant.QueueWritesOvertake) && more.Start >= 0 {
-		k.Start = more.Start
+// mergeUpdate merges what a leader has decided into the state.
+func (k *stateEntry) mergeUpdate(update *State) {
+	k.LeaderEpoch, k.Start = max(k.LeaderEpoch, update.LeaderEpoch), max(k.Start, update.Start)
+	if mutant.On(mutant.QueueWritesOvertake) && update.Start >= 0 {
+		k.Start = update.Start
 	}
-	if more.Done >= 0 {
-		k.Done = more.Done
+	if update.Done >= 0 {
+		k.Done = update.Done
 	}
-	k.Batches = merge(k.Batches, more.Batches, k.Start)
+	k.Batches = mergeBatches(k.Batches, update.Batches, k.Start)
 }
 
 // Delete removes the state. It is no error when there is none.
@@ -141,9 +141,9 @@ func (s *States) Delete(key Key, reply func(error)) {
 	s.host.Answer(reply)
 }
 
-func (s *States) remove(k *kept) {
+func (s *States) remove(k *stateEntry) {
 	s.changes++
-	s.append(k.snapshotKey(), nil)
+	s.appendRecord(k.snapshotKey(), nil)
 	s.byKey.Delete(k.key.String())
 }
 

@@ -16,37 +16,37 @@ import (
 	"pgregory.net/rapid"
 )
 
-// shelf is a Host whose decisions are committed at once.
-type shelf struct {
-	t       testing.TB
-	loop    *task.Loop
-	now     task.Instant
-	batch   *record.Builder
-	log     [][]byte
-	next    record.Offset
-	start   record.Offset
-	answers []func(error)
-	after   []func()
-	states  *States
-	topics  map[protocol.UUID]bool
-	options Options
+// fakeHost is a Host whose decisions are committed at once.
+type fakeHost struct {
+	t         testing.TB
+	loop      *task.Loop
+	now       task.Instant
+	batch     *record.Builder
+	log       [][]byte
+	next      record.Offset
+	start     record.Offset
+	responses []func(error)
+	onCommit  []func()
+	states    *States
+	topics    map[protocol.UUID]bool
+	options   Options
 }
 
 var orders = Key{Group: "workers", Topic: protocol.UUID{1}, Partition: 3}
 
-func newShelf(t testing.TB) *shelf {
-	s := &shelf{t: t, loop: task.NewLoop(0, nil), topics: map[protocol.UUID]bool{{1}: true, {2}: true}}
+func newFakeHost(t testing.TB) *fakeHost {
+	s := &fakeHost{t: t, loop: task.NewLoop(0, nil), topics: map[protocol.UUID]bool{{1}: true, {2}: true}}
 	s.options = Options{
 		UpdatesMax: 3, ColdAfter: time.Minute, PruneEvery: time.Minute,
 		Exists:      func(topic protocol.UUID) bool { return s.topics[topic] },
 		LeaderEpoch: func(Key) int32 { return 0 },
 	}
-	s.begin()
+	s.reload()
 	return s
 }
 
-// begin has another broker read the log.
-func (s *shelf) begin() {
+// reload has another broker read the log.
+func (s *fakeHost) reload() {
 	s.states = NewStates(s, s.options)
 	for _, p := range s.log {
 		if err := s.states.Replay(p); err != nil {
@@ -56,10 +56,10 @@ func (s *shelf) begin() {
 	s.decide(s.states.Loaded)
 }
 
-func (s *shelf) Now() task.Instant   { return s.now }
-func (s *shelf) Wall() env.Timestamp { return env.Timestamp(s.now / task.Instant(time.Millisecond)) }
+func (s *fakeHost) Now() task.Instant   { return s.now }
+func (s *fakeHost) Wall() env.Timestamp { return env.Timestamp(s.now / task.Instant(time.Millisecond)) }
 
-func (s *shelf) At(when task.Instant, decide func()) *task.Timer {
+func (s *fakeHost) At(when task.Instant, decide func()) *task.Timer {
 	states := s.states
 	return s.loop.At(when, func() {
 		if s.states == states {
@@ -68,24 +68,24 @@ func (s *shelf) At(when task.Instant, decide func()) *task.Timer {
 	})
 }
 
-func (s *shelf) Append(key, value []byte) {
+func (s *fakeHost) Append(key, value []byte) {
 	if s.batch == nil {
 		s.batch = record.NewBuilder(nil, 0, 0)
 	}
 	s.batch.Append(1, key, value)
 }
 
-func (s *shelf) Next() record.Offset {
+func (s *fakeHost) Next() record.Offset {
 	if s.batch == nil {
 		return s.next
 	}
 	return s.next + record.Offset(s.batch.Count())
 }
 
-func (s *shelf) Answer(f func(error)) { s.answers = append(s.answers, f) }
-func (s *shelf) Committed(f func())   { s.after = append(s.after, f) }
+func (s *fakeHost) Answer(f func(error)) { s.responses = append(s.responses, f) }
+func (s *fakeHost) Committed(f func())   { s.onCommit = append(s.onCommit, f) }
 
-func (s *shelf) Prune(before record.Offset) {
+func (s *fakeHost) Prune(before record.Offset) {
 	s.start = before
 	for len(s.log) > 0 {
 		if h, err := record.ParseHeader(s.log[0]); err != nil || h.EndOffset() > before {
@@ -95,46 +95,46 @@ func (s *shelf) Prune(before record.Offset) {
 	}
 }
 
-func (s *shelf) decide(f func()) {
+func (s *fakeHost) decide(f func()) {
 	f()
 	if s.batch != nil {
 		s.next, s.log = s.next+record.Offset(s.batch.Count()), append(s.log, s.batch.Finish(s.next))
 		s.batch = nil
 	}
-	after, answers := s.after, s.answers
-	s.after, s.answers = nil, nil
+	after, responses := s.onCommit, s.responses
+	s.onCommit, s.responses = nil, nil
 	for _, f := range after {
 		f()
 	}
-	for _, f := range answers {
+	for _, f := range responses {
 		f(nil)
 	}
 }
 
-// pass lets time go by.
-func (s *shelf) pass(d time.Duration) {
+// advance lets time go by.
+func (s *fakeHost) advance(d time.Duration) {
 	for end := s.now.Add(d); s.now < end; {
 		s.now = min(end, max(s.now+1, s.loop.NextDeadline()))
 		s.loop.Step(s.now, nil, nil)
 	}
 }
 
-func (s *shelf) initialize(k Key, epoch int32, start record.Offset) (err error) {
+func (s *fakeHost) initialize(k Key, epoch int32, start record.Offset) (err error) {
 	s.decide(func() { s.states.Initialize(k, epoch, start, func(e error) { err = e }) })
 	return err
 }
 
-func (s *shelf) write(k Key, more State) (err error) {
+func (s *fakeHost) write(k Key, more State) (err error) {
 	s.decide(func() { s.states.Write(k, &more, func(e error) { err = e }) })
 	return err
 }
 
-func (s *shelf) read(k Key, leaderEpoch int32) (state State, err error) {
+func (s *fakeHost) read(k Key, leaderEpoch int32) (state State, err error) {
 	s.decide(func() { s.states.Read(k, leaderEpoch, func(got State, e error) { state, err = got, e }) })
 	return state, err
 }
 
-func (s *shelf) wants(k Key, leaderEpoch int32, want string) {
+func (s *fakeHost) expectState(k Key, leaderEpoch int32, want string) {
 	s.t.Helper()
 	got, err := s.read(k, leaderEpoch)
 	if text := fmt.Sprintf("epoch %d from %d %v", got.Epoch, got.Start, got.Batches); err != nil || text != want {
@@ -143,14 +143,14 @@ func (s *shelf) wants(k Key, leaderEpoch int32, want string) {
 }
 
 func TestAStateOutlivesItsLeaders(t *testing.T) {
-	s := newShelf(t)
+	s := newFakeHost(t)
 	if _, err := s.read(orders, 1); !errors.Is(err, protocol.ErrInvalidRequest) {
 		t.Errorf("what nobody began is read: %v", err)
 	}
 	if err := s.initialize(orders, 4, 10); err != nil {
 		t.Fatal(err)
 	}
-	s.wants(orders, 1, "epoch 4 from 10 []")
+	s.expectState(orders, 1, "epoch 4 from 10 []")
 	for i := range 10 { // more than fit between two snapshots
 		at := record.Offset(11 + 2*i)
 		if err := s.write(orders, State{Epoch: 4, LeaderEpoch: 1, Start: 10, Batches: []Batch{{at, at, Acknowledged, 1}}}); err != nil {
@@ -161,16 +161,16 @@ func TestAStateOutlivesItsLeaders(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := "epoch 4 from 28 [{29 29 2 1} {30 33 0 2}]"
-	s.wants(orders, 1, want)
-	s.begin()
-	s.wants(orders, 2, want)
+	s.expectState(orders, 1, want)
+	s.reload()
+	s.expectState(orders, 2, want)
 	if err := s.write(orders, State{Epoch: 4, LeaderEpoch: 1, Start: 40}); !errors.Is(err, protocol.ErrFencedLeaderEpoch) {
 		t.Errorf("the former leader writes: %v", err)
 	}
 	if _, err := s.read(orders, 1); !errors.Is(err, protocol.ErrFencedLeaderEpoch) {
 		t.Errorf("the former leader reads: %v", err)
 	}
-	s.begin()
+	s.reload()
 	if err := s.write(orders, State{Epoch: 4, LeaderEpoch: 1, Start: 40}); !errors.Is(err, protocol.ErrFencedLeaderEpoch) {
 		t.Errorf("the former leader writes when the state has another keeper: %v", err)
 	}
@@ -179,7 +179,7 @@ func TestAStateOutlivesItsLeaders(t *testing.T) {
 // An Initialize that comes late must not wipe out what was confirmed since, and a reset begins a new epoch, in which nobody writes who has not
 // read it.
 func TestEachEpochBeginsOnce(t *testing.T) {
-	s := newShelf(t)
+	s := newFakeHost(t)
 	for _, begin := range []int32{4, 4} {
 		if err := s.initialize(orders, begin, 10); err != nil {
 			t.Fatal(err)
@@ -188,7 +188,7 @@ func TestEachEpochBeginsOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s.wants(orders, 1, "epoch 4 from 20 []")
+	s.expectState(orders, 1, "epoch 4 from 20 []")
 	if err := s.initialize(orders, 5, 0); err != nil {
 		t.Fatal(err)
 	}
@@ -198,11 +198,11 @@ func TestEachEpochBeginsOnce(t *testing.T) {
 	if err := s.write(orders, State{Epoch: 4, LeaderEpoch: 1, Start: 30}); !errors.Is(err, protocol.ErrFencedStateEpoch) {
 		t.Errorf("a leader writes that does not know of the reset: %v", err)
 	}
-	s.wants(orders, 1, "epoch 5 from 0 []")
+	s.expectState(orders, 1, "epoch 5 from 0 []")
 }
 
 func TestTheLogIsPruned(t *testing.T) {
-	s := newShelf(t)
+	s := newFakeHost(t)
 	other := Key{Group: "others", Topic: protocol.UUID{2}}
 	for _, k := range []Key{orders, other} {
 		if err := s.initialize(k, 1, 0); err != nil {
@@ -215,22 +215,22 @@ func TestTheLogIsPruned(t *testing.T) {
 		}
 	}
 	end := s.next - 1 // the newest snapshot of the busy state
-	s.pass(121 * time.Second)
+	s.advance(121 * time.Second)
 	if s.start < end {
 		t.Errorf("log start offset with an idle state: got %d, want at least %d", s.start, end)
 	}
 	end = s.next
-	if s.pass(10 * time.Minute); s.next != end {
+	if s.advance(10 * time.Minute); s.next != end {
 		t.Errorf("%d records were written while all states were idle", s.next-end)
 	}
 	delete(s.topics, other.Topic)
 	s.decide(s.states.DropDeleted)
-	s.pass(2 * time.Minute)
+	s.advance(2 * time.Minute)
 	if s.start < 20 || len(s.log) > 3 || s.states.Len() != 1 {
 		t.Errorf("the log begins at %d with %d batches and %d states, and the other topic is gone", s.start, len(s.log), s.states.Len())
 	}
-	s.begin()
-	s.wants(orders, 1, "epoch 1 from 20 []")
+	s.reload()
+	s.expectState(orders, 1, "epoch 1 from 20 []")
 }
 
 // The order in which states arrive does not matter, nor whether one comes twice.
@@ -248,8 +248,8 @@ func TestMergedBatchesAreWhatIsLatest(t *testing.T) {
 	})
 	rapid.Check(t, func(t *rapid.T) {
 		a, b, start := batches.Draw(t, "a"), batches.Draw(t, "b"), record.Offset(rapid.IntRange(0, 9).Draw(t, "start"))
-		merged := merge(a, b, start)
-		if !inOrder(merged) || fmt.Sprint(merged) != fmt.Sprint(merge(b, a, start)) || fmt.Sprint(merged) != fmt.Sprint(merge(merged, b, start)) {
+		merged := mergeBatches(a, b, start)
+		if !areValidBatches(merged) || fmt.Sprint(merged) != fmt.Sprint(mergeBatches(b, a, start)) || fmt.Sprint(merged) != fmt.Sprint(mergeBatches(merged, b, start)) {
 			t.Fatalf("%v and %v make %v", a, b, merged)
 		}
 		at := func(all []Batch, offset record.Offset) Batch {
@@ -262,7 +262,7 @@ func TestMergedBatchesAreWhatIsLatest(t *testing.T) {
 		}
 		for offset := range record.Offset(50) {
 			x, y, got := at(a, offset), at(b, offset), at(merged, offset)
-			want := *x.later(&y)
+			want := *x.newer(&y)
 			if offset < start {
 				want = Batch{State: -1, Count: -1}
 			}
@@ -286,7 +286,7 @@ func TestKeys(t *testing.T) {
 
 // The records are those of Kafka: type and version, and then the message.
 func TestRecordsAreKafkas(t *testing.T) {
-	s := newShelf(t)
+	s := newFakeHost(t)
 	if err := s.initialize(orders, 4, 10); err != nil {
 		t.Fatal(err)
 	}

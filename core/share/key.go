@@ -23,19 +23,19 @@ func (k Key) String() string {
 
 // ParseKey reads such a text. The names of groups may have colons. Errors: INVALID_REQUEST.
 func ParseKey(text string) (k Key, err error) {
-	wrong := fmt.Errorf("%w: %.100q is not GROUP:TOPIC-ID:PARTITION", protocol.ErrInvalidRequest, text)
+	invalid := fmt.Errorf("%w: %.100q is not GROUP:TOPIC-ID:PARTITION", protocol.ErrInvalidRequest, text)
 	last := strings.LastIndexByte(text, ':')
 	if last < 0 {
-		return k, wrong
+		return k, invalid
 	}
 	partition, err := strconv.ParseInt(text[last+1:], 10, 32)
 	middle := strings.LastIndexByte(text[:last], ':')
 	if err != nil || partition < 0 || middle <= 0 {
-		return k, wrong
+		return k, invalid
 	}
 	id, err := base64.RawURLEncoding.DecodeString(text[middle+1 : last])
 	if err != nil || len(id) != len(k.Topic) {
-		return k, wrong
+		return k, invalid
 	}
 	k.Group, k.Partition = text[:middle], int32(partition)
 	copy(k.Topic[:], id)

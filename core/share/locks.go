@@ -8,41 +8,41 @@ import (
 	"barnabas/core/task"
 )
 
-// giveBack makes records available again, or archives them when they were tried often enough.
-func (p *Partition) giveBack(s *span, why Why, now task.Instant, o *Settings) {
-	s.why, s.from = why, s.holder
+// release makes records available again, or archives them when they were tried often enough.
+func (p *Partition) release(s *span, reason Why, now task.Instant, o *Settings) {
+	s.releaseReason, s.lastHolder = reason, s.holder
 	if s.Count >= o.TriesMax {
 		p.GaveUp += int64(s.Last-s.First) + 1
-		p.giveUp(s, o)
+		p.archive(s, o)
 		return
 	}
-	p.become(s, Available)
-	if d := o.delay(s.Count); d > 0 {
-		s.until = now.Add(d)
+	p.setState(s, Available)
+	if d := o.retryBackoff(s.Count); d > 0 {
+		s.deadline = now.Add(d)
 	}
 }
 
 // Leave gives back what a session has that is over, and says whether it had something.
 func (p *Partition) Leave(h *Holder, now task.Instant, o *Settings) bool {
-	return p.giveBackIf(func(s *span) bool { return s.holder == h }, MemberGone, now, o)
+	return p.releaseIf(func(s *span) bool { return s.holder == h }, MemberGone, now, o)
 }
 
 // Expire gives back what members have had for too long, and says whether there was something.
 func (p *Partition) Expire(now task.Instant, o *Settings) bool {
-	return p.giveBackIf(func(s *span) bool { return s.until <= now }, LockEnded, now, o)
+	return p.releaseIf(func(s *span) bool { return s.deadline <= now }, LockEnded, now, o)
 }
 
-func (p *Partition) giveBackIf(is func(*span) bool, why Why, now task.Instant, o *Settings) (some bool) {
+func (p *Partition) releaseIf(matches func(*span) bool, reason Why, now task.Instant, o *Settings) (released bool) {
 	for i := range p.spans {
-		if s := &p.spans[i]; s.State == Acquired && is(s) {
-			p.giveBack(s, why, now, o)
-			some = true
+		if s := &p.spans[i]; s.State == Acquired && matches(s) {
+			p.release(s, reason, now, o)
+			released = true
 		}
 	}
-	if some {
-		p.settle()
+	if released {
+		p.compact()
 	}
-	return some
+	return released
 }
 
 // Forgive prolongs all locks: the broker stood still for so long, and could not hear the members.
@@ -52,7 +52,7 @@ func (p *Partition) Forgive(d time.Duration) {
 	}
 	for i := range p.spans {
 		if s := &p.spans[i]; s.State == Acquired {
-			s.until = s.until.Add(d)
+			s.deadline = s.deadline.Add(d)
 		}
 	}
 }
@@ -61,8 +61,8 @@ func (p *Partition) Forgive(d time.Duration) {
 func (p *Partition) Due(now task.Instant) task.Instant {
 	due := task.Never
 	for i := range p.spans {
-		if s := &p.spans[i]; s.State == Acquired || s.State == Available && s.until > now {
-			due = min(due, s.until)
+		if s := &p.spans[i]; s.State == Acquired || s.State == Available && s.deadline > now {
+			due = min(due, s.deadline)
 		}
 	}
 	return due

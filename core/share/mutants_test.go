@@ -11,7 +11,7 @@ import (
 func TestAPauseFindsMutants(t *testing.T) {
 	defer mutant.Switch(mutant.None)
 	mutant.Switch(mutant.QueuePauseCounted)
-	if !endsInPause(t) {
+	if !lockExpiresInPause(t) {
 		t.Error("TestAPauseEndsNoLocks does not notice that a pause counts")
 	}
 }

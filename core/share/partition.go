@@ -16,14 +16,14 @@ type Holder struct{ Member, Host string }
 // span is a range of offsets of which the same is known.
 type span struct {
 	Batch
-	changed bool         // since it was written last
-	holder  *Holder      // of acquired records
-	since   task.Instant // when they were acquired
-	until   task.Instant // when their lock ends; of available records, when they may be given out
-	renewed int          // how often the lock was
-	why     Why          // they came back last
-	from    *Holder      // … and who had them
-	tried   int16        // of records that are given up: how often they were given out
+	isDirty            bool         // since it was written last
+	holder             *Holder      // of acquired records
+	acquiredAt         task.Instant // when they were acquired
+	deadline           task.Instant // when their lock ends; of available records, when they may be given out
+	renewals           int          // how often the lock was
+	releaseReason      Why          // they came back last
+	lastHolder         *Holder      // … and who had them
+	finalDeliveryCount int16        // of records that are given up: how often they were given out
 }
 
 // Why is a reason for which a record came back.
@@ -46,12 +46,12 @@ func (w Why) String() string {
 type Partition struct {
 	spans      []span // from start to end, without gaps
 	start, end record.Offset
-	open       int64 // how many offsets between them are not done
+	inFlight   int64 // how many offsets between them are not done
 
-	changes uint64 // so far
-	written uint64 // so many of them are confirmed
-	first   uint64 // nothing is given out before so many are
-	writing *Write
+	version          uint64 // so far
+	persistedVersion uint64 // so many of them are confirmed
+	startVersion     uint64 // nothing is given out before so many are
+	pendingWrite     *Write
 
 	// GaveUp counts the records that were tried as often as the group allows, and Refused those that a member rejected.
 	GaveUp, Refused int64
@@ -67,7 +67,7 @@ func NewPartition(s *State, start, logEnd record.Offset) *Partition {
 		if mutant.On(mutant.QueueStartUnwritten) {
 			return &Partition{start: start, end: start}
 		}
-		return &Partition{start: start, end: start, changes: 1, first: 1}
+		return &Partition{start: start, end: start, version: 1, startVersion: 1}
 	}
 	p := &Partition{start: s.Start, end: s.Start}
 	for _, b := range s.Batches {
@@ -75,20 +75,20 @@ func NewPartition(s *State, start, logEnd record.Offset) *Partition {
 			continue
 		}
 		if b.First > p.end { // a member had these when the last leader wrote
-			p.add(Batch{First: p.end, Last: b.First - 1})
+			p.appendSpan(Batch{First: p.end, Last: b.First - 1})
 		}
-		p.add(b)
+		p.appendSpan(b)
 	}
-	p.settle()
+	p.compact()
 	return p
 }
 
-// add extends the range at its end.
-func (p *Partition) add(b Batch) *span {
+// appendSpan extends the range at its end.
+func (p *Partition) appendSpan(b Batch) *span {
 	assert.That(b.First == p.end, "there are no gaps")
 	p.spans = append(p.spans, span{Batch: b})
 	s := &p.spans[len(p.spans)-1]
-	p.count(s, 1)
+	p.countInFlight(s, 1)
 	p.end = b.Last + 1
 	return s
 }
@@ -100,23 +100,23 @@ func (p *Partition) Start() record.Offset { return p.start }
 func (p *Partition) End() record.Offset { return p.end }
 
 // Open returns how many offsets between them are not done.
-func (p *Partition) Open() int64 { return p.open }
+func (p *Partition) Open() int64 { return p.inFlight }
 
-// count adds the offsets of a span to what is open, or takes them off.
-func (p *Partition) count(s *span, sign int64) {
-	if !s.State.isDone() {
-		p.open += sign * int64(s.Last-s.First+1)
+// countInFlight adds the offsets of a span to what is open, or takes them off.
+func (p *Partition) countInFlight(s *span, sign int64) {
+	if !s.State.isTerminal() {
+		p.inFlight += sign * int64(s.Last-s.First+1)
 	}
 }
 
-// find returns the place of the span that holds the offset, or of the next one.
-func (p *Partition) find(at record.Offset) int {
+// findSpan returns the place of the span that holds the offset, or of the next one.
+func (p *Partition) findSpan(at record.Offset) int {
 	return sort.Search(len(p.spans), func(i int) bool { return p.spans[i].Last >= at })
 }
 
-// cut is find, and has a span begin at the offset.
-func (p *Partition) cut(at record.Offset) int {
-	i := p.find(at)
+// splitAt is find, and has a span begin at the offset.
+func (p *Partition) splitAt(at record.Offset) int {
+	i := p.findSpan(at)
 	if i < len(p.spans) && p.spans[i].First < at {
 		p.spans = slices.Insert(p.spans, i+1, p.spans[i])
 		p.spans[i].Last, p.spans[i+1].First = at-1, at
@@ -125,35 +125,35 @@ func (p *Partition) cut(at record.Offset) int {
 	return i
 }
 
-// between returns the spans of these offsets.
-func (p *Partition) between(first, last record.Offset) []span {
-	from := p.cut(first)
-	to := p.cut(last + 1)
+// spansBetween returns the spans of these offsets.
+func (p *Partition) spansBetween(first, last record.Offset) []span {
+	from := p.splitAt(first)
+	to := p.splitAt(last + 1)
 	return p.spans[from:to]
 }
 
-// become changes what is known of a span, and notes that it has to be written.
-func (p *Partition) become(s *span, state Delivery) {
-	p.count(s, -1)
-	s.State, s.changed = state, true
-	s.holder, s.since, s.until, s.renewed = nil, 0, 0, 0
-	p.count(s, 1)
-	p.changes++
+// setState changes what is known of a span, and notes that it has to be written.
+func (p *Partition) setState(s *span, state Delivery) {
+	p.countInFlight(s, -1)
+	s.State, s.isDirty = state, true
+	s.holder, s.acquiredAt, s.deadline, s.renewals = nil, 0, 0, 0
+	p.countInFlight(s, 1)
+	p.version++
 }
 
-// settle moves the start over what is done, and makes one span of neighbours of which the same is known.
-func (p *Partition) settle() {
+// compact moves the start over what is done, and makes one span of neighbours of which the same is known.
+func (p *Partition) compact() {
 	done := 0
-	for done < len(p.spans) && p.spans[done].State.isDone() {
+	for done < len(p.spans) && p.spans[done].State.isTerminal() {
 		done++
 	}
 	if done > 0 {
 		p.start = p.spans[done-1].Last + 1
-		p.changes++
+		p.version++
 	}
 	kept := p.spans[:0]
 	for i := done; i < len(p.spans); i++ {
-		if n := len(kept); n == 0 || !kept[n-1].join(&p.spans[i]) {
+		if n := len(kept); n == 0 || !kept[n-1].tryMerge(&p.spans[i]) {
 			kept = append(kept, p.spans[i])
 		}
 	}
@@ -161,11 +161,11 @@ func (p *Partition) settle() {
 	p.spans = kept
 }
 
-// join takes in the next span if the same is known of it. How a record was done matters to nobody.
-func (s *span) join(next *span) bool {
-	if s.State.isDone() && next.State.isDone() {
+// tryMerge takes in the next span if the same is known of it. How a record was done matters to nobody.
+func (s *span) tryMerge(next *span) bool {
+	if s.State.isTerminal() && next.State.isTerminal() {
 		s.State, s.Count = max(s.State, next.State), max(s.Count, next.Count)
-		s.changed = s.changed || next.changed
+		s.isDirty = s.isDirty || next.isDirty
 		s.Last = next.Last
 		return true
 	}
@@ -183,12 +183,12 @@ func (p *Partition) Lost(before record.Offset) {
 	if before <= p.start {
 		return
 	}
-	n := p.cut(before)
+	n := p.splitAt(before)
 	for i := range p.spans[:n] {
-		p.count(&p.spans[i], -1)
+		p.countInFlight(&p.spans[i], -1)
 	}
 	p.spans = slices.Delete(p.spans, 0, n)
 	p.start, p.end = before, max(p.end, before)
-	p.changes++
-	p.settle()
+	p.version++
+	p.compact()
 }

@@ -14,35 +14,35 @@ import (
 	_ "barnabas/fuzz/seeded"
 )
 
-// desk is a partition with the offsets 0 to 99, and members that have names. Offsets 40 to 42 are gone, and at 50 there is nothing for consumers.
-type desk struct {
-	t        testing.TB
-	now      task.Instant
-	settings Settings
-	state    State
-	queue    *Partition
-	members  map[string]*Holder
-	log      []Piece
+// partitionFixture is a partition with the offsets 0 to 99, and members that have names. Offsets 40 to 42 are gone, and at 50 there is nothing for consumers.
+type partitionFixture struct {
+	t         testing.TB
+	now       task.Instant
+	config    Settings
+	state     State
+	partition *Partition
+	members   map[string]*Holder
+	log       []Piece
 }
 
-func newDesk(t testing.TB) *desk {
-	return &desk{
-		t: t, settings: Settings{Lock: 30 * time.Second, TriesMax: 5, LocksMax: 20, Renews: true}, members: map[string]*Holder{},
-		log:   []Piece{{0, 9, false}, {10, 39, false}, {43, 49, false}, {50, 50, true}, {51, 99, false}},
-		queue: NewPartition(&State{}, 0, 100),
+func newPartitionFixture(t testing.TB) *partitionFixture {
+	return &partitionFixture{
+		t: t, config: Settings{Lock: 30 * time.Second, TriesMax: 5, LocksMax: 20, Renews: true}, members: map[string]*Holder{},
+		log:       []Piece{{0, 9, false}, {10, 39, false}, {43, 49, false}, {50, 50, true}, {51, 99, false}},
+		partition: NewPartition(&State{}, 0, 100),
 	}
 }
 
-func (d *desk) member(name string) *Holder {
+func (d *partitionFixture) member(name string) *Holder {
 	if d.members[name] == nil {
 		d.members[name] = &Holder{Member: name}
 	}
 	return d.members[name]
 }
 
-// take gives a member up to so many records.
-func (d *desk) take(name string, most, waiting int) string {
-	at, has := d.queue.Next(d.now, &d.settings)
+// acquire gives a member up to so many records.
+func (d *partitionFixture) acquire(name string, limit, waiting int) string {
+	at, has := d.partition.Next(d.now, &d.config)
 	if !has || at > 99 {
 		return "nothing"
 	}
@@ -53,7 +53,7 @@ func (d *desk) take(name string, most, waiting int) string {
 		}
 	}
 	var all []string
-	for _, g := range d.queue.Acquire(d.member(name), d.now, &d.settings, at, read, most, waiting) {
+	for _, g := range d.partition.Acquire(d.member(name), d.now, &d.config, at, read, limit, waiting) {
 		all = append(all, fmt.Sprintf("%s×%d", offsets(g.First, g.Last), g.Count))
 	}
 	if len(all) == 0 {
@@ -69,9 +69,9 @@ func offsets(first, last record.Offset) string {
 	return fmt.Sprintf("%d-%d", first, last)
 }
 
-// say has a member say something of offsets.
-func (d *desk) say(name string, ack Ack, first, last record.Offset) string {
-	_, err := d.queue.Acknowledge(d.member(name), d.now, &d.settings, []Acks{{first, last, []int8{int8(ack)}}})
+// acknowledge has a member say something of offsets.
+func (d *partitionFixture) acknowledge(name string, ack Ack, first, last record.Offset) string {
+	_, err := d.partition.Acknowledge(d.member(name), d.now, &d.config, []Acks{{first, last, []int8{int8(ack)}}})
 	var code protocol.Error
 	if errors.As(err, &code) {
 		return code.Name()
@@ -80,17 +80,17 @@ func (d *desk) say(name string, ack Ack, first, last record.Offset) string {
 }
 
 // write has the state take over what was decided.
-func (d *desk) write() string {
-	w := d.queue.Write(d.now)
+func (d *partitionFixture) write() string {
+	w := d.partition.Write(d.now)
 	if w == nil {
 		return "nothing"
 	}
-	d.queue.Written()
-	d.state.Start, d.state.Batches = max(d.state.Start, w.Start), merge(d.state.Batches, w.Batches, w.Start)
-	return d.known()
+	d.partition.Written()
+	d.state.Start, d.state.Batches = max(d.state.Start, w.Start), mergeBatches(d.state.Batches, w.Batches, w.Start)
+	return d.describe()
 }
 
-func (d *desk) known() string {
+func (d *partitionFixture) describe() string {
 	text := fmt.Sprintf("from %d", d.state.Start)
 	for _, b := range d.state.Batches {
 		text += fmt.Sprintf(" %s:%s×%d", offsets(b.First, b.Last), map[Delivery]string{Available: "again", Acknowledged: "done", Archived: "over"}[b.State], b.Count)
@@ -98,8 +98,8 @@ func (d *desk) known() string {
 	return text
 }
 
-// do carries out a line of a story.
-func (d *desk) do(line string) string {
+// runLine carries out a line of a story.
+func (d *partitionFixture) runLine(line string) string {
 	var name string
 	var a, b record.Offset
 	acks := map[string]Ack{"accepts": Accept, "releases": Release, "rejects": Reject, "renews": Renew, "misses": Gap}
@@ -108,37 +108,37 @@ func (d *desk) do(line string) string {
 	case words[0] == "write":
 		return d.write()
 	case words[0] == "leader": // another one begins with what is written
-		d.queue = NewPartition(&d.state, 0, 100)
-		return fmt.Sprintf("from %d", d.queue.Start())
+		d.partition = NewPartition(&d.state, 0, 100)
+		return fmt.Sprintf("from %d", d.partition.Start())
 	case words[0] == "lost":
 		_, _ = fmt.Sscan(words[1], &a)
-		d.queue.Lost(a)
-		return fmt.Sprintf("from %d", d.queue.Start())
+		d.partition.Lost(a)
+		return fmt.Sprintf("from %d", d.partition.Start())
 	case words[0] == "after":
 		wait, err := time.ParseDuration(words[1])
 		if err != nil {
 			d.t.Fatal(err)
 		}
 		d.now = d.now.Add(wait)
-		if d.queue.Expire(d.now, &d.settings) {
+		if d.partition.Expire(d.now, &d.config) {
 			return "some come back"
 		}
 		return "nothing"
 	case words[1] == "leaves":
-		d.queue.Leave(d.member(words[0]), d.now, &d.settings)
-		return fmt.Sprintf("%d open", d.queue.Open())
+		d.partition.Leave(d.member(words[0]), d.now, &d.config)
+		return fmt.Sprintf("%d open", d.partition.Open())
 	case words[1] == "takes":
 		_, _ = fmt.Sscan(words[2], &a)
 		if len(words) > 3 {
 			_, _ = fmt.Sscan(words[4], &b)
 		}
-		return d.take(words[0], int(a), int(b))
+		return d.acquire(words[0], int(a), int(b))
 	}
 	name = words[0]
 	if n, _ := fmt.Sscanf(words[2], "%d-%d", &a, &b); n == 1 {
 		b = a
 	}
-	return d.say(name, acks[words[1]], a, b)
+	return d.acknowledge(name, acks[words[1]], a, b)
 }
 
 func TestStories(t *testing.T) {
@@ -228,10 +228,10 @@ func TestStories(t *testing.T) {
 			a accepts 0-4 | fine`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := newDesk(t)
+			d := newPartitionFixture(t)
 			for _, line := range strings.Split(strings.TrimSpace(story), "\n") {
 				did, want, _ := strings.Cut(strings.TrimSpace(line), " | ")
-				if got := d.do(did); got != want {
+				if got := d.runLine(did); got != want {
 					t.Fatalf("%s: %s, want %s", did, got, want)
 				}
 			}

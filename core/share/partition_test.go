@@ -15,8 +15,8 @@ import (
 // count grows under one leader, and no record is forgotten.
 func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
-		d := newDesk(t)
-		d.settings.Retry = time.Duration(rapid.IntRange(0, 1).Draw(r, "retry")) * time.Second
+		d := newPartitionFixture(t)
+		d.config.Retry = time.Duration(rapid.IntRange(0, 1).Draw(r, "retry")) * time.Second
 		type known struct {
 			count        int16
 			done, stored bool
@@ -26,7 +26,7 @@ func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 			name := rapid.SampledFrom([]string{"a", "b", "c"}).Draw(r, "member")
 			switch rapid.IntRange(0, 9).Draw(r, "step") {
 			case 0, 1, 2:
-				at, has := d.queue.Next(d.now, &d.settings)
+				at, has := d.partition.Next(d.now, &d.config)
 				if !has || at > 99 {
 					continue
 				}
@@ -36,14 +36,14 @@ func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 						read = append(read, p)
 					}
 				}
-				for _, g := range d.queue.Acquire(d.member(name), d.now, &d.settings, at, read, rapid.IntRange(1, 30).Draw(r, "most"), 0) {
+				for _, g := range d.partition.Acquire(d.member(name), d.now, &d.config, at, read, rapid.IntRange(1, 30).Draw(r, "most"), 0) {
 					for at := g.First; at <= g.Last; at++ {
 						k := all[at]
 						if k == nil {
 							k = &known{}
 							all[at] = k
 						}
-						if k.done || g.Count <= k.count || g.Count > d.settings.TriesMax {
+						if k.done || g.Count <= k.count || g.Count > d.config.TriesMax {
 							r.Fatalf("offset %d is given out for the time %d: %+v", at, g.Count, *k)
 						}
 						k.count = g.Count
@@ -53,8 +53,8 @@ func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 				ack := Ack(rapid.IntRange(0, 4).Draw(r, "ack"))
 				first := record.Offset(rapid.IntRange(0, 99).Draw(r, "first"))
 				last := first + record.Offset(rapid.IntRange(0, 5).Draw(r, "more"))
-				start := d.queue.Start()
-				if d.say(name, ack, first, last) != "fine" {
+				start := d.partition.Start()
+				if d.acknowledge(name, ack, first, last) != "fine" {
 					continue
 				}
 				for at := max(first, start); at <= last; at++ {
@@ -62,16 +62,16 @@ func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 				}
 			case 6:
 				d.now = d.now.Add(time.Duration(rapid.IntRange(0, 40).Draw(r, "seconds")) * time.Second)
-				d.queue.Expire(d.now, &d.settings)
+				d.partition.Expire(d.now, &d.config)
 			case 7:
-				d.queue.Leave(d.member(name), d.now, &d.settings)
+				d.partition.Leave(d.member(name), d.now, &d.config)
 			case 8:
 				d.write()
 				for _, k := range all {
 					k.stored = k.done
 				}
 			case 9:
-				d.queue = NewPartition(&d.state, 0, 100)
+				d.partition = NewPartition(&d.state, 0, 100)
 				for _, k := range all {
 					k.done, k.count = k.stored, 0
 				}
@@ -80,67 +80,67 @@ func TestARecordHasOneHolderAndEndsOnce(t *testing.T) {
 		}
 		// Nobody is there any more, and one member does everything.
 		d.now = d.now.Add(time.Hour)
-		d.queue.Expire(d.now, &d.settings)
+		d.partition.Expire(d.now, &d.config)
 		for range 1000 {
 			d.now = d.now.Add(time.Minute)
-			if d.take("z", 100, 0) == "nothing" {
+			if d.acquire("z", 100, 0) == "nothing" {
 				break
 			}
-			for _, s := range d.queue.spans {
+			for _, s := range d.partition.spans {
 				if s.State == Acquired {
-					d.say("z", Accept, s.First, s.Last)
+					d.acknowledge("z", Accept, s.First, s.Last)
 					break
 				}
 			}
-			d.queue.Leave(d.member("z"), d.now, &d.settings)
+			d.partition.Leave(d.member("z"), d.now, &d.config)
 		}
-		if d.queue.Start() != 100 || d.queue.Open() != 0 {
-			r.Fatalf("it stands at %d with %d open: %+v", d.queue.Start(), d.queue.Open(), d.queue.spans)
+		if d.partition.Start() != 100 || d.partition.Open() != 0 {
+			r.Fatalf("it stands at %d with %d open: %+v", d.partition.Start(), d.partition.Open(), d.partition.spans)
 		}
 	})
 }
 
 // check looks whether the spans are what they should be.
-func (d *desk) check(r *rapid.T) {
-	p, a := d.queue, assert.Audit{}
-	if p.Audit(&a); len(a.Found) > 0 || p.open > int64(d.settings.LocksMax) || len(p.spans) > 2*d.settings.LocksMax+1 {
-		r.Fatalf("from %d to %d, %d open: %+v: %s", p.start, p.end, p.open, p.spans, a.Found)
+func (d *partitionFixture) check(r *rapid.T) {
+	p, a := d.partition, assert.Audit{}
+	if p.Audit(&a); len(a.Found) > 0 || p.inFlight > int64(d.config.LocksMax) || len(p.spans) > 2*d.config.LocksMax+1 {
+		r.Fatalf("from %d to %d, %d open: %+v: %s", p.start, p.end, p.inFlight, p.spans, a.Found)
 	}
 }
 
 // Nothing goes out before the start is written: another leader would choose another one, and pass records over.
 func TestTheStartIsWrittenFirst(t *testing.T) {
-	d := newDesk(t)
-	d.queue = NewPartition(&State{Start: -1}, 30, 100)
-	if got := d.take("a", 1, 0); got != "nothing" {
+	d := newPartitionFixture(t)
+	d.partition = NewPartition(&State{Start: -1}, 30, 100)
+	if got := d.acquire("a", 1, 0); got != "nothing" {
 		t.Errorf("it gives out %s", got)
 	}
 	if got := d.write(); got != "from 30" {
 		t.Errorf("written: %s", got)
 	}
-	if got := d.take("a", 1, 0); got != "30×1" {
+	if got := d.acquire("a", 1, 0); got != "30×1" {
 		t.Errorf("then it gives out %s", got)
 	}
 }
 
 // While nobody knows whether a write counts, no more work is begun that may have to be done again.
 func TestNothingGoesOutWhileAWriteIsOverdue(t *testing.T) {
-	d := newDesk(t)
-	d.do("a takes 2")
-	d.do("a accepts 0")
-	w := d.queue.Write(d.now)
-	if w == nil || w.Start != 1 || d.queue.Write(d.now) != nil {
+	d := newPartitionFixture(t)
+	d.runLine("a takes 2")
+	d.runLine("a accepts 0")
+	w := d.partition.Write(d.now)
+	if w == nil || w.Start != 1 || d.partition.Write(d.now) != nil {
 		t.Fatalf("it writes %+v, and then more", w)
 	}
-	if got := d.do("b takes 1"); got != "2×1" {
+	if got := d.runLine("b takes 1"); got != "2×1" {
 		t.Errorf("at once: %s", got)
 	}
-	d.now = d.now.Add(overdue + 1)
-	if got := d.do("b takes 1"); got != "nothing" {
-		t.Errorf("after %v: %s", overdue, got)
+	d.now = d.now.Add(writeOverdueAfter + 1)
+	if got := d.runLine("b takes 1"); got != "nothing" {
+		t.Errorf("after %v: %s", writeOverdueAfter, got)
 	}
-	d.queue.Written()
-	if got := d.do("b takes 1"); got != "3×1" {
+	d.partition.Written()
+	if got := d.runLine("b takes 1"); got != "3×1" {
 		t.Errorf("when it is written: %s", got)
 	}
 }
@@ -148,43 +148,43 @@ func TestNothingGoesOutWhileAWriteIsOverdue(t *testing.T) {
 func TestRetriesWaitLongerEachTime(t *testing.T) {
 	s := Settings{Retry: time.Second, RetryMax: 5 * time.Second}
 	for tries, want := range []time.Duration{0, 1, 2, 4, 5, 5} {
-		if got := s.delay(int16(tries)); tries > 0 && got != want*time.Second {
+		if got := s.retryBackoff(int16(tries)); tries > 0 && got != want*time.Second {
 			t.Errorf("after %d tries: %v", tries, got)
 		}
 	}
-	d := newDesk(t)
-	d.settings.Retry, d.settings.RetryMax = time.Second, time.Minute
-	d.do("a takes 1")
-	d.do("a releases 0")
-	if due := d.queue.Due(d.now); due != task.Instant(0).Add(time.Second) {
+	d := newPartitionFixture(t)
+	d.config.Retry, d.config.RetryMax = time.Second, time.Minute
+	d.runLine("a takes 1")
+	d.runLine("a releases 0")
+	if due := d.partition.Due(d.now); due != task.Instant(0).Add(time.Second) {
 		t.Errorf("it is due at %v", due)
 	}
-	if got := d.do("a takes 1"); got != "1×1" {
+	if got := d.runLine("a takes 1"); got != "1×1" {
 		t.Errorf("meanwhile: %s", got)
 	}
 	d.now = d.now.Add(time.Second)
-	if got := d.do("b takes 1"); got != "0×2" {
+	if got := d.runLine("b takes 1"); got != "0×2" {
 		t.Errorf("then: %s", got)
 	}
 }
 
 // A loop that stood still could not hear the members.
 func TestAPauseEndsNoLocks(t *testing.T) {
-	if endsInPause(t) {
+	if lockExpiresInPause(t) {
 		t.Error("the lock ended in a pause")
 	}
 }
 
-// endsInPause says whether a lock of 30 s ends in a pause of 11 s that began when it had lasted for 29 s.
-func endsInPause(t *testing.T) bool {
-	d := newDesk(t)
-	d.do("a takes 1")
+// lockExpiresInPause says whether a lock of 30 s ends in a pause of 11 s that began when it had lasted for 29 s.
+func lockExpiresInPause(t *testing.T) bool {
+	d := newPartitionFixture(t)
+	d.runLine("a takes 1")
 	d.now = d.now.Add(40 * time.Second)
-	d.queue.Forgive(11 * time.Second)
-	if d.queue.Expire(d.now, &d.settings) {
+	d.partition.Forgive(11 * time.Second)
+	if d.partition.Expire(d.now, &d.config) {
 		return true
 	}
-	if d.now = d.now.Add(time.Second); !d.queue.Expire(d.now, &d.settings) {
+	if d.now = d.now.Add(time.Second); !d.partition.Expire(d.now, &d.config) {
 		t.Error("the lock does not end")
 	}
 	return false

@@ -18,8 +18,8 @@ const (
 	Archived     Delivery = 4
 )
 
-// isDone says whether nobody gets the record any more.
-func (d Delivery) isDone() bool { return d == Acknowledged || d == Archived }
+// isTerminal says whether nobody gets the record any more.
+func (d Delivery) isTerminal() bool { return d == Acknowledged || d == Archived }
 
 // Batch is a range of offsets of which the same is known.
 type Batch struct {
@@ -34,17 +34,17 @@ func (b *Batch) isValid() bool {
 		(b.State == Available || b.State == Acknowledged || b.State == Archived)
 }
 
-// later returns which of two states of the same record is the later one. A record's count never falls, and with the same count it becomes
+// newer returns which of two states of the same record is the later one. A record's count never falls, and with the same count it becomes
 // done and not available again. So the order in which states arrive does not matter, nor whether one arrives twice.
-func (b *Batch) later(c *Batch) *Batch {
+func (b *Batch) newer(c *Batch) *Batch {
 	if c.Count > b.Count || c.Count == b.Count && c.State > b.State {
 		return c
 	}
 	return b
 }
 
-// merge returns what both lists know of the offsets from start on. Each list is in order, and its batches do not overlap.
-func merge(a, b []Batch, start record.Offset) []Batch {
+// mergeBatches returns what both lists know of the offsets from start on. Each list is in order, and its batches do not overlap.
+func mergeBatches(a, b []Batch, start record.Offset) []Batch {
 	a, b = slices.Clone(a), slices.Clone(b) // the first batch of each is cut
 	all := make([]Batch, 0, len(a)+len(b))
 	add := func(c Batch) {
@@ -71,7 +71,7 @@ func merge(a, b []Batch, start record.Offset) []Batch {
 			}
 			continue
 		}
-		both := *x.later(y)
+		both := *x.newer(y)
 		both.First, both.Last = x.First, min(x.Last, y.Last)
 		add(both)
 		x.First, y.First = both.Last+1, both.Last+1
@@ -88,8 +88,8 @@ func merge(a, b []Batch, start record.Offset) []Batch {
 	return all
 }
 
-// inOrder says whether the batches make sense, ascend, and do not overlap.
-func inOrder(all []Batch) bool {
+// areValidBatches says whether the batches make sense, ascend, and do not overlap.
+func areValidBatches(all []Batch) bool {
 	for i := range all {
 		if !all[i].isValid() || i > 0 && all[i].First <= all[i-1].Last {
 			return false

@@ -19,11 +19,11 @@ type Counts struct {
 
 // Count returns the figures.
 func (p *Partition) Count(now task.Instant) Counts {
-	c := Counts{Start: int64(p.start), End: int64(p.end), Open: p.open, GaveUp: p.GaveUp, Refused: p.Refused}
+	c := Counts{Start: int64(p.start), End: int64(p.end), Open: p.inFlight, GaveUp: p.GaveUp, Refused: p.Refused}
 	for i := range p.spans {
 		if s := &p.spans[i]; s.State == Acquired {
 			c.Locked += int64(s.Last-s.First) + 1
-			c.Oldest = max(c.Oldest, now.Sub(s.since))
+			c.Oldest = max(c.Oldest, now.Sub(s.acquiredAt))
 		}
 	}
 	return c
@@ -45,18 +45,18 @@ type Stuck struct {
 func (p *Partition) Stuck(now task.Instant, yield func(Stuck) bool) {
 	for i := range p.spans {
 		s := &p.spans[i]
-		if s.State.isDone() || s.Count == 0 || s.State == Acquired && s.Count == 1 && s.renewed == 0 {
+		if s.State.isTerminal() || s.Count == 0 || s.State == Acquired && s.Count == 1 && s.renewals == 0 {
 			continue
 		}
-		row := Stuck{First: s.First, Last: s.Last, Tries: s.Count, Why: s.why, Renewed: s.renewed}
-		who := s.from
+		row := Stuck{First: s.First, Last: s.Last, Tries: s.Count, Why: s.releaseReason, Renewed: s.renewals}
+		holder := s.lastHolder
 		if s.State == Acquired {
-			who, row.Held = s.holder, now.Sub(s.since)
-		} else if s.until > now {
-			row.Next = s.until.Sub(now)
+			holder, row.Held = s.holder, now.Sub(s.acquiredAt)
+		} else if s.deadline > now {
+			row.Next = s.deadline.Sub(now)
 		}
-		if who != nil {
-			row.Member, row.Host = who.Member, who.Host
+		if holder != nil {
+			row.Member, row.Host = holder.Member, holder.Host
 		}
 		if !yield(row) {
 			return

@@ -40,16 +40,16 @@ func (s *State) Split(n int) (first, rest State) {
 	first, rest = *s, *s
 	first.Batches, rest.Batches = s.Batches[:n], s.Batches[n:]
 	if s.Done == Replaces {
-		rest.Done = s.countDone()
+		rest.Done = s.countComplete()
 	}
 	return first, rest
 }
 
-// countDone returns the number of records in the batches whose delivery is complete.
-func (s *State) countDone() int32 {
+// countComplete returns the number of records in the batches whose delivery is complete.
+func (s *State) countComplete() int32 {
 	done := record.Offset(0)
 	for _, b := range s.Batches {
-		if b.State.isDone() {
+		if b.State.isTerminal() {
 			done += b.Last - b.First + 1
 		}
 	}
@@ -58,15 +58,15 @@ func (s *State) countDone() int32 {
 
 // replace stores a truncated state together with its leader epoch, in one record. It applies once
 // per leader epoch, so a retry that arrives late undoes no acknowledgement.
-func (s *States) replace(k *kept, with *State, reply func(error)) {
+func (s *States) replace(k *stateEntry, with *State, reply func(error)) {
 	if with.Epoch != k.Epoch {
 		reply(fmt.Errorf("%w: the state is in epoch %d", protocol.ErrFencedStateEpoch, k.Epoch))
 		return
 	}
 	if with.LeaderEpoch > k.LeaderEpoch {
-		k.LeaderEpoch, k.Start, k.Batches = with.LeaderEpoch, with.Start, merge(nil, with.Batches, with.Start)
-		k.Done = k.countDone()
-		s.snapshot(k)
+		k.LeaderEpoch, k.Start, k.Batches = with.LeaderEpoch, with.Start, mergeBatches(nil, with.Batches, with.Start)
+		k.Done = k.countComplete()
+		s.writeSnapshot(k)
 	}
 	s.host.Answer(reply)
 }

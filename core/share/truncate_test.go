@@ -9,7 +9,7 @@ import (
 )
 
 func TestTruncatedStateReplacesTheStoredOneOnce(t *testing.T) {
-	s := newShelf(t)
+	s := newFakeHost(t)
 	want := func(state string) {
 		t.Helper()
 		if got, err := s.read(orders, -1); err != nil || fmt.Sprint(got) != state {
@@ -22,7 +22,7 @@ func TestTruncatedStateReplacesTheStoredOneOnce(t *testing.T) {
 	}
 	stored := State{Epoch: 1, Start: 20, Batches: []Batch{{25, 39, Acknowledged, 1}, {50, 79, Acknowledged, 1}}}
 	err := errors.Join(s.initialize(orders, 1, 0), write(stored, 0), write(stored.Truncated(30), 1))
-	s.begin()
+	s.reload()
 	want("{1 1 20 5 [{25 29 2 1}]}")
 
 	err = errors.Join(err, write(stored.Truncated(10), 2))
@@ -41,7 +41,7 @@ func TestTruncatedStateReplacesTheStoredOneOnce(t *testing.T) {
 
 // A truncated state that takes several requests keeps the acknowledgements in all of them.
 func TestTruncatedStateIsWrittenInParts(t *testing.T) {
-	s := newShelf(t)
+	s := newFakeHost(t)
 	stored := State{Epoch: 1, Start: 20, Batches: []Batch{
 		{21, 22, Acknowledged, 1}, {24, 25, Acknowledged, 1}, {27, 39, Acknowledged, 1},
 	}}

@@ -12,7 +12,7 @@ func (s *Transactions) Audit(a *assert.Audit) {
 			a.Wrong("the transaction of %q is open, and nobody ends it when its time is up", id)
 		case t.state != ongoing && t.timer.IsSet():
 			a.Wrong("the transaction of %q is in state %s, and its time still runs", id, t.state)
-		case a.Quiet && t.state.isEnding():
+		case a.Quiet && t.state.isPrepared():
 			a.Wrong("the transaction of %q is still in state %s", id, t.state)
 		}
 	}

@@ -16,12 +16,12 @@ func (s *Transactions) List(
 	now := int64(s.host.Wall())
 	for id, t := range s.byID.All {
 		if len(m.StateFilters) > 0 && !slices.Contains(m.StateFilters, t.state.String()) ||
-			len(m.ProducerIdFilters) > 0 && !slices.Contains(m.ProducerIdFilters, t.producer) ||
-			m.DurationFilter >= 0 && (t.started < 0 || now-t.started <= m.DurationFilter) || !matches(id) {
+			len(m.ProducerIdFilters) > 0 && !slices.Contains(m.ProducerIdFilters, t.producerID) ||
+			m.DurationFilter >= 0 && (t.startTimestamp < 0 || now-t.startTimestamp <= m.DurationFilter) || !matches(id) {
 			continue
 		}
 		yield(protocol.ListTransactionsTransactionState{
-			TransactionalId: id, ProducerId: t.producer, TransactionState: t.state.String(),
+			TransactionalId: id, ProducerId: t.producerID, TransactionState: t.state.String(),
 		})
 	}
 }
@@ -42,11 +42,11 @@ func Pattern(text string) (func(id string) bool, error) {
 	if text == "" {
 		return func(string) bool { return true }, nil
 	}
-	expression, err := regexp.Compile("^(?:" + text + ")$")
+	regex, err := regexp.Compile("^(?:" + text + ")$")
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", protocol.ErrInvalidRegularExpression, err)
 	}
-	return expression.MatchString, nil
+	return regex.MatchString, nil
 }
 
 // Describe tells everything of a transactional id. Errors: TRANSACTIONAL_ID_NOT_FOUND.
@@ -57,8 +57,8 @@ func (s *Transactions) Describe(id string) protocol.DescribeTransactionsTransact
 		row.ErrorCode = protocol.ErrTransactionalIdNotFound
 		return row
 	}
-	row.ProducerId, row.ProducerEpoch, row.TransactionState = t.producer, t.epoch, t.state.String()
-	row.TransactionTimeoutMs, row.TransactionStartTimeMs = int32(t.timeout/time.Millisecond), t.started
+	row.ProducerId, row.ProducerEpoch, row.TransactionState = t.producerID, t.epoch, t.state.String()
+	row.TransactionTimeoutMs, row.TransactionStartTimeMs = int32(t.timeout/time.Millisecond), t.startTimestamp
 	for name, partitions := range t.topics.All {
 		row.Topics = append(row.Topics, protocol.DescribeTransactionsTopicData{Topic: name, Partitions: slices.Clone(partitions)})
 	}

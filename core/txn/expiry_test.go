@@ -12,9 +12,9 @@ import (
 
 // All expired ids are deleted in one check, in batches that are bounded in count and in bytes.
 func TestIDsExpireInSeveralBatches(t *testing.T) {
-	const ids = 2*expiredMost + 1
-	d := newDesk(t)
-	d.pass(time.Minute)
+	const ids = 2*maxExpiredPerBatch + 1
+	d := newFakeHost(t)
+	d.advance(time.Minute)
 	for i := range int64(ids) {
 		id := fmt.Sprint("id-", i)
 		if i < 20 {
@@ -24,17 +24,17 @@ func TestIDsExpireInSeveralBatches(t *testing.T) {
 		m.TransactionalId, m.TransactionTimeoutMs = protocol.String(id), 30_000
 		d.decide(func() { d.machine.Init(m, i, func(int64, int16, error) {}) })
 	}
-	d.pass(24 * time.Hour)
+	d.advance(24 * time.Hour)
 	if got := d.machine.byID.Len(); got != ids {
 		t.Fatalf("ids before the check: got %d, want %d", got, ids)
 	}
 	written := len(d.log)
-	d.pass(time.Hour)
+	d.advance(time.Hour)
 	if got := d.machine.byID.Len(); got != 0 {
 		t.Errorf("ids after the check: got %d, want 0", got)
 	}
 	for _, batch := range d.log[written:] {
-		if h, err := record.Check(batch); err != nil || h.Count > expiredMost || len(batch) > d.machine.BytesMax() {
+		if h, err := record.Check(batch); err != nil || h.Count > maxExpiredPerBatch || len(batch) > d.machine.BytesMax() {
 			t.Errorf("a batch has %d tombstones and %d bytes: %v", h.Count, len(batch), err)
 		}
 	}
@@ -44,10 +44,10 @@ func TestIDsExpireInSeveralBatches(t *testing.T) {
 }
 
 func TestReloadsDoNotPostponeExpiry(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	d.init(-1, -1)
 	for range 2 * 25 {
-		d.pass(31 * time.Minute)
+		d.advance(31 * time.Minute)
 		d.start()
 	}
 	if got := d.machine.byID.Len(); got != 0 {

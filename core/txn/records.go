@@ -9,12 +9,12 @@ import (
 	"barnabas/core/record"
 )
 
-// value is the transaction as its record has it. What version 0 has no place for is not needed under the protocol of that time.
-func (t *transaction) value(version int16) *protocol.TransactionLogValue {
+// toRecord is the transaction as its record has it. What version 0 has no place for is not needed under the protocol of that time.
+func (t *transaction) toRecord(version int16) *protocol.TransactionLogValue {
 	v := protocol.NewTransactionLogValue()
-	v.ProducerId, v.ProducerEpoch = t.producer, t.epoch
+	v.ProducerId, v.ProducerEpoch = t.producerID, t.epoch
 	v.TransactionTimeoutMs, v.TransactionStatus = int32(t.timeout.Milliseconds()), int8(t.state)
-	v.TransactionLastUpdateTimestampMs, v.TransactionStartTimestampMs = t.updated, t.started
+	v.TransactionLastUpdateTimestampMs, v.TransactionStartTimestampMs = t.updateTimestamp, t.startTimestamp
 	for name, partitions := range t.topics.All {
 		v.TransactionPartitions = append(v.TransactionPartitions, protocol.PartitionsSchema{Topic: name, PartitionIds: partitions})
 	}
@@ -22,7 +22,7 @@ func (t *transaction) value(version int16) *protocol.TransactionLogValue {
 		v.TransactionPartitions = nil // as Kafka writes it
 	}
 	if version > 0 {
-		v.PreviousProducerId, v.NextProducerId, v.ClientTransactionVersion = t.previous, t.next, t.version
+		v.PreviousProducerId, v.NextProducerId, v.ClientTransactionVersion = t.previousProducerID, t.nextProducerID, t.clientVersion
 	}
 	return v
 }
@@ -69,28 +69,28 @@ func (s *Transactions) apply(key, value []byte) error {
 		return fmt.Errorf("transactional id %.100q is in state %d, which is unknown", id, v.TransactionStatus)
 	}
 	t := &transaction{
-		id: id, producer: v.ProducerId, previous: v.PreviousProducerId, next: v.NextProducerId, epoch: v.ProducerEpoch, last: noEpoch,
+		id: id, producerID: v.ProducerId, previousProducerID: v.PreviousProducerId, nextProducerID: v.NextProducerId, epoch: v.ProducerEpoch, lastEpoch: noEpoch,
 		timeout: time.Duration(v.TransactionTimeoutMs) * time.Millisecond, state: state(v.TransactionStatus),
-		started: v.TransactionStartTimestampMs, updated: v.TransactionLastUpdateTimestampMs, version: v.ClientTransactionVersion,
+		startTimestamp: v.TransactionStartTimestampMs, updateTimestamp: v.TransactionLastUpdateTimestampMs, clientVersion: v.ClientTransactionVersion,
 	}
-	t.last = t.beforeEnd()
+	t.lastEpoch = t.epochBeforeEnd()
 	for _, topic := range v.TransactionPartitions {
 		for _, p := range topic.PartitionIds {
-			t.add(topic.Topic, p)
+			t.addPartition(topic.Topic, p)
 		}
 	}
 	s.byID.Set(id, t)
 	return nil
 }
 
-// beforeEnd returns the epoch that the producer had before the end of its transaction gave it another one: it may ask for that end once more. -1:
+// epochBeforeEnd returns the epoch that the producer had before the end of its transaction gave it another one: it may ask for that end once more. -1:
 // there is none.
-func (t *transaction) beforeEnd() int16 {
+func (t *transaction) epochBeforeEnd() int16 {
 	switch {
-	case t.version < versionBumps || t.state == empty || t.state == ongoing:
+	case t.clientVersion < epochBumpVersion || t.state == empty || t.state == ongoing:
 		return noEpoch
 	case t.epoch == 0:
-		return epochLast // of the producer id before
+		return maxProducerEpoch // of the producer id before
 	}
 	return t.epoch - 1
 }
@@ -107,28 +107,28 @@ func (s *Transactions) scheduleExpiry() {
 }
 
 const (
-	// expiredMost is how many ids one decision deletes.
-	expiredMost = 100
-	// expiryPause separates the decisions of one check.
-	expiryPause = time.Millisecond
+	// maxExpiredPerBatch is how many ids one decision deletes.
+	maxExpiredPerBatch = 100
+	// expiryBatchDelay separates the decisions of one check.
+	expiryBatchDelay = time.Millisecond
 )
 
 // expire deletes the ids that have expired by wall. Those that do not fit into one batch follow in
 // further decisions.
 func (s *Transactions) expire(wall int64) {
-	var gone []string
+	var expired []string
 	bytes := 0
 	for id, t := range s.byID.All {
-		if t.state == ongoing || t.state.isEnding() || wall-t.updated <= s.options.Expiration.Milliseconds() {
+		if t.state == ongoing || t.state.isPrepared() || wall-t.updateTimestamp <= s.options.Expiration.Milliseconds() {
 			continue
 		}
-		if bytes += len(id); len(gone) == expiredMost || len(gone) > 0 && bytes > s.options.PartitionsBytesMax {
-			s.host.At(s.host.Now().Add(expiryPause), func() { s.expire(wall) })
+		if bytes += len(id); len(expired) == maxExpiredPerBatch || len(expired) > 0 && bytes > s.options.PartitionsBytesMax {
+			s.host.At(s.host.Now().Add(expiryBatchDelay), func() { s.expire(wall) })
 			break
 		}
-		gone = append(gone, id)
+		expired = append(expired, id)
 	}
-	for _, id := range gone {
+	for _, id := range expired {
 		key, err := protocol.AppendKey(nil, &protocol.TransactionLogKey{TransactionalId: id})
 		assert.That(err == nil, "a key can be encoded")
 		s.host.Append(key, nil)

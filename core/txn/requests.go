@@ -17,7 +17,7 @@ var ErrNeedsID = errors.New("an unused producer id is needed")
 //
 // Errors: INVALID_TRANSACTION_TIMEOUT; CONCURRENT_TRANSACTIONS while the transaction before is ending, also because this call aborts it;
 // PRODUCER_FENCED for a producer that another one has replaced; those of RejectAhead.
-func (s *Transactions) Init(m *protocol.InitProducerIdRequest, unused int64, reply func(producer int64, epoch int16, err error)) {
+func (s *Transactions) Init(m *protocol.InitProducerIdRequest, freshID int64, reply func(producer int64, epoch int16, err error)) {
 	fail := func(err error) { s.host.Answer(func(error) { reply(noProducer, noEpoch, err) }) }
 	timeout := time.Duration(m.TransactionTimeoutMs) * time.Millisecond
 	if timeout <= 0 || timeout > s.options.TimeoutMax {
@@ -29,66 +29,66 @@ func (s *Transactions) Init(m *protocol.InitProducerIdRequest, unused int64, rep
 	}
 	t := s.byID.At(m.TransactionalId.Value)
 	if t == nil {
-		if unused < 0 {
+		if freshID < 0 {
 			reply(noProducer, noEpoch, ErrNeedsID)
 			return
 		}
-		t = &transaction{id: m.TransactionalId.Value, producer: unused, previous: noProducer, next: noProducer, epoch: noEpoch, last: noEpoch}
+		t = &transaction{id: m.TransactionalId.Value, producerID: freshID, previousProducerID: noProducer, nextProducerID: noProducer, epoch: noEpoch, lastEpoch: noEpoch}
 		s.byID.Set(t.id, t)
 		m.ProducerId = noProducer // its memory was lost here: it gets a new id
 	}
-	comesBack, isRetry := m.ProducerId != noProducer, t.isRetry(m.ProducerId, m.ProducerEpoch)
-	switch isPrevious := m.ProducerId == t.previous && m.ProducerEpoch >= epochLast; {
-	case comesBack && m.ProducerId != t.producer && m.ProducerId != t.next && !isPrevious:
+	hasProducerID, isRetry := m.ProducerId != noProducer, t.isRetry(m.ProducerId, m.ProducerEpoch)
+	switch isPrevious := m.ProducerId == t.previousProducerID && m.ProducerEpoch >= maxProducerEpoch; {
+	case hasProducerID && m.ProducerId != t.producerID && m.ProducerId != t.nextProducerID && !isPrevious:
 		fail(protocol.ErrProducerFenced)
 		return
-	case t.state.isEnding():
+	case t.state.isPrepared():
 		fail(protocol.ErrConcurrentTransactions)
 		return
-	case t.state == ongoing && comesBack && m.ProducerEpoch != t.epoch:
+	case t.state == ongoing && hasProducerID && m.ProducerEpoch != t.epoch:
 		fail(protocol.ErrProducerFenced)
 		return
 	case t.state == ongoing:
-		s.fence(t)
+		s.fenceAndAbort(t)
 		fail(protocol.ErrConcurrentTransactions)
 		return
-	case t.epoch >= epochLast && (!comesBack || m.ProducerEpoch == t.epoch), t.epoch > epochLast && isRetry:
-		if unused < 0 {
+	case t.epoch >= maxProducerEpoch && (!hasProducerID || m.ProducerEpoch == t.epoch), t.epoch > maxProducerEpoch && isRetry:
+		if freshID < 0 {
 			reply(noProducer, noEpoch, ErrNeedsID)
 			return
 		}
 		last := noEpoch
-		if comesBack {
+		if hasProducerID {
 			last = m.ProducerEpoch
 		}
-		t.previous, t.producer, t.epoch, t.last = t.producer, unused, 0, last
-	case !comesBack:
-		t.epoch, t.last = t.epoch+1, noEpoch
+		t.previousProducerID, t.producerID, t.epoch, t.lastEpoch = t.producerID, freshID, 0, last
+	case !hasProducerID:
+		t.epoch, t.lastEpoch = t.epoch+1, noEpoch
 		if mutant.On(mutant.ZombieMayRetry) {
-			t.last = t.epoch - 1
+			t.lastEpoch = t.epoch - 1
 		}
 	case m.ProducerEpoch == t.epoch:
-		t.epoch, t.last = t.epoch+1, t.epoch
+		t.epoch, t.lastEpoch = t.epoch+1, t.epoch
 	case !isRetry:
 		fail(protocol.ErrProducerFenced)
 		return
 	} // else it asks again, since it did not get the answer
-	t.timeout, t.started, t.version = timeout, -1, 0
-	s.change(t, empty)
-	producer, epoch := t.producer, t.epoch
+	t.timeout, t.startTimestamp, t.clientVersion = timeout, -1, 0
+	s.transitionTo(t, empty)
+	producer, epoch := t.producerID, t.epoch
 	s.host.Answer(func(err error) { reply(producer, epoch, err) })
 }
 
 // isRetry reports whether the producer id and epoch are those that the last epoch bump replaced, and
 // that their producer may still retry with.
 func (t *transaction) isRetry(producer int64, epoch int16) bool {
-	if t.last == noEpoch || epoch != t.last {
+	if t.lastEpoch == noEpoch || epoch != t.lastEpoch {
 		return false
 	}
-	if t.last > t.epoch { // the epochs ran out, and the producer id changed
-		return producer == t.previous
+	if t.lastEpoch > t.epoch { // the epochs ran out, and the producer id changed
+		return producer == t.previousProducerID
 	}
-	return producer == t.producer
+	return producer == t.producerID
 }
 
 // RejectAhead rejects a producer whose epoch is newer than the stored one, and reports whether it
@@ -98,29 +98,29 @@ func (t *transaction) isRetry(producer int64, epoch int16) bool {
 // the retriable error of the commit.
 func (s *Transactions) RejectAhead(id string, producer int64, epoch int16, reply func(error)) bool {
 	t := s.byID.At(id)
-	if t == nil || t.producer != producer || epoch <= t.epoch {
+	if t == nil || t.producerID != producer || epoch <= t.epoch {
 		return false
 	}
 	fenced := fmt.Errorf("%w: producer %d has epoch %d, but the coordinator's newest is %d",
 		protocol.ErrProducerFenced, producer, epoch, t.epoch)
-	s.append(t)
+	s.appendRecord(t)
 	s.host.Answer(func(err error) { reply(cmp.Or(err, fenced)) })
 	return true
 }
 
-// find returns the transaction that a producer means. Errors: INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED;
+// validateProducer returns the transaction that a producer means. Errors: INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED;
 // CONCURRENT_TRANSACTIONS for the id that EndTxn gave a producer without epochs left, until that transaction is complete.
 // Requires: RejectAhead has returned false.
-func (s *Transactions) find(id string, producer int64, epoch int16) (*transaction, error) {
+func (s *Transactions) validateProducer(id string, producer int64, epoch int16) (*transaction, error) {
 	t := s.byID.At(id)
 	switch {
 	case t == nil:
 		return nil, fmt.Errorf("%w: transactional id %.100q is unknown", protocol.ErrInvalidProducerIdMapping, id)
-	case t.next != noProducer && t.next == producer:
+	case t.nextProducerID != noProducer && t.nextProducerID == producer:
 		return nil, protocol.ErrConcurrentTransactions
-	case t.producer != producer:
-		return nil, fmt.Errorf("%w: transactional id %.100q belongs to producer %d", protocol.ErrInvalidProducerIdMapping, id, t.producer)
-	case t.epoch != epoch, epoch > epochLast:
+	case t.producerID != producer:
+		return nil, fmt.Errorf("%w: transactional id %.100q belongs to producer %d", protocol.ErrInvalidProducerIdMapping, id, t.producerID)
+	case t.epoch != epoch, epoch > maxProducerEpoch:
 		return nil, fmt.Errorf("%w: epoch %d of producer %d, its newest is %d", protocol.ErrProducerFenced, epoch, producer, t.epoch)
 	}
 	return t, nil
@@ -132,41 +132,41 @@ func (s *Transactions) Add(id string, producer int64, epoch int16, topics []prot
 	if s.RejectAhead(id, producer, epoch, reply) {
 		return
 	}
-	t, err := s.find(id, producer, epoch)
-	if err == nil && t.state.isEnding() {
+	t, err := s.validateProducer(id, producer, epoch)
+	if err == nil && t.state.isPrepared() {
 		err = protocol.ErrConcurrentTransactions
 	}
-	if most := s.options.PartitionsBytesMax; err == nil && t.bytes()+bytesOf(topics) > most {
-		err = fmt.Errorf("%w: the partitions of a transaction take up to %d bytes", protocol.ErrInvalidRequest, most)
+	if limit := s.options.PartitionsBytesMax; err == nil && t.partitionsBytes()+partitionsBytes(topics) > limit {
+		err = fmt.Errorf("%w: the partitions of a transaction take up to %d bytes", protocol.ErrInvalidRequest, limit)
 	}
-	if err == nil && (t.state != ongoing || !t.hasAll(topics)) {
+	if err == nil && (t.state != ongoing || !t.hasPartitions(topics)) {
 		if t.state != ongoing {
-			t.started = int64(s.host.Wall())
+			t.startTimestamp = int64(s.host.Wall())
 		}
 		for _, topic := range topics {
 			for _, p := range topic.Partitions {
-				t.add(topic.Name, p)
+				t.addPartition(topic.Name, p)
 			}
 		}
-		s.change(t, ongoing)
+		s.transitionTo(t, ongoing)
 	}
-	s.answer(err, reply)
+	s.respond(err, reply)
 }
 
-// answer replies when the decision is committed. An error of its own is told rather than that this is not known.
-func (s *Transactions) answer(err error, reply func(error)) {
-	s.host.Answer(func(unknown error) {
+// respond replies when the decision is committed. An error of its own is told rather than that this is not known.
+func (s *Transactions) respond(err error, reply func(error)) {
+	s.host.Answer(func(commitErr error) {
 		if err == nil {
-			err = unknown
+			err = commitErr
 		}
 		reply(err)
 	})
 }
 
-func (t *transaction) hasAll(topics []protocol.AddPartitionsToTxnTopic) bool {
+func (t *transaction) hasPartitions(topics []protocol.AddPartitionsToTxnTopic) bool {
 	for _, topic := range topics {
 		for _, p := range topic.Partitions {
-			if !t.has(topic.Name, p) {
+			if !t.hasPartition(topic.Name, p) {
 				return false
 			}
 		}
@@ -174,10 +174,10 @@ func (t *transaction) hasAll(topics []protocol.AddPartitionsToTxnTopic) bool {
 	return true
 }
 
-// bytes is about what the transaction's partitions take in its record.
-func (t *transaction) bytes() int { return bytesOf(t.named()) }
+// partitionsBytes is about what the transaction's partitions take in its record.
+func (t *transaction) partitionsBytes() int { return partitionsBytes(t.partitions()) }
 
-func bytesOf(topics []protocol.AddPartitionsToTxnTopic) (n int) {
+func partitionsBytes(topics []protocol.AddPartitionsToTxnTopic) (n int) {
 	for _, topic := range topics {
 		n += len(topic.Name) + 8 + 4*len(topic.Partitions)
 	}
@@ -187,20 +187,20 @@ func bytesOf(topics []protocol.AddPartitionsToTxnTopic) (n int) {
 // Verify says whether a partition is in the producer's open transaction. Errors: as of find; TRANSACTION_ABORTABLE if it is not;
 // CONCURRENT_TRANSACTIONS while that is ending. Requires: RejectAhead has returned false.
 func (s *Transactions) Verify(id string, producer int64, epoch int16, topic string, partition int32) error {
-	t, err := s.find(id, producer, epoch)
+	t, err := s.validateProducer(id, producer, epoch)
 	switch {
 	case err != nil:
 		return err
-	case t.state.isEnding():
+	case t.state.isPrepared():
 		return protocol.ErrConcurrentTransactions
-	case t.state != ongoing || !t.has(topic, partition):
+	case t.state != ongoing || !t.hasPartition(topic, partition):
 		return protocol.ErrTransactionAbortable
 	}
 	return nil
 }
 
-// versionBumps is the transaction.version whose clients get a new epoch with each end.
-const versionBumps = 2
+// epochBumpVersion is the transaction.version whose clients get a new epoch with each end.
+const epochBumpVersion = 2
 
 // End commits or aborts a transaction. bumps says that the client's protocol gives the producer a new epoch with each end, which it learns
 // from the answer; unused is a producer id that nobody had, or -1.
@@ -208,32 +208,32 @@ const versionBumps = 2
 // Errors: as of find; ErrNeedsID; CONCURRENT_TRANSACTIONS while it is ending; INVALID_TXN_STATE if it has ended the other way, or there is
 // none.
 func (s *Transactions) End(
-	m *protocol.EndTxnRequest, bumps bool, unused int64, reply func(producer int64, epoch int16, err error),
+	m *protocol.EndTxnRequest, bumpsEpoch bool, freshID int64, reply func(producer int64, epoch int16, err error),
 ) {
 	done := func(producer int64, epoch int16, err error) {
-		s.answer(err, func(err error) { reply(producer, epoch, err) })
+		s.respond(err, func(err error) { reply(producer, epoch, err) })
 	}
 	t := s.byID.At(m.TransactionalId)
-	if bumps && t != nil && t.state != empty && t.state != ongoing && t.isRetry(m.ProducerId, m.ProducerEpoch) {
-		s.retryEnd(t, m.Committed, unused, reply)
+	if bumpsEpoch && t != nil && t.state != empty && t.state != ongoing && t.isRetry(m.ProducerId, m.ProducerEpoch) {
+		s.retryEnd(t, m.Committed, freshID, reply)
 		return
 	}
 	if s.RejectAhead(m.TransactionalId, m.ProducerId, m.ProducerEpoch, func(err error) { reply(noProducer, noEpoch, err) }) {
 		return
 	}
-	t, err := s.find(m.TransactionalId, m.ProducerId, m.ProducerEpoch)
+	t, err := s.validateProducer(m.TransactionalId, m.ProducerId, m.ProducerEpoch)
 	switch {
 	case err != nil:
-	case t.state.isEnding():
+	case t.state.isPrepared():
 		err = protocol.ErrConcurrentTransactions
-	case t.state == ongoing, bumps && !m.Committed: // there is an abort without a transaction, too: the producer wants a new epoch
-	case !bumps && (t.state == completeCommit && m.Committed || t.state == completeAbort && !m.Committed):
-		done(t.producer, t.epoch, nil)
+	case t.state == ongoing, bumpsEpoch && !m.Committed: // there is an abort without a transaction, too: the producer wants a new epoch
+	case !bumpsEpoch && (t.state == completeCommit && m.Committed || t.state == completeAbort && !m.Committed):
+		done(t.producerID, t.epoch, nil)
 		return
 	default:
 		err = fmt.Errorf("%w: transactional id %.100q is in state %s", protocol.ErrInvalidTxnState, t.id, t.state)
 	}
-	if err == nil && bumps && t.epoch >= epochLast && unused < 0 {
+	if err == nil && bumpsEpoch && t.epoch >= maxProducerEpoch && freshID < 0 {
 		reply(noProducer, noEpoch, ErrNeedsID)
 		return
 	}
@@ -241,43 +241,43 @@ func (s *Transactions) End(
 		done(noProducer, noEpoch, err)
 		return
 	}
-	producer, epoch := t.producer, t.epoch // as the client goes on
-	t.version = 0
-	if bumps {
-		t.version, t.last = versionBumps, t.epoch
+	producer, epoch := t.producerID, t.epoch // as the client goes on
+	t.clientVersion = 0
+	if bumpsEpoch {
+		t.clientVersion, t.lastEpoch = epochBumpVersion, t.epoch
 		t.epoch++
-		if epoch = t.epoch; t.last >= epochLast {
-			t.next, producer, epoch = unused, unused, 0
+		if epoch = t.epoch; t.lastEpoch >= maxProducerEpoch {
+			t.nextProducerID, producer, epoch = freshID, freshID, 0
 		}
 	}
 	if t.state != ongoing {
-		t.started = int64(s.host.Wall())
+		t.startTimestamp = int64(s.host.Wall())
 	}
 	to := prepareAbort
 	if m.Committed {
 		to = prepareCommit
 	}
-	s.change(t, to)
-	s.mark(t)
+	s.transitionTo(t, to)
+	s.sendMarkers(t)
 	done(producer, epoch, nil)
 }
 
 // retryEnd responds to an EndTxn with the epoch that the end of the last transaction replaced: the
 // response was lost, or the coordinator aborted the transaction.
-func (s *Transactions) retryEnd(t *transaction, commit bool, unused int64, reply func(int64, int16, error)) {
+func (s *Transactions) retryEnd(t *transaction, commit bool, freshID int64, reply func(int64, int16, error)) {
 	var err error
 	switch {
-	case t.state.isEnding():
+	case t.state.isPrepared():
 		err = protocol.ErrConcurrentTransactions
 	case commit != (t.state == completeCommit):
 		err = fmt.Errorf("%w: transactional id %.100q is in state %s", protocol.ErrInvalidTxnState, t.id, t.state)
-	case t.epoch > epochLast && unused < 0:
+	case t.epoch > maxProducerEpoch && freshID < 0:
 		reply(noProducer, noEpoch, ErrNeedsID)
 		return
-	case t.epoch > epochLast: // the coordinator's abort took the epoch that no producer gets
-		t.previous, t.producer, t.epoch = t.producer, unused, 0
-		s.change(t, t.state)
+	case t.epoch > maxProducerEpoch: // the coordinator's abort took the epoch that no producer gets
+		t.previousProducerID, t.producerID, t.epoch = t.producerID, freshID, 0
+		s.transitionTo(t, t.state)
 	}
-	producer, epoch := t.producer, t.epoch
-	s.answer(err, func(err error) { reply(producer, epoch, err) })
+	producer, epoch := t.producerID, t.epoch
+	s.respond(err, func(err error) { reply(producer, epoch, err) })
 }

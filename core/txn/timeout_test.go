@@ -7,14 +7,14 @@ import (
 )
 
 // timedOut returns a coordinator that has aborted the transaction of producer 1001 in that epoch.
-func timedOut(t *testing.T, version, epoch int16, reload bool) *desk {
-	d := newDesk(t)
+func timedOut(t *testing.T, version, epoch int16, reload bool) *fakeHost {
+	d := newFakeHost(t)
 	d.version = version
 	d.init(-1, -1)
 	d.machine.byID.At("shop").epoch = epoch
 	d.add(1001, epoch)
-	d.pass(31 * time.Second)
-	if d.written(); reload {
+	d.advance(31 * time.Second)
+	if d.completeMarkers(); reload {
 		d.start()
 	}
 	return d
@@ -25,10 +25,10 @@ func TestProducerRecoversAfterTimeout(t *testing.T) {
 		epoch        int16
 		nextProducer int64
 		nextEpoch    int16
-	}{{0, 1001, 1}, {epochLast - 1, 1001, epochLast}, {epochLast, 1002, 0}} {
+	}{{0, 1001, 1}, {maxProducerEpoch - 1, 1001, maxProducerEpoch}, {maxProducerEpoch, 1002, 0}} {
 		for _, reload := range []bool{false, true} {
 			t.Run(fmt.Sprintf("epoch=%d,reload=%t", c.epoch, reload), func(t *testing.T) {
-				next := told(c.nextProducer, c.nextEpoch, nil)
+				next := formatResult(c.nextProducer, c.nextEpoch, nil)
 				d := timedOut(t, 2, c.epoch, reload)
 				d.expect("add", d.add(1001, c.epoch), "PRODUCER_FENCED")
 				d.expect("commit", d.end(1001, c.epoch, true, true), "INVALID_TXN_STATE")
@@ -61,18 +61,18 @@ func TestReplacedProducerDoesNotRecoverAfterTimeout(t *testing.T) {
 }
 
 func TestEpochBumpDuringOwnTransaction(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	d.init(-1, -1)
 	d.add(1001, 0)
 	d.expect("init", d.init(1001, 0), "CONCURRENT_TRANSACTIONS")
-	d.written()
+	d.completeMarkers()
 	d.expect("retried init", d.init(1001, 0), "1001/1")
 }
 
 func TestReservedEpochsAreRejected(t *testing.T) {
-	d := timedOut(t, 2, epochLast, false)
-	d.expect("add in the coordinator's epoch", d.add(1001, epochLast+1), "PRODUCER_FENCED")
-	d.expect("abort in the coordinator's epoch", d.end(1001, epochLast+1, false, true), "PRODUCER_FENCED")
+	d := timedOut(t, 2, maxProducerEpoch, false)
+	d.expect("add in the coordinator's epoch", d.add(1001, maxProducerEpoch+1), "PRODUCER_FENCED")
+	d.expect("abort in the coordinator's epoch", d.end(1001, maxProducerEpoch+1, false, true), "PRODUCER_FENCED")
 	d = timedOut(t, 1, 0, false)
 	d.expect("abort without an epoch", d.end(1001, noEpoch, false, true), "PRODUCER_FENCED")
 }
@@ -85,17 +85,17 @@ func TestTimeoutRunsFromRecordedStart(t *testing.T) {
 		{time.Hour, 0},
 		{-time.Hour, 30 * time.Second},
 	} {
-		d := newDesk(t)
-		d.pass(2 * time.Hour)
+		d := newFakeHost(t)
+		d.advance(2 * time.Hour)
 		d.init(-1, -1)
 		d.add(1001, 0)
-		d.pass(20 * time.Second)
+		d.advance(20 * time.Second)
 		d.skew = c.skew
 		d.start()
-		if d.pass(c.remaining - time.Millisecond); len(d.ends) > 0 {
+		if d.advance(c.remaining - time.Millisecond); len(d.markers) > 0 {
 			t.Errorf("clock skew %v: aborted less than %v after the load", c.skew, c.remaining)
 		}
-		if d.pass(3 * time.Millisecond); len(d.ends) != 1 {
+		if d.advance(3 * time.Millisecond); len(d.markers) != 1 {
 			t.Errorf("clock skew %v: still ongoing %v after the load", c.skew, c.remaining)
 		}
 	}

@@ -66,33 +66,33 @@ func (s state) String() string {
 	return [...]string{"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort"}[s]
 }
 
-// isEnding says whether it is decided how the transaction ends, and some partitions may not know it yet.
-func (s state) isEnding() bool { return s == prepareCommit || s == prepareAbort }
+// isPrepared says whether it is decided how the transaction ends, and some partitions may not know it yet.
+func (s state) isPrepared() bool { return s == prepareCommit || s == prepareAbort }
 
 const (
 	noProducer = int64(-1)
 	noEpoch    = int16(-1)
-	// epochLast is the last epoch that a producer gets. One more is left for the coordinator, to fence it.
-	epochLast = int16(1<<15 - 2)
+	// maxProducerEpoch is the last epoch that a producer gets. One more is left for the coordinator, to fence it.
+	maxProducerEpoch = int16(1<<15 - 2)
 )
 
 // transaction is what a transactional id stands for.
 type transaction struct {
-	id       string
-	producer int64
-	previous int64 // the producer id before this one
-	next     int64 // the one that follows when the transaction has ended, since epochs have run out
-	epoch    int16
-	last     int16 // the previous epoch, if its producer may still retry with it
-	timeout  time.Duration
-	state    state
-	topics   ordered.Map[string, []int32] // ascending partitions
-	started  int64                        // by the wall clock, in milliseconds; -1: it has not begun
-	updated  int64
-	version  int16 // of the client's protocol
+	id                 string
+	producerID         int64
+	previousProducerID int64 // the producer id before this one
+	nextProducerID     int64 // the one that follows when the transaction has ended, since epochs have run out
+	epoch              int16
+	lastEpoch          int16 // the previous epoch, if its producer may still retry with it
+	timeout            time.Duration
+	state              state
+	topics             ordered.Map[string, []int32] // ascending partitions
+	startTimestamp     int64                        // by the wall clock, in milliseconds; -1: it has not begun
+	updateTimestamp    int64
+	clientVersion      int16 // of the client's protocol
 
-	changes int // so far: what was begun before one does not count after it
-	timer   *task.Timer
+	transitions int // so far: what was begun before one does not count after it
+	timer       *task.Timer
 }
 
 // Transactions is the transactions of one partition of __transaction_state.
@@ -106,11 +106,11 @@ type Transactions struct {
 // New returns the transactions of an empty log.
 func New(host Host, o Options) *Transactions { return &Transactions{host: host, options: o} }
 
-// recordBytesMax is more than what a record takes besides the names in it.
-const recordBytesMax = 4 << 10
+// recordOverheadBytes is more than what a record takes besides the names in it.
+const recordOverheadBytes = 4 << 10
 
 // BytesMax bounds what one decision appends besides what its request brings along: the record of a transaction with all its partitions.
-func (s *Transactions) BytesMax() int { return recordBytesMax + s.options.PartitionsBytesMax }
+func (s *Transactions) BytesMax() int { return recordOverheadBytes + s.options.PartitionsBytesMax }
 
 // Resigned has nothing to do: nobody waits here for a later decision.
 func (s *Transactions) Resigned(error) {}
@@ -121,83 +121,83 @@ func (s *Transactions) Loaded() {
 	for _, t := range s.byID.All {
 		switch {
 		case t.state == ongoing:
-			s.watch(t, t.remaining(s.host.Wall()))
-		case t.state.isEnding():
+			s.startTimeout(t, t.remainingTimeout(s.host.Wall()))
+		case t.state.isPrepared():
 			if mutant.On(mutant.DecisionForgotten) {
 				continue
 			}
-			s.mark(t)
+			s.sendMarkers(t)
 		}
 	}
 	s.ages.Begin(s.host.Now(), s.host.Wall())
 	s.scheduleExpiry()
 }
 
-// change writes down what the transaction has become. Its time runs from when it begins.
-func (s *Transactions) change(t *transaction, to state) {
-	goesOn := t.state == ongoing && to == ongoing
-	t.state, t.updated = to, int64(s.host.Wall())
-	s.append(t)
-	if goesOn {
+// transitionTo writes down what the transaction has become. Its time runs from when it begins.
+func (s *Transactions) transitionTo(t *transaction, to state) {
+	staysOngoing := t.state == ongoing && to == ongoing
+	t.state, t.updateTimestamp = to, int64(s.host.Wall())
+	s.appendRecord(t)
+	if staysOngoing {
 		if mutant.On(mutant.TransactionWithoutEnd) {
-			t.changes++
+			t.transitions++
 		}
 		return
 	}
-	t.changes++
+	t.transitions++
 	t.timer.Stop()
 	if to == ongoing {
-		s.watch(t, t.timeout)
+		s.startTimeout(t, t.timeout)
 	}
 }
 
-// remaining returns the rest of the timeout by the recorded start. The start may come from another
+// remainingTimeout returns the rest of the timeout by the recorded start. The start may come from another
 // broker's clock, so the result never exceeds the whole timeout.
-func (t *transaction) remaining(wall env.Timestamp) time.Duration {
-	elapsed := int64(wall) - t.started - 1 // both times are truncated to milliseconds
+func (t *transaction) remainingTimeout(wall env.Timestamp) time.Duration {
+	elapsed := int64(wall) - t.startTimestamp - 1 // both times are truncated to milliseconds
 	return t.timeout - time.Duration(min(max(elapsed, 0), t.timeout.Milliseconds()))*time.Millisecond
 }
 
-// watch aborts the transaction if it is still ongoing after the delay.
-func (s *Transactions) watch(t *transaction, delay time.Duration) {
+// startTimeout aborts the transaction if it is still ongoing after the delay.
+func (s *Transactions) startTimeout(t *transaction, delay time.Duration) {
 	t.timer.Stop()
-	changes := t.changes
+	changes := t.transitions
 	t.timer = s.host.At(s.host.Now().Add(delay), func() {
-		if t.changes == changes && s.byID.At(t.id) == t {
-			s.fence(t)
+		if t.transitions == changes && s.byID.At(t.id) == t {
+			s.fenceAndAbort(t)
 		}
 	})
 }
 
-// fence aborts the transaction in a new epoch, so that its producer can neither write to it nor commit
+// fenceAndAbort aborts the transaction in a new epoch, so that its producer can neither write to it nor commit
 // it. Under transaction.version 2 the abort counts as the producer's own (KIP-890): an EndTxn that
 // aborts or an InitProducerId with the previous epoch is a retry, and returns the new epoch.
-func (s *Transactions) fence(t *transaction) {
-	t.last, t.version = noEpoch, 0
-	canBump := t.epoch <= epochLast
+func (s *Transactions) fenceAndAbort(t *transaction) {
+	t.lastEpoch, t.clientVersion = noEpoch, 0
+	canBump := t.epoch <= maxProducerEpoch
 	if mutant.On(mutant.EpochKeptAtTimeout) {
 		canBump = false
 	}
 	if canBump {
-		if s.options.Version() >= versionBumps {
-			t.last, t.version = t.epoch, versionBumps
+		if s.options.Version() >= epochBumpVersion {
+			t.lastEpoch, t.clientVersion = t.epoch, epochBumpVersion
 		}
 		t.epoch++
 	}
-	s.change(t, prepareAbort)
-	s.mark(t)
+	s.transitionTo(t, prepareAbort)
+	s.sendMarkers(t)
 }
 
-// mark has the markers go out when the decision that is being made is committed, and completes the transaction when all are written.
-func (s *Transactions) mark(t *transaction) {
+// sendMarkers has the markers go out when the decision that is being made is committed, and completes the transaction when all are written.
+func (s *Transactions) sendMarkers(t *transaction) {
 	end := End{
-		Producer: t.producer, Epoch: t.epoch, Committed: t.state == prepareCommit, Version: t.version, Topics: t.named(),
+		Producer: t.producerID, Epoch: t.epoch, Committed: t.state == prepareCommit, Version: t.clientVersion, Topics: t.partitions(),
 	}
-	changes := t.changes
+	changes := t.transitions
 	s.host.Committed(func() {
 		s.options.Mark(end, func() {
 			s.host.At(s.host.Now(), func() {
-				if t.changes == changes && s.byID.At(t.id) == t {
+				if t.transitions == changes && s.byID.At(t.id) == t {
 					s.complete(t)
 				}
 			})
@@ -210,40 +210,40 @@ func (s *Transactions) complete(t *transaction) {
 	if t.state == prepareCommit {
 		to = completeCommit
 	}
-	if t.next != noProducer {
-		t.previous, t.producer, t.next, t.epoch = t.producer, t.next, noProducer, 0
+	if t.nextProducerID != noProducer {
+		t.previousProducerID, t.producerID, t.nextProducerID, t.epoch = t.producerID, t.nextProducerID, noProducer, 0
 	}
 	t.topics = ordered.Map[string, []int32]{}
-	s.change(t, to)
+	s.transitionTo(t, to)
 }
 
-// named lists the partitions of the transaction.
-func (t *transaction) named() (all []protocol.AddPartitionsToTxnTopic) {
+// partitions lists the partitions of the transaction.
+func (t *transaction) partitions() (all []protocol.AddPartitionsToTxnTopic) {
 	for name, partitions := range t.topics.All {
 		all = append(all, protocol.AddPartitionsToTxnTopic{Name: name, Partitions: slices.Clone(partitions)})
 	}
 	return all
 }
 
-// has says whether the partition is in the transaction.
-func (t *transaction) has(topic string, partition int32) bool {
+// hasPartition says whether the partition is in the transaction.
+func (t *transaction) hasPartition(topic string, partition int32) bool {
 	_, found := slices.BinarySearch(t.topics.At(topic), partition)
 	return found
 }
 
-// add puts a partition into the transaction.
-func (t *transaction) add(topic string, partition int32) {
+// addPartition puts a partition into the transaction.
+func (t *transaction) addPartition(topic string, partition int32) {
 	all := t.topics.At(topic)
 	if i, found := slices.BinarySearch(all, partition); !found {
 		t.topics.Set(topic, slices.Insert(all, i, partition))
 	}
 }
 
-func (s *Transactions) append(t *transaction) {
+func (s *Transactions) appendRecord(t *transaction) {
 	key, err := protocol.AppendKey(nil, &protocol.TransactionLogKey{TransactionalId: t.id})
 	assert.That(err == nil, "a key can be encoded")
 	version := min(s.options.Version(), 1)
-	value, err := protocol.AppendVersioned(nil, t.value(version), version)
+	value, err := protocol.AppendVersioned(nil, t.toRecord(version), version)
 	assert.That(err == nil, "a value can be encoded")
 	s.host.Append(key, value)
 }

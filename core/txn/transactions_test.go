@@ -13,35 +13,37 @@ import (
 	"barnabas/core/task"
 )
 
-// desk is a Host whose decisions are committed at once.
-type desk struct {
-	t       *testing.T
-	loop    *task.Loop
-	now     task.Instant
-	batch   *record.Builder
-	log     [][]byte
-	answers []func(error)
-	after   []func()
-	ends    []End
-	marked  []func() // of ends whose markers are not written yet
-	machine *Transactions
-	unused  int64
-	failure error         // of every commit
-	version int16         // transaction.version
-	skew    time.Duration // of the wall clock
+// fakeHost is a Host whose decisions are committed at once.
+type fakeHost struct {
+	t              *testing.T
+	loop           *task.Loop
+	now            task.Instant
+	batch          *record.Builder
+	log            [][]byte
+	responses      []func(error)
+	onCommit       []func()
+	markers        []End
+	pendingMarkers []func() // of ends whose markers are not written yet
+	machine        *Transactions
+	nextProducerID int64
+	failure        error         // of every commit
+	version        int16         // transaction.version
+	skew           time.Duration // of the wall clock
 }
 
-func newDesk(t *testing.T) *desk {
-	d := &desk{t: t, loop: task.NewLoop(0, nil), unused: 1000, version: 2}
+func newFakeHost(t *testing.T) *fakeHost {
+	d := &fakeHost{t: t, loop: task.NewLoop(0, nil), nextProducerID: 1000, version: 2}
 	d.start()
 	return d
 }
 
-func (d *desk) start() {
+func (d *fakeHost) start() {
 	d.machine = New(d, Options{
 		TimeoutMax: time.Minute, Expiration: 24 * time.Hour, PartitionsBytesMax: 10_000, ExpirationInterval: time.Hour,
 		Version: func() int16 { return d.version },
-		Mark:    func(e End, done func()) { d.ends, d.marked = append(d.ends, e), append(d.marked, done) },
+		Mark: func(e End, done func()) {
+			d.markers, d.pendingMarkers = append(d.markers, e), append(d.pendingMarkers, done)
+		},
 	})
 	for _, p := range d.log {
 		if err := d.machine.Replay(p); err != nil {
@@ -51,12 +53,12 @@ func (d *desk) start() {
 	d.decide(d.machine.Loaded)
 }
 
-func (d *desk) Now() task.Instant { return d.now }
-func (d *desk) Wall() env.Timestamp {
+func (d *fakeHost) Now() task.Instant { return d.now }
+func (d *fakeHost) Wall() env.Timestamp {
 	return env.Timestamp(d.now.Add(d.skew) / task.Instant(time.Millisecond))
 }
 
-func (d *desk) At(when task.Instant, decide func()) *task.Timer {
+func (d *fakeHost) At(when task.Instant, decide func()) *task.Timer {
 	machine := d.machine
 	return d.loop.At(when, func() {
 		if d.machine == machine {
@@ -65,25 +67,25 @@ func (d *desk) At(when task.Instant, decide func()) *task.Timer {
 	})
 }
 
-func (d *desk) Append(key, value []byte) {
+func (d *fakeHost) Append(key, value []byte) {
 	if d.batch == nil {
 		d.batch = record.NewBuilder(nil, 0, 0)
 	}
 	d.batch.Append(1, key, value)
 }
 
-func (d *desk) Answer(f func(error)) { d.answers = append(d.answers, f) }
-func (d *desk) Committed(f func())   { d.after = append(d.after, f) }
+func (d *fakeHost) Answer(f func(error)) { d.responses = append(d.responses, f) }
+func (d *fakeHost) Committed(f func())   { d.onCommit = append(d.onCommit, f) }
 
-func (d *desk) decide(f func()) {
+func (d *fakeHost) decide(f func()) {
 	f()
 	if d.batch != nil {
 		d.log = append(d.log, d.batch.Finish(record.Offset(100*len(d.log))))
 		d.batch = nil
 	}
-	answers, after := d.answers, d.after
-	d.answers, d.after = nil, nil
-	for _, f := range answers {
+	responses, after := d.responses, d.onCommit
+	d.responses, d.onCommit = nil, nil
+	for _, f := range responses {
 		f(d.failure)
 	}
 	for _, f := range after {
@@ -91,24 +93,24 @@ func (d *desk) decide(f func()) {
 	}
 }
 
-func (d *desk) pass(span time.Duration) {
+func (d *fakeHost) advance(span time.Duration) {
 	for end := d.now.Add(span); d.now < end; {
 		d.now = min(d.loop.NextDeadline(), end)
 		d.loop.Step(d.now, nil, nil)
 	}
 }
 
-// written has all markers that are on their way be written.
-func (d *desk) written() {
-	marked := d.marked
-	d.marked = nil
+// completeMarkers has all markers that are on their way be written.
+func (d *fakeHost) completeMarkers() {
+	marked := d.pendingMarkers
+	d.pendingMarkers = nil
 	for _, done := range marked {
 		done()
 	}
-	d.pass(time.Millisecond)
+	d.advance(time.Millisecond)
 }
 
-func told(producer int64, epoch int16, err error) string {
+func formatResult(producer int64, epoch int16, err error) string {
 	if code := protocol.ErrNone; errors.As(err, &code) {
 		name, _, _ := strings.Cut(code.Error(), ":")
 		return name
@@ -119,36 +121,36 @@ func told(producer int64, epoch int16, err error) string {
 }
 
 // init asks for the id "shop", as a producer that has an epoch already or none.
-func (d *desk) init(producer int64, epoch int16) (text string) {
+func (d *fakeHost) init(producer int64, epoch int16) (text string) {
 	m := protocol.NewInitProducerIdRequest()
 	m.TransactionalId, m.TransactionTimeoutMs, m.ProducerId, m.ProducerEpoch = protocol.String("shop"), 30_000, producer, epoch
-	reply := func(producer int64, epoch int16, err error) { text = told(producer, epoch, err) }
+	reply := func(producer int64, epoch int16, err error) { text = formatResult(producer, epoch, err) }
 	if d.decide(func() { d.machine.Init(m, -1, reply) }); text == ErrNeedsID.Error() {
-		d.unused++
-		d.decide(func() { d.machine.Init(m, d.unused, reply) })
+		d.nextProducerID++
+		d.decide(func() { d.machine.Init(m, d.nextProducerID, reply) })
 	}
 	return text
 }
 
-func (d *desk) add(producer int64, epoch int16) (text string) {
+func (d *fakeHost) add(producer int64, epoch int16) (text string) {
 	topics := []protocol.AddPartitionsToTxnTopic{{Name: "orders", Partitions: []int32{2, 0}}}
 	d.decide(func() {
-		d.machine.Add("shop", producer, epoch, topics, func(err error) { text = told(producer, epoch, err) })
+		d.machine.Add("shop", producer, epoch, topics, func(err error) { text = formatResult(producer, epoch, err) })
 	})
 	return text
 }
 
-func (d *desk) end(producer int64, epoch int16, committed, bumps bool) (text string) {
+func (d *fakeHost) end(producer int64, epoch int16, committed, bumps bool) (text string) {
 	m := &protocol.EndTxnRequest{TransactionalId: "shop", ProducerId: producer, ProducerEpoch: epoch, Committed: committed}
-	reply := func(producer int64, epoch int16, err error) { text = told(producer, epoch, err) }
+	reply := func(producer int64, epoch int16, err error) { text = formatResult(producer, epoch, err) }
 	if d.decide(func() { d.machine.End(m, bumps, -1, reply) }); text == ErrNeedsID.Error() {
-		d.unused++
-		d.decide(func() { d.machine.End(m, bumps, d.unused, reply) })
+		d.nextProducerID++
+		d.decide(func() { d.machine.End(m, bumps, d.nextProducerID, reply) })
 	}
 	return text
 }
 
-func (d *desk) expect(what, got, want string) {
+func (d *fakeHost) expect(what, got, want string) {
 	d.t.Helper()
 	if got != want {
 		d.t.Errorf("%s: %s, want %s", what, got, want)
@@ -156,7 +158,7 @@ func (d *desk) expect(what, got, want string) {
 }
 
 func TestAProducerCommitsAndAborts(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	d.expect("a new id", d.init(-1, -1), "1001/0")
 	d.expect("the end of nothing", d.end(1001, 0, true, false), "INVALID_TXN_STATE")
 	d.expect("partitions", d.add(1001, 0), "1001/0")
@@ -165,10 +167,10 @@ func TestAProducerCommitsAndAborts(t *testing.T) {
 	d.expect("a commit", d.end(1001, 0, true, false), "1001/0")
 	d.expect("partitions while it ends", d.add(1001, 0), "CONCURRENT_TRANSACTIONS")
 	d.expect("the commit once more", d.end(1001, 0, true, false), "CONCURRENT_TRANSACTIONS")
-	if got := fmt.Sprint(d.ends); got != "[{1001 0 true 0 [{orders [0 2]}]}]" {
+	if got := fmt.Sprint(d.markers); got != "[{1001 0 true 0 [{orders [0 2]}]}]" {
 		t.Errorf("markers: %s", got)
 	}
-	d.written()
+	d.completeMarkers()
 	d.expect("the commit once more, when it is complete", d.end(1001, 0, true, false), "1001/0")
 	d.expect("an abort instead", d.end(1001, 0, false, false), "INVALID_TXN_STATE")
 	d.expect("the next transaction", d.add(1001, 0), "1001/0")
@@ -176,15 +178,15 @@ func TestAProducerCommitsAndAborts(t *testing.T) {
 }
 
 func TestANewProducerFencesTheOld(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	d.init(-1, -1)
 	d.add(1001, 0)
 	d.expect("another one, while a transaction is open", d.init(-1, -1), "CONCURRENT_TRANSACTIONS")
 	d.expect("another one, while that ends", d.init(-1, -1), "CONCURRENT_TRANSACTIONS")
-	if got := fmt.Sprint(d.ends); got != "[{1001 1 false 2 [{orders [0 2]}]}]" {
+	if got := fmt.Sprint(d.markers); got != "[{1001 1 false 2 [{orders [0 2]}]}]" {
 		t.Errorf("markers: %s", got)
 	}
-	d.written()
+	d.completeMarkers()
 	d.expect("another one", d.init(-1, -1), "1001/2")
 	d.expect("the old one", d.end(1001, 0, true, false), "PRODUCER_FENCED")
 	d.expect("the old one comes back", d.init(1001, 0), "PRODUCER_FENCED")
@@ -194,7 +196,7 @@ func TestANewProducerFencesTheOld(t *testing.T) {
 
 // Another coordinator has given the producer a newer epoch, and this one does not know yet that it is none any more.
 func TestAReplacedCoordinatorFencesNobody(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	d.expect("the first", d.init(-1, -1), "1001/0")
 	d.failure = protocol.ErrNotCoordinator
 	d.expect("a partition", d.add(1001, 1), "NOT_COORDINATOR")
@@ -206,7 +208,7 @@ func TestAReplacedCoordinatorFencesNobody(t *testing.T) {
 
 // The coordinator's log has lost the record of the producer's epoch.
 func TestAProducerAheadOfItsCoordinatorIsFenced(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	d.expect("the first", d.init(-1, -1), "1001/0")
 	before := len(d.log)
 	d.expect("a partition", d.add(1001, 1), "PRODUCER_FENCED")
@@ -220,74 +222,74 @@ func TestAProducerAheadOfItsCoordinatorIsFenced(t *testing.T) {
 }
 
 func TestATransactionEndsWithItsTime(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	d.init(-1, -1)
 	d.add(1001, 0)
-	d.pass(20 * time.Second)
+	d.advance(20 * time.Second)
 	d.add(1001, 0)
-	if d.pass(9 * time.Second); len(d.ends) != 0 {
-		t.Errorf("aborted after 29 of 30 s: %v", d.ends)
+	if d.advance(9 * time.Second); len(d.markers) != 0 {
+		t.Errorf("aborted after 29 of 30 s: %v", d.markers)
 	}
-	if d.pass(2 * time.Second); fmt.Sprint(d.ends) != "[{1001 1 false 2 [{orders [0 2]}]}]" {
-		t.Errorf("after 31 of 30 s: %v", d.ends)
+	if d.advance(2 * time.Second); fmt.Sprint(d.markers) != "[{1001 1 false 2 [{orders [0 2]}]}]" {
+		t.Errorf("after 31 of 30 s: %v", d.markers)
 	}
 	d.expect("its producer", d.add(1001, 0), "PRODUCER_FENCED")
 }
 
 // Whoever coordinates next goes on where the log ends.
 func TestANewCoordinatorEndsWhatWasDecided(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	d.init(-1, -1)
 	d.add(1001, 0)
 	d.end(1001, 0, true, false)
-	d.ends, d.marked = nil, nil
+	d.markers, d.pendingMarkers = nil, nil
 	d.start()
-	if got := fmt.Sprint(d.ends); got != "[{1001 0 true 0 [{orders [0 2]}]}]" {
+	if got := fmt.Sprint(d.markers); got != "[{1001 0 true 0 [{orders [0 2]}]}]" {
 		t.Errorf("markers after a change of coordinator: %s", got)
 	}
-	d.written()
+	d.completeMarkers()
 	d.start()
-	if len(d.marked) > 0 {
-		t.Errorf("a complete transaction gets markers again: %v", d.ends)
+	if len(d.pendingMarkers) > 0 {
+		t.Errorf("a complete transaction gets markers again: %v", d.markers)
 	}
 	d.expect("the next transaction", d.add(1001, 0), "1001/0")
 	d.start()
-	d.pass(31 * time.Second)
-	if len(d.marked) != 1 {
-		t.Errorf("an open transaction does not end with its time after a change of coordinator: %v", d.ends)
+	d.advance(31 * time.Second)
+	if len(d.pendingMarkers) != 1 {
+		t.Errorf("an open transaction does not end with its time after a change of coordinator: %v", d.markers)
 	}
 }
 
 func TestEachEndHasItsEpoch(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	d.init(-1, -1)
 	d.add(1001, 0)
 	d.expect("a commit", d.end(1001, 0, true, true), "1001/1")
 	d.expect("the commit once more", d.end(1001, 0, true, true), "CONCURRENT_TRANSACTIONS")
 	d.start()
 	d.expect("the commit once more, at the next coordinator", d.end(1001, 0, true, true), "CONCURRENT_TRANSACTIONS")
-	d.written()
+	d.completeMarkers()
 	d.expect("the commit once more, when it is complete", d.end(1001, 0, true, true), "1001/1")
 	d.start()
 	d.expect("the commit once more, at a third one", d.end(1001, 0, true, true), "1001/1")
 	d.expect("a late one", d.end(1001, 0, false, true), "INVALID_TXN_STATE")
 	d.expect("an abort of nothing", d.end(1001, 1, false, true), "1001/2")
-	d.written()
-	d.machine.byID.At("shop").epoch = epochLast
-	d.add(1001, epochLast)
-	d.expect("the last epoch", d.end(1001, epochLast, true, true), "1002/0")
+	d.completeMarkers()
+	d.machine.byID.At("shop").epoch = maxProducerEpoch
+	d.add(1001, maxProducerEpoch)
+	d.expect("the last epoch", d.end(1001, maxProducerEpoch, true, true), "1002/0")
 	d.expect("the next producer id, while markers are on their way", d.add(1002, 0), "CONCURRENT_TRANSACTIONS")
 	d.expect("its next epoch, while markers are on their way", d.init(1002, 0), "CONCURRENT_TRANSACTIONS")
-	d.written()
-	d.expect("the last epoch once more", d.end(1001, epochLast, true, true), "1002/0")
+	d.completeMarkers()
+	d.expect("the last epoch once more", d.end(1001, maxProducerEpoch, true, true), "1002/0")
 	d.start()
-	d.expect("the last epoch once more, at the next coordinator", d.end(1001, epochLast, true, true), "1002/0")
+	d.expect("the last epoch once more, at the next coordinator", d.end(1001, maxProducerEpoch, true, true), "1002/0")
 	d.expect("the next producer id", d.add(1002, 0), "1002/0")
 }
 
 // A transaction's record has to fit into one batch, however small the journal is.
 func TestPartitionsOfATransactionAreBounded(t *testing.T) {
-	d := newDesk(t)
+	d := newFakeHost(t)
 	d.expect("the first producer", d.init(-1, -1), "1001/0")
 	topics := []protocol.AddPartitionsToTxnTopic{{Name: strings.Repeat("x", d.machine.options.PartitionsBytesMax), Partitions: []int32{0}}}
 	var got error
@@ -295,7 +297,7 @@ func TestPartitionsOfATransactionAreBounded(t *testing.T) {
 	if !errors.Is(got, protocol.ErrInvalidRequest) {
 		t.Errorf("a record of more than a batch: %v", got)
 	}
-	if most := d.machine.options.PartitionsBytesMax + recordBytesMax; d.machine.BytesMax() != most {
-		t.Errorf("decisions ask for room for %d bytes, want %d", d.machine.BytesMax(), most)
+	if limit := d.machine.options.PartitionsBytesMax + recordOverheadBytes; d.machine.BytesMax() != limit {
+		t.Errorf("decisions ask for room for %d bytes, want %d", d.machine.BytesMax(), limit)
 	}
 }
