@@ -8,96 +8,96 @@ import (
 
 // This file has the moves that take several steps, or let time pass.
 
-// linger lets time pass in which members only show that they live, mostly by heartbeats. At times one of them is silent.
-func (g *group) linger() {
+// idle lets time pass in which members only show that they live, mostly by heartbeats. At times one of them is silent.
+func (g *group) idle() {
 	if g.unit != shortUnit {
 		return
 	}
-	silent, sign := "", g.showLife
+	silent, sign := "", g.keepAlive
 	if len(g.members) > 0 && g.OneIn(3) {
 		silent = scenario.Pick(g, g.members...).id
 	}
 	if g.consumer == nil && g.state == stable {
-		sign = scenario.Pick(g, g.showLife, g.commitAs, func(m *member) { g.sync(g.syncRequest(m.who)) })
+		sign = scenario.Pick(g, g.keepAlive, g.commitAs, func(m *member) { g.sync(g.syncRequest(m.memberIdentity)) })
 	}
 	for range g.Between(1, 5) {
-		g.pass(g.now() + g.timeout(2, 6))
-		g.stepEach(func(m *member) bool { return m.id != silent && !m.isNew && m.epoch != epochAway }, sign)
+		g.advanceTo(g.now() + g.randomTimeout(2, 6))
+		g.stepEach(func(m *member) bool { return m.id != silent && !m.isNew && m.epoch != staticLeaveEpoch }, sign)
 	}
 	if g.OneIn(3) {
-		g.awaitAlarm()
+		g.awaitDeadline()
 	}
 }
 
-func (g *group) showLife(m *member) {
+func (g *group) keepAlive(m *member) {
 	if m.isClassic() {
-		g.beat(m.who, g.generationOf(m.who))
+		g.classicHeartbeat(m.memberIdentity, g.generationOf(m.memberIdentity))
 	} else {
-		g.heartbeat(m.client, g.heartbeatOf(m.who, m.epoch))
+		g.heartbeat(m.client, g.newHeartbeat(m.memberIdentity, m.epoch))
 	}
 }
 
 func (g *group) commitAs(m *member) {
-	r := g.plainCommit(g.topics[1], 1)
-	r.MemberId, r.GroupInstanceId, r.GenerationIdOrMemberEpoch = m.id, m.instance, g.generationOf(m.who)
+	r := g.adminCommit(g.topics[1], 1)
+	r.MemberId, r.GroupInstanceId, r.GenerationIdOrMemberEpoch = m.id, m.instanceID, g.generationOf(m.memberIdentity)
 	g.commit(r, scenario.Latest)
 }
 
-// awaitAlarm waits until the next time limit ends, or the next two.
-func (g *group) awaitAlarm() {
+// awaitDeadline waits until the next time limit ends, or the next two.
+func (g *group) awaitDeadline() {
 	for range g.Between(1, 2) {
-		if _, a := g.nextAlarm(); a != nil && g.unit == shortUnit {
-			g.pass(a.at.from)
+		if _, a := g.nextDeadline(); a != nil && g.unit == shortUnit {
+			g.advanceTo(a.at.from)
 		}
 	}
 }
 
-// straggle has rebalances in which members are told late, and then mostly take their time.
-func (g *group) straggle() {
+// slowRebalance has rebalances in which members are told late, and then mostly take their time.
+func (g *group) slowRebalance() {
 	for range 2 {
 		g.rebalance()
-		g.joinAnew()
+		g.joinNewMember()
 		if g.unit == shortUnit {
-			g.pass(g.now() + g.timeout(0, 4))
+			g.advanceTo(g.now() + g.randomTimeout(0, 4))
 		}
-		g.stepEach(func(m *member) bool { return m.join == nil && !g.OneIn(4) }, g.showLife)
+		g.stepEach(func(m *member) bool { return m.awaitingJoin == nil && !g.OneIn(4) }, g.keepAlive)
 	}
-	g.awaitAlarm()
+	g.awaitDeadline()
 }
 
-// age lets a good part of the offsets' retention pass.
-func (g *group) age() { g.pass(g.now() + time.Duration(g.Between(5, 40))*time.Second) }
+// ageOffsets lets a good part of the offsets' retention pass.
+func (g *group) ageOffsets() { g.advanceTo(g.now() + time.Duration(g.Between(5, 40))*time.Second) }
 
-// settleIn has a member of the classic protocol join, and its generation begin.
-func (g *group) settleIn() {
-	g.joinAnew()
+// joinAndRebalance has a member of the classic protocol join, and its generation begin.
+func (g *group) joinAndRebalance() {
+	g.joinNewMember()
 	g.rebalance()
 }
 
-// clearOut has all members leave.
-func (g *group) clearOut() {
-	g.stepEach(func(*member) bool { return true }, func(m *member) { g.leave([]who{m.who}) })
+// leaveAll has all members leave.
+func (g *group) leaveAll() {
+	g.stepEach(func(*member) bool { return true }, func(m *member) { g.leave([]memberIdentity{m.memberIdentity}) })
 }
 
-// startOver deletes the group while it waits for a client, and makes it again. No time limit of the deleted group may touch the next one.
-func (g *group) startOver() {
-	g.clearOut()
+// deleteAndRecreate deletes the group while it waits for a client, and makes it again. No time limit of the deleted group may touch the next one.
+func (g *group) deleteAndRecreate() {
+	g.leaveAll()
 	g.deleteGroups()
-	g.step(func() { g.join(anyClient, g.joinRequest(who{}, g.drawProtocols())) })
-	g.clearOut()
+	g.step(func() { g.join(anyClient, g.joinRequest(memberIdentity{}, g.randomProtocols())) })
+	g.leaveAll()
 	g.deleteGroups()
-	g.settleIn()
+	g.joinAndRebalance()
 }
 
-// standStill has the coordinator stand still until all time limits are over. Members had no chance to be heard, so it must give none of them up at once.
-func (g *group) standStill() {
+// stallCoordinator has the coordinator stand still until all time limits are over. Members had no chance to be heard, so it must give none of them up at once.
+func (g *group) stallCoordinator() {
 	g.Step("the coordinator stands still")
 	g.Freeze(g.coordinator())
-	for _, a := range g.alarms() {
-		g.sleepUntil(a.at.to + margin)
+	for _, a := range g.deadlines() {
+		g.sleepUntil(a.at.to + stepTime)
 	}
 	g.Thaw(g.coordinator())
-	g.Sleep(slack)
-	g.check(g.groups)
-	g.isUnsure = true
+	g.Sleep(checkTime)
+	g.checkGroups(g.groups)
+	g.isAmbiguous = true
 }

@@ -11,8 +11,8 @@ import (
 
 // An operator's requests name several groups. A broker answers for those that it coordinates, and says NOT_COORDINATOR of the others.
 
-// withOthers returns this group and some others, in a drawn order.
-func (g *group) withOthers() (groups []*group, ids []string) {
+// withRandomOthers returns this group and some others, in a drawn order.
+func (g *group) withRandomOthers() (groups []*group, ids []string) {
 	for _, o := range scenario.Shuffled(g, g.groups) {
 		if o == g || g.OneIn(2) {
 			groups, ids = append(groups, o), append(ids, o.id)
@@ -23,8 +23,8 @@ func (g *group) withOthers() (groups []*group, ids []string) {
 
 func (g *group) describeGroups() {
 	g.step(func() {
-		groups, ids := g.withOthers()
-		broker, version, newVersion := g.coordinator(), int16(g.Below(notFoundSince+1)), int16(g.Below(2))
+		groups, ids := g.withRandomOthers()
+		broker, version, newVersion := g.coordinator(), int16(g.Below(groupNotFoundVersion+1)), int16(g.Below(2))
 		g.Step("describe %q", ids)
 		classics, consumers := g.describeClassic(broker, version, ids...), g.describeConsumer(broker, newVersion, ids...)
 		for i, o := range groups {
@@ -35,8 +35,8 @@ func (g *group) describeGroups() {
 				scenario.Same(g.Run, "a group of another broker", []any{classics[i].GroupId, classics[i].ErrorCode, consumers[i].GroupId, consumers[i].ErrorCode},
 					[]any{o.id, protocol.ErrNotCoordinator, o.id, protocol.ErrNotCoordinator})
 			default:
-				o.judgeClassic(classics[i], version)
-				o.judgeConsumer(consumers[i], newVersion)
+				o.checkClassicDescription(classics[i], version)
+				o.checkConsumerDescription(consumers[i], newVersion)
 			}
 		}
 	})
@@ -44,10 +44,10 @@ func (g *group) describeGroups() {
 
 func (g *group) deleteGroups() {
 	g.step(func() {
-		groups, ids := g.withOthers()
+		groups, ids := g.withRandomOthers()
 		r := &protocol.DeleteGroupsRequest{GroupsNames: ids}
 		g.Step("delete the groups %q", ids)
-		answer := ask[*protocol.DeleteGroupsResponse](g, anyClient, r, g.Version(r, 0, scenario.Latest))
+		response := roundTrip[*protocol.DeleteGroupsResponse](g, anyClient, r, g.Version(r, 0, scenario.Latest))
 		var want []protocol.DeletableGroupResult
 		for _, o := range groups {
 			row := protocol.DeletableGroupResult{GroupId: o.id}
@@ -59,84 +59,84 @@ func (g *group) deleteGroups() {
 			case len(o.members) > 0:
 				row.ErrorCode = protocol.ErrNonEmptyGroup
 			default:
-				o.forget()
+				o.reset()
 			}
 			want = append(want, row)
 		}
-		scenario.Same(g.Run, "the answer to DeleteGroups", answer.Results, want)
+		scenario.Same(g.Run, "the answer to DeleteGroups", response.Results, want)
 		g.checkOffsets()
 	})
 }
 
 // The versions of ListGroups from which on it has the groups' states, and their types.
-const statesSince, typesSince = 4, 5
+const listStatesVersion, listTypesVersion = 4, 5
 
 func (g *group) listGroups() {
 	g.step(func() {
 		r := &protocol.ListGroupsRequest{}
-		version := g.Version(r, scenario.Pick[int16](g, 0, statesSince), scenario.Latest)
+		version := g.Version(r, scenario.Pick[int16](g, 0, listStatesVersion), scenario.Latest)
 		if g.OneIn(2) {
-			r.StatesFilter = since(version, statesSince, scenario.Some(g, []string{"empty", "Stable", "RECONCILING", "PreparingRebalance", "Stab"}))
+			r.StatesFilter = ifVersion(version, listStatesVersion, scenario.Some(g, []string{"empty", "Stable", "RECONCILING", "PreparingRebalance", "Stab"}))
 		}
 		if g.OneIn(2) {
-			r.TypesFilter = since(version, typesSince, scenario.Some(g, []string{"classic", "Consumer", "share"}))
+			r.TypesFilter = ifVersion(version, listTypesVersion, scenario.Some(g, []string{"classic", "Consumer", "share"}))
 		}
 		g.Step("list the groups: v%d, %+v", version, *r)
 		for _, broker := range g.Brokers() {
-			g.judgeList(broker, r, version, scenario.Ask[*protocol.ListGroupsResponse](g.To(broker), r, version))
+			g.checkList(broker, r, version, scenario.Ask[*protocol.ListGroupsResponse](g.To(broker), r, version))
 		}
 	})
 }
 
-func (s *stage) judgeList(broker int32, r *protocol.ListGroupsRequest, version int16, answer *protocol.ListGroupsResponse) {
+func (s *harness) checkList(broker int32, r *protocol.ListGroupsRequest, version int16, response *protocol.ListGroupsResponse) {
 	passes := func(filter []string, name string) bool {
 		return len(filter) == 0 || slices.ContainsFunc(filter, func(f string) bool { return strings.EqualFold(f, name) })
 	}
-	s.Expect(answer)
+	s.Expect(response)
 	var got, want []string
-	for _, row := range answer.Groups {
+	for _, row := range response.Groups {
 		got = append(got, fmt.Sprint(row))
 	}
 	for _, g := range s.groups {
 		protocolType, state, kind := g.protocolType, g.state.String(), "classic"
 		if g.consumer != nil {
-			protocolType, state, kind = consumerType, g.consumerState(), "consumer"
+			protocolType, state, kind = consumerProtocolType, g.consumerState(), "consumer"
 		}
 		if g.exists() && g.coordinator() == broker && passes(r.StatesFilter, state) && passes(r.TypesFilter, kind) {
 			want = append(want, fmt.Sprint(protocol.ListedGroup{
-				GroupId: g.id, ProtocolType: protocolType, GroupState: since(version, statesSince, state), GroupType: since(version, typesSince, kind),
+				GroupId: g.id, ProtocolType: protocolType, GroupState: ifVersion(version, listStatesVersion, state), GroupType: ifVersion(version, listTypesVersion, kind),
 			}))
 		}
 	}
-	s.sameSet(fmt.Sprintf("the groups of broker %d", broker), got, want)
+	s.expectSameSet(fmt.Sprintf("the groups of broker %d", broker), got, want)
 }
 
-// askElsewhere sends each request about a group to a broker that is not its coordinator.
-func (g *group) askElsewhere() {
+// sendToWrongCoordinator sends each request about a group to a broker that is not its coordinator.
+func (g *group) sendToWrongCoordinator() {
 	t := scenario.Pick(g, g.topics...)
 	if len(g.Brokers()) == 1 || g.id == "" || !t.exists() {
 		return
 	}
 	g.step(func() {
 		g.Step("%s: ask another broker", g.id)
-		broker := g.follower()
-		for _, r := range g.everyRequest(t) {
+		broker := g.randomFollower()
+		for _, r := range g.mutatingRequests(t) {
 			g.Expect(scenario.Ask[protocol.Message](g.To(broker), r, g.Version(r, 0, scenario.Latest)), protocol.ErrNotCoordinator)
 		}
 		g.fetch(broker)
 	})
 }
 
-// everyRequest returns a request of each kind that would change the group.
-func (g *group) everyRequest(t *topic) []protocol.Message {
-	w := who{id: g.stranger().id}
+// mutatingRequests returns a request of each kind that would change the group.
+func (g *group) mutatingRequests(t *topic) []protocol.Message {
+	w := memberIdentity{id: g.randomNonMember().id}
 	return []protocol.Message{
-		g.joinRequest(who{}, g.drawProtocols()),
+		g.joinRequest(memberIdentity{}, g.randomProtocols()),
 		&protocol.SyncGroupRequest{GroupId: g.id, MemberId: w.id},
 		&protocol.HeartbeatRequest{GroupId: g.id, MemberId: w.id},
 		&protocol.LeaveGroupRequest{GroupId: g.id},
-		g.entry(w, t.name),
-		g.plainCommit(t, 1),
+		g.joinHeartbeat(w, t.name),
+		g.adminCommit(t, 1),
 		&protocol.OffsetDeleteRequest{GroupId: g.id},
 		&protocol.DeleteGroupsRequest{GroupsNames: []string{g.id}},
 	}

@@ -25,40 +25,40 @@ func (s state) String() string {
 	return [...]string{"Empty", "PreparingRebalance", "CompletingRebalance", "Stable"}[s]
 }
 
-const consumerType = "consumer"
+const consumerProtocolType = "consumer"
 
-// agreement is what the members of a generation have in common.
-type agreement struct {
-	generation           int32
-	protocolType, chosen string
-	leader               string
-	emptied              span // when the last member went
+// generationState is what the members of a generation have in common.
+type generationState struct {
+	generation                 int32
+	protocolType, protocolName string
+	leader                     string
+	emptiedAt                  timeRange // when the last member went
 }
 
-type classic struct {
-	agreement
-	state                state
-	isInitial, hasGrown  bool // the rebalance began in an empty group; a member came during its present delay
-	expected             []expected
-	joinLimit, syncLimit *alarm
-	subscribed           []string // the topics of this generation
-	isReadable           bool     // the coordinator knows these topics
-	recorded             agreement
-	recordedMembers      []member
+type classicState struct {
+	generationState
+	state                   state
+	isInitial, hasNewMember bool // the rebalance began in an empty group; a member came during its present delay
+	pendingMembers          []pendingMember
+	joinTimer, syncTimer    *deadline
+	subscribedTopics        []string // the topics of this generation
+	hasKnownSubscriptions   bool     // the coordinator knows these topics
+	persisted               generationState
+	persistedMembers        []member
 }
 
-// expected is a member id that was given out, and has not been joined with.
-type expected struct {
-	id    string
-	alarm *alarm
+// pendingMember is a member id that was given out, and has not been joined with.
+type pendingMember struct {
+	id       string
+	deadline *deadline
 }
 
-// inClassic is what a member has in a classic group.
-type inClassic struct {
-	assignment        []byte
-	join, sync        *call // that wait
-	isNew, isUnsynced bool
-	pulse
+// classicMemberState is what a member has in a classic group.
+type classicMemberState struct {
+	assignment                 []byte
+	awaitingJoin, awaitingSync *call // that wait
+	isNew, isUnsynced          bool
+	heartbeatTracker
 }
 
 func (m *member) metadata(name string) []byte {
@@ -70,191 +70,191 @@ func (m *member) metadata(name string) []byte {
 	return nil
 }
 
-// suitsAll says whether all members of the classic protocol have a protocol.
-func (g *group) suitsAll(name string) bool {
-	return g.first(func(m *member) bool { return m.isClassic() && m.metadata(name) == nil }) == nil
+// isSupportedByAll says whether all members of the classic protocol have a protocol.
+func (g *group) isSupportedByAll(name string) bool {
+	return g.findMember(func(m *member) bool { return m.isClassic() && m.metadata(name) == nil }) == nil
 }
 
-// vote returns the protocol that most members prefer among those that all have. A tie goes by name.
-func (g *group) vote() string {
+// selectProtocol returns the protocol that most members prefer among those that all have. A tie goes by name.
+func (g *group) selectProtocol() string {
 	var votes []string
 	for _, m := range g.members {
-		at := slices.IndexFunc(m.protocols, func(p protocol.JoinGroupRequestProtocol) bool { return g.suitsAll(p.Name) })
+		at := slices.IndexFunc(m.protocols, func(p protocol.JoinGroupRequestProtocol) bool { return g.isSupportedByAll(p.Name) })
 		votes = append(votes, m.protocols[at].Name)
 	}
-	return elected(votes)[0]
+	return mostVoted(votes)[0]
 }
 
-func (g *group) noteSubscriptions() {
-	g.subscribed, g.isReadable = nil, g.protocolType == consumerType
+func (g *group) updateSubscribedTopics() {
+	g.subscribedTopics, g.hasKnownSubscriptions = nil, g.protocolType == consumerProtocolType
 	for _, m := range g.members {
-		s, ok := readSubscription(m.metadata(g.chosen))
-		g.subscribed, g.isReadable = append(g.subscribed, s.Topics...), g.isReadable && ok
+		s, ok := decodeSubscription(m.metadata(g.protocolName))
+		g.subscribedTopics, g.hasKnownSubscriptions = append(g.subscribedTopics, s.Topics...), g.hasKnownSubscriptions && ok
 	}
 }
 
-func (g *group) rebalanceTimeout() (most time.Duration) {
+func (g *group) rebalanceTimeout() (highest time.Duration) {
 	for _, m := range g.members {
-		most = max(most, m.patience)
+		highest = max(highest, m.rebalanceTimeout)
 	}
-	return most
+	return highest
 }
 
-func hasJoined(m *member) bool { return m.join != nil }
+func hasJoined(m *member) bool { return m.awaitingJoin != nil }
 
-// changed follows a change of the members: a rebalance begins, or the one under way may end.
-func (g *group) changed() {
+// maybeRebalance follows a change of the members: a rebalance begins, or the one under way may end.
+func (g *group) maybeRebalance() {
 	if g.state != preparing {
-		g.prepare()
+		g.prepareRebalance()
 	}
-	if !g.isInitial && len(g.expected) == 0 && len(g.those(hasJoined)) == len(g.members) {
-		g.beginGeneration()
+	if !g.isInitial && len(g.pendingMembers) == 0 && len(g.filterMembers(hasJoined)) == len(g.members) {
+		g.completeJoin()
 	}
 }
 
-func (g *group) prepare() {
+func (g *group) prepareRebalance() {
 	for _, m := range g.members {
-		m.isTold, m.isUnsynced = false, false
+		m.isNotified, m.isUnsynced = false, false
 		if g.state == completing {
 			m.assignment = nil
-			g.answerSync(m, protocol.ErrRebalanceInProgress)
+			g.checkSyncResponse(m, protocol.ErrRebalanceInProgress)
 		}
 	}
-	g.isInitial, g.state, g.syncLimit = g.state == empty, preparing, nil
-	if delay := g.duration("group.initial.rebalance.delay.ms"); g.isInitial {
-		g.awaitMore(delay, g.rebalanceTimeout()-delay)
+	g.isInitial, g.state, g.syncTimer = g.state == empty, preparing, nil
+	if delay := g.durationConfig("group.initial.rebalance.delay.ms"); g.isInitial {
+		g.delayInitialRebalance(delay, g.rebalanceTimeout()-delay)
 	} else {
-		g.joinLimit = g.after(g.rebalanceTimeout(), g.joinTimeIsUp)
+		g.joinTimer = g.newDeadline(g.rebalanceTimeout(), g.onJoinTimeout)
 	}
 }
 
-// awaitMore is the initial delay. It is repeated while members keep coming, up to the rebalance timeout.
-func (g *group) awaitMore(delay, left time.Duration) {
-	g.hasGrown = false
-	g.joinLimit = g.after(delay, func() {
-		if g.hasGrown && left > 0 {
-			g.awaitMore(min(delay, left), left-delay)
+// delayInitialRebalance is the initial delay. It is repeated while members keep coming, up to the rebalance timeout.
+func (g *group) delayInitialRebalance(delay, left time.Duration) {
+	g.hasNewMember = false
+	g.joinTimer = g.newDeadline(delay, func() {
+		if g.hasNewMember && left > 0 {
+			g.delayInitialRebalance(min(delay, left), left-delay)
 		} else {
-			g.beginGeneration()
+			g.completeJoin()
 		}
 	})
 }
 
-// beginGeneration goes on without the dynamic members that have not joined. Static ones stay.
-func (g *group) beginGeneration() {
+// completeJoin goes on without the dynamic members that have not joined. Static ones stay.
+func (g *group) completeJoin() {
 	g.Step("%s: the rebalance after generation %d ends", g.id, g.generation)
-	g.members = g.those(func(m *member) bool { return m.join != nil || m.instance.Valid })
-	joined := g.those(hasJoined)
+	g.members = g.filterMembers(func(m *member) bool { return m.awaitingJoin != nil || m.instanceID.Valid })
+	joined := g.filterMembers(hasJoined)
 	if len(joined) == 0 && len(g.members) > 0 {
-		g.joinLimit = g.after(g.rebalanceTimeout(), g.beginGeneration)
+		g.joinTimer = g.newDeadline(g.rebalanceTimeout(), g.completeJoin)
 		return
 	}
 	g.generation++
-	g.joinLimit, g.isInitial = nil, false
+	g.joinTimer, g.isInitial = nil, false
 	if len(g.members) == 0 {
-		g.state, g.chosen, g.leader, g.emptied = empty, "", "", g.at
-		g.noteSubscriptions()
-		g.record()
+		g.state, g.protocolName, g.leader, g.emptiedAt = empty, "", "", g.decidedAt
+		g.updateSubscribedTopics()
+		g.persist()
 		return
 	}
 	if !slices.Contains(joined, g.member(g.leader)) {
-		g.leader = answerOf[*protocol.JoinGroupResponse](g.stage, joined[0].join).Leader
+		g.leader = responseOf[*protocol.JoinGroupResponse](g.harness, joined[0].awaitingJoin).Leader
 	}
-	g.state, g.chosen = completing, g.vote()
-	g.noteSubscriptions()
+	g.state, g.protocolName = completing, g.selectProtocol()
+	g.updateSubscribedTopics()
 	for _, m := range joined {
-		g.judgeJoin(m.join, g.invitation(m, m.join.version))
+		g.checkJoinResponse(m.awaitingJoin, g.joinResponse(m, m.awaitingJoin.version))
 	}
 	if !slices.Contains(joined, g.member(g.leader)) {
 		g.Wrong("the leader %q has not joined", g.leader)
 	}
 	for _, m := range g.members {
-		m.join, m.isNew, m.isUnsynced = nil, false, true
-		m.begin(g.at)
-		g.watch(m)
+		m.awaitingJoin, m.isNew, m.isUnsynced = nil, false, true
+		m.startGeneration(g.decidedAt)
+		g.resetSessionTimer(m)
 	}
-	g.syncLimit = g.after(g.rebalanceTimeout(), g.removeUnsynced)
+	g.syncTimer = g.newDeadline(g.rebalanceTimeout(), g.onSyncTimeout)
 }
 
-func (g *group) removeUnsynced() {
-	late := g.those(func(m *member) bool { return m.isUnsynced })
+func (g *group) onSyncTimeout() {
+	late := g.filterMembers(func(m *member) bool { return m.isUnsynced })
 	g.Step("%s: the time to sync is up, and %d members are late", g.id, len(late))
-	g.syncLimit = nil
+	g.syncTimer = nil
 	for _, m := range late {
 		g.removeClassic(m)
 	}
 	if len(late) > 0 {
-		g.changed()
+		g.maybeRebalance()
 	}
 }
 
 func (g *group) removeClassic(m *member) {
-	g.refused(m.join, protocol.ErrUnknownMemberId)
-	g.refused(m.sync, protocol.ErrUnknownMemberId)
-	g.drop(m)
+	g.expectError(m.awaitingJoin, protocol.ErrUnknownMemberId)
+	g.expectError(m.awaitingSync, protocol.ErrUnknownMemberId)
+	g.removeMember(m)
 }
 
-// invitation returns what a member is told of the present generation.
-func (g *group) invitation(m *member, version int16) protocol.JoinGroupResponse {
+// joinResponse returns what a member is told of the present generation.
+func (g *group) joinResponse(m *member, version int16) protocol.JoinGroupResponse {
 	want := protocol.JoinGroupResponse{
-		GenerationId: g.generation, ProtocolType: since(version, 7, protocol.String(g.protocolType)), ProtocolName: protocol.String(g.chosen),
+		GenerationId: g.generation, ProtocolType: ifVersion(version, 7, protocol.String(g.protocolType)), ProtocolName: protocol.String(g.protocolName),
 		Leader: g.leader, MemberId: m.id,
 	}
-	for _, other := range g.those(func(*member) bool { return m.id == g.leader }) {
+	for _, other := range g.filterMembers(func(*member) bool { return m.id == g.leader }) {
 		want.Members = append(want.Members, protocol.JoinGroupResponseMember{
-			MemberId: other.id, GroupInstanceId: since(version, 5, other.instance), Metadata: other.metadata(g.chosen),
+			MemberId: other.id, GroupInstanceId: ifVersion(version, 5, other.instanceID), Metadata: other.metadata(g.protocolName),
 		})
 	}
 	return want
 }
 
-func (g *group) judgeJoin(c *call, want protocol.JoinGroupResponse) {
-	got := answerOf[*protocol.JoinGroupResponse](g.stage, c)
+func (g *group) checkJoinResponse(c *call, want protocol.JoinGroupResponse) {
+	got := responseOf[*protocol.JoinGroupResponse](g.harness, c)
 	g.Expect(got)
 	slices.SortFunc(got.Members, func(a, b protocol.JoinGroupResponseMember) int { return cmp.Compare(a.MemberId, b.MemberId) })
 	scenario.Same(g.Run, "the answer to JoinGroup", *got, want)
 }
 
-// answerSync judges the answer to a member's SyncGroup, if one waits.
-func (g *group) answerSync(m *member, code protocol.Error) {
-	c := m.sync
+// checkSyncResponse judges the answer to a member's SyncGroup, if one waits.
+func (g *group) checkSyncResponse(m *member, code protocol.Error) {
+	c := m.awaitingSync
 	if c == nil {
 		return
 	}
-	m.sync = nil
-	g.watch(m)
-	if g.refused(c, code); code != protocol.ErrNone {
-		m.tell(g.at)
+	m.awaitingSync = nil
+	g.resetSessionTimer(m)
+	if g.expectError(c, code); code != protocol.ErrNone {
+		m.markNotified(g.decidedAt)
 		return
 	}
-	scenario.Same(g.Run, "the answer to SyncGroup", *answerOf[*protocol.SyncGroupResponse](g.stage, c), protocol.SyncGroupResponse{
-		ProtocolType: since(c.version, 5, protocol.String(g.protocolType)), ProtocolName: since(c.version, 5, protocol.String(g.chosen)),
+	scenario.Same(g.Run, "the answer to SyncGroup", *responseOf[*protocol.SyncGroupResponse](g.harness, c), protocol.SyncGroupResponse{
+		ProtocolType: ifVersion(c.version, 5, protocol.String(g.protocolType)), ProtocolName: ifVersion(c.version, 5, protocol.String(g.protocolName)),
 		Assignment: m.assignment,
 	})
 }
 
-// record notes what the next coordinator will know. Of each member's protocols that is the chosen one alone.
-func (g *group) record() {
-	g.recorded, g.recordedMembers = g.agreement, nil
+// persist notes what the next coordinator will know. Of each member's protocols that is the chosen one alone.
+func (g *group) persist() {
+	g.persisted, g.persistedMembers = g.generationState, nil
 	for _, m := range g.members {
-		g.recordedMembers = append(g.recordedMembers, member{
-			who: m.who, client: m.client, patience: m.patience, session: m.session, inClassic: inClassic{assignment: m.assignment},
-			protocols: []protocol.JoinGroupRequestProtocol{{Name: g.chosen, Metadata: m.metadata(g.chosen)}},
+		g.persistedMembers = append(g.persistedMembers, member{
+			memberIdentity: m.memberIdentity, client: m.client, rebalanceTimeout: m.rebalanceTimeout, sessionTimeout: m.sessionTimeout, classicMemberState: classicMemberState{assignment: m.assignment},
+			protocols: []protocol.JoinGroupRequestProtocol{{Name: g.protocolName, Metadata: m.metadata(g.protocolName)}},
 		})
 	}
 }
 
 // restoreClassic makes the group what its latest record says.
 func (g *group) restoreClassic() {
-	g.classic, g.members = classic{agreement: g.recorded, recorded: g.recorded, recordedMembers: g.recordedMembers}, nil
-	for _, m := range g.recordedMembers {
+	g.classicState, g.members = classicState{generationState: g.persisted, persisted: g.persisted, persistedMembers: g.persistedMembers}, nil
+	for _, m := range g.persistedMembers {
 		g.state = stable
-		g.add(&m)
-		m.begin(g.at)
-		g.watch(&m)
+		g.addMember(&m)
+		m.startGeneration(g.decidedAt)
+		g.resetSessionTimer(&m)
 	}
-	g.noteSubscriptions()
-	if len(g.members) > g.number("group.max.size") {
-		g.prepare()
+	g.updateSubscribedTopics()
+	if len(g.members) > g.intConfig("group.max.size") {
+		g.prepareRebalance()
 	}
 }

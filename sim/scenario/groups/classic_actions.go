@@ -10,41 +10,41 @@ import (
 
 // This file draws the requests of members that speak the classic protocol.
 
-func (g *group) joinRequest(w who, protocols []protocol.JoinGroupRequestProtocol) *protocol.JoinGroupRequest {
+func (g *group) joinRequest(w memberIdentity, protocols []protocol.JoinGroupRequestProtocol) *protocol.JoinGroupRequest {
 	r := &protocol.JoinGroupRequest{
-		GroupId: g.id, MemberId: w.id, GroupInstanceId: w.instance, ProtocolType: g.usualType, Protocols: protocols,
-		SessionTimeoutMs: milliseconds(g.timeout(sessionLeast, sessionMost)), RebalanceTimeoutMs: milliseconds(g.timeout(rebalanceLeast, rebalanceMost)),
+		GroupId: g.id, MemberId: w.id, GroupInstanceId: w.instanceID, ProtocolType: g.commonProtocolType, Protocols: protocols,
+		SessionTimeoutMs: milliseconds(g.randomTimeout(minSession, maxSession)), RebalanceTimeoutMs: milliseconds(g.randomTimeout(minRebalance, maxRebalance)),
 	}
 	if g.consumer != nil {
-		r.ProtocolType = consumerType
+		r.ProtocolType = consumerProtocolType
 	} else if len(g.members) > 0 {
 		r.ProtocolType = g.protocolType
 	}
 	return r
 }
 
-// spoil at times gives a JoinGroup a value at a bound, or one that may not fit the group.
-func (g *group) spoil(r *protocol.JoinGroupRequest) *protocol.JoinGroupRequest {
-	switch least, most := sessionLeast*g.unit, sessionMost*g.unit; g.Below(24) {
+// mutateJoin at times gives a JoinGroup a value at a bound, or one that may not fit the group.
+func (g *group) mutateJoin(r *protocol.JoinGroupRequest) *protocol.JoinGroupRequest {
+	switch lowest, highest := minSession*g.unit, maxSession*g.unit; g.Below(24) {
 	case 0, 1, 2:
-		r.SessionTimeoutMs = milliseconds(scenario.Pick(g, least-time.Millisecond, least, most, most+time.Millisecond))
+		r.SessionTimeoutMs = milliseconds(scenario.Pick(g, lowest-time.Millisecond, lowest, highest, highest+time.Millisecond))
 	case 3:
-		r.ProtocolType = scenario.Pick(g, "", "connect", consumerType)
+		r.ProtocolType = scenario.Pick(g, "", "connect", consumerProtocolType)
 	case 4:
 		r.Protocols = scenario.Pick(g, nil, []protocol.JoinGroupRequestProtocol{{Name: "range", Metadata: []byte{1}}})
 	}
 	return r
 }
 
-func (g *group) drawProtocols() []protocol.JoinGroupRequestProtocol {
+func (g *group) randomProtocols() []protocol.JoinGroupRequestProtocol {
 	names := scenario.Shuffled(g, []string{"range", "roundrobin", "sticky"})[:scenario.Pick(g, 1, 2, 2, 3, 3)]
-	return g.subscribe(names, g.drawNames(), nil)
+	return g.subscriptionProtocols(names, g.randomTopicNames(), nil)
 }
 
-// joinAnew has a client without a member id join. If it is given one, it mostly comes back with it.
-func (g *group) joinAnew() {
-	client, id := g.drawClient(), ""
-	r := g.spoil(g.joinRequest(who{instance: g.drawInstance()}, g.drawProtocols()))
+// joinNewMember has a client without a member id join. If it is given one, it mostly comes back with it.
+func (g *group) joinNewMember() {
+	client, id := g.randomClientID(), ""
+	r := g.mutateJoin(g.joinRequest(memberIdentity{instanceID: g.randomInstanceID()}, g.randomProtocols()))
 	g.step(func() { id = g.join(client, r) })
 	if id != "" && !g.OneIn(5) {
 		again := *r
@@ -53,22 +53,22 @@ func (g *group) joinAnew() {
 	}
 }
 
-// joinAgain has a member join again, or somebody who has an id and is none.
-func (g *group) joinAgain() {
+// joinExistingMember has a member join again, or somebody who has an id and is none.
+func (g *group) joinExistingMember() {
 	g.step(func() {
-		members := g.those((*member).isClassic)
+		members := g.filterMembers((*member).isClassic)
 		if len(members) == 0 || g.OneIn(5) {
-			g.join(g.drawClient(), g.joinRequest(g.stranger(), g.drawProtocols()))
+			g.join(g.randomClientID(), g.joinRequest(g.randomNonMember(), g.randomProtocols()))
 			return
 		}
 		m := scenario.Pick(g, members...)
-		g.join(m.client, g.spoil(g.joinRequest(m.who, scenario.Pick(g, m.protocols, g.renewed(m), g.drawProtocols()))))
+		g.join(m.client, g.mutateJoin(g.joinRequest(m.memberIdentity, scenario.Pick(g, m.protocols, g.currentProtocols(m), g.randomProtocols()))))
 	})
 }
 
-// renewed returns a member's protocols with the partitions that it says it has now.
-func (g *group) renewed(m *member) []protocol.JoinGroupRequestProtocol {
-	s, ok := readSubscription(m.protocols[0].Metadata)
+// currentProtocols returns a member's protocols with the partitions that it says it has now.
+func (g *group) currentProtocols(m *member) []protocol.JoinGroupRequestProtocol {
+	s, ok := decodeSubscription(m.protocols[0].Metadata)
 	if !ok {
 		return m.protocols
 	}
@@ -77,64 +77,64 @@ func (g *group) renewed(m *member) []protocol.JoinGroupRequestProtocol {
 		names = append(names, p.Name)
 	}
 	if g.consumer != nil {
-		return g.subscribe(names, s.Topics, g.drawOwned(m))
+		return g.subscriptionProtocols(names, s.Topics, g.randomOwned(m))
 	}
-	has, _ := g.readAssignment(m.assignment, 0)
-	return g.subscribe(names, s.Topics, has)
+	has, _ := g.decodeAssignment(m.assignment, 0)
+	return g.subscriptionProtocols(names, s.Topics, has)
 }
 
 // syncRequest returns a SyncGroup that is right for a member. Any member brings an assignment along, and only the leader's may count.
-func (g *group) syncRequest(w who) *protocol.SyncGroupRequest {
-	r := &protocol.SyncGroupRequest{GroupId: g.id, GenerationId: g.generationOf(w), MemberId: w.id, GroupInstanceId: w.instance, Assignments: g.deal()}
+func (g *group) syncRequest(w memberIdentity) *protocol.SyncGroupRequest {
+	r := &protocol.SyncGroupRequest{GroupId: g.id, GenerationId: g.generationOf(w), MemberId: w.id, GroupInstanceId: w.instanceID, Assignments: g.randomAssignment()}
 	if m := g.member(w.id); m != nil && m.isClassic() && g.generationOf(w) > 0 && !g.OneIn(4) {
 		r.ProtocolType, r.ProtocolName = g.protocolOf(m)
 	}
 	return r
 }
 
-// deal draws an assignment of all partitions. At times it leaves a member out, names a stranger, or has user data.
-func (g *group) deal() (rows []protocol.SyncGroupRequestAssignment) {
-	parts := make([]places, len(g.members)+1)
+// randomAssignment draws an assignment of all partitions. At times it leaves a member out, names a stranger, or has user data.
+func (g *group) randomAssignment() (rows []protocol.SyncGroupRequestAssignment) {
+	parts := make([]partitionSet, len(g.members)+1)
 	for i := range parts {
-		parts[i] = places{}
+		parts[i] = partitionSet{}
 	}
-	for _, p := range g.allPlaces() {
+	for _, p := range g.allPartitions() {
 		scenario.Pick(g, parts...)[p] = 0
 	}
 	for i, m := range g.members {
 		if !g.OneIn(8) {
-			rows = append(rows, protocol.SyncGroupRequestAssignment{MemberId: m.id, Assignment: g.assignmentOf(parts[i], int16(g.Below(4)), g.OneIn(20))})
+			rows = append(rows, protocol.SyncGroupRequestAssignment{MemberId: m.id, Assignment: g.encodeAssignment(parts[i], int16(g.Below(4)), g.OneIn(20))})
 		}
 	}
 	return scenario.Shuffled(g, append(rows, protocol.SyncGroupRequestAssignment{MemberId: "nobody", Assignment: []byte("nothing")}))
 }
 
-func knowsItsID(m *member) bool { return !m.isNew }
+func hasMemberID(m *member) bool { return !m.isNew }
 
 func (g *group) syncOne() {
 	g.step(func() {
-		w := g.speaker(knowsItsID)
+		w := g.randomSender(hasMemberID)
 		r := g.syncRequest(w)
-		if r.GenerationId = g.drawGeneration(w); g.OneIn(5) {
+		if r.GenerationId = g.randomGeneration(w); g.OneIn(5) {
 			*scenario.Pick(g, &r.ProtocolType, &r.ProtocolName) = protocol.String("another")
 		}
 		g.sync(r)
 	})
 }
 
-func (g *group) beatOne() {
+func (g *group) heartbeatOne() {
 	g.step(func() {
-		w := g.speaker(knowsItsID)
-		g.beat(w, g.drawGeneration(w))
+		w := g.randomSender(hasMemberID)
+		g.classicHeartbeat(w, g.randomGeneration(w))
 	})
 }
 
 func (g *group) leaveSome() {
 	g.step(func() {
-		var all []who
+		var all []memberIdentity
 		for range scenario.Pick(g, 1, 1, 2, 3) {
-			w := g.speaker(func(*member) bool { return true })
-			if w.instance.Valid && g.OneIn(2) {
+			w := g.randomSender(func(*member) bool { return true })
+			if w.instanceID.Valid && g.OneIn(2) {
 				w.id = ""
 			}
 			all = append(all, w)
@@ -145,19 +145,19 @@ func (g *group) leaveSome() {
 
 // rebalance has the members of the classic protocol do what the group waits for. At times one of them does not.
 func (g *group) rebalance() {
-	lazy := g.speaker(func(*member) bool { return g.OneIn(12) }).id
+	skipped := g.randomSender(func(*member) bool { return g.OneIn(12) }).id
 	if g.state == preparing {
-		for _, e := range slices.Clone(g.expected) {
-			g.step(func() { g.join(anyClient, g.joinRequest(who{id: e.id}, g.drawProtocols())) })
+		for _, e := range slices.Clone(g.pendingMembers) {
+			g.step(func() { g.join(anyClient, g.joinRequest(memberIdentity{id: e.id}, g.randomProtocols())) })
 		}
 	}
 	g.stepEach(func(m *member) bool {
-		return m.id != lazy && m.isClassic() && m.join == nil && (g.state == preparing || g.consumer != nil)
-	}, func(m *member) { g.join(m.client, g.joinRequest(m.who, g.renewed(m))) })
-	for g.isInitial && !g.isUnsure {
-		g.pass(g.joinLimit.at.from)
+		return m.id != skipped && m.isClassic() && m.awaitingJoin == nil && (g.state == preparing || g.consumer != nil)
+	}, func(m *member) { g.join(m.client, g.joinRequest(m.memberIdentity, g.currentProtocols(m))) })
+	for g.isInitial && !g.isAmbiguous {
+		g.advanceTo(g.joinTimer.at.from)
 	}
 	g.stepEach(func(m *member) bool {
-		return m.id != lazy && m.isClassic() && (m.isUnsynced || g.consumer != nil)
-	}, func(m *member) { g.sync(g.syncRequest(m.who)) })
+		return m.id != skipped && m.isClassic() && (m.isUnsynced || g.consumer != nil)
+	}, func(m *member) { g.sync(g.syncRequest(m.memberIdentity)) })
 }

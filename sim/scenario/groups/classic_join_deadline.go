@@ -5,53 +5,53 @@ import "time"
 // A member's rebalance timeout begins when it is told of the rebalance. One that has not been told is waited for until its next heartbeat is overdue.
 // So the model knows when each member was told, and how often it sends heartbeats.
 
-type pulse struct {
-	last    span // its latest heartbeat, or the start of its generation
-	isFirst bool // it has sent no heartbeat in this generation
-	every   span // between its latest two heartbeats
-	isTold  bool
-	toldAt  span
+type heartbeatTracker struct {
+	last       timeRange // its latest heartbeat, or the start of its generation
+	isFirst    bool      // it has sent no heartbeat in this generation
+	interval   timeRange // between its latest two heartbeats
+	isNotified bool
+	notifiedAt timeRange
 }
 
-func (p *pulse) begin(at span) { p.last, p.isFirst = at, true }
+func (p *heartbeatTracker) startGeneration(at timeRange) { p.last, p.isFirst = at, true }
 
-func (p *pulse) beat(at span) {
+func (p *heartbeatTracker) onHeartbeat(at timeRange) {
 	if !p.isFirst {
-		p.every = span{at.from - p.last.to, at.to - p.last.from}
+		p.interval = timeRange{at.from - p.last.to, at.to - p.last.from}
 	}
 	p.last, p.isFirst = at, false
 }
 
-func (p *pulse) tell(at span) {
-	if !p.isTold {
-		p.isTold, p.toldAt = true, at
+func (p *heartbeatTracker) markNotified(at timeRange) {
+	if !p.isNotified {
+		p.isNotified, p.notifiedAt = true, at
 	}
 }
 
-// usualInterval is how often a member is taken to send heartbeats until it has sent two. All sessions here are more than three times as long.
-const usualInterval = 3 * time.Second
+// defaultHeartbeatInterval is how often a member is taken to send heartbeats until it has sent two. All sessions here are more than three times as long.
+const defaultHeartbeatInterval = 3 * time.Second
 
-func (g *group) joinsBy(m *member) span {
+func (g *group) joinDeadline(m *member) timeRange {
 	switch {
-	case m.isTold:
-		return m.toldAt.plus(g.rebalanceTimeout())
-	case m.every == span{}:
-		return m.last.plus(usualInterval * 3 / 2)
+	case m.isNotified:
+		return m.notifiedAt.plus(g.rebalanceTimeout())
+	case m.interval == timeRange{}:
+		return m.last.plus(defaultHeartbeatInterval * 3 / 2)
 	}
-	return span{m.last.from + m.every.from*3/2, m.last.to + m.every.to*3/2}
+	return timeRange{m.last.from + m.interval.from*3/2, m.last.to + m.interval.to*3/2}
 }
 
-// joinTimeIsUp begins the next generation, unless a member still has time to join.
-func (g *group) joinTimeIsUp() {
-	until := g.at
+// onJoinTimeout begins the next generation, unless a member still has time to join.
+func (g *group) onJoinTimeout() {
+	until := g.decidedAt
 	for _, m := range g.members {
-		if m.join == nil {
-			until = later(until, g.joinsBy(m))
+		if m.awaitingJoin == nil {
+			until = latest(until, g.joinDeadline(m))
 		}
 	}
-	if until.to > g.at.to {
-		g.joinLimit = &alarm{at: until, ring: g.joinTimeIsUp}
+	if until.to > g.decidedAt.to {
+		g.joinTimer = &deadline{at: until, fire: g.onJoinTimeout}
 		return
 	}
-	g.beginGeneration()
+	g.completeJoin()
 }

@@ -8,8 +8,8 @@ import (
 )
 
 // findClassic is find for SyncGroup and Heartbeat, which name a generation.
-func (g *group) findClassic(w who, generation int32) (*member, protocol.Error) {
-	m, code := g.find(w)
+func (g *group) findClassic(w memberIdentity, generation int32) (*member, protocol.Error) {
+	m, code := g.validateMember(w)
 	switch {
 	case m == nil:
 		return nil, code
@@ -24,122 +24,122 @@ func (g *group) findClassic(w who, generation int32) (*member, protocol.Error) {
 // protocolOf returns the protocol type and the protocol that are right in a member's SyncGroup.
 func (g *group) protocolOf(m *member) (protocolType, name protocol.NullString) {
 	if g.consumer != nil {
-		return protocol.String(consumerType), protocol.String(m.protocols[0].Name)
+		return protocol.String(consumerProtocolType), protocol.String(m.protocols[0].Name)
 	}
-	return protocol.String(g.protocolType), protocol.String(g.chosen)
+	return protocol.String(g.protocolType), protocol.String(g.protocolName)
 }
 
 // sync sends a SyncGroup and has the model follow.
 func (g *group) sync(r *protocol.SyncGroupRequest) {
-	version := g.versionFor(r, r.GroupInstanceId, 3)
-	r.ProtocolType, r.ProtocolName = since(version, 5, r.ProtocolType), since(version, 5, r.ProtocolName)
+	version := g.randomVersion(r, r.GroupInstanceId, 3)
+	r.ProtocolType, r.ProtocolName = ifVersion(version, 5, r.ProtocolType), ifVersion(version, 5, r.ProtocolName)
 	g.Step("%s: SyncGroup v%d of %s in generation %d", g.id, version, r.MemberId, r.GenerationId)
-	c := g.post(anyClient, r, version)
-	m, code := g.findClassic(who{r.MemberId, r.GroupInstanceId}, r.GenerationId)
+	c := g.sendDeferred(anyClient, r, version)
+	m, code := g.findClassic(memberIdentity{r.MemberId, r.GroupInstanceId}, r.GenerationId)
 	if m == nil {
-		g.refused(c, code)
+		g.expectError(c, code)
 		return
 	}
 	switch protocolType, name := g.protocolOf(m); {
 	case r.ProtocolType.Valid && r.ProtocolType != protocolType, r.ProtocolName.Valid && r.ProtocolName != name:
-		g.refused(c, protocol.ErrInconsistentGroupProtocol)
+		g.expectError(c, protocol.ErrInconsistentGroupProtocol)
 	case g.consumer != nil:
 		g.syncConsumer(m, c, r)
 	case g.state == preparing:
-		g.refused(c, protocol.ErrRebalanceInProgress)
-		m.tell(g.at)
+		g.expectError(c, protocol.ErrRebalanceInProgress)
+		m.markNotified(g.decidedAt)
 	default:
-		g.answerSync(m, protocol.ErrRebalanceInProgress)
-		m.sync, m.isUnsynced = c, false
+		g.checkSyncResponse(m, protocol.ErrRebalanceInProgress)
+		m.awaitingSync, m.isUnsynced = c, false
 		if g.state == stable {
-			g.answerSync(m, protocol.ErrNone)
+			g.checkSyncResponse(m, protocol.ErrNone)
 		} else if m.id == g.leader {
-			g.assign(r.Assignments)
+			g.applyAssignment(r.Assignments)
 		}
 	}
 }
 
-// assign takes the leader's assignment. Members that it leaves out get nothing.
-func (g *group) assign(parts []protocol.SyncGroupRequestAssignment) {
+// applyAssignment takes the leader's assignment. Members that it leaves out get nothing.
+func (g *group) applyAssignment(parts []protocol.SyncGroupRequestAssignment) {
 	for _, m := range g.members {
 		m.assignment = nil
 		if at := slices.IndexFunc(parts, func(p protocol.SyncGroupRequestAssignment) bool { return p.MemberId == m.id }); at >= 0 {
 			m.assignment = parts[at].Assignment
 		}
-		g.answerSync(m, protocol.ErrNone)
+		g.checkSyncResponse(m, protocol.ErrNone)
 	}
 	g.state = stable
-	g.record()
+	g.persist()
 }
 
-// beat sends a Heartbeat and has the model follow.
-func (g *group) beat(w who, generation int32) {
-	r := &protocol.HeartbeatRequest{GroupId: g.id, GenerationId: generation, MemberId: w.id, GroupInstanceId: w.instance}
+// classicHeartbeat sends a Heartbeat and has the model follow.
+func (g *group) classicHeartbeat(w memberIdentity, generation int32) {
+	r := &protocol.HeartbeatRequest{GroupId: g.id, GenerationId: generation, MemberId: w.id, GroupInstanceId: w.instanceID}
 	g.Step("%s: Heartbeat of %s in generation %d", g.id, w.id, generation)
-	answer := ask[*protocol.HeartbeatResponse](g, anyClient, r, g.versionFor(r, w.instance, 3))
+	response := roundTrip[*protocol.HeartbeatResponse](g, anyClient, r, g.randomVersion(r, w.instanceID, 3))
 	m, code := g.findClassic(w, generation)
 	if m != nil {
-		g.watch(m)
-		m.beat(g.at)
+		g.resetSessionTimer(m)
+		m.onHeartbeat(g.decidedAt)
 		if g.state == preparing {
 			code = protocol.ErrRebalanceInProgress
-			m.tell(g.at)
-		} else if g.consumer != nil && g.hasNews(m) {
+			m.markNotified(g.decidedAt)
+		} else if g.consumer != nil && g.mustRejoin(m) {
 			code = protocol.ErrRebalanceInProgress
-			g.awaitJoin(m)
+			g.startJoinTimer(m)
 		}
 	}
-	g.Expect(answer, code)
+	g.Expect(response, code)
 }
 
-// batchSince is the version of LeaveGroup from which on it names several members.
-const batchSince = 3
+// batchLeaveVersion is the version of LeaveGroup from which on it names several members.
+const batchLeaveVersion = 3
 
 // leave sends a LeaveGroup and has the model follow.
-func (g *group) leave(all []who) {
+func (g *group) leave(all []memberIdentity) {
 	r := &protocol.LeaveGroupRequest{GroupId: g.id}
-	version := g.versionFor(r, all[0].instance, batchSince)
+	version := g.randomVersion(r, all[0].instanceID, batchLeaveVersion)
 	if len(all) > 1 {
-		version = max(version, batchSince)
+		version = max(version, batchLeaveVersion)
 	}
-	if version < batchSince {
+	if version < batchLeaveVersion {
 		r.MemberId = all[0].id
 	}
-	for _, w := range since(version, batchSince, all) {
-		r.Members = append(r.Members, protocol.MemberIdentity{MemberId: w.id, GroupInstanceId: w.instance})
+	for _, w := range ifVersion(version, batchLeaveVersion, all) {
+		r.Members = append(r.Members, protocol.MemberIdentity{MemberId: w.id, GroupInstanceId: w.instanceID})
 	}
 	g.Step("%s: LeaveGroup v%d of %v", g.id, version, all)
-	answer := ask[*protocol.LeaveGroupResponse](g, anyClient, r, version)
-	want := protocol.LeaveGroupResponse{Members: g.takeOut(all)}
-	if version < batchSince {
+	response := roundTrip[*protocol.LeaveGroupResponse](g, anyClient, r, version)
+	want := protocol.LeaveGroupResponse{Members: g.removeLeaving(all)}
+	if version < batchLeaveVersion {
 		want = protocol.LeaveGroupResponse{ErrorCode: want.Members[0].ErrorCode}
 	}
-	scenario.Same(g.Run, "the answer to LeaveGroup", *answer, want)
+	scenario.Same(g.Run, "the answer to LeaveGroup", *response, want)
 }
 
-// takeOut removes those of a LeaveGroup that may leave. A static member may be named by its group.instance.id alone.
-func (g *group) takeOut(all []who) (rows []protocol.MemberResponse) {
-	var gone []*member
+// removeLeaving removes those of a LeaveGroup that may leave. A static member may be named by its group.instance.id alone.
+func (g *group) removeLeaving(all []memberIdentity) (rows []protocol.MemberResponse) {
+	var removed []*member
 	for _, w := range all {
-		row := protocol.MemberResponse{MemberId: w.id, GroupInstanceId: w.instance}
-		if holder := g.holder(w.instance); w.id == "" && holder != nil {
+		row := protocol.MemberResponse{MemberId: w.id, GroupInstanceId: w.instanceID}
+		if holder := g.staticMember(w.instanceID); w.id == "" && holder != nil {
 			w.id = holder.id
 		}
 		var m *member
-		if !g.stopExpecting(w.id) {
-			m, row.ErrorCode = g.find(w)
+		if !g.removePendingMember(w.id) {
+			m, row.ErrorCode = g.validateMember(w)
 		}
 		if m != nil && g.consumer == nil {
 			g.removeClassic(m)
-		} else if m != nil && !slices.Contains(gone, m) {
-			gone = append(gone, m)
+		} else if m != nil && !slices.Contains(removed, m) {
+			removed = append(removed, m)
 		}
 		rows = append(rows, row)
 	}
-	if len(gone) > 0 {
-		g.removeConsumers(gone...)
+	if len(removed) > 0 {
+		g.removeConsumers(removed...)
 	} else if g.state != empty && slices.ContainsFunc(rows, func(row protocol.MemberResponse) bool { return row.ErrorCode == protocol.ErrNone }) {
-		g.changed()
+		g.maybeRebalance()
 	}
 	return rows
 }

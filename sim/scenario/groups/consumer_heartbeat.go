@@ -6,13 +6,13 @@ import (
 )
 
 type (
-	heartbeatRequest = protocol.ConsumerGroupHeartbeatRequest
-	heartbeatAnswer  = protocol.ConsumerGroupHeartbeatResponse
+	heartbeatRequest  = protocol.ConsumerGroupHeartbeatRequest
+	heartbeatResponse = protocol.ConsumerGroupHeartbeatResponse
 )
 
-// heartbeatOf returns a ConsumerGroupHeartbeat that brings nothing new.
-func (g *group) heartbeatOf(w who, epoch int32) *heartbeatRequest {
-	return &heartbeatRequest{GroupId: g.id, MemberId: w.id, InstanceId: w.instance, MemberEpoch: epoch, RebalanceTimeoutMs: -1}
+// newHeartbeat returns a ConsumerGroupHeartbeat that brings nothing new.
+func (g *group) newHeartbeat(w memberIdentity, epoch int32) *heartbeatRequest {
+	return &heartbeatRequest{GroupId: g.id, MemberId: w.id, InstanceId: w.instanceID, MemberEpoch: epoch, RebalanceTimeoutMs: -1}
 }
 
 // heartbeat sends a ConsumerGroupHeartbeat that makes sense in itself, and has the model follow.
@@ -25,29 +25,29 @@ func (g *group) heartbeat(client string, r *heartbeatRequest) {
 	}
 	g.Step("%s: ConsumerGroupHeartbeat of %q, instance %q, in epoch %d; it reads %q and %q, and has %v", g.id, r.MemberId, r.InstanceId.Value,
 		r.MemberEpoch, r.SubscribedTopicNames, r.SubscribedTopicRegex.Value, r.TopicPartitions)
-	answer := ask[*heartbeatAnswer](g, client, r, version)
+	response := roundTrip[*heartbeatResponse](g, client, r, version)
 	code := g.heartbeatError(r)
-	switch g.Expect(answer, code); {
+	switch g.Expect(response, code); {
 	case code != protocol.ErrNone:
 	case r.MemberEpoch < 0:
-		scenario.Same(g.Run, "the epoch of a member that left", answer.MemberEpoch, r.MemberEpoch)
-		g.departed(g.member(r.MemberId), r.MemberEpoch)
+		scenario.Same(g.Run, "the epoch of a member that left", response.MemberEpoch, r.MemberEpoch)
+		g.applyLeave(g.member(r.MemberId), r.MemberEpoch)
 	default:
-		g.followHeartbeat(client, r, answer)
+		g.applyHeartbeat(client, r, response)
 	}
 }
 
 func (g *group) heartbeatError(r *heartbeatRequest) protocol.Error {
-	m, holder := g.member(r.MemberId), g.holder(r.InstanceId)
+	m, holder := g.member(r.MemberId), g.staticMember(r.InstanceId)
 	switch {
 	case g.id == "":
 		return protocol.ErrInvalidRequest
 	case r.MemberEpoch == 0:
-		return g.entryError(m, holder)
+		return g.joinError(m, holder)
 	case r.MemberEpoch < 0 && g.consumer == nil:
 		return protocol.ErrGroupIdNotFound
 	case r.MemberEpoch < 0:
-		_, code := g.find(who{r.MemberId, r.InstanceId})
+		_, code := g.validateMember(memberIdentity{r.MemberId, r.InstanceId})
 		return code
 	case g.consumer != nil && holder != nil && holder != m:
 		return protocol.ErrFencedInstanceId
@@ -55,29 +55,29 @@ func (g *group) heartbeatError(r *heartbeatRequest) protocol.Error {
 		return protocol.ErrUnknownMemberId
 	case r.MemberEpoch == m.epoch:
 		return protocol.ErrNone
-	case r.MemberEpoch == m.previous && m.epoch != epochAway && r.TopicPartitions != nil && len(reported(r).without(m.assigned)) == 0:
+	case r.MemberEpoch == m.previousEpoch && m.epoch != staticLeaveEpoch && r.TopicPartitions != nil && len(ownedPartitionsOf(r).difference(m.assigned)) == 0:
 		return protocol.ErrNone // the answer with the present epoch was lost
 	}
 	return protocol.ErrFencedMemberEpoch
 }
 
-// entryError returns what a client is told that joins. It may be a member already, and a member may hold its group.instance.id.
-func (g *group) entryError(m, holder *member) protocol.Error {
+// joinError returns what a client is told that joins. It may be a member already, and a member may hold its group.instance.id.
+func (g *group) joinError(m, holder *member) protocol.Error {
 	switch {
-	case g.consumer == nil && !g.mayUpgrade():
+	case g.consumer == nil && !g.canUpgrade():
 		return protocol.ErrGroupIdNotFound
 	case holder != nil && holder != m && holder.isActive():
 		return protocol.ErrUnreleasedInstanceId
-	case m == nil && holder == nil && len(g.members) >= g.number("group.consumer.max.size"):
+	case m == nil && holder == nil && len(g.members) >= g.intConfig("group.consumer.max.size"):
 		return protocol.ErrGroupMaxSizeReached
 	}
 	return protocol.ErrNone
 }
 
-// reported returns the partitions that a heartbeat says its member has, or nil if it does not say.
-func reported(r *heartbeatRequest) (owned places) {
+// ownedPartitionsOf returns the partitions that a heartbeat says its member has, or nil if it does not say.
+func ownedPartitionsOf(r *heartbeatRequest) (owned partitionSet) {
 	if r.TopicPartitions != nil {
-		owned = places{}
+		owned = partitionSet{}
 	}
 	for _, row := range r.TopicPartitions {
 		owned.add(row.TopicId, row.Partitions, 0)
@@ -85,63 +85,63 @@ func reported(r *heartbeatRequest) (owned places) {
 	return owned
 }
 
-func (g *group) departed(m *member, epoch int32) {
-	if epoch == epochLeft {
+func (g *group) applyLeave(m *member, epoch int32) {
+	if epoch == leaveEpoch {
 		g.removeConsumers(m)
 		return
 	}
-	m.epoch, m.previous, m.assigned, m.revoking, m.limit = epochAway, m.epoch, m.assigned.gotIn(0), nil, nil
+	m.epoch, m.previousEpoch, m.assigned, m.revoking, m.rebalanceTimer = staticLeaveEpoch, m.epoch, m.assigned.withEpoch(0), nil, nil
 }
 
-func (g *group) followHeartbeat(client string, r *heartbeatRequest, answer *heartbeatAnswer) {
+func (g *group) applyHeartbeat(client string, r *heartbeatRequest, response *heartbeatResponse) {
 	if g.consumer == nil {
 		g.upgrade()
 	}
 	id := r.MemberId
 	if id == "" {
-		id = g.fresh(answer.MemberId.Value)
+		id = g.checkNewMemberID(response.MemberId.Value)
 	}
-	m, isNew := g.seat(who{id, r.InstanceId})
+	m, isNew := g.getOrAddMember(memberIdentity{id, r.InstanceId})
 	before := *m
 	m.client, m.protocols = client, nil
-	m.take(r)
-	g.update(isNew || m.subscription() != before.subscription())
-	g.learnTarget()
-	g.reconcile(m, reported(r))
-	g.watch(m)
+	m.applyRequest(r)
+	g.updateGroupEpoch(isNew || m.subscription() != before.subscription())
+	g.discoverTarget()
+	g.reconcile(m, ownedPartitionsOf(r))
+	g.resetSessionTimer(m)
 	scenario.Same(g.Run, "the member id, its epoch, and the heartbeat interval",
-		[]any{answer.MemberId.Value, answer.MemberEpoch, answer.HeartbeatIntervalMs}, []any{id, m.epoch, milliseconds(g.interval)})
+		[]any{response.MemberId.Value, response.MemberEpoch, response.HeartbeatIntervalMs}, []any{id, m.epoch, milliseconds(g.heartbeatInterval)})
 	isFull := r.RebalanceTimeoutMs >= 0 && (r.SubscribedTopicNames != nil || r.SubscribedTopicRegex.Valid) && r.TopicPartitions != nil
-	if answer.Assignment != nil {
-		scenario.Same(g.Run, "the member's partitions", assignedBy(answer).String(), m.assigned.String())
+	if response.Assignment != nil {
+		scenario.Same(g.Run, "the member's partitions", assignmentOf(response).String(), m.assigned.String())
 	} else if isFull || r.MemberEpoch != before.epoch || before.assigned.String() != m.assigned.String() {
 		g.Wrong("%s is not told of its partitions %v", id, m.assigned)
 	}
 }
 
-// seat returns the member that an accepted request speaks for. It may take the place of a static member, or be new.
-func (g *group) seat(w who) (m *member, isNew bool) {
+// getOrAddMember returns the member that an accepted request speaks for. It may take the place of a static member, or be new.
+func (g *group) getOrAddMember(w memberIdentity) (m *member, isNew bool) {
 	if m = g.member(w.id); m != nil {
 		return m, false
 	}
-	if holder := g.holder(w.instance); holder != nil {
-		return g.replaceConsumer(holder, w.id), false
+	if holder := g.staticMember(w.instanceID); holder != nil {
+		return g.replaceStaticConsumer(holder, w.id), false
 	}
-	m = &member{who: w}
-	g.add(m)
+	m = &member{memberIdentity: w}
+	g.addMember(m)
 	return m, true
 }
 
-// take gives the member what a heartbeat says of it. What the heartbeat leaves out stays as it is.
-func (m *member) take(r *heartbeatRequest) {
+// applyRequest gives the member what a heartbeat says of it. What the heartbeat leaves out stays as it is.
+func (m *member) applyRequest(r *heartbeatRequest) {
 	if r.RebalanceTimeoutMs >= 0 {
-		m.patience = fromMilliseconds(r.RebalanceTimeoutMs)
+		m.rebalanceTimeout = fromMilliseconds(r.RebalanceTimeoutMs)
 	}
 	if r.SubscribedTopicNames != nil {
-		m.names = sortedNames(r.SubscribedTopicNames)
+		m.topicNames = sortedNames(r.SubscribedTopicNames)
 	}
 	if r.SubscribedTopicRegex.Valid {
-		m.expression = r.SubscribedTopicRegex
+		m.regex = r.SubscribedTopicRegex
 	}
 	if r.RackId.Valid {
 		m.rack = r.RackId
@@ -151,9 +151,9 @@ func (m *member) take(r *heartbeatRequest) {
 	}
 }
 
-func assignedBy(answer *heartbeatAnswer) places {
-	all := places{}
-	for _, row := range answer.Assignment.TopicPartitions {
+func assignmentOf(response *heartbeatResponse) partitionSet {
+	all := partitionSet{}
+	for _, row := range response.Assignment.TopicPartitions {
 		all.add(row.TopicId, row.Partitions, 0)
 	}
 	return all

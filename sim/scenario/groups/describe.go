@@ -7,32 +7,32 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// check compares groups with their descriptions. No request may have an answer that is not due.
-func (s *stage) check(groups []*group) {
+// checkGroups compares groups with their descriptions. No request may have an answer that is not due.
+func (s *harness) checkGroups(groups []*group) {
 	for _, g := range groups {
 		version := g.Version(&protocol.DescribeGroupsRequest{}, 4, scenario.Latest)
 		if g.consumer != nil {
-			g.learnTarget()
-			g.judgeConsumer(g.describeConsumer(g.coordinator(), scenario.Latest, g.id)[0], scenario.Latest)
+			g.discoverTarget()
+			g.checkConsumerDescription(g.describeConsumer(g.coordinator(), scenario.Latest, g.id)[0], scenario.Latest)
 		} else {
-			g.judgeClassic(g.describeClassic(g.coordinator(), version, g.id)[0], version)
+			g.checkClassicDescription(g.describeClassic(g.coordinator(), version, g.id)[0], version)
 		}
-		for _, c := range g.waiting() {
+		for _, c := range g.pendingCalls() {
 			if c.Ended != 0 {
-				answer, err := c.Wait()
-				g.Wrong("%s is %v, and a request that has to wait is over: %+v, %v", g.id, g.state, answer, err)
+				response, err := c.Wait()
+				g.Wrong("%s is %v, and a request that has to wait is over: %+v, %v", g.id, g.state, response, err)
 			}
 		}
-		if g.sweepInterval() > 0 {
+		if g.expiryInterval() > 0 {
 			g.checkOwnOffsets()
 		}
 	}
 }
 
-// waiting returns the requests that wait for other members.
-func (g *group) waiting() (calls []*call) {
+// pendingCalls returns the requests that wait for other members.
+func (g *group) pendingCalls() (calls []*call) {
 	for _, m := range g.members {
-		for _, c := range []*call{m.join, m.sync} {
+		for _, c := range []*call{m.awaitingJoin, m.awaitingSync} {
 			if c != nil {
 				calls = append(calls, c)
 			}
@@ -41,31 +41,31 @@ func (g *group) waiting() (calls []*call) {
 	return calls
 }
 
-func (s *stage) describeClassic(broker int32, version int16, ids ...string) []protocol.DescribeGroupsDescribedGroup {
+func (s *harness) describeClassic(broker int32, version int16, ids ...string) []protocol.DescribeGroupsDescribedGroup {
 	rows := scenario.Ask[*protocol.DescribeGroupsResponse](s.To(broker), &protocol.DescribeGroupsRequest{Groups: ids}, version).Groups
 	scenario.Same(s.Run, "the number of described groups", len(rows), len(ids))
 	return rows
 }
 
-func (s *stage) describeConsumer(broker int32, version int16, ids ...string) []description {
+func (s *harness) describeConsumer(broker int32, version int16, ids ...string) []description {
 	rows := scenario.Ask[*protocol.ConsumerGroupDescribeResponse](s.To(broker), &protocol.ConsumerGroupDescribeRequest{GroupIds: ids}, version).Groups
 	scenario.Same(s.Run, "the number of described groups", len(rows), len(ids))
 	return rows
 }
 
-// notFoundSince is the version of DescribeGroups from which on a group that does not exist is an error.
-const notFoundSince = 6
+// groupNotFoundVersion is the version of DescribeGroups from which on a group that does not exist is an error.
+const groupNotFoundVersion = 6
 
-func (g *group) judgeClassic(d protocol.DescribeGroupsDescribedGroup, version int16) {
+func (g *group) checkClassicDescription(d protocol.DescribeGroupsDescribedGroup, version int16) {
 	got := []any{d.GroupId, d.ErrorCode, d.GroupState, d.ProtocolType}
 	if g.consumer != nil || !g.exists() {
-		scenario.Same(g.Run, "what is no classic group", got, []any{g.id, since(version, notFoundSince, protocol.ErrGroupIdNotFound), "Dead", ""})
+		scenario.Same(g.Run, "what is no classic group", got, []any{g.id, ifVersion(version, groupNotFoundVersion, protocol.ErrGroupIdNotFound), "Dead", ""})
 		return
 	}
 	scenario.Same(g.Run, "the classic group", got, []any{g.id, protocol.ErrNone, g.state.String(), g.protocolType})
 	chosen := ""
 	if g.state == stable {
-		chosen = g.chosen
+		chosen = g.protocolName
 	}
 	scenario.Same(g.Run, "the group's protocol", d.ProtocolData, chosen)
 	var members, want []string
@@ -73,53 +73,53 @@ func (g *group) judgeClassic(d protocol.DescribeGroupsDescribedGroup, version in
 		members = append(members, classicRow(row))
 	}
 	for _, m := range g.members {
-		row := protocol.DescribedGroupMember{MemberId: m.id, GroupInstanceId: since(version, 4, m.instance), ClientId: m.client, ClientHost: g.host()}
+		row := protocol.DescribedGroupMember{MemberId: m.id, GroupInstanceId: ifVersion(version, 4, m.instanceID), ClientId: m.client, ClientHost: g.host()}
 		row.MemberAssignment = m.assignment
 		if g.state == stable {
-			row.MemberMetadata = m.metadata(g.chosen)
+			row.MemberMetadata = m.metadata(g.protocolName)
 		}
 		want = append(want, classicRow(row))
 	}
-	g.sameSet("the members of "+g.id, members, want)
+	g.expectSameSet("the members of "+g.id, members, want)
 }
 
 func classicRow(m protocol.DescribedGroupMember) string {
 	return fmt.Sprintf("{%s %v %s %s %x %x}", m.MemberId, m.GroupInstanceId, m.ClientId, m.ClientHost, m.MemberMetadata, m.MemberAssignment)
 }
 
-func (s *stage) host() string { return "/" + s.ClientHost() }
+func (s *harness) host() string { return "/" + s.ClientHost() }
 
-func (g *group) judgeConsumer(d description, version int16) {
+func (g *group) checkConsumerDescription(d description, version int16) {
 	if g.consumer == nil {
 		scenario.Same(g.Run, "what is no group of the new protocol", []any{d.GroupId, d.ErrorCode}, []any{g.id, protocol.ErrGroupIdNotFound})
 		return
 	}
 	scenario.Same(g.Run, "the group, its state, its epoch and its size", []any{d.GroupId, d.ErrorCode, d.GroupState, d.GroupEpoch, len(d.Members)},
 		[]any{g.id, protocol.ErrNone, g.consumerState(), g.consumer.epoch, len(g.members)})
-	g.judgeAssignor(d.AssignorName)
+	g.checkAssignor(d.AssignorName)
 	for _, row := range d.Members {
 		m := g.member(row.MemberId)
 		if m == nil {
 			g.Wrong("%s has the member %s, which is gone", g.id, row.MemberId)
 		}
-		scenario.Same(g.Run, "the epoch of the target", d.AssignmentEpoch, g.consumer.targetEpoch)
-		scenario.Same(g.Run, "a member", row, g.described(m, version))
+		scenario.Same(g.Run, "the epoch of the target", d.AssignmentEpoch, g.consumer.assignmentEpoch)
+		scenario.Same(g.Run, "a member", row, g.describedMember(m, version))
 	}
 }
 
-// described returns a member's row in ConsumerGroupDescribe. Partitions that it has yet to give up are still its own.
-func (g *group) described(m *member, version int16) protocol.ConsumerGroupDescribeMember {
-	partitions := func(all places) (a protocol.ConsumerGroupDescribeAssignment) {
-		for _, row := range g.byName(all.where(func(p place) bool { return g.topicWith(p.topic) != nil })) {
+// describedMember returns a member's row in ConsumerGroupDescribe. Partitions that it has yet to give up are still its own.
+func (g *group) describedMember(m *member, version int16) protocol.ConsumerGroupDescribeMember {
+	partitions := func(all partitionSet) (a protocol.ConsumerGroupDescribeAssignment) {
+		for _, row := range g.byName(all.filter(func(p topicPartition) bool { return g.topicByID(p.topic) != nil })) {
 			a.TopicPartitions = append(a.TopicPartitions,
 				protocol.ConsumerGroupDescribeTopicPartitions{TopicId: g.topic(row.Topic).id, TopicName: row.Topic, Partitions: row.Partitions})
 		}
 		return a
 	}
 	row := protocol.ConsumerGroupDescribeMember{
-		MemberId: m.id, InstanceId: m.instance, RackId: m.rack, MemberEpoch: m.epoch, ClientId: m.client, ClientHost: g.host(),
-		SubscribedTopicNames: m.names, SubscribedTopicRegex: m.expression, MemberType: 1,
-		Assignment: partitions(m.assigned.with(m.revoking)), TargetAssignment: partitions(m.target),
+		MemberId: m.id, InstanceId: m.instanceID, RackId: m.rack, MemberEpoch: m.epoch, ClientId: m.client, ClientHost: g.host(),
+		SubscribedTopicNames: m.topicNames, SubscribedTopicRegex: m.regex, MemberType: 1,
+		Assignment: partitions(m.assigned.union(m.revoking)), TargetAssignment: partitions(m.target),
 	}
 	if version == 0 {
 		row.MemberType = -1

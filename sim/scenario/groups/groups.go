@@ -1,6 +1,6 @@
 // Package groups has the scenarios about consumer groups and committed offsets.
 //
-// Most of them are walks over one model (group.go), and differ in the moves that they draw. The model knows both protocols, the way from one to the
+// Most of them are walks over one model (model.go), and differ in the moves that they draw. The model knows both protocols, the way from one to the
 // other, the offsets, and every time limit. After each request it is compared with the answer, and with the group's description.
 package groups
 
@@ -14,13 +14,13 @@ import (
 // All returns the scenarios.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
-		{Name: "groups-classic", Doc: "members of the classic protocol join, sync, leave and fall silent", Setup: timed, Play: classicWalk},
-		{Name: "groups-consumer", Doc: "members of the new protocol change what they read, and hand partitions over", Setup: timed, Play: consumerWalk},
-		{Name: "groups-mixed", Doc: "members of both protocols share a group, which changes its protocol", Setup: migrating, Play: mixedWalk},
-		{Name: "groups-offsets", Doc: "the offsets of several groups are committed, fetched and deleted", Setup: untimed, Play: offsetsWalk},
-		{Name: "groups-expiry", Doc: "offsets and groups expire by each rule, neither early nor late", Setup: expiring, Play: expiryWalk},
-		{Name: "groups-failover", Doc: "a coordinator loses its followers or its place while requests wait", Setup: replicated, Play: failover},
-		{Name: "groups-large", Doc: "a group has very many partitions, or members that bring very much along", Setup: roomy, Play: large},
+		{Name: "groups-classic", Doc: "members of the classic protocol join, sync, leave and fall silent", Setup: timeoutSetup, Play: classicWalk},
+		{Name: "groups-consumer", Doc: "members of the new protocol change what they read, and hand partitions over", Setup: timeoutSetup, Play: consumerWalk},
+		{Name: "groups-mixed", Doc: "members of both protocols share a group, which changes its protocol", Setup: migrationSetup, Play: mixedWalk},
+		{Name: "groups-offsets", Doc: "the offsets of several groups are committed, fetched and deleted", Setup: offsetsSetup, Play: offsetsWalk},
+		{Name: "groups-expiry", Doc: "offsets and groups expire by each rule, neither early nor late", Setup: expirySetup, Play: expiryWalk},
+		{Name: "groups-failover", Doc: "a coordinator loses its followers or its place while requests wait", Setup: failoverSetup, Play: failover},
+		{Name: "groups-large", Doc: "a group has very many partitions, or members that bring very much along", Setup: largeSetup, Play: largeGroup},
 	}
 }
 
@@ -32,49 +32,49 @@ const (
 
 // The bounds of sessions and of rebalance timeouts, in units.
 const (
-	sessionLeast, sessionMost     = 10, 40
-	rebalanceLeast, rebalanceMost = 6, 20
+	minSession, maxSession     = 10, 40
+	minRebalance, maxRebalance = 6, 20
 )
 
-// timed mostly draws one broker, whose time costs little to simulate.
-func timed(d *scenario.Draws) scenario.Setup {
+// timeoutSetup mostly draws one broker, whose time costs little to simulate.
+func timeoutSetup(d *scenario.Draws) scenario.Setup {
 	if d.OneIn(5) {
-		return cluster(d, 3, longUnit)
+		return baseSetup(d, 3, longUnit)
 	}
-	return cluster(d, 1, shortUnit).With("group.initial.rebalance.delay.ms", scenario.Pick(d, "0", "0", "3000", "4500"))
+	return baseSetup(d, 1, shortUnit).With("group.initial.rebalance.delay.ms", scenario.Pick(d, "0", "0", "3000", "4500"))
 }
 
-func migrating(d *scenario.Draws) scenario.Setup {
-	return timed(d).With("group.consumer.migration.policy",
+func migrationSetup(d *scenario.Draws) scenario.Setup {
+	return timeoutSetup(d).With("group.consumer.migration.policy",
 		scenario.Pick(d, "bidirectional", "bidirectional", "bidirectional", "bidirectional", "bidirectional", "upgrade", "downgrade", "disabled"))
 }
 
-func untimed(d *scenario.Draws) scenario.Setup {
-	return cluster(d, scenario.Pick(d, 1, 3), longUnit).With("offsets.topic.num.partitions", scenario.Pick(d, "2", "3"))
+func offsetsSetup(d *scenario.Draws) scenario.Setup {
+	return baseSetup(d, scenario.Pick(d, 1, 3), longUnit).With("offsets.topic.num.partitions", scenario.Pick(d, "2", "3"))
 }
 
-func expiring(d *scenario.Draws) scenario.Setup {
-	return cluster(d, 1, longUnit).With("offsets.retention.minutes", "1", "offsets.retention.check.interval.ms", scenario.Pick(d, "1000", "2500"))
+func expirySetup(d *scenario.Draws) scenario.Setup {
+	return baseSetup(d, 1, longUnit).With("offsets.retention.minutes", "1", "offsets.retention.check.interval.ms", scenario.Pick(d, "1000", "2500"))
 }
 
-func replicated(d *scenario.Draws) scenario.Setup {
-	return cluster(d, 3, longUnit).With("offsets.commit.timeout.ms", scenario.Pick(d, "400", "600"), "group.max.size", "9")
+func failoverSetup(d *scenario.Draws) scenario.Setup {
+	return baseSetup(d, 3, longUnit).With("offsets.commit.timeout.ms", scenario.Pick(d, "400", "600"), "group.max.size", "9")
 }
 
-func roomy(d *scenario.Draws) scenario.Setup {
-	return cluster(d, 1, longUnit).With("group.max.size", "9", "group.consumer.max.size", "9",
+func largeSetup(d *scenario.Draws) scenario.Setup {
+	return baseSetup(d, 1, longUnit).With("group.max.size", "9", "group.consumer.max.size", "9",
 		"journal.segment.bytes", "1048576", "journal.max.bytes", "8388608", "journal.commit.max.bytes", "524288", "journal.checkpoint.bytes", "1048576",
 		"group.consumer.assignment.interval.ms", scenario.Pick(d, "1000", "3000"))
 }
 
-// cluster draws the settings that the model reads, and those that have __consumer_offsets compacted soon.
-func cluster(d *scenario.Draws, brokers int, unit time.Duration) scenario.Setup {
-	least, most := inMilliseconds(sessionLeast*unit), inMilliseconds(sessionMost*unit)
+// baseSetup draws the settings that the model reads, and those that have __consumer_offsets compacted soon.
+func baseSetup(d *scenario.Draws, brokers int, unit time.Duration) scenario.Setup {
+	lowest, highest := formatMillis(minSession*unit), formatMillis(maxSession*unit)
 	return scenario.Setup{Brokers: brokers}.With(
 		"default.replication.factor", "1", "offsets.topic.num.partitions", "1", "offset.metadata.max.bytes", scenario.Pick(d, "6", "40"),
-		"group.min.session.timeout.ms", least, "group.max.session.timeout.ms", most, "group.max.size", scenario.Pick(d, "3", "4", "6"),
-		"group.consumer.min.session.timeout.ms", least, "group.consumer.max.session.timeout.ms", most,
-		"group.consumer.session.timeout.ms", inMilliseconds(time.Duration(d.Between(20, sessionMost))*unit),
+		"group.min.session.timeout.ms", lowest, "group.max.session.timeout.ms", highest, "group.max.size", scenario.Pick(d, "3", "4", "6"),
+		"group.consumer.min.session.timeout.ms", lowest, "group.consumer.max.session.timeout.ms", highest,
+		"group.consumer.session.timeout.ms", formatMillis(time.Duration(d.Between(20, maxSession))*unit),
 		"group.consumer.min.heartbeat.interval.ms", "1000", "group.consumer.heartbeat.interval.ms", scenario.Pick(d, "2000", "5000"),
 		"group.consumer.max.size", scenario.Pick(d, "3", "5", "6"), "group.consumer.migration.policy", "bidirectional",
 		"group.consumer.assignors", scenario.Pick(d, "uniform,range", "uniform,range", "range,uniform", "uniform"),
@@ -83,4 +83,4 @@ func cluster(d *scenario.Draws, brokers int, unit time.Duration) scenario.Setup 
 	)
 }
 
-func inMilliseconds(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }
+func formatMillis(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }

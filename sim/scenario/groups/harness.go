@@ -12,26 +12,26 @@ import (
 
 const offsetsTopic = "__consumer_offsets"
 
-// stage is what the models of all groups share: the topics, the connections, and the time.
-type stage struct {
+// harness is what the models of all groups share: the topics, the connections, and the time.
+type harness struct {
 	*scenario.Run
-	groups   []*group
-	topics   []*topic
-	lines    []*line
-	unit     time.Duration // of the members' timeouts
-	at       span          // when the coordinator made the decision that the model follows now
-	acted    span          // when it decided on the latest request
-	isUnsure bool          // the model can't tell in which order time limits end, so the walk is over
-	usual    []string      // the topics that nearly all members read; none: each reads others
-	serial   int           // makes names and values that differ from all before
+	groups        []*group
+	topics        []*topic
+	conns         []*clientConn
+	unit          time.Duration // of the members' timeouts
+	decidedAt     timeRange     // when the coordinator made the decision that the model follows now
+	lastRequestAt timeRange     // when it decided on the latest request
+	isAmbiguous   bool          // the model can't tell in which order time limits end, so the walk is over
+	commonTopics  []string      // the topics that nearly all members read; none: each reads others
+	serial        int           // makes names and values that differ from all before
 }
 
-// newStage makes the topics, and the models of so many groups.
-func newStage(r *scenario.Run, groups int) *stage {
-	s := &stage{Run: r}
-	s.unit = s.duration("group.min.session.timeout.ms") / sessionLeast
-	if s.makeTopics(); s.OneIn(2) {
-		s.usual = s.drawNames()
+// newHarness makes the topics, and the models of so many groups.
+func newHarness(r *scenario.Run, groups int) *harness {
+	s := &harness{Run: r}
+	s.unit = s.durationConfig("group.min.session.timeout.ms") / minSession
+	if s.createTopics(); s.OneIn(2) {
+		s.commonTopics = s.randomTopicNames()
 	}
 	names := []string{"readers", "grüppchen", "billing-🧾-service", "polygenelubricants", "r"} // Java's hash of the fourth is the least int32
 	if groups > 3 {
@@ -48,21 +48,21 @@ func newStage(r *scenario.Run, groups int) *stage {
 	return s
 }
 
-func (s *stage) number(setting string) int {
-	n, _ := strconv.Atoi(s.Setting(setting))
+func (s *harness) intConfig(configName string) int {
+	n, _ := strconv.Atoi(s.Setting(configName))
 	return n
 }
 
-func (s *stage) duration(setting string) time.Duration {
-	return time.Duration(s.number(setting)) * time.Millisecond
+func (s *harness) durationConfig(configName string) time.Duration {
+	return time.Duration(s.intConfig(configName)) * time.Millisecond
 }
 
-// timeout draws a time from least to most units.
-func (s *stage) timeout(least, most int) time.Duration {
-	return time.Duration(s.Between(least*1000, most*1000)) * (s.unit / 1000)
+// randomTimeout draws a time from least to most units.
+func (s *harness) randomTimeout(lowest, highest int) time.Duration {
+	return time.Duration(s.Between(lowest*1000, highest*1000)) * (s.unit / 1000)
 }
 
-func (s *stage) unique(prefix string) string {
+func (s *harness) unique(prefix string) string {
 	s.serial++
 	return prefix + strconv.Itoa(s.serial)
 }
@@ -73,13 +73,13 @@ func (g *group) partition() int32 {
 	for _, unit := range utf16.Encode([]rune(g.id)) {
 		hash = 31*hash + int32(unit)
 	}
-	return max(hash, -hash, 0) % int32(g.number("offsets.topic.num.partitions"))
+	return max(hash, -hash, 0) % int32(g.intConfig("offsets.topic.num.partitions"))
 }
 
 func (g *group) coordinator() int32 { return g.Leader(offsetsTopic, g.partition()) }
 
-// line is a connection that carries one request at a time, since a request that waits holds up those behind it.
-type line struct {
+// clientConn is a connection that carries one request at a time, since a request that waits holds up those behind it.
+type clientConn struct {
 	conn   *scenario.Conn
 	client string
 	last   *scenario.Sent
@@ -95,47 +95,47 @@ type call struct {
 // anyClient is the client id of requests in which it does not matter.
 const anyClient = "red"
 
-func (s *stage) drawClient() string { return scenario.Pick(s, anyClient, "blue") }
+func (s *harness) randomClientID() string { return scenario.Pick(s, anyClient, "blue") }
 
-func (s *stage) send(broker int32, client string, request protocol.Message, version int16) *call {
-	at := slices.IndexFunc(s.lines, func(l *line) bool { return l.conn.Broker == broker && l.client == client && l.last.Ended != 0 })
+func (s *harness) send(broker int32, client string, request protocol.Message, version int16) *call {
+	at := slices.IndexFunc(s.conns, func(l *clientConn) bool { return l.conn.Broker == broker && l.client == client && l.last.Ended != 0 })
 	if at < 0 {
-		at, s.lines = len(s.lines), append(s.lines, &line{conn: s.Connect(broker, scenario.Who{ClientID: client}), client: client})
+		at, s.conns = len(s.conns), append(s.conns, &clientConn{conn: s.Connect(broker, scenario.Who{ClientID: client}), client: client})
 	}
-	l := s.lines[at]
+	l := s.conns[at]
 	l.last = l.conn.Send(request, version)
 	return &call{Sent: l.last, version: version, client: client}
 }
 
-// arrival is longer than a request takes to be decided on.
-const arrival = 60 * time.Millisecond
+// decisionTime is longer than a request takes to be decided on.
+const decisionTime = 60 * time.Millisecond
 
-// post sends the coordinator a request whose answer may wait for other members. It returns when the coordinator has decided on it.
-func (g *group) post(client string, request protocol.Message, version int16) *call {
+// sendDeferred sends the coordinator a request whose answer may wait for other members. It returns when the coordinator has decided on it.
+func (g *group) sendDeferred(client string, request protocol.Message, version int16) *call {
 	from := g.now()
 	c := g.send(g.coordinator(), client, request, version)
-	for pause := arrival / 8; c.Ended == 0 && g.now() < from+arrival; pause *= 2 {
+	for pause := decisionTime / 8; c.Ended == 0 && g.now() < from+decisionTime; pause *= 2 {
 		g.Sleep(pause)
 	}
-	g.decidedSince(from)
+	g.recordDecision(from)
 	return c
 }
 
-// ask sends the coordinator a request, and returns its answer.
-func ask[T protocol.Message](g *group, client string, request protocol.Message, version int16) T {
+// roundTrip sends the coordinator a request, and returns its answer.
+func roundTrip[T protocol.Message](g *group, client string, request protocol.Message, version int16) T {
 	from := g.now()
-	answer := scenario.Answer[T](g.send(g.coordinator(), client, request, version).Sent)
-	g.decidedSince(from)
-	return answer
+	response := scenario.Answer[T](g.send(g.coordinator(), client, request, version).Sent)
+	g.recordDecision(from)
+	return response
 }
 
-func (s *stage) decidedSince(from time.Duration) {
-	s.at = span{from, s.now()}
-	s.acted = s.at
+func (s *harness) recordDecision(from time.Duration) {
+	s.decidedAt = timeRange{from, s.now()}
+	s.lastRequestAt = s.decidedAt
 }
 
-// answerOf returns an answer that is due.
-func answerOf[T protocol.Message](s *stage, c *call) T {
+// responseOf returns an answer that is due.
+func responseOf[T protocol.Message](s *harness, c *call) T {
 	s.Within(time.Second, func() string {
 		if c.Ended == 0 {
 			return "a request still waits, though its answer is due"
@@ -145,23 +145,23 @@ func answerOf[T protocol.Message](s *stage, c *call) T {
 	return scenario.Answer[T](c.Sent)
 }
 
-// refused judges a request that must have got this error by now. There may be none.
-func (s *stage) refused(c *call, code protocol.Error) {
+// expectError judges a request that must have got this error by now. There may be none.
+func (s *harness) expectError(c *call, code protocol.Error) {
 	if c != nil {
-		s.Expect(answerOf[protocol.Message](s, c), code)
+		s.Expect(responseOf[protocol.Message](s, c), code)
 	}
 }
 
-// since returns the value if the version has a place for it, and else the zero value.
-func since[T any](version, first int16, value T) (sent T) {
+// ifVersion returns the value if the version has a place for it, and else the zero value.
+func ifVersion[T any](version, first int16, value T) (sent T) {
 	if version >= first {
 		return value
 	}
 	return sent
 }
 
-// sameSet is scenario.Same for rows whose order is free.
-func (s *stage) sameSet(what string, got, want []string) {
+// expectSameSet is scenario.Same for rows whose order is free.
+func (s *harness) expectSameSet(what string, got, want []string) {
 	scenario.Same(s.Run, what, slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want)))
 }
 

@@ -10,17 +10,17 @@ import (
 	"barnabas/sim/scenario"
 )
 
-func large(r *scenario.Run) {
-	g := newStage(r, 1).groups[0]
-	scenario.Pick(r, g.manyPartitions, g.manyOffsets, g.manyBytes)()
+func largeGroup(r *scenario.Run) {
+	g := newHarness(r, 1).groups[0]
+	scenario.Pick(r, g.manyPartitions, g.manyOffsets, g.oversizedMembers)()
 }
 
 // manyOffsets has more offsets go with their topic than one decision removes.
 func (g *group) manyOffsets() {
 	t := g.topics[0]
-	g.makeTopic(t, int32(g.Between(60, 130)))
+	g.createTopic(t, int32(g.Between(60, 130)))
 	for _, one := range g.topics[:2] {
-		g.step(func() { g.commit(g.plainCommit(one, one.partitions), scenario.Latest) })
+		g.step(func() { g.commit(g.adminCommit(one, one.partitions), scenario.Latest) })
 	}
 	g.changeCoordinator()
 	if g.OneIn(3) {
@@ -32,83 +32,83 @@ func (g *group) manyOffsets() {
 	g.changeCoordinator()
 }
 
-// tooMuch is more than a group may bring along, which is an eighth of a segment of the journal here. A batch still takes it.
-const tooMuch = 1<<17 + 1
+// oversizedBytes is more than a group may bring along, which is an eighth of a segment of the journal here. A batch still takes it.
+const oversizedBytes = 1<<17 + 1
 
-// manyBytes has a member, and then a leader, bring more than fits into the group's record. The group must go on without that.
-func (g *group) manyBytes() {
+// oversizedMembers has a member, and then a leader, bring more than fits into the group's record. The group must go on without that.
+func (g *group) oversizedMembers() {
 	for len(g.members) == 0 {
-		g.joinAnew()
+		g.joinNewMember()
 	}
-	huge := bytes.Repeat([]byte{7}, tooMuch)
-	r := g.joinRequest(who{}, []protocol.JoinGroupRequestProtocol{{Name: g.chosen, Metadata: huge}})
-	g.Step("a member brings %d bytes", tooMuch)
-	g.Expect(ask[*protocol.JoinGroupResponse](g, anyClient, r, 3), protocol.ErrGroupMaxSizeReached)
-	sync := g.syncRequest(g.members[0].who)
+	huge := bytes.Repeat([]byte{7}, oversizedBytes)
+	r := g.joinRequest(memberIdentity{}, []protocol.JoinGroupRequestProtocol{{Name: g.protocolName, Metadata: huge}})
+	g.Step("a member brings %d bytes", oversizedBytes)
+	g.Expect(roundTrip[*protocol.JoinGroupResponse](g, anyClient, r, 3), protocol.ErrGroupMaxSizeReached)
+	sync := g.syncRequest(g.members[0].memberIdentity)
 	sync.Assignments = []protocol.SyncGroupRequestAssignment{{MemberId: g.leader, Assignment: huge}}
 	g.step(func() {
-		g.Step("the leader assigns %d bytes", tooMuch)
-		g.Expect(ask[*protocol.SyncGroupResponse](g, anyClient, sync, scenario.Latest), protocol.ErrUnknownServerError)
-		g.prepare()
+		g.Step("the leader assigns %d bytes", oversizedBytes)
+		g.Expect(roundTrip[*protocol.SyncGroupResponse](g, anyClient, sync, scenario.Latest), protocol.ErrUnknownServerError)
+		g.prepareRebalance()
 	})
 	g.rebalance()
-	g.commitTooMuch()
+	g.commitOversized()
 	g.changeCoordinator()
 }
 
-func (g *group) commitTooMuch() {
+func (g *group) commitOversized() {
 	const rows = 5
-	r := g.plainCommit(g.topics[1], 1)
+	r := g.adminCommit(g.topics[1], 1)
 	row := r.Topics[0].Partitions[0]
-	row.CommittedMetadata = protocol.String(strings.Repeat("x", tooMuch/rows))
+	row.CommittedMetadata = protocol.String(strings.Repeat("x", oversizedBytes/rows))
 	r.Topics[0].Partitions = slices.Repeat([]protocol.OffsetCommitRequestPartition{row}, rows)
-	g.Step("a commit brings %d bytes", tooMuch)
-	g.Expect(ask[*protocol.OffsetCommitResponse](g, anyClient, r, scenario.Latest), protocol.ErrInvalidCommitOffsetSize)
+	g.Step("a commit brings %d bytes", oversizedBytes)
+	g.Expect(roundTrip[*protocol.OffsetCommitResponse](g, anyClient, r, scenario.Latest), protocol.ErrInvalidCommitOffsetSize)
 }
 
-// plannedFrom is how many partitions a group needs for its targets to be made apart from its heartbeats.
-const plannedFrom = 1000
+// backgroundAssignmentPartitions is how many partitions a group needs for its targets to be made apart from its heartbeats.
+const backgroundAssignmentPartitions = 1000
 
 // manyPartitions has members come while a target is due. Each time the group must get one for all of them, one interval after the former.
 func (g *group) manyPartitions() {
 	t := g.topics[0]
-	g.makeTopic(t, plannedFrom)
-	first := who{"first", protocol.String("east")}
-	g.heartbeat(anyClient, g.entry(first, t.name))
+	g.createTopic(t, backgroundAssignmentPartitions)
+	first := memberIdentity{"first", protocol.String("east")}
+	g.heartbeat(anyClient, g.joinHeartbeat(first, t.name))
 	for range 2 {
-		planned := g.at
-		g.arrive(who{id: g.unique("m")}, t)
+		planned := g.decidedAt
+		g.joinLargeGroup(memberIdentity{id: g.unique("m")}, t)
 		switch g.Below(3) {
 		case 0:
-			g.arrive(who{id: g.unique("m")}, t)
+			g.joinLargeGroup(memberIdentity{id: g.unique("m")}, t)
 		case 1:
-			g.Expect(ask[*heartbeatAnswer](g, anyClient, g.heartbeatOf(first, epochAway), scenario.Latest))
+			g.Expect(roundTrip[*heartbeatResponse](g, anyClient, g.newHeartbeat(first, staticLeaveEpoch), scenario.Latest))
 			first.id = g.unique("first")
-			g.arrive(first, t)
+			g.joinLargeGroup(first, t)
 		}
 		g.awaitTarget(planned)
 	}
 }
 
-// arrive has a member join while the target may be behind the group's epoch. The model only notes who reads what.
-func (g *group) arrive(w who, t *topic) {
+// joinLargeGroup has a member join while the target may be behind the group's epoch. The model only notes who reads what.
+func (g *group) joinLargeGroup(w memberIdentity, t *topic) {
 	g.Step("%s joins a large group", w.id)
-	g.Expect(ask[*heartbeatAnswer](g, anyClient, g.entry(w, t.name), scenario.Latest))
-	m, _ := g.seat(w)
-	m.names = []string{t.name}
+	g.Expect(roundTrip[*heartbeatResponse](g, anyClient, g.joinHeartbeat(w, t.name), scenario.Latest))
+	m, _ := g.getOrAddMember(w)
+	m.topicNames = []string{t.name}
 }
 
-func (g *group) awaitTarget(planned span) {
-	due := planned.plus(g.duration("group.consumer.assignment.interval.ms"))
+func (g *group) awaitTarget(planned timeRange) {
+	due := planned.plus(g.durationConfig("group.consumer.assignment.interval.ms"))
 	describe := func(when time.Duration, state string) description {
 		g.sleepUntil(when)
 		d := g.describeConsumer(g.coordinator(), scenario.Latest, g.id)[0]
 		scenario.Same(g.Run, "the state of the large group", d.GroupState, state)
 		return d
 	}
-	describe(due.from-slack, "Assigning")
-	d := describe(due.to+slack, "Reconciling")
+	describe(due.from-checkTime, "Assigning")
+	d := describe(due.to+checkTime, "Reconciling")
 	scenario.Same(g.Run, "the epoch of the target", d.AssignmentEpoch, d.GroupEpoch)
-	g.takeTarget(d, true)
-	g.at = span{due.from, g.now()}
+	g.adoptTarget(d, true)
+	g.decidedAt = timeRange{due.from, g.now()}
 }

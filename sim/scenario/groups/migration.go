@@ -10,19 +10,19 @@ import (
 // The model knows when a group changes its protocol, and what its members keep then. It also knows members of the classic protocol in a group of the
 // new one: their generation is their member epoch, and the coordinator assigns their partitions.
 
-func (s *stage) policyAllows(direction string) bool {
+func (s *harness) policyAllows(direction string) bool {
 	return slices.Contains([]string{direction, "bidirectional"}, s.Setting("group.consumer.migration.policy"))
 }
 
-// mayUpgrade says whether a classic group takes a member of the new protocol.
-func (g *group) mayUpgrade() bool {
+// canUpgrade says whether a classic group takes a member of the new protocol.
+func (g *group) canUpgrade() bool {
 	isOpaque := func(m *member) bool {
-		_, ok := readSubscription(m.chosenMetadata(g.chosen))
-		_, hasUserData := g.readAssignment(m.assignment, 0)
+		_, ok := decodeSubscription(m.chosenMetadata(g.protocolName))
+		_, hasUserData := g.decodeAssignment(m.assignment, 0)
 		return !ok || hasUserData
 	}
 	return len(g.members) == 0 ||
-		g.policyAllows("upgrade") && g.protocolType == consumerType && len(g.members) < g.number("group.consumer.max.size") && g.first(isOpaque) == nil
+		g.policyAllows("upgrade") && g.protocolType == consumerProtocolType && len(g.members) < g.intConfig("group.consumer.max.size") && g.findMember(isOpaque) == nil
 }
 
 // chosenMetadata returns the metadata of the chosen protocol, or of the member's first if it lacks that one.
@@ -35,131 +35,131 @@ func (m *member) chosenMetadata(chosen string) []byte {
 
 // upgrade has the group speak the new protocol. Members keep what they were assigned, or else what they say they have.
 func (g *group) upgrade() {
-	taken := places{}
+	taken := partitionSet{}
 	for _, m := range g.members {
-		g.refused(m.join, protocol.ErrRebalanceInProgress)
-		g.refused(m.sync, protocol.ErrRebalanceInProgress)
-		s, _ := readSubscription(m.chosenMetadata(g.chosen))
-		has, _ := g.readAssignment(m.assignment, g.generation)
+		g.expectError(m.awaitingJoin, protocol.ErrRebalanceInProgress)
+		g.expectError(m.awaitingSync, protocol.ErrRebalanceInProgress)
+		s, _ := decodeSubscription(m.chosenMetadata(g.protocolName))
+		has, _ := g.decodeAssignment(m.assignment, g.generation)
 		if len(m.assignment) == 0 {
-			has = g.ownedIn(s, g.generation)
+			has = g.ownedPartitions(s, g.generation)
 		}
-		has = has.without(taken)
-		taken = taken.with(has)
-		m.inClassic = inClassic{}
-		m.inConsumer = inConsumer{names: sortedNames(s.Topics), rack: s.RackId, epoch: g.generation, previous: g.generation, assigned: has, target: has}
-		g.watch(m)
+		has = has.difference(taken)
+		taken = taken.union(has)
+		m.classicMemberState = classicMemberState{}
+		m.consumerMemberState = consumerMemberState{topicNames: sortedNames(s.Topics), rack: s.RackId, epoch: g.generation, previousEpoch: g.generation, assigned: has, target: has}
+		g.resetSessionTimer(m)
 	}
-	g.consumer, g.classic = &consumer{epoch: g.generation, topicsRead: "not known"}, classic{}
+	g.consumer, g.classicState = &consumerGroupState{epoch: g.generation, topicsSignature: "not known"}, classicState{}
 }
 
-// downgradesWithout says whether these are the last members of the new protocol, and the others go on as a classic group.
-func (g *group) downgradesWithout(gone ...*member) bool {
-	left := g.those(func(m *member) bool { return !slices.Contains(gone, m) })
-	return slices.ContainsFunc(gone, speaksNew) && !slices.ContainsFunc(left, speaksNew) &&
-		len(left) > 0 && len(left) <= g.number("group.max.size") && g.policyAllows("downgrade")
+// shouldDowngrade says whether these are the last members of the new protocol, and the others go on as a classic group.
+func (g *group) shouldDowngrade(removed ...*member) bool {
+	left := g.filterMembers(func(m *member) bool { return !slices.Contains(removed, m) })
+	return slices.ContainsFunc(removed, usesConsumerProtocol) && !slices.ContainsFunc(left, usesConsumerProtocol) &&
+		len(left) > 0 && len(left) <= g.intConfig("group.max.size") && g.policyAllows("downgrade")
 }
 
 // downgrade has the group speak the classic protocol. Its record gives each member its target, and the first member the lead. A rebalance follows.
 func (g *group) downgrade() {
-	g.isUnsure = g.consumer.unseen > 0 // the model has not seen the target
-	g.agreement = agreement{generation: g.consumer.epoch, protocolType: consumerType, chosen: g.vote(), leader: g.members[0].id}
+	g.isAmbiguous = g.consumer.unobservedEpochs > 0 // the model has not seen the target
+	g.generationState = generationState{generation: g.consumer.epoch, protocolType: consumerProtocolType, protocolName: g.selectProtocol(), leader: g.members[0].id}
 	for _, m := range g.members {
-		m.inClassic = inClassic{assignment: g.embeddedFor(m, m.target)}
+		m.classicMemberState = classicMemberState{assignment: g.classicAssignment(m, m.target)}
 	}
 	for _, m := range g.members {
-		m.inConsumer = inConsumer{}
-		m.begin(g.at)
-		g.watch(m)
+		m.consumerMemberState = consumerMemberState{}
+		m.startGeneration(g.decidedAt)
+		g.resetSessionTimer(m)
 	}
 	g.consumer, g.state = nil, stable
-	g.noteSubscriptions()
-	g.record()
-	g.prepare()
+	g.updateSubscribedTopics()
+	g.persist()
+	g.prepareRebalance()
 }
 
-// visible returns the partitions of topics that exist, and that members read.
-func (g *group) visible(all places) places {
+// subscribedOnly returns the partitions of topics that exist, and that members read.
+func (g *group) subscribedOnly(all partitionSet) partitionSet {
 	var read []protocol.UUID
 	for _, t := range g.topics {
-		if t.exists() && g.reads(t.name) {
+		if t.exists() && g.isSubscribedTo(t.name) {
 			read = append(read, t.id)
 		}
 	}
-	return all.where(func(p place) bool { return slices.Contains(read, p.topic) })
+	return all.filter(func(p topicPartition) bool { return slices.Contains(read, p.topic) })
 }
 
-// embeddedFor returns partitions as an assignment in the version of the member's subscription.
-func (g *group) embeddedFor(m *member, all places) []byte {
-	s, _ := readSubscription(m.protocols[0].Metadata)
-	return g.assignmentOf(g.visible(all), s.version, false)
+// classicAssignment returns partitions as an assignment in the version of the member's subscription.
+func (g *group) classicAssignment(m *member, all partitionSet) []byte {
+	s, _ := decodeSubscription(m.protocols[0].Metadata)
+	return g.encodeAssignment(g.subscribedOnly(all), s.version, false)
 }
 
 // joinConsumer follows a JoinGroup in a group of the new protocol that has members.
-func (g *group) joinConsumer(j joining) (required string) {
-	m, holder := g.member(j.id), g.holder(j.instance)
-	_, code := g.find(j.who)
+func (g *group) joinConsumer(j joinCall) (required string) {
+	m, holder := g.member(j.id), g.staticMember(j.instanceID)
+	_, code := g.validateMember(j.memberIdentity)
 	switch {
-	case g.Setting("group.consumer.migration.policy") == "disabled" || !g.fits(j) || !j.isOfConsumer():
-		g.refused(j.call, protocol.ErrInconsistentGroupProtocol)
-	case m == nil && holder == nil && len(g.members) >= g.number("group.consumer.max.size"):
-		g.refused(j.call, protocol.ErrGroupMaxSizeReached)
+	case g.Setting("group.consumer.migration.policy") == "disabled" || !g.sharesProtocol(j) || !j.hasConsumerSubscription():
+		g.expectError(j.call, protocol.ErrInconsistentGroupProtocol)
+	case m == nil && holder == nil && len(g.members) >= g.intConfig("group.consumer.max.size"):
+		g.expectError(j.call, protocol.ErrGroupMaxSizeReached)
 	case j.needsID():
-		return g.requiredID(j)
-	case j.id != "" && j.instance.Valid && code != protocol.ErrNone:
-		g.refused(j.call, code)
-	case j.id == "" && holder != nil && g.downgradesWithout(holder):
+		return g.expectMemberIDRequired(j)
+	case j.id != "" && j.instanceID.Valid && code != protocol.ErrNone:
+		g.expectError(j.call, code)
+	case j.id == "" && holder != nil && g.shouldDowngrade(holder):
 		g.removeConsumers(holder)
 		return g.joinClassic(j)
 	default:
-		g.admitToConsumer(j)
+		g.addClassicToConsumer(j)
 	}
 	return ""
 }
 
-func (j joining) isOfConsumer() bool {
-	_, ok := readSubscription(j.request.Protocols[0].Metadata)
-	return ok && j.request.ProtocolType == consumerType
+func (j joinCall) hasConsumerSubscription() bool {
+	_, ok := decodeSubscription(j.request.Protocols[0].Metadata)
+	return ok && j.request.ProtocolType == consumerProtocolType
 }
 
-func (g *group) admitToConsumer(j joining) {
-	if g.refused(j.call, protocol.ErrNone); j.id == "" {
-		j.id = g.fresh(answerOf[*protocol.JoinGroupResponse](g.stage, j.call).MemberId)
+func (g *group) addClassicToConsumer(j joinCall) {
+	if g.expectError(j.call, protocol.ErrNone); j.id == "" {
+		j.id = g.checkNewMemberID(responseOf[*protocol.JoinGroupResponse](g.harness, j.call).MemberId)
 	}
-	m, isNew := g.seat(j.who)
+	m, isNew := g.getOrAddMember(j.memberIdentity)
 	before := m.subscription()
-	j.update(m)
-	s, _ := readSubscription(m.protocols[0].Metadata)
-	m.client, m.names, m.rack, m.expression, m.assignor = j.client, sortedNames(s.Topics), s.RackId, protocol.NullString{}, protocol.NullString{}
-	g.update(isNew || m.subscription() != before)
-	g.learnTarget()
-	g.reconcile(m, g.ownedIn(s, 0))
-	g.watch(m)
-	g.awaitMember(m)
+	j.updateMember(m)
+	s, _ := decodeSubscription(m.protocols[0].Metadata)
+	m.client, m.topicNames, m.rack, m.regex, m.assignor = j.client, sortedNames(s.Topics), s.RackId, protocol.NullString{}, protocol.NullString{}
+	g.updateGroupEpoch(isNew || m.subscription() != before)
+	g.discoverTarget()
+	g.reconcile(m, g.ownedPartitions(s, 0))
+	g.resetSessionTimer(m)
+	g.startRebalanceTimer(m)
 	protocolType, name := g.protocolOf(m)
-	g.judgeJoin(j.call, protocol.JoinGroupResponse{GenerationId: m.epoch, ProtocolType: since(j.version, 7, protocolType), ProtocolName: name, MemberId: m.id})
+	g.checkJoinResponse(j.call, protocol.JoinGroupResponse{GenerationId: m.epoch, ProtocolType: ifVersion(j.version, 7, protocolType), ProtocolName: name, MemberId: m.id})
 }
 
 func (g *group) syncConsumer(m *member, c *call, r *protocol.SyncGroupRequest) {
-	if m.epoch < g.consumer.targetEpoch && len(m.revoking) == 0 {
-		g.refused(c, protocol.ErrRebalanceInProgress)
-		g.awaitJoin(m)
+	if m.epoch < g.consumer.assignmentEpoch && len(m.revoking) == 0 {
+		g.expectError(c, protocol.ErrRebalanceInProgress)
+		g.startJoinTimer(m)
 		return
 	}
-	m.limit = nil
-	g.watch(m)
-	scenario.Same(g.Run, "the answer to SyncGroup", *answerOf[*protocol.SyncGroupResponse](g.stage, c),
-		protocol.SyncGroupResponse{ProtocolType: r.ProtocolType, ProtocolName: r.ProtocolName, Assignment: g.embeddedFor(m, m.assigned)})
+	m.rebalanceTimer = nil
+	g.resetSessionTimer(m)
+	scenario.Same(g.Run, "the answer to SyncGroup", *responseOf[*protocol.SyncGroupResponse](g.harness, c),
+		protocol.SyncGroupResponse{ProtocolType: r.ProtocolType, ProtocolName: r.ProtocolName, Assignment: g.classicAssignment(m, m.assigned)})
 }
 
-// hasNews says whether a member of the classic protocol has to join again: for another epoch, to give up partitions, or to get all that it lacks.
-func (g *group) hasNews(m *member) bool {
-	return m.epoch < g.consumer.targetEpoch || len(m.revoking) > 0 || m.isShort && len(g.free(m)) == len(m.target.without(m.assigned))
+// mustRejoin says whether a member of the classic protocol has to join again: for another epoch, to give up partitions, or to get all that it lacks.
+func (g *group) mustRejoin(m *member) bool {
+	return m.epoch < g.consumer.assignmentEpoch || len(m.revoking) > 0 || m.hasUnreleased && len(g.unownedPartitions(m)) == len(m.target.difference(m.assigned))
 }
 
-// awaitJoin begins a member's rebalance timeout, unless it runs.
-func (g *group) awaitJoin(m *member) {
-	if m.limit == nil {
-		g.awaitMember(m)
+// startJoinTimer begins a member's rebalance timeout, unless it runs.
+func (g *group) startJoinTimer(m *member) {
+	if m.rebalanceTimer == nil {
+		g.startRebalanceTimer(m)
 	}
 }

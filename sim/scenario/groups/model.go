@@ -10,77 +10,77 @@ import (
 )
 
 // The model of a group knows its members and its offsets. The group speaks the classic protocol (classic.go), unless it has a consumer
-// (consumer.go). Members keep their models when the group changes its protocol (mixed.go).
+// (consumer.go). Members keep their models when the group changes its protocol (migration.go).
 
 type group struct {
-	*stage
+	*harness
 	id      string
 	members []*member // by id
-	offsets map[named]committed
-	classic
-	consumer *consumer
+	offsets map[namedPartition]committedOffset
+	classicState
+	consumer *consumerGroupState
 
-	session, interval time.Duration // of members of the new protocol
-	usualType         string        // the protocol type with which most members join
-	past              []who         // all that were ever given a member id
+	sessionTimeout, heartbeatInterval time.Duration    // of members of the new protocol
+	commonProtocolType                string           // the protocol type with which most members join
+	knownMembers                      []memberIdentity // all that were ever given a member id
 }
 
-// who is how a request names a member.
-type who struct {
-	id       string
-	instance protocol.NullString
+// memberIdentity is how a request names a member.
+type memberIdentity struct {
+	id         string
+	instanceID protocol.NullString
 }
 
 type member struct {
-	who
-	client    string
-	patience  time.Duration // its rebalance timeout
-	silence   *alarm        // ends its session
-	protocols []protocol.JoinGroupRequestProtocol
-	session   time.Duration // of a member with protocols
-	inClassic
-	inConsumer
+	memberIdentity
+	client           string
+	rebalanceTimeout time.Duration // its rebalance timeout
+	sessionTimer     *deadline     // ends its session
+	protocols        []protocol.JoinGroupRequestProtocol
+	sessionTimeout   time.Duration // of a member with protocols
+	classicMemberState
+	consumerMemberState
 }
 
 // isClassic says whether the member speaks the classic protocol, in whatever group.
 func (m *member) isClassic() bool { return len(m.protocols) > 0 }
 
 // isActive says whether the member speaks the new protocol, and has not left for a while.
-func (m *member) isActive() bool { return !m.isClassic() && m.epoch != epochAway }
+func (m *member) isActive() bool { return !m.isClassic() && m.epoch != staticLeaveEpoch }
 
-func newGroup(s *stage, id string) *group {
+func newGroup(s *harness, id string) *group {
 	return &group{
-		stage: s, id: id, offsets: make(map[named]committed), usualType: scenario.Pick(s, consumerType, consumerType, consumerType, consumerType, "connect"),
-		session: s.duration("group.consumer.session.timeout.ms"), interval: s.duration("group.consumer.heartbeat.interval.ms"),
+		harness: s, id: id, offsets: make(map[namedPartition]committedOffset), commonProtocolType: scenario.Pick(s, consumerProtocolType, consumerProtocolType, consumerProtocolType, consumerProtocolType, "connect"),
+		sessionTimeout: s.durationConfig("group.consumer.session.timeout.ms"), heartbeatInterval: s.durationConfig("group.consumer.heartbeat.interval.ms"),
 	}
 }
 
 func (g *group) exists() bool {
-	return g.consumer != nil || g.protocolType != "" || len(g.offsets) > 0 || len(g.expected) > 0
+	return g.consumer != nil || g.protocolType != "" || len(g.offsets) > 0 || len(g.pendingMembers) > 0
 }
 
-func (g *group) forgetIfUnused() {
+func (g *group) resetIfUnused() {
 	if !g.exists() {
-		g.forget()
+		g.reset()
 	}
 }
 
-// forget removes a group that has no members.
-func (g *group) forget() {
-	g.classic, g.consumer = classic{}, nil
+// reset removes a group that has no members.
+func (g *group) reset() {
+	g.classicState, g.consumer = classicState{}, nil
 	clear(g.offsets)
 }
 
 // isIdle says whether the group has no members, and waits for none.
 func (g *group) isIdle() bool {
-	return len(g.members) == 0 && g.state == empty && len(g.expected) == 0
+	return len(g.members) == 0 && g.state == empty && len(g.pendingMembers) == 0
 }
 
-func (g *group) those(wanted func(*member) bool) []*member {
+func (g *group) filterMembers(wanted func(*member) bool) []*member {
 	return slices.DeleteFunc(slices.Clone(g.members), func(m *member) bool { return !wanted(m) })
 }
 
-func (g *group) first(wanted func(*member) bool) *member {
+func (g *group) findMember(wanted func(*member) bool) *member {
 	if at := slices.IndexFunc(g.members, wanted); at >= 0 {
 		return g.members[at]
 	}
@@ -88,90 +88,90 @@ func (g *group) first(wanted func(*member) bool) *member {
 }
 
 func (g *group) member(id string) *member {
-	return g.first(func(m *member) bool { return m.id == id })
+	return g.findMember(func(m *member) bool { return m.id == id })
 }
 
-// holder returns the member that has a group.instance.id, or nil.
-func (g *group) holder(instance protocol.NullString) *member {
-	return g.first(func(m *member) bool { return instance.Valid && m.instance == instance })
+// staticMember returns the member that has a group.instance.id, or nil.
+func (g *group) staticMember(instanceID protocol.NullString) *member {
+	return g.findMember(func(m *member) bool { return instanceID.Valid && m.instanceID == instanceID })
 }
 
-func (g *group) add(m *member) {
+func (g *group) addMember(m *member) {
 	g.members = append(g.members, m)
 	slices.SortFunc(g.members, func(a, b *member) int { return cmp.Compare(a.id, b.id) })
-	if !slices.Contains(g.past, m.who) {
-		g.past = append(g.past, m.who)
+	if !slices.Contains(g.knownMembers, m.memberIdentity) {
+		g.knownMembers = append(g.knownMembers, m.memberIdentity)
 	}
 }
 
-func (g *group) drop(m *member) {
-	g.members = g.those(func(other *member) bool { return other != m })
+func (g *group) removeMember(m *member) {
+	g.members = g.filterMembers(func(other *member) bool { return other != m })
 }
 
-// find returns the member that a request may speak for, or the error that the request gets.
-func (g *group) find(w who) (*member, protocol.Error) {
-	m, holder := g.member(w.id), g.holder(w.instance)
+// validateMember returns the member that a request may speak for, or the error that the request gets.
+func (g *group) validateMember(w memberIdentity) (*member, protocol.Error) {
+	m, holder := g.member(w.id), g.staticMember(w.instanceID)
 	switch {
 	case holder != nil && holder != m:
 		return nil, protocol.ErrFencedInstanceId
-	case m == nil || w.instance.Valid && holder == nil:
+	case m == nil || w.instanceID.Valid && holder == nil:
 		return nil, protocol.ErrUnknownMemberId
 	}
 	return m, protocol.ErrNone
 }
 
-// watch begins a member's session anew.
-func (g *group) watch(m *member) {
-	session := g.session
+// resetSessionTimer begins a member's session anew.
+func (g *group) resetSessionTimer(m *member) {
+	session := g.sessionTimeout
 	if m.isClassic() {
-		session = m.session
+		session = m.sessionTimeout
 	}
-	m.silence = g.after(session, func() { g.lose(m, "its session") })
+	m.sessionTimer = g.newDeadline(session, func() { g.expireMember(m, "its session") })
 }
 
-// lose takes a member out whose time is up.
-func (g *group) lose(m *member, limit string) {
+// expireMember takes a member out whose time is up.
+func (g *group) expireMember(m *member, limit string) {
 	g.Step("%s: %s is given up after %s", g.id, m.id, limit)
 	if g.consumer != nil {
 		g.removeConsumers(m)
 		return
 	}
 	g.removeClassic(m)
-	g.changed()
+	g.maybeRebalance()
 }
 
-// reads says whether members may read the topic.
-func (g *group) reads(topic string) bool {
+// isSubscribedTo says whether members may read the topic.
+func (g *group) isSubscribedTo(topic string) bool {
 	if g.consumer != nil {
-		return g.first(func(m *member) bool { return m.reads(topic) }) != nil
+		return g.findMember(func(m *member) bool { return m.isSubscribedTo(topic) }) != nil
 	}
-	return len(g.members) > 0 && (!g.isReadable || slices.Contains(g.subscribed, topic))
+	return len(g.members) > 0 && (!g.hasKnownSubscriptions || slices.Contains(g.subscribedTopics, topic))
 }
 
-// stranger draws somebody who is no member, and mostly was one.
-func (g *group) stranger() who {
-	gone := slices.DeleteFunc(slices.Clone(g.past), func(w who) bool { return g.member(w.id) != nil })
-	if len(gone) == 0 {
-		return who{id: g.unique("nobody-")}
+// randomNonMember draws somebody who is no member, and mostly was one.
+func (g *group) randomNonMember() memberIdentity {
+	removed := slices.DeleteFunc(slices.Clone(g.knownMembers), func(w memberIdentity) bool { return g.member(w.id) != nil })
+	if len(removed) == 0 {
+		return memberIdentity{id: g.unique("nobody-")}
 	}
-	return scenario.Pick(g, gone[max(0, len(gone)-3):]...)
+	return scenario.Pick(g, removed[max(0, len(removed)-3):]...)
 }
 
-// speaker mostly draws one of the wanted members. At times it draws a stranger, or a member with another one's group.instance.id, or without its own.
-func (g *group) speaker(wanted func(*member) bool) who {
-	members := g.those(wanted)
+// randomSender mostly draws one of the wanted members. At times it draws a stranger, or a member with another one's group.instance.id, or without its own.
+func (g *group) randomSender(wanted func(*member) bool) memberIdentity {
+	members := g.filterMembers(wanted)
 	if len(members) == 0 || g.OneIn(8) {
-		return g.stranger()
+		return g.randomNonMember()
 	}
-	w := scenario.Pick(g, members...).who
+	w := scenario.Pick(g, members...).memberIdentity
 	if g.OneIn(8) {
-		w.instance = scenario.Pick(g, g.members...).instance
+		w.instanceID = scenario.Pick(g, g.members...).instanceID
 	}
 	return w
 }
 
-// drawInstance draws a group.instance.id, or none.
-func (g *group) drawInstance() protocol.NullString {
+// randomInstanceID draws a group.instance.id, or none.
+func (g *group) randomInstanceID() protocol.NullString {
 	if g.Below(5) < 2 {
 		return protocol.String(scenario.Pick(g, "east", "west", "north"))
 	}
@@ -179,35 +179,35 @@ func (g *group) drawInstance() protocol.NullString {
 }
 
 // generationOf returns the generation or member epoch that is right for a member.
-func (g *group) generationOf(w who) int32 {
+func (g *group) generationOf(w memberIdentity) int32 {
 	if m := g.member(w.id); m != nil && g.consumer != nil {
 		return m.epoch
 	}
 	return g.generation
 }
 
-// drawGeneration mostly draws the generation or member epoch that is right.
-func (g *group) drawGeneration(w who) int32 {
+// randomGeneration mostly draws the generation or member epoch that is right.
+func (g *group) randomGeneration(w memberIdentity) int32 {
 	return g.generationOf(w) + scenario.Pick[int32](g, 0, 0, 0, 0, 0, 0, 0, -1, -1, 1)
 }
 
-// versionFor draws a version of a request, which has a place for a group.instance.id from some version on.
-func (g *group) versionFor(request protocol.Message, instance protocol.NullString, instanceSince int16) int16 {
-	if !instance.Valid {
-		instanceSince = 0
+// randomVersion draws a version of a request, which has a place for a group.instance.id from some version on.
+func (g *group) randomVersion(request protocol.Message, instanceID protocol.NullString, minInstanceVersion int16) int16 {
+	if !instanceID.Valid {
+		minInstanceVersion = 0
 	}
 	if g.OneIn(3) {
 		return g.Version(request, scenario.Latest, scenario.Latest)
 	}
-	return g.Version(request, instanceSince, scenario.Latest)
+	return g.Version(request, minInstanceVersion, scenario.Latest)
 }
 
-// elected returns the names that have the most votes, in ascending order.
-func elected(votes []string) (names []string) {
-	counts, most := make(map[string]int), 0
+// mostVoted returns the names that have the most votes, in ascending order.
+func mostVoted(votes []string) (names []string) {
+	counts, highest := make(map[string]int), 0
 	for _, name := range votes {
 		counts[name]++
-		most = max(most, counts[name])
+		highest = max(highest, counts[name])
 	}
-	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(votes))), func(name string) bool { return counts[name] < most })
+	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(votes))), func(name string) bool { return counts[name] < highest })
 }

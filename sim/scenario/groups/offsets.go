@@ -12,32 +12,32 @@ import (
 
 // The model knows each committed offset with its leader epoch, its metadata and its time. It also knows who may commit or delete which offsets.
 
-// named is a partition of the topic that has this name now.
-type named struct {
+// namedPartition is a partition of the topic that has this name now.
+type namedPartition struct {
 	topic     string
 	partition int32
 }
 
-type committed struct {
-	offset    int64
-	epoch     int32
-	metadata  string
-	at        span
-	retention time.Duration // of its own; below 0: none
+type committedOffset struct {
+	offset      int64
+	leaderEpoch int32
+	metadata    string
+	committedAt timeRange
+	retention   time.Duration // of its own; below 0: none
 }
 
 // The versions of OffsetCommit at which it changes. OffsetFetch has member epochs and topic ids from the same ones on.
 const (
-	retentionUntil   = 4
-	leaderEpochSince = 6
-	memberEpochSince = 9
-	topicIDSince     = 10
+	lastRetentionVersion = 4
+	leaderEpochVersion   = 6
+	memberEpochVersion   = 9
+	topicIDVersion       = 10
 )
 
-func verdict(n named, code protocol.Error) string { return fmt.Sprint(n, code) }
+func formatResult(n namedPartition, code protocol.Error) string { return fmt.Sprint(n, code) }
 
-// plainCommit returns an operator's commit of one offset for the first partitions of a topic.
-func (g *group) plainCommit(t *topic, partitions int32) *protocol.OffsetCommitRequest {
+// adminCommit returns an operator's commit of one offset for the first partitions of a topic.
+func (g *group) adminCommit(t *topic, partitions int32) *protocol.OffsetCommitRequest {
 	g.serial++
 	row := protocol.OffsetCommitRequestTopic{Name: t.name, TopicId: t.id}
 	for partition := range partitions {
@@ -47,8 +47,8 @@ func (g *group) plainCommit(t *topic, partitions int32) *protocol.OffsetCommitRe
 	return &protocol.OffsetCommitRequest{GroupId: g.id, GenerationIdOrMemberEpoch: -1, RetentionTimeMs: -1, Topics: []protocol.OffsetCommitRequestTopic{row}}
 }
 
-// drawPartitions draws some partitions of a topic, and at times one that it does not have.
-func (s *stage) drawPartitions(t *topic) []int32 {
+// randomPartitions draws some partitions of a topic, and at times one that it does not have.
+func (s *harness) randomPartitions(t *topic) []int32 {
 	var all []int32
 	for partition := range t.partitions {
 		all = append(all, partition)
@@ -59,10 +59,10 @@ func (s *stage) drawPartitions(t *topic) []int32 {
 	return scenario.Some(s, all)
 }
 
-// drawMetadata draws an offset's metadata, often at the limit. Kafka counts its characters as Java does.
-func (s *stage) drawMetadata(mayBeTooLong bool) protocol.NullString {
-	most := s.number("offset.metadata.max.bytes")
-	text := scenario.Pick(s, "", s.unique("m"), s.unique("m"), strings.Repeat("x", most), strings.Repeat("é", most), strings.Repeat("🧾", most/2))
+// randomMetadata draws an offset's metadata, often at the limit. Kafka counts its characters as Java does.
+func (s *harness) randomMetadata(mayBeTooLong bool) protocol.NullString {
+	limit := s.intConfig("offset.metadata.max.bytes")
+	text := scenario.Pick(s, "", s.unique("m"), s.unique("m"), strings.Repeat("x", limit), strings.Repeat("é", limit), strings.Repeat("🧾", limit/2))
 	if mayBeTooLong && s.OneIn(4) {
 		text += "+"
 	}
@@ -74,35 +74,35 @@ func (g *group) commitSome() {
 	g.step(func() {
 		r := &protocol.OffsetCommitRequest{GroupId: g.id, GenerationIdOrMemberEpoch: -1, RetentionTimeMs: -1}
 		if (len(g.members) > 0) != g.OneIn(8) {
-			w := g.speaker(knowsItsID)
-			r.MemberId, r.GroupInstanceId, r.GenerationIdOrMemberEpoch = w.id, w.instance, g.drawGeneration(w)
+			w := g.randomSender(hasMemberID)
+			r.MemberId, r.GroupInstanceId, r.GenerationIdOrMemberEpoch = w.id, w.instanceID, g.randomGeneration(w)
 			if g.consumer != nil && g.OneIn(3) {
 				r.GenerationIdOrMemberEpoch -= int32(g.Between(1, 3))
 			}
 		}
-		version := g.versionFor(r, r.GroupInstanceId, 7)
+		version := g.randomVersion(r, r.GroupInstanceId, 7)
 		if g.consumer != nil && !g.OneIn(5) {
-			version = g.Version(r, memberEpochSince, scenario.Latest)
+			version = g.Version(r, memberEpochVersion, scenario.Latest)
 		}
 		// The record of an offset with a retention of its own has no topic id, so another coordinator may take it for one of a topic made anew.
-		if version <= retentionUntil && g.sweepInterval() > 0 && g.OneIn(2) {
+		if version <= lastRetentionVersion && g.expiryInterval() > 0 && g.OneIn(2) {
 			r.RetentionTimeMs = scenario.Pick[int64](g, 0, 20_000, 45_000, 100_000)
 		}
 		for _, t := range scenario.Some(g, g.topics) {
-			r.Topics = append(r.Topics, g.drawOffsets(t, version))
+			r.Topics = append(r.Topics, g.randomOffsets(t, version))
 		}
 		g.commit(r, version)
 	})
 }
 
-func (g *group) drawOffsets(t *topic, version int16) protocol.OffsetCommitRequestTopic {
+func (g *group) randomOffsets(t *topic, version int16) protocol.OffsetCommitRequestTopic {
 	row := protocol.OffsetCommitRequestTopic{Name: t.name, TopicId: t.id}
-	for _, partition := range g.drawPartitions(t) {
+	for _, partition := range g.randomPartitions(t) {
 		p := protocol.OffsetCommitRequestPartition{
 			PartitionIndex: partition, CommittedOffset: int64(g.Below(20)) << scenario.Pick(g, 0, 8, 40), CommittedLeaderEpoch: -1,
-			CommittedMetadata: g.drawMetadata(g.exists()), // whether a commit that fails in all rows makes a group is free
+			CommittedMetadata: g.randomMetadata(g.exists()), // whether a commit that fails in all rows makes a group is free
 		}
-		if version >= leaderEpochSince {
+		if version >= leaderEpochVersion {
 			p.CommittedLeaderEpoch = int32(g.Between(-1, 6))
 		}
 		row.Partitions = append(row.Partitions, p)
@@ -113,63 +113,63 @@ func (g *group) drawOffsets(t *topic, version int16) protocol.OffsetCommitReques
 // commit sends an OffsetCommit and has the model follow.
 func (g *group) commit(r *protocol.OffsetCommitRequest, version int16) {
 	g.Step("%s: OffsetCommit v%d of %q in generation %d", g.id, version, r.MemberId, r.GenerationIdOrMemberEpoch)
-	answer := ask[*protocol.OffsetCommitResponse](g, anyClient, r, version)
+	response := roundTrip[*protocol.OffsetCommitResponse](g, anyClient, r, version)
 	var got, want []string
-	for _, row := range answer.Topics {
+	for _, row := range response.Topics {
 		for _, p := range row.Partitions {
-			got = append(got, verdict(named{g.nameIn(row.Name, row.TopicId), p.PartitionIndex}, p.ErrorCode))
+			got = append(got, formatResult(namedPartition{g.resolveTopicName(row.Name, row.TopicId), p.PartitionIndex}, p.ErrorCode))
 		}
 	}
-	m, refusal := g.committer(r, version)
+	m, wantErr := g.validateCommit(r, version)
 	if m != nil && g.consumer != nil && g.hasStalePartition(r, m) {
-		refusal = m.staleError()
+		wantErr = m.staleEpochError()
 	}
 	for _, row := range r.Topics {
 		t := g.topic(row.Name)
 		for _, p := range row.Partitions {
-			n, code := named{t.name, p.PartitionIndex}, refusal
+			n, code := namedPartition{t.name, p.PartitionIndex}, wantErr
 			switch {
-			case !t.exists() && version >= topicIDSince:
+			case !t.exists() && version >= topicIDVersion:
 				code = protocol.ErrUnknownTopicId
 			case !t.has(n.partition):
 				code = protocol.ErrUnknownTopicOrPartition
-			case refusal == protocol.ErrNone:
+			case wantErr == protocol.ErrNone:
 				code = g.commitOne(r, m, n, p)
 			}
-			want = append(want, verdict(n, code))
+			want = append(want, formatResult(n, code))
 		}
 	}
-	g.sameSet("the answer to OffsetCommit", got, want)
+	g.expectSameSet("the answer to OffsetCommit", got, want)
 }
 
-// committer returns the member that commits, or the error of all partitions. A group without members takes offsets from anybody who claims no
+// validateCommit returns the member that commits, or the error of all partitions. A group without members takes offsets from anybody who claims no
 // generation.
-func (g *group) committer(r *protocol.OffsetCommitRequest, version int16) (*member, protocol.Error) {
+func (g *group) validateCommit(r *protocol.OffsetCommitRequest, version int16) (*member, protocol.Error) {
 	generation, m := r.GenerationIdOrMemberEpoch, g.member(r.MemberId)
 	switch {
 	case generation < 0 && len(g.members) == 0 && g.state == empty:
 		return nil, protocol.ErrNone
-	case !g.exists() && version >= memberEpochSince:
+	case !g.exists() && version >= memberEpochVersion:
 		return nil, protocol.ErrGroupIdNotFound
 	case !g.exists():
 		return nil, protocol.ErrIllegalGeneration
 	case g.consumer == nil:
-		m, code := g.findClassic(who{r.MemberId, r.GroupInstanceId}, generation)
+		m, code := g.findClassic(memberIdentity{r.MemberId, r.GroupInstanceId}, generation)
 		if m != nil && g.state == completing {
 			return nil, protocol.ErrRebalanceInProgress
 		}
 		return m, code
 	case m == nil:
 		return nil, protocol.ErrUnknownMemberId
-	case !m.isClassic() && version < memberEpochSince:
+	case !m.isClassic() && version < memberEpochVersion:
 		return nil, protocol.ErrUnsupportedVersion
 	case generation > m.epoch:
-		return nil, m.staleError()
+		return nil, m.staleEpochError()
 	}
 	return m, protocol.ErrNone
 }
 
-func (m *member) staleError() protocol.Error {
+func (m *member) staleEpochError() protocol.Error {
 	if m.isClassic() {
 		return protocol.ErrIllegalGeneration
 	}
@@ -183,7 +183,7 @@ func (g *group) hasStalePartition(r *protocol.OffsetCommitRequest, m *member) bo
 	for _, row := range r.Topics {
 		t := g.topic(row.Name)
 		for _, p := range row.Partitions {
-			got, has := m.assigned.with(m.revoking)[place{t.id, p.PartitionIndex}]
+			got, has := m.assigned.union(m.revoking)[topicPartition{t.id, p.PartitionIndex}]
 			if epoch != m.epoch && t.has(p.PartitionIndex) && !g.isTooLarge(p) && (!has || epoch < got) {
 				return true
 			}
@@ -193,59 +193,59 @@ func (g *group) hasStalePartition(r *protocol.OffsetCommitRequest, m *member) bo
 }
 
 func (g *group) isTooLarge(p protocol.OffsetCommitRequestPartition) bool {
-	return len(utf16.Encode([]rune(p.CommittedMetadata.Value))) > g.number("offset.metadata.max.bytes")
+	return len(utf16.Encode([]rune(p.CommittedMetadata.Value))) > g.intConfig("offset.metadata.max.bytes")
 }
 
 // commitOne takes one offset of a committer. In a classic group a commit counts as a sign of life.
-func (g *group) commitOne(r *protocol.OffsetCommitRequest, m *member, n named, p protocol.OffsetCommitRequestPartition) protocol.Error {
+func (g *group) commitOne(r *protocol.OffsetCommitRequest, m *member, n namedPartition, p protocol.OffsetCommitRequestPartition) protocol.Error {
 	if m != nil && g.consumer == nil {
-		g.watch(m)
+		g.resetSessionTimer(m)
 	}
 	if g.isTooLarge(p) {
 		return protocol.ErrOffsetMetadataTooLarge
 	}
-	g.offsets[n] = committed{p.CommittedOffset, p.CommittedLeaderEpoch, p.CommittedMetadata.Value, g.at, time.Duration(r.RetentionTimeMs) * time.Millisecond}
+	g.offsets[n] = committedOffset{p.CommittedOffset, p.CommittedLeaderEpoch, p.CommittedMetadata.Value, g.decidedAt, time.Duration(r.RetentionTimeMs) * time.Millisecond}
 	return protocol.ErrNone
 }
 
 // deleteOffsets has an operator delete offsets. Those of topics that members read must stay.
 func (g *group) deleteOffsets() {
 	g.step(func() {
-		r, refusal := &protocol.OffsetDeleteRequest{GroupId: g.id}, protocol.ErrNone
+		r, wantErr := &protocol.OffsetDeleteRequest{GroupId: g.id}, protocol.ErrNone
 		if !g.exists() {
-			refusal = protocol.ErrGroupIdNotFound
-		} else if g.consumer == nil && len(g.members) > 0 && g.protocolType != consumerType {
-			refusal = protocol.ErrNonEmptyGroup
+			wantErr = protocol.ErrGroupIdNotFound
+		} else if g.consumer == nil && len(g.members) > 0 && g.protocolType != consumerProtocolType {
+			wantErr = protocol.ErrNonEmptyGroup
 		}
 		var got, want []string
 		for _, t := range scenario.Some(g, g.topics) {
 			row := protocol.OffsetDeleteRequestTopic{Name: t.name}
-			for _, partition := range g.drawPartitions(t) {
+			for _, partition := range g.randomPartitions(t) {
 				row.Partitions = append(row.Partitions, protocol.OffsetDeleteRequestPartition{PartitionIndex: partition})
-				if n := (named{t.name, partition}); refusal == protocol.ErrNone {
-					want = append(want, verdict(n, g.deleteOne(n)))
+				if n := (namedPartition{t.name, partition}); wantErr == protocol.ErrNone {
+					want = append(want, formatResult(n, g.deleteOne(n)))
 				}
 			}
 			r.Topics = append(r.Topics, row)
 		}
 		g.Step("%s: delete the offsets %v", g.id, r.Topics)
-		answer := ask[*protocol.OffsetDeleteResponse](g, anyClient, r, 0)
-		scenario.Same(g.Run, "the error of OffsetDelete", answer.ErrorCode, refusal)
-		for _, row := range answer.Topics {
+		response := roundTrip[*protocol.OffsetDeleteResponse](g, anyClient, r, 0)
+		scenario.Same(g.Run, "the error of OffsetDelete", response.ErrorCode, wantErr)
+		for _, row := range response.Topics {
 			for _, p := range row.Partitions {
-				got = append(got, verdict(named{row.Name, p.PartitionIndex}, p.ErrorCode))
+				got = append(got, formatResult(namedPartition{row.Name, p.PartitionIndex}, p.ErrorCode))
 			}
 		}
-		g.sameSet("the answer to OffsetDelete", got, want)
+		g.expectSameSet("the answer to OffsetDelete", got, want)
 		g.checkOwnOffsets()
 	})
 }
 
-func (g *group) deleteOne(n named) protocol.Error {
+func (g *group) deleteOne(n namedPartition) protocol.Error {
 	switch {
 	case !g.topic(n.topic).has(n.partition):
 		return protocol.ErrUnknownTopicOrPartition
-	case g.reads(n.topic):
+	case g.isSubscribedTo(n.topic):
 		return protocol.ErrGroupSubscribedToTopic
 	}
 	delete(g.offsets, n)

@@ -8,80 +8,80 @@ import (
 )
 
 // The versions of OffsetFetch from which on it can ask for all offsets, tells leader epochs, can ask for stable offsets, and names several groups.
-const allSince, epochToldSince, stableSince, groupsSince = 2, 5, 7, 8
+const fetchAllVersion, fetchLeaderEpochVersion, requireStableVersion, multiGroupVersion = 2, 5, 7, 8
 
 type (
-	question = protocol.OffsetFetchRequestGroup
-	fetched  = protocol.OffsetFetchResponseGroup
+	offsetQuery  = protocol.OffsetFetchRequestGroup
+	offsetResult = protocol.OffsetFetchResponseGroup
 )
 
-func (g *group) askingAll() question { return question{GroupId: g.id, MemberEpoch: -1} }
+func (g *group) allOffsetsQuery() offsetQuery { return offsetQuery{GroupId: g.id, MemberEpoch: -1} }
 
 func (g *group) fetchSome() { g.step(func() { g.fetch(g.coordinator()) }) }
 
 // fetch asks a broker for drawn offsets of this group, and of others if the version allows.
 func (g *group) fetch(broker int32) {
-	version, groups := g.versionFor(&protocol.OffsetFetchRequest{}, protocol.NullString{}, 0), []*group{g}
-	if version >= groupsSince {
-		groups, _ = g.withOthers()
+	version, groups := g.randomVersion(&protocol.OffsetFetchRequest{}, protocol.NullString{}, 0), []*group{g}
+	if version >= multiGroupVersion {
+		groups, _ = g.withRandomOthers()
 	}
-	var questions []question
+	var queries []offsetQuery
 	for _, o := range groups {
-		questions = append(questions, o.drawQuestion(version))
+		queries = append(queries, o.randomQuery(version))
 	}
-	g.Step("OffsetFetch v%d: %+v", version, questions)
-	for i, answer := range g.askOffsets(broker, version, questions...) {
-		groups[i].judgeOffsets(broker, questions[i], version, answer)
+	g.Step("OffsetFetch v%d: %+v", version, queries)
+	for i, response := range g.sendOffsetFetch(broker, version, queries...) {
+		groups[i].checkFetchedOffsets(broker, queries[i], version, response)
 	}
 }
 
-func (g *group) drawQuestion(version int16) question {
-	q := g.askingAll()
-	if version >= memberEpochSince && g.OneIn(2) {
-		w := g.speaker(knowsItsID)
-		q.MemberId, q.MemberEpoch = protocol.String(w.id), g.drawGeneration(w)
+func (g *group) randomQuery(version int16) offsetQuery {
+	q := g.allOffsetsQuery()
+	if version >= memberEpochVersion && g.OneIn(2) {
+		w := g.randomSender(hasMemberID)
+		q.MemberId, q.MemberEpoch = protocol.String(w.id), g.randomGeneration(w)
 	}
-	if version >= allSince && g.OneIn(3) {
+	if version >= fetchAllVersion && g.OneIn(3) {
 		q.Topics = scenario.Pick(g, nil, nil, []protocol.OffsetFetchRequestTopics{})
 		return q
 	}
 	for _, t := range scenario.Some(g, g.topics) {
-		q.Topics = append(q.Topics, protocol.OffsetFetchRequestTopics{Name: t.name, TopicId: t.id, PartitionIndexes: g.drawPartitions(t)})
+		q.Topics = append(q.Topics, protocol.OffsetFetchRequestTopics{Name: t.name, TopicId: t.id, PartitionIndexes: g.randomPartitions(t)})
 	}
 	return q
 }
 
-// askOffsets sends an OffsetFetch, and returns the answer in the form of the latest version.
-func (s *stage) askOffsets(broker int32, version int16, questions ...question) []fetched {
-	r := &protocol.OffsetFetchRequest{RequireStable: since(version, stableSince, s.OneIn(2))}
-	if version >= groupsSince {
-		r.Groups = questions
+// sendOffsetFetch sends an OffsetFetch, and returns the answer in the form of the latest version.
+func (s *harness) sendOffsetFetch(broker int32, version int16, queries ...offsetQuery) []offsetResult {
+	r := &protocol.OffsetFetchRequest{RequireStable: ifVersion(version, requireStableVersion, s.OneIn(2))}
+	if version >= multiGroupVersion {
+		r.Groups = queries
 		rows := scenario.Ask[*protocol.OffsetFetchResponse](s.To(broker), r, version).Groups
-		scenario.Same(s.Run, "the number of groups in the answer to OffsetFetch", len(rows), len(questions))
+		scenario.Same(s.Run, "the number of groups in the answer to OffsetFetch", len(rows), len(queries))
 		return rows
 	}
-	if r.GroupId = questions[0].GroupId; questions[0].Topics != nil {
+	if r.GroupId = queries[0].GroupId; queries[0].Topics != nil {
 		r.Topics = []protocol.OffsetFetchRequestTopic{}
 	}
-	for _, t := range questions[0].Topics {
+	for _, t := range queries[0].Topics {
 		r.Topics = append(r.Topics, protocol.OffsetFetchRequestTopic{Name: t.Name, PartitionIndexes: t.PartitionIndexes})
 	}
-	answer := scenario.Ask[*protocol.OffsetFetchResponse](s.To(broker), r, version)
-	one := fetched{GroupId: r.GroupId, ErrorCode: answer.ErrorCode}
-	if version < allSince { // each partition has the group's error
-		one.ErrorCode = scenario.Code(answer)
+	response := scenario.Ask[*protocol.OffsetFetchResponse](s.To(broker), r, version)
+	one := offsetResult{GroupId: r.GroupId, ErrorCode: response.ErrorCode}
+	if version < fetchAllVersion { // each partition has the group's error
+		one.ErrorCode = scenario.Code(response)
 	}
-	for _, t := range answer.Topics {
+	for _, t := range response.Topics {
 		row := protocol.OffsetFetchResponseTopics{Name: t.Name}
 		for _, p := range t.Partitions {
 			row.Partitions = append(row.Partitions, protocol.OffsetFetchResponsePartitions(p))
 		}
 		one.Topics = append(one.Topics, row)
 	}
-	return []fetched{one}
+	return []offsetResult{one}
 }
 
-func (g *group) fetchError(broker int32, q question) protocol.Error {
+func (g *group) fetchError(broker int32, q offsetQuery) protocol.Error {
 	switch m := g.member(q.MemberId.Value); {
 	case broker != g.coordinator():
 		return protocol.ErrNotCoordinator
@@ -90,28 +90,28 @@ func (g *group) fetchError(broker int32, q question) protocol.Error {
 	case m == nil:
 		return protocol.ErrUnknownMemberId
 	case m.epoch != q.MemberEpoch:
-		return m.staleError()
+		return m.staleEpochError()
 	}
 	return protocol.ErrNone
 }
 
-func offsetRow(n named, c committed, version int16, code protocol.Error) string {
-	return fmt.Sprint(n, c.offset, since(version, epochToldSince, c.epoch), " "+c.metadata+" ", code)
+func offsetRow(n namedPartition, c committedOffset, version int16, code protocol.Error) string {
+	return fmt.Sprint(n, c.offset, ifVersion(version, fetchLeaderEpochVersion, c.leaderEpoch), " "+c.metadata+" ", code)
 }
 
-func (g *group) judgeOffsets(broker int32, q question, version int16, answer fetched) {
+func (g *group) checkFetchedOffsets(broker int32, q offsetQuery, version int16, response offsetResult) {
 	code := g.fetchError(broker, q)
-	if scenario.Same(g.Run, "the group and its error in OffsetFetch", []any{answer.GroupId, answer.ErrorCode}, []any{g.id, code}); code != protocol.ErrNone {
-		if version >= groupsSince {
-			scenario.Same(g.Run, "the number of topics beside a group error", len(answer.Topics), 0)
+	if scenario.Same(g.Run, "the group and its error in OffsetFetch", []any{response.GroupId, response.ErrorCode}, []any{g.id, code}); code != protocol.ErrNone {
+		if version >= multiGroupVersion {
+			scenario.Same(g.Run, "the number of topics beside a group error", len(response.Topics), 0)
 		}
 		return
 	}
 	var got, want []string
-	for _, row := range answer.Topics {
+	for _, row := range response.Topics {
 		for _, p := range row.Partitions {
-			c := committed{offset: p.CommittedOffset, epoch: p.CommittedLeaderEpoch, metadata: p.Metadata.Value}
-			got = append(got, offsetRow(named{g.nameIn(row.Name, row.TopicId), p.PartitionIndex}, c, version, p.ErrorCode))
+			c := committedOffset{offset: p.CommittedOffset, leaderEpoch: p.CommittedLeaderEpoch, metadata: p.Metadata.Value}
+			got = append(got, offsetRow(namedPartition{g.resolveTopicName(row.Name, row.TopicId), p.PartitionIndex}, c, version, p.ErrorCode))
 		}
 	}
 	if q.Topics == nil {
@@ -122,27 +122,27 @@ func (g *group) judgeOffsets(broker int32, q question, version int16, answer fet
 	for _, row := range q.Topics {
 		code := protocol.ErrNone
 		if !g.topic(row.Name).exists() {
-			code = since(version, topicIDSince, protocol.ErrUnknownTopicId)
+			code = ifVersion(version, topicIDVersion, protocol.ErrUnknownTopicId)
 		}
 		for _, partition := range row.PartitionIndexes {
-			c, has := g.offsets[named{row.Name, partition}]
+			c, has := g.offsets[namedPartition{row.Name, partition}]
 			if !has {
-				c = committed{offset: -1, epoch: -1}
+				c = committedOffset{offset: -1, leaderEpoch: -1}
 			}
-			want = append(want, offsetRow(named{row.Name, partition}, c, version, code))
+			want = append(want, offsetRow(namedPartition{row.Name, partition}, c, version, code))
 		}
 	}
-	g.sameSet("the offsets of "+g.id, got, want)
+	g.expectSameSet("the offsets of "+g.id, got, want)
 }
 
 func (g *group) checkOwnOffsets() {
-	version := g.Version(&protocol.OffsetFetchRequest{}, epochToldSince, scenario.Latest)
-	g.judgeOffsets(g.coordinator(), g.askingAll(), version, g.askOffsets(g.coordinator(), version, g.askingAll())[0])
+	version := g.Version(&protocol.OffsetFetchRequest{}, fetchLeaderEpochVersion, scenario.Latest)
+	g.checkFetchedOffsets(g.coordinator(), g.allOffsetsQuery(), version, g.sendOffsetFetch(g.coordinator(), version, g.allOffsetsQuery())[0])
 }
 
-func (s *stage) checkOffsets() {
+func (s *harness) checkOffsets() {
 	for _, g := range s.groups {
-		if !s.isUnsure {
+		if !s.isAmbiguous {
 			g.checkOwnOffsets()
 		}
 	}

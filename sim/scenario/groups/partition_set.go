@@ -10,36 +10,36 @@ import (
 	"barnabas/core/protocol"
 )
 
-// place is a partition of the topic with this id.
-type place struct {
+// topicPartition is a partition of the topic with this id.
+type topicPartition struct {
 	topic     protocol.UUID
 	partition int32
 }
 
-// places is a set of partitions. Where a member has them, each comes with the member epoch in which it got it.
-type places map[place]int32
+// partitionSet is a set of partitions. Where a member has them, each comes with the member epoch in which it got it.
+type partitionSet map[topicPartition]int32
 
-func (a places) has(p place) bool {
+func (a partitionSet) has(p topicPartition) bool {
 	_, is := a[p]
 	return is
 }
 
-func (a places) add(topic protocol.UUID, partitions []int32, epoch int32) {
+func (a partitionSet) add(topic protocol.UUID, partitions []int32, epoch int32) {
 	for _, partition := range partitions {
-		a[place{topic, partition}] = epoch
+		a[topicPartition{topic, partition}] = epoch
 	}
 }
 
 // addNamed is add for a topic that was named, and may be gone.
-func (a places) addNamed(t *topic, partitions []int32, epoch int32) {
+func (a partitionSet) addNamed(t *topic, partitions []int32, epoch int32) {
 	if t.exists() {
 		a.add(t.id, partitions, epoch)
 	}
 }
 
-// where returns the wanted partitions. The function is called in no certain order.
-func (a places) where(wanted func(place) bool) places {
-	b := places{}
+// filter returns the wanted partitions. The function is called in no certain order.
+func (a partitionSet) filter(wanted func(topicPartition) bool) partitionSet {
+	b := partitionSet{}
 	for p, epoch := range a {
 		if wanted(p) {
 			b[p] = epoch
@@ -48,34 +48,34 @@ func (a places) where(wanted func(place) bool) places {
 	return b
 }
 
-func (a places) without(b places) places {
-	return a.where(func(p place) bool { return !b.has(p) })
+func (a partitionSet) difference(b partitionSet) partitionSet {
+	return a.filter(func(p topicPartition) bool { return !b.has(p) })
 }
 
-func (a places) with(b places) places {
-	all := places{}
+func (a partitionSet) union(b partitionSet) partitionSet {
+	all := partitionSet{}
 	maps.Copy(all, b)
 	maps.Copy(all, a)
 	return all
 }
 
-// gotIn returns the same partitions with another member epoch.
-func (a places) gotIn(epoch int32) places {
-	b := places{}
+// withEpoch returns the same partitions with another member epoch.
+func (a partitionSet) withEpoch(epoch int32) partitionSet {
+	b := partitionSet{}
 	for p := range a {
 		b[p] = epoch
 	}
 	return b
 }
 
-func (a places) sorted() []place {
-	return slices.SortedFunc(maps.Keys(a), func(p, q place) int {
+func (a partitionSet) sorted() []topicPartition {
+	return slices.SortedFunc(maps.Keys(a), func(p, q topicPartition) int {
 		return cmp.Or(bytes.Compare(p.topic[:], q.topic[:]), cmp.Compare(p.partition, q.partition))
 	})
 }
 
 // rows returns the partitions by topic. The list is never nil.
-func (a places) rows() []protocol.ConsumerGroupHeartbeatRequestTopicPartitions {
+func (a partitionSet) rows() []protocol.ConsumerGroupHeartbeatRequestTopicPartitions {
 	rows := []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
 	for _, p := range a.sorted() {
 		if len(rows) == 0 || rows[len(rows)-1].TopicId != p.topic {
@@ -87,4 +87,4 @@ func (a places) rows() []protocol.ConsumerGroupHeartbeatRequestTopicPartitions {
 	return rows
 }
 
-func (a places) String() string { return fmt.Sprint(a.rows()) }
+func (a partitionSet) String() string { return fmt.Sprint(a.rows()) }

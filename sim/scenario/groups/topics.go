@@ -19,65 +19,65 @@ func (t *topic) exists() bool { return t.partitions > 0 }
 
 func (t *topic) has(partition int32) bool { return partition >= 0 && partition < t.partitions }
 
-// makeTopics makes all topics but one. Their names are parts of each other, so that a regular expression has to match whole names.
-func (s *stage) makeTopics() {
+// createTopics makes all topics but one. Their names are parts of each other, so that a regular expression has to match whole names.
+func (s *harness) createTopics() {
 	for i, name := range scenario.Shuffled(s, []string{"orders", "orders-eu", "old-orders", "pay"}) {
 		t := &topic{name: name, id: protocol.UUID{9, byte(i)}}
 		if s.topics = append(s.topics, t); i > 0 {
-			s.makeTopic(t, scenario.Pick[int32](s, 1, 3, 3, 4, 5))
+			s.createTopic(t, scenario.Pick[int32](s, 1, 3, 3, 4, 5))
 		}
 	}
 }
 
-func (s *stage) makeTopic(t *topic, partitions int32) {
+func (s *harness) createTopic(t *topic, partitions int32) {
 	s.Step("make %s with %d partitions", t.name, partitions)
 	t.id, t.partitions = s.MakeTopic(t.name, partitions), partitions
 }
 
 // deleteTopic deletes a topic. Its offsets go with it, and so do groups that consisted of them alone.
-func (s *stage) deleteTopic(t *topic) {
+func (s *harness) deleteTopic(t *topic) {
 	s.Step("delete %s", t.name)
 	s.DeleteTopic(t.name)
-	s.Sleep(arrival)
+	s.Sleep(decisionTime)
 	t.partitions = 0
 	for _, g := range s.groups {
-		maps.DeleteFunc(g.offsets, func(n named, _ committed) bool { return n.topic == t.name })
-		g.forgetIfUnused()
+		maps.DeleteFunc(g.offsets, func(n namedPartition, _ committedOffset) bool { return n.topic == t.name })
+		g.resetIfUnused()
 	}
 }
 
-func (s *stage) topic(name string) *topic {
+func (s *harness) topic(name string) *topic {
 	return s.topics[slices.IndexFunc(s.topics, func(t *topic) bool { return t.name == name })]
 }
 
-func (s *stage) topicWith(id protocol.UUID) *topic {
+func (s *harness) topicByID(id protocol.UUID) *topic {
 	if at := slices.IndexFunc(s.topics, func(t *topic) bool { return t.id == id }); at >= 0 {
 		return s.topics[at]
 	}
 	return nil
 }
 
-// nameIn returns the name of the topic in a row of an answer, which has the name or the id.
-func (s *stage) nameIn(name string, id protocol.UUID) string {
-	if t := s.topicWith(id); t != nil {
+// resolveTopicName returns the name of the topic in a row of an answer, which has the name or the id.
+func (s *harness) resolveTopicName(name string, id protocol.UUID) string {
+	if t := s.topicByID(id); t != nil {
 		return t.name
 	}
 	return name
 }
 
-func (s *stage) allPlaces() (all []place) {
+func (s *harness) allPartitions() (all []topicPartition) {
 	for _, t := range s.topics {
 		for partition := range t.partitions {
-			all = append(all, place{t.id, partition})
+			all = append(all, topicPartition{t.id, partition})
 		}
 	}
 	return all
 }
 
-// drawNames draws what a member subscribes to. Often that is what other members have drawn, too.
-func (s *stage) drawNames() (names []string) {
-	if s.usual != nil && !s.OneIn(12) {
-		return s.usual
+// randomTopicNames draws what a member subscribes to. Often that is what other members have drawn, too.
+func (s *harness) randomTopicNames() (names []string) {
+	if s.commonTopics != nil && !s.OneIn(12) {
+		return s.commonTopics
 	}
 	for _, t := range scenario.Pick(s, s.topics[1:2], s.topics[1:3], scenario.Some(s, s.topics)) {
 		names = append(names, t.name)
@@ -88,14 +88,14 @@ func (s *stage) drawNames() (names []string) {
 // changeTopic makes, grows, deletes or replaces a topic. A group of the new protocol must notice that with its next heartbeat, also after a change
 // of coordinator.
 func (g *group) changeTopic() {
-	if g.isUnsure || slices.ContainsFunc(g.groups, func(o *group) bool {
-		return o.consumer != nil && len(o.members) > 0 && o.first((*member).isActive) == nil
+	if g.isAmbiguous || slices.ContainsFunc(g.groups, func(o *group) bool {
+		return o.consumer != nil && len(o.members) > 0 && o.findMember((*member).isActive) == nil
 	}) {
 		return
 	}
 	switch t := scenario.Pick(g, g.topics...); {
 	case !t.exists():
-		g.makeTopic(t, int32(g.Between(1, 4)))
+		g.createTopic(t, int32(g.Between(1, 4)))
 	case g.OneIn(2):
 		t.partitions += int32(g.Between(1, 2))
 		g.Step("grow %s to %d partitions", t.name, t.partitions)
@@ -103,17 +103,17 @@ func (g *group) changeTopic() {
 	default:
 		partitions := t.partitions
 		if g.deleteTopic(t); g.OneIn(2) {
-			g.makeTopic(t, partitions)
+			g.createTopic(t, partitions)
 		}
 	}
 	if g.OneIn(6) {
 		g.reload()
 	}
 	for _, o := range g.groups {
-		if m := o.first((*member).isActive); m != nil {
-			o.heartbeat(m.client, o.heartbeatOf(m.who, m.epoch))
+		if m := o.findMember((*member).isActive); m != nil {
+			o.heartbeat(m.client, o.newHeartbeat(m.memberIdentity, m.epoch))
 		}
 	}
-	g.pass(0, g.groups...)
+	g.advanceTo(0, g.groups...)
 	g.checkOffsets()
 }

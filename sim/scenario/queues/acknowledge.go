@@ -7,19 +7,19 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// drawAcks draws what a member says of some of its partitions. At times a part of that is wrong.
-func (w *walk) drawAcks(s *session) (all []acks) {
-	for _, q := range scenario.Shuffled(w, s.queues()) {
-		a, held := acks{queue: q}, q.held(s)
-		switch code := w.refusalOf(s, q); {
+// randomAcks draws what a member says of some of its partitions. At times a part of that is wrong.
+func (w *harness) randomAcks(s *session) (all []partitionAcks) {
+	for _, q := range scenario.Shuffled(w, s.sharePartitions()) {
+		a, held := partitionAcks{partition: q}, q.acquiredBy(s)
+		switch code := w.partitionError(s, q); {
 		case code != protocol.ErrNone:
 			a = acksOf(q, 0, 0, accept)
-			a.refusal = []protocol.Error{code}
-		case len(held) == 0 && slices.Contains(s.forgot, q):
+			a.wantErrors = []protocol.Error{code}
+		case len(held) == 0 && slices.Contains(s.forgotten, q):
 		case w.OneIn(5):
-			a = w.drawWrongAcks(q, held)
+			a = w.randomInvalidAcks(q, held)
 		case len(held) > 0:
-			a = w.drawRightAcks(q, held)
+			a = w.randomValidAcks(q, held)
 		}
 		if len(a.batches) > 0 && (len(all) == 0 || w.OneIn(2)) {
 			all = append(all, a)
@@ -28,8 +28,8 @@ func (w *walk) drawAcks(s *session) (all []acks) {
 	return all
 }
 
-// drawRightAcks says something of some of the held records. It may repeat what lies below the start.
-func (w *walk) drawRightAcks(q *queue, held []int64) acks {
+// randomValidAcks says something of some of the held records. It may repeat what lies below the start.
+func (w *harness) randomValidAcks(q *sharePartition, held []int64) partitionAcks {
 	from := w.Below(len(held)) * w.Below(2)
 	chosen := held[from:]
 	if w.OneIn(2) {
@@ -38,20 +38,20 @@ func (w *walk) drawRightAcks(q *queue, held []int64) acks {
 	if w.OneIn(3) {
 		chosen = slices.Sorted(slices.Values(scenario.Some(w, chosen)))
 	}
-	a := acks{queue: q}
-	if start := int64(slices.IndexFunc(q.records, func(r record) bool { return !r.isDone })); start > 0 && !q.isUnwritten && w.OneIn(6) {
+	a := partitionAcks{partition: q}
+	if start := int64(slices.IndexFunc(q.records, func(r recordState) bool { return !r.isDone })); start > 0 && !q.isDirty && w.OneIn(6) {
 		chosen = append([]int64{start - 1}, chosen...)
 	}
-	kind, keeps := scenario.Pick(w, w.kinds...), scenario.Pick(w, 2, 4, 1000)
+	kind, keeps := scenario.Pick(w, w.ackTypes...), scenario.Pick(w, 2, 4, 1000)
 	for _, offset := range chosen {
 		if w.OneIn(keeps) {
-			kind = scenario.Pick(w, w.kinds...)
+			kind = scenario.Pick(w, w.ackTypes...)
 		}
 		if kind == renew && (offset < q.start || q.at(offset).isDone) {
 			kind = accept
 		}
-		if kind == renew && !q.group.renews {
-			a.refusal = []protocol.Error{protocol.ErrInvalidRecordState}
+		if kind == renew && !q.group.renewEnabled {
+			a.wantErrors = []protocol.Error{protocol.ErrInvalidRecordState}
 		}
 		w.addAck(&a, offset, kind)
 	}
@@ -59,7 +59,7 @@ func (w *walk) drawRightAcks(q *queue, held []int64) acks {
 }
 
 // addAck adds what is said of the next offset, mostly to the last batch if it fits there.
-func (w *walk) addAck(a *acks, offset int64, kind int8) {
+func (w *harness) addAck(a *partitionAcks, offset int64, kind int8) {
 	n := len(a.batches)
 	if n == 0 || a.batches[n-1].LastOffset+1 != offset || w.OneIn(10) {
 		a.batches = append(a.batches, ackBatch{FirstOffset: offset, LastOffset: offset, AcknowledgeTypes: []int8{kind}})
@@ -75,11 +75,11 @@ func (w *walk) addAck(a *acks, offset int64, kind int8) {
 	b.LastOffset = offset
 }
 
-// drawWrongAcks accepts the held records and one that is not the member's, or says something that makes no sense. Nothing of it may count.
-func (w *walk) drawWrongAcks(q *queue, held []int64) acks {
-	a, open := acks{queue: q, refusal: []protocol.Error{protocol.ErrInvalidRecordState}}, q.open()
+// randomInvalidAcks accepts the held records and one that is not the member's, or says something that makes no sense. Nothing of it may count.
+func (w *harness) randomInvalidAcks(q *sharePartition, held []int64) partitionAcks {
+	a, open := partitionAcks{partition: q, wantErrors: []protocol.Error{protocol.ErrInvalidRecordState}}, q.unfinished()
 	if len(held) > 0 && w.OneIn(2) {
-		return w.drawSenselessAcks(q, held[len(held)-1])
+		return w.randomMalformedAcks(q, held[len(held)-1])
 	}
 	var others []int64
 	for offset := range q.end() {
@@ -92,7 +92,7 @@ func (w *walk) drawWrongAcks(q *queue, held []int64) acks {
 	}
 	other := others[w.Below(min(len(others), 8))]
 	if len(held) == 0 || other > held[len(held)-1] { // it may lie beyond all that this leader has given out
-		a.refusal = append(a.refusal, protocol.ErrInvalidRequest)
+		a.wantErrors = append(a.wantErrors, protocol.ErrInvalidRequest)
 	}
 	for _, offset := range slices.Sorted(slices.Values(append(held, other))) {
 		w.addAck(&a, offset, accept)
@@ -100,9 +100,9 @@ func (w *walk) drawWrongAcks(q *queue, held []int64) acks {
 	return a
 }
 
-func (w *walk) drawSenselessAcks(q *queue, offset int64) acks {
+func (w *harness) randomMalformedAcks(q *sharePartition, offset int64) partitionAcks {
 	a := acksOf(q, offset, offset, accept)
-	a.refusal = []protocol.Error{protocol.ErrInvalidRequest}
+	a.wantErrors = []protocol.Error{protocol.ErrInvalidRequest}
 	switch b := &a.batches[0]; w.Below(5) {
 	case 0:
 		a.batches = append(a.batches, *b)
@@ -114,48 +114,48 @@ func (w *walk) drawSenselessAcks(q *queue, offset int64) acks {
 		b.AcknowledgeTypes = []int8{scenario.Pick(w, gap-1, renew+1)}
 	case 4:
 		if b.LastOffset = q.end(); offset < q.start { // its records were deleted, so none may be in flight
-			a.refusal = append(a.refusal, protocol.ErrInvalidRecordState)
+			a.wantErrors = append(a.wantErrors, protocol.ErrInvalidRecordState)
 		}
 	}
 	return a
 }
 
-// acknowledge sends a ShareAcknowledge, compares the answer with the model, and has the model follow. Requires: keepClear was called.
-func (w *walk) acknowledge(s *session, all []acks, closes bool) {
+// acknowledge sends a ShareAcknowledge, compares the answer with the model, and has the model follow. Requires: avoidDeadlines was called.
+func (w *harness) acknowledge(s *session, all []partitionAcks, closes bool) {
 	request := s.acknowledgeRequest(s.nextEpoch(), all...)
 	if closes {
-		request.ShareSessionEpoch = lastEpoch
+		request.ShareSessionEpoch = finalEpoch
 	}
 	w.Step("%v says in epoch %d: %v", s, request.ShareSessionEpoch, all)
 	sent := w.send(s, request, request.IsRenewAck)
-	answer, when := scenario.Answer[*protocol.ShareAcknowledgeResponse](sent), window{sent.At, sent.Ended}
-	scenario.Same(w.Run, "the error of acknowledgements", answer.ErrorCode, protocol.ErrNone)
+	response, when := scenario.Answer[*protocol.ShareAcknowledgeResponse](sent), window{sent.At, sent.Ended}
+	scenario.Same(w.Run, "the error of acknowledgements", response.ErrorCode, protocol.ErrNone)
 	if request.IsRenewAck {
-		scenario.Same(w.Run, "the time of a lock", int64(answer.AcquisitionLockTimeoutMs), s.group.lock.Milliseconds())
+		scenario.Same(w.Run, "the time of a lock", int64(response.AcquisitionLockTimeoutMs), s.group.lockDuration.Milliseconds())
 	}
-	if w.losesTrack(s.queues()) {
+	if w.checkAmbiguous(s.sharePartitions()) {
 		return
 	}
 	for _, a := range all {
-		row := w.acknowledgedRow(answer, a.queue)
-		if w.judgeAcks(s, a, row.ErrorCode, when); w.refusalOf(s, a.queue) != protocol.ErrNone {
+		row := w.acknowledgedRow(response, a.partition)
+		if w.checkAcks(s, a, row.ErrorCode, when); w.partitionError(s, a.partition) != protocol.ErrNone {
 			var nodes []protocol.ShareFetchNodeEndpoint
-			for _, n := range answer.NodeEndpoints {
+			for _, n := range response.NodeEndpoints {
 				nodes = append(nodes, protocol.ShareFetchNodeEndpoint(n))
 			}
-			w.judgeLeader(a.queue, protocol.ShareFetchLeaderIdAndEpoch(row.CurrentLeader), nodes)
+			w.checkLeaderHint(a.partition, protocol.ShareFetchLeaderIdAndEpoch(row.CurrentLeader), nodes)
 		}
 	}
-	for _, q := range s.forgot {
-		q.unwatch(when)
+	for _, q := range s.forgotten {
+		q.onPartitionDropped(when)
 	}
 	if closes {
-		w.forget(s, when)
+		w.removeSession(s, when)
 	}
 }
 
-func (w *walk) acknowledgedRow(answer *protocol.ShareAcknowledgeResponse, q *queue) *protocol.ShareAcknowledgePartitionData {
-	for _, t := range answer.Responses {
+func (w *harness) acknowledgedRow(response *protocol.ShareAcknowledgeResponse, q *sharePartition) *protocol.ShareAcknowledgePartitionData {
+	for _, t := range response.Responses {
 		for i := range t.Partitions {
 			if t.TopicId == q.id && t.Partitions[i].PartitionIndex == q.index {
 				return &t.Partitions[i]
@@ -166,33 +166,33 @@ func (w *walk) acknowledgedRow(answer *protocol.ShareAcknowledgeResponse, q *que
 	return nil
 }
 
-// judgeAcks compares the code of one partition with the model, and has the model do what counts.
-func (w *walk) judgeAcks(s *session, a acks, code protocol.Error, when window) {
-	if a.refusal != nil {
-		if !slices.Contains(a.refusal, code) {
-			w.Wrong("%v is answered with %v, and right is %v", a, code, a.refusal)
+// checkAcks compares the code of one partition with the model, and has the model do what counts.
+func (w *harness) checkAcks(s *session, a partitionAcks, code protocol.Error, when window) {
+	if a.wantErrors != nil {
+		if !slices.Contains(a.wantErrors, code) {
+			w.Wrong("%v is answered with %v, and right is %v", a, code, a.wantErrors)
 		}
 		return
 	}
 	scenario.Same(w.Run, "the answer to "+a.String(), code, protocol.ErrNone)
 	for _, b := range a.batches {
 		for offset := b.FirstOffset; offset <= b.LastOffset; offset++ {
-			if a.queue.at(offset).holder == s {
-				a.queue.acknowledge(offset, b.AcknowledgeTypes[min(int(offset-b.FirstOffset), len(b.AcknowledgeTypes)-1)], when)
+			if a.partition.at(offset).holder == s {
+				a.partition.acknowledge(offset, b.AcknowledgeTypes[min(int(offset-b.FirstOffset), len(b.AcknowledgeTypes)-1)], when)
 			}
 		}
 	}
 }
 
-func (q *queue) acknowledge(offset int64, kind int8, when window) {
+func (q *sharePartition) acknowledge(offset int64, kind int8, when window) {
 	switch kind {
 	case accept, gap:
-		*q.at(offset) = record{isDone: true}
+		*q.at(offset) = recordState{isDone: true}
 	case release:
-		q.giveBack(offset, released, when)
+		q.release(offset, released, when)
 	case reject:
-		q.giveUp(offset, rejected)
+		q.archive(offset, rejected)
 	case renew:
-		q.at(offset).due = when.after(q.group.lock)
+		q.at(offset).deadline = when.after(q.group.lockDuration)
 	}
 }

@@ -10,66 +10,66 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// place names a partition as an assignment does.
-type place struct {
+// topicPartition names a partition as an assignment does.
+type topicPartition struct {
 	Topic     protocol.UUID
 	Partition int32
 }
 
-func sortedPlaces(all []place) []place {
-	slices.SortFunc(all, func(a, b place) int {
+func sortedPartitions(all []topicPartition) []topicPartition {
+	slices.SortFunc(all, func(a, b topicPartition) int {
 		return cmp.Or(bytes.Compare(a.Topic[:], b.Topic[:]), cmp.Compare(a.Partition, b.Partition))
 	})
 	return all
 }
 
-func appendPlaces(all []place, topic protocol.UUID, partitions []int32) []place {
+func appendPartitions(all []topicPartition, topic protocol.UUID, partitions []int32) []topicPartition {
 	for _, index := range partitions {
-		all = append(all, place{topic, index})
+		all = append(all, topicPartition{topic, index})
 	}
 	return all
 }
 
-func placesIn(a *protocol.ShareGroupHeartbeatAssignment) (all []place) {
+func assignedPartitions(a *protocol.ShareGroupHeartbeatAssignment) (all []topicPartition) {
 	for i := 0; a != nil && i < len(a.TopicPartitions); i++ {
-		all = appendPlaces(all, a.TopicPartitions[i].TopicId, a.TopicPartitions[i].Partitions)
+		all = appendPartitions(all, a.TopicPartitions[i].TopicId, a.TopicPartitions[i].Partitions)
 	}
-	return sortedPlaces(all)
+	return sortedPartitions(all)
 }
 
-func describedPlaces(a protocol.ShareGroupDescribeAssignment) (all []place) {
+func describedPartitions(a protocol.ShareGroupDescribeAssignment) (all []topicPartition) {
 	for _, t := range a.TopicPartitions {
-		all = appendPlaces(all, t.TopicId, t.Partitions)
+		all = appendPartitions(all, t.TopicId, t.Partitions)
 	}
-	return sortedPlaces(all)
+	return sortedPartitions(all)
 }
 
-// placesOf returns the partitions that these topics have now.
-func (c *crew) placesOf(topics []string) (all []place) {
+// partitionsOf returns the partitions that these topics have now.
+func (c *membershipModel) partitionsOf(topics []string) (all []topicPartition) {
 	for _, name := range topics {
 		if t := c.Image().Topics.At(name); t != nil {
-			all = appendPlaces(all, t.ID, t.Partitions.Keys())
+			all = appendPartitions(all, t.ID, t.Partitions.Keys())
 		}
 	}
 	return all
 }
 
 // existing leaves out the partitions of deleted topics.
-func (c *crew) existing(all []place) []place {
-	return slices.DeleteFunc(slices.Clone(all), func(p place) bool { return c.Image().Topic(p.Topic) == nil })
+func (c *membershipModel) existing(all []topicPartition) []topicPartition {
+	return slices.DeleteFunc(slices.Clone(all), func(p topicPartition) bool { return c.Image().Topic(p.Topic) == nil })
 }
 
 // converge has members send heartbeats until all are in one epoch, and each partition that one of them reads is assigned.
-func (c *crew) converge() {
+func (c *membershipModel) converge() {
 	c.Step("all members send heartbeats")
 	c.Within(scenario.Patience/2, func() string {
-		c.tend(nil, 0)
+		c.heartbeatAll(nil, 0)
 		for _, m := range c.members {
 			if m.epoch != c.members[0].epoch {
 				return "the members are in different epochs"
 			}
-			for _, p := range c.placesOf(m.topics) {
-				if c.crowdAt(p) == 0 {
+			for _, p := range c.partitionsOf(m.topics) {
+				if c.membersOn(p) == 0 {
 					return fmt.Sprintf("nobody is assigned %v", p)
 				}
 			}
@@ -77,12 +77,12 @@ func (c *crew) converge() {
 		return ""
 	})
 	for _, m := range c.members {
-		c.judgeShare(m)
+		c.checkBalance(m)
 	}
 }
 
-// crowdAt returns how many members are assigned a partition.
-func (c *crew) crowdAt(p place) (n int) {
+// membersOn returns how many members are assigned a partition.
+func (c *membershipModel) membersOn(p topicPartition) (n int) {
 	for _, m := range c.members {
 		if slices.Contains(m.assigned, p) {
 			n++
@@ -91,37 +91,37 @@ func (c *crew) crowdAt(p place) (n int) {
 	return n
 }
 
-// judgeShare requires that a member does not idle. Nobody has two partitions more than it, if it could take one of them. Where all read the same,
+// checkBalance requires that a member does not idle. Nobody has two partitions more than it, if it could take one of them. Where all read the same,
 // no partition has two members more than another one.
-func (c *crew) judgeShare(m *member) {
-	readable := c.placesOf(m.topics)
+func (c *membershipModel) checkBalance(m *member) {
+	readable := c.partitionsOf(m.topics)
 	if len(m.assigned) == 0 && len(readable) > 0 {
 		c.Wrong("%s reads %v, and is assigned nothing", m.id, m.topics)
 	}
 	for _, other := range c.members {
-		if len(other.assigned) > len(m.assigned)+1 && slices.ContainsFunc(other.assigned, func(p place) bool { return slices.Contains(readable, p) }) {
+		if len(other.assigned) > len(m.assigned)+1 && slices.ContainsFunc(other.assigned, func(p topicPartition) bool { return slices.Contains(readable, p) }) {
 			c.Wrong("%s has %v, and %s only %v", other.id, other.assigned, m.id, m.assigned)
 		}
 	}
 	for _, own := range m.assigned {
-		if c.allReadTheSame() && slices.ContainsFunc(readable, func(p place) bool { return c.crowdAt(own) > c.crowdAt(p)+1 }) {
-			c.Wrong("%v has %d members, two more than another partition", own, c.crowdAt(own))
+		if c.isHomogeneous() && slices.ContainsFunc(readable, func(p topicPartition) bool { return c.membersOn(own) > c.membersOn(p)+1 }) {
+			c.Wrong("%v has %d members, two more than another partition", own, c.membersOn(own))
 		}
 	}
 }
 
-func (c *crew) allReadTheSame() bool {
+func (c *membershipModel) isHomogeneous() bool {
 	return !slices.ContainsFunc(c.members, func(m *member) bool { return !slices.Equal(m.topics, c.members[0].topics) })
 }
 
-// judgeStickiness has one more member join a group that has partitions enough. The others give it some. To even out the topics, each may get one other.
-func (c *crew) judgeStickiness() {
+// checkStickiness has one more member join a group that has partitions enough. The others give it some. To even out the topics, each may get one other.
+func (c *membershipModel) checkStickiness() {
 	c.converge()
 	topics := c.members[0].topics
-	if !c.allReadTheSame() || len(c.placesOf(topics)) <= len(c.members) {
+	if !c.isHomogeneous() || len(c.partitionsOf(topics)) <= len(c.members) {
 		return
 	}
-	var before [][]place
+	var before [][]topicPartition
 	for _, m := range c.members {
 		before = append(before, m.assigned)
 	}
@@ -129,7 +129,7 @@ func (c *crew) judgeStickiness() {
 	c.converge()
 	for i, had := range before {
 		m := c.members[i]
-		if gained := slices.DeleteFunc(slices.Clone(m.assigned), func(p place) bool { return slices.Contains(had, p) }); len(gained) > 1 {
+		if gained := slices.DeleteFunc(slices.Clone(m.assigned), func(p topicPartition) bool { return slices.Contains(had, p) }); len(gained) > 1 {
 			c.Wrong("a member joins, and %s goes from %v to %v", m.id, had, m.assigned)
 		}
 	}

@@ -9,19 +9,19 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// compacted has compaction take records away before and after they were given out. The group gets each of the others once, and comes to the end.
-func compacted(l *line) {
-	s := l.session("reader")
+// compactedLog has compaction take records away before and after they were given out. The group gets each of the others once, and comes to the end.
+func compactedLog(l *fixture) {
+	s := l.newSession("reader")
 	l.Set(scenario.TopicSettings, l.topic, "internal.segment.bytes", "1")
 	for range l.Between(4, 8) {
-		b := l.extend(l.Run, l.Between(1, 3), 0, ordinary)
+		b := l.newBatch(l.Run, l.Between(1, 3), 0, dataEntry)
 		for i := range b.Records {
 			b.Records[i].Key = fmt.Append(nil, l.Below(4))
 		}
 		l.Write(l.topic, l.index, b)
 	}
-	tried := int64(len(l.got(l.poll(s, l.Between(1, 8), patientWait))))
-	l.say(s, 0, tried-1, release)
+	tried := int64(len(l.deliveries(l.poll(s, l.Between(1, 8), longWait))))
+	l.acknowledgeRange(s, 0, tried-1, release)
 	l.Step("the log is compacted")
 	l.Set(scenario.TopicSettings, l.topic, "min.cleanable.dirty.ratio", "0")
 	l.Set(scenario.TopicSettings, l.topic, "cleanup.policy", "compact")
@@ -40,13 +40,13 @@ func compacted(l *line) {
 }
 
 // acceptNext fetches, accepts the records that come, and says of the other acquired offsets that they are gaps. It returns the records.
-func (l *line) acceptNext(s *session) (records []delivery) {
-	answer := scenario.Answer[*protocol.ShareFetchResponse](l.poll(s, l.Between(1, 4), margin))
-	l.Expect(answer)
-	row := rowOf(answer, l.queue)
+func (l *fixture) acceptNext(s *session) (records []delivery) {
+	response := scenario.Answer[*protocol.ShareFetchResponse](l.poll(s, l.Between(1, 4), responseTime))
+	l.Expect(response)
+	row := rowOf(response, l.sharePartition)
 	batches, err := scenario.ParseBatches(row.Records.Bytes)
 	if err != nil {
-		l.Wrong("%v: %v", l.queue, err)
+		l.Wrong("%v: %v", l.sharePartition, err)
 	}
 	for _, d := range deliveriesIn(row) {
 		kind := gap
@@ -55,7 +55,7 @@ func (l *line) acceptNext(s *session) (records []delivery) {
 		}) {
 			kind, records = accept, append(records, d)
 		}
-		l.say(s, d.Offset, d.Offset, kind)
+		l.acknowledgeRange(s, d.Offset, d.Offset, kind)
 	}
 	return records
 }

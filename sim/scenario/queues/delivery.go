@@ -8,87 +8,87 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// plain has few tries and short locks, which change while members have records.
-func plain(r *scenario.Run) {
-	w := newWalk(r, scenario.Pick(r, []int{1}, []int{1}, []int{2}, []int{2, 1})...)
+// basicDelivery has few tries and short locks, which change while members have records.
+func basicDelivery(r *scenario.Run) {
+	w := newHarness(r, scenario.Pick(r, []int{1}, []int{1}, []int{2}, []int{2, 1})...)
 	for _, g := range w.groups {
-		g.setLock(r, drawSpan(r, 1000, 2500))
-		g.setTries(r, r.Between(2, 7))
+		g.setLockDuration(r, randomDuration(r, 1000, 2500))
+		g.setDeliveryLimit(r, r.Between(2, 7))
 	}
 	if r.OneIn(2) {
-		w.kinds = append(w.kinds, release, release, release, release, release, renew)
+		w.ackTypes = append(w.ackTypes, release, release, release, release, release, renew)
 	}
-	w.play(r.Between(80, 140), step{3, w.wait}, step{1, w.changeSetting})
+	w.randomWalk(r.Between(80, 140), action{3, w.wait}, action{1, w.changeConfig})
 }
 
-func (w *walk) changeSetting() {
+func (w *harness) changeConfig() {
 	switch g := scenario.Pick(w, w.groups...); w.Below(3) {
 	case 0:
-		g.setLock(w.Run, drawSpan(w.Run, 1000, 2500))
+		g.setLockDuration(w.Run, randomDuration(w.Run, 1000, 2500))
 	case 1:
-		g.setTries(w.Run, w.Between(2, int(g.triesMax)))
-		w.losesTrack(w.queues)
+		g.setDeliveryLimit(w.Run, w.Between(2, int(g.deliveryLimit)))
+		w.checkAmbiguous(w.sharePartitions)
 	case 2:
-		g.renews = !g.renews
-		g.set(w.Run, "share.renew.acknowledge.enable", map[bool]string{false: "false"}[g.renews])
+		g.renewEnabled = !g.renewEnabled
+		g.setConfig(w.Run, "share.renew.acknowledge.enable", map[bool]string{false: "false"}[g.renewEnabled])
 	}
 }
 
 // limits has more records than a group may work on, and offsets that nobody may get.
 func limits(r *scenario.Run) {
-	w := newWalk(r, scenario.Pick(r, 1, 1, 2))
-	w.batchMost = scenario.Pick(r, 4, 60, 60)
+	w := newHarness(r, scenario.Pick(r, 1, 1, 2))
+	w.maxBatchRecords = scenario.Pick(r, 4, 60, 60)
 	for _, g := range w.groups {
-		g.setLock(r, drawSpan(r, 2000, 4000))
-		g.setLocks(r, r.Between(100, 110))
+		g.setLockDuration(r, randomDuration(r, 2000, 4000))
+		g.setMaxRecordLocks(r, r.Between(100, 110))
 		if g.readsCommitted = !r.OneIn(3); g.readsCommitted {
-			g.set(r, "share.isolation.level", "read_committed")
+			g.setConfig(r, "share.isolation.level", "read_committed")
 		}
 	}
-	w.play(r.Between(60, 100), step{1, w.wait}, step{2, w.deleteRecords}, step{6, w.transact})
+	w.randomWalk(r.Between(60, 100), action{1, w.wait}, action{2, w.deleteRecords}, action{6, w.transact})
 }
 
-func (w *walk) transact() {
-	if p := scenario.Pick(w, w.partitions...); p.stableEnd() < p.end() && !w.OneIn(3) {
-		p.decide(w.Run, w.OneIn(2))
+func (w *harness) transact() {
+	if p := scenario.Pick(w, w.partitions...); p.lastStableOffset() < p.end() && !w.OneIn(3) {
+		p.endTransaction(w.Run, w.OneIn(2))
 	} else {
-		p.writeUndecided(w.Run, w.Between(1, 4))
+		p.writeTransactional(w.Run, w.Between(1, 4))
 	}
 }
 
 // deleteRecords moves the start of a log, mostly to where a group is working.
-func (w *walk) deleteRecords() {
-	w.settle()
-	q := scenario.Pick(w, w.queues...)
+func (w *harness) deleteRecords() {
+	w.awaitAllPersisted()
+	q := scenario.Pick(w, w.sharePartitions...)
 	at := q.start + int64(w.Below(3))
-	if open := q.open(); len(open) > 0 && q.standing == placed {
+	if open := q.unfinished(); len(open) > 0 && q.startState == startResolved {
 		at = open[w.Below(min(len(open), 12))]
 	}
-	q.deleteBefore(w.Run, min(at, q.stableEnd()))
-	w.losesTrack(w.queues)
+	q.deleteBefore(w.Run, min(at, q.lastStableOffset()))
+	w.checkAmbiguous(w.sharePartitions)
 }
 
-func withRetries(d *scenario.Draws) scenario.Setup {
-	s := cluster(d).With("num.partitions", scenario.Pick(d, "1", "2"))
+func retriesSetup(d *scenario.Draws) scenario.Setup {
+	s := baseSetup(d).With("num.partitions", scenario.Pick(d, "1", "2"))
 	if !d.OneIn(3) {
 		retry := time.Duration(d.Between(300, 500)) * time.Millisecond
 		s = s.With("share.retry.backoff.ms", millis(retry), "share.retry.backoff.max.ms", millis(retry*scenario.Pick[time.Duration](d, 0, 3, 3, 9)))
 	}
-	return s.With(letterSetting, letterPrefix)
+	return s.With(deadLetterConfig, deadLetterPrefix)
 }
 
 // retries has members fail often. At the end the dead letters are compared with the model.
 func retries(r *scenario.Run) {
-	w := newWalk(r, r.Between(1, 3))
-	w.batchMost, w.kinds = 4, []int8{release, release, release, release, release, reject, accept, gap}
+	w := newHarness(r, r.Between(1, 3))
+	w.maxBatchRecords, w.ackTypes = 4, []int8{release, release, release, release, release, reject, accept, gap}
 	for _, g := range w.groups {
-		g.setLock(r, drawSpan(r, 1000, 2000))
-		g.setTries(r, r.Between(2, 5))
+		g.setLockDuration(r, randomDuration(r, 1000, 2000))
+		g.setDeliveryLimit(r, r.Between(2, 5))
 	}
-	w.play(r.Between(80, 130), step{6, w.wait}, step{r.Below(2), w.deleteRecords})
-	for _, q := range w.queues {
-		if !w.isLost {
-			scenario.Same(r, "the dead letters of "+q.String(), readLetters(r, q), sortedLetters(q.letters))
+	w.randomWalk(r.Between(80, 130), action{6, w.wait}, action{r.Below(2), w.deleteRecords})
+	for _, q := range w.sharePartitions {
+		if !w.isAmbiguous {
+			scenario.Same(r, "the dead letters of "+q.String(), readDeadLetters(r, q), sortedDeadLetters(q.deadLetters))
 		}
 	}
 }

@@ -9,90 +9,92 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// fetching is what a member wants of one ShareFetch.
-type fetching struct {
-	adds, forgets []*queue
-	acks          []acks
+// fetchSpec is what a member wants of one ShareFetch.
+type fetchSpec struct {
+	adds, forgets []*sharePartition
+	acks          []partitionAcks
 	closes        bool
-	most          int32 // records
+	maxRecords    int32 // records
 }
 
-// patientWait is the wait of a fetch that must be answered long before.
-const patientWait = 8 * time.Second
+// longWait is the wait of a fetch that must be answered long before.
+const longWait = 8 * time.Second
 
-// fetch sends a ShareFetch, compares the answer with the model, and has the model follow. Requires: keepClear was called.
-func (w *walk) fetch(s *session, f fetching) {
+// fetch sends a ShareFetch, compares the answer with the model, and has the model follow. Requires: avoidDeadlines was called.
+func (w *harness) fetch(s *session, f fetchSpec) {
 	request := w.fetchRequest(s, f)
-	w.Step("%v fetches %d records in epoch %d for %d ms: adds %v, forgets %v, says %v", s, f.most, request.ShareSessionEpoch, request.MaxWaitMs,
+	w.Step("%v fetches %d records in epoch %d for %d ms: adds %v, forgets %v, says %v", s, f.maxRecords, request.ShareSessionEpoch, request.MaxWaitMs,
 		f.adds, f.forgets, f.acks)
 	sent := w.send(s, request, request.IsRenewAck)
-	answer, when := scenario.Answer[*protocol.ShareFetchResponse](sent), window{sent.At, sent.Ended}
-	scenario.Same(w.Run, "the error of a fetch", answer.ErrorCode, protocol.ErrNone)
-	scenario.Same(w.Run, "the time of a lock", int64(answer.AcquisitionLockTimeoutMs), s.group.lock.Milliseconds())
-	if sent.Ended.Sub(sent.At) >= patientWait {
+	response, when := scenario.Answer[*protocol.ShareFetchResponse](sent), window{sent.At, sent.Ended}
+	scenario.Same(w.Run, "the error of a fetch", response.ErrorCode, protocol.ErrNone)
+	scenario.Same(w.Run, "the time of a lock", int64(response.AcquisitionLockTimeoutMs), s.group.lockDuration.Milliseconds())
+	if sent.Ended.Sub(sent.At) >= longWait {
 		w.Missing("a fetch has waited until its end, though there was something to answer")
 	}
-	if w.losesTrack(s.queues()) {
+	if w.checkAmbiguous(s.sharePartitions()) {
 		return
 	}
 	for _, a := range f.acks {
-		w.judgeAcks(s, a, w.namedRow(answer, a.queue).AcknowledgeErrorCode, when)
+		w.checkAcks(s, a, w.requireRow(response, a.partition).AcknowledgeErrorCode, when)
 	}
-	for _, q := range s.forgot {
-		q.unwatch(when)
+	for _, q := range s.forgotten {
+		q.onPartitionDropped(when)
 	}
 	if f.closes {
-		w.forget(s, when)
+		w.removeSession(s, when)
 	}
-	if !w.losesTrack(s.wants) {
-		w.judgeFetched(s, request, answer, when)
+	if !w.checkAmbiguous(s.fetched) {
+		w.checkFetchResponse(s, request, response, when)
 	}
 }
 
 // fetchRequest draws the options of a fetch, and notes what the session wants from now on.
-func (w *walk) fetchRequest(s *session, f fetching) *protocol.ShareFetchRequest {
+func (w *harness) fetchRequest(s *session, f fetchSpec) *protocol.ShareFetchRequest {
 	epoch := s.nextEpoch()
 	if f.closes {
-		epoch = lastEpoch
+		epoch = finalEpoch
 	}
 	request := s.fetchRequest(epoch, f.adds, f.acks)
 	for _, a := range f.acks {
-		f.adds = append(slices.Clip(f.adds), a.queue)
+		f.adds = append(slices.Clip(f.adds), a.partition)
 	}
 	for _, q := range f.adds {
-		if !slices.Contains(s.wants, q) {
-			s.wants = append(s.wants, q)
+		if !slices.Contains(s.fetched, q) {
+			s.fetched = append(s.fetched, q)
 		}
 	}
 	for _, q := range f.forgets {
 		request.ForgottenTopicsData = append(request.ForgottenTopicsData, protocol.ShareFetchForgottenTopic{TopicId: q.id, Partitions: []int32{q.index}})
 	}
-	s.wants = slices.DeleteFunc(s.wants, func(q *queue) bool { return slices.Contains(f.forgets, q) })
-	s.forgot = slices.DeleteFunc(s.forgot, func(q *queue) bool {
-		return slices.Contains(s.wants, q) || slices.Contains(f.forgets, q)
+	s.fetched = slices.DeleteFunc(s.fetched, func(q *sharePartition) bool { return slices.Contains(f.forgets, q) })
+	s.forgotten = slices.DeleteFunc(s.forgotten, func(q *sharePartition) bool {
+		return slices.Contains(s.fetched, q) || slices.Contains(f.forgets, q)
 	})
-	s.forgot = append(s.forgot, f.forgets...)
+	s.forgotten = append(s.forgotten, f.forgets...)
 	if request.IsRenewAck {
 		return request
 	}
-	request.MaxRecords, request.MaxBytes = f.most, scenario.Pick[int32](w, 1<<20, 1<<20, 1<<20, 700, 1)
+	request.MaxRecords, request.MaxBytes = f.maxRecords, scenario.Pick[int32](w, 1<<20, 1<<20, 1<<20, 700, 1)
 	request.MinBytes, request.MaxWaitMs = int32(w.Below(2)), scenario.Pick[int32](w, 0, 5, 30)
-	if (len(f.acks) > 0 || f.closes || w.isOwed(s)) && !w.OneIn(8) {
-		request.MaxWaitMs = int32(patientWait.Milliseconds())
+	if (len(f.acks) > 0 || f.closes || w.hasDataFor(s)) && !w.OneIn(8) {
+		request.MaxWaitMs = int32(longWait.Milliseconds())
 	}
 	return request
 }
 
-// isOwed says whether a fetch of the session has records or an error to bring.
-func (w *walk) isOwed(s *session) bool {
-	return slices.ContainsFunc(s.wants, func(q *queue) bool { return w.refusalOf(s, q) != protocol.ErrNone || len(q.free()) > 0 })
+// hasDataFor says whether a fetch of the session has records or an error to bring.
+func (w *harness) hasDataFor(s *session) bool {
+	return slices.ContainsFunc(s.fetched, func(q *sharePartition) bool {
+		return w.partitionError(s, q) != protocol.ErrNone || len(q.acquirable()) > 0
+	})
 }
 
 // send draws the version of a request, and at times takes another connection than the session's.
-func (w *walk) send(s *session, request protocol.Message, renews bool) *scenario.Sent {
+func (w *harness) send(s *session, request protocol.Message, renews bool) *scenario.Sent {
 	conn, version := s.conn, w.Version(request, 0, scenario.Latest)
 	if renews {
-		version = renewSince
+		version = renewVersion
 	}
 	if s.epoch > 1 && w.OneIn(8) {
 		conn = w.To(conn.Broker)
@@ -100,8 +102,8 @@ func (w *walk) send(s *session, request protocol.Message, renews bool) *scenario
 	return conn.Send(request, version)
 }
 
-// refusalOf returns why the session's broker does not serve a queue.
-func (w *walk) refusalOf(s *session, q *queue) protocol.Error {
+// partitionError returns why the session's broker does not serve a queue.
+func (w *harness) partitionError(s *session, q *sharePartition) protocol.Error {
 	switch {
 	case q.isDeleted:
 		return protocol.ErrUnknownTopicId
@@ -111,79 +113,79 @@ func (w *walk) refusalOf(s *session, q *queue) protocol.Error {
 	return protocol.ErrNone
 }
 
-func (w *walk) namedRow(answer *protocol.ShareFetchResponse, q *queue) *protocol.ShareFetchPartitionData {
-	row := rowOf(answer, q)
+func (w *harness) requireRow(response *protocol.ShareFetchResponse, q *sharePartition) *protocol.ShareFetchPartitionData {
+	row := rowOf(response, q)
 	if row == nil {
 		w.Wrong("the answer says nothing of %v, which the request names", q)
 	}
 	return row
 }
 
-// judgeFetched compares the records and errors of an answer with the model.
-func (w *walk) judgeFetched(s *session, request *protocol.ShareFetchRequest, answer *protocol.ShareFetchResponse, when window) {
-	most, given, bytes, batches := int(request.MaxRecords), 0, 0, 0
-	for _, t := range answer.Responses {
+// checkFetchResponse compares the records and errors of an answer with the model.
+func (w *harness) checkFetchResponse(s *session, request *protocol.ShareFetchRequest, response *protocol.ShareFetchResponse, when window) {
+	maxRecords, given, bytes, batches := int(request.MaxRecords), 0, 0, 0
+	for _, t := range response.Responses {
 		for i := range t.Partitions {
 			given, bytes = given+len(deliveriesIn(&t.Partitions[i])), bytes+len(t.Partitions[i].Records.Bytes)
 		}
 	}
-	if given > most || given > 0 && request.IsRenewAck {
-		w.Wrong("a fetch brings %d records; it asks for %d, and renews locks: %t", given, most, request.IsRenewAck)
+	if given > maxRecords || given > 0 && request.IsRenewAck {
+		w.Wrong("a fetch brings %d records; it asks for %d, and renews locks: %t", given, maxRecords, request.IsRenewAck)
 	}
-	unjudged, isEmpty := given, given == 0
-	for _, q := range s.wants {
-		switch row := rowOf(answer, q); {
+	unchecked, isEmpty := given, given == 0
+	for _, q := range s.fetched {
+		switch row := rowOf(response, q); {
 		case row == nil:
 		case row.ErrorCode != protocol.ErrNone:
 			isEmpty = false
-			scenario.Same(w.Run, "the error of "+q.String(), row.ErrorCode, w.refusalOf(s, q))
-			w.judgeLeader(q, row.CurrentLeader, answer.NodeEndpoints)
-		case w.refusalOf(s, q) == protocol.ErrNone:
+			scenario.Same(w.Run, "the error of "+q.String(), row.ErrorCode, w.partitionError(s, q))
+			w.checkLeaderHint(q, row.CurrentLeader, response.NodeEndpoints)
+		case w.partitionError(s, q) == protocol.ErrNone:
 			got := deliveriesIn(row)
-			w.judgeDeliveries(q, got, most, most-given+len(got))
-			batches, unjudged = batches+w.judgeBatches(q, row), unjudged-len(got)
+			w.checkDeliveries(q, got, maxRecords, maxRecords-given+len(got))
+			batches, unchecked = batches+w.checkBatches(q, row), unchecked-len(got)
 			for _, d := range got {
-				q.give(d.Offset, s, when)
+				q.acquire(d.Offset, s, when)
 			}
 		}
 	}
-	scenario.Same(w.Run, "the records of partitions that the session does not read here", unjudged, 0)
+	scenario.Same(w.Run, "the records of partitions that the session does not read here", unchecked, 0)
 	if batches > 1 && bytes > int(request.MaxBytes) {
 		w.Wrong("a fetch brings %d batches with %d bytes, and asks for %d", batches, bytes, request.MaxBytes)
 	}
-	if waited := when.to.Sub(when.from); isEmpty && mayWait(request) && waited.Milliseconds() < int64(request.MaxWaitMs) {
+	if waited := when.to.Sub(when.from); isEmpty && isLongPoll(request) && waited.Milliseconds() < int64(request.MaxWaitMs) {
 		w.Wrong("a fetch brings nothing after %v", waited)
 	}
 }
 
-// mayWait says whether a fetch waits for records.
-func mayWait(request *protocol.ShareFetchRequest) bool {
+// isLongPoll says whether a fetch waits for records.
+func isLongPoll(request *protocol.ShareFetchRequest) bool {
 	for _, t := range request.Topics {
 		if slices.ContainsFunc(t.Partitions, func(p protocol.ShareFetchFetchPartition) bool { return len(p.AcknowledgementBatches) > 0 }) {
 			return false
 		}
 	}
-	return request.ShareSessionEpoch != lastEpoch && request.MaxRecords > 0
+	return request.ShareSessionEpoch != finalEpoch && request.MaxRecords > 0
 }
 
-// judgeDeliveries requires the first of the free records, each with its next count. The answer may end with any batch, and else where a limit
+// checkDeliveries requires the first of the free records, each with its next count. The answer may end with any batch, and else where a limit
 // says. The partition had room for left records at least.
-func (w *walk) judgeDeliveries(q *queue, got []delivery, most, left int) {
-	free, n := q.free(), len(got)
+func (w *harness) checkDeliveries(q *sharePartition, got []delivery, maxRecords, left int) {
+	free, n := q.acquirable(), len(got)
 	var allowed []delivery
-	for _, offset := range free[:q.together(free, most)] {
-		allowed = append(allowed, delivery{offset, q.at(offset).count + 1})
+	for _, offset := range free[:q.batchLimit(free, maxRecords)] {
+		allowed = append(allowed, delivery{offset, q.at(offset).deliveryCount + 1})
 	}
 	if n > len(allowed) || !slices.Equal(got, allowed[:n]) {
 		w.Wrong("%v gives the offsets and counts %v, and right are the first of %v", q, got, allowed)
 	}
-	if n > 0 && n < q.together(free, left) && q.entries[free[n]].batch == q.entries[free[n-1]].batch {
+	if n > 0 && n < q.batchLimit(free, left) && q.entries[free[n]].batch == q.entries[free[n-1]].batch {
 		w.Wrong("%v gives %v, and holds back offset %d of the same batch", q, got, free[n])
 	}
 }
 
-// judgeBatches requires the batches of the acquired records and no others, and returns their number.
-func (w *walk) judgeBatches(q *queue, row *protocol.ShareFetchPartitionData) int {
+// checkBatches requires the batches of the acquired records and no others, and returns their number.
+func (w *harness) checkBatches(q *sharePartition, row *protocol.ShareFetchPartitionData) int {
 	batches, err := scenario.ParseBatches(row.Records.Bytes)
 	if err != nil {
 		w.Wrong("%v: %v", q, err)
@@ -203,8 +205,8 @@ func (w *walk) judgeBatches(q *queue, row *protocol.ShareFetchPartitionData) int
 	return len(batches)
 }
 
-// judgeLeader requires that a broker which does not lead names the one that does, and its address.
-func (w *walk) judgeLeader(q *queue, named protocol.ShareFetchLeaderIdAndEpoch, nodes []protocol.ShareFetchNodeEndpoint) {
+// checkLeaderHint requires that a broker which does not lead names the one that does, and its address.
+func (w *harness) checkLeaderHint(q *sharePartition, named protocol.ShareFetchLeaderIdAndEpoch, nodes []protocol.ShareFetchNodeEndpoint) {
 	if q.isDeleted {
 		return
 	}

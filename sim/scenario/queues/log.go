@@ -32,14 +32,14 @@ type entry struct {
 type entryKind int8
 
 const (
-	ordinary entryKind = iota // or committed
-	undecided
-	aborted
-	marker
+	dataEntry entryKind = iota // or committed
+	openTxnEntry
+	abortedEntry
+	markerEntry
 )
 
-// makeTopic makes a topic, and returns its partitions.
-func makeTopic(r *scenario.Run, name string, count int, settings ...string) (all []*partition) {
+// createTopic makes a topic, and returns its partitions.
+func createTopic(r *scenario.Run, name string, count int, settings ...string) (all []*partition) {
 	id := r.MakeTopic(name, int32(count), settings...)
 	for i := range int32(count) {
 		all = append(all, &partition{topic: name, id: id, index: i})
@@ -58,10 +58,10 @@ func (p *partition) leader(r *scenario.Run) int32 {
 	return r.Leader(p.topic, p.index)
 }
 
-// stableEnd returns the last stable offset.
-func (p *partition) stableEnd() int64 {
+// lastStableOffset returns the last stable offset.
+func (p *partition) lastStableOffset() int64 {
 	for at, e := range p.entries {
-		if e.kind == undecided {
+		if e.kind == openTxnEntry {
 			return int64(at)
 		}
 	}
@@ -76,8 +76,8 @@ func (p *partition) recordAt(at int64) scenario.Record {
 	}
 }
 
-// extend adds a batch of so many records to the model, and returns it.
-func (p *partition) extend(r *scenario.Run, count int, age time.Duration, kind entryKind) *scenario.Batch {
+// newBatch adds a batch of so many records to the model, and returns it.
+func (p *partition) newBatch(r *scenario.Run, count int, age time.Duration, kind entryKind) *scenario.Batch {
 	b, first := &scenario.Batch{Codec: scenario.Codec(r.Below(4))}, p.end()
 	for i := range int64(count) {
 		p.entries = append(p.entries, entry{batch: first, time: r.Wall() - age.Milliseconds() + i, kind: kind})
@@ -90,7 +90,7 @@ func (p *partition) extend(r *scenario.Run, count int, age time.Duration, kind e
 func (p *partition) write(r *scenario.Run, count int, age time.Duration) {
 	first := p.end()
 	r.Step("write %d records to %v at %d", count, p, first)
-	scenario.Same(r, "the offset of a batch", r.Write(p.topic, p.index, p.extend(r, count, age, ordinary)), first)
+	scenario.Same(r, "the offset of a batch", r.Write(p.topic, p.index, p.newBatch(r, count, age, dataEntry)), first)
 }
 
 // The last versions in which a producer adds partitions itself, and keeps its epoch.
@@ -100,22 +100,22 @@ const (
 	produceVersion = 11
 )
 
-// writeUndecided appends a batch within a transaction, which it begins if none is open.
-func (p *partition) writeUndecided(r *scenario.Run, count int) {
+// writeTransactional appends a batch within a transaction, which it begins if none is open.
+func (p *partition) writeTransactional(r *scenario.Run, count int) {
 	id := p.String()
 	r.Step("write %d records to %v at %d within a transaction", count, p, p.end())
 	if p.producer == nil {
 		request := protocol.NewInitProducerIdRequest()
 		request.TransactionalId, request.TransactionTimeoutMs = protocol.String(id), 800_000
-		answer := scenario.AskCoordinator[*protocol.InitProducerIdResponse](r, scenario.OfTransaction, id, request, scenario.Latest)
-		r.Expect(answer)
-		p.producer = &scenario.Producer{ID: answer.ProducerId, Epoch: answer.ProducerEpoch}
+		response := scenario.AskCoordinator[*protocol.InitProducerIdResponse](r, scenario.OfTransaction, id, request, scenario.Latest)
+		r.Expect(response)
+		p.producer = &scenario.Producer{ID: response.ProducerId, Epoch: response.ProducerEpoch}
 	}
 	add := protocol.NewAddPartitionsToTxnRequest()
 	add.V3AndBelowTransactionalId, add.V3AndBelowProducerId, add.V3AndBelowProducerEpoch = id, p.producer.ID, p.producer.Epoch
 	add.V3AndBelowTopics = []protocol.AddPartitionsToTxnTopic{{Name: p.topic, Partitions: []int32{p.index}}}
 	r.Expect(scenario.AskCoordinator[*protocol.AddPartitionsToTxnResponse](r, scenario.OfTransaction, id, add, addVersion))
-	b := p.extend(r, count, 0, undecided)
+	b := p.newBatch(r, count, 0, openTxnEntry)
 	b.Producer, b.Transactional = p.producer, true
 	request := r.ProduceRequest(p.topic, p.index, b.Bytes())
 	request.TransactionalId = protocol.String(id)
@@ -124,24 +124,24 @@ func (p *partition) writeUndecided(r *scenario.Run, count int) {
 	p.producer.Sequence += int32(count)
 }
 
-// decide ends the open transaction, if there is one, and waits for its marker.
-func (p *partition) decide(r *scenario.Run, commits bool) {
-	if p.stableEnd() == p.end() {
+// endTransaction ends the open transaction, if there is one, and waits for its marker.
+func (p *partition) endTransaction(r *scenario.Run, commits bool) {
+	if p.lastStableOffset() == p.end() {
 		return
 	}
 	r.Step("the transaction in %v ends at %d, and commits: %t", p, p.end(), commits)
 	request := &protocol.EndTxnRequest{TransactionalId: p.String(), ProducerId: p.producer.ID, ProducerEpoch: p.producer.Epoch, Committed: commits}
 	r.Expect(scenario.AskCoordinator[*protocol.EndTxnResponse](r, scenario.OfTransaction, p.String(), request, endVersion))
 	for i := range p.entries {
-		if e := &p.entries[i]; e.kind == undecided && commits {
-			e.kind = ordinary
-		} else if e.kind == undecided {
-			e.kind = aborted
+		if e := &p.entries[i]; e.kind == openTxnEntry && commits {
+			e.kind = dataEntry
+		} else if e.kind == openTxnEntry {
+			e.kind = abortedEntry
 		}
 	}
-	p.entries = append(p.entries, entry{batch: p.end(), kind: marker})
+	p.entries = append(p.entries, entry{batch: p.end(), kind: markerEntry})
 	r.Within(scenario.Patience, func() string {
-		return differs("the last stable offset", r.Offset(p.topic, p.index, scenario.End, true), p.end())
+		return diff("the last stable offset", r.Offset(p.topic, p.index, scenario.End, true), p.end())
 	})
 }
 
@@ -155,8 +155,8 @@ func (p *partition) deleteBefore(r *scenario.Run, at int64) {
 	p.start = at
 }
 
-// differs says how two values differ, or "".
-func differs[T comparable](what string, got, want T) string {
+// diff says how two values differ, or "".
+func diff[T comparable](what string, got, want T) string {
 	if got == want {
 		return ""
 	}

@@ -11,21 +11,21 @@ import (
 )
 
 func offsets(r *scenario.Run) {
-	w := newWalk(r, r.Between(1, 2), r.Between(1, 2))
+	w := newHarness(r, r.Between(1, 2), r.Between(1, 2))
 	for _, g := range w.groups {
-		g.setLock(r, longLock)
-		w.changeReset(g)
+		g.setLockDuration(r, longLock)
+		w.changeAutoOffsetReset(g)
 	}
 	for range r.Between(2, 8) {
 		w.write()
 	}
 	of := func(do func(*group)) func() { return func() { do(scenario.Pick(w, w.groups...)) } }
-	w.play(r.Between(40, 70), step{5, of(w.alter)}, step{3, of(w.deleteOffsets)}, step{1, of(w.deleteGroup)}, step{2, of(w.changeReset)},
-		step{3, of(func(g *group) { w.join(g, scenario.Some(w, w.topics())) })}, step{1, of(w.refuseChanges)},
-		step{2, w.deleteRecords}, step{2, w.growTopic}, step{1, w.replaceTopic})
+	w.randomWalk(r.Between(40, 70), action{5, of(w.alterOffsets)}, action{3, of(w.deleteOffsets)}, action{1, of(w.deleteGroup)}, action{2, of(w.changeAutoOffsetReset)},
+		action{3, of(func(g *group) { w.join(g, scenario.Some(w, w.topics())) })}, action{1, of(w.alterNonEmptyGroup)},
+		action{2, w.deleteRecords}, action{2, w.growTopic}, action{1, w.recreateTopic})
 }
 
-func (w *walk) topics() (names []string) {
+func (w *harness) topics() (names []string) {
 	for _, p := range w.partitions {
 		if p.index == 0 {
 			names = append(names, p.topic)
@@ -34,212 +34,212 @@ func (w *walk) topics() (names []string) {
 	return names
 }
 
-func (w *walk) queuesIn(g *group, topic string) []*queue {
-	return slices.DeleteFunc(w.queuesOf(g), func(q *queue) bool { return q.topic != topic })
+func (w *harness) sharePartitionsIn(g *group, topic string) []*sharePartition {
+	return slices.DeleteFunc(w.sharePartitionsOf(g), func(q *sharePartition) bool { return q.topic != topic })
 }
 
-func hasStates(queues []*queue) bool {
-	return slices.ContainsFunc(queues, func(q *queue) bool { return q.standing != absent })
+func hasStates(sharePartitions []*sharePartition) bool {
+	return slices.ContainsFunc(sharePartitions, func(q *sharePartition) bool { return q.startState != uninitialized })
 }
 
-func (w *walk) changeReset(g *group) {
-	g.reset = scenario.Pick(w, "earliest", "latest", "by_duration:PT1H", "by_duration:PT3H")
-	g.set(w.Run, "share.auto.offset.reset", g.reset)
+func (w *harness) changeAutoOffsetReset(g *group) {
+	g.autoOffsetReset = scenario.Pick(w, "earliest", "latest", "by_duration:PT1H", "by_duration:PT3H")
+	g.setConfig(w.Run, "share.auto.offset.reset", g.autoOffsetReset)
 }
 
-// enter has a member join a group, and waits until it is assigned so many partitions. It returns what has the member leave.
-func enter(r *scenario.Run, group string, topics []string, partitions int) (leave func()) {
+// joinGroup has a member join a group, and waits until it is assigned so many partitions. It returns what has the member leave.
+func joinGroup(r *scenario.Run, group string, topics []string, partitions int) (leave func()) {
 	request := &protocol.ShareGroupHeartbeatRequest{GroupId: group, MemberId: "visitor", SubscribedTopicNames: topics}
 	r.Within(scenario.Patience, func() string {
-		answer := askGroup[*protocol.ShareGroupHeartbeatResponse](r, group, request)
-		r.Expect(answer)
-		request.MemberEpoch = answer.MemberEpoch
-		return differs("the number of assigned partitions", len(placesIn(answer.Assignment)), partitions)
+		response := sendToGroupCoordinator[*protocol.ShareGroupHeartbeatResponse](r, group, request)
+		r.Expect(response)
+		request.MemberEpoch = response.MemberEpoch
+		return diff("the number of assigned partitions", len(assignedPartitions(response.Assignment)), partitions)
 	})
 	return func() {
-		request.MemberEpoch = leavingEpoch
-		r.Expect(askGroup[*protocol.ShareGroupHeartbeatResponse](r, group, request))
+		request.MemberEpoch = leaveEpoch
+		r.Expect(sendToGroupCoordinator[*protocol.ShareGroupHeartbeatResponse](r, group, request))
 	}
 }
 
 // join has a member come and go, which gives all partitions of its topics a state. A new partition of a known topic is read from its beginning.
-func (w *walk) join(g *group, topics []string) {
+func (w *harness) join(g *group, topics []string) {
 	w.Step("a member of %s reads %v", g.name, topics)
 	count := 0
 	for _, topic := range topics {
-		queues, start := w.queuesIn(g, topic), int64(-1)
-		if count += len(queues); hasStates(queues) {
+		sharePartitions, start := w.sharePartitionsIn(g, topic), int64(-1)
+		if count += len(sharePartitions); hasStates(sharePartitions) {
 			start = 0
 		}
-		for _, q := range queues {
-			if q.standing == absent {
-				q.begin(start)
+		for _, q := range sharePartitions {
+			if q.startState == uninitialized {
+				q.resetTo(start)
 			}
 		}
 	}
-	enter(w.Run, g.name, topics, count)()
+	joinGroup(w.Run, g.name, topics, count)()
 }
 
-// place has the leader decide where a group begins, if it has yet to.
-func (w *walk) place(q *queue) {
-	if q.standing != unplaced || w.isLost {
+// resolveStart has the leader decide where a group begins, if it has yet to.
+func (w *harness) resolveStart(q *sharePartition) {
+	if q.startState != startUnresolved || w.isAmbiguous {
 		return
 	}
 	start := q.end()
-	back := map[string]time.Duration{"earliest": 24 * time.Hour, "by_duration:PT1H": time.Hour, "by_duration:PT3H": 3 * time.Hour}[q.group.reset]
+	back := map[string]time.Duration{"earliest": 24 * time.Hour, "by_duration:PT1H": time.Hour, "by_duration:PT3H": 3 * time.Hour}[q.group.autoOffsetReset]
 	for offset := q.end() - 1; offset >= q.start && back > 0; offset-- {
 		if q.entries[offset].time >= w.Wall()-back.Milliseconds() {
 			start = offset
 		}
 	}
-	q.begin(start)
-	s := w.open(q.group, scenario.Pick(w, "ann", "bob"), q.leader(w.Run), []*queue{q})
-	if len(q.held(s)) > 0 && readStored(w.Run, q).StartOffset < 0 {
+	q.resetTo(start)
+	s := w.openSession(q.group, scenario.Pick(w, "ann", "bob"), q.leader(w.Run), []*sharePartition{q})
+	if len(q.acquiredBy(s)) > 0 && readPersisted(w.Run, q).StartOffset < 0 {
 		w.Wrong("%v gives out records before its start is written", q)
 	}
-	w.compare(q)
+	w.awaitPersisted(q)
 }
 
-// alter has the group begin elsewhere in some partitions, and names some that do not exist.
-func (w *walk) alter(g *group) {
-	request, want := &protocol.AlterShareGroupOffsetsRequest{GroupId: g.name}, make(map[place]protocol.Error)
+// alterOffsets has the group begin elsewhere in some partitions, and names some that do not exist.
+func (w *harness) alterOffsets(g *group) {
+	request, want := &protocol.AlterShareGroupOffsetsRequest{GroupId: g.name}, make(map[topicPartition]protocol.Error)
 	var changes []func()
 	for _, topic := range scenario.Some(w, w.topics()) {
-		queues, row := w.queuesIn(g, topic), protocol.AlterShareGroupOffsetsRequestTopic{TopicName: topic}
-		if !hasStates(queues) {
-			for _, q := range queues {
-				q.begin(-1)
+		sharePartitions, row := w.sharePartitionsIn(g, topic), protocol.AlterShareGroupOffsetsRequestTopic{TopicName: topic}
+		if !hasStates(sharePartitions) {
+			for _, q := range sharePartitions {
+				q.resetTo(-1)
 			}
 		}
-		for _, q := range scenario.Some(w, queues) {
+		for _, q := range scenario.Some(w, sharePartitions) {
 			start := int64(w.Between(-1, int(q.end())))
 			row.Partitions = append(row.Partitions, protocol.AlterShareGroupOffsetsRequestPartition{PartitionIndex: q.index, StartOffset: start})
-			want[place{q.id, q.index}], changes = protocol.ErrNone, append(changes, w.prepareReset(q, start))
+			want[topicPartition{q.id, q.index}], changes = protocol.ErrNone, append(changes, w.prepareReset(q, start))
 		}
-		if beyond := int32(len(queues)); w.OneIn(4) {
+		if beyond := int32(len(sharePartitions)); w.OneIn(4) {
 			row.Partitions = scenario.Shuffled(w, append(row.Partitions, protocol.AlterShareGroupOffsetsRequestPartition{PartitionIndex: beyond}))
-			want[place{queues[0].id, beyond}] = protocol.ErrUnknownTopicOrPartition
+			want[topicPartition{sharePartitions[0].id, beyond}] = protocol.ErrUnknownTopicOrPartition
 		}
 		request.Topics = append(request.Topics, row)
 	}
 	w.Step("alter the offsets of %s: %+v", g.name, request.Topics)
-	got := make(map[place]protocol.Error)
-	for _, t := range askGroup[*protocol.AlterShareGroupOffsetsResponse](w.Run, g.name, request).Responses {
+	got := make(map[topicPartition]protocol.Error)
+	for _, t := range sendToGroupCoordinator[*protocol.AlterShareGroupOffsetsResponse](w.Run, g.name, request).Responses {
 		for _, row := range t.Partitions {
-			got[place{t.TopicId, row.PartitionIndex}] = row.ErrorCode
+			got[topicPartition{t.TopicId, row.PartitionIndex}] = row.ErrorCode
 		}
 	}
 	scenario.Same(w.Run, "the codes of altered offsets", got, want)
 	for _, change := range changes {
 		change()
 	}
-	w.compare(scenario.Pick(w, w.queuesOf(g)...))
+	w.awaitPersisted(scenario.Pick(w, w.sharePartitionsOf(g)...))
 }
 
 // prepareReset closes the sessions of a queue, and returns what has the model follow the reset. At times the sessions stay. Then what a member
 // says of a record from before the reset must not count.
-func (w *walk) prepareReset(q *queue, start int64) (follow func()) {
-	if s, _ := q.holder(); s == nil || start < 0 || w.OneIn(3) {
-		w.closeReaders(q)
+func (w *harness) prepareReset(q *sharePartition, start int64) (follow func()) {
+	if s, _ := q.anyHolder(); s == nil || start < 0 || w.OneIn(3) {
+		w.closeSessionsOf(q)
 	}
 	return func() {
-		s, offset := q.holder()
+		s, offset := q.anyHolder()
 		if s != nil {
 			late := acksOf(q, offset, offset, accept)
-			late.refusal = []protocol.Error{protocol.ErrNotLeaderOrFollower, protocol.ErrFencedStateEpoch, protocol.ErrInvalidRecordState}
-			w.acknowledge(s, []acks{late}, false)
+			late.wantErrors = []protocol.Error{protocol.ErrNotLeaderOrFollower, protocol.ErrFencedStateEpoch, protocol.ErrInvalidRecordState}
+			w.acknowledge(s, []partitionAcks{late}, false)
 		}
-		q.begin(start)
+		q.resetTo(start)
 	}
 }
 
-// drop closes the sessions of queues whose states are about to be deleted.
-func (w *walk) drop(queues []*queue) {
-	for _, q := range queues {
-		w.closeReaders(q)
+// dropStates closes the sessions of queues whose states are about to be deleted.
+func (w *harness) dropStates(sharePartitions []*sharePartition) {
+	for _, q := range sharePartitions {
+		w.closeSessionsOf(q)
 	}
-	w.settle()
-	for _, q := range queues {
-		q.records, q.standing = nil, absent
+	w.awaitAllPersisted()
+	for _, q := range sharePartitions {
+		q.records, q.startState = nil, uninitialized
 	}
 }
 
 // deleteOffsets has the group forget some topics. A group without any state may be forgotten itself, so a member joins it then.
-func (w *walk) deleteOffsets(g *group) {
+func (w *harness) deleteOffsets(g *group) {
 	request, want, got := &protocol.DeleteShareGroupOffsetsRequest{GroupId: g.name}, make(map[string]protocol.Error), make(map[string]protocol.Error)
-	var dropped []*queue
+	var dropped []*sharePartition
 	for _, topic := range scenario.Some(w, append(w.topics(), "unknown")) {
 		request.Topics, want[topic] = append(request.Topics, protocol.DeleteShareGroupOffsetsRequestTopic{TopicName: topic}), protocol.ErrNone
-		if !hasStates(w.queuesIn(g, topic)) {
+		if !hasStates(w.sharePartitionsIn(g, topic)) {
 			want[topic] = protocol.ErrUnknownTopicOrPartition
 		}
-		dropped = append(dropped, w.queuesIn(g, topic)...)
+		dropped = append(dropped, w.sharePartitionsIn(g, topic)...)
 	}
-	w.drop(dropped)
+	w.dropStates(dropped)
 	w.Step("delete the offsets of %s in %+v", g.name, request.Topics)
-	for _, row := range askGroup[*protocol.DeleteShareGroupOffsetsResponse](w.Run, g.name, request).Responses {
+	for _, row := range sendToGroupCoordinator[*protocol.DeleteShareGroupOffsetsResponse](w.Run, g.name, request).Responses {
 		got[row.TopicName] = row.ErrorCode
 	}
 	scenario.Same(w.Run, "the codes of deleted offsets", got, want)
-	w.judgeDropped(g, dropped)
+	w.checkDropped(g, dropped)
 }
 
-func (w *walk) deleteGroup(g *group) {
-	w.drop(w.queuesOf(g))
+func (w *harness) deleteGroup(g *group) {
+	w.dropStates(w.sharePartitionsOf(g))
 	w.Step("delete group %s", g.name)
-	w.Expect(askGroup[*protocol.DeleteGroupsResponse](w.Run, g.name, &protocol.DeleteGroupsRequest{GroupsNames: []string{g.name}}))
+	w.Expect(sendToGroupCoordinator[*protocol.DeleteGroupsResponse](w.Run, g.name, &protocol.DeleteGroupsRequest{GroupsNames: []string{g.name}}))
 	request := &protocol.ShareGroupDescribeRequest{GroupIds: []string{g.name}}
-	w.Expect(askGroup[*protocol.ShareGroupDescribeResponse](w.Run, g.name, request), protocol.ErrGroupIdNotFound)
+	w.Expect(sendToGroupCoordinator[*protocol.ShareGroupDescribeResponse](w.Run, g.name, request), protocol.ErrGroupIdNotFound)
 	if w.OneIn(2) {
-		w.alter(g) // creates the group again
+		w.alterOffsets(g) // creates the group again
 		return
 	}
-	w.judgeDropped(g, w.queuesOf(g))
+	w.checkDropped(g, w.sharePartitionsOf(g))
 }
 
-func (w *walk) judgeDropped(g *group, dropped []*queue) {
+func (w *harness) checkDropped(g *group, dropped []*sharePartition) {
 	for _, q := range dropped {
-		if why := readStored(w.Run, q).unlike(q); why != "" {
-			w.Wrong("%v: %s", q, why)
+		if reason := readPersisted(w.Run, q).diff(q); reason != "" {
+			w.Wrong("%v: %s", q, reason)
 		}
 	}
 	w.keepAlive(g)
 }
 
 // keepAlive has a member join a group that has no state, since its coordinator may forget such a group.
-func (w *walk) keepAlive(g *group) {
-	if !hasStates(w.queuesOf(g)) {
+func (w *harness) keepAlive(g *group) {
+	if !hasStates(w.sharePartitionsOf(g)) {
 		w.join(g, scenario.Some(w, w.topics()))
 	}
 }
 
-// refuseChanges asks for changes while the group has a member.
-func (w *walk) refuseChanges(g *group) {
-	q := scenario.Pick(w, w.queuesOf(g)...)
-	leave := enter(w.Run, g.name, []string{"unknown"}, 0)
+// alterNonEmptyGroup asks for changes while the group has a member.
+func (w *harness) alterNonEmptyGroup(g *group) {
+	q := scenario.Pick(w, w.sharePartitionsOf(g)...)
+	leave := joinGroup(w.Run, g.name, []string{"unknown"}, 0)
 	request := scenario.Pick[protocol.Message](w, &protocol.DeleteGroupsRequest{GroupsNames: []string{g.name}},
 		&protocol.DeleteShareGroupOffsetsRequest{GroupId: g.name, Topics: []protocol.DeleteShareGroupOffsetsRequestTopic{{TopicName: q.topic}}},
 		&protocol.AlterShareGroupOffsetsRequest{GroupId: g.name, Topics: []protocol.AlterShareGroupOffsetsRequestTopic{{
 			TopicName: q.topic, Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{PartitionIndex: q.index}},
 		}}})
 	w.Step("ask for %T while %s has a member", request, g.name)
-	w.Expect(askGroup[protocol.Message](w.Run, g.name, request), protocol.ErrNonEmptyGroup)
+	w.Expect(sendToGroupCoordinator[protocol.Message](w.Run, g.name, request), protocol.ErrNonEmptyGroup)
 	leave()
-	w.compare(q)
+	w.awaitPersisted(q)
 }
 
 // growTopic adds a partition, which has records before any group knows of it.
-func (w *walk) growTopic() {
+func (w *harness) growTopic() {
 	of := scenario.Pick(w, w.partitions...)
-	p := &partition{topic: of.topic, id: of.id, index: int32(len(w.queuesIn(w.groups[0], of.topic)))}
+	p := &partition{topic: of.topic, id: of.id, index: int32(len(w.sharePartitionsIn(w.groups[0], of.topic)))}
 	w.Step("%v is added", p)
 	w.GrowTopic(p.topic, p.index+1)
-	w.add(p)
+	w.addPartitions(p)
 	p.write(w.Run, 2, 0)
 }
 
-// replaceTopic deletes a topic under its readers, and makes another one of the same name.
-func (w *walk) replaceTopic() {
+// recreateTopic deletes a topic under its readers, and makes another one of the same name.
+func (w *harness) recreateTopic() {
 	name := scenario.Pick(w, w.topics()...)
 	w.Step("topic %s is deleted and made again", name)
 	w.DeleteTopic(name)
@@ -247,8 +247,8 @@ func (w *walk) replaceTopic() {
 		p.isDeleted = p.topic == name
 	}
 	w.partitions = slices.DeleteFunc(w.partitions, func(p *partition) bool { return p.isDeleted })
-	w.queues = slices.DeleteFunc(w.queues, func(q *queue) bool { return q.isDeleted })
-	w.add(makeTopic(w.Run, name, w.Between(1, 2))...)
+	w.sharePartitions = slices.DeleteFunc(w.sharePartitions, func(q *sharePartition) bool { return q.isDeleted })
+	w.addPartitions(createTopic(w.Run, name, w.Between(1, 2))...)
 	for _, g := range w.groups {
 		w.keepAlive(g)
 	}

@@ -11,51 +11,51 @@ import (
 	"barnabas/sim/scenario"
 )
 
-func forOutages(*scenario.Draws) scenario.Setup {
-	return withLocks(scenario.Setup{Brokers: 4, Voters: 1, Apart: true}).With(letterSetting, letterPrefix, "min.insync.replicas", "1",
+func outagesSetup(*scenario.Draws) scenario.Setup {
+	return withLockBounds(scenario.Setup{Brokers: 4, Voters: 1, Apart: true}).With(deadLetterConfig, deadLetterPrefix, "min.insync.replicas", "1",
 		"share.coordinator.state.topic.num.partitions", "1", "share.coordinator.state.topic.replication.factor", "1",
 		"share.coordinator.state.topic.min.isr", "1", "offsets.topic.num.partitions", "1")
 }
 
 // outage is a queue whose partition has two replicas. The third broker keeps its share state.
 type outage struct {
-	*line
-	keeper, first, second int32
+	*fixture
+	coordinator, first, second int32
 }
 
 func outages(r *scenario.Run) {
-	passages := []func(*outage){keeperAway, formerLeader, lettersAway, beginsLate, movesUnderFetch}
-	for i, passage := range scenario.Shuffled(r, passages)[:3] {
+	testCases := []func(*outage){coordinatorDown, deposedLeader, deadLetterTopicDown, delayedInitialization, leaderChangeDuringFetch}
+	for i, testCase := range scenario.Shuffled(r, testCases)[:3] {
 		p := &partition{topic: "line" + string(rune('a'+i))}
-		o := &outage{keeper: r.Coordinator(scenario.OfShare, stateKey("any", p))}
-		others := scenario.Shuffled(r, slices.DeleteFunc(r.Brokers(), func(id int32) bool { return id == o.keeper }))
+		o := &outage{coordinator: r.Coordinator(scenario.OfShare, stateKey("any", p))}
+		others := scenario.Shuffled(r, slices.DeleteFunc(r.Brokers(), func(id int32) bool { return id == o.coordinator }))
 		o.first, o.second, p.id = others[0], others[1], r.MakeTopicOn(p.topic, [][]int32{others})
-		o.line = newLine(r, p.topic, p)
-		o.group.setLock(r, longLock)
+		o.fixture = newFixture(r, p.topic, p)
+		o.group.setLockDuration(r, longLock)
 		o.write(r, 6, 0)
-		passage(o)
-		o.hangUp()
+		testCase(o)
+		o.closeSessions()
 	}
 }
 
-// back starts a broker again, and waits until the cluster is calm.
-func (o *outage) back(id int32) {
+// restartBroker starts a broker again, and waits until the cluster is calm.
+func (o *outage) restartBroker(id int32) {
 	o.Step("broker %d comes back", id)
 	o.Start(id)
 	o.Calm()
 }
 
-// keeperAway has a member acknowledge while the share coordinator is away. No answer may say that this counts before it is back. When the write
+// coordinatorDown has a member acknowledge while the share coordinator is away. No answer may say that this counts before it is back. When the write
 // is overdue, nothing more is given out. If the leader changes meanwhile, the member hears that.
-func keeperAway(o *outage) {
-	s := o.session("one")
-	o.take(s, 0, 2, 1)
+func coordinatorDown(o *outage) {
+	s := o.newSession("one")
+	o.fetchRange(s, 0, 2, 1)
 	o.Step("the share coordinator ends")
-	o.End(o.keeper)
-	sent := s.say(acksOf(o.queue, 0, 1, accept))
+	o.End(o.coordinator)
+	sent := s.sendAcks(acksOf(o.sharePartition, 0, 1, accept))
 	if o.OneIn(2) {
 		o.Sleep(5500 * time.Millisecond)
-		scenario.Same(o.Run, "the records while a write is overdue", o.got(o.poll(o.session("two"), 1, margin)), nil)
+		scenario.Same(o.Run, "the records while a write is overdue", o.deliveries(o.poll(o.newSession("two"), 1, responseTime)), nil)
 	}
 	if o.Settle(); sent.Ended != 0 {
 		o.Wrong("acknowledgements are answered while the share coordinator is away")
@@ -63,125 +63,125 @@ func keeperAway(o *outage) {
 	if o.OneIn(3) {
 		o.Lead(o.topic, 0, o.second)
 		o.Expect(scenario.Answer[*protocol.ShareAcknowledgeResponse](sent), protocol.ErrNotLeaderOrFollower)
-		next := o.poll(o.session("three"), 6, scenario.Patience)
-		o.back(o.keeper)
+		next := o.poll(o.newSession("three"), 6, scenario.Patience)
+		o.restartBroker(o.coordinator)
 		o.expect(next, 0, 5, 1)
 		return
 	}
-	o.back(o.keeper)
+	o.restartBroker(o.coordinator)
 	o.Expect(scenario.Answer[*protocol.ShareAcknowledgeResponse](sent))
 	o.awaitStart(2)
-	o.take(s, 3, 5, 1)
-	o.judgeLag(4)
+	o.fetchRange(s, 3, 5, 1)
+	o.checkLag(4)
 }
 
-// judgeLag waits for the lag. The group's coordinator may have no replica of the partition.
-func (o *outage) judgeLag(want int64) {
+// checkLag waits for the lag. The group's coordinator may have no replica of the partition.
+func (o *outage) checkLag(want int64) {
 	request := &protocol.DescribeShareGroupOffsetsRequest{Groups: []protocol.DescribeShareGroupOffsetsRequestGroup{{GroupId: o.group.name}}}
 	o.Within(scenario.Patience, func() string {
-		answer := askGroup[*protocol.DescribeShareGroupOffsetsResponse](o.Run, o.group.name, request)
-		o.Expect(answer)
-		scenario.Same(o.Run, "the number of described topics", len(answer.Groups[0].Topics), 1)
-		return differs("the lag", answer.Groups[0].Topics[0].Partitions[0].Lag, want)
+		response := sendToGroupCoordinator[*protocol.DescribeShareGroupOffsetsResponse](o.Run, o.group.name, request)
+		o.Expect(response)
+		scenario.Same(o.Run, "the number of described topics", len(response.Groups[0].Topics), 1)
+		return diff("the lag", response.Groups[0].Topics[0].Partitions[0].Lag, want)
 	})
 }
 
-// formerLeader cuts the leader off from the controller and its follower, but not from the share coordinator. Once the next leader has read the
+// deposedLeader cuts the leader off from the controller and its follower, but not from the share coordinator. Once the next leader has read the
 // state, nothing counts that members say to the former one.
-func formerLeader(o *outage) {
-	old := o.session("one")
-	o.take(old, 0, 3, 1)
-	o.say(old, 1, 1, accept)
+func deposedLeader(o *outage) {
+	old := o.newSession("one")
+	o.fetchRange(old, 0, 3, 1)
+	o.acknowledgeRange(old, 1, 1, accept)
 	o.Step("the leader is cut off")
 	o.Cut(o.first, o.Controller(), o.second)
-	o.Within(scenario.Patience, func() string { return differs("the leader", o.leader(o.Run), o.second) })
-	o.Sleep(wakeTime)
-	next := o.session("two")
-	o.take(next, 0, 0, 1)
-	o.Expect(scenario.Answer[*protocol.ShareAcknowledgeResponse](old.say(acksOf(o.queue, 2, 3, accept))), protocol.ErrNotLeaderOrFollower)
-	o.Expect(scenario.Answer[*protocol.ShareFetchResponse](o.poll(old, 5, patientWait)), protocol.ErrNotLeaderOrFollower)
+	o.Within(scenario.Patience, func() string { return diff("the leader", o.leader(o.Run), o.second) })
+	o.Sleep(maxWakeDelay)
+	next := o.newSession("two")
+	o.fetchRange(next, 0, 0, 1)
+	o.Expect(scenario.Answer[*protocol.ShareAcknowledgeResponse](old.sendAcks(acksOf(o.sharePartition, 2, 3, accept))), protocol.ErrNotLeaderOrFollower)
+	o.Expect(scenario.Answer[*protocol.ShareFetchResponse](o.poll(old, 5, longWait)), protocol.ErrNotLeaderOrFollower)
 	o.Mend()
 	o.Calm()
-	o.say(next, 0, 0, accept)
+	o.acknowledgeRange(next, 0, 0, accept)
 	o.Lead(o.topic, 0, o.first)
-	o.take(old, 2, 5, 1)
-	o.judgeLag(4)
+	o.fetchRange(old, 2, 5, 1)
+	o.checkLag(4)
 }
 
-// lettersAway has a member reject records while their copies can't be written. The records are not over before there are copies, and nobody gets
+// deadLetterTopicDown has a member reject records while their copies can't be written. The records are not over before there are copies, and nobody gets
 // them again, also from another leader.
-func lettersAway(o *outage) {
-	o.MakeTopicOn(letterTopic(o.group), [][]int32{{o.second}})
-	s := o.session("one")
-	o.take(s, 0, 3, 1)
+func deadLetterTopicDown(o *outage) {
+	o.MakeTopicOn(deadLetterTopic(o.group), [][]int32{{o.second}})
+	s := o.newSession("one")
+	o.fetchRange(s, 0, 3, 1)
 	o.Step("the broker of the dead letters ends")
 	o.End(o.second)
 	o.Settle()
-	o.say(s, 0, 1, reject)
-	o.say(s, 2, 3, accept)
+	o.acknowledgeRange(s, 0, 1, reject)
+	o.acknowledgeRange(s, 2, 3, accept)
 	if o.OneIn(2) {
 		o.End(o.first)
 		o.Start(o.first)
 		o.Settle()
-		s = o.session("two")
+		s = o.newSession("two")
 	}
-	o.take(s, 4, 5, 1)
-	o.Sleep(drawSpan(o.Run, 100, 1500))
-	scenario.Same(o.Run, "the start while records have no copies", readStored(o.Run, o.queue).StartOffset, 0)
+	o.fetchRange(s, 4, 5, 1)
+	o.Sleep(randomDuration(o.Run, 100, 1500))
+	scenario.Same(o.Run, "the start while records have no copies", readPersisted(o.Run, o.sharePartition).StartOffset, 0)
 	if o.OneIn(2) {
 		s.conn.Close()
 	}
-	o.back(o.second)
+	o.restartBroker(o.second)
 	o.awaitStart(4)
 	var copied []int64
-	for _, one := range readLetters(o.Run, o.queue) {
+	for _, one := range readDeadLetters(o.Run, o.sharePartition) {
 		copied = append(copied, one.offset)
 	}
 	scenario.Same(o.Run, "the offsets of the dead letters", slices.Compact(copied), []int64{0, 1})
 }
 
-// beginsLate has a new group join while the share coordinator is away. It is assigned nothing until its state can be begun. A reset that can't be
+// delayedInitialization has a new group join while the share coordinator is away. It is assigned nothing until its state can be begun. A reset that can't be
 // written must say so.
-func beginsLate(o *outage) {
+func delayedInitialization(o *outage) {
 	o.Step("the share coordinator ends")
-	o.End(o.keeper)
+	o.End(o.coordinator)
 	o.Settle()
 	alter := &protocol.AlterShareGroupOffsetsRequest{GroupId: o.group.name, Topics: []protocol.AlterShareGroupOffsetsRequestTopic{{
 		TopicName: o.topic, Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{StartOffset: 3}},
 	}}}
 	change := scenario.Pick[protocol.Message](o, alter, &protocol.DeleteGroupsRequest{GroupsNames: []string{o.group.name}},
 		&protocol.DeleteShareGroupOffsetsRequest{GroupId: o.group.name, Topics: []protocol.DeleteShareGroupOffsetsRequestTopic{{TopicName: o.topic}}})
-	enter(o.Run, "late"+o.topic, []string{o.topic}, 0)
+	joinGroup(o.Run, "late"+o.topic, []string{o.topic}, 0)
 	coordinator := o.Coordinator(scenario.OfGroup, o.group.name)
 	o.Expect(scenario.Ask[protocol.Message](o.To(coordinator), change, scenario.Latest), protocol.ErrCoordinatorNotAvailable)
 	if o.OneIn(2) {
 		o.End(coordinator)
 		o.Start(coordinator)
 	}
-	o.back(o.keeper)
+	o.restartBroker(o.coordinator)
 	want := protocol.ErrInvalidRequest // the deletion goes on by itself
 	if change == alter {
 		want = protocol.ErrNone
 	}
-	late := &queue{partition: o.partition, group: &group{name: "late" + o.topic}}
+	late := &sharePartition{partition: o.partition, group: &group{name: "late" + o.topic}}
 	o.Within(scenario.Patience, func() string {
-		return differs("the answer for the old state", readStored(o.Run, o.queue).ErrorCode, want) +
-			differs("the answer for the new state", readStored(o.Run, late).ErrorCode, protocol.ErrNone)
+		return diff("the answer for the old state", readPersisted(o.Run, o.sharePartition).ErrorCode, want) +
+			diff("the answer for the new state", readPersisted(o.Run, late).ErrorCode, protocol.ErrNone)
 	})
-	enter(o.Run, late.group.name, []string{o.topic}, 1)()
+	joinGroup(o.Run, late.group.name, []string{o.topic}, 1)()
 }
 
-// movesUnderFetch moves the leader, or deletes the topic, while a fetch waits. The member must hear of that at once.
-func movesUnderFetch(o *outage) {
-	s := o.session("one")
-	o.take(s, 0, 5, 1)
-	sent := o.poll(s, 5, patientWait)
-	o.Sleep(margin)
+// leaderChangeDuringFetch moves the leader, or deletes the topic, while a fetch waits. The member must hear of that at once.
+func leaderChangeDuringFetch(o *outage) {
+	s := o.newSession("one")
+	o.fetchRange(s, 0, 5, 1)
+	sent := o.poll(s, 5, longWait)
+	o.Sleep(responseTime)
 	change, code := func() { o.Lead(o.topic, 0, o.second) }, protocol.ErrNotLeaderOrFollower
 	if o.OneIn(3) {
 		change, code = func() { o.DeleteTopic(o.topic) }, protocol.ErrUnknownTopicId
 	}
-	changed := o.during(change)
+	changed := o.timed(change)
 	o.Expect(scenario.Answer[*protocol.ShareFetchResponse](sent), code, protocol.ErrNotLeaderOrFollower)
-	o.inTime("the news of another leader", sent.Ended, changed)
+	o.expectWithin("the news of another leader", sent.Ended, changed)
 }

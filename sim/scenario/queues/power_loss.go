@@ -6,31 +6,31 @@ import (
 	"barnabas/sim/scenario"
 )
 
-func forPowerLoss(*scenario.Draws) scenario.Setup {
-	return withLocks(scenario.Setup{Brokers: 1}).WithPageCache()
+func powerLossSetup(*scenario.Draws) scenario.Setup {
+	return withLockBounds(scenario.Setup{Brokers: 1}).WithPageCache()
 }
 
 // powerLoss lets the share state survive a power loss that takes acknowledged records from the log.
 // The group must receive every record that is written afterward, and no surviving one again.
 func powerLoss(r *scenario.Run) {
-	l := newLine(r, "jobs", makeTopic(r, "jobs", 1)[0])
-	l.group.setLock(r, longLock)
+	l := newFixture(r, "jobs", createTopic(r, "jobs", 1)[0])
+	l.group.setLockDuration(r, longLock)
 	for range 4 {
-		s, first := l.session("before"), l.end()
+		s, first := l.newSession("before"), l.end()
 		l.write(r, 2, 0)
-		l.take(s, first, first+1, 1)
+		l.fetchRange(s, first, first+1, 1)
 		// An unacknowledged record keeps the start offset below the loss, so the state has batches.
 		leavesOne := r.OneIn(2)
 		if !leavesOne {
-			l.say(s, first, first, accept)
+			l.acknowledgeRange(s, first, first, accept)
 		}
-		l.say(s, first+1, first+1, accept)
+		l.acknowledgeRange(s, first+1, first+1, accept)
 		r.Sleep(1500 * time.Millisecond) // these two become durable
 		for range r.Between(2, 4) {
 			at := l.end()
 			l.write(r, r.Between(1, 60), 0)
-			l.take(s, at, l.end()-1, 1)
-			l.say(s, at, l.end()-1, accept)
+			l.fetchRange(s, at, l.end()-1, 1)
+			l.acknowledgeRange(s, at, l.end()-1, accept)
 		}
 		r.SyncJournals()
 		r.LosePower()
@@ -43,13 +43,13 @@ func powerLoss(r *scenario.Run) {
 		if r.OneIn(3) { // a leader epoch passes in which the share partition is not loaded
 			r.Restart(1)
 		}
-		s = l.session("after")
+		s = l.newSession("after")
 		if leavesOne {
-			l.take(s, first, first, 1)
-			l.say(s, first, first, accept)
+			l.fetchRange(s, first, first, 1)
+			l.acknowledgeRange(s, first, first, accept)
 		}
-		l.take(s, end, l.end()-1, 1)
-		l.say(s, end, l.end()-1, accept)
+		l.fetchRange(s, end, l.end()-1, 1)
+		l.acknowledgeRange(s, end, l.end()-1, accept)
 		l.awaitStart(l.end())
 	}
 }

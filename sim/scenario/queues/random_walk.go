@@ -14,31 +14,31 @@ import (
 	"barnabas/sim/scenario"
 )
 
-type walk struct {
+type harness struct {
 	*scenario.Run
-	groups     []*group
-	partitions []*partition
-	queues     []*queue
-	sessions   []*session
-	kinds      []int8 // of acknowledgements, as often as they are drawn
-	batchMost  int    // records of one batch
-	shakes     int    // that are left
-	isLost     bool   // an answer was too slow for the model
+	groups          []*group
+	partitions      []*partition
+	sharePartitions []*sharePartition
+	sessions        []*session
+	ackTypes        []int8 // of acknowledgements, as often as they are drawn
+	maxBatchRecords int    // records of one batch
+	restartsLeft    int    // that are left
+	isAmbiguous     bool   // an answer was too slow for the model
 }
 
 const (
-	margin = 120 * time.Millisecond // is more than most answers take
-	slack  = 5 * time.Millisecond   // is how late a timer may be
+	responseTime = 120 * time.Millisecond // is more than most answers take
+	timerSlack   = 5 * time.Millisecond   // is how late a timer may be
 )
 
-// newWalk draws one or two groups, and topics of so many partitions.
-func newWalk(r *scenario.Run, partitions ...int) *walk {
-	w := &walk{Run: r, batchMost: 6, shakes: 2, kinds: []int8{accept, accept, release, release, reject, renew, gap}}
+// newHarness draws one or two groups, and topics of so many partitions.
+func newHarness(r *scenario.Run, partitions ...int) *harness {
+	w := &harness{Run: r, maxBatchRecords: 6, restartsLeft: 2, ackTypes: []int8{accept, accept, release, release, reject, renew, gap}}
 	for _, name := range []string{"work:ers", "work"}[:scenario.Pick(r, 1, 1, 2)] {
 		w.groups = append(w.groups, newGroup(r, name))
 	}
 	for i, count := range partitions {
-		w.add(makeTopic(r, "jobs"+strconv.Itoa(i), count)...)
+		w.addPartitions(createTopic(r, "jobs"+strconv.Itoa(i), count)...)
 	}
 	return w
 }
@@ -46,129 +46,129 @@ func newWalk(r *scenario.Run, partitions ...int) *walk {
 // newGroup returns a group that has the settings of the brokers.
 func newGroup(r *scenario.Run, name string) *group {
 	return &group{
-		name: name, lock: 30 * time.Second, triesMax: 5, locksMax: 2000, renews: true, reset: "latest",
-		retry: durationOf(r, "share.retry.backoff.ms"), retryMax: durationOf(r, "share.retry.backoff.max.ms"), copies: r.Setting(letterSetting) != "",
+		name: name, lockDuration: 30 * time.Second, deliveryLimit: 5, maxRecordLocks: 2000, renewEnabled: true, autoOffsetReset: "latest",
+		retryBackoff: durationConfig(r, "share.retry.backoff.ms"), maxRetryBackoff: durationConfig(r, "share.retry.backoff.max.ms"), hasDeadLetterTopic: r.Setting(deadLetterConfig) != "",
 	}
 }
 
-func (g *group) set(r *scenario.Run, setting, value string) {
-	r.Step("group %s gets %s=%s", g.name, setting, value)
-	r.Set(scenario.GroupSettings, g.name, setting, value)
+func (g *group) setConfig(r *scenario.Run, configName, value string) {
+	r.Step("group %s gets %s=%s", g.name, configName, value)
+	r.Set(scenario.GroupSettings, g.name, configName, value)
 }
 
-func (g *group) setLock(r *scenario.Run, lock time.Duration) {
-	g.lock = lock
-	g.set(r, "share.record.lock.duration.ms", millis(lock))
+func (g *group) setLockDuration(r *scenario.Run, lock time.Duration) {
+	g.lockDuration = lock
+	g.setConfig(r, "share.record.lock.duration.ms", millis(lock))
 }
 
-func (g *group) setTries(r *scenario.Run, most int) {
-	g.triesMax = int16(most)
-	g.set(r, "share.delivery.count.limit", strconv.Itoa(most))
+func (g *group) setDeliveryLimit(r *scenario.Run, limit int) {
+	g.deliveryLimit = int16(limit)
+	g.setConfig(r, "share.delivery.count.limit", strconv.Itoa(limit))
 }
 
-func (g *group) setLocks(r *scenario.Run, most int) {
-	g.locksMax = most
-	g.set(r, "share.partition.max.record.locks", strconv.Itoa(most))
+func (g *group) setMaxRecordLocks(r *scenario.Run, limit int) {
+	g.maxRecordLocks = limit
+	g.setConfig(r, "share.partition.max.record.locks", strconv.Itoa(limit))
 }
 
-// add has the model know of new partitions.
-func (w *walk) add(partitions ...*partition) {
+// addPartitions has the model know of new partitions.
+func (w *harness) addPartitions(partitions ...*partition) {
 	w.partitions = append(w.partitions, partitions...)
 	for _, p := range partitions {
 		for _, g := range w.groups {
-			w.queues = append(w.queues, &queue{partition: p, group: g})
+			w.sharePartitions = append(w.sharePartitions, &sharePartition{partition: p, group: g})
 		}
 	}
 }
 
-func (w *walk) queuesOf(g *group) []*queue {
-	return slices.DeleteFunc(slices.Clone(w.queues), func(q *queue) bool { return q.group != g })
+func (w *harness) sharePartitionsOf(g *group) []*sharePartition {
+	return slices.DeleteFunc(slices.Clone(w.sharePartitions), func(q *sharePartition) bool { return q.group != g })
 }
 
-// play has all groups begin, takes so many steps, and has the groups finish all records.
-func (w *walk) play(count int, more ...step) {
+// randomWalk has all groups begin, takes so many steps, and has the groups finish all records.
+func (w *harness) randomWalk(count int, more ...action) {
 	for _, g := range w.groups {
 		w.join(g, w.topics())
 	}
-	for _, q := range w.queues {
-		w.place(q)
+	for _, q := range w.sharePartitions {
+		w.resolveStart(q)
 	}
-	steps := append(more, step{6, w.write}, step{12, w.take}, step{9, w.answer}, step{1, w.endSession}, step{1, w.misuseSession},
-		step{2, func() { w.compare(scenario.Pick(w, w.queues...)) }}, step{2, w.disturb})
+	steps := append(more, action{6, w.write}, action{12, w.fetchSome}, action{9, w.acknowledgeSome}, action{1, w.endSession}, action{1, w.sendInvalidSessionRequest},
+		action{2, func() { w.awaitPersisted(scenario.Pick(w, w.sharePartitions...)) }}, action{2, w.injectFault})
 	for range count {
-		if w.keepClear(); !w.isLost {
-			drawStep(w.Run, steps)()
+		if w.avoidDeadlines(); !w.isAmbiguous {
+			randomAction(w.Run, steps)()
 		}
 	}
-	for _, q := range w.queues {
-		w.finish(q)
+	for _, q := range w.sharePartitions {
+		w.drain(q)
 	}
 }
 
-// keepClear lets time pass until no lock or wait is about to end, and has the model end those that are over.
-func (w *walk) keepClear() {
+// avoidDeadlines lets time pass until no lock or wait is about to end, and has the model end those that are over.
+func (w *harness) avoidDeadlines() {
 	for {
-		for _, q := range w.queues {
-			q.expire(w.Now().Add(-slack))
+		for _, q := range w.sharePartitions {
+			q.expire(w.Now().Add(-timerSlack))
 		}
-		next := nextDue(w.queues)
-		if next.from > w.Now().Add(margin) {
+		next := nextDeadline(w.sharePartitions)
+		if next.from > w.Now().Add(responseTime) {
 			return
 		}
-		w.Sleep(next.to.Sub(w.Now()) + 2*slack)
+		w.Sleep(next.to.Sub(w.Now()) + 2*timerSlack)
 	}
 }
 
-// losesTrack says whether a lock or a wait of these queues may have ended since keepClear. That ends the walk.
-func (w *walk) losesTrack(queues []*queue) bool {
-	if !w.isLost && nextDue(queues).from <= w.Now() {
+// checkAmbiguous says whether a lock or a wait of these queues may have ended since avoidDeadlines. That ends the walk.
+func (w *harness) checkAmbiguous(sharePartitions []*sharePartition) bool {
+	if !w.isAmbiguous && nextDeadline(sharePartitions).from <= w.Now() {
 		w.Step("the model has lost track of a lock or a wait")
-		w.isLost = true
+		w.isAmbiguous = true
 	}
-	return w.isLost
+	return w.isAmbiguous
 }
 
 // wait lets time pass: a little, or until shortly before the next lock or wait ends, or until just after that.
-func (w *walk) wait() {
-	span := drawSpan(w.Run, 50, 600)
-	if next := nextDue(w.queues); next.from != task.Never && !w.OneIn(3) {
-		span = next.from.Sub(w.Now()) - scenario.Pick(w, 0, margin+slack)
+func (w *harness) wait() {
+	span := randomDuration(w.Run, 50, 600)
+	if next := nextDeadline(w.sharePartitions); next.from != task.Never && !w.OneIn(3) {
+		span = next.from.Sub(w.Now()) - scenario.Pick(w, 0, responseTime+timerSlack)
 	}
 	w.Step("%v pass", span)
 	w.Sleep(max(span, 0))
 }
 
-func (w *walk) write() {
-	scenario.Pick(w, w.partitions...).write(w.Run, w.Between(1, w.batchMost), scenario.Pick(w, 0, 2*time.Hour, 4*time.Hour))
+func (w *harness) write() {
+	scenario.Pick(w, w.partitions...).write(w.Run, w.Between(1, w.maxBatchRecords), scenario.Pick(w, 0, 2*time.Hour, 4*time.Hour))
 }
 
-// finish has one member accept all that is left of a queue. Then the group must stand at the end of the log.
-func (w *walk) finish(q *queue) {
-	if w.place(q); w.isLost || q.standing != placed {
+// drain has one member accept all that is left of a queue. Then the group must stand at the end of the log.
+func (w *harness) drain(q *sharePartition) {
+	if w.resolveStart(q); w.isAmbiguous || q.startState != startResolved {
 		return
 	}
-	q.decide(w.Run, w.OneIn(2))
-	w.closeReaders(q)
-	s := w.open(q.group, "last", q.leader(w.Run), []*queue{q})
-	for w.keepClear(); len(q.open()) > 0 && !w.isLost; w.keepClear() {
-		a := acks{queue: q}
-		for _, offset := range q.held(s) {
+	q.endTransaction(w.Run, w.OneIn(2))
+	w.closeSessionsOf(q)
+	s := w.openSession(q.group, "last", q.leader(w.Run), []*sharePartition{q})
+	for w.avoidDeadlines(); len(q.unfinished()) > 0 && !w.isAmbiguous; w.avoidDeadlines() {
+		a := partitionAcks{partition: q}
+		for _, offset := range q.acquiredBy(s) {
 			w.addAck(&a, offset, accept)
 		}
 		if len(a.batches) > 0 {
-			w.fetch(s, fetching{acks: []acks{a}, most: recordsMost})
-		} else if len(q.free()) > 0 {
-			w.fetch(s, fetching{most: recordsMost})
+			w.fetch(s, fetchSpec{acks: []partitionAcks{a}, maxRecords: defaultMaxRecords})
+		} else if len(q.acquirable()) > 0 {
+			w.fetch(s, fetchSpec{maxRecords: defaultMaxRecords})
 		} else {
 			w.wait()
 		}
 	}
-	q.begin(q.end())
+	q.resetTo(q.end())
 	w.Within(scenario.Patience/2, func() string {
-		if w.isLost {
+		if w.isAmbiguous {
 			return ""
 		}
-		w.fetch(s, fetching{most: recordsMost})
-		return w.unlikeStored(q)
+		w.fetch(s, fetchSpec{maxRecords: defaultMaxRecords})
+		return w.diffPersisted(q)
 	})
 }

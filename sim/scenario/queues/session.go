@@ -10,12 +10,12 @@ import (
 
 // session is a member's share session with one broker.
 type session struct {
-	group  *group
-	member string
-	conn   *scenario.Conn // on which it was begun
-	epoch  int32          // of its next request
-	wants  []*queue
-	forgot []*queue // no longer fetched, but the member keeps its locks in them
+	group     *group
+	member    string
+	conn      *scenario.Conn // on which it was begun
+	epoch     int32          // of its next request
+	fetched   []*sharePartition
+	forgotten []*sharePartition // no longer fetched, but the member keeps its locks in them
 }
 
 // The types of acknowledgements, and the epoch that closes a session.
@@ -26,36 +26,36 @@ const (
 	reject
 	renew
 
-	lastEpoch = -1
+	finalEpoch = -1
 )
 
-// renewSince is the first version in which members renew locks.
-const renewSince = 2
+// renewVersion is the first version in which members renew locks.
+const renewVersion = 2
 
-// acks is what a member says of the records of one partition.
-type acks struct {
-	queue   *queue
-	batches []ackBatch
-	refusal []protocol.Error // one of these is the answer; none: the acknowledgements count
+// partitionAcks is what a member says of the records of one partition.
+type partitionAcks struct {
+	partition  *sharePartition
+	batches    []ackBatch
+	wantErrors []protocol.Error // one of these is the answer; none: the acknowledgements count
 }
 
 type ackBatch = protocol.ShareAcknowledgeAcknowledgementBatch
 
 // acksOf says the same of all offsets from first to last.
-func acksOf(q *queue, first, last int64, kind int8) acks {
-	return acks{queue: q, batches: []ackBatch{{FirstOffset: first, LastOffset: last, AcknowledgeTypes: []int8{kind}}}}
+func acksOf(q *sharePartition, first, last int64, kind int8) partitionAcks {
+	return partitionAcks{partition: q, batches: []ackBatch{{FirstOffset: first, LastOffset: last, AcknowledgeTypes: []int8{kind}}}}
 }
 
-func (a acks) String() string {
-	text := a.queue.partition.String()
+func (a partitionAcks) String() string {
+	text := a.partition.partition.String()
 	for _, b := range a.batches {
 		text += fmt.Sprintf(" %d-%d:%d", b.FirstOffset, b.LastOffset, b.AcknowledgeTypes)
 	}
 	return text
 }
 
-func renews(all []acks) bool {
-	return slices.ContainsFunc(all, func(a acks) bool {
+func hasRenew(all []partitionAcks) bool {
+	return slices.ContainsFunc(all, func(a partitionAcks) bool {
 		return slices.ContainsFunc(a.batches, func(b ackBatch) bool { return slices.Contains(b.AcknowledgeTypes, renew) })
 	})
 }
@@ -68,8 +68,8 @@ func (s *session) String() string {
 	return fmt.Sprintf("%s of %s at broker %d", s.member, s.group.name, s.conn.Broker)
 }
 
-// queues returns the share partitions in which the member may hold locks.
-func (s *session) queues() []*queue { return slices.Concat(s.wants, s.forgot) }
+// sharePartitions returns the share partitions in which the member may hold locks.
+func (s *session) sharePartitions() []*sharePartition { return slices.Concat(s.fetched, s.forgotten) }
 
 // nextEpoch returns the epoch of the next request, and counts it.
 func (s *session) nextEpoch() int32 {
@@ -78,26 +78,26 @@ func (s *session) nextEpoch() int32 {
 }
 
 // fetchRequest returns a request that names these queues, and those of the acknowledgements. It does not wait.
-func (s *session) fetchRequest(epoch int32, named []*queue, all []acks) *protocol.ShareFetchRequest {
+func (s *session) fetchRequest(epoch int32, named []*sharePartition, all []partitionAcks) *protocol.ShareFetchRequest {
 	request := protocol.NewShareFetchRequest()
 	request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String(s.group.name), protocol.String(s.member), epoch
-	if request.IsRenewAck = renews(all); request.IsRenewAck {
+	if request.IsRenewAck = hasRenew(all); request.IsRenewAck {
 		request.MaxBytes = 0
 	} else {
-		request.MinBytes, request.MaxBytes, request.MaxRecords = 1, 1<<20, recordsMost
+		request.MinBytes, request.MaxBytes, request.MaxRecords = 1, 1<<20, defaultMaxRecords
 	}
 	for _, q := range named {
-		if !slices.ContainsFunc(all, func(a acks) bool { return a.queue == q }) {
-			all = append(slices.Clip(all), acks{queue: q})
+		if !slices.ContainsFunc(all, func(a partitionAcks) bool { return a.partition == q }) {
+			all = append(slices.Clip(all), partitionAcks{partition: q})
 		}
 	}
 	for _, a := range all {
-		row := protocol.ShareFetchFetchPartition{PartitionIndex: a.queue.index}
+		row := protocol.ShareFetchFetchPartition{PartitionIndex: a.partition.index}
 		for _, b := range a.batches {
 			row.AcknowledgementBatches = append(row.AcknowledgementBatches, protocol.ShareFetchAcknowledgementBatch(b))
 		}
-		if n := len(request.Topics); n == 0 || request.Topics[n-1].TopicId != a.queue.id {
-			request.Topics = append(request.Topics, protocol.ShareFetchFetchTopic{TopicId: a.queue.id})
+		if n := len(request.Topics); n == 0 || request.Topics[n-1].TopicId != a.partition.id {
+			request.Topics = append(request.Topics, protocol.ShareFetchFetchTopic{TopicId: a.partition.id})
 		}
 		topic := &request.Topics[len(request.Topics)-1]
 		topic.Partitions = append(topic.Partitions, row)
@@ -105,25 +105,25 @@ func (s *session) fetchRequest(epoch int32, named []*queue, all []acks) *protoco
 	return request
 }
 
-// recordsMost is the default MaxRecords of a fetch.
-const recordsMost = 500
+// defaultMaxRecords is the default MaxRecords of a fetch.
+const defaultMaxRecords = 500
 
-func (s *session) acknowledgeRequest(epoch int32, all ...acks) *protocol.ShareAcknowledgeRequest {
+func (s *session) acknowledgeRequest(epoch int32, all ...partitionAcks) *protocol.ShareAcknowledgeRequest {
 	request := protocol.NewShareAcknowledgeRequest()
 	request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String(s.group.name), protocol.String(s.member), epoch
-	request.IsRenewAck = renews(all)
+	request.IsRenewAck = hasRenew(all)
 	for _, a := range all {
-		if n := len(request.Topics); n == 0 || request.Topics[n-1].TopicId != a.queue.id {
-			request.Topics = append(request.Topics, protocol.AcknowledgeTopic{TopicId: a.queue.id})
+		if n := len(request.Topics); n == 0 || request.Topics[n-1].TopicId != a.partition.id {
+			request.Topics = append(request.Topics, protocol.AcknowledgeTopic{TopicId: a.partition.id})
 		}
 		topic := &request.Topics[len(request.Topics)-1]
-		topic.Partitions = append(topic.Partitions, protocol.AcknowledgePartition{PartitionIndex: a.queue.index, AcknowledgementBatches: a.batches})
+		topic.Partitions = append(topic.Partitions, protocol.AcknowledgePartition{PartitionIndex: a.partition.index, AcknowledgementBatches: a.batches})
 	}
 	return request
 }
 
-// say sends acknowledgements in the session's next epoch, and does not wait for the answer.
-func (s *session) say(all ...acks) *scenario.Sent {
+// sendAcks sends acknowledgements in the session's next epoch, and does not wait for the answer.
+func (s *session) sendAcks(all ...partitionAcks) *scenario.Sent {
 	return s.conn.Send(s.acknowledgeRequest(s.nextEpoch(), all...), scenario.Latest)
 }
 
@@ -143,8 +143,8 @@ func deliveriesIn(row *protocol.ShareFetchPartitionData) (all []delivery) {
 }
 
 // rowOf returns what an answer says of a queue, or nil.
-func rowOf(answer *protocol.ShareFetchResponse, q *queue) *protocol.ShareFetchPartitionData {
-	for _, t := range answer.Responses {
+func rowOf(response *protocol.ShareFetchResponse, q *sharePartition) *protocol.ShareFetchPartitionData {
+	for _, t := range response.Responses {
 		for i := range t.Partitions {
 			if t.TopicId == q.id && t.Partitions[i].PartitionIndex == q.index {
 				return &t.Partitions[i]

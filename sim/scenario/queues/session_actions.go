@@ -10,131 +10,131 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// open begins a session in place of the member's last one with that broker, whose locks it inherits.
-func (w *walk) open(g *group, member string, broker int32, wants []*queue) *session {
+// openSession begins a session in place of the member's last one with that broker, whose locks it inherits.
+func (w *harness) openSession(g *group, member string, broker int32, wants []*sharePartition) *session {
 	at := slices.IndexFunc(w.sessions, func(s *session) bool { return s.group == g && s.member == member && s.conn.Broker == broker })
-	if at >= 0 && g.retry > 0 {
-		w.close(w.sessions[at])
+	if at >= 0 && g.retryBackoff > 0 {
+		w.closeSession(w.sessions[at])
 	}
-	w.keepClear()
+	w.avoidDeadlines()
 	s := newSession(w.Run, g, member, broker)
-	if at >= 0 && g.retry == 0 {
-		s.forgot = w.sessions[at].queues()
-		for _, q := range s.forgot {
-			for _, offset := range q.held(w.sessions[at]) {
+	if at >= 0 && g.retryBackoff == 0 {
+		s.forgotten = w.sessions[at].sharePartitions()
+		for _, q := range s.forgotten {
+			for _, offset := range q.acquiredBy(w.sessions[at]) {
 				q.at(offset).holder = s
 			}
 		}
 		w.sessions = slices.Delete(w.sessions, at, at+1)
 	}
 	w.sessions = append(w.sessions, s)
-	w.fetch(s, fetching{adds: wants, most: max(1, w.drawMost())}) // a fetch for none loads no state
+	w.fetch(s, fetchSpec{adds: wants, maxRecords: max(1, w.randomMaxRecords())}) // a fetch for none loads no state
 	return s
 }
 
-func (w *walk) drawMost() int32 {
-	return int32(scenario.Pick(w, 0, recordsMost, 1, 2, 3, 4, 8, w.batchMost, 2*w.batchMost))
+func (w *harness) randomMaxRecords() int32 {
+	return int32(scenario.Pick(w, 0, defaultMaxRecords, 1, 2, 3, 4, 8, w.maxBatchRecords, 2*w.maxBatchRecords))
 }
 
-// take has a member fetch, in a new session or in one that may forget and add partitions.
-func (w *walk) take() {
-	q := scenario.Pick(w, w.queues...)
-	if q.standing != placed {
-		w.place(q)
+// fetchSome has a member fetch, in a new session or in one that may forget and add partitions.
+func (w *harness) fetchSome() {
+	q := scenario.Pick(w, w.sharePartitions...)
+	if q.startState != startResolved {
+		w.resolveStart(q)
 		return
 	}
 	if len(w.sessions) == 0 || w.OneIn(6) {
-		w.open(q.group, scenario.Pick(w, "ann", "bob", "cat"), q.leader(w.Run), []*queue{q})
+		w.openSession(q.group, scenario.Pick(w, "ann", "bob", "cat"), q.leader(w.Run), []*sharePartition{q})
 		return
 	}
-	s, f := scenario.Pick(w, w.sessions...), fetching{most: w.drawMost()}
+	s, f := scenario.Pick(w, w.sessions...), fetchSpec{maxRecords: w.randomMaxRecords()}
 	if w.OneIn(3) {
-		f.acks = w.drawAcks(s)
+		f.acks = w.randomAcks(s)
 	}
-	for _, q := range s.wants {
-		if w.OneIn(10) || w.refusalOf(s, q) != protocol.ErrNone && w.OneIn(2) {
+	for _, q := range s.fetched {
+		if w.OneIn(10) || w.partitionError(s, q) != protocol.ErrNone && w.OneIn(2) {
 			f.forgets = append(f.forgets, q)
 		}
 	}
-	for _, q := range w.queuesOf(s.group) {
-		if q.standing == placed && !slices.Contains(f.forgets, q) && (w.refusalOf(s, q) == protocol.ErrNone && w.OneIn(2) || w.OneIn(12)) {
+	for _, q := range w.sharePartitionsOf(s.group) {
+		if q.startState == startResolved && !slices.Contains(f.forgets, q) && (w.partitionError(s, q) == protocol.ErrNone && w.OneIn(2) || w.OneIn(12)) {
 			f.adds = append(f.adds, q)
 		}
 	}
 	w.fetch(s, f)
 }
 
-// answer has a member say something of its records.
-func (w *walk) answer() {
+// acknowledgeSome has a member say something of its records.
+func (w *harness) acknowledgeSome() {
 	for _, s := range scenario.Shuffled(w, w.sessions) {
-		if all := w.drawAcks(s); len(all) > 0 {
+		if all := w.randomAcks(s); len(all) > 0 {
 			w.acknowledge(s, all, false)
 			return
 		}
 	}
 }
 
-// forget has the model end a session.
-func (w *walk) forget(s *session, when window) {
-	for _, q := range s.queues() {
-		q.leave(s, when)
+// removeSession has the model end a session.
+func (w *harness) removeSession(s *session, when window) {
+	for _, q := range s.sharePartitions() {
+		q.releaseAll(s, when)
 	}
-	s.wants, s.forgot, w.sessions = nil, nil, slices.DeleteFunc(w.sessions, func(other *session) bool { return other == s })
+	s.fetched, s.forgotten, w.sessions = nil, nil, slices.DeleteFunc(w.sessions, func(other *session) bool { return other == s })
 }
 
-func (w *walk) close(s *session) {
-	if w.keepClear(); !w.isLost {
+func (w *harness) closeSession(s *session) {
+	if w.avoidDeadlines(); !w.isAmbiguous {
 		w.acknowledge(s, nil, true)
 	}
 }
 
-// closeReaders closes the sessions that want a queue.
-func (w *walk) closeReaders(q *queue) {
+// closeSessionsOf closes the sessions that want a queue.
+func (w *harness) closeSessionsOf(q *sharePartition) {
 	for _, s := range slices.Clone(w.sessions) {
-		if slices.Contains(s.queues(), q) {
-			w.close(s)
+		if slices.Contains(s.sharePartitions(), q) {
+			w.closeSession(s)
 		}
 	}
 }
 
 // endSession ends a session in one of the three ways. Its broker must not know it afterwards.
-func (w *walk) endSession() {
+func (w *harness) endSession() {
 	if len(w.sessions) == 0 {
 		return
 	}
-	s, began := scenario.Pick(w, w.sessions...), w.Now()
+	s, start := scenario.Pick(w, w.sessions...), w.Now()
 	switch w.Below(3) {
 	case 0:
-		w.acknowledge(s, w.drawAcks(s), true)
+		w.acknowledge(s, w.randomAcks(s), true)
 	case 1:
-		w.fetch(s, fetching{acks: w.drawAcks(s), closes: true})
+		w.fetch(s, fetchSpec{acks: w.randomAcks(s), closes: true})
 	case 2:
 		w.Step("%v hangs up", s)
 		s.conn.Close()
 	}
 	w.Within(time.Second, func() string {
-		answer := scenario.Ask[*protocol.ShareAcknowledgeResponse](w.To(s.conn.Broker), s.acknowledgeRequest(s.epoch+1), scenario.Latest)
-		return differs("the answer in a session that has ended", answer.ErrorCode, protocol.ErrShareSessionNotFound)
+		response := scenario.Ask[*protocol.ShareAcknowledgeResponse](w.To(s.conn.Broker), s.acknowledgeRequest(s.epoch+1), scenario.Latest)
+		return diff("the answer in a session that has ended", response.ErrorCode, protocol.ErrShareSessionNotFound)
 	})
-	if !w.losesTrack(s.queues()) {
-		w.forget(s, window{began, w.Now()})
+	if !w.checkAmbiguous(s.sharePartitions()) {
+		w.removeSession(s, window{start, w.Now()})
 	}
 }
 
-// misuseSession sends a request that the session must refuse as a whole, and that changes nothing.
-func (w *walk) misuseSession() {
+// sendInvalidSessionRequest sends a request that the session must refuse as a whole, and that changes nothing.
+func (w *harness) sendInvalidSessionRequest() {
 	if len(w.sessions) == 0 {
 		return
 	}
 	s := *scenario.Pick(w, w.sessions...)
-	all, epoch, code := []acks{acksOf(scenario.Pick(w, w.queues...), 0, 0, accept)}, s.epoch, protocol.ErrInvalidShareSessionEpoch
+	all, epoch, code := []partitionAcks{acksOf(scenario.Pick(w, w.sharePartitions...), 0, 0, accept)}, s.epoch, protocol.ErrInvalidShareSessionEpoch
 	switch w.Below(3) {
 	case 0:
 		epoch += scenario.Pick[int32](w, -1, 1)
 	case 1:
 		epoch = 0
 	case 2:
-		s.member, epoch, code = "nobody", scenario.Pick(w, epoch, lastEpoch), protocol.ErrShareSessionNotFound
+		s.member, epoch, code = "nobody", scenario.Pick(w, epoch, finalEpoch), protocol.ErrShareSessionNotFound
 	}
 	var request protocol.Message = s.acknowledgeRequest(epoch, all...)
 	if w.OneIn(2) {

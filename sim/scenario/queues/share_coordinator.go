@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	statesTopic = "__share_group_state"
-	coldAfter   = 600 * time.Millisecond
-	pruneEvery  = 400 * time.Millisecond
-	offsetsKept = 40 // the model knows the offsets below
+	shareStateTopic = "__share_group_state"
+	coldAfter       = 600 * time.Millisecond
+	pruneEvery      = 400 * time.Millisecond
+	modeledOffsets  = 40 // the model knows the offsets below
 )
 
 type shareState struct {
@@ -25,62 +25,62 @@ type shareState struct {
 	exists             bool
 	epoch, leaderEpoch int32
 	start              int64
-	done               int32
-	marks              [offsetsKept]mark
+	completeCount      int32
+	offsets            [modeledOffsets]offsetState
 }
 
-// mark is what a state says of one offset.
-type mark struct {
+// offsetState is what a state says of one offset.
+type offsetState struct {
 	State int8
 	Count int16
 }
 
-type keeping struct {
+type coordinatorModel struct {
 	*scenario.Run
-	states []*shareState
-	shakes int
+	states       []*shareState
+	restartsLeft int
 }
 
-func forStates(d *scenario.Draws) scenario.Setup {
-	return cluster(d).With("share.coordinator.state.topic.num.partitions", "1",
+func coordinatorSetup(d *scenario.Draws) scenario.Setup {
+	return baseSetup(d).With("share.coordinator.state.topic.num.partitions", "1",
 		"share.coordinator.snapshot.update.records.per.snapshot", scenario.Pick(d, "0", "2", "5", "500"),
 		"share.coordinator.cold.partition.snapshot.interval.ms", millis(coldAfter), "share.coordinator.state.topic.prune.interval.ms", millis(pruneEvery))
 }
 
-func states(r *scenario.Run) {
-	k := &keeping{Run: r, shakes: 3}
+func shareCoordinator(r *scenario.Run) {
+	k := &coordinatorModel{Run: r, restartsLeft: 3}
 	for i := range 2 {
-		for _, p := range makeTopic(r, "jobs"+strconv.Itoa(i), 2-i) {
+		for _, p := range createTopic(r, "jobs"+strconv.Itoa(i), 2-i) {
 			k.states = append(k.states, &shareState{partition: p, group: "a"}, &shareState{partition: p, group: "a:b"})
 		}
 	}
 	k.initialize()
-	steps := []step{{4, k.initialize}, {14, k.write}, {3, k.read}, {3, k.summarize}, {1, k.delete}, {2, k.shake}, {2, func() { r.Sleep(drawSpan(r, 100, 900)) }}}
+	steps := []action{{4, k.initialize}, {14, k.write}, {3, k.read}, {3, k.summarize}, {1, k.delete}, {2, k.disruptCoordinator}, {2, func() { r.Sleep(randomDuration(r, 100, 900)) }}}
 	for range r.Between(40, 70) {
-		drawStep(r, steps)()
+		randomAction(r, steps)()
 	}
 	k.awaitPruning()
-	k.shakes = 1
-	k.shake()
+	k.restartsLeft = 1
+	k.disruptCoordinator()
 }
 
-func askKeeper[T protocol.Message](k *keeping, request protocol.Message) T {
+func sendToShareCoordinator[T protocol.Message](k *coordinatorModel, request protocol.Message) T {
 	return scenario.AskCoordinator[T](k.Run, scenario.OfShare, stateKey("a", k.states[0].partition), request, scenario.Latest)
 }
 
-// some draws states of one group.
-func (k *keeping) some() []*shareState {
+// randomStates draws states of one group.
+func (k *coordinatorModel) randomStates() []*shareState {
 	group := scenario.Pick(k, k.states...).group
 	return scenario.Some(k, slices.DeleteFunc(slices.Clone(k.states), func(s *shareState) bool { return s.group != group }))
 }
 
-// near draws an epoch that is mostly the present one.
-func (k *keeping) near(epoch int32) int32 {
+// randomEpochNear draws an epoch that is mostly the present one.
+func (k *coordinatorModel) randomEpochNear(epoch int32) int32 {
 	return epoch + scenario.Pick[int32](k, 0, 0, 0, 0, 0, 1, 2, -1)
 }
 
-// refusal returns the answer to a leader in this epoch.
-func (s *shareState) refusal(leaderEpoch int32) protocol.Error {
+// leaderError returns the answer to a leader in this epoch.
+func (s *shareState) leaderError(leaderEpoch int32) protocol.Error {
 	switch {
 	case !s.exists:
 		return protocol.ErrInvalidRequest
@@ -90,17 +90,17 @@ func (s *shareState) refusal(leaderEpoch int32) protocol.Error {
 	return protocol.ErrNone
 }
 
-func (k *keeping) initialize() {
-	some := k.some()
+func (k *coordinatorModel) initialize() {
+	some := k.randomStates()
 	request := &protocol.InitializeShareGroupStateRequest{GroupId: some[0].group}
 	var got, want []protocol.Error
 	for _, s := range some {
-		row := protocol.InitializeShareGroupStatePartitionData{Partition: s.index, StateEpoch: k.near(s.epoch), StartOffset: int64(k.Between(-1, 4))}
+		row := protocol.InitializeShareGroupStatePartitionData{Partition: s.index, StateEpoch: k.randomEpochNear(s.epoch), StartOffset: int64(k.Between(-1, 4))}
 		request.Topics = append(request.Topics, protocol.InitializeStateData{TopicId: s.id, Partitions: []protocol.InitializeShareGroupStatePartitionData{row}})
 		want = append(want, s.initialize(row.StateEpoch, row.StartOffset, int32(k.Partition(s.topic, s.index).LeaderEpoch)))
 	}
 	k.Step("initialize %+v", request)
-	for _, t := range askKeeper[*protocol.InitializeShareGroupStateResponse](k, request).Results {
+	for _, t := range sendToShareCoordinator[*protocol.InitializeShareGroupStateResponse](k, request).Results {
 		got = append(got, t.Partitions[0].ErrorCode)
 	}
 	scenario.Same(k.Run, "the codes of initialized states", got, want)
@@ -114,7 +114,7 @@ func (s *shareState) initialize(epoch int32, start int64, leaderEpoch int32) pro
 	case s.exists && epoch < s.epoch:
 		return protocol.ErrFencedStateEpoch
 	case !s.exists || epoch > s.epoch:
-		s.exists, s.epoch, s.start, s.done, s.marks = true, epoch, start, int32(min(start, 0)), [offsetsKept]mark{}
+		s.exists, s.epoch, s.start, s.completeCount, s.offsets = true, epoch, start, int32(min(start, 0)), [modeledOffsets]offsetState{}
 		if start > 0 {
 			s.leaderEpoch = max(s.leaderEpoch, leaderEpoch)
 		}
@@ -122,16 +122,16 @@ func (s *shareState) initialize(epoch int32, start int64, leaderEpoch int32) pro
 	return protocol.ErrNone
 }
 
-func (k *keeping) write() {
+func (k *coordinatorModel) write() {
 	var rows []protocol.WriteShareGroupStatePartitionData
-	some := k.some()
+	some := k.randomStates()
 	for _, s := range some {
-		rows = append(rows, k.drawWrite(s))
+		rows = append(rows, k.randomWrite(s))
 	}
-	k.send(some, rows)
+	k.sendWrite(some, rows)
 }
 
-func (k *keeping) send(some []*shareState, rows []protocol.WriteShareGroupStatePartitionData) {
+func (k *coordinatorModel) sendWrite(some []*shareState, rows []protocol.WriteShareGroupStatePartitionData) {
 	request := &protocol.WriteShareGroupStateRequest{GroupId: some[0].group}
 	var got, want []protocol.Error
 	for i, s := range some {
@@ -139,22 +139,22 @@ func (k *keeping) send(some []*shareState, rows []protocol.WriteShareGroupStateP
 		want = append(want, s.write(&rows[i]))
 	}
 	k.Step("write %+v", request)
-	for _, t := range askKeeper[*protocol.WriteShareGroupStateResponse](k, request).Results {
+	for _, t := range sendToShareCoordinator[*protocol.WriteShareGroupStateResponse](k, request).Results {
 		got = append(got, t.Partitions[0].ErrorCode)
 	}
 	scenario.Same(k.Run, "the codes of written states", got, want)
 }
 
-// drawWrite draws batches near the start. At times they overlap.
-func (k *keeping) drawWrite(s *shareState) protocol.WriteShareGroupStatePartitionData {
+// randomWrite draws batches near the start. At times they overlap.
+func (k *coordinatorModel) randomWrite(s *shareState) protocol.WriteShareGroupStatePartitionData {
 	row := protocol.WriteShareGroupStatePartitionData{
-		Partition: s.index, StateEpoch: min(k.near(s.epoch), s.epoch), LeaderEpoch: k.near(s.leaderEpoch),
-		StartOffset: min(max(-1, s.start+int64(k.Between(-2, 2))), offsetsKept/2), DeliveryCompleteCount: int32(k.Between(-1, 9)),
+		Partition: s.index, StateEpoch: min(k.randomEpochNear(s.epoch), s.epoch), LeaderEpoch: k.randomEpochNear(s.leaderEpoch),
+		StartOffset: min(max(-1, s.start+int64(k.Between(-2, 2))), modeledOffsets/2), DeliveryCompleteCount: int32(k.Between(-1, 9)),
 	}
 	at := max(0, s.start+int64(k.Between(-2, 6)))
 	for range k.Below(4) {
 		last := at + int64(k.Below(4))
-		if last >= offsetsKept {
+		if last >= modeledOffsets {
 			break
 		}
 		row.StateBatches = append(row.StateBatches, protocol.WriteShareGroupStateStateBatch{
@@ -169,7 +169,7 @@ func (k *keeping) drawWrite(s *shareState) protocol.WriteShareGroupStatePartitio
 
 // write merges what a leader has decided. The start never falls. Of two marks the one with the greater count is the later one, and then the done one.
 func (s *shareState) write(row *protocol.WriteShareGroupStatePartitionData) protocol.Error {
-	if code := s.refusal(row.LeaderEpoch); code != protocol.ErrNone {
+	if code := s.leaderError(row.LeaderEpoch); code != protocol.ErrNone {
 		return code
 	}
 	if row.StateEpoch >= 0 && row.StateEpoch < s.epoch {
@@ -181,23 +181,23 @@ func (s *shareState) write(row *protocol.WriteShareGroupStatePartitionData) prot
 		}
 	}
 	if s.leaderEpoch, s.start = max(s.leaderEpoch, row.LeaderEpoch), max(s.start, row.StartOffset); row.DeliveryCompleteCount >= 0 {
-		s.done = row.DeliveryCompleteCount
+		s.completeCount = row.DeliveryCompleteCount
 	}
 	for _, b := range row.StateBatches {
 		for offset := b.FirstOffset; offset <= b.LastOffset; offset++ {
-			if m := &s.marks[offset]; b.DeliveryCount > m.Count || b.DeliveryCount == m.Count && b.DeliveryState > m.State {
-				*m = mark{b.DeliveryState, b.DeliveryCount}
+			if m := &s.offsets[offset]; b.DeliveryCount > m.Count || b.DeliveryCount == m.Count && b.DeliveryState > m.State {
+				*m = offsetState{b.DeliveryState, b.DeliveryCount}
 			}
 		}
 	}
-	clear(s.marks[:max(s.start, 0)])
+	clear(s.offsets[:max(s.start, 0)])
 	return protocol.ErrNone
 }
 
-func (k *keeping) read() { k.readAs(k.some(), k.near) }
+func (k *coordinatorModel) read() { k.readAs(k.randomStates(), k.randomEpochNear) }
 
 // readAs reads states as a leader, which fences those before it.
-func (k *keeping) readAs(some []*shareState, epochOf func(int32) int32) {
+func (k *coordinatorModel) readAs(some []*shareState, epochOf func(int32) int32) {
 	request := &protocol.ReadShareGroupStateRequest{GroupId: some[0].group}
 	for _, s := range some {
 		request.Topics = append(request.Topics, protocol.ReadStateData{
@@ -205,60 +205,60 @@ func (k *keeping) readAs(some []*shareState, epochOf func(int32) int32) {
 		})
 	}
 	k.Step("read %+v", request)
-	for i, t := range askKeeper[*protocol.ReadShareGroupStateResponse](k, request).Results {
+	for i, t := range sendToShareCoordinator[*protocol.ReadShareGroupStateResponse](k, request).Results {
 		s, row, epoch := some[i], t.Partitions[0], request.Topics[i].Partitions[0].LeaderEpoch
-		if scenario.Same(k.Run, "the code of a read", row.ErrorCode, s.refusal(epoch)); row.ErrorCode != protocol.ErrNone {
+		if scenario.Same(k.Run, "the code of a read", row.ErrorCode, s.leaderError(epoch)); row.ErrorCode != protocol.ErrNone {
 			continue
 		}
 		s.leaderEpoch = max(s.leaderEpoch, epoch)
-		var marks [offsetsKept]mark
+		var marks [modeledOffsets]offsetState
 		next := max(s.start, 0)
 		for _, b := range row.StateBatches {
-			if b.FirstOffset < next || b.LastOffset < b.FirstOffset || b.LastOffset >= offsetsKept {
+			if b.FirstOffset < next || b.LastOffset < b.FirstOffset || b.LastOffset >= modeledOffsets {
 				k.Wrong("the batches of a state are out of order: %+v", row)
 			}
 			for next = b.FirstOffset; next <= b.LastOffset; next++ {
-				marks[next] = mark{b.DeliveryState, b.DeliveryCount}
+				marks[next] = offsetState{b.DeliveryState, b.DeliveryCount}
 			}
 		}
-		scenario.Same(k.Run, "the epoch, start and offsets of "+s.String(), []any{row.StateEpoch, row.StartOffset, marks}, []any{s.epoch, s.start, s.marks})
+		scenario.Same(k.Run, "the epoch, start and offsets of "+s.String(), []any{row.StateEpoch, row.StartOffset, marks}, []any{s.epoch, s.start, s.offsets})
 	}
 }
 
-func (k *keeping) summarize() { k.summarizeAll(k.some()) }
+func (k *coordinatorModel) summarize() { k.summarizeAll(k.randomStates()) }
 
-func (k *keeping) summarizeAll(some []*shareState) {
+func (k *coordinatorModel) summarizeAll(some []*shareState) {
 	request := &protocol.ReadShareGroupStateSummaryRequest{GroupId: some[0].group}
 	for _, s := range some {
 		request.Topics = append(request.Topics, protocol.ReadStateSummaryData{
 			TopicId: s.id, Partitions: []protocol.ReadShareGroupStateSummaryPartitionData{{Partition: s.index, LeaderEpoch: -1}},
 		})
 	}
-	for i, t := range askKeeper[*protocol.ReadShareGroupStateSummaryResponse](k, request).Results {
+	for i, t := range sendToShareCoordinator[*protocol.ReadShareGroupStateSummaryResponse](k, request).Results {
 		s, row := some[i], t.Partitions[0]
-		if scenario.Same(k.Run, "the code of a summary", row.ErrorCode, s.refusal(-1)); s.exists {
+		if scenario.Same(k.Run, "the code of a summary", row.ErrorCode, s.leaderError(-1)); s.exists {
 			scenario.Same(k.Run, "the epochs, start and done offsets of "+s.String(),
-				[]any{row.StateEpoch, row.LeaderEpoch, row.StartOffset, row.DeliveryCompleteCount}, []any{s.epoch, s.leaderEpoch, s.start, s.done})
+				[]any{row.StateEpoch, row.LeaderEpoch, row.StartOffset, row.DeliveryCompleteCount}, []any{s.epoch, s.leaderEpoch, s.start, s.completeCount})
 		}
 	}
 }
 
-func (k *keeping) delete() {
+func (k *coordinatorModel) delete() {
 	s := scenario.Pick(k, k.states...)
 	k.Step("delete the state of %s in %v", s.group, s)
-	k.Expect(askKeeper[*protocol.DeleteShareGroupStateResponse](k, &protocol.DeleteShareGroupStateRequest{
+	k.Expect(sendToShareCoordinator[*protocol.DeleteShareGroupStateResponse](k, &protocol.DeleteShareGroupStateRequest{
 		GroupId: s.group, Topics: []protocol.DeleteStateData{{TopicId: s.id, Partitions: []protocol.DeleteShareGroupStatePartitionData{{Partition: s.index}}}},
 	}))
 	*s = shareState{partition: s.partition, group: s.group}
 }
 
-// shake has the coordinator read its log again, and compares all states.
-func (k *keeping) shake() {
-	if k.shakes--; k.shakes < 0 {
+// disruptCoordinator has the coordinator read its log again, and compares all states.
+func (k *coordinatorModel) disruptCoordinator() {
+	if k.restartsLeft--; k.restartsLeft < 0 {
 		return
 	}
 	k.Step("shake the share coordinator")
-	k.Shake(k.Leader(statesTopic, 0))
+	k.Shake(k.Leader(shareStateTopic, 0))
 	for i := range k.states {
 		k.summarizeAll(k.states[i : i+1])
 		k.readAs(k.states[i:i+1], func(int32) int32 { return -1 })
@@ -267,17 +267,17 @@ func (k *keeping) shake() {
 
 // awaitPruning deletes a topic and changes some of the other states. The log must then be pruned up
 // to that point, even if the remaining states are idle.
-func (k *keeping) awaitPruning() {
+func (k *coordinatorModel) awaitPruning() {
 	k.DeleteTopic("jobs1")
 	k.states = slices.DeleteFunc(k.states, func(s *shareState) bool { return s.topic == "jobs1" })
-	end, isChanged := k.Offset(statesTopic, 0, scenario.End, false), false
+	end, isChanged := k.Offset(shareStateTopic, 0, scenario.End, false), false
 	for i, s := range k.states[:k.Between(1, len(k.states))] {
 		row := protocol.WriteShareGroupStatePartitionData{Partition: s.index, StateEpoch: s.epoch, LeaderEpoch: s.leaderEpoch, StartOffset: s.start}
-		k.send(k.states[i:i+1], []protocol.WriteShareGroupStatePartitionData{row})
+		k.sendWrite(k.states[i:i+1], []protocol.WriteShareGroupStatePartitionData{row})
 		isChanged = isChanged || s.exists
 	}
 	k.Within(coldAfter+4*pruneEvery, func() string {
-		if start := k.Offset(statesTopic, 0, scenario.Earliest, false); isChanged && start < end {
+		if start := k.Offset(shareStateTopic, 0, scenario.Earliest, false); isChanged && start < end {
 			return "the log of the share states starts at " + strconv.FormatInt(start, 10) + ", and nobody needs what is before " + strconv.FormatInt(end, 10)
 		}
 		return ""

@@ -10,36 +10,36 @@ import (
 // commit has a member commit offsets in some epoch. In an earlier one that is right for the partitions that it has worked on ever since.
 func (g *group) commit(m *member) {
 	request := protocol.NewOffsetCommitRequest()
-	epoch := max(1, scenario.Pick(g, m.epoch, m.epoch+1, m.epoch-1, m.previous, m.previous-1))
-	request.GroupId, request.MemberId, request.GenerationIdOrMemberEpoch = application, m.id, epoch
+	epoch := max(1, scenario.Pick(g, m.epoch, m.epoch+1, m.epoch-1, m.previousEpoch, m.previousEpoch-1))
+	request.GroupId, request.MemberId, request.GenerationIdOrMemberEpoch = applicationID, m.id, epoch
 	var got, want []protocol.Error
 	only := scenario.Pick(g, g.topology.Subtopologies...).SourceTopics[0]
-	for _, topic := range scenario.Pick(g, sources(), []string{only}, []string{only}) {
+	for _, topic := range scenario.Pick(g, sourceTopics(), []string{only}, []string{only}) {
 		row := protocol.OffsetCommitRequestTopic{TopicId: g.TopicID(topic)}
 		count := partitionsOf(g.Run, topic)
 		for partition := scenario.Pick(g, 0, count-1); partition < count; partition++ {
 			row.Partitions = append(row.Partitions, protocol.OffsetCommitRequestPartition{PartitionIndex: partition})
-			want = append(want, g.commitCode(m, epoch, topic, partition))
+			want = append(want, g.expectedCommitError(m, epoch, topic, partition))
 		}
 		request.Topics = append(request.Topics, row)
 	}
 	if slices.Contains(want, protocol.ErrStaleMemberEpoch) { // one stale partition fails the request
 		want = slices.Repeat([]protocol.Error{protocol.ErrStaleMemberEpoch}, len(want))
 	}
-	g.Step("%s in epoch %d commits in epoch %d, and has %v", m.id, m.epoch, epoch, m.since)
-	for _, t := range ask[*protocol.OffsetCommitResponse](g.Run, application, request).Topics {
+	g.Step("%s in epoch %d commits in epoch %d, and has %v", m.id, m.epoch, epoch, m.assignmentEpochs)
+	for _, t := range sendToCoordinator[*protocol.OffsetCommitResponse](g.Run, applicationID, request).Topics {
 		for _, row := range t.Partitions {
 			got = append(got, row.ErrorCode)
 		}
 	}
 	scenario.Same(g.Run, "the codes of a commit", got, want)
 	g.fetchOffsets(m, epoch)
-	g.deleteOffset(scenario.Pick(g, sources()...))
+	g.deleteOffset(scenario.Pick(g, sourceTopics()...))
 }
 
-func (g *group) commitCode(m *member, epoch int32, topic string, partition int32) protocol.Error {
-	if epoch == m.epoch || epoch < m.epoch && slices.ContainsFunc(m.holds().actives(), func(d duty) bool {
-		return d.partition == partition && m.since[d] <= epoch && slices.Contains(g.topicsOf(d), topic)
+func (g *group) expectedCommitError(m *member, epoch int32, topic string, partition int32) protocol.Error {
+	if epoch == m.epoch || epoch < m.epoch && slices.ContainsFunc(m.owned().actives(), func(d assignedTask) bool {
+		return d.partition == partition && m.assignmentEpochs[d] <= epoch && slices.Contains(g.topicsOf(d), topic)
 	}) {
 		return protocol.ErrNone
 	}
@@ -48,13 +48,13 @@ func (g *group) commitCode(m *member, epoch int32, topic string, partition int32
 
 // fetchOffsets requires that a member reads offsets in its present epoch alone.
 func (g *group) fetchOffsets(m *member, epoch int32) {
-	asked, code := protocol.OffsetFetchRequestGroup{GroupId: application, MemberId: protocol.String(m.id), MemberEpoch: epoch}, protocol.ErrNone
+	requested, code := protocol.OffsetFetchRequestGroup{GroupId: applicationID, MemberId: protocol.String(m.id), MemberEpoch: epoch}, protocol.ErrNone
 	if g.OneIn(4) {
-		asked.MemberId, code = protocol.String("nobody"), protocol.ErrUnknownMemberId
+		requested.MemberId, code = protocol.String("nobody"), protocol.ErrUnknownMemberId
 	} else if epoch != m.epoch {
 		code = protocol.ErrStaleMemberEpoch
 	}
-	g.Expect(ask[*protocol.OffsetFetchResponse](g.Run, application, &protocol.OffsetFetchRequest{Groups: []protocol.OffsetFetchRequestGroup{asked}}), code)
+	g.Expect(sendToCoordinator[*protocol.OffsetFetchResponse](g.Run, applicationID, &protocol.OffsetFetchRequest{Groups: []protocol.OffsetFetchRequestGroup{requested}}), code)
 }
 
 // deleteOffset requires that offsets stay while the application reads their topic.
@@ -63,7 +63,7 @@ func (g *group) deleteOffset(topic string) {
 	if slices.ContainsFunc(g.topology.Subtopologies, func(s subtopology) bool { return slices.Contains(s.SourceTopics, topic) }) {
 		code = protocol.ErrGroupSubscribedToTopic
 	}
-	g.Expect(ask[*protocol.OffsetDeleteResponse](g.Run, application, &protocol.OffsetDeleteRequest{
-		GroupId: application, Topics: []protocol.OffsetDeleteRequestTopic{{Name: topic, Partitions: []protocol.OffsetDeleteRequestPartition{{}}}},
+	g.Expect(sendToCoordinator[*protocol.OffsetDeleteResponse](g.Run, applicationID, &protocol.OffsetDeleteRequest{
+		GroupId: applicationID, Topics: []protocol.OffsetDeleteRequestTopic{{Name: topic, Partitions: []protocol.OffsetDeleteRequestPartition{{}}}},
 	}), code)
 }

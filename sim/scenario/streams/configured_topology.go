@@ -17,26 +17,26 @@ type (
 	topicInfo   = protocol.StreamsGroupHeartbeatTopicInfo
 )
 
-type layout struct {
+type configuredTopology struct {
 	statuses []int8      // none: the application can run
 	tasks    taskSet     // if it can
 	internal []topicInfo // with the partitions that they need
 }
 
-func layoutOf(r *scenario.Run, t *topology) (l layout) {
+func configureTopology(r *scenario.Run, t *topology) (l configuredTopology) {
 	for _, s := range t.Subtopologies {
 		if slices.ContainsFunc(s.SourceTopics, func(name string) bool { return partitionsOf(r, name) == 0 }) {
-			return layout{statuses: []int8{missingSources}}
+			return configuredTopology{statuses: []int8{missingSourceTopics}}
 		}
 	}
 	written := make(map[string][]int32) // the source and explicit partition counts upstream of each topic
 	for _, s := range t.Subtopologies {
-		count, fits := l.add(r, &s, written)
+		count, fits := l.addSubtopology(r, &s, written)
 		if !fits {
-			return layout{statuses: []int8{wrongPartitions}}
+			return configuredTopology{statuses: []int8{incorrectlyPartitionedTopics}}
 		}
 		for partition := range count {
-			l.tasks = append(l.tasks, duty{subtopology: s.SubtopologyId, partition: partition})
+			l.tasks = append(l.tasks, assignedTask{subtopology: s.SubtopologyId, partition: partition})
 		}
 		for _, name := range s.RepartitionSinkTopics {
 			written[name] = append(written[name], upstreamCounts(r, &s, written)...)
@@ -44,9 +44,9 @@ func layoutOf(r *scenario.Run, t *topology) (l layout) {
 	}
 	for _, topic := range l.internal {
 		if has := partitionsOf(r, topic.Name); has != topic.Partitions && has > 0 {
-			return layout{statuses: []int8{wrongPartitions}, internal: l.internal}
+			return configuredTopology{statuses: []int8{incorrectlyPartitionedTopics}, internal: l.internal}
 		} else if has == 0 {
-			l.statuses, l.tasks = []int8{missingInternal}, nil
+			l.statuses, l.tasks = []int8{missingInternalTopics}, nil
 		}
 	}
 	l.tasks = l.tasks.with()
@@ -68,8 +68,8 @@ func upstreamCounts(r *scenario.Run, s *subtopology, written map[string][]int32)
 	return counts
 }
 
-// add notes the internal topics of a subtopology, and returns the number of its tasks.
-func (l *layout) add(r *scenario.Run, s *subtopology, written map[string][]int32) (count int32, fits bool) {
+// addSubtopology notes the internal topics of a subtopology, and returns the number of its tasks.
+func (l *configuredTopology) addSubtopology(r *scenario.Run, s *subtopology, written map[string][]int32) (count int32, fits bool) {
 	between := slices.Clone(s.RepartitionSourceTopics)
 	for i := range between {
 		if between[i].Partitions > 0 {
@@ -122,10 +122,10 @@ func copartition(r *scenario.Run, s *subtopology, g protocol.StreamsGroupHeartbe
 	return len(slices.Compact(fixed)) <= 1
 }
 
-// judgeTopology compares a described topology with the one that a member has brought. Topics are in the order of their names, and the
+// checkTopology compares a described topology with the one that a member has brought. Topics are in the order of their names, and the
 // internal topics of a runnable topology have their partition counts.
-func judgeTopology(r *scenario.Run, got *protocol.StreamsGroupDescribeTopology, want *topology) {
-	l := layoutOf(r, want)
+func checkTopology(r *scenario.Run, got *protocol.StreamsGroupDescribeTopology, want *topology) {
+	l := configureTopology(r, want)
 	described := func(topics []topicInfo) []topicInfo {
 		if l.statuses != nil {
 			return topics

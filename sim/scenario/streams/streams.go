@@ -12,45 +12,45 @@ import (
 // All returns the scenarios.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
-		{Name: "streams-tasks", Doc: "the threads of an application come and go, and hand tasks and standbys over", Setup: cluster, Play: tasks},
-		{Name: "streams-topologies", Doc: "drawn topologies get their internal topics, or say why they can't run", Setup: cluster, Play: topologies},
+		{Name: "streams-tasks", Doc: "the threads of an application come and go, and hand tasks and standbys over", Setup: baseSetup, Play: tasks},
+		{Name: "streams-topologies", Doc: "drawn topologies get their internal topics, or say why they can't run", Setup: baseSetup, Play: topologies},
 	}
 }
 
 const (
-	application  = "app"
-	membersMost  = 6
-	leavingEpoch = -1
-	session      = 12 * time.Second
+	applicationID  = "app"
+	maxGroupSize   = 6
+	leaveEpoch     = -1
+	sessionTimeout = 12 * time.Second
 )
 
 // The statuses in heartbeats, as Kafka numbers them.
 const (
 	staleTopology int8 = iota
-	missingSources
-	wrongPartitions
-	missingInternal
-	shutdown
+	missingSourceTopics
+	incorrectlyPartitionedTopics
+	missingInternalTopics
+	shutdownApplication
 	assignmentDelayed
 )
 
-// cluster draws mostly a single broker. Its journal has room for a group with a thousand tasks.
-func cluster(d *scenario.Draws) scenario.Setup {
-	return scenario.Setup{Brokers: scenario.Pick(d, 1, 1, 1, 3)}.With("group.streams.max.size", strconv.Itoa(membersMost),
-		"group.streams.min.session.timeout.ms", "1000", "group.streams.session.timeout.ms", millis(session),
+// baseSetup draws mostly a single broker. Its journal has room for a group with a thousand tasks.
+func baseSetup(d *scenario.Draws) scenario.Setup {
+	return scenario.Setup{Brokers: scenario.Pick(d, 1, 1, 1, 3)}.With("group.streams.max.size", strconv.Itoa(maxGroupSize),
+		"group.streams.min.session.timeout.ms", "1000", "group.streams.session.timeout.ms", millis(sessionTimeout),
 		"group.streams.initial.rebalance.delay.ms", "0", "group.streams.assignment.interval.ms", "300",
 		"journal.max.bytes", "67108864", "journal.segment.bytes", "4194304")
 }
 
 func millis(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }
 
-// ask sends the latest version of a request to the coordinator of a group.
-func ask[T protocol.Message](r *scenario.Run, group string, request protocol.Message) T {
+// sendToCoordinator sends the latest version of a request to the coordinator of a group.
+func sendToCoordinator[T protocol.Message](r *scenario.Run, group string, request protocol.Message) T {
 	return scenario.AskCoordinator[T](r, scenario.OfGroup, group, request, scenario.Latest)
 }
 
 func describeGroup(r *scenario.Run, group string) protocol.StreamsGroupDescribeDescribedGroup {
-	return ask[*protocol.StreamsGroupDescribeResponse](r, group, &protocol.StreamsGroupDescribeRequest{GroupIds: []string{group}}).Groups[0]
+	return sendToCoordinator[*protocol.StreamsGroupDescribeResponse](r, group, &protocol.StreamsGroupDescribeRequest{GroupIds: []string{group}}).Groups[0]
 }
 
 // joinRequest returns the first heartbeat of a member that says no more than it must.
@@ -58,12 +58,12 @@ func joinRequest(group, id string, t *topology) *protocol.StreamsGroupHeartbeatR
 	request := protocol.NewStreamsGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.Topology, request.ProcessId = group, id, t, protocol.String(id)
 	request.RebalanceTimeoutMs = int32(time.Minute.Milliseconds())
-	taskSet(nil).report(request)
+	taskSet(nil).setOwnedTasks(request)
 	return request
 }
 
-func statusesIn(answer *protocol.StreamsGroupHeartbeatResponse) (codes []int8) {
-	for _, s := range answer.Status {
+func statusesIn(response *protocol.StreamsGroupHeartbeatResponse) (codes []int8) {
+	for _, s := range response.Status {
 		codes = append(codes, s.StatusCode)
 	}
 	return codes

@@ -7,49 +7,49 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// takeTarget judges a new target beside the one before, and has the model take it over.
-func (g *group) takeTarget(row protocol.StreamsGroupDescribeDescribedGroup) {
-	all := layoutOf(g.Run, g.topology).tasks
+// adoptTarget judges a new target beside the one before, and has the model take it over.
+func (g *group) adoptTarget(row protocol.StreamsGroupDescribeDescribedGroup) {
+	all := configureTopology(g.Run, g.topology).tasks
 	var before []taskSet
 	var given taskSet
 	for _, m := range g.members {
-		before = append(before, m.target.where(func(d duty) bool { return all.has(d.active()) }))
-		target := g.described(row, m).TargetAssignment
-		m.target = setOf(target.ActiveTasks, target.StandbyTasks)
+		before = append(before, m.target.filter(func(d assignedTask) bool { return all.has(d.active()) }))
+		target := g.describedMember(row, m).TargetAssignment
+		m.target = taskSetOf(target.ActiveTasks, target.StandbyTasks)
 		given = given.with(m.target.actives()...)
 	}
 	scenario.Same(g.Run, "the active tasks of the target", given, all)
-	g.judgeBalance(len(all), before)
+	g.checkBalance(len(all), before)
 	for _, d := range all {
-		g.judgeStandbys(d, before)
-		g.judgeMove(d, before)
+		g.checkStandbys(d, before)
+		g.checkTaskMove(d, before)
 	}
 }
 
-// judgeBalance requires that members work on as many tasks as the others or one more, and that no more tasks move than that takes.
-func (g *group) judgeBalance(count int, before []taskSet) {
-	least, more := count/len(g.members), count%len(g.members)
+// checkBalance requires that members work on as many tasks as the others or one more, and that no more tasks move than that takes.
+func (g *group) checkBalance(count int, before []taskSet) {
+	lowest, more := count/len(g.members), count%len(g.members)
 	var kept, keepable int
 	for i, m := range g.members {
 		has, had := m.target.actives(), before[i].actives()
-		if len(has) < least || len(has) > least+1 {
+		if len(has) < lowest || len(has) > lowest+1 {
 			g.Wrong("%s is to work on %d of %d tasks, among %d members", m.id, len(has), count, len(g.members))
 		}
-		if kept, keepable = kept+len(has.where(had.has)), keepable+min(len(had), least); len(had) > least && more > 0 {
+		if kept, keepable = kept+len(has.filter(had.has)), keepable+min(len(had), lowest); len(had) > lowest && more > 0 {
 			keepable, more = keepable+1, more-1
 		}
 	}
 	scenario.Same(g.Run, "how many active tasks stay with their members", kept, keepable)
 }
 
-// judgeStandbys requires as many standbys as the setting says and the processes allow, each in a process of its own. A standby does not move to
+// checkStandbys requires as many standbys as the setting says and the processes allow, each in a process of its own. A standby does not move to
 // a member without one while its process stays free.
-func (g *group) judgeStandbys(d duty, before []taskSet) {
+func (g *group) checkStandbys(d assignedTask, before []taskSet) {
 	var processes, holding []string
 	var isNew bool
 	for i, m := range g.members {
 		processes = append(processes, m.process)
-		for range m.target.where(func(other duty) bool { return other.active() == d }) {
+		for range m.target.filter(func(other assignedTask) bool { return other.active() == d }) {
 			holding = append(holding, m.process)
 		}
 		isNew = isNew || m.target.has(d.standby()) && !before[i].has(d.standby())
@@ -60,7 +60,7 @@ func (g *group) judgeStandbys(d duty, before []taskSet) {
 	if slices.ContainsFunc(g.topology.Subtopologies, func(s subtopology) bool {
 		return s.SubtopologyId == d.subtopology && len(s.StateChangelogTopics) > 0
 	}) {
-		standbys = g.standbys
+		standbys = g.standbyReplicas
 	}
 	if want := min(1+standbys, len(slices.Compact(processes))); len(holding) != want || len(slices.Compact(slices.Clone(holding))) != want {
 		g.Wrong("task %v is in the processes %v, and right are %d different ones", d, holding, want)
@@ -72,12 +72,12 @@ func (g *group) judgeStandbys(d duty, before []taskSet) {
 	}
 }
 
-// judgeMove requires that a task which moves goes to a member with its standby, unless that one has no room.
-func (g *group) judgeMove(d duty, before []taskSet) {
-	isCold := func(i int, d duty) bool { return !before[i].has(d) && !before[i].has(d.standby()) }
+// checkTaskMove requires that a task which moves goes to a member with its standby, unless that one has no room.
+func (g *group) checkTaskMove(d assignedTask, before []taskSet) {
+	isCold := func(i int, d assignedTask) bool { return !before[i].has(d) && !before[i].has(d.standby()) }
 	owner := slices.IndexFunc(g.members, func(m *member) bool { return m.target.has(d) })
 	for i, m := range g.members {
-		if isCold(owner, d) && before[i].has(d.standby()) && slices.ContainsFunc(m.target.actives(), func(other duty) bool { return isCold(i, other) }) {
+		if isCold(owner, d) && before[i].has(d.standby()) && slices.ContainsFunc(m.target.actives(), func(other assignedTask) bool { return isCold(i, other) }) {
 			g.Wrong("%s has a standby of %v, and gets a task without one in its place", m.id, d)
 		}
 	}

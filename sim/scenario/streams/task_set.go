@@ -8,68 +8,71 @@ import (
 	"barnabas/core/protocol"
 )
 
-// duty is a task in a role: a member works on it, or keeps a standby.
-type duty struct {
+// assignedTask is a task in a role: a member works on it, or keeps a standby.
+type assignedTask struct {
 	subtopology string
 	partition   int32
 	isStandby   bool
 }
 
-func (d duty) String() string {
+func (d assignedTask) String() string {
 	if d.isStandby {
 		return fmt.Sprintf("(%s_%d)", d.subtopology, d.partition)
 	}
 	return fmt.Sprintf("%s_%d", d.subtopology, d.partition)
 }
 
-func (d duty) active() duty  { return duty{d.subtopology, d.partition, false} }
-func (d duty) standby() duty { return duty{d.subtopology, d.partition, true} }
+func (d assignedTask) active() assignedTask { return assignedTask{d.subtopology, d.partition, false} }
+
+func (d assignedTask) standby() assignedTask { return assignedTask{d.subtopology, d.partition, true} }
 
 // taskSet is a sorted list of duties. It is never changed once it is made.
-type taskSet []duty
+type taskSet []assignedTask
 
-func compareDuties(a, b duty) int {
+func compareTasks(a, b assignedTask) int {
 	if a.isStandby != b.isStandby {
 		return cmp.Compare(a.String(), b.String())
 	}
 	return cmp.Or(cmp.Compare(a.subtopology, b.subtopology), cmp.Compare(a.partition, b.partition))
 }
 
-func (s taskSet) with(more ...duty) taskSet {
-	return slices.SortedFunc(slices.Values(slices.Concat(s, more)), compareDuties)
+func (s taskSet) with(more ...assignedTask) taskSet {
+	return slices.SortedFunc(slices.Values(slices.Concat(s, more)), compareTasks)
 }
 
-func (s taskSet) has(d duty) bool {
-	_, found := slices.BinarySearchFunc(s, d, compareDuties)
+func (s taskSet) has(d assignedTask) bool {
+	_, found := slices.BinarySearchFunc(s, d, compareTasks)
 	return found
 }
 
-func (s taskSet) where(is func(duty) bool) taskSet {
-	return slices.DeleteFunc(slices.Clone(s), func(d duty) bool { return !is(d) })
+func (s taskSet) filter(is func(assignedTask) bool) taskSet {
+	return slices.DeleteFunc(slices.Clone(s), func(d assignedTask) bool { return !is(d) })
 }
 
-func (s taskSet) without(other taskSet) taskSet {
-	return s.where(func(d duty) bool { return !other.has(d) })
+func (s taskSet) difference(other taskSet) taskSet {
+	return s.filter(func(d assignedTask) bool { return !other.has(d) })
 }
 
-func (s taskSet) actives() taskSet { return s.where(func(d duty) bool { return !d.isStandby }) }
+func (s taskSet) actives() taskSet {
+	return s.filter(func(d assignedTask) bool { return !d.isStandby })
+}
 
 type taskIDs = protocol.StreamsGroupHeartbeatRequestTaskIds
 
-// setOf reads the lists of an answer.
-func setOf[T protocol.StreamsGroupHeartbeatResponseTaskIds | protocol.StreamsGroupDescribeTaskIds](active, standby []T) (s taskSet) {
+// taskSetOf reads the lists of an answer.
+func taskSetOf[T protocol.StreamsGroupHeartbeatResponseTaskIds | protocol.StreamsGroupDescribeTaskIds](active, standby []T) (s taskSet) {
 	for role, rows := range [][]T{active, standby} {
 		for _, row := range rows {
 			for _, partition := range taskIDs(row).Partitions {
-				s = append(s, duty{taskIDs(row).SubtopologyId, partition, role == 1})
+				s = append(s, assignedTask{taskIDs(row).SubtopologyId, partition, role == 1})
 			}
 		}
 	}
 	return s.with()
 }
 
-// report has a heartbeat say that its member has these tasks.
-func (s taskSet) report(request *protocol.StreamsGroupHeartbeatRequest) {
+// setOwnedTasks has a heartbeat say that its member has these tasks.
+func (s taskSet) setOwnedTasks(request *protocol.StreamsGroupHeartbeatRequest) {
 	request.ActiveTasks, request.StandbyTasks, request.WarmupTasks = []taskIDs{}, []taskIDs{}, []taskIDs{}
 	for _, d := range s {
 		rows := &request.ActiveTasks

@@ -12,66 +12,66 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// solo is an application with one member, which gives up at once what it is told to.
-type solo struct {
+// singleMemberApp is an application with one member, which gives up at once what it is told to.
+type singleMemberApp struct {
 	*scenario.Run
 	topology *topology
 	epoch    int32
-	has      taskSet
+	assigned taskSet
 }
 
-func sources() []string { return []string{"in0", "in1", "in2"} }
+func sourceTopics() []string { return []string{"in0", "in1", "in2"} }
 
 func topologies(r *scenario.Run) {
-	for _, name := range sources() {
+	for _, name := range sourceTopics() {
 		if !r.OneIn(6) {
 			r.MakeTopic(name, int32(r.Between(1, 3)))
 		}
 	}
-	a := &solo{Run: r, topology: drawTopology(r)}
+	a := &singleMemberApp{Run: r, topology: randomTopology(r)}
 	for range 3 {
-		a.refuseJoin()
+		a.sendInvalidJoin()
 	}
-	a.send(joinRequest(application, "one", a.topology))
-	a.run()
+	a.send(joinRequest(applicationID, "one", a.topology))
+	a.runUntilStable()
 	for range 2 {
-		if l := layoutOf(r, a.topology); r.OneIn(2) && len(l.internal) > 0 {
+		if l := configureTopology(r, a.topology); r.OneIn(2) && len(l.internal) > 0 {
 			r.Step("an internal topic is deleted")
 			r.DeleteTopic(scenario.Pick(r, l.internal...).Name)
-		} else if name := scenario.Pick(r, sources()...); partitionsOf(r, name) > 0 {
+		} else if name := scenario.Pick(r, sourceTopics()...); partitionsOf(r, name) > 0 {
 			r.Step("%s grows", name)
 			r.GrowTopic(name, partitionsOf(r, name)+1)
 		}
 		if r.OneIn(3) {
-			r.Shake(r.Coordinator(scenario.OfGroup, application))
+			r.Shake(r.Coordinator(scenario.OfGroup, applicationID))
 		}
-		a.run()
+		a.runUntilStable()
 	}
 	switch r.Below(6) {
 	case 0, 1:
-		impossibleTopic(r)
+		uncreatableTopic(r)
 	case 2:
 		manyTasks(r)
 	}
 }
 
-// drawTopology draws subtopologies, each of which may read what earlier ones write. Their names are in another order.
-func drawTopology(r *scenario.Run) *topology {
+// randomTopology draws subtopologies, each of which may read what earlier ones write. Their names are in another order.
+func randomTopology(r *scenario.Run) *topology {
 	t, names := &topology{Epoch: int32(r.Below(3))}, scenario.Shuffled(r, []string{"0", "1", "2", "3"})
 	for _, id := range names[:r.Between(1, 4)] {
 		s := subtopology{SubtopologyId: id}
 		for k := range r.Below(3) * min(len(t.Subtopologies), 1) {
-			s.RepartitionSourceTopics = append(s.RepartitionSourceTopics, drawRepartition(r, t, fmt.Sprintf("app-%s-%d-repartition", id, k)))
+			s.RepartitionSourceTopics = append(s.RepartitionSourceTopics, randomRepartitionTopic(r, t, fmt.Sprintf("app-%s-%d-repartition", id, k)))
 		}
 		if len(s.RepartitionSourceTopics) == 0 || r.OneIn(3) {
-			s.SourceTopics = scenario.Shuffled(r, sources())[:r.Between(1, 2)]
+			s.SourceTopics = scenario.Shuffled(r, sourceTopics())[:r.Between(1, 2)]
 		}
 		if r.OneIn(2) {
-			s.StateChangelogTopics = []topicInfo{drawInternal(r, "app-"+id+"-changelog")}
+			s.StateChangelogTopics = []topicInfo{randomInternalTopic(r, "app-"+id+"-changelog")}
 		}
 		if len(s.SourceTopics)+len(s.RepartitionSourceTopics) > 1 && !r.OneIn(3) {
 			s.CopartitionGroups = []protocol.StreamsGroupHeartbeatCopartitionGroup{{
-				SourceTopics: drawIndexes(r, len(s.SourceTopics)), RepartitionSourceTopics: drawIndexes(r, len(s.RepartitionSourceTopics)),
+				SourceTopics: randomIndexes(r, len(s.SourceTopics)), RepartitionSourceTopics: randomIndexes(r, len(s.RepartitionSourceTopics)),
 			}}
 		}
 		t.Subtopologies = append(t.Subtopologies, s)
@@ -79,7 +79,7 @@ func drawTopology(r *scenario.Run) *topology {
 	return t
 }
 
-func drawIndexes(r *scenario.Run, count int) (some []int16) {
+func randomIndexes(r *scenario.Run, count int) (some []int16) {
 	for i := range int16(count) {
 		if !r.OneIn(5) {
 			some = append(some, i)
@@ -88,7 +88,7 @@ func drawIndexes(r *scenario.Run, count int) (some []int16) {
 	return some
 }
 
-func drawInternal(r *scenario.Run, name string) topicInfo {
+func randomInternalTopic(r *scenario.Run, name string) topicInfo {
 	topic := topicInfo{Name: name, ReplicationFactor: int16(r.Between(0, len(r.Brokers())))}
 	if r.OneIn(2) {
 		topic.TopicConfigs = []protocol.StreamsGroupHeartbeatKeyValue{{Key: "retention.ms", Value: fmt.Sprint(r.Between(1, 9) * 1e6)}}
@@ -96,9 +96,9 @@ func drawInternal(r *scenario.Run, name string) topicInfo {
 	return topic
 }
 
-// drawRepartition draws a repartition topic, and has some subtopologies write to it.
-func drawRepartition(r *scenario.Run, t *topology, name string) topicInfo {
-	topic, isFixed := drawInternal(r, name), r.OneIn(4)
+// randomRepartitionTopic draws a repartition topic, and has some subtopologies write to it.
+func randomRepartitionTopic(r *scenario.Run, t *topology, name string) topicInfo {
+	topic, isFixed := randomInternalTopic(r, name), r.OneIn(4)
 	for i, at := 0, r.Below(len(t.Subtopologies)); i < len(t.Subtopologies); i++ {
 		if s := &t.Subtopologies[i]; i == len(t.Subtopologies)-1 && at%2 == 0 || i == at {
 			s.RepartitionSinkTopics = append(s.RepartitionSinkTopics, name)
@@ -110,50 +110,50 @@ func drawRepartition(r *scenario.Run, t *topology, name string) topicInfo {
 	return topic
 }
 
-func (a *solo) send(request *protocol.StreamsGroupHeartbeatRequest) *protocol.StreamsGroupHeartbeatResponse {
-	answer := ask[*protocol.StreamsGroupHeartbeatResponse](a.Run, request.GroupId, request)
-	a.Expect(answer)
-	if a.epoch = answer.MemberEpoch; answer.ActiveTasks != nil {
-		a.has = setOf(answer.ActiveTasks, answer.StandbyTasks)
+func (a *singleMemberApp) send(request *protocol.StreamsGroupHeartbeatRequest) *protocol.StreamsGroupHeartbeatResponse {
+	response := sendToCoordinator[*protocol.StreamsGroupHeartbeatResponse](a.Run, request.GroupId, request)
+	a.Expect(response)
+	if a.epoch = response.MemberEpoch; response.ActiveTasks != nil {
+		a.assigned = taskSetOf(response.ActiveTasks, response.StandbyTasks)
 	}
-	return answer
+	return response
 }
 
-func (a *solo) beat(group, id string) *protocol.StreamsGroupHeartbeatResponse {
+func (a *singleMemberApp) heartbeat(group, id string) *protocol.StreamsGroupHeartbeatResponse {
 	request := protocol.NewStreamsGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.MemberEpoch = group, id, a.epoch
-	a.has.report(request)
+	a.assigned.setOwnedTasks(request)
 	return a.send(request)
 }
 
-// run mends what keeps the application from running, one thing after the other. Some topologies can't be mended.
-func (a *solo) run() {
+// runUntilStable mends what keeps the application from running, one thing after the other. Some topologies can't be mended.
+func (a *singleMemberApp) runUntilStable() {
 	for range 4 {
 		a.Sleep(100 * time.Millisecond) // for the topics that are being made
 		a.Settle()
-		l := layoutOf(a.Run, a.topology)
+		l := configureTopology(a.Run, a.topology)
 		a.Step("the layout is %+v of %+v", l, a.topology)
-		scenario.Same(a.Run, "the statuses", statusesIn(a.beat(application, "one")), l.statuses)
-		if slices.Contains(l.statuses, missingInternal) {
+		scenario.Same(a.Run, "the statuses", statusesIn(a.heartbeat(applicationID, "one")), l.statuses)
+		if slices.Contains(l.statuses, missingInternalTopics) {
 			a.awaitInternal(l)
 			continue
 		}
-		a.beat(application, "one")
-		scenario.Same(a.Run, "the tasks", a.has, l.tasks)
-		row, state := describeGroup(a.Run, application), "NotReady"
+		a.heartbeat(applicationID, "one")
+		scenario.Same(a.Run, "the tasks", a.assigned, l.tasks)
+		row, state := describeGroup(a.Run, applicationID), "NotReady"
 		if l.statuses == nil {
 			state = "Stable"
 		}
 		scenario.Same(a.Run, "the state of the group", row.GroupState, state)
-		if judgeTopology(a.Run, row.Topology, a.topology); l.statuses == nil {
+		if checkTopology(a.Run, row.Topology, a.topology); l.statuses == nil {
 			return
 		}
-		a.mend(l)
+		a.repairTopics(l)
 	}
 }
 
 // awaitInternal waits for the internal topics, which must be made as the topology says.
-func (a *solo) awaitInternal(l layout) {
+func (a *singleMemberApp) awaitInternal(l configuredTopology) {
 	for _, want := range l.internal {
 		a.Within(5*time.Second, func() string {
 			if partitionsOf(a.Run, want.Name) == 0 {
@@ -165,8 +165,8 @@ func (a *solo) awaitInternal(l layout) {
 		if replicas == 0 {
 			replicas = len(a.Brokers())
 		}
-		for _, setting := range want.TopicConfigs {
-			retention = setting.Value
+		for _, configName := range want.TopicConfigs {
+			retention = configName.Value
 		}
 		got, _ := a.Image().Setting(want.Name, "retention.ms")
 		scenario.Same(a.Run, "the partitions, replicas and retention of "+want.Name,
@@ -174,18 +174,18 @@ func (a *solo) awaitInternal(l layout) {
 	}
 }
 
-// mend makes the missing sources, deletes the internal topics of a wrong size, or gives all sources the same size.
-func (a *solo) mend(l layout) {
+// repairTopics makes the missing sources, deletes the internal topics of a wrong size, or gives all sources the same size.
+func (a *singleMemberApp) repairTopics(l configuredTopology) {
 	a.Sleep(100 * time.Millisecond)
-	var most int32
-	for _, name := range sources() {
-		most = max(most, partitionsOf(a.Run, name))
+	var highest int32
+	for _, name := range sourceTopics() {
+		highest = max(highest, partitionsOf(a.Run, name))
 	}
-	for _, name := range sources() {
+	for _, name := range sourceTopics() {
 		if has := partitionsOf(a.Run, name); has == 0 {
 			a.MakeTopic(name, int32(a.Between(1, 3)))
-		} else if has < most && l.internal == nil && l.statuses[0] == wrongPartitions {
-			a.GrowTopic(name, most)
+		} else if has < highest && l.internal == nil && l.statuses[0] == incorrectlyPartitionedTopics {
+			a.GrowTopic(name, highest)
 		}
 	}
 	for _, topic := range l.internal {
@@ -195,13 +195,13 @@ func (a *solo) mend(l layout) {
 	}
 }
 
-// refuseJoin sends a first heartbeat with one mistake. No group may come of it.
-func (a *solo) refuseJoin() {
+// sendInvalidJoin sends a first heartbeat with one mistake. No group may come of it.
+func (a *singleMemberApp) sendInvalidJoin() {
 	t := &topology{Subtopologies: []subtopology{{SubtopologyId: "0", SourceTopics: []string{"in0"}}}}
-	request, s := joinRequest(application, "one", t), &t.Subtopologies[0]
+	request, s := joinRequest(applicationID, "one", t), &t.Subtopologies[0]
 	ofTopology := []func(){
 		func() {
-			t.Subtopologies = append(t.Subtopologies, subtopology{SubtopologyId: "1", SourceTopics: sources()}, *s)
+			t.Subtopologies = append(t.Subtopologies, subtopology{SubtopologyId: "1", SourceTopics: sourceTopics()}, *s)
 		},
 		func() { s.SourceTopics = scenario.Pick(a, nil, []string{"a b"}, []string{"__consumer_offsets"}) },
 		func() { s.RepartitionSourceTopics = []topicInfo{{Name: "unwritten"}} },
@@ -224,37 +224,37 @@ func (a *solo) refuseJoin() {
 		func() { request.Topology = nil },
 		func() { request.MemberEpoch = scenario.Pick[int32](a, -2, 1) },
 		func() { request.ActiveTasks = nil },
-		func() { taskSet{{"0", 0, a.OneIn(2)}}.report(request) },
+		func() { taskSet{{"0", 0, a.OneIn(2)}}.setOwnedTasks(request) },
 		func() { request.WarmupTasks = []taskIDs{{SubtopologyId: "0"}} },
 	}
-	mistakes, code := ofRequest, protocol.ErrInvalidRequest
+	mutations, code := ofRequest, protocol.ErrInvalidRequest
 	if a.OneIn(2) {
-		mistakes, code = ofTopology, protocol.ErrStreamsInvalidTopology
+		mutations, code = ofTopology, protocol.ErrStreamsInvalidTopology
 	}
-	scenario.Pick(a, mistakes...)()
+	scenario.Pick(a, mutations...)()
 	a.Step("a member joins with %+v of %+v", request, t)
-	a.Expect(ask[*protocol.StreamsGroupHeartbeatResponse](a.Run, application, request), code)
-	scenario.Same(a.Run, "the answer for a group that nobody has joined", describeGroup(a.Run, application).ErrorCode, protocol.ErrGroupIdNotFound)
+	a.Expect(sendToCoordinator[*protocol.StreamsGroupHeartbeatResponse](a.Run, applicationID, request), code)
+	scenario.Same(a.Run, "the answer for a group that nobody has joined", describeGroup(a.Run, applicationID).ErrorCode, protocol.ErrGroupIdNotFound)
 }
 
-// impossibleTopic needs a topic with more replicas than there are brokers. The status must say so, until the application comes with fewer.
-func impossibleTopic(r *scenario.Run) {
+// uncreatableTopic needs a topic with more replicas than there are brokers. The status must say so, until the application comes with fewer.
+func uncreatableTopic(r *scenario.Run) {
 	const group, changelog = "greedy", "greedy-changelog"
 	r.MakeTopic(group, 1)
-	a := &solo{Run: r, topology: &topology{Subtopologies: []subtopology{{
+	a := &singleMemberApp{Run: r, topology: &topology{Subtopologies: []subtopology{{
 		SubtopologyId: "0", SourceTopics: []string{group}, StateChangelogTopics: []topicInfo{{Name: changelog, ReplicationFactor: 9}},
 	}}}}
 	a.send(joinRequest(group, "one", a.topology))
 	r.Within(5*time.Second, func() string {
-		if told := a.beat(group, "one").Status; len(told) != 1 || strings.Count(told[0].StatusDetail, changelog) < 2 {
-			return fmt.Sprintf("the status does not say why a topic can't be made: %+v", told)
+		if statuses := a.heartbeat(group, "one").Status; len(statuses) != 1 || strings.Count(statuses[0].StatusDetail, changelog) < 2 {
+			return fmt.Sprintf("the status does not say why a topic can't be made: %+v", statuses)
 		}
 		return ""
 	})
 	r.Sleep(100 * time.Millisecond)
 	a.topology.Subtopologies[0].StateChangelogTopics[0].ReplicationFactor = 1
 	a.send(joinRequest(group, "one", a.topology))
-	a.awaitInternal(layoutOf(r, a.topology))
+	a.awaitInternal(configureTopology(r, a.topology))
 }
 
 // manyTasks has so many tasks that the coordinator divides them apart from its loop. Members come meanwhile, and all must get their part.
@@ -265,9 +265,9 @@ func manyTasks(r *scenario.Run) {
 	for i := range subtopologies {
 		t.Subtopologies = append(t.Subtopologies, subtopology{SubtopologyId: fmt.Sprint(i), SourceTopics: []string{group}})
 	}
-	var all []*solo
+	var all []*singleMemberApp
 	for i := range r.Between(2, 4) {
-		all = append(all, &solo{Run: r})
+		all = append(all, &singleMemberApp{Run: r})
 		all[i].send(joinRequest(group, fmt.Sprint(i), t))
 		r.Sleep(scenario.Pick(r, 0, 0, 299*time.Millisecond))
 	}
@@ -277,11 +277,11 @@ func manyTasks(r *scenario.Run) {
 	var has taskSet
 	for round := range 3 {
 		for i, a := range all {
-			if a.beat(group, fmt.Sprint(i)); round == 2 {
-				scenario.Same(r, "the number of a member's tasks", len(a.has), partitions*subtopologies/len(all))
-				has = has.with(a.has...)
+			if a.heartbeat(group, fmt.Sprint(i)); round == 2 {
+				scenario.Same(r, "the number of a member's tasks", len(a.assigned), partitions*subtopologies/len(all))
+				has = has.with(a.assigned...)
 			}
 		}
 	}
-	scenario.Same(r, "the tasks of all members", has, layoutOf(r, t).tasks)
+	scenario.Same(r, "the tasks of all members", has, configureTopology(r, t).tasks)
 }

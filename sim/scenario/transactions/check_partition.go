@@ -12,30 +12,30 @@ import (
 	"barnabas/sim/scenario"
 )
 
-func (w *world) checkPartition(p *partition) {
+func (w *harness) checkPartition(p *partition) {
 	w.checkFetch(p)
 	scenario.Same(w.Run, "the producers of "+p.String(), w.describeProducers(p), p.producers())
 	if w.OneIn(4) {
-		scenario.Same(w.Run, "the last stable offset of "+p.String(), w.Offset(p.topic, p.index, scenario.End, true), p.stable())
+		scenario.Same(w.Run, "the last stable offset of "+p.String(), w.Offset(p.topic, p.index, scenario.End, true), p.lastStableOffset())
 	}
 }
 
 // checkFetch fetches a drawn range, mostly of committed records.
-func (w *world) checkFetch(p *partition) {
+func (w *harness) checkFetch(p *partition) {
 	request, limit := w.FetchRequest(p.topic, p.index, 0), p.end
 	if !w.OneIn(4) {
-		request.IsolationLevel, limit = 1, p.stable()
+		request.IsolationLevel, limit = 1, p.lastStableOffset()
 	}
 	from := int64(w.Between(int(p.start), int(min(limit+1, p.end))))
-	asked := &request.Topics[0].Partitions[0]
-	asked.FetchOffset, asked.PartitionMaxBytes = from, scenario.Pick[int32](w, 1, 200, 400, 1000, 1<<20)
+	requested := &request.Topics[0].Partitions[0]
+	requested.FetchOffset, requested.PartitionMaxBytes = from, scenario.Pick[int32](w, 1, 200, 400, 1000, 1<<20)
 	what := fmt.Sprintf("a fetch of %v from %d with isolation level %d", p, from, request.IsolationLevel)
 	w.Within(scenario.Patience, func() string {
-		answer := scenario.AskAgain[*protocol.FetchResponse](w.toLeader(p.place), request, w.Version(request, 5, scenario.Latest), protocol.ErrOffsetNotAvailable)
-		w.Expect(answer)
-		row := &answer.Responses[0].Partitions[0]
+		response := scenario.AskAgain[*protocol.FetchResponse](w.toLeader(p.topicPartition), request, w.Version(request, 5, scenario.Latest), protocol.ErrOffsetNotAvailable)
+		w.Expect(response)
+		row := &response.Responses[0].Partitions[0]
 		scenario.Same(w.Run, what+": the start, the last stable offset and the end",
-			[]int64{row.LogStartOffset, row.LastStableOffset, row.HighWatermark}, []int64{p.start, p.stable(), p.end})
+			[]int64{row.LogStartOffset, row.LastStableOffset, row.HighWatermark}, []int64{p.start, p.lastStableOffset(), p.end})
 		batches, err := scenario.ParseBatches(row.Records.Bytes)
 		switch {
 		case err != nil:
@@ -56,7 +56,7 @@ func (w *world) checkFetch(p *partition) {
 }
 
 // checkBatches compares the batches of a fetch with those that were appended.
-func (w *world) checkBatches(what string, p *partition, from int64, batches []scenario.Batch) {
+func (w *harness) checkBatches(what string, p *partition, from int64, batches []scenario.Batch) {
 	text := func(b *scenario.Batch) string {
 		return fmt.Sprintf("%d to %d by %+v, transactional: %t, last value %q", b.First, b.Last, b.Producer, b.Transactional, b.Records[len(b.Records)-1].Value)
 	}
@@ -68,7 +68,7 @@ func (w *world) checkBatches(what string, p *partition, from int64, batches []sc
 
 // checkAborted judges the list of aborted transactions in a fetch. It must have all that reach into the range, each once.
 // It may have later ones, but none that ended before the range: a consumer would leave out the producer's next transaction.
-func (w *world) checkAborted(what string, p *partition, from, last int64, listed []protocol.FetchAbortedTransaction) {
+func (w *harness) checkAborted(what string, p *partition, from, last int64, listed []protocol.FetchAbortedTransaction) {
 	left := slices.Clone(listed)
 	for _, a := range p.aborted {
 		at := slices.IndexFunc(left, func(l protocol.FetchAbortedTransaction) bool {
@@ -89,44 +89,44 @@ func (w *world) checkAborted(what string, p *partition, from, last int64, listed
 
 // producers returns what DescribeProducers must say.
 func (p *partition) producers() (all []protocol.ProducerState) {
-	for _, id := range slices.Sorted(maps.Keys(p.writers)) {
-		k := p.writers[id]
+	for _, id := range slices.Sorted(maps.Keys(p.producerStates)) {
+		k := p.producerStates[id]
 		sequence, at := k.last()
 		all = append(all, protocol.ProducerState{
-			ProducerId: id, ProducerEpoch: int32(k.epoch), LastSequence: sequence, LastTimestamp: at, CoordinatorEpoch: k.coordinator, CurrentTxnStartOffset: k.open,
+			ProducerId: id, ProducerEpoch: int32(k.epoch), LastSequence: sequence, LastTimestamp: at, CoordinatorEpoch: k.coordinatorEpoch, CurrentTxnStartOffset: k.openTxnOffset,
 		})
 	}
 	return all
 }
 
 // describeProducers asks a drawn in-sync replica.
-func (w *world) describeProducers(p *partition) []protocol.ProducerState {
+func (w *harness) describeProducers(p *partition) []protocol.ProducerState {
 	const missing = 99
 	request := &protocol.DescribeProducersRequest{Topics: []protocol.DescribeProducersTopicRequest{{Name: p.topic, PartitionIndexes: []int32{missing, p.index}}}}
-	answer := scenario.Ask[*protocol.DescribeProducersResponse](w.To(scenario.Pick(w, w.Partition(p.topic, p.index).ISR...)), request, 0)
-	scenario.Same(w.Run, "the codes of DescribeProducers", scenario.Codes(answer), []protocol.Error{protocol.ErrUnknownTopicOrPartition})
-	row := answer.Topics[0].Partitions[1]
-	scenario.Same(w.Run, "the partition in DescribeProducers", place{answer.Topics[0].Name, row.PartitionIndex}, p.place)
+	response := scenario.Ask[*protocol.DescribeProducersResponse](w.To(scenario.Pick(w, w.Partition(p.topic, p.index).ISR...)), request, 0)
+	scenario.Same(w.Run, "the codes of DescribeProducers", scenario.Codes(response), []protocol.Error{protocol.ErrUnknownTopicOrPartition})
+	row := response.Topics[0].Partitions[1]
+	scenario.Same(w.Run, "the partition in DescribeProducers", topicPartition{response.Topics[0].Name, row.PartitionIndex}, p.topicPartition)
 	slices.SortFunc(row.ActiveProducers, func(a, b protocol.ProducerState) int { return cmp.Compare(a.ProducerId, b.ProducerId) })
 	return row.ActiveProducers
 }
 
-// ending is what the markers of one transaction say.
-type ending struct {
+// txnOutcome is what the markers of one transaction say.
+type txnOutcome struct {
 	identity
 	commits     bool
 	coordinator int32 // the least epoch of a coordinator that may write them
 }
 
-// takeMarkers reads the markers that stand at the model's end of a partition. There must be one, and a coordinator may have repeated it.
-func (w *world) takeMarkers(p *partition, e ending, coordinatorMax int32) {
+// readMarkers reads the markers that stand at the model's end of a partition. There must be one, and a coordinator may have repeated it.
+func (w *harness) readMarkers(p *partition, e txnOutcome, coordinatorMax int32) {
 	end := p.end
 	for _, b := range w.ReadBatches(p.topic, p.index, end, false) {
 		if !b.Control {
 			break
 		}
-		if at := coordinatorOf(&b); identityOf(&b) != e.identity || b.Commits() != e.commits || at < e.coordinator || at > coordinatorMax {
-			w.Wrong("%v has a marker %+v at %d, and right is %+v", p, ending{identityOf(&b), b.Commits(), at}, b.First, e)
+		if at := coordinatorEpochOf(&b); identityOf(&b) != e.identity || b.Commits() != e.commits || at < e.coordinator || at > coordinatorMax {
+			w.Wrong("%v has a marker %+v at %d, and right is %+v", p, txnOutcome{identityOf(&b), b.Commits(), at}, b.First, e)
 		}
 		p.append(&b)
 	}

@@ -7,98 +7,98 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// forgetful is a single broker that forgets unused transactional ids and offsets within the hours of a play.
-func forgetful(d *scenario.Draws) scenario.Setup {
+// clocksSetup is a single broker that forgets unused transactional ids and offsets within the hours of a play.
+func clocksSetup(d *scenario.Draws) scenario.Setup {
 	const minute = 60_000
-	return scenario.Setup{Brokers: 1}.With("transaction.max.timeout.ms", drawNumber(d, 300*minute, 400*minute), "offsets.retention.minutes", "20",
-		"transactional.id.expiration.ms", drawNumber(d, 10*minute, 40*minute, 70*minute), "log.cleaner.enable", "false")
+	return scenario.Setup{Brokers: 1}.With("transaction.max.timeout.ms", randomNumber(d, 300*minute, 400*minute), "offsets.retention.minutes", "20",
+		"transactional.id.expiration.ms", randomNumber(d, 10*minute, 40*minute, 70*minute), "log.cleaner.enable", "false")
 }
 
 func clocks(r *scenario.Run) {
-	w := newWorld(r)
-	w.makeTopic("values", 2)
-	w.makeTransactors(4)
-	g := w.makeGroup(memberless)
+	w := newHarness(r)
+	w.createTopic("values", 2)
+	w.createTxnIDs(4)
+	g := w.createGroup(memberless)
 	for range 3 {
-		w.timeOut(w.drawTransactor(), g)
+		w.expireTransaction(w.randomTxnModel(), g)
 	}
 	switch {
 	case w.OneIn(2): // an hour takes as long to simulate as several other plays
-	case w.expiration() > idInterval.Milliseconds() && w.OneIn(2):
-		w.setClock()
+	case w.expiration() > idExpiryInterval.Milliseconds() && w.OneIn(2):
+		w.jumpClockForward()
 	default:
 		w.expireIDs(g)
 	}
 }
 
-func (w *world) expiration() int64 { return int64(w.setting("transactional.id.expiration.ms", 0)) }
+func (w *harness) expiration() int64 { return int64(w.intConfig("transactional.id.expiration.ms", 0)) }
 
-// setClock sets the broker's clock ahead by more than transactional ids are kept. That must not make them expire.
-func (w *world) setClock() {
-	w.shake(w.drawTransactor().home())
+// jumpClockForward sets the broker's clock ahead by more than transactional ids are kept. That must not make them expire.
+func (w *harness) jumpClockForward() {
+	w.disruptLeader(w.randomTxnModel().coordinatorPartition())
 	w.Step("the clock is set ahead")
 	w.SetClocksAhead(3 * time.Hour)
-	w.Sleep(idInterval + time.Minute)
-	w.checkTransactors()
+	w.Sleep(idExpiryInterval + time.Minute)
+	w.checkTxnIDs()
 }
 
-// timeOut lets a transaction time out. Its timeout runs from its first partition on, also across a
+// expireTransaction lets a transaction time out. Its timeout runs from its first partition on, also across a
 // restart of the coordinator. Afterwards its producer cannot commit, but can abort or get a new epoch.
-func (w *world) timeOut(t *transactor, g *group) {
+func (w *harness) expireTransaction(t *txnModel, g *group) {
 	timeout, p := time.Duration(w.Between(20_000, 40_000))*time.Millisecond, scenario.Pick(w, w.partitions...)
-	w.initProducer(t, nobody, int32(timeout.Milliseconds()))
+	w.initProducer(t, noProducer, int32(timeout.Milliseconds()))
 	if w.OneIn(4) {
-		w.shake(t.home())
+		w.disruptLeader(t.coordinatorPartition())
 	}
 	if w.OneIn(2) {
-		w.writeWithin(t, p)
+		w.writeTransactional(t, p)
 		w.Sleep(timeout / 2)
-		w.endTransaction(t, w.drawEnd(t.current))
-		w.complete(t)
+		w.endTransaction(t, w.randomEnd(t.current))
+		w.awaitComplete(t)
 	}
 	w.Sleep(time.Duration(w.Below(3)) * timeout / 4)
 	earliest := w.Now().Add(timeout)
-	w.writeWithin(t, p)
+	w.writeTransactional(t, p)
 	latest := w.Now().Add(timeout)
-	w.checkTransactor(t)
+	w.checkTxnID(t)
 	w.Sleep(timeout / 4)
-	w.writeWithin(t, w.drawNeighbours()...)
-	w.stageOne(t, g, p.place)
+	w.writeTransactional(t, w.randomColocatedPartitions()...)
+	w.txnCommitOne(t, g, p.topicPartition)
 	if w.OneIn(3) {
-		w.shake(t.home())
+		w.disruptLeader(t.coordinatorPartition())
 	}
 	w.Step("the transaction of %s runs out of its %v", t.name, timeout)
-	w.Task().Sleep(earliest.Add(-moment))
-	w.checkTransactor(t)
-	w.Task().Sleep(latest.Add(moment))
+	w.Task().Sleep(earliest.Add(-markerTime))
+	w.checkTxnID(t)
+	w.Task().Sleep(latest.Add(markerTime))
 	zombie := t.current
 	t.fence(w.coordinatorEpoch(t))
-	w.complete(t)
-	w.produce(t, w.drawNewVersion(), w.drawBatch(p, zombie, true))
-	w.endTransaction(t, w.drawEnd(zombie))
+	w.awaitComplete(t)
+	w.produce(t, w.randomNewProduceVersion(), w.randomBatch(p, zombie, true))
+	w.endTransaction(t, w.randomEnd(zombie))
 	if w.OneIn(2) {
-		w.initProducer(t, zombie, w.drawTimeout())
+		w.initProducer(t, zombie, w.randomTimeout())
 	}
 	w.checkAll()
 }
 
-// idInterval is how often a coordinator looks for transactional ids that have expired.
-const idInterval = time.Hour
+// idExpiryInterval is how often a coordinator looks for transactional ids that have expired.
+const idExpiryInterval = time.Hour
 
 // expireIDs leaves transactional ids unused. One has a transaction open all the time, which keeps the id and the group's offset from expiring.
-func (w *world) expireIDs(g *group) {
-	open, idle, used := w.transactors[0], w.transactors[1:], make(map[*transactor]int64)
+func (w *harness) expireIDs(g *group) {
+	open, idle, used := w.txnModels[0], w.txnModels[1:], make(map[*txnModel]int64)
 	w.replaceProducer(open)
 	w.commitOffset(g)
 	for _, p := range w.partitions {
-		w.stageOne(open, g, p.place)
+		w.txnCommitOne(open, g, p.topicPartition)
 	}
-	use := func(t *transactor) {
+	use := func(t *txnModel) {
 		used[t] = w.Wall()
-		if t.isHeld && w.OneIn(2) {
-			w.writeWithin(t, w.partitions[0])
-			w.endTransaction(t, w.drawEnd(t.current))
-			w.complete(t)
+		if t.hasProducer && w.OneIn(2) {
+			w.writeTransactional(t, w.partitions[0])
+			w.endTransaction(t, w.randomEnd(t.current))
+			w.awaitComplete(t)
 		} else {
 			w.replaceProducer(t)
 		}
@@ -107,35 +107,35 @@ func (w *world) expireIDs(g *group) {
 		w.replaceProducer(t)
 		use(t)
 	}
-	w.shake(open.home())
+	w.disruptLeader(open.coordinatorPartition())
 	for range scenario.Pick(w, 4, 4, 4, 4, 8) {
-		w.Sleep(idInterval/4 + time.Minute)
+		w.Sleep(idExpiryInterval/4 + time.Minute)
 		for _, t := range idle {
-			w.checkUnused(t, used[t])
+			w.checkIDExpiry(t, used[t])
 		}
 		if t := scenario.Pick(w, idle[1:]...); !w.OneIn(3) {
 			use(t)
 		}
 	}
-	w.shake(open.home())
-	w.endTransaction(open, w.drawEnd(open.current))
-	w.complete(open)
+	w.disruptLeader(open.coordinatorPartition())
+	w.endTransaction(open, w.randomEnd(open.current))
+	w.awaitComplete(open)
 	w.checkAll()
 }
 
-// checkUnused checks that a transactional id is forgotten neither early nor late. The coordinator checks at each full hour.
-func (w *world) checkUnused(t *transactor, used int64) {
-	due, lastLook := used+w.expiration(), w.Wall()-w.Wall()%idInterval.Milliseconds()
+// checkIDExpiry checks that a transactional id is forgotten neither early nor late. The coordinator checks at each full hour.
+func (w *harness) checkIDExpiry(t *txnModel, used int64) {
+	due, lastCheck := used+w.expiration(), w.Wall()-w.Wall()%idExpiryInterval.Milliseconds()
 	switch isGone := w.describe(t).ErrorCode == protocol.ErrTransactionalIdNotFound; {
-	case t.current == nobody:
+	case t.current == noProducer:
 	case isGone && w.Wall() < due:
 		w.Wrong("%s is forgotten %d ms after its last use", t.name, w.Wall()-used)
 	case isGone:
-		who := t.current
-		*t = *newTransactor(t.name)
-		w.addPartitions(t, who, true, w.partitions[0].place)
-		w.endTransaction(t, w.drawEnd(who))
-	case due+time.Minute.Milliseconds() < lastLook:
+		producer := t.current
+		*t = *newTxnModel(t.name)
+		w.addPartitions(t, producer, true, w.partitions[0].topicPartition)
+		w.endTransaction(t, w.randomEnd(producer))
+	case due+time.Minute.Milliseconds() < lastCheck:
 		w.Missing("%s is still known %d ms after its last use", t.name, w.Wall()-used)
 	}
 }

@@ -10,41 +10,41 @@ import (
 	"barnabas/sim/scenario"
 )
 
-func compacting(d *scenario.Draws) scenario.Setup {
+func compactionSetup(d *scenario.Draws) scenario.Setup {
 	return withoutVerification(scenario.Setup{Brokers: scenario.Pick(d, 1, 2), Voters: 1}).With("log.cleaner.backoff.ms", "100")
 }
 
 // compaction is a walk through overlapping transactions in a compacted partition. The model keeps all records, and knows which may be gone.
 func compaction(r *scenario.Run) {
-	w := newWorld(r)
-	w.MakeTopicOn("keys", [][]int32{{1}}, "cleanup.policy", "compact", "segment.ms", drawNumber(w, 10, 100), "min.cleanable.dirty.ratio", "0",
-		"delete.retention.ms", drawNumber(w, 0, 200, 1_000_000))
-	w.follow("keys")
+	w := newHarness(r)
+	w.MakeTopicOn("keys", [][]int32{{1}}, "cleanup.policy", "compact", "segment.ms", randomNumber(w, 10, 100), "min.cleanable.dirty.ratio", "0",
+		"delete.retention.ms", randomNumber(w, 0, 200, 1_000_000))
+	w.trackTopic("keys")
 	p, producers := w.partitions[0], w.newProducers(w.Between(2, 3))
 	p.compacted = true
 	for range 3 {
-		w.walk(w.Between(10, 20),
-			move{10, func() { w.writeLoosely(p, scenario.Pick(w, producers...)) }},
-			move{2, func() { w.produce(nil, w.drawNewVersion(), w.drawBatch(p, nobody, false)) }},
-			move{9, func() { w.endLoosely(p, scenario.Pick(w, producers...)) }},
-			move{4, func() { w.Sleep(150 * time.Millisecond); w.checkCompacted(p) }},
-			move{1, func() { w.shake(p.place); w.checkCompacted(p) }},
+		w.randomWalk(w.Between(10, 20),
+			action{10, func() { w.writeUncoordinated(p, scenario.Pick(w, producers...)) }},
+			action{2, func() { w.produce(nil, w.randomNewProduceVersion(), w.randomBatch(p, noProducer, false)) }},
+			action{9, func() { w.endUncoordinated(p, scenario.Pick(w, producers...)) }},
+			action{4, func() { w.Sleep(150 * time.Millisecond); w.checkCompacted(p) }},
+			action{1, func() { w.disruptLeader(p.topicPartition); w.checkCompacted(p) }},
 		)
-		for _, who := range producers {
-			if p.isWithin(p.latest(who)) && !w.OneIn(6) {
-				w.endLoosely(p, who)
+		for _, producer := range producers {
+			if p.hasOpenTransaction(p.withCurrentEpoch(producer)) && !w.OneIn(6) {
+				w.endUncoordinated(p, producer)
 			}
 		}
 		w.awaitCompaction(p)
 	}
 	if len(w.Nodes()) > 1 {
-		w.copyCompacted(p)
+		w.reassignCompacted(p)
 	}
 }
 
 // checkCompacted reads the committed records from a drawn offset. Each was committed, and the newest of each key is among them.
-func (w *world) checkCompacted(p *partition) {
-	from := scenario.Pick(w, 0, int64(w.Below(int(p.stable())+1)))
+func (w *harness) checkCompacted(p *partition) {
+	from := scenario.Pick(w, 0, int64(w.Below(int(p.lastStableOffset())+1)))
 	read, all := w.Read(p.topic, p.index, from, true), p.committed()
 	for i, one := range all {
 		isRead := len(read) > 0 && read[0].Offset == one.Offset
@@ -62,13 +62,13 @@ func (w *world) checkCompacted(p *partition) {
 }
 
 // awaitCompaction closes the last segment. If no transaction is open, all aborted records must go then.
-func (w *world) awaitCompaction(p *partition) {
+func (w *harness) awaitCompaction(p *partition) {
 	w.Sleep(250 * time.Millisecond)
-	w.produce(nil, w.drawNewVersion(), w.drawBatch(p, nobody, false))
+	w.produce(nil, w.randomNewProduceVersion(), w.randomBatch(p, noProducer, false))
 	w.Step("%v is compacted", p)
 	w.Sleep(250 * time.Millisecond)
 	w.Within(scenario.Patience, func() string {
-		if p.stable() < p.end {
+		if p.lastStableOffset() < p.end {
 			return ""
 		}
 		committed := p.committed()
@@ -82,11 +82,11 @@ func (w *world) awaitCompaction(p *partition) {
 	w.checkCompacted(p)
 }
 
-// copyCompacted moves the partition to a broker that learns all from what compaction has left. That must still tell how each producer goes on.
-func (w *world) copyCompacted(p *partition) {
-	for _, id := range slices.Sorted(maps.Keys(p.writers)) {
+// reassignCompacted moves the partition to a broker that learns all from what compaction has left. That must still tell how each producer goes on.
+func (w *harness) reassignCompacted(p *partition) {
+	for _, id := range slices.Sorted(maps.Keys(p.producerStates)) {
 		if w.OneIn(2) {
-			w.endLoosely(p, identity{id: id})
+			w.endUncoordinated(p, identity{id: id})
 		}
 	}
 	for range 4 { // a marker goes two passes after the batches of its transaction

@@ -10,13 +10,13 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// kind is the protocol of a group's member.
-type kind string
+// groupType is the protocol of a group's member.
+type groupType string
 
 const (
-	memberless kind = "memberless"
-	classic    kind = "classic"
-	consumer   kind = "consumer"
+	memberless groupType = "memberless"
+	classic    groupType = "classic"
+	consumer   groupType = "consumer"
 )
 
 // member is how a request names a member.
@@ -28,8 +28,8 @@ type member struct {
 
 var noMember = member{generation: -1}
 
-func (w *world) makeGroup(k kind) *group {
-	g := &group{name: fmt.Sprint(k, w.Below(2)), kind: k, member: noMember, committed: make(map[place]position)}
+func (w *harness) createGroup(k groupType) *group {
+	g := &group{name: fmt.Sprint(k, w.Below(2)), groupType: k, member: noMember, committed: make(map[topicPartition]position)}
 	w.groups = append(w.groups, g)
 	w.Coordinator(scenario.OfGroup, g.name)
 	w.Calm()
@@ -38,10 +38,10 @@ func (w *world) makeGroup(k kind) *group {
 }
 
 // join has the member join, or change its subscription. That brings a new generation. The member reads none of the scenario's topics.
-func (w *world) join(g *group) {
+func (w *harness) join(g *group) {
 	w.Step("the member of %s joins", g.name)
-	w.written++
-	switch subscription := fmt.Sprint("elsewhere", w.written); g.kind {
+	w.serial++
+	switch subscription := fmt.Sprint("elsewhere", w.serial); g.groupType {
 	case classic:
 		w.joinClassic(g, subscription)
 	case consumer:
@@ -49,29 +49,29 @@ func (w *world) join(g *group) {
 		request.GroupId, request.MemberId, request.MemberEpoch = g.name, "reader", max(g.member.generation, 0)
 		request.RebalanceTimeoutMs, request.SubscribedTopicNames = 60_000, []string{subscription}
 		request.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
-		answer := ask[*protocol.ConsumerGroupHeartbeatResponse](w, g.home(), request, scenario.Latest)
-		w.Expect(answer)
-		g.member = member{id: request.MemberId, generation: answer.MemberEpoch}
+		response := sendToCoordinator[*protocol.ConsumerGroupHeartbeatResponse](w, g.coordinatorPartition(), request, scenario.Latest)
+		w.Expect(response)
+		g.member = member{id: request.MemberId, generation: response.MemberEpoch}
 	case memberless:
 	}
 }
 
-func (w *world) joinClassic(g *group, subscription string) {
-	instance := protocol.String("first")
-	joined := ask[*protocol.JoinGroupResponse](w, g.home(), &protocol.JoinGroupRequest{
-		GroupId: g.name, SessionTimeoutMs: 600_000, RebalanceTimeoutMs: 60_000, MemberId: g.member.id, GroupInstanceId: instance, ProtocolType: "workers",
+func (w *harness) joinClassic(g *group, subscription string) {
+	instanceID := protocol.String("first")
+	joined := sendToCoordinator[*protocol.JoinGroupResponse](w, g.coordinatorPartition(), &protocol.JoinGroupRequest{
+		GroupId: g.name, SessionTimeoutMs: 600_000, RebalanceTimeoutMs: 60_000, MemberId: g.member.id, GroupInstanceId: instanceID, ProtocolType: "workers",
 		Protocols: []protocol.JoinGroupRequestProtocol{{Name: "any", Metadata: []byte(subscription)}},
 	}, scenario.Latest)
 	w.Expect(joined)
-	g.member = member{joined.MemberId, instance, joined.GenerationId}
-	w.Expect(ask[*protocol.SyncGroupResponse](w, g.home(), &protocol.SyncGroupRequest{
-		GroupId: g.name, GenerationId: joined.GenerationId, MemberId: joined.MemberId, GroupInstanceId: instance,
+	g.member = member{joined.MemberId, instanceID, joined.GenerationId}
+	w.Expect(sendToCoordinator[*protocol.SyncGroupResponse](w, g.coordinatorPartition(), &protocol.SyncGroupRequest{
+		GroupId: g.name, GenerationId: joined.GenerationId, MemberId: joined.MemberId, GroupInstanceId: instanceID,
 		Assignments: []protocol.SyncGroupRequestAssignment{{MemberId: joined.MemberId, Assignment: []byte("all")}},
-	}, stageMembersSince))
+	}, txnCommitMemberVersion))
 }
 
-// drawMember draws how a producer names the member: rightly, not at all, or with a mistake.
-func (w *world) drawMember(g *group) member {
+// randomMember draws how a producer names the member: rightly, not at all, or with a mistake.
+func (w *harness) randomMember(g *group) member {
 	m := g.member
 	switch w.Below(10) {
 	case 0:
@@ -85,7 +85,7 @@ func (w *world) drawMember(g *group) member {
 	case 4:
 		m.instance = protocol.NullString{}
 	case 5:
-		if g.kind != memberless {
+		if g.groupType != memberless {
 			m.generation = -2
 		}
 	}
@@ -95,12 +95,12 @@ func (w *world) drawMember(g *group) member {
 	return m
 }
 
-// refuses returns the codes with which the group may refuse offsets in the name of a member, or nil.
-func (g *group) refuses(m member) []protocol.Error {
+// memberErrors returns the codes with which the group may refuse offsets in the name of a member, or nil.
+func (g *group) memberErrors(m member) []protocol.Error {
 	switch {
 	case m == noMember:
 		return nil
-	case g.kind == memberless: // the group exists only while it has offsets
+	case g.groupType == memberless: // the group exists only while it has offsets
 		return []protocol.Error{protocol.ErrIllegalGeneration, protocol.ErrUnknownMemberId}
 	case m.id != g.member.id && m.instance.Valid:
 		return []protocol.Error{protocol.ErrFencedInstanceId}
@@ -112,88 +112,88 @@ func (g *group) refuses(m member) []protocol.Error {
 	return nil
 }
 
-// offsetsByNameMax is the last version of OffsetCommit and OffsetFetch that names topics.
-const offsetsByNameMax = 9
+// lastTopicNameVersion is the last version of OffsetCommit and OffsetFetch that names topics.
+const lastTopicNameVersion = 9
 
 // commitOffset commits the offset of a drawn partition, outside of any transaction.
-func (w *world) commitOffset(g *group) {
-	p, at := scenario.Pick(w, w.partitions...).place, w.drawPosition()
+func (w *harness) commitOffset(g *group) {
+	p, at := scenario.Pick(w, w.partitions...).topicPartition, w.randomPosition()
 	w.Step("%s commits %+v for %v", g.name, at, p)
 	request := protocol.NewOffsetCommitRequest()
 	request.GroupId, request.GenerationIdOrMemberEpoch, request.MemberId = g.name, g.member.generation, g.member.id
 	request.Topics = []protocol.OffsetCommitRequestTopic{{Name: p.topic, Partitions: []protocol.OffsetCommitRequestPartition{
 		{PartitionIndex: p.index, CommittedOffset: at.offset, CommittedLeaderEpoch: at.epoch, CommittedMetadata: protocol.String(at.metadata)},
 	}}}
-	w.Expect(ask[*protocol.OffsetCommitResponse](w, g.home(), request, offsetsByNameMax))
+	w.Expect(sendToCoordinator[*protocol.OffsetCommitResponse](w, g.coordinatorPartition(), request, lastTopicNameVersion))
 	g.committed[p] = at
 }
 
 // deleteOffset deletes the offset of a drawn partition. The offsets that open transactions have for it go too.
-func (w *world) deleteOffset(g *group) {
-	if g.kind == classic || g.kind == memberless && len(g.committed) == 0 {
+func (w *harness) deleteOffset(g *group) {
+	if g.groupType == classic || g.groupType == memberless && len(g.committed) == 0 {
 		return // such a group is refused as a whole
 	}
-	p := scenario.Pick(w, w.partitions...).place
+	p := scenario.Pick(w, w.partitions...).topicPartition
 	w.Step("the offset of %s for %v is deleted", g.name, p)
 	request := &protocol.OffsetDeleteRequest{GroupId: g.name, Topics: []protocol.OffsetDeleteRequestTopic{
 		{Name: p.topic, Partitions: []protocol.OffsetDeleteRequestPartition{{PartitionIndex: p.index}}},
 	}}
-	w.Expect(ask[*protocol.OffsetDeleteResponse](w, g.home(), request, 0))
+	w.Expect(sendToCoordinator[*protocol.OffsetDeleteResponse](w, g.coordinatorPartition(), request, 0))
 	delete(g.committed, p)
-	g.pending = slices.DeleteFunc(g.pending, func(s staged) bool { return s.place == p })
+	g.pending = slices.DeleteFunc(g.pending, func(s pendingOffset) bool { return s.place == p })
 }
 
-// fetched is one row of an answer to OffsetFetch.
-type fetched struct {
+// fetchedOffset is one row of an answer to OffsetFetch.
+type fetchedOffset struct {
 	position
 	code protocol.Error
 }
 
 // checkOffsets fetches the group's offsets with RequireStable and without. A fetch that names no partitions brings those with a committed offset.
-func (w *world) checkOffsets(g *group) {
+func (w *harness) checkOffsets(g *group) {
 	for _, stable := range []bool{true, false} {
-		right, named := make(map[place]fetched), !w.OneIn(3)
+		want, named := make(map[topicPartition]fetchedOffset), !w.OneIn(3)
 		for _, p := range w.partitions {
-			at, isCommitted := g.committed[p.place]
+			at, isCommitted := g.committed[p.topicPartition]
 			switch none := (position{-1, -1, ""}); {
 			case !isCommitted && !named:
-			case stable && g.isPending(p.place):
-				right[p.place] = fetched{none, protocol.ErrUnstableOffsetCommit}
+			case stable && g.isPending(p.topicPartition):
+				want[p.topicPartition] = fetchedOffset{none, protocol.ErrUnstableOffsetCommit}
 			case isCommitted:
-				right[p.place] = fetched{position: at}
+				want[p.topicPartition] = fetchedOffset{position: at}
 			default:
-				right[p.place] = fetched{position: none}
+				want[p.topicPartition] = fetchedOffset{position: none}
 			}
 		}
-		scenario.Same(w.Run, fmt.Sprintf("the offsets of %s, RequireStable: %t", g.name, stable), w.fetchOffsets(g, named, stable), right)
+		scenario.Same(w.Run, fmt.Sprintf("the offsets of %s, RequireStable: %t", g.name, stable), w.fetchOffsets(g, named, stable), want)
 	}
 }
 
 // fetchOffsets sends OffsetFetch, in the form for one group or in that for several.
-func (w *world) fetchOffsets(g *group, named, stable bool) map[place]fetched {
-	const stableSince = 7
-	asked := protocol.OffsetFetchRequestGroup{GroupId: g.name, MemberEpoch: -1}
+func (w *harness) fetchOffsets(g *group, named, stable bool) map[topicPartition]fetchedOffset {
+	const requireStableVersion = 7
+	requested := protocol.OffsetFetchRequestGroup{GroupId: g.name, MemberEpoch: -1}
 	request := &protocol.OffsetFetchRequest{GroupId: g.name, RequireStable: stable}
 	for _, p := range w.partitions {
 		if named {
 			request.Topics = append(request.Topics, protocol.OffsetFetchRequestTopic{Name: p.topic, PartitionIndexes: []int32{p.index}})
-			asked.Topics = append(asked.Topics, protocol.OffsetFetchRequestTopics{Name: p.topic, PartitionIndexes: []int32{p.index}})
+			requested.Topics = append(requested.Topics, protocol.OffsetFetchRequestTopics{Name: p.topic, PartitionIndexes: []int32{p.index}})
 		}
 	}
-	version := w.Version(request, stableSince, offsetsByNameMax)
-	if version > stableSince {
-		request = &protocol.OffsetFetchRequest{Groups: []protocol.OffsetFetchRequestGroup{asked}, RequireStable: stable}
+	version := w.Version(request, requireStableVersion, lastTopicNameVersion)
+	if version > requireStableVersion {
+		request = &protocol.OffsetFetchRequest{Groups: []protocol.OffsetFetchRequestGroup{requested}, RequireStable: stable}
 	}
-	answer, got := ask[*protocol.OffsetFetchResponse](w, g.home(), request, version), make(map[place]fetched)
-	for _, topic := range answer.Topics {
+	response, got := sendToCoordinator[*protocol.OffsetFetchResponse](w, g.coordinatorPartition(), request, version), make(map[topicPartition]fetchedOffset)
+	for _, topic := range response.Topics {
 		for _, row := range topic.Partitions {
-			got[place{topic.Name, row.PartitionIndex}] = fetched{position{row.CommittedOffset, row.CommittedLeaderEpoch, row.Metadata.Value}, row.ErrorCode}
+			got[topicPartition{topic.Name, row.PartitionIndex}] = fetchedOffset{position{row.CommittedOffset, row.CommittedLeaderEpoch, row.Metadata.Value}, row.ErrorCode}
 		}
 	}
-	for _, one := range answer.Groups {
+	for _, one := range response.Groups {
 		for _, topic := range one.Topics {
 			for _, row := range topic.Partitions {
-				got[place{topic.Name, row.PartitionIndex}] = fetched{position{row.CommittedOffset, row.CommittedLeaderEpoch, row.Metadata.Value}, row.ErrorCode}
+				got[topicPartition{topic.Name, row.PartitionIndex}] = fetchedOffset{position{row.CommittedOffset, row.CommittedLeaderEpoch, row.Metadata.Value}, row.ErrorCode}
 			}
 		}
 	}

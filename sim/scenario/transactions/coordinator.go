@@ -9,139 +9,139 @@ import (
 
 // coordinator is a walk through all requests of transactional producers.
 func coordinator(r *scenario.Run) {
-	w := newWorld(r)
-	w.makeTopic("left", 2)
-	w.makeTopic("right", 1)
-	w.makeTransactors(w.Between(1, 3))
-	w.walk(w.Between(40, 60),
-		move{2, func() { w.replaceProducer(w.drawTransactor()) }},
-		move{3, w.comeBack},
-		move{3, w.addSome},
-		move{5, func() { w.writeWithin(w.drawTransactor(), w.drawNeighbours()...) }},
-		move{4, w.writeCarelessly},
-		move{3, func() { w.finish(w.drawTransactor()) }},
-		move{3, w.endTwice},
-		move{2, w.endAndGoOn},
-		move{2, w.haunt},
-		move{3, w.checkList},
-		move{1, func() { scenario.Pick(w, w.loseTopic, w.askWrongly, w.askWrongly)() }},
-		move{2, func() {
-			w.shake(scenario.Pick(w, w.drawTransactor().home(), w.drawTransactor().home(), w.partitions[0].place))
+	w := newHarness(r)
+	w.createTopic("left", 2)
+	w.createTopic("right", 1)
+	w.createTxnIDs(w.Between(1, 3))
+	w.randomWalk(w.Between(40, 60),
+		action{2, func() { w.replaceProducer(w.randomTxnModel()) }},
+		action{3, w.bumpEpoch},
+		action{3, w.addSome},
+		action{5, func() { w.writeTransactional(w.randomTxnModel(), w.randomColocatedPartitions()...) }},
+		action{4, w.writeWithoutAdding},
+		action{3, func() { w.endAndComplete(w.randomTxnModel()) }},
+		action{3, w.endTwice},
+		action{2, w.endAndWrite},
+		action{2, w.sendZombieRequests},
+		action{3, w.checkList},
+		action{1, func() { scenario.Pick(w, w.deleteTopicInTransaction, w.sendInvalidRequests, w.sendInvalidRequests)() }},
+		action{2, func() {
+			w.disruptLeader(scenario.Pick(w, w.randomTxnModel().coordinatorPartition(), w.randomTxnModel().coordinatorPartition(), w.partitions[0].topicPartition))
 		}},
 	)
 }
 
-// comeBack has a producer ask for its next epoch (KIP-360), at times twice, or with a timeout that is not allowed.
-func (w *world) comeBack() {
-	t := w.drawTransactor()
-	who, timeoutMs := w.drawProducer(t), w.drawTimeout()
+// bumpEpoch has a producer ask for its next epoch (KIP-360), at times twice, or with a timeout that is not allowed.
+func (w *harness) bumpEpoch() {
+	t := w.randomTxnModel()
+	producer, timeoutMs := w.randomProducer(t), w.randomTimeout()
 	if w.OneIn(5) {
-		timeoutMs = scenario.Pick(w, 0, -1, w.timeoutMax()+1)
+		timeoutMs = scenario.Pick(w, 0, -1, w.maxTimeout()+1)
 	}
 	for range w.Between(1, 2) {
-		w.initProducer(t, who, timeoutMs)
-		w.complete(t)
+		w.initProducer(t, producer, timeoutMs)
+		w.awaitComplete(t)
 	}
 }
 
 // addSome adds or verifies drawn partitions, at times with a wrong one among them.
-func (w *world) addSome() {
-	t := w.drawTransactor()
-	var places []place
+func (w *harness) addSome() {
+	t := w.randomTxnModel()
+	var partitions []topicPartition
 	for _, p := range scenario.Some(w, w.partitions) {
-		places = append(places, p.place)
+		partitions = append(partitions, p.topicPartition)
 	}
 	if w.OneIn(4) {
-		places = append(places, scenario.Pick(w, place{"left", 2}, place{"left", -1}, place{"nowhere", 0}, place{offsetsTopic, 0}))
+		partitions = append(partitions, scenario.Pick(w, topicPartition{"left", 2}, topicPartition{"left", -1}, topicPartition{"nowhere", 0}, topicPartition{offsetsTopic, 0}))
 	}
-	w.addPartitions(t, w.drawProducer(t), !w.OneIn(3), scenario.Shuffled(w, places)...)
+	w.addPartitions(t, w.randomProducer(t), !w.OneIn(3), scenario.Shuffled(w, partitions)...)
 }
 
-// writeCarelessly writes without adding partitions first. Some batches are repeated, out of order, or outside of the transaction.
-func (w *world) writeCarelessly() {
-	t := w.drawTransactor()
-	who := w.drawProducer(t)
-	var writes []write
-	for _, p := range w.drawNeighbours() {
-		writes = append(writes, scenario.Pick(w, w.drawBatch, w.drawBatch, w.drawOddBatch)(p, who, !w.OneIn(8)))
+// writeWithoutAdding writes without adding partitions first. Some batches are repeated, out of order, or outside of the transaction.
+func (w *harness) writeWithoutAdding() {
+	t := w.randomTxnModel()
+	producer := w.randomProducer(t)
+	var writes []partitionBatch
+	for _, p := range w.randomColocatedPartitions() {
+		writes = append(writes, scenario.Pick(w, w.randomBatch, w.randomBatch, w.randomIrregularBatch)(p, producer, !w.OneIn(8)))
 	}
-	w.produce(t, scenario.Pick(w, w.drawOldVersion(), w.drawNewVersion()), writes...)
+	w.produce(t, scenario.Pick(w, w.randomOldProduceVersion(), w.randomNewProduceVersion()), writes...)
 }
 
 // endTwice repeats an EndTxn whose answer was lost, at times at another coordinator, or with the other outcome.
-func (w *world) endTwice() {
-	t := w.drawTransactor()
-	e := w.drawEnd(w.holder(t))
+func (w *harness) endTwice() {
+	t := w.randomTxnModel()
+	e := w.randomEnd(w.currentProducer(t))
 	w.endTransaction(t, e)
-	w.complete(t)
+	w.awaitComplete(t)
 	if w.OneIn(4) {
-		w.shake(t.home())
+		w.disruptLeader(t.coordinatorPartition())
 	}
 	e.commits = e.commits != w.OneIn(3)
 	w.endTransaction(t, e)
-	w.complete(t)
+	w.awaitComplete(t)
 }
 
-// endAndGoOn has a producer of the newer protocol write as soon as EndTxn is answered. Its batch must wait for the markers.
-func (w *world) endAndGoOn() {
-	t, p := w.drawTransactor(), scenario.Pick(w, w.partitions...)
-	w.writeWithin(t, p)
-	w.endTransaction(t, end{t.current, w.OneIn(2), endBumpsSince})
-	w.produce(t, w.drawNewVersion(), w.drawBatch(p, t.current, true))
+// endAndWrite has a producer of the newer protocol write as soon as EndTxn is answered. Its batch must wait for the markers.
+func (w *harness) endAndWrite() {
+	t, p := w.randomTxnModel(), scenario.Pick(w, w.partitions...)
+	w.writeTransactional(t, p)
+	w.endTransaction(t, endTxn{t.current, w.OneIn(2), epochBumpVersion})
+	w.produce(t, w.randomNewProduceVersion(), w.randomBatch(p, t.current, true))
 }
 
-// haunt has the latest zombie send a drawn request, at times just after it was replaced.
-func (w *world) haunt() {
-	t, p := w.drawTransactor(), scenario.Pick(w, w.partitions...)
-	if w.holder(t); len(t.former) == 0 || w.OneIn(2) {
+// sendZombieRequests has the latest zombie send a drawn request, at times just after it was replaced.
+func (w *harness) sendZombieRequests() {
+	t, p := w.randomTxnModel(), scenario.Pick(w, w.partitions...)
+	if w.currentProducer(t); len(t.zombies) == 0 || w.OneIn(2) {
 		w.replaceProducer(t)
 	}
-	zombie := t.former[len(t.former)-1]
+	zombie := t.zombies[len(t.zombies)-1]
 	for _, do := range scenario.Some(w, []func(){
-		func() { w.initProducer(t, zombie, w.drawTimeout()) },
-		func() { w.addPartitions(t, zombie, true, p.place) },
+		func() { w.initProducer(t, zombie, w.randomTimeout()) },
+		func() { w.addPartitions(t, zombie, true, p.topicPartition) },
 		func() {
-			w.produce(t, scenario.Pick(w, w.drawOldVersion(), w.drawNewVersion()), w.drawBatch(p, zombie, true))
+			w.produce(t, scenario.Pick(w, w.randomOldProduceVersion(), w.randomNewProduceVersion()), w.randomBatch(p, zombie, true))
 		},
-		func() { w.endTransaction(t, w.drawEnd(zombie)) },
+		func() { w.endTransaction(t, w.randomEnd(zombie)) },
 	}) {
 		do()
 	}
 }
 
-// loseTopic deletes a topic that is in a transaction, and at times makes a smaller one of that name. The transaction must end all the same.
-func (w *world) loseTopic() {
-	t, name := w.drawTransactor(), fmt.Sprint(scenario.Pick(w, "early", "short"), w.Now())
+// deleteTopicInTransaction deletes a topic that is in a transaction, and at times makes a smaller one of that name. The transaction must end all the same.
+func (w *harness) deleteTopicInTransaction() {
+	t, name := w.randomTxnModel(), fmt.Sprint(scenario.Pick(w, "early", "short"), w.Now())
 	w.MakeTopic(name, 2)
-	w.addPartitions(t, w.holder(t), true, place{name, 1})
+	w.addPartitions(t, w.currentProducer(t), true, topicPartition{name, 1})
 	w.DeleteTopic(name)
 	if w.OneIn(2) {
 		w.MakeTopic(name, 1)
 	}
-	w.finish(t)
+	w.endAndComplete(t)
 }
 
-// askWrongly sends requests that must change nothing.
-func (w *world) askWrongly() {
-	t, p := w.drawTransactor(), scenario.Pick(w, w.partitions...)
-	who := w.holder(t)
-	stranger := identity{who.id + 1<<20, who.epoch}
-	w.initProducer(t, stranger, w.drawTimeout())
-	w.addPartitions(t, stranger, true, p.place)
-	w.endTransaction(t, w.drawEnd(stranger))
+// sendInvalidRequests sends requests that must change nothing.
+func (w *harness) sendInvalidRequests() {
+	t, p := w.randomTxnModel(), scenario.Pick(w, w.partitions...)
+	producer := w.currentProducer(t)
+	unknown := identity{producer.id + 1<<20, producer.epoch}
+	w.initProducer(t, unknown, w.randomTimeout())
+	w.addPartitions(t, unknown, true, p.topicPartition)
+	w.endTransaction(t, w.randomEnd(unknown))
 
 	w.Step("%s sends requests that are wrong", t.name)
-	refused := func(broker int32, request protocol.Message, code protocol.Error) {
+	expectError := func(broker int32, request protocol.Message, code protocol.Error) {
 		w.Expect(scenario.Ask[protocol.Message](w.To(broker), request, scenario.Latest), code)
 	}
-	home, ahead := w.leader(t.home()), identity{who.id, who.epoch + 1} // as after a loss of the coordinator's records
-	refused(home, initRequest(t, ahead, w.drawTimeout()), protocol.ErrProducerFenced)
-	refused(home, w.drawEnd(ahead).request(t), protocol.ErrProducerFenced)
-	refused(home, initRequest(&transactor{}, nobody, w.drawTimeout()), protocol.ErrInvalidRequest)
-	refused(home, &protocol.ListTransactionsRequest{TransactionalIdPattern: protocol.String("(")}, protocol.ErrInvalidRegularExpression)
-	refused(w.leader(p.place), w.produceRequest(nil, w.drawBatch(p, who, true)), protocol.ErrTransactionalIdAuthorizationFailed)
+	home, ahead := w.leader(t.coordinatorPartition()), identity{producer.id, producer.epoch + 1} // as after a loss of the coordinator's records
+	expectError(home, initRequest(t, ahead, w.randomTimeout()), protocol.ErrProducerFenced)
+	expectError(home, w.randomEnd(ahead).request(t), protocol.ErrProducerFenced)
+	expectError(home, initRequest(&txnModel{}, noProducer, w.randomTimeout()), protocol.ErrInvalidRequest)
+	expectError(home, &protocol.ListTransactionsRequest{TransactionalIdPattern: protocol.String("(")}, protocol.ErrInvalidRegularExpression)
+	expectError(w.leader(p.topicPartition), w.produceRequest(nil, w.randomBatch(p, producer, true)), protocol.ErrTransactionalIdAuthorizationFailed)
 	if other := scenario.Pick(w, w.Brokers()...); other != home {
-		refused(other, initRequest(t, nobody, w.drawTimeout()), protocol.ErrNotCoordinator)
-		refused(other, w.drawEnd(who).request(t), protocol.ErrNotCoordinator)
+		expectError(other, initRequest(t, noProducer, w.randomTimeout()), protocol.ErrNotCoordinator)
+		expectError(other, w.randomEnd(producer).request(t), protocol.ErrNotCoordinator)
 	}
 }

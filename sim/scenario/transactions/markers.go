@@ -16,63 +16,63 @@ func withoutVerification(s scenario.Setup) scenario.Setup {
 	return s.With("transaction.partition.verification.enable", "false")
 }
 
-func unverified(d *scenario.Draws) scenario.Setup {
-	return withoutVerification(mostlyOne(d)).With("transaction.max.timeout.ms", drawNumber(d, 5_000, 70_000))
+func markersSetup(d *scenario.Draws) scenario.Setup {
+	return withoutVerification(baseSetup(d)).With("transaction.max.timeout.ms", randomNumber(d, 5_000, 70_000))
 }
 
-// loose is the transactional id of producers that have no coordinator.
-func loose() *transactor { return &transactor{name: "loose"} }
+// uncoordinatedTxnID is the transactional id of producers that have no coordinator.
+func uncoordinatedTxnID() *txnModel { return &txnModel{name: "loose"} }
 
 // markers is a walk through overlapping transactions in one or two partitions with many segments.
 func markers(r *scenario.Run) {
-	w := newWorld(r)
-	w.makeTopic("values", w.Between(1, 2), "segment.ms", drawNumber(w, 5, 40, 1_000_000))
+	w := newHarness(r)
+	w.createTopic("values", w.Between(1, 2), "segment.ms", randomNumber(w, 5, 40, 1_000_000))
 	producers := w.newProducers(w.Between(2, 5))
-	draw := func() *partition { return scenario.Pick(w, w.partitions[0], scenario.Pick(w, w.partitions...)) }
-	w.walk(w.Between(45, 70),
-		move{14, func() { w.writeLoosely(draw(), scenario.Pick(w, producers...)) }},
-		move{2, func() { w.produce(nil, w.drawNewVersion(), w.drawBatch(draw(), nobody, false)) }},
-		move{9, func() { w.endLoosely(draw(), scenario.Pick(w, producers...)) }},
-		move{4, func() { w.markOddly(producers) }},
-		move{1, func() { w.deleteRecords(draw()) }},
-		move{2, func() { w.shake(draw().place) }},
-		move{1, func() { w.loseMarkers(draw(), producers) }},
+	choice := func() *partition { return scenario.Pick(w, w.partitions[0], scenario.Pick(w, w.partitions...)) }
+	w.randomWalk(w.Between(45, 70),
+		action{14, func() { w.writeUncoordinated(choice(), scenario.Pick(w, producers...)) }},
+		action{2, func() { w.produce(nil, w.randomNewProduceVersion(), w.randomBatch(choice(), noProducer, false)) }},
+		action{9, func() { w.endUncoordinated(choice(), scenario.Pick(w, producers...)) }},
+		action{4, func() { w.writeIrregularMarkers(producers) }},
+		action{1, func() { w.deleteRecords(choice()) }},
+		action{2, func() { w.disruptLeader(choice().topicPartition) }},
+		action{1, func() { w.truncateMarkers(choice(), producers) }},
 	)
-	if len(w.Nodes()) == 1 || w.timeoutMax() < 60_000 && w.OneIn(2) { // minutes of three brokers are costly
-		w.hang(producers)
+	if len(w.Nodes()) == 1 || w.maxTimeout() < 60_000 && w.OneIn(2) { // minutes of three brokers are costly
+		w.hangTransactions(producers)
 	}
-	for _, who := range producers {
-		w.endLoosely(w.partitions[0], who)
+	for _, producer := range producers {
+		w.endUncoordinated(w.partitions[0], producer)
 	}
 	for range 12 {
 		w.checkFetch(w.partitions[0])
 	}
 }
 
-// latest returns a producer with the epoch that it has in a partition.
-func (p *partition) latest(who identity) identity {
-	if k := p.writers[who.id]; k != nil {
-		who.epoch = k.epoch
+// withCurrentEpoch returns a producer with the epoch that it has in a partition.
+func (p *partition) withCurrentEpoch(producer identity) identity {
+	if k := p.producerStates[producer.id]; k != nil {
+		producer.epoch = k.epoch
 	}
-	return who
+	return producer
 }
 
-func (w *world) writeLoosely(p *partition, who identity) {
-	w.produce(loose(), w.drawOldVersion(), w.drawBatch(p, p.latest(who), true))
+func (w *harness) writeUncoordinated(p *partition, producer identity) {
+	w.produce(uncoordinatedTxnID(), w.randomOldProduceVersion(), w.randomBatch(p, p.withCurrentEpoch(producer), true))
 }
 
 // marker is one marker in a WriteTxnMarkers.
 type marker struct {
-	ending
-	bumped bool // under transaction.version 2, where each end has a new epoch
-	to     []*partition
+	txnOutcome
+	bumped     bool // under transaction.version 2, where each end has a new epoch
+	partitions []*partition
 }
 
-// drawMarker draws a marker that a partition takes.
-func (w *world) drawMarker(p *partition, who identity) marker {
-	m := marker{ending{p.latest(who), w.OneIn(2), int32(w.Below(2))}, w.OneIn(3), []*partition{p}}
-	if k := p.writers[who.id]; k != nil {
-		m.coordinator += max(k.coordinator, 0)
+// randomMarker draws a marker that a partition takes.
+func (w *harness) randomMarker(p *partition, producer identity) marker {
+	m := marker{txnOutcome{p.withCurrentEpoch(producer), w.OneIn(2), int32(w.Below(2))}, w.OneIn(3), []*partition{p}}
+	if k := p.producerStates[producer.id]; k != nil {
+		m.coordinator += max(k.coordinatorEpoch, 0)
 	}
 	if m.bumped {
 		m.epoch++
@@ -80,17 +80,19 @@ func (w *world) drawMarker(p *partition, who identity) marker {
 	return m
 }
 
-func (w *world) endLoosely(p *partition, who identity) { w.writeMarkers(w.drawMarker(p, who)) }
+func (w *harness) endUncoordinated(p *partition, producer identity) {
+	w.writeMarkers(w.randomMarker(p, producer))
+}
 
-// markOddly sends one marker for each partition, or one for all. Their epochs may be too old. An operator's tool sends -1 for the coordinator's.
-func (w *world) markOddly(producers []identity) {
+// writeIrregularMarkers sends one marker for each partition, or one for all. Their epochs may be too old. An operator's tool sends -1 for the coordinator's.
+func (w *harness) writeIrregularMarkers(producers []identity) {
 	var all []marker
-	for _, p := range w.drawNeighbours() {
-		m := w.drawMarker(p, scenario.Pick(w, producers...))
+	for _, p := range w.randomColocatedPartitions() {
+		m := w.randomMarker(p, scenario.Pick(w, producers...))
 		m.epoch = max(0, m.epoch-int16(w.Below(2)))
 		m.coordinator = scenario.Pick(w, m.coordinator, m.coordinator-1, m.coordinator-1, -1)
 		if len(all) > 0 && w.OneIn(2) {
-			all[0].to = append(all[0].to, p)
+			all[0].partitions = append(all[0].partitions, p)
 		} else {
 			all = append(all, m)
 		}
@@ -98,13 +100,13 @@ func (w *world) markOddly(producers []identity) {
 	w.writeMarkers(all...)
 }
 
-// judgeMarker returns why a partition refuses a marker.
-func (p *partition) judgeMarker(m marker) protocol.Error {
-	switch k := p.writers[m.id]; {
+// validateMarker returns why a partition refuses a marker.
+func (p *partition) validateMarker(m marker) protocol.Error {
+	switch k := p.producerStates[m.id]; {
 	case k == nil:
-	case m.epoch < k.epoch, m.bumped && p.isWithin(m.identity): // the second is a late marker of the transaction before
+	case m.epoch < k.epoch, m.bumped && p.hasOpenTransaction(m.identity): // the second is a late marker of the transaction before
 		return protocol.ErrInvalidProducerEpoch
-	case m.coordinator >= 0 && m.coordinator < k.coordinator:
+	case m.coordinator >= 0 && m.coordinator < k.coordinatorEpoch:
 		return protocol.ErrTransactionCoordinatorFenced
 	}
 	return protocol.ErrNone
@@ -117,7 +119,7 @@ func markersRequest(all ...marker) *protocol.WriteTxnMarkersRequest {
 		if m.bumped {
 			row.TransactionVersion = 2
 		}
-		for _, p := range m.to {
+		for _, p := range m.partitions {
 			row.Topics = append(row.Topics, protocol.WritableTxnMarkerTopic{Name: p.topic, PartitionIndexes: []int32{p.index}})
 		}
 		request.Markers = append(request.Markers, row)
@@ -126,23 +128,23 @@ func markersRequest(all ...marker) *protocol.WriteTxnMarkersRequest {
 }
 
 // writeMarkers sends WriteTxnMarkers. Requires: the partitions have one leader, and each gets one marker.
-func (w *world) writeMarkers(all ...marker) {
+func (w *harness) writeMarkers(all ...marker) {
 	w.Step("write the markers %+v", markersRequest(all...).Markers)
-	answer := scenario.Ask[*protocol.WriteTxnMarkersResponse](w.To(w.leader(all[0].to[0].place)), markersRequest(all...), scenario.Latest)
+	response := scenario.Ask[*protocol.WriteTxnMarkersResponse](w.To(w.leader(all[0].partitions[0].topicPartition)), markersRequest(all...), scenario.Latest)
 	for i, m := range all {
-		for k, p := range m.to {
-			topic, code := answer.Markers[i].Topics[k], p.judgeMarker(m)
+		for k, p := range m.partitions {
+			topic, code := response.Markers[i].Topics[k], p.validateMarker(m)
 			scenario.Same(w.Run, "the answer to a marker",
-				fmt.Sprint(answer.Markers[i].ProducerId, place{topic.Name, topic.Partitions[0].PartitionIndex}, topic.Partitions[0].ErrorCode), fmt.Sprint(m.id, p.place, code))
+				fmt.Sprint(response.Markers[i].ProducerId, topicPartition{topic.Name, topic.Partitions[0].PartitionIndex}, topic.Partitions[0].ErrorCode), fmt.Sprint(m.id, p.topicPartition, code))
 			if code == protocol.ErrNone {
-				w.takeMarkers(p, m.ending, m.coordinator)
+				w.readMarkers(p, m.txnOutcome, m.coordinator)
 			}
 		}
 	}
 }
 
 // deleteRecords moves the start of a partition, mostly by a little. At times it lands on a marker, or just after one.
-func (w *world) deleteRecords(p *partition) {
+func (w *harness) deleteRecords(p *partition) {
 	to := p.start + int64(w.Below(int(p.end-p.start)/w.Between(1, 3)+1))
 	if len(p.aborted) > 0 && w.OneIn(2) {
 		to = max(p.start, scenario.Pick(w, p.aborted...).marker+int64(w.Between(-1, 1)))
@@ -155,22 +157,22 @@ func (w *world) deleteRecords(p *partition) {
 	request := &protocol.DeleteRecordsRequest{TimeoutMs: 10_000, Topics: []protocol.DeleteRecordsTopic{
 		{Name: p.topic, Partitions: []protocol.DeleteRecordsPartition{{PartitionIndex: p.index, Offset: to}}},
 	}}
-	w.Expect(scenario.Ask[*protocol.DeleteRecordsResponse](w.To(w.leader(p.place)), request, scenario.Latest))
+	w.Expect(scenario.Ask[*protocol.DeleteRecordsResponse](w.To(w.leader(p.topicPartition)), request, scenario.Latest))
 	p.start = to
 }
 
-// loseMarkers has a leader begin, go on with and end transactions in a part of its log that it truncates later.
-func (w *world) loseMarkers(p *partition, producers []identity) {
+// truncateMarkers has a leader begin, go on with and end transactions in a part of its log that it truncates later.
+func (w *harness) truncateMarkers(p *partition, producers []identity) {
 	var requests []protocol.Message
-	for _, who := range scenario.Some(w, producers) {
+	for _, producer := range scenario.Some(w, producers) {
 		if w.OneIn(2) {
-			requests = append(requests, w.produceRequest(loose(), w.drawBatch(p, p.latest(who), true)))
+			requests = append(requests, w.produceRequest(uncoordinatedTxnID(), w.randomBatch(p, p.withCurrentEpoch(producer), true)))
 		}
 		if !w.OneIn(3) {
-			requests = append(requests, markersRequest(w.drawMarker(p, who)))
+			requests = append(requests, markersRequest(w.randomMarker(p, producer)))
 		}
 	}
-	w.loseWrites(p, requests)
+	w.writeToIsolatedLeader(p, requests)
 }
 
 // A leader aborts a transaction that no coordinator knows when it has been open for a minute longer than any may be. It looks once a minute.
@@ -179,37 +181,37 @@ const (
 	hangInterval = time.Minute
 )
 
-// hang leaves open a transaction whose producer no coordinator knows. The leader must abort it, neither early nor late. It must also abort
+// hangTransactions leaves open a transaction whose producer no coordinator knows. The leader must abort it, neither early nor late. It must also abort
 // one in another partition whose producer is known, since the coordinator has no transaction there and will send no marker.
-func (w *world) hang(producers []identity) {
+func (w *harness) hangTransactions(producers []identity) {
 	p, unknown := w.partitions[0], producers[0]
 	for _, one := range w.partitions {
-		for _, who := range producers {
-			w.endLoosely(one, who)
+		for _, producer := range producers {
+			w.endUncoordinated(one, producer)
 		}
 	}
 	hanging := map[*partition]identity{p: unknown}
 	if len(w.partitions) > 1 {
-		w.makeTransactors(2)
-		known := w.holder(w.drawTransactor())
+		w.createTxnIDs(2)
+		known := w.currentProducer(w.randomTxnModel())
 		other := w.partitions[1]
-		w.writeLoosely(other, known)
+		w.writeUncoordinated(other, known)
 		hanging[other] = known
 	}
-	w.writeLoosely(p, unknown)
+	w.writeUncoordinated(p, unknown)
 	if len(w.Nodes()) == 1 && w.OneIn(2) { // the time of the producer's next transaction begins anew
 		w.Sleep(hangInterval)
-		w.endLoosely(p, unknown)
-		w.writeLoosely(p, unknown)
+		w.endUncoordinated(p, unknown)
+		w.writeUncoordinated(p, unknown)
 	}
 	w.Step("the transaction of %+v hangs", unknown)
-	w.Sleep(time.Duration(w.timeoutMax())*time.Millisecond + hangMargin - time.Second)
+	w.Sleep(time.Duration(w.maxTimeout())*time.Millisecond + hangMargin - time.Second)
 	w.checkPartition(p)
 	w.Sleep(2*hangInterval + 5*time.Second)
 	for _, p := range w.partitions {
-		if who, hangs := hanging[p]; hangs {
-			coordinator := max(0, p.writers[who.id].coordinator)
-			w.takeMarkers(p, ending{p.latest(who), false, coordinator}, coordinator)
+		if producer, hangs := hanging[p]; hangs {
+			coordinator := max(0, p.producerStates[producer.id].coordinatorEpoch)
+			w.readMarkers(p, txnOutcome{p.withCurrentEpoch(producer), false, coordinator}, coordinator)
 		}
 	}
 	w.checkAll()

@@ -14,10 +14,10 @@ import (
 
 type group struct {
 	name      string
-	kind      kind
+	groupType groupType
 	member    member
-	committed map[place]position
-	pending   []staged
+	committed map[topicPartition]position
+	pending   []pendingOffset
 }
 
 // position is a committed offset. Offsets rise in the order in which they are written.
@@ -27,17 +27,17 @@ type position struct {
 	metadata string
 }
 
-// staged is an offset in a producer's open transaction.
-type staged struct {
+// pendingOffset is an offset in a producer's open transaction.
+type pendingOffset struct {
 	producer int64
-	place
+	place    topicPartition
 	position
 }
 
-func (g *group) home() place { return placeOf(offsetsTopic, g.name) }
+func (g *group) coordinatorPartition() topicPartition { return partitionFor(offsetsTopic, g.name) }
 
-func (g *group) isPending(p place) bool {
-	return slices.ContainsFunc(g.pending, func(s staged) bool { return s.place == p })
+func (g *group) isPending(p topicPartition) bool {
+	return slices.ContainsFunc(g.pending, func(s pendingOffset) bool { return s.place == p })
 }
 
 func (g *group) endTransaction(producer int64, commits bool) {
@@ -46,28 +46,28 @@ func (g *group) endTransaction(producer int64, commits bool) {
 			g.committed[s.place] = s.position
 		}
 	}
-	g.pending = slices.DeleteFunc(g.pending, func(s staged) bool { return s.producer == producer })
+	g.pending = slices.DeleteFunc(g.pending, func(s pendingOffset) bool { return s.producer == producer })
 }
 
-// metadataMax is offset.metadata.max.bytes in the scenario about offsets.
-const metadataMax = 12
+// maxMetadataBytes is offset.metadata.max.bytes in the scenario about offsets.
+const maxMetadataBytes = 12
 
-func withGroups(d *scenario.Draws) scenario.Setup {
-	return mostlyOne(d).With("offset.metadata.max.bytes", fmt.Sprint(metadataMax),
+func offsetsSetup(d *scenario.Draws) scenario.Setup {
+	return baseSetup(d).With("offset.metadata.max.bytes", fmt.Sprint(maxMetadataBytes),
 		"group.consumer.session.timeout.ms", "600000", "group.consumer.max.session.timeout.ms", "600000")
 }
 
 // offsets is a walk in which producers and consumers commit offsets for the same few partitions.
 func offsets(r *scenario.Run) {
-	w := newWorld(r)
-	w.makeTopic("left", 2)
-	w.makeTopic("right", 1)
-	w.makeTransactors(2)
-	if t := w.drawTransactor(); w.OneIn(3) { // the first request about any group makes the topic of offsets
-		w.addOffsets(t, w.holder(t), &group{name: "first"})
+	w := newHarness(r)
+	w.createTopic("left", 2)
+	w.createTopic("right", 1)
+	w.createTxnIDs(2)
+	if t := w.randomTxnModel(); w.OneIn(3) { // the first request about any group makes the topic of offsets
+		w.addOffsets(t, w.currentProducer(t), &group{name: "first"})
 	}
-	for _, k := range scenario.Shuffled(w, []kind{memberless, classic, consumer})[:2] {
-		w.makeGroup(k)
+	for _, k := range scenario.Shuffled(w, []groupType{memberless, classic, consumer})[:2] {
+		w.createGroup(k)
 	}
 	withGroup := func(do func(*group)) func() {
 		return func() {
@@ -76,126 +76,128 @@ func offsets(r *scenario.Run) {
 			w.checkOffsets(g)
 		}
 	}
-	w.walk(w.Between(35, 55),
-		move{10, withGroup(w.stageSome)},
-		move{3, withGroup(w.commitOffset)},
-		move{2, withGroup(w.deleteOffset)},
-		move{1, withGroup(w.join)},
-		move{1, withGroup(w.markLate)},
-		move{5, withGroup(func(*group) { w.finish(w.drawTransactor()) })},
-		move{1, withGroup(func(*group) { w.replaceProducer(w.drawTransactor()) })},
-		move{2, withGroup(func(g *group) { w.shake(scenario.Pick(w, g.home(), g.home(), w.drawTransactor().home())) })},
+	w.randomWalk(w.Between(35, 55),
+		action{10, withGroup(w.txnCommitSome)},
+		action{3, withGroup(w.commitOffset)},
+		action{2, withGroup(w.deleteOffset)},
+		action{1, withGroup(w.join)},
+		action{1, withGroup(w.writeLateMarker)},
+		action{5, withGroup(func(*group) { w.endAndComplete(w.randomTxnModel()) })},
+		action{1, withGroup(func(*group) { w.replaceProducer(w.randomTxnModel()) })},
+		action{2, withGroup(func(g *group) {
+			w.disruptLeader(scenario.Pick(w, g.coordinatorPartition(), g.coordinatorPartition(), w.randomTxnModel().coordinatorPartition()))
+		})},
 	)
 }
 
-func (w *world) drawPosition() position {
-	w.written++
-	return position{int64(w.written), int32(w.Below(9)), strings.Repeat("m", scenario.Pick(w, 0, 3, metadataMax))}
+func (w *harness) randomPosition() position {
+	w.serial++
+	return position{int64(w.serial), int32(w.Below(9)), strings.Repeat("m", scenario.Pick(w, 0, 3, maxMetadataBytes))}
 }
 
 // addOffsets sends AddOffsetsToTxn.
-func (w *world) addOffsets(t *transactor, who identity, g *group) {
-	request := &protocol.AddOffsetsToTxnRequest{TransactionalId: t.name, ProducerId: who.id, ProducerEpoch: who.epoch, GroupId: g.name}
-	version, began := w.Version(request, 0, scenario.Latest), w.Wall()
-	w.Step("%+v of %s adds group %s in version %d", who, t.name, g.name, version)
-	answer := ask[*protocol.AddOffsetsToTxnResponse](w, t.home(), request, version)
-	w.Expect(answer, inVersion(t.enlist(who, g.home(), true, began), version, fencedSince))
+func (w *harness) addOffsets(t *txnModel, producer identity, g *group) {
+	request := &protocol.AddOffsetsToTxnRequest{TransactionalId: t.name, ProducerId: producer.id, ProducerEpoch: producer.epoch, GroupId: g.name}
+	version, start := w.Version(request, 0, scenario.Latest), w.Wall()
+	w.Step("%+v of %s adds group %s in version %d", producer, t.name, g.name, version)
+	response := sendToCoordinator[*protocol.AddOffsetsToTxnResponse](w, t.coordinatorPartition(), request, version)
+	w.Expect(response, errorForVersion(t.addOrVerify(producer, g.coordinatorPartition(), true, start), version, producerFencedVersion))
 }
 
-// markLate sends the group's partition a marker of the transaction before an open one. The open one must go on.
-func (w *world) markLate(g *group) {
-	for _, t := range w.transactors {
-		if slices.ContainsFunc(g.pending, func(s staged) bool { return s.producer == t.current.id }) {
-			m := marker{ending{t.current, w.OneIn(2), w.coordinatorEpoch(t)}, true, []*partition{{place: g.home()}}}
+// writeLateMarker sends the group's partition a marker of the transaction before an open one. The open one must go on.
+func (w *harness) writeLateMarker(g *group) {
+	for _, t := range w.txnModels {
+		if slices.ContainsFunc(g.pending, func(s pendingOffset) bool { return s.producer == t.current.id }) {
+			m := marker{txnOutcome{t.current, w.OneIn(2), w.coordinatorEpoch(t)}, true, []*partition{{topicPartition: g.coordinatorPartition()}}}
 			if m.epoch > 0 && w.OneIn(2) {
 				m.epoch, m.bumped = m.epoch-1, false
 			}
-			w.Step("%s gets a late marker: %+v", g.name, m.ending)
-			w.Expect(ask[*protocol.WriteTxnMarkersResponse](w, g.home(), markersRequest(m), scenario.Latest), protocol.ErrInvalidProducerEpoch)
+			w.Step("%s gets a late marker: %+v", g.name, m.txnOutcome)
+			w.Expect(sendToCoordinator[*protocol.WriteTxnMarkersResponse](w, g.coordinatorPartition(), markersRequest(m), scenario.Latest), protocol.ErrInvalidProducerEpoch)
 		}
 	}
 }
 
 // The versions of TxnOffsetCommit from which on it has leader epochs, names a member, and adds the group to the transaction.
 const (
-	stageEpochsSince  = 2
-	stageMembersSince = 3
-	stageAddsSince    = 5
+	txnCommitLeaderEpochVersion = 2
+	txnCommitMemberVersion      = 3
+	txnCommitImplicitAddVersion = 5
 )
 
-// stageAbortableSince is the first version of TxnOffsetCommit that knows TRANSACTION_ABORTABLE.
-const stageAbortableSince = 4
+// txnCommitAbortableVersion is the first version of TxnOffsetCommit that knows TRANSACTION_ABORTABLE.
+const txnCommitAbortableVersion = 4
 
-// staging is a TxnOffsetCommit.
-type staging struct {
+// txnOffsetCommit is a TxnOffsetCommit.
+type txnOffsetCommit struct {
 	who     identity
 	as      member
 	version int16
-	rows    []staged
+	rows    []pendingOffset
 }
 
-// stageSome has a drawn producer commit offsets in its transaction. Some rows are wrong, and some producers do not add the group first.
-func (w *world) stageSome(g *group) {
-	t := w.drawTransactor()
-	s := staging{who: w.drawProducer(t), as: noMember, version: scenario.Pick(w, int16(w.Below(stageAddsSince)), stageAddsSince-1, stageAddsSince)}
-	if s.version < stageAddsSince && !w.OneIn(4) {
+// txnCommitSome has a drawn producer commit offsets in its transaction. Some rows are wrong, and some producers do not add the group first.
+func (w *harness) txnCommitSome(g *group) {
+	t := w.randomTxnModel()
+	s := txnOffsetCommit{who: w.randomProducer(t), as: noMember, version: scenario.Pick(w, int16(w.Below(txnCommitImplicitAddVersion)), txnCommitImplicitAddVersion-1, txnCommitImplicitAddVersion)}
+	if s.version < txnCommitImplicitAddVersion && !w.OneIn(4) {
 		w.addOffsets(t, s.who, g)
 	}
-	if s.version >= stageMembersSince {
-		s.as = w.drawMember(g)
+	if s.version >= txnCommitMemberVersion {
+		s.as = w.randomMember(g)
 	}
 	for _, p := range scenario.Some(w, w.partitions) {
-		row := staged{s.who.id, p.place, w.drawPosition()}
+		row := pendingOffset{s.who.id, p.topicPartition, w.randomPosition()}
 		switch w.Below(12) {
 		case 0:
-			row.metadata = strings.Repeat("m", metadataMax+1)
+			row.metadata = strings.Repeat("m", maxMetadataBytes+1)
 		case 1:
-			row.index += 7
+			row.place.index += 7
 		}
 		s.rows = append(s.rows, row)
 	}
-	w.stage(t, g, s)
+	w.txnCommit(t, g, s)
 }
 
-// stageOne has a producer of the newer protocol commit an offset in its transaction.
-func (w *world) stageOne(t *transactor, g *group, p place) {
-	who := w.holder(t)
-	w.stage(t, g, staging{who, noMember, stageAddsSince, []staged{{who.id, p, w.drawPosition()}}})
+// txnCommitOne has a producer of the newer protocol commit an offset in its transaction.
+func (w *harness) txnCommitOne(t *txnModel, g *group, p topicPartition) {
+	producer := w.currentProducer(t)
+	w.txnCommit(t, g, txnOffsetCommit{producer, noMember, txnCommitImplicitAddVersion, []pendingOffset{{producer.id, p, w.randomPosition()}}})
 }
 
-func (s staging) request(t *transactor, g *group) *protocol.TxnOffsetCommitRequest {
+func (s txnOffsetCommit) request(t *txnModel, g *group) *protocol.TxnOffsetCommitRequest {
 	request := &protocol.TxnOffsetCommitRequest{
 		TransactionalId: t.name, GroupId: g.name, ProducerId: s.who.id, ProducerEpoch: s.who.epoch,
 		GenerationId: s.as.generation, MemberId: s.as.id, GroupInstanceId: s.as.instance,
 	}
 	for _, row := range s.rows {
-		if n := len(request.Topics); n == 0 || request.Topics[n-1].Name != row.topic {
-			request.Topics = append(request.Topics, protocol.TxnOffsetCommitRequestTopic{Name: row.topic})
+		if n := len(request.Topics); n == 0 || request.Topics[n-1].Name != row.place.topic {
+			request.Topics = append(request.Topics, protocol.TxnOffsetCommitRequestTopic{Name: row.place.topic})
 		}
 		last := &request.Topics[len(request.Topics)-1]
 		last.Partitions = append(last.Partitions, protocol.TxnOffsetCommitRequestPartition{
-			PartitionIndex: row.index, CommittedOffset: row.offset, CommittedLeaderEpoch: row.epoch, CommittedMetadata: protocol.String(row.metadata),
+			PartitionIndex: row.place.index, CommittedOffset: row.offset, CommittedLeaderEpoch: row.epoch, CommittedMetadata: protocol.String(row.metadata),
 		})
 	}
 	return request
 }
 
-// stage sends TxnOffsetCommit.
-func (w *world) stage(t *transactor, g *group, s staging) {
+// txnCommit sends TxnOffsetCommit.
+func (w *harness) txnCommit(t *txnModel, g *group, s txnOffsetCommit) {
 	w.Step("%s commits offsets of %s: %+v", t.name, g.name, s)
-	w.stepBegan = w.Wall()
-	codes := make(map[place][]protocol.Error)
-	for _, topic := range ask[*protocol.TxnOffsetCommitResponse](w, g.home(), s.request(t, g), s.version).Topics {
+	w.stepStart = w.Wall()
+	codes := make(map[topicPartition][]protocol.Error)
+	for _, topic := range sendToCoordinator[*protocol.TxnOffsetCommitResponse](w, g.coordinatorPartition(), s.request(t, g), s.version).Topics {
 		for _, row := range topic.Partitions {
-			p := place{topic.Name, row.PartitionIndex}
+			p := topicPartition{topic.Name, row.PartitionIndex}
 			codes[p] = append(codes[p], row.ErrorCode)
 		}
 	}
 	for _, row := range s.rows {
 		what := "TxnOffsetCommit for " + row.place.String()
 		scenario.Same(w.Run, "the number of rows in "+what, len(codes[row.place]), 1)
-		if w.expect(what, codes[row.place][0], w.judgeStaged(t, g, s, row)...); codes[row.place][0] == protocol.ErrNone {
-			if s.version < stageEpochsSince {
+		if w.expectError(what, codes[row.place][0], w.expectedTxnCommitErrors(t, g, s, row)...); codes[row.place][0] == protocol.ErrNone {
+			if s.version < txnCommitLeaderEpochVersion {
 				row.epoch = -1
 			}
 			g.pending = append(g.pending, row)
@@ -203,17 +205,17 @@ func (w *world) stage(t *transactor, g *group, s staging) {
 	}
 }
 
-// judgeStaged returns the codes that are right for one row of a TxnOffsetCommit.
-func (w *world) judgeStaged(t *transactor, g *group, s staging, row staged) []protocol.Error {
-	if w.Partition(row.topic, row.index) == nil {
+// expectedTxnCommitErrors returns the codes that are right for one row of a TxnOffsetCommit.
+func (w *harness) expectedTxnCommitErrors(t *txnModel, g *group, s txnOffsetCommit, row pendingOffset) []protocol.Error {
+	if w.Partition(row.place.topic, row.place.index) == nil {
 		return []protocol.Error{protocol.ErrUnknownTopicOrPartition}
 	}
-	switch code := t.enlist(s.who, g.home(), s.version >= stageAddsSince, w.stepBegan); code {
+	switch code := t.addOrVerify(s.who, g.coordinatorPartition(), s.version >= txnCommitImplicitAddVersion, w.stepStart); code {
 	case protocol.ErrNone:
 	case protocol.ErrProducerFenced:
 		return []protocol.Error{protocol.ErrInvalidProducerEpoch}
 	case protocol.ErrTransactionAbortable:
-		if s.version < stageAbortableSince {
+		if s.version < txnCommitAbortableVersion {
 			code = protocol.ErrInvalidTxnState
 		}
 		return []protocol.Error{code}
@@ -221,14 +223,14 @@ func (w *world) judgeStaged(t *transactor, g *group, s staging, row staged) []pr
 		return []protocol.Error{code}
 	}
 	// An earlier member epoch is checked for each valid row (KIP-1251). The member owns no partition, so any such row fails the request.
-	isEarlier := g.kind == consumer && s.as.id == g.member.id && s.as.generation < g.member.generation
-	hasValidRow := slices.ContainsFunc(s.rows, func(other staged) bool {
-		return w.Partition(other.topic, other.index) != nil && len(other.metadata) <= metadataMax
+	isEarlier := g.groupType == consumer && s.as.id == g.member.id && s.as.generation < g.member.generation
+	hasValidRow := slices.ContainsFunc(s.rows, func(other pendingOffset) bool {
+		return w.Partition(other.place.topic, other.place.index) != nil && len(other.metadata) <= maxMetadataBytes
 	})
-	if codes := g.refuses(s.as); codes != nil && (!isEarlier || hasValidRow) {
+	if codes := g.memberErrors(s.as); codes != nil && (!isEarlier || hasValidRow) {
 		return codes
 	}
-	if len(row.metadata) > metadataMax {
+	if len(row.metadata) > maxMetadataBytes {
 		return []protocol.Error{protocol.ErrOffsetMetadataTooLarge}
 	}
 	return []protocol.Error{protocol.ErrNone}

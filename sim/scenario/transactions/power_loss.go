@@ -9,7 +9,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-func forPowerLoss(d *scenario.Draws) scenario.Setup { return mostlyOne(d).WithPageCache() }
+func powerLossSetup(d *scenario.Draws) scenario.Setup { return baseSetup(d).WithPageCache() }
 
 // pipeline is a producer that writes to all partitions of a topic and commits an input offset in
 // each transaction. Its model is the values and the offset of its acknowledged commits.
@@ -31,9 +31,9 @@ func powerLoss(r *scenario.Run) {
 	r.MakeTopic(pipelineName, pipelinePartitions)
 	r.Coordinator(scenario.OfGroup, pipelineName)
 	p := &pipeline{Run: r}
-	answer := askPipeline[*protocol.InitProducerIdResponse](p, scenario.OfTransaction,
-		initRequest(&transactor{name: pipelineName}, nobody, timeoutMaxDefault))
-	p.producer = scenario.Producer{ID: answer.ProducerId, Epoch: answer.ProducerEpoch}
+	response := sendToPipelineCoordinator[*protocol.InitProducerIdResponse](p, scenario.OfTransaction,
+		initRequest(&txnModel{name: pipelineName}, noProducer, defaultMaxTimeout))
+	p.producer = scenario.Producer{ID: response.ProducerId, Epoch: response.ProducerEpoch}
 	for round, syncs := range scenario.Shuffled(r, []bool{true, true, false, false}) {
 		p.writePlain() // the first large append of a process only enables the next ones
 		r.Sleep(300 * time.Millisecond)
@@ -55,10 +55,10 @@ func powerLoss(r *scenario.Run) {
 	}
 }
 
-func askPipeline[T protocol.Message](p *pipeline, kind scenario.Kind, request protocol.Message) T {
-	answer := scenario.AskCoordinator[T](p.Run, kind, pipelineName, request, scenario.Latest)
-	p.Expect(answer)
-	return answer
+func sendToPipelineCoordinator[T protocol.Message](p *pipeline, kind scenario.Kind, request protocol.Message) T {
+	response := scenario.AskCoordinator[T](p.Run, kind, pipelineName, request, scenario.Latest)
+	p.Expect(response)
+	return response
 }
 
 func (p *pipeline) writePlain() {
@@ -77,24 +77,24 @@ func (p *pipeline) writeTransaction(round int) {
 			request := p.ProduceRequest(pipelineName, index, b.Bytes())
 			request.TransactionalId = protocol.String(pipelineName)
 			toLeader := func() *scenario.Conn { return p.To(p.Leader(pipelineName, index)) }
-			p.Expect(scenario.AskAgain[*protocol.ProduceResponse](toLeader, request, produceAddsSince,
+			p.Expect(scenario.AskAgain[*protocol.ProduceResponse](toLeader, request, produceImplicitAddVersion,
 				protocol.ErrNotEnoughReplicas, protocol.ErrConcurrentTransactions))
 			p.committed[index] = append(p.committed[index], value)
 		}
 	}
 	p.offset++
-	input := staging{who: identity{p.producer.ID, p.producer.Epoch}, as: noMember}
-	input.rows = []staged{{p.producer.ID, place{pipelineName, 0}, position{offset: p.offset}}}
-	askPipeline[*protocol.TxnOffsetCommitResponse](p, scenario.OfGroup,
-		input.request(&transactor{name: pipelineName}, &group{name: pipelineName}))
+	input := txnOffsetCommit{who: identity{p.producer.ID, p.producer.Epoch}, as: noMember}
+	input.rows = []pendingOffset{{p.producer.ID, topicPartition{pipelineName, 0}, position{offset: p.offset}}}
+	sendToPipelineCoordinator[*protocol.TxnOffsetCommitResponse](p, scenario.OfGroup,
+		input.request(&txnModel{name: pipelineName}, &group{name: pipelineName}))
 }
 
 func (p *pipeline) commit() {
 	p.Step("the transaction commits")
-	answer := askPipeline[*protocol.EndTxnResponse](p, scenario.OfTransaction, &protocol.EndTxnRequest{
+	response := sendToPipelineCoordinator[*protocol.EndTxnResponse](p, scenario.OfTransaction, &protocol.EndTxnRequest{
 		TransactionalId: pipelineName, ProducerId: p.producer.ID, ProducerEpoch: p.producer.Epoch, Committed: true,
 	})
-	p.producer.ID, p.producer.Epoch = answer.ProducerId, answer.ProducerEpoch
+	p.producer.ID, p.producer.Epoch = response.ProducerId, response.ProducerEpoch
 }
 
 // check requires that no transaction stays open, and that all committed records and offsets exist.
@@ -115,11 +115,11 @@ func (p *pipeline) check() {
 		Topics: []protocol.OffsetFetchRequestTopics{{Name: pipelineName, PartitionIndexes: []int32{0}}},
 	}}}
 	toCoordinator := func() *scenario.Conn { return p.To(p.Coordinator(scenario.OfGroup, pipelineName)) }
-	const byNameUntil = 9
-	answer := scenario.AskAgain[*protocol.OffsetFetchResponse](toCoordinator, request, byNameUntil,
+	const lastTopicNameVersion = 9
+	response := scenario.AskAgain[*protocol.OffsetFetchResponse](toCoordinator, request, lastTopicNameVersion,
 		protocol.ErrUnstableOffsetCommit, protocol.ErrCoordinatorLoadInProgress, protocol.ErrNotCoordinator)
-	p.Expect(answer)
-	scenario.Same(p.Run, "the committed input offset", answer.Groups[0].Topics[0].Partitions[0].CommittedOffset, p.offset)
+	p.Expect(response)
+	scenario.Same(p.Run, "the committed input offset", response.Groups[0].Topics[0].Partitions[0].CommittedOffset, p.offset)
 }
 
 func (p *pipeline) requireRecords(index int32, readCommitted bool) {

@@ -15,37 +15,37 @@ import (
 
 // The versions of Produce from which on a client knows TRANSACTION_ABORTABLE, and leaves it to brokers to add partitions (KIP-890).
 const (
-	produceAbortableSince = 11
-	produceAddsSince      = 12
+	produceAbortableVersion   = 11
+	produceImplicitAddVersion = 12
 )
 
-// write is one row of a Produce.
-type write struct {
-	to    *partition
-	batch *scenario.Batch
+// partitionBatch is one row of a Produce.
+type partitionBatch struct {
+	partition *partition
+	batch     *scenario.Batch
 }
 
-// drawBatch draws the batch with which a producer goes on. An unknown producer may begin just before its sequences wrap around.
-func (w *world) drawBatch(p *partition, who identity, transactional bool) write {
+// randomBatch draws the batch with which a producer goes on. An unknown producer may begin just before its sequences wrap around.
+func (w *harness) randomBatch(p *partition, producer identity, transactional bool) partitionBatch {
 	b := &scenario.Batch{Transactional: transactional}
 	for range w.Between(1, 3) {
-		w.written++
-		one := scenario.Record{Time: w.Wall() - int64(w.Below(5)), Key: fmt.Appendf(nil, "k%d", w.Below(12)), Value: fmt.Appendf(nil, "v%d", w.written)}
+		w.serial++
+		one := scenario.Record{Time: w.Wall() - int64(w.Below(5)), Key: fmt.Appendf(nil, "k%d", w.Below(12)), Value: fmt.Appendf(nil, "v%d", w.serial)}
 		b.Records, b.MaxTime = append(b.Records, one), max(b.MaxTime, one.Time)
 	}
-	if who != nobody {
-		b.Producer = &scenario.Producer{ID: who.id, Epoch: who.epoch, Sequence: p.next(who)}
-		if p.writers[who.id] == nil && w.OneIn(2) {
+	if producer != noProducer {
+		b.Producer = &scenario.Producer{ID: producer.id, Epoch: producer.epoch, Sequence: p.nextSequence(producer)}
+		if p.producerStates[producer.id] == nil && w.OneIn(2) {
 			b.Producer.Sequence = math.MaxInt32 - int32(w.Below(8))
 		}
 	}
-	return write{p, b}
+	return partitionBatch{p, b}
 }
 
-// drawOddBatch draws a batch that repeats one of the producer's last seven, at times with another length, or whose sequence is off by one.
-func (w *world) drawOddBatch(p *partition, who identity, transactional bool) write {
-	one := w.drawBatch(p, who, transactional)
-	own := slices.DeleteFunc(slices.Clone(p.batches), func(b *scenario.Batch) bool { return b.Control || identityOf(b) != who })
+// randomIrregularBatch draws a batch that repeats one of the producer's last seven, at times with another length, or whose sequence is off by one.
+func (w *harness) randomIrregularBatch(p *partition, producer identity, transactional bool) partitionBatch {
+	one := w.randomBatch(p, producer, transactional)
+	own := slices.DeleteFunc(slices.Clone(p.batches), func(b *scenario.Batch) bool { return b.Control || identityOf(b) != producer })
 	if len(own) == 0 || w.OneIn(4) {
 		one.batch.Producer.Sequence = sequenceAfter(one.batch.Producer.Sequence, scenario.Pick(w, -1, 1))
 		return one
@@ -59,13 +59,13 @@ func (w *world) drawOddBatch(p *partition, who identity, transactional bool) wri
 }
 
 // produceRequest returns a request with these rows. Requires: their partitions have one leader.
-func (w *world) produceRequest(t *transactor, writes ...write) *protocol.ProduceRequest {
+func (w *harness) produceRequest(t *txnModel, writes ...partitionBatch) *protocol.ProduceRequest {
 	var request *protocol.ProduceRequest
 	for _, one := range writes {
-		own := w.ProduceRequest(one.to.topic, one.to.index, one.batch.Bytes())
+		own := w.ProduceRequest(one.partition.topic, one.partition.index, one.batch.Bytes())
 		if request == nil {
 			request = own
-		} else if last := &request.TopicData[len(request.TopicData)-1]; last.Name == one.to.topic {
+		} else if last := &request.TopicData[len(request.TopicData)-1]; last.Name == one.partition.topic {
 			last.PartitionData = append(last.PartitionData, own.TopicData[0].PartitionData...)
 		} else {
 			request.TopicData = append(request.TopicData, own.TopicData...)
@@ -78,43 +78,43 @@ func (w *world) produceRequest(t *transactor, writes ...write) *protocol.Produce
 }
 
 // produce sends rows until the leader has reached the coordinator, and judges the answer. t is nil for batches outside of transactions.
-func (w *world) produce(t *transactor, version int16, writes ...write) {
+func (w *harness) produce(t *txnModel, version int16, writes ...partitionBatch) {
 	for _, one := range writes {
-		w.Step("%+v writes %d records to %v in version %d", one.batch.Producer, len(one.batch.Records), one.to, version)
+		w.Step("%+v writes %d records to %v in version %d", one.batch.Producer, len(one.batch.Records), one.partition, version)
 	}
-	w.stepBegan = w.Wall()
-	answer := scenario.AskAgain[*protocol.ProduceResponse](w.toLeader(writes[0].to.place), w.produceRequest(t, writes...), version,
+	w.stepStart = w.Wall()
+	response := scenario.AskAgain[*protocol.ProduceResponse](w.toLeader(writes[0].partition.topicPartition), w.produceRequest(t, writes...), version,
 		protocol.ErrNotEnoughReplicas, protocol.ErrConcurrentTransactions)
-	if t != nil && t.isEnding() { // the batch has waited for that
-		w.complete(t)
+	if t != nil && t.isPrepared() { // the batch has waited for that
+		w.awaitComplete(t)
 	}
-	w.judgeProduce(t, version, answer, writes...)
+	w.checkProduceResponse(t, version, response, writes...)
 }
 
-func (w *world) judgeProduce(t *transactor, version int16, answer *protocol.ProduceResponse, writes ...write) {
+func (w *harness) checkProduceResponse(t *txnModel, version int16, response *protocol.ProduceResponse, writes ...partitionBatch) {
 	var rows []protocol.PartitionProduceResponse
-	for _, topic := range answer.Responses {
+	for _, topic := range response.Responses {
 		rows = append(rows, topic.PartitionResponses...)
 	}
 	scenario.Same(w.Run, "the number of rows in the answer to Produce", len(rows), len(writes))
 	for i, one := range writes {
-		what := fmt.Sprintf("a batch of %+v for %v", one.batch.Producer, one.to)
-		stored, code := one.to.judge(one.batch)
-		if code != protocol.ErrInvalidProducerEpoch && one.batch.Transactional && !one.to.isWithin(identityOf(one.batch)) {
-			code = cmp.Or(w.admit(t, version, one), code)
+		what := fmt.Sprintf("a batch of %+v for %v", one.batch.Producer, one.partition)
+		stored, code := one.partition.validateBatch(one.batch)
+		if code != protocol.ErrInvalidProducerEpoch && one.batch.Transactional && !one.partition.hasOpenTransaction(identityOf(one.batch)) {
+			code = cmp.Or(w.verificationError(t, version, one), code)
 		}
-		must, may := one.to.overtakes(one.batch)
+		must, may := one.partition.overtakes(one.batch)
 		if code == protocol.ErrNone && (must || may && rows[i].ErrorCode != protocol.ErrNone) {
 			code = protocol.ErrOutOfOrderSequenceNumber
 		}
-		if w.expect(what, rows[i].ErrorCode, code); code != protocol.ErrNone {
+		if w.expectError(what, rows[i].ErrorCode, code); code != protocol.ErrNone {
 			continue
 		}
 		if stored == nil {
 			if stored = one.batch; rows[i].LogAppendTimeMs >= 0 {
 				stored.ByBroker, stored.MaxTime = true, rows[i].LogAppendTimeMs
 			}
-			one.to.append(stored)
+			one.partition.append(stored)
 		}
 		scenario.Same(w.Run, "the offset of "+what, rows[i].BaseOffset, stored.First)
 		if stored.ByBroker {
@@ -123,59 +123,61 @@ func (w *world) judgeProduce(t *transactor, version int16, answer *protocol.Prod
 	}
 }
 
-// admit returns the code for the first batch of a transaction in a partition. The leader asks the coordinator about that batch.
-func (w *world) admit(t *transactor, version int16, one write) protocol.Error {
-	if version < produceAddsSince && w.Setting("transaction.partition.verification.enable") == "false" {
+// verificationError returns the code for the first batch of a transaction in a partition. The leader asks the coordinator about that batch.
+func (w *harness) verificationError(t *txnModel, version int16, one partitionBatch) protocol.Error {
+	if version < produceImplicitAddVersion && w.Setting("transaction.partition.verification.enable") == "false" {
 		return protocol.ErrNone
 	}
-	if version >= produceAddsSince {
-		one.to.noteAttempt(identityOf(one.batch), 0)
+	if version >= produceImplicitAddVersion {
+		one.partition.recordAttempt(identityOf(one.batch), 0)
 	} else {
-		one.to.noteAttempt(identityOf(one.batch), one.batch.Producer.Sequence)
+		one.partition.recordAttempt(identityOf(one.batch), one.batch.Producer.Sequence)
 	}
-	code := t.enlist(identityOf(one.batch), one.to.place, version >= produceAddsSince, w.stepBegan)
+	code := t.addOrVerify(identityOf(one.batch), one.partition.topicPartition, version >= produceImplicitAddVersion, w.stepStart)
 	switch {
 	case code == protocol.ErrProducerFenced:
 		return protocol.ErrInvalidProducerEpoch
-	case code == protocol.ErrTransactionAbortable && version < produceAbortableSince:
+	case code == protocol.ErrTransactionAbortable && version < produceAbortableVersion:
 		return protocol.ErrInvalidTxnState
 	}
 	return code
 }
 
-// drawOldVersion draws a version of Produce whose clients add partitions themselves.
-func (w *world) drawOldVersion() int16 {
-	return scenario.Pick(w, int16(w.Between(3, produceAbortableSince)), produceAbortableSince-1, produceAbortableSince)
+// randomOldProduceVersion draws a version of Produce whose clients add partitions themselves.
+func (w *harness) randomOldProduceVersion() int16 {
+	return scenario.Pick(w, int16(w.Between(3, produceAbortableVersion)), produceAbortableVersion-1, produceAbortableVersion)
 }
 
-// drawNewVersion draws a version of Produce whose clients do not.
-func (w *world) drawNewVersion() int16 { return produceAddsSince + int16(w.Below(2)) }
+// randomNewProduceVersion draws a version of Produce whose clients do not.
+func (w *harness) randomNewProduceVersion() int16 {
+	return produceImplicitAddVersion + int16(w.Below(2))
+}
 
-// loseWrites cuts a partition's leader off, and sends it requests that no other replica gets. The leader truncates them when it is back.
+// writeToIsolatedLeader cuts a partition's leader off, and sends it requests that no other replica gets. The leader truncates them when it is back.
 // Then it leads again, and must know nothing of them.
-func (w *world) loseWrites(p *partition, requests []protocol.Message) {
+func (w *harness) writeToIsolatedLeader(p *partition, requests []protocol.Message) {
 	if len(w.Partition(p.topic, p.index).ISR) < 3 {
 		return
 	}
 	w.Calm()
-	leader := w.leader(p.place)
+	leader := w.leader(p.topicPartition)
 	w.Step("broker %d is cut off, and takes %d requests for %v", leader, len(requests), p)
 	w.Cut(leader)
 	var sent []*scenario.Sent
 	for _, request := range requests {
-		sent = append(sent, w.Connect(leader, scenario.Who{}).Send(request, produceAbortableSince))
-		w.Sleep(pause)
+		sent = append(sent, w.Connect(leader, scenario.Who{}).Send(request, produceAbortableVersion))
+		w.Sleep(appendTime)
 	}
 	w.checkFetch(p)
-	w.rejoin(leader, sent)
+	w.healIsolatedBroker(leader, sent)
 	w.Lead(p.topic, p.index, leader)
 	w.Calm()
-	w.recovered()
+	w.checkAfterRecovery()
 }
 
-// rejoin waits until the broker that is cut off has been replaced, and lets it come back, at times in a new process.
+// healIsolatedBroker waits until the broker that is cut off has been replaced, and lets it come back, at times in a new process.
 // None of the requests to it may have gone well.
-func (w *world) rejoin(broker int32, sent []*scenario.Sent) {
+func (w *harness) healIsolatedBroker(broker int32, sent []*scenario.Sent) {
 	w.Settle()
 	crashes := w.OneIn(3)
 	if crashes {
@@ -187,8 +189,8 @@ func (w *world) rejoin(broker int32, sent []*scenario.Sent) {
 	}
 	w.Calm()
 	for _, s := range sent {
-		if answer, err := s.Wait(); err == nil && scenario.Code(answer) == protocol.ErrNone {
-			w.Wrong("a broker that was cut off has acknowledged what it could not replicate: %+v", answer)
+		if response, err := s.Wait(); err == nil && scenario.Code(response) == protocol.ErrNone {
+			w.Wrong("a broker that was cut off has acknowledged what it could not replicate: %+v", response)
 		}
 	}
 }

@@ -1,6 +1,6 @@
 // Package transactions has the scenarios about transactions and idempotent producers.
 //
-// All scenarios share three models: of a partition (partition.go), of a transactional id (transactor.go), and of a group's offsets (offsets.go).
+// All scenarios share three models: of a partition (partition.go), of a transactional id (txn_model.go), and of a group's offsets (offsets.go).
 // A world has the models of one play. Its methods send a request, compare the answer with the models, and bring these up to date.
 package transactions
 
@@ -11,22 +11,22 @@ func All() []scenario.Scenario {
 	return []scenario.Scenario{
 		{
 			Name: "transactions-coordinator", Doc: "producers of both protocols and their zombies send right, wrong and repeated requests",
-			Setup: mostlyOne, Play: coordinator,
+			Setup: baseSetup, Play: coordinator,
 		},
-		{Name: "transactions-offsets", Doc: "offsets are committed in transactions and beside them, with and without members", Setup: withGroups, Play: offsets},
+		{Name: "transactions-offsets", Doc: "offsets are committed in transactions and beside them, with and without members", Setup: offsetsSetup, Play: offsets},
 		{
 			Name: "transactions-markers", Doc: "transactions overlap in one partition, an operator writes their markers, and some hang",
-			Setup: unverified, Play: markers,
+			Setup: markersSetup, Play: markers,
 		},
-		{Name: "transactions-compaction", Doc: "a topic with committed, aborted and open transactions is compacted", Setup: compacting, Play: compaction},
-		{Name: "transactions-sequences", Doc: "idempotent producers repeat batches, leave gaps, change epochs and expire", Setup: expiring, Play: sequences},
-		{Name: "transactions-faults", Doc: "brokers are lost while a transaction ends", Setup: threeAndController, Play: faults},
-		{Name: "transactions-clocks", Doc: "transactions time out, and transactional ids expire", Setup: forgetful, Play: clocks},
-		{Name: "transactions-power-loss", Doc: "all brokers lose power under durability=replicated", Setup: forPowerLoss, Play: powerLoss},
+		{Name: "transactions-compaction", Doc: "a topic with committed, aborted and open transactions is compacted", Setup: compactionSetup, Play: compaction},
+		{Name: "transactions-sequences", Doc: "idempotent producers repeat batches, leave gaps, change epochs and expire", Setup: sequencesSetup, Play: sequences},
+		{Name: "transactions-faults", Doc: "brokers are lost while a transaction ends", Setup: faultsSetup, Play: faults},
+		{Name: "transactions-clocks", Doc: "transactions time out, and transactional ids expire", Setup: clocksSetup, Play: clocks},
+		{Name: "transactions-power-loss", Doc: "all brokers lose power under durability=replicated", Setup: powerLossSetup, Play: powerLoss},
 	}
 }
 
-// mostlyOne draws a single broker, or at times three.
-func mostlyOne(d *scenario.Draws) scenario.Setup {
+// baseSetup draws a single broker, or at times three.
+func baseSetup(d *scenario.Draws) scenario.Setup {
 	return scenario.Setup{Brokers: scenario.Pick(d, 1, 1, 3)}
 }
