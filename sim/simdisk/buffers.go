@@ -12,37 +12,37 @@ import (
 // poison fills memory that nobody may use.
 const poison = 0xDB
 
-var poisoned = bytes.Repeat([]byte{poison}, env.BlockBytes)
+var poisonBlock = bytes.Repeat([]byte{poison}, env.BlockBytes)
 
-func fill(p []byte) {
+func fillPoison(p []byte) {
 	for len(p) > 0 {
-		p = p[copy(p, poisoned):]
+		p = p[copy(p, poisonBlock):]
 	}
 }
 
 // Of a large buffer the first block is poisoned whole, and of the others a stripe in each sector: memory that nobody may use is
 // not worth most of a run's memory traffic, and what is stored in it seldom fits between two stripes.
 const (
-	stripeBytes   = 64
-	stripesApart  = 512
-	stripedBeyond = env.BlockBytes
+	stripeBytes        = 64
+	stripeInterval     = 512
+	fullyPoisonedBytes = env.BlockBytes
 )
 
-// spoil poisons a buffer.
-func spoil(p []byte) {
-	fill(p[:min(len(p), stripedBeyond)])
-	for at := stripedBeyond; at < len(p); at += stripesApart {
-		copy(p[at:at+stripeBytes], poisoned)
+// poisonBuffer poisons a buffer.
+func poisonBuffer(p []byte) {
+	fillPoison(p[:min(len(p), fullyPoisonedBytes)])
+	for at := fullyPoisonedBytes; at < len(p); at += stripeInterval {
+		copy(p[at:at+stripeBytes], poisonBlock)
 	}
 }
 
-// isSpoilt says whether nobody wrote to the poison.
-func isSpoilt(p []byte) bool {
-	if !bytes.Equal(p[:stripedBeyond], poisoned) {
+// isPoisonIntact says whether nobody wrote to the poison.
+func isPoisonIntact(p []byte) bool {
+	if !bytes.Equal(p[:fullyPoisonedBytes], poisonBlock) {
 		return false
 	}
-	for at := stripedBeyond; at < len(p); at += stripesApart {
-		if !bytes.Equal(p[at:at+stripeBytes], poisoned[:stripeBytes]) {
+	for at := fullyPoisonedBytes; at < len(p); at += stripeInterval {
+		if !bytes.Equal(p[at:at+stripeBytes], poisonBlock[:stripeBytes]) {
 			return false
 		}
 	}
@@ -53,43 +53,43 @@ func isSpoilt(p []byte) bool {
 type buffer struct {
 	memory []byte
 	base   uintptr
-	used   bool
+	inUse  bool
 	owners int // operations in progress that own a part of it
 }
 
-// buffers keeps the memory of one process and stops the run when it is used wrongly: freed twice, freed while an
+// bufferPool keeps the memory of one process and stops the run when it is used wrongly: freed twice, freed while an
 // operation owns it, written after it was freed, or not from here.
-type buffers struct {
+type bufferPool struct {
 	machine *Machine
 	all     []*buffer // by address
 	free    []*buffer
 }
 
-// take returns memory of at least size bytes, whose content nobody may count on.
-func (b *buffers) take(size int, alive bool) []byte {
-	size = max(int(blocks(int64(size))), env.BlockBytes)
+// get returns memory of at least size bytes, whose content nobody may count on.
+func (b *bufferPool) get(size int, alive bool) []byte {
+	size = max(int(roundUpToBlock(int64(size))), env.BlockBytes)
 	if !alive {
-		return aligned(size) // of a dead process: nobody looks at it
+		return allocAligned(size) // of a dead process: nobody looks at it
 	}
-	if got := takeFit(&b.free, size); got != nil {
-		assert.That(isSpoilt(got.memory), "nobody writes to a freed buffer")
-		got.used = true
+	if got := popExactSize(&b.free, size); got != nil {
+		assert.That(isPoisonIntact(got.memory), "nobody writes to a freed buffer")
+		got.inUse = true
 		return got.memory
 	}
-	got := takeFit(&b.machine.buffers, size)
+	got := popExactSize(&b.machine.freeBuffers, size)
 	if got == nil {
-		memory := aligned(size)
+		memory := allocAligned(size)
 		got = &buffer{memory: memory, base: address(memory)}
 	}
 	at, _ := slices.BinarySearchFunc(b.all, got.base, compareBase)
 	b.all = slices.Insert(b.all, at, got)
-	got.used = true
-	spoil(got.memory)
+	got.inUse = true
+	poisonBuffer(got.memory)
 	return got.memory
 }
 
-// takeFit takes the last buffer of exactly the size out of a list, or returns nil.
-func takeFit(list *[]*buffer, size int) *buffer {
+// popExactSize takes the last buffer of exactly the size out of a list, or returns nil.
+func popExactSize(list *[]*buffer, size int) *buffer {
 	for i := len(*list) - 1; i >= 0; i-- {
 		if u := (*list)[i]; len(u.memory) == size {
 			*list = slices.Delete(*list, i, i+1)
@@ -99,19 +99,19 @@ func takeFit(list *[]*buffer, size int) *buffer {
 	return nil
 }
 
-// give takes memory back and poisons it.
-func (b *buffers) give(p []byte) {
+// put takes memory back and poisons it.
+func (b *bufferPool) put(p []byte) {
 	u := b.find(p)
 	assert.That(u != nil && u.base == address(p) && len(u.memory) == cap(p), "only a whole buffer is freed")
-	assert.That(u.used, "a buffer is freed once")
+	assert.That(u.inUse, "a buffer is freed once")
 	assert.That(u.owners == 0, "no operation owns a buffer that is freed")
-	u.used = false
-	spoil(u.memory)
+	u.inUse = false
+	poisonBuffer(u.memory)
 	b.free = append(b.free, u)
 }
 
 // find returns the buffer that p is part of, or nil.
-func (b *buffers) find(p []byte) *buffer {
+func (b *bufferPool) find(p []byte) *buffer {
 	if cap(p) == 0 {
 		return nil
 	}
@@ -126,27 +126,27 @@ func (b *buffers) find(p []byte) *buffer {
 	return b.all[at]
 }
 
-// holds says whether p is aligned memory in use from here.
-func (b *buffers) holds(p []byte) bool {
+// containsAligned says whether p is aligned memory in use from here.
+func (b *bufferPool) containsAligned(p []byte) bool {
 	if len(p) == 0 {
 		return true
 	}
 	u := b.find(p)
-	return u != nil && u.used && (address(p)-u.base)%env.BlockBytes == 0
+	return u != nil && u.inUse && (address(p)-u.base)%env.BlockBytes == 0
 }
 
-// own notes that an operation owns its memory, which matters when that is a buffer.
-func (b *buffers) own(o *operation) { b.count(o.memory, 1) }
+// pin notes that an operation owns its memory, which matters when that is a buffer.
+func (b *bufferPool) pin(o *operation) { b.addOwners(o.buf, 1) }
 
-func (b *buffers) release(o *operation) {
-	b.count(o.memory, -1)
+func (b *bufferPool) unpin(o *operation) {
+	b.addOwners(o.buf, -1)
 	for _, p := range o.parts {
-		b.count(p, -1)
+		b.addOwners(p, -1)
 	}
 }
 
-// count changes the number of operations that own memory.
-func (b *buffers) count(p []byte, by int) {
+// addOwners changes the number of operations that own memory.
+func (b *bufferPool) addOwners(p []byte, by int) {
 	if len(p) > 0 {
 		if u := b.find(p); u != nil {
 			u.owners += by
@@ -155,19 +155,19 @@ func (b *buffers) count(p []byte, by int) {
 }
 
 // abandon gives the machine all memory of a dead process.
-func (b *buffers) abandon() {
+func (b *bufferPool) abandon() {
 	for _, u := range b.all {
-		u.used, u.owners = false, 0
-		if len(b.machine.buffers) < 256 {
-			b.machine.buffers = append(b.machine.buffers, u)
+		u.inUse, u.owners = false, 0
+		if len(b.machine.freeBuffers) < 256 {
+			b.machine.freeBuffers = append(b.machine.freeBuffers, u)
 		}
 	}
 	b.all, b.free = nil, nil
 }
 
-// aligned returns memory aligned to a block. The allocator aligns such sizes already; should it ever not, the piece is
+// allocAligned returns memory aligned to a block. The allocator aligns such sizes already; should it ever not, the piece is
 // cut out of a larger one.
-func aligned(size int) []byte {
+func allocAligned(size int) []byte {
 	p := make([]byte, size)
 	if address(p)%env.BlockBytes != 0 {
 		p = make([]byte, size+env.BlockBytes)

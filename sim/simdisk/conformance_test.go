@@ -15,8 +15,8 @@ import (
 
 var update = flag.Bool("update", false, "write the outcomes of crash stories anew")
 
-// rig is one machine with one node.
-type rig struct {
+// testMachine is one machine with one node.
+type testMachine struct {
 	kernel  *kernel.Kernel
 	node    *kernel.Node
 	machine *Machine
@@ -24,21 +24,21 @@ type rig struct {
 	loop    *task.Loop
 }
 
-func newRig(seed uint64, p Profile) *rig {
+func newTestMachine(seed uint64, p Profile) *testMachine {
 	k := kernel.New(env.NewRandom(seed, 7))
-	r := &rig{kernel: k, node: k.Add()}
+	r := &testMachine{kernel: k, node: k.Add()}
 	r.machine = New(k, r.node, p)
 	r.start()
 	return r
 }
 
-func (r *rig) start() {
+func (r *testMachine) start() {
 	r.loop = r.node.Start()
 	r.disk = r.machine.Disk(r.node.Life())
 }
 
 // run runs a story to its end and stops the world in that instant.
-func (r *rig) run(story func(t *task.Task)) {
+func (r *testMachine) run(story func(t *task.Task)) {
 	ended := false
 	r.loop.Go("story", func(t *task.Task) {
 		story(t)
@@ -52,7 +52,7 @@ func (r *rig) run(story func(t *task.Task)) {
 	}
 }
 
-func (r *rig) world() *envtest.DiskWorld {
+func (r *testMachine) diskWorld() *envtest.DiskWorld {
 	return &envtest.DiskWorld{
 		Disk: r.disk, Run: r.run, Other: func() env.Disk { return r.machine.Disk(r.node.Life()) },
 	}
@@ -64,7 +64,7 @@ func TestConformance(t *testing.T) {
 		if seed == 0 {
 			p = Plain(Ordered)
 		}
-		envtest.Disk(t, func(*testing.T) *envtest.DiskWorld { return newRig(seed, p).world() })
+		envtest.Disk(t, func(*testing.T) *envtest.DiskWorld { return newTestMachine(seed, p).diskWorld() })
 	}
 }
 
@@ -75,15 +75,15 @@ func TestCrashStories(t *testing.T) {
 		t.Run(c.Name, func(t *testing.T) {
 			outcomes := map[string][]string{}
 			for _, strictness := range []Strictness{Ordered, PosixMin, Adversarial} {
-				r := newRig(1, Plain(strictness))
+				r := newTestMachine(1, Plain(strictness))
 				r.run(func(s *task.Task) {
-					if err := c.Tell(s, r.world()); err != nil {
+					if err := c.Tell(s, r.diskWorld()); err != nil {
 						t.Fatal(err)
 					}
 				})
 				power := "power " + strictness.String()
-				outcomes["process"] = append(outcomes["process"], allowed(t, r.machine, ProcessDeath)...)
-				outcomes[power] = allowed(t, r.machine, PowerLoss)
+				outcomes["process"] = append(outcomes["process"], crashOutcomes(t, r.machine, ProcessDeath)...)
+				outcomes[power] = crashOutcomes(t, r.machine, PowerLoss)
 			}
 			for _, kind := range kinds {
 				slices.Sort(outcomes[kind])
@@ -105,7 +105,7 @@ func TestCrashStories(t *testing.T) {
 	}
 }
 
-func allowed(t *testing.T, m *Machine, kind Crash) (outcomes []string) {
+func crashOutcomes(t *testing.T, m *Machine, kind Crash) (outcomes []string) {
 	_, complete := m.CrashStates(kind, 1<<14, func(left *Machine) { outcomes = append(outcomes, render(left)) })
 	if !complete {
 		t.Errorf("the story has too many outcomes to list")

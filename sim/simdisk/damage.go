@@ -25,33 +25,33 @@ const (
 	DamagedName   = -2
 )
 
-// harm is damage as the file has it, by block.
-type harm struct {
+// blockCorruption is damage as the file has it, by block.
+type blockCorruption struct {
 	fault      string
-	pristine   *page // what should be there
+	original   *page // what should be there
 	unreadable bool
 }
 
-// mend forgets a block's damage, since it was written anew.
-func (f *inode) mend(block int) {
-	if f.harm.Len() > 0 {
-		f.harm.Delete(block)
+// clearCorruption forgets a block's damage, since it was written anew.
+func (f *inode) clearCorruption(block int) {
+	if f.corruption.Len() > 0 {
+		f.corruption.Delete(block)
 	}
 }
 
-// hurt notes that a stable block is not what it should be. What it should be stays what it was.
-func (m *Machine) hurt(f *inode, block int, h harm) {
-	if old, ok := f.harm.Get(block); ok {
-		h.pristine = old.pristine
+// recordCorruption notes that a stable block is not what it should be. What it should be stays what it was.
+func (m *Machine) recordCorruption(f *inode, block int, h blockCorruption) {
+	if old, ok := f.corruption.Get(block); ok {
+		h.original = old.original
 	}
-	f.harm.Set(block, h)
+	f.corruption.Set(block, h)
 }
 
 // Damaged lists the damage that was not written over since, by path and block.
 func (m *Machine) Damaged() (all []Damage) {
-	m.settle()
+	m.applyCompleted()
 	m.walk(false, func(path string, f *inode) {
-		for block, h := range f.harm.All {
+		for block, h := range f.corruption.All {
 			all = append(all, Damage{h.fault, path, block})
 		}
 	})
@@ -65,10 +65,10 @@ func (m *Machine) Undamaged(path string) ([]byte, bool) {
 		return nil, false
 	}
 	f := m.find(path)
-	for block, h := range f.harm.All {
+	for block, h := range f.corruption.All {
 		at := block * env.BlockBytes
-		if block >= 0 && at < len(p) && f.cold(block) {
-			h.pristine.copyTo(p[at:min(at+env.BlockBytes, len(p))], 0)
+		if block >= 0 && at < len(p) && f.isClean(block) {
+			h.original.copyTo(p[at:min(at+env.BlockBytes, len(p))], 0)
 		}
 	}
 	return p, true
@@ -77,13 +77,13 @@ func (m *Machine) Undamaged(path string) ([]byte, bool) {
 // Blocks lists the blocks that hold something durable other than zeros, of the files whose durable name fits the
 // pattern, by path: what damage may be aimed at.
 func (m *Machine) Blocks(pattern string) (all []Target) {
-	m.settle()
+	m.applyCompleted()
 	m.walk(true, func(path string, f *inode) {
-		if f.folder || !Match(pattern, path) {
+		if f.isDir || !Match(pattern, path) {
 			return
 		}
 		for block := range f.slots {
-			if f.slots[block].stable() != nil && int64(block)*env.BlockBytes < f.stable {
+			if f.slots[block].durable() != nil && int64(block)*env.BlockBytes < f.durableSize {
 				all = append(all, Target{path, block})
 			}
 		}
@@ -91,11 +91,11 @@ func (m *Machine) Blocks(pattern string) (all []Target) {
 	return all
 }
 
-// at returns the file whose durable name the target has, or nil when the block is not there.
-func (m *Machine) at(t Target) *inode {
-	m.settle()
-	f := m.findStable(t.Path)
-	if f == nil || f.folder || t.Block >= len(f.slots) || int64(t.Block)*env.BlockBytes >= f.stable {
+// targetInode returns the file whose durable name the target has, or nil when the block is not there.
+func (m *Machine) targetInode(t Target) *inode {
+	m.applyCompleted()
+	f := m.findDurable(t.Path)
+	if f == nil || f.isDir || t.Block >= len(f.slots) || int64(t.Block)*env.BlockBytes >= f.durableSize {
 		return nil
 	}
 	return f
@@ -103,12 +103,12 @@ func (m *Machine) at(t Target) *inode {
 
 // Unreadable makes reads of a block fail with env.ErrIO until it is written anew (fault D8). It says whether it is there.
 func (m *Machine) Unreadable(t Target) bool {
-	f := m.at(t)
+	f := m.targetInode(t)
 	if f == nil {
 		return false
 	}
-	m.hurt(f, t.Block, harm{"D8", f.slots[t.Block].stable().share(), true})
-	m.count("D8")
+	m.recordCorruption(f, t.Block, blockCorruption{"D8", f.slots[t.Block].durable().share(), true})
+	m.countFault("D8")
 	return true
 }
 
@@ -125,17 +125,17 @@ const (
 
 // Rot damages a block at rest (fault D9). It says whether any byte is another one now.
 func (m *Machine) Rot(t Target, how Rot) bool {
-	f := m.at(t)
+	f := m.targetInode(t)
 	if f == nil {
 		return false
 	}
 	s := &f.slots[t.Block]
-	m.rots++
+	m.corruptionCount++
 	draw := func(n uint64) uint64 {
-		return m.kernel.Random.Below(n, streamRot, m.id, f.key, uint64(t.Block), m.rots, n)
+		return m.kernel.Random.Below(n, streamRot, m.id, f.key, uint64(t.Block), m.corruptionCount, n)
 	}
-	length := min(f.stable-int64(t.Block)*env.BlockBytes, env.BlockBytes)
-	before := s.stable().whole()
+	length := min(f.durableSize-int64(t.Block)*env.BlockBytes, env.BlockBytes)
+	before := s.durable().data()
 	after := before
 	sector := after[draw(uint64(length+sectorBytes-1)/sectorBytes)*sectorBytes:][:sectorBytes]
 	switch how {
@@ -147,13 +147,13 @@ func (m *Machine) Rot(t Target, how Rot) bool {
 	case ZeroBlock:
 		clear(after[:])
 	case Noise:
-		m.garble(sector, f.key, uint64(t.Block), m.rots)
+		m.fillGarbage(sector, f.key, uint64(t.Block), m.corruptionCount)
 	}
 	if after == before {
 		return false
 	}
-	m.spoil(f, t.Block, m.newPage(after[:]), "D9")
-	m.count("D9")
+	m.corruptBlock(f, t.Block, m.newPage(after[:]), "D9")
+	m.countFault("D9")
 	return true
 }
 
@@ -161,26 +161,26 @@ func (m *Machine) Rot(t Target, how Rot) bool {
 // is no rest.
 func (m *Machine) Flip(path string, offset int64) bool {
 	block := int(offset / env.BlockBytes)
-	f := m.at(Target{path, block})
+	f := m.targetInode(Target{path, block})
 	if f == nil || f.slots[block].dirty != nil {
 		return false
 	}
-	page := f.slots[block].stable().whole()
+	page := f.slots[block].durable().data()
 	page[offset%env.BlockBytes] ^= 4
-	m.spoil(f, block, m.newPage(page[:]), "D9")
-	m.count("D9")
+	m.corruptBlock(f, block, m.newPage(page[:]), "D9")
+	m.countFault("D9")
 	return true
 }
 
-// spoil puts a page where another one is durable. Unsynced versions stay, and are what is read.
-func (m *Machine) spoil(f *inode, block int, p *page, fault string) {
-	f.reach(block + 1)
+// corruptBlock puts a page where another one is durable. Unsynced versions stay, and are what is read.
+func (m *Machine) corruptBlock(f *inode, block int, p *page, fault string) {
+	f.ensureSlots(block + 1)
 	s := &f.slots[block]
-	m.hurt(f, block, harm{fault, s.stable().share(), false})
+	m.recordCorruption(f, block, blockCorruption{fault, s.durable().share(), false})
 	if s.dirty == nil {
 		s.live = p
 	} else {
-		s.dirty.stable = p
+		s.dirty.durable = p
 	}
 }
 
@@ -188,8 +188,8 @@ func (m *Machine) spoil(f *inode, block int, p *page, fault string) {
 func (m *Machine) Remove(path string) bool {
 	assert.That(len(m.disks) == 0, "a file is removed at rest")
 	err := m.remove(path)
-	m.stabilise(nil, m.clock)
-	m.recount()
+	m.syncDirChanges(nil, m.clock)
+	m.recomputeUsage()
 	return err == nil
 }
 
@@ -203,27 +203,27 @@ func (m *Machine) Rewrite(path string, change func([]byte) []byte) bool {
 	}
 	f := m.find(path)
 	p = change(p)
-	f.size, f.stable, f.sizes, f.promised = int64(len(p)), int64(len(p)), nil, 0
+	f.size, f.durableSize, f.unsyncedSizes, f.fakeSyncedClock = int64(len(p)), int64(len(p)), nil, 0
 	for at := 0; at < len(p); at += env.BlockBytes {
 		block, bytes := at/env.BlockBytes, p[at:min(at+env.BlockBytes, len(p))]
-		f.reach(block + 1)
+		f.ensureSlots(block + 1)
 		old, fresh := f.slots[block].live, m.newPage(bytes)
-		if was, is := old.whole(), fresh.whole(); was == is {
+		if was, is := old.data(), fresh.data(); was == is {
 			continue
 		}
 		old = old.share()
-		m.putStable(f, block, fresh)
-		m.hurt(f, block, harm{"D9", old, false})
+		m.putDurable(f, block, fresh)
+		m.recordCorruption(f, block, blockCorruption{"D9", old, false})
 	}
-	m.trim(f)
-	m.recount()
-	m.count("D9")
+	m.dropBeyondEOF(f)
+	m.recomputeUsage()
+	m.countFault("D9")
 	return true
 }
 
 // read reads bytes at offset and returns how many there are, unless one of their blocks is unreadable.
 func (m *Machine) read(f *inode, p []byte, offset int64) (int64, error) {
-	if f.harm.Len() > 0 && len(p) > 0 {
+	if f.corruption.Len() > 0 && len(p) > 0 {
 		last := min(offset+int64(len(p)), f.size) - 1
 		for block := offset / env.BlockBytes; block <= last/env.BlockBytes && offset <= last; block++ {
 			if f.unreadable(block) {
@@ -236,14 +236,14 @@ func (m *Machine) read(f *inode, p []byte, offset int64) (int64, error) {
 
 // unreadable says whether the device cannot give the block and nobody has it in memory.
 func (f *inode) unreadable(block int64) bool {
-	return f.harm.Len() > 0 && f.harm.At(int(block)).unreadable && f.cold(int(block))
+	return f.corruption.Len() > 0 && f.corruption.At(int(block)).unreadable && f.isClean(int(block))
 }
 
-// cold says whether reads of a block see what is durable.
-func (f *inode) cold(block int) bool { return block >= len(f.slots) || f.slots[block].dirty == nil }
+// isClean says whether reads of a block see what is durable.
+func (f *inode) isClean(block int) bool { return block >= len(f.slots) || f.slots[block].dirty == nil }
 
-// fixed says whether the blocks at both ends of a range can be written in part, for which they must be read first.
-func (f *inode) fixed(from, to int64) bool {
+// edgesReadable says whether the blocks at both ends of a range can be written in part, for which they must be read first.
+func (f *inode) edgesReadable(from, to int64) bool {
 	return (from%env.BlockBytes == 0 || !f.unreadable(from/env.BlockBytes)) &&
 		(to%env.BlockBytes == 0 || !f.unreadable(to/env.BlockBytes))
 }

@@ -11,27 +11,27 @@ import (
 )
 
 // diskOf puts the process away and returns the machine at rest.
-func (r *rig) rest() *Machine {
+func (r *testMachine) powerOff() *Machine {
 	r.machine.PowerLost()
 	r.node.Kill()
 	return r.machine
 }
 
 func TestBlocksAreThoseThatWereWritten(t *testing.T) {
-	r, f := fresh(t, 1, PosixMin, 2)
+	r, f := newMachineWithFile(t, 1, PosixMin, 2)
 	r.run(func(s *task.Task) {
 		zeros := r.disk.Buffer(4 * env.BlockBytes)
 		clear(zeros)
-		wait(t, s, f.WriteSync(zeros, 2*env.BlockBytes))
-		wait(t, s, r.disk.MakeFolder("d"))
-		g := wait(t, s, r.disk.Open("d/0.log", env.OpenNew))
-		wait(t, s, g.WriteSync(blockOf(r.disk, 1, 'x'), 3*env.BlockBytes))
-		wait(t, s, g.WriteAt([]byte("unsynced"), 0))
+		mustWait(t, s, f.WriteSync(zeros, 2*env.BlockBytes))
+		mustWait(t, s, r.disk.MakeFolder("d"))
+		g := mustWait(t, s, r.disk.Open("d/0.log", env.OpenNew))
+		mustWait(t, s, g.WriteSync(filledBlocks(r.disk, 1, 'x'), 3*env.BlockBytes))
+		mustWait(t, s, g.WriteAt([]byte("unsynced"), 0))
 		if got := r.machine.Blocks("*.log"); len(got) != 0 {
 			t.Errorf("a name that is not durable has %v", got)
 		}
-		wait(t, s, r.disk.SyncDir(""))
-		wait(t, s, r.disk.SyncDir("d"))
+		mustWait(t, s, r.disk.SyncDir(""))
+		mustWait(t, s, r.disk.SyncDir("d"))
 	})
 	if got, want := r.machine.Blocks("*.log"), []Target{{"d/0.log", 3}}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
@@ -44,34 +44,34 @@ func TestBlocksAreThoseThatWereWritten(t *testing.T) {
 func TestAnUnreadableBlockFailsUntilItIsWritten(t *testing.T) {
 	for name, heal := range map[string]func(t *testing.T, s *task.Task, d *Disk, f env.File){
 		"direct": func(t *testing.T, s *task.Task, d *Disk, f env.File) {
-			wait(t, s, f.WriteSync(blockOf(d, 1, 'x'), env.BlockBytes))
+			mustWait(t, s, f.WriteSync(filledBlocks(d, 1, 'x'), env.BlockBytes))
 		},
 		"buffered": func(t *testing.T, s *task.Task, d *Disk, f env.File) {
-			wait(t, s, f.WriteAt(blockOf(d, 1, 'x'), env.BlockBytes))
-			wait(t, s, f.Sync())
+			mustWait(t, s, f.WriteAt(filledBlocks(d, 1, 'x'), env.BlockBytes))
+			mustWait(t, s, f.Sync())
 		},
 		"truncated": func(t *testing.T, s *task.Task, d *Disk, f env.File) {
-			wait(t, s, f.Truncate(env.BlockBytes))
-			wait(t, s, f.Truncate(2*env.BlockBytes))
-			wait(t, s, f.Sync())
+			mustWait(t, s, f.Truncate(env.BlockBytes))
+			mustWait(t, s, f.Truncate(2*env.BlockBytes))
+			mustWait(t, s, f.Sync())
 		},
 	} {
-		r, f := fresh(t, 1, PosixMin, 3)
+		r, f := newMachineWithFile(t, 1, PosixMin, 3)
 		if !r.machine.Unreadable(Target{"f", 1}) || r.machine.Unreadable(Target{"f", 3}) || r.machine.Unreadable(Target{"g", 0}) {
 			t.Error("the wrong blocks are there")
 		}
 		r.run(func(s *task.Task) {
 			p := make([]byte, env.BlockBytes)
-			wait(t, s, f.ReadAt(p, 0))
-			wait(t, s, f.ReadAt(p, 2*env.BlockBytes))
-			wait(t, s, f.ReadAt(p, 9*env.BlockBytes))
-			fails(t, s, f.ReadAt(p, 1), env.ErrIO)
-			fails(t, s, f.ReadAt(p[:1], 2*env.BlockBytes-1), env.ErrIO)
-			fails(t, s, f.ReadAt(p, 1), env.ErrIO)
-			fails(t, s, f.WriteAt([]byte("x"), env.BlockBytes+7), env.ErrIO) // the rest would have to be read
-			fails(t, s, f.Truncate(env.BlockBytes+7), env.ErrIO)
-			wait(t, s, f.WriteAt(blockOf(r.disk, 1, 'x'), env.BlockBytes))
-			wait(t, s, f.ReadAt(p, env.BlockBytes)) // from memory
+			mustWait(t, s, f.ReadAt(p, 0))
+			mustWait(t, s, f.ReadAt(p, 2*env.BlockBytes))
+			mustWait(t, s, f.ReadAt(p, 9*env.BlockBytes))
+			mustFail(t, s, f.ReadAt(p, 1), env.ErrIO)
+			mustFail(t, s, f.ReadAt(p[:1], 2*env.BlockBytes-1), env.ErrIO)
+			mustFail(t, s, f.ReadAt(p, 1), env.ErrIO)
+			mustFail(t, s, f.WriteAt([]byte("x"), env.BlockBytes+7), env.ErrIO) // the rest would have to be read
+			mustFail(t, s, f.Truncate(env.BlockBytes+7), env.ErrIO)
+			mustWait(t, s, f.WriteAt(filledBlocks(r.disk, 1, 'x'), env.BlockBytes))
+			mustWait(t, s, f.ReadAt(p, env.BlockBytes)) // from memory
 		})
 		// What was not synced is gone in some states, and the block as bad as before.
 		bad := 0
@@ -80,11 +80,11 @@ func TestAnUnreadableBlockFailsUntilItIsWritten(t *testing.T) {
 			t.Errorf("%s: bad in %d states", name, bad)
 		}
 		r.run(func(s *task.Task) { heal(t, s, r.disk, f) })
-		m := r.rest()
+		m := r.powerOff()
 		r.start()
 		r.run(func(s *task.Task) {
-			g := wait(t, s, r.disk.Open("f", env.OpenExisting))
-			wait(t, s, g.ReadAt(make([]byte, 3*env.BlockBytes), 0))
+			g := mustWait(t, s, r.disk.Open("f", env.OpenExisting))
+			mustWait(t, s, g.ReadAt(make([]byte, 3*env.BlockBytes), 0))
 		})
 		if len(m.Damaged()) != 0 {
 			t.Errorf("%s: still %+v", name, m.Damaged())
@@ -96,10 +96,10 @@ func TestBytesRotAtRest(t *testing.T) {
 	for _, how := range []Rot{FlipBit, ZeroSector, ZeroBlock, Noise} {
 		places := map[int]bool{}
 		for seed := range uint64(40) {
-			r, f := fresh(t, seed, PosixMin, 2)
+			r, f := newMachineWithFile(t, seed, PosixMin, 2)
 			r.run(func(s *task.Task) {
-				wait(t, s, f.WriteAt(bytes.Repeat([]byte("c"), 700), 2*env.BlockBytes))
-				wait(t, s, f.Sync())
+				mustWait(t, s, f.WriteAt(bytes.Repeat([]byte("c"), 700), 2*env.BlockBytes))
+				mustWait(t, s, f.Sync())
 			})
 			m := r.machine
 			want, _ := m.Bytes("f")
@@ -109,7 +109,7 @@ func TestBytesRotAtRest(t *testing.T) {
 			}
 			for _, read := range []func(string) ([]byte, bool){m.Bytes, m.DurableBytes} {
 				got, _ := read("f")
-				first, last := differ(got, want)
+				first, last := diffRange(got, want)
 				if len(got) != len(want) || first/env.BlockBytes != target.Block || last/env.BlockBytes != target.Block {
 					t.Fatalf("%v of %v: from %d to %d", how, target, first, last)
 				}
@@ -134,7 +134,7 @@ func TestBytesRotAtRest(t *testing.T) {
 				t.Fatal("a clone forgets damage")
 			}
 			r.run(func(s *task.Task) {
-				wait(t, s, f.WriteSync(blockOf(r.disk, 1, 'x'), int64(target.Block)*env.BlockBytes))
+				mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 1, 'x'), int64(target.Block)*env.BlockBytes))
 			})
 			if len(m.Damaged()) != 0 || len(clone.Damaged()) != 1 {
 				t.Fatal("a block that is written anew is well, and only that")
@@ -144,14 +144,14 @@ func TestBytesRotAtRest(t *testing.T) {
 			t.Errorf("%v hits %d places in 40 seeds", how, len(places))
 		}
 	}
-	r, _ := fresh(t, 1, PosixMin, 1)
+	r, _ := newMachineWithFile(t, 1, PosixMin, 1)
 	if !r.machine.Rot(Target{"f", 0}, ZeroBlock) || r.machine.Rot(Target{"f", 0}, ZeroSector) || r.machine.Took("D9") != 1 {
 		t.Error("zeroing zeros counts")
 	}
 }
 
-// differ returns the first and last place where two slices differ.
-func differ(a, b []byte) (first, last int) {
+// diffRange returns the first and last place where two slices differ.
+func diffRange(a, b []byte) (first, last int) {
 	first, last = -1, -1
 	for i := range b {
 		if a[i] != b[i] {
@@ -166,13 +166,13 @@ func differ(a, b []byte) (first, last int) {
 
 // TestRotUnderUnsyncedBytes: what the page cache has is well until a power loss.
 func TestRotUnderUnsyncedBytes(t *testing.T) {
-	r, f := fresh(t, 1, PosixMin, 1)
-	r.run(func(s *task.Task) { wait(t, s, f.WriteAt([]byte("x"), 0)) })
+	r, f := newMachineWithFile(t, 1, PosixMin, 1)
+	r.run(func(s *task.Task) { mustWait(t, s, f.WriteAt([]byte("x"), 0)) })
 	r.machine.Rot(Target{"f", 0}, ZeroBlock)
 	if got := render(r.machine); got != "f=x,a*4095" {
 		t.Errorf("it reads %s", got)
 	}
-	if got := left(r.machine); !slices.Equal(got, []string{"f=.*4096", "f=x,a*4095"}) {
+	if got := powerLossOutcomes(r.machine); !slices.Equal(got, []string{"f=.*4096", "f=x,a*4095"}) {
 		t.Errorf("it may leave %q", got)
 	}
 }
@@ -189,28 +189,28 @@ func TestAFileIsRewrittenAtRest(t *testing.T) {
 		{func(p []byte) []byte { return nil }, "f=-", 0},
 		{func(p []byte) []byte { return p }, "f=a*4096,b*4096,c*4096", 0},
 	} {
-		r, _ := fresh(t, 1, PosixMin, 3)
-		m := r.rest()
+		r, _ := newMachineWithFile(t, 1, PosixMin, 3)
+		m := r.powerOff()
 		if !m.Rewrite("f", c.change) || m.Rewrite("g", c.change) {
 			t.Error("the wrong files are there")
 		}
 		if got := render(m); got != c.want || len(m.Damaged()) != c.damaged {
 			t.Errorf("got %s, %+v, want %s", got, m.Damaged(), c.want)
 		}
-		if got := left(m); !slices.Equal(got, []string{c.want}) {
+		if got := powerLossOutcomes(m); !slices.Equal(got, []string{c.want}) {
 			t.Errorf("it is not durable: %q", got)
 		}
 		used := int64(0)
 		for _, path := range m.Files() {
 			p, _ := m.Bytes(path)
-			used += blocks(int64(len(p)))
+			used += roundUpToBlock(int64(len(p)))
 		}
 		if m.Used() != used {
 			t.Errorf("%d used, want %d", m.Used(), used)
 		}
 	}
-	mustStop(t, "at rest", func() {
-		r, _ := fresh(t, 1, PosixMin, 1)
+	mustPanic(t, "at rest", func() {
+		r, _ := newMachineWithFile(t, 1, PosixMin, 1)
 		r.machine.Rewrite("f", bytes.Clone)
 	})
 }
@@ -220,30 +220,30 @@ func TestMisdirectedWrites(t *testing.T) {
 	for _, way := range []string{"direct", "synced", "other file"} {
 		seen := map[string]bool{}
 		for seed := range uint64(40) {
-			r, f := fresh(t, seed, PosixMin, 3)
+			r, f := newMachineWithFile(t, seed, PosixMin, 3)
 			rule := Rule{Kinds: Of(OpWriteSync, OpSync), Files: "f", Effect: Misdirect}
 			r.run(func(s *task.Task) {
 				if way == "other file" {
-					g := wait(t, s, r.disk.Open("g", env.OpenNew))
-					wait(t, s, g.WriteSync(blockOf(r.disk, 1, 'g'), 0))
-					wait(t, s, r.disk.SyncDir(""))
+					g := mustWait(t, s, r.disk.Open("g", env.OpenNew))
+					mustWait(t, s, g.WriteSync(filledBlocks(r.disk, 1, 'g'), 0))
+					mustWait(t, s, r.disk.SyncDir(""))
 					rule.Onto = "g"
 				}
 				i := r.machine.Inject(rule)
 				if way == "synced" {
-					wait(t, s, f.WriteAt(blockOf(r.disk, 2, 'x'), 0))
-					wait(t, s, f.Sync())
+					mustWait(t, s, f.WriteAt(filledBlocks(r.disk, 2, 'x'), 0))
+					mustWait(t, s, f.Sync())
 					if got := render(r.machine); got != "f=x*8192,c*4096" && got != "f=x*12288" {
 						t.Fatalf("before a power loss it reads %s", got)
 					}
 				} else {
-					wait(t, s, f.WriteSync(blockOf(r.disk, 2, 'x'), 0))
+					mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 2, 'x'), 0))
 				}
 				if i.Fired != 1 || r.machine.Took("D10") != 1 {
 					t.Fatalf("fired %d times", i.Fired)
 				}
 			})
-			if r.machine.crash(PowerLoss, &odometer{}); len(r.machine.Damaged()) == 0 {
+			if r.machine.crash(PowerLoss, &enumerator{}); len(r.machine.Damaged()) == 0 {
 				t.Fatal("it says nothing of damage")
 			}
 			seen[render(r.machine)] = true
@@ -272,12 +272,12 @@ func TestMisdirectedWrites(t *testing.T) {
 func TestMisdirectedReads(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(40) {
-		r, f := fresh(t, seed, PosixMin, 3)
+		r, f := newMachineWithFile(t, seed, PosixMin, 3)
 		r.machine.Inject(Rule{Kinds: Of(OpReadAt), Effect: Misdirect, Times: 1})
 		r.run(func(s *task.Task) {
 			p := make([]byte, 2)
 			for i := range 2 { // the second read is right
-				if n := wait(t, s, f.ReadAt(p, env.BlockBytes-1)); n != 2 {
+				if n := mustWait(t, s, f.ReadAt(p, env.BlockBytes-1)); n != 2 {
 					t.Fatalf("read %d", n)
 				}
 				if i == 0 {
@@ -295,19 +295,19 @@ func TestMisdirectedReads(t *testing.T) {
 }
 
 func TestAMachineIsRestored(t *testing.T) {
-	r, f := fresh(t, 1, PosixMin, 2)
+	r, f := newMachineWithFile(t, 1, PosixMin, 2)
 	var old, other Snapshot
 	r.run(func(s *task.Task) {
-		wait(t, s, f.WriteAt([]byte("unsynced"), 2*env.BlockBytes))
-		wait(t, s, r.disk.Open("unsynced", env.OpenNew))
+		mustWait(t, s, f.WriteAt([]byte("unsynced"), 2*env.BlockBytes))
+		mustWait(t, s, r.disk.Open("unsynced", env.OpenNew))
 		old = r.machine.Snapshot()
-		wait(t, s, f.WriteSync(blockOf(r.disk, 2, 'x'), 0))
-		wait(t, s, r.disk.Rename("f", "g"))
-		wait(t, s, r.disk.SyncDir(""))
+		mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 2, 'x'), 0))
+		mustWait(t, s, r.disk.Rename("f", "g"))
+		mustWait(t, s, r.disk.SyncDir(""))
 		other = r.machine.Snapshot()
 	})
-	mustStop(t, "at rest", func() { r.machine.Restore(old) })
-	m := r.rest()
+	mustPanic(t, "at rest", func() { r.machine.Restore(old) })
+	m := r.powerOff()
 	for _, c := range []struct {
 		to   Snapshot
 		want string
@@ -322,16 +322,16 @@ func TestAMachineIsRestored(t *testing.T) {
 		if got := render(m); got != c.want || m.Used() != c.used {
 			t.Errorf("restored to %s, %d used, want %s", got, m.Used(), c.want)
 		}
-		if got := left(m); !slices.Equal(got, []string{c.want}) {
+		if got := powerLossOutcomes(m); !slices.Equal(got, []string{c.want}) {
 			t.Errorf("what is restored is not durable: %q", got)
 		}
 		r.start()
 		r.run(func(s *task.Task) { // and lives on without changing the snapshot
-			g := wait(t, s, r.disk.Open("f", env.OpenCreate))
-			wait(t, s, g.WriteSync(blockOf(r.disk, 1, 'z'), 0))
-			wait(t, s, r.disk.SyncDir(""))
+			g := mustWait(t, s, r.disk.Open("f", env.OpenCreate))
+			mustWait(t, s, g.WriteSync(filledBlocks(r.disk, 1, 'z'), 0))
+			mustWait(t, s, r.disk.SyncDir(""))
 		})
-		r.rest()
+		r.powerOff()
 	}
 	if m.Took("D13") != 4 {
 		t.Errorf("counted %d times", m.Took("D13"))
@@ -340,21 +340,21 @@ func TestAMachineIsRestored(t *testing.T) {
 
 // TestClonesAreApart: machines share pages, and nothing else.
 func TestClonesAreApart(t *testing.T) {
-	r, f := fresh(t, 1, Adversarial, 2)
+	r, f := newMachineWithFile(t, 1, Adversarial, 2)
 	r.run(func(s *task.Task) {
-		wait(t, s, f.WriteAt([]byte("unsynced"), 0))
-		wait(t, s, f.WriteAt([]byte("xyz"), 9000))
+		mustWait(t, s, f.WriteAt([]byte("unsynced"), 0))
+		mustWait(t, s, f.WriteAt([]byte("xyz"), 9000))
 	})
 	clone := r.machine.Clone()
 	before, hash := render(clone), clone.Hash()
 	r.run(func(s *task.Task) {
 		for i := range 20 {
-			wait(t, s, f.WriteSync(blockOf(r.disk, 3, byte('m'+i%3)), 0))
-			wait(t, s, f.WriteAt([]byte("w"), int64(i*1000)))
-			wait(t, s, f.Truncate(int64(5000+i)))
-			wait(t, s, f.Sync())
+			mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 3, byte('m'+i%3)), 0))
+			mustWait(t, s, f.WriteAt([]byte("w"), int64(i*1000)))
+			mustWait(t, s, f.Truncate(int64(5000+i)))
+			mustWait(t, s, f.Sync())
 		}
-		wait(t, s, r.disk.Rename("f", "g"))
+		mustWait(t, s, r.disk.Rename("f", "g"))
 	})
 	if render(clone) != before || clone.Hash() != hash {
 		t.Errorf("the clone was %s and is %s", before, render(clone))
@@ -369,23 +369,23 @@ func TestClonesAreApart(t *testing.T) {
 
 // TestAClonesHistoryIsItsOwn: what a crash may leave of it does not depend on what its origin does later.
 func TestAClonesHistoryIsItsOwn(t *testing.T) {
-	r, f := fresh(t, 1, PosixMin, 1)
+	r, f := newMachineWithFile(t, 1, PosixMin, 1)
 	r.run(func(s *task.Task) {
 		for _, c := range []string{"x", "y", "z"} {
-			wait(t, s, f.WriteAt([]byte(c), 0))
+			mustWait(t, s, f.WriteAt([]byte(c), 0))
 		}
-		wait(t, s, r.disk.Rename("f", "g"))
+		mustWait(t, s, r.disk.Rename("f", "g"))
 	})
 	clone := r.machine.Clone()
-	before := left(clone)
+	before := powerLossOutcomes(clone)
 	r.run(func(s *task.Task) {
 		for range 5 {
-			wait(t, s, f.WriteAt([]byte("w"), 0))
+			mustWait(t, s, f.WriteAt([]byte("w"), 0))
 		}
-		wait(t, s, r.disk.SyncDir(""))
-		wait(t, s, f.Sync())
+		mustWait(t, s, r.disk.SyncDir(""))
+		mustWait(t, s, f.Sync())
 	})
-	if after := left(clone); len(before) != 8 || !slices.Equal(before, after) {
+	if after := powerLossOutcomes(clone); len(before) != 8 || !slices.Equal(before, after) {
 		t.Errorf("the clone might leave %q and then %q", before, after)
 	}
 }
@@ -393,17 +393,17 @@ func TestAClonesHistoryIsItsOwn(t *testing.T) {
 // A crash visits the files of a clone as it would visit those of the machine itself, which earlier crashes have visited: what is not
 // synced may be lost.
 func TestAPowerLossOfACloneTakesWhatIsNotSynced(t *testing.T) {
-	r := newRig(1, Plain(PosixMin))
+	r := newTestMachine(1, Plain(PosixMin))
 	r.run(func(s *task.Task) {
-		f := wait(t, s, r.disk.Open("f", env.OpenNew))
-		wait(t, s, f.Sync())
-		wait(t, s, r.disk.SyncDir(""))
+		f := mustWait(t, s, r.disk.Open("f", env.OpenNew))
+		mustWait(t, s, f.Sync())
+		mustWait(t, s, r.disk.SyncDir(""))
 	})
 	r.machine.ProcessDied()
 	r.node.Kill()
 	r.start()
 	r.run(func(s *task.Task) {
-		wait(t, s, wait(t, s, r.disk.Open("f", env.OpenExisting)).WriteAt([]byte("late"), 0))
+		mustWait(t, s, mustWait(t, s, r.disk.Open("f", env.OpenExisting)).WriteAt([]byte("late"), 0))
 	})
 	sizes := map[int]bool{}
 	r.machine.CrashStates(PowerLoss, 64, func(left *Machine) {
@@ -418,22 +418,22 @@ func TestAPowerLossOfACloneTakesWhatIsNotSynced(t *testing.T) {
 // TestStrayWritesNeedAWitness: of a rule that wants one, a write went astray only if another one to its file followed it.
 func TestStrayWritesNeedAWitness(t *testing.T) {
 	for _, witness := range []string{"none", "under way", "later"} {
-		r, f := fresh(t, 3, PosixMin, 4)
+		r, f := newMachineWithFile(t, 3, PosixMin, 4)
 		r.run(func(s *task.Task) {
 			r.machine.Inject(Rule{Kinds: Of(OpWriteSync), Effect: Misdirect, Times: 1, Witnessed: true})
-			stray := f.WriteSync(blockOf(r.disk, 2, 'x'), 0)
+			stray := f.WriteSync(filledBlocks(r.disk, 2, 'x'), 0)
 			if witness == "under way" {
-				wait(t, s, f.WriteSync(blockOf(r.disk, 1, 'y'), 3*env.BlockBytes)) // of one who did not know yet
+				mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 1, 'y'), 3*env.BlockBytes)) // of one who did not know yet
 			}
-			wait(t, s, stray)
+			mustWait(t, s, stray)
 			if witness == "later" {
-				wait(t, s, f.WriteSync(blockOf(r.disk, 1, 'y'), 3*env.BlockBytes))
+				mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 1, 'y'), 3*env.BlockBytes))
 			}
 		})
 		r.machine.ProcessDied()
 		p, _ := r.machine.Bytes("f")
 		astray := !bytes.Equal(p[:2*env.BlockBytes], bytes.Repeat([]byte("x"), 2*env.BlockBytes))
-		if want := witness == "later"; astray != want || astray != (r.machine.at(Target{"f", 0}).harm.Len() > 0) && want {
+		if want := witness == "later"; astray != want || astray != (r.machine.targetInode(Target{"f", 0}).corruption.Len() > 0) && want {
 			t.Errorf("witness %s: astray %v, %s", witness, astray, render(r.machine))
 		}
 	}

@@ -12,26 +12,26 @@ import (
 // Disk is what one process sees of a machine's disk. Once the process is dead its operations are never submitted and
 // never complete.
 type Disk struct {
-	machine *Machine
-	life    int
-	loop    *task.Loop
-	dead    bool
-	buffers buffers
-	open    []*File
+	machine     *Machine
+	incarnation int
+	loop        *task.Loop
+	dead        bool
+	buffers     bufferPool
+	openFiles   []*File
 }
 
 func (d *Disk) alive() bool {
-	return !d.dead && d.machine.node.Alive() && d.life == d.machine.node.Life()
+	return !d.dead && d.machine.node.Alive() && d.incarnation == d.machine.node.Life()
 }
 
-// onPath returns a new operation on a path.
-func (d *Disk) onPath(kind Kind, path string) *operation {
+// newPathOp returns a new operation on a path.
+func (d *Disk) newPathOp(kind Kind, path string) *operation {
 	o := d.machine.newOperation(d, kind)
 	o.path = path
 	o.key = kernel.HashBytes([]byte(path))
-	d.machine.ownMaps()
-	d.machine.turns[path]++
-	o.turn = d.machine.turns[path]
+	d.machine.unshareMaps()
+	d.machine.pathSeqs[path]++
+	o.seq = d.machine.pathSeqs[path]
 	return o
 }
 
@@ -46,60 +46,62 @@ func (d *Disk) start(o *operation) *task.Pending[task.Done] {
 // submit hands the operation to the machine unless the process is dead.
 func (d *Disk) submit(o *operation) {
 	if d.alive() {
-		d.machine.settle()
+		d.machine.applyCompleted()
 		d.machine.submit(o)
 	}
 }
 
 // Open opens the file at path.
 func (d *Disk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
-	o := d.onPath(OpOpen, path)
+	o := d.newPathOp(OpOpen, path)
 	o.mode = mode
 	outcome := task.NewPending[env.File](d.loop)
-	o.opened = outcome
+	o.openResult = outcome
 	d.submit(o)
 	return outcome
 }
 
 // List returns the names in a folder.
 func (d *Disk) List(folder string) *task.Pending[[]string] {
-	o := d.onPath(OpList, folder)
+	o := d.newPathOp(OpList, folder)
 	outcome := task.NewPending[[]string](d.loop)
-	o.names = outcome
+	o.listResult = outcome
 	d.submit(o)
 	return outcome
 }
 
 // MakeFolder makes the folder and its parents.
 func (d *Disk) MakeFolder(folder string) *task.Pending[task.Done] {
-	return d.start(d.onPath(OpMakeFolder, folder))
+	return d.start(d.newPathOp(OpMakeFolder, folder))
 }
 
 // Rename gives a file or folder another name.
 func (d *Disk) Rename(from, to string) *task.Pending[task.Done] {
-	o := d.onPath(OpRename, from)
+	o := d.newPathOp(OpRename, from)
 	o.to = to
 	return d.start(o)
 }
 
 // Remove removes a file or an empty folder.
-func (d *Disk) Remove(path string) *task.Pending[task.Done] { return d.start(d.onPath(OpRemove, path)) }
+func (d *Disk) Remove(path string) *task.Pending[task.Done] {
+	return d.start(d.newPathOp(OpRemove, path))
+}
 
 // SyncDir makes the names in a folder stable.
 func (d *Disk) SyncDir(folder string) *task.Pending[task.Done] {
-	return d.start(d.onPath(OpSyncDir, folder))
+	return d.start(d.newPathOp(OpSyncDir, folder))
 }
 
 // Lock takes the lock file at path, or the one in the folder at path.
-func (d *Disk) Lock(path string) *task.Pending[task.Done] { return d.start(d.onPath(OpLock, path)) }
+func (d *Disk) Lock(path string) *task.Pending[task.Done] { return d.start(d.newPathOp(OpLock, path)) }
 
 // Buffer returns zeroed memory.
-func (d *Disk) Buffer(size int) []byte { return d.buffers.take(size, d.alive()) }
+func (d *Disk) Buffer(size int) []byte { return d.buffers.get(size, d.alive()) }
 
 // FreeBuffer takes memory back.
 func (d *Disk) FreeBuffer(p []byte) {
 	if d.alive() {
-		d.buffers.give(p)
+		d.buffers.put(p)
 	}
 }
 
@@ -116,22 +118,22 @@ type File struct {
 	closed bool
 }
 
-// onFile returns a new operation on the file.
-func (f *File) onFile(kind Kind, memory []byte, offset int64) *operation {
+// newOp returns a new operation on the file.
+func (f *File) newOp(kind Kind, memory []byte, offset int64) *operation {
 	assert.That(!f.closed || !f.disk.alive(), "a closed file is not used")
 	assert.That(offset >= 0, "offsets are not negative")
 	o := f.disk.machine.newOperation(f.disk, kind)
-	o.file, o.handle, o.key, o.turn = f.inode, f, f.inode.key, f.inode.next()
-	o.memory, o.offset = memory, offset
-	f.disk.buffers.own(o)
+	o.file, o.handle, o.key, o.seq = f.inode, f, f.inode.key, f.inode.nextSeq()
+	o.buf, o.offset = memory, offset
+	f.disk.buffers.pin(o)
 	return o
 }
 
 // Size returns the present length.
 func (f *File) Size() *task.Pending[int64] {
-	o := f.onFile(OpSize, nil, 0)
+	o := f.newOp(OpSize, nil, 0)
 	outcome := task.NewPending[int64](f.disk.loop)
-	o.number64 = outcome
+	o.sizeResult = outcome
 	f.disk.submit(o)
 	return outcome
 }
@@ -143,11 +145,11 @@ func (f *File) Modified() *task.Pending[env.Timestamp] {
 
 // ReadAt reads at offset. Until it completes, p is overwritten with poison.
 func (f *File) ReadAt(p []byte, offset int64) *task.Pending[int] {
-	o := f.onFile(OpReadAt, p, offset)
+	o := f.newOp(OpReadAt, p, offset)
 	outcome := task.NewPending[int](f.disk.loop)
-	o.count = outcome
+	o.readResult = outcome
 	if f.disk.alive() {
-		fill(p)
+		fillPoison(p)
 	}
 	f.disk.submit(o)
 	return outcome
@@ -163,7 +165,7 @@ func (f *File) View(offset int64, size int, inspect env.Look) *task.Pending[env.
 
 // WriteAt writes into the page cache.
 func (f *File) WriteAt(p []byte, offset int64) *task.Pending[task.Done] {
-	o := f.onFile(OpWriteAt, p, offset)
+	o := f.newOp(OpWriteAt, p, offset)
 	o.copied = append(o.copied[:0], p...)
 	return f.disk.start(o)
 }
@@ -171,16 +173,16 @@ func (f *File) WriteAt(p []byte, offset int64) *task.Pending[task.Done] {
 // WriteParts writes the parts into the page cache, one behind the other.
 func (f *File) WriteParts(parts [][]byte, offset int64) *task.Pending[task.Done] {
 	assert.That(offset%env.BlockBytes == 0, "parts are whole blocks")
-	o := f.onFile(OpWriteAt, nil, offset)
+	o := f.newOp(OpWriteAt, nil, offset)
 	o.parts, o.copied = parts, o.copied[:0]
 	for _, p := range parts {
 		if f.disk.alive() {
-			assert.That(len(p)%env.BlockBytes == 0 && f.disk.buffers.holds(p), "parts come from Buffer")
+			assert.That(len(p)%env.BlockBytes == 0 && f.disk.buffers.containsAligned(p), "parts come from Buffer")
 		}
-		f.disk.buffers.count(p, 1)
+		f.disk.buffers.addOwners(p, 1)
 		o.copied = append(o.copied, p...)
 	}
-	o.memory = o.copied
+	o.buf = o.copied
 	return f.disk.start(o)
 }
 
@@ -192,9 +194,9 @@ func (f *File) WriteCached(p []byte, offset int64) *task.Pending[task.Done] {
 // WriteSync writes to the device.
 func (f *File) WriteSync(p []byte, offset int64) *task.Pending[task.Done] {
 	assert.That(len(p)%env.BlockBytes == 0 && offset%env.BlockBytes == 0, "direct writes are whole blocks")
-	o := f.onFile(OpWriteSync, p, offset)
+	o := f.newOp(OpWriteSync, p, offset)
 	if f.disk.alive() {
-		assert.That(f.disk.buffers.holds(p), "direct writes come from Buffer")
+		assert.That(f.disk.buffers.containsAligned(p), "direct writes come from Buffer")
 		for at := 0; at < len(p); at += env.BlockBytes {
 			o.blocks = append(o.blocks, f.disk.machine.newPage(p[at:at+env.BlockBytes]))
 		}
@@ -204,11 +206,11 @@ func (f *File) WriteSync(p []byte, offset int64) *task.Pending[task.Done] {
 
 // Truncate sets the length.
 func (f *File) Truncate(size int64) *task.Pending[task.Done] {
-	return f.disk.start(f.onFile(OpTruncate, nil, size))
+	return f.disk.start(f.newOp(OpTruncate, nil, size))
 }
 
 // Sync makes completed writes and the length stable.
-func (f *File) Sync() *task.Pending[task.Done] { return f.disk.start(f.onFile(OpSync, nil, 0)) }
+func (f *File) Sync() *task.Pending[task.Done] { return f.disk.start(f.newOp(OpSync, nil, 0)) }
 
 // Close gives the file up. Operations in progress complete.
 func (f *File) Close() {
@@ -217,6 +219,6 @@ func (f *File) Close() {
 	}
 	f.closed = true
 	f.inode.opens--
-	f.disk.forget(f)
-	f.disk.machine.release(f.inode)
+	f.disk.removeOpenFile(f)
+	f.disk.machine.releaseIfUnused(f.inode)
 }

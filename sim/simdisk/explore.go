@@ -35,7 +35,7 @@ type Explored struct {
 // operation the device is done with, and after every step of the machine's process. The first state that is wrong
 // ends the exploration, not the run. The machine forgets no version of a block or a length from now on.
 func (m *Machine) Explore(e Exploration, run func()) Explored {
-	x := explorer{Exploration: e, machine: m, last: moment{clock: ^uint64(0)}}
+	x := explorer{Exploration: e, machine: m, last: stateKey{clock: ^uint64(0)}}
 	if x.Kinds == nil {
 		x.Kinds = []Crash{ProcessDeath, PowerLoss}
 	}
@@ -45,147 +45,147 @@ func (m *Machine) Explore(e Exploration, run func()) Explored {
 	if x.Seen == nil {
 		x.Seen = map[uint64]bool{}
 	}
-	m.exhaustive, m.applied = true, x.look
+	m.exhaustive, m.onApplied = true, x.checkMoment
 	k, node, after := m.kernel, m.node, m.kernel.AfterStep
 	k.AfterStep = func(n *kernel.Node) {
 		if after != nil {
 			after(n)
 		}
 		if n == node {
-			x.look()
+			x.checkMoment()
 		}
 	}
-	x.look()
+	x.checkMoment()
 	run()
-	m.settle()
-	x.look()
-	k.AfterStep, m.applied = after, nil
-	return x.done
+	m.applyCompleted()
+	x.checkMoment()
+	k.AfterStep, m.onApplied = after, nil
+	return x.result
 }
 
 // explorer is an exploration under way.
 type explorer struct {
 	Exploration
 	machine *Machine
-	last    moment
-	done    Explored
+	last    stateKey
+	result  Explored
 }
 
-// moment is what tells the states of one machine apart, as time goes on.
-type moment struct {
+// stateKey is what tells the states of one machine apart, as time goes on.
+type stateKey struct {
 	clock, issued, promised uint64
-	flight                  int
+	inFlight                int
 }
 
-// look crashes the machine now, if it is not as it was.
-func (x *explorer) look() {
+// checkMoment crashes the machine now, if it is not as it was.
+func (x *explorer) checkMoment() {
 	m := x.machine
-	now := moment{clock: m.clock, issued: m.issued, flight: m.inFlight()}
+	now := stateKey{clock: m.clock, issued: m.issued, inFlight: m.inFlight()}
 	if x.Promised != nil {
 		now.promised = x.Promised()
 	}
-	if now == x.last || len(x.done.Wrong) > 0 {
+	if now == x.last || len(x.result.Wrong) > 0 {
 		return
 	}
 	x.last = now
-	x.done.Moments++
+	x.result.Moments++
 	for _, kind := range x.Kinds {
-		x.crash(kind)
+		x.tryCrashes(kind)
 	}
 }
 
-// crash tries all combinations of choices, or as many as may be and samples.
-func (x *explorer) crash(kind Crash) {
-	m, every := x.machine, &every{}
+// tryCrashes tries all combinations of choices, or as many as may be and samples.
+func (x *explorer) tryCrashes(kind Crash) {
+	m, every := x.machine, &exhaustiveChooser{}
 	tried := 0
 	for tried < x.CombinationsMax {
 		tried++
-		x.judge(kind, every)
-		if len(x.done.Wrong) > 0 {
+		x.checkState(kind, every)
+		if len(x.result.Wrong) > 0 {
 			return
 		}
 		if !every.next() {
 			if every.partial {
-				x.done.Incomplete++
+				x.result.Incomplete++
 			}
 			return
 		}
 	}
-	x.done.Incomplete++
+	x.result.Incomplete++
 	for i := range uint64(x.CombinationsMax) {
-		x.judge(kind, keyed{m.kernel.Random.Sub(streamSample, i), m.id, i % moods})
+		x.checkState(kind, randomChooser{m.kernel.Random.Sub(streamSample, i), m.id, i % biasCount})
 	}
 }
 
-// judge has one state judged, if it is new.
-func (x *explorer) judge(kind Crash, c chooser) {
-	x.done.Combinations++
+// checkState has one state judged, if it is new.
+func (x *explorer) checkState(kind Crash, c crashChooser) {
+	x.result.Combinations++
 	left := x.machine.Clone()
 	left.crash(kind, c)
-	h := fold(fold(left.fingerprint(), x.last.promised), uint64(kind))
-	if x.Seen[h] || len(x.done.Wrong) > 0 {
+	h := mixHash(mixHash(left.fingerprint(), x.last.promised), uint64(kind))
+	if x.Seen[h] || len(x.result.Wrong) > 0 {
 		return
 	}
 	x.Seen[h] = true
-	x.done.States++
+	x.result.States++
 	left.exhaustive = false
 	if err := x.Judge(left, kind); err != nil {
-		x.done.Wrong = append(x.done.Wrong, err)
+		x.result.Wrong = append(x.result.Wrong, err)
 	}
 }
 
-// every is an odometer that also takes every subset of the sectors of a torn write, and every order of what was in
+// exhaustiveChooser is an odometer that also takes every subset of the sectors of a torn write, and every order of what was in
 // progress. Where that is too much it is partial.
-type every struct {
-	odometer
+type exhaustiveChooser struct {
+	enumerator
 	partial bool
 }
 
 const (
-	scatteredMax = 8 // units of a write whose subsets are taken
-	arrangedMax  = 4 // operations whose orders are taken
+	maxSubsetUnits = 8 // units of a write whose subsets are taken
+	maxPermutedOps = 4 // operations whose orders are taken
 )
 
-func (e *every) scattered(m *Machine, o *operation, unit, units uint64) bool {
-	if units > scatteredMax {
+func (e *exhaustiveChooser) unitSurvives(m *Machine, o *operation, unit, units uint64) bool {
+	if units > maxSubsetUnits {
 		e.partial = true
-		return drawScattered(m, o, unit, units)
+		return randomUnitSurvives(m, o, unit, units)
 	}
-	return e.among(2, streamTear, o.key, o.turn, unit) == 1
+	return e.choose(2, streamTear, o.key, o.seq, unit) == 1
 }
 
-func (e *every) garbage(_ *Machine, o *operation, most uint64) uint64 {
-	return 1 + e.among(most, streamGarbage, o.key, o.turn, 0)
+func (e *exhaustiveChooser) garbageUnits(_ *Machine, o *operation, most uint64) uint64 {
+	return 1 + e.choose(most, streamGarbage, o.key, o.seq, 0)
 }
 
-// arrange takes every order of the operations whose effects may depend on it.
-func (e *every) arrange(kind Crash, flight []*operation) {
+// reorder takes every order of the operations whose effects may depend on it.
+func (e *exhaustiveChooser) reorder(kind Crash, flight []*operation) {
 	var places []int
 	for i, o := range flight {
-		if orderMatters.Has(o.kind) {
+		if orderSensitiveKinds.Has(o.kind) {
 			places = append(places, i)
 		}
 	}
-	if len(places) > arrangedMax {
+	if len(places) > maxPermutedOps {
 		e.partial = true
 		maybeReverse(e, kind, flight)
 		return
 	}
 	for i := range places {
-		j := i + int(e.among(uint64(len(places)-i), streamInterrupted, 0, 0, uint64(i)))
+		j := i + int(e.choose(uint64(len(places)-i), streamInterrupted, 0, 0, uint64(i)))
 		flight[places[i]], flight[places[j]] = flight[places[j]], flight[places[i]]
 	}
 }
 
-const orderMatters Kinds = 1<<OpOpen | 1<<OpMakeFolder | 1<<OpRename | 1<<OpRemove | 1<<OpWriteAt | 1<<OpTruncate
+const orderSensitiveKinds Kinds = 1<<OpOpen | 1<<OpMakeFolder | 1<<OpRename | 1<<OpRemove | 1<<OpWriteAt | 1<<OpTruncate
 
 // fingerprint is a hash of everything that a later crash may bring to light: Hash leaves out history.
 func (m *Machine) fingerprint() uint64 {
 	h := m.root.fingerprint()
-	for _, c := range m.changes {
-		h = fold(fold(h, kernel.HashBytes([]byte(c.name))), c.folder.key)
+	for _, c := range m.dirChanges {
+		h = mixHash(mixHash(h, kernel.HashBytes([]byte(c.name))), c.dir.key)
 		if c.to != nil {
-			h = fold(h, c.to.key)
+			h = mixHash(h, c.to.key)
 		}
 	}
 	return h
@@ -194,26 +194,26 @@ func (m *Machine) fingerprint() uint64 {
 func (f *inode) fingerprint() uint64 {
 	h := f.hash()
 	h = f.names.fingerprint(h)
-	if !slices.Equal(f.names.entries, f.stableNames.entries) {
-		h = f.stableNames.fingerprint(h)
+	if !slices.Equal(f.names.entries, f.durableNames.entries) {
+		h = f.durableNames.fingerprint(h)
 	}
-	for _, l := range f.sizes {
-		h = fold(h, uint64(l.size))
+	for _, l := range f.unsyncedSizes {
+		h = mixHash(h, uint64(l.size))
 	}
-	for _, block := range f.dirty {
+	for _, block := range f.dirtyBlocks {
 		if d := f.slots[block].dirty; d != nil {
 			for _, v := range d.versions {
-				h = fold(h, uint64(v.page.checksum())<<1|1)
+				h = mixHash(h, uint64(v.page.checksum())<<1|1)
 			}
 		}
 	}
 	return h
 }
 
-func (n *names) fingerprint(h uint64) uint64 {
-	h = fold(h, uint64(n.Len()))
+func (n *dirEntries) fingerprint(h uint64) uint64 {
+	h = mixHash(h, uint64(n.Len()))
 	for _, e := range n.entries {
-		h = fold(fold(h, kernel.HashBytes([]byte(e.name))), e.inode.fingerprint())
+		h = mixHash(mixHash(h, kernel.HashBytes([]byte(e.name))), e.inode.fingerprint())
 	}
 	return h
 }

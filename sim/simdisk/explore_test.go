@@ -12,11 +12,11 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// A tally is a program that keeps a sum: additions go to a log, a checkpoint sums them up in a new file that is renamed
+// A sumStore is a program that keeps a sum: additions go to a log, a checkpoint sums them up in a new file that is renamed
 // over the old one, and a start adds what the log has and the checkpoint has not.
-type tally struct {
+type sumStore struct {
 	disk  *Disk
-	bugs  tallyBugs
+	bugs  sumStoreBugs
 	log   env.File
 	sum   uint64 // of all additions acknowledged
 	added uint64 // their number
@@ -24,29 +24,29 @@ type tally struct {
 	acked *uint64
 }
 
-// tallyBugs are what is to be found.
-type tallyBugs struct {
-	twice    bool // recovery adds what it has added before
-	unsynced bool // the checkpoint is renamed before it is synced
-	early    bool // the log begins anew before the rename is durable
-	promised bool // an addition is acknowledged before it is durable
+// sumStoreBugs are what is to be found.
+type sumStoreBugs struct {
+	replaysTwice    bool // recovery adds what it has added before
+	renamesUnsynced bool // the checkpoint is renamed before it is synced
+	truncatesEarly  bool // the log begins anew before the rename is durable
+	acksEarly       bool // an addition is acknowledged before it is durable
 }
 
 // A record of the log is one block: its number and its amount. The checkpoint is a number and a sum.
-func pair(a, b uint64) []byte {
+func encodePair(a, b uint64) []byte {
 	return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(nil, a), b)
 }
 
-func (y *tally) write(s *task.Task, f env.File, a, b uint64, at int64) error {
+func (y *sumStore) write(s *task.Task, f env.File, a, b uint64, at int64) error {
 	p := y.disk.Buffer(1)
 	defer y.disk.FreeBuffer(p)
 	clear(p)
-	copy(p, pair(a, b))
+	copy(p, encodePair(a, b))
 	_, err := f.WriteSync(p, at).Wait(s)
 	return err
 }
 
-func (y *tally) open(s *task.Task) error {
+func (y *sumStore) open(s *task.Task) error {
 	_, err := y.disk.MakeFolder("d").Wait(s)
 	if err != nil {
 		return err
@@ -74,7 +74,7 @@ func (y *tally) open(s *task.Task) error {
 		if n < 16 || number == 0 {
 			break
 		}
-		if number == y.added+1 || y.bugs.twice {
+		if number == y.added+1 || y.bugs.replaysTwice {
 			y.added, y.sum = max(y.added, number), y.sum+binary.LittleEndian.Uint64(p[8:])
 		}
 	}
@@ -87,9 +87,9 @@ func (y *tally) open(s *task.Task) error {
 	return y.checkpoint(s)
 }
 
-func (y *tally) add(s *task.Task, amount uint64) error {
+func (y *sumStore) add(s *task.Task, amount uint64) error {
 	y.added, y.sum = y.added+1, y.sum+amount
-	if y.bugs.promised {
+	if y.bugs.acksEarly {
 		*y.acked = y.added
 	}
 	if err := y.write(s, y.log, y.added, amount, y.next); err != nil {
@@ -100,16 +100,16 @@ func (y *tally) add(s *task.Task, amount uint64) error {
 	return nil
 }
 
-func (y *tally) checkpoint(s *task.Task) error {
+func (y *sumStore) checkpoint(s *task.Task) error {
 	f, err := y.disk.Open("d/sum.new", env.OpenCreate).Wait(s)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	if _, err := f.WriteAt(pair(y.added, y.sum), 0).Wait(s); err != nil {
+	if _, err := f.WriteAt(encodePair(y.added, y.sum), 0).Wait(s); err != nil {
 		return err
 	}
-	if !y.bugs.unsynced {
+	if !y.bugs.renamesUnsynced {
 		if _, err := f.Sync().Wait(s); err != nil {
 			return err
 		}
@@ -117,7 +117,7 @@ func (y *tally) checkpoint(s *task.Task) error {
 	if _, err := y.disk.Rename("d/sum.new", "d/sum").Wait(s); err != nil {
 		return err
 	}
-	if !y.bugs.early {
+	if !y.bugs.truncatesEarly {
 		if _, err := y.disk.SyncDir("d").Wait(s); err != nil {
 			return err
 		}
@@ -133,36 +133,36 @@ func (y *tally) checkpoint(s *task.Task) error {
 // amount is what the n-th addition adds.
 func amount(n uint64) uint64 { return 1 << n }
 
-// tallied is a world with a tally in it.
-type tallied struct {
-	*rig
-	tally *tally
+// sumStoreRun is a world with a tally in it.
+type sumStoreRun struct {
+	*testMachine
+	store *sumStore
 	acked uint64
-	ended error
+	err   error
 	done  bool
 }
 
-func newTallied(machine *Machine, seed uint64, s Strictness, bugs tallyBugs) *tallied {
+func newSumStoreRun(machine *Machine, seed uint64, s Strictness, bugs sumStoreBugs) *sumStoreRun {
 	k := kernel.New(env.NewRandom(seed, 11))
-	w := &tallied{rig: &rig{kernel: k, node: k.Add(), machine: machine}}
+	w := &sumStoreRun{testMachine: &testMachine{kernel: k, node: k.Add(), machine: machine}}
 	if machine == nil {
 		w.machine = New(k, w.node, Plain(s))
 	} else {
 		machine.Attach(k, w.node)
 	}
 	w.start()
-	w.tally = &tally{disk: w.disk, bugs: bugs, acked: &w.acked}
+	w.store = &sumStore{disk: w.disk, bugs: bugs, acked: &w.acked}
 	return w
 }
 
-// live opens the tally and adds so many.
-func (w *tallied) live(additions uint64) {
+// runStore opens the tally and adds so many.
+func (w *sumStoreRun) runStore(additions uint64) {
 	w.loop.Go("tally", func(s *task.Task) {
-		w.ended = w.tally.open(s)
-		for i := uint64(0); i < additions && w.ended == nil; i++ {
-			w.ended = w.tally.add(s, amount(w.tally.added+1))
-			if i == 1 && w.ended == nil {
-				w.ended = w.tally.checkpoint(s)
+		w.err = w.store.open(s)
+		for i := uint64(0); i < additions && w.err == nil; i++ {
+			w.err = w.store.add(s, amount(w.store.added+1))
+			if i == 1 && w.err == nil {
+				w.err = w.store.checkpoint(s)
 			}
 		}
 		w.done = true
@@ -172,8 +172,8 @@ func (w *tallied) live(additions uint64) {
 	}
 }
 
-// judge says what is wrong with the sum found.
-func (y *tally) judge(acked, issued uint64) error {
+// check says what is wrong with the sum found.
+func (y *sumStore) check(acked, issued uint64) error {
 	if y.added < acked || y.added > issued {
 		return fmt.Errorf("%d additions are left, %d were acknowledged, %d issued", y.added, acked, issued)
 	}
@@ -187,35 +187,35 @@ func (y *tally) judge(acked, issued uint64) error {
 	return nil
 }
 
-// exploreTally crashes a tally wherever it can, and each recovery once more.
-func exploreTally(s Strictness, bugs tallyBugs) (done, again Explored) {
-	w := newTallied(nil, 1, s, bugs)
+// exploreSumStore crashes a tally wherever it can, and each recovery once more.
+func exploreSumStore(s Strictness, bugs sumStoreBugs) (done, again Explored) {
+	w := newSumStoreRun(nil, 1, s, bugs)
 	defer w.kernel.End()
 	seen := map[uint64]bool{}
-	recovered := func(left *Machine, acked uint64, deeper func(*tallied)) error {
-		r := newTallied(left, 2, s, bugs)
+	recovered := func(left *Machine, acked uint64, deeper func(*sumStoreRun)) error {
+		r := newSumStoreRun(left, 2, s, bugs)
 		defer r.kernel.End()
 		if deeper != nil {
 			deeper(r)
 		} else {
-			r.live(0)
+			r.runStore(0)
 		}
-		if r.ended != nil {
-			return r.ended
+		if r.err != nil {
+			return r.err
 		}
-		return r.tally.judge(acked, w.tally.added)
+		return r.store.check(acked, w.store.added)
 	}
 	done = w.machine.Explore(Exploration{
 		Promised: func() uint64 { return w.acked },
 		Judge: func(left *Machine, _ Crash) error {
 			acked := w.acked
 			var wrong []error
-			err := recovered(left, acked, func(r *tallied) {
+			err := recovered(left, acked, func(r *sumStoreRun) {
 				inner := r.machine.Explore(Exploration{
-					Promised: func() uint64 { return acked<<32 | w.tally.added },
+					Promised: func() uint64 { return acked<<32 | w.store.added },
 					Judge:    func(left *Machine, _ Crash) error { return recovered(left, acked, nil) },
 					Seen:     seen,
-				}, func() { r.live(0) })
+				}, func() { r.runStore(0) })
 				again.States += inner.States
 				again.Combinations += inner.Combinations
 				again.Incomplete += inner.Incomplete
@@ -223,7 +223,7 @@ func exploreTally(s Strictness, bugs tallyBugs) (done, again Explored) {
 			})
 			return errors.Join(append(wrong, err)...)
 		},
-	}, func() { w.live(4) })
+	}, func() { w.runStore(4) })
 	return done, again
 }
 
@@ -232,7 +232,7 @@ func TestExploringFindsWhatIsWrongWithARecovery(t *testing.T) {
 	want := map[Strictness][2]int{Ordered: {47, 196}, PosixMin: {56, 313}, Adversarial: {204, 2777}}
 	for _, s := range []Strictness{Ordered, PosixMin, Adversarial} {
 		began := time.Now()
-		done, again := exploreTally(s, tallyBugs{})
+		done, again := exploreSumStore(s, sumStoreBugs{})
 		took := time.Since(began)
 		if len(done.Wrong) > 0 || done.Incomplete+again.Incomplete > 0 {
 			t.Fatalf("%v: %+v, %+v", s, done, again)
@@ -242,10 +242,10 @@ func TestExploringFindsWhatIsWrongWithARecovery(t *testing.T) {
 		}
 		t.Logf("%v: %+v, then %+v: %.0f combinations a second", s, done, again,
 			float64(done.Combinations+again.Combinations)/took.Seconds())
-		for name, bugs := range map[string]tallyBugs{
-			"twice": {twice: true}, "unsynced": {unsynced: true}, "early": {early: true}, "promised": {promised: true},
+		for name, bugs := range map[string]sumStoreBugs{
+			"twice": {replaysTwice: true}, "unsynced": {renamesUnsynced: true}, "early": {truncatesEarly: true}, "promised": {acksEarly: true},
 		} {
-			if done, _ := exploreTally(s, bugs); len(done.Wrong) == 0 {
+			if done, _ := exploreSumStore(s, bugs); len(done.Wrong) == 0 {
 				t.Errorf("%v: the bug %q was not found: %+v", s, name, done)
 			}
 		}
@@ -264,14 +264,14 @@ func TestEveryStateIsVisited(t *testing.T) {
 		story      func(s *task.Task, d *Disk, f env.File)
 	}{
 		{"the sectors of a direct write", PosixMin, PowerLoss, sectorsOf(8), sectorsOf(8), func(_ *task.Task, d *Disk, f env.File) {
-			f.WriteSync(blockOf(d, 1, 'b'), 0)
+			f.WriteSync(filledBlocks(d, 1, 'b'), 0)
 		}},
 		{"the blocks of a direct write", Ordered, PowerLoss, sectorsOf(3), sectorsOf(3), func(_ *task.Task, d *Disk, f env.File) {
-			f.WriteSync(blockOf(d, 3, 'b'), 0)
+			f.WriteSync(filledBlocks(d, 3, 'b'), 0)
 		}},
 		{"blocks in the page cache", PosixMin, PowerLoss, 3 * 3 * 2, 18, func(s *task.Task, d *Disk, f env.File) {
-			f.WriteAt(blockOf(d, 2, 'b'), 0).Wait(s)
-			f.WriteAt(blockOf(d, 3, 'c'), 0).Wait(s)
+			f.WriteAt(filledBlocks(d, 2, 'b'), 0).Wait(s)
+			f.WriteAt(filledBlocks(d, 3, 'c'), 0).Wait(s)
 		}},
 		{"versions of a block", PosixMin, PowerLoss, 8, 8, func(s *task.Task, d *Disk, f env.File) {
 			for i := range byte(7) {
@@ -294,12 +294,12 @@ func TestEveryStateIsVisited(t *testing.T) {
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r := newRig(1, Plain(c.strictness))
+			r := newTestMachine(1, Plain(c.strictness))
 			var f env.File
 			r.run(func(s *task.Task) {
-				f = wait(t, s, r.disk.Open("f", env.OpenNew))
-				wait(t, s, f.WriteSync(blockOf(r.disk, 3, 'a'), 0))
-				wait(t, s, r.disk.SyncDir(""))
+				f = mustWait(t, s, r.disk.Open("f", env.OpenNew))
+				mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 3, 'a'), 0))
+				mustWait(t, s, r.disk.SyncDir(""))
 			})
 			seen := map[string]bool{}
 			explore := func(run func()) Explored {
@@ -320,8 +320,8 @@ func TestEveryStateIsVisited(t *testing.T) {
 
 func TestAnExplorationThatIsTooLargeSamples(t *testing.T) {
 	explore := func(most int) (Explored, map[string]bool) {
-		r, f := fresh(t, 1, PosixMin, 4)
-		r.run(func(s *task.Task) { wait(t, s, f.WriteAt(blockOf(r.disk, 4, 'x'), 0)) })
+		r, f := newMachineWithFile(t, 1, PosixMin, 4)
+		r.run(func(s *task.Task) { mustWait(t, s, f.WriteAt(filledBlocks(r.disk, 4, 'x'), 0)) })
 		seen := map[string]bool{}
 		return r.machine.Explore(Exploration{
 			Kinds: []Crash{PowerLoss}, CombinationsMax: most,
@@ -343,13 +343,13 @@ func TestAnExplorationThatIsTooLargeSamples(t *testing.T) {
 
 // TestEveryCompletionIsAMoment: also of operations that complete while their process does not step.
 func TestEveryCompletionIsAMoment(t *testing.T) {
-	r, f := fresh(t, 1, PosixMin, 3)
+	r, f := newMachineWithFile(t, 1, PosixMin, 3)
 	done := r.machine.Explore(Exploration{
 		Kinds: []Crash{ProcessDeath}, Judge: func(*Machine, Crash) error { return nil },
 	}, func() {
 		r.run(func(*task.Task) {
 			for i := range int64(3) {
-				f.WriteSync(blockOf(r.disk, 1, 'x'), i*env.BlockBytes)
+				f.WriteSync(filledBlocks(r.disk, 1, 'x'), i*env.BlockBytes)
 			}
 		})
 		r.node.Pause()

@@ -13,12 +13,12 @@ type Held struct {
 func (m *Machine) Held() (h Held) {
 	for _, d := range m.disks {
 		for _, u := range d.buffers.all {
-			if u.used {
+			if u.inUse {
 				h.Memory += len(u.memory)
 			}
 		}
-		h.Files += len(d.open)
-		for _, f := range d.open {
+		h.Files += len(d.openFiles)
+		for _, f := range d.openFiles {
 			if f.inode.links == 0 {
 				h.Removed = append(h.Removed, f.path)
 			}
@@ -27,7 +27,7 @@ func (m *Machine) Held() (h Held) {
 	return h
 }
 
-// forget notes that a file is not open any more.
-func (d *Disk) forget(f *File) {
-	d.open = slices.DeleteFunc(d.open, func(other *File) bool { return other == f })
+// removeOpenFile notes that a file is not open any more.
+func (d *Disk) removeOpenFile(f *File) {
+	d.openFiles = slices.DeleteFunc(d.openFiles, func(other *File) bool { return other == f })
 }

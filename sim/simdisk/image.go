@@ -16,31 +16,31 @@ func (m *Machine) walk(stable bool, visit func(path string, f *inode)) {
 func (f *inode) walk(prefix string, stable bool, visit func(path string, f *inode)) {
 	names := &f.names
 	if stable {
-		names = &f.stableNames
+		names = &f.durableNames
 	}
 	for name, child := range names.All {
 		visit(prefix+name, child)
-		if child.folder {
+		if child.isDir {
 			child.walk(prefix+name+"/", stable, visit)
 		}
 	}
 }
 
-// each visits everything below the root once, in the order of paths.
-func (m *Machine) each(visit func(f *inode)) {
-	m.round++
-	m.root.each(m.round, visit)
+// forEachInode visits everything below the root once, in the order of paths.
+func (m *Machine) forEachInode(visit func(f *inode)) {
+	m.visitGeneration++
+	m.root.forEach(m.visitGeneration, visit)
 }
 
-func (f *inode) each(round uint64, visit func(f *inode)) {
+func (f *inode) forEach(round uint64, visit func(f *inode)) {
 	for _, e := range f.names.entries {
-		if e.inode.round == round {
+		if e.inode.visitGeneration == round {
 			continue
 		}
-		e.inode.round = round
+		e.inode.visitGeneration = round
 		visit(e.inode)
-		if e.inode.folder {
-			e.inode.each(round, visit)
+		if e.inode.isDir {
+			e.inode.forEach(round, visit)
 		}
 	}
 }
@@ -50,7 +50,7 @@ func (m *Machine) Files() []string { return m.files(false) }
 
 // Names returns the names in a folder as a process sees them, in ascending order; none if there is no such folder.
 func (m *Machine) Names(folder string) (names []string) {
-	m.settle()
+	m.applyCompleted()
 	if f := m.find(folder); f != nil {
 		for name := range f.names.All {
 			names = append(names, name)
@@ -64,9 +64,9 @@ func (m *Machine) Names(folder string) (names []string) {
 func (m *Machine) DurableFiles() []string { return m.files(true) }
 
 func (m *Machine) files(stable bool) (paths []string) {
-	m.settle()
+	m.applyCompleted()
 	m.walk(stable, func(path string, f *inode) {
-		if !f.folder {
+		if !f.isDir {
 			paths = append(paths, path)
 		}
 	})
@@ -84,9 +84,9 @@ func newBytes(size int) []byte { return make([]byte, size) }
 
 // BytesIn is Bytes in memory that take gives, with any content.
 func (m *Machine) BytesIn(path string, take func(size int) []byte) ([]byte, bool) {
-	m.settle()
+	m.applyCompleted()
 	f := m.find(path)
-	if f == nil || f.folder {
+	if f == nil || f.isDir {
 		return nil, false
 	}
 	p := take(int(f.size))
@@ -96,16 +96,16 @@ func (m *Machine) BytesIn(path string, take func(size int) []byte) ([]byte, bool
 
 // DurableBytesIn is DurableBytes in memory that take gives, with any content.
 func (m *Machine) DurableBytesIn(path string, take func(size int) []byte) ([]byte, bool) {
-	m.settle()
-	f := m.findStable(path)
-	if f == nil || f.folder {
+	m.applyCompleted()
+	f := m.findDurable(path)
+	if f == nil || f.isDir {
 		return nil, false
 	}
-	p := take(int(f.stable))
+	p := take(int(f.durableSize))
 	at := 0
 	for block := 0; block < len(f.slots) && at < len(p); block++ {
 		end := min(at+env.BlockBytes, len(p))
-		f.slots[block].stable().copyTo(p[at:end], 0)
+		f.slots[block].durable().copyTo(p[at:end], 0)
 		at = end
 	}
 	clear(p[at:])
@@ -114,21 +114,21 @@ func (m *Machine) DurableBytesIn(path string, take func(size int) []byte) ([]byt
 
 // Hash returns a hash of the whole state: names, lengths and bytes, live and stable.
 func (m *Machine) Hash() uint64 {
-	m.settle()
-	h := uint64(len(m.changes))
+	m.applyCompleted()
+	h := uint64(len(m.dirChanges))
 	for _, stable := range []bool{false, true} {
 		m.walk(stable, func(path string, f *inode) {
-			h = fold(h, kernel.HashBytes([]byte(path)))
-			h = fold(h, f.hash())
+			h = mixHash(h, kernel.HashBytes([]byte(path)))
+			h = mixHash(h, f.hash())
 		})
-		h = fold(h, 1)
+		h = mixHash(h, 1)
 	}
 	return h
 }
 
 func (f *inode) hash() uint64 {
-	h := fold(fold(1, uint64(f.size)), uint64(f.stable))
-	if f.folder {
+	h := mixHash(mixHash(1, uint64(f.size)), uint64(f.durableSize))
+	if f.isDir {
 		h++
 	}
 	for block := range f.slots {
@@ -136,20 +136,20 @@ func (f *inode) hash() uint64 {
 		if s.live == nil && s.dirty == nil {
 			continue
 		}
-		h = fold(h, uint64(block)<<32|uint64(s.live.checksum()))
+		h = mixHash(h, uint64(block)<<32|uint64(s.live.checksum()))
 		if s.dirty != nil {
-			h = fold(h, uint64(s.dirty.stable.checksum()))
+			h = mixHash(h, uint64(s.dirty.durable.checksum()))
 		}
 	}
-	for block, harm := range f.harm.All {
+	for block, harm := range f.corruption.All {
 		if harm.unreadable {
-			h = fold(h, uint64(block))
+			h = mixHash(h, uint64(block))
 		}
 	}
 	return h
 }
 
-func fold(h, v uint64) uint64 {
+func mixHash(h, v uint64) uint64 {
 	h = (h ^ v) * 0x9e3779b97f4a7c15
 	return h ^ h>>29
 }
@@ -160,27 +160,27 @@ func (m *Machine) Clone() *Machine {
 	m.ownsMaps = false
 	c := &Machine{
 		kernel: m.kernel, node: m.node, id: m.id, profile: m.profile,
-		births: m.births, turns: m.turns, round: m.round, boots: m.boots, rots: m.rots, hasClean: m.hasClean, exhaustive: m.exhaustive,
-		clock: m.clock, used: m.used, issued: m.issued, latest: m.latest, fullUntil: m.fullUntil, fullBytes: m.fullBytes,
+		createCounts: m.createCounts, pathSeqs: m.pathSeqs, visitGeneration: m.visitGeneration, boots: m.boots, corruptionCount: m.corruptionCount, hasCleanChanges: m.hasCleanChanges, exhaustive: m.exhaustive,
+		clock: m.clock, usedBytes: m.usedBytes, issued: m.issued, maxCompleted: m.maxCompleted, fullUntil: m.fullUntil, fullBytes: m.fullBytes,
 	}
 	a := copier{}
 	c.root = a.inode(m.root)
-	for _, change := range m.changes {
-		change.folder = a.inode(change.folder)
+	for _, change := range m.dirChanges {
+		change.dir = a.inode(change.dir)
 		if change.to != nil {
 			change.to = a.inode(change.to)
 		}
-		c.changes = append(c.changes, change)
+		c.dirChanges = append(c.dirChanges, change)
 	}
 	c.lostNames = slices.Clone(m.lostNames)
 	if m.inFlight() > 0 {
 		ghost := &Disk{machine: c, dead: true}
-		for _, o := range m.flight[m.flightAt:] {
-			c.flight = append(c.flight, a.operation(o, ghost))
+		for _, o := range m.pending[m.pendingHead:] {
+			c.pending = append(c.pending, a.operation(o, ghost))
 		}
 	}
 	for _, f := range a.copied {
-		f.copy = nil
+		f.clonedAs = nil
 	}
 	return c
 }
@@ -189,29 +189,29 @@ func (m *Machine) Clone() *Machine {
 type copier struct{ copied []*inode }
 
 func (a *copier) inode(f *inode) *inode {
-	if f.copy != nil {
-		return f.copy
+	if f.clonedAs != nil {
+		return f.clonedAs
 	}
 	c := &inode{}
 	*c = *f
-	f.copy = c
+	f.clonedAs = c
 	a.copied = append(a.copied, f)
-	c.dirty, c.sizes = slices.Clone(f.dirty), slices.Clone(f.sizes)
+	c.dirtyBlocks, c.unsyncedSizes = slices.Clone(f.dirtyBlocks), slices.Clone(f.unsyncedSizes)
 	if len(f.slots) > 0 {
-		c.slots = make([]slot, len(f.slots))
+		c.slots = make([]blockSlot, len(f.slots))
 	}
 	for i := range f.slots {
 		c.slots[i] = f.slots[i].clone()
 	}
-	c.names, c.stableNames = a.names(&f.names), a.names(&f.stableNames)
-	c.harm = ordered.Map[int, harm]{}
-	for block, h := range f.harm.All {
-		c.harm.Set(block, h)
+	c.names, c.durableNames = a.names(&f.names), a.names(&f.durableNames)
+	c.corruption = ordered.Map[int, blockCorruption]{}
+	for block, h := range f.corruption.All {
+		c.corruption.Set(block, h)
 	}
 	return c
 }
 
-func (a *copier) names(n *names) (c names) {
+func (a *copier) names(n *dirEntries) (c dirEntries) {
 	c.entries = slices.Clone(n.entries)
 	for i := range c.entries {
 		c.entries[i].inode = a.inode(c.entries[i].inode)
@@ -219,22 +219,22 @@ func (a *copier) names(n *names) (c names) {
 	return c
 }
 
-func (s *slot) clone() slot {
+func (s *blockSlot) clone() blockSlot {
 	if s.dirty == nil {
-		return slot{live: s.live.share()}
+		return blockSlot{live: s.live.share()}
 	}
-	s.dirty.stable.share()
+	s.dirty.durable.share()
 	for _, v := range s.dirty.versions {
 		v.page.share()
 	}
 	d := *s.dirty
 	d.versions = slices.Clone(d.versions)
-	return slot{live: s.live, dirty: &d}
+	return blockSlot{live: s.live, dirty: &d}
 }
 
 func (a *copier) operation(o *operation, disk *Disk) *operation {
 	c := &operation{
-		disk: disk, kind: o.kind, number: o.number, key: o.key, turn: o.turn, mark: o.mark, due: o.due,
+		disk: disk, kind: o.kind, number: o.number, key: o.key, seq: o.seq, submitClock: o.submitClock, due: o.due,
 		path: o.path, to: o.to, mode: o.mode, offset: o.offset, copied: slices.Clone(o.copied),
 	}
 	if o.fault != nil {

@@ -51,5 +51,5 @@ func Of(all ...Kind) (s Kinds) {
 // Has says whether the set holds the kind.
 func (s Kinds) Has(k Kind) bool { return s == 0 || s>>k&1 == 1 }
 
-// within says whether all kinds of the set are in another one.
-func (s Kinds) within(other Kinds) bool { return s != 0 && s&^other == 0 }
+// subsetOf says whether all kinds of the set are in another one.
+func (s Kinds) subsetOf(other Kinds) bool { return s != 0 && s&^other == 0 }

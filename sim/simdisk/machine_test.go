@@ -10,7 +10,7 @@ import (
 	"barnabas/core/task"
 )
 
-func wait[T any](t *testing.T, s *task.Task, p *task.Pending[T]) T {
+func mustWait[T any](t *testing.T, s *task.Task, p *task.Pending[T]) T {
 	t.Helper()
 	value, err := p.Wait(s)
 	if err != nil {
@@ -19,15 +19,15 @@ func wait[T any](t *testing.T, s *task.Task, p *task.Pending[T]) T {
 	return value
 }
 
-// blockOf returns a buffer of the disk filled with one byte.
-func blockOf(d *Disk, count int, c byte) []byte {
+// filledBlocks returns a buffer of the disk filled with one byte.
+func filledBlocks(d *Disk, count int, c byte) []byte {
 	p := d.Buffer(count * env.BlockBytes)
 	copy(p, bytes.Repeat([]byte{c}, len(p)))
 	return p
 }
 
-// mustStop expects the run to stop with an assertion.
-func mustStop(t *testing.T, want string, run func()) {
+// mustPanic expects the run to stop with an assertion.
+func mustPanic(t *testing.T, want string, run func()) {
 	t.Helper()
 	defer func() {
 		switch cause := recover().(type) {
@@ -48,26 +48,26 @@ func TestMisuseStopsTheRun(t *testing.T) {
 		do   func(t *testing.T, s *task.Task, d *Disk, f env.File)
 	}{
 		{"a write owns its bytes", func(t *testing.T, s *task.Task, d *Disk, f env.File) {
-			p := blockOf(d, 1, 'a')
+			p := filledBlocks(d, 1, 'a')
 			w := f.WriteSync(p, 0)
 			p[77]++
-			wait(t, s, w)
+			mustWait(t, s, w)
 		}},
 		{"a write owns its bytes", func(t *testing.T, s *task.Task, d *Disk, f env.File) {
 			p := d.Buffer(1)
 			p[0] = 'a'
 			w := f.WriteSync(p, 0)
 			p[4000]++ // among the zeros at the end
-			wait(t, s, w)
+			mustWait(t, s, w)
 		}},
 		{"a write owns its bytes", func(t *testing.T, s *task.Task, d *Disk, f env.File) {
 			p := []byte("abc")
 			w := f.WriteAt(p, 0)
 			p[0]++
-			wait(t, s, w)
+			mustWait(t, s, w)
 		}},
 		{"no operation owns a buffer", func(_ *testing.T, _ *task.Task, d *Disk, f env.File) {
-			p := blockOf(d, 2, 'a')
+			p := filledBlocks(d, 2, 'a')
 			f.WriteSync(p[env.BlockBytes:], 0)
 			d.FreeBuffer(p)
 		}},
@@ -98,22 +98,22 @@ func TestMisuseStopsTheRun(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.want, func(t *testing.T) {
-			r := newRig(1, Plain(PosixMin))
-			mustStop(t, c.want, func() {
-				r.run(func(s *task.Task) { c.do(t, s, r.disk, wait(t, s, r.disk.Open("f", env.OpenNew))) })
+			r := newTestMachine(1, Plain(PosixMin))
+			mustPanic(t, c.want, func() {
+				r.run(func(s *task.Task) { c.do(t, s, r.disk, mustWait(t, s, r.disk.Open("f", env.OpenNew))) })
 			})
 		})
 	}
 }
 
-// journal writes blocks one after another and returns how many were acknowledged when the story is cut.
-func journal(t *testing.T, s *task.Task, d *Disk, acknowledged *int) {
-	f := wait(t, s, d.Open("journal", env.OpenCreate))
-	wait(t, s, f.WriteSync(d.Buffer(64<<10), 0))
-	wait(t, s, d.SyncDir(""))
+// writeJournal writes blocks one after another and returns how many were acknowledged when the story is cut.
+func writeJournal(t *testing.T, s *task.Task, d *Disk, acknowledged *int) {
+	f := mustWait(t, s, d.Open("journal", env.OpenCreate))
+	mustWait(t, s, f.WriteSync(d.Buffer(64<<10), 0))
+	mustWait(t, s, d.SyncDir(""))
 	for i := range 16 {
-		p := blockOf(d, 1, byte('a'+i))
-		wait(t, s, f.WriteSync(p, int64(i)*env.BlockBytes))
+		p := filledBlocks(d, 1, byte('a'+i))
+		mustWait(t, s, f.WriteSync(p, int64(i)*env.BlockBytes))
 		d.FreeBuffer(p)
 		*acknowledged = i + 1
 	}
@@ -123,9 +123,9 @@ func journal(t *testing.T, s *task.Task, d *Disk, acknowledged *int) {
 func TestAcknowledgedSurvives(t *testing.T) {
 	for _, strictness := range []Strictness{Ordered, PosixMin, Adversarial} {
 		for at := task.Instant(0); at < 5_000_000; at += 17_001 {
-			r := newRig(uint64(at), Plain(strictness))
+			r := newTestMachine(uint64(at), Plain(strictness))
 			acknowledged := 0
-			r.loop.Go("journal", func(s *task.Task) { journal(t, s, r.disk, &acknowledged) })
+			r.loop.Go("journal", func(s *task.Task) { writeJournal(t, s, r.disk, &acknowledged) })
 			r.kernel.Run(at)
 			if at%2 == 0 {
 				r.machine.ProcessDied()
@@ -145,16 +145,16 @@ func TestAcknowledgedSurvives(t *testing.T) {
 	}
 }
 
-// busy does a bit of everything and leaves much in progress.
-func busy(t *testing.T, s *task.Task, d *Disk) {
-	f := wait(t, s, d.Open("a", env.OpenCreate))
-	g := wait(t, s, d.Open("b", env.OpenCreate))
-	wait(t, s, f.WriteAt(bytes.Repeat([]byte{'x'}, 5000), 0))
-	wait(t, s, d.SyncDir(""))
+// startMixedOps does a bit of everything and leaves much in progress.
+func startMixedOps(t *testing.T, s *task.Task, d *Disk) {
+	f := mustWait(t, s, d.Open("a", env.OpenCreate))
+	g := mustWait(t, s, d.Open("b", env.OpenCreate))
+	mustWait(t, s, f.WriteAt(bytes.Repeat([]byte{'x'}, 5000), 0))
+	mustWait(t, s, d.SyncDir(""))
 	f.Sync()
 	f.WriteAt(bytes.Repeat([]byte{'y'}, 5000), 4000)
 	f.Truncate(300)
-	g.WriteSync(blockOf(d, 1, 'z'), 0)
+	g.WriteSync(filledBlocks(d, 1, 'z'), 0)
 	d.Rename("a", "c")
 }
 
@@ -162,34 +162,34 @@ func busy(t *testing.T, s *task.Task, d *Disk) {
 func TestCrashesAreAmongTheStates(t *testing.T) {
 	stories := []func(s *task.Task, d *Disk){
 		func(s *task.Task, d *Disk) {
-			f := wait(t, s, d.Open("a", env.OpenCreate))
-			wait(t, s, f.WriteAt(bytes.Repeat([]byte{'x'}, 5000), 0))
-			wait(t, s, d.SyncDir(""))
+			f := mustWait(t, s, d.Open("a", env.OpenCreate))
+			mustWait(t, s, f.WriteAt(bytes.Repeat([]byte{'x'}, 5000), 0))
+			mustWait(t, s, d.SyncDir(""))
 			f.Sync()
 			f.WriteAt(bytes.Repeat([]byte{'y'}, 5000), 4000)
 			f.Truncate(300)
 			d.Rename("a", "c")
 		},
 		func(s *task.Task, d *Disk) {
-			f := wait(t, s, d.Open("a", env.OpenCreate))
-			wait(t, s, f.WriteSync(blockOf(d, 1, 'x'), 0))
-			f.WriteSync(blockOf(d, 2, 'y'), 0)
+			f := mustWait(t, s, d.Open("a", env.OpenCreate))
+			mustWait(t, s, f.WriteSync(filledBlocks(d, 1, 'x'), 0))
+			f.WriteSync(filledBlocks(d, 2, 'y'), 0)
 			d.Rename("a", "c")
 		},
 	}
 	for i, story := range stories {
 		for _, kind := range []Crash{ProcessDeath, PowerLoss} {
 			for _, strictness := range []Strictness{Ordered, PosixMin} { // Adversarial has too many to list
-				among(t, i, story, kind, strictness)
+				checkCrashesAreEnumerated(t, i, story, kind, strictness)
 			}
 		}
 	}
 }
 
-func among(t *testing.T, number int, story func(s *task.Task, d *Disk), kind Crash, strictness Strictness) {
+func checkCrashesAreEnumerated(t *testing.T, number int, story func(s *task.Task, d *Disk), kind Crash, strictness Strictness) {
 	hit := map[string]bool{}
 	for seed := range uint64(10) {
-		r := newRig(seed, Plain(strictness))
+		r := newTestMachine(seed, Plain(strictness))
 		r.run(func(s *task.Task) { story(s, r.disk) })
 		// Which sectors a torn subset has is one draw of the seed, so each seed has states of its own.
 		states := map[string]bool{}
@@ -197,7 +197,7 @@ func among(t *testing.T, number int, story func(s *task.Task, d *Disk), kind Cra
 		if !complete {
 			t.Fatalf("story %d, %v %v: too many states", number, kind, strictness)
 		}
-		r.machine.crash(kind, r.machine.keyed())
+		r.machine.crash(kind, r.machine.newRandomChooser())
 		got := render(r.machine)
 		if !states[got] {
 			t.Fatalf("story %d, %v %v: %s is not among %d states", number, kind, strictness, got, len(states))
@@ -211,12 +211,12 @@ func among(t *testing.T, number int, story func(s *task.Task, d *Disk), kind Cra
 
 func TestSeedsRunTwiceAlike(t *testing.T) {
 	run := func(seed uint64) (uint64, uint64) {
-		r := newRig(seed, Drawn(env.NewRandom(seed, 3), 0))
-		r.run(func(s *task.Task) { busy(t, s, r.disk) })
+		r := newTestMachine(seed, Drawn(env.NewRandom(seed, 3), 0))
+		r.run(func(s *task.Task) { startMixedOps(t, s, r.disk) })
 		r.machine.PowerLost()
 		r.node.Kill()
 		r.start()
-		r.run(func(s *task.Task) { busy(t, s, r.disk) })
+		r.run(func(s *task.Task) { startMixedOps(t, s, r.disk) })
 		return r.kernel.Digest(), r.machine.Hash()
 	}
 	last := uint64(0)
@@ -236,10 +236,10 @@ func TestSeedsRunTwiceAlike(t *testing.T) {
 func TestFaultsAreCounted(t *testing.T) {
 	counts := map[string]int{}
 	for seed := range uint64(60) {
-		r := newRig(seed, Drawn(env.NewRandom(seed, 4), 1))
+		r := newTestMachine(seed, Drawn(env.NewRandom(seed, 4), 1))
 		r.machine.Counted = func(kind string) { counts[kind]++ }
 		r.machine.Limp(1<<40, 10)
-		r.run(func(s *task.Task) { busy(t, s, r.disk) })
+		r.run(func(s *task.Task) { startMixedOps(t, s, r.disk) })
 		r.kernel.Run(r.kernel.Now() + task.Instant(r.machine.profile.Sync)*4)
 		r.machine.PowerLost()
 	}
@@ -254,9 +254,9 @@ func TestFaultsAreCounted(t *testing.T) {
 }
 
 func TestADeadProcessDoesNothing(t *testing.T) {
-	r := newRig(1, Plain(PosixMin))
+	r := newTestMachine(1, Plain(PosixMin))
 	var f env.File
-	r.run(func(s *task.Task) { f = wait(t, s, r.disk.Open("f", env.OpenNew)) })
+	r.run(func(s *task.Task) { f = mustWait(t, s, r.disk.Open("f", env.OpenNew)) })
 	old := r.disk
 	p := old.Buffer(4096)
 	last := func() { // what an unwinding task may still do
@@ -275,26 +275,26 @@ func TestADeadProcessDoesNothing(t *testing.T) {
 		t.Error("an unwinding task gets no memory")
 	}
 	r.run(func(s *task.Task) {
-		g := wait(t, s, r.disk.Open("f", env.OpenExisting))
-		if size := wait(t, s, g.Size()); size != 0 {
+		g := mustWait(t, s, r.disk.Open("f", env.OpenExisting))
+		if size := mustWait(t, s, g.Size()); size != 0 {
 			t.Errorf("a dead process wrote %d bytes", size)
 		}
-		wait(t, s, r.disk.Lock("f")) // and its locks are gone
+		mustWait(t, s, r.disk.Lock("f")) // and its locks are gone
 	})
 }
 
 func TestCapacity(t *testing.T) {
-	r := newRig(1, Plain(Ordered))
+	r := newTestMachine(1, Plain(Ordered))
 	r.machine.SetCapacity(16 << 10)
 	r.run(func(s *task.Task) {
-		f := wait(t, s, r.disk.Open("f", env.OpenNew))
-		wait(t, s, f.WriteSync(blockOf(r.disk, 4, 'a'), 0))
+		f := mustWait(t, s, r.disk.Open("f", env.OpenNew))
+		mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 4, 'a'), 0))
 		if _, err := f.WriteAt([]byte("x"), 16<<10).Wait(s); !errors.Is(err, env.ErrNoSpace) {
 			t.Errorf("got %v", err)
 		}
-		wait(t, s, f.WriteSync(blockOf(r.disk, 4, 'b'), 0)) // in place is always possible
-		wait(t, s, r.disk.Rename("f", "g"))
-		wait(t, s, r.disk.Remove("g"))
+		mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 4, 'b'), 0)) // in place is always possible
+		mustWait(t, s, r.disk.Rename("f", "g"))
+		mustWait(t, s, r.disk.Remove("g"))
 		if used := r.machine.Used(); used != 16<<10 {
 			t.Errorf("%d used while it is open", used)
 		}
@@ -307,11 +307,11 @@ func TestCapacity(t *testing.T) {
 
 // TestAPausedProcessStillWrites: the device finishes what it was given, whether or not anyone listens.
 func TestAPausedProcessStillWrites(t *testing.T) {
-	r := newRig(1, Plain(PosixMin))
+	r := newTestMachine(1, Plain(PosixMin))
 	r.run(func(s *task.Task) {
-		f := wait(t, s, r.disk.Open("f", env.OpenNew))
-		wait(t, s, r.disk.SyncDir(""))
-		f.WriteSync(blockOf(r.disk, 1, 'a'), 0)
+		f := mustWait(t, s, r.disk.Open("f", env.OpenNew))
+		mustWait(t, s, r.disk.SyncDir(""))
+		f.WriteSync(filledBlocks(r.disk, 1, 'a'), 0)
 	})
 	r.node.Pause()
 	r.kernel.Run(r.kernel.Now() + 1e9)
@@ -322,7 +322,7 @@ func TestAPausedProcessStillWrites(t *testing.T) {
 }
 
 func BenchmarkNew(b *testing.B) {
-	r := newRig(1, Plain(PosixMin))
+	r := newTestMachine(1, Plain(PosixMin))
 	b.ReportAllocs()
 	for b.Loop() {
 		New(r.kernel, r.node, Plain(PosixMin))
@@ -330,7 +330,7 @@ func BenchmarkNew(b *testing.B) {
 }
 
 func benchmarkWriteSync(b *testing.B, blocks int) {
-	r := newRig(1, Plain(PosixMin))
+	r := newTestMachine(1, Plain(PosixMin))
 	b.ReportAllocs()
 	r.run(func(s *task.Task) {
 		f, _ := r.disk.Open("f", env.OpenNew).Wait(s)
@@ -352,18 +352,18 @@ func BenchmarkWriteSync16K(b *testing.B) { benchmarkWriteSync(b, 4) }
 
 // BenchmarkKernelOnly is the same rhythm without a disk: what of the cost is not ours.
 func BenchmarkKernelOnly(b *testing.B) {
-	r := newRig(1, Plain(PosixMin))
+	r := newTestMachine(1, Plain(PosixMin))
 	b.ReportAllocs()
 	r.run(func(s *task.Task) {
 		b.ResetTimer()
 		for range b.N {
 			outcome := task.NewPending[task.Done](r.loop)
-			r.node.Deliver(r.kernel.Now()+150_000, 1, true, 1, ticked{outcome})
+			r.node.Deliver(r.kernel.Now()+150_000, 1, true, 1, completion{outcome})
 			outcome.Wait(s)
 		}
 	})
 }
 
-type ticked struct{ outcome *task.Pending[task.Done] }
+type completion struct{ outcome *task.Pending[task.Done] }
 
-func (t ticked) Happen() { t.outcome.Complete(task.Done{}, nil) }
+func (t completion) Happen() { t.outcome.Complete(task.Done{}, nil) }

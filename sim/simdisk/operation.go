@@ -12,30 +12,30 @@ import (
 
 // operation is one request to the disk on its way. It is the input that tells the process, too.
 type operation struct {
-	disk   *Disk
-	kind   Kind
-	number uint64 // among all of the machine
-	key    uint64 // of its file, or of its path
-	turn   uint64 // among those of its key
-	mark   uint64 // the machine's clock when it was submitted: what a sync covers
-	due    task.Instant
-	fault  *Injection // what it meets, or nil
+	disk        *Disk
+	kind        Kind
+	number      uint64 // among all of the machine
+	key         uint64 // of its file, or of its path
+	seq         uint64 // among those of its key
+	submitClock uint64 // the machine's clock when it was submitted: what a sync covers
+	due         task.Instant
+	fault       *Injection // what it meets, or nil
 
 	file   *inode
 	path   string
 	to     string
 	mode   env.OpenMode
 	offset int64
-	memory []byte   // the caller's, owned until completion
+	buf    []byte   // the caller's, owned until completion
 	parts  [][]byte // the same, when there are several: memory is then the copy
 	copied []byte   // its bytes at submission, for buffered writes
 	blocks []*page  // its bytes at submission, for direct ones
 
-	done     *task.Pending[task.Done]
-	number64 *task.Pending[int64]
-	count    *task.Pending[int]
-	names    *task.Pending[[]string]
-	opened   *task.Pending[env.File]
+	done       *task.Pending[task.Done]
+	sizeResult *task.Pending[int64]
+	readResult *task.Pending[int]
+	listResult *task.Pending[[]string]
+	openResult *task.Pending[env.File]
 
 	err     error
 	result  int64
@@ -44,18 +44,18 @@ type operation struct {
 }
 
 // bytes returns how many bytes the operation moves.
-func (o *operation) bytes() int { return len(o.memory) }
+func (o *operation) bytes() int { return len(o.buf) }
 
-// payload is the operation in the digest.
-func (o *operation) payload() uint64 {
-	return o.key ^ o.turn*0x9e3779b97f4a7c15 ^ uint64(o.kind)<<56 ^ uint64(o.offset)<<20 ^ uint64(len(o.memory))
+// digestPayload is the operation in the digest.
+func (o *operation) digestPayload() uint64 {
+	return o.key ^ o.seq*0x9e3779b97f4a7c15 ^ uint64(o.kind)<<56 ^ uint64(o.offset)<<20 ^ uint64(len(o.buf))
 }
 
 // What describes the operation that is done.
 func (o *operation) What() string {
 	text := o.kind.String() + " " + o.name()
-	if len(o.memory) > 0 {
-		text += fmt.Sprintf(" %d bytes at %d", len(o.memory), o.offset)
+	if len(o.buf) > 0 {
+		text += fmt.Sprintf(" %d bytes at %d", len(o.buf), o.offset)
 	}
 	if o.fault != nil {
 		text += ", with a fault that " + o.fault.Effect.String()
@@ -70,33 +70,33 @@ func (o *operation) Happen() {
 	if !d.alive() {
 		return
 	}
-	m.settle()
+	m.applyCompleted()
 	m.kernel.Note(uint64(o.result)<<8 | errorClass(o.err))
-	m.tell(o, Done)
+	m.reportProgress(o, Done)
 	if o.err != nil {
 		o.err = fmt.Errorf("%s %s: %w", o.kind, o.name(), o.err)
 	}
 	switch o.kind {
 	case OpOpen:
-		o.tellOpened()
+		o.completeOpen()
 	case OpList:
-		o.names.Complete(o.listing, o.err)
+		o.listResult.Complete(o.listing, o.err)
 	case OpSize:
-		o.number64.Complete(o.result, o.err)
+		o.sizeResult.Complete(o.result, o.err)
 	case OpReadAt:
-		o.count.Complete(int(o.result), o.err)
+		o.readResult.Complete(int(o.result), o.err)
 	default:
 		o.done.Complete(task.Done{}, o.err)
 	}
-	m.retire(o)
+	m.recycle(o)
 }
 
-func (o *operation) tellOpened() {
+func (o *operation) completeOpen() {
 	if o.err != nil {
-		o.opened.Complete(nil, o.err)
+		o.openResult.Complete(nil, o.err)
 		return
 	}
-	o.opened.Complete(o.handle, nil)
+	o.openResult.Complete(o.handle, nil)
 }
 
 // name is what the operation's errors call its file.
@@ -110,7 +110,7 @@ func (o *operation) name() string {
 	return o.path
 }
 
-var classes = []error{
+var errorClasses = []error{
 	env.ErrNotExist, env.ErrExist, env.ErrLocked, env.ErrNoSpace, env.ErrIO, env.ErrReadOnly, env.ErrTooManyFiles, env.ErrPermission,
 }
 
@@ -119,7 +119,7 @@ func errorClass(err error) uint64 {
 	if err == nil {
 		return 0
 	}
-	for i, class := range classes {
+	for i, class := range errorClasses {
 		if errors.Is(err, class) {
 			return uint64(i) + 1
 		}
@@ -134,14 +134,14 @@ func (m *Machine) apply(o *operation) {
 		o.checkOwnership()
 	}
 	if o.fault != nil {
-		m.meet(o)
+		m.applyFault(o)
 	} else {
 		m.perform(o)
-		if len(m.strays) > 0 && o.kind == OpWriteSync && o.err == nil {
-			m.witnessed(o)
+		if len(m.misdirectedWrites) > 0 && o.kind == OpWriteSync && o.err == nil {
+			m.confirmMisdirectedWrites(o)
 		}
 	}
-	o.disk.buffers.release(o)
+	o.disk.buffers.unpin(o)
 }
 
 // perform has the effect that the operation is there for.
@@ -150,19 +150,19 @@ func (m *Machine) perform(o *operation) {
 	case OpSize:
 		o.result = o.file.size
 	case OpReadAt:
-		o.result, o.err = m.read(o.file, o.memory, o.offset)
+		o.result, o.err = m.read(o.file, o.buf, o.offset)
 		m.BytesRead += uint64(o.result)
 	case OpWriteAt:
-		o.err = m.write(o.file, o.copied, o.offset, o.turn)
+		o.err = m.write(o.file, o.copied, o.offset, o.seq)
 	case OpWriteSync:
 		if o.err = m.writeSync(o); o.err == nil {
-			m.noteWritten(o)
+			m.recordWrite(o)
 		}
 	case OpTruncate:
-		o.err = m.truncate(o.file, o.offset, o.turn)
+		o.err = m.truncate(o.file, o.offset, o.seq)
 	case OpSync:
 		m.Syncs++
-		m.sync(o.file, o.mark)
+		m.sync(o.file, o.submitClock)
 	default:
 		m.applyToTree(o)
 	}
@@ -179,11 +179,11 @@ func (o *operation) checkOwnership() {
 		at += len(p)
 	}
 	if o.kind == OpWriteAt {
-		assert.That(bytes.Equal(o.copied, o.memory), "a write owns its bytes until it completes")
+		assert.That(bytes.Equal(o.copied, o.buf), "a write owns its bytes until it completes")
 		return
 	}
 	for i, p := range o.blocks {
-		block := o.memory[i*env.BlockBytes:][:env.BlockBytes]
+		block := o.buf[i*env.BlockBytes:][:env.BlockBytes]
 		assert.That(p.equal(block), "a write owns its bytes until it completes")
 	}
 }
@@ -191,9 +191,9 @@ func (o *operation) checkOwnership() {
 // newOperation returns an operation of the disk, from the free list if there is one.
 func (m *Machine) newOperation(d *Disk, kind Kind) *operation {
 	var o *operation
-	if last := len(m.retired) - 1; last >= 0 {
-		o = m.retired[last]
-		m.retired = m.retired[:last]
+	if last := len(m.freeOps) - 1; last >= 0 {
+		o = m.freeOps[last]
+		m.freeOps = m.freeOps[:last]
 	} else {
 		o = &operation{}
 	}
@@ -201,12 +201,12 @@ func (m *Machine) newOperation(d *Disk, kind Kind) *operation {
 	return o
 }
 
-// retire keeps an operation for reuse. Requires: it was delivered.
-func (m *Machine) retire(o *operation) {
+// recycle keeps an operation for reuse. Requires: it was delivered.
+func (m *Machine) recycle(o *operation) {
 	copied, list := o.copied[:0], o.blocks[:0]
 	if cap(copied) > 1<<20 {
 		copied = nil
 	}
 	*o = operation{copied: copied, blocks: list}
-	m.retired = append(m.retired, o)
+	m.freeOps = append(m.freeOps, o)
 }

@@ -8,10 +8,10 @@ import (
 	"barnabas/core/env"
 )
 
-// content is all bytes of one block of a file.
-type content [env.BlockBytes]byte
+// blockData is all bytes of one block of a file.
+type blockData [env.BlockBytes]byte
 
-var zeros content
+var zeros blockData
 
 // page is the bytes of one block, without the zeros at its end, of which most blocks of a journal have many. It does not
 // change once it is in a file. A nil page is all zeros.
@@ -30,8 +30,8 @@ func (p *page) copyTo(to []byte, from int) {
 	clear(to[n:])
 }
 
-// whole returns the block's bytes.
-func (p *page) whole() (b content) {
+// data returns the block's bytes.
+func (p *page) data() (b blockData) {
 	p.copyTo(b[:], 0)
 	return b
 }
@@ -66,13 +66,13 @@ func (p *page) share() *page {
 	return p
 }
 
-// pageRooms are the sizes of the memory of pages; free ones are kept apart by them.
-var pageRooms = [...]int{128, 512, 1024, 2048, env.BlockBytes}
+// pageSizeClasses are the sizes of the memory of pages; free ones are kept apart by them.
+var pageSizeClasses = [...]int{128, 512, 1024, 2048, env.BlockBytes}
 
-// pageRoom returns the number of the smallest size that is enough.
-func pageRoom(size int) int {
+// pageSizeClass returns the number of the smallest size that is enough.
+func pageSizeClass(size int) int {
 	at := 0
-	for pageRooms[at] < size {
+	for pageSizeClasses[at] < size {
 		at++
 	}
 	return at
@@ -80,25 +80,25 @@ func pageRoom(size int) int {
 
 // newPage returns a page with these bytes, padded with zeros; nil when all are zero.
 func (m *Machine) newPage(from []byte) *page {
-	if from = withoutZeros(from); len(from) == 0 {
+	if from = trimZeros(from); len(from) == 0 {
 		return nil
 	}
-	return m.takePage(from)
+	return m.allocPage(from)
 }
 
-// takePage is newPage that returns a page also for zeros.
-func (m *Machine) takePage(from []byte) *page {
-	from = withoutZeros(from)
-	at := pageRoom(len(from))
-	free := m.pages[at]
+// allocPage is newPage that returns a page also for zeros.
+func (m *Machine) allocPage(from []byte) *page {
+	from = trimZeros(from)
+	at := pageSizeClass(len(from))
+	free := m.freePages[at]
 	last := len(free) - 1
 	if last < 0 {
-		p := &page{bytes: make([]byte, len(from), pageRooms[at])}
+		p := &page{bytes: make([]byte, len(from), pageSizeClasses[at])}
 		copy(p.bytes, from)
 		return p
 	}
 	p := free[last]
-	m.pages[at] = free[:last]
+	m.freePages[at] = free[:last]
 	p.bytes = append(p.bytes[:0], from...)
 	return p
 }
@@ -106,13 +106,13 @@ func (m *Machine) takePage(from []byte) *page {
 // freePage recycles a page that no file has any more.
 func (m *Machine) freePage(p *page) {
 	if p != nil && !p.shared {
-		at := pageRoom(cap(p.bytes))
-		m.pages[at] = append(m.pages[at], p)
+		at := pageSizeClass(cap(p.bytes))
+		m.freePages[at] = append(m.freePages[at], p)
 	}
 }
 
-// withoutZeros returns p up to its last byte that is not zero.
-func withoutZeros(p []byte) []byte {
+// trimZeros returns p up to its last byte that is not zero.
+func trimZeros(p []byte) []byte {
 	for len(p) >= sectorBytes && bytes.Equal(p[len(p)-sectorBytes:], zeros[:sectorBytes]) {
 		p = p[:len(p)-sectorBytes]
 	}
@@ -125,85 +125,85 @@ func withoutZeros(p []byte) []byte {
 	return p
 }
 
-// cut returns the page with zeros from an offset on. It gives p up.
-func (m *Machine) cut(p *page, from int) *page {
+// truncatePage returns the page with zeros from an offset on. It gives p up.
+func (m *Machine) truncatePage(p *page, from int) *page {
 	if p == nil || len(p.bytes) <= from {
 		return p
 	}
-	c := m.takePage(p.bytes[:from])
+	c := m.allocPage(p.bytes[:from])
 	m.freePage(p)
 	return c
 }
 
-// slot is one block of a file: what reads see, and what else a crash may leave.
-type slot struct {
+// blockSlot is one block of a file: what reads see, and what else a crash may leave.
+type blockSlot struct {
 	live  *page
-	dirty *dirty // nil when live is stable
+	dirty *dirtyBlock // nil when live is stable
 }
 
-// stable returns the block's state that survives for sure.
-func (s *slot) stable() *page {
+// durable returns the block's state that survives for sure.
+func (s *blockSlot) durable() *page {
 	if s.dirty != nil {
-		return s.dirty.stable
+		return s.dirty.durable
 	}
 	return s.live
 }
 
-// dirty is a block with unsynced versions, of which the last is live.
-type dirty struct {
-	stable   *page
-	versions []version
-	promised uint64 // clock of the newest version of which a sync said wrongly that it is durable; 0: none
+// dirtyBlock is a block with unsynced versions, of which the last is live.
+type dirtyBlock struct {
+	durable         *page
+	versions        []blockVersion
+	fakeSyncedClock uint64 // clock of the newest version of which a sync said wrongly that it is durable; 0: none
 }
 
-// version is one state of a block since the last sync.
-type version struct {
-	page  *page
-	clock uint64
-	turn  uint64
-	firm  bool // it came with a change of the length: Ordered keeps or loses both
-	cut   bool // truncation, not data
-	clean bool // a failed sync marked it clean: no sync writes it any more
+// blockVersion is one state of a block since the last sync.
+type blockVersion struct {
+	page        *page
+	clock       uint64
+	seq         uint64
+	withResize  bool // it came with a change of the length: Ordered keeps or loses both
+	truncation  bool // truncation, not data
+	markedClean bool // a failed sync marked it clean: no sync writes it any more
 }
 
-// versionsMax bounds a block's history; a block rewritten more often forgets the states in the middle.
-const versionsMax = 4
+// maxBlockVersions bounds a block's history; a block rewritten more often forgets the states in the middle.
+const maxBlockVersions = 4
 
-// put makes p the live version of the file's block.
-func (m *Machine) put(f *inode, at int, v version) {
-	f.reach(at + 1)
+// putVersion makes p the live version of the file's block.
+func (m *Machine) putVersion(f *inode, at int, v blockVersion) {
+	f.ensureSlots(at + 1)
 	s := &f.slots[at]
 	if s.dirty == nil {
-		s.dirty = &dirty{stable: s.live}
-		f.dirty = append(f.dirty, at)
-	} else if n := len(s.dirty.versions); n >= versionsMax && !m.exhaustive {
+		s.dirty = &dirtyBlock{durable: s.live}
+		f.dirtyBlocks = append(f.dirtyBlocks, at)
+	} else if n := len(s.dirty.versions); n >= maxBlockVersions && !m.exhaustive {
 		m.freePage(s.dirty.versions[n-2].page)
-		s.dirty.forget(n-2, n-1)
+		s.dirty.dropVersions(n-2, n-1)
 	}
 	s.dirty.versions = append(s.dirty.versions, v)
 	s.live = v.page
 }
 
-// forget drops versions from the history.
-func (d *dirty) forget(from, to int) {
+// dropVersions drops versions from the history.
+func (d *dirtyBlock) dropVersions(from, to int) {
 	d.versions = append(d.versions[:from], d.versions[to:]...)
 }
 
-// putStable makes p the only version of the file's block.
-func (m *Machine) putStable(f *inode, at int, p *page) {
-	f.reach(at + 1)
+// putDurable makes p the only version of the file's block.
+func (m *Machine) putDurable(f *inode, at int, p *page) {
+	f.ensureSlots(at + 1)
 	s := &f.slots[at]
 	if s.dirty == nil {
 		m.freePage(s.live)
 	} else {
-		m.freePage(s.dirty.stable)
+		m.freePage(s.dirty.durable)
 		for _, v := range s.dirty.versions {
 			m.freePage(v.page)
 		}
 		s.dirty = nil
 	}
 	s.live = p
-	f.mend(at)
+	f.clearCorruption(at)
 }
 
 // syncBlock makes the newest version as of mark stable and says whether unsynced ones are left.
@@ -216,19 +216,19 @@ func (m *Machine) syncBlock(f *inode, block int, mark uint64) bool {
 	for at >= 0 && s.dirty.versions[at].clock > mark {
 		at--
 	}
-	if at < 0 || s.dirty.versions[at].clean {
+	if at < 0 || s.dirty.versions[at].markedClean {
 		return true
 	}
-	m.freePage(s.dirty.stable)
+	m.freePage(s.dirty.durable)
 	for _, v := range s.dirty.versions[:at] {
 		m.freePage(v.page)
 	}
-	s.dirty.stable = s.dirty.versions[at].page
-	if s.dirty.promised <= s.dirty.versions[at].clock {
-		s.dirty.promised = 0
+	s.dirty.durable = s.dirty.versions[at].page
+	if s.dirty.fakeSyncedClock <= s.dirty.versions[at].clock {
+		s.dirty.fakeSyncedClock = 0
 	}
-	s.dirty.forget(0, at+1)
-	f.mend(block)
+	s.dirty.dropVersions(0, at+1)
+	f.clearCorruption(block)
 	if len(s.dirty.versions) > 0 {
 		return true
 	}

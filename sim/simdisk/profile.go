@@ -11,7 +11,7 @@ import (
 const (
 	streamLatency = kernel.StreamDisk + iota
 	streamProfile
-	streamMood
+	streamBias
 	streamInterrupted
 	streamPage
 	streamLength
@@ -91,18 +91,18 @@ func (m *Machine) latency(o *operation) time.Duration {
 		d = p.Sync
 	}
 	d += time.Duration(o.bytes()) * time.Microsecond / time.Duration(p.BytesPerMicrosecond)
-	draw := m.kernel.Random.Uint64(streamLatency, m.id, o.key, o.turn)
+	draw := m.kernel.Random.Uint64(streamLatency, m.id, o.key, o.seq)
 	d += d * time.Duration(int64(draw&0x3ff)*p.Jitter/100) >> 10
 	if draw>>10&0xffff < uint64(0x10000/p.SlowOneIn) {
 		d *= time.Duration(2 + int64(draw>>26)%max(p.SlowFactor-1, 1))
 	}
-	if m.limpUntil > m.kernel.Now() {
-		d *= time.Duration(m.limpFactor)
-		m.countLimp()
+	if m.slowUntil > m.kernel.Now() {
+		d *= time.Duration(m.slowFactor)
+		m.countSlowdown()
 	}
-	return min(d, latencyMax)
+	return min(d, maxLatency)
 }
 
-// latencyMax is the longest an operation takes, however slow the disk and however it limps: beyond that a real one would
+// maxLatency is the longest an operation takes, however slow the disk and however it limps: beyond that a real one would
 // have failed it, and a cluster could not be expected to settle in time.
-const latencyMax = 3 * time.Second
+const maxLatency = 3 * time.Second

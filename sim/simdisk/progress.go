@@ -21,8 +21,8 @@ const (
 	CutOff       // by the end of the process or of the power: it did all, a part, or nothing
 )
 
-func (m *Machine) tell(o *operation, stage Stage) {
+func (m *Machine) reportProgress(o *operation, stage Stage) {
 	if m.Told != nil {
-		m.Told(Progress{stage, o.number, o.kind, o.name(), o.offset, o.memory, o.err})
+		m.Told(Progress{stage, o.number, o.kind, o.name(), o.offset, o.buf, o.err})
 	}
 }

@@ -68,10 +68,10 @@ type Injection struct {
 	// Met counts the operations that matched, Fired those on which it took effect: a lie about nothing is none.
 	Met, Fired uint64
 
-	number uint64 // among those of the machine
-	taken  uint64
-	ended  bool
-	spares func(*operation) bool // of those that match, which go well nevertheless
+	number   uint64 // among those of the machine
+	selected uint64
+	ended    bool
+	exempt   func(*operation) bool // of those that match, which go well nevertheless
 }
 
 // End takes the rule back. What has met it is not spared.
@@ -80,13 +80,13 @@ func (i *Injection) End() { i.ended = true }
 // Inject puts a rule in force, for all processes of the machine. When an operation could meet several, it meets the one
 // that was injected first.
 func (m *Machine) Inject(r Rule) *Injection {
-	assert.That(r.Effect != Lie || r.Kinds.within(Syncs), "only syncs lie")
-	assert.That(r.Effect != Misdirect || r.Kinds.within(misdirected), "only reads, direct writes and syncs go astray")
+	assert.That(r.Effect != Lie || r.Kinds.subsetOf(Syncs), "only syncs lie")
+	assert.That(r.Effect != Misdirect || r.Kinds.subsetOf(misdirectableKinds), "only reads, direct writes and syncs go astray")
 	if r.Effect.fails() && r.Error == nil {
 		r.Error = env.ErrIO
 	}
 	if r.Fault == "" {
-		r.Fault = r.row()
+		r.Fault = r.faultID()
 	}
 	m.injected++
 	i := &Injection{Rule: r, number: m.injected}
@@ -94,10 +94,10 @@ func (m *Machine) Inject(r Rule) *Injection {
 	return i
 }
 
-const misdirected = 1<<OpReadAt | 1<<OpWriteSync | 1<<OpSync
+const misdirectableKinds = 1<<OpReadAt | 1<<OpWriteSync | 1<<OpSync
 
-// row is the row of the fault matrix that the rule belongs to.
-func (r *Rule) row() string {
+// faultID is the row of the fault matrix that the rule belongs to.
+func (r *Rule) faultID() string {
 	switch {
 	case r.Effect.Crashes():
 		return [...]string{"P1", "P2"}[r.Crash]
@@ -107,7 +107,7 @@ func (r *Rule) row() string {
 		return "D10"
 	case r.Error != env.ErrIO:
 		return "D7"
-	case r.Kinds.within(Syncs):
+	case r.Kinds.subsetOf(Syncs):
 		return "D5"
 	}
 	return "D6"
@@ -115,16 +115,16 @@ func (r *Rule) row() string {
 
 // EndFaults ends every rule and every window, and the noting of sites. Damage that is done stays.
 func (m *Machine) EndFaults() {
-	m.seen = nil
+	m.siteCounts = nil
 	for _, i := range m.rules {
 		i.End()
 	}
 	m.rules = nil
-	m.fullUntil, m.limpUntil = 0, 0
+	m.fullUntil, m.slowUntil = 0, 0
 }
 
-// faultOf returns the rule that an operation meets, or nil.
-func (m *Machine) faultOf(o *operation) (meets *Injection) {
+// matchRule returns the rule that an operation meets, or nil.
+func (m *Machine) matchRule(o *operation) (meets *Injection) {
 	left := m.rules[:0]
 	for _, i := range m.rules {
 		if i.ended || i.Until > 0 && m.kernel.Now() >= i.Until {
@@ -135,8 +135,8 @@ func (m *Machine) faultOf(o *operation) (meets *Injection) {
 			continue
 		}
 		i.Met++
-		if meets == nil && i.takes(m) && (i.spares == nil || !i.spares(o)) {
-			i.taken++
+		if meets == nil && i.selects(m) && (i.exempt == nil || !i.exempt(o)) {
+			i.selected++
 			meets = i
 		}
 	}
@@ -149,16 +149,16 @@ func (i *Injection) matches(o *operation) bool {
 	return i.Kinds.Has(o.kind) && o.bytes() >= i.Large && (i.Class == "" || i.Class == Class(o.name())) && Match(i.Files, o.name())
 }
 
-// takes says whether the rule wants the matching operation it has met last.
-func (i *Injection) takes(m *Machine) bool {
-	if i.Met < i.First || i.Times > 0 && i.taken >= i.Times {
+// selects says whether the rule wants the matching operation it has met last.
+func (i *Injection) selects(m *Machine) bool {
+	if i.Met < i.First || i.Times > 0 && i.selected >= i.Times {
 		return false
 	}
 	return i.OneIn <= 1 || m.kernel.Random.OneIn(i.OneIn, streamFault, m.id, i.number, i.Met)
 }
 
-// fired notes that the fault of an operation took effect.
-func (m *Machine) fired(i *Injection) {
+// markFired notes that the fault of an operation took effect.
+func (m *Machine) markFired(i *Injection) {
 	i.Fired++
-	m.count(i.Fault)
+	m.countFault(i.Fault)
 }

@@ -26,14 +26,14 @@ func TestRulesMeetWhatTheyMatch(t *testing.T) {
 		{Rule{Times: 3}, "111000"},
 		{Rule{First: 3}, "001111"},
 	} {
-		r := newRig(1, Plain(PosixMin))
+		r := newTestMachine(1, Plain(PosixMin))
 		got := ""
 		r.run(func(s *task.Task) {
-			wait(t, s, r.disk.MakeFolder("data-1"))
-			wait(t, s, r.disk.MakeFolder("data-2"))
+			mustWait(t, s, r.disk.MakeFolder("data-1"))
+			mustWait(t, s, r.disk.MakeFolder("data-2"))
 			var files []env.File
 			for _, path := range []string{"data-1/00.log", "data-1/00.index", "data-2/07.log"} {
-				files = append(files, wait(t, s, r.disk.Open(path, env.OpenNew)))
+				files = append(files, mustWait(t, s, r.disk.Open(path, env.OpenNew)))
 			}
 			i := r.machine.Inject(c.rule)
 			for _, f := range files {
@@ -57,15 +57,15 @@ func TestRulesMeetWhatTheyMatch(t *testing.T) {
 
 // TestTheFirstRuleGoesFirst: an operation meets one rule, and the others have seen it.
 func TestTheFirstRuleGoesFirst(t *testing.T) {
-	r, f := fresh(t, 1, PosixMin, 1)
+	r, f := newMachineWithFile(t, 1, PosixMin, 1)
 	first := r.machine.Inject(Rule{Times: 2, Effect: FailBefore, Error: env.ErrReadOnly})
 	second := r.machine.Inject(Rule{First: 3, Effect: FailBefore, Error: env.ErrNoSpace})
 	r.run(func(s *task.Task) {
-		fails(t, s, f.WriteAt([]byte("x"), 0), env.ErrReadOnly)
-		fails(t, s, f.WriteAt([]byte("x"), 0), env.ErrReadOnly)
-		fails(t, s, f.WriteAt([]byte("x"), 0), env.ErrNoSpace)
+		mustFail(t, s, f.WriteAt([]byte("x"), 0), env.ErrReadOnly)
+		mustFail(t, s, f.WriteAt([]byte("x"), 0), env.ErrReadOnly)
+		mustFail(t, s, f.WriteAt([]byte("x"), 0), env.ErrNoSpace)
 		second.End()
-		wait(t, s, f.WriteAt([]byte("x"), 0))
+		mustWait(t, s, f.WriteAt([]byte("x"), 0))
 	})
 	if first.Fired != 2 || second.Fired != 1 || second.Met != 3 {
 		t.Errorf("%+v, %+v", first, second)
@@ -99,7 +99,7 @@ func TestARuleCrashes(t *testing.T) {
 	} {
 		seen := map[string]bool{}
 		for seed := range uint64(40) {
-			r, f := fresh(t, seed, Ordered, 1)
+			r, f := newMachineWithFile(t, seed, Ordered, 1)
 			told := false
 			asked := Crash(9)
 			if seed%2 == 0 {
@@ -115,7 +115,7 @@ func TestARuleCrashes(t *testing.T) {
 			}
 			i := r.machine.Inject(Rule{Kinds: Of(OpWriteSync), Effect: c.effect, Crash: c.crash})
 			r.loop.Go("write", func(s *task.Task) {
-				f.WriteSync(blockOf(r.disk, 1, 'x'), 0).Wait(s)
+				f.WriteSync(filledBlocks(r.disk, 1, 'x'), 0).Wait(s)
 				told = true
 			})
 			r.node.Poke()
@@ -129,7 +129,7 @@ func TestARuleCrashes(t *testing.T) {
 			seen[render(r.machine)] = true
 			r.start() // and the next process works
 			r.run(func(s *task.Task) {
-				wait(t, s, wait(t, s, r.disk.Open("f", env.OpenExisting)).Size())
+				mustWait(t, s, mustWait(t, s, r.disk.Open("f", env.OpenExisting)).Size())
 			})
 		}
 		for _, want := range c.want {
@@ -146,19 +146,19 @@ func TestARuleCrashes(t *testing.T) {
 // TestFaultyWorldsRunTwiceAlike: a seed with many faults is like itself, and a rule that never fires changes nothing.
 func TestFaultyWorldsRunTwiceAlike(t *testing.T) {
 	run := func(seed uint64, inject func(m *Machine)) string {
-		r := newRig(seed, Drawn(env.NewRandom(seed, 3), 0))
+		r := newTestMachine(seed, Drawn(env.NewRandom(seed, 3), 0))
 		inject(r.machine)
-		r.run(func(s *task.Task) { scribble(s, r.disk) })
+		r.run(func(s *task.Task) { runMixedOps(s, r.disk) })
 		r.machine.PowerLost()
 		r.node.Kill()
 		r.start()
-		r.run(func(s *task.Task) { scribble(s, r.disk) })
+		r.run(func(s *task.Task) { runMixedOps(s, r.disk) })
 		return fmt.Sprintf("%x %x %+v", r.kernel.Digest(), r.machine.Hash(), r.machine.Damaged())
 	}
 	many := func(m *Machine) {
 		m.Fail(0, "", 0, 9)
 		m.LieAboutSyncs("", 0, 4)
-		m.Inject(Rule{Kinds: misdirected, Effect: Misdirect, OneIn: 3})
+		m.Inject(Rule{Kinds: misdirectableKinds, Effect: Misdirect, OneIn: 3})
 	}
 	never := func(m *Machine) {
 		m.Fail(0, "nothing", 0, 1)
@@ -184,8 +184,8 @@ func TestFaultyWorldsRunTwiceAlike(t *testing.T) {
 	}
 }
 
-// scribble does a bit of everything, whatever comes of it.
-func scribble(s *task.Task, d *Disk) {
+// runMixedOps does a bit of everything, whatever comes of it.
+func runMixedOps(s *task.Task, d *Disk) {
 	for i := range 6 {
 		name := string(rune('a' + i%3))
 		f, err := d.Open(name, env.OpenCreate).Wait(s)
@@ -194,7 +194,7 @@ func scribble(s *task.Task, d *Disk) {
 		}
 		f.WriteAt(bytes.Repeat([]byte{byte('k' + i)}, 5000), int64(i)*1000).Wait(s)
 		f.Sync().Wait(s)
-		f.WriteSync(blockOf(d, 2, byte('p'+i)), int64(i%2)*env.BlockBytes).Wait(s)
+		f.WriteSync(filledBlocks(d, 2, byte('p'+i)), int64(i%2)*env.BlockBytes).Wait(s)
 		f.ReadAt(make([]byte, 6000), 100).Wait(s)
 		d.SyncDir("").Wait(s)
 		if i == 3 {

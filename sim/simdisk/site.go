@@ -14,15 +14,15 @@ type Site struct {
 }
 
 // NoteSites has the machine note the site of every operation from now on, until EndFaults.
-func (m *Machine) NoteSites() { m.seen = map[Site]uint64{} }
+func (m *Machine) NoteSites() { m.siteCounts = map[Site]uint64{} }
 
 // Sites returns the sites noted, in the order the operations were submitted.
 func (m *Machine) Sites() []Site { return m.sites }
 
-func (m *Machine) noteSite(o *operation) {
+func (m *Machine) recordSite(o *operation) {
 	site := Site{Kind: o.kind, Class: Class(o.name())}
-	m.seen[site]++
-	site.Nth = m.seen[site]
+	m.siteCounts[site]++
+	site.Nth = m.siteCounts[site]
 	m.sites = append(m.sites, site)
 }
 

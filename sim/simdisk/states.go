@@ -6,88 +6,90 @@ import (
 	"barnabas/core/env"
 )
 
-// chooser picks among what a crash may leave. Choice 0 is the least effect, the last one the most.
-type chooser interface {
-	among(n uint64, stream env.Stream, key, turn, which uint64) uint64
+// crashChooser picks among what a crash may leave. Choice 0 is the least effect, the last one the most.
+type crashChooser interface {
+	choose(n uint64, stream env.Stream, key, turn, which uint64) uint64
 	// rarely says yes to what should not happen to every block.
 	rarely(stream env.Stream, key, turn, which uint64) bool
-	// arrange brings what was in progress into the order in which it takes effect.
-	arrange(kind Crash, flight []*operation)
-	// scattered says whether one of the units of a direct write is new, when any may be.
-	scattered(m *Machine, o *operation, unit, units uint64) bool
-	// garbage returns how many units of a direct write are garbage, from 1 to most.
-	garbage(m *Machine, o *operation, most uint64) uint64
+	// reorder brings what was in progress into the order in which it takes effect.
+	reorder(kind Crash, flight []*operation)
+	// unitSurvives says whether one of the units of a direct write is new, when any may be.
+	unitSurvives(m *Machine, o *operation, unit, units uint64) bool
+	// garbageUnits returns how many units of a direct write are garbage, from 1 to most.
+	garbageUnits(m *Machine, o *operation, most uint64) uint64
 }
 
-// keyed draws the choices of a run. Some crashes lose everything, some nothing, since both are rare otherwise.
-type keyed struct {
+// randomChooser draws the choices of a run. Some crashes lose everything, some nothing, since both are rare otherwise.
+type randomChooser struct {
 	random env.Random
 	id     uint64
-	mood   uint64
+	bias   uint64
 }
 
 const (
-	moodLose = iota
-	moodKeep
-	moods = 8
+	biasLoseAll = iota
+	biasKeepAll
+	biasCount = 8
 )
 
-func (m *Machine) keyed() chooser {
-	return keyed{m.kernel.Random, m.id, m.kernel.Random.Below(moods, streamMood, m.id, m.issued)}
+func (m *Machine) newRandomChooser() crashChooser {
+	return randomChooser{m.kernel.Random, m.id, m.kernel.Random.Below(biasCount, streamBias, m.id, m.issued)}
 }
 
-func (k keyed) among(n uint64, stream env.Stream, key, turn, which uint64) uint64 {
+func (k randomChooser) choose(n uint64, stream env.Stream, key, turn, which uint64) uint64 {
 	if stream == streamPage || stream == streamLength || stream == streamName {
-		switch k.mood {
-		case moodLose:
+		switch k.bias {
+		case biasLoseAll:
 			return 0
-		case moodKeep:
+		case biasKeepAll:
 			return n - 1
 		}
 	}
 	return k.random.Below(n, stream, k.id, key, turn, which)
 }
 
-func (k keyed) rarely(stream env.Stream, key, turn, which uint64) bool {
+func (k randomChooser) rarely(stream env.Stream, key, turn, which uint64) bool {
 	return k.random.OneIn(6, stream, k.id, key, turn, which, 1)
 }
 
-func (k keyed) arrange(kind Crash, flight []*operation) { maybeReverse(k, kind, flight) }
+func (k randomChooser) reorder(kind Crash, flight []*operation) { maybeReverse(k, kind, flight) }
 
-func maybeReverse(c chooser, kind Crash, flight []*operation) {
-	if kind == PowerLoss && len(flight) > 1 && c.among(2, streamInterrupted, flight[0].key, flight[0].turn, 1) == 1 {
+func maybeReverse(c crashChooser, kind Crash, flight []*operation) {
+	if kind == PowerLoss && len(flight) > 1 && c.choose(2, streamInterrupted, flight[0].key, flight[0].seq, 1) == 1 {
 		slices.Reverse(flight)
 	}
 }
 
-func (keyed) scattered(m *Machine, o *operation, unit, units uint64) bool {
-	return drawScattered(m, o, unit, units)
+func (randomChooser) unitSurvives(m *Machine, o *operation, unit, units uint64) bool {
+	return randomUnitSurvives(m, o, unit, units)
 }
 
-func (keyed) garbage(m *Machine, o *operation, most uint64) uint64 { return drawGarbage(m, o, most) }
+func (randomChooser) garbageUnits(m *Machine, o *operation, most uint64) uint64 {
+	return randomGarbageUnits(m, o, most)
+}
 
-// drawScattered lets most long writes lack one piece only, as on a device that takes them in parts: then what stands at both ends
+// randomUnitSurvives lets most long writes lack one piece only, as on a device that takes them in parts: then what stands at both ends
 // is good.
-func drawScattered(m *Machine, o *operation, unit, units uint64) bool {
-	draw := func(n, which uint64) uint64 { return m.kernel.Random.Below(n, streamTear, m.id, o.key, o.turn, which) }
-	if units <= sectors || draw(4, 4) == 0 {
-		return m.kernel.Random.OneIn(2, streamTear, m.id, o.key, o.turn, 3, unit)
+func randomUnitSurvives(m *Machine, o *operation, unit, units uint64) bool {
+	draw := func(n, which uint64) uint64 { return m.kernel.Random.Below(n, streamTear, m.id, o.key, o.seq, which) }
+	if units <= sectorsPerBlock || draw(4, 4) == 0 {
+		return m.kernel.Random.OneIn(2, streamTear, m.id, o.key, o.seq, 3, unit)
 	}
 	from := 1 + draw(units-1, 5)
 	return unit < from || unit > from+draw(units-from, 6)
 }
 
-func drawGarbage(m *Machine, o *operation, most uint64) uint64 {
-	return 1 + m.kernel.Random.Below(most, streamGarbage, m.id, o.key, o.turn)
+func randomGarbageUnits(m *Machine, o *operation, most uint64) uint64 {
+	return 1 + m.kernel.Random.Below(most, streamGarbage, m.id, o.key, o.seq)
 }
 
-// odometer makes the same choices in every combination, one a run. What needs too many, it draws.
-type odometer struct {
+// enumerator makes the same choices in every combination, one a run. What needs too many, it draws.
+type enumerator struct {
 	choices, counts []uint64
 	at              int
 }
 
-func (o *odometer) among(n uint64, _ env.Stream, _, _, _ uint64) uint64 {
+func (o *enumerator) choose(n uint64, _ env.Stream, _, _, _ uint64) uint64 {
 	if n <= 1 {
 		return 0
 	}
@@ -98,22 +100,22 @@ func (o *odometer) among(n uint64, _ env.Stream, _, _, _ uint64) uint64 {
 	return o.choices[o.at-1]
 }
 
-func (o *odometer) rarely(stream env.Stream, key, turn, which uint64) bool {
-	return o.among(2, stream, key, turn, which) == 1
+func (o *enumerator) rarely(stream env.Stream, key, turn, which uint64) bool {
+	return o.choose(2, stream, key, turn, which) == 1
 }
 
-func (o *odometer) arrange(kind Crash, flight []*operation) { maybeReverse(o, kind, flight) }
+func (o *enumerator) reorder(kind Crash, flight []*operation) { maybeReverse(o, kind, flight) }
 
-func (*odometer) scattered(m *Machine, w *operation, unit, units uint64) bool {
-	return drawScattered(m, w, unit, units)
+func (*enumerator) unitSurvives(m *Machine, w *operation, unit, units uint64) bool {
+	return randomUnitSurvives(m, w, unit, units)
 }
 
-func (*odometer) garbage(m *Machine, w *operation, most uint64) uint64 {
-	return drawGarbage(m, w, most)
+func (*enumerator) garbageUnits(m *Machine, w *operation, most uint64) uint64 {
+	return randomGarbageUnits(m, w, most)
 }
 
 // next moves on to the next combination and says whether there is one.
-func (o *odometer) next() bool {
+func (o *enumerator) next() bool {
 	last := o.at - 1
 	for last >= 0 && o.choices[last]+1 == o.counts[last] {
 		last--
@@ -130,9 +132,9 @@ func (o *odometer) next() bool {
 // process uses yet. When that takes more than limit combinations it visits what limit keyed samples give, and says that
 // it is not complete. The machine itself does not change.
 func (m *Machine) CrashStates(kind Crash, limit int, visit func(*Machine)) (states int, complete bool) {
-	m.settle()
+	m.applyCompleted()
 	seen := map[uint64]bool{}
-	look := func(c chooser) {
+	look := func(c crashChooser) {
 		left := m.Clone()
 		left.crash(kind, c)
 		if h := left.Hash(); !seen[h] {
@@ -140,8 +142,8 @@ func (m *Machine) CrashStates(kind Crash, limit int, visit func(*Machine)) (stat
 			visit(left)
 		}
 	}
-	if m.combinations(kind, limit) <= limit {
-		for o := (&odometer{}); ; {
+	if m.countCombinations(kind, limit) <= limit {
+		for o := (&enumerator{}); ; {
 			look(o)
 			if !o.next() {
 				return len(seen), true
@@ -149,14 +151,14 @@ func (m *Machine) CrashStates(kind Crash, limit int, visit func(*Machine)) (stat
 		}
 	}
 	for i := range uint64(limit) {
-		look(keyed{m.kernel.Random.Sub(streamSample, i), m.id, i % moods})
+		look(randomChooser{m.kernel.Random.Sub(streamSample, i), m.id, i % biasCount})
 	}
 	return len(seen), false
 }
 
-// combinations counts the combinations of choices, up to one more than limit.
-func (m *Machine) combinations(kind Crash, limit int) int {
-	o := &odometer{}
+// countCombinations counts the combinations of choices, up to one more than limit.
+func (m *Machine) countCombinations(kind Crash, limit int) int {
+	o := &enumerator{}
 	for count := 1; ; count++ {
 		m.Clone().crash(kind, o)
 		if count > limit || !o.next() {

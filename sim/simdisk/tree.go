@@ -8,35 +8,35 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// lockName is the file that Lock makes in a folder.
-const lockName = ".lock"
+// lockFileName is the file that Lock makes in a folder.
+const lockFileName = ".lock"
 
-// change is one name in one folder getting another meaning. A rename is two of one operation.
-type change struct {
-	folder *inode
-	name   string
-	to     *inode // nil: the name is gone
-	clock  uint64 // equal in both halves of a rename
-	key    uint64 // of its draws
-	half   uint64 // 1 in the second half of a rename, which follows its first
+// dirChange is one name in one folder getting another meaning. A rename is two of one operation.
+type dirChange struct {
+	dir        *inode
+	name       string
+	to         *inode // nil: the name is gone
+	clock      uint64 // equal in both halves of a rename
+	key        uint64 // of its draws
+	renameHalf uint64 // 1 in the second half of a rename, which follows its first
 
-	clean    bool // a failed sync marked it clean: no sync makes it stable any more
-	promised bool // a sync said wrongly that it is stable
+	markedClean bool // a failed sync marked it clean: no sync makes it stable any more
+	fakeSynced  bool // a sync said wrongly that it is stable
 }
 
-func (m *Machine) newFolder(path string) *inode {
-	return &inode{key: m.birth(path), folder: true}
+func (m *Machine) newDir(path string) *inode {
+	return &inode{key: m.newInodeKey(path), isDir: true}
 }
 
-// birth returns the key of what is created at a path: it depends on the path and how often it was created.
-func (m *Machine) birth(path string) uint64 {
-	m.ownMaps()
-	m.births[path]++
-	return kernel.HashBytes([]byte(path)) + m.births[path]*0x9e3779b97f4a7c15
+// newInodeKey returns the key of what is created at a path: it depends on the path and how often it was created.
+func (m *Machine) newInodeKey(path string) uint64 {
+	m.unshareMaps()
+	m.createCounts[path]++
+	return kernel.HashBytes([]byte(path)) + m.createCounts[path]*0x9e3779b97f4a7c15
 }
 
-// split cuts a path into its names; "" and "." are the root.
-func split(path string) []string {
+// splitPath cuts a path into its names; "" and "." are the root.
+func splitPath(path string) []string {
 	var names []string
 	for name := range strings.SplitSeq(path, "/") {
 		if name != "" && name != "." {
@@ -49,8 +49,8 @@ func split(path string) []string {
 // find returns what is at the path, or nil.
 func (m *Machine) find(path string) *inode {
 	at := m.root
-	for _, name := range split(path) {
-		if at == nil || !at.folder {
+	for _, name := range splitPath(path) {
+		if at == nil || !at.isDir {
 			return nil
 		}
 		at = at.names.At(name)
@@ -58,11 +58,11 @@ func (m *Machine) find(path string) *inode {
 	return at
 }
 
-// findStable returns what has the path for its durable name, or nil.
-func (m *Machine) findStable(path string) *inode {
+// findDurable returns what has the path for its durable name, or nil.
+func (m *Machine) findDurable(path string) *inode {
 	at := m.root
-	for _, name := range split(path) {
-		if at = at.stableNames.At(name); at == nil {
+	for _, name := range splitPath(path) {
+		if at = at.durableNames.At(name); at == nil {
 			return nil
 		}
 	}
@@ -71,23 +71,23 @@ func (m *Machine) findStable(path string) *inode {
 
 // parent returns the folder of a path and the path's last name; a nil folder when it is not there.
 func (m *Machine) parent(path string) (*inode, string) {
-	names := split(path)
+	names := splitPath(path)
 	if len(names) == 0 {
 		return nil, ""
 	}
 	last := len(names) - 1
 	folder := m.find(strings.Join(names[:last], "/"))
-	if folder != nil && !folder.folder {
+	if folder != nil && !folder.isDir {
 		folder = nil
 	}
 	return folder, names[last]
 }
 
-// set gives a name a meaning that is not stable yet.
-func (m *Machine) set(folder *inode, name string, to *inode, half uint64) {
+// setEntry gives a name a meaning that is not stable yet.
+func (m *Machine) setEntry(folder *inode, name string, to *inode, half uint64) {
 	if old := folder.names.At(name); old != nil {
 		old.links--
-		defer m.release(old)
+		defer m.releaseIfUnused(old)
 	}
 	if to == nil {
 		folder.names.Delete(name)
@@ -95,40 +95,40 @@ func (m *Machine) set(folder *inode, name string, to *inode, half uint64) {
 		to.links++
 		folder.names.Set(name, to)
 	}
-	key := kernel.HashBytes([]byte(name)) ^ folder.key ^ folder.next()<<1
-	m.changes = append(m.changes, change{folder: folder, name: name, to: to, clock: m.clock, key: key, half: half})
+	key := kernel.HashBytes([]byte(name)) ^ folder.key ^ folder.nextSeq()<<1
+	m.dirChanges = append(m.dirChanges, dirChange{dir: folder, name: name, to: to, clock: m.clock, key: key, renameHalf: half})
 }
 
-// release takes a file's space back when nothing names it and nobody has it open. What a crash may still bring back
+// releaseIfUnused takes a file's space back when nothing names it and nobody has it open. What a crash may still bring back
 // stays where it is.
-func (m *Machine) release(f *inode) {
-	if f.links == 0 && f.opens == 0 && !f.folder {
-		m.used -= blocks(f.size)
+func (m *Machine) releaseIfUnused(f *inode) {
+	if f.links == 0 && f.opens == 0 && !f.isDir {
+		m.usedBytes -= roundUpToBlock(f.size)
 	}
 }
 
-// stabilise makes stable the changes of a folder, or of all folders, that were made by mark.
-func (m *Machine) stabilise(folder *inode, mark uint64) {
-	left := m.changes[:0]
-	for _, c := range m.changes {
-		if c.clock <= mark && (folder == nil || c.folder == folder) && !c.clean {
-			c.survive()
-			if m.hasClean {
-				left = slices.DeleteFunc(left, func(old change) bool { return old.folder == c.folder && old.name == c.name })
+// syncDirChanges makes stable the changes of a folder, or of all folders, that were made by mark.
+func (m *Machine) syncDirChanges(folder *inode, mark uint64) {
+	left := m.dirChanges[:0]
+	for _, c := range m.dirChanges {
+		if c.clock <= mark && (folder == nil || c.dir == folder) && !c.markedClean {
+			c.makeDurable()
+			if m.hasCleanChanges {
+				left = slices.DeleteFunc(left, func(old dirChange) bool { return old.dir == c.dir && old.name == c.name })
 			}
 		} else {
 			left = append(left, c)
 		}
 	}
-	clear(m.changes[len(left):])
-	m.changes = left
+	clear(m.dirChanges[len(left):])
+	m.dirChanges = left
 }
 
-func (c change) survive() {
+func (c dirChange) makeDurable() {
 	if c.to == nil {
-		c.folder.stableNames.Delete(c.name)
+		c.dir.durableNames.Delete(c.name)
 	} else {
-		c.folder.stableNames.Set(c.name, c.to)
+		c.dir.durableNames.Set(c.name, c.to)
 	}
 }
 
@@ -140,13 +140,13 @@ func (m *Machine) applyToTree(o *operation) {
 	case OpList:
 		o.err = m.list(o)
 	case OpMakeFolder:
-		o.err = m.makeFolder(o.path)
+		o.err = m.makeDir(o.path)
 	case OpRename:
 		o.err = m.rename(o.path, o.to)
 	case OpRemove:
 		o.err = m.remove(o.path)
 	case OpSyncDir:
-		o.err = m.syncFolder(o)
+		o.err = m.syncDir(o)
 	case OpLock:
 		o.err = m.lock(o)
 	}
@@ -155,7 +155,7 @@ func (m *Machine) applyToTree(o *operation) {
 func (m *Machine) open(o *operation) error {
 	f := m.find(o.path)
 	switch {
-	case f != nil && (o.mode == env.OpenNew || f.folder):
+	case f != nil && (o.mode == env.OpenNew || f.isDir):
 		return env.ErrExist
 	case f == nil && o.mode == env.OpenExisting:
 		return env.ErrNotExist
@@ -167,7 +167,7 @@ func (m *Machine) open(o *operation) error {
 	}
 	f.opens++
 	o.handle = &File{disk: o.disk, inode: f, path: o.path}
-	o.disk.open = append(o.disk.open, o.handle)
+	o.disk.openFiles = append(o.disk.openFiles, o.handle)
 	return nil
 }
 
@@ -179,14 +179,14 @@ func (m *Machine) create(path string) (*inode, error) {
 	if err := m.allocateName(); err != nil {
 		return nil, err
 	}
-	f := &inode{key: m.birth(path)}
-	m.set(folder, name, f, 0)
+	f := &inode{key: m.newInodeKey(path)}
+	m.setEntry(folder, name, f, 0)
 	return f, nil
 }
 
 func (m *Machine) list(o *operation) error {
 	folder := m.find(o.path)
-	if folder == nil || !folder.folder {
+	if folder == nil || !folder.isDir {
 		return env.ErrNotExist
 	}
 	o.listing = make([]string, 0, folder.names.Len())
@@ -197,19 +197,19 @@ func (m *Machine) list(o *operation) error {
 	return nil
 }
 
-func (m *Machine) makeFolder(path string) error {
+func (m *Machine) makeDir(path string) error {
 	at := m.root
-	names := split(path)
+	names := splitPath(path)
 	for i, name := range names {
 		next := at.names.At(name)
 		if next == nil {
 			if err := m.allocateName(); err != nil {
 				return err
 			}
-			next = m.newFolder(strings.Join(names[:i+1], "/"))
-			m.set(at, name, next, 0)
+			next = m.newDir(strings.Join(names[:i+1], "/"))
+			m.setEntry(at, name, next, 0)
 		}
-		if !next.folder {
+		if !next.isDir {
 			return env.ErrExist
 		}
 		at = next
@@ -231,12 +231,12 @@ func (m *Machine) rename(from, to string) error {
 	if there == f {
 		return nil
 	}
-	if there != nil && (there.folder || f.folder) {
+	if there != nil && (there.isDir || f.isDir) {
 		return env.ErrExist
 	}
 	f.links++ // it stays in use between the halves
-	m.set(source, oldName, nil, 0)
-	m.set(target, newName, f, 1)
+	m.setEntry(source, oldName, nil, 0)
+	m.setEntry(target, newName, f, 1)
 	f.links--
 	return nil
 }
@@ -246,31 +246,31 @@ func (m *Machine) remove(path string) error {
 	if folder == nil || folder.names.At(name) == nil {
 		return env.ErrNotExist
 	}
-	if f := folder.names.At(name); f.folder && f.names.Len() > 0 {
+	if f := folder.names.At(name); f.isDir && f.names.Len() > 0 {
 		return env.ErrExist
 	}
-	m.set(folder, name, nil, 0)
+	m.setEntry(folder, name, nil, 0)
 	return nil
 }
 
-func (m *Machine) syncFolder(o *operation) error {
+func (m *Machine) syncDir(o *operation) error {
 	folder := m.find(o.path)
-	if folder == nil || !folder.folder {
+	if folder == nil || !folder.isDir {
 		return env.ErrNotExist
 	}
 	m.Syncs++
 	if m.profile.Strictness == Ordered {
 		folder = nil // one journal for the whole file system
 	}
-	m.stabilise(folder, o.mark)
+	m.syncDirChanges(folder, o.submitClock)
 	return nil
 }
 
 // lock takes a lock file, or the one in a folder.
 func (m *Machine) lock(o *operation) error {
 	path := o.path
-	if f := m.find(path); f != nil && f.folder {
-		path += "/" + lockName
+	if f := m.find(path); f != nil && f.isDir {
+		path += "/" + lockFileName
 	}
 	f := m.find(path)
 	if f == nil {

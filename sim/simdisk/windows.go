@@ -27,7 +27,7 @@ func (m *Machine) Fail(kinds Kinds, files string, until task.Instant, oneIn uint
 // has nothing to do, are no change.
 func (m *Machine) MakeReadOnly(until task.Instant) *Injection {
 	i := m.Inject(Rule{Kinds: Changes, Until: until, Effect: FailBefore, Error: env.ErrReadOnly})
-	i.spares = m.changesNothing
+	i.exempt = m.changesNothing
 	return i
 }
 
@@ -35,11 +35,11 @@ func (m *Machine) changesNothing(o *operation) bool {
 	switch o.kind {
 	case OpMakeFolder:
 		f := m.find(o.path)
-		return f != nil && f.folder
+		return f != nil && f.isDir
 	case OpSync:
-		return len(o.file.dirty) == 0 && len(o.file.sizes) == 0
+		return len(o.file.dirtyBlocks) == 0 && len(o.file.unsyncedSizes) == 0
 	case OpSyncDir:
-		return len(m.changes) == 0
+		return len(m.dirChanges) == 0
 	}
 	return false
 }
@@ -53,50 +53,50 @@ func (m *Machine) TakeDescriptors(until task.Instant) *Injection {
 // more does what fits, in some cases. With nothing free no file or folder is made either. What files give back in
 // the meantime can be had again.
 func (m *Machine) Fill(until task.Instant, free int64) {
-	m.settle()
-	m.fullUntil, m.fullBytes = until, m.used+free
+	m.applyCompleted()
+	m.fullUntil, m.fullBytes = until, m.usedBytes+free
 }
 
-// filled says whether a Fill lasts.
-func (m *Machine) filled() bool { return m.fullUntil > 0 && m.kernel.Now() < m.fullUntil }
+// isFull says whether a Fill lasts.
+func (m *Machine) isFull() bool { return m.fullUntil > 0 && m.kernel.Now() < m.fullUntil }
 
-// room returns how many bytes can be had; it is only asked when there is a bound.
-func (m *Machine) room() int64 {
+// freeBytes returns how many bytes can be had; it is only asked when there is a bound.
+func (m *Machine) freeBytes() int64 {
 	most := int64(1) << 62
 	if m.profile.Capacity > 0 {
 		most = m.profile.Capacity
 	}
-	if m.filled() {
+	if m.isFull() {
 		most = min(most, m.fullBytes)
 	}
-	return most - m.used
+	return most - m.usedBytes
 }
 
 // allocate accounts for a file's change of length and says env.ErrNoSpace when it does not fit.
 func (m *Machine) allocate(from, to int64) error {
-	more := blocks(to) - blocks(from)
-	if more > 0 && (m.profile.Capacity > 0 || m.fullUntil > 0) && more > m.room() {
-		m.count("D7")
+	more := roundUpToBlock(to) - roundUpToBlock(from)
+	if more > 0 && (m.profile.Capacity > 0 || m.fullUntil > 0) && more > m.freeBytes() {
+		m.countFault("D7")
 		return env.ErrNoSpace
 	}
-	m.used += more
+	m.usedBytes += more
 	return nil
 }
 
 // allocateName says env.ErrNoSpace when not even a name can be had.
 func (m *Machine) allocateName() error {
-	if m.fullUntil > 0 && m.filled() && m.room() <= 0 {
-		m.count("D7")
+	if m.fullUntil > 0 && m.isFull() && m.freeBytes() <= 0 {
+		m.countFault("D7")
 		return env.ErrNoSpace
 	}
 	return nil
 }
 
-// fitting returns how much of a write to a file fits on a full disk when it is one that does what it can.
-func (m *Machine) fitting(f *inode, offset int64, length int, turn uint64) int {
-	if m.fullUntil == 0 || !m.filled() || !m.kernel.Random.OneIn(2, streamPart, m.id, f.key, turn) {
+// shortWriteBytes returns how much of a write to a file fits on a full disk when it is one that does what it can.
+func (m *Machine) shortWriteBytes(f *inode, offset int64, length int, turn uint64) int {
+	if m.fullUntil == 0 || !m.isFull() || !m.kernel.Random.OneIn(2, streamPart, m.id, f.key, turn) {
 		return 0
 	}
-	end := blocks(f.size) + max(m.room(), 0)&^(env.BlockBytes-1)
+	end := roundUpToBlock(f.size) + max(m.freeBytes(), 0)&^(env.BlockBytes-1)
 	return int(min(max(end-offset, 0), int64(length)))
 }

@@ -15,20 +15,20 @@ type Written struct {
 	At     task.Instant
 }
 
-// noteWritten takes note of a direct write, of which the last few are remembered.
-func (m *Machine) noteWritten(o *operation) {
+// recordWrite takes note of a direct write, of which the last few are remembered.
+func (m *Machine) recordWrite(o *operation) {
 	if o.handle == nil {
 		return
 	}
-	copy(m.written[1:], m.written[:])
-	m.written[0] = Written{o.handle.path, int(o.offset / env.BlockBytes), len(o.memory) / env.BlockBytes, o.due}
+	copy(m.recentWrites[1:], m.recentWrites[:])
+	m.recentWrites[0] = Written{o.handle.path, int(o.offset / env.BlockBytes), len(o.buf) / env.BlockBytes, o.due}
 }
 
 // LastWrites returns the last direct writes to files of the pattern, as far as they are remembered, in the order in which
 // they were done. A process that is gone leaves none.
 func (m *Machine) LastWrites(pattern string) (all []Written) {
-	m.settle()
-	for _, w := range m.written {
+	m.applyCompleted()
+	for _, w := range m.recentWrites {
 		if w.Blocks > 0 && Match(pattern, w.Path) {
 			all = append(all, w)
 		}

@@ -10,21 +10,21 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// pong sends every frame back from memory it keeps.
-type pong struct {
+// echoHandler sends every frame back from memory it keeps.
+type echoHandler struct {
 	conn  env.Conn
 	parts [][]byte
 	left  *int
 }
 
-func (p *pong) OnFrame(f *env.Frame) {
+func (p *echoHandler) OnFrame(f *env.Frame) {
 	f.Release()
 	if *p.left--; *p.left > 0 {
 		p.conn.Send(p.parts, nil)
 	}
 }
 
-func (p *pong) OnClose(error) {}
+func (p *echoHandler) OnClose(error) {}
 
 // BenchmarkChunk is one chunk from a send to its frame's handler, with the kernel's share.
 func BenchmarkChunk(b *testing.B) {
@@ -32,21 +32,21 @@ func BenchmarkChunk(b *testing.B) {
 		name   string
 		size   int
 		faults simnet.Faults
-	}{{"100B", 100, simnet.Faults{}}, {"1KB", 1000, simnet.Faults{}}, {"100B/stormy", 100, stormy}} {
+	}{{"100B", 100, simnet.Faults{}}, {"1KB", 1000, simnet.Faults{}}, {"100B/stormy", 100, heavyFaults}} {
 		b.Run(c.name, func(b *testing.B) {
-			w := newWorld(1, 2)
+			w := newTestNetwork(1, 2)
 			w.net.SetFaults(c.faults)
 			left := b.N
 			parts := [][]byte{frame(payload(0, c.size))}
-			server := &pong{parts: parts, left: &left}
-			client := &pong{parts: parts, left: &left}
+			server := &echoHandler{parts: parts, left: &left}
+			client := &echoHandler{parts: parts, left: &left}
 			address := w.listen(b, 0, func(conn env.Conn) env.ConnHandler {
 				server.conn = conn
 				return server
 			})
 			w.kernel.AfterStep = nil
 			w.do(1, func() {
-				w.ends[1].Dial(address, bound, client).Then(func(conn env.Conn, _ error) { client.conn = conn })
+				w.endpoints[1].Dial(address, connOptions, client).Then(func(conn env.Conn, _ error) { client.conn = conn })
 			})
 			w.kernel.Run(w.kernel.Now().Add(time.Second))
 			b.ReportAllocs()
@@ -61,7 +61,7 @@ func BenchmarkChunk(b *testing.B) {
 
 // BenchmarkKernelOnly is the kernel's share of BenchmarkChunk.
 func BenchmarkKernelOnly(b *testing.B) {
-	w := newWorld(1, 2)
+	w := newTestNetwork(1, 2)
 	w.kernel.AfterStep = nil
 	left := b.N
 	var ping [2]task.Input
@@ -84,14 +84,14 @@ func BenchmarkKernelOnly(b *testing.B) {
 func BenchmarkSetUp(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
-		w := newWorld(1, 13)
+		w := newTestNetwork(1, 13)
 		w.kernel.AfterStep = nil
 		for i := range 5 {
-			w.ends[i].Listen("any:9092", bound, func(env.Conn) env.ConnHandler { return &pong{} })
+			w.endpoints[i].Listen("any:9092", connOptions, func(env.Conn) env.ConnHandler { return &echoHandler{} })
 		}
 		w.kernel.Run(w.kernel.Now().Add(time.Millisecond))
 		for i := 5; i < 13; i++ {
-			w.ends[i].Dial(w.net.HostOf(w.nodes[i%5])+":9092", bound, &pong{})
+			w.endpoints[i].Dial(w.net.HostOf(w.nodes[i%5])+":9092", connOptions, &echoHandler{})
 		}
 		w.kernel.Run(w.kernel.Now().Add(time.Millisecond))
 	}

@@ -26,13 +26,13 @@ func exponential(draw uint64, mean time.Duration) time.Duration {
 
 // delay draws how long a chunk takes over the link.
 func (n *Network) delay(l *link, draw uint64) time.Duration {
-	d := l.min + exponential(draw, l.mean)
+	d := l.minDelay + exponential(draw, l.meanDelay)
 	if in := n.faults.TailIn; in > 0 && bits.RotateLeft64(draw*0x9e3779b97f4a7c15, 32)%in == 0 {
-		n.count("N1")
+		n.countFault("N1")
 		return d * tailFactor
 	}
 	return d
 }
 
-// percent says yes so many times in a hundred.
-func percent(draw, percent uint64) bool { return draw%100 < percent }
+// percentChance says yes so many times in a hundred.
+func percentChance(draw, percent uint64) bool { return draw%100 < percent }

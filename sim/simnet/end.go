@@ -11,12 +11,12 @@ import (
 	"barnabas/sim/kernel"
 )
 
-// end is one process's end of a connection: what it sends, what it has received, and how it ends.
-type end struct {
+// connEnd is one process's end of a connection: what it sends, what it has received, and how it ends.
+type connEnd struct {
 	endpoint      *endpoint
-	place         *place
-	at            int // in place.ends
-	peer          *end
+	host          *host
+	index         int // in place.ends
+	peer          *connEnd
 	number        uint64 // the connection's, twice, plus one for the end that was dialled
 	options       env.ConnOptions
 	handler       env.ConnHandler
@@ -24,41 +24,41 @@ type end struct {
 	openAt        task.Instant // when the process hears of the connection
 
 	// Sending.
-	out         []outgoing
-	skip        int // bytes of out[0] that have left
-	outBytes    int // that have not left
-	dirty       bool
-	sents       []func() // of what has left
-	sent        int64    // bytes that have left
-	inFlight    int      // of them, not yet read by the peer
-	chunks      uint64   // that have left
-	tail        *chunk   // the last one, while it is on its way
-	lastArrival task.Instant
-	stalled     []*chunk // held back by a block
-	waitsToPump bool
-	slow        uint64 // nanoseconds a byte takes a slow reader; zero: not slow
+	sendQueue        []queuedSend
+	headOffset       int // bytes of out[0] that have left
+	queuedBytes      int // that have not left
+	dirty            bool
+	sentCallbacks    []func() // of what has left
+	bytesSent        int64    // bytes that have left
+	inFlight         int      // of them, not yet read by the peer
+	chunksSent       uint64   // that have left
+	tail             *chunk   // the last one, while it is on its way
+	lastArrival      task.Instant
+	stalled          []*chunk // held back by a block
+	pumpDeferred     bool
+	slowNanosPerByte uint64 // nanoseconds a byte takes a slow reader; zero: not slow
 
 	// Receiving.
-	splitter    env.Splitter
-	free        func(*env.Frame)
-	held        int
-	received    int64 // bytes
-	receivedMax int64 // bytes after which the stream is lost
-	backlog     []*chunk
-	resuming    bool
+	splitter      env.Splitter
+	onRelease     func(*env.Frame)
+	heldFrames    int
+	bytesReceived int64 // bytes
+	receiveLimit  int64 // bytes after which the stream is lost
+	backlog       []*chunk
+	resuming      bool
 
 	// Ending.
-	closing bool // Close was called
-	ended   bool // the peer has been, or will be, told that nothing more comes
-	dying   bool // nothing is sent any more
-	over    bool // OnClose was called
-	learned bool // a send found the peer gone
-	hurried bool // closing, and the time it has for what is queued runs
-	cause   error
+	closing          bool // Close was called
+	finSent          bool // the peer has been, or will be, told that nothing more comes
+	sendClosed       bool // nothing is sent any more
+	closed           bool // OnClose was called
+	peerDeathNoticed bool // a send found the peer gone
+	lingering        bool // closing, and the time it has for what is queued runs
+	cause            error
 }
 
-// outgoing is one Send on its way.
-type outgoing struct {
+// queuedSend is one Send on its way.
+type queuedSend struct {
 	parts [][]byte
 	bytes int
 	sent  func()
@@ -67,73 +67,73 @@ type outgoing struct {
 // ErrReset is the end of a connection that a fault broke, or the death of the other process. Who closes one in order is told apart by it.
 var ErrReset = fmt.Errorf("%w: connection reset", env.ErrClosed)
 
-var errResetInside = fmt.Errorf("%w inside a frame", ErrReset)
+var errResetMidFrame = fmt.Errorf("%w inside a frame", ErrReset)
 
-func newEnd(p *endpoint, number uint64, options env.ConnOptions) *end {
-	n := p.place.network
-	e := &end{
-		endpoint: p, place: p.place, at: len(p.place.ends), number: number, options: options,
-		receivedMax: math.MaxInt64,
+func newConnEnd(p *endpoint, number uint64, options env.ConnOptions) *connEnd {
+	n := p.host.network
+	e := &connEnd{
+		endpoint: p, host: p.host, index: len(p.host.conns), number: number, options: options,
+		receiveLimit: math.MaxInt64,
 	}
-	e.splitter = env.NewSplitter(options.FrameBytesMax, &n.memory)
-	e.free = e.released
-	p.place.ends = append(p.place.ends, e)
+	e.splitter = env.NewSplitter(options.FrameBytesMax, &n.frames)
+	e.onRelease = e.releaseFrame
+	p.host.conns = append(p.host.conns, e)
 	if n.faults.SlowPercent > 0 {
 		draw := n.kernel.Random.Uint64(streamConn, number)
-		if percent(draw, n.faults.SlowPercent) {
-			e.slow = 1000 + draw>>32%15_000 // 66 KB/s to 1 MB/s
+		if percentChance(draw, n.faults.SlowPercent) {
+			e.slowNanosPerByte = 1000 + draw>>32%15_000 // 66 KB/s to 1 MB/s
 		}
 	}
 	return e
 }
 
 // ID tells the connection apart, also from its other end.
-func (e *end) ID() uint64 { return e.number }
+func (e *connEnd) ID() uint64 { return e.number }
 
 // LocalAddress is our end.
-func (e *end) LocalAddress() string { return e.local }
+func (e *connEnd) LocalAddress() string { return e.local }
 
 // RemoteAddress is the peer's end.
-func (e *end) RemoteAddress() string { return e.remote }
+func (e *connEnd) RemoteAddress() string { return e.remote }
 
 // Peer is what Certify said of the node that dialled, or what the client itself shows on this connection (see Shows).
-func (e *end) Peer() string {
+func (e *connEnd) Peer() string {
 	if e.number&1 == 0 {
 		return "" // this end dialled
 	}
-	if subject, shows := strings.CutPrefix(e.peer.options.Listener, shown); shows {
+	if subject, shows := strings.CutPrefix(e.peer.options.Listener, subjectPrefix); shows {
 		return subject
 	}
-	return e.peer.place.subject
+	return e.peer.host.subject
 }
 
 // Allow has other options hold from the next frame on.
-func (e *end) Allow(options env.ConnOptions) {
+func (e *connEnd) Allow(options env.ConnOptions) {
 	e.options = options
 	e.splitter.Allow(options.FrameBytesMax)
 }
 
-const shown = "as "
+const subjectPrefix = "as "
 
 // Shows returns the listener to name in the options of a dial whose connection is to have another subject than the node.
-func Shows(subject string) string { return shown + subject }
+func Shows(subject string) string { return subjectPrefix + subject }
 
 // BytesSent returns how much has left.
-func (e *end) BytesSent() int64 { return e.sent }
+func (e *connEnd) BytesSent() int64 { return e.bytesSent }
 
 // Send queues bytes that leave after the step.
-func (e *end) Send(parts [][]byte, sent func()) {
+func (e *connEnd) Send(parts [][]byte, sent func()) {
 	if e.endpoint.dead {
 		return
 	}
-	if e.closing || e.dying || e.over {
+	if e.closing || e.sendClosed || e.closed {
 		switch {
 		case sent == nil:
-		case len(e.out) > 0:
-			e.out = append(e.out, outgoing{sent: sent}) // after those before it
+		case len(e.sendQueue) > 0:
+			e.sendQueue = append(e.sendQueue, queuedSend{sent: sent}) // after those before it
 		default:
-			e.sents = append(e.sents, sent)
-			e.deliverSents(1)
+			e.sentCallbacks = append(e.sentCallbacks, sent)
+			e.scheduleSentCallbacks(1)
 		}
 		return
 	}
@@ -141,81 +141,81 @@ func (e *end) Send(parts [][]byte, sent func()) {
 	for _, p := range parts {
 		size += len(p)
 	}
-	e.out = append(e.out, outgoing{parts, size, sent})
-	e.outBytes += size
-	e.soil()
+	e.sendQueue = append(e.sendQueue, queuedSend{parts, size, sent})
+	e.queuedBytes += size
+	e.markDirty()
 }
 
 // Close ends the connection after what was queued before has left.
-func (e *end) Close() {
-	if !e.closing && !e.over && !e.endpoint.dead {
+func (e *connEnd) Close() {
+	if !e.closing && !e.closed && !e.endpoint.dead {
 		e.closing = true
-		e.soil()
+		e.markDirty()
 	}
 }
 
-func (e *end) soil() {
+func (e *connEnd) markDirty() {
 	if !e.dirty {
 		e.dirty = true
-		e.place.dirty = append(e.place.dirty, e)
+		e.host.dirty = append(e.host.dirty, e)
 	}
 }
 
-// tell has the process hear of the end at when.
-func (e *end) tell(when task.Instant, cause error) {
+// scheduleClose has the process hear of the end at when.
+func (e *connEnd) scheduleClose(when task.Instant, cause error) {
 	if e.cause == nil {
 		e.cause = cause
 	}
-	e.place.node.Deliver(max(when, e.openAt+1), kernel.KindConnection, false, e.number, (*ending)(e))
+	e.host.node.Deliver(max(when, e.openAt+1), kernel.KindConnection, false, e.number, (*closeEvent)(e))
 }
 
-// ending is an end as the input that ends it.
-type ending end
+// closeEvent is an end as the input that ends it.
+type closeEvent connEnd
 
 // What describes the end.
-func (in *ending) What() string {
+func (in *closeEvent) What() string {
 	return fmt.Sprintf("%s to %s ends: %v", in.local, in.remote, in.cause)
 }
 
-func (in *ending) Happen() { (*end)(in).end() }
+func (in *closeEvent) Happen() { (*connEnd)(in).handleClose() }
 
-// end is the connection's end as its process sees it. What the step has sent before leaves first.
-func (e *end) end() {
-	if e.over {
+// handleClose is the connection's end as its process sees it. What the step has sent before leaves first.
+func (e *connEnd) handleClose() {
+	if e.closed {
 		return
 	}
 	if !e.closing {
-		e.dying = true
+		e.sendClosed = true
 	}
 	if e.dirty {
-		e.place.node.Deliver(e.place.network.now(), kernel.KindConnection, false, e.number, (*ending)(e))
+		e.host.node.Deliver(e.host.network.now(), kernel.KindConnection, false, e.number, (*closeEvent)(e))
 		return
 	}
 	e.finish()
 }
 
 // finish gives everything back and calls OnClose, if there is anybody to call.
-func (e *end) finish() {
-	e.over, e.dying = true, true
-	n := e.place.network
-	e.hangUp()
+func (e *connEnd) finish() {
+	e.closed, e.sendClosed = true, true
+	n := e.host.network
+	e.sendFIN()
 	for _, c := range e.backlog {
 		if c != nil { // nil: it is being read
-			n.chunks.give(c)
+			n.chunks.put(c)
 		}
 	}
 	e.backlog = nil
 	if e.cause == ErrReset && e.splitter.Partial() {
-		e.cause = errResetInside
+		e.cause = errResetMidFrame
 	}
 	e.splitter.Drop()
-	sents := e.sents
-	for _, o := range e.out {
+	sents := e.sentCallbacks
+	for _, o := range e.sendQueue {
 		if o.sent != nil {
 			sents = append(sents, o.sent)
 		}
 	}
-	e.sents, e.out, e.outBytes = nil, nil, 0
+	e.sentCallbacks, e.sendQueue, e.queuedBytes = nil, nil, 0
 	e.unlink()
 	for _, sent := range sents {
 		sent()
@@ -230,64 +230,64 @@ func (e *end) finish() {
 	}
 }
 
-func (e *end) unlink() {
-	ends := e.place.ends
+func (e *connEnd) unlink() {
+	ends := e.host.conns
 	last := ends[len(ends)-1]
-	ends[e.at], last.at = last, e.at
+	ends[e.index], last.index = last, e.index
 	ends[len(ends)-1] = nil
-	e.place.ends = ends[:len(ends)-1]
+	e.host.conns = ends[:len(ends)-1]
 }
 
-// hangUp tells the peer, in the stream's order, that nothing more comes.
-func (e *end) hangUp() {
-	if e.ended {
+// sendFIN tells the peer, in the stream's order, that nothing more comes.
+func (e *connEnd) sendFIN() {
+	if e.finSent {
 		return
 	}
-	e.ended = true
-	if e.peer.over || e.peer.ended && e.peer.closing {
+	e.finSent = true
+	if e.peer.closed || e.peer.finSent && e.peer.closing {
 		return
 	}
-	c := e.place.network.chunks.take(0)
-	c.start, c.last = e.sent, true
-	e.launch(c)
+	c := e.host.network.chunks.get(0)
+	c.streamOffset, c.fin = e.bytesSent, true
+	e.transmit(c)
 }
 
 // reset breaks the connection for both ends. Some of what is on its way still arrives.
-func (e *end) reset() {
-	n := e.place.network
-	for i, side := range []*end{e, e.peer} {
-		side.ended = true
-		if side.endpoint.dead || side.over {
+func (e *connEnd) reset() {
+	n := e.host.network
+	for i, side := range []*connEnd{e, e.peer} {
+		side.finSent = true
+		if side.endpoint.dead || side.closed {
 			continue
 		}
-		side.cutOff()
-		draw := n.kernel.Random.Uint64(streamEnd, side.number, uint64(i), e.chunks)
-		side.tell(n.now().Add(n.delay(n.link(side.peer.place, side.place), draw)), ErrReset)
+		side.loseInFlight()
+		draw := n.kernel.Random.Uint64(streamClose, side.number, uint64(i), e.chunksSent)
+		side.scheduleClose(n.now().Add(n.delay(n.link(side.peer.host, side.host), draw)), ErrReset)
 	}
 }
 
-// cutOff loses a drawn part of what is on its way to the end. What was lost before stays lost.
-func (e *end) cutOff() {
-	flying := uint64(e.peer.sent - e.received)
-	e.receivedMax = min(e.receivedMax, e.received+int64(e.place.network.kernel.Random.Below(flying+1, streamEnd, e.number, flying, 7)))
+// loseInFlight loses a drawn part of what is on its way to the end. What was lost before stays lost.
+func (e *connEnd) loseInFlight() {
+	flying := uint64(e.peer.bytesSent - e.bytesReceived)
+	e.receiveLimit = min(e.receiveLimit, e.bytesReceived+int64(e.host.network.kernel.Random.Below(flying+1, streamClose, e.number, flying, 7)))
 }
 
-// bereave is called when the peer's process has died: the end will be told, or it is left half-open.
-func (e *end) bereave() {
-	n := e.place.network
-	if e.endpoint.dead || e.over {
+// onPeerDied is called when the peer's process has died: the end will be told, or it is left half-open.
+func (e *connEnd) onPeerDied() {
+	n := e.host.network
+	if e.endpoint.dead || e.closed {
 		return
 	}
-	e.cutOff()
-	draw := n.kernel.Random.Uint64(streamEnd, e.number, 1000)
-	l := n.link(e.peer.place, e.place)
-	half := percent(draw, n.faults.HalfOpenPercent)
+	e.loseInFlight()
+	draw := n.kernel.Random.Uint64(streamClose, e.number, 1000)
+	l := n.link(e.peer.host, e.host)
+	half := percentChance(draw, n.faults.HalfOpenPercent)
 	if !half && l.blocked == 0 {
-		e.tell(n.now().Add(n.delay(l, draw)), ErrReset)
+		e.scheduleClose(n.now().Add(n.delay(l, draw)), ErrReset)
 		return
 	}
 	if half {
-		n.count("N8")
+		n.countFault("N8")
 	}
 	longest := n.faults.HalfOpenMax
 	if longest == 0 {
@@ -295,31 +295,31 @@ func (e *end) bereave() {
 	}
 	wait := halfOpenMin
 	if longest > halfOpenMin {
-		wait += nanoseconds(draw>>8, longest-halfOpenMin)
+		wait += randomDuration(draw>>8, longest-halfOpenMin)
 	}
-	e.tell(n.now().Add(wait), ErrReset)
+	e.scheduleClose(n.now().Add(wait), ErrReset)
 }
 
-// learn has an end whose peer is dead hear of it, because it sent something or because the silence was noticed.
-func (e *end) learn() {
-	if e.learned || e.over || e.endpoint.dead {
+// noticePeerDeath has an end whose peer is dead hear of it, because it sent something or because the silence was noticed.
+func (e *connEnd) noticePeerDeath() {
+	if e.peerDeathNoticed || e.closed || e.endpoint.dead {
 		return
 	}
-	e.learned = true
-	n := e.place.network
-	there, back := n.link(e.place, e.peer.place), n.link(e.peer.place, e.place)
+	e.peerDeathNoticed = true
+	n := e.host.network
+	there, back := n.link(e.host, e.peer.host), n.link(e.peer.host, e.host)
 	if there.blocked+back.blocked > 0 {
-		e.learned = false // nobody answers; a later send may find out
+		e.peerDeathNoticed = false // nobody answers; a later send may find out
 		return
 	}
-	draw := n.kernel.Random.Uint64(streamEnd, e.number, 1001)
-	e.tell(n.now().Add(n.delay(there, draw)+n.delay(back, draw>>1)), ErrReset)
+	draw := n.kernel.Random.Uint64(streamClose, e.number, 1001)
+	e.scheduleClose(n.now().Add(n.delay(there, draw)+n.delay(back, draw>>1)), ErrReset)
 }
 
 // fail ends the connection because the peer sent what can't be a frame.
-func (e *end) fail(err error) {
+func (e *connEnd) fail(err error) {
 	if e.cause == nil || errors.Is(err, env.ErrFrameLength) {
 		e.cause = err
 	}
-	e.end()
+	e.handleClose()
 }

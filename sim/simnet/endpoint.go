@@ -13,10 +13,10 @@ import (
 
 // endpoint is the network as one process sees it.
 type endpoint struct {
-	place *place
-	loop  *task.Loop
-	dead  bool
-	held  int // frames that the process has not released
+	host       *host
+	loop       *task.Loop
+	dead       bool
+	heldFrames int // frames that the process has not released
 }
 
 // listener is one port of a process that takes connections.
@@ -30,7 +30,7 @@ type listener struct {
 
 // complete has f called in the process soon, as the completion of what it asked for.
 func (p *endpoint) complete(when task.Instant, payload uint64, f func()) {
-	p.place.node.Deliver(when, kernel.KindConnection, true, payload, kernel.Call(f))
+	p.host.node.Deliver(when, kernel.KindConnection, true, payload, kernel.Call(f))
 }
 
 // Listen takes connections at the port of address, whatever its host.
@@ -44,7 +44,7 @@ func (p *endpoint) Listen(
 	}
 	l := &listener{endpoint: p, options: options, accept: accept}
 	err := l.register(address)
-	p.complete(p.place.network.now().Add(localDelay), uint64(l.port), func() {
+	p.complete(p.host.network.now().Add(localDelay), uint64(l.port), func() {
 		if err != nil {
 			pending.Complete(nil, err)
 			return
@@ -64,11 +64,11 @@ func (l *listener) register(address string) error {
 	if err != nil {
 		return err
 	}
-	p := l.endpoint.place
+	p := l.endpoint.host
 	if port == 0 {
 		port = p.freePort()
 	}
-	if p.listenerAt(port) != nil {
+	if p.listenerOn(port) != nil {
 		return fmt.Errorf("%w: %s", env.ErrAddressInUse, address)
 	}
 	l.port = port
@@ -77,14 +77,14 @@ func (l *listener) register(address string) error {
 }
 
 // Address returns the address by which every node can dial the listener.
-func (l *listener) Address() string { return l.endpoint.place.address(l.port) }
+func (l *listener) Address() string { return l.endpoint.host.address(l.port) }
 
 // Close takes no more connections.
 func (l *listener) Close() {
 	if l.endpoint.dead {
 		return
 	}
-	p := l.endpoint.place
+	p := l.endpoint.host
 	for i, other := range p.listeners {
 		if other == l {
 			p.listeners = append(p.listeners[:i], p.listeners[i+1:]...)
@@ -94,7 +94,7 @@ func (l *listener) Close() {
 	l.open = false
 }
 
-func (p *place) listenerAt(port int) *listener {
+func (p *host) listenerOn(port int) *listener {
 	for _, l := range p.listeners {
 		if l.port == port {
 			return l
@@ -103,15 +103,15 @@ func (p *place) listenerAt(port int) *listener {
 	return nil
 }
 
-func (p *place) freePort() int {
+func (p *host) freePort() int {
 	p.lastPort++
-	for p.listenerAt(p.lastPort) != nil {
+	for p.listenerOn(p.lastPort) != nil {
 		p.lastPort++
 	}
 	return p.lastPort
 }
 
-func (p *place) address(port int) string { return p.name + ":" + strconv.Itoa(port) }
+func (p *host) address(port int) string { return p.name + ":" + strconv.Itoa(port) }
 
 func splitAddress(address string) (host string, port int, err error) {
 	at := strings.LastIndexByte(address, ':')
@@ -125,8 +125,8 @@ func splitAddress(address string) (host string, port int, err error) {
 	return strings.Trim(address[:at], "[]"), port, nil
 }
 
-// dial is one attempt to connect.
-type dial struct {
+// dialAttempt is one attempt to connect.
+type dialAttempt struct {
 	endpoint *endpoint
 	number   uint64
 	address  string
@@ -140,31 +140,31 @@ type dial struct {
 // Dial connects to a port of the node that has the host name.
 func (p *endpoint) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
 	checkOptions(options)
-	d := &dial{
+	d := &dialAttempt{
 		endpoint: p, address: address, options: options, handler: handler,
 		pending: task.NewPending[env.Conn](p.loop),
 	}
 	if p.dead {
 		return d.pending
 	}
-	n := p.place.network
-	p.place.dials++
-	d.number = p.place.node.Key<<20 | p.place.dials
+	n := p.host.network
+	p.host.dials++
+	d.number = p.host.node.Key<<20 | p.host.dials
 	var err error
 	if d.host, d.port, err = splitAddress(address); err != nil {
 		d.fail(n.now().Add(localDelay), err)
 		return d.pending
 	}
-	to := p.place.resolve(d.host)
+	to := p.host.resolve(d.host)
 	if to == nil {
-		d.fail(n.now().Add(calmDelayMin), fmt.Errorf("dial %s: no such host", address))
+		d.fail(n.now().Add(defaultMinDelay), fmt.Errorf("dial %s: no such host", address))
 		return d.pending
 	}
-	d.ask(to)
+	d.sendSYN(to)
 	return d.pending
 }
 
-func (p *place) resolve(host string) *place {
+func (p *host) resolve(host string) *host {
 	switch host {
 	case "localhost", "127.0.0.1", "::1":
 		return p
@@ -172,13 +172,13 @@ func (p *place) resolve(host string) *place {
 	return p.network.names[host]
 }
 
-func (d *dial) fail(when task.Instant, err error) {
+func (d *dialAttempt) fail(when task.Instant, err error) {
 	d.endpoint.complete(when, d.number, func() { d.pending.Complete(nil, err) })
 }
 
-// ask sends the request to connect.
-func (d *dial) ask(to *place) {
-	from := d.endpoint.place
+// sendSYN sends the request to connect.
+func (d *dialAttempt) sendSYN(to *host) {
+	from := d.endpoint.host
 	n := from.network
 	began := n.now()
 	l := n.link(from, to)
@@ -188,12 +188,12 @@ func (d *dial) ask(to *place) {
 			return
 		}
 		if n.link(from, to).blocked > 0 || n.link(to, from).blocked > 0 {
-			n.heldBack(from, to)
+			n.reportBlocked(from, to)
 			d.fail(began.Add(n.DialTimeout), fmt.Errorf("%w: %s", env.ErrNoAnswer, d.address))
 			return
 		}
 		back := n.now().Add(n.delay(n.link(to, from), n.kernel.Random.Uint64(streamDial, d.number, 1)))
-		listener := to.listenerAt(d.port)
+		listener := to.listenerOn(d.port)
 		if listener == nil || !listener.open {
 			d.fail(back, fmt.Errorf("%w: %s", env.ErrRefused, d.address))
 			return
@@ -203,13 +203,13 @@ func (d *dial) ask(to *place) {
 }
 
 // connect makes the two ends. The taking side knows at once, the dialling one when the answer is there.
-func (d *dial) connect(l *listener, back task.Instant) {
-	to := l.endpoint.place
+func (d *dialAttempt) connect(l *listener, back task.Instant) {
+	to := l.endpoint.host
 	n := to.network
-	dialled := newEnd(d.endpoint, d.number<<1, d.options)
-	taken := newEnd(l.endpoint, d.number<<1|1, l.options)
+	dialled := newConnEnd(d.endpoint, d.number<<1, d.options)
+	taken := newConnEnd(l.endpoint, d.number<<1|1, l.options)
 	dialled.peer, taken.peer = taken, dialled
-	dialled.local, dialled.remote = d.endpoint.place.address(d.endpoint.place.freePort()), to.address(d.port)
+	dialled.local, dialled.remote = d.endpoint.host.address(d.endpoint.host.freePort()), to.address(d.port)
 	taken.local, taken.remote = dialled.remote, dialled.local
 	dialled.openAt, taken.openAt = back, n.now()
 	dialled.lastArrival, taken.lastArrival = n.now(), back
@@ -220,7 +220,7 @@ func (d *dial) connect(l *listener, back task.Instant) {
 	})
 }
 
-func (e *end) accept(l *listener) {
+func (e *connEnd) accept(l *listener) {
 	if l.open {
 		e.handler = l.accept(e)
 	}

@@ -8,10 +8,10 @@ import (
 	"barnabas/sim/kernel"
 )
 
-type nobody struct{}
+type discardHandler struct{}
 
-func (nobody) OnFrame(f *env.Frame) { f.Release() }
-func (nobody) OnClose(error)        {}
+func (discardHandler) OnFrame(f *env.Frame) { f.Release() }
+func (discardHandler) OnClose(error)        {}
 
 // Connections that ended leave nothing behind that grows.
 func TestEndedConnectionsAreForgotten(t *testing.T) {
@@ -22,11 +22,11 @@ func TestEndedConnectionsAreForgotten(t *testing.T) {
 	node.Start()
 	network := n.Endpoint(node)
 	options := env.ConnOptions{FrameBytesMax: 100, FramesHeldMax: 1}
-	network.Listen("any:9", options, func(env.Conn) env.ConnHandler { return nobody{} })
+	network.Listen("any:9", options, func(env.Conn) env.ConnHandler { return discardHandler{} })
 	k.Run(k.Now().Add(time.Second))
 	ended := 0
 	for range 20 {
-		network.Dial("n0:9", options, nobody{}).Then(func(c env.Conn, err error) {
+		network.Dial("n0:9", options, discardHandler{}).Then(func(c env.Conn, err error) {
 			if err != nil {
 				t.Error(err)
 				return
@@ -36,7 +36,7 @@ func TestEndedConnectionsAreForgotten(t *testing.T) {
 		})
 		k.Run(k.Now().Add(time.Second))
 	}
-	if left := len(n.places[0].ends); ended != 20 || left != 0 {
+	if left := len(n.hosts[0].conns); ended != 20 || left != 0 {
 		t.Errorf("%d connections ended, %d ends are kept", ended, left)
 	}
 }

@@ -7,16 +7,16 @@ import (
 	"barnabas/core/env"
 )
 
-// memory pools frames by size, in powers of two.
-type memory struct {
-	free [classes][]*env.Frame
-	held int // bytes in free
+// framePool pools frames by size, in powers of two.
+type framePool struct {
+	free        [sizeClasses][]*env.Frame
+	pooledBytes int // bytes in free
 }
 
 const (
-	leastClass = 6 // 64 bytes
-	classes    = 32
-	heldMax    = 32 << 20
+	minSizeClass   = 6 // 64 bytes
+	sizeClasses    = 32
+	maxPooledBytes = 32 << 20
 	// Poison is what the memory of a released frame is filled with.
 	Poison = 0xDB
 )
@@ -24,11 +24,11 @@ const (
 // poison is never written to.
 var poison = bytes.Repeat([]byte{Poison}, 4096)
 
-func classOf(size int) int { return max(leastClass, bits.Len(uint(max(size, 1)-1))) }
+func sizeClass(size int) int { return max(minSizeClass, bits.Len(uint(max(size, 1)-1))) }
 
 // Take returns a frame of size bytes with any content.
-func (m *memory) Take(size int) *env.Frame {
-	class := classOf(size)
+func (m *framePool) Take(size int) *env.Frame {
+	class := sizeClass(size)
 	list := m.free[class]
 	last := len(list) - 1
 	if last < 0 {
@@ -36,13 +36,13 @@ func (m *memory) Take(size int) *env.Frame {
 	}
 	f := list[last]
 	m.free[class] = list[:last]
-	m.held -= 1 << class
+	m.pooledBytes -= 1 << class
 	f.Bytes = f.Bytes[:size]
 	return f
 }
 
 // Give takes a frame back and spoils it.
-func (m *memory) Give(f *env.Frame) {
+func (m *framePool) Give(f *env.Frame) {
 	for p := f.Bytes; len(p) > 0; {
 		p = p[copy(p, poison):]
 	}
@@ -50,9 +50,9 @@ func (m *memory) Give(f *env.Frame) {
 		facts.Spoil()
 	}
 	f.Free = nil
-	class := classOf(cap(f.Bytes))
-	if m.held+1<<class <= heldMax {
-		m.held += 1 << class
+	class := sizeClass(cap(f.Bytes))
+	if m.pooledBytes+1<<class <= maxPooledBytes {
+		m.pooledBytes += 1 << class
 		m.free[class] = append(m.free[class], f)
 	}
 }
@@ -73,8 +73,8 @@ func chunkClass(size int) (class, capacity int) {
 	}
 }
 
-// take returns an empty chunk with room for size bytes.
-func (p *chunkPool) take(size int) *chunk {
+// get returns an empty chunk with room for size bytes.
+func (p *chunkPool) get(size int) *chunk {
 	class, capacity := chunkClass(size)
 	list := p[class]
 	last := len(list) - 1
@@ -86,7 +86,7 @@ func (p *chunkPool) take(size int) *chunk {
 	return c
 }
 
-func (p *chunkPool) give(c *chunk) {
+func (p *chunkPool) put(c *chunk) {
 	class, _ := chunkClass(cap(c.bytes))
 	*c = chunk{bytes: c.bytes[:0]}
 	p[class] = append(p[class], c)

@@ -30,9 +30,9 @@ const (
 	streamDelay env.Stream = kernel.StreamNetwork + iota
 	streamLink
 	streamLoss
-	streamPieces
+	streamSplit
 	streamSent
-	streamEnd
+	streamClose
 	streamConn
 	streamDial
 )
@@ -61,18 +61,18 @@ type Faults struct {
 }
 
 const (
-	calmDelayMin  = 30 * time.Microsecond
-	calmDelayMean = 40 * time.Microsecond
-	localDelay    = 8 * time.Microsecond // within a node
-	tailFactor    = 50
-	halfOpenMax   = time.Minute
-	halfOpenMin   = time.Second
-	stallMin      = 200 * time.Millisecond // a retransmission
-	stallSpread   = 3 * time.Second
-	lingerTimeout = 3 * time.Second // as in package net
-	dialTimeout   = 10 * time.Second
-	windowBytes   = 256 << 10
-	firstPort     = 32768 // for dialling ends and port 0
+	defaultMinDelay  = 30 * time.Microsecond
+	defaultMeanDelay = 40 * time.Microsecond
+	localDelay       = 8 * time.Microsecond // within a node
+	tailFactor       = 50
+	halfOpenMax      = time.Minute
+	halfOpenMin      = time.Second
+	stallMin         = 200 * time.Millisecond // a retransmission
+	stallSpread      = 3 * time.Second
+	lingerTimeout    = 3 * time.Second // as in package net
+	dialTimeout      = 10 * time.Second
+	windowBytes      = 256 << 10
+	firstPort        = 32768 // for dialling ends and port 0
 )
 
 // Network is the network of one world. Make one with New.
@@ -86,24 +86,24 @@ type Network struct {
 	// DialTimeout is how long a dial waits for an answer.
 	DialTimeout time.Duration
 
-	kernel *kernel.Kernel
-	faults Faults
-	places []*place // by node
-	names  map[string]*place
-	memory memory
-	chunks chunkPool
-	dones  []*sentDone
+	kernel         *kernel.Kernel
+	faults         Faults
+	hosts          []*host // by node
+	names          map[string]*host
+	frames         framePool
+	chunks         chunkPool
+	freeSentEvents []*sentEvent
 }
 
-// place is what the network knows of a node: its present process's endpoint and connections.
-type place struct {
+// host is what the network knows of a node: its present process's endpoint and connections.
+type host struct {
 	network   *Network
 	node      *kernel.Node
 	name      string
 	subject   string // see Certify
 	endpoint  *endpoint
-	dirty     []*end // have something to send, or to close
-	ends      []*end // of the present process
+	dirty     []*connEnd // have something to send, or to close
+	conns     []*connEnd // of the present process
 	listeners []*listener
 	lastPort  int
 	dials     uint64
@@ -112,15 +112,15 @@ type place struct {
 
 // link is one way between two places.
 type link struct {
-	known     bool
-	min, mean time.Duration
-	blocked   int
-	waiting   []*end // hold chunks back because of a block
+	initialized         bool
+	minDelay, meanDelay time.Duration
+	blocked             int
+	waiting             []*connEnd // hold chunks back because of a block
 }
 
 // New returns the network of a world. Nodes come into it with Endpoint.
 func New(k *kernel.Kernel) *Network {
-	return &Network{kernel: k, DialTimeout: dialTimeout, names: make(map[string]*place)}
+	return &Network{kernel: k, DialTimeout: dialTimeout, names: make(map[string]*host)}
 }
 
 // Faults returns the intensities in force.
@@ -129,16 +129,16 @@ func (n *Network) Faults() Faults { return n.faults }
 // SetFaults changes how the network behaves from now on. Without half-open connections the present ones are noticed.
 func (n *Network) SetFaults(f Faults) {
 	n.faults = f
-	for _, p := range n.places {
+	for _, p := range n.hosts {
 		for i := range p.links {
-			p.links[i].known = false
+			p.links[i].initialized = false
 		}
 		if f.HalfOpenPercent > 0 {
 			continue
 		}
-		for _, e := range p.ends {
+		for _, e := range p.conns {
 			if e.peer.endpoint.dead {
-				e.learn()
+				e.noticePeerDeath()
 			}
 		}
 	}
@@ -146,30 +146,30 @@ func (n *Network) SetFaults(f Faults) {
 
 // Endpoint returns the network as the node's present process sees it. When that process has died it does nothing more.
 func (n *Network) Endpoint(node *kernel.Node) env.Network {
-	p := n.place(node)
-	p.endpoint = &endpoint{place: p, loop: node.Loop()}
+	p := n.hostFor(node)
+	p.endpoint = &endpoint{host: p, loop: node.Loop()}
 	return p.endpoint
 }
 
 // Held returns how many connections the node's process has, and how many frames it has not released of connections that have ended.
 func (n *Network) Held(node *kernel.Node) (connections, frames int) {
-	p := n.place(node)
-	frames = p.endpoint.held
-	for _, e := range p.ends {
-		frames -= e.held
+	p := n.hostFor(node)
+	frames = p.endpoint.heldFrames
+	for _, e := range p.conns {
+		frames -= e.heldFrames
 	}
-	return len(p.ends), frames
+	return len(p.conns), frames
 }
 
 // Name gives the node a host name to be dialled by, besides n0, n1 and so on.
-func (n *Network) Name(node *kernel.Node, host string) { n.names[host] = n.place(node) }
+func (n *Network) Name(node *kernel.Node, host string) { n.names[host] = n.hostFor(node) }
 
 // Certify gives the node a certificate, as it were: who takes a connection of the node is told this subject.
-func (n *Network) Certify(node *kernel.Node, subject string) { n.place(node).subject = subject }
+func (n *Network) Certify(node *kernel.Node, subject string) { n.hostFor(node).subject = subject }
 
 // Succeed gives the names of one node to another. The first one keeps its connections, and nobody finds it any more.
 func (n *Network) Succeed(former, next *kernel.Node) {
-	p, q := n.place(former), n.place(next)
+	p, q := n.hostFor(former), n.hostFor(next)
 	for host, at := range n.names {
 		if at == p {
 			n.names[host] = q
@@ -179,23 +179,23 @@ func (n *Network) Succeed(former, next *kernel.Node) {
 }
 
 // HostOf returns the name the node is known by.
-func (n *Network) HostOf(node *kernel.Node) string { return n.place(node).name }
+func (n *Network) HostOf(node *kernel.Node) string { return n.hostFor(node).name }
 
-func (n *Network) place(node *kernel.Node) *place {
-	for len(n.places) <= node.ID {
-		id := len(n.places)
-		p := &place{network: n, name: "n" + strconv.Itoa(id), lastPort: firstPort}
+func (n *Network) hostFor(node *kernel.Node) *host {
+	for len(n.hosts) <= node.ID {
+		id := len(n.hosts)
+		p := &host{network: n, name: "n" + strconv.Itoa(id), lastPort: firstPort}
 		n.names[p.name] = p
-		n.places = append(n.places, p)
+		n.hosts = append(n.hosts, p)
 	}
-	p := n.places[node.ID]
+	p := n.hosts[node.ID]
 	p.node = node
 	return p
 }
 
 // Flush sends what the node's step queued. It belongs into the node's EndOfStep.
 func (n *Network) Flush(node *kernel.Node) {
-	p := n.place(node)
+	p := n.hostFor(node)
 	for i, e := range p.dirty {
 		p.dirty[i] = nil
 		e.dirty = false
@@ -207,25 +207,25 @@ func (n *Network) Flush(node *kernel.Node) {
 // ProcessDied ends the node's present process: what it still does has no effect, its listeners are gone, and its peers
 // learn of it sooner or later. Some of what it had sent is lost. Call before Node.Kill.
 func (n *Network) ProcessDied(node *kernel.Node) {
-	p := n.place(node)
+	p := n.hostFor(node)
 	if p.endpoint == nil || p.endpoint.dead {
 		return
 	}
 	p.endpoint.dead = true
-	for _, e := range p.ends {
-		e.peer.bereave()
+	for _, e := range p.conns {
+		e.peer.onPeerDied()
 	}
-	clear(p.ends)
+	clear(p.conns)
 	clear(p.dirty)
-	p.ends, p.dirty, p.listeners = p.ends[:0], p.dirty[:0], nil
+	p.conns, p.dirty, p.listeners = p.conns[:0], p.dirty[:0], nil
 }
 
 // Block has nothing sent from one node to the other arrive: bytes wait, dials find no answer. It nests.
-func (n *Network) Block(from, to *kernel.Node) { n.link(n.place(from), n.place(to)).blocked++ }
+func (n *Network) Block(from, to *kernel.Node) { n.link(n.hostFor(from), n.hostFor(to)).blocked++ }
 
 // Unblock takes one Block back. What waited is sent again.
 func (n *Network) Unblock(from, to *kernel.Node) {
-	p, q := n.place(from), n.place(to)
+	p, q := n.hostFor(from), n.hostFor(to)
 	l := n.link(p, q)
 	l.blocked--
 	if l.blocked > 0 {
@@ -234,53 +234,53 @@ func (n *Network) Unblock(from, to *kernel.Node) {
 	waiting := l.waiting
 	l.waiting = nil
 	for _, e := range waiting {
-		e.relaunch()
+		e.retransmit()
 	}
 }
 
 // Blocked says whether something sent from one node to the other would not arrive now.
 func (n *Network) Blocked(from, to *kernel.Node) bool {
-	return n.link(n.place(from), n.place(to)).blocked > 0
+	return n.link(n.hostFor(from), n.hostFor(to)).blocked > 0
 }
 
 // Reset breaks every connection between two nodes; bytes on their way are lost.
 func (n *Network) Reset(a, b *kernel.Node) {
-	q := n.place(b)
-	for _, e := range n.place(a).ends {
-		if e.peer.place == q {
+	q := n.hostFor(b)
+	for _, e := range n.hostFor(a).conns {
+		if e.peer.host == q {
 			e.reset()
 		}
 	}
 }
 
-func (n *Network) link(from, to *place) *link {
-	for len(from.links) < len(n.places) {
+func (n *Network) link(from, to *host) *link {
+	for len(from.links) < len(n.hosts) {
 		from.links = append(from.links, link{})
 	}
 	l := &from.links[to.node.ID]
-	if !l.known {
-		n.setLink(l, from, to)
+	if !l.initialized {
+		n.initLink(l, from, to)
 	}
 	return l
 }
 
-// setLink draws a link's delays: what the faults say, up to half more or less.
-func (n *Network) setLink(l *link, from, to *place) {
-	l.known = true
+// initLink draws a link's delays: what the faults say, up to half more or less.
+func (n *Network) initLink(l *link, from, to *host) {
+	l.initialized = true
 	if from == to {
-		l.min, l.mean = localDelay, localDelay
+		l.minDelay, l.meanDelay = localDelay, localDelay
 		return
 	}
-	l.min, l.mean = n.faults.DelayMin, n.faults.DelayMean
-	if l.min == 0 && l.mean == 0 {
-		l.min, l.mean = calmDelayMin, calmDelayMean
+	l.minDelay, l.meanDelay = n.faults.DelayMin, n.faults.DelayMean
+	if l.minDelay == 0 && l.meanDelay == 0 {
+		l.minDelay, l.meanDelay = defaultMinDelay, defaultMeanDelay
 	}
 	draw := n.kernel.Random.Uint64(streamLink, from.node.Key, to.node.Key)
-	l.min = l.min/2 + l.min*time.Duration(draw&0xFF)/0xFF
-	l.mean = l.mean/2 + l.mean*time.Duration(draw>>8&0xFF)/0xFF
+	l.minDelay = l.minDelay/2 + l.minDelay*time.Duration(draw&0xFF)/0xFF
+	l.meanDelay = l.meanDelay/2 + l.meanDelay*time.Duration(draw>>8&0xFF)/0xFF
 }
 
-func (n *Network) count(kind string) {
+func (n *Network) countFault(kind string) {
 	if n.Counted != nil {
 		n.Counted(kind)
 	}
@@ -294,7 +294,7 @@ func (n *Network) window() int {
 	return windowBytes
 }
 
-func (n *Network) heldBack(from, to *place) {
+func (n *Network) reportBlocked(from, to *host) {
 	if n.HeldBack != nil {
 		n.HeldBack(from.node, to.node)
 	}

@@ -7,8 +7,8 @@ import (
 	"barnabas/core/env"
 )
 
-// peer keeps what happened to one end of a connection.
-type peer struct {
+// recordingConn keeps what happened to one end of a connection.
+type recordingConn struct {
 	conn env.Conn
 	got  [][]byte
 	held []*env.Frame
@@ -20,7 +20,7 @@ type peer struct {
 	err     error
 }
 
-func (p *peer) OnFrame(f *env.Frame) {
+func (p *recordingConn) OnFrame(f *env.Frame) {
 	p.got = append(p.got, append([]byte(nil), f.Bytes...))
 	if p.echo {
 		p.conn.Send([][]byte{frame(f.Bytes)}, nil)
@@ -35,7 +35,7 @@ func (p *peer) OnFrame(f *env.Frame) {
 	f.Release()
 }
 
-func (p *peer) OnClose(err error) { p.closed, p.err = p.closed+1, err }
+func (p *recordingConn) OnClose(err error) { p.closed, p.err = p.closed+1, err }
 
 func frame(payload []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(payload))), payload...)
@@ -49,12 +49,12 @@ func payload(number, size int) []byte {
 	return p
 }
 
-var bound = env.ConnOptions{FrameBytesMax: 8 << 20, FramesHeldMax: 16}
+var connOptions = env.ConnOptions{FrameBytesMax: 8 << 20, FramesHeldMax: 16}
 
-// pair connects node 1 to node 0.
-func (w *world) pair(t testing.TB) (server, client *peer) {
+// connectPair connects node 1 to node 0.
+func (w *testNetwork) connectPair(t testing.TB) (server, client *recordingConn) {
 	t.Helper()
-	server, client = &peer{}, &peer{}
+	server, client = &recordingConn{}, &recordingConn{}
 	address := w.listen(t, 0, func(c env.Conn) env.ConnHandler {
 		server.conn = c
 		return server
@@ -65,36 +65,36 @@ func (w *world) pair(t testing.TB) (server, client *peer) {
 	return server, client
 }
 
-func (w *world) listen(t testing.TB, node int, accept func(env.Conn) env.ConnHandler) (address string) {
+func (w *testNetwork) listen(t testing.TB, node int, accept func(env.Conn) env.ConnHandler) (address string) {
 	t.Helper()
-	return w.listenWith(t, node, bound, accept)
+	return w.listenWith(t, node, connOptions, accept)
 }
 
-func (w *world) listenWith(
+func (w *testNetwork) listenWith(
 	t testing.TB, node int, options env.ConnOptions, accept func(env.Conn) env.ConnHandler,
 ) (address string) {
 	t.Helper()
 	var failed error
 	w.do(node, func() {
-		w.ends[node].Listen("any:0", options, accept).Then(func(l env.Listener, err error) {
+		w.endpoints[node].Listen("any:0", options, accept).Then(func(l env.Listener, err error) {
 			if failed = err; err == nil {
 				address = l.Address()
 			}
 		})
 	})
-	if !w.within(hour, func() bool { return address != "" || failed != nil }) || failed != nil {
+	if !w.runUntil(hour, func() bool { return address != "" || failed != nil }) || failed != nil {
 		t.Fatalf("listen: %v", failed)
 	}
 	return address
 }
 
-func (w *world) dial(t testing.TB, node int, address string, p *peer) (failed error) {
+func (w *testNetwork) dial(t testing.TB, node int, address string, p *recordingConn) (failed error) {
 	t.Helper()
 	done := false
 	w.do(node, func() {
-		w.ends[node].Dial(address, bound, p).Then(func(c env.Conn, err error) { p.conn, failed, done = c, err, true })
+		w.endpoints[node].Dial(address, connOptions, p).Then(func(c env.Conn, err error) { p.conn, failed, done = c, err, true })
 	})
-	if !w.within(hour, func() bool { return done }) {
+	if !w.runUntil(hour, func() bool { return done }) {
 		t.Fatal("no answer to a dial")
 	}
 	return failed

@@ -10,7 +10,7 @@ import (
 // What describes the chunk by its length and its way, and a frame that begins with it by its API key.
 func (c *chunk) What() string {
 	text := fmt.Sprintf("%d from %s to %s", len(c.bytes), c.from.local, c.to.local)
-	if c.last {
+	if c.fin {
 		text += ", the last"
 	}
 	if len(c.bytes) >= 12 && c.to.number&1 == 1 {
@@ -22,7 +22,7 @@ func (c *chunk) What() string {
 // Stream returns a part of what a node sends on one of its connections. The two ends of a connection have numbers that differ in the last
 // bit. The caller keeps and changes none of the bytes.
 func (c *chunk) Stream() (from *kernel.Node, end uint64, bytes []byte) {
-	return c.from.place.node, c.from.number, c.bytes
+	return c.from.host.node, c.from.number, c.bytes
 }
 
 // Happen is the arrival of a chunk at its end's process.
@@ -31,9 +31,9 @@ func (c *chunk) Happen() {
 	if c.from.tail == c {
 		c.from.tail = nil
 	}
-	e.cut(c)
-	e.received += int64(len(c.bytes))
-	if len(e.backlog) > 0 || e.full() {
+	e.truncateChunk(c)
+	e.bytesReceived += int64(len(c.bytes))
+	if len(e.backlog) > 0 || e.receiveFull() {
 		e.backlog = append(e.backlog, c)
 		return
 	}
@@ -42,46 +42,48 @@ func (c *chunk) Happen() {
 	}
 }
 
-// cut drops what lies behind the point where the stream was lost.
-func (e *end) cut(c *chunk) {
-	if left := e.receivedMax - c.start; left < int64(len(c.bytes)) {
+// truncateChunk drops what lies behind the point where the stream was lost.
+func (e *connEnd) truncateChunk(c *chunk) {
+	if left := e.receiveLimit - c.streamOffset; left < int64(len(c.bytes)) {
 		c.bytes = c.bytes[:max(left, 0)]
-		c.last = false
+		c.fin = false
 	}
 }
 
-func (e *end) full() bool { return e.held >= e.options.FramesHeldMax && !e.deaf() }
+func (e *connEnd) receiveFull() bool {
+	return e.heldFrames >= e.options.FramesHeldMax && !e.discardsInput()
+}
 
-// deaf says that nobody wants frames any more.
-func (e *end) deaf() bool { return e.closing || e.over }
+// discardsInput says that nobody wants frames any more.
+func (e *connEnd) discardsInput() bool { return e.closing || e.closed }
 
 // read takes the chunk's frames. It says whether all of it was taken; if not, the caller lets the rest wait for room.
-func (e *end) read(c *chunk) bool {
-	for c.at < len(c.bytes) && !e.deaf() {
-		if e.full() {
+func (e *connEnd) read(c *chunk) bool {
+	for c.consumed < len(c.bytes) && !e.discardsInput() {
+		if e.receiveFull() {
 			return false
 		}
-		f, rest, err := e.splitter.Next(c.bytes[c.at:])
+		f, rest, err := e.splitter.Next(c.bytes[c.consumed:])
 		if err != nil {
-			e.receivedMax = 0
+			e.receiveLimit = 0
 			e.recycle(c)
 			e.fail(err)
 			return true
 		}
-		c.at = len(c.bytes) - len(rest)
+		c.consumed = len(c.bytes) - len(rest)
 		if f != nil {
 			e.deliver(f)
 		}
 	}
-	last := c.last
+	last := c.fin
 	e.recycle(c)
-	if last && !e.over {
+	if last && !e.closed {
 		e.fail(e.endCause())
 	}
 	return true
 }
 
-func (e *end) endCause() error {
+func (e *connEnd) endCause() error {
 	if e.splitter.Partial() {
 		return fmt.Errorf("%w inside a frame", env.ErrClosed)
 	}
@@ -89,43 +91,43 @@ func (e *end) endCause() error {
 }
 
 // recycle gives the chunk back, and its bytes' room to the sender.
-func (e *end) recycle(c *chunk) {
+func (e *connEnd) recycle(c *chunk) {
 	size := len(c.bytes)
-	e.place.network.chunks.give(c)
+	e.host.network.chunks.put(c)
 	p := e.peer
 	p.inFlight -= size
-	if p.outBytes > 0 && !p.dirty {
+	if p.queuedBytes > 0 && !p.dirty {
 		p.pump()
 	}
 }
 
-func (e *end) deliver(f *env.Frame) {
-	f.Free = e.free
+func (e *connEnd) deliver(f *env.Frame) {
+	f.Free = e.onRelease
 	if e.options.Inspect != nil {
 		f.Facts = e.options.Inspect(f.Bytes, f.Facts)
 	}
-	e.held++
-	e.endpoint.held++
+	e.heldFrames++
+	e.endpoint.heldFrames++
 	e.handler.OnFrame(f)
 }
 
-// released takes a frame's memory back and goes on reading if the stream waited for it.
-func (e *end) released(f *env.Frame) {
-	n := e.place.network
-	n.memory.Give(f)
-	e.held--
-	e.endpoint.held--
+// releaseFrame takes a frame's memory back and goes on reading if the stream waited for it.
+func (e *connEnd) releaseFrame(f *env.Frame) {
+	n := e.host.network
+	n.frames.Give(f)
+	e.heldFrames--
+	e.endpoint.heldFrames--
 	if len(e.backlog) > 0 && !e.resuming && !e.endpoint.dead {
 		e.resuming = true
-		e.place.node.Deliver(n.now().Add(localDelay), kernel.KindBytes, false, e.number, (*resume)(e))
+		e.host.node.Deliver(n.now().Add(localDelay), kernel.KindBytes, false, e.number, (*resumeEvent)(e))
 	}
 }
 
-// resume is an end as the input that goes on reading its backlog.
-type resume end
+// resumeEvent is an end as the input that goes on reading its backlog.
+type resumeEvent connEnd
 
-func (in *resume) Happen() {
-	e := (*end)(in)
+func (in *resumeEvent) Happen() {
+	e := (*connEnd)(in)
 	for len(e.backlog) > 0 {
 		c := e.backlog[0]
 		e.backlog[0] = nil

@@ -9,11 +9,11 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// storm is some traffic under every fault, with deaths, blocks and resets. It checks what a network owes everybody.
-func storm(t *testing.T, seed uint64) (digest uint64, counted map[string]int) {
+// runRandomTraffic is some traffic under every fault, with deaths, blocks and resets. It checks what a network owes everybody.
+func runRandomTraffic(t *testing.T, seed uint64) (digest uint64, counted map[string]int) {
 	counted = map[string]int{}
-	w := newWorld(seed, 4)
-	faults := stormy
+	w := newTestNetwork(seed, 4)
+	faults := heavyFaults
 	faults.LossIn, faults.HalfOpenPercent = 300, 50
 	sizes, burst := uint64(20_000), 1
 	if seed%2 == 1 { // connections end while several chunks with whole frames leave at once
@@ -24,11 +24,11 @@ func storm(t *testing.T, seed uint64) (digest uint64, counted map[string]int) {
 	r := w.kernel.Random
 	draw := func(i int, n uint64, key uint64) uint64 { return r.Below(n, 9000, uint64(i), key) }
 
-	var all []*traffic
-	storms := bound
+	var all []*checkedConn
+	storms := connOptions
 	storms.FramesHeldMax = 2
 	address := w.listenWith(t, 0, storms, func(c env.Conn) env.ConnHandler {
-		tr := &traffic{t: t, conn: c}
+		tr := &checkedConn{t: t, conn: c}
 		all = append(all, tr)
 		return tr
 	})
@@ -36,9 +36,9 @@ func storm(t *testing.T, seed uint64) (digest uint64, counted map[string]int) {
 		node := 1 + int(draw(i, 3, 0))
 		switch draw(i, 12, 1) {
 		case 0, 1, 2:
-			tr := &traffic{t: t, node: node}
+			tr := &checkedConn{t: t, node: node}
 			w.do(node, func() {
-				w.ends[node].Dial(address, storms, tr).Then(func(c env.Conn, err error) {
+				w.endpoints[node].Dial(address, storms, tr).Then(func(c env.Conn, err error) {
 					if err == nil {
 						tr.conn = c
 						all = append(all, tr)
@@ -53,7 +53,7 @@ func storm(t *testing.T, seed uint64) (digest uint64, counted map[string]int) {
 			}
 		case 4:
 			w.net.Block(w.nodes[node], w.nodes[0])
-			w.within(time.Duration(draw(i, 1e9, 2)), func() bool { return false })
+			w.runUntil(time.Duration(draw(i, 1e9, 2)), func() bool { return false })
 			w.net.Unblock(w.nodes[node], w.nodes[0])
 		case 5:
 			w.net.Reset(w.nodes[node], w.nodes[0])
@@ -78,11 +78,11 @@ func storm(t *testing.T, seed uint64) (digest uint64, counted map[string]int) {
 					}
 				}
 			})
-			w.within(time.Duration(draw(i, 30e6, 7)), func() bool { return false })
+			w.runUntil(time.Duration(draw(i, 30e6, 7)), func() bool { return false })
 		}
 	}
 	w.net.SetFaults(simnet.Faults{})
-	w.within(time.Minute, func() bool { return false })
+	w.runUntil(time.Minute, func() bool { return false })
 	for i, tr := range all {
 		if tr.dead {
 			continue
@@ -91,15 +91,15 @@ func storm(t *testing.T, seed uint64) (digest uint64, counted map[string]int) {
 		if tr.closed == 0 && tr.conn != nil {
 			w.do(tr.node, tr.conn.Close)
 		}
-		if !w.within(time.Minute, func() bool { return tr.closed == 1 && tr.done == tr.sent }) {
+		if !w.runUntil(time.Minute, func() bool { return tr.closed == 1 && tr.done == tr.sent }) {
 			t.Errorf("seed %d, connection %d: %d ends, %d of %d sends done", seed, i, tr.closed, tr.done, tr.sent)
 		}
 	}
 	return w.kernel.Digest(), counted
 }
 
-// traffic is an end that sends numbered frames and checks that those of its peer come in order, without a gap.
-type traffic struct {
+// checkedConn is an end that sends numbered frames and checks that those of its peer come in order, without a gap.
+type checkedConn struct {
 	t          *testing.T
 	node       int
 	conn       env.Conn
@@ -110,14 +110,14 @@ type traffic struct {
 	held       []*env.Frame
 }
 
-func (tr *traffic) releaseAll() {
+func (tr *checkedConn) releaseAll() {
 	for _, f := range tr.held {
 		f.Release()
 	}
 	tr.held = nil
 }
 
-func (tr *traffic) send(size int, last bool) {
+func (tr *checkedConn) send(size int, last bool) {
 	if tr.conn == nil || tr.closed > 0 {
 		return
 	}
@@ -135,7 +135,7 @@ func (tr *traffic) send(size int, last bool) {
 	}
 }
 
-func (tr *traffic) OnFrame(f *env.Frame) {
+func (tr *checkedConn) OnFrame(f *env.Frame) {
 	if tr.closed > 0 || tr.dead {
 		tr.t.Error("a frame after the end")
 	}
@@ -150,7 +150,7 @@ func (tr *traffic) OnFrame(f *env.Frame) {
 	}
 }
 
-func (tr *traffic) OnClose(error) {
+func (tr *checkedConn) OnClose(error) {
 	tr.closed++
 	if tr.closed > 1 || tr.dead {
 		tr.t.Errorf("%d ends were heard, dead %v", tr.closed, tr.dead)
@@ -160,7 +160,7 @@ func (tr *traffic) OnClose(error) {
 func TestWhateverHappensStreamsAreWhole(t *testing.T) {
 	total := map[string]int{}
 	for seed := range uint64(40) {
-		_, counted := storm(t, seed)
+		_, counted := runRandomTraffic(t, seed)
 		for kind, n := range counted {
 			total[kind] += n
 		}
@@ -174,9 +174,9 @@ func TestWhateverHappensStreamsAreWhole(t *testing.T) {
 }
 
 func TestOneSeedIsOneRun(t *testing.T) {
-	first, _ := storm(t, 77)
-	again, _ := storm(t, 77)
-	other, _ := storm(t, 78)
+	first, _ := runRandomTraffic(t, 77)
+	again, _ := runRandomTraffic(t, 77)
+	other, _ := runRandomTraffic(t, 78)
 	if first != again {
 		t.Error("one seed gave two runs")
 	}

@@ -13,81 +13,81 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // chunk is bytes of a stream on their way: what one read of the receiver gives.
 type chunk struct {
-	from, to *end
-	bytes    []byte
-	at       int // bytes already taken by the splitter
-	start    int64
-	arrival  task.Instant
-	last     bool // nothing comes after it
+	from, to     *connEnd
+	bytes        []byte
+	consumed     int // bytes already taken by the splitter
+	streamOffset int64
+	arrival      task.Instant
+	fin          bool // nothing comes after it
 }
 
-// piecesMax is how many pieces are cut off one write; what is left then goes as a whole.
-const piecesMax = 4
+// maxSplits is how many pieces are cut off one write; what is left then goes as a whole.
+const maxSplits = 4
 
 // key tells a direction of a connection apart in draws.
-func (e *end) key() uint64 { return e.number }
+func (e *connEnd) key() uint64 { return e.number }
 
 // pump lets leave what the window has room for.
-func (e *end) pump() {
-	if e.over || e.endpoint.dead {
+func (e *connEnd) pump() {
+	if e.closed || e.endpoint.dead {
 		return
 	}
-	n, done := e.place.network, 0
-	for pieces := 0; e.outBytes > 0 && !e.waitsToPump; pieces++ {
-		size := min(e.outBytes, n.window()-e.inFlight)
+	n, done := e.host.network, 0
+	for pieces := 0; e.queuedBytes > 0 && !e.pumpDeferred; pieces++ {
+		size := min(e.queuedBytes, n.window()-e.inFlight)
 		if size <= 0 {
 			break
 		}
-		if pieces < piecesMax {
-			size = e.piece(size)
+		if pieces < maxSplits {
+			size = e.chunkSize(size)
 		}
 		done += e.write(size)
 	}
-	if e.outBytes == 0 {
-		done += e.take(nil, 0) // sends of nothing are done too
+	if e.queuedBytes == 0 {
+		done += e.dequeue(nil, 0) // sends of nothing are done too
 	}
 	if done > 0 {
-		e.deliverSents(done)
+		e.scheduleSentCallbacks(done)
 	}
-	if e.closing && !e.ended {
+	if e.closing && !e.finSent {
 		e.pumpClose()
 	}
 }
 
 // pumpClose tells the peer of the end when all has left, and gives up on a peer that does not read.
-func (e *end) pumpClose() {
-	n := e.place.network
-	if e.outBytes == 0 {
-		e.hangUp()
-		e.tell(n.now().Add(localDelay), nil)
+func (e *connEnd) pumpClose() {
+	n := e.host.network
+	if e.queuedBytes == 0 {
+		e.sendFIN()
+		e.scheduleClose(n.now().Add(localDelay), nil)
 		return
 	}
-	if !e.hurried {
-		e.hurried = true
+	if !e.lingering {
+		e.lingering = true
 		n.kernel.At(n.now().Add(lingerTimeout), func() {
-			if !e.ended && !e.over && !e.endpoint.dead {
+			if !e.finSent && !e.closed && !e.endpoint.dead {
 				e.reset()
 			}
 		})
 	}
 }
 
-// piece draws how much of size leaves as one chunk (N8).
-func (e *end) piece(size int) int {
-	n := e.place.network
+// chunkSize draws how much of size leaves as one chunk (N8).
+func (e *connEnd) chunkSize(size int) int {
+	n := e.host.network
 	if n.faults.ChunkPercent == 0 {
 		return size
 	}
-	draw := n.kernel.Random.Uint64(streamPieces, e.key(), e.chunks)
-	if !percent(draw, n.faults.ChunkPercent) {
+	draw := n.kernel.Random.Uint64(streamSplit, e.key(), e.chunksSent)
+	if !percentChance(draw, n.faults.ChunkPercent) {
 		return size
 	}
-	n.count("N8")
+	n.countFault("N8")
 	draw >>= 8
 	if draw&7 == 0 { // the rest leaves a little later
-		e.waitsToPump = true
+		e.pumpDeferred = true
 		n.kernel.At(n.now().Add(time.Duration(draw>>8&0xFFFFF)), func() {
-			e.waitsToPump = false
+			e.pumpDeferred = false
 			e.pump()
 		})
 	}
@@ -96,67 +96,67 @@ func (e *end) piece(size int) int {
 }
 
 // write sends size bytes as one chunk and returns how many sends with a callback are done with them.
-func (e *end) write(size int) int {
-	n := e.place.network
+func (e *connEnd) write(size int) int {
+	n := e.host.network
 	if t := e.tail; t != nil && e.mergeable(t, size) {
-		n.count("N8")
+		n.countFault("N8")
 		before := len(t.bytes)
-		done := e.take(t, size)
+		done := e.dequeue(t, size)
 		n.kernel.Note(uint64(crc32.Checksum(t.bytes[before:], castagnoli)))
 		return done
 	}
-	c := n.chunks.take(size)
-	c.start = e.sent
-	done := e.take(c, size)
-	e.launch(c)
+	c := n.chunks.get(size)
+	c.streamOffset = e.bytesSent
+	done := e.dequeue(c, size)
+	e.transmit(c)
 	return done
 }
 
 // mergeable says whether bytes that leave now may arrive with the chunk before.
-func (e *end) mergeable(t *chunk, size int) bool {
-	n := e.place.network
-	l := n.link(e.place, e.peer.place)
+func (e *connEnd) mergeable(t *chunk, size int) bool {
+	n := e.host.network
+	l := n.link(e.host, e.peer.host)
 	if n.faults.ChunkPercent == 0 || len(t.bytes)+size > cap(t.bytes) ||
 		e.peer.endpoint.dead || l.blocked > 0 || len(e.stalled) > 0 {
 		return false
 	}
-	return t.arrival > n.now().Add(l.min) && percent(n.kernel.Random.Uint64(streamPieces, e.key(), e.chunks, uint64(e.sent)),
+	return t.arrival > n.now().Add(l.minDelay) && percentChance(n.kernel.Random.Uint64(streamSplit, e.key(), e.chunksSent, uint64(e.bytesSent)),
 		n.faults.ChunkPercent/2)
 }
 
-// take copies size bytes of out into the chunk. Only now are they sent, so a change before shows.
-func (e *end) take(c *chunk, size int) (done int) {
-	e.outBytes -= size
+// dequeue copies size bytes of out into the chunk. Only now are they sent, so a change before shows.
+func (e *connEnd) dequeue(c *chunk, size int) (done int) {
+	e.queuedBytes -= size
 	e.inFlight += size
-	e.sent += int64(size)
-	e.place.network.Sent += uint64(size)
+	e.bytesSent += int64(size)
+	e.host.network.Sent += uint64(size)
 	used := 0
-	for used < len(e.out) {
-		o := &e.out[used]
-		left := o.bytes - e.skip
+	for used < len(e.sendQueue) {
+		o := &e.sendQueue[used]
+		left := o.bytes - e.headOffset
 		if left > size {
 			if size > 0 {
-				c.copy(o.parts, e.skip, size)
-				e.skip += size
+				c.copy(o.parts, e.headOffset, size)
+				e.headOffset += size
 			}
 			break
 		}
 		if left > 0 {
-			c.copy(o.parts, e.skip, left)
+			c.copy(o.parts, e.headOffset, left)
 			size -= left
 		}
-		e.skip = 0
+		e.headOffset = 0
 		if o.sent != nil {
-			e.sents = append(e.sents, o.sent)
+			e.sentCallbacks = append(e.sentCallbacks, o.sent)
 			done++
 		}
-		*o = outgoing{}
+		*o = queuedSend{}
 		used++
 	}
-	if used == len(e.out) {
-		e.out = e.out[:0]
+	if used == len(e.sendQueue) {
+		e.sendQueue = e.sendQueue[:0]
 	} else {
-		e.out = e.out[used:]
+		e.sendQueue = e.sendQueue[used:]
 	}
 	return done
 }
@@ -177,119 +177,121 @@ func (c *chunk) copy(parts [][]byte, skip, size int) {
 	}
 }
 
-// launch sends a chunk on its way, unless the way is blocked or it gets lost.
-func (e *end) launch(c *chunk) {
-	n := e.place.network
+// transmit sends a chunk on its way, unless the way is blocked or it gets lost.
+func (e *connEnd) transmit(c *chunk) {
+	n := e.host.network
 	c.from, c.to = e, e.peer
-	e.chunks++
-	l := n.link(e.place, e.peer.place)
+	e.chunksSent++
+	l := n.link(e.host, e.peer.host)
 	if l.blocked > 0 || len(e.stalled) > 0 {
-		n.heldBack(e.place, e.peer.place)
+		n.reportBlocked(e.host, e.peer.host)
 		if len(e.stalled) == 0 {
 			l.waiting = append(l.waiting, e)
 		}
 		e.stalled = append(e.stalled, c)
 		return
 	}
-	when := n.now().Add(n.delay(l, n.kernel.Random.Uint64(streamDelay, e.key(), e.chunks)))
+	when := n.now().Add(n.delay(l, n.kernel.Random.Uint64(streamDelay, e.key(), e.chunksSent)))
 	if n.faults.LossIn > 0 {
-		lost, stall := e.lose()
+		lost, stall := e.maybeLose()
 		if lost {
 			e.tail = nil // what leaves now must not arrive with what was before the gap
 			return
 		}
 		when = when.Add(stall)
 	}
-	e.fly(c, when)
+	e.scheduleArrival(c, when)
 }
 
-// lose draws whether the chunk is lost (N2). One that is sent again arrives late; else the connection is reset.
-func (e *end) lose() (lost bool, stall time.Duration) {
-	n := e.place.network
-	draw := n.kernel.Random.Uint64(streamLoss, e.key(), e.chunks)
+// maybeLose draws whether the chunk is lost (N2). One that is sent again arrives late; else the connection is reset.
+func (e *connEnd) maybeLose() (lost bool, stall time.Duration) {
+	n := e.host.network
+	draw := n.kernel.Random.Uint64(streamLoss, e.key(), e.chunksSent)
 	if draw%n.faults.LossIn != 0 {
 		return false, 0
 	}
-	n.count("N2")
-	draw = n.kernel.Random.Uint64(streamLoss, e.key(), e.chunks, 1)
+	n.countFault("N2")
+	draw = n.kernel.Random.Uint64(streamLoss, e.key(), e.chunksSent, 1)
 	if draw&1 == 0 {
 		e.reset()
 		return true, 0
 	}
-	return false, stallMin + nanoseconds(draw>>1, stallSpread)
+	return false, stallMin + randomDuration(draw>>1, stallSpread)
 }
 
-// fly delivers the chunk to the peer's process, after everything sent before it.
-func (e *end) fly(c *chunk, when task.Instant) {
+// scheduleArrival delivers the chunk to the peer's process, after everything sent before it.
+func (e *connEnd) scheduleArrival(c *chunk, when task.Instant) {
 	if e.peer.endpoint.dead {
-		e.learn()
+		e.noticePeerDeath()
 		return
 	}
-	if e.peer.slow > 0 && len(c.bytes) > 0 {
-		e.place.network.count("N8")
-		when = max(when, e.lastArrival).Add(time.Duration(uint64(len(c.bytes)) * e.peer.slow))
+	if e.peer.slowNanosPerByte > 0 && len(c.bytes) > 0 {
+		e.host.network.countFault("N8")
+		when = max(when, e.lastArrival).Add(time.Duration(uint64(len(c.bytes)) * e.peer.slowNanosPerByte))
 	}
 	when = max(when, e.lastArrival+1)
 	e.lastArrival, c.arrival = when, when
 	e.tail = c
 	kind, payload := kernel.KindBytes, e.number<<32|uint64(crc32.Checksum(c.bytes, castagnoli))
-	if c.last {
+	if c.fin {
 		kind = kernel.KindConnection
 		e.tail = nil
 	}
-	e.peer.place.node.Deliver(when, kind, false, payload, c)
+	e.peer.host.node.Deliver(when, kind, false, payload, c)
 }
 
-// relaunch sends what a block had held back. The process may have closed its end, or died, meanwhile.
-func (e *end) relaunch() {
-	n := e.place.network
+// retransmit sends what a block had held back. The process may have closed its end, or died, meanwhile.
+func (e *connEnd) retransmit() {
+	n := e.host.network
 	stalled := e.stalled
 	e.stalled = nil
-	l := n.link(e.place, e.peer.place)
+	l := n.link(e.host, e.peer.host)
 	for i, c := range stalled {
-		draw := n.kernel.Random.Uint64(streamLoss, e.key(), e.chunks, 2)
+		draw := n.kernel.Random.Uint64(streamLoss, e.key(), e.chunksSent, 2)
 		wait := n.delay(l, draw)
 		if i == 0 {
-			wait += nanoseconds(draw, time.Second) // until the sender tries again
+			wait += randomDuration(draw, time.Second) // until the sender tries again
 		}
-		e.fly(c, n.now().Add(wait))
+		e.scheduleArrival(c, n.now().Add(wait))
 	}
 }
 
-// nanoseconds draws a time below d.
-func nanoseconds(draw uint64, d time.Duration) time.Duration { return time.Duration(draw % uint64(d)) }
+// randomDuration draws a time below d.
+func randomDuration(draw uint64, d time.Duration) time.Duration {
+	return time.Duration(draw % uint64(d))
+}
 
-// sentDone is the input that says that the oldest count sends are done.
-type sentDone struct {
-	end   *end
+// sentEvent is the input that says that the oldest count sends are done.
+type sentEvent struct {
+	end   *connEnd
 	count int
 }
 
-func (e *end) deliverSents(count int) {
-	n := e.place.network
-	var in *sentDone
-	if last := len(n.dones) - 1; last >= 0 {
-		in = n.dones[last]
-		n.dones = n.dones[:last]
+func (e *connEnd) scheduleSentCallbacks(count int) {
+	n := e.host.network
+	var in *sentEvent
+	if last := len(n.freeSentEvents) - 1; last >= 0 {
+		in = n.freeSentEvents[last]
+		n.freeSentEvents = n.freeSentEvents[:last]
 	} else {
-		in = new(sentDone)
+		in = new(sentEvent)
 	}
-	*in = sentDone{e, count}
-	wait := time.Duration(n.kernel.Random.Below(20_000, streamSent, e.key(), e.chunks))
-	e.place.node.Deliver(n.now().Add(wait), kernel.KindBytes, true, e.number, in)
+	*in = sentEvent{e, count}
+	wait := time.Duration(n.kernel.Random.Below(20_000, streamSent, e.key(), e.chunksSent))
+	e.host.node.Deliver(n.now().Add(wait), kernel.KindBytes, true, e.number, in)
 }
 
 // What describes how many sends are done.
-func (in *sentDone) What() string { return fmt.Sprintf("%d sent", in.count) }
+func (in *sentEvent) What() string { return fmt.Sprintf("%d sent", in.count) }
 
-func (in *sentDone) Happen() {
-	e, count := in.end, min(in.count, len(in.end.sents))
+func (in *sentEvent) Happen() {
+	e, count := in.end, min(in.count, len(in.end.sentCallbacks))
 	in.end = nil
-	e.place.network.dones = append(e.place.network.dones, in)
+	e.host.network.freeSentEvents = append(e.host.network.freeSentEvents, in)
 	for range count {
-		sent := e.sents[0]
-		e.sents[0] = nil
-		e.sents = e.sents[1:]
+		sent := e.sentCallbacks[0]
+		e.sentCallbacks[0] = nil
+		e.sentCallbacks = e.sentCallbacks[1:]
 		sent()
 	}
 }

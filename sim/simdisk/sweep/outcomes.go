@@ -29,7 +29,7 @@ func Legal(k simdisk.Kind) []Outcome { return append(Failing(k), Crashing(k)...)
 func Failing(k simdisk.Kind) (all []Outcome) {
 	for _, effect := range []simdisk.Effect{simdisk.FailBefore, simdisk.FailPartly, simdisk.FailAfter} {
 		for _, err := range []error{env.ErrIO, env.ErrNoSpace, env.ErrReadOnly, env.ErrTooManyFiles} {
-			if legal(k, effect, err) {
+			if isLegal(k, effect, err) {
 				all = append(all, Outcome{Effect: effect, Error: err})
 			}
 		}
@@ -40,7 +40,7 @@ func Failing(k simdisk.Kind) (all []Outcome) {
 // Crashing returns the outcomes that are the end of the process, or of the machine.
 func Crashing(k simdisk.Kind) (all []Outcome) {
 	for _, effect := range []simdisk.Effect{simdisk.CrashBefore, simdisk.CrashDuring, simdisk.CrashAfter} {
-		if effect != simdisk.CrashBefore && readers.Has(k) {
+		if effect != simdisk.CrashBefore && readOnlyKinds.Has(k) {
 			continue // it has no effect of which there could be more or less
 		}
 		for _, crash := range []simdisk.Crash{simdisk.ProcessDeath, simdisk.PowerLoss} {
@@ -51,26 +51,26 @@ func Crashing(k simdisk.Kind) (all []Outcome) {
 }
 
 var (
-	readers = simdisk.Of(simdisk.OpList, simdisk.OpSize, simdisk.OpReadAt, simdisk.OpLock)
-	// divisible are the operations of which a part can have happened.
-	divisible = simdisk.Of(
+	readOnlyKinds = simdisk.Of(simdisk.OpList, simdisk.OpSize, simdisk.OpReadAt, simdisk.OpLock)
+	// partialKinds are the operations of which a part can have happened.
+	partialKinds = simdisk.Of(
 		simdisk.OpReadAt, simdisk.OpWriteAt, simdisk.OpWriteSync, simdisk.OpSync, simdisk.OpSyncDir)
-	// growing are those that may need space.
-	growing = simdisk.Of(
+	// allocatingKinds are those that may need space.
+	allocatingKinds = simdisk.Of(
 		simdisk.OpOpen, simdisk.OpMakeFolder, simdisk.OpRename, simdisk.OpLock, simdisk.OpWriteAt, simdisk.OpWriteSync,
 		simdisk.OpTruncate, simdisk.OpSync)
-	writers = simdisk.Of(simdisk.OpWriteAt, simdisk.OpWriteSync, simdisk.OpSync)
+	writeKinds = simdisk.Of(simdisk.OpWriteAt, simdisk.OpWriteSync, simdisk.OpSync)
 )
 
-// legal says whether core/env allows an operation of the kind to fail so.
-func legal(k simdisk.Kind, effect simdisk.Effect, err error) bool {
-	if effect == simdisk.FailPartly && !divisible.Has(k) || effect == simdisk.FailAfter && readers.Has(k) {
+// isLegal says whether core/env allows an operation of the kind to fail so.
+func isLegal(k simdisk.Kind, effect simdisk.Effect, err error) bool {
+	if effect == simdisk.FailPartly && !partialKinds.Has(k) || effect == simdisk.FailAfter && readOnlyKinds.Has(k) {
 		return false
 	}
 	before := effect == simdisk.FailBefore
 	switch err {
 	case env.ErrNoSpace:
-		return growing.Has(k) && (before || writers.Has(k))
+		return allocatingKinds.Has(k) && (before || writeKinds.Has(k))
 	case env.ErrReadOnly:
 		return simdisk.Kinds.Has(simdisk.Changes, k) && (before || k == simdisk.OpSync || k == simdisk.OpSyncDir)
 	case env.ErrTooManyFiles:

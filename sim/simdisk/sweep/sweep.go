@@ -87,7 +87,7 @@ func Over(o Options, run Run) (r Report, err error) {
 		o.Variants = 3
 	}
 	var machine *simdisk.Machine
-	err = safely(run, func(m *simdisk.Machine) {
+	err = runRecovering(run, func(m *simdisk.Machine) {
 		machine = m
 		m.NoteSites()
 	})
@@ -98,7 +98,7 @@ func Over(o Options, run Run) (r Report, err error) {
 		return r, errors.New("the program was not armed")
 	}
 	r.Operations = len(machine.Sites())
-	for _, site := range o.choose(machine.Sites()) {
+	for _, site := range o.chooseSites(machine.Sites()) {
 		r.Sites++
 		for _, outcome := range o.Outcomes(site.Kind) {
 			for v := range o.variants(outcome) {
@@ -122,7 +122,7 @@ func (o Options) variants(outcome Outcome) uint64 {
 // try runs the program with one fault.
 func (r *Report) try(t Try, run Run) {
 	var fault *simdisk.Injection
-	err := safely(run, func(m *simdisk.Machine) { fault = m.Inject(t.rule()) })
+	err := runRecovering(run, func(m *simdisk.Machine) { fault = m.Inject(t.rule()) })
 	r.Tries++
 	if fault != nil && fault.Fired > 0 {
 		r.Fired++
@@ -153,8 +153,8 @@ func (r *Report) row(t Try) *Row {
 	return &r.Rows[len(r.Rows)-1]
 }
 
-// safely runs the program and returns a panic as an error.
-func safely(run Run, arm func(*simdisk.Machine)) (err error) {
+// runRecovering runs the program and returns a panic as an error.
+func runRecovering(run Run, arm func(*simdisk.Machine)) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			err = fmt.Errorf("panic: %v\n%s", cause, debug.Stack())
@@ -163,23 +163,23 @@ func safely(run Run, arm func(*simdisk.Machine)) (err error) {
 	return run(arm)
 }
 
-// choose returns the sites to sweep, in the order of the program.
-func (o Options) choose(all []simdisk.Site) (chosen []simdisk.Site) {
+// chooseSites returns the sites to sweep, in the order of the program.
+func (o Options) chooseSites(all []simdisk.Site) (chosen []simdisk.Site) {
 	counts := map[simdisk.Site]uint64{}
 	group := func(s simdisk.Site) simdisk.Site { return simdisk.Site{Kind: s.Kind, Class: s.Class} }
 	for _, s := range all {
 		counts[group(s)]++
 	}
 	for _, s := range all {
-		if (o.Keep == nil || o.Keep(s)) && o.among(s.Nth, counts[group(s)]) {
+		if (o.Keep == nil || o.Keep(s)) && o.sampled(s.Nth, counts[group(s)]) {
 			chosen = append(chosen, s)
 		}
 	}
 	return chosen
 }
 
-// among says whether the nth of so many is swept: half of those there may be are the first ones, the rest is spread.
-func (o Options) among(nth, count uint64) bool {
+// sampled says whether the nth of so many is swept: half of those there may be are the first ones, the rest is spread.
+func (o Options) sampled(nth, count uint64) bool {
 	most := uint64(o.PerClass)
 	if most == 0 || count <= most || nth == count || nth <= most/2 {
 		return true

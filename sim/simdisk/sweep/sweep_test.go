@@ -15,17 +15,17 @@ import (
 	"barnabas/sim/simdisk/sweep"
 )
 
-// scribe is a program that writes numbers into a file and says how many are durable.
-type scribe struct {
+// numberWriter is a program that writes numbers into a file and says how many are durable.
+type numberWriter struct {
 	bug   string
 	disk  *simdisk.Disk
-	said  uint64
-	gives error // why it gave up
+	acked uint64
+	err   error // why it gave up
 }
 
-const numbers = 6
+const numberCount = 6
 
-func (w *scribe) write(s *task.Task) error {
+func (w *numberWriter) write(s *task.Task) error {
 	if _, err := w.disk.MakeFolder("data").Wait(s); err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func (w *scribe) write(s *task.Task) error {
 			}
 		}
 	}
-	for n := uint64(1); n <= numbers; n++ {
+	for n := uint64(1); n <= numberCount; n++ {
 		if _, err := f.WriteAt(binary.LittleEndian.AppendUint64(nil, n), int64(n-1)*env.BlockBytes).Wait(s); err != nil {
 			if w.bug == "panics" && errors.Is(err, env.ErrNoSpace) {
 				panic("who would have thought")
@@ -55,13 +55,13 @@ func (w *scribe) write(s *task.Task) error {
 		if err != nil && w.bug != "ignores" {
 			return err
 		}
-		w.said = n
+		w.acked = n
 	}
 	return nil
 }
 
 // read returns how many numbers are there.
-func (w *scribe) read(s *task.Task) (uint64, error) {
+func (w *numberWriter) read(s *task.Task) (uint64, error) {
 	f, err := w.disk.Open("data/numbers-7", env.OpenExisting).Wait(s)
 	if errors.Is(err, env.ErrNotExist) {
 		return 0, nil
@@ -69,7 +69,7 @@ func (w *scribe) read(s *task.Task) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	p := make([]byte, numbers*env.BlockBytes)
+	p := make([]byte, numberCount*env.BlockBytes)
 	n, err := f.ReadAt(p, 0).Wait(s)
 	if err != nil {
 		return 0, err
@@ -81,15 +81,15 @@ func (w *scribe) read(s *task.Task) (uint64, error) {
 	return count, nil
 }
 
-// run is the scribe's life: it writes, the power goes, and what it said must be there.
-func run(bug string) sweep.Run {
+// writeAndRecover is the scribe's life: it writes, the power goes, and what it said must be there.
+func writeAndRecover(bug string) sweep.Run {
 	return func(arm func(*simdisk.Machine)) error {
 		k := kernel.New(env.NewRandom(5, 5))
 		defer k.End()
 		node := k.Add()
 		machine := simdisk.New(k, node, simdisk.Plain(simdisk.PosixMin))
 		arm(machine)
-		w := &scribe{bug: bug}
+		w := &numberWriter{bug: bug}
 		live := func(story func(s *task.Task)) {
 			ended := false
 			loop := node.Start()
@@ -101,7 +101,7 @@ func run(bug string) sweep.Run {
 			for !ended && node.Alive() && k.Run(k.Now().Add(time.Second)) {
 			}
 		}
-		live(func(s *task.Task) { w.gives = w.write(s) })
+		live(func(s *task.Task) { w.err = w.write(s) })
 		if node.Alive() {
 			machine.PowerLost()
 			node.Kill()
@@ -113,15 +113,15 @@ func run(bug string) sweep.Run {
 		if err != nil {
 			return err
 		}
-		if there < w.said {
-			return fmt.Errorf("%d numbers are there, it said %d", there, w.said)
+		if there < w.acked {
+			return fmt.Errorf("%d numbers are there, it said %d", there, w.acked)
 		}
 		return nil
 	}
 }
 
 func TestASweepFailsEveryOperation(t *testing.T) {
-	r, err := sweep.Over(sweep.Options{}, run(""))
+	r, err := sweep.Over(sweep.Options{}, writeAndRecover(""))
 	if err != nil || len(r.Failures) > 0 {
 		t.Fatalf("%v\n%v", err, r)
 	}
@@ -144,7 +144,7 @@ func TestASweepFailsEveryOperation(t *testing.T) {
 	if len(want) > 0 {
 		t.Errorf("never tried: %v\n%v", want, r)
 	}
-	again, _ := sweep.Over(sweep.Options{}, run(""))
+	again, _ := sweep.Over(sweep.Options{}, writeAndRecover(""))
 	if r.String() != again.String() {
 		t.Error("the second sweep differs")
 	}
@@ -154,7 +154,7 @@ func TestASweepFindsWhatIsWrong(t *testing.T) {
 	for bug, want := range map[string]string{
 		"ignores": "it said", "retries": "it said", "folder": "it said", "panics": "who would have thought",
 	} {
-		r, err := sweep.Over(sweep.Options{FailuresMax: 1}, run(bug))
+		r, err := sweep.Over(sweep.Options{FailuresMax: 1}, writeAndRecover(bug))
 		if err != nil && bug == "folder" && strings.Contains(err.Error(), want) {
 			continue // no fault is needed for that one
 		}
@@ -168,12 +168,12 @@ func TestAFaultThatDoesNotFireIsAFailure(t *testing.T) {
 	arms := 0
 	r, err := sweep.Over(sweep.Options{FailuresMax: 3}, func(arm func(*simdisk.Machine)) error {
 		if arms++; arms > 1 { // another program than the one that was listed
-			return run("folder")(func(m *simdisk.Machine) {
+			return writeAndRecover("folder")(func(m *simdisk.Machine) {
 				arm(m)
 				m.EndFaults()
 			})
 		}
-		return run("")(arm)
+		return writeAndRecover("")(arm)
 	})
 	if err != nil || r.Fired != 0 || len(r.Failures) != 3 {
 		t.Errorf("%v\n%v", err, r)
@@ -189,7 +189,7 @@ func TestSitesAreBoundedByClass(t *testing.T) {
 			return []sweep.Outcome{{Effect: simdisk.FailBefore, Error: env.ErrIO}}
 		}}
 		o.Keep = func(s simdisk.Site) bool { return s.Kind == simdisk.OpSync }
-		if r, err := sweep.Over(o, run("")); err != nil || r.Tries != min(most, numbers) {
+		if r, err := sweep.Over(o, writeAndRecover("")); err != nil || r.Tries != min(most, numberCount) {
 			t.Errorf("%d: %v\n%v", most, err, r)
 		}
 	}
