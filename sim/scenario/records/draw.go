@@ -6,8 +6,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// noise returns bytes that repeat after so many. With a period of their length they can't be compressed.
-func (w *world) noise(length, period int) []byte {
+// randomBytes returns bytes that repeat after so many. With a period of their length they can't be compressed.
+func (w *harness) randomBytes(length, period int) []byte {
 	p, x := make([]byte, length), uint32(w.Below(1<<30))|1
 	for i := range p {
 		if i >= period {
@@ -22,50 +22,50 @@ func (w *world) noise(length, period int) []byte {
 	return p
 }
 
-// field draws a key or a value. It may be null or empty, or as long as the greatest length that takes one byte, or longer.
-func (w *world) field() []byte {
+// randomField draws a key or a value. It may be null or empty, or as long as the greatest length that takes one byte, or longer.
+func (w *harness) randomField() []byte {
 	if w.OneIn(6) {
 		return nil
 	}
 	length := scenario.Pick(w, 0, 1, w.Between(2, 20), w.Between(2, 20), w.Between(50, 66))
-	return w.noise(length, length)
+	return w.randomBytes(length, length)
 }
 
-func (w *world) headers() (headers []kmsg.Header) {
+func (w *harness) randomHeaders() (headers []kmsg.Header) {
 	for range scenario.Pick(w, 0, 0, 0, 1, 3) {
-		headers = append(headers, kmsg.Header{Key: scenario.Pick(w, "", "h", "trace"), Value: w.field()})
+		headers = append(headers, kmsg.Header{Key: scenario.Pick(w, "", "h", "trace"), Value: w.randomField()})
 	}
 	return headers
 }
 
-// codec draws a codec. Those that take long to set up are rarer.
-func (w *world) codec() scenario.Codec {
+// randomCodec draws a codec. Those that take long to set up are rarer.
+func (w *harness) randomCodec() scenario.Codec {
 	if w.OneIn(2) {
 		return scenario.Uncompressed
 	}
 	return scenario.Pick(w, scenario.Gzip, scenario.Snappy, scenario.Snappy, scenario.LZ4, scenario.Zstd)
 }
 
-// batchOf draws a batch of so many records, with the timestamps that time draws.
-func (w *world) batchOf(count int, time func() int64) *scenario.Batch {
-	b := &scenario.Batch{Codec: w.codec()}
+// randomBatch draws a batch of so many records, with the timestamps that time draws.
+func (w *harness) randomBatch(count int, time func() int64) *scenario.Batch {
+	b := &scenario.Batch{Codec: w.randomCodec()}
 	for range count {
-		b.Records = append(b.Records, scenario.Record{Time: time(), Key: w.field(), Value: w.field(), Headers: w.headers()})
+		b.Records = append(b.Records, scenario.Record{Time: time(), Key: w.randomField(), Value: w.randomField(), Headers: w.randomHeaders()})
 	}
 	return b
 }
 
-// smallBatch draws a batch of less than smallBytesMax whose timestamps are out of order, and often the same as in other batches.
-func (w *world) smallBatch(*partition) *scenario.Batch {
-	return w.batchOf(w.Between(1, 3), func() int64 { return w.Wall()/1000*1000 - int64(w.Below(12)) })
+// smallBatch draws a batch of less than maxSmallBatchBytes whose timestamps are out of order, and often the same as in other batches.
+func (w *harness) smallBatch(*partition) *scenario.Batch {
+	return w.randomBatch(w.Between(1, 3), func() int64 { return w.Wall()/1000*1000 - int64(w.Below(12)) })
 }
 
-// smallBytesMax is more than any batch of three drawn records has.
-const smallBytesMax = 1300
+// maxSmallBatchBytes is more than any batch of three drawn records has.
+const maxSmallBatchBytes = 1300
 
-// sized returns an uncompressed batch of one record with a key. It has this size, or one byte less where no record makes for it.
-func (w *world) sized(size, time int64) *scenario.Batch {
-	value := w.noise(int(size-headerBytes), 7)
+// batchOfSize returns an uncompressed batch of one record with a key. It has this size, or one byte less where no record makes for it.
+func (w *harness) batchOfSize(size, time int64) *scenario.Batch {
+	value := w.randomBytes(int(size-headerBytes), 7)
 	b := &scenario.Batch{Records: []scenario.Record{{Time: time, Key: []byte("k"), Value: value}}}
 	for len(value) > 0 && int64(len(b.Bytes())) > size {
 		value = value[:len(value)-1]
@@ -74,8 +74,8 @@ func (w *world) sized(size, time int64) *scenario.Batch {
 	return b
 }
 
-// plainSize returns the size of a batch without compression.
-func plainSize(b scenario.Batch) int64 {
+// uncompressedSize returns the size of a batch without compression.
+func uncompressedSize(b scenario.Batch) int64 {
 	b.Codec = scenario.Uncompressed
 	return int64(len(b.Bytes()))
 }

@@ -14,17 +14,17 @@ type epochStart struct {
 	start int64
 }
 
-// noteEpoch notes that the leader of an epoch appends at the end.
-func (p *partition) noteEpoch(epoch int32) {
+// recordEpoch notes that the leader of an epoch appends at the end.
+func (p *partition) recordEpoch(epoch int32) {
 	if n := len(p.epochs); n == 0 || p.epochs[n-1].epoch < epoch {
 		p.epochs = append(p.epochs, epochStart{epoch, p.end})
 	}
 }
 
-// epochs returns the epochs that the leader must know, in ascending order. The first begins at the start of the log.
-func (w *world) epochs(p *partition) []epochStart {
+// epochStarts returns the epochs that the leader must know, in ascending order. The first begins at the start of the log.
+func (w *harness) epochStarts(p *partition) []epochStart {
 	now := partition{epochs: append([]epochStart(nil), p.epochs...), end: p.end}
-	now.noteEpoch(w.epoch(p))
+	now.recordEpoch(w.leaderEpoch(p))
 	all := now.epochs
 	for len(all) > 1 && all[1].start <= p.start {
 		all = all[1:]
@@ -33,13 +33,13 @@ func (w *world) epochs(p *partition) []epochStart {
 	return all
 }
 
-// endOf returns the newest epoch that is not after this one, and where it ends. Both are -1 for an epoch that has not come yet.
-func (w *world) endOf(p *partition, epoch int32) (int32, int64) {
-	if epoch < 0 || epoch > w.epoch(p) {
+// epochEnd returns the newest epoch that is not after this one, and where it ends. Both are -1 for an epoch that has not come yet.
+func (w *harness) epochEnd(p *partition, epoch int32) (int32, int64) {
+	if epoch < 0 || epoch > w.leaderEpoch(p) {
 		return -1, -1
 	}
 	known := epoch
-	for _, e := range w.epochs(p) {
+	for _, e := range w.epochStarts(p) {
 		if e.epoch > epoch {
 			return known, e.start
 		}
@@ -48,43 +48,43 @@ func (w *world) endOf(p *partition, epoch int32) (int32, int64) {
 	return known, p.end
 }
 
-// askEpochs asks where an epoch ends in each of some partitions.
-func (w *world) askEpochs() {
-	some := w.somePartitions()
+// checkEpochEnds asks where an epoch ends in each of some partitions.
+func (w *harness) checkEpochEnds() {
+	some := w.randomPartitions()
 	var rows []protocol.OffsetForLeaderPartition
 	for _, p := range some {
-		row := protocol.OffsetForLeaderPartition{Partition: p.index, CurrentLeaderEpoch: w.drawEpoch(p)}
+		row := protocol.OffsetForLeaderPartition{Partition: p.index, CurrentLeaderEpoch: w.randomClientEpoch(p)}
 		if p.exists() {
-			row.LeaderEpoch = int32(w.Between(-1, int(w.epoch(p))+1))
+			row.LeaderEpoch = int32(w.Between(-1, int(w.leaderEpoch(p))+1))
 		}
 		rows = append(rows, row)
 	}
 	request := protocol.NewOffsetForLeaderEpochRequest()
-	request.Topics = byTopic(some, rows, func(t *topic, rows []protocol.OffsetForLeaderPartition) protocol.OffsetForLeaderTopic {
+	request.Topics = groupByTopic(some, rows, func(t *topic, rows []protocol.OffsetForLeaderPartition) protocol.OffsetForLeaderTopic {
 		return protocol.OffsetForLeaderTopic{Topic: t.name, Partitions: rows}
 	})
 	type ended = protocol.OffsetForLeaderEpochEpochEndOffset
 	broker := w.brokerFor(some)
 	answer := scenario.Ask[*protocol.OffsetForLeaderEpochResponse](w.To(broker), request, w.Version(request, 0, scenario.Latest))
-	for i, got := range rowsOf(w, answer.Topics, len(rows), func(t protocol.OffsetForLeaderTopicResult) []ended { return t.Partitions }) {
+	for i, got := range flattenRows(w, answer.Topics, len(rows), func(t protocol.OffsetForLeaderTopicResult) []ended { return t.Partitions }) {
 		p := some[i]
-		want := ended{Partition: p.index, ErrorCode: w.reach(p, broker, rows[i].CurrentLeaderEpoch, false), LeaderEpoch: -1, EndOffset: -1}
+		want := ended{Partition: p.index, ErrorCode: w.routingError(p, broker, rows[i].CurrentLeaderEpoch, false), LeaderEpoch: -1, EndOffset: -1}
 		if want.ErrorCode == protocol.ErrNone {
-			want.LeaderEpoch, want.EndOffset = w.endOf(p, rows[i].LeaderEpoch)
+			want.LeaderEpoch, want.EndOffset = w.epochEnd(p, rows[i].LeaderEpoch)
 		}
 		scenario.Same(w.Run, fmt.Sprintf("OffsetForLeaderEpoch for %+v of %v", rows[i], p), got, want)
 	}
 }
 
-// fetchAfterEpoch fetches as a consumer that names the epoch of the last record it has read. It must be told if the log has another history.
-func (w *world) fetchAfterEpoch() {
-	p := w.anyPartition()
-	last := int32(w.Below(int(w.epoch(p)) + 1))
-	epoch, end := w.endOf(p, last)
+// checkDivergingEpoch fetches as a consumer that names the epoch of the last record it has read. It must be told if the log has another history.
+func (w *harness) checkDivergingEpoch() {
+	p := w.randomPartition()
+	last := int32(w.Below(int(w.leaderEpoch(p)) + 1))
+	epoch, end := w.epochEnd(p, last)
 	from := max(p.start, end+int64(w.Between(-1, 1)))
 	request := w.FetchRequest(p.name, p.index, from)
 	request.Topics[0].Partitions[0].LastFetchedEpoch = last
-	answer := scenario.Ask[*protocol.FetchResponse](w.To(w.leader(p)), request, w.Version(request, fetchLeaderSince, scenario.Latest))
+	answer := scenario.Ask[*protocol.FetchResponse](w.To(w.leader(p)), request, w.Version(request, minFetchVersionWithLeader, scenario.Latest))
 	w.Expect(answer)
 	row, want := answer.Responses[0].Partitions[0], protocol.FetchEpochEndOffset{Epoch: -1, EndOffset: -1}
 	diverges := epoch != last || end < from

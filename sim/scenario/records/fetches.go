@@ -7,120 +7,122 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// fetchBytesMax is fetch.max.bytes.
-const fetchBytesMax = 4000
+// maxFetchBytes is fetch.max.bytes.
+const maxFetchBytes = 4000
 
-// warmArena is arena.max.bytes of brokers that keep all batches of a play in memory, until they are started anew.
-const warmArena = "8392704"
+// warmArenaBytes is arena.max.bytes of brokers that keep all batches of a play in memory, until they are started anew.
+const warmArenaBytes = "8392704"
 
-// forConsumers adds the settings of a cluster whose fetches are judged. Most such clusters are warm.
-func forConsumers(d *scenario.Draws, s scenario.Setup) scenario.Setup {
-	s = s.With("fetch.max.bytes", text(fetchBytesMax))
+// withFetchConfigs adds the settings of a cluster whose fetches are judged. Most such clusters are warm.
+func withFetchConfigs(d *scenario.Draws, s scenario.Setup) scenario.Setup {
+	s = s.With("fetch.max.bytes", itoa(maxFetchBytes))
 	if s.Steady = !d.OneIn(4); !s.Steady {
 		return s
 	}
 	return s.With("journal.max.bytes", "67108864", "journal.checkpoint.bytes", "16777216",
-		"arena.max.bytes", warmArena, "arena.chunk.bytes", "65536", "large.append.bytes", "1048576")
+		"arena.max.bytes", warmArenaBytes, "arena.chunk.bytes", "65536", "large.append.bytes", "1048576")
 }
 
-func fetchesSetup(d *scenario.Draws) scenario.Setup { return forConsumers(d, mostlyOne(d)) }
+func fetchesSetup(d *scenario.Draws) scenario.Setup {
+	return withFetchConfigs(d, usuallySingleBrokerSetup(d))
+}
 
-// newFetching makes topics, and writes some batches to them.
-func newFetching(r *scenario.Run) *fetching {
-	f := &fetching{world: newWorld(r), warm: r.Setting("arena.max.bytes") == warmArena}
+// newFetchHarness makes topics, and writes some batches to them.
+func newFetchHarness(r *scenario.Run) *fetchHarness {
+	f := &fetchHarness{harness: newHarness(r), warm: r.Setting("arena.max.bytes") == warmArenaBytes}
 	for _, name := range []string{"one", "two", "three"}[:f.Between(2, 3)] {
-		f.makeTopic(name, f.Between(1, 4))
+		f.createTopic(name, f.Between(1, 4))
 	}
 	for range 6 {
-		f.writeSome()
+		f.writeToSomePartitions()
 	}
 	return f
 }
 
-// writeSome writes a batch to each of some partitions.
-func (f *fetching) writeSome() {
-	some := f.somePartitions()
-	var offers []offer
+// writeToSomePartitions writes a batch to each of some partitions.
+func (f *fetchHarness) writeToSomePartitions() {
+	some := f.randomPartitions()
+	var offers []produceRow
 	for _, p := range some {
-		offers = append(offers, offerOf(p, f.draw(p)))
+		offers = append(offers, newProduceRow(p, f.nextBatch(p)))
 	}
-	f.receive(f.send(f.brokerFor(some), produceZstdSince, offers...))
+	f.checkProduceResponse(f.sendProduce(f.brokerFor(some), minProduceVersionWithZstd, offers...))
 }
 
-func (f *fetching) cool() {
+func (f *fetchHarness) disruptAndDropCache() {
 	f.warm = false
-	f.shake()
+	f.disruptLeader()
 }
 
-// fetches sends fetches without sessions.
-func fetches(r *scenario.Run) {
-	f := newFetching(r)
+// playFetches sends fetches without sessions.
+func playFetches(r *scenario.Run) {
+	f := newFetchHarness(r)
 	transactions := scenario.Pick(f, 0, 8)
 	for step := range 60 {
-		f.act(
+		f.runRandomAction(
 			action{20, f.fetchOnce},
-			action{5, f.writeSome},
-			action{transactions, func() { f.transact(f.topics[0].partitions[0]) }},
+			action{5, f.writeToSomePartitions},
+			action{transactions, func() { f.stepTransaction(f.topics[0].partitions[0]) }},
 			action{2, f.deleteRecords},
-			action{4, f.fetchAndWait},
-			action{step / 30 * 2, f.cool},
+			action{4, f.checkLongPoll},
+			action{step / 30 * 2, f.disruptAndDropCache},
 		)
 	}
 }
 
-func (f *fetching) fetchOnce() {
-	some := f.somePartitions()
+func (f *fetchHarness) fetchOnce() {
+	some := f.randomPartitions()
 	c := f.newConsumer(f.brokerFor(some))
 	c.conn = f.To(c.conn.Broker)
 	for _, p := range some {
-		c.wants = append(c.wants, c.drawWant(p))
+		c.targets = append(c.targets, c.randomTarget(p))
 	}
-	c.drawMost()
-	shares := c.judge(scenario.Ask[*protocol.FetchResponse](c.conn, c.full(), c.version), false)
+	c.chooseMaxBytes()
+	shares := c.checkResponse(scenario.Ask[*protocol.FetchResponse](c.conn, c.fullRequest(), c.version), false)
 	for _, s := range shares {
-		if len(c.available(s.want)) > 0 {
+		if len(c.available(s.fetchTarget)) > 0 {
 			if f.warm && len(s.batches) == 0 {
-				f.Wrong("%v is the first in the request that has records, and gets none", s.want)
+				f.Wrong("%v is the first in the request that has records, and gets none", s.fetchTarget)
 			}
 			return
 		}
 	}
 }
 
-func (f *fetching) fetchAndWait() {
-	c := f.newConsumer(f.leader(f.anyPartition()))
+func (f *fetchHarness) checkLongPoll() {
+	c := f.newConsumer(f.leader(f.randomPartition()))
 	defer c.conn.Close()
-	c.wantEnds()
-	c.judge(c.wait(c.full()), false)
+	c.targetLogEnds()
+	c.checkResponse(c.longPoll(c.fullRequest()), false)
 }
 
-// wantEnds has the consumer want what comes next in some partitions of its broker.
-func (c *consumer) wantEnds() {
-	c.wants, c.most = nil, plenty
+// targetLogEnds has the consumer want what comes next in some partitions of its broker.
+func (c *consumer) targetLogEnds() {
+	c.targets, c.maxBytes = nil, largeFetchBytes
 	for _, p := range scenario.Shuffled(c, c.partitions()) {
-		if c.leader(p) == c.conn.Broker && (len(c.wants) == 0 || c.OneIn(2)) {
-			c.wants = append(c.wants, &want{p: p, from: p.limit(c.committed), most: plenty, epoch: anyEpoch, unsent: true})
+		if c.leader(p) == c.conn.Broker && (len(c.targets) == 0 || c.OneIn(2)) {
+			c.targets = append(c.targets, &fetchTarget{p: p, offset: p.readLimit(c.readCommitted), maxBytes: largeFetchBytes, leaderEpoch: anyEpoch, changed: true})
 		}
 	}
 }
 
-// prompt is how long an answer may take once it is due.
-const prompt = 50 * time.Millisecond
+// maxResponseDelay is how long an answer may take once it is due.
+const maxResponseDelay = 50 * time.Millisecond
 
-// wait sends a fetch that waits for a number of bytes, and changes the partitions meanwhile. The answer must come as soon as there are so many
+// longPoll sends a fetch that waits for a number of bytes, and changes the partitions meanwhile. The answer must come as soon as there are so many
 // bytes or an error, or else when its time is up.
-func (c *consumer) wait(request *protocol.FetchRequest) *protocol.FetchResponse {
-	first := c.wants[0].p
-	batch := c.draw(first)
+func (c *consumer) longPoll(request *protocol.FetchRequest) *protocol.FetchResponse {
+	first := c.targets[0].p
+	batch := c.nextBatch(first)
 	request.MinBytes = scenario.Pick(c, 1, int32(len(batch.Bytes())+c.Below(2)), int32(len(batch.Bytes())+c.Below(2)), int32(c.Between(200, 900)))
 	request.MaxWaitMs = int32(c.Between(900, 1300))
 	sent, longest := c.conn.Send(request, c.version), time.Duration(request.MaxWaitMs)*time.Millisecond
 	mayBeDue := func() bool { return !c.warm && c.isDue(1) } // a cold broker sends what it has in memory, and reads the rest meanwhile
 	for step := c.Below(4); c.Now().Sub(sent.At) < longest/2; step++ {
-		c.Sleep(prompt)
+		c.Sleep(maxResponseDelay)
 		isDue := c.isDue(request.MinBytes) || sent.Ended != 0 && mayBeDue()
 		if isDue != (sent.Ended != 0) {
-			c.Wrong("a fetch of %v waits for %d bytes, committed: %t; it is due: %t, and answered: %t", c.wants, request.MinBytes, c.committed, isDue, !isDue)
+			c.Wrong("a fetch of %v waits for %d bytes, committed: %t; it is due: %t, and answered: %t", c.targets, request.MinBytes, c.readCommitted, isDue, !isDue)
 		}
 		if isDue {
 			return scenario.Answer[*protocol.FetchResponse](sent)
@@ -132,34 +134,34 @@ func (c *consumer) wait(request *protocol.FetchRequest) *protocol.FetchResponse 
 			c.write(first, batch)
 			batch = nil
 		} else {
-			c.stir(scenario.Pick(c, c.wants...).p)
+			c.changePartition(scenario.Pick(c, c.targets...).p)
 		}
 	}
 	answer := scenario.Answer[*protocol.FetchResponse](sent)
-	if took := sent.Ended.Sub(sent.At); !c.isDue(request.MinBytes) && !mayBeDue() && (took < longest || took > longest+prompt) {
+	if took := sent.Ended.Sub(sent.At); !c.isDue(request.MinBytes) && !mayBeDue() && (took < longest || took > longest+maxResponseDelay) {
 		c.Wrong("a fetch that waits %v for %d bytes in vain is answered after %v", longest, request.MinBytes, took)
 	}
 	return answer
 }
 
-// stir changes a partition for which a fetch waits.
-func (c *consumer) stir(p *partition) {
-	for i := range p.writers {
-		if x := &p.writers[i]; x.open != nil {
+// changePartition changes a partition for which a fetch waits.
+func (c *consumer) changePartition(p *partition) {
+	for i := range p.producerSlots {
+		if x := &p.producerSlots[i]; x.openTxn != nil {
 			c.endTransaction(p, x)
 			return
 		}
 	}
 	if !c.OneIn(4) {
-		c.write(p, c.draw(p))
+		c.write(p, c.nextBatch(p))
 		return
 	}
 	c.deleteUpTo([]*partition{p}, func(p *partition) int64 { return p.end })
 }
 
 func (c *consumer) isDue(least int32) bool {
-	for _, x := range c.wants {
-		if least -= sizeOf(c.available(x)); least <= 0 || c.errorOf(x) != protocol.ErrNone {
+	for _, x := range c.targets {
+		if least -= sizeOf(c.available(x)); least <= 0 || c.expectedError(x) != protocol.ErrNone {
 			return true
 		}
 	}

@@ -16,14 +16,14 @@ import (
 	"barnabas/sim/scenario"
 )
 
-func (p *partition) folder() string { return "data/" + p.String() }
+func (p *partition) dir() string { return "data/" + p.String() }
 
-func (p *partition) fileOf(offset int64, kind string) string {
-	return fmt.Sprintf("%s/%020d.%s", p.folder(), offset, kind)
+func (p *partition) segmentPath(offset int64, kind string) string {
+	return fmt.Sprintf("%s/%020d.%s", p.dir(), offset, kind)
 }
 
-// file returns the bytes of a file of the only broker, which must be there.
-func (w *world) file(path string) []byte {
+// readFile returns the bytes of a file of the only broker, which must be there.
+func (w *harness) readFile(path string) []byte {
 	p, ok := w.Disk(1).Bytes(path)
 	if !ok {
 		w.Wrong("there is no file %s", path)
@@ -31,8 +31,8 @@ func (w *world) file(path string) []byte {
 	return p
 }
 
-// entries reads a file that consists of entries of one size.
-func entries[Entry any](w *world, path string, p []byte) []Entry {
+// readEntries reads a file that consists of entries of one size.
+func readEntries[Entry any](w *harness, path string, p []byte) []Entry {
 	size := binary.Size(*new(Entry))
 	all := make([]Entry, len(p)/size)
 	if err := binary.Read(bytes.NewReader(p), binary.BigEndian, all); err != nil || len(p)%size != 0 {
@@ -41,18 +41,18 @@ func entries[Entry any](w *world, path string, p []byte) []Entry {
 	return all
 }
 
-// lines returns the entries of a checkpoint file, which follow its version and their number.
-func (w *world) lines(path string) []string {
-	all := strings.Split(strings.TrimSuffix(string(w.file(path)), "\n"), "\n")
-	if len(all) < 2 || all[0] != "0" || all[1] != text(len(all)-2) {
+// readCheckpoint returns the entries of a checkpoint file, which follow its version and their number.
+func (w *harness) readCheckpoint(path string) []string {
+	all := strings.Split(strings.TrimSuffix(string(w.readFile(path)), "\n"), "\n")
+	if len(all) < 2 || all[0] != "0" || all[1] != itoa(len(all)-2) {
 		w.Wrong("%s says %q", path, all)
 	}
 	return all[2:]
 }
 
 // segmentBases returns the base offsets of a partition's segment files, of which Kafka wants at least one.
-func (w *world) segmentBases(p *partition) (bases []int64) {
-	for _, name := range w.Disk(1).Names(p.folder()) {
+func (w *harness) segmentBases(p *partition) (bases []int64) {
+	for _, name := range w.Disk(1).Names(p.dir()) {
 		if number, isLog := strings.CutSuffix(name, ".log"); isLog {
 			base, err := strconv.ParseInt(number, 10, 64)
 			if err != nil {
@@ -68,33 +68,33 @@ func (w *world) segmentBases(p *partition) (bases []int64) {
 }
 
 // checkFiles compares what a clean stop has left of a partition with the model.
-func (w *world) checkFiles(l legacy) {
+func (w *harness) checkFiles(l partitionSnapshot) {
 	bases := w.segmentBases(l.partition)
 	var all []scenario.Batch
 	for _, base := range bases {
 		all = append(all, w.checkSegment(l.partition, base)...)
 	}
 	if !l.compacted { // or a pass may have been under way
-		w.must(l.partition, difference(slices.DeleteFunc(all, func(b scenario.Batch) bool { return b.Last < l.start }), l.batches))
+		w.failIf(l.partition, diffBatches(slices.DeleteFunc(all, func(b scenario.Batch) bool { return b.Last < l.start }), l.batches))
 	}
-	scenario.Same(w.Run, "the recovery point of "+l.String(), w.checkpointed(l.partition, "recovery-point", -1), l.end)
-	scenario.Same(w.Run, "the high watermark of "+l.String(), w.checkpointed(l.partition, "replication", -1), l.end)
-	scenario.Same(w.Run, "the start of "+l.String(), w.checkpointed(l.partition, "log-start", bases[0]), l.start)
+	scenario.Same(w.Run, "the recovery point of "+l.String(), w.checkpointedOffset(l.partition, "recovery-point", -1), l.end)
+	scenario.Same(w.Run, "the high watermark of "+l.String(), w.checkpointedOffset(l.partition, "replication", -1), l.end)
+	scenario.Same(w.Run, "the start of "+l.String(), w.checkpointedOffset(l.partition, "log-start", bases[0]), l.start)
 	var epochs []string
 	for _, e := range l.epochs {
 		epochs = append(epochs, fmt.Sprint(e.epoch, e.start))
 	}
-	scenario.Same(w.Run, "the leader epochs of "+l.String(), w.lines(l.folder()+"/leader-epoch-checkpoint"), epochs)
-	scenario.Same(w.Run, "partition.metadata of "+l.String(), strings.Fields(string(w.file(l.folder()+"/partition.metadata"))),
+	scenario.Same(w.Run, "the leader epochs of "+l.String(), w.readCheckpoint(l.dir()+"/leader-epoch-checkpoint"), epochs)
+	scenario.Same(w.Run, "partition.metadata of "+l.String(), strings.Fields(string(w.readFile(l.dir()+"/partition.metadata"))),
 		[]string{"version:", "0", "topic_id:", base64.RawURLEncoding.EncodeToString(l.id[:])})
 	if len(l.producers) > 0 {
 		w.checkSnapshot(l)
 	}
 }
 
-// checkpointed returns the offset that a checkpoint file has for a partition, or otherwise.
-func (w *world) checkpointed(p *partition, name string, otherwise int64) int64 {
-	for _, line := range w.lines("data/" + name + "-offset-checkpoint") {
+// checkpointedOffset returns the offset that a checkpoint file has for a partition, or otherwise.
+func (w *harness) checkpointedOffset(p *partition, name string, otherwise int64) int64 {
+	for _, line := range w.readCheckpoint("data/" + name + "-offset-checkpoint") {
 		if number, ok := strings.CutPrefix(line, fmt.Sprintf("%s %d ", p.name, p.index)); ok {
 			offset, _ := strconv.ParseInt(number, 10, 64) // 0 is as wrong as any other
 			return offset
@@ -104,9 +104,9 @@ func (w *world) checkpointed(p *partition, name string, otherwise int64) int64 {
 }
 
 // checkSegment checks that a segment holds whole batches and nothing else, and that its indexes fit them. It returns the batches.
-func (w *world) checkSegment(p *partition, base int64) []scenario.Batch {
-	path := p.fileOf(base, "log")
-	content := w.file(path)
+func (w *harness) checkSegment(p *partition, base int64) []scenario.Batch {
+	path := p.segmentPath(base, "log")
+	content := w.readFile(path)
 	batches, err := scenario.ParseBatches(content)
 	if err != nil || int(sizeOf(batches)) != len(content) || len(batches) > 0 && batches[0].First != base {
 		w.Wrong("%s has %d bytes, of which %d are batches, or begins with another offset: %v", path, len(content), sizeOf(batches), err)
@@ -127,35 +127,35 @@ type (
 )
 
 // checkIndexes checks that each entry is right. Kafka takes the last entry of the time index for the greatest timestamp of the segment.
-func (w *world) checkIndexes(p *partition, base int64, batches []scenario.Batch) {
+func (w *harness) checkIndexes(p *partition, base int64, batches []scenario.Batch) {
 	var places []offsetEntry
 	var peaks []timeEntry
 	for i, b := range batches {
 		places = append(places, offsetEntry{int32(b.Last - base), sizeOf(batches[:i])})
-		if b.MaxTime > noTime && (len(peaks) == 0 || b.MaxTime > peaks[len(peaks)-1].Time) {
+		if b.MaxTime > noTimestamp && (len(peaks) == 0 || b.MaxTime > peaks[len(peaks)-1].Time) {
 			peaks = append(peaks, timeEntry{b.MaxTime, int32(b.Last - base)})
 		}
 	}
 	// An index that Kafka has left out may be missing still, and Kafka builds it again.
-	path := p.fileOf(base, "index")
+	path := p.segmentPath(base, "index")
 	if content, ok := w.Disk(1).Bytes(path); ok || !p.lacksIndex {
-		if got := entries[offsetEntry](w, path, content); !ok || !isPartOf(got, places) {
+		if got := readEntries[offsetEntry](w, path, content); !ok || !isSubsequence(got, places) {
 			w.Wrong("%s has %v, or is missing, and the batches stand at %v", path, got, places)
 		}
 	}
-	if slices.ContainsFunc(batches, func(b scenario.Batch) bool { return len(b.Records) == 0 && b.MaxTime > noTime }) {
+	if slices.ContainsFunc(batches, func(b scenario.Batch) bool { return len(b.Records) == 0 && b.MaxTime > noTimestamp }) {
 		return // it is free whether the time of a batch counts that compaction has emptied
 	}
-	path = p.fileOf(base, "timeindex")
+	path = p.segmentPath(base, "timeindex")
 	if content, ok := w.Disk(1).Bytes(path); ok || !p.lacksIndex {
-		if got := entries[timeEntry](w, path, content); !ok || !isPartOf(got, peaks) || len(peaks) > 0 && !slices.Contains(got, peaks[len(peaks)-1]) {
+		if got := readEntries[timeEntry](w, path, content); !ok || !isSubsequence(got, peaks) || len(peaks) > 0 && !slices.Contains(got, peaks[len(peaks)-1]) {
 			w.Wrong("%s has %v, or is missing, and the timestamps rise at %v", path, got, peaks)
 		}
 	}
 }
 
-// isPartOf says whether all has the entries of some, in their order.
-func isPartOf[Entry comparable](some, all []Entry) bool {
+// isSubsequence says whether all has the entries of some, in their order.
+func isSubsequence[Entry comparable](some, all []Entry) bool {
 	for _, e := range all {
 		if len(some) > 0 && some[0] == e {
 			some = some[1:]
@@ -165,14 +165,14 @@ func isPartOf[Entry comparable](some, all []Entry) bool {
 }
 
 // checkAborts checks the index of the transactions whose abort markers stand in a segment. What it says of deleted records is not judged.
-func (w *world) checkAborts(p *partition, base, last int64) {
+func (w *harness) checkAborts(p *partition, base, last int64) {
 	type abort struct {
 		Version                         int16
 		Producer, First, Marker, Stable int64
 	}
-	path := p.fileOf(base, "txnindex")
+	path := p.segmentPath(base, "txnindex")
 	content, _ := w.Disk(1).Bytes(path)
-	got := entries[abort](w, path, content)
+	got := readEntries[abort](w, path, content)
 	for _, t := range p.transactions {
 		at := slices.IndexFunc(got, func(a abort) bool { return a.Marker == t.marker })
 		belongs, want := t.aborted && base <= t.marker && t.marker <= last, abort{0, t.producer, t.first, t.marker, t.stable}
@@ -183,7 +183,7 @@ func (w *world) checkAborts(p *partition, base, last int64) {
 }
 
 // checkSnapshot checks that the snapshot at the end of the log has the producers that the broker described.
-func (w *world) checkSnapshot(l legacy) {
+func (w *harness) checkSnapshot(l partitionSnapshot) {
 	type producer struct {
 		ID               int64
 		Epoch            int16
@@ -195,20 +195,20 @@ func (w *world) checkSnapshot(l legacy) {
 		OpenSince        int64
 	}
 	const summedFrom, entriesFrom = 6, 10
-	path := l.fileOf(l.end, "snapshot")
-	content := w.file(path)
+	path := l.segmentPath(l.end, "snapshot")
+	content := w.readFile(path)
 	if len(content) < entriesFrom || binary.BigEndian.Uint16(content) != 1 || int(binary.BigEndian.Uint32(content[summedFrom:])) != len(l.producers) ||
 		binary.BigEndian.Uint32(content[2:]) != crc32.Checksum(content[summedFrom:], crc32.MakeTable(crc32.Castagnoli)) {
 		w.Wrong("%s has a wrong version, checksum or number of producers", path)
 	}
 	var got []protocol.ProducerState
-	for _, e := range entries[producer](w, path, content[entriesFrom:]) {
+	for _, e := range readEntries[producer](w, path, content[entriesFrom:]) {
 		got = append(got, protocol.ProducerState{
 			ProducerId: e.ID, ProducerEpoch: int32(e.Epoch), LastSequence: e.Sequence, LastTimestamp: e.Time,
 			CoordinatorEpoch: e.CoordinatorEpoch, CurrentTxnStartOffset: e.OpenSince,
 		})
-		if x := l.writers[0]; x.next != nil && x.next.ID == e.ID {
-			scenario.Same(w.Run, "the last batch of a producer in "+path, []int64{e.Last - int64(e.Delta), e.Last}, []int64{x.kept.First, x.kept.Last})
+		if x := l.producerSlots[0]; x.next != nil && x.next.ID == e.ID {
+			scenario.Same(w.Run, "the last batch of a producer in "+path, []int64{e.Last - int64(e.Delta), e.Last}, []int64{x.lastStored.First, x.lastStored.Last})
 		}
 	}
 	scenario.Same(w.Run, "the producers in "+path, got, l.producers)

@@ -15,21 +15,21 @@ import (
 
 const cleanShutdownFile = "data/.kafka_cleanshutdown"
 
-// handover fills logs with all that they can hold, and hands them over again and again.
-func handover(r *scenario.Run) {
-	w := newWorld(r)
+// playHandover fills logs with all that they can hold, and hands them over again and again.
+func playHandover(r *scenario.Run) {
+	w := newHarness(r)
 	for _, name := range []string{"kept", "with-dash.1"} {
-		w.makeTopic(name, w.Between(1, 2), "internal.segment.bytes", text(scenario.Pick(w, 300, smallBytesMax, 6000)),
+		w.createTopic(name, w.Between(1, 2), "internal.segment.bytes", itoa(scenario.Pick(w, 300, maxSmallBatchBytes, 6000)),
 			"index.interval.bytes", scenario.Pick(w, "0", "300", "4096"), "message.timestamp.type", scenario.Pick(w, "CreateTime", "CreateTime", "LogAppendTime"))
 	}
-	busy := w.anyPartition()
+	busy := w.randomPartition()
 	for range 3 {
 		for range scenario.Pick(w, 0, 4, 20, 30) {
-			p := scenario.Pick(w, busy, w.anyPartition())
-			w.act(
-				action{8, func() { w.write(p, w.draw(p)) }},
-				action{6, func() { w.writeOnce(p) }},
-				action{12, func() { w.transact(busy) }},
+			p := scenario.Pick(w, busy, w.randomPartition())
+			w.runRandomAction(
+				action{8, func() { w.write(p, w.nextBatch(p)) }},
+				action{6, func() { w.writeIdempotent(p) }},
+				action{12, func() { w.stepTransaction(busy) }},
 				action{2, w.deleteRecords},
 			)
 		}
@@ -37,31 +37,31 @@ func handover(r *scenario.Run) {
 			w.Shake(1)
 		}
 		for _, p := range w.partitions() {
-			w.writeAgain(p)
-			w.listOffsets()
-			w.askEpochs()
+			w.resendLastBatch(p)
+			w.checkListOffsets()
+			w.checkEpochEnds()
 		}
 		w.checkAll()
 	}
 }
 
-// legacy is what the broker knew of a partition before it stopped.
-type legacy struct {
+// partitionSnapshot is what the broker knew of a partition before it stopped.
+type partitionSnapshot struct {
 	*partition
 	epochs    []epochStart
 	producers []protocol.ProducerState
 }
 
 // handOver stops the only broker, checks its files, changes them as Kafka may, and starts the broker again.
-func (w *world) handOver() {
-	var all []legacy
+func (w *harness) handOver() {
+	var all []partitionSnapshot
 	for _, p := range w.partitions() {
-		all = append(all, legacy{p, w.epochs(p), w.producers(p)})
+		all = append(all, partitionSnapshot{p, w.epochStarts(p), w.describeProducers(p)})
 	}
 	w.Step("stop the broker, and look at its files")
-	w.checkOwner("version=2")
+	w.checkMetaVersion("version=2")
 	w.Stop(1)
-	w.checkOwner("version=1")
+	w.checkMetaVersion("version=1")
 	crashed := w.OneIn(2)
 	for _, l := range all {
 		w.checkFiles(l)
@@ -73,7 +73,7 @@ func (w *world) handOver() {
 		w.Disk(1).Rewrite(cleanShutdownFile, func(p []byte) []byte { return append(p[:bytes.LastIndexByte(p, ',')], '}') }) // without the signature
 	}
 	for _, l := range all {
-		w.useAsKafka(l, crashed)
+		w.modifyAsKafka(l, crashed)
 	}
 	w.Start(1)
 	w.Calm()
@@ -83,53 +83,53 @@ func (w *world) handOver() {
 }
 
 // checkProducers compares the producers with those before the stop. After a crash they are found in the batches that are left.
-func (w *world) checkProducers(l legacy, crashed bool) {
+func (w *harness) checkProducers(l partitionSnapshot, crashed bool) {
 	if crashed && (l.start > 0 || l.compacted) {
 		// A producer of which only a marker is left has lost its sequence, and needs a new epoch.
-		for i := range l.writers {
-			if x := &l.writers[i]; x.name != "" && x.open == nil {
+		for i := range l.producerSlots {
+			if x := &l.producerSlots[i]; x.transactionalID != "" && x.openTxn == nil {
 				x.next = nil
 			}
 		}
 		return
 	}
-	got := w.producers(l.partition)
+	got := w.describeProducers(l.partition)
 	for i := 0; crashed && i < min(len(got), len(l.producers)); i++ {
 		got[i].LastTimestamp = l.producers[i].LastTimestamp // a snapshot keeps one time for the last batch and the last marker
 	}
 	scenario.Same(w.Run, "the producers of "+l.String(), got, l.producers)
 }
 
-func (w *world) checkOwner(version string) {
-	if lines := strings.Fields(string(w.file("data/meta.properties"))); !slices.Contains(lines, version) {
+func (w *harness) checkMetaVersion(version string) {
+	if lines := strings.Fields(string(w.readFile("data/meta.properties"))); !slices.Contains(lines, version) {
 		w.Wrong("meta.properties says %v, and right is %s", lines, version)
 	}
 }
 
-// useAsKafka may leave an index out, which a start can do without. A Kafka that crashed may have appended a batch, and half of another.
-func (w *world) useAsKafka(l legacy, crashed bool) {
+// modifyAsKafka may leave an index out, which a start can do without. A Kafka that crashed may have appended a batch, and half of another.
+func (w *harness) modifyAsKafka(l partitionSnapshot, crashed bool) {
 	bases := w.segmentBases(l.partition)
 	if w.OneIn(4) {
-		w.Disk(1).Remove(l.fileOf(scenario.Pick(w, bases...), scenario.Pick(w, "index", "timeindex")))
+		w.Disk(1).Remove(l.segmentPath(scenario.Pick(w, bases...), scenario.Pick(w, "index", "timeindex")))
 		l.lacksIndex = true
 	}
 	if !crashed {
 		return
 	}
-	b, tail := w.draw(l.partition), []byte(nil)
+	b, tail := w.nextBatch(l.partition), []byte(nil)
 	b.LeaderEpoch = l.epochs[len(l.epochs)-1].epoch
 	stored := func() []byte {
 		p := b.Bytes()
 		binary.BigEndian.PutUint64(p, uint64(l.end))
-		binary.BigEndian.PutUint32(p[leaderEpochAt:], uint32(b.LeaderEpoch))
+		binary.BigEndian.PutUint32(p[leaderEpochPos:], uint32(b.LeaderEpoch))
 		return p
 	}
-	if b.Size = len(b.Bytes()); w.OneIn(2) && !l.rolls(int64(b.Size), greatestTime(b)) {
+	if b.Size = len(b.Bytes()); w.OneIn(2) && !l.shouldRoll(int64(b.Size), maxTimestampOf(b)) {
 		tail = stored()
-		l.add(*b)
+		l.appendBatch(*b)
 	}
 	if w.OneIn(2) {
 		tail = append(tail, stored()[:w.Below(b.Size)]...)
 	}
-	w.Disk(1).Rewrite(l.fileOf(bases[len(bases)-1], "log"), func(p []byte) []byte { return append(p, tail...) })
+	w.Disk(1).Rewrite(l.segmentPath(bases[len(bases)-1], "log"), func(p []byte) []byte { return append(p, tail...) })
 }

@@ -14,35 +14,39 @@ import (
 )
 
 const (
-	noTime      = -1 // the timestamp of a record that has none
+	noTimestamp = -1 // the timestamp of a record that has none
 	headerBytes = 61 // of a batch
 )
 
 type topic struct {
 	name       string
 	id         protocol.UUID
-	gone       bool // it was deleted, or never made
-	settings   map[string]string
+	deleted    bool // it was deleted, or never made
+	configs    map[string]string
 	partitions []*partition
 }
 
-// number returns a setting. One that is not set bounds nothing.
-func (t *topic) number(name string) int64 {
-	n, err := strconv.ParseInt(t.settings[name], 10, 64)
+// intConfig returns a setting. One that is not set bounds nothing.
+func (t *topic) intConfig(name string) int64 {
+	n, err := strconv.ParseInt(t.configs[name], 10, 64)
 	if err != nil {
 		return math.MaxInt64
 	}
 	return n
 }
 
-func (t *topic) compacts() bool { return strings.Contains(t.settings["cleanup.policy"], "compact") }
-func (t *topic) deletes() bool  { return strings.Contains(t.settings["cleanup.policy"], "delete") }
-func (t *topic) stamps() bool   { return t.settings["message.timestamp.type"] == "LogAppendTime" }
+func (t *topic) isCompacted() bool { return strings.Contains(t.configs["cleanup.policy"], "compact") }
+func (t *topic) hasDeletePolicy() bool {
+	return strings.Contains(t.configs["cleanup.policy"], "delete")
+}
+func (t *topic) usesLogAppendTime() bool {
+	return t.configs["message.timestamp.type"] == "LogAppendTime"
+}
 
 // codecFor returns the codec in which the topic keeps a batch that came in this one.
 func (t *topic) codecFor(sent scenario.Codec) scenario.Codec {
 	for c := scenario.Uncompressed; c <= scenario.Zstd; c++ {
-		if t.settings["compression.type"] == c.String() {
+		if t.configs["compression.type"] == c.String() {
 			return c
 		}
 	}
@@ -51,15 +55,15 @@ func (t *topic) codecFor(sent scenario.Codec) scenario.Codec {
 
 type partition struct {
 	*topic
-	index        int32
-	start, end   int64
-	batches      []scenario.Batch // that reach beyond the start; a Size of 0 is not known
-	segments     []segment
-	epochs       []epochStart // that have batches
-	transactions []*transaction
-	writers      [writersEach]writer
-	compacted    bool // compaction may have been at work here
-	lacksIndex   bool // Apache Kafka has left it without one of its indexes
+	index         int32
+	start, end    int64
+	batches       []scenario.Batch // that reach beyond the start; a Size of 0 is not known
+	segments      []segment
+	epochs        []epochStart // that have batches
+	transactions  []*transaction
+	producerSlots [producersPerPartition]producerModel
+	compacted     bool // compaction may have been at work here
+	lacksIndex    bool // Apache Kafka has left it without one of its indexes
 }
 
 type segment struct {
@@ -74,66 +78,66 @@ type transaction struct {
 	stable        int64 // the last stable offset after the marker
 }
 
-const open = math.MaxInt64
+const noMarker = math.MaxInt64
 
 func (p *partition) String() string { return p.name + "-" + strconv.Itoa(int(p.index)) }
 
-// add appends a batch whose fields are right, but for its offsets and its greatest timestamp.
-func (p *partition) add(b scenario.Batch) {
-	b.First, b.Last, b.MaxTime = p.end, p.end+int64(len(b.Records))-1, greatestTime(&b)
+// appendBatch appends a batch whose fields are right, but for its offsets and its greatest timestamp.
+func (p *partition) appendBatch(b scenario.Batch) {
+	b.First, b.Last, b.MaxTime = p.end, p.end+int64(len(b.Records))-1, maxTimestampOf(&b)
 	b.Records = slices.Clone(b.Records)
 	for i := range b.Records {
 		b.Records[i].Offset = b.First + int64(i)
 	}
-	if p.rolls(int64(b.Size), b.MaxTime) {
-		p.segments = append(p.segments, segment{base: b.First, first: b.MaxTime, newest: noTime})
+	if p.shouldRoll(int64(b.Size), b.MaxTime) {
+		p.segments = append(p.segments, segment{base: b.First, first: b.MaxTime, newest: noTimestamp})
 	}
-	p.noteEpoch(b.LeaderEpoch)
-	s := p.active()
+	p.recordEpoch(b.LeaderEpoch)
+	s := p.activeSegment()
 	s.end, s.size, s.newest = b.Last+1, s.size+int64(b.Size), max(s.newest, b.MaxTime)
 	p.batches, p.end = append(p.batches, b), b.Last+1
 }
 
-func greatestTime(b *scenario.Batch) int64 {
-	greatest := int64(noTime)
+func maxTimestampOf(b *scenario.Batch) int64 {
+	greatest := int64(noTimestamp)
 	for _, one := range b.Records {
 		greatest = max(greatest, one.Time)
 	}
 	return greatest
 }
 
-// active returns the segment that takes appends, or nil.
-func (p *partition) active() *segment {
+// activeSegment returns the segment that takes appends, or nil.
+func (p *partition) activeSegment() *segment {
 	if len(p.segments) == 0 {
 		return nil
 	}
 	return &p.segments[len(p.segments)-1]
 }
 
-// rolls says whether a batch of this size and greatest timestamp begins a segment.
-func (p *partition) rolls(size, time int64) bool {
-	s, age := p.active(), p.number("segment.ms")
-	if p.compacts() {
-		age = min(age, p.number("max.compaction.lag.ms"))
+// shouldRoll says whether a batch of this size and greatest timestamp begins a segment.
+func (p *partition) shouldRoll(size, time int64) bool {
+	s, age := p.activeSegment(), p.intConfig("segment.ms")
+	if p.isCompacted() {
+		age = min(age, p.intConfig("max.compaction.lag.ms"))
 	}
-	return s == nil || s.size+size > p.number("internal.segment.bytes") || s.first != noTime && time-s.first > age
+	return s == nil || s.size+size > p.intConfig("internal.segment.bytes") || s.first != noTimestamp && time-s.first > age
 }
 
-func (p *partition) moveStart(to int64) {
+func (p *partition) advanceStart(to int64) {
 	p.start = max(p.start, to)
 	p.segments = slices.DeleteFunc(p.segments, func(s segment) bool { return s.end <= p.start })
-	p.batches = p.between(p.start, p.end)
+	p.batches = p.batchesBetween(p.start, p.end)
 }
 
-// between returns the batches from the one that holds an offset on, as far as they end below the limit.
-func (p *partition) between(from, limit int64) []scenario.Batch {
+// batchesBetween returns the batches from the one that holds an offset on, as far as they end below the limit.
+func (p *partition) batchesBetween(from, limit int64) []scenario.Batch {
 	return slices.DeleteFunc(slices.Clone(p.batches), func(b scenario.Batch) bool { return b.Last < from || b.Last >= limit })
 }
 
-// limit returns the last stable offset for a consumer of committed records, and the end for any other.
-func (p *partition) limit(committed bool) int64 {
+// readLimit returns the last stable offset for a consumer of committed records, and the end for any other.
+func (p *partition) readLimit(committed bool) int64 {
 	for _, t := range p.transactions {
-		if committed && t.marker == open {
+		if committed && t.marker == noMarker {
 			return t.first
 		}
 	}

@@ -13,35 +13,35 @@ import (
 )
 
 // checkAll compares all partitions with the model.
-func (w *world) checkAll() {
+func (w *harness) checkAll() {
 	for _, p := range w.partitions() {
 		w.checkEnds(p)
 		w.checkFrom(p, p.start)
 	}
 }
 
-func (w *world) checkEnds(p *partition) {
+func (w *harness) checkEnds(p *partition) {
 	committed := w.OneIn(2)
 	got := []int64{w.Offset(p.name, p.index, scenario.Earliest, committed), w.Offset(p.name, p.index, scenario.End, committed)}
-	scenario.Same(w.Run, "start and end of "+p.String(), got, []int64{p.start, p.limit(committed)})
+	scenario.Same(w.Run, "start and end of "+p.String(), got, []int64{p.start, p.readLimit(committed)})
 }
 
 // checkFrom reads a partition from an offset on, as one of the two kinds of consumers, and compares the batches with the model.
-func (w *world) checkFrom(p *partition, from int64) {
+func (w *harness) checkFrom(p *partition, from int64) {
 	committed := w.OneIn(2)
-	want := slices.DeleteFunc(p.between(from, p.limit(committed)), func(b scenario.Batch) bool { return committed && p.isAborted(&b) })
-	w.must(p, difference(w.ReadBatches(p.name, p.index, from, committed), want))
+	want := slices.DeleteFunc(p.batchesBetween(from, p.readLimit(committed)), func(b scenario.Batch) bool { return committed && p.isAborted(&b) })
+	w.failIf(p, diffBatches(w.ReadBatches(p.name, p.index, from, committed), want))
 }
 
-// must reports what is wrong with a partition, unless that is "".
-func (w *world) must(p *partition, wrong string) {
+// failIf reports what is wrong with a partition, unless that is "".
+func (w *harness) failIf(p *partition, wrong string) {
 	if wrong != "" {
-		w.Wrong("%v with %v: %s", p, p.settings, wrong)
+		w.Wrong("%v with %v: %s", p, p.configs, wrong)
 	}
 }
 
 // awaitEnd waits until a partition ends at an offset.
-func (w *world) awaitEnd(p *partition, end int64) {
+func (w *harness) awaitEnd(p *partition, end int64) {
 	w.Within(scenario.Patience, func() string {
 		if got := w.Offset(p.name, p.index, scenario.End, false); got != end {
 			return fmt.Sprintf("%v ends at %d, and right is %d", p, got, end)
@@ -50,8 +50,8 @@ func (w *world) awaitEnd(p *partition, end int64) {
 	})
 }
 
-// size returns how many bytes the leader says that it has of a partition.
-func (w *world) size(p *partition) int64 {
+// logSize returns how many bytes the leader says that it has of a partition.
+func (w *harness) logSize(p *partition) int64 {
 	request := protocol.NewDescribeLogDirsRequest()
 	request.Topics = []protocol.DescribableLogDirTopic{{Topic: p.name, Partitions: []int32{p.index}}}
 	answer := scenario.Ask[*protocol.DescribeLogDirsResponse](w.To(w.leader(p)), request, scenario.Latest)
@@ -59,8 +59,8 @@ func (w *world) size(p *partition) int64 {
 	return answer.Results[0].Topics[0].Partitions[0].PartitionSize
 }
 
-// difference says how batches first differ from those of the model, or "".
-func difference(got, want []scenario.Batch) string {
+// diffBatches says how batches first differ from those of the model, or "".
+func diffBatches(got, want []scenario.Batch) string {
 	for i := range min(len(got), len(want)) {
 		g, m := got[i], want[i]
 		if g.Records, m.Records = nil, nil; m.Size == 0 {
@@ -70,7 +70,7 @@ func difference(got, want []scenario.Batch) string {
 			return fmt.Sprintf("a batch is %+v of %+v, and right is %+v of %+v", g, g.Producer, m, m.Producer)
 		}
 		if !slices.EqualFunc(got[i].Records, want[i].Records, sameRecord) {
-			return fmt.Sprintf("the batch at %d has %.400s, and right is %.400s", g.First, describe(got[i].Records), describe(want[i].Records))
+			return fmt.Sprintf("the batch at %d has %.400s, and right is %.400s", g.First, formatRecords(got[i].Records), formatRecords(want[i].Records))
 		}
 	}
 	if len(got) != len(want) {
@@ -87,7 +87,7 @@ func sameRecord(a, b scenario.Record) bool {
 // sameField tells null from empty.
 func sameField(a, b []byte) bool { return bytes.Equal(a, b) && (a == nil) == (b == nil) }
 
-func describe(records []scenario.Record) (all string) {
+func formatRecords(records []scenario.Record) (all string) {
 	field := func(p []byte) string {
 		if p == nil {
 			return "null"

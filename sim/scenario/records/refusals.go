@@ -7,121 +7,121 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// decompressedMax is decompressed.max.bytes, where a scenario sets it.
-const decompressedMax = 3000
+// maxDecompressedBytes is decompressed.max.bytes, where a scenario sets it.
+const maxDecompressedBytes = 3000
 
-func refusalsSetup(d *scenario.Draws) scenario.Setup {
-	return mostlyOne(d).With("decompressed.max.bytes", text(decompressedMax))
+func rejectionsSetup(d *scenario.Draws) scenario.Setup {
+	return usuallySingleBrokerSetup(d).With("decompressed.max.bytes", itoa(maxDecompressedBytes))
 }
 
-// refusals sends good and bad batches side by side, to topics whose bounds change.
-func refusals(r *scenario.Run) {
-	w := newWorld(r)
-	w.handsOver = false
+// playRejections sends good and bad batches side by side, to topics whose bounds change.
+func playRejections(r *scenario.Run) {
+	w := newHarness(r)
+	w.mayHandOver = false
 	for _, name := range []string{"strict", "other"} {
-		t := w.makeTopic(name, 2, "min.compaction.lag.ms", text(1000*tick), "min.cleanable.dirty.ratio", "1")
+		t := w.createTopic(name, 2, "min.compaction.lag.ms", itoa(1000*clockStep), "min.cleanable.dirty.ratio", "1")
 		for range 3 {
-			w.changeBound(t)
+			w.changeLimit(t)
 		}
 	}
 	for range 60 {
-		w.act(
-			action{40, w.writeDoubtful},
-			action{8, func() { w.changeBound(w.anyTopic()) }},
-			action{2, w.writeUnanswered},
-			action{1, w.writeWithOddAcks},
-			action{1, w.shake},
+		w.runRandomAction(
+			action{40, w.writeBorderline},
+			action{8, func() { w.changeLimit(w.randomTopic()) }},
+			action{2, w.writeWithoutAcks},
+			action{1, w.writeWithInvalidAcks},
+			action{1, w.disruptLeader},
 		)
 	}
 	w.checkAll()
-	w.listOffsets()
+	w.checkListOffsets()
 }
 
-func (w *world) changeBound(t *topic) {
+func (w *harness) changeLimit(t *topic) {
 	switch w.Below(7) {
 	case 0, 1:
-		w.set(t, "max.message.bytes", text(w.Between(400, 2500)))
+		w.setConfig(t, "max.message.bytes", itoa(w.Between(400, 2500)))
 	case 2:
-		w.set(t, "message.timestamp.before.max.ms", "5000", "60000", "9223372036854775807")
+		w.setConfig(t, "message.timestamp.before.max.ms", "5000", "60000", "9223372036854775807")
 	case 3:
-		w.set(t, "message.timestamp.after.max.ms", "0", "7000", "9223372036854775807")
+		w.setConfig(t, "message.timestamp.after.max.ms", "0", "7000", "9223372036854775807")
 	case 4:
-		w.set(t, "cleanup.policy", "delete", "compact", "compact,delete")
+		w.setConfig(t, "cleanup.policy", "delete", "compact", "compact,delete")
 	case 5:
-		w.set(t, "message.timestamp.type", "CreateTime", "LogAppendTime")
+		w.setConfig(t, "message.timestamp.type", "CreateTime", "LogAppendTime")
 	default:
-		w.set(t, "compression.type", "producer", "uncompressed")
+		w.setConfig(t, "compression.type", "producer", "uncompressed")
 	}
 }
 
-func (w *world) writeDoubtful() {
-	some := w.somePartitions()
-	var offers []offer
+func (w *harness) writeBorderline() {
+	some := w.randomPartitions()
+	var offers []produceRow
 	least := int16(0)
 	for _, p := range some {
 		switch w.Below(5) {
 		case 0:
-			offers = append(offers, offerOf(p, w.batchAtSizeBound(p)))
+			offers = append(offers, newProduceRow(p, w.batchAtSizeLimit(p)))
 		case 1, 2:
-			offers = append(offers, offerOf(p, w.batchOf(w.Between(1, 4), func() int64 { return w.timeAtBound(p) })))
+			offers = append(offers, newProduceRow(p, w.randomBatch(w.Between(1, 4), func() int64 { return w.timestampAtLimit(p) })))
 		default:
-			offers, least = append(offers, w.spoilt(p)), produceZstdSince
+			offers, least = append(offers, w.malformedRow(p)), minProduceVersionWithZstd
 		}
 	}
-	w.receive(w.send(w.brokerFor(some), least, offers...))
+	w.checkProduceResponse(w.sendProduce(w.brokerFor(some), least, offers...))
 }
 
-// batchAtSizeBound draws a batch that is as large as a bound allows, or a byte larger, at least when it is not compressed.
-func (w *world) batchAtSizeBound(p *partition) *scenario.Batch {
-	const opened = decompressedMax + headerBytes
-	bound := min(scenario.Pick(w, p.number("max.message.bytes"), opened), opened)
-	b := w.sized(bound+int64(w.Below(2)), w.Wall())
-	b.Codec = w.codec()
+// batchAtSizeLimit draws a batch that is as large as a bound allows, or a byte larger, at least when it is not compressed.
+func (w *harness) batchAtSizeLimit(p *partition) *scenario.Batch {
+	const opened = maxDecompressedBytes + headerBytes
+	bound := min(scenario.Pick(w, p.intConfig("max.message.bytes"), opened), opened)
+	b := w.batchOfSize(bound+int64(w.Below(2)), w.Wall())
+	b.Codec = w.randomCodec()
 	return b
 }
 
-// timeAtBound draws a timestamp next to a bound. The broker's clock goes on while the request travels, so one side of each bound has a margin.
-func (w *world) timeAtBound(p *partition) int64 {
+// timestampAtLimit draws a timestamp next to a bound. The broker's clock goes on while the request travels, so one side of each bound has a margin.
+func (w *harness) timestampAtLimit(p *partition) int64 {
 	const margin, far = 1000, 1 << 36
 	now := w.Wall()
-	before, after := min(p.number("message.timestamp.before.max.ms"), far), min(p.number("message.timestamp.after.max.ms"), far)
-	return scenario.Pick(w, now, now, now, noTime, now-before+margin, now+after, now-before-1, now+after+margin)
+	before, after := min(p.intConfig("message.timestamp.before.max.ms"), far), min(p.intConfig("message.timestamp.after.max.ms"), far)
+	return scenario.Pick(w, now, now, now, noTimestamp, now-before+margin, now+after, now-before-1, now+after+margin)
 }
 
-// goodBatch draws a batch of two records that every topic takes.
-func (w *world) goodBatch() *scenario.Batch {
+// validBatch draws a batch of two records that every topic takes.
+func (w *harness) validBatch() *scenario.Batch {
 	b := w.Values("first value", "second value")
-	b.Codec, b.Records[0].Key, b.Records[1].Key = w.codec(), []byte("a"), []byte{}
+	b.Codec, b.Records[0].Key, b.Records[1].Key = w.randomCodec(), []byte("a"), []byte{}
 	return b
 }
 
-// writeUnanswered writes with acks=0. A good batch is appended without an answer, and a bad one ends the connection.
-func (w *world) writeUnanswered() {
-	p := w.anyPartition()
-	o, isBad := offerOf(p, w.goodBatch()), p.stamps() || w.OneIn(2)
+// writeWithoutAcks writes with acks=0. A good batch is appended without an answer, and a bad one ends the connection.
+func (w *harness) writeWithoutAcks() {
+	p := w.randomPartition()
+	o, isBad := newProduceRow(p, w.validBatch()), p.usesLogAppendTime() || w.OneIn(2)
 	if isBad {
 		o.bytes[len(o.bytes)-1]++
 	}
 	w.Step("write to %v with acks=0; the batch is bad: %t", p, isBad)
 	conn := w.Connect(w.leader(p), scenario.Who{})
 	defer conn.Close()
-	sent := conn.Send(produceRequest([]offer{o}, 0), scenario.Latest)
+	sent := conn.Send(produceRequest([]produceRow{o}, 0), scenario.Latest)
 	if isBad {
 		if _, err := sent.Wait(); err == nil {
 			w.Wrong("a request with acks=0 is answered")
 		}
 		return
 	}
-	w.take(&production{}, o, &protocol.PartitionProduceResponse{BaseOffset: p.end, LogAppendTimeMs: noTime})
+	w.checkAppended(&pendingProduce{}, o, &protocol.PartitionProduceResponse{BaseOffset: p.end, LogAppendTimeMs: noTimestamp})
 	w.awaitEnd(p, p.end)
 	if w.Sleep(20 * time.Millisecond); sent.Ended != 0 {
 		w.Wrong("a good request with acks=0 is answered, or ends its connection")
 	}
 }
 
-func (w *world) writeWithOddAcks() {
-	p := w.anyPartition()
-	offers := []offer{offerOf(p, w.goodBatch())}
-	offers[0].fault = protocol.ErrInvalidRequiredAcks
-	w.receive(w.sendAs(w.leader(p), produceRequest(offers, scenario.Pick[int16](w, 2, -2, 257)), produceRecordsSince, offers))
+func (w *harness) writeWithInvalidAcks() {
+	p := w.randomPartition()
+	offers := []produceRow{newProduceRow(p, w.validBatch())}
+	offers[0].wantError = protocol.ErrInvalidRequiredAcks
+	w.checkProduceResponse(w.sendProduceAs(w.leader(p), produceRequest(offers, scenario.Pick[int16](w, 2, -2, 257)), minProduceVersionWithRecordErrors, offers))
 }

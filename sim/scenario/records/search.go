@@ -12,32 +12,32 @@ import (
 
 // The timestamps in ListOffsets that have a meaning, besides those of the start and the end.
 const (
-	greatestTimestamp = -3
-	earliestLocal     = -4
-	latestTiered      = -5
-	earliestPending   = -6
-	meaningless       = -7
+	maxTimestampQuery    = -3
+	earliestLocalQuery   = -4
+	latestTieredQuery    = -5
+	earliestPendingQuery = -6
+	invalidQuery         = -7
 )
 
 // The first versions of ListOffsets that have these things.
 const (
-	listCommittedSince = 2
-	listEpochSince     = 4
+	minListVersionWithIsolation = 2
+	minListVersionWithEpoch     = 4
 )
 
-// meansSince returns the first version in which a timestamp may be asked for.
-func meansSince(timestamp int64) int16 {
-	return map[int64]int16{greatestTimestamp: 7, earliestLocal: 8, latestTiered: 9, earliestPending: 11, meaningless: scenario.Latest}[timestamp]
+// minListVersionFor returns the first version in which a timestamp may be asked for.
+func minListVersionFor(timestamp int64) int16 {
+	return map[int64]int16{maxTimestampQuery: 7, earliestLocalQuery: 8, latestTieredQuery: 9, earliestPendingQuery: 11, invalidQuery: scenario.Latest}[timestamp]
 }
 
-type listed = protocol.ListOffsetsPartitionResponse
+type listedOffset = protocol.ListOffsetsPartitionResponse
 
-// places yields offset, timestamp and leader epoch of each record.
-func (p *partition) places() iter.Seq[listed] {
-	return func(yield func(listed) bool) {
+// recordPositions yields offset, timestamp and leader epoch of each record.
+func (p *partition) recordPositions() iter.Seq[listedOffset] {
+	return func(yield func(listedOffset) bool) {
 		for _, b := range p.batches {
 			for _, one := range b.Records {
-				if one.Offset >= p.start && !yield(listed{PartitionIndex: p.index, Offset: one.Offset, Timestamp: one.Time, LeaderEpoch: b.LeaderEpoch}) {
+				if one.Offset >= p.start && !yield(listedOffset{PartitionIndex: p.index, Offset: one.Offset, Timestamp: one.Time, LeaderEpoch: b.LeaderEpoch}) {
 					return
 				}
 			}
@@ -46,31 +46,31 @@ func (p *partition) places() iter.Seq[listed] {
 }
 
 // firstAt returns the first record at or after a time.
-func (p *partition) firstAt(time int64) (listed, bool) {
-	for at := range p.places() {
+func (p *partition) firstAt(time int64) (listedOffset, bool) {
+	for at := range p.recordPositions() {
 		if at.Timestamp >= time {
 			return at, true
 		}
 	}
-	return listed{}, false
+	return listedOffset{}, false
 }
 
-// greatest returns the first record with the greatest timestamp.
-func (p *partition) greatest() (listed, bool) {
+// maxTimestampRecord returns the first record with the greatest timestamp.
+func (p *partition) maxTimestampRecord() (listedOffset, bool) {
 	greatest := int64(0)
-	for at := range p.places() {
+	for at := range p.recordPositions() {
 		greatest = max(greatest, at.Timestamp)
 	}
 	return p.firstAt(greatest)
 }
 
-// drawTime draws what to ask for: mostly the time of a record, deleted or not, or the millisecond before or after it.
-func (w *world) drawTime(p *partition) int64 {
+// randomTimestamp draws what to ask for: mostly the time of a record, deleted or not, or the millisecond before or after it.
+func (w *harness) randomTimestamp(p *partition) int64 {
 	switch kind := w.Below(10); {
 	case kind < 3:
-		return greatestTimestamp
+		return maxTimestampQuery
 	case kind < 5 || len(p.batches) == 0:
-		return scenario.Pick[int64](w, 0, scenario.Earliest, scenario.Earliest, scenario.End, scenario.End, earliestLocal, int64(w.Between(meaningless, latestTiered)))
+		return scenario.Pick[int64](w, 0, scenario.Earliest, scenario.Earliest, scenario.End, scenario.End, earliestLocalQuery, int64(w.Between(invalidQuery, latestTieredQuery)))
 	}
 	b := scenario.Pick(w, p.batches...)
 	time := b.MaxTime
@@ -80,58 +80,58 @@ func (w *world) drawTime(p *partition) int64 {
 	return max(0, time+int64(w.Between(-1, 1)))
 }
 
-// listOffsets asks for an offset in each of some partitions.
-func (w *world) listOffsets() {
-	some, request := w.somePartitions(), protocol.NewListOffsetsRequest()
+// checkListOffsets asks for an offset in each of some partitions.
+func (w *harness) checkListOffsets() {
+	some, request := w.randomPartitions(), protocol.NewListOffsetsRequest()
 	version := w.Version(request, scenario.Pick[int16](w, 0, 7, 7), scenario.Latest)
-	if request.ReplicaId = -1; version >= listCommittedSince {
+	if request.ReplicaId = -1; version >= minListVersionWithIsolation {
 		request.IsolationLevel = int8(w.Below(2))
 	}
 	var rows []protocol.ListOffsetsPartition
 	for _, p := range some {
-		row := protocol.ListOffsetsPartition{PartitionIndex: p.index, CurrentLeaderEpoch: anyEpoch, Timestamp: w.drawTime(p)}
-		if version >= listEpochSince {
-			row.CurrentLeaderEpoch = w.drawEpoch(p)
+		row := protocol.ListOffsetsPartition{PartitionIndex: p.index, CurrentLeaderEpoch: anyEpoch, Timestamp: w.randomTimestamp(p)}
+		if version >= minListVersionWithEpoch {
+			row.CurrentLeaderEpoch = w.randomClientEpoch(p)
 		}
 		rows = append(rows, row)
 	}
-	request.Topics = byTopic(some, rows, func(t *topic, rows []protocol.ListOffsetsPartition) protocol.ListOffsetsTopic {
+	request.Topics = groupByTopic(some, rows, func(t *topic, rows []protocol.ListOffsetsPartition) protocol.ListOffsetsTopic {
 		return protocol.ListOffsetsTopic{Name: t.name, Partitions: rows}
 	})
 	broker := w.brokerFor(some)
 	answer := scenario.Ask[*protocol.ListOffsetsResponse](w.To(broker), request, version)
-	for i, got := range rowsOf(w, answer.Topics, len(rows), func(t protocol.ListOffsetsTopicResponse) []listed { return t.Partitions }) {
+	for i, got := range flattenRows(w, answer.Topics, len(rows), func(t protocol.ListOffsetsTopicResponse) []listedOffset { return t.Partitions }) {
 		p, asked := some[i], rows[i]
-		want := listed{PartitionIndex: p.index, ErrorCode: w.reach(p, broker, asked.CurrentLeaderEpoch, false), Offset: -1, Timestamp: noTime, LeaderEpoch: -1}
-		if want.ErrorCode == protocol.ErrNone && version < meansSince(asked.Timestamp) {
+		want := listedOffset{PartitionIndex: p.index, ErrorCode: w.routingError(p, broker, asked.CurrentLeaderEpoch, false), Offset: -1, Timestamp: noTimestamp, LeaderEpoch: -1}
+		if want.ErrorCode == protocol.ErrNone && version < minListVersionFor(asked.Timestamp) {
 			want.ErrorCode = protocol.ErrUnsupportedVersion
 		}
 		if want.ErrorCode == protocol.ErrNone {
-			w.search(p, asked.Timestamp, request.IsolationLevel == 1, &want)
+			w.expectedOffset(p, asked.Timestamp, request.IsolationLevel == 1, &want)
 		}
-		if version < listEpochSince {
+		if version < minListVersionWithEpoch {
 			want.LeaderEpoch = -1
 		}
 		scenario.Same(w.Run, fmt.Sprintf("ListOffsets %d for %+v of %v from %d to %d, isolation %d", version, asked, p, p.start, p.end, request.IsolationLevel), got, want)
 	}
 }
 
-// search fills in what the model finds, if anything.
-func (w *world) search(p *partition, timestamp int64, committed bool, row *listed) {
-	var at listed
+// expectedOffset fills in what the model finds, if anything.
+func (w *harness) expectedOffset(p *partition, timestamp int64, committed bool, row *listedOffset) {
+	var at listedOffset
 	var found bool
 	switch timestamp {
 	case scenario.End:
-		row.Offset, row.LeaderEpoch = p.limit(committed), w.epoch(p)
-	case scenario.Earliest, earliestLocal:
-		row.Offset, row.LeaderEpoch = p.start, w.epochs(p)[0].epoch
-	case latestTiered, earliestPending:
-	case greatestTimestamp:
-		at, found = p.greatest()
+		row.Offset, row.LeaderEpoch = p.readLimit(committed), w.leaderEpoch(p)
+	case scenario.Earliest, earliestLocalQuery:
+		row.Offset, row.LeaderEpoch = p.start, w.epochStarts(p)[0].epoch
+	case latestTieredQuery, earliestPendingQuery:
+	case maxTimestampQuery:
+		at, found = p.maxTimestampRecord()
 	default:
 		at, found = p.firstAt(timestamp)
 	}
-	if found && at.Offset < p.limit(committed) {
+	if found && at.Offset < p.readLimit(committed) {
 		*row = at
 	}
 }

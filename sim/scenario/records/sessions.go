@@ -13,116 +13,116 @@ import (
 )
 
 const (
-	sessionSlots = 2                 // max.incremental.fetch.session.cache.slots
-	sessionSafe  = 120 * time.Second // a session keeps its place for so long
-	closingEpoch = -1
+	sessionSlots       = 2                 // max.incremental.fetch.session.cache.slots
+	sessionEvictionAge = 120 * time.Second // a session keeps its place for so long
+	finalSessionEpoch  = -1
 )
 
 func sessionsSetup(d *scenario.Draws) scenario.Setup {
-	return forConsumers(d, alone(d)).With("max.incremental.fetch.session.cache.slots", text(sessionSlots))
+	return withFetchConfigs(d, singleBrokerSetup(d)).With("max.incremental.fetch.session.cache.slots", itoa(sessionSlots))
 }
 
-// cache is the model of the broker's sessions.
-type cache struct {
-	*fetching
-	held []*member // the one that was used longest ago comes first
+// sessionCache is the model of the broker's sessions.
+type sessionCache struct {
+	*fetchHarness
+	sessions []*sessionConsumer // the one that was used longest ago comes first
 }
 
-// member is a consumer that wants a session.
-type member struct {
+// sessionConsumer is a consumer that wants a session.
+type sessionConsumer struct {
 	*consumer
-	cache       *cache
-	id, next    int32 // of the session that it believes to have, or 0, and the epoch of its next request
-	size        int   // how many partitions the broker has in the session
-	began, used task.Instant
-	forgotten   []*want // since its last request
+	cache                 *sessionCache
+	sessionID, nextEpoch  int32 // of the session that it believes to have, or 0, and the epoch of its next request
+	size                  int   // how many partitions the broker has in the session
+	createdAt, lastUsedAt task.Instant
+	forgotten             []*fetchTarget // since its last request
 }
 
-// sessions has three consumers share two slots, while their partitions change.
-func sessions(r *scenario.Run) {
-	all := &cache{fetching: newFetching(r)}
-	var members []*member
+// playSessions has three consumers share two slots, while their partitions change.
+func playSessions(r *scenario.Run) {
+	all := &sessionCache{fetchHarness: newFetchHarness(r)}
+	var members []*sessionConsumer
 	for range sessionSlots + 1 {
-		m := &member{consumer: all.newConsumer(1), cache: all}
-		m.changeWants()
+		m := &sessionConsumer{consumer: all.newConsumer(1), cache: all}
+		m.changeTargets()
 		members = append(members, m)
 	}
 	transactions, pauses := scenario.Pick(all, 0, 0, 4), 0
 	for step := range 70 {
 		m := scenario.Pick(all, members...)
-		all.act(
+		all.runRandomAction(
 			action{14, m.consume},
-			action{6, func() { m.changeWants(); m.consume() }},
-			action{6, all.writeSome},
-			action{transactions, func() { all.transact(all.topics[0].partitions[0]) }},
+			action{6, func() { m.changeTargets(); m.consume() }},
+			action{6, all.writeToSomePartitions},
+			action{transactions, func() { all.stepTransaction(all.topics[0].partitions[0]) }},
 			action{2, all.deleteRecords},
-			action{3, m.err},
-			action{1, m.close},
-			action{3, m.consumeAndWait},
-			action{1, all.remakeTopic},
-			action{min(3, 6-pauses), func() { pauses++; all.Sleep(sessionSafe * 2 / 3) }},
-			action{step / 40, func() { all.cool(); all.held = nil }},
+			action{3, m.sendInvalidRequest},
+			action{1, m.closeSession},
+			action{3, m.consumeWithLongPoll},
+			action{1, all.recreateTopic},
+			action{min(3, 6-pauses), func() { pauses++; all.Sleep(sessionEvictionAge * 2 / 3) }},
+			action{step / 40, func() { all.disruptAndDropCache(); all.sessions = nil }},
 		)
 	}
 }
 
-// remakeTopic deletes the last topic, and makes another one of its name.
-func (all *cache) remakeTopic() {
+// recreateTopic deletes the last topic, and makes another one of its name.
+func (all *sessionCache) recreateTopic() {
 	t := all.topics[len(all.topics)-1]
 	all.deleteTopic(t)
-	all.makeTopic(t.name, all.Between(1, 4))
+	all.createTopic(t.name, all.Between(1, 4))
 }
 
-func (all *cache) has(m *member) bool { return slices.Contains(all.held, m) }
+func (all *sessionCache) has(m *sessionConsumer) bool { return slices.Contains(all.sessions, m) }
 
-func (all *cache) drop(m *member) {
-	all.held = slices.DeleteFunc(all.held, func(other *member) bool { return other == m })
+func (all *sessionCache) drop(m *sessionConsumer) {
+	all.sessions = slices.DeleteFunc(all.sessions, func(other *sessionConsumer) bool { return other == m })
 }
 
-func (all *cache) use(m *member) {
+func (all *sessionCache) touch(m *sessionConsumer) {
 	all.drop(m)
-	all.held, m.used, m.size = append(all.held, m), all.Now(), len(m.wants)
+	all.sessions, m.lastUsedAt, m.size = append(all.sessions, m), all.Now(), len(m.targets)
 }
 
-// makeRoom says whether a session of so many partitions may begin. A session that is not used gives way, or else the smallest that is old and smaller.
-func (all *cache) makeRoom(size int) bool {
-	if len(all.held) < sessionSlots {
+// evictFor says whether a session of so many partitions may begin. A session that is not used gives way, or else the smallest that is old and smaller.
+func (all *sessionCache) evictFor(size int) bool {
+	if len(all.sessions) < sessionSlots {
 		return true
 	}
-	var loser *member
-	for _, m := range all.held {
-		if all.Now().Sub(m.began) > sessionSafe && m.size < size {
+	var loser *sessionConsumer
+	for _, m := range all.sessions {
+		if all.Now().Sub(m.createdAt) > sessionEvictionAge && m.size < size {
 			loser, size = m, m.size
 		}
 	}
-	if all.Now().Sub(all.held[0].used) > sessionSafe {
-		loser = all.held[0]
+	if all.Now().Sub(all.sessions[0].lastUsedAt) > sessionEvictionAge {
+		loser = all.sessions[0]
 	}
 	all.drop(loser)
 	return loser != nil
 }
 
-// changeWants adds partitions, forgets some, and seeks in others. At least one is left.
-func (m *member) changeWants() {
-	for _, p := range m.somePartitions() {
-		at := slices.IndexFunc(m.wants, func(x *want) bool { return x.p.name == p.name && x.p.index == p.index })
+// changeTargets adds partitions, forgets some, and seeks in others. At least one is left.
+func (m *sessionConsumer) changeTargets() {
+	for _, p := range m.randomPartitions() {
+		at := slices.IndexFunc(m.targets, func(x *fetchTarget) bool { return x.p.name == p.name && x.p.index == p.index })
 		switch {
 		case at < 0:
-			m.wants = append(m.wants, m.drawWant(p))
-		case m.OneIn(2) && len(m.wants) > 1:
-			m.forgotten = append(m.forgotten, m.wants[at])
-			m.wants = slices.Delete(m.wants, at, at+1)
+			m.targets = append(m.targets, m.randomTarget(p))
+		case m.OneIn(2) && len(m.targets) > 1:
+			m.forgotten = append(m.forgotten, m.targets[at])
+			m.targets = slices.Delete(m.targets, at, at+1)
 		default:
-			x, other := m.wants[at], m.drawWant(p)
-			x.from, x.most, x.epoch, x.unsent, x.passedOver = other.from, other.most, other.epoch, true, 0
+			x, other := m.targets[at], m.randomTarget(p)
+			x.offset, x.maxBytes, x.leaderEpoch, x.changed, x.starvedResponses = other.offset, other.maxBytes, other.leaderEpoch, true, 0
 		}
 	}
 }
 
-// incremental returns the next request of the session, which names only what has changed.
-func (m *member) incremental() *protocol.FetchRequest {
-	request := m.request(slices.DeleteFunc(slices.Clone(m.wants), func(x *want) bool { return !x.unsent }))
-	request.SessionId, request.SessionEpoch = m.id, m.next
+// incrementalRequest returns the next request of the session, which names only what has changed.
+func (m *sessionConsumer) incrementalRequest() *protocol.FetchRequest {
+	request := m.request(slices.DeleteFunc(slices.Clone(m.targets), func(x *fetchTarget) bool { return !x.changed }))
+	request.SessionId, request.SessionEpoch = m.sessionID, m.nextEpoch
 	for _, x := range m.forgotten {
 		request.ForgottenTopicsData = append(request.ForgottenTopicsData, protocol.FetchForgottenTopic{Topic: x.p.name, TopicId: x.p.id, Partitions: []int32{x.p.index}})
 	}
@@ -130,83 +130,83 @@ func (m *member) incremental() *protocol.FetchRequest {
 	return request
 }
 
-func (m *member) ask(request *protocol.FetchRequest) *protocol.FetchResponse {
+func (m *sessionConsumer) send(request *protocol.FetchRequest) *protocol.FetchResponse {
 	return scenario.Ask[*protocol.FetchResponse](m.conn, request, m.version)
 }
 
-// begin sends a full fetch, which ends the member's session and asks for a new one.
-func (m *member) begin() {
-	request := m.full()
-	request.SessionId, request.SessionEpoch = m.id, 0
+// openSession sends a full fetch, which ends the member's session and asks for a new one.
+func (m *sessionConsumer) openSession() {
+	request := m.fullRequest()
+	request.SessionId, request.SessionEpoch = m.sessionID, 0
 	m.cache.drop(m)
-	answer, isRoom := m.ask(request), m.cache.makeRoom(len(m.wants))
+	answer, isRoom := m.send(request), m.cache.evictFor(len(m.targets))
 	scenario.Same(m.Run, "whether a full fetch gets a session", answer.SessionId != 0, isRoom)
-	if m.id, m.next, m.began, m.forgotten = answer.SessionId, 1, m.Now(), nil; isRoom {
-		m.cache.use(m)
+	if m.sessionID, m.nextEpoch, m.createdAt, m.forgotten = answer.SessionId, 1, m.Now(), nil; isRoom {
+		m.cache.touch(m)
 	}
-	for _, x := range m.wants {
-		x.passedOver = 0
+	for _, x := range m.targets {
+		x.starvedResponses = 0
 	}
-	m.advance(m.judge(answer, false))
+	m.advance(m.checkResponse(answer, false))
 }
 
 // fetch sends the member's next fetch by means of ask. A member whose session is gone begins another.
-func (m *member) fetch(ask func(*protocol.FetchRequest) *protocol.FetchResponse) {
+func (m *sessionConsumer) fetch(ask func(*protocol.FetchRequest) *protocol.FetchResponse) {
 	if !m.cache.has(m) {
-		if m.id != 0 {
-			m.Expect(m.ask(m.incremental()), protocol.ErrFetchSessionIdNotFound)
+		if m.sessionID != 0 {
+			m.Expect(m.send(m.incrementalRequest()), protocol.ErrFetchSessionIdNotFound)
 		}
-		m.begin()
+		m.openSession()
 		return
 	}
-	m.cache.use(m)
-	answer := ask(m.incremental())
-	m.advance(m.judge(answer, true))
-	scenario.Same(m.Run, "the session of an answer", answer.SessionId, m.id)
-	m.next++
+	m.cache.touch(m)
+	answer := ask(m.incrementalRequest())
+	m.advance(m.checkResponse(answer, true))
+	scenario.Same(m.Run, "the session of an answer", answer.SessionId, m.sessionID)
+	m.nextEpoch++
 }
 
 // advance moves on behind the batches that came. At times it does not, and then they must come again. Partitions must take turns.
-func (m *member) advance(shares []share) {
+func (m *sessionConsumer) advance(shares []partitionResult) {
 	for _, s := range shares {
-		if s.passedOver++; len(s.batches) > 0 || len(m.available(s.want)) == 0 {
-			s.passedOver = 0
+		if s.starvedResponses++; len(s.batches) > 0 || len(m.available(s.fetchTarget)) == 0 {
+			s.starvedResponses = 0
 		}
-		if m.warm && s.passedOver > len(m.wants)+2 {
-			m.Wrong("%v has records, and %d answers of its session had none of them", s.want, s.passedOver)
+		if m.warm && s.starvedResponses > len(m.targets)+2 {
+			m.Wrong("%v has records, and %d answers of its session had none of them", s.fetchTarget, s.starvedResponses)
 		}
 		if len(s.batches) > 0 && !m.OneIn(4) {
-			s.from, s.unsent = s.batches[len(s.batches)-1].Last+1, true
+			s.offset, s.changed = s.batches[len(s.batches)-1].Last+1, true
 		}
 	}
 }
 
 // consume sends some fetches in a row.
-func (m *member) consume() {
-	m.drawMost()
+func (m *sessionConsumer) consume() {
+	m.chooseMaxBytes()
 	for range scenario.Pick(m, 1, 1, 2, 3, 12) {
-		if m.fetch(m.ask); !m.cache.has(m) {
+		if m.fetch(m.send); !m.cache.has(m) {
 			return
 		}
 	}
 }
 
-// consumeAndWait has the session wait at the ends of other partitions, and then go on.
-func (m *member) consumeAndWait() {
-	m.wantEnds()
-	if m.begin(); m.cache.has(m) {
-		m.fetch(m.wait)
-		m.fetch(m.ask)
+// consumeWithLongPoll has the session wait at the ends of other partitions, and then go on.
+func (m *sessionConsumer) consumeWithLongPoll() {
+	m.targetLogEnds()
+	if m.openSession(); m.cache.has(m) {
+		m.fetch(m.longPoll)
+		m.fetch(m.send)
 	}
 }
 
-// err sends a request that does not fit the session. That must change nothing in it.
-func (m *member) err() {
+// sendInvalidRequest sends a request that does not fit the session. That must change nothing in it.
+func (m *sessionConsumer) sendInvalidRequest() {
 	if !m.cache.has(m) {
 		return
 	}
 	request, version, code := m.request(nil), m.version, protocol.ErrInvalidFetchSessionEpoch
-	request.SessionId, request.SessionEpoch = m.id, m.next
+	request.SessionId, request.SessionEpoch = m.sessionID, m.nextEpoch
 	switch m.Below(4) {
 	case 0:
 		request.SessionEpoch++
@@ -215,31 +215,31 @@ func (m *member) err() {
 			return
 		}
 	case 2:
-		request.SessionId, code = m.id^1, protocol.ErrFetchSessionIdNotFound
+		request.SessionId, code = m.sessionID^1, protocol.ErrFetchSessionIdNotFound
 	default:
-		if version, code = fetchByIDSince, protocol.ErrFetchSessionTopicIdError; m.byID() {
+		if version, code = minFetchVersionWithTopicID, protocol.ErrFetchSessionTopicIdError; m.usesTopicIDs() {
 			version--
 		}
 	}
 	m.Expect(scenario.Ask[*protocol.FetchResponse](m.conn, request, version), code)
 }
 
-// close ends the session: with a last full fetch, or by forgetting all its partitions. The member goes on as if it had it still.
-func (m *member) close() {
+// closeSession ends the session: with a last full fetch, or by forgetting all its partitions. The member goes on as if it had it still.
+func (m *sessionConsumer) closeSession() {
 	if !m.cache.has(m) {
 		return
 	}
 	var answer *protocol.FetchResponse
 	if m.OneIn(2) {
-		request := m.full()
-		request.SessionId, request.SessionEpoch = m.id, closingEpoch
-		answer = m.ask(request)
+		request := m.fullRequest()
+		request.SessionId, request.SessionEpoch = m.sessionID, finalSessionEpoch
+		answer = m.send(request)
 	} else {
-		m.forgotten, m.wants = append(m.forgotten, m.wants...), nil
-		answer = m.ask(m.incremental())
+		m.forgotten, m.targets = append(m.forgotten, m.targets...), nil
+		answer = m.send(m.incrementalRequest())
 	}
-	m.judge(answer, false)
+	m.checkResponse(answer, false)
 	scenario.Same(m.Run, "the session of its last answer", answer.SessionId, 0)
 	m.cache.drop(m)
-	m.changeWants()
+	m.changeTargets()
 }

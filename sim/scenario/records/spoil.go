@@ -15,49 +15,49 @@ import (
 
 // The places in the header of a batch.
 const (
-	leaderEpochAt = 12
-	magicAt       = 16
-	flagsAt       = 22 // the low byte of the attributes
-	lastDeltaAt   = 23
-	maxTimeAt     = 35
-	countAt       = 57
+	leaderEpochPos     = 12
+	magicPos           = 16
+	attributesPos      = 22 // the low byte of the attributes
+	lastOffsetDeltaPos = 23
+	maxTimestampPos    = 35
+	recordCountPos     = 57
 )
 
 // The flags of a batch.
 const (
-	codecFlags        = 7
+	codecMask         = 7
 	appendTimeFlag    = 8
 	transactionalFlag = 16
 	controlFlag       = 32
-	horizonFlag       = 64
+	deleteHorizonFlag = 64
 )
 
-// spoilt draws an offer with one flaw.
-func (w *world) spoilt(p *partition) offer {
-	o := offerOf(p, w.goodBatch())
-	o.fault = protocol.ErrInvalidRecord
-	w.act(
-		action{3, func() { w.spoilFrame(&o) }},
-		action{4, func() { w.spoilHeader(&o) }},
-		action{4, func() { w.spoilRecord(&o) }},
-		action{1, func() { w.misstate(&o) }},
+// malformedRow draws an offer with one flaw.
+func (w *harness) malformedRow(p *partition) produceRow {
+	o := newProduceRow(p, w.validBatch())
+	o.wantError = protocol.ErrInvalidRecord
+	w.runRandomAction(
+		action{3, func() { w.corruptFraming(&o) }},
+		action{4, func() { w.corruptHeader(&o) }},
+		action{4, func() { w.corruptRecord(&o) }},
+		action{1, func() { w.setCorrectableHeader(&o) }},
 	)
 	return o
 }
 
-// spoilFrame makes the bytes something else than one whole batch with a right checksum.
-func (w *world) spoilFrame(o *offer) {
+// corruptFraming makes the bytes something else than one whole batch with a right checksum.
+func (w *harness) corruptFraming(o *produceRow) {
 	switch w.Below(8) {
 	case 0:
-		o.bytes[w.Between(magicAt+1, flagsAt-2)] ^= 1
-		o.fault = protocol.ErrCorruptMessage
+		o.bytes[w.Between(magicPos+1, attributesPos-2)] ^= 1
+		o.wantError = protocol.ErrCorruptMessage
 	case 1:
 		o.bytes[w.Between(headerBytes, len(o.bytes)-1)] ^= 1
-		o.fault = protocol.ErrCorruptMessage
+		o.wantError = protocol.ErrCorruptMessage
 	case 2:
-		o.bytes[magicAt] = byte(w.Below(2))
+		o.bytes[magicPos] = byte(w.Below(2))
 	case 3:
-		o.bytes[magicAt], o.fault = 3, protocol.ErrCorruptMessage
+		o.bytes[magicPos], o.wantError = 3, protocol.ErrCorruptMessage
 	case 4:
 		o.bytes = o.bytes[:scenario.Pick(w, 0, headerBytes-1, headerBytes, len(o.bytes)-1)]
 	case 5:
@@ -69,26 +69,26 @@ func (w *world) spoilFrame(o *offer) {
 	}
 }
 
-// spoilHeader has the header say what no producer may say, or what the records contradict.
-func (w *world) spoilHeader(o *offer) {
+// corruptHeader has the header say what no producer may say, or what the records contradict.
+func (w *harness) corruptHeader(o *produceRow) {
 	count := func(records, lastDelta int32) {
-		binary.BigEndian.PutUint32(o.bytes[countAt:], uint32(records))
-		binary.BigEndian.PutUint32(o.bytes[lastDeltaAt:], uint32(lastDelta))
+		binary.BigEndian.PutUint32(o.bytes[recordCountPos:], uint32(records))
+		binary.BigEndian.PutUint32(o.bytes[lastOffsetDeltaPos:], uint32(lastDelta))
 	}
 	switch w.Below(8) {
 	case 0, 1:
-		o.bytes[flagsAt] |= scenario.Pick[byte](w, controlFlag, horizonFlag)
+		o.bytes[attributesPos] |= scenario.Pick[byte](w, controlFlag, deleteHorizonFlag)
 	case 2:
-		o.bytes[flagsAt] |= transactionalFlag
-		o.fault = protocol.ErrTransactionalIdAuthorizationFailed
+		o.bytes[attributesPos] |= transactionalFlag
+		o.wantError = protocol.ErrTransactionalIdAuthorizationFailed
 	case 3:
-		o.bytes[flagsAt] = o.bytes[flagsAt]&^codecFlags | byte(w.Between(5, 7))
-		o.fault = protocol.ErrUnsupportedCompressionType
+		o.bytes[attributesPos] = o.bytes[attributesPos]&^codecMask | byte(w.Between(5, 7))
+		o.wantError = protocol.ErrUnsupportedCompressionType
 	case 4, 5:
 		wrong := scenario.Pick(w, [2]int32{1, 0}, [2]int32{3, 2}, [2]int32{2, 2}, [2]int32{2, 0}, [2]int32{1, 1}, [2]int32{-1, 1})
 		count(wrong[0], wrong[1])
 	case 6:
-		o.bytes, o.bytes[flagsAt] = o.bytes[:headerBytes], 0
+		o.bytes, o.bytes[attributesPos] = o.bytes[:headerBytes], 0
 		count(0, int32(w.Below(2))-1)
 	default:
 		o.batch.Producer = scenario.Pick(w, &scenario.Producer{Epoch: -1}, &scenario.Producer{ID: 7, Sequence: -1})
@@ -97,8 +97,8 @@ func (w *world) spoilHeader(o *offer) {
 	scenario.Seal(o.bytes)
 }
 
-// spoilRecord makes one of two records contradict itself or its neighbour.
-func (w *world) spoilRecord(o *offer) {
+// corruptRecord makes one of two records contradict itself or its neighbour.
+func (w *harness) corruptRecord(o *produceRow) {
 	at := int64(w.Below(2))
 	// A record is a row of numbers here: attributes, delta of time, delta of offset, length of key, length of value, headers, and their lengths.
 	flawed := scenario.Pick(w,
@@ -128,24 +128,24 @@ func (w *world) spoilRecord(o *offer) {
 		}
 		records = append(binary.AppendVarint(records, int64(len(body))), body...)
 	}
-	if o.bytes[flagsAt] = 0; w.OneIn(4) {
+	if o.bytes[attributesPos] = 0; w.OneIn(4) {
 		var packed bytes.Buffer
 		z, _ := gzip.NewWriterLevel(&packed, gzip.StatelessCompression) // only a bad level fails
 		_, _ = z.Write(records)
 		_ = z.Close()
-		o.bytes[flagsAt], records = byte(scenario.Gzip), packed.Bytes()
+		o.bytes[attributesPos], records = byte(scenario.Gzip), packed.Bytes()
 	}
 	o.bytes = scenario.Seal(append(o.bytes[:headerBytes], records...))
 }
 
-// misstate has the header say something wrong that the leader puts right.
-func (w *world) misstate(o *offer) {
-	o.fault = protocol.ErrNone
-	binary.BigEndian.PutUint32(o.bytes[leaderEpochAt:], 99)
+// setCorrectableHeader has the header say something wrong that the leader puts right.
+func (w *harness) setCorrectableHeader(o *produceRow) {
+	o.wantError = protocol.ErrNone
+	binary.BigEndian.PutUint32(o.bytes[leaderEpochPos:], 99)
 	if w.OneIn(2) {
-		binary.BigEndian.PutUint64(o.bytes[maxTimeAt:], uint64(scenario.Pick(w, noTime, w.Wall()-1, w.Wall()+1<<40)))
-	} else if o.bytes[flagsAt] |= appendTimeFlag; o.to.stamps() {
-		o.fault = protocol.ErrInvalidTimestamp
+		binary.BigEndian.PutUint64(o.bytes[maxTimestampPos:], uint64(scenario.Pick(w, noTimestamp, w.Wall()-1, w.Wall()+1<<40)))
+	} else if o.bytes[attributesPos] |= appendTimeFlag; o.partition.usesLogAppendTime() {
+		o.wantError = protocol.ErrInvalidTimestamp
 	}
 	scenario.Seal(o.bytes)
 }

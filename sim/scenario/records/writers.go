@@ -10,24 +10,24 @@ import (
 	"barnabas/sim/scenario"
 )
 
-const writersEach = 3 // the first is not transactional
+const producersPerPartition = 3 // the first is not transactional
 
-type writer struct {
-	next *scenario.Producer // nil: it has no id yet
-	name string             // its transactional id
-	open *transaction
-	last offer          // what it sent last
-	kept scenario.Batch // what the log made of that
+type producerModel struct {
+	next            *scenario.Producer // nil: it has no id yet
+	transactionalID string             // its transactional id
+	openTxn         *transaction
+	lastRow         produceRow     // what it sent last
+	lastStored      scenario.Batch // what the log made of that
 }
 
 // The last versions in which a producer adds partitions to its transaction itself.
 const (
-	explicitProduce = 11
-	explicitTxn     = 3
+	maxExplicitTxnProduceVersion = 11
+	maxExplicitTxnVersion        = 3
 )
 
-func (w *world) writerOf(p *partition, slot int) *writer {
-	x := &p.writers[slot]
+func (w *harness) producerFor(p *partition, slot int) *producerModel {
+	x := &p.producerSlots[slot]
 	if x.next != nil {
 		return x
 	}
@@ -35,97 +35,97 @@ func (w *world) writerOf(p *partition, slot int) *writer {
 	request.TransactionalId = protocol.NullString{}
 	to := w.Any
 	if slot > 0 {
-		x.name = fmt.Sprintf("%v-%x-%d", p, p.id[:2], slot)
-		request.TransactionalId, request.TransactionTimeoutMs = protocol.String(x.name), 900_000
-		to = func() *scenario.Conn { return w.To(w.Coordinator(scenario.OfTransaction, x.name)) }
+		x.transactionalID = fmt.Sprintf("%v-%x-%d", p, p.id[:2], slot)
+		request.TransactionalId, request.TransactionTimeoutMs = protocol.String(x.transactionalID), 900_000
+		to = func() *scenario.Conn { return w.To(w.Coordinator(scenario.OfTransaction, x.transactionalID)) }
 	}
-	answer := scenario.AskAgain[*protocol.InitProducerIdResponse](to, request, explicitTxn,
+	answer := scenario.AskAgain[*protocol.InitProducerIdResponse](to, request, maxExplicitTxnVersion,
 		protocol.ErrCoordinatorLoadInProgress, protocol.ErrCoordinatorNotAvailable, protocol.ErrNotCoordinator)
 	w.Expect(answer)
 	x.next = &scenario.Producer{ID: answer.ProducerId, Epoch: answer.ProducerEpoch}
 	return x
 }
 
-// sign makes a batch the writer's next one. Requires: the topic will take it.
-func (x *writer) sign(b *scenario.Batch) {
+// assignSequence makes a batch the writer's next one. Requires: the topic will take it.
+func (x *producerModel) assignSequence(b *scenario.Batch) {
 	producer := *x.next
-	b.Producer, b.Transactional = &producer, x.name != ""
+	b.Producer, b.Transactional = &producer, x.transactionalID != ""
 	x.next.Sequence += int32(len(b.Records))
 }
 
-// writeOnce has the idempotent producer of a partition write a batch.
-func (w *world) writeOnce(p *partition) {
-	x, b := w.writerOf(p, 0), w.draw(p)
-	x.sign(b)
+// writeIdempotent has the idempotent producer of a partition write a batch.
+func (w *harness) writeIdempotent(p *partition) {
+	x, b := w.producerFor(p, 0), w.nextBatch(p)
+	x.assignSequence(b)
 	w.write(p, b)
-	x.last, x.kept = offerOf(p, b), p.batches[len(p.batches)-1]
+	x.lastRow, x.lastStored = newProduceRow(p, b), p.batches[len(p.batches)-1]
 }
 
-// writeAgain has that producer repeat its last batch, which must be answered as the first time.
-func (w *world) writeAgain(p *partition) {
-	x := &p.writers[0]
-	if x.last.to == nil || x.kept.First < p.start {
+// resendLastBatch has that producer repeat its last batch, which must be answered as the first time.
+func (w *harness) resendLastBatch(p *partition) {
+	x := &p.producerSlots[0]
+	if x.lastRow.partition == nil || x.lastStored.First < p.start {
 		return
 	}
-	q := w.send(w.leader(p), produceZstdSince, x.last)
-	if code, _ := w.verdict(q, x.last); code != protocol.ErrNone { // the settings have changed
-		w.receive(q)
+	q := w.sendProduce(w.leader(p), minProduceVersionWithZstd, x.lastRow)
+	if code, _ := w.expectedProduceError(q, x.lastRow); code != protocol.ErrNone { // the settings have changed
+		w.checkProduceResponse(q)
 		return
 	}
-	row := w.answerTo(q)[0]
-	scenario.Same(w.Run, "error and offset of a repeated batch", []any{row.ErrorCode, row.BaseOffset}, []any{protocol.ErrNone, x.kept.First})
-	if p.stamps() && x.kept.ByBroker {
-		scenario.Same(w.Run, "the append time of a repeated batch", row.LogAppendTimeMs, x.kept.MaxTime)
+	row := w.awaitProduceResponse(q)[0]
+	scenario.Same(w.Run, "error and offset of a repeated batch", []any{row.ErrorCode, row.BaseOffset}, []any{protocol.ErrNone, x.lastStored.First})
+	if p.usesLogAppendTime() && x.lastStored.ByBroker {
+		scenario.Same(w.Run, "the append time of a repeated batch", row.LogAppendTimeMs, x.lastStored.MaxTime)
 	}
 }
 
-// transact has one of the transactional producers of a partition write a batch, or end its transaction.
-func (w *world) transact(p *partition) {
-	x := w.writerOf(p, w.Between(1, writersEach-1))
-	if x.open != nil && !w.OneIn(3) {
+// stepTransaction has one of the transactional producers of a partition write a batch, or end its transaction.
+func (w *harness) stepTransaction(p *partition) {
+	x := w.producerFor(p, w.Between(1, producersPerPartition-1))
+	if x.openTxn != nil && !w.OneIn(3) {
 		w.endTransaction(p, x)
 		return
 	}
 	add := protocol.NewAddPartitionsToTxnRequest()
-	add.V3AndBelowTransactionalId, add.V3AndBelowProducerId, add.V3AndBelowProducerEpoch = x.name, x.next.ID, x.next.Epoch
+	add.V3AndBelowTransactionalId, add.V3AndBelowProducerId, add.V3AndBelowProducerEpoch = x.transactionalID, x.next.ID, x.next.Epoch
 	add.V3AndBelowTopics = []protocol.AddPartitionsToTxnTopic{{Name: p.name, Partitions: []int32{p.index}}}
-	w.Expect(scenario.AskCoordinator[*protocol.AddPartitionsToTxnResponse](w.Run, scenario.OfTransaction, x.name, add, explicitTxn))
-	if x.open == nil {
-		x.open = &transaction{producer: x.next.ID, first: p.end, marker: open}
-		p.transactions = append(p.transactions, x.open)
+	w.Expect(scenario.AskCoordinator[*protocol.AddPartitionsToTxnResponse](w.Run, scenario.OfTransaction, x.transactionalID, add, maxExplicitTxnVersion))
+	if x.openTxn == nil {
+		x.openTxn = &transaction{producer: x.next.ID, first: p.end, marker: noMarker}
+		p.transactions = append(p.transactions, x.openTxn)
 	}
-	b := w.draw(p)
-	x.sign(b)
-	offers := []offer{offerOf(p, b)}
+	b := w.nextBatch(p)
+	x.assignSequence(b)
+	offers := []produceRow{newProduceRow(p, b)}
 	request := produceRequest(offers, -1)
-	request.TransactionalId = protocol.String(x.name)
-	w.receive(w.sendAs(w.leader(p), request, explicitProduce, offers))
+	request.TransactionalId = protocol.String(x.transactionalID)
+	w.checkProduceResponse(w.sendProduceAs(w.leader(p), request, maxExplicitTxnProduceVersion, offers))
 }
 
 // endTransaction commits or aborts. The model takes the marker as the log has it, since the coordinator gives it its time.
-func (w *world) endTransaction(p *partition, x *writer) {
-	t := x.open
-	x.open, t.marker, t.aborted = nil, p.end, !w.OneIn(3)
+func (w *harness) endTransaction(p *partition, x *producerModel) {
+	t := x.openTxn
+	x.openTxn, t.marker, t.aborted = nil, p.end, !w.OneIn(3)
 	w.Step("end the transaction from offset %d of %v; aborted: %t", t.first, p, t.aborted)
 	request := protocol.NewEndTxnRequest()
-	request.TransactionalId, request.ProducerId, request.ProducerEpoch, request.Committed = x.name, x.next.ID, x.next.Epoch, !t.aborted
-	w.Expect(scenario.AskCoordinator[*protocol.EndTxnResponse](w.Run, scenario.OfTransaction, x.name, request, explicitTxn))
+	request.TransactionalId, request.ProducerId, request.ProducerEpoch, request.Committed = x.transactionalID, x.next.ID, x.next.Epoch, !t.aborted
+	w.Expect(scenario.AskCoordinator[*protocol.EndTxnResponse](w.Run, scenario.OfTransaction, x.transactionalID, request, maxExplicitTxnVersion))
 	w.awaitEnd(p, p.end+1)
 	w.awaitCompletion(x)
 	got := w.ReadBatches(p.name, p.index, p.end, false)
 	if len(got) != 1 || !got[0].Control || got[0].Commits() == t.aborted || got[0].Producer.ID != t.producer {
 		w.Wrong("%v has %+v where the marker belongs", p, got)
 	}
-	p.add(got[0])
-	t.stable = p.limit(true)
+	p.appendBatch(got[0])
+	t.stable = p.readLimit(true)
 }
 
 // awaitCompletion waits until the coordinator has noted that the marker is written. After a restart before that it would write another one.
-func (w *world) awaitCompletion(x *writer) {
+func (w *harness) awaitCompletion(x *producerModel) {
 	request := protocol.NewDescribeTransactionsRequest()
-	request.TransactionalIds = []string{x.name}
+	request.TransactionalIds = []string{x.transactionalID}
 	w.Within(scenario.Patience, func() string {
-		answer := scenario.AskCoordinator[*protocol.DescribeTransactionsResponse](w.Run, scenario.OfTransaction, x.name, request, 0)
+		answer := scenario.AskCoordinator[*protocol.DescribeTransactionsResponse](w.Run, scenario.OfTransaction, x.transactionalID, request, 0)
 		if state := answer.TransactionStates[0].TransactionState; state != "CompleteCommit" && state != "CompleteAbort" {
 			return "the transaction is in the state " + state
 		}
@@ -133,8 +133,8 @@ func (w *world) awaitCompletion(x *writer) {
 	})
 }
 
-// producers returns what the leader says of a partition's producers.
-func (w *world) producers(p *partition) []protocol.ProducerState {
+// describeProducers returns what the leader says of a partition's producers.
+func (w *harness) describeProducers(p *partition) []protocol.ProducerState {
 	request := protocol.NewDescribeProducersRequest()
 	request.Topics = []protocol.DescribeProducersTopicRequest{{Name: p.name, PartitionIndexes: []int32{p.index}}}
 	answer := scenario.Ask[*protocol.DescribeProducersResponse](w.To(w.leader(p)), request, 0)

@@ -17,22 +17,22 @@ import (
 const (
 	busyTopic    = "busy"
 	busyInFlight = core.RequestsHeldMax + 6 // requests per connection
-	busyLagMax   = time.Second
+	busyMaxLag   = time.Second
 	busySlowdown = 50  // of the followers' disks, which keeps the number of batches small
 	busyBehind   = 100 // batches that a follower misses
 )
 
 func backpressureSetup(d *scenario.Draws) scenario.Setup {
-	return scenario.Setup{Brokers: 3, Voters: 1, Steady: true}.With("replica.lag.time.max.ms", millis(busyLagMax),
+	return scenario.Setup{Brokers: 3, Voters: 1, Steady: true}.With("replica.lag.time.max.ms", millis(busyMaxLag),
 		"replica.fetch.wait.max.ms", "100", "replica.fetch.max.bytes", scenario.Pick(d, "1", "1", "1", "400"))
 }
 
 // busyLoad is the producers of the scenario.
 type busyLoad struct {
-	r       *scenario.Run
-	acked   []int // by producer
-	running int
-	ends    bool
+	r        *scenario.Run
+	acked    []int // by producer
+	running  int
+	stopping bool
 }
 
 func playBackpressure(r *scenario.Run) {
@@ -47,11 +47,11 @@ func playBackpressure(r *scenario.Run) {
 		l.running++
 		r.Go(func(r *scenario.Run) { l.produce(r, i) })
 	}
-	r.Sleep(2 * busyLagMax)
+	r.Sleep(2 * busyMaxLag)
 	if p := r.Partition(busyTopic, 0); p.PartitionEpoch != epoch {
 		r.Wrong("the ISR changed although all followers are healthy; it is %d now", p.ISR)
 	}
-	l.expectProgress(busyLagMax)
+	l.expectProgress(busyMaxLag)
 
 	r.Step("broker %d misses %d batches", lagging, busyBehind)
 	r.End(lagging)
@@ -62,12 +62,12 @@ func playBackpressure(r *scenario.Run) {
 		r.Sleep(300 * time.Millisecond)
 		r.Step("broker %d stalls while it catches up", lagging)
 		r.Freeze(lagging)
-		r.Sleep(busyLagMax)
-		l.expectProgress(busyLagMax)
+		r.Sleep(busyMaxLag)
+		l.expectProgress(busyMaxLag)
 		r.Thaw(lagging)
 	}
 	r.Step("broker %d catches up under load", lagging)
-	l.expectProgress(busyLagMax)
+	l.expectProgress(busyMaxLag)
 	r.Within(2*scenario.Patience, func() string {
 		if p := r.Partition(busyTopic, 0); !p.IsInISR(lagging) {
 			return fmt.Sprintf("the ISR is %d", p.ISR)
@@ -75,7 +75,7 @@ func playBackpressure(r *scenario.Run) {
 		return ""
 	})
 
-	l.ends = true
+	l.stopping = true
 	r.Within(scenario.Patience, func() string {
 		if l.running > 0 {
 			return fmt.Sprintf("%d producers still wait for responses", l.running)
@@ -89,8 +89,8 @@ func playBackpressure(r *scenario.Run) {
 func (l *busyLoad) produce(r *scenario.Run, producer int) {
 	conn, last := r.To(r.Leader(busyTopic, 0)), int64(-1)
 	var sent []*scenario.Sent
-	for ; !l.ends || len(sent) > 0; sent = sent[1:] {
-		for !l.ends && len(sent) < busyInFlight {
+	for ; !l.stopping || len(sent) > 0; sent = sent[1:] {
+		for !l.stopping && len(sent) < busyInFlight {
 			batch := r.Values(strings.Repeat("x", 100)).Bytes()
 			sent = append(sent, conn.Send(r.ProduceRequest(busyTopic, 0, batch), scenario.Latest))
 		}

@@ -8,8 +8,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// unlike says how the committed metadata differ from the model, or "".
-func (m *model) unlike() string {
+// diff says how the committed metadata differ from the model, or "".
+func (m *controllerModel) diff() string {
 	for _, id := range m.ids {
 		if got, b := m.r.Image().Brokers.At(id), m.brokers[id]; got.Fenced != b.fenced || got.Epoch != b.epoch || !b.fenced && got.Stopping != b.stopping {
 			return fmt.Sprintf("broker %d has epoch %d, fenced %t, stopping %t; right is %d, %t, %t", id, got.Epoch, got.Fenced, got.Stopping, b.epoch, b.fenced, b.stopping)
@@ -29,9 +29,9 @@ func (m *model) unlike() string {
 }
 
 // compare compares the metadata with the model, and at times what a broker tells clients of them.
-func (m *model) compare() {
+func (m *controllerModel) compare() {
 	m.r.Agree()
-	if why := m.unlike(); why != "" {
+	if why := m.diff(); why != "" {
 		m.r.Wrong("%s", why)
 	}
 	for _, p := range m.partitions {
@@ -43,29 +43,29 @@ func (m *model) compare() {
 	case 1:
 		m.compareMetadata()
 	case 2:
-		m.compareMoves()
+		m.compareReassignments()
 	}
 }
 
-// find returns a partition, or nil.
-func (m *model) find(topic string, index int32) *partition {
-	return append(where(m.partitions, func(p *partition) bool { return p.topic == topic && p.index == index }), nil)[0]
+// findPartition returns a partition, or nil.
+func (m *controllerModel) findPartition(topic string, index int32) *partition {
+	return append(filter(m.partitions, func(p *partition) bool { return p.topic == topic && p.index == index }), nil)[0]
 }
 
 // compareRow compares what both Metadata and DescribeTopicPartitions tell of a partition.
-func (m *model) compareRow(p *partition, row protocol.MetadataResponsePartition) {
+func (m *controllerModel) compareRow(p *partition, row protocol.MetadataResponsePartition) {
 	code := protocol.ErrNone
-	if p.leader == nobody {
+	if p.leader == noBrokerID {
 		code = protocol.ErrLeaderNotAvailable
 	}
-	offline := where(p.replicas, func(id int32) bool { return m.brokers[id].fenced })
+	offline := filter(p.replicas, func(id int32) bool { return m.brokers[id].fenced })
 	if row.ErrorCode != code || row.LeaderId != p.leader || row.LeaderEpoch != p.epoch || !slices.Equal(row.ReplicaNodes, p.replicas) ||
 		!sameSet(row.IsrNodes, p.isr) || !sameSet(row.OfflineReplicas, offline) {
 		m.r.Wrong("clients are told %+v, and right is %+v with the offline replicas %d", row, *p, offline)
 	}
 }
 
-func (m *model) compareDescription() {
+func (m *controllerModel) compareDescription() {
 	p := scenario.Pick(m.r, m.partitions...)
 	request := protocol.NewDescribeTopicPartitionsRequest()
 	request.Topics = []protocol.DescribeTopicPartitionsTopicRequest{{Name: p.topic}}
@@ -79,7 +79,7 @@ func (m *model) compareDescription() {
 	}
 }
 
-func (m *model) compareMetadata() {
+func (m *controllerModel) compareMetadata() {
 	const withEpochs = 7
 	p := scenario.Pick(m.r, m.partitions...)
 	request := protocol.NewMetadataRequest()
@@ -92,19 +92,19 @@ func (m *model) compareMetadata() {
 	}
 }
 
-func (m *model) compareMoves() {
+func (m *controllerModel) compareReassignments() {
 	request, asked := protocol.NewListPartitionReassignmentsRequest(), m.partitions
 	if request.Topics = nil; m.r.OneIn(2) {
-		asked = m.some()
+		asked = m.randomPartitions()
 		for _, p := range asked {
 			request.Topics = append(request.Topics, protocol.ListPartitionReassignmentsTopics{Name: p.topic, PartitionIndexes: []int32{p.index, unknownIndex}})
 		}
 	}
-	moving, rows := where(asked, (*partition).isMoving), 0
+	moving, rows := filter(asked, (*partition).isReassigning), 0
 	for _, topic := range scenario.Ask[*protocol.ListPartitionReassignmentsResponse](m.r.Any(), request, 0).Topics {
 		for _, row := range topic.Partitions {
 			rows++
-			if p := m.find(topic.Name, row.PartitionIndex); !slices.Contains(moving, p) || !slices.Equal(row.Replicas, p.replicas) ||
+			if p := m.findPartition(topic.Name, row.PartitionIndex); !slices.Contains(moving, p) || !slices.Equal(row.Replicas, p.replicas) ||
 				!sameSet(row.AddingReplicas, p.adding) || !sameSet(row.RemovingReplicas, p.removing) {
 				m.r.Wrong("ListPartitionReassignments says %+v of %s, and right is %+v", row, topic.Name, p)
 			}
@@ -116,7 +116,7 @@ func (m *model) compareMoves() {
 // unknownIndex is a partition that no topic has.
 const unknownIndex = 9999
 
-// some draws a few partitions.
-func (m *model) some() []*partition {
+// randomPartitions draws a few partitions.
+func (m *controllerModel) randomPartitions() []*partition {
 	return scenario.Shuffled(m.r, m.partitions)[:m.r.Between(1, 4)]
 }

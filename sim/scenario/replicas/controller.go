@@ -10,28 +10,28 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// beatInterval is broker.heartbeat.interval.ms of the brokers that have processes.
-const beatInterval = 100 * time.Millisecond
+// heartbeatInterval is broker.heartbeat.interval.ms of the brokers that have processes.
+const heartbeatInterval = 100 * time.Millisecond
 
 func controllerSetup(d *scenario.Draws) scenario.Setup {
 	voters := scenario.Pick(d, 1, 1, 1, 3)
 	return scenario.Setup{Brokers: voters + 4, Voters: voters, Unjudged: []string{"LostWithoutReason"}}.
-		With("broker.session.timeout.ms", never, "broker.heartbeat.interval.ms", millis(beatInterval))
+		With("broker.session.timeout.ms", neverMillis, "broker.heartbeat.interval.ms", millis(heartbeatInterval))
 }
 
 func millis(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }
 
 func playController(r *scenario.Run) {
-	m := newModel(r)
+	m := newControllerModel(r)
 	if r.OneIn(5) {
-		m.switchEligibleOff()
+		m.disableELR()
 	}
 	for _, topic := range []string{"a", "b", "c"} {
 		m.addTopic(topic, 4, scenario.Pick(r, 1, 2, 2, 3, 3, 3, 4))
 		m.changeMinISR(topic)
 	}
-	steps := []func(){m.comeBack, m.comeBack, m.comeBack, m.comeBack, m.goAway, m.alterISRs, m.alterISRs, m.alterISRs, m.sendStale}
-	kinds := []func(){m.goAway, m.registerAnew, m.replaceDisk, m.stop, m.changeRoom, m.askMoves, m.askElections, func() {
+	steps := []func(){m.sendHeartbeat, m.sendHeartbeat, m.sendHeartbeat, m.sendHeartbeat, m.requestFencing, m.alterISRs, m.alterISRs, m.alterISRs, m.sendStale}
+	kinds := []func(){m.requestFencing, m.reregister, m.replaceDisk, m.stepControlledShutdown, m.toggleDiskFull, m.requestReassignments, m.requestElections, func() {
 		m.changeMinISR(scenario.Pick(r, "a", "b", "c", ""))
 	}}
 	for _, kind := range kinds { // each play has its own mix
@@ -41,7 +41,7 @@ func playController(r *scenario.Run) {
 	}
 	for range 150 {
 		if r.OneIn(50) {
-			m.replaceController()
+			m.restartControllerNode()
 		} else {
 			scenario.Pick(r, steps...)()
 		}
@@ -49,16 +49,16 @@ func playController(r *scenario.Run) {
 	}
 }
 
-func (m *model) switchEligibleOff() {
+func (m *controllerModel) disableELR() {
 	const safeDowngrade = 2
 	request := protocol.NewUpdateFeaturesRequest()
 	request.FeatureUpdates = []protocol.FeatureUpdateKey{{Feature: "eligible.leader.replicas.version", UpgradeType: safeDowngrade}}
 	m.r.Expect(scenario.Change[protocol.Message](m.r, request, scenario.Latest))
-	m.hasEligible = false
+	m.elrEnabled = false
 }
 
 // changeMinISR sets or deletes min.insync.replicas. That ends all eligibility, except where nobody is in sync.
-func (m *model) changeMinISR(topic string) {
+func (m *controllerModel) changeMinISR(topic string) {
 	const name = "min.insync.replicas"
 	n := scenario.Pick(m.r, 1, 2, 3, 3, 4)
 	m.r.Step("change %s of %q from %d, with the draw %d", name, topic, m.minISR[topic], n)
@@ -75,162 +75,162 @@ func (m *model) changeMinISR(topic string) {
 	}
 	m.minISR[topic] = n
 	for _, p := range m.partitions {
-		if m.hasEligible && (topic == "" || topic == p.topic) && len(p.isr) > 0 {
+		if m.elrEnabled && (topic == "" || topic == p.topic) && len(p.isr) > 0 {
 			p.elr, p.lastKnown = nil, nil
 		}
 	}
 }
 
-// replaceController starts the controller's node anew. The next controller knows the metadata, and nothing of earlier heartbeats.
-func (m *model) replaceController() {
+// restartControllerNode starts the controller's node anew. The next controller knows the metadata, and nothing of earlier heartbeats.
+func (m *controllerModel) restartControllerNode() {
 	id := m.r.Controller()
 	m.r.Step("controller %d is started anew", id)
 	m.r.End(id)
 	m.r.Start(id)
 	for _, id := range m.ids {
 		b := m.brokers[id]
-		b.full, b.knows, b.unheard = false, 0, true
+		b.diskFull, b.metadataOffset, b.awaitsHeartbeat = false, 0, true
 	}
-	m.review(func(p *partition) bool { return p.leader == nobody }) // as whenever a broker is unfenced
-	m.awaitRealBeats()
+	m.reevaluate(func(p *partition) bool { return p.leader == noBrokerID }) // as whenever a broker is unfenced
+	m.awaitRealHeartbeats()
 }
 
-// awaitRealBeats waits for a heartbeat of each broker that has a process. The controller looks at all moves after each one.
-func (m *model) awaitRealBeats() {
-	m.r.Sleep(2 * beatInterval)
+// awaitRealHeartbeats waits for a heartbeat of each broker that has a process. The controller looks at all moves after each one.
+func (m *controllerModel) awaitRealHeartbeats() {
+	m.r.Sleep(2 * heartbeatInterval)
 	for range without(m.r.Nodes(), m.ids...) {
-		m.review((*partition).isMoving)
+		m.reevaluate((*partition).isReassigning)
 	}
 }
 
-func (m *model) anyBroker() *broker { return m.brokers[scenario.Pick(m.r, m.ids...)] }
+func (m *controllerModel) randomBroker() *brokerModel { return m.brokers[scenario.Pick(m.r, m.ids...)] }
 
-// usualBeat returns a heartbeat that repeats whether the disk is full.
-func (b *broker) usualBeat() *protocol.BrokerHeartbeatRequest {
+// currentHeartbeat returns a heartbeat that repeats whether the disk is full.
+func (b *brokerModel) currentHeartbeat() *protocol.BrokerHeartbeatRequest {
 	beat := b.heartbeat()
-	if b.full {
-		beat.OfflineLogDirs = b.folders()
+	if b.diskFull {
+		beat.OfflineLogDirs = b.logDirs()
 	}
 	return beat
 }
 
-// comeBack has a broker send a heartbeat. At times it knows the metadata just up to its registration, or one record less.
-func (m *model) comeBack() {
-	b := m.anyBroker()
+// sendHeartbeat has a broker send a heartbeat. At times it knows the metadata just up to its registration, or one record less.
+func (m *controllerModel) sendHeartbeat() {
+	b := m.randomBroker()
 	if b.fenced && b.stopping {
 		m.register(b, b.disk, b.epoch)
 	}
-	beat := b.usualBeat()
+	beat := b.currentHeartbeat()
 	if m.r.OneIn(4) {
 		beat.CurrentMetadataOffset = b.epoch - int64(m.r.Below(2))
 	}
 	m.r.Step("broker %d of epoch %d sends a heartbeat with offset %d", b.id, b.epoch, beat.CurrentMetadataOffset)
-	m.beat(b, beat)
+	m.checkHeartbeat(b, beat)
 }
 
-func (m *model) goAway() {
-	b := m.anyBroker()
+func (m *controllerModel) requestFencing() {
+	b := m.randomBroker()
 	m.r.Step("broker %d asks to be fenced", b.id)
-	beat := b.usualBeat()
+	beat := b.currentHeartbeat()
 	beat.WantFence = true
-	m.beat(b, beat)
+	m.checkHeartbeat(b, beat)
 }
 
-func (m *model) changeRoom() {
-	if b := m.anyBroker(); b.serves() {
-		m.r.Step("broker %d has a full disk: %t", b.id, !b.full)
+func (m *controllerModel) toggleDiskFull() {
+	if b := m.randomBroker(); b.isActive() {
+		m.r.Step("broker %d has a full disk: %t", b.id, !b.diskFull)
 		beat := b.heartbeat()
-		if !b.full {
-			beat.OfflineLogDirs = b.folders()
+		if !b.diskFull {
+			beat.OfflineLogDirs = b.logDirs()
 		}
-		m.beat(b, beat)
+		m.checkHeartbeat(b, beat)
 	}
 }
 
-func (m *model) registerAnew() {
-	b := m.anyBroker()
+func (m *controllerModel) reregister() {
+	b := m.randomBroker()
 	m.register(b, b.disk, scenario.Pick(m.r, b.epoch, b.epoch, b.epoch-1, -1))
 }
 
 // replaceDisk has a broker register with another of its three disks. While the former process serves, that is a second broker with the same id.
-func (m *model) replaceDisk() {
-	b := m.anyBroker()
-	next := (b.disk+disk(m.r.Below(2)))%3 + 1
+func (m *controllerModel) replaceDisk() {
+	b := m.randomBroker()
+	next := (b.disk+diskID(m.r.Below(2)))%3 + 1
 	if !b.fenced {
 		m.r.Step("a second broker %d registers", b.id)
-		twin := *b.standIn
-		twin.disk, twin.opened = next, b.opened+1
+		twin := *b.fakeBroker
+		twin.disk, twin.incarnation = next, b.incarnation+1
 		m.r.Expect(b.send(twin.registration(-1)), protocol.ErrDuplicateBrokerRegistration)
-		beat := b.usualBeat()
+		beat := b.currentHeartbeat()
 		beat.WantFence = true
-		m.beat(b, beat)
+		m.checkHeartbeat(b, beat)
 	}
 	m.register(b, next, -1)
 }
 
-func (m *model) register(b *broker, with disk, previous int64) {
+func (m *controllerModel) register(b *brokerModel, with diskID, previous int64) {
 	m.r.Step("broker %d with disk %d and epoch %d registers with disk %d, and names epoch %d", b.id, b.disk, b.epoch, with, previous)
-	m.retire(b.id, func(d *draft) {
+	m.revokeLeadership(b.id, func(d *partitionChange) {
 		if previous != b.epoch {
-			d.withdraw(b.id, with != b.disk)
+			d.applyUncleanRegistration(b.id, with != b.disk)
 		}
 	})
-	b.disk, b.fenced, b.stopping, b.knows = with, true, false, 0
+	b.disk, b.fenced, b.stopping, b.metadataOffset = with, true, false, 0
 	b.register(previous)
 }
 
 // sendStale sends a request that was delayed or repeated. None changes anything.
-func (m *model) sendStale() {
-	b := m.anyBroker()
+func (m *controllerModel) sendStale() {
+	b := m.randomBroker()
 	m.r.Step("a stale request of broker %d arrives", b.id)
-	former := *b.standIn
-	former.epoch, former.opened = b.epoch+scenario.Pick[int64](m.r, -1, -1, 1), b.opened-1
+	former := *b.fakeBroker
+	former.epoch, former.incarnation = b.epoch+scenario.Pick[int64](m.r, -1, -1, 1), b.incarnation-1
 	switch m.r.Below(4) {
 	case 0:
 		beat := former.heartbeat()
-		beat.WantFence, beat.WantShutDown, beat.OfflineLogDirs = m.r.OneIn(3), m.r.OneIn(3), b.folders()
+		beat.WantFence, beat.WantShutDown, beat.OfflineLogDirs = m.r.OneIn(3), m.r.OneIn(3), b.logDirs()
 		m.r.Expect(b.send(beat), protocol.ErrStaleBrokerEpoch)
 	case 1:
 		m.r.Expect(b.send(former.registration(-1)), protocol.ErrDuplicateBrokerRegistration)
 	case 2:
 		answer := b.send(b.registration(-1)).(*protocol.BrokerRegistrationResponse)
 		scenario.Same(m.r, "the answer to a repeated registration", *answer, protocol.BrokerRegistrationResponse{BrokerEpoch: b.epoch})
-		b.knows = 0
+		b.metadataOffset = 0
 	case 3:
-		request := m.isrRequest(b, m.ledBy(b), m.drawISR)
+		request := m.alterPartitionRequest(b, m.ledBy(b), m.randomISR)
 		request.BrokerEpoch = former.epoch
 		m.r.Expect(b.send(request), protocol.ErrStaleBrokerEpoch)
 	}
 }
 
-// stop is one of the two steps of a controlled shutdown. The broker first gives its partitions away. It may stop when all others know that.
-func (m *model) stop() {
-	b := m.anyBroker()
+// stepControlledShutdown is one of the two steps of a controlled shutdown. The broker first gives its partitions away. It may stop when all others know that.
+func (m *controllerModel) stepControlledShutdown() {
+	b := m.randomBroker()
 	m.r.Step("broker %d asks to stop", b.id)
-	if b.serves() && len(m.ledBy(b)) > 0 {
-		m.leave(b.id)
+	if b.isActive() && len(m.ledBy(b)) > 0 {
+		m.removeFromISRs(b.id)
 		b.stopping = true
-		m.askToStop(b, false)
+		m.requestShutdown(b, false)
 		return
 	}
 	if b.stopping && !b.fenced {
 		given := int64(m.r.Image().End) - 1
-		for _, id := range scenario.Shuffled(m.r, where(m.ids, m.serves)) {
-			if other := m.brokers[id]; other.knows < given {
-				m.askToStop(b, false)
-				m.beat(other, other.usualBeat())
+		for _, id := range scenario.Shuffled(m.r, filter(m.ids, m.isActive)) {
+			if other := m.brokers[id]; other.metadataOffset < given {
+				m.requestShutdown(b, false)
+				m.checkHeartbeat(other, other.currentHeartbeat())
 			}
 		}
-		m.r.Sleep(2 * beatInterval)
+		m.r.Sleep(2 * heartbeatInterval)
 	}
 	m.fence(b)
-	m.askToStop(b, true)
+	m.requestShutdown(b, true)
 }
 
-func (m *model) askToStop(b *broker, may bool) {
-	beat := b.usualBeat()
+func (m *controllerModel) requestShutdown(b *brokerModel, may bool) {
+	beat := b.currentHeartbeat()
 	beat.WantShutDown = true
 	answer := b.send(beat).(*protocol.BrokerHeartbeatResponse)
 	scenario.Same(m.r, "the answer to a broker that wants to stop", *answer, protocol.BrokerHeartbeatResponse{IsCaughtUp: true, IsFenced: may, ShouldShutDown: may})
-	m.heard(b, beat)
+	m.applyHeartbeat(b, beat)
 }

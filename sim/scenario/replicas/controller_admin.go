@@ -10,19 +10,19 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// askMoves begins, changes or cancels the moves of a few partitions.
-func (m *model) askMoves() {
+// requestReassignments begins, changes or cancels the moves of a few partitions.
+func (m *controllerModel) requestReassignments() {
 	request := protocol.NewAlterPartitionReassignmentsRequest()
 	version := m.r.Version(request, 0, scenario.Latest)
 	request.AllowReplicationFactorChange = version == 0 || !m.r.OneIn(3)
 	for _, id := range m.ids {
-		m.brokers[id].unheard = true
+		m.brokers[id].awaitsHeartbeat = true
 	}
 	var codes []protocol.Error
-	for _, p := range m.some() {
-		rows := []protocol.ReassignablePartition{{PartitionIndex: p.index, Replicas: m.drawReplicas(p)}, {PartitionIndex: unknownIndex, Replicas: m.ids}}
+	for _, p := range m.randomPartitions() {
+		rows := []protocol.ReassignablePartition{{PartitionIndex: p.index, Replicas: m.randomReplicas(p)}, {PartitionIndex: unknownIndex, Replicas: m.ids}}
 		request.Topics = append(request.Topics, protocol.ReassignableTopic{Name: p.topic, Partitions: rows})
-		codes = append(codes, m.move(p, rows[0].Replicas, request.AllowReplicationFactorChange), protocol.ErrUnknownTopicOrPartition)
+		codes = append(codes, m.applyReassignment(p, rows[0].Replicas, request.AllowReplicationFactorChange), protocol.ErrUnknownTopicOrPartition)
 	}
 	m.r.Step("move %v", request.Topics)
 	var got []protocol.Error
@@ -32,14 +32,14 @@ func (m *model) askMoves() {
 		}
 	}
 	scenario.Same(m.r, "the error codes of the moves", got, codes)
-	m.awaitRealBeats()
+	m.awaitRealHeartbeats()
 }
 
-// drawReplicas returns where a partition is to go. Nil cancels its move.
-func (m *model) drawReplicas(p *partition) []int32 {
+// randomReplicas returns where a partition is to go. Nil cancels its move.
+func (m *controllerModel) randomReplicas(p *partition) []int32 {
 	const noBroker = 99
 	switch {
-	case p.isMoving() && m.r.OneIn(2), m.r.OneIn(15):
+	case p.isReassigning() && m.r.OneIn(2), m.r.OneIn(15):
 		return nil
 	case m.r.OneIn(10):
 		return scenario.Pick(m.r, []int32{}, []int32{m.ids[0], noBroker}, []int32{m.ids[0], m.ids[1], m.ids[0]})
@@ -49,13 +49,13 @@ func (m *model) drawReplicas(p *partition) []int32 {
 	return scenario.Some(m.r, m.ids)
 }
 
-// move applies one row to the model, and returns its error code.
-func (m *model) move(p *partition, wanted []int32, factorMayChange bool) protocol.Error {
-	d, before := m.draft(p), without(p.replicas, p.adding...)
+// applyReassignment applies one row to the model, and returns its error code.
+func (m *controllerModel) applyReassignment(p *partition, wanted []int32, factorMayChange bool) protocol.Error {
+	d, before := m.newChange(p), without(p.replicas, p.adding...)
 	switch {
-	case wanted == nil && !p.isMoving():
+	case wanted == nil && !p.isReassigning():
 		return protocol.ErrNoReassignmentInProgress
-	case wanted == nil && len(p.isr) > 0 && hasAll(p.adding, p.isr):
+	case wanted == nil && len(p.isr) > 0 && containsAll(p.adding, p.isr):
 		return protocol.ErrInvalidReplicaAssignment
 	case wanted == nil:
 		d.replicas, d.removing = slices.Concat(before, p.adding), p.adding
@@ -72,15 +72,15 @@ func (m *model) move(p *partition, wanted []int32, factorMayChange bool) protoco
 	return protocol.ErrNone
 }
 
-// askElections asks for preferred or unclean elections, in a few partitions or in all.
-func (m *model) askElections() {
+// requestElections asks for preferred or unclean elections, in a few partitions or in all.
+func (m *controllerModel) requestElections() {
 	request, asked, all := protocol.NewElectLeadersRequest(), m.partitions, m.r.OneIn(2)
 	version := m.r.Version(request, 0, scenario.Latest)
 	if request.TopicPartitions = nil; version > 0 {
 		request.ElectionType = scenario.Pick(m.r, preferredElection, uncleanElection, uncleanElection)
 	}
 	if !all {
-		asked = m.some()
+		asked = m.randomPartitions()
 	}
 	var got, want []string
 	for _, p := range asked {

@@ -11,19 +11,19 @@ import (
 
 type isrRow = protocol.AlterPartitionRequestPartitionData
 
-func (m *model) ledBy(b *broker) []*partition {
-	return where(m.partitions, func(p *partition) bool { return p.leader == b.id })
+func (m *controllerModel) ledBy(b *brokerModel) []*partition {
+	return filter(m.partitions, func(p *partition) bool { return p.leader == b.id })
 }
 
-// wholeISR returns all replicas that serve.
-func (m *model) wholeISR(p *partition) []int32 { return where(p.replicas, m.serves) }
+// fullISR returns all replicas that serve.
+func (m *controllerModel) fullISR(p *partition) []int32 { return filter(p.replicas, m.isActive) }
 
-func (m *model) drawISR(p *partition) []int32 {
-	return where(m.wholeISR(p), func(id int32) bool { return id == p.leader || !m.r.OneIn(4) })
+func (m *controllerModel) randomISR(p *partition) []int32 {
+	return filter(m.fullISR(p), func(id int32) bool { return id == p.leader || !m.r.OneIn(4) })
 }
 
-// isrRequest returns a request with one topic and row for each of the partitions.
-func (m *model) isrRequest(b *broker, partitions []*partition, isrOf func(*partition) []int32) *protocol.AlterPartitionRequest {
+// alterPartitionRequest returns a request with one topic and row for each of the partitions.
+func (m *controllerModel) alterPartitionRequest(b *brokerModel, partitions []*partition, isrOf func(*partition) []int32) *protocol.AlterPartitionRequest {
 	request := protocol.NewAlterPartitionRequest()
 	request.BrokerId, request.BrokerEpoch = b.id, b.epoch
 	for _, p := range partitions {
@@ -37,25 +37,25 @@ func (m *model) isrRequest(b *broker, partitions []*partition, isrOf func(*parti
 }
 
 // alterISRs has a broker ask for the partitions that it leads, and for a few others. At times the request arrives twice.
-func (m *model) alterISRs() {
-	b := m.anyBroker()
-	partitions := where(m.partitions, func(p *partition) bool { return p.leader == b.id || m.r.OneIn(10) })
-	request := m.isrRequest(b, partitions, m.drawISR)
+func (m *controllerModel) alterISRs() {
+	b := m.randomBroker()
+	partitions := filter(m.partitions, func(p *partition) bool { return p.leader == b.id || m.r.OneIn(10) })
+	request := m.alterPartitionRequest(b, partitions, m.randomISR)
 	for i := range request.Topics {
 		if m.r.OneIn(4) {
-			m.spoil(&request.Topics[i].Partitions[0])
+			m.invalidateRow(&request.Topics[i].Partitions[0])
 		}
 	}
 	m.r.Step("broker %d asks for the ISRs of %d partitions", b.id, len(partitions))
 	for range scenario.Pick(m.r, 1, 1, 2) {
-		m.sendISRs(b, partitions, request)
+		m.sendAlterPartition(b, partitions, request)
 	}
 }
 
-// spoil changes a row so that it is most likely refused.
-func (m *model) spoil(row *isrRow) {
+// invalidateRow changes a row so that it is most likely refused.
+func (m *controllerModel) invalidateRow(row *isrRow) {
 	members := row.NewIsrWithEpochs
-	switch other := m.anyBroker(); m.r.Below(7) {
+	switch other := m.randomBroker(); m.r.Below(7) {
 	case 0:
 		row.LeaderEpoch += scenario.Pick[int32](m.r, -1, 1)
 	case 1:
@@ -63,7 +63,7 @@ func (m *model) spoil(row *isrRow) {
 	case 2:
 		row.LeaderRecoveryState = 1
 	case 3:
-		row.NewIsrWithEpochs = where(members, func(s protocol.BrokerState) bool { return s.BrokerId != other.id })
+		row.NewIsrWithEpochs = filter(members, func(s protocol.BrokerState) bool { return s.BrokerId != other.id })
 	case 4:
 		if len(members) > 0 {
 			members[m.r.Below(len(members))].BrokerEpoch--
@@ -73,13 +73,13 @@ func (m *model) spoil(row *isrRow) {
 	}
 }
 
-// sendISRs sends a request that isrRequest has made for these partitions, and compares the answer.
-func (m *model) sendISRs(b *broker, partitions []*partition, request *protocol.AlterPartitionRequest) {
+// sendAlterPartition sends a request that alterPartitionRequest has made for these partitions, and compares the answer.
+func (m *controllerModel) sendAlterPartition(b *brokerModel, partitions []*partition, request *protocol.AlterPartitionRequest) {
 	answer := b.send(request).(*protocol.AlterPartitionResponse)
 	scenario.Same(m.r, "the number of rows that AlterPartition answers", len(answer.Topics), len(partitions))
 	for i, p := range partitions {
 		row, got := &request.Topics[i].Partitions[0], answer.Topics[i].Partitions[0]
-		code := m.alterISR(b, p, row)
+		code := m.applyAlterPartition(b, p, row)
 		if got.ErrorCode != code || got.PartitionIndex != p.index || code == protocol.ErrNone &&
 			(got.LeaderId != p.leader || got.LeaderEpoch != p.epoch || got.PartitionEpoch != p.version || !sameSet(got.Isr, p.isr)) {
 			m.r.Wrong("AlterPartition answers %+v with %+v, and right is %v with %+v", *row, got, code, *p)
@@ -87,14 +87,14 @@ func (m *model) sendISRs(b *broker, partitions []*partition, request *protocol.A
 	}
 }
 
-// alterISR applies one row to the model, and returns its error code.
-func (m *model) alterISR(b *broker, p *partition, row *isrRow) protocol.Error {
+// applyAlterPartition applies one row to the model, and returns its error code.
+func (m *controllerModel) applyAlterPartition(b *brokerModel, p *partition, row *isrRow) protocol.Error {
 	var isr []int32
 	for _, member := range row.NewIsrWithEpochs {
 		isr = append(isr, member.BrokerId)
 	}
 	isUnfit := func(s protocol.BrokerState) bool {
-		return !m.serves(s.BrokerId) || s.BrokerEpoch != m.brokers[s.BrokerId].epoch
+		return !m.isActive(s.BrokerId) || s.BrokerEpoch != m.brokers[s.BrokerId].epoch
 	}
 	replicas, recovering := without(p.replicas, without(p.replicas, isr...)...), row.LeaderRecoveryState == 1
 	switch {
@@ -111,8 +111,8 @@ func (m *model) alterISR(b *broker, p *partition, row *isrRow) protocol.Error {
 	case slices.ContainsFunc(row.NewIsrWithEpochs, isUnfit):
 		return protocol.ErrIneligibleReplica
 	}
-	d := m.draft(p)
-	d.isr, d.recovering, d.confirmed = isr, recovering, true
+	d := m.newChange(p)
+	d.isr, d.recovering, d.requestedByLeader = isr, recovering, true
 	if d.commit(); p.leader != b.id {
 		return protocol.ErrNewLeaderElected
 	}

@@ -13,17 +13,17 @@ import (
 )
 
 const (
-	ledTopic         = "led"
-	realLeader int32 = 2 // node 1 is the controller
+	leaderTopic       = "led"
+	realLeader  int32 = 2 // node 1 is the controller
 )
 
-// ledSetup has so many followers. Their disks do not have what they say, so the invariants about these disks do not hold.
-func ledSetup(followers int) scenario.Setup {
+// leaderHarnessSetup has so many followers. Their disks do not have what they say, so the invariants about these disks do not hold.
+func leaderHarnessSetup(followers int) scenario.Setup {
 	return scenario.Setup{Brokers: 2 + followers, Voters: 1, Apart: true, Unjudged: []string{"InSyncHasCommitted", "LostWithoutReason"}}.
-		With("broker.session.timeout.ms", never, "broker.heartbeat.interval.ms", "2000")
+		With("broker.session.timeout.ms", neverMillis, "broker.heartbeat.interval.ms", "2000")
 }
 
-type led struct {
+type leaderHarness struct {
 	r         *scenario.Run
 	followers []*follower
 	epochs    []int32 // the leader epoch of each record
@@ -32,24 +32,26 @@ type led struct {
 
 // follower is a stand-in, and what the leader knows of its log. Both offsets are -1 until it has fetched in the leader's epoch.
 type follower struct {
-	*standIn
+	*fakeBroker
 	start, end int64
 	fenced     bool
 	isNew      bool // its present process has not fetched yet
 }
 
-func newLed(r *scenario.Run) *led {
-	l := &led{r: r}
-	for _, s := range standIns(r, r.Brokers()[1:]...) {
-		l.followers = append(l.followers, &follower{standIn: s, start: -1, end: -1})
+func newLeaderHarness(r *scenario.Run) *leaderHarness {
+	l := &leaderHarness{r: r}
+	for _, s := range startFakeBrokers(r, r.Brokers()[1:]...) {
+		l.followers = append(l.followers, &follower{fakeBroker: s, start: -1, end: -1})
 	}
-	makeTopic(r, ledTopic, [][]int32{r.Brokers()})
+	createTopic(r, leaderTopic, [][]int32{r.Brokers()})
 	return l
 }
 
-func (l *led) end() int64 { return int64(len(l.epochs)) }
+func (l *leaderHarness) logEnd() int64 { return int64(len(l.epochs)) }
 
-func (l *led) replica() *replica.Partition { return replicaAt(l.r, realLeader, ledTopic, 0) }
+func (l *leaderHarness) replica() *replica.Partition {
+	return replicaAt(l.r, realLeader, leaderTopic, 0)
+}
 
 // replicaAt returns a broker's replica of a partition, or nil.
 func replicaAt(r *scenario.Run, broker int32, topic string, index int32) *replica.Partition {
@@ -57,23 +59,23 @@ func replicaAt(r *scenario.Run, broker int32, topic string, index int32) *replic
 }
 
 // produceRequest returns the request for the next record.
-func (l *led) produceRequest(acks int16, timeout time.Duration) *protocol.ProduceRequest {
-	request := l.r.ProduceRequest(ledTopic, 0, l.r.Values(strconv.FormatInt(l.end(), 10)).Bytes())
+func (l *leaderHarness) produceRequest(acks int16, timeout time.Duration) *protocol.ProduceRequest {
+	request := l.r.ProduceRequest(leaderTopic, 0, l.r.Values(strconv.FormatInt(l.logEnd(), 10)).Bytes())
 	request.Acks, request.TimeoutMs = acks, int32(timeout.Milliseconds())
 	return request
 }
 
 // write appends a record with acks=1.
-func (l *led) write() {
+func (l *leaderHarness) write() {
 	answer := scenario.Ask[*protocol.ProduceResponse](l.r.To(realLeader), l.produceRequest(1, time.Minute), scenario.Latest)
 	l.r.Expect(answer)
-	scenario.Same(l.r, "the offset of a record", answer.Responses[0].PartitionResponses[0].BaseOffset, l.end())
+	scenario.Same(l.r, "the offset of a record", answer.Responses[0].PartitionResponses[0].BaseOffset, l.logEnd())
 	l.epochs = append(l.epochs, l.epoch)
 }
 
 // fetchRequest returns the fetch of a follower that has the leader's records below the offset.
-func (l *led) fetchRequest(f *follower, offset int64) *protocol.FetchRequest {
-	request := l.r.FetchRequest(ledTopic, 0, offset)
+func (l *leaderHarness) fetchRequest(f *follower, offset int64) *protocol.FetchRequest {
+	request := l.r.FetchRequest(leaderTopic, 0, offset)
 	request.ReplicaState = protocol.FetchReplicaState{ReplicaId: f.id, ReplicaEpoch: f.epoch}
 	row := &request.Topics[0].Partitions[0]
 	if row.CurrentLeaderEpoch, row.LogStartOffset = l.epoch, max(f.start, 0); offset > 0 {
@@ -82,12 +84,12 @@ func (l *led) fetchRequest(f *follower, offset int64) *protocol.FetchRequest {
 	return request
 }
 
-func (l *led) ask(request *protocol.FetchRequest) *protocol.FetchResponse {
+func (l *leaderHarness) sendFetch(request *protocol.FetchRequest) *protocol.FetchResponse {
 	return scenario.Ask[*protocol.FetchResponse](l.r.To(realLeader), request, scenario.Latest)
 }
 
 // compareRecords compares the records in an answer. They begin at from, and stay below limit. A leader may send only the first ones.
-func (l *led) compareRecords(row *protocol.FetchPartitionData, from, limit int64) {
+func (l *leaderHarness) compareRecords(row *protocol.FetchPartitionData, from, limit int64) {
 	batches, err := scenario.ParseBatches(row.Records.Bytes)
 	if err != nil || from < limit && len(batches) == 0 || int64(len(batches)) > max(limit-from, 0) {
 		l.r.Wrong("a fetch of the offsets from %d and below %d brings %d batches: %v", from, limit, len(batches), err)

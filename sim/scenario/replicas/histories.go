@@ -17,56 +17,56 @@ const historyTopic = "history"
 
 func historiesSetup(d *scenario.Draws) scenario.Setup {
 	unjudged := []string{"InSyncHasCommitted", "LeaderHasCommitted"} // the model judges these, and knows of unclean elections
-	return scenario.Setup{Brokers: 4, Voters: 1, Apart: true, Unjudged: unjudged}.With("replica.selector.class", rackAware,
+	return scenario.Setup{Brokers: 4, Voters: 1, Apart: true, Unjudged: unjudged}.With("replica.selector.class", rackAwareSelector,
 		"broker.session.timeout.ms", "1000", "broker.heartbeat.interval.ms", "300", "replica.fetch.max.bytes", scenario.Pick(d, "1", "200", "1048576"))
 }
 
-type histories struct {
-	r         *scenario.Run
-	logs      map[int32][]string // by broker, from offset 0 on: the leader epoch and the value of each record
-	committed []string
-	minISR    int // 0: not set
-	written   int
-	deleted   int64 // no log starts above this offset
+type divergenceModel struct {
+	r            *scenario.Run
+	logs         map[int32][]string // by broker, from offset 0 on: the leader epoch and the value of each record
+	committed    []string
+	minISR       int // 0: not set
+	recordCount  int
+	deletedBelow int64 // no log starts above this offset
 }
 
 func playHistories(r *scenario.Run) {
-	h := &histories{r: r, logs: map[int32][]string{}}
+	h := &divergenceModel{r: r, logs: map[int32][]string{}}
 	r.MakeTopicOn(historyTopic, [][]int32{scenario.Shuffled(r, r.Brokers())})
 	for range 6 {
-		h.round(scenario.Shuffled(r, r.Brokers())[:scenario.Pick(r, 1, 1, 1, 2)])
+		h.runRound(scenario.Shuffled(r, r.Brokers())[:scenario.Pick(r, 1, 1, 1, 2)])
 		if r.OneIn(3) {
 			h.minISR = r.Below(3)
 			r.Step("set min.insync.replicas to %d", h.minISR)
 			r.Set(scenario.TopicSettings, historyTopic, "min.insync.replicas", countOrNone(h.minISR))
 		}
 		h.write()
-		if h.compare(); h.commits() && r.OneIn(4) {
+		if h.compare(); h.canCommit() && r.OneIn(4) {
 			below := int64(len(h.committed) - r.Below(min(3, len(h.committed)+1)))
-			h.deleted = max(h.deleted, below)
+			h.deletedBelow = max(h.deletedBelow, below)
 			r.Step("delete the records below %d", below)
 			r.Expect(scenario.Ask[protocol.Message](r.To(h.leader()), deleteRequest(historyTopic, below), scenario.Latest))
 		}
 	}
-	h.round(r.Brokers())
+	h.runRound(r.Brokers())
 	h.compare()
 }
 
-func (h *histories) leader() int32 { return h.r.Leader(historyTopic, 0) }
+func (h *divergenceModel) leader() int32 { return h.r.Leader(historyTopic, 0) }
 
-func (h *histories) commits() bool { return len(h.r.Serving()) >= h.minISR }
+func (h *divergenceModel) canCommit() bool { return len(h.r.Serving()) >= h.minISR }
 
-// round has these brokers run, and no others. The followers go first, so that the leader's last records are its own.
-func (h *histories) round(next []int32) {
+// runRound has these brokers run, and no others. The followers go first, so that the leader's last records are its own.
+func (h *divergenceModel) runRound(next []int32) {
 	r, leader := h.r, h.leader()
 	r.Step("the brokers %d run instead of %d, of which %d leads", next, r.Serving(), leader)
 	for _, id := range without(without(r.Serving(), next...), leader) {
-		h.end(id)
+		h.stopOrKill(id)
 	}
 	h.write()
 	stays := slices.Contains(next, leader)
 	if !stays {
-		h.end(leader)
+		h.stopOrKill(leader)
 	}
 	coming := without(next, r.Serving()...)
 	if stays && len(coming) > 0 && r.OneIn(3) {
@@ -74,7 +74,7 @@ func (h *histories) round(next []int32) {
 	}
 	r.Start(coming...)
 	r.Settle()
-	if h.leader() == nobody {
+	if h.leader() == noBrokerID {
 		r.Step("an unclean election among %d", next)
 		elect(r, historyTopic, uncleanElection)
 		r.Settle()
@@ -84,11 +84,11 @@ func (h *histories) round(next []int32) {
 	if len(log) < len(h.committed) || !slices.Equal(log[:len(h.committed)], h.committed) {
 		r.Wrong("broker %d leads with %q, and committed is %q", h.leader(), log, h.committed)
 	}
-	h.awaitCopies(log)
+	h.awaitReplication(log)
 }
 
-// end kills a broker, or stops it. One that stops while another serves has given everything away, and has not waited for its session to end.
-func (h *histories) end(id int32) {
+// stopOrKill kills a broker, or stops it. One that stops while another serves has given everything away, and has not waited for its session to end.
+func (h *divergenceModel) stopOrKill(id int32) {
 	if !h.r.OneIn(4) || len(h.r.Serving()) == 1 {
 		h.r.Kill(id)
 		return
@@ -100,13 +100,13 @@ func (h *histories) end(id int32) {
 }
 
 // write appends up to three batches with acks=1.
-func (h *histories) write() {
+func (h *divergenceModel) write() {
 	log := slices.Clone(h.logs[h.leader()])
 	for range h.r.Below(4) {
 		var values []string
 		for range h.r.Between(1, 3) {
-			h.written++
-			values = append(values, fmt.Sprint(h.written))
+			h.recordCount++
+			values = append(values, fmt.Sprint(h.recordCount))
 		}
 		request := h.r.ProduceRequest(historyTopic, 0, h.r.Values(values...).Bytes())
 		request.Acks = 1
@@ -114,16 +114,16 @@ func (h *histories) write() {
 		h.r.Expect(answer)
 		scenario.Same(h.r, "the offset of a batch", answer.Responses[0].PartitionResponses[0].BaseOffset, int64(len(log)))
 		for _, value := range values {
-			log = append(log, entry(h.r.Partition(historyTopic, 0).LeaderEpoch, []byte(value)))
+			log = append(log, formatEntry(h.r.Partition(historyTopic, 0).LeaderEpoch, []byte(value)))
 		}
 	}
-	h.awaitCopies(log)
+	h.awaitReplication(log)
 }
 
-func entry(epoch int32, value []byte) string { return fmt.Sprintf("%d/%s", epoch, value) }
+func formatEntry(epoch int32, value []byte) string { return fmt.Sprintf("%d/%s", epoch, value) }
 
-// awaitCopies waits until each broker that runs has as many records as the leader's log, and the leader knows that.
-func (h *histories) awaitCopies(log []string) {
+// awaitReplication waits until each broker that runs has as many records as the leader's log, and the leader knows that.
+func (h *divergenceModel) awaitReplication(log []string) {
 	for _, id := range h.r.Serving() {
 		h.logs[id] = log
 		h.r.Within(scenario.Patience, func() string {
@@ -137,8 +137,8 @@ func (h *histories) awaitCopies(log []string) {
 }
 
 // compare reads the log from each broker that runs, as a consumer of the nearest replica does. A follower learns the high watermark at once.
-func (h *histories) compare() {
-	if !h.commits() {
+func (h *divergenceModel) compare() {
+	if !h.canCommit() {
 		return
 	}
 	h.committed = h.logs[h.leader()]
@@ -146,7 +146,7 @@ func (h *histories) compare() {
 		p := replicaAt(h.r, id, historyTopic, 0)
 		h.r.Within(200*time.Millisecond, func() string {
 			start := replicaAt(h.r, h.leader(), historyTopic, 0).Log.Start()
-			if int(p.HighWatermark()) != len(h.committed) || p.Log.Start() < start || int64(p.Log.Start()) > h.deleted {
+			if int(p.HighWatermark()) != len(h.committed) || p.Log.Start() < start || int64(p.Log.Start()) > h.deletedBelow {
 				return fmt.Sprintf("broker %d has the start %d and the high watermark %d, and the leader %d and %d", id, p.Log.Start(), p.HighWatermark(), start, len(h.committed))
 			}
 			return ""
@@ -155,7 +155,7 @@ func (h *histories) compare() {
 	}
 }
 
-func (h *histories) read(id int32, from int64) (log []string) {
+func (h *divergenceModel) read(id int32, from int64) (log []string) {
 	for from < int64(len(h.committed)) {
 		answer := scenario.Ask[*protocol.FetchResponse](h.r.To(id), h.r.FetchRequest(historyTopic, 0, from), scenario.Latest)
 		h.r.Expect(answer)
@@ -164,8 +164,8 @@ func (h *histories) read(id int32, from int64) (log []string) {
 			h.r.Wrong("broker %d has no batch for offset %d: %v", id, from, err)
 		}
 		for _, b := range batches {
-			for _, one := range where(b.Records, func(one scenario.Record) bool { return one.Offset >= from }) {
-				log = append(log, entry(b.LeaderEpoch, one.Value))
+			for _, one := range filter(b.Records, func(one scenario.Record) bool { return one.Offset >= from }) {
+				log = append(log, formatEntry(b.LeaderEpoch, one.Value))
 			}
 			from = b.Last + 1
 		}

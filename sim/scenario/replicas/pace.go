@@ -12,149 +12,149 @@ import (
 )
 
 const (
-	lagMax   = 2 * time.Second
-	paceTick = lagMax / 8 // between two fetches
+	maxReplicaLag = 2 * time.Second
+	fetchInterval = maxReplicaLag / 8 // between two fetches
 
 	otherTopic = "other" // keeps a fetch session alive that has dropped the partition
 )
 
-func paceSetup(*scenario.Draws) scenario.Setup {
-	return ledSetup(2).With("replica.lag.time.max.ms", millis(lagMax))
+func lagSetup(*scenario.Draws) scenario.Setup {
+	return leaderHarnessSetup(2).With("replica.lag.time.max.ms", millis(maxReplicaLag))
 }
 
-type pace struct {
-	*led
-	steady, tried *follower
-	session, next int32 // the fetch session of the tried follower, and the epoch of its next request
+type lagModel struct {
+	*leaderHarness
+	steady, subject         *follower
+	sessionID, sessionEpoch int32 // the fetch session of the tried follower, and the epoch of its next request
 }
 
-func playPace(r *scenario.Run) {
-	l := newLed(r)
-	makeTopic(r, otherTopic, [][]int32{{realLeader}})
+func playLag(r *scenario.Run) {
+	l := newLeaderHarness(r)
+	createTopic(r, otherTopic, [][]int32{{realLeader}})
 	order := scenario.Shuffled(r, l.followers)
-	p := &pace{led: l, steady: order[0], tried: order[1]}
+	p := &lagModel{leaderHarness: l, steady: order[0], subject: order[1]}
 	for range 6 {
 		p.rejoin()
 		r.Sleep(time.Duration(r.Below(500)) * time.Millisecond)
-		p.fetchAt(p.end())
+		p.fetchAt(p.logEnd())
 		scenario.Pick(r, p.silent, p.trailing, p.slow, p.idle, p.idle, p.idle, p.restarted)()
 	}
 }
 
-func (p *pace) fetchAt(offset int64) { p.r.Expect(p.ask(p.fetchRequest(p.tried, offset))) }
+func (p *lagModel) fetchAt(offset int64) { p.r.Expect(p.sendFetch(p.fetchRequest(p.subject, offset))) }
 
 // tick lets time pass, does what the case does, and says whether the tried follower is in sync.
-func (p *pace) tick(do func()) bool {
-	p.r.Sleep(paceTick)
+func (p *lagModel) tick(do func()) bool {
+	p.r.Sleep(fetchInterval)
 	do()
-	p.r.Expect(p.ask(p.fetchRequest(p.steady, p.end())))
-	isr := p.r.Partition(ledTopic, 0).ISR
+	p.r.Expect(p.sendFetch(p.fetchRequest(p.steady, p.logEnd())))
+	isr := p.r.Partition(leaderTopic, 0).ISR
 	if !slices.Contains(isr, p.steady.id) {
 		p.r.Wrong("follower %d keeps up, and the ISR is %d", p.steady.id, isr)
 	}
-	return slices.Contains(isr, p.tried.id)
+	return slices.Contains(isr, p.subject.id)
 }
 
 // expect ticks for the span. The follower is in sync for the first part of it, and at its end it is not unless that part is all.
-func (p *pace) expect(inSync, span time.Duration, do func()) {
-	version := p.r.Partition(ledTopic, 0).PartitionEpoch
+func (p *lagModel) expect(inSync, span time.Duration, do func()) {
+	version := p.r.Partition(leaderTopic, 0).PartitionEpoch
 	for begun := p.r.Now(); p.r.Now().Sub(begun) < span; {
 		is := p.tick(do)
-		if took := p.r.Now().Sub(begun); took < inSync-slack && p.r.Partition(ledTopic, 0).PartitionEpoch != version {
-			p.r.Wrong("the ISR has changed after %v, and follower %d may stay for %v", took, p.tried.id, inSync)
+		if took := p.r.Now().Sub(begun); took < inSync-slack && p.r.Partition(leaderTopic, 0).PartitionEpoch != version {
+			p.r.Wrong("the ISR has changed after %v, and follower %d may stay for %v", took, p.subject.id, inSync)
 		} else if !is {
 			return
 		}
 	}
 	if inSync < span {
-		p.r.Missing("follower %d is still in sync after %v", p.tried.id, span)
+		p.r.Missing("follower %d is still in sync after %v", p.subject.id, span)
 	}
 }
 
-func (p *pace) stays(do func()) { p.expect(2*lagMax, 2*lagMax, do) }
+func (p *lagModel) expectStaysInISR(do func()) { p.expect(2*maxReplicaLag, 2*maxReplicaLag, do) }
 
-// leaves also sees to it that the follower stays out, and that the others commit without it.
-func (p *pace) leaves(do func()) {
-	p.expect(lagMax, lagMax*3/2+slack, do)
+// expectLeavesISR also sees to it that the follower stays out, and that the others commit without it.
+func (p *lagModel) expectLeavesISR(do func()) {
+	p.expect(maxReplicaLag, maxReplicaLag*3/2+slack, do)
 	for range 2 {
 		if p.tick(do) {
-			p.r.Wrong("follower %d is in sync again, and has not caught up", p.tried.id)
+			p.r.Wrong("follower %d is in sync again, and has not caught up", p.subject.id)
 		}
 	}
-	scenario.Same(p.r, "the high watermark", int64(p.replica().HighWatermark()), p.end())
+	scenario.Same(p.r, "the high watermark", int64(p.replica().HighWatermark()), p.logEnd())
 }
 
-func (p *pace) rejoin() {
-	p.r.Step("follower %d catches up", p.tried.id)
-	catchUp := func() { p.fetchAt(p.end()) }
+func (p *lagModel) rejoin() {
+	p.r.Step("follower %d catches up", p.subject.id)
+	catchUp := func() { p.fetchAt(p.logEnd()) }
 	if p.tick(catchUp); !p.tick(catchUp) {
-		p.r.Missing("follower %d has all records, and is not in sync", p.tried.id)
+		p.r.Missing("follower %d has all records, and is not in sync", p.subject.id)
 	}
 }
 
-func (p *pace) silent() {
-	p.r.Step("follower %d fetches no more", p.tried.id)
-	p.leaves(scenario.Pick(p.r, p.write, func() {}))
+func (p *lagModel) silent() {
+	p.r.Step("follower %d fetches no more", p.subject.id)
+	p.expectLeavesISR(scenario.Pick(p.r, p.write, func() {}))
 }
 
 // trailing is a follower under load. It is never at the end, but always has what there was at its fetch before.
-func (p *pace) trailing() {
-	p.r.Step("follower %d is one fetch behind", p.tried.id)
-	p.stays(func() {
+func (p *lagModel) trailing() {
+	p.r.Step("follower %d is one fetch behind", p.subject.id)
+	p.expectStaysInISR(func() {
 		p.write()
-		p.fetchAt(p.end() - 1)
+		p.fetchAt(p.logEnd() - 1)
 	})
 }
 
-func (p *pace) slow() {
-	p.r.Step("follower %d is one record more than one fetch behind", p.tried.id)
+func (p *lagModel) slow() {
+	p.r.Step("follower %d is one record more than one fetch behind", p.subject.id)
 	p.write()
-	p.leaves(func() {
+	p.expectLeavesISR(func() {
 		p.write()
-		p.fetchAt(p.end() - 2)
+		p.fetchAt(p.logEnd() - 2)
 	})
 }
 
 // idle has the follower fetch in a session, without naming the partition. That counts until the log grows, the session drops the partition, or
 // the fetches end.
-func (p *pace) idle() {
-	p.r.Step("follower %d fetches in a session", p.tried.id)
-	first := p.fetchRequest(p.tried, p.end())
-	first.SessionId, first.SessionEpoch = p.session, 0
+func (p *lagModel) idle() {
+	p.r.Step("follower %d fetches in a session", p.subject.id)
+	first := p.fetchRequest(p.subject, p.logEnd())
+	first.SessionId, first.SessionEpoch = p.sessionID, 0
 	first.Topics = append(first.Topics, p.r.FetchRequest(otherTopic, 0, 0).Topics...)
-	p.session, p.next = p.ask(first).SessionId, 1
+	p.sessionID, p.sessionEpoch = p.sendFetch(first).SessionId, 1
 	goOn := func() {
-		scenario.Same(p.r, "the error of a fetch in a session", p.ask(p.inSession()).ErrorCode, protocol.ErrNone)
+		scenario.Same(p.r, "the error of a fetch in a session", p.sendFetch(p.sessionRequest()).ErrorCode, protocol.ErrNone)
 	}
-	p.stays(goOn)
+	p.expectStaysInISR(goOn)
 	switch p.r.Below(3) {
 	case 0:
-		p.r.Step("the log grows, and follower %d stays where it is", p.tried.id)
+		p.r.Step("the log grows, and follower %d stays where it is", p.subject.id)
 		p.write()
 	case 1:
-		p.r.Step("follower %d drops the partition from its session", p.tried.id)
-		request := p.inSession()
-		request.ForgottenTopicsData = []protocol.FetchForgottenTopic{{TopicId: p.r.TopicID(ledTopic), Partitions: []int32{0}}}
-		p.ask(request)
+		p.r.Step("follower %d drops the partition from its session", p.subject.id)
+		request := p.sessionRequest()
+		request.ForgottenTopicsData = []protocol.FetchForgottenTopic{{TopicId: p.r.TopicID(leaderTopic), Partitions: []int32{0}}}
+		p.sendFetch(request)
 	case 2:
-		p.r.Step("follower %d fetches no more in its session", p.tried.id)
+		p.r.Step("follower %d fetches no more in its session", p.subject.id)
 		goOn = func() {}
 	}
-	p.leaves(goOn)
+	p.expectLeavesISR(goOn)
 }
 
-// inSession returns the next request of the session, which names no partition.
-func (p *pace) inSession() *protocol.FetchRequest {
-	request := p.fetchRequest(p.tried, p.end())
-	request.Topics, request.SessionId, request.SessionEpoch = nil, p.session, p.next
-	p.next++
+// sessionRequest returns the next request of the session, which names no partition.
+func (p *lagModel) sessionRequest() *protocol.FetchRequest {
+	request := p.fetchRequest(p.subject, p.logEnd())
+	request.Topics, request.SessionId, request.SessionEpoch = nil, p.sessionID, p.sessionEpoch
+	p.sessionEpoch++
 	return request
 }
 
 // restarted has the follower register with all its records. It stays in the ISR while it is fenced, until the leader's next look (rule S10).
-func (p *pace) restarted() {
-	p.r.Step("follower %d registers anew, and stays fenced", p.tried.id)
-	p.tried.register(p.tried.epoch)
-	p.expect(0, lagMax/2+isrPause, func() { p.fetchAt(p.end()) })
-	p.tried.setFenced(false)
+func (p *lagModel) restarted() {
+	p.r.Step("follower %d registers anew, and stays fenced", p.subject.id)
+	p.subject.register(p.subject.epoch)
+	p.expect(0, maxReplicaLag/2+isrChangeInterval, func() { p.fetchAt(p.logEnd()) })
+	p.subject.setFenced(false)
 }

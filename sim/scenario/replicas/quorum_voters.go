@@ -10,68 +10,68 @@ import (
 	"barnabas/sim/simworld"
 )
 
-func (q *quorum) removal(id int32) *protocol.RemoveRaftVoterRequest {
+func (q *quorumModel) removeVoterRequest(id int32) *protocol.RemoveRaftVoterRequest {
 	request := protocol.NewRemoveRaftVoterRequest()
-	request.VoterId, request.VoterDirectoryId = id, folderOf(q.r, id)
+	request.VoterId, request.VoterDirectoryId = id, directoryID(q.r, id)
 	return request
 }
 
-func (q *quorum) addition(id int32, timeout time.Duration) *protocol.AddRaftVoterRequest {
+func (q *quorumModel) addVoterRequest(id int32, timeout time.Duration) *protocol.AddRaftVoterRequest {
 	request := protocol.NewAddRaftVoterRequest()
-	request.VoterId, request.VoterDirectoryId, request.TimeoutMs = id, folderOf(q.r, id), int32(timeout.Milliseconds())
+	request.VoterId, request.VoterDirectoryId, request.TimeoutMs = id, directoryID(q.r, id), int32(timeout.Milliseconds())
 	request.Listeners = []protocol.AddRaftVoterListener{{Name: "CONTROLLER", Host: simworld.HostName(int(id)), Port: simworld.MeetingPort}}
 	return request
 }
 
-func (q *quorum) expect(request protocol.Message, code protocol.Error) {
+func (q *quorumModel) expect(request protocol.Message, code protocol.Error) {
 	q.r.Expect(scenario.Change[protocol.Message](q.r, request, scenario.Latest), code)
 }
 
 // removeAndAdd removes a voter, which may be the leader, and adds it again. Requests that name another data folder change nothing.
-func (q *quorum) removeAndAdd() {
+func (q *quorumModel) removeAndAdd() {
 	r, id := q.r, scenario.Pick(q.r, q.voters...)
 	r.Step("voter %d is removed, and %d leads", id, r.Controller())
-	removal, addition := q.removal(id), q.addition(id, slack)
+	removal, addition := q.removeVoterRequest(id), q.addVoterRequest(id, slack)
 	removal.VoterDirectoryId[0]++
 	addition.VoterDirectoryId[0]++
 	q.expect(removal, protocol.ErrVoterNotFound)
 	q.expect(addition, protocol.ErrDuplicateVoter)
 	if q.voters = without(q.voters, id); id == r.Controller() {
-		q.expect(q.removal(id), protocol.ErrNone)
+		q.expect(q.removeVoterRequest(id), protocol.ErrNone)
 		r.Sleep(2 * slack)
 		scenario.Same(r, "the removed voter leads", r.Controller() == id, false)
 	} else {
-		q.removeSlowly(id)
+		q.removeWithoutMajority(id)
 	}
 	if r.Calm(); r.OneIn(3) {
 		r.Restart(r.Nodes()...)
 	}
-	q.change()
+	q.changeMetadata()
 	q.compare()
 	r.Step("voter %d is added", id)
 	q.expect(addition, protocol.ErrRequestTimedOut)
-	q.expect(q.addition(id, scenario.Patience), protocol.ErrNone)
+	q.expect(q.addVoterRequest(id, scenario.Patience), protocol.ErrNone)
 	q.voters = append(q.voters, id)
 }
 
-// removeSlowly removes a follower while the other one stands still. The removed one does not count any more, so the change waits. No second
+// removeWithoutMajority removes a follower while the other one stands still. The removed one does not count any more, so the change waits. No second
 // change begins meanwhile (rule S21).
-func (q *quorum) removeSlowly(id int32) {
+func (q *quorumModel) removeWithoutMajority(id int32) {
 	r, leader := q.r, q.r.Controller()
 	other := without(q.voters, leader)[0]
 	r.Freeze(other)
-	sent := asNode(r, leader).Send(q.removal(id), scenario.Latest)
+	sent := dialControllerListener(r, leader).Send(q.removeVoterRequest(id), scenario.Latest)
 	r.Sleep(slack / 2)
-	second := q.addition(id, slack)
+	second := q.addVoterRequest(id, slack)
 	second.AckWhenCommitted = false
-	r.Expect(scenario.Ask[protocol.Message](asNode(r, leader), second, scenario.Latest), protocol.ErrRequestTimedOut)
+	r.Expect(scenario.Ask[protocol.Message](dialControllerListener(r, leader), second, scenario.Latest), protocol.ErrRequestTimedOut)
 	scenario.Same(r, "the removal is answered without a majority", sent.Ended != 0, false)
 	r.Thaw(other)
 	r.Expect(scenario.Answer[protocol.Message](sent))
 }
 
 // replaceDisk gives a voter an empty disk. It takes the place of its former self among the voters (rule S22).
-func (q *quorum) replaceDisk() {
+func (q *quorumModel) replaceDisk() {
 	id := scenario.Pick(q.r, q.voters...)
 	q.r.Step("voter %d gets an empty disk", id)
 	q.r.Kill(id)

@@ -1,6 +1,6 @@
 // Package replicas has the scenarios about leaders, in-sync replicas and the controller.
 //
-// Most of them end some nodes and send those nodes' requests themselves (standIn). So they choose what a broker or a voter says, and when.
+// Most of them end some nodes and send those nodes' requests themselves (fakeBroker). So they choose what a broker or a voter says, and when.
 package replicas
 
 import "barnabas/sim/scenario"
@@ -11,7 +11,7 @@ func All() []scenario.Scenario {
 		{Name: "replicas-controller", Doc: "brokers come and go, partitions move, and each leader and ISR is compared", Setup: controllerSetup, Play: playController},
 		{Name: "replicas-sessions", Doc: "the controller fences brokers and elects leaders in time, and not before", Setup: sessionsSetup, Play: playSessions},
 		{Name: "replicas-leader", Doc: "followers fetch at drawn offsets, and the leader commits exactly what they have", Setup: leaderSetup, Play: playLeader},
-		{Name: "replicas-pace", Doc: "slow and silent followers leave the ISR in time, and others stay", Setup: paceSetup, Play: playPace},
+		{Name: "replicas-pace", Doc: "slow and silent followers leave the ISR in time, and others stay", Setup: lagSetup, Play: playLag},
 		{Name: "replicas-histories", Doc: "logs diverge over several epochs, and followers end with their leader's", Setup: historiesSetup, Play: playHistories},
 		{Name: "replicas-throttles", Doc: "moves copy at their throttled rate, and are cancelled or disturbed", Setup: throttlesSetup, Play: playThrottles},
 		{Name: "replicas-quorum", Doc: "voters are cut off, deposed, replaced, removed and added", Setup: quorumSetup, Play: playQuorum},
@@ -23,5 +23,5 @@ func All() []scenario.Scenario {
 	}
 }
 
-// never is a time in milliseconds, as a setting, that is longer than any scenario.
-const never = "3600000"
+// neverMillis is a time in milliseconds, as a setting, that is longer than any scenario.
+const neverMillis = "3600000"

@@ -20,7 +20,7 @@ func restoresSetup(d *scenario.Draws) scenario.Setup {
 	return setup.With("min.insync.replicas", scenario.Pick(d, "1", "2"), "durability", scenario.Pick(d, "fsync", "replicated"))
 }
 
-type restores struct {
+type restoreModel struct {
 	r       *scenario.Run
 	copies  scenario.Copies
 	victim  int32
@@ -28,7 +28,7 @@ type restores struct {
 }
 
 func playRestores(r *scenario.Run) {
-	s := &restores{r: r, copies: r.Cluster.(scenario.Copies), victim: scenario.Pick(r, r.Brokers()...)}
+	s := &restoreModel{r: r, copies: r.Cluster.(scenario.Copies), victim: scenario.Pick(r, r.Brokers()...)}
 	var replicas [][]int32
 	for range restorePartitions {
 		replicas = append(replicas, scenario.Shuffled(r, r.Brokers()))
@@ -49,9 +49,9 @@ func playRestores(r *scenario.Run) {
 	s.restart()
 }
 
-func (s *restores) hasDedicatedController() bool { return len(s.r.Nodes()) > len(s.r.Brokers()) }
+func (s *restoreModel) hasDedicatedController() bool { return len(s.r.Nodes()) > len(s.r.Brokers()) }
 
-func (s *restores) write() {
+func (s *restoreModel) write() {
 	for i := range s.written {
 		for range s.r.Between(1, 3) {
 			value := fmt.Sprint(len(s.written[i]))
@@ -61,7 +61,7 @@ func (s *restores) write() {
 	}
 }
 
-func (s *restores) remount() {
+func (s *restoreModel) remount() {
 	s.write()
 	s.r.Step("all brokers are killed, and broker %d loses its page cache", s.victim)
 	s.killAll()
@@ -69,7 +69,7 @@ func (s *restores) remount() {
 }
 
 // restore takes a backup of the running or stopped victim, and restores it after more records and elections.
-func (s *restores) restore() {
+func (s *restoreModel) restore() {
 	r := s.r
 	cold := r.OneIn(3)
 	r.Step("back up broker %d, stopped: %t", s.victim, cold)
@@ -101,14 +101,14 @@ func (s *restores) restore() {
 	s.copies.Restore(s.victim, backup)
 }
 
-func (s *restores) killAll() {
+func (s *restoreModel) killAll() {
 	for _, id := range s.r.Brokers() {
 		s.r.Kill(id)
 	}
 }
 
 // restart starts the brokers. After a crash of the whole cluster, two of the three must be enough.
-func (s *restores) restart() {
+func (s *restoreModel) restart() {
 	r := s.r
 	returning := scenario.Shuffled(r, r.Brokers())
 	if !s.hasDedicatedController() && r.OneIn(2) {
@@ -124,7 +124,7 @@ func (s *restores) restart() {
 	s.compare()
 }
 
-func (s *restores) compare() {
+func (s *restoreModel) compare() {
 	for i, want := range s.written {
 		var got []string
 		s.r.Within(scenario.Patience, func() string {

@@ -10,16 +10,16 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// returnSession is longer than a broker needs to find a new controller.
-const returnSession = 5 * time.Second
+// returnSessionTimeout is longer than a broker needs to find a new controller.
+const returnSessionTimeout = 5 * time.Second
 
 func returnsSetup(*scenario.Draws) scenario.Setup {
 	return scenario.Setup{Brokers: 6, Voters: 3, Apart: true}.With("log.cleaner.backoff.ms", "100", "min.insync.replicas", "1",
-		"broker.session.timeout.ms", fmt.Sprint(returnSession.Milliseconds()), "broker.heartbeat.interval.ms", "1000")
+		"broker.session.timeout.ms", fmt.Sprint(returnSessionTimeout.Milliseconds()), "broker.heartbeat.interval.ms", "1000")
 }
 
 func playReturns(r *scenario.Run) {
-	scenario.Pick(r, missesTombstone, growsWhileMoving, controlsAgain)(r)
+	scenario.Pick(r, missesTombstone, growsDuringReassignment, controllerReelected)(r)
 }
 
 // missesTombstone deletes a key while a follower is away for longer than tombstones are kept. The leader must keep this one until the follower
@@ -53,8 +53,8 @@ func missesTombstone(r *scenario.Run) {
 	scenario.Same(r, "the value of a key that was deleted", string(value), "")
 }
 
-// growsWhileMoving adds a partition while the first one waits for a broker that is away. The new one gets as many replicas as the move's target has.
-func growsWhileMoving(r *scenario.Run) {
+// growsDuringReassignment adds a partition while the first one waits for a broker that is away. The new one gets as many replicas as the move's target has.
+func growsDuringReassignment(r *scenario.Run) {
 	const topic = "growing"
 	ids := scenario.Shuffled(r, r.Brokers())
 	r.MakeTopicOn(topic, [][]int32{ids[:1]})
@@ -68,8 +68,8 @@ func growsWhileMoving(r *scenario.Run) {
 	scenario.Same(r, "how many replicas the new partition has", len(r.Partition(topic, 1).Replicas), 1)
 }
 
-// controlsAgain has one controller after the other cut off, until one has its second term. No broker was hindered, so none may lose its place.
-func controlsAgain(r *scenario.Run) {
+// controllerReelected has one controller after the other cut off, until one has its second term. No broker was hindered, so none may lose its place.
+func controllerReelected(r *scenario.Run) {
 	const topic = "steady"
 	r.MakeTopicOn(topic, [][]int32{r.Brokers()})
 	var former []int32
@@ -79,7 +79,7 @@ func controlsAgain(r *scenario.Run) {
 		r.Cut(controller)
 		r.Settle()
 		r.Mend()
-		r.Sleep(returnSession)
+		r.Sleep(returnSessionTimeout)
 		former = append(former, controller)
 	}
 	scenario.Same(r, "how often the partition has changed", r.Partition(topic, 0).PartitionEpoch, 0)

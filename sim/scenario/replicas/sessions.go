@@ -14,77 +14,77 @@ import (
 )
 
 const (
-	session         = 2400 * time.Millisecond // broker.session.timeout.ms
-	sessionLook     = session / 8             // how often the controller looks at the sessions
-	refusedFor      = time.Second             // a broker that refuses connections for so long is dead
-	uncleanInterval = 10 * time.Second        // how often the controller looks for unclean elections
-	balanceInterval = 2 * time.Second
-	slack           = 100 * time.Millisecond // for disks and the network
+	sessionTimeout       = 2400 * time.Millisecond // broker.session.timeout.ms
+	sessionCheckInterval = sessionTimeout / 8      // how often the controller looks at the sessions
+	deadAfterRefusing    = time.Second             // a broker that refuses connections for so long is dead
+	uncleanInterval      = 10 * time.Second        // how often the controller looks for unclean elections
+	balanceInterval      = 2 * time.Second
+	slack                = 100 * time.Millisecond // for disks and the network
 )
 
 func sessionsSetup(d *scenario.Draws) scenario.Setup {
 	return scenario.Setup{Brokers: 4, Voters: 1, Unjudged: []string{"LostWithoutReason"}}.With(
-		"broker.session.timeout.ms", millis(session), "auto.leader.rebalance.enable", strconv.FormatBool(d.OneIn(2)),
+		"broker.session.timeout.ms", millis(sessionTimeout), "auto.leader.rebalance.enable", strconv.FormatBool(d.OneIn(2)),
 		"journal.segment.bytes", "262144", "journal.max.bytes", "67108864", // a batch about 500 partitions fits at once
 		"leader.imbalance.check.interval.seconds", strconv.Itoa(int(balanceInterval.Seconds())))
 }
 
-type sessions struct {
-	*model
-	silent  []int32
-	unclean map[string]string // unclean.leader.election.enable, by topic; "": of the cluster
+type sessionModel struct {
+	*controllerModel
+	unresponsive []int32
+	unclean      map[string]string // unclean.leader.election.enable, by topic; "": of the cluster
 }
 
 func playSessions(r *scenario.Run) {
-	s := &sessions{model: newModel(r), unclean: map[string]string{}}
+	s := &sessionModel{controllerModel: newControllerModel(r), unclean: map[string]string{}}
 	for _, topic := range []string{"a", "b"} {
 		s.addTopic(topic, 3, r.Between(2, 3))
 		s.changeMinISR(topic)
 	}
 	if r.OneIn(8) { // the controller fences a broker in pieces of 500 partitions
 		s.addTopic("many", r.Between(494, 502), 3)
-		s.fallSilent()
+		s.stopHeartbeats()
 		return
 	}
 	for range 20 {
-		s.beatAll()
-		scenario.Pick(r, s.fallSilent, s.fallSilent, s.hangUp, s.speakAgain, s.speakAgain, s.speakAgain, s.catchUp, s.catchUp,
+		s.heartbeatAll()
+		scenario.Pick(r, s.stopHeartbeats, s.stopHeartbeats, s.disconnect, s.resumeHeartbeats, s.resumeHeartbeats, s.resumeHeartbeats, s.catchUp, s.catchUp,
 			s.changeUnclean, s.freezeController, s.restartController)()
 	}
 }
 
-func (s *sessions) speaking() []int32 { return without(s.ids, s.silent...) }
+func (s *sessionModel) responsive() []int32 { return without(s.ids, s.unresponsive...) }
 
-func (s *sessions) beatAll() {
-	for _, id := range s.speaking() {
-		s.beat(s.brokers[id], s.brokers[id].heartbeat())
+func (s *sessionModel) heartbeatAll() {
+	for _, id := range s.responsive() {
+		s.checkHeartbeat(s.brokers[id], s.brokers[id].heartbeat())
 	}
 }
 
-// holdUntil lets time pass, in which nothing may change.
-func (s *sessions) holdUntil(end task.Instant) {
+// expectNoChangeUntil lets time pass, in which nothing may change.
+func (s *sessionModel) expectNoChangeUntil(end task.Instant) {
 	for s.r.Now() < end {
-		s.beatAll()
-		s.r.Sleep(min(session/3, end.Sub(s.r.Now())))
+		s.heartbeatAll()
+		s.r.Sleep(min(sessionTimeout/3, end.Sub(s.r.Now())))
 	}
 	s.compare()
 }
 
 // await waits until the metadata are those of the model.
-func (s *sessions) await(most time.Duration) {
+func (s *sessionModel) await(most time.Duration) {
 	beaten := s.r.Now()
 	s.r.Within(most+slack, func() string {
-		if s.r.Now().Sub(beaten) > session/3 {
-			s.beatAll()
+		if s.r.Now().Sub(beaten) > sessionTimeout/3 {
+			s.heartbeatAll()
 			beaten = s.r.Now()
 		}
-		return s.unlike()
+		return s.diff()
 	})
 	s.compare()
 }
 
 // electUnclean holds the unclean elections that the settings allow.
-func (s *sessions) electUnclean() {
+func (s *sessionModel) electUnclean() {
 	for _, p := range s.partitions {
 		if cmp.Or(s.unclean[p.topic], s.unclean[""]) == "true" {
 			s.elect(p, uncleanElection, true)
@@ -93,9 +93,9 @@ func (s *sessions) electUnclean() {
 }
 
 // expectFenced has the brokers fenced one after the other, not before the first instant, and by the second.
-func (s *sessions) expectFenced(ids []int32, from, by task.Instant) {
-	s.silent = append(s.silent, ids...)
-	s.holdUntil(from.Add(-slack))
+func (s *sessionModel) expectFenced(ids []int32, from, by task.Instant) {
+	s.unresponsive = append(s.unresponsive, ids...)
+	s.expectNoChangeUntil(from.Add(-slack))
 	for _, id := range slices.Sorted(slices.Values(ids)) {
 		s.fence(s.brokers[id])
 		s.electUnclean()
@@ -103,69 +103,69 @@ func (s *sessions) expectFenced(ids []int32, from, by task.Instant) {
 	s.await(by.Sub(s.r.Now()))
 }
 
-func (s *sessions) someSpeaking() []int32 {
-	ids := scenario.Shuffled(s.r, s.speaking())
+func (s *sessionModel) randomResponsive() []int32 {
+	ids := scenario.Shuffled(s.r, s.responsive())
 	return ids[:min(len(ids), scenario.Pick(s.r, 1, 1, 2))]
 }
 
-func (s *sessions) fallSilent() {
-	s.beatAll()
-	ids, end := s.someSpeaking(), s.r.Now().Add(session)
+func (s *sessionModel) stopHeartbeats() {
+	s.heartbeatAll()
+	ids, end := s.randomResponsive(), s.r.Now().Add(sessionTimeout)
 	s.r.Step("the brokers %d fall silent", ids)
-	s.expectFenced(ids, end, end.Add(time.Duration(len(ids))*sessionLook))
+	s.expectFenced(ids, end, end.Add(time.Duration(len(ids))*sessionCheckInterval))
 }
 
-// hangUp closes the connection of a broker's heartbeats. Its port refuses connections, so it is dead unless it sends another heartbeat.
-func (s *sessions) hangUp() {
-	if len(s.speaking()) == 0 {
+// disconnect closes the connection of a broker's heartbeats. Its port refuses connections, so it is dead unless it sends another heartbeat.
+func (s *sessionModel) disconnect() {
+	if len(s.responsive()) == 0 {
 		return
 	}
-	b, lives := s.brokers[scenario.Pick(s.r, s.speaking()...)], s.r.OneIn(3)
+	b, lives := s.brokers[scenario.Pick(s.r, s.responsive()...)], s.r.OneIn(3)
 	s.r.Step("broker %d loses its connection to the controller, and lives: %t", b.id, lives)
-	s.holdUntil(s.r.Now().Add(session)) // a broker is suspected only once in a session
-	s.beatAll()
-	b.line.Close()
-	if end := s.r.Now().Add(refusedFor); lives {
-		s.r.Sleep(refusedFor / 2)
-		s.holdUntil(end.Add(refusedFor))
+	s.expectNoChangeUntil(s.r.Now().Add(sessionTimeout)) // a broker is suspected only once in a session
+	s.heartbeatAll()
+	b.conn.Close()
+	if end := s.r.Now().Add(deadAfterRefusing); lives {
+		s.r.Sleep(deadAfterRefusing / 2)
+		s.expectNoChangeUntil(end.Add(deadAfterRefusing))
 	} else {
 		s.expectFenced([]int32{b.id}, end, end.Add(2*slack))
 	}
 }
 
-func (s *sessions) speakAgain() {
-	if len(s.silent) == 0 {
+func (s *sessionModel) resumeHeartbeats() {
+	if len(s.unresponsive) == 0 {
 		return
 	}
-	b := s.brokers[scenario.Pick(s.r, s.silent...)]
+	b := s.brokers[scenario.Pick(s.r, s.unresponsive...)]
 	if s.r.OneIn(3) {
 		s.register(b, b.disk, scenario.Pick(s.r, b.epoch, -1))
 	}
 	s.r.Step("broker %d sends heartbeats again", b.id)
-	s.silent = without(s.silent, b.id)
-	s.beatAll()
+	s.unresponsive = without(s.unresponsive, b.id)
+	s.heartbeatAll()
 	s.electUnclean()
-	s.await(uncleanInterval + sessionLook)
+	s.await(uncleanInterval + sessionCheckInterval)
 }
 
 // catchUp has all leaders take all replicas that serve into the ISR. With auto.leader.rebalance.enable the first replicas lead soon after.
-func (s *sessions) catchUp() {
+func (s *sessionModel) catchUp() {
 	s.r.Step("all replicas catch up")
-	for _, id := range s.speaking() {
+	for _, id := range s.responsive() {
 		b := s.brokers[id]
-		s.sendISRs(b, s.ledBy(b), s.isrRequest(b, s.ledBy(b), s.wholeISR))
+		s.sendAlterPartition(b, s.ledBy(b), s.alterPartitionRequest(b, s.ledBy(b), s.fullISR))
 	}
 	if s.r.Setting("auto.leader.rebalance.enable") != "true" {
-		s.holdUntil(s.r.Now().Add(balanceInterval + sessionLook))
+		s.expectNoChangeUntil(s.r.Now().Add(balanceInterval + sessionCheckInterval))
 		return
 	}
 	for _, p := range s.partitions {
 		s.elect(p, preferredElection, true)
 	}
-	s.await(balanceInterval + sessionLook)
+	s.await(balanceInterval + sessionCheckInterval)
 }
 
-func (s *sessions) changeUnclean() {
+func (s *sessionModel) changeUnclean() {
 	const name = "unclean.leader.election.enable"
 	topic, value, kind := scenario.Pick(s.r, "a", "b", ""), scenario.Pick(s.r, "true", "true", "false", ""), int8(scenario.TopicSettings)
 	if topic == "" {
@@ -179,21 +179,21 @@ func (s *sessions) changeUnclean() {
 }
 
 // freezeController has the controller stand still for longer than a session. That time does not count against the brokers.
-func (s *sessions) freezeController() {
+func (s *sessionModel) freezeController() {
 	s.r.Step("the controller stands still")
 	s.r.Freeze(1)
-	s.r.Sleep(session + refusedFor)
+	s.r.Sleep(sessionTimeout + deadAfterRefusing)
 	s.r.Thaw(1)
-	s.r.Sleep(session / 2)
-	s.holdUntil(s.r.Now().Add(slack))
+	s.r.Sleep(sessionTimeout / 2)
+	s.expectNoChangeUntil(s.r.Now().Add(slack))
 }
 
 // restartController starts the controller anew. It gives each broker a whole session, and fences those that send no heartbeat in it.
-func (s *sessions) restartController() {
-	ids := s.someSpeaking()
+func (s *sessionModel) restartController() {
+	ids := s.randomResponsive()
 	s.r.Step("the controller is started anew, and the brokers %d fall silent", ids)
 	s.r.Kill(1)
-	from := s.r.Now().Add(session)
+	from := s.r.Now().Add(sessionTimeout)
 	s.r.Start(1)
-	s.expectFenced(ids, from, s.r.Now().Add(session+time.Duration(len(ids))*sessionLook))
+	s.expectFenced(ids, from, s.r.Now().Add(sessionTimeout+time.Duration(len(ids))*sessionCheckInterval))
 }

@@ -9,17 +9,17 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// forNodes is the cluster as its nodes reach it: at the controller listeners.
-type forNodes struct{ scenario.Cluster }
+// controllerListeners is the cluster as its nodes reach it: at the controller listeners.
+type controllerListeners struct{ scenario.Cluster }
 
-func (forNodes) Address(id int32) string {
+func (controllerListeners) Address(id int32) string {
 	return fmt.Sprintf("%s:%d", simworld.HostName(int(id)), simworld.MeetingPort)
 }
 
-// asNode returns a new connection to the controller listener of a voter.
-func asNode(r *scenario.Run, voter int32) *scenario.Conn {
+// dialControllerListener returns a new connection to the controller listener of a voter.
+func dialControllerListener(r *scenario.Run, voter int32) *scenario.Conn {
 	view := *r
-	view.Cluster = forNodes{r.Cluster}
+	view.Cluster = controllerListeners{r.Cluster}
 	return view.Connect(voter, scenario.Who{})
 }
 
@@ -27,25 +27,25 @@ func clusterID(r *scenario.Run) string {
 	return r.Process(r.Controller()).Directory().Identity.ClusterID
 }
 
-// standIn is a broker whose process has ended, and whose requests the scenario sends.
-type standIn struct {
-	r      *scenario.Run
-	id     int32
-	epoch  int64  // of its registration
-	opened uint64 // the number of its process
-	disk   disk
-	rack   string
-	line   *scenario.Conn // to the controller
+// fakeBroker is a broker whose process has ended, and whose requests the scenario sends.
+type fakeBroker struct {
+	r           *scenario.Run
+	id          int32
+	epoch       int64  // of its registration
+	incarnation uint64 // the number of its process
+	disk        diskID
+	rack        string
+	conn        *scenario.Conn // to the controller
 }
 
-// standIns ends the processes of these brokers, and has a stand-in for each of them join the cluster.
-func standIns(r *scenario.Run, ids ...int32) (all []*standIn) {
+// startFakeBrokers ends the processes of these brokers, and has a stand-in for each of them join the cluster.
+func startFakeBrokers(r *scenario.Run, ids ...int32) (all []*fakeBroker) {
 	for _, id := range ids {
 		r.Crash(id, false)
 	}
 	r.Settle()
 	for _, id := range ids {
-		s := &standIn{r: r, id: id, disk: 1, rack: scenario.Pick(r, "east", "west", "west")}
+		s := &fakeBroker{r: r, id: id, disk: 1, rack: scenario.Pick(r, "east", "west", "west")}
 		s.register(-1)
 		r.Expect(s.send(s.heartbeat()))
 		all = append(all, s)
@@ -55,13 +55,13 @@ func standIns(r *scenario.Run, ids ...int32) (all []*standIn) {
 }
 
 // send has the controller answer a request, and waits until what follows from it is committed. A heartbeat may be answered before that.
-func (s *standIn) send(request protocol.Message) protocol.Message {
-	if to := s.r.Controller(); s.line == nil || s.line.Broker != to {
-		s.line = asNode(s.r, to)
+func (s *fakeBroker) send(request protocol.Message) protocol.Message {
+	if to := s.r.Controller(); s.conn == nil || s.conn.Broker != to {
+		s.conn = dialControllerListener(s.r, to)
 	}
-	answer := scenario.Ask[protocol.Message](s.line, request, scenario.Latest)
+	answer := scenario.Ask[protocol.Message](s.conn, request, scenario.Latest)
 	s.r.Within(scenario.Patience, func() string {
-		if s.r.Image().End < s.r.Process(s.line.Broker).Quorum().End() {
+		if s.r.Image().End < s.r.Process(s.conn.Broker).Quorum().End() {
 			return "the controller does not commit what it has appended"
 		}
 		return ""
@@ -70,21 +70,21 @@ func (s *standIn) send(request protocol.Message) protocol.Message {
 }
 
 // registration returns the request of the present process. previous is the broker epoch of which it has lost nothing, or -1.
-func (s *standIn) registration(previous int64) *protocol.BrokerRegistrationRequest {
+func (s *fakeBroker) registration(previous int64) *protocol.BrokerRegistrationRequest {
 	m := protocol.NewBrokerRegistrationRequest()
 	m.BrokerId, m.ClusterId, m.PreviousBrokerEpoch, m.Rack = s.id, clusterID(s.r), previous, protocol.String(s.rack)
-	m.IncarnationId, m.LogDirs = controller.ProcessID(s.opened, protocol.UUID{15: byte(s.id)}), s.folders()
+	m.IncarnationId, m.LogDirs = controller.ProcessID(s.incarnation, protocol.UUID{15: byte(s.id)}), s.logDirs()
 	for _, at := range s.r.Image().Brokers.At(s.id).EndPoints {
 		m.Listeners = append(m.Listeners, protocol.BrokerRegistrationListener(at))
 	}
 	return m
 }
 
-func (s *standIn) folders() []protocol.UUID { return []protocol.UUID{{1, byte(s.id), byte(s.disk)}} }
+func (s *fakeBroker) logDirs() []protocol.UUID { return []protocol.UUID{{1, byte(s.id), byte(s.disk)}} }
 
 // register has the next process register, which must go well.
-func (s *standIn) register(previous int64) {
-	s.opened++
+func (s *fakeBroker) register(previous int64) {
+	s.incarnation++
 	answer := s.send(s.registration(previous)).(*protocol.BrokerRegistrationResponse)
 	if s.r.Expect(answer); answer.BrokerEpoch <= s.epoch {
 		s.r.Wrong("broker %d had the broker epoch %d, and its next process gets %d", s.id, s.epoch, answer.BrokerEpoch)
@@ -93,22 +93,22 @@ func (s *standIn) register(previous int64) {
 }
 
 // heartbeat returns the request of a broker that knows all metadata, and wants to serve.
-func (s *standIn) heartbeat() *protocol.BrokerHeartbeatRequest {
+func (s *fakeBroker) heartbeat() *protocol.BrokerHeartbeatRequest {
 	m := protocol.NewBrokerHeartbeatRequest()
 	m.BrokerId, m.BrokerEpoch, m.CurrentMetadataOffset = s.id, s.epoch, int64(s.r.Image().End)-1
 	return m
 }
 
 // setFenced has the controller fence the broker, or let it serve.
-func (s *standIn) setFenced(fenced bool) {
+func (s *fakeBroker) setFenced(fenced bool) {
 	m := s.heartbeat()
 	m.WantFence = fenced
 	s.r.Expect(s.send(m))
 	s.r.Agree()
 }
 
-// topicRequest returns the request for a topic with these replicas of each partition.
-func topicRequest(name string, replicas [][]int32) *protocol.CreateTopicsRequest {
+// createTopicRequest returns the request for a topic with these replicas of each partition.
+func createTopicRequest(name string, replicas [][]int32) *protocol.CreateTopicsRequest {
 	topic := protocol.NewCreatableTopic()
 	topic.Name, topic.NumPartitions, topic.ReplicationFactor = name, -1, -1
 	for i, ids := range replicas {
@@ -119,9 +119,9 @@ func topicRequest(name string, replicas [][]int32) *protocol.CreateTopicsRequest
 	return m
 }
 
-// makeTopic makes a topic on stand-ins. Run.MakeTopicOn would wait until their processes serve.
-func makeTopic(r *scenario.Run, name string, replicas [][]int32) {
-	r.Expect(scenario.Change[protocol.Message](r, topicRequest(name, replicas), scenario.Latest))
+// createTopic makes a topic on stand-ins. Run.MakeTopicOn would wait until their processes serve.
+func createTopic(r *scenario.Run, name string, replicas [][]int32) {
+	r.Expect(scenario.Change[protocol.Message](r, createTopicRequest(name, replicas), scenario.Latest))
 }
 
 // The types of elections.

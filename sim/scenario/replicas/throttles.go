@@ -25,23 +25,23 @@ const (
 
 func throttlesSetup(*scenario.Draws) scenario.Setup { return scenario.Setup{Brokers: 3} }
 
-type throttles struct {
+type throttleModel struct {
 	r                *scenario.Run
 	leader, from, to int32
 	side             string // "leader" or "follower": who throttles
-	rateOf           string // the broker whose setting has the rate; "": all
+	rateBroker       string // the broker whose setting has the rate; "": all
 }
 
 var movedPartitions = [...]int32{0, 1}
 
 func playThrottles(r *scenario.Run) {
 	ids := scenario.Shuffled(r, r.Brokers())
-	t := &throttles{r: r, leader: ids[0], from: ids[1], to: ids[2], side: scenario.Pick(r, "leader", "follower")}
+	t := &throttleModel{r: r, leader: ids[0], from: ids[1], to: ids[2], side: scenario.Pick(r, "leader", "follower")}
 	r.MakeTopicOn(movedTopic, [][]int32{ids[:2], ids[:2]})
-	applies := t.throttle()
+	applies := t.configureThrottle()
 	t.fill()
 	begun := r.Now()
-	t.move([]int32{t.leader, t.to})
+	t.reassign([]int32{t.leader, t.to})
 	switch {
 	case !applies:
 		t.await(time.Second, t.to)
@@ -52,7 +52,7 @@ func playThrottles(r *scenario.Run) {
 		}
 	default:
 		r.Sleep(time.Second)
-		scenario.Pick(r, t.cancel, t.lift, t.disturb, t.missTheEnd)()
+		scenario.Pick(r, t.cancel, t.removeThrottle, t.restartBroker, t.missCompletion)()
 	}
 	for _, index := range movedPartitions {
 		r.Lead(movedTopic, index, without(r.Partition(movedTopic, index).Replicas, t.leader)[0])
@@ -60,22 +60,22 @@ func playThrottles(r *scenario.Run) {
 	}
 }
 
-// throttle draws the settings, and says whether they apply to the move.
-func (t *throttles) throttle() bool {
+// configureThrottle draws the settings, and says whether they apply to the move.
+func (t *throttleModel) configureThrottle() bool {
 	by := t.leader
 	if t.side == "follower" {
 		by = t.to
 	}
 	fitting := []string{"*", fmt.Sprintf("0:%d,1:%d", by, by)}
 	list := scenario.Pick(t.r, fitting[0], fitting[0], fitting[1], fitting[1], fmt.Sprintf("0:%d,1:%d,2:%d", t.from, t.from, by))
-	t.rateOf = scenario.Pick(t.r, "", fmt.Sprint(by))
-	t.r.Step("the %s throttles %s, with the rate of broker %q", t.side, list, t.rateOf)
+	t.rateBroker = scenario.Pick(t.r, "", fmt.Sprint(by))
+	t.r.Step("the %s throttles %s, with the rate of broker %q", t.side, list, t.rateBroker)
 	t.r.Set(scenario.TopicSettings, movedTopic, t.side+".replication.throttled.replicas", list)
-	t.r.Set(scenario.BrokerSettings, t.rateOf, t.side+".replication.throttled.rate", strconv.Itoa(copyRate))
+	t.r.Set(scenario.BrokerSettings, t.rateBroker, t.side+".replication.throttled.rate", strconv.Itoa(copyRate))
 	return slices.Contains(fitting, list)
 }
 
-func (t *throttles) fill() {
+func (t *throttleModel) fill() {
 	const overhead = 70 // of a batch with one record
 	begun := t.r.Now()
 	for range movedBatches {
@@ -88,8 +88,8 @@ func (t *throttles) fill() {
 	}
 }
 
-// move asks for both partitions to move. Nil cancels that.
-func (t *throttles) move(replicas []int32) {
+// reassign asks for both partitions to move. Nil cancels that.
+func (t *throttleModel) reassign(replicas []int32) {
 	t.r.Step("move the partitions to %d", replicas)
 	for _, index := range movedPartitions {
 		t.r.BeginMove(movedTopic, index, replicas)
@@ -97,7 +97,7 @@ func (t *throttles) move(replicas []int32) {
 }
 
 // await waits until the leader and this follower have the partitions, and the third broker has deleted its logs if it runs.
-func (t *throttles) await(most time.Duration, follower int32) {
+func (t *throttleModel) await(most time.Duration, follower int32) {
 	t.r.Within(most, func() string {
 		for _, index := range movedPartitions {
 			if p := t.r.Partition(movedTopic, index); !slices.Equal(p.Replicas, []int32{t.leader, follower}) || !sameSet(p.ISR, p.Replicas) {
@@ -114,33 +114,33 @@ func (t *throttles) await(most time.Duration, follower int32) {
 }
 
 // cancel gives the move up. At times it begins anew, and the new replica copies everything again.
-func (t *throttles) cancel() {
-	t.move(nil)
+func (t *throttleModel) cancel() {
+	t.reassign(nil)
 	if t.await(time.Second, t.from); t.r.OneIn(2) {
-		t.move([]int32{t.leader, t.to})
+		t.reassign([]int32{t.leader, t.to})
 		t.await(copyTime+2*copyBurst, t.to)
 	}
 }
 
-func (t *throttles) lift() {
+func (t *throttleModel) removeThrottle() {
 	t.r.Step("the throttle is lifted")
 	if t.r.OneIn(2) {
-		t.r.Set(scenario.BrokerSettings, t.rateOf, t.side+".replication.throttled.rate", "")
+		t.r.Set(scenario.BrokerSettings, t.rateBroker, t.side+".replication.throttled.rate", "")
 	} else {
 		t.r.Set(scenario.TopicSettings, movedTopic, t.side+".replication.throttled.replicas", "")
 	}
 	t.await(copyBurst+3*time.Second/2, t.to) // a follower first rests for what it has copied
 }
 
-func (t *throttles) disturb() {
+func (t *throttleModel) restartBroker() {
 	id := scenario.Pick(t.r, t.r.Controller(), t.leader, t.to)
 	t.r.Step("broker %d is started anew during the move", id)
 	t.r.Restart(id)
 	t.await(time.Second, t.to)
 }
 
-// missTheEnd has the old follower be away when the move ends. It deletes its logs when it starts.
-func (t *throttles) missTheEnd() {
+// missCompletion has the old follower be away when the move ends. It deletes its logs when it starts.
+func (t *throttleModel) missCompletion() {
 	t.r.Step("broker %d is away until the move has ended", t.from)
 	t.r.End(t.from)
 	t.await(scenario.Patience, t.to)
