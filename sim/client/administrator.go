@@ -82,13 +82,13 @@ func (a *Administrator) random(n int) int {
 func (a *Administrator) oneIn(n int) bool { return a.random(n) == 0 }
 
 // sleepUpTo waits for up to so long.
-func (a *Administrator) sleepUpTo(most time.Duration) {
-	a.task.Sleep(a.now().Add(time.Duration(a.random(int(most)))))
+func (a *Administrator) sleepUpTo(limit time.Duration) {
+	a.task.Sleep(a.now().Add(time.Duration(a.random(int(limit)))))
 }
 
 // reportViolation reports what can't be right.
-func (a *Administrator) reportViolation(invariant, format string, arguments ...any) {
-	a.client.Hooks().Violate(invariant, fmt.Sprintf("%s, job %d (%s): ", a.name(), a.job.ID, a.job.What)+fmt.Sprintf(format, arguments...))
+func (a *Administrator) reportViolation(invariant, format string, args ...any) {
+	a.client.Hooks().Violate(invariant, fmt.Sprintf("%s, job %d (%s): ", a.name(), a.job.ID, a.job.What)+fmt.Sprintf(format, args...))
 }
 
 // jobPrefix is what the names of all that administrators make begin with.
@@ -144,32 +144,32 @@ type retriedRequest struct {
 }
 
 // send sends a request until it has an answer that is not to be followed by another try. take returns the error code of an answer.
-func (a *Administrator) send(r retriedRequest, take func(answer protocol.Message) protocol.Error) protocol.Error {
+func (a *Administrator) send(r retriedRequest, handle func(response protocol.Message) protocol.Error) protocol.Error {
 	api, _ := protocol.APIByKey(r.message.APIKey())
-	least, most := max(r.minVersion, api.Min), api.Max
+	minVersion, maxVersion := max(r.minVersion, api.Min), api.Max
 	if r.maxVersion > 0 {
-		most = min(most, r.maxVersion)
+		maxVersion = min(maxVersion, r.maxVersion)
 	}
-	version, hooks := least+int16(a.random(int(most-least)+1)), a.client.Hooks()
+	version, hooks := minVersion+int16(a.random(int(maxVersion-minVersion)+1)), a.client.Hooks()
 	was := a.waitingFor
 	defer func() { a.waitingFor = was }()
 	for a.attempts, a.indeterminate = 1, false; ; a.attempts++ {
 		if address := r.target(); address != "" {
-			over := a.client.SharedConn(address, true)
+			conn := a.client.SharedConn(address, true)
 			if r.extraTimeout > 0 {
 				if a.conns[address] == nil {
 					a.conns[address] = a.client.NewConn(address, MemberClientID)
 				}
-				over = a.conns[address]
+				conn = a.conns[address]
 			}
-			asked := a.now()
-			reply, err := over.Send(r.message, version, RequestTimeout+r.extraTimeout).Wait(a.task)
+			sentAt := a.now()
+			reply, err := conn.Send(r.message, version, RequestTimeout+r.extraTimeout).Wait(a.task)
 			hooks.Operation()
 			a.waitingFor = "an answer to " + api.Name
 			if err == nil {
-				code := take(reply.Message)
+				code := handle(reply.Message)
 				reply.Release()
-				if !IsRetriable(code) && !hooks.Commanded(address, asked) {
+				if !IsRetriable(code) && !hooks.Commanded(address, sentAt) {
 					return code
 				}
 				a.indeterminate = a.indeterminate || code == protocol.ErrRequestTimedOut

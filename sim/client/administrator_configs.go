@@ -35,8 +35,8 @@ func (a *Administrator) alterConfig(name string, how int8, value string) {
 	m.Resources = []protocol.IncrementalAlterConfigsResource{{
 		ResourceType: ResourceTopic, ResourceName: a.name(), Configs: []protocol.IncrementalAlterableConfig{one},
 	}}
-	a.expect(m, a.send(retriedRequest{message: m, target: a.randomBroker}, func(answer protocol.Message) protocol.Error {
-		return answer.(*protocol.IncrementalAlterConfigsResponse).Responses[0].ErrorCode
+	a.expect(m, a.send(retriedRequest{message: m, target: a.randomBroker}, func(response protocol.Message) protocol.Error {
+		return response.(*protocol.IncrementalAlterConfigsResponse).Responses[0].ErrorCode
 	}))
 	a.configsIndeterminate = a.configsIndeterminate || a.indeterminate
 }
@@ -46,8 +46,8 @@ func (a *Administrator) topicOverrides(address string) map[string]string {
 	own := make(map[string]string)
 	m := protocol.NewDescribeConfigsRequest()
 	m.Resources = []protocol.DescribeConfigsResource{{ResourceType: ResourceTopic, ResourceName: a.name()}}
-	a.expect(m, a.send(retriedRequest{message: m, minVersion: 1, target: func() string { return address }}, func(answer protocol.Message) protocol.Error {
-		row := &answer.(*protocol.DescribeConfigsResponse).Results[0]
+	a.expect(m, a.send(retriedRequest{message: m, minVersion: 1, target: func() string { return address }}, func(response protocol.Message) protocol.Error {
+		row := &response.(*protocol.DescribeConfigsResponse).Results[0]
 		clear(own)
 		for _, one := range row.Configs {
 			const ofTopic = 1

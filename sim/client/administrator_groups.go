@@ -35,15 +35,15 @@ func (a *Administrator) runGrowJob() {
 	count := 1 + a.random(2)
 	a.createTopic(count, nil)
 	m := a.newJobMember("", jobMemberSessionTimeout)
-	take, leave := m.joinClassic, m.leaveClassic
+	join, leave := m.joinClassic, m.leaveClassic
 	if a.oneIn(2) {
-		m.id, take, leave = "reader", m.joinConsumer, m.leaveConsumer
+		m.id, join, leave = "reader", m.joinConsumer, m.leaveConsumer
 	}
-	take(count)
+	join(count)
 	for range 1 + a.random(2) {
 		count += 1 + a.random(2)
 		a.addPartitions(count)
-		take(count)
+		join(count)
 	}
 	leave()
 	a.deleteTopic()
@@ -76,12 +76,12 @@ func (m *jobMember) joinClassic(count int) {
 		join.SessionTimeoutMs, join.RebalanceTimeoutMs = int32(jobMemberSessionTimeout.Milliseconds()), int32(m.rebalanceTimeout.Milliseconds())
 		join.Protocols = []protocol.JoinGroupRequestProtocol{{Name: assignorName, Metadata: metadata}}
 		leads := false
-		code := m.sendToCoordinator(join, 4, func(answer protocol.Message) protocol.Error {
-			told := answer.(*protocol.JoinGroupResponse)
-			if m.id, m.epoch = strings.Clone(told.MemberId), told.GenerationId; told.ErrorCode == protocol.ErrNone {
-				leads = told.Leader == told.MemberId
+		code := m.sendToCoordinator(join, 4, func(response protocol.Message) protocol.Error {
+			resp := response.(*protocol.JoinGroupResponse)
+			if m.id, m.epoch = strings.Clone(resp.MemberId), resp.GenerationId; resp.ErrorCode == protocol.ErrNone {
+				leads = resp.Leader == resp.MemberId
 			}
-			return told.ErrorCode
+			return resp.ErrorCode
 		})
 		if code == protocol.ErrUnknownMemberId {
 			m.id = ""
@@ -93,31 +93,33 @@ func (m *jobMember) joinClassic(count int) {
 		sync.GroupId, sync.GenerationId, sync.MemberId = m.name(), m.epoch, m.id
 		sync.ProtocolType, sync.ProtocolName = protocol.String("consumer"), protocol.String(assignorName)
 		sync.Assignments = []protocol.SyncGroupRequestAssignment{{MemberId: m.id, Assignment: given}}
-		code = m.sendToCoordinator(sync, 5, func(answer protocol.Message) protocol.Error {
-			told := answer.(*protocol.SyncGroupResponse)
-			if told.ErrorCode == protocol.ErrNone && !bytes.Equal(told.Assignment, given) {
-				m.reportViolation("WrongAnswer", "the only member of a group has joined anew in generation %d, assigned %d partitions to itself, and was told another assignment: %x", m.epoch, count, told.Assignment)
+		code = m.sendToCoordinator(sync, 5, func(response protocol.Message) protocol.Error {
+			resp := response.(*protocol.SyncGroupResponse)
+			if resp.ErrorCode == protocol.ErrNone && !bytes.Equal(resp.Assignment, given) {
+				m.reportViolation("WrongAnswer", "the only member of a group has joined anew in generation %d, assigned %d partitions to itself, and was told another assignment: %x", m.epoch, count, resp.Assignment)
 			}
-			return told.ErrorCode
+			return resp.ErrorCode
 		})
 		return m.expect(sync, code, protocol.ErrUnknownMemberId, protocol.ErrRebalanceInProgress, protocol.ErrIllegalGeneration)
 	})
 }
 
 // sendToCoordinator sends a request to the group's coordinator.
-func (m *jobMember) sendToCoordinator(r protocol.Message, least int16, take func(protocol.Message) protocol.Error) protocol.Error {
+func (m *jobMember) sendToCoordinator(r protocol.Message, minVersion int16, handle func(protocol.Message) protocol.Error) protocol.Error {
 	to := func() string {
 		address := m.coordinator(GroupCoordinator, m.name())()
 		m.term = m.client.coordinatorTerm(m.name(), address)
 		return address
 	}
-	return m.send(retriedRequest{message: r, minVersion: least, target: to, extraTimeout: m.rebalanceTimeout}, take)
+	return m.send(retriedRequest{message: r, minVersion: minVersion, target: to, extraTimeout: m.rebalanceTimeout}, handle)
 }
 
 func (m *jobMember) leaveClassic() {
 	r := protocol.NewLeaveGroupRequest()
 	r.GroupId, r.Members = m.name(), []protocol.MemberIdentity{{MemberId: m.id}}
-	m.expect(r, m.sendToCoordinator(r, 3, func(answer protocol.Message) protocol.Error { return answer.(*protocol.LeaveGroupResponse).ErrorCode }), protocol.ErrUnknownMemberId)
+	m.expect(r, m.sendToCoordinator(r, 3, func(response protocol.Message) protocol.Error {
+		return response.(*protocol.LeaveGroupResponse).ErrorCode
+	}), protocol.ErrUnknownMemberId)
 }
 
 // heartbeat sends a heartbeat of the new protocol, which says everything. It says whether the member is in the group.
@@ -129,15 +131,15 @@ func (m *jobMember) heartbeat() bool {
 	if m.epoch > 0 && len(m.owned) > 0 {
 		r.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{{TopicId: id, Partitions: m.owned}}
 	}
-	was, asked := m.term, m.now()
-	code := m.sendToCoordinator(r, 1, func(answer protocol.Message) protocol.Error {
-		told := answer.(*protocol.ConsumerGroupHeartbeatResponse)
-		if told.ErrorCode != protocol.ErrNone {
-			return told.ErrorCode
+	was, sentAt := m.term, m.now()
+	code := m.sendToCoordinator(r, 1, func(response protocol.Message) protocol.Error {
+		got := response.(*protocol.ConsumerGroupHeartbeatResponse)
+		if got.ErrorCode != protocol.ErrNone {
+			return got.ErrorCode
 		}
-		if m.epoch = told.MemberEpoch; told.Assignment != nil {
+		if m.epoch = got.MemberEpoch; got.Assignment != nil {
 			m.assigned = nil
-			for _, topic := range told.Assignment.TopicPartitions {
+			for _, topic := range got.Assignment.TopicPartitions {
 				m.assigned = append(m.assigned, topic.Partitions...)
 			}
 			slices.Sort(m.assigned)
@@ -145,10 +147,10 @@ func (m *jobMember) heartbeat() bool {
 		return protocol.ErrNone
 	})
 	if m.expect(r, code, protocol.ErrUnknownMemberId, protocol.ErrFencedMemberEpoch, protocol.ErrStaleMemberEpoch) {
-		m.confirmedAt = asked
+		m.confirmedAt = sentAt
 		return true
 	}
-	if hooks, silent := m.client.Hooks(), asked.Sub(m.confirmedAt); r.MemberEpoch > 0 && code == protocol.ErrUnknownMemberId && len(m.owned) == 0 && m.attempts == 1 &&
+	if hooks, silent := m.client.Hooks(), sentAt.Sub(m.confirmedAt); r.MemberEpoch > 0 && code == protocol.ErrUnknownMemberId && len(m.owned) == 0 && m.attempts == 1 &&
 		was == m.term && was.isCurrent(m.client) && silent < hooks.Session()/2 && !hooks.Late(was.address, m.now().Sub(m.confirmedAt)+hooks.Session()) {
 		m.reportViolation("RefusedWithoutReason", "member %s, which has nothing to give up, was in the group %v before, and is not any more; its session is %v", m.id, silent, hooks.Session())
 	}
@@ -170,8 +172,8 @@ func (m *jobMember) joinConsumer(count int) {
 func (m *jobMember) leaveConsumer() {
 	r := protocol.NewConsumerGroupHeartbeatRequest()
 	r.GroupId, r.MemberId, r.MemberEpoch = m.name(), m.id, leaveEpoch
-	code := m.sendToCoordinator(r, 1, func(answer protocol.Message) protocol.Error {
-		return answer.(*protocol.ConsumerGroupHeartbeatResponse).ErrorCode
+	code := m.sendToCoordinator(r, 1, func(response protocol.Message) protocol.Error {
+		return response.(*protocol.ConsumerGroupHeartbeatResponse).ErrorCode
 	})
 	m.expect(r, code, protocol.ErrUnknownMemberId, protocol.ErrGroupIdNotFound)
 }
@@ -218,12 +220,12 @@ func (a *Administrator) runCommitJob() {
 			m := &protocol.OffsetDeleteRequest{GroupId: group, Topics: []protocol.OffsetDeleteRequestTopic{{
 				Name: a.name(), Partitions: []protocol.OffsetDeleteRequestPartition{{PartitionIndex: int32(index)}},
 			}}}
-			a.expect(m, a.send(retriedRequest{message: m, target: to}, func(answer protocol.Message) protocol.Error {
-				told := answer.(*protocol.OffsetDeleteResponse)
-				if told.ErrorCode == protocol.ErrNone {
-					return told.Topics[0].Partitions[0].ErrorCode
+			a.expect(m, a.send(retriedRequest{message: m, target: to}, func(response protocol.Message) protocol.Error {
+				got := response.(*protocol.OffsetDeleteResponse)
+				if got.ErrorCode == protocol.ErrNone {
+					return got.Topics[0].Partitions[0].ErrorCode
 				}
-				return told.ErrorCode
+				return got.ErrorCode
 			}), protocol.ErrGroupIdNotFound) // its last offset was deleted
 		}
 		if a.indeterminate { // what is late may still change it
@@ -243,32 +245,32 @@ func (a *Administrator) commitOffset(group string, to func() string, index int32
 	m.Topics = []protocol.OffsetCommitRequestTopic{{Name: a.name(), Partitions: []protocol.OffsetCommitRequestPartition{{
 		PartitionIndex: index, CommittedOffset: offset, CommittedLeaderEpoch: -1,
 	}}}}
-	a.expect(m, a.send(retriedRequest{message: m, maxVersion: 9, target: to}, func(answer protocol.Message) protocol.Error {
-		return answer.(*protocol.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode
+	a.expect(m, a.send(retriedRequest{message: m, maxVersion: 9, target: to}, func(response protocol.Message) protocol.Error {
+		return response.(*protocol.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode
 	}))
 }
 
 // checkOffsets asks for the offsets of the group, and compares them with what was committed. A coordinator that was replaced, and does not know it,
 // may tell older ones.
 func (a *Administrator) checkOffsets(group string, to func() string, committed []int64) {
-	var asked coordinatorTerm
+	var term coordinatorTerm
 	m := protocol.NewOffsetFetchRequest()
 	m.Groups = []protocol.OffsetFetchRequestGroup{{GroupId: group, MemberEpoch: -1, Topics: []protocol.OffsetFetchRequestTopics{{Name: a.name(), PartitionIndexes: partitionIndexes(len(committed))}}}}
 	coordinator := func() string {
 		address := to()
-		asked = a.client.coordinatorTerm(group, address)
+		term = a.client.coordinatorTerm(group, address)
 		return address
 	}
-	a.expect(m, a.send(retriedRequest{message: m, minVersion: 8, maxVersion: 9, target: coordinator}, func(answer protocol.Message) protocol.Error {
-		told := answer.(*protocol.OffsetFetchResponse).Groups[0]
-		if told.ErrorCode != protocol.ErrNone {
-			return told.ErrorCode
+	a.expect(m, a.send(retriedRequest{message: m, minVersion: 8, maxVersion: 9, target: coordinator}, func(response protocol.Message) protocol.Error {
+		got := response.(*protocol.OffsetFetchResponse).Groups[0]
+		if got.ErrorCode != protocol.ErrNone {
+			return got.ErrorCode
 		}
-		for _, row := range told.Topics[0].Partitions {
+		for _, row := range got.Topics[0].Partitions {
 			if row.ErrorCode != protocol.ErrNone {
 				return row.ErrorCode
 			}
-			if want := committed[row.PartitionIndex]; row.CommittedOffset != want && asked.isCurrent(a.client) {
+			if want := committed[row.PartitionIndex]; row.CommittedOffset != want && term.isCurrent(a.client) {
 				a.reportViolation("WrongAnswer", "group %s has committed offset %d in partition %d, and the coordinator says %d", group, want, row.PartitionIndex, row.CommittedOffset)
 			}
 		}

@@ -11,20 +11,20 @@ import (
 )
 
 // createTopic makes the topic of the present job. A partition has the replicas that the cluster gives it, or those that are named.
-func (a *Administrator) createTopic(partitions int, replicas []int32, settings ...string) {
+func (a *Administrator) createTopic(partitions int, replicas []int32, configs ...string) {
 	topic := protocol.NewCreatableTopic()
 	topic.Name, topic.NumPartitions, topic.ReplicationFactor = a.name(), int32(partitions), -1
 	if replicas != nil {
 		topic.NumPartitions, topic.Assignments = -1, []protocol.CreatableReplicaAssignment{{BrokerIds: replicas}}
 	}
-	for i := 0; i < len(settings); i += 2 {
-		topic.Configs = append(topic.Configs, protocol.CreatableTopicConfig{Name: settings[i], Value: protocol.String(settings[i+1])})
+	for i := 0; i < len(configs); i += 2 {
+		topic.Configs = append(topic.Configs, protocol.CreatableTopicConfig{Name: configs[i], Value: protocol.String(configs[i+1])})
 	}
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics, m.TimeoutMs = []protocol.CreatableTopic{topic}, 1000
 	for {
-		code := a.send(retriedRequest{message: m, minVersion: 4, target: a.randomBroker}, func(answer protocol.Message) protocol.Error {
-			return answer.(*protocol.CreateTopicsResponse).Topics[0].ErrorCode
+		code := a.send(retriedRequest{message: m, minVersion: 4, target: a.randomBroker}, func(response protocol.Message) protocol.Error {
+			return response.(*protocol.CreateTopicsResponse).Topics[0].ErrorCode
 		})
 		if code == protocol.ErrInvalidReplicaAssignment { // not all brokers have registered yet
 			a.client.BackOff(a.task)
@@ -41,8 +41,8 @@ func (a *Administrator) deleteTopic() {
 	a.client.Hooks().Ledger.Remove(id)
 	m := protocol.NewDeleteTopicsRequest()
 	m.TopicNames, m.TimeoutMs = []string{a.name()}, 1000
-	code := a.send(retriedRequest{message: m, maxVersion: 5, target: a.randomBroker}, func(answer protocol.Message) protocol.Error {
-		code := answer.(*protocol.DeleteTopicsResponse).Responses[0].ErrorCode
+	code := a.send(retriedRequest{message: m, maxVersion: 5, target: a.randomBroker}, func(response protocol.Message) protocol.Error {
+		code := response.(*protocol.DeleteTopicsResponse).Responses[0].ErrorCode
 		if code == protocol.ErrUnknownTopicOrPartition && a.attempts > 1 {
 			return protocol.ErrNone
 		}
@@ -55,8 +55,8 @@ func (a *Administrator) deleteTopic() {
 func (a *Administrator) addPartitions(count int) {
 	m := protocol.NewCreatePartitionsRequest()
 	m.Topics, m.TimeoutMs = []protocol.CreatePartitionsTopic{{Name: a.name(), Count: int32(count)}}, 1000
-	code := a.send(retriedRequest{message: m, target: a.randomBroker}, func(answer protocol.Message) protocol.Error {
-		code := answer.(*protocol.CreatePartitionsResponse).Results[0].ErrorCode
+	code := a.send(retriedRequest{message: m, target: a.randomBroker}, func(response protocol.Message) protocol.Error {
+		code := response.(*protocol.CreatePartitionsResponse).Results[0].ErrorCode
 		if code == protocol.ErrInvalidPartitions && a.attempts > 1 {
 			return protocol.ErrNone // there are as many already
 		}
@@ -80,8 +80,8 @@ func (a *Administrator) produce(index, bytes int) protocol.Error {
 		was = a.client.Leadership(part, address)
 		return address
 	}
-	return a.send(retriedRequest{message: m, minVersion: 3, maxVersion: 12, target: to}, func(answer protocol.Message) protocol.Error {
-		code := answer.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0].ErrorCode
+	return a.send(retriedRequest{message: m, minVersion: 3, maxVersion: 12, target: to}, func(response protocol.Message) protocol.Error {
+		code := response.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0].ErrorCode
 		hooks := a.client.Hooks()
 		if code == protocol.ErrNotEnoughReplicas && was.IsLeader && !hooks.TooFew(part, was.metadataAt) && !hooks.Commanded(was.address, was.metadataAt) {
 			a.reportViolation("RefusedWithoutReason", "produce to %s: %v, and enough replicas were in sync all the time", part, code)
@@ -98,8 +98,8 @@ func (a *Administrator) endOffset(part ledger.Partition, committed bool) (offset
 		m.IsolationLevel = 1
 	}
 	m.Topics = []protocol.ListOffsetsTopic{{Name: part.Topic, Partitions: []protocol.ListOffsetsPartition{{PartitionIndex: part.Index, CurrentLeaderEpoch: -1, Timestamp: LatestTimestamp}}}}
-	a.expect(m, a.send(retriedRequest{message: m, minVersion: 2, target: a.leader(int(part.Index))}, func(answer protocol.Message) protocol.Error {
-		row := &answer.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
+	a.expect(m, a.send(retriedRequest{message: m, minVersion: 2, target: a.leader(int(part.Index))}, func(response protocol.Message) protocol.Error {
+		row := &response.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 		offset = row.Offset
 		return row.ErrorCode
 	}))
@@ -116,23 +116,23 @@ func (a *Administrator) runReassignJob() {
 	if len(ids) < 2 {
 		return
 	}
-	some := func(most int) []int32 {
+	some := func(limit int) []int32 {
 		from, all := a.random(len(ids)), slices.Concat(ids, ids)
-		return all[from : from+1+a.random(most)]
+		return all[from : from+1+a.random(limit)]
 	}
-	asked := [][]int32{some(len(ids) - 1)}
-	a.createTopic(1, asked[0], "min.insync.replicas", "2", "leader.replication.throttled.replicas", "*")
+	targets := [][]int32{some(len(ids) - 1)}
+	a.createTopic(1, targets[0], "min.insync.replicas", "2", "leader.replication.throttled.replicas", "*")
 	for range 2 + a.random(3) {
 		a.expect(protocol.NewProduceRequest(), a.produce(0, 1500))
 	}
-	unsure := false
+	indeterminate := false
 	for range 1 + a.random(3) {
 		to := some(min(3, len(ids)))
 		if a.oneIn(3) {
-			to = asked[len(asked)-1] // once more
+			to = targets[len(targets)-1] // once more
 		}
 		a.reassign(to)
-		unsure, asked = unsure || a.indeterminate, append(asked, to)
+		indeterminate, targets = indeterminate || a.indeterminate, append(targets, to)
 		if a.oneIn(2) {
 			a.expect(protocol.NewProduceRequest(), a.produce(0, 100))
 		}
@@ -140,18 +140,18 @@ func (a *Administrator) runReassignJob() {
 			a.sleepUpTo(time.Second)
 		}
 	}
-	goesBack := a.oneIn(2) && a.reassign(nil)
+	canceled := a.oneIn(2) && a.reassign(nil)
 	if a.oneIn(2) {
 		a.expect(protocol.NewProduceRequest(), a.produce(0, 100))
 	}
 	a.setConfig("leader.replication.throttled.replicas", "")
-	right := asked[len(asked)-1:]
-	if goesBack || unsure {
-		right = asked
+	want := targets[len(targets)-1:]
+	if canceled || indeterminate {
+		want = targets
 	}
-	a.await(fmt.Sprintf("%s has the replicas that it was to have, which may be %d", a.name(), right), func() bool {
+	a.await(fmt.Sprintf("%s has the replicas that it was to have, which may be %d", a.name(), want), func() bool {
 		is, moves := a.replicas()
-		return !moves && slices.ContainsFunc(right, func(r []int32) bool { return slices.Equal(slices.Sorted(slices.Values(r)), is) })
+		return !moves && slices.ContainsFunc(want, func(r []int32) bool { return slices.Equal(slices.Sorted(slices.Values(r)), is) })
 	})
 	a.deleteTopic()
 }
@@ -162,12 +162,12 @@ func (a *Administrator) reassign(to []int32) bool {
 	m.TimeoutMs = 1000
 	m.Topics = []protocol.ReassignableTopic{{Name: a.name(), Partitions: []protocol.ReassignablePartition{{Replicas: to}}}}
 	for {
-		code := a.send(retriedRequest{message: m, target: a.randomBroker}, func(answer protocol.Message) protocol.Error {
-			told := answer.(*protocol.AlterPartitionReassignmentsResponse)
-			if told.ErrorCode != protocol.ErrNone {
-				return told.ErrorCode
+		code := a.send(retriedRequest{message: m, target: a.randomBroker}, func(response protocol.Message) protocol.Error {
+			got := response.(*protocol.AlterPartitionReassignmentsResponse)
+			if got.ErrorCode != protocol.ErrNone {
+				return got.ErrorCode
 			}
-			return told.Responses[0].Partitions[0].ErrorCode
+			return got.Responses[0].Partitions[0].ErrorCode
 		})
 		if to == nil {
 			return a.expect(m, code, protocol.ErrNoReassignmentInProgress, protocol.ErrInvalidReplicaAssignment) || a.attempts > 1
@@ -184,15 +184,15 @@ func (a *Administrator) replicas() (ids []int32, moves bool) {
 	ask := protocol.NewListPartitionReassignmentsRequest()
 	ask.TimeoutMs = 1000
 	ask.Topics = []protocol.ListPartitionReassignmentsTopics{{Name: a.name(), PartitionIndexes: []int32{0}}}
-	a.expect(ask, a.send(retriedRequest{message: ask, target: a.randomBroker}, func(answer protocol.Message) protocol.Error {
-		told := answer.(*protocol.ListPartitionReassignmentsResponse)
-		moves = len(told.Topics) > 0
-		return told.ErrorCode
+	a.expect(ask, a.send(retriedRequest{message: ask, target: a.randomBroker}, func(response protocol.Message) protocol.Error {
+		got := response.(*protocol.ListPartitionReassignmentsResponse)
+		moves = len(got.Topics) > 0
+		return got.ErrorCode
 	}))
 	m := protocol.NewMetadataRequest()
 	m.Topics, m.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{{Name: protocol.String(a.name())}}, false
-	a.expect(m, a.send(retriedRequest{message: m, minVersion: 4, target: a.randomBroker}, func(answer protocol.Message) protocol.Error {
-		row := &answer.(*protocol.MetadataResponse).Topics[0]
+	a.expect(m, a.send(retriedRequest{message: m, minVersion: 4, target: a.randomBroker}, func(response protocol.Message) protocol.Error {
+		row := &response.(*protocol.MetadataResponse).Topics[0]
 		if row.ErrorCode == protocol.ErrNone {
 			ids = slices.Sorted(slices.Values(row.Partitions[0].ReplicaNodes))
 		}

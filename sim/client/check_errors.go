@@ -13,8 +13,8 @@ import (
 // must have one, and old metadata are a cause, too.
 
 // reportUnjustifiedError reports a refusal that has no cause.
-func (c *Client) reportUnjustifiedError(format string, arguments ...any) {
-	c.Hooks().Violate("RefusedWithoutReason", fmt.Sprintf(format, arguments...))
+func (c *Client) reportUnjustifiedError(format string, args ...any) {
+	c.Hooks().Violate("RefusedWithoutReason", fmt.Sprintf(format, args...))
 }
 
 // Leadership is how a partition was led when a request was sent.
@@ -40,7 +40,7 @@ func (c *Client) metadataCurrentAt(address string) task.Instant {
 }
 
 // checkNotLeader judges that a broker says that it does not lead the partition, in answer to a request of that time.
-func (c *Client) checkNotLeader(request string, part ledger.Partition, code protocol.Error, was Leadership, asked task.Instant) {
+func (c *Client) checkNotLeader(request string, part ledger.Partition, code protocol.Error, was Leadership, sentAt task.Instant) {
 	switch code {
 	case protocol.ErrNotLeaderOrFollower, protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicId, protocol.ErrFencedLeaderEpoch,
 		protocol.ErrUnknownLeaderEpoch:
@@ -49,33 +49,33 @@ func (c *Client) checkNotLeader(request string, part ledger.Partition, code prot
 	}
 	hooks := c.Hooks()
 	is := c.Leadership(part, was.address)
-	if is.IsLeader && was.IsLeader && is.Epoch == was.Epoch && !hooks.Stopping(was.address, asked) && !hooks.Commanded(was.address, asked) {
+	if is.IsLeader && was.IsLeader && is.Epoch == was.Epoch && !hooks.Stopping(was.address, sentAt) && !hooks.Commanded(was.address, sentAt) {
 		c.reportUnjustifiedError("%s of %s: %v after %v: that broker has led the partition all the time",
-			request, part, code, c.Now().Sub(asked))
+			request, part, code, c.Now().Sub(sentAt))
 	}
 }
 
 // checkErrorJustified judges the code with which a broker refused a batch that was sent at that time.
-func (p *Producer) checkErrorJustified(row *protocol.PartitionProduceResponse, was Leadership, asked task.Instant) {
+func (p *Producer) checkErrorJustified(row *protocol.PartitionProduceResponse, was Leadership, sentAt task.Instant) {
 	c, now := p.client, p.client.Now()
 	hooks := c.Hooks()
-	if hooks.Commanded(was.address, asked) {
+	if hooks.Commanded(was.address, sentAt) {
 		return
 	}
-	without := func(what string) {
-		c.reportUnjustifiedError("produce to %s: %v after %v: %s (%s)", p.plan.Partition, row.ErrorCode, now.Sub(asked), what, row.ErrorMessage.Value)
+	report := func(what string) {
+		c.reportUnjustifiedError("produce to %s: %v after %v: %s (%s)", p.plan.Partition, row.ErrorCode, now.Sub(sentAt), what, row.ErrorMessage.Value)
 	}
 	switch row.ErrorCode {
 	case protocol.ErrRequestTimedOut:
-		if now.Sub(asked) < p.timeout {
-			without(fmt.Sprintf("the broker had %v", p.timeout))
+		if now.Sub(sentAt) < p.timeout {
+			report(fmt.Sprintf("the broker had %v", p.timeout))
 		}
 	case protocol.ErrNotEnoughReplicas:
 		if was.IsLeader && !hooks.TooFew(p.plan.Partition, was.metadataAt) { // else it may go by old metadata
-			without("enough replicas were in sync all the time")
+			report("enough replicas were in sync all the time")
 		}
 	default:
-		c.checkNotLeader("produce", p.plan.Partition, row.ErrorCode, was, asked)
+		c.checkNotLeader("produce", p.plan.Partition, row.ErrorCode, was, sentAt)
 	}
 }
 
@@ -92,11 +92,11 @@ func (c *Client) coordinatorRef(kind int8, key, address string) coordinatorRef {
 }
 
 // checkCoordinatorError judges that a coordinator says, in answer to a request of that time, that it is none, or can't decide now.
-func (c *Client) checkCoordinatorError(request string, s coordinatorRef, code protocol.Error, asked task.Instant) {
+func (c *Client) checkCoordinatorError(request string, s coordinatorRef, code protocol.Error, sentAt task.Instant) {
 	switch code {
 	case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress, protocol.ErrRequestTimedOut:
-		if why := c.Hooks().Causeless(s.kind, s.key, s.address, code, asked, s.metadataAt); why != "" {
-			c.reportUnjustifiedError("%s about %s: %v after %v: %s", request, s.key, code, c.Now().Sub(asked), why)
+		if why := c.Hooks().Causeless(s.kind, s.key, s.address, code, sentAt, s.metadataAt); why != "" {
+			c.reportUnjustifiedError("%s about %s: %v after %v: %s", request, s.key, code, c.Now().Sub(sentAt), why)
 		}
 	}
 }
@@ -123,12 +123,12 @@ func (m *Member) sessionTimeout() time.Duration {
 }
 
 // checkUnknownMember judges that the coordinator does not know the member any more.
-func (m *Member) checkUnknownMember(request string, asked task.Instant) {
-	patience := min(m.sessionTimeout(), m.plan.Rebalance)
-	silent := asked.Sub(m.lastConfirmed.confirmedAt)
+func (m *Member) checkUnknownMember(request string, sentAt task.Instant) {
+	timeout := min(m.sessionTimeout(), m.plan.Rebalance)
+	silent := sentAt.Sub(m.lastConfirmed.confirmedAt)
 	// The answer from which the member is known may have been late itself: the coordinator counts from when it gave it.
-	since := m.client.Now().Sub(m.lastConfirmed.confirmedAt) + patience
-	if m.leaving || m.lastConfirmed.id != m.id || !m.lastConfirmed.term.isCurrent(m.client) || silent > patience-patience/4 || m.client.Hooks().Late(m.lastConfirmed.term.address, since) {
+	since := m.client.Now().Sub(m.lastConfirmed.confirmedAt) + timeout
+	if m.leaving || m.lastConfirmed.id != m.id || !m.lastConfirmed.term.isCurrent(m.client) || silent > timeout-timeout/4 || m.client.Hooks().Late(m.lastConfirmed.term.address, since) {
 		return
 	}
 	m.client.reportUnjustifiedError("%s: the coordinator does not know member %s of group %s any more, which it knew %v before; its session is %v, and a rebalance %v",

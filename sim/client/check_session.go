@@ -37,23 +37,23 @@ func (l *Conn) sessionOrigin() sessionOrigin {
 
 // checkSessionError judges that a session is unknown at the broker, or at another request than its client. What the client sent since it began has been
 // answered.
-func (l *Conn) checkSessionError(what string, code protocol.Error, began sessionOrigin, asked task.Instant) {
+func (l *Conn) checkSessionError(what string, code protocol.Error, began sessionOrigin, sentAt task.Instant) {
 	switch code {
 	case protocol.ErrFetchSessionIdNotFound, protocol.ErrInvalidFetchSessionEpoch, protocol.ErrShareSessionNotFound, protocol.ErrInvalidShareSessionEpoch:
 	default:
 		return
 	}
 	hooks := l.client.Hooks()
-	if now := l.sessionOrigin(); now == began && !hooks.Commands && !hooks.Stopping(l.address, asked) && !hooks.Commanded(l.address, asked) {
+	if now := l.sessionOrigin(); now == began && !hooks.Commands && !hooks.Stopping(l.address, sentAt) && !hooks.Commanded(l.address, sentAt) {
 		l.client.reportUnjustifiedError("%s at %s: %v, and neither the broker nor the connection is another one since the session began", what, l.address, code)
 	}
 }
 
 // checkSessionError does so for a consumer, whose session may go on over another connection. A broker without room for sessions ends the oldest ones.
-func (c *Consumer) checkSessionError(code protocol.Error, began sessionOrigin, asked task.Instant) {
+func (c *Consumer) checkSessionError(code protocol.Error, began sessionOrigin, sentAt task.Instant) {
 	if c.client.Hooks().Setting("max.incremental.fetch.session.cache.slots") == "" {
 		l := c.conn(c.address)
 		began.dials = l.dials
-		l.checkSessionError("fetch of "+c.plan.Partition.String(), code, began, asked)
+		l.checkSessionError("fetch of "+c.plan.Partition.String(), code, began, sentAt)
 	}
 }

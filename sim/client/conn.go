@@ -65,30 +65,30 @@ func (l *Conn) Close() { l.peer.Close() }
 func (l *Conn) Send(m protocol.Message, version int16, timeout time.Duration) *task.Pending[*wire.Reply] {
 	hooks := l.client.Hooks()
 	hooks.Asked(m.APIKey(), version)
-	asked, current := l.client.Now(), l.client.metadataCurrentAt(l.address)
-	answer := l.peer.Ask(m, version, timeout)
-	answer.Then(func(reply *wire.Reply, err error) {
+	sentAt, current := l.client.Now(), l.client.metadataCurrentAt(l.address)
+	response := l.peer.Ask(m, version, timeout)
+	response.Then(func(reply *wire.Reply, err error) {
 		if err == nil {
-			for _, refusal := range hooks.Heard(l.address, m, reply.Message, asked, current) {
-				l.client.reportUnjustifiedError("%s", refusal)
+			for _, reason := range hooks.Heard(l.address, m, reply.Message, sentAt, current) {
+				l.client.reportUnjustifiedError("%s", reason)
 			}
 		}
 		// With a request whose time is over go those behind it.
-		if late := l.client.Now().Sub(asked) >= timeout; late || !errors.Is(err, wire.ErrPeerSilent) {
-			l.checkNoResponse(m.APIKey(), version, asked, err)
+		if late := l.client.Now().Sub(sentAt) >= timeout; late || !errors.Is(err, wire.ErrPeerSilent) {
+			l.checkNoResponse(m.APIKey(), version, sentAt, err)
 		}
 	})
-	return answer
+	return response
 }
 
 // checkNoResponse judges that there is no answer. Who sent the request tries again, and would never tell.
-func (l *Conn) checkNoResponse(key, version int16, asked task.Instant, err error) {
+func (l *Conn) checkNoResponse(key, version int16, sentAt task.Instant, err error) {
 	api, _ := protocol.APIByKey(key)
 	switch {
 	case err == nil:
 	case errors.Is(err, wire.ErrPeerSilent) && l.mayBlock:
 	case errors.Is(err, wire.ErrPeerSilent):
-		l.client.Hooks().Silent(l.address, api.Name, asked)
+		l.client.Hooks().Silent(l.address, api.Name, sentAt)
 	case !IsNetworkError(err):
 		l.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("%s in version %d has no good answer: %v", api.Name, version, err))
 	}

@@ -106,7 +106,7 @@ func (c *Consumer) poll(t *task.Task) {
 			c.session.origin = sessionOrigin{process: c.client.Hooks().Process(address)}
 		}
 	}
-	leads, was, asked := c.client.Hooks().Leads(c.plan.Partition, address), c.client.Leadership(c.plan.Partition, address), c.client.Now()
+	leads, was, sentAt := c.client.Hooks().Leads(c.plan.Partition, address), c.client.Leadership(c.plan.Partition, address), c.client.Now()
 	reply, err := c.conn(address).Send(request, version, c.plan.WaitMax+RequestTimeout).Wait(t)
 	c.client.Hooks().Operation()
 	if err != nil {
@@ -119,10 +119,10 @@ func (c *Consumer) poll(t *task.Task) {
 	c.address = address
 	began := c.session.origin
 	code := c.handleFetchResponse(reply.Message.(*protocol.FetchResponse))
-	c.checkSessionError(code, began, asked)
+	c.checkSessionError(code, began, sentAt)
 	reply.Release()
 	if fences := code == protocol.ErrFencedLeaderEpoch || code == protocol.ErrUnknownLeaderEpoch; !fences || c.leaderEpoch == was.Epoch {
-		c.client.checkNotLeader("fetch", c.plan.Partition, code, was, asked)
+		c.client.checkNotLeader("fetch", c.plan.Partition, code, was, sentAt)
 	}
 	switch code {
 	case protocol.ErrNone:
@@ -148,23 +148,23 @@ func (c *Consumer) poll(t *task.Task) {
 }
 
 // handleFetchResponse takes over what was fetched, and returns the error of the one row there is.
-func (c *Consumer) handleFetchResponse(answer *protocol.FetchResponse) protocol.Error {
+func (c *Consumer) handleFetchResponse(response *protocol.FetchResponse) protocol.Error {
 	inSession := c.session.epoch > 0
-	quiet := c.plan.Session && c.session.advance(answer)
+	empty := c.plan.Session && c.session.advance(response)
 	switch {
 	case c.stopped:
 		return protocol.ErrNone
-	case quiet:
+	case empty:
 		c.client.Hooks().Sometimes("session-quiet")
 		c.atEnd = c.position >= c.session.highWatermark
 		return protocol.ErrNone
-	case inSession && (answer.ErrorCode == protocol.ErrFetchSessionIdNotFound || answer.ErrorCode == protocol.ErrInvalidFetchSessionEpoch):
+	case inSession && (response.ErrorCode == protocol.ErrFetchSessionIdNotFound || response.ErrorCode == protocol.ErrInvalidFetchSessionEpoch):
 		c.client.Hooks().Sometimes("session-lost")
-		return answer.ErrorCode
-	case answer.ErrorCode != protocol.ErrNone || len(answer.Responses) != 1 || len(answer.Responses[0].Partitions) != 1:
+		return response.ErrorCode
+	case response.ErrorCode != protocol.ErrNone || len(response.Responses) != 1 || len(response.Responses[0].Partitions) != 1:
 		return protocol.ErrUnknownServerError
 	}
-	row := &answer.Responses[0].Partitions[0]
+	row := &response.Responses[0].Partitions[0]
 	return c.handlePartition(row)
 }
 
@@ -193,26 +193,26 @@ func (c *Consumer) listOffset(t *task.Task, address string, time int64) (found p
 	row := protocol.NewListOffsetsPartition()
 	row.PartitionIndex, row.CurrentLeaderEpoch, row.Timestamp = c.plan.Partition.Index, -1, time
 	request.Topics = []protocol.ListOffsetsTopic{{Name: c.plan.Partition.Topic, Partitions: []protocol.ListOffsetsPartition{row}}}
-	was, asked := c.client.Leadership(c.plan.Partition, address), c.client.Now()
+	was, sentAt := c.client.Leadership(c.plan.Partition, address), c.client.Now()
 	reply, err := c.conn(address).Send(request, 7, RequestTimeout).Wait(t)
 	c.client.Hooks().Operation()
 	if err != nil {
 		return found, false
 	}
 	defer reply.Release()
-	answer := reply.Message.(*protocol.ListOffsetsResponse)
-	if c.stopped || len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
+	response := reply.Message.(*protocol.ListOffsetsResponse)
+	if c.stopped || len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
 		return found, false
 	}
-	found = answer.Topics[0].Partitions[0]
+	found = response.Topics[0].Partitions[0]
 	switch {
 	case found.ErrorCode != protocol.ErrNone:
 		c.client.Hooks().Answered("list-offsets", found.ErrorCode)
-		c.client.checkNotLeader("list offsets", c.plan.Partition, found.ErrorCode, was, asked)
+		c.client.checkNotLeader("list offsets", c.plan.Partition, found.ErrorCode, was, sentAt)
 	case time == EarliestTimestamp:
-		c.client.Hooks().Witness.Starts(c.reader, asked, found.Offset)
+		c.client.Hooks().Witness.Starts(c.reader, sentAt, found.Offset)
 	case time == LatestTimestamp:
-		c.client.Hooks().Witness.Latest(c.reader, asked, found.Offset, found.LeaderEpoch)
+		c.client.Hooks().Witness.Latest(c.reader, sentAt, found.Offset, found.LeaderEpoch)
 	}
 	return found, found.ErrorCode == protocol.ErrNone
 }

@@ -7,9 +7,9 @@ import (
 )
 
 // countViolations counts what a consumer at the position says to be wrong.
-func countViolations(position int64, judge func(c *Consumer)) (violations int) {
+func countViolations(position int64, check func(c *Consumer)) (violations int) {
 	hooks := Hooks{Violate: func(string, string) { violations++ }, Sometimes: func(string) {}}
-	judge(&Consumer{client: &Client{options: Options{Hooks: hooks}}, position: position})
+	check(&Consumer{client: &Client{options: Options{Hooks: hooks}}, position: position})
 	return violations
 }
 

@@ -54,11 +54,11 @@ func (c *Consumer) fetchRandomOffset(t *task.Task, address string, topicID proto
 		return false
 	}
 	defer reply.Release()
-	answer := reply.Message.(*protocol.FetchResponse)
-	if c.stopped || answer.ErrorCode != protocol.ErrNone || len(answer.Responses) != 1 || len(answer.Responses[0].Partitions) != 1 {
+	response := reply.Message.(*protocol.FetchResponse)
+	if c.stopped || response.ErrorCode != protocol.ErrNone || len(response.Responses) != 1 || len(response.Responses[0].Partitions) != 1 {
 		return false
 	}
-	data, part := &answer.Responses[0].Partitions[0], c.plan.Partition
+	data, part := &response.Responses[0].Partitions[0], c.plan.Partition
 	if data.ErrorCode != protocol.ErrNone {
 		return data.ErrorCode == protocol.ErrOffsetOutOfRange // it may have expired since it was read
 	}

@@ -28,23 +28,23 @@ func (c *Consumer) maybeReread() {
 // lookUpTimestamps looks up offsets by the times of records that are known, and has the answers judged. It asks for the start
 // afterwards: what lies beyond it was there at each look.
 func (c *Consumer) lookUpTimestamps(t *task.Task, address string) {
-	book := c.client.Hooks().Ledger
+	ledger := c.client.Hooks().Ledger
 	for ; c.timestampLookups < c.plan.LookUps; c.timestampLookups++ {
-		at := c.client.RandomOffset(c.plan.Partition, book.Start(c.plan.Partition), c.position, streamTimestampLookup, uint64(c.reader), uint64(c.timestampLookups))
-		stamp, ok := book.StampOf(c.plan.Partition, at)
+		at := c.client.RandomOffset(c.plan.Partition, ledger.Start(c.plan.Partition), c.position, streamTimestampLookup, uint64(c.reader), uint64(c.timestampLookups))
+		timestamp, ok := ledger.StampOf(c.plan.Partition, at)
 		if !ok {
-			stamp, ok = book.Stamp(c.plan.Partition, uint64(at))
+			timestamp, ok = ledger.Stamp(c.plan.Partition, uint64(at))
 		}
 		if !ok {
 			c.timestampLookups = c.plan.LookUps
 			return
 		}
-		stamp += int64(c.client.Random(3, streamTimestampLookup, uint64(c.reader), uint64(c.timestampLookups), 1)) - 1
+		timestamp += int64(c.client.Random(3, streamTimestampLookup, uint64(c.reader), uint64(c.timestampLookups), 1)) - 1
 		if c.timestampLookups%4 == 0 {
-			stamp = MaxTimestamp
+			timestamp = MaxTimestamp
 		}
-		known := book.Known(c.plan.Partition)
-		found, ok := c.listOffset(t, address, stamp)
+		known := ledger.Known(c.plan.Partition)
+		found, ok := c.listOffset(t, address, timestamp)
 		if !ok {
 			if !c.client.Hooks().Damaged() {
 				return
@@ -58,11 +58,11 @@ func (c *Consumer) lookUpTimestamps(t *task.Task, address string) {
 		if c.client.Hooks().Damaged() {
 			continue // what is refused can't be found
 		}
-		book.JudgeTime(c.plan.Partition, stamp, found.Offset, found.Timestamp, known, start.Offset)
-		if stamp == MaxTimestamp {
+		ledger.JudgeTime(c.plan.Partition, timestamp, found.Offset, found.Timestamp, known, start.Offset)
+		if timestamp == MaxTimestamp {
 			continue
 		}
-		book.JudgeLookUp(c.plan.Partition, stamp, found.Offset, found.Timestamp, start.Offset)
+		ledger.JudgeLookUp(c.plan.Partition, timestamp, found.Offset, found.Timestamp, start.Offset)
 	}
 }
 

@@ -34,16 +34,16 @@ func (s *fetchSession) apply(request *protocol.FetchRequest, address string) {
 func (s *fetchSession) reset() { s.epoch = 0 }
 
 // advance goes on after an answer. It says whether there is nothing new in it.
-func (s *fetchSession) advance(answer *protocol.FetchResponse) (quiet bool) {
-	if answer.ErrorCode != protocol.ErrNone {
+func (s *fetchSession) advance(response *protocol.FetchResponse) (empty bool) {
+	if response.ErrorCode != protocol.ErrNone {
 		s.reset()
 		return false
 	}
-	quiet = s.epoch > 0 && len(answer.Responses) == 0
-	if s.id = answer.SessionId; s.id == 0 {
+	empty = s.epoch > 0 && len(response.Responses) == 0
+	if s.id = response.SessionId; s.id == 0 {
 		s.epoch = 0
 	} else if s.epoch++; s.epoch < 0 {
 		s.epoch = 1
 	}
-	return quiet
+	return empty
 }

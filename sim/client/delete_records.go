@@ -31,8 +31,8 @@ func (c *Client) startDeletion(plan DeletionPlan) {
 
 // deleteRecords asks the leader to delete some of what is acknowledged, once: whether it was done does not matter.
 func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
-	book := c.Hooks().Ledger
-	from, end := book.Start(plan.Partition), book.AckedEnd(plan.Partition)
+	ledger := c.Hooks().Ledger
+	from, end := ledger.Start(plan.Partition), ledger.AckedEnd(plan.Partition)
 	if end <= from {
 		return
 	}
@@ -49,11 +49,11 @@ func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 	request.Topics = []protocol.DeleteRecordsTopic{{Name: plan.Partition.Topic, Partitions: []protocol.DeleteRecordsPartition{row}}}
 	ended := func(int64) {}
 	if all {
-		ended = book.AskDeleteAll(plan.Partition)
+		ended = ledger.AskDeleteAll(plan.Partition)
 	} else {
-		book.AskDelete(plan.Partition, before)
+		ledger.AskDelete(plan.Partition, before)
 	}
-	was, asked := c.Leadership(plan.Partition, address), c.Now()
+	was, sentAt := c.Leadership(plan.Partition, address), c.Now()
 	reply, err := c.SharedConn(address, true).Send(request, 2, RequestTimeout).Wait(t)
 	c.Hooks().Operation()
 	if err != nil {
@@ -61,21 +61,21 @@ func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 		return
 	}
 	defer reply.Release()
-	answer := reply.Message.(*protocol.DeleteRecordsResponse).Topics[0].Partitions[0]
-	c.Hooks().Answered("delete-records", answer.ErrorCode)
-	c.checkNotLeader("delete records", plan.Partition, answer.ErrorCode, was, asked)
-	switch answer.ErrorCode {
+	response := reply.Message.(*protocol.DeleteRecordsResponse).Topics[0].Partitions[0]
+	c.Hooks().Answered("delete-records", response.ErrorCode)
+	c.checkNotLeader("delete records", plan.Partition, response.ErrorCode, was, sentAt)
+	switch response.ErrorCode {
 	case protocol.ErrNone:
-		if answer.LowWatermark < before {
+		if response.LowWatermark < before {
 			c.Hooks().Violate("UnexpectedError", fmt.Sprintf("%s: records below %d were deleted, and the low watermark is %d",
-				plan.Partition, before, answer.LowWatermark))
+				plan.Partition, before, response.LowWatermark))
 		}
 		if all {
-			before = answer.LowWatermark
+			before = response.LowWatermark
 			ended(before)
 		}
 		if c.Hooks().Leads(plan.Partition, address) { // else others may lead who had not deleted that, as in Kafka
-			book.Deleted(plan.Partition, before)
+			ledger.Deleted(plan.Partition, before)
 			c.Hooks().Deleted(plan.Partition, before)
 		}
 		c.Hooks().Changed("DeleteRecords")
@@ -85,11 +85,11 @@ func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 		ended(-1)
 		if c.IsStandalone() && !c.Hooks().Damaged() {
 			c.Hooks().Violate("UnexpectedError", fmt.Sprintf("delete records of %s below %d: %v, and all below %d is acknowledged",
-				plan.Partition, before, answer.ErrorCode, end))
+				plan.Partition, before, response.ErrorCode, end))
 		}
 	case protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:
 		// Too late; no room; a new leader that does not know yet what is committed.
 	default:
-		c.Hooks().Violate("UnexpectedError", fmt.Sprintf("delete records of %s below %d: %v", plan.Partition, before, answer.ErrorCode))
+		c.Hooks().Violate("UnexpectedError", fmt.Sprintf("delete records of %s below %d: %v", plan.Partition, before, response.ErrorCode))
 	}
 }

@@ -116,7 +116,7 @@ func (o *groupAdmin) checkState(v expectedGroup) bool {
 	return o.checkListGroups(v) && o.checkDescribeGroups(v) && o.checkConsumerGroupDescribe(v)
 }
 
-func (o *groupAdmin) checkListGroups(v expectedGroup) (told bool) {
+func (o *groupAdmin) checkListGroups(v expectedGroup) (ok bool) {
 	request := protocol.NewListGroupsRequest()
 	version := int16(o.random(6))
 	if filter := o.random(3); filter == 0 && version >= 4 {
@@ -124,22 +124,22 @@ func (o *groupAdmin) checkListGroups(v expectedGroup) (told bool) {
 	} else if filter == 1 && version >= 5 {
 		request.TypesFilter = []string{groupType(v)}
 	}
-	address, asked := o.findCoordinator(), o.client.Now()
+	address, sentAt := o.findCoordinator(), o.client.Now()
 	queryCoordinator(o, request, version, func(m *protocol.ListGroupsResponse) {
-		if told = o.expect("list", m.ErrorCode, protocol.ErrNone); !told {
+		if ok = o.expect("list", m.ErrorCode, protocol.ErrNone); !ok {
 			return
 		}
 		at := slices.IndexFunc(m.Groups, func(g protocol.ListedGroup) bool { return g.GroupId == o.group })
 		switch {
-		case at < 0 && o.client.Hooks().Stopping(address, asked): // it may have handed its groups over, and lists none then
-			told = false
+		case at < 0 && o.client.Hooks().Stopping(address, sentAt): // it may have handed its groups over, and lists none then
+			ok = false
 		case (at >= 0) != (v.state != "Dead"):
 			o.failf("list: it is there: %t, and its state is %s", at >= 0, v.state)
 		case at >= 0 && (version >= 4 && m.Groups[at].GroupState != v.state || version >= 5 && m.Groups[at].GroupType != groupType(v)):
 			o.failf("list: %+v, and it is %s, %s", m.Groups[at], groupType(v), v.state)
 		}
 	})
-	return told
+	return ok
 }
 
 func groupType(v expectedGroup) string {
@@ -149,7 +149,7 @@ func groupType(v expectedGroup) string {
 	return "classic"
 }
 
-func (o *groupAdmin) checkDescribeGroups(v expectedGroup) (told bool) {
+func (o *groupAdmin) checkDescribeGroups(v expectedGroup) (ok bool) {
 	request := protocol.NewDescribeGroupsRequest()
 	request.Groups = []string{o.group}
 	version := int16(o.random(7))
@@ -161,7 +161,7 @@ func (o *groupAdmin) checkDescribeGroups(v expectedGroup) (told bool) {
 		if state == "Dead" && version >= 6 {
 			want = protocol.ErrGroupIdNotFound
 		}
-		if told = o.expect("describe", row.ErrorCode, want); !told {
+		if ok = o.expect("describe", row.ErrorCode, want); !ok {
 			return
 		}
 		members := 0
@@ -174,10 +174,10 @@ func (o *groupAdmin) checkDescribeGroups(v expectedGroup) (told bool) {
 			o.failf("describe: member %+v, which is %+v", row.Members[0], *v.member)
 		}
 	})
-	return told
+	return ok
 }
 
-func (o *groupAdmin) checkConsumerGroupDescribe(v expectedGroup) (told bool) {
+func (o *groupAdmin) checkConsumerGroupDescribe(v expectedGroup) (ok bool) {
 	request := protocol.NewConsumerGroupDescribeRequest()
 	request.GroupIds = []string{o.group}
 	queryCoordinator(o, request, int16(o.random(2)), func(m *protocol.ConsumerGroupDescribeResponse) {
@@ -185,7 +185,7 @@ func (o *groupAdmin) checkConsumerGroupDescribe(v expectedGroup) (told bool) {
 		if !v.consumerProtocol {
 			want = protocol.ErrGroupIdNotFound
 		}
-		if told = o.expect("describe consumer group", row.ErrorCode, want); !told || !v.consumerProtocol {
+		if ok = o.expect("describe consumer group", row.ErrorCode, want); !ok || !v.consumerProtocol {
 			return
 		}
 		switch {
@@ -195,45 +195,45 @@ func (o *groupAdmin) checkConsumerGroupDescribe(v expectedGroup) (told bool) {
 			o.failf("describe consumer group: member %+v, which is %+v", row.Members[0], *v.member)
 		}
 	})
-	return told
+	return ok
 }
 
 // deleteGroup deletes the group, or is refused.
-func (o *groupAdmin) deleteGroup(want protocol.Error) (told bool) {
+func (o *groupAdmin) deleteGroup(want protocol.Error) (ok bool) {
 	request := protocol.NewDeleteGroupsRequest()
 	request.GroupsNames = []string{o.group}
-	queryCoordinator(o, request, int16(o.random(3)), func(m *protocol.DeleteGroupsResponse) { told = o.expect("delete", m.Results[0].ErrorCode, want) })
-	return told
+	queryCoordinator(o, request, int16(o.random(3)), func(m *protocol.DeleteGroupsResponse) { ok = o.expect("delete", m.Results[0].ErrorCode, want) })
+	return ok
 }
 
 // deleteOffset deletes the committed offset, or is refused: for the group, or for the partition.
-func (o *groupAdmin) deleteOffset(group, partition protocol.Error) (told bool) {
+func (o *groupAdmin) deleteOffset(group, partition protocol.Error) (ok bool) {
 	request := protocol.NewOffsetDeleteRequest()
 	request.GroupId = o.group
 	request.Topics = []protocol.OffsetDeleteRequestTopic{{Name: o.plan.Topic, Partitions: []protocol.OffsetDeleteRequestPartition{{}}}}
 	queryCoordinator(o, request, 0, func(m *protocol.OffsetDeleteResponse) {
-		if told = o.expect("delete offset", m.ErrorCode, group); told && group == protocol.ErrNone {
-			told = o.expect("delete offset", m.Topics[0].Partitions[0].ErrorCode, partition)
+		if ok = o.expect("delete offset", m.ErrorCode, group); ok && group == protocol.ErrNone {
+			ok = o.expect("delete offset", m.Topics[0].Partitions[0].ErrorCode, partition)
 		}
 	})
-	return told
+	return ok
 }
 
 // commit commits an offset for a group without members.
-func (o *groupAdmin) commit(offset int64) (told bool) {
+func (o *groupAdmin) commit(offset int64) (ok bool) {
 	request := protocol.NewOffsetCommitRequest()
 	request.GroupId = o.group
 	row := protocol.NewOffsetCommitRequestPartition()
 	row.CommittedOffset, row.CommittedMetadata = offset, protocol.String("")
 	request.Topics = []protocol.OffsetCommitRequestTopic{{Name: o.plan.Topic, Partitions: []protocol.OffsetCommitRequestPartition{row}}}
 	queryCoordinator(o, request, 7, func(m *protocol.OffsetCommitResponse) {
-		told = o.expect("commit", m.Topics[0].Partitions[0].ErrorCode, protocol.ErrNone)
+		ok = o.expect("commit", m.Topics[0].Partitions[0].ErrorCode, protocol.ErrNone)
 	})
-	return told
+	return ok
 }
 
 // checkOffset judges the offset that was committed last; -1: none.
-func (o *groupAdmin) checkOffset(group string, offset int64) (told bool) {
+func (o *groupAdmin) checkOffset(group string, offset int64) (ok bool) {
 	rows := o.fetchOffsets(group, []ledger.Partition{{Topic: o.plan.Topic}})
 	if rows != nil && rows[0].offset != offset {
 		o.failf("offset %d is committed, which is %d", rows[0].offset, offset)
@@ -242,7 +242,7 @@ func (o *groupAdmin) checkOffset(group string, offset int64) (told bool) {
 }
 
 // fetchOffsets asks how far a group is, as somebody who is no member of it.
-func (o *groupAdmin) fetchOffsets(group string, parts []ledger.Partition) (told []committedOffset) {
+func (o *groupAdmin) fetchOffsets(group string, parts []ledger.Partition) (got []committedOffset) {
 	request := protocol.NewOffsetFetchRequest()
 	topic := protocol.OffsetFetchRequestTopic{Name: parts[0].Topic}
 	for _, p := range parts {
@@ -254,10 +254,10 @@ func (o *groupAdmin) fetchOffsets(group string, parts []ledger.Partition) (told 
 			return
 		}
 		for _, row := range m.Topics[0].Partitions {
-			told = append(told, committedOffset{row.CommittedOffset, strings.Clone(row.Metadata.Value)})
+			got = append(got, committedOffset{row.CommittedOffset, strings.Clone(row.Metadata.Value)})
 		}
 	})
-	return told
+	return got
 }
 
 // observeOffsets looks at how far a group of others is, and tells the witness.
@@ -266,9 +266,9 @@ func (o *groupAdmin) observeOffsets(w Watched) {
 	o.group, o.coordinator, o.sessionDeadline = w.Group, "", task.Never
 	defer func() { o.group, o.coordinator = group, "" }()
 	o.findCoordinator()
-	call := o.client.Now()
-	for i, told := range o.fetchOffsets(w.Group, w.Parts) {
-		o.client.Hooks().Witness.Register(linearizability.Get, o.witnessID, call, offsetRegisterKey(w.Group, w.Parts[i]), offsetValue(told.offset, told.metadata), linearizability.OK)
+	calledAt := o.client.Now()
+	for i, got := range o.fetchOffsets(w.Group, w.Parts) {
+		o.client.Hooks().Witness.Register(linearizability.Get, o.witnessID, calledAt, offsetRegisterKey(w.Group, w.Parts[i]), offsetValue(got.offset, got.metadata), linearizability.OK)
 	}
 }
 
@@ -280,28 +280,28 @@ func (o *groupAdmin) joinClassic() (*soleMember, bool) {
 	if err != nil {
 		panic(err)
 	}
-	const patience = 5 * time.Minute
+	const timeout = 5 * time.Minute
 	request := protocol.NewJoinGroupRequest()
-	request.GroupId, request.SessionTimeoutMs, request.RebalanceTimeoutMs = o.group, int32(patience.Milliseconds()), int32(patience.Milliseconds())
+	request.GroupId, request.SessionTimeoutMs, request.RebalanceTimeoutMs = o.group, int32(timeout.Milliseconds()), int32(timeout.Milliseconds())
 	request.ProtocolType, request.Protocols = "consumer", []protocol.JoinGroupRequestProtocol{{Name: assignorName, Metadata: metadata}}
-	m, generation, told := &soleMember{assignment: []byte(fmt.Sprint("part ", o.groupCount))}, int32(0), false
-	queryCoordinator(o, request, 2, func(answer *protocol.JoinGroupResponse) {
-		told = o.expect("join", answer.ErrorCode, protocol.ErrNone)
-		m.id, generation = strings.Clone(answer.MemberId), answer.GenerationId
+	m, generation, ok := &soleMember{assignment: []byte(fmt.Sprint("part ", o.groupCount))}, int32(0), false
+	queryCoordinator(o, request, 2, func(response *protocol.JoinGroupResponse) {
+		ok = o.expect("join", response.ErrorCode, protocol.ErrNone)
+		m.id, generation = strings.Clone(response.MemberId), response.GenerationId
 	})
-	if !told {
+	if !ok {
 		return nil, false
 	}
 	sync := protocol.NewSyncGroupRequest()
 	sync.GroupId, sync.GenerationId, sync.MemberId = o.group, generation, m.id
 	sync.Assignments = []protocol.SyncGroupRequestAssignment{{MemberId: m.id, Assignment: m.assignment}}
-	told = false
-	queryCoordinator(o, sync, 0, func(answer *protocol.SyncGroupResponse) {
-		if told = o.expect("sync", answer.ErrorCode, protocol.ErrNone); told && string(answer.Assignment) != string(m.assignment) {
-			o.failf("its only member has %q, and was assigned %q", answer.Assignment, m.assignment)
+	ok = false
+	queryCoordinator(o, sync, 0, func(response *protocol.SyncGroupResponse) {
+		if ok = o.expect("sync", response.ErrorCode, protocol.ErrNone); ok && string(response.Assignment) != string(m.assignment) {
+			o.failf("its only member has %q, and was assigned %q", response.Assignment, m.assignment)
 		}
 	})
-	return m, told
+	return m, ok
 }
 
 // minSessionTimeout is less than any session of the new protocol. The operator sends no heartbeats.
@@ -310,34 +310,34 @@ const minSessionTimeout = 2 * time.Second
 // joinConsumer is joinClassic with the new protocol, in which the broker's settings say how long a session is.
 func (o *groupAdmin) joinConsumer() (*soleMember, bool) {
 	request := protocol.NewConsumerGroupHeartbeatRequest()
-	m, told := &soleMember{id: "operator of " + o.group}, false
+	m, ok := &soleMember{id: "operator of " + o.group}, false
 	request.GroupId, request.MemberId, request.RebalanceTimeoutMs = o.group, m.id, 60_000
 	request.SubscribedTopicNames, request.TopicPartitions = []string{o.plan.Topic}, []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
 	o.findCoordinator()
 	o.sessionDeadline = o.client.Now().Add(minSessionTimeout)
-	queryCoordinator(o, request, 1, func(answer *protocol.ConsumerGroupHeartbeatResponse) {
-		told = o.expect("join", answer.ErrorCode, protocol.ErrNone)
-		m.epoch = answer.MemberEpoch
+	queryCoordinator(o, request, 1, func(response *protocol.ConsumerGroupHeartbeatResponse) {
+		ok = o.expect("join", response.ErrorCode, protocol.ErrNone)
+		m.epoch = response.MemberEpoch
 	})
-	return m, told
+	return m, ok
 }
 
-func (o *groupAdmin) leave(m *soleMember) (told bool) {
+func (o *groupAdmin) leave(m *soleMember) (ok bool) {
 	if m.epoch > 0 {
 		request := protocol.NewConsumerGroupHeartbeatRequest()
 		request.GroupId, request.MemberId, request.MemberEpoch = o.group, m.id, leaveEpoch
-		queryCoordinator(o, request, 1, func(answer *protocol.ConsumerGroupHeartbeatResponse) {
-			told = o.expect("leave", answer.ErrorCode, protocol.ErrNone)
+		queryCoordinator(o, request, 1, func(response *protocol.ConsumerGroupHeartbeatResponse) {
+			ok = o.expect("leave", response.ErrorCode, protocol.ErrNone)
 		})
 		o.sessionDeadline = task.Never
-		return told
+		return ok
 	}
 	request := protocol.NewLeaveGroupRequest()
 	request.GroupId, request.MemberId = o.group, m.id
-	queryCoordinator(o, request, 2, func(answer *protocol.LeaveGroupResponse) {
-		told = o.expect("leave", answer.ErrorCode, protocol.ErrNone)
+	queryCoordinator(o, request, 2, func(response *protocol.LeaveGroupResponse) {
+		ok = o.expect("leave", response.ErrorCode, protocol.ErrNone)
 	})
-	return told
+	return ok
 }
 
 // findCoordinator asks for the group's coordinator until somebody knows it.
@@ -349,8 +349,8 @@ func (o *groupAdmin) findCoordinator() string {
 		reply, err := o.client.SharedConn(brokers[o.random(uint64(len(brokers)))], true).Send(request, 2, RequestTimeout).Wait(o.task)
 		o.client.Hooks().Operation()
 		if err == nil {
-			if answer := reply.Message.(*protocol.FindCoordinatorResponse); answer.ErrorCode == protocol.ErrNone {
-				o.coordinator = JoinAddress(answer.Host, answer.Port)
+			if response := reply.Message.(*protocol.FindCoordinatorResponse); response.ErrorCode == protocol.ErrNone {
+				o.coordinator = JoinAddress(response.Host, response.Port)
 			}
 			reply.Release()
 		}
@@ -365,17 +365,17 @@ func (o *groupAdmin) findCoordinator() string {
 const groupAdminTimeout = RequestTimeout + 4*time.Second
 
 // queryCoordinator asks the group's coordinator. Only the answer of a broker that coordinates groups, and knows it, all the time is judged.
-func queryCoordinator[T protocol.Message](o *groupAdmin, request protocol.Message, version int16, judge func(T)) {
+func queryCoordinator[T protocol.Message](o *groupAdmin, request protocol.Message, version int16, check func(T)) {
 	address := o.findCoordinator()
-	reign := o.client.coordinatorTerm(o.group, address)
+	term := o.client.coordinatorTerm(o.group, address)
 	reply, err := o.client.SharedConn(address, false).Send(request, version, groupAdminTimeout).Wait(o.task)
 	o.client.Hooks().Operation()
 	if err != nil {
 		return
 	}
 	defer reply.Release()
-	if reign.isCurrent(o.client) && o.client.Now() < o.sessionDeadline {
-		judge(reply.Message.(T))
+	if term.isCurrent(o.client) && o.client.Now() < o.sessionDeadline {
+		check(reply.Message.(T))
 	}
 }
 
@@ -391,6 +391,6 @@ func (o *groupAdmin) expect(what string, code, want protocol.Error) bool {
 	return false
 }
 
-func (o *groupAdmin) failf(format string, arguments ...any) {
-	o.client.Hooks().Violate("WrongAnswer", "group "+o.group+", whom only its operator knows: "+fmt.Sprintf(format, arguments...))
+func (o *groupAdmin) failf(format string, args ...any) {
+	o.client.Hooks().Violate("WrongAnswer", "group "+o.group+", whom only its operator knows: "+fmt.Sprintf(format, args...))
 }

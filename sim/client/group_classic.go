@@ -38,27 +38,27 @@ func (m *Member) joinClassic(t *task.Task) bool {
 	request.ProtocolType, request.Protocols = "consumer", []protocol.JoinGroupRequestProtocol{{Name: assignorName, Metadata: metadata}}
 	m.findCoordinator(t)
 	m.joining, m.rejoin = true, false
-	asked, call, reign := m.group.Now(), m.client.Now(), m.coordinatorTerm()
+	tick, calledAt, term := m.group.Now(), m.client.Now(), m.coordinatorTerm()
 	reply := m.sendToCoordinator(t, request, m.versions.join, m.plan.Rebalance+RequestTimeout)
 	m.joining = false
 	if reply == nil {
 		return false
 	}
-	answer := reply.Message.(*protocol.JoinGroupResponse)
-	if answer.ErrorCode != protocol.ErrNone {
+	response := reply.Message.(*protocol.JoinGroupResponse)
+	if response.ErrorCode != protocol.ErrNone {
 		defer reply.Release()
-		m.handleError("join-group", answer.ErrorCode, call)
-		if answer.ErrorCode == protocol.ErrMemberIdRequired {
-			m.id = strings.Clone(answer.MemberId)
+		m.handleError("join-group", response.ErrorCode, calledAt)
+		if response.ErrorCode == protocol.ErrMemberIdRequired {
+			m.id = strings.Clone(response.MemberId)
 		}
 		return false
 	}
-	m.id, m.generation = strings.Clone(answer.MemberId), answer.GenerationId
-	m.confirmMembership(m.client.Now(), reign)
-	if reign.isCurrent(m.client) {
-		m.group.Joined(asked, m.name(), m.generation)
+	m.id, m.generation = strings.Clone(response.MemberId), response.GenerationId
+	m.confirmMembership(m.client.Now(), term)
+	if term.isCurrent(m.client) {
+		m.group.Joined(tick, m.name(), m.generation)
 	}
-	parts := m.computeAssignment(answer)
+	parts := m.computeAssignment(response)
 	reply.Release()
 	if m.runDueAction(t, true) || m.rejoin {
 		return false
@@ -68,15 +68,15 @@ func (m *Member) joinClassic(t *task.Task) bool {
 
 // computeAssignment returns what the leader assigns to everybody, or nothing if the member is not the leader. Partitions go round, so that they
 // change hands in each generation.
-func (m *Member) computeAssignment(answer *protocol.JoinGroupResponse) (all []protocol.SyncGroupRequestAssignment) {
-	if answer.Leader != answer.MemberId || answer.SkipAssignment {
+func (m *Member) computeAssignment(response *protocol.JoinGroupResponse) (all []protocol.SyncGroupRequestAssignment) {
+	if response.Leader != response.MemberId || response.SkipAssignment {
 		return nil
 	}
-	members := answer.Members
+	members := response.Members
 	parts := make([][]int32, len(members))
 	m.leaderAssignment = make(map[ledger.Partition]string)
 	for p := range m.plan.Partitions {
-		to := (int(p) + int(answer.GenerationId)) % len(members)
+		to := (int(p) + int(response.GenerationId)) % len(members)
 		parts[to] = append(parts[to], p)
 		m.leaderAssignment[ledger.Partition{Topic: m.plan.Topic, Index: p}] = ownerName(strings.Clone(members[to].MemberId), strings.Clone(members[to].GroupInstanceId.Value))
 	}
@@ -102,24 +102,24 @@ func (m *Member) syncGroup(t *task.Task, parts []protocol.SyncGroupRequestAssign
 	if m.versions.sync >= 5 {
 		request.ProtocolType, request.ProtocolName = protocol.String("consumer"), protocol.String(assignorName)
 	}
-	asked, call, reign, generation := m.group.Now(), m.client.Now(), m.coordinatorTerm(), m.generation
+	tick, calledAt, term, generation := m.group.Now(), m.client.Now(), m.coordinatorTerm(), m.generation
 	m.syncedGeneration = generation
 	reply := m.sendToCoordinator(t, request, m.versions.sync, m.plan.Rebalance+RequestTimeout)
 	if reply == nil {
 		return false
 	}
 	defer reply.Release()
-	answer := reply.Message.(*protocol.SyncGroupResponse)
-	if answer.ErrorCode != protocol.ErrNone {
-		m.handleError("sync-group", answer.ErrorCode, call)
+	response := reply.Message.(*protocol.SyncGroupResponse)
+	if response.ErrorCode != protocol.ErrNone {
+		m.handleError("sync-group", response.ErrorCode, calledAt)
 		return false
 	}
-	m.confirmMembership(call, reign)
-	own := m.decodeAssignment(answer.Assignment)
+	m.confirmMembership(calledAt, term)
+	own := m.decodeAssignment(response.Assignment)
 	if parts != nil {
 		m.group.Assigned(generation, m.leaderAssignment)
 	}
-	m.group.Owns(asked, m.ownerName(), generation, own)
+	m.group.Owns(tick, m.ownerName(), generation, own)
 	if !m.startConsuming(t, own) {
 		return false
 	}
@@ -168,7 +168,7 @@ func (m *Member) classicHeartbeat(t *task.Task) bool {
 	request := protocol.NewHeartbeatRequest()
 	request.GroupId, request.GenerationId, request.MemberId = m.plan.Group, m.generation, m.id
 	request.GroupInstanceId = m.instanceID(m.versions.heartbeat, minStaticSyncVersion)
-	call, reign := m.client.Now(), m.coordinatorTerm()
+	calledAt, term := m.client.Now(), m.coordinatorTerm()
 	reply := m.sendToCoordinator(t, request, m.versions.heartbeat, RequestTimeout)
 	if reply == nil {
 		return false
@@ -179,9 +179,9 @@ func (m *Member) classicHeartbeat(t *task.Task) bool {
 		return false
 	}
 	if code != protocol.ErrNone {
-		m.handleError("heartbeat", code, call)
+		m.handleError("heartbeat", code, calledAt)
 	} else if m.assigned {
-		m.confirmMembership(call, reign)
+		m.confirmMembership(calledAt, term)
 	}
 	return code == protocol.ErrNone
 }

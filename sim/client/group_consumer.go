@@ -48,7 +48,7 @@ func (m *Member) consumerHeartbeat(t *task.Task) bool {
 		}
 	}
 	m.findCoordinator(t)
-	asked, call, reign, process := m.group.Now(), m.client.Now(), m.coordinatorTerm(), m.incarnation
+	tick, calledAt, term, process := m.group.Now(), m.client.Now(), m.coordinatorTerm(), m.incarnation
 	reply := m.sendToCoordinator(t, request, m.versions.heartbeat, RequestTimeout)
 	if reply == nil {
 		if m.incarnation == process {
@@ -57,40 +57,40 @@ func (m *Member) consumerHeartbeat(t *task.Task) bool {
 		return false
 	}
 	defer reply.Release()
-	answer := reply.Message.(*protocol.ConsumerGroupHeartbeatResponse)
+	response := reply.Message.(*protocol.ConsumerGroupHeartbeatResponse)
 	if m.generation != request.MemberEpoch || m.id != request.MemberId {
 		return false
 	}
-	if answer.ErrorCode != protocol.ErrNone {
-		m.handleError("consumer-heartbeat", answer.ErrorCode, call)
+	if response.ErrorCode != protocol.ErrNone {
+		m.handleError("consumer-heartbeat", response.ErrorCode, calledAt)
 		return false
 	}
 	m.heartbeatStreak++
-	m.needsAssignmentAck = answer.Assignment != nil || m.needsAssignmentAck && request.TopicPartitions == nil
-	m.reported, m.generation = held, answer.MemberEpoch
+	m.needsAssignmentAck = response.Assignment != nil || m.needsAssignmentAck && request.TopicPartitions == nil
+	m.reported, m.generation = held, response.MemberEpoch
 	if m.id == "" {
-		m.id = strings.Clone(answer.MemberId.Value)
+		m.id = strings.Clone(response.MemberId.Value)
 	}
-	proves := reign.isCurrent(m.client)
-	if proves && request.MemberEpoch == 0 {
-		m.group.Joined(asked, m.name(), m.generation)
+	isCurrent := term.isCurrent(m.client)
+	if isCurrent && request.MemberEpoch == 0 {
+		m.group.Joined(tick, m.name(), m.generation)
 	}
-	m.group.Keeps(m.incarnationName(), int64(call), int64(m.client.Now()), held, proves)
-	if answer.Assignment != nil {
+	m.group.Keeps(m.incarnationName(), int64(calledAt), int64(m.client.Now()), held, isCurrent)
+	if response.Assignment != nil {
 		m.target = nil
-		for _, topic := range answer.Assignment.TopicPartitions {
-			life, known := m.incarnationOf(topic.TopicId)
+		for _, topic := range response.Assignment.TopicPartitions {
+			incarnation, known := m.incarnationOf(topic.TopicId)
 			if !known {
 				m.heartbeatStreak = 0 // the administrator does not know the topic's id yet, so the next heartbeat asks once more
 				continue
 			}
 			for _, p := range topic.Partitions {
-				m.target = append(m.target, ledger.Partition{Topic: m.plan.Topic, Index: p, Life: life})
+				m.target = append(m.target, ledger.Partition{Topic: m.plan.Topic, Index: p, Life: incarnation})
 			}
 		}
 	}
 	if !slices.ContainsFunc(held, func(p ledger.Partition) bool { return !slices.Contains(m.target, p) }) { // else it has to give up some of them in time
-		m.confirmMembership(call, reign)
+		m.confirmMembership(calledAt, term)
 	}
 	return true
 }
@@ -108,8 +108,8 @@ func (m *Member) incarnationName() string {
 // reconcile gives up what the coordinator asks back, and begins to read what it gives. It says whether the member may go on.
 func (m *Member) reconcile(t *task.Task) bool {
 	target := m.target
-	loses := slices.ContainsFunc(m.owned, func(p *ownedPartition) bool { return !slices.Contains(target, p.Partition()) })
-	if loses {
+	revokes := slices.ContainsFunc(m.owned, func(p *ownedPartition) bool { return !slices.Contains(target, p.Partition()) })
+	if revokes {
 		if m.runDueAction(t, true) || m.rejoin {
 			return false
 		}
@@ -118,13 +118,13 @@ func (m *Member) reconcile(t *task.Task) bool {
 		}
 		m.owned = slices.DeleteFunc(slices.Clone(m.owned), func(p *ownedPartition) bool { return !slices.Contains(target, p.Partition()) })
 	}
-	var gets []ledger.Partition
+	var added []ledger.Partition
 	for _, p := range target {
 		if !slices.ContainsFunc(m.owned, func(own *ownedPartition) bool { return own.Partition() == p }) {
-			gets = append(gets, p)
+			added = append(added, p)
 		}
 	}
-	if len(gets) > 0 && !m.startConsuming(t, gets) {
+	if len(added) > 0 && !m.startConsuming(t, added) {
 		m.client.BackOff(t)
 		return false
 	}

@@ -208,25 +208,25 @@ func (m *Member) runDueAction(t *task.Task, syncing bool) bool {
 	if at < 0 || now >= m.plan.StopAt {
 		return false
 	}
-	deed := m.actions[at]
-	if deed.Syncing != syncing {
-		if deed.Syncing && m.assigned && !m.rejoin && !m.versions.consumerProtocol {
+	action := m.actions[at]
+	if action.Syncing != syncing {
+		if action.Syncing && m.assigned && !m.rejoin && !m.versions.consumerProtocol {
 			m.rejoin = true // for that it needs another generation
 			m.subscriptionVersion++
 		}
 		return false
 	}
 	m.actions = slices.Delete(m.actions, at, at+1)
-	m.client.Hooks().Sometimes("member-" + deed.Kind)
-	until := now.Add(deed.For)
-	if deed.Kind == plan.Idle && syncing {
+	m.client.Hooks().Sometimes("member-" + action.Kind)
+	until := now.Add(action.For)
+	if action.Kind == plan.Idle && syncing {
 		m.delaySync(t, until)
 		return false
 	}
 	until = min(until, m.plan.StopAt)
-	switch deed.Kind {
+	switch action.Kind {
 	case plan.Hang, plan.Idle:
-		m.hung = deed.Kind == plan.Hang
+		m.hung = action.Kind == plan.Hang
 		t.Sleep(until)
 		m.hung = false
 		return false
@@ -244,7 +244,7 @@ func (m *Member) delaySync(t *task.Task, until task.Instant) {
 	if m.generation == m.syncedGeneration {
 		return // it has asked, though it may not have heard the answer
 	}
-	for reign := m.coordinatorTerm(); reign.isCurrent(m.client) && !m.rejoin && m.client.Now() < until; {
+	for term := m.coordinatorTerm(); term.isCurrent(m.client) && !m.rejoin && m.client.Now() < until; {
 		t.Sleep(m.client.Now().Add(100 * time.Millisecond))
 	}
 }
@@ -320,10 +320,10 @@ func (m *Member) findCoordinator(t *task.Task) string {
 		reply, err := m.coordinatorConn(address).Send(m.versions.findCoordinatorRequest(m.plan.Group), m.versions.find, RequestTimeout).Wait(t)
 		m.client.Hooks().Operation()
 		if err == nil {
-			answer := reply.Message.(*protocol.FindCoordinatorResponse)
-			found := protocol.Coordinator{ErrorCode: answer.ErrorCode, Host: answer.Host, Port: answer.Port}
-			if len(answer.Coordinators) == 1 {
-				found = answer.Coordinators[0]
+			response := reply.Message.(*protocol.FindCoordinatorResponse)
+			found := protocol.Coordinator{ErrorCode: response.ErrorCode, Host: response.Host, Port: response.Port}
+			if len(response.Coordinators) == 1 {
+				found = response.Coordinators[0]
 			}
 			m.client.Hooks().Answered("find-coordinator", found.ErrorCode)
 			if found.ErrorCode == protocol.ErrNone && m.incarnation == process {
@@ -374,12 +374,12 @@ func (m *Member) sendToCoordinator(t *task.Task, request protocol.Message, versi
 }
 
 // handleError deals with an error that the coordinator answered to a request of that time, and says whether the request certainly had no effect.
-func (m *Member) handleError(request string, code protocol.Error, asked task.Instant) (certainly bool) {
+func (m *Member) handleError(request string, code protocol.Error, sentAt task.Instant) (certainly bool) {
 	m.client.Hooks().Answered(request, code)
 	if code == protocol.ErrUnknownMemberId {
-		m.checkUnknownMember(request, asked)
+		m.checkUnknownMember(request, sentAt)
 	}
-	m.client.checkCoordinatorError(request, m.lastCoordinator, code, asked)
+	m.client.checkCoordinatorError(request, m.lastCoordinator, code, sentAt)
 	switch code {
 	case protocol.ErrRebalanceInProgress, protocol.ErrIllegalGeneration, protocol.ErrFencedMemberEpoch, protocol.ErrUnreleasedInstanceId:
 		m.rejoin = true

@@ -87,8 +87,8 @@ func (m *Member) sendCommit(t *task.Task, c *offsetCommit) []linearizability.Out
 	}
 	request.Topics = []protocol.OffsetCommitRequestTopic{topic}
 	hooks := m.client.Hooks()
-	asked, name, call := m.group.Now(), m.name(), m.client.Now()
-	holder, reign := m.incarnationName(), m.coordinatorTerm()
+	tick, name, calledAt := m.group.Now(), m.name(), m.client.Now()
+	holder, term := m.incarnationName(), m.coordinatorTerm()
 	reply := m.sendToCoordinator(t, request, m.versions.commit, RequestTimeout)
 	outcomes := make([]linearizability.Outcome, len(c.partitions))
 	for i, p := range c.partitions {
@@ -99,16 +99,16 @@ func (m *Member) sendCommit(t *task.Task, c *offsetCommit) []linearizability.Out
 			case code == protocol.ErrNone:
 				outcomes[i] = linearizability.OK
 				if !hooks.Damaged() {
-					m.group.Committed(asked, name, c.generation, m.KeepsOffsets(), !m.versions.consumerProtocol)
-					if m.versions.consumerProtocol && reign.isCurrent(m.client) {
-						m.group.Took(holder, int64(call), int64(m.client.Now()), p)
+					m.group.Committed(tick, name, c.generation, m.KeepsOffsets(), !m.versions.consumerProtocol)
+					if m.versions.consumerProtocol && term.isCurrent(m.client) {
+						m.group.Took(holder, int64(calledAt), int64(m.client.Now()), p)
 					}
 				}
-			case m.handleError("commit", code, call):
+			case m.handleError("commit", code, calledAt):
 				outcomes[i] = linearizability.Failed
 			}
 		}
-		hooks.Witness.Register(linearizability.Set, m.witnessID, call, m.registerKey(p), offsetValue(c.offsets[i], text), outcomes[i])
+		hooks.Witness.Register(linearizability.Set, m.witnessID, calledAt, m.registerKey(p), offsetValue(c.offsets[i], text), outcomes[i])
 	}
 	if reply != nil {
 		reply.Release()
@@ -134,7 +134,7 @@ func (m *Member) fetchOffsets(t *task.Task, parts []ledger.Partition) []committe
 	for _, p := range parts {
 		indexes = append(indexes, p.Index)
 	}
-	request, call := protocol.NewOffsetFetchRequest(), m.client.Now()
+	request, calledAt := protocol.NewOffsetFetchRequest(), m.client.Now()
 	if m.versions.fetch < minBatchedOffsetFetchVersion {
 		request.GroupId, request.Topics = m.plan.Group, []protocol.OffsetFetchRequestTopic{{Name: m.plan.Topic, PartitionIndexes: indexes}}
 	} else {
@@ -154,14 +154,14 @@ func (m *Member) fetchOffsets(t *task.Task, parts []ledger.Partition) []committe
 		return nil
 	}
 	defer reply.Release()
-	answer := reply.Message.(*protocol.OffsetFetchResponse)
-	code, rows := answer.ErrorCode, []protocol.OffsetFetchResponsePartitions(nil)
-	if len(answer.Groups) == 1 {
-		if code = answer.Groups[0].ErrorCode; code == protocol.ErrNone {
-			rows = answer.Groups[0].Topics[0].Partitions
+	response := reply.Message.(*protocol.OffsetFetchResponse)
+	code, rows := response.ErrorCode, []protocol.OffsetFetchResponsePartitions(nil)
+	if len(response.Groups) == 1 {
+		if code = response.Groups[0].ErrorCode; code == protocol.ErrNone {
+			rows = response.Groups[0].Topics[0].Partitions
 		}
 	} else if code == protocol.ErrNone {
-		for _, row := range answer.Topics[0].Partitions {
+		for _, row := range response.Topics[0].Partitions {
 			rows = append(rows, protocol.OffsetFetchResponsePartitions(row))
 		}
 	}
@@ -173,7 +173,7 @@ func (m *Member) fetchOffsets(t *task.Task, parts []ledger.Partition) []committe
 		all = append(all, committedOffset{rows[i].CommittedOffset, rows[i].Metadata.Value})
 	}
 	if code != protocol.ErrNone {
-		m.handleError("offset-fetch", code, call)
+		m.handleError("offset-fetch", code, calledAt)
 		return nil
 	}
 	for i := range all {
@@ -187,12 +187,12 @@ func (m *Member) startConsuming(t *task.Task, own []ledger.Partition) bool {
 	var from []committedOffset
 	own = m.livePartitions(own)
 	if len(own) > 0 {
-		call, reign := m.client.Now(), m.coordinatorTerm()
+		calledAt, term := m.client.Now(), m.coordinatorTerm()
 		if from = m.fetchOffsets(t, own); from == nil || len(m.livePartitions(own)) < len(own) {
 			return false
 		}
 		if m.plan.Expires == 0 {
-			m.recordFetchedOffsets(call, reign, own, from)
+			m.recordFetchedOffsets(calledAt, term, own, from)
 		}
 	}
 	hooks := m.client.Hooks()
@@ -210,12 +210,12 @@ func (m *Member) startConsuming(t *task.Task, own []ledger.Partition) bool {
 }
 
 // recordFetchedOffsets tells the witness of offsets that were fetched, if the coordinator was one all the time.
-func (m *Member) recordFetchedOffsets(call task.Instant, reign coordinatorTerm, parts []ledger.Partition, told []committedOffset) {
-	if !reign.isCurrent(m.client) {
+func (m *Member) recordFetchedOffsets(calledAt task.Instant, term coordinatorTerm, parts []ledger.Partition, got []committedOffset) {
+	if !term.isCurrent(m.client) {
 		return
 	}
 	for i, p := range parts {
-		m.client.Hooks().Witness.Register(linearizability.Get, m.witnessID, call, m.registerKey(p), offsetValue(told[i].offset, told[i].metadata), linearizability.OK)
+		m.client.Hooks().Witness.Register(linearizability.Get, m.witnessID, calledAt, m.registerKey(p), offsetValue(got[i].offset, got[i].metadata), linearizability.OK)
 	}
 }
 
@@ -244,10 +244,10 @@ func (m *Member) verifyCommitted(t *task.Task) {
 	if len(own) == 0 {
 		return
 	}
-	call, reign, process, generation := m.client.Now(), m.coordinatorTerm(), m.incarnation, m.generation
-	told := m.fetchOffsets(t, own)
-	if told == nil || m.plan.Expires > 0 && (!m.classicHeartbeat(t) || m.incarnation != process || m.generation != generation) {
+	calledAt, term, process, generation := m.client.Now(), m.coordinatorTerm(), m.incarnation, m.generation
+	got := m.fetchOffsets(t, own)
+	if got == nil || m.plan.Expires > 0 && (!m.classicHeartbeat(t) || m.incarnation != process || m.generation != generation) {
 		return
 	}
-	m.recordFetchedOffsets(call, reign, own, told)
+	m.recordFetchedOffsets(calledAt, term, own, got)
 }

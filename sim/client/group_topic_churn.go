@@ -56,13 +56,13 @@ func (m *Member) livePartitions(own []ledger.Partition) (there []ledger.Partitio
 }
 
 // incarnationOf returns which topic of its name has the id, if that is known already.
-func (m *Member) incarnationOf(id protocol.UUID) (life int, known bool) {
+func (m *Member) incarnationOf(id protocol.UUID) (incarnation int, known bool) {
 	if m.churn == nil {
 		return 0, true
 	}
-	for life := 1; life <= m.churn.incarnation; life++ {
-		if m.client.churnTopicIDs[ledger.Partition{Topic: m.plan.Topic, Life: life}] == id {
-			return life, true
+	for incarnation := 1; incarnation <= m.churn.incarnation; incarnation++ {
+		if m.client.churnTopicIDs[ledger.Partition{Topic: m.plan.Topic, Life: incarnation}] == id {
+			return incarnation, true
 		}
 	}
 	return 0, false

@@ -60,13 +60,13 @@ func (c *Client) refreshMetadata(t *task.Task, name string) {
 		return
 	}
 	defer reply.Release()
-	answer := reply.Message.(*protocol.MetadataResponse)
+	response := reply.Message.(*protocol.MetadataResponse)
 	addresses := make(map[int32]string)
-	for _, b := range answer.Brokers {
+	for _, b := range response.Brokers {
 		addresses[b.NodeId] = JoinAddress(b.Host, b.Port)
 	}
-	for i := range answer.Topics {
-		row := &answer.Topics[i]
+	for i := range response.Topics {
+		row := &response.Topics[i]
 		if row.ErrorCode != protocol.ErrNone || row.Name.Value != name {
 			continue
 		}

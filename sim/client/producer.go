@@ -33,7 +33,7 @@ type Producer struct {
 	id          int64
 	epoch       int16
 	sequence    int32
-	queue       []*batch // in order; the first is the oldest without an answer
+	queue       []*producerBatch // in order; the first is the oldest without an answer
 	windowOpen  *task.Signal
 	stopped     bool
 	needsNewID  bool   // brokers have forgotten it
@@ -44,8 +44,8 @@ type Producer struct {
 	noAcks      *noAcksConn // the present connection of one with acks=0, or nil
 }
 
-// batch is one batch until it is acknowledged or given up.
-type batch struct {
+// producerBatch is one batch until it is acknowledged or given up.
+type producerBatch struct {
 	values        []ledger.Value
 	bytes         []byte
 	done          bool
@@ -189,9 +189,9 @@ func (p *Producer) initProducerID(t *task.Task) {
 		reply, err := c.SharedConn(address, true).Send(request, 4, RequestTimeout).Wait(t)
 		c.Hooks().Operation()
 		if err == nil {
-			answer := reply.Message.(*protocol.InitProducerIdResponse)
-			p.id, p.epoch = answer.ProducerId, answer.ProducerEpoch
-			code := answer.ErrorCode
+			response := reply.Message.(*protocol.InitProducerIdResponse)
+			p.id, p.epoch = response.ProducerId, response.ProducerEpoch
+			code := response.ErrorCode
 			reply.Release()
 			if code == protocol.ErrNone {
 				c.Hooks().Ledger.GiveID(p.id)
@@ -203,9 +203,9 @@ func (p *Producer) initProducerID(t *task.Task) {
 }
 
 // newBatch makes a batch and puts it at the end of the queue.
-func (p *Producer) newBatch(send *plan.Send) *batch {
+func (p *Producer) newBatch(send *plan.Send) *producerBatch {
 	c := p.client
-	b := &batch{responded: task.NewSignal(c.env.Loop), plan: send, index: p.batchCount}
+	b := &producerBatch{responded: task.NewSignal(c.env.Loop), plan: send, index: p.batchCount}
 	builder := record.NewBuilder(make([]byte, 0, 512), 0, -1)
 	if p.plan.Idempotent {
 		builder.SetProducer(p.id, p.epoch, p.sequence)
@@ -231,7 +231,7 @@ func (p *Producer) newBatch(send *plan.Send) *batch {
 }
 
 // produceRequest returns the request that carries the batch.
-func (p *Producer) produceRequest(b *batch, topicID protocol.UUID) *protocol.ProduceRequest {
+func (p *Producer) produceRequest(b *producerBatch, topicID protocol.UUID) *protocol.ProduceRequest {
 	request := protocol.NewProduceRequest()
 	request.Acks, request.TimeoutMs = p.plan.Acks, int32(p.timeout.Milliseconds())
 	data := protocol.TopicProduceData{PartitionData: []protocol.PartitionProduceData{{
@@ -247,19 +247,19 @@ func (p *Producer) produceRequest(b *batch, topicID protocol.UUID) *protocol.Pro
 }
 
 // send sends the batch on one of the two connections.
-func (p *Producer) send(b *batch, address string, topicID protocol.UUID, second bool) {
+func (p *Producer) send(b *producerBatch, address string, topicID protocol.UUID, second bool) {
 	c := p.client
 	request := p.produceRequest(b, topicID)
 	b.inFlight++
 	c.Hooks().Ledger.Sent(p.plan.Partition, b.values, len(b.bytes))
-	asked, was := c.Now(), c.Leadership(p.plan.Partition, address)
+	sentAt, was := c.Now(), c.Leadership(p.plan.Partition, address)
 	c.enqueueProduce(produceRoute{address, second, p.plan.Acks, p.plan.Version}, request, func(row *protocol.PartitionProduceResponse, err error) {
 		b.inFlight--
 		b.lastResult = produceResult{address: address, err: err}
 		if err == nil {
 			b.lastResult.code, b.lastResult.baseOffset, b.lastResult.message = row.ErrorCode, row.BaseOffset, row.ErrorMessage.Value
-			p.checkStorageError(row, c.Now().Sub(asked))
-			p.checkErrorJustified(row, was, asked)
+			p.checkStorageError(row, c.Now().Sub(sentAt))
+			p.checkErrorJustified(row, was, sentAt)
 		}
 		if err != nil || linearizability.OutcomeOf(int16(b.lastResult.code)) == linearizability.Unknown {
 			b.indeterminate = true
@@ -280,7 +280,7 @@ func (p *Producer) checkStorageError(row *protocol.PartitionProduceResponse, aft
 }
 
 // handleResult looks at an answer.
-func (p *Producer) handleResult(b *batch) {
+func (p *Producer) handleResult(b *producerBatch) {
 	hooks := p.client.Hooks()
 	o := b.lastResult
 	if o.err != nil {
@@ -309,7 +309,7 @@ func (p *Producer) handleResult(b *batch) {
 }
 
 // complete takes the batch out of the queue.
-func (p *Producer) complete(b *batch) {
+func (p *Producer) complete(b *producerBatch) {
 	b.done = true
 	for len(p.queue) > 0 && p.queue[0].done {
 		p.queue = p.queue[1:]
@@ -318,10 +318,10 @@ func (p *Producer) complete(b *batch) {
 }
 
 // deliver sees to it that the batch is acknowledged, or given up if the producer is one that may.
-func (p *Producer) deliver(t *task.Task, b *batch) {
+func (p *Producer) deliver(t *task.Task, b *producerBatch) {
 	c := p.client
-	if patience := b.plan.Again; patience > 0 {
-		if !b.responded.Wait(t, c.Now().Add(patience)) && !b.done {
+	if timeout := b.plan.Again; timeout > 0 {
+		if !b.responded.Wait(t, c.Now().Add(timeout)) && !b.done {
 			p.resend(t, b, true)
 		}
 	}
@@ -356,7 +356,7 @@ func (p *Producer) deliver(t *task.Task, b *batch) {
 	}
 }
 
-func (p *Producer) resend(t *task.Task, b *batch, second bool) {
+func (p *Producer) resend(t *task.Task, b *producerBatch, second bool) {
 	address, topicID := p.client.Leader(t, p.plan.Partition)
 	if b.done {
 		return

@@ -19,7 +19,7 @@ type noAcksConn struct {
 
 // sendWithoutAcks sends the batch to the leader, once, and forgets it. What was sent before on the same connection stands before it,
 // if it stands at all.
-func (p *Producer) sendWithoutAcks(b *batch, address string, topicID protocol.UUID) {
+func (p *Producer) sendWithoutAcks(b *producerBatch, address string, topicID protocol.UUID) {
 	c := p.client
 	if p.noAcks == nil || p.noAcks.closed || p.noAcks.address != address {
 		if p.noAcks != nil {

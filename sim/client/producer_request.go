@@ -26,19 +26,19 @@ type pendingBatch struct {
 }
 
 // enqueueProduce sends a request of one batch, or puts that batch into one that waits for more.
-func (c *Client) enqueueProduce(r produceRoute, request *protocol.ProduceRequest, answered func(row *protocol.PartitionProduceResponse, err error)) {
+func (c *Client) enqueueProduce(r produceRoute, request *protocol.ProduceRequest, onResponse func(row *protocol.PartitionProduceResponse, err error)) {
 	if c.options.Linger == 0 {
-		c.flushProduce(r, &pendingProduce{request, []pendingBatch{{onResponse: answered}}})
+		c.flushProduce(r, &pendingProduce{request, []pendingBatch{{onResponse: onResponse}}})
 		return
 	}
 	e := c.lingering[r]
-	if e != nil && e.add(request, answered) {
+	if e != nil && e.add(request, onResponse) {
 		return
 	}
 	if e != nil { // it has a batch for that partition
 		c.flushProduce(r, e)
 	}
-	e = &pendingProduce{request, []pendingBatch{{onResponse: answered}}}
+	e = &pendingProduce{request, []pendingBatch{{onResponse: onResponse}}}
 	c.lingering[r] = e
 	c.env.Loop.At(c.Now().Add(c.options.Linger), func() {
 		if c.lingering[r] == e {
@@ -49,7 +49,7 @@ func (c *Client) enqueueProduce(r produceRoute, request *protocol.ProduceRequest
 }
 
 // add takes over the batch of another request, unless there is one for its partition already.
-func (e *pendingProduce) add(other *protocol.ProduceRequest, answered func(row *protocol.PartitionProduceResponse, err error)) bool {
+func (e *pendingProduce) add(other *protocol.ProduceRequest, onResponse func(row *protocol.PartitionProduceResponse, err error)) bool {
 	from, all := &other.TopicData[0], e.request.TopicData
 	at := 0
 	for at < len(all) && (all[at].Name != from.Name || all[at].TopicId != from.TopicId) {
@@ -57,7 +57,7 @@ func (e *pendingProduce) add(other *protocol.ProduceRequest, answered func(row *
 	}
 	if at == len(all) {
 		e.request.TopicData = append(all, *from)
-		e.batches = append(e.batches, pendingBatch{at, 0, answered})
+		e.batches = append(e.batches, pendingBatch{at, 0, onResponse})
 	} else {
 		rows := all[at].PartitionData
 		for i := range rows {
@@ -66,7 +66,7 @@ func (e *pendingProduce) add(other *protocol.ProduceRequest, answered func(row *
 			}
 		}
 		all[at].PartitionData = append(rows, from.PartitionData[0])
-		e.batches = append(e.batches, pendingBatch{at, len(rows), answered})
+		e.batches = append(e.batches, pendingBatch{at, len(rows), onResponse})
 	}
 	e.request.TimeoutMs = max(e.request.TimeoutMs, other.TimeoutMs)
 	return true
@@ -86,9 +86,9 @@ func (c *Client) flushProduce(r produceRoute, e *pendingProduce) {
 			return
 		}
 		defer reply.Release()
-		answer := reply.Message.(*protocol.ProduceResponse)
+		response := reply.Message.(*protocol.ProduceResponse)
 		for _, p := range e.batches {
-			p.onResponse(&answer.Responses[p.topic].PartitionResponses[p.partition], nil)
+			p.onResponse(&response.Responses[p.topic].PartitionResponses[p.partition], nil)
 		}
 	})
 }

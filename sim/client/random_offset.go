@@ -8,23 +8,23 @@ import (
 // RandomOffset draws an offset of the partition from from on and below end. Off-by-one errors live at borders, and chance seldom finds them: so
 // half of the draws are at the start, the end, the edge of a batch or that of a segment, or next to it.
 func (c *Client) RandomOffset(part ledger.Partition, from, end int64, stream env.Stream, keys ...uint64) int64 {
-	draw := func(n, key uint64) int64 {
+	random := func(n, key uint64) int64 {
 		return int64(c.Random(n, stream, append(append([]uint64{}, keys...), key)...))
 	}
 	if end <= from {
 		return from
 	}
-	at := from + draw(uint64(end-from), 1)
-	switch draw(12, 2) {
+	at := from + random(uint64(end-from), 1)
+	switch random(12, 2) {
 	case 0:
 		at = from
 	case 1:
 		at = end - 1
 	case 2, 3:
-		at = c.Hooks().Ledger.BatchAt(part, at) - 1 + draw(3, 3)
+		at = c.Hooks().Ledger.BatchAt(part, at) - 1 + random(3, 3)
 	case 4, 5:
 		if bases := c.Hooks().Segments(part); len(bases) > 0 {
-			at = bases[draw(uint64(len(bases)), 4)] - 1 + draw(3, 3)
+			at = bases[random(uint64(len(bases)), 4)] - 1 + random(3, 3)
 		}
 	}
 	return min(max(at, from), end-1)

@@ -61,11 +61,11 @@ func (c *Client) sendAdminRequest(t *task.Task, request protocol.Message, versio
 		return false
 	}
 	defer reply.Release()
-	switch answer := reply.Message.(type) {
+	switch response := reply.Message.(type) {
 	case *protocol.AlterPartitionReassignmentsResponse:
-		return answer.ErrorCode == protocol.ErrNone && answer.Responses[0].Partitions[0].ErrorCode == protocol.ErrNone
+		return response.ErrorCode == protocol.ErrNone && response.Responses[0].Partitions[0].ErrorCode == protocol.ErrNone
 	case *protocol.ElectLeadersResponse:
-		return answer.ErrorCode == protocol.ErrNone
+		return response.ErrorCode == protocol.ErrNone
 	}
 	return false
 }

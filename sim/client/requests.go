@@ -8,10 +8,10 @@ import (
 )
 
 // retryOnAnyBroker sends a request to drawn brokers until one says that it was done.
-func (c *Client) retryOnAnyBroker(t *task.Task, request protocol.Message, version int16, code func(protocol.Message) protocol.Error, fine ...protocol.Error) {
+func (c *Client) retryOnAnyBroker(t *task.Task, request protocol.Message, version int16, code func(protocol.Message) protocol.Error, accepted ...protocol.Error) {
 	for ; ; c.BackOff(t) {
 		address := c.RandomBroker()
-		if got, ok := c.sendOnce(t, address, request, version, code); ok && (got == protocol.ErrNone || slices.Contains(fine, got)) {
+		if got, ok := c.sendOnce(t, address, request, version, code); ok && (got == protocol.ErrNone || slices.Contains(accepted, got)) {
 			return
 		}
 	}

@@ -34,30 +34,30 @@ func (c *Client) addSharePartition(t *task.Task, q *Queue) {
 
 // configureShareGroup gives the group its settings, and waits until all brokers know them.
 func (c *Client) configureShareGroup(t *task.Task, q *Queue) {
-	settings := map[string]string{"share.auto.offset.reset": "earliest", "share.isolation.level": "read_uncommitted"}
+	configs := map[string]string{"share.auto.offset.reset": "earliest", "share.isolation.level": "read_uncommitted"}
 	if q.Latest {
-		settings["share.auto.offset.reset"] = "latest"
+		configs["share.auto.offset.reset"] = "latest"
 	}
 	if q.Committed {
-		settings["share.isolation.level"] = "read_committed"
+		configs["share.isolation.level"] = "read_committed"
 	}
 	request := protocol.NewIncrementalAlterConfigsRequest()
 	resource := protocol.IncrementalAlterConfigsResource{ResourceType: ResourceGroup, ResourceName: shareGroupID}
-	for _, name := range SortedKeys(settings) {
-		resource.Configs = append(resource.Configs, protocol.IncrementalAlterableConfig{Name: name, Value: protocol.String(settings[name])})
+	for _, name := range SortedKeys(configs) {
+		resource.Configs = append(resource.Configs, protocol.IncrementalAlterableConfig{Name: name, Value: protocol.String(configs[name])})
 	}
 	request.Resources = []protocol.IncrementalAlterConfigsResource{resource}
 	c.retryOnAnyBroker(t, request, 1, func(m protocol.Message) protocol.Error {
 		return m.(*protocol.IncrementalAlterConfigsResponse).Responses[0].ErrorCode
 	})
 	look := protocol.NewDescribeConfigsRequest()
-	look.Resources = []protocol.DescribeConfigsResource{{ResourceType: ResourceGroup, ResourceName: shareGroupID, ConfigurationKeys: SortedKeys(settings)}}
+	look.Resources = []protocol.DescribeConfigsResource{{ResourceType: ResourceGroup, ResourceName: shareGroupID, ConfigurationKeys: SortedKeys(configs)}}
 	for _, address := range c.Brokers() {
 		for known := false; !known; {
 			c.sendOnce(t, address, look, 4, func(m protocol.Message) protocol.Error {
 				row := &m.(*protocol.DescribeConfigsResponse).Results[0]
 				known = row.ErrorCode == protocol.ErrNone && !slices.ContainsFunc(row.Configs, func(c protocol.DescribeConfigsResourceResult) bool {
-					return c.Value.Value != settings[c.Name]
+					return c.Value.Value != configs[c.Name]
 				})
 				return row.ErrorCode
 			})
@@ -75,11 +75,11 @@ func (c *Client) resetShareOffsets(t *task.Task, q *Queue) {
 		topic.Partitions = append(topic.Partitions, protocol.AlterShareGroupOffsetsRequestPartition{PartitionIndex: l.Index})
 	}
 	c.retryOnShareGroupCoordinator(t, &protocol.AlterShareGroupOffsetsRequest{GroupId: shareGroupID, Topics: []protocol.AlterShareGroupOffsetsRequestTopic{topic}}, 0, func(m protocol.Message) protocol.Error {
-		answer := m.(*protocol.AlterShareGroupOffsetsResponse)
-		if answer.ErrorCode != protocol.ErrNone {
-			return answer.ErrorCode
+		response := m.(*protocol.AlterShareGroupOffsetsResponse)
+		if response.ErrorCode != protocol.ErrNone {
+			return response.ErrorCode
 		}
-		for _, p := range answer.Responses[0].Partitions {
+		for _, p := range response.Responses[0].Partitions {
 			if p.ErrorCode != protocol.ErrNone {
 				return p.ErrorCode
 			}
@@ -96,7 +96,7 @@ func (c *Client) deleteShareGroup(t *task.Task) {
 }
 
 // retryOnShareGroupCoordinator asks whoever coordinates the group, until that is done.
-func (c *Client) retryOnShareGroupCoordinator(t *task.Task, request protocol.Message, version int16, code func(protocol.Message) protocol.Error, fine ...protocol.Error) {
+func (c *Client) retryOnShareGroupCoordinator(t *task.Task, request protocol.Message, version int16, code func(protocol.Message) protocol.Error, accepted ...protocol.Error) {
 	for ; ; c.BackOff(t) {
 		address := c.findCoordinator(t, GroupCoordinator, shareGroupID)
 		if address == "" {
@@ -106,7 +106,7 @@ func (c *Client) retryOnShareGroupCoordinator(t *task.Task, request protocol.Mes
 		if ok {
 			c.Hooks().Answered("share-admin", got)
 		}
-		if ok && (got == protocol.ErrNone || slices.Contains(fine, got)) {
+		if ok && (got == protocol.ErrNone || slices.Contains(accepted, got)) {
 			return
 		}
 	}

@@ -67,12 +67,12 @@ func (w *Worker) run(t *task.Task) {
 		w.sleep(t, 50*time.Millisecond)
 	}
 	w.membership.inactive = false
-	for _, shift := range w.plan.Shifts {
-		t.Sleep(task.Instant(0).Add(shift.At))
+	for _, step := range w.plan.Shifts {
+		t.Sleep(task.Instant(0).Add(step.At))
 		if w.now() >= w.stopAt {
 			break
 		}
-		w.step, w.randomCount = shift, 0
+		w.step, w.randomCount = step, 0
 		w.runStep(t)
 	}
 	w.abortOpenTransaction(t)

@@ -67,8 +67,8 @@ func (w *Worker) heartbeat(t *task.Task) {
 	if w.membership.epoch == 0 || w.membership.needsFullAssignment {
 		request.SubscribedTopicNames = []string{QueueTopic}
 	}
-	address, asked := w.membership.coordinator, w.now()
-	seat := c.coordinatorRef(GroupCoordinator, shareGroupID, address)
+	address, sentAt := w.membership.coordinator, w.now()
+	coordinator := c.coordinatorRef(GroupCoordinator, shareGroupID, address)
 	reply, err := c.SharedConn(address, true).Send(request, 1, RequestTimeout).Wait(t)
 	c.Hooks().Operation()
 	if err != nil {
@@ -81,15 +81,15 @@ func (w *Worker) heartbeat(t *task.Task) {
 	if w.membership.id != id {
 		return
 	}
-	answer := reply.Message.(*protocol.ShareGroupHeartbeatResponse)
-	c.Hooks().Answered("share-heartbeat", answer.ErrorCode)
-	c.checkCoordinatorError("ShareGroupHeartbeat", seat, answer.ErrorCode, asked)
-	switch answer.ErrorCode {
+	response := reply.Message.(*protocol.ShareGroupHeartbeatResponse)
+	c.Hooks().Answered("share-heartbeat", response.ErrorCode)
+	c.checkCoordinatorError("ShareGroupHeartbeat", coordinator, response.ErrorCode, sentAt)
+	switch response.ErrorCode {
 	case protocol.ErrNone:
-		w.membership.epoch, w.membership.needsFullAssignment = answer.MemberEpoch, false
-		if answer.Assignment != nil {
+		w.membership.epoch, w.membership.needsFullAssignment = response.MemberEpoch, false
+		if response.Assignment != nil {
 			w.membership.assigned = []int32{}
-			for _, topic := range answer.Assignment.TopicPartitions {
+			for _, topic := range response.Assignment.TopicPartitions {
 				w.membership.assigned = append(w.membership.assigned, topic.Partitions...)
 			}
 			slices.Sort(w.membership.assigned)
@@ -100,8 +100,8 @@ func (w *Worker) heartbeat(t *task.Task) {
 	case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress:
 		w.membership.coordinator = ""
 	default: // Kafka's clients give up
-		if !c.Hooks().Commanded(address, asked) {
-			c.Hooks().Violate("UnexpectedError", fmt.Sprintf("heartbeat of %s in a share group: %v", id, answer.ErrorCode))
+		if !c.Hooks().Commanded(address, sentAt) {
+			c.Hooks().Violate("UnexpectedError", fmt.Sprintf("heartbeat of %s in a share group: %v", id, response.ErrorCode))
 		}
 	}
 }

@@ -68,14 +68,14 @@ func (w *Worker) fetch(t *task.Task, wait time.Duration) {
 }
 
 // shareFetch has a leader give records out, of the partitions that the worker wants now, and tells it what became of others.
-func (w *Worker) shareFetch(t *task.Task, s *shareSession, wants []int32, said []*ackBatch, wait time.Duration) {
+func (w *Worker) shareFetch(t *task.Task, s *shareSession, wants []int32, batches []*ackBatch, wait time.Duration) {
 	request := protocol.NewShareFetchRequest()
 	request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String(shareGroupID), protocol.String(w.membership.id), s.epoch
 	request.MaxWaitMs, request.MinBytes, request.MaxBytes = int32(wait.Milliseconds()), 1, 1+int32(w.random(1<<16))
 	request.MaxRecords = 1 + int32(w.random(20))
 	request.BatchSize = request.MaxRecords
 	topic := protocol.ShareFetchFetchTopic{TopicId: s.topicID}
-	for _, one := range said {
+	for _, one := range batches {
 		row := protocol.ShareFetchFetchPartition{PartitionIndex: one.partition.Index}
 		for i, g := range one.deliveries {
 			row.AcknowledgementBatches = append(row.AcknowledgementBatches, protocol.ShareFetchAcknowledgementBatch{
@@ -102,30 +102,30 @@ func (w *Worker) shareFetch(t *task.Task, s *shareSession, wants []int32, said [
 		request.ForgottenTopicsData = []protocol.ShareFetchForgottenTopic{gone}
 	}
 	s.partitions = slices.Clone(wants)
-	version, asked := 1+int16(w.random(2)), w.now()
-	reigns := make(map[int32]int32)
+	version, sentAt := 1+int16(w.random(2)), w.now()
+	epochs := make(map[int32]int32)
 	for _, index := range wants {
-		reigns[index] = w.leaderEpoch(s, index)
+		epochs[index] = w.leaderEpoch(s, index)
 	}
 	w.sendInSession(t, s, request, version, wait+RequestTimeout, func(m protocol.Message) protocol.Error {
-		answer := m.(*protocol.ShareFetchResponse)
-		code := answer.ErrorCode
-		for _, topic := range answer.Responses {
+		response := m.(*protocol.ShareFetchResponse)
+		code := response.ErrorCode
+		for _, topic := range response.Responses {
 			for i := range topic.Partitions {
 				row := &topic.Partitions[i]
-				if at := slices.IndexFunc(said, func(one *ackBatch) bool { return one.partition.Index == row.PartitionIndex }); at >= 0 {
-					w.handleAckResult(said[at], row.AcknowledgeErrorCode)
+				if at := slices.IndexFunc(batches, func(one *ackBatch) bool { return one.partition.Index == row.PartitionIndex }); at >= 0 {
+					w.handleAckResult(batches[at], row.AcknowledgeErrorCode)
 				}
 				if row.ErrorCode != protocol.ErrNone {
 					code = row.ErrorCode
 					w.client.ForgetLeader(ledger.Partition{Topic: QueueTopic, Index: row.PartitionIndex}, s.address)
 					continue
 				}
-				reign := reigns[row.PartitionIndex]
-				if w.leaderEpoch(s, row.PartitionIndex) != reign {
-					reign = -1
+				term := epochs[row.PartitionIndex]
+				if w.leaderEpoch(s, row.PartitionIndex) != term {
+					term = -1
 				}
-				w.handleAcquired(s, row, asked, reign)
+				w.handleAcquired(s, row, sentAt, term)
 			}
 		}
 		return code
@@ -149,7 +149,7 @@ func (w *Worker) markReturned(is func(*delivery) bool) {
 }
 
 // handleAcquired takes over the records that are locked for the worker.
-func (w *Worker) handleAcquired(s *shareSession, row *protocol.ShareFetchPartitionData, asked task.Instant, reign int32) {
+func (w *Worker) handleAcquired(s *shareSession, row *protocol.ShareFetchPartitionData, sentAt task.Instant, term int32) {
 	hooks, l := w.client.Hooks(), w.model.partitions[row.PartitionIndex]
 	there := make(map[int64][]byte)
 	if err := ledger.ReadBatches(row.Records.Bytes, func(offset int64, value []byte) { there[offset] = value }); err != nil {
@@ -163,7 +163,7 @@ func (w *Worker) handleAcquired(s *shareSession, row *protocol.ShareFetchPartiti
 				continue
 			}
 			w.acquired = slices.DeleteFunc(w.acquired, func(g *delivery) bool { return g.partition == l && g.offset == offset }) // its lock was over
-			g := &delivery{partition: l, offset: offset, count: a.DeliveryCount, leaderEpoch: reign, requestedAt: asked, receivedAt: w.now(), session: s}
+			g := &delivery{partition: l, offset: offset, count: a.DeliveryCount, leaderEpoch: term, requestedAt: sentAt, receivedAt: w.now(), session: s}
 			w.model.checkDelivery(g, value, hooks.Violate)
 			w.acquired = append(w.acquired, g)
 		}
@@ -171,20 +171,20 @@ func (w *Worker) handleAcquired(s *shareSession, row *protocol.ShareFetchPartiti
 }
 
 // sendInSession sends a request of the session. What goes wrong ends it.
-func (w *Worker) sendInSession(t *task.Task, s *shareSession, request protocol.Message, version int16, timeout time.Duration, take func(protocol.Message) protocol.Error) {
+func (w *Worker) sendInSession(t *task.Task, s *shareSession, request protocol.Message, version int16, timeout time.Duration, handle func(protocol.Message) protocol.Error) {
 	hooks := w.client.Hooks()
-	asked := w.now()
+	sentAt := w.now()
 	reply, err := s.conn.Send(request, version, timeout).Wait(t)
 	hooks.Operation()
 	code := protocol.ErrUnknownServerError
 	if err == nil {
-		code = take(reply.Message)
+		code = handle(reply.Message)
 		reply.Release()
 		hooks.Answered("share", code)
 		if s.epoch == 0 {
 			s.origin, s.openedAt = s.conn.sessionOrigin(), w.now()
 		} else if !s.conn.mayBeDelayed(s.openedAt) {
-			s.conn.checkSessionError("a member of a share group", code, s.origin, asked)
+			s.conn.checkSessionError("a member of a share group", code, s.origin, sentAt)
 		}
 	} else {
 		for _, index := range s.partitions {
@@ -199,7 +199,7 @@ func (w *Worker) sendInSession(t *task.Task, s *shareSession, request protocol.M
 		w.client.BackOff(t)
 		return
 	}
-	for len(s.conflicts) > 0 && s.conflicts[0].at <= asked { // the session was there then, and is now
+	for len(s.conflicts) > 0 && s.conflicts[0].at <= sentAt { // the session was there then, and is now
 		hooks.Violate("TwoHolders", s.conflicts[0].detail)
 		s.conflicts = s.conflicts[1:]
 	}
@@ -211,19 +211,19 @@ func (w *Worker) sendInSession(t *task.Task, s *shareSession, request protocol.M
 // acknowledgeAll tells the leaders what became of the records that the worker has.
 func (w *Worker) acknowledgeAll(t *task.Task, of func(*delivery) int8) {
 	for _, s := range slices.Clone(w.sessions) {
-		var said []*ackBatch
+		var batches []*ackBatch
 		renews := false
 		for _, g := range w.acquired {
 			if g.session != s {
 				continue
 			}
-			at := slices.IndexFunc(said, func(one *ackBatch) bool { return one.partition == g.partition })
+			at := slices.IndexFunc(batches, func(one *ackBatch) bool { return one.partition == g.partition })
 			if at < 0 {
-				at, said = len(said), append(said, &ackBatch{partition: g.partition, resets: w.model.resets})
+				at, batches = len(batches), append(batches, &ackBatch{partition: g.partition, resets: w.model.resets})
 			}
-			said[at].deliveries = append(said[at].deliveries, g)
+			batches[at].deliveries = append(batches[at].deliveries, g)
 		}
-		for _, one := range said {
+		for _, one := range batches {
 			one.sort()
 			for _, g := range one.deliveries {
 				ack := of(g)
@@ -235,17 +235,17 @@ func (w *Worker) acknowledgeAll(t *task.Task, of func(*delivery) int8) {
 		}
 		w.markReturned(func(g *delivery) bool { return g.session == s })
 		switch {
-		case len(said) == 0 || s.closed:
+		case len(batches) == 0 || s.closed:
 		case !renews && w.random(3) == 0:
-			w.shareFetch(t, s, s.partitions, said, 0)
+			w.shareFetch(t, s, s.partitions, batches, 0)
 		default:
-			w.acknowledge(t, s, said, renews)
+			w.acknowledge(t, s, batches, renews)
 		}
 	}
 }
 
 // acknowledge says it in a request of its own.
-func (w *Worker) acknowledge(t *task.Task, s *shareSession, said []*ackBatch, renews bool) {
+func (w *Worker) acknowledge(t *task.Task, s *shareSession, batches []*ackBatch, renews bool) {
 	request := protocol.NewShareAcknowledgeRequest()
 	request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String(shareGroupID), protocol.String(w.membership.id), s.epoch
 	version := int16(2)
@@ -253,7 +253,7 @@ func (w *Worker) acknowledge(t *task.Task, s *shareSession, said []*ackBatch, re
 		version = 1 + int16(w.random(2))
 	}
 	topic := protocol.AcknowledgeTopic{TopicId: s.topicID}
-	for _, one := range said {
+	for _, one := range batches {
 		row := protocol.AcknowledgePartition{PartitionIndex: one.partition.Index}
 		for i, g := range one.deliveries {
 			row.AcknowledgementBatches = append(row.AcknowledgementBatches, protocol.ShareAcknowledgeAcknowledgementBatch{
@@ -264,13 +264,13 @@ func (w *Worker) acknowledge(t *task.Task, s *shareSession, said []*ackBatch, re
 	}
 	request.Topics = []protocol.AcknowledgeTopic{topic}
 	w.sendInSession(t, s, request, version, RequestTimeout, func(m protocol.Message) protocol.Error {
-		answer := m.(*protocol.ShareAcknowledgeResponse)
-		if answer.ErrorCode != protocol.ErrNone {
-			return answer.ErrorCode
+		response := m.(*protocol.ShareAcknowledgeResponse)
+		if response.ErrorCode != protocol.ErrNone {
+			return response.ErrorCode
 		}
 		worst := protocol.ErrNone
-		for i, row := range answer.Responses[0].Partitions {
-			w.handleAckResult(said[i], row.ErrorCode)
+		for i, row := range response.Responses[0].Partitions {
+			w.handleAckResult(batches[i], row.ErrorCode)
 			if row.ErrorCode != protocol.ErrInvalidRecordState && row.ErrorCode != protocol.ErrNone { // else a lock was over, and the session goes on
 				worst = row.ErrorCode
 			}
@@ -280,18 +280,18 @@ func (w *Worker) acknowledge(t *task.Task, s *shareSession, said []*ackBatch, re
 }
 
 // handleAckResult takes over whether what the worker said of a partition's records counts. Nothing does of what was refused as a whole.
-func (w *Worker) handleAckResult(said *ackBatch, code protocol.Error) {
+func (w *Worker) handleAckResult(batches *ackBatch, code protocol.Error) {
 	w.client.Hooks().Answered("acknowledge", code)
-	if said.resets != w.model.resets {
+	if batches.resets != w.model.resets {
 		return
 	}
-	for i, g := range said.deliveries {
+	for i, g := range batches.deliveries {
 		j := g.record()
-		isEnd := said.types[i] == ackAccept || said.types[i] == ackReject
+		isEnd := batches.types[i] == ackAccept || batches.types[i] == ackReject
 		switch {
 		case code == protocol.ErrNone && isEnd:
 			j.acknowledged, j.acknowledgedAt, j.acknowledgedBy = true, w.now(), g
-		case code == protocol.ErrNone && said.types[i] == ackRenew:
+		case code == protocol.ErrNone && batches.types[i] == ackRenew:
 			w.acquired = append(w.acquired, g)
 		case code == protocol.ErrInvalidRecordState && isEnd && len(j.deliveries) == 1:
 			j.maybeAcknowledged = false

@@ -115,24 +115,24 @@ func (q *Queue) checkDelivery(g *delivery, value []byte, violate func(invariant,
 	if l.firstOffset < 0 || g.offset < l.firstOffset {
 		l.firstOffset = g.offset
 	}
-	say := func(invariant, format string, values ...any) {
+	reportViolation := func(invariant, format string, values ...any) {
 		violate(invariant, fmt.Sprintf("offset %d of %s, given out for the time %d: ", g.offset, l, g.count)+fmt.Sprintf(format, values...))
 	}
 	if why := q.uncommittedReason(value); why != "" && q.Committed {
-		say("GivenUncommitted", "%s", why)
+		reportViolation("GivenUncommitted", "%s", why)
 	}
 	if j.acknowledged && (g.requestedAt >= j.acknowledgedAt || g.leaderEpoch >= 0 && g.leaderEpoch == j.acknowledgedBy.leaderEpoch && g.count > j.acknowledgedBy.count) {
-		say("DoneAgain", "it was done at %v", time.Duration(j.acknowledgedAt))
+		reportViolation("DoneAgain", "it was done at %v", time.Duration(j.acknowledgedAt))
 	}
 	if g.count > q.TriesMax {
-		say("TriedTooOften", "%d times are allowed", q.TriesMax)
+		reportViolation("TriedTooOften", "%d times are allowed", q.TriesMax)
 	}
 	for _, before := range j.deliveries {
 		if g.leaderEpoch < 0 || before.leaderEpoch != g.leaderEpoch {
 			continue
 		}
 		if g.count == before.count || g.requestedAt >= before.receivedAt && g.count < before.count {
-			say("CountFell", "the same leader said %d before", before.count)
+			reportViolation("CountFell", "the same leader said %d before", before.count)
 		}
 		if g.count > before.count && !before.returned && !before.session.closed && g.receivedAt < before.requestedAt.Add(q.Lock) {
 			before.session.conflicts = append(before.session.conflicts, lockConflict{g.receivedAt, fmt.Sprintf(
@@ -169,11 +169,11 @@ func (q *Queue) findUnprocessed(l *sharePartition, log []linearizability.Committ
 		if j == nil {
 			j = &shareRecord{}
 		}
-		tries := l.lostResponses
+		attempts := l.lostResponses
 		for _, g := range j.deliveries {
-			tries = max(tries, int(g.count)+l.lostResponses)
+			attempts = max(attempts, int(g.count)+l.lostResponses)
 		}
-		if !j.acknowledged && !j.maybeAcknowledged && tries < int(q.TriesMax) {
+		if !j.acknowledged && !j.maybeAcknowledged && attempts < int(q.TriesMax) {
 			return r.Offset, true
 		}
 	}

@@ -23,13 +23,13 @@ type endpoint struct {
 }
 
 // update takes over what an answer says.
-func (e *endpointCache) update(answer *protocol.StreamsGroupHeartbeatResponse) {
-	e.epoch = answer.EndpointInformationEpoch
-	if answer.PartitionsByUserEndpoint == nil {
+func (e *endpointCache) update(response *protocol.StreamsGroupHeartbeatResponse) {
+	e.epoch = response.EndpointInformationEpoch
+	if response.PartitionsByUserEndpoint == nil {
 		return
 	}
 	e.entries = nil
-	for _, of := range answer.PartitionsByUserEndpoint {
+	for _, of := range response.PartitionsByUserEndpoint {
 		for _, topic := range of.ActivePartitions {
 			for _, index := range topic.Partitions {
 				e.entries = append(e.entries, endpoint{string(append([]byte(nil), of.UserEndpoint.Host...)), index})

@@ -114,14 +114,14 @@ func (s *Thread) runDueThreadAction(t *task.Task) bool {
 	if len(s.actions) == 0 || task.Instant(0).Add(s.actions[0].At) > now || now >= s.plan.StopAt {
 		return false
 	}
-	deed := s.actions[0]
+	action := s.actions[0]
 	s.actions = s.actions[1:]
-	until := min(now.Add(deed.For), s.plan.StopAt)
-	if deed.Kind == plan.Hang || deed.Kind == plan.Idle {
+	until := min(now.Add(action.For), s.plan.StopAt)
+	if action.Kind == plan.Hang || action.Kind == plan.Idle {
 		t.Sleep(until)
 		return false
 	}
-	if deed.Kind == plan.Leave && s.generation > 0 {
+	if action.Kind == plan.Leave && s.generation > 0 {
 		request := protocol.NewStreamsGroupHeartbeatRequest()
 		request.GroupId, request.MemberId, request.MemberEpoch = s.plan.Group, s.id, leaveEpoch
 		if reply := s.sendToCoordinator(t, request, 0, RequestTimeout); reply != nil {
@@ -160,7 +160,7 @@ func (s *Thread) streamsHeartbeat(t *task.Task) {
 		}
 	}
 	s.findCoordinator(t)
-	call, reign, process := s.client.Now(), s.coordinatorTerm(), s.incarnation
+	calledAt, term, process := s.client.Now(), s.coordinatorTerm(), s.incarnation
 	reply := s.sendToCoordinator(t, request, 0, RequestTimeout)
 	if reply == nil {
 		if s.incarnation == process {
@@ -169,30 +169,30 @@ func (s *Thread) streamsHeartbeat(t *task.Task) {
 		return
 	}
 	defer reply.Release()
-	answer := reply.Message.(*protocol.StreamsGroupHeartbeatResponse)
-	if answer.ErrorCode != protocol.ErrNone {
-		s.handleError("streams-heartbeat", answer.ErrorCode, call)
+	response := reply.Message.(*protocol.StreamsGroupHeartbeatResponse)
+	if response.ErrorCode != protocol.ErrNone {
+		s.handleError("streams-heartbeat", response.ErrorCode, calledAt)
 		s.heartbeatStreak = 0
 		return
 	}
 	s.heartbeatStreak++
-	s.reportedTasks, s.generation, s.status = held, answer.MemberEpoch, slices.Clone(answer.Status)
-	s.endpoints.update(answer)
+	s.reportedTasks, s.generation, s.status = held, response.MemberEpoch, slices.Clone(response.Status)
+	s.endpoints.update(response)
 	var owns []ledger.Partition
 	for _, at := range held {
 		if owns = append(owns, s.stateDir(at)); !strings.HasPrefix(at.Topic, standbyPrefix) {
 			owns = append(owns, at)
 		}
 	}
-	s.group.Keeps(s.incarnationName(), int64(call), int64(s.client.Now()), owns, reign.isCurrent(s.client))
-	if answer.ActiveTasks != nil {
+	s.group.Keeps(s.incarnationName(), int64(calledAt), int64(s.client.Now()), owns, term.isCurrent(s.client))
+	if response.ActiveTasks != nil {
 		s.targetTasks = nil
-		for _, row := range answer.ActiveTasks {
+		for _, row := range response.ActiveTasks {
 			for _, p := range row.Partitions {
 				s.targetTasks = append(s.targetTasks, activeTask(internSubtopology(row.SubtopologyId), p))
 			}
 		}
-		for _, row := range answer.StandbyTasks {
+		for _, row := range response.StandbyTasks {
 			for _, p := range row.Partitions {
 				s.targetTasks = append(s.targetTasks, standbyTask(internSubtopology(row.SubtopologyId), p))
 			}

@@ -50,18 +50,18 @@ func (c *Churn) Pending() string {
 }
 
 func (c *Churn) run(t *task.Task) {
-	book := c.client.Hooks().Ledger
+	model := c.client.Hooks().Ledger
 	for {
 		c.incarnation++
-		shape := c.topicSpec()
-		part := ledger.Partition{Topic: c.plan.Topic, Life: c.incarnation, Index: int32(c.client.Random(uint64(shape.Partitions), streamChurnPartition, uint64(c.incarnation)))}
+		spec := c.topicSpec()
+		part := ledger.Partition{Topic: c.plan.Topic, Life: c.incarnation, Index: int32(c.client.Random(uint64(spec.Partitions), streamChurnPartition, uint64(c.incarnation)))}
 		id := c.createTopic(t)
-		c.checkConfigs(t, shape)
-		retention := c.plan.Retention(shape.Settings)
-		all := c.partitions(shape)
+		c.checkConfigs(t, spec)
+		retention := c.plan.Retention(spec.Settings)
+		all := c.partitions(spec)
 		for _, p := range all {
-			book.Made(p, id)
-			book.Retains(p, retention)
+			model.Made(p, id)
+			model.Retains(p, retention)
 			if retention != ledger.Forever {
 				c.client.Hooks().Witness.Expires(p)
 			}
@@ -85,7 +85,7 @@ func (c *Churn) run(t *task.Task) {
 			m.abandonTopic(c.plan.Topic)
 		}
 		for _, p := range all {
-			book.Gone(p)
+			model.Gone(p)
 		}
 		c.deleteTopic(t, id)
 	}
@@ -141,22 +141,22 @@ func (c *Churn) checkBrokerStopping() {
 }
 
 // recordChange notes what came of making or deleting the topic.
-func (c *Churn) recordChange(kind linearizability.Kind, call task.Instant, id protocol.UUID, outcome linearizability.Outcome) {
-	c.client.Hooks().Witness.Changed(kind, c.witnessID, call, c.plan.Topic, id, outcome)
+func (c *Churn) recordChange(kind linearizability.Kind, calledAt task.Instant, id protocol.UUID, outcome linearizability.Outcome) {
+	c.client.Hooks().Witness.Changed(kind, c.witnessID, calledAt, c.plan.Topic, id, outcome)
 }
 
 // createTopic makes the topic and returns its id. Nobody else makes one of that name, so one that is there already is the
 // outcome of a request whose answer was lost.
 func (c *Churn) createTopic(t *task.Task) protocol.UUID {
 	topic := protocol.NewCreatableTopic()
-	shape := c.topicSpec()
-	topic.Name, topic.NumPartitions, topic.ReplicationFactor = c.plan.Topic, shape.Partitions, 1
-	for _, s := range shape.Settings {
+	spec := c.topicSpec()
+	topic.Name, topic.NumPartitions, topic.ReplicationFactor = c.plan.Topic, spec.Partitions, 1
+	for _, s := range spec.Settings {
 		topic.Configs = append(topic.Configs, protocol.CreatableTopicConfig{Name: s.Name, Value: protocol.String(s.Value)})
 	}
 	request := protocol.NewCreateTopicsRequest()
 	request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, 1000
-	call := c.beginChange()
+	calledAt := c.beginChange()
 	for {
 		reply := c.send(t, request, 7)
 		row := reply.Message.(*protocol.CreateTopicsResponse).Topics[0]
@@ -164,12 +164,12 @@ func (c *Churn) createTopic(t *task.Task) protocol.UUID {
 		c.client.Hooks().Answered("create-topic", row.ErrorCode)
 		switch row.ErrorCode {
 		case protocol.ErrNone:
-			c.recordChange(linearizability.Create, call, row.TopicId, linearizability.OK)
+			c.recordChange(linearizability.Create, calledAt, row.TopicId, linearizability.OK)
 			return row.TopicId
 		case protocol.ErrTopicAlreadyExists:
 			outcome := c.conflictOutcome()
 			if id, ok := c.lookUpTopicID(t); ok {
-				c.recordChange(linearizability.Create, call, id, outcome)
+				c.recordChange(linearizability.Create, calledAt, id, outcome)
 				return id
 			}
 		case protocol.ErrKafkaStorageError, protocol.ErrRequestTimedOut:
@@ -203,7 +203,7 @@ func (c *Churn) deleteTopic(t *task.Task, id protocol.UUID) {
 	row := protocol.NewDeleteTopicState()
 	row.TopicId = id
 	request.Topics, request.TimeoutMs = []protocol.DeleteTopicState{row}, 1000
-	call := c.beginChange()
+	calledAt := c.beginChange()
 	for {
 		reply := c.send(t, request, 6)
 		code := reply.Message.(*protocol.DeleteTopicsResponse).Responses[0].ErrorCode
@@ -215,7 +215,7 @@ func (c *Churn) deleteTopic(t *task.Task, id protocol.UUID) {
 			if code == protocol.ErrUnknownTopicId {
 				outcome = c.conflictOutcome()
 			}
-			c.recordChange(linearizability.Delete, call, id, outcome)
+			c.recordChange(linearizability.Delete, calledAt, id, outcome)
 			c.client.Hooks().Changed("C2")
 			c.checkDeleted(t, id)
 			return
@@ -234,11 +234,11 @@ func (c *Churn) deleteTopic(t *task.Task, id protocol.UUID) {
 func (c *Churn) checkDeleted(t *task.Task, id protocol.UUID) {
 	reply := c.send(t, c.consumer.fetchRequest(id, 13), 13)
 	defer reply.Release()
-	answer := reply.Message.(*protocol.FetchResponse)
-	if answer.ErrorCode != protocol.ErrNone || len(answer.Responses) != 1 || len(answer.Responses[0].Partitions) != 1 {
+	response := reply.Message.(*protocol.FetchResponse)
+	if response.ErrorCode != protocol.ErrNone || len(response.Responses) != 1 || len(response.Responses[0].Partitions) != 1 {
 		return
 	}
-	if code := answer.Responses[0].Partitions[0].ErrorCode; code != protocol.ErrUnknownTopicId {
+	if code := response.Responses[0].Partitions[0].ErrorCode; code != protocol.ErrUnknownTopicId {
 		c.client.Hooks().Violate("DeletedTopicServes", "topic "+c.plan.Topic+", life "+strconv.Itoa(c.incarnation)+
 			": a fetch after its deletion was confirmed answers "+fmt.Sprint(code))
 	}

@@ -19,15 +19,15 @@ func (c *Churn) topicSpec() plan.Life {
 }
 
 // partitions returns those that the topic has in its present life. Its own clients use one of them, and others may read all.
-func (c *Churn) partitions(shape plan.Life) (all []ledger.Partition) {
-	for i := range shape.Partitions {
+func (c *Churn) partitions(spec plan.Life) (all []ledger.Partition) {
+	for i := range spec.Partitions {
 		all = append(all, ledger.Partition{Topic: c.plan.Topic, Life: c.incarnation, Index: i})
 	}
 	return all
 }
 
 // checkConfigs looks at the topic that was just made: it has what it was made with, and nothing of those that were called so before.
-func (c *Churn) checkConfigs(t *task.Task, shape plan.Life) {
+func (c *Churn) checkConfigs(t *task.Task, spec plan.Life) {
 	if len(c.plan.Lives) == 0 {
 		return
 	}
@@ -41,15 +41,15 @@ func (c *Churn) checkConfigs(t *task.Task, shape plan.Life) {
 		hooks.Violate("WrongAnswer", fmt.Sprintf("DescribeConfigs of topic %s, which was just made: %v", c.plan.Topic, row.ErrorCode))
 		return
 	}
-	for _, told := range row.Configs {
+	for _, got := range row.Configs {
 		const ofTopic = 1
-		at := slices.IndexFunc(shape.Settings, func(s plan.Setting) bool { return s.Name == told.Name })
+		at := slices.IndexFunc(spec.Settings, func(s plan.Setting) bool { return s.Name == got.Name })
 		switch {
-		case at < 0 && told.ConfigSource == ofTopic:
-			hooks.Violate("WrongAnswer", fmt.Sprintf("topic %s has %s=%s in its life %d, which was made without it", c.plan.Topic, told.Name, told.Value.Value, c.incarnation))
-		case at >= 0 && told.Value.Value != shape.Settings[at].Value:
+		case at < 0 && got.ConfigSource == ofTopic:
+			hooks.Violate("WrongAnswer", fmt.Sprintf("topic %s has %s=%s in its life %d, which was made without it", c.plan.Topic, got.Name, got.Value.Value, c.incarnation))
+		case at >= 0 && got.Value.Value != spec.Settings[at].Value:
 			hooks.Violate("WrongAnswer", fmt.Sprintf("topic %s has %s=%s in its life %d, which was made with %s",
-				c.plan.Topic, told.Name, told.Value.Value, c.incarnation, shape.Settings[at].Value))
+				c.plan.Topic, got.Name, got.Value.Value, c.incarnation, spec.Settings[at].Value))
 		}
 	}
 	c.client.Hooks().Sometimes("topic-came-back-otherwise")

@@ -8,37 +8,37 @@ import (
 // sendToCoordinator sends a request to whoever coordinates the transactional id, or the group, until there is an answer that counts. unsure says that
 // an earlier try may have had an effect, or may have one yet.
 func (p *txnInstance) sendToCoordinator(
-	t *task.Task, kind int8, key string, request protocol.Message, version int16, take func(protocol.Message) protocol.Error,
-) (code protocol.Error, unsure bool) {
+	t *task.Task, kind int8, key string, request protocol.Message, version int16, handle func(protocol.Message) protocol.Error,
+) (code protocol.Error, indeterminate bool) {
 	c := p.client
 	for ; ; c.BackOff(t) {
 		address := p.findCoordinator(t, kind, key)
 		if address == "" {
 			continue
 		}
-		at, asked := c.coordinatorRef(kind, key, address), p.now()
+		at, sentAt := c.coordinatorRef(kind, key, address), p.now()
 		reply, err := c.SharedConn(address, true).Send(request, version, RequestTimeout).Wait(t)
 		c.Hooks().Operation()
 		if err != nil {
-			unsure = true
+			indeterminate = true
 			continue
 		}
-		code = take(reply.Message)
+		code = handle(reply.Message)
 		reply.Release()
 		c.Hooks().Answered("transaction", code)
 		// Where another process has asked, the coordinator may not have given this epoch. And a group's passes on what that of the transaction says.
 		api, _ := protocol.APIByKey(request.APIKey())
 		if !p.mayBeFenced() && api.Key != protocol.KeyTxnOffsetCommit {
-			c.checkCoordinatorError(api.Name, at, code, asked)
+			c.checkCoordinatorError(api.Name, at, code, sentAt)
 		}
 		p.checkConcurrentTransactions(api.Name, code)
 		switch code {
 		case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress, protocol.ErrRequestTimedOut:
-			unsure = true // it may have been written down
+			indeterminate = true // it may have been written down
 		case protocol.ErrConcurrentTransactions, protocol.ErrUnstableOffsetCommit, protocol.ErrUnknownTopicOrPartition:
 		default:
-			if code == protocol.ErrNone || c.Hooks().Seated(kind, key, address, asked) {
-				return code, unsure
+			if code == protocol.ErrNone || c.Hooks().Seated(kind, key, address, sentAt) {
+				return code, indeterminate
 			} // else it tells what was: another broker coordinates that by now
 		}
 		p.lastError = code.Error()
@@ -62,10 +62,10 @@ func (p *txnInstance) findCoordinator(t *task.Task, kind int8, key string) (addr
 		return ""
 	}
 	defer reply.Release()
-	answer := reply.Message.(*protocol.FindCoordinatorResponse)
-	host, port, code := answer.Host, answer.Port, answer.ErrorCode
+	response := reply.Message.(*protocol.FindCoordinatorResponse)
+	host, port, code := response.Host, response.Port, response.ErrorCode
 	if version >= minBatchedFindVersion {
-		host, port, code = answer.Coordinators[0].Host, answer.Coordinators[0].Port, answer.Coordinators[0].ErrorCode
+		host, port, code = response.Coordinators[0].Host, response.Coordinators[0].Port, response.Coordinators[0].ErrorCode
 	}
 	if code != protocol.ErrNone {
 		p.lastError = "FindCoordinator: " + code.Error()

@@ -75,12 +75,12 @@ func (a *Transactor) now() task.Instant { return a.client.Now() }
 func (a *Transactor) run(t *task.Task) {
 	a.client.awaitTxnTopics(t, a.state)
 	p := a.startInstance(t)
-	for _, deal := range a.plan.Deals {
-		t.Sleep(task.Instant(0).Add(deal.At))
+	for _, step := range a.plan.Deals {
+		t.Sleep(task.Instant(0).Add(step.At))
 		if a.now() >= a.plan.StopAt {
 			break
 		}
-		a.step, a.randomCount = deal, 0
+		a.step, a.randomCount = step, 0
 		p = a.runTransaction(t, p)
 	}
 	if !a.plan.Chain {
@@ -90,9 +90,9 @@ func (a *Transactor) run(t *task.Task) {
 	}
 	for !a.done { // work on what is left
 		a.step, a.randomCount = plan.Ask{ID: a.step.ID + 1, What: "commit"}, 0
-		over := a.state.activeWriters == 0
+		writersDone := a.state.activeWriters == 0
 		p = a.runTransaction(t, p)
-		a.done = over && a.idle && a.input.atEnd()
+		a.done = writersDone && a.idle && a.input.atEnd()
 		a.client.BackOff(t)
 	}
 }
@@ -187,14 +187,14 @@ func (p *txnInstance) initProducerID(t *task.Task) bool {
 	wasReplaced := p.mayBeFenced()
 	p.Transactor.initCount++
 	p.initNumber = p.Transactor.initCount
-	code, unsure := p.sendToCoordinator(t, TransactionCoordinator, p.id, request, version, func(m protocol.Message) protocol.Error {
-		answer := m.(*protocol.InitProducerIdResponse)
-		if answer.ErrorCode == protocol.ErrNone {
-			p.producerID, p.epoch = answer.ProducerId, answer.ProducerEpoch
+	code, indeterminate := p.sendToCoordinator(t, TransactionCoordinator, p.id, request, version, func(m protocol.Message) protocol.Error {
+		response := m.(*protocol.InitProducerIdResponse)
+		if response.ErrorCode == protocol.ErrNone {
+			p.producerID, p.epoch = response.ProducerId, response.ProducerEpoch
 		}
-		return answer.ErrorCode
+		return response.ErrorCode
 	})
-	p.state.maybeFenced[p.id] = p.state.maybeFenced[p.id] || unsure
+	p.state.maybeFenced[p.id] = p.state.maybeFenced[p.id] || indeterminate
 	if code != protocol.ErrNone {
 		if p.fenced = true; !wasReplaced && !p.indeterminate {
 			p.checkFatalError("InitProducerId", code)

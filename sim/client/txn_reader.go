@@ -62,7 +62,7 @@ func (r *txnReader) poll(t *task.Task, bytesMax int32, wait time.Duration) (all 
 		request.IsolationLevel = 0
 	}
 	request.Topics = []protocol.FetchTopic{topic}
-	was, asked := c.Leadership(r.partition, address), c.Now()
+	was, sentAt := c.Leadership(r.partition, address), c.Now()
 	reply, err := c.SharedConn(address, false).Send(request, version, RequestTimeout).Wait(t)
 	c.Hooks().Operation()
 	if err != nil {
@@ -70,15 +70,15 @@ func (r *txnReader) poll(t *task.Task, bytesMax int32, wait time.Duration) (all 
 		return nil, false
 	}
 	defer reply.Release()
-	answer := reply.Message.(*protocol.FetchResponse)
-	if answer.ErrorCode == protocol.ErrNone && len(answer.Responses) == 1 {
-		c.checkNotLeader("fetch", r.partition, answer.Responses[0].Partitions[0].ErrorCode, was, asked)
+	response := reply.Message.(*protocol.FetchResponse)
+	if response.ErrorCode == protocol.ErrNone && len(response.Responses) == 1 {
+		c.checkNotLeader("fetch", r.partition, response.Responses[0].Partitions[0].ErrorCode, was, sentAt)
 	}
-	if answer.ErrorCode != protocol.ErrNone || len(answer.Responses) != 1 || answer.Responses[0].Partitions[0].ErrorCode != protocol.ErrNone {
+	if response.ErrorCode != protocol.ErrNone || len(response.Responses) != 1 || response.Responses[0].Partitions[0].ErrorCode != protocol.ErrNone {
 		c.ForgetLeader(r.partition, address)
 		return nil, false
 	}
-	return r.handlePartition(&answer.Responses[0].Partitions[0]), true
+	return r.handlePartition(&response.Responses[0].Partitions[0]), true
 }
 
 // handlePartition reads the records of an answer.
@@ -94,7 +94,7 @@ func (r *txnReader) handlePartition(row *protocol.FetchPartitionData) (all []txn
 	}
 	r.client.checkEmptyFetch("fetch of "+r.partition.String(), row, r.position, end)
 	aborted := make(map[int64]bool)
-	begun := make([]bool, len(row.AbortedTransactions))
+	started := make([]bool, len(row.AbortedTransactions))
 	for p := row.Records.Bytes; len(p) >= record.HeaderBytes; {
 		h, err := record.ParseHeader(p)
 		if err != nil || int(h.Length) > len(p) {
@@ -104,8 +104,8 @@ func (r *txnReader) handlePartition(row *protocol.FetchPartitionData) (all []txn
 			hooks.Violate("ReadAboveStableEnd", fmt.Sprintf("%s: a batch at %d, and the last stable offset is %d", r.partition, h.BaseOffset, r.lastStableOffset))
 		}
 		for i, a := range row.AbortedTransactions {
-			if !begun[i] && a.FirstOffset <= int64(h.LastOffset()) {
-				begun[i], aborted[a.ProducerId] = true, true
+			if !started[i] && a.FirstOffset <= int64(h.LastOffset()) {
+				started[i], aborted[a.ProducerId] = true, true
 			}
 		}
 		switch {

@@ -51,11 +51,11 @@ func (p *txnInstance) fetchInputOffset(t *task.Task, from ledger.Partition) bool
 	request.GroupId, request.RequireStable = p.id, true
 	request.Topics = []protocol.OffsetFetchRequestTopic{{Name: from.Topic, PartitionIndexes: []int32{from.Index}}}
 	code, _ := p.sendToCoordinator(t, GroupCoordinator, p.id, request, 7, func(m protocol.Message) protocol.Error {
-		answer := m.(*protocol.OffsetFetchResponse)
-		if answer.ErrorCode != protocol.ErrNone {
-			return answer.ErrorCode
+		response := m.(*protocol.OffsetFetchResponse)
+		if response.ErrorCode != protocol.ErrNone {
+			return response.ErrorCode
 		}
-		row := &answer.Topics[0].Partitions[0]
+		row := &response.Topics[0].Partitions[0]
 		p.inputOffset = max(row.CommittedOffset, 0)
 		return row.ErrorCode
 	})
@@ -72,10 +72,10 @@ func (p *txnInstance) commitInputOffset(t *task.Task, from ledger.Partition, off
 	if !p.plan.Newer {
 		version = int16(p.random(5))
 		request := &protocol.AddOffsetsToTxnRequest{TransactionalId: p.id, ProducerId: p.producerID, ProducerEpoch: p.epoch, GroupId: p.id}
-		code, unsure := p.sendToCoordinator(t, TransactionCoordinator, p.id, request, int16(p.random(5)), func(m protocol.Message) protocol.Error {
+		code, indeterminate := p.sendToCoordinator(t, TransactionCoordinator, p.id, request, int16(p.random(5)), func(m protocol.Message) protocol.Error {
 			return m.(*protocol.AddOffsetsToTxnResponse).ErrorCode
 		})
-		if p.indeterminate = p.indeterminate || unsure; code != protocol.ErrNone {
+		if p.indeterminate = p.indeterminate || indeterminate; code != protocol.ErrNone {
 			p.checkFatalError("AddOffsetsToTxn", code)
 			return false
 		}
@@ -85,10 +85,10 @@ func (p *txnInstance) commitInputOffset(t *task.Task, from ledger.Partition, off
 	row := protocol.NewTxnOffsetCommitRequestPartition()
 	row.PartitionIndex, row.CommittedOffset = from.Index, offset
 	request.Topics = []protocol.TxnOffsetCommitRequestTopic{{Name: from.Topic, Partitions: []protocol.TxnOffsetCommitRequestPartition{row}}}
-	code, unsure := p.sendToCoordinator(t, GroupCoordinator, p.id, request, version, func(m protocol.Message) protocol.Error {
+	code, indeterminate := p.sendToCoordinator(t, GroupCoordinator, p.id, request, version, func(m protocol.Message) protocol.Error {
 		return m.(*protocol.TxnOffsetCommitResponse).Topics[0].Partitions[0].ErrorCode
 	})
-	if p.indeterminate = p.indeterminate || unsure; code != protocol.ErrNone {
+	if p.indeterminate = p.indeterminate || indeterminate; code != protocol.ErrNone {
 		p.checkFatalError("TxnOffsetCommit", code)
 		return false
 	}

@@ -61,7 +61,7 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 	if p.plan.Newer {
 		version = 12 + int16(p.random(2))
 	}
-	for unsure := false; ; c.BackOff(t) {
+	for indeterminate := false; ; c.BackOff(t) {
 		address, id := c.Leader(t, part)
 		if data.Name, data.TopicId = part.Topic, id; version < 13 {
 			data.TopicId = protocol.UUID{}
@@ -69,17 +69,17 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 			data.Name = ""
 		}
 		request.TopicData = []protocol.TopicProduceData{data}
-		was, asked := c.Leadership(part, address), p.now()
+		was, sentAt := c.Leadership(part, address), p.now()
 		reply, err := c.SharedConn(address, p.oneIn(2)).Send(request, version, RequestTimeout).Wait(t)
 		c.Hooks().Operation()
 		if err != nil {
-			unsure, p.indeterminate = true, true
+			indeterminate, p.indeterminate = true, true
 			c.ForgetLeader(part, address)
 			continue
 		}
 		row := reply.Message.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
 		reply.Release()
-		c.checkNotLeader("produce in a transaction", part, row.ErrorCode, was, asked)
+		c.checkNotLeader("produce in a transaction", part, row.ErrorCode, was, sentAt)
 		p.checkConcurrentTransactions("Produce", row.ErrorCode)
 		switch code := row.ErrorCode; code {
 		case protocol.ErrNone:
@@ -93,15 +93,15 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 		case protocol.ErrNotLeaderOrFollower, protocol.ErrRequestTimedOut, protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicId,
 			protocol.ErrNotEnoughReplicas, protocol.ErrNotEnoughReplicasAfterAppend, protocol.ErrKafkaStorageError, protocol.ErrConcurrentTransactions:
 			p.lastError = "Produce: " + code.Error()
-			unsure = unsure || code != protocol.ErrConcurrentTransactions
-			p.indeterminate = p.indeterminate || unsure
+			indeterminate = indeterminate || code != protocol.ErrConcurrentTransactions
+			p.indeterminate = p.indeterminate || indeterminate
 			c.ForgetLeader(part, address)
 		default:
 			// Whoever does not know all metadata may ask a former coordinator, which knows older transactions.
-			if p.lastError = "Produce: " + code.Error(); !c.options.Movable || was.metadataAt >= asked {
+			if p.lastError = "Produce: " + code.Error(); !c.options.Movable || was.metadataAt >= sentAt {
 				p.checkFatalError("Produce", code)
 			}
-			p.indeterminate = p.indeterminate || unsure
+			p.indeterminate = p.indeterminate || indeterminate
 			return false
 		}
 	}
@@ -116,10 +116,10 @@ func (p *txnInstance) addPartition(t *task.Task, part ledger.Partition) bool {
 		V3AndBelowTransactionalId: p.id, V3AndBelowProducerId: p.producerID, V3AndBelowProducerEpoch: p.epoch,
 		V3AndBelowTopics: []protocol.AddPartitionsToTxnTopic{{Name: part.Topic, Partitions: []int32{part.Index}}},
 	}
-	code, unsure := p.sendToCoordinator(t, TransactionCoordinator, p.id, request, int16(p.random(4)), func(m protocol.Message) protocol.Error {
+	code, indeterminate := p.sendToCoordinator(t, TransactionCoordinator, p.id, request, int16(p.random(4)), func(m protocol.Message) protocol.Error {
 		return m.(*protocol.AddPartitionsToTxnResponse).ResultsByTopicV3AndBelow[0].ResultsByPartition[0].PartitionErrorCode
 	})
-	if p.indeterminate = p.indeterminate || unsure; code != protocol.ErrNone {
+	if p.indeterminate = p.indeterminate || indeterminate; code != protocol.ErrNone {
 		p.checkFatalError("AddPartitionsToTxn", code)
 		return false
 	}
@@ -141,12 +141,12 @@ func (p *txnInstance) endTransaction(t *task.Task, commits bool) {
 		version = 5
 	}
 	producer, epoch := p.producerID, p.epoch
-	code, unsure := p.sendToCoordinator(t, TransactionCoordinator, p.id, request, version, func(m protocol.Message) protocol.Error {
-		answer := m.(*protocol.EndTxnResponse)
-		if answer.ErrorCode == protocol.ErrNone && version >= 5 {
-			producer, epoch = answer.ProducerId, answer.ProducerEpoch
+	code, indeterminate := p.sendToCoordinator(t, TransactionCoordinator, p.id, request, version, func(m protocol.Message) protocol.Error {
+		response := m.(*protocol.EndTxnResponse)
+		if response.ErrorCode == protocol.ErrNone && version >= 5 {
+			producer, epoch = response.ProducerId, response.ProducerEpoch
 		}
-		return answer.ErrorCode
+		return response.ErrorCode
 	})
 	present = &p.state.History.Transactions[p.txnID]
 	hooks := p.client.Hooks()
@@ -163,7 +163,7 @@ func (p *txnInstance) endTransaction(t *task.Task, commits bool) {
 			hooks.Sometimes("transaction-aborted")
 		}
 	default:
-		if !unsure {
+		if !indeterminate {
 			present.Outcome = linearizability.Failed
 		}
 		p.checkFatalError("EndTxn", code)
@@ -173,7 +173,7 @@ func (p *txnInstance) endTransaction(t *task.Task, commits bool) {
 		p.inputOffset = -1
 	}
 	if !p.plan.Newer {
-		p.indeterminate = p.indeterminate || unsure
+		p.indeterminate = p.indeterminate || indeterminate
 		return
 	}
 	p.indeterminate = false // what is late has an old epoch

@@ -38,10 +38,10 @@ func (r *testMachine) start() {
 }
 
 // run runs a story to its end and stops the world in that instant.
-func (r *testMachine) run(story func(t *task.Task)) {
+func (r *testMachine) run(run func(t *task.Task)) {
 	ended := false
 	r.loop.Go("story", func(t *task.Task) {
-		story(t)
+		run(t)
 		ended = true
 	})
 	r.node.Poke()

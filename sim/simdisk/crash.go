@@ -46,18 +46,18 @@ func (m *Machine) crash(kind Crash, c crashChooser) {
 	for _, o := range m.pending[m.pendingHead:] {
 		m.reportProgress(o, CutOff)
 	}
-	flight := slices.Clone(m.pending[m.pendingHead:])
-	slices.SortFunc(flight, func(a, b *operation) int { return cmp.Compare(a.number, b.number) })
-	flight = slices.DeleteFunc(flight, func(o *operation) bool { return o.fault.suppressesEffect() })
-	c.reorder(kind, flight)
+	pending := slices.Clone(m.pending[m.pendingHead:])
+	slices.SortFunc(pending, func(a, b *operation) int { return cmp.Compare(a.number, b.number) })
+	pending = slices.DeleteFunc(pending, func(o *operation) bool { return o.fault.suppressesEffect() })
+	c.reorder(kind, pending)
 	m.pending, m.pendingHead = nil, 0
 	if kind == ProcessDeath {
-		for _, o := range flight {
+		for _, o := range pending {
 			m.interrupt(o, c)
 		}
 	} else {
 		m.boots++
-		m.losePower(flight, c)
+		m.losePower(pending, c)
 	}
 	for _, d := range m.disks {
 		d.dead = true
@@ -138,8 +138,8 @@ func (m *Machine) applyOrphaned(o *operation) {
 }
 
 // losePower applies a power loss: what was in progress is as good as unsynced, and direct writes are torn.
-func (m *Machine) losePower(flight []*operation, c crashChooser) {
-	for _, o := range flight {
+func (m *Machine) losePower(pending []*operation, c crashChooser) {
+	for _, o := range pending {
 		if o.kind != OpSync && o.kind != OpSyncDir { // to survive is a choice below
 			m.clock++
 			m.applyOrphaned(o)
@@ -152,7 +152,7 @@ func (m *Machine) losePower(flight []*operation, c crashChooser) {
 		}
 	})
 	torn := false
-	for _, o := range flight {
+	for _, o := range pending {
 		if o.kind == OpWriteSync && o.file.visitGeneration == m.visitGeneration && len(o.blocks) > 0 {
 			torn = m.tear(o, c) || torn
 		}
@@ -248,15 +248,15 @@ func (m *Machine) resolveBlock(f *inode, block int, size int64, clock uint64, c 
 		m.putDurable(f, block, nil)
 		return false
 	}
-	turn := d.versions[len(d.versions)-1].seq
-	at := low + int(c.choose(uint64(high-low)+1, streamPage, f.key, turn, uint64(block)))
-	before, harmed := f.corruption.Get(block)
+	seq := d.versions[len(d.versions)-1].seq
+	at := low + int(c.choose(uint64(high-low)+1, streamPage, f.key, seq, uint64(block)))
+	before, corrupt := f.corruption.Get(block)
 	promise, broken := d.lostFakeSync(at)
-	if !m.maybeTearBlock(f, block, at, turn, c) {
+	if !m.maybeTearBlock(f, block, at, seq, c) {
 		m.keepVersion(f, block, at)
 	}
 	switch {
-	case at == 0 && harmed:
+	case at == 0 && corrupt:
 		f.corruption.Set(block, before)
 	case broken:
 		f.corruption.Set(block, blockCorruption{fault: "D4", original: promise})
@@ -265,18 +265,18 @@ func (m *Machine) resolveBlock(f *inode, block int, size int64, clock uint64, c 
 }
 
 // maybeTearBlock leaves a block torn or as garbage instead, where the file system is so bad and the draw says so.
-func (m *Machine) maybeTearBlock(f *inode, block, at int, turn uint64, c crashChooser) bool {
+func (m *Machine) maybeTearBlock(f *inode, block, at int, seq uint64, c crashChooser) bool {
 	if m.profile.Strictness != Adversarial {
 		return false
 	}
 	d := f.slots[block].dirty
 	left := d.at(at).data()
 	switch {
-	case at > 0 && c.rarely(streamTear, f.key, turn, uint64(block)):
-		k := (1 + c.choose(sectorsPerBlock-1, streamTear, f.key, turn, uint64(block)<<8|1)) * sectorBytes
+	case at > 0 && c.rarely(streamTear, f.key, seq, uint64(block)):
+		k := (1 + c.choose(sectorsPerBlock-1, streamTear, f.key, seq, uint64(block)<<8|1)) * sectorBytes
 		d.at(at-1).copyTo(left[k:], int(k))
-	case at == 0 && int64(block)*env.BlockBytes >= f.durableSize && c.rarely(streamGarbage, f.key, turn, uint64(block)):
-		m.fillGarbage(left[:], f.key, turn, uint64(block))
+	case at == 0 && int64(block)*env.BlockBytes >= f.durableSize && c.rarely(streamGarbage, f.key, seq, uint64(block)):
+		m.fillGarbage(left[:], f.key, seq, uint64(block))
 	default:
 		return false
 	}

@@ -96,16 +96,16 @@ func (x *explorer) checkMoment() {
 
 // tryCrashes tries all combinations of choices, or as many as may be and samples.
 func (x *explorer) tryCrashes(kind Crash) {
-	m, every := x.machine, &exhaustiveChooser{}
+	m, chooser := x.machine, &exhaustiveChooser{}
 	tried := 0
 	for tried < x.CombinationsMax {
 		tried++
-		x.checkState(kind, every)
+		x.checkState(kind, chooser)
 		if len(x.result.Wrong) > 0 {
 			return
 		}
-		if !every.next() {
-			if every.partial {
+		if !chooser.next() {
+			if chooser.partial {
 				x.result.Incomplete++
 			}
 			return
@@ -154,26 +154,26 @@ func (e *exhaustiveChooser) unitSurvives(m *Machine, o *operation, unit, units u
 	return e.choose(2, streamTear, o.key, o.seq, unit) == 1
 }
 
-func (e *exhaustiveChooser) garbageUnits(_ *Machine, o *operation, most uint64) uint64 {
-	return 1 + e.choose(most, streamGarbage, o.key, o.seq, 0)
+func (e *exhaustiveChooser) garbageUnits(_ *Machine, o *operation, limit uint64) uint64 {
+	return 1 + e.choose(limit, streamGarbage, o.key, o.seq, 0)
 }
 
 // reorder takes every order of the operations whose effects may depend on it.
-func (e *exhaustiveChooser) reorder(kind Crash, flight []*operation) {
-	var places []int
-	for i, o := range flight {
+func (e *exhaustiveChooser) reorder(kind Crash, pending []*operation) {
+	var positions []int
+	for i, o := range pending {
 		if orderSensitiveKinds.Has(o.kind) {
-			places = append(places, i)
+			positions = append(positions, i)
 		}
 	}
-	if len(places) > maxPermutedOps {
+	if len(positions) > maxPermutedOps {
 		e.partial = true
-		maybeReverse(e, kind, flight)
+		maybeReverse(e, kind, pending)
 		return
 	}
-	for i := range places {
-		j := i + int(e.choose(uint64(len(places)-i), streamInterrupted, 0, 0, uint64(i)))
-		flight[places[i]], flight[places[j]] = flight[places[j]], flight[places[i]]
+	for i := range positions {
+		j := i + int(e.choose(uint64(len(positions)-i), streamInterrupted, 0, 0, uint64(i)))
+		pending[positions[i]], pending[positions[j]] = pending[positions[j]], pending[positions[i]]
 	}
 }
 

@@ -209,7 +209,7 @@ func exploreSumStore(s Strictness, bugs sumStoreBugs) (done, again Explored) {
 		Promised: func() uint64 { return w.acked },
 		Judge: func(left *Machine, _ Crash) error {
 			acked := w.acked
-			var wrong []error
+			var bad []error
 			err := recovered(left, acked, func(r *sumStoreRun) {
 				inner := r.machine.Explore(Exploration{
 					Promised: func() uint64 { return acked<<32 | w.store.added },
@@ -219,9 +219,9 @@ func exploreSumStore(s Strictness, bugs sumStoreBugs) (done, again Explored) {
 				again.States += inner.States
 				again.Combinations += inner.Combinations
 				again.Incomplete += inner.Incomplete
-				wrong = inner.Wrong
+				bad = inner.Wrong
 			})
-			return errors.Join(append(wrong, err)...)
+			return errors.Join(append(bad, err)...)
 		},
 	}, func() { w.runStore(4) })
 	return done, again
@@ -261,7 +261,7 @@ func TestEveryStateIsVisited(t *testing.T) {
 		kind       Crash
 		states     int // as they look
 		judged     int // with their history
-		story      func(s *task.Task, d *Disk, f env.File)
+		run        func(s *task.Task, d *Disk, f env.File)
 	}{
 		{"the sectors of a direct write", PosixMin, PowerLoss, sectorsOf(8), sectorsOf(8), func(_ *task.Task, d *Disk, f env.File) {
 			f.WriteSync(filledBlocks(d, 1, 'b'), 0)
@@ -309,7 +309,7 @@ func TestEveryStateIsVisited(t *testing.T) {
 					Judge: func(left *Machine, _ Crash) error { seen[render(left)] = true; return nil },
 				}, run)
 			}
-			explore(func() { r.run(func(s *task.Task) { c.story(s, r.disk, f) }) })
+			explore(func() { r.run(func(s *task.Task) { c.run(s, r.disk, f) }) })
 			done := explore(func() {})
 			if len(seen) != c.states || done.States != c.judged || done.Incomplete != 0 || done.Moments != 1 {
 				t.Errorf("%d states, want %d, judged %d: %+v", len(seen), c.states, c.judged, done)
@@ -319,12 +319,12 @@ func TestEveryStateIsVisited(t *testing.T) {
 }
 
 func TestAnExplorationThatIsTooLargeSamples(t *testing.T) {
-	explore := func(most int) (Explored, map[string]bool) {
+	explore := func(limit int) (Explored, map[string]bool) {
 		r, f := newMachineWithFile(t, 1, PosixMin, 4)
 		r.run(func(s *task.Task) { mustWait(t, s, f.WriteAt(filledBlocks(r.disk, 4, 'x'), 0)) })
 		seen := map[string]bool{}
 		return r.machine.Explore(Exploration{
-			Kinds: []Crash{PowerLoss}, CombinationsMax: most,
+			Kinds: []Crash{PowerLoss}, CombinationsMax: limit,
 			Judge: func(left *Machine, _ Crash) error { seen[render(left)] = true; return nil },
 		}, func() {}), seen
 	}

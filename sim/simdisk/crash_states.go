@@ -36,7 +36,7 @@ func (m *Machine) newRandomChooser() crashChooser {
 	return randomChooser{m.kernel.Random, m.id, m.kernel.Random.Below(biasCount, streamBias, m.id, m.issued)}
 }
 
-func (k randomChooser) choose(n uint64, stream env.Stream, key, turn, which uint64) uint64 {
+func (k randomChooser) choose(n uint64, stream env.Stream, key, seq, which uint64) uint64 {
 	if stream == streamPage || stream == streamLength || stream == streamName {
 		switch k.bias {
 		case biasLoseAll:
@@ -45,18 +45,18 @@ func (k randomChooser) choose(n uint64, stream env.Stream, key, turn, which uint
 			return n - 1
 		}
 	}
-	return k.random.Below(n, stream, k.id, key, turn, which)
+	return k.random.Below(n, stream, k.id, key, seq, which)
 }
 
-func (k randomChooser) rarely(stream env.Stream, key, turn, which uint64) bool {
-	return k.random.OneIn(6, stream, k.id, key, turn, which, 1)
+func (k randomChooser) rarely(stream env.Stream, key, seq, which uint64) bool {
+	return k.random.OneIn(6, stream, k.id, key, seq, which, 1)
 }
 
-func (k randomChooser) reorder(kind Crash, flight []*operation) { maybeReverse(k, kind, flight) }
+func (k randomChooser) reorder(kind Crash, pending []*operation) { maybeReverse(k, kind, pending) }
 
-func maybeReverse(c crashChooser, kind Crash, flight []*operation) {
-	if kind == PowerLoss && len(flight) > 1 && c.choose(2, streamInterrupted, flight[0].key, flight[0].seq, 1) == 1 {
-		slices.Reverse(flight)
+func maybeReverse(c crashChooser, kind Crash, pending []*operation) {
+	if kind == PowerLoss && len(pending) > 1 && c.choose(2, streamInterrupted, pending[0].key, pending[0].seq, 1) == 1 {
+		slices.Reverse(pending)
 	}
 }
 
@@ -64,23 +64,23 @@ func (randomChooser) unitSurvives(m *Machine, o *operation, unit, units uint64) 
 	return randomUnitSurvives(m, o, unit, units)
 }
 
-func (randomChooser) garbageUnits(m *Machine, o *operation, most uint64) uint64 {
-	return randomGarbageUnits(m, o, most)
+func (randomChooser) garbageUnits(m *Machine, o *operation, limit uint64) uint64 {
+	return randomGarbageUnits(m, o, limit)
 }
 
 // randomUnitSurvives lets most long writes lack one piece only, as on a device that takes them in parts: then what stands at both ends
 // is good.
 func randomUnitSurvives(m *Machine, o *operation, unit, units uint64) bool {
-	draw := func(n, which uint64) uint64 { return m.kernel.Random.Below(n, streamTear, m.id, o.key, o.seq, which) }
-	if units <= sectorsPerBlock || draw(4, 4) == 0 {
+	random := func(n, which uint64) uint64 { return m.kernel.Random.Below(n, streamTear, m.id, o.key, o.seq, which) }
+	if units <= sectorsPerBlock || random(4, 4) == 0 {
 		return m.kernel.Random.OneIn(2, streamTear, m.id, o.key, o.seq, 3, unit)
 	}
-	from := 1 + draw(units-1, 5)
-	return unit < from || unit > from+draw(units-from, 6)
+	from := 1 + random(units-1, 5)
+	return unit < from || unit > from+random(units-from, 6)
 }
 
-func randomGarbageUnits(m *Machine, o *operation, most uint64) uint64 {
-	return 1 + m.kernel.Random.Below(most, streamGarbage, m.id, o.key, o.seq)
+func randomGarbageUnits(m *Machine, o *operation, limit uint64) uint64 {
+	return 1 + m.kernel.Random.Below(limit, streamGarbage, m.id, o.key, o.seq)
 }
 
 // enumerator makes the same choices in every combination, one a run. What needs too many, it draws.
@@ -100,18 +100,18 @@ func (o *enumerator) choose(n uint64, _ env.Stream, _, _, _ uint64) uint64 {
 	return o.choices[o.at-1]
 }
 
-func (o *enumerator) rarely(stream env.Stream, key, turn, which uint64) bool {
-	return o.choose(2, stream, key, turn, which) == 1
+func (o *enumerator) rarely(stream env.Stream, key, seq, which uint64) bool {
+	return o.choose(2, stream, key, seq, which) == 1
 }
 
-func (o *enumerator) reorder(kind Crash, flight []*operation) { maybeReverse(o, kind, flight) }
+func (o *enumerator) reorder(kind Crash, pending []*operation) { maybeReverse(o, kind, pending) }
 
 func (*enumerator) unitSurvives(m *Machine, w *operation, unit, units uint64) bool {
 	return randomUnitSurvives(m, w, unit, units)
 }
 
-func (*enumerator) garbageUnits(m *Machine, w *operation, most uint64) uint64 {
-	return randomGarbageUnits(m, w, most)
+func (*enumerator) garbageUnits(m *Machine, w *operation, limit uint64) uint64 {
+	return randomGarbageUnits(m, w, limit)
 }
 
 // next moves on to the next combination and says whether there is one.
@@ -134,7 +134,7 @@ func (o *enumerator) next() bool {
 func (m *Machine) CrashStates(kind Crash, limit int, visit func(*Machine)) (states int, complete bool) {
 	m.applyCompleted()
 	seen := map[uint64]bool{}
-	look := func(c crashChooser) {
+	visitState := func(c crashChooser) {
 		left := m.Clone()
 		left.crash(kind, c)
 		if h := left.Hash(); !seen[h] {
@@ -144,14 +144,14 @@ func (m *Machine) CrashStates(kind Crash, limit int, visit func(*Machine)) (stat
 	}
 	if m.countCombinations(kind, limit) <= limit {
 		for o := (&enumerator{}); ; {
-			look(o)
+			visitState(o)
 			if !o.next() {
 				return len(seen), true
 			}
 		}
 	}
 	for i := range uint64(limit) {
-		look(randomChooser{m.kernel.Random.Sub(streamSample, i), m.id, i % biasCount})
+		visitState(randomChooser{m.kernel.Random.Sub(streamSample, i), m.id, i % biasCount})
 	}
 	return len(seen), false
 }

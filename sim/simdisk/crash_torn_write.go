@@ -109,8 +109,8 @@ func (m *Machine) tearBlock(o *operation, i, unit int, t tornWrite, c crashChoos
 }
 
 // fillGarbage fills p with noise.
-func (m *Machine) fillGarbage(p []byte, key, turn, which uint64) {
+func (m *Machine) fillGarbage(p []byte, key, seq, which uint64) {
 	for at := 0; at < len(p); at += 8 {
-		binary.LittleEndian.PutUint64(p[at:], m.kernel.Random.Uint64(streamGarbage, m.id, key, turn, which, uint64(at)))
+		binary.LittleEndian.PutUint64(p[at:], m.kernel.Random.Uint64(streamGarbage, m.id, key, seq, which, uint64(at)))
 	}
 }

@@ -76,27 +76,27 @@ func (m *Machine) parent(path string) (*inode, string) {
 		return nil, ""
 	}
 	last := len(names) - 1
-	folder := m.find(strings.Join(names[:last], "/"))
-	if folder != nil && !folder.isDir {
-		folder = nil
+	dir := m.find(strings.Join(names[:last], "/"))
+	if dir != nil && !dir.isDir {
+		dir = nil
 	}
-	return folder, names[last]
+	return dir, names[last]
 }
 
 // setEntry gives a name a meaning that is not stable yet.
-func (m *Machine) setEntry(folder *inode, name string, to *inode, half uint64) {
-	if old := folder.names.At(name); old != nil {
+func (m *Machine) setEntry(dir *inode, name string, to *inode, half uint64) {
+	if old := dir.names.At(name); old != nil {
 		old.links--
 		defer m.releaseIfUnused(old)
 	}
 	if to == nil {
-		folder.names.Delete(name)
+		dir.names.Delete(name)
 	} else {
 		to.links++
-		folder.names.Set(name, to)
+		dir.names.Set(name, to)
 	}
-	key := kernel.HashBytes([]byte(name)) ^ folder.key ^ folder.nextSeq()<<1
-	m.dirChanges = append(m.dirChanges, dirChange{dir: folder, name: name, to: to, clock: m.clock, key: key, renameHalf: half})
+	key := kernel.HashBytes([]byte(name)) ^ dir.key ^ dir.nextSeq()<<1
+	m.dirChanges = append(m.dirChanges, dirChange{dir: dir, name: name, to: to, clock: m.clock, key: key, renameHalf: half})
 }
 
 // releaseIfUnused takes a file's space back when nothing names it and nobody has it open. What a crash may still bring back
@@ -108,10 +108,10 @@ func (m *Machine) releaseIfUnused(f *inode) {
 }
 
 // syncDirChanges makes stable the changes of a folder, or of all folders, that were made by mark.
-func (m *Machine) syncDirChanges(folder *inode, mark uint64) {
+func (m *Machine) syncDirChanges(dir *inode, submitClock uint64) {
 	left := m.dirChanges[:0]
 	for _, c := range m.dirChanges {
-		if c.clock <= mark && (folder == nil || c.dir == folder) && !c.markedClean {
+		if c.clock <= submitClock && (dir == nil || c.dir == dir) && !c.markedClean {
 			c.makeDurable()
 			if m.hasCleanChanges {
 				left = slices.DeleteFunc(left, func(old dirChange) bool { return old.dir == c.dir && old.name == c.name })
@@ -172,25 +172,25 @@ func (m *Machine) open(o *operation) error {
 }
 
 func (m *Machine) create(path string) (*inode, error) {
-	folder, name := m.parent(path)
-	if folder == nil {
+	dir, name := m.parent(path)
+	if dir == nil {
 		return nil, env.ErrNotExist
 	}
 	if err := m.allocateName(); err != nil {
 		return nil, err
 	}
 	f := &inode{key: m.newInodeKey(path)}
-	m.setEntry(folder, name, f, 0)
+	m.setEntry(dir, name, f, 0)
 	return f, nil
 }
 
 func (m *Machine) list(o *operation) error {
-	folder := m.find(o.path)
-	if folder == nil || !folder.isDir {
+	dir := m.find(o.path)
+	if dir == nil || !dir.isDir {
 		return env.ErrNotExist
 	}
-	o.listing = make([]string, 0, folder.names.Len())
-	for _, e := range folder.names.entries {
+	o.listing = make([]string, 0, dir.names.Len())
+	for _, e := range dir.names.entries {
 		o.listing = append(o.listing, e.name)
 	}
 	o.result = int64(len(o.listing))
@@ -227,11 +227,11 @@ func (m *Machine) rename(from, to string) error {
 	if f == nil {
 		return env.ErrNotExist
 	}
-	there := target.names.At(newName)
-	if there == f {
+	existing := target.names.At(newName)
+	if existing == f {
 		return nil
 	}
-	if there != nil && (there.isDir || f.isDir) {
+	if existing != nil && (existing.isDir || f.isDir) {
 		return env.ErrExist
 	}
 	f.links++ // it stays in use between the halves
@@ -242,27 +242,27 @@ func (m *Machine) rename(from, to string) error {
 }
 
 func (m *Machine) remove(path string) error {
-	folder, name := m.parent(path)
-	if folder == nil || folder.names.At(name) == nil {
+	dir, name := m.parent(path)
+	if dir == nil || dir.names.At(name) == nil {
 		return env.ErrNotExist
 	}
-	if f := folder.names.At(name); f.isDir && f.names.Len() > 0 {
+	if f := dir.names.At(name); f.isDir && f.names.Len() > 0 {
 		return env.ErrExist
 	}
-	m.setEntry(folder, name, nil, 0)
+	m.setEntry(dir, name, nil, 0)
 	return nil
 }
 
 func (m *Machine) syncDir(o *operation) error {
-	folder := m.find(o.path)
-	if folder == nil || !folder.isDir {
+	dir := m.find(o.path)
+	if dir == nil || !dir.isDir {
 		return env.ErrNotExist
 	}
 	m.Syncs++
 	if m.profile.Strictness == Ordered {
-		folder = nil // one journal for the whole file system
+		dir = nil // one journal for the whole file system
 	}
-	m.syncDirChanges(folder, o.submitClock)
+	m.syncDirChanges(dir, o.submitClock)
 	return nil
 }
 

@@ -62,8 +62,8 @@ func (d *Disk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
 }
 
 // List returns the names in a folder.
-func (d *Disk) List(folder string) *task.Pending[[]string] {
-	o := d.newPathOp(OpList, folder)
+func (d *Disk) List(dir string) *task.Pending[[]string] {
+	o := d.newPathOp(OpList, dir)
 	outcome := task.NewPending[[]string](d.loop)
 	o.listResult = outcome
 	d.submit(o)
@@ -71,8 +71,8 @@ func (d *Disk) List(folder string) *task.Pending[[]string] {
 }
 
 // MakeFolder makes the folder and its parents.
-func (d *Disk) MakeFolder(folder string) *task.Pending[task.Done] {
-	return d.start(d.newPathOp(OpMakeFolder, folder))
+func (d *Disk) MakeFolder(dir string) *task.Pending[task.Done] {
+	return d.start(d.newPathOp(OpMakeFolder, dir))
 }
 
 // Rename gives a file or folder another name.
@@ -88,8 +88,8 @@ func (d *Disk) Remove(path string) *task.Pending[task.Done] {
 }
 
 // SyncDir makes the names in a folder stable.
-func (d *Disk) SyncDir(folder string) *task.Pending[task.Done] {
-	return d.start(d.newPathOp(OpSyncDir, folder))
+func (d *Disk) SyncDir(dir string) *task.Pending[task.Done] {
+	return d.start(d.newPathOp(OpSyncDir, dir))
 }
 
 // Lock takes the lock file at path, or the one in the folder at path.

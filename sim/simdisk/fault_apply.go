@@ -112,18 +112,18 @@ const (
 // lost, of which readers may hear only after a power loss. Often all of them fare alike.
 func (m *Machine) failSync(o *operation) {
 	f := o.file
-	mood := m.randomPart(4, o, 0)
+	bias := m.randomPart(4, o, 0)
 	slices.Sort(f.dirtyBlocks)
 	left := f.dirtyBlocks[:0]
 	for _, block := range slices.Compact(f.dirtyBlocks) {
-		fate := m.randomPart(failedSyncOutcomes, o, uint64(block)<<8|1)
-		switch mood {
+		outcome := m.randomPart(failedSyncOutcomes, o, uint64(block)<<8|1)
+		switch bias {
 		case 0:
-			fate = failedSyncMarkedClean + fate/3
+			outcome = failedSyncMarkedClean + outcome/3
 		case 1:
-			fate = failedSyncDirty
+			outcome = failedSyncDirty
 		}
-		if m.failBlock(f, block, o.submitClock, fate) {
+		if m.failBlock(f, block, o.submitClock, outcome) {
 			left = append(left, block)
 		}
 	}
@@ -131,19 +131,19 @@ func (m *Machine) failSync(o *operation) {
 }
 
 // failBlock lets a block fare in one way, and says whether it has unsynced versions left.
-func (m *Machine) failBlock(f *inode, block int, mark, fate uint64) bool {
+func (m *Machine) failBlock(f *inode, block int, submitClock, outcome uint64) bool {
 	d := f.slots[block].dirty
 	if d == nil {
 		return false
 	}
 	last := len(d.versions) - 1
-	if fate == failedSyncWritten {
-		return m.syncBlock(f, block, mark)
+	if outcome == failedSyncWritten {
+		return m.syncBlock(f, block, submitClock)
 	}
-	if fate == failedSyncDirty || d.versions[last].clock > mark { // what was written since is to be written, and has the rest in it
+	if outcome == failedSyncDirty || d.versions[last].clock > submitClock { // what was written since is to be written, and has the rest in it
 		return true
 	}
-	if fate == failedSyncMarkedClean {
+	if outcome == failedSyncMarkedClean {
 		d.versions[last].markedClean = true
 		return true
 	}
@@ -163,56 +163,56 @@ func (m *Machine) failSyncDir(o *operation) {
 		}
 		return
 	}
-	folder := m.find(o.path)
+	dir := m.find(o.path)
 	for i := range m.dirChanges {
 		c := &m.dirChanges[i]
-		if c.dir == folder && c.clock <= o.submitClock {
+		if c.dir == dir && c.clock <= o.submitClock {
 			c.markedClean = c.markedClean || m.randomPart(3, o, c.key) == 0
 			m.hasCleanChanges = m.hasCleanChanges || c.markedClean
 		}
 	}
 	if m.randomPart(2, o, 0) == 1 {
-		m.syncDirChanges(folder, o.submitClock)
+		m.syncDirChanges(dir, o.submitClock)
 	}
 }
 
 // fakeSync lets a sync succeed that makes nothing durable.
 func (m *Machine) fakeSync(o *operation) {
-	promised := false
+	faked := false
 	switch o.kind {
 	case OpSync:
-		promised = m.fakeFileSync(o.file, o.submitClock)
+		faked = m.fakeFileSync(o.file, o.submitClock)
 	case OpWriteSync:
-		promised = m.fakeDirectWrite(o)
+		faked = m.fakeDirectWrite(o)
 	case OpSyncDir:
-		promised = m.fakeDirSync(o)
+		faked = m.fakeDirSync(o)
 	}
-	if promised {
+	if faked {
 		m.markFired(o.fault)
 	}
 }
 
-func (m *Machine) fakeFileSync(f *inode, mark uint64) (promised bool) {
+func (m *Machine) fakeFileSync(f *inode, submitClock uint64) (faked bool) {
 	for _, block := range f.dirtyBlocks {
 		d := f.slots[block].dirty
 		if d == nil {
 			continue
 		}
 		for _, v := range d.versions {
-			if v.clock <= mark {
-				d.fakeSyncedClock, promised = v.clock, true
+			if v.clock <= submitClock {
+				d.fakeSyncedClock, faked = v.clock, true
 			}
 		}
 	}
 	for _, l := range f.unsyncedSizes {
-		if l.clock <= mark {
-			f.fakeSyncedClock, promised = l.clock, true
+		if l.clock <= submitClock {
+			f.fakeSyncedClock, faked = l.clock, true
 		}
 	}
-	return promised
+	return faked
 }
 
-func (m *Machine) fakeDirectWrite(o *operation) (promised bool) {
+func (m *Machine) fakeDirectWrite(o *operation) (faked bool) {
 	f, first := o.file, int(o.offset/env.BlockBytes)
 	for i, p := range o.blocks {
 		whole := p.data()
@@ -230,19 +230,19 @@ func (m *Machine) fakeDirectWrite(o *operation) (promised bool) {
 	return len(o.blocks) > 0
 }
 
-func (m *Machine) fakeDirSync(o *operation) (promised bool) {
-	folder := m.find(o.path)
-	if folder == nil || !folder.isDir {
+func (m *Machine) fakeDirSync(o *operation) (faked bool) {
+	dir := m.find(o.path)
+	if dir == nil || !dir.isDir {
 		o.err = env.ErrNotExist
 		return false
 	}
 	for i := range m.dirChanges {
 		c := &m.dirChanges[i]
-		if c.clock <= o.submitClock && (c.dir == folder || m.profile.Strictness == Ordered) {
-			c.fakeSynced, promised = true, true
+		if c.clock <= o.submitClock && (c.dir == dir || m.profile.Strictness == Ordered) {
+			c.fakeSynced, faked = true, true
 		}
 	}
-	return promised
+	return faked
 }
 
 // scheduleCrash has the machine or its process end when the operation is due.

@@ -131,16 +131,16 @@ func (m *Machine) Rot(t Target, how Rot) bool {
 	}
 	s := &f.slots[t.Block]
 	m.corruptionCount++
-	draw := func(n uint64) uint64 {
+	random := func(n uint64) uint64 {
 		return m.kernel.Random.Below(n, streamRot, m.id, f.key, uint64(t.Block), m.corruptionCount, n)
 	}
 	length := min(f.durableSize-int64(t.Block)*env.BlockBytes, env.BlockBytes)
 	before := s.durable().data()
 	after := before
-	sector := after[draw(uint64(length+sectorBytes-1)/sectorBytes)*sectorBytes:][:sectorBytes]
+	sector := after[random(uint64(length+sectorBytes-1)/sectorBytes)*sectorBytes:][:sectorBytes]
 	switch how {
 	case FlipBit:
-		bit := draw(uint64(length) * 8)
+		bit := random(uint64(length) * 8)
 		after[bit/8] ^= 1 << (bit % 8)
 	case ZeroSector:
 		clear(sector)

@@ -94,7 +94,7 @@ func TestAnUnreadableBlockFailsUntilItIsWritten(t *testing.T) {
 
 func TestBytesRotAtRest(t *testing.T) {
 	for _, how := range []Rot{FlipBit, ZeroSector, ZeroBlock, Noise} {
-		places := map[int]bool{}
+		positions := map[int]bool{}
 		for seed := range uint64(40) {
 			r, f := newMachineWithFile(t, seed, PosixMin, 2)
 			r.run(func(s *task.Task) {
@@ -117,7 +117,7 @@ func TestBytesRotAtRest(t *testing.T) {
 					(how == ZeroSector || how == Noise) && first/sectorBytes != last/sectorBytes {
 					t.Fatalf("%v: from %d to %d", how, first, last)
 				}
-				places[first] = true
+				positions[first] = true
 			}
 			if got, _ := m.Undamaged("f"); !bytes.Equal(got, want) {
 				t.Fatal("what it was is forgotten")
@@ -140,8 +140,8 @@ func TestBytesRotAtRest(t *testing.T) {
 				t.Fatal("a block that is written anew is well, and only that")
 			}
 		}
-		if how != ZeroBlock && len(places) < 10 {
-			t.Errorf("%v hits %d places in 40 seeds", how, len(places))
+		if how != ZeroBlock && len(positions) < 10 {
+			t.Errorf("%v hits %d places in 40 seeds", how, len(positions))
 		}
 	}
 	r, _ := newMachineWithFile(t, 1, PosixMin, 1)

@@ -62,14 +62,14 @@ func (m *Machine) isFull() bool { return m.fullUntil > 0 && m.kernel.Now() < m.f
 
 // freeBytes returns how many bytes can be had; it is only asked when there is a bound.
 func (m *Machine) freeBytes() int64 {
-	most := int64(1) << 62
+	limit := int64(1) << 62
 	if m.profile.Capacity > 0 {
-		most = m.profile.Capacity
+		limit = m.profile.Capacity
 	}
 	if m.isFull() {
-		most = min(most, m.fullBytes)
+		limit = min(limit, m.fullBytes)
 	}
-	return most - m.usedBytes
+	return limit - m.usedBytes
 }
 
 // allocate accounts for a file's change of length and says env.ErrNoSpace when it does not fit.
@@ -93,8 +93,8 @@ func (m *Machine) allocateName() error {
 }
 
 // shortWriteBytes returns how much of a write to a file fits on a full disk when it is one that does what it can.
-func (m *Machine) shortWriteBytes(f *inode, offset int64, length int, turn uint64) int {
-	if m.fullUntil == 0 || !m.isFull() || !m.kernel.Random.OneIn(2, streamPart, m.id, f.key, turn) {
+func (m *Machine) shortWriteBytes(f *inode, offset int64, length int, seq uint64) int {
+	if m.fullUntil == 0 || !m.isFull() || !m.kernel.Random.OneIn(2, streamPart, m.id, f.key, seq) {
 		return 0
 	}
 	end := roundUpToBlock(f.size) + max(m.freeBytes(), 0)&^(env.BlockBytes-1)

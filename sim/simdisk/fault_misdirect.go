@@ -49,9 +49,9 @@ func (m *Machine) misdirectRead(o *operation) {
 	if !ok {
 		return
 	}
-	wrong := int64(first) + int64(m.randomPart(uint64(last-first)+1, o, 2))
-	from := max(wrong*env.BlockBytes, o.offset)
-	to := min((wrong+1)*env.BlockBytes, o.offset+o.result)
+	bad := int64(first) + int64(m.randomPart(uint64(last-first)+1, o, 2))
+	from := max(bad*env.BlockBytes, o.offset)
+	to := min((bad+1)*env.BlockBytes, o.offset+o.result)
 	p := o.buf[from-o.offset : to-o.offset]
 	before := slices.Clone(p)
 	f.slots[block].durable().copyTo(p, int(from%env.BlockBytes))

@@ -124,7 +124,7 @@ func (m *Machine) EndFaults() {
 }
 
 // matchRule returns the rule that an operation meets, or nil.
-func (m *Machine) matchRule(o *operation) (meets *Injection) {
+func (m *Machine) matchRule(o *operation) (matched *Injection) {
 	left := m.rules[:0]
 	for _, i := range m.rules {
 		if i.ended || i.Until > 0 && m.kernel.Now() >= i.Until {
@@ -135,14 +135,14 @@ func (m *Machine) matchRule(o *operation) (meets *Injection) {
 			continue
 		}
 		i.Met++
-		if meets == nil && i.selects(m) && (i.exempt == nil || !i.exempt(o)) {
+		if matched == nil && i.selects(m) && (i.exempt == nil || !i.exempt(o)) {
 			i.selected++
-			meets = i
+			matched = i
 		}
 	}
 	clear(m.rules[len(left):])
 	m.rules = left
-	return meets
+	return matched
 }
 
 func (i *Injection) matches(o *operation) bool {

@@ -100,7 +100,7 @@ func TestARuleCrashes(t *testing.T) {
 		seen := map[string]bool{}
 		for seed := range uint64(40) {
 			r, f := newMachineWithFile(t, seed, Ordered, 1)
-			told := false
+			got := false
 			asked := Crash(9)
 			if seed%2 == 0 {
 				r.machine.OnCrash = func(kind Crash) {
@@ -116,12 +116,12 @@ func TestARuleCrashes(t *testing.T) {
 			i := r.machine.Inject(Rule{Kinds: Of(OpWriteSync), Effect: c.effect, Crash: c.crash})
 			r.loop.Go("write", func(s *task.Task) {
 				f.WriteSync(filledBlocks(r.disk, 1, 'x'), 0).Wait(s)
-				told = true
+				got = true
 			})
 			r.node.Poke()
 			r.kernel.Run(r.kernel.Now() + 1e9)
-			if told || r.node.Alive() || i.Fired != 1 || r.machine.Took([...]string{"P1", "P2"}[c.crash]) != 1 {
-				t.Fatalf("%v: told %t, alive %t, fired %d", c, told, r.node.Alive(), i.Fired)
+			if got || r.node.Alive() || i.Fired != 1 || r.machine.Took([...]string{"P1", "P2"}[c.crash]) != 1 {
+				t.Fatalf("%v: told %t, alive %t, fired %d", c, got, r.node.Alive(), i.Fired)
 			}
 			if seed%2 == 0 && asked != c.crash {
 				t.Fatalf("%v: asked for %v", c, asked)

@@ -70,7 +70,7 @@ func (f *inode) block(at int) *page {
 }
 
 // resize notes a new length that is not stable.
-func (m *Machine) resize(f *inode, size int64, turn uint64) {
+func (m *Machine) resize(f *inode, size int64, seq uint64) {
 	if size == f.size {
 		return
 	}
@@ -78,7 +78,7 @@ func (m *Machine) resize(f *inode, size int64, turn uint64) {
 	if n := len(f.unsyncedSizes); n >= maxSizeVersions && !m.exhaustive {
 		f.unsyncedSizes = slices.Delete(f.unsyncedSizes, n-2, n-1)
 	}
-	f.unsyncedSizes = append(f.unsyncedSizes, sizeVersion{size, m.clock, turn})
+	f.unsyncedSizes = append(f.unsyncedSizes, sizeVersion{size, m.clock, seq})
 }
 
 // read copies bytes at offset and returns how many there are.
@@ -94,7 +94,7 @@ func (f *inode) read(p []byte, offset int64) int64 {
 }
 
 // write puts bytes into the page cache.
-func (m *Machine) write(f *inode, p []byte, offset int64, turn uint64) error {
+func (m *Machine) write(f *inode, p []byte, offset int64, seq uint64) error {
 	end := offset + int64(len(p))
 	if len(p) == 0 {
 		return nil
@@ -104,7 +104,7 @@ func (m *Machine) write(f *inode, p []byte, offset int64, turn uint64) error {
 	}
 	if end > f.size {
 		if err := m.allocate(f.size, end); err != nil {
-			if n := m.shortWriteBytes(f, offset, len(p), turn); n > 0 && m.write(f, p[:n], offset, turn) != nil {
+			if n := m.shortWriteBytes(f, offset, len(p), seq); n > 0 && m.write(f, p[:n], offset, seq) != nil {
 				return env.ErrIO
 			}
 			return err
@@ -118,7 +118,7 @@ func (m *Machine) write(f *inode, p []byte, offset int64, turn uint64) error {
 		within := at % env.BlockBytes
 		n := min(env.BlockBytes-within, end-at)
 		bytes := p[at-offset:][:n]
-		v := blockVersion{clock: m.clock, seq: turn, withResize: grows && at+n > f.size}
+		v := blockVersion{clock: m.clock, seq: seq, withResize: grows && at+n > f.size}
 		if n == env.BlockBytes {
 			v.page = m.newPage(bytes)
 		} else {
@@ -130,7 +130,7 @@ func (m *Machine) write(f *inode, p []byte, offset int64, turn uint64) error {
 		at += n
 	}
 	if grows {
-		m.resize(f, end, turn)
+		m.resize(f, end, seq)
 	}
 	return nil
 }
@@ -186,7 +186,7 @@ func (f *inode) raiseUnsyncedSizes() {
 }
 
 // truncate sets the length. What was beyond it is zero when the file grows again.
-func (m *Machine) truncate(f *inode, size int64, turn uint64) error {
+func (m *Machine) truncate(f *inode, size int64, seq uint64) error {
 	if size == f.size {
 		return nil
 	}
@@ -201,28 +201,28 @@ func (m *Machine) truncate(f *inode, size int64, turn uint64) error {
 		if old == nil {
 			continue
 		}
-		v := blockVersion{clock: m.clock, seq: turn, withResize: true, truncation: true}
+		v := blockVersion{clock: m.clock, seq: seq, withResize: true, truncation: true}
 		if within := size - int64(block)*env.BlockBytes; within > 0 {
 			v.page = m.newPage(old.bytes[:min(int(within), len(old.bytes))])
 		}
 		m.putVersion(f, block, v)
 	}
-	m.resize(f, size, turn)
+	m.resize(f, size, seq)
 	return nil
 }
 
 // sync makes stable what had completed when the sync began: bytes and length.
-func (m *Machine) sync(f *inode, mark uint64) {
+func (m *Machine) sync(f *inode, submitClock uint64) {
 	slices.Sort(f.dirtyBlocks)
 	left := f.dirtyBlocks[:0]
 	for _, block := range slices.Compact(f.dirtyBlocks) {
-		if m.syncBlock(f, block, mark) {
+		if m.syncBlock(f, block, submitClock) {
 			left = append(left, block)
 		}
 	}
 	f.dirtyBlocks = left
 	at := len(f.unsyncedSizes) - 1
-	for at >= 0 && f.unsyncedSizes[at].clock > mark {
+	for at >= 0 && f.unsyncedSizes[at].clock > submitClock {
 		at--
 	}
 	if at >= 0 {
@@ -233,6 +233,6 @@ func (m *Machine) sync(f *inode, mark uint64) {
 		f.unsyncedSizes = slices.Delete(f.unsyncedSizes, 0, at+1)
 	}
 	if m.profile.Strictness == Ordered {
-		m.syncDirChanges(nil, mark)
+		m.syncDirChanges(nil, submitClock)
 	}
 }

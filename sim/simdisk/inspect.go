@@ -9,19 +9,19 @@ import (
 )
 
 // walk visits what is below the root in the order of paths, folders before what is in them.
-func (m *Machine) walk(stable bool, visit func(path string, f *inode)) {
-	m.root.walk("", stable, visit)
+func (m *Machine) walk(durable bool, visit func(path string, f *inode)) {
+	m.root.walk("", durable, visit)
 }
 
-func (f *inode) walk(prefix string, stable bool, visit func(path string, f *inode)) {
+func (f *inode) walk(prefix string, durable bool, visit func(path string, f *inode)) {
 	names := &f.names
-	if stable {
+	if durable {
 		names = &f.durableNames
 	}
 	for name, child := range names.All {
 		visit(prefix+name, child)
 		if child.isDir {
-			child.walk(prefix+name+"/", stable, visit)
+			child.walk(prefix+name+"/", durable, visit)
 		}
 	}
 }
@@ -49,9 +49,9 @@ func (f *inode) forEach(round uint64, visit func(f *inode)) {
 func (m *Machine) Files() []string { return m.files(false) }
 
 // Names returns the names in a folder as a process sees them, in ascending order; none if there is no such folder.
-func (m *Machine) Names(folder string) (names []string) {
+func (m *Machine) Names(dir string) (names []string) {
 	m.applyCompleted()
-	if f := m.find(folder); f != nil {
+	if f := m.find(dir); f != nil {
 		for name := range f.names.All {
 			names = append(names, name)
 		}
@@ -63,9 +63,9 @@ func (m *Machine) Names(folder string) (names []string) {
 // still take one away.
 func (m *Machine) DurableFiles() []string { return m.files(true) }
 
-func (m *Machine) files(stable bool) (paths []string) {
+func (m *Machine) files(durable bool) (paths []string) {
 	m.applyCompleted()
-	m.walk(stable, func(path string, f *inode) {
+	m.walk(durable, func(path string, f *inode) {
 		if !f.isDir {
 			paths = append(paths, path)
 		}
@@ -116,8 +116,8 @@ func (m *Machine) DurableBytesIn(path string, take func(size int) []byte) ([]byt
 func (m *Machine) Hash() uint64 {
 	m.applyCompleted()
 	h := uint64(len(m.dirChanges))
-	for _, stable := range []bool{false, true} {
-		m.walk(stable, func(path string, f *inode) {
+	for _, durable := range []bool{false, true} {
+		m.walk(durable, func(path string, f *inode) {
 			h = mixHash(h, kernel.HashBytes([]byte(path)))
 			h = mixHash(h, f.hash())
 		})
@@ -174,9 +174,9 @@ func (m *Machine) Clone() *Machine {
 	}
 	c.lostNames = slices.Clone(m.lostNames)
 	if m.inFlight() > 0 {
-		ghost := &Disk{machine: c, dead: true}
+		deadDisk := &Disk{machine: c, dead: true}
 		for _, o := range m.pending[m.pendingHead:] {
-			c.pending = append(c.pending, a.operation(o, ghost))
+			c.pending = append(c.pending, a.operation(o, deadDisk))
 		}
 	}
 	for _, f := range a.copied {

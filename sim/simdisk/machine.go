@@ -89,12 +89,12 @@ func (m *Machine) Attach(k *kernel.Kernel, node *kernel.Node) {
 
 // Disk returns the disk as a process of the incarnation sees it. Two of one incarnation are two processes of the
 // machine: they share files, not locks or buffers.
-func (m *Machine) Disk(life int) *Disk {
-	assert.That(m.node.Alive() && life == m.node.Life(), "only a living process has a disk")
-	if len(m.disks) > 0 && m.disks[0].incarnation != life {
+func (m *Machine) Disk(incarnation int) *Disk {
+	assert.That(m.node.Alive() && incarnation == m.node.Life(), "only a living process has a disk")
+	if len(m.disks) > 0 && m.disks[0].incarnation != incarnation {
 		m.ProcessDied() // nobody said how the last one ended
 	}
-	d := &Disk{machine: m, incarnation: life, loop: m.node.Loop()}
+	d := &Disk{machine: m, incarnation: incarnation, loop: m.node.Loop()}
 	d.buffers.machine = m
 	m.disks = append(m.disks, d)
 	return d

@@ -160,7 +160,7 @@ func startMixedOps(t *testing.T, s *task.Task, d *Disk) {
 
 // TestCrashesAreAmongTheStates draws many crashes of one state and looks whether CrashStates has them all.
 func TestCrashesAreAmongTheStates(t *testing.T) {
-	stories := []func(s *task.Task, d *Disk){
+	bodies := []func(s *task.Task, d *Disk){
 		func(s *task.Task, d *Disk) {
 			f := mustWait(t, s, d.Open("a", env.OpenCreate))
 			mustWait(t, s, f.WriteAt(bytes.Repeat([]byte{'x'}, 5000), 0))
@@ -177,20 +177,20 @@ func TestCrashesAreAmongTheStates(t *testing.T) {
 			d.Rename("a", "c")
 		},
 	}
-	for i, story := range stories {
+	for i, run := range bodies {
 		for _, kind := range []Crash{ProcessDeath, PowerLoss} {
 			for _, strictness := range []Strictness{Ordered, PosixMin} { // Adversarial has too many to list
-				checkCrashesAreEnumerated(t, i, story, kind, strictness)
+				checkCrashesAreEnumerated(t, i, run, kind, strictness)
 			}
 		}
 	}
 }
 
-func checkCrashesAreEnumerated(t *testing.T, number int, story func(s *task.Task, d *Disk), kind Crash, strictness Strictness) {
+func checkCrashesAreEnumerated(t *testing.T, number int, run func(s *task.Task, d *Disk), kind Crash, strictness Strictness) {
 	hit := map[string]bool{}
 	for seed := range uint64(10) {
 		r := newTestMachine(seed, Plain(strictness))
-		r.run(func(s *task.Task) { story(s, r.disk) })
+		r.run(func(s *task.Task) { run(s, r.disk) })
 		// Which sectors a torn subset has is one draw of the seed, so each seed has states of its own.
 		states := map[string]bool{}
 		_, complete := r.machine.CrashStates(kind, 1<<12, func(m *Machine) { states[render(m)] = true })

@@ -207,13 +207,13 @@ func (m *Machine) putDurable(f *inode, at int, p *page) {
 }
 
 // syncBlock makes the newest version as of mark stable and says whether unsynced ones are left.
-func (m *Machine) syncBlock(f *inode, block int, mark uint64) bool {
+func (m *Machine) syncBlock(f *inode, block int, submitClock uint64) bool {
 	s := &f.slots[block]
 	if s.dirty == nil {
 		return false
 	}
 	at := len(s.dirty.versions) - 1
-	for at >= 0 && s.dirty.versions[at].clock > mark {
+	for at >= 0 && s.dirty.versions[at].clock > submitClock {
 		at--
 	}
 	if at < 0 || s.dirty.versions[at].markedClean {

@@ -91,10 +91,10 @@ func (m *Machine) latency(o *operation) time.Duration {
 		d = p.Sync
 	}
 	d += time.Duration(o.bytes()) * time.Microsecond / time.Duration(p.BytesPerMicrosecond)
-	draw := m.kernel.Random.Uint64(streamLatency, m.id, o.key, o.seq)
-	d += d * time.Duration(int64(draw&0x3ff)*p.Jitter/100) >> 10
-	if draw>>10&0xffff < uint64(0x10000/p.SlowOneIn) {
-		d *= time.Duration(2 + int64(draw>>26)%max(p.SlowFactor-1, 1))
+	random := m.kernel.Random.Uint64(streamLatency, m.id, o.key, o.seq)
+	d += d * time.Duration(int64(random&0x3ff)*p.Jitter/100) >> 10
+	if random>>10&0xffff < uint64(0x10000/p.SlowOneIn) {
+		d *= time.Duration(2 + int64(random>>26)%max(p.SlowFactor-1, 1))
 	}
 	if m.slowUntil > m.kernel.Now() {
 		d *= time.Duration(m.slowFactor)

@@ -79,9 +79,9 @@ func newConnEnd(p *endpoint, number uint64, options env.ConnOptions) *connEnd {
 	e.onRelease = e.releaseFrame
 	p.host.conns = append(p.host.conns, e)
 	if n.faults.SlowPercent > 0 {
-		draw := n.kernel.Random.Uint64(streamConn, number)
-		if percentChance(draw, n.faults.SlowPercent) {
-			e.slowNanosPerByte = 1000 + draw>>32%15_000 // 66 KB/s to 1 MB/s
+		random := n.kernel.Random.Uint64(streamConn, number)
+		if percentChance(random, n.faults.SlowPercent) {
+			e.slowNanosPerByte = 1000 + random>>32%15_000 // 66 KB/s to 1 MB/s
 		}
 	}
 	return e
@@ -261,8 +261,8 @@ func (e *connEnd) reset() {
 			continue
 		}
 		side.loseInFlight()
-		draw := n.kernel.Random.Uint64(streamClose, side.number, uint64(i), e.chunksSent)
-		side.scheduleClose(n.now().Add(n.delay(n.link(side.peer.host, side.host), draw)), ErrReset)
+		random := n.kernel.Random.Uint64(streamClose, side.number, uint64(i), e.chunksSent)
+		side.scheduleClose(n.now().Add(n.delay(n.link(side.peer.host, side.host), random)), ErrReset)
 	}
 }
 
@@ -279,11 +279,11 @@ func (e *connEnd) onPeerDied() {
 		return
 	}
 	e.loseInFlight()
-	draw := n.kernel.Random.Uint64(streamClose, e.number, 1000)
+	random := n.kernel.Random.Uint64(streamClose, e.number, 1000)
 	l := n.link(e.peer.host, e.host)
-	half := percentChance(draw, n.faults.HalfOpenPercent)
+	half := percentChance(random, n.faults.HalfOpenPercent)
 	if !half && l.blocked == 0 {
-		e.scheduleClose(n.now().Add(n.delay(l, draw)), ErrReset)
+		e.scheduleClose(n.now().Add(n.delay(l, random)), ErrReset)
 		return
 	}
 	if half {
@@ -295,7 +295,7 @@ func (e *connEnd) onPeerDied() {
 	}
 	wait := halfOpenMin
 	if longest > halfOpenMin {
-		wait += randomDuration(draw>>8, longest-halfOpenMin)
+		wait += randomDuration(random>>8, longest-halfOpenMin)
 	}
 	e.scheduleClose(n.now().Add(wait), ErrReset)
 }
@@ -312,8 +312,8 @@ func (e *connEnd) noticePeerDeath() {
 		e.peerDeathNoticed = false // nobody answers; a later send may find out
 		return
 	}
-	draw := n.kernel.Random.Uint64(streamClose, e.number, 1001)
-	e.scheduleClose(n.now().Add(n.delay(there, draw)+n.delay(back, draw>>1)), ErrReset)
+	random := n.kernel.Random.Uint64(streamClose, e.number, 1001)
+	e.scheduleClose(n.now().Add(n.delay(there, random)+n.delay(back, random>>1)), ErrReset)
 }
 
 // fail ends the connection because the peer sent what can't be a frame.

@@ -78,21 +78,21 @@ func (e *connEnd) chunkSize(size int) int {
 	if n.faults.ChunkPercent == 0 {
 		return size
 	}
-	draw := n.kernel.Random.Uint64(streamSplit, e.key(), e.chunksSent)
-	if !percentChance(draw, n.faults.ChunkPercent) {
+	random := n.kernel.Random.Uint64(streamSplit, e.key(), e.chunksSent)
+	if !percentChance(random, n.faults.ChunkPercent) {
 		return size
 	}
 	n.countFault("N8")
-	draw >>= 8
-	if draw&7 == 0 { // the rest leaves a little later
+	random >>= 8
+	if random&7 == 0 { // the rest leaves a little later
 		e.pumpDeferred = true
-		n.kernel.At(n.now().Add(time.Duration(draw>>8&0xFFFFF)), func() {
+		n.kernel.At(n.now().Add(time.Duration(random>>8&0xFFFFF)), func() {
 			e.pumpDeferred = false
 			e.pump()
 		})
 	}
-	most := uint64(min(size, 1<<(draw>>3&15)+1)) // 2 bytes to 32 KiB
-	return int(1 + (draw>>24)%most)
+	limit := uint64(min(size, 1<<(random>>3&15)+1)) // 2 bytes to 32 KiB
+	return int(1 + (random>>24)%limit)
 }
 
 // write sends size bytes as one chunk and returns how many sends with a callback are done with them.
@@ -206,17 +206,17 @@ func (e *connEnd) transmit(c *chunk) {
 // maybeLose draws whether the chunk is lost (N2). One that is sent again arrives late; else the connection is reset.
 func (e *connEnd) maybeLose() (lost bool, stall time.Duration) {
 	n := e.host.network
-	draw := n.kernel.Random.Uint64(streamLoss, e.key(), e.chunksSent)
-	if draw%n.faults.LossIn != 0 {
+	random := n.kernel.Random.Uint64(streamLoss, e.key(), e.chunksSent)
+	if random%n.faults.LossIn != 0 {
 		return false, 0
 	}
 	n.countFault("N2")
-	draw = n.kernel.Random.Uint64(streamLoss, e.key(), e.chunksSent, 1)
-	if draw&1 == 0 {
+	random = n.kernel.Random.Uint64(streamLoss, e.key(), e.chunksSent, 1)
+	if random&1 == 0 {
 		e.reset()
 		return true, 0
 	}
-	return false, stallMin + randomDuration(draw>>1, stallSpread)
+	return false, stallMin + randomDuration(random>>1, stallSpread)
 }
 
 // scheduleArrival delivers the chunk to the peer's process, after everything sent before it.
@@ -247,18 +247,18 @@ func (e *connEnd) retransmit() {
 	e.stalled = nil
 	l := n.link(e.host, e.peer.host)
 	for i, c := range stalled {
-		draw := n.kernel.Random.Uint64(streamLoss, e.key(), e.chunksSent, 2)
-		wait := n.delay(l, draw)
+		random := n.kernel.Random.Uint64(streamLoss, e.key(), e.chunksSent, 2)
+		wait := n.delay(l, random)
 		if i == 0 {
-			wait += randomDuration(draw, time.Second) // until the sender tries again
+			wait += randomDuration(random, time.Second) // until the sender tries again
 		}
 		e.scheduleArrival(c, n.now().Add(wait))
 	}
 }
 
 // randomDuration draws a time below d.
-func randomDuration(draw uint64, d time.Duration) time.Duration {
-	return time.Duration(draw % uint64(d))
+func randomDuration(random uint64, d time.Duration) time.Duration {
+	return time.Duration(random % uint64(d))
 }
 
 // sentEvent is the input that says that the oldest count sends are done.

@@ -275,9 +275,9 @@ func (n *Network) initLink(l *link, from, to *host) {
 	if l.minDelay == 0 && l.meanDelay == 0 {
 		l.minDelay, l.meanDelay = defaultMinDelay, defaultMeanDelay
 	}
-	draw := n.kernel.Random.Uint64(streamLink, from.node.Key, to.node.Key)
-	l.minDelay = l.minDelay/2 + l.minDelay*time.Duration(draw&0xFF)/0xFF
-	l.meanDelay = l.meanDelay/2 + l.meanDelay*time.Duration(draw>>8&0xFF)/0xFF
+	random := n.kernel.Random.Uint64(streamLink, from.node.Key, to.node.Key)
+	l.minDelay = l.minDelay/2 + l.minDelay*time.Duration(random&0xFF)/0xFF
+	l.meanDelay = l.meanDelay/2 + l.meanDelay*time.Duration(random>>8&0xFF)/0xFF
 }
 
 func (n *Network) countFault(kind string) {

@@ -22,7 +22,7 @@ func runRandomTraffic(t *testing.T, seed uint64) (digest uint64, counted map[str
 	w.net.SetFaults(faults)
 	w.net.Counted = func(kind string) { counted[kind]++ }
 	r := w.kernel.Random
-	draw := func(i int, n uint64, key uint64) uint64 { return r.Below(n, 9000, uint64(i), key) }
+	random := func(i int, n uint64, key uint64) uint64 { return r.Below(n, 9000, uint64(i), key) }
 
 	var all []*checkedConn
 	storms := connOptions
@@ -33,8 +33,8 @@ func runRandomTraffic(t *testing.T, seed uint64) (digest uint64, counted map[str
 		return tr
 	})
 	for i := range 150 {
-		node := 1 + int(draw(i, 3, 0))
-		switch draw(i, 12, 1) {
+		node := 1 + int(random(i, 3, 0))
+		switch random(i, 12, 1) {
 		case 0, 1, 2:
 			tr := &checkedConn{t: t, node: node}
 			w.do(node, func() {
@@ -53,7 +53,7 @@ func runRandomTraffic(t *testing.T, seed uint64) (digest uint64, counted map[str
 			}
 		case 4:
 			w.net.Block(w.nodes[node], w.nodes[0])
-			w.runUntil(time.Duration(draw(i, 1e9, 2)), func() bool { return false })
+			w.runUntil(time.Duration(random(i, 1e9, 2)), func() bool { return false })
 			w.net.Unblock(w.nodes[node], w.nodes[0])
 		case 5:
 			w.net.Reset(w.nodes[node], w.nodes[0])
@@ -63,7 +63,7 @@ func runRandomTraffic(t *testing.T, seed uint64) (digest uint64, counted map[str
 					if tr.node == node && !tr.dead {
 						tr.releaseAll()
 						for range burst {
-							tr.send(int(draw(i*1000+j, sizes, 3)), draw(i*1000+j, 30, 4) == 0)
+							tr.send(int(random(i*1000+j, sizes, 3)), random(i*1000+j, 30, 4) == 0)
 						}
 					}
 				}
@@ -73,12 +73,12 @@ func runRandomTraffic(t *testing.T, seed uint64) (digest uint64, counted map[str
 					if tr.node == 0 {
 						tr.releaseAll()
 						for range burst {
-							tr.send(int(draw(i*1000+j, sizes/4, 5)), draw(i*1000+j, 100, 6) == 0)
+							tr.send(int(random(i*1000+j, sizes/4, 5)), random(i*1000+j, 100, 6) == 0)
 						}
 					}
 				}
 			})
-			w.runUntil(time.Duration(draw(i, 30e6, 7)), func() bool { return false })
+			w.runUntil(time.Duration(random(i, 30e6, 7)), func() bool { return false })
 		}
 	}
 	w.net.SetFaults(simnet.Faults{})

@@ -21,22 +21,22 @@ func (w *harness) checkAll() {
 }
 
 func (w *harness) checkEnds(p *partition) {
-	committed := w.OneIn(2)
-	got := []int64{w.Offset(p.name, p.index, scenario.Earliest, committed), w.Offset(p.name, p.index, scenario.End, committed)}
-	scenario.Same(w.Run, "start and end of "+p.String(), got, []int64{p.start, p.readLimit(committed)})
+	readCommitted := w.OneIn(2)
+	got := []int64{w.Offset(p.name, p.index, scenario.Earliest, readCommitted), w.Offset(p.name, p.index, scenario.End, readCommitted)}
+	scenario.Same(w.Run, "start and end of "+p.String(), got, []int64{p.start, p.readLimit(readCommitted)})
 }
 
 // checkFrom reads a partition from an offset on, as one of the two kinds of consumers, and compares the batches with the model.
 func (w *harness) checkFrom(p *partition, from int64) {
-	committed := w.OneIn(2)
-	want := slices.DeleteFunc(p.batchesBetween(from, p.readLimit(committed)), func(b scenario.Batch) bool { return committed && p.isAborted(&b) })
-	w.failIf(p, diffBatches(w.ReadBatches(p.name, p.index, from, committed), want))
+	readCommitted := w.OneIn(2)
+	want := slices.DeleteFunc(p.batchesBetween(from, p.readLimit(readCommitted)), func(b scenario.Batch) bool { return readCommitted && p.isAborted(&b) })
+	w.failIf(p, diffBatches(w.ReadBatches(p.name, p.index, from, readCommitted), want))
 }
 
 // failIf reports what is wrong with a partition, unless that is "".
-func (w *harness) failIf(p *partition, wrong string) {
-	if wrong != "" {
-		w.Wrong("%v with %v: %s", p, p.configs, wrong)
+func (w *harness) failIf(p *partition, bad string) {
+	if bad != "" {
+		w.Wrong("%v with %v: %s", p, p.configs, bad)
 	}
 }
 
@@ -54,9 +54,9 @@ func (w *harness) awaitEnd(p *partition, end int64) {
 func (w *harness) logSize(p *partition) int64 {
 	request := protocol.NewDescribeLogDirsRequest()
 	request.Topics = []protocol.DescribableLogDirTopic{{Topic: p.name, Partitions: []int32{p.index}}}
-	answer := scenario.Ask[*protocol.DescribeLogDirsResponse](w.To(w.leader(p)), request, scenario.Latest)
-	w.Expect(answer)
-	return answer.Results[0].Topics[0].Partitions[0].PartitionSize
+	response := scenario.Ask[*protocol.DescribeLogDirsResponse](w.To(w.leader(p)), request, scenario.Latest)
+	w.Expect(response)
+	return response.Results[0].Topics[0].Partitions[0].PartitionSize
 }
 
 // diffBatches says how batches first differ from those of the model, or "".

@@ -50,9 +50,9 @@ func (w *harness) epochEnd(p *partition, epoch int32) (int32, int64) {
 
 // checkEpochEnds asks where an epoch ends in each of some partitions.
 func (w *harness) checkEpochEnds() {
-	some := w.randomPartitions()
+	partitions := w.randomPartitions()
 	var rows []protocol.OffsetForLeaderPartition
-	for _, p := range some {
+	for _, p := range partitions {
 		row := protocol.OffsetForLeaderPartition{Partition: p.index, CurrentLeaderEpoch: w.randomClientEpoch(p)}
 		if p.exists() {
 			row.LeaderEpoch = int32(w.Between(-1, int(w.leaderEpoch(p))+1))
@@ -60,14 +60,14 @@ func (w *harness) checkEpochEnds() {
 		rows = append(rows, row)
 	}
 	request := protocol.NewOffsetForLeaderEpochRequest()
-	request.Topics = groupByTopic(some, rows, func(t *topic, rows []protocol.OffsetForLeaderPartition) protocol.OffsetForLeaderTopic {
+	request.Topics = groupByTopic(partitions, rows, func(t *topic, rows []protocol.OffsetForLeaderPartition) protocol.OffsetForLeaderTopic {
 		return protocol.OffsetForLeaderTopic{Topic: t.name, Partitions: rows}
 	})
 	type ended = protocol.OffsetForLeaderEpochEpochEndOffset
-	broker := w.brokerFor(some)
-	answer := scenario.Ask[*protocol.OffsetForLeaderEpochResponse](w.To(broker), request, w.Version(request, 0, scenario.Latest))
-	for i, got := range flattenRows(w, answer.Topics, len(rows), func(t protocol.OffsetForLeaderTopicResult) []ended { return t.Partitions }) {
-		p := some[i]
+	broker := w.brokerFor(partitions)
+	response := scenario.Ask[*protocol.OffsetForLeaderEpochResponse](w.To(broker), request, w.Version(request, 0, scenario.Latest))
+	for i, got := range flattenRows(w, response.Topics, len(rows), func(t protocol.OffsetForLeaderTopicResult) []ended { return t.Partitions }) {
+		p := partitions[i]
 		want := ended{Partition: p.index, ErrorCode: w.routingError(p, broker, rows[i].CurrentLeaderEpoch, false), LeaderEpoch: -1, EndOffset: -1}
 		if want.ErrorCode == protocol.ErrNone {
 			want.LeaderEpoch, want.EndOffset = w.epochEnd(p, rows[i].LeaderEpoch)
@@ -84,9 +84,9 @@ func (w *harness) checkDivergingEpoch() {
 	from := max(p.start, end+int64(w.Between(-1, 1)))
 	request := w.FetchRequest(p.name, p.index, from)
 	request.Topics[0].Partitions[0].LastFetchedEpoch = last
-	answer := scenario.Ask[*protocol.FetchResponse](w.To(w.leader(p)), request, w.Version(request, minFetchVersionWithLeader, scenario.Latest))
-	w.Expect(answer)
-	row, want := answer.Responses[0].Partitions[0], protocol.FetchEpochEndOffset{Epoch: -1, EndOffset: -1}
+	response := scenario.Ask[*protocol.FetchResponse](w.To(w.leader(p)), request, w.Version(request, minFetchVersionWithLeader, scenario.Latest))
+	w.Expect(response)
+	row, want := response.Responses[0].Partitions[0], protocol.FetchEpochEndOffset{Epoch: -1, EndOffset: -1}
 	diverges := epoch != last || end < from
 	if diverges {
 		want = protocol.FetchEpochEndOffset{Epoch: epoch, EndOffset: end}

@@ -41,12 +41,12 @@ func newFetchHarness(r *scenario.Run) *fetchHarness {
 
 // writeToSomePartitions writes a batch to each of some partitions.
 func (f *fetchHarness) writeToSomePartitions() {
-	some := f.randomPartitions()
-	var offers []produceRow
-	for _, p := range some {
-		offers = append(offers, newProduceRow(p, f.nextBatch(p)))
+	partitions := f.randomPartitions()
+	var produceRows []produceRow
+	for _, p := range partitions {
+		produceRows = append(produceRows, newProduceRow(p, f.nextBatch(p)))
 	}
-	f.checkProduceResponse(f.sendProduce(f.brokerFor(some), minProduceVersionWithZstd, offers...))
+	f.checkProduceResponse(f.sendProduce(f.brokerFor(partitions), minProduceVersionWithZstd, produceRows...))
 }
 
 func (f *fetchHarness) disruptAndDropCache() {
@@ -71,15 +71,15 @@ func playFetches(r *scenario.Run) {
 }
 
 func (f *fetchHarness) fetchOnce() {
-	some := f.randomPartitions()
-	c := f.newConsumer(f.brokerFor(some))
+	partitions := f.randomPartitions()
+	c := f.newConsumer(f.brokerFor(partitions))
 	c.conn = f.To(c.conn.Broker)
-	for _, p := range some {
+	for _, p := range partitions {
 		c.targets = append(c.targets, c.randomTarget(p))
 	}
 	c.chooseMaxBytes()
-	shares := c.checkResponse(scenario.Ask[*protocol.FetchResponse](c.conn, c.fullRequest(), c.version), false)
-	for _, s := range shares {
+	results := c.checkResponse(scenario.Ask[*protocol.FetchResponse](c.conn, c.fullRequest(), c.version), false)
+	for _, s := range results {
 		if len(c.available(s.fetchTarget)) > 0 {
 			if f.warm && len(s.batches) == 0 {
 				f.Wrong("%v is the first in the request that has records, and gets none", s.fetchTarget)
@@ -137,11 +137,11 @@ func (c *consumer) longPoll(request *protocol.FetchRequest) *protocol.FetchRespo
 			c.changePartition(scenario.Pick(c, c.targets...).p)
 		}
 	}
-	answer := scenario.Answer[*protocol.FetchResponse](sent)
+	response := scenario.Answer[*protocol.FetchResponse](sent)
 	if took := sent.Ended.Sub(sent.At); !c.isDue(request.MinBytes) && !mayBeDue() && (took < longest || took > longest+maxResponseDelay) {
 		c.Wrong("a fetch that waits %v for %d bytes in vain is answered after %v", longest, request.MinBytes, took)
 	}
-	return answer
+	return response
 }
 
 // changePartition changes a partition for which a fetch waits.
@@ -159,9 +159,9 @@ func (c *consumer) changePartition(p *partition) {
 	c.deleteUpTo([]*partition{p}, func(p *partition) int64 { return p.end })
 }
 
-func (c *consumer) isDue(least int32) bool {
+func (c *consumer) isDue(minimum int32) bool {
 	for _, x := range c.targets {
-		if least -= sizeOf(c.available(x)); least <= 0 || c.expectedError(x) != protocol.ErrNone {
+		if minimum -= sizeOf(c.available(x)); minimum <= 0 || c.expectedError(x) != protocol.ErrNone {
 			return true
 		}
 	}

@@ -93,22 +93,22 @@ func (c *consumer) fullRequest() *protocol.FetchRequest {
 }
 
 // request returns a fetch of these wants that does not wait, without a session.
-func (c *consumer) request(wants []*fetchTarget) *protocol.FetchRequest {
-	var some []*partition
+func (c *consumer) request(targets []*fetchTarget) *protocol.FetchRequest {
+	var partitions []*partition
 	var rows []protocol.FetchPartition
-	for _, x := range wants {
+	for _, x := range targets {
 		row := protocol.NewFetchPartition()
 		row.Partition, row.FetchOffset, row.PartitionMaxBytes, row.CurrentLeaderEpoch = x.p.index, x.offset, x.maxBytes, x.leaderEpoch
-		some, rows, x.changed = append(some, x.p), append(rows, row), false
+		partitions, rows, x.changed = append(partitions, x.p), append(rows, row), false
 	}
 	request := protocol.NewFetchRequest()
 	if request.MaxBytes = c.maxBytes; c.readCommitted {
 		request.IsolationLevel = 1
 	}
-	request.Topics = groupByTopic(some, rows, func(t *topic, rows []protocol.FetchPartition) protocol.FetchTopic {
+	request.Topics = groupByTopic(partitions, rows, func(t *topic, rows []protocol.FetchPartition) protocol.FetchTopic {
 		return protocol.FetchTopic{Topic: t.name, TopicId: t.id, Partitions: rows}
 	})
-	c.Step("fetch at most %d bytes in version %d, committed: %t, of %v", c.maxBytes, c.version, c.readCommitted, wants)
+	c.Step("fetch at most %d bytes in version %d, committed: %t, of %v", c.maxBytes, c.version, c.readCommitted, targets)
 	return request
 }
 
@@ -124,9 +124,9 @@ type partitionResult struct {
 }
 
 // splitResponse returns a share for each want: first those that the answer has, in its order.
-func (c *consumer) splitResponse(answer *protocol.FetchResponse) (shares []partitionResult) {
+func (c *consumer) splitResponse(response *protocol.FetchResponse) (results []partitionResult) {
 	left := slices.Clone(c.targets)
-	for _, t := range answer.Responses {
+	for _, t := range response.Responses {
 		for i := range t.Partitions {
 			row := &t.Partitions[i]
 			at := slices.IndexFunc(left, func(x *fetchTarget) bool {
@@ -139,34 +139,34 @@ func (c *consumer) splitResponse(answer *protocol.FetchResponse) (shares []parti
 			if err != nil {
 				c.Wrong("%v: %v", left[at], err)
 			}
-			shares = append(shares, partitionResult{left[at], row, batches})
+			results = append(results, partitionResult{left[at], row, batches})
 			left = slices.Delete(left, at, at+1)
 		}
 	}
 	for _, x := range left {
-		shares = append(shares, partitionResult{fetchTarget: x})
+		results = append(results, partitionResult{fetchTarget: x})
 	}
-	return shares
+	return results
 }
 
 // checkResponse compares an answer with the model, and returns its shares. An incremental answer has exactly the rows that are news.
-func (c *consumer) checkResponse(answer *protocol.FetchResponse, incremental bool) []partitionResult {
-	scenario.Same(c.Run, "the error of a fetch", answer.ErrorCode, protocol.ErrNone)
-	shares := c.splitResponse(answer)
-	for i, s := range shares {
+func (c *consumer) checkResponse(response *protocol.FetchResponse, incremental bool) []partitionResult {
+	scenario.Same(c.Run, "the error of a fetch", response.ErrorCode, protocol.ErrNone)
+	results := c.splitResponse(response)
+	for i, s := range results {
 		p := c.resolve(s.fetchTarget)
-		isNews := !incremental || c.expectedError(s.fetchTarget) != protocol.ErrNone || len(s.batches) > 0 || s.knownRange != [2]int64{p.start, p.end}
+		hasChanges := !incremental || c.expectedError(s.fetchTarget) != protocol.ErrNone || len(s.batches) > 0 || s.knownRange != [2]int64{p.start, p.end}
 		switch {
-		case isNews != (s.row != nil):
+		case hasChanges != (s.row != nil):
 			c.Wrong("%v goes from %d to %d, and the consumer was told %v; the answer has a row for it: %t", s.fetchTarget, p.start, p.end, s.knownRange, s.row != nil)
 		case !incremental && s.fetchTarget != c.targets[i]:
 			c.Wrong("row %d of the answer is for %v, and that of the request for %v", i, s.fetchTarget, c.targets[i])
-		case isNews:
+		case hasChanges:
 			c.checkPartition(s, p)
 		}
 	}
-	c.checkByteLimits(shares)
-	return shares
+	c.checkByteLimits(results)
+	return results
 }
 
 func (c *consumer) checkPartition(s partitionResult, p *partition) {
@@ -213,25 +213,25 @@ func sizeOf(batches []scenario.Batch) (size int32) {
 }
 
 // checkByteLimits checks the limits from both sides. Only the first batch of an answer may exceed them, and it comes whatever they are.
-func (c *consumer) checkByteLimits(shares []partitionResult) {
-	most, total := min(c.maxBytes, maxFetchBytes), int32(0)
-	for _, s := range shares {
+func (c *consumer) checkByteLimits(results []partitionResult) {
+	limit, total := min(c.maxBytes, maxFetchBytes), int32(0)
+	for _, s := range results {
 		size := sizeOf(s.batches)
-		if isFirst := total == 0 && len(s.batches) == 1; size > 0 && !isFirst && (size > s.maxBytes || total+size > most) {
-			c.Wrong("the fetch of %v brings %d bytes after %d of others, and the answer may have %d", s.fetchTarget, size, total, most)
+		if isFirst := total == 0 && len(s.batches) == 1; size > 0 && !isFirst && (size > s.maxBytes || total+size > limit) {
+			c.Wrong("the fetch of %v brings %d bytes after %d of others, and the answer may have %d", s.fetchTarget, size, total, limit)
 		}
 		total += size
 	}
 	// An error is told at once. Otherwise a cold broker reads from its disk until it has something to send.
-	isHurried := !c.warm && slices.ContainsFunc(c.targets, func(x *fetchTarget) bool { return c.expectedError(x) != protocol.ErrNone })
-	for _, s := range shares {
+	respondsEarly := !c.warm && slices.ContainsFunc(c.targets, func(x *fetchTarget) bool { return c.expectedError(x) != protocol.ErrNone })
+	for _, s := range results {
 		rest := c.available(s.fetchTarget)[len(s.batches):]
 		if len(rest) == 0 {
 			continue
 		}
 		next := int32(rest[0].Size)
-		if total == 0 && !isHurried || c.warm && sizeOf(s.batches)+next <= s.maxBytes && total+next <= most {
-			c.Wrong("the fetch of %v lacks the batch at %d with %d bytes; the answer has %d of %d", s.fetchTarget, rest[0].First, next, total, most)
+		if total == 0 && !respondsEarly || c.warm && sizeOf(s.batches)+next <= s.maxBytes && total+next <= limit {
+			c.Wrong("the fetch of %v lacks the batch at %d with %d bytes; the answer has %d of %d", s.fetchTarget, rest[0].First, next, total, limit)
 		}
 	}
 }

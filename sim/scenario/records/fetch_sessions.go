@@ -89,17 +89,17 @@ func (all *sessionCache) evictFor(size int) bool {
 	if len(all.sessions) < sessionSlots {
 		return true
 	}
-	var loser *sessionConsumer
+	var victim *sessionConsumer
 	for _, m := range all.sessions {
 		if all.Now().Sub(m.createdAt) > sessionEvictionAge && m.size < size {
-			loser, size = m, m.size
+			victim, size = m, m.size
 		}
 	}
 	if all.Now().Sub(all.sessions[0].lastUsedAt) > sessionEvictionAge {
-		loser = all.sessions[0]
+		victim = all.sessions[0]
 	}
-	all.drop(loser)
-	return loser != nil
+	all.drop(victim)
+	return victim != nil
 }
 
 // changeTargets adds partitions, forgets some, and seeks in others. At least one is left.
@@ -139,19 +139,19 @@ func (m *sessionConsumer) openSession() {
 	request := m.fullRequest()
 	request.SessionId, request.SessionEpoch = m.sessionID, 0
 	m.cache.drop(m)
-	answer, isRoom := m.send(request), m.cache.evictFor(len(m.targets))
-	scenario.Same(m.Run, "whether a full fetch gets a session", answer.SessionId != 0, isRoom)
-	if m.sessionID, m.nextEpoch, m.createdAt, m.forgotten = answer.SessionId, 1, m.Now(), nil; isRoom {
+	response, isRoom := m.send(request), m.cache.evictFor(len(m.targets))
+	scenario.Same(m.Run, "whether a full fetch gets a session", response.SessionId != 0, isRoom)
+	if m.sessionID, m.nextEpoch, m.createdAt, m.forgotten = response.SessionId, 1, m.Now(), nil; isRoom {
 		m.cache.touch(m)
 	}
 	for _, x := range m.targets {
 		x.starvedResponses = 0
 	}
-	m.advance(m.checkResponse(answer, false))
+	m.advance(m.checkResponse(response, false))
 }
 
 // fetch sends the member's next fetch by means of ask. A member whose session is gone begins another.
-func (m *sessionConsumer) fetch(ask func(*protocol.FetchRequest) *protocol.FetchResponse) {
+func (m *sessionConsumer) fetch(send func(*protocol.FetchRequest) *protocol.FetchResponse) {
 	if !m.cache.has(m) {
 		if m.sessionID != 0 {
 			m.Expect(m.send(m.incrementalRequest()), protocol.ErrFetchSessionIdNotFound)
@@ -160,15 +160,15 @@ func (m *sessionConsumer) fetch(ask func(*protocol.FetchRequest) *protocol.Fetch
 		return
 	}
 	m.cache.touch(m)
-	answer := ask(m.incrementalRequest())
-	m.advance(m.checkResponse(answer, true))
-	scenario.Same(m.Run, "the session of an answer", answer.SessionId, m.sessionID)
+	response := send(m.incrementalRequest())
+	m.advance(m.checkResponse(response, true))
+	scenario.Same(m.Run, "the session of an answer", response.SessionId, m.sessionID)
 	m.nextEpoch++
 }
 
 // advance moves on behind the batches that came. At times it does not, and then they must come again. Partitions must take turns.
-func (m *sessionConsumer) advance(shares []partitionResult) {
-	for _, s := range shares {
+func (m *sessionConsumer) advance(results []partitionResult) {
+	for _, s := range results {
 		if s.starvedResponses++; len(s.batches) > 0 || len(m.available(s.fetchTarget)) == 0 {
 			s.starvedResponses = 0
 		}
@@ -229,17 +229,17 @@ func (m *sessionConsumer) closeSession() {
 	if !m.cache.has(m) {
 		return
 	}
-	var answer *protocol.FetchResponse
+	var response *protocol.FetchResponse
 	if m.OneIn(2) {
 		request := m.fullRequest()
 		request.SessionId, request.SessionEpoch = m.sessionID, finalSessionEpoch
-		answer = m.send(request)
+		response = m.send(request)
 	} else {
 		m.forgotten, m.targets = append(m.forgotten, m.targets...), nil
-		answer = m.send(m.incrementalRequest())
+		response = m.send(m.incrementalRequest())
 	}
-	m.checkResponse(answer, false)
-	scenario.Same(m.Run, "the session of its last answer", answer.SessionId, 0)
+	m.checkResponse(response, false)
+	scenario.Same(m.Run, "the session of its last answer", response.SessionId, 0)
 	m.cache.drop(m)
 	m.changeTargets()
 }

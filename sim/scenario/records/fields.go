@@ -43,15 +43,15 @@ func (w *harness) changeStorageFormat() {
 
 // writePipelined sends requests without waiting for answers. Their batches must be appended in that order, though some are compressed anew first.
 func (w *harness) writePipelined() {
-	some := w.randomPartitions()
-	broker := w.brokerFor(some)
+	partitions := w.randomPartitions()
+	broker := w.brokerFor(partitions)
 	var sent []*pendingProduce
 	for range w.Between(1, 2) {
-		var offers []produceRow
-		for _, p := range some {
-			offers = append(offers, newProduceRow(p, w.unusualBatch(p)))
+		var produceRows []produceRow
+		for _, p := range partitions {
+			produceRows = append(produceRows, newProduceRow(p, w.unusualBatch(p)))
 		}
-		sent = append(sent, w.sendProduce(broker, 0, offers...))
+		sent = append(sent, w.sendProduce(broker, 0, produceRows...))
 	}
 	p := w.randomPartition()
 	from := p.end

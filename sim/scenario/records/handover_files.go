@@ -128,10 +128,10 @@ type (
 
 // checkIndexes checks that each entry is right. Kafka takes the last entry of the time index for the greatest timestamp of the segment.
 func (w *harness) checkIndexes(p *partition, base int64, batches []scenario.Batch) {
-	var places []offsetEntry
+	var positions []offsetEntry
 	var peaks []timeEntry
 	for i, b := range batches {
-		places = append(places, offsetEntry{int32(b.Last - base), sizeOf(batches[:i])})
+		positions = append(positions, offsetEntry{int32(b.Last - base), sizeOf(batches[:i])})
 		if b.MaxTime > noTimestamp && (len(peaks) == 0 || b.MaxTime > peaks[len(peaks)-1].Time) {
 			peaks = append(peaks, timeEntry{b.MaxTime, int32(b.Last - base)})
 		}
@@ -139,8 +139,8 @@ func (w *harness) checkIndexes(p *partition, base int64, batches []scenario.Batc
 	// An index that Kafka has left out may be missing still, and Kafka builds it again.
 	path := p.segmentPath(base, "index")
 	if content, ok := w.Disk(1).Bytes(path); ok || !p.lacksIndex {
-		if got := readEntries[offsetEntry](w, path, content); !ok || !isSubsequence(got, places) {
-			w.Wrong("%s has %v, or is missing, and the batches stand at %v", path, got, places)
+		if got := readEntries[offsetEntry](w, path, content); !ok || !isSubsequence(got, positions) {
+			w.Wrong("%s has %v, or is missing, and the batches stand at %v", path, got, positions)
 		}
 	}
 	if slices.ContainsFunc(batches, func(b scenario.Batch) bool { return len(b.Records) == 0 && b.MaxTime > noTimestamp }) {
@@ -155,13 +155,13 @@ func (w *harness) checkIndexes(p *partition, base int64, batches []scenario.Batc
 }
 
 // isSubsequence says whether all has the entries of some, in their order.
-func isSubsequence[Entry comparable](some, all []Entry) bool {
+func isSubsequence[Entry comparable](partitions, all []Entry) bool {
 	for _, e := range all {
-		if len(some) > 0 && some[0] == e {
-			some = some[1:]
+		if len(partitions) > 0 && partitions[0] == e {
+			partitions = partitions[1:]
 		}
 	}
-	return len(some) == 0
+	return len(partitions) == 0
 }
 
 // checkAborts checks the index of the transactions whose abort markers stand in a segment. What it says of deleted records is not judged.

@@ -38,21 +38,21 @@ func (w *harness) advanceClocks() {
 }
 
 // createTopic makes a topic whose records never expire, unless the settings say otherwise. These are a name, its value, and so on.
-func (w *harness) createTopic(name string, partitions int, settings ...string) *topic {
-	w.Step("make %s with %d partitions and %v", name, partitions, settings)
+func (w *harness) createTopic(name string, partitions int, configs ...string) *topic {
+	w.Step("make %s with %d partitions and %v", name, partitions, configs)
 	t := &topic{name: name, configs: map[string]string{
 		"cleanup.policy": "delete", "max.message.bytes": w.Setting("message.max.bytes"), "message.timestamp.after.max.ms": "3600000",
 	}}
-	if !slices.Contains(settings, "retention.ms") {
-		settings = append(settings, "retention.ms", "-1")
+	if !slices.Contains(configs, "retention.ms") {
+		configs = append(configs, "retention.ms", "-1")
 	}
-	for i := 0; i < len(settings); i += 2 {
-		t.configs[settings[i]] = settings[i+1]
+	for i := 0; i < len(configs); i += 2 {
+		t.configs[configs[i]] = configs[i+1]
 	}
 	for i := range partitions {
 		t.partitions = append(t.partitions, &partition{topic: t, index: int32(i)})
 	}
-	t.id = w.MakeTopic(name, int32(partitions), settings...)
+	t.id = w.MakeTopic(name, int32(partitions), configs...)
 	w.topics = append(w.topics, t)
 	return t
 }
@@ -81,17 +81,17 @@ func (w *harness) randomTopic() *topic         { return scenario.Pick(w, w.topic
 func (w *harness) randomPartition() *partition { return scenario.Pick(w, w.partitions()...) }
 
 // randomPartitions draws the rows of a request. Now and then a partition or a topic that does not exist is among them.
-func (w *harness) randomPartitions() (some []*partition) {
+func (w *harness) randomPartitions() (partitions []*partition) {
 	for _, t := range scenario.Some(w, w.topics) {
-		some = append(some, scenario.Some(w, t.partitions)...)
+		partitions = append(partitions, scenario.Some(w, t.partitions)...)
 	}
 	if w.OneIn(6) {
 		nowhere := &topic{name: "nowhere", id: protocol.UUID{1, 2, 3}, deleted: true}
 		t := scenario.Pick(w, nowhere, w.randomTopic())
-		at := max(0, slices.IndexFunc(some, func(p *partition) bool { return p.topic == t })) // the rows of a topic stand together
-		some = slices.Insert(some, at, &partition{topic: t, index: int32(len(t.partitions))})
+		at := max(0, slices.IndexFunc(partitions, func(p *partition) bool { return p.topic == t })) // the rows of a topic stand together
+		partitions = slices.Insert(partitions, at, &partition{topic: t, index: int32(len(t.partitions))})
 	}
-	return some
+	return partitions
 }
 
 func (p *partition) exists() bool { return !p.deleted && int(p.index) < len(p.partitions) }
@@ -100,8 +100,8 @@ func (w *harness) leader(p *partition) int32      { return w.Leader(p.name, p.in
 func (w *harness) leaderEpoch(p *partition) int32 { return w.Partition(p.name, p.index).LeaderEpoch }
 
 // brokerFor returns the leader of one of the partitions.
-func (w *harness) brokerFor(some []*partition) int32 {
-	return w.leader(some[slices.IndexFunc(some, (*partition).exists)])
+func (w *harness) brokerFor(partitions []*partition) int32 {
+	return w.leader(partitions[slices.IndexFunc(partitions, (*partition).exists)])
 }
 
 // anyEpoch is the leader epoch of a client that does not say which one it knows.
@@ -156,28 +156,28 @@ type action struct {
 
 // runRandomAction does one of the actions.
 func (w *harness) runRandomAction(actions ...action) {
-	var lots []func()
+	var choices []func()
 	for _, a := range actions {
-		lots = append(lots, slices.Repeat([]func(){a.do}, a.weight)...)
+		choices = append(choices, slices.Repeat([]func(){a.do}, a.weight)...)
 	}
-	scenario.Pick(w, lots...)()
+	scenario.Pick(w, choices...)()
 }
 
 // groupByTopic groups the rows of a request as it names them: neighbours of one topic stand together.
-func groupByTopic[Row, Topic any](some []*partition, rows []Row, group func(t *topic, rows []Row) Topic) (topics []Topic) {
-	for from, to := 0, 1; to <= len(some); to++ {
-		if to == len(some) || some[to].topic != some[from].topic {
-			topics, from = append(topics, group(some[from].topic, rows[from:to])), to
+func groupByTopic[Row, Topic any](partitions []*partition, rows []Row, group func(t *topic, rows []Row) Topic) (topics []Topic) {
+	for from, to := 0, 1; to <= len(partitions); to++ {
+		if to == len(partitions) || partitions[to].topic != partitions[from].topic {
+			topics, from = append(topics, group(partitions[from].topic, rows[from:to])), to
 		}
 	}
 	return topics
 }
 
 // flattenRows returns the rows of all topics of an answer, which must be as many as were asked for.
-func flattenRows[Topic, Row any](w *harness, topics []Topic, asked int, of func(Topic) []Row) (rows []Row) {
+func flattenRows[Topic, Row any](w *harness, topics []Topic, requested int, of func(Topic) []Row) (rows []Row) {
 	for _, t := range topics {
 		rows = append(rows, of(t)...)
 	}
-	scenario.Same(w.Run, "the number of rows in the answer", len(rows), asked)
+	scenario.Same(w.Run, "the number of rows in the answer", len(rows), requested)
 	return rows
 }

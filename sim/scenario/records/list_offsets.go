@@ -82,47 +82,47 @@ func (w *harness) randomTimestamp(p *partition) int64 {
 
 // checkListOffsets asks for an offset in each of some partitions.
 func (w *harness) checkListOffsets() {
-	some, request := w.randomPartitions(), protocol.NewListOffsetsRequest()
+	partitions, request := w.randomPartitions(), protocol.NewListOffsetsRequest()
 	version := w.Version(request, scenario.Pick[int16](w, 0, 7, 7), scenario.Latest)
 	if request.ReplicaId = -1; version >= minListVersionWithIsolation {
 		request.IsolationLevel = int8(w.Below(2))
 	}
 	var rows []protocol.ListOffsetsPartition
-	for _, p := range some {
+	for _, p := range partitions {
 		row := protocol.ListOffsetsPartition{PartitionIndex: p.index, CurrentLeaderEpoch: anyEpoch, Timestamp: w.randomTimestamp(p)}
 		if version >= minListVersionWithEpoch {
 			row.CurrentLeaderEpoch = w.randomClientEpoch(p)
 		}
 		rows = append(rows, row)
 	}
-	request.Topics = groupByTopic(some, rows, func(t *topic, rows []protocol.ListOffsetsPartition) protocol.ListOffsetsTopic {
+	request.Topics = groupByTopic(partitions, rows, func(t *topic, rows []protocol.ListOffsetsPartition) protocol.ListOffsetsTopic {
 		return protocol.ListOffsetsTopic{Name: t.name, Partitions: rows}
 	})
-	broker := w.brokerFor(some)
-	answer := scenario.Ask[*protocol.ListOffsetsResponse](w.To(broker), request, version)
-	for i, got := range flattenRows(w, answer.Topics, len(rows), func(t protocol.ListOffsetsTopicResponse) []listedOffset { return t.Partitions }) {
-		p, asked := some[i], rows[i]
-		want := listedOffset{PartitionIndex: p.index, ErrorCode: w.routingError(p, broker, asked.CurrentLeaderEpoch, false), Offset: -1, Timestamp: noTimestamp, LeaderEpoch: -1}
-		if want.ErrorCode == protocol.ErrNone && version < minListVersionFor(asked.Timestamp) {
+	broker := w.brokerFor(partitions)
+	response := scenario.Ask[*protocol.ListOffsetsResponse](w.To(broker), request, version)
+	for i, got := range flattenRows(w, response.Topics, len(rows), func(t protocol.ListOffsetsTopicResponse) []listedOffset { return t.Partitions }) {
+		p, requested := partitions[i], rows[i]
+		want := listedOffset{PartitionIndex: p.index, ErrorCode: w.routingError(p, broker, requested.CurrentLeaderEpoch, false), Offset: -1, Timestamp: noTimestamp, LeaderEpoch: -1}
+		if want.ErrorCode == protocol.ErrNone && version < minListVersionFor(requested.Timestamp) {
 			want.ErrorCode = protocol.ErrUnsupportedVersion
 		}
 		if want.ErrorCode == protocol.ErrNone {
-			w.expectedOffset(p, asked.Timestamp, request.IsolationLevel == 1, &want)
+			w.expectedOffset(p, requested.Timestamp, request.IsolationLevel == 1, &want)
 		}
 		if version < minListVersionWithEpoch {
 			want.LeaderEpoch = -1
 		}
-		scenario.Same(w.Run, fmt.Sprintf("ListOffsets %d for %+v of %v from %d to %d, isolation %d", version, asked, p, p.start, p.end, request.IsolationLevel), got, want)
+		scenario.Same(w.Run, fmt.Sprintf("ListOffsets %d for %+v of %v from %d to %d, isolation %d", version, requested, p, p.start, p.end, request.IsolationLevel), got, want)
 	}
 }
 
 // expectedOffset fills in what the model finds, if anything.
-func (w *harness) expectedOffset(p *partition, timestamp int64, committed bool, row *listedOffset) {
+func (w *harness) expectedOffset(p *partition, timestamp int64, readCommitted bool, row *listedOffset) {
 	var at listedOffset
 	var found bool
 	switch timestamp {
 	case scenario.End:
-		row.Offset, row.LeaderEpoch = p.readLimit(committed), w.leaderEpoch(p)
+		row.Offset, row.LeaderEpoch = p.readLimit(readCommitted), w.leaderEpoch(p)
 	case scenario.Earliest, earliestLocalQuery:
 		row.Offset, row.LeaderEpoch = p.start, w.epochStarts(p)[0].epoch
 	case latestTieredQuery, earliestPendingQuery:
@@ -131,7 +131,7 @@ func (w *harness) expectedOffset(p *partition, timestamp int64, committed bool, 
 	default:
 		at, found = p.firstAt(timestamp)
 	}
-	if found && at.Offset < p.readLimit(committed) {
+	if found && at.Offset < p.readLimit(readCommitted) {
 		*row = at
 	}
 }

@@ -135,9 +135,9 @@ func (p *partition) batchesBetween(from, limit int64) []scenario.Batch {
 }
 
 // readLimit returns the last stable offset for a consumer of committed records, and the end for any other.
-func (p *partition) readLimit(committed bool) int64 {
+func (p *partition) readLimit(readCommitted bool) int64 {
 	for _, t := range p.transactions {
-		if committed && t.marker == noMarker {
+		if readCommitted && t.marker == noMarker {
 			return t.first
 		}
 	}

@@ -40,15 +40,15 @@ type pendingProduce struct {
 	sent         *scenario.Sent
 }
 
-func produceRequest(offers []produceRow, acks int16) *protocol.ProduceRequest {
-	var some []*partition
+func produceRequest(produceRows []produceRow, acks int16) *protocol.ProduceRequest {
+	var partitions []*partition
 	var rows []protocol.PartitionProduceData
-	for _, o := range offers {
-		some, rows = append(some, o.partition), append(rows, protocol.PartitionProduceData{Index: o.partition.index, Records: protocol.Records{Bytes: o.bytes}})
+	for _, o := range produceRows {
+		partitions, rows = append(partitions, o.partition), append(rows, protocol.PartitionProduceData{Index: o.partition.index, Records: protocol.Records{Bytes: o.bytes}})
 	}
 	request := protocol.NewProduceRequest()
 	request.Acks, request.TimeoutMs = acks, 10_000
-	request.TopicData = groupByTopic(some, rows, func(t *topic, rows []protocol.PartitionProduceData) protocol.TopicProduceData {
+	request.TopicData = groupByTopic(partitions, rows, func(t *topic, rows []protocol.PartitionProduceData) protocol.TopicProduceData {
 		return protocol.TopicProduceData{Name: t.name, TopicId: t.id, PartitionData: rows}
 	})
 	return request
@@ -63,16 +63,16 @@ func (w *harness) randomAcks() int16 {
 }
 
 // sendProduce sends the offers in one request, in a drawn version from least on.
-func (w *harness) sendProduce(broker int32, least int16, offers ...produceRow) *pendingProduce {
-	request := produceRequest(offers, w.randomAcks())
-	return w.sendProduceAs(broker, request, w.Version(request, least, scenario.Latest), offers)
+func (w *harness) sendProduce(broker int32, minVersion int16, produceRows ...produceRow) *pendingProduce {
+	request := produceRequest(produceRows, w.randomAcks())
+	return w.sendProduceAs(broker, request, w.Version(request, minVersion, scenario.Latest), produceRows)
 }
 
-func (w *harness) sendProduceAs(broker int32, request *protocol.ProduceRequest, version int16, offers []produceRow) *pendingProduce {
-	for _, o := range offers {
+func (w *harness) sendProduceAs(broker int32, request *protocol.ProduceRequest, version int16, produceRows []produceRow) *pendingProduce {
+	for _, o := range produceRows {
 		w.Step("write %d records in %d bytes of %v to %v, in version %d", len(o.batch.Records), len(o.bytes), o.batch.Codec, o.partition, version)
 	}
-	return &pendingProduce{rows: offers, broker: broker, version: version, sentAtMillis: w.Wall(), sent: w.To(broker).Send(request, version)}
+	return &pendingProduce{rows: produceRows, broker: broker, version: version, sentAtMillis: w.Wall(), sent: w.To(broker).Send(request, version)}
 }
 
 // write writes one batch to the leader.
@@ -86,8 +86,8 @@ func (w *harness) writeRandom() {
 }
 
 func (w *harness) awaitProduceResponse(q *pendingProduce) []protocol.PartitionProduceResponse {
-	answer := scenario.Answer[*protocol.ProduceResponse](q.sent)
-	return flattenRows(w, answer.Responses, len(q.rows), func(t protocol.TopicProduceResponse) []protocol.PartitionProduceResponse { return t.PartitionResponses })
+	response := scenario.Answer[*protocol.ProduceResponse](q.sent)
+	return flattenRows(w, response.Responses, len(q.rows), func(t protocol.TopicProduceResponse) []protocol.PartitionProduceResponse { return t.PartitionResponses })
 }
 
 // checkProduceResponse judges the answer, and adds to the model what was taken.

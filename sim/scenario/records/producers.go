@@ -39,10 +39,10 @@ func (w *harness) producerFor(p *partition, slot int) *producerModel {
 		request.TransactionalId, request.TransactionTimeoutMs = protocol.String(x.transactionalID), 900_000
 		to = func() *scenario.Conn { return w.To(w.Coordinator(scenario.OfTransaction, x.transactionalID)) }
 	}
-	answer := scenario.AskAgain[*protocol.InitProducerIdResponse](to, request, maxExplicitTxnVersion,
+	response := scenario.AskAgain[*protocol.InitProducerIdResponse](to, request, maxExplicitTxnVersion,
 		protocol.ErrCoordinatorLoadInProgress, protocol.ErrCoordinatorNotAvailable, protocol.ErrNotCoordinator)
-	w.Expect(answer)
-	x.next = &scenario.Producer{ID: answer.ProducerId, Epoch: answer.ProducerEpoch}
+	w.Expect(response)
+	x.next = &scenario.Producer{ID: response.ProducerId, Epoch: response.ProducerEpoch}
 	return x
 }
 
@@ -96,10 +96,10 @@ func (w *harness) stepTransaction(p *partition) {
 	}
 	b := w.nextBatch(p)
 	x.assignSequence(b)
-	offers := []produceRow{newProduceRow(p, b)}
-	request := produceRequest(offers, -1)
+	produceRows := []produceRow{newProduceRow(p, b)}
+	request := produceRequest(produceRows, -1)
 	request.TransactionalId = protocol.String(x.transactionalID)
-	w.checkProduceResponse(w.sendProduceAs(w.leader(p), request, maxExplicitTxnProduceVersion, offers))
+	w.checkProduceResponse(w.sendProduceAs(w.leader(p), request, maxExplicitTxnProduceVersion, produceRows))
 }
 
 // endTransaction commits or aborts. The model takes the marker as the log has it, since the coordinator gives it its time.
@@ -125,8 +125,8 @@ func (w *harness) awaitCompletion(x *producerModel) {
 	request := protocol.NewDescribeTransactionsRequest()
 	request.TransactionalIds = []string{x.transactionalID}
 	w.Within(scenario.Patience, func() string {
-		answer := scenario.AskCoordinator[*protocol.DescribeTransactionsResponse](w.Run, scenario.OfTransaction, x.transactionalID, request, 0)
-		if state := answer.TransactionStates[0].TransactionState; state != "CompleteCommit" && state != "CompleteAbort" {
+		response := scenario.AskCoordinator[*protocol.DescribeTransactionsResponse](w.Run, scenario.OfTransaction, x.transactionalID, request, 0)
+		if state := response.TransactionStates[0].TransactionState; state != "CompleteCommit" && state != "CompleteAbort" {
 			return "the transaction is in the state " + state
 		}
 		return ""
@@ -137,7 +137,7 @@ func (w *harness) awaitCompletion(x *producerModel) {
 func (w *harness) describeProducers(p *partition) []protocol.ProducerState {
 	request := protocol.NewDescribeProducersRequest()
 	request.Topics = []protocol.DescribeProducersTopicRequest{{Name: p.name, PartitionIndexes: []int32{p.index}}}
-	answer := scenario.Ask[*protocol.DescribeProducersResponse](w.To(w.leader(p)), request, 0)
-	w.Expect(answer)
-	return answer.Topics[0].Partitions[0].ActiveProducers
+	response := scenario.Ask[*protocol.DescribeProducersResponse](w.To(w.leader(p)), request, 0)
+	w.Expect(response)
+	return response.Topics[0].Partitions[0].ActiveProducers
 }

@@ -55,26 +55,26 @@ func (w *harness) changeLimit(t *topic) {
 }
 
 func (w *harness) writeBorderline() {
-	some := w.randomPartitions()
-	var offers []produceRow
-	least := int16(0)
-	for _, p := range some {
+	partitions := w.randomPartitions()
+	var produceRows []produceRow
+	minVersion := int16(0)
+	for _, p := range partitions {
 		switch w.Below(5) {
 		case 0:
-			offers = append(offers, newProduceRow(p, w.batchAtSizeLimit(p)))
+			produceRows = append(produceRows, newProduceRow(p, w.batchAtSizeLimit(p)))
 		case 1, 2:
-			offers = append(offers, newProduceRow(p, w.randomBatch(w.Between(1, 4), func() int64 { return w.timestampAtLimit(p) })))
+			produceRows = append(produceRows, newProduceRow(p, w.randomBatch(w.Between(1, 4), func() int64 { return w.timestampAtLimit(p) })))
 		default:
-			offers, least = append(offers, w.malformedRow(p)), minProduceVersionWithZstd
+			produceRows, minVersion = append(produceRows, w.malformedRow(p)), minProduceVersionWithZstd
 		}
 	}
-	w.checkProduceResponse(w.sendProduce(w.brokerFor(some), least, offers...))
+	w.checkProduceResponse(w.sendProduce(w.brokerFor(partitions), minVersion, produceRows...))
 }
 
 // batchAtSizeLimit draws a batch that is as large as a bound allows, or a byte larger, at least when it is not compressed.
 func (w *harness) batchAtSizeLimit(p *partition) *scenario.Batch {
-	const opened = maxDecompressedBytes + headerBytes
-	bound := min(scenario.Pick(w, p.intConfig("max.message.bytes"), opened), opened)
+	const maxUncompressed = maxDecompressedBytes + headerBytes
+	bound := min(scenario.Pick(w, p.intConfig("max.message.bytes"), maxUncompressed), maxUncompressed)
 	b := w.batchOfSize(bound+int64(w.Below(2)), w.Wall())
 	b.Codec = w.randomCodec()
 	return b
@@ -121,7 +121,7 @@ func (w *harness) writeWithoutAcks() {
 
 func (w *harness) writeWithInvalidAcks() {
 	p := w.randomPartition()
-	offers := []produceRow{newProduceRow(p, w.validBatch())}
-	offers[0].wantError = protocol.ErrInvalidRequiredAcks
-	w.checkProduceResponse(w.sendProduceAs(w.leader(p), produceRequest(offers, scenario.Pick[int16](w, 2, -2, 257)), minProduceVersionWithRecordErrors, offers))
+	produceRows := []produceRow{newProduceRow(p, w.validBatch())}
+	produceRows[0].wantError = protocol.ErrInvalidRequiredAcks
+	w.checkProduceResponse(w.sendProduceAs(w.leader(p), produceRequest(produceRows, scenario.Pick[int16](w, 2, -2, 257)), minProduceVersionWithRecordErrors, produceRows))
 }

@@ -85,8 +85,8 @@ func (w *harness) corruptHeader(o *produceRow) {
 		o.bytes[attributesPos] = o.bytes[attributesPos]&^codecMask | byte(w.Between(5, 7))
 		o.wantError = protocol.ErrUnsupportedCompressionType
 	case 4, 5:
-		wrong := scenario.Pick(w, [2]int32{1, 0}, [2]int32{3, 2}, [2]int32{2, 2}, [2]int32{2, 0}, [2]int32{1, 1}, [2]int32{-1, 1})
-		count(wrong[0], wrong[1])
+		bad := scenario.Pick(w, [2]int32{1, 0}, [2]int32{3, 2}, [2]int32{2, 2}, [2]int32{2, 0}, [2]int32{1, 1}, [2]int32{-1, 1})
+		count(bad[0], bad[1])
 	case 6:
 		o.bytes, o.bytes[attributesPos] = o.bytes[:headerBytes], 0
 		count(0, int32(w.Below(2))-1)

@@ -59,21 +59,21 @@ func (w *harness) deleteMaxTimestampRecord(p *partition) {
 // deleteRecords moves the starts of some partitions, or tries to.
 func (w *harness) deleteRecords() { w.deleteUpTo(w.randomPartitions(), w.randomDeleteOffset) }
 
-func (w *harness) deleteUpTo(some []*partition, start func(*partition) int64) {
+func (w *harness) deleteUpTo(partitions []*partition, start func(*partition) int64) {
 	var rows []protocol.DeleteRecordsPartition
-	for _, p := range some {
+	for _, p := range partitions {
 		rows = append(rows, protocol.DeleteRecordsPartition{PartitionIndex: p.index, Offset: start(p)})
 	}
 	request := protocol.NewDeleteRecordsRequest()
 	request.TimeoutMs = 10_000
-	request.Topics = groupByTopic(some, rows, func(t *topic, rows []protocol.DeleteRecordsPartition) protocol.DeleteRecordsTopic {
+	request.Topics = groupByTopic(partitions, rows, func(t *topic, rows []protocol.DeleteRecordsPartition) protocol.DeleteRecordsTopic {
 		return protocol.DeleteRecordsTopic{Name: t.name, Partitions: rows}
 	})
 	w.Step("delete records: %+v", request.Topics)
-	broker := w.brokerFor(some)
-	answer := scenario.Ask[*protocol.DeleteRecordsResponse](w.To(broker), request, w.Version(request, 0, scenario.Latest))
-	for i, got := range flattenRows(w, answer.Topics, len(rows), func(t protocol.DeleteRecordsTopicResult) []protocol.DeleteRecordsPartitionResult { return t.Partitions }) {
-		scenario.Same(w.Run, "the deletion in "+some[i].String(), got, w.applyDeletion(some[i], broker, rows[i].Offset))
+	broker := w.brokerFor(partitions)
+	response := scenario.Ask[*protocol.DeleteRecordsResponse](w.To(broker), request, w.Version(request, 0, scenario.Latest))
+	for i, got := range flattenRows(w, response.Topics, len(rows), func(t protocol.DeleteRecordsTopicResult) []protocol.DeleteRecordsPartitionResult { return t.Partitions }) {
+		scenario.Same(w.Run, "the deletion in "+partitions[i].String(), got, w.applyDeletion(partitions[i], broker, rows[i].Offset))
 	}
 }
 

@@ -107,11 +107,11 @@ func (m *controllerModel) randomBroker() *brokerModel { return m.brokers[scenari
 
 // currentHeartbeat returns a heartbeat that repeats whether the disk is full.
 func (b *brokerModel) currentHeartbeat() *protocol.BrokerHeartbeatRequest {
-	beat := b.heartbeat()
+	heartbeat := b.heartbeat()
 	if b.diskFull {
-		beat.OfflineLogDirs = b.logDirs()
+		heartbeat.OfflineLogDirs = b.logDirs()
 	}
-	return beat
+	return heartbeat
 }
 
 // sendHeartbeat has a broker send a heartbeat. At times it knows the metadata just up to its registration, or one record less.
@@ -120,30 +120,30 @@ func (m *controllerModel) sendHeartbeat() {
 	if b.fenced && b.stopping {
 		m.register(b, b.disk, b.epoch)
 	}
-	beat := b.currentHeartbeat()
+	heartbeat := b.currentHeartbeat()
 	if m.r.OneIn(4) {
-		beat.CurrentMetadataOffset = b.epoch - int64(m.r.Below(2))
+		heartbeat.CurrentMetadataOffset = b.epoch - int64(m.r.Below(2))
 	}
-	m.r.Step("broker %d of epoch %d sends a heartbeat with offset %d", b.id, b.epoch, beat.CurrentMetadataOffset)
-	m.checkHeartbeat(b, beat)
+	m.r.Step("broker %d of epoch %d sends a heartbeat with offset %d", b.id, b.epoch, heartbeat.CurrentMetadataOffset)
+	m.checkHeartbeat(b, heartbeat)
 }
 
 func (m *controllerModel) requestFencing() {
 	b := m.randomBroker()
 	m.r.Step("broker %d asks to be fenced", b.id)
-	beat := b.currentHeartbeat()
-	beat.WantFence = true
-	m.checkHeartbeat(b, beat)
+	heartbeat := b.currentHeartbeat()
+	heartbeat.WantFence = true
+	m.checkHeartbeat(b, heartbeat)
 }
 
 func (m *controllerModel) toggleDiskFull() {
 	if b := m.randomBroker(); b.isActive() {
 		m.r.Step("broker %d has a full disk: %t", b.id, !b.diskFull)
-		beat := b.heartbeat()
+		heartbeat := b.heartbeat()
 		if !b.diskFull {
-			beat.OfflineLogDirs = b.logDirs()
+			heartbeat.OfflineLogDirs = b.logDirs()
 		}
-		m.checkHeartbeat(b, beat)
+		m.checkHeartbeat(b, heartbeat)
 	}
 }
 
@@ -161,9 +161,9 @@ func (m *controllerModel) replaceDisk() {
 		twin := *b.fakeBroker
 		twin.disk, twin.incarnation = next, b.incarnation+1
 		m.r.Expect(b.send(twin.registration(-1)), protocol.ErrDuplicateBrokerRegistration)
-		beat := b.currentHeartbeat()
-		beat.WantFence = true
-		m.checkHeartbeat(b, beat)
+		heartbeat := b.currentHeartbeat()
+		heartbeat.WantFence = true
+		m.checkHeartbeat(b, heartbeat)
 	}
 	m.register(b, next, -1)
 }
@@ -187,14 +187,14 @@ func (m *controllerModel) sendStale() {
 	former.epoch, former.incarnation = b.epoch+scenario.Pick[int64](m.r, -1, -1, 1), b.incarnation-1
 	switch m.r.Below(4) {
 	case 0:
-		beat := former.heartbeat()
-		beat.WantFence, beat.WantShutDown, beat.OfflineLogDirs = m.r.OneIn(3), m.r.OneIn(3), b.logDirs()
-		m.r.Expect(b.send(beat), protocol.ErrStaleBrokerEpoch)
+		heartbeat := former.heartbeat()
+		heartbeat.WantFence, heartbeat.WantShutDown, heartbeat.OfflineLogDirs = m.r.OneIn(3), m.r.OneIn(3), b.logDirs()
+		m.r.Expect(b.send(heartbeat), protocol.ErrStaleBrokerEpoch)
 	case 1:
 		m.r.Expect(b.send(former.registration(-1)), protocol.ErrDuplicateBrokerRegistration)
 	case 2:
-		answer := b.send(b.registration(-1)).(*protocol.BrokerRegistrationResponse)
-		scenario.Same(m.r, "the answer to a repeated registration", *answer, protocol.BrokerRegistrationResponse{BrokerEpoch: b.epoch})
+		response := b.send(b.registration(-1)).(*protocol.BrokerRegistrationResponse)
+		scenario.Same(m.r, "the answer to a repeated registration", *response, protocol.BrokerRegistrationResponse{BrokerEpoch: b.epoch})
 		b.metadataOffset = 0
 	case 3:
 		request := m.alterPartitionRequest(b, m.ledBy(b), m.randomISR)
@@ -228,9 +228,9 @@ func (m *controllerModel) stepControlledShutdown() {
 }
 
 func (m *controllerModel) requestShutdown(b *brokerModel, may bool) {
-	beat := b.currentHeartbeat()
-	beat.WantShutDown = true
-	answer := b.send(beat).(*protocol.BrokerHeartbeatResponse)
-	scenario.Same(m.r, "the answer to a broker that wants to stop", *answer, protocol.BrokerHeartbeatResponse{IsCaughtUp: true, IsFenced: may, ShouldShutDown: may})
-	m.applyHeartbeat(b, beat)
+	heartbeat := b.currentHeartbeat()
+	heartbeat.WantShutDown = true
+	response := b.send(heartbeat).(*protocol.BrokerHeartbeatResponse)
+	scenario.Same(m.r, "the answer to a broker that wants to stop", *response, protocol.BrokerHeartbeatResponse{IsCaughtUp: true, IsFenced: may, ShouldShutDown: may})
+	m.applyHeartbeat(b, heartbeat)
 }

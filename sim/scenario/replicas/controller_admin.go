@@ -74,16 +74,16 @@ func (m *controllerModel) applyReassignment(p *partition, wanted []int32, factor
 
 // requestElections asks for preferred or unclean elections, in a few partitions or in all.
 func (m *controllerModel) requestElections() {
-	request, asked, all := protocol.NewElectLeadersRequest(), m.partitions, m.r.OneIn(2)
+	request, requested, all := protocol.NewElectLeadersRequest(), m.partitions, m.r.OneIn(2)
 	version := m.r.Version(request, 0, scenario.Latest)
 	if request.TopicPartitions = nil; version > 0 {
 		request.ElectionType = scenario.Pick(m.r, preferredElection, uncleanElection, uncleanElection)
 	}
 	if !all {
-		asked = m.randomPartitions()
+		requested = m.randomPartitions()
 	}
 	var got, want []string
-	for _, p := range asked {
+	for _, p := range requested {
 		if !all {
 			request.TopicPartitions = append(request.TopicPartitions, protocol.ElectLeadersTopicPartitions{Topic: p.topic, Partitions: []int32{p.index}})
 		}

@@ -84,23 +84,23 @@ func (m *controllerModel) compareMetadata() {
 	p := scenario.Pick(m.r, m.partitions...)
 	request := protocol.NewMetadataRequest()
 	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(p.topic)}}
-	answer := scenario.Ask[*protocol.MetadataResponse](m.r.Any(), request, m.r.Version(request, withEpochs, scenario.Latest))
-	m.compareRow(p, answer.Topics[0].Partitions[p.index])
+	response := scenario.Ask[*protocol.MetadataResponse](m.r.Any(), request, m.r.Version(request, withEpochs, scenario.Latest))
+	m.compareRow(p, response.Topics[0].Partitions[p.index])
 	for _, id := range m.ids {
-		listed := slices.ContainsFunc(answer.Brokers, func(b protocol.MetadataResponseBroker) bool { return b.NodeId == id })
+		listed := slices.ContainsFunc(response.Brokers, func(b protocol.MetadataResponseBroker) bool { return b.NodeId == id })
 		scenario.Same(m.r, fmt.Sprintf("Metadata lists broker %d", id), listed, !m.brokers[id].fenced)
 	}
 }
 
 func (m *controllerModel) compareReassignments() {
-	request, asked := protocol.NewListPartitionReassignmentsRequest(), m.partitions
+	request, requested := protocol.NewListPartitionReassignmentsRequest(), m.partitions
 	if request.Topics = nil; m.r.OneIn(2) {
-		asked = m.randomPartitions()
-		for _, p := range asked {
+		requested = m.randomPartitions()
+		for _, p := range requested {
 			request.Topics = append(request.Topics, protocol.ListPartitionReassignmentsTopics{Name: p.topic, PartitionIndexes: []int32{p.index, unknownIndex}})
 		}
 	}
-	moving, rows := filter(asked, (*partition).isReassigning), 0
+	moving, rows := filter(requested, (*partition).isReassigning), 0
 	for _, topic := range scenario.Ask[*protocol.ListPartitionReassignmentsResponse](m.r.Any(), request, 0).Topics {
 		for _, row := range topic.Partitions {
 			rows++

@@ -75,10 +75,10 @@ func (m *controllerModel) invalidateRow(row *isrRow) {
 
 // sendAlterPartition sends a request that alterPartitionRequest has made for these partitions, and compares the answer.
 func (m *controllerModel) sendAlterPartition(b *brokerModel, partitions []*partition, request *protocol.AlterPartitionRequest) {
-	answer := b.send(request).(*protocol.AlterPartitionResponse)
-	scenario.Same(m.r, "the number of rows that AlterPartition answers", len(answer.Topics), len(partitions))
+	response := b.send(request).(*protocol.AlterPartitionResponse)
+	scenario.Same(m.r, "the number of rows that AlterPartition answers", len(response.Topics), len(partitions))
 	for i, p := range partitions {
-		row, got := &request.Topics[i].Partitions[0], answer.Topics[i].Partitions[0]
+		row, got := &request.Topics[i].Partitions[0], response.Topics[i].Partitions[0]
 		code := m.applyAlterPartition(b, p, row)
 		if got.ErrorCode != code || got.PartitionIndex != p.index || code == protocol.ErrNone &&
 			(got.LeaderId != p.leader || got.LeaderEpoch != p.epoch || got.PartitionEpoch != p.version || !sameSet(got.Isr, p.isr)) {

@@ -67,14 +67,14 @@ func (m *controllerModel) addTopic(name string, partitions, factor int) {
 }
 
 // revokeLeadership takes the lead from a broker in all its partitions, and does to each what goes says.
-func (m *controllerModel) revokeLeadership(id int32, goes func(*partitionChange)) {
+func (m *controllerModel) revokeLeadership(id int32, change func(*partitionChange)) {
 	for _, p := range m.partitions {
 		if !slices.Contains(p.replicas, id) {
 			continue
 		}
 		d := m.newChange(p)
 		d.excluded = id
-		if goes(d); p.leader == id || !d.sameState(p) {
+		if change(d); p.leader == id || !d.sameState(p) {
 			d.commit()
 		}
 	}
@@ -109,9 +109,9 @@ func (m *controllerModel) reevaluate(which func(*partition) bool) {
 }
 
 // applyHeartbeat notes what any heartbeat tells the controller.
-func (m *controllerModel) applyHeartbeat(b *brokerModel, beat *protocol.BrokerHeartbeatRequest) {
-	b.metadataOffset = beat.CurrentMetadataOffset
-	if full := len(beat.OfflineLogDirs) > 0; full != b.diskFull {
+func (m *controllerModel) applyHeartbeat(b *brokerModel, heartbeat *protocol.BrokerHeartbeatRequest) {
+	b.metadataOffset = heartbeat.CurrentMetadataOffset
+	if full := len(heartbeat.OfflineLogDirs) > 0; full != b.diskFull {
 		b.diskFull = full
 		m.reevaluate(func(p *partition) bool { return m.isFull(p.leader) })
 	}
@@ -122,20 +122,20 @@ func (m *controllerModel) applyHeartbeat(b *brokerModel, beat *protocol.BrokerHe
 }
 
 // checkHeartbeat sends a heartbeat that does not ask to stop, and compares the answer.
-func (m *controllerModel) checkHeartbeat(b *brokerModel, beat *protocol.BrokerHeartbeatRequest) {
-	answer, caughtUp := b.send(beat).(*protocol.BrokerHeartbeatResponse), beat.CurrentMetadataOffset >= b.epoch
-	if beat.WantFence {
+func (m *controllerModel) checkHeartbeat(b *brokerModel, heartbeat *protocol.BrokerHeartbeatRequest) {
+	response, caughtUp := b.send(heartbeat).(*protocol.BrokerHeartbeatResponse), heartbeat.CurrentMetadataOffset >= b.epoch
+	if heartbeat.WantFence {
 		m.fence(b)
 	} else if b.fenced && caughtUp {
 		m.unfence(b)
 	}
-	m.applyHeartbeat(b, beat)
-	scenario.Same(m.r, "the answer to a heartbeat", *answer, protocol.BrokerHeartbeatResponse{IsCaughtUp: caughtUp, IsFenced: b.fenced})
+	m.applyHeartbeat(b, heartbeat)
+	scenario.Same(m.r, "the answer to a heartbeat", *response, protocol.BrokerHeartbeatResponse{IsCaughtUp: caughtUp, IsFenced: b.fenced})
 }
 
 // candidate returns who leads after an election, or why nothing changes. all says that the election is for all partitions.
 func (m *controllerModel) candidate(p *partition, kind int8, all bool) (int32, protocol.Error) {
-	first, there := p.replicas[0], m.fullDisksLast(filter(p.replicas, m.isActive))
+	first, candidates := p.replicas[0], m.fullDisksLast(filter(p.replicas, m.isActive))
 	switch {
 	case p.leader == first, p.leader != noBrokerID && kind == uncleanElection:
 		return noBrokerID, protocol.ErrElectionNotNeeded
@@ -145,14 +145,14 @@ func (m *controllerModel) candidate(p *partition, kind int8, all bool) (int32, p
 		return noBrokerID, protocol.ErrPreferredLeaderNotAvailable
 	}
 	if !all {
-		there = append(filter(there, m.newChange(p).mayHaveRecords), there...)
+		candidates = append(filter(candidates, m.newChange(p).mayHaveRecords), candidates...)
 	} else {
-		there = filter(there, m.newChange(p).mayHaveRecords)
+		candidates = filter(candidates, m.newChange(p).mayHaveRecords)
 	}
-	if len(there) == 0 {
+	if len(candidates) == 0 {
 		return noBrokerID, protocol.ErrEligibleLeadersNotAvailable
 	}
-	return there[0], protocol.ErrNone
+	return candidates[0], protocol.ErrNone
 }
 
 // elect holds an election, and returns its error code.

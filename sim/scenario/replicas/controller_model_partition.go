@@ -94,14 +94,14 @@ func (d *partitionChange) maybeCompleteReassignment() {
 // elect keeps the leader if it may lead. Else the first replica leads that has all records, or that the partition waits for (rule S10).
 func (d *partitionChange) elect() {
 	mayLead := func(id int32) bool { return id != noBrokerID && id != d.excluded && d.m.isActive(id) }
-	heirs := d.m.fullDisksLast(filter(filter(append([]int32{d.leader}, d.replicas...), mayLead), d.isEligible))
+	candidates := d.m.fullDisksLast(filter(filter(append([]int32{d.leader}, d.replicas...), mayLead), d.isEligible))
 	if len(d.isr)+len(d.elr) == 0 {
-		heirs = filter(filter(d.replicas, mayLead), func(id int32) bool { return slices.Contains(d.lastKnown, id) && d.hasSameDisk(id) || d.allDisksLost() })
+		candidates = filter(filter(d.replicas, mayLead), func(id int32) bool { return slices.Contains(d.lastKnown, id) && d.hasSameDisk(id) || d.allDisksLost() })
 	}
 	if slices.Contains(d.replicas, d.forcedLeader) {
-		heirs = []int32{d.forcedLeader}
+		candidates = []int32{d.forcedLeader}
 	}
-	switch d.leader = append(heirs, noBrokerID)[0]; {
+	switch d.leader = append(candidates, noBrokerID)[0]; {
 	case d.leader == noBrokerID:
 	case !d.isEligible(d.leader):
 		d.isr, d.elr, d.recovering = []int32{d.leader}, nil, true

@@ -71,12 +71,12 @@ func (s *sessionModel) expectNoChangeUntil(end task.Instant) {
 }
 
 // await waits until the metadata are those of the model.
-func (s *sessionModel) await(most time.Duration) {
-	beaten := s.r.Now()
-	s.r.Within(most+slack, func() string {
-		if s.r.Now().Sub(beaten) > sessionTimeout/3 {
+func (s *sessionModel) await(limit time.Duration) {
+	lastHeartbeat := s.r.Now()
+	s.r.Within(limit+slack, func() string {
+		if s.r.Now().Sub(lastHeartbeat) > sessionTimeout/3 {
 			s.heartbeatAll()
-			beaten = s.r.Now()
+			lastHeartbeat = s.r.Now()
 		}
 		return s.diff()
 	})

@@ -13,11 +13,11 @@ import (
 	"barnabas/sim/scenario"
 )
 
-const historyTopic = "history"
+const divergenceTopic = "history"
 
-func historiesSetup(d *scenario.Draws) scenario.Setup {
-	unjudged := []string{"InSyncHasCommitted", "LeaderHasCommitted"} // the model judges these, and knows of unclean elections
-	return scenario.Setup{Brokers: 4, Voters: 1, Apart: true, Unjudged: unjudged}.With("replica.selector.class", rackAwareSelector,
+func divergenceSetup(d *scenario.Draws) scenario.Setup {
+	unchecked := []string{"InSyncHasCommitted", "LeaderHasCommitted"} // the model judges these, and knows of unclean elections
+	return scenario.Setup{Brokers: 4, Voters: 1, Apart: true, Unjudged: unchecked}.With("replica.selector.class", rackAwareSelector,
 		"broker.session.timeout.ms", "1000", "broker.heartbeat.interval.ms", "300", "replica.fetch.max.bytes", scenario.Pick(d, "1", "200", "1048576"))
 }
 
@@ -30,29 +30,29 @@ type divergenceModel struct {
 	deletedBelow int64 // no log starts above this offset
 }
 
-func playHistories(r *scenario.Run) {
+func playDivergence(r *scenario.Run) {
 	h := &divergenceModel{r: r, logs: map[int32][]string{}}
-	r.MakeTopicOn(historyTopic, [][]int32{scenario.Shuffled(r, r.Brokers())})
+	r.MakeTopicOn(divergenceTopic, [][]int32{scenario.Shuffled(r, r.Brokers())})
 	for range 6 {
 		h.runRound(scenario.Shuffled(r, r.Brokers())[:scenario.Pick(r, 1, 1, 1, 2)])
 		if r.OneIn(3) {
 			h.minISR = r.Below(3)
 			r.Step("set min.insync.replicas to %d", h.minISR)
-			r.Set(scenario.TopicSettings, historyTopic, "min.insync.replicas", countOrNone(h.minISR))
+			r.Set(scenario.TopicSettings, divergenceTopic, "min.insync.replicas", countOrNone(h.minISR))
 		}
 		h.write()
 		if h.compare(); h.canCommit() && r.OneIn(4) {
 			below := int64(len(h.committed) - r.Below(min(3, len(h.committed)+1)))
 			h.deletedBelow = max(h.deletedBelow, below)
 			r.Step("delete the records below %d", below)
-			r.Expect(scenario.Ask[protocol.Message](r.To(h.leader()), deleteRequest(historyTopic, below), scenario.Latest))
+			r.Expect(scenario.Ask[protocol.Message](r.To(h.leader()), deleteRequest(divergenceTopic, below), scenario.Latest))
 		}
 	}
 	h.runRound(r.Brokers())
 	h.compare()
 }
 
-func (h *divergenceModel) leader() int32 { return h.r.Leader(historyTopic, 0) }
+func (h *divergenceModel) leader() int32 { return h.r.Leader(divergenceTopic, 0) }
 
 func (h *divergenceModel) canCommit() bool { return len(h.r.Serving()) >= h.minISR }
 
@@ -76,7 +76,7 @@ func (h *divergenceModel) runRound(next []int32) {
 	r.Settle()
 	if h.leader() == noBrokerID {
 		r.Step("an unclean election among %d", next)
-		elect(r, historyTopic, uncleanElection)
+		elect(r, divergenceTopic, uncleanElection)
 		r.Settle()
 		h.committed = nil
 	}
@@ -94,7 +94,7 @@ func (h *divergenceModel) stopOrKill(id int32) {
 		return
 	}
 	h.r.Stop(id)
-	if p := h.r.Partition(historyTopic, 0); p.Leader == id || p.IsInISR(id) {
+	if p := h.r.Partition(divergenceTopic, 0); p.Leader == id || p.IsInISR(id) {
 		h.r.Wrong("broker %d has stopped, and the partition is led by %d with the ISR %d", id, p.Leader, p.ISR)
 	}
 }
@@ -108,13 +108,13 @@ func (h *divergenceModel) write() {
 			h.recordCount++
 			values = append(values, fmt.Sprint(h.recordCount))
 		}
-		request := h.r.ProduceRequest(historyTopic, 0, h.r.Values(values...).Bytes())
+		request := h.r.ProduceRequest(divergenceTopic, 0, h.r.Values(values...).Bytes())
 		request.Acks = 1
-		answer := scenario.Ask[*protocol.ProduceResponse](h.r.To(h.leader()), request, scenario.Latest)
-		h.r.Expect(answer)
-		scenario.Same(h.r, "the offset of a batch", answer.Responses[0].PartitionResponses[0].BaseOffset, int64(len(log)))
+		response := scenario.Ask[*protocol.ProduceResponse](h.r.To(h.leader()), request, scenario.Latest)
+		h.r.Expect(response)
+		scenario.Same(h.r, "the offset of a batch", response.Responses[0].PartitionResponses[0].BaseOffset, int64(len(log)))
 		for _, value := range values {
-			log = append(log, formatEntry(h.r.Partition(historyTopic, 0).LeaderEpoch, []byte(value)))
+			log = append(log, formatEntry(h.r.Partition(divergenceTopic, 0).LeaderEpoch, []byte(value)))
 		}
 	}
 	h.awaitReplication(log)
@@ -127,9 +127,9 @@ func (h *divergenceModel) awaitReplication(log []string) {
 	for _, id := range h.r.Serving() {
 		h.logs[id] = log
 		h.r.Within(scenario.Patience, func() string {
-			_, told := replicaAt(h.r, h.leader(), historyTopic, 0).FollowerHolds(id)
-			if end := replicaAt(h.r, id, historyTopic, 0).Log.StableEnd(); int(end) != len(log) || id != h.leader() && told != end {
-				return fmt.Sprintf("the log of broker %d ends at %d, for the leader at %d, and right is %d", id, end, told, len(log))
+			_, got := replicaAt(h.r, h.leader(), divergenceTopic, 0).FollowerHolds(id)
+			if end := replicaAt(h.r, id, divergenceTopic, 0).Log.StableEnd(); int(end) != len(log) || id != h.leader() && got != end {
+				return fmt.Sprintf("the log of broker %d ends at %d, for the leader at %d, and right is %d", id, end, got, len(log))
 			}
 			return ""
 		})
@@ -143,9 +143,9 @@ func (h *divergenceModel) compare() {
 	}
 	h.committed = h.logs[h.leader()]
 	for _, id := range h.r.Serving() {
-		p := replicaAt(h.r, id, historyTopic, 0)
+		p := replicaAt(h.r, id, divergenceTopic, 0)
 		h.r.Within(200*time.Millisecond, func() string {
-			start := replicaAt(h.r, h.leader(), historyTopic, 0).Log.Start()
+			start := replicaAt(h.r, h.leader(), divergenceTopic, 0).Log.Start()
 			if int(p.HighWatermark()) != len(h.committed) || p.Log.Start() < start || int64(p.Log.Start()) > h.deletedBelow {
 				return fmt.Sprintf("broker %d has the start %d and the high watermark %d, and the leader %d and %d", id, p.Log.Start(), p.HighWatermark(), start, len(h.committed))
 			}
@@ -157,9 +157,9 @@ func (h *divergenceModel) compare() {
 
 func (h *divergenceModel) read(id int32, from int64) (log []string) {
 	for from < int64(len(h.committed)) {
-		answer := scenario.Ask[*protocol.FetchResponse](h.r.To(id), h.r.FetchRequest(historyTopic, 0, from), scenario.Latest)
-		h.r.Expect(answer)
-		batches, err := scenario.ParseBatches(answer.Responses[0].Partitions[0].Records.Bytes)
+		response := scenario.Ask[*protocol.FetchResponse](h.r.To(id), h.r.FetchRequest(divergenceTopic, 0, from), scenario.Latest)
+		h.r.Expect(response)
+		batches, err := scenario.ParseBatches(response.Responses[0].Partitions[0].Records.Bytes)
 		if err != nil || len(batches) == 0 || batches[0].Last < from {
 			h.r.Wrong("broker %d has no batch for offset %d: %v", id, from, err)
 		}

@@ -59,14 +59,14 @@ func (s *fakeBroker) send(request protocol.Message) protocol.Message {
 	if to := s.r.Controller(); s.conn == nil || s.conn.Broker != to {
 		s.conn = dialControllerListener(s.r, to)
 	}
-	answer := scenario.Ask[protocol.Message](s.conn, request, scenario.Latest)
+	response := scenario.Ask[protocol.Message](s.conn, request, scenario.Latest)
 	s.r.Within(scenario.Patience, func() string {
 		if s.r.Image().End < s.r.Process(s.conn.Broker).Quorum().End() {
 			return "the controller does not commit what it has appended"
 		}
 		return ""
 	})
-	return answer
+	return response
 }
 
 // registration returns the request of the present process. previous is the broker epoch of which it has lost nothing, or -1.
@@ -85,11 +85,11 @@ func (s *fakeBroker) logDirs() []protocol.UUID { return []protocol.UUID{{1, byte
 // register has the next process register, which must go well.
 func (s *fakeBroker) register(previous int64) {
 	s.incarnation++
-	answer := s.send(s.registration(previous)).(*protocol.BrokerRegistrationResponse)
-	if s.r.Expect(answer); answer.BrokerEpoch <= s.epoch {
-		s.r.Wrong("broker %d had the broker epoch %d, and its next process gets %d", s.id, s.epoch, answer.BrokerEpoch)
+	response := s.send(s.registration(previous)).(*protocol.BrokerRegistrationResponse)
+	if s.r.Expect(response); response.BrokerEpoch <= s.epoch {
+		s.r.Wrong("broker %d had the broker epoch %d, and its next process gets %d", s.id, s.epoch, response.BrokerEpoch)
 	}
-	s.epoch = answer.BrokerEpoch
+	s.epoch = response.BrokerEpoch
 }
 
 // heartbeat returns the request of a broker that knows all metadata, and wants to serve.

@@ -51,14 +51,14 @@ func (l *leaderModel) hasMinISR() bool { return len(l.isr) >= min(l.minISR, len(
 
 // advanceHighWatermark moves the high watermark to the least end of all replicas that may be in sync.
 func (l *leaderModel) advanceHighWatermark() {
-	least := l.logEnd()
+	minimum := l.logEnd()
 	for _, f := range l.followers {
 		if l.isInSync(f) || slices.Contains(l.joining, f.id) {
-			least = min(least, f.end)
+			minimum = min(minimum, f.end)
 		}
 	}
 	if l.hasMinISR() {
-		l.highWatermark = max(l.highWatermark, least)
+		l.highWatermark = max(l.highWatermark, minimum)
 	}
 }
 
@@ -82,11 +82,11 @@ func (l *leaderModel) fetch(f *follower, offset int64) {
 		f.start = l.logStart
 	}
 	l.r.Step("follower %d, whose log starts at %d, fetches at %d", f.id, f.start, offset)
-	answer := l.sendFetch(l.fetchRequest(f, offset))
-	l.r.Expect(answer)
+	response := l.sendFetch(l.fetchRequest(f, offset))
+	l.r.Expect(response)
 	f.end, f.isNew = offset, false
 	l.advanceHighWatermark()
-	row := &answer.Responses[0].Partitions[0]
+	row := &response.Responses[0].Partitions[0]
 	if row.HighWatermark < l.highWatermark || row.LogStartOffset != l.logStart || row.DivergingEpoch.EndOffset >= 0 {
 		l.r.Wrong("a follower is told %+v, and right is the high watermark %d and the start %d", *row, l.highWatermark, l.logStart)
 	}
@@ -151,9 +151,9 @@ func (l *leaderModel) fetchDiverged(request *protocol.FetchRequest) {
 	row := &request.Topics[0].Partitions[0]
 	row.LastFetchedEpoch = int32(l.r.Below(int(l.epoch) + 1))
 	row.FetchOffset = max(l.epochEnd(row.LastFetchedEpoch)+1, l.logEnd()*int64(l.r.Below(2)))
-	answer := l.sendFetch(request)
-	l.r.Expect(answer)
-	got := &answer.Responses[0].Partitions[0]
+	response := l.sendFetch(request)
+	l.r.Expect(response)
+	got := &response.Responses[0].Partitions[0]
 	l.compareEpochEnd(row.LastFetchedEpoch, got.DivergingEpoch.Epoch, got.DivergingEpoch.EndOffset)
 	l.compareRecords(got, 0, 0)
 }
@@ -227,10 +227,10 @@ func (l *leaderModel) joinWhilePartitioned() {
 		l.fetch(other, l.logEnd())
 	}
 	l.compare()
-	beat := f.heartbeat()
-	beat.WantFence = l.r.OneIn(2)
-	l.r.Step("the leader reaches the controller again, which has fenced follower %d: %t", f.id, beat.WantFence)
-	l.r.Expect(f.send(beat))
+	heartbeat := f.heartbeat()
+	heartbeat.WantFence = l.r.OneIn(2)
+	l.r.Step("the leader reaches the controller again, which has fenced follower %d: %t", f.id, heartbeat.WantFence)
+	l.r.Expect(f.send(heartbeat))
 	l.r.Mend()
 	l.r.Agree()
 	l.r.Within(scenario.Patience, func() string {
@@ -239,7 +239,7 @@ func (l *leaderModel) joinWhilePartitioned() {
 		}
 		return ""
 	})
-	f.fenced, l.joining = beat.WantFence, nil
+	f.fenced, l.joining = heartbeat.WantFence, nil
 	l.updateISR(f)
 }
 
@@ -250,8 +250,8 @@ func (l *leaderModel) epochEnd(epoch int32) int64 {
 }
 
 // compareEpochEnd compares what the leader says of an epoch. It may name any epoch that has no records after the last one that has.
-func (l *leaderModel) compareEpochEnd(asked, epoch int32, end int64) {
-	if end != l.epochEnd(asked) || epoch > asked || epoch < 0 || end > l.logStart && epoch < l.epochs[end-1] {
-		l.r.Wrong("asked for epoch %d, the leader says that epoch %d ends at %d; its log starts at %d, and has the epochs %d", asked, epoch, end, l.logStart, l.epochs)
+func (l *leaderModel) compareEpochEnd(requested, epoch int32, end int64) {
+	if end != l.epochEnd(requested) || epoch > requested || epoch < 0 || end > l.logStart && epoch < l.epochs[end-1] {
+		l.r.Wrong("asked for epoch %d, the leader says that epoch %d ends at %d; its log starts at %d, and has the epochs %d", requested, epoch, end, l.logStart, l.epochs)
 	}
 }

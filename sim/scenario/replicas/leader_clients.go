@@ -77,9 +77,9 @@ func (l *leaderModel) compareWaiting() {
 			}
 			return false
 		}
-		answer := l.awaitResponse(w)
-		l.r.Expect(answer)
-		if produced, ok := answer.(*protocol.ProduceResponse); ok {
+		response := l.awaitResponse(w)
+		l.r.Expect(response)
+		if produced, ok := response.(*protocol.ProduceResponse); ok {
 			scenario.Same(l.r, "the offset of a record", produced.Responses[0].PartitionResponses[0].BaseOffset, w.offset)
 		}
 		return true
@@ -102,9 +102,9 @@ func (l *leaderModel) expectDeposed(by *follower) {
 		l.r.Expect(l.awaitResponse(w), protocol.ErrNotLeaderOrFollower)
 	}
 	l.waiting = nil
-	answer := scenario.Ask[*protocol.ProduceResponse](l.r.To(realLeader), l.produceRequest(1, time.Minute), scenario.Latest)
-	l.r.Expect(answer, protocol.ErrNotLeaderOrFollower)
-	scenario.Same(l.r, "the leader in a refusal", answer.Responses[0].PartitionResponses[0].CurrentLeader,
+	response := scenario.Ask[*protocol.ProduceResponse](l.r.To(realLeader), l.produceRequest(1, time.Minute), scenario.Latest)
+	l.r.Expect(response, protocol.ErrNotLeaderOrFollower)
+	scenario.Same(l.r, "the leader in a refusal", response.Responses[0].PartitionResponses[0].CurrentLeader,
 		protocol.ProduceLeaderIdAndEpoch{LeaderId: by.id, LeaderEpoch: l.epoch})
 	l.r.Expect(l.sendFetch(l.fetchRequest(l.randomFollower(), l.logEnd())), protocol.ErrNotLeaderOrFollower)
 }
@@ -127,11 +127,11 @@ func (l *leaderModel) consume() {
 	epoch, code := l.randomClientEpoch()
 	request := l.r.FetchRequest(leaderTopic, 0, offset)
 	request.RackId, request.Topics[0].Partitions[0].CurrentLeaderEpoch = scenario.Pick(l.r, "", "east", "west", "west"), epoch
-	answer := l.sendFetch(request)
-	if l.r.Expect(answer, code); code != protocol.ErrNone {
+	response := l.sendFetch(request)
+	if l.r.Expect(response, code); code != protocol.ErrNone {
 		return
 	}
-	row := &answer.Responses[0].Partitions[0]
+	row := &response.Responses[0].Partitions[0]
 	scenario.Same(l.r, "the start and the high watermark", []int64{row.LogStartOffset, row.HighWatermark}, []int64{l.logStart, l.highWatermark})
 	near := filter(l.followers, func(f *follower) bool {
 		return request.RackId == "west" && f.rack == "west" && l.isInSync(f) && f.start <= offset && offset <= f.end
@@ -147,16 +147,16 @@ func (l *leaderModel) consume() {
 }
 
 func (l *leaderModel) checkEpochEnd() {
-	asked := int32(l.r.Below(int(l.epoch) + 2))
+	requested := int32(l.r.Below(int(l.epoch) + 2))
 	epoch, code := l.randomClientEpoch()
 	request := protocol.NewOffsetForLeaderEpochRequest()
-	request.Topics = []protocol.OffsetForLeaderTopic{{Topic: leaderTopic, Partitions: []protocol.OffsetForLeaderPartition{{CurrentLeaderEpoch: epoch, LeaderEpoch: asked}}}}
-	answer := scenario.Ask[*protocol.OffsetForLeaderEpochResponse](l.r.To(realLeader), request, l.r.Version(request, 0, scenario.Latest))
-	l.r.Expect(answer, code)
-	if row := answer.Topics[0].Partitions[0]; code == protocol.ErrNone && asked <= l.epoch {
-		l.compareEpochEnd(asked, row.LeaderEpoch, row.EndOffset)
+	request.Topics = []protocol.OffsetForLeaderTopic{{Topic: leaderTopic, Partitions: []protocol.OffsetForLeaderPartition{{CurrentLeaderEpoch: epoch, LeaderEpoch: requested}}}}
+	response := scenario.Ask[*protocol.OffsetForLeaderEpochResponse](l.r.To(realLeader), request, l.r.Version(request, 0, scenario.Latest))
+	l.r.Expect(response, code)
+	if row := response.Topics[0].Partitions[0]; code == protocol.ErrNone && requested <= l.epoch {
+		l.compareEpochEnd(requested, row.LeaderEpoch, row.EndOffset)
 	} else if row.LeaderEpoch != -1 || row.EndOffset != -1 {
-		l.r.Wrong("OffsetForLeaderEpoch answers %+v for epoch %d, and the leader's is %d", row, asked, l.epoch)
+		l.r.Wrong("OffsetForLeaderEpoch answers %+v for epoch %d, and the leader's is %d", row, requested, l.epoch)
 	}
 }
 
@@ -169,8 +169,8 @@ func (l *leaderModel) checkLatestOffset() {
 	request := protocol.NewListOffsetsRequest()
 	request.ReplicaId = noBrokerID
 	request.Topics = []protocol.ListOffsetsTopic{{Name: leaderTopic, Partitions: []protocol.ListOffsetsPartition{{CurrentLeaderEpoch: epoch, Timestamp: scenario.End}}}}
-	answer := scenario.Ask[*protocol.ListOffsetsResponse](l.r.To(realLeader), request, scenario.Latest)
-	if l.r.Expect(answer, code); code == protocol.ErrNone {
-		scenario.Same(l.r, "the latest offset", answer.Topics[0].Partitions[0].Offset, l.highWatermark)
+	response := scenario.Ask[*protocol.ListOffsetsResponse](l.r.To(realLeader), request, scenario.Latest)
+	if l.r.Expect(response, code); code == protocol.ErrNone {
+		scenario.Same(l.r, "the latest offset", response.Topics[0].Partitions[0].Offset, l.highWatermark)
 	}
 }

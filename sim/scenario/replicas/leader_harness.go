@@ -67,9 +67,9 @@ func (l *leaderHarness) produceRequest(acks int16, timeout time.Duration) *proto
 
 // write appends a record with acks=1.
 func (l *leaderHarness) write() {
-	answer := scenario.Ask[*protocol.ProduceResponse](l.r.To(realLeader), l.produceRequest(1, time.Minute), scenario.Latest)
-	l.r.Expect(answer)
-	scenario.Same(l.r, "the offset of a record", answer.Responses[0].PartitionResponses[0].BaseOffset, l.logEnd())
+	response := scenario.Ask[*protocol.ProduceResponse](l.r.To(realLeader), l.produceRequest(1, time.Minute), scenario.Latest)
+	l.r.Expect(response)
+	scenario.Same(l.r, "the offset of a record", response.Responses[0].PartitionResponses[0].BaseOffset, l.logEnd())
 	l.epochs = append(l.epochs, l.epoch)
 }
 

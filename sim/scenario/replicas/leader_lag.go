@@ -37,7 +37,7 @@ func playLag(r *scenario.Run) {
 		p.rejoin()
 		r.Sleep(time.Duration(r.Below(500)) * time.Millisecond)
 		p.fetchAt(p.logEnd())
-		scenario.Pick(r, p.silent, p.trailing, p.slow, p.idle, p.idle, p.idle, p.restarted)()
+		scenario.Pick(r, p.playSilent, p.playTrailing, p.playSlow, p.playIdleSession, p.playIdleSession, p.playIdleSession, p.playRestarted)()
 	}
 }
 
@@ -92,13 +92,13 @@ func (p *lagModel) rejoin() {
 	}
 }
 
-func (p *lagModel) silent() {
+func (p *lagModel) playSilent() {
 	p.r.Step("follower %d fetches no more", p.subject.id)
 	p.expectLeavesISR(scenario.Pick(p.r, p.write, func() {}))
 }
 
-// trailing is a follower under load. It is never at the end, but always has what there was at its fetch before.
-func (p *lagModel) trailing() {
+// playTrailing is a follower under load. It is never at the end, but always has what there was at its fetch before.
+func (p *lagModel) playTrailing() {
 	p.r.Step("follower %d is one fetch behind", p.subject.id)
 	p.expectStaysInISR(func() {
 		p.write()
@@ -106,7 +106,7 @@ func (p *lagModel) trailing() {
 	})
 }
 
-func (p *lagModel) slow() {
+func (p *lagModel) playSlow() {
 	p.r.Step("follower %d is one record more than one fetch behind", p.subject.id)
 	p.write()
 	p.expectLeavesISR(func() {
@@ -115,18 +115,18 @@ func (p *lagModel) slow() {
 	})
 }
 
-// idle has the follower fetch in a session, without naming the partition. That counts until the log grows, the session drops the partition, or
+// playIdleSession has the follower fetch in a session, without naming the partition. That counts until the log grows, the session drops the partition, or
 // the fetches end.
-func (p *lagModel) idle() {
+func (p *lagModel) playIdleSession() {
 	p.r.Step("follower %d fetches in a session", p.subject.id)
 	first := p.fetchRequest(p.subject, p.logEnd())
 	first.SessionId, first.SessionEpoch = p.sessionID, 0
 	first.Topics = append(first.Topics, p.r.FetchRequest(otherTopic, 0, 0).Topics...)
 	p.sessionID, p.sessionEpoch = p.sendFetch(first).SessionId, 1
-	goOn := func() {
+	fetchAgain := func() {
 		scenario.Same(p.r, "the error of a fetch in a session", p.sendFetch(p.sessionRequest()).ErrorCode, protocol.ErrNone)
 	}
-	p.expectStaysInISR(goOn)
+	p.expectStaysInISR(fetchAgain)
 	switch p.r.Below(3) {
 	case 0:
 		p.r.Step("the log grows, and follower %d stays where it is", p.subject.id)
@@ -138,9 +138,9 @@ func (p *lagModel) idle() {
 		p.sendFetch(request)
 	case 2:
 		p.r.Step("follower %d fetches no more in its session", p.subject.id)
-		goOn = func() {}
+		fetchAgain = func() {}
 	}
-	p.expectLeavesISR(goOn)
+	p.expectLeavesISR(fetchAgain)
 }
 
 // sessionRequest returns the next request of the session, which names no partition.
@@ -151,8 +151,8 @@ func (p *lagModel) sessionRequest() *protocol.FetchRequest {
 	return request
 }
 
-// restarted has the follower register with all its records. It stays in the ISR while it is fenced, until the leader's next look (rule S10).
-func (p *lagModel) restarted() {
+// playRestarted has the follower register with all its records. It stays in the ISR while it is fenced, until the leader's next look (rule S10).
+func (p *lagModel) playRestarted() {
 	p.r.Step("follower %d registers anew, and stays fenced", p.subject.id)
 	p.subject.register(p.subject.epoch)
 	p.expect(0, maxReplicaLag/2+isrChangeInterval, func() { p.fetchAt(p.logEnd()) })

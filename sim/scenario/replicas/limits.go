@@ -42,12 +42,12 @@ func commitEverywhere(r *scenario.Run, partitions int32) {
 	const id = "wide"
 	init := protocol.NewInitProducerIdRequest()
 	init.TransactionalId, init.TransactionTimeoutMs = protocol.String(id), 60_000
-	who := scenario.AskCoordinator[*protocol.InitProducerIdResponse](r, scenario.OfTransaction, id, init, scenario.Latest)
-	r.Expect(who)
+	producer := scenario.AskCoordinator[*protocol.InitProducerIdResponse](r, scenario.OfTransaction, id, init, scenario.Latest)
+	r.Expect(producer)
 	r.Calm()
 
 	batch := r.Values("value")
-	batch.Producer, batch.Transactional = &scenario.Producer{ID: who.ProducerId, Epoch: who.ProducerEpoch}, true
+	batch.Producer, batch.Transactional = &scenario.Producer{ID: producer.ProducerId, Epoch: producer.ProducerEpoch}, true
 	for _, broker := range r.Brokers() {
 		request := r.ProduceRequest(wideTopic, 0, nil)
 		request.TransactionalId = protocol.String(id)
@@ -63,7 +63,7 @@ func commitEverywhere(r *scenario.Run, partitions int32) {
 	}
 
 	end := protocol.NewEndTxnRequest()
-	end.TransactionalId, end.ProducerId, end.ProducerEpoch, end.Committed = id, who.ProducerId, who.ProducerEpoch, true
+	end.TransactionalId, end.ProducerId, end.ProducerEpoch, end.Committed = id, producer.ProducerId, producer.ProducerEpoch, true
 	r.Expect(scenario.AskCoordinator[*protocol.EndTxnResponse](r, scenario.OfTransaction, id, end, scenario.Latest))
 	for index := range partitions {
 		r.Within(scenario.Patience, func() string {

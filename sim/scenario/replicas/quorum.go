@@ -64,11 +64,11 @@ func describeQuorumRequest() *protocol.DescribeQuorumRequest {
 
 // diff says how DescribeQuorum differs from a quorum in which all nodes have all metadata, or "".
 func (q *quorumModel) diff() string {
-	answer := scenario.Ask[*protocol.DescribeQuorumResponse](q.r.Any(), describeQuorumRequest(), scenario.Latest)
-	if code := scenario.Code(answer); code != protocol.ErrNone {
+	response := scenario.Ask[*protocol.DescribeQuorumResponse](q.r.Any(), describeQuorumRequest(), scenario.Latest)
+	if code := scenario.Code(response); code != protocol.ErrNone {
 		return fmt.Sprintf("DescribeQuorum is answered with %v", code)
 	}
-	row, end := answer.Topics[0].Partitions[0], int64(q.r.Image().End)
+	row, end := response.Topics[0].Partitions[0], int64(q.r.Image().End)
 	current := func(all []protocol.DescribeQuorumReplicaState) (ids []int32) {
 		for _, s := range all {
 			if s.LogEndOffset == end && s.ReplicaDirectoryId == directoryID(q.r, s.ReplicaId) && s.LastCaughtUpTimestamp > q.r.Wall()-fetchTimeout.Milliseconds() {

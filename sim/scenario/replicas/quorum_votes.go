@@ -56,8 +56,8 @@ func playVotes(r *scenario.Run) {
 		scenario.Pick(r, v.vote, v.vote, v.vote, v.vote, v.vote, v.vote, v.beginEpoch, v.endEpoch)()
 	}
 	for _, sent := range v.changes[v.committed():] {
-		if answer, err := sent.Wait(); err == nil {
-			r.Expect(answer, protocol.ErrRequestTimedOut)
+		if response, err := sent.Wait(); err == nil {
+			r.Expect(response, protocol.ErrRequestTimedOut)
 		}
 	}
 }
@@ -104,9 +104,9 @@ func (v *voterModel) fetch() {
 	id := scenario.Pick(v.r, v.others...)
 	v.replicated[id] = v.r.Between(v.replicated[id], len(v.changes))
 	v.r.Step("voter %d fetches at %d", id, v.logEnds[v.replicated[id]])
-	answer := scenario.Ask[*protocol.FetchResponse](v.conn, v.fetchRequest(id, v.logEnds[v.replicated[id]]), scenario.Latest)
-	v.r.Expect(answer)
-	scenario.Same(v.r, "the high watermark of the metadata", answer.Responses[0].Partitions[0].HighWatermark, v.logEnds[v.committed()])
+	response := scenario.Ask[*protocol.FetchResponse](v.conn, v.fetchRequest(id, v.logEnds[v.replicated[id]]), scenario.Latest)
+	v.r.Expect(response)
+	scenario.Same(v.r, "the high watermark of the metadata", response.Responses[0].Partitions[0].HighWatermark, v.logEnds[v.committed()])
 	v.compareCommitted()
 }
 
@@ -127,9 +127,9 @@ func (v *voterModel) sendInvalidFetch() {
 	case 4:
 		request.ClusterId, code = protocol.String("another"), protocol.ErrInconsistentClusterId
 	}
-	answer := scenario.Ask[*protocol.FetchResponse](v.conn, request, scenario.Latest)
-	if v.r.Expect(answer, code); code == protocol.ErrNone {
-		scenario.Same(v.r, "where the logs diverge", answer.Responses[0].Partitions[0].DivergingEpoch.EndOffset, divergesAt)
+	response := scenario.Ask[*protocol.FetchResponse](v.conn, request, scenario.Latest)
+	if v.r.Expect(response, code); code == protocol.ErrNone {
+		scenario.Same(v.r, "where the logs diverge", response.Responses[0].Partitions[0].DivergingEpoch.EndOffset, divergesAt)
 	}
 	v.compareCommitted()
 }
@@ -165,11 +165,11 @@ func (v *voterModel) observeEpoch(epoch, leader int32) {
 }
 
 // compare compares what every answer of a voter says.
-func (v *voterModel) compare(answer protocol.Message, asked, epoch, leader int32) {
-	if asked < v.epoch {
-		v.r.Expect(answer, protocol.ErrFencedLeaderEpoch)
+func (v *voterModel) compare(response protocol.Message, requested, epoch, leader int32) {
+	if requested < v.epoch {
+		v.r.Expect(response, protocol.ErrFencedLeaderEpoch)
 	} else {
-		v.r.Expect(answer)
+		v.r.Expect(response)
 	}
 	scenario.Same(v.r, "the voter's epoch and leader", []int32{epoch, leader}, []int32{v.epoch, v.leader})
 }
@@ -185,9 +185,9 @@ func (v *voterModel) vote() {
 	request := protocol.NewVoteRequest()
 	request.ClusterId, request.VoterId = v.clusterID, v.self
 	request.Topics = []protocol.VoteRequestTopicData{{TopicName: metadataTopic, Partitions: []protocol.VoteRequestPartitionData{row}}}
-	answer, granted := scenario.Ask[*protocol.VoteResponse](v.conn, request, scenario.Latest), v.grants(&row)
-	got := answer.Topics[0].Partitions[0]
-	v.compare(answer, row.ReplicaEpoch, got.LeaderEpoch, got.LeaderId)
+	response, granted := scenario.Ask[*protocol.VoteResponse](v.conn, request, scenario.Latest), v.grants(&row)
+	got := response.Topics[0].Partitions[0]
+	v.compare(response, row.ReplicaEpoch, got.LeaderEpoch, got.LeaderId)
 	scenario.Same(v.r, "the vote is granted", got.VoteGranted, granted)
 	if granted && !row.PreVote && v.r.OneIn(4) {
 		v.crash()
@@ -226,9 +226,9 @@ func (v *voterModel) beginEpoch() {
 	request.Topics = []protocol.BeginQuorumEpochRequestTopicData{{
 		TopicName: metadataTopic, Partitions: []protocol.BeginQuorumEpochRequestPartitionData{{LeaderId: leader, LeaderEpoch: epoch}},
 	}}
-	answer := scenario.Ask[*protocol.BeginQuorumEpochResponse](v.conn, request, scenario.Latest)
+	response := scenario.Ask[*protocol.BeginQuorumEpochResponse](v.conn, request, scenario.Latest)
 	v.observeEpoch(epoch, leader)
-	v.compare(answer, epoch, answer.Topics[0].Partitions[0].LeaderEpoch, answer.Topics[0].Partitions[0].LeaderId)
+	v.compare(response, epoch, response.Topics[0].Partitions[0].LeaderEpoch, response.Topics[0].Partitions[0].LeaderId)
 }
 
 func (v *voterModel) endEpoch() {
@@ -239,9 +239,9 @@ func (v *voterModel) endEpoch() {
 	request.Topics = []protocol.EndQuorumEpochRequestTopicData{{
 		TopicName: metadataTopic, Partitions: []protocol.EndQuorumEpochRequestPartitionData{{LeaderId: leader, LeaderEpoch: epoch}},
 	}}
-	answer := scenario.Ask[*protocol.EndQuorumEpochResponse](v.conn, request, scenario.Latest)
+	response := scenario.Ask[*protocol.EndQuorumEpochResponse](v.conn, request, scenario.Latest)
 	if v.observeEpoch(epoch, leader); epoch == v.epoch {
 		v.leader = noBrokerID
 	}
-	v.compare(answer, epoch, answer.Topics[0].Partitions[0].LeaderEpoch, answer.Topics[0].Partitions[0].LeaderId)
+	v.compare(response, epoch, response.Topics[0].Partitions[0].LeaderEpoch, response.Topics[0].Partitions[0].LeaderId)
 }

@@ -12,7 +12,7 @@ func All() []scenario.Scenario {
 		{Name: "replicas-sessions", Doc: "the controller fences brokers and elects leaders in time, and not before", Setup: sessionsSetup, Play: playSessions},
 		{Name: "replicas-leader", Doc: "followers fetch at drawn offsets, and the leader commits exactly what they have", Setup: leaderSetup, Play: playLeader},
 		{Name: "replicas-pace", Doc: "slow and silent followers leave the ISR in time, and others stay", Setup: lagSetup, Play: playLag},
-		{Name: "replicas-histories", Doc: "logs diverge over several epochs, and followers end with their leader's", Setup: historiesSetup, Play: playHistories},
+		{Name: "replicas-histories", Doc: "logs diverge over several epochs, and followers end with their leader's", Setup: divergenceSetup, Play: playDivergence},
 		{Name: "replicas-throttles", Doc: "moves copy at their throttled rate, and are cancelled or disturbed", Setup: throttlesSetup, Play: playThrottles},
 		{Name: "replicas-quorum", Doc: "voters are cut off, deposed, replaced, removed and added", Setup: quorumSetup, Play: playQuorum},
 		{Name: "replicas-returns", Doc: "a replica or a controller comes back, after keys were deleted, a topic grew, or others decided", Setup: returnsSetup, Play: playReturns},

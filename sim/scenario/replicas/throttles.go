@@ -14,11 +14,11 @@ import (
 )
 
 const (
-	movedTopic   = "moved"
-	movedBatches = 12 // of each partition
-	movedBytes   = 1000
-	copyRate     = 4 * movedBytes // in a second
-	copyTime     = 2 * movedBatches * movedBytes * time.Second / copyRate
+	throttledTopic      = "moved"
+	batchesPerPartition = 12 // of each partition
+	throttledBatchBytes = 1000
+	copyRate            = 4 * throttledBatchBytes // in a second
+	copyTime            = 2 * batchesPerPartition * throttledBatchBytes * time.Second / copyRate
 	// copyBurst is for how long a follower may copy ahead: a fetch brings up to a second's bytes of each partition.
 	copyBurst = 2 * time.Second
 )
@@ -32,12 +32,12 @@ type throttleModel struct {
 	rateBroker       string // the broker whose setting has the rate; "": all
 }
 
-var movedPartitions = [...]int32{0, 1}
+var throttledPartitions = [...]int32{0, 1}
 
 func playThrottles(r *scenario.Run) {
 	ids := scenario.Shuffled(r, r.Brokers())
 	t := &throttleModel{r: r, leader: ids[0], from: ids[1], to: ids[2], side: scenario.Pick(r, "leader", "follower")}
-	r.MakeTopicOn(movedTopic, [][]int32{ids[:2], ids[:2]})
+	r.MakeTopicOn(throttledTopic, [][]int32{ids[:2], ids[:2]})
 	applies := t.configureThrottle()
 	t.fill()
 	begun := r.Now()
@@ -54,9 +54,9 @@ func playThrottles(r *scenario.Run) {
 		r.Sleep(time.Second)
 		scenario.Pick(r, t.cancel, t.removeThrottle, t.restartBroker, t.missCompletion)()
 	}
-	for _, index := range movedPartitions {
-		r.Lead(movedTopic, index, without(r.Partition(movedTopic, index).Replicas, t.leader)[0])
-		scenario.Same(r, "the number of records after the move", len(r.Read(movedTopic, index, 0, false)), movedBatches)
+	for _, index := range throttledPartitions {
+		r.Lead(throttledTopic, index, without(r.Partition(throttledTopic, index).Replicas, t.leader)[0])
+		scenario.Same(r, "the number of records after the move", len(r.Read(throttledTopic, index, 0, false)), batchesPerPartition)
 	}
 }
 
@@ -70,7 +70,7 @@ func (t *throttleModel) configureThrottle() bool {
 	list := scenario.Pick(t.r, fitting[0], fitting[0], fitting[1], fitting[1], fmt.Sprintf("0:%d,1:%d,2:%d", t.from, t.from, by))
 	t.rateBroker = scenario.Pick(t.r, "", fmt.Sprint(by))
 	t.r.Step("the %s throttles %s, with the rate of broker %q", t.side, list, t.rateBroker)
-	t.r.Set(scenario.TopicSettings, movedTopic, t.side+".replication.throttled.replicas", list)
+	t.r.Set(scenario.TopicSettings, throttledTopic, t.side+".replication.throttled.replicas", list)
 	t.r.Set(scenario.BrokerSettings, t.rateBroker, t.side+".replication.throttled.rate", strconv.Itoa(copyRate))
 	return slices.Contains(fitting, list)
 }
@@ -78,9 +78,9 @@ func (t *throttleModel) configureThrottle() bool {
 func (t *throttleModel) fill() {
 	const overhead = 70 // of a batch with one record
 	begun := t.r.Now()
-	for range movedBatches {
-		for _, index := range movedPartitions {
-			t.r.Write(movedTopic, index, t.r.Values(strings.Repeat("x", movedBytes-overhead)))
+	for range batchesPerPartition {
+		for _, index := range throttledPartitions {
+			t.r.Write(throttledTopic, index, t.r.Values(strings.Repeat("x", throttledBatchBytes-overhead)))
 		}
 	}
 	if took := t.r.Now().Sub(begun); took > copyTime/3 {
@@ -91,20 +91,20 @@ func (t *throttleModel) fill() {
 // reassign asks for both partitions to move. Nil cancels that.
 func (t *throttleModel) reassign(replicas []int32) {
 	t.r.Step("move the partitions to %d", replicas)
-	for _, index := range movedPartitions {
-		t.r.BeginMove(movedTopic, index, replicas)
+	for _, index := range throttledPartitions {
+		t.r.BeginMove(throttledTopic, index, replicas)
 	}
 }
 
 // await waits until the leader and this follower have the partitions, and the third broker has deleted its logs if it runs.
-func (t *throttleModel) await(most time.Duration, follower int32) {
-	t.r.Within(most, func() string {
-		for _, index := range movedPartitions {
-			if p := t.r.Partition(movedTopic, index); !slices.Equal(p.Replicas, []int32{t.leader, follower}) || !sameSet(p.ISR, p.Replicas) {
+func (t *throttleModel) await(limit time.Duration, follower int32) {
+	t.r.Within(limit, func() string {
+		for _, index := range throttledPartitions {
+			if p := t.r.Partition(throttledTopic, index); !slices.Equal(p.Replicas, []int32{t.leader, follower}) || !sameSet(p.ISR, p.Replicas) {
 				return fmt.Sprintf("partition %d has the replicas %d and the ISR %d", index, p.Replicas, p.ISR)
 			}
 			for _, id := range without(t.r.Serving(), t.leader, follower) {
-				if t.r.Process(id).Directory().Find(t.r.TopicID(movedTopic), index) != nil {
+				if t.r.Process(id).Directory().Find(t.r.TopicID(throttledTopic), index) != nil {
 					return fmt.Sprintf("broker %d still has a log of partition %d", id, index)
 				}
 			}
@@ -127,7 +127,7 @@ func (t *throttleModel) removeThrottle() {
 	if t.r.OneIn(2) {
 		t.r.Set(scenario.BrokerSettings, t.rateBroker, t.side+".replication.throttled.rate", "")
 	} else {
-		t.r.Set(scenario.TopicSettings, movedTopic, t.side+".replication.throttled.replicas", "")
+		t.r.Set(scenario.TopicSettings, throttledTopic, t.side+".replication.throttled.replicas", "")
 	}
 	t.await(copyBurst+3*time.Second/2, t.to) // a follower first rests for what it has copied
 }

@@ -180,13 +180,13 @@ func (o Options) chooseSites(all []simdisk.Site) (chosen []simdisk.Site) {
 
 // sampled says whether the nth of so many is swept: half of those there may be are the first ones, the rest is spread.
 func (o Options) sampled(nth, count uint64) bool {
-	most := uint64(o.PerClass)
-	if most == 0 || count <= most || nth == count || nth <= most/2 {
+	limit := uint64(o.PerClass)
+	if limit == 0 || count <= limit || nth == count || nth <= limit/2 {
 		return true
 	}
-	spread := most - most/2 // one of them is the last
-	rest := count - most/2
-	at := nth - most/2 // from 1
+	spread := limit - limit/2 // one of them is the last
+	rest := count - limit/2
+	at := nth - limit/2 // from 1
 	return at*spread/rest != (at-1)*spread/rest
 }
 

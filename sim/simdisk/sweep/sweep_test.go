@@ -35,8 +35,8 @@ func (w *numberWriter) write(s *task.Task) error {
 	}
 	defer f.Close()
 	if w.bug != "folder" {
-		for _, folder := range []string{"data", ""} {
-			if _, err := w.disk.SyncDir(folder).Wait(s); err != nil {
+		for _, dir := range []string{"data", ""} {
+			if _, err := w.disk.SyncDir(dir).Wait(s); err != nil {
 				return err
 			}
 		}
@@ -184,13 +184,13 @@ func TestAFaultThatDoesNotFireIsAFailure(t *testing.T) {
 }
 
 func TestSitesAreBoundedByClass(t *testing.T) {
-	for _, most := range []int{1, 2, 3, 5, 6, 7} {
-		o := sweep.Options{PerClass: most, Outcomes: func(simdisk.Kind) []sweep.Outcome {
+	for _, limit := range []int{1, 2, 3, 5, 6, 7} {
+		o := sweep.Options{PerClass: limit, Outcomes: func(simdisk.Kind) []sweep.Outcome {
 			return []sweep.Outcome{{Effect: simdisk.FailBefore, Error: env.ErrIO}}
 		}}
 		o.Keep = func(s simdisk.Site) bool { return s.Kind == simdisk.OpSync }
-		if r, err := sweep.Over(o, writeAndRecover("")); err != nil || r.Tries != min(most, numberCount) {
-			t.Errorf("%d: %v\n%v", most, err, r)
+		if r, err := sweep.Over(o, writeAndRecover("")); err != nil || r.Tries != min(limit, numberCount) {
+			t.Errorf("%d: %v\n%v", limit, err, r)
 		}
 	}
 }

@@ -43,7 +43,7 @@ func StartACLUser(c *client.Client, p ACLUserPlan) {
 	c.Go("guest", func(t *task.Task) {
 		g.task = t
 		g.createTopic()
-		deeds := map[string]func(*aclUser){
+		actions := map[string]func(*aclUser){
 			"allow": (*aclUser).allow, "deny": (*aclUser).deny, "remove": (*aclUser).deleteACLs, "write": (*aclUser).write, "read": (*aclUser).read,
 			"wait": (*aclUser).revokeDuringFetch, "resume": (*aclUser).resumeForeignSession, "look": (*aclUser).describe, "pair": (*aclUser).deleteOneOfTwoACLs,
 		}
@@ -53,7 +53,7 @@ func StartACLUser(c *client.Client, p ACLUserPlan) {
 				return
 			}
 			g.step, g.randomCount = d, 0
-			deeds[d.What](g)
+			actions[d.What](g)
 		}
 	})
 }
@@ -67,9 +67,9 @@ func (g *aclUser) principal() security.Principal {
 	return security.User(fmt.Sprint("guest-", g.plan.ID, "-", g.userNumber))
 }
 
-func (g *aclUser) reportViolation(invariant, format string, arguments ...any) {
+func (g *aclUser) reportViolation(invariant, format string, args ...any) {
 	g.client.Hooks().Violate(invariant, fmt.Sprintf("%s and topic %s, deed %d (%s), rules %v: ", g.principal(), g.plan.Topic, g.step.ID, g.step.What, g.acls)+
-		fmt.Sprintf(format, arguments...))
+		fmt.Sprintf(format, args...))
 }
 
 // userConn returns the guest's connection to a broker.
@@ -98,14 +98,14 @@ func (g *aclUser) alterACLs(m protocol.Message, code func(protocol.Message) prot
 	reply, err := l.Send(m, api.Min+int16(g.random(uint64(api.Max-api.Min+1))), aclChangeTimeout).Wait(g.task)
 	g.client.Hooks().Operation()
 	if err == nil {
-		told := code(reply.Message)
+		got := code(reply.Message)
 		reply.Release()
-		switch told {
+		switch got {
 		case protocol.ErrNone:
 			return true
 		case protocol.ErrNotController, protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:
 		default:
-			g.reportViolation("UnexpectedError", "%s: %v", api.Name, told)
+			g.reportViolation("UnexpectedError", "%s: %v", api.Name, got)
 		}
 	}
 	for _, address := range brokers {
@@ -142,8 +142,8 @@ func (g *aclUser) createACL(rule security.ACL) bool {
 		ResourceType: int8(rule.Resource), ResourceName: rule.Name, ResourcePatternType: int8(rule.Pattern), Principal: rule.Principal.String(),
 		Host: rule.Host, Operation: int8(rule.Operation), PermissionType: int8(rule.Permission),
 	}}
-	if !g.alterACLs(m, func(answer protocol.Message) protocol.Error {
-		return answer.(*protocol.CreateAclsResponse).Results[0].ErrorCode
+	if !g.alterACLs(m, func(response protocol.Message) protocol.Error {
+		return response.(*protocol.CreateAclsResponse).Results[0].ErrorCode
 	}) {
 		return false
 	}
@@ -159,8 +159,8 @@ func (g *aclUser) deleteACLs() {
 		ResourceTypeFilter: int8(security.ResourceAny), PatternTypeFilter: int8(security.PatternAny), PrincipalFilter: protocol.String(g.principal().String()),
 		Operation: int8(security.OperationAny), PermissionType: int8(permission),
 	}}
-	if !g.alterACLs(m, func(answer protocol.Message) protocol.Error {
-		return answer.(*protocol.DeleteAclsResponse).FilterResults[0].ErrorCode
+	if !g.alterACLs(m, func(response protocol.Message) protocol.Error {
+		return response.(*protocol.DeleteAclsResponse).FilterResults[0].ErrorCode
 	}) {
 		return
 	}
@@ -189,11 +189,11 @@ func (g *aclUser) isAllowed(o security.Operation) (allowed bool) {
 // checkAuthorization compares what a broker said with what the rules say. A broker that is cut off may go by old ones until it notices. It serves nobody then:
 // it says that it does not lead, has too few replicas to write anything, or can't use its disk.
 func (g *aclUser) checkAuthorization(o security.Operation, address string, code protocol.Error) {
-	refused := code == protocol.ErrTopicAuthorizationFailed
-	if client.IsRetriable(code) || refused != g.isAllowed(o) || !g.client.Hooks().Leads(g.partition, address) {
+	denied := code == protocol.ErrTopicAuthorizationFailed
+	if client.IsRetriable(code) || denied != g.isAllowed(o) || !g.client.Hooks().Leads(g.partition, address) {
 		return
 	}
-	if refused {
+	if denied {
 		g.reportViolation("RightRefused", "%s is allowed, and the broker at %s refuses it", o, address)
 	} else {
 		g.reportViolation("ForbiddenServed", "%s is not allowed, and the broker at %s answers %v", o, address, code)

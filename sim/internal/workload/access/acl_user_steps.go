@@ -80,18 +80,18 @@ func (g *aclUser) startFetch(l *client.Conn, from int64, wait time.Duration, ses
 }
 
 // awaitFetch returns what a fetch was told, and the end of the records in it.
-func (g *aclUser) awaitFetch(pending *task.Pending[*wire.Reply]) (answer protocol.FetchResponse, code protocol.Error, end int64, ok bool) {
+func (g *aclUser) awaitFetch(pending *task.Pending[*wire.Reply]) (response protocol.FetchResponse, code protocol.Error, end int64, ok bool) {
 	reply, err := pending.Wait(g.task)
 	g.client.Hooks().Operation()
 	if err != nil {
-		return answer, 0, 0, false
+		return response, 0, 0, false
 	}
 	defer reply.Release()
-	answer = *reply.Message.(*protocol.FetchResponse)
-	if code = answer.ErrorCode; code != protocol.ErrNone || len(answer.Responses) == 0 {
-		return answer, code, 0, true
+	response = *reply.Message.(*protocol.FetchResponse)
+	if code = response.ErrorCode; code != protocol.ErrNone || len(response.Responses) == 0 {
+		return response, code, 0, true
 	}
-	row := &answer.Responses[0].Partitions[0]
+	row := &response.Responses[0].Partitions[0]
 	for p := row.Records.Bytes; len(p) > 0; {
 		h, err := record.Check(p)
 		if err != nil {
@@ -99,7 +99,7 @@ func (g *aclUser) awaitFetch(pending *task.Pending[*wire.Reply]) (answer protoco
 		}
 		end, p = int64(h.EndOffset()), p[h.Length:]
 	}
-	return answer, row.ErrorCode, end, true
+	return response, row.ErrorCode, end, true
 }
 
 const (
@@ -129,8 +129,8 @@ func (g *aclUser) revokeDuringFetch() {
 	g.deleteACLs()
 	forbidden := !g.isAllowed(security.OperationRead)
 	offset, code, ok := g.produceTo(g.client.SharedConn(address, true))
-	_, _, end, answered := g.awaitFetch(waiting)
-	if forbidden && ok && answered && code == protocol.ErrNone && end > offset && g.client.Hooks().Leads(g.partition, address) {
+	_, _, end, responded := g.awaitFetch(waiting)
+	if forbidden && ok && responded && code == protocol.ErrNone && end > offset && g.client.Hooks().Leads(g.partition, address) {
 		g.reportViolation("ForbiddenServed", "a fetch has waited, and brings record %d, which was written when nobody allowed it any more", offset)
 	}
 }
@@ -154,8 +154,8 @@ func (g *aclUser) deleteOneOfTwoACLs() {
 		ResourceTypeFilter: int8(other.Resource), ResourceNameFilter: protocol.String(other.Name), PatternTypeFilter: int8(other.Pattern),
 		PrincipalFilter: protocol.String(other.Principal.String()), HostFilter: protocol.String(other.Host), Operation: int8(other.Operation), PermissionType: int8(other.Permission),
 	}}
-	if g.alterACLs(m, func(answer protocol.Message) protocol.Error {
-		return answer.(*protocol.DeleteAclsResponse).FilterResults[0].ErrorCode
+	if g.alterACLs(m, func(response protocol.Message) protocol.Error {
+		return response.(*protocol.DeleteAclsResponse).FilterResults[0].ErrorCode
 	}) {
 		g.acls = slices.DeleteFunc(g.acls, func(r security.ACL) bool { return r == other })
 		try()

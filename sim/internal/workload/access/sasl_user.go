@@ -90,16 +90,16 @@ func (g *saslUser) closeConn(p **wire.Peer) {
 func (g *saslUser) name() string { return fmt.Sprintf("%s-%d", g.plan.User, g.userNumber) }
 
 // send sends a request over the connection, which is made if there is none. It is given up after an error.
-func (g *saslUser) send(door int, over **wire.Peer, as *security.Login, m protocol.Message) (protocol.Message, error) {
-	if *over == nil {
-		*over = wire.NewPeer(wire.LogIn(g.client.Env(), as), g.plan.Listeners[door], "visitor", client.MaxFrameBytes)
+func (g *saslUser) send(listener int, conn **wire.Peer, as *security.Login, m protocol.Message) (protocol.Message, error) {
+	if *conn == nil {
+		*conn = wire.NewPeer(wire.LogIn(g.client.Env(), as), g.plan.Listeners[listener], "visitor", client.MaxFrameBytes)
 	}
 	api, _ := protocol.APIByKey(m.APIKey())
 	g.client.Hooks().Asked(api.Key, api.Max)
-	reply, err := (*over).Ask(m, api.Max, saslRequestTimeout).Wait(g.task)
+	reply, err := (*conn).Ask(m, api.Max, saslRequestTimeout).Wait(g.task)
 	g.client.Hooks().Operation()
 	if err != nil {
-		g.closeConn(over)
+		g.closeConn(conn)
 		if !client.IsNetworkError(err) && !errors.Is(err, wire.ErrNotTakenIn) && !errors.Is(err, wire.ErrFalseServer) {
 			g.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("user %s: %s has no good answer: %v", as.User, api.Name, err))
 		}
@@ -114,24 +114,24 @@ const saslRequestTimeout = 40 * time.Second
 
 // alterCredentials has the administrator change the user, and says whether that is certain.
 func (g *saslUser) alterCredentials(m *protocol.AlterUserScramCredentialsRequest) bool {
-	door := int(g.random(uint64(len(g.plan.Listeners)), 1))
+	listener := int(g.random(uint64(len(g.plan.Listeners)), 1))
 	g.changedAt = g.client.Now()
-	answer, err := g.send(door, &g.adminConns[door], &g.plan.Admin, m)
+	response, err := g.send(listener, &g.adminConns[listener], &g.plan.Admin, m)
 	if errors.Is(err, wire.ErrNotTakenIn) {
-		g.reportViolation("UserRefused", door, "the administrator is refused: %v", err)
+		g.reportViolation("UserRefused", listener, "the administrator is refused: %v", err)
 	}
 	if err == nil {
-		row := answer.(*protocol.AlterUserScramCredentialsResponse).Results[0]
+		row := response.(*protocol.AlterUserScramCredentialsResponse).Results[0]
 		switch row.ErrorCode {
 		case protocol.ErrNone:
 			return true
 		case protocol.ErrNotController, protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:
 		case protocol.ErrResourceNotFound: // a broker may have passed the request on twice, and the first time had its effect
 			if len(g.plan.Listeners) == 1 {
-				g.reportViolation("WrongAnswer", door, "a change of user %s: %v", g.name(), row.ErrorCode)
+				g.reportViolation("WrongAnswer", listener, "a change of user %s: %v", g.name(), row.ErrorCode)
 			}
 		default:
-			g.reportViolation("WrongAnswer", door, "a change of user %s: %v", g.name(), row.ErrorCode)
+			g.reportViolation("WrongAnswer", listener, "a change of user %s: %v", g.name(), row.ErrorCode)
 		}
 	}
 	g.userNumber++
@@ -142,8 +142,8 @@ func (g *saslUser) alterCredentials(m *protocol.AlterUserScramCredentialsRequest
 	return false
 }
 
-func (g *saslUser) reportViolation(invariant string, door int, format string, arguments ...any) {
-	g.client.Hooks().Violate(invariant, g.plan.Listeners[door]+": "+fmt.Sprintf(format, arguments...))
+func (g *saslUser) reportViolation(invariant string, listener int, format string, args ...any) {
+	g.client.Hooks().Violate(invariant, g.plan.Listeners[listener]+": "+fmt.Sprintf(format, args...))
 }
 
 // upsertUser gives the user a new password, with which it is there.
@@ -184,9 +184,9 @@ func (g *saslUser) deleteUser() {
 		return
 	}
 	g.exists = false
-	for door := range g.userConns { // connections from before
-		if g.userConns[door] != nil {
-			g.checkAccess(door)
+	for listener := range g.userConns { // connections from before
+		if g.userConns[listener] != nil {
+			g.checkAccess(listener)
 		}
 	}
 }
@@ -198,18 +198,18 @@ func (g *saslUser) requestAnyBroker() {
 }
 
 // checkAccess asks a broker for something as the user, and judges whether it is served.
-func (g *saslUser) checkAccess(door int) {
+func (g *saslUser) checkAccess(listener int) {
 	request := protocol.NewMetadataRequest()
 	request.Topics, request.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{}, false
-	_, err := g.send(door, &g.userConns[door], g.credentials, request)
-	isBehind := g.plan.MayBeStale(g.plan.Listeners[door], g.changedAt)
+	_, err := g.send(listener, &g.userConns[listener], g.credentials, request)
+	isBehind := g.plan.MayBeStale(g.plan.Listeners[listener], g.changedAt)
 	switch {
 	case err == nil && !g.exists && !isBehind:
-		g.reportViolation("StrangerServed", door, "user %s was removed, and is served", g.credentials.User)
+		g.reportViolation("StrangerServed", listener, "user %s was removed, and is served", g.credentials.User)
 	case errors.Is(err, wire.ErrNotTakenIn) && g.exists && !isBehind:
-		g.reportViolation("UserRefused", door, "user %s is there, and is refused: %v", g.credentials.User, err)
+		g.reportViolation("UserRefused", listener, "user %s is there, and is refused: %v", g.credentials.User, err)
 	case errors.Is(err, wire.ErrFalseServer) && g.exists && !isBehind:
-		g.reportViolation("UserRefused", door, "user %s is there, and the broker can't prove to it that it is one: %v", g.credentials.User, err)
+		g.reportViolation("UserRefused", listener, "user %s is there, and the broker can't prove to it that it is one: %v", g.credentials.User, err)
 	case err == nil && g.exists:
 		g.client.Hooks().Sometimes("user-served")
 	case errors.Is(err, wire.ErrNotTakenIn):
@@ -219,17 +219,17 @@ func (g *saslUser) checkAccess(door int) {
 
 // tryWrongPassword tries a wrong password.
 func (g *saslUser) tryWrongPassword() {
-	door := int(g.random(uint64(len(g.plan.Listeners)), 1))
+	listener := int(g.random(uint64(len(g.plan.Listeners)), 1))
 	mechanisms := []string{security.ScramSHA256.String(), security.ScramSHA512.String(), security.Plain}
 	as := &security.Login{Mechanism: mechanisms[g.random(3, 2)], User: g.name(), Password: "wrong"}
 	if g.random(4, 3) == 0 {
 		as.User = g.plan.Admin.User
 	}
-	var over *wire.Peer
+	var conn *wire.Peer
 	request := protocol.NewMetadataRequest()
 	request.Topics = slices.Clip(request.Topics)
-	if _, err := g.send(door, &over, as, request); err == nil || errors.Is(err, wire.ErrFalseServer) { // it took a proof that proves nothing
-		g.reportViolation("StrangerServed", door, "somebody without the password of user %s is served", as.User)
+	if _, err := g.send(listener, &conn, as, request); err == nil || errors.Is(err, wire.ErrFalseServer) { // it took a proof that proves nothing
+		g.reportViolation("StrangerServed", listener, "somebody without the password of user %s is served", as.User)
 	}
-	g.closeConn(&over)
+	g.closeConn(&conn)
 }

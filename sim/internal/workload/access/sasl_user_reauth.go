@@ -15,9 +15,9 @@ func (g *saslUser) reconnect() {
 	if g.credentials == nil {
 		return
 	}
-	door := int(g.random(uint64(len(g.plan.Listeners)), 1))
-	g.closeConn(&g.userConns[door])
-	g.checkAccess(door)
+	listener := int(g.random(uint64(len(g.plan.Listeners)), 1))
+	g.closeConn(&g.userConns[listener])
+	g.checkAccess(listener)
 }
 
 // minReauthSession is the least session in which a client may log in anew: brokers let it do so after a second.
@@ -29,11 +29,11 @@ func (g *saslUser) reauthenticate() {
 	if g.credentials == nil || !g.exists || session < minReauthSession {
 		return
 	}
-	door := int(g.random(uint64(len(g.plan.Listeners)), 1))
-	over := &g.userConns[door]
-	g.closeConn(over)
+	listener := int(g.random(uint64(len(g.plan.Listeners)), 1))
+	conn := &g.userConns[listener]
+	g.closeConn(conn)
 	began := now()
-	if g.checkAccess(door); *over == nil {
+	if g.checkAccess(listener); *conn == nil {
 		return
 	}
 	known := now()
@@ -41,21 +41,21 @@ func (g *saslUser) reauthenticate() {
 	again := now()
 	m := protocol.NewSaslHandshakeRequest()
 	m.Mechanism = security.Plain
-	if _, err := g.send(door, over, g.credentials, m); err != nil || *over == nil {
+	if _, err := g.send(listener, conn, g.credentials, m); err != nil || *conn == nil {
 		return
 	}
 	proof := protocol.NewSaslAuthenticateRequest()
 	proof.AuthBytes = security.WritePlain(g.credentials.User, g.credentials.Password)
-	answer, err := g.send(door, over, g.credentials, proof)
-	if err != nil || answer.(*protocol.SaslAuthenticateResponse).ErrorCode != protocol.ErrNone || now().Sub(began) >= session {
+	response, err := g.send(listener, conn, g.credentials, proof)
+	if err != nil || response.(*protocol.SaslAuthenticateResponse).ErrorCode != protocol.ErrNone || now().Sub(began) >= session {
 		return
 	}
 	g.task.Sleep(known.Add(session + again.Sub(known)/4))
 	request := protocol.NewMetadataRequest()
 	request.Topics = []protocol.MetadataRequestTopic{}
-	_, err = g.send(door, over, g.credentials, request)
-	if errors.Is(err, env.ErrClosed) && !errors.Is(err, simnet.ErrReset) && now().Sub(again) < session && g.plan.KeepsConnections(g.plan.Listeners[door], began) {
-		g.reportViolation("UserRefused", door, "user %s has logged in anew on its connection, and was cut off when the first session of %v was over", g.credentials.User, session)
+	_, err = g.send(listener, conn, g.credentials, request)
+	if errors.Is(err, env.ErrClosed) && !errors.Is(err, simnet.ErrReset) && now().Sub(again) < session && g.plan.KeepsConnections(g.plan.Listeners[listener], began) {
+		g.reportViolation("UserRefused", listener, "user %s has logged in anew on its connection, and was cut off when the first session of %v was over", g.credentials.User, session)
 	}
 	if err == nil {
 		g.client.Hooks().Sometimes("user-renewed")

@@ -12,8 +12,8 @@ func (a *apiChecker) createPartitions() {
 	}
 	request.TimeoutMs = 1000
 	request.Topics = []protocol.CreatePartitionsTopic{{Name: part.Topic, Count: count}}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		if rows := answer.(*protocol.CreatePartitionsResponse).Results; len(rows) == 1 {
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		if rows := response.(*protocol.CreatePartitionsResponse).Results; len(rows) == 1 {
 			a.expectChange(rows[0].ErrorCode, want)
 		} else if a.standalone {
 			a.failf("%d rows", len(rows))
@@ -26,16 +26,16 @@ func (a *apiChecker) electLeaders() {
 	request := protocol.NewElectLeadersRequest()
 	request.TimeoutMs = 1000
 	request.TopicPartitions = []protocol.ElectLeadersTopicPartitions{{Topic: a.plan.Partition.Topic, Partitions: []int32{a.plan.Partition.Index}}}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		told := answer.(*protocol.ElectLeadersResponse)
-		if !a.standalone || !a.expectChange(told.ErrorCode, protocol.ErrNone) {
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		got := response.(*protocol.ElectLeadersResponse)
+		if !a.standalone || !a.expectChange(got.ErrorCode, protocol.ErrNone) {
 			return
 		}
-		if len(told.ReplicaElectionResults) != 1 || len(told.ReplicaElectionResults[0].PartitionResult) != 1 {
-			a.failf("%v", told.ReplicaElectionResults)
+		if len(got.ReplicaElectionResults) != 1 || len(got.ReplicaElectionResults[0].PartitionResult) != 1 {
+			a.failf("%v", got.ReplicaElectionResults)
 			return
 		}
-		a.expect(told.ReplicaElectionResults[0].PartitionResult[0].ErrorCode, protocol.ErrElectionNotNeeded, protocol.ErrNone)
+		a.expect(got.ReplicaElectionResults[0].PartitionResult[0].ErrorCode, protocol.ErrElectionNotNeeded, protocol.ErrNone)
 	})
 }
 
@@ -53,10 +53,10 @@ func (a *apiChecker) alterReassignments() {
 	request := protocol.NewAlterPartitionReassignmentsRequest()
 	request.TimeoutMs = 1000
 	request.Topics = []protocol.ReassignableTopic{{Name: a.plan.Partition.Topic, Partitions: []protocol.ReassignablePartition{row}}}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		told := answer.(*protocol.AlterPartitionReassignmentsResponse)
-		if a.standalone && a.expect(told.ErrorCode, protocol.ErrNone) {
-			a.expect(told.Responses[0].Partitions[0].ErrorCode, want)
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		got := response.(*protocol.AlterPartitionReassignmentsResponse)
+		if a.standalone && a.expect(got.ErrorCode, protocol.ErrNone) {
+			a.expect(got.Responses[0].Partitions[0].ErrorCode, want)
 		}
 	})
 }
@@ -77,16 +77,16 @@ func (a *apiChecker) reassignRandomly() {
 	request := protocol.NewAlterPartitionReassignmentsRequest()
 	request.TimeoutMs = 1000
 	request.Topics = []protocol.ReassignableTopic{{Name: a.plan.Partition.Topic, Partitions: []protocol.ReassignablePartition{row}}}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		told := answer.(*protocol.AlterPartitionReassignmentsResponse)
-		if !a.expectChange(told.ErrorCode, protocol.ErrNone) {
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		got := response.(*protocol.AlterPartitionReassignmentsResponse)
+		if !a.expectChange(got.ErrorCode, protocol.ErrNone) {
 			return
 		}
 		if row.Replicas == nil {
-			a.expectChange(told.Responses[0].Partitions[0].ErrorCode, protocol.ErrNone, protocol.ErrNoReassignmentInProgress, protocol.ErrInvalidReplicaAssignment)
+			a.expectChange(got.Responses[0].Partitions[0].ErrorCode, protocol.ErrNone, protocol.ErrNoReassignmentInProgress, protocol.ErrInvalidReplicaAssignment)
 			return
 		}
-		a.expectChange(told.Responses[0].Partitions[0].ErrorCode, protocol.ErrNone, protocol.ErrInvalidReplicaAssignment) // not all have registered yet
+		a.expectChange(got.Responses[0].Partitions[0].ErrorCode, protocol.ErrNone, protocol.ErrInvalidReplicaAssignment) // not all have registered yet
 	})
 }
 
@@ -94,24 +94,24 @@ func (a *apiChecker) reassignRandomly() {
 func (a *apiChecker) listReassignments() {
 	request := protocol.NewListPartitionReassignmentsRequest()
 	request.TimeoutMs = 1000
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		told := answer.(*protocol.ListPartitionReassignmentsResponse)
-		if a.expect(told.ErrorCode, protocol.ErrNone) && len(told.Topics) > 0 && !a.client.Options().Movable {
-			a.failf("%d topics are being moved", len(told.Topics))
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		got := response.(*protocol.ListPartitionReassignmentsResponse)
+		if a.expect(got.ErrorCode, protocol.ErrNone) && len(got.Topics) > 0 && !a.client.Options().Movable {
+			a.failf("%d topics are being moved", len(got.Topics))
 		}
 	})
 }
 
-// acls asks who may do what. Without an authorizer there is no answer to that, and there can be no rules.
-func (a *apiChecker) acls() {
+// describeAndAlterACLs asks who may do what. Without an authorizer there is no answer to that, and there can be no rules.
+func (a *apiChecker) describeAndAlterACLs() {
 	want := protocol.ErrSecurityDisabled
 	if a.client.Hooks().Setting("authorizer.class.name") != "" {
 		want = protocol.ErrNone
 	}
 	request := protocol.NewDescribeAclsRequest()
 	request.ResourceTypeFilter, request.PatternTypeFilter, request.Operation, request.PermissionType = 1, 1, 1, 1 // any
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		a.expect(answer.(*protocol.DescribeAclsResponse).ErrorCode, want)
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		a.expect(response.(*protocol.DescribeAclsResponse).ErrorCode, want)
 	})
 	if want == protocol.ErrNone {
 		return // guests and their administrators change some
@@ -121,15 +121,15 @@ func (a *apiChecker) acls() {
 	create.Creations = []protocol.AclCreation{{
 		ResourceType: topic, ResourcePatternType: literal, ResourceName: "nowhere", Principal: "User:nobody", Host: "*", Operation: read, PermissionType: allow,
 	}}
-	a.send(create, 0, func(answer protocol.Message, _ int16) {
-		a.expect(answer.(*protocol.CreateAclsResponse).Results[0].ErrorCode, want)
+	a.send(create, 0, func(response protocol.Message, _ int16) {
+		a.expect(response.(*protocol.CreateAclsResponse).Results[0].ErrorCode, want)
 	})
 	remove := protocol.NewDeleteAclsRequest()
 	remove.Filters = []protocol.DeleteAclsFilter{{
 		ResourceTypeFilter: topic, PatternTypeFilter: literal, PrincipalFilter: protocol.String("User:nobody"), Operation: 1, PermissionType: 1,
 	}}
-	a.send(remove, 0, func(answer protocol.Message, _ int16) {
-		a.expect(answer.(*protocol.DeleteAclsResponse).FilterResults[0].ErrorCode, want)
+	a.send(remove, 0, func(response protocol.Message, _ int16) {
+		a.expect(response.(*protocol.DeleteAclsResponse).FilterResults[0].ErrorCode, want)
 	})
 }
 
@@ -139,20 +139,20 @@ func (a *apiChecker) describeScramCredentials() {
 	if a.random(2, 3) == 0 {
 		request.Users = []protocol.UserName{{Name: "somebody"}}
 	}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		told := answer.(*protocol.DescribeUserScramCredentialsResponse)
-		if !a.expect(told.ErrorCode, protocol.ErrNone) {
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		got := response.(*protocol.DescribeUserScramCredentialsResponse)
+		if !a.expect(got.ErrorCode, protocol.ErrNone) {
 			return
 		}
 		if len(request.Users) == 0 && a.client.Hooks().Setting("admin.password") != "" {
 			return // users come and go
 		}
-		if len(told.Results) != len(request.Users) {
-			a.failf("%d users, and %d were asked for", len(told.Results), len(request.Users))
+		if len(got.Results) != len(request.Users) {
+			a.failf("%d users, and %d were asked for", len(got.Results), len(request.Users))
 			return
 		}
 		for i, user := range request.Users {
-			if row := &told.Results[i]; row.User != user.Name || row.ErrorCode != protocol.ErrResourceNotFound {
+			if row := &got.Results[i]; row.User != user.Name || row.ErrorCode != protocol.ErrResourceNotFound {
 				a.failf("of a user that is not there: %+v", row)
 			}
 		}
@@ -168,7 +168,7 @@ func (a *apiChecker) updateFeatures() {
 	request := protocol.NewUpdateFeaturesRequest()
 	request.TimeoutMs = 1000
 	request.FeatureUpdates = []protocol.FeatureUpdateKey{{Feature: "metadata.version", MaxVersionLevel: level, UpgradeType: 1}}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		a.expectChange(answer.(*protocol.UpdateFeaturesResponse).ErrorCode, want)
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		a.expectChange(response.(*protocol.UpdateFeaturesResponse).ErrorCode, want)
 	})
 }

@@ -31,7 +31,7 @@ func apiChecks() map[string]apiCheck {
 		"versions":             {protocol.KeyApiVersions, (*apiChecker).apiVersions},
 		"offsets":              {protocol.KeyListOffsets, (*apiChecker).listOffsets},
 		"end-of-epoch":         {protocol.KeyOffsetForLeaderEpoch, (*apiChecker).offsetForLeaderEpoch},
-		"acls":                 {protocol.KeyDescribeAcls, (*apiChecker).acls},
+		"acls":                 {protocol.KeyDescribeAcls, (*apiChecker).describeAndAlterACLs},
 		"configs":              {protocol.KeyDescribeConfigs, (*apiChecker).describeConfigs},
 		"alter-configs":        {protocol.KeyAlterConfigs, (*apiChecker).alterConfigs},
 		"alter-config":         {protocol.KeyIncrementalAlterConfigs, (*apiChecker).incrementalAlterConfigs},
@@ -118,14 +118,14 @@ func (a *apiChecker) random(n, key uint64) uint64 {
 
 // send sends the request in a drawn version of those that have all that the request says, and hands its answer to judge.
 // Without an answer nothing is to be judged.
-func (a *apiChecker) send(m protocol.Message, least int16, judge func(answer protocol.Message, version int16)) (answered bool) {
+func (a *apiChecker) send(m protocol.Message, minVersion int16, check func(response protocol.Message, version int16)) (responded bool) {
 	api, _ := protocol.APIByKey(m.APIKey())
-	return a.sendInRange(m, max(least, api.Min), api.Max, judge)
+	return a.sendInRange(m, max(minVersion, api.Min), api.Max, check)
 }
 
 // sendInRange is send for a request that has other forms in later versions.
-func (a *apiChecker) sendInRange(m protocol.Message, least, most int16, judge func(answer protocol.Message, version int16)) (answered bool) {
-	version := least + int16(a.random(uint64(most-least+1), 2))
+func (a *apiChecker) sendInRange(m protocol.Message, minVersion, maxVersion int16, check func(response protocol.Message, version int16)) (responded bool) {
+	version := minVersion + int16(a.random(uint64(maxVersion-minVersion+1), 2))
 	a.sentAt = a.client.Now()
 	reply, err := a.client.SharedConn(a.address, true).Send(m, version, client.RequestTimeout).Wait(a.task)
 	a.client.Hooks().Operation()
@@ -137,14 +137,14 @@ func (a *apiChecker) sendInRange(m protocol.Message, least, most int16, judge fu
 		return false
 	}
 	defer reply.Release()
-	judge(reply.Message, version)
+	check(reply.Message, version)
 	return true
 }
 
 // failf reports an answer that can't be right.
-func (a *apiChecker) failf(format string, arguments ...any) {
+func (a *apiChecker) failf(format string, args ...any) {
 	api, _ := protocol.APIByKey(apiChecks()[a.stepName()].key)
-	a.client.Hooks().Violate("WrongAnswer", fmt.Sprintf("%s about %s: ", api.Name, a.plan.Partition)+fmt.Sprintf(format, arguments...))
+	a.client.Hooks().Violate("WrongAnswer", fmt.Sprintf("%s about %s: ", api.Name, a.plan.Partition)+fmt.Sprintf(format, args...))
 }
 
 func (a *apiChecker) stepName() string {
@@ -158,7 +158,7 @@ func (a *apiChecker) stepName() string {
 
 // expect reports an error code that is none of those wanted. With several brokers, one that does not know the latest metadata yet may
 // say so, and there is no controller that changes anything.
-func (a *apiChecker) expect(code protocol.Error, wanted ...protocol.Error) (good bool) {
+func (a *apiChecker) expect(code protocol.Error, wanted ...protocol.Error) (ok bool) {
 	for _, w := range wanted {
 		if code == w {
 			return code == protocol.ErrNone
@@ -181,7 +181,7 @@ func (a *apiChecker) expect(code protocol.Error, wanted ...protocol.Error) (good
 
 // expectChange is expect for a change that the controller decides about. It may take too long, and a broker that is stopping takes no
 // more changes.
-func (a *apiChecker) expectChange(code protocol.Error, wanted ...protocol.Error) (good bool) {
+func (a *apiChecker) expectChange(code protocol.Error, wanted ...protocol.Error) (ok bool) {
 	if code == protocol.ErrNotController && a.client.Hooks().Stopping(a.address, a.sentAt) {
 		return false
 	}

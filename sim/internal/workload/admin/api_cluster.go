@@ -12,13 +12,13 @@ import (
 func (a *apiChecker) apiVersions() {
 	request := protocol.NewApiVersionsRequest()
 	request.ClientSoftwareName, request.ClientSoftwareVersion = "sim", "1"
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		told := answer.(*protocol.ApiVersionsResponse)
-		if !a.expect(told.ErrorCode, protocol.ErrNone) {
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		got := response.(*protocol.ApiVersionsResponse)
+		if !a.expect(got.ErrorCode, protocol.ErrNone) {
 			return
 		}
 		announced := make(map[int16]bool)
-		for _, v := range told.ApiKeys {
+		for _, v := range got.ApiKeys {
 			if api, known := protocol.APIByKey(v.ApiKey); !known || announced[v.ApiKey] || v.MinVersion != api.AdvertisedMin || v.MaxVersion != api.Max {
 				a.failf("%+v is announced, of %+v", v, api)
 			}
@@ -37,30 +37,30 @@ const clusterOperations = 1<<5 | 1<<7 | 1<<8 | 1<<9 | 1<<10 | 1<<11 | 1<<12
 
 // describeCluster asks for the brokers, who must be those that there are, or for the controllers, who are not told here.
 func (a *apiChecker) describeCluster() {
-	request, want, least := protocol.NewDescribeClusterRequest(), protocol.ErrNone, int16(0)
+	request, want, minVersion := protocol.NewDescribeClusterRequest(), protocol.ErrNone, int16(0)
 	if a.random(5, 3) == 0 {
-		request.EndpointType, want, least = 2, protocol.ErrMismatchedEndpointType, 1
+		request.EndpointType, want, minVersion = 2, protocol.ErrMismatchedEndpointType, 1
 	}
 	operations := int32(-1 << 31) // not asked for
 	if request.IncludeClusterAuthorizedOperations = a.random(2, 4) == 0; request.IncludeClusterAuthorizedOperations {
 		operations = clusterOperations
 	}
-	a.send(request, least, func(answer protocol.Message, _ int16) {
-		told := answer.(*protocol.DescribeClusterResponse)
-		if !a.expect(told.ErrorCode, want) {
+	a.send(request, minVersion, func(response protocol.Message, _ int16) {
+		got := response.(*protocol.DescribeClusterResponse)
+		if !a.expect(got.ErrorCode, want) {
 			return
 		}
-		if told.ClusterAuthorizedOperations != operations || told.ClusterId == "" {
-			a.failf("cluster %q, in which everybody may do %b, and not %b", told.ClusterId, told.ClusterAuthorizedOperations, operations)
+		if got.ClusterAuthorizedOperations != operations || got.ClusterId == "" {
+			a.failf("cluster %q, in which everybody may do %b, and not %b", got.ClusterId, got.ClusterAuthorizedOperations, operations)
 		}
-		for _, b := range told.Brokers {
+		for _, b := range got.Brokers {
 			at := int(b.BrokerId-a.client.Options().Apart) - 1
 			if all := a.client.Brokers(); at < 0 || at >= len(all) || all[at] != client.JoinAddress(b.Host, b.Port) {
 				a.failf("there is no broker %d at %s:%d", b.BrokerId, b.Host, b.Port)
 			}
 		}
-		if a.standalone && (len(told.Brokers) != 1 || told.ControllerId != 1) {
-			a.failf("%d brokers and controller %d, and there is one broker", len(told.Brokers), told.ControllerId)
+		if a.standalone && (len(got.Brokers) != 1 || got.ControllerId != 1) {
+			a.failf("%d brokers and controller %d, and there is one broker", len(got.Brokers), got.ControllerId)
 		}
 	})
 }
@@ -70,12 +70,12 @@ func (a *apiChecker) describeQuorum() {
 	const topic = "__cluster_metadata"
 	request := protocol.NewDescribeQuorumRequest()
 	request.Topics = []protocol.DescribeQuorumRequestTopicData{{TopicName: topic, Partitions: []protocol.DescribeQuorumRequestPartitionData{{}}}}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		told := answer.(*protocol.DescribeQuorumResponse)
-		if !a.expect(told.ErrorCode, protocol.ErrNone) || !a.standalone {
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		got := response.(*protocol.DescribeQuorumResponse)
+		if !a.expect(got.ErrorCode, protocol.ErrNone) || !a.standalone {
 			return
 		}
-		row := &told.Topics[0].Partitions[0]
+		row := &got.Topics[0].Partitions[0]
 		if a.expect(row.ErrorCode, protocol.ErrNone) && (row.LeaderId != 1 || len(row.CurrentVoters) != 1 || row.CurrentVoters[0].LogEndOffset < row.HighWatermark) {
 			a.failf("led by %d, high watermark %d, voters %v", row.LeaderId, row.HighWatermark, row.CurrentVoters)
 		}
@@ -87,8 +87,8 @@ func (a *apiChecker) addVoter() {
 	request := protocol.NewAddRaftVoterRequest()
 	request.ClusterId, request.VoterId, request.VoterDirectoryId, request.TimeoutMs = protocol.NullString{}, 1000, protocol.UUID{1}, 1
 	request.Listeners = []protocol.AddRaftVoterListener{{Name: "CONTROLLER", Host: "nowhere", Port: 9093}}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		if code := answer.(*protocol.AddRaftVoterResponse).ErrorCode; code == protocol.ErrNone || code == protocol.ErrDuplicateVoter {
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		if code := response.(*protocol.AddRaftVoterResponse).ErrorCode; code == protocol.ErrNone || code == protocol.ErrDuplicateVoter {
 			a.failf("node 1000 does not exist, and adding it to the voters ends with %v", code)
 		}
 	})
@@ -98,8 +98,8 @@ func (a *apiChecker) addVoter() {
 func (a *apiChecker) removeVoter() {
 	request := protocol.NewRemoveRaftVoterRequest()
 	request.ClusterId, request.VoterId, request.VoterDirectoryId = protocol.NullString{}, 1000, protocol.UUID{1}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		if answer.(*protocol.RemoveRaftVoterResponse).ErrorCode == protocol.ErrNone {
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		if response.(*protocol.RemoveRaftVoterResponse).ErrorCode == protocol.ErrNone {
 			a.failf("node 1000 does not exist, and was removed from the voters")
 		}
 	})
@@ -120,22 +120,22 @@ func (a *apiChecker) describeTopicPartitions() {
 	next := int32(0)
 	for more := true; more; {
 		more = false
-		a.send(request, 0, func(answer protocol.Message, _ int16) {
-			told := answer.(*protocol.DescribeTopicPartitionsResponse)
-			if len(told.Topics) != 1 {
-				a.failf("%d topics, and one was asked for", len(told.Topics))
+		a.send(request, 0, func(response protocol.Message, _ int16) {
+			got := response.(*protocol.DescribeTopicPartitionsResponse)
+			if len(got.Topics) != 1 {
+				a.failf("%d topics, and one was asked for", len(got.Topics))
 				return
 			}
-			if !a.expect(told.Topics[0].ErrorCode, protocol.ErrNone) {
+			if !a.expect(got.Topics[0].ErrorCode, protocol.ErrNone) {
 				return
 			}
-			if told.Topics[0].TopicId != a.topicID {
-				a.failf("topic id %v, which was %v", told.Topics[0].TopicId, a.topicID)
+			if got.Topics[0].TopicId != a.topicID {
+				a.failf("topic id %v, which was %v", got.Topics[0].TopicId, a.topicID)
 			}
-			if rows := len(told.Topics[0].Partitions); rows > int(request.ResponsePartitionLimit) {
+			if rows := len(got.Topics[0].Partitions); rows > int(request.ResponsePartitionLimit) {
 				a.failf("%d partitions, and %d were asked for at most", rows, request.ResponsePartitionLimit)
 			}
-			for _, row := range told.Topics[0].Partitions {
+			for _, row := range got.Topics[0].Partitions {
 				if row.PartitionIndex != next {
 					a.failf("partition %d follows %d", row.PartitionIndex, next-1)
 				}
@@ -144,7 +144,7 @@ func (a *apiChecker) describeTopicPartitions() {
 				}
 				next = row.PartitionIndex + 1
 			}
-			if c := told.NextCursor; c != nil {
+			if c := got.NextCursor; c != nil {
 				request.Cursor = &protocol.DescribeTopicPartitionsRequestCursor{TopicName: c.TopicName, PartitionIndex: c.PartitionIndex}
 				more = c.PartitionIndex == next
 			}
@@ -161,12 +161,12 @@ func (a *apiChecker) describeLogDirs() {
 	request := protocol.NewDescribeLogDirsRequest()
 	request.Topics = []protocol.DescribableLogDirTopic{{Topic: part.Topic, Partitions: []int32{part.Index}}}
 	before := hooks.Ledger.Known(part)
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		told := answer.(*protocol.DescribeLogDirsResponse)
-		if !a.expect(told.ErrorCode, protocol.ErrNone) || len(told.Results) != 1 {
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		got := response.(*protocol.DescribeLogDirsResponse)
+		if !a.expect(got.ErrorCode, protocol.ErrNone) || len(got.Results) != 1 {
 			return
 		}
-		row := &told.Results[0]
+		row := &got.Results[0]
 		if !a.expect(row.ErrorCode, protocol.ErrNone) || !a.standalone {
 			return
 		}
@@ -186,8 +186,8 @@ func (a *apiChecker) describeProducers() {
 	hooks, part := a.client.Hooks(), a.plan.Partition
 	request := protocol.NewDescribeProducersRequest()
 	request.Topics = []protocol.DescribeProducersTopicRequest{{Name: part.Topic, PartitionIndexes: []int32{part.Index}}}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		row := &answer.(*protocol.DescribeProducersResponse).Topics[0].Partitions[0]
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		row := &response.(*protocol.DescribeProducersResponse).Topics[0].Partitions[0]
 		if !a.expect(row.ErrorCode, protocol.ErrNone) {
 			return
 		}

@@ -34,8 +34,8 @@ func (a *apiChecker) incrementalAlterConfigs() {
 		return
 	}
 	end := a.topicConfigs.BeginChange(topic, one.name, value)
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		row := &answer.(*protocol.IncrementalAlterConfigsResponse).Responses[0]
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		row := &response.(*protocol.IncrementalAlterConfigsResponse).Responses[0]
 		if a.expectChange(row.ErrorCode, protocol.ErrNone) {
 			end(true)
 		}
@@ -64,8 +64,8 @@ func (a *apiChecker) alterConfigs() {
 		}
 		ends = append(ends, a.topicConfigs.BeginChange(topic, other.name, to))
 	}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		row := &answer.(*protocol.AlterConfigsResponse).Responses[0]
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		row := &response.(*protocol.AlterConfigsResponse).Responses[0]
 		if a.expectChange(row.ErrorCode, protocol.ErrNone) {
 			for _, end := range ends {
 				end(true)
@@ -87,34 +87,34 @@ func (a *apiChecker) describeConfigs() {
 	}
 	request.Resources = []protocol.DescribeConfigsResource{resource}
 	known := a.topicConfigs.Snapshot()
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		row := &answer.(*protocol.DescribeConfigsResponse).Results[0]
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		row := &response.(*protocol.DescribeConfigsResponse).Results[0]
 		if !a.expect(row.ErrorCode, protocol.ErrNone) {
 			return
 		}
-		told := make(map[string]string)
+		got := make(map[string]string)
 		for _, c := range row.Configs {
-			told[c.Name] = c.Value.Value
+			got[c.Name] = c.Value.Value
 		}
 		if ofBroker {
 			for _, row := range config.Rows() {
 				want := a.client.Hooks().Setting(row.Name)
 				if row.Rule.Type.IsSecret() {
 					want = "" // nobody is told
-					if told[row.Name] != "" {
+					if got[row.Name] != "" {
 						a.failf("%s is told", row.Name)
 					}
 				}
-				if want != "" && told[row.Name] != want {
-					a.failf("%s is %q, and the broker was started with %q", row.Name, told[row.Name], want)
+				if want != "" && got[row.Name] != want {
+					a.failf("%s is %q, and the broker was started with %q", row.Name, got[row.Name], want)
 				}
 			}
 			return
 		}
 		for _, before := range known {
 			now := a.topicConfigs.Get(before.Topic, before.Name)
-			if before.Topic == topic && before.Known && now.Changes == before.Changes && before.Value != "" && told[before.Name] != before.Value {
-				a.failf("%s is %q, and was set to %q", before.Name, told[before.Name], before.Value)
+			if before.Topic == topic && before.Known && now.Changes == before.Changes && before.Value != "" && got[before.Name] != before.Value {
+				a.failf("%s is %q, and was set to %q", before.Name, got[before.Name], before.Value)
 			}
 		}
 	})
@@ -126,17 +126,17 @@ func (a *apiChecker) listConfigResources() {
 	if a.random(2, 3) == 0 {
 		request.ResourceTypes = []int8{client.ResourceTopic, client.ResourceTopic}
 	}
-	least := int16(1)
+	minVersion := int16(1)
 	if a.random(4, 4) == 0 && len(request.ResourceTypes) == 0 {
-		least = 0
+		minVersion = 0
 	}
-	a.send(request, least, func(answer protocol.Message, version int16) {
-		told := answer.(*protocol.ListConfigResourcesResponse)
-		if !a.expect(told.ErrorCode, protocol.ErrNone) {
+	a.send(request, minVersion, func(response protocol.Message, version int16) {
+		got := response.(*protocol.ListConfigResourcesResponse)
+		if !a.expect(got.ErrorCode, protocol.ErrNone) {
 			return
 		}
 		listed := make(map[protocol.ConfigResource]bool)
-		for _, r := range told.ConfigResources {
+		for _, r := range got.ConfigResources {
 			if listed[r] || len(request.ResourceTypes) > 0 && r.ResourceType != client.ResourceTopic || version == 0 {
 				a.failf("version %d lists %+v, of types %v", version, r, request.ResourceTypes)
 			}
@@ -145,10 +145,10 @@ func (a *apiChecker) listConfigResources() {
 		if version == 0 {
 			return
 		}
-		if !slices.ContainsFunc(told.ConfigResources, func(r protocol.ConfigResource) bool {
+		if !slices.ContainsFunc(got.ConfigResources, func(r protocol.ConfigResource) bool {
 			return r.ResourceType == client.ResourceTopic && r.ResourceName == a.plan.Partition.Topic
 		}) && a.standalone {
-			a.failf("the topic is not among %d resources", len(told.ConfigResources))
+			a.failf("the topic is not among %d resources", len(got.ConfigResources))
 		}
 	})
 }

@@ -14,35 +14,35 @@ func (a *apiChecker) expectUnknownGroup(code protocol.Error) {
 func (a *apiChecker) streamsGroupHeartbeat() {
 	request := protocol.NewStreamsGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.MemberEpoch = unknownID, unknownID, 7
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		a.expectUnknownGroup(answer.(*protocol.StreamsGroupHeartbeatResponse).ErrorCode)
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		a.expectUnknownGroup(response.(*protocol.StreamsGroupHeartbeatResponse).ErrorCode)
 	})
 }
 
 func (a *apiChecker) describeStreamsGroup() {
-	a.send(&protocol.StreamsGroupDescribeRequest{GroupIds: []string{unknownID}}, 0, func(answer protocol.Message, _ int16) {
-		a.expectUnknownGroup(answer.(*protocol.StreamsGroupDescribeResponse).Groups[0].ErrorCode)
+	a.send(&protocol.StreamsGroupDescribeRequest{GroupIds: []string{unknownID}}, 0, func(response protocol.Message, _ int16) {
+		a.expectUnknownGroup(response.(*protocol.StreamsGroupDescribeResponse).Groups[0].ErrorCode)
 	})
 }
 
 func (a *apiChecker) shareGroupHeartbeat() {
 	request := protocol.NewShareGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.MemberEpoch = unknownID, unknownID, 7
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		a.expectUnknownGroup(answer.(*protocol.ShareGroupHeartbeatResponse).ErrorCode)
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		a.expectUnknownGroup(response.(*protocol.ShareGroupHeartbeatResponse).ErrorCode)
 	})
 }
 
 func (a *apiChecker) describeShareGroup() {
-	a.send(&protocol.ShareGroupDescribeRequest{GroupIds: []string{unknownID}}, 0, func(answer protocol.Message, _ int16) {
-		a.expectUnknownGroup(answer.(*protocol.ShareGroupDescribeResponse).Groups[0].ErrorCode)
+	a.send(&protocol.ShareGroupDescribeRequest{GroupIds: []string{unknownID}}, 0, func(response protocol.Message, _ int16) {
+		a.expectUnknownGroup(response.(*protocol.ShareGroupDescribeResponse).Groups[0].ErrorCode)
 	})
 }
 
 func (a *apiChecker) describeShareOffsets() {
 	request := &protocol.DescribeShareGroupOffsetsRequest{Groups: []protocol.DescribeShareGroupOffsetsRequestGroup{{GroupId: unknownID}}}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		if row := answer.(*protocol.DescribeShareGroupOffsetsResponse).Groups[0]; row.ErrorCode != protocol.ErrNone {
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		if row := response.(*protocol.DescribeShareGroupOffsetsResponse).Groups[0]; row.ErrorCode != protocol.ErrNone {
 			a.expect(row.ErrorCode, protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable,
 				protocol.ErrCoordinatorLoadInProgress)
 		}
@@ -54,8 +54,8 @@ func (a *apiChecker) alterShareOffsets() {
 	request := &protocol.AlterShareGroupOffsetsRequest{Topics: []protocol.AlterShareGroupOffsetsRequestTopic{{
 		TopicName: a.plan.Partition.Topic, Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{PartitionIndex: a.plan.Partition.Index}},
 	}}}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		a.expect(answer.(*protocol.AlterShareGroupOffsetsResponse).ErrorCode, protocol.ErrInvalidGroupId)
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		a.expect(response.(*protocol.AlterShareGroupOffsetsResponse).ErrorCode, protocol.ErrInvalidGroupId)
 	})
 }
 
@@ -63,7 +63,7 @@ func (a *apiChecker) deleteShareOffsets() {
 	request := &protocol.DeleteShareGroupOffsetsRequest{GroupId: unknownID, Topics: []protocol.DeleteShareGroupOffsetsRequestTopic{
 		{TopicName: a.plan.Partition.Topic},
 	}}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		a.expectUnknownGroup(answer.(*protocol.DeleteShareGroupOffsetsResponse).ErrorCode)
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		a.expectUnknownGroup(response.(*protocol.DeleteShareGroupOffsetsResponse).ErrorCode)
 	})
 }

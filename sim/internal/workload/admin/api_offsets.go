@@ -17,17 +17,17 @@ func (a *apiChecker) listOffsets() {
 	time := -1 - int64(a.random(9, 3))
 	if time < client.EarliestPendingUploadTimestamp {
 		known := hooks.Ledger.Known(part)
-		stamp, ok := hooks.Ledger.StampOf(part, a.client.RandomOffset(part, known.Start, known.End, workload.StreamAPIChecker, a.plan.ID, a.stepID, 4))
+		timestamp, ok := hooks.Ledger.StampOf(part, a.client.RandomOffset(part, known.Start, known.End, workload.StreamAPIChecker, a.plan.ID, a.stepID, 4))
 		if !ok {
 			return
 		}
-		time = stamp - 1 + int64(a.random(3, 5))
+		time = timestamp - 1 + int64(a.random(3, 5))
 	}
 	request := listOffsetsRequest(part, time)
 	found, ok := protocol.ListOffsetsPartitionResponse{}, false
-	before, asked, was := hooks.Ledger.Known(part), a.client.Now(), a.client.Leadership(part, a.address)
-	a.send(request, minListOffsetsVersion(time), func(answer protocol.Message, version int16) {
-		found = answer.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
+	before, sentAt, was := hooks.Ledger.Known(part), a.client.Now(), a.client.Leadership(part, a.address)
+	a.send(request, minListOffsetsVersion(time), func(response protocol.Message, version int16) {
+		found = response.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 		hooks.Answered("list-offsets", found.ErrorCode)
 		if found.ErrorCode == protocol.ErrOffsetNotAvailable && version >= 5 || found.ErrorCode == protocol.ErrLeaderNotAvailable && version < 5 {
 			return // a new leader does not know yet what was committed
@@ -37,10 +37,10 @@ func (a *apiChecker) listOffsets() {
 		}
 		switch time {
 		case client.EarliestTimestamp, client.EarliestLocalTimestamp:
-			hooks.Witness.Starts(a.reader, asked, found.Offset)
+			hooks.Witness.Starts(a.reader, sentAt, found.Offset)
 			hooks.Ledger.SeeStart(part, found.Offset)
 		case client.LatestTimestamp:
-			hooks.Witness.Latest(a.reader, asked, found.Offset, found.LeaderEpoch)
+			hooks.Witness.Latest(a.reader, sentAt, found.Offset, found.LeaderEpoch)
 			if a.standalone && !hooks.Damaged() && found.Offset < before.End {
 				a.failf("the log ends at %d, and %d was acknowledged or read before", found.Offset, before.End-1)
 			}
@@ -60,8 +60,8 @@ func (a *apiChecker) listOffsets() {
 		start = before.Start
 	}
 	if a.standalone && !hooks.Damaged() { // elsewhere a leader that was replaced, and does not know it, knows less
-		a.send(listOffsetsRequest(part, client.EarliestTimestamp), 0, func(answer protocol.Message, _ int16) {
-			if row := &answer.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]; row.ErrorCode == protocol.ErrNone {
+		a.send(listOffsetsRequest(part, client.EarliestTimestamp), 0, func(response protocol.Message, _ int16) {
+			if row := &response.(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]; row.ErrorCode == protocol.ErrNone {
 				start = row.Offset
 			}
 		})
@@ -91,16 +91,16 @@ func (a *apiChecker) offsetForLeaderEpoch() {
 	request.ReplicaId = -1
 	request.Topics = []protocol.OffsetForLeaderTopic{{Topic: part.Topic, Partitions: []protocol.OffsetForLeaderPartition{row}}}
 	before := hooks.Ledger.Known(part)
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		told := &answer.(*protocol.OffsetForLeaderEpochResponse).Topics[0].Partitions[0]
-		if !a.expect(told.ErrorCode, protocol.ErrNone, protocol.ErrFencedLeaderEpoch, protocol.ErrUnknownLeaderEpoch) {
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		got := &response.(*protocol.OffsetForLeaderEpochResponse).Topics[0].Partitions[0]
+		if !a.expect(got.ErrorCode, protocol.ErrNone, protocol.ErrFencedLeaderEpoch, protocol.ErrUnknownLeaderEpoch) {
 			return
 		}
 		switch {
-		case told.LeaderEpoch > row.LeaderEpoch, (told.LeaderEpoch < 0) != (told.EndOffset < 0):
-			a.failf("epoch %d ended at %d, for epoch %d", told.LeaderEpoch, told.EndOffset, row.LeaderEpoch)
-		case row.LeaderEpoch == known && a.standalone && !hooks.Damaged() && told.EndOffset >= 0 && told.EndOffset < before.End:
-			a.failf("the present epoch %d ends at %d, and %d was acknowledged or read before", known, told.EndOffset, before.End-1)
+		case got.LeaderEpoch > row.LeaderEpoch, (got.LeaderEpoch < 0) != (got.EndOffset < 0):
+			a.failf("epoch %d ended at %d, for epoch %d", got.LeaderEpoch, got.EndOffset, row.LeaderEpoch)
+		case row.LeaderEpoch == known && a.standalone && !hooks.Damaged() && got.EndOffset >= 0 && got.EndOffset < before.End:
+			a.failf("the present epoch %d ends at %d, and %d was acknowledged or read before", known, got.EndOffset, before.End-1)
 		}
 	})
 }

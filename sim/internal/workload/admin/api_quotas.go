@@ -9,12 +9,12 @@ const unusedClientID = "nobody"
 func (a *apiChecker) describeQuotas() {
 	request := protocol.NewDescribeClientQuotasRequest()
 	request.Components = []protocol.ComponentData{{EntityType: "client-id", Match: protocol.String(unusedClientID)}}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		told := answer.(*protocol.DescribeClientQuotasResponse)
-		if !a.expect(told.ErrorCode, protocol.ErrNone) {
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		got := response.(*protocol.DescribeClientQuotasResponse)
+		if !a.expect(got.ErrorCode, protocol.ErrNone) {
 			return
 		}
-		for _, row := range told.Entries {
+		for _, row := range got.Entries {
 			if len(row.Entity) != 1 || row.Entity[0].EntityName.Value != unusedClientID || len(row.Values) != 1 || row.Values[0].Key != "producer_byte_rate" {
 				a.failf("told is %+v", row)
 			}
@@ -35,12 +35,12 @@ func (a *apiChecker) alterQuotas() {
 	request.Entries = []protocol.AlterClientQuotasRequestEntryData{{
 		Entity: []protocol.AlterClientQuotasRequestEntityData{{EntityType: "client-id", EntityName: protocol.String(unusedClientID)}}, Ops: []protocol.OpData{change},
 	}}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		told := answer.(*protocol.AlterClientQuotasResponse)
-		if len(told.Entries) != 1 {
-			a.failf("one entity was named, and told are %+v", told.Entries)
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		got := response.(*protocol.AlterClientQuotasResponse)
+		if len(got.Entries) != 1 {
+			a.failf("one entity was named, and told are %+v", got.Entries)
 			return
 		}
-		a.expectChange(told.Entries[0].ErrorCode, want)
+		a.expectChange(got.Entries[0].ErrorCode, want)
 	})
 }

@@ -6,16 +6,16 @@ import "barnabas/core/protocol"
 func (a *apiChecker) saslHandshake() {
 	request := protocol.NewSaslHandshakeRequest()
 	request.Mechanism = "PLAIN"
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		a.expect(answer.(*protocol.SaslHandshakeResponse).ErrorCode, protocol.ErrIllegalSaslState)
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		a.expect(response.(*protocol.SaslHandshakeResponse).ErrorCode, protocol.ErrIllegalSaslState)
 	})
 }
 
 func (a *apiChecker) saslAuthenticate() {
 	request := protocol.NewSaslAuthenticateRequest()
 	request.AuthBytes = []byte("\x00nobody\x00secret")
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		a.expect(answer.(*protocol.SaslAuthenticateResponse).ErrorCode, protocol.ErrIllegalSaslState)
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		a.expect(response.(*protocol.SaslAuthenticateResponse).ErrorCode, protocol.ErrIllegalSaslState)
 	})
 }
 
@@ -23,12 +23,12 @@ func (a *apiChecker) saslAuthenticate() {
 func (a *apiChecker) alterScramCredentials() {
 	request := protocol.NewAlterUserScramCredentialsRequest()
 	request.Deletions = []protocol.ScramCredentialDeletion{{Name: "nobody", Mechanism: 1}}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		told := answer.(*protocol.AlterUserScramCredentialsResponse)
-		if len(told.Results) != 1 || told.Results[0].User != "nobody" {
-			a.failf("one user was named, and told are %+v", told.Results)
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		got := response.(*protocol.AlterUserScramCredentialsResponse)
+		if len(got.Results) != 1 || got.Results[0].User != "nobody" {
+			a.failf("one user was named, and told are %+v", got.Results)
 			return
 		}
-		a.expectChange(told.Results[0].ErrorCode, protocol.ErrResourceNotFound)
+		a.expectChange(got.Results[0].ErrorCode, protocol.ErrResourceNotFound)
 	})
 }

@@ -20,19 +20,19 @@ const (
 )
 
 func (a *apiChecker) listTransactions() {
-	a.send(protocol.NewListTransactionsRequest(), 0, func(answer protocol.Message, _ int16) {
-		told := answer.(*protocol.ListTransactionsResponse)
+	a.send(protocol.NewListTransactionsRequest(), 0, func(response protocol.Message, _ int16) {
+		got := response.(*protocol.ListTransactionsResponse)
 		if a.client.Hooks().Transacts {
-			a.expect(told.ErrorCode, protocol.ErrNone, protocol.ErrCoordinatorLoadInProgress)
-		} else if a.expect(told.ErrorCode, protocol.ErrNone) && len(told.TransactionStates) > 0 {
-			a.failf("%d transactions", len(told.TransactionStates))
+			a.expect(got.ErrorCode, protocol.ErrNone, protocol.ErrCoordinatorLoadInProgress)
+		} else if a.expect(got.ErrorCode, protocol.ErrNone) && len(got.TransactionStates) > 0 {
+			a.failf("%d transactions", len(got.TransactionStates))
 		}
 	})
 }
 
 func (a *apiChecker) describeTransactions() {
-	a.send(&protocol.DescribeTransactionsRequest{TransactionalIds: []string{unknownID}}, 0, func(answer protocol.Message, _ int16) {
-		a.expectUnknownTransaction(answer.(*protocol.DescribeTransactionsResponse).TransactionStates[0].ErrorCode)
+	a.send(&protocol.DescribeTransactionsRequest{TransactionalIds: []string{unknownID}}, 0, func(response protocol.Message, _ int16) {
+		a.expectUnknownTransaction(response.(*protocol.DescribeTransactionsResponse).TransactionStates[0].ErrorCode)
 	})
 }
 
@@ -41,18 +41,18 @@ func (a *apiChecker) addPartitionsToTxn() {
 	request := &protocol.AddPartitionsToTxnRequest{
 		V3AndBelowTransactionalId: unknownID, V3AndBelowProducerId: unknownProducerID, V3AndBelowTopics: topics,
 	}
-	least, most := int16(0), int16(3)
+	minVersion, maxVersion := int16(0), int16(3)
 	if a.random(2, 3) == 0 {
-		least, most = 4, 5
+		minVersion, maxVersion = 4, 5
 		request = &protocol.AddPartitionsToTxnRequest{Transactions: []protocol.AddPartitionsToTxnTransaction{{
 			TransactionalId: unknownID, ProducerId: unknownProducerID, VerifyOnly: true, Topics: topics,
 		}}}
 	}
-	a.sendInRange(request, least, most, func(answer protocol.Message, version int16) {
-		told := answer.(*protocol.AddPartitionsToTxnResponse)
-		rows := told.ResultsByTopicV3AndBelow
+	a.sendInRange(request, minVersion, maxVersion, func(response protocol.Message, version int16) {
+		got := response.(*protocol.AddPartitionsToTxnResponse)
+		rows := got.ResultsByTopicV3AndBelow
 		if version >= 4 {
-			rows = told.ResultsByTransaction[0].TopicResults
+			rows = got.ResultsByTransaction[0].TopicResults
 		}
 		a.expectUnknownTransaction(rows[0].ResultsByPartition[0].PartitionErrorCode)
 	})
@@ -60,15 +60,15 @@ func (a *apiChecker) addPartitionsToTxn() {
 
 func (a *apiChecker) addOffsetsToTxn() {
 	request := &protocol.AddOffsetsToTxnRequest{TransactionalId: unknownID, ProducerId: unknownProducerID, GroupId: unknownID}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		a.expectUnknownTransaction(answer.(*protocol.AddOffsetsToTxnResponse).ErrorCode)
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		a.expectUnknownTransaction(response.(*protocol.AddOffsetsToTxnResponse).ErrorCode)
 	})
 }
 
 func (a *apiChecker) endTxn() {
 	request := &protocol.EndTxnRequest{TransactionalId: unknownID, ProducerId: unknownProducerID, Committed: true}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		a.expectUnknownTransaction(answer.(*protocol.EndTxnResponse).ErrorCode)
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		a.expectUnknownTransaction(response.(*protocol.EndTxnResponse).ErrorCode)
 	})
 }
 
@@ -80,8 +80,8 @@ func (a *apiChecker) txnOffsetCommit() {
 	request.Topics = []protocol.TxnOffsetCommitRequestTopic{{
 		Name: a.plan.Partition.Topic, Partitions: []protocol.TxnOffsetCommitRequestPartition{offset},
 	}}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		a.expectUnknownTransaction(answer.(*protocol.TxnOffsetCommitResponse).Topics[0].Partitions[0].ErrorCode)
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		a.expectUnknownTransaction(response.(*protocol.TxnOffsetCommitResponse).Topics[0].Partitions[0].ErrorCode)
 	})
 }
 
@@ -90,7 +90,7 @@ func (a *apiChecker) writeTxnMarkers() {
 	request := &protocol.WriteTxnMarkersRequest{Markers: []protocol.WritableTxnMarker{{
 		ProducerId: unknownProducerID, Topics: []protocol.WritableTxnMarkerTopic{{Name: unknownID, PartitionIndexes: []int32{0}}},
 	}}}
-	a.send(request, 0, func(answer protocol.Message, _ int16) {
-		a.expect(answer.(*protocol.WriteTxnMarkersResponse).Markers[0].Topics[0].Partitions[0].ErrorCode, protocol.ErrUnknownTopicOrPartition)
+	a.send(request, 0, func(response protocol.Message, _ int16) {
+		a.expect(response.(*protocol.WriteTxnMarkersResponse).Markers[0].Topics[0].Partitions[0].ErrorCode, protocol.ErrUnknownTopicOrPartition)
 	})
 }

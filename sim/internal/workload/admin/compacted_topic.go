@@ -83,26 +83,26 @@ func (k *CompactedTopic) run(t *task.Task) {
 }
 
 // retryOnLeader asks the partition's leader until its answer is good.
-func retryOnLeader[T protocol.Message](k *CompactedTopic, t *task.Task, request protocol.Message, version int16, good func(T) bool) {
+func retryOnLeader[T protocol.Message](k *CompactedTopic, t *task.Task, request protocol.Message, version int16, ok func(T) bool) {
 	retryOn(k, t, func() string {
 		if k.singleBroker() {
 			return k.client.Brokers()[0]
 		}
 		address, _ := k.client.Leader(t, k.partition())
 		return address
-	}, request, version, good)
+	}, request, version, ok)
 }
 
 func (k *CompactedTopic) partition() ledger.Partition { return ledger.Partition{Topic: k.plan.Topic} }
 
 // retryOn asks whoever whom names until the answer is good.
-func retryOn[T protocol.Message](k *CompactedTopic, t *task.Task, whom func() string, request protocol.Message, version int16, good func(T) bool) {
+func retryOn[T protocol.Message](k *CompactedTopic, t *task.Task, target func() string, request protocol.Message, version int16, ok func(T) bool) {
 	for {
-		address := whom()
+		address := target()
 		reply, err := k.client.SharedConn(address, true).Send(request, version, client.RequestTimeout).Wait(t)
 		k.client.Hooks().Operation()
 		if err == nil {
-			ok := good(reply.Message.(T))
+			ok := ok(reply.Message.(T))
 			if reply.Release(); ok {
 				return
 			}
@@ -212,12 +212,12 @@ const maxReadAttempts = 3
 func (k *CompactedTopic) check(t *task.Task) {
 	for try := 1; ; try++ {
 		after := k.client.Hooks().Wall() - k.plan.TombstoneRetention.Milliseconds()
-		right := k.model.Judge(k.readAll(t), after, func(invariant, detail string) {
+		ok := k.model.Judge(k.readAll(t), after, func(invariant, detail string) {
 			if try == maxReadAttempts {
 				k.client.Hooks().Violate(invariant, k.plan.Topic+": "+detail)
 			}
 		})
-		if right || try == maxReadAttempts {
+		if ok || try == maxReadAttempts {
 			return
 		}
 	}

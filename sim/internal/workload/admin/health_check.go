@@ -72,8 +72,8 @@ func (u *HealthCheck) Pending() string {
 
 func (u *HealthCheck) now() task.Instant { return u.client.Now() }
 
-func (u *HealthCheck) failf(format string, arguments ...any) {
-	u.client.Hooks().Violate("WrongAnswer", fmt.Sprintf("%s, by a client that is alone, for the time %d: ", u.operation, u.round+1)+fmt.Sprintf(format, arguments...))
+func (u *HealthCheck) failf(format string, args ...any) {
+	u.client.Hooks().Violate("WrongAnswer", fmt.Sprintf("%s, by a client that is alone, for the time %d: ", u.operation, u.round+1)+fmt.Sprintf(format, args...))
 }
 
 // randomBroker draws one.
@@ -148,12 +148,12 @@ func (u *HealthCheck) findLeaders() protocol.Error {
 	request := protocol.NewMetadataRequest()
 	request.Topics, request.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{{Name: protocol.String(u.topic)}}, false
 	return u.send(u.randomBroker(), request, 12, func(m protocol.Message) protocol.Error {
-		answer := m.(*protocol.MetadataResponse)
-		if code := answer.Topics[0].ErrorCode; code != protocol.ErrNone {
+		response := m.(*protocol.MetadataResponse)
+		if code := response.Topics[0].ErrorCode; code != protocol.ErrNone {
 			return code
 		}
-		for _, p := range answer.Topics[0].Partitions {
-			for _, b := range answer.Brokers {
+		for _, p := range response.Topics[0].Partitions {
+			for _, b := range response.Brokers {
 				if b.NodeId == p.LeaderId {
 					u.leaders[p.PartitionIndex] = client.JoinAddress(b.Host, b.Port)
 				}
@@ -205,11 +205,11 @@ func (u *HealthCheck) deleteRecords() protocol.Error {
 	request := protocol.NewDeleteRecordsRequest()
 	request.TimeoutMs, request.Topics = 1000, []protocol.DeleteRecordsTopic{{Name: u.topic, Partitions: []protocol.DeleteRecordsPartition{row}}}
 	return u.send(u.leaders[0], request, 2, func(m protocol.Message) protocol.Error {
-		told := &m.(*protocol.DeleteRecordsResponse).Topics[0].Partitions[0]
-		if told.ErrorCode == protocol.ErrNone && told.LowWatermark != 1 {
-			u.failf("the low watermark is %d, and was to be 1", told.LowWatermark)
+		got := &m.(*protocol.DeleteRecordsResponse).Topics[0].Partitions[0]
+		if got.ErrorCode == protocol.ErrNone && got.LowWatermark != 1 {
+			u.failf("the low watermark is %d, and was to be 1", got.LowWatermark)
 		}
-		return told.ErrorCode
+		return got.ErrorCode
 	})
 }
 

@@ -59,14 +59,14 @@ func (u *HealthCheck) checkCommittedOffset(at string, offset int64) {
 		request := protocol.NewOffsetFetchRequest()
 		request.GroupId, request.Topics = healthCheckID, []protocol.OffsetFetchRequestTopic{{Name: u.topic, PartitionIndexes: []int32{0}}}
 		return u.send(at, request, 7, func(m protocol.Message) protocol.Error {
-			answer := m.(*protocol.OffsetFetchResponse)
-			if answer.ErrorCode != protocol.ErrNone {
-				return answer.ErrorCode
+			response := m.(*protocol.OffsetFetchResponse)
+			if response.ErrorCode != protocol.ErrNone {
+				return response.ErrorCode
 			}
-			if row := &answer.Topics[0].Partitions[0]; row.ErrorCode == protocol.ErrNone && row.CommittedOffset != offset {
+			if row := &response.Topics[0].Partitions[0]; row.ErrorCode == protocol.ErrNone && row.CommittedOffset != offset {
 				u.failf("offset %d is told, and right is %d", row.CommittedOffset, offset)
 			}
-			return answer.Topics[0].Partitions[0].ErrorCode
+			return response.Topics[0].Partitions[0].ErrorCode
 		})
 	})
 }
@@ -79,9 +79,9 @@ func (u *HealthCheck) runTransactions() {
 		request := protocol.NewInitProducerIdRequest()
 		request.TransactionalId, request.TransactionTimeoutMs, request.ProducerId, request.ProducerEpoch = protocol.String(healthCheckID), 10_000, -1, -1
 		return u.send(at, request, 4, func(m protocol.Message) protocol.Error {
-			answer := m.(*protocol.InitProducerIdResponse)
-			producer, epoch = answer.ProducerId, answer.ProducerEpoch
-			return answer.ErrorCode
+			response := m.(*protocol.InitProducerIdResponse)
+			producer, epoch = response.ProducerId, response.ProducerEpoch
+			return response.ErrorCode
 		})
 	})
 	for range 2 {

@@ -105,20 +105,20 @@ func (r *sessionReader) checkResponse(pending *task.Pending[*wire.Reply], of []i
 		return protocol.ErrNetworkException
 	}
 	defer reply.Release()
-	answer := reply.Message.(*protocol.FetchResponse)
-	if answer.ErrorCode != protocol.ErrNone {
+	response := reply.Message.(*protocol.FetchResponse)
+	if response.ErrorCode != protocol.ErrNone {
 		r.epoch = 0
-		return answer.ErrorCode
+		return response.ErrorCode
 	}
-	var told []int32
-	for _, topic := range answer.Responses {
+	var got []int32
+	for _, topic := range response.Responses {
 		for i := range topic.Partitions {
 			row := &topic.Partitions[i]
 			if row.ErrorCode != protocol.ErrNone {
 				r.epoch = 0
 				return row.ErrorCode
 			}
-			told = append(told, row.PartitionIndex)
+			got = append(got, row.PartitionIndex)
 			r.expected.Fetched += int64(len(row.Records.Bytes))
 			err := ledger.ReadBatches(row.Records.Bytes, func(offset int64, _ []byte) {
 				if offset == r.positions[row.PartitionIndex] {
@@ -134,11 +134,11 @@ func (r *sessionReader) checkResponse(pending *task.Pending[*wire.Reply], of []i
 			}
 		}
 	}
-	slices.Sort(told)
-	if !slices.Equal(told, of) {
-		r.failf("a fetch in its session is told of partitions %v, and there is news of %v", told, of)
+	slices.Sort(got)
+	if !slices.Equal(got, of) {
+		r.failf("a fetch in its session is told of partitions %v, and there is news of %v", got, of)
 	}
-	if r.sessionID = answer.SessionId; r.sessionID != 0 {
+	if r.sessionID = response.SessionId; r.sessionID != 0 {
 		r.epoch++
 	}
 	return protocol.ErrNone

@@ -51,16 +51,16 @@ func (a *apiChecker) startQuotaClient() {
 	})
 }
 
-func (m *quotaClient) numericConfig(name string, without time.Duration) time.Duration {
+func (m *quotaClient) numericConfig(name string, fallback time.Duration) time.Duration {
 	n, err := strconv.Atoi(m.checker.client.Hooks().Setting(name))
 	if err != nil {
-		return without
+		return fallback
 	}
 	return time.Duration(n)
 }
 
 // send hands the answer to judge. It says whether there was one, over the same connection as those before.
-func (m *quotaClient) send(request protocol.Message, judge func(answer protocol.Message)) bool {
+func (m *quotaClient) send(request protocol.Message, check func(response protocol.Message)) bool {
 	hooks, version := m.checker.client.Hooks(), int16(12)
 	if api, _ := protocol.APIByKey(request.APIKey()); version > api.Max {
 		version = api.Max
@@ -75,14 +75,14 @@ func (m *quotaClient) send(request protocol.Message, judge func(answer protocol.
 	if m.disconnected {
 		return false
 	}
-	judge(reply.Message)
+	check(reply.Message)
 	return true
 }
 
 func (m *quotaClient) now() task.Instant { return m.checker.client.Now() }
 
-func (m *quotaClient) reportViolation(invariant, format string, arguments ...any) {
-	m.checker.client.Hooks().Violate(invariant, m.clientID+": "+fmt.Sprintf(format, arguments...))
+func (m *quotaClient) reportViolation(invariant, format string, args ...any) {
+	m.checker.client.Hooks().Violate(invariant, m.clientID+": "+fmt.Sprintf(format, args...))
 }
 
 // setQuotas sets the quotas, or takes them away, and says whether the broker goes by that.
@@ -96,15 +96,15 @@ func (m *quotaClient) setQuotas(address string, remove bool) (known bool) {
 		entry.Ops = []protocol.OpData{{Key: "producer_byte_rate", Remove: true}, {Key: "consumer_byte_rate", Remove: true}}
 	}
 	alter.Entries = []protocol.AlterClientQuotasRequestEntryData{entry}
-	if !m.send(alter, func(answer protocol.Message) {
-		known = answer.(*protocol.AlterClientQuotasResponse).Entries[0].ErrorCode == protocol.ErrNone
+	if !m.send(alter, func(response protocol.Message) {
+		known = response.(*protocol.AlterClientQuotasResponse).Entries[0].ErrorCode == protocol.ErrNone
 	}) || !known {
 		return false
 	}
 	describe := protocol.NewDescribeClientQuotasRequest() // a broker that is out of service may not know it
 	describe.Components = []protocol.ComponentData{{EntityType: "client-id", Match: protocol.String(m.clientID)}}
-	return m.send(describe, func(answer protocol.Message) {
-		known = len(answer.(*protocol.DescribeClientQuotasResponse).Entries) == 0 == remove
+	return m.send(describe, func(response protocol.Message) {
+		known = len(response.(*protocol.DescribeClientQuotasResponse).Entries) == 0 == remove
 	}) && known
 }
 
@@ -120,8 +120,8 @@ func (m *quotaClient) produceRequest(bytes int) *protocol.ProduceRequest {
 // checkUnthrottled judges that it need not wait.
 func (m *quotaClient) checkUnthrottled(address string) bool {
 	sent := m.now()
-	return m.send(m.produceRequest(3*produceQuota), func(answer protocol.Message) {
-		ms := answer.(*protocol.ProduceResponse).ThrottleTimeMs
+	return m.send(m.produceRequest(3*produceQuota), func(response protocol.Message) {
+		ms := response.(*protocol.ProduceResponse).ThrottleTimeMs
 		if late := m.checker.client.Hooks().Late(address, m.now().Sub(sent)+time.Minute); ms > 0 && !late { // it may be a fault on command
 			m.reportViolation("ThrottledWithoutQuota", "it has no quota, and should wait %d ms", ms)
 		}
@@ -130,10 +130,10 @@ func (m *quotaClient) checkUnthrottled(address string) bool {
 
 // exceedProduceQuota sends requests, each as soon as the one before is answered. Together they are more than the quota allows.
 func (m *quotaClient) exceedProduceQuota(sizes []int) bool {
-	begun, sent := m.now(), 0
+	start, sent := m.now(), 0
 	for _, bytes := range sizes {
 		if !m.send(m.produceRequest(bytes), func(protocol.Message) {
-			m.checkRate("sent", sent, produceQuota, begun)
+			m.checkRate("sent", sent, produceQuota, start)
 		}) {
 			return false
 		}
@@ -144,33 +144,33 @@ func (m *quotaClient) exceedProduceQuota(sizes []int) bool {
 }
 
 // checkRate judges what it had since then when the broker has answered another request. One that failed on command does not count.
-func (m *quotaClient) checkRate(what string, bytes, rate int, begun task.Instant) {
-	took := m.now().Sub(begun)
-	if most := int((took+m.burstWindow).Seconds()*float64(rate)) + 1; bytes > most && !m.checker.client.Hooks().Commanded(m.checker.address, begun) {
-		m.reportViolation("QuotaExceeded", "%d bytes were %s within %v, and its quota allows %d", bytes, what, took, most)
+func (m *quotaClient) checkRate(what string, bytes, rate int, start task.Instant) {
+	took := m.now().Sub(start)
+	if limit := int((took+m.burstWindow).Seconds()*float64(rate)) + 1; bytes > limit && !m.checker.client.Hooks().Commanded(m.checker.address, start) {
+		m.reportViolation("QuotaExceeded", "%d bytes were %s within %v, and its quota allows %d", bytes, what, took, limit)
 	}
 }
 
 // exceedFetchQuota reads a partition again and again.
 func (m *quotaClient) exceedFetchQuota() bool {
-	begun, got, largest := m.now(), 0, 0
+	start, got, largest := m.now(), 0, 0
 	for range 8 {
 		request := protocol.NewFetchRequest()
 		request.MaxBytes, request.MinBytes, request.MaxWaitMs = 1<<20, 0, 0
 		row := protocol.NewFetchPartition()
 		row.Partition, row.PartitionMaxBytes = m.checker.plan.Partition.Index, 1<<20
 		request.Topics = []protocol.FetchTopic{{Topic: m.checker.plan.Partition.Topic, Partitions: []protocol.FetchPartition{row}}}
-		if !m.send(request, func(answer protocol.Message) {
-			told, bytes := answer.(*protocol.FetchResponse), 0
-			for i := range told.Responses {
-				for k := range told.Responses[i].Partitions {
-					bytes += told.Responses[i].Partitions[k].Records.Len()
+		if !m.send(request, func(response protocol.Message) {
+			fetched, bytes := response.(*protocol.FetchResponse), 0
+			for i := range fetched.Responses {
+				for k := range fetched.Responses[i].Partitions {
+					bytes += fetched.Responses[i].Partitions[k].Records.Len()
 				}
 			}
-			if got, largest = got+bytes, max(largest, bytes); told.ThrottleTimeMs > 0 {
+			if got, largest = got+bytes, max(largest, bytes); fetched.ThrottleTimeMs > 0 {
 				m.checker.client.Hooks().Sometimes("consumer-throttled")
 			}
-			m.checkRate("read", got-largest, fetchQuota, begun) // the last batch may be more than is left
+			m.checkRate("read", got-largest, fetchQuota, start) // the last batch may be more than is left
 		}) {
 			return false
 		}

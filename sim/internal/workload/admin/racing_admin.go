@@ -90,15 +90,15 @@ func (r *racingAdmin) runStep(what string) {
 
 // send sends the request once. read returns the error code of its answer: an error that says that the state of the topic forbids it is among
 // conflicts.
-func (r *racingAdmin) send(what linearizability.TopicDeed, m protocol.Message, version int16, told linearizability.TopicState,
-	read func(answer protocol.Message, told *linearizability.TopicState) protocol.Error, conflicts ...protocol.Error,
+func (r *racingAdmin) send(what linearizability.TopicDeed, m protocol.Message, version int16, state linearizability.TopicState,
+	read func(response protocol.Message, state *linearizability.TopicState) protocol.Error, conflicts ...protocol.Error,
 ) {
 	hooks := r.client.Hooks()
-	request := linearizability.TopicRequest{Client: r.witnessID, Call: int64(r.client.Now()), Return: linearizability.Never, What: what, Told: told}
+	request := linearizability.TopicRequest{Client: r.witnessID, Call: int64(r.client.Now()), Return: linearizability.Never, What: what, Told: state}
 	brokers := r.client.Brokers()
 	r.address = brokers[r.random(uint64(len(brokers)), 3)]
-	looks := what == linearizability.CountTopic || what == linearizability.DescribeTopic
-	if looks && !r.client.IsStandalone() { // the broker may know less than the controller has decided, in Kafka too: it tells how things were since then
+	isRead := what == linearizability.CountTopic || what == linearizability.DescribeTopic
+	if isRead && !r.client.IsStandalone() { // the broker may know less than the controller has decided, in Kafka too: it tells how things were since then
 		request.Call = min(request.Call, int64(hooks.Current(r.address)))
 	}
 	reply, err := r.client.SharedConn(r.address, true).Send(m, version, client.RequestTimeout).Wait(r.task)
@@ -114,7 +114,7 @@ func (r *racingAdmin) send(what linearizability.TopicDeed, m protocol.Message, v
 	switch {
 	case request.Outcome != linearizability.Unknown:
 		request.Return = int64(r.client.Now())
-	case looks:
+	case isRead:
 		return // who learned nothing says nothing
 	default:
 		r.indeterminate++
@@ -167,10 +167,10 @@ func (r *racingAdmin) createTopic() {
 	request := protocol.NewCreateTopicsRequest()
 	request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, 1000
 	r.send(linearizability.MakeTopic, request, 7, linearizability.TopicState{Partitions: count, Setting: value},
-		func(answer protocol.Message, told *linearizability.TopicState) protocol.Error {
-			row := &answer.(*protocol.CreateTopicsResponse).Topics[0]
+		func(response protocol.Message, state *linearizability.TopicState) protocol.Error {
+			row := &response.(*protocol.CreateTopicsResponse).Topics[0]
 			if row.ErrorCode == protocol.ErrNone {
-				r.lastTopicID, told.ID = row.TopicId, row.TopicId.String()
+				r.lastTopicID, state.ID = row.TopicId, row.TopicId.String()
 			}
 			return row.ErrorCode
 		}, protocol.ErrTopicAlreadyExists)
@@ -178,17 +178,17 @@ func (r *racingAdmin) createTopic() {
 
 // deleteTopic deletes the topic by its name, or the one with the id.
 func (r *racingAdmin) deleteTopic(id protocol.UUID) {
-	row, told := protocol.NewDeleteTopicState(), linearizability.TopicState{}
+	row, state := protocol.NewDeleteTopicState(), linearizability.TopicState{}
 	if id.IsZero() {
 		row.Name = protocol.String(r.plan.Topic)
 	} else {
-		row.TopicId, told.ID = id, id.String()
+		row.TopicId, state.ID = id, id.String()
 		row.Name = protocol.NullString{}
 	}
 	request := protocol.NewDeleteTopicsRequest()
 	request.Topics, request.TimeoutMs = []protocol.DeleteTopicState{row}, 1000
-	r.send(linearizability.DeleteTopic, request, 6, told, func(answer protocol.Message, _ *linearizability.TopicState) protocol.Error {
-		return answer.(*protocol.DeleteTopicsResponse).Responses[0].ErrorCode
+	r.send(linearizability.DeleteTopic, request, 6, state, func(response protocol.Message, _ *linearizability.TopicState) protocol.Error {
+		return response.(*protocol.DeleteTopicsResponse).Responses[0].ErrorCode
 	})
 }
 
@@ -198,8 +198,8 @@ func (r *racingAdmin) createPartitions() {
 	request.TimeoutMs = 1000
 	request.Topics = []protocol.CreatePartitionsTopic{{Name: r.plan.Topic, Count: count}}
 	r.send(linearizability.GrowTopic, request, 3, linearizability.TopicState{Partitions: count},
-		func(answer protocol.Message, _ *linearizability.TopicState) protocol.Error {
-			return answer.(*protocol.CreatePartitionsResponse).Results[0].ErrorCode
+		func(response protocol.Message, _ *linearizability.TopicState) protocol.Error {
+			return response.(*protocol.CreatePartitionsResponse).Results[0].ErrorCode
 		}, protocol.ErrInvalidPartitions)
 }
 
@@ -215,8 +215,8 @@ func (r *racingAdmin) alterConfig() {
 		ResourceType: client.ResourceTopic, ResourceName: r.plan.Topic, Configs: []protocol.IncrementalAlterableConfig{change},
 	}}
 	r.send(linearizability.AlterTopic, request, 1, linearizability.TopicState{Setting: value},
-		func(answer protocol.Message, _ *linearizability.TopicState) protocol.Error {
-			return answer.(*protocol.IncrementalAlterConfigsResponse).Responses[0].ErrorCode
+		func(response protocol.Message, _ *linearizability.TopicState) protocol.Error {
+			return response.(*protocol.IncrementalAlterConfigsResponse).Responses[0].ErrorCode
 		})
 }
 
@@ -225,11 +225,11 @@ func (r *racingAdmin) fetchMetadata() {
 	request := protocol.NewMetadataRequest()
 	request.AllowAutoTopicCreation = false
 	request.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(r.plan.Topic)}}
-	r.send(linearizability.CountTopic, request, 12, linearizability.TopicState{}, func(answer protocol.Message, told *linearizability.TopicState) protocol.Error {
-		row := &answer.(*protocol.MetadataResponse).Topics[0]
+	r.send(linearizability.CountTopic, request, 12, linearizability.TopicState{}, func(response protocol.Message, state *linearizability.TopicState) protocol.Error {
+		row := &response.(*protocol.MetadataResponse).Topics[0]
 		if row.ErrorCode == protocol.ErrNone {
 			r.lastTopicID = row.TopicId
-			*told = linearizability.TopicState{ID: row.TopicId.String(), Partitions: int32(len(row.Partitions))}
+			*state = linearizability.TopicState{ID: row.TopicId.String(), Partitions: int32(len(row.Partitions))}
 		}
 		return row.ErrorCode
 	})
@@ -239,12 +239,12 @@ func (r *racingAdmin) fetchMetadata() {
 func (r *racingAdmin) describeConfig() {
 	request := protocol.NewDescribeConfigsRequest()
 	request.Resources = []protocol.DescribeConfigsResource{{ResourceType: client.ResourceTopic, ResourceName: r.plan.Topic}}
-	r.send(linearizability.DescribeTopic, request, 4, linearizability.TopicState{}, func(answer protocol.Message, told *linearizability.TopicState) protocol.Error {
-		row := &answer.(*protocol.DescribeConfigsResponse).Results[0]
+	r.send(linearizability.DescribeTopic, request, 4, linearizability.TopicState{}, func(response protocol.Message, state *linearizability.TopicState) protocol.Error {
+		row := &response.(*protocol.DescribeConfigsResponse).Results[0]
 		for _, c := range row.Configs {
 			const ofTopic = 1
 			if c.Name == contestedConfig && c.ConfigSource == ofTopic {
-				told.Setting = string([]byte(c.Value.Value)) // it lies in the answer's memory
+				state.Setting = string([]byte(c.Value.Value)) // it lies in the answer's memory
 			}
 		}
 		return row.ErrorCode

@@ -135,9 +135,9 @@ func (s *TopicModel) randomOffset() int64 {
 }
 
 // failf reports an answer that can't be right.
-func (s *TopicModel) failf(format string, arguments ...any) {
+func (s *TopicModel) failf(format string, args ...any) {
 	s.client.Hooks().Violate("WrongAnswer", fmt.Sprintf("%s, step %d (%s), log [%d, %d): ", s.plan.Topic, s.step.ID, s.step.What, s.start, s.end)+
-		fmt.Sprintf(format, arguments...))
+		fmt.Sprintf(format, args...))
 }
 
 // attempt is a request on its way to an answer.
@@ -150,11 +150,11 @@ type attempt struct {
 
 // sendAndCheck sends the request, in a drawn version from the least to the most, until there is an answer that counts: judge returns an error
 // code that may pass, or none.
-func sendAndCheck[T protocol.Message](s *TopicModel, t *task.Task, m protocol.Message, least, most int16, judge func(answer T, a *attempt) protocol.Error) {
+func sendAndCheck[T protocol.Message](s *TopicModel, t *task.Task, m protocol.Message, minVersion, maxVersion int16, check func(response T, a *attempt) protocol.Error) {
 	api, _ := protocol.APIByKey(m.APIKey())
-	least, most = max(least, api.Min), min(most, api.Max)
+	minVersion, maxVersion = max(minVersion, api.Min), min(maxVersion, api.Max)
 	hooks := s.client.Hooks()
-	a := &attempt{version: least + int16(s.random(uint64(most-least+1))), firstSentAt: hooks.Wall()}
+	a := &attempt{version: minVersion + int16(s.random(uint64(maxVersion-minVersion+1))), firstSentAt: hooks.Wall()}
 	for {
 		a.count++
 		sent, address := s.client.Now(), s.client.Brokers()[0]
@@ -162,7 +162,7 @@ func sendAndCheck[T protocol.Message](s *TopicModel, t *task.Task, m protocol.Me
 		hooks.Operation()
 		switch {
 		case err == nil:
-			code := judge(reply.Message.(T), a)
+			code := check(reply.Message.(T), a)
 			reply.Release()
 			if code == protocol.ErrNone {
 				return
@@ -234,8 +234,8 @@ func (s *TopicModel) createTopic(t *task.Task) {
 }
 
 // ignoreExpected returns no error for the one that is right.
-func ignoreExpected(code, right protocol.Error) protocol.Error {
-	if code == right {
+func ignoreExpected(code, want protocol.Error) protocol.Error {
+	if code == want {
 		return protocol.ErrNone
 	}
 	return code
@@ -280,14 +280,14 @@ func (s *TopicModel) deleteTopic(t *task.Task) {
 	if s.client.Hooks().Setting("delete.topic.enable") == "false" {
 		want = protocol.ErrTopicDeletionDisabled
 	}
-	least, most := int16(0), int16(5)
+	minVersion, maxVersion := int16(0), int16(5)
 	if request.TopicNames = []string{s.plan.Topic}; s.oneIn(2) {
 		row := protocol.NewDeleteTopicState()
 		row.TopicId = s.topicID
-		request.TopicNames, request.Topics, least, most = nil, []protocol.DeleteTopicState{row}, 6, latestVersion
+		request.TopicNames, request.Topics, minVersion, maxVersion = nil, []protocol.DeleteTopicState{row}, 6, latestVersion
 	}
 	request.TimeoutMs = int32(brokerTimeout.Milliseconds())
-	sendAndCheck(s, t, request, least, most, func(m *protocol.DeleteTopicsResponse, a *attempt) protocol.Error {
+	sendAndCheck(s, t, request, minVersion, maxVersion, func(m *protocol.DeleteTopicsResponse, a *attempt) protocol.Error {
 		if len(m.Responses) != 1 {
 			s.failf("version %d answers one topic with %d", a.version, len(m.Responses))
 			return protocol.ErrNone

@@ -183,13 +183,13 @@ func (s *TopicModel) describeConfigs(t *task.Task) {
 	})
 }
 
-func (s *TopicModel) checkConfigs(keys []string, synonyms bool, told []protocol.DescribeConfigsResourceResult) {
+func (s *TopicModel) checkConfigs(keys []string, synonyms bool, got []protocol.DescribeConfigsResourceResult) {
 	rows := make(map[string]*protocol.DescribeConfigsResourceResult)
-	for i := range told {
-		if rows[told[i].Name] != nil || len(keys) > 0 && !slices.Contains(keys, told[i].Name) {
-			s.failf("%s is told, of %v", told[i].Name, keys)
+	for i := range got {
+		if rows[got[i].Name] != nil || len(keys) > 0 && !slices.Contains(keys, got[i].Name) {
+			s.failf("%s is told, of %v", got[i].Name, keys)
 		}
-		rows[told[i].Name] = &told[i]
+		rows[got[i].Name] = &got[i]
 	}
 	for i := range topicConfigs {
 		one := &topicConfigs[i]

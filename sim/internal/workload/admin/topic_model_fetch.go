@@ -14,10 +14,10 @@ import (
 func (s *TopicModel) fetchFromRandomOffset(t *task.Task) { s.fetchToEnd(t, s.randomOffset()) }
 
 func (s *TopicModel) fetchToEnd(t *task.Task, position int64) {
-	least, most := int16(0), int16(12)
+	minVersion, maxVersion := int16(0), int16(12)
 	topic := protocol.FetchTopic{Topic: s.plan.Topic}
 	if s.oneIn(3) {
-		topic, least, most = protocol.FetchTopic{TopicId: s.topicID}, 13, latestVersion
+		topic, minVersion, maxVersion = protocol.FetchTopic{TopicId: s.topicID}, 13, latestVersion
 	}
 	request := protocol.NewFetchRequest()
 	request.MaxWaitMs, request.MinBytes, request.MaxBytes, request.IsolationLevel = 100, int32(s.random(2)), 1<<20, int8(s.random(2))
@@ -28,8 +28,8 @@ func (s *TopicModel) fetchToEnd(t *task.Task, position int64) {
 		topic.Partitions = []protocol.FetchPartition{row}
 		request.Topics = []protocol.FetchTopic{topic}
 		was := position
-		sendAndCheck(s, t, request, least, most, func(m *protocol.FetchResponse, a *attempt) protocol.Error {
-			least, most = a.version, a.version
+		sendAndCheck(s, t, request, minVersion, maxVersion, func(m *protocol.FetchResponse, a *attempt) protocol.Error {
+			minVersion, maxVersion = a.version, a.version
 			if m.ErrorCode != protocol.ErrNone {
 				return m.ErrorCode
 			}
@@ -37,11 +37,11 @@ func (s *TopicModel) fetchToEnd(t *task.Task, position int64) {
 				s.failf("version %d answers one partition with %d topics", a.version, len(m.Responses))
 				return protocol.ErrNone
 			}
-			told := &m.Responses[0].Partitions[0]
-			if told.ErrorCode == protocol.ErrNone {
-				position = s.checkFetched(told, position, a.version)
+			got := &m.Responses[0].Partitions[0]
+			if got.ErrorCode == protocol.ErrNone {
+				position = s.checkFetched(got, position, a.version)
 			}
-			return told.ErrorCode
+			return got.ErrorCode
 		})
 		if position == was {
 			s.failf("nothing is read at %d", position)
@@ -51,11 +51,11 @@ func (s *TopicModel) fetchToEnd(t *task.Task, position int64) {
 }
 
 // checkFetched judges what was fetched, and returns where to go on.
-func (s *TopicModel) checkFetched(told *protocol.FetchPartitionData, position int64, version int16) int64 {
-	if told.HighWatermark != s.end || told.LastStableOffset != s.end || version >= 5 && told.LogStartOffset != s.start {
-		s.failf("version %d says that the log is [%d, %d), and %d is stable", version, told.LogStartOffset, told.HighWatermark, told.LastStableOffset)
+func (s *TopicModel) checkFetched(got *protocol.FetchPartitionData, position int64, version int16) int64 {
+	if got.HighWatermark != s.end || got.LastStableOffset != s.end || version >= 5 && got.LogStartOffset != s.start {
+		s.failf("version %d says that the log is [%d, %d), and %d is stable", version, got.LogStartOffset, got.HighWatermark, got.LastStableOffset)
 	}
-	for p := told.Records.Bytes; len(p) > 0; {
+	for p := got.Records.Bytes; len(p) > 0; {
 		h, err := record.Check(p)
 		if err != nil {
 			s.failf("version %d at %d: %v", version, position, err)

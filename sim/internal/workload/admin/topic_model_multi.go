@@ -66,8 +66,8 @@ func (s *TopicModel) createListedTopics(t *task.Task) {
 		s.listed = append(s.listed, one)
 		topic := protocol.NewCreatableTopic()
 		topic.Name, topic.NumPartitions, topic.ReplicationFactor = one.name, int32(len(one.partitions)), 1
-		for _, setting := range [][2]string{{"file.delete.delay.ms", one.deleteDelay}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}, {"cleanup.policy", "delete"}} {
-			topic.Configs = append(topic.Configs, protocol.CreatableTopicConfig{Name: setting[0], Value: protocol.String(setting[1])})
+		for _, entry := range [][2]string{{"file.delete.delay.ms", one.deleteDelay}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}, {"cleanup.policy", "delete"}} {
+			topic.Configs = append(topic.Configs, protocol.CreatableTopicConfig{Name: entry[0], Value: protocol.String(entry[1])})
 		}
 		request.Topics = append(request.Topics, topic)
 	}
@@ -141,34 +141,34 @@ func (s *TopicModel) randomSelection() (all []selection) {
 }
 
 // selectedPartitions returns the partitions of some topics, in order.
-func selectedPartitions(all []selection) (spots []topicPartition) {
+func selectedPartitions(all []selection) (partitions []topicPartition) {
 	for _, one := range all {
 		for _, index := range one.indexes {
-			spots = append(spots, topicPartition{one.name, index})
+			partitions = append(partitions, topicPartition{one.name, index})
 		}
 	}
-	slices.SortFunc(spots, topicPartition.compare)
-	return spots
+	slices.SortFunc(partitions, topicPartition.compare)
+	return partitions
 }
 
 // checkPartitions judges which partitions an answer has told of, each once.
-func (s *TopicModel) checkPartitions(of string, told, want []topicPartition) {
-	slices.SortFunc(told, topicPartition.compare)
-	if !slices.Equal(told, want) {
-		s.failf("%s of %v; there are %v", of, told, want)
+func (s *TopicModel) checkPartitions(of string, got, want []topicPartition) {
+	slices.SortFunc(got, topicPartition.compare)
+	if !slices.Equal(got, want) {
+		s.failf("%s of %v; there are %v", of, got, want)
 	}
 }
 
 // listedPartitions returns all partitions of the topics of these names, or of all.
-func (s *TopicModel) listedPartitions(names []string) (spots []topicPartition) {
+func (s *TopicModel) listedPartitions(names []string) (partitions []topicPartition) {
 	for _, one := range s.listed {
 		for index := range one.partitions {
 			if names == nil || slices.Contains(names, one.name) {
-				spots = append(spots, topicPartition{one.name, int32(index)})
+				partitions = append(partitions, topicPartition{one.name, int32(index)})
 			}
 		}
 	}
-	return spots
+	return partitions
 }
 
 // checkPagination asks for the partitions of several topics, or of all, a few at a time, from the beginning or from anywhere.
@@ -191,7 +191,7 @@ func (s *TopicModel) checkPagination(t *task.Task) {
 		request.Cursor = &protocol.DescribeTopicPartitionsRequestCursor{TopicName: from.topic, PartitionIndex: from.index}
 		want = slices.DeleteFunc(want, func(x topicPartition) bool { return x.compare(from) < 0 })
 	}
-	var told []topicPartition
+	var got []topicPartition
 	for next := (*protocol.DescribeTopicPartitionsResponseCursor)(nil); ; {
 		sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.DescribeTopicPartitionsResponse, _ *attempt) protocol.Error {
 			rows := 0
@@ -204,7 +204,7 @@ func (s *TopicModel) checkPagination(t *task.Task) {
 					s.failf("%s: %v", name, code)
 				}
 				for _, row := range m.Topics[i].Partitions {
-					told = append(told, topicPartition{name, row.PartitionIndex})
+					got = append(got, topicPartition{name, row.PartitionIndex})
 				}
 			}
 			if rows > int(request.ResponsePartitionLimit) {
@@ -223,8 +223,8 @@ func (s *TopicModel) checkPagination(t *task.Task) {
 		}
 		request.Cursor = &protocol.DescribeTopicPartitionsRequestCursor{TopicName: to.topic, PartitionIndex: to.index}
 	}
-	if !slices.Equal(told, want) {
-		s.failf("pages of %d partitions tell of %v; there are %v", request.ResponsePartitionLimit, told, want)
+	if !slices.Equal(got, want) {
+		s.failf("pages of %d partitions tell of %v; there are %v", request.ResponsePartitionLimit, got, want)
 	}
 }
 
@@ -240,15 +240,15 @@ func (s *TopicModel) checkMultiMetadata(t *task.Task) {
 		}
 	}
 	sendAndCheck(s, t, request, 4, latestVersion, func(m *protocol.MetadataResponse, _ *attempt) protocol.Error {
-		var told []topicPartition
+		var got []topicPartition
 		for i := range m.Topics {
 			for _, row := range m.Topics[i].Partitions {
 				if name := m.Topics[i].Name.Value; strings.HasPrefix(name, listedPrefix) {
-					told = append(told, topicPartition{name, row.PartitionIndex})
+					got = append(got, topicPartition{name, row.PartitionIndex})
 				}
 			}
 		}
-		s.checkPartitions("metadata", told, s.listedPartitions(names))
+		s.checkPartitions("metadata", got, s.listedPartitions(names))
 		return protocol.ErrNone
 	})
 }
@@ -295,19 +295,19 @@ func (s *TopicModel) checkMultiOffsets(t *task.Task) {
 		request.Topics = append(request.Topics, topic)
 	}
 	sendAndCheck(s, t, request, 1, latestVersion, func(m *protocol.ListOffsetsResponse, a *attempt) protocol.Error {
-		var told []topicPartition
+		var got []topicPartition
 		for i := range m.Topics {
 			for _, row := range m.Topics[i].Partitions {
 				if row.ErrorCode != protocol.ErrNone {
 					return row.ErrorCode
 				}
 				at := topicPartition{m.Topics[i].Name, row.PartitionIndex}
-				if told = append(told, at); row.Offset != want[at] {
+				if got = append(got, at); row.Offset != want[at] {
 					s.failf("version %d finds offset %d of %v; right is %d", a.version, row.Offset, at, want[at])
 				}
 			}
 		}
-		s.checkPartitions("offsets", told, selectedPartitions(some))
+		s.checkPartitions("offsets", got, selectedPartitions(some))
 		return protocol.ErrNone
 	})
 }
@@ -328,7 +328,7 @@ func (s *TopicModel) checkMultiDeleteRecords(t *task.Task) {
 		request.Topics = append(request.Topics, topic)
 	}
 	sendAndCheck(s, t, request, 0, latestVersion, func(m *protocol.DeleteRecordsResponse, a *attempt) protocol.Error {
-		var told []topicPartition
+		var got []topicPartition
 		for i := range m.Topics {
 			for _, row := range m.Topics[i].Partitions {
 				if row.ErrorCode != protocol.ErrNone {
@@ -340,10 +340,10 @@ func (s *TopicModel) checkMultiDeleteRecords(t *task.Task) {
 						s.failf("version %d moved the low watermark of %v to %d; right is %d", a.version, at, row.LowWatermark, one.partitions[at.index].start)
 					}
 				}
-				told = append(told, at)
+				got = append(got, at)
 			}
 		}
-		s.checkPartitions("low watermarks", told, selectedPartitions(some))
+		s.checkPartitions("low watermarks", got, selectedPartitions(some))
 		return protocol.ErrNone
 	})
 }
@@ -366,15 +366,15 @@ func (s *TopicModel) checkMultiLogDirs(t *task.Task) {
 		if m.Results[0].ErrorCode != protocol.ErrNone {
 			return m.Results[0].ErrorCode
 		}
-		var told []topicPartition
+		var got []topicPartition
 		for _, topic := range m.Results[0].Topics {
 			for _, row := range topic.Partitions {
 				if strings.HasPrefix(topic.Name, listedPrefix) {
-					told = append(told, topicPartition{topic.Name, row.PartitionIndex})
+					got = append(got, topicPartition{topic.Name, row.PartitionIndex})
 				}
 			}
 		}
-		s.checkPartitions("sizes", told, want)
+		s.checkPartitions("sizes", got, want)
 		return protocol.ErrNone
 	})
 }

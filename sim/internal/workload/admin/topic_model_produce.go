@@ -37,11 +37,11 @@ func (b *modelBatch) timestamp(i int) int64 {
 
 // maxTimestamp returns the greatest time of a record.
 func (b *modelBatch) maxTimestamp() int64 {
-	most := b.timestamp(0)
+	largest := b.timestamp(0)
 	for i := range b.records {
-		most = max(most, b.timestamp(i))
+		largest = max(largest, b.timestamp(i))
 	}
-	return most
+	return largest
 }
 
 // modelRecord is a record as it was sent.
@@ -66,28 +66,28 @@ func (s *TopicModel) produce(t *task.Task) {
 	request := protocol.NewProduceRequest()
 	request.Acks, request.TimeoutMs = -1, int32(brokerTimeout.Milliseconds())
 	data := protocol.TopicProduceData{PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: w.encoded}}}}
-	least, most := int16(0), int16(12) // up to there topics have names, and then ids
+	minVersion, maxVersion := int16(0), int16(12) // up to there topics have names, and then ids
 	if data.Name = s.plan.Topic; s.oneIn(4) {
-		data.Name, data.TopicId, least, most = "", s.topicID, 13, latestVersion
+		data.Name, data.TopicId, minVersion, maxVersion = "", s.topicID, 13, latestVersion
 	}
 	request.TopicData = []protocol.TopicProduceData{data}
-	sendAndCheck(s, t, request, least, most, func(m *protocol.ProduceResponse, a *attempt) protocol.Error {
+	sendAndCheck(s, t, request, minVersion, maxVersion, func(m *protocol.ProduceResponse, a *attempt) protocol.Error {
 		if len(m.Responses) != 1 || len(m.Responses[0].PartitionResponses) != 1 {
 			s.failf("%+v answers one batch", m.Responses)
 			return protocol.ErrNone
 		}
 		row := &m.Responses[0].PartitionResponses[0]
-		want, sure := s.expectedProduceError(w, a.version)
+		want, certain := s.expectedProduceError(w, a.version)
 		a.want = want
 		switch {
-		case row.ErrorCode == protocol.ErrNone && want != protocol.ErrNone && sure:
+		case row.ErrorCode == protocol.ErrNone && want != protocol.ErrNone && certain:
 			s.failf("version %d took a batch that is %v: %s", a.version, want, w)
 		case row.ErrorCode == protocol.ErrNone:
 			s.checkAccepted(w, row, a)
 		case row.ErrorCode == want:
 			s.checkRejected(w, row, a)
 			return protocol.ErrNone
-		case !sure && row.ErrorCode == protocol.ErrMessageTooLarge:
+		case !certain && row.ErrorCode == protocol.ErrMessageTooLarge:
 			return protocol.ErrNone
 		case row.ErrorCode == protocol.ErrInvalidTimestamp && !s.plan.ClocksAccurate && s.configValue("message.timestamp.type") == "CreateTime":
 			return protocol.ErrNone // by a clock that was wrong
@@ -198,33 +198,33 @@ func (s *TopicModel) storedCodec(w *outgoingBatch) int {
 
 // expectedProduceError returns what must become of the batch: no error, or which. Of one that is compressed anew nobody knows how large it gets, so it is
 // not sure that one near the bound is taken.
-func (s *TopicModel) expectedProduceError(w *outgoingBatch, version int16) (want protocol.Error, sure bool) {
-	keyed, _ := s.isCompacted()
-	most, codec := s.maxMessageBytes(), s.storedCodec(w)
+func (s *TopicModel) expectedProduceError(w *outgoingBatch, version int16) (want protocol.Error, certain bool) {
+	compacted, _ := s.isCompacted()
+	limit, codec := s.maxMessageBytes(), s.storedCodec(w)
 	switch {
-	case len(w.encoded) > most, w.codec != int(compress.None) && w.uncompressedBytes > s.maxDecompressedBytes():
+	case len(w.encoded) > limit, w.codec != int(compress.None) && w.uncompressedBytes > s.maxDecompressedBytes():
 		return protocol.ErrMessageTooLarge, true
 	case w.codec == int(compress.Zstd) && version < 7:
 		return protocol.ErrUnsupportedCompressionType, true
-	case s.configValue("message.timestamp.type") == "CreateTime" && s.hasInvalidTimestamp(w, keyed):
+	case s.configValue("message.timestamp.type") == "CreateTime" && s.hasInvalidTimestamp(w, compacted):
 		return protocol.ErrInvalidTimestamp, true
-	case keyed && slices.ContainsFunc(w.records, func(r modelRecord) bool { return r.key == "" }):
+	case compacted && slices.ContainsFunc(w.records, func(r modelRecord) bool { return r.key == "" }):
 		return protocol.ErrInvalidRecord, true
 	case codec == w.codec:
 		return protocol.ErrNone, true
-	case codec == int(compress.None) && record.HeaderBytes+w.uncompressedBytes > most:
+	case codec == int(compress.None) && record.HeaderBytes+w.uncompressedBytes > limit:
 		return protocol.ErrMessageTooLarge, true
 	}
-	return protocol.ErrNone, codec == int(compress.None) || 2*w.uncompressedBytes+200 < most
+	return protocol.ErrNone, codec == int(compress.None) || 2*w.uncompressedBytes+200 < limit
 }
 
 // hasInvalidTimestamp says whether some record is further from now than the topic allows. Where records need keys, one without a key is refused for that,
 // and its time does not matter.
-func (s *TopicModel) hasInvalidTimestamp(w *outgoingBatch, keyed bool) bool {
+func (s *TopicModel) hasInvalidTimestamp(w *outgoingBatch, compacted bool) bool {
 	now := s.client.Hooks().Wall()
 	for _, r := range w.records {
 		before, after := s.intConfig("message.timestamp.before.max.ms"), s.intConfig("message.timestamp.after.max.ms")
-		if (r.key != "" || !keyed) && r.stamp >= 0 && (now-r.stamp > int64(before) || r.stamp-now > int64(after)) {
+		if (r.key != "" || !compacted) && r.stamp >= 0 && (now-r.stamp > int64(before) || r.stamp-now > int64(after)) {
 			return true
 		}
 	}

@@ -19,7 +19,7 @@ func (s *TopicModel) advanceLogStart(start int64) {
 }
 
 // findRecord returns the first record from the log's start on that fits, with its batch; nil if there is none.
-func (s *TopicModel) findRecord(fits func(stamp int64) bool) (offset, stamp int64, b *modelBatch) {
+func (s *TopicModel) findRecord(fits func(timestamp int64) bool) (offset, timestamp int64, b *modelBatch) {
 	for i := range s.batches {
 		b := &s.batches[i]
 		for k := range b.records {
@@ -32,7 +32,7 @@ func (s *TopicModel) findRecord(fits func(stamp int64) bool) (offset, stamp int6
 }
 
 // expectedOffset returns the right answer to a lookup by time.
-func (s *TopicModel) expectedOffset(time int64) (offset, stamp int64, b *modelBatch) {
+func (s *TopicModel) expectedOffset(time int64) (offset, timestamp int64, b *modelBatch) {
 	switch time {
 	case client.LatestTimestamp:
 		return s.end, -1, nil
@@ -41,17 +41,17 @@ func (s *TopicModel) expectedOffset(time int64) (offset, stamp int64, b *modelBa
 	case client.LatestTieredTimestamp, client.EarliestPendingUploadTimestamp:
 		return -1, -1, nil
 	case client.MaxTimestamp:
-		most := int64(0)
+		largest := int64(0)
 		for i := range s.batches {
 			for k := range s.batches[i].records {
 				if s.batches[i].base+int64(k) >= s.start {
-					most = max(most, s.batches[i].timestamp(k))
+					largest = max(largest, s.batches[i].timestamp(k))
 				}
 			}
 		}
-		time = most
+		time = largest
 	}
-	return s.findRecord(func(stamp int64) bool { return stamp >= max(time, 0) })
+	return s.findRecord(func(timestamp int64) bool { return timestamp >= max(time, 0) })
 }
 
 // checkTimestampLookups looks up offsets by a time with a meaning of its own, or one around that of a record.
@@ -87,13 +87,13 @@ func (s *TopicModel) listOffset(t *task.Task, time int64) (found int64) {
 		if found = rows[1].Offset; rows[1].ErrorCode != protocol.ErrNone {
 			return rows[1].ErrorCode
 		}
-		offset, stamp, b := s.expectedOffset(time)
+		offset, timestamp, b := s.expectedOffset(time)
 		if s.step.What == "expire" {
 			return protocol.ErrNone // the start moves
 		}
-		if found != offset || rows[1].Timestamp != stamp || a.version >= 4 && b != nil && b.leaderEpoch >= 0 && rows[1].LeaderEpoch != b.leaderEpoch {
+		if found != offset || rows[1].Timestamp != timestamp || a.version >= 4 && b != nil && b.leaderEpoch >= 0 && rows[1].LeaderEpoch != b.leaderEpoch {
 			s.failf("version %d finds offset %d with time %d and epoch %d for %d; right are offset %d and time %d",
-				a.version, found, rows[1].Timestamp, rows[1].LeaderEpoch, time, offset, stamp)
+				a.version, found, rows[1].Timestamp, rows[1].LeaderEpoch, time, offset, timestamp)
 		}
 		return protocol.ErrNone
 	})
@@ -110,19 +110,19 @@ func (s *TopicModel) checkMetadata(t *task.Task) {
 
 // leaderEpoch does that, and returns the epoch of the partition's leader.
 func (s *TopicModel) leaderEpoch(t *task.Task) (epoch int32) {
-	request, least := protocol.NewMetadataRequest(), int16(0)
+	request, minVersion := protocol.NewMetadataRequest(), int16(0)
 	topic := protocol.MetadataRequestTopic{Name: protocol.String(s.plan.Topic)}
 	if s.step.What != "metadata" && s.step.What != "create" {
-		least = 7 // which tells the epoch
+		minVersion = 7 // which tells the epoch
 	}
 	if s.topicID != (protocol.UUID{}) && s.oneIn(3) {
-		topic, least = protocol.MetadataRequestTopic{TopicId: s.topicID}, 12
+		topic, minVersion = protocol.MetadataRequestTopic{TopicId: s.topicID}, 12
 	}
 	request.Topics = []protocol.MetadataRequestTopic{topic}
 	if s.step.What == "create" {
-		least = 10
+		minVersion = 10
 	}
-	sendAndCheck(s, t, request, least, latestVersion, func(m *protocol.MetadataResponse, a *attempt) protocol.Error {
+	sendAndCheck(s, t, request, minVersion, latestVersion, func(m *protocol.MetadataResponse, a *attempt) protocol.Error {
 		if len(m.Topics) != 1 || len(m.Brokers) != 1 || a.version >= 1 && m.ControllerId != m.Brokers[0].NodeId {
 			s.failf("version %d: %d topics and %d brokers, led by %d", a.version, len(m.Topics), len(m.Brokers), m.ControllerId)
 			return protocol.ErrNone
@@ -197,14 +197,14 @@ func (s *TopicModel) checkEpochEnd(t *task.Task, known []epochStart, leader, epo
 			s.failf("%+v answers a partition that is not there, and one that is", m.Topics)
 			return protocol.ErrNone
 		}
-		told := &m.Topics[0].Partitions[1]
-		if told.ErrorCode == protocol.ErrFencedLeaderEpoch && s.leaderEpochAdvanced(t, leader) {
+		got := &m.Topics[0].Partitions[1]
+		if got.ErrorCode == protocol.ErrFencedLeaderEpoch && s.leaderEpochAdvanced(t, leader) {
 			return protocol.ErrNone
 		}
-		if told.ErrorCode == protocol.ErrNone && (told.LeaderEpoch != want || told.EndOffset != end) {
-			s.failf("version %d: for epoch %d, epoch %d ended at %d; right are epoch %d and %d, of %v", a.version, epoch, told.LeaderEpoch, told.EndOffset, want, end, known)
+		if got.ErrorCode == protocol.ErrNone && (got.LeaderEpoch != want || got.EndOffset != end) {
+			s.failf("version %d: for epoch %d, epoch %d ended at %d; right are epoch %d and %d, of %v", a.version, epoch, got.LeaderEpoch, got.EndOffset, want, end, known)
 		}
-		return told.ErrorCode
+		return got.ErrorCode
 	})
 }
 
@@ -295,15 +295,15 @@ func (s *TopicModel) deleteRecords(t *task.Task) {
 			s.failf("%+v answers one partition that is there, and one that is not", m.Topics)
 			return protocol.ErrNone
 		}
-		told := &m.Topics[0].Partitions[0]
-		if told.ErrorCode == protocol.ErrNone {
-			if want != protocol.ErrNone || told.LowWatermark != max(to, s.start) {
-				s.failf("version %d deleted what is below %d, and the low watermark is %d; right is %v", a.version, to, told.LowWatermark, want)
+		got := &m.Topics[0].Partitions[0]
+		if got.ErrorCode == protocol.ErrNone {
+			if want != protocol.ErrNone || got.LowWatermark != max(to, s.start) {
+				s.failf("version %d deleted what is below %d, and the low watermark is %d; right is %v", a.version, to, got.LowWatermark, want)
 			}
 			s.advanceLogStart(max(to, s.start))
 			return protocol.ErrNone
 		}
-		return ignoreExpected(told.ErrorCode, want)
+		return ignoreExpected(got.ErrorCode, want)
 	})
 }
 
@@ -321,13 +321,13 @@ func (s *TopicModel) checkRetention(t *task.Task) {
 		name, value, age = "retention.ms", "1000", 1000
 	}
 	s.setRetention(t, name, value)
-	looks, epoch := 0, s.leaderEpoch(t)
-	for looks < int(2*s.plan.RetentionCheckInterval/retentionPollInterval)+12 {
+	polls, epoch := 0, s.leaderEpoch(t)
+	for polls < int(2*s.plan.RetentionCheckInterval/retentionPollInterval)+12 {
 		t.Sleep(s.client.Now().Add(retentionPollInterval))
 		if now := s.leaderEpoch(t); now != epoch {
-			looks, epoch = 0, now // a broker that was started again begins its rounds anew
+			polls, epoch = 0, now // a broker that was started again begins its rounds anew
 		}
-		looks++
+		polls++
 		if s.listOffset(t, client.EarliestTimestamp) == s.end {
 			break
 		}
@@ -347,7 +347,7 @@ func (s *TopicModel) checkRetention(t *task.Task) {
 		s.failf("with %s=%s the log starts at %d; right is no more than %d", name, value, start, young)
 	case age >= 0 && s.maxTimestamp >= now-age, s.mayBeCompacted: // a segment may be as young as a record that was deleted from it
 	case start != s.end && s.leaderEpoch(t) == epoch: // a crash may take back what was not durable yet
-		s.failf("with %s=%s, the log still starts at %d after %v", name, value, start, time.Duration(looks)*retentionPollInterval)
+		s.failf("with %s=%s, the log still starts at %d after %v", name, value, start, time.Duration(polls)*retentionPollInterval)
 	}
 	s.advanceLogStart(start)
 }
