@@ -3,9 +3,9 @@ package client
 import (
 	"errors"
 	"maps"
+	"net"
 	"slices"
 	"strconv"
-	"strings"
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
@@ -58,10 +58,7 @@ func IsRetriable(code protocol.Error) bool {
 
 // JoinAddress returns host:port, with an IPv6 host in brackets.
 func JoinAddress(host string, port int32) string {
-	if strings.ContainsRune(host, ':') {
-		host = "[" + host + "]"
-	}
-	return host + ":" + strconv.Itoa(int(port))
+	return net.JoinHostPort(host, strconv.Itoa(int(port)))
 }
 
 // SortedKeys returns the keys of m in ascending order, so that requests built from m are deterministic.

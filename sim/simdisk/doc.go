@@ -18,7 +18,7 @@
 //
 // Faults are rules: which operations meet it and what becomes of them (Rule, Inject). They fail before, in the midst of
 // or after their effect (D5, D6, D7), lie about what is durable (D4), take one block for another (D10), or end the
-// process in that instant. The methods of windows.go are the rules a world injects; package sweep fails every
+// process in that instant. The methods of fault_inject.go are the rules a world injects; package sweep fails every
 // operation of a program in turn. Damage is done to bytes at rest (D8, D9), and the machine knows what it
 // did for as long as it is there (Damaged, Undamaged), so that an oracle can tell damage from a bug. Snapshot and
 // Restore take a machine back (D13) or give it another one's disk (P4). What took effect is counted.
