@@ -33,9 +33,11 @@ func (b *Broker) quorumOptions() quorum.Options {
 		o.Listener = names[0]
 	}
 	o.OnLeader = func(leader int32) {
-		if !mutant.On(mutant.ReplacedWaitedFor) {
-			b.env.Loop.Later(func() { b.leaveControllers(leader) })
+		if mutant.On(mutant.ReplacedWaitedFor) {
+			b.beatSoon.Raise()
+			return
 		}
+		b.env.Loop.Later(func() { b.leaveControllers(leader) })
 		b.beatSoon.Raise() // who leads now suspects everybody that it has not heard of
 	}
 	for _, v := range s.Voters() {

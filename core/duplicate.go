@@ -31,12 +31,15 @@ func (s *sessions) expectReconnect(id int32, within time.Duration) {
 
 // isDuplicate reports whether another process that is registered with the same id may still be running.
 func (s *sessions) isDuplicate(m *protocol.BrokerRegistrationRequest) bool {
+	if mutant.On(mutant.CloneEvictsBroker) {
+		return false
+	}
 	b, id := s.broker, m.BrokerId
 	old, known := b.controller.Image().Brokers.Get(id)
 	switch {
 	case !known || m.IncarnationId == old.Incarnation || m.IncarnationId == b.incarnation:
 		return false
-	case m.Shutdown == metadata.ShutdownUnreported || mutant.On(mutant.CloneEvictsBroker):
+	case m.Shutdown == metadata.ShutdownUnreported:
 		return false
 	case m.Shutdown == metadata.ShutdownClean && m.PreviousBrokerEpoch == old.Epoch:
 		return false // the registered process itself closed this directory

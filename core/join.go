@@ -305,7 +305,11 @@ func (b *Broker) tellExpected() {
 	waiting := b.expected
 	b.expected = nil
 	for _, e := range waiting {
-		if !e.holds() || mutant.On(mutant.ImageLookedAtLate) && e.timer.IsSet() {
+		isSatisfied := e.holds()
+		if mutant.On(mutant.ImageLookedAtLate) && e.timer.IsSet() {
+			isSatisfied = false
+		}
+		if !isSatisfied {
 			b.expected = append(b.expected, e)
 			continue
 		}

@@ -283,10 +283,12 @@ func loginOf(l *config.Login) *security.Login {
 // usersChanged ends the connections of users that are not there any more. The controller waits until all brokers have done so.
 func (b *Broker) usersChanged() {
 	if b.image.Kept.TakeUsersChanged() {
-		if !mutant.On(mutant.ConnectionOutlivesUser) {
-			b.server.EndRevoked()
-			b.nodes.EndRevoked()
+		if mutant.On(mutant.ConnectionOutlivesUser) {
+			b.beatSoon.Raise()
+			return
 		}
+		b.server.EndRevoked()
+		b.nodes.EndRevoked()
 		b.beatSoon.Raise()
 	}
 }

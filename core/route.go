@@ -59,10 +59,17 @@ type routed struct {
 func (q *routed) try() {
 	b := q.broker
 	address, known := b.quorum.AddressOf(b.quorum.Leader())
-	switch {
-	case b.quorum.Leads() && mutant.On(mutant.BusyTakesNoChange) && !b.quorum.IsAlone() && !q.row.MayRepeat() && b.image.End < b.quorum.End():
+	isLocal := b.quorum.Leads()
+	if mutant.On(mutant.BusyTakesNoChange) && isLocal && !b.quorum.IsAlone() && !q.row.MayRepeat() &&
+		b.image.End < b.quorum.End() {
 		q.done(q.row.Refuse(q.message, protocol.ErrNotController))
-	case b.quorum.Leads(), b.quorum.IsAlone() && mutant.On(mutant.DecidesBeforeLeading):
+		return
+	}
+	if mutant.On(mutant.DecidesBeforeLeading) && b.quorum.IsAlone() {
+		isLocal = true
+	}
+	switch {
+	case isLocal:
 		if q.from == nil {
 			q.row.Decide(local{b}, q.message, q.done)
 		} else {
@@ -85,7 +92,10 @@ func (q *routed) version() int16 {
 
 // patience returns how long the controller may take to respond.
 func (q *routed) patience() time.Duration {
-	if q.row.MayRepeat() && !mutant.On(mutant.ReplacedWaitedFor) {
+	if mutant.On(mutant.ReplacedWaitedFor) {
+		return controllerPatience
+	}
+	if q.row.MayRepeat() {
 		return repeatPatience
 	}
 	return controllerPatience
@@ -119,7 +129,11 @@ func (q *routed) send(address string, m protocol.Message, done func(protocol.Mes
 func (q *routed) unanswered(address string, err error) {
 	if !errors.Is(err, wire.ErrUnsent) {
 		q.refusal = protocol.ErrRequestTimedOut
-		if !q.row.MayRepeat() || mutant.On(mutant.UnansweredISRIsFinal) {
+		canRetry := q.row.MayRepeat()
+		if mutant.On(mutant.UnansweredISRIsFinal) {
+			canRetry = false
+		}
+		if !canRetry {
 			q.done(q.row.Refuse(q.message, q.refusal))
 			return
 		}

@@ -198,9 +198,11 @@ func (s *sessions) fence(id int32) {
 			b.tell(b.controller.Losses(records))
 			b.append(records, func(error) {})
 			if all {
-				if !mutant.On(mutant.FencedOnlyOnce) {
-					s.leaving.Delete(id)
+				if mutant.On(mutant.FencedOnlyOnce) {
+					s.electUnclean()
+					return
 				}
+				s.leaving.Delete(id)
 				s.electUnclean()
 				return
 			}

@@ -44,7 +44,10 @@ func authorizeDeletion(g *Guard, r *wire.Request, t *protocol.DeleteTopicState) 
 		return g.checkTopic(r, OperationDelete, t.Name.Value)
 	}
 	topic := g.Image().Topic(t.TopicId)
-	if topic == nil || mutant.On(mutant.UnknownIDUnchecked) && r.Connection().Client() != r.Client() {
+	if topic == nil {
+		return nil
+	}
+	if mutant.On(mutant.UnknownIDUnchecked) && r.Connection().Client() != r.Client() {
 		return nil
 	}
 	return g.checkTopic(r, OperationDelete, topic.Name)

@@ -34,7 +34,10 @@ func (h *Handlers) describeTopicPartitions(r *wire.Request, m *protocol.Describe
 			switch {
 			case name < c.TopicName:
 				continue
-			case name == c.TopicName || mutant.On(mutant.CursorOfAllTopics):
+			case name == c.TopicName:
+				first = c.PartitionIndex
+			}
+			if mutant.On(mutant.CursorOfAllTopics) {
 				first = c.PartitionIndex
 			}
 		}

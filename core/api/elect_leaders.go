@@ -44,7 +44,10 @@ func refuseElectLeaders(m *protocol.ElectLeadersRequest, err error) *protocol.El
 
 // fitElectLeaders: version 0 has no place for an error of the whole. The rows have it.
 func fitElectLeaders(version int16, answer *protocol.ElectLeadersResponse) {
-	if version == 0 && !mutant.On(mutant.OldAnswerUnfit) {
+	if mutant.On(mutant.OldAnswerUnfit) {
+		return
+	}
+	if version == 0 {
 		answer.ErrorCode = protocol.ErrNone
 	}
 }

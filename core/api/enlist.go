@@ -41,7 +41,10 @@ type enlisted struct {
 // coordinator: then the request is away, and this is called again.
 func (p *produce) enlist(part *replica.Partition, facts *record.Facts, at int) error {
 	id, version := facts.ProducerID, p.request.Header.RequestApiVersion
-	if !facts.Attributes.IsTransactional() || part.Log.IsWithin(id, facts.ProducerEpoch) || mutant.On(mutant.FirstWriteNotVerified) {
+	if !facts.Attributes.IsTransactional() || part.Log.IsWithin(id, facts.ProducerEpoch) {
+		return nil
+	}
+	if mutant.On(mutant.FirstWriteNotVerified) {
 		return nil
 	}
 	if err := part.Log.CheckWriter(id, facts.ProducerEpoch); err != nil {

@@ -138,7 +138,10 @@ func (f *fetch) lookIn(t *task.Task) {
 	}
 	f.read(t)
 	least := min(int(f.message.MinBytes), f.most)
-	late := f.handlers.env.Loop.Now() >= f.deadline && !mutant.On(mutant.ExpiredFetchSpins)
+	late := f.handlers.env.Loop.Now() >= f.deadline
+	if mutant.On(mutant.ExpiredFetchSpins) {
+		late = false
+	}
 	switch {
 	case f.urgent || len(f.cold) == 0 && (late || least <= 0 || len(f.message.Topics) == 0 && !f.context.incremental),
 		f.bytes > 0 && f.bytes >= least:
@@ -213,12 +216,16 @@ func (f *fetch) partition(topic *protocol.FetchTopic, asked *protocol.FetchParti
 		if err := p.CheckFollower(f.replica, f.message.ReplicaState.ReplicaEpoch); err != nil {
 			return err
 		}
-	} else if mutant.On(mutant.ReadPastHighWatermark) {
-		limit = p.Log.StableEnd()
-	} else if f.isCommitted() && (f.timer == nil || !mutant.On(mutant.WokenReadsAll)) {
+	} else if f.isCommitted() {
 		limit = p.CommittedEnd()
 	}
-	if f.isFollower() && mutant.On(mutant.DivergedFollowerCounted) {
+	if mutant.On(mutant.ReadPastHighWatermark) && !f.isFollower() {
+		limit = p.Log.StableEnd()
+	}
+	if mutant.On(mutant.WokenReadsAll) && f.isCommitted() && f.timer != nil {
+		limit = p.VisibleEnd()
+	}
+	if mutant.On(mutant.DivergedFollowerCounted) && f.isFollower() {
 		p.FollowerFetched(f.replica, offset, record.Offset(asked.LogStartOffset))
 	}
 	// Divergence is looked for before the end is: a follower whose log is longer than ours must learn where to cut it.
@@ -241,8 +248,12 @@ func (f *fetch) partition(topic *protocol.FetchTopic, asked *protocol.FetchParti
 		}
 		// Records that are gone are news, so that the follower drops them too and says so. A high watermark is news only if the follower
 		// can use it: its own does not pass what it has.
-		if asked.LogStartOffset >= 0 && asked.LogStartOffset < int64(p.Log.Start()) ||
-			asked.HighWatermark >= 0 && int64(min(p.HighWatermark(), offset)) > asked.HighWatermark && !mutant.On(mutant.WatermarkWithRecords) {
+		logStartAdvanced := asked.LogStartOffset >= 0 && asked.LogStartOffset < int64(p.Log.Start())
+		watermarkAdvanced := asked.HighWatermark >= 0 && int64(min(p.HighWatermark(), offset)) > asked.HighWatermark
+		if mutant.On(mutant.WatermarkWithRecords) {
+			watermarkAdvanced = false
+		}
+		if logStartAdvanced || watermarkAdvanced {
 			f.urgent = true
 			if f.row != nil {
 				f.row.highWatermark = -1 // it was told before it could use it, and is told again
@@ -286,7 +297,7 @@ func (f *fetch) needs() Operation {
 
 // asker is whose rights count now.
 func (f *fetch) asker() *wire.Request {
-	if f.timer != nil && mutant.On(mutant.AskedAtArrival) {
+	if mutant.On(mutant.AskedAtArrival) && f.timer != nil {
 		return nil // everything is allowed to this broker itself
 	}
 	return f.request
@@ -345,7 +356,7 @@ func (f *fetch) records(p *replica.Partition, asked *protocol.FetchPartition, ro
 	err := p.Log.Read(slice, offset, limit, bytesMax, f.bytes == 0)
 	if errors.Is(err, storage.ErrNotInMemory) {
 		for _, b := range f.broken {
-			if b.partition == p && mutant.On(mutant.UnreadIsEmpty) {
+			if mutant.On(mutant.UnreadIsEmpty) && b.partition == p {
 				return nil
 			}
 			if b.partition == p {
@@ -424,7 +435,7 @@ func (h *Handlers) releaseInTurns(slices []*storage.Slice) {
 
 // count counts what leaves.
 func (f *fetch) count(t *task.Task) {
-	if f.context.incremental && mutant.On(mutant.SessionsNotCounted) {
+	if mutant.On(mutant.SessionsNotCounted) && f.context.incremental {
 		return
 	}
 	for i := range f.response.Responses {
@@ -479,7 +490,10 @@ func (f *fetch) park() {
 			}
 		}
 	}
-	if f.timer == nil || mutant.On(mutant.ExpiredFetchSpins) {
+	if mutant.On(mutant.ExpiredFetchSpins) {
+		f.timer = nil
+	}
+	if f.timer == nil {
 		f.timer = f.handlers.env.Loop.At(f.deadline, f.again)
 		f.request.WhenPressed(f.hurry)
 	}

@@ -95,9 +95,10 @@ func (all *sessions) want(s *session, topic *protocol.FetchTopic, asked protocol
 		s.partition[key] = p
 		all.count(s, 1)
 	}
-	if p.asked.PartitionMaxBytes == 0 || !mutant.On(mutant.SessionKeepsOldOffset) {
-		p.asked = asked
+	if mutant.On(mutant.SessionKeepsOldOffset) && p.asked.PartitionMaxBytes != 0 {
+		asked = p.asked
 	}
+	p.asked = asked
 	p.becomeDue()
 }
 
@@ -281,8 +282,11 @@ func (c *fetchContext) tell(answer *protocol.FetchResponse) {
 
 // isNews says whether the client does not know what the row says.
 func (p *sessionPartition) isNews(row *protocol.FetchPartitionData) bool {
-	return row.ErrorCode != protocol.ErrNone || row.Records.Len() > 0 ||
-		row.HighWatermark != p.highWatermark && (p.session.replica < 0 || !mutant.On(mutant.WatermarkWithRecords)) ||
+	watermarkChanged := row.HighWatermark != p.highWatermark
+	if mutant.On(mutant.WatermarkWithRecords) && p.session.replica >= 0 {
+		watermarkChanged = false
+	}
+	return row.ErrorCode != protocol.ErrNone || row.Records.Len() > 0 || watermarkChanged ||
 		row.LogStartOffset != p.logStart || row.DivergingEpoch.Epoch >= 0 || row.PreferredReadReplica >= 0
 }
 

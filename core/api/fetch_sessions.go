@@ -118,7 +118,10 @@ func (all *sessions) enter(
 
 // isOf says whether the session was begun by that principal. To others it does not exist.
 func (s *session) isOf(owner security.Principal) bool {
-	return s.owner == owner || mutant.On(mutant.SessionOfAnother)
+	if mutant.On(mutant.SessionOfAnother) {
+		return true
+	}
+	return s.owner == owner
 }
 
 // nextEpoch counts on; the epochs that have a meaning of their own are left out.

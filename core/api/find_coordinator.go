@@ -120,7 +120,11 @@ func (h *Handlers) coordinatorAt(kind int8, id string) (*metadata.Broker, error)
 	}
 	partition := topic.Partitions.At(PartitionOf(id, topic.Partitions.Len()))
 	leader, known := image.Brokers.Get(partition.Leader)
-	if !known || leader.Fenced || mutant.On(mutant.ShrunkIsNotFound) && len(partition.ISR) < len(partition.Replicas) {
+	isAvailable := known && !leader.Fenced
+	if mutant.On(mutant.ShrunkIsNotFound) && len(partition.ISR) < len(partition.Replicas) {
+		isAvailable = false
+	}
+	if !isAvailable {
 		return nil, fmt.Errorf("%w: partition %d of %s has no leader", protocol.ErrCoordinatorNotAvailable, partition.ID, name)
 	}
 	return leader, nil

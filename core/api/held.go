@@ -51,7 +51,11 @@ func (h *held) again() {
 	h.awaiting = false
 	for !h.isEmpty() {
 		p := h.list.First()
-		if p.away && !mutant.On(mutant.HeldGoesOnTwice) {
+		canRun := !p.away
+		if mutant.On(mutant.HeldGoesOnTwice) {
+			canRun = true
+		}
+		if !canRun {
 			return // it is not ours to go on with: it calls again when it is back
 		}
 		p.run()

@@ -95,7 +95,11 @@ func (e *ending) addTo(byLeader *ordered.Map[int32, *markerRequests], leader int
 		requests = &markerRequests{}
 		byLeader.Set(leader, requests)
 	}
-	if requests.room < 2 && (len(requests.all) == 0 || !mutant.On(mutant.MarkersUnsplit)) {
+	needsRequest := requests.room < 2
+	if mutant.On(mutant.MarkersUnsplit) && len(requests.all) > 0 {
+		needsRequest = false
+	}
+	if needsRequest {
 		requests.all = append(requests.all, &protocol.WriteTxnMarkersRequest{Markers: []protocol.WritableTxnMarker{{
 			ProducerId: e.end.Producer, ProducerEpoch: e.end.Epoch, TransactionResult: e.end.Committed, CoordinatorEpoch: e.shard.Epoch(),
 			TransactionVersion: int8(e.end.Version),

@@ -101,8 +101,11 @@ func (p *produce) run() {
 		topic := &p.message.TopicData[i]
 		for k := p.row; k < len(topic.PartitionData); k++ {
 			if p.at == last {
-				p.at += mutant.One(mutant.TurnLeavesOut)
-				p.leaveAt(i, k+mutant.One(mutant.TurnLeavesOut), p.handlers.turns.next)
+				if mutant.On(mutant.TurnLeavesOut) {
+					p.at++
+					k++
+				}
+				p.leaveAt(i, k, p.handlers.turns.next)
 				return
 			}
 			if p.at > 0 && !p.away && p.handlers.env.Probe.Chance(env.SiteTurn) {
@@ -233,7 +236,10 @@ func (p *produce) append(topic *protocol.TopicProduceData, data *protocol.Partit
 		timestamp, row.LogAppendTimeMs = now, now
 	}
 	record.Stamp(data.Records.Bytes, &facts.Header, rules.LogAppendTime, timestamp)
-	facts.Changed = !mutant.On(mutant.JudgedAsSent) // there may be no room yet, and another verdict later
+	facts.Changed = true // there may be no room yet, and another verdict later
+	if mutant.On(mutant.JudgedAsSent) {
+		facts.Changed = false
+	}
 	at, err := part.Append(data.Records.Bytes, facts.Header, p.acks)
 	if at.Duplicate && rules.LogAppendTime {
 		row.LogAppendTimeMs = at.Timestamp // that of the records that are there
@@ -318,11 +324,12 @@ func (p *produce) finish() {
 	p.timer.Stop()
 	p.response.ThrottleTimeMs = 0 // of a request before, whose memory this is
 	p.handlers.quotas.produced(p.request)
-	switch {
-	case p.kept || p.held:
-	case mutant.On(mutant.ProduceReusedEarly) && p.request.Arrived < p.handlers.env.Loop.Now():
+	isReusable := !p.kept && !p.held
+	if mutant.On(mutant.ProduceReusedEarly) && isReusable && p.request.Arrived < p.handlers.env.Loop.Now() {
+		isReusable = false
 		defer p.over() // before its answer is encoded, if it comes before an earlier one's
-	default:
+	}
+	if isReusable {
 		p.request.WhenEncoded(p.free)
 	}
 	switch {

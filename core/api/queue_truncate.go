@@ -15,7 +15,11 @@ import (
 // that epoch, so this runs first, with requests that fence no leader. The epoch is read after the
 // offsets: if an earlier leader writes in between, the epoch is at least as new as they are.
 func (q *queue) truncateState(done func()) {
-	if q.epoch == 0 || mutant.On(mutant.ShareStateAheadOfLog) {
+	if mutant.On(mutant.ShareStateAheadOfLog) {
+		done()
+		return
+	}
+	if q.epoch == 0 {
 		done()
 		return
 	}

@@ -75,7 +75,11 @@ func (q *queues) join(group string, topic protocol.UUID, p *replica.Partition) *
 		all.Set(group, one)
 		one.read()
 	}
-	if one.members++; one.members == 1 && one.state != nil && !mutant.On(mutant.QueueResetForgotten) {
+	one.members++
+	if mutant.On(mutant.QueueResetForgotten) {
+		return one
+	}
+	if one.members == 1 && one.state != nil {
 		one.isStale = true // the group had no members here: somebody may have reset its offsets
 		one.next()
 	}
@@ -176,8 +180,12 @@ func (q *queue) call(m protocol.Message, done func(stateReply)) {
 			return
 		}
 		reply := stateFormOf(m).reply(answer)
+		if mutant.On(mutant.QueueWriteAssumed) && q.state != nil {
+			done(reply)
+			return
+		}
 		switch {
-		case reply.err == nil, mutant.On(mutant.QueueWriteAssumed) && q.state != nil:
+		case reply.err == nil:
 			done(reply)
 		case errors.Is(reply.err, protocol.ErrFencedLeaderEpoch):
 			q.isFenced = true
@@ -285,9 +293,13 @@ func (q *queue) write(w *share.Write) {
 
 // next forgets the queue when nobody reads it any more, or reads its state again when that may be another one.
 func (q *queue) next() {
+	isUnused := q.members == 0
+	if mutant.On(mutant.QueueResetForgotten) {
+		isUnused = false
+	}
 	switch {
 	case q.isOver || q.state == nil || !q.state.IsQuiet():
-	case q.members == 0 && !mutant.On(mutant.QueueResetForgotten):
+	case isUnused:
 		q.handlers.queues.drop(q)
 	case q.isStale:
 		q.read()

@@ -113,6 +113,9 @@ func (r *repacking) pack(w *workplace) {
 		r.err = err
 	default:
 		record.Repack(r.packed, h, int(r.codec))
-		r.facts.Changed = !mutant.On(mutant.JudgedAsSent)
+		r.facts.Changed = true
+		if mutant.On(mutant.JudgedAsSent) {
+			r.facts.Changed = false
+		}
 	}
 }

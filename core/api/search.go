@@ -144,7 +144,10 @@ var errFound = errors.New("found")
 
 // isOfOneTime says whether all offsets of a batch have records with the same timestamp: the broker's, and compaction has removed none.
 func isOfOneTime(h *record.Header) bool {
-	return h.Attributes.IsLogAppendTime() && record.Offset(h.Count) == h.EndOffset()-h.BaseOffset && !mutant.On(mutant.TimeOfProducerFound)
+	if mutant.On(mutant.TimeOfProducerFound) {
+		return false
+	}
+	return h.Attributes.IsLogAppendTime() && record.Offset(h.Count) == h.EndOffset()-h.BaseOffset
 }
 
 // in searches one batch. It reads no state, so it may run apart from the loop.
@@ -155,13 +158,20 @@ func (s *search) in(w *workplace, batch []byte, h *record.Header) {
 	}
 	visit := func(_ int32, r record.Look) error {
 		offset, at := h.BaseOffset+record.Offset(r.OffsetDelta), h.BaseTimestamp+r.TimestampDelta
-		if h.Attributes.IsLogAppendTime() && !mutant.On(mutant.TimeOfProducerFound) {
+		if h.Attributes.IsLogAppendTime() {
 			at = h.MaxTimestamp
+		}
+		if mutant.On(mutant.TimeOfProducerFound) {
+			at = h.BaseTimestamp + r.TimestampDelta
 		}
 		if offset >= s.start && at > s.newestAt {
 			s.newest, s.newestAt = offset, at
 		}
-		if at < s.timestamp || offset < s.start-record.Offset(mutant.One(mutant.DeletedRecordFound)) {
+		isDeleted := offset < s.start
+		if mutant.On(mutant.DeletedRecordFound) {
+			isDeleted = offset < s.start-1
+		}
+		if at < s.timestamp || isDeleted {
 			return nil
 		}
 		s.found, s.offset, s.foundAt = true, offset, at

@@ -258,8 +258,11 @@ func (f *shareFetch) readPlace(one *shareRead, bytesMax int, whole bool, cold *[
 		}
 		at, has := q.state.Next(h.env.Loop.Now(), &f.settings.Settings)
 		limit := p.VisibleEnd()
-		if f.settings.Committed && !mutant.On(mutant.QueueReadsOpen) {
+		if f.settings.Committed {
 			limit = p.CommittedEnd()
+		}
+		if mutant.On(mutant.QueueReadsOpen) {
+			limit = p.VisibleEnd()
 		}
 		if !has || at >= limit || bytesMax <= 0 && !whole {
 			break
@@ -323,12 +326,14 @@ func (f *shareFetch) partsOf(p *replica.Partition, slice *storage.Slice, at, lim
 			}
 			to := from + header.Length
 			isVoid := header.Count == 0 || header.Attributes.IsControl() || isAborted(&header)
-			if !isVoid || !mutant.On(mutant.QueueGapStands) {
-				all = append(all, sharePart{
-					Piece: share.Piece{First: header.BaseOffset, Last: header.LastOffset(), Void: isVoid},
-					part:  i, from: from, to: to,
-				})
+			if mutant.On(mutant.QueueGapStands) && isVoid {
+				from = to
+				continue
 			}
+			all = append(all, sharePart{
+				Piece: share.Piece{First: header.BaseOffset, Last: header.LastOffset(), Void: isVoid},
+				part:  i, from: from, to: to,
+			})
 			from = to
 		}
 	}

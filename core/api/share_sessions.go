@@ -94,12 +94,16 @@ func (s *shareSessions) begin(r *wire.Request, group, member string) (*shareSess
 }
 
 func (s *shareSessions) connectionEnded(id uint64) {
-	if !mutant.On(mutant.ClosedConnectionKept) {
-		s.connections.Delete(id)
+	s.connections.Delete(id)
+	if mutant.On(mutant.ClosedConnectionKept) {
+		s.connections.Set(id, true)
 	}
 	var over []*shareSession
 	for _, session := range s.byMember.All {
-		if session.connection == id || mutant.On(mutant.ShareSessionsEndTogether) {
+		if mutant.On(mutant.ShareSessionsEndTogether) && session.connection != id {
+			over = append(over, session)
+		}
+		if session.connection == id {
 			over = append(over, session)
 		}
 	}

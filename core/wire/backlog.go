@@ -66,7 +66,10 @@ func (b *backlog) leave(c *Connection, bytes int) {
 	}
 	if wasFull && !b.isFull() {
 		b.timer.Stop()
-		for b.waiting.Len() > 0 && !b.isFull() && !mutant.On(mutant.CrowdedForgotten) {
+		if mutant.On(mutant.CrowdedForgotten) {
+			return
+		}
+		for b.waiting.Len() > 0 && !b.isFull() {
 			b.waiting.Pop()()
 		}
 	}

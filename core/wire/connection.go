@@ -335,9 +335,11 @@ func (s *Server) begin(r *Request) {
 
 // advance encodes the answers that are due, in order, and starts what they held back.
 func (c *Connection) advance() {
-	if !mutant.On(mutant.IdleSinceAsked) {
-		c.used = c.server.loop.Now()
+	now := c.server.loop.Now()
+	if mutant.On(mutant.IdleSinceAsked) {
+		now = c.used
 	}
+	c.used = now
 	for c.active.Len() > 0 && c.active.First().isReady() && !c.closed {
 		r := c.active.Pop()
 		c.server.answered(r)
@@ -455,9 +457,10 @@ func (c *Connection) end() {
 		c.login.timer.Stop()
 	}
 	for _, f := range c.waiting.Rest() {
-		if !mutant.On(mutant.WaitingFramesKept) {
-			f.Release()
+		if mutant.On(mutant.WaitingFramesKept) {
+			continue
 		}
+		f.Release()
 	}
 	runAll(c.release)
 	c.release = nil
@@ -468,9 +471,10 @@ func (c *Connection) end() {
 		}
 		r.abandoned = true
 		c.server.abandoned++
-		if !mutant.On(mutant.ClosedFetchWaits) {
-			c.server.loop.Later(r.press)
+		if mutant.On(mutant.ClosedFetchWaits) {
+			continue
 		}
+		c.server.loop.Later(r.press)
 	}
 	if c.over != nil {
 		c.over()

@@ -214,7 +214,11 @@ func (l *login) enter(who *Identity) error {
 	c := l.connection
 	isNew := l.who == nil
 	l.conversation, l.who, c.principal = nil, who, who.Principal
-	if l.session = l.sessionOf(who); l.session > 0 && (isNew || !mutant.On(mutant.SessionNotRenewed)) {
+	l.session = l.sessionOf(who)
+	if mutant.On(mutant.SessionNotRenewed) && !isNew {
+		return nil
+	}
+	if l.session > 0 {
 		l.ends = c.server.loop.Now().Add(l.session)
 	}
 	if isNew {

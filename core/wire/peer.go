@@ -112,7 +112,10 @@ func (p *Peer) dial() {
 	p.dialling = true
 	h := &peerHandler{peer: p}
 	p.env.Network.Dial(p.address, p.options, h).Then(func(c env.Conn, err error) {
-		p.dialling = mutant.On(mutant.UnansweredDialIsFinal) && errors.Is(err, env.ErrNoAnswer)
+		p.dialling = false
+		if mutant.On(mutant.UnansweredDialIsFinal) && errors.Is(err, env.ErrNoAnswer) {
+			p.dialling = true
+		}
 		if err != nil {
 			p.fail(fmt.Errorf("broker at %s: %w", p.address, err))
 			return

@@ -70,13 +70,7 @@ func (r *Request) stopOrLeave() {
 		f(r)
 	}
 	if r.wait > 0 {
-		ms := (r.wait + time.Millisecond - 1).Milliseconds()
-		if answer, ok := r.answer.(protocol.Throttled); ok {
-			answer.Throttle(int32(min(ms, math.MaxInt32)))
-		}
-		if !mutant.On(mutant.ThrottledServed) {
-			r.connection.Mute(time.Duration(ms) * time.Millisecond)
-		}
+		r.applyThrottle()
 	}
 	if f := r.leaving; f != nil {
 		r.leaving, r.stopped = nil, true
@@ -84,6 +78,18 @@ func (r *Request) stopOrLeave() {
 		return
 	}
 	r.Leave()
+}
+
+// applyThrottle puts the throttle time into the response and mutes the connection for that long.
+func (r *Request) applyThrottle() {
+	ms := (r.wait + time.Millisecond - 1).Milliseconds()
+	if answer, ok := r.answer.(protocol.Throttled); ok {
+		answer.Throttle(int32(min(ms, math.MaxInt32)))
+	}
+	if mutant.On(mutant.ThrottledServed) {
+		return
+	}
+	r.connection.Mute(time.Duration(ms) * time.Millisecond)
 }
 
 // Throttle has the client wait from the answer on. The answer says how long, and as long no other request of the connection is begun. Of several
