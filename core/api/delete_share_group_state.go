@@ -11,13 +11,10 @@ import (
 type deletesState struct{}
 
 func (deletesState) calls(m protocol.Message) (all []stateCall) {
-	asked := m.(*protocol.DeleteShareGroupStateRequest)
-	for i := range asked.Topics {
-		t := &asked.Topics[i]
-		for k := range t.Partitions {
-			p := &t.Partitions[k]
-			c := stateCall{key: share.Key{Group: asked.GroupId, Topic: t.TopicId, Partition: p.Partition}}
-			all = append(all, c)
+	request := m.(*protocol.DeleteShareGroupStateRequest)
+	for _, t := range request.Topics {
+		for _, p := range t.Partitions {
+			all = append(all, newStateCall(request.GroupId, t.TopicId, p.Partition, share.State{}))
 		}
 	}
 	return all
@@ -34,18 +31,17 @@ func (deletesState) decide(s *share.States, c *stateCall, reply func(stateReply)
 	s.Delete(c.key, func(err error) { reply(stateReply{err: err}) })
 }
 
-func (deletesState) answer(m protocol.Message, all []stateReply) protocol.Message {
-	return &protocol.DeleteShareGroupStateResponse{Results: rowsFor(m.(*protocol.DeleteShareGroupStateRequest).Topics,
-		func(t *protocol.DeleteStateData) protocol.DeleteStateResult {
-			return protocol.DeleteStateResult{TopicId: t.TopicId, Partitions: rowsFor(t.Partitions,
-				func(p *protocol.DeleteShareGroupStatePartitionData) protocol.DeleteShareGroupStatePartitionResult {
-					reply := all[0]
-					all = all[1:]
-					row := protocol.DeleteShareGroupStatePartitionResult{Partition: p.Partition}
-					row.ErrorCode, row.ErrorMessage = codeOf(reply.err)
-					return row
-				})}
-		})}
+func (deletesState) answer(m protocol.Message, replies stateReplies) protocol.Message {
+	type result = protocol.DeleteShareGroupStatePartitionResult
+	partition := func(p *protocol.DeleteShareGroupStatePartitionData) result {
+		_, code, message := replies.next()
+		return result{Partition: p.Partition, ErrorCode: code, ErrorMessage: message}
+	}
+	topic := func(t *protocol.DeleteStateData) protocol.DeleteStateResult {
+		return protocol.DeleteStateResult{TopicId: t.TopicId, Partitions: rowsFor(t.Partitions, partition)}
+	}
+	topics := m.(*protocol.DeleteShareGroupStateRequest).Topics
+	return &protocol.DeleteShareGroupStateResponse{Results: rowsFor(topics, topic)}
 }
 
 func (deletesState) reply(answer protocol.Message) stateReply {

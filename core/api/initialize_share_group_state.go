@@ -15,14 +15,10 @@ import (
 type initializesState struct{}
 
 func (initializesState) calls(m protocol.Message) (all []stateCall) {
-	asked := m.(*protocol.InitializeShareGroupStateRequest)
-	for i := range asked.Topics {
-		t := &asked.Topics[i]
-		for k := range t.Partitions {
-			p := &t.Partitions[k]
-			c := stateCall{key: share.Key{Group: asked.GroupId, Topic: t.TopicId, Partition: p.Partition}}
-			c.Epoch, c.Start = p.StateEpoch, record.Offset(p.StartOffset)
-			all = append(all, c)
+	request := m.(*protocol.InitializeShareGroupStateRequest)
+	for _, t := range request.Topics {
+		for _, p := range t.Partitions {
+			all = append(all, newStateCall(request.GroupId, t.TopicId, p.Partition, share.State{Epoch: p.StateEpoch, Start: record.Offset(p.StartOffset)}))
 		}
 	}
 	return all
@@ -39,18 +35,17 @@ func (initializesState) decide(s *share.States, c *stateCall, reply func(stateRe
 	s.Initialize(c.key, c.Epoch, c.Start, func(err error) { reply(stateReply{err: err}) })
 }
 
-func (initializesState) answer(m protocol.Message, all []stateReply) protocol.Message {
-	return &protocol.InitializeShareGroupStateResponse{Results: rowsFor(m.(*protocol.InitializeShareGroupStateRequest).Topics,
-		func(t *protocol.InitializeStateData) protocol.InitializeStateResult {
-			return protocol.InitializeStateResult{TopicId: t.TopicId, Partitions: rowsFor(t.Partitions,
-				func(p *protocol.InitializeShareGroupStatePartitionData) protocol.InitializeShareGroupStatePartitionResult {
-					reply := all[0]
-					all = all[1:]
-					row := protocol.InitializeShareGroupStatePartitionResult{Partition: p.Partition}
-					row.ErrorCode, row.ErrorMessage = codeOf(reply.err)
-					return row
-				})}
-		})}
+func (initializesState) answer(m protocol.Message, replies stateReplies) protocol.Message {
+	type result = protocol.InitializeShareGroupStatePartitionResult
+	partition := func(p *protocol.InitializeShareGroupStatePartitionData) result {
+		_, code, message := replies.next()
+		return result{Partition: p.Partition, ErrorCode: code, ErrorMessage: message}
+	}
+	topic := func(t *protocol.InitializeStateData) protocol.InitializeStateResult {
+		return protocol.InitializeStateResult{TopicId: t.TopicId, Partitions: rowsFor(t.Partitions, partition)}
+	}
+	topics := m.(*protocol.InitializeShareGroupStateRequest).Topics
+	return &protocol.InitializeShareGroupStateResponse{Results: rowsFor(topics, topic)}
 }
 
 func (initializesState) reply(answer protocol.Message) stateReply {

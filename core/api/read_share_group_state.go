@@ -12,14 +12,10 @@ import (
 type readsState struct{}
 
 func (readsState) calls(m protocol.Message) (all []stateCall) {
-	asked := m.(*protocol.ReadShareGroupStateRequest)
-	for i := range asked.Topics {
-		t := &asked.Topics[i]
-		for k := range t.Partitions {
-			p := &t.Partitions[k]
-			c := stateCall{key: share.Key{Group: asked.GroupId, Topic: t.TopicId, Partition: p.Partition}}
-			c.LeaderEpoch = p.LeaderEpoch
-			all = append(all, c)
+	request := m.(*protocol.ReadShareGroupStateRequest)
+	for _, t := range request.Topics {
+		for _, p := range t.Partitions {
+			all = append(all, newStateCall(request.GroupId, t.TopicId, p.Partition, share.State{LeaderEpoch: p.LeaderEpoch}))
 		}
 	}
 	return all
@@ -36,24 +32,21 @@ func (readsState) decide(s *share.States, c *stateCall, reply func(stateReply)) 
 	s.Read(c.key, c.LeaderEpoch, func(read share.State, err error) { reply(stateReply{err, read}) })
 }
 
-func (readsState) answer(m protocol.Message, all []stateReply) protocol.Message {
-	return &protocol.ReadShareGroupStateResponse{Results: rowsFor(m.(*protocol.ReadShareGroupStateRequest).Topics,
-		func(t *protocol.ReadStateData) protocol.ReadStateResult {
-			return protocol.ReadStateResult{TopicId: t.TopicId, Partitions: rowsFor(t.Partitions,
-				func(p *protocol.ReadShareGroupStatePartitionData) protocol.ReadShareGroupStatePartitionResult {
-					reply := all[0]
-					all = all[1:]
-					row := protocol.ReadShareGroupStatePartitionResult{Partition: p.Partition}
-					row.ErrorCode, row.ErrorMessage = codeOf(reply.err)
-					row.StateEpoch, row.StartOffset = reply.Epoch, int64(reply.Start)
-					for _, b := range reply.Batches {
-						row.StateBatches = append(row.StateBatches, protocol.ReadShareGroupStateStateBatch{
-							FirstOffset: int64(b.First), LastOffset: int64(b.Last), DeliveryState: int8(b.State), DeliveryCount: b.Count,
-						})
-					}
-					return row
-				})}
-		})}
+func (readsState) answer(m protocol.Message, replies stateReplies) protocol.Message {
+	type result = protocol.ReadShareGroupStatePartitionResult
+	partition := func(p *protocol.ReadShareGroupStatePartitionData) result {
+		reply, code, message := replies.next()
+		return result{
+			Partition: p.Partition, ErrorCode: code, ErrorMessage: message,
+			StateEpoch: reply.Epoch, StartOffset: int64(reply.Start),
+			StateBatches: encodeStateBatches[protocol.ReadShareGroupStateStateBatch](reply.Batches),
+		}
+	}
+	topic := func(t *protocol.ReadStateData) protocol.ReadStateResult {
+		return protocol.ReadStateResult{TopicId: t.TopicId, Partitions: rowsFor(t.Partitions, partition)}
+	}
+	topics := m.(*protocol.ReadShareGroupStateRequest).Topics
+	return &protocol.ReadShareGroupStateResponse{Results: rowsFor(topics, topic)}
 }
 
 func (readsState) reply(answer protocol.Message) stateReply {
@@ -64,10 +57,6 @@ func (readsState) reply(answer protocol.Message) stateReply {
 	row := &results[0].Partitions[0]
 	read := stateReply{err: errorOf(row.ErrorCode, row.ErrorMessage)}
 	read.Epoch, read.Start = row.StateEpoch, record.Offset(row.StartOffset)
-	for _, b := range row.StateBatches {
-		read.Batches = append(read.Batches, share.Batch{
-			First: record.Offset(b.FirstOffset), Last: record.Offset(b.LastOffset), State: share.Delivery(b.DeliveryState), Count: b.DeliveryCount,
-		})
-	}
+	read.Batches = decodeStateBatches(row.StateBatches)
 	return read
 }

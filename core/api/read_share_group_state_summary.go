@@ -12,14 +12,10 @@ import (
 type summarizesState struct{}
 
 func (summarizesState) calls(m protocol.Message) (all []stateCall) {
-	asked := m.(*protocol.ReadShareGroupStateSummaryRequest)
-	for i := range asked.Topics {
-		t := &asked.Topics[i]
-		for k := range t.Partitions {
-			p := &t.Partitions[k]
-			c := stateCall{key: share.Key{Group: asked.GroupId, Topic: t.TopicId, Partition: p.Partition}}
-			c.LeaderEpoch = p.LeaderEpoch
-			all = append(all, c)
+	request := m.(*protocol.ReadShareGroupStateSummaryRequest)
+	for _, t := range request.Topics {
+		for _, p := range t.Partitions {
+			all = append(all, newStateCall(request.GroupId, t.TopicId, p.Partition, share.State{LeaderEpoch: p.LeaderEpoch}))
 		}
 	}
 	return all
@@ -36,20 +32,21 @@ func (summarizesState) decide(s *share.States, c *stateCall, reply func(stateRep
 	s.Look(c.key, c.LeaderEpoch, func(read share.State, err error) { reply(stateReply{err, read}) })
 }
 
-func (summarizesState) answer(m protocol.Message, all []stateReply) protocol.Message {
-	return &protocol.ReadShareGroupStateSummaryResponse{Results: rowsFor(m.(*protocol.ReadShareGroupStateSummaryRequest).Topics,
-		func(t *protocol.ReadStateSummaryData) protocol.ReadStateSummaryResult {
-			return protocol.ReadStateSummaryResult{TopicId: t.TopicId, Partitions: rowsFor(t.Partitions,
-				func(p *protocol.ReadShareGroupStateSummaryPartitionData) protocol.ReadShareGroupStateSummaryPartitionResult {
-					reply := all[0]
-					all = all[1:]
-					row := protocol.ReadShareGroupStateSummaryPartitionResult{Partition: p.Partition}
-					row.ErrorCode, row.ErrorMessage = codeOf(reply.err)
-					row.StateEpoch, row.LeaderEpoch = reply.Epoch, reply.LeaderEpoch
-					row.StartOffset, row.DeliveryCompleteCount = int64(reply.Start), reply.Done
-					return row
-				})}
-		})}
+func (summarizesState) answer(m protocol.Message, replies stateReplies) protocol.Message {
+	type result = protocol.ReadShareGroupStateSummaryPartitionResult
+	partition := func(p *protocol.ReadShareGroupStateSummaryPartitionData) result {
+		reply, code, message := replies.next()
+		return result{
+			Partition: p.Partition, ErrorCode: code, ErrorMessage: message,
+			StateEpoch: reply.Epoch, LeaderEpoch: reply.LeaderEpoch,
+			StartOffset: int64(reply.Start), DeliveryCompleteCount: reply.Done,
+		}
+	}
+	topic := func(t *protocol.ReadStateSummaryData) protocol.ReadStateSummaryResult {
+		return protocol.ReadStateSummaryResult{TopicId: t.TopicId, Partitions: rowsFor(t.Partitions, partition)}
+	}
+	topics := m.(*protocol.ReadShareGroupStateSummaryRequest).Topics
+	return &protocol.ReadShareGroupStateSummaryResponse{Results: rowsFor(topics, topic)}
 }
 
 func (summarizesState) reply(answer protocol.Message) stateReply {

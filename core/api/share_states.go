@@ -8,6 +8,7 @@ import (
 	"barnabas/core/coordinator"
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/core/share"
 	"barnabas/core/wire"
@@ -67,10 +68,52 @@ type stateCall struct {
 	share.State
 }
 
+func newStateCall(group string, topic protocol.UUID, partition int32, state share.State) stateCall {
+	return stateCall{key: share.Key{Group: group, Topic: topic, Partition: partition}, State: state}
+}
+
 // stateReply is what is said of one state.
 type stateReply struct {
 	err error
 	share.State
+}
+
+// stateReplies holds one reply per partition of a request, in request order.
+type stateReplies []stateReply
+
+// next removes the first reply and returns it with its error code and message.
+func (r *stateReplies) next() (stateReply, protocol.Error, protocol.NullString) {
+	reply := (*r)[0]
+	*r = (*r)[1:]
+	code, message := codeOf(reply.err)
+	return reply, code, message
+}
+
+// stateBatch is a state batch on the wire. ReadShareGroupState and WriteShareGroupState declare
+// separate types with the same fields.
+type stateBatch interface {
+	protocol.ReadShareGroupStateStateBatch | protocol.WriteShareGroupStateStateBatch
+}
+
+func encodeStateBatches[B stateBatch](batches []share.Batch) (encoded []B) {
+	for _, b := range batches {
+		encoded = append(encoded, B(protocol.ReadShareGroupStateStateBatch{
+			FirstOffset: int64(b.First), LastOffset: int64(b.Last),
+			DeliveryState: int8(b.State), DeliveryCount: b.Count,
+		}))
+	}
+	return encoded
+}
+
+func decodeStateBatches[B stateBatch](encoded []B) (batches []share.Batch) {
+	for _, e := range encoded {
+		b := protocol.ReadShareGroupStateStateBatch(e)
+		batches = append(batches, share.Batch{
+			First: record.Offset(b.FirstOffset), Last: record.Offset(b.LastOffset),
+			State: share.Delivery(b.DeliveryState), Count: b.DeliveryCount,
+		})
+	}
+	return batches
 }
 
 // stateForm is one of the requests about states. Each of them may be about many, which other brokers may keep.
@@ -82,7 +125,7 @@ type stateForm interface {
 	// decide has the state machine answer for one state.
 	decide(s *share.States, c *stateCall, reply func(stateReply))
 	// answer makes the answer of the replies, in the order of the calls.
-	answer(m protocol.Message, all []stateReply) protocol.Message
+	answer(m protocol.Message, replies stateReplies) protocol.Message
 	// reply reads the answer to a request for one state.
 	reply(answer protocol.Message) stateReply
 }

@@ -16,19 +16,13 @@ import (
 type writesState struct{}
 
 func (writesState) calls(m protocol.Message) (all []stateCall) {
-	asked := m.(*protocol.WriteShareGroupStateRequest)
-	for i := range asked.Topics {
-		t := &asked.Topics[i]
-		for k := range t.Partitions {
-			p := &t.Partitions[k]
-			c := stateCall{key: share.Key{Group: asked.GroupId, Topic: t.TopicId, Partition: p.Partition}}
-			c.Epoch, c.LeaderEpoch, c.Start, c.Done = p.StateEpoch, p.LeaderEpoch, record.Offset(p.StartOffset), p.DeliveryCompleteCount
-			for _, b := range p.StateBatches {
-				c.Batches = append(c.Batches, share.Batch{
-					First: record.Offset(b.FirstOffset), Last: record.Offset(b.LastOffset), State: share.Delivery(b.DeliveryState), Count: b.DeliveryCount,
-				})
-			}
-			all = append(all, c)
+	request := m.(*protocol.WriteShareGroupStateRequest)
+	for _, t := range request.Topics {
+		for _, p := range t.Partitions {
+			all = append(all, newStateCall(request.GroupId, t.TopicId, p.Partition, share.State{
+				Epoch: p.StateEpoch, LeaderEpoch: p.LeaderEpoch, Start: record.Offset(p.StartOffset),
+				Done: p.DeliveryCompleteCount, Batches: decodeStateBatches(p.StateBatches),
+			}))
 		}
 	}
 	return all
@@ -37,11 +31,7 @@ func (writesState) calls(m protocol.Message) (all []stateCall) {
 func (writesState) request(c *stateCall) (protocol.Message, int16) {
 	p := protocol.WriteShareGroupStatePartitionData{
 		Partition: c.key.Partition, StateEpoch: c.Epoch, LeaderEpoch: c.LeaderEpoch, StartOffset: int64(c.Start), DeliveryCompleteCount: c.Done,
-	}
-	for _, b := range c.Batches {
-		p.StateBatches = append(p.StateBatches, protocol.WriteShareGroupStateStateBatch{
-			FirstOffset: int64(b.First), LastOffset: int64(b.Last), DeliveryState: int8(b.State), DeliveryCount: b.Count,
-		})
+		StateBatches: encodeStateBatches[protocol.WriteShareGroupStateStateBatch](c.Batches),
 	}
 	return &protocol.WriteShareGroupStateRequest{GroupId: c.key.Group, Topics: []protocol.WriteStateData{{
 		TopicId: c.key.Topic, Partitions: []protocol.WriteShareGroupStatePartitionData{p},
@@ -52,18 +42,17 @@ func (writesState) decide(s *share.States, c *stateCall, reply func(stateReply))
 	s.Write(c.key, &c.State, func(err error) { reply(stateReply{err: err}) })
 }
 
-func (writesState) answer(m protocol.Message, all []stateReply) protocol.Message {
-	return &protocol.WriteShareGroupStateResponse{Results: rowsFor(m.(*protocol.WriteShareGroupStateRequest).Topics,
-		func(t *protocol.WriteStateData) protocol.WriteStateResult {
-			return protocol.WriteStateResult{TopicId: t.TopicId, Partitions: rowsFor(t.Partitions,
-				func(p *protocol.WriteShareGroupStatePartitionData) protocol.WriteShareGroupStatePartitionResult {
-					reply := all[0]
-					all = all[1:]
-					row := protocol.WriteShareGroupStatePartitionResult{Partition: p.Partition}
-					row.ErrorCode, row.ErrorMessage = codeOf(reply.err)
-					return row
-				})}
-		})}
+func (writesState) answer(m protocol.Message, replies stateReplies) protocol.Message {
+	type result = protocol.WriteShareGroupStatePartitionResult
+	partition := func(p *protocol.WriteShareGroupStatePartitionData) result {
+		_, code, message := replies.next()
+		return result{Partition: p.Partition, ErrorCode: code, ErrorMessage: message}
+	}
+	topic := func(t *protocol.WriteStateData) protocol.WriteStateResult {
+		return protocol.WriteStateResult{TopicId: t.TopicId, Partitions: rowsFor(t.Partitions, partition)}
+	}
+	topics := m.(*protocol.WriteShareGroupStateRequest).Topics
+	return &protocol.WriteShareGroupStateResponse{Results: rowsFor(topics, topic)}
 }
 
 func (writesState) reply(answer protocol.Message) stateReply {
