@@ -7,9 +7,6 @@ package core
 
 import (
 	"fmt"
-	"slices"
-	"strconv"
-	"time"
 
 	"barnabas/core/api"
 	"barnabas/core/config"
@@ -172,133 +169,6 @@ func (b *Broker) started() Started {
 	return s
 }
 
-// machine is the broker as the metadata log sees it: the controller learns what is appended, the image what is committed.
-type machine struct{ b *Broker }
-
-func (m machine) Restored(s quorum.Snapshot) error { return m.b.restore(s) }
-func (m machine) Appended(batch []byte) error      { return m.b.controller.Replay(batch) }
-func (m machine) Resigned()                        { m.b.sessions.end() }
-
-func (m machine) Committed(batch []byte) error {
-	if told := m.b.options.OnCommitted; told != nil {
-		told(batch)
-	}
-	return m.b.learn(batch)
-}
-
-// Records returns the image as records.
-func (m machine) Records() ([]protocol.Record, bool) {
-	if m.b.image.InTransaction() {
-		return nil, false
-	}
-	return m.b.image.Records(), true
-}
-
-// Leads has the controller here decide from now on, on what is committed.
-func (m machine) Leads() {
-	m.b.controller.ResetTo(&m.b.image)
-	m.b.quorum.Append(m.b.controller.Bootstrap(m.b.given...), func(error) {})
-	m.b.sessions.begin()
-}
-
-// learn applies a committed batch of the metadata log to the image and, once this broker is registered, to its replicas.
-func (b *Broker) learn(batch []byte) error {
-	if err := b.image.ApplyBatch(batch); err != nil {
-		return err
-	}
-	b.usersChanged()
-	b.followVoters()
-	b.sessions.probeBrokers()
-	if b.live && !b.isReplaced() {
-		b.applyImage()
-		b.hurry()
-		b.hurryRules()
-	}
-	b.applyControllersSettings()
-	b.tellExpected()
-	b.sessions.tellKnown()
-	return nil
-}
-
-// restore makes the image what a snapshot says. A broker that was away for long may get one while it runs.
-func (b *Broker) restore(s quorum.Snapshot) error {
-	if err := b.image.Restore(s.Batches, s.End); err != nil {
-		return err
-	}
-	b.usersChanged()
-	b.followVoters()
-	b.sessions.probeBrokers()
-	if b.live && !b.isReplaced() {
-		b.applyImage()
-	}
-	b.applyControllersSettings()
-	b.tellExpected()
-	return nil
-}
-
-// isReplaced says whether another process is registered for this broker by now. What the image gives to the broker is for that one, and this
-// process ends: it may have stood still for long.
-func (b *Broker) isReplaced() bool {
-	me, ok := b.image.Brokers.Get(b.self)
-	if ok && me.Incarnation == b.incarnation {
-		return false
-	}
-	b.live = false
-	if !ok {
-		b.env.Talk.Fail(b.unregisteredError())
-		return true
-	}
-	b.env.Talk.Fail(fmt.Errorf("another broker has registered with node.id=%d", b.self))
-	return true
-}
-
-// applyImage makes the replicas what the image says. What it says of brokers' settings is of consequence to all topics.
-func (b *Broker) applyImage() {
-	changed := b.image.TakeChanged()
-	if b.image.TakeBrokersChanged() {
-		b.applySettings()
-		b.directory.ConfigureCompaction(compactionOptions(b.settings))
-		for _, t := range b.image.Topics.All {
-			if !slices.Contains(changed, t.ID) {
-				changed = append(changed, t.ID)
-			}
-		}
-	}
-	for _, id := range changed {
-		b.checkMessageBytes(b.image.Topic(id))
-	}
-	if b.replicas.Apply(&b.image, changed); b.replicas.HasSummariesDue() {
-		b.beatSoon.Raise()
-	}
-	if b.handlers != nil && slices.ContainsFunc(changed, func(id protocol.UUID) bool { return b.image.Topic(id) == nil }) {
-		b.handlers.TopicsDeleted()
-	}
-}
-
-// applySettings puts what the metadata say of this node's settings in force.
-func (b *Broker) applySettings() {
-	self := strconv.Itoa(int(b.self))
-	b.settings = b.options.Settings.With(
-		func(name string) (string, bool) { return b.image.BrokerSetting(self, name) },
-		func(name string) (string, bool) { return b.image.BrokerSetting("", name) },
-	)
-	if b.options.OnSettings != nil {
-		b.options.OnSettings(b.settings)
-	}
-}
-
-// applyControllersSettings does that for a node that is no broker, and so has no replicas to apply the image to.
-func (b *Broker) applyControllersSettings() {
-	if !b.options.Settings.IsBroker() && b.image.TakeBrokersChanged() {
-		b.applySettings()
-	}
-}
-
-// settingsOf returns the settings in force of a topic.
-func (b *Broker) settingsOf(topic string) config.TopicSettings {
-	return b.settings.OfTopic(func(name string) (string, bool) { return b.image.Setting(topic, name) })
-}
-
 // fail takes the broker out of service: its only log directory is offline (rules S5, S14).
 func (b *Broker) fail(err error) {
 	b.failure = err
@@ -349,50 +219,6 @@ func (b *Broker) Stop() *task.Pending[task.Done] {
 	return done
 }
 
-func (b *Broker) replicaOptions() replica.Options {
-	s := b.options.Settings
-	return replica.Options{
-		// A fetch response must fit into a frame, with its partition headers.
-		Self: b.self, FetchBytesMax: min(b.env.Limits.Of(env.LimitReplicaFetch), s.Int("socket.request.max.bytes")/2),
-		PartitionBytesMax: s.Int("replica.fetch.max.bytes"), FetchWaitMax: s.Duration("replica.fetch.wait.max.ms"),
-		FetchBackoff: s.Duration("replica.fetch.backoff.ms"), RequestTimeout: s.Duration("replica.fetch.wait.max.ms") + fetchPatience,
-		FrameBytesMax: s.Int("socket.request.max.bytes"),
-		AddressOf:     b.addressForBrokers,
-		IsAlive: func(id int32) bool {
-			broker, ok := b.image.Brokers.Get(id)
-			return ok && !broker.Fenced && !broker.Stopping
-		},
-		MinISROf:          func(topic string) int { return b.settingsOf(topic).Int("min.insync.replicas") },
-		LogConfigOf:       func(topic string) storage.LogConfig { return logConfig(b.settingsOf(topic)) },
-		RulesOf:           func(topic string) replica.Rules { return rulesOf(b.settingsOf(topic)) },
-		SlowedOf:          func(topic string) replica.Slowed { return slowedOf(b.settingsOf(topic)) },
-		LeaderRate:        func() int64 { return b.settings.Long("leader.replication.throttled.rate") },
-		FollowerRate:      func() int64 { return b.settings.Long("follower.replication.throttled.rate") },
-		RetentionInterval: s.Duration("log.retention.check.interval.ms"), RetentionDelay: s.Duration("log.initial.task.delay.ms"),
-		ProducerExpiration: func() time.Duration { return b.settings.Duration("producer.id.expiration.ms") },
-		ProducerInterval:   s.Duration("producer.id.expiration.check.interval.ms"),
-		BrokerEpochOf:      b.epochOf, LagMax: s.Duration("replica.lag.time.max.ms"),
-		AlterPartition: asks[*protocol.AlterPartitionRequest, *protocol.AlterPartitionResponse](b),
-	}
-}
-
-func (b *Broker) apiOptions() api.Options {
-	s := b.options.Settings
-	return api.Options{
-		KRaftVersion: b.kraftVersion,
-		Self:         b.self, Guard: b.guard, HasACLs: b.options.Settings.HasAuthorizer(), Faults: b.options.Faults, Epoch: func() int64 { return b.epoch }, ClusterID: b.directory.Identity.ClusterID, AutoCreateTopics: s.Bool("auto.create.topics.enable"),
-		NumPartitions:    int32(s.Int("num.partitions")),
-		FetchSessionsMax: s.Int("max.incremental.fetch.session.cache.slots"),
-		FetchBytesMax:    s.Int("fetch.max.bytes"), EndpointOf: b.endpointForClient, IsOverheard: b.isOverheard,
-		QuotaWindow: quotaWindow(s, ""), ChangesWindow: quotaWindow(s, "controller."),
-		ReadNearest: s.String("replica.selector.class") == config.RackAwareSelector,
-		Groups:      b.groupOptions(), Transactions: b.transactionOptions(), Shares: b.shareOptions(),
-		AddressOf: b.addressForBrokers, FrameBytesMax: s.Int("socket.request.max.bytes"),
-		VerifySettings: b.options.VerifySettings,
-		Settings:       func() *config.Settings { return b.settings }, Promise: promise(durability(s), b.env.Disk.Describe()),
-	}
-}
-
 // Hash feeds the broker's state to add, in a fixed order: two runs of one seed end in the same state.
 func (b *Broker) Hash(add func(uint64)) {
 	add(uint64(b.image.End))
@@ -408,3 +234,6 @@ func (b *Broker) Hash(add func(uint64)) {
 		add(uint64(p.HighWatermark()))
 	}
 }
+
+// isOver says whether this process serves nobody any more.
+func (b *Broker) isOver() bool { return b.stopped != nil || b.failure != nil }

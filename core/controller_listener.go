@@ -3,56 +3,14 @@ package core
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"barnabas/core/api"
 	"barnabas/core/config"
 	"barnabas/core/env"
-	"barnabas/core/mutant"
 	"barnabas/core/protocol"
-	"barnabas/core/quorum"
 	"barnabas/core/task"
 	"barnabas/core/wire"
 )
-
-func (b *Broker) quorumOptions() quorum.Options {
-	s := b.options.Settings
-	o := quorum.Options{
-		Self: b.self, FrameBytesMax: s.Int("socket.request.max.bytes"),
-		FetchTimeout:    s.Duration("controller.quorum.fetch.timeout.ms"),
-		ElectionTimeout: s.Duration("controller.quorum.election.timeout.ms"),
-		Bootstrap:       s.List("controller.quorum.bootstrap.servers"), Observes: !s.IsVoter(), Formatted: len(b.given) > 0,
-		SnapshotBytes: s.Long("metadata.log.max.record.bytes.between.snapshots"), SnapshotInterval: s.Duration("metadata.log.max.snapshot.interval.ms"),
-		SegmentBytes: s.Int("metadata.log.segment.bytes"), SegmentAge: s.Duration("metadata.log.segment.ms"),
-	}
-	if b.isFirst || !slices.ContainsFunc(o.Bootstrap, func(address string) bool { return !s.IsOwnController(address) }) {
-		o.Bootstrap = nil // they name nobody else
-	}
-	o.Listener = "CONTROLLER"
-	if names := s.List("controller.listener.names"); len(names) > 0 {
-		o.Listener = names[0]
-	}
-	o.OnLeader = func(leader int32) {
-		if mutant.On(mutant.ReplacedWaitedFor) {
-			b.beatSoon.Raise()
-			return
-		}
-		b.env.Loop.Later(func() { b.leaveControllers(leader) })
-		b.beatSoon.Raise() // who leads now suspects everybody that it has not heard of
-	}
-	for _, v := range s.Voters() {
-		o.Voters = append(o.Voters, quorum.Voter{ID: v.ID, Address: v.Address})
-		if v.ID == b.self {
-			o.Address = v.Address
-		}
-	}
-	if o.Address == "" && len(b.meeting) > 0 {
-		if host, _ := splitAddress(b.meeting[0].Address()); host != "" && host != "0.0.0.0" && host != "::" {
-			o.Address = b.meeting[0].Address()
-		}
-	}
-	return o
-}
 
 // meet opens the listeners for other nodes. A node that turns out to have a cluster of its own does without, if it must.
 func (b *Broker) meet(t *task.Task) error {

@@ -104,6 +104,3 @@ type nobody struct{}
 
 func (nobody) OnFrame(f *env.Frame) { f.Release() }
 func (nobody) OnClose(error)        {}
-
-// isOver says whether this process serves nobody any more.
-func (b *Broker) isOver() bool { return b.stopped != nil || b.failure != nil }

@@ -8,7 +8,6 @@ import (
 
 	"barnabas/core/controller"
 	"barnabas/core/metadata"
-	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
 	"barnabas/core/task"
@@ -145,16 +144,6 @@ func (b *Broker) pauseFor(t *task.Task, pause time.Duration) error {
 	return b.failure
 }
 
-// awaitImage returns when the image is as holds says.
-func (b *Broker) awaitImage(t *task.Task, holds func() bool) error {
-	for !holds() && b.failure == nil {
-		moved := task.NewSignal(b.env.Loop)
-		b.whenImage(holds, moved.Raise)
-		moved.Wait(t, task.Never)
-	}
-	return b.failure
-}
-
 // await has the controller answer m, and waits for that.
 func await[Q, R protocol.Message](t *task.Task, send func(Q, func(R)), m Q) R {
 	answered := task.NewPending[R](t.Loop())
@@ -277,43 +266,7 @@ func (b *Broker) epochOf(id int32) int64 {
 	return -1
 }
 
-// expected is somebody who waits until the image says something.
-type expected struct {
-	holds func() bool
-	then  func()
-	timer task.Timer
-}
-
-// imagePatience is how long an answer waits for the image of this node to follow. The change itself is committed.
-const imagePatience = 2 * time.Second
-
-// whenImage calls then when the image is as holds says, or when that takes too long.
-func (b *Broker) whenImage(holds func() bool, then func()) {
-	if holds() {
-		then()
-		return
-	}
-	e := &expected{holds: holds, then: then}
-	b.expected = append(b.expected, e)
-	b.env.Loop.Arm(&e.timer, b.env.Loop.Now().Add(imagePatience), func() {
-		e.holds = func() bool { return true }
-		b.tellExpected()
-	})
-}
-
-func (b *Broker) tellExpected() {
-	waiting := b.expected
-	b.expected = nil
-	for _, e := range waiting {
-		isSatisfied := e.holds()
-		if mutant.On(mutant.ImageLookedAtLate) && e.timer.IsSet() {
-			isSatisfied = false
-		}
-		if !isSatisfied {
-			b.expected = append(b.expected, e)
-			continue
-		}
-		e.timer.Stop()
-		e.then()
-	}
+// unregisteredError is why a running broker stops after an UnregisterBroker request has named it.
+func (b *Broker) unregisteredError() error {
+	return fmt.Errorf("broker %d was unregistered from the cluster; it registers again if it is restarted", b.self)
 }

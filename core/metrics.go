@@ -178,3 +178,13 @@ func (m *Metrics) count(b *Broker, number storage.LogNumber, p *replica.Partitio
 		m.UnderMinISR++
 	}
 }
+
+// Abandoned returns how many requests are in progress whose clients have closed their connections: at rest none.
+func (b *Broker) Abandoned() (n int) {
+	for _, s := range []*wire.Server{b.server, b.nodes} {
+		if s != nil {
+			n += s.Abandoned()
+		}
+	}
+	return n
+}

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/env"
 	"barnabas/core/metadata"
+	"barnabas/core/protocol"
 	"barnabas/core/quorum"
 	"barnabas/core/quota"
 	"barnabas/core/replica"
@@ -165,5 +166,49 @@ const fetchPatience = 5 * time.Second
 func quotaWindow(s *config.Settings, prefix string) quota.Window {
 	return quota.Window{
 		Count: s.Int(prefix + "quota.window.num"), Each: time.Duration(s.Int(prefix+"quota.window.size.seconds")) * time.Second,
+	}
+}
+
+func (b *Broker) replicaOptions() replica.Options {
+	s := b.options.Settings
+	return replica.Options{
+		// A fetch response must fit into a frame, with its partition headers.
+		Self: b.self, FetchBytesMax: min(b.env.Limits.Of(env.LimitReplicaFetch), s.Int("socket.request.max.bytes")/2),
+		PartitionBytesMax: s.Int("replica.fetch.max.bytes"), FetchWaitMax: s.Duration("replica.fetch.wait.max.ms"),
+		FetchBackoff: s.Duration("replica.fetch.backoff.ms"), RequestTimeout: s.Duration("replica.fetch.wait.max.ms") + fetchPatience,
+		FrameBytesMax: s.Int("socket.request.max.bytes"),
+		AddressOf:     b.addressForBrokers,
+		IsAlive: func(id int32) bool {
+			broker, ok := b.image.Brokers.Get(id)
+			return ok && !broker.Fenced && !broker.Stopping
+		},
+		MinISROf:          func(topic string) int { return b.settingsOf(topic).Int("min.insync.replicas") },
+		LogConfigOf:       func(topic string) storage.LogConfig { return logConfig(b.settingsOf(topic)) },
+		RulesOf:           func(topic string) replica.Rules { return rulesOf(b.settingsOf(topic)) },
+		SlowedOf:          func(topic string) replica.Slowed { return slowedOf(b.settingsOf(topic)) },
+		LeaderRate:        func() int64 { return b.settings.Long("leader.replication.throttled.rate") },
+		FollowerRate:      func() int64 { return b.settings.Long("follower.replication.throttled.rate") },
+		RetentionInterval: s.Duration("log.retention.check.interval.ms"), RetentionDelay: s.Duration("log.initial.task.delay.ms"),
+		ProducerExpiration: func() time.Duration { return b.settings.Duration("producer.id.expiration.ms") },
+		ProducerInterval:   s.Duration("producer.id.expiration.check.interval.ms"),
+		BrokerEpochOf:      b.epochOf, LagMax: s.Duration("replica.lag.time.max.ms"),
+		AlterPartition: asks[*protocol.AlterPartitionRequest, *protocol.AlterPartitionResponse](b),
+	}
+}
+
+func (b *Broker) apiOptions() api.Options {
+	s := b.options.Settings
+	return api.Options{
+		KRaftVersion: b.kraftVersion,
+		Self:         b.self, Guard: b.guard, HasACLs: b.options.Settings.HasAuthorizer(), Faults: b.options.Faults, Epoch: func() int64 { return b.epoch }, ClusterID: b.directory.Identity.ClusterID, AutoCreateTopics: s.Bool("auto.create.topics.enable"),
+		NumPartitions:    int32(s.Int("num.partitions")),
+		FetchSessionsMax: s.Int("max.incremental.fetch.session.cache.slots"),
+		FetchBytesMax:    s.Int("fetch.max.bytes"), EndpointOf: b.endpointForClient, IsOverheard: b.isOverheard,
+		QuotaWindow: quotaWindow(s, ""), ChangesWindow: quotaWindow(s, "controller."),
+		ReadNearest: s.String("replica.selector.class") == config.RackAwareSelector,
+		Groups:      b.groupOptions(), Transactions: b.transactionOptions(), Shares: b.shareOptions(),
+		AddressOf: b.addressForBrokers, FrameBytesMax: s.Int("socket.request.max.bytes"),
+		VerifySettings: b.options.VerifySettings,
+		Settings:       func() *config.Settings { return b.settings }, Promise: promise(durability(s), b.env.Disk.Describe()),
 	}
 }

@@ -119,19 +119,6 @@ func (h *Handlers) addPartitions(
 	}, fail)
 }
 
-// fencedSince is the version of most requests about transactions from which on they know PRODUCER_FENCED.
-const fencedSince = 2
-
-// exists says whether there is such a partition.
-func (h *Handlers) exists(topic string, partition int32) bool {
-	t := h.image().Topics.At(topic)
-	if t == nil {
-		return false
-	}
-	_, known := t.Partitions.Get(partition)
-	return known
-}
-
 func refuseAddPartitionsToTxn(m *protocol.AddPartitionsToTxnRequest, err error) *protocol.AddPartitionsToTxnResponse {
 	code, _ := codeOf(err)
 	return &protocol.AddPartitionsToTxnResponse{ErrorCode: code, ResultsByTopicV3AndBelow: rowsFor(m.V3AndBelowTopics,

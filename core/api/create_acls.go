@@ -1,6 +1,8 @@
 package api
 
 import (
+	"fmt"
+
 	"barnabas/core/protocol"
 	"barnabas/core/security"
 	"barnabas/core/task"
@@ -54,4 +56,12 @@ func ruleLines(begin string, records []protocol.Record) (lines []string) {
 		}
 	}
 	return shortened(lines)
+}
+
+// shortened tells of the rest in one line.
+func shortened(lines []string) []string {
+	if len(lines) <= rulesToldMax {
+		return lines
+	}
+	return append(lines[:rulesToldMax:rulesToldMax], fmt.Sprintf("… and %d more of the same request", len(lines)-rulesToldMax))
 }

@@ -1,8 +1,6 @@
 package api
 
 import (
-	"fmt"
-
 	"barnabas/core/protocol"
 	"barnabas/core/security"
 )
@@ -50,12 +48,4 @@ func removedLines(answer *protocol.DeleteAclsResponse) (lines []string) {
 		}
 	}
 	return shortened(lines)
-}
-
-// shortened tells of the rest in one line.
-func shortened(lines []string) []string {
-	if len(lines) <= rulesToldMax {
-		return lines
-	}
-	return append(lines[:rulesToldMax:rulesToldMax], fmt.Sprintf("… and %d more of the same request", len(lines)-rulesToldMax))
 }

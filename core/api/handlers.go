@@ -218,3 +218,27 @@ func (h *Handlers) known(r *wire.Request, o Operation, name string, id protocol.
 	}
 	return p, nil
 }
+
+// each begins n things, and calls finish when all are done.
+func each(n int, finish func(), begin func(i int, done func())) {
+	left := n + 1
+	done := func() {
+		if left--; left == 0 {
+			finish()
+		}
+	}
+	for i := range n {
+		begin(i, done)
+	}
+	done()
+}
+
+// exists says whether there is such a partition.
+func (h *Handlers) exists(topic string, partition int32) bool {
+	t := h.image().Topics.At(topic)
+	if t == nil {
+		return false
+	}
+	_, known := t.Partitions.Get(partition)
+	return known
+}

@@ -158,45 +158,6 @@ func flatten(answer *protocol.OffsetFetchResponse, m *protocol.OffsetFetchReques
 	}
 }
 
-// offsetDelete forgets how far a group has read of some partitions.
-//
-// Key 47, version 0.
-func (h *Handlers) offsetDelete(r *wire.Request, m *protocol.OffsetDeleteRequest) {
-	fail := func(err error) { h.refuse(r, err) }
-	refused := &protocol.OffsetDeleteResponse{}
-	topics := m.Topics[:0]
-	for _, t := range m.Topics {
-		row, asked := protocol.OffsetDeleteResponseTopic{Name: t.Name}, len(t.Partitions)
-		t.Partitions = slices.DeleteFunc(t.Partitions, func(p protocol.OffsetDeleteRequestPartition) bool {
-			err := h.checkPartition(r, OperationRead, t.Name, p.PartitionIndex)
-			if err != nil {
-				code, _ := codeOf(err)
-				row.Partitions = append(row.Partitions, protocol.OffsetDeleteResponsePartition{PartitionIndex: p.PartitionIndex, ErrorCode: code})
-			}
-			return err != nil
-		})
-		if len(row.Partitions) > 0 {
-			refused.Topics = append(refused.Topics, row)
-		}
-		if asked == 0 || len(t.Partitions) > 0 {
-			topics = append(topics, t)
-		}
-	}
-	m.Topics = topics
-	bytes := 0
-	for i := range m.Topics {
-		bytes += len(m.Topics[i].Partitions) * (offsetRecordBytes + len(m.GroupId) + len(m.Topics[i].Name))
-	}
-	h.groups.decide(r, OperationDelete, m.GroupId, bytes, func(g *group.Groups) {
-		g.DeleteOffsets(m, func(answer *protocol.OffsetDeleteResponse, err error) {
-			if err == nil && answer.ErrorCode == protocol.ErrNone {
-				answer.Topics = append(answer.Topics, refused.Topics...)
-			}
-			replied[protocol.OffsetDeleteResponse](r, fail)(answer, err)
-		})
-	}, fail)
-}
-
 func refuseOffsetFetch(m *protocol.OffsetFetchRequest, err error) *protocol.OffsetFetchResponse {
 	code, _ := codeOf(err)
 	return &protocol.OffsetFetchResponse{
@@ -231,13 +192,5 @@ func namesInOffsetFetch(m *protocol.OffsetFetchRequest, name naming) {
 		for _, t := range m.Groups[i].Topics {
 			name.partitions(t.Name, t.TopicId, t.PartitionIndexes)
 		}
-	}
-}
-
-func namesInOffsetDelete(m *protocol.OffsetDeleteRequest, name naming) {
-	name.group(m.GroupId)
-	for i := range m.Topics {
-		t := &m.Topics[i]
-		name.partitions(t.Name, protocol.UUID{}, rowsFor(t.Partitions, func(p *protocol.OffsetDeleteRequestPartition) int32 { return p.PartitionIndex }))
 	}
 }

@@ -341,3 +341,49 @@ func (p *produce) finish() {
 		p.request.AnswerNothing()
 	}
 }
+
+func refuseProduce(m *protocol.ProduceRequest, err error) *protocol.ProduceResponse {
+	return &protocol.ProduceResponse{Responses: rowsFor(m.TopicData, func(t *protocol.TopicProduceData) protocol.TopicProduceResponse {
+		return protocol.TopicProduceResponse{Name: t.Name, TopicId: t.TopicId, PartitionResponses: rowsFor(t.PartitionData,
+			func(p *protocol.PartitionProduceData) protocol.PartitionProduceResponse {
+				row := protocol.NewPartitionProduceResponse()
+				row.Index, row.BaseOffset, row.LogStartOffset, row.LogAppendTimeMs = p.Index, -1, -1, -1
+				row.ErrorCode, row.ErrorMessage = codeOf(err)
+				return row
+			})}
+	})}
+}
+
+func namesInProduce(m *protocol.ProduceRequest, name naming) {
+	if m.TransactionalId.Valid {
+		name.transaction(m.TransactionalId.Value)
+	}
+	for i := range m.TopicData {
+		t := &m.TopicData[i]
+		name.partitions(t.Name, t.TopicId, rowsFor(t.PartitionData, func(p *protocol.PartitionProduceData) int32 { return p.Index }))
+	}
+}
+
+// leave has the request go on by itself later, with comeBack. Until then the connection's later requests wait, so that what a
+// producer sent in order is appended in order.
+func (p *produce) leave() {
+	p.request.Hold()
+	p.kept, p.away = true, true
+}
+
+func (p *produce) comeBack() {
+	p.away = false
+	held := &p.handlers.held
+	first := held.isFirst(p)
+	if p.late {
+		p.expire()
+	}
+	if first {
+		held.again()
+	} else if !p.late {
+		p.begin()
+	}
+	if !p.away {
+		p.request.Proceed()
+	}
+}

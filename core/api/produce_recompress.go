@@ -13,28 +13,6 @@ import (
 	"barnabas/core/task"
 )
 
-// workplace is what the handlers keep at a place of env.Work.
-type workplace struct {
-	decoder compress.Decoder
-	encoder compress.Encoder
-	scanner record.Scanner
-}
-
-// scan calls visit for each record of a batch, which it opens if it is compressed. The records were opened before, within
-// decompressed.max.bytes.
-func (w *workplace) scan(batch []byte, h *record.Header, visit func(int32, record.Look) error) error {
-	records := batch[record.HeaderBytes:h.Length]
-	if h.Attributes.Codec() == 0 {
-		return w.scanner.Scan(records, h.Count, visit)
-	}
-	defer w.decoder.Close()
-	stream, err := w.decoder.Open(h.Attributes.Codec(), records, compress.Unbounded)
-	if err != nil {
-		return err
-	}
-	return w.scanner.ScanStream(stream, h.Count, visit)
-}
-
 // repacking is a batch on its way from the codec it came with to the topic's own (compression.type).
 type repacking struct {
 	data   *protocol.PartitionProduceData
@@ -67,30 +45,6 @@ func (p *produce) repacked(r *repacking) {
 		r.data.Records.Bytes = r.packed
 	}
 	p.comeBack()
-}
-
-// leave has the request go on by itself later, with comeBack. Until then the connection's later requests wait, so that what a
-// producer sent in order is appended in order.
-func (p *produce) leave() {
-	p.request.Hold()
-	p.kept, p.away = true, true
-}
-
-func (p *produce) comeBack() {
-	p.away = false
-	held := &p.handlers.held
-	first := held.isFirst(p)
-	if p.late {
-		p.expire()
-	}
-	if first {
-		held.again()
-	} else if !p.late {
-		p.begin()
-	}
-	if !p.away {
-		p.request.Proceed()
-	}
 }
 
 // pack makes the batch anew, as a stream from the one codec to the other that ends where the batch becomes too large for the topic. It

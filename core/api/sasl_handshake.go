@@ -12,7 +12,3 @@ import (
 func (h *Handlers) saslHandshake(r *wire.Request, _ *protocol.SaslHandshakeRequest) {
 	h.refuse(r, protocol.ErrIllegalSaslState)
 }
-
-func (h *Handlers) saslAuthenticate(r *wire.Request, _ *protocol.SaslAuthenticateRequest) {
-	h.refuse(r, protocol.ErrIllegalSaslState)
-}

@@ -174,3 +174,17 @@ func (h *Handlers) acknowledgeIn(r *wire.Request, s *shareSession, a *placeAcks,
 	q.confirm(changes, done)
 	q.wake()
 }
+
+func refuseShareAcknowledge(_ *protocol.ShareAcknowledgeRequest, err error) *protocol.ShareAcknowledgeResponse {
+	answer := protocol.NewShareAcknowledgeResponse()
+	answer.ErrorCode, answer.ErrorMessage = codeOf(err)
+	return answer
+}
+
+func namesInShareAcknowledge(m *protocol.ShareAcknowledgeRequest, name naming) {
+	name.group(m.GroupId.Value)
+	for i := range m.Topics {
+		t := &m.Topics[i]
+		name.partitions("", t.TopicId, rowsFor(t.Partitions, func(p *protocol.AcknowledgePartition) int32 { return p.PartitionIndex }))
+	}
+}

@@ -137,3 +137,6 @@ func (h *Handlers) withID(decide func(unused int64, reply func(producer int64, e
 		})
 	})
 }
+
+// fencedSince is the version of most requests about transactions from which on they know PRODUCER_FENCED.
+const fencedSince = 2

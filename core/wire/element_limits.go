@@ -44,3 +44,24 @@ func elementLimit(h *protocol.RequestHeader, nodeElements int) int {
 	}
 	return limit
 }
+
+// An answer has a row for most of what a request names, whose memory and time no look at the request's own size bounds. A
+// cluster of more partitions is asked about in parts. Nodes split their requests to fit these limits (ElementsMax), so raising
+// one breaks rolling upgrades: an older node would reject the larger requests.
+const (
+	namedMaxData = 100_000 // topics, partitions and other elements in a Produce or Fetch, or settings to alter: few rows answer those
+	namedMax     = 20_000  // … in what clients and tools ask about partitions, or topics to make with their settings
+	namedMaxRare = 10_000  // … in all other requests
+)
+
+// mayName returns how many elements a request with the key may have.
+func mayName(key int16) int {
+	switch key {
+	case protocol.KeyProduce, protocol.KeyFetch, protocol.KeyIncrementalAlterConfigs, protocol.KeyAlterConfigs:
+		return namedMaxData
+	case protocol.KeyListOffsets, protocol.KeyOffsetForLeaderEpoch, protocol.KeyDeleteRecords,
+		protocol.KeyOffsetCommit, protocol.KeyOffsetFetch, protocol.KeyCreateTopics, protocol.KeyAlterPartitionReassignments:
+		return namedMax
+	}
+	return namedMaxRare
+}

@@ -1,0 +1,67 @@
+package api
+
+import (
+	"slices"
+
+	"barnabas/core/group"
+	"barnabas/core/protocol"
+	"barnabas/core/wire"
+)
+
+// alterShareGroupOffsets has a share group without members begin elsewhere.
+//
+// Key 91, version 0 (flexible).
+//
+//   - A group that does not exist is created.
+//   - Each request begins an epoch of the states: no leader goes on with what it knew before.
+func (h *Handlers) alterShareGroupOffsets(r *wire.Request, m *protocol.AlterShareGroupOffsetsRequest) {
+	fail := func(err error) { h.refuse(r, err) }
+	if !h.image().HasShareGroups() {
+		fail(errNoShareGroups)
+		return
+	}
+	if err := named(m.GroupId); err != nil {
+		fail(err)
+		return
+	}
+	refused := make(map[string][]protocol.AlterShareGroupOffsetsResponsePartition)
+	bytes := offsetRecordBytes + 2*len(m.GroupId)
+	for i := range m.Topics {
+		t := &m.Topics[i]
+		bytes += 2*len(t.TopicName) + offsetRecordBytes*(1+len(t.Partitions))
+		if known := h.image().Topics.At(t.TopicName); known != nil {
+			bytes += offsetRecordBytes * known.Partitions.Len()
+		}
+		t.Partitions = slices.DeleteFunc(t.Partitions, func(p protocol.AlterShareGroupOffsetsRequestPartition) bool {
+			err := h.checkPartition(r, OperationRead, t.TopicName, p.PartitionIndex)
+			if err != nil {
+				result := protocol.AlterShareGroupOffsetsResponsePartition{PartitionIndex: p.PartitionIndex}
+				result.ErrorCode, result.ErrorMessage = codeOf(err)
+				refused[t.TopicName] = append(refused[t.TopicName], result)
+			}
+			return err != nil
+		})
+	}
+	h.groups.decide(r, OperationRead, m.GroupId, bytes, func(g *group.Groups) {
+		g.AlterShareOffsets(m, func(answer *protocol.AlterShareGroupOffsetsResponse, err error) {
+			if err != nil {
+				fail(groupError(err))
+				return
+			}
+			for i := range answer.Responses {
+				row := &answer.Responses[i]
+				row.Partitions = append(row.Partitions, refused[row.TopicName]...)
+			}
+			r.Answer(answer, nil)
+		})
+	}, fail)
+}
+
+func namesInAlterShareGroupOffsets(m *protocol.AlterShareGroupOffsetsRequest, name naming) {
+	name.group(m.GroupId)
+	for _, t := range m.Topics {
+		for _, p := range t.Partitions {
+			name.partitions(t.TopicName, protocol.UUID{}, []int32{p.PartitionIndex})
+		}
+	}
+}

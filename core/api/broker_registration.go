@@ -1,0 +1,9 @@
+package api
+
+import "barnabas/core/protocol"
+
+func refuseRegistration(_ *protocol.BrokerRegistrationRequest, err error) *protocol.BrokerRegistrationResponse {
+	answer := protocol.NewBrokerRegistrationResponse()
+	answer.ErrorCode, _ = codeOf(err)
+	return answer
+}

@@ -1,0 +1,53 @@
+package api
+
+import (
+	"slices"
+
+	"barnabas/core/group"
+	"barnabas/core/protocol"
+	"barnabas/core/wire"
+)
+
+// deleteShareGroupOffsets has a share group without members forget topics.
+//
+// Key 92, version 0 (flexible).
+func (h *Handlers) deleteShareGroupOffsets(r *wire.Request, m *protocol.DeleteShareGroupOffsetsRequest) {
+	fail := func(err error) { h.refuse(r, err) }
+	if !h.image().HasShareGroups() {
+		fail(errNoShareGroups)
+		return
+	}
+	if err := named(m.GroupId); err != nil {
+		fail(err)
+		return
+	}
+	refused := protocol.NewDeleteShareGroupOffsetsResponse()
+	bytes := 0
+	m.Topics = slices.DeleteFunc(m.Topics, func(t protocol.DeleteShareGroupOffsetsRequestTopic) bool {
+		bytes += 2*len(t.TopicName) + offsetRecordBytes
+		err := h.check(r, OperationRead, ResourceTopic, t.TopicName)
+		if err != nil {
+			row := protocol.DeleteShareGroupOffsetsResponseTopic{TopicName: t.TopicName}
+			row.ErrorCode, row.ErrorMessage = codeOf(err)
+			refused.Responses = append(refused.Responses, row)
+		}
+		return err != nil
+	})
+	h.groups.decide(r, OperationDelete, m.GroupId, bytes, func(g *group.Groups) {
+		g.DeleteShareOffsets(m, func(answer *protocol.DeleteShareGroupOffsetsResponse, err error) {
+			if err != nil {
+				fail(groupError(err))
+				return
+			}
+			answer.Responses = append(answer.Responses, refused.Responses...)
+			r.Answer(answer, nil)
+		})
+	}, fail)
+}
+
+func namesInDeleteShareGroupOffsets(m *protocol.DeleteShareGroupOffsetsRequest, name naming) {
+	name.group(m.GroupId)
+	for _, t := range m.Topics {
+		name.topic(t.TopicName, protocol.UUID{})
+	}
+}

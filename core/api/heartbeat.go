@@ -1,0 +1,29 @@
+package api
+
+import (
+	"barnabas/core/group"
+	"barnabas/core/protocol"
+	"barnabas/core/wire"
+)
+
+// heartbeat keeps a member's session alive.
+//
+// Key 12, versions 0–4 (flexible from 4).
+//
+//   - While the group is read from the log the answer is no error: Java's client knows none for that.
+func (h *Handlers) heartbeat(r *wire.Request, m *protocol.HeartbeatRequest) {
+	fail := func(err error) {
+		answer := protocol.NewHeartbeatResponse()
+		if answer.ErrorCode, _ = codeOf(err); answer.ErrorCode == protocol.ErrCoordinatorLoadInProgress {
+			answer.ErrorCode = protocol.ErrNone
+		}
+		r.Answer(answer, nil)
+	}
+	if err := named(m.GroupId); err != nil {
+		fail(err)
+		return
+	}
+	h.groups.look(r, OperationRead, m.GroupId, func(g *group.Groups) {
+		g.Heartbeat(m, replied[protocol.HeartbeatResponse](r, fail))
+	}, fail)
+}

@@ -1,0 +1,31 @@
+package api
+
+import (
+	"barnabas/core/group"
+	"barnabas/core/protocol"
+	"barnabas/core/wire"
+)
+
+// leaveGroup takes members out of a group at once.
+//
+// Key 13, versions 0–5 (flexible from 4). Before version 3 a client names itself alone.
+func (h *Handlers) leaveGroup(r *wire.Request, m *protocol.LeaveGroupRequest) {
+	fail := func(err error) { h.refuse(r, err) }
+
+	alone := r.Header.RequestApiVersion < 3
+	if alone {
+		m.Members = []protocol.MemberIdentity{{MemberId: m.MemberId}}
+	}
+	h.groups.decide(r, OperationRead, m.GroupId, 0, func(g *group.Groups) {
+		g.LeaveGroup(m, func(answer *protocol.LeaveGroupResponse, err error) {
+			if err != nil {
+				fail(groupError(err))
+				return
+			}
+			if alone && len(answer.Members) > 0 {
+				answer.ErrorCode, answer.Members = answer.Members[0].ErrorCode, nil
+			}
+			r.Answer(answer, nil)
+		})
+	}, fail)
+}

@@ -1,0 +1,10 @@
+package api
+
+import (
+	"barnabas/core/protocol"
+	"barnabas/core/wire"
+)
+
+func (h *Handlers) saslAuthenticate(r *wire.Request, _ *protocol.SaslAuthenticateRequest) {
+	h.refuse(r, protocol.ErrIllegalSaslState)
+}

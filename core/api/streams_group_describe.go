@@ -1,0 +1,55 @@
+package api
+
+import (
+	"slices"
+
+	"barnabas/core/group"
+	"barnabas/core/protocol"
+	"barnabas/core/wire"
+)
+
+// streamsGroupDescribe shows streams groups, their topologies and their members.
+//
+// Key 89, version 0 (flexible).
+func (h *Handlers) streamsGroupDescribe(r *wire.Request, m *protocol.StreamsGroupDescribeRequest) {
+	d := describing[protocol.StreamsGroupDescribeDescribedGroup]{
+		groups: m.GroupIds, describe: (*group.Groups).DescribeStreams, refused: refusedStreamsGroup,
+		check: func(row *protocol.StreamsGroupDescribeDescribedGroup) error {
+			return h.checkDescribable(r, topicsOfDescribed(row))
+		},
+	}
+	if !h.image().HasStreamsGroups() {
+		d.lacks = errNoStreamsGroups
+	}
+	if m.IncludeAuthorizedOperations {
+		d.allow = func(row *protocol.StreamsGroupDescribeDescribedGroup, operations int32) {
+			row.AuthorizedOperations = operations
+		}
+	}
+	describe(h, r, &d, func(rows []protocol.StreamsGroupDescribeDescribedGroup) {
+		r.Answer(&protocol.StreamsGroupDescribeResponse{Groups: rows}, nil)
+	})
+}
+
+// topicsOfDescribed is topicsOfTopology for a described group.
+func topicsOfDescribed(row *protocol.StreamsGroupDescribeDescribedGroup) (names []string) {
+	for i := 0; row.Topology != nil && i < len(row.Topology.Subtopologies); i++ {
+		s := &row.Topology.Subtopologies[i]
+		names = append(append(names, s.SourceTopics...), s.RepartitionSinkTopics...)
+		for _, topic := range slices.Concat(s.RepartitionSourceTopics, s.StateChangelogTopics) {
+			names = append(names, topic.Name)
+		}
+	}
+	return names
+}
+
+func refusedStreamsGroup(id string, err error) protocol.StreamsGroupDescribeDescribedGroup {
+	row := protocol.NewStreamsGroupDescribeDescribedGroup()
+	row.GroupId = id
+	row.ErrorCode, row.ErrorMessage = codeOf(err)
+	return row
+}
+
+func refuseStreamsGroupDescribe(m *protocol.StreamsGroupDescribeRequest, err error) *protocol.StreamsGroupDescribeResponse {
+	return &protocol.StreamsGroupDescribeResponse{Groups: refusedGroups(m.GroupIds, err, refusedStreamsGroup)}
+}
