@@ -11,49 +11,49 @@ import (
 	"barnabas/core/wire"
 )
 
-// trial is the time in which an operator tries out rules: what they deny is told, once an hour each, and served.
-type trial struct {
-	broker *Broker
-	told   map[denied]bool
-	until  task.Instant // then it is told again
+// aclDryRun is the time in which an operator tries out rules: what they deny is told, once an hour each, and served.
+type aclDryRun struct {
+	broker  *Broker
+	logged  map[deniedAction]bool
+	resetAt task.Instant // then it is told again
 }
 
-// denied is what a rule would refuse. How often it is asked for does not matter.
-type denied struct {
-	who       security.Principal
+// deniedAction is what a rule would refuse. How often it is asked for does not matter.
+type deniedAction struct {
+	principal security.Principal
 	operation api.Operation
 	kind      api.Resource
 	name      string
 }
 
 const (
-	toldAgainAfter = time.Hour
-	// toldMax bounds what is told in that time: clients may name as many things as they like.
-	toldMax = 1000
+	dryRunLogInterval = time.Hour
+	// maxDryRunLogLines bounds what is told in that time: clients may name as many things as they like.
+	maxDryRunLogLines = 1000
 )
 
-// onTrial returns what is told of refusals instead, or nil where rules count.
-func (b *Broker) onTrial() func(*wire.Request, api.Right) {
-	if b.trial == nil {
+// dryRunLogger returns what is told of refusals instead, or nil where rules count.
+func (b *Broker) dryRunLogger() func(*wire.Request, api.Right) {
+	if b.aclDryRun == nil {
 		return nil
 	}
-	return b.trial.tell
+	return b.aclDryRun.log
 }
 
-func (t *trial) tell(r *wire.Request, right api.Right) {
+func (t *aclDryRun) log(r *wire.Request, right api.Right) {
 	now := t.broker.env.Loop.Now()
-	if t.told == nil || now >= t.until {
-		t.told, t.until = make(map[denied]bool), now.Add(toldAgainAfter)
+	if t.logged == nil || now >= t.resetAt {
+		t.logged, t.resetAt = make(map[deniedAction]bool), now.Add(dryRunLogInterval)
 	}
 	who := r.Client()
-	d := denied{who.Principal, right.Operation, right.Resource, right.Name}
-	if len(t.told) > toldMax || t.told[d] {
+	d := deniedAction{who.Principal, right.Operation, right.Resource, right.Name}
+	if len(t.logged) > maxDryRunLogLines || t.logged[d] {
 		return
 	}
 	d.name = strings.Clone(right.Name) // of the request's memory
-	t.told[d] = true
-	if len(t.told) > toldMax {
-		t.broker.env.Talk.Say(fmt.Sprintf("ACLs would refuse more than %d things; the others are not told for an hour", toldMax))
+	t.logged[d] = true
+	if len(t.logged) > maxDryRunLogLines {
+		t.broker.env.Talk.Say(fmt.Sprintf("ACLs would refuse more than %d things; the others are not told for an hour", maxDryRunLogLines))
 		return
 	}
 	of := security.ACL{Resource: right.Resource, Name: right.Name}.Of()

@@ -15,15 +15,15 @@ func (b *Broker) Audit(a *assert.Audit) {
 	if b.directory != nil {
 		b.directory.Audit(a.Of("storage"))
 	}
-	if b.live && b.replicas != nil {
+	if b.isRegistered && b.replicas != nil {
 		b.replicas.Audit(a.Of("replicas"), &b.image)
 	}
-	for _, s := range []*wire.Server{b.server, b.nodes} {
+	for _, s := range []*wire.Server{b.server, b.controllerServer} {
 		if s != nil {
 			s.Audit(a.Of("connections"))
 		}
 	}
-	if b.handlers != nil && b.live {
+	if b.handlers != nil && b.isRegistered {
 		b.handlers.Audit(a.Of("requests"))
 	}
 	if b.quorum != nil {

@@ -21,8 +21,8 @@ type auditLog struct {
 // The limits for one kind of event in one window.
 const (
 	auditInterval          = time.Minute
-	auditLinesMax          = 200
-	auditLinesPerSourceMax = 20
+	maxAuditLines          = 200
+	maxAuditLinesPerSource = 20
 )
 
 // auditWindow is what was logged of one kind of event in the current interval.
@@ -56,7 +56,7 @@ func (a *auditLog) log(w *auditWindow, source string, format func() string) {
 	if now := a.env.Loop.Now(); w.logged == nil || now >= w.until {
 		w.until, w.logged, w.perSource = now.Add(auditInterval), make(map[string]bool), make(map[string]int)
 	}
-	if len(w.logged) >= auditLinesMax || w.perSource[source] >= auditLinesPerSourceMax {
+	if len(w.logged) >= maxAuditLines || w.perSource[source] >= maxAuditLinesPerSource {
 		w.suppressed++
 		return
 	}
@@ -71,7 +71,7 @@ func (a *auditLog) log(w *auditWindow, source string, format func() string) {
 		line += fmt.Sprintf(" suppressed=%d", w.suppressed)
 		w.suppressed = 0
 	}
-	if len(w.logged) == auditLinesMax || w.perSource[source] == auditLinesPerSourceMax {
+	if len(w.logged) == maxAuditLines || w.perSource[source] == maxAuditLinesPerSource {
 		line += " limit=reached"
 	}
 	a.env.Talk.Say(line)

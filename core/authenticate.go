@@ -16,36 +16,36 @@ import (
 // This file says who may log in on a listener: users of the settings, and those of the metadata. A name of the settings has the password that
 // stands there, whatever the metadata say.
 
-// logins are those of one listener.
-type logins struct {
+// authenticator are those of one listener.
+type authenticator struct {
 	broker   *Broker
 	listener string
-	users    []*settled
+	users    []*staticUser
 }
 
-// settled is a user of the settings.
-type settled struct {
+// staticUser is a user of the settings.
+type staticUser struct {
 	config.User
 	credentials map[security.Scram]security.Credential // made when somebody logs in
 }
 
-// strangers returns what clients may do to a listener until they are known, and how they become so. Where nobody asks them, the options stay.
-func (b *Broker) strangers(l config.Listener, inside env.ConnOptions) (env.ConnOptions, *wire.Gate) {
+// saslConfig returns what clients may do to a listener until they are known, and how they become so. Where nobody asks them, the options stay.
+func (b *Broker) saslConfig(l config.Listener, inside env.ConnOptions) (env.ConnOptions, *wire.Gate) {
 	if !l.Protocol.HasSASL() {
 		return inside, nil
 	}
 	s := b.options.Settings
-	from := &logins{broker: b, listener: l.Name}
+	from := &authenticator{broker: b, listener: l.Name}
 	for _, u := range s.Users(l.Name) {
-		from.users = append(from.users, &settled{User: u, credentials: make(map[security.Scram]security.Credential)})
+		from.users = append(from.users, &staticUser{User: u, credentials: make(map[security.Scram]security.Credential)})
 	}
 	outside := inside
 	outside.FrameBytesMax = min(inside.FrameBytesMax, s.StrangersBytesMax(l.Name))
 	outside.FramesHeldMax, outside.Inspect = wire.StrangersHeldMax, wire.InspectStranger
 	return outside, &wire.Gate{
-		Mechanisms: s.Mechanisms(l.Name), Begin: from.begin, OnFailure: b.auditLog.loginFailed, Inside: inside,
+		Mechanisms: s.Mechanisms(l.Name), Begin: from.newExchange, OnFailure: b.auditLog.loginFailed, Inside: inside,
 		Refuse: func(r *wire.Request, err error) {
-			if row := b.rows.Of(r.Message); row != nil {
+			if row := b.specs.Of(r.Message); row != nil {
 				row.Answer(r, row.Refuse(r.Message, err))
 			}
 		},
@@ -54,18 +54,18 @@ func (b *Broker) strangers(l config.Listener, inside env.ConnOptions) (env.ConnO
 	}
 }
 
-func (l *logins) begin(mechanism string) wire.Conversation {
+func (l *authenticator) newExchange(mechanism string) wire.Conversation {
 	if kind, ok := security.FindScram(mechanism); ok {
-		return &scramLogin{from: l, kind: kind}
+		return &scramExchange{auth: l, kind: kind}
 	}
 	if mechanism == security.Bearer {
-		return &bearerLogin{from: l}
+		return &bearerExchange{auth: l}
 	}
-	return &plainLogin{from: l}
+	return &plainExchange{auth: l}
 }
 
-// settled returns the user of the settings with that name, or nil.
-func (l *logins) settled(name, mechanism string) *settled {
+// findStaticUser returns the user of the settings with that name, or nil.
+func (l *authenticator) findStaticUser(name, mechanism string) *staticUser {
 	for _, u := range l.users {
 		if u.Name == name && (u.Mechanism == "" || u.Mechanism == mechanism) {
 			return u
@@ -76,7 +76,7 @@ func (l *logins) settled(name, mechanism string) *settled {
 
 // decoy returns a credential that nobody has, for a name that there is not. What it is made with is known to all brokers, and to nobody who
 // has not come in.
-func (l *logins) decoy(kind security.Scram, name string) security.Credential {
+func (l *authenticator) decoy(kind security.Scram, name string) security.Credential {
 	secret := ""
 	if l.broker.directory != nil {
 		secret = l.broker.directory.Identity.ClusterID
@@ -85,11 +85,11 @@ func (l *logins) decoy(kind security.Scram, name string) security.Credential {
 }
 
 // credential finds what a user's password is checked with. Everybody has one: whoever asks learns nothing about which users there are.
-func (l *logins) credential(kind security.Scram, name string, found func(security.Credential, func() bool)) {
-	u := l.settled(name, kind.String())
+func (l *authenticator) credential(kind security.Scram, name string, found func(security.Credential, func() bool)) {
+	u := l.findStaticUser(name, kind.String())
 	if u == nil {
 		if c, ok := l.broker.image.Kept.Credential(kind, name); ok {
-			found(c, l.holds(kind, name))
+			found(c, l.validityCheck(kind, name))
 		} else {
 			found(l.decoy(kind, name), nil)
 		}
@@ -108,22 +108,22 @@ func (l *logins) credential(kind security.Scram, name string, found func(securit
 	})
 }
 
-// holds returns what says whether the user is still there. One that was removed and made again is another one.
-func (l *logins) holds(kind security.Scram, name string) func() bool {
+// validityCheck returns what says whether the user is still there. One that was removed and made again is another one.
+func (l *authenticator) validityCheck(kind security.Scram, name string) func() bool {
 	life := l.broker.image.Kept.Life(kind, name)
 	return func() bool { return l.broker.image.Kept.Life(kind, name) == life }
 }
 
-// scramLogin is a client that proves that it knows its password, and does not say it.
-type scramLogin struct {
-	from   *logins
-	kind   security.Scram
-	server *security.ScramServer
-	holds  func() bool
+// scramExchange is a client that proves that it knows its password, and does not say it.
+type scramExchange struct {
+	auth    *authenticator
+	kind    security.Scram
+	server  *security.ScramServer
+	isValid func() bool
 }
 
 // User returns the name in the client's first message.
-func (c *scramLogin) User() string {
+func (c *scramExchange) User() string {
 	if c.server == nil {
 		return ""
 	}
@@ -131,14 +131,14 @@ func (c *scramLogin) User() string {
 }
 
 // Next takes the first message of the client, and then the last.
-func (c *scramLogin) Next(message []byte, done func([]byte, *wire.Identity, error)) {
+func (c *scramExchange) Next(message []byte, done func([]byte, *wire.Identity, error)) {
 	if c.server != nil {
 		answer, err := c.server.Finish(message)
 		if err != nil {
 			done(nil, nil, err)
 			return
 		}
-		done(answer, &wire.Identity{Principal: security.User(c.server.User), Holds: c.holds}, nil)
+		done(answer, &wire.Identity{Principal: security.User(c.server.User), Holds: c.isValid}, nil)
 		return
 	}
 	server, err := security.BeginScram(c.kind, message)
@@ -147,31 +147,31 @@ func (c *scramLogin) Next(message []byte, done func([]byte, *wire.Identity, erro
 		return
 	}
 	c.server = server
-	c.from.credential(c.kind, server.User, func(credential security.Credential, holds func() bool) {
-		c.holds = holds
-		done(server.Challenge(credential, wire.Nonce(c.from.broker.env.Secrets)), nil, nil)
+	c.auth.credential(c.kind, server.User, func(credential security.Credential, holds func() bool) {
+		c.isValid = holds
+		done(server.Challenge(credential, wire.Nonce(c.auth.broker.env.Secrets)), nil, nil)
 	})
 }
 
-// plainLogin is a client that sends its password. For a user in the metadata it must match every
+// plainExchange is a client that sends its password. For a user in the metadata it must match every
 // SCRAM credential: otherwise a password that was replaced for one mechanism would still work.
-type plainLogin struct {
-	from *logins
+type plainExchange struct {
+	auth *authenticator
 	user string
 }
 
 // User returns the name in the client's message.
-func (c *plainLogin) User() string { return c.user }
+func (c *plainExchange) User() string { return c.user }
 
 // Next takes the only message of the client.
-func (c *plainLogin) Next(message []byte, done func([]byte, *wire.Identity, error)) {
+func (c *plainExchange) Next(message []byte, done func([]byte, *wire.Identity, error)) {
 	name, password, err := security.ReadPlain(message)
 	if err != nil {
 		done(nil, nil, err)
 		return
 	}
 	c.user = name
-	if u := c.from.settled(name, security.Plain); u != nil {
+	if u := c.auth.findStaticUser(name, security.Plain); u != nil {
 		if security.SamePassword(u.Password, password) {
 			done(nil, &wire.Identity{Principal: security.User(name)}, nil)
 		} else {
@@ -186,18 +186,18 @@ func (c *plainLogin) Next(message []byte, done func([]byte, *wire.Identity, erro
 	}
 	var all []stored
 	for _, kind := range security.Scrams() {
-		if found, ok := c.from.broker.image.Kept.Credential(kind, name); ok {
+		if found, ok := c.auth.broker.image.Kept.Credential(kind, name); ok {
 			if mutant.On(mutant.PlainChecksOneCredential) {
 				all = nil
 			}
-			all = append(all, stored{kind, found, c.from.holds(kind, name)})
+			all = append(all, stored{kind, found, c.auth.validityCheck(kind, name)})
 		}
 	}
 	if all == nil {
-		all = []stored{{security.ScramSHA256, c.from.decoy(security.ScramSHA256, name), func() bool { return false }}}
+		all = []stored{{security.ScramSHA256, c.auth.decoy(security.ScramSHA256, name), func() bool { return false }}}
 	}
 	differs := true
-	c.from.broker.env.Work.Do(func(int) {
+	c.auth.broker.env.Work.Do(func(int) {
 		differs = slices.ContainsFunc(all, func(s stored) bool {
 			return !s.kind.Fits(s.credential, s.kind.Salt(password, s.credential.Salt, s.credential.Iterations))
 		})
@@ -211,19 +211,19 @@ func (c *plainLogin) Next(message []byte, done func([]byte, *wire.Identity, erro
 	})
 }
 
-// bearerLogin is a client that shows a token.
-type bearerLogin struct {
-	from *logins
+// bearerExchange is a client that shows a token.
+type bearerExchange struct {
+	auth *authenticator
 	user string
 }
 
 // User returns the user of the token, once its signature is verified.
-func (c *bearerLogin) User() string { return c.user }
+func (c *bearerExchange) User() string { return c.user }
 
 // Next takes the only message of the client. What is wrong with the token is told: whoever has it learns nothing else.
-func (c *bearerLogin) Next(message []byte, done func([]byte, *wire.Identity, error)) {
+func (c *bearerExchange) Next(message []byte, done func([]byte, *wire.Identity, error)) {
 	token, actsAs, err := security.ReadBearer(message)
-	check := c.from.broker.options.CheckToken
+	check := c.auth.broker.options.CheckToken
 	if err == nil && check == nil {
 		err = security.ErrRefused
 	}
@@ -233,12 +233,12 @@ func (c *bearerLogin) Next(message []byte, done func([]byte, *wire.Identity, err
 	}
 	var user string
 	var lasts time.Duration
-	c.from.broker.env.Work.Do(func(int) { user, lasts, err = check(c.from.listener, token) }).Then(func(task.Done, error) {
+	c.auth.broker.env.Work.Do(func(int) { user, lasts, err = check(c.auth.listener, token) }).Then(func(task.Done, error) {
 		c.user = user
 		if err == nil && actsAs != "" && actsAs != user {
 			err = fmt.Errorf("the token is of %q, and can't be used as %q", user, actsAs)
 		}
-		if err == nil && c.from.isReserved(user) {
+		if err == nil && c.auth.isReserved(user) {
 			err = fmt.Errorf("user %q is reserved by the broker's configuration, and a token cannot name it", user)
 		}
 		if err != nil {
@@ -252,7 +252,7 @@ func (c *bearerLogin) Next(message []byte, done func([]byte, *wire.Identity, err
 // isReserved reports whether a token must not name the user: a configured user of any listener, the
 // user as which this node logs in, or ANONYMOUS, which nodes are on a listener without
 // authentication. These are often super users, and an identity provider may let people choose names.
-func (l *logins) isReserved(name string) bool {
+func (l *authenticator) isReserved(name string) bool {
 	o := &l.broker.options
 	isNamed := func(u config.User) bool { return u.Name == name }
 	if mutant.On(mutant.TokenNamesNodeUser) {
@@ -272,23 +272,23 @@ func (l *logins) isReserved(name string) bool {
 		slices.ContainsFunc(own, func(login *config.Login) bool { return login != nil && login.Password != "" && login.User == name })
 }
 
-// loginOf returns how this node logs in to others, or nil where nobody asks.
-func loginOf(l *config.Login) *security.Login {
+// clientLogin returns how this node logs in to others, or nil where nobody asks.
+func clientLogin(l *config.Login) *security.Login {
 	if l == nil {
 		return nil
 	}
 	return &security.Login{Mechanism: l.Mechanism, User: l.User, Password: l.Password}
 }
 
-// usersChanged ends the connections of users that are not there any more. The controller waits until all brokers have done so.
-func (b *Broker) usersChanged() {
+// closeRevokedConnections ends the connections of users that are not there any more. The controller waits until all brokers have done so.
+func (b *Broker) closeRevokedConnections() {
 	if b.image.Kept.TakeUsersChanged() {
 		if mutant.On(mutant.ConnectionOutlivesUser) {
-			b.beatSoon.Raise()
+			b.heartbeatNow.Raise()
 			return
 		}
 		b.server.EndRevoked()
-		b.nodes.EndRevoked()
-		b.beatSoon.Raise()
+		b.controllerServer.EndRevoked()
+		b.heartbeatNow.Raise()
 	}
 }

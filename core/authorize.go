@@ -12,7 +12,7 @@ import (
 
 // newGuard returns a guard that authorizes against the given metadata.
 func (b *Broker) newGuard(image func() *metadata.Image) *api.Guard {
-	return &api.Guard{May: b.authorizer(image), OnDenied: b.auditLog.denied, OnTrial: b.onTrial(), Image: image}
+	return &api.Guard{May: b.authorizer(image), OnDenied: b.auditLog.denied, OnTrial: b.dryRunLogger(), Image: image}
 }
 
 // latestImage returns the metadata that a controller decides on, which includes uncommitted records:
@@ -34,8 +34,8 @@ func (b *Broker) authorizer(image func() *metadata.Image) api.May {
 	for _, user := range settings.SuperUsers() {
 		a.SuperUsers = append(a.SuperUsers, security.PrincipalOf(user))
 	}
-	if settings.Bool("authorizer.trial") && b.trial == nil {
-		b.trial = &trial{broker: b}
+	if settings.Bool("authorizer.trial") && b.aclDryRun == nil {
+		b.aclDryRun = &aclDryRun{broker: b}
 	}
 	may := func(r *wire.Request, right api.Right) bool {
 		who, rules := r.Client(), &image().Kept.Rules
@@ -48,13 +48,13 @@ func (b *Broker) authorizer(image func() *metadata.Image) api.May {
 		return a.Decide(rules, &who, right.Operation, right.Resource, right.Name).Allowed
 	}
 	if mutant.On(mutant.DecisionOutlivesRules) {
-		return remembering(may)
+		return cacheDecisions(may)
 	}
 	return may
 }
 
-// remembering is a mutant: it decides once.
-func remembering(may api.May) api.May {
+// cacheDecisions is a mutant: it decides once.
+func cacheDecisions(may api.May) api.May {
 	type question struct {
 		who   security.Client
 		right api.Right

@@ -18,22 +18,22 @@ import (
 // addresses has a cluster of its own.
 
 const (
-	greetPatience = time.Second // how long a node may take to answer
-	greetPause    = 50 * time.Millisecond
-	greetTold     = 10 * time.Second // then the operator learns whom this node waits for
-	greetToldNext = time.Minute
+	discoveryTimeout     = time.Second // how long a node may take to answer
+	discoveryBackoff     = 50 * time.Millisecond
+	discoveryLogDelay    = 10 * time.Second // then the operator learns whom this node waits for
+	discoveryLogInterval = time.Minute
 )
 
-// greeted is a node that is asked for the cluster's id.
-type greeted struct {
+// discoveryPeer is a node that is asked for the cluster's id.
+type discoveryPeer struct {
 	address string
 	peer    *wire.Peer
-	trouble error
+	lastErr error
 	isSelf  bool // the address is this node's own
 }
 
-// findCluster returns the id of the cluster that a node with a new folder belongs to, or "" if it is to make one up.
-func (b *Broker) findCluster(t *task.Task) (string, error) {
+// discoverClusterID returns the id of the cluster that a node with a new folder belongs to, or "" if it is to make one up.
+func (b *Broker) discoverClusterID(t *task.Task) (string, error) {
 	s := b.options.Settings
 	o := b.quorumOptions()
 	if err := o.CheckFounding(); err != nil {
@@ -41,11 +41,11 @@ func (b *Broker) findCluster(t *task.Task) (string, error) {
 	}
 	voters := s.Voters()
 	founds := false // this node makes the id up, if there is none
-	var others []*greeted
+	var others []*discoveryPeer
 	name := "greeting"
 	add := func(address string) {
-		if !slices.ContainsFunc(others, func(g *greeted) bool { return g.address == address }) {
-			others = append(others, &greeted{address: address, peer: wire.NewPeer(b.toNodes, address, name, s.Int("socket.request.max.bytes"))})
+		if !slices.ContainsFunc(others, func(g *discoveryPeer) bool { return g.address == address }) {
+			others = append(others, &discoveryPeer{address: address, peer: wire.NewPeer(b.controllerEnv, address, name, s.Int("socket.request.max.bytes"))})
 		}
 	}
 	for i, v := range voters {
@@ -57,15 +57,15 @@ func (b *Broker) findCluster(t *task.Task) (string, error) {
 	}
 	isNamed := len(others) < len(voters)
 	switch {
-	case s.IsVoter() && !isNamed && !b.joins(), len(voters) == 1 && isNamed:
+	case s.IsVoter() && !isNamed && !b.joinsExistingCluster(), len(voters) == 1 && isNamed:
 		return "", nil // of its own
-	case b.joins():
-		name = b.greetsAs()
+	case b.joinsExistingCluster():
+		name = b.discoveryClientID()
 		for _, address := range s.List("controller.quorum.bootstrap.servers") {
 			if !s.IsOwnController(address) {
 				add(address)
-			} else if b.closed != nil {
-				return "", b.closed // somebody else may be there
+			} else if b.controllerListenErr != nil {
+				return "", b.controllerListenErr // somebody else may be there
 			}
 		}
 	case !s.IsVoter():
@@ -75,53 +75,53 @@ func (b *Broker) findCluster(t *task.Task) (string, error) {
 	}
 	switch {
 	case len(others) == 0:
-		b.isFirst = true
+		b.isStandalone = true
 		return "", nil
-	case isNamed && b.closed != nil:
-		return "", b.closed
-	case isNamed && len(b.meeting) == 0:
-		return "", errNoMeeting // the others would wait for this node for ever
+	case isNamed && b.controllerListenErr != nil:
+		return "", b.controllerListenErr
+	case isNamed && len(b.controllerListeners) == 0:
+		return "", errNoControllerListener // the others would wait for this node for ever
 	}
 	defer func() {
 		for _, g := range others {
 			g.peer.Close()
 		}
 	}()
-	if !b.greeting {
-		b.greeting = true
-		b.nodes.Serve()
+	if !b.servesEarly {
+		b.servesEarly = true
+		b.controllerServer.Serve()
 	}
-	return b.greet(t, others, founds)
+	return b.pollClusterID(t, others, founds)
 }
 
-// findClusterAgain decides once more whether this node joins others. A crash came between its first start's answer to that and the first
+// resumeDiscovery decides once more whether this node joins others. A crash came between its first start's answer to that and the first
 // record of the metadata, and only that would say it.
-func (b *Broker) findClusterAgain(t *task.Task) error {
+func (b *Broker) resumeDiscovery(t *task.Task) error {
 	log := b.directory.Find(protocol.MetadataTopicID(), 0)
 	hasBegun := log != nil && log.End() > 0
-	if b.isFirst || hasBegun || len(b.given) > 0 || !b.joins() {
+	if b.isStandalone || hasBegun || len(b.bootstrapRecords) > 0 || !b.joinsExistingCluster() {
 		return nil
 	}
-	_, err := b.findCluster(t)
+	_, err := b.discoverClusterID(t)
 	return err
 }
 
-// joins says whether a node that is meant to vote is told of others, and not who votes: it belongs to a cluster that is there.
-func (b *Broker) joins() bool {
+// joinsExistingCluster says whether a node that is meant to vote is told of others, and not who votes: it belongs to a cluster that is there.
+func (b *Broker) joinsExistingCluster() bool {
 	return b.options.Settings.IsVoter() && len(b.options.Settings.Voters()) == 0
 }
 
-// greetsAs is the name by which this node recognizes a question of its own.
-func (b *Broker) greetsAs() string { return "greeting-" + b.incarnation.String() }
+// discoveryClientID is the name by which this node recognizes a question of its own.
+func (b *Broker) discoveryClientID() string { return "greeting-" + b.incarnation.String() }
 
-// greet asks the nodes until one knows the cluster's id, or until all are there and none does, if this node founds.
-func (b *Broker) greet(t *task.Task, others []*greeted, founds bool) (string, error) {
-	b.waits = func() string { return noCluster + troubles(others) + b.howToFound(len(others)+1) }
-	defer func() { b.waits = nil }()
+// pollClusterID asks the nodes until one knows the cluster's id, or until all are there and none does, if this node founds.
+func (b *Broker) pollClusterID(t *task.Task, others []*discoveryPeer, founds bool) (string, error) {
+	b.startupBlocker = func() string { return noClusterMessage + describePeerErrors(others) + b.bootstrapHint(len(others)+1) }
+	defer func() { b.startupBlocker = nil }()
 	question := protocol.NewDescribeClusterRequest()
-	question.EndpointType = typeControllers
-	told := b.env.Loop.Now().Add(greetTold)
-	if b.joins() {
+	question.EndpointType = endpointTypeControllers
+	told := b.env.Loop.Now().Add(discoveryLogDelay)
+	if b.joinsExistingCluster() {
 		told = b.env.Loop.Now() // the operator may have meant to found a cluster
 	}
 	for {
@@ -130,15 +130,15 @@ func (b *Broker) greet(t *task.Task, others []*greeted, founds bool) (string, er
 			if g.isSelf {
 				continue
 			}
-			b.metSelf = false
-			reply, err := g.peer.Ask(question, describeClusterVersion, greetPatience).Wait(t)
-			if g.trouble = err; err != nil {
+			b.reachedSelf = false
+			reply, err := g.peer.Ask(question, describeClusterVersion, discoveryTimeout).Wait(t)
+			if g.lastErr = err; err != nil {
 				continue
 			}
 			id := reply.Message.(*protocol.DescribeClusterResponse).ClusterId
 			reply.Release()
 			switch {
-			case b.metSelf:
+			case b.reachedSelf:
 				g.isSelf = true
 			case id != "":
 				return id, nil
@@ -149,29 +149,29 @@ func (b *Broker) greet(t *task.Task, others []*greeted, founds bool) (string, er
 		if founds && reached == len(others) {
 			return "", nil
 		}
-		if !slices.ContainsFunc(others, func(g *greeted) bool { return !g.isSelf }) {
-			b.isFirst = true
+		if !slices.ContainsFunc(others, func(g *discoveryPeer) bool { return !g.isSelf }) {
+			b.isStandalone = true
 			return "", nil
 		}
 		if b.env.Loop.Now() >= told {
-			told = b.env.Loop.Now().Add(greetToldNext)
-			b.env.Talk.Say(b.waits())
+			told = b.env.Loop.Now().Add(discoveryLogInterval)
+			b.env.Talk.Say(b.startupBlocker())
 		}
-		if err := b.pauseFor(t, greetPause); err != nil {
+		if err := b.backOffFor(t, discoveryBackoff); err != nil {
 			return "", err
 		}
 	}
 }
 
-const noCluster = "this node's folder is new, and no other node knows which cluster it belongs to: "
+const noClusterMessage = "this node's folder is new, and no other node knows which cluster it belongs to: "
 
-func troubles(others []*greeted) (text string) {
+func describePeerErrors(others []*discoveryPeer) (text string) {
 	for i, g := range others {
 		if i > 0 {
 			text += "; "
 		}
-		if text += g.address + ": "; g.trouble != nil {
-			text += g.trouble.Error()
+		if text += g.address + ": "; g.lastErr != nil {
+			text += g.lastErr.Error()
 		} else {
 			text += "reached, and new itself"
 		}
@@ -179,9 +179,9 @@ func troubles(others []*greeted) (text string) {
 	return text
 }
 
-// howToFound says when a new cluster begins instead.
-func (b *Broker) howToFound(voters int) string {
-	if b.joins() {
+// bootstrapHint says when a new cluster begins instead.
+func (b *Broker) bootstrapHint(voters int) string {
+	if b.joinsExistingCluster() {
 		return " (to begin a new cluster of several nodes, name those that vote in controller.quorum.voters; " +
 			"a broker of its own needs no controller.quorum.bootstrap.servers)"
 	}

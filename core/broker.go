@@ -24,48 +24,48 @@ import (
 
 // Broker is one running broker.
 type Broker struct {
-	env     env.Env // whose connections go to the listeners that other brokers have for each other
-	toNodes env.Env // … that nodes have for controllers
-	options Options
-	trial   *trial // of the rules; nil: they count
-	self    int32
+	env           env.Env // whose connections go to the listeners that other brokers have for each other
+	controllerEnv env.Env // … that nodes have for controllers
+	options       Options
+	aclDryRun     *aclDryRun // of the rules; nil: they count
+	self          int32
 
 	guard           *api.Guard // authorizes against the committed metadata
 	controllerGuard *api.Guard // authorizes what the controller decides, see latestImage
 	auditLog        *auditLog
 
-	listeners   []listener
-	rows        *api.Rows // of all requests
-	server      *wire.Server
-	handlers    *api.Handlers
-	directory   *storage.Directory
-	replicas    *replica.Manager
-	controller  *controller.Controller
-	quorum      *quorum.Quorum
-	image       metadata.Image                        // what is committed
-	settings    *config.Settings                      // those it was started with, and on top what the image says
-	given       []protocol.Record                     // that the log directory was formatted with
-	sessions    sessions                              // of all brokers, while the controller here decides
-	epoch       int64                                 // of this broker's registration; -1 before
-	nodes       *wire.Server                          // takes the requests of other nodes
-	meeting     []env.Listener                        // where it does
-	closed      error                                 // why it does not
-	greeting    bool                                  // it does since before the folder was there
-	metSelf     bool                                  // a question that it asked another node came to itself
-	isFirst     bool                                  // it begins a cluster of its own, whatever controller.quorum.bootstrap.servers names
-	early       []*wire.Request                       // that wait for the quorum to be open
-	controllers [ways]ordered.Map[string, *wire.Peer] // the ways to controllers of other nodes, by address
-	beatSoon    *task.Signal
-	waits       func() string // says for whom the start waits; nil: for nobody
-	fullUntil   task.Instant  // until then this broker counts as one without room
-	begun       task.Instant  // when this process was
-	expected    []*expected   // waits for the image
-	live        bool          // registered: leadership is applied (rule S6)
-	incarnation protocol.UUID
-	ready       *task.Pending[Started]
-	served      bool // produce is accepted
-	failure     error
-	stopped     *task.Pending[task.Done] // nil before Stop
+	listeners           []listener
+	specs               *api.Rows // of all requests
+	server              *wire.Server
+	handlers            *api.Handlers
+	directory           *storage.Directory
+	replicas            *replica.Manager
+	controller          *controller.Controller
+	quorum              *quorum.Quorum
+	image               metadata.Image                                // what is committed
+	config              *config.Settings                              // those it was started with, and on top what the image says
+	bootstrapRecords    []protocol.Record                             // that the log directory was formatted with
+	sessions            brokerSessions                                // of all brokers, while the controller here decides
+	epoch               int64                                         // of this broker's registration; -1 before
+	controllerServer    *wire.Server                                  // takes the requests of other nodes
+	controllerListeners []env.Listener                                // where it does
+	controllerListenErr error                                         // why it does not
+	servesEarly         bool                                          // it does since before the folder was there
+	reachedSelf         bool                                          // a question that it asked another node came to itself
+	isStandalone        bool                                          // it begins a cluster of its own, whatever controller.quorum.bootstrap.servers names
+	earlyRequests       []*wire.Request                               // that wait for the quorum to be open
+	controllerPeers     [channelCount]ordered.Map[string, *wire.Peer] // the ways to controllers of other nodes, by address
+	heartbeatNow        *task.Signal
+	startupBlocker      func() string  // says for whom the start waits; nil: for nobody
+	fullUntil           task.Instant   // until then this broker counts as one without room
+	startedAt           task.Instant   // when this process was
+	imageWaiters        []*imageWaiter // waits for the image
+	isRegistered        bool           // registered: leadership is applied (rule S6)
+	incarnation         protocol.UUID
+	ready               *task.Pending[Started]
+	isServing           bool // produce is accepted
+	failure             error
+	stopped             *task.Pending[task.Done] // nil before Stop
 }
 
 // Started says what came up.
@@ -85,11 +85,11 @@ func Open(e env.Env, o Options) *Broker {
 	}
 	controllers := o.Settings.ControllerListener()
 	b := &Broker{
-		env:     wire.LogIn(through(e, between.Name), loginOf(o.Settings.Login(between, config.BetweenBrokers))),
-		toNodes: wire.LogIn(through(e, controllers.Name), loginOf(o.Settings.Login(controllers, config.ToControllers))),
-		options: o, settings: o.Settings, self: int32(o.Settings.Int("node.id")), ready: task.NewPending[Started](e.Loop),
-		rows: api.NewRows(), incarnation: e.Random.UUID(env.StreamIncarnationID), epoch: -1, beatSoon: task.NewSignal(e.Loop),
-		begun: e.Loop.Now(),
+		env:           wire.LogIn(withDialListener(e, between.Name), clientLogin(o.Settings.Login(between, config.BetweenBrokers))),
+		controllerEnv: wire.LogIn(withDialListener(e, controllers.Name), clientLogin(o.Settings.Login(controllers, config.ToControllers))),
+		options:       o, config: o.Settings, self: int32(o.Settings.Int("node.id")), ready: task.NewPending[Started](e.Loop),
+		specs: api.NewRows(), incarnation: e.Random.UUID(env.StreamIncarnationID), epoch: -1, heartbeatNow: task.NewSignal(e.Loop),
+		startedAt: e.Loop.Now(),
 	}
 	b.sessions.broker, b.auditLog = b, &auditLog{env: e}
 	b.guard, b.controllerGuard = b.newGuard(b.Image), b.newGuard(b.latestImage)
@@ -128,33 +128,33 @@ func (b *Broker) start(t *task.Task) (Started, error) {
 	}
 	var err error
 	options := StorageOptions(b.options)
-	if err := b.meet(t); err != nil {
+	if err := b.listenForNodes(t); err != nil {
 		return Started{}, err
 	}
-	options.FindCluster = b.findCluster
+	options.FindCluster = b.discoverClusterID
 	if b.directory, err = storage.Open(t, b.env, options); err != nil {
 		return Started{}, err
 	}
 	b.directory.OnFailure(b.fail)
-	b.directory.OnFull(b.noteFull)
+	b.directory.OnFull(b.onDiskFull)
 	b.replicas = replica.NewManager(b.env, b.directory, b.replicaOptions())
-	if err := b.join(t); err != nil {
+	if err := b.joinCluster(t); err != nil {
 		return Started{}, err
 	}
-	b.warnOfIgnoredRestrictions()
-	b.handlers = api.NewHandlers(b.env, b.apiOptions(), b.Image, b.replicas, route{b})
+	b.warnIgnoredRestrictions()
+	b.handlers = api.NewHandlers(b.env, b.apiOptions(), b.Image, b.replicas, controllerClient{b})
 	b.server.WhenAnswering(b.handlers.HasRequestQuotas, b.handlers.Answering)
 	b.server.Serve()
-	b.served = true
-	return b.started(), nil
+	b.isServing = true
+	return b.startupSummary(), nil
 }
 
-func (b *Broker) started() Started {
+func (b *Broker) startupSummary() Started {
 	s := Started{Durability: durability(b.options.Settings).String(), ClusterID: b.directory.Identity.ClusterID}
 	for _, l := range b.listeners {
-		s.Addresses = append(s.Addresses, l.open.Address())
+		s.Addresses = append(s.Addresses, l.socket.Address())
 	}
-	for _, l := range b.meeting {
+	for _, l := range b.controllerListeners {
 		s.Controllers = append(s.Controllers, l.Address())
 	}
 	r := b.directory.Recovered
@@ -194,11 +194,11 @@ func (b *Broker) Stop() *task.Pending[task.Done] {
 	}
 	b.stopped = done
 	b.env.Loop.Go("stop", func(t *task.Task) {
-		b.leave(t)
+		b.controlledShutdown(t)
 		for _, l := range b.listeners {
-			l.open.Close()
+			l.socket.Close()
 		}
-		for _, l := range b.meeting {
+		for _, l := range b.controllerListeners {
 			l.Close()
 		}
 		var err error
@@ -235,5 +235,5 @@ func (b *Broker) Hash(add func(uint64)) {
 	}
 }
 
-// isOver says whether this process serves nobody any more.
-func (b *Broker) isOver() bool { return b.stopped != nil || b.failure != nil }
+// isStopped says whether this process serves nobody any more.
+func (b *Broker) isStopped() bool { return b.stopped != nil || b.failure != nil }

@@ -15,26 +15,26 @@ import (
 
 // The types of nodes that DescribeCluster may ask for.
 const (
-	typeBrokers     int8 = 1
-	typeControllers int8 = 2
+	endpointTypeBrokers     int8 = 1
+	endpointTypeControllers int8 = 2
 )
 
-// controllersVersions answers ApiVersions.
-func (b *Broker) controllersVersions(r *wire.Request, m *protocol.ApiVersionsRequest) {
+// controllerAPIVersions answers ApiVersions.
+func (b *Broker) controllerAPIVersions(r *wire.Request, m *protocol.ApiVersionsRequest) {
 	kraft := int16(0)
 	if b.quorum != nil {
 		kraft = b.quorum.KRaftVersion()
 	}
-	api.AnswerVersions(r, m, b.rows.AtController(), &b.image, kraft)
+	api.AnswerVersions(r, m, b.specs.AtController(), &b.image, kraft)
 }
 
 // describeControllers tells which cluster this node belongs to, and where its controllers are. The id is "" while this node does not
 // know it. Other nodes look for the id alone, and get it with any error: they ask before anybody can say what they may do.
 func (b *Broker) describeControllers(r *wire.Request, m *protocol.DescribeClusterRequest) *protocol.DescribeClusterResponse {
 	answer := protocol.NewDescribeClusterResponse()
-	answer.EndpointType, answer.ControllerId = typeControllers, raft.NoVoter
+	answer.EndpointType, answer.ControllerId = endpointTypeControllers, raft.NoVoter
 	if r.Header.RequestApiVersion == 0 { // it can ask for brokers alone, and has no place for the type of what is told
-		answer.EndpointType = typeBrokers
+		answer.EndpointType = endpointTypeBrokers
 		answer.ErrorCode = protocol.ErrInvalidRequest
 		answer.ErrorMessage = protocol.String("brokers were asked for, and this listener is a controller's")
 		return answer
@@ -47,9 +47,9 @@ func (b *Broker) describeControllers(r *wire.Request, m *protocol.DescribeCluste
 		return answer
 	}
 	switch {
-	case m.EndpointType == typeBrokers:
+	case m.EndpointType == endpointTypeBrokers:
 		return refuse(protocol.ErrMismatchedEndpointType, "brokers were asked for, and this listener is a controller's")
-	case m.EndpointType != typeControllers:
+	case m.EndpointType != endpointTypeControllers:
 		return refuse(protocol.ErrUnsupportedEndpointType, "there is no type %d, only 1 (brokers) and 2 (controllers)", m.EndpointType)
 	case b.quorum == nil:
 		return answer

@@ -9,17 +9,17 @@ import (
 // This file authorizes the requests at a controller's listener, and those that are forwarded to the
 // controller in this process.
 
-// unwrap replaces an Envelope by the request inside it, or responds with an error and returns false.
+// unwrapEnvelope replaces an Envelope by the request inside it, or responds with an error and returns false.
 //
 // Key 58, version 0 (flexible). Only a principal with ClusterAction may speak for others.
-func (b *Broker) unwrap(r *wire.Request) bool {
+func (b *Broker) unwrapEnvelope(r *wire.Request) bool {
 	code := protocol.ErrNotController
 	switch {
 	case !b.quorum.Leads():
 	case !b.guard.AllowsCluster(r, api.OperationClusterAction):
 		code = protocol.ErrClusterAuthorizationFailed
 	default:
-		code = r.Unwrap(b.rows.IsForwardable)
+		code = r.Unwrap(b.specs.IsForwardable)
 	}
 	if code != protocol.ErrNone {
 		r.Answer(&protocol.EnvelopeResponse{ErrorCode: code}, nil)
@@ -60,10 +60,10 @@ func (b *Broker) authorizeAtController(r *wire.Request, row *api.Row) bool {
 	return false
 }
 
-// decideFor has the controller in this process decide the part of m that the client of r is
+// decideAuthorized has the controller in this process decide the part of m that the client of r is
 // authorized for.
-func (b *Broker) decideFor(r *wire.Request, row *api.Row, m protocol.Message, done func(protocol.Message)) {
-	decide := func(m protocol.Message, done func(protocol.Message)) { row.Decide(local{b}, m, done) }
+func (b *Broker) decideAuthorized(r *wire.Request, row *api.Row, m protocol.Message, done func(protocol.Message)) {
+	decide := func(m protocol.Message, done func(protocol.Message)) { row.Decide(localController{b}, m, done) }
 	row.Authorized(b.guardOf(row), r, m, decide, done)
 }
 

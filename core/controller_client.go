@@ -11,58 +11,60 @@ import (
 	"barnabas/core/wire"
 )
 
-// route is the way to the controller, wherever it is: in this process while this node leads the metadata, or at the node that does.
-type route struct{ b *Broker }
+// controllerClient is the way to the controller, wherever it is: in this process while this node leads the metadata, or at the node that does.
+type controllerClient struct{ b *Broker }
 
 const (
-	// leaderPatience is how long a request waits for a controller that takes it: longer than an election takes.
-	leaderPatience = 10 * time.Second
-	leaderPause    = 50 * time.Millisecond
-	// controllerPatience is how long the controller may take for an answer. After that nobody knows what came of the request.
-	controllerPatience = 30 * time.Second
-	// repeatPatience is the same for a request that may be sent again. Brokers are taken for dead that are silent for a few times as long.
-	repeatPatience = 2 * time.Second
+	// controllerDiscoveryTimeout is how long a request waits for a controller that takes it: longer than an election takes.
+	controllerDiscoveryTimeout = 10 * time.Second
+	controllerRetryBackoff     = 50 * time.Millisecond
+	// controllerRequestTimeout is how long the controller may take for an answer. After that nobody knows what came of the request.
+	controllerRequestTimeout = 30 * time.Second
+	// idempotentRequestTimeout is the same for a request that may be sent again. Brokers are taken for dead that are silent for a few times as long.
+	idempotentRequestTimeout = 2 * time.Second
 )
 
 // Ask has the controller answer a request: here if this node leads, else with a request to the node that does. A request that has certainly
 // had no effect is sent again, and so is one without an answer if it may have its effect twice. What can't be answered is refused: as
 // NOT_CONTROLLER if no controller took it, and as timed out if nobody knows what came of it.
-func (r route) Ask(m protocol.Message, done func(protocol.Message)) { r.Forward(nil, m, done) }
+func (r controllerClient) Ask(m protocol.Message, done func(protocol.Message)) {
+	r.Forward(nil, m, done)
+}
 
 // Forward is Ask on behalf of the client of a request, whom the controller authorizes.
-func (r route) Forward(from *wire.Request, m protocol.Message, done func(protocol.Message)) {
+func (r controllerClient) Forward(from *wire.Request, m protocol.Message, done func(protocol.Message)) {
 	if mutant.On(mutant.ForwardedAsBroker) {
 		from = nil
 	}
-	b, row := r.b, r.b.rows.Of(m)
-	q := &routed{
-		broker: b, row: row, from: from, message: m,
-		limit: b.env.Loop.Now().Add(leaderPatience), refusal: protocol.ErrNotController,
+	b, row := r.b, r.b.specs.Of(m)
+	q := &controllerCall{
+		broker: b, spec: row, origin: from, message: m,
+		deadline: b.env.Loop.Now().Add(controllerDiscoveryTimeout), lastErr: protocol.ErrNotController,
 	}
 	q.done = func(answer protocol.Message) {
 		b.whenImage(func() bool { return row.IsKnown(&b.image, m, answer) }, func() { done(answer) })
 	}
-	q.try()
+	q.attempt()
 }
 
-// routed is a request on its way to the controller.
-type routed struct {
-	broker  *Broker
-	row     *api.Row
-	from    *wire.Request // names the client; nil: this broker asks for itself
-	message protocol.Message
-	limit   task.Instant // then it is tried no more
-	refusal protocol.Error
-	done    func(protocol.Message)
+// controllerCall is a request on its way to the controller.
+type controllerCall struct {
+	broker   *Broker
+	spec     *api.Row
+	origin   *wire.Request // names the client; nil: this broker asks for itself
+	message  protocol.Message
+	deadline task.Instant // then it is tried no more
+	lastErr  protocol.Error
+	done     func(protocol.Message)
 }
 
-func (q *routed) try() {
+func (q *controllerCall) attempt() {
 	b := q.broker
 	address, known := b.quorum.AddressOf(b.quorum.Leader())
 	isLocal := b.quorum.Leads()
-	if mutant.On(mutant.BusyTakesNoChange) && isLocal && !b.quorum.IsAlone() && !q.row.MayRepeat() &&
+	if mutant.On(mutant.BusyTakesNoChange) && isLocal && !b.quorum.IsAlone() && !q.spec.MayRepeat() &&
 		b.image.End < b.quorum.End() {
-		q.done(q.row.Refuse(q.message, protocol.ErrNotController))
+		q.done(q.spec.Refuse(q.message, protocol.ErrNotController))
 		return
 	}
 	if mutant.On(mutant.DecidesBeforeLeading) && b.quorum.IsAlone() {
@@ -70,14 +72,14 @@ func (q *routed) try() {
 	}
 	switch {
 	case isLocal:
-		if q.from == nil {
-			q.row.Decide(local{b}, q.message, q.done)
+		if q.origin == nil {
+			q.spec.Decide(localController{b}, q.message, q.done)
 		} else {
-			b.decideFor(q.from, q.row, q.message, q.done)
+			b.decideAuthorized(q.origin, q.spec, q.message, q.done)
 		}
 	case !known:
-		q.again()
-	case q.from == nil:
+		q.retry()
+	case q.origin == nil:
 		q.send(address, q.message, q.done)
 	default:
 		q.forward(address)
@@ -85,39 +87,39 @@ func (q *routed) try() {
 }
 
 // version returns the version in which another node is asked.
-func (q *routed) version() int16 {
-	described, _ := protocol.APIByKey(q.row.Key)
+func (q *controllerCall) version() int16 {
+	described, _ := protocol.APIByKey(q.spec.Key)
 	return described.Max
 }
 
-// patience returns how long the controller may take to respond.
-func (q *routed) patience() time.Duration {
+// timeout returns how long the controller may take to respond.
+func (q *controllerCall) timeout() time.Duration {
 	if mutant.On(mutant.ReplacedWaitedFor) {
-		return controllerPatience
+		return controllerRequestTimeout
 	}
-	if q.row.MayRepeat() {
-		return repeatPatience
+	if q.spec.MayRepeat() {
+		return idempotentRequestTimeout
 	}
-	return controllerPatience
+	return controllerRequestTimeout
 }
 
 // send sends m, which is the request, a part of it or its Envelope. If the request has to be tried
 // again, done is not called.
-func (q *routed) send(address string, m protocol.Message, done func(protocol.Message)) {
+func (q *controllerCall) send(address string, m protocol.Message, done func(protocol.Message)) {
 	described, _ := protocol.APIByKey(m.APIKey())
-	q.broker.controllerAt(address, q.row).Ask(m, described.Max, q.patience()).Then(func(reply *wire.Reply, err error) {
+	q.broker.controllerPeer(address, q.spec).Ask(m, described.Max, q.timeout()).Then(func(reply *wire.Reply, err error) {
 		if err != nil {
-			q.unanswered(address, err)
+			q.onSendError(address, err)
 			return
 		}
 		response := reply.Message
 		if envelope, ok := response.(*protocol.EnvelopeResponse); ok {
-			if response, err = wire.UnwrapResponse(envelope, q.row.Key, q.version()); err != nil {
-				response = q.row.Refuse(q.message, err)
+			if response, err = wire.UnwrapResponse(envelope, q.spec.Key, q.version()); err != nil {
+				response = q.spec.Refuse(q.message, err)
 			}
 		}
-		if q.row.IsNotController(response) {
-			q.again()
+		if q.spec.IsNotController(response) {
+			q.retry()
 		} else {
 			done(response)
 		}
@@ -125,87 +127,87 @@ func (q *routed) send(address string, m protocol.Message, done func(protocol.Mes
 	})
 }
 
-// unanswered decides what becomes of a request without an answer.
-func (q *routed) unanswered(address string, err error) {
+// onSendError decides what becomes of a request without an answer.
+func (q *controllerCall) onSendError(address string, err error) {
 	if !errors.Is(err, wire.ErrUnsent) {
-		q.refusal = protocol.ErrRequestTimedOut
-		canRetry := q.row.MayRepeat()
+		q.lastErr = protocol.ErrRequestTimedOut
+		canRetry := q.spec.MayRepeat()
 		if mutant.On(mutant.UnansweredISRIsFinal) {
 			canRetry = false
 		}
 		if !canRetry {
-			q.done(q.row.Refuse(q.message, q.refusal))
+			q.done(q.spec.Refuse(q.message, q.lastErr))
 			return
 		}
 	}
 	if errors.Is(err, wire.ErrPeerSilent) {
-		q.broker.retireWays(address)
+		q.broker.retireControllerPeers(address)
 	}
-	q.again()
+	q.retry()
 }
 
-// again tries once more after a short while, if there is time.
-func (q *routed) again() {
+// retry tries once more after a short while, if there is time.
+func (q *controllerCall) retry() {
 	loop := q.broker.env.Loop
-	if loop.Now() >= q.limit || q.broker.failure != nil {
-		q.done(q.row.Refuse(q.message, q.refusal))
+	if loop.Now() >= q.deadline || q.broker.failure != nil {
+		q.done(q.spec.Refuse(q.message, q.lastErr))
 		return
 	}
-	loop.At(loop.Now().Add(leaderPause), q.try)
+	loop.At(loop.Now().Add(controllerRetryBackoff), q.attempt)
 }
 
-// asks returns the same for one kind of request, for who looks into the answer.
-func asks[Q, R protocol.Message](b *Broker) func(Q, func(R)) {
+// controllerSender returns the same for one kind of request, for who looks into the answer.
+func controllerSender[Q, R protocol.Message](b *Broker) func(Q, func(R)) {
 	return func(m Q, done func(R)) {
-		route{b}.Ask(m, func(answer protocol.Message) { done(answer.(R)) })
+		controllerClient{b}.Ask(m, func(answer protocol.Message) { done(answer.(R)) })
 	}
 }
 
-// The ways to a controller are connections of their own, so that an answer that takes long holds up no other kind of request.
+// The channelCount to a controller are connections of their own, so that an answer that takes long holds up no other kind of request.
 const (
-	wayOfClients    = iota
-	wayOfNodes      // what may be sent again
-	wayOfHeartbeats // an answer that takes long must not make a broker look dead
-	ways
+	channelForwarding = iota
+	channelIdempotent // what may be sent again
+	channelHeartbeat  // an answer that takes long must not make a broker look dead
+	channelCount
 )
 
-// controllerAt returns the connection to another node's controller for such requests.
-func (b *Broker) controllerAt(address string, row *api.Row) *wire.Peer {
-	peers := &b.controllers[wayOfClients]
+// controllerPeer returns the connection to another node's controller for such requests.
+func (b *Broker) controllerPeer(address string, row *api.Row) *wire.Peer {
+	peers := &b.controllerPeers[channelForwarding]
 	switch {
 	case row.Key == protocol.KeyBrokerHeartbeat:
-		peers = &b.controllers[wayOfHeartbeats]
+		peers = &b.controllerPeers[channelHeartbeat]
 	case row.MayRepeat():
-		peers = &b.controllers[wayOfNodes]
+		peers = &b.controllerPeers[channelIdempotent]
 	}
 	if p, ok := peers.Get(address); ok {
 		return p
 	}
-	p := wire.NewPeer(b.toNodes, address, wire.ClientBroker, b.options.Settings.Int("socket.request.max.bytes"))
+	p := wire.NewPeer(b.controllerEnv, address, wire.ClientBroker, b.options.Settings.Int("socket.request.max.bytes"))
 	if row.Key == protocol.KeyBrokerHeartbeat {
-		p.WhenLost(b.beatSoon.Raise)
+		p.WhenLost(b.heartbeatNow.Raise)
 	}
 	peers.Set(address, p)
 	return p
 }
 
-// retireWays has everything else that the node is asked go over new connections: one that was there is silent. What waits for an answer
+// retireControllerPeers has everything else that the node is asked go over new connections: one that was there is silent. What waits for an answer
 // goes on doing so.
-func (b *Broker) retireWays(address string) {
-	for i := range b.controllers {
-		if p, ok := b.controllers[i].Get(address); ok {
-			b.controllers[i].Delete(address)
+func (b *Broker) retireControllerPeers(address string) {
+	for i := range b.controllerPeers {
+		if p, ok := b.controllerPeers[i].Get(address); ok {
+			b.controllerPeers[i].Delete(address)
 			p.Retire()
 		}
 	}
 }
 
-// leaveControllers gives up what other nodes than the leader were asked as controllers. They may stand still, or be cut off, and whoever
+// closeStaleControllerPeers gives up what other nodes than the leader were asked as controllers. They may stand still, or be cut off, and whoever
 // waits for them, as the next heartbeat does, would do so for too long.
-func (b *Broker) leaveControllers(leader int32) {
+func (b *Broker) closeStaleControllerPeers(leader int32) {
 	led, _ := b.quorum.AddressOf(leader)
-	for i := range b.controllers {
-		for address, p := range b.controllers[i].All {
+	for i := range b.controllerPeers {
+		for address, p := range b.controllerPeers[i].All {
 			if address != led {
 				p.Close()
 			}

@@ -11,29 +11,29 @@ import (
 
 // forward sends a client's request to the controller of another node, in an Envelope if that node
 // announces the API. A controller that does not would close the connection.
-func (q *routed) forward(address string) {
+func (q *controllerCall) forward(address string) {
 	b := q.broker
-	peer := b.controllerAt(address, q.row)
-	servesRequest, _ := peer.Serves(q.row.Key)
+	peer := b.controllerPeer(address, q.spec)
+	servesRequest, _ := peer.Serves(q.spec.Key)
 	switch servesEnvelope, known := peer.Serves(protocol.KeyEnvelope); {
 	case !known:
-		peer.LearnAPIs(q.patience(), func(err error) {
+		peer.LearnAPIs(q.timeout(), func(err error) {
 			if errors.Is(err, wire.ErrPeerSilent) {
-				b.retireWays(address)
+				b.retireControllerPeers(address)
 			}
-			if err != nil || b.env.Loop.Now() >= q.limit {
-				q.again() // the request itself was not sent
+			if err != nil || b.env.Loop.Now() >= q.deadline {
+				q.retry() // the request itself was not sent
 			} else {
-				q.try()
+				q.attempt()
 			}
 		})
 	case !servesRequest:
 		err := fmt.Errorf("%w: the controller runs a release that does not serve this request", protocol.ErrUnsupportedVersion)
-		q.done(q.row.Refuse(q.message, err))
+		q.done(q.spec.Refuse(q.message, err))
 	case servesEnvelope:
-		envelope, err := wire.WrapRequest(q.message, q.version(), q.from.Header.ClientId, q.from.Client())
+		envelope, err := wire.WrapRequest(q.message, q.version(), q.origin.Header.ClientId, q.origin.Client())
 		if err != nil {
-			q.done(q.row.Refuse(q.message, err))
+			q.done(q.spec.Refuse(q.message, err))
 			return
 		}
 		q.send(address, envelope, q.done)
@@ -47,23 +47,23 @@ func (q *routed) forward(address string) {
 // sendWithoutEnvelope serves a controller of an earlier release, which executes the request with
 // this broker's principal. So the broker first catches up with the controller's high watermark and
 // authorizes the client again. If it cannot catch up, the request is not sent.
-func (q *routed) sendWithoutEnvelope(address string) {
+func (q *controllerCall) sendWithoutEnvelope(address string) {
 	b := q.broker
-	route{b}.Ask(quorum.DescribeRequest(), func(response protocol.Message) {
+	controllerClient{b}.Ask(quorum.DescribeRequest(), func(response protocol.Message) {
 		m := response.(*protocol.DescribeQuorumResponse)
 		if len(m.Topics) != 1 || len(m.Topics[0].Partitions) != 1 || m.Topics[0].Partitions[0].ErrorCode != protocol.ErrNone {
-			q.again()
+			q.retry()
 			return
 		}
 		committed := m.Topics[0].Partitions[0].HighWatermark
 		isCurrent := func() bool { return int64(b.image.End) >= committed }
 		b.whenImage(isCurrent, func() {
 			if leader, _ := b.quorum.AddressOf(b.quorum.Leader()); !isCurrent() || leader != address {
-				q.again()
+				q.retry()
 				return
 			}
 			send := func(m protocol.Message, done func(protocol.Message)) { q.send(address, m, done) }
-			q.row.Authorized(b.guard, q.from, q.message, send, q.done)
+			q.spec.Authorized(b.guard, q.origin, q.message, send, q.done)
 		})
 	})
 }

@@ -16,21 +16,21 @@ import (
 // and the new one has the same endpoints, so a restart after kill -9 stays fast.
 
 const (
-	// reconnectTime is how long a running broker may take to replace a closed heartbeat connection.
-	reconnectTime = 200 * time.Millisecond
-	// discoveryTime is how long a running broker may take to find a new controller.
-	discoveryTime = time.Second
+	// reconnectGrace is how long a running broker may take to replace a closed heartbeat connection.
+	reconnectGrace = 200 * time.Millisecond
+	// controllerDiscoveryGrace is how long a running broker may take to find a new controller.
+	controllerDiscoveryGrace = time.Second
 	// duplicateTimeout is how long a copy waits before it exits, as Kafka's brokers do by default.
 	duplicateTimeout = time.Minute
 )
 
 // expectReconnect gives a broker without a heartbeat connection time to open one.
-func (s *sessions) expectReconnect(id int32, within time.Duration) {
+func (s *brokerSessions) expectReconnect(id int32, within time.Duration) {
 	s.reconnectBy.Set(id, s.broker.env.Loop.Now().Add(within))
 }
 
 // isDuplicate reports whether another process that is registered with the same id may still be running.
-func (s *sessions) isDuplicate(m *protocol.BrokerRegistrationRequest) bool {
+func (s *brokerSessions) isDuplicate(m *protocol.BrokerRegistrationRequest) bool {
 	if mutant.On(mutant.CloneEvictsBroker) {
 		return false
 	}
@@ -45,9 +45,9 @@ func (s *sessions) isDuplicate(m *protocol.BrokerRegistrationRequest) bool {
 		return false // the registered process itself closed this directory
 	case id == b.self:
 		return true
-	case !s.lives(id):
+	case !s.isAlive(id):
 		return false
-	case s.ways.At(id) != nil:
+	case s.heartbeatConns.At(id) != nil:
 		return true
 	case old.Fenced:
 		return false
@@ -67,7 +67,7 @@ func (b *Broker) awaitDuplicate(waited time.Duration, announced *bool) error {
 		return fmt.Errorf("another broker with node.id=%d is running, and %s is a copy of its data directory: %w",
 			b.self, b.options.Folder, protocol.ErrDuplicateBrokerRegistration)
 	}
-	if !*announced && waited > discoveryTime { // a restart waits about that long
+	if !*announced && waited > controllerDiscoveryGrace { // a restart waits about that long
 		*announced = true
 		b.env.Talk.Say(fmt.Sprintf("another broker with node.id=%d is in the cluster: waiting until it is gone", b.self))
 	}

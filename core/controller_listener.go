@@ -12,89 +12,89 @@ import (
 	"barnabas/core/wire"
 )
 
-// meet opens the listeners for other nodes. A node that turns out to have a cluster of its own does without, if it must.
-func (b *Broker) meet(t *task.Task) error {
-	b.nodes = wire.NewServer(b.env, wire.Limits{IdleMax: -1}, b.handleNode)
+// listenForNodes opens the listeners for other nodes. A node that turns out to have a cluster of its own does without, if it must.
+func (b *Broker) listenForNodes(t *task.Task) error {
+	b.controllerServer = wire.NewServer(b.env, wire.Limits{IdleMax: -1}, b.handleControllerRequest)
 	options := env.ConnOptions{
 		FrameBytesMax: b.options.Settings.Int("socket.request.max.bytes"), FramesHeldMax: RequestsHeldMax,
 		Inspect: wire.NewInspectWithin(b.env.Work, 0, b.env.Limits),
 	}
 	for i, m := range b.options.Settings.Meeting() {
-		mapping, err := b.mapping(m.Name)
+		mapping, err := b.principalMapping(m.Name)
 		if err != nil {
 			return err
 		}
 		if m.Protocol == config.TLS {
-			b.nodes.NameClients(i, mapping)
+			b.controllerServer.NameClients(i, mapping)
 		}
 		options.Listener = m.Name
-		outside, gate := b.strangers(m, options)
-		b.nodes.SetGate(i, gate)
-		l, err := b.env.Network.Listen(m.Address, outside, b.nodes.AcceptAt(i)).Wait(t)
+		outside, gate := b.saslConfig(m, options)
+		b.controllerServer.SetGate(i, gate)
+		l, err := b.env.Network.Listen(m.Address, outside, b.controllerServer.AcceptAt(i)).Wait(t)
 		if err != nil {
-			b.closed = fmt.Errorf("the controller's listener %s can't be opened: %w", m.Address, err)
-			return nil //nolint:nilerr // a node with a cluster of its own needs none; for others checkMeeting returns the error
+			b.controllerListenErr = fmt.Errorf("the controller's listener %s can't be opened: %w", m.Address, err)
+			return nil //nolint:nilerr // a node with a cluster of its own needs none; for others checkControllerListener returns the error
 		}
-		b.meeting = append(b.meeting, l)
+		b.controllerListeners = append(b.controllerListeners, l)
 	}
 	return nil
 }
 
-// errNoMeeting is why a node can't be one of several voters.
-var errNoMeeting = errors.New("there is no listener for the other voters: add one to listeners, as CONTROLLER://:9093, and name it in controller.listener.names")
+// errNoControllerListener is why a node can't be one of several voters.
+var errNoControllerListener = errors.New("there is no listener for the other voters: add one to listeners, as CONTROLLER://:9093, and name it in controller.listener.names")
 
-// checkMeeting says whether other nodes can reach this one, if they have to.
-func (b *Broker) checkMeeting() error {
+// checkControllerListener says whether other nodes can reach this one, if they have to.
+func (b *Broker) checkControllerListener() error {
 	switch {
-	case b.quorum.IsAlone() && b.closed != nil:
-		b.env.Talk.Say(b.closed.Error() + "; this broker has a cluster of its own and goes on, but no others can join it")
-	case b.quorum.IsAlone() || b.quorum.Observes() || len(b.meeting) > 0:
-	case b.closed != nil:
-		return b.closed
+	case b.quorum.IsAlone() && b.controllerListenErr != nil:
+		b.env.Talk.Say(b.controllerListenErr.Error() + "; this broker has a cluster of its own and goes on, but no others can join it")
+	case b.quorum.IsAlone() || b.quorum.Observes() || len(b.controllerListeners) > 0:
+	case b.controllerListenErr != nil:
+		return b.controllerListenErr
 	default:
-		return errNoMeeting
+		return errNoControllerListener
 	}
 	return nil
 }
 
 // serveNodes begins to answer other nodes. They need each other's votes before any of them can serve clients.
 func (b *Broker) serveNodes() {
-	if !b.greeting {
-		b.nodes.Serve()
+	if !b.servesEarly {
+		b.controllerServer.Serve()
 	}
-	early := b.early
-	b.early = nil
+	early := b.earlyRequests
+	b.earlyRequests = nil
 	for _, r := range early {
-		b.handleNode(r)
+		b.handleControllerRequest(r)
 	}
 }
 
 // errNotForControllers is the end of a connection that asks a controller for what only brokers do.
 var errNotForControllers = errors.New("a controller's listener does not serve this request")
 
-// handleNode answers a request at a controller's listener: of a voter, of a broker that looks for the controller, or of an admin client.
-func (b *Broker) handleNode(r *wire.Request) {
+// handleControllerRequest answers a request at a controller's listener: of a voter, of a broker that looks for the controller, or of an admin client.
+func (b *Broker) handleControllerRequest(r *wire.Request) {
 	switch m := r.Message.(type) {
 	case *protocol.DescribeClusterRequest:
-		b.metSelf = b.metSelf || r.Header.ClientId.Value == b.greetsAs()
+		b.reachedSelf = b.reachedSelf || r.Header.ClientId.Value == b.discoveryClientID()
 		r.Answer(b.describeControllers(r, m), nil)
 		return
 	case *protocol.ApiVersionsRequest:
-		b.controllersVersions(r, m)
+		b.controllerAPIVersions(r, m)
 		return
 	}
 	if b.quorum == nil {
-		b.early = append(b.early, r)
+		b.earlyRequests = append(b.earlyRequests, r)
 		return
 	}
-	if _, ok := r.Message.(*protocol.EnvelopeRequest); ok && !b.unwrap(r) {
+	if _, ok := r.Message.(*protocol.EnvelopeRequest); ok && !b.unwrapEnvelope(r) {
 		return
 	}
 	if _, ok := r.Message.(*protocol.DescribeConfigsRequest); ok && b.handlers != nil {
 		b.handlers.Handle(r)
 		return
 	}
-	row := b.rows.Of(r.Message)
+	row := b.specs.Of(r.Message)
 	if !b.authorizeAtController(r, row) || b.quorum.Handle(r) {
 		return
 	}
@@ -105,8 +105,8 @@ func (b *Broker) handleNode(r *wire.Request) {
 		row.Answer(r, row.Refuse(r.Message, protocol.ErrNotController))
 	default:
 		if m, ok := r.Message.(*protocol.BrokerHeartbeatRequest); ok {
-			b.sessions.cameBy(m.BrokerId, r.Connection())
+			b.sessions.trackConnection(m.BrokerId, r.Connection())
 		}
-		b.decideFor(r, row, r.Message, func(answer protocol.Message) { row.Answer(r, answer) })
+		b.decideAuthorized(r, row, r.Message, func(answer protocol.Message) { row.Answer(r, answer) })
 	}
 }

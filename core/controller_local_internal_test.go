@@ -11,7 +11,7 @@ import (
 // A decision ends with the record that depends on all others, so nothing may follow a rejected batch.
 func TestAppendStopsAtARejectedBatch(t *testing.T) {
 	errFull := errors.New("full")
-	all := []int{batchRecordsMax, batchRecordsMax, 1}
+	all := []int{maxBatchRecords, maxBatchRecords, 1}
 	for rejected := range len(all) + 1 { // the last: none
 		var appended []int
 		var results []error
@@ -23,7 +23,7 @@ func TestAppendStopsAtARejectedBatch(t *testing.T) {
 			}
 			appended = append(appended, len(batch))
 			done(nil)
-		}, make([]protocol.Record, 2*batchRecordsMax+1), func(err error) { results = append(results, err) })
+		}, make([]protocol.Record, 2*maxBatchRecords+1), func(err error) { results = append(results, err) })
 		if !slices.Equal(appended, all[:rejected]) || len(results) != 1 || (results[0] != nil) != (rejected < len(all)) {
 			t.Errorf("batch %d is rejected: appended %d, want %d; results %v", rejected, appended, all[:rejected], results)
 		}

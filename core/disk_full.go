@@ -10,33 +10,33 @@ import (
 // (core/controller/room.go). It counts as full until its disk has had room for as long as a session lasts. Room that is gone again at once
 // would otherwise move leadership back and forth.
 
-// noteFull is told that something found no room on the disk.
-func (b *Broker) noteFull() {
+// onDiskFull is told that something found no room on the disk.
+func (b *Broker) onDiskFull() {
 	isNew := b.env.Loop.Now() >= b.fullUntil
-	b.fullUntil = b.env.Loop.Now().Add(b.sessions.length())
+	b.fullUntil = b.env.Loop.Now().Add(b.sessions.timeout())
 	if isNew {
-		b.beatSoon.Raise()
+		b.heartbeatNow.Raise()
 	}
 }
 
-// isFull says whether this broker has no room for records, or had none until lately.
-func (b *Broker) isFull() bool {
+// isDiskFull says whether this broker has no room for records, or had none until lately.
+func (b *Broker) isDiskFull() bool {
 	if b.directory.IsFull() {
-		b.noteFull()
+		b.onDiskFull()
 	}
 	return b.env.Loop.Now() < b.fullUntil
 }
 
-// offlineFolders returns what a heartbeat says of the data folder. One that is offline for good ends the process, so what is listed is full.
-func (b *Broker) offlineFolders() []protocol.UUID {
-	if !b.isFull() {
+// offlineLogDirs returns what a heartbeat says of the data folder. One that is offline for good ends the process, so what is listed is full.
+func (b *Broker) offlineLogDirs() []protocol.UUID {
+	if !b.isDiskFull() {
 		return nil
 	}
 	return []protocol.UUID{b.directory.Identity.Directory}
 }
 
-// heardOfRoom has others lead a broker's partitions when its disk is full. Where all others were full, one that has room again leads.
-func (s *sessions) heardOfRoom(id int32, full bool) {
+// onDiskStatus has others lead a broker's partitions when its disk is full. Where all others were full, one that has room again leads.
+func (s *brokerSessions) onDiskStatus(id int32, full bool) {
 	b := s.broker
 	if !b.controller.SetFull(id, full) {
 		return
@@ -51,5 +51,5 @@ func (s *sessions) heardOfRoom(id int32, full bool) {
 		b.env.Talk.Say(fmt.Sprintf("the disk of broker %d is full: others lead %d of its partitions now; it goes on leading %d, of which no replica in sync has room",
 			id, len(records), left))
 	}
-	b.append(records, func(error) {})
+	b.appendRecords(records, func(error) {})
 }

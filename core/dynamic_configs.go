@@ -8,9 +8,9 @@ import (
 	"barnabas/core/metadata"
 )
 
-// warnOfIgnoredRestrictions names the dynamic configs of this node that restrict access in Kafka and
+// warnIgnoredRestrictions names the dynamic configs of this node that restrict access in Kafka and
 // are not applied. They do not stop the start, because only a running cluster can delete them.
-func (b *Broker) warnOfIgnoredRestrictions() {
+func (b *Broker) warnIgnoredRestrictions() {
 	for _, broker := range []string{strconv.Itoa(int(b.self)), ""} {
 		stored, ok := b.image.Configs.Get(metadata.ResourceOf(metadata.ResourceBroker, broker))
 		if !ok {

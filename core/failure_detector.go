@@ -20,31 +20,31 @@ import (
 // A refused connection is evidence only at an address that is reachable from this node; see reachable.go.
 
 const (
-	// refusedFor is how long a broker refuses connections before it counts as dead. One that lives sends a heartbeat at once when it has lost
+	// crashConfirmationTime is how long a broker refuses connections before it counts as dead. One that lives sends a heartbeat at once when it has lost
 	// the connection for them.
-	refusedFor = time.Second
-	// dialPause is how long to wait between two looks.
-	dialPause = 100 * time.Millisecond
+	crashConfirmationTime = time.Second
+	// crashProbeInterval is how long to wait between two looks.
+	crashProbeInterval = 100 * time.Millisecond
 )
 
-// cameBy notes on which connection a broker's heartbeats come.
-func (s *sessions) cameBy(id int32, c *wire.Connection) {
-	if s.ways.At(id) == c {
+// trackConnection notes on which connection a broker's heartbeats come.
+func (s *brokerSessions) trackConnection(id int32, c *wire.Connection) {
+	if s.heartbeatConns.At(id) == c {
 		return
 	}
-	s.ways.Set(id, c)
+	s.heartbeatConns.Set(id, c)
 	c.WhenOver(func() {
-		if s.ways.At(id) == c {
-			s.ways.Delete(id)
-			s.expectReconnect(id, reconnectTime)
+		if s.heartbeatConns.At(id) == c {
+			s.heartbeatConns.Delete(id)
+			s.expectReconnect(id, reconnectGrace)
 			s.suspect(id)
 		}
 	})
 }
 
 // suspectAll has a new controller look who is there. One that has just started leaves the others their time: they may be starting, too.
-func (s *sessions) suspectAll() {
-	if s.broker.env.Loop.Now().Sub(s.broker.begun) < s.length() {
+func (s *brokerSessions) suspectAll() {
+	if s.broker.env.Loop.Now().Sub(s.broker.startedAt) < s.timeout() {
 		return
 	}
 	for id := range s.broker.controller.Image().Brokers.All {
@@ -54,13 +54,13 @@ func (s *sessions) suspectAll() {
 
 // suspect looks whether a broker is dead, at most once in a session's time: nothing that goes wrong with this may take a broker out of
 // service again and again.
-func (s *sessions) suspect(id int32) {
+func (s *brokerSessions) suspect(id int32) {
 	b := s.broker
-	last, was := s.suspected.Get(id)
-	if now := b.env.Loop.Now(); id == b.self || !b.quorum.Leads() || was && now.Sub(last) < s.length() {
+	last, was := s.lastSuspected.Get(id)
+	if now := b.env.Loop.Now(); id == b.self || !b.quorum.Leads() || was && now.Sub(last) < s.timeout() {
 		return
 	}
-	s.suspected.Set(id, b.env.Loop.Now())
+	s.lastSuspected.Set(id, b.env.Loop.Now())
 	b.env.Loop.Go("look whether a broker lives", func(t *task.Task) {
 		if s.isDead(t, id) {
 			b.env.Talk.Say(fmt.Sprintf("broker %d is dead: it refuses connections, and sends no heartbeats; others lead its partitions now", id))
@@ -70,9 +70,9 @@ func (s *sessions) suspect(id int32) {
 }
 
 // isDead returns true when the broker has refused connections for long enough, without a heartbeat.
-func (s *sessions) isDead(t *task.Task, id int32) bool {
+func (s *brokerSessions) isDead(t *task.Task, id int32) bool {
 	b := s.broker
-	term, heard, refused := s.term, s.last.At(id), b.env.Loop.Now()
+	term, heard, refused := s.term, s.lastHeartbeat.At(id), b.env.Loop.Now()
 	for {
 		address, known := s.reachableAddress(id)
 		if !known {
@@ -80,27 +80,27 @@ func (s *sessions) isDead(t *task.Task, id int32) bool {
 		}
 		err := b.probe(t, address)
 		broker, registered := b.controller.Image().Brokers.Get(id)
-		if !errors.Is(err, env.ErrRefused) || s.term != term || s.last.At(id) != heard || !registered || broker.Fenced || b.isOver() {
+		if !errors.Is(err, env.ErrRefused) || s.term != term || s.lastHeartbeat.At(id) != heard || !registered || broker.Fenced || b.isStopped() {
 			return false
 		}
-		if b.env.Loop.Now().Sub(refused) >= refusedFor {
+		if b.env.Loop.Now().Sub(refused) >= crashConfirmationTime {
 			return true
 		}
-		t.Sleep(b.env.Loop.Now().Add(dialPause))
+		t.Sleep(b.env.Loop.Now().Add(crashProbeInterval))
 	}
 }
 
 // probe opens a connection to address and closes it at once.
 func (b *Broker) probe(t *task.Task, address string) error {
-	c, err := b.env.Network.Dial(address, env.ConnOptions{FrameBytesMax: 1, FramesHeldMax: 1}, nobody{}).Wait(t)
+	c, err := b.env.Network.Dial(address, env.ConnOptions{FrameBytesMax: 1, FramesHeldMax: 1}, discardHandler{}).Wait(t)
 	if err == nil {
 		c.Close()
 	}
 	return err
 }
 
-// nobody is whom a connection belongs to that only shows that it can be made.
-type nobody struct{}
+// discardHandler is whom a connection belongs to that only shows that it can be made.
+type discardHandler struct{}
 
-func (nobody) OnFrame(f *env.Frame) { f.Release() }
-func (nobody) OnClose(error)        {}
+func (discardHandler) OnFrame(f *env.Frame) { f.Release() }
+func (discardHandler) OnClose(error)        {}

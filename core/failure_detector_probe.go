@@ -19,17 +19,17 @@ type reachability struct {
 
 // reachableAddress returns the address at which a refused connection indicates that the broker has
 // crashed. A node that is a broker itself uses the inter-broker listener, which replication needs.
-func (s *sessions) reachableAddress(id int32) (address string, known bool) {
+func (s *brokerSessions) reachableAddress(id int32) (address string, known bool) {
 	b := s.broker
 	if b.options.Settings.IsBroker() {
-		return b.addressForBrokers(id)
+		return b.interBrokerAddress(id)
 	}
 	r := s.reachable.At(id)
-	return r.address, r.address != "" && r.epoch == b.epochOf(id)
+	return r.address, r.address != "" && r.epoch == b.brokerEpoch(id)
 }
 
 // probeBrokers starts a probe for each unfenced broker whose registration has none yet.
-func (s *sessions) probeBrokers() {
+func (s *brokerSessions) probeBrokers() {
 	b := s.broker
 	if b.options.Settings.IsBroker() {
 		return
@@ -44,9 +44,9 @@ func (s *sessions) probeBrokers() {
 
 // probeListeners tries the broker's listeners once per session timeout, until one accepts or the
 // broker leaves service.
-func (s *sessions) probeListeners(t *task.Task, broker *metadata.Broker) {
+func (s *brokerSessions) probeListeners(t *task.Task, broker *metadata.Broker) {
 	b := s.broker
-	isCurrent := func() bool { return b.epochOf(broker.ID) == broker.Epoch && !b.isOver() }
+	isCurrent := func() bool { return b.brokerEpoch(broker.ID) == broker.Epoch && !b.isStopped() }
 	for isCurrent() {
 		if b.image.Brokers.At(broker.ID).Fenced {
 			s.reachable.Delete(broker.ID) // probed again when it is unfenced
@@ -59,6 +59,6 @@ func (s *sessions) probeListeners(t *task.Task, broker *metadata.Broker) {
 				return
 			}
 		}
-		t.Sleep(b.env.Loop.Now().Add(s.length()))
+		t.Sleep(b.env.Loop.Now().Add(s.timeout()))
 	}
 }

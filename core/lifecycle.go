@@ -13,22 +13,22 @@ import (
 	"barnabas/core/task"
 )
 
-// join takes part in the metadata quorum, and registers this broker with the controller: the one here, if this node leads, or another
+// joinCluster takes part in the metadata quorum, and registers this broker with the controller: the one here, if this node leads, or another
 // node's.
-func (b *Broker) join(t *task.Task) error {
+func (b *Broker) joinCluster(t *task.Task) error {
 	var err error
-	if b.given, err = quorum.Bootstrap(t, b.directory); err != nil {
+	if b.bootstrapRecords, err = quorum.Bootstrap(t, b.directory); err != nil {
 		return err
 	}
-	if err := b.findClusterAgain(t); err != nil {
+	if err := b.resumeDiscovery(t); err != nil {
 		return err
 	}
 	b.incarnation = controller.ProcessID(b.directory.Opened(), b.incarnation)
-	if b.quorum, err = quorum.Open(t, b.toNodes, b.directory, b.quorumOptions(), machine{b}); err != nil {
+	if b.quorum, err = quorum.Open(t, b.controllerEnv, b.directory, b.quorumOptions(), metadataListener{b}); err != nil {
 		return err
 	}
 	b.options.Settings = b.options.Settings.AmongVoters(b.quorum.Voters())
-	b.settings = b.options.Settings
+	b.config = b.options.Settings
 	b.controller = controller.New(b.env.Random, controller.Options{
 		NumPartitions:     int32(b.options.Settings.Int("num.partitions")),
 		ReplicationFactor: int16(b.options.Settings.Int("default.replication.factor")),
@@ -38,7 +38,7 @@ func (b *Broker) join(t *task.Task) error {
 			return slices.ContainsFunc(b.quorum.Controllers(), func(v quorum.Voter) bool { return v.ID == node })
 		},
 	})
-	if err := b.checkMeeting(); err != nil {
+	if err := b.checkControllerListener(); err != nil {
 		return err
 	}
 	b.serveNodes()
@@ -48,18 +48,18 @@ func (b *Broker) join(t *task.Task) error {
 	case !b.quorum.IsAlone():
 		b.env.Talk.Say("looking for a majority of the voters")
 	}
-	b.waits = b.quorum.Obstacles
+	b.startupBlocker = b.quorum.Obstacles
 	if err := b.quorum.Join(t); err != nil {
 		return err
 	}
-	b.waits = nil
+	b.startupBlocker = nil
 	if !b.options.Settings.IsBroker() {
 		return nil // a controller keeps no records, and is no broker to the others
 	}
 	if err := b.register(t); err != nil {
 		return err
 	}
-	if kept := b.image.Kept.Idle(b.settings.HasAuthorizer()); kept != "" {
+	if kept := b.image.Kept.Idle(b.config.HasAuthorizer()); kept != "" {
 		b.env.Talk.Say("the metadata say more than this version acts on; it is kept, and has no effect here: " + kept)
 	}
 	if n := b.image.Kept.ClientQuotas(); n > 0 {
@@ -68,18 +68,18 @@ func (b *Broker) join(t *task.Task) error {
 	// The registration is confirmed and replayed: from here on leadership counts (rule S6).
 	b.directory.SetBrokerEpoch(b.epoch)
 	b.replicas.DropStrays(&b.image)
-	b.live = true
+	b.isRegistered = true
 	b.applyImage()
 	if err := b.unfence(t); err != nil {
 		return err
 	}
-	b.env.Loop.Go("heartbeats", b.beat)
+	b.env.Loop.Go("heartbeats", b.heartbeatLoop)
 	return nil
 }
 
-// registration returns this broker's request. It names the previous broker epoch unless recovery
+// registrationRequest returns this broker's request. It names the previous broker epoch unless recovery
 // found a sign of loss, and says whether the previous process shut down cleanly (rule S10).
-func (b *Broker) registration() *protocol.BrokerRegistrationRequest {
+func (b *Broker) registrationRequest() *protocol.BrokerRegistrationRequest {
 	m := protocol.NewBrokerRegistrationRequest()
 	m.BrokerId, m.IncarnationId, m.ClusterId = b.self, b.incarnation, b.directory.Identity.ClusterID
 	m.LogDirs, m.Rack = []protocol.UUID{b.directory.Identity.Directory}, protocol.NullString{}
@@ -100,15 +100,15 @@ func (b *Broker) registration() *protocol.BrokerRegistrationRequest {
 	return m
 }
 
-// registerPause is how long to wait before asking again to be registered.
-const registerPause = 200 * time.Millisecond
+// registerBackoff is how long to wait before asking again to be registered.
+const registerBackoff = 200 * time.Millisecond
 
 // register returns when this broker is registered and its image says so.
 func (b *Broker) register(t *task.Task) error {
-	m := b.registration()
+	m := b.registrationRequest()
 	began, announced := b.env.Loop.Now(), false
 	for {
-		answer := await(t, asks[*protocol.BrokerRegistrationRequest, *protocol.BrokerRegistrationResponse](b), m)
+		answer := callController(t, controllerSender[*protocol.BrokerRegistrationRequest, *protocol.BrokerRegistrationResponse](b), m)
 		switch code := answer.ErrorCode; code {
 		case protocol.ErrNone:
 			b.epoch = answer.BrokerEpoch
@@ -127,16 +127,16 @@ func (b *Broker) register(t *task.Task) error {
 		default:
 			return fmt.Errorf("the controller does not register this broker: %w", code)
 		}
-		if err := b.pause(t); err != nil {
+		if err := b.backOff(t); err != nil {
 			return err
 		}
 	}
 }
 
-// pause waits a little before a start goes on. The start of a broker that is being stopped never does.
-func (b *Broker) pause(t *task.Task) error { return b.pauseFor(t, registerPause) }
+// backOff waits a little before a start goes on. The start of a broker that is being stopped never does.
+func (b *Broker) backOff(t *task.Task) error { return b.backOffFor(t, registerBackoff) }
 
-func (b *Broker) pauseFor(t *task.Task, pause time.Duration) error {
+func (b *Broker) backOffFor(t *task.Task, pause time.Duration) error {
 	if b.stopped != nil {
 		t.Sleep(task.Never)
 	}
@@ -144,24 +144,24 @@ func (b *Broker) pauseFor(t *task.Task, pause time.Duration) error {
 	return b.failure
 }
 
-// await has the controller answer m, and waits for that.
-func await[Q, R protocol.Message](t *task.Task, send func(Q, func(R)), m Q) R {
+// callController has the controller answer m, and waits for that.
+func callController[Q, R protocol.Message](t *task.Task, send func(Q, func(R)), m Q) R {
 	answered := task.NewPending[R](t.Loop())
 	send(m, func(answer R) { answered.Complete(answer, nil) })
 	answer, _ := answered.Wait(t)
 	return answer
 }
 
-// sayAlive sends a heartbeat to the controller.
-func (b *Broker) sayAlive(m *protocol.BrokerHeartbeatRequest, done func(*protocol.BrokerHeartbeatResponse)) {
-	asks[*protocol.BrokerHeartbeatRequest, *protocol.BrokerHeartbeatResponse](b)(m, done)
+// sendHeartbeat sends a heartbeat to the controller.
+func (b *Broker) sendHeartbeat(m *protocol.BrokerHeartbeatRequest, done func(*protocol.BrokerHeartbeatResponse)) {
+	controllerSender[*protocol.BrokerHeartbeatRequest, *protocol.BrokerHeartbeatResponse](b)(m, done)
 }
 
-func (b *Broker) heartbeat() *protocol.BrokerHeartbeatRequest {
+func (b *Broker) heartbeatRequest() *protocol.BrokerHeartbeatRequest {
 	m := protocol.NewBrokerHeartbeatRequest()
-	m.BrokerId, m.BrokerEpoch, m.CurrentMetadataOffset, m.OfflineLogDirs = b.self, b.epoch, int64(b.image.End)-1, b.offlineFolders()
+	m.BrokerId, m.BrokerEpoch, m.CurrentMetadataOffset, m.OfflineLogDirs = b.self, b.epoch, int64(b.image.End)-1, b.offlineLogDirs()
 	if m.LogSummaries = metadata.EncodeLogSummaries(b.replicas.TakeSummaries()); b.replicas.HasSummariesDue() {
-		b.beatSoon.Raise()
+		b.heartbeatNow.Raise()
 	}
 	return m
 }
@@ -171,7 +171,7 @@ func (b *Broker) heartbeat() *protocol.BrokerHeartbeatRequest {
 func (b *Broker) unfence(t *task.Task) error {
 	mayLead := func() bool { me, ok := b.image.Brokers.Get(b.self); return ok && !me.Fenced }
 	for {
-		answer := await(t, b.sayAlive, b.heartbeat())
+		answer := callController(t, b.sendHeartbeat, b.heartbeatRequest())
 		if answer.ErrorCode == protocol.ErrBrokerIdNotRegistered {
 			return b.unregisteredError()
 		}
@@ -179,24 +179,24 @@ func (b *Broker) unfence(t *task.Task) error {
 			if !mayLead() {
 				moved := task.NewSignal(b.env.Loop)
 				b.whenImage(mayLead, moved.Raise)
-				moved.Wait(t, b.env.Loop.Now().Add(registerPause))
+				moved.Wait(t, b.env.Loop.Now().Add(registerBackoff))
 			}
 			if mayLead() {
 				return b.failure
 			}
 		}
-		if err := b.pause(t); err != nil {
+		if err := b.backOff(t); err != nil {
 			return err
 		}
 	}
 }
 
-// beat tells the controller again and again that this broker lives, and whether it has room. A broker that is the only voter tells it too,
+// heartbeatLoop tells the controller again and again that this broker lives, and whether it has room. A broker that is the only voter tells it too,
 // since others may lead its partitions.
-func (b *Broker) beat(t *task.Task) {
+func (b *Broker) heartbeatLoop(t *task.Task) {
 	interval := b.options.Settings.Duration("broker.heartbeat.interval.ms")
-	for b.beatSoon.Wait(t, b.env.Loop.Now().Add(interval)); b.stopped == nil && b.failure == nil; b.beatSoon.Wait(t, b.env.Loop.Now().Add(interval)) {
-		answer := await(t, b.sayAlive, b.heartbeat())
+	for b.heartbeatNow.Wait(t, b.env.Loop.Now().Add(interval)); b.stopped == nil && b.failure == nil; b.heartbeatNow.Wait(t, b.env.Loop.Now().Add(interval)) {
+		answer := callController(t, b.sendHeartbeat, b.heartbeatRequest())
 		if answer.ErrorCode == protocol.ErrBrokerIdNotRegistered {
 			b.env.Talk.Fail(b.unregisteredError())
 			return
@@ -208,11 +208,11 @@ func (b *Broker) beat(t *task.Task) {
 	}
 }
 
-// leavePatience is how long a stop waits for the controller. When all nodes stop together, nobody is left to answer the last one.
-const leavePatience = 3 * time.Second
+// controlledShutdownTimeout is how long a stop waits for the controller. When all nodes stop together, nobody is left to answer the last one.
+const controlledShutdownTimeout = 3 * time.Second
 
-// hasOthers says whether there is another broker that could lead something.
-func (b *Broker) hasOthers() bool {
+// hasOtherLiveBrokers says whether there is another broker that could lead something.
+func (b *Broker) hasOtherLiveBrokers() bool {
 	for id, broker := range b.image.Brokers.All {
 		if id != b.self && !broker.Fenced {
 			return true
@@ -221,42 +221,42 @@ func (b *Broker) hasOthers() bool {
 	return false
 }
 
-// leavePause is how long to wait before asking again whether all others know who leads now.
-const leavePause = 10 * time.Millisecond
+// controlledShutdownBackoff is how long to wait before asking again whether all others know who leads now.
+const controlledShutdownBackoff = 10 * time.Millisecond
 
-// leave has the controller give this broker's partitions to others, and returns when these know it.
-func (b *Broker) leave(t *task.Task) {
-	if b.options.StopsWithAll || !b.live || b.failure != nil || !b.hasOthers() {
+// controlledShutdown has the controller give this broker's partitions to others, and returns when these know it.
+func (b *Broker) controlledShutdown(t *task.Task) {
+	if b.options.StopsWithAll || !b.isRegistered || b.failure != nil || !b.hasOtherLiveBrokers() {
 		return
 	}
-	left, limit := false, b.env.Loop.Now().Add(leavePatience)
+	left, limit := false, b.env.Loop.Now().Add(controlledShutdownTimeout)
 	for !left && b.env.Loop.Now() < limit && b.failure == nil {
 		answered := task.NewSignal(b.env.Loop)
-		m := b.heartbeat()
+		m := b.heartbeatRequest()
 		m.WantShutDown = true
-		b.sayAlive(m, func(answer *protocol.BrokerHeartbeatResponse) {
+		b.sendHeartbeat(m, func(answer *protocol.BrokerHeartbeatResponse) {
 			left = answer.ErrorCode == protocol.ErrNone && answer.ShouldShutDown
 			answered.Raise()
 		})
 		if answered.Wait(t, limit); !left {
-			t.Sleep(b.env.Loop.Now().Add(leavePause))
+			t.Sleep(b.env.Loop.Now().Add(controlledShutdownBackoff))
 		}
 	}
 }
 
-// hurry has a heartbeat sent at once while another broker waits for this one to know what the metadata say: it wants to stop.
-func (b *Broker) hurry() {
+// heartbeatOnPeerShutdown has a heartbeat sent at once while another broker waits for this one to know what the metadata say: it wants to stop.
+func (b *Broker) heartbeatOnPeerShutdown() {
 	for id, other := range b.image.Brokers.All {
 		if other.Stopping && !other.Fenced && id != b.self {
-			b.beatSoon.Raise()
+			b.heartbeatNow.Raise()
 			return
 		}
 	}
 }
 
-// epochOf returns the broker epoch of a registered broker, or -1. This broker's is that of its present process, also while the image
+// brokerEpoch returns the broker epoch of a registered broker, or -1. This broker's is that of its present process, also while the image
 // still shows the one before.
-func (b *Broker) epochOf(id int32) int64 {
+func (b *Broker) brokerEpoch(id int32) int64 {
 	if id == b.self {
 		return b.epoch
 	}

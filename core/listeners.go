@@ -21,7 +21,7 @@ const RequestsHeldMax = 64
 // listener is a place where clients and other brokers connect.
 type listener struct {
 	config.Listener
-	open env.Listener
+	socket env.Listener
 }
 
 // listen opens the listeners. Each connection knows the place of its own among them.
@@ -31,7 +31,7 @@ func (b *Broker) listen(t *task.Task) error {
 		Inspect: wire.NewInspectWithin(b.env.Work, b.options.Settings.Long("decompressed.max.bytes"), b.env.Limits),
 	}
 	for i, l := range b.options.Listeners {
-		mapping, err := b.mapping(l.Name)
+		mapping, err := b.principalMapping(l.Name)
 		if err != nil {
 			return err
 		}
@@ -39,7 +39,7 @@ func (b *Broker) listen(t *task.Task) error {
 			b.server.NameClients(i, mapping)
 		}
 		options.Listener = l.Name
-		outside, gate := b.strangers(l, options)
+		outside, gate := b.saslConfig(l, options)
 		b.server.SetGate(i, gate)
 		open, err := b.env.Network.Listen(l.Address, outside, b.server.AcceptAt(i)).Wait(t)
 		if err != nil {
@@ -50,8 +50,8 @@ func (b *Broker) listen(t *task.Task) error {
 	return nil
 }
 
-// mapping returns what clients are called that show certificates.
-func (b *Broker) mapping(listener string) (*security.Mapping, error) {
+// principalMapping returns what clients are called that show certificates.
+func (b *Broker) principalMapping(listener string) (*security.Mapping, error) {
 	const name = "ssl.principal.mapping.rules"
 	m, err := security.ReadMapping(b.options.Settings.Of(listener, name))
 	if err != nil {
@@ -63,7 +63,7 @@ func (b *Broker) mapping(listener string) (*security.Mapping, error) {
 // endpoint is what others are told of the listener. known is false if the settings do not say that, and a client may know a better one.
 // Then it is the address that is listened on, or the machine's name if that is every interface.
 func (l *listener) endpoint(machine string) (at protocol.BrokerEndpoint, known bool) {
-	host, port := splitAddress(l.open.Address())
+	host, port := splitAddress(l.socket.Address())
 	if host == "" || host == "0.0.0.0" || host == "::" {
 		host = machine
 	}
@@ -93,15 +93,15 @@ func (b *Broker) endpointForClient(broker *metadata.Broker, client *wire.Connect
 	return at, true
 }
 
-// isOverheard says whether what the client sends comes from another machine, and not encrypted.
-func (b *Broker) isOverheard(client *wire.Connection) bool {
+// isRemotePlaintext says whether what the client sends comes from another machine, and not encrypted.
+func (b *Broker) isRemotePlaintext(client *wire.Connection) bool {
 	from, _ := splitAddress(client.RemoteAddress())
 	to, _ := splitAddress(client.LocalAddress())
 	return from != to && !b.listeners[client.Listener()].Protocol.HasTLS()
 }
 
-// addressForBrokers returns where this broker reaches another one.
-func (b *Broker) addressForBrokers(id int32) (address string, has bool) {
+// interBrokerAddress returns where this broker reaches another one.
+func (b *Broker) interBrokerAddress(id int32) (address string, has bool) {
 	broker, ok := b.image.Brokers.Get(id)
 	if !ok {
 		return "", false
@@ -146,20 +146,20 @@ func (b *Broker) hasListener(name string) bool {
 	return false
 }
 
-// through returns the world with a network whose connections go to one of the listeners that other nodes have.
-func through(e env.Env, listener string) env.Env {
-	e.Network = over{e.Network, listener}
+// withDialListener returns the world with a network whose connections go to one of the listeners that other nodes have.
+func withDialListener(e env.Env, listener string) env.Env {
+	e.Network = listenerNetwork{e.Network, listener}
 	return e
 }
 
-// over is that network.
-type over struct {
+// listenerNetwork is that network.
+type listenerNetwork struct {
 	env.Network
 	listener string
 }
 
 // Dial connects to such a listener.
-func (o over) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
+func (o listenerNetwork) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
 	options.Listener = o.listener
 	return o.Network.Dial(address, options, handler)
 }

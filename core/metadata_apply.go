@@ -10,22 +10,22 @@ import (
 	"barnabas/core/quorum"
 )
 
-// machine is the broker as the metadata log sees it: the controller learns what is appended, the image what is committed.
-type machine struct{ b *Broker }
+// metadataListener is the broker as the metadata log sees it: the controller learns what is appended, the image what is committed.
+type metadataListener struct{ b *Broker }
 
-func (m machine) Restored(s quorum.Snapshot) error { return m.b.restore(s) }
-func (m machine) Appended(batch []byte) error      { return m.b.controller.Replay(batch) }
-func (m machine) Resigned()                        { m.b.sessions.end() }
+func (m metadataListener) Restored(s quorum.Snapshot) error { return m.b.restoreSnapshot(s) }
+func (m metadataListener) Appended(batch []byte) error      { return m.b.controller.Replay(batch) }
+func (m metadataListener) Resigned()                        { m.b.sessions.deactivate() }
 
-func (m machine) Committed(batch []byte) error {
+func (m metadataListener) Committed(batch []byte) error {
 	if told := m.b.options.OnCommitted; told != nil {
 		told(batch)
 	}
-	return m.b.learn(batch)
+	return m.b.applyCommitted(batch)
 }
 
 // Records returns the image as records.
-func (m machine) Records() ([]protocol.Record, bool) {
+func (m metadataListener) Records() ([]protocol.Record, bool) {
 	if m.b.image.InTransaction() {
 		return nil, false
 	}
@@ -33,44 +33,44 @@ func (m machine) Records() ([]protocol.Record, bool) {
 }
 
 // Leads has the controller here decide from now on, on what is committed.
-func (m machine) Leads() {
+func (m metadataListener) Leads() {
 	m.b.controller.ResetTo(&m.b.image)
-	m.b.quorum.Append(m.b.controller.Bootstrap(m.b.given...), func(error) {})
-	m.b.sessions.begin()
+	m.b.quorum.Append(m.b.controller.Bootstrap(m.b.bootstrapRecords...), func(error) {})
+	m.b.sessions.activate()
 }
 
-// learn applies a committed batch of the metadata log to the image and, once this broker is registered, to its replicas.
-func (b *Broker) learn(batch []byte) error {
+// applyCommitted applies a committed batch of the metadata log to the image and, once this broker is registered, to its replicas.
+func (b *Broker) applyCommitted(batch []byte) error {
 	if err := b.image.ApplyBatch(batch); err != nil {
 		return err
 	}
-	b.usersChanged()
-	b.followVoters()
+	b.closeRevokedConnections()
+	b.updateDefaultReplication()
 	b.sessions.probeBrokers()
-	if b.live && !b.isReplaced() {
+	if b.isRegistered && !b.isReplaced() {
 		b.applyImage()
-		b.hurry()
-		b.hurryRules()
+		b.heartbeatOnPeerShutdown()
+		b.heartbeatOnAccessChange()
 	}
-	b.applyControllersSettings()
-	b.tellExpected()
-	b.sessions.tellKnown()
+	b.applyControllerConfig()
+	b.notifyImageWaiters()
+	b.sessions.notifyWaiters()
 	return nil
 }
 
-// restore makes the image what a snapshot says. A broker that was away for long may get one while it runs.
-func (b *Broker) restore(s quorum.Snapshot) error {
+// restoreSnapshot makes the image what a snapshot says. A broker that was away for long may get one while it runs.
+func (b *Broker) restoreSnapshot(s quorum.Snapshot) error {
 	if err := b.image.Restore(s.Batches, s.End); err != nil {
 		return err
 	}
-	b.usersChanged()
-	b.followVoters()
+	b.closeRevokedConnections()
+	b.updateDefaultReplication()
 	b.sessions.probeBrokers()
-	if b.live && !b.isReplaced() {
+	if b.isRegistered && !b.isReplaced() {
 		b.applyImage()
 	}
-	b.applyControllersSettings()
-	b.tellExpected()
+	b.applyControllerConfig()
+	b.notifyImageWaiters()
 	return nil
 }
 
@@ -81,7 +81,7 @@ func (b *Broker) isReplaced() bool {
 	if ok && me.Incarnation == b.incarnation {
 		return false
 	}
-	b.live = false
+	b.isRegistered = false
 	if !ok {
 		b.env.Talk.Fail(b.unregisteredError())
 		return true
@@ -94,8 +94,8 @@ func (b *Broker) isReplaced() bool {
 func (b *Broker) applyImage() {
 	changed := b.image.TakeChanged()
 	if b.image.TakeBrokersChanged() {
-		b.applySettings()
-		b.directory.ConfigureCompaction(compactionOptions(b.settings))
+		b.applyDynamicConfig()
+		b.directory.ConfigureCompaction(compactionOptions(b.config))
 		for _, t := range b.image.Topics.All {
 			if !slices.Contains(changed, t.ID) {
 				changed = append(changed, t.ID)
@@ -106,39 +106,39 @@ func (b *Broker) applyImage() {
 		b.checkMessageBytes(b.image.Topic(id))
 	}
 	if b.replicas.Apply(&b.image, changed); b.replicas.HasSummariesDue() {
-		b.beatSoon.Raise()
+		b.heartbeatNow.Raise()
 	}
 	if b.handlers != nil && slices.ContainsFunc(changed, func(id protocol.UUID) bool { return b.image.Topic(id) == nil }) {
 		b.handlers.TopicsDeleted()
 	}
 }
 
-// applySettings puts what the metadata say of this node's settings in force.
-func (b *Broker) applySettings() {
+// applyDynamicConfig puts what the metadata say of this node's settings in force.
+func (b *Broker) applyDynamicConfig() {
 	self := strconv.Itoa(int(b.self))
-	b.settings = b.options.Settings.With(
+	b.config = b.options.Settings.With(
 		func(name string) (string, bool) { return b.image.BrokerSetting(self, name) },
 		func(name string) (string, bool) { return b.image.BrokerSetting("", name) },
 	)
 	if b.options.OnSettings != nil {
-		b.options.OnSettings(b.settings)
+		b.options.OnSettings(b.config)
 	}
 }
 
-// applyControllersSettings does that for a node that is no broker, and so has no replicas to apply the image to.
-func (b *Broker) applyControllersSettings() {
+// applyControllerConfig does that for a node that is no broker, and so has no replicas to apply the image to.
+func (b *Broker) applyControllerConfig() {
 	if !b.options.Settings.IsBroker() && b.image.TakeBrokersChanged() {
-		b.applySettings()
+		b.applyDynamicConfig()
 	}
 }
 
-// settingsOf returns the settings in force of a topic.
-func (b *Broker) settingsOf(topic string) config.TopicSettings {
-	return b.settings.OfTopic(func(name string) (string, bool) { return b.image.Setting(topic, name) })
+// topicConfig returns the settings in force of a topic.
+func (b *Broker) topicConfig(topic string) config.TopicSettings {
+	return b.config.OfTopic(func(name string) (string, bool) { return b.image.Setting(topic, name) })
 }
 
-// followVoters keeps the default of default.replication.factor in step with the number of voters.
-func (b *Broker) followVoters() {
+// updateDefaultReplication keeps the default of default.replication.factor in step with the number of voters.
+func (b *Broker) updateDefaultReplication() {
 	if b.controller == nil { // the quorum is still opening, and join applies the first value
 		return
 	}
@@ -146,6 +146,6 @@ func (b *Broker) followVoters() {
 	if settings == b.options.Settings {
 		return
 	}
-	b.options.Settings, b.settings = settings, b.settings.AmongVoters(b.quorum.Voters())
+	b.options.Settings, b.config = settings, b.config.AmongVoters(b.quorum.Voters())
 	b.controller.SetReplicationFactor(int16(settings.Int("default.replication.factor")))
 }

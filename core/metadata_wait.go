@@ -7,15 +7,15 @@ import (
 	"barnabas/core/task"
 )
 
-// expected is somebody who waits until the image says something.
-type expected struct {
-	holds func() bool
-	then  func()
-	timer task.Timer
+// imageWaiter is somebody who waits until the image says something.
+type imageWaiter struct {
+	condition func() bool
+	done      func()
+	timer     task.Timer
 }
 
-// imagePatience is how long an answer waits for the image of this node to follow. The change itself is committed.
-const imagePatience = 2 * time.Second
+// imageWaitTimeout is how long an answer waits for the image of this node to follow. The change itself is committed.
+const imageWaitTimeout = 2 * time.Second
 
 // whenImage calls then when the image is as holds says, or when that takes too long.
 func (b *Broker) whenImage(holds func() bool, then func()) {
@@ -23,28 +23,28 @@ func (b *Broker) whenImage(holds func() bool, then func()) {
 		then()
 		return
 	}
-	e := &expected{holds: holds, then: then}
-	b.expected = append(b.expected, e)
-	b.env.Loop.Arm(&e.timer, b.env.Loop.Now().Add(imagePatience), func() {
-		e.holds = func() bool { return true }
-		b.tellExpected()
+	e := &imageWaiter{condition: holds, done: then}
+	b.imageWaiters = append(b.imageWaiters, e)
+	b.env.Loop.Arm(&e.timer, b.env.Loop.Now().Add(imageWaitTimeout), func() {
+		e.condition = func() bool { return true }
+		b.notifyImageWaiters()
 	})
 }
 
-func (b *Broker) tellExpected() {
-	waiting := b.expected
-	b.expected = nil
+func (b *Broker) notifyImageWaiters() {
+	waiting := b.imageWaiters
+	b.imageWaiters = nil
 	for _, e := range waiting {
-		isSatisfied := e.holds()
+		isSatisfied := e.condition()
 		if mutant.On(mutant.ImageLookedAtLate) && e.timer.IsSet() {
 			isSatisfied = false
 		}
 		if !isSatisfied {
-			b.expected = append(b.expected, e)
+			b.imageWaiters = append(b.imageWaiters, e)
 			continue
 		}
 		e.timer.Stop()
-		e.then()
+		e.done()
 	}
 }
 

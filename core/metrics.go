@@ -83,7 +83,7 @@ const SeriesMax = 1000
 
 // Unwritten returns how many answers did not fit the version they were asked in, since the start: none, unless this program is wrong.
 func (b *Broker) Unwritten() (n int64) {
-	for _, s := range []*wire.Server{b.server, b.nodes} {
+	for _, s := range []*wire.Server{b.server, b.controllerServer} {
 		if s != nil {
 			n += s.Traffic().Unwritten
 		}
@@ -91,14 +91,14 @@ func (b *Broker) Unwritten() (n int64) {
 	return n
 }
 
-// metricsPiece is how many replicas are looked at in one go (rule T2).
-const metricsPiece = 1000
+// metricsChunk is how many replicas are looked at in one go (rule T2).
+const metricsChunk = 1000
 
 // Metrics counts. Everything but what is said of replicas is of one moment.
 func (b *Broker) Metrics(t *task.Task) Metrics {
-	m := Metrics{Ready: b.served && b.stopped == nil && b.failure == nil, Failure: b.failure}
-	if !m.Ready && b.waits != nil {
-		m.Waits = b.waits()
+	m := Metrics{Ready: b.isServing && b.stopped == nil && b.failure == nil, Failure: b.failure}
+	if !m.Ready && b.startupBlocker != nil {
+		m.Waits = b.startupBlocker()
 	}
 	if b.server != nil {
 		m.Connections, m.Traffic, m.Unsent = b.server.Connections(), *b.server.Traffic(), b.server.Unsent()
@@ -124,7 +124,7 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 	}
 	m.DataLosses = b.replicas.DataLosses()
 	if b.handlers != nil {
-		m.countGroups(t, b)
+		m.addGroupLags(t, b)
 		for q := range b.handlers.Queues {
 			if len(m.ByQueue) == SeriesMax {
 				m.LeftOut++
@@ -140,20 +140,20 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 		}
 		m.ByTopic = append(m.ByTopic, TopicMetrics{name, *traffic})
 	}
-	for piece := range slices.Chunk(b.replicas.Numbers(), metricsPiece) {
+	for piece := range slices.Chunk(b.replicas.Numbers(), metricsChunk) {
 		for _, number := range piece {
 			if p := b.replicas.ByNumber(number); p != nil {
-				m.count(b, number, p)
+				m.addReplica(b, number, p)
 			}
 		}
-		if len(piece) == metricsPiece {
+		if len(piece) == metricsChunk {
 			t.Yield()
 		}
 	}
 	return m
 }
 
-func (m *Metrics) count(b *Broker, number storage.LogNumber, p *replica.Partition) {
+func (m *Metrics) addReplica(b *Broker, number storage.LogNumber, p *replica.Partition) {
 	m.Replicas++
 	m.LogBytes += p.Log.Bytes()
 	m.Offline += len(p.Log.Doubts())
@@ -181,7 +181,7 @@ func (m *Metrics) count(b *Broker, number storage.LogNumber, p *replica.Partitio
 
 // Abandoned returns how many requests are in progress whose clients have closed their connections: at rest none.
 func (b *Broker) Abandoned() (n int) {
-	for _, s := range []*wire.Server{b.server, b.nodes} {
+	for _, s := range []*wire.Server{b.server, b.controllerServer} {
 		if s != nil {
 			n += s.Abandoned()
 		}

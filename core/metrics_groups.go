@@ -11,12 +11,12 @@ import (
 	"barnabas/core/wire"
 )
 
-// endsPatience is how long another broker may take to say where partitions begin and end. Who counts does not wait for longer.
-const endsPatience = time.Second
+// listOffsetsTimeout is how long another broker may take to say where partitions begin and end. Who counts does not wait for longer.
+const listOffsetsTimeout = time.Second
 
-// countGroups notes how far behind the groups are that are coordinated here. Their partitions may be led by other brokers. One that has a
+// addGroupLags notes how far behind the groups are that are coordinated here. Their partitions may be led by other brokers. One that has a
 // replica here needs no question: its leader has told where it ends.
-func (m *Metrics) countGroups(t *task.Task, b *Broker) {
+func (m *Metrics) addGroupLags(t *task.Task, b *Broker) {
 	var away ordered.Map[int32, []GroupMetrics] // of partitions without a replica here, by leader; Lag is what was committed
 	looked, known := 0, 0
 	b.handlers.GroupOffsets(func(group, topic string, partition int32, offset int64) bool {
@@ -41,7 +41,7 @@ func (m *Metrics) countGroups(t *task.Task, b *Broker) {
 		return true
 	})
 	for leader, rows := range away.All {
-		m.askLags(t, b, leader, rows)
+		m.addRemoteLags(t, b, leader, rows)
 	}
 }
 
@@ -55,9 +55,9 @@ func leaderOf(t *metadata.Topic, partition int32) int32 {
 // lagOf returns how many records there are behind an offset. Those that are gone can't be read any more.
 func lagOf(committed, start, end int64) int64 { return max(0, end-max(committed, start)) }
 
-// askLags asks a leader about its partitions. Without an answer nothing is told of them.
-func (m *Metrics) askLags(t *task.Task, b *Broker, leader int32, rows []GroupMetrics) {
-	address, known := b.addressForBrokers(leader)
+// addRemoteLags asks a leader about its partitions. Without an answer nothing is told of them.
+func (m *Metrics) addRemoteLags(t *task.Task, b *Broker, leader int32, rows []GroupMetrics) {
+	address, known := b.interBrokerAddress(leader)
 	if !known {
 		return
 	}
@@ -92,11 +92,11 @@ func (m *Metrics) fetchLags(t *task.Task, peer *wire.Peer, rows []GroupMetrics) 
 		request.Topics = append(request.Topics, protocol.ListOffsetsTopic{Name: row.Topic, Partitions: []protocol.ListOffsetsPartition{one}})
 	}
 	var found [2]map[place]int64
-	for i, which := range [...]int64{earliest, latest} {
+	for i, which := range [...]int64{timestampEarliest, timestampLatest} {
 		for k := range request.Topics {
 			request.Topics[k].Partitions[0].Timestamp = which
 		}
-		reply, err := peer.Ask(request, listOffsetsVersion, endsPatience).Wait(t)
+		reply, err := peer.Ask(request, listOffsetsVersion, listOffsetsTimeout).Wait(t)
 		if err != nil {
 			return false
 		}
@@ -123,6 +123,6 @@ func (m *Metrics) fetchLags(t *task.Task, peer *wire.Peer, rows []GroupMetrics) 
 // The version of ListOffsets that is asked, and the timestamps by which it means the beginning and the end.
 const (
 	listOffsetsVersion = 7
-	earliest           = -2
-	latest             = -1
+	timestampEarliest  = -2
+	timestampLatest    = -1
 )

@@ -86,8 +86,8 @@ func compactionOptions(s *config.Settings) storage.CompactionOptions {
 	}
 }
 
-// promise says what an answer to acks=all means on this disk.
-func promise(d storage.Durability, disk env.DiskDescription) string {
+// durabilityGuarantee says what an answer to acks=all means on this disk.
+func durabilityGuarantee(d storage.Durability, disk env.DiskDescription) string {
 	on := fmt.Sprintf("%s, %s, %s", disk.FileSystem, disk.Backend, disk.Write)
 	switch {
 	case !disk.Durable:
@@ -131,15 +131,15 @@ func (b *Broker) checkMessageBytes(t *metadata.Topic) {
 	}
 }
 
-// slowedOf returns which replicas of a topic are copied slowly.
-func slowedOf(t config.TopicSettings) replica.Slowed {
+// throttledReplicas returns which replicas of a topic are copied slowly.
+func throttledReplicas(t config.TopicSettings) replica.Slowed {
 	return replica.Slowed{
 		Leaders: t.Replicas("leader.replication.throttled.replicas"), Followers: t.Replicas("follower.replication.throttled.replicas"),
 	}
 }
 
-// rulesOf returns what a topic asks of produced batches.
-func rulesOf(t config.TopicSettings) replica.Rules {
+// batchRules returns what a topic asks of produced batches.
+func batchRules(t config.TopicSettings) replica.Rules {
 	r := replica.Rules{
 		MessageBytesMax: t.Int("max.message.bytes"), SegmentBytesMax: t.Int("segment.bytes"),
 		KeyRequired:   slices.Contains(t.List("cleanup.policy"), "compact"),
@@ -158,9 +158,9 @@ func rulesOf(t config.TopicSettings) replica.Rules {
 	return r
 }
 
-// fetchPatience is how long beyond its longest wait a leader may take to answer a follower before the connection is given
+// replicaFetchGrace is how long beyond its longest wait a leader may take to answer a follower before the connection is given
 // up: a half-open one must not stall replication for long.
-const fetchPatience = 5 * time.Second
+const replicaFetchGrace = 5 * time.Second
 
 // quotaWindow returns over which time clients' rates are averages.
 func quotaWindow(s *config.Settings, prefix string) quota.Window {
@@ -175,24 +175,24 @@ func (b *Broker) replicaOptions() replica.Options {
 		// A fetch response must fit into a frame, with its partition headers.
 		Self: b.self, FetchBytesMax: min(b.env.Limits.Of(env.LimitReplicaFetch), s.Int("socket.request.max.bytes")/2),
 		PartitionBytesMax: s.Int("replica.fetch.max.bytes"), FetchWaitMax: s.Duration("replica.fetch.wait.max.ms"),
-		FetchBackoff: s.Duration("replica.fetch.backoff.ms"), RequestTimeout: s.Duration("replica.fetch.wait.max.ms") + fetchPatience,
+		FetchBackoff: s.Duration("replica.fetch.backoff.ms"), RequestTimeout: s.Duration("replica.fetch.wait.max.ms") + replicaFetchGrace,
 		FrameBytesMax: s.Int("socket.request.max.bytes"),
-		AddressOf:     b.addressForBrokers,
+		AddressOf:     b.interBrokerAddress,
 		IsAlive: func(id int32) bool {
 			broker, ok := b.image.Brokers.Get(id)
 			return ok && !broker.Fenced && !broker.Stopping
 		},
-		MinISROf:          func(topic string) int { return b.settingsOf(topic).Int("min.insync.replicas") },
-		LogConfigOf:       func(topic string) storage.LogConfig { return logConfig(b.settingsOf(topic)) },
-		RulesOf:           func(topic string) replica.Rules { return rulesOf(b.settingsOf(topic)) },
-		SlowedOf:          func(topic string) replica.Slowed { return slowedOf(b.settingsOf(topic)) },
-		LeaderRate:        func() int64 { return b.settings.Long("leader.replication.throttled.rate") },
-		FollowerRate:      func() int64 { return b.settings.Long("follower.replication.throttled.rate") },
+		MinISROf:          func(topic string) int { return b.topicConfig(topic).Int("min.insync.replicas") },
+		LogConfigOf:       func(topic string) storage.LogConfig { return logConfig(b.topicConfig(topic)) },
+		RulesOf:           func(topic string) replica.Rules { return batchRules(b.topicConfig(topic)) },
+		SlowedOf:          func(topic string) replica.Slowed { return throttledReplicas(b.topicConfig(topic)) },
+		LeaderRate:        func() int64 { return b.config.Long("leader.replication.throttled.rate") },
+		FollowerRate:      func() int64 { return b.config.Long("follower.replication.throttled.rate") },
 		RetentionInterval: s.Duration("log.retention.check.interval.ms"), RetentionDelay: s.Duration("log.initial.task.delay.ms"),
-		ProducerExpiration: func() time.Duration { return b.settings.Duration("producer.id.expiration.ms") },
+		ProducerExpiration: func() time.Duration { return b.config.Duration("producer.id.expiration.ms") },
 		ProducerInterval:   s.Duration("producer.id.expiration.check.interval.ms"),
-		BrokerEpochOf:      b.epochOf, LagMax: s.Duration("replica.lag.time.max.ms"),
-		AlterPartition: asks[*protocol.AlterPartitionRequest, *protocol.AlterPartitionResponse](b),
+		BrokerEpochOf:      b.brokerEpoch, LagMax: s.Duration("replica.lag.time.max.ms"),
+		AlterPartition: controllerSender[*protocol.AlterPartitionRequest, *protocol.AlterPartitionResponse](b),
 	}
 }
 
@@ -203,12 +203,12 @@ func (b *Broker) apiOptions() api.Options {
 		Self:         b.self, Guard: b.guard, HasACLs: b.options.Settings.HasAuthorizer(), Faults: b.options.Faults, Epoch: func() int64 { return b.epoch }, ClusterID: b.directory.Identity.ClusterID, AutoCreateTopics: s.Bool("auto.create.topics.enable"),
 		NumPartitions:    int32(s.Int("num.partitions")),
 		FetchSessionsMax: s.Int("max.incremental.fetch.session.cache.slots"),
-		FetchBytesMax:    s.Int("fetch.max.bytes"), EndpointOf: b.endpointForClient, IsOverheard: b.isOverheard,
+		FetchBytesMax:    s.Int("fetch.max.bytes"), EndpointOf: b.endpointForClient, IsOverheard: b.isRemotePlaintext,
 		QuotaWindow: quotaWindow(s, ""), ChangesWindow: quotaWindow(s, "controller."),
 		ReadNearest: s.String("replica.selector.class") == config.RackAwareSelector,
 		Groups:      b.groupOptions(), Transactions: b.transactionOptions(), Shares: b.shareOptions(),
-		AddressOf: b.addressForBrokers, FrameBytesMax: s.Int("socket.request.max.bytes"),
+		AddressOf: b.interBrokerAddress, FrameBytesMax: s.Int("socket.request.max.bytes"),
 		VerifySettings: b.options.VerifySettings,
-		Settings:       func() *config.Settings { return b.settings }, Promise: promise(durability(s), b.env.Disk.Describe()),
+		Settings:       func() *config.Settings { return b.config }, Promise: durabilityGuarantee(durability(s), b.env.Disk.Describe()),
 	}
 }

@@ -10,31 +10,31 @@ import (
 	"barnabas/core/protocol"
 )
 
-// groupShare divides a coordinator's largest batch: one request may bring one part, and the state
+// coordinatorBatchDivisor divides a coordinator's largest batch: one request may bring one part, and the state
 // that its decision rewrites may take the others.
-const groupShare = 4
+const coordinatorBatchDivisor = 4
 
-// groupBytesLeast is what one member's subscription or assignment may take. A larger
+// minMemberBytes is what one member's subscription or assignment may take. A larger
 // max.message.bytes of __consumer_offsets raises it.
-const groupBytesLeast = 1 << 20
+const minMemberBytes = 1 << 20
 
-// fetchFramingShare is the part of a follower's largest response that is left for all but the batch.
-const fetchFramingShare = 64
+// fetchFramingDivisor is the part of a follower's largest response that is left for all but the batch.
+const fetchFramingDivisor = 64
 
-// coordinatorBatchBytesMax returns the largest batch that a coordinator appends. The journal has to
+// maxCoordinatorBatchBytes returns the largest batch that a coordinator appends. The journal has to
 // take it, and it has to fit into the response to a follower's fetch.
-func (b *Broker) coordinatorBatchBytesMax() int {
+func (b *Broker) maxCoordinatorBatchBytes() int {
 	frame := b.options.Settings.Int("socket.request.max.bytes")
-	return min(b.directory.BatchBytesMax(), frame-frame/fetchFramingShare)
+	return min(b.directory.BatchBytesMax(), frame-frame/fetchFramingDivisor)
 }
 
-// commitBytesMost bounds the records of one commit of offsets. Kafka takes a quarter of it.
-const commitBytesMost = 4 << 20
+// maxOffsetCommitBytes bounds the records of one commit of offsets. Kafka takes a quarter of it.
+const maxOffsetCommitBytes = 4 << 20
 
 // groupOptions returns the settings of consumer groups.
 func (b *Broker) groupOptions() api.GroupOptions {
 	s := b.options.Settings
-	batchMax := b.coordinatorBatchBytesMax()
+	batchMax := b.maxCoordinatorBatchBytes()
 	o := api.GroupOptions{
 		Coordinator: coordinator.Options[*group.Groups]{CommitTimeout: s.Duration("offsets.commit.timeout.ms"), BatchBytesMax: batchMax},
 		Groups: group.Settings{
@@ -43,14 +43,14 @@ func (b *Broker) groupOptions() api.GroupOptions {
 			MetadataBytesMax:  s.Int("offset.metadata.max.bytes"),
 			Retention:         time.Duration(s.Int("offsets.retention.minutes")) * time.Minute,
 			RetentionInterval: s.Duration("offsets.retention.check.interval.ms"),
-			GroupBytesMax:     func() int { return batchMax - batchMax/groupShare },
+			GroupBytesMax:     func() int { return batchMax - batchMax/coordinatorBatchDivisor },
 			MemberBytesMax: func() int {
-				own := b.settingsOf(protocol.ConsumerOffsets.String()).Int("max.message.bytes")
-				return min(max(own, groupBytesLeast), batchMax/groupShare)
+				own := b.topicConfig(protocol.ConsumerOffsets.String()).Int("max.message.bytes")
+				return min(max(own, minMemberBytes), batchMax/coordinatorBatchDivisor)
 			},
-			Consumer: b.consumerSettings(), Share: b.shareGroupSettings(), Streams: b.streamsSettings(),
+			Consumer: b.consumerGroupConfig(), Share: b.shareGroupConfig(), Streams: b.streamsGroupConfig(),
 		},
-		CommitBytesMax: min(commitBytesMost, batchMax/groupShare),
+		CommitBytesMax: min(maxOffsetCommitBytes, batchMax/coordinatorBatchDivisor),
 		Topic: api.InternalTopic{
 			Partitions: int32(s.Int("offsets.topic.num.partitions")), SegmentBytes: s.Int("offsets.topic.segment.bytes"),
 		},
@@ -61,48 +61,48 @@ func (b *Broker) groupOptions() api.GroupOptions {
 	return o
 }
 
-// assignedAtOnce is how many members and partitions a group may have together to be assigned on the loop: that takes less than a
+// maxInlineAssignment is how many members and partitions a group may have together to be assigned on the loop: that takes less than a
 // millisecond.
-const assignedAtOnce = 1000
+const maxInlineAssignment = 1000
 
-// consumerSettings returns those of groups of the new protocol.
-func (b *Broker) consumerSettings() group.ConsumerSettings {
+// consumerGroupConfig returns those of groups of the new protocol.
+func (b *Broker) consumerGroupConfig() group.ConsumerSettings {
 	s := b.options.Settings
 	policy := s.String("group.consumer.migration.policy")
 	return group.ConsumerSettings{
 		SizeMax: s.Int("group.consumer.max.size"), Assignors: s.List("group.consumer.assignors"),
-		AtOnceMax: assignedAtOnce,
+		AtOnceMax: maxInlineAssignment,
 		Upgrade:   policy == "bidirectional" || policy == "upgrade", Downgrade: policy == "bidirectional" || policy == "downgrade",
 		TimesOf: func(id string) group.Times { return b.groupTimes("consumer", id) },
 	}
 }
 
-// shareGroupSettings returns those of share groups. What happens to their records has others.
-func (b *Broker) shareGroupSettings() group.ShareSettings {
+// shareGroupConfig returns those of share groups. What happens to their records has others.
+func (b *Broker) shareGroupConfig() group.ShareSettings {
 	return group.ShareSettings{
-		SizeMax: b.options.Settings.Int("group.share.max.size"), AtOnceMax: assignedAtOnce,
+		SizeMax: b.options.Settings.Int("group.share.max.size"), AtOnceMax: maxInlineAssignment,
 		TimesOf: func(id string) group.Times { return b.groupTimes("share", id) },
 	}
 }
 
-// streamsSettings returns those of groups of Kafka Streams' own protocol.
-func (b *Broker) streamsSettings() group.StreamsSettings {
+// streamsGroupConfig returns those of groups of Kafka Streams' own protocol.
+func (b *Broker) streamsGroupConfig() group.StreamsSettings {
 	return group.StreamsSettings{
-		SizeMax: b.options.Settings.Int("group.streams.max.size"), AtOnceMax: assignedAtOnce,
+		SizeMax: b.options.Settings.Int("group.streams.max.size"), AtOnceMax: maxInlineAssignment,
 		TimesOf: func(id string) group.Times { return b.groupTimes("streams", id) },
 		DelayOf: func(id string) time.Duration {
-			return b.settingsOfGroup(id).Duration("streams.initial.rebalance.delay.ms")
+			return b.groupConfig(id).Duration("streams.initial.rebalance.delay.ms")
 		},
-		StandbysOf: func(id string) int { return b.settingsOfGroup(id).Int("streams.num.standby.replicas") },
+		StandbysOf: func(id string) int { return b.groupConfig(id).Int("streams.num.standby.replicas") },
 	}
 }
 
-// settingsOfGroup returns what a group was given of its own, and else what the broker has.
-func (b *Broker) settingsOfGroup(id string) config.GroupSettings {
-	return b.settings.OfGroup(func(name string) (string, bool) { return b.image.GroupSetting(id, name) })
+// groupConfig returns what a group was given of its own, and else what the broker has.
+func (b *Broker) groupConfig(id string) config.GroupSettings {
+	return b.config.OfGroup(func(name string) (string, bool) { return b.image.GroupSetting(id, name) })
 }
 
 // groupTimes returns the times of a group of a kind: consumer, share or streams.
 func (b *Broker) groupTimes(kind, id string) group.Times {
-	return group.Times(b.settingsOfGroup(id).Times(kind))
+	return group.Times(b.groupConfig(id).Times(kind))
 }

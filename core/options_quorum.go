@@ -13,11 +13,11 @@ func (b *Broker) quorumOptions() quorum.Options {
 		Self: b.self, FrameBytesMax: s.Int("socket.request.max.bytes"),
 		FetchTimeout:    s.Duration("controller.quorum.fetch.timeout.ms"),
 		ElectionTimeout: s.Duration("controller.quorum.election.timeout.ms"),
-		Bootstrap:       s.List("controller.quorum.bootstrap.servers"), Observes: !s.IsVoter(), Formatted: len(b.given) > 0,
+		Bootstrap:       s.List("controller.quorum.bootstrap.servers"), Observes: !s.IsVoter(), Formatted: len(b.bootstrapRecords) > 0,
 		SnapshotBytes: s.Long("metadata.log.max.record.bytes.between.snapshots"), SnapshotInterval: s.Duration("metadata.log.max.snapshot.interval.ms"),
 		SegmentBytes: s.Int("metadata.log.segment.bytes"), SegmentAge: s.Duration("metadata.log.segment.ms"),
 	}
-	if b.isFirst || !slices.ContainsFunc(o.Bootstrap, func(address string) bool { return !s.IsOwnController(address) }) {
+	if b.isStandalone || !slices.ContainsFunc(o.Bootstrap, func(address string) bool { return !s.IsOwnController(address) }) {
 		o.Bootstrap = nil // they name nobody else
 	}
 	o.Listener = "CONTROLLER"
@@ -26,11 +26,11 @@ func (b *Broker) quorumOptions() quorum.Options {
 	}
 	o.OnLeader = func(leader int32) {
 		if mutant.On(mutant.ReplacedWaitedFor) {
-			b.beatSoon.Raise()
+			b.heartbeatNow.Raise()
 			return
 		}
-		b.env.Loop.Later(func() { b.leaveControllers(leader) })
-		b.beatSoon.Raise() // who leads now suspects everybody that it has not heard of
+		b.env.Loop.Later(func() { b.closeStaleControllerPeers(leader) })
+		b.heartbeatNow.Raise() // who leads now suspects everybody that it has not heard of
 	}
 	for _, v := range s.Voters() {
 		o.Voters = append(o.Voters, quorum.Voter{ID: v.ID, Address: v.Address})
@@ -38,9 +38,9 @@ func (b *Broker) quorumOptions() quorum.Options {
 			o.Address = v.Address
 		}
 	}
-	if o.Address == "" && len(b.meeting) > 0 {
-		if host, _ := splitAddress(b.meeting[0].Address()); host != "" && host != "0.0.0.0" && host != "::" {
-			o.Address = b.meeting[0].Address()
+	if o.Address == "" && len(b.controllerListeners) > 0 {
+		if host, _ := splitAddress(b.controllerListeners[0].Address()); host != "" && host != "0.0.0.0" && host != "::" {
+			o.Address = b.controllerListeners[0].Address()
 		}
 	}
 	return o

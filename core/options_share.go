@@ -15,7 +15,7 @@ func (b *Broker) shareOptions() api.ShareOptions {
 	s := b.options.Settings
 	o := api.ShareOptions{
 		Coordinator: coordinator.Options[*share.States]{
-			CommitTimeout: s.Duration("share.coordinator.write.timeout.ms"), BatchBytesMax: b.coordinatorBatchBytesMax(),
+			CommitTimeout: s.Duration("share.coordinator.write.timeout.ms"), BatchBytesMax: b.maxCoordinatorBatchBytes(),
 		},
 		States: share.Options{
 			UpdatesMax: s.Int("share.coordinator.snapshot.update.records.per.snapshot"),
@@ -26,9 +26,9 @@ func (b *Broker) shareOptions() api.ShareOptions {
 			Partitions: int32(s.Int("share.coordinator.state.topic.num.partitions")), MinISR: s.Int("share.coordinator.state.topic.min.isr"),
 			SegmentBytes: s.Int("share.coordinator.state.topic.segment.bytes"),
 		},
-		SessionsMax: s.Int("group.share.max.share.sessions"), SettingsOf: b.shareSettings,
+		SessionsMax: s.Int("group.share.max.share.sessions"), SettingsOf: b.sharePartitionConfig,
 		DeadLetterPrefix: s.String("share.dead.letter.prefix"),
-		RulesOf:          func(topic string) replica.Rules { return rulesOf(b.settingsOf(topic)) },
+		RulesOf:          func(topic string) replica.Rules { return batchRules(b.topicConfig(topic)) },
 	}
 	if s.Has("share.coordinator.state.topic.replication.factor") {
 		o.Topic.ReplicationFactor = int16(s.Int("share.coordinator.state.topic.replication.factor"))
@@ -36,17 +36,17 @@ func (b *Broker) shareOptions() api.ShareOptions {
 	return o
 }
 
-// shareSettings returns those of a group that matter to its records. The state of all records that are locked has to fit into one record.
-func (b *Broker) shareSettings(group string) api.ShareSettings {
-	own := b.settingsOfGroup(group)
+// sharePartitionConfig returns those of a group that matter to its records. The state of all records that are locked has to fit into one record.
+func (b *Broker) sharePartitionConfig(group string) api.ShareSettings {
+	own := b.groupConfig(group)
 	reset := own.OffsetReset()
 	return api.ShareSettings{
 		Settings: share.Settings{
 			Lock: own.Duration("share.record.lock.duration.ms"), TriesMax: int16(own.Int("share.delivery.count.limit")),
-			LocksMax: min(own.Int("share.partition.max.record.locks"), b.coordinatorBatchBytesMax()/groupShare/shareBatchBytes),
+			LocksMax: min(own.Int("share.partition.max.record.locks"), b.maxCoordinatorBatchBytes()/coordinatorBatchDivisor/shareBatchBytes),
 			Renews:   own.Bool("share.renew.acknowledge.enable"),
-			Retry:    b.settings.Duration("share.retry.backoff.ms"), RetryMax: b.settings.Duration("share.retry.backoff.max.ms"),
-			Copies: b.settings.String("share.dead.letter.prefix") != "",
+			Retry:    b.config.Duration("share.retry.backoff.ms"), RetryMax: b.config.Duration("share.retry.backoff.max.ms"),
+			Copies: b.config.String("share.dead.letter.prefix") != "",
 		},
 		Committed: own.String("share.isolation.level") == "read_committed", Earliest: reset.Earliest, Back: reset.Back,
 	}

@@ -6,20 +6,20 @@ import (
 	"barnabas/core/txn"
 )
 
-// partitionsBytesMost bounds what the partitions of one transaction take in its record.
-const partitionsBytesMost = 256 << 10
+// maxTxnPartitionsBytes bounds what the partitions of one transaction take in its record.
+const maxTxnPartitionsBytes = 256 << 10
 
 // transactionOptions returns the settings of transactions.
 func (b *Broker) transactionOptions() api.TransactionOptions {
 	s := b.options.Settings
 	o := api.TransactionOptions{
 		Coordinator: coordinator.Options[*txn.Transactions]{
-			CommitTimeout: s.Duration("offsets.commit.timeout.ms"), BatchBytesMax: b.coordinatorBatchBytesMax(),
+			CommitTimeout: s.Duration("offsets.commit.timeout.ms"), BatchBytesMax: b.maxCoordinatorBatchBytes(),
 		},
 		Transactions: txn.Options{
 			TimeoutMax: s.Duration("transaction.max.timeout.ms"), Expiration: s.Duration("transactional.id.expiration.ms"),
 			ExpirationInterval: s.Duration("transaction.remove.expired.transaction.cleanup.interval.ms"),
-			PartitionsBytesMax: min(partitionsBytesMost, b.coordinatorBatchBytesMax()/groupShare),
+			PartitionsBytesMax: min(maxTxnPartitionsBytes, b.maxCoordinatorBatchBytes()/coordinatorBatchDivisor),
 		},
 		Topic: api.InternalTopic{
 			Partitions: int32(s.Int("transaction.state.log.num.partitions")), MinISR: s.Int("transaction.state.log.min.isr"),

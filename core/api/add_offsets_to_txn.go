@@ -11,7 +11,7 @@ import (
 // Key 25, versions 0–4 (flexible from 3).
 func (h *Handlers) addOffsetsToTxn(r *wire.Request, m *protocol.AddOffsetsToTxnRequest) {
 	done := func(err error) {
-		r.Answer(&protocol.AddOffsetsToTxnResponse{ErrorCode: fenced(err, r.Header.RequestApiVersion, fencedSince)}, nil)
+		r.Answer(&protocol.AddOffsetsToTxnResponse{ErrorCode: txnErrorCode(err, r.Header.RequestApiVersion, producerFencedSince)}, nil)
 	}
 	_, err := h.transactions.shardOf(r, OperationWrite, m.TransactionalId)
 	if err == nil {
@@ -21,7 +21,7 @@ func (h *Handlers) addOffsetsToTxn(r *wire.Request, m *protocol.AddOffsetsToTxnR
 		done(err)
 		return
 	}
-	h.groups.topic.make(func() {
+	h.groups.topic.ensure(func() {
 		topic := h.image().Topics.At(offsetsTopic)
 		if topic == nil {
 			done(protocol.ErrCoordinatorNotAvailable)
@@ -34,7 +34,7 @@ func (h *Handlers) addOffsetsToTxn(r *wire.Request, m *protocol.AddOffsetsToTxnR
 	})
 }
 
-func namesInAddOffsetsToTxn(m *protocol.AddOffsetsToTxnRequest, name naming) {
+func addOffsetsToTxnResources(m *protocol.AddOffsetsToTxnRequest, name resourceVisitor) {
 	name.transaction(m.TransactionalId)
 	name.group(m.GroupId)
 }

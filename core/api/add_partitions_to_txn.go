@@ -19,7 +19,7 @@ const partitionRecordBytes = 16
 func (h *Handlers) addPartitionsToTxn(r *wire.Request, m *protocol.AddPartitionsToTxnRequest) {
 	version := r.Header.RequestApiVersion
 	if version >= 4 {
-		h.addForBrokers(r, m)
+		h.addPartitionsForBrokers(r, m)
 		return
 	}
 	asked := protocol.AddPartitionsToTxnTransaction{
@@ -31,9 +31,9 @@ func (h *Handlers) addPartitionsToTxn(r *wire.Request, m *protocol.AddPartitions
 	})
 }
 
-func (h *Handlers) addForBrokers(r *wire.Request, m *protocol.AddPartitionsToTxnRequest) {
+func (h *Handlers) addPartitionsForBrokers(r *wire.Request, m *protocol.AddPartitionsToTxnRequest) {
 	if !h.AllowsCluster(r, OperationClusterAction) {
-		h.refuse(r, protocol.ErrClusterAuthorizationFailed)
+		h.reject(r, protocol.ErrClusterAuthorizationFailed)
 		return
 	}
 	answer := &protocol.AddPartitionsToTxnResponse{ResultsByTransaction: make([]protocol.AddPartitionsToTxnResult, len(m.Transactions))}
@@ -70,7 +70,7 @@ func (h *Handlers) addPartitions(
 		return all
 	}
 	fail := func(err error) {
-		code := fenced(err, version, fencedSince)
+		code := txnErrorCode(err, version, producerFencedSince)
 		done(rows(func(string, int32) protocol.Error { return code }))
 	}
 	if err := h.check(r, OperationWrite, ResourceTransactionalID, m.TransactionalId); err != nil {
@@ -85,7 +85,7 @@ func (h *Handlers) addPartitions(
 		if r != nil && protocol.IsInternal(topic) {
 			return protocol.ErrTopicAuthorizationFailed
 		}
-		if !h.exists(topic, p) {
+		if !h.partitionExists(topic, p) {
 			return protocol.ErrUnknownTopicOrPartition
 		}
 		return nil
@@ -98,7 +98,7 @@ func (h *Handlers) addPartitions(
 	}
 	if wrong && !m.VerifyOnly {
 		done(rows(func(topic string, p int32) protocol.Error {
-			if code, _ := codeOf(added(topic, p)); code != protocol.ErrNone {
+			if code, _ := errorCode(added(topic, p)); code != protocol.ErrNone {
 				return code
 			}
 			return protocol.ErrOperationNotAttempted
@@ -111,7 +111,7 @@ func (h *Handlers) addPartitions(
 				return
 			}
 			done(rows(func(topic string, p int32) protocol.Error {
-				return fenced(t.Verify(m.TransactionalId, m.ProducerId, m.ProducerEpoch, topic, p), version, fencedSince)
+				return txnErrorCode(t.Verify(m.TransactionalId, m.ProducerId, m.ProducerEpoch, topic, p), version, producerFencedSince)
 			}))
 			return
 		}
@@ -119,18 +119,18 @@ func (h *Handlers) addPartitions(
 	}, fail)
 }
 
-func refuseAddPartitionsToTxn(m *protocol.AddPartitionsToTxnRequest, err error) *protocol.AddPartitionsToTxnResponse {
-	code, _ := codeOf(err)
-	return &protocol.AddPartitionsToTxnResponse{ErrorCode: code, ResultsByTopicV3AndBelow: rowsFor(m.V3AndBelowTopics,
+func rejectAddPartitionsToTxn(m *protocol.AddPartitionsToTxnRequest, err error) *protocol.AddPartitionsToTxnResponse {
+	code, _ := errorCode(err)
+	return &protocol.AddPartitionsToTxnResponse{ErrorCode: code, ResultsByTopicV3AndBelow: mapSlice(m.V3AndBelowTopics,
 		func(t *protocol.AddPartitionsToTxnTopic) protocol.AddPartitionsToTxnTopicResult {
-			return protocol.AddPartitionsToTxnTopicResult{Name: t.Name, ResultsByPartition: rowsFor(t.Partitions,
+			return protocol.AddPartitionsToTxnTopicResult{Name: t.Name, ResultsByPartition: mapSlice(t.Partitions,
 				func(p *int32) protocol.AddPartitionsToTxnPartitionResult {
 					return protocol.AddPartitionsToTxnPartitionResult{PartitionIndex: *p, PartitionErrorCode: code}
 				})}
 		})}
 }
 
-func namesInAddPartitionsToTxn(m *protocol.AddPartitionsToTxnRequest, name naming) {
+func addPartitionsToTxnResources(m *protocol.AddPartitionsToTxnRequest, name resourceVisitor) {
 	all := m.Transactions
 	if all == nil {
 		all = []protocol.AddPartitionsToTxnTransaction{{TransactionalId: m.V3AndBelowTransactionalId, Topics: m.V3AndBelowTopics}}

@@ -2,8 +2,8 @@ package api
 
 import "barnabas/core/protocol"
 
-// decideAllocate answers when the block is committed, so that no crash gives an id twice.
-func decideAllocate(s Seat, m *protocol.AllocateProducerIdsRequest, done func(*protocol.AllocateProducerIdsResponse)) {
+// decideAllocateProducerIDs answers when the block is committed, so that no crash gives an id twice.
+func decideAllocateProducerIDs(s Seat, m *protocol.AllocateProducerIdsRequest, done func(*protocol.AllocateProducerIdsResponse)) {
 	answer := protocol.NewAllocateProducerIdsResponse()
 	records, first, end := s.Controller().AllocateProducerIDs(m.BrokerId)
 	answer.ProducerIdStart, answer.ProducerIdLen = first, int32(end-first)
@@ -13,8 +13,8 @@ func decideAllocate(s Seat, m *protocol.AllocateProducerIdsRequest, done func(*p
 	})
 }
 
-func refuseAllocate(_ *protocol.AllocateProducerIdsRequest, err error) *protocol.AllocateProducerIdsResponse {
+func rejectAllocateProducerIDs(_ *protocol.AllocateProducerIdsRequest, err error) *protocol.AllocateProducerIdsResponse {
 	answer := protocol.NewAllocateProducerIdsResponse()
-	answer.ErrorCode, _ = codeOf(err)
+	answer.ErrorCode, _ = errorCode(err)
 	return answer
 }

@@ -21,19 +21,19 @@ func decideAlterClientQuotas(s Seat, m *protocol.AlterClientQuotasRequest, done 
 	}
 	s.CommitInPieces(records, func(err error) {
 		if err != nil {
-			done(refuseAlterClientQuotas(m, CodeOfCommit(err)))
+			done(rejectAlterClientQuotas(m, CodeOfCommit(err)))
 			return
 		}
-		s.Tell(quotaLines(records))
-		s.AllKnow(committed(m, answer, refuseAlterClientQuotas, done))
+		s.Tell(quotaLogLines(records))
+		s.AllKnow(respondOnCommit(m, answer, rejectAlterClientQuotas, done))
 	})
 }
 
-func refuseAlterClientQuotas(m *protocol.AlterClientQuotasRequest, err error) *protocol.AlterClientQuotasResponse {
+func rejectAlterClientQuotas(m *protocol.AlterClientQuotasRequest, err error) *protocol.AlterClientQuotasResponse {
 	answer := protocol.NewAlterClientQuotasResponse()
 	for i := range m.Entries {
 		row := protocol.NewAlterClientQuotasResponseEntryData()
-		row.ErrorCode, row.ErrorMessage = codeOf(err)
+		row.ErrorCode, row.ErrorMessage = errorCode(err)
 		for _, e := range m.Entries[i].Entity {
 			row.Entity = append(row.Entity, protocol.AlterClientQuotasResponseEntityData(e))
 		}
@@ -42,8 +42,8 @@ func refuseAlterClientQuotas(m *protocol.AlterClientQuotasRequest, err error) *p
 	return answer
 }
 
-// quotaLines tell the operator of quotas that changed.
-func quotaLines(records []protocol.Record) (lines []string) {
+// quotaLogLines tell the operator of quotas that changed.
+func quotaLogLines(records []protocol.Record) (lines []string) {
 	for _, r := range records {
 		m, ok := r.Message.(*protocol.ClientQuotaRecord)
 		if !ok {

@@ -10,13 +10,13 @@ import (
 )
 
 func (h *Handlers) alterConfigs(r *wire.Request, m *protocol.AlterConfigsRequest) {
-	h.verifyBrokerChanges(r, replacingBrokerChanges(m), func(rejected rejectedChanges) {
-		h.ask(r, func(i int) error { return rejected.of(m.Resources[i].ResourceType, m.Resources[i].ResourceName) })
+	h.verifyBrokerChanges(r, legacyBrokerChanges(m), func(rejected rejectedChanges) {
+		h.forwardAndRespond(r, func(i int) error { return rejected.errorFor(m.Resources[i].ResourceType, m.Resources[i].ResourceName) })
 	})
 }
 
-func alterConfigsItems() *items {
-	return itemsOf(
+func alterConfigsItems() *itemAccessor {
+	return newItemAccessor(
 		func(m *protocol.AlterConfigsRequest) *[]protocol.AlterConfigsResource { return &m.Resources },
 		func(a *protocol.AlterConfigsResponse) *[]protocol.AlterConfigsResourceResponse { return &a.Responses },
 		func(g *Guard, r *wire.Request, of *protocol.AlterConfigsResource) error {
@@ -30,18 +30,18 @@ func alterConfigsItems() *items {
 // Key 33, versions 0–2 (flexible from 2). Clients should use IncrementalAlterConfigs, which loses nothing.
 func decideAlterConfigs(s Seat, m *protocol.AlterConfigsRequest, done func(*protocol.AlterConfigsResponse)) {
 	records, answer := s.Controller().AlterConfigs(m)
-	commitRows(s, records, answer.Responses, func(row *protocol.AlterConfigsResourceResponse) (*protocol.Error, *protocol.NullString) {
+	commitResults(s, records, answer.Responses, func(row *protocol.AlterConfigsResourceResponse) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(err error) {
-		s.Tell(alteredLines(records, err))
+		s.Tell(configLogLines(records, err))
 		done(answer)
 	})
 	s.ElectUnclean()
 }
 
-func refuseAlterConfigs(m *protocol.AlterConfigsRequest, err error) *protocol.AlterConfigsResponse {
+func rejectAlterConfigs(m *protocol.AlterConfigsRequest, err error) *protocol.AlterConfigsResponse {
 	answer := protocol.NewAlterConfigsResponse()
-	code, text := codeOf(err)
+	code, text := errorCode(err)
 	for i := range m.Resources {
 		answer.Responses = append(answer.Responses, protocol.AlterConfigsResourceResponse{
 			ResourceType: m.Resources[i].ResourceType, ResourceName: m.Resources[i].ResourceName, ErrorCode: code, ErrorMessage: text,
@@ -50,8 +50,8 @@ func refuseAlterConfigs(m *protocol.AlterConfigsRequest, err error) *protocol.Al
 	return answer
 }
 
-// alteredLines tell the operator of settings that changed.
-func alteredLines(records []protocol.Record, err error) (lines []string) {
+// configLogLines tell the operator of settings that changed.
+func configLogLines(records []protocol.Record, err error) (lines []string) {
 	for _, r := range records {
 		m, ok := r.Message.(*protocol.ConfigRecord)
 		if !ok || err != nil {
@@ -81,7 +81,7 @@ func alteredLines(records []protocol.Record, err error) (lines []string) {
 	return lines
 }
 
-func namesInAlterConfigs(m *protocol.AlterConfigsRequest, name naming) {
+func alterConfigsResources(m *protocol.AlterConfigsRequest, name resourceVisitor) {
 	for i := range m.Resources {
 		name.configs(m.Resources[i].ResourceType, m.Resources[i].ResourceName)
 	}

@@ -39,7 +39,7 @@ func incrementalBrokerChanges(m *protocol.IncrementalAlterConfigsRequest) (chang
 	return changes
 }
 
-func replacingBrokerChanges(m *protocol.AlterConfigsRequest) (changes []brokerChange) {
+func legacyBrokerChanges(m *protocol.AlterConfigsRequest) (changes []brokerChange) {
 	for i := range m.Resources {
 		if r := &m.Resources[i]; r.ResourceType == metadata.ResourceBroker {
 			change := brokerChange{broker: r.ResourceName, replaces: true}
@@ -55,7 +55,7 @@ func replacingBrokerChanges(m *protocol.AlterConfigsRequest) (changes []brokerCh
 // rejectedChanges holds the reasons by broker resource name.
 type rejectedChanges map[string]error
 
-func (r rejectedChanges) of(kind int8, name string) error {
+func (r rejectedChanges) errorFor(kind int8, name string) error {
 	if err := r[name]; err != nil && kind == metadata.ResourceBroker {
 		return fmt.Errorf("%w: %w", protocol.ErrInvalidConfig, err)
 	}
@@ -65,7 +65,7 @@ func (r rejectedChanges) of(kind int8, name string) error {
 // verifyBrokerChanges calls then with the changes that would not take effect on this broker. It reads
 // no file for a client that lacks the AlterConfigs permission.
 func (h *Handlers) verifyBrokerChanges(r *wire.Request, changes []brokerChange, then func(rejectedChanges)) {
-	if h.options.VerifySettings == nil || len(changes) == 0 || !h.mayCluster(r, OperationAlterConfigs) && h.OnTrial == nil {
+	if h.options.VerifySettings == nil || len(changes) == 0 || !h.isClusterAuthorized(r, OperationAlterConfigs) && h.OnTrial == nil {
 		then(nil)
 		return
 	}
@@ -85,7 +85,7 @@ func (h *Handlers) verifyBrokerChanges(r *wire.Request, changes []brokerChange, 
 	var candidates []*config.Settings
 	for _, c := range []*brokerChange{own, defaults} {
 		if c != nil && rejected[c.broker] == nil {
-			brokers, candidates = append(brokers, c.broker), append(candidates, h.settingsAfter(c))
+			brokers, candidates = append(brokers, c.broker), append(candidates, h.configAfter(c))
 		}
 	}
 	h.env.Work.Do(func(int) {
@@ -118,8 +118,8 @@ func (h *Handlers) checkListenerNames(c *brokerChange) error {
 	return nil
 }
 
-// settingsAfter returns this broker's settings as they would be after the change.
-func (h *Handlers) settingsAfter(c *brokerChange) *config.Settings {
+// configAfter returns this broker's settings as they would be after the change.
+func (h *Handlers) configAfter(c *brokerChange) *config.Settings {
 	current := h.options.Settings()
 	layer := func(broker string) func(string) (string, bool) {
 		return func(name string) (string, bool) {

@@ -5,11 +5,11 @@ import "barnabas/core/protocol"
 // decideAlterPartition answers when the in-sync replicas are committed.
 func decideAlterPartition(s Seat, m *protocol.AlterPartitionRequest, done func(*protocol.AlterPartitionResponse)) {
 	records, answer := s.Controller().AlterPartition(m)
-	s.CommitInPieces(records, committed(m, answer, refuseAlterPartition, done))
+	s.CommitInPieces(records, respondOnCommit(m, answer, rejectAlterPartition, done))
 }
 
-func refuseAlterPartition(_ *protocol.AlterPartitionRequest, err error) *protocol.AlterPartitionResponse {
+func rejectAlterPartition(_ *protocol.AlterPartitionRequest, err error) *protocol.AlterPartitionResponse {
 	answer := protocol.NewAlterPartitionResponse()
-	answer.ErrorCode, _ = codeOf(err)
+	answer.ErrorCode, _ = errorCode(err)
 	return answer
 }

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// decideReassignments moves partitions to other replicas, or ends moves that are under way.
+// decideAlterPartitionReassignments moves partitions to other replicas, or ends moves that are under way.
 //
 // Key 45, versions 0–1 (flexible).
 //
@@ -16,14 +16,14 @@ import (
 //     until then.
 //   - Null replicas end a move: NO_REASSIGNMENT_IN_PROGRESS if there is none.
 //   - From version 1 on a client may want the number of replicas to stay: INVALID_REPLICATION_FACTOR.
-func decideReassignments(
+func decideAlterPartitionReassignments(
 	s Seat, m *protocol.AlterPartitionReassignmentsRequest, done func(*protocol.AlterPartitionReassignmentsResponse),
 ) {
 	s.Controller().AwaitAll()
 	records, answer := s.Controller().AlterPartitionReassignments(m)
-	s.CommitInPieces(records, committed(m, answer, refuseReassignments, func(answer *protocol.AlterPartitionReassignmentsResponse) {
+	s.CommitInPieces(records, respondOnCommit(m, answer, rejectAlterPartitionReassignments, func(answer *protocol.AlterPartitionReassignmentsResponse) {
 		var lines []string
-		eachMove(m, answer, func(topic string, asked *protocol.ReassignablePartition) bool {
+		forEachReassignment(m, answer, func(topic string, asked *protocol.ReassignablePartition) bool {
 			line := fmt.Sprintf("%s-%d is moved to brokers %d", topic, asked.PartitionIndex, asked.Replicas)
 			if asked.Replicas == nil {
 				line = fmt.Sprintf("%s-%d goes back to the brokers that it was on", topic, asked.PartitionIndex)
@@ -36,10 +36,10 @@ func decideReassignments(
 	}))
 }
 
-func refuseReassignments(m *protocol.AlterPartitionReassignmentsRequest, err error) *protocol.AlterPartitionReassignmentsResponse {
+func rejectAlterPartitionReassignments(m *protocol.AlterPartitionReassignmentsRequest, err error) *protocol.AlterPartitionReassignmentsResponse {
 	answer := protocol.NewAlterPartitionReassignmentsResponse()
 	answer.AllowReplicationFactorChange = m.AllowReplicationFactorChange
-	answer.ErrorCode, answer.ErrorMessage = codeOf(err)
+	answer.ErrorCode, answer.ErrorMessage = errorCode(err)
 	for _, asked := range m.Topics {
 		topic := protocol.ReassignableTopicResponse{Name: asked.Name}
 		for _, p := range asked.Partitions {
@@ -52,11 +52,11 @@ func refuseReassignments(m *protocol.AlterPartitionReassignmentsRequest, err err
 	return answer
 }
 
-// knowsMoves says whether the image has what the controller agreed to: who asks next where partitions are is told.
-func knowsMoves(
+// reassignmentsApplied says whether the image has what the controller agreed to: who asks next where partitions are is told.
+func reassignmentsApplied(
 	image *metadata.Image, m *protocol.AlterPartitionReassignmentsRequest, answer *protocol.AlterPartitionReassignmentsResponse,
 ) bool {
-	return eachMove(m, answer, func(topic string, asked *protocol.ReassignablePartition) bool {
+	return forEachReassignment(m, answer, func(topic string, asked *protocol.ReassignablePartition) bool {
 		var p *metadata.Partition
 		if t := image.Topics.At(topic); t != nil {
 			p = t.Partitions.At(asked.PartitionIndex)
@@ -72,8 +72,8 @@ func knowsMoves(
 	})
 }
 
-// eachMove calls f for every partition that the controller agreed to move, until f says no, and returns what it said last.
-func eachMove(
+// forEachReassignment calls f for every partition that the controller agreed to move, until f says no, and returns what it said last.
+func forEachReassignment(
 	m *protocol.AlterPartitionReassignmentsRequest, answer *protocol.AlterPartitionReassignmentsResponse,
 	f func(topic string, asked *protocol.ReassignablePartition) bool,
 ) bool {
@@ -90,9 +90,9 @@ func eachMove(
 	return true
 }
 
-func namesInReassignments(m *protocol.AlterPartitionReassignmentsRequest, name naming) {
+func alterPartitionReassignmentsResources(m *protocol.AlterPartitionReassignmentsRequest, name resourceVisitor) {
 	for i := range m.Topics {
 		t := &m.Topics[i]
-		name.partitions(t.Name, protocol.UUID{}, rowsFor(t.Partitions, func(p *protocol.ReassignablePartition) int32 { return p.PartitionIndex }))
+		name.partitions(t.Name, protocol.UUID{}, mapSlice(t.Partitions, func(p *protocol.ReassignablePartition) int32 { return p.PartitionIndex }))
 	}
 }

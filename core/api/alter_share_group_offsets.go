@@ -15,12 +15,12 @@ import (
 //   - A group that does not exist is created.
 //   - Each request begins an epoch of the states: no leader goes on with what it knew before.
 func (h *Handlers) alterShareGroupOffsets(r *wire.Request, m *protocol.AlterShareGroupOffsetsRequest) {
-	fail := func(err error) { h.refuse(r, err) }
+	fail := func(err error) { h.reject(r, err) }
 	if !h.image().HasShareGroups() {
 		fail(errNoShareGroups)
 		return
 	}
-	if err := named(m.GroupId); err != nil {
+	if err := checkGroupID(m.GroupId); err != nil {
 		fail(err)
 		return
 	}
@@ -36,7 +36,7 @@ func (h *Handlers) alterShareGroupOffsets(r *wire.Request, m *protocol.AlterShar
 			err := h.checkPartition(r, OperationRead, t.TopicName, p.PartitionIndex)
 			if err != nil {
 				result := protocol.AlterShareGroupOffsetsResponsePartition{PartitionIndex: p.PartitionIndex}
-				result.ErrorCode, result.ErrorMessage = codeOf(err)
+				result.ErrorCode, result.ErrorMessage = errorCode(err)
 				refused[t.TopicName] = append(refused[t.TopicName], result)
 			}
 			return err != nil
@@ -45,7 +45,7 @@ func (h *Handlers) alterShareGroupOffsets(r *wire.Request, m *protocol.AlterShar
 	h.groups.decide(r, OperationRead, m.GroupId, bytes, func(g *group.Groups) {
 		g.AlterShareOffsets(m, func(answer *protocol.AlterShareGroupOffsetsResponse, err error) {
 			if err != nil {
-				fail(groupError(err))
+				fail(coordinatorError(err))
 				return
 			}
 			for i := range answer.Responses {
@@ -57,7 +57,7 @@ func (h *Handlers) alterShareGroupOffsets(r *wire.Request, m *protocol.AlterShar
 	}, fail)
 }
 
-func namesInAlterShareGroupOffsets(m *protocol.AlterShareGroupOffsetsRequest, name naming) {
+func alterShareGroupOffsetsResources(m *protocol.AlterShareGroupOffsetsRequest, name resourceVisitor) {
 	name.group(m.GroupId)
 	for _, t := range m.Topics {
 		for _, p := range t.Partitions {

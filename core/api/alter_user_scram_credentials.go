@@ -21,10 +21,10 @@ func (h *Handlers) alterUserScramCredentials(t *task.Task, r *wire.Request) {
 			r.RemoteAddress(), m.Upsertions[0].Name))
 	}
 	if err := checkNodeUsers(h.options.Settings(), m); err != nil {
-		h.refuse(r, err)
+		h.reject(r, err)
 		return
 	}
-	h.asks(t, r)
+	h.serveForwarded(t, r)
 }
 
 // checkNodeUsers rejects a change of a user that a SCRAM JAAS config defines, because the configured
@@ -68,21 +68,21 @@ func decideAlterUserScramCredentials(
 	s Seat, m *protocol.AlterUserScramCredentialsRequest, done func(*protocol.AlterUserScramCredentialsResponse),
 ) {
 	if err := checkNodeUsers(s.Settings(), m); err != nil {
-		done(refuseAlterUserScramCredentials(m, err))
+		done(rejectAlterUserScramCredentials(m, err))
 		return
 	}
 	records, answer := s.Controller().AlterUserScramCredentials(m)
 	s.CommitInPieces(records, func(err error) {
 		if err != nil {
-			done(refuseAlterUserScramCredentials(m, CodeOfCommit(err)))
+			done(rejectAlterUserScramCredentials(m, CodeOfCommit(err)))
 			return
 		}
-		s.Tell(userLines(records))
-		s.AllKnow(committed(m, answer, refuseAlterUserScramCredentials, done))
+		s.Tell(credentialLogLines(records))
+		s.AllKnow(respondOnCommit(m, answer, rejectAlterUserScramCredentials, done))
 	})
 }
 
-func refuseAlterUserScramCredentials(m *protocol.AlterUserScramCredentialsRequest, err error) *protocol.AlterUserScramCredentialsResponse {
+func rejectAlterUserScramCredentials(m *protocol.AlterUserScramCredentialsRequest, err error) *protocol.AlterUserScramCredentialsResponse {
 	answer := protocol.NewAlterUserScramCredentialsResponse()
 	seen := make(map[string]bool)
 	add := func(user string) {
@@ -92,7 +92,7 @@ func refuseAlterUserScramCredentials(m *protocol.AlterUserScramCredentialsReques
 		seen[user] = true
 		row := protocol.NewAlterUserScramCredentialsResult()
 		row.User = user
-		row.ErrorCode, row.ErrorMessage = codeOf(err)
+		row.ErrorCode, row.ErrorMessage = errorCode(err)
 		answer.Results = append(answer.Results, row)
 	}
 	for i := range m.Deletions {
@@ -104,8 +104,8 @@ func refuseAlterUserScramCredentials(m *protocol.AlterUserScramCredentialsReques
 	return answer
 }
 
-// userLines tell the operator of users that changed.
-func userLines(records []protocol.Record) (lines []string) {
+// credentialLogLines tell the operator of users that changed.
+func credentialLogLines(records []protocol.Record) (lines []string) {
 	for _, r := range records {
 		switch m := r.Message.(type) {
 		case *protocol.UserScramCredentialRecord:

@@ -7,13 +7,13 @@ import (
 	"barnabas/core/wire"
 )
 
-// features returns those that are known here or that Kafka has left in the metadata, and the levels that the cluster has. Clients before
+// featureLevels returns those that are known here or that Kafka has left in the metadata, and the levels that the cluster has. Clients before
 // version 4 do not understand a feature that may have level 0.
-func features(levels *ordered.Map[string, int16], kraft int16, zeros bool) (
+func featureLevels(levels *ordered.Map[string, int16], kraft int16, zeros bool) (
 	supported []protocol.SupportedFeatureKey, finalized []protocol.FinalizedFeatureKey,
 ) {
 	if kraft > 0 {
-		finalized = append(finalized, finalizedAt(metadata.FeatureKRaft, kraft))
+		finalized = append(finalized, finalizedFeature(metadata.FeatureKRaft, kraft))
 	}
 	for _, f := range metadata.Features() {
 		if f.Name == metadata.FeatureKRaft {
@@ -27,7 +27,7 @@ func features(levels *ordered.Map[string, int16], kraft int16, zeros bool) (
 		if level == 0 {
 			continue
 		}
-		finalized = append(finalized, finalizedAt(name, level))
+		finalized = append(finalized, finalizedFeature(name, level))
 		if _, known := metadata.FindFeature(name); !known && zeros {
 			supported = append(supported, protocol.SupportedFeatureKey{Name: name, MaxVersion: level})
 		}
@@ -35,7 +35,7 @@ func features(levels *ordered.Map[string, int16], kraft int16, zeros bool) (
 	return supported, finalized
 }
 
-func finalizedAt(name string, level int16) protocol.FinalizedFeatureKey {
+func finalizedFeature(name string, level int16) protocol.FinalizedFeatureKey {
 	return protocol.FinalizedFeatureKey{Name: name, MaxVersionLevel: level, MinVersionLevel: level}
 }
 
@@ -47,14 +47,14 @@ func finalizedAt(name string, level int16) protocol.FinalizedFeatureKey {
 //   - A client that names its software does so with letters, digits, and hyphens and dots between them (KIP-511).
 //   - Produce is advertised from version 0, though 0–2 are refused: librdkafka silently stops compressing otherwise.
 func (h *Handlers) apiVersions(r *wire.Request, m *protocol.ApiVersionsRequest) {
-	AnswerVersions(r, m, h.rows.AtBroker(), h.image(), h.options.KRaftVersion())
+	AnswerVersions(r, m, h.specs.AtBroker(), h.image(), h.options.KRaftVersion())
 }
 
 // AnswerVersions answers ApiVersions at a listener that serves the requests with these keys.
 func AnswerVersions(r *wire.Request, m *protocol.ApiVersionsRequest, keys []int16, image *metadata.Image, kraft int16) {
 	answer := &protocol.ApiVersionsResponse{}
 	answer.Default()
-	if r.Header.RequestApiVersion >= softwareSince && !(isSoftware(m.ClientSoftwareName) && isSoftware(m.ClientSoftwareVersion)) {
+	if r.Header.RequestApiVersion >= clientSoftwareSince && !(isValidSoftwareName(m.ClientSoftwareName) && isValidSoftwareName(m.ClientSoftwareVersion)) {
 		answer.ErrorCode = protocol.ErrInvalidRequest
 		r.Answer(answer, nil)
 		return
@@ -66,15 +66,15 @@ func AnswerVersions(r *wire.Request, m *protocol.ApiVersionsRequest, keys []int1
 		})
 	}
 	answer.FinalizedFeaturesEpoch = int64(image.End)
-	answer.SupportedFeatures, answer.FinalizedFeatures = features(&image.Features, kraft, r.Header.RequestApiVersion >= 4)
+	answer.SupportedFeatures, answer.FinalizedFeatures = featureLevels(&image.Features, kraft, r.Header.RequestApiVersion >= 4)
 	r.Answer(answer, nil)
 }
 
-// softwareSince is the version of ApiVersions from which on clients say which software they are.
-const softwareSince = 3
+// clientSoftwareSince is the version of ApiVersions from which on clients say which software they are.
+const clientSoftwareSince = 3
 
-// isSoftware says whether a text may be the name or the version of a client's software. Unlike in Kafka a client may also say nothing.
-func isSoftware(text string) bool {
+// isValidSoftwareName says whether a text may be the name or the version of a client's software. Unlike in Kafka a client may also say nothing.
+func isValidSoftwareName(text string) bool {
 	for i := range len(text) {
 		c := text[i]
 		isWord := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9'

@@ -9,23 +9,23 @@ import (
 
 // Audit counts anew what clients have here, and audits the coordinators.
 func (h *Handlers) Audit(a *assert.Audit) {
-	h.sessions.audit(a)
+	h.fetchSessions.audit(a)
 	h.shareSessions.audit(a)
-	h.queues.audit(a)
-	h.quotas.book.Audit(a)
-	if n := h.held.list.Len(); n > 0 && (a.Quiet || !h.held.awaiting && !h.held.list.First().away) {
+	h.sharePartitions.audit(a)
+	h.quotas.usage.Audit(a)
+	if n := h.backpressure.requests.Len(); n > 0 && (a.Quiet || !h.backpressure.isWaiting && !h.backpressure.requests.First().isSuspended) {
 		a.Wrong("%d produce requests wait for room, and nobody tells them when there is some", n)
 	}
-	if a.Quiet && h.turns.waiting.Len() > 0 {
-		a.Wrong("%d requests still wait for their turn", h.turns.waiting.Len())
+	if a.Quiet && h.slicer.waiting.Len() > 0 {
+		a.Wrong("%d requests still wait for their turn", h.slicer.waiting.Len())
 	}
-	h.groups.Audit(a, h.ledAs(a, &h.groups.topic, h.groups.Has))
-	h.transactions.Audit(a, h.ledAs(a, &h.transactions.topic, h.transactions.Has))
-	h.states.Audit(a, h.ledAs(a, &h.states.topic, h.states.Has))
+	h.groups.Audit(a, h.auditLedPartitions(a, &h.groups.topic, h.groups.Has))
+	h.transactions.Audit(a, h.auditLedPartitions(a, &h.transactions.topic, h.transactions.Has))
+	h.shareCoordinator.Audit(a, h.auditLedPartitions(a, &h.shareCoordinator.topic, h.shareCoordinator.Has))
 }
 
-// ledAs looks whether each partition of an internal topic that is led here has a coordinator, and returns what says which those are.
-func (h *Handlers) ledAs(a *assert.Audit, topic *internalTopic, has func(int32) bool) func(int32) bool {
+// auditLedPartitions looks whether each partition of an internal topic that is led here has a coordinator, and returns what says which those are.
+func (h *Handlers) auditLedPartitions(a *assert.Audit, topic *internalTopic, has func(int32) bool) func(int32) bool {
 	var led []int32
 	for p := range h.replicas.All {
 		if p.Topic != topic.name || !p.IsLeader() {
@@ -38,33 +38,33 @@ func (h *Handlers) ledAs(a *assert.Audit, topic *internalTopic, has func(int32) 
 	return func(partition int32) bool { return slices.Contains(led, partition) }
 }
 
-func (all *sessions) audit(a *assert.Audit) {
+func (all *fetchSessionCache) audit(a *assert.Audit) {
 	partitions := 0
-	for _, s := range all.oldest {
-		if s.replica < 0 {
-			partitions += len(s.partition)
+	for _, s := range all.lru {
+		if s.replicaID < 0 {
+			partitions += len(s.partitions)
 		}
-		if all.byID[s.id] != s || s.over || s.replica >= 0 && all.byFollower[s.replica] != s {
+		if all.byID[s.id] != s || s.isRemoved || s.replicaID >= 0 && all.byFollower[s.replicaID] != s {
 			a.Wrong("fetch session %d is not found, or over", s.id)
 		}
-		if a.Quiet && s.replica < 0 && s.fetch != nil {
+		if a.Quiet && s.replicaID < 0 && s.inFlight != nil {
 			a.Wrong("a fetch of session %d still waits", s.id)
 		}
 		s.audit(a)
 	}
-	if partitions != all.partitions || len(all.byID) != len(all.oldest) {
-		a.Wrong("%d fetch sessions have %d partitions of clients; found are %d, and %d partitions are counted", len(all.oldest), partitions, len(all.byID), all.partitions)
+	if partitions != all.partitionCount || len(all.byID) != len(all.lru) {
+		a.Wrong("%d fetch sessions have %d partitions of clients; found are %d, and %d partitions are counted", len(all.lru), partitions, len(all.byID), all.partitionCount)
 	}
 }
 
 // audit looks for partitions that no fetch of the session would look at any more, whatever happens there.
-func (s *session) audit(a *assert.Audit) {
-	if s.entered || s.epoch == 1 || s.fetch != nil && s.fetch.looking {
+func (s *fetchSession) audit(a *assert.Audit) {
+	if s.isUpdating || s.epoch == 1 || s.inFlight != nil && s.inFlight.isReading {
 		return // somebody looks at them in turns, or may
 	}
 	forgotten := 0
-	for _, p := range s.partition { //core:unordered they are counted
-		if !p.isDue && p.watcher == nil {
+	for _, p := range s.partitions { //core:unordered they are counted
+		if !p.isDirty && p.watcher == nil {
 			forgotten++
 		}
 	}
@@ -73,38 +73,38 @@ func (s *session) audit(a *assert.Audit) {
 	}
 }
 
-func (s *shareSessions) audit(a *assert.Audit) {
+func (s *shareSessionCache) audit(a *assert.Audit) {
 	places := 0
 	for key, one := range s.byMember.All {
-		count := len(one.places)
+		count := len(one.partitions)
 		for _, p := range one.retained {
-			if p.isGone { // otherwise it is fetched again, and in places too
+			if p.isForgotten { // otherwise it is fetched again, and in places too
 				count++
 			}
 		}
 		places += count
-		if one.isOver || one.key != key || len(one.byID) != count || !s.connections.At(one.connection) {
+		if one.isClosed || one.key != key || len(one.byID) != count || !s.connections.At(one.connection) {
 			a.Wrong("the session of share group %s with member %s is over, or its connection is, or %d of its %d partitions are found",
 				one.group, one.holder.Member, len(one.byID), count)
 		}
 	}
-	if places != s.places {
-		a.Wrong("members of share groups have %d partitions, and %d are counted", places, s.places)
+	if places != s.partitionCount {
+		a.Wrong("members of share groups have %d partitions, and %d are counted", places, s.partitionCount)
 	}
 	if a.Quiet && s.byMember.Len()+s.connections.Len() > 0 {
 		a.Wrong("%d members of share groups, on %d connections, still have sessions", s.byMember.Len(), s.connections.Len())
 	}
 }
 
-func (q *queues) audit(a *assert.Audit) {
+func (q *sharePartitionManager) audit(a *assert.Audit) {
 	if q.byLog.Len() == 0 {
 		return
 	}
-	members := make(map[*queue]int)
+	members := make(map[*sharePartition]int)
 	for _, s := range q.handlers.shareSessions.byMember.All {
 		for _, p := range s.byID { //core:unordered they are counted
-			if p.queue != nil {
-				members[p.queue]++
+			if p.shared != nil {
+				members[p.shared]++
 			}
 		}
 	}
@@ -115,32 +115,32 @@ func (q *queues) audit(a *assert.Audit) {
 	}
 }
 
-func (q *queue) audit(a *assert.Audit, members int) {
+func (q *sharePartition) audit(a *assert.Audit, members int) {
 	name, group := q.partition.Log.Name, q.key.Group
 	_, epoch := q.partition.Leader()
 	switch {
-	case !q.partition.IsLeader() || int32(epoch) != q.epoch || q.isOver && !q.isFenced:
+	case !q.partition.IsLeader() || int32(epoch) != q.leaderEpoch || q.isClosed && !q.isFenced:
 		a.Wrong("share group %s reads %s here as of an epoch that is over", group, name)
 	case q.members != members:
 		a.Wrong("%d members of share group %s read %s, and %d are counted", members, group, name, q.members)
 	case a.Quiet:
 		a.Wrong("%s is still kept for share group %s, which has %d members here", name, group, members)
 	}
-	if q.isOver {
+	if q.isClosed {
 		return
 	}
 	for _, f := range q.waiting {
-		if f.request.Answered() || !slices.Contains(f.parked, q) {
+		if f.request.Answered() || !slices.Contains(f.parkedOn, q) {
 			a.Wrong("a member of share group %s that waits for records of %s does not wait any more", group, name)
 		}
 	}
 	if q.state == nil {
 		return
 	}
-	if q.state.Due(q.now()) != task.Never && !q.lock.IsSet() {
+	if q.state.Due(q.now()) != task.Never && !q.lockTimer.IsSet() {
 		a.Wrong("members of share group %s have records of %s, and nobody takes them back in time", group, name)
 	}
-	for _, u := range q.unwritten {
+	for _, u := range q.pendingAcks {
 		if q.state.IsWritten(u.changes) {
 			a.Wrong("a member of share group %s is not told that what it said of %s counts", group, name)
 		}

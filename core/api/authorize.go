@@ -63,15 +63,15 @@ type Guard struct {
 	Image func() *metadata.Image
 }
 
-// may asks May. This broker itself (no request) may do everything.
-func (g *Guard) may(r *wire.Request, o Operation, kind Resource, name string) bool {
+// isAuthorized asks May. This broker itself (no request) may do everything.
+func (g *Guard) isAuthorized(r *wire.Request, o Operation, kind Resource, name string) bool {
 	return g.May == nil || r == nil || g.May(r, Right{o, kind, name})
 }
 
-// allows is may, except that nothing is denied while the ACLs are on trial. It filters listings, so
+// isAllowed is may, except that nothing is denied while the ACLs are on trial. It filters listings, so
 // its denials are not audited.
-func (g *Guard) allows(r *wire.Request, o Operation, kind Resource, name string) bool {
-	if g.may(r, o, kind, name) {
+func (g *Guard) isAllowed(r *wire.Request, o Operation, kind Resource, name string) bool {
+	if g.isAuthorized(r, o, kind, name) {
 		return true
 	}
 	if g.OnTrial == nil {
@@ -83,7 +83,7 @@ func (g *Guard) allows(r *wire.Request, o Operation, kind Resource, name string)
 
 // authorize is allows for a resource that the request asks for. Its denials are audited.
 func (g *Guard) authorize(r *wire.Request, o Operation, kind Resource, name string) bool {
-	if g.allows(r, o, kind, name) {
+	if g.isAllowed(r, o, kind, name) {
 		return true
 	}
 	g.OnDenied(r, Right{o, kind, name})
@@ -95,13 +95,13 @@ func (g *Guard) AllowsCluster(r *wire.Request, o Operation) bool {
 	return g.authorize(r, o, ResourceCluster, ClusterName)
 }
 
-func (g *Guard) mayCluster(r *wire.Request, o Operation) bool {
-	return g.may(r, o, ResourceCluster, ClusterName)
+func (g *Guard) isClusterAuthorized(r *wire.Request, o Operation) bool {
+	return g.isAuthorized(r, o, ResourceCluster, ClusterName)
 }
 
 // check returns the error of a thing that may not be touched, or that a fault refuses, or nil.
 func (g *Guard) check(r *wire.Request, o Operation, kind Resource, name string) error {
-	if err := faultOf(r, Thing{kind, name, -1}); err != nil {
+	if err := injectedError(r, Thing{kind, name, -1}); err != nil {
 		return err
 	}
 	if g.authorize(r, o, kind, name) {
@@ -120,7 +120,7 @@ func (g *Guard) check(r *wire.Request, o Operation, kind Resource, name string) 
 
 // checkTopic is check of a topic that is made or deleted: who may do that to the cluster may do it to all topics.
 func (g *Guard) checkTopic(r *wire.Request, o Operation, name string) error {
-	if err := faultOf(r, Thing{ResourceTopic, name, -1}); err != nil || g.mayCluster(r, o) {
+	if err := injectedError(r, Thing{ResourceTopic, name, -1}); err != nil || g.isClusterAuthorized(r, o) {
 		return err
 	}
 	return g.check(r, o, ResourceTopic, name)
@@ -129,7 +129,7 @@ func (g *Guard) checkTopic(r *wire.Request, o Operation, name string) error {
 // checkPartition is check of one partition: a fault may be of that alone. What brokers do as such needs a right to the cluster, and is refused
 // for each partition all the same.
 func (g *Guard) checkPartition(r *wire.Request, o Operation, topic string, partition int32) error {
-	if err := faultOf(r, Thing{ResourceTopic, topic, partition}); err != nil {
+	if err := injectedError(r, Thing{ResourceTopic, topic, partition}); err != nil {
 		return err
 	}
 	if o == OperationClusterAction {
@@ -161,23 +161,23 @@ const (
 	groupOperations = 1<<OperationRead | 1<<OperationDelete | 1<<OperationDescribe
 )
 
-// operations returns those of all that the client may do to a thing.
-func (h *Handlers) operations(r *wire.Request, kind Resource, name string, all int32) (allowed int32) {
+// authorizedOperations returns those of all that the client may do to a thing.
+func (h *Handlers) authorizedOperations(r *wire.Request, kind Resource, name string, all int32) (allowed int32) {
 	if h.May == nil {
 		return all
 	}
 	for o := OperationRead; o <= OperationIdempotentWrite; o++ {
-		if all&(1<<o) != 0 && h.may(r, o, kind, name) {
+		if all&(1<<o) != 0 && h.isAuthorized(r, o, kind, name) {
 			allowed |= 1 << o
 		}
 	}
 	return allowed
 }
 
-// operationsOnCluster are told to who may describe the cluster.
-func (h *Handlers) operationsOnCluster(r *wire.Request) int32 {
-	if !h.mayCluster(r, OperationDescribe) {
+// authorizedClusterOperations are told to who may describe the cluster.
+func (h *Handlers) authorizedClusterOperations(r *wire.Request) int32 {
+	if !h.isClusterAuthorized(r, OperationDescribe) {
 		return 0
 	}
-	return h.operations(r, ResourceCluster, ClusterName, clusterOperations)
+	return h.authorizedOperations(r, ResourceCluster, ClusterName, clusterOperations)
 }

@@ -2,8 +2,8 @@ package api
 
 import "barnabas/core/protocol"
 
-func refuseHeartbeat(_ *protocol.BrokerHeartbeatRequest, err error) *protocol.BrokerHeartbeatResponse {
+func rejectBrokerHeartbeat(_ *protocol.BrokerHeartbeatRequest, err error) *protocol.BrokerHeartbeatResponse {
 	answer := protocol.NewBrokerHeartbeatResponse()
-	answer.ErrorCode, _ = codeOf(err)
+	answer.ErrorCode, _ = errorCode(err)
 	return answer
 }

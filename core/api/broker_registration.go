@@ -2,8 +2,8 @@ package api
 
 import "barnabas/core/protocol"
 
-func refuseRegistration(_ *protocol.BrokerRegistrationRequest, err error) *protocol.BrokerRegistrationResponse {
+func rejectBrokerRegistration(_ *protocol.BrokerRegistrationRequest, err error) *protocol.BrokerRegistrationResponse {
 	answer := protocol.NewBrokerRegistrationResponse()
-	answer.ErrorCode, _ = codeOf(err)
+	answer.ErrorCode, _ = errorCode(err)
 	return answer
 }

@@ -12,25 +12,27 @@ import (
 //
 // Key 69, versions 0–1.
 func (h *Handlers) consumerGroupDescribe(r *wire.Request, m *protocol.ConsumerGroupDescribeRequest) {
-	d := describing[protocol.ConsumerGroupDescribeDescribedGroup]{
-		groups: m.GroupIds, describe: (*group.Groups).DescribeConsumer, refused: refusedConsumerGroup,
-		check: func(row *protocol.ConsumerGroupDescribeDescribedGroup) error { return h.checkAssigned(r, row) },
+	d := groupDescriber[protocol.ConsumerGroupDescribeDescribedGroup]{
+		groups: m.GroupIds, describe: (*group.Groups).DescribeConsumer, errorResult: consumerGroupError,
+		authorize: func(row *protocol.ConsumerGroupDescribeDescribedGroup) error {
+			return h.authorizeAssignedTopics(r, row)
+		},
 	}
 	if !h.image().HasConsumerProtocol() {
-		d.lacks = errNoConsumerProtocol
+		d.unsupported = errNoConsumerProtocol
 	}
 	if m.IncludeAuthorizedOperations {
-		d.allow = func(row *protocol.ConsumerGroupDescribeDescribedGroup, operations int32) {
+		d.setOperations = func(row *protocol.ConsumerGroupDescribeDescribedGroup, operations int32) {
 			row.AuthorizedOperations = operations
 		}
 	}
-	describe(h, r, &d, func(rows []protocol.ConsumerGroupDescribeDescribedGroup) {
+	describeEachGroup(h, r, &d, func(rows []protocol.ConsumerGroupDescribeDescribedGroup) {
 		r.Answer(&protocol.ConsumerGroupDescribeResponse{Groups: rows}, nil)
 	})
 }
 
-// checkAssigned says whether the client may know all topics of the group: else it is told of none, nor of the members.
-func (h *Handlers) checkAssigned(r *wire.Request, row *protocol.ConsumerGroupDescribeDescribedGroup) error {
+// authorizeAssignedTopics says whether the client may know all topics of the group: else it is told of none, nor of the members.
+func (h *Handlers) authorizeAssignedTopics(r *wire.Request, row *protocol.ConsumerGroupDescribeDescribedGroup) error {
 	if h.May == nil {
 		return nil
 	}
@@ -45,13 +47,13 @@ func (h *Handlers) checkAssigned(r *wire.Request, row *protocol.ConsumerGroupDes
 	return nil
 }
 
-func refusedConsumerGroup(id string, err error) protocol.ConsumerGroupDescribeDescribedGroup {
+func consumerGroupError(id string, err error) protocol.ConsumerGroupDescribeDescribedGroup {
 	row := protocol.NewConsumerGroupDescribeDescribedGroup()
 	row.GroupId = id
-	row.ErrorCode, row.ErrorMessage = codeOf(err)
+	row.ErrorCode, row.ErrorMessage = errorCode(err)
 	return row
 }
 
-func refuseConsumerGroupDescribe(m *protocol.ConsumerGroupDescribeRequest, err error) *protocol.ConsumerGroupDescribeResponse {
-	return &protocol.ConsumerGroupDescribeResponse{Groups: refusedGroups(m.GroupIds, err, refusedConsumerGroup)}
+func rejectConsumerGroupDescribe(m *protocol.ConsumerGroupDescribeRequest, err error) *protocol.ConsumerGroupDescribeResponse {
+	return &protocol.ConsumerGroupDescribeResponse{Groups: groupErrors(m.GroupIds, err, consumerGroupError)}
 }

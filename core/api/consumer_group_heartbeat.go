@@ -19,13 +19,13 @@ var errNoConsumerProtocol = fmt.Errorf("%w: the cluster has group.version=0", pr
 //   - Heartbeats that change nothing never wait for room in the journal.
 //   - Regular expressions are matched with the topics' names before the group's state is looked at. Each member gets those that it may describe.
 func (h *Handlers) consumerGroupHeartbeat(r *wire.Request, m *protocol.ConsumerGroupHeartbeatRequest) {
-	fail := func(err error) { h.refuse(r, err) }
+	fail := func(err error) { h.reject(r, err) }
 
 	if !h.image().HasConsumerProtocol() {
 		fail(errNoConsumerProtocol)
 		return
 	}
-	reply := replied[protocol.ConsumerGroupHeartbeatResponse](r, fail)
+	reply := responder[protocol.ConsumerGroupHeartbeatResponse](r, fail)
 	shard, err := h.groups.shardOf(r, OperationRead, m.GroupId)
 	if err != nil {
 		fail(err)
@@ -44,7 +44,7 @@ func (h *Handlers) consumerGroupHeartbeat(r *wire.Request, m *protocol.ConsumerG
 	}
 	from, answered := clientOf(r), false
 	if h.May != nil {
-		from.MaySee, from.Rules = func(topic string) bool { return h.allows(r, OperationDescribe, ResourceTopic, topic) }, h.image().Kept.RulesVersion
+		from.MaySee, from.Rules = func(topic string) bool { return h.isAllowed(r, OperationDescribe, ResourceTopic, topic) }, h.image().Kept.RulesVersion
 	}
 	shard.Look(func() { answered = groups.KeepAlive(from, m, reply) })
 	if answered {
@@ -63,7 +63,7 @@ func (h *Handlers) consumerGroupHeartbeat(r *wire.Request, m *protocol.ConsumerG
 	})
 }
 
-func namesInConsumerGroupHeartbeat(m *protocol.ConsumerGroupHeartbeatRequest, name naming) {
+func consumerGroupHeartbeatResources(m *protocol.ConsumerGroupHeartbeatRequest, name resourceVisitor) {
 	name.group(m.GroupId)
 	for _, topic := range m.SubscribedTopicNames {
 		name.topic(topic, protocol.UUID{})

@@ -41,9 +41,9 @@ type Seat interface {
 	BrokerHeartbeat(*protocol.BrokerHeartbeatRequest, func(*protocol.BrokerHeartbeatResponse))
 }
 
-// commitRows appends what was decided, and calls done when it is committed, or can't be: then all rows of the answer say so. A row that was
+// commitResults appends what was decided, and calls done when it is committed, or can't be: then all rows of the answer say so. A row that was
 // refused rests on what may not have been committed either, as that its topic is gone.
-func commitRows[Row any](
+func commitResults[Row any](
 	s Seat, records []protocol.Record, rows []Row, outcome func(*Row) (*protocol.Error, *protocol.NullString), done func(error),
 ) {
 	s.Commit(records, func(err error) {
@@ -65,8 +65,8 @@ func CodeOfCommit(err error) protocol.Error {
 	return code
 }
 
-// committed returns the function that answers when a decision was committed, or refuses the request with why it could not be.
-func committed[Q, R protocol.Message](m Q, answer R, refuse func(Q, error) R, done func(R)) func(error) {
+// respondOnCommit returns the function that answers when a decision was committed, or refuses the request with why it could not be.
+func respondOnCommit[Q, R protocol.Message](m Q, answer R, refuse func(Q, error) R, done func(R)) func(error) {
 	return func(err error) {
 		if err != nil {
 			answer = refuse(m, CodeOfCommit(err))
@@ -75,11 +75,11 @@ func committed[Q, R protocol.Message](m Q, answer R, refuse func(Q, error) R, do
 	}
 }
 
-// asks is what Handlers do with most requests that the controller decides: it answers.
-func (h *Handlers) asks(_ *task.Task, r *wire.Request) { h.ask(r, nil) }
+// serveForwarded is what Handlers do with most requests that the controller decides: it answers.
+func (h *Handlers) serveForwarded(_ *task.Task, r *wire.Request) { h.forwardAndRespond(r, nil) }
 
-// ask forwards a request to the controller, and sends its response to the client. See forward for admit.
-func (h *Handlers) ask(r *wire.Request, admit func(item int) error) {
-	row := h.rows.Of(r.Message)
+// forwardAndRespond forwards a request to the controller, and sends its response to the client. See forward for admit.
+func (h *Handlers) forwardAndRespond(r *wire.Request, admit func(item int) error) {
+	row := h.specs.Of(r.Message)
 	h.forward(r, r.Message, admit, func(answer protocol.Message) { row.Answer(r, answer) })
 }

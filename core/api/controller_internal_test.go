@@ -14,7 +14,7 @@ func (resigned) Commit(_ []protocol.Record, done func(error)) { done(protocol.Er
 // That a topic is gone may rest on a deletion that was never committed. So a controller that resigns says of no topic what it believes.
 func TestAControllerThatResignsRefusesNothingByItself(t *testing.T) {
 	rows := []protocol.DeletableTopicResult{{ErrorCode: protocol.ErrNone}, {ErrorCode: protocol.ErrUnknownTopicOrPartition}}
-	commitRows(resigned{}, nil, rows, func(row *protocol.DeletableTopicResult) (*protocol.Error, *protocol.NullString) {
+	commitResults(resigned{}, nil, rows, func(row *protocol.DeletableTopicResult) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(error) {})
 	for i := range rows {

@@ -9,13 +9,13 @@ import (
 	"barnabas/core/wire"
 )
 
-// asksOfACLs is asks where ACLs count. Elsewhere nobody can have any.
-func (h *Handlers) asksOfACLs(t *task.Task, r *wire.Request) {
+// serveACLChange is asks where ACLs count. Elsewhere nobody can have any.
+func (h *Handlers) serveACLChange(t *task.Task, r *wire.Request) {
 	if !h.options.HasACLs {
-		h.refuse(r, errNoACLs)
+		h.reject(r, errNoACLs)
 		return
 	}
-	h.asks(t, r)
+	h.serveForwarded(t, r)
 }
 
 // decideCreateACLs makes rules, and answers when all brokers in service go by them.
@@ -27,41 +27,41 @@ func decideCreateACLs(s Seat, m *protocol.CreateAclsRequest, done func(*protocol
 	records, answer := s.Controller().CreateACLs(m)
 	s.CommitInPieces(records, func(err error) {
 		if err != nil {
-			done(refuseCreateACLs(m, CodeOfCommit(err)))
+			done(rejectCreateACLs(m, CodeOfCommit(err)))
 			return
 		}
-		s.Tell(ruleLines("ACL added: ", records))
-		s.AllKnow(committed(m, answer, refuseCreateACLs, done))
+		s.Tell(aclLogLines("ACL added: ", records))
+		s.AllKnow(respondOnCommit(m, answer, rejectCreateACLs, done))
 	})
 }
 
-func refuseCreateACLs(m *protocol.CreateAclsRequest, err error) *protocol.CreateAclsResponse {
+func rejectCreateACLs(m *protocol.CreateAclsRequest, err error) *protocol.CreateAclsResponse {
 	answer := protocol.NewCreateAclsResponse()
 	for range m.Creations {
 		row := protocol.NewAclCreationResult()
-		row.ErrorCode, row.ErrorMessage = codeOf(err)
+		row.ErrorCode, row.ErrorMessage = errorCode(err)
 		answer.Results = append(answer.Results, row)
 	}
 	return answer
 }
 
-// rulesToldMax is how many rules of one request the operator is told each by itself.
-const rulesToldMax = 20
+// maxACLLogLines is how many rules of one request the operator is told each by itself.
+const maxACLLogLines = 20
 
-// ruleLines tell the operator of rules that came.
-func ruleLines(begin string, records []protocol.Record) (lines []string) {
+// aclLogLines tell the operator of rules that came.
+func aclLogLines(begin string, records []protocol.Record) (lines []string) {
 	for _, r := range records {
 		if m, ok := r.Message.(*protocol.AccessControlEntryRecord); ok {
 			lines = append(lines, begin+security.ACLOf(m).String())
 		}
 	}
-	return shortened(lines)
+	return truncateLogLines(lines)
 }
 
-// shortened tells of the rest in one line.
-func shortened(lines []string) []string {
-	if len(lines) <= rulesToldMax {
+// truncateLogLines tells of the rest in one line.
+func truncateLogLines(lines []string) []string {
+	if len(lines) <= maxACLLogLines {
 		return lines
 	}
-	return append(lines[:rulesToldMax:rulesToldMax], fmt.Sprintf("… and %d more of the same request", len(lines)-rulesToldMax))
+	return append(lines[:maxACLLogLines:maxACLLogLines], fmt.Sprintf("… and %d more of the same request", len(lines)-maxACLLogLines))
 }

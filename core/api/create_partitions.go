@@ -8,18 +8,18 @@ import (
 )
 
 func (h *Handlers) createPartitions(r *wire.Request, m *protocol.CreatePartitionsRequest) {
-	h.ask(r, func(i int) error {
+	h.forwardAndRespond(r, func(i int) error {
 		t := &m.Topics[i]
 		topic := h.image().Topics.At(t.Name)
 		if m.ValidateOnly || topic == nil || int(t.Count) <= topic.Partitions.Len() {
 			return nil // nothing will be created
 		}
-		return h.change(r, 3, int(t.Count)-topic.Partitions.Len())
+		return h.applyMutationQuota(r, 3, int(t.Count)-topic.Partitions.Len())
 	})
 }
 
-func createPartitionsItems() *items {
-	return itemsOf(
+func createPartitionsItems() *itemAccessor {
+	return newItemAccessor(
 		func(m *protocol.CreatePartitionsRequest) *[]protocol.CreatePartitionsTopic { return &m.Topics },
 		func(a *protocol.CreatePartitionsResponse) *[]protocol.CreatePartitionsTopicResult { return &a.Results },
 		func(g *Guard, r *wire.Request, t *protocol.CreatePartitionsTopic) error {
@@ -36,7 +36,7 @@ func createPartitionsItems() *items {
 //   - The answer comes when the partitions are there, and led here if this broker is to lead them.
 func decideCreatePartitions(s Seat, m *protocol.CreatePartitionsRequest, done func(*protocol.CreatePartitionsResponse)) {
 	records, answer := s.Controller().CreatePartitions(m)
-	commitRows(s, records, answer.Results, func(row *protocol.CreatePartitionsTopicResult) (*protocol.Error, *protocol.NullString) {
+	commitResults(s, records, answer.Results, func(row *protocol.CreatePartitionsTopicResult) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(error) {
 		var lines []string
@@ -50,18 +50,18 @@ func decideCreatePartitions(s Seat, m *protocol.CreatePartitionsRequest, done fu
 	})
 }
 
-func refuseCreatePartitions(m *protocol.CreatePartitionsRequest, err error) *protocol.CreatePartitionsResponse {
+func rejectCreatePartitions(m *protocol.CreatePartitionsRequest, err error) *protocol.CreatePartitionsResponse {
 	answer := protocol.NewCreatePartitionsResponse()
 	for i := range m.Topics {
 		row := protocol.NewCreatePartitionsTopicResult()
 		row.Name = m.Topics[i].Name
-		row.ErrorCode, row.ErrorMessage = codeOf(err)
+		row.ErrorCode, row.ErrorMessage = errorCode(err)
 		answer.Results = append(answer.Results, row)
 	}
 	return answer
 }
 
-func namesInCreatePartitions(m *protocol.CreatePartitionsRequest, name naming) {
+func createPartitionsResources(m *protocol.CreatePartitionsRequest, name resourceVisitor) {
 	for i := range m.Topics {
 		name.topic(m.Topics[i].Name, protocol.UUID{})
 	}

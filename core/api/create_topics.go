@@ -10,17 +10,17 @@ import (
 )
 
 func (h *Handlers) createTopics(r *wire.Request, m *protocol.CreateTopicsRequest) {
-	h.ask(r, func(i int) error {
+	h.forwardAndRespond(r, func(i int) error {
 		t := &m.Topics[i]
 		if m.ValidateOnly || h.image().Topics.At(t.Name) != nil {
 			return nil // nothing will be created
 		}
-		return h.change(r, 6, h.partitionsOf(t))
+		return h.applyMutationQuota(r, 6, h.partitionCount(t))
 	})
 }
 
-// partitionsOf returns how many partitions a new topic will have.
-func (h *Handlers) partitionsOf(t *protocol.CreatableTopic) int {
+// partitionCount returns how many partitions a new topic will have.
+func (h *Handlers) partitionCount(t *protocol.CreatableTopic) int {
 	if partitions := max(int(t.NumPartitions), len(t.Assignments)); partitions > 0 {
 		return partitions
 	}
@@ -38,13 +38,13 @@ func (h *Handlers) autoCreate(r *wire.Request, topics []protocol.CreatableTopic,
 		return
 	}
 	h.forward(r, m, func(i int) error {
-		_, err := h.quotas.admitChange(r, h.partitionsOf(&topics[i]))
+		_, err := h.quotas.admitMutation(r, h.partitionCount(&topics[i]))
 		return err
 	}, finish)
 }
 
-func createTopicsItems() *items {
-	return itemsOf(
+func createTopicsItems() *itemAccessor {
+	return newItemAccessor(
 		func(m *protocol.CreateTopicsRequest) *[]protocol.CreatableTopic { return &m.Topics },
 		func(a *protocol.CreateTopicsResponse) *[]protocol.CreatableTopicResult { return &a.Topics },
 		func(g *Guard, r *wire.Request, t *protocol.CreatableTopic) error {
@@ -60,16 +60,16 @@ func createTopicsItems() *items {
 //   - The quota controller_mutation_rate counts at the broker that is asked, in Kafka at the controller.
 func decideCreateTopics(s Seat, m *protocol.CreateTopicsRequest, done func(*protocol.CreateTopicsResponse)) {
 	records, answer := s.Controller().CreateTopics(m)
-	commitRows(s, records, answer.Topics, func(row *protocol.CreatableTopicResult) (*protocol.Error, *protocol.NullString) {
+	commitResults(s, records, answer.Topics, func(row *protocol.CreatableTopicResult) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(error) {
-		s.Tell(createdLines(m, answer))
+		s.Tell(createdTopicLogLines(m, answer))
 		done(answer)
 	})
 }
 
-// createdLines tell the operator of topics that came to be.
-func createdLines(m *protocol.CreateTopicsRequest, answer *protocol.CreateTopicsResponse) (lines []string) {
+// createdTopicLogLines tell the operator of topics that came to be.
+func createdTopicLogLines(m *protocol.CreateTopicsRequest, answer *protocol.CreateTopicsResponse) (lines []string) {
 	for i := range answer.Topics {
 		if row := &answer.Topics[i]; row.ErrorCode == protocol.ErrNone && !m.ValidateOnly {
 			lines = append(lines, fmt.Sprintf("topic %s created: partitions %d, replicas %d", row.Name, row.NumPartitions, row.ReplicationFactor))
@@ -78,19 +78,19 @@ func createdLines(m *protocol.CreateTopicsRequest, answer *protocol.CreateTopics
 	return lines
 }
 
-func refuseCreateTopics(m *protocol.CreateTopicsRequest, err error) *protocol.CreateTopicsResponse {
+func rejectCreateTopics(m *protocol.CreateTopicsRequest, err error) *protocol.CreateTopicsResponse {
 	answer := protocol.NewCreateTopicsResponse()
 	for i := range m.Topics {
 		row := protocol.NewCreatableTopicResult()
 		row.Name = m.Topics[i].Name
-		row.ErrorCode, row.ErrorMessage = codeOf(err)
+		row.ErrorCode, row.ErrorMessage = errorCode(err)
 		answer.Topics = append(answer.Topics, row)
 	}
 	return answer
 }
 
-// knowsCreated says whether the topics that were made are in the image.
-func knowsCreated(image *metadata.Image, m *protocol.CreateTopicsRequest, answer *protocol.CreateTopicsResponse) bool {
+// createTopicsApplied says whether the topics that were made are in the image.
+func createTopicsApplied(image *metadata.Image, m *protocol.CreateTopicsRequest, answer *protocol.CreateTopicsResponse) bool {
 	for i := range answer.Topics {
 		row := &answer.Topics[i]
 		if row.ErrorCode == protocol.ErrNone && !m.ValidateOnly && image.Topic(row.TopicId) == nil ||
@@ -101,7 +101,7 @@ func knowsCreated(image *metadata.Image, m *protocol.CreateTopicsRequest, answer
 	return true
 }
 
-func namesInCreateTopics(m *protocol.CreateTopicsRequest, name naming) {
+func createTopicsResources(m *protocol.CreateTopicsRequest, name resourceVisitor) {
 	for i := range m.Topics {
 		name.topic(m.Topics[i].Name, protocol.UUID{})
 	}

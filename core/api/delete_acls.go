@@ -12,31 +12,31 @@ func decideDeleteACLs(s Seat, m *protocol.DeleteAclsRequest, done func(*protocol
 	records, answer := s.Controller().DeleteACLs(m)
 	s.CommitInPieces(records, func(err error) {
 		if err != nil {
-			done(refuseDeleteACLs(m, CodeOfCommit(err)))
+			done(rejectDeleteACLs(m, CodeOfCommit(err)))
 			return
 		}
-		s.Tell(removedLines(answer))
+		s.Tell(deletedACLLogLines(answer))
 		s.AllKnow(func(err error) {
 			if err != nil { // they are gone; another controller would find none, and the client would not learn which there were
-				answer = refuseDeleteACLs(m, protocol.ErrRequestTimedOut)
+				answer = rejectDeleteACLs(m, protocol.ErrRequestTimedOut)
 			}
 			done(answer)
 		})
 	})
 }
 
-func refuseDeleteACLs(m *protocol.DeleteAclsRequest, err error) *protocol.DeleteAclsResponse {
+func rejectDeleteACLs(m *protocol.DeleteAclsRequest, err error) *protocol.DeleteAclsResponse {
 	answer := protocol.NewDeleteAclsResponse()
 	for range m.Filters {
 		row := protocol.NewDeleteAclsFilterResult()
-		row.ErrorCode, row.ErrorMessage = codeOf(err)
+		row.ErrorCode, row.ErrorMessage = errorCode(err)
 		answer.FilterResults = append(answer.FilterResults, row)
 	}
 	return answer
 }
 
-// removedLines tell the operator of rules that went.
-func removedLines(answer *protocol.DeleteAclsResponse) (lines []string) {
+// deletedACLLogLines tell the operator of rules that went.
+func deletedACLLogLines(answer *protocol.DeleteAclsResponse) (lines []string) {
 	for _, found := range answer.FilterResults {
 		for i := range found.MatchingAcls {
 			a := &found.MatchingAcls[i]
@@ -47,5 +47,5 @@ func removedLines(answer *protocol.DeleteAclsResponse) (lines []string) {
 			}.String())
 		}
 	}
-	return shortened(lines)
+	return truncateLogLines(lines)
 }

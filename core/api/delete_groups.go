@@ -11,11 +11,11 @@ import (
 // Key 42, versions 0–2 (flexible from 2).
 func (h *Handlers) deleteGroups(r *wire.Request, m *protocol.DeleteGroupsRequest) {
 	answer := &protocol.DeleteGroupsResponse{Results: make([]protocol.DeletableGroupResult, len(m.GroupsNames))}
-	each(len(m.GroupsNames), func() { r.Answer(answer, nil) }, func(i int, done func()) {
+	fanOut(len(m.GroupsNames), func() { r.Answer(answer, nil) }, func(i int, done func()) {
 		id := m.GroupsNames[i]
 		fail := func(err error) {
 			answer.Results[i].GroupId = id
-			answer.Results[i].ErrorCode, _ = codeOf(err)
+			answer.Results[i].ErrorCode, _ = errorCode(err)
 			done()
 		}
 		shard, err := h.groups.shardOf(r, OperationDelete, id)
@@ -26,7 +26,7 @@ func (h *Handlers) deleteGroups(r *wire.Request, m *protocol.DeleteGroupsRequest
 		h.groups.decide(r, OperationDelete, id, shard.Machine().OffsetsBytes(id), func(g *group.Groups) {
 			g.Delete(id, func(row *protocol.DeletableGroupResult, err error) {
 				if err != nil {
-					fail(groupError(err))
+					fail(coordinatorError(err))
 					return
 				}
 				answer.Results[i] = *row
@@ -36,9 +36,9 @@ func (h *Handlers) deleteGroups(r *wire.Request, m *protocol.DeleteGroupsRequest
 	})
 }
 
-func refuseDeleteGroups(m *protocol.DeleteGroupsRequest, err error) *protocol.DeleteGroupsResponse {
-	code, _ := codeOf(err)
-	return &protocol.DeleteGroupsResponse{Results: rowsFor(m.GroupsNames, func(id *string) protocol.DeletableGroupResult {
+func rejectDeleteGroups(m *protocol.DeleteGroupsRequest, err error) *protocol.DeleteGroupsResponse {
+	code, _ := errorCode(err)
+	return &protocol.DeleteGroupsResponse{Results: mapSlice(m.GroupsNames, func(id *string) protocol.DeletableGroupResult {
 		return protocol.DeletableGroupResult{GroupId: *id, ErrorCode: code}
 	})}
 }

@@ -23,7 +23,7 @@ import (
 //     time is up, and has the low watermark. Kafka answers when they are gone from memory.
 //   - It needs no room for data in the journal, so a full one can be relieved by it (rule J14).
 func (h *Handlers) deleteRecords(t *task.Task, r *wire.Request, m *protocol.DeleteRecordsRequest) {
-	d := &deleteRecords{handlers: h, request: r}
+	d := &deleteRecordsOp{handlers: h, request: r}
 	d.response.Topics = make([]protocol.DeleteRecordsTopicResult, len(m.Topics))
 	for i := range m.Topics {
 		topic, answer := &m.Topics[i], &d.response.Topics[i]
@@ -32,50 +32,50 @@ func (h *Handlers) deleteRecords(t *task.Task, r *wire.Request, m *protocol.Dele
 		for k := range topic.Partitions {
 			row := &answer.Partitions[k]
 			row.PartitionIndex, row.LowWatermark = topic.Partitions[k].PartitionIndex, -1
-			if err := d.partition(topic.Name, record.Offset(topic.Partitions[k].Offset), row); err != nil {
-				row.ErrorCode, _ = codeOf(err)
+			if err := d.deletePartition(topic.Name, record.Offset(topic.Partitions[k].Offset), row); err != nil {
+				row.ErrorCode, _ = errorCode(err)
 			}
-			h.turns.handled(t, 1)
+			h.slicer.charge(t, 1)
 		}
 	}
-	d.begun = true
-	if d.left == 0 {
+	d.allStarted = true
+	if d.pending == 0 {
 		d.finish()
 		return
 	}
-	d.timer = h.env.Loop.At(h.env.Loop.Now().Add(timeoutOf(m.TimeoutMs)), d.expire)
+	d.timer = h.env.Loop.At(h.env.Loop.Now().Add(requestTimeout(m.TimeoutMs)), d.expire)
 }
 
-// deleteRecords is one request until it is answered.
-type deleteRecords struct {
-	handlers *Handlers
-	request  *wire.Request
-	response protocol.DeleteRecordsResponse
-	waits    []deletion
-	left     int
-	begun    bool // all rows were looked at
-	timer    *task.Timer
+// deleteRecordsOp is one request until it is answered.
+type deleteRecordsOp struct {
+	handlers   *Handlers
+	request    *wire.Request
+	response   protocol.DeleteRecordsResponse
+	waits      []pendingDeletion
+	pending    int
+	allStarted bool // all rows were looked at
+	timer      *task.Timer
 }
 
-// deletion is a row and what it waits for.
-type deletion struct {
-	wait *replica.Wait
-	row  *protocol.DeleteRecordsPartitionResult // nil when it is done
+// pendingDeletion is a row and what it waits for.
+type pendingDeletion struct {
+	wait   *replica.Wait
+	result *protocol.DeleteRecordsPartitionResult // nil when it is done
 }
 
-// partition begins to delete one partition's records.
-func (d *deleteRecords) partition(topic string, to record.Offset, row *protocol.DeleteRecordsPartitionResult) error {
+// deletePartition begins to delete one partition's records.
+func (d *deleteRecordsOp) deletePartition(topic string, to record.Offset, row *protocol.DeleteRecordsPartitionResult) error {
 	if err := d.handlers.checkPartition(d.request, OperationDelete, topic, row.PartitionIndex); err != nil {
 		return err
 	}
 	if protocol.IsInternal(topic) {
 		return fmt.Errorf("%w: %s is internal", protocol.ErrInvalidTopicException, topic)
 	}
-	p, err := d.handlers.find(d.request, OperationDelete, topic, protocol.UUID{}, row.PartitionIndex)
+	p, err := d.handlers.findReplica(d.request, OperationDelete, topic, protocol.UUID{}, row.PartitionIndex)
 	if err != nil {
 		return err
 	}
-	policy := d.handlers.topicSettings(topic).List("cleanup.policy")
+	policy := d.handlers.topicConfig(topic).List("cleanup.policy")
 	if slices.Contains(policy, "compact") && !slices.Contains(policy, "delete") {
 		return fmt.Errorf("%w: cleanup.policy of %s is compact", protocol.ErrPolicyViolation, topic)
 	}
@@ -86,19 +86,19 @@ func (d *deleteRecords) partition(topic string, to record.Offset, row *protocol.
 	probe := d.handlers.env.Probe
 	probe.Sometimes(env.MarkDeletionParked)
 	slot := len(d.waits)
-	d.waits = append(d.waits, deletion{row: row})
-	d.left++
+	d.waits = append(d.waits, pendingDeletion{result: row})
+	d.pending++
 	wait := p.AwaitDeleted(to, func(err error) {
-		d.waits[slot].row = nil
-		d.left--
+		d.waits[slot].result = nil
+		d.pending--
 		if err != nil {
-			row.ErrorCode, _ = codeOf(err)
+			row.ErrorCode, _ = errorCode(err)
 			row.LowWatermark = -1
 		} else {
 			probe.Sometimes(env.MarkDeletionAnswered)
 			row.LowWatermark = int64(p.LowWatermark())
 		}
-		if d.left == 0 && d.begun {
+		if d.pending == 0 && d.allStarted {
 			d.finish()
 		}
 	})
@@ -107,35 +107,35 @@ func (d *deleteRecords) partition(topic string, to record.Offset, row *protocol.
 }
 
 // expire answers what still waits: the records are gone for clients, but not yet for good.
-func (d *deleteRecords) expire() {
+func (d *deleteRecordsOp) expire() {
 	for _, w := range d.waits {
-		if w.row != nil {
+		if w.result != nil {
 			d.handlers.env.Probe.Sometimes(env.MarkDeletionTimedOut)
 			w.wait.GiveUp()
-			w.row.ErrorCode = protocol.ErrRequestTimedOut
+			w.result.ErrorCode = protocol.ErrRequestTimedOut
 		}
 	}
 	d.finish()
 }
 
-func (d *deleteRecords) finish() {
+func (d *deleteRecordsOp) finish() {
 	d.timer.Stop()
 	d.request.Answer(&d.response, nil)
 }
 
-func refuseDeleteRecords(m *protocol.DeleteRecordsRequest, err error) *protocol.DeleteRecordsResponse {
-	code, _ := codeOf(err)
-	return &protocol.DeleteRecordsResponse{Topics: rowsFor(m.Topics, func(t *protocol.DeleteRecordsTopic) protocol.DeleteRecordsTopicResult {
-		return protocol.DeleteRecordsTopicResult{Name: t.Name, Partitions: rowsFor(t.Partitions,
+func rejectDeleteRecords(m *protocol.DeleteRecordsRequest, err error) *protocol.DeleteRecordsResponse {
+	code, _ := errorCode(err)
+	return &protocol.DeleteRecordsResponse{Topics: mapSlice(m.Topics, func(t *protocol.DeleteRecordsTopic) protocol.DeleteRecordsTopicResult {
+		return protocol.DeleteRecordsTopicResult{Name: t.Name, Partitions: mapSlice(t.Partitions,
 			func(p *protocol.DeleteRecordsPartition) protocol.DeleteRecordsPartitionResult {
 				return protocol.DeleteRecordsPartitionResult{PartitionIndex: p.PartitionIndex, LowWatermark: -1, ErrorCode: code}
 			})}
 	})}
 }
 
-func namesInDeleteRecords(m *protocol.DeleteRecordsRequest, name naming) {
+func deleteRecordsResources(m *protocol.DeleteRecordsRequest, name resourceVisitor) {
 	for i := range m.Topics {
 		t := &m.Topics[i]
-		name.partitions(t.Name, protocol.UUID{}, rowsFor(t.Partitions, func(p *protocol.DeleteRecordsPartition) int32 { return p.PartitionIndex }))
+		name.partitions(t.Name, protocol.UUID{}, mapSlice(t.Partitions, func(p *protocol.DeleteRecordsPartition) int32 { return p.PartitionIndex }))
 	}
 }

@@ -12,12 +12,12 @@ import (
 //
 // Key 92, version 0 (flexible).
 func (h *Handlers) deleteShareGroupOffsets(r *wire.Request, m *protocol.DeleteShareGroupOffsetsRequest) {
-	fail := func(err error) { h.refuse(r, err) }
+	fail := func(err error) { h.reject(r, err) }
 	if !h.image().HasShareGroups() {
 		fail(errNoShareGroups)
 		return
 	}
-	if err := named(m.GroupId); err != nil {
+	if err := checkGroupID(m.GroupId); err != nil {
 		fail(err)
 		return
 	}
@@ -28,7 +28,7 @@ func (h *Handlers) deleteShareGroupOffsets(r *wire.Request, m *protocol.DeleteSh
 		err := h.check(r, OperationRead, ResourceTopic, t.TopicName)
 		if err != nil {
 			row := protocol.DeleteShareGroupOffsetsResponseTopic{TopicName: t.TopicName}
-			row.ErrorCode, row.ErrorMessage = codeOf(err)
+			row.ErrorCode, row.ErrorMessage = errorCode(err)
 			refused.Responses = append(refused.Responses, row)
 		}
 		return err != nil
@@ -36,7 +36,7 @@ func (h *Handlers) deleteShareGroupOffsets(r *wire.Request, m *protocol.DeleteSh
 	h.groups.decide(r, OperationDelete, m.GroupId, bytes, func(g *group.Groups) {
 		g.DeleteShareOffsets(m, func(answer *protocol.DeleteShareGroupOffsetsResponse, err error) {
 			if err != nil {
-				fail(groupError(err))
+				fail(coordinatorError(err))
 				return
 			}
 			answer.Responses = append(answer.Responses, refused.Responses...)
@@ -45,7 +45,7 @@ func (h *Handlers) deleteShareGroupOffsets(r *wire.Request, m *protocol.DeleteSh
 	}, fail)
 }
 
-func namesInDeleteShareGroupOffsets(m *protocol.DeleteShareGroupOffsetsRequest, name naming) {
+func deleteShareGroupOffsetsResources(m *protocol.DeleteShareGroupOffsetsRequest, name resourceVisitor) {
 	name.group(m.GroupId)
 	for _, t := range m.Topics {
 		name.topic(t.TopicName, protocol.UUID{})

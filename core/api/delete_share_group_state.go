@@ -5,12 +5,12 @@ import (
 	"barnabas/core/share"
 )
 
-// deletesState forgets what a share group knew of partitions: the group or the topic was deleted, or its offsets of the topic.
+// deleteStateAPI forgets what a share group knew of partitions: the group or the topic was deleted, or its offsets of the topic.
 //
 // Key 86, version 0 (flexible).
-type deletesState struct{}
+type deleteStateAPI struct{}
 
-func (deletesState) calls(m protocol.Message) (all []stateCall) {
+func (deleteStateAPI) calls(m protocol.Message) (all []stateCall) {
 	request := m.(*protocol.DeleteShareGroupStateRequest)
 	for _, t := range request.Topics {
 		for _, p := range t.Partitions {
@@ -20,35 +20,35 @@ func (deletesState) calls(m protocol.Message) (all []stateCall) {
 	return all
 }
 
-func (deletesState) request(c *stateCall) (protocol.Message, int16) {
+func (deleteStateAPI) newRequest(c *stateCall) (protocol.Message, int16) {
 	p := protocol.DeleteShareGroupStatePartitionData{Partition: c.key.Partition}
 	return &protocol.DeleteShareGroupStateRequest{GroupId: c.key.Group, Topics: []protocol.DeleteStateData{{
 		TopicId: c.key.Topic, Partitions: []protocol.DeleteShareGroupStatePartitionData{p},
 	}}}, 0
 }
 
-func (deletesState) decide(s *share.States, c *stateCall, reply func(stateReply)) {
+func (deleteStateAPI) execute(s *share.States, c *stateCall, reply func(stateReply)) {
 	s.Delete(c.key, func(err error) { reply(stateReply{err: err}) })
 }
 
-func (deletesState) answer(m protocol.Message, replies stateReplies) protocol.Message {
+func (deleteStateAPI) newResponse(m protocol.Message, replies stateReplies) protocol.Message {
 	type result = protocol.DeleteShareGroupStatePartitionResult
 	partition := func(p *protocol.DeleteShareGroupStatePartitionData) result {
 		_, code, message := replies.next()
 		return result{Partition: p.Partition, ErrorCode: code, ErrorMessage: message}
 	}
 	topic := func(t *protocol.DeleteStateData) protocol.DeleteStateResult {
-		return protocol.DeleteStateResult{TopicId: t.TopicId, Partitions: rowsFor(t.Partitions, partition)}
+		return protocol.DeleteStateResult{TopicId: t.TopicId, Partitions: mapSlice(t.Partitions, partition)}
 	}
 	topics := m.(*protocol.DeleteShareGroupStateRequest).Topics
-	return &protocol.DeleteShareGroupStateResponse{Results: rowsFor(topics, topic)}
+	return &protocol.DeleteShareGroupStateResponse{Results: mapSlice(topics, topic)}
 }
 
-func (deletesState) reply(answer protocol.Message) stateReply {
+func (deleteStateAPI) parseResponse(answer protocol.Message) stateReply {
 	results := answer.(*protocol.DeleteShareGroupStateResponse).Results
 	if len(results) != 1 || len(results[0].Partitions) != 1 {
 		return stateReply{err: protocol.ErrCoordinatorNotAvailable}
 	}
 	row := &results[0].Partitions[0]
-	return stateReply{err: errorOf(row.ErrorCode, row.ErrorMessage)}
+	return stateReply{err: errorFromCode(row.ErrorCode, row.ErrorMessage)}
 }

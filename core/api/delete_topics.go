@@ -14,9 +14,9 @@ import (
 // Key 20, versions 1–6 (flexible from 4). Before version 6 topics are a list of names, which
 // package wire moves to Topics.
 func (h *Handlers) deleteTopics(r *wire.Request, m *protocol.DeleteTopicsRequest) {
-	h.ask(r, func(i int) error {
+	h.forwardAndRespond(r, func(i int) error {
 		if topic := topicToDelete(h.image(), &m.Topics[i]); topic != nil {
-			return h.change(r, 5, topic.Partitions.Len())
+			return h.applyMutationQuota(r, 5, topic.Partitions.Len())
 		}
 		return nil
 	})
@@ -29,8 +29,8 @@ func topicToDelete(image *metadata.Image, t *protocol.DeleteTopicState) *metadat
 	return image.Topic(t.TopicId)
 }
 
-func deleteTopicsItems() *items {
-	return itemsOf(
+func deleteTopicsItems() *itemAccessor {
+	return newItemAccessor(
 		func(m *protocol.DeleteTopicsRequest) *[]protocol.DeleteTopicState { return &m.Topics },
 		func(a *protocol.DeleteTopicsResponse) *[]protocol.DeletableTopicResult { return &a.Responses },
 		authorizeDeletion,
@@ -67,7 +67,7 @@ func decideDeleteTopics(s Seat, m *protocol.DeleteTopicsRequest, done func(*prot
 		return
 	}
 	records, answer := s.Controller().DeleteTopics(m)
-	commitRows(s, records, answer.Responses, func(row *protocol.DeletableTopicResult) (*protocol.Error, *protocol.NullString) {
+	commitResults(s, records, answer.Responses, func(row *protocol.DeletableTopicResult) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(error) {
 		var lines []string
@@ -85,9 +85,9 @@ func decideDeleteTopics(s Seat, m *protocol.DeleteTopicsRequest, done func(*prot
 	})
 }
 
-func refuseDeleteTopics(m *protocol.DeleteTopicsRequest, err error) *protocol.DeleteTopicsResponse {
+func rejectDeleteTopics(m *protocol.DeleteTopicsRequest, err error) *protocol.DeleteTopicsResponse {
 	answer := protocol.NewDeleteTopicsResponse()
-	code, text := codeOf(err)
+	code, text := errorCode(err)
 	for i := range m.Topics {
 		answer.Responses = append(answer.Responses, protocol.DeletableTopicResult{
 			Name: m.Topics[i].Name, TopicId: m.Topics[i].TopicId, ErrorCode: code, ErrorMessage: text,
@@ -96,8 +96,8 @@ func refuseDeleteTopics(m *protocol.DeleteTopicsRequest, err error) *protocol.De
 	return answer
 }
 
-// knowsDeleted says whether the topics that were removed are gone from the image, and those that were gone before.
-func knowsDeleted(image *metadata.Image, _ *protocol.DeleteTopicsRequest, answer *protocol.DeleteTopicsResponse) bool {
+// deleteTopicsApplied says whether the topics that were removed are gone from the image, and those that were gone before.
+func deleteTopicsApplied(image *metadata.Image, _ *protocol.DeleteTopicsRequest, answer *protocol.DeleteTopicsResponse) bool {
 	for i := range answer.Responses {
 		row := &answer.Responses[i]
 		isGone := row.ErrorCode == protocol.ErrNone || row.ErrorCode == protocol.ErrUnknownTopicId || row.ErrorCode == protocol.ErrUnknownTopicOrPartition
@@ -108,7 +108,7 @@ func knowsDeleted(image *metadata.Image, _ *protocol.DeleteTopicsRequest, answer
 	return true
 }
 
-func namesInDeleteTopics(m *protocol.DeleteTopicsRequest, name naming) {
+func deleteTopicsResources(m *protocol.DeleteTopicsRequest, name resourceVisitor) {
 	for _, topic := range m.TopicNames {
 		name.topic(topic, protocol.UUID{})
 	}

@@ -15,10 +15,10 @@ func TestWhatIsRefusedIsKnownToo(t *testing.T) {
 		Name: protocol.String("t"), ErrorCode: protocol.ErrUnknownTopicOrPartition,
 	}}}
 	there := &protocol.CreateTopicsResponse{Topics: []protocol.CreatableTopicResult{{Name: "t", ErrorCode: protocol.ErrTopicAlreadyExists}}}
-	if knowsDeleted(&with, nil, gone) || !knowsDeleted(&without, nil, gone) {
+	if deleteTopicsApplied(&with, nil, gone) || !deleteTopicsApplied(&without, nil, gone) {
 		t.Error("a topic that is gone")
 	}
-	if knowsCreated(&without, &protocol.CreateTopicsRequest{}, there) || !knowsCreated(&with, &protocol.CreateTopicsRequest{}, there) {
+	if createTopicsApplied(&without, &protocol.CreateTopicsRequest{}, there) || !createTopicsApplied(&with, &protocol.CreateTopicsRequest{}, there) {
 		t.Error("a topic that is there")
 	}
 }

@@ -23,10 +23,10 @@ func (h *Handlers) describeACLs(r *wire.Request, m *protocol.DescribeAclsRequest
 	}
 	switch {
 	case !h.options.HasACLs:
-		h.refuse(r, errNoACLs)
+		h.reject(r, errNoACLs)
 		return
 	case !filter.IsKnown():
-		h.refuse(r, fmt.Errorf("%w: the filter wants something that is not known here", protocol.ErrInvalidRequest))
+		h.reject(r, fmt.Errorf("%w: the filter wants something that is not known here", protocol.ErrInvalidRequest))
 		return
 	}
 	var found []*protocol.AccessControlEntryRecord
@@ -36,11 +36,11 @@ func (h *Handlers) describeACLs(r *wire.Request, m *protocol.DescribeAclsRequest
 		}
 	}
 	slices.SortStableFunc(found, func(a, b *protocol.AccessControlEntryRecord) int {
-		return cmp.Or(aboutSame(a, b), cmp.Compare(a.Principal, b.Principal), cmp.Compare(a.Operation, b.Operation))
+		return cmp.Or(compareACLResources(a, b), cmp.Compare(a.Principal, b.Principal), cmp.Compare(a.Operation, b.Operation))
 	})
 	answer := protocol.NewDescribeAclsResponse()
 	for i, record := range found {
-		if i == 0 || aboutSame(found[i-1], record) != 0 {
+		if i == 0 || compareACLResources(found[i-1], record) != 0 {
 			answer.Resources = append(answer.Resources, protocol.DescribeAclsResource{
 				ResourceType: record.ResourceType, ResourceName: record.ResourceName, PatternType: record.PatternType,
 			})
@@ -53,7 +53,7 @@ func (h *Handlers) describeACLs(r *wire.Request, m *protocol.DescribeAclsRequest
 	r.Answer(answer, nil)
 }
 
-// aboutSame compares what rules are about.
-func aboutSame(a, b *protocol.AccessControlEntryRecord) int {
+// compareACLResources compares what rules are about.
+func compareACLResources(a, b *protocol.AccessControlEntryRecord) int {
 	return cmp.Or(cmp.Compare(a.ResourceType, b.ResourceType), cmp.Compare(a.ResourceName, b.ResourceName), cmp.Compare(a.PatternType, b.PatternType))
 }

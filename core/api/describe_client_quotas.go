@@ -14,14 +14,14 @@ import (
 // Key 48, versions 0–1 (flexible from 1).
 func (h *Handlers) describeClientQuotas(r *wire.Request, m *protocol.DescribeClientQuotasRequest) {
 	if err := checkQuotaFilter(m.Components); err != nil {
-		h.refuse(r, err)
+		h.reject(r, err)
 		return
 	}
 	answer := protocol.NewDescribeClientQuotasResponse()
 	answer.Entries = []protocol.DescribeClientQuotasEntryData{} // Java's client can't read a null list
 	last := ""
 	for _, record := range h.image().Kept.Quotas.All {
-		if !findsQuota(m, record.Entity) {
+		if !matchesQuotaFilter(m, record.Entity) {
 			continue
 		}
 		if name := metadata.QuotaName(record.Entity); name != last || len(answer.Entries) == 0 {
@@ -67,8 +67,8 @@ func checkQuotaFilter(parts []protocol.ComponentData) error {
 	return nil
 }
 
-// findsQuota says whether the filter finds the entity. A strict one finds only entities that have no other parts.
-func findsQuota(m *protocol.DescribeClientQuotasRequest, entity []protocol.QuotaEntity) bool {
+// matchesQuotaFilter says whether the filter finds the entity. A strict one finds only entities that have no other parts.
+func matchesQuotaFilter(m *protocol.DescribeClientQuotasRequest, entity []protocol.QuotaEntity) bool {
 	for _, c := range m.Components {
 		if !slices.ContainsFunc(entity, func(e protocol.QuotaEntity) bool {
 			return e.EntityType == c.EntityType && (c.MatchType == matchAny || e.EntityName == c.Match)

@@ -25,20 +25,20 @@ func (h *Handlers) describeCluster(r *wire.Request, m *protocol.DescribeClusterR
 	answer.EndpointType = m.EndpointType
 	switch m.EndpointType {
 	case endpointBrokers:
-		h.fillCluster(r, m, answer)
+		h.fillClusterResponse(r, m, answer)
 	case endpointControllers:
 		answer.EndpointType = endpointBrokers
-		answer.ErrorCode, answer.ErrorMessage = codeOf(fmt.Errorf("%w: controllers were asked for, and this listener is a broker's",
+		answer.ErrorCode, answer.ErrorMessage = errorCode(fmt.Errorf("%w: controllers were asked for, and this listener is a broker's",
 			protocol.ErrMismatchedEndpointType))
 	default:
 		answer.EndpointType = endpointBrokers
-		answer.ErrorCode, answer.ErrorMessage = codeOf(fmt.Errorf("%w: there is no type %d, only 1 (brokers) and 2 (controllers)",
+		answer.ErrorCode, answer.ErrorMessage = errorCode(fmt.Errorf("%w: there is no type %d, only 1 (brokers) and 2 (controllers)",
 			protocol.ErrUnsupportedEndpointType, m.EndpointType))
 	}
 	r.Answer(answer, nil)
 }
 
-func (h *Handlers) fillCluster(r *wire.Request, m *protocol.DescribeClusterRequest, answer *protocol.DescribeClusterResponse) {
+func (h *Handlers) fillClusterResponse(r *wire.Request, m *protocol.DescribeClusterRequest, answer *protocol.DescribeClusterResponse) {
 	answer.ClusterId, answer.ControllerId = h.options.ClusterID, h.options.Self
 	for id, b := range h.image().Brokers.All {
 		if b.Fenced && !m.IncludeFencedBrokers {
@@ -53,6 +53,6 @@ func (h *Handlers) fillCluster(r *wire.Request, m *protocol.DescribeClusterReque
 		})
 	}
 	if m.IncludeClusterAuthorizedOperations {
-		answer.ClusterAuthorizedOperations = h.operationsOnCluster(r)
+		answer.ClusterAuthorizedOperations = h.authorizedClusterOperations(r)
 	}
 }

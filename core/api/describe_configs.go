@@ -12,8 +12,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// settingsRows is as how many partitions the settings of one resource count (see turns).
-const settingsRows = 16
+// configResourceCost is as how many partitions the settings of one resource count (see turns).
+const configResourceCost = 16
 
 // describeConfigs shows the settings of topics, of this broker and of what else has some, and where each comes from.
 //
@@ -35,26 +35,26 @@ func (h *Handlers) describeConfigs(t *task.Task, r *wire.Request, m *protocol.De
 		asked, row := &m.Resources[i], &answer.Results[i]
 		row.ResourceType, row.ResourceName = asked.ResourceType, asked.ResourceName
 		key := metadata.ResourceOf(asked.ResourceType, asked.ResourceName)
-		all, err := h.settingsOf(r, asked)
+		all, err := h.resourceConfigs(r, asked)
 		if named[key] {
 			err = fmt.Errorf("%w: resource %q is named twice in this request", protocol.ErrInvalidRequest, asked.ResourceName)
 		}
 		if named[key] = true; err != nil {
-			row.ErrorCode, row.ErrorMessage = codeOf(err)
+			row.ErrorCode, row.ErrorMessage = errorCode(err)
 			continue
 		}
 		for k := range all {
 			if len(asked.ConfigurationKeys) == 0 || slices.Contains(asked.ConfigurationKeys, all[k].Name) {
-				row.Configs = append(row.Configs, h.describeSetting(m, &all[k], asked.ResourceType == metadata.ResourceBroker))
+				row.Configs = append(row.Configs, h.describeConfig(m, &all[k], asked.ResourceType == metadata.ResourceBroker))
 			}
 		}
-		h.turns.handled(t, settingsRows)
+		h.slicer.charge(t, configResourceCost)
 	}
 	r.Answer(answer, nil)
 }
 
-// settingsOf returns the settings of one resource.
-func (h *Handlers) settingsOf(r *wire.Request, asked *protocol.DescribeConfigsResource) ([]config.Description, error) {
+// resourceConfigs returns the settings of one resource.
+func (h *Handlers) resourceConfigs(r *wire.Request, asked *protocol.DescribeConfigsResource) ([]config.Description, error) {
 	if err := h.checkConfigs(r, OperationDescribeConfigs, asked.ResourceType, asked.ResourceName); err != nil {
 		return nil, err
 	}
@@ -62,32 +62,32 @@ func (h *Handlers) settingsOf(r *wire.Request, asked *protocol.DescribeConfigsRe
 	switch asked.ResourceType {
 	case metadata.ResourceTopic:
 		if _, known := h.image().Topics.Get(asked.ResourceName); !known {
-			return nil, unknownTopic(asked.ResourceName)
+			return nil, unknownTopicError(asked.ResourceName)
 		}
-		return h.topicSettings(asked.ResourceName).Describe(), nil
+		return h.topicConfig(asked.ResourceName).Describe(), nil
 	case metadata.ResourceBroker:
 		switch asked.ResourceName {
 		case self:
-			return append(h.options.Settings().Describe(), h.withoutEffect(self)...), nil
+			return append(h.options.Settings().Describe(), h.extraBrokerConfigs(self)...), nil
 		case "":
-			return append(h.options.Settings().DescribeDefaults(), h.withoutEffect("")...), nil
+			return append(h.options.Settings().DescribeDefaults(), h.extraBrokerConfigs("")...), nil
 		}
 	case metadata.ResourceBrokerLogger:
 		if asked.ResourceName == self {
 			return nil, nil
 		}
 	case metadata.ResourceGroup:
-		return h.groupSettings(asked.ResourceName)
+		return h.groupConfigs(asked.ResourceName)
 	case metadata.ResourceClientMetrics:
-		return h.keptSettings(asked)
+		return h.clientMetricsConfigs(asked)
 	default:
 		return nil, fmt.Errorf("%w: there is no resource type %d", protocol.ErrInvalidRequest, asked.ResourceType)
 	}
 	return nil, fmt.Errorf("%w: this is broker %s, and %q was asked for", protocol.ErrInvalidRequest, self, asked.ResourceName)
 }
 
-// groupSettings returns the settings of a group, whether or not it is there.
-func (h *Handlers) groupSettings(group string) ([]config.Description, error) {
+// groupConfigs returns the settings of a group, whether or not it is there.
+func (h *Handlers) groupConfigs(group string) ([]config.Description, error) {
 	if group == "" {
 		return nil, fmt.Errorf("%w: there are no settings of groups in general: those are the brokers'", protocol.ErrInvalidRequest)
 	}
@@ -95,37 +95,37 @@ func (h *Handlers) groupSettings(group string) ([]config.Description, error) {
 	if given, ok := h.image().Configs.Get(metadata.ResourceOf(metadata.ResourceGroup, group)); ok {
 		for name, value := range given.Values.All {
 			if config.TypeOf(metadata.ResourceGroup, name) == config.Unknown {
-				all = append(all, idle(metadata.ResourceGroup, name, value, config.SourceGroup))
+				all = append(all, ineffectiveConfig(metadata.ResourceGroup, name, value, config.SourceGroup))
 			}
 		}
 	}
 	return all, nil
 }
 
-// keptSettings returns what Kafka's metadata say of client metrics.
-func (h *Handlers) keptSettings(asked *protocol.DescribeConfigsResource) (all []config.Description, err error) {
+// clientMetricsConfigs returns what Kafka's metadata say of client metrics.
+func (h *Handlers) clientMetricsConfigs(asked *protocol.DescribeConfigsResource) (all []config.Description, err error) {
 	if asked.ResourceName == "" {
 		return nil, fmt.Errorf("%w: there are no settings of client metrics in general", protocol.ErrInvalidRequest)
 	}
 	if given, ok := h.image().Configs.Get(metadata.ResourceOf(asked.ResourceType, asked.ResourceName)); ok {
 		for name, value := range given.Values.All {
-			all = append(all, idle(asked.ResourceType, name, value, config.SourceClientMetrics))
+			all = append(all, ineffectiveConfig(asked.ResourceType, name, value, config.SourceClientMetrics))
 		}
 	}
 	return all, nil
 }
 
-// idle describes a setting that has no effect here.
-func idle(of int8, name, value string, source config.DescribedSource) config.Description {
+// ineffectiveConfig describes a setting that has no effect here.
+func ineffectiveConfig(of int8, name, value string, source config.DescribedSource) config.Description {
 	return config.Description{
 		Name: name, Value: value, HasValue: true, Source: source, Type: config.TypeOf(of, name), Meaning: "has no effect here",
 		Synonyms: []config.DescribedSynonym{{Name: name, Value: value, Source: source}},
 	}
 }
 
-// withoutEffect returns the dynamic configs of a broker, or "" for all, that have a listener prefix or no
+// extraBrokerConfigs returns the dynamic configs of a broker, or "" for all, that have a listener prefix or no
 // effect here. Tools compare what they set with what they read.
-func (h *Handlers) withoutEffect(broker string) (all []config.Description) {
+func (h *Handlers) extraBrokerConfigs(broker string) (all []config.Description) {
 	image := h.image()
 	add := func(of string, source config.DescribedSource, but string) {
 		given, ok := image.Configs.Get(metadata.ResourceOf(metadata.ResourceBroker, of))
@@ -136,7 +136,7 @@ func (h *Handlers) withoutEffect(broker string) (all []config.Description) {
 			if _, own := image.BrokerSetting(but, name); config.IsDescribed(name) || own && but != of {
 				continue
 			}
-			d := idle(metadata.ResourceBroker, name, value, source)
+			d := ineffectiveConfig(metadata.ResourceBroker, name, value, source)
 			if config.IsDynamic(name) {
 				d.Meaning = "overrides the config for one listener"
 			}
@@ -150,8 +150,8 @@ func (h *Handlers) withoutEffect(broker string) (all []config.Description) {
 	return all
 }
 
-// describeSetting makes the row of one setting. Nobody is told a secret.
-func (h *Handlers) describeSetting(m *protocol.DescribeConfigsRequest, d *config.Description, broker bool) protocol.DescribeConfigsResourceResult {
+// describeConfig makes the row of one setting. Nobody is told a secret.
+func (h *Handlers) describeConfig(m *protocol.DescribeConfigsRequest, d *config.Description, broker bool) protocol.DescribeConfigsResourceResult {
 	secret := d.Type.IsSecret() || d.IsSensitive
 	shown := func(value string, has bool) protocol.NullString {
 		if secret || !has {
@@ -161,7 +161,7 @@ func (h *Handlers) describeSetting(m *protocol.DescribeConfigsRequest, d *config
 	}
 	row := protocol.DescribeConfigsResourceResult{
 		Name: d.Name, Value: shown(d.Value, d.HasValue), IsSensitive: secret, ReadOnly: broker && !config.IsDynamic(d.Name) && config.HasEffect(metadata.ResourceBroker, d.Name),
-		ConfigSource: int8(d.Source), ConfigType: typeNumber(d.Type),
+		ConfigSource: int8(d.Source), ConfigType: configTypeID(d.Type),
 	}
 	if m.IncludeSynonyms {
 		for _, s := range d.Synonyms {
@@ -179,8 +179,8 @@ func (h *Handlers) describeSetting(m *protocol.DescribeConfigsRequest, d *config
 	return row
 }
 
-// typeNumber returns Kafka's number of a setting's type.
-func typeNumber(t config.Type) int8 {
+// configTypeID returns Kafka's number of a setting's type.
+func configTypeID(t config.Type) int8 {
 	switch t {
 	case config.Bool:
 		return 1
@@ -205,19 +205,19 @@ func typeNumber(t config.Type) int8 {
 	return 2
 }
 
-// topicSettings returns the settings of the topic.
-func (h *Handlers) topicSettings(topic string) config.TopicSettings {
+// topicConfig returns the settings of the topic.
+func (h *Handlers) topicConfig(topic string) config.TopicSettings {
 	return h.options.Settings().OfTopic(func(name string) (string, bool) { return h.image().Setting(topic, name) })
 }
 
-func refuseDescribeConfigs(m *protocol.DescribeConfigsRequest, err error) *protocol.DescribeConfigsResponse {
-	code, text := codeOf(err)
-	return &protocol.DescribeConfigsResponse{Results: rowsFor(m.Resources, func(r *protocol.DescribeConfigsResource) protocol.DescribeConfigsResult {
+func rejectDescribeConfigs(m *protocol.DescribeConfigsRequest, err error) *protocol.DescribeConfigsResponse {
+	code, text := errorCode(err)
+	return &protocol.DescribeConfigsResponse{Results: mapSlice(m.Resources, func(r *protocol.DescribeConfigsResource) protocol.DescribeConfigsResult {
 		return protocol.DescribeConfigsResult{ResourceType: r.ResourceType, ResourceName: r.ResourceName, ErrorCode: code, ErrorMessage: text}
 	})}
 }
 
-func namesInDescribeConfigs(m *protocol.DescribeConfigsRequest, name naming) {
+func describeConfigsResources(m *protocol.DescribeConfigsRequest, name resourceVisitor) {
 	for i := range m.Resources {
 		name.configs(m.Resources[i].ResourceType, m.Resources[i].ResourceName)
 	}

@@ -11,24 +11,24 @@ import (
 // Key 15, versions 0–6 (flexible from 5).
 func (h *Handlers) describeGroups(r *wire.Request, m *protocol.DescribeGroupsRequest) {
 	answer := &protocol.DescribeGroupsResponse{Groups: make([]protocol.DescribeGroupsDescribedGroup, len(m.Groups))}
-	each(len(m.Groups), func() { r.Answer(answer, nil) }, func(i int, done func()) {
+	fanOut(len(m.Groups), func() { r.Answer(answer, nil) }, func(i int, done func()) {
 		fail := func(err error) {
 			row := &answer.Groups[i]
 			row.Default()
 			row.GroupId = m.Groups[i]
-			if row.ErrorCode, row.ErrorMessage = codeOf(err); r.Header.RequestApiVersion < describeMessageSince {
+			if row.ErrorCode, row.ErrorMessage = errorCode(err); r.Header.RequestApiVersion < describeGroupsMessageSince {
 				row.ErrorMessage = protocol.NullString{}
 			}
 			done()
 		}
-		h.groups.look(r, OperationDescribe, m.Groups[i], func(g *group.Groups) {
+		h.groups.read(r, OperationDescribe, m.Groups[i], func(g *group.Groups) {
 			g.Describe(m.Groups[i], r.Header.RequestApiVersion, func(row *protocol.DescribeGroupsDescribedGroup, err error) {
 				if err != nil {
-					fail(groupError(err))
+					fail(coordinatorError(err))
 					return
 				}
 				if m.IncludeAuthorizedOperations {
-					row.AuthorizedOperations = h.operations(r, ResourceGroup, row.GroupId, groupOperations)
+					row.AuthorizedOperations = h.authorizedOperations(r, ResourceGroup, row.GroupId, groupOperations)
 				}
 				answer.Groups[i] = *row
 				done()
@@ -37,21 +37,21 @@ func (h *Handlers) describeGroups(r *wire.Request, m *protocol.DescribeGroupsReq
 	})
 }
 
-// describeMessageSince is the version of DescribeGroups from which on an error has a text.
-const describeMessageSince = 6
+// describeGroupsMessageSince is the version of DescribeGroups from which on an error has a text.
+const describeGroupsMessageSince = 6
 
-func refuseDescribeGroups(m *protocol.DescribeGroupsRequest, err error) *protocol.DescribeGroupsResponse {
-	return &protocol.DescribeGroupsResponse{Groups: rowsFor(m.Groups, func(id *string) protocol.DescribeGroupsDescribedGroup {
+func rejectDescribeGroups(m *protocol.DescribeGroupsRequest, err error) *protocol.DescribeGroupsResponse {
+	return &protocol.DescribeGroupsResponse{Groups: mapSlice(m.Groups, func(id *string) protocol.DescribeGroupsDescribedGroup {
 		row := protocol.NewDescribeGroupsDescribedGroup()
 		row.GroupId = *id
-		row.ErrorCode, row.ErrorMessage = codeOf(err)
+		row.ErrorCode, row.ErrorMessage = errorCode(err)
 		return row
 	})}
 }
 
-func fitDescribeGroups(version int16, answer *protocol.DescribeGroupsResponse) {
+func adaptDescribeGroups(version int16, answer *protocol.DescribeGroupsResponse) {
 	for i := range answer.Groups {
-		if version < describeMessageSince {
+		if version < describeGroupsMessageSince {
 			answer.Groups[i].ErrorMessage = protocol.NullString{}
 		}
 	}

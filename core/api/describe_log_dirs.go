@@ -23,19 +23,19 @@ func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.De
 	if directory.Failure() != nil {
 		row.ErrorCode = protocol.ErrKafkaStorageError
 	} else {
-		asked := make(repeats)
+		asked := make(partitionSet)
 		for i := range m.Topics {
 			for _, index := range m.Topics[i].Partitions {
-				asked[namedPartition{m.Topics[i].Topic, index}] = true
+				asked[topicPartition{m.Topics[i].Topic, index}] = true
 			}
 		}
 		place := make(map[string]int) // of topics, in the answer
 		for p := h.replicas.Next(0); p != nil; {
-			if m.Topics == nil || asked[namedPartition{p.Topic, p.ID}] {
-				addLog(&row, place, p)
+			if m.Topics == nil || asked[topicPartition{p.Topic, p.ID}] {
+				addLogDirPartition(&row, place, p)
 			}
 			number := p.Log.Number
-			h.turns.handled(t, 1)
+			h.slicer.charge(t, 1)
 			p = h.replicas.Next(number)
 		}
 	}
@@ -43,8 +43,8 @@ func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.De
 	r.Answer(answer, nil)
 }
 
-// addLog adds a replica's log, under its topic.
-func addLog(row *protocol.DescribeLogDirsResult, place map[string]int, p *replica.Partition) {
+// addLogDirPartition adds a replica's log, under its topic.
+func addLogDirPartition(row *protocol.DescribeLogDirsResult, place map[string]int, p *replica.Partition) {
 	i, ok := place[p.Topic]
 	if !ok {
 		i = len(row.Topics)
@@ -56,7 +56,7 @@ func addLog(row *protocol.DescribeLogDirsResult, place map[string]int, p *replic
 	})
 }
 
-func namesInDescribeLogDirs(m *protocol.DescribeLogDirsRequest, name naming) {
+func describeLogDirsResources(m *protocol.DescribeLogDirsRequest, name resourceVisitor) {
 	for _, t := range m.Topics {
 		name.partitions(t.Topic, protocol.UUID{}, t.Partitions)
 	}

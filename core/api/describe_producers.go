@@ -13,27 +13,27 @@ import (
 //   - A partition that is named twice is INVALID_REQUEST the second time: an answer may be long.
 func (h *Handlers) describeProducers(r *wire.Request, m *protocol.DescribeProducersRequest) {
 	answer := protocol.NewDescribeProducersResponse()
-	asked := make(repeats)
+	asked := make(partitionSet)
 	for i := range m.Topics {
 		topic := protocol.DescribeProducersTopic{Name: m.Topics[i].Name}
 		for _, index := range m.Topics[i].PartitionIndexes {
-			topic.Partitions = append(topic.Partitions, h.producersOf(r, topic.Name, index, asked))
+			topic.Partitions = append(topic.Partitions, h.describePartitionProducers(r, topic.Name, index, asked))
 		}
 		answer.Topics = append(answer.Topics, topic)
 	}
 	r.Answer(answer, nil)
 }
 
-func (h *Handlers) producersOf(r *wire.Request, topic string, index int32, asked repeats) protocol.DescribeProducersPartition {
+func (h *Handlers) describePartitionProducers(r *wire.Request, topic string, index int32, asked partitionSet) protocol.DescribeProducersPartition {
 	row := protocol.NewDescribeProducersPartition()
 	row.PartitionIndex = index
 	if err := asked.add(topic, index); err != nil {
-		row.ErrorCode, row.ErrorMessage = codeOf(err)
+		row.ErrorCode, row.ErrorMessage = errorCode(err)
 		return row
 	}
-	p, err := h.find(r, OperationRead, topic, protocol.UUID{}, index)
+	p, err := h.findReplica(r, OperationRead, topic, protocol.UUID{}, index)
 	if err != nil {
-		row.ErrorCode, row.ErrorMessage = codeOf(err)
+		row.ErrorCode, row.ErrorMessage = errorCode(err)
 		return row
 	}
 	for producer := range p.Log.ActiveProducers {
@@ -46,16 +46,16 @@ func (h *Handlers) producersOf(r *wire.Request, topic string, index int32, asked
 	return row
 }
 
-func refuseDescribeProducers(m *protocol.DescribeProducersRequest, err error) *protocol.DescribeProducersResponse {
-	code, text := codeOf(err)
-	return &protocol.DescribeProducersResponse{Topics: rowsFor(m.Topics, func(t *protocol.DescribeProducersTopicRequest) protocol.DescribeProducersTopic {
-		return protocol.DescribeProducersTopic{Name: t.Name, Partitions: rowsFor(t.PartitionIndexes, func(p *int32) protocol.DescribeProducersPartition {
+func rejectDescribeProducers(m *protocol.DescribeProducersRequest, err error) *protocol.DescribeProducersResponse {
+	code, text := errorCode(err)
+	return &protocol.DescribeProducersResponse{Topics: mapSlice(m.Topics, func(t *protocol.DescribeProducersTopicRequest) protocol.DescribeProducersTopic {
+		return protocol.DescribeProducersTopic{Name: t.Name, Partitions: mapSlice(t.PartitionIndexes, func(p *int32) protocol.DescribeProducersPartition {
 			return protocol.DescribeProducersPartition{PartitionIndex: *p, ErrorCode: code, ErrorMessage: text}
 		})}
 	})}
 }
 
-func namesInDescribeProducers(m *protocol.DescribeProducersRequest, name naming) {
+func describeProducersResources(m *protocol.DescribeProducersRequest, name resourceVisitor) {
 	for _, t := range m.Topics {
 		name.partitions(t.Name, protocol.UUID{}, t.PartitionIndexes)
 	}

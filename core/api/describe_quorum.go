@@ -16,7 +16,7 @@ func (h *Handlers) describeQuorum(r *wire.Request, m *protocol.DescribeQuorumReq
 	h.controller.Forward(r, m, func(a protocol.Message) {
 		answer := a.(*protocol.DescribeQuorumResponse)
 		if r.Header.RequestApiVersion >= 2 {
-			answer.Nodes = h.voters(r, answer)
+			answer.Nodes = h.voterEndpoints(r, answer)
 		} else {
 			quorum.WithoutDirectories(answer)
 		}
@@ -29,14 +29,14 @@ func decideDescribeQuorum(s Seat, m *protocol.DescribeQuorumRequest, done func(*
 	done(s.Quorum().Describe(m))
 }
 
-func refuseDescribeQuorum(_ *protocol.DescribeQuorumRequest, err error) *protocol.DescribeQuorumResponse {
+func rejectDescribeQuorum(_ *protocol.DescribeQuorumRequest, err error) *protocol.DescribeQuorumResponse {
 	answer := protocol.NewDescribeQuorumResponse()
-	answer.ErrorCode, answer.ErrorMessage = codeOf(err)
+	answer.ErrorCode, answer.ErrorMessage = errorCode(err)
 	return answer
 }
 
-// voters returns where to reach those that the answer names.
-func (h *Handlers) voters(r *wire.Request, answer *protocol.DescribeQuorumResponse) (nodes []protocol.Node) {
+// voterEndpoints returns where to reach those that the answer names.
+func (h *Handlers) voterEndpoints(r *wire.Request, answer *protocol.DescribeQuorumResponse) (nodes []protocol.Node) {
 	named := make(map[int32]bool)
 	for i := range answer.Topics {
 		for k := range answer.Topics[i].Partitions {

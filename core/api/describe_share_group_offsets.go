@@ -16,27 +16,27 @@ import (
 //   - A group that does not exist has no offsets, which is no error either.
 func (h *Handlers) describeShareGroupOffsets(r *wire.Request, m *protocol.DescribeShareGroupOffsetsRequest) {
 	answer := &protocol.DescribeShareGroupOffsetsResponse{Groups: make([]protocol.DescribeShareGroupOffsetsResponseGroup, len(m.Groups))}
-	each(len(m.Groups), func() { r.Answer(answer, nil) }, func(i int, done func()) {
+	fanOut(len(m.Groups), func() { r.Answer(answer, nil) }, func(i int, done func()) {
 		asked, row := &m.Groups[i], &answer.Groups[i]
 		row.GroupId = asked.GroupId
 		fail := func(err error) {
 			row.Topics = nil
-			row.ErrorCode, row.ErrorMessage = codeOf(err)
+			row.ErrorCode, row.ErrorMessage = errorCode(err)
 			done()
 		}
 		if !h.image().HasShareGroups() {
 			fail(errNoShareGroups)
 			return
 		}
-		h.groups.look(r, OperationDescribe, asked.GroupId, func(g *group.Groups) {
-			summary := h.shareOffsetsRows(r, asked, row, g.ShareStates(asked.GroupId))
-			h.states.Ask(summary, func(told protocol.Message) {
+		h.groups.read(r, OperationDescribe, asked.GroupId, func(g *group.Groups) {
+			summary := h.prepareShareOffsets(r, asked, row, g.ShareStates(asked.GroupId))
+			h.shareCoordinator.Send(summary, func(told protocol.Message) {
 				fillShareOffsets(row, told.(*protocol.ReadShareGroupStateSummaryResponse))
-				h.askEnds(endsWanted(row), func(ends map[partitionOf]int64) {
+				h.fetchEndOffsets(partitionsNeedingLag(row), func(ends map[topicIDPartition]int64) {
 					for k := range row.Topics {
 						for n := range row.Topics[k].Partitions {
 							p := &row.Topics[k].Partitions[n]
-							if end, known := ends[partitionOf{row.Topics[k].TopicId, p.PartitionIndex}]; known && p.StartOffset >= 0 {
+							if end, known := ends[topicIDPartition{row.Topics[k].TopicId, p.PartitionIndex}]; known && p.StartOffset >= 0 {
 								p.Lag = max(0, end-p.StartOffset-max(p.Lag, 0))
 							} else {
 								p.Lag = -1
@@ -50,14 +50,14 @@ func (h *Handlers) describeShareGroupOffsets(r *wire.Request, m *protocol.Descri
 	})
 }
 
-// shareOffsetsRows makes a row for each partition that is asked for, and the question about those that have a state.
-func (h *Handlers) shareOffsetsRows(r *wire.Request, asked *protocol.DescribeShareGroupOffsetsRequestGroup, row *protocol.DescribeShareGroupOffsetsResponseGroup,
+// prepareShareOffsets makes a row for each partition that is asked for, and the question about those that have a state.
+func (h *Handlers) prepareShareOffsets(r *wire.Request, asked *protocol.DescribeShareGroupOffsetsRequestGroup, row *protocol.DescribeShareGroupOffsetsResponseGroup,
 	begun []protocol.TopicPartitionsInfo,
 ) *protocol.ReadShareGroupStateSummaryRequest {
 	wanted := asked.Topics
 	if wanted == nil {
 		for _, t := range begun {
-			if h.allows(r, OperationDescribe, ResourceTopic, t.TopicName) {
+			if h.isAllowed(r, OperationDescribe, ResourceTopic, t.TopicName) {
 				wanted = append(wanted, protocol.DescribeShareGroupOffsetsRequestTopic{TopicName: t.TopicName, Partitions: t.Partitions})
 			}
 		}
@@ -72,7 +72,7 @@ func (h *Handlers) shareOffsetsRows(r *wire.Request, asked *protocol.DescribeSha
 		for _, id := range t.Partitions {
 			p := protocol.DescribeShareGroupOffsetsResponsePartition{PartitionIndex: id, StartOffset: -1, Lag: -1}
 			if err := h.checkPartition(r, OperationDescribe, t.TopicName, id); err != nil {
-				p.ErrorCode, p.ErrorMessage = codeOf(err)
+				p.ErrorCode, p.ErrorMessage = errorCode(err)
 			} else if slices.ContainsFunc(begun, func(b protocol.TopicPartitionsInfo) bool {
 				return b.TopicId == topic.TopicId && slices.Contains(b.Partitions, id)
 			}) {
@@ -91,17 +91,17 @@ func (h *Handlers) shareOffsetsRows(r *wire.Request, asked *protocol.DescribeSha
 // fillShareOffsets notes what is told of the states. Until the ends are known, the lag has the number of records that are done behind the
 // start.
 func fillShareOffsets(row *protocol.DescribeShareGroupOffsetsResponseGroup, told *protocol.ReadShareGroupStateSummaryResponse) {
-	of := make(map[partitionOf]*protocol.ReadShareGroupStateSummaryPartitionResult)
+	of := make(map[topicIDPartition]*protocol.ReadShareGroupStateSummaryPartitionResult)
 	for i := range told.Results {
 		for k := range told.Results[i].Partitions {
 			p := &told.Results[i].Partitions[k]
-			of[partitionOf{told.Results[i].TopicId, p.Partition}] = p
+			of[topicIDPartition{told.Results[i].TopicId, p.Partition}] = p
 		}
 	}
 	for i := range row.Topics {
 		for k := range row.Topics[i].Partitions {
 			p := &row.Topics[i].Partitions[k]
-			if state := of[partitionOf{row.Topics[i].TopicId, p.PartitionIndex}]; state != nil {
+			if state := of[topicIDPartition{row.Topics[i].TopicId, p.PartitionIndex}]; state != nil {
 				p.ErrorCode, p.ErrorMessage = state.ErrorCode, state.ErrorMessage
 				if state.ErrorCode == protocol.ErrNone {
 					p.StartOffset, p.LeaderEpoch, p.Lag = state.StartOffset, state.LeaderEpoch, int64(state.DeliveryCompleteCount)
@@ -111,26 +111,26 @@ func fillShareOffsets(row *protocol.DescribeShareGroupOffsetsResponseGroup, told
 	}
 }
 
-func endsWanted(row *protocol.DescribeShareGroupOffsetsResponseGroup) (wanted []partitionOf) {
+func partitionsNeedingLag(row *protocol.DescribeShareGroupOffsetsResponseGroup) (wanted []topicIDPartition) {
 	for _, t := range row.Topics {
 		for _, p := range t.Partitions {
 			if p.StartOffset >= 0 {
-				wanted = append(wanted, partitionOf{t.TopicId, p.PartitionIndex})
+				wanted = append(wanted, topicIDPartition{t.TopicId, p.PartitionIndex})
 			}
 		}
 	}
 	return wanted
 }
 
-func refuseDescribeShareGroupOffsets(m *protocol.DescribeShareGroupOffsetsRequest, err error) *protocol.DescribeShareGroupOffsetsResponse {
-	code, text := codeOf(err)
-	return &protocol.DescribeShareGroupOffsetsResponse{Groups: rowsFor(m.Groups,
+func rejectDescribeShareGroupOffsets(m *protocol.DescribeShareGroupOffsetsRequest, err error) *protocol.DescribeShareGroupOffsetsResponse {
+	code, text := errorCode(err)
+	return &protocol.DescribeShareGroupOffsetsResponse{Groups: mapSlice(m.Groups,
 		func(g *protocol.DescribeShareGroupOffsetsRequestGroup) protocol.DescribeShareGroupOffsetsResponseGroup {
 			return protocol.DescribeShareGroupOffsetsResponseGroup{GroupId: g.GroupId, ErrorCode: code, ErrorMessage: text}
 		})}
 }
 
-func namesInDescribeShareGroupOffsets(m *protocol.DescribeShareGroupOffsetsRequest, name naming) {
+func describeShareGroupOffsetsResources(m *protocol.DescribeShareGroupOffsetsRequest, name resourceVisitor) {
 	for i := range m.Groups {
 		name.group(m.Groups[i].GroupId)
 		for _, t := range m.Groups[i].Topics {

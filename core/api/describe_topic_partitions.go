@@ -21,14 +21,14 @@ import (
 func (h *Handlers) describeTopicPartitions(r *wire.Request, m *protocol.DescribeTopicPartitionsRequest) {
 	answer := protocol.NewDescribeTopicPartitionsResponse()
 	if c := m.Cursor; c != nil && c.PartitionIndex < 0 {
-		h.refuse(r, protocol.ErrInvalidRequest)
+		h.reject(r, protocol.ErrInvalidRequest)
 		return
 	}
 	page := partitionPage{
-		handlers: h, request: r, image: h.image(), near: h.near(r), answer: answer,
-		left: min(max(int(m.ResponsePartitionLimit), 1), h.env.Limits.Of(env.LimitDescribePage)),
+		handlers: h, request: r, image: h.image(), view: h.listenerView(r), response: answer,
+		remaining: min(max(int(m.ResponsePartitionLimit), 1), h.env.Limits.Of(env.LimitDescribePage)),
 	}
-	for _, name := range page.names(m) {
+	for _, name := range page.topicNames(m) {
 		first := int32(0)
 		if c := m.Cursor; c != nil {
 			switch {
@@ -50,19 +50,19 @@ func (h *Handlers) describeTopicPartitions(r *wire.Request, m *protocol.Describe
 
 // partitionPage is an answer that is being filled.
 type partitionPage struct {
-	handlers *Handlers
-	request  *wire.Request
-	image    *metadata.Image
-	near     near
-	left     int // partitions it has room for
-	answer   *protocol.DescribeTopicPartitionsResponse
+	handlers  *Handlers
+	request   *wire.Request
+	image     *metadata.Image
+	view      listenerView
+	remaining int // partitions it has room for
+	response  *protocol.DescribeTopicPartitionsResponse
 }
 
-func (page *partitionPage) names(m *protocol.DescribeTopicPartitionsRequest) []string {
+func (page *partitionPage) topicNames(m *protocol.DescribeTopicPartitionsRequest) []string {
 	var names []string
 	if len(m.Topics) == 0 {
 		for name := range page.image.Topics.All {
-			if page.handlers.allows(page.request, OperationDescribe, ResourceTopic, name) {
+			if page.handlers.isAllowed(page.request, OperationDescribe, ResourceTopic, name) {
 				names = append(names, name)
 			}
 		}
@@ -78,8 +78,8 @@ func (page *partitionPage) names(m *protocol.DescribeTopicPartitionsRequest) []s
 // add adds a topic's partitions from first on, and says whether there is room for the next topic. If there is none for
 // this one, the cursor points to it.
 func (page *partitionPage) add(name string, first int32, all bool) bool {
-	if page.left == 0 {
-		page.answer.NextCursor = &protocol.DescribeTopicPartitionsResponseCursor{TopicName: name, PartitionIndex: first}
+	if page.remaining == 0 {
+		page.response.NextCursor = &protocol.DescribeTopicPartitionsResponseCursor{TopicName: name, PartitionIndex: first}
 		return false
 	}
 	row := protocol.NewDescribeTopicPartitionsResponseTopic()
@@ -87,34 +87,34 @@ func (page *partitionPage) add(name string, first int32, all bool) bool {
 	t, known := page.image.Topics.Get(name)
 	err := page.handlers.check(page.request, OperationDescribe, ResourceTopic, name)
 	if err == nil && !known {
-		err = unknownTopic(name)
+		err = unknownTopicError(name)
 	}
 	if err != nil {
-		row.ErrorCode, _ = codeOf(err)
-		page.answer.Topics = append(page.answer.Topics, row)
+		row.ErrorCode, _ = errorCode(err)
+		page.response.Topics = append(page.response.Topics, row)
 		return true
 	}
-	row.TopicId, row.IsInternal, row.TopicAuthorizedOperations = t.ID, protocol.IsInternal(name), page.handlers.operations(page.request, ResourceTopic, name, topicOperations)
+	row.TopicId, row.IsInternal, row.TopicAuthorizedOperations = t.ID, protocol.IsInternal(name), page.handlers.authorizedOperations(page.request, ResourceTopic, name, topicOperations)
 	for id, p := range t.Partitions.All {
 		if id < first {
 			continue
 		}
-		if page.left == 0 {
-			page.answer.NextCursor = &protocol.DescribeTopicPartitionsResponseCursor{TopicName: name, PartitionIndex: id}
+		if page.remaining == 0 {
+			page.response.NextCursor = &protocol.DescribeTopicPartitionsResponseCursor{TopicName: name, PartitionIndex: id}
 			break
 		}
-		page.left--
+		page.remaining--
 		row.Partitions = append(row.Partitions, page.describe(p))
 	}
-	page.answer.Topics = append(page.answer.Topics, row)
-	return page.answer.NextCursor == nil
+	page.response.Topics = append(page.response.Topics, row)
+	return page.response.NextCursor == nil
 }
 
 func (page *partitionPage) describe(p *metadata.Partition) protocol.DescribeTopicPartitionsResponsePartition {
-	leader, code := page.near.leader(p)
+	leader, code := page.view.leader(p)
 	return protocol.DescribeTopicPartitionsResponsePartition{
 		ErrorCode: code, PartitionIndex: p.ID, LeaderId: leader, LeaderEpoch: p.LeaderEpoch, ReplicaNodes: p.Replicas, IsrNodes: p.ISR,
-		EligibleLeaderReplicas: orEmpty(p.ELR), LastKnownElr: orEmpty(p.LastKnownELR), OfflineReplicas: page.near.offline(page.image, p),
+		EligibleLeaderReplicas: orEmpty(p.ELR), LastKnownElr: orEmpty(p.LastKnownELR), OfflineReplicas: page.view.offlineReplicas(page.image, p),
 	}
 }
 
@@ -126,10 +126,10 @@ func orEmpty(ids []int32) []int32 {
 	return ids
 }
 
-// refuseDescribeTopicPartitions: there is no code for the whole, so that each topic has it, as in Kafka.
-func refuseDescribeTopicPartitions(m *protocol.DescribeTopicPartitionsRequest, err error) *protocol.DescribeTopicPartitionsResponse {
-	code, _ := codeOf(err)
-	return &protocol.DescribeTopicPartitionsResponse{Topics: rowsFor(m.Topics,
+// rejectDescribeTopicPartitions: there is no code for the whole, so that each topic has it, as in Kafka.
+func rejectDescribeTopicPartitions(m *protocol.DescribeTopicPartitionsRequest, err error) *protocol.DescribeTopicPartitionsResponse {
+	code, _ := errorCode(err)
+	return &protocol.DescribeTopicPartitionsResponse{Topics: mapSlice(m.Topics,
 		func(t *protocol.DescribeTopicPartitionsTopicRequest) protocol.DescribeTopicPartitionsResponseTopic {
 			row := protocol.NewDescribeTopicPartitionsResponseTopic()
 			row.Name, row.ErrorCode = protocol.String(t.Name), code
@@ -137,7 +137,7 @@ func refuseDescribeTopicPartitions(m *protocol.DescribeTopicPartitionsRequest, e
 		})}
 }
 
-func namesInDescribeTopicPartitions(m *protocol.DescribeTopicPartitionsRequest, name naming) {
+func describeTopicPartitionsResources(m *protocol.DescribeTopicPartitionsRequest, name resourceVisitor) {
 	for i := range m.Topics {
 		name.topic(m.Topics[i].Name, protocol.UUID{})
 	}

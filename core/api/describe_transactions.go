@@ -20,19 +20,19 @@ func (h *Handlers) describeTransactions(r *wire.Request, m *protocol.DescribeTra
 			row.ErrorCode = protocol.ErrInvalidRequest
 			continue
 		}
-		h.transactions.look(r, OperationDescribe, id, func(t *txn.Transactions) {
+		h.transactions.read(r, OperationDescribe, id, func(t *txn.Transactions) {
 			*row = t.Describe(id)
 			row.Topics = slices.DeleteFunc(row.Topics, func(topic protocol.DescribeTransactionsTopicData) bool {
-				return !h.allows(r, OperationDescribe, ResourceTopic, topic.Topic)
+				return !h.isAllowed(r, OperationDescribe, ResourceTopic, topic.Topic)
 			})
-		}, func(err error) { row.ErrorCode, _ = codeOf(err) })
+		}, func(err error) { row.ErrorCode, _ = errorCode(err) })
 	}
 	r.Answer(answer, nil)
 }
 
-func refuseDescribeTransactions(m *protocol.DescribeTransactionsRequest, err error) *protocol.DescribeTransactionsResponse {
-	code, _ := codeOf(err)
-	return &protocol.DescribeTransactionsResponse{TransactionStates: rowsFor(m.TransactionalIds,
+func rejectDescribeTransactions(m *protocol.DescribeTransactionsRequest, err error) *protocol.DescribeTransactionsResponse {
+	code, _ := errorCode(err)
+	return &protocol.DescribeTransactionsResponse{TransactionStates: mapSlice(m.TransactionalIds,
 		func(id *string) protocol.DescribeTransactionsTransactionState {
 			return protocol.DescribeTransactionsTransactionState{TransactionalId: *id, ErrorCode: code}
 		})}

@@ -23,14 +23,14 @@ func decideElectLeaders(s Seat, m *protocol.ElectLeadersRequest, done func(*prot
 			rows = append(rows, &answer.ReplicaElectionResults[i].PartitionResult[k])
 		}
 	}
-	commitRows(s, records, rows, func(row **protocol.ElectLeadersPartitionResult) (*protocol.Error, *protocol.NullString) {
+	commitResults(s, records, rows, func(row **protocol.ElectLeadersPartitionResult) (*protocol.Error, *protocol.NullString) {
 		return &(*row).ErrorCode, &(*row).ErrorMessage
 	}, func(error) { done(answer) })
 }
 
-func refuseElectLeaders(m *protocol.ElectLeadersRequest, err error) *protocol.ElectLeadersResponse {
+func rejectElectLeaders(m *protocol.ElectLeadersRequest, err error) *protocol.ElectLeadersResponse {
 	answer := protocol.NewElectLeadersResponse()
-	code, text := codeOf(err)
+	code, text := errorCode(err)
 	answer.ErrorCode = code
 	for _, asked := range m.TopicPartitions {
 		topic := protocol.ReplicaElectionResult{Topic: asked.Topic}
@@ -42,8 +42,8 @@ func refuseElectLeaders(m *protocol.ElectLeadersRequest, err error) *protocol.El
 	return answer
 }
 
-// fitElectLeaders: version 0 has no place for an error of the whole. The rows have it.
-func fitElectLeaders(version int16, answer *protocol.ElectLeadersResponse) {
+// adaptElectLeaders: version 0 has no place for an error of the whole. The rows have it.
+func adaptElectLeaders(version int16, answer *protocol.ElectLeadersResponse) {
 	if mutant.On(mutant.OldAnswerUnfit) {
 		return
 	}
@@ -52,7 +52,7 @@ func fitElectLeaders(version int16, answer *protocol.ElectLeadersResponse) {
 	}
 }
 
-func namesInElectLeaders(m *protocol.ElectLeadersRequest, name naming) {
+func electLeadersResources(m *protocol.ElectLeadersRequest, name resourceVisitor) {
 	for _, t := range m.TopicPartitions {
 		name.partitions(t.Topic, protocol.UUID{}, t.Partitions)
 	}

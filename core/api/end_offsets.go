@@ -9,21 +9,21 @@ import (
 	"barnabas/core/wire"
 )
 
-// partitionOf names a partition by its topic's id.
-type partitionOf struct {
+// topicIDPartition names a partition by its topic's id.
+type topicIDPartition struct {
 	topic     protocol.UUID
 	partition int32
 }
 
 const (
-	endsPatience = time.Second // how long another broker may take to say where partitions end
-	endsVersion  = 7
+	endOffsetsTimeout  = time.Second // how long another broker may take to say where partitions end
+	listOffsetsVersion = 7
 )
 
-// askEnds finds out where partitions end for consumers. A replica here has been told by the leader; the leaders of the others are asked. Of
+// fetchEndOffsets finds out where partitions end for consumers. A replica here has been told by the leader; the leaders of the others are asked. Of
 // those that do not answer in time, nothing is known.
-func (h *Handlers) askEnds(wanted []partitionOf, done func(map[partitionOf]int64)) {
-	ends := make(map[partitionOf]int64)
+func (h *Handlers) fetchEndOffsets(wanted []topicIDPartition, done func(map[topicIDPartition]int64)) {
+	ends := make(map[topicIDPartition]int64)
 	var byLeader ordered.Map[int32, []protocol.ListOffsetsTopic]
 	for _, at := range wanted {
 		known := h.image().Partition(at.topic, at.partition)
@@ -49,12 +49,12 @@ func (h *Handlers) askEnds(wanted []partitionOf, done func(map[partitionOf]int64
 		request := protocol.NewListOffsetsRequest()
 		request.ReplicaId, request.Topics = -1, topics
 		left++
-		peer.Ask(request, endsVersion, endsPatience).Then(func(reply *wire.Reply, err error) {
+		peer.Ask(request, listOffsetsVersion, endOffsetsTimeout).Then(func(reply *wire.Reply, err error) {
 			if err == nil {
 				for _, t := range reply.Message.(*protocol.ListOffsetsResponse).Topics {
 					for _, p := range t.Partitions {
 						if topic := h.image().Topics.At(t.Name); topic != nil && p.ErrorCode == protocol.ErrNone {
-							ends[partitionOf{topic.ID, p.PartitionIndex}] = p.Offset
+							ends[topicIDPartition{topic.ID, p.PartitionIndex}] = p.Offset
 						}
 					}
 				}
@@ -64,8 +64,8 @@ func (h *Handlers) askEnds(wanted []partitionOf, done func(map[partitionOf]int64
 		})
 	}
 	for leader, topics := range byLeader.All {
-		if peer := h.states.peers.to(leader); peer != nil {
-			for part := range slices.Chunk(topics, h.elementsMax(protocol.KeyListOffsets)/2) { // a topic and its partition
+		if peer := h.shareCoordinator.peers.get(leader); peer != nil {
+			for part := range slices.Chunk(topics, h.maxRequestElements(protocol.KeyListOffsets)/2) { // a topic and its partition
 				ask(peer, part)
 			}
 		}

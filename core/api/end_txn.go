@@ -15,14 +15,14 @@ import (
 func (h *Handlers) endTxn(r *wire.Request, m *protocol.EndTxnRequest) {
 	version := r.Header.RequestApiVersion
 	bumps := version >= 5
-	h.withID(func(unused int64, reply func(int64, int16, error)) {
+	h.withProducerID(func(unused int64, reply func(int64, int16, error)) {
 		h.transactions.decide(r, OperationWrite, m.TransactionalId, 0, func(t *txn.Transactions) {
 			t.End(m, bumps, unused, reply)
 			h.env.Probe.Sometimes(env.MarkTransactionEnding)
 		}, func(err error) { reply(-1, -1, err) })
 	}, func(producer int64, epoch int16, err error) {
 		answer := protocol.NewEndTxnResponse()
-		if answer.ErrorCode = fenced(err, version, fencedSince); err == nil && bumps {
+		if answer.ErrorCode = txnErrorCode(err, version, producerFencedSince); err == nil && bumps {
 			answer.ProducerId, answer.ProducerEpoch = producer, epoch
 		}
 		r.Answer(answer, nil)

@@ -35,52 +35,52 @@ type Fault struct {
 	Throttled func(answer protocol.Message)
 }
 
-// errLost is why a connection ends.
-var errLost = errors.New("a fault on command has lost what belongs there")
+// errInjectedDrop is why a connection ends.
+var errInjectedDrop = errors.New("a fault on command has lost what belongs there")
 
-// draw asks for the request's fault, and has it act. It says whether somebody else goes on with the request, or nobody.
-func (h *Handlers) draw(r *wire.Request) (away bool) {
-	if isOfBroker(r) {
+// injectFault asks for the request's fault, and has it act. It says whether somebody else goes on with the request, or nobody.
+func (h *Handlers) injectFault(r *wire.Request) (away bool) {
+	if isInterBroker(r) {
 		return false
 	}
-	fault := h.options.Faults.Draw(r, func(f func(Thing)) { h.things(r, f) })
+	fault := h.options.Faults.Draw(r, func(f func(Thing)) { h.forEachResource(r, f) })
 	if fault == nil {
 		return false
 	}
 	if fault.AnswerLost || fault.AnswerDelay > 0 || fault.Throttle > 0 {
 		r.WhenAnswered(func() {
 			if fault.Throttle > 0 {
-				throttle(fault, r)
+				injectThrottle(fault, r)
 			}
-			h.after(fault.AnswerDelay, fault.AnswerLost, r, r.Leave)
+			h.delayOrDrop(fault.AnswerDelay, fault.AnswerLost, r, r.Leave)
 		})
 	}
 	if fault.Delay == 0 && !fault.Lost {
-		return h.refuseBy(fault, r)
+		return h.rejectByFault(fault, r)
 	}
 	r.Hold() // batches of one connection must not pass each other
-	h.after(fault.Delay, fault.Lost, r, func() {
+	h.delayOrDrop(fault.Delay, fault.Lost, r, func() {
 		r.ProceedWith(func() {
-			if !h.refuseBy(fault, r) {
-				h.begin(r)
+			if !h.rejectByFault(fault, r) {
+				h.dispatch(r)
 			}
 		})
 	})
 	return true
 }
 
-// throttle does with an answer, and with its connection, what a quota does.
-func throttle(fault *Fault, r *wire.Request) {
+// injectThrottle does with an answer, and with its connection, what a quota does.
+func injectThrottle(fault *Fault, r *wire.Request) {
 	if answer := r.Given(); answer != nil {
 		fault.Throttled(answer)
 	}
 	r.Connection().Mute(fault.Throttle)
 }
 
-// after goes on when the time is over, unless what belongs there is lost.
-func (h *Handlers) after(delay time.Duration, lost bool, r *wire.Request, goOn func()) {
+// delayOrDrop goes on when the time is over, unless what belongs there is lost.
+func (h *Handlers) delayOrDrop(delay time.Duration, lost bool, r *wire.Request, goOn func()) {
 	if lost {
-		goOn = func() { r.Refuse(errLost) }
+		goOn = func() { r.Refuse(errInjectedDrop) }
 	}
 	if delay == 0 {
 		goOn()
@@ -89,22 +89,22 @@ func (h *Handlers) after(delay time.Duration, lost bool, r *wire.Request, goOn f
 	h.env.Loop.At(h.env.Loop.Now().Add(delay), goOn)
 }
 
-// refuseBy refuses the request as a whole, if the fault wants that, and says so. If it is about some of the things that the request names,
+// rejectByFault refuses the request as a whole, if the fault wants that, and says so. If it is about some of the things that the request names,
 // and these have errors of their own, the handler finds it where it checks them.
-func (h *Handlers) refuseBy(fault *Fault, r *wire.Request) bool {
+func (h *Handlers) rejectByFault(fault *Fault, r *wire.Request) bool {
 	if fault.Error == protocol.ErrNone {
 		return false
 	}
-	if fault.Of != nil && h.rows.Of(r.Message).Rest != LeftOut {
+	if fault.Of != nil && h.specs.Of(r.Message).Rest != LeftOut {
 		r.Note = fault
 		return false
 	}
-	h.refuse(r, fault.Error)
+	h.reject(r, fault.Error)
 	return true
 }
 
-// faultOf returns the error of a thing that a fault refuses, or nil.
-func faultOf(r *wire.Request, thing Thing) error {
+// injectedError returns the error of a thing that a fault refuses, or nil.
+func injectedError(r *wire.Request, thing Thing) error {
 	if r == nil || r.Note == nil {
 		return nil
 	}
@@ -114,8 +114,8 @@ func faultOf(r *wire.Request, thing Thing) error {
 	return nil
 }
 
-// isOfBroker says whether another broker asks, on behalf of no client or of one that asked there.
-func isOfBroker(r *wire.Request) bool {
+// isInterBroker says whether another broker asks, on behalf of no client or of one that asked there.
+func isInterBroker(r *wire.Request) bool {
 	switch m := r.Message.(type) {
 	case *protocol.FetchRequest:
 		return m.ReplicaId >= 0 || m.ReplicaState.ReplicaId >= 0

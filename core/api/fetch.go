@@ -29,64 +29,64 @@ import (
 //   - A consumer that had more than its quota allows gets an answer without partitions, which says how long it should wait (KIP-219).
 //   - From version 11 a consumer names its rack, and may be sent to a follower there (KIP-392, see nearest.go).
 func (h *Handlers) fetch(t *task.Task, r *wire.Request, m *protocol.FetchRequest) {
-	f := &fetch{handlers: h, request: r, message: m, replica: m.ReplicaState.ReplicaId, inTurns: t != nil, most: math.MaxInt}
+	f := &fetchOp{handlers: h, request: r, message: m, replicaID: m.ReplicaState.ReplicaId, isSliced: t != nil, quotaBytes: math.MaxInt}
 	if r.Header.RequestApiVersion < 15 {
-		f.replica = m.ReplicaId
+		f.replicaID = m.ReplicaId
 	}
 	fails := h.options.Faults != nil && !f.isFollower() && h.options.Faults.Any()
-	if fails && m.SessionEpoch > sessionEpochFirst {
-		h.refuseSession(r, protocol.ErrFetchSessionIdNotFound) // the client begins anew, and names all partitions
+	if fails && m.SessionEpoch > initialSessionEpoch {
+		h.rejectFetchSession(r, protocol.ErrFetchSessionIdNotFound) // the client begins anew, and names all partitions
 		return
 	}
 	var err error
-	if f.context, err = h.sessions.enter(t, m, r.Header.RequestApiVersion, f.replica, r.Connection().Principal()); err != nil {
-		h.refuseSession(r, err)
+	if f.context, err = h.fetchSessions.newContext(t, m, r.Header.RequestApiVersion, f.replicaID, r.Connection().Principal()); err != nil {
+		h.rejectFetchSession(r, err)
 		return
 	}
-	f.context.begin = f.context.begin && !fails
+	f.context.createsSession = f.context.createsSession && !fails
 	if f.context.incremental {
-		f.context.session.fetch = f
+		f.context.session.inFlight = f
 	}
 	f.deadline = h.env.Loop.Now().Add(time.Duration(m.MaxWaitMs) * time.Millisecond)
-	f.lookIn(t)
+	f.tryCompleteIn(t)
 }
 
-// refuseSession has the client begin a new session.
-func (h *Handlers) refuseSession(r *wire.Request, err error) {
+// rejectFetchSession has the client begin a new session.
+func (h *Handlers) rejectFetchSession(r *wire.Request, err error) {
 	h.env.Probe.Sometimes(env.MarkFetchFailed)
 	answer := &protocol.FetchResponse{}
-	answer.ErrorCode, _ = codeOf(err)
+	answer.ErrorCode, _ = errorCode(err)
 	r.Answer(answer, nil)
 }
 
-// fetch is one request until it is answered.
-type fetch struct {
-	handlers *Handlers
-	request  *wire.Request
-	message  *protocol.FetchRequest // with those partitions of its session that are due
-	context  *fetchContext
-	replica  int32 // of a follower; -1 for a consumer
-	deadline task.Instant
-	watcher  *replica.Watcher
-	timer    *task.Timer
-	loading  int // loads on their way: until they are done nothing else makes it look
-	broken   []brokenRead
-	row      *sessionPartition // that is being read, in a session
-	most     int               // bytes of records that the client's quota leaves it
-	crowded  bool              // it waits until clients have read more of their answers
-	inTurns  bool              // it has very many partitions
-	looking  bool              // in turns
-	missed   bool              // something moved meanwhile
+// fetchOp is one request until it is answered.
+type fetchOp struct {
+	handlers         *Handlers
+	request          *wire.Request
+	message          *protocol.FetchRequest // with those partitions of its session that are due
+	context          *fetchContext
+	replicaID        int32 // of a follower; -1 for a consumer
+	deadline         task.Instant
+	watcher          *replica.Watcher
+	timer            *task.Timer
+	pendingLoads     int // loads on their way: until they are done nothing else makes it look
+	failedLoads      []failedLoad
+	sessionPartition *cachedPartition // that is being read, in a session
+	quotaBytes       int              // bytes of records that the client's quota leaves it
+	awaitsBacklog    bool             // it waits until clients have read more of their answers
+	isSliced         bool             // it has very many partitions
+	isReading        bool             // in turns
+	missedWakeup     bool             // something moved meanwhile
 
-	response protocol.FetchResponse
-	slices   []*storage.Slice
-	bytes    int
-	urgent   bool // there is something to say besides records
-	cold     []coldRead
+	response    protocol.FetchResponse
+	slices      []*storage.Slice
+	bytes       int
+	mustRespond bool // there is something to say besides records
+	cold        []coldRead
 }
 
-// brokenRead is a load that failed.
-type brokenRead struct {
+// failedLoad is a load that failed.
+type failedLoad struct {
 	partition *replica.Partition
 	err       error
 }
@@ -97,76 +97,76 @@ type coldRead struct {
 	offset    record.Offset
 }
 
-// look reads what there is and answers if that is enough; else it parks until something moves, or loads what is cold.
-func (f *fetch) look() {
+// tryComplete reads what there is and answers if that is enough; else it parks until something moves, or loads what is cold.
+func (f *fetchOp) tryComplete() {
 	switch {
-	case f.loading > 0 || f.request.Answered():
-	case f.looking:
-		f.missed = true
-	case f.inTurns || f.context.incremental && f.context.session.dueNow() > f.handlers.turns.most:
-		f.looking = true
-		f.handlers.turns.begin(f.lookIn)
+	case f.pendingLoads > 0 || f.request.Answered():
+	case f.isReading:
+		f.missedWakeup = true
+	case f.isSliced || f.context.incremental && f.context.session.dirtyCount() > f.handlers.slicer.budget:
+		f.isReading = true
+		f.handlers.slicer.start(f.tryCompleteIn)
 	default:
-		f.lookIn(nil)
+		f.tryCompleteIn(nil)
 	}
 }
 
-// lookIn does that. With a task it takes turns, and watches each partition from the moment at which it reads it.
-func (f *fetch) lookIn(t *task.Task) {
-	f.looking, f.missed = t != nil, false
+// tryCompleteIn does that. With a task it takes turns, and watches each partition from the moment at which it reads it.
+func (f *fetchOp) tryCompleteIn(t *task.Task) {
+	f.isReading, f.missedWakeup = t != nil, false
 	if f.request.Closed() {
 		f.handlers.env.Probe.Sometimes(env.MarkFetchAbandoned)
-		f.done(nil)
+		f.complete(nil)
 		return
 	}
-	if f.crowded || f.request.Crowded(f.roomier) {
-		f.crowded, f.looking = true, false
+	if f.awaitsBacklog || f.request.Crowded(f.onBacklogDrained) {
+		f.awaitsBacklog, f.isReading = true, false
 		return
 	}
 	if !f.isFollower() {
 		var wait time.Duration
-		if f.most, wait = f.handlers.quotas.mayFetch(f.request); wait > 0 {
+		if f.quotaBytes, wait = f.handlers.quotas.fetchAllowance(f.request); wait > 0 {
 			f.throttle(wait)
 			return
 		}
 	}
 	switch {
 	case f.context.incremental:
-		f.message.Topics = f.context.look()
+		f.message.Topics = f.context.dirtyTopics()
 	case t != nil:
 		f.watcher = f.newWatcher()
 	}
 	f.read(t)
-	least := min(int(f.message.MinBytes), f.most)
+	least := min(int(f.message.MinBytes), f.quotaBytes)
 	late := f.handlers.env.Loop.Now() >= f.deadline
 	if mutant.On(mutant.ExpiredFetchSpins) {
 		late = false
 	}
 	switch {
-	case f.urgent || len(f.cold) == 0 && (late || least <= 0 || len(f.message.Topics) == 0 && !f.context.incremental),
+	case f.mustRespond || len(f.cold) == 0 && (late || least <= 0 || len(f.message.Topics) == 0 && !f.context.incremental),
 		f.bytes > 0 && f.bytes >= least:
 		if late && f.bytes == 0 {
 			f.handlers.env.Probe.Sometimes(env.MarkFetchTimedOut)
 		}
-		f.answer(t)
+		f.respond(t)
 	case len(f.cold) > 0 && f.bytes == 0:
-		f.looking = false
-		f.context.stay(&f.response)
-		f.load()
+		f.isReading = false
+		f.context.finishUnsent(&f.response)
+		f.loadCold()
 	case len(f.cold) > 0: // what is in memory goes now; the rest next time
-		f.answer(t)
+		f.respond(t)
 	default:
-		f.context.stay(&f.response)
-		f.drop()
+		f.context.finishUnsent(&f.response)
+		f.releaseReads()
 		f.park()
 	}
 }
 
 // read builds the response from what is in memory.
-func (f *fetch) read(t *task.Task) {
+func (f *fetchOp) read(t *task.Task) {
 	f.response.Responses, f.response.NodeEndpoints = make([]protocol.FetchableTopicResponse, len(f.message.Topics)), nil
-	f.bytes, f.urgent, f.cold = 0, false, f.cold[:0]
-	left, n := min(int(f.message.MaxBytes), f.handlers.options.FetchBytesMax, f.most), 0
+	f.bytes, f.mustRespond, f.cold = 0, false, f.cold[:0]
+	left, n := min(int(f.message.MaxBytes), f.handlers.options.FetchBytesMax, f.quotaBytes), 0
 	for i := range f.message.Topics {
 		topic := &f.message.Topics[i]
 		answer := &f.response.Responses[i]
@@ -178,73 +178,73 @@ func (f *fetch) read(t *task.Task) {
 			row.PartitionIndex, row.Records.Bytes = asked.Partition, []byte{}
 			row.HighWatermark, row.LastStableOffset, row.LogStartOffset = -1, -1, -1
 			if f.context.incremental {
-				f.row = f.context.looked[n]
+				f.sessionPartition = f.context.reading[n]
 				n++
 			}
-			if err := f.partition(topic, asked, row, left-f.bytes); err != nil {
+			if err := f.readPartition(topic, asked, row, left-f.bytes); err != nil {
 				f.handlers.env.Probe.Sometimes(env.MarkFetchFailed)
-				row.ErrorCode, _ = codeOf(err)
-				f.urgent = true
+				row.ErrorCode, _ = errorCode(err)
+				f.mustRespond = true
 			}
-			f.handlers.turns.handled(t, 1)
+			f.handlers.slicer.charge(t, 1)
 		}
 	}
 }
 
-// partition fills one row.
-func (f *fetch) partition(topic *protocol.FetchTopic, asked *protocol.FetchPartition, row *protocol.FetchPartitionData,
+// readPartition fills one row.
+func (f *fetchOp) readPartition(topic *protocol.FetchTopic, asked *protocol.FetchPartition, row *protocol.FetchPartitionData,
 	bytesMax int,
 ) error {
-	p, err := f.handlers.find(f.asker(), f.needs(), topic.Topic, topic.TopicId, asked.Partition)
+	p, err := f.handlers.findReplica(f.authRequest(), f.operation(), topic.Topic, topic.TopicId, asked.Partition)
 	if err != nil {
-		f.nameLeader(topic, row)
+		f.setLeaderHint(topic, row)
 		return err
 	}
 	switch {
-	case f.row != nil:
-		f.row.watch(p)
-	case f.inTurns:
+	case f.sessionPartition != nil:
+		f.sessionPartition.watch(p)
+	case f.isSliced:
 		f.watch(p)
 	}
-	if err := f.check(p, asked.CurrentLeaderEpoch); err != nil {
-		f.nameLeader(topic, row)
+	if err := f.checkReplica(p, asked.CurrentLeaderEpoch); err != nil {
+		f.setLeaderHint(topic, row)
 		return err
 	}
 	offset, limit := record.Offset(asked.FetchOffset), p.VisibleEnd()
 	if f.isFollower() {
 		limit = p.Log.End()
-		if err := p.CheckFollower(f.replica, f.message.ReplicaState.ReplicaEpoch); err != nil {
+		if err := p.CheckFollower(f.replicaID, f.message.ReplicaState.ReplicaEpoch); err != nil {
 			return err
 		}
-	} else if f.isCommitted() {
+	} else if f.isReadCommitted() {
 		limit = p.CommittedEnd()
 	}
 	if mutant.On(mutant.ReadPastHighWatermark) && !f.isFollower() {
 		limit = p.Log.StableEnd()
 	}
-	if mutant.On(mutant.WokenReadsAll) && f.isCommitted() && f.timer != nil {
+	if mutant.On(mutant.WokenReadsAll) && f.isReadCommitted() && f.timer != nil {
 		limit = p.VisibleEnd()
 	}
 	if mutant.On(mutant.DivergedFollowerCounted) && f.isFollower() {
-		p.FollowerFetched(f.replica, offset, record.Offset(asked.LogStartOffset))
+		p.FollowerFetched(f.replicaID, offset, record.Offset(asked.LogStartOffset))
 	}
 	// Divergence is looked for before the end is: a follower whose log is longer than ours must learn where to cut it.
 	diverges, known := false, true
 	if offset >= p.Log.Start() {
-		diverges, known = f.diverges(p, asked, row)
+		diverges, known = f.checkDivergence(p, asked, row)
 	}
 	if diverges {
-		f.urgent = true
+		f.mustRespond = true
 		return nil
 	}
 	if offset < p.Log.Start() || offset > p.Log.End() || !known {
-		f.fillEnds(p, row)
+		f.setOffsets(p, row)
 		return protocol.ErrOffsetOutOfRange
 	}
 	if f.isFollower() {
-		p.FollowerFetched(f.replica, offset, record.Offset(asked.LogStartOffset))
-		if f.row != nil {
-			p.FollowerStays(f.context.session.following)
+		p.FollowerFetched(f.replicaID, offset, record.Offset(asked.LogStartOffset))
+		if f.sessionPartition != nil {
+			p.FollowerStays(f.context.session.follower)
 		}
 		// Records that are gone are news, so that the follower drops them too and says so. A high watermark is news only if the follower
 		// can use it: its own does not pass what it has.
@@ -254,72 +254,72 @@ func (f *fetch) partition(topic *protocol.FetchTopic, asked *protocol.FetchParti
 			watermarkAdvanced = false
 		}
 		if logStartAdvanced || watermarkAdvanced {
-			f.urgent = true
-			if f.row != nil {
-				f.row.highWatermark = -1 // it was told before it could use it, and is told again
+			f.mustRespond = true
+			if f.sessionPartition != nil {
+				f.sessionPartition.highWatermark = -1 // it was told before it could use it, and is told again
 			}
 		}
 	}
-	f.fillEnds(p, row)
-	if nearer, has := f.nearest(p, offset); has {
+	f.setOffsets(p, row)
+	if nearer, has := f.preferredReadReplica(p, offset); has {
 		row.PreferredReadReplica = nearer
-		f.urgent = true
+		f.mustRespond = true
 		return nil
 	}
-	if f.row != nil {
+	if f.sessionPartition != nil {
 		// A follower that is not in sync is looked at with each fetch: others decide when it may be.
-		f.row.isSettled = offset >= limit && (!f.isFollower() || p.IsInSync(f.replica))
+		f.sessionPartition.isCaughtUp = offset >= limit && (!f.isFollower() || p.IsInSync(f.replicaID))
 	}
-	return f.records(p, asked, row, offset, limit, min(bytesMax, int(asked.PartitionMaxBytes)))
+	return f.readRecords(p, asked, row, offset, limit, min(bytesMax, int(asked.PartitionMaxBytes)))
 }
 
-// nameLeader tells the client whom to ask, and where (KIP-951).
-func (f *fetch) nameLeader(topic *protocol.FetchTopic, row *protocol.FetchPartitionData) {
-	known, err := f.handlers.known(f.request, f.needs(), topic.Topic, topic.TopicId, row.PartitionIndex)
+// setLeaderHint tells the client whom to ask, and where (KIP-951).
+func (f *fetchOp) setLeaderHint(topic *protocol.FetchTopic, row *protocol.FetchPartitionData) {
+	known, err := f.handlers.lookupPartition(f.request, f.operation(), topic.Topic, topic.TopicId, row.PartitionIndex)
 	if err != nil || f.request.Header.RequestApiVersion < 12 {
 		return
 	}
 	row.CurrentLeader = protocol.FetchLeaderIdAndEpoch{LeaderId: known.Leader, LeaderEpoch: known.LeaderEpoch}
-	if node, reached := f.handlers.nodeOf(f.request, known.Leader); reached && f.request.Header.RequestApiVersion >= 16 {
-		f.response.NodeEndpoints = withNode(f.response.NodeEndpoints, node)
+	if node, reached := f.handlers.nodeEndpoint(f.request, known.Leader); reached && f.request.Header.RequestApiVersion >= 16 {
+		f.response.NodeEndpoints = appendUnique(f.response.NodeEndpoints, node)
 	}
 }
 
-func (f *fetch) isFollower() bool { return f.replica >= 0 }
+func (f *fetchOp) isFollower() bool { return f.replicaID >= 0 }
 
-// needs is the right that the fetch needs, at each look. Who says that he is a broker sees what nobody else does.
-func (f *fetch) needs() Operation {
+// operation is the right that the fetch needs, at each look. Who says that he is a broker sees what nobody else does.
+func (f *fetchOp) operation() Operation {
 	if f.isFollower() {
 		return OperationClusterAction
 	}
 	return OperationRead
 }
 
-// asker is whose rights count now.
-func (f *fetch) asker() *wire.Request {
+// authRequest is whose rights count now.
+func (f *fetchOp) authRequest() *wire.Request {
 	if mutant.On(mutant.AskedAtArrival) && f.timer != nil {
 		return nil // everything is allowed to this broker itself
 	}
 	return f.request
 }
 
-// isCommitted says whether the fetch is of a consumer that wants no records of open or aborted transactions.
-func (f *fetch) isCommitted() bool {
-	return f.message.IsolationLevel == isolationCommitted && !f.isFollower()
+// isReadCommitted says whether the fetch is of a consumer that wants no records of open or aborted transactions.
+func (f *fetchOp) isReadCommitted() bool {
+	return f.message.IsolationLevel == isolationReadCommitted && !f.isFollower()
 }
 
-const isolationCommitted = 1
+const isolationReadCommitted = 1
 
-func (f *fetch) fillEnds(p *replica.Partition, row *protocol.FetchPartitionData) {
+func (f *fetchOp) setOffsets(p *replica.Partition, row *protocol.FetchPartitionData) {
 	row.HighWatermark, row.LastStableOffset, row.LogStartOffset = int64(p.VisibleEnd()), int64(p.CommittedEnd()), int64(p.Log.Start())
-	if f.message.IsolationLevel == isolationCommitted {
+	if f.message.IsolationLevel == isolationReadCommitted {
 		row.AbortedTransactions = []protocol.FetchAbortedTransaction{}
 	}
 }
 
-// diverges says whether the fetcher's log holds an epoch that ended earlier here, and where (KIP-595). It is not known of an epoch
+// checkDivergence says whether the fetcher's log holds an epoch that ended earlier here, and where (KIP-595). It is not known of an epoch
 // that is newer than any here: no records may be added to those of such a history.
-func (f *fetch) diverges(p *replica.Partition, asked *protocol.FetchPartition, row *protocol.FetchPartitionData) (diverges, known bool) {
+func (f *fetchOp) checkDivergence(p *replica.Partition, asked *protocol.FetchPartition, row *protocol.FetchPartitionData) (diverges, known bool) {
 	if asked.LastFetchedEpoch < 0 {
 		return false, true
 	}
@@ -335,15 +335,15 @@ func (f *fetch) diverges(p *replica.Partition, asked *protocol.FetchPartition, r
 	return true, true
 }
 
-// records reads batches into the row.
-func (f *fetch) records(p *replica.Partition, asked *protocol.FetchPartition, row *protocol.FetchPartitionData,
+// readRecords reads batches into the row.
+func (f *fetchOp) readRecords(p *replica.Partition, asked *protocol.FetchPartition, row *protocol.FetchPartitionData,
 	offset, limit record.Offset, bytesMax int,
 ) error {
 	if offset >= limit || bytesMax <= 0 && f.bytes > 0 {
 		return nil
 	}
 	if f.isFollower() {
-		most := p.MayCopy(f.replica)
+		most := p.MayCopy(f.replicaID)
 		if most == 0 {
 			return nil
 		}
@@ -355,7 +355,7 @@ func (f *fetch) records(p *replica.Partition, asked *protocol.FetchPartition, ro
 	slice := &storage.Slice{ToSend: true, MergesEmpty: !f.isFollower()}
 	err := p.Log.Read(slice, offset, limit, bytesMax, f.bytes == 0)
 	if errors.Is(err, storage.ErrNotInMemory) {
-		for _, b := range f.broken {
+		for _, b := range f.failedLoads {
 			if mutant.On(mutant.UnreadIsEmpty) && b.partition == p {
 				return nil
 			}
@@ -363,7 +363,7 @@ func (f *fetch) records(p *replica.Partition, asked *protocol.FetchPartition, ro
 				return b.err
 			}
 		}
-		if len(f.cold) < f.handlers.coldReadsMax {
+		if len(f.cold) < f.handlers.maxColdReads {
 			f.cold = append(f.cold, coldRead{p, offset})
 		}
 		return nil
@@ -373,11 +373,11 @@ func (f *fetch) records(p *replica.Partition, asked *protocol.FetchPartition, ro
 		return err
 	}
 	// There is more, so this is as much as there will be, whatever the least was that was asked for.
-	f.urgent = f.urgent || slice.More && slice.Bytes > 0
+	f.mustRespond = f.mustRespond || slice.More && slice.Bytes > 0
 	if slice.Bytes > 0 {
 		row.Records = protocol.Records{Parts: slice.Parts}
 		f.bytes += slice.Bytes
-		if f.isCommitted() {
+		if f.isReadCommitted() {
 			end := slice.End
 			if mutant.On(mutant.AbortedListShort) {
 				end = offset + 1
@@ -392,30 +392,30 @@ func (f *fetch) records(p *replica.Partition, asked *protocol.FetchPartition, ro
 		// Nothing is left up to the end. Without a batch that says so the client would never come there.
 		row.Records.Bytes = record.Empty(offset, end, p.Log.Epochs().At(offset))
 		f.bytes += len(row.Records.Bytes)
-		f.urgent = true
+		f.mustRespond = true
 	}
 	return nil
 }
 
-// answer sends what was read. The memory stays pinned until it has left. What was not in memory is loaded for the next fetch, which may be as
+// respond sends what was read. The memory stays pinned until it has left. What was not in memory is loaded for the next fetch, which may be as
 // urgent as this one.
-func (f *fetch) answer(t *task.Task) {
+func (f *fetchOp) respond(t *task.Task) {
 	for _, c := range f.cold {
 		c.partition.Log.LoadToSend(c.offset)
 	}
 	slices := f.slices
 	f.slices = nil
-	f.context.leave(t, &f.response)
-	f.count(t)
+	f.context.finishResponse(t, &f.response)
+	f.recordMetrics(t)
 	if !f.isFollower() {
-		f.handlers.quotas.fetched(f.request, f.bytes)
+		f.handlers.quotas.recordFetch(f.request, f.bytes)
 	}
 	release := func() { releaseAll(slices) }
-	if len(slices) > 2*f.handlers.turns.most {
+	if len(slices) > 2*f.handlers.slicer.budget {
 		h := f.handlers
-		release = func() { h.releaseInTurns(slices) }
+		release = func() { h.releaseIncrementally(slices) }
 	}
-	f.done(release)
+	f.complete(release)
 }
 
 func releaseAll(slices []*storage.Slice) {
@@ -424,17 +424,17 @@ func releaseAll(slices []*storage.Slice) {
 	}
 }
 
-// releaseInTurns gives up twice as many slices in a step as that reads.
-func (h *Handlers) releaseInTurns(slices []*storage.Slice) {
-	n := min(len(slices), 2*h.turns.most)
+// releaseIncrementally gives up twice as many slices in a step as that reads.
+func (h *Handlers) releaseIncrementally(slices []*storage.Slice) {
+	n := min(len(slices), 2*h.slicer.budget)
 	releaseAll(slices[:n])
 	if n < len(slices) {
-		h.turns.next(func() { h.releaseInTurns(slices[n:]) })
+		h.slicer.enqueue(func() { h.releaseIncrementally(slices[n:]) })
 	}
 }
 
-// count counts what leaves.
-func (f *fetch) count(t *task.Task) {
+// recordMetrics counts what leaves.
+func (f *fetchOp) recordMetrics(t *task.Task) {
 	if mutant.On(mutant.SessionsNotCounted) && f.context.incremental {
 		return
 	}
@@ -443,48 +443,48 @@ func (f *fetch) count(t *task.Task) {
 		for k := range topic.Partitions {
 			row := &topic.Partitions[k]
 			if n := row.Records.Len(); n > 0 {
-				if p, err := f.handlers.find(f.request, f.needs(), topic.Topic, topic.TopicId, row.PartitionIndex); err == nil {
+				if p, err := f.handlers.findReplica(f.request, f.operation(), topic.Topic, topic.TopicId, row.PartitionIndex); err == nil {
 					p.CountFetched(n, f.isFollower())
 					if f.isFollower() {
-						p.CountCopied(f.replica, n)
+						p.CountCopied(f.replicaID, n)
 					}
 				}
-				f.handlers.turns.handled(t, 1)
+				f.handlers.slicer.charge(t, 1)
 			}
 		}
 	}
 }
 
-func (f *fetch) done(release func()) {
+func (f *fetchOp) complete(release func()) {
 	f.timer.Stop()
 	f.watcher.GiveUp()
-	if s := f.context.session; s != nil && s.fetch == f {
-		s.fetch = nil
+	if s := f.context.session; s != nil && s.inFlight == f {
+		s.inFlight = nil
 	}
 	f.request.Answer(&f.response, release)
 }
 
-// drop gives up what was read: it was not enough.
-func (f *fetch) drop() {
-	f.handlers.releaseInTurns(f.slices)
+// releaseReads gives up what was read: it was not enough.
+func (f *fetchOp) releaseReads() {
+	f.handlers.releaseIncrementally(f.slices)
 	f.slices = nil
 }
 
 // park waits until one of the partitions moves, or the time is up.
-func (f *fetch) park() {
-	f.looking = false
-	if f.missed {
-		f.again()
+func (f *fetchOp) park() {
+	f.isReading = false
+	if f.missedWakeup {
+		f.retry()
 		return
 	}
 	probe := f.handlers.env.Probe
 	probe.Sometimes(env.MarkFetchParked)
-	if !f.inTurns && !f.context.incremental { // else it watches since it looked
+	if !f.isSliced && !f.context.incremental { // else it watches since it looked
 		f.watcher = f.newWatcher()
 		for i := range f.message.Topics {
 			topic := &f.message.Topics[i]
 			for k := range topic.Partitions {
-				if p, err := f.handlers.find(f.request, f.needs(), topic.Topic, topic.TopicId, topic.Partitions[k].Partition); err == nil {
+				if p, err := f.handlers.findReplica(f.request, f.operation(), topic.Topic, topic.TopicId, topic.Partitions[k].Partition); err == nil {
 					f.watch(p)
 				}
 			}
@@ -494,23 +494,23 @@ func (f *fetch) park() {
 		f.timer = nil
 	}
 	if f.timer == nil {
-		f.timer = f.handlers.env.Loop.At(f.deadline, f.again)
-		f.request.WhenPressed(f.hurry)
+		f.timer = f.handlers.env.Loop.At(f.deadline, f.retry)
+		f.request.WhenPressed(f.expireNow)
 	}
 	if probe.Chance(env.SiteFetchSpurious) {
-		f.handlers.env.Loop.Later(f.again)
+		f.handlers.env.Loop.Later(f.retry)
 	}
 }
 
-func (f *fetch) newWatcher() *replica.Watcher {
+func (f *fetchOp) newWatcher() *replica.Watcher {
 	return &replica.Watcher{Notify: func() {
 		f.handlers.env.Probe.Sometimes(env.MarkFetchWoken)
-		f.again()
+		f.retry()
 	}}
 }
 
 // watch has the fetch look again when something moves there.
-func (f *fetch) watch(p *replica.Partition) {
+func (f *fetchOp) watch(p *replica.Partition) {
 	if f.isFollower() {
 		p.WatchAppends(f.watcher)
 	} else {
@@ -518,49 +518,49 @@ func (f *fetch) watch(p *replica.Partition) {
 	}
 }
 
-func (f *fetch) again() {
+func (f *fetchOp) retry() {
 	f.watcher.GiveUp()
-	f.look()
+	f.tryComplete()
 }
 
 // wake is again for a fetch of a session, when partitions have become due.
-func (f *fetch) wake() {
+func (f *fetchOp) wake() {
 	f.handlers.env.Probe.Sometimes(env.MarkFetchWoken)
-	f.look()
+	f.tryComplete()
 }
 
-// hurry answers with what there is, instead of waiting for more.
-func (f *fetch) hurry() {
+// expireNow answers with what there is, instead of waiting for more.
+func (f *fetchOp) expireNow() {
 	f.deadline = f.handlers.env.Loop.Now()
-	f.again()
+	f.retry()
 }
 
-// roomier looks again, as there may be room for an answer.
-func (f *fetch) roomier() {
-	f.crowded = false
-	f.look()
+// onBacklogDrained looks again, as there may be room for an answer.
+func (f *fetchOp) onBacklogDrained() {
+	f.awaitsBacklog = false
+	f.tryComplete()
 }
 
-// load brings the first batches of cold partitions into memory, side by side, and looks again.
-func (f *fetch) load() {
-	f.drop()
-	f.loading, f.broken = len(f.cold), f.broken[:0]
+// loadCold brings the first batches of cold partitions into memory, side by side, and looks again.
+func (f *fetchOp) loadCold() {
+	f.releaseReads()
+	f.pendingLoads, f.failedLoads = len(f.cold), f.failedLoads[:0]
 	for _, c := range f.cold {
 		c.partition.Log.LoadToSend(c.offset).Then(func(_ task.Done, err error) {
 			if err != nil {
-				f.broken = append(f.broken, brokenRead{c.partition, err})
+				f.failedLoads = append(f.failedLoads, failedLoad{c.partition, err})
 			}
-			if f.loading--; f.loading == 0 {
-				f.look()
+			if f.pendingLoads--; f.pendingLoads == 0 {
+				f.tryComplete()
 			}
 		})
 	}
 }
 
-func refuseFetch(m *protocol.FetchRequest, err error) *protocol.FetchResponse {
-	code, _ := codeOf(err)
-	return &protocol.FetchResponse{ErrorCode: code, Responses: rowsFor(m.Topics, func(t *protocol.FetchTopic) protocol.FetchableTopicResponse {
-		return protocol.FetchableTopicResponse{Topic: t.Topic, TopicId: t.TopicId, Partitions: rowsFor(t.Partitions,
+func rejectFetch(m *protocol.FetchRequest, err error) *protocol.FetchResponse {
+	code, _ := errorCode(err)
+	return &protocol.FetchResponse{ErrorCode: code, Responses: mapSlice(m.Topics, func(t *protocol.FetchTopic) protocol.FetchableTopicResponse {
+		return protocol.FetchableTopicResponse{Topic: t.Topic, TopicId: t.TopicId, Partitions: mapSlice(t.Partitions,
 			func(p *protocol.FetchPartition) protocol.FetchPartitionData {
 				row := protocol.NewFetchPartitionData()
 				row.PartitionIndex, row.ErrorCode, row.Records.Bytes = p.Partition, code, []byte{}
@@ -570,16 +570,16 @@ func refuseFetch(m *protocol.FetchRequest, err error) *protocol.FetchResponse {
 	})}
 }
 
-// fitFetch: from version 13 on clients look at the error of the whole alone.
-func fitFetch(version int16, answer *protocol.FetchResponse) {
+// adaptFetch: from version 13 on clients look at the error of the whole alone.
+func adaptFetch(version int16, answer *protocol.FetchResponse) {
 	if version >= 13 {
 		answer.Responses = nil
 	}
 }
 
-func namesInFetch(m *protocol.FetchRequest, name naming) {
+func fetchResources(m *protocol.FetchRequest, name resourceVisitor) {
 	for i := range m.Topics {
 		t := &m.Topics[i]
-		name.partitions(t.Topic, t.TopicId, rowsFor(t.Partitions, func(p *protocol.FetchPartition) int32 { return p.Partition }))
+		name.partitions(t.Topic, t.TopicId, mapSlice(t.Partitions, func(p *protocol.FetchPartition) int32 { return p.Partition }))
 	}
 }

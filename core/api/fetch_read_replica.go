@@ -5,27 +5,27 @@ import (
 	"barnabas/core/replica"
 )
 
-// fromNearest is the version of Fetch from which a consumer names its rack, and understands that it should read elsewhere (KIP-392).
-const fromNearest = 11
+// followerFetchSince is the version of Fetch from which a consumer names its rack, and understands that it should read elsewhere (KIP-392).
+const followerFetchSince = 11
 
-// readsNearest says whether the fetch is of a consumer that may read from followers.
-func (f *fetch) readsNearest() bool {
-	return f.handlers.options.ReadNearest && !f.isFollower() && f.request.Header.RequestApiVersion >= fromNearest
+// canReadFromFollower says whether the fetch is of a consumer that may read from followers.
+func (f *fetchOp) canReadFromFollower() bool {
+	return f.handlers.options.ReadNearest && !f.isFollower() && f.request.Header.RequestApiVersion >= followerFetchSince
 }
 
-// check says whether this broker serves the fetch: the leader does, and a follower if the consumer may read from it.
-func (f *fetch) check(p *replica.Partition, epoch int32) error {
-	if f.readsNearest() {
+// checkReplica says whether this broker serves the fetch: the leader does, and a follower if the consumer may read from it.
+func (f *fetchOp) checkReplica(p *replica.Partition, epoch int32) error {
+	if f.canReadFromFollower() {
 		return p.CheckReplica(epoch)
 	}
 	return p.CheckLeader(epoch)
 }
 
-// nearest returns the follower that a consumer should read from instead of this leader. It stands in the consumer's rack, while this broker
+// preferredReadReplica returns the follower that a consumer should read from instead of this leader. It stands in the consumer's rack, while this broker
 // does not, is in sync, and has the offset. The one that has most is taken, and of equal ones the first.
-func (f *fetch) nearest(p *replica.Partition, offset record.Offset) (id int32, has bool) {
+func (f *fetchOp) preferredReadReplica(p *replica.Partition, offset record.Offset) (id int32, has bool) {
 	rack := f.message.RackId
-	if !f.readsNearest() || rack == "" || !p.IsLeader() {
+	if !f.canReadFromFollower() || rack == "" || !p.IsLeader() {
 		return 0, false
 	}
 	h := f.handlers

@@ -11,56 +11,56 @@ import (
 	"barnabas/core/task"
 )
 
-// session is one client's. A fetch looks at those of its partitions that are due, and at no other: a follower has thousands that are quiet.
+// fetchSession is one client's. A fetch looks at those of its partitions that are due, and at no other: a follower has thousands that are quiet.
 // A partition is due when the client has named it, when something has changed there since, and as long as there is more to say of it.
-type session struct {
-	id        int32
-	epoch     int32 // of the next request
-	owner     security.Principal
-	replica   int32            // the follower's broker; -1 for a consumer
-	following *replica.Session // of a follower
-	byTopicID bool
-	began     task.Instant
-	used      task.Instant
-	partition map[sessionKey]*sessionPartition
-	due       []*sessionPartition // in the order in which they are looked at
-	again     []*sessionPartition // the same, after those: what the last answer had records of
-	entered   bool                // a request is changing it, in turns
-	fetch     *fetch              // that is being answered
-	woken     bool                // that will look again
-	watchers  replica.Watchers    // of its partitions
-	over      bool                // it is not among the sessions any more
+type fetchSession struct {
+	id          int32
+	epoch       int32 // of the next request
+	owner       security.Principal
+	replicaID   int32            // the follower's broker; -1 for a consumer
+	follower    *replica.Session // of a follower
+	byTopicID   bool
+	createdAt   task.Instant
+	lastUsed    task.Instant
+	partitions  map[fetchSessionKey]*cachedPartition
+	dirty       []*cachedPartition // in the order in which they are looked at
+	dirtyLast   []*cachedPartition // the same, after those: what the last answer had records of
+	isUpdating  bool               // a request is changing it, in turns
+	inFlight    *fetchOp           // that is being answered
+	wakePending bool               // that will look again
+	watchers    replica.Watchers   // of its partitions
+	isRemoved   bool               // it is not among the sessions any more
 }
 
-type sessionKey struct {
-	topic string
-	id    protocol.UUID
-	index int32
+type fetchSessionKey struct {
+	topic     string
+	topicID   protocol.UUID
+	partition int32
 }
 
-// sessionPartition is what the client wants of a partition, and what it was told.
-type sessionPartition struct {
-	session       *session
-	key           sessionKey
-	asked         protocol.FetchPartition
+// cachedPartition is what the client wants of a partition, and what it was told.
+type cachedPartition struct {
+	session       *fetchSession
+	key           fetchSessionKey
+	request       protocol.FetchPartition
 	highWatermark int64 // -1: it was told nothing, or an error
 	logStart      int64
-	isDue         bool
-	isSettled     bool             // the last look has left nothing to send
-	had           bool             // records, in the answer that is on its way
-	gone          bool             // it is not of the session any more
+	isDirty       bool
+	isCaughtUp    bool             // the last look has left nothing to send
+	hadRecords    bool             // records, in the answer that is on its way
+	isRemoved     bool             // it is not of the session any more
 	watcher       *replica.Watcher // nil: nobody tells when something changes
-	changed       func()           // what it calls
+	onChange      func()           // what it calls
 }
 
-// change notes what an incremental request adds, alters and takes away. It says whether there is room for that.
-func (all *sessions) change(t *task.Task, s *session, m *protocol.FetchRequest) bool {
+// update notes what an incremental request adds, alters and takes away. It says whether there is room for that.
+func (all *fetchSessionCache) update(t *task.Task, s *fetchSession, m *protocol.FetchRequest) bool {
 	for i := range m.Topics {
 		for _, asked := range m.Topics[i].Partitions {
-			if all.want(s, &m.Topics[i], asked); s.replica < 0 && all.partitions > all.partitionsMax {
+			if all.upsertPartition(s, &m.Topics[i], asked); s.replicaID < 0 && all.partitionCount > all.maxPartitions {
 				return false
 			}
-			all.turns.handled(t, 1)
+			all.slicer.charge(t, 1)
 		}
 	}
 	for i := range m.ForgottenTopicsData {
@@ -69,209 +69,209 @@ func (all *sessions) change(t *task.Task, s *session, m *protocol.FetchRequest) 
 		}
 		topic := &m.ForgottenTopicsData[i]
 		for _, index := range topic.Partitions {
-			key := sessionKey{topic.Topic, topic.TopicId, index}
-			if p := s.partition[key]; p != nil {
-				p.leave(all.replicas)
-				delete(s.partition, key)
-				all.count(s, -1)
+			key := fetchSessionKey{topic.Topic, topic.TopicId, index}
+			if p := s.partitions[key]; p != nil {
+				p.remove(all.replicas)
+				delete(s.partitions, key)
+				all.addPartitionCount(s, -1)
 			}
-			all.turns.handled(t, 1)
+			all.slicer.charge(t, 1)
 		}
 	}
 	return true
 }
 
-// want notes that the session has a partition, and what is asked of it.
-func (all *sessions) want(s *session, topic *protocol.FetchTopic, asked protocol.FetchPartition) {
-	key := sessionKey{topic.Topic, topic.TopicId, asked.Partition}
-	p := s.partition[key]
+// upsertPartition notes that the session has a partition, and what is asked of it.
+func (all *fetchSessionCache) upsertPartition(s *fetchSession, topic *protocol.FetchTopic, asked protocol.FetchPartition) {
+	key := fetchSessionKey{topic.Topic, topic.TopicId, asked.Partition}
+	p := s.partitions[key]
 	if p == nil {
-		p = &sessionPartition{session: s, key: key, highWatermark: -1, logStart: -1}
-		p.changed = func() {
+		p = &cachedPartition{session: s, key: key, highWatermark: -1, logStart: -1}
+		p.onChange = func() {
 			p.watcher = nil
-			p.becomeDue()
+			p.markDirty()
 			s.wake(all.replicas)
 		}
-		s.partition[key] = p
-		all.count(s, 1)
+		s.partitions[key] = p
+		all.addPartitionCount(s, 1)
 	}
-	if mutant.On(mutant.SessionKeepsOldOffset) && p.asked.PartitionMaxBytes != 0 {
-		asked = p.asked
+	if mutant.On(mutant.SessionKeepsOldOffset) && p.request.PartitionMaxBytes != 0 {
+		asked = p.request
 	}
-	p.asked = asked
-	p.becomeDue()
+	p.request = asked
+	p.markDirty()
 }
 
-// count counts partitions that a client's session has more. One that another request ended meanwhile has none.
-func (all *sessions) count(s *session, more int) {
-	if !s.over && s.replica < 0 {
-		all.partitions += more
+// addPartitionCount counts partitions that a client's session has more. One that another request ended meanwhile has none.
+func (all *fetchSessionCache) addPartitionCount(s *fetchSession, more int) {
+	if !s.isRemoved && s.replicaID < 0 {
+		all.partitionCount += more
 	}
 }
 
-func (p *sessionPartition) becomeDue() {
-	if !p.isDue && !p.gone {
-		p.isDue = true
-		p.session.due = append(p.session.due, p)
+func (p *cachedPartition) markDirty() {
+	if !p.isDirty && !p.isRemoved {
+		p.isDirty = true
+		p.session.dirty = append(p.session.dirty, p)
 	}
 }
 
 // wake has the fetch that waits look again, when everybody was told what has changed just now.
-func (s *session) wake(replicas *replica.Manager) {
-	if s.fetch == nil || s.woken {
+func (s *fetchSession) wake(replicas *replica.Manager) {
+	if s.inFlight == nil || s.wakePending {
 		return
 	}
-	s.woken = true
+	s.wakePending = true
 	replicas.WhenTold(func() {
-		if s.woken = false; s.fetch != nil {
-			if mutant.On(mutant.FollowersWokenLate) && s.replica >= 0 {
+		if s.wakePending = false; s.inFlight != nil {
+			if mutant.On(mutant.FollowersWokenLate) && s.replicaID >= 0 {
 				s.wakeLate()
 				return
 			}
-			s.fetch.wake()
+			s.inFlight.wake()
 		}
 	})
 }
 
 // wakeLate is the mutant's.
-func (s *session) wakeLate() {
-	loop := s.fetch.handlers.env.Loop
+func (s *fetchSession) wakeLate() {
+	loop := s.inFlight.handlers.env.Loop
 	loop.At(loop.Now().Add(20*time.Millisecond), func() {
-		if s.fetch != nil {
-			s.fetch.wake()
+		if s.inFlight != nil {
+			s.inFlight.wake()
 		}
 	})
 }
 
 // watch has the partition become due when something changes there. Call it before the partition is read.
-func (p *sessionPartition) watch(at *replica.Partition) {
-	if p.watcher != nil || p.session.over {
+func (p *cachedPartition) watch(at *replica.Partition) {
+	if p.watcher != nil || p.session.isRemoved {
 		return
 	}
-	p.watcher = &replica.Watcher{Notify: p.changed, Of: &p.session.watchers}
-	if p.session.replica >= 0 {
+	p.watcher = &replica.Watcher{Notify: p.onChange, Of: &p.session.watchers}
+	if p.session.replicaID >= 0 {
 		at.WatchAppends(p.watcher)
 	} else {
 		at.Watch(p.watcher)
 	}
 }
 
-// leave takes the partition out of its session.
-func (p *sessionPartition) leave(replicas *replica.Manager) {
-	p.gone = true
+// remove takes the partition out of its session.
+func (p *cachedPartition) remove(replicas *replica.Manager) {
+	p.isRemoved = true
 	p.watcher.GiveUp()
-	if at := replicas.Find(p.key.id, p.key.index); at != nil && p.session.following != nil {
-		at.FollowerLeaves(p.session.following)
+	if at := replicas.Find(p.key.topicID, p.key.partition); at != nil && p.session.follower != nil {
+		at.FollowerLeaves(p.session.follower)
 	}
 }
 
-// look returns what is due, as a full request would name it.
-func (c *fetchContext) look() (topics []protocol.FetchTopic) {
-	c.take()
-	for _, p := range c.looked {
+// dirtyTopics returns what is due, as a full request would name it.
+func (c *fetchContext) dirtyTopics() (topics []protocol.FetchTopic) {
+	c.takeDirty()
+	for _, p := range c.reading {
 		last := len(topics) - 1
-		if last < 0 || topics[last].Topic != p.key.topic || topics[last].TopicId != p.key.id {
-			topics = append(topics, protocol.FetchTopic{Topic: p.key.topic, TopicId: p.key.id})
+		if last < 0 || topics[last].Topic != p.key.topic || topics[last].TopicId != p.key.topicID {
+			topics = append(topics, protocol.FetchTopic{Topic: p.key.topic, TopicId: p.key.topicID})
 			last++
 		}
-		topics[last].Partitions = append(topics[last].Partitions, p.asked)
+		topics[last].Partitions = append(topics[last].Partitions, p.request)
 	}
 	return topics
 }
 
-// take begins a look at what is due.
-func (c *fetchContext) take() {
+// takeDirty begins a look at what is due.
+func (c *fetchContext) takeDirty() {
 	s := c.session
-	c.looked = c.looked[:0]
-	for _, p := range slices.Concat(s.due, s.again) {
-		if p.isDue, p.isSettled, p.had = false, false, false; !p.gone {
-			c.looked = append(c.looked, p)
+	c.reading = c.reading[:0]
+	for _, p := range slices.Concat(s.dirty, s.dirtyLast) {
+		if p.isDirty, p.isCaughtUp, p.hadRecords = false, false, false; !p.isRemoved {
+			c.reading = append(c.reading, p)
 		}
 	}
-	s.due, s.again = nil, nil
+	s.dirty, s.dirtyLast = nil, nil
 }
 
-// dueNow returns how many partitions the next look is about.
-func (s *session) dueNow() int { return len(s.due) + len(s.again) }
+// dirtyCount returns how many partitions the next look is about.
+func (s *fetchSession) dirtyCount() int { return len(s.dirty) + len(s.dirtyLast) }
 
-// keep has the next look begin with those partitions of this one that there is more to say of. What the answer has records of comes last.
-func (c *fetchContext) keep() {
+// requeue has the next look begin with those partitions of this one that there is more to say of. What the answer has records of comes last.
+func (c *fetchContext) requeue() {
 	s := c.session
-	changed := s.due // since the look
-	s.due = nil
-	for _, p := range c.looked {
+	changed := s.dirty // since the look
+	s.dirty = nil
+	for _, p := range c.reading {
 		switch {
-		case p.isSettled || p.isDue || p.gone:
-		case p.had:
-			p.isDue = true
-			s.again = append(s.again, p)
+		case p.isCaughtUp || p.isDirty || p.isRemoved:
+		case p.hadRecords:
+			p.isDirty = true
+			s.dirtyLast = append(s.dirtyLast, p)
 		default:
-			p.becomeDue()
+			p.markDirty()
 		}
 	}
-	s.due = append(s.due, changed...)
-	c.looked = c.looked[:0]
+	s.dirty = append(s.dirty, changed...)
+	c.reading = c.reading[:0]
 }
 
-// stay ends a look without an answer. What the client was not told stays due.
-func (c *fetchContext) stay(answer *protocol.FetchResponse) {
+// finishUnsent ends a look without an answer. What the client was not told stays due.
+func (c *fetchContext) finishUnsent(answer *protocol.FetchResponse) {
 	if !c.incremental {
 		return
 	}
 	n := 0
 	for i := range answer.Responses {
 		for k := range answer.Responses[i].Partitions {
-			p := c.looked[n]
-			p.isSettled = p.isSettled && !p.isNews(&answer.Responses[i].Partitions[k])
+			p := c.reading[n]
+			p.isCaughtUp = p.isCaughtUp && !p.hasChanged(&answer.Responses[i].Partitions[k])
 			n++
 		}
 	}
-	c.keep()
+	c.requeue()
 }
 
-// leave makes the answer what the session wants: of an incremental one, only what is news; a new session's id in a full
+// finishResponse makes the answer what the session wants: of an incremental one, only what is news; a new session's id in a full
 // one.
-func (c *fetchContext) leave(t *task.Task, answer *protocol.FetchResponse) {
+func (c *fetchContext) finishResponse(t *task.Task, answer *protocol.FetchResponse) {
 	switch {
-	case c.begin:
-		if c.session = c.sessions.begin(t, c); c.session != nil {
+	case c.createsSession:
+		if c.session = c.cache.create(t, c); c.session != nil {
 			answer.SessionId = c.session.id
-			c.take()
-			c.tellAll(t, answer)
-			c.keep()
+			c.takeDirty()
+			c.recordFullResponse(t, answer)
+			c.requeue()
 		}
 	case c.incremental:
 		answer.SessionId = c.session.id
-		c.tell(answer)
-		c.keep()
+		c.trimResponse(answer)
+		c.requeue()
 	}
 }
 
-// tellAll notes what the client is told by the answer to a full fetch.
-func (c *fetchContext) tellAll(t *task.Task, answer *protocol.FetchResponse) {
+// recordFullResponse notes what the client is told by the answer to a full fetch.
+func (c *fetchContext) recordFullResponse(t *task.Task, answer *protocol.FetchResponse) {
 	for i := range answer.Responses {
 		topic := &answer.Responses[i]
 		for k := range topic.Partitions {
-			if p := c.session.partition[sessionKey{topic.Topic, topic.TopicId, topic.Partitions[k].PartitionIndex}]; p != nil {
-				p.tell(&topic.Partitions[k])
+			if p := c.session.partitions[fetchSessionKey{topic.Topic, topic.TopicId, topic.Partitions[k].PartitionIndex}]; p != nil {
+				p.recordSent(&topic.Partitions[k])
 			}
-			c.sessions.turns.handled(t, 1)
+			c.cache.slicer.charge(t, 1)
 		}
 	}
 }
 
-// tell notes what the client is told, and takes out of the answer what it knows.
-func (c *fetchContext) tell(answer *protocol.FetchResponse) {
+// trimResponse notes what the client is told, and takes out of the answer what it knows.
+func (c *fetchContext) trimResponse(answer *protocol.FetchResponse) {
 	n := 0
 	topics := answer.Responses[:0]
 	for _, topic := range answer.Responses {
 		rows := topic.Partitions[:0]
 		for i := range topic.Partitions {
-			p, row := c.looked[n], &topic.Partitions[i]
-			if n++; p.isNews(row) {
+			p, row := c.reading[n], &topic.Partitions[i]
+			if n++; p.hasChanged(row) {
 				rows = append(rows, *row)
 			}
-			p.tell(row)
+			p.recordSent(row)
 		}
 		if topic.Partitions = rows; len(rows) > 0 {
 			topics = append(topics, topic)
@@ -280,19 +280,19 @@ func (c *fetchContext) tell(answer *protocol.FetchResponse) {
 	answer.Responses = topics
 }
 
-// isNews says whether the client does not know what the row says.
-func (p *sessionPartition) isNews(row *protocol.FetchPartitionData) bool {
+// hasChanged says whether the client does not know what the row says.
+func (p *cachedPartition) hasChanged(row *protocol.FetchPartitionData) bool {
 	watermarkChanged := row.HighWatermark != p.highWatermark
-	if mutant.On(mutant.WatermarkWithRecords) && p.session.replica >= 0 {
+	if mutant.On(mutant.WatermarkWithRecords) && p.session.replicaID >= 0 {
 		watermarkChanged = false
 	}
 	return row.ErrorCode != protocol.ErrNone || row.Records.Len() > 0 || watermarkChanged ||
 		row.LogStartOffset != p.logStart || row.DivergingEpoch.Epoch >= 0 || row.PreferredReadReplica >= 0
 }
 
-// tell notes what the client is told. After an error that is nothing: when it is over the client is told so.
-func (p *sessionPartition) tell(row *protocol.FetchPartitionData) {
-	p.highWatermark, p.logStart, p.had = row.HighWatermark, row.LogStartOffset, row.Records.Len() > 0
+// recordSent notes what the client is told. After an error that is nothing: when it is over the client is told so.
+func (p *cachedPartition) recordSent(row *protocol.FetchPartitionData) {
+	p.highWatermark, p.logStart, p.hadRecords = row.HighWatermark, row.LogStartOffset, row.Records.Len() > 0
 	if row.ErrorCode != protocol.ErrNone {
 		p.highWatermark = -1
 	}

@@ -18,96 +18,96 @@ import (
 // and so on. Sessions belong to a principal and to no connection: clients go on with theirs on another one.
 
 const (
-	sessionEpochFirst = 0  // begins a session, and ends the one that is named
-	sessionEpochNone  = -1 // ends the session that is named, and wants none
+	initialSessionEpoch = 0  // begins a session, and ends the one that is named
+	finalSessionEpoch   = -1 // ends the session that is named, and wants none
 )
 
-// sessions are those of a broker. Their number is max.incremental.fetch.session.cache.slots.
-type sessions struct {
-	env      env.Env
-	turns    *turns
-	replicas *replica.Manager
-	most     int
-	// partitionsMax bounds what the sessions of clients hold; beyond it there are no new ones, and one that grows beyond it ends. Each takes
+// fetchSessionCache are those of a broker. Their number is max.incremental.fetch.session.cache.slots.
+type fetchSessionCache struct {
+	env         env.Env
+	slicer      *timeSlicer
+	replicas    *replica.Manager
+	maxSessions int
+	// maxPartitions bounds what the sessions of clients hold; beyond it there are no new ones, and one that grows beyond it ends. Each takes
 	// some 400 bytes.
-	partitionsMax int
-	// idle is how long a session stays when others want its place: unused for so long, any may have it; as old as that, one with more
+	maxPartitions int
+	// evictAfter is how long a session stays when others want its place: unused for so long, any may have it; as old as that, one with more
 	// partitions may. A follower's gives way to a follower's alone.
-	idle       time.Duration
-	byID       map[int32]*session
-	byFollower map[int32]*session // a broker has one, which may hold all that is led here
-	oldest     []*session         // in the order in which they were used, oldest first
-	partitions int                // in all of clients'
+	evictAfter     time.Duration
+	byID           map[int32]*fetchSession
+	byFollower     map[int32]*fetchSession // a broker has one, which may hold all that is led here
+	lru            []*fetchSession         // in the order in which they were used, oldest first
+	partitionCount int                     // in all of clients'
 }
 
-func newSessions(e env.Env, turns *turns, replicas *replica.Manager, most int) *sessions {
-	return &sessions{
-		env: e, turns: turns, replicas: replicas, most: most, partitionsMax: e.Limits.Of(env.LimitSessions),
-		idle: time.Duration(e.Limits.Of(env.LimitSessionIdle)) * time.Millisecond, byID: make(map[int32]*session), byFollower: make(map[int32]*session),
+func newFetchSessionCache(e env.Env, turns *timeSlicer, replicas *replica.Manager, most int) *fetchSessionCache {
+	return &fetchSessionCache{
+		env: e, slicer: turns, replicas: replicas, maxSessions: most, maxPartitions: e.Limits.Of(env.LimitSessions),
+		evictAfter: time.Duration(e.Limits.Of(env.LimitSessionIdle)) * time.Millisecond, byID: make(map[int32]*fetchSession), byFollower: make(map[int32]*fetchSession),
 	}
 }
 
 // fetchContext is how a request stands to its session.
 type fetchContext struct {
-	sessions    *sessions
-	session     *session // nil: there is none, or it is to begin
-	incremental bool
-	begin       bool
-	owner       security.Principal
-	replica     int32 // of a follower; -1 for a consumer
-	brokerEpoch int64 // of its process
-	byTopicID   bool
-	topics      []protocol.FetchTopic // of a session that begins
-	looked      []*sessionPartition   // of an incremental fetch: those of its present look, in the order of the request
+	cache          *fetchSessionCache
+	session        *fetchSession // nil: there is none, or it is to begin
+	incremental    bool
+	createsSession bool
+	owner          security.Principal
+	replicaID      int32 // of a follower; -1 for a consumer
+	brokerEpoch    int64 // of its process
+	byTopicID      bool
+	topics         []protocol.FetchTopic // of a session that begins
+	reading        []*cachedPartition    // of an incremental fetch: those of its present look, in the order of the request
 }
 
-// due returns how many partitions the next fetch of a session looks at, if the session is there.
-func (all *sessions) due(id int32) int {
+// dirtyCount returns how many partitions the next fetch of a session looks at, if the session is there.
+func (all *fetchSessionCache) dirtyCount(id int32) int {
 	if s := all.byID[id]; s != nil {
-		return s.dueNow()
+		return s.dirtyCount()
 	}
 	return 0
 }
 
-// enter finds the session of a request, and notes what the request changes in it.
+// newContext finds the session of a request, and notes what the request changes in it.
 // Errors: FETCH_SESSION_ID_NOT_FOUND, INVALID_FETCH_SESSION_EPOCH, FETCH_SESSION_TOPIC_ID_ERROR.
-func (all *sessions) enter(
+func (all *fetchSessionCache) newContext(
 	t *task.Task, m *protocol.FetchRequest, version int16, follower int32, owner security.Principal,
 ) (*fetchContext, error) {
-	c := &fetchContext{sessions: all, owner: owner, replica: follower, brokerEpoch: m.ReplicaState.ReplicaEpoch, byTopicID: version >= 13}
-	if m.SessionEpoch == sessionEpochFirst || m.SessionEpoch == sessionEpochNone {
-		if s := all.byID[m.SessionId]; s != nil && s.isOf(owner) {
+	c := &fetchContext{cache: all, owner: owner, replicaID: follower, brokerEpoch: m.ReplicaState.ReplicaEpoch, byTopicID: version >= 13}
+	if m.SessionEpoch == initialSessionEpoch || m.SessionEpoch == finalSessionEpoch {
+		if s := all.byID[m.SessionId]; s != nil && s.isOwnedBy(owner) {
 			all.remove(s)
 		}
-		if c.begin = m.SessionEpoch == sessionEpochFirst; c.begin {
+		if c.createsSession = m.SessionEpoch == initialSessionEpoch; c.createsSession {
 			c.topics = m.Topics
 		}
 		return c, nil
 	}
 	s := all.byID[m.SessionId]
 	switch {
-	case s == nil || s.replica != c.replica || !s.isOf(owner):
+	case s == nil || s.replicaID != c.replicaID || !s.isOwnedBy(owner):
 		return nil, protocol.ErrFetchSessionIdNotFound
 	case s.epoch != m.SessionEpoch:
 		return nil, fmt.Errorf("%w: got %d, want %d", protocol.ErrInvalidFetchSessionEpoch, m.SessionEpoch, s.epoch)
 	case s.byTopicID != c.byTopicID:
 		return nil, protocol.ErrFetchSessionTopicIdError
-	case s.fetch != nil || s.entered:
+	case s.inFlight != nil || s.isUpdating:
 		// The request before is still being answered, on another connection. Two can't share what is due.
 		all.remove(s)
 		return nil, protocol.ErrFetchSessionIdNotFound
 	}
-	s.epoch, s.entered = nextEpoch(s.epoch), true
+	s.epoch, s.isUpdating = nextSessionEpoch(s.epoch), true
 	all.touch(s)
-	if s.following != nil {
-		s.following.Fetched()
+	if s.follower != nil {
+		s.follower.Fetched()
 	}
-	isRoom := all.change(t, s, m)
-	if s.entered = false; !isRoom {
+	isRoom := all.update(t, s, m)
+	if s.isUpdating = false; !isRoom {
 		all.remove(s)
 		return nil, fmt.Errorf("%w: it outgrew what all sessions may hold", protocol.ErrFetchSessionIdNotFound)
 	}
-	if len(s.partition) == 0 { // nothing is left to be remembered
+	if len(s.partitions) == 0 { // nothing is left to be remembered
 		all.remove(s)
 		m.Topics = nil
 		return c, nil
@@ -116,52 +116,52 @@ func (all *sessions) enter(
 	return c, nil
 }
 
-// isOf says whether the session was begun by that principal. To others it does not exist.
-func (s *session) isOf(owner security.Principal) bool {
+// isOwnedBy says whether the session was begun by that principal. To others it does not exist.
+func (s *fetchSession) isOwnedBy(owner security.Principal) bool {
 	if mutant.On(mutant.SessionOfAnother) {
 		return true
 	}
 	return s.owner == owner
 }
 
-// nextEpoch counts on; the epochs that have a meaning of their own are left out.
-func nextEpoch(epoch int32) int32 {
+// nextSessionEpoch counts on; the epochs that have a meaning of their own are left out.
+func nextSessionEpoch(epoch int32) int32 {
 	if epoch == 1<<31-1 {
 		return 1
 	}
 	return epoch + 1
 }
 
-// begin makes a session of a full request, unless there is no place for it.
-func (all *sessions) begin(t *task.Task, c *fetchContext) *session {
+// create makes a session of a full request, unless there is no place for it.
+func (all *fetchSessionCache) create(t *task.Task, c *fetchContext) *fetchSession {
 	count := 0
 	for i := range c.topics {
 		count += len(c.topics[i].Partitions)
 	}
-	if former := all.byFollower[c.replica]; former != nil {
+	if former := all.byFollower[c.replicaID]; former != nil {
 		all.remove(former)
 	}
-	if count == 0 || !all.makeRoom(count, c.replica >= 0) {
+	if count == 0 || !all.tryEvict(count, c.replicaID >= 0) {
 		return nil
 	}
 	now := all.env.Loop.Now()
-	s := &session{
-		id: all.newID(), epoch: 1, owner: c.owner, replica: c.replica, byTopicID: c.byTopicID, began: now, used: now,
-		partition: make(map[sessionKey]*sessionPartition, count),
+	s := &fetchSession{
+		id: all.newID(), epoch: 1, owner: c.owner, replicaID: c.replicaID, byTopicID: c.byTopicID, createdAt: now, lastUsed: now,
+		partitions: make(map[fetchSessionKey]*cachedPartition, count),
 	}
-	if s.replica >= 0 {
-		s.following = all.replicas.NewSession(s.replica, c.brokerEpoch)
-		all.byFollower[s.replica] = s
+	if s.replicaID >= 0 {
+		s.follower = all.replicas.NewSession(s.replicaID, c.brokerEpoch)
+		all.byFollower[s.replicaID] = s
 	}
 	all.byID[s.id] = s
-	all.oldest = append(all.oldest, s)
+	all.lru = append(all.lru, s)
 	for i := range c.topics {
 		for _, asked := range c.topics[i].Partitions {
-			all.want(s, &c.topics[i], asked)
-			all.turns.handled(t, 1)
+			all.upsertPartition(s, &c.topics[i], asked)
+			all.slicer.charge(t, 1)
 		}
 	}
-	if s.replica < 0 && all.partitions > all.partitionsMax { // others began meanwhile
+	if s.replicaID < 0 && all.partitionCount > all.maxPartitions { // others began meanwhile
 		all.remove(s)
 		return nil
 	}
@@ -169,7 +169,7 @@ func (all *sessions) begin(t *task.Task, c *fetchContext) *session {
 }
 
 // newID draws an id that nobody can foresee and nobody has.
-func (all *sessions) newID() int32 {
+func (all *fetchSessionCache) newID() int32 {
 	for {
 		var b [4]byte
 		all.env.Secrets.Fill(b[:])
@@ -179,26 +179,26 @@ func (all *sessions) newID() int32 {
 	}
 }
 
-// makeRoom says whether a session of so many partitions may begin. It ends one for it, if it must and may.
-func (all *sessions) makeRoom(count int, follower bool) bool {
-	if all.most == 0 || follower && count > all.replicas.Len() || !follower && all.partitions+count > all.partitionsMax {
+// tryEvict says whether a session of so many partitions may begin. It ends one for it, if it must and may.
+func (all *fetchSessionCache) tryEvict(count int, follower bool) bool {
+	if all.maxSessions == 0 || follower && count > all.replicas.Len() || !follower && all.partitionCount+count > all.maxPartitions {
 		return false
 	}
-	if len(all.byID) < all.most {
+	if len(all.byID) < all.maxSessions {
 		return true
 	}
 	now := all.env.Loop.Now()
-	if stale := all.oldest[0]; now > stale.used.Add(all.idle) {
+	if stale := all.lru[0]; now > stale.lastUsed.Add(all.evictAfter) {
 		all.remove(stale)
 		return true
 	}
-	var least *session
-	for _, s := range all.oldest {
-		isFollower := s.replica >= 0
-		if now <= s.began.Add(all.idle) || isFollower && !follower || len(s.partition) >= count && isFollower == follower {
+	var least *fetchSession
+	for _, s := range all.lru {
+		isFollower := s.replicaID >= 0
+		if now <= s.createdAt.Add(all.evictAfter) || isFollower && !follower || len(s.partitions) >= count && isFollower == follower {
 			continue
 		}
-		if least == nil || less(s, least) {
+		if least == nil || evictsBefore(s, least) {
 			least = s
 		}
 	}
@@ -209,42 +209,42 @@ func (all *sessions) makeRoom(count int, follower bool) bool {
 	return true
 }
 
-// less orders sessions by how little they are missed: consumers' before followers', small ones before large ones.
-func less(a, b *session) bool {
-	if (a.replica >= 0) != (b.replica >= 0) {
-		return b.replica >= 0
+// evictsBefore orders sessions by how little they are missed: consumers' before followers', small ones before large ones.
+func evictsBefore(a, b *fetchSession) bool {
+	if (a.replicaID >= 0) != (b.replicaID >= 0) {
+		return b.replicaID >= 0
 	}
-	return len(a.partition) < len(b.partition)
+	return len(a.partitions) < len(b.partitions)
 }
 
-func (all *sessions) touch(s *session) {
-	s.used = all.env.Loop.Now()
-	all.takeOut(s)
-	all.oldest = append(all.oldest, s)
+func (all *fetchSessionCache) touch(s *fetchSession) {
+	s.lastUsed = all.env.Loop.Now()
+	all.unlink(s)
+	all.lru = append(all.lru, s)
 }
 
-func (all *sessions) takeOut(s *session) {
-	for i, other := range all.oldest {
+func (all *fetchSessionCache) unlink(s *fetchSession) {
+	for i, other := range all.lru {
 		if other == s {
-			all.oldest = append(all.oldest[:i], all.oldest[i+1:]...)
+			all.lru = append(all.lru[:i], all.lru[i+1:]...)
 			return
 		}
 	}
 }
 
-func (all *sessions) remove(s *session) {
-	if s.over {
+func (all *fetchSessionCache) remove(s *fetchSession) {
+	if s.isRemoved {
 		return
 	}
-	all.count(s, -len(s.partition))
-	s.over = true
+	all.addPartitionCount(s, -len(s.partitions))
+	s.isRemoved = true
 	delete(all.byID, s.id)
-	if all.byFollower[s.replica] == s {
-		delete(all.byFollower, s.replica)
+	if all.byFollower[s.replicaID] == s {
+		delete(all.byFollower, s.replicaID)
 	}
-	all.takeOut(s)
+	all.unlink(s)
 	s.watchers.GiveUp()
-	if s.fetch != nil { // nothing wakes it any more, and its client may have asked it to wait for long
-		all.env.Loop.Later(s.fetch.hurry)
+	if s.inFlight != nil { // nothing wakes it any more, and its client may have asked it to wait for long
+		all.env.Loop.Later(s.inFlight.expireNow)
 	}
 }

@@ -13,9 +13,9 @@ import (
 
 // The kinds of coordinators.
 const (
-	coordinatesGroup       = 0
-	coordinatesTransaction = 1
-	coordinatesShare       = 2 // what a share group knows of a partition: GROUP:TOPIC-ID:PARTITION
+	coordinatorTypeGroup       = 0
+	coordinatorTypeTransaction = 1
+	coordinatorTypeShare       = 2 // what a share group knows of a partition: GROUP:TOPIC-ID:PARTITION
 )
 
 // findCoordinator says which broker coordinates a group, a transactional id, or the state of a share group in a partition: the leader of its
@@ -32,42 +32,42 @@ func (h *Handlers) findCoordinator(r *wire.Request, m *protocol.FindCoordinatorR
 	answer := func() {
 		rows := make([]protocol.Coordinator, len(keys))
 		for i, key := range keys {
-			rows[i] = h.coordinatorOf(r, m.KeyType, key)
+			rows[i] = h.coordinatorResult(r, m.KeyType, key)
 		}
-		h.answerCoordinators(r, rows)
+		h.respondFindCoordinator(r, rows)
 	}
-	if !slices.ContainsFunc(keys, func(id string) bool { return h.checkCoordinated(r, m.KeyType, id) == nil }) {
+	if !slices.ContainsFunc(keys, func(id string) bool { return h.authorizeCoordinatorKey(r, m.KeyType, id) == nil }) {
 		answer() // nobody is to have a topic made
 		return
 	}
 	switch m.KeyType {
-	case coordinatesGroup:
-		h.groups.topic.make(answer)
-	case coordinatesTransaction:
-		if err := h.transactions.mayServe(); err != nil {
-			h.transactions.tell(err)
+	case coordinatorTypeGroup:
+		h.groups.topic.ensure(answer)
+	case coordinatorTypeTransaction:
+		if err := h.transactions.checkSupported(); err != nil {
+			h.transactions.logUnsupported(err)
 			answer()
 			return
 		}
-		h.transactions.topic.make(answer)
-	case coordinatesShare:
-		h.states.topic.make(answer)
+		h.transactions.topic.ensure(answer)
+	case coordinatorTypeShare:
+		h.shareCoordinator.topic.ensure(answer)
 	default:
 		answer()
 	}
 }
 
-// coordinatorOf looks one coordinator up.
-func (h *Handlers) coordinatorOf(r *wire.Request, kind int8, key string) protocol.Coordinator {
+// coordinatorResult looks one coordinator up.
+func (h *Handlers) coordinatorResult(r *wire.Request, kind int8, key string) protocol.Coordinator {
 	row := protocol.Coordinator{Key: key, NodeId: -1, Port: -1}
-	leader, err := h.coordinatorFor(r, kind, key)
+	leader, err := h.authorizedCoordinator(r, kind, key)
 	if err != nil {
-		row.ErrorCode, row.ErrorMessage = codeOf(err)
+		row.ErrorCode, row.ErrorMessage = errorCode(err)
 		return row
 	}
 	at, has := h.endpoint(r, leader)
 	if !has {
-		row.ErrorCode, row.ErrorMessage = codeOf(fmt.Errorf("%w: broker %d lacks the listener on which the client came in",
+		row.ErrorCode, row.ErrorMessage = errorCode(fmt.Errorf("%w: broker %d lacks the listener on which the client came in",
 			protocol.ErrCoordinatorNotAvailable, leader.ID))
 		return row
 	}
@@ -75,42 +75,42 @@ func (h *Handlers) coordinatorOf(r *wire.Request, kind int8, key string) protoco
 	return row
 }
 
-// checkCoordinated says whether the client may know of a group or a transactional id.
-func (h *Handlers) checkCoordinated(r *wire.Request, kind int8, id string) error {
+// authorizeCoordinatorKey says whether the client may know of a group or a transactional id.
+func (h *Handlers) authorizeCoordinatorKey(r *wire.Request, kind int8, id string) error {
 	switch kind {
-	case coordinatesTransaction:
+	case coordinatorTypeTransaction:
 		return h.check(r, OperationDescribe, ResourceTransactionalID, id)
-	case coordinatesShare:
+	case coordinatorTypeShare:
 		return h.check(r, OperationClusterAction, ResourceCluster, ClusterName)
 	}
 	return h.check(r, OperationDescribe, ResourceGroup, id)
 }
 
-// coordinatorFor returns the broker that coordinates, to a client that may know.
-func (h *Handlers) coordinatorFor(r *wire.Request, kind int8, id string) (*metadata.Broker, error) {
-	if err := h.checkCoordinated(r, kind, id); err != nil {
+// authorizedCoordinator returns the broker that coordinates, to a client that may know.
+func (h *Handlers) authorizedCoordinator(r *wire.Request, kind int8, id string) (*metadata.Broker, error) {
+	if err := h.authorizeCoordinatorKey(r, kind, id); err != nil {
 		return nil, err
 	}
-	return h.coordinatorAt(kind, id)
+	return h.lookupCoordinator(kind, id)
 }
 
-// coordinatorAt returns the broker that coordinates.
-func (h *Handlers) coordinatorAt(kind int8, id string) (*metadata.Broker, error) {
+// lookupCoordinator returns the broker that coordinates.
+func (h *Handlers) lookupCoordinator(kind int8, id string) (*metadata.Broker, error) {
 	name := offsetsTopic
 	switch {
-	case kind == coordinatesTransaction && id == "":
+	case kind == coordinatorTypeTransaction && id == "":
 		return nil, fmt.Errorf("%w: a transactional id is not empty", protocol.ErrInvalidRequest)
-	case kind == coordinatesTransaction:
-		if err := h.transactions.mayServe(); err != nil {
+	case kind == coordinatorTypeTransaction:
+		if err := h.transactions.checkSupported(); err != nil {
 			return nil, err
 		}
 		name = transactionsTopic
-	case kind == coordinatesShare:
+	case kind == coordinatorTypeShare:
 		if _, err := share.ParseKey(id); err != nil {
 			return nil, err
 		}
-		name = sharesTopic
-	case kind != coordinatesGroup:
+		name = shareStateTopic
+	case kind != coordinatorTypeGroup:
 		return nil, fmt.Errorf("%w: there are no coordinators of type %d", protocol.ErrInvalidRequest, kind)
 	}
 	image := h.image()
@@ -130,8 +130,8 @@ func (h *Handlers) coordinatorAt(kind int8, id string) (*metadata.Broker, error)
 	return leader, nil
 }
 
-// answerCoordinators answers in the shape of the version. Before version 4 there is one coordinator, without a row.
-func (h *Handlers) answerCoordinators(r *wire.Request, rows []protocol.Coordinator) {
+// respondFindCoordinator answers in the shape of the version. Before version 4 there is one coordinator, without a row.
+func (h *Handlers) respondFindCoordinator(r *wire.Request, rows []protocol.Coordinator) {
 	answer := &protocol.FindCoordinatorResponse{}
 	answer.Default()
 	if r.Header.RequestApiVersion >= 4 {
@@ -146,33 +146,33 @@ func (h *Handlers) answerCoordinators(r *wire.Request, rows []protocol.Coordinat
 	r.Answer(answer, nil)
 }
 
-func refuseFindCoordinator(m *protocol.FindCoordinatorRequest, err error) *protocol.FindCoordinatorResponse {
+func rejectFindCoordinator(m *protocol.FindCoordinatorRequest, err error) *protocol.FindCoordinatorResponse {
 	answer := protocol.NewFindCoordinatorResponse()
 	answer.NodeId, answer.Port = -1, -1
-	answer.ErrorCode, answer.ErrorMessage = codeOf(err)
-	answer.Coordinators = rowsFor(m.CoordinatorKeys, func(key *string) protocol.Coordinator {
+	answer.ErrorCode, answer.ErrorMessage = errorCode(err)
+	answer.Coordinators = mapSlice(m.CoordinatorKeys, func(key *string) protocol.Coordinator {
 		return protocol.Coordinator{Key: *key, NodeId: -1, Port: -1, ErrorCode: answer.ErrorCode, ErrorMessage: answer.ErrorMessage}
 	})
 	return answer
 }
 
-// fitFindCoordinator: from version 4 on each coordinator has the error.
-func fitFindCoordinator(version int16, answer *protocol.FindCoordinatorResponse) {
+// adaptFindCoordinator: from version 4 on each coordinator has the error.
+func adaptFindCoordinator(version int16, answer *protocol.FindCoordinatorResponse) {
 	if version >= 4 {
 		*answer = protocol.FindCoordinatorResponse{Coordinators: answer.Coordinators}
 	}
 }
 
-func namesInFindCoordinator(m *protocol.FindCoordinatorRequest, name naming) {
+func findCoordinatorResources(m *protocol.FindCoordinatorRequest, name resourceVisitor) {
 	keys := m.CoordinatorKeys
 	if keys == nil {
 		keys = []string{m.Key}
 	}
 	for _, key := range keys {
 		switch m.KeyType {
-		case coordinatesTransaction:
+		case coordinatorTypeTransaction:
 			name.transaction(key)
-		case coordinatesGroup:
+		case coordinatorTypeGroup:
 			name.group(key)
 		}
 	}

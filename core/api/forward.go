@@ -8,8 +8,8 @@ import (
 // A request that the controller decides is authorized twice, both times from its row: by the broker
 // that received it, and by the controller, whose metadata is never stale.
 
-// items describes a request that lists resources, each with a result of its own.
-type items struct {
+// itemAccessor describes a request that lists resources, each with a result of its own.
+type itemAccessor struct {
 	count     func(m protocol.Message) int
 	authorize func(g *Guard, r *wire.Request, m protocol.Message, item int) error
 	// subset returns a copy of m that lists only the given items.
@@ -24,17 +24,17 @@ type pointerTo[M any] interface {
 	protocol.Message
 }
 
-func itemsOf[M any, Q pointerTo[M], R protocol.Message, Item, Result any](
+func newItemAccessor[M any, Q pointerTo[M], R protocol.Message, Item, Result any](
 	list func(Q) *[]Item, results func(R) *[]Result, authorize func(*Guard, *wire.Request, *Item) error,
-) *items {
-	return &items{
+) *itemAccessor {
+	return &itemAccessor{
 		count: func(m protocol.Message) int { return len(*list(m.(Q))) },
 		authorize: func(g *Guard, r *wire.Request, m protocol.Message, item int) error {
 			return authorize(g, r, &(*list(m.(Q)))[item])
 		},
 		subset: func(m protocol.Message, items []int) protocol.Message {
 			part, all := *m.(Q), *list(m.(Q))
-			*list(&part) = rowsFor(items, func(i *int) Item { return all[*i] })
+			*list(&part) = mapSlice(items, func(i *int) Item { return all[*i] })
 			return Q(&part)
 		},
 		merge: func(to, from protocol.Message) { *results(to.(R)) = append(*results(to.(R)), *results(from.(R))...) },
@@ -55,17 +55,17 @@ func (all *Rows) IsForwardable(m protocol.Message) bool {
 // listener, or 0 if its resources are authorized one by one. Requests without a row are those of
 // the quorum.
 func (row *Row) ClusterOperation() Operation {
-	if row == nil || row.needs == 0 && row.items == nil {
+	if row == nil || row.clusterOperation == 0 && row.items == nil {
 		return OperationClusterAction
 	}
-	return row.needs
+	return row.clusterOperation
 }
 
 // Authorized passes the part of m that the client of r is authorized for to next. done gets the
 // response of next, with the errors of the denied parts added.
 func (row *Row) Authorized(g *Guard, r *wire.Request, m protocol.Message, next Step, done func(protocol.Message)) {
 	if o := row.ClusterOperation(); o != 0 && !g.AllowsCluster(r, o) {
-		done(row.refuse(m, protocol.ErrClusterAuthorizationFailed))
+		done(row.reject(m, protocol.ErrClusterAuthorizationFailed))
 		return
 	}
 	row.split(m, func(item int) error { return row.items.authorize(g, r, m, item) }, next, done)
@@ -77,7 +77,7 @@ func (row *Row) split(m protocol.Message, check func(item int) error, next Step,
 	var rejections []protocol.Message
 	for i := 0; row.items != nil && i < row.items.count(m); i++ {
 		if err := check(i); err != nil {
-			rejections = append(rejections, row.refuse(row.items.subset(m, []int{i}), err))
+			rejections = append(rejections, row.reject(row.items.subset(m, []int{i}), err))
 		} else {
 			accepted = append(accepted, i)
 		}
@@ -101,7 +101,7 @@ func (row *Row) split(m protocol.Message, check func(item int) error, next Step,
 // forward has the controller decide the items of m that the client of r is authorized for. admit,
 // if not nil, may reject an authorized item, as a quota does.
 func (h *Handlers) forward(r *wire.Request, m protocol.Message, admit func(item int) error, done func(protocol.Message)) {
-	row := h.rows.Of(m)
+	row := h.specs.Of(m)
 	row.split(m, func(item int) error {
 		if err := row.items.authorize(h.Guard, r, m, item); err != nil || admit == nil {
 			return err

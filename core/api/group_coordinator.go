@@ -22,21 +22,21 @@ type GroupOptions struct {
 	CommitBytesMax int // of the records of one OffsetCommit
 }
 
-// groups is the consumer groups that this broker coordinates.
-type groups struct {
+// groupCoordinator is the consumer groups that this broker coordinates.
+type groupCoordinator struct {
 	*coordinator.Coordinator[*group.Groups]
-	handlers *Handlers
-	members  uint64 // ids given out
-	topic    internalTopic
-	between  betweenTopics
+	handlers      *Handlers
+	memberIDCount uint64 // ids given out
+	topic         internalTopic
+	streamsTopics streamsTopicCreator
 }
 
-func newGroups(h *Handlers) *groups {
-	g := &groups{handlers: h, between: betweenTopics{handlers: h}}
-	g.topic = internalTopic{handlers: h, options: &h.options.Groups.Topic, name: offsetsTopic, waits: "consumer groups"}
+func newGroupCoordinator(h *Handlers) *groupCoordinator {
+	g := &groupCoordinator{handlers: h, streamsTopics: streamsTopicCreator{handlers: h}}
+	g.topic = internalTopic{handlers: h, options: &h.options.Groups.Topic, name: offsetsTopic, usedBy: "consumer groups"}
 	settings := h.options.Groups.Groups
 	settings.Share.AskStates = func(m protocol.Message, done func(protocol.Message)) {
-		h.states.Ask(m, func(answer protocol.Message) {
+		h.shareCoordinator.Send(m, func(answer protocol.Message) {
 			h.env.Probe.Sometimes(env.MarkQueueBegun)
 			done(answer)
 		})
@@ -56,13 +56,13 @@ func newGroups(h *Handlers) *groups {
 	return g
 }
 
-func (g *groups) newID() [16]byte {
-	g.members++
-	return g.handlers.env.Random.UUID(env.StreamMemberID, g.members)
+func (g *groupCoordinator) newID() [16]byte {
+	g.memberIDCount++
+	return g.handlers.env.Random.UUID(env.StreamMemberID, g.memberIDCount)
 }
 
 // ID returns the id of the topic that has the name now.
-func (g *groups) ID(name string) protocol.UUID {
+func (g *groupCoordinator) ID(name string) protocol.UUID {
 	if t := g.handlers.image().Topics.At(name); t != nil {
 		return t.ID
 	}
@@ -70,7 +70,7 @@ func (g *groups) ID(name string) protocol.UUID {
 }
 
 // Topic returns the id of the topic that has the name now, and how many partitions it has.
-func (g *groups) Topic(name string) (protocol.UUID, int32) {
+func (g *groupCoordinator) Topic(name string) (protocol.UUID, int32) {
 	if t := g.handlers.image().Topics.At(name); t != nil {
 		return t.ID, int32(t.Partitions.Len())
 	}
@@ -78,14 +78,14 @@ func (g *groups) Topic(name string) (protocol.UUID, int32) {
 }
 
 // Names returns the names of all topics.
-func (g *groups) Names() []string { return g.handlers.image().Topics.Keys() }
+func (g *groupCoordinator) Names() []string { return g.handlers.image().Topics.Keys() }
 
 // Version returns a number that changes when topics or partitions come or go.
-func (g *groups) Version() int64 { return int64(g.handlers.image().TopicsEnd) }
+func (g *groupCoordinator) Version() int64 { return int64(g.handlers.image().TopicsEnd) }
 
 // shardOf returns where the group's state is. Errors: those of a request that may not do that to the group, came to the wrong broker, or too
 // early.
-func (g *groups) shardOf(r *wire.Request, o Operation, id string) (*coordinator.Shard[*group.Groups], error) {
+func (g *groupCoordinator) shardOf(r *wire.Request, o Operation, id string) (*coordinator.Shard[*group.Groups], error) {
 	if err := g.handlers.check(r, o, ResourceGroup, id); err != nil {
 		return nil, err
 	}
@@ -114,8 +114,8 @@ func PartitionOf(id string, partitions int) int32 {
 	return max(hash, -hash) % int32(partitions)
 }
 
-// named returns an error for the group "": it may have offsets, and nobody can be a member of it.
-func named(group string) error {
+// checkGroupID returns an error for the group "": it may have offsets, and nobody can be a member of it.
+func checkGroupID(group string) error {
 	if group == "" {
 		return fmt.Errorf("%w: a group with members has a name", protocol.ErrInvalidGroupId)
 	}
@@ -124,17 +124,17 @@ func named(group string) error {
 
 // decide has the group's state machine decide about a request. refuse is called when there is no machine for it here, or nothing can be
 // written; with Kafka's code for that.
-func (g *groups) decide(r *wire.Request, o Operation, id string, bytes int, decide func(*group.Groups), refuse func(error)) {
+func (g *groupCoordinator) decide(r *wire.Request, o Operation, id string, bytes int, decide func(*group.Groups), refuse func(error)) {
 	shard, err := g.shardOf(r, o, id)
 	if err != nil {
 		refuse(err)
 		return
 	}
-	shard.Decide(bytes, func() { decide(shard.Machine()) }, func(err error) { refuse(groupError(err)) })
+	shard.Decide(bytes, func() { decide(shard.Machine()) }, func(err error) { refuse(coordinatorError(err)) })
 }
 
-// look is decide for what appends nothing.
-func (g *groups) look(r *wire.Request, o Operation, id string, decide func(*group.Groups), refuse func(error)) {
+// read is decide for what appends nothing.
+func (g *groupCoordinator) read(r *wire.Request, o Operation, id string, decide func(*group.Groups), refuse func(error)) {
 	shard, err := g.shardOf(r, o, id)
 	if err != nil {
 		refuse(err)
@@ -143,10 +143,10 @@ func (g *groups) look(r *wire.Request, o Operation, id string, decide func(*grou
 	shard.Look(func() { decide(shard.Machine()) })
 }
 
-// groupError returns what a client of a group is told when records could not be written, or not in time: to look for the coordinator
+// coordinatorError returns what a client of a group is told when records could not be written, or not in time: to look for the coordinator
 // again, and repeat the request.
-func groupError(err error) error {
-	code, _ := codeOf(err)
+func coordinatorError(err error) error {
+	code, _ := errorCode(err)
 	switch code {
 	case protocol.ErrNotLeaderOrFollower, protocol.ErrKafkaStorageError, protocol.ErrNotCoordinator:
 		return protocol.ErrNotCoordinator
@@ -156,14 +156,14 @@ func groupError(err error) error {
 	return err
 }
 
-// replied returns the callback of a machine: it answers the request, or says with code why the answer is not known.
-func replied[A any, M interface {
+// responder returns the callback of a machine: it answers the request, or says with code why the answer is not known.
+func responder[A any, M interface {
 	*A
 	protocol.Message
 }](r *wire.Request, fail func(error)) func(*A, error) {
 	return func(answer *A, err error) {
 		if err != nil {
-			fail(groupError(err))
+			fail(coordinatorError(err))
 			return
 		}
 		r.Answer(M(answer), nil)
@@ -184,7 +184,7 @@ func (h *Handlers) TopicsDeleted() {
 	for s := range h.groups.All {
 		s.Machine().TopicsDeleted()
 	}
-	for s := range h.states.All {
+	for s := range h.shareCoordinator.All {
 		s.Machine().DropDeleted()
 	}
 }

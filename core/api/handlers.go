@@ -57,46 +57,46 @@ type Options struct {
 // Handlers answer the requests of one broker.
 type Handlers struct {
 	*Guard
-	env        env.Env
-	options    Options
-	rows       *Rows
-	image      func() *metadata.Image
-	replicas   *replica.Manager
-	controller Controller
-	producers  producerIDs
-	held       held
-	produces   produces
-	refused    ordered.Map[protocol.Error, int64]
-	sessions   *sessions
-	turns      turns
-	// coldReadsMax is how many partitions are loaded at once for one fetch.
-	coldReadsMax  int
-	groups        *groups
-	transactions  *transactions
-	states        *shareStates
-	queues        queues
-	shareSessions shareSessions
-	quotas        *quotas
-	workplaces    []workplace // by place of env.Work
+	env           env.Env
+	options       Options
+	specs         *Rows
+	image         func() *metadata.Image
+	replicas      *replica.Manager
+	controller    Controller
+	producerIDs   producerIDBlock
+	backpressure  backpressureQueue
+	producePool   producePool
+	produceErrors ordered.Map[protocol.Error, int64]
+	fetchSessions *fetchSessionCache
+	slicer        timeSlicer
+	// maxColdReads is how many partitions are loaded at once for one fetch.
+	maxColdReads     int
+	groups           *groupCoordinator
+	transactions     *txnCoordinator
+	shareCoordinator *shareCoordinator
+	sharePartitions  sharePartitionManager
+	shareSessions    shareSessionCache
+	quotas           *quotaManager
+	scratch          []workerScratch // by place of env.Work
 }
 
 // NewHandlers returns handlers over the broker's parts.
 func NewHandlers(e env.Env, o Options, image func() *metadata.Image, replicas *replica.Manager, c Controller) *Handlers {
 	h := &Handlers{
 		Guard: o.Guard, env: e, options: o, image: image, replicas: replicas, controller: c,
-		turns: turns{env: e, most: e.Limits.Of(env.LimitTurn)}, coldReadsMax: e.Limits.Of(env.LimitColdReads),
-		held:       held{directory: replicas.Directory(), probe: e.Probe},
-		workplaces: make([]workplace, e.Work.Places()),
+		slicer: timeSlicer{env: e, budget: e.Limits.Of(env.LimitTurn)}, maxColdReads: e.Limits.Of(env.LimitColdReads),
+		backpressure: backpressureQueue{directory: replicas.Directory(), probe: e.Probe},
+		scratch:      make([]workerScratch, e.Work.Places()),
 	}
-	h.rows, h.quotas = newRows(h), newQuotas(h)
-	h.sessions = newSessions(e, &h.turns, replicas, o.FetchSessionsMax)
-	h.groups, h.transactions, h.states = newGroups(h), newTransactions(h), newShareStates(h)
-	h.queues.handlers, h.shareSessions.most = h, o.Shares.SessionsMax
+	h.specs, h.quotas = newSpecs(h), newQuotaManager(h)
+	h.fetchSessions = newFetchSessionCache(e, &h.slicer, replicas, o.FetchSessionsMax)
+	h.groups, h.transactions, h.shareCoordinator = newGroupCoordinator(h), newTxnCoordinator(h), newShareCoordinator(h)
+	h.sharePartitions.handlers, h.shareSessions.maxSessions = h, o.Shares.SessionsMax
 	leaderChanged := func(p *replica.Partition) {
 		h.groups.LeaderChanged(p)
 		h.transactions.LeaderChanged(p)
-		h.states.LeaderChanged(p)
-		h.queues.LeaderChanged(p)
+		h.shareCoordinator.LeaderChanged(p)
+		h.sharePartitions.LeaderChanged(p)
 	}
 	replicas.OnLeaderChange(leaderChanged)
 	for p := range replicas.All {
@@ -107,59 +107,59 @@ func NewHandlers(e env.Env, o Options, image func() *metadata.Image, replicas *r
 
 // Stop hands groups and transactions over: this broker coordinates none any more.
 func (h *Handlers) Stop() {
-	h.queues.Stop()
-	h.states.Stop()
+	h.sharePartitions.Stop()
+	h.shareCoordinator.Stop()
 	h.groups.Stop()
 	h.transactions.Stop()
-	h.transactions.late.stopped = true
+	h.transactions.hanging.stopped = true
 }
 
 // RefusedProduces returns how many partitions of produce requests were answered with which error. It must not be changed.
-func (h *Handlers) RefusedProduces() *ordered.Map[protocol.Error, int64] { return &h.refused }
+func (h *Handlers) RefusedProduces() *ordered.Map[protocol.Error, int64] { return &h.produceErrors }
 
 // Handle answers one request, now or later.
 func (h *Handlers) Handle(r *wire.Request) {
-	if h.options.Faults == nil || !h.draw(r) {
-		h.begin(r)
+	if h.options.Faults == nil || !h.injectFault(r) {
+		h.dispatch(r)
 	}
 }
 
-// begin begins the work that the request asks for.
-func (h *Handlers) begin(r *wire.Request) {
-	if !h.takesTurns(r) {
+// dispatch begins the work that the request asks for.
+func (h *Handlers) dispatch(r *wire.Request) {
+	if !h.needsSlicing(r) {
 		h.handle(nil, r)
 		return
 	}
 	r.AnswerIsLong()
-	h.turns.begin(func(t *task.Task) { h.handle(t, r) })
+	h.slicer.start(func(t *task.Task) { h.handle(t, r) })
 }
 
 // handle does that. With a task, the request takes turns.
 func (h *Handlers) handle(t *task.Task, r *wire.Request) {
-	row := h.rows[r.Header.RequestApiKey]
+	row := h.specs[r.Header.RequestApiKey]
 	if row == nil || row.serve == nil {
 		r.Refuse(fmt.Errorf("no handler for API key %d", r.Header.RequestApiKey))
 		return
 	}
-	if row.needs != 0 && !h.AllowsCluster(r, row.needs) {
-		h.refuse(r, protocol.ErrClusterAuthorizationFailed)
+	if row.clusterOperation != 0 && !h.AllowsCluster(r, row.clusterOperation) {
+		h.reject(r, protocol.ErrClusterAuthorizationFailed)
 		return
 	}
 	row.serve(t, r)
 }
 
-// refuse answers a request of which nothing was done.
-func (h *Handlers) refuse(r *wire.Request, err error) {
+// reject answers a request of which nothing was done.
+func (h *Handlers) reject(r *wire.Request, err error) {
 	if m, ok := r.Message.(*protocol.ProduceRequest); ok && replica.Acks(m.Acks) == replica.AcksNone {
 		r.Refuse(fmt.Errorf("produce with acks=0: %w", err))
 		return
 	}
-	row := h.rows.Of(r.Message)
-	row.Answer(r, row.refuse(r.Message, err))
+	row := h.specs.Of(r.Message)
+	row.Answer(r, row.reject(r.Message, err))
 }
 
-// codeOf returns the protocol's code in err, or UNKNOWN_SERVER_ERROR, and the text that says more.
-func codeOf(err error) (protocol.Error, protocol.NullString) {
+// errorCode returns the protocol's code in err, or UNKNOWN_SERVER_ERROR, and the text that says more.
+func errorCode(err error) (protocol.Error, protocol.NullString) {
 	if err == nil {
 		return protocol.ErrNone, protocol.NullString{}
 	}
@@ -170,8 +170,8 @@ func codeOf(err error) (protocol.Error, protocol.NullString) {
 	return code, protocol.String(err.Error())
 }
 
-// errorOf is the other way round: it returns what another broker has said.
-func errorOf(code protocol.Error, text protocol.NullString) error {
+// errorFromCode is the other way round: it returns what another broker has said.
+func errorFromCode(code protocol.Error, text protocol.NullString) error {
 	switch {
 	case code == protocol.ErrNone:
 		return nil
@@ -181,9 +181,9 @@ func errorOf(code protocol.Error, text protocol.NullString) error {
 	return fmt.Errorf("%w: %s", code, text.Value)
 }
 
-// find returns the replica that a client means by name or, where the version has ids, by id, if the client may do that to the topic.
-func (h *Handlers) find(r *wire.Request, o Operation, name string, id protocol.UUID, partition int32) (*replica.Partition, error) {
-	known, err := h.known(r, o, name, id, partition)
+// findReplica returns the replica that a client means by name or, where the version has ids, by id, if the client may do that to the topic.
+func (h *Handlers) findReplica(r *wire.Request, o Operation, name string, id protocol.UUID, partition int32) (*replica.Partition, error) {
+	known, err := h.lookupPartition(r, o, name, id, partition)
 	if err != nil {
 		return nil, err
 	}
@@ -194,8 +194,8 @@ func (h *Handlers) find(r *wire.Request, o Operation, name string, id protocol.U
 	return p, nil
 }
 
-// known returns what the metadata say of the partition that a client means, if the client may do that to the topic.
-func (h *Handlers) known(r *wire.Request, o Operation, name string, id protocol.UUID, partition int32) (*metadata.Partition, error) {
+// lookupPartition returns what the metadata say of the partition that a client means, if the client may do that to the topic.
+func (h *Handlers) lookupPartition(r *wire.Request, o Operation, name string, id protocol.UUID, partition int32) (*metadata.Partition, error) {
 	image := h.image()
 	var t *metadata.Topic
 	if !id.IsZero() {
@@ -219,8 +219,8 @@ func (h *Handlers) known(r *wire.Request, o Operation, name string, id protocol.
 	return p, nil
 }
 
-// each begins n things, and calls finish when all are done.
-func each(n int, finish func(), begin func(i int, done func())) {
+// fanOut begins n things, and calls finish when all are done.
+func fanOut(n int, finish func(), begin func(i int, done func())) {
 	left := n + 1
 	done := func() {
 		if left--; left == 0 {
@@ -233,8 +233,8 @@ func each(n int, finish func(), begin func(i int, done func())) {
 	done()
 }
 
-// exists says whether there is such a partition.
-func (h *Handlers) exists(topic string, partition int32) bool {
+// partitionExists says whether there is such a partition.
+func (h *Handlers) partitionExists(topic string, partition int32) bool {
 	t := h.image().Topics.At(topic)
 	if t == nil {
 		return false

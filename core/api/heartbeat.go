@@ -14,16 +14,16 @@ import (
 func (h *Handlers) heartbeat(r *wire.Request, m *protocol.HeartbeatRequest) {
 	fail := func(err error) {
 		answer := protocol.NewHeartbeatResponse()
-		if answer.ErrorCode, _ = codeOf(err); answer.ErrorCode == protocol.ErrCoordinatorLoadInProgress {
+		if answer.ErrorCode, _ = errorCode(err); answer.ErrorCode == protocol.ErrCoordinatorLoadInProgress {
 			answer.ErrorCode = protocol.ErrNone
 		}
 		r.Answer(answer, nil)
 	}
-	if err := named(m.GroupId); err != nil {
+	if err := checkGroupID(m.GroupId); err != nil {
 		fail(err)
 		return
 	}
-	h.groups.look(r, OperationRead, m.GroupId, func(g *group.Groups) {
-		g.Heartbeat(m, replied[protocol.HeartbeatResponse](r, fail))
+	h.groups.read(r, OperationRead, m.GroupId, func(g *group.Groups) {
+		g.Heartbeat(m, responder[protocol.HeartbeatResponse](r, fail))
 	}, fail)
 }

@@ -7,12 +7,12 @@ import (
 
 func (h *Handlers) incrementalAlterConfigs(r *wire.Request, m *protocol.IncrementalAlterConfigsRequest) {
 	h.verifyBrokerChanges(r, incrementalBrokerChanges(m), func(rejected rejectedChanges) {
-		h.ask(r, func(i int) error { return rejected.of(m.Resources[i].ResourceType, m.Resources[i].ResourceName) })
+		h.forwardAndRespond(r, func(i int) error { return rejected.errorFor(m.Resources[i].ResourceType, m.Resources[i].ResourceName) })
 	})
 }
 
-func incrementalAlterConfigsItems() *items {
-	return itemsOf(
+func incrementalAlterConfigsItems() *itemAccessor {
+	return newItemAccessor(
 		func(m *protocol.IncrementalAlterConfigsRequest) *[]protocol.IncrementalAlterConfigsResource {
 			return &m.Resources
 		},
@@ -43,19 +43,19 @@ func decideIncrementalAlterConfigs(
 	s Seat, m *protocol.IncrementalAlterConfigsRequest, done func(*protocol.IncrementalAlterConfigsResponse),
 ) {
 	records, answer := s.Controller().IncrementalAlterConfigs(m)
-	commitRows(s, records, answer.Responses,
+	commitResults(s, records, answer.Responses,
 		func(row *protocol.IncrementalAlterConfigsResourceResponse) (*protocol.Error, *protocol.NullString) {
 			return &row.ErrorCode, &row.ErrorMessage
 		}, func(err error) {
-			s.Tell(alteredLines(records, err))
+			s.Tell(configLogLines(records, err))
 			done(answer)
 		})
 	s.ElectUnclean()
 }
 
-func refuseIncrementalAlterConfigs(m *protocol.IncrementalAlterConfigsRequest, err error) *protocol.IncrementalAlterConfigsResponse {
+func rejectIncrementalAlterConfigs(m *protocol.IncrementalAlterConfigsRequest, err error) *protocol.IncrementalAlterConfigsResponse {
 	answer := protocol.NewIncrementalAlterConfigsResponse()
-	code, text := codeOf(err)
+	code, text := errorCode(err)
 	for i := range m.Resources {
 		answer.Responses = append(answer.Responses, protocol.IncrementalAlterConfigsResourceResponse{
 			ResourceType: m.Resources[i].ResourceType, ResourceName: m.Resources[i].ResourceName, ErrorCode: code, ErrorMessage: text,
@@ -64,7 +64,7 @@ func refuseIncrementalAlterConfigs(m *protocol.IncrementalAlterConfigsRequest, e
 	return answer
 }
 
-func namesInIncrementalAlterConfigs(m *protocol.IncrementalAlterConfigsRequest, name naming) {
+func incrementalAlterConfigsResources(m *protocol.IncrementalAlterConfigsRequest, name resourceVisitor) {
 	for i := range m.Resources {
 		name.configs(m.Resources[i].ResourceType, m.Resources[i].ResourceName)
 	}

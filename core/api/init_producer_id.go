@@ -6,8 +6,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// producerIDs is the block of ids this broker may give out, and who waits for the next one.
-type producerIDs struct {
+// producerIDBlock is the block of ids this broker may give out, and who waits for the next one.
+type producerIDBlock struct {
 	next, end int64
 	waiting   []func(int64, error)
 }
@@ -21,31 +21,31 @@ type producerIDs struct {
 //   - A transactional id has one producer: the newest that asked. Its epoch rises each time, which ends what the one before has open.
 func (h *Handlers) initProducerID(r *wire.Request, m *protocol.InitProducerIdRequest) {
 	if m.TransactionalId.Valid && m.TransactionalId.Value == "" {
-		h.refuse(r, protocol.ErrInvalidRequest)
+		h.reject(r, protocol.ErrInvalidRequest)
 		return
 	}
 	var err error
 	switch {
 	case m.TransactionalId.Valid:
 		err = h.check(r, OperationWrite, ResourceTransactionalID, m.TransactionalId.Value)
-	case !h.may(r, OperationWrite, ResourceAnyTopic, ""):
+	case !h.isAuthorized(r, OperationWrite, ResourceAnyTopic, ""):
 		err = h.check(r, OperationIdempotentWrite, ResourceCluster, ClusterName)
 	}
 	if err == nil && (m.ProducerId == -1) != (m.ProducerEpoch == -1) {
 		err = protocol.ErrInvalidRequest // a producer names both its id and its epoch, or neither
 	}
 	if err != nil {
-		h.refuse(r, err)
+		h.reject(r, err)
 		return
 	}
 	if m.TransactionalId.Valid {
-		h.initTransactional(r, m)
+		h.initTxnProducer(r, m)
 		return
 	}
-	h.takeProducerID(func(id int64, err error) {
+	h.nextProducerID(func(id int64, err error) {
 		answer := &protocol.InitProducerIdResponse{ProducerId: id}
 		if err != nil {
-			answer.ErrorCode, _ = codeOf(err)
+			answer.ErrorCode, _ = errorCode(err)
 			if answer.ErrorCode == protocol.ErrNotController || answer.ErrorCode == protocol.ErrRequestTimedOut {
 				answer.ErrorCode = protocol.ErrCoordinatorLoadInProgress
 			}
@@ -55,28 +55,28 @@ func (h *Handlers) initProducerID(r *wire.Request, m *protocol.InitProducerIdReq
 	})
 }
 
-func (h *Handlers) initTransactional(r *wire.Request, m *protocol.InitProducerIdRequest) {
-	h.withID(func(unused int64, reply func(int64, int16, error)) {
+func (h *Handlers) initTxnProducer(r *wire.Request, m *protocol.InitProducerIdRequest) {
+	h.withProducerID(func(unused int64, reply func(int64, int16, error)) {
 		h.transactions.decide(r, OperationWrite, m.TransactionalId.Value, len(m.TransactionalId.Value), func(t *txn.Transactions) { t.Init(m, unused, reply) },
 			func(err error) { reply(-1, -1, err) })
 	}, func(producer int64, epoch int16, err error) {
 		r.Answer(&protocol.InitProducerIdResponse{
-			ErrorCode: fenced(err, r.Header.RequestApiVersion, initFencedSince), ProducerId: producer, ProducerEpoch: epoch,
+			ErrorCode: txnErrorCode(err, r.Header.RequestApiVersion, initProducerFencedSince), ProducerId: producer, ProducerEpoch: epoch,
 		}, nil)
 	})
 }
 
-// initFencedSince is the version of InitProducerId from which on it knows PRODUCER_FENCED.
-const initFencedSince = 4
+// initProducerFencedSince is the version of InitProducerId from which on it knows PRODUCER_FENCED.
+const initProducerFencedSince = 4
 
-func refuseInitProducerID(_ *protocol.InitProducerIdRequest, err error) *protocol.InitProducerIdResponse {
-	code, _ := codeOf(err)
+func rejectInitProducerID(_ *protocol.InitProducerIdRequest, err error) *protocol.InitProducerIdResponse {
+	code, _ := errorCode(err)
 	return &protocol.InitProducerIdResponse{ErrorCode: code, ProducerId: -1, ProducerEpoch: -1}
 }
 
-// takeProducerID calls done with a fresh id, after fetching the next block from the controller if need be.
-func (h *Handlers) takeProducerID(done func(int64, error)) {
-	p := &h.producers
+// nextProducerID calls done with a fresh id, after fetching the next block from the controller if need be.
+func (h *Handlers) nextProducerID(done func(int64, error)) {
+	p := &h.producerIDs
 	if p.next < p.end {
 		p.next++
 		done(p.next-1, nil)
@@ -103,7 +103,7 @@ func (h *Handlers) takeProducerID(done func(int64, error)) {
 				w(-1, err)
 				continue
 			}
-			h.takeProducerID(w)
+			h.nextProducerID(w)
 		}
 	})
 }

@@ -6,15 +6,15 @@ import (
 	"barnabas/core/share"
 )
 
-// initializesState begins what a share group knows of partitions. The group's coordinator asks for it, before a member gets the partition and
+// initializeStateAPI begins what a share group knows of partitions. The group's coordinator asks for it, before a member gets the partition and
 // whenever somebody resets the group's offsets.
 //
 // Key 83, version 0 (flexible).
 //
 //   - A request that comes twice, or late, changes nothing: each state epoch begins once.
-type initializesState struct{}
+type initializeStateAPI struct{}
 
-func (initializesState) calls(m protocol.Message) (all []stateCall) {
+func (initializeStateAPI) calls(m protocol.Message) (all []stateCall) {
 	request := m.(*protocol.InitializeShareGroupStateRequest)
 	for _, t := range request.Topics {
 		for _, p := range t.Partitions {
@@ -24,35 +24,35 @@ func (initializesState) calls(m protocol.Message) (all []stateCall) {
 	return all
 }
 
-func (initializesState) request(c *stateCall) (protocol.Message, int16) {
+func (initializeStateAPI) newRequest(c *stateCall) (protocol.Message, int16) {
 	p := protocol.InitializeShareGroupStatePartitionData{Partition: c.key.Partition, StateEpoch: c.Epoch, StartOffset: int64(c.Start)}
 	return &protocol.InitializeShareGroupStateRequest{GroupId: c.key.Group, Topics: []protocol.InitializeStateData{{
 		TopicId: c.key.Topic, Partitions: []protocol.InitializeShareGroupStatePartitionData{p},
 	}}}, 0
 }
 
-func (initializesState) decide(s *share.States, c *stateCall, reply func(stateReply)) {
+func (initializeStateAPI) execute(s *share.States, c *stateCall, reply func(stateReply)) {
 	s.Initialize(c.key, c.Epoch, c.Start, func(err error) { reply(stateReply{err: err}) })
 }
 
-func (initializesState) answer(m protocol.Message, replies stateReplies) protocol.Message {
+func (initializeStateAPI) newResponse(m protocol.Message, replies stateReplies) protocol.Message {
 	type result = protocol.InitializeShareGroupStatePartitionResult
 	partition := func(p *protocol.InitializeShareGroupStatePartitionData) result {
 		_, code, message := replies.next()
 		return result{Partition: p.Partition, ErrorCode: code, ErrorMessage: message}
 	}
 	topic := func(t *protocol.InitializeStateData) protocol.InitializeStateResult {
-		return protocol.InitializeStateResult{TopicId: t.TopicId, Partitions: rowsFor(t.Partitions, partition)}
+		return protocol.InitializeStateResult{TopicId: t.TopicId, Partitions: mapSlice(t.Partitions, partition)}
 	}
 	topics := m.(*protocol.InitializeShareGroupStateRequest).Topics
-	return &protocol.InitializeShareGroupStateResponse{Results: rowsFor(topics, topic)}
+	return &protocol.InitializeShareGroupStateResponse{Results: mapSlice(topics, topic)}
 }
 
-func (initializesState) reply(answer protocol.Message) stateReply {
+func (initializeStateAPI) parseResponse(answer protocol.Message) stateReply {
 	results := answer.(*protocol.InitializeShareGroupStateResponse).Results
 	if len(results) != 1 || len(results[0].Partitions) != 1 {
 		return stateReply{err: protocol.ErrCoordinatorNotAvailable}
 	}
 	row := &results[0].Partitions[0]
-	return stateReply{err: errorOf(row.ErrorCode, row.ErrorMessage)}
+	return stateReply{err: errorFromCode(row.ErrorCode, row.ErrorMessage)}
 }

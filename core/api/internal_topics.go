@@ -7,8 +7,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// internalReplicas is how many replicas an internal topic gets when nothing else is said.
-const internalReplicas = 3
+// defaultInternalReplicas is how many replicas an internal topic gets when nothing else is said.
+const defaultInternalReplicas = 3
 
 // InternalTopic says how an internal topic is made.
 type InternalTopic struct {
@@ -20,35 +20,35 @@ type InternalTopic struct {
 
 // internalTopic is a topic that the first one who needs it has made.
 type internalTopic struct {
-	handlers *Handlers
-	options  *InternalTopic
-	name     string
-	waits    string   // what has to wait while it is not there
-	kept     bool     // its records go only when its coordinators delete them; else the newest of each key stays
-	creating []func() // wait until it is
+	handlers   *Handlers
+	options    *InternalTopic
+	name       string
+	usedBy     string   // what has to wait while it is not there
+	retainsAll bool     // its records go only when its coordinators delete them; else the newest of each key stays
+	waiters    []func() // wait until it is
 }
 
-// make calls done when the topic is there, or could not be made.
-func (t *internalTopic) make(done func()) {
+// ensure calls done when the topic is there, or could not be made.
+func (t *internalTopic) ensure(done func()) {
 	h := t.handlers
 	image := h.image()
 	if image.Topics.At(t.name) != nil {
 		done()
 		return
 	}
-	if t.creating = append(t.creating, done); len(t.creating) > 1 {
+	if t.waiters = append(t.waiters, done); len(t.waiters) > 1 {
 		return // it is being made
 	}
 	replicas := int(t.options.ReplicationFactor)
 	if replicas == 0 {
-		replicas = internalReplicas
+		replicas = defaultInternalReplicas
 	}
 	replicas = max(1, min(replicas, image.Brokers.Len())) // nobody need wait for more brokers; one that is away comes back
 	setting := func(name, value string) protocol.CreatableTopicConfig {
 		return protocol.CreatableTopicConfig{Name: name, Value: protocol.String(value)}
 	}
 	policy := []protocol.CreatableTopicConfig{setting("cleanup.policy", "compact")}
-	if t.kept {
+	if t.retainsAll {
 		policy = []protocol.CreatableTopicConfig{setting("cleanup.policy", "delete"), setting("retention.ms", "-1"), setting("retention.bytes", "-1")}
 	}
 	topic := protocol.CreatableTopic{
@@ -61,10 +61,10 @@ func (t *internalTopic) make(done func()) {
 	request := &protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{topic}, TimeoutMs: 30_000}
 	h.controller.Ask(request, func(answer protocol.Message) {
 		if row := &answer.(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrNone && row.ErrorCode != protocol.ErrTopicAlreadyExists {
-			h.env.Talk.Say(fmt.Sprintf("%s have to wait, since %s can't be made: %s: %s", t.waits, t.name, row.ErrorCode, row.ErrorMessage.Value))
+			h.env.Talk.Say(fmt.Sprintf("%s have to wait, since %s can't be made: %s: %s", t.usedBy, t.name, row.ErrorCode, row.ErrorMessage.Value))
 		}
-		creating := t.creating
-		t.creating = nil
+		creating := t.waiters
+		t.waiters = nil
 		for _, done := range creating {
 			done()
 		}

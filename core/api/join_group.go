@@ -12,9 +12,9 @@ import (
 //
 //   - The answer comes when the generation begins. Until then the connection's later requests wait, as in Kafka.
 func (h *Handlers) joinGroup(r *wire.Request, m *protocol.JoinGroupRequest) {
-	fail := func(err error) { h.refuse(r, err) }
+	fail := func(err error) { h.reject(r, err) }
 
-	if err := named(m.GroupId); err != nil {
+	if err := checkGroupID(m.GroupId); err != nil {
 		fail(err)
 		return
 	}
@@ -28,7 +28,7 @@ func (h *Handlers) joinGroup(r *wire.Request, m *protocol.JoinGroupRequest) {
 	h.groups.decide(r, OperationRead, m.GroupId, bytes, func(g *group.Groups) {
 		g.JoinGroup(clientOf(r), r.Header.RequestApiVersion, m, func(answer *protocol.JoinGroupResponse, err error) {
 			if err != nil {
-				fail(groupError(err))
+				fail(coordinatorError(err))
 				return
 			}
 			if r.Header.RequestApiVersion < 7 && !answer.ProtocolName.Valid {
@@ -39,9 +39,9 @@ func (h *Handlers) joinGroup(r *wire.Request, m *protocol.JoinGroupRequest) {
 	}, fail)
 }
 
-func refuseJoinGroup(m *protocol.JoinGroupRequest, err error) *protocol.JoinGroupResponse {
+func rejectJoinGroup(m *protocol.JoinGroupRequest, err error) *protocol.JoinGroupResponse {
 	answer := protocol.NewJoinGroupResponse()
-	answer.ErrorCode, _ = codeOf(err)
+	answer.ErrorCode, _ = errorCode(err)
 	answer.MemberId = m.MemberId
 	return answer
 }

@@ -10,7 +10,7 @@ import (
 //
 // Key 13, versions 0–5 (flexible from 4). Before version 3 a client names itself alone.
 func (h *Handlers) leaveGroup(r *wire.Request, m *protocol.LeaveGroupRequest) {
-	fail := func(err error) { h.refuse(r, err) }
+	fail := func(err error) { h.reject(r, err) }
 
 	alone := r.Header.RequestApiVersion < 3
 	if alone {
@@ -19,7 +19,7 @@ func (h *Handlers) leaveGroup(r *wire.Request, m *protocol.LeaveGroupRequest) {
 	h.groups.decide(r, OperationRead, m.GroupId, 0, func(g *group.Groups) {
 		g.LeaveGroup(m, func(answer *protocol.LeaveGroupResponse, err error) {
 			if err != nil {
-				fail(groupError(err))
+				fail(coordinatorError(err))
 				return
 			}
 			if alone && len(answer.Members) > 0 {

@@ -30,7 +30,7 @@ func (h *Handlers) listConfigResources(r *wire.Request, m *protocol.ListConfigRe
 			continue
 		}
 		listed[kind] = true
-		names, known := h.resources(kind)
+		names, known := h.configResourceNames(kind)
 		if !known {
 			r.Answer(&protocol.ListConfigResourcesResponse{ErrorCode: protocol.ErrUnsupportedVersion}, nil)
 			return
@@ -42,8 +42,8 @@ func (h *Handlers) listConfigResources(r *wire.Request, m *protocol.ListConfigRe
 	r.Answer(answer, nil)
 }
 
-// resources returns the names of all there are of one type, if it is known.
-func (h *Handlers) resources(kind int8) (names []string, known bool) {
+// configResourceNames returns the names of all there are of one type, if it is known.
+func (h *Handlers) configResourceNames(kind int8) (names []string, known bool) {
 	image := h.image()
 	switch kind {
 	case metadata.ResourceTopic:

@@ -20,9 +20,9 @@ func (h *Handlers) listGroups(r *wire.Request, m *protocol.ListGroupsRequest) {
 	for s := range h.groups.All {
 		answer.Groups = s.Machine().List(m, answer.Groups)
 	}
-	if !h.mayCluster(r, OperationDescribe) {
+	if !h.isClusterAuthorized(r, OperationDescribe) {
 		answer.Groups = slices.DeleteFunc(answer.Groups, func(row protocol.ListedGroup) bool {
-			return !h.allows(r, OperationDescribe, ResourceGroup, row.GroupId)
+			return !h.isAllowed(r, OperationDescribe, ResourceGroup, row.GroupId)
 		})
 	}
 	r.Answer(answer, nil)

@@ -33,9 +33,9 @@ const (
 //     that is named twice is INVALID_REQUEST.
 //   - A compressed batch is opened, apart from the loop, so that the answer is the record's own offset and timestamp.
 func (h *Handlers) listOffsets(t *task.Task, r *wire.Request, m *protocol.ListOffsetsRequest) {
-	l := &listOffsets{handlers: h, request: r, asked: make(repeats), committed: m.IsolationLevel == isolationCommitted}
+	l := &listOffsetsOp{handlers: h, request: r, seen: make(partitionSet), isReadCommitted: m.IsolationLevel == isolationReadCommitted}
 	l.response.Topics = make([]protocol.ListOffsetsTopicResponse, len(m.Topics))
-	l.left = 1
+	l.pending = 1
 	for i := range m.Topics {
 		topic := &m.Topics[i]
 		answer := &l.response.Topics[i]
@@ -45,26 +45,26 @@ func (h *Handlers) listOffsets(t *task.Task, r *wire.Request, m *protocol.ListOf
 			row := &answer.Partitions[k]
 			row.Default()
 			row.PartitionIndex, row.Offset, row.Timestamp, row.LeaderEpoch = topic.Partitions[k].PartitionIndex, -1, -1, -1
-			l.partition(topic.Name, &topic.Partitions[k], row)
-			h.turns.handled(t, 1)
+			l.listPartition(topic.Name, &topic.Partitions[k], row)
+			h.slicer.charge(t, 1)
 		}
 	}
 	l.finish()
 }
 
-// listOffsets is one request until it is answered; left counts the rows that wait for a read, and the handler itself.
-type listOffsets struct {
+// listOffsetsOp is one request until it is answered; left counts the rows that wait for a read, and the handler itself.
+type listOffsetsOp struct {
 	handlers *Handlers
 	request  *wire.Request
 	response protocol.ListOffsetsResponse
-	left     int
-	asked    repeats
+	pending  int
+	seen     partitionSet
 
-	committed bool // it is of a consumer that reads up to the last stable offset
+	isReadCommitted bool // it is of a consumer that reads up to the last stable offset
 }
 
-func (l *listOffsets) finish() {
-	if l.left--; l.left > 0 {
+func (l *listOffsetsOp) finish() {
+	if l.pending--; l.pending > 0 {
 		return
 	}
 	if l.request.Header.RequestApiVersion < 4 { // the epoch came with version 4
@@ -77,11 +77,11 @@ func (l *listOffsets) finish() {
 	l.request.Answer(&l.response, nil)
 }
 
-func (l *listOffsets) partition(topic string, asked *protocol.ListOffsetsPartition, row *protocol.ListOffsetsPartitionResponse) {
+func (l *listOffsetsOp) listPartition(topic string, asked *protocol.ListOffsetsPartition, row *protocol.ListOffsetsPartitionResponse) {
 	var p *replica.Partition
-	err := l.asked.add(topic, asked.PartitionIndex)
+	err := l.seen.add(topic, asked.PartitionIndex)
 	if err == nil {
-		p, err = l.handlers.find(l.request, OperationDescribe, topic, protocol.UUID{}, asked.PartitionIndex)
+		p, err = l.handlers.findReplica(l.request, OperationDescribe, topic, protocol.UUID{}, asked.PartitionIndex)
 	}
 	if err == nil {
 		err = p.CheckLeader(asked.CurrentLeaderEpoch)
@@ -90,7 +90,7 @@ func (l *listOffsets) partition(topic string, asked *protocol.ListOffsetsPartiti
 		err = protocol.ErrUnsupportedVersion
 	}
 	if err != nil {
-		row.ErrorCode, _ = codeOf(err)
+		row.ErrorCode, _ = errorCode(err)
 		return
 	}
 	visible := p.VisibleEnd()
@@ -98,7 +98,7 @@ func (l *listOffsets) partition(topic string, asked *protocol.ListOffsetsPartiti
 	switch asked.Timestamp {
 	case timestampLatest:
 		if visible < p.EpochStart() {
-			l.notAvailable(row)
+			l.setNotAvailable(row)
 			return
 		}
 		row.Offset, row.LeaderEpoch = int64(l.readableEnd(p)), int32(leaderEpoch)
@@ -110,22 +110,22 @@ func (l *listOffsets) partition(topic string, asked *protocol.ListOffsetsPartiti
 		row.LeaderEpoch = epochAt(p, p.Log.Start(), leaderEpoch)
 	case timestampLatestTiered, timestampEarliestPendingTiers: // nothing is tiered
 	case timestampMax:
-		l.greatest(p, p.Log.Start(), max(visible, p.EpochStart()), nil, row)
+		l.findMaxTimestamp(p, p.Log.Start(), max(visible, p.EpochStart()), nil, row)
 	default:
-		l.byTime(p, asked.Timestamp, p.Log.Start(), max(visible, p.EpochStart()), row)
+		l.findByTimestamp(p, asked.Timestamp, p.Log.Start(), max(visible, p.EpochStart()), row)
 	}
 }
 
 // readableEnd returns the end of what the client may read there.
-func (l *listOffsets) readableEnd(p *replica.Partition) record.Offset {
-	if l.committed {
+func (l *listOffsetsOp) readableEnd(p *replica.Partition) record.Offset {
+	if l.isReadCommitted {
 		return p.CommittedEnd()
 	}
 	return p.VisibleEnd()
 }
 
-// notAvailable says that the answer is not known yet: what was committed before this broker led is not.
-func (l *listOffsets) notAvailable(row *protocol.ListOffsetsPartitionResponse) {
+// setNotAvailable says that the answer is not known yet: what was committed before this broker led is not.
+func (l *listOffsetsOp) setNotAvailable(row *protocol.ListOffsetsPartitionResponse) {
 	row.ErrorCode = protocol.ErrOffsetNotAvailable
 	if l.request.Header.RequestApiVersion < 5 {
 		row.ErrorCode = protocol.ErrLeaderNotAvailable
@@ -157,19 +157,19 @@ func epochAt(p *replica.Partition, offset record.Offset, leader record.LeaderEpo
 	return int32(leader)
 }
 
-func refuseListOffsets(m *protocol.ListOffsetsRequest, err error) *protocol.ListOffsetsResponse {
-	code, _ := codeOf(err)
-	return &protocol.ListOffsetsResponse{Topics: rowsFor(m.Topics, func(t *protocol.ListOffsetsTopic) protocol.ListOffsetsTopicResponse {
-		return protocol.ListOffsetsTopicResponse{Name: t.Name, Partitions: rowsFor(t.Partitions,
+func rejectListOffsets(m *protocol.ListOffsetsRequest, err error) *protocol.ListOffsetsResponse {
+	code, _ := errorCode(err)
+	return &protocol.ListOffsetsResponse{Topics: mapSlice(m.Topics, func(t *protocol.ListOffsetsTopic) protocol.ListOffsetsTopicResponse {
+		return protocol.ListOffsetsTopicResponse{Name: t.Name, Partitions: mapSlice(t.Partitions,
 			func(p *protocol.ListOffsetsPartition) protocol.ListOffsetsPartitionResponse {
 				return protocol.ListOffsetsPartitionResponse{PartitionIndex: p.PartitionIndex, ErrorCode: code, Offset: -1, Timestamp: -1, LeaderEpoch: -1}
 			})}
 	})}
 }
 
-func namesInListOffsets(m *protocol.ListOffsetsRequest, name naming) {
+func listOffsetsResources(m *protocol.ListOffsetsRequest, name resourceVisitor) {
 	for i := range m.Topics {
 		t := &m.Topics[i]
-		name.partitions(t.Name, protocol.UUID{}, rowsFor(t.Partitions, func(p *protocol.ListOffsetsPartition) int32 { return p.PartitionIndex }))
+		name.partitions(t.Name, protocol.UUID{}, mapSlice(t.Partitions, func(p *protocol.ListOffsetsPartition) int32 { return p.PartitionIndex }))
 	}
 }

@@ -17,7 +17,7 @@ func (h *Handlers) listPartitionReassignments(r *wire.Request, m *protocol.ListP
 	if m.Topics == nil {
 		for _, t := range h.image().Topics.All {
 			for _, p := range t.Partitions.All {
-				tellMove(answer, p)
+				addReassignment(answer, p)
 			}
 		}
 	}
@@ -30,15 +30,15 @@ func (h *Handlers) listPartitionReassignments(r *wire.Request, m *protocol.ListP
 		for _, partition := range asked.PartitionIndexes {
 			if p := t.Partitions.At(partition); p != nil && !told[p] {
 				told[p] = true
-				tellMove(answer, p)
+				addReassignment(answer, p)
 			}
 		}
 	}
 	r.Answer(answer, nil)
 }
 
-// tellMove adds the partition to the answer if it is being moved.
-func tellMove(answer *protocol.ListPartitionReassignmentsResponse, p *metadata.Partition) {
+// addReassignment adds the partition to the answer if it is being moved.
+func addReassignment(answer *protocol.ListPartitionReassignmentsResponse, p *metadata.Partition) {
 	if !p.IsMoving() {
 		return
 	}
@@ -51,7 +51,7 @@ func tellMove(answer *protocol.ListPartitionReassignmentsResponse, p *metadata.P
 	})
 }
 
-func namesInListPartitionReassignments(m *protocol.ListPartitionReassignmentsRequest, name naming) {
+func listPartitionReassignmentsResources(m *protocol.ListPartitionReassignmentsRequest, name resourceVisitor) {
 	for _, t := range m.Topics {
 		name.partitions(t.Name, protocol.UUID{}, t.PartitionIndexes)
 	}

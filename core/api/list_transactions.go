@@ -10,11 +10,11 @@ import (
 //
 // Key 66, versions 0–2 (flexible).
 func (h *Handlers) listTransactions(r *wire.Request, m *protocol.ListTransactionsRequest) {
-	r.Answer(h.transactionsHere(r, m), nil)
+	r.Answer(h.listLocalTransactions(r, m), nil)
 }
 
-// transactionsHere is that for a request, or with nil for this broker itself.
-func (h *Handlers) transactionsHere(r *wire.Request, m *protocol.ListTransactionsRequest) *protocol.ListTransactionsResponse {
+// listLocalTransactions is that for a request, or with nil for this broker itself.
+func (h *Handlers) listLocalTransactions(r *wire.Request, m *protocol.ListTransactionsRequest) *protocol.ListTransactionsResponse {
 	answer := &protocol.ListTransactionsResponse{}
 	for _, state := range m.StateFilters {
 		if !txn.IsState(state) {
@@ -23,7 +23,7 @@ func (h *Handlers) transactionsHere(r *wire.Request, m *protocol.ListTransaction
 	}
 	matches, err := txn.Pattern(m.TransactionalIdPattern.Value)
 	if err != nil {
-		answer.ErrorCode, _ = codeOf(err)
+		answer.ErrorCode, _ = errorCode(err)
 		return answer
 	}
 	if h.transactions.IsLoading() {
@@ -32,7 +32,7 @@ func (h *Handlers) transactionsHere(r *wire.Request, m *protocol.ListTransaction
 	}
 	for shard := range h.transactions.All {
 		shard.Machine().List(m, matches, func(row protocol.ListTransactionsTransactionState) {
-			if h.allows(r, OperationDescribe, ResourceTransactionalID, row.TransactionalId) {
+			if h.isAllowed(r, OperationDescribe, ResourceTransactionalID, row.TransactionalId) {
 				answer.TransactionStates = append(answer.TransactionStates, row)
 			}
 		})

@@ -23,9 +23,9 @@ import (
 //   - Brokers are told at the addresses of the listener on which the client came in. Those that lack it are left out, and what they
 //     lead is LISTENER_NOT_FOUND.
 func (h *Handlers) metadata(t *task.Task, r *wire.Request, m *protocol.MetadataRequest) {
-	missing := h.missing(r, m)
+	missing := h.topicsToAutoCreate(r, m)
 	if len(missing) == 0 {
-		r.Answer(h.describe(t, r, m, nil), nil)
+		r.Answer(h.metadataResponse(t, r, m, nil), nil)
 		return
 	}
 	partitions, factor := int32(-1), int16(-1)
@@ -36,7 +36,7 @@ func (h *Handlers) metadata(t *task.Task, r *wire.Request, m *protocol.MetadataR
 	if settings.IsExplicit("default.replication.factor") {
 		factor = int16(settings.Int("default.replication.factor"))
 	}
-	topics := rowsFor(missing, func(name *string) protocol.CreatableTopic {
+	topics := mapSlice(missing, func(name *string) protocol.CreatableTopic {
 		return protocol.CreatableTopic{Name: *name, NumPartitions: partitions, ReplicationFactor: factor}
 	})
 	inTurns := t != nil
@@ -52,17 +52,17 @@ func (h *Handlers) metadata(t *task.Task, r *wire.Request, m *protocol.MetadataR
 				refused[row.Name] = row.ErrorCode
 			}
 		}
-		answer := func(t *task.Task) { r.Answer(h.describe(t, r, m, refused), nil) }
+		answer := func(t *task.Task) { r.Answer(h.metadataResponse(t, r, m, refused), nil) }
 		if inTurns {
-			h.turns.begin(answer)
+			h.slicer.start(answer)
 		} else {
 			answer(nil)
 		}
 	})
 }
 
-// missing returns the names to make.
-func (h *Handlers) missing(r *wire.Request, m *protocol.MetadataRequest) []string {
+// topicsToAutoCreate returns the names to make.
+func (h *Handlers) topicsToAutoCreate(r *wire.Request, m *protocol.MetadataRequest) []string {
 	allowed := h.options.AutoCreateTopics && (m.AllowAutoTopicCreation || r.Header.RequestApiVersion < 4)
 	if !allowed {
 		return nil
@@ -73,7 +73,7 @@ func (h *Handlers) missing(r *wire.Request, m *protocol.MetadataRequest) []strin
 	for i := range m.Topics {
 		name := m.Topics[i].Name
 		if _, known := image.Topics.Get(name.Value); !isByID(&m.Topics[i]) && !known && !seen[name.Value] && !protocol.IsInternal(name.Value) &&
-			h.allows(r, OperationDescribe, ResourceTopic, name.Value) {
+			h.isAllowed(r, OperationDescribe, ResourceTopic, name.Value) {
 			seen[name.Value] = true
 			names = append(names, name.Value)
 		}
@@ -81,26 +81,26 @@ func (h *Handlers) missing(r *wire.Request, m *protocol.MetadataRequest) []strin
 	return names
 }
 
-// describe builds the answer. refused says why topics could not be made.
-func (h *Handlers) describe(t *task.Task, r *wire.Request, m *protocol.MetadataRequest,
+// metadataResponse builds the answer. refused says why topics could not be made.
+func (h *Handlers) metadataResponse(t *task.Task, r *wire.Request, m *protocol.MetadataRequest,
 	refused map[string]protocol.Error,
 ) *protocol.MetadataResponse {
-	answer := h.describeAll(t, r, m, refused)
+	answer := h.brokersAndTopics(t, r, m, refused)
 	if m.IncludeClusterAuthorizedOperations {
-		answer.ClusterAuthorizedOperations = h.operationsOnCluster(r)
+		answer.ClusterAuthorizedOperations = h.authorizedClusterOperations(r)
 	}
 	for i := range answer.Topics {
 		if row := &answer.Topics[i]; m.IncludeTopicAuthorizedOperations && row.ErrorCode == protocol.ErrNone {
-			row.TopicAuthorizedOperations = h.operations(r, ResourceTopic, row.Name.Value, topicOperations)
+			row.TopicAuthorizedOperations = h.authorizedOperations(r, ResourceTopic, row.Name.Value, topicOperations)
 		}
 	}
 	return answer
 }
 
-func (h *Handlers) describeAll(t *task.Task, r *wire.Request, m *protocol.MetadataRequest,
+func (h *Handlers) brokersAndTopics(t *task.Task, r *wire.Request, m *protocol.MetadataRequest,
 	refused map[string]protocol.Error,
 ) *protocol.MetadataResponse {
-	image, near := h.image(), h.near(r)
+	image, near := h.image(), h.listenerView(r)
 	answer := &protocol.MetadataResponse{}
 	answer.Default()
 	answer.ClusterId = protocol.String(h.options.ClusterID)
@@ -115,40 +115,40 @@ func (h *Handlers) describeAll(t *task.Task, r *wire.Request, m *protocol.Metada
 		}
 		answer.Brokers = append(answer.Brokers, protocol.MetadataResponseBroker{NodeId: id, Host: at.Host, Port: int32(at.Port), Rack: b.Rack})
 	}
-	if isOfAll(r, m) {
+	if isForAllTopics(r, m) {
 		for _, name := range slices.Clone(image.Topics.Keys()) {
-			if topic, ok := image.Topics.Get(name); ok && h.allows(r, OperationDescribe, ResourceTopic, name) { // it may be deleted meanwhile
-				answer.Topics = append(answer.Topics, near.topic(image, topic))
-				h.turns.handled(t, topic.Partitions.Len())
+			if topic, ok := image.Topics.Get(name); ok && h.isAllowed(r, OperationDescribe, ResourceTopic, name) { // it may be deleted meanwhile
+				answer.Topics = append(answer.Topics, near.describeTopic(image, topic))
+				h.slicer.charge(t, topic.Partitions.Len())
 			}
 		}
 		return answer
 	}
 	for i := range m.Topics {
-		row := h.lookUp(r, image, near, &m.Topics[i], refused)
+		row := h.topicMetadata(r, image, near, &m.Topics[i], refused)
 		answer.Topics = append(answer.Topics, row)
-		h.turns.handled(t, max(1, len(row.Partitions)))
+		h.slicer.charge(t, max(1, len(row.Partitions)))
 	}
 	return answer
 }
 
-// isOfAll says whether the request is about all topics.
-func isOfAll(r *wire.Request, m *protocol.MetadataRequest) bool {
+// isForAllTopics says whether the request is about all topics.
+func isForAllTopics(r *wire.Request, m *protocol.MetadataRequest) bool {
 	return m.Topics == nil || r.Header.RequestApiVersion == 0 && len(m.Topics) == 0
 }
 
-// partitionsIn returns how many partitions the answer will have, or some number above turnRows.
-func (h *Handlers) partitionsIn(r *wire.Request, m *protocol.MetadataRequest) (n int) {
+// countMetadataPartitions returns how many partitions the answer will have, or some number above turnRows.
+func (h *Handlers) countMetadataPartitions(r *wire.Request, m *protocol.MetadataRequest) (n int) {
 	image := h.image()
-	if isOfAll(r, m) {
+	if isForAllTopics(r, m) {
 		for _, topic := range image.Topics.All {
-			if n += topic.Partitions.Len(); n > h.turns.most {
+			if n += topic.Partitions.Len(); n > h.slicer.budget {
 				break
 			}
 		}
 		return n
 	}
-	for i := 0; i < len(m.Topics) && n <= h.turns.most; i++ {
+	for i := 0; i < len(m.Topics) && n <= h.slicer.budget; i++ {
 		topic := image.Topics.At(m.Topics[i].Name.Value)
 		if isByID(&m.Topics[i]) {
 			topic = image.Topic(m.Topics[i].TopicId)
@@ -165,8 +165,8 @@ func isByID(asked *protocol.MetadataRequestTopic) bool {
 	return !asked.Name.Valid || !asked.TopicId.IsZero()
 }
 
-// lookUp describes one topic asked for by name or id.
-func (h *Handlers) lookUp(r *wire.Request, image *metadata.Image, near near, asked *protocol.MetadataRequestTopic, refused map[string]protocol.Error,
+// topicMetadata describes one topic asked for by name or id.
+func (h *Handlers) topicMetadata(r *wire.Request, image *metadata.Image, near listenerView, asked *protocol.MetadataRequestTopic, refused map[string]protocol.Error,
 ) protocol.MetadataResponseTopic {
 	var row protocol.MetadataResponseTopic
 	row.Default()
@@ -174,39 +174,39 @@ func (h *Handlers) lookUp(r *wire.Request, image *metadata.Image, near near, ask
 		if t := image.Topic(asked.TopicId); t != nil {
 			if err := h.check(r, OperationDescribe, ResourceTopic, t.Name); err != nil { // the name is not told
 				row.TopicId = asked.TopicId
-				row.ErrorCode, _ = codeOf(err)
+				row.ErrorCode, _ = errorCode(err)
 				return row
 			}
-			return near.topic(image, t)
+			return near.describeTopic(image, t)
 		}
 		row.ErrorCode, row.TopicId, row.Name = protocol.ErrUnknownTopicId, asked.TopicId, asked.Name
 		return row
 	}
 	if err := h.check(r, OperationDescribe, ResourceTopic, asked.Name.Value); err != nil {
 		row.Name = asked.Name
-		row.ErrorCode, _ = codeOf(err)
+		row.ErrorCode, _ = errorCode(err)
 		return row
 	}
 	if t, ok := image.Topics.Get(asked.Name.Value); ok {
-		return near.topic(image, t)
+		return near.describeTopic(image, t)
 	}
-	row.ErrorCode, row.Name = unknownTopic(asked.Name.Value), asked.Name
+	row.ErrorCode, row.Name = unknownTopicError(asked.Name.Value), asked.Name
 	if code, ok := refused[asked.Name.Value]; ok {
 		row.ErrorCode = code
 	}
 	return row
 }
 
-// unknownTopic is the error about a topic that is not there: clients wait for one that may yet come, and not for one that can't.
-func unknownTopic(name string) protocol.Error {
+// unknownTopicError is the error about a topic that is not there: clients wait for one that may yet come, and not for one that can't.
+func unknownTopicError(name string) protocol.Error {
 	if metadata.CheckTopicName(name) != nil {
 		return protocol.ErrInvalidTopicException
 	}
 	return protocol.ErrUnknownTopicOrPartition
 }
 
-// topic describes a topic to the client.
-func (n near) topic(image *metadata.Image, t *metadata.Topic) protocol.MetadataResponseTopic {
+// describeTopic describes a topic to the client.
+func (n listenerView) describeTopic(image *metadata.Image, t *metadata.Topic) protocol.MetadataResponseTopic {
 	var row protocol.MetadataResponseTopic
 	row.Default()
 	row.Name, row.TopicId, row.IsInternal = protocol.String(t.Name), t.ID, protocol.IsInternal(t.Name)
@@ -214,16 +214,16 @@ func (n near) topic(image *metadata.Image, t *metadata.Topic) protocol.MetadataR
 		leader, code := n.leader(p)
 		row.Partitions = append(row.Partitions, protocol.MetadataResponsePartition{
 			ErrorCode: code, PartitionIndex: id, LeaderId: leader, LeaderEpoch: p.LeaderEpoch, ReplicaNodes: p.Replicas, IsrNodes: p.ISR,
-			OfflineReplicas: n.offline(image, p),
+			OfflineReplicas: n.offlineReplicas(image, p),
 		})
 	}
 	return row
 }
 
-func refuseMetadata(m *protocol.MetadataRequest, err error) *protocol.MetadataResponse {
+func rejectMetadata(m *protocol.MetadataRequest, err error) *protocol.MetadataResponse {
 	answer := protocol.NewMetadataResponse()
-	answer.ErrorCode, _ = codeOf(err)
-	answer.Topics = rowsFor(m.Topics, func(t *protocol.MetadataRequestTopic) protocol.MetadataResponseTopic {
+	answer.ErrorCode, _ = errorCode(err)
+	answer.Topics = mapSlice(m.Topics, func(t *protocol.MetadataRequestTopic) protocol.MetadataResponseTopic {
 		row := protocol.NewMetadataResponseTopic()
 		row.Name, row.TopicId, row.ErrorCode = t.Name, t.TopicId, answer.ErrorCode
 		return row
@@ -231,7 +231,7 @@ func refuseMetadata(m *protocol.MetadataRequest, err error) *protocol.MetadataRe
 	return answer
 }
 
-func namesInMetadata(m *protocol.MetadataRequest, name naming) {
+func metadataResources(m *protocol.MetadataRequest, name resourceVisitor) {
 	for i := range m.Topics {
 		name.topic(m.Topics[i].Name.Value, m.Topics[i].TopicId)
 	}

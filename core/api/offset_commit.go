@@ -16,12 +16,12 @@ const offsetRecordBytes = 96
 //   - Partitions that do not exist are refused, one by one.
 func (h *Handlers) offsetCommit(r *wire.Request, m *protocol.OffsetCommitRequest) {
 	if err := h.check(r, OperationRead, ResourceGroup, m.GroupId); err != nil {
-		h.refuse(r, err)
+		h.reject(r, err)
 		return
 	}
-	refused := h.splitCommit(r, m)
+	refused := h.removeInvalidCommits(r, m)
 	answer := func(answer *protocol.OffsetCommitResponse) { r.Answer(refused.merge(answer), nil) }
-	fail := func(err error) { answer(refuseOffsetCommit(m, err)) }
+	fail := func(err error) { answer(rejectOffsetCommit(m, err)) }
 	if len(m.Topics) == 0 {
 		answer(&protocol.OffsetCommitResponse{})
 		return
@@ -44,17 +44,17 @@ func (h *Handlers) offsetCommit(r *wire.Request, m *protocol.OffsetCommitRequest
 	shard.DecideExactly(bytes, func() {
 		shard.Machine().CommitOffsets(r.Header.RequestApiVersion, m, func(all *protocol.OffsetCommitResponse, err error) {
 			if err != nil {
-				fail(groupError(err))
+				fail(coordinatorError(err))
 				return
 			}
 			answer(all)
 		})
-	}, func(err error) { fail(groupError(err)) })
+	}, func(err error) { fail(coordinatorError(err)) })
 }
 
-func refuseOffsetCommit(m *protocol.OffsetCommitRequest, err error) *protocol.OffsetCommitResponse {
+func rejectOffsetCommit(m *protocol.OffsetCommitRequest, err error) *protocol.OffsetCommitResponse {
 	answer := &protocol.OffsetCommitResponse{}
-	code, _ := codeOf(err)
+	code, _ := errorCode(err)
 	for i := range m.Topics {
 		row := protocol.OffsetCommitResponseTopic{Name: m.Topics[i].Name, TopicId: m.Topics[i].TopicId}
 		for _, p := range m.Topics[i].Partitions {
@@ -65,11 +65,11 @@ func refuseOffsetCommit(m *protocol.OffsetCommitRequest, err error) *protocol.Of
 	return answer
 }
 
-// refusedCommits is the answer about partitions that do not exist.
-type refusedCommits []protocol.OffsetCommitResponseTopic
+// rejectedCommits is the answer about partitions that do not exist.
+type rejectedCommits []protocol.OffsetCommitResponseTopic
 
-// splitCommit takes partitions that do not exist, or that the client may not read, out of the request, and gives every topic its name and its id.
-func (h *Handlers) splitCommit(r *wire.Request, m *protocol.OffsetCommitRequest) (refused refusedCommits) {
+// removeInvalidCommits takes partitions that do not exist, or that the client may not read, out of the request, and gives every topic its name and its id.
+func (h *Handlers) removeInvalidCommits(r *wire.Request, m *protocol.OffsetCommitRequest) (refused rejectedCommits) {
 	image, byID := h.image(), r.Header.RequestApiVersion >= 10
 	topics := m.Topics[:0:0]
 	for i := range m.Topics {
@@ -86,7 +86,7 @@ func (h *Handlers) splitCommit(r *wire.Request, m *protocol.OffsetCommitRequest)
 		for _, p := range asked.Partitions {
 			known, refusal := false, protocol.ErrNone
 			if topic != nil || !byID {
-				refusal, _ = codeOf(h.checkPartition(r, OperationRead, asked.Name, p.PartitionIndex))
+				refusal, _ = errorCode(h.checkPartition(r, OperationRead, asked.Name, p.PartitionIndex))
 			}
 			if topic != nil {
 				_, known = topic.Partitions.Get(p.PartitionIndex)
@@ -112,7 +112,7 @@ func (h *Handlers) splitCommit(r *wire.Request, m *protocol.OffsetCommitRequest)
 }
 
 // merge adds the refused partitions to an answer about the others.
-func (refused refusedCommits) merge(answer *protocol.OffsetCommitResponse) *protocol.OffsetCommitResponse {
+func (refused rejectedCommits) merge(answer *protocol.OffsetCommitResponse) *protocol.OffsetCommitResponse {
 	for _, bad := range refused {
 		found := false
 		for i := range answer.Topics {
@@ -129,10 +129,10 @@ func (refused refusedCommits) merge(answer *protocol.OffsetCommitResponse) *prot
 	return answer
 }
 
-func namesInOffsetCommit(m *protocol.OffsetCommitRequest, name naming) {
+func offsetCommitResources(m *protocol.OffsetCommitRequest, name resourceVisitor) {
 	name.group(m.GroupId)
 	for i := range m.Topics {
 		t := &m.Topics[i]
-		name.partitions(t.Name, t.TopicId, rowsFor(t.Partitions, func(p *protocol.OffsetCommitRequestPartition) int32 { return p.PartitionIndex }))
+		name.partitions(t.Name, t.TopicId, mapSlice(t.Partitions, func(p *protocol.OffsetCommitRequestPartition) int32 { return p.PartitionIndex }))
 	}
 }

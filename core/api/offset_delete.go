@@ -12,7 +12,7 @@ import (
 //
 // Key 47, version 0.
 func (h *Handlers) offsetDelete(r *wire.Request, m *protocol.OffsetDeleteRequest) {
-	fail := func(err error) { h.refuse(r, err) }
+	fail := func(err error) { h.reject(r, err) }
 	refused := &protocol.OffsetDeleteResponse{}
 	topics := m.Topics[:0]
 	for _, t := range m.Topics {
@@ -20,7 +20,7 @@ func (h *Handlers) offsetDelete(r *wire.Request, m *protocol.OffsetDeleteRequest
 		t.Partitions = slices.DeleteFunc(t.Partitions, func(p protocol.OffsetDeleteRequestPartition) bool {
 			err := h.checkPartition(r, OperationRead, t.Name, p.PartitionIndex)
 			if err != nil {
-				code, _ := codeOf(err)
+				code, _ := errorCode(err)
 				row.Partitions = append(row.Partitions, protocol.OffsetDeleteResponsePartition{PartitionIndex: p.PartitionIndex, ErrorCode: code})
 			}
 			return err != nil
@@ -42,15 +42,15 @@ func (h *Handlers) offsetDelete(r *wire.Request, m *protocol.OffsetDeleteRequest
 			if err == nil && answer.ErrorCode == protocol.ErrNone {
 				answer.Topics = append(answer.Topics, refused.Topics...)
 			}
-			replied[protocol.OffsetDeleteResponse](r, fail)(answer, err)
+			responder[protocol.OffsetDeleteResponse](r, fail)(answer, err)
 		})
 	}, fail)
 }
 
-func namesInOffsetDelete(m *protocol.OffsetDeleteRequest, name naming) {
+func offsetDeleteResources(m *protocol.OffsetDeleteRequest, name resourceVisitor) {
 	name.group(m.GroupId)
 	for i := range m.Topics {
 		t := &m.Topics[i]
-		name.partitions(t.Name, protocol.UUID{}, rowsFor(t.Partitions, func(p *protocol.OffsetDeleteRequestPartition) int32 { return p.PartitionIndex }))
+		name.partitions(t.Name, protocol.UUID{}, mapSlice(t.Partitions, func(p *protocol.OffsetDeleteRequestPartition) int32 { return p.PartitionIndex }))
 	}
 }

@@ -26,9 +26,9 @@ func (h *Handlers) offsetFetch(r *wire.Request, m *protocol.OffsetFetchRequest) 
 		asked = []protocol.OffsetFetchRequestGroup{one}
 	}
 	answer.Groups = make([]protocol.OffsetFetchResponseGroup, len(asked))
-	each(len(asked), func() {
+	fanOut(len(asked), func() {
 		if version < 8 {
-			flatten(answer, m, version)
+			flattenOffsetFetch(answer, m, version)
 		}
 		r.Answer(answer, nil)
 	}, func(i int, done func()) {
@@ -45,7 +45,7 @@ func (h *Handlers) fetchOffsets(r *wire.Request, m *protocol.OffsetFetchRequestG
 	done func(*protocol.OffsetFetchResponseGroup),
 ) {
 	fail := func(err error) {
-		code, _ := codeOf(err)
+		code, _ := errorCode(err)
 		done(&protocol.OffsetFetchResponseGroup{GroupId: m.GroupId, ErrorCode: code})
 	}
 	image := h.image()
@@ -72,15 +72,15 @@ func (h *Handlers) fetchOffsets(r *wire.Request, m *protocol.OffsetFetchRequestG
 		}
 	}
 	all := m.Topics == nil
-	unknown = append(unknown, h.splitFetch(r, m, version)...)
-	look := h.groups.look
+	unknown = append(unknown, h.removeDeniedOffsetFetches(r, m, version)...)
+	look := h.groups.read
 	if stable {
-		look = h.groups.lookCurrent
+		look = h.groups.readFenced
 	}
 	look(r, OperationDescribe, m.GroupId, func(g *group.Groups) {
 		g.FetchOffsets(m, stable, func(answer *protocol.OffsetFetchResponseGroup, err error) {
 			if err != nil {
-				fail(groupError(err))
+				fail(coordinatorError(err))
 				return
 			}
 			if all && h.May != nil {
@@ -89,7 +89,7 @@ func (h *Handlers) fetchOffsets(r *wire.Request, m *protocol.OffsetFetchRequestG
 					if topic := h.image().Topic(t.TopicId); version >= 10 && topic != nil {
 						name = topic.Name
 					}
-					return !h.allows(r, OperationDescribe, ResourceTopic, name)
+					return !h.isAllowed(r, OperationDescribe, ResourceTopic, name)
 				})
 			}
 			if answer.ErrorCode == protocol.ErrNone {
@@ -100,8 +100,8 @@ func (h *Handlers) fetchOffsets(r *wire.Request, m *protocol.OffsetFetchRequestG
 	}, fail)
 }
 
-// splitFetch takes partitions out of the request that the client may not know, and returns the answer about them.
-func (h *Handlers) splitFetch(r *wire.Request, m *protocol.OffsetFetchRequestGroup, version int16) (refused []protocol.OffsetFetchResponseTopics) {
+// removeDeniedOffsetFetches takes partitions out of the request that the client may not know, and returns the answer about them.
+func (h *Handlers) removeDeniedOffsetFetches(r *wire.Request, m *protocol.OffsetFetchRequestGroup, version int16) (refused []protocol.OffsetFetchResponseTopics) {
 	topics := m.Topics[:0]
 	for _, t := range m.Topics {
 		row, asked := protocol.OffsetFetchResponseTopics{Name: t.Name, TopicId: t.TopicId}, len(t.PartitionIndexes)
@@ -111,7 +111,7 @@ func (h *Handlers) splitFetch(r *wire.Request, m *protocol.OffsetFetchRequestGro
 		t.PartitionIndexes = slices.DeleteFunc(t.PartitionIndexes, func(p int32) bool {
 			err := h.checkPartition(r, OperationDescribe, t.Name, p)
 			if err != nil {
-				code, _ := codeOf(err)
+				code, _ := errorCode(err)
 				row.Partitions = append(row.Partitions, protocol.OffsetFetchResponsePartitions{
 					PartitionIndex: p, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: protocol.String(""),
 					ErrorCode: code,
@@ -130,9 +130,9 @@ func (h *Handlers) splitFetch(r *wire.Request, m *protocol.OffsetFetchRequestGro
 	return refused
 }
 
-// flatten puts the one group's answer where versions before 8 have it. Version 1 has no place for an error of the group: each partition
+// flattenOffsetFetch puts the one group's answer where versions before 8 have it. Version 1 has no place for an error of the group: each partition
 // has it.
-func flatten(answer *protocol.OffsetFetchResponse, m *protocol.OffsetFetchRequest, version int16) {
+func flattenOffsetFetch(answer *protocol.OffsetFetchResponse, m *protocol.OffsetFetchRequest, version int16) {
 	one := answer.Groups[0]
 	answer.Groups = nil
 	if version >= 2 {
@@ -158,29 +158,29 @@ func flatten(answer *protocol.OffsetFetchResponse, m *protocol.OffsetFetchReques
 	}
 }
 
-func refuseOffsetFetch(m *protocol.OffsetFetchRequest, err error) *protocol.OffsetFetchResponse {
-	code, _ := codeOf(err)
+func rejectOffsetFetch(m *protocol.OffsetFetchRequest, err error) *protocol.OffsetFetchResponse {
+	code, _ := errorCode(err)
 	return &protocol.OffsetFetchResponse{
 		ErrorCode: code,
-		Groups: rowsFor(m.Groups, func(g *protocol.OffsetFetchRequestGroup) protocol.OffsetFetchResponseGroup {
+		Groups: mapSlice(m.Groups, func(g *protocol.OffsetFetchRequestGroup) protocol.OffsetFetchResponseGroup {
 			return protocol.OffsetFetchResponseGroup{GroupId: g.GroupId, ErrorCode: code}
 		}),
-		Topics: rowsFor(m.Topics, func(t *protocol.OffsetFetchRequestTopic) protocol.OffsetFetchResponseTopic {
-			return protocol.OffsetFetchResponseTopic{Name: t.Name, Partitions: rowsFor(t.PartitionIndexes, func(p *int32) protocol.OffsetFetchResponsePartition {
+		Topics: mapSlice(m.Topics, func(t *protocol.OffsetFetchRequestTopic) protocol.OffsetFetchResponseTopic {
+			return protocol.OffsetFetchResponseTopic{Name: t.Name, Partitions: mapSlice(t.PartitionIndexes, func(p *int32) protocol.OffsetFetchResponsePartition {
 				return protocol.OffsetFetchResponsePartition{PartitionIndex: *p, CommittedOffset: -1, CommittedLeaderEpoch: -1, ErrorCode: code}
 			})}
 		}),
 	}
 }
 
-// fitOffsetFetch: partitions have the error in version 1, the whole has it in versions 2 to 7, and after that each group.
-func fitOffsetFetch(version int16, answer *protocol.OffsetFetchResponse) {
+// adaptOffsetFetch: partitions have the error in version 1, the whole has it in versions 2 to 7, and after that each group.
+func adaptOffsetFetch(version int16, answer *protocol.OffsetFetchResponse) {
 	if version != 1 {
 		answer.Topics = nil
 	}
 }
 
-func namesInOffsetFetch(m *protocol.OffsetFetchRequest, name naming) {
+func offsetFetchResources(m *protocol.OffsetFetchRequest, name resourceVisitor) {
 	if m.Groups == nil {
 		name.group(m.GroupId)
 	}

@@ -7,16 +7,16 @@ import (
 	"barnabas/core/wire"
 )
 
-// lookCurrent is look for an OffsetFetch that requires stable offsets. A coordinator that was replaced
+// readFenced is look for an OffsetFetch that requires stable offsets. A coordinator that was replaced
 // and does not know it yet has outdated offsets, from which a transactional application would process
 // records twice. So the response waits for a record to commit, which fails on such a coordinator. The
 // record is a tombstone for an offset that cannot exist.
 //
 // Clusters without transactions skip the record, and so does a coordinator that cannot append.
-func (g *groups) lookCurrent(r *wire.Request, o Operation, id string, decide func(*group.Groups), refuse func(error)) {
+func (g *groupCoordinator) readFenced(r *wire.Request, o Operation, id string, decide func(*group.Groups), refuse func(error)) {
 	shard, err := g.shardOf(r, o, id)
 	if err != nil || g.handlers.image().Topics.At(transactionsTopic) == nil {
-		g.look(r, o, id, decide, refuse)
+		g.read(r, o, id, decide, refuse)
 		return
 	}
 	shard.DecideExactly(offsetRecordBytes, func() {
@@ -24,5 +24,5 @@ func (g *groups) lookCurrent(r *wire.Request, o Operation, id string, decide fun
 		assert.That(err == nil, "a key can be encoded")
 		shard.Append(key, nil)
 		decide(shard.Machine())
-	}, func(error) { g.look(r, o, id, decide, refuse) })
+	}, func(error) { g.read(r, o, id, decide, refuse) })
 }

@@ -22,45 +22,45 @@ func (h *Handlers) offsetForLeaderEpoch(t *task.Task, r *wire.Request, m *protoc
 		row.Topic = topic.Topic
 		row.Partitions = make([]protocol.OffsetForLeaderEpochEpochEndOffset, len(topic.Partitions))
 		for k := range topic.Partitions {
-			h.endOfEpoch(r, topic.Topic, &topic.Partitions[k], &row.Partitions[k])
-			h.turns.handled(t, 1)
+			h.epochEndOffset(r, topic.Topic, &topic.Partitions[k], &row.Partitions[k])
+			h.slicer.charge(t, 1)
 		}
 	}
 	r.Answer(answer, nil)
 }
 
-func (h *Handlers) endOfEpoch(r *wire.Request, topic string, asked *protocol.OffsetForLeaderPartition, row *protocol.OffsetForLeaderEpochEpochEndOffset) {
+func (h *Handlers) epochEndOffset(r *wire.Request, topic string, asked *protocol.OffsetForLeaderPartition, row *protocol.OffsetForLeaderEpochEpochEndOffset) {
 	row.Default()
 	row.Partition = asked.Partition
 	operation := OperationDescribe
-	if h.mayCluster(r, OperationClusterAction) {
+	if h.isClusterAuthorized(r, OperationClusterAction) {
 		operation = OperationClusterAction // a follower
 	}
-	p, err := h.find(r, operation, topic, protocol.UUID{}, asked.Partition)
+	p, err := h.findReplica(r, operation, topic, protocol.UUID{}, asked.Partition)
 	if err == nil {
 		err = p.CheckLeader(asked.CurrentLeaderEpoch)
 	}
 	if err != nil {
-		row.ErrorCode, _ = codeOf(err)
+		row.ErrorCode, _ = errorCode(err)
 		return
 	}
 	epoch, end := p.Log.Epochs().EndOf(record.LeaderEpoch(asked.LeaderEpoch), p.Log.End())
 	row.LeaderEpoch, row.EndOffset = int32(epoch), int64(end)
 }
 
-func refuseOffsetForLeaderEpoch(m *protocol.OffsetForLeaderEpochRequest, err error) *protocol.OffsetForLeaderEpochResponse {
-	code, _ := codeOf(err)
-	return &protocol.OffsetForLeaderEpochResponse{Topics: rowsFor(m.Topics, func(t *protocol.OffsetForLeaderTopic) protocol.OffsetForLeaderTopicResult {
-		return protocol.OffsetForLeaderTopicResult{Topic: t.Topic, Partitions: rowsFor(t.Partitions,
+func rejectOffsetForLeaderEpoch(m *protocol.OffsetForLeaderEpochRequest, err error) *protocol.OffsetForLeaderEpochResponse {
+	code, _ := errorCode(err)
+	return &protocol.OffsetForLeaderEpochResponse{Topics: mapSlice(m.Topics, func(t *protocol.OffsetForLeaderTopic) protocol.OffsetForLeaderTopicResult {
+		return protocol.OffsetForLeaderTopicResult{Topic: t.Topic, Partitions: mapSlice(t.Partitions,
 			func(p *protocol.OffsetForLeaderPartition) protocol.OffsetForLeaderEpochEpochEndOffset {
 				return protocol.OffsetForLeaderEpochEpochEndOffset{Partition: p.Partition, ErrorCode: code, LeaderEpoch: -1, EndOffset: -1}
 			})}
 	})}
 }
 
-func namesInOffsetForLeaderEpoch(m *protocol.OffsetForLeaderEpochRequest, name naming) {
+func offsetForLeaderEpochResources(m *protocol.OffsetForLeaderEpochRequest, name resourceVisitor) {
 	for i := range m.Topics {
 		t := &m.Topics[i]
-		name.partitions(t.Topic, protocol.UUID{}, rowsFor(t.Partitions, func(p *protocol.OffsetForLeaderPartition) int32 { return p.Partition }))
+		name.partitions(t.Topic, protocol.UUID{}, mapSlice(t.Partitions, func(p *protocol.OffsetForLeaderPartition) int32 { return p.Partition }))
 	}
 }

@@ -6,18 +6,18 @@ import (
 	"barnabas/core/protocol"
 )
 
-// repeats notes which partitions a request has named so far, so that naming one a million times costs as much as naming
+// partitionSet notes which partitions a request has named so far, so that naming one a million times costs as much as naming
 // it twice.
-type repeats map[namedPartition]bool
+type partitionSet map[topicPartition]bool
 
-type namedPartition struct {
+type topicPartition struct {
 	topic string
 	index int32
 }
 
 // add refuses a partition that was named before.
-func (all repeats) add(topic string, index int32) error {
-	key := namedPartition{topic, index}
+func (all partitionSet) add(topic string, index int32) error {
+	key := topicPartition{topic, index}
 	if all[key] {
 		return fmt.Errorf("%w: partition %d of topic %q is named twice in this request", protocol.ErrInvalidRequest, index, topic)
 	}

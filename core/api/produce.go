@@ -23,7 +23,7 @@ import (
 //
 //   - A duplicate waits for what the first would have waited for, and answers with its offset (KIP-98, rule S4).
 //
-//   - The time allowed is for other replicas, in Kafka. Here the leader's own sync lies in it, so it is at least timeoutLeast.
+//   - The time allowed is for other replicas, in Kafka. Here the leader's own sync lies in it, so it is at least minRequestTimeout.
 //
 //   - Who asks a broker that does not lead is told from version 10 on who does, and where that is (KIP-951).
 //
@@ -40,36 +40,38 @@ import (
 //     timestamp or timestamp type that is not what the records say, and the topic's own compression.type. All of them change
 //     the CRC too.
 func (h *Handlers) produce(r *wire.Request, m *protocol.ProduceRequest) {
-	p := h.produces.take(h)
+	p := h.producePool.get(h)
 	p.request, p.message, p.acks = r, m, replica.Acks(m.Acks)
-	if r.Facts.Named > h.turns.most {
+	if r.Facts.Named > h.slicer.budget {
 		r.AnswerIsLong()
-		p.leave()
-		h.env.Work.Do(func(int) { p.prepareAnswer() }).Then(func(task.Done, error) { h.turns.next(p.comeBack) })
+		p.suspend()
+		h.env.Work.Do(func(int) { p.prepareResponse() }).Then(func(task.Done, error) { h.slicer.enqueue(p.resume) })
 	} else {
-		p.prepareAnswer()
-		p.begin()
+		p.prepareResponse()
+		p.start()
 	}
-	if p.left > 0 || !p.appended {
-		h.env.Loop.Arm(&p.timer, h.env.Loop.Now().Add(timeoutOf(m.TimeoutMs)), p.expired)
+	if p.pending > 0 || !p.appended {
+		h.env.Loop.Arm(&p.timer, h.env.Loop.Now().Add(requestTimeout(m.TimeoutMs)), p.onExpire)
 	}
 }
 
-// timeoutLeast is the shortest time after which a request is answered with REQUEST_TIMED_OUT. Some clients send 0: they want to wait
+// minRequestTimeout is the shortest time after which a request is answered with REQUEST_TIMED_OUT. Some clients send 0: they want to wait
 // for no other replica, and would take what is stored for lost.
-const timeoutLeast = time.Second
+const minRequestTimeout = time.Second
 
-// timeoutOf returns how long a request waits.
-func timeoutOf(ms int32) time.Duration { return max(time.Duration(ms)*time.Millisecond, timeoutLeast) }
+// requestTimeout returns how long a request waits.
+func requestTimeout(ms int32) time.Duration {
+	return max(time.Duration(ms)*time.Millisecond, minRequestTimeout)
+}
 
-// prepareAnswer makes a row for every partition.
-func (p *produce) prepareAnswer() {
+// prepareResponse makes a row for every partition.
+func (p *produceOp) prepareResponse() {
 	topics := p.message.TopicData
-	p.response.Responses, p.response.NodeEndpoints = again(p.response.Responses, len(topics)), nil
+	p.response.Responses, p.response.NodeEndpoints = resize(p.response.Responses, len(topics)), nil
 	for i := range topics {
 		answer := &p.response.Responses[i]
 		answer.Name, answer.TopicId = topics[i].Name, topics[i].TopicId
-		answer.PartitionResponses = again(answer.PartitionResponses, len(topics[i].PartitionData))
+		answer.PartitionResponses = resize(answer.PartitionResponses, len(topics[i].PartitionData))
 		for k := range topics[i].PartitionData {
 			row := &answer.PartitionResponses[k]
 			row.Default()
@@ -78,102 +80,102 @@ func (p *produce) prepareAnswer() {
 	}
 }
 
-// begin appends what there is room for, and holds the rest.
-func (p *produce) begin() {
-	held := &p.handlers.held
+// start appends what there is room for, and holds the rest.
+func (p *produceOp) start() {
+	held := &p.handlers.backpressure
 	if held.isEmpty() {
-		p.run()
+		p.appendRemaining()
 	}
-	if !p.appended && !p.away {
-		p.enlistAhead()
+	if !p.appended && !p.isSuspended {
+		p.verifyRemaining()
 	}
-	if !p.appended && !p.away {
-		p.held = true
+	if !p.appended && !p.isSuspended {
+		p.isQueued = true
 		held.add(p)
 	}
 }
 
-// run appends what was not appended yet. When something can't be appended yet, or others have their turn first, it stops there,
+// appendRemaining appends what was not appended yet. When something can't be appended yet, or others have their turn first, it stops there,
 // and appended stays false.
-func (p *produce) run() {
-	last := p.at + p.handlers.turns.most
-	for i := p.topic; i < len(p.message.TopicData); i++ {
+func (p *produceOp) appendRemaining() {
+	last := p.nextBatch + p.handlers.slicer.budget
+	for i := p.nextTopic; i < len(p.message.TopicData); i++ {
 		topic := &p.message.TopicData[i]
-		for k := p.row; k < len(topic.PartitionData); k++ {
-			if p.at == last {
+		for k := p.nextPartition; k < len(topic.PartitionData); k++ {
+			if p.nextBatch == last {
 				if mutant.On(mutant.TurnLeavesOut) {
-					p.at++
+					p.nextBatch++
 					k++
 				}
-				p.leaveAt(i, k, p.handlers.turns.next)
+				p.suspendAt(i, k, p.handlers.slicer.enqueue)
 				return
 			}
-			if p.at > 0 && !p.away && p.handlers.env.Probe.Chance(env.SiteTurn) {
-				p.leaveAt(i, k, p.handlers.turns.rest)
+			if p.nextBatch > 0 && !p.isSuspended && p.handlers.env.Probe.Chance(env.SiteTurn) {
+				p.suspendAt(i, k, p.handlers.slicer.enqueueDelayed)
 				return
 			}
 			row := &p.response.Responses[i].PartitionResponses[k]
-			if !p.partition(topic, &topic.PartitionData[k], &p.request.Facts.Records[p.at], row) {
-				p.topic, p.row = i, k
+			if !p.producePartition(topic, &topic.PartitionData[k], &p.request.Facts.Records[p.nextBatch], row) {
+				p.nextTopic, p.nextPartition = i, k
 				return
 			}
-			p.at++
+			p.nextBatch++
 		}
-		p.row = 0
+		p.nextPartition = 0
 	}
 	p.appended = true
-	if p.left == 0 {
+	if p.pending == 0 {
 		p.finish()
 	}
 }
 
-// leaveAt has the request go on with that row when it is its turn.
-func (p *produce) leaveAt(topic, row int, turn func(func())) {
-	p.topic, p.row = topic, row
-	p.leave()
-	turn(p.comeBack)
+// suspendAt has the request go on with that row when it is its turn.
+func (p *produceOp) suspendAt(topic, row int, turn func(func())) {
+	p.nextTopic, p.nextPartition = topic, row
+	p.suspend()
+	turn(p.resume)
 }
 
-// produce is one request until it is answered.
-type produce struct {
-	handlers *Handlers
-	request  *wire.Request
-	message  *protocol.ProduceRequest
-	acks     replica.Acks
-	response protocol.ProduceResponse
-	waits    []*rowWait // of which so many are in use, and so many of them not over
-	used     int
-	left     int
-	appended bool  // all of it that can be
-	topic    int   // where to go on if not: topic, its row, and how many rows were before
-	row, at  int   //
-	full     error // why it was held
-	failed   error // the first error, for acks=0
-	timer    task.Timer
-	expired  func() // expire
-	free     func() // over
-	kept     bool   // somebody may look at it when it was answered: it is not used again
-	held     bool   // the same, since it is on the list of those that are held
-	away     bool   // it goes on by itself, see leave
-	late     bool   // the time was up meanwhile
-	enlisted []enlisted
+// produceOp is one request until it is answered.
+type produceOp struct {
+	handlers                 *Handlers
+	request                  *wire.Request
+	message                  *protocol.ProduceRequest
+	acks                     replica.Acks
+	response                 protocol.ProduceResponse
+	waits                    []*partitionWait // of which so many are in use, and so many of them not over
+	waitsUsed                int
+	pending                  int
+	appended                 bool  // all of it that can be
+	nextTopic                int   // where to go on if not: topic, its row, and how many rows were before
+	nextPartition, nextBatch int   //
+	busyErr                  error // why it was held
+	firstErr                 error // the first error, for acks=0
+	timer                    task.Timer
+	onExpire                 func() // expire
+	onEncoded                func() // over
+	retained                 bool   // somebody may look at it when it was answered: it is not used again
+	isQueued                 bool   // the same, since it is on the list of those that are held
+	isSuspended              bool   // it goes on by itself, see leave
+	expiredWhileSuspended    bool   // the time was up meanwhile
+	verifications            []txnVerification
 }
 
-// partition appends one row's records. False means that it can't yet: there is no room, or they are compressed first.
-func (p *produce) partition(topic *protocol.TopicProduceData, data *protocol.PartitionProduceData, facts *record.Facts,
+// producePartition appends one row's records. False means that it can't yet: there is no room, or they are compressed first.
+func (p *produceOp) producePartition(topic *protocol.TopicProduceData, data *protocol.PartitionProduceData, facts *record.Facts,
 	row *protocol.PartitionProduceResponse,
 ) bool {
 	at, part, err := p.append(topic, data, facts, row)
 	if errors.Is(err, storage.ErrBusy) {
-		p.full = err
+		p.busyErr = err
 		return false
 	}
-	if p.away {
+	if p.isSuspended {
 		return false
 	}
 	if err != nil {
 		p.fail(row, err)
-		p.nameLeader(topic.Name, topic.TopicId, row)
+		p.setLeaderHint(topic.Name, topic.TopicId, row)
 		return true
 	}
 	row.BaseOffset, row.LogStartOffset = int64(at.Base), int64(part.Log.Start())
@@ -185,15 +187,15 @@ func (p *produce) partition(topic *protocol.TopicProduceData, data *protocol.Par
 		acks = replica.AcksLeader // nobody is told, but the frame is held until then: a slow disk slows the client down
 	}
 	if acks == replica.AcksAll && !at.Duplicate && part.Charge(len(data.Records.Bytes)) {
-		part.AwaitFollowers(p.request.Arrived.Add(timeoutOf(p.message.TimeoutMs)), p.request.Connection().Pause())
+		part.AwaitFollowers(p.request.Arrived.Add(requestTimeout(p.message.TimeoutMs)), p.request.Connection().Pause())
 	}
-	part.Await(at, acks, p.wait(row, part))
+	part.Await(at, acks, p.newWait(row, part))
 	return true
 }
 
 // append gives the verdict on one partition's records and appends them, stamped as the topic wants them. When they must be
 // compressed anew first, that is begun, and p is away.
-func (p *produce) append(topic *protocol.TopicProduceData, data *protocol.PartitionProduceData, facts *record.Facts,
+func (p *produceOp) append(topic *protocol.TopicProduceData, data *protocol.PartitionProduceData, facts *record.Facts,
 	row *protocol.PartitionProduceResponse,
 ) (replica.Appended, *replica.Partition, error) {
 	h := p.handlers
@@ -202,29 +204,29 @@ func (p *produce) append(topic *protocol.TopicProduceData, data *protocol.Partit
 			return replica.Appended{}, nil, err
 		}
 	}
-	part, err := h.find(p.request, OperationWrite, topic.Name, topic.TopicId, data.Index)
+	part, err := h.findReplica(p.request, OperationWrite, topic.Name, topic.TopicId, data.Index)
 	if err != nil {
 		return replica.Appended{}, nil, err
 	}
-	if protocol.IsInternal(part.Topic) && p.request.Header.ClientId.Value != adminClient {
+	if protocol.IsInternal(part.Topic) && p.request.Header.ClientId.Value != adminClientID {
 		return replica.Appended{}, part, fmt.Errorf("%w: %s is written by brokers alone", protocol.ErrInvalidTopicException, part.Topic)
 	}
 	if !part.IsLeader() {
 		return replica.Appended{}, part, protocol.ErrNotLeaderOrFollower
 	}
 	rules, now := &part.Rules, int64(h.env.Clock.Wall())
-	if err := verdict(p.request.Header.RequestApiVersion, p.message, rules, facts, now); err != nil {
-		if bad, ok := err.(*badRecords); ok {
-			p.nameBad(bad, data, facts)
+	if err := validateBatch(p.request.Header.RequestApiVersion, p.message, rules, facts, now); err != nil {
+		if bad, ok := err.(*invalidRecordsError); ok {
+			p.collectRecordErrors(bad, data, facts)
 			return replica.Appended{}, part, nil
 		}
 		return replica.Appended{}, part, err
 	}
-	if err := p.enlist(part, facts, p.at); err != nil || p.away {
+	if err := p.verifyTxn(part, facts, p.nextBatch); err != nil || p.isSuspended {
 		return replica.Appended{}, part, err
 	}
-	if mustRepack(rules, facts) {
-		p.repack(&repacking{data: data, facts: facts, codec: rules.Codec, level: rules.Level, most: rules.MessageBytesMax})
+	if needsRecompression(rules, facts) {
+		p.recompress(&recompression{data: data, facts: facts, codec: rules.Codec, level: rules.Level, maxBytes: rules.MessageBytesMax})
 		return replica.Appended{}, part, nil
 	}
 	if facts.Length > rules.SegmentBytesMax {
@@ -247,143 +249,143 @@ func (p *produce) append(topic *protocol.TopicProduceData, data *protocol.Partit
 	return at, part, err
 }
 
-// adminClient is the client id that may write to internal topics, in Kafka too: for tools that repair them.
-const adminClient = "__admin_client"
+// adminClientID is the client id that may write to internal topics, in Kafka too: for tools that repair them.
+const adminClientID = "__admin_client"
 
-func (p *produce) fail(row *protocol.PartitionProduceResponse, err error) {
-	if p.failed == nil {
-		p.failed = err
+func (p *produceOp) fail(row *protocol.PartitionProduceResponse, err error) {
+	if p.firstErr == nil {
+		p.firstErr = err
 	}
-	row.ErrorCode, row.ErrorMessage = codeOf(err)
-	refused := &p.handlers.refused
+	row.ErrorCode, row.ErrorMessage = errorCode(err)
+	refused := &p.handlers.produceErrors
 	refused.Set(row.ErrorCode, refused.At(row.ErrorCode)+1)
 	row.BaseOffset, row.LogStartOffset, row.LogAppendTimeMs = -1, -1, -1
-	var of *refusal
+	var of *recordErrors
 	if errors.As(err, &of) {
 		row.RecordErrors = of.records
 	}
 }
 
-// nameLeader tells a client that asked the wrong broker whom to ask, and where (KIP-951).
-func (p *produce) nameLeader(topic string, id protocol.UUID, row *protocol.PartitionProduceResponse) {
+// setLeaderHint tells a client that asked the wrong broker whom to ask, and where (KIP-951).
+func (p *produceOp) setLeaderHint(topic string, id protocol.UUID, row *protocol.PartitionProduceResponse) {
 	if row.ErrorCode != protocol.ErrNotLeaderOrFollower || p.request.Header.RequestApiVersion < 10 {
 		return
 	}
-	known, err := p.handlers.known(p.request, OperationWrite, topic, id, row.Index)
+	known, err := p.handlers.lookupPartition(p.request, OperationWrite, topic, id, row.Index)
 	if err != nil {
 		return
 	}
 	row.CurrentLeader = protocol.ProduceLeaderIdAndEpoch{LeaderId: known.Leader, LeaderEpoch: known.LeaderEpoch}
-	if node, reached := p.handlers.nodeOf(p.request, known.Leader); reached {
-		p.response.NodeEndpoints = withNode(p.response.NodeEndpoints, protocol.ProduceNodeEndpoint(node))
+	if node, reached := p.handlers.nodeEndpoint(p.request, known.Leader); reached {
+		p.response.NodeEndpoints = appendUnique(p.response.NodeEndpoints, protocol.ProduceNodeEndpoint(node))
 	}
 }
 
 // expire answers what still waits: the batches are in the log and may yet be committed. What was held is not.
-func (p *produce) expire() {
-	if p.away {
-		p.late = true
+func (p *produceOp) expire() {
+	if p.isSuspended {
+		p.expiredWhileSuspended = true
 		return
 	}
 	p.handlers.env.Probe.Sometimes(env.MarkProduceTimedOut)
-	p.kept = true // a wait that was given up may still be in its queue
+	p.retained = true // a wait that was given up may still be in its queue
 	if !p.appended {
-		p.giveUp()
+		p.failRemaining()
 	}
-	for _, w := range p.waits[:p.used] {
-		if w.row != nil {
+	for _, w := range p.waits[:p.waitsUsed] {
+		if w.result != nil {
 			w.wait.GiveUp()
-			p.fail(w.row, protocol.ErrRequestTimedOut)
+			p.fail(w.result, protocol.ErrRequestTimedOut)
 		}
 	}
-	p.left = 0
+	p.pending = 0
 	p.finish()
 }
 
-// giveUp refuses the rows that were held, or whose turn did not come.
-func (p *produce) giveUp() {
-	switch wasHeld := p.handlers.held.remove(p); {
-	case p.full != nil:
-		p.full = fmt.Errorf("%w: %w", protocol.ErrKafkaStorageError, p.full)
+// failRemaining refuses the rows that were held, or whose turn did not come.
+func (p *produceOp) failRemaining() {
+	switch wasHeld := p.handlers.backpressure.remove(p); {
+	case p.busyErr != nil:
+		p.busyErr = fmt.Errorf("%w: %w", protocol.ErrKafkaStorageError, p.busyErr)
 	case wasHeld:
-		p.full = fmt.Errorf("%w: others wait for room in the journal", protocol.ErrKafkaStorageError)
+		p.busyErr = fmt.Errorf("%w: others wait for room in the journal", protocol.ErrKafkaStorageError)
 	default:
-		p.full = fmt.Errorf("%w: the records were not appended", protocol.ErrRequestTimedOut)
+		p.busyErr = fmt.Errorf("%w: the records were not appended", protocol.ErrRequestTimedOut)
 	}
-	for i := p.topic; i < len(p.message.TopicData); i++ {
+	for i := p.nextTopic; i < len(p.message.TopicData); i++ {
 		rows := p.response.Responses[i].PartitionResponses
-		for k := p.row; k < len(rows); k++ {
-			p.fail(&rows[k], p.full)
+		for k := p.nextPartition; k < len(rows); k++ {
+			p.fail(&rows[k], p.busyErr)
 		}
-		p.row = 0
+		p.nextPartition = 0
 	}
 	p.appended = true
 }
 
-func (p *produce) finish() {
+func (p *produceOp) finish() {
 	p.timer.Stop()
 	p.response.ThrottleTimeMs = 0 // of a request before, whose memory this is
-	p.handlers.quotas.produced(p.request)
-	isReusable := !p.kept && !p.held
+	p.handlers.quotas.recordProduce(p.request)
+	isReusable := !p.retained && !p.isQueued
 	if mutant.On(mutant.ProduceReusedEarly) && isReusable && p.request.Arrived < p.handlers.env.Loop.Now() {
 		isReusable = false
-		defer p.over() // before its answer is encoded, if it comes before an earlier one's
+		defer p.recycle() // before its answer is encoded, if it comes before an earlier one's
 	}
 	if isReusable {
-		p.request.WhenEncoded(p.free)
+		p.request.WhenEncoded(p.onEncoded)
 	}
 	switch {
 	case p.acks != replica.AcksNone:
 		p.request.Answer(&p.response, nil)
-	case p.failed != nil:
-		p.request.Refuse(fmt.Errorf("produce with acks=0: %w", p.failed))
+	case p.firstErr != nil:
+		p.request.Refuse(fmt.Errorf("produce with acks=0: %w", p.firstErr))
 	default:
 		p.request.AnswerNothing()
 	}
 }
 
-func refuseProduce(m *protocol.ProduceRequest, err error) *protocol.ProduceResponse {
-	return &protocol.ProduceResponse{Responses: rowsFor(m.TopicData, func(t *protocol.TopicProduceData) protocol.TopicProduceResponse {
-		return protocol.TopicProduceResponse{Name: t.Name, TopicId: t.TopicId, PartitionResponses: rowsFor(t.PartitionData,
+func rejectProduce(m *protocol.ProduceRequest, err error) *protocol.ProduceResponse {
+	return &protocol.ProduceResponse{Responses: mapSlice(m.TopicData, func(t *protocol.TopicProduceData) protocol.TopicProduceResponse {
+		return protocol.TopicProduceResponse{Name: t.Name, TopicId: t.TopicId, PartitionResponses: mapSlice(t.PartitionData,
 			func(p *protocol.PartitionProduceData) protocol.PartitionProduceResponse {
 				row := protocol.NewPartitionProduceResponse()
 				row.Index, row.BaseOffset, row.LogStartOffset, row.LogAppendTimeMs = p.Index, -1, -1, -1
-				row.ErrorCode, row.ErrorMessage = codeOf(err)
+				row.ErrorCode, row.ErrorMessage = errorCode(err)
 				return row
 			})}
 	})}
 }
 
-func namesInProduce(m *protocol.ProduceRequest, name naming) {
+func produceResources(m *protocol.ProduceRequest, name resourceVisitor) {
 	if m.TransactionalId.Valid {
 		name.transaction(m.TransactionalId.Value)
 	}
 	for i := range m.TopicData {
 		t := &m.TopicData[i]
-		name.partitions(t.Name, t.TopicId, rowsFor(t.PartitionData, func(p *protocol.PartitionProduceData) int32 { return p.Index }))
+		name.partitions(t.Name, t.TopicId, mapSlice(t.PartitionData, func(p *protocol.PartitionProduceData) int32 { return p.Index }))
 	}
 }
 
-// leave has the request go on by itself later, with comeBack. Until then the connection's later requests wait, so that what a
+// suspend has the request go on by itself later, with resume. Until then the connection's later requests wait, so that what a
 // producer sent in order is appended in order.
-func (p *produce) leave() {
+func (p *produceOp) suspend() {
 	p.request.Hold()
-	p.kept, p.away = true, true
+	p.retained, p.isSuspended = true, true
 }
 
-func (p *produce) comeBack() {
-	p.away = false
-	held := &p.handlers.held
+func (p *produceOp) resume() {
+	p.isSuspended = false
+	held := &p.handlers.backpressure
 	first := held.isFirst(p)
-	if p.late {
+	if p.expiredWhileSuspended {
 		p.expire()
 	}
 	if first {
-		held.again()
-	} else if !p.late {
-		p.begin()
+		held.resume()
+	} else if !p.expiredWhileSuspended {
+		p.start()
 	}
-	if !p.away {
+	if !p.isSuspended {
 		p.request.Proceed()
 	}
 }

@@ -16,7 +16,7 @@ func TestHeldFindMutants(t *testing.T) {
 			t.Error("TestWhatIsAwayIsLeftAlone does not notice that a request is gone on with while it is away")
 		}
 	}()
-	var h held
-	h.list.Push(&produce{away: true})
-	h.again()
+	var h backpressureQueue
+	h.requests.Push(&produceOp{isSuspended: true})
+	h.resume()
 }

@@ -6,82 +6,82 @@ import (
 	"barnabas/core/replica"
 )
 
-// produces are produce requests that are over, to be used again: one takes a dozen pieces of memory, and there are hundreds
+// producePool are produce requests that are over, to be used again: one takes a dozen pieces of memory, and there are hundreds
 // of thousands a second.
-type produces struct{ list []*produce }
+type producePool struct{ free []*produceOp }
 
-// keptMax is how many topics, and how many partitions, a request may have had for its memory to be used again; producesMax
+// maxPooledPartitions is how many topics, and how many partitions, a request may have had for its memory to be used again; maxPooledProduces
 // how many are kept.
 const (
-	keptMax     = 64
-	producesMax = 4096
+	maxPooledPartitions = 64
+	maxPooledProduces   = 4096
 )
 
-func (s *produces) take(h *Handlers) *produce {
-	last := len(s.list) - 1
+func (s *producePool) get(h *Handlers) *produceOp {
+	last := len(s.free) - 1
 	if last < 0 {
-		p := &produce{handlers: h}
-		p.expired, p.free = p.expire, p.over
+		p := &produceOp{handlers: h}
+		p.onExpire, p.onEncoded = p.expire, p.recycle
 		return p
 	}
-	p := s.list[last]
-	s.list = s.list[:last]
+	p := s.free[last]
+	s.free = s.free[:last]
 	return p
 }
 
-// over makes the request ready to be used again. Nothing refers to it: it was answered, nothing waits for it, and it is
+// recycle makes the request ready to be used again. Nothing refers to it: it was answered, nothing waits for it, and it is
 // not held.
-func (p *produce) over() {
+func (p *produceOp) recycle() {
 	h := p.handlers
-	if len(p.waits) > keptMax || len(p.response.Responses) > keptMax || len(h.produces.list) >= producesMax {
+	if len(p.waits) > maxPooledPartitions || len(p.response.Responses) > maxPooledPartitions || len(h.producePool.free) >= maxPooledProduces {
 		return
 	}
-	*p = produce{
-		handlers: h, response: p.response, waits: p.waits, timer: p.timer, expired: p.expired, free: p.free,
+	*p = produceOp{
+		handlers: h, response: p.response, waits: p.waits, timer: p.timer, onExpire: p.onExpire, onEncoded: p.onEncoded,
 	}
-	h.produces.list = append(h.produces.list, p)
+	h.producePool.free = append(h.producePool.free, p)
 }
 
-// rowWait is the wait of one row.
-type rowWait struct {
-	produce *produce
-	row     *protocol.PartitionProduceResponse // nil: it is over
-	part    *replica.Partition
-	wait    *replica.Wait
+// partitionWait is the wait of one row.
+type partitionWait struct {
+	produce   *produceOp
+	result    *protocol.PartitionProduceResponse // nil: it is over
+	partition *replica.Partition
+	wait      *replica.Wait
 }
 
-// wait returns the wait of one more row.
-func (p *produce) wait(row *protocol.PartitionProduceResponse, part *replica.Partition) *replica.Wait {
-	if p.used == len(p.waits) {
-		w := &rowWait{produce: p}
-		w.wait = replica.NewWait(w.over)
+// newWait returns the wait of one more row.
+func (p *produceOp) newWait(row *protocol.PartitionProduceResponse, part *replica.Partition) *replica.Wait {
+	if p.waitsUsed == len(p.waits) {
+		w := &partitionWait{produce: p}
+		w.wait = replica.NewWait(w.complete)
 		p.waits = append(p.waits, w)
 	}
-	w := p.waits[p.used]
-	w.row, w.part = row, part
-	p.used++
-	p.left++
+	w := p.waits[p.waitsUsed]
+	w.result, w.partition = row, part
+	p.waitsUsed++
+	p.pending++
 	return w.wait
 }
 
-// over is told that the row can be answered.
-func (w *rowWait) over(err error) {
-	p, row := w.produce, w.row
-	w.row = nil
-	p.left--
+// complete is told that the row can be answered.
+func (w *partitionWait) complete(err error) {
+	p, row := w.produce, w.result
+	w.result = nil
+	p.pending--
 	if err != nil {
 		p.fail(row, err)
-		p.nameLeader("", w.part.Log.TopicID, row)
+		p.setLeaderHint("", w.partition.Log.TopicID, row)
 	} else if p.appended && p.acks == replica.AcksAll {
 		p.handlers.env.Probe.Sometimes(env.MarkProduceAnsweredAtHW)
 	}
-	if p.left == 0 && p.appended {
+	if p.pending == 0 && p.appended {
 		p.finish()
 	}
 }
 
-// again returns an array of n elements of any content, in the memory of s if it has room.
-func again[T any](s []T, n int) []T {
+// resize returns an array of n elements of any content, in the memory of s if it has room.
+func resize[T any](s []T, n int) []T {
 	if n <= cap(s) {
 		return s[:n]
 	}

@@ -10,67 +10,67 @@ import (
 	"barnabas/core/task"
 )
 
-// badRecords says that a batch has records that may not enter its topic. Which ones they are takes another look at the
+// invalidRecordsError says that a batch has records that may not enter its topic. Which ones they are takes another look at the
 // records, apart from the loop. A client is told of each of them, since it takes the others for good ones.
-type badRecords struct {
+type invalidRecordsError struct {
 	rules replica.Rules
 	now   int64 // the broker's time of day
 }
 
-func (b *badRecords) Error() string { return "some records may not enter this topic" }
+func (b *invalidRecordsError) Error() string { return "some records may not enter this topic" }
 
-// checkRecords decides about keys and timestamps. Its error is a *badRecords if it is about single records.
+// checkRecords decides about keys and timestamps. Its error is a *invalidRecordsError if it is about single records.
 func checkRecords(rules *replica.Rules, f *record.Facts, now int64) error {
 	switch {
 	case rules.KeyRequired && f.Keyless > 0:
 	case rules.LogAppendTime && f.Attributes.IsLogAppendTime() && !f.Changed:
 		return fmt.Errorf("%w: a producer does not set the timestamp type LogAppendTime", protocol.ErrInvalidTimestamp)
-	case beyond(rules, min(f.MinTimestamp, now), now) != sideNone, beyond(rules, max(f.MaxSeen, now), now) != sideNone:
+	case skewOf(rules, min(f.MinTimestamp, now), now) != skewNone, skewOf(rules, max(f.MaxSeen, now), now) != skewNone:
 	default:
 		return nil
 	}
-	return &badRecords{rules: *rules, now: now}
+	return &invalidRecordsError{rules: *rules, now: now}
 }
 
-// A side is where a timestamp lies too far from the broker's time.
-type side int
+// A timestampSkew is where a timestamp lies too far from the broker's time.
+type timestampSkew int
 
 const (
-	sideNone side = iota
-	sideBefore
-	sideAfter
+	skewNone timestampSkew = iota
+	skewPast
+	skewFuture
 )
 
-// beyond returns the side on which a record's timestamp is too far away.
-func beyond(rules *replica.Rules, timestamp, now int64) side {
+// skewOf returns the side on which a record's timestamp is too far away.
+func skewOf(rules *replica.Rules, timestamp, now int64) timestampSkew {
 	switch {
 	case rules.LogAppendTime || timestamp == record.NoTimestamp: // there is no CreateTime to judge
 	case timestamp < now && uint64(now-timestamp) > uint64(rules.BeforeMax):
-		return sideBefore
+		return skewPast
 	case timestamp > now && uint64(timestamp-now) > uint64(rules.AfterMax):
-		return sideAfter
+		return skewFuture
 	}
-	return sideNone
+	return skewNone
 }
 
-// nameBad finds the bad records of a batch, then goes on with the request, which refuses the batch.
-func (p *produce) nameBad(bad *badRecords, data *protocol.PartitionProduceData, facts *record.Facts) {
+// collectRecordErrors finds the bad records of a batch, then goes on with the request, which refuses the batch.
+func (p *produceOp) collectRecordErrors(bad *invalidRecordsError, data *protocol.PartitionProduceData, facts *record.Facts) {
 	h := p.handlers
-	p.leave()
-	h.env.Work.Do(func(place int) { facts.Err = bad.find(&h.workplaces[place], data.Records.Bytes, &facts.Header) }).
-		Then(func(task.Done, error) { p.comeBack() })
+	p.suspend()
+	h.env.Work.Do(func(place int) { facts.Err = bad.collect(&h.scratch[place], data.Records.Bytes, &facts.Header) }).
+		Then(func(task.Done, error) { p.resume() })
 }
 
-// badNamed is how many bad records of a batch a client is told of. A small compressed batch may have millions.
-const badNamed = 1 << 16
+// maxRecordErrors is how many bad records of a batch a client is told of. A small compressed batch may have millions.
+const maxRecordErrors = 1 << 16
 
-// find returns a refusal that names the bad records. It reads no state, so it may run apart from the loop.
-func (b *badRecords) find(w *workplace, batch []byte, h *record.Header) error {
+// collect returns a refusal that names the bad records. It reads no state, so it may run apart from the loop.
+func (b *invalidRecordsError) collect(w *workerScratch, batch []byte, h *record.Header) error {
 	noKey := protocol.String("a record of a compacted topic needs a key")
 	untimely := [...]protocol.NullString{
-		sideBefore: protocol.String(fmt.Sprintf("the timestamp is before the broker's time %d by more than message.timestamp.before.max.ms=%d",
+		skewPast: protocol.String(fmt.Sprintf("the timestamp is before the broker's time %d by more than message.timestamp.before.max.ms=%d",
 			b.now, b.rules.BeforeMax)),
-		sideAfter: protocol.String(fmt.Sprintf("the timestamp is after the broker's time %d by more than message.timestamp.after.max.ms=%d",
+		skewFuture: protocol.String(fmt.Sprintf("the timestamp is after the broker's time %d by more than message.timestamp.after.max.ms=%d",
 			b.now, b.rules.AfterMax)),
 	}
 	code, all, first := protocol.ErrInvalidRecord, 0, ""
@@ -80,7 +80,7 @@ func (b *badRecords) find(w *workplace, batch []byte, h *record.Header) error {
 		timestamp := h.BaseTimestamp + look.TimestampDelta
 		if b.rules.KeyRequired && look.Keyless {
 			why = noKey
-		} else if at := beyond(&b.rules, timestamp, b.now); at != sideNone {
+		} else if at := skewOf(&b.rules, timestamp, b.now); at != skewNone {
 			code = protocol.ErrInvalidTimestamp // Kafka's code as soon as one timestamp is bad
 			why = untimely[at]
 		} else {
@@ -89,7 +89,7 @@ func (b *badRecords) find(w *workplace, batch []byte, h *record.Header) error {
 		if all++; all == 1 {
 			first = fmt.Sprintf("record %d with timestamp %d: %s", i, timestamp, why.Value)
 		}
-		if all <= badNamed {
+		if all <= maxRecordErrors {
 			named = append(named, protocol.ProduceBatchIndexAndErrorMessage{BatchIndex: i, BatchIndexErrorMessage: why})
 		}
 		return nil
@@ -100,5 +100,5 @@ func (b *badRecords) find(w *workplace, batch []byte, h *record.Header) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", protocol.ErrInvalidRecord, err)
 	}
-	return &refusal{error: fmt.Errorf("%w: %d of %d records are refused, first %s", code, all, h.Count, first), records: named}
+	return &recordErrors{error: fmt.Errorf("%w: %d of %d records are refused, first %s", code, all, h.Count, first), records: named}
 }

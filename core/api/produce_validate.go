@@ -10,17 +10,17 @@ import (
 	"barnabas/core/replica"
 )
 
-// refusal is a verdict that some records earned and the whole batch shares: the client is told which.
-type refusal struct {
+// recordErrors is a verdict that some records earned and the whole batch shares: the client is told which.
+type recordErrors struct {
 	error
 	records []protocol.ProduceBatchIndexAndErrorMessage
 }
 
-func (r *refusal) Unwrap() error { return r.error }
+func (r *recordErrors) Unwrap() error { return r.error }
 
-// verdict decides from the facts, in Kafka's order, whether a client's records may enter a topic with these rules. now is
+// validateBatch decides from the facts, in Kafka's order, whether a client's records may enter a topic with these rules. now is
 // the broker's time of day. It changes nothing.
-func verdict(version int16, m *protocol.ProduceRequest, rules *replica.Rules, f *record.Facts, now int64) error {
+func validateBatch(version int16, m *protocol.ProduceRequest, rules *replica.Rules, f *record.Facts, now int64) error {
 	switch {
 	case m.Acks != int16(replica.AcksAll) && m.Acks != int16(replica.AcksLeader) && m.Acks != int16(replica.AcksNone):
 		return fmt.Errorf("%w: acks=%d, want -1, 0 or 1", protocol.ErrInvalidRequiredAcks, m.Acks)
@@ -29,9 +29,9 @@ func verdict(version int16, m *protocol.ProduceRequest, rules *replica.Rules, f 
 	case f.Batches > 0 && f.BaseOffset != 0:
 		return fmt.Errorf("%w: a producer's batch begins at offset 0, this one at %d", protocol.ErrInvalidRecord, f.BaseOffset)
 	case f.Batches > 0 && f.Length > rules.MessageBytesMax: // before the bytes are: they need not have been looked at
-		return tooLarge(f.Length, rules)
+		return tooLargeError(f.Length, rules)
 	case f.Err != nil:
-		return unreadable(f.Err)
+		return parseError(f.Err)
 	case f.Batches != 1:
 		return fmt.Errorf("%w: %d record batches for one partition, want exactly one", protocol.ErrInvalidRecord, f.Batches)
 	case f.Attributes.Codec() == int(compress.Zstd) && version < 7 && !f.Changed:
@@ -45,12 +45,12 @@ func verdict(version int16, m *protocol.ProduceRequest, rules *replica.Rules, f 
 	return checkRecords(rules, f, now)
 }
 
-func tooLarge(size int, rules *replica.Rules) error {
+func tooLargeError(size int, rules *replica.Rules) error {
 	return fmt.Errorf("%w: a batch of %d bytes, max.message.bytes is %d", protocol.ErrMessageTooLarge, size, rules.MessageBytesMax)
 }
 
-// unreadable finds the code for bytes that are no batch.
-func unreadable(err error) error {
+// parseError finds the code for bytes that are no batch.
+func parseError(err error) error {
 	if code := protocol.ErrNone; errors.As(err, &code) {
 		return err // it has its own: the batch could not be compressed anew
 	}

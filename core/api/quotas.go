@@ -10,12 +10,12 @@ import (
 	"barnabas/core/wire"
 )
 
-// quotas holds back clients that do more than they may: an answer leaves at once and says how long the client should wait, and as long nothing
+// quotaManager holds back clients that do more than they may: an answer leaves at once and says how long the client should wait, and as long nothing
 // more is read from the connection (KIP-219). Brokers are never held back, or they would fall out of sync.
-type quotas struct {
+type quotaManager struct {
 	handlers  *Handlers
-	book      quota.Book
-	changes   quota.Book // of partitions, whose windows are others
+	usage     quota.Book
+	mutations quota.Book // of partitions, whose windows are others
 	throttled [quota.Kinds]Throttled
 }
 
@@ -25,27 +25,29 @@ type Throttled struct {
 	Time    time.Duration
 }
 
-func newQuotas(h *Handlers) *quotas {
-	q := &quotas{handlers: h, book: quota.Book{Window: h.options.QuotaWindow}, changes: quota.Book{Window: h.options.ChangesWindow}}
-	q.changes.Window.Count++ // these may be saved up for all windows, the others for all but one
+func newQuotaManager(h *Handlers) *quotaManager {
+	q := &quotaManager{handlers: h, usage: quota.Book{Window: h.options.QuotaWindow}, mutations: quota.Book{Window: h.options.ChangesWindow}}
+	q.mutations.Window.Count++ // these may be saved up for all windows, the others for all but one
 	return q
 }
 
 // Throttled returns that for one kind of quota.
 func (h *Handlers) Throttled(kind quota.Kind) Throttled { return h.quotas.throttled[kind] }
 
-// has says whether anybody has such a quota.
-func (q *quotas) has(kind quota.Kind) bool { return q.handlers.image().Kept.Limits.Has(kind) }
+// isEnabled says whether anybody has such a quota.
+func (q *quotaManager) isEnabled(kind quota.Kind) bool {
+	return q.handlers.image().Kept.Limits.Has(kind)
+}
 
-// use notes in a book what the client of a request has done, and returns how long it should wait.
-func (q *quotas) use(b *quota.Book, r *wire.Request, kind quota.Kind, n quota.Amount) time.Duration {
+// record notes in a book what the client of a request has done, and returns how long it should wait.
+func (q *quotaManager) record(b *quota.Book, r *wire.Request, kind quota.Kind, n quota.Amount) time.Duration {
 	return b.Use(&q.handlers.image().Kept.Limits, q.handlers.env.Loop.Now(), kind, userOf(r), r.Header.ClientId.Value, n)
 }
 
 func userOf(r *wire.Request) string { return r.Connection().Principal().Name }
 
 // throttle has the client of a request wait, from the answer on.
-func (q *quotas) throttle(r *wire.Request, kind quota.Kind, wait time.Duration) {
+func (q *quotaManager) throttle(r *wire.Request, kind quota.Kind, wait time.Duration) {
 	if wait > 0 {
 		r.Throttle(wait)
 		q.throttled[kind].Answers++
@@ -53,85 +55,85 @@ func (q *quotas) throttle(r *wire.Request, kind quota.Kind, wait time.Duration) 
 	}
 }
 
-// produced counts a request with records.
-func (q *quotas) produced(r *wire.Request) {
-	if q.has(quota.Produce) {
-		q.throttle(r, quota.Produce, q.use(&q.book, r, quota.Produce, quota.Of(r.Bytes())))
+// recordProduce counts a request with records.
+func (q *quotaManager) recordProduce(r *wire.Request) {
+	if q.isEnabled(quota.Produce) {
+		q.throttle(r, quota.Produce, q.record(&q.usage, r, quota.Produce, quota.Of(r.Bytes())))
 	}
 }
 
-// mayFetch returns how many bytes of records a consumer may be sent now. It is 0 if it had too many, and then wait says how long it should ask
+// fetchAllowance returns how many bytes of records a consumer may be sent now. It is 0 if it had too many, and then wait says how long it should ask
 // for none.
-func (q *quotas) mayFetch(r *wire.Request) (bytes int, wait time.Duration) {
-	if !q.has(quota.Consume) {
+func (q *quotaManager) fetchAllowance(r *wire.Request) (bytes int, wait time.Duration) {
+	if !q.isEnabled(quota.Consume) {
 		return math.MaxInt, 0
 	}
-	left, wait := q.book.Left(&q.handlers.image().Kept.Limits, q.handlers.env.Loop.Now(), quota.Consume, userOf(r), r.Header.ClientId.Value)
+	left, wait := q.usage.Left(&q.handlers.image().Kept.Limits, q.handlers.env.Loop.Now(), quota.Consume, userOf(r), r.Header.ClientId.Value)
 	if wait > 0 {
 		return 0, wait
 	}
 	return max(left.Whole(), 1), 0
 }
 
-// fetched counts records that a consumer is sent.
-func (q *quotas) fetched(r *wire.Request, bytes int) {
-	if q.has(quota.Consume) {
-		q.use(&q.book, r, quota.Consume, quota.Of(bytes))
+// recordFetch counts records that a consumer is sent.
+func (q *quotaManager) recordFetch(r *wire.Request, bytes int) {
+	if q.isEnabled(quota.Consume) {
+		q.record(&q.usage, r, quota.Consume, quota.Of(bytes))
 	}
 }
 
 // throttle ends a fetch without records. A session stays as it is, and none begins.
-func (f *fetch) throttle(wait time.Duration) {
+func (f *fetchOp) throttle(wait time.Duration) {
 	f.handlers.quotas.throttle(f.request, quota.Consume, wait)
 	f.response = protocol.FetchResponse{}
 	if f.context.incremental {
 		f.response.SessionId = f.context.session.id
 	}
-	f.looking = false
-	f.done(nil)
+	f.isReading = false
+	f.complete(nil)
 }
 
-// changedMax is more than the controller changes with one request.
-const changedMax = 10_000
+// maxMutatedPartitions is more than the controller changes with one request.
+const maxMutatedPartitions = 10_000
 
-// change counts partitions that a client wants to be made or deleted. From one version on a request is refused that comes too early, and older
+// applyMutationQuota counts partitions that a client wants to be made or deleted. From one version on a request is refused that comes too early, and older
 // ones are taken, and their clients wait.
-func (h *Handlers) change(r *wire.Request, strictFrom int16, partitions int) error {
+func (h *Handlers) applyMutationQuota(r *wire.Request, strictFrom int16, partitions int) error {
 	q := h.quotas
-	if !q.has(quota.Changes) || partitions > changedMax {
+	if !q.isEnabled(quota.Changes) || partitions > maxMutatedPartitions {
 		return nil
 	}
 	if r.Header.RequestApiVersion >= strictFrom {
-		wait, err := q.admitChange(r, partitions)
+		wait, err := q.admitMutation(r, partitions)
 		q.throttle(r, quota.Changes, wait)
 		return err
 	}
-	q.throttle(r, quota.Changes, q.use(&q.changes, r, quota.Changes, quota.Of(partitions)))
+	q.throttle(r, quota.Changes, q.record(&q.mutations, r, quota.Changes, quota.Of(partitions)))
 	return nil
 }
 
-// admitChange counts partitions that are created or deleted, unless the client is over its quota.
+// admitMutation counts partitions that are created or deleted, unless the client is over its quota.
 // Then it returns how long the client has to wait, and an error.
-func (q *quotas) admitChange(r *wire.Request, partitions int) (time.Duration, error) {
-	if !q.has(quota.Changes) || partitions > changedMax {
+func (q *quotaManager) admitMutation(r *wire.Request, partitions int) (time.Duration, error) {
+	if !q.isEnabled(quota.Changes) || partitions > maxMutatedPartitions {
 		return 0, nil
 	}
-	if wait := q.use(&q.changes, r, quota.Changes, 0); wait > 0 {
+	if wait := q.record(&q.mutations, r, quota.Changes, 0); wait > 0 {
 		return wait, fmt.Errorf("%w: controller_mutation_rate is exceeded; retry in %v",
 			protocol.ErrThrottlingQuotaExceeded, wait)
 	}
-	q.use(&q.changes, r, quota.Changes, quota.Of(partitions))
+	q.record(&q.mutations, r, quota.Changes, quota.Of(partitions))
 	return 0, nil
 }
 
 // HasRequestQuotas says whether it matters how long requests take.
-func (h *Handlers) HasRequestQuotas() bool { return h.quotas.has(quota.Requests) }
+func (h *Handlers) HasRequestQuotas() bool { return h.quotas.isEnabled(quota.Requests) }
 
 // Answering counts the time that a request took. Nobody waits for that longer than one window, as in Kafka.
 func (h *Handlers) Answering(r *wire.Request) {
 	q := h.quotas
-	if !q.has(quota.Requests) || r.Facts.Err != nil || isOfBroker(r) {
+	if !q.isEnabled(quota.Requests) || r.Facts.Err != nil || isInterBroker(r) {
 		return
 	}
-	q.throttle(r, quota.Requests, min(q.use(&q.book, r, quota.Requests, quota.OfTime(r.Spent())), q.book.Window.Each))
+	q.throttle(r, quota.Requests, min(q.record(&q.usage, r, quota.Requests, quota.OfTime(r.Spent())), q.usage.Window.Each))
 }

@@ -6,12 +6,12 @@ import (
 	"barnabas/core/share"
 )
 
-// readsState tells a new leader of partitions what share groups know of them. Leaders before it can't write any more.
+// readStateAPI tells a new leader of partitions what share groups know of them. Leaders before it can't write any more.
 //
 // Key 84, version 0 (flexible).
-type readsState struct{}
+type readStateAPI struct{}
 
-func (readsState) calls(m protocol.Message) (all []stateCall) {
+func (readStateAPI) calls(m protocol.Message) (all []stateCall) {
 	request := m.(*protocol.ReadShareGroupStateRequest)
 	for _, t := range request.Topics {
 		for _, p := range t.Partitions {
@@ -21,18 +21,18 @@ func (readsState) calls(m protocol.Message) (all []stateCall) {
 	return all
 }
 
-func (readsState) request(c *stateCall) (protocol.Message, int16) {
+func (readStateAPI) newRequest(c *stateCall) (protocol.Message, int16) {
 	p := protocol.ReadShareGroupStatePartitionData{Partition: c.key.Partition, LeaderEpoch: c.LeaderEpoch}
 	return &protocol.ReadShareGroupStateRequest{GroupId: c.key.Group, Topics: []protocol.ReadStateData{{
 		TopicId: c.key.Topic, Partitions: []protocol.ReadShareGroupStatePartitionData{p},
 	}}}, 0
 }
 
-func (readsState) decide(s *share.States, c *stateCall, reply func(stateReply)) {
+func (readStateAPI) execute(s *share.States, c *stateCall, reply func(stateReply)) {
 	s.Read(c.key, c.LeaderEpoch, func(read share.State, err error) { reply(stateReply{err, read}) })
 }
 
-func (readsState) answer(m protocol.Message, replies stateReplies) protocol.Message {
+func (readStateAPI) newResponse(m protocol.Message, replies stateReplies) protocol.Message {
 	type result = protocol.ReadShareGroupStatePartitionResult
 	partition := func(p *protocol.ReadShareGroupStatePartitionData) result {
 		reply, code, message := replies.next()
@@ -43,19 +43,19 @@ func (readsState) answer(m protocol.Message, replies stateReplies) protocol.Mess
 		}
 	}
 	topic := func(t *protocol.ReadStateData) protocol.ReadStateResult {
-		return protocol.ReadStateResult{TopicId: t.TopicId, Partitions: rowsFor(t.Partitions, partition)}
+		return protocol.ReadStateResult{TopicId: t.TopicId, Partitions: mapSlice(t.Partitions, partition)}
 	}
 	topics := m.(*protocol.ReadShareGroupStateRequest).Topics
-	return &protocol.ReadShareGroupStateResponse{Results: rowsFor(topics, topic)}
+	return &protocol.ReadShareGroupStateResponse{Results: mapSlice(topics, topic)}
 }
 
-func (readsState) reply(answer protocol.Message) stateReply {
+func (readStateAPI) parseResponse(answer protocol.Message) stateReply {
 	results := answer.(*protocol.ReadShareGroupStateResponse).Results
 	if len(results) != 1 || len(results[0].Partitions) != 1 {
 		return stateReply{err: protocol.ErrCoordinatorNotAvailable}
 	}
 	row := &results[0].Partitions[0]
-	read := stateReply{err: errorOf(row.ErrorCode, row.ErrorMessage)}
+	read := stateReply{err: errorFromCode(row.ErrorCode, row.ErrorMessage)}
 	read.Epoch, read.Start = row.StateEpoch, record.Offset(row.StartOffset)
 	read.Batches = decodeStateBatches(row.StateBatches)
 	return read

@@ -6,12 +6,12 @@ import (
 	"barnabas/core/share"
 )
 
-// summarizesState says where share groups are in partitions, to who asks for their offsets or lag.
+// readStateSummaryAPI says where share groups are in partitions, to who asks for their offsets or lag.
 //
 // Key 87, versions 0–1 (flexible).
-type summarizesState struct{}
+type readStateSummaryAPI struct{}
 
-func (summarizesState) calls(m protocol.Message) (all []stateCall) {
+func (readStateSummaryAPI) calls(m protocol.Message) (all []stateCall) {
 	request := m.(*protocol.ReadShareGroupStateSummaryRequest)
 	for _, t := range request.Topics {
 		for _, p := range t.Partitions {
@@ -21,18 +21,18 @@ func (summarizesState) calls(m protocol.Message) (all []stateCall) {
 	return all
 }
 
-func (summarizesState) request(c *stateCall) (protocol.Message, int16) {
+func (readStateSummaryAPI) newRequest(c *stateCall) (protocol.Message, int16) {
 	p := protocol.ReadShareGroupStateSummaryPartitionData{Partition: c.key.Partition, LeaderEpoch: c.LeaderEpoch}
 	return &protocol.ReadShareGroupStateSummaryRequest{GroupId: c.key.Group, Topics: []protocol.ReadStateSummaryData{{
 		TopicId: c.key.Topic, Partitions: []protocol.ReadShareGroupStateSummaryPartitionData{p},
 	}}}, 1
 }
 
-func (summarizesState) decide(s *share.States, c *stateCall, reply func(stateReply)) {
+func (readStateSummaryAPI) execute(s *share.States, c *stateCall, reply func(stateReply)) {
 	s.Look(c.key, c.LeaderEpoch, func(read share.State, err error) { reply(stateReply{err, read}) })
 }
 
-func (summarizesState) answer(m protocol.Message, replies stateReplies) protocol.Message {
+func (readStateSummaryAPI) newResponse(m protocol.Message, replies stateReplies) protocol.Message {
 	type result = protocol.ReadShareGroupStateSummaryPartitionResult
 	partition := func(p *protocol.ReadShareGroupStateSummaryPartitionData) result {
 		reply, code, message := replies.next()
@@ -43,19 +43,19 @@ func (summarizesState) answer(m protocol.Message, replies stateReplies) protocol
 		}
 	}
 	topic := func(t *protocol.ReadStateSummaryData) protocol.ReadStateSummaryResult {
-		return protocol.ReadStateSummaryResult{TopicId: t.TopicId, Partitions: rowsFor(t.Partitions, partition)}
+		return protocol.ReadStateSummaryResult{TopicId: t.TopicId, Partitions: mapSlice(t.Partitions, partition)}
 	}
 	topics := m.(*protocol.ReadShareGroupStateSummaryRequest).Topics
-	return &protocol.ReadShareGroupStateSummaryResponse{Results: rowsFor(topics, topic)}
+	return &protocol.ReadShareGroupStateSummaryResponse{Results: mapSlice(topics, topic)}
 }
 
-func (summarizesState) reply(answer protocol.Message) stateReply {
+func (readStateSummaryAPI) parseResponse(answer protocol.Message) stateReply {
 	results := answer.(*protocol.ReadShareGroupStateSummaryResponse).Results
 	if len(results) != 1 || len(results[0].Partitions) != 1 {
 		return stateReply{err: protocol.ErrCoordinatorNotAvailable}
 	}
 	row := &results[0].Partitions[0]
-	read := stateReply{err: errorOf(row.ErrorCode, row.ErrorMessage)}
+	read := stateReply{err: errorFromCode(row.ErrorCode, row.ErrorMessage)}
 	read.Epoch, read.LeaderEpoch = row.StateEpoch, row.LeaderEpoch
 	read.Start, read.Done = record.Offset(row.StartOffset), row.DeliveryCompleteCount
 	return read

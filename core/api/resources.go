@@ -23,22 +23,24 @@ const (
 	NotAttempted             // the same, but each thing has its error: that of the others is OPERATION_NOT_ATTEMPTED
 )
 
-// naming is told each thing that a request names. A topic may be named by its id.
-type naming func(thing Thing, id protocol.UUID)
+// resourceVisitor is told each thing that a request names. A topic may be named by its id.
+type resourceVisitor func(thing Thing, id protocol.UUID)
 
-func (n naming) topic(name string, id protocol.UUID) { n(Thing{ResourceTopic, name, -1}, id) }
+func (n resourceVisitor) topic(name string, id protocol.UUID) { n(Thing{ResourceTopic, name, -1}, id) }
 
-func (n naming) partitions(name string, id protocol.UUID, partitions []int32) {
+func (n resourceVisitor) partitions(name string, id protocol.UUID, partitions []int32) {
 	for _, p := range partitions {
 		n(Thing{ResourceTopic, name, p}, id)
 	}
 }
 
-func (n naming) group(id string)       { n(Thing{ResourceGroup, id, -1}, protocol.UUID{}) }
-func (n naming) transaction(id string) { n(Thing{ResourceTransactionalID, id, -1}, protocol.UUID{}) }
+func (n resourceVisitor) group(id string) { n(Thing{ResourceGroup, id, -1}, protocol.UUID{}) }
+func (n resourceVisitor) transaction(id string) {
+	n(Thing{ResourceTransactionalID, id, -1}, protocol.UUID{})
+}
 
 // configs names what has the settings, if rights know such things.
-func (n naming) configs(kind int8, name string) {
+func (n resourceVisitor) configs(kind int8, name string) {
 	switch kind {
 	case metadata.ResourceTopic:
 		n.topic(name, protocol.UUID{})
@@ -47,13 +49,13 @@ func (n naming) configs(kind int8, name string) {
 	}
 }
 
-// things calls f with each thing that the request names.
-func (h *Handlers) things(r *wire.Request, f func(Thing)) {
-	row := h.rows.Of(r.Message)
-	if row.names == nil {
+// forEachResource calls f with each thing that the request names.
+func (h *Handlers) forEachResource(r *wire.Request, f func(Thing)) {
+	row := h.specs.Of(r.Message)
+	if row.resources == nil {
 		return
 	}
-	row.names(r.Message, func(thing Thing, id protocol.UUID) {
+	row.resources(r.Message, func(thing Thing, id protocol.UUID) {
 		if thing.Name == "" && !id.IsZero() {
 			t := h.image().Topic(id)
 			if t == nil {
@@ -67,27 +69,27 @@ func (h *Handlers) things(r *wire.Request, f func(Thing)) {
 
 // Names calls f with each thing that such a request names. Topics may be named by their ids alone: they have no names then.
 func (row *Row) Names(m protocol.Message, f func(Thing)) {
-	if row.names != nil {
-		row.names(m, func(thing Thing, _ protocol.UUID) { f(thing) })
+	if row.resources != nil {
+		row.resources(m, func(thing Thing, _ protocol.UUID) { f(thing) })
 	}
 }
 
-func names[Q protocol.Message](f func(Q, naming)) func(protocol.Message, naming) {
-	return func(m protocol.Message, name naming) { f(m.(Q), name) }
+func listsResources[Q protocol.Message](f func(Q, resourceVisitor)) func(protocol.Message, resourceVisitor) {
+	return func(m protocol.Message, name resourceVisitor) { f(m.(Q), name) }
 }
 
-// namesGroups is for requests that name groups and nothing else.
-func namesGroups[Q protocol.Message](ids func(Q) []string) func(protocol.Message, naming) {
-	return func(m protocol.Message, name naming) {
+// listsGroups is for requests that name groups and nothing else.
+func listsGroups[Q protocol.Message](ids func(Q) []string) func(protocol.Message, resourceVisitor) {
+	return func(m protocol.Message, name resourceVisitor) {
 		for _, id := range ids(m.(Q)) {
 			name.group(id)
 		}
 	}
 }
 
-// namesTransactions is the same of transactional ids.
-func namesTransactions[Q protocol.Message](ids func(Q) []string) func(protocol.Message, naming) {
-	return func(m protocol.Message, name naming) {
+// listsTransactions is the same of transactional ids.
+func listsTransactions[Q protocol.Message](ids func(Q) []string) func(protocol.Message, resourceVisitor) {
+	return func(m protocol.Message, name resourceVisitor) {
 		for _, id := range ids(m.(Q)) {
 			name.transaction(id)
 		}

@@ -6,5 +6,5 @@ import (
 )
 
 func (h *Handlers) saslAuthenticate(r *wire.Request, _ *protocol.SaslAuthenticateRequest) {
-	h.refuse(r, protocol.ErrIllegalSaslState)
+	h.reject(r, protocol.ErrIllegalSaslState)
 }

@@ -10,5 +10,5 @@ import (
 //
 // Keys 17, versions 0–1, and 36, versions 0–2 (flexible from 2).
 func (h *Handlers) saslHandshake(r *wire.Request, _ *protocol.SaslHandshakeRequest) {
-	h.refuse(r, protocol.ErrIllegalSaslState)
+	h.reject(r, protocol.ErrIllegalSaslState)
 }

@@ -5,8 +5,8 @@ import (
 	"barnabas/core/record"
 )
 
-// workplace is what the handlers keep at a place of env.Work.
-type workplace struct {
+// workerScratch is what the handlers keep at a place of env.Work.
+type workerScratch struct {
 	decoder compress.Decoder
 	encoder compress.Encoder
 	scanner record.Scanner
@@ -14,7 +14,7 @@ type workplace struct {
 
 // scan calls visit for each record of a batch, which it opens if it is compressed. The records were opened before, within
 // decompressed.max.bytes.
-func (w *workplace) scan(batch []byte, h *record.Header, visit func(int32, record.Look) error) error {
+func (w *workerScratch) scan(batch []byte, h *record.Header, visit func(int32, record.Look) error) error {
 	records := batch[record.HeaderBytes:h.Length]
 	if h.Attributes.Codec() == 0 {
 		return w.scanner.Scan(records, h.Count, visit)

@@ -14,8 +14,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// sharesTopic is where the states of share groups are kept.
-var sharesTopic = protocol.ShareGroupState.String()
+// shareStateTopic is where the states of share groups are kept.
+var shareStateTopic = protocol.ShareGroupState.String()
 
 // ShareOptions are the settings of share groups' records.
 type ShareOptions struct {
@@ -31,19 +31,19 @@ type ShareOptions struct {
 	SettingsOf func(group string) ShareSettings
 }
 
-// shareStates is the states of share groups that this broker keeps, and the way to those that others keep.
-type shareStates struct {
+// shareCoordinator is the states of share groups that this broker keeps, and the way to those that others keep.
+type shareCoordinator struct {
 	*coordinator.Coordinator[*share.States]
 	handlers *Handlers
 	topic    internalTopic
-	peers    peers
+	peers    peerPool
 }
 
-func newShareStates(h *Handlers) *shareStates {
-	s := &shareStates{handlers: h, peers: peers{handlers: h, name: wire.ClientShareGroups}}
-	s.topic = internalTopic{handlers: h, options: &h.options.Shares.Topic, name: sharesTopic, waits: "share groups", kept: true}
+func newShareCoordinator(h *Handlers) *shareCoordinator {
+	s := &shareCoordinator{handlers: h, peers: peerPool{handlers: h, clientID: wire.ClientShareGroups}}
+	s.topic = internalTopic{handlers: h, options: &h.options.Shares.Topic, name: shareStateTopic, usedBy: "share groups", retainsAll: true}
 	o := h.options.Shares.Coordinator
-	o.Topic = sharesTopic
+	o.Topic = shareStateTopic
 	o.New = func(shard *coordinator.Shard[*share.States]) *share.States {
 		options := h.options.Shares.States
 		options.Exists = func(topic protocol.UUID) bool { return h.image().Topic(topic) != nil }
@@ -56,7 +56,7 @@ func newShareStates(h *Handlers) *shareStates {
 		return share.NewStates(shard, options)
 	}
 	o.Say = func(partition int32, text string) {
-		h.env.Talk.Say(fmt.Sprintf("share groups in %s-%d: %s", sharesTopic, partition, text))
+		h.env.Talk.Say(fmt.Sprintf("share groups in %s-%d: %s", shareStateTopic, partition, text))
 	}
 	s.Coordinator = coordinator.New(h.env, o)
 	return s
@@ -85,7 +85,7 @@ type stateReplies []stateReply
 func (r *stateReplies) next() (stateReply, protocol.Error, protocol.NullString) {
 	reply := (*r)[0]
 	*r = (*r)[1:]
-	code, message := codeOf(reply.err)
+	code, message := errorCode(reply.err)
 	return reply, code, message
 }
 
@@ -116,66 +116,66 @@ func decodeStateBatches[B stateBatch](encoded []B) (batches []share.Batch) {
 	return batches
 }
 
-// stateForm is one of the requests about states. Each of them may be about many, which other brokers may keep.
-type stateForm interface {
+// stateAPI is one of the requests about states. Each of them may be about many, which other brokers may keep.
+type stateAPI interface {
 	// calls lists the states that the request is about.
 	calls(m protocol.Message) []stateCall
-	// request makes the request for one state.
-	request(c *stateCall) (m protocol.Message, version int16)
-	// decide has the state machine answer for one state.
-	decide(s *share.States, c *stateCall, reply func(stateReply))
-	// answer makes the answer of the replies, in the order of the calls.
-	answer(m protocol.Message, replies stateReplies) protocol.Message
-	// reply reads the answer to a request for one state.
-	reply(answer protocol.Message) stateReply
+	// newRequest makes the request for one state.
+	newRequest(c *stateCall) (m protocol.Message, version int16)
+	// execute has the state machine answer for one state.
+	execute(s *share.States, c *stateCall, reply func(stateReply))
+	// newResponse makes the answer of the replies, in the order of the calls.
+	newResponse(m protocol.Message, replies stateReplies) protocol.Message
+	// parseResponse reads the answer to a request for one state.
+	parseResponse(answer protocol.Message) stateReply
 }
 
-func stateFormOf(m protocol.Message) stateForm {
+func stateAPIOf(m protocol.Message) stateAPI {
 	switch m.APIKey() {
 	case protocol.KeyInitializeShareGroupState:
-		return initializesState{}
+		return initializeStateAPI{}
 	case protocol.KeyReadShareGroupState:
-		return readsState{}
+		return readStateAPI{}
 	case protocol.KeyWriteShareGroupState:
-		return writesState{}
+		return writeStateAPI{}
 	case protocol.KeyDeleteShareGroupState:
-		return deletesState{}
+		return deleteStateAPI{}
 	}
-	return summarizesState{}
+	return readStateSummaryAPI{}
 }
 
-// stateRow returns the row of such a request. Other brokers ask for them.
-func (h *Handlers) stateRow(key int16) Row {
+// shareStateSpec returns the row of such a request. Other brokers ask for them.
+func (h *Handlers) shareStateSpec(key int16) Row {
 	return Row{
-		Key: key, By: ByCoordinator, serve: serves(h.serveStates), needs: OperationClusterAction,
-		names: namesInStates, refuse: refuseStates, Notes: "asked by brokers",
+		Key: key, By: ByCoordinator, serve: serves(h.serveShareState), clusterOperation: OperationClusterAction,
+		resources: shareStateResources, reject: rejectShareState, Notes: "asked by brokers",
 	}
 }
 
-// serveStates answers a broker's request about states that are kept here.
-func (h *Handlers) serveStates(r *wire.Request, m protocol.Message) {
-	h.states.each(m, h.states.decide, func(answer protocol.Message) { r.Answer(answer, nil) })
+// serveShareState answers a broker's request about states that are kept here.
+func (h *Handlers) serveShareState(r *wire.Request, m protocol.Message) {
+	h.shareCoordinator.forEachCall(m, h.shareCoordinator.execute, func(answer protocol.Message) { r.Answer(answer, nil) })
 }
 
-func refuseStates(m protocol.Message, err error) protocol.Message {
-	form := stateFormOf(m)
-	return form.answer(m, slices.Repeat([]stateReply{{err: err}}, len(form.calls(m))))
+func rejectShareState(m protocol.Message, err error) protocol.Message {
+	form := stateAPIOf(m)
+	return form.newResponse(m, slices.Repeat([]stateReply{{err: err}}, len(form.calls(m))))
 }
 
-func namesInStates(m protocol.Message, name naming) {
-	for _, c := range stateFormOf(m).calls(m) {
+func shareStateResources(m protocol.Message, name resourceVisitor) {
+	for _, c := range stateAPIOf(m).calls(m) {
 		name.partitions("", c.key.Topic, []int32{c.key.Partition})
 	}
 }
 
-// each has every state of a request be asked for, and answers when there are all replies.
-func (s *shareStates) each(m protocol.Message, ask func(stateForm, *stateCall, func(stateReply)), done func(protocol.Message)) {
-	form := stateFormOf(m)
+// forEachCall has every state of a request be asked for, and answers when there are all replies.
+func (s *shareCoordinator) forEachCall(m protocol.Message, ask func(stateAPI, *stateCall, func(stateReply)), done func(protocol.Message)) {
+	form := stateAPIOf(m)
 	calls := form.calls(m)
 	replies, left := make([]stateReply, len(calls)), len(calls)+1
 	finish := func() {
 		if left--; left == 0 {
-			done(form.answer(m, replies))
+			done(form.newResponse(m, replies))
 		}
 	}
 	for i := range calls {
@@ -187,12 +187,12 @@ func (s *shareStates) each(m protocol.Message, ask func(stateForm, *stateCall, f
 	finish()
 }
 
-// decide has the machine answer that keeps the state. Errors: NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE;
+// execute has the machine answer that keeps the state. Errors: NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE;
 // UNKNOWN_TOPIC_OR_PARTITION for a state of nothing.
-func (s *shareStates) decide(form stateForm, c *stateCall, reply func(stateReply)) {
-	refuse := func(err error) { reply(stateReply{err: groupError(err)}) }
+func (s *shareCoordinator) execute(form stateAPI, c *stateCall, reply func(stateReply)) {
+	refuse := func(err error) { reply(stateReply{err: coordinatorError(err)}) }
 	image := s.handlers.image()
-	topic := image.Topics.At(sharesTopic)
+	topic := image.Topics.At(shareStateTopic)
 	if topic == nil {
 		refuse(protocol.ErrNotCoordinator)
 		return
@@ -202,45 +202,45 @@ func (s *shareStates) decide(form stateForm, c *stateCall, reply func(stateReply
 		refuse(err)
 		return
 	}
-	_, deletes := form.(deletesState)
+	_, deletes := form.(deleteStateAPI)
 	if of := image.Topic(c.key.Topic); !deletes && (of == nil || int(c.key.Partition) >= of.Partitions.Len()) {
 		refuse(fmt.Errorf("%w: partition %d of topic %s", protocol.ErrUnknownTopicOrPartition, c.key.Partition, c.key.Topic))
 		return
 	}
 	shard.Decide(share.BytesOf(c.key, len(c.Batches)), func() {
-		form.decide(shard.Machine(), c, func(got stateReply) {
+		form.execute(shard.Machine(), c, func(got stateReply) {
 			s.handlers.env.Probe.Sometimes(env.MarkQueueWritten)
-			got.err = groupError(got.err)
+			got.err = coordinatorError(got.err)
 			reply(got)
 		})
 	}, refuse)
 }
 
-// statePatience is how long another broker may take to answer for a state.
-const statePatience = 5 * time.Second
+// shareStateTimeout is how long another broker may take to answer for a state.
+const shareStateTimeout = 5 * time.Second
 
-// Ask has the brokers that keep the states answer a request about them. The answer comes in a later step. It has an error for each state of
+// Send has the brokers that keep the states answer a request about them. The answer comes in a later step. It has an error for each state of
 // which no answer came: whether the request was carried out is not known then, and it should be repeated.
-func (s *shareStates) Ask(m protocol.Message, done func(protocol.Message)) {
-	s.topic.make(func() { s.each(m, s.ask, done) })
+func (s *shareCoordinator) Send(m protocol.Message, done func(protocol.Message)) {
+	s.topic.ensure(func() { s.forEachCall(m, s.send, done) })
 }
 
-// ask asks for one state.
-func (s *shareStates) ask(form stateForm, c *stateCall, reply func(stateReply)) {
+// send asks for one state.
+func (s *shareCoordinator) send(form stateAPI, c *stateCall, reply func(stateReply)) {
 	h := s.handlers
 	unknown := func(err error) {
 		reply(stateReply{err: fmt.Errorf("%w: %w", protocol.ErrCoordinatorNotAvailable, err)})
 	}
-	keeper, err := h.coordinatorAt(coordinatesShare, c.key.String())
+	keeper, err := h.lookupCoordinator(coordinatorTypeShare, c.key.String())
 	if err != nil {
 		h.env.Loop.Later(func() { unknown(err) })
 		return
 	}
 	if keeper.ID == h.options.Self {
-		h.env.Loop.Later(func() { s.decide(form, c, reply) })
+		h.env.Loop.Later(func() { s.execute(form, c, reply) })
 		return
 	}
-	peer := s.peers.to(keeper.ID)
+	peer := s.peers.get(keeper.ID)
 	if peer == nil {
 		h.env.Loop.Later(func() { unknown(env.ErrNoAnswer) })
 		return
@@ -248,17 +248,17 @@ func (s *shareStates) ask(form stateForm, c *stateCall, reply func(stateReply)) 
 	// A write with too many state batches goes in parts, one after the other. Each part is a valid
 	// write, and after an error the caller repeats all of them.
 	part, rest := *c, *c
-	part.State, rest.State = c.Split(h.elementsMax(protocol.KeyWriteShareGroupState) - 2) // the topic and the partition
-	m, version := form.request(&part)
-	peer.Ask(m, version, statePatience).Then(func(answer *wire.Reply, err error) {
+	part.State, rest.State = c.Split(h.maxRequestElements(protocol.KeyWriteShareGroupState) - 2) // the topic and the partition
+	m, version := form.newRequest(&part)
+	peer.Ask(m, version, shareStateTimeout).Then(func(answer *wire.Reply, err error) {
 		if err != nil {
 			unknown(err)
 			return
 		}
-		got := form.reply(answer.Message)
+		got := form.parseResponse(answer.Message)
 		answer.Release()
 		if got.err == nil && len(rest.Batches) > 0 {
-			s.ask(form, &rest, reply)
+			s.send(form, &rest, reply)
 			return
 		}
 		reply(got)

@@ -24,42 +24,42 @@ import (
 // No dead letter blocks its share partition. A batch that is too large for the topic is split, and a
 // single record falls back through the letterForms. Whatever is left out is logged.
 
-// letter is copies on their way, of records of one batch.
-type letter struct {
-	queue       *queue
+// deadLetterBatch is copies on their way, of records of one batch.
+type deadLetterBatch struct {
+	source      *sharePartition
 	dead        share.Dead
 	first, last record.Offset
 	topic       string
 	batch       []byte // nil: the log has none of the records any more
 	count       int    // records in batch
-	form        letterForm
+	form        deadLetterForm
 	rules       replica.Rules // of the dead-letter topic
-	bytesMax    int           // for a batch of several records
+	maxBytes    int           // for a batch of several records
 	err         error
 }
 
-// deadPause is how long to wait before a copy is tried again.
-const deadPause = time.Second
+// deadLetterBackoff is how long to wait before a copy is tried again.
+const deadLetterBackoff = time.Second
 
-// bury copies the records that were given up, those of one batch at a time.
-func (q *queue) bury() {
-	if q.burying || q.isOver || q.state == nil {
+// sendDeadLetters copies the records that were given up, those of one batch at a time.
+func (q *sharePartition) sendDeadLetters() {
+	if q.isSendingDeadLetters || q.isClosed || q.state == nil {
 		return
 	}
 	dead, has := q.state.Dead()
 	if !has {
-		q.letterBytes = 0
+		q.deadLetterBytes = 0
 		return
 	}
-	q.burying = true
-	l := &letter{queue: q, dead: dead, first: dead.First, last: dead.Last, topic: deadTopicOf(q.handlers.options.Shares.DeadLetterPrefix, q.key.Group)}
+	q.isSendingDeadLetters = true
+	l := &deadLetterBatch{source: q, dead: dead, first: dead.First, last: dead.Last, topic: deadLetterTopic(q.handlers.options.Shares.DeadLetterPrefix, q.key.Group)}
 	l.read()
 }
 
-// deadTopicOf returns the dead-letter topic of a group. Read on the group is all that it takes to
+// deadLetterTopic returns the dead-letter topic of a group. Read on the group is all that it takes to
 // write there, so two groups must never share one. If prefix+group is not a usable topic name, it is
 // folded into one and ends with a digest of the group id. So does a name that already ends that way.
-func deadTopicOf(prefix, group string) string {
+func deadLetterTopic(prefix, group string) string {
 	const (
 		nameBytesMax = 249
 		separator    = "--"
@@ -80,16 +80,16 @@ func deadTopicOf(prefix, group string) string {
 }
 
 // read finds the batch that has the first of the records.
-func (l *letter) read() {
-	log, h := l.queue.partition.Log, l.queue.handlers
+func (l *deadLetterBatch) read() {
+	log, h := l.source.partition.Log, l.source.handlers
 	slice := &storage.Slice{}
-	err := log.Read(slice, l.first, l.queue.partition.VisibleEnd(), 0, true)
+	err := log.Read(slice, l.first, l.source.partition.VisibleEnd(), 0, true)
 	switch {
 	case errors.Is(err, storage.ErrNotInMemory):
 		log.Load(l.first).Then(func(_ task.Done, err error) {
 			if err != nil {
-				l.done(err)
-			} else if !l.queue.isOver {
+				l.complete(err)
+			} else if !l.source.isClosed {
 				l.read()
 			}
 		})
@@ -98,17 +98,17 @@ func (l *letter) read() {
 		l.skipDeleted(log.Start())
 		return
 	case err != nil:
-		l.done(err)
+		l.complete(err)
 		return
 	}
-	header, err := headerOf(slice)
+	header, err := firstBatchHeader(slice)
 	if slice.Bytes == 0 && log.MissingTo(l.first) > l.first {
 		header.BaseOffset, err = log.MissingTo(l.first), nil
 	}
 	if err != nil || header.BaseOffset > l.first { // compaction has taken it away
 		slice.Release()
 		if err != nil {
-			l.done(err)
+			l.complete(err)
 		} else {
 			l.skipDeleted(header.BaseOffset)
 		}
@@ -116,18 +116,18 @@ func (l *letter) read() {
 	}
 	l.last = min(l.last, header.LastOffset())
 	l.rules = h.options.Shares.RulesOf(l.topic)
-	l.bytesMax = min(l.sizeLimit(), cmp.Or(l.queue.letterBytes, math.MaxInt))
+	l.maxBytes = min(l.sizeLimit(), cmp.Or(l.source.deadLetterBytes, math.MaxInt))
 	from, now := slice.Parts[0], int64(h.env.Clock.Wall())
-	encode := func(place int) { l.err = l.encode(&h.workplaces[place], from, &header, now) }
+	encode := func(place int) { l.err = l.encode(&h.scratch[place], from, &header, now) }
 	h.env.Work.Do(encode).Then(func(task.Done, error) {
 		slice.Release()
 		switch {
 		case l.err != nil:
-			l.done(l.err)
+			l.complete(l.err)
 		case l.batch == nil:
 			l.skipDeleted(l.last + 1)
 		case len(l.batch) > l.sizeLimit():
-			l.done(fmt.Errorf("%w: a batch of %d bytes, and the limit is %d",
+			l.complete(fmt.Errorf("%w: a batch of %d bytes, and the limit is %d",
 				protocol.ErrMessageTooLarge, len(l.batch), l.sizeLimit()))
 		default:
 			l.send()
@@ -136,26 +136,26 @@ func (l *letter) read() {
 }
 
 // sizeLimit returns the size of the largest batch that the topic accepts, as far as this broker knows.
-func (l *letter) sizeLimit() int {
-	return min(l.rules.MessageBytesMax, l.rules.SegmentBytesMax, l.queue.handlers.options.FrameBytesMax/2)
+func (l *deadLetterBatch) sizeLimit() int {
+	return min(l.rules.MessageBytesMax, l.rules.SegmentBytesMax, l.source.handlers.options.FrameBytesMax/2)
 }
 
 // skipDeleted completes the records before end, which the log no longer has.
-func (l *letter) skipDeleted(end record.Offset) {
+func (l *deadLetterBatch) skipDeleted(end record.Offset) {
 	if l.last = min(l.last, end-1); l.last >= l.first {
-		l.queue.logDeleted(l.first, l.last)
+		l.source.logDeleted(l.first, l.last)
 	}
-	l.done(nil)
+	l.complete(nil)
 }
 
-func (q *queue) logDeleted(first, last record.Offset) {
+func (q *sharePartition) logDeleted(first, last record.Offset) {
 	q.handlers.env.Talk.Say(fmt.Sprintf(
 		"share group %.100q: offsets %d to %d of %s were deleted before their dead letters were written",
 		q.key.Group, first, last, q.partition.Log.Name))
 }
 
 // followLogStart drops the records that the log no longer has.
-func (q *queue) followLogStart() {
+func (q *sharePartition) followLogStart() {
 	start := q.partition.Log.Start()
 	if start <= q.state.Start() {
 		return
@@ -167,25 +167,25 @@ func (q *queue) followLogStart() {
 }
 
 // shrink retries with a smaller batch after one was too large.
-func (l *letter) shrink(err error) {
-	q := l.queue
+func (l *deadLetterBatch) shrink(err error) {
+	q := l.source
 	switch {
 	case l.count > 1:
-		q.letterBytes = len(l.batch) / 2
-	case l.form < letterReference:
+		q.deadLetterBytes = len(l.batch) / 2
+	case l.form < deadLetterReference:
 		l.form++
 	default:
 		q.handlers.env.Talk.Say(fmt.Sprintf(
 			"share group %.100q: offset %d of %s has no dead letter, because %s rejects even its headers: %v",
 			q.key.Group, l.last, q.partition.Log.Name, l.topic, err))
 		l.batch = nil
-		l.done(nil)
+		l.complete(nil)
 		return
 	}
 	l.read()
 }
 
-func headerOf(s *storage.Slice) (record.Header, error) {
+func firstBatchHeader(s *storage.Slice) (record.Header, error) {
 	if len(s.Parts) == 0 {
 		return record.Header{}, fmt.Errorf("%w: there is no batch", protocol.ErrKafkaStorageError)
 	}
@@ -193,8 +193,8 @@ func headerOf(s *storage.Slice) (record.Header, error) {
 }
 
 // send writes the copies to the topic, which is made if it is not there.
-func (l *letter) send() {
-	h := l.queue.handlers
+func (l *deadLetterBatch) send() {
+	h := l.source.handlers
 	topic := h.image().Topics.At(l.topic)
 	if topic == nil {
 		create := protocol.NewCreatableTopic()
@@ -202,51 +202,51 @@ func (l *letter) send() {
 		h.controller.Ask(&protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{create}, TimeoutMs: 30_000}, func(answer protocol.Message) {
 			row := &answer.(*protocol.CreateTopicsResponse).Topics[0]
 			if row.ErrorCode != protocol.ErrNone && row.ErrorCode != protocol.ErrTopicAlreadyExists {
-				l.done(errorOf(row.ErrorCode, row.ErrorMessage))
+				l.complete(errorFromCode(row.ErrorCode, row.ErrorMessage))
 				return
 			}
-			h.env.Loop.At(h.env.Loop.Now().Add(statePause), l.send)
+			h.env.Loop.At(h.env.Loop.Now().Add(shareStateBackoff), l.send)
 		})
 		return
 	}
-	to := topic.Partitions.At(l.queue.key.Partition % int32(topic.Partitions.Len()))
+	to := topic.Partitions.At(l.source.key.Partition % int32(topic.Partitions.Len()))
 	if to.Leader == h.options.Self {
 		l.append(h.replicas.Find(topic.ID, to.ID))
 		return
 	}
-	peer := h.states.peers.to(to.Leader)
+	peer := h.shareCoordinator.peers.get(to.Leader)
 	if peer == nil {
-		l.done(protocol.ErrLeaderNotAvailable)
+		l.complete(protocol.ErrLeaderNotAvailable)
 		return
 	}
 	request := protocol.NewProduceRequest()
-	request.Acks, request.TimeoutMs = int16(replica.AcksAll), int32(statePatience.Milliseconds())
+	request.Acks, request.TimeoutMs = int16(replica.AcksAll), int32(shareStateTimeout.Milliseconds())
 	request.TopicData = []protocol.TopicProduceData{{Name: l.topic, PartitionData: []protocol.PartitionProduceData{
 		{Index: to.ID, Records: protocol.Records{Bytes: l.batch}},
 	}}}
 	const version = 9
-	peer.Ask(request, version, 2*statePatience).Then(func(answer *wire.Reply, err error) {
+	peer.Ask(request, version, 2*shareStateTimeout).Then(func(answer *wire.Reply, err error) {
 		if err == nil {
 			rows := answer.Message.(*protocol.ProduceResponse).Responses
 			if err = protocol.ErrLeaderNotAvailable; len(rows) == 1 && len(rows[0].PartitionResponses) == 1 {
 				row := &rows[0].PartitionResponses[0]
-				err = errorOf(row.ErrorCode, row.ErrorMessage)
+				err = errorFromCode(row.ErrorCode, row.ErrorMessage)
 			}
 			answer.Release()
 		}
-		l.done(err)
+		l.complete(err)
 	})
 }
 
 // append writes to a partition that is led here.
-func (l *letter) append(p *replica.Partition) {
+func (l *deadLetterBatch) append(p *replica.Partition) {
 	if p == nil {
-		l.done(protocol.ErrNotLeaderOrFollower)
+		l.complete(protocol.ErrNotLeaderOrFollower)
 		return
 	}
 	header, err := record.ParseHeader(l.batch)
 	if err != nil {
-		l.done(err)
+		l.complete(err)
 		return
 	}
 	appended, err := p.Append(l.batch, header, replica.AcksAll)
@@ -255,16 +255,16 @@ func (l *letter) append(p *replica.Partition) {
 		return
 	}
 	if err != nil {
-		l.done(err)
+		l.complete(err)
 		return
 	}
-	p.Await(appended, replica.AcksAll, replica.NewWait(l.done))
+	p.Await(appended, replica.AcksAll, replica.NewWait(l.complete))
 }
 
-// done has the records be over, or tries again.
-func (l *letter) done(err error) {
-	q := l.queue
-	if q.isOver {
+// complete has the records be over, or tries again.
+func (l *deadLetterBatch) complete(err error) {
+	q := l.source
+	if q.isClosed {
 		return
 	}
 	if errors.Is(err, protocol.ErrMessageTooLarge) || errors.Is(err, protocol.ErrRecordListTooLarge) {
@@ -272,25 +272,25 @@ func (l *letter) done(err error) {
 		return
 	}
 	if err != nil {
-		if q.lettersSaid != err.Error() {
-			q.lettersSaid = err.Error()
+		if q.lastDeadLetterError != err.Error() {
+			q.lastDeadLetterError = err.Error()
 			q.handlers.env.Talk.Say(fmt.Sprintf("share group %.100q gave up offset %d of %s, and its copy can't be written to %s yet: %v",
 				q.key.Group, l.first, q.partition.Log.Name, l.topic, err))
 		}
-		q.handlers.env.Loop.At(q.now().Add(deadPause), func() {
-			q.burying = false
-			q.bury()
+		q.handlers.env.Loop.At(q.now().Add(deadLetterBackoff), func() {
+			q.isSendingDeadLetters = false
+			q.sendDeadLetters()
 		})
 		return
 	}
-	if l.form == letterReference && l.batch != nil {
+	if l.form == deadLetterReference && l.batch != nil {
 		q.handlers.env.Talk.Say(fmt.Sprintf(
 			"share group %.100q: offset %d of %s is too large for %s, so its dead letter only refers to it",
 			q.key.Group, l.last, q.partition.Log.Name, l.topic))
 	}
-	q.burying, q.lettersSaid = false, ""
+	q.isSendingDeadLetters, q.lastDeadLetterError = false, ""
 	q.state.Copied(l.first, l.last)
-	q.changed()
-	q.next()
-	q.wake()
+	q.onStateChanged()
+	q.dropOrReload()
+	q.wakeFetches()
 }

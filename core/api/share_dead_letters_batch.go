@@ -13,26 +13,26 @@ import (
 	"barnabas/core/record"
 )
 
-// letterForm is how a dead letter is encoded. Each form is the fallback for a single record that is
+// deadLetterForm is how a dead letter is encoded. Each form is the fallback for a single record that is
 // too large in the previous one.
-type letterForm int
+type deadLetterForm int
 
 const (
-	letterPlain      letterForm = iota
-	letterCompressed            // with zstd
-	letterReference             // only the __dlq.errors headers, which locate the original record
+	deadLetterPlain      deadLetterForm = iota
+	deadLetterCompressed                // with zstd
+	deadLetterReference                 // only the __dlq.errors headers, which locate the original record
 )
 
 const (
-	// letterRecordBytesMax bounds the memory for one decompressed record. A larger one gets a reference.
-	letterRecordBytesMax = 64 << 20
-	letterZstdLevel      = 3
+	// maxDeadLetterRecordBytes bounds the memory for one decompressed record. A larger one gets a reference.
+	maxDeadLetterRecordBytes = 64 << 20
+	deadLetterZstdLevel      = 3
 )
 
 // encode builds l.batch from the first dead records of the source batch that fit into l.bytesMax, and
 // at least one. It lowers l.last to the last offset that the batch covers. It runs off the loop and
 // streams the source, which may be far larger decompressed.
-func (l *letter) encode(w *workplace, source []byte, h *record.Header, now int64) (err error) {
+func (l *deadLetterBatch) encode(w *workerScratch, source []byte, h *record.Header, now int64) (err error) {
 	var stream io.Reader = bytes.NewReader(source[record.HeaderBytes:h.Length])
 	if codec := h.Attributes.Codec(); codec != int(compress.None) {
 		defer w.decoder.Close()
@@ -58,29 +58,29 @@ func (l *letter) encode(w *workplace, source []byte, h *record.Header, now int64
 			continue
 		}
 		added := l.headers(offset)
-		size += length + letterOverhead(added)
-		if b.Count() > 0 && (size > l.bytesMax || length > letterRecordBytesMax) {
+		size += length + deadLetterOverhead(added)
+		if b.Count() > 0 && (size > l.maxBytes || length > maxDeadLetterRecordBytes) {
 			l.last = offset - 1
 			break
 		}
-		if length > letterRecordBytesMax {
-			l.form = letterReference
+		if length > maxDeadLetterRecordBytes {
+			l.form = deadLetterReference
 		}
-		if l.form == letterReference {
+		if l.form == deadLetterReference {
 			r.Value = []byte{} // not null, which would be a tombstone
-			added = append(added, letterHeader("omitted.bytes", strconv.Itoa(length)))
+			added = append(added, deadLetterHeader("omitted.bytes", strconv.Itoa(length)))
 		} else if r, err = readRecord(records, length); err != nil {
 			return err
 		}
 		timestamp := h.BaseTimestamp + r.TimestampDelta
-		if beyond(&l.rules, timestamp, now) != sideNone {
+		if skewOf(&l.rules, timestamp, now) != skewNone {
 			timestamp = now
 		}
 		if r.Key == nil && l.rules.KeyRequired {
-			r.Key = fmt.Appendf(nil, "%s-%d@%d", l.queue.partition.Topic, l.queue.partition.ID, offset)
+			r.Key = fmt.Appendf(nil, "%s-%d@%d", l.source.partition.Topic, l.source.partition.ID, offset)
 		}
 		b.AppendWith(timestamp, r.Key, r.Value, append(r.Headers, added...))
-		if l.form != letterPlain {
+		if l.form != deadLetterPlain {
 			l.last = offset
 			break
 		}
@@ -88,30 +88,30 @@ func (l *letter) encode(w *workplace, source []byte, h *record.Header, now int64
 	if l.count = b.Count(); l.count == 0 {
 		return nil
 	}
-	if l.batch = b.Finish(0); l.form == letterCompressed {
+	if l.batch = b.Finish(0); l.form == deadLetterCompressed {
 		l.batch, err = compressBatch(w, l.batch)
 	}
 	return err
 }
 
 // headers returns the headers that say where a dead letter comes from, and why.
-func (l *letter) headers(offset record.Offset) []record.RecordHeader {
+func (l *deadLetterBatch) headers(offset record.Offset) []record.RecordHeader {
 	return []record.RecordHeader{
-		letterHeader("topic", l.queue.partition.Topic),
-		letterHeader("partition", strconv.Itoa(int(l.queue.partition.ID))),
-		letterHeader("offset", strconv.FormatInt(int64(offset), 10)),
-		letterHeader("group", l.queue.key.Group),
-		letterHeader("delivery.count", strconv.Itoa(int(l.dead.Tries))),
-		letterHeader("message", fmt.Sprintf("%v; member %.100s had it last", l.dead.Why, l.dead.Member)),
+		deadLetterHeader("topic", l.source.partition.Topic),
+		deadLetterHeader("partition", strconv.Itoa(int(l.source.partition.ID))),
+		deadLetterHeader("offset", strconv.FormatInt(int64(offset), 10)),
+		deadLetterHeader("group", l.source.key.Group),
+		deadLetterHeader("delivery.count", strconv.Itoa(int(l.dead.Tries))),
+		deadLetterHeader("message", fmt.Sprintf("%v; member %.100s had it last", l.dead.Why, l.dead.Member)),
 	}
 }
 
-func letterHeader(name, value string) record.RecordHeader {
+func deadLetterHeader(name, value string) record.RecordHeader {
 	return record.RecordHeader{Key: "__dlq.errors." + name, Value: []byte(value)}
 }
 
-// letterOverhead estimates by how much a dead letter is larger than its record.
-func letterOverhead(added []record.RecordHeader) int {
+// deadLetterOverhead estimates by how much a dead letter is larger than its record.
+func deadLetterOverhead(added []record.RecordHeader) int {
 	n := 2 * binary.MaxVarintLen64
 	for _, h := range added {
 		n += len(h.Key) + len(h.Value) + 4
@@ -153,14 +153,14 @@ func readRecord(records io.Reader, length int) (r record.Record, err error) {
 	return r, err
 }
 
-func compressBatch(w *workplace, batch []byte) ([]byte, error) {
+func compressBatch(w *workerScratch, batch []byte) ([]byte, error) {
 	h, err := record.ParseHeader(batch)
 	if err != nil {
 		return nil, err
 	}
 	records := batch[record.HeaderBytes:]
-	packed, err := w.encoder.Append(bytes.Clone(batch[:record.HeaderBytes]), compress.Zstd, letterZstdLevel,
-		bytes.NewReader(records), int64(len(records)), 2*letterRecordBytesMax)
+	packed, err := w.encoder.Append(bytes.Clone(batch[:record.HeaderBytes]), compress.Zstd, deadLetterZstdLevel,
+		bytes.NewReader(records), int64(len(records)), 2*maxDeadLetterRecordBytes)
 	if err != nil {
 		return nil, err
 	}

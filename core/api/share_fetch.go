@@ -29,74 +29,74 @@ import (
 //   - A fetch with MaxRecords 0 acquires nothing and does not wait. A fetch with IsRenewAck is one.
 //   - Batches are sent whole. AcquiredRecords says which of their records are the member's.
 func (h *Handlers) shareFetch(r *wire.Request, m *protocol.ShareFetchRequest) {
-	if err := h.mayShare(r, m.GroupId.Value, m.MemberId.Value); err != nil {
-		h.refuse(r, err)
+	if err := h.checkShareRequest(r, m.GroupId.Value, m.MemberId.Value); err != nil {
+		h.reject(r, err)
 		return
 	}
 	if m.IsRenewAck && (m.MaxRecords != 0 || m.MaxBytes != 0 || m.MinBytes != 0 || m.MaxWaitMs != 0) {
-		h.refuse(r, fmt.Errorf("%w: with IsRenewAck, MaxRecords, MaxBytes, MinBytes and MaxWaitMs must be 0",
+		h.reject(r, fmt.Errorf("%w: with IsRenewAck, MaxRecords, MaxBytes, MinBytes and MaxWaitMs must be 0",
 			protocol.ErrInvalidRequest))
 		return
 	}
-	acks := acksIn(m)
+	acks := shareFetchAcks(m)
 	var session *shareSession
 	var err error
-	if m.ShareSessionEpoch == shareEpochFirst {
+	if m.ShareSessionEpoch == initialShareEpoch {
 		if len(acks) > 0 {
-			h.refuse(r, fmt.Errorf("%w: a session's first fetch brings no acknowledgements", protocol.ErrInvalidRequest))
+			h.reject(r, fmt.Errorf("%w: a session's first fetch brings no acknowledgements", protocol.ErrInvalidRequest))
 			return
 		}
-		session, err = h.shareSessions.begin(r, m.GroupId.Value, m.MemberId.Value)
+		session, err = h.shareSessions.create(r, m.GroupId.Value, m.MemberId.Value)
 	} else {
 		session, err = h.shareSessions.find(r, m.GroupId.Value, m.MemberId.Value, m.ShareSessionEpoch)
 	}
 	if err != nil {
-		h.refuse(r, err)
+		h.reject(r, err)
 		return
 	}
-	f := &shareFetch{
-		handlers: h, request: r, message: m, session: session, settings: h.options.Shares.SettingsOf(session.group),
+	f := &shareFetchOp{
+		handlers: h, request: r, message: m, session: session, config: h.options.Shares.SettingsOf(session.group),
 		deadline: h.env.Loop.Now().Add(time.Duration(m.MaxWaitMs) * time.Millisecond),
 	}
-	if m.ShareSessionEpoch == shareEpochLast {
-		h.acknowledge(r, session, acks, func(rows []ackRow) {
-			h.shareSessions.end(session)
-			f.acked = rows
-			f.answer(nil)
+	if m.ShareSessionEpoch == finalShareEpoch {
+		h.acknowledge(r, session, acks, func(rows []ackResult) {
+			h.shareSessions.close(session)
+			f.ackResults = rows
+			f.respond(nil)
 		})
 		return
 	}
-	if err := h.shareSessions.want(session, m.Topics); err != nil {
-		h.shareSessions.end(session)
-		h.refuse(r, err)
+	if err := h.shareSessions.addPartitions(session, m.Topics); err != nil {
+		h.shareSessions.close(session)
+		h.reject(r, err)
 		return
 	}
-	session.advance()
+	session.bumpEpoch()
 	left := 2
 	look := func() {
 		if left--; left == 0 {
-			f.look()
+			f.tryComplete()
 		}
 	}
-	h.acknowledge(r, session, acks, func(rows []ackRow) {
-		if f.acked = rows; len(rows) > 0 || m.MaxRecords <= 0 {
+	h.acknowledge(r, session, acks, func(rows []ackResult) {
+		if f.ackResults = rows; len(rows) > 0 || m.MaxRecords <= 0 {
 			f.deadline = 0
 		}
 		look()
 	})
-	h.shareSessions.forget(session, m.ForgottenTopicsData) // which may be partitions that had acknowledgements
+	h.shareSessions.forgetPartitions(session, m.ForgottenTopicsData) // which may be partitions that had acknowledgements
 	look()
 }
 
-// mayShare says whether a client may take part in a share group.
-func (h *Handlers) mayShare(r *wire.Request, group, member string) error {
+// checkShareRequest says whether a client may take part in a share group.
+func (h *Handlers) checkShareRequest(r *wire.Request, group, member string) error {
 	if err := h.check(r, OperationRead, ResourceGroup, group); err != nil {
 		return err
 	}
 	if !h.image().HasShareGroups() {
 		return fmt.Errorf("%w: share.version is 0: barnabas cluster feature upgrade share.version=1", protocol.ErrUnsupportedVersion)
 	}
-	if err := named(group); err != nil {
+	if err := checkGroupID(group); err != nil {
 		return err
 	}
 	if member == "" {
@@ -105,66 +105,66 @@ func (h *Handlers) mayShare(r *wire.Request, group, member string) error {
 	return nil
 }
 
-// shareFetch is one request until it is answered.
-type shareFetch struct {
-	handlers *Handlers
-	request  *wire.Request
-	message  *protocol.ShareFetchRequest
-	session  *shareSession
-	settings ShareSettings
-	acked    []ackRow
-	deadline task.Instant
-	timer    *task.Timer
-	watcher  *replica.Watcher
-	parked   []*queue // that wake it
-	crowded  bool     // it waits until clients have read more of their answers
-	loading  int
-	broken   []brokenRead
-	scan     shareScan
+// shareFetchOp is one request until it is answered.
+type shareFetchOp struct {
+	handlers      *Handlers
+	request       *wire.Request
+	message       *protocol.ShareFetchRequest
+	session       *shareSession
+	config        ShareSettings
+	ackResults    []ackResult
+	deadline      task.Instant
+	timer         *task.Timer
+	watcher       *replica.Watcher
+	parkedOn      []*sharePartition // that wake it
+	awaitsBacklog bool              // it waits until clients have read more of their answers
+	pendingLoads  int
+	failedLoads   []failedLoad
+	scan          shareScan
 
-	passing bool // there is more to pass over than one step should
-	nodes   []protocol.ShareFetchNodeEndpoint
+	hasMoreToSkip bool // there is more to pass over than one step should
+	nodes         []protocol.ShareFetchNodeEndpoint
 }
 
 // shareRead is what was read of one partition.
 type shareRead struct {
-	place *sharePlace
-	from  record.Offset
-	slice *storage.Slice
-	parts []sharePart
-	err   error
+	partition *shareSessionPartition
+	from      record.Offset
+	slice     *storage.Slice
+	batches   []shareBatch
+	err       error
 }
 
-// sharePart is one batch in a slice.
-type sharePart struct {
+// shareBatch is one batch in a slice.
+type shareBatch struct {
 	share.Piece
 	part, from, to int
 }
 
-// passedMost bounds the reads of one partition in one step that find nothing for consumers.
-const passedMost = 16
+// maxSkippedReads bounds the reads of one partition in one step that find nothing for consumers.
+const maxSkippedReads = 16
 
-// look reads what there is, and answers if that is enough; else it waits until something moves, or loads what is not in memory.
-func (f *shareFetch) look() {
+// tryComplete reads what there is, and answers if that is enough; else it waits until something moves, or loads what is not in memory.
+func (f *shareFetchOp) tryComplete() {
 	h := f.handlers
 	switch {
-	case f.loading > 0 || f.scan.isYielding || f.request.Answered():
+	case f.pendingLoads > 0 || f.scan.isYielding || f.request.Answered():
 		return
-	case f.request.Closed() || f.session.isOver:
-		f.answer(nil)
+	case f.request.Closed() || f.session.isClosed:
+		f.respond(nil)
 		return
-	case f.crowded || f.request.Crowded(f.roomier):
-		f.crowded = true
+	case f.awaitsBacklog || f.request.Crowded(f.onBacklogDrained):
+		f.awaitsBacklog = true
 		return
 	}
-	most, wait := h.quotas.mayFetch(f.request)
+	most, wait := h.quotas.fetchAllowance(f.request)
 	if wait > 0 {
 		h.quotas.throttle(f.request, quota.Consume, wait)
-		f.answer(nil)
+		f.respond(nil)
 		return
 	}
 	if f.scan.window == 0 {
-		f.scan = shareScan{turn: f.session.turn, isFinal: h.env.Loop.Now() >= f.deadline}
+		f.scan = shareScan{rotation: f.session.rotation, isFinal: h.env.Loop.Now() >= f.deadline}
 	}
 	reads, cold := f.read(most)
 	bytes, urgent := 0, false
@@ -177,13 +177,13 @@ func (f *shareFetch) look() {
 	late := f.scan.isFinal && (bytes > 0 || f.isLastWindow())
 	switch {
 	case urgent || late && len(cold) == 0 || bytes > 0 && bytes >= min(int(f.message.MinBytes), most):
-		f.answer(reads)
+		f.respond(reads)
 	case len(cold) > 0:
 		releaseReads(reads)
-		f.load(cold)
+		f.loadCold(cold)
 	default:
 		releaseReads(reads)
-		if f.passing {
+		if f.hasMoreToSkip {
 			f.yield()
 			return
 		}
@@ -200,19 +200,19 @@ func releaseReads(reads []shareRead) {
 }
 
 // read reads the partitions of the session in turn, as far as the answer has room, and the member's quota. It looks at no more of them than one step may.
-func (f *shareFetch) read(bytesMax int) (reads []shareRead, cold []coldRead) {
+func (f *shareFetchOp) read(bytesMax int) (reads []shareRead, cold []coldRead) {
 	if f.message.IsRenewAck {
 		return nil, nil // the member has enough to do
 	}
-	f.passing = false
+	f.hasMoreToSkip = false
 	places, rotation := f.window()
 	most := len(places)
 	left := min(int(f.message.MaxBytes), f.handlers.options.FetchBytesMax, bytesMax)
 	first, partitionBytes := true, f.handlers.env.Limits.Of(env.LimitSharePartition)
 	for i := range most {
 		place := places[(rotation+i)%most]
-		one := shareRead{place: place}
-		one.err = f.readPlace(&one, min(left/(most-i), partitionBytes), first, &cold)
+		one := shareRead{partition: place}
+		one.err = f.readPartition(&one, min(left/(most-i), partitionBytes), first, &cold)
 		if one.slice != nil {
 			left, first = left-one.slice.Bytes, false
 		}
@@ -223,10 +223,10 @@ func (f *shareFetch) read(bytesMax int) (reads []shareRead, cold []coldRead) {
 	return reads, cold
 }
 
-// readPlace reads what a member could get of a partition.
-func (f *shareFetch) readPlace(one *shareRead, bytesMax int, whole bool, cold *[]coldRead) error {
-	h, place := f.handlers, one.place
-	p, err := h.find(f.request, OperationRead, "", place.topic, place.partition)
+// readPartition reads what a member could get of a partition.
+func (f *shareFetchOp) readPartition(one *shareRead, bytesMax int, whole bool, cold *[]coldRead) error {
+	h, place := f.handlers, one.partition
+	p, err := h.findReplica(f.request, OperationRead, "", place.topic, place.partition)
 	if err == nil {
 		err = p.CheckLeader(-1)
 	}
@@ -237,13 +237,13 @@ func (f *shareFetch) readPlace(one *shareRead, bytesMax int, whole bool, cold *[
 	if f.message.MaxRecords <= 0 {
 		return nil
 	}
-	if place.queue != nil && place.queue.isOver && !place.queue.isFenced {
-		place.queue = nil
+	if place.shared != nil && place.shared.isClosed && !place.shared.isFenced {
+		place.shared = nil
 	}
-	if place.queue == nil {
-		place.queue = h.queues.join(f.session.group, place.topic, p)
+	if place.shared == nil {
+		place.shared = h.sharePartitions.join(f.session.group, place.topic, p)
 	}
-	q := place.queue
+	q := place.shared
 	if q.isFenced {
 		return protocol.ErrNotLeaderOrFollower
 	}
@@ -252,13 +252,13 @@ func (f *shareFetch) readPlace(one *shareRead, bytesMax int, whole bool, cold *[
 	}
 	q.followLogStart()
 	for passed := 0; q.isReady(); passed++ {
-		if passed == passedMost {
-			f.passing = true
+		if passed == maxSkippedReads {
+			f.hasMoreToSkip = true
 			break
 		}
-		at, has := q.state.Next(h.env.Loop.Now(), &f.settings.Settings)
+		at, has := q.state.Next(h.env.Loop.Now(), &f.config.Settings)
 		limit := p.VisibleEnd()
-		if f.settings.Committed {
+		if f.config.Committed {
 			limit = p.CommittedEnd()
 		}
 		if mutant.On(mutant.QueueReadsOpen) {
@@ -270,12 +270,12 @@ func (f *shareFetch) readPlace(one *shareRead, bytesMax int, whole bool, cold *[
 		slice := &storage.Slice{}
 		err := p.Log.Read(slice, at, limit, bytesMax, whole)
 		if errors.Is(err, storage.ErrNotInMemory) {
-			for _, b := range f.broken {
+			for _, b := range f.failedLoads {
 				if b.partition == p {
 					return b.err
 				}
 			}
-			if len(*cold) < h.coldReadsMax {
+			if len(*cold) < h.maxColdReads {
 				*cold = append(*cold, coldRead{p, at})
 			}
 			break
@@ -284,28 +284,28 @@ func (f *shareFetch) readPlace(one *shareRead, bytesMax int, whole bool, cold *[
 			slice.Release()
 			return err
 		}
-		parts := f.partsOf(p, slice, at, limit)
+		parts := f.listBatches(p, slice, at, limit)
 		if len(parts) == 0 {
 			slice.Release()
 			break
 		}
-		if slices.ContainsFunc(parts, func(part sharePart) bool { return !part.Void }) {
-			one.from, one.slice, one.parts = at, slice, parts
+		if slices.ContainsFunc(parts, func(part shareBatch) bool { return !part.Void }) {
+			one.from, one.slice, one.batches = at, slice, parts
 			break
 		}
 		// There is nothing for consumers: the queue passes it over.
 		slice.Release()
-		q.state.Acquire(f.session.holder, q.now(), &f.settings.Settings, at, piecesOf(parts), 0, 0)
+		q.state.Acquire(f.session.holder, q.now(), &f.config.Settings, at, piecesOf(parts), 0, 0)
 	}
-	q.changed()
+	q.onStateChanged()
 	return nil
 }
 
-// partsOf lists the batches of a slice. Offsets that no batch has up to the limit are one, too.
-func (f *shareFetch) partsOf(p *replica.Partition, slice *storage.Slice, at, limit record.Offset) (all []sharePart) {
+// listBatches lists the batches of a slice. Offsets that no batch has up to the limit are one, too.
+func (f *shareFetchOp) listBatches(p *replica.Partition, slice *storage.Slice, at, limit record.Offset) (all []shareBatch) {
 	if slice.Bytes == 0 {
 		if end := min(p.Log.MissingTo(at), limit); end > at {
-			all = append(all, sharePart{Piece: share.Piece{First: at, Last: end - 1, Void: true}})
+			all = append(all, shareBatch{Piece: share.Piece{First: at, Last: end - 1, Void: true}})
 		}
 		return all
 	}
@@ -313,7 +313,7 @@ func (f *shareFetch) partsOf(p *replica.Partition, slice *storage.Slice, at, lim
 	isAborted := func(h *record.Header) bool {
 		for _, a := range aborted {
 			if h.Attributes.IsTransactional() && h.ProducerID == a.Producer && a.First <= h.BaseOffset && h.BaseOffset < a.Marker {
-				return f.settings.Committed
+				return f.config.Committed
 			}
 		}
 		return false
@@ -330,7 +330,7 @@ func (f *shareFetch) partsOf(p *replica.Partition, slice *storage.Slice, at, lim
 				from = to
 				continue
 			}
-			all = append(all, sharePart{
+			all = append(all, shareBatch{
 				Piece: share.Piece{First: header.BaseOffset, Last: header.LastOffset(), Void: isVoid},
 				part:  i, from: from, to: to,
 			})
@@ -340,7 +340,7 @@ func (f *shareFetch) partsOf(p *replica.Partition, slice *storage.Slice, at, lim
 	return all
 }
 
-func piecesOf(parts []sharePart) []share.Piece {
+func piecesOf(parts []shareBatch) []share.Piece {
 	pieces := make([]share.Piece, len(parts))
 	for i := range parts {
 		pieces[i] = parts[i].Piece
@@ -348,25 +348,25 @@ func piecesOf(parts []sharePart) []share.Piece {
 	return pieces
 }
 
-// answer locks what was read for the member, and sends it.
-func (f *shareFetch) answer(reads []shareRead) {
+// respond locks what was read for the member, and sends it.
+func (f *shareFetchOp) respond(reads []shareRead) {
 	f.unpark()
 	f.timer.Stop()
 	h, answer := f.handlers, protocol.NewShareFetchResponse()
-	answer.AcquisitionLockTimeoutMs = int32(f.settings.Lock.Milliseconds())
-	rows := make([]shareRow, 0, len(reads)+len(f.acked))
+	answer.AcquisitionLockTimeoutMs = int32(f.config.Lock.Milliseconds())
+	rows := make([]shareFetchResult, 0, len(reads)+len(f.ackResults))
 	most := int(f.message.MaxRecords)
-	f.session.turn += f.scan.window + 1
+	f.session.rotation += f.scan.window + 1
 	bytes := 0
 	for i := range reads {
 		one := &reads[i]
-		row := newShareRow(one.place.placeID)
+		row := newShareFetchResult(one.partition.sharePartitionID)
 		if one.err != nil {
-			row.ErrorCode, row.ErrorMessage = codeOf(one.err)
-			f.nameLeader(one.place.placeID, &row.ShareFetchPartitionData)
-		} else if q := one.place.queue; most > 0 && q != nil && q.isReady() {
-			given := q.state.Acquire(f.session.holder, q.now(), &f.settings.Settings, one.from, piecesOf(one.parts), most, len(q.waiting))
-			q.changed()
+			row.ErrorCode, row.ErrorMessage = errorCode(one.err)
+			f.setLeaderHint(one.partition.sharePartitionID, &row.ShareFetchPartitionData)
+		} else if q := one.partition.shared; most > 0 && q != nil && q.isReady() {
+			given := q.state.Acquire(f.session.holder, q.now(), &f.config.Settings, one.from, piecesOf(one.batches), most, len(q.waiting))
+			q.onStateChanged()
 			if len(given) > 0 {
 				h.env.Probe.Sometimes(env.MarkQueueGiven)
 			}
@@ -381,8 +381,8 @@ func (f *shareFetch) answer(reads []shareRead) {
 		}
 		rows = append(rows, row)
 	}
-	f.handlers.quotas.fetched(f.request, bytes)
-	answer.Responses = f.merged(rows)
+	f.handlers.quotas.recordFetch(f.request, bytes)
+	answer.Responses = f.mergeResults(rows)
 	answer.NodeEndpoints = f.nodes
 	f.request.Answer(answer, func() { releaseReads(reads) })
 }
@@ -391,7 +391,7 @@ func (f *shareFetch) answer(reads []shareRead) {
 func (one *shareRead) records(given []share.Given) (r protocol.Records) {
 	r.Bytes = []byte{}
 	last, end := -1, 0
-	for _, p := range one.parts {
+	for _, p := range one.batches {
 		for len(given) > 0 && given[0].Last < p.First {
 			given = given[1:]
 		}
@@ -412,44 +412,44 @@ func (one *shareRead) records(given []share.Given) (r protocol.Records) {
 	return r
 }
 
-// shareRow is a row of the answer before it is sorted into topics.
-type shareRow struct {
+// shareFetchResult is a row of the answer before it is sorted into topics.
+type shareFetchResult struct {
 	topic protocol.UUID
 	protocol.ShareFetchPartitionData
 }
 
-func (r *shareRow) id() placeID { return placeID{r.topic, r.PartitionIndex} }
+func (r *shareFetchResult) id() sharePartitionID { return sharePartitionID{r.topic, r.PartitionIndex} }
 
-func newShareRow(id placeID) shareRow {
-	row := shareRow{id.topic, protocol.NewShareFetchPartitionData()}
+func newShareFetchResult(id sharePartitionID) shareFetchResult {
+	row := shareFetchResult{id.topic, protocol.NewShareFetchPartitionData()}
 	row.PartitionIndex, row.Records.Bytes = id.partition, []byte{}
 	row.CurrentLeader = protocol.ShareFetchLeaderIdAndEpoch{LeaderId: metadata.NoLeader, LeaderEpoch: -1}
 	return row
 }
 
-// merged puts what became of acknowledgements beside the records of the same partitions, and the rows into topics. Each partition that the
+// mergeResults puts what became of acknowledgements beside the records of the same partitions, and the rows into topics. Each partition that the
 // request names has one.
-func (f *shareFetch) merged(rows []shareRow) (topics []protocol.ShareFetchableTopicResponse) {
-	at := make(map[placeID]int, len(rows))
+func (f *shareFetchOp) mergeResults(rows []shareFetchResult) (topics []protocol.ShareFetchableTopicResponse) {
+	at := make(map[sharePartitionID]int, len(rows))
 	for i := range rows {
 		at[rows[i].id()] = i
 	}
-	find := func(id placeID) int {
+	find := func(id sharePartitionID) int {
 		i, has := at[id]
 		if !has {
 			i, at[id] = len(rows), len(rows)
-			rows = append(rows, newShareRow(id))
+			rows = append(rows, newShareFetchResult(id))
 		}
 		return i
 	}
 	for i := range f.message.Topics {
 		for k := range f.message.Topics[i].Partitions {
-			find(placeID{f.message.Topics[i].TopicId, f.message.Topics[i].Partitions[k].PartitionIndex})
+			find(sharePartitionID{f.message.Topics[i].TopicId, f.message.Topics[i].Partitions[k].PartitionIndex})
 		}
 	}
-	for _, a := range f.acked {
-		i := find(a.placeID)
-		rows[i].AcknowledgeErrorCode, rows[i].AcknowledgeErrorMessage = codeOf(a.err)
+	for _, a := range f.ackResults {
+		i := find(a.sharePartitionID)
+		rows[i].AcknowledgeErrorCode, rows[i].AcknowledgeErrorMessage = errorCode(a.err)
 	}
 	place := make(map[protocol.UUID]int)
 	for i := range rows {
@@ -464,94 +464,94 @@ func (f *shareFetch) merged(rows []shareRow) (topics []protocol.ShareFetchableTo
 	return topics
 }
 
-// nameLeader tells the client whom to ask, and where (KIP-951).
-func (f *shareFetch) nameLeader(id placeID, row *protocol.ShareFetchPartitionData) {
+// setLeaderHint tells the client whom to ask, and where (KIP-951).
+func (f *shareFetchOp) setLeaderHint(id sharePartitionID, row *protocol.ShareFetchPartitionData) {
 	h := f.handlers
-	known, err := h.known(f.request, OperationRead, "", id.topic, id.partition)
+	known, err := h.lookupPartition(f.request, OperationRead, "", id.topic, id.partition)
 	if err != nil || known.Leader == h.options.Self {
 		return
 	}
 	row.CurrentLeader = protocol.ShareFetchLeaderIdAndEpoch{LeaderId: known.Leader, LeaderEpoch: known.LeaderEpoch}
-	if node, reached := h.nodeOf(f.request, known.Leader); reached {
-		f.nodes = withNode(f.nodes, protocol.ShareFetchNodeEndpoint(node))
+	if node, reached := h.nodeEndpoint(f.request, known.Leader); reached {
+		f.nodes = appendUnique(f.nodes, protocol.ShareFetchNodeEndpoint(node))
 	}
 }
 
 // watch has the fetch woken when one of the partitions grows or one of its records is released.
-func (f *shareFetch) watch(places []*sharePlace) {
+func (f *shareFetchOp) watch(places []*shareSessionPartition) {
 	if f.watcher == nil {
-		f.watcher = &replica.Watcher{Notify: f.again}
+		f.watcher = &replica.Watcher{Notify: f.retry}
 	}
 	for _, place := range places {
-		if q := place.queue; q != nil {
+		if q := place.shared; q != nil {
 			q.partition.Watch(f.watcher)
-			q.waiting, f.parked = append(q.waiting, f), append(f.parked, q)
+			q.waiting, f.parkedOn = append(q.waiting, f), append(f.parkedOn, q)
 		}
 	}
 }
 
 // park waits for a watched partition or the deadline.
-func (f *shareFetch) park() {
+func (f *shareFetchOp) park() {
 	if f.timer == nil {
-		f.timer = f.handlers.env.Loop.At(f.deadline, f.again)
-		f.request.WhenPressed(f.hurry)
+		f.timer = f.handlers.env.Loop.At(f.deadline, f.retry)
+		f.request.WhenPressed(f.expireNow)
 	}
 }
 
-func (f *shareFetch) unpark() {
+func (f *shareFetchOp) unpark() {
 	f.watcher.GiveUp()
-	for _, q := range f.parked {
-		q.waiting = slices.DeleteFunc(q.waiting, func(one *shareFetch) bool { return one == f })
+	for _, q := range f.parkedOn {
+		q.waiting = slices.DeleteFunc(q.waiting, func(one *shareFetchOp) bool { return one == f })
 	}
-	f.watcher, f.parked = nil, nil
+	f.watcher, f.parkedOn = nil, nil
 }
 
-func (f *shareFetch) again() {
+func (f *shareFetchOp) retry() {
 	if f.scan.window > 0 {
 		f.scan.isStale = true
 		return
 	}
 	f.unpark()
-	f.look()
+	f.tryComplete()
 }
 
-// hurry answers with what there is, instead of waiting for more.
-func (f *shareFetch) hurry() {
+// expireNow answers with what there is, instead of waiting for more.
+func (f *shareFetchOp) expireNow() {
 	f.deadline = f.handlers.env.Loop.Now()
-	f.again()
+	f.retry()
 }
 
-// roomier looks again, as there may be room for an answer.
-func (f *shareFetch) roomier() {
-	f.crowded = false
-	f.look()
+// onBacklogDrained looks again, as there may be room for an answer.
+func (f *shareFetchOp) onBacklogDrained() {
+	f.awaitsBacklog = false
+	f.tryComplete()
 }
 
-// load brings the first batches of partitions into memory, and looks again.
-func (f *shareFetch) load(cold []coldRead) {
-	f.loading, f.broken = len(cold), f.broken[:0]
+// loadCold brings the first batches of partitions into memory, and looks again.
+func (f *shareFetchOp) loadCold(cold []coldRead) {
+	f.pendingLoads, f.failedLoads = len(cold), f.failedLoads[:0]
 	for _, c := range cold {
 		c.partition.Log.Load(c.offset).Then(func(_ task.Done, err error) {
 			if err != nil {
-				f.broken = append(f.broken, brokenRead{c.partition, err})
+				f.failedLoads = append(f.failedLoads, failedLoad{c.partition, err})
 			}
-			if f.loading--; f.loading == 0 {
-				f.look()
+			if f.pendingLoads--; f.pendingLoads == 0 {
+				f.tryComplete()
 			}
 		})
 	}
 }
 
-func refuseShareFetch(_ *protocol.ShareFetchRequest, err error) *protocol.ShareFetchResponse {
+func rejectShareFetch(_ *protocol.ShareFetchRequest, err error) *protocol.ShareFetchResponse {
 	answer := protocol.NewShareFetchResponse()
-	answer.ErrorCode, answer.ErrorMessage = codeOf(err)
+	answer.ErrorCode, answer.ErrorMessage = errorCode(err)
 	return answer
 }
 
-func namesInShareFetch(m *protocol.ShareFetchRequest, name naming) {
+func shareFetchResources(m *protocol.ShareFetchRequest, name resourceVisitor) {
 	name.group(m.GroupId.Value)
 	for i := range m.Topics {
 		t := &m.Topics[i]
-		name.partitions("", t.TopicId, rowsFor(t.Partitions, func(p *protocol.ShareFetchFetchPartition) int32 { return p.PartitionIndex }))
+		name.partitions("", t.TopicId, mapSlice(t.Partitions, func(p *protocol.ShareFetchFetchPartition) int32 { return p.PartitionIndex }))
 	}
 }

@@ -4,30 +4,30 @@ package api
 // of at most LimitTurn partitions (rule T2). Each window is watched from the step that read it, so
 // no wake-up is lost while the later windows are read.
 type shareScan struct {
-	turn       int  // the session's turn when the scan began
+	rotation   int  // the session's turn when the scan began
 	window     int  // windows read so far without a response
 	isFinal    bool // began at or after the deadline, so it ends with a response
 	isStale    bool // a window that was already read has changed
 	isYielding bool // continues in a later step
 }
 
-func (f *shareFetch) windowCount() int {
-	size := f.handlers.turns.most
-	return max(1, (len(f.session.places)+size-1)/size)
+func (f *shareFetchOp) windowCount() int {
+	size := f.handlers.slicer.budget
+	return max(1, (len(f.session.partitions)+size-1)/size)
 }
 
-func (f *shareFetch) isLastWindow() bool { return f.scan.window+1 >= f.windowCount() }
+func (f *shareFetchOp) isLastWindow() bool { return f.scan.window+1 >= f.windowCount() }
 
 // window returns the partitions to read in this step, and by how many to rotate them. Successive
 // fetches start at successive windows, and every partition eventually comes first in its window.
-func (f *shareFetch) window() (places []*sharePlace, rotation int) {
-	turn, count, size := f.scan.turn+f.scan.window, f.windowCount(), f.handlers.turns.most
-	places = f.session.places[turn%count*size:]
+func (f *shareFetchOp) window() (places []*shareSessionPartition, rotation int) {
+	turn, count, size := f.scan.rotation+f.scan.window, f.windowCount(), f.handlers.slicer.budget
+	places = f.session.partitions[turn%count*size:]
 	return places[:min(size, len(places))], turn / count
 }
 
 // finishWindow continues after a window that had too little for a response.
-func (f *shareFetch) finishWindow() {
+func (f *shareFetchOp) finishWindow() {
 	places, _ := f.window()
 	f.watch(places)
 	switch {
@@ -45,10 +45,10 @@ func (f *shareFetch) finishWindow() {
 }
 
 // yield continues the fetch in a later step.
-func (f *shareFetch) yield() {
+func (f *shareFetchOp) yield() {
 	f.scan.isYielding = true
-	f.handlers.turns.next(func() {
+	f.handlers.slicer.enqueue(func() {
 		f.scan.isYielding = false
-		f.look()
+		f.tryComplete()
 	})
 }

@@ -18,13 +18,13 @@ var errNoShareGroups = fmt.Errorf("%w: the cluster has share.version=0; raise it
 //   - Heartbeats that change nothing never wait for room in the journal.
 //   - A member of a group that is gone is UNKNOWN_MEMBER_ID, and joins again. With Kafka it gives up.
 func (h *Handlers) shareGroupHeartbeat(r *wire.Request, m *protocol.ShareGroupHeartbeatRequest) {
-	fail := func(err error) { h.refuse(r, err) }
+	fail := func(err error) { h.reject(r, err) }
 
 	if !h.image().HasShareGroups() {
 		fail(errNoShareGroups)
 		return
 	}
-	reply := replied[protocol.ShareGroupHeartbeatResponse](r, fail)
+	reply := responder[protocol.ShareGroupHeartbeatResponse](r, fail)
 	shard, err := h.groups.shardOf(r, OperationRead, m.GroupId)
 	if err != nil {
 		fail(err)
@@ -52,7 +52,7 @@ func (h *Handlers) shareGroupHeartbeat(r *wire.Request, m *protocol.ShareGroupHe
 	}, fail)
 }
 
-func namesInShareGroupHeartbeat(m *protocol.ShareGroupHeartbeatRequest, name naming) {
+func shareGroupHeartbeatResources(m *protocol.ShareGroupHeartbeatRequest, name resourceVisitor) {
 	name.group(m.GroupId)
 	for _, topic := range m.SubscribedTopicNames {
 		name.topic(topic, protocol.UUID{})

@@ -25,55 +25,55 @@ type ShareSettings struct {
 	Back      time.Duration // … or, above 0, with those that are not older
 }
 
-// queues are what share groups know of the partitions that this broker leads.
-type queues struct {
+// sharePartitionManager are what share groups know of the partitions that this broker leads.
+type sharePartitionManager struct {
 	handlers *Handlers
-	byLog    ordered.Map[storage.LogNumber, *ordered.Map[string, *queue]] // by group
+	byLog    ordered.Map[storage.LogNumber, *ordered.Map[string, *sharePartition]] // by group
 }
 
-// queue is what one share group knows of one partition, while members read it here. It ends with the leader epoch.
-type queue struct {
-	handlers    *Handlers
-	key         share.Key
-	partition   *replica.Partition
-	epoch       int32            // of this leader
-	state       *share.Partition // nil: the state is being read
-	stateOf     int32            // the state's epoch
-	members     int              // sessions that have the partition
-	isStale     bool             // the state is read again when everything is written
-	isOver      bool             // another leader epoch began, or the state did, or the broker stops
-	isFenced    bool             // … and another broker leads, of which this one has not heard yet
-	lock        task.Timer       // when the next lock ends
-	waiting     []*shareFetch    // for records, in the order they came
-	unwritten   []unwritten
-	gaveUp      int64        // records, as it was last told
-	quiet       task.Instant // until when nothing more is told of that
-	burying     bool         // copies of records that were given up are on their way
-	lettersSaid string       // why that failed last
-	letterBytes int          // if positive, a batch size below one that the dead-letter topic rejected
+// sharePartition is what one share group knows of one partition, while members read it here. It ends with the leader epoch.
+type sharePartition struct {
+	handlers             *Handlers
+	key                  share.Key
+	partition            *replica.Partition
+	leaderEpoch          int32            // of this leader
+	state                *share.Partition // nil: the state is being read
+	stateEpoch           int32            // the state's epoch
+	members              int              // sessions that have the partition
+	isStale              bool             // the state is read again when everything is written
+	isClosed             bool             // another leader epoch began, or the state did, or the broker stops
+	isFenced             bool             // … and another broker leads, of which this one has not heard yet
+	lockTimer            task.Timer       // when the next lock ends
+	waiting              []*shareFetchOp  // for records, in the order they came
+	pendingAcks          []pendingAck
+	loggedGaveUp         int64        // records, as it was last told
+	logQuietUntil        task.Instant // until when nothing more is told of that
+	isSendingDeadLetters bool         // copies of records that were given up are on their way
+	lastDeadLetterError  string       // why that failed last
+	deadLetterBytes      int          // if positive, a batch size below one that the dead-letter topic rejected
 }
 
-// unwritten is what members have said and what is not confirmed yet.
-type unwritten struct {
+// pendingAck is what members have said and what is not confirmed yet.
+type pendingAck struct {
 	changes uint64
 	done    func(error)
 }
 
 // join returns what the group knows of the partition, and has it read if nobody was here before. Who joins calls leave later.
-func (q *queues) join(group string, topic protocol.UUID, p *replica.Partition) *queue {
+func (q *sharePartitionManager) join(group string, topic protocol.UUID, p *replica.Partition) *sharePartition {
 	all := q.byLog.At(p.Log.Number)
 	if all == nil {
-		all = &ordered.Map[string, *queue]{}
+		all = &ordered.Map[string, *sharePartition]{}
 		q.byLog.Set(p.Log.Number, all)
 	}
 	one := all.At(group)
 	if one == nil {
 		_, epoch := p.Leader()
-		one = &queue{
-			handlers: q.handlers, key: share.Key{Group: group, Topic: topic, Partition: p.ID}, partition: p, epoch: int32(epoch),
+		one = &sharePartition{
+			handlers: q.handlers, key: share.Key{Group: group, Topic: topic, Partition: p.ID}, partition: p, leaderEpoch: int32(epoch),
 		}
 		all.Set(group, one)
-		one.read()
+		one.reload()
 	}
 	one.members++
 	if mutant.On(mutant.QueueResetForgotten) {
@@ -81,15 +81,15 @@ func (q *queues) join(group string, topic protocol.UUID, p *replica.Partition) *
 	}
 	if one.members == 1 && one.state != nil {
 		one.isStale = true // the group had no members here: somebody may have reset its offsets
-		one.next()
+		one.dropOrReload()
 	}
 	return one
 }
 
 // loaded returns the group's share partition if its state is in memory, or nil.
-func (q *queues) loaded(group string, p *replica.Partition) *queue {
+func (q *sharePartitionManager) loaded(group string, p *replica.Partition) *sharePartition {
 	if all := q.byLog.At(p.Log.Number); all != nil {
-		if one := all.At(group); one != nil && one.state != nil && !one.isOver {
+		if one := all.At(group); one != nil && one.state != nil && !one.isClosed {
 			return one
 		}
 	}
@@ -97,89 +97,91 @@ func (q *queues) loaded(group string, p *replica.Partition) *queue {
 }
 
 // LeaderChanged is told that a replica on this broker has another leader or another leader epoch, or was dropped.
-func (q *queues) LeaderChanged(p *replica.Partition) {
+func (q *sharePartitionManager) LeaderChanged(p *replica.Partition) {
 	if all := q.byLog.At(p.Log.Number); all != nil {
 		q.byLog.Delete(p.Log.Number)
 		for _, one := range all.All {
-			one.end()
+			one.close()
 			one.isFenced = false
 		}
 	}
 }
 
 // Stop ends all queues.
-func (q *queues) Stop() {
+func (q *sharePartitionManager) Stop() {
 	for _, all := range q.byLog.All {
 		for _, one := range all.All {
-			one.end()
+			one.close()
 		}
 	}
-	q.byLog = ordered.Map[storage.LogNumber, *ordered.Map[string, *queue]]{}
+	q.byLog = ordered.Map[storage.LogNumber, *ordered.Map[string, *sharePartition]]{}
 }
 
 // drop forgets a queue, which is read anew when a member asks for it.
-func (q *queues) drop(one *queue) {
+func (q *sharePartitionManager) drop(one *sharePartition) {
 	if all := q.byLog.At(one.partition.Log.Number); all != nil && all.At(one.key.Group) == one {
 		if all.Delete(one.key.Group); all.Len() == 0 {
 			q.byLog.Delete(one.partition.Log.Number)
 		}
 	}
-	one.end()
+	one.close()
 }
 
-// end has members look for another leader. What they said is not known to count.
-func (q *queue) end() {
-	if q.isOver {
+// close has members look for another leader. What they said is not known to count.
+func (q *sharePartition) close() {
+	if q.isClosed {
 		return
 	}
-	q.isOver = true
-	q.lock.Stop()
-	unwritten := q.unwritten
-	q.unwritten = nil
+	q.isClosed = true
+	q.lockTimer.Stop()
+	unwritten := q.pendingAcks
+	q.pendingAcks = nil
 	for _, u := range unwritten {
 		u.done(protocol.ErrNotLeaderOrFollower)
 	}
-	q.wake()
+	q.wakeFetches()
 }
 
-// settings returns those of the group that are in force.
-func (q *queue) settings() ShareSettings { return q.handlers.options.Shares.SettingsOf(q.key.Group) }
+// config returns those of the group that are in force.
+func (q *sharePartition) config() ShareSettings {
+	return q.handlers.options.Shares.SettingsOf(q.key.Group)
+}
 
-func (q *queue) now() task.Instant { return q.handlers.env.Loop.Now() }
+func (q *sharePartition) now() task.Instant { return q.handlers.env.Loop.Now() }
 
 // isReady says whether records can be given out.
-func (q *queue) isReady() bool { return q.state != nil && !q.isStale && !q.isOver }
+func (q *sharePartition) isReady() bool { return q.state != nil && !q.isStale && !q.isClosed }
 
-// statePause is how long to wait until a state's keeper is asked again.
-const statePause = 100 * time.Millisecond
+// shareStateBackoff is how long to wait until a state's keeper is asked again.
+const shareStateBackoff = 100 * time.Millisecond
 
-// read has the state read. From then on no leader before this one can write it.
-func (q *queue) read() {
-	q.state, q.isStale, q.gaveUp = nil, false, 0
-	q.lock.Stop()
-	q.truncateState(q.load)
+// reload has the state read. From then on no leader before this one can write it.
+func (q *sharePartition) reload() {
+	q.state, q.isStale, q.loggedGaveUp = nil, false, 0
+	q.lockTimer.Stop()
+	q.truncateState(q.readState)
 }
 
-// load reads the state as the partition's leader.
-func (q *queue) load() {
-	q.call(&protocol.ReadShareGroupStateRequest{GroupId: q.key.Group, Topics: []protocol.ReadStateData{{
-		TopicId: q.key.Topic, Partitions: []protocol.ReadShareGroupStatePartitionData{{Partition: q.key.Partition, LeaderEpoch: q.epoch}},
+// readState reads the state as the partition's leader.
+func (q *sharePartition) readState() {
+	q.callCoordinator(&protocol.ReadShareGroupStateRequest{GroupId: q.key.Group, Topics: []protocol.ReadStateData{{
+		TopicId: q.key.Topic, Partitions: []protocol.ReadShareGroupStatePartitionData{{Partition: q.key.Partition, LeaderEpoch: q.leaderEpoch}},
 	}}}, func(read stateReply) {
 		if read.Start >= 0 {
-			q.begin(&read.State, read.Start)
+			q.initState(&read.State, read.Start)
 			return
 		}
-		q.findStart(func(start record.Offset) { q.begin(&read.State, start) })
+		q.findStartOffset(func(start record.Offset) { q.initState(&read.State, start) })
 	})
 }
 
-// call asks the state's keeper, again and again until there is an answer: what was decided can't be taken back, since the state may have it.
-func (q *queue) call(m protocol.Message, done func(stateReply)) {
-	q.handlers.states.Ask(m, func(answer protocol.Message) {
-		if q.isOver {
+// callCoordinator asks the state's keeper, again and again until there is an answer: what was decided can't be taken back, since the state may have it.
+func (q *sharePartition) callCoordinator(m protocol.Message, done func(stateReply)) {
+	q.handlers.shareCoordinator.Send(m, func(answer protocol.Message) {
+		if q.isClosed {
 			return
 		}
-		reply := stateFormOf(m).reply(answer)
+		reply := stateAPIOf(m).parseResponse(answer)
 		if mutant.On(mutant.QueueWriteAssumed) && q.state != nil {
 			done(reply)
 			return
@@ -189,27 +191,27 @@ func (q *queue) call(m protocol.Message, done func(stateReply)) {
 			done(reply)
 		case errors.Is(reply.err, protocol.ErrFencedLeaderEpoch):
 			q.isFenced = true
-			q.end()
+			q.close()
 		case errors.Is(reply.err, protocol.ErrFencedStateEpoch), errors.Is(reply.err, protocol.ErrInvalidRequest) && q.state != nil:
-			q.handlers.queues.drop(q) // the group has begun anew, or was deleted
+			q.handlers.sharePartitions.drop(q) // the group has begun anew, or was deleted
 		default:
 			// Nobody may have begun the state yet: members that the group's coordinator does not know can ask for records, too.
-			q.handlers.env.Loop.At(q.now().Add(statePause), func() {
+			q.handlers.env.Loop.At(q.now().Add(shareStateBackoff), func() {
 				switch {
-				case q.isOver:
+				case q.isClosed:
 				case q.members == 0 && q.state == nil:
-					q.handlers.queues.drop(q)
+					q.handlers.sharePartitions.drop(q)
 				default:
-					q.call(m, done)
+					q.callCoordinator(m, done)
 				}
 			})
 		}
 	})
 }
 
-// findStart finds where a group begins that has never read the partition.
-func (q *queue) findStart(found func(record.Offset)) {
-	log, settings := q.partition.Log, q.settings()
+// findStartOffset finds where a group begins that has never read the partition.
+func (q *sharePartition) findStartOffset(found func(record.Offset)) {
+	log, settings := q.partition.Log, q.config()
 	switch {
 	case settings.Earliest:
 		found(log.Start())
@@ -217,7 +219,7 @@ func (q *queue) findStart(found func(record.Offset)) {
 		since := int64(q.handlers.env.Clock.Wall()) - settings.Back.Milliseconds()
 		log.FindTimestamp(since, log.Start(), q.partition.VisibleEnd()).Then(func(at storage.Located, err error) {
 			switch {
-			case q.isOver:
+			case q.isClosed:
 			case err != nil:
 				q.handlers.env.Talk.Say(fmt.Sprintf("share group %.100q begins with all of %s, since its newest records can't be found: %v",
 					q.key.Group, log.Name, err))
@@ -233,137 +235,137 @@ func (q *queue) findStart(found func(record.Offset)) {
 	}
 }
 
-func (q *queue) begin(s *share.State, start record.Offset) {
-	q.state, q.stateOf = share.NewPartition(s, start, q.partition.Log.End()), s.Epoch
-	q.changed()
-	q.next()
-	q.wake()
+func (q *sharePartition) initState(s *share.State, start record.Offset) {
+	q.state, q.stateEpoch = share.NewPartition(s, start, q.partition.Log.End()), s.Epoch
+	q.onStateChanged()
+	q.dropOrReload()
+	q.wakeFetches()
 }
 
-// changed has what was decided be written, and the next lock be watched.
-func (q *queue) changed() {
-	if q.isOver || q.state == nil {
+// onStateChanged has what was decided be written, and the next lock be watched.
+func (q *sharePartition) onStateChanged() {
+	if q.isClosed || q.state == nil {
 		return
 	}
 	if w := q.state.Write(q.now()); w != nil {
-		q.write(w)
+		q.writeState(w)
 	}
-	q.watch()
-	q.tell()
-	q.bury()
+	q.armLockTimer()
+	q.logGaveUp()
+	q.sendDeadLetters()
 }
 
-// givenUpPause is how long the operator hears no more of records that were given up after he was told of some.
-const givenUpPause = time.Minute
+// gaveUpLogInterval is how long the operator hears no more of records that were given up after he was told of some.
+const gaveUpLogInterval = time.Minute
 
-// tell says that records were given up: somebody's work is not done, and none of the members may know.
-func (q *queue) tell() {
-	if q.state.GaveUp == q.gaveUp || q.now() < q.quiet {
+// logGaveUp says that records were given up: somebody's work is not done, and none of the members may know.
+func (q *sharePartition) logGaveUp() {
+	if q.state.GaveUp == q.loggedGaveUp || q.now() < q.logQuietUntil {
 		return
 	}
 	q.handlers.env.Talk.Say(fmt.Sprintf("share group %.100q gave up %d records of %s, since each was tried %d times (share.delivery.count.limit)",
-		q.key.Group, q.state.GaveUp-q.gaveUp, q.partition.Log.Name, q.settings().TriesMax))
-	q.gaveUp, q.quiet = q.state.GaveUp, q.now().Add(givenUpPause)
+		q.key.Group, q.state.GaveUp-q.loggedGaveUp, q.partition.Log.Name, q.config().TriesMax))
+	q.loggedGaveUp, q.logQuietUntil = q.state.GaveUp, q.now().Add(gaveUpLogInterval)
 }
 
-// write sends what was decided. Only one write is on its way at a time, so none overtakes another.
-func (q *queue) write(w *share.Write) {
+// writeState sends what was decided. Only one write is on its way at a time, so none overtakes another.
+func (q *sharePartition) writeState(w *share.Write) {
 	call := stateCall{key: q.key, State: w.State}
-	call.Epoch, call.LeaderEpoch = q.stateOf, q.epoch
-	m, _ := writesState{}.request(&call)
+	call.Epoch, call.LeaderEpoch = q.stateEpoch, q.leaderEpoch
+	m, _ := writeStateAPI{}.newRequest(&call)
 	q.handlers.env.Probe.Sometimes(env.MarkQueueWriting)
-	q.call(m, func(stateReply) {
+	q.callCoordinator(m, func(stateReply) {
 		q.state.Written()
 		n := 0
-		for n < len(q.unwritten) && q.state.IsWritten(q.unwritten[n].changes) {
+		for n < len(q.pendingAcks) && q.state.IsWritten(q.pendingAcks[n].changes) {
 			n++
 		}
-		done := q.unwritten[:n]
-		q.unwritten = q.unwritten[n:]
+		done := q.pendingAcks[:n]
+		q.pendingAcks = q.pendingAcks[n:]
 		for _, u := range done {
 			u.done(nil)
 		}
-		if !q.isOver {
-			q.changed()
-			q.next()
-			q.wake()
+		if !q.isClosed {
+			q.onStateChanged()
+			q.dropOrReload()
+			q.wakeFetches()
 		}
 	})
 }
 
-// next forgets the queue when nobody reads it any more, or reads its state again when that may be another one.
-func (q *queue) next() {
+// dropOrReload forgets the queue when nobody reads it any more, or reads its state again when that may be another one.
+func (q *sharePartition) dropOrReload() {
 	isUnused := q.members == 0
 	if mutant.On(mutant.QueueResetForgotten) {
 		isUnused = false
 	}
 	switch {
-	case q.isOver || q.state == nil || !q.state.IsQuiet():
+	case q.isClosed || q.state == nil || !q.state.IsQuiet():
 	case isUnused:
-		q.handlers.queues.drop(q)
+		q.handlers.sharePartitions.drop(q)
 	case q.isStale:
-		q.read()
+		q.reload()
 	}
 }
 
-// confirm calls done when so many changes are written, or with why that is not known.
-func (q *queue) confirm(changes uint64, done func(error)) {
+// awaitWritten calls done when so many changes are written, or with why that is not known.
+func (q *sharePartition) awaitWritten(changes uint64, done func(error)) {
 	if q.state.IsWritten(changes) {
 		done(nil)
 		return
 	}
-	q.unwritten = append(q.unwritten, unwritten{changes, done})
+	q.pendingAcks = append(q.pendingAcks, pendingAck{changes, done})
 }
 
 // The locks of a loop that stood still are prolonged: what members have said meanwhile waits to be read.
 const (
-	lockLate     = time.Second
-	lockLateMost = 30 * time.Second
+	lockStallThreshold = time.Second
+	maxLockExtension   = 30 * time.Second
 )
 
-// watch wakes the queue when the next lock ends, or a record has waited long enough for its next try.
-func (q *queue) watch() {
-	q.lock.Stop()
+// armLockTimer wakes the queue when the next lock ends, or a record has waited long enough for its next try.
+func (q *sharePartition) armLockTimer() {
+	q.lockTimer.Stop()
 	due := q.state.Due(q.now())
 	if due == task.Never {
 		return
 	}
-	q.handlers.env.Loop.Arm(&q.lock, due, func() {
-		if late := q.now().Sub(due); late > lockLate {
-			q.state.Forgive(min(late, lockLateMost))
-			q.watch()
+	q.handlers.env.Loop.Arm(&q.lockTimer, due, func() {
+		if late := q.now().Sub(due); late > lockStallThreshold {
+			q.state.Forgive(min(late, maxLockExtension))
+			q.armLockTimer()
 			return
 		}
-		settings := q.settings()
+		settings := q.config()
 		q.state.Expire(q.now(), &settings.Settings)
-		q.changed()
-		q.wake()
+		q.onStateChanged()
+		q.wakeFetches()
 	})
 }
 
 // leave gives back what a member's session has here. The session is over, or cannot use the partition any more.
-func (q *queue) leave(h *share.Holder) {
+func (q *sharePartition) leave(h *share.Holder) {
 	q.members--
-	if q.isOver || q.state == nil {
+	if q.isClosed || q.state == nil {
 		return
 	}
-	settings := q.settings()
+	settings := q.config()
 	some := q.state.Leave(h, q.now(), &settings.Settings)
-	q.changed()
-	q.next()
+	q.onStateChanged()
+	q.dropOrReload()
 	if some {
-		q.wake()
+		q.wakeFetches()
 	}
 }
 
-// wake has fetches look again that wait for records of the queue.
-func (q *queue) wake() {
-	if mutant.On(mutant.QueueNotWoken) && !q.isOver {
+// wakeFetches has fetches look again that wait for records of the queue.
+func (q *sharePartition) wakeFetches() {
+	if mutant.On(mutant.QueueNotWoken) && !q.isClosed {
 		return
 	}
 	for _, f := range slices.Clone(q.waiting) {
 		if slices.Contains(q.waiting, f) { // else it has looked meanwhile
-			f.again()
+			f.retry()
 		}
 	}
 }

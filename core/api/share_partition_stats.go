@@ -11,21 +11,21 @@ type QueueLook struct {
 	Stuck    []share.Stuck // the first ones
 }
 
-// stuckMost is how many ranges of stuck records are told of a partition.
-const stuckMost = 20
+// maxStuckRanges is how many ranges of stuck records are told of a partition.
+const maxStuckRanges = 20
 
 // Queues yields what share groups know of the partitions that are led here, while they have members.
 func (h *Handlers) Queues(yield func(QueueLook) bool) {
-	for _, all := range h.queues.byLog.All {
+	for _, all := range h.sharePartitions.byLog.All {
 		for group, q := range all.All {
 			if q.state == nil {
 				continue
 			}
-			settings := q.settings()
+			settings := q.config()
 			row := QueueLook{Group: group, Topic: q.partition.Topic, Partition: q.partition.ID, Counts: q.state.Count(q.now()), TriesMax: settings.TriesMax}
 			q.state.Stuck(q.now(), func(s share.Stuck) bool {
 				row.Stuck = append(row.Stuck, s)
-				return len(row.Stuck) < stuckMost
+				return len(row.Stuck) < maxStuckRanges
 			})
 			if !yield(row) {
 				return

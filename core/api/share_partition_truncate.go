@@ -14,31 +14,31 @@ import (
 // ends in this log, however far the log has grown since. Reading the state as the leader overwrites
 // that epoch, so this runs first, with requests that fence no leader. The epoch is read after the
 // offsets: if an earlier leader writes in between, the epoch is at least as new as they are.
-func (q *queue) truncateState(done func()) {
+func (q *sharePartition) truncateState(done func()) {
 	if mutant.On(mutant.ShareStateAheadOfLog) {
 		done()
 		return
 	}
-	if q.epoch == 0 {
+	if q.leaderEpoch == 0 {
 		done()
 		return
 	}
 	call := stateCall{key: q.key}
 	call.LeaderEpoch = -1
-	read, _ := readsState{}.request(&call)
-	summarize, _ := summarizesState{}.request(&call)
-	q.call(read, func(stored stateReply) {
-		q.call(summarize, func(summary stateReply) {
+	read, _ := readStateAPI{}.newRequest(&call)
+	summarize, _ := readStateSummaryAPI{}.newRequest(&call)
+	q.callCoordinator(read, func(stored stateReply) {
+		q.callCoordinator(summarize, func(summary stateReply) {
 			log := q.partition.Log
 			_, end := log.Epochs().EndOf(record.LeaderEpoch(summary.LeaderEpoch), log.End())
-			if summary.LeaderEpoch >= q.epoch || end < 0 || stored.End() <= end {
+			if summary.LeaderEpoch >= q.leaderEpoch || end < 0 || stored.End() <= end {
 				done()
 				return
 			}
 			call.State = stored.Truncated(end)
-			call.LeaderEpoch = q.epoch
-			write, _ := writesState{}.request(&call)
-			q.call(write, func(stateReply) {
+			call.LeaderEpoch = q.leaderEpoch
+			write, _ := writeStateAPI{}.newRequest(&call)
+			q.callCoordinator(write, func(stateReply) {
 				q.handlers.env.Talk.Say(fmt.Sprintf(
 					"share group %.100q had reached offset %d of %s, but leader epoch %d ends at offset %d: "+
 						"the group receives the records from there on",

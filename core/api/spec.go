@@ -29,41 +29,41 @@ type Row struct {
 
 	// serve answers a client, of a broker that has Handlers. Nil: only nodes ask for it, at a controller's listener.
 	serve func(t *task.Task, r *wire.Request)
-	// needs is what a client must be allowed to do to the cluster, or nothing is attempted. 0: the handler asks for what the request names.
-	needs Operation
+	// clusterOperation is what a client must be allowed to do to the cluster, or nothing is attempted. 0: the handler asks for what the request names.
+	clusterOperation Operation
 	// items lists the resources of a request that the controller authorizes one by one. A request
 	// with neither needs nor items takes ClusterAction at a controller's listener.
-	items *items
-	// names tells what the request names. Nil: nothing that rights or faults know.
-	names func(m protocol.Message, name naming)
-	// refuse makes the answer to a request of which nothing was done, because of the same error for all that it names.
-	refuse func(m protocol.Message, err error) protocol.Message
-	// fit takes out of an answer what the version has no field for. Nil: handlers do that, or there is no such thing.
-	fit func(version int16, answer protocol.Message)
+	items *itemAccessor
+	// resources tells what the request names. Nil: nothing that rights or faults know.
+	resources func(m protocol.Message, name resourceVisitor)
+	// reject makes the answer to a request of which nothing was done, because of the same error for all that it names.
+	reject func(m protocol.Message, err error) protocol.Message
+	// adapt takes out of an answer what the version has no field for. Nil: handlers do that, or there is no such thing.
+	adapt func(version int16, answer protocol.Message)
 
 	// decide is what the controller does, of requests that it decides. It answers when that is committed.
 	decide func(s Seat, m protocol.Message, done func(protocol.Message))
-	// code returns the error of an answer, of requests that the controller decides: that of the whole, or of its first row.
-	code func(answer protocol.Message) protocol.Error
-	// again says that the request may be carried out twice, so that one without an answer is sent again.
-	again bool
-	// known says whether an image has what the controller has answered. The broker that was asked waits for that, so that its client finds
+	// errorCode returns the error of an answer, of requests that the controller decides: that of the whole, or of its first row.
+	errorCode func(answer protocol.Message) protocol.Error
+	// idempotent says that the request may be carried out twice, so that one without an answer is sent again.
+	idempotent bool
+	// applied says whether an image has what the controller has answered. The broker that was asked waits for that, so that its client finds
 	// what it has made. Nil: nobody waits.
-	known func(image *metadata.Image, m, answer protocol.Message) bool
+	applied func(image *metadata.Image, m, answer protocol.Message) bool
 }
 
 // Rows finds the row of a request by its key.
-type Rows [keysMax]*Row
+type Rows [apiKeyCount]*Row
 
-// keysMax is above every API key that can be decoded.
-const keysMax = 128
+// apiKeyCount is above every API key that can be decoded.
+const apiKeyCount = 128
 
 // NewRows returns the rows of all requests that are served, for who refuses and decides. Clients are served by Handlers alone.
-func NewRows() *Rows { return newRows(nil) }
+func NewRows() *Rows { return newSpecs(nil) }
 
-func newRows(h *Handlers) *Rows {
+func newSpecs(h *Handlers) *Rows {
 	all := &Rows{}
-	for _, list := range [][]Row{h.table(), nodesTable()} {
+	for _, list := range [][]Row{h.table(), controllerTable()} {
 		for i := range list {
 			all[list[i].Key] = &list[i]
 		}
@@ -71,9 +71,9 @@ func newRows(h *Handlers) *Rows {
 	return all
 }
 
-// atControllers are requests besides those that the controller decides about that its listener serves: those of other nodes, and
+// controllerListenerAPIs are requests besides those that the controller decides about that its listener serves: those of other nodes, and
 // some of admin clients.
-var atControllers = []int16{
+var controllerListenerAPIs = []int16{
 	protocol.KeyFetch, protocol.KeyApiVersions, protocol.KeyDescribeConfigs, protocol.KeyVote, protocol.KeyBeginQuorumEpoch,
 	protocol.KeyEndQuorumEpoch, protocol.KeyFetchSnapshot, protocol.KeyDescribeCluster, protocol.KeyUpdateRaftVoter,
 	protocol.KeyEnvelope,
@@ -81,8 +81,8 @@ var atControllers = []int16{
 
 // AtController returns the keys of all requests that a controller's listener serves, in ascending order.
 func (all *Rows) AtController() (keys []int16) {
-	for key := range int16(keysMax) {
-		if row := all[key]; row != nil && row.By == ByController || slices.Contains(atControllers, key) {
+	for key := range int16(apiKeyCount) {
+		if row := all[key]; row != nil && row.By == ByController || slices.Contains(controllerListenerAPIs, key) {
 			keys = append(keys, key)
 		}
 	}
@@ -103,12 +103,12 @@ func (all *Rows) AtBroker() (keys []int16) {
 func (all *Rows) Of(m protocol.Message) *Row { return all[m.APIKey()] }
 
 // Refuse returns the answer to a request that was not carried out because of err.
-func (row *Row) Refuse(m protocol.Message, err error) protocol.Message { return row.refuse(m, err) }
+func (row *Row) Refuse(m protocol.Message, err error) protocol.Message { return row.reject(m, err) }
 
 // Answer gives the answer in the version that was asked.
 func (row *Row) Answer(r *wire.Request, answer protocol.Message) {
-	if row.fit != nil {
-		row.fit(r.Header.RequestApiVersion, answer)
+	if row.adapt != nil {
+		row.adapt(r.Header.RequestApiVersion, answer)
 	}
 	r.Answer(answer, nil)
 }
@@ -120,15 +120,15 @@ func (row *Row) Decide(s Seat, m protocol.Message, done func(protocol.Message)) 
 
 // IsNotController says whether the answer comes from a node that is not the controller, and has done nothing.
 func (row *Row) IsNotController(answer protocol.Message) bool {
-	return row.code(answer) == protocol.ErrNotController
+	return row.errorCode(answer) == protocol.ErrNotController
 }
 
 // MayRepeat says whether the request may be carried out twice.
-func (row *Row) MayRepeat() bool { return row.again }
+func (row *Row) MayRepeat() bool { return row.idempotent }
 
 // IsKnown says whether the image has what the controller has answered.
 func (row *Row) IsKnown(image *metadata.Image, m, answer protocol.Message) bool {
-	return row.known == nil || row.known(image, m, answer)
+	return row.applied == nil || row.applied(image, m, answer)
 }
 
 // The functions below let a request's file name its own types.
@@ -137,35 +137,35 @@ func serves[Q protocol.Message](f func(*wire.Request, Q)) func(*task.Task, *wire
 	return func(_ *task.Task, r *wire.Request) { f(r, r.Message.(Q)) }
 }
 
-// servesInTurns is for a request that may be about very many partitions, see turns.
-func servesInTurns[Q protocol.Message](f func(*task.Task, *wire.Request, Q)) func(*task.Task, *wire.Request) {
+// servesSliced is for a request that may be about very many partitions, see turns.
+func servesSliced[Q protocol.Message](f func(*task.Task, *wire.Request, Q)) func(*task.Task, *wire.Request) {
 	return func(t *task.Task, r *wire.Request) { f(t, r, r.Message.(Q)) }
 }
 
-func refuses[Q, R protocol.Message](f func(Q, error) R) func(protocol.Message, error) protocol.Message {
+func rejects[Q, R protocol.Message](f func(Q, error) R) func(protocol.Message, error) protocol.Message {
 	return func(m protocol.Message, err error) protocol.Message { return f(m.(Q), err) }
 }
 
-// refusesWhole is for answers that have one error, and maybe a text.
-func refusesWhole[R protocol.Message](at func(R) (*protocol.Error, *protocol.NullString)) func(protocol.Message, error) protocol.Message {
+// rejectsWithMessage is for answers that have one error, and maybe a text.
+func rejectsWithMessage[R protocol.Message](at func(R) (*protocol.Error, *protocol.NullString)) func(protocol.Message, error) protocol.Message {
 	return func(m protocol.Message, err error) protocol.Message {
 		answer := protocol.NewResponse(m.APIKey())
 		code, text := at(answer.(R))
-		*code, _ = codeOf(err)
+		*code, _ = errorCode(err)
 		if text != nil {
-			_, *text = codeOf(err)
+			_, *text = errorCode(err)
 		}
 		return answer
 	}
 }
 
-// refusesCode is refusesWhole without a text.
-func refusesCode[R protocol.Message](at func(R) *protocol.Error) func(protocol.Message, error) protocol.Message {
-	return refusesWhole(func(answer R) (*protocol.Error, *protocol.NullString) { return at(answer), nil })
+// rejectsWithCode is rejectsWithMessage without a text.
+func rejectsWithCode[R protocol.Message](at func(R) *protocol.Error) func(protocol.Message, error) protocol.Message {
+	return rejectsWithMessage(func(answer R) (*protocol.Error, *protocol.NullString) { return at(answer), nil })
 }
 
-// rowsFor returns a row for each that was asked for.
-func rowsFor[Asked, Row any](asked []Asked, row func(*Asked) Row) []Row {
+// mapSlice returns a row for each that was asked for.
+func mapSlice[Asked, Row any](asked []Asked, row func(*Asked) Row) []Row {
 	rows := make([]Row, len(asked))
 	for i := range asked {
 		rows[i] = row(&asked[i])
@@ -173,16 +173,16 @@ func rowsFor[Asked, Row any](asked []Asked, row func(*Asked) Row) []Row {
 	return rows
 }
 
-func fits[R protocol.Message](f func(int16, R)) func(int16, protocol.Message) {
+func adapts[R protocol.Message](f func(int16, R)) func(int16, protocol.Message) {
 	return func(version int16, answer protocol.Message) { f(version, answer.(R)) }
 }
 
-func codes[R protocol.Message](f func(R) protocol.Error) func(protocol.Message) protocol.Error {
+func topLevelCode[R protocol.Message](f func(R) protocol.Error) func(protocol.Message) protocol.Error {
 	return func(answer protocol.Message) protocol.Error { return f(answer.(R)) }
 }
 
-// firstCode is for answers that have no error of the whole.
-func firstCode[R protocol.Message, Row any](rows func(R) []Row, code func(*Row) protocol.Error) func(protocol.Message) protocol.Error {
+// firstResultCode is for answers that have no error of the whole.
+func firstResultCode[R protocol.Message, Row any](rows func(R) []Row, code func(*Row) protocol.Error) func(protocol.Message) protocol.Error {
 	return func(answer protocol.Message) protocol.Error {
 		if all := rows(answer.(R)); len(all) > 0 {
 			return code(&all[0])
@@ -197,6 +197,6 @@ func decides[Q, R protocol.Message](f func(Seat, Q, func(R))) func(Seat, protoco
 	}
 }
 
-func knows[Q, R protocol.Message](f func(*metadata.Image, Q, R) bool) func(*metadata.Image, protocol.Message, protocol.Message) bool {
+func appliedWhen[Q, R protocol.Message](f func(*metadata.Image, Q, R) bool) func(*metadata.Image, protocol.Message, protocol.Message) bool {
 	return func(image *metadata.Image, m, answer protocol.Message) bool { return f(image, m.(Q), answer.(R)) }
 }

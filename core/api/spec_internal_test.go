@@ -11,7 +11,7 @@ import (
 // Every request can be refused as a whole, and says what it names or which right to the cluster it needs, if any.
 func TestEveryRowRefuses(t *testing.T) {
 	for key, row := range NewRows() {
-		if row != nil && row.refuse == nil {
+		if row != nil && row.reject == nil {
 			t.Errorf("key %d lacks refuse", key)
 		}
 	}
@@ -19,10 +19,10 @@ func TestEveryRowRefuses(t *testing.T) {
 
 // Without faults and rights a request costs no memory on its way to its handler, nor where that checks what it names.
 func TestADoorThatIsOpenTakesNoMemory(t *testing.T) {
-	h := &Handlers{Guard: &Guard{}, rows: &Rows{}}
-	h.turns.most = 1
+	h := &Handlers{Guard: &Guard{}, specs: &Rows{}}
+	h.slicer.budget = 1
 	passed := 0
-	h.rows[protocol.KeyProduce] = &Row{Key: protocol.KeyProduce, serve: func(_ *task.Task, r *wire.Request) {
+	h.specs[protocol.KeyProduce] = &Row{Key: protocol.KeyProduce, serve: func(_ *task.Task, r *wire.Request) {
 		if h.checkPartition(r, OperationWrite, "topic", 1) == nil && h.check(r, OperationWrite, ResourceTransactionalID, "id") == nil {
 			passed++
 		}
@@ -39,7 +39,7 @@ func TestRowsOfTheControllerAreWhole(t *testing.T) {
 		if row == nil || row.By != ByController {
 			continue
 		}
-		if row.refuse == nil || row.decide == nil || row.code == nil {
+		if row.reject == nil || row.decide == nil || row.errorCode == nil {
 			t.Errorf("key %d lacks refuse, decide or code", key)
 			continue
 		}

@@ -12,21 +12,21 @@ import (
 //
 // Key 89, version 0 (flexible).
 func (h *Handlers) streamsGroupDescribe(r *wire.Request, m *protocol.StreamsGroupDescribeRequest) {
-	d := describing[protocol.StreamsGroupDescribeDescribedGroup]{
-		groups: m.GroupIds, describe: (*group.Groups).DescribeStreams, refused: refusedStreamsGroup,
-		check: func(row *protocol.StreamsGroupDescribeDescribedGroup) error {
-			return h.checkDescribable(r, topicsOfDescribed(row))
+	d := groupDescriber[protocol.StreamsGroupDescribeDescribedGroup]{
+		groups: m.GroupIds, describe: (*group.Groups).DescribeStreams, errorResult: streamsGroupError,
+		authorize: func(row *protocol.StreamsGroupDescribeDescribedGroup) error {
+			return h.authorizeDescribeTopics(r, topicsOfDescribed(row))
 		},
 	}
 	if !h.image().HasStreamsGroups() {
-		d.lacks = errNoStreamsGroups
+		d.unsupported = errNoStreamsGroups
 	}
 	if m.IncludeAuthorizedOperations {
-		d.allow = func(row *protocol.StreamsGroupDescribeDescribedGroup, operations int32) {
+		d.setOperations = func(row *protocol.StreamsGroupDescribeDescribedGroup, operations int32) {
 			row.AuthorizedOperations = operations
 		}
 	}
-	describe(h, r, &d, func(rows []protocol.StreamsGroupDescribeDescribedGroup) {
+	describeEachGroup(h, r, &d, func(rows []protocol.StreamsGroupDescribeDescribedGroup) {
 		r.Answer(&protocol.StreamsGroupDescribeResponse{Groups: rows}, nil)
 	})
 }
@@ -43,13 +43,13 @@ func topicsOfDescribed(row *protocol.StreamsGroupDescribeDescribedGroup) (names 
 	return names
 }
 
-func refusedStreamsGroup(id string, err error) protocol.StreamsGroupDescribeDescribedGroup {
+func streamsGroupError(id string, err error) protocol.StreamsGroupDescribeDescribedGroup {
 	row := protocol.NewStreamsGroupDescribeDescribedGroup()
 	row.GroupId = id
-	row.ErrorCode, row.ErrorMessage = codeOf(err)
+	row.ErrorCode, row.ErrorMessage = errorCode(err)
 	return row
 }
 
-func refuseStreamsGroupDescribe(m *protocol.StreamsGroupDescribeRequest, err error) *protocol.StreamsGroupDescribeResponse {
-	return &protocol.StreamsGroupDescribeResponse{Groups: refusedGroups(m.GroupIds, err, refusedStreamsGroup)}
+func rejectStreamsGroupDescribe(m *protocol.StreamsGroupDescribeRequest, err error) *protocol.StreamsGroupDescribeResponse {
+	return &protocol.StreamsGroupDescribeResponse{Groups: groupErrors(m.GroupIds, err, streamsGroupError)}
 }

@@ -21,7 +21,7 @@ var errNoStreamsGroups = fmt.Errorf("%w: the cluster has streams.version=0; rais
 //   - The topics that the application needs between its subtopologies are made meanwhile. Members have tasks when all of them are there.
 //   - A member of a group that is gone is UNKNOWN_MEMBER_ID, and joins again. With Kafka the application ends.
 func (h *Handlers) streamsGroupHeartbeat(r *wire.Request, m *protocol.StreamsGroupHeartbeatRequest) {
-	fail := func(err error) { h.refuse(r, err) }
+	fail := func(err error) { h.reject(r, err) }
 
 	if !h.image().HasStreamsGroups() {
 		fail(errNoStreamsGroups)
@@ -32,7 +32,7 @@ func (h *Handlers) streamsGroupHeartbeat(r *wire.Request, m *protocol.StreamsGro
 		fail(err)
 		return
 	}
-	if err := h.checkTopology(r, m.Topology); err != nil {
+	if err := h.authorizeTopology(r, m.Topology); err != nil {
 		fail(err)
 		return
 	}
@@ -43,7 +43,7 @@ func (h *Handlers) streamsGroupHeartbeat(r *wire.Request, m *protocol.StreamsGro
 	}
 	answered := false
 	shard.Look(func() {
-		answered = groups.KeepStreamsAlive(m, replied[protocol.StreamsGroupHeartbeatResponse](r, fail))
+		answered = groups.KeepStreamsAlive(m, responder[protocol.StreamsGroupHeartbeatResponse](r, fail))
 	})
 	if answered {
 		return
@@ -52,26 +52,26 @@ func (h *Handlers) streamsGroupHeartbeat(r *wire.Request, m *protocol.StreamsGro
 	h.groups.decide(r, OperationRead, m.GroupId, groups.StreamsHeartbeatBytes(m), func(g *group.Groups) {
 		g.StreamsHeartbeat(from, m, func(answer *protocol.StreamsGroupHeartbeatResponse, wanted []protocol.CreatableTopic, err error) {
 			if err != nil {
-				fail(groupError(err))
+				fail(coordinatorError(err))
 				return
 			}
 			if len(wanted) > 0 {
-				h.groups.between.make(r, wanted, answer)
+				h.groups.streamsTopics.create(r, wanted, answer)
 			}
 			r.Answer(answer, nil)
 		})
 	}, fail)
 }
 
-// checkTopology requires Describe on every topic of a topology.
-func (h *Handlers) checkTopology(r *wire.Request, topology *protocol.StreamsGroupHeartbeatTopology) error {
+// authorizeTopology requires Describe on every topic of a topology.
+func (h *Handlers) authorizeTopology(r *wire.Request, topology *protocol.StreamsGroupHeartbeatTopology) error {
 	if h.May == nil {
 		return nil
 	}
-	return h.checkDescribable(r, topicsOfTopology(topology))
+	return h.authorizeDescribeTopics(r, topicsOfTopology(topology))
 }
 
-func (h *Handlers) checkDescribable(r *wire.Request, topics []string) error {
+func (h *Handlers) authorizeDescribeTopics(r *wire.Request, topics []string) error {
 	for _, name := range topics {
 		if err := h.check(r, OperationDescribe, ResourceTopic, name); err != nil {
 			return err
@@ -92,7 +92,7 @@ func topicsOfTopology(topology *protocol.StreamsGroupHeartbeatTopology) (names [
 	return names
 }
 
-func namesInStreamsGroupHeartbeat(m *protocol.StreamsGroupHeartbeatRequest, name naming) {
+func streamsGroupHeartbeatResources(m *protocol.StreamsGroupHeartbeatRequest, name resourceVisitor) {
 	name.group(m.GroupId)
 	for _, topic := range topicsOfTopology(m.Topology) {
 		name.topic(topic, protocol.UUID{})

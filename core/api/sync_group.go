@@ -10,13 +10,13 @@ import (
 //
 // Key 14, versions 0–5 (flexible from 4).
 func (h *Handlers) syncGroup(r *wire.Request, m *protocol.SyncGroupRequest) {
-	fail := func(err error) { h.refuse(r, err) }
+	fail := func(err error) { h.reject(r, err) }
 
 	bytes := 0
 	for i := range m.Assignments {
 		bytes += len(m.Assignments[i].Assignment)
 	}
 	h.groups.decide(r, OperationRead, m.GroupId, bytes, func(g *group.Groups) {
-		g.SyncGroup(m, replied[protocol.SyncGroupResponse](r, fail))
+		g.SyncGroup(m, responder[protocol.SyncGroupResponse](r, fail))
 	}, fail)
 }

@@ -10,81 +10,81 @@ import (
 	"barnabas/core/wire"
 )
 
-// turns are those of requests about very many partitions (rule T2). Such a request does a share of its work and waits for its
+// timeSlicer are those of requests about very many partitions (rule T2). Such a request does a share of its work and waits for its
 // next turn. A step has one turn, whoever's, so it stays short however many of them there are, and everybody else is served
 // between two of them.
 //
 // What a request finds out of one partition and of another is as of two moments, as if it had been two requests.
-type turns struct {
+type timeSlicer struct {
 	env     env.Env
 	waiting ordered.Queue[func()]
-	rows    int // handled in this turn
-	most    int // how many partitions a step handles of requests that name more than that: each takes one or two microseconds
+	used    int // handled in this turn
+	budget  int // how many partitions a step handles of requests that name more than that: each takes one or two microseconds
 }
 
-// next has f called when it is its turn, in a later step.
-func (q *turns) next(f func()) {
+// enqueue has f called when it is its turn, in a later step.
+func (q *timeSlicer) enqueue(f func()) {
 	q.waiting.Push(f)
 	if q.waiting.Len() == 1 {
-		q.wake()
+		q.schedule()
 	}
 }
 
-// rest is next after a while, in which others go on: for the simulator.
-func (q *turns) rest(f func()) {
-	q.env.Loop.At(q.env.Loop.Now().Add(turnRest), func() { q.next(f) })
+// enqueueDelayed is next after a while, in which others go on: for the simulator.
+func (q *timeSlicer) enqueueDelayed(f func()) {
+	q.env.Loop.At(q.env.Loop.Now().Add(injectedSliceDelay), func() { q.enqueue(f) })
 }
 
-// begin has the story told in turns.
-func (q *turns) begin(story func(t *task.Task)) {
-	q.next(func() { q.env.Loop.Go("answer a large request", story) })
+// start has the story told in turns.
+func (q *timeSlicer) start(story func(t *task.Task)) {
+	q.enqueue(func() { q.env.Loop.Go("answer a large request", story) })
 }
 
-func (q *turns) wake() {
+func (q *timeSlicer) schedule() {
 	q.env.Loop.At(q.env.Loop.Now()+1, func() {
-		q.rows = 0
+		q.used = 0
 		q.waiting.First()()
 		q.waiting.Pop()
 		if q.waiting.Len() > 0 {
-			q.wake()
+			q.schedule()
 		}
 	})
 }
 
-// turnRest is how long the simulator lets other things happen between two partitions.
-const turnRest = 3 * time.Millisecond
+// injectedSliceDelay is how long the simulator lets other things happen between two partitions.
+const injectedSliceDelay = 3 * time.Millisecond
 
-// handled counts partitions that were. It may wait for the next turn then, unless there is no task: the request is small.
-func (q *turns) handled(t *task.Task, rows int) {
+// charge counts partitions that were. It may wait for the next turn then, unless there is no task: the request is small.
+func (q *timeSlicer) charge(t *task.Task, rows int) {
 	if t == nil {
 		return
 	}
 	if q.env.Probe.Chance(env.SiteTurn) {
-		t.Sleep(q.env.Loop.Now().Add(turnRest))
+		t.Sleep(q.env.Loop.Now().Add(injectedSliceDelay))
 	}
-	if q.rows += rows; q.rows >= q.most {
+	if q.used += rows; q.used >= q.budget {
 		turn := task.NewPending[task.Done](q.env.Loop)
-		q.next(func() { turn.Complete(task.Done{}, nil) })
+		q.enqueue(func() { turn.Complete(task.Done{}, nil) })
 		_, _ = turn.Wait(t)
 	}
 }
 
-// takesTurns says whether the request is about so many partitions that one step should not handle them all.
-func (h *Handlers) takesTurns(r *wire.Request) bool {
+// needsSlicing says whether the request is about so many partitions that one step should not handle them all.
+func (h *Handlers) needsSlicing(r *wire.Request) bool {
 	rows := r.Facts.Named
 	switch m := r.Message.(type) {
 	case *protocol.ProduceRequest:
 		return false // it does so by itself, since it may have to wait anyway
 	case *protocol.FetchRequest:
-		rows += h.sessions.due(m.SessionId)
+		rows += h.fetchSessions.dirtyCount(m.SessionId)
 	case *protocol.MetadataRequest:
-		rows += h.partitionsIn(r, m)
+		rows += h.countMetadataPartitions(r, m)
 	case *protocol.DescribeLogDirsRequest:
 		rows += h.replicas.Len()
 	case *protocol.ListConfigResourcesRequest:
 		rows += h.image().Topics.Len()
 	case *protocol.DescribeConfigsRequest:
-		rows *= settingsRows
+		rows *= configResourceCost
 	}
-	return rows > h.turns.most || h.env.Probe.Chance(env.SiteTurn)
+	return rows > h.slicer.budget || h.env.Probe.Chance(env.SiteTurn)
 }

@@ -22,20 +22,20 @@ type TransactionOptions struct {
 	Topic        InternalTopic
 }
 
-// transactions is the transactions that this broker coordinates.
-type transactions struct {
+// txnCoordinator is the transactions that this broker coordinates.
+type txnCoordinator struct {
 	*coordinator.Coordinator[*txn.Transactions]
-	handlers *Handlers
-	topic    internalTopic
-	markers  markers
-	late     lateTransactions
-	peers    peers
-	told     bool // the operator knows that clients wait for transactions
+	handlers          *Handlers
+	topic             internalTopic
+	markers           markerSender
+	hanging           hangingTxnDetector
+	peers             peerPool
+	loggedUnsupported bool // the operator knows that clients wait for transactions
 }
 
-func newTransactions(h *Handlers) *transactions {
-	t := &transactions{handlers: h, markers: markers{handlers: h}, peers: peers{handlers: h, name: wire.ClientTransactions}}
-	t.topic = internalTopic{handlers: h, options: &h.options.Transactions.Topic, name: transactionsTopic, waits: "transactions"}
+func newTxnCoordinator(h *Handlers) *txnCoordinator {
+	t := &txnCoordinator{handlers: h, markers: markerSender{handlers: h}, peers: peerPool{handlers: h, clientID: wire.ClientTransactions}}
+	t.topic = internalTopic{handlers: h, options: &h.options.Transactions.Topic, name: transactionsTopic, usedBy: "transactions"}
 	o := h.options.Transactions.Coordinator
 	o.Topic = transactionsTopic
 	o.New = func(s *coordinator.Shard[*txn.Transactions]) *txn.Transactions {
@@ -48,15 +48,15 @@ func newTransactions(h *Handlers) *transactions {
 		h.env.Talk.Say(fmt.Sprintf("transactions in %s-%d: %s", transactionsTopic, partition, text))
 	}
 	t.Coordinator = coordinator.New(h.env, o)
-	t.late.handlers = h
-	h.env.Loop.Go("late transactions", t.late.watch)
+	t.hanging.handlers = h
+	h.env.Loop.Go("late transactions", t.hanging.run)
 	return t
 }
 
-// mayServe checks that all brokers support transactions, because one that does not would serve aborted
+// checkSupported checks that all brokers support transactions, because one that does not would serve aborted
 // records as committed. transaction.version only selects the protocol that clients use.
 // Errors: COORDINATOR_NOT_AVAILABLE.
-func (t *transactions) mayServe() error {
+func (t *txnCoordinator) checkSupported() error {
 	for id, b := range t.handlers.image().Brokers.All {
 		if !slices.ContainsFunc(b.Features, func(f protocol.BrokerFeature) bool { return f.Name == metadata.FeatureTransaction }) {
 			return fmt.Errorf("%w: broker %d runs a version without transactions", protocol.ErrCoordinatorNotAvailable, id)
@@ -65,20 +65,20 @@ func (t *transactions) mayServe() error {
 	return nil
 }
 
-// tell tells the operator, once, why clients wait for transactions: most of them show no text, and try again for ever.
-func (t *transactions) tell(err error) {
-	if !t.told {
-		t.told = true
+// logUnsupported tells the operator, once, why clients wait for transactions: most of them show no text, and try again for ever.
+func (t *txnCoordinator) logUnsupported(err error) {
+	if !t.loggedUnsupported {
+		t.loggedUnsupported = true
 		t.handlers.env.Talk.Say("a client waits for transactions: " + err.Error())
 	}
 }
 
 // shardOf returns where the transactional id is coordinated. Errors: those of a request that came to the wrong broker, or too early.
-func (t *transactions) shardOf(r *wire.Request, o Operation, id string) (*coordinator.Shard[*txn.Transactions], error) {
+func (t *txnCoordinator) shardOf(r *wire.Request, o Operation, id string) (*coordinator.Shard[*txn.Transactions], error) {
 	if err := t.handlers.check(r, o, ResourceTransactionalID, id); err != nil {
 		return nil, err
 	}
-	if err := t.mayServe(); err != nil {
+	if err := t.checkSupported(); err != nil {
 		return nil, err
 	}
 	topic := t.handlers.image().Topics.At(transactionsTopic)
@@ -90,17 +90,17 @@ func (t *transactions) shardOf(r *wire.Request, o Operation, id string) (*coordi
 
 // decide has the state machine decide about a transactional id. refuse is called when there is no machine for it here, or nothing can be
 // written; with Kafka's code for that.
-func (t *transactions) decide(r *wire.Request, o Operation, id string, bytes int, decide func(*txn.Transactions), refuse func(error)) {
+func (t *txnCoordinator) decide(r *wire.Request, o Operation, id string, bytes int, decide func(*txn.Transactions), refuse func(error)) {
 	shard, err := t.shardOf(r, o, id)
 	if err != nil {
 		refuse(err)
 		return
 	}
-	shard.Decide(bytes, func() { decide(shard.Machine()) }, func(err error) { refuse(groupError(err)) })
+	shard.Decide(bytes, func() { decide(shard.Machine()) }, func(err error) { refuse(coordinatorError(err)) })
 }
 
-// look is decide for what appends nothing.
-func (t *transactions) look(r *wire.Request, o Operation, id string, decide func(*txn.Transactions), refuse func(error)) {
+// read is decide for what appends nothing.
+func (t *txnCoordinator) read(r *wire.Request, o Operation, id string, decide func(*txn.Transactions), refuse func(error)) {
 	shard, err := t.shardOf(r, o, id)
 	if err != nil {
 		refuse(err)
@@ -109,9 +109,9 @@ func (t *transactions) look(r *wire.Request, o Operation, id string, decide func
 	shard.Look(func() { decide(shard.Machine()) })
 }
 
-// fenced returns the code of an error in a version of a request. Older ones know a replaced producer by another one.
-func fenced(err error, version, since int16) protocol.Error {
-	code, _ := codeOf(groupError(err))
+// txnErrorCode returns the code of an error in a version of a request. Older ones know a replaced producer by another one.
+func txnErrorCode(err error, version, since int16) protocol.Error {
+	code, _ := errorCode(coordinatorError(err))
 	if err == nil {
 		return protocol.ErrNone
 	}
@@ -121,14 +121,14 @@ func fenced(err error, version, since int16) protocol.Error {
 	return code
 }
 
-// withID calls decide with no unused producer id, and again with one if that is what it needs.
-func (h *Handlers) withID(decide func(unused int64, reply func(producer int64, epoch int16, err error)), reply func(producer int64, epoch int16, err error)) {
+// withProducerID calls decide with no unused producer id, and again with one if that is what it needs.
+func (h *Handlers) withProducerID(decide func(unused int64, reply func(producer int64, epoch int16, err error)), reply func(producer int64, epoch int16, err error)) {
 	decide(-1, func(producer int64, epoch int16, err error) {
 		if !errors.Is(err, txn.ErrNeedsID) {
 			reply(producer, epoch, err)
 			return
 		}
-		h.takeProducerID(func(unused int64, err error) {
+		h.nextProducerID(func(unused int64, err error) {
 			if err != nil {
 				reply(-1, -1, protocol.ErrCoordinatorLoadInProgress) // as for producers without transactions
 				return
@@ -138,5 +138,5 @@ func (h *Handlers) withID(decide func(unused int64, reply func(producer int64, e
 	})
 }
 
-// fencedSince is the version of most requests about transactions from which on they know PRODUCER_FENCED.
-const fencedSince = 2
+// producerFencedSince is the version of most requests about transactions from which on they know PRODUCER_FENCED.
+const producerFencedSince = 2

@@ -23,13 +23,13 @@ import (
 // partition is in no ongoing or ending transaction of the producer.
 
 const (
-	lateInterval = time.Minute     // between two looks
-	lateMargin   = time.Minute     // that markers may take when the time of a transaction is over
-	latePatience = 5 * time.Second // how long a coordinator may take to answer
+	hangingTxnCheckInterval = time.Minute     // between two looks
+	hangingTxnMargin        = time.Minute     // that markers may take when the time of a transaction is over
+	hangingTxnQueryTimeout  = 5 * time.Second // how long a coordinator may take to answer
 )
 
-// lateTransactions is what this broker knows of transactions in partitions that it leads.
-type lateTransactions struct {
+// hangingTxnDetector is what this broker knows of transactions in partitions that it leads.
+type hangingTxnDetector struct {
 	handlers *Handlers
 	stopped  bool
 	open     ordered.Map[storage.LogNumber, []openTransaction]
@@ -37,40 +37,40 @@ type lateTransactions struct {
 
 // openTransaction is one that was open at the last look.
 type openTransaction struct {
-	producer int64
-	first    record.Offset
-	since    task.Instant // when it was first seen: clocks may be set
-	told     bool         // the operator knows of it
+	producer    int64
+	firstOffset record.Offset
+	firstSeen   task.Instant // when it was first seen: clocks may be set
+	logged      bool         // the operator knows of it
 }
 
-// most is how long a transaction may be open.
-func (l *lateTransactions) most() time.Duration {
-	return l.handlers.options.Transactions.Transactions.TimeoutMax + lateMargin
+// maxOpenTime is how long a transaction may be open.
+func (l *hangingTxnDetector) maxOpenTime() time.Duration {
+	return l.handlers.options.Transactions.Transactions.TimeoutMax + hangingTxnMargin
 }
 
-// watch looks again and again, until the broker stops.
-func (l *lateTransactions) watch(t *task.Task) {
+// run looks again and again, until the broker stops.
+func (l *hangingTxnDetector) run(t *task.Task) {
 	loop := l.handlers.env.Loop
-	for t.Sleep(loop.Now().Add(lateInterval)); !l.stopped; t.Sleep(loop.Now().Add(lateInterval)) {
-		for piece := range slices.Chunk(l.handlers.replicas.Numbers(), l.handlers.turns.most) {
+	for t.Sleep(loop.Now().Add(hangingTxnCheckInterval)); !l.stopped; t.Sleep(loop.Now().Add(hangingTxnCheckInterval)) {
+		for piece := range slices.Chunk(l.handlers.replicas.Numbers(), l.handlers.slicer.budget) {
 			for _, number := range piece {
-				l.look(number, l.handlers.replicas.ByNumber(number))
+				l.scanPartition(number, l.handlers.replicas.ByNumber(number))
 			}
 			t.Yield()
 		}
-		l.endAll(t)
+		l.abortHanging(t)
 	}
 }
 
-// look notes what is open in a partition. Nil: there is none any more.
-func (l *lateTransactions) look(number storage.LogNumber, p *replica.Partition) {
+// scanPartition notes what is open in a partition. Nil: there is none any more.
+func (l *hangingTxnDetector) scanPartition(number storage.LogNumber, p *replica.Partition) {
 	before := l.open.At(number)
 	var now []openTransaction
 	if p != nil && p.IsLeader() {
 		for producer, first := range p.Log.OpenTransactions {
-			x := openTransaction{producer: producer, first: first, since: l.handlers.env.Loop.Now()}
+			x := openTransaction{producer: producer, firstOffset: first, firstSeen: l.handlers.env.Loop.Now()}
 			for _, b := range before {
-				if b.producer == producer && b.first == first {
+				if b.producer == producer && b.firstOffset == first {
 					x = b
 				}
 			}
@@ -82,24 +82,24 @@ func (l *lateTransactions) look(number storage.LogNumber, p *replica.Partition) 
 	}
 }
 
-// endAll aborts the late transactions that no coordinator will end.
-func (l *lateTransactions) endAll(t *task.Task) {
+// abortHanging aborts the late transactions that no coordinator will end.
+func (l *hangingTxnDetector) abortHanging(t *task.Task) {
 	for _, number := range slices.Clone(l.open.Keys()) {
 		for i, x := range slices.Clone(l.open.At(number)) {
-			if l.handlers.env.Loop.Now().Sub(x.since) <= l.most() {
+			if l.handlers.env.Loop.Now().Sub(x.firstSeen) <= l.maxOpenTime() {
 				continue
 			}
-			known, err := l.handlers.transactionOf(t, x.producer)
+			known, err := l.handlers.findProducerTxn(t, x.producer)
 			p := l.handlers.replicas.ByNumber(number)
-			if err != nil || l.stopped || p == nil || !p.IsLeader() || p.Log.OpenSince(x.producer) != x.first {
+			if err != nil || l.stopped || p == nil || !p.IsLeader() || p.Log.OpenSince(x.producer) != x.firstOffset {
 				continue // it is asked again at the next look
 			}
-			what := fmt.Sprintf("%s-%d: a transaction of producer %d has been open from offset %d on for longer than any may be", p.Topic, p.ID, x.producer, x.first)
+			what := fmt.Sprintf("%s-%d: a transaction of producer %d has been open from offset %d on for longer than any may be", p.Topic, p.ID, x.producer, x.firstOffset)
 			if slices.ContainsFunc(known.Topics, func(topic protocol.DescribeTransactionsTopicData) bool {
 				return topic.Topic == p.Topic && slices.Contains(topic.Partitions, p.ID)
 			}) {
-				if !x.told {
-					l.open.At(number)[i].told = true
+				if !x.logged {
+					l.open.At(number)[i].logged = true
 					l.handlers.env.Talk.Say(fmt.Sprintf("%s; its coordinator has it as %s: barnabas transaction describe %s:%d",
 						what, known.TransactionState, p.Topic, p.ID))
 				}
@@ -112,7 +112,7 @@ func (l *lateTransactions) endAll(t *task.Task) {
 }
 
 // abort ends a producer's transaction in one partition. If that fails, the next look finds it again.
-func (l *lateTransactions) abort(p *replica.Partition, producer int64) {
+func (l *hangingTxnDetector) abort(p *replica.Partition, producer int64) {
 	for known := range p.Log.ActiveProducers {
 		if known.ID == producer {
 			l.handlers.writeMarker(&protocol.WritableTxnMarker{
@@ -125,8 +125,8 @@ func (l *lateTransactions) abort(p *replica.Partition, producer int64) {
 
 // LateTransaction returns for how long the oldest transaction in a partition has been open, if that is longer than any may be, or 0.
 func (h *Handlers) LateTransaction(number storage.LogNumber) (late time.Duration) {
-	for _, x := range h.transactions.late.open.At(number) {
-		if age := h.env.Loop.Now().Sub(x.since); age > h.transactions.late.most() {
+	for _, x := range h.transactions.hanging.open.At(number) {
+		if age := h.env.Loop.Now().Sub(x.firstSeen); age > h.transactions.hanging.maxOpenTime() {
 			late = max(late, age)
 		}
 	}
@@ -136,9 +136,9 @@ func (h *Handlers) LateTransaction(number storage.LogNumber) (late time.Duration
 // describedTransaction is a transactional id as its coordinator describes it.
 type describedTransaction = protocol.DescribeTransactionsTransactionState
 
-// transactionOf asks all coordinators for the transactional id of a producer. The result is empty if
+// findProducerTxn asks all coordinators for the transactional id of a producer. The result is empty if
 // none knows the producer. Errors: a coordinator did not respond.
-func (h *Handlers) transactionOf(t *task.Task, producer int64) (known describedTransaction, err error) {
+func (h *Handlers) findProducerTxn(t *task.Task, producer int64) (known describedTransaction, err error) {
 	topic := h.image().Topics.At(transactionsTopic)
 	if topic == nil {
 		return known, nil
@@ -153,12 +153,12 @@ func (h *Handlers) transactionOf(t *task.Task, producer int64) (known describedT
 		}
 	}
 	for _, coordinator := range coordinators {
-		id, err := h.transactionalIDAt(t, coordinator, producer)
+		id, err := h.queryTransactionalID(t, coordinator, producer)
 		if err != nil {
 			return known, err
 		}
 		if id != "" {
-			return h.describeAt(t, coordinator, id)
+			return h.queryTransaction(t, coordinator, id)
 		}
 	}
 	return known, nil
@@ -166,19 +166,19 @@ func (h *Handlers) transactionOf(t *task.Task, producer int64) (known describedT
 
 // The versions in which brokers ask each other for transactions.
 const (
-	listVersion     = 1
-	describeVersion = 0
+	listTransactionsVersion     = 1
+	describeTransactionsVersion = 0
 )
 
-// transactionalIDAt asks one coordinator for the transactional id of a producer, or "".
-func (h *Handlers) transactionalIDAt(t *task.Task, coordinator int32, producer int64) (string, error) {
+// queryTransactionalID asks one coordinator for the transactional id of a producer, or "".
+func (h *Handlers) queryTransactionalID(t *task.Task, coordinator int32, producer int64) (string, error) {
 	m := protocol.NewListTransactionsRequest()
 	m.ProducerIdFilters = []int64{producer}
 	var answer *protocol.ListTransactionsResponse
 	if coordinator == h.options.Self {
-		answer = h.transactionsHere(nil, m)
+		answer = h.listLocalTransactions(nil, m)
 	} else {
-		reply, err := h.askTransactionPeer(t, coordinator, m, listVersion)
+		reply, err := h.sendToTxnCoordinator(t, coordinator, m, listTransactionsVersion)
 		if err != nil {
 			return "", err
 		}
@@ -194,14 +194,14 @@ func (h *Handlers) transactionalIDAt(t *task.Task, coordinator int32, producer i
 	return strings.Clone(answer.TransactionStates[0].TransactionalId), nil
 }
 
-// describeAt asks a coordinator for the state and the partitions of a transactional id.
-func (h *Handlers) describeAt(t *task.Task, coordinator int32, id string) (known describedTransaction, err error) {
+// queryTransaction asks a coordinator for the state and the partitions of a transactional id.
+func (h *Handlers) queryTransaction(t *task.Task, coordinator int32, id string) (known describedTransaction, err error) {
 	if coordinator == h.options.Self {
-		h.transactions.look(nil, OperationDescribe, id,
+		h.transactions.read(nil, OperationDescribe, id,
 			func(s *txn.Transactions) { known = s.Describe(id) }, func(refused error) { err = refused })
 	} else {
 		m := &protocol.DescribeTransactionsRequest{TransactionalIds: []string{id}}
-		reply, err := h.askTransactionPeer(t, coordinator, m, describeVersion)
+		reply, err := h.sendToTxnCoordinator(t, coordinator, m, describeTransactionsVersion)
 		if err != nil {
 			return known, err
 		}
@@ -218,10 +218,10 @@ func (h *Handlers) describeAt(t *task.Task, coordinator int32, id string) (known
 	return known, err
 }
 
-func (h *Handlers) askTransactionPeer(t *task.Task, broker int32, m protocol.Message, version int16) (*wire.Reply, error) {
-	peer := h.transactions.peers.to(broker)
+func (h *Handlers) sendToTxnCoordinator(t *task.Task, broker int32, m protocol.Message, version int16) (*wire.Reply, error) {
+	peer := h.transactions.peers.get(broker)
 	if peer == nil {
 		return nil, protocol.ErrCoordinatorNotAvailable
 	}
-	return peer.Ask(m, version, latePatience).Wait(t)
+	return peer.Ask(m, version, hangingTxnQueryTimeout).Wait(t)
 }

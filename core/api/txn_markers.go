@@ -14,47 +14,47 @@ import (
 	"barnabas/core/wire"
 )
 
-// markers writes the ends of transactions to their partitions, wherever these are led.
-type markers struct{ handlers *Handlers }
+// markerSender writes the ends of transactions to their partitions, wherever these are led.
+type markerSender struct{ handlers *Handlers }
 
 const (
-	markersPatience = 5 * time.Second        // how long another broker may take
-	markersPause    = 100 * time.Millisecond // before partitions are tried again that have no marker yet
-	markersVersion  = 2
+	markerTimeout          = 5 * time.Second        // how long another broker may take
+	markerBackoff          = 100 * time.Millisecond // before partitions are tried again that have no marker yet
+	writeTxnMarkersVersion = 2
 )
 
-// ending is one transaction whose markers are on their way.
-type ending struct {
-	markers *markers
-	shard   *coordinator.Shard[*txn.Transactions]
-	end     txn.End
-	done    func()
-	left    ordered.Map[string, []int32] // partitions that need one
-	asked   int                          // requests without a response yet
-	stopped bool                         // another coordinator ends it
+// pendingMarkers is one transaction whose markers are on their way.
+type pendingMarkers struct {
+	sender    *markerSender
+	shard     *coordinator.Shard[*txn.Transactions]
+	end       txn.End
+	done      func()
+	remaining ordered.Map[string, []int32] // partitions that need one
+	inFlight  int                          // requests without a response yet
+	isFenced  bool                         // another coordinator ends it
 }
 
 // write calls done when every partition of the transaction has its marker. It goes on for as long as that takes, or until this broker
 // coordinates the transaction no more.
-func (m *markers) write(s *coordinator.Shard[*txn.Transactions], end txn.End, done func()) {
+func (m *markerSender) write(s *coordinator.Shard[*txn.Transactions], end txn.End, done func()) {
 	m.handlers.env.Probe.Sometimes(env.MarkMarkersSent)
-	e := &ending{markers: m, shard: s, end: end, done: done}
+	e := &pendingMarkers{sender: m, shard: s, end: end, done: done}
 	for _, topic := range end.Topics {
-		e.left.Set(topic.Name, topic.Partitions)
+		e.remaining.Set(topic.Name, topic.Partitions)
 	}
-	e.send()
+	e.sendRound()
 }
 
-// send asks the leaders of all partitions that are left.
-func (e *ending) send() {
-	h := e.markers.handlers
-	if e.stopped || e.shard.IsOver() {
+// sendRound asks the leaders of all partitions that are left.
+func (e *pendingMarkers) sendRound() {
+	h := e.sender.handlers
+	if e.isFenced || e.shard.IsOver() {
 		return
 	}
-	e.asked = 1 // the round itself, until all requests are sent
+	e.inFlight = 1 // the round itself, until all requests are sent
 	byLeader := ordered.Map[int32, *markerRequests]{}
 	left := ordered.Map[string, []int32]{}
-	for name, partitions := range e.left.All {
+	for name, partitions := range e.remaining.All {
 		topic := h.image().Topics.At(name)
 		for _, id := range partitions {
 			if topic == nil {
@@ -66,36 +66,36 @@ func (e *ending) send() {
 			}
 			left.Set(name, append(left.At(name), id))
 			if _, there := h.image().Brokers.Get(p.Leader); there {
-				e.addTo(&byLeader, p.Leader, name, id)
+				e.addPartition(&byLeader, p.Leader, name, id)
 			}
 		}
 	}
-	if e.left = left; left.Len() == 0 {
+	if e.remaining = left; left.Len() == 0 {
 		e.finish()
 		return
 	}
 	for leader, requests := range byLeader.All {
 		for _, request := range requests.all {
-			e.ask(leader, request)
+			e.sendTo(leader, request)
 		}
 	}
-	e.answered(nil)
+	e.onResponse(nil)
 }
 
 // markerRequests are the requests of one round for one leader.
 type markerRequests struct {
-	all  []*protocol.WriteTxnMarkersRequest
-	room int // elements that the last request can still take
+	all      []*protocol.WriteTxnMarkersRequest
+	capacity int // elements that the last request can still take
 }
 
-// addTo adds a partition to the leader's last request, or to a new one if that is full (rule T7).
-func (e *ending) addTo(byLeader *ordered.Map[int32, *markerRequests], leader int32, name string, partition int32) {
+// addPartition adds a partition to the leader's last request, or to a new one if that is full (rule T7).
+func (e *pendingMarkers) addPartition(byLeader *ordered.Map[int32, *markerRequests], leader int32, name string, partition int32) {
 	requests := byLeader.At(leader)
 	if requests == nil {
 		requests = &markerRequests{}
 		byLeader.Set(leader, requests)
 	}
-	needsRequest := requests.room < 2
+	needsRequest := requests.capacity < 2
 	if mutant.On(mutant.MarkersUnsplit) && len(requests.all) > 0 {
 		needsRequest = false
 	}
@@ -104,87 +104,87 @@ func (e *ending) addTo(byLeader *ordered.Map[int32, *markerRequests], leader int
 			ProducerId: e.end.Producer, ProducerEpoch: e.end.Epoch, TransactionResult: e.end.Committed, CoordinatorEpoch: e.shard.Epoch(),
 			TransactionVersion: int8(e.end.Version),
 		}}})
-		requests.room = e.markers.handlers.elementsMax(protocol.KeyWriteTxnMarkers) - 1
-		e.asked++
+		requests.capacity = e.sender.handlers.maxRequestElements(protocol.KeyWriteTxnMarkers) - 1
+		e.inFlight++
 	}
 	marker := &requests.all[len(requests.all)-1].Markers[0]
 	if n := len(marker.Topics); n == 0 || marker.Topics[n-1].Name != name {
 		marker.Topics = append(marker.Topics, protocol.WritableTxnMarkerTopic{Name: name})
-		requests.room--
+		requests.capacity--
 	}
 	topic := &marker.Topics[len(marker.Topics)-1]
 	topic.PartitionIndexes = append(topic.PartitionIndexes, partition)
-	requests.room--
+	requests.capacity--
 }
 
-func (e *ending) ask(leader int32, request *protocol.WriteTxnMarkersRequest) {
-	h := e.markers.handlers
+func (e *pendingMarkers) sendTo(leader int32, request *protocol.WriteTxnMarkersRequest) {
+	h := e.sender.handlers
 	if leader == h.options.Self {
-		h.writeMarkers(request, e.answered)
+		h.writeMarkers(request, e.onResponse)
 		return
 	}
-	peer := h.transactions.peers.to(leader)
+	peer := h.transactions.peers.get(leader)
 	if peer == nil {
-		h.env.Loop.Later(func() { e.answered(nil) })
+		h.env.Loop.Later(func() { e.onResponse(nil) })
 		return
 	}
-	peer.Ask(request, markersVersion, markersPatience).Then(func(reply *wire.Reply, err error) {
+	peer.Ask(request, writeTxnMarkersVersion, markerTimeout).Then(func(reply *wire.Reply, err error) {
 		if err != nil {
-			e.answered(nil)
+			e.onResponse(nil)
 			return
 		}
-		e.answered(reply.Message.(*protocol.WriteTxnMarkersResponse))
+		e.onResponse(reply.Message.(*protocol.WriteTxnMarkersResponse))
 		reply.Release()
 	})
 }
 
-// answered takes account of a broker's answer, or that there was none. The last one ends the round.
-func (e *ending) answered(answer *protocol.WriteTxnMarkersResponse) {
+// onResponse takes account of a broker's answer, or that there was none. The last one ends the round.
+func (e *pendingMarkers) onResponse(answer *protocol.WriteTxnMarkersResponse) {
 	if answer != nil {
 		for _, marker := range answer.Markers {
 			for i := range marker.Topics {
-				e.note(&marker.Topics[i])
+				e.removeWritten(&marker.Topics[i])
 			}
 		}
 	}
-	if e.asked--; e.asked > 0 || e.stopped {
+	if e.inFlight--; e.inFlight > 0 || e.isFenced {
 		if answer != nil {
-			e.markers.handlers.env.Probe.Sometimes(env.MarkMarkersHalf)
+			e.sender.handlers.env.Probe.Sometimes(env.MarkMarkersHalf)
 		}
 		return
 	}
-	if e.left.Len() == 0 {
+	if e.remaining.Len() == 0 {
 		e.finish()
 		return
 	}
-	loop := e.markers.handlers.env.Loop
-	loop.At(loop.Now().Add(markersPause), e.send)
+	loop := e.sender.handlers.env.Loop
+	loop.At(loop.Now().Add(markerBackoff), e.sendRound)
 }
 
-func (e *ending) finish() {
-	e.markers.handlers.env.Probe.Sometimes(env.MarkMarkersWritten)
+func (e *pendingMarkers) finish() {
+	e.sender.handlers.env.Probe.Sometimes(env.MarkMarkersWritten)
 	if mutant.On(mutant.EndedNotedLate) {
-		loop := e.markers.handlers.env.Loop
+		loop := e.sender.handlers.env.Loop
 		loop.At(loop.Now().Add(2*time.Second), e.done)
 		return
 	}
 	e.done()
 }
 
-// note takes the partitions off the list that have their marker. One where the producer has a later epoch has had it: the coordinator gives
+// removeWritten takes the partitions off the list that have their marker. One where the producer has a later epoch has had it: the coordinator gives
 // none before the transaction is complete.
-func (e *ending) note(topic *protocol.WritableTxnMarkerTopicResult) {
+func (e *pendingMarkers) removeWritten(topic *protocol.WritableTxnMarkerTopicResult) {
 	written := make(map[int32]bool, len(topic.Partitions))
 	for _, p := range topic.Partitions {
 		switch code := p.ErrorCode; {
 		case errors.Is(code, protocol.ErrTransactionCoordinatorFenced):
-			e.stopped = true
+			e.isFenced = true
 		case code == protocol.ErrNone, errors.Is(code, protocol.ErrInvalidProducerEpoch):
 			written[p.PartitionIndex] = true
 		}
 	}
-	left := slices.DeleteFunc(e.left.At(topic.Name), func(p int32) bool { return written[p] })
-	if e.left.Set(topic.Name, left); len(left) == 0 {
-		e.left.Delete(topic.Name)
+	left := slices.DeleteFunc(e.remaining.At(topic.Name), func(p int32) bool { return written[p] })
+	if e.remaining.Set(topic.Name, left); len(left) == 0 {
+		e.remaining.Delete(topic.Name)
 	}
 }

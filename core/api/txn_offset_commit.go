@@ -15,7 +15,7 @@ func (h *Handlers) txnOffsetCommit(r *wire.Request, m *protocol.TxnOffsetCommitR
 	missing := &protocol.TxnOffsetCommitResponse{} // with what is refused for other reasons
 	fail := func(err error) {
 		answer := &protocol.TxnOffsetCommitResponse{Topics: missing.Topics}
-		code := fenced(err, r.Header.RequestApiVersion, fencedSince)
+		code := txnErrorCode(err, r.Header.RequestApiVersion, producerFencedSince)
 		for _, topic := range m.Topics {
 			row := protocol.TxnOffsetCommitResponseTopic{Name: topic.Name}
 			for _, p := range topic.Partitions {
@@ -30,13 +30,13 @@ func (h *Handlers) txnOffsetCommit(r *wire.Request, m *protocol.TxnOffsetCommitR
 		err = h.check(r, OperationRead, ResourceGroup, m.GroupId)
 	}
 	if err == nil {
-		err = named(m.GroupId)
+		err = checkGroupID(m.GroupId)
 	}
 	if err != nil {
 		fail(err)
 		return
 	}
-	bytes := h.splitTxnCommit(r, m, missing)
+	bytes := h.removeInvalidTxnCommits(r, m, missing)
 	if len(m.Topics) == 0 {
 		r.Answer(missing, nil)
 		return
@@ -52,13 +52,13 @@ func (h *Handlers) txnOffsetCommit(r *wire.Request, m *protocol.TxnOffsetCommitR
 	}
 	within := protocol.AddPartitionsToTxnTransaction{
 		TransactionalId: m.TransactionalId, ProducerId: m.ProducerId, ProducerEpoch: m.ProducerEpoch,
-		VerifyOnly: r.Header.RequestApiVersion < commitEnlistsSince,
+		VerifyOnly: r.Header.RequestApiVersion < commitAddsPartitionsSince,
 		Topics:     []protocol.AddPartitionsToTxnTopic{{Name: offsetsTopic, Partitions: []int32{shard.Partition()}}},
 	}
 	ended := shard.EndedOf(m.ProducerId)
-	h.enlist(&within, func(codes []protocol.Error) {
+	h.verifyTxnPartitions(&within, func(codes []protocol.Error) {
 		if codes[0] != protocol.ErrNone {
-			fail(rejectedCommit(codes[0], r.Header.RequestApiVersion))
+			fail(commitVerificationError(codes[0], r.Header.RequestApiVersion))
 			return
 		}
 		h.stageOffsets(r, m, shard, bytes, ended, missing, fail)
@@ -78,32 +78,32 @@ func (h *Handlers) stageOffsets(
 		}
 		// A marker that overtook the verification would leave the offsets to the next transaction. From
 		// version 5 on, such a marker has a newer epoch.
-		if r.Header.RequestApiVersion < commitEnlistsSince && shard.EndedOf(m.ProducerId) != ended {
+		if r.Header.RequestApiVersion < commitAddsPartitionsSince && shard.EndedOf(m.ProducerId) != ended {
 			fail(protocol.ErrInvalidTxnState)
 			return
 		}
 		shard.Machine().CommitWithin(m, func(answer *protocol.TxnOffsetCommitResponse, err error) {
 			if err != nil {
-				fail(groupError(err))
+				fail(coordinatorError(err))
 				return
 			}
 			answer.Topics = append(answer.Topics, missing.Topics...)
 			r.Answer(answer, nil)
 		})
 		h.env.Probe.Sometimes(env.MarkOffsetsStaged)
-	}, func(err error) { fail(groupError(err)) })
+	}, func(err error) { fail(coordinatorError(err)) })
 }
 
-// splitTxnCommit takes partitions that do not exist, or that the client may not read, out of the request, and returns how many bytes the
+// removeInvalidTxnCommits takes partitions that do not exist, or that the client may not read, out of the request, and returns how many bytes the
 // records of the others may take.
-func (h *Handlers) splitTxnCommit(r *wire.Request, m *protocol.TxnOffsetCommitRequest, missing *protocol.TxnOffsetCommitResponse) (bytes int) {
+func (h *Handlers) removeInvalidTxnCommits(r *wire.Request, m *protocol.TxnOffsetCommitRequest, missing *protocol.TxnOffsetCommitResponse) (bytes int) {
 	topics := m.Topics[:0:0]
 	for _, topic := range m.Topics {
 		good := topic.Partitions[:0:0]
 		bad := protocol.TxnOffsetCommitResponseTopic{Name: topic.Name}
 		for _, p := range topic.Partitions {
-			code, _ := codeOf(h.checkPartition(r, OperationRead, topic.Name, p.PartitionIndex))
-			if code == protocol.ErrNone && h.exists(topic.Name, p.PartitionIndex) {
+			code, _ := errorCode(h.checkPartition(r, OperationRead, topic.Name, p.PartitionIndex))
+			if code == protocol.ErrNone && h.partitionExists(topic.Name, p.PartitionIndex) {
 				good = append(good, p)
 				bytes += offsetRecordBytes + len(m.GroupId) + len(topic.Name) + len(p.CommittedMetadata.Value)
 				continue
@@ -124,21 +124,21 @@ func (h *Handlers) splitTxnCommit(r *wire.Request, m *protocol.TxnOffsetCommitRe
 	return bytes
 }
 
-func refuseTxnOffsetCommit(m *protocol.TxnOffsetCommitRequest, err error) *protocol.TxnOffsetCommitResponse {
-	code, _ := codeOf(err)
-	return &protocol.TxnOffsetCommitResponse{Topics: rowsFor(m.Topics, func(t *protocol.TxnOffsetCommitRequestTopic) protocol.TxnOffsetCommitResponseTopic {
-		return protocol.TxnOffsetCommitResponseTopic{Name: t.Name, Partitions: rowsFor(t.Partitions,
+func rejectTxnOffsetCommit(m *protocol.TxnOffsetCommitRequest, err error) *protocol.TxnOffsetCommitResponse {
+	code, _ := errorCode(err)
+	return &protocol.TxnOffsetCommitResponse{Topics: mapSlice(m.Topics, func(t *protocol.TxnOffsetCommitRequestTopic) protocol.TxnOffsetCommitResponseTopic {
+		return protocol.TxnOffsetCommitResponseTopic{Name: t.Name, Partitions: mapSlice(t.Partitions,
 			func(p *protocol.TxnOffsetCommitRequestPartition) protocol.TxnOffsetCommitResponsePartition {
 				return protocol.TxnOffsetCommitResponsePartition{PartitionIndex: p.PartitionIndex, ErrorCode: code}
 			})}
 	})}
 }
 
-func namesInTxnOffsetCommit(m *protocol.TxnOffsetCommitRequest, name naming) {
+func txnOffsetCommitResources(m *protocol.TxnOffsetCommitRequest, name resourceVisitor) {
 	name.transaction(m.TransactionalId)
 	name.group(m.GroupId)
 	for i := range m.Topics {
 		t := &m.Topics[i]
-		name.partitions(t.Name, protocol.UUID{}, rowsFor(t.Partitions, func(p *protocol.TxnOffsetCommitRequestPartition) int32 { return p.PartitionIndex }))
+		name.partitions(t.Name, protocol.UUID{}, mapSlice(t.Partitions, func(p *protocol.TxnOffsetCommitRequestPartition) int32 { return p.PartitionIndex }))
 	}
 }

@@ -17,7 +17,7 @@ func decideUnregisterBroker(
 	s Seat, m *protocol.UnregisterBrokerRequest, done func(*protocol.UnregisterBrokerResponse),
 ) {
 	records, response := s.Controller().UnregisterBroker(m)
-	respond := committed(m, response, refuseUnregisterBroker, done)
+	respond := respondOnCommit(m, response, rejectUnregisterBroker, done)
 	s.CommitInPieces(records, func(err error) {
 		if err == nil && response.ErrorCode == protocol.ErrNone {
 			s.Tell([]string{fmt.Sprintf("broker %d was unregistered", m.BrokerId)})
@@ -26,13 +26,13 @@ func decideUnregisterBroker(
 	})
 }
 
-func refuseUnregisterBroker(_ *protocol.UnregisterBrokerRequest, err error) *protocol.UnregisterBrokerResponse {
+func rejectUnregisterBroker(_ *protocol.UnregisterBrokerRequest, err error) *protocol.UnregisterBrokerResponse {
 	response := protocol.NewUnregisterBrokerResponse()
-	response.ErrorCode, response.ErrorMessage = codeOf(err)
+	response.ErrorCode, response.ErrorMessage = errorCode(err)
 	return response
 }
 
-func knowsUnregistered(
+func unregisterBrokerApplied(
 	image *metadata.Image, m *protocol.UnregisterBrokerRequest, response *protocol.UnregisterBrokerResponse,
 ) bool {
 	return response.ErrorCode != protocol.ErrNone || image.Brokers.At(m.BrokerId) == nil

@@ -19,11 +19,11 @@ func (h *Handlers) updateFeatures(r *wire.Request, m *protocol.UpdateFeaturesReq
 	}
 	h.controller.Forward(r, m, func(a protocol.Message) {
 		if answer := a.(*protocol.UpdateFeaturesResponse); answer.ErrorCode == protocol.ErrNone {
-			answer.Results = rowsFor(m.FeatureUpdates, func(u *protocol.FeatureUpdateKey) protocol.UpdatableFeatureResult {
+			answer.Results = mapSlice(m.FeatureUpdates, func(u *protocol.FeatureUpdateKey) protocol.UpdatableFeatureResult {
 				return protocol.UpdatableFeatureResult{Feature: u.Feature}
 			})
 		}
-		h.rows.Of(m).Answer(r, a)
+		h.specs.Of(m).Answer(r, a)
 	})
 }
 
@@ -37,7 +37,7 @@ func (h *Handlers) updateFeatures(r *wire.Request, m *protocol.UpdateFeaturesReq
 //   - kraft.version is carried out by the quorum, before all others.
 func decideUpdateFeatures(s Seat, m *protocol.UpdateFeaturesRequest, done func(*protocol.UpdateFeaturesResponse)) {
 	records, raise, answer := s.Controller().UpdateFeatures(m, controller.KRaft{Level: s.Quorum().KRaftVersion(), Check: s.Quorum().CheckKRaftVersion})
-	finish := committed(m, answer, refuseUpdateFeatures, done)
+	finish := respondOnCommit(m, answer, rejectUpdateFeatures, done)
 	tell := func(err error) {
 		if err == nil && answer.ErrorCode == protocol.ErrNone && !m.ValidateOnly {
 			var lines []string
@@ -61,20 +61,20 @@ func decideUpdateFeatures(s Seat, m *protocol.UpdateFeaturesRequest, done func(*
 	})
 }
 
-func refuseUpdateFeatures(_ *protocol.UpdateFeaturesRequest, err error) *protocol.UpdateFeaturesResponse {
+func rejectUpdateFeatures(_ *protocol.UpdateFeaturesRequest, err error) *protocol.UpdateFeaturesResponse {
 	answer := protocol.NewUpdateFeaturesResponse()
-	answer.ErrorCode, answer.ErrorMessage = codeOf(err)
+	answer.ErrorCode, answer.ErrorMessage = errorCode(err)
 	return answer
 }
 
-// fitUpdateFeatures: from version 2 on there are no rows.
-func fitUpdateFeatures(version int16, answer *protocol.UpdateFeaturesResponse) {
+// adaptUpdateFeatures: from version 2 on there are no rows.
+func adaptUpdateFeatures(version int16, answer *protocol.UpdateFeaturesResponse) {
 	if version >= 2 {
 		answer.Results = nil
 	}
 }
 
-func knowsFeatures(image *metadata.Image, m *protocol.UpdateFeaturesRequest, answer *protocol.UpdateFeaturesResponse) bool {
+func updateFeaturesApplied(image *metadata.Image, m *protocol.UpdateFeaturesRequest, answer *protocol.UpdateFeaturesResponse) bool {
 	for _, u := range m.FeatureUpdates {
 		if answer.ErrorCode == protocol.ErrNone && !m.ValidateOnly && u.Feature != metadata.FeatureKRaft &&
 			image.Features.At(u.Feature) != u.MaxVersionLevel {

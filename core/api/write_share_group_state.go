@@ -6,16 +6,16 @@ import (
 	"barnabas/core/share"
 )
 
-// writesState adds what a partition's leader has decided about records of a share group.
+// writeStateAPI adds what a partition's leader has decided about records of a share group.
 //
 // Key 85, versions 0–1 (flexible).
 //
 //   - A leader that another one has replaced is refused, and so is one that does not know that the group's offsets were reset.
 //   - The same may come twice.
 //   - A DeliveryCompleteCount of share.Replaces truncates the state after the log has lost records.
-type writesState struct{}
+type writeStateAPI struct{}
 
-func (writesState) calls(m protocol.Message) (all []stateCall) {
+func (writeStateAPI) calls(m protocol.Message) (all []stateCall) {
 	request := m.(*protocol.WriteShareGroupStateRequest)
 	for _, t := range request.Topics {
 		for _, p := range t.Partitions {
@@ -28,7 +28,7 @@ func (writesState) calls(m protocol.Message) (all []stateCall) {
 	return all
 }
 
-func (writesState) request(c *stateCall) (protocol.Message, int16) {
+func (writeStateAPI) newRequest(c *stateCall) (protocol.Message, int16) {
 	p := protocol.WriteShareGroupStatePartitionData{
 		Partition: c.key.Partition, StateEpoch: c.Epoch, LeaderEpoch: c.LeaderEpoch, StartOffset: int64(c.Start), DeliveryCompleteCount: c.Done,
 		StateBatches: encodeStateBatches[protocol.WriteShareGroupStateStateBatch](c.Batches),
@@ -38,28 +38,28 @@ func (writesState) request(c *stateCall) (protocol.Message, int16) {
 	}}}, 1
 }
 
-func (writesState) decide(s *share.States, c *stateCall, reply func(stateReply)) {
+func (writeStateAPI) execute(s *share.States, c *stateCall, reply func(stateReply)) {
 	s.Write(c.key, &c.State, func(err error) { reply(stateReply{err: err}) })
 }
 
-func (writesState) answer(m protocol.Message, replies stateReplies) protocol.Message {
+func (writeStateAPI) newResponse(m protocol.Message, replies stateReplies) protocol.Message {
 	type result = protocol.WriteShareGroupStatePartitionResult
 	partition := func(p *protocol.WriteShareGroupStatePartitionData) result {
 		_, code, message := replies.next()
 		return result{Partition: p.Partition, ErrorCode: code, ErrorMessage: message}
 	}
 	topic := func(t *protocol.WriteStateData) protocol.WriteStateResult {
-		return protocol.WriteStateResult{TopicId: t.TopicId, Partitions: rowsFor(t.Partitions, partition)}
+		return protocol.WriteStateResult{TopicId: t.TopicId, Partitions: mapSlice(t.Partitions, partition)}
 	}
 	topics := m.(*protocol.WriteShareGroupStateRequest).Topics
-	return &protocol.WriteShareGroupStateResponse{Results: rowsFor(topics, topic)}
+	return &protocol.WriteShareGroupStateResponse{Results: mapSlice(topics, topic)}
 }
 
-func (writesState) reply(answer protocol.Message) stateReply {
+func (writeStateAPI) parseResponse(answer protocol.Message) stateReply {
 	results := answer.(*protocol.WriteShareGroupStateResponse).Results
 	if len(results) != 1 || len(results[0].Partitions) != 1 {
 		return stateReply{err: protocol.ErrCoordinatorNotAvailable}
 	}
 	row := &results[0].Partitions[0]
-	return stateReply{err: errorOf(row.ErrorCode, row.ErrorMessage)}
+	return stateReply{err: errorFromCode(row.ErrorCode, row.ErrorMessage)}
 }

@@ -21,16 +21,16 @@ import (
 //   - The answer comes when the markers are committed.
 //   - A marker of an old epoch, of the producer or of its coordinator, is refused.
 func (h *Handlers) writeTxnMarkers(r *wire.Request, m *protocol.WriteTxnMarkersRequest) {
-	if !h.mayCluster(r, OperationAlter) && !h.AllowsCluster(r, OperationClusterAction) {
-		h.refuse(r, protocol.ErrClusterAuthorizationFailed)
+	if !h.isClusterAuthorized(r, OperationAlter) && !h.AllowsCluster(r, OperationClusterAction) {
+		h.reject(r, protocol.ErrClusterAuthorizationFailed)
 		return
 	}
 	h.writeMarkers(m, func(answer *protocol.WriteTxnMarkersResponse) { r.Answer(answer, nil) })
 }
 
-func refuseWriteTxnMarkers(m *protocol.WriteTxnMarkersRequest, err error) *protocol.WriteTxnMarkersResponse {
+func rejectWriteTxnMarkers(m *protocol.WriteTxnMarkersRequest, err error) *protocol.WriteTxnMarkersResponse {
 	answer := &protocol.WriteTxnMarkersResponse{}
-	code, _ := codeOf(err)
+	code, _ := errorCode(err)
 	for _, marker := range m.Markers {
 		row := protocol.WritableTxnMarkerResult{ProducerId: marker.ProducerId}
 		for _, topic := range marker.Topics {
@@ -64,7 +64,7 @@ func (h *Handlers) writeMarkers(m *protocol.WriteTxnMarkersRequest, done func(*p
 				cell.PartitionIndex = index
 				left++
 				h.writeMarker(asked, topic.Name, index, func(err error) {
-					cell.ErrorCode, _ = codeOf(err)
+					cell.ErrorCode, _ = errorCode(err)
 					finish()
 				})
 			}
@@ -75,7 +75,7 @@ func (h *Handlers) writeMarkers(m *protocol.WriteTxnMarkersRequest, done func(*p
 
 // writeMarker ends a producer's transaction in one partition, and calls done when that is committed.
 func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, index int32, done func(error)) {
-	p, err := h.find(nil, OperationClusterAction, topic, protocol.UUID{}, index)
+	p, err := h.findReplica(nil, OperationClusterAction, topic, protocol.UUID{}, index)
 	if err == nil {
 		err = p.CheckLeader(-1)
 	}
@@ -85,7 +85,7 @@ func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, inde
 	}
 	marker := record.Marker{Committed: m.TransactionResult, CoordinatorEpoch: m.CoordinatorEpoch}
 	if topic == offsetsTopic {
-		h.endInGroups(m, index, marker, done)
+		h.completeGroupTxn(m, index, marker, done)
 		return
 	}
 	if err := p.Log.CheckMarker(m.ProducerId, m.ProducerEpoch, m.CoordinatorEpoch, int16(m.TransactionVersion)); err != nil {
@@ -110,8 +110,8 @@ func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, inde
 	}
 }
 
-// endInGroups has the groups of a partition of __consumer_offsets take over what a transaction committed, or forget it.
-func (h *Handlers) endInGroups(m *protocol.WritableTxnMarker, partition int32, marker record.Marker, done func(error)) {
+// completeGroupTxn has the groups of a partition of __consumer_offsets take over what a transaction committed, or forget it.
+func (h *Handlers) completeGroupTxn(m *protocol.WritableTxnMarker, partition int32, marker record.Marker, done func(error)) {
 	shard, err := h.groups.Find(partition)
 	if err != nil {
 		done(protocol.ErrNotLeaderOrFollower) // as in Kafka, also while the groups are being loaded
@@ -131,7 +131,7 @@ func (h *Handlers) endInGroups(m *protocol.WritableTxnMarker, partition int32, m
 	}, done)
 }
 
-func namesInWriteTxnMarkers(m *protocol.WriteTxnMarkersRequest, name naming) {
+func writeTxnMarkersResources(m *protocol.WriteTxnMarkersRequest, name resourceVisitor) {
 	for i := range m.Markers {
 		for _, t := range m.Markers[i].Topics {
 			name.partitions(t.Name, protocol.UUID{}, t.PartitionIndexes)

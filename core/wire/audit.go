@@ -10,7 +10,7 @@ func (s *Server) Audit(a *assert.Audit) {
 	if len(s.pending) > 0 {
 		a.Wrong("%d connections have answers that did not leave with their step", len(s.pending))
 	}
-	for _, id := range s.ids() {
+	for _, id := range s.connectionIDs() {
 		s.open[id].audit(a)
 	}
 	s.backlog.audit(a)
@@ -25,44 +25,44 @@ func (c *Connection) audit(a *assert.Audit) {
 		ahead += int64(len(f.Bytes))
 	}
 	for r := range c.active.All {
-		if r.holds {
+		if r.pausesConnection {
 			holding++
 		}
 	}
 	who := c.RemoteAddress()
 	switch {
-	case ahead != c.ahead:
-		a.Wrong("%d bytes of %s wait, and %d are counted", ahead, who, c.ahead)
-	case c.holding < holding:
-		a.Wrong("%d requests of %s hold later ones back, and %d are counted", holding, who, c.holding)
-	case c.waiting.Len() > 0 && c.active.Len() == 0 && c.holding == 0 && !c.crowded && c.unsent < c.server.unsentMax:
+	case ahead != c.waitingBytes:
+		a.Wrong("%d bytes of %s wait, and %d are counted", ahead, who, c.waitingBytes)
+	case c.pauseCount < holding:
+		a.Wrong("%d requests of %s hold later ones back, and %d are counted", holding, who, c.pauseCount)
+	case c.waiting.Len() > 0 && c.active.Len() == 0 && c.pauseCount == 0 && !c.awaitsBacklog && c.unsentBytes < c.server.maxUnsentBytes:
 		a.Wrong("a request of %s waits, and nothing holds it up", who)
 	case c.active.Len() > 0 && c.active.First().isReady():
 		a.Wrong("an answer to %s is ready, and does not leave", who)
-	case c.server.idleMax >= 0 && !c.idle.IsSet():
+	case c.server.maxIdle >= 0 && !c.idleTimer.IsSet():
 		a.Wrong("nobody closes the connection of %s when it is idle", who)
 	}
-	if l := c.login; l != nil {
+	if l := c.sasl; l != nil {
 		l.audit(a)
 	}
 }
 
 // audit looks whether a client that has logged in anew has a new session.
-func (l *login) audit(a *assert.Audit) {
+func (l *saslSession) audit(a *assert.Audit) {
 	who := l.connection.RemoteAddress()
 	switch {
-	case l.who == nil && !l.timer.IsSet():
+	case l.identity == nil && !l.timer.IsSet():
 		a.Wrong("%s may take as long as it likes to say who it is", who)
-	case l.who != nil && l.conversation == nil && l.session > 0 && l.ends < l.begun.Add(l.session):
-		a.Wrong("%s logged in at %v for %v, and its session ends at %v", who, l.begun, l.session, l.ends)
+	case l.identity != nil && l.exchange == nil && l.lifetime > 0 && l.expiresAt < l.handshakeAt.Add(l.lifetime):
+		a.Wrong("%s logged in at %v for %v, and its session ends at %v", who, l.handshakeAt, l.lifetime, l.expiresAt)
 	}
 }
 
 func (b *backlog) audit(a *assert.Audit) {
 	bytes := int64(0)
-	for i, c := range b.owing {
-		if bytes += int64(c.unsent); c.unsent <= 0 || c.owes != i {
-			a.Wrong("%s is listed as the client of %d bytes of answers, at place %d instead of %d", c.RemoteAddress(), c.unsent, i, c.owes)
+	for i, c := range b.connections {
+		if bytes += int64(c.unsentBytes); c.unsentBytes <= 0 || c.backlogIndex != i {
+			a.Wrong("%s is listed as the client of %d bytes of answers, at place %d instead of %d", c.RemoteAddress(), c.unsentBytes, i, c.backlogIndex)
 		}
 	}
 	switch {

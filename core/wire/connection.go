@@ -16,32 +16,32 @@ import (
 
 // Connection is one client's connection.
 type Connection struct {
-	server    *Server
-	conn      env.Conn
-	listener  int // the number of the one that it came in on
-	principal security.Principal
-	login     *login                    // nil: nobody has to say who it is
-	waiting   ordered.Queue[*env.Frame] // held back by the barrier
-	ahead     int64                     // bytes of those
-	active    ordered.Queue[*Request]   // started, in order; the first is the next to be answered
-	out       *sending                  // nil: nothing yet
-	release   []func()                  // of the answers in out
-	queued    bool
-	closed    bool
-	holding   int   // so many requests hold later ones back
-	unsent    int   // bytes of answers that have not left
-	crowded   bool  // it waits until the answers of all leave room
-	owes      int   // its place among those whose clients have something to read
-	taken     int64 // bytes, at the last look
-	// owesSince is when its client last took something, or had nothing to take.
-	owesSince task.Instant
-	used      task.Instant // when the last request came, or was answered
-	idle      *task.Timer
-	over      func() // see WhenOver
+	server        *Server
+	conn          env.Conn
+	listener      int // the number of the one that it came in on
+	principal     security.Principal
+	sasl          *saslSession              // nil: nobody has to say who it is
+	waiting       ordered.Queue[*env.Frame] // held back by the barrier
+	waitingBytes  int64                     // bytes of those
+	active        ordered.Queue[*Request]   // started, in order; the first is the next to be answered
+	out           *sendBuffer               // nil: nothing yet
+	release       []func()                  // of the answers in out
+	isFlushQueued bool
+	closed        bool
+	pauseCount    int   // so many requests hold later ones back
+	unsentBytes   int   // bytes of answers that have not left
+	awaitsBacklog bool  // it waits until the answers of all leave room
+	backlogIndex  int   // its place among those whose clients have something to read
+	lastBytesSent int64 // bytes, at the last look
+	// lastProgress is when its client last took something, or had nothing to take.
+	lastProgress task.Instant
+	lastActive   task.Instant // when the last request came, or was answered
+	idleTimer    *task.Timer
+	onClose      func() // see WhenOver
 }
 
 // WhenOver has f called when the connection has ended, instead of what was given before.
-func (c *Connection) WhenOver(f func()) { c.over = f }
+func (c *Connection) WhenOver(f func()) { c.onClose = f }
 
 // Closed reports whether the connection has ended.
 func (c *Connection) Closed() bool { return c.closed }
@@ -68,28 +68,28 @@ func (c *Connection) Mute(d time.Duration) {
 
 // Pause keeps the connection from starting further requests until resume is called, once.
 func (c *Connection) Pause() (resume func()) {
-	c.holding++
+	c.pauseCount++
 	return func() {
-		c.holding--
-		c.start()
+		c.pauseCount--
+		c.dispatch()
 	}
 }
 
-// watchIdle closes the connection when it is due, or looks again when it may be.
-func (c *Connection) watchIdle() {
-	if c.server.idleMax < 0 {
+// armIdleTimer closes the connection when it is due, or looks again when it may be.
+func (c *Connection) armIdleTimer() {
+	if c.server.maxIdle < 0 {
 		return
 	}
-	c.idle = c.server.loop.At(c.used.Add(c.server.idleMax), func() {
-		if c.server.loop.Now().Sub(c.used) < c.server.idleMax || c.active.Len() > 0 || c.holding > 0 {
-			c.used = max(c.used, c.server.loop.Now().Add(-c.server.idleMax/2))
-			c.watchIdle()
+	c.idleTimer = c.server.loop.At(c.lastActive.Add(c.server.maxIdle), func() {
+		if c.server.loop.Now().Sub(c.lastActive) < c.server.maxIdle || c.active.Len() > 0 || c.pauseCount > 0 {
+			c.lastActive = max(c.lastActive, c.server.loop.Now().Add(-c.server.maxIdle/2))
+			c.armIdleTimer()
 			return
 		}
 		c.server.traffic.Idle++
 		c.conn.Close()
 		delete(c.server.open, c.conn.ID())
-		c.end()
+		c.cleanUp()
 	})
 }
 
@@ -99,27 +99,27 @@ func (c *Connection) OnFrame(f *env.Frame) {
 		f.Release()
 		return
 	}
-	c.used = c.server.loop.Now()
+	c.lastActive = c.server.loop.Now()
 	c.server.traffic.received(f)
-	if c.login != nil {
-		if !c.login.admits() {
+	if c.sasl != nil {
+		if !c.sasl.admitRequest() {
 			f.Release()
 			return
 		}
-		if c.login.isRaw {
-			c.login.token(f)
+		if c.sasl.isRaw {
+			c.sasl.handleRawToken(f)
 			return
 		}
-		f.Facts.(*Facts).came = c.used
+		f.Facts.(*Facts).receivedAt = c.lastActive
 	}
 	c.waiting.Push(f)
-	c.ahead += int64(len(f.Bytes))
+	c.waitingBytes += int64(len(f.Bytes))
 	if !c.server.serving {
 		c.server.early = append(c.server.early, c)
 		return
 	}
-	c.start()
-	if c.isPressed() {
+	c.dispatch()
+	if c.isUnderPressure() {
 		c.OnHurry()
 	}
 }
@@ -127,48 +127,50 @@ func (c *Connection) OnFrame(f *env.Frame) {
 // OnHurry has a request that waits wait no longer.
 func (c *Connection) OnHurry() {
 	if c.active.Len() > 0 {
-		c.active.First().press()
+		c.active.First().signalPressure()
 	}
 }
 
-// isPressed says whether so much has come behind a request that waits that it should wait no longer: all clients share the memory.
-func (c *Connection) isPressed() bool { return c.ahead >= c.server.aheadMax || c.closed }
+// isUnderPressure says whether so much has come behind a request that waits that it should wait no longer: all clients share the memory.
+func (c *Connection) isUnderPressure() bool {
+	return c.waitingBytes >= c.server.maxWaitingBytes || c.closed
+}
 
-// start begins requests as far as the barrier allows (rule T4).
-func (c *Connection) start() {
-	for c.waiting.Len() > 0 && !c.closed && c.holding == 0 && c.unsent < c.server.unsentMax {
+// dispatch begins requests as far as the barrier allows (rule T4).
+func (c *Connection) dispatch() {
+	for c.waiting.Len() > 0 && !c.closed && c.pauseCount == 0 && c.unsentBytes < c.server.maxUnsentBytes {
 		f := c.waiting.First()
 		overlaps := isProduce(f)
 		if c.active.Len() > 0 && !(overlaps && c.active.Last().Header.RequestApiKey == protocol.KeyProduce) ||
-			c.server.backlog.holds(c, apiKey(f.Bytes)) {
+			c.server.backlog.blocks(c, apiKey(f.Bytes)) {
 			return
 		}
 		c.waiting.Pop()
-		c.ahead -= int64(len(f.Bytes))
+		c.waitingBytes -= int64(len(f.Bytes))
 		facts, ok := f.Facts.(*Facts)
 		assert.That(ok, "frames of a server are inspected by Inspect")
-		r := c.server.request()
+		r := c.server.newRequest()
 		*r = Request{
 			Header: facts.Header, Message: facts.Message, Facts: facts, Arrived: c.server.loop.Now(),
 			connection: c, frame: f,
 		}
 		c.active.Push(r)
-		c.server.begin(r)
+		c.server.startRequest(r)
 	}
 }
 
-// advance encodes the answers that are due, in order, and starts what they held back.
-func (c *Connection) advance() {
+// drainResponses encodes the answers that are due, in order, and starts what they held back.
+func (c *Connection) drainResponses() {
 	now := c.server.loop.Now()
 	if mutant.On(mutant.IdleSinceAsked) {
-		now = c.used
+		now = c.lastActive
 	}
-	c.used = now
+	c.lastActive = now
 	for c.active.Len() > 0 && c.active.First().isReady() && !c.closed {
 		r := c.active.Pop()
-		c.server.answered(r)
-		if !r.silent && !c.encode(r) {
-			r.finish()
+		c.server.observeLatency(r)
+		if !r.noResponse && !c.encode(r) {
+			r.discard()
 			return
 		}
 		if r.release != nil {
@@ -176,38 +178,38 @@ func (c *Connection) advance() {
 		}
 		r.frame.Release()
 		r.frame, r.Message, r.Facts = nil, nil, nil
-		if r.encoded != nil {
-			c.server.over = append(c.server.over, r)
+		if r.onEncoded != nil {
+			c.server.toRecycle = append(c.server.toRecycle, r)
 		}
 	}
-	if !c.queued && !c.closed {
-		c.queued = true
+	if !c.isFlushQueued && !c.closed {
+		c.isFlushQueued = true
 		c.server.pending = append(c.server.pending, c)
 	}
-	c.start()
+	c.dispatch()
 }
 
 // encode adds the answer to what leaves at the end of the step. If it can't be written, the connection ends, after the answers before it.
 func (c *Connection) encode(r *Request) bool {
-	if r.written != nil && c.out != nil && r.unwritten == nil {
+	if r.encoded != nil && c.out != nil && r.encodeErr == nil {
 		c.send()
 	}
 	if c.out == nil {
-		c.out = c.server.sending(c)
+		c.out = c.server.newSendBuffer(c)
 	}
 	before := c.out.writer.Len()
 	switch {
-	case r.written == nil:
-		r.write(&c.out.writer)
-	case r.unwritten == nil:
-		c.out.writer = *r.written
+	case r.encoded == nil:
+		r.encode(&c.out.writer)
+	case r.encodeErr == nil:
+		c.out.writer = *r.encoded
 	}
-	if r.unwritten != nil {
+	if r.encodeErr != nil {
 		if c.out.bytes == 0 { // nothing stands before it
-			c.out.over()
+			c.out.recycle()
 			c.out = nil
 		}
-		c.close(&c.server.traffic.Unwritten, r.unwritten.Error())
+		c.close(&c.server.traffic.Unwritten, r.encodeErr.Error())
 		return false
 	}
 	bytes := c.out.writer.Len() - before
@@ -218,7 +220,7 @@ func (c *Connection) encode(r *Request) bool {
 
 // send lets the encoded answers leave.
 func (c *Connection) send() {
-	c.queued = false
+	c.isFlushQueued = false
 	out := c.out
 	c.out = nil
 	switch {
@@ -226,11 +228,11 @@ func (c *Connection) send() {
 		out.release, c.release = c.release, out.release
 		out.parts = out.writer.Pieces(out.parts)
 		c.server.traffic.sent(out.parts)
-		c.conn.Send(out.parts, out.sent) // the network owns it until then
+		c.conn.Send(out.parts, out.onSent) // the network owns it until then
 		return
 	case out != nil:
-		c.server.backlog.leave(c, out.bytes)
-		out.over()
+		c.server.backlog.remove(c, out.bytes)
+		out.recycle()
 	}
 	release := c.release
 	c.release = nil
@@ -243,8 +245,8 @@ func runAll(functions []func()) {
 	}
 }
 
-// refuse closes the connection from our side, after what was answered before has left.
-func (c *Connection) refuse(reason error) {
+// reject closes the connection from our side, after what was answered before has left.
+func (c *Connection) reject(reason error) {
 	c.close(&c.server.traffic.Refused, reason.Error())
 }
 
@@ -254,31 +256,31 @@ func (c *Connection) close(counted *int64, why string) {
 		return
 	}
 	*counted++
-	c.server.complain("closing a connection: " + why)
+	c.server.logRateLimited("closing a connection: " + why)
 	c.send()
 	c.conn.Close()
-	c.end()
+	c.cleanUp()
 }
 
 // OnClose is told that the connection ended.
 func (c *Connection) OnClose(err error) {
 	if errors.Is(err, env.ErrFrameLength) {
-		c.server.complain(fmt.Sprintf("closing a connection of %s: %v", c.conn.RemoteAddress(), err))
+		c.server.logRateLimited(fmt.Sprintf("closing a connection of %s: %v", c.conn.RemoteAddress(), err))
 	}
 	delete(c.server.open, c.conn.ID())
-	c.end()
+	c.cleanUp()
 }
 
-// end gives up everything that was held for the client. Requests still in progress go on; nobody reads their answers. Those that wait for
+// cleanUp gives up everything that was held for the client. Requests still in progress go on; nobody reads their answers. Those that wait for
 // news are told not to: there may be none for as long as the client wished to wait.
-func (c *Connection) end() {
+func (c *Connection) cleanUp() {
 	if c.closed {
 		return
 	}
 	c.closed = true
-	c.idle.Stop()
-	if c.login != nil {
-		c.login.timer.Stop()
+	c.idleTimer.Stop()
+	if c.sasl != nil {
+		c.sasl.timer.Stop()
 	}
 	for _, f := range c.waiting.Rest() {
 		if mutant.On(mutant.WaitingFramesKept) {
@@ -290,7 +292,7 @@ func (c *Connection) end() {
 	c.release = nil
 	for _, r := range c.active.Rest() {
 		if r.isReady() { // else when it is
-			r.finish()
+			r.discard()
 			continue
 		}
 		r.abandoned = true
@@ -298,9 +300,9 @@ func (c *Connection) end() {
 		if mutant.On(mutant.ClosedFetchWaits) {
 			continue
 		}
-		c.server.loop.Later(r.press)
+		c.server.loop.Later(r.signalPressure)
 	}
-	if c.over != nil {
-		c.over()
+	if c.onClose != nil {
+		c.onClose()
 	}
 }

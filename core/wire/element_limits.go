@@ -14,23 +14,23 @@ const (
 	ClientMetrics      = "metrics"
 )
 
-// elementBytesMax bounds the encoded size of one element of a request between nodes, and of its row
+// maxElementBytes bounds the encoded size of one element of a request between nodes, and of its row
 // in the response. The largest is a topic with a name of 249 bytes.
-const elementBytesMax = 320
+const maxElementBytes = 320
 
 // ElementsMax returns how many array elements, at all levels together, a node may put into one
 // request to another node (rule T7). frameBytesMax is socket.request.max.bytes, which is assumed to
 // be the same on both nodes.
 func ElementsMax(limits env.Limits, key int16, frameBytesMax int) int {
-	fit := max(frameBytesMax/elementBytesMax, env.LimitNodeElements.Least())
-	return min(mayName(key), limits.Of(env.LimitNodeElements), fit)
+	fit := max(frameBytesMax/maxElementBytes, env.LimitNodeElements.Least())
+	return min(maxElementsOf(key), limits.Of(env.LimitNodeElements), fit)
 }
 
 // elementLimit returns how many elements a receiver accepts in a request. nodeElements is the value
 // of env.LimitNodeElements, which lowers the limit only in the simulator. It applies to the requests
 // that nodes split, and not to those that a broker forwards for a client.
 func elementLimit(h *protocol.RequestHeader, nodeElements int) int {
-	limit := mayName(h.RequestApiKey)
+	limit := maxElementsOf(h.RequestApiKey)
 	if nodeElements >= limit {
 		return limit
 	}
@@ -49,19 +49,19 @@ func elementLimit(h *protocol.RequestHeader, nodeElements int) int {
 // cluster of more partitions is asked about in parts. Nodes split their requests to fit these limits (ElementsMax), so raising
 // one breaks rolling upgrades: an older node would reject the larger requests.
 const (
-	namedMaxData = 100_000 // topics, partitions and other elements in a Produce or Fetch, or settings to alter: few rows answer those
-	namedMax     = 20_000  // … in what clients and tools ask about partitions, or topics to make with their settings
-	namedMaxRare = 10_000  // … in all other requests
+	maxDataElements      = 100_000 // topics, partitions and other elements in a Produce or Fetch, or settings to alter: few rows answer those
+	maxPartitionElements = 20_000  // … in what clients and tools ask about partitions, or topics to make with their settings
+	maxDefaultElements   = 10_000  // … in all other requests
 )
 
-// mayName returns how many elements a request with the key may have.
-func mayName(key int16) int {
+// maxElementsOf returns how many elements a request with the key may have.
+func maxElementsOf(key int16) int {
 	switch key {
 	case protocol.KeyProduce, protocol.KeyFetch, protocol.KeyIncrementalAlterConfigs, protocol.KeyAlterConfigs:
-		return namedMaxData
+		return maxDataElements
 	case protocol.KeyListOffsets, protocol.KeyOffsetForLeaderEpoch, protocol.KeyDeleteRecords,
 		protocol.KeyOffsetCommit, protocol.KeyOffsetFetch, protocol.KeyCreateTopics, protocol.KeyAlterPartitionReassignments:
-		return namedMax
+		return maxPartitionElements
 	}
-	return namedMaxRare
+	return maxDefaultElements
 }

@@ -40,7 +40,7 @@ func (f *Facts) decodeEnvelope() {
 	if m, ok := f.Message.(*protocol.EnvelopeRequest); ok {
 		f.embedded = &Facts{}
 		f.embedded.decode(m.RequestData)
-		f.memory += f.embedded.memory
+		f.memoryBytes += f.embedded.memoryBytes
 	}
 }
 
@@ -64,10 +64,10 @@ func (r *Request) Unwrap(isForwardable func(protocol.Message) bool) protocol.Err
 // encodeResponse appends the response frame, wrapped if the request arrived in an Envelope.
 func (r *Request) encodeResponse(w *protocol.Writer) error {
 	if r.forwarded == nil {
-		return protocol.EncodeResponse(w, r.Header.RequestApiVersion, r.Header.CorrelationId, r.answer)
+		return protocol.EncodeResponse(w, r.Header.RequestApiVersion, r.Header.CorrelationId, r.response)
 	}
 	embedded := protocol.NewWriter(nil)
-	if err := protocol.EncodeResponse(embedded, r.Header.RequestApiVersion, r.Header.CorrelationId, r.answer); err != nil {
+	if err := protocol.EncodeResponse(embedded, r.Header.RequestApiVersion, r.Header.CorrelationId, r.response); err != nil {
 		return err
 	}
 	outer, wrapped := &r.forwarded.header, &protocol.EnvelopeResponse{ResponseData: embedded.Bytes()[sizeBytes:]}
@@ -94,6 +94,6 @@ func UnwrapResponse(m *protocol.EnvelopeResponse, key, version int16) (protocol.
 	if m.ErrorCode != protocol.ErrNone {
 		return nil, fmt.Errorf("the controller rejected the forwarded request: %w", m.ErrorCode)
 	}
-	_, embedded, err := protocol.DecodeResponse(protocol.NewReader(m.ResponseData, budget(m.ResponseData)), key, version)
+	_, embedded, err := protocol.DecodeResponse(protocol.NewReader(m.ResponseData, decodeBudget(m.ResponseData)), key, version)
 	return embedded, err
 }

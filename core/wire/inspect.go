@@ -10,13 +10,13 @@ import (
 	"barnabas/core/task"
 )
 
-// budgetFactor bounds what decoding a frame may allocate: so many times its own size, and a little.
+// decodeBudgetFactor bounds what decoding a frame may allocate: so many times its own size, and a little.
 const (
-	budgetFactor = 8
-	budgetBase   = 64 << 10
+	decodeBudgetFactor = 8
+	decodeBudgetBase   = 64 << 10
 )
 
-func budget(frame []byte) int { return budgetBase + budgetFactor*len(frame) }
+func decodeBudget(frame []byte) int { return decodeBudgetBase + decodeBudgetFactor*len(frame) }
 
 // Facts is what one look at a frame before the loop yields (rule T6).
 type Facts struct {
@@ -26,26 +26,26 @@ type Facts struct {
 	Named   int              // topics, partitions and other elements in the request
 	Err     error
 
-	came    task.Instant // when the frame did, on a connection whose client has to say who it is
-	reader  protocol.Reader
-	names   protocol.Names
-	produce protocol.ProduceRequest
-	look    look
-	memory  int // that decoding took
+	receivedAt  task.Instant // when the frame did, on a connection whose client has to say who it is
+	reader      protocol.Reader
+	names       protocol.Names
+	produce     protocol.ProduceRequest
+	records     recordInspector
+	memoryBytes int // that decoding took
 
 	embedded *Facts // the request inside an Envelope
 }
 
-// keptMax is how many topics, and how many partitions, of a request there may be for its memory to be used again.
-const keptMax = 64
+// maxPooledPartitions is how many topics, and how many partitions, of a request there may be for its memory to be used again.
+const maxPooledPartitions = 64
 
-// fresh returns facts with nothing in them, in the memory of others if there are any.
-func fresh(last env.Facts) *Facts {
+// resetFacts returns facts with nothing in them, in the memory of others if there are any.
+func resetFacts(last env.Facts) *Facts {
 	f, _ := last.(*Facts)
 	if f == nil {
 		return &Facts{}
 	}
-	if cap(f.Records) > keptMax || cap(f.produce.TopicData) > keptMax {
+	if cap(f.Records) > maxPooledPartitions || cap(f.produce.TopicData) > maxPooledPartitions {
 		*f = Facts{names: f.names}
 	}
 	*f = Facts{Records: f.Records[:0], names: f.names, produce: f.produce}
@@ -59,20 +59,20 @@ func (f *Facts) Spoil() {
 	clear(f.produce.TopicData)
 }
 
-// memoryNoted is how much memory of a request counts with its frame's; most have less.
-const memoryNoted = 64 << 10
+// minAccountedMemory is how much memory of a request counts with its frame's; most have less.
+const minAccountedMemory = 64 << 10
 
 // MemoryBytes returns how much memory the request takes besides its frame, if it is much.
 func (f *Facts) MemoryBytes() int64 {
-	if f.memory < memoryNoted {
+	if f.memoryBytes < minAccountedMemory {
 		return 0
 	}
-	return int64(f.memory)
+	return int64(f.memoryBytes)
 }
 
-// openedFactor bounds what compressed batches of one frame may come to when they are opened: what one may, and so many
+// decompressionFactor bounds what compressed batches of one frame may come to when they are opened: what one may, and so many
 // times the frame.
-const openedFactor = 32
+const decompressionFactor = 32
 
 // NewInspect returns the function that decodes a request and looks at the records it carries. It reads no state and keeps
 // nothing of the frame but slices into it. Compressed batches are opened at a place of work, one after another, as long as
@@ -84,12 +84,12 @@ func NewInspect(work env.Work, openedMax int64) env.Inspect {
 // NewInspectWithin is NewInspect for a node whose limits the simulator may have lowered.
 func NewInspectWithin(work env.Work, openedMax int64, limits env.Limits) env.Inspect {
 	nodeElements := limits.Of(env.LimitNodeElements)
-	openers := make([]opener, work.Places())
+	openers := make([]batchDecoder, work.Places())
 	return func(frame []byte, last env.Facts) env.Facts {
-		f := fresh(last)
+		f := resetFacts(last)
 		if f.decodeWithin(frame, nodeElements); f.Err == nil && f.Header.RequestApiKey == protocol.KeyProduce {
-			f.look = look{work: work, openers: openers, most: openedMax, left: openedMax + openedFactor*int64(len(frame))}
-			f.Records = f.look.produce(&f.produce, f.Records)
+			f.records = recordInspector{work: work, decoders: openers, maxBatchBytes: openedMax, remainingBytes: openedMax + decompressionFactor*int64(len(frame))}
+			f.Records = f.records.inspectProduce(&f.produce, f.Records)
 		}
 		f.decodeEnvelope()
 		return f
@@ -102,7 +102,7 @@ func (f *Facts) decode(frame []byte) { f.decodeWithin(frame, env.LimitNodeElemen
 // decodeWithin is decode with the value of env.LimitNodeElements.
 func (f *Facts) decodeWithin(frame []byte, nodeElements int) {
 	r := &f.reader
-	r.Reset(frame, budget(frame))
+	r.Reset(frame, decodeBudget(frame))
 	r.Keep(&f.names)
 	if f.Header, f.Err = protocol.DecodeRequestHeader(r); f.Err != nil {
 		return
@@ -115,49 +115,49 @@ func (f *Facts) decodeWithin(frame []byte, nodeElements int) {
 	r.Limit(limit)
 	message.Decode(r, f.Header.RequestApiVersion)
 	f.Named = limit - r.Left()
-	f.memory = budget(frame) - r.Budget()
+	f.memoryBytes = decodeBudget(frame) - r.Budget()
 	// Bytes that are left over are let be, as in Kafka: librdkafka 2.16 sends three behind a Metadata request for all topics.
 	if f.Err = r.Err(); f.Err == nil {
-		tidy(message)
+		normalize(message)
 		f.Message = message
 	}
 }
 
-// opener is what a place of work has for looking at records.
-type opener struct {
+// batchDecoder is what a place of work has for looking at records.
+type batchDecoder struct {
 	decoder   compress.Decoder
 	inspector record.Inspector
 }
 
-// look is one look at the records of a request.
-type look struct {
-	work       env.Work
-	openers    []opener
-	plain      record.Inspector
-	most, left int64 // bytes that may come out of one batch, and out of all that follow
+// recordInspector is one look at the records of a request.
+type recordInspector struct {
+	work                          env.Work
+	decoders                      []batchDecoder
+	uncompressed                  record.Inspector
+	maxBatchBytes, remainingBytes int64 // bytes that may come out of one batch, and out of all that follow
 }
 
-// produce appends facts of every partition's records.
-func (l *look) produce(m *protocol.ProduceRequest, facts []record.Facts) []record.Facts {
+// inspectProduce appends facts of every partition's records.
+func (l *recordInspector) inspectProduce(m *protocol.ProduceRequest, facts []record.Facts) []record.Facts {
 	for i := range m.TopicData {
 		for k := range m.TopicData[i].PartitionData {
-			facts = append(facts, l.batch(m.TopicData[i].PartitionData[k].Records.Bytes))
+			facts = append(facts, l.inspectBatch(m.TopicData[i].PartitionData[k].Records.Bytes))
 		}
 	}
 	return facts
 }
 
-// batch looks at the records of one partition.
-func (l *look) batch(p []byte) record.Facts {
+// inspectBatch looks at the records of one partition.
+func (l *recordInspector) inspectBatch(p []byte) record.Facts {
 	if !isCompressed(p) {
-		return l.plain.Inspect(p)
+		return l.uncompressed.Inspect(p)
 	}
 	place := l.work.Enter()
 	defer l.work.Leave(place)
-	in := &l.openers[place].inspector
-	in.Opener, in.OpenedMax = &l.openers[place].decoder, min(l.most, l.left)
+	in := &l.decoders[place].inspector
+	in.Opener, in.OpenedMax = &l.decoders[place].decoder, min(l.maxBatchBytes, l.remainingBytes)
 	facts := in.Inspect(p)
-	l.left -= in.OpenedBytes()
+	l.remainingBytes -= in.OpenedBytes()
 	return facts
 }
 

@@ -2,26 +2,26 @@ package wire
 
 import "barnabas/core/protocol"
 
-// tidy makes an answer to m no larger than it has to be: what a request names twice it names once, as the last place says,
+// normalize makes an answer to m no larger than it has to be: what a request names twice it names once, as the last place says,
 // as Kafka does it. ListOffsets refuses what is named twice; each place of a Produce has records of its own.
-func tidy(m protocol.Message) {
+func normalize(m protocol.Message) {
 	switch m := m.(type) {
 	case *protocol.FetchRequest:
-		m.Topics = merged(m.Topics, func(t *protocol.FetchTopic) (topicKey, *[]protocol.FetchPartition) {
+		m.Topics = mergeByKey(m.Topics, func(t *protocol.FetchTopic) (topicKey, *[]protocol.FetchPartition) {
 			return topicKey{t.Topic, t.TopicId}, &t.Partitions
 		})
 		for i := range m.Topics {
-			m.Topics[i].Partitions = distinct(m.Topics[i].Partitions, func(p *protocol.FetchPartition) int32 { return p.Partition })
+			m.Topics[i].Partitions = dedupePartitions(m.Topics[i].Partitions, func(p *protocol.FetchPartition) int32 { return p.Partition })
 		}
 	case *protocol.DeleteRecordsRequest:
-		m.Topics = merged(m.Topics, func(t *protocol.DeleteRecordsTopic) (topicKey, *[]protocol.DeleteRecordsPartition) {
+		m.Topics = mergeByKey(m.Topics, func(t *protocol.DeleteRecordsTopic) (topicKey, *[]protocol.DeleteRecordsPartition) {
 			return topicKey{name: t.Name}, &t.Partitions
 		})
 		for i := range m.Topics {
-			m.Topics[i].Partitions = distinct(m.Topics[i].Partitions, func(p *protocol.DeleteRecordsPartition) int32 { return p.PartitionIndex })
+			m.Topics[i].Partitions = dedupePartitions(m.Topics[i].Partitions, func(p *protocol.DeleteRecordsPartition) int32 { return p.PartitionIndex })
 		}
 	case *protocol.MetadataRequest:
-		m.Topics = merged(m.Topics, func(t *protocol.MetadataRequestTopic) (topicKey, *[]struct{}) {
+		m.Topics = mergeByKey(m.Topics, func(t *protocol.MetadataRequestTopic) (topicKey, *[]struct{}) {
 			return topicKey{t.Name.Value, t.TopicId}, nil
 		})
 	case *protocol.DeleteTopicsRequest: // versions before 6 list names
@@ -30,7 +30,7 @@ func tidy(m protocol.Message) {
 		}
 		m.TopicNames = nil
 	case *protocol.DescribeConfigsRequest:
-		m.Resources = merged(m.Resources, func(r *protocol.DescribeConfigsResource) (resourceKey, *[]struct{}) {
+		m.Resources = mergeByKey(m.Resources, func(r *protocol.DescribeConfigsResource) (resourceKey, *[]struct{}) {
 			return resourceKey{r.ResourceType, r.ResourceName}, nil
 		})
 	}
@@ -46,16 +46,16 @@ type resourceKey struct {
 	name string
 }
 
-// fewRows are compared one with each other, without a map.
-const fewRows = 8
+// maxLinearSearch are compared one with each other, without a map.
+const maxLinearSearch = 8
 
-// merged returns the rows with those of one key made one: it has the parts of all.
-func merged[T, P any, K comparable](rows []T, of func(*T) (K, *[]P)) []T {
+// mergeByKey returns the rows with those of one key made one: it has the parts of all.
+func mergeByKey[T, P any, K comparable](rows []T, of func(*T) (K, *[]P)) []T {
 	if len(rows) < 2 {
 		return rows
 	}
 	var seen map[K]int
-	if len(rows) > fewRows {
+	if len(rows) > maxLinearSearch {
 		seen = make(map[K]int, len(rows))
 	}
 	kept := 0
@@ -87,9 +87,9 @@ func merged[T, P any, K comparable](rows []T, of func(*T) (K, *[]P)) []T {
 	return rows[:kept]
 }
 
-// distinct returns the rows without those whose partition comes again later; the later ones take their places. Rows in ascending
+// dedupePartitions returns the rows without those whose partition comes again later; the later ones take their places. Rows in ascending
 // order, as most clients send them, are only looked at.
-func distinct[T any](rows []T, partition func(*T) int32) []T {
+func dedupePartitions[T any](rows []T, partition func(*T) int32) []T {
 	ascend := true
 	for i := 1; i < len(rows) && ascend; i++ {
 		ascend = partition(&rows[i-1]) < partition(&rows[i])

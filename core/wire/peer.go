@@ -41,61 +41,61 @@ func (r *Reply) Release() {
 // Peer is a connection to another broker, made when needed and again after it broke. Answers come in the order of the
 // requests.
 type Peer struct {
-	env     env.Env
-	address string
-	name    string // our client id
-	options env.ConnOptions
+	env      env.Env
+	address  string
+	clientID string // our client id
+	options  env.ConnOptions
 
-	conn        env.Conn
-	dialling    bool
-	correlation int32
-	unsent      [][][]byte // encoded while dialling
-	asked       ordered.Queue[*question]
-	silent      func() // what a question's timer calls
-	lost        func() // see WhenLost
+	conn          env.Conn
+	dialing       bool
+	correlationID int32
+	unsent        [][][]byte // encoded while dialling
+	inFlight      ordered.Queue[*inFlightRequest]
+	onTimeout     func() // what a question's timer calls
+	onLost        func() // see WhenLost
 
-	announced announced // see Serves
+	announced announcedAPIs // see Serves
 
 	retired bool // see Retire
-	reached bool // what was asked has left
+	wasSent bool // what was asked has left
 }
 
-type question struct {
-	key, version int16
-	correlation  int32
-	pending      *task.Pending[*Reply]
-	timer        task.Timer
+type inFlightRequest struct {
+	key, version  int16
+	correlationID int32
+	pending       *task.Pending[*Reply]
+	timer         task.Timer
 }
 
 // NewPeer returns a peer that is not connected yet.
 func NewPeer(e env.Env, address, clientID string, frameBytesMax int) *Peer {
 	p := &Peer{
-		env: e, address: address, name: clientID,
+		env: e, address: address, clientID: clientID,
 		options: env.ConnOptions{FrameBytesMax: frameBytesMax, FramesHeldMax: 16},
 	}
-	p.silent = func() { p.fail(ErrPeerSilent) }
+	p.onTimeout = func() { p.fail(ErrPeerSilent) }
 	return p
 }
 
 // NumberFrom has the next request be numbered with the one after the correlation id, as if so many had been sent. Behind the greatest one
 // comes the least.
-func (p *Peer) NumberFrom(correlation int32) { p.correlation = correlation }
+func (p *Peer) NumberFrom(correlation int32) { p.correlationID = correlation }
 
 // Ask sends a request and returns its answer, in time or not at all. After an error the connection is given up.
 func (p *Peer) Ask(m protocol.Message, version int16, timeout time.Duration) *task.Pending[*Reply] {
-	q := &question{key: m.APIKey(), version: version, pending: task.NewPending[*Reply](p.env.Loop)}
-	p.correlation++
-	q.correlation = p.correlation
-	w := protocol.NewWriter(make([]byte, 0, messageBytes))
+	q := &inFlightRequest{key: m.APIKey(), version: version, pending: task.NewPending[*Reply](p.env.Loop)}
+	p.correlationID++
+	q.correlationID = p.correlationID
+	w := protocol.NewWriter(make([]byte, 0, initialMessageBytes))
 	header := protocol.RequestHeader{
-		RequestApiVersion: version, CorrelationId: q.correlation, ClientId: protocol.String(p.name),
+		RequestApiVersion: version, CorrelationId: q.correlationID, ClientId: protocol.String(p.clientID),
 	}
 	if err := protocol.EncodeRequest(w, header, m); err != nil {
 		q.pending.Complete(nil, err)
 		return q.pending
 	}
-	p.asked.Push(q)
-	p.env.Loop.Arm(&q.timer, p.env.Loop.Now().Add(timeout), p.silent)
+	p.inFlight.Push(q)
+	p.env.Loop.Arm(&q.timer, p.env.Loop.Now().Add(timeout), p.onTimeout)
 	if p.conn == nil {
 		p.unsent = append(p.unsent, w.Pieces(nil))
 		p.dial()
@@ -106,38 +106,38 @@ func (p *Peer) Ask(m protocol.Message, version int16, timeout time.Duration) *ta
 }
 
 func (p *Peer) dial() {
-	if p.dialling {
+	if p.dialing {
 		return
 	}
-	p.dialling = true
+	p.dialing = true
 	h := &peerHandler{peer: p}
 	p.env.Network.Dial(p.address, p.options, h).Then(func(c env.Conn, err error) {
-		p.dialling = false
+		p.dialing = false
 		if mutant.On(mutant.UnansweredDialIsFinal) && errors.Is(err, env.ErrNoAnswer) {
-			p.dialling = true
+			p.dialing = true
 		}
 		if err != nil {
 			p.fail(fmt.Errorf("broker at %s: %w", p.address, err))
 			return
 		}
 		h.conn = c
-		p.conn, p.reached = c, true
+		p.conn, p.wasSent = c, true
 		for _, parts := range p.unsent {
 			c.Send(parts, nil)
 		}
 		p.unsent = nil
-		if p.asked.Len() == 0 { // everything timed out meanwhile
+		if p.inFlight.Len() == 0 { // everything timed out meanwhile
 			p.Close()
 		}
 	})
 }
 
 // WhenLost has f called whenever the other side has ended the connection.
-func (p *Peer) WhenLost(f func()) { p.lost = f }
+func (p *Peer) WhenLost(f func()) { p.onLost = f }
 
 // Retire gives the connection up when everything that was asked has its answer. Ask no more.
 func (p *Peer) Retire() {
-	if p.retired = true; p.asked.Len() == 0 {
+	if p.retired = true; p.inFlight.Len() == 0 {
 		p.Close()
 	}
 }
@@ -150,12 +150,12 @@ func (p *Peer) fail(err error) {
 		p.conn.Close()
 		p.conn = nil
 	}
-	if !p.reached {
+	if !p.wasSent {
 		err = unsentError{err}
 	}
-	p.reached = false
-	asked := p.asked
-	p.asked, p.unsent = ordered.Queue[*question]{}, nil
+	p.wasSent = false
+	asked := p.inFlight
+	p.inFlight, p.unsent = ordered.Queue[*inFlightRequest]{}, nil
 	for _, q := range asked.Rest() {
 		q.timer.Stop()
 		q.pending.Complete(nil, err)
@@ -168,45 +168,45 @@ type peerHandler struct {
 	conn env.Conn
 }
 
-func (h *peerHandler) current() bool { return h.peer.conn != nil && h.peer.conn == h.conn }
+func (h *peerHandler) isCurrent() bool { return h.peer.conn != nil && h.peer.conn == h.conn }
 
 // OnFrame matches an answer with the oldest question.
 func (h *peerHandler) OnFrame(f *env.Frame) {
 	p := h.peer
-	if !h.current() || p.asked.Len() == 0 {
+	if !h.isCurrent() || p.inFlight.Len() == 0 {
 		f.Release()
 		return
 	}
-	q := p.asked.First()
+	q := p.inFlight.First()
 	var r protocol.Reader
-	r.Reset(f.Bytes, budget(f.Bytes))
+	r.Reset(f.Bytes, decodeBudget(f.Bytes))
 	correlation, m, err := protocol.DecodeResponse(&r, q.key, q.version)
-	if err == nil && correlation != q.correlation {
-		err = fmt.Errorf("broker at %s answered request %d, expected %d", p.address, correlation, q.correlation)
+	if err == nil && correlation != q.correlationID {
+		err = fmt.Errorf("broker at %s answered request %d, expected %d", p.address, correlation, q.correlationID)
 	}
 	if err != nil {
 		f.Release()
 		p.fail(err)
 		return
 	}
-	p.asked.Pop()
+	p.inFlight.Pop()
 	q.timer.Stop()
 	q.pending.Complete(&Reply{Message: m, frame: f}, nil)
-	if p.retired && p.asked.Len() == 0 {
+	if p.retired && p.inFlight.Len() == 0 {
 		p.Close()
 	}
 }
 
 // OnClose is told that the connection ended.
 func (h *peerHandler) OnClose(err error) {
-	if h.current() {
+	if h.isCurrent() {
 		if err == nil {
 			err = env.ErrClosed
 		}
 		h.peer.conn = nil
 		h.peer.fail(err)
-		if h.peer.lost != nil {
-			h.peer.lost()
+		if h.peer.onLost != nil {
+			h.peer.onLost()
 		}
 	}
 }

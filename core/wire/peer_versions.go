@@ -8,9 +8,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// announced holds the API keys that a peer announced on one connection. The next connection may
+// announcedAPIs holds the API keys that a peer announced on one connection. The next connection may
 // reach another release.
-type announced struct {
+type announcedAPIs struct {
 	conn env.Conn
 	keys []int16
 }
@@ -37,7 +37,7 @@ func (p *Peer) LearnAPIs(timeout time.Duration, done func(error)) {
 			done(m.ErrorCode)
 			return
 		}
-		p.announced = announced{conn: p.conn}
+		p.announced = announcedAPIs{conn: p.conn}
 		for _, api := range m.ApiKeys {
 			p.announced.keys = append(p.announced.keys, api.ApiKey)
 		}

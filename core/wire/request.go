@@ -20,26 +20,26 @@ type Request struct {
 	Arrived task.Instant
 	Note    any // what its handler keeps about it until it is answered; nothing here looks at it
 
-	connection *Connection
-	forwarded  *forwarded // nil: it did not arrive in an Envelope
-	frame      *env.Frame
-	answer     protocol.Message
-	release    func()
-	encoded    func()
-	answered   bool
-	silent     bool
-	holds      bool             // later ones back
-	isLong     bool             // the answer is encoded apart from the loop
-	writing    bool             // that goes on
-	written    *protocol.Writer // its outcome
-	unwritten  error            // why the answer does not fit the version it was asked in
-	pressed    func()           // see WhenPressed
-	abandoned  bool             // the connection ended before there was an answer
-	leaving    func()           // see WhenAnswered
-	stopped    bool             // the answer waits for Leave
-	wait       time.Duration    // see Throttle
-	began      time.Duration    // of the step, when its handler did, if somebody asks for that
-	spent      time.Duration    // by its handler
+	connection       *Connection
+	forwarded        *forwarded // nil: it did not arrive in an Envelope
+	frame            *env.Frame
+	response         protocol.Message
+	release          func()
+	onEncoded        func()
+	responded        bool
+	noResponse       bool
+	pausesConnection bool             // later ones back
+	isLarge          bool             // the answer is encoded apart from the loop
+	isEncoding       bool             // that goes on
+	encoded          *protocol.Writer // its outcome
+	encodeErr        error            // why the answer does not fit the version it was asked in
+	onPressure       func()           // see WhenPressed
+	abandoned        bool             // the connection ended before there was an answer
+	interceptor      func()           // see WhenAnswered
+	isIntercepted    bool             // the answer waits for Leave
+	throttleTime     time.Duration    // see Throttle
+	handlerStart     time.Duration    // of the step, when its handler did, if somebody asks for that
+	handlerTime      time.Duration    // by its handler
 }
 
 // Connection returns where the request came from.
@@ -55,25 +55,25 @@ func (r *Request) Bytes() int { return len(r.frame.Bytes) }
 func (r *Request) Closed() bool { return r.connection.closed }
 
 // Answered says whether the request was answered.
-func (r *Request) Answered() bool { return r.answered }
+func (r *Request) Answered() bool { return r.responded }
 
 // Answer gives the answer; release, if not nil, runs when its memory is no longer needed. The answer leaves when all
 // earlier requests of the connection have theirs.
 func (r *Request) Answer(m protocol.Message, release func()) {
-	assert.That(!r.answered, "a request is answered once")
-	r.answered, r.answer, r.release = true, m, release
-	r.stopOrLeave()
+	assert.That(!r.responded, "a request is answered once")
+	r.responded, r.response, r.release = true, m, release
+	r.complete()
 }
 
-func (r *Request) stopOrLeave() {
-	if f := r.connection.server.answering; f != nil {
+func (r *Request) complete() {
+	if f := r.connection.server.onRespond; f != nil {
 		f(r)
 	}
-	if r.wait > 0 {
+	if r.throttleTime > 0 {
 		r.applyThrottle()
 	}
-	if f := r.leaving; f != nil {
-		r.leaving, r.stopped = nil, true
+	if f := r.interceptor; f != nil {
+		r.interceptor, r.isIntercepted = nil, true
 		f()
 		return
 	}
@@ -82,8 +82,8 @@ func (r *Request) stopOrLeave() {
 
 // applyThrottle puts the throttle time into the response and mutes the connection for that long.
 func (r *Request) applyThrottle() {
-	ms := (r.wait + time.Millisecond - 1).Milliseconds()
-	if answer, ok := r.answer.(protocol.Throttled); ok {
+	ms := (r.throttleTime + time.Millisecond - 1).Milliseconds()
+	if answer, ok := r.response.(protocol.Throttled); ok {
 		answer.Throttle(int32(min(ms, math.MaxInt32)))
 	}
 	if mutant.On(mutant.ThrottledServed) {
@@ -94,73 +94,73 @@ func (r *Request) applyThrottle() {
 
 // Throttle has the client wait from the answer on. The answer says how long, and as long no other request of the connection is begun. Of several
 // times the longest counts.
-func (r *Request) Throttle(wait time.Duration) { r.wait = max(r.wait, wait) }
+func (r *Request) Throttle(wait time.Duration) { r.throttleTime = max(r.throttleTime, wait) }
 
 // WhenAnswered has f called when the answer is there, or when it is clear that there is none, in place of its leaving. It leaves with Leave,
 // or is lost with Refuse.
-func (r *Request) WhenAnswered(f func()) { r.leaving = f }
+func (r *Request) WhenAnswered(f func()) { r.interceptor = f }
 
 // Given returns the answer that WhenAnswered has stopped. It may still be changed. Nil: there is none (Produce with acks=0).
-func (r *Request) Given() protocol.Message { return r.answer }
+func (r *Request) Given() protocol.Message { return r.response }
 
 // Leave lets an answer go that WhenAnswered has stopped.
 func (r *Request) Leave() {
-	r.stopped = false
-	if r.isLong && !r.silent && !r.connection.closed {
-		r.writeApart()
+	r.isIntercepted = false
+	if r.isLarge && !r.noResponse && !r.connection.closed {
+		r.encodeOffLoop()
 		return
 	}
-	r.next()
+	r.sendOrDiscard()
 }
 
 // AnswerIsLong has the answer encoded apart from the loop (rule T2). It must not change from Answer on.
-func (r *Request) AnswerIsLong() { r.isLong = true }
+func (r *Request) AnswerIsLong() { r.isLarge = true }
 
-func (r *Request) writeApart() {
+func (r *Request) encodeOffLoop() {
 	w := protocol.NewWriter(nil)
-	r.writing = true
-	r.connection.server.work.Do(func(int) { r.write(w) }).Then(func(task.Done, error) {
-		r.writing, r.written = false, w
-		r.next()
+	r.isEncoding = true
+	r.connection.server.work.Do(func(int) { r.encode(w) }).Then(func(task.Done, error) {
+		r.isEncoding, r.encoded = false, w
+		r.sendOrDiscard()
 	})
 }
 
-// write encodes the answer. One that does not fit the version is a fault of the handler's. It costs one client its connection, and not
+// encode encodes the answer. One that does not fit the version is a fault of the handler's. It costs one client its connection, and not
 // all clients their broker.
-func (r *Request) write(w *protocol.Writer) {
+func (r *Request) encode(w *protocol.Writer) {
 	if err := r.encodeResponse(w); err != nil {
 		api, _ := protocol.APIByKey(r.Header.RequestApiKey)
-		r.unwritten = fmt.Errorf("the answer to %s for its %s request (version %d) can't be written, which is a fault of this broker: %w",
+		r.encodeErr = fmt.Errorf("the answer to %s for its %s request (version %d) can't be written, which is a fault of this broker: %w",
 			r.RemoteAddress(), api.Name, r.Header.RequestApiVersion, err)
 	}
 }
 
 // isReady says whether the answer can leave.
-func (r *Request) isReady() bool { return r.answered && !r.writing && !r.stopped }
+func (r *Request) isReady() bool { return r.responded && !r.isEncoding && !r.isIntercepted }
 
 // WhenEncoded has f called at the end of the step in which the answer, or that there is none, was taken over. Nobody may look
 // at the request from then on: it is used again. f is not called when the connection ends before.
-func (r *Request) WhenEncoded(f func()) { r.encoded = f }
+func (r *Request) WhenEncoded(f func()) { r.onEncoded = f }
 
 // AnswerNothing ends a request that has no answer (Produce with acks=0).
 func (r *Request) AnswerNothing() {
-	assert.That(!r.answered, "a request is answered once")
-	r.answered, r.silent = true, true
-	r.stopOrLeave()
+	assert.That(!r.responded, "a request is answered once")
+	r.responded, r.noResponse = true, true
+	r.complete()
 }
 
 // WhenPressed has f called, once, when the connection ends, or when the client sends so much behind this request that it should not be let
 // wait, or others wait for the memory: a client that waits for news, and lets more wait behind that, would hold it for as long as it likes.
 func (r *Request) WhenPressed(f func()) {
-	r.pressed = f
-	if r.connection.isPressed() {
-		r.connection.server.loop.Later(r.press)
+	r.onPressure = f
+	if r.connection.isUnderPressure() {
+		r.connection.server.loop.Later(r.signalPressure)
 	}
 }
 
-func (r *Request) press() {
-	if f := r.pressed; f != nil && !r.answered {
-		r.pressed = nil
+func (r *Request) signalPressure() {
+	if f := r.onPressure; f != nil && !r.responded {
+		r.onPressure = nil
 		f()
 	}
 }
@@ -168,52 +168,52 @@ func (r *Request) press() {
 // Hold has the connection's later requests wait, also where they would overlap, until Proceed. Several requests may hold at once:
 // one that was begun earlier may do so again.
 func (r *Request) Hold() {
-	if !r.holds {
-		r.holds = true
-		r.connection.holding++
+	if !r.pausesConnection {
+		r.pausesConnection = true
+		r.connection.pauseCount++
 	}
 }
 
 // Proceed ends Hold. Call it once what later requests must not overtake has happened.
 func (r *Request) Proceed() {
-	if r.holds {
-		r.holds = false
-		r.connection.holding--
+	if r.pausesConnection {
+		r.pausesConnection = false
+		r.connection.pauseCount--
 	}
-	r.connection.start()
+	r.connection.dispatch()
 }
 
 // ProceedWith ends Hold too, when f has gone on with this request: what that begins is before later requests.
 func (r *Request) ProceedWith(f func()) {
 	c := r.connection
-	if r.holds {
-		r.holds = false
-		c.holding--
+	if r.pausesConnection {
+		r.pausesConnection = false
+		c.pauseCount--
 	}
 	f()
-	c.start()
+	c.dispatch()
 }
 
-func (r *Request) next() {
+func (r *Request) sendOrDiscard() {
 	if r.connection.closed {
-		r.finish()
+		r.discard()
 		return
 	}
-	r.connection.advance()
+	r.connection.drainResponses()
 }
 
 // Refuse closes the connection: the request can't be answered in a way the client would understand.
 func (r *Request) Refuse(reason error) {
-	r.answered, r.silent, r.stopped = true, true, false
+	r.responded, r.noResponse, r.isIntercepted = true, true, false
 	if r.connection.closed {
-		r.finish()
+		r.discard()
 		return
 	}
-	r.connection.refuse(reason)
+	r.connection.reject(reason)
 }
 
-// finish gives up what a request holds when nobody reads its answer.
-func (r *Request) finish() {
+// discard gives up what a request holds when nobody reads its answer.
+func (r *Request) discard() {
 	if r.abandoned {
 		r.abandoned = false
 		r.connection.server.abandoned--

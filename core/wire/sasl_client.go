@@ -16,19 +16,19 @@ import (
 // leaves, and is there for the caller only then. Without a login it is the same environment.
 func LogIn(e env.Env, as *security.Login) env.Env {
 	if as != nil {
-		e.Network = &entrance{Network: e.Network, env: e, as: as}
+		e.Network = &saslNetwork{Network: e.Network, env: e, login: as}
 	}
 	return e
 }
 
-type entrance struct {
+type saslNetwork struct {
 	env.Network
-	env env.Env
-	as  *security.Login
+	env   env.Env
+	login *security.Login
 }
 
-// enterPatience is how long a login may take.
-const enterPatience = 10 * time.Second
+// saslClientTimeout is how long a login may take.
+const saslClientTimeout = 10 * time.Second
 
 // ErrNotTakenIn is the error of a connection whose other side does not take this process for who it says it is.
 var ErrNotTakenIn = errors.New("the login is refused")
@@ -37,10 +37,10 @@ var ErrNotTakenIn = errors.New("the login is refused")
 var ErrFalseServer = errors.New("the other side is not who it says it is")
 
 // Dial connects and logs in.
-func (n *entrance) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
+func (n *saslNetwork) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
 	loop := n.env.Loop
 	inside := task.NewPending[env.Conn](loop)
-	h := &entering{loop: loop}
+	h := &saslClientConn{loop: loop}
 	n.Network.Dial(address, options, h).Then(func(c env.Conn, err error) {
 		if err != nil {
 			inside.Complete(nil, err)
@@ -48,10 +48,10 @@ func (n *entrance) Dial(address string, options env.ConnOptions, handler env.Con
 		}
 		h.conn = c
 		loop.Go("log in", func(t *task.Task) {
-			limit := loop.At(loop.Now().Add(enterPatience), func() {
-				h.over(ErrPeerSilent)
+			limit := loop.At(loop.Now().Add(saslClientTimeout), func() {
+				h.fail(ErrPeerSilent)
 			})
-			err := n.logIn(t, h)
+			err := n.authenticate(t, h)
 			limit.Stop()
 			if err != nil {
 				c.Close()
@@ -65,27 +65,27 @@ func (n *entrance) Dial(address string, options env.ConnOptions, handler env.Con
 	return inside
 }
 
-// logIn holds the conversation of the login's mechanism.
-func (n *entrance) logIn(t *task.Task, h *entering) error {
+// authenticate holds the conversation of the login's mechanism.
+func (n *saslNetwork) authenticate(t *task.Task, h *saslClientConn) error {
 	m := protocol.NewSaslHandshakeRequest()
-	m.Mechanism = n.as.Mechanism
-	answer, err := h.ask(t, m, 1)
+	m.Mechanism = n.login.Mechanism
+	answer, err := h.roundTrip(t, m, 1)
 	if err != nil {
 		return err
 	}
 	if a := answer.(*protocol.SaslHandshakeResponse); a.ErrorCode != protocol.ErrNone {
 		return fmt.Errorf("%w with %s: %w; the other side takes %q", ErrNotTakenIn, m.Mechanism, a.ErrorCode, a.Mechanisms)
 	}
-	if n.as.Mechanism == security.Plain {
-		_, err := h.say(t, security.WritePlain(n.as.User, n.as.Password))
+	if n.login.Mechanism == security.Plain {
+		_, err := h.authenticate(t, security.WritePlain(n.login.User, n.login.Password))
 		return err
 	}
-	kind, known := security.FindScram(n.as.Mechanism)
+	kind, known := security.FindScram(n.login.Mechanism)
 	if !known {
-		return fmt.Errorf("%w: there is no mechanism %s here", ErrNotTakenIn, n.as.Mechanism)
+		return fmt.Errorf("%w: there is no mechanism %s here", ErrNotTakenIn, n.login.Mechanism)
 	}
-	client := security.NewScramClient(kind, n.as.User, Nonce(n.env.Secrets))
-	challenge, err := h.say(t, client.First())
+	client := security.NewScramClient(kind, n.login.User, Nonce(n.env.Secrets))
+	challenge, err := h.authenticate(t, client.First())
 	if err != nil {
 		return err
 	}
@@ -93,15 +93,15 @@ func (n *entrance) logIn(t *task.Task, h *entering) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrNotTakenIn, err)
 	}
-	salted, known := n.as.Salted(salt, iterations)
+	salted, known := n.login.Salted(salt, iterations)
 	if !known {
-		password := n.as.Password
+		password := n.login.Password
 		if _, err := n.env.Work.Do(func(int) { salted = kind.Salt(password, salt, iterations) }).Wait(t); err != nil {
 			return err
 		}
-		n.as.Remember(salt, iterations, salted)
+		n.login.Remember(salt, iterations, salted)
 	}
-	last, err := h.say(t, client.Prove(salted))
+	last, err := h.authenticate(t, client.Prove(salted))
 	if err != nil {
 		return err
 	}
@@ -121,39 +121,39 @@ func Nonce(from env.Secrets) string {
 	return base64.RawStdEncoding.EncodeToString(p[:])
 }
 
-// entering handles a connection: until the login is over it takes the answers, and afterwards the handler does.
-type entering struct {
+// saslClientConn handles a connection: until the login is over it takes the answers, and afterwards the handler does.
+type saslClientConn struct {
 	loop    *task.Loop
 	conn    env.Conn
 	handler env.ConnHandler // nil before
-	asked   *task.Pending[protocol.Message]
-	asks    protocol.RequestHeader
-	ended   error
+	pending *task.Pending[protocol.Message]
+	header  protocol.RequestHeader
+	err     error
 }
 
-// ask sends a request and waits for its answer.
-func (h *entering) ask(t *task.Task, m protocol.Message, version int16) (protocol.Message, error) {
-	if h.ended != nil {
-		return nil, h.ended
+// roundTrip sends a request and waits for its answer.
+func (h *saslClientConn) roundTrip(t *task.Task, m protocol.Message, version int16) (protocol.Message, error) {
+	if h.err != nil {
+		return nil, h.err
 	}
-	h.asks = protocol.RequestHeader{
-		RequestApiKey: m.APIKey(), RequestApiVersion: version, CorrelationId: h.asks.CorrelationId + 1, ClientId: protocol.String("login"),
+	h.header = protocol.RequestHeader{
+		RequestApiKey: m.APIKey(), RequestApiVersion: version, CorrelationId: h.header.CorrelationId + 1, ClientId: protocol.String("login"),
 	}
-	w := protocol.NewWriter(make([]byte, 0, messageBytes))
-	if err := protocol.EncodeRequest(w, h.asks, m); err != nil {
+	w := protocol.NewWriter(make([]byte, 0, initialMessageBytes))
+	if err := protocol.EncodeRequest(w, h.header, m); err != nil {
 		return nil, err
 	}
 	asked := task.NewPending[protocol.Message](h.loop)
-	h.asked = asked
+	h.pending = asked
 	h.conn.Send(w.Pieces(nil), nil)
 	return asked.Wait(t)
 }
 
-// say sends a message of the login's mechanism and returns the answer.
-func (h *entering) say(t *task.Task, message []byte) ([]byte, error) {
+// authenticate sends a message of the login's mechanism and returns the answer.
+func (h *saslClientConn) authenticate(t *task.Task, message []byte) ([]byte, error) {
 	m := protocol.NewSaslAuthenticateRequest()
 	m.AuthBytes = message
-	answer, err := h.ask(t, m, 2)
+	answer, err := h.roundTrip(t, m, 2)
 	if err != nil {
 		return nil, err
 	}
@@ -165,30 +165,30 @@ func (h *entering) say(t *task.Task, message []byte) ([]byte, error) {
 }
 
 // OnFrame takes an answer.
-func (h *entering) OnFrame(f *env.Frame) {
+func (h *saslClientConn) OnFrame(f *env.Frame) {
 	if h.handler != nil {
 		h.handler.OnFrame(f)
 		return
 	}
 	var r protocol.Reader
-	r.Reset(append([]byte(nil), f.Bytes...), budget(f.Bytes))
+	r.Reset(append([]byte(nil), f.Bytes...), decodeBudget(f.Bytes))
 	f.Release()
-	correlation, m, err := protocol.DecodeResponse(&r, h.asks.RequestApiKey, h.asks.RequestApiVersion)
-	if err == nil && correlation != h.asks.CorrelationId {
-		err = fmt.Errorf("answer %d came instead of %d", correlation, h.asks.CorrelationId)
+	correlation, m, err := protocol.DecodeResponse(&r, h.header.RequestApiKey, h.header.RequestApiVersion)
+	if err == nil && correlation != h.header.CorrelationId {
+		err = fmt.Errorf("answer %d came instead of %d", correlation, h.header.CorrelationId)
 	}
-	h.answer(m, err)
+	h.complete(m, err)
 }
 
 // OnHurry is passed on.
-func (h *entering) OnHurry() {
+func (h *saslClientConn) OnHurry() {
 	if hurried, ok := h.handler.(env.Hurried); ok {
 		hurried.OnHurry()
 	}
 }
 
 // OnClose ends the login, or is passed on.
-func (h *entering) OnClose(err error) {
+func (h *saslClientConn) OnClose(err error) {
 	if h.handler != nil {
 		h.handler.OnClose(err)
 		return
@@ -196,18 +196,18 @@ func (h *entering) OnClose(err error) {
 	if err == nil {
 		err = env.ErrClosed
 	}
-	h.over(err)
+	h.fail(err)
 }
 
-// over ends a login that is not finished.
-func (h *entering) over(err error) {
-	h.ended = err
-	h.answer(nil, err)
+// fail ends a login that is not finished.
+func (h *saslClientConn) fail(err error) {
+	h.err = err
+	h.complete(nil, err)
 }
 
-func (h *entering) answer(m protocol.Message, err error) {
-	if asked := h.asked; asked != nil {
-		h.asked = nil
+func (h *saslClientConn) complete(m protocol.Message, err error) {
+	if asked := h.pending; asked != nil {
+		h.pending = nil
 		asked.Complete(m, err)
 	}
 }

@@ -43,13 +43,13 @@ type Identity struct {
 	Lasts time.Duration
 }
 
-// gatePatience is how long a client may take until it is known.
-const gatePatience = 10 * time.Second
+// saslServerTimeout is how long a client may take until it is known.
+const saslServerTimeout = 10 * time.Second
 
 // SetGate has the clients of a listener prove who they are, by the number of AcceptAt. Call it before the listener is opened.
 func (s *Server) SetGate(listener int, g *Gate) {
-	for len(s.gates) <= listener {
-		s.gates = append(s.gates, nil)
+	for len(s.saslConfigs) <= listener {
+		s.saslConfigs = append(s.saslConfigs, nil)
 	}
-	s.gates[listener] = g
+	s.saslConfigs[listener] = g
 }

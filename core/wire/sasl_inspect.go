@@ -11,17 +11,17 @@ import (
 // answered, with the options that hold by then.
 const StrangersHeldMax = 1
 
-// errStranger is the end of a client that asks for something before it is known.
-var errStranger = errors.New("a client has to say who it is before it asks for anything else (SASL)")
+// errUnauthenticated is the end of a client that asks for something before it is known.
+var errUnauthenticated = errors.New("a client has to say who it is before it asks for anything else (SASL)")
 
 // InspectStranger is NewInspect for clients that are not known yet. It decodes what they need to become so, and nothing else.
 func InspectStranger(frame []byte, last env.Facts) env.Facts {
-	f := fresh(last)
+	f := resetFacts(last)
 	switch apiKey(frame) {
 	case protocol.KeyApiVersions, protocol.KeySaslHandshake, protocol.KeySaslAuthenticate:
 		f.decode(frame)
 	default:
-		f.Header.RequestApiKey, f.Err = -1, errStranger
+		f.Header.RequestApiKey, f.Err = -1, errUnauthenticated
 	}
 	return f
 }

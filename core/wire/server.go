@@ -20,31 +20,31 @@ type Handler func(*Request)
 
 // Server makes connections of what a listener accepts.
 type Server struct {
-	loop       *task.Loop
-	work       env.Work
-	handle     Handler
-	open       map[uint64]*Connection
-	pending    []*Connection // have answers to send at the end of the step
-	say        func(string)
-	serving    bool
-	unsaid     int          // complaints
-	quietUntil task.Instant // until then no more complaints are said
-	probe      env.Probe
-	idleMax    time.Duration
-	backlog    backlog
-	early      []*Connection // have requests from before Serve
-	traffic    Traffic
-	gates      []*Gate              // of the listeners, by number; nil: everybody may come in
-	elapsed    func() time.Duration // of the present step; nil: none
-	answering  func(*Request)       // see WhenAnswering
-	isTimed    func() bool
-	names      []*security.Mapping // see NameClients
-	over       []*Request          // encoded in this step, and to be used again
-	unused     []*Request
-	spare      []*sending
-	aheadMax   int64
-	unsentMax  int
-	abandoned  int // see Abandoned
+	loop              *task.Loop
+	work              env.Work
+	handle            Handler
+	open              map[uint64]*Connection
+	pending           []*Connection // have answers to send at the end of the step
+	log               func(string)
+	serving           bool
+	suppressedLogs    int          // complaints
+	quietUntil        task.Instant // until then no more complaints are said
+	probe             env.Probe
+	maxIdle           time.Duration
+	backlog           backlog
+	early             []*Connection // have requests from before Serve
+	traffic           Traffic
+	saslConfigs       []*Gate              // of the listeners, by number; nil: everybody may come in
+	elapsed           func() time.Duration // of the present step; nil: none
+	onRespond         func(*Request)       // see WhenAnswering
+	isTimed           func() bool
+	principalMappings []*security.Mapping // see NameClients
+	toRecycle         []*Request          // encoded in this step, and to be used again
+	freeRequests      []*Request
+	freeBuffers       []*sendBuffer
+	maxWaitingBytes   int64
+	maxUnsentBytes    int
+	abandoned         int // see Abandoned
 }
 
 // Limits bound what clients may do to a server.
@@ -58,10 +58,10 @@ type Limits struct {
 // NewServer returns a server that hands requests to handle.
 func NewServer(e env.Env, limits Limits, handle Handler) *Server {
 	s := &Server{
-		loop: e.Loop, work: e.Work, handle: handle, open: make(map[uint64]*Connection), say: e.Talk.Say, probe: e.Probe, idleMax: limits.IdleMax,
-		elapsed: e.Elapsed, aheadMax: int64(e.Limits.Of(env.LimitAhead)), unsentMax: e.Limits.Of(env.LimitUnsent),
+		loop: e.Loop, work: e.Work, handle: handle, open: make(map[uint64]*Connection), log: e.Talk.Say, probe: e.Probe, maxIdle: limits.IdleMax,
+		elapsed: e.Elapsed, maxWaitingBytes: int64(e.Limits.Of(env.LimitAhead)), maxUnsentBytes: e.Limits.Of(env.LimitUnsent),
 	}
-	s.backlog.server, s.backlog.max = s, max(0, limits.UnsentBytesMax)
+	s.backlog.server, s.backlog.maxBytes = s, max(0, limits.UnsentBytesMax)
 	return s
 }
 
@@ -74,18 +74,18 @@ func (s *Server) AcceptAt(listener int) func(env.Conn) env.ConnHandler {
 }
 
 func (s *Server) accept(c env.Conn, listener int) env.ConnHandler {
-	principal, err := s.certified(c, listener)
+	principal, err := s.tlsPrincipal(c, listener)
 	if err != nil {
-		s.complain(fmt.Sprintf("closing a connection of %s: %v", c.RemoteAddress(), err))
+		s.logRateLimited(fmt.Sprintf("closing a connection of %s: %v", c.RemoteAddress(), err))
 		return nil
 	}
 	connection := &Connection{server: s, conn: c, listener: listener, principal: principal}
 	s.open[c.ID()] = connection
 	s.traffic.Accepted++
-	connection.used = s.loop.Now()
-	connection.watchIdle()
-	if listener < len(s.gates) && s.gates[listener] != nil {
-		connection.login = newLogin(s.gates[listener], connection)
+	connection.lastActive = s.loop.Now()
+	connection.armIdleTimer()
+	if listener < len(s.saslConfigs) && s.saslConfigs[listener] != nil {
+		connection.sasl = newSASLSession(s.saslConfigs[listener], connection)
 	}
 	return connection
 }
@@ -99,12 +99,12 @@ func (s *Server) Serve() {
 	early := s.early
 	s.early = nil
 	for _, c := range early {
-		c.start()
+		c.dispatch()
 	}
 }
 
-// ids returns the numbers of the open connections, in order.
-func (s *Server) ids() []uint64 { return slices.Sorted(maps.Keys(s.open)) }
+// connectionIDs returns the numbers of the open connections, in order.
+func (s *Server) connectionIDs() []uint64 { return slices.Sorted(maps.Keys(s.open)) }
 
 // Connections returns how many connections are open.
 func (s *Server) Connections() int { return len(s.open) }
@@ -112,18 +112,18 @@ func (s *Server) Connections() int { return len(s.open) }
 // Abandoned returns how many requests are in progress whose connections have ended.
 func (s *Server) Abandoned() int { return s.abandoned }
 
-// complain tells the operator of a client that does wrong, at most once in a while.
-func (s *Server) complain(line string) {
+// logRateLimited tells the operator of a client that does wrong, at most once in a while.
+func (s *Server) logRateLimited(line string) {
 	now := s.loop.Now()
 	if now < s.quietUntil {
-		s.unsaid++
+		s.suppressedLogs++
 		return
 	}
-	if s.unsaid > 0 {
-		line += fmt.Sprintf(" (and %d more connections since the last such line)", s.unsaid)
+	if s.suppressedLogs > 0 {
+		line += fmt.Sprintf(" (and %d more connections since the last such line)", s.suppressedLogs)
 	}
-	s.quietUntil, s.unsaid = now.Add(quiet), 0
-	s.say(line)
+	s.quietUntil, s.suppressedLogs = now.Add(logInterval), 0
+	s.log(line)
 }
 
 // flush sends what the step answered, one send a connection.
@@ -134,28 +134,28 @@ func (s *Server) flush() {
 	}
 	s.pending = s.pending[:0]
 	// Only now: who answered may look at its request until the step is over.
-	for i, r := range s.over {
-		r.encoded()
+	for i, r := range s.toRecycle {
+		r.onEncoded()
 		*r = Request{}
-		s.unused = append(s.unused, r)
-		s.over[i] = nil
+		s.freeRequests = append(s.freeRequests, r)
+		s.toRecycle[i] = nil
 	}
-	s.over = s.over[:0]
+	s.toRecycle = s.toRecycle[:0]
 }
 
-// request returns a request with nothing in it.
-func (s *Server) request() *Request {
-	last := len(s.unused) - 1
+// newRequest returns a request with nothing in it.
+func (s *Server) newRequest() *Request {
+	last := len(s.freeRequests) - 1
 	if last < 0 {
 		return &Request{}
 	}
-	r := s.unused[last]
-	s.unused = s.unused[:last]
+	r := s.freeRequests[last]
+	s.freeRequests = s.freeRequests[:last]
 	return r
 }
 
-// begin answers what can't be decoded and hands the rest to the handler.
-func (s *Server) begin(r *Request) {
+// startRequest answers what can't be decoded and hands the rest to the handler.
+func (s *Server) startRequest(r *Request) {
 	err := r.Facts.Err
 	if err == nil {
 		if mutant.On(mutant.FrameUsedAfterRelease) && r.Header.RequestApiKey == protocol.KeyProduce {
@@ -163,12 +163,12 @@ func (s *Server) begin(r *Request) {
 			r.frame.Release()
 			r.frame = &env.Frame{}
 		}
-		if login := r.connection.login; login == nil || !login.takes(r) {
-			s.time(r)
+		if login := r.connection.sasl; login == nil || !login.intercept(r) {
+			s.handleTimed(r)
 		}
 		return
 	}
-	if errors.Is(err, errStranger) && r.connection.login.interrupts(r) {
+	if errors.Is(err, errUnauthenticated) && r.connection.sasl.rejectMidExchange(r) {
 		return
 	}
 	var unsupported *protocol.UnsupportedError
@@ -185,5 +185,5 @@ func (s *Server) begin(r *Request) {
 	r.Refuse(fmt.Errorf("request of %s: %w", r.connection.conn.RemoteAddress(), err))
 }
 
-// quiet is how long complaints are only counted after one was said.
-const quiet = time.Second
+// logInterval is how long complaints are only counted after one was said.
+const logInterval = time.Second

@@ -10,16 +10,16 @@ import (
 
 // NameClients has clients of a listener be who their certificates say, by these rules. On other listeners a certificate only lets them connect.
 func (s *Server) NameClients(listener int, by *security.Mapping) {
-	for len(s.names) <= listener {
-		s.names = append(s.names, nil)
+	for len(s.principalMappings) <= listener {
+		s.principalMappings = append(s.principalMappings, nil)
 	}
-	s.names[listener] = by
+	s.principalMappings[listener] = by
 }
 
-// certified returns who a client is as far as its certificate tells. Errors: the client has one, and no rule says what to call it.
-func (s *Server) certified(c env.Conn, listener int) (security.Principal, error) {
+// tlsPrincipal returns who a client is as far as its certificate tells. Errors: the client has one, and no rule says what to call it.
+func (s *Server) tlsPrincipal(c env.Conn, listener int) (security.Principal, error) {
 	subject := c.Peer()
-	if listener >= len(s.names) || s.names[listener] == nil || subject == "" {
+	if listener >= len(s.principalMappings) || s.principalMappings[listener] == nil || subject == "" {
 		return security.Anonymous, nil
 	}
 	if subject == env.EmptySubject {
@@ -28,7 +28,7 @@ func (s *Server) certified(c env.Conn, listener int) (security.Principal, error)
 		}
 		subject = ""
 	}
-	name, err := s.names[listener].Name(subject)
+	name, err := s.principalMappings[listener].Name(subject)
 	if err != nil {
 		return security.Principal{}, fmt.Errorf("%w: %q", err, subject)
 	}

@@ -19,11 +19,11 @@ type Traffic struct {
 	BytesIn   int64 // of whole frames
 	BytesOut  int64
 	// Requests has, by API key, how long those that were answered took: from their arrival until the answer was given.
-	Requests [apiKeys]metric.Histogram
+	Requests [apiKeyCount]metric.Histogram
 }
 
-// apiKeys is above every API key that can be decoded; a test sees to it.
-const apiKeys = 128
+// apiKeyCount is above every API key that can be decoded; a test sees to it.
+const apiKeyCount = 128
 
 // Traffic returns the server's counts, which go on.
 func (s *Server) Traffic() *Traffic { return &s.traffic }
@@ -41,10 +41,10 @@ func (t *Traffic) sent(parts [][]byte) {
 	}
 }
 
-// answered counts a request that has its answer. The loop's time stands still within a step, and many requests are answered in the step
+// observeLatency counts a request that has its answer. The loop's time stands still within a step, and many requests are answered in the step
 // they came in, so what passed of the step is added.
-func (s *Server) answered(r *Request) {
-	if key := r.Header.RequestApiKey; r.Facts != nil && r.Facts.Err == nil && key >= 0 && key < apiKeys {
+func (s *Server) observeLatency(r *Request) {
+	if key := r.Header.RequestApiKey; r.Facts != nil && r.Facts.Err == nil && key >= 0 && key < apiKeyCount {
 		took := s.loop.Now().Sub(r.Arrived)
 		if s.elapsed != nil {
 			took += s.elapsed()
