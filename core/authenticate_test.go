@@ -15,12 +15,12 @@ import (
 
 const insidePort = 9094
 
-// newGuarded returns a cluster whose brokers and controllers ask each other who they are.
-func newGuarded(t *testing.T, seed uint64) *cluster {
+// newSASLCluster returns a cluster whose brokers and controllers ask each other who they are.
+func newSASLCluster(t *testing.T, seed uint64) *cluster {
 	c := newNodes(t, seed, 3)
 	for _, n := range c.nodes {
 		host := c.Network.HostOf(n.machine.Node)
-		n.given = []config.Pair{
+		n.configs = []config.Pair{
 			{Name: "listeners", Value: fmt.Sprintf("PLAINTEXT://%s:9092,INSIDE://%s:%d,CONTROLLER://%s:9093", host, host, insidePort, host)},
 			{Name: "listener.security.protocol.map", Value: "PLAINTEXT:PLAINTEXT,INSIDE:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT"},
 			{Name: "inter.broker.listener.name", Value: "INSIDE"},
@@ -31,24 +31,24 @@ func newGuarded(t *testing.T, seed uint64) *cluster {
 }
 
 func TestNodesLogInToEachOther(t *testing.T) {
-	c := newGuarded(t, 1)
+	c := newSASLCluster(t, 1)
 	for _, n := range c.nodes {
 		n.start()
 	}
-	c.allReady()
+	c.awaitAllReady()
 	stranger := c.nodes[2]
 	stranger.crash(false)
-	stranger.given = append(stranger.given, config.Pair{Name: "admin.password", Value: "another"})
+	stranger.configs = append(stranger.configs, config.Pair{Name: "admin.password", Value: "another"})
 	stranger.start()
-	c.pass(20 * time.Second)
-	if stranger.ready || !strings.Contains(strings.Join(stranger.said, "\n"), "wrong user name or password") {
-		t.Errorf("a node with another password is ready: %v, and says %q", stranger.ready, stranger.said)
+	c.advance(20 * time.Second)
+	if stranger.ready || !strings.Contains(strings.Join(stranger.logs, "\n"), "wrong user name or password") {
+		t.Errorf("a node with another password is ready: %v, and says %q", stranger.ready, stranger.logs)
 	}
 	stranger.crash(false)
-	stranger.given = stranger.given[:len(stranger.given)-1]
+	stranger.configs = stranger.configs[:len(stranger.configs)-1]
 	stranger.start()
-	c.allReady()
-	c.create("t", c.nodes[0])
+	c.awaitAllReady()
+	c.createTopic("t", c.nodes[0])
 	for round := range 3 {
 		if !c.produce("t", fmt.Sprint(round)) {
 			t.Fatal("a record is not acknowledged")
@@ -57,13 +57,13 @@ func TestNodesLogInToEachOther(t *testing.T) {
 		leader.crash(false)
 		c.wait("another leader", func() bool { return c.leader("t") != leader })
 		leader.start()
-		c.allReady()
+		c.awaitAllReady()
 		c.wait("all replicas are in sync again", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })
 	}
 }
 
-// askAs sends a request as a user, over a connection that it returns.
-func (c *cluster) askAs(user *security.Login, to *node, over *wire.Peer, m protocol.Message) (*wire.Peer, protocol.Message, error) {
+// requestAs sends a request as a user, over a connection that it returns.
+func (c *cluster) requestAs(user *security.Login, to *node, over *wire.Peer, m protocol.Message) (*wire.Peer, protocol.Message, error) {
 	if over == nil {
 		over = wire.NewPeer(wire.LogIn(c.env, user), fmt.Sprint(c.Network.HostOf(to.machine.Node), ":", insidePort), "client", 1<<20)
 	}
@@ -83,15 +83,15 @@ func (c *cluster) askAs(user *security.Login, to *node, over *wire.Peer, m proto
 }
 
 func TestUsersComeAndGoAtAllBrokers(t *testing.T) {
-	c := newGuarded(t, 2)
+	c := newSASLCluster(t, 2)
 	for _, n := range c.nodes {
 		n.start()
 	}
-	c.allReady()
+	c.awaitAllReady()
 	admin := &security.Login{Mechanism: "SCRAM-SHA-256", User: config.Administrator, Password: "secret"}
 	alter := func(to *node, m *protocol.AlterUserScramCredentialsRequest) protocol.Error {
 		t.Helper()
-		_, answer, err := c.askAs(admin, to, nil, m)
+		_, answer, err := c.requestAs(admin, to, nil, m)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -109,7 +109,7 @@ func TestUsersComeAndGoAtAllBrokers(t *testing.T) {
 		}
 		var connections []*wire.Peer
 		for _, n := range c.nodes {
-			over, _, err := c.askAs(&security.Login{Mechanism: "SCRAM-SHA-512", User: "alice", Password: "pass"}, n, nil, ask)
+			over, _, err := c.requestAs(&security.Login{Mechanism: "SCRAM-SHA-512", User: "alice", Password: "pass"}, n, nil, ask)
 			if err != nil {
 				t.Fatalf("round %d: broker %d refuses a user that was made: %v", round, n.id, err)
 			}
@@ -119,10 +119,10 @@ func TestUsersComeAndGoAtAllBrokers(t *testing.T) {
 			t.Fatalf("round %d: %v", round, code)
 		}
 		for i, n := range c.nodes {
-			if _, _, err := c.askAs(nil, n, connections[i], ask); err == nil {
+			if _, _, err := c.requestAs(nil, n, connections[i], ask); err == nil {
 				t.Errorf("round %d: broker %d serves a user that was removed", round, n.id)
 			}
-			_, _, err := c.askAs(&security.Login{Mechanism: "SCRAM-SHA-512", User: "alice", Password: "pass"}, n, nil, ask)
+			_, _, err := c.requestAs(&security.Login{Mechanism: "SCRAM-SHA-512", User: "alice", Password: "pass"}, n, nil, ask)
 			if !errors.Is(err, wire.ErrNotTakenIn) {
 				t.Errorf("round %d: broker %d takes in a user that was removed: %v", round, n.id, err)
 			}

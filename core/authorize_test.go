@@ -10,12 +10,12 @@ import (
 	"barnabas/core/wire"
 )
 
-// guarded are the settings of brokers that go by ACLs. Brokers and clients of these tests are super users.
-var guarded = []config.Pair{
+// aclConfigs are the settings of brokers that go by ACLs. Brokers and clients of these tests are super users.
+var aclConfigs = []config.Pair{
 	{Name: "authorizer.class.name", Value: config.StandardAuthorizer}, {Name: "super.users", Value: "User:ANONYMOUS"},
 }
 
-func denied(topic string) *protocol.CreateAclsRequest {
+func denyACL(topic string) *protocol.CreateAclsRequest {
 	m := protocol.NewCreateAclsRequest()
 	m.Creations = []protocol.AclCreation{{
 		ResourceType: int8(security.ResourceTopic), ResourcePatternType: int8(security.PatternLiteral), ResourceName: topic, Principal: "User:alice",
@@ -24,38 +24,38 @@ func denied(topic string) *protocol.CreateAclsRequest {
 	return m
 }
 
-func everyACL() *protocol.DeleteAclsRequest {
+func deleteAllACLs() *protocol.DeleteAclsRequest {
 	m := protocol.NewDeleteAclsRequest()
 	m.Filters = []protocol.DeleteAclsFilter{{ResourceTypeFilter: 1, PatternTypeFilter: 1, Operation: 1, PermissionType: 1}}
 	return m
 }
 
-// rules returns how many rules a broker goes by.
-func (n *node) rules() int { return n.broker.Image().Kept.Rules.Len() }
+// aclCount returns how many rules a broker goes by.
+func (n *node) aclCount() int { return n.broker.Image().Kept.Rules.Len() }
 
 // Whoever is told that rules have changed may rely on it at every broker, and at once.
 func TestAChangeOfRulesIsKnownEverywhere(t *testing.T) {
-	c := newCluster(t, 1, 3, guarded...)
-	c.allReady()
+	c := newCluster(t, 1, 3, aclConfigs...)
+	c.awaitAllReady()
 	for _, asked := range c.nodes {
 		began := c.Kernel.Now()
-		for _, row := range c.ask(asked, denied("orders")).(*protocol.CreateAclsResponse).Results {
+		for _, row := range c.request(asked, denyACL("orders")).(*protocol.CreateAclsResponse).Results {
 			if row.ErrorCode != protocol.ErrNone {
 				t.Fatalf("broker %d: %+v", asked.id, row)
 			}
 		}
 		for _, n := range c.nodes {
-			if n.rules() != 1 {
-				t.Errorf("broker %d has answered, and broker %d goes by %d rules", asked.id, n.id, n.rules())
+			if n.aclCount() != 1 {
+				t.Errorf("broker %d has answered, and broker %d goes by %d rules", asked.id, n.id, n.aclCount())
 			}
 		}
-		gone := c.ask(asked, everyACL()).(*protocol.DeleteAclsResponse).FilterResults[0]
+		gone := c.request(asked, deleteAllACLs()).(*protocol.DeleteAclsResponse).FilterResults[0]
 		if gone.ErrorCode != protocol.ErrNone || len(gone.MatchingAcls) != 1 {
 			t.Errorf("removed: %+v", gone)
 		}
 		for _, n := range c.nodes {
-			if n.rules() != 0 {
-				t.Errorf("broker %d has answered, and broker %d goes by %d rules", asked.id, n.id, n.rules())
+			if n.aclCount() != 0 {
+				t.Errorf("broker %d has answered, and broker %d goes by %d rules", asked.id, n.id, n.aclCount())
 			}
 		}
 		if took := c.Kernel.Now().Sub(began); took > 500*time.Millisecond {
@@ -66,18 +66,18 @@ func TestAChangeOfRulesIsKnownEverywhere(t *testing.T) {
 
 // A broker that can't be reached may go by old rules. So the answer waits until it is out of service.
 func TestAChangeOfRulesWaitsForWhoIsCutOff(t *testing.T) {
-	c := newCluster(t, 2, 3, guarded...)
-	c.allReady()
+	c := newCluster(t, 2, 3, aclConfigs...)
+	c.awaitAllReady()
 	decides := c.controller()
 	away := c.nodes[decides.id%3]
-	c.cut(away)
+	c.isolate(away)
 	answered := false
 	p := wire.NewPeer(c.env, c.Network.HostOf(decides.machine.Node)+":9092", "client", 1<<20)
 	c.client.Do(func() {
-		p.Ask(denied("orders"), 3, time.Minute).Then(func(_ *wire.Reply, err error) { answered = err == nil })
+		p.Ask(denyACL("orders"), 3, time.Minute).Then(func(_ *wire.Reply, err error) { answered = err == nil })
 	})
 	isFenced := func() bool { return decides.broker.Image().Brokers.At(away.id).Fenced }
-	c.wait("the rule is there", func() bool { return decides.rules() == 1 })
+	c.wait("the rule is there", func() bool { return decides.aclCount() == 1 })
 	if answered || isFenced() {
 		t.Fatalf("answered %t, fenced %t", answered, isFenced())
 	}
@@ -90,28 +90,28 @@ func TestAChangeOfRulesWaitsForWhoIsCutOff(t *testing.T) {
 // On trial, rules refuse nothing. The operator reads once what they would.
 func TestRulesOnTrialRefuseNothing(t *testing.T) {
 	c := newCluster(t, 4, 3, config.Pair{Name: "authorizer.class.name", Value: config.StandardAuthorizer}, config.Pair{Name: "authorizer.trial", Value: "true"})
-	c.allReady()
-	c.create("orders", c.nodes[0])
+	c.awaitAllReady()
+	c.createTopic("orders", c.nodes[0])
 	all := protocol.NewMetadataRequest()
 	all.Topics = nil
 	for range 3 {
-		if a := c.ask(c.nodes[0], all).(*protocol.MetadataResponse); len(a.Topics) != 1 {
+		if a := c.request(c.nodes[0], all).(*protocol.MetadataResponse); len(a.Topics) != 1 {
 			t.Errorf("a client sees %+v", a.Topics)
 		}
 	}
-	if a := c.ask(c.nodes[0], protocol.NewDescribeTopicPartitionsRequest()).(*protocol.DescribeTopicPartitionsResponse); len(a.Topics) != 1 {
+	if a := c.request(c.nodes[0], protocol.NewDescribeTopicPartitionsRequest()).(*protocol.DescribeTopicPartitionsResponse); len(a.Topics) != 1 {
 		t.Errorf("DescribeTopicPartitions shows %+v", a.Topics)
 	}
 	if !c.produce("orders", "one") {
 		t.Error("a record is refused")
 	}
 	said := 0
-	for _, line := range c.nodes[0].said {
+	for _, line := range c.nodes[0].logs {
 		if line == `ACLs would refuse: "User:ANONYMOUS" from `+c.Network.HostOf(c.client.Node)+`: Describe topic "orders"` {
 			said++
 		}
 	}
 	if said != 1 {
-		t.Errorf("it is said %d times: %q", said, c.nodes[0].said)
+		t.Errorf("it is said %d times: %q", said, c.nodes[0].logs)
 	}
 }

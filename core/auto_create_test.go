@@ -11,15 +11,15 @@ import (
 func TestATopicThatIsAskedForIsAsTheAskedBrokerWantsIt(t *testing.T) {
 	c := newNodes(t, 1, 3)
 	for _, n := range c.nodes {
-		n.set("num.partitions", fmt.Sprint(n.id+1))
-		n.set("default.replication.factor", fmt.Sprint(n.id))
+		n.setConfig("num.partitions", fmt.Sprint(n.id+1))
+		n.setConfig("default.replication.factor", fmt.Sprint(n.id))
 		n.start()
 	}
-	c.allReady()
+	c.awaitAllReady()
 	for _, n := range c.nodes {
 		m := protocol.NewMetadataRequest()
 		m.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(fmt.Sprint("from-", n.id))}}
-		topic := c.ask(n, m).(*protocol.MetadataResponse).Topics[0]
+		topic := c.request(n, m).(*protocol.MetadataResponse).Topics[0]
 		if len(topic.Partitions) != int(n.id)+1 || len(topic.Partitions[0].ReplicaNodes) != int(n.id) {
 			t.Errorf("broker %d: %+v", n.id, topic)
 		}

@@ -83,7 +83,7 @@ func TestAFormattedFolderBeginsItsCluster(t *testing.T) {
 				features = append(features, name)
 			}
 			if s.ClusterID != formattedCluster || image.Features.At("metadata.version") != 30 || image.HasConsumerProtocol() ||
-				!slices.Contains(features, "transaction.version") || !knows(image, "alice", "secret") {
+				!slices.Contains(features, "transaction.version") || !acceptsPassword(image, "alice", "secret") {
 				t.Fatalf("standalone %t, cut off after %d: cluster %s with %v; kept: %s", standalone, cut, s.ClusterID, features, &image.Kept)
 			}
 			m.wait(b.Stop().IsDone)
@@ -94,8 +94,8 @@ func TestAFormattedFolderBeginsItsCluster(t *testing.T) {
 	}
 }
 
-// knows says whether the user may log in with the password.
-func knows(image *metadata.Image, user, password string) bool {
+// acceptsPassword says whether the user may log in with the password.
+func acceptsPassword(image *metadata.Image, user, password string) bool {
 	c, ok := image.Kept.Credential(security.ScramSHA256, user)
 	return ok && security.ScramSHA256.Fits(c, security.ScramSHA256.Salt(password, c.Salt, c.Iterations))
 }

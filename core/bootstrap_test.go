@@ -14,36 +14,36 @@ import (
 	"barnabas/core/task"
 )
 
-// set gives the node a setting of its own.
-func (n *node) set(name, value string) {
-	n.given = append(n.given, config.Pair{Name: name, Value: value})
+// setConfig gives the node a setting of its own.
+func (n *node) setConfig(name, value string) {
+	n.configs = append(n.configs, config.Pair{Name: name, Value: value})
 }
 
-// createWith makes a topic with one partition and so many replicas.
-func (c *cluster) createWith(topic string, at *node, replicas int16) {
+// createReplicatedTopic makes a topic with one partition and so many replicas.
+func (c *cluster) createReplicatedTopic(topic string, at *node, replicas int16) {
 	c.t.Helper()
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{{Name: topic, NumPartitions: 1, ReplicationFactor: replicas}}
 	for range 10 { // the controller may have died just now
-		answer, _ := c.ask(at, m).(*protocol.CreateTopicsResponse)
+		answer, _ := c.request(at, m).(*protocol.CreateTopicsResponse)
 		if answer != nil && (answer.Topics[0].ErrorCode == protocol.ErrNone || answer.Topics[0].ErrorCode == protocol.ErrTopicAlreadyExists) {
 			return
 		}
 		if answer != nil && answer.Topics[0].ErrorCode != protocol.ErrRequestTimedOut && answer.Topics[0].ErrorCode != protocol.ErrNotController {
 			c.t.Fatalf("creating %s at broker %d: %+v", topic, at.id, answer)
 		}
-		c.pass(time.Second)
+		c.advance(time.Second)
 	}
 	c.t.Fatalf("%s can't be created at broker %d", topic, at.id)
 }
 
-// quorumOf returns how a node describes the metadata's quorum.
-func (c *cluster) quorumOf(n *node) (voters, observers int) {
+// describeQuorum returns how a node describes the metadata's quorum.
+func (c *cluster) describeQuorum(n *node) (voters, observers int) {
 	m := protocol.NewDescribeQuorumRequest()
 	m.Topics = []protocol.DescribeQuorumRequestTopicData{{
 		TopicName: "__cluster_metadata", Partitions: []protocol.DescribeQuorumRequestPartitionData{{PartitionIndex: 0}},
 	}}
-	row := c.ask(n, m).(*protocol.DescribeQuorumResponse).Topics[0].Partitions[0]
+	row := c.request(n, m).(*protocol.DescribeQuorumResponse).Topics[0].Partitions[0]
 	return len(row.CurrentVoters), len(row.Observers)
 }
 
@@ -55,23 +55,23 @@ func TestASingleBrokerGrows(t *testing.T) {
 		first, second, third := c.nodes[0], c.nodes[1], c.nodes[2]
 		first.start()
 		c.wait("the first is ready", func() bool { return first.ready })
-		c.createWith("old", first, 1)
+		c.createReplicatedTopic("old", first, 1)
 		if !c.produce("old", "kept") {
 			t.Fatal("a record was not taken")
 		}
-		second.set("process.roles", "broker")
-		second.set("controller.quorum.voters", "1@n0:9093")
-		third.set("process.roles", "broker")
-		third.set("controller.quorum.bootstrap.servers", "n0:9093")
+		second.setConfig("process.roles", "broker")
+		second.setConfig("controller.quorum.voters", "1@n0:9093")
+		third.setConfig("process.roles", "broker")
+		third.setConfig("controller.quorum.bootstrap.servers", "n0:9093")
 		second.start()
 		third.start()
-		c.allReady()
-		c.createWith("new", third, 3)
-		c.createWith("second", second, 1)
+		c.awaitAllReady()
+		c.createReplicatedTopic("new", third, 3)
+		c.createReplicatedTopic("second", second, 1)
 		if !c.produce("new", "a") || !slices.Equal(c.consume("old"), []string{"kept"}) {
 			t.Fatalf("seed %d: the cluster does not take records", seed)
 		}
-		if voters, observers := c.quorumOf(third); voters != 1 || observers != 2 {
+		if voters, observers := c.describeQuorum(third); voters != 1 || observers != 2 {
 			t.Errorf("seed %d: %d voters and %d observers", seed, voters, observers)
 		}
 		// One that is gone is found dead by the only voter.
@@ -81,7 +81,7 @@ func TestASingleBrokerGrows(t *testing.T) {
 			t.Errorf("seed %d: a record was not taken without one broker", seed)
 		}
 		third.start()
-		c.allReady()
+		c.awaitAllReady()
 		c.wait("all are in sync", func() bool { return len(first.partition("new").ISR) == 3 })
 		// Without the voter nothing changes hands, and it comes back as what it was.
 		c.stop(first)
@@ -89,13 +89,13 @@ func TestASingleBrokerGrows(t *testing.T) {
 			t.Errorf("seed %d: the voter stopped, and broker %d leads", seed, leader)
 		}
 		first.start()
-		c.allReady()
+		c.awaitAllReady()
 		if got := c.consume("new"); !slices.Equal(got, []string{"a", "b", "c"}) {
 			t.Errorf("seed %d: %q is there", seed, got)
 		}
 		for _, n := range c.nodes {
-			if len(n.failed) > 0 {
-				t.Errorf("seed %d: broker %d failed: %q", seed, n.id, n.failed)
+			if len(n.failures) > 0 {
+				t.Errorf("seed %d: broker %d failed: %q", seed, n.id, n.failures)
 			}
 		}
 	}
@@ -109,18 +109,18 @@ func TestANewFolderJoinsWhoIsNamed(t *testing.T) {
 			config.Pair{Name: "controller.quorum.bootstrap.servers", Value: "n0:9093"})
 		first, second := c.nodes[0], c.nodes[1]
 		if cut%2 == 1 { // it does not know the name for its own
-			first.set("listeners", "PLAINTEXT://n0:9092,CONTROLLER://:9093")
+			first.setConfig("listeners", "PLAINTEXT://n0:9092,CONTROLLER://:9093")
 		}
 		second.start()
-		c.pass(3 * time.Second)
-		if second.ready || len(second.said) == 0 || !strings.Contains(second.said[0], "n0:9093") {
-			t.Fatalf("alone it is ready: %t, and says %q", second.ready, second.said)
+		c.advance(3 * time.Second)
+		if second.ready || len(second.logs) == 0 || !strings.Contains(second.logs[0], "n0:9093") {
+			t.Fatalf("alone it is ready: %t, and says %q", second.ready, second.logs)
 		}
 		for _, n := range c.nodes {
 			if cut > 1 {
 				n.crash(cut%4 < 2)
 				n.start()
-				c.pass(time.Duration(cut) * 400 * time.Microsecond)
+				c.advance(time.Duration(cut) * 400 * time.Microsecond)
 				n.crash(cut%4 < 2)
 			}
 			if n == first || cut > 1 {
@@ -128,10 +128,10 @@ func TestANewFolderJoinsWhoIsNamed(t *testing.T) {
 			}
 			c.wait("it is ready", func() bool { return n.ready })
 		}
-		if voters, observers := c.quorumOf(second); voters != 1 || observers != 1 {
+		if voters, observers := c.describeQuorum(second); voters != 1 || observers != 1 {
 			t.Fatalf("cut off after %d: %d voters and %d observers", cut, voters, observers)
 		}
-		c.createWith("t", first, 2)
+		c.createReplicatedTopic("t", first, 2)
 		if !c.produce("t", "a") {
 			t.Fatalf("cut off after %d: a record was not taken", cut)
 		}
@@ -185,23 +185,23 @@ func TestFormattedFoldersFoundACluster(t *testing.T) {
 			}
 			switch {
 			case apart && i < 3:
-				n.set("process.roles", "controller")
-				n.set("listeners", "CONTROLLER://"+c.Network.HostOf(n.machine.Node)+":9093")
+				n.setConfig("process.roles", "controller")
+				n.setConfig("listeners", "CONTROLLER://"+c.Network.HostOf(n.machine.Node)+":9093")
 			case apart:
-				n.set("process.roles", "broker")
+				n.setConfig("process.roles", "broker")
 			}
 			n.start()
 		}
-		c.allReady()
+		c.awaitAllReady()
 		brokers := c.nodes
 		if apart {
 			brokers = c.nodes[3:]
 		}
-		c.createWith("t", brokers[0], 2)
+		c.createReplicatedTopic("t", brokers[0], 2)
 		if !c.produce("t", "a") {
 			t.Fatal("a record was not taken")
 		}
-		if voters, observers := c.quorumOf(brokers[1]); voters != 3 || observers != len(c.nodes)-3 {
+		if voters, observers := c.describeQuorum(brokers[1]); voters != 3 || observers != len(c.nodes)-3 {
 			t.Errorf("apart %t: %d voters and %d observers", apart, voters, observers)
 		}
 		if id := brokers[1].broker.Directory().Identity.ClusterID; id != formattedCluster || brokers[1].broker.Image().Features.At("metadata.version") != 30 {
@@ -209,13 +209,13 @@ func TestFormattedFoldersFoundACluster(t *testing.T) {
 		}
 		for _, n := range c.nodes[:3] { // whoever of the voters dies, and when it comes back it is one again
 			n.crash(true)
-			c.createWith("without-"+c.Network.HostOf(n.machine.Node), brokers[int(n.id)%len(brokers)], 1)
+			c.createReplicatedTopic("without-"+c.Network.HostOf(n.machine.Node), brokers[int(n.id)%len(brokers)], 1)
 			n.start()
-			c.allReady()
+			c.awaitAllReady()
 		}
 		for _, n := range c.nodes {
-			if got := n.broker.Image().Topics.Len(); len(n.failed) > 0 || got != 4 {
-				t.Errorf("apart %t: node %d has %d topics, and failed: %q", apart, n.id, got, n.failed)
+			if got := n.broker.Image().Topics.Len(); len(n.failures) > 0 || got != 4 {
+				t.Errorf("apart %t: node %d has %d topics, and failed: %q", apart, n.id, got, n.failures)
 			}
 		}
 	}
@@ -228,14 +228,14 @@ func TestEachClusterHasItsOwnID(t *testing.T) {
 		c := newNodes(t, seed, 3)
 		for _, n := range c.nodes {
 			n.start()
-			c.pass(time.Duration(seed) * time.Second)
+			c.advance(time.Duration(seed) * time.Second)
 		}
-		c.allReady()
+		c.awaitAllReady()
 		id := c.nodes[0].broker.Directory().Identity.ClusterID
 		c.nodes[0].crash(true)
 		c.nodes[0].machine.ReplaceDisk(disk)
 		c.nodes[0].start()
-		c.allReady()
+		c.awaitAllReady()
 		for _, n := range c.nodes {
 			if got := n.broker.Directory().Identity.ClusterID; got != id || seen[id] {
 				t.Errorf("seed %d: node %d is of cluster %s, node 1 was of %s; another one: %t", seed, n.id, got, id, seen[id])
@@ -251,17 +251,17 @@ func TestAClusterOfOneStaysOne(t *testing.T) {
 	n := c.nodes[0]
 	n.start()
 	c.wait("it is ready", func() bool { return n.ready })
-	c.createWith("t", n, 1)
+	c.createReplicatedTopic("t", n, 1)
 	for _, voters := range []string{"2@n1:9093", "1@elsewhere:9093", "1@elsewhere:9093,2@n1:9093,3@n2:9093", "7@n1:9093,8@n2:9093"} {
 		for _, listeners := range []string{"PLAINTEXT://n0:9092", "PLAINTEXT://n0:9092,CONTROLLER://n0:9093"} {
 			n.crash(true)
-			n.given, n.said = nil, nil
-			n.set("controller.quorum.voters", voters)
-			n.set("listeners", listeners)
+			n.configs, n.logs = nil, nil
+			n.setConfig("controller.quorum.voters", voters)
+			n.setConfig("listeners", listeners)
 			n.start()
 			c.wait("it is ready with "+voters, func() bool { return n.ready })
 			topic := strings.NewReplacer("@", "-", ",", "-", ":", "-", "/", "-").Replace(voters + listeners)
-			c.createWith(topic, n, -1)
+			c.createReplicatedTopic(topic, n, -1)
 			if !c.produce("t", voters) {
 				t.Errorf("%s: a record was not taken", voters)
 			}
@@ -275,15 +275,15 @@ func TestARefusedStartLeavesNothing(t *testing.T) {
 	first, second := c.nodes[0], c.nodes[1]
 	first.start()
 	second.start()
-	c.wait("the second gives up", func() bool { return len(second.failed) > 0 })
-	if !strings.Contains(second.failed[0], "does not name this node") {
-		t.Errorf("it failed with %q", second.failed)
+	c.wait("the second gives up", func() bool { return len(second.failures) > 0 })
+	if !strings.Contains(second.failures[0], "does not name this node") {
+		t.Errorf("it failed with %q", second.failures)
 	}
 	second.crash(true)
-	second.failed = nil
-	second.set("process.roles", "broker")
+	second.failures = nil
+	second.setConfig("process.roles", "broker")
 	second.start()
-	c.allReady()
+	c.awaitAllReady()
 	if a, b := first.broker.Directory().Identity.ClusterID, second.broker.Directory().Identity.ClusterID; a != b {
 		t.Errorf("they are of the clusters %s and %s", a, b)
 	}
@@ -293,11 +293,11 @@ func TestARefusedStartLeavesNothing(t *testing.T) {
 func TestAVoterNeedsAListenerForOthers(t *testing.T) {
 	c := newNodes(t, 1, 2)
 	n := c.nodes[0]
-	n.set("listeners", "PLAINTEXT://n0:9092")
+	n.setConfig("listeners", "PLAINTEXT://n0:9092")
 	n.start()
-	c.wait("it gives up", func() bool { return len(n.failed) > 0 })
-	if !strings.Contains(n.failed[0], "no listener for the other voters") {
-		t.Errorf("it failed with %q", n.failed)
+	c.wait("it gives up", func() bool { return len(n.failures) > 0 })
+	if !strings.Contains(n.failures[0], "no listener for the other voters") {
+		t.Errorf("it failed with %q", n.failures)
 	}
 }
 
@@ -307,21 +307,21 @@ func TestASingleBrokerWhoseSettingsNameThreeVoters(t *testing.T) {
 	for _, bytes := range []string{"20971520", "1500"} { // with snapshots, the log no longer says who votes
 		c := newNodes(t, 1, 3, config.Pair{Name: "metadata.log.max.record.bytes.between.snapshots", Value: bytes})
 		first, second := c.nodes[0], c.nodes[1]
-		first.set("controller.quorum.voters", "")
+		first.setConfig("controller.quorum.voters", "")
 		first.start()
 		c.wait("the first is ready", func() bool { return first.ready })
 		for i := range 10 {
-			c.createWith(fmt.Sprint("old-", i), first, 1)
+			c.createReplicatedTopic(fmt.Sprint("old-", i), first, 1)
 		}
 		c.stop(first)
-		first.given = nil
+		first.configs = nil
 		for _, n := range c.nodes {
 			n.start()
 		}
-		c.allReady()
-		c.createWith("new", first, 3)
+		c.awaitAllReady()
+		c.createReplicatedTopic("new", first, 3)
 		c.wait("all are in sync", func() bool { return len(first.partition("new").ISR) == 3 })
-		if voters, observers := c.quorumOf(second); voters != 1 || observers != 2 {
+		if voters, observers := c.describeQuorum(second); voters != 1 || observers != 2 {
 			t.Errorf("%d voters and %d observers", voters, observers)
 		}
 		var told []string
@@ -332,21 +332,21 @@ func TestASingleBrokerWhoseSettingsNameThreeVoters(t *testing.T) {
 		}
 		first.crash(true)
 		for range 30 {
-			c.pass(time.Second)
+			c.advance(time.Second)
 			if second.broker.Quorum().Leads() || c.nodes[2].broker.Quorum().Leads() {
 				t.Fatal("a node leads a second cluster")
 			}
 		}
 		first.start()
-		c.allReady()
+		c.awaitAllReady()
 		c.wait("all are in sync again", func() bool { return len(second.partition("new").ISR) == 3 })
 		if got := c.consume("new"); len(told) != 3 || !slices.Equal(got, told) {
 			t.Errorf("%q is there, and %q was acknowledged", got, told)
 		}
-		c.createWith("after", second, 3)
+		c.createReplicatedTopic("after", second, 3)
 		for _, n := range c.nodes {
-			if len(n.failed) > 0 {
-				t.Errorf("node %d failed: %q", n.id, n.failed)
+			if len(n.failures) > 0 {
+				t.Errorf("node %d failed: %q", n.id, n.failures)
 			}
 		}
 	}
@@ -360,25 +360,25 @@ func TestAFoundedVoterWithANewDiskTakesItsPlace(t *testing.T) {
 		n.format()
 		n.start()
 	}
-	c.allReady()
+	c.awaitAllReady()
 	n := c.nodes[2]
 	n.crash(true)
 	n.machine.ReplaceDisk(disk)
 	for start := range 3 {
 		n.start()
-		c.allReady()
+		c.awaitAllReady()
 		c.wait("it votes again", func() bool { return !n.broker.Quorum().Observes() })
-		if voters, observers := c.quorumOf(c.nodes[0]); voters != 3 || observers != 0 {
+		if voters, observers := c.describeQuorum(c.nodes[0]); voters != 3 || observers != 0 {
 			t.Errorf("start %d: %d voters and %d observers", start, voters, observers)
 		}
 		for i := range 5 {
-			c.createWith(fmt.Sprintf("more-%d-%d", start, i), c.nodes[0], 1)
+			c.createReplicatedTopic(fmt.Sprintf("more-%d-%d", start, i), c.nodes[0], 1)
 		}
-		c.pass(3 * time.Second)
+		c.advance(3 * time.Second)
 		n.crash(true)
-		c.pass(time.Second)
+		c.advance(time.Second)
 	}
-	if len(n.failed) > 0 {
-		t.Errorf("it failed: %q", n.failed)
+	if len(n.failures) > 0 {
+		t.Errorf("it failed: %q", n.failures)
 	}
 }

@@ -11,22 +11,22 @@ import (
 func TestAFormerProcessDoesNotCount(t *testing.T) {
 	c := newNodes(t, 2, 4)
 	for _, n := range c.nodes[:3] {
-		n.set("controller.quorum.voters", "1@n0:9093,2@n1:9093,3@n2:9093")
+		n.setConfig("controller.quorum.voters", "1@n0:9093,2@n1:9093,3@n2:9093")
 		n.start()
 	}
 	c.wait("three are ready", func() bool { return c.nodes[0].ready && c.nodes[1].ready && c.nodes[2].ready })
 	controller := c.controller()
 	leader, former, fresh := c.nodes[controller.id%3], c.nodes[(controller.id+1)%3], c.nodes[3]
-	c.assigned("t", leader.id, former.id)
+	c.createAssigned("t", leader.id, former.id)
 	var told []string
-	c.try(leader, leader.partition("t").TopicID, "a", &told)
-	c.pass(time.Second)
+	c.tryProduce(leader, leader.partition("t").TopicID, "a", &told)
+	c.advance(time.Second)
 	former.machine.Node.Pause()
 	c.wait("it counts as dead", func() bool { b, _ := leader.broker.Image().Brokers.Get(former.id); return b.Fenced })
 	fresh.id = former.id
-	fresh.set("process.roles", "broker")
-	fresh.set("controller.quorum.voters", "")
-	fresh.set("controller.quorum.bootstrap.servers", fmt.Sprintf("n%d:9093", controller.id-1))
+	fresh.setConfig("process.roles", "broker")
+	fresh.setConfig("controller.quorum.voters", "")
+	fresh.setConfig("controller.quorum.bootstrap.servers", fmt.Sprintf("n%d:9093", controller.id-1))
 	fresh.start()
 	c.wait("the new one is in sync", func() bool { return fresh.ready && len(leader.partition("t").ISR) == 2 })
 	// The former one wakes up, and reaches the leader alone. The new one does not reach it.
@@ -35,9 +35,9 @@ func TestAFormerProcessDoesNotCount(t *testing.T) {
 	c.Network.Block(leader.machine.Node, fresh.machine.Node)
 	c.Network.Reset(leader.machine.Node, fresh.machine.Node)
 	former.machine.Node.Resume()
-	c.pass(500 * time.Millisecond)
-	c.try(leader, leader.partition("t").TopicID, "b", &told)
-	c.pass(1500 * time.Millisecond)
+	c.advance(500 * time.Millisecond)
+	c.tryProduce(leader, leader.partition("t").TopicID, "b", &told)
+	c.advance(1500 * time.Millisecond)
 	end := fresh.broker.Replicas().Find(leader.partition("t").TopicID, 0).Log.End()
 	if len(told) == 0 || int(end) < len(told) {
 		t.Errorf("%q were acknowledged, and the registered replica has %d records", told, end)
@@ -49,10 +49,10 @@ func TestAFormerProcessLeadsNothing(t *testing.T) {
 	c := newNodes(t, 3, 4)
 	former, fresh := c.nodes[2], c.nodes[3]
 	for _, n := range c.nodes[:3] {
-		n.set("controller.quorum.voters", "1@n0:9093,2@n1:9093")
+		n.setConfig("controller.quorum.voters", "1@n0:9093,2@n1:9093")
 	}
-	former.set("process.roles", "broker")
-	former.set("broker.heartbeat.interval.ms", "60000") // so that the controller does not tell it first
+	former.setConfig("process.roles", "broker")
+	former.setConfig("broker.heartbeat.interval.ms", "60000") // so that the controller does not tell it first
 	for _, n := range c.nodes[:3] {
 		n.start()
 	}
@@ -60,17 +60,17 @@ func TestAFormerProcessLeadsNothing(t *testing.T) {
 	former.machine.Node.Pause()
 	c.wait("it counts as dead", func() bool { b, _ := c.nodes[0].broker.Image().Brokers.Get(former.id); return b.Fenced })
 	fresh.id = former.id
-	fresh.set("process.roles", "broker")
-	fresh.set("controller.quorum.voters", "1@n0:9093,2@n1:9093")
+	fresh.setConfig("process.roles", "broker")
+	fresh.setConfig("controller.quorum.voters", "1@n0:9093,2@n1:9093")
 	fresh.start()
 	c.wait("the new one is ready", func() bool { return fresh.ready })
-	c.assigned("t", fresh.id)
+	c.createAssigned("t", fresh.id)
 	former.machine.Node.Resume()
-	c.pass(5 * time.Second)
+	c.advance(5 * time.Second)
 	if p := former.broker.Replicas().Find(c.nodes[0].partition("t").TopicID, 0); p != nil && p.IsLeader() {
 		t.Error("both processes lead the partition in one epoch")
 	}
-	if len(former.failed) == 0 {
+	if len(former.failures) == 0 {
 		t.Error("the former process goes on")
 	}
 }

@@ -17,9 +17,9 @@ import (
 // machine is a simulated machine that brokers are started on.
 type machine struct {
 	*simworld.Machine
-	t       *testing.T
-	process env.Env // the present one
-	failed  []string
+	t        *testing.T
+	process  env.Env // the present one
+	failures []string
 }
 
 func newMachine(t *testing.T) *machine {
@@ -41,7 +41,7 @@ func (m *machine) open(o core.Options) (*core.Broker, core.Started, error) {
 // options adds what all of these brokers have.
 func (m *machine) options(o core.Options) core.Options {
 	if o.Settings == nil {
-		o.Settings = m.settings()
+		o.Settings = m.config()
 	}
 	if o.Listeners == nil {
 		o.Listeners = config.PlainListener("n0:9092")
@@ -49,8 +49,8 @@ func (m *machine) options(o core.Options) core.Options {
 	return o
 }
 
-// settings are of small brokers.
-func (m *machine) settings(more ...config.Pair) *config.Settings {
+// config are of small brokers.
+func (m *machine) config(more ...config.Pair) *config.Settings {
 	s, _, err := config.Parse(append([]config.Pair{
 		{Name: "journal.segment.bytes", Value: "65536"},
 		{Name: "message.max.bytes", Value: "16384"},
@@ -65,7 +65,7 @@ func (m *machine) settings(more ...config.Pair) *config.Settings {
 // env is of a broker in the present process. Each has a disk of its own, and so locks of its own.
 func (m *machine) env() env.Env {
 	e := m.process
-	e.Disk, e.Talk = m.Disk.Disk(m.Node.Life()), talk{m}
+	e.Disk, e.Talk = m.Disk.Disk(m.Node.Life()), testLogger{m}
 	return e
 }
 
@@ -85,10 +85,10 @@ func (m *machine) restart(power bool) {
 	m.process = m.Start()
 }
 
-type talk struct{ m *machine }
+type testLogger struct{ m *machine }
 
-func (talk) Say(string)          {}
-func (t talk) Fail(reason error) { t.m.failed = append(t.m.failed, reason.Error()) }
+func (testLogger) Say(string)          {}
+func (t testLogger) Fail(reason error) { t.m.failures = append(t.m.failures, reason.Error()) }
 
 func TestAStartSaysWhatItFound(t *testing.T) {
 	m := newMachine(t)
@@ -104,7 +104,7 @@ func TestAStartSaysWhatItFound(t *testing.T) {
 		return b, s
 	}
 	b, _ := f("at first", "new log directory")
-	self := int32(m.settings().Int("node.id"))
+	self := int32(m.config().Int("node.id"))
 	former := b.Image().Brokers.At(self).Incarnation
 	later := func(b *core.Broker, _ core.Started) {
 		t.Helper()
@@ -167,7 +167,7 @@ func TestEachProcessIsAnIncarnationAndABrokerEpochOfItsOwn(t *testing.T) {
 		last, seen[me.Incarnation] = me.Epoch, true
 		m.restart(start%2 == 0)
 	}
-	if len(m.failed) > 0 {
-		t.Error(m.failed)
+	if len(m.failures) > 0 {
+		t.Error(m.failures)
 	}
 }

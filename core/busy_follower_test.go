@@ -14,11 +14,11 @@ import (
 func TestBusyFollowerDoesNotWaitForTheBackoff(t *testing.T) {
 	c := newCluster(t, 1, 3, config.Pair{Name: "replica.fetch.backoff.ms", Value: "3000"},
 		config.Pair{Name: "replica.fetch.wait.max.ms", Value: "2000"}, config.Pair{Name: "replica.lag.time.max.ms", Value: "30000"})
-	c.allReady()
+	c.awaitAllReady()
 	for _, topic := range []string{"t", "idle-1", "idle-2", "idle-3"} {
-		c.create(topic, c.nodes[0])
+		c.createTopic(topic, c.nodes[0])
 	}
-	c.pass(10 * time.Second)
+	c.advance(10 * time.Second)
 	leader := c.leader("t")
 	p := leader.broker.Replicas().Find(leader.partition("t").TopicID, 0)
 	batch := record.AppendMarker(nil, record.Marker{}, 1, 0, 0)
@@ -32,7 +32,7 @@ func TestBusyFollowerDoesNotWaitForTheBackoff(t *testing.T) {
 		}
 		return p.Log.End() > 0
 	})
-	c.pass(500 * time.Millisecond)
+	c.advance(500 * time.Millisecond)
 	if got := p.HighWatermark(); got != p.Log.End() {
 		t.Errorf("high watermark: got %d, want %d", got, p.Log.End())
 	}

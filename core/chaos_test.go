@@ -16,8 +16,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// try sends a record to a broker, whatever it is to the partition, and notes it in told when it is acknowledged by all in sync.
-func (c *cluster) try(to *node, topic protocol.UUID, value string, told *[]string) {
+// tryProduce sends a record to a broker, whatever it is to the partition, and notes it in told when it is acknowledged by all in sync.
+func (c *cluster) tryProduce(to *node, topic protocol.UUID, value string, told *[]string) {
 	b := record.NewBuilder(nil, 0, -1)
 	b.Append(0, nil, []byte(value))
 	m := protocol.NewProduceRequest()
@@ -54,17 +54,17 @@ func (c *cluster) healAll(cut map[[2]int]bool) {
 			c.Network.Unblock(c.nodes[link[0]-1].machine.Node, c.nodes[link[1]-1].machine.Node)
 		}
 	}
-	c.pass(20 * time.Second) // pauses end
+	c.advance(20 * time.Second) // pauses end
 	for _, n := range c.nodes {
 		if !n.machine.Node.Alive() {
 			n.start()
 		}
 	}
-	c.allReady()
+	c.awaitAllReady()
 }
 
-// disturb does one bad thing, or ends one.
-func (c *cluster) disturb(draw *rand.Rand, cut map[[2]int]bool) {
+// injectRandomFault does one bad thing, or ends one.
+func (c *cluster) injectRandomFault(draw *rand.Rand, cut map[[2]int]bool) {
 	at := draw.IntN(len(c.nodes))
 	n, other := c.nodes[at], c.nodes[(at+1+draw.IntN(len(c.nodes)-1))%len(c.nodes)]
 	link := [2]int{int(n.id), int(other.id)}
@@ -102,27 +102,27 @@ func TestAClusterUnderFaults(t *testing.T) {
 	for seed := range seeds {
 		draw := rand.New(rand.NewPCG(seed, 9))
 		c := newCluster(t, seed, 3)
-		c.allReady()
-		c.create("t", c.nodes[0])
+		c.awaitAllReady()
+		c.createTopic("t", c.nodes[0])
 		topic := c.leader("t").partition("t").TopicID
 		var told []string
 		next := 0
 		cut := make(map[[2]int]bool)
 		for range 40 {
-			c.disturb(draw, cut)
+			c.injectRandomFault(draw, cut)
 			for range draw.IntN(20) {
 				for _, n := range c.nodes {
 					if p := n.partition("t"); p != nil && p.Leader == n.id {
-						c.try(n, topic, fmt.Sprint(next), &told)
+						c.tryProduce(n, topic, fmt.Sprint(next), &told)
 						next++
 					}
 				}
-				c.pass(time.Duration(draw.IntN(300)) * time.Millisecond)
+				c.advance(time.Duration(draw.IntN(300)) * time.Millisecond)
 			}
 		}
 		c.healAll(cut)
 		c.wait("all replicas are in sync again", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })
-		c.pass(time.Second)
+		c.advance(time.Second)
 		got := c.consume("t")
 		for _, value := range told {
 			if i := slices.Index(got, value); i < 0 || slices.Contains(got[i+1:], value) {
@@ -130,8 +130,8 @@ func TestAClusterUnderFaults(t *testing.T) {
 			}
 		}
 		for _, n := range c.nodes {
-			if len(n.failed) > 0 {
-				t.Errorf("seed %d: broker %d failed: %q", seed, n.id, n.failed)
+			if len(n.failures) > 0 {
+				t.Errorf("seed %d: broker %d failed: %q", seed, n.id, n.failures)
 			}
 		}
 		total += len(told)
@@ -148,14 +148,14 @@ func TestAClusterUnderFaults(t *testing.T) {
 // not acknowledge what the replica lacks: the controller may elect the replica (rule S3).
 func TestALeaderCountsReplicasItAskedFor(t *testing.T) {
 	c := newCluster(t, 2, 3)
-	c.allReady()
+	c.awaitAllReady()
 	controller := c.controller()
 	leader, replica := c.nodes[controller.id%3], c.nodes[(controller.id+1)%3]
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: -1, ReplicationFactor: -1, Assignments: []protocol.CreatableReplicaAssignment{
 		{BrokerIds: []int32{leader.id, replica.id}},
 	}}}
-	if created := c.ask(leader, m).(*protocol.CreateTopicsResponse); created.Topics[0].ErrorCode != protocol.ErrNone {
+	if created := c.request(leader, m).(*protocol.CreateTopicsResponse); created.Topics[0].ErrorCode != protocol.ErrNone {
 		t.Fatalf("%+v", created)
 	}
 	replica.crash(false)
@@ -164,7 +164,7 @@ func TestALeaderCountsReplicasItAskedFor(t *testing.T) {
 		t.Fatal("the leader alone takes nothing")
 	}
 	replica.start()
-	for limit := c.Kernel.Now().Add(time.Minute); len(controller.partition("t").ISR) == 1; c.pass(5 * time.Microsecond) {
+	for limit := c.Kernel.Now().Add(time.Minute); len(controller.partition("t").ISR) == 1; c.advance(5 * time.Microsecond) {
 		if c.Kernel.Now() > limit {
 			t.Fatal("the replica does not come back")
 		}
@@ -176,8 +176,8 @@ func TestALeaderCountsReplicasItAskedFor(t *testing.T) {
 	c.Network.Block(replica.machine.Node, leader.machine.Node)
 	c.Network.Block(leader.machine.Node, replica.machine.Node)
 	told := []string{"before"}
-	c.try(leader, leader.partition("t").TopicID, "cut off", &told)
-	c.pass(4 * time.Second)
+	c.tryProduce(leader, leader.partition("t").TopicID, "cut off", &told)
+	c.advance(4 * time.Second)
 	leader.crash(false)
 	c.wait("the replica leads", func() bool { return controller.partition("t").Leader == replica.id })
 	if got := c.consume("t"); !slices.Equal(got, told) {
@@ -188,8 +188,8 @@ func TestALeaderCountsReplicasItAskedFor(t *testing.T) {
 // Damage at rest is found while a broker runs. It has the partition copied anew, and does not keep producers waiting.
 func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
 	c := newCluster(t, 4, 3, config.Pair{Name: "min.insync.replicas", Value: "2"})
-	c.allReady()
-	c.create("t", c.nodes[0])
+	c.awaitAllReady()
+	c.createTopic("t", c.nodes[0])
 	leader := c.leader("t")
 	replica := c.nodes[leader.id%3]
 	var told []string
@@ -218,13 +218,13 @@ func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
 		}
 	}
 	replica.start() // which does not read it
-	c.allReady()
+	c.awaitAllReady()
 	c.wait("all replicas are in sync again", func() bool { return len(leader.partition("t").ISR) == 3 })
 	log := func() *storage.Log { return replica.broker.Replicas().Find(replica.partition("t").TopicID, 0).Log }
 	if damaged != 1 || len(log().Doubts()) > 0 {
 		t.Fatalf("%d files were damaged, and in doubt are %v", damaged, log().Doubts())
 	}
-	for limit := c.Kernel.Now().Add(5 * time.Minute); len(log().Doubts()) == 0; c.pass(10 * time.Millisecond) {
+	for limit := c.Kernel.Now().Add(5 * time.Minute); len(log().Doubts()) == 0; c.advance(10 * time.Millisecond) {
 		if c.Kernel.Now() > limit {
 			t.Fatal("nobody finds the damage")
 		}
@@ -242,13 +242,13 @@ func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
 // A replica with damage gets everything anew from its leader, and may lead afterwards.
 func TestADamagedReplicaIsCopiedAnew(t *testing.T) {
 	c := newCluster(t, 3, 3)
-	c.allReady()
+	c.awaitAllReady()
 	leader, replica := c.nodes[0], c.nodes[1]
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: -1, ReplicationFactor: -1, Assignments: []protocol.CreatableReplicaAssignment{
 		{BrokerIds: []int32{leader.id, replica.id}},
 	}}}
-	c.ask(leader, m)
+	c.request(leader, m)
 	var told []string
 	for i := range 20 {
 		value := fmt.Sprintf("value %d of the topic", i)
@@ -257,7 +257,7 @@ func TestADamagedReplicaIsCopiedAnew(t *testing.T) {
 		}
 		told = append(told, value)
 	}
-	c.pass(time.Second)
+	c.advance(time.Second)
 	replica.crash(false)
 	damaged := 0
 	for _, path := range replica.machine.Disk.Files() {
@@ -270,11 +270,11 @@ func TestADamagedReplicaIsCopiedAnew(t *testing.T) {
 		})
 	}
 	replica.start()
-	c.allReady()
+	c.awaitAllReady()
 	c.wait("the replica is in sync again", func() bool { return len(leader.partition("t").ISR) == 2 })
 	p := replica.broker.Replicas().Find(replica.partition("t").TopicID, 0)
-	if !slices.ContainsFunc(replica.said, func(line string) bool { return strings.Contains(line, "copied anew") }) || len(p.Log.Doubts()) > 0 {
-		t.Errorf("%d places were damaged; in doubt are %v; it said %q", damaged, p.Log.Doubts(), replica.said)
+	if !slices.ContainsFunc(replica.logs, func(line string) bool { return strings.Contains(line, "copied anew") }) || len(p.Log.Doubts()) > 0 {
+		t.Errorf("%d places were damaged; in doubt are %v; it said %q", damaged, p.Log.Doubts(), replica.logs)
 	}
 	leader.crash(false)
 	if got := c.consume("t"); !slices.Equal(got, told) {

@@ -31,23 +31,23 @@ type cluster struct {
 	client *simworld.Machine
 	env    env.Env // of the client
 
-	given     []config.Pair // settings of all brokers
-	together  bool          // brokers started from now on stop with all others
-	lastError error         // of a request that had no answer
+	configs      []config.Pair // settings of all brokers
+	stopsWithAll bool          // brokers started from now on stop with all others
+	lastError    error         // of a request that had no answer
 }
 
 // node is one broker's machine.
 type node struct {
-	cluster *cluster
-	id      int32
-	machine *simworld.Machine
-	broker  *core.Broker
-	ready   bool
-	said    []string
-	failed  []string
-	given   []config.Pair                 // settings of this broker alone
-	may     api.May                       // who may do what there; nil: its settings say that
-	network func(env.Network) env.Network // wraps the network of its next process; may be nil
+	cluster    *cluster
+	id         int32
+	machine    *simworld.Machine
+	broker     *core.Broker
+	ready      bool
+	logs       []string
+	failures   []string
+	configs    []config.Pair                 // settings of this broker alone
+	authorizer api.May                       // who may do what there; nil: its settings say that
+	network    func(env.Network) env.Network // wraps the network of its next process; may be nil
 }
 
 func newCluster(t *testing.T, seed uint64, count int, given ...config.Pair) *cluster {
@@ -60,7 +60,7 @@ func newCluster(t *testing.T, seed uint64, count int, given ...config.Pair) *clu
 
 // newNodes returns a cluster none of whose nodes was started.
 func newNodes(t *testing.T, seed uint64, count int, given ...config.Pair) *cluster {
-	c := &cluster{World: simworld.New(env.NewRandom(seed, 3)), t: t, given: given}
+	c := &cluster{World: simworld.New(env.NewRandom(seed, 3)), t: t, configs: given}
 	for i := range count {
 		c.nodes = append(c.nodes, &node{cluster: c, id: int32(i + 1), machine: c.Add(disk)})
 	}
@@ -69,8 +69,8 @@ func newNodes(t *testing.T, seed uint64, count int, given ...config.Pair) *clust
 	return c
 }
 
-func (n *node) Say(line string)   { n.said = append(n.said, line) }
-func (n *node) Fail(reason error) { n.failed = append(n.failed, reason.Error()) }
+func (n *node) Say(line string)   { n.logs = append(n.logs, line) }
+func (n *node) Fail(reason error) { n.failures = append(n.failures, reason.Error()) }
 
 func (n *node) start() {
 	c := n.cluster
@@ -91,7 +91,7 @@ func (n *node) start() {
 		{Name: "message.max.bytes", Value: "16384"},
 		{Name: "journal.commit.max.bytes", Value: "16384"},
 		{Name: "replica.lag.time.max.ms", Value: "5000"},
-	}, slices.Concat(c.given, n.given)...))
+	}, slices.Concat(c.configs, n.configs)...))
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -100,10 +100,10 @@ func (n *node) start() {
 	if n.network != nil {
 		e.Network = n.network(e.Network)
 	}
-	n.broker = core.Open(e, core.Options{Settings: s, Listeners: s.Listeners(), Folder: "data", StopsWithAll: c.together, May: n.may})
+	n.broker = core.Open(e, core.Options{Settings: s, Listeners: s.Listeners(), Folder: "data", StopsWithAll: c.stopsWithAll, May: n.authorizer})
 	n.broker.Ready().Then(func(_ core.Started, err error) {
 		if n.ready = err == nil; err != nil {
-			n.failed = append(n.failed, err.Error())
+			n.failures = append(n.failures, err.Error())
 		}
 	})
 }
@@ -113,36 +113,38 @@ func (n *node) crash(power bool) {
 	n.broker, n.ready = nil, false
 }
 
-func (c *cluster) pass(d time.Duration) { c.Kernel.Run(c.Kernel.Now().Add(d)) }
+func (c *cluster) advance(d time.Duration) { c.Kernel.Run(c.Kernel.Now().Add(d)) }
 
 // wait lets time pass until it holds.
 func (c *cluster) wait(what string, holds func() bool) {
 	c.t.Helper()
-	for limit := c.Kernel.Now().Add(time.Minute); !holds(); c.pass(5 * time.Millisecond) {
+	for limit := c.Kernel.Now().Add(time.Minute); !holds(); c.advance(5 * time.Millisecond) {
 		if c.Kernel.Now() > limit {
 			for _, n := range c.nodes {
-				c.t.Logf("broker %d: ready %t, failed %q, said:\n  %s", n.id, n.ready, n.failed, strings.Join(n.said, "\n  "))
+				c.t.Logf("broker %d: ready %t, failed %q, said:\n  %s", n.id, n.ready, n.failures, strings.Join(n.logs, "\n  "))
 			}
 			c.t.Fatalf("it takes for ever: %s", what)
 		}
 	}
 }
 
-func (c *cluster) allReady() {
+func (c *cluster) awaitAllReady() {
 	c.t.Helper()
 	c.wait("all brokers are ready", func() bool { return !slices.ContainsFunc(c.nodes, func(n *node) bool { return !n.ready }) })
 }
 
-// ask sends a request to a broker, and returns its answer, or nil.
-func (c *cluster) ask(to *node, m protocol.Message) protocol.Message { return c.askAt(to, 9092, m) }
-
-// askAt sends it to one of the broker's ports.
-func (c *cluster) askAt(to *node, port int, m protocol.Message) protocol.Message {
-	api, _ := protocol.APIByKey(m.APIKey())
-	return c.askInVersion(to, port, m, api.Max)
+// request sends a request to a broker, and returns its answer, or nil.
+func (c *cluster) request(to *node, m protocol.Message) protocol.Message {
+	return c.requestAt(to, 9092, m)
 }
 
-func (c *cluster) askInVersion(to *node, port int, m protocol.Message, version int16) protocol.Message {
+// requestAt sends it to one of the broker's ports.
+func (c *cluster) requestAt(to *node, port int, m protocol.Message) protocol.Message {
+	api, _ := protocol.APIByKey(m.APIKey())
+	return c.requestVersion(to, port, m, api.Max)
+}
+
+func (c *cluster) requestVersion(to *node, port int, m protocol.Message, version int16) protocol.Message {
 	p := wire.NewPeer(c.env, fmt.Sprint(c.Network.HostOf(to.machine.Node), ":", port), "client", 1<<20)
 	var answer protocol.Message
 	done := false
@@ -194,7 +196,7 @@ func (c *cluster) controller() *node {
 	m.Topics = []protocol.DescribeQuorumRequestTopicData{{
 		TopicName: "__cluster_metadata", Partitions: []protocol.DescribeQuorumRequestPartitionData{{}},
 	}}
-	answer := c.ask(c.nodes[0], m).(*protocol.DescribeQuorumResponse)
+	answer := c.request(c.nodes[0], m).(*protocol.DescribeQuorumResponse)
 	return c.nodes[answer.Topics[0].Partitions[0].LeaderId-1]
 }
 
@@ -210,7 +212,7 @@ func (c *cluster) produce(topic, value string) bool {
 		TopicId:       leader.partition(topic).TopicID,
 		PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: b.Finish(0)}}},
 	}}
-	answer, _ := c.ask(leader, m).(*protocol.ProduceResponse)
+	answer, _ := c.request(leader, m).(*protocol.ProduceResponse)
 	return answer != nil && answer.Responses[0].PartitionResponses[0].ErrorCode == protocol.ErrNone
 }
 
@@ -225,7 +227,7 @@ func (c *cluster) consume(topic string) (all []string) {
 		row.Default()
 		row.FetchOffset, row.PartitionMaxBytes = at, 1<<20
 		m.Topics = []protocol.FetchTopic{{TopicId: leader.partition(topic).TopicID, Partitions: []protocol.FetchPartition{row}}}
-		answer, _ := c.ask(leader, m).(*protocol.FetchResponse)
+		answer, _ := c.request(leader, m).(*protocol.FetchResponse)
 		if answer == nil || answer.Responses[0].Partitions[0].ErrorCode != protocol.ErrNone {
 			c.t.Fatalf("fetching from %d: %+v, %v", at, answer, c.lastError)
 		}
@@ -247,11 +249,11 @@ func (c *cluster) consume(topic string) (all []string) {
 	}
 }
 
-func (c *cluster) create(topic string, at *node) {
+func (c *cluster) createTopic(topic string, at *node) {
 	c.t.Helper()
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{{Name: topic, NumPartitions: 1, ReplicationFactor: -1}}
-	answer, _ := c.ask(at, m).(*protocol.CreateTopicsResponse)
+	answer, _ := c.request(at, m).(*protocol.CreateTopicsResponse)
 	if answer == nil || answer.Topics[0].ErrorCode != protocol.ErrNone || answer.Topics[0].ReplicationFactor != 3 {
 		c.t.Fatalf("creating %s at broker %d: %+v", topic, at.id, answer)
 	}
@@ -261,8 +263,8 @@ func (c *cluster) create(topic string, at *node) {
 func TestThreeBrokersSurviveTheirLeader(t *testing.T) {
 	for seed := range uint64(10) {
 		c := newCluster(t, seed, 3)
-		c.allReady()
-		c.create("t", c.nodes[seed%3])
+		c.awaitAllReady()
+		c.createTopic("t", c.nodes[seed%3])
 		var told []string
 		for round := range 6 {
 			for i := range 5 {
@@ -283,7 +285,7 @@ func TestThreeBrokersSurviveTheirLeader(t *testing.T) {
 					n.start()
 				}
 			}
-			c.allReady()
+			c.awaitAllReady()
 			c.wait("all replicas are in sync again", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })
 		}
 		got := c.consume("t")
@@ -293,8 +295,8 @@ func TestThreeBrokersSurviveTheirLeader(t *testing.T) {
 			}
 		}
 		for _, n := range c.nodes {
-			if len(n.failed) > 0 {
-				t.Errorf("seed %d: broker %d failed: %q", seed, n.id, n.failed)
+			if len(n.failures) > 0 {
+				t.Errorf("seed %d: broker %d failed: %q", seed, n.id, n.failures)
 			}
 		}
 	}
@@ -323,8 +325,8 @@ func (c *cluster) stop(nodes ...*node) time.Duration {
 // A broker that stops gives its partitions away first, so that clients need not wait until it counts as dead.
 func TestABrokerThatStopsHandsOver(t *testing.T) {
 	c := newCluster(t, 1, 3)
-	c.allReady()
-	c.create("t", c.nodes[0])
+	c.awaitAllReady()
+	c.createTopic("t", c.nodes[0])
 	for round := range 3 {
 		leader := c.leader("t")
 		if took := c.stop(leader); took > time.Second {
@@ -335,7 +337,7 @@ func TestABrokerThatStopsHandsOver(t *testing.T) {
 			t.Errorf("round %d: the next record took %v", round, c.Kernel.Now().Sub(begun))
 		}
 		leader.start()
-		c.allReady()
+		c.awaitAllReady()
 		c.wait("all replicas are in sync again", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })
 	}
 	if took := c.stop(c.nodes...); took > 10*time.Second {
@@ -344,7 +346,7 @@ func TestABrokerThatStopsHandsOver(t *testing.T) {
 	for _, n := range c.nodes {
 		n.start()
 	}
-	c.allReady()
+	c.awaitAllReady()
 	if got := c.consume("t"); !slices.Equal(got, []string{"0", "1", "2"}) {
 		t.Errorf("after all were stopped: %q", got)
 	}
@@ -353,16 +355,16 @@ func TestABrokerThatStopsHandsOver(t *testing.T) {
 // A broker goes on telling clients who leads until all others can. One that does not hear of it holds the stop up, and not for ever.
 func TestAStopWaitsUntilOthersKnowWhoLeads(t *testing.T) {
 	c := newCluster(t, 1, 3)
-	c.allReady()
+	c.awaitAllReady()
 	controller := c.controller()
 	leader, other := c.nodes[controller.id%3], c.nodes[(controller.id+1)%3]
-	c.assigned("t", leader.id, controller.id)
+	c.createAssigned("t", leader.id, controller.id)
 	if took := c.stop(leader); took > 300*time.Millisecond || other.partition("t").Leader != controller.id {
 		t.Errorf("it took %v, and the other one knows %d as the leader", took, other.partition("t").Leader)
 	}
 	leader.start()
-	c.allReady()
-	c.assigned("u", leader.id, controller.id)
+	c.awaitAllReady()
+	c.createAssigned("u", leader.id, controller.id)
 	c.Network.Block(controller.machine.Node, other.machine.Node)
 	if took := c.stop(leader); took < time.Second || took > 5*time.Second {
 		t.Errorf("one broker hears nothing, and the stop took %v", took)
@@ -372,15 +374,15 @@ func TestAStopWaitsUntilOthersKnowWhoLeads(t *testing.T) {
 // When brokers of one process have stopped, any one of them may be missing at the next start.
 func TestBrokersThatStopTogetherStayInSync(t *testing.T) {
 	c := newCluster(t, 1, 3)
-	c.allReady()
-	c.create("t", c.nodes[0])
+	c.awaitAllReady()
+	c.createTopic("t", c.nodes[0])
 	c.stop(c.nodes...)
-	c.together = true
+	c.stopsWithAll = true
 	for _, missing := range c.nodes {
 		for _, n := range c.nodes {
 			n.start()
 		}
-		c.allReady()
+		c.awaitAllReady()
 		c.wait("all replicas are in sync", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })
 		c.stop(c.nodes...)
 		var others []*node
@@ -405,8 +407,8 @@ func TestAllBrokersMayDieTogether(t *testing.T) {
 	for seed := range uint64(6) {
 		durability := [...]string{"fsync", "replicated"}[seed%2]
 		c := newCluster(t, seed, 3, config.Pair{Name: "durability", Value: durability})
-		c.allReady()
-		c.create("t", c.nodes[0])
+		c.awaitAllReady()
+		c.createTopic("t", c.nodes[0])
 		var told []string
 		for round := range 3 {
 			for i := range 4 {
@@ -420,10 +422,10 @@ func TestAllBrokersMayDieTogether(t *testing.T) {
 			for _, n := range c.nodes {
 				n.start()
 			}
-			c.allReady()
+			c.awaitAllReady()
 		}
 		c.awaitVerifiedISR("t")
-		c.pass(2 * time.Second) // the new leader learns its high watermark from its followers
+		c.advance(2 * time.Second) // the new leader learns its high watermark from its followers
 		if got := c.consume("t"); len(told) != 12 || !slices.Equal(got, told) {
 			t.Errorf("seed %d: %q is there, and %q was acknowledged", seed, got, told)
 		}
@@ -434,8 +436,8 @@ func TestAllBrokersMayDieTogether(t *testing.T) {
 func TestALostDiskIsCopiedFromTheOthers(t *testing.T) {
 	for seed := range uint64(4) {
 		c := newCluster(t, seed, 3)
-		c.allReady()
-		c.create("t", c.nodes[0])
+		c.awaitAllReady()
+		c.createTopic("t", c.nodes[0])
 		var told []string
 		for round := range 6 {
 			value := fmt.Sprint(round)
@@ -447,7 +449,7 @@ func TestALostDiskIsCopiedFromTheOthers(t *testing.T) {
 			n.crash(true)
 			n.machine.ReplaceDisk(disk)
 			n.start()
-			c.allReady()
+			c.awaitAllReady()
 			c.wait("all replicas are in sync again", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })
 		}
 		if got := c.consume("t"); !slices.Equal(got, told) {
@@ -459,14 +461,14 @@ func TestALostDiskIsCopiedFromTheOthers(t *testing.T) {
 // Whoever was away gets its partitions back. Otherwise the last broker that was restarted would lead nothing.
 func TestLeadersComeBack(t *testing.T) {
 	c := newCluster(t, 1, 3, config.Pair{Name: "leader.imbalance.check.interval.seconds", Value: "20"})
-	c.allReady()
-	c.create("t", c.nodes[0])
+	c.awaitAllReady()
+	c.createTopic("t", c.nodes[0])
 	first := c.leader("t")
 	first.crash(false)
 	if c.leader("t") == first {
 		t.Fatal("who is dead leads")
 	}
 	first.start()
-	c.allReady()
+	c.awaitAllReady()
 	c.wait("the first replica leads again", func() bool { return c.leader("t") == first })
 }

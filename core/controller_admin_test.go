@@ -10,36 +10,36 @@ import (
 	"barnabas/core/wire"
 )
 
-// controllersAt returns what an admin client hears that asks a controller for all of them.
-func (c *cluster) controllersAt(to *node) *protocol.DescribeClusterResponse {
+// describeControllers returns what an admin client hears that asks a controller for all of them.
+func (c *cluster) describeControllers(to *node) *protocol.DescribeClusterResponse {
 	c.t.Helper()
 	m := protocol.NewDescribeClusterRequest()
 	m.EndpointType = 2
-	return c.askAt(to, 9093, m).(*protocol.DescribeClusterResponse)
+	return c.requestAt(to, 9093, m).(*protocol.DescribeClusterResponse)
 }
 
 // Three controllers and a broker, on machines of their own.
-func withControllersApart(t *testing.T) *cluster {
+func withDedicatedControllers(t *testing.T) *cluster {
 	c := newNodes(t, 1, 4)
 	for i, n := range c.nodes {
-		n.set("controller.quorum.voters", "1@n0:9093,2@n1:9093,3@n2:9093")
+		n.setConfig("controller.quorum.voters", "1@n0:9093,2@n1:9093,3@n2:9093")
 		if i < 3 {
-			n.set("process.roles", "controller")
-			n.set("listeners", "CONTROLLER://"+c.Network.HostOf(n.machine.Node)+":9093")
+			n.setConfig("process.roles", "controller")
+			n.setConfig("listeners", "CONTROLLER://"+c.Network.HostOf(n.machine.Node)+":9093")
 		} else {
-			n.set("process.roles", "broker")
+			n.setConfig("process.roles", "broker")
 		}
 		n.start()
 	}
-	c.allReady()
+	c.awaitAllReady()
 	return c
 }
 
 func TestAdminClientsLearnTheControllersFromAnyOfThem(t *testing.T) {
-	c := withControllersApart(t)
+	c := withDedicatedControllers(t)
 	leader := c.nodes[3].broker.Quorum().Leader()
 	for _, n := range c.nodes[:3] {
-		answer := c.controllersAt(n)
+		answer := c.describeControllers(n)
 		got := fmt.Sprint(answer.ErrorCode, answer.EndpointType, answer.ControllerId)
 		for _, b := range answer.Brokers {
 			got += fmt.Sprintf(" %d=%s:%d", b.BrokerId, b.Host, b.Port)
@@ -48,7 +48,7 @@ func TestAdminClientsLearnTheControllersFromAnyOfThem(t *testing.T) {
 		if got != want || answer.ClusterId != n.broker.Directory().Identity.ClusterID {
 			t.Errorf("controller %d says %s, want %s", n.id, got, want)
 		}
-		brokers := c.askAt(n, 9093, protocol.NewDescribeClusterRequest()).(*protocol.DescribeClusterResponse)
+		brokers := c.requestAt(n, 9093, protocol.NewDescribeClusterRequest()).(*protocol.DescribeClusterResponse)
 		if brokers.ErrorCode != protocol.ErrMismatchedEndpointType || brokers.ClusterId != answer.ClusterId {
 			t.Errorf("controller %d was asked for brokers: %+v", n.id, brokers)
 		}
@@ -59,10 +59,10 @@ func TestAdminClientsLearnTheControllersFromAnyOfThem(t *testing.T) {
 func TestControllersAreToldToAdministratorsAlone(t *testing.T) {
 	c := newNodes(t, 1, 1)
 	n := c.nodes[0]
-	n.may = func(_ *wire.Request, r api.Right) bool { return r.Operation != api.OperationAlter }
+	n.authorizer = func(_ *wire.Request, r api.Right) bool { return r.Operation != api.OperationAlter }
 	n.start()
-	c.allReady()
-	answer := c.controllersAt(n)
+	c.awaitAllReady()
+	answer := c.describeControllers(n)
 	if answer.ErrorCode != protocol.ErrClusterAuthorizationFailed || len(answer.Brokers) != 0 || answer.ClusterId == "" {
 		t.Errorf("%+v", answer)
 	}
@@ -70,21 +70,21 @@ func TestControllersAreToldToAdministratorsAlone(t *testing.T) {
 
 // What a controller says it serves it answers, if only with an error.
 func TestControllersServeWhatTheyAnnounce(t *testing.T) {
-	c := withControllersApart(t)
+	c := withDedicatedControllers(t)
 	leader := c.nodes[c.nodes[3].broker.Quorum().Leader()-1]
-	versions := c.askAt(leader, 9093, protocol.NewRequest(protocol.KeyApiVersions)).(*protocol.ApiVersionsResponse)
+	versions := c.requestAt(leader, 9093, protocol.NewRequest(protocol.KeyApiVersions)).(*protocol.ApiVersionsResponse)
 	if len(versions.ApiKeys) < 20 || len(versions.FinalizedFeatures) == 0 {
 		t.Errorf("announced: %+v", versions)
 	}
 	for _, v := range versions.ApiKeys {
-		if answer := c.askAt(leader, 9093, protocol.NewRequest(v.ApiKey)); answer == nil {
+		if answer := c.requestAt(leader, 9093, protocol.NewRequest(v.ApiKey)); answer == nil {
 			t.Errorf("request %d is announced, and ends the connection: %v", v.ApiKey, c.lastError)
 		}
 	}
 }
 
 func TestControllersHaveSettings(t *testing.T) {
-	c := withControllersApart(t)
+	c := withDedicatedControllers(t)
 	leader := c.nodes[c.nodes[3].broker.Quorum().Leader()-1]
 	other := c.nodes[leader.id%3]
 	alter := protocol.NewIncrementalAlterConfigsRequest()
@@ -92,7 +92,7 @@ func TestControllersHaveSettings(t *testing.T) {
 		ResourceType: metadata.ResourceBroker, ResourceName: fmt.Sprint(other.id),
 		Configs: []protocol.IncrementalAlterableConfig{{Name: "message.max.bytes", Value: protocol.String("5000")}},
 	}}
-	if answer := c.askAt(leader, 9093, alter).(*protocol.IncrementalAlterConfigsResponse); answer.Responses[0].ErrorCode != protocol.ErrNone {
+	if answer := c.requestAt(leader, 9093, alter).(*protocol.IncrementalAlterConfigsResponse); answer.Responses[0].ErrorCode != protocol.ErrNone {
 		t.Fatalf("%+v", answer)
 	}
 	describe := protocol.NewDescribeConfigsRequest()
@@ -100,7 +100,7 @@ func TestControllersHaveSettings(t *testing.T) {
 		ResourceType: metadata.ResourceBroker, ResourceName: fmt.Sprint(other.id), ConfigurationKeys: []string{"message.max.bytes", "node.id"},
 	}}
 	c.wait("the node has its new setting", func() bool {
-		row := c.askAt(other, 9093, describe).(*protocol.DescribeConfigsResponse).Results[0]
+		row := c.requestAt(other, 9093, describe).(*protocol.DescribeConfigsResponse).Results[0]
 		return row.ErrorCode == protocol.ErrNone && len(row.Configs) == 2 && row.Configs[0].Value.Value == fmt.Sprint(other.id) && row.Configs[1].Value.Value == "5000"
 	})
 }

@@ -19,15 +19,15 @@ import (
 
 // withACLs returns a cluster in which nodes log in as admin, and ANONYMOUS is an ordinary user.
 func withACLs(t *testing.T, network func(env.Network) env.Network) *cluster {
-	c := newGuarded(t, 1)
+	c := newSASLCluster(t, 1)
 	for _, n := range c.nodes {
-		n.set("authorizer.class.name", config.StandardAuthorizer)
-		n.set("broker.session.timeout.ms", "2000")
-		n.set("broker.heartbeat.interval.ms", "400")
+		n.setConfig("authorizer.class.name", config.StandardAuthorizer)
+		n.setConfig("broker.session.timeout.ms", "2000")
+		n.setConfig("broker.heartbeat.interval.ms", "400")
 		n.network = network
 		n.start()
 	}
-	c.allReady()
+	c.awaitAllReady()
 	return c
 }
 
@@ -41,7 +41,7 @@ func scramLogin(user, password string) *security.Login {
 // asAdmin sends a request to the controller's broker, and requires success.
 func (c *cluster) asAdmin(m protocol.Message) protocol.Message {
 	c.t.Helper()
-	_, response, err := c.askAs(scramLogin(config.Administrator, "secret"), c.activeController(), nil, m)
+	_, response, err := c.requestAs(scramLogin(config.Administrator, "secret"), c.activeController(), nil, m)
 	if err != nil || scenario.Code(response) != protocol.ErrNone {
 		c.t.Fatalf("%T: %+v, %v", m, response, err)
 	}
@@ -103,7 +103,7 @@ func TestStaleBrokerDoesNotGrantRevokedAccess(t *testing.T) {
 			controller := c.activeController()
 			stale := c.nodes[controller.id%3]
 			c.asAdmin(allowCluster("ANONYMOUS", security.OperationAlter))
-			if code := scenario.Code(c.ask(stale, denied("orders"))); code != protocol.ErrNone {
+			if code := scenario.Code(c.request(stale, denyACL("orders"))); code != protocol.ErrNone {
 				t.Fatalf("an authorized request: %v", code)
 			}
 			others := slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return n == stale })
@@ -112,7 +112,7 @@ func TestStaleBrokerDoesNotGrantRevokedAccess(t *testing.T) {
 				c.Network.Block(n.machine.Node, stale.machine.Node)
 			}
 			c.wait("the broker is fenced", func() bool { return controller.broker.Image().Brokers.At(stale.id).Fenced })
-			c.asAdmin(everyACL())
+			c.asAdmin(deleteAllACLs())
 			id := c.asAdmin(createTopic("payroll", controller.id)).(*protocol.CreateTopicsResponse).Topics[0].TopicId
 
 			var codes []protocol.Error
@@ -132,7 +132,7 @@ func TestStaleBrokerDoesNotGrantRevokedAccess(t *testing.T) {
 					})
 				})
 			}
-			c.pass(100 * time.Millisecond)
+			c.advance(100 * time.Millisecond)
 			if len(codes) > 0 {
 				t.Fatalf("the broker is not stale: it responded with %v", codes)
 			}
@@ -145,8 +145,8 @@ func TestStaleBrokerDoesNotGrantRevokedAccess(t *testing.T) {
 			if want := []protocol.Error{protocol.ErrTopicAuthorizationFailed, protocol.ErrClusterAuthorizationFailed}; !slices.Equal(codes, want) {
 				t.Errorf("codes: got %v, want %v", codes, want)
 			}
-			if controller.rules() != 0 || controller.broker.Image().Topic(id) == nil {
-				t.Errorf("%d ACLs, and the topic is %v", controller.rules(), controller.broker.Image().Topic(id))
+			if controller.aclCount() != 0 || controller.broker.Image().Topic(id) == nil {
+				t.Errorf("%d ACLs, and the topic is %v", controller.aclCount(), controller.broker.Image().Topic(id))
 			}
 		})
 	}
@@ -174,7 +174,7 @@ func TestControllerListenerAuthorizesLikeABroker(t *testing.T) {
 		}
 		return wrapped
 	}
-	describe, acl := protocol.NewDescribeQuorumRequest(), denied("orders")
+	describe, acl := protocol.NewDescribeQuorumRequest(), denyACL("orders")
 	noPrincipal, truncated := envelope("ops", acl), envelope("ops", acl)
 	noPrincipal.RequestPrincipal, truncated.RequestData = nil, truncated.RequestData[:20]
 	const refused = protocol.ErrClusterAuthorizationFailed
@@ -200,7 +200,7 @@ func TestControllerListenerAuthorizesLikeABroker(t *testing.T) {
 	} {
 		address := c.Network.HostOf(c.activeController().machine.Node) + ":9093"
 		peer := wire.NewPeer(wire.LogIn(c.env, scramLogin(try.user, "x")), address, "client", 1<<20)
-		_, response, err := c.askAs(nil, nil, peer, try.request)
+		_, response, err := c.requestAs(nil, nil, peer, try.request)
 		if m, ok := response.(*protocol.EnvelopeResponse); ok && m.ErrorCode == protocol.ErrNone {
 			response, err = wire.UnwrapResponse(m, protocol.KeyCreateAcls, 3)
 		}
@@ -209,7 +209,7 @@ func TestControllerListenerAuthorizesLikeABroker(t *testing.T) {
 		}
 	}
 	const want = `audit: request denied: principal="User:alice" address="10.0.0.7" operation="Alter"`
-	if log := strings.Join(c.activeController().said, "\n"); !strings.Contains(log, want) {
+	if log := strings.Join(c.activeController().logs, "\n"); !strings.Contains(log, want) {
 		t.Errorf("the controller's log lacks %s:\n%s", want, log)
 	}
 }
@@ -218,7 +218,7 @@ func TestEmptyGroupIDIsAnOrdinaryName(t *testing.T) {
 	c := withACLs(t, nil)
 	c.asAdmin(allow("ANONYMOUS", security.OperationRead, security.ResourceGroup, "hers"))
 	m := &protocol.FindCoordinatorRequest{CoordinatorKeys: []string{""}}
-	if code := scenario.Code(c.ask(c.nodes[0], m)); code != protocol.ErrGroupAuthorizationFailed {
+	if code := scenario.Code(c.request(c.nodes[0], m)); code != protocol.ErrGroupAuthorizationFailed {
 		t.Errorf(`FindCoordinator for the group "": got %v`, code)
 	}
 }
@@ -227,16 +227,16 @@ func TestAuditLogIsEscapedAndRateLimited(t *testing.T) {
 	c := withACLs(t, nil)
 	n, host := c.nodes[0], c.Network.HostOf(c.client.Node)
 	audited := func() []string {
-		lines := slices.DeleteFunc(n.said, func(line string) bool { return !strings.HasPrefix(line, "audit: ") })
-		n.said = nil
+		lines := slices.DeleteFunc(n.logs, func(line string) bool { return !strings.HasPrefix(line, "audit: ") })
+		n.logs = nil
 		return lines
 	}
 	c.asAdmin(createTopic("hidden", 1))
 	for range 3 {
-		c.ask(n, &protocol.MetadataRequest{}) // leaving a topic out of a listing is no denial
-		c.ask(n, &protocol.HeartbeatRequest{GroupId: "a\x1b\nb"})
+		c.request(n, &protocol.MetadataRequest{}) // leaving a topic out of a listing is no denial
+		c.request(n, &protocol.HeartbeatRequest{GroupId: "a\x1b\nb"})
 	}
-	if _, _, err := c.askAs(scramLogin("mal\nlory", "x"), n, nil, protocol.NewMetadataRequest()); err == nil {
+	if _, _, err := c.requestAs(scramLogin("mal\nlory", "x"), n, nil, protocol.NewMetadataRequest()); err == nil {
 		t.Fatal("an unknown user logged in")
 	}
 	want := []string{
@@ -247,13 +247,13 @@ func TestAuditLogIsEscapedAndRateLimited(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	for i := range 50 {
-		c.ask(n, &protocol.HeartbeatRequest{GroupId: fmt.Sprint(i, strings.Repeat("x", 1000))})
+		c.request(n, &protocol.HeartbeatRequest{GroupId: fmt.Sprint(i, strings.Repeat("x", 1000))})
 	}
 	if got := audited(); len(got) != 19 || len(got[0]) > 500 || !strings.HasSuffix(got[18], " limit=reached") {
 		t.Errorf("%d lines for a flood: %q", len(got), got)
 	}
-	c.pass(time.Minute)
-	c.ask(n, &protocol.HeartbeatRequest{GroupId: "later"})
+	c.advance(time.Minute)
+	c.request(n, &protocol.HeartbeatRequest{GroupId: "later"})
 	if got := audited(); len(got) != 1 || !strings.HasSuffix(got[0], " suppressed=31") {
 		t.Errorf("after the interval: %q", got)
 	}

@@ -12,15 +12,15 @@ import (
 func TestATopicIsMadeByTheNextController(t *testing.T) {
 	for seed := range uint64(5) {
 		c := newCluster(t, seed, 3)
-		c.allReady()
+		c.awaitAllReady()
 		dead := c.controller()
 		dead.crash(seed%2 == 0)
-		c.pass(10 * time.Millisecond)
+		c.advance(10 * time.Millisecond)
 		asked := c.nodes[dead.id%3]
 		m := protocol.NewCreateTopicsRequest()
 		m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 1, ReplicationFactor: 2}}
 		begun := c.Kernel.Now()
-		answer, _ := c.ask(asked, m).(*protocol.CreateTopicsResponse)
+		answer, _ := c.request(asked, m).(*protocol.CreateTopicsResponse)
 		if answer == nil || answer.Topics[0].ErrorCode != protocol.ErrNone {
 			t.Errorf("seed %d: after %v: %+v, %v", seed, c.Kernel.Now().Sub(begun), answer, c.lastError)
 		}
@@ -33,13 +33,13 @@ func TestAReplicaThatDiesWhileNobodyDecides(t *testing.T) {
 	c := newNodes(t, 4, 3, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"})
 	voter, leader, replica := c.nodes[0], c.nodes[1], c.nodes[2]
 	for _, n := range c.nodes[1:] {
-		n.set("process.roles", "broker")
+		n.setConfig("process.roles", "broker")
 	}
 	for _, n := range c.nodes {
 		n.start()
 	}
-	c.allReady()
-	c.assigned("t", leader.id, replica.id)
+	c.awaitAllReady()
+	c.createAssigned("t", leader.id, replica.id)
 	replica.crash(false)
 	c.wait("the leader is alone in sync", func() bool { return len(leader.partition("t").ISR) == 1 })
 	if !c.produce("t", "a") {
@@ -55,9 +55,9 @@ func TestAReplicaThatDiesWhileNobodyDecides(t *testing.T) {
 		_, end := p.FollowerHolds(replica.id)
 		return end == p.Log.End()
 	})
-	c.pass(time.Second)
+	c.advance(time.Second)
 	replica.crash(true) // and does not come back
-	c.pass(20 * time.Second)
+	c.advance(20 * time.Second)
 	voter.start()
 	c.wait("the voter is ready", func() bool { return voter.ready })
 	begun := c.Kernel.Now()
@@ -71,10 +71,10 @@ func TestAReplicaThatDiesWhileNobodyDecides(t *testing.T) {
 // A broker asks the controller in the newest version. A client of version 0 still gets its downgrade, and a row for each feature.
 func TestOldUpdateFeaturesAtAnotherBroker(t *testing.T) {
 	c := newCluster(t, 1, 3)
-	c.allReady()
+	c.awaitAllReady()
 	m := protocol.NewUpdateFeaturesRequest()
 	m.FeatureUpdates = []protocol.FeatureUpdateKey{{Feature: "share.version", AllowDowngrade: true, UpgradeType: 1}}
-	answer, _ := c.askInVersion(c.nodes[c.controller().id%3], 9092, m, 0).(*protocol.UpdateFeaturesResponse)
+	answer, _ := c.requestVersion(c.nodes[c.controller().id%3], 9092, m, 0).(*protocol.UpdateFeaturesResponse)
 	if answer == nil || answer.ErrorCode != protocol.ErrNone || len(answer.Results) != 1 || c.controller().broker.Image().HasShareGroups() {
 		t.Errorf("%+v, %v", answer, c.lastError)
 	}
@@ -83,22 +83,22 @@ func TestOldUpdateFeaturesAtAnotherBroker(t *testing.T) {
 func TestAutoCreatedTopicDefaults(t *testing.T) {
 	c := newNodes(t, 1, 3, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"})
 	controller, unset, set := c.nodes[0], c.nodes[1], c.nodes[2]
-	controller.set("num.partitions", "5")
-	controller.set("default.replication.factor", "2")
-	unset.set("process.roles", "broker")
-	set.set("process.roles", "broker")
-	set.set("num.partitions", "1")
-	set.set("default.replication.factor", "1")
+	controller.setConfig("num.partitions", "5")
+	controller.setConfig("default.replication.factor", "2")
+	unset.setConfig("process.roles", "broker")
+	set.setConfig("process.roles", "broker")
+	set.setConfig("num.partitions", "1")
+	set.setConfig("default.replication.factor", "1")
 	for _, n := range c.nodes {
 		n.start()
 	}
-	c.allReady()
+	c.awaitAllReady()
 	for _, want := range []struct {
 		topic                string
 		broker               *node
 		partitions, replicas int
 	}{{"unset", unset, 5, 2}, {"set", set, 1, 1}} {
-		c.ask(want.broker, &protocol.MetadataRequest{
+		c.request(want.broker, &protocol.MetadataRequest{
 			AllowAutoTopicCreation: true, Topics: []protocol.MetadataRequestTopic{{Name: protocol.String(want.topic)}},
 		})
 		got := controller.broker.Image().Topics.At(want.topic).Partitions

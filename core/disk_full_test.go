@@ -10,8 +10,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// fill leaves a broker's disk no room, and has its cluster write until the broker says so.
-func (c *cluster) fill(topic string, nodes ...*node) {
+// fillDisk leaves a broker's disk no room, and has its cluster write until the broker says so.
+func (c *cluster) fillDisk(topic string, nodes ...*node) {
 	c.t.Helper()
 	for _, n := range nodes {
 		n.machine.Disk.SetCapacity(n.machine.Disk.Used())
@@ -20,7 +20,7 @@ func (c *cluster) fill(topic string, nodes ...*node) {
 	for i := 0; i < 400; i++ {
 		full := 0
 		for _, n := range nodes {
-			if strings.Contains(strings.Join(n.said, "\n"), "the disk is full") {
+			if strings.Contains(strings.Join(n.logs, "\n"), "the disk is full") {
 				full++
 			}
 		}
@@ -37,10 +37,10 @@ func (c *cluster) fill(topic string, nodes ...*node) {
 func TestABrokerWithoutRoomGivesWay(t *testing.T) {
 	c := newCluster(t, 1, 3, config.Pair{Name: "leader.imbalance.check.interval.seconds", Value: "10"},
 		config.Pair{Name: "journal.max.bytes", Value: "1048576"}, config.Pair{Name: "journal.checkpoint.bytes", Value: "131072"})
-	c.allReady()
-	c.create("t", c.nodes[0])
+	c.awaitAllReady()
+	c.createTopic("t", c.nodes[0])
 	first := c.leader("t")
-	c.fill("t", first)
+	c.fillDisk("t", first)
 	c.wait("another one leads", func() bool { return c.leader("t") != first })
 	epoch := first.partition("t").LeaderEpoch
 	for i := range 200 {
@@ -48,7 +48,7 @@ func TestABrokerWithoutRoomGivesWay(t *testing.T) {
 			t.Fatalf("record %d is refused, though two of three have room", i)
 		}
 	}
-	c.pass(30 * time.Second)
+	c.advance(30 * time.Second)
 	if p := c.nodes[0].partition("t"); p.LeaderEpoch != epoch {
 		t.Errorf("leadership has moved %d times more while the disk was full", p.LeaderEpoch-epoch)
 	}
@@ -62,11 +62,11 @@ func TestABrokerWithoutRoomGivesWay(t *testing.T) {
 // Where no replica has room the leader stays: clients can read, and delete records.
 func TestALeaderStaysWhereAllAreFull(t *testing.T) {
 	c := newCluster(t, 1, 3, config.Pair{Name: "journal.max.bytes", Value: "1048576"}, config.Pair{Name: "journal.checkpoint.bytes", Value: "131072"})
-	c.allReady()
-	c.create("t", c.nodes[0])
+	c.awaitAllReady()
+	c.createTopic("t", c.nodes[0])
 	c.produce("t", "first")
-	c.fill("t", c.nodes...)
-	c.pass(20 * time.Second)
+	c.fillDisk("t", c.nodes...)
+	c.advance(20 * time.Second)
 	if got := c.consume("t"); len(got) == 0 || got[0] != "first" {
 		t.Errorf("%d records can be read", len(got))
 	}
@@ -87,19 +87,19 @@ func TestATinyJournalFollowsTheMetadata(t *testing.T) {
 		tiny := w.nodes[2]
 		for _, n := range w.nodes {
 			if n == tiny || c.isEverywhere {
-				n.set("journal.segment.bytes", c.segment)
-				n.set("journal.max.bytes", c.most)
-				n.set("journal.checkpoint.bytes", c.checkpoint)
+				n.setConfig("journal.segment.bytes", c.segment)
+				n.setConfig("journal.max.bytes", c.most)
+				n.setConfig("journal.checkpoint.bytes", c.checkpoint)
 			}
 			if n.id > 1 {
-				n.set("process.roles", "broker")
+				n.setConfig("process.roles", "broker")
 			}
 			n.start()
 		}
-		w.allReady()
-		w.createWith("t", w.nodes[0], 3)
+		w.awaitAllReady()
+		w.createReplicatedTopic("t", w.nodes[0], 3)
 		if c.isFull {
-			w.fill("t", tiny)
+			w.fillDisk("t", tiny)
 		}
 		for _, partitions := range []int32{600, 4000} {
 			name := fmt.Sprint("of", partitions)
@@ -108,9 +108,9 @@ func TestATinyJournalFollowsTheMetadata(t *testing.T) {
 			code := protocol.ErrKafkaStorageError
 			for range 5 { // its own journal may have to make room first
 				if code != protocol.ErrNone {
-					code = w.ask(w.nodes[0], m).(*protocol.CreateTopicsResponse).Topics[0].ErrorCode
+					code = w.request(w.nodes[0], m).(*protocol.CreateTopicsResponse).Topics[0].ErrorCode
 				}
-				if w.pass(100 * time.Millisecond); code != protocol.ErrKafkaStorageError && code != protocol.ErrNone {
+				if w.advance(100 * time.Millisecond); code != protocol.ErrKafkaStorageError && code != protocol.ErrNone {
 					t.Fatal(code)
 				}
 			}

@@ -9,8 +9,8 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// takes returns how long it is until a record is acknowledged again.
-func (c *cluster) takes(topic string) time.Duration {
+// timeToRecover returns how long it is until a record is acknowledged again.
+func (c *cluster) timeToRecover(topic string) time.Duration {
 	c.t.Helper()
 	begun := c.Kernel.Now()
 	c.wait("a record is taken", func() bool { return c.produce(topic, "x") })
@@ -30,22 +30,22 @@ func TestADeadLeaderIsReplacedAtOnce(t *testing.T) {
 		{"the leader's machine is silent", false, true, 7 * time.Second, 14 * time.Second},
 	} {
 		c := newCluster(t, 1, 3)
-		c.allReady()
+		c.awaitAllReady()
 		for n := 0; ; n++ { // one topic after the other, until the right broker leads it
 			topic := strings.Repeat("t", n+1)
-			c.create(topic, c.nodes[0])
+			c.createTopic(topic, c.nodes[0])
 			leader := c.leader(topic)
 			if (leader == c.controller()) != x.controller {
 				continue
 			}
-			c.pass(12 * time.Second) // whoever leads the metadata has done so for a session
+			c.advance(12 * time.Second) // whoever leads the metadata has done so for a session
 			if x.quiet {
-				c.cut(leader)
+				c.isolate(leader)
 			} else {
 				leader.crash(false)
 			}
 			leader.ready = false
-			took := c.takes(topic)
+			took := c.timeToRecover(topic)
 			t.Logf("%s: the next record is acknowledged after %v", x.what, took)
 			if took < x.least || took > x.most {
 				t.Errorf("%s: the next record is acknowledged after %v", x.what, took)
@@ -55,15 +55,15 @@ func TestADeadLeaderIsReplacedAtOnce(t *testing.T) {
 	}
 }
 
-// cut has nothing arrive from a machine, or there.
-func (c *cluster) cut(n *node) {
-	for _, other := range append([]*simworld.Machine{c.client}, c.machinesBut(n)...) {
+// isolate has nothing arrive from a machine, or there.
+func (c *cluster) isolate(n *node) {
+	for _, other := range append([]*simworld.Machine{c.client}, c.machinesExcept(n)...) {
 		c.Network.Block(n.machine.Node, other.Node)
 		c.Network.Block(other.Node, n.machine.Node)
 	}
 }
 
-func (c *cluster) machinesBut(n *node) (all []*simworld.Machine) {
+func (c *cluster) machinesExcept(n *node) (all []*simworld.Machine) {
 	for _, other := range c.nodes {
 		if other != n {
 			all = append(all, other.machine)
@@ -75,23 +75,23 @@ func (c *cluster) machinesBut(n *node) (all []*simworld.Machine) {
 // Brokers that stand still together, as on a laptop that sleeps, are fenced by nobody: no heartbeat could have been heard.
 func TestNobodyIsFencedForTimeInWhichAllStoodStill(t *testing.T) {
 	c := newCluster(t, 1, 3, config.Pair{Name: "leader.imbalance.check.interval.seconds", Value: "3600"})
-	c.allReady()
-	c.create("t", c.nodes[0])
-	c.pass(3 * time.Second)
+	c.awaitAllReady()
+	c.createTopic("t", c.nodes[0])
+	c.advance(3 * time.Second)
 	epoch := c.nodes[0].partition("t").LeaderEpoch
 	for _, n := range c.nodes {
 		n.machine.Node.Pause()
 	}
-	c.pass(30 * time.Second)
+	c.advance(30 * time.Second)
 	for _, n := range c.nodes {
 		n.machine.Node.Resume()
 	}
-	c.pass(15 * time.Second)
+	c.advance(15 * time.Second)
 	for _, n := range c.nodes {
 		if p := n.partition("t"); p.LeaderEpoch != epoch || len(p.ISR) != 3 {
 			t.Errorf("broker %d: %+v", n.id, *p)
 		}
-		if said := strings.Join(n.said, "\n"); strings.Contains(said, "lead its partitions now") {
+		if said := strings.Join(n.logs, "\n"); strings.Contains(said, "lead its partitions now") {
 			t.Errorf("broker %d said:\n%s", n.id, said)
 		}
 	}

@@ -7,11 +7,11 @@ import (
 	"barnabas/core/config"
 )
 
-// bound is a listener at an address.
-type bound string
+// boundListener is a listener at an address.
+type boundListener string
 
-func (a bound) Address() string { return string(a) }
-func (bound) Close()            {}
+func (a boundListener) Address() string { return string(a) }
+func (boundListener) Close()            {}
 
 // What others are told must lead to this machine from another one.
 func TestWhatIsToldOfAListener(t *testing.T) {
@@ -23,7 +23,7 @@ func TestWhatIsToldOfAListener(t *testing.T) {
 		{":9092", "outside:0", "outside 9092 true"},
 		{":9092", "[fe80::1]:1", "fe80::1 1 true"},
 	} {
-		l := listener{config.Listener{Advertised: c.advertised}, bound(c.listened)}
+		l := listener{config.Listener{Advertised: c.advertised}, boundListener(c.listened)}
 		at, known := l.endpoint("machine")
 		if got := fmt.Sprint(at.Host, " ", at.Port, " ", known); got != c.want {
 			t.Errorf("listening at %s and advertising %q: %s, want %s", c.listened, c.advertised, got, c.want)

@@ -22,24 +22,24 @@ func withListeners(t *testing.T, names ...string) *cluster {
 		if outer == "OUTER" {
 			advertised = fmt.Sprintf("%s://outside:%d", outer, n.id)
 		}
-		n.set("listeners", listeners)
-		n.set("advertised.listeners", advertised)
-		n.set("inter.broker.listener.name", inner)
-		n.set("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,INNER:PLAINTEXT,OUTER:PLAINTEXT,CONTROLLER:PLAINTEXT")
+		n.setConfig("listeners", listeners)
+		n.setConfig("advertised.listeners", advertised)
+		n.setConfig("inter.broker.listener.name", inner)
+		n.setConfig("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,INNER:PLAINTEXT,OUTER:PLAINTEXT,CONTROLLER:PLAINTEXT")
 		n.start()
 	}
-	c.allReady()
+	c.awaitAllReady()
 	return c
 }
 
-// told returns what a client hears that comes in on a port: where the brokers are, and who leads each partition.
-func (c *cluster) told(to *node, port int, topic string) string {
+// advertised returns what a client hears that comes in on a port: where the brokers are, and who leads each partition.
+func (c *cluster) advertised(to *node, port int, topic string) string {
 	c.t.Helper()
 	var all []string
 	m := protocol.NewMetadataRequest()
 	m.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String(topic)}}
-	metadata := c.askAt(to, port, m).(*protocol.MetadataResponse)
-	cluster := c.askAt(to, port, protocol.NewDescribeClusterRequest()).(*protocol.DescribeClusterResponse)
+	metadata := c.requestAt(to, port, m).(*protocol.MetadataResponse)
+	cluster := c.requestAt(to, port, protocol.NewDescribeClusterRequest()).(*protocol.DescribeClusterResponse)
 	for i, b := range metadata.Brokers {
 		if d := cluster.Brokers[i]; b.Host != d.Host || b.Port != d.Port || len(cluster.Brokers) != len(metadata.Brokers) {
 			c.t.Errorf("Metadata says %+v, DescribeCluster %+v", metadata.Brokers, cluster.Brokers)
@@ -55,8 +55,8 @@ func (c *cluster) told(to *node, port int, topic string) string {
 	return strings.Join(all, " ")
 }
 
-// createSpread makes a topic with a partition led by each broker.
-func (c *cluster) createSpread(topic string) {
+// createTopicPerBroker makes a topic with a partition led by each broker.
+func (c *cluster) createTopicPerBroker(topic string) {
 	c.t.Helper()
 	row := protocol.CreatableTopic{Name: topic, NumPartitions: -1, ReplicationFactor: -1}
 	for i := range int32(3) {
@@ -66,7 +66,7 @@ func (c *cluster) createSpread(topic string) {
 	}
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{row}
-	if answer := c.ask(c.nodes[0], m).(*protocol.CreateTopicsResponse); answer.Topics[0].ErrorCode != protocol.ErrNone {
+	if answer := c.request(c.nodes[0], m).(*protocol.CreateTopicsResponse); answer.Topics[0].ErrorCode != protocol.ErrNone {
 		c.t.Fatalf("%+v", answer)
 	}
 }
@@ -90,9 +90,9 @@ func TestEachListenerHasItsAddresses(t *testing.T) {
 		},
 	} {
 		c := withListeners(t, "OUTER INNER", "OUTER INNER", f.third)
-		c.createSpread("t")
+		c.createTopicPerBroker("t")
 		c.wait("all know the topic", func() bool { return c.nodes[0].partition("t") != nil })
-		if outer, inner := c.told(c.nodes[0], 9192, "t"), c.told(c.nodes[0], 9092, "t"); outer != f.outer || inner != f.inner {
+		if outer, inner := c.advertised(c.nodes[0], 9192, "t"), c.advertised(c.nodes[0], 9092, "t"); outer != f.outer || inner != f.inner {
 			t.Errorf("the third broker has %s: outside clients hear\n%s, want\n%s\nand inner ones\n%s, want\n%s", f.third, outer, f.outer, inner, f.inner)
 		}
 		if f.third != "PLAINTEXT PLAINTEXT" && !c.produce("t", "x") {

@@ -16,14 +16,14 @@ func (c *cluster) electUnclean(topic string) protocol.Error {
 	c.t.Helper()
 	m := protocol.NewElectLeadersRequest()
 	m.ElectionType, m.TopicPartitions = 1, []protocol.ElectLeadersTopicPartitions{{Topic: topic, Partitions: []int32{0}}}
-	answer := c.ask(c.nodes[0], m).(*protocol.ElectLeadersResponse)
+	answer := c.request(c.nodes[0], m).(*protocol.ElectLeadersResponse)
 	return answer.ReplicaElectionResults[0].PartitionResult[0].ErrorCode
 }
 
-// said says whether any broker has told its operator this.
-func (c *cluster) said(what string) bool {
+// logged says whether any broker has told its operator this.
+func (c *cluster) logged(what string) bool {
 	return slices.ContainsFunc(c.nodes, func(n *node) bool {
-		return slices.ContainsFunc(n.said, func(line string) bool { return strings.Contains(line, what) })
+		return slices.ContainsFunc(n.logs, func(line string) bool { return strings.Contains(line, what) })
 	})
 }
 
@@ -32,8 +32,8 @@ func (c *cluster) said(what string) bool {
 func TestTheLastReplicaComesBackWithAnEmptyDisk(t *testing.T) {
 	for _, minISR := range []string{"1", "2"} {
 		c := newCluster(t, 1, 3, config.Pair{Name: "min.insync.replicas", Value: minISR})
-		c.allReady()
-		c.create("t", c.nodes[0])
+		c.awaitAllReady()
+		c.createTopic("t", c.nodes[0])
 		var told []string
 		for i := range 20 {
 			if v := fmt.Sprint(i); c.produce("t", v) {
@@ -47,14 +47,14 @@ func TestTheLastReplicaComesBackWithAnEmptyDisk(t *testing.T) {
 		for _, n := range c.nodes {
 			n.start()
 		}
-		c.allReady()
-		c.pass(10 * time.Second)
-		waits := c.said("t-0 has no leader: broker 3 was the last one with all records")
+		c.awaitAllReady()
+		c.advance(10 * time.Second)
+		waits := c.logged("t-0 has no leader: broker 3 was the last one with all records")
 		if p := c.nodes[0].partition("t"); waits != (minISR == "1") || waits != (p.Leader < 0) {
 			t.Errorf("min.insync.replicas=%s: %+v, and it is said to wait: %t", minISR, *p, waits)
 		}
 		if waits {
-			if code := c.electUnclean("t"); code != protocol.ErrNone || !c.said("t-0 goes on with what broker 1 has") {
+			if code := c.electUnclean("t"); code != protocol.ErrNone || !c.logged("t-0 goes on with what broker 1 has") {
 				t.Errorf("min.insync.replicas=%s: an unclean election: %v", minISR, code)
 			}
 		}
@@ -68,8 +68,8 @@ func TestTheLastReplicaComesBackWithAnEmptyDisk(t *testing.T) {
 // A partition whose only replica has a new disk has nothing to wait for: it begins empty, and says so.
 func TestTheOnlyReplicaHasANewDisk(t *testing.T) {
 	c := newCluster(t, 1, 3)
-	c.allReady()
-	c.createWith("t", c.nodes[0], 1)
+	c.awaitAllReady()
+	c.createReplicatedTopic("t", c.nodes[0], 1)
 	if !c.produce("t", "lost") {
 		t.Fatal("a record was not taken")
 	}
@@ -77,8 +77,8 @@ func TestTheOnlyReplicaHasANewDisk(t *testing.T) {
 	n.crash(true)
 	n.machine.ReplaceDisk(disk)
 	n.start()
-	c.allReady()
-	if !c.produce("t", "kept") || !slices.Equal(c.consume("t"), []string{"kept"}) || !c.said("t-0 begins empty") {
+	c.awaitAllReady()
+	if !c.produce("t", "kept") || !slices.Equal(c.consume("t"), []string{"kept"}) || !c.logged("t-0 begins empty") {
 		t.Errorf("the partition is %+v", *c.nodes[0].partition("t"))
 	}
 }

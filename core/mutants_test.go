@@ -11,11 +11,11 @@ import (
 	"barnabas/core/mutant"
 )
 
-// carried names, in the environment, the mutant that the brokers of this process carry.
-const carried = "BARNABAS_CARRIED_MUTANT"
+// mutantEnvVar names, in the environment, the mutant that the brokers of this process carry.
+const mutantEnvVar = "BARNABAS_CARRIED_MUTANT"
 
 func TestMain(m *testing.M) {
-	if e, ok := mutant.Find(os.Getenv(carried)); ok {
+	if e, ok := mutant.Find(os.Getenv(mutantEnvVar)); ok {
 		mutant.Switch(e.ID)
 	}
 	os.Exit(m.Run())
@@ -31,7 +31,7 @@ func TestStoriesFindMutants(t *testing.T) {
 		t.Run(e.Name, func(t *testing.T) {
 			t.Parallel()
 			c := exec.Command(os.Args[0], "-test.run=^"+name+"$", "-test.timeout=2m")
-			c.Env = append(os.Environ(), carried+"="+e.Name)
+			c.Env = append(os.Environ(), mutantEnvVar+"="+e.Name)
 			if out, err := c.CombinedOutput(); err == nil || !strings.Contains(string(out), "FAIL") && !strings.Contains(string(out), "panic") {
 				t.Errorf("%s does not notice that %s: %v\n%s", name, e.Origin, err, out)
 			}

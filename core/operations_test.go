@@ -21,23 +21,23 @@ func newDedicatedCluster(t *testing.T, isFirewalled bool) (c *cluster, controlle
 	for _, n := range c.nodes {
 		host := c.Network.HostOf(n.machine.Node)
 		if n.id <= 3 {
-			n.set("process.roles", "controller")
-			n.set("listeners", "CONTROLLER://"+host+":9093")
+			n.setConfig("process.roles", "controller")
+			n.setConfig("listeners", "CONTROLLER://"+host+":9093")
 		} else {
 			inside := 9092
 			if isFirewalled {
 				inside = 29092
 			}
-			n.set("process.roles", "broker")
-			n.set("listener.security.protocol.map", "OUTSIDE:PLAINTEXT,INSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT")
-			n.set("inter.broker.listener.name", "INSIDE")
-			n.set("listeners", fmt.Sprintf("OUTSIDE://%s:9094,INSIDE://%[1]s:9092", host))
-			n.set("advertised.listeners", fmt.Sprintf("OUTSIDE://%s:19092,INSIDE://%[1]s:%d", host, inside))
+			n.setConfig("process.roles", "broker")
+			n.setConfig("listener.security.protocol.map", "OUTSIDE:PLAINTEXT,INSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT")
+			n.setConfig("inter.broker.listener.name", "INSIDE")
+			n.setConfig("listeners", fmt.Sprintf("OUTSIDE://%s:9094,INSIDE://%[1]s:9092", host))
+			n.setConfig("advertised.listeners", fmt.Sprintf("OUTSIDE://%s:19092,INSIDE://%[1]s:%d", host, inside))
 		}
 		n.start()
 	}
-	c.allReady()
-	c.pass(12 * time.Second) // a controller suspects no broker during its first session timeout
+	c.awaitAllReady()
+	c.advance(12 * time.Second) // a controller suspects no broker during its first session timeout
 	return c, controllers, brokers
 }
 
@@ -58,10 +58,10 @@ func TestLiveBrokerIsNotFencedWhenTheControllerChanges(t *testing.T) {
 		c.activeAmong(controllers).crash(false)
 		brokers[0].machine.Node.Pause() // so it finds the new controller late
 		active := c.activeAmong(controllers)
-		c.pass(3 * time.Second)
+		c.advance(3 * time.Second)
 		brokers[0].machine.Node.Resume()
-		c.pass(10 * time.Second)
-		if log := strings.Join(active.said, "\n"); strings.Contains(log, "lead its partitions now") {
+		c.advance(10 * time.Second)
+		if log := strings.Join(active.logs, "\n"); strings.Contains(log, "lead its partitions now") {
 			t.Errorf("firewalled %t: a live broker was fenced:\n%s", isFirewalled, log)
 		}
 	}
@@ -82,7 +82,7 @@ func TestDedicatedControllerFencesCrashedBrokerQuickly(t *testing.T) {
 			}
 			brokers[0].start()
 			c.wait("the broker is ready", func() bool { return brokers[0].ready })
-			c.pass(10 * time.Second)
+			c.advance(10 * time.Second)
 		}
 	}
 }
@@ -90,7 +90,7 @@ func TestDedicatedControllerFencesCrashedBrokerQuickly(t *testing.T) {
 func (c *cluster) removeVoter(at *node, id int32, directory protocol.UUID) protocol.Error {
 	m := protocol.NewRemoveRaftVoterRequest()
 	m.VoterId, m.VoterDirectoryId = id, directory
-	response, ok := c.ask(at, m).(*protocol.RemoveRaftVoterResponse)
+	response, ok := c.request(at, m).(*protocol.RemoveRaftVoterResponse)
 	if !ok {
 		c.t.Fatalf("removing voter %d: %v", id, c.lastError)
 	}
@@ -101,14 +101,14 @@ func (n *node) directoryID() protocol.UUID { return n.broker.Directory().Identit
 
 func TestVoterRemovalNeedsLiveMajority(t *testing.T) {
 	for name, fail := range map[string]func(*cluster, *node){
-		"killed just now": func(c *cluster, n *node) { n.crash(false); c.pass(20 * time.Millisecond) },
-		"partitioned":     func(c *cluster, n *node) { c.cut(n); c.pass(1500 * time.Millisecond) },
+		"killed just now": func(c *cluster, n *node) { n.crash(false); c.advance(20 * time.Millisecond) },
+		"partitioned":     func(c *cluster, n *node) { c.isolate(n); c.advance(1500 * time.Millisecond) },
 	} {
 		c := newCluster(t, 1, 3)
-		c.allReady()
+		c.awaitAllReady()
 		active := c.controller()
 		c.wait("kraft.version is 1", func() bool { return active.broker.Quorum().KRaftVersion() == 1 })
-		c.pass(time.Second)
+		c.advance(time.Second)
 		live, down := c.nodes[active.id%3], c.nodes[(active.id+1)%3]
 		directory := down.directoryID()
 		fail(c, down)
@@ -120,7 +120,7 @@ func TestVoterRemovalNeedsLiveMajority(t *testing.T) {
 		if code := c.removeVoter(active, down.id, directory); code != protocol.ErrNone {
 			t.Errorf("%s: removing the failed voter: %v", name, code)
 		}
-		c.createWith("t", live, 2)
+		c.createReplicatedTopic("t", live, 2)
 	}
 }
 
@@ -130,16 +130,16 @@ func TestDefaultReplicationFactorFollowsVoters(t *testing.T) {
 	for _, n := range c.nodes {
 		n.start()
 	}
-	c.allReady()
+	c.awaitAllReady()
 	first, round := c.nodes[0], 0
 	check := func(want int) {
 		t.Helper()
-		c.pass(time.Second)
+		c.advance(time.Second)
 		round++
 		for _, n := range c.nodes {
 			created, automatic := fmt.Sprint("created-", round, "-", n.id), fmt.Sprint("automatic-", round, "-", n.id)
-			c.createWith(created, n, -1)
-			c.ask(n, &protocol.MetadataRequest{
+			c.createReplicatedTopic(created, n, -1)
+			c.request(n, &protocol.MetadataRequest{
 				AllowAutoTopicCreation: true, Topics: []protocol.MetadataRequestTopic{{Name: protocol.String(automatic)}},
 			})
 			for _, topic := range []string{created, automatic} {
@@ -152,12 +152,12 @@ func TestDefaultReplicationFactorFollowsVoters(t *testing.T) {
 	check(1)
 	upgrade := protocol.NewUpdateFeaturesRequest()
 	upgrade.FeatureUpdates = []protocol.FeatureUpdateKey{{Feature: "kraft.version", MaxVersionLevel: 1, UpgradeType: 1}}
-	c.ask(first, upgrade)
+	c.request(first, upgrade)
 	for _, n := range c.nodes[1:] {
 		m := protocol.NewAddRaftVoterRequest()
 		m.VoterId, m.VoterDirectoryId = n.id, n.directoryID()
 		m.Listeners = []protocol.AddRaftVoterListener{{Name: "CONTROLLER", Host: c.Network.HostOf(n.machine.Node), Port: 9093}}
-		c.ask(first, m)
+		c.request(first, m)
 		check(int(n.id))
 	}
 	for i, n := range c.nodes[1:] {
@@ -171,15 +171,15 @@ func TestUnregisterBroker(t *testing.T) {
 		c := newNodes(t, 1, 3, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"})
 		for _, n := range c.nodes {
 			if n.id > 1 {
-				n.set("process.roles", "broker")
+				n.setConfig("process.roles", "broker")
 			}
 			n.start()
 		}
-		c.allReady()
+		c.awaitAllReady()
 		via, removed := c.nodes[1], c.nodes[2]
 		create := func(topic protocol.CreatableTopic) protocol.Error {
 			m := &protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{topic}}
-			return c.ask(via, m).(*protocol.CreateTopicsResponse).Topics[0].ErrorCode
+			return c.request(via, m).(*protocol.CreateTopicsResponse).Topics[0].ErrorCode
 		}
 		for name, replicas := range [][]int32{{3, 1, 2}, {3}} {
 			create(protocol.CreatableTopic{
@@ -194,7 +194,7 @@ func TestUnregisterBroker(t *testing.T) {
 			c.stop(removed)
 		}
 		for _, want := range []protocol.Error{protocol.ErrNone, protocol.ErrBrokerIdNotRegistered} {
-			response, ok := c.ask(via, &protocol.UnregisterBrokerRequest{BrokerId: 3}).(*protocol.UnregisterBrokerResponse)
+			response, ok := c.request(via, &protocol.UnregisterBrokerRequest{BrokerId: 3}).(*protocol.UnregisterBrokerResponse)
 			if !ok || response.ErrorCode != want {
 				t.Fatalf("running %t: got %+v, want %v", isRunning, response, want)
 			}
@@ -207,14 +207,14 @@ func TestUnregisterBroker(t *testing.T) {
 			t.Errorf("running %t: three replicas on two brokers: %v", isRunning, code)
 		}
 		if isRunning {
-			c.wait("the broker exits", func() bool { return len(removed.failed) > 0 })
-			if !strings.Contains(removed.failed[0], "was unregistered") {
-				t.Errorf("the broker exited with %q", removed.failed)
+			c.wait("the broker exits", func() bool { return len(removed.failures) > 0 })
+			if !strings.Contains(removed.failures[0], "was unregistered") {
+				t.Errorf("the broker exited with %q", removed.failures)
 			}
 			removed.crash(false)
 		}
 		removed.start()
-		c.allReady()
+		c.awaitAllReady()
 		c.wait("the broker rejoins the ISR", func() bool { return via.partition("0").IsInISR(3) })
 		for _, topic := range []string{"0", "1"} {
 			if got := c.consume(topic); !slices.Equal(got, []string{"kept"}) {
@@ -230,17 +230,17 @@ func TestManyUncleanElectionsFinishAtOnce(t *testing.T) {
 		config.Pair{Name: "journal.segment.bytes", Value: "1048576"})
 	for _, n := range c.nodes {
 		if n.id > 1 {
-			n.set("process.roles", "broker")
+			n.setConfig("process.roles", "broker")
 		}
 		n.start()
 	}
-	c.allReady()
+	c.awaitAllReady()
 	topic := protocol.CreatableTopic{Name: "t", NumPartitions: -1, ReplicationFactor: -1}
 	for i := range int32(2*env.LimitLeaderChanges.Usual() + 1) {
 		assignment := protocol.CreatableReplicaAssignment{PartitionIndex: i, BrokerIds: []int32{2, 3}}
 		topic.Assignments = append(topic.Assignments, assignment)
 	}
-	c.ask(c.nodes[0], &protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{topic}})
+	c.request(c.nodes[0], &protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{topic}})
 	c.stop(c.nodes[2])
 	c.stop(c.nodes[1])
 	c.nodes[2].start()
@@ -256,11 +256,11 @@ func TestManyUncleanElectionsFinishAtOnce(t *testing.T) {
 	if got := leaderless(); got != len(topic.Assignments) {
 		t.Fatalf("leaderless partitions before: got %d, want %d", got, len(topic.Assignments))
 	}
-	c.ask(c.nodes[0], &protocol.AlterConfigsRequest{Resources: []protocol.AlterConfigsResource{{
+	c.request(c.nodes[0], &protocol.AlterConfigsRequest{Resources: []protocol.AlterConfigsResource{{
 		ResourceType: metadata.ResourceTopic, ResourceName: "t",
 		Configs: []protocol.AlterableConfig{{Name: "unclean.leader.election.enable", Value: protocol.String("true")}},
 	}}})
-	if c.pass(time.Second); leaderless() != 0 {
+	if c.advance(time.Second); leaderless() != 0 {
 		t.Errorf("leaderless partitions after a second: got %d, want 0", leaderless())
 	}
 }
@@ -268,8 +268,8 @@ func TestManyUncleanElectionsFinishAtOnce(t *testing.T) {
 // A log summary lists only the 16 newest leader epochs. Logs with more are still compared.
 func TestLogComparisonOfManyLeaderEpochs(t *testing.T) {
 	c := newCluster(t, 1, 3)
-	c.allReady()
-	c.create("t", c.nodes[0])
+	c.awaitAllReady()
+	c.createTopic("t", c.nodes[0])
 	var want []string
 	for i := range 16 + 4 {
 		if want = append(want, fmt.Sprint(i)); !c.produce("t", want[i]) {
@@ -278,20 +278,20 @@ func TestLogComparisonOfManyLeaderEpochs(t *testing.T) {
 		leader := c.leader("t")
 		c.stop(leader)
 		leader.start()
-		c.allReady()
+		c.awaitAllReady()
 		c.awaitVerifiedISR("t")
 	}
 	for _, n := range c.nodes {
 		n.crash(true)
-		n.said = nil
+		n.logs = nil
 	}
 	for _, n := range c.nodes {
 		n.start()
 	}
-	c.allReady()
+	c.awaitAllReady()
 	c.awaitVerifiedISR("t")
-	c.pass(time.Second) // the new leader's high watermark advances when the followers have fetched
-	if got := c.consume("t"); !slices.Equal(got, want) || !c.said("compared replica logs") {
-		t.Errorf("records: got %q, want %q; logs were compared: %t", got, want, c.said("compared replica logs"))
+	c.advance(time.Second) // the new leader's high watermark advances when the followers have fetched
+	if got := c.consume("t"); !slices.Equal(got, want) || !c.logged("compared replica logs") {
+		t.Errorf("records: got %q, want %q; logs were compared: %t", got, want, c.logged("compared replica logs"))
 	}
 }

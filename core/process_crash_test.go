@@ -14,8 +14,8 @@ import (
 func TestProcessesMayDieUnderReplicated(t *testing.T) {
 	for _, power := range []bool{false, true} {
 		c := newCluster(t, 1, 3, config.Pair{Name: "durability", Value: "replicated"})
-		c.allReady()
-		c.create("t", c.nodes[0])
+		c.awaitAllReady()
+		c.createTopic("t", c.nodes[0])
 		const count = 5
 		for i := range count {
 			if !c.produce("t", fmt.Sprint(i)) {
@@ -35,7 +35,7 @@ func TestProcessesMayDieUnderReplicated(t *testing.T) {
 			}
 		}
 		if power {
-			c.pass(30 * time.Second)
+			c.advance(30 * time.Second)
 			if p := c.nodes[away.id%3].partition("t"); p == nil || p.Leader != metadata.NoLeader {
 				t.Errorf("after a power loss somebody leads who may lack something: %+v", p)
 			}

@@ -9,7 +9,7 @@ import (
 // Whoever is told that a quota has changed may rely on it at every broker.
 func TestAChangeOfQuotasIsKnownEverywhere(t *testing.T) {
 	c := newCluster(t, 1, 3)
-	c.allReady()
+	c.awaitAllReady()
 	for round, asked := range c.nodes {
 		value := float64(1000 + round)
 		m := protocol.NewAlterClientQuotasRequest()
@@ -17,7 +17,7 @@ func TestAChangeOfQuotasIsKnownEverywhere(t *testing.T) {
 			Entity: []protocol.AlterClientQuotasRequestEntityData{{EntityType: "user", EntityName: protocol.String("alice")}},
 			Ops:    []protocol.OpData{{Key: "producer_byte_rate", Value: value}},
 		}}
-		if row := c.ask(asked, m).(*protocol.AlterClientQuotasResponse).Entries[0]; row.ErrorCode != protocol.ErrNone {
+		if row := c.request(asked, m).(*protocol.AlterClientQuotasResponse).Entries[0]; row.ErrorCode != protocol.ErrNone {
 			t.Fatalf("broker %d: %+v", asked.id, row)
 		}
 		for _, n := range c.nodes {

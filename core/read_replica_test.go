@@ -24,7 +24,7 @@ func fetchFor(at *node, topic, rack string, offset int64) *protocol.FetchRequest
 
 func (c *cluster) fetchFrom(at *node, topic, rack string, offset int64) protocol.FetchPartitionData {
 	c.t.Helper()
-	answer, _ := c.ask(at, fetchFor(at, topic, rack, offset)).(*protocol.FetchResponse)
+	answer, _ := c.request(at, fetchFor(at, topic, rack, offset)).(*protocol.FetchResponse)
 	if answer == nil {
 		c.t.Fatalf("no answer: %v", c.lastError)
 	}
@@ -35,11 +35,11 @@ func (c *cluster) fetchFrom(at *node, topic, rack string, offset int64) protocol
 func TestAConsumerReadsInItsRack(t *testing.T) {
 	c := newNodes(t, 7, 3, config.Pair{Name: "replica.selector.class", Value: config.RackAwareSelector})
 	for i, rack := range []string{"east", "west", "south"} {
-		c.nodes[i].set("broker.rack", rack)
+		c.nodes[i].setConfig("broker.rack", rack)
 		c.nodes[i].start()
 	}
-	c.allReady()
-	c.assigned("t", 1, 2)
+	c.awaitAllReady()
+	c.createAssigned("t", 1, 2)
 	leader, follower, stranger := c.nodes[0], c.nodes[1], c.nodes[2]
 	if !c.produce("t", "a") {
 		t.Fatal("a")
@@ -67,7 +67,7 @@ func TestAConsumerReadsInItsRack(t *testing.T) {
 		api, _ := protocol.APIByKey(protocol.KeyFetch)
 		peer.Ask(fetchFor(follower, "t", "west", 1), api.Max, 10*time.Second).Then(func(*wire.Reply, error) { heard = c.Kernel.Now() })
 	})
-	c.pass(500 * time.Millisecond)
+	c.advance(500 * time.Millisecond)
 	begun := c.Kernel.Now()
 	if heard != 0 || !c.produce("t", "b") {
 		t.Fatal("the fetch did not wait, or b")
@@ -87,11 +87,11 @@ func TestAConsumerReadsInItsRack(t *testing.T) {
 func TestConsumersReadFromLeadersUnlessToldOtherwise(t *testing.T) {
 	c := newNodes(t, 7, 3)
 	for _, n := range c.nodes {
-		n.set("broker.rack", "r"+string(rune('0'+n.id)))
+		n.setConfig("broker.rack", "r"+string(rune('0'+n.id)))
 		n.start()
 	}
-	c.allReady()
-	c.assigned("t", 1, 2)
+	c.awaitAllReady()
+	c.createAssigned("t", 1, 2)
 	if !c.produce("t", "a") {
 		t.Fatal("a")
 	}

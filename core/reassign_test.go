@@ -11,34 +11,34 @@ import (
 	"barnabas/core/protocol"
 )
 
-// assigned makes a topic whose partition is on these brokers.
-func (c *cluster) assigned(topic string, replicas ...int32) {
+// createAssigned makes a topic whose partition is on these brokers.
+func (c *cluster) createAssigned(topic string, replicas ...int32) {
 	c.t.Helper()
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{{
 		Name: topic, NumPartitions: -1, ReplicationFactor: -1, Assignments: []protocol.CreatableReplicaAssignment{{BrokerIds: replicas}},
 	}}
-	if answer, ok := c.ask(c.nodes[0], m).(*protocol.CreateTopicsResponse); !ok || answer.Topics[0].ErrorCode != protocol.ErrNone {
+	if answer, ok := c.request(c.nodes[0], m).(*protocol.CreateTopicsResponse); !ok || answer.Topics[0].ErrorCode != protocol.ErrNone {
 		c.t.Fatalf("%s on %v: %+v", topic, replicas, answer)
 	}
 }
 
-// move asks a broker to move the partition, or to end its move with no replicas, and returns what was said.
-func (c *cluster) move(at *node, topic string, replicas ...int32) protocol.Error {
+// reassign asks a broker to move the partition, or to end its move with no replicas, and returns what was said.
+func (c *cluster) reassign(at *node, topic string, replicas ...int32) protocol.Error {
 	c.t.Helper()
 	m := protocol.NewAlterPartitionReassignmentsRequest()
 	m.Topics = []protocol.ReassignableTopic{{Name: topic, Partitions: []protocol.ReassignablePartition{{Replicas: replicas}}}}
-	answer, ok := c.ask(at, m).(*protocol.AlterPartitionReassignmentsResponse)
+	answer, ok := c.request(at, m).(*protocol.AlterPartitionReassignmentsResponse)
 	if !ok {
 		return protocol.ErrNetworkException
 	}
 	return answer.Responses[0].Partitions[0].ErrorCode
 }
 
-// moves returns what a broker says is being moved.
-func (c *cluster) moves(at *node) string {
+// listReassignments returns what a broker says is being moved.
+func (c *cluster) listReassignments(at *node) string {
 	c.t.Helper()
-	answer, ok := c.ask(at, protocol.NewListPartitionReassignmentsRequest()).(*protocol.ListPartitionReassignmentsResponse)
+	answer, ok := c.request(at, protocol.NewListPartitionReassignmentsRequest()).(*protocol.ListPartitionReassignmentsResponse)
 	if !ok {
 		c.t.Fatal("no answer")
 	}
@@ -51,16 +51,16 @@ func (c *cluster) moves(at *node) string {
 	return strings.Join(all, ", ")
 }
 
-// holds says whether the broker has a log of the partition.
-func (n *node) holds(topic string) bool {
+// hasReplica says whether the broker has a log of the partition.
+func (n *node) hasReplica(topic string) bool {
 	return n.broker.Directory().Find(n.partition(topic).TopicID, 0) != nil
 }
 
 // A partition that began on one broker moves to two others with all that it has, while records come in.
 func TestAPartitionMoves(t *testing.T) {
 	c := newCluster(t, 1, 4)
-	c.allReady()
-	c.assigned("t", 1)
+	c.awaitAllReady()
+	c.createAssigned("t", 1)
 	var told []string
 	produce := func(value string) {
 		t.Helper()
@@ -73,14 +73,14 @@ func TestAPartitionMoves(t *testing.T) {
 		produce(fmt.Sprint("before ", i))
 	}
 	c.Network.Block(c.nodes[2].machine.Node, c.nodes[0].machine.Node)
-	if code := c.move(c.nodes[3], "t", 2, 3); code != protocol.ErrNone {
+	if code := c.reassign(c.nodes[3], "t", 2, 3); code != protocol.ErrNone {
 		t.Fatal(code)
 	}
-	if got, want := c.moves(c.nodes[3]), "t-0 [2 3 1] adding [2 3] removing [1]"; got != want {
+	if got, want := c.listReassignments(c.nodes[3]), "t-0 [2 3 1] adding [2 3] removing [1]"; got != want {
 		t.Errorf("being moved: %s, want %s", got, want)
 	}
 	produce("on the way")
-	c.pass(2 * time.Second)
+	c.advance(2 * time.Second)
 	if p := c.nodes[0].partition("t"); !p.IsMoving() || p.Leader != 1 {
 		t.Fatalf("one replica can't reach the leader, and the partition is %+v", *p)
 	}
@@ -90,14 +90,14 @@ func TestAPartitionMoves(t *testing.T) {
 	if p := c.nodes[0].partition("t"); !slices.Equal(p.Replicas, []int32{2, 3}) || len(p.ISR) != 2 || p.Leader != 2 {
 		t.Errorf("%+v", *p)
 	}
-	c.pass(6 * time.Second)
-	if c.nodes[0].holds("t") || !slices.ContainsFunc(c.nodes[0].said, func(line string) bool { return strings.Contains(line, "moved away") }) {
-		t.Errorf("the old broker still has a log, or says nothing: %q", c.nodes[0].said)
+	c.advance(6 * time.Second)
+	if c.nodes[0].hasReplica("t") || !slices.ContainsFunc(c.nodes[0].logs, func(line string) bool { return strings.Contains(line, "moved away") }) {
+		t.Errorf("the old broker still has a log, or says nothing: %q", c.nodes[0].logs)
 	}
 	if got := c.consume("t"); !slices.Equal(got, told) {
 		t.Errorf("%q is there, and %q was acknowledged", got, told)
 	}
-	if got := c.moves(c.nodes[0]); got != "" {
+	if got := c.listReassignments(c.nodes[0]); got != "" {
 		t.Errorf("still being moved: %s", got)
 	}
 }
@@ -105,29 +105,29 @@ func TestAPartitionMoves(t *testing.T) {
 // A broker that was down when a partition left it deletes what it has at its next start. So does nobody else.
 func TestWhatWasMovedAwayGoesAtTheNextStart(t *testing.T) {
 	c := newCluster(t, 2, 3)
-	c.allReady()
-	c.assigned("t", 1, 2)
+	c.awaitAllReady()
+	c.createAssigned("t", 1, 2)
 	if !c.produce("t", "value") {
 		t.Fatal("not taken")
 	}
 	c.nodes[0].crash(false)
 	c.wait("another leader", func() bool { return c.nodes[1].partition("t").Leader == 2 })
-	if code := c.move(c.nodes[1], "t", 3, 2); code != protocol.ErrNone {
+	if code := c.reassign(c.nodes[1], "t", 3, 2); code != protocol.ErrNone {
 		t.Fatal(code)
 	}
 	c.wait("the end of the move", func() bool { return !c.nodes[1].partition("t").IsMoving() })
 	c.nodes[0].start()
-	c.allReady()
-	if c.nodes[0].holds("t") || !c.nodes[1].holds("t") || !c.nodes[2].holds("t") {
-		t.Errorf("it is on %t %t %t", c.nodes[0].holds("t"), c.nodes[1].holds("t"), c.nodes[2].holds("t"))
+	c.awaitAllReady()
+	if c.nodes[0].hasReplica("t") || !c.nodes[1].hasReplica("t") || !c.nodes[2].hasReplica("t") {
+		t.Errorf("it is on %t %t %t", c.nodes[0].hasReplica("t"), c.nodes[1].hasReplica("t"), c.nodes[2].hasReplica("t"))
 	}
 	if got := c.consume("t"); !slices.Equal(got, []string{"value"}) {
 		t.Errorf("%q", got)
 	}
 }
 
-// moveSomewhere moves the partition to any replicas, or ends its move.
-func (c *cluster) moveSomewhere(draw *rand.Rand, at *node, topic string) {
+// reassignRandomly moves the partition to any replicas, or ends its move.
+func (c *cluster) reassignRandomly(draw *rand.Rand, at *node, topic string) {
 	m := protocol.NewAlterPartitionReassignmentsRequest()
 	row := protocol.ReassignablePartition{}
 	if draw.IntN(5) > 0 {
@@ -149,20 +149,20 @@ func TestMovesUnderFaults(t *testing.T) {
 	for seed := range seeds {
 		draw := rand.New(rand.NewPCG(seed, 10))
 		c := newCluster(t, seed, 4)
-		c.allReady()
-		c.assigned("t", 1, 2)
+		c.awaitAllReady()
+		c.createAssigned("t", 1, 2)
 		topic := c.leader("t").partition("t").TopicID
 		var told []string
 		next, cut, replicas := 0, make(map[[2]int]bool), []int32{1, 2}
 		for range 40 {
-			c.disturb(draw, cut)
+			c.injectRandomFault(draw, cut)
 			if at := c.nodes[draw.IntN(len(c.nodes))]; at.ready && draw.IntN(2) == 0 {
-				c.moveSomewhere(draw, at, "t")
+				c.reassignRandomly(draw, at, "t")
 			}
 			for range draw.IntN(15) {
 				for _, n := range c.nodes {
 					if p := n.partition("t"); p != nil && p.Leader == n.id {
-						c.try(n, topic, fmt.Sprint(next), &told)
+						c.tryProduce(n, topic, fmt.Sprint(next), &told)
 						next++
 					}
 					if p := n.partition("t"); p != nil && !p.IsMoving() && !slices.Equal(p.Replicas, replicas) {
@@ -170,7 +170,7 @@ func TestMovesUnderFaults(t *testing.T) {
 						moved++
 					}
 				}
-				c.pass(time.Duration(draw.IntN(300)) * time.Millisecond)
+				c.advance(time.Duration(draw.IntN(300)) * time.Millisecond)
 			}
 		}
 		c.healAll(cut)
@@ -178,7 +178,7 @@ func TestMovesUnderFaults(t *testing.T) {
 			p := c.nodes[0].partition("t")
 			return !p.IsMoving() && len(p.ISR) == len(p.Replicas)
 		})
-		c.pass(time.Second)
+		c.advance(time.Second)
 		got := c.consume("t")
 		for _, value := range told {
 			if i := slices.Index(got, value); i < 0 || slices.Contains(got[i+1:], value) {
@@ -186,11 +186,11 @@ func TestMovesUnderFaults(t *testing.T) {
 			}
 		}
 		for _, n := range c.nodes {
-			if len(n.failed) > 0 {
-				t.Errorf("seed %d: broker %d failed: %q", seed, n.id, n.failed)
+			if len(n.failures) > 0 {
+				t.Errorf("seed %d: broker %d failed: %q", seed, n.id, n.failures)
 			}
-			if has := slices.Contains(n.partition("t").Replicas, n.id); n.holds("t") != has {
-				t.Errorf("seed %d: broker %d is a replica: %t, and holds a log: %t", seed, n.id, has, n.holds("t"))
+			if has := slices.Contains(n.partition("t").Replicas, n.id); n.hasReplica("t") != has {
+				t.Errorf("seed %d: broker %d is a replica: %t, and holds a log: %t", seed, n.id, has, n.hasReplica("t"))
 			}
 		}
 		total += len(told)

@@ -47,8 +47,8 @@ func TestRestoredSnapshotLosesNoRecord(t *testing.T) {
 	for restored := range 3 {
 		for away := -1; away < 3; away++ {
 			c := newCluster(t, uint64(restored), 3)
-			c.allReady()
-			c.create("t", c.nodes[0])
+			c.awaitAllReady()
+			c.createTopic("t", c.nodes[0])
 			c.produceAll("t", 0, 3)
 			backup := c.nodes[restored].machine.Disk.Snapshot()
 			c.produceAll("t", 3, 10)
@@ -69,10 +69,10 @@ func TestRestoredSnapshotLosesNoRecord(t *testing.T) {
 			if away >= 0 {
 				c.nodes[away].start()
 			}
-			c.allReady()
+			c.awaitAllReady()
 			c.awaitVerifiedISR("t")
 			c.produceAll("t", 10, 11)
-			if got := c.consume("t"); len(got) != 11 || c.said("DATA LOSS") {
+			if got := c.consume("t"); len(got) != 11 || c.logged("DATA LOSS") {
 				t.Errorf("restored %d, away %d: got %d records, want 11", restored+1, away+1, len(got))
 			}
 		}
@@ -82,10 +82,10 @@ func TestRestoredSnapshotLosesNoRecord(t *testing.T) {
 // After a crash of all brokers, more partitions await a comparison than one heartbeat reports.
 func TestLogComparisonOfManyPartitions(t *testing.T) {
 	c := newCluster(t, 1, 3, config.Pair{Name: "journal.segment.bytes", Value: "1048576"})
-	c.allReady()
+	c.awaitAllReady()
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 2*500 + 100, ReplicationFactor: 3}}
-	c.ask(c.nodes[0], m)
+	c.request(c.nodes[0], m)
 	c.awaitVerifiedISR("t")
 	for _, n := range c.nodes {
 		n.crash(false)
@@ -93,19 +93,19 @@ func TestLogComparisonOfManyPartitions(t *testing.T) {
 	for _, n := range c.nodes {
 		n.start()
 	}
-	c.allReady()
+	c.awaitAllReady()
 	began := c.Kernel.Now()
 	c.awaitVerifiedISR("t")
-	if took := c.Kernel.Now().Sub(began); took >= 2*time.Second || !c.said("compared replica logs") { // one heartbeat interval
-		t.Errorf("the comparison took %v, and was logged: %t", took, c.said("compared replica logs"))
+	if took := c.Kernel.Now().Sub(began); took >= 2*time.Second || !c.logged("compared replica logs") { // one heartbeat interval
+		t.Errorf("the comparison took %v, and was logged: %t", took, c.logged("compared replica logs"))
 	}
 }
 
 // An unclean election of a replica that lacks committed records makes the other one log and count the loss.
 func TestTruncationBelowTheHighWatermarkIsReported(t *testing.T) {
 	c := newCluster(t, 1, 3)
-	c.allReady()
-	c.createWith("t", c.nodes[0], 2)
+	c.awaitAllReady()
+	c.createReplicatedTopic("t", c.nodes[0], 2)
 	c.produceAll("t", 0, 3)
 	leader := c.leader("t")
 	behind := c.nodes[metadata.Except(leader.partition("t").Replicas, []int32{leader.id})[0]-1]
@@ -116,12 +116,12 @@ func TestTruncationBelowTheHighWatermarkIsReported(t *testing.T) {
 	c.wait("the other replica is back", func() bool { return behind.ready })
 	m := protocol.NewElectLeadersRequest()
 	m.ElectionType, m.TopicPartitions = 1, nil
-	c.ask(behind, m)
+	c.request(behind, m)
 	leader.start()
-	c.allReady()
+	c.awaitAllReady()
 	c.awaitVerifiedISR("t")
-	if !c.said("DATA LOSS: truncating t-0 to offset 3, below its high watermark 10") {
-		t.Errorf("the former leader logs %q", leader.said)
+	if !c.logged("DATA LOSS: truncating t-0 to offset 3, below its high watermark 10") {
+		t.Errorf("the former leader logs %q", leader.logs)
 	}
 	var metrics *core.Metrics
 	leader.machine.Do(func() {
@@ -135,13 +135,13 @@ func TestTruncationBelowTheHighWatermarkIsReported(t *testing.T) {
 // A copy with the original's advertised address is rejected, also by a new controller, and exits in the end.
 func TestCloneDoesNotEvictTheBroker(t *testing.T) {
 	c := newCluster(t, 1, 3)
-	c.allReady()
+	c.awaitAllReady()
 	brokerOnly := func(advertised *node) *node {
 		n := &node{cluster: c, id: 4, machine: c.Add(disk)}
 		if advertised == nil {
 			advertised = n
 		}
-		n.given = []config.Pair{
+		n.configs = []config.Pair{
 			{Name: "process.roles", Value: "broker"},
 			{Name: "listeners", Value: "PLAINTEXT://" + c.Network.HostOf(n.machine.Node) + ":9092"},
 			{Name: "advertised.listeners", Value: "PLAINTEXT://" + c.Network.HostOf(advertised.machine.Node) + ":9092"},
@@ -151,18 +151,18 @@ func TestCloneDoesNotEvictTheBroker(t *testing.T) {
 	original := brokerOnly(nil)
 	original.start()
 	c.wait("the original is ready", func() bool { return original.ready })
-	c.pass(time.Second)
+	c.advance(time.Second)
 	clone := brokerOnly(original)
 	clone.machine.Disk.Restore(original.machine.Disk.Snapshot())
 	clone.start()
-	c.pass(5 * time.Second)
+	c.advance(5 * time.Second)
 	controller := c.controller()
 	controller.crash(false)
-	c.pass(5 * time.Second)
+	c.advance(5 * time.Second)
 	controller.start()
-	c.pass(70 * time.Second)
-	if clone.ready || len(original.failed) > 0 || !strings.Contains(fmt.Sprint(clone.failed), "is a copy of its data directory") {
-		t.Fatalf("the clone is ready: %t, and failed with %q; the original failed with %q", clone.ready, clone.failed, original.failed)
+	c.advance(70 * time.Second)
+	if clone.ready || len(original.failures) > 0 || !strings.Contains(fmt.Sprint(clone.failures), "is a copy of its data directory") {
+		t.Fatalf("the clone is ready: %t, and failed with %q; the original failed with %q", clone.ready, clone.failures, original.failures)
 	}
 
 	original.crash(false)

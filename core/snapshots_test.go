@@ -16,9 +16,9 @@ import (
 func TestABrokerThatWasAwayForLongTakesASnapshot(t *testing.T) {
 	for seed := range uint64(4) {
 		c := newCluster(t, seed, 3, config.Pair{Name: "metadata.log.max.record.bytes.between.snapshots", Value: "3000"})
-		c.allReady()
-		c.create("stays", c.nodes[0])
-		c.create("goes", c.nodes[0])
+		c.awaitAllReady()
+		c.createTopic("stays", c.nodes[0])
+		c.createTopic("goes", c.nodes[0])
 		if !c.produce("stays", "first") {
 			t.Fatal("a record was not taken")
 		}
@@ -32,31 +32,31 @@ func TestABrokerThatWasAwayForLongTakesASnapshot(t *testing.T) {
 		for i := range 30 {
 			m := protocol.NewCreateTopicsRequest()
 			m.Topics = []protocol.CreatableTopic{{Name: fmt.Sprint("new", i), NumPartitions: 3, ReplicationFactor: 2}}
-			if answer, _ := c.ask(at, m).(*protocol.CreateTopicsResponse); answer == nil || answer.Topics[0].ErrorCode != protocol.ErrNone {
+			if answer, _ := c.request(at, m).(*protocol.CreateTopicsResponse); answer == nil || answer.Topics[0].ErrorCode != protocol.ErrNone {
 				t.Fatalf("%+v", answer)
 			}
 		}
 		m := protocol.NewDeleteTopicsRequest()
 		m.Topics = []protocol.DeleteTopicState{{Name: protocol.String("goes")}}
-		if answer, _ := c.ask(at, m).(*protocol.DeleteTopicsResponse); answer == nil || answer.Responses[0].ErrorCode != protocol.ErrNone {
+		if answer, _ := c.request(at, m).(*protocol.DeleteTopicsResponse); answer == nil || answer.Responses[0].ErrorCode != protocol.ErrNone {
 			t.Fatalf("%+v", answer)
 		}
-		c.pass(time.Second)
+		c.advance(time.Second)
 		away.start()
-		c.allReady()
+		c.awaitAllReady()
 		c.wait("all replicas are in sync again", func() bool { return len(away.partition("stays").ISR) == 3 })
 		if image := away.broker.Image(); image.Topics.Len() != 31 || away.partition("goes") != nil {
 			t.Errorf("seed %d: %d topics are there", seed, image.Topics.Len())
 		}
-		if !slices.ContainsFunc(away.said, func(line string) bool { return strings.Contains(line, "are taken from a snapshot") }) {
-			t.Errorf("seed %d: it took no snapshot: %q", seed, away.said)
+		if !slices.ContainsFunc(away.logs, func(line string) bool { return strings.Contains(line, "are taken from a snapshot") }) {
+			t.Errorf("seed %d: it took no snapshot: %q", seed, away.logs)
 		}
 		if got := c.consume("stays"); !slices.Equal(got, []string{"first", "second"}) {
 			t.Errorf("seed %d: %q is there", seed, got)
 		}
 		for _, n := range c.nodes {
-			if len(n.failed) > 0 {
-				t.Errorf("seed %d: broker %d failed: %q", seed, n.id, n.failed)
+			if len(n.failures) > 0 {
+				t.Errorf("seed %d: broker %d failed: %q", seed, n.id, n.failures)
 			}
 		}
 	}

@@ -16,10 +16,10 @@ import (
 // testdata/secured is what one node of Kafka 4.3 left at a clean stop: the topic orders with three records, and
 //
 //	kafka-acls --add --allow-principal User:reader --operation Read --topic orders
-const secured = "testdata/secured"
+const securedDataDir = "testdata/secured"
 
-// copyFolder writes the files of a folder to the machine's disk, as data.
-func (m *machine) copyFolder(from string) {
+// copyDir writes the files of a folder to the machine's disk, as data.
+func (m *machine) copyDir(from string) {
 	m.t.Helper()
 	disk, done := m.process.Disk, false
 	m.process.Loop.Go("copy", func(t *task.Task) {
@@ -50,7 +50,7 @@ func (m *machine) copyFolder(from string) {
 func TestTheFirstTakeoverOfAFolderWithACLsTakesAWord(t *testing.T) {
 	for cut := range 30 {
 		m := newMachine(t)
-		m.copyFolder(secured)
+		m.copyDir(securedDataDir)
 		if cut > 0 {
 			core.Open(m.env(), m.options(core.Options{Folder: "data"}))
 			m.Node.Poke()
@@ -64,7 +64,7 @@ func TestTheFirstTakeoverOfAFolderWithACLsTakesAWord(t *testing.T) {
 			}
 			m.restart(false)
 		}
-		meant := m.settings(config.Pair{Name: "takeover.ignore.acls", Value: "true"})
+		meant := m.config(config.Pair{Name: "takeover.ignore.acls", Value: "true"})
 		b, _, err := m.open(core.Options{Folder: "data", Settings: meant})
 		if err != nil || b.Image().Kept.ACLs.Len() != 1 {
 			t.Fatalf("cut off after %d: %v, kept: %s", cut, err, &b.Image().Kept)
@@ -79,17 +79,17 @@ func TestTheFirstTakeoverOfAFolderWithACLsTakesAWord(t *testing.T) {
 			}
 			m.wait(b.Stop().IsDone)
 			m.restart(true)
-			m.leftByKafka()
+			m.markAsKafkaDir()
 		}
 	}
 }
 
-// leftByKafka has the folder pass for one that Kafka has stopped on.
-func (m *machine) leftByKafka() {
+// markAsKafkaDir has the folder pass for one that Kafka has stopped on.
+func (m *machine) markAsKafkaDir() {
 	m.t.Helper()
 	disk, done := m.process.Disk, false
 	m.process.Loop.Go("stop of Kafka's", func(t *task.Task) {
-		p := must(os.ReadFile(secured + "/.kafka_cleanshutdown"))
+		p := must(os.ReadFile(securedDataDir + "/.kafka_cleanshutdown"))
 		f := must(disk.Open("data/.kafka_cleanshutdown", env.OpenExisting).Wait(t))
 		must(f.Truncate(0).Wait(t))
 		must(f.WriteAt(p, 0).Wait(t))

@@ -19,7 +19,7 @@ func TestAMoveIsSlowedDown(t *testing.T) {
 			given = append(given, config.Pair{Name: side + ".replication.throttled.rate", Value: "50000"})
 		}
 		c := newCluster(t, 5, 3, given...)
-		c.allReady()
+		c.awaitAllReady()
 		m := protocol.NewCreateTopicsRequest()
 		topic := protocol.CreatableTopic{
 			Name: "t", NumPartitions: -1, ReplicationFactor: -1, Assignments: []protocol.CreatableReplicaAssignment{{BrokerIds: []int32{1, 2}}},
@@ -28,7 +28,7 @@ func TestAMoveIsSlowedDown(t *testing.T) {
 			topic.Configs = []protocol.CreatableTopicConfig{{Name: side + ".replication.throttled.replicas", Value: protocol.String("*")}}
 		}
 		m.Topics = []protocol.CreatableTopic{topic}
-		if answer, ok := c.ask(c.nodes[0], m).(*protocol.CreateTopicsResponse); !ok || answer.Topics[0].ErrorCode != protocol.ErrNone {
+		if answer, ok := c.request(c.nodes[0], m).(*protocol.CreateTopicsResponse); !ok || answer.Topics[0].ErrorCode != protocol.ErrNone {
 			t.Fatalf("%s: %+v", side, answer)
 		}
 		begun := c.Kernel.Now()
@@ -42,7 +42,7 @@ func TestAMoveIsSlowedDown(t *testing.T) {
 		}
 		c.consume("t") // clients are not slowed down, and count for nothing
 		begun = c.Kernel.Now()
-		if code := c.move(c.nodes[0], "t", 1, 2, 3); code != protocol.ErrNone {
+		if code := c.reassign(c.nodes[0], "t", 1, 2, 3); code != protocol.ErrNone {
 			t.Fatal(code)
 		}
 		c.wait("the third replica is in sync", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })

@@ -12,8 +12,8 @@ import (
 	"barnabas/core/wire"
 )
 
-// filled returns a request in which everything that the version can carry is there: lists have an element, and texts say "t".
-func filled(t *testing.T, key, version int16) protocol.Message {
+// populatedRequest returns a request in which everything that the version can carry is there: lists have an element, and texts say "t".
+func populatedRequest(t *testing.T, key, version int16) protocol.Message {
 	t.Helper()
 	m := protocol.NewRequest(key)
 	fits := func() bool {
@@ -22,44 +22,44 @@ func filled(t *testing.T, key, version int16) protocol.Message {
 	if !fits() {
 		t.Fatalf("a new request with key %d does not fit its version %d", key, version)
 	}
-	fill(reflect.ValueOf(m).Elem(), fits)
+	populate(reflect.ValueOf(m).Elem(), fits)
 	return m
 }
 
-// fill sets what stands in v, as far as it fits.
-func fill(v reflect.Value, fits func() bool) {
+// populate sets what stands in v, as far as it fits.
+func populate(v reflect.Value, fits func() bool) {
 	switch v.Interface().(type) {
 	case protocol.Records:
 		return // no records are the more interesting
 	case protocol.NullString:
-		try(v, reflect.ValueOf(protocol.String("t")), fits)
+		trySet(v, reflect.ValueOf(protocol.String("t")), fits)
 		return
 	case protocol.UUID:
-		try(v, reflect.ValueOf(protocol.UUID{1}), fits)
+		trySet(v, reflect.ValueOf(protocol.UUID{1}), fits)
 		return
 	}
 	switch v.Kind() {
 	case reflect.Struct:
 		for i := range v.NumField() {
-			fill(v.Field(i), fits)
+			populate(v.Field(i), fits)
 		}
 	case reflect.String:
-		try(v, reflect.ValueOf("t").Convert(v.Type()), fits)
+		trySet(v, reflect.ValueOf("t").Convert(v.Type()), fits)
 	case reflect.Bool:
-		try(v, reflect.ValueOf(true), fits)
+		trySet(v, reflect.ValueOf(true), fits)
 	case reflect.Slice:
 		one := reflect.MakeSlice(v.Type(), 1, 1)
 		if d, ok := one.Index(0).Addr().Interface().(interface{ Default() }); ok {
 			d.Default()
 		}
-		if try(v, one, fits) {
-			fill(v.Index(0), fits)
+		if trySet(v, one, fits) {
+			populate(v.Index(0), fits)
 		}
 	default: // numbers stay what Kafka has them be
 	}
 }
 
-func try(v, value reflect.Value, fits func() bool) bool {
+func trySet(v, value reflect.Value, fits func() bool) bool {
 	old := reflect.ValueOf(v.Interface())
 	if v.Set(value); fits() {
 		return true
@@ -71,14 +71,14 @@ func try(v, value reflect.Value, fits func() bool) bool {
 	return false
 }
 
-// everything sends every request in every version, empty and filled, to a port of a node, each on a connection of its own, and waits until
+// sendEveryRequest sends every request in every version, empty and filled, to a port of a node, each on a connection of its own, and waits until
 // all have their answer or the end of their connection.
-func (c *cluster) everything(to *node, port int, isServed func(key int16) bool) {
+func (c *cluster) sendEveryRequest(to *node, port int, isServed func(key int16) bool) {
 	c.t.Helper()
 	left := 0
 	for described := range protocol.APIs {
 		for version := described.Min; version <= described.Max; version++ {
-			for _, m := range []protocol.Message{protocol.NewRequest(described.Key), filled(c.t, described.Key, version)} {
+			for _, m := range []protocol.Message{protocol.NewRequest(described.Key), populatedRequest(c.t, described.Key, version)} {
 				if p, ok := m.(*protocol.ProduceRequest); ok {
 					p.Acks = -1
 				}
@@ -106,26 +106,26 @@ func TestEveryRequestIsAnsweredInEveryVersion(t *testing.T) {
 		served[row.Key] = true
 	}
 	ask := func(c *cluster, to *node, what string) {
-		c.everything(to, 9092, func(key int16) bool { return served[key] })
-		c.everything(to, 9093, func(int16) bool { return false })
-		if to.broker == nil || !to.machine.Node.Alive() || len(to.failed) > 0 {
-			t.Fatalf("%s: the node has ended: %q", what, to.failed)
+		c.sendEveryRequest(to, 9092, func(key int16) bool { return served[key] })
+		c.sendEveryRequest(to, 9093, func(int16) bool { return false })
+		if to.broker == nil || !to.machine.Node.Alive() || len(to.failures) > 0 {
+			t.Fatalf("%s: the node has ended: %q", what, to.failures)
 		}
 		if n := to.broker.Unwritten(); n > 0 {
-			t.Errorf("%s: %d answers could not be written:\n%s", what, n, strings.Join(to.said, "\n"))
+			t.Errorf("%s: %d answers could not be written:\n%s", what, n, strings.Join(to.logs, "\n"))
 		}
 	}
 	alone := newCluster(t, 1, 1)
-	alone.allReady()
+	alone.awaitAllReady()
 	ask(alone, alone.nodes[0], "a single broker")
 	c := newCluster(t, 1, 3)
-	c.allReady()
+	c.awaitAllReady()
 	for _, n := range c.nodes {
 		ask(c, n, "one of three")
 	}
 	c.nodes[1].crash(true)
 	c.nodes[2].crash(true)
 	ask(c, c.nodes[0], "a broker whose controller has just died")
-	c.pass(20 * time.Second)
+	c.advance(20 * time.Second)
 	ask(c, c.nodes[0], "a broker without a controller")
 }

@@ -12,14 +12,14 @@ import (
 // Operators see when each voter last fetched the metadata, so that one that is gone can be told from one that has nothing to fetch.
 func TestSilentVotersAreSeen(t *testing.T) {
 	c := newCluster(t, 1, 3)
-	c.allReady()
+	c.awaitAllReady()
 	gone := c.nodes[2]
 	describe := func() (leader int32, silences map[int32]time.Duration) {
 		m := protocol.NewDescribeQuorumRequest()
 		m.Topics = []protocol.DescribeQuorumRequestTopicData{{
 			TopicName: "__cluster_metadata", Partitions: []protocol.DescribeQuorumRequestPartitionData{{PartitionIndex: 0}},
 		}}
-		row := c.ask(c.nodes[0], m).(*protocol.DescribeQuorumResponse).Topics[0].Partitions[0]
+		row := c.request(c.nodes[0], m).(*protocol.DescribeQuorumResponse).Topics[0].Partitions[0]
 		silences = make(map[int32]time.Duration)
 		var now int64
 		for _, v := range row.CurrentVoters {
@@ -35,7 +35,7 @@ func TestSilentVotersAreSeen(t *testing.T) {
 		}
 		return row.LeaderId, silences
 	}
-	c.pass(5 * time.Second)
+	c.advance(5 * time.Second)
 	leader, silences := describe()
 	for id, silence := range silences {
 		if silence > time.Second {
@@ -46,7 +46,7 @@ func TestSilentVotersAreSeen(t *testing.T) {
 		gone = c.nodes[1]
 	}
 	gone.crash(false)
-	c.pass(5 * time.Second)
+	c.advance(5 * time.Second)
 	if _, silences = describe(); silences[gone.id] < 4*time.Second {
 		t.Errorf("voter %d is gone for 5s, and silent for %v", gone.id, silences[gone.id])
 	}
@@ -56,26 +56,26 @@ func TestSilentVotersAreSeen(t *testing.T) {
 func TestOneVoterIsLeft(t *testing.T) {
 	for seed := range uint64(3) {
 		c := newCluster(t, seed, 3, config.Pair{Name: "broker.heartbeat.interval.ms", Value: "50"})
-		c.allReady()
+		c.awaitAllReady()
 		c.wait("kraft.version is 1", func() bool { return c.controller().broker.Quorum().KRaftVersion() == 1 })
 		for left := 2; left > 0; left-- {
 			gone := c.controller()
 			m := protocol.NewRemoveRaftVoterRequest()
 			m.VoterId, m.VoterDirectoryId = gone.id, gone.broker.Directory().Identity.Directory
-			if answer, _ := c.ask(c.nodes[gone.id%3], m).(*protocol.RemoveRaftVoterResponse); answer == nil || answer.ErrorCode != protocol.ErrNone {
+			if answer, _ := c.request(c.nodes[gone.id%3], m).(*protocol.RemoveRaftVoterResponse); answer == nil || answer.ErrorCode != protocol.ErrNone {
 				t.Fatalf("seed %d: voter %d is not removed: %+v", seed, gone.id, answer)
 			}
 			c.wait("another voter leads", func() bool {
 				return slices.ContainsFunc(c.nodes, func(n *node) bool { return n != gone && n.broker.Quorum().Leads() })
 			})
 		}
-		c.createWith("t", c.nodes[0], 3)
+		c.createReplicatedTopic("t", c.nodes[0], 3)
 		if !c.produce("t", "a") {
 			t.Errorf("seed %d: a record was not taken", seed)
 		}
 		for _, n := range c.nodes {
-			if len(n.failed) > 0 {
-				t.Errorf("seed %d: broker %d failed: %q", seed, n.id, n.failed)
+			if len(n.failures) > 0 {
+				t.Errorf("seed %d: broker %d failed: %q", seed, n.id, n.failures)
 			}
 		}
 	}

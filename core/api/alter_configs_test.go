@@ -12,48 +12,48 @@ import (
 
 // operations of IncrementalAlterConfigs.
 const (
-	set = iota
-	unset
-	appended
-	subtracted
+	opSet = iota
+	opDelete
+	opAppend
+	opSubtract
 )
 
-// alteration is SETTING=VALUE with the operation.
-func alteration(operation int8, name, value string) protocol.IncrementalAlterableConfig {
+// configOp is SETTING=VALUE with the operation.
+func configOp(operation int8, name, value string) protocol.IncrementalAlterableConfig {
 	c := protocol.IncrementalAlterableConfig{Name: name, ConfigOperation: operation}
-	if operation != unset {
+	if operation != opDelete {
 		c.Value = protocol.String(value)
 	}
 	return c
 }
 
-func alter(kind int8, name string, changes ...protocol.IncrementalAlterableConfig) *protocol.IncrementalAlterConfigsRequest {
+func alterConfigsRequest(kind int8, name string, changes ...protocol.IncrementalAlterableConfig) *protocol.IncrementalAlterConfigsRequest {
 	m := protocol.NewIncrementalAlterConfigsRequest()
 	m.Resources = []protocol.IncrementalAlterConfigsResource{{ResourceType: kind, ResourceName: name, Configs: changes}}
 	return m
 }
 
-// altered asks for a change and returns the error code's name, and the message.
-func (r *rig) altered(m *protocol.IncrementalAlterConfigsRequest) (string, string) {
+// alterConfigs asks for a change and returns the error code's name, and the message.
+func (r *harness) alterConfigs(m *protocol.IncrementalAlterConfigsRequest) (string, string) {
 	r.t.Helper()
-	row := r.ask(m, 1).(*protocol.IncrementalAlterConfigsResponse).Responses[0]
-	return word(row.ErrorCode), row.ErrorMessage.Value
+	row := r.request(m, 1).(*protocol.IncrementalAlterConfigsResponse).Responses[0]
+	return errorName(row.ErrorCode), row.ErrorMessage.Value
 }
 
-func (r *rig) mustAlter(kind int8, name string, changes ...protocol.IncrementalAlterableConfig) {
+func (r *harness) mustAlter(kind int8, name string, changes ...protocol.IncrementalAlterableConfig) {
 	r.t.Helper()
-	if code, text := r.altered(alter(kind, name, changes...)); code != "NONE" {
+	if code, text := r.alterConfigs(alterConfigsRequest(kind, name, changes...)); code != "NONE" {
 		r.t.Fatalf("%s: %s", code, text)
 	}
 }
 
-// setting describes one setting: its value, its source, its synonyms.
-func (r *rig) setting(kind int8, resource, name string) string {
+// describeConfig describes one setting: its value, its source, its synonyms.
+func (r *harness) describeConfig(kind int8, resource, name string) string {
 	r.t.Helper()
 	m := describeConfigs(kind, resource)
 	m.IncludeSynonyms = true
 	m.Resources[0].ConfigurationKeys = []string{name}
-	configs := r.ask(m, 4).(*protocol.DescribeConfigsResponse).Results[0].Configs
+	configs := r.request(m, 4).(*protocol.DescribeConfigsResponse).Results[0].Configs
 	if len(configs) != 1 {
 		return fmt.Sprintf("%d of them", len(configs))
 	}
@@ -67,18 +67,18 @@ func (r *rig) setting(kind int8, resource, name string) string {
 	return text
 }
 
-func (r *rig) wantSetting(kind int8, resource, name, want string) {
+func (r *harness) wantConfig(kind int8, resource, name, want string) {
 	r.t.Helper()
-	if got := r.setting(kind, resource, name); got != want {
+	if got := r.describeConfig(kind, resource, name); got != want {
 		r.t.Errorf("%s of %d %q: %s, want %s", name, kind, resource, got, want)
 	}
 }
 
-// takes says whether the topic takes a batch of so many bytes.
-func (r *rig) takes(topic string, size int, want protocol.Error) {
+// expectBatchResult says whether the topic takes a batch of so many bytes.
+func (r *harness) expectBatchResult(topic string, size int, want protocol.Error) {
 	r.t.Helper()
 	m := produce(topic, 1, batch(strings.Repeat("x", size)), 12)
-	if row := r.ask(m, 12).(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]; row.ErrorCode != want {
+	if row := r.request(m, 12).(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]; row.ErrorCode != want {
 		r.t.Errorf("%d bytes to %s: %q, want %q", size, topic, row.ErrorCode, want)
 	}
 }
@@ -90,57 +90,57 @@ const (
 )
 
 func TestTopicSettingsAreAlteredAndCountAtOnce(t *testing.T) {
-	r := newRig(t)
-	r.made("t", 1)
-	r.takes("t", 200, protocol.ErrNone)
-	r.mustAlter(topics, "t", alteration(set, "max.message.bytes", "100"), alteration(set, "retention.ms", "5000"))
-	r.takes("t", 200, protocol.ErrMessageTooLarge)
-	r.wantSetting(topics, "t", "max.message.bytes",
+	r := newHarness(t)
+	r.createTopic("t", 1)
+	r.expectBatchResult("t", 200, protocol.ErrNone)
+	r.mustAlter(topics, "t", configOp(opSet, "max.message.bytes", "100"), configOp(opSet, "retention.ms", "5000"))
+	r.expectBatchResult("t", 200, protocol.ErrMessageTooLarge)
+	r.wantConfig(topics, "t", "max.message.bytes",
 		"100 from 1: max.message.bytes=100(1) message.max.bytes=16384(4) message.max.bytes=1048588(5)")
-	r.wantSetting(topics, "t", "retention.ms", "5000 from 1: retention.ms=5000(1) log.retention.hours=168(5)")
-	r.mustAlter(topics, "t", alteration(unset, "max.message.bytes", ""), alteration(unset, "segment.ms", ""))
-	r.takes("t", 200, protocol.ErrNone)
-	r.wantSetting(topics, "t", "max.message.bytes", "16384 from 4: message.max.bytes=16384(4) message.max.bytes=1048588(5)")
+	r.wantConfig(topics, "t", "retention.ms", "5000 from 1: retention.ms=5000(1) log.retention.hours=168(5)")
+	r.mustAlter(topics, "t", configOp(opDelete, "max.message.bytes", ""), configOp(opDelete, "segment.ms", ""))
+	r.expectBatchResult("t", 200, protocol.ErrNone)
+	r.wantConfig(topics, "t", "max.message.bytes", "16384 from 4: message.max.bytes=16384(4) message.max.bytes=1048588(5)")
 
-	r.mustAlter(topics, "t", alteration(appended, "cleanup.policy", "compact,delete")) // onto the default
-	r.wantSetting(topics, "t", "cleanup.policy", "delete,compact from 1: cleanup.policy=delete,compact(1) log.cleanup.policy=delete(5)")
-	r.takes("t", 1, protocol.ErrInvalidRecord) // no key
-	r.mustAlter(topics, "t", alteration(subtracted, "cleanup.policy", "compact, nothing"))
-	r.takes("t", 1, protocol.ErrNone)
+	r.mustAlter(topics, "t", configOp(opAppend, "cleanup.policy", "compact,delete")) // onto the default
+	r.wantConfig(topics, "t", "cleanup.policy", "delete,compact from 1: cleanup.policy=delete,compact(1) log.cleanup.policy=delete(5)")
+	r.expectBatchResult("t", 1, protocol.ErrInvalidRecord) // no key
+	r.mustAlter(topics, "t", configOp(opSubtract, "cleanup.policy", "compact, nothing"))
+	r.expectBatchResult("t", 1, protocol.ErrNone)
 }
 
 func TestBrokerSettingsAreAlteredForOneAndForAll(t *testing.T) {
-	r := newRig(t)
-	r.made("t", 1)
-	r.mustAlter(brokers, "", alteration(set, "message.max.bytes", "1000"), alteration(set, "log.retention.ms", "60000"))
-	r.takes("t", 2000, protocol.ErrMessageTooLarge)
+	r := newHarness(t)
+	r.createTopic("t", 1)
+	r.mustAlter(brokers, "", configOp(opSet, "message.max.bytes", "1000"), configOp(opSet, "log.retention.ms", "60000"))
+	r.expectBatchResult("t", 2000, protocol.ErrMessageTooLarge)
 	all := "message.max.bytes=1000(3) message.max.bytes=16384(4) message.max.bytes=1048588(5)"
-	r.wantSetting(topics, "t", "max.message.bytes", "1000 from 3: "+all)
-	r.wantSetting(brokers, "1", "message.max.bytes", "1000 from 3: "+all)
-	r.wantSetting(brokers, "", "message.max.bytes", "1000 from 3: message.max.bytes=1000(3)")
-	r.wantSetting(topics, "t", "retention.ms", "60000 from 3: log.retention.ms=60000(3) log.retention.hours=168(5)")
-	r.mustAlter(brokers, "1", alteration(set, "message.max.bytes", "3000"))
-	r.takes("t", 2000, protocol.ErrNone)
-	r.takes("t", 4000, protocol.ErrMessageTooLarge)
-	r.wantSetting(topics, "t", "max.message.bytes", "3000 from 2: message.max.bytes=3000(2) "+all)
-	r.wantSetting(brokers, "1", "node.id", "1 from 5: node.id=1(5) read-only")
+	r.wantConfig(topics, "t", "max.message.bytes", "1000 from 3: "+all)
+	r.wantConfig(brokers, "1", "message.max.bytes", "1000 from 3: "+all)
+	r.wantConfig(brokers, "", "message.max.bytes", "1000 from 3: message.max.bytes=1000(3)")
+	r.wantConfig(topics, "t", "retention.ms", "60000 from 3: log.retention.ms=60000(3) log.retention.hours=168(5)")
+	r.mustAlter(brokers, "1", configOp(opSet, "message.max.bytes", "3000"))
+	r.expectBatchResult("t", 2000, protocol.ErrNone)
+	r.expectBatchResult("t", 4000, protocol.ErrMessageTooLarge)
+	r.wantConfig(topics, "t", "max.message.bytes", "3000 from 2: message.max.bytes=3000(2) "+all)
+	r.wantConfig(brokers, "1", "node.id", "1 from 5: node.id=1(5) read-only")
 
 	r.crash(true)
 	r.start()
-	r.takes("t", 2000, protocol.ErrNone)
-	r.takes("t", 4000, protocol.ErrMessageTooLarge)
-	r.mustAlter(brokers, "1", alteration(unset, "message.max.bytes", ""))
-	r.takes("t", 2000, protocol.ErrMessageTooLarge)
-	r.mustAlter(brokers, "", alteration(unset, "message.max.bytes", ""))
-	r.takes("t", 2000, protocol.ErrNone)
-	r.made("u", 1) // a topic that comes later has them too
-	r.wantSetting(topics, "u", "retention.ms", "60000 from 3: log.retention.ms=60000(3) log.retention.hours=168(5)")
+	r.expectBatchResult("t", 2000, protocol.ErrNone)
+	r.expectBatchResult("t", 4000, protocol.ErrMessageTooLarge)
+	r.mustAlter(brokers, "1", configOp(opDelete, "message.max.bytes", ""))
+	r.expectBatchResult("t", 2000, protocol.ErrMessageTooLarge)
+	r.mustAlter(brokers, "", configOp(opDelete, "message.max.bytes", ""))
+	r.expectBatchResult("t", 2000, protocol.ErrNone)
+	r.createTopic("u", 1) // a topic that comes later has them too
+	r.wantConfig(topics, "u", "retention.ms", "60000 from 3: log.retention.ms=60000(3) log.retention.hours=168(5)")
 }
 
 func TestAlterationsThatAreRefused(t *testing.T) {
-	r := newRig(t, "journal.max.bytes", "1048576")
-	r.made("t", 1)
-	empty := alteration(set, "retention.ms", "")
+	r := newHarness(t, "journal.max.bytes", "1048576")
+	r.createTopic("t", 1)
+	empty := configOp(opSet, "retention.ms", "")
 	empty.Value.Valid = false
 	for _, c := range []struct {
 		kind           int8
@@ -148,104 +148,104 @@ func TestAlterationsThatAreRefused(t *testing.T) {
 		change         protocol.IncrementalAlterableConfig
 		code, contains string
 	}{
-		{topics, "x", alteration(set, "retention.ms", "1"), "UNKNOWN_TOPIC_OR_PARTITION", `no topic "x"`},
-		{topics, "", alteration(set, "retention.ms", "1"), "INVALID_REQUEST", "topics in general"},
-		{topics, "t", alteration(set, "retention.mx", "1"), "INVALID_CONFIG", "the nearest is retention.ms"},
-		{topics, "t", alteration(set, "remote.storage.enable", "true"), "INVALID_CONFIG", "no tiered storage"},
-		{topics, "t", alteration(set, "retention.ms", "soon"), "INVALID_CONFIG", "retention.ms=soon is no whole number"},
-		{topics, "t", alteration(appended, "retention.ms", "1"), "INVALID_CONFIG", "no list"},
-		{topics, "t", alteration(appended, "cleanup.policy", "shred"), "INVALID_CONFIG", "shred"},
-		{topics, "t", alteration(7, "retention.ms", "1"), "INVALID_REQUEST", "no operation 7"},
+		{topics, "x", configOp(opSet, "retention.ms", "1"), "UNKNOWN_TOPIC_OR_PARTITION", `no topic "x"`},
+		{topics, "", configOp(opSet, "retention.ms", "1"), "INVALID_REQUEST", "topics in general"},
+		{topics, "t", configOp(opSet, "retention.mx", "1"), "INVALID_CONFIG", "the nearest is retention.ms"},
+		{topics, "t", configOp(opSet, "remote.storage.enable", "true"), "INVALID_CONFIG", "no tiered storage"},
+		{topics, "t", configOp(opSet, "retention.ms", "soon"), "INVALID_CONFIG", "retention.ms=soon is no whole number"},
+		{topics, "t", configOp(opAppend, "retention.ms", "1"), "INVALID_CONFIG", "no list"},
+		{topics, "t", configOp(opAppend, "cleanup.policy", "shred"), "INVALID_CONFIG", "shred"},
+		{topics, "t", configOp(7, "retention.ms", "1"), "INVALID_REQUEST", "no operation 7"},
 		{topics, "t", empty, "INVALID_REQUEST", "has no value"},
-		{topics, "t", alteration(set, "max.message.bytes", "99999999"), "INVALID_CONFIG", "does not fit into the broker"},
-		{brokers, "2", alteration(set, "log.retention.ms", "1"), "INVALID_REQUEST", `no broker "2"`},
-		{brokers, "01", alteration(set, "log.retention.ms", "1"), "INVALID_REQUEST", `no broker "01"`},
-		{brokers, "1", alteration(set, "num.partitions", "3"), "INVALID_REQUEST", "does not change while a broker runs"},
-		{brokers, "1", alteration(set, "log.retention.hours", "3"), "INVALID_REQUEST", "does not change while a broker runs"},
-		{brokers, "1", alteration(set, "log.retention.mx", "3"), "INVALID_CONFIG", "the nearest is log.retention.ms"},
-		{brokers, "1", alteration(set, "log.retention.ms", "0"), "INVALID_CONFIG", "keeps no record"},
-		{brokers, "", alteration(set, "message.max.bytes", "99999999"), "INVALID_CONFIG", "default of the topics'"},
-		{8, "x", alteration(set, "x", "DEBUG"), "INVALID_REQUEST", "resource type 8"},
-		{metrics, "", alteration(set, "interval.ms", "1000"), "INVALID_REQUEST", "name a subscription"},
-		{metrics, "m", alteration(set, "interval.mx", "1000"), "INVALID_CONFIG", "there are interval.ms, match and metrics"},
-		{metrics, "m", alteration(set, "interval.ms", "10"), "INVALID_CONFIG", "interval.ms=10 is out of bounds: take 100 to 3600000"},
-		{metrics, "m", alteration(set, "match", "client_id=a,software=b"), "INVALID_CONFIG", `holds "software=b"; write NAME=EXPRESSION`},
-		{metrics, "m", alteration(appended, "match", "client_id=(["), "INVALID_CONFIG", "missing closing ]"},
+		{topics, "t", configOp(opSet, "max.message.bytes", "99999999"), "INVALID_CONFIG", "does not fit into the broker"},
+		{brokers, "2", configOp(opSet, "log.retention.ms", "1"), "INVALID_REQUEST", `no broker "2"`},
+		{brokers, "01", configOp(opSet, "log.retention.ms", "1"), "INVALID_REQUEST", `no broker "01"`},
+		{brokers, "1", configOp(opSet, "num.partitions", "3"), "INVALID_REQUEST", "does not change while a broker runs"},
+		{brokers, "1", configOp(opSet, "log.retention.hours", "3"), "INVALID_REQUEST", "does not change while a broker runs"},
+		{brokers, "1", configOp(opSet, "log.retention.mx", "3"), "INVALID_CONFIG", "the nearest is log.retention.ms"},
+		{brokers, "1", configOp(opSet, "log.retention.ms", "0"), "INVALID_CONFIG", "keeps no record"},
+		{brokers, "", configOp(opSet, "message.max.bytes", "99999999"), "INVALID_CONFIG", "default of the topics'"},
+		{8, "x", configOp(opSet, "x", "DEBUG"), "INVALID_REQUEST", "resource type 8"},
+		{metrics, "", configOp(opSet, "interval.ms", "1000"), "INVALID_REQUEST", "name a subscription"},
+		{metrics, "m", configOp(opSet, "interval.mx", "1000"), "INVALID_CONFIG", "there are interval.ms, match and metrics"},
+		{metrics, "m", configOp(opSet, "interval.ms", "10"), "INVALID_CONFIG", "interval.ms=10 is out of bounds: take 100 to 3600000"},
+		{metrics, "m", configOp(opSet, "match", "client_id=a,software=b"), "INVALID_CONFIG", `holds "software=b"; write NAME=EXPRESSION`},
+		{metrics, "m", configOp(opAppend, "match", "client_id=(["), "INVALID_CONFIG", "missing closing ]"},
 	} {
 		beside := map[int8]protocol.IncrementalAlterableConfig{
-			brokers: alteration(set, "log.segment.bytes", "2000000"), metrics: alteration(set, "metrics", "org.apache.kafka"),
+			brokers: configOp(opSet, "log.segment.bytes", "2000000"), metrics: configOp(opSet, "metrics", "org.apache.kafka"),
 		}
-		m := alter(c.kind, c.name, alteration(set, "segment.bytes", "2000000"), c.change)
+		m := alterConfigsRequest(c.kind, c.name, configOp(opSet, "segment.bytes", "2000000"), c.change)
 		if other, ok := beside[c.kind]; ok {
-			m = alter(c.kind, c.name, other, c.change)
+			m = alterConfigsRequest(c.kind, c.name, other, c.change)
 		}
-		if code, text := r.altered(m); code != c.code || !strings.Contains(text, c.contains) {
+		if code, text := r.alterConfigs(m); code != c.code || !strings.Contains(text, c.contains) {
 			t.Errorf("%d %q %+v: %s, %s; want %s, %s", c.kind, c.name, c.change, code, text, c.code, c.contains)
 		}
 	}
 	// What was asked beside it did not happen.
-	r.wantSetting(topics, "t", "segment.bytes", "1073741824 from 5: log.segment.bytes=1073741824(5)")
-	r.wantSetting(metrics, "m", "metrics", "0 of them")
+	r.wantConfig(topics, "t", "segment.bytes", "1073741824 from 5: log.segment.bytes=1073741824(5)")
+	r.wantConfig(metrics, "m", "metrics", "0 of them")
 }
 
 func TestSubscriptionsToClientMetricsAreKept(t *testing.T) {
-	r := newRig(t)
-	r.mustAlter(metrics, "m", alteration(set, "interval.ms", "1000"), alteration(appended, "match", "client_id=a, client_software_name=(?=J)ava"))
-	r.mustAlter(metrics, "m", alteration(appended, "match", "client_source_port=9.*"))
-	r.wantSetting(metrics, "m", "interval.ms", "1000 from 7: interval.ms=1000(7)")
-	r.mustAlter(metrics, "m", alteration(unset, "interval.ms", ""), alteration(subtracted, "match", "client_id=a"))
-	r.wantSetting(metrics, "m", "interval.ms", "0 of them")
+	r := newHarness(t)
+	r.mustAlter(metrics, "m", configOp(opSet, "interval.ms", "1000"), configOp(opAppend, "match", "client_id=a, client_software_name=(?=J)ava"))
+	r.mustAlter(metrics, "m", configOp(opAppend, "match", "client_source_port=9.*"))
+	r.wantConfig(metrics, "m", "interval.ms", "1000 from 7: interval.ms=1000(7)")
+	r.mustAlter(metrics, "m", configOp(opDelete, "interval.ms", ""), configOp(opSubtract, "match", "client_id=a"))
+	r.wantConfig(metrics, "m", "interval.ms", "0 of them")
 	want := "client_software_name=(?=J)ava,client_source_port=9.*"
-	r.wantSetting(metrics, "m", "match", want+" from 7: match="+want+"(7)")
+	r.wantConfig(metrics, "m", "match", want+" from 7: match="+want+"(7)")
 }
 
 // What a topic does not have is not there afterwards, whoever knows it: tools that mirror topics delete what is at its default.
 func TestSettingsThatNobodyKnowsCanBeDeleted(t *testing.T) {
-	r := newRig(t)
-	r.made("t", 1)
-	r.mustAlter(topics, "t", alteration(unset, "message.format.version", ""), alteration(set, "retention.ms", "5"))
-	r.wantSetting(topics, "t", "retention.ms", "5 from 1: retention.ms=5(1) log.retention.hours=168(5)")
+	r := newHarness(t)
+	r.createTopic("t", 1)
+	r.mustAlter(topics, "t", configOp(opDelete, "message.format.version", ""), configOp(opSet, "retention.ms", "5"))
+	r.wantConfig(topics, "t", "retention.ms", "5 from 1: retention.ms=5(1) log.retention.hours=168(5)")
 }
 
 // Tools that mirror a cluster alter all topics in one request, and send the values also of what they delete.
 func TestManyTopicsAreAlteredAtOnce(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	m := protocol.NewIncrementalAlterConfigsRequest()
 	const count = 3000
 	for i := range count {
-		one := alter(topics, fmt.Sprintf("t-%d", i)).Resources[0]
+		one := alterConfigsRequest(topics, fmt.Sprintf("t-%d", i)).Resources[0]
 		for k := range 30 {
-			deleted := alteration(unset, fmt.Sprintf("setting-%d", k), "")
+			deleted := configOp(opDelete, fmt.Sprintf("setting-%d", k), "")
 			deleted.Value = protocol.String("86400000")
 			one.Configs = append(one.Configs, deleted)
 		}
-		one.Configs = append(one.Configs, alteration(set, "flush.messages", strings.Repeat("0", 200)+"1"))
+		one.Configs = append(one.Configs, configOp(opSet, "flush.messages", strings.Repeat("0", 200)+"1"))
 		m.Resources = append(m.Resources, one)
 	}
-	if rows := r.ask(m, 1).(*protocol.IncrementalAlterConfigsResponse).Responses; len(rows) != count || rows[count-1].ErrorCode != protocol.ErrUnknownTopicOrPartition {
+	if rows := r.request(m, 1).(*protocol.IncrementalAlterConfigsResponse).Responses; len(rows) != count || rows[count-1].ErrorCode != protocol.ErrUnknownTopicOrPartition {
 		t.Errorf("%d rows, the last one %v", len(rows), rows[len(rows)-1].ErrorCode)
 	}
 }
 
 // Long lists cost time, in which everybody waits, so a request has only so much of them; and none grows beyond what a record takes.
 func TestLongListsAreBounded(t *testing.T) {
-	r := newRig(t)
-	r.made("topic", 1)
+	r := newHarness(t)
+	r.createTopic("topic", 1)
 	const name = "leader.replication.throttled.replicas"
 	long := strings.Repeat("0:1,", 8000) + "0:1"
-	r.mustAlter(topics, "topic", alteration(set, name, long))
-	if code, text := r.altered(alter(topics, "topic", alteration(appended, name, strings.Repeat("1", 900)+":1"))); code != "INVALID_CONFIG" {
+	r.mustAlter(topics, "topic", configOp(opSet, name, long))
+	if code, text := r.alterConfigs(alterConfigsRequest(topics, "topic", configOp(opAppend, name, strings.Repeat("1", 900)+":1"))); code != "INVALID_CONFIG" {
 		t.Errorf("appending to it: %s %s", code, text)
 	}
-	m, create := alter(topics, "topic"), protocol.NewCreateTopicsRequest()
+	m, create := alterConfigsRequest(topics, "topic"), protocol.NewCreateTopicsRequest()
 	create.ValidateOnly = true
 	for i := range 40 {
-		m.Resources = append(m.Resources, alter(topics, fmt.Sprint(i), alteration(set, name, long)).Resources...)
+		m.Resources = append(m.Resources, alterConfigsRequest(topics, fmt.Sprint(i), configOp(opSet, name, long)).Resources...)
 		create.Topics = append(create.Topics, protocol.CreatableTopic{
 			Name: fmt.Sprint(i), NumPartitions: 1, ReplicationFactor: 1, Configs: []protocol.CreatableTopicConfig{{Name: name, Value: protocol.String(long)}},
 		})
 	}
-	altered, created := r.ask(m, 1).(*protocol.IncrementalAlterConfigsResponse).Responses, r.ask(create, 7).(*protocol.CreateTopicsResponse).Topics
+	altered, created := r.request(m, 1).(*protocol.IncrementalAlterConfigsResponse).Responses, r.request(create, 7).(*protocol.CreateTopicsResponse).Topics
 	if altered[1].ErrorCode != protocol.ErrUnknownTopicOrPartition || altered[40].ErrorCode != protocol.ErrPolicyViolation {
 		t.Errorf("altered: %v, then %v", altered[1].ErrorCode, altered[40].ErrorCode)
 	}
@@ -255,96 +255,96 @@ func TestLongListsAreBounded(t *testing.T) {
 }
 
 func TestATopicsSettingsAreCheckedTogether(t *testing.T) {
-	r := newRig(t)
-	r.made("t", 1)
-	least, most := alteration(set, "min.compaction.lag.ms", "2"), alteration(set, "max.compaction.lag.ms", "1")
+	r := newHarness(t)
+	r.createTopic("t", 1)
+	least, most := configOp(opSet, "min.compaction.lag.ms", "2"), configOp(opSet, "max.compaction.lag.ms", "1")
 	r.mustAlter(topics, "t", most)
-	for _, changes := range [][]protocol.IncrementalAlterableConfig{{least}, {least, alteration(set, "retention.ms", "1")}} {
-		if code, text := r.altered(alter(topics, "t", changes...)); code != "INVALID_CONFIG" || !strings.Contains(text, "more than max.compaction.lag.ms=1") {
+	for _, changes := range [][]protocol.IncrementalAlterableConfig{{least}, {least, configOp(opSet, "retention.ms", "1")}} {
+		if code, text := r.alterConfigs(alterConfigsRequest(topics, "t", changes...)); code != "INVALID_CONFIG" || !strings.Contains(text, "more than max.compaction.lag.ms=1") {
 			t.Errorf("%s: %s", code, text)
 		}
 	}
-	r.mustAlter(topics, "t", least, alteration(unset, "max.compaction.lag.ms", ""))
+	r.mustAlter(topics, "t", least, configOp(opDelete, "max.compaction.lag.ms", ""))
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{{Name: "u", NumPartitions: 1, ReplicationFactor: 1, Configs: []protocol.CreatableTopicConfig{
 		{Name: least.Name, Value: least.Value}, {Name: most.Name, Value: most.Value},
 	}}}
-	if row := r.ask(m, 7).(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrInvalidConfig {
+	if row := r.request(m, 7).(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrInvalidConfig {
 		t.Errorf("a new one: %q", row.ErrorCode)
 	}
 }
 
 // What Kafka's brokers have and this one does not use is kept, so that who compares finds what was set.
 func TestBrokerSettingsWithoutEffectAreKept(t *testing.T) {
-	r := newRig(t)
-	r.mustAlter(brokers, "", alteration(set, "num.io.threads", "9"))
-	r.mustAlter(brokers, "1", alteration(set, "num.io.threads", "10"), alteration(set, "log.retention.ms", "5"))
-	r.wantSetting(brokers, "", "num.io.threads", "9 from 3: num.io.threads=9(3)")
-	r.wantSetting(brokers, "1", "num.io.threads", "10 from 2: num.io.threads=10(2)")
-	r.mustAlter(brokers, "1", alteration(unset, "num.io.threads", ""))
-	r.wantSetting(brokers, "1", "num.io.threads", "9 from 3: num.io.threads=9(3)")
+	r := newHarness(t)
+	r.mustAlter(brokers, "", configOp(opSet, "num.io.threads", "9"))
+	r.mustAlter(brokers, "1", configOp(opSet, "num.io.threads", "10"), configOp(opSet, "log.retention.ms", "5"))
+	r.wantConfig(brokers, "", "num.io.threads", "9 from 3: num.io.threads=9(3)")
+	r.wantConfig(brokers, "1", "num.io.threads", "10 from 2: num.io.threads=10(2)")
+	r.mustAlter(brokers, "1", configOp(opDelete, "num.io.threads", ""))
+	r.wantConfig(brokers, "1", "num.io.threads", "9 from 3: num.io.threads=9(3)")
 }
 
 func TestRepeatedResourcesAndSettingsAreRefused(t *testing.T) {
-	r := newRig(t)
-	r.made("t", 1)
-	r.made("u", 1)
-	m := alter(topics, "t", alteration(set, "retention.ms", "1"))
-	m.Resources = append(m.Resources, m.Resources[0], alter(topics, "u", alteration(set, "retention.ms", "2")).Resources[0])
+	r := newHarness(t)
+	r.createTopic("t", 1)
+	r.createTopic("u", 1)
+	m := alterConfigsRequest(topics, "t", configOp(opSet, "retention.ms", "1"))
+	m.Resources = append(m.Resources, m.Resources[0], alterConfigsRequest(topics, "u", configOp(opSet, "retention.ms", "2")).Resources[0])
 	var codes []string
-	for _, row := range r.ask(m, 0).(*protocol.IncrementalAlterConfigsResponse).Responses {
-		codes = append(codes, word(row.ErrorCode))
+	for _, row := range r.request(m, 0).(*protocol.IncrementalAlterConfigsResponse).Responses {
+		codes = append(codes, errorName(row.ErrorCode))
 	}
 	if want := []string{"INVALID_REQUEST", "INVALID_REQUEST", "NONE"}; !slices.Equal(codes, want) {
 		t.Errorf("a resource twice: %v", codes)
 	}
-	again := alteration(set, "retention.ms", "3")
-	if code, _ := r.altered(alter(topics, "u", again, again)); code != "INVALID_REQUEST" {
+	again := configOp(opSet, "retention.ms", "3")
+	if code, _ := r.alterConfigs(alterConfigsRequest(topics, "u", again, again)); code != "INVALID_REQUEST" {
 		t.Errorf("a setting twice: %s", code)
 	}
-	r.wantSetting(topics, "u", "retention.ms", "2 from 1: retention.ms=2(1) log.retention.hours=168(5)")
-	dry := alter(topics, "u", alteration(set, "retention.ms", "9"))
+	r.wantConfig(topics, "u", "retention.ms", "2 from 1: retention.ms=2(1) log.retention.hours=168(5)")
+	dry := alterConfigsRequest(topics, "u", configOp(opSet, "retention.ms", "9"))
 	dry.ValidateOnly = true
-	if code, _ := r.altered(dry); code != "NONE" {
+	if code, _ := r.alterConfigs(dry); code != "NONE" {
 		t.Errorf("validation says %s", code)
 	}
-	r.wantSetting(topics, "u", "retention.ms", "2 from 1: retention.ms=2(1) log.retention.hours=168(5)")
+	r.wantConfig(topics, "u", "retention.ms", "2 from 1: retention.ms=2(1) log.retention.hours=168(5)")
 }
 
 func TestAlterConfigsReplacesAll(t *testing.T) {
-	r := newRig(t)
-	r.made("t", 1)
-	r.mustAlter(topics, "t", alteration(set, "max.message.bytes", "100"), alteration(set, "retention.ms", "5000"))
+	r := newHarness(t)
+	r.createTopic("t", 1)
+	r.mustAlter(topics, "t", configOp(opSet, "max.message.bytes", "100"), configOp(opSet, "retention.ms", "5000"))
 	for version := int16(0); version <= 2; version++ {
 		m := protocol.NewAlterConfigsRequest()
 		m.Resources = []protocol.AlterConfigsResource{{ResourceType: topics, ResourceName: "t", Configs: []protocol.AlterableConfig{
 			{Name: "retention.ms", Value: protocol.String(fmt.Sprint(version))},
 		}}}
-		if row := r.ask(m, version).(*protocol.AlterConfigsResponse).Responses[0]; row.ErrorCode != protocol.ErrNone || row.ResourceName != "t" {
+		if row := r.request(m, version).(*protocol.AlterConfigsResponse).Responses[0]; row.ErrorCode != protocol.ErrNone || row.ResourceName != "t" {
 			t.Fatalf("version %d: %+v", version, row)
 		}
-		r.wantSetting(topics, "t", "retention.ms", fmt.Sprintf("%d from 1: retention.ms=%[1]d(1) log.retention.hours=168(5)", version))
-		r.takes("t", 200, protocol.ErrNone)
+		r.wantConfig(topics, "t", "retention.ms", fmt.Sprintf("%d from 1: retention.ms=%[1]d(1) log.retention.hours=168(5)", version))
+		r.expectBatchResult("t", 200, protocol.ErrNone)
 	}
 	bad := protocol.NewAlterConfigsRequest()
 	bad.Resources = []protocol.AlterConfigsResource{{ResourceType: topics, ResourceName: "t", Configs: []protocol.AlterableConfig{{Name: "retention.ms"}}}}
-	if row := r.ask(bad, 2).(*protocol.AlterConfigsResponse).Responses[0]; row.ErrorCode != protocol.ErrInvalidRequest || !row.ErrorMessage.Valid {
+	if row := r.request(bad, 2).(*protocol.AlterConfigsResponse).Responses[0]; row.ErrorCode != protocol.ErrInvalidRequest || !row.ErrorMessage.Valid {
 		t.Errorf("no value: %+v", row)
 	}
 }
 
 func TestPartitionsAreAdded(t *testing.T) {
-	r := newRig(t)
-	r.made("t", 2)
-	r.made("u", 1)
+	r := newHarness(t)
+	r.createTopic("t", 2)
+	r.createTopic("u", 1)
 	ask := func(validate bool, topics ...protocol.CreatePartitionsTopic) (all []string) {
 		m := protocol.NewCreatePartitionsRequest()
 		m.Topics, m.TimeoutMs, m.ValidateOnly = topics, 1000, validate
-		for _, row := range r.ask(m, 3).(*protocol.CreatePartitionsResponse).Results {
+		for _, row := range r.request(m, 3).(*protocol.CreatePartitionsResponse).Results {
 			if row.ErrorMessage.Valid == (row.ErrorCode == protocol.ErrNone) {
 				t.Errorf("%+v", row)
 			}
-			all = append(all, row.Name+" "+word(row.ErrorCode))
+			all = append(all, row.Name+" "+errorName(row.ErrorCode))
 		}
 		return all
 	}
@@ -384,32 +384,32 @@ func TestPartitionsAreAdded(t *testing.T) {
 	if got := ask(false, to("t", 5, me, me), to("u", 2)); !slices.Equal(got, []string{"t NONE", "u NONE"}) {
 		t.Errorf("%v", got)
 	}
-	if got := strings.Join(r.pages(2000, nil), " | "); got != "t 0 1 2 3 4; u 0 1" {
+	if got := strings.Join(r.describePages(2000, nil), " | "); got != "t 0 1 2 3 4; u 0 1" {
 		t.Errorf("there are %s", got)
 	}
 	m := produce("t", 1, batch("x"), 12)
 	m.TopicData[0].PartitionData[0].Index = 4
-	if got := codeIn(r.ask(m, 12)); got != protocol.ErrNone {
+	if got := codeIn(r.request(m, 12)); got != protocol.ErrNone {
 		t.Errorf("produce to the last: %q", got)
 	}
 }
 
 // Internal topics are made with settings, too. If they could not be made, no group and no transaction would have a coordinator.
 func TestATopicIsMadeThoughTheBrokersLagsContradict(t *testing.T) {
-	r := newRig(t)
-	r.mustAlter(brokers, "", alteration(set, "log.cleaner.min.compaction.lag.ms", "2"), alteration(set, "log.cleaner.max.compaction.lag.ms", "1"))
+	r := newHarness(t)
+	r.mustAlter(brokers, "", configOp(opSet, "log.cleaner.min.compaction.lag.ms", "2"), configOp(opSet, "log.cleaner.max.compaction.lag.ms", "1"))
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 1, ReplicationFactor: 1, Configs: []protocol.CreatableTopicConfig{
 		{Name: "cleanup.policy", Value: protocol.String("compact")},
 	}}}
-	if row := r.ask(m, 7).(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrNone {
+	if row := r.request(m, 7).(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrNone {
 		t.Errorf("%v: %s", row.ErrorCode, row.ErrorMessage.Value)
 	}
 }
 
 func TestAppendingBeginsWithTheListOfAllBrokers(t *testing.T) {
-	r := newRig(t)
-	r.mustAlter(brokers, "", alteration(set, "metric.reporters", "one"))
-	r.mustAlter(brokers, "1", alteration(appended, "metric.reporters", "two"))
-	r.wantSetting(brokers, "1", "metric.reporters", "one,two from 2: metric.reporters=one,two(2)")
+	r := newHarness(t)
+	r.mustAlter(brokers, "", configOp(opSet, "metric.reporters", "one"))
+	r.mustAlter(brokers, "1", configOp(opAppend, "metric.reporters", "two"))
+	r.wantConfig(brokers, "1", "metric.reporters", "one,two from 2: metric.reporters=one,two(2)")
 }

@@ -8,7 +8,7 @@ import (
 
 // Java clients up to 3.7 can't read an answer in which a feature's least or greatest level is 0. Later ones ask in version 4.
 func TestFeaturesAreOfferedFromLevelOneOn(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	r.publish(
 		protocol.Record{Message: &protocol.FeatureLevelRecord{Name: "group.version"}},
 		protocol.Record{Message: &protocol.FeatureLevelRecord{Name: "share.version"}},
@@ -17,14 +17,14 @@ func TestFeaturesAreOfferedFromLevelOneOn(t *testing.T) {
 		protocol.Record{Message: &protocol.FeatureLevelRecord{Name: "eligible.leader.replicas.version"}},
 		protocol.Record{Message: &protocol.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 30}},
 	)
-	answer := r.ask(protocol.NewApiVersionsRequest(), 3).(*protocol.ApiVersionsResponse)
+	answer := r.request(protocol.NewApiVersionsRequest(), 3).(*protocol.ApiVersionsResponse)
 	if all := answer.SupportedFeatures; len(all) != 1 || all[0] != (protocol.SupportedFeatureKey{Name: "metadata.version", MinVersion: 7, MaxVersion: 30}) {
 		t.Errorf("supported: %+v", all)
 	}
 	if all := answer.FinalizedFeatures; len(all) != 1 || all[0].Name != "metadata.version" || all[0].MinVersionLevel != 30 {
 		t.Errorf("finalised: %+v", all)
 	}
-	answer = r.ask(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
+	answer = r.request(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
 	if all := answer.SupportedFeatures; len(all) < 3 || all[1] != (protocol.SupportedFeatureKey{Name: "group.version", MaxVersion: 1}) {
 		t.Errorf("supported, in version 4: %+v", all)
 	}

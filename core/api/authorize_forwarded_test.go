@@ -19,18 +19,18 @@ func TestForwardedRowsDeclareTheirAuthorization(t *testing.T) {
 }
 
 func TestEveryTopicOfATopologyNeedsDescribe(t *testing.T) {
-	r := newRig(t)
-	r.ask(&protocol.FindCoordinatorRequest{CoordinatorKeys: []string{"app"}}, 6)
-	r.may = denyTopic("secret")
+	r := newHarness(t)
+	r.request(&protocol.FindCoordinatorRequest{CoordinatorKeys: []string{"app"}}, 6)
+	r.authorizer = denyTopic("secret")
 	names, infos := []string{"secret"}, []protocol.StreamsGroupHeartbeatTopicInfo{{Name: "secret"}}
 	for _, s := range []protocol.StreamsGroupHeartbeatSubtopology{
 		{SourceTopics: names}, {RepartitionSinkTopics: names}, {RepartitionSourceTopics: infos}, {StateChangelogTopics: infos},
 	} {
-		m := minimal(protocol.KeyStreamsGroupHeartbeat, 0).(*protocol.StreamsGroupHeartbeatRequest)
+		m := minimalRequest(protocol.KeyStreamsGroupHeartbeat, 0).(*protocol.StreamsGroupHeartbeatRequest)
 		m.Topology.Subtopologies = []protocol.StreamsGroupHeartbeatSubtopology{s}
 		var code protocol.Error
-		r.until("the coordinator", func() bool {
-			code = r.ask(m, 0).(*protocol.StreamsGroupHeartbeatResponse).ErrorCode
+		r.waitUntil("the coordinator", func() bool {
+			code = r.request(m, 0).(*protocol.StreamsGroupHeartbeatResponse).ErrorCode
 			return code != protocol.ErrCoordinatorLoadInProgress
 		})
 		if code != protocol.ErrTopicAuthorizationFailed {
@@ -39,14 +39,14 @@ func TestEveryTopicOfATopologyNeedsDescribe(t *testing.T) {
 	}
 }
 
-func autoCreate(r *rig, name string) protocol.Error {
+func autoCreate(r *harness, name string) protocol.Error {
 	m := &protocol.MetadataRequest{AllowAutoTopicCreation: true, Topics: []protocol.MetadataRequestTopic{{Name: protocol.String(name)}}}
-	return r.ask(m, 12).(*protocol.MetadataResponse).Topics[0].ErrorCode
+	return r.request(m, 12).(*protocol.MetadataResponse).Topics[0].ErrorCode
 }
 
 func TestAutoCreationCountsTowardTheMutationQuota(t *testing.T) {
-	r := newRig(t, "num.partitions", "10")
-	r.limits([]entity{clientID("test")}, rate("controller_mutation_rate", 1))
+	r := newHarness(t, "num.partitions", "10")
+	r.setQuotas([]entity{clientID("test")}, rate("controller_mutation_rate", 1))
 	for i := range 5 {
 		want := protocol.ErrNone
 		if i >= 2 { // the burst is 11 partitions, and the request that exceeds it is still served
@@ -59,8 +59,8 @@ func TestAutoCreationCountsTowardTheMutationQuota(t *testing.T) {
 }
 
 func TestAutoCreationNeedsCreate(t *testing.T) {
-	r := newRig(t)
-	r.may = func(_ *wire.Request, right api.Right) bool { return right.Operation != api.OperationCreate }
+	r := newHarness(t)
+	r.authorizer = func(_ *wire.Request, right api.Right) bool { return right.Operation != api.OperationCreate }
 	if got := autoCreate(r, "auto"); got != protocol.ErrTopicAuthorizationFailed {
 		t.Errorf("got %v", got)
 	}

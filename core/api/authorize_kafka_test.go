@@ -24,18 +24,18 @@ import (
 //
 // ACLs tell the clients apart by their addresses, which all are of loopback: 127.0.0.1 may do everything.
 func TestKafkaRefusesTheSame(t *testing.T) {
-	cases := rightsCases()
-	here, kafka := openDoor(t, "BARNABAS_ADDRESS", cases), openDoor(t, "KAFKA_ADDRESS", cases)
+	cases := aclCases()
+	here, kafka := connectLiveBroker(t, "BARNABAS_ADDRESS", cases), connectLiveBroker(t, "KAFKA_ADDRESS", cases)
 	asked := 0
 	for _, c := range cases {
 		described, _ := protocol.APIByKey(c.key)
 		for _, version := range slices.Compact([]int16{described.Min, described.Max}) {
-			if c.key == protocol.KeyAddPartitionsToTxn && version >= 4 != c.ofBrokers {
+			if c.key == protocol.KeyAddPartitionsToTxn && version >= 4 != c.isInterBroker {
 				continue
 			}
 			asked++
-			a, sawA := here.ask(c, version)
-			if b, sawB := kafka.ask(c, version); a != b {
+			a, sawA := here.probe(c, version)
+			if b, sawB := kafka.probe(c, version); a != b {
 				t.Errorf("%s version %d, %s:\n  here  %s (%s)\n  Kafka %s (%s)", described.Name, version, c.what, a, sawA, b, sawB)
 			}
 		}
@@ -43,25 +43,25 @@ func TestKafkaRefusesTheSame(t *testing.T) {
 	t.Logf("%d requests, by %d clients with different rights", asked, len(cases))
 }
 
-// rightsCase is a client with certain rights that sends one kind of request.
-type rightsCase struct {
-	key       int16
-	what      string
-	host      string
-	rules     []protocol.AclCreation
-	ofBrokers bool // AddPartitionsToTxn, from version 4 on
+// aclCase is a client with certain rights that sends one kind of request.
+type aclCase struct {
+	key           int16
+	what          string
+	host          string
+	acls          []protocol.AclCreation
+	isInterBroker bool // AddPartitionsToTxn, from version 4 on
 }
 
-// rightsCases returns clients for each request: one has what the table says, one has nothing, and to each thing that the request names there is one
+// aclCases returns clients for each request: one has what the table says, one has nothing, and to each thing that the request names there is one
 // who lacks only that.
-func rightsCases() (all []rightsCase) {
+func aclCases() (all []aclCase) {
 	add := func(key int16, version int16, what string, rights []api.Right, without *api.Thing) {
 		n := len(all) + 2
-		c := rightsCase{key: key, what: what, host: fmt.Sprintf("127.0.%d.%d", 1+n/250, 1+n%250)}
-		c.ofBrokers = key == protocol.KeyAddPartitionsToTxn && version >= 4
+		c := aclCase{key: key, what: what, host: fmt.Sprintf("127.0.%d.%d", 1+n/250, 1+n%250)}
+		c.isInterBroker = key == protocol.KeyAddPartitionsToTxn && version >= 4
 		const literal, deny, allow, everything = 3, 2, 3, 2
 		rule := func(kind api.Resource, name string, o, permission int8) {
-			c.rules = append(c.rules, protocol.AclCreation{
+			c.acls = append(c.acls, protocol.AclCreation{
 				ResourceType: int8(kind), ResourceName: name, ResourcePatternType: literal, Principal: "User:ANONYMOUS", Host: c.host, Operation: o,
 				PermissionType: permission,
 			})
@@ -85,10 +85,10 @@ func rightsCases() (all []rightsCase) {
 			versions = []int16{described.Min, described.Max}
 		}
 		for _, version := range versions {
-			rights := wantedIn(row.Key, version)
+			rights := requiredActionsIn(row.Key, version)
 			add(row.Key, version, "allowed", rights, nil)
 			add(row.Key, version, "without any right", nil, nil)
-			for _, thing := range thingsIn(&row, two(row.Key, version, protocol.UUID{}, protocol.UUID{})) {
+			for _, thing := range resourcesIn(&row, requestWithTwoResources(row.Key, version, protocol.UUID{}, protocol.UUID{})) {
 				if slices.ContainsFunc(rights, func(r api.Right) bool { return r.Resource == thing.Resource }) {
 					add(row.Key, version, fmt.Sprintf("denied %s %s", thing.Resource, thing.Name), rights, &thing)
 				}
@@ -98,8 +98,8 @@ func rightsCases() (all []rightsCase) {
 	return all
 }
 
-// door is a broker in the real world.
-type door struct {
+// liveBroker is a broker in the real world.
+type liveBroker struct {
 	t          *testing.T
 	address    string
 	led, other protocol.UUID
@@ -107,25 +107,25 @@ type door struct {
 
 const admin = "127.0.0.1"
 
-// openDoor has the broker know the clients' rights, and makes what requests are about.
-func openDoor(t *testing.T, variable string, cases []rightsCase) *door {
-	d := &door{t: t, address: os.Getenv(variable)}
+// connectLiveBroker has the broker know the clients' rights, and makes what requests are about.
+func connectLiveBroker(t *testing.T, variable string, cases []aclCase) *liveBroker {
+	d := &liveBroker{t: t, address: os.Getenv(variable)}
 	if d.address == "" {
 		t.Fatalf("%s is not set: run cmd/barnabas/compat/kafka/authorization", variable)
 	}
-	rules := rightsCase{host: admin}.rules
+	rules := aclCase{host: admin}.acls
 	for kind, name := range map[api.Resource]string{api.ResourceTopic: "*", api.ResourceGroup: "*", api.ResourceTransactionalID: "*", api.ResourceCluster: api.ClusterName} {
 		rules = append(rules, protocol.AclCreation{
 			ResourceType: int8(kind), ResourceName: name, ResourcePatternType: 3, Principal: "User:ANONYMOUS", Host: admin, Operation: 2, PermissionType: 3,
 		})
 	}
 	for _, c := range cases {
-		rules = append(rules, c.rules...)
+		rules = append(rules, c.acls...)
 	}
 	for part := range slices.Chunk(rules, 200) {
 		create := protocol.NewCreateAclsRequest()
 		create.Creations = part
-		for _, row := range d.must(create, 3).(*protocol.CreateAclsResponse).Results {
+		for _, row := range d.mustRequest(create, 3).(*protocol.CreateAclsResponse).Results {
 			if row.ErrorCode != protocol.ErrNone {
 				t.Fatalf("%s: an ACL: %s", d.address, row.ErrorCode)
 			}
@@ -136,12 +136,12 @@ func openDoor(t *testing.T, variable string, cases []rightsCase) *door {
 	for _, name := range []string{"led", "other"} {
 		create.Topics = append(create.Topics, protocol.CreatableTopic{Name: name, NumPartitions: 1, ReplicationFactor: 1})
 	}
-	made := d.must(create, 7).(*protocol.CreateTopicsResponse).Topics
+	made := d.mustRequest(create, 7).(*protocol.CreateTopicsResponse).Topics
 	d.led, d.other = made[0].TopicId, made[1].TopicId
-	find := minimal(protocol.KeyFindCoordinator, 6).(*protocol.FindCoordinatorRequest)
+	find := minimalRequest(protocol.KeyFindCoordinator, 6).(*protocol.FindCoordinatorRequest)
 	for kind := range int8(2) {
 		find.KeyType = kind
-		for begun := time.Now(); d.must(find, 6).(*protocol.FindCoordinatorResponse).Coordinators[0].ErrorCode != protocol.ErrNone; {
+		for begun := time.Now(); d.mustRequest(find, 6).(*protocol.FindCoordinatorResponse).Coordinators[0].ErrorCode != protocol.ErrNone; {
 			if time.Since(begun) > 10*time.Second {
 				t.Fatalf("%s: there is no coordinator", d.address)
 			}
@@ -150,30 +150,30 @@ func openDoor(t *testing.T, variable string, cases []rightsCase) *door {
 	return d
 }
 
-func (d *door) must(m protocol.Message, version int16) protocol.Message {
+func (d *liveBroker) mustRequest(m protocol.Message, version int16) protocol.Message {
 	d.t.Helper()
-	answer, err := d.from(admin, m, version)
+	answer, err := d.requestFrom(admin, m, version)
 	if err != nil {
 		d.t.Fatalf("%s: %T: %v", d.address, m, err)
 	}
 	return answer
 }
 
-// ask says what of the request was refused: the errors about rights, and whether anything was served. saw has all that came.
-func (d *door) ask(c rightsCase, version int16) (verdict, saw string) {
+// probe says what of the request was refused: the errors about rights, and whether anything was served. saw has all that came.
+func (d *liveBroker) probe(c aclCase, version int16) (verdict, saw string) {
 	switch c.key { // what has to be there
 	case protocol.KeyOffsetDelete:
-		_, _ = d.from(admin, two(protocol.KeyOffsetCommit, 9, d.led, d.other), 9)
+		_, _ = d.requestFrom(admin, requestWithTwoResources(protocol.KeyOffsetCommit, 9, d.led, d.other), 9)
 	case protocol.KeyDescribeShareGroupOffsets, protocol.KeyAlterShareGroupOffsets, protocol.KeyDeleteShareGroupOffsets:
-		join := two(protocol.KeyShareGroupHeartbeat, 1, d.led, d.other).(*protocol.ShareGroupHeartbeatRequest)
+		join := requestWithTwoResources(protocol.KeyShareGroupHeartbeat, 1, d.led, d.other).(*protocol.ShareGroupHeartbeatRequest)
 		for _, group := range []string{"made-share", "made-share-more"} {
 			for _, epoch := range []int32{0, -1} {
 				join.GroupId, join.MemberEpoch = group, epoch
-				_, _ = d.from(admin, join, 1)
+				_, _ = d.requestFrom(admin, join, 1)
 			}
 		}
 	}
-	m := two(c.key, version, d.led, d.other)
+	m := requestWithTwoResources(c.key, version, d.led, d.other)
 	switch m := m.(type) {
 	case *protocol.DeleteAclsRequest: // not those of this test
 		for i := range m.Filters {
@@ -187,8 +187,8 @@ func (d *door) ask(c rightsCase, version int16) (verdict, saw string) {
 	if patience := reflect.ValueOf(m).Elem().FieldByName("TimeoutMs"); patience.IsValid() && patience.Int() == 0 { // Kafka gives up at once
 		patience.SetInt(3000)
 	}
-	answer, err := d.from(c.host, m, version)
-	if errors.Is(err, errSilent) { // it waits for other members: refusals come at once
+	answer, err := d.requestFrom(c.host, m, version)
+	if errors.Is(err, errNoResponse) { // it waits for other members: refusals come at once
 		return "served", err.Error()
 	}
 	if err != nil {
@@ -200,7 +200,7 @@ func (d *door) ask(c rightsCase, version int16) (verdict, saw string) {
 	}
 	for _, code := range codes {
 		word := "served"
-		if isRefusal(code) || code == protocol.ErrOperationNotAttempted {
+		if isAuthorizationError(code) || code == protocol.ErrOperationNotAttempted {
 			word = code.Name()
 		}
 		if !slices.Contains(words, word) {
@@ -211,8 +211,8 @@ func (d *door) ask(c rightsCase, version int16) (verdict, saw string) {
 	return strings.Join(words, ", "), fmt.Sprint(codes)
 }
 
-func isRefusal(code protocol.Error) bool {
-	for _, refusal := range refusals {
+func isAuthorizationError(code protocol.Error) bool {
+	for _, refusal := range authorizationErrors {
 		if code == refusal {
 			return true
 		}
@@ -220,21 +220,21 @@ func isRefusal(code protocol.Error) bool {
 	return false
 }
 
-// errSilent is the answer that does not come in time.
-var errSilent = errors.New("no answer")
+// errNoResponse is the answer that does not come in time.
+var errNoResponse = errors.New("no answer")
 
-// answerWithin is how long an answer may take. Nothing that is asked here waits for anybody.
-const answerWithin = 4 * time.Second
+// responseTimeout is how long an answer may take. Nothing that is asked here waits for anybody.
+const responseTimeout = 4 * time.Second
 
-// from sends a request from that address, over a connection of its own.
-func (d *door) from(host string, m protocol.Message, version int16) (protocol.Message, error) {
-	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(host)}, Timeout: answerWithin}
+// requestFrom sends a request from that address, over a connection of its own.
+func (d *liveBroker) requestFrom(host string, m protocol.Message, version int16) (protocol.Message, error) {
+	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(host)}, Timeout: responseTimeout}
 	c, err := dialer.Dial("tcp", d.address)
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	if err := c.SetDeadline(time.Now().Add(answerWithin)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(responseTimeout)); err != nil {
 		return nil, err
 	}
 	w := protocol.NewWriter(nil)
@@ -253,7 +253,7 @@ func (d *door) from(host string, m protocol.Message, version int16) (protocol.Me
 		}
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return nil, errSilent
+		return nil, errNoResponse
 	}
 	return nil, errors.New("the connection is closed")
 }

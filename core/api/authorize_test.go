@@ -11,7 +11,7 @@ import (
 )
 
 // What Apache Kafka wants a client to have a right to, for each request. Things of other kinds that a request names need none.
-var wanted = map[int16][]api.Right{
+var requiredActions = map[int16][]api.Right{
 	protocol.KeyProduce:                      {{api.OperationWrite, api.ResourceTopic, ""}},
 	protocol.KeyFetch:                        {{api.OperationRead, api.ResourceTopic, ""}},
 	protocol.KeyListOffsets:                  {{api.OperationDescribe, api.ResourceTopic, ""}},
@@ -84,44 +84,44 @@ var wanted = map[int16][]api.Right{
 	protocol.KeyStreamsGroupDescribe:         {{api.OperationDescribe, api.ResourceGroup, ""}, {api.OperationDescribe, api.ResourceTopic, ""}},
 }
 
-// wantedIn returns that for a version.
-func wantedIn(key, version int16) []api.Right {
+// requiredActionsIn returns that for a version.
+func requiredActionsIn(key, version int16) []api.Right {
 	if key == protocol.KeyAddPartitionsToTxn && version >= 4 { // brokers ask
 		return []api.Right{{api.OperationClusterAction, api.ResourceCluster, ""}}
 	}
-	return wanted[key]
+	return requiredActions[key]
 }
 
-var refusals = map[api.Resource]protocol.Error{
+var authorizationErrors = map[api.Resource]protocol.Error{
 	api.ResourceTopic: protocol.ErrTopicAuthorizationFailed, api.ResourceGroup: protocol.ErrGroupAuthorizationFailed,
 	api.ResourceCluster: protocol.ErrClusterAuthorizationFailed, api.ResourceTransactionalID: protocol.ErrTransactionalIdAuthorizationFailed,
 }
 
-// rightsAsker is a broker that is asked by a client whose rights are known.
-type rightsAsker interface {
-	// ask asks with these rights, of things of any name; without, if not nil, names one of which the client has none.
-	ask(rights []api.Right, without *api.Thing, m protocol.Message, version int16) protocol.Message
+// authorizationTarget is a broker that is asked by a client whose rights are known.
+type authorizationTarget interface {
+	// requestWith asks with these rights, of things of any name; without, if not nil, names one of which the client has none.
+	requestWith(rights []api.Right, without *api.Thing, m protocol.Message, version int16) protocol.Message
 	// prepare makes what such a request needs, as somebody who may do everything.
 	prepare(key int16)
 }
 
-// judgeRights judges the whole table. Each request, in each version, is served to who has the rights that Apache Kafka wants, and no others. Who
+// checkAuthorization judges the whole table. Each request, in each version, is served to who has the rights that Apache Kafka wants, and no others. Who
 // lacks one of them is refused what needs it, with Kafka's error in the place where Kafka has it, and the rest of the request gets what its row
 // says.
-func judgeRights(t *testing.T, a rightsAsker, led, other protocol.UUID) {
+func checkAuthorization(t *testing.T, a authorizationTarget, led, other protocol.UUID) {
 	for _, row := range api.Table() {
 		described, _ := protocol.APIByKey(row.Key)
-		if _, known := wanted[row.Key]; !known {
+		if _, known := requiredActions[row.Key]; !known {
 			t.Errorf("%s: which rights does Kafka want?", described.Name)
 		}
 		for version := described.Min; version <= described.Max; version++ {
-			rights := wantedIn(row.Key, version)
+			rights := requiredActionsIn(row.Key, version)
 			ask := func(rights []api.Right, without *api.Thing) protocol.Message {
 				a.prepare(row.Key)
-				return a.ask(rights, without, two(row.Key, version, led, other), version)
+				return a.requestWith(rights, without, requestWithTwoResources(row.Key, version, led, other), version)
 			}
 			for _, code := range codesIn(ask(rights, nil)) {
-				for _, refusal := range refusals {
+				for _, refusal := range authorizationErrors {
 					if code == refusal {
 						t.Errorf("%s version %d with Kafka's rights: %s", described.Name, version, code)
 					}
@@ -132,23 +132,23 @@ func judgeRights(t *testing.T, a rightsAsker, led, other protocol.UUID) {
 					continue
 				}
 				codes := codesIn(ask(nil, nil))
-				if noPlace := row.Key == protocol.KeyDescribeLogDirs && version < 3; !noPlace && !only(protocol.ErrClusterAuthorizationFailed, codes) {
+				if noPlace := row.Key == protocol.KeyDescribeLogDirs && version < 3; !noPlace && !hasOnlyCode(protocol.ErrClusterAuthorizationFailed, codes) {
 					t.Errorf("%s version %d without a right to the cluster: %v", described.Name, version, codes)
 				}
 			}
-			things := thingsIn(&row, two(row.Key, version, led, other))
+			things := resourcesIn(&row, requestWithTwoResources(row.Key, version, led, other))
 			for i := range things {
 				if !slices.ContainsFunc(rights, func(right api.Right) bool { return right.Resource == things[i].Resource }) {
 					continue
 				}
-				checkRefused(t, &row, version, ask(rights, &things[i]), things, things[i], refusals[things[i].Resource])
+				checkRejected(t, &row, version, ask(rights, &things[i]), things, things[i], authorizationErrors[things[i].Resource])
 			}
 		}
 	}
 }
 
-// thingsIn returns what a request of two names. Topics that it names by their ids come in the same order.
-func thingsIn(row *api.Row, m protocol.Message) (things []api.Thing) {
+// resourcesIn returns what a request of two names. Topics that it names by their ids come in the same order.
+func resourcesIn(row *api.Row, m protocol.Message) (things []api.Thing) {
 	names := []string{"led", "other"}
 	row.Names(m, func(thing api.Thing) {
 		if thing.Resource == api.ResourceTopic && thing.Name == "" {
@@ -159,46 +159,46 @@ func thingsIn(row *api.Row, m protocol.Message) (things []api.Thing) {
 	return things
 }
 
-// rightsHere asks the broker of a rig.
-type rightsHere struct {
-	*rig
+// simulatedTarget asks the broker of a rig.
+type simulatedTarget struct {
+	*harness
 	led, other protocol.UUID
 }
 
-func (r rightsHere) ask(rights []api.Right, without *api.Thing, m protocol.Message, version int16) protocol.Message {
-	r.may = func(_ *wire.Request, right api.Right) bool {
+func (r simulatedTarget) requestWith(rights []api.Right, without *api.Thing, m protocol.Message, version int16) protocol.Message {
+	r.authorizer = func(_ *wire.Request, right api.Right) bool {
 		if without != nil && right.Resource == without.Resource && right.Name == without.Name {
 			return false
 		}
 		right.Name = ""
 		return slices.Contains(rights, right)
 	}
-	return r.rig.ask(m, version)
+	return r.harness.request(m, version)
 }
 
-func (r rightsHere) prepare(key int16) {
-	r.may = nil
-	r.rig.prepare(key, r.led, r.other)
+func (r simulatedTarget) prepare(key int16) {
+	r.authorizer = nil
+	r.harness.prepare(key, r.led, r.other)
 }
 
 func TestEveryRequestAsksForKafkasRights(t *testing.T) {
-	r, led, other := thingsRig(t, nil)
-	judgeRights(t, rightsHere{r, led, other}, led, other)
+	r, led, other := newResourceHarness(t, nil)
+	checkAuthorization(t, simulatedTarget{r, led, other}, led, other)
 }
 
 // An idempotent producer needs a right to the cluster, or to write to any topic.
 func TestAProducerIDNeedsARight(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	for _, has := range []api.Right{
 		{}, {api.OperationIdempotentWrite, api.ResourceCluster, api.ClusterName}, {api.OperationWrite, api.ResourceAnyTopic, ""},
 	} {
-		r.may = func(_ *wire.Request, right api.Right) bool { return right == has }
+		r.authorizer = func(_ *wire.Request, right api.Right) bool { return right == has }
 		want := protocol.ErrNone
 		if has.Operation == 0 {
 			want = protocol.ErrClusterAuthorizationFailed
 		}
-		r.each(fmt.Sprint(has), protocol.KeyInitProducerId, 0, want, func(version int16) protocol.Message {
-			return minimal(protocol.KeyInitProducerId, version)
+		r.checkEveryVersion(fmt.Sprint(has), protocol.KeyInitProducerId, 0, want, func(version int16) protocol.Message {
+			return minimalRequest(protocol.KeyInitProducerId, version)
 		})
 	}
 }
@@ -212,26 +212,26 @@ func denyTopic(name string) api.May {
 
 // One topic is refused, and the rest of the request is served. Lists leave it out.
 func TestTheRestIsServed(t *testing.T) {
-	r := newRig(t)
-	r.may = denyTopic("secret")
+	r := newHarness(t)
+	r.authorizer = denyTopic("secret")
 	two := protocol.NewCreateTopicsRequest()
 	for _, name := range []string{"secret", "open"} {
 		two.Topics = append(two.Topics, protocol.CreatableTopic{Name: name, NumPartitions: 1, ReplicationFactor: 1})
 	}
 	made := map[string]protocol.Error{}
-	for _, row := range r.ask(two, 7).(*protocol.CreateTopicsResponse).Topics {
+	for _, row := range r.request(two, 7).(*protocol.CreateTopicsResponse).Topics {
 		made[row.Name] = row.ErrorCode
 	}
 	if len(made) != 2 || made["secret"] != protocol.ErrTopicAuthorizationFailed || made["open"] != protocol.ErrNone {
 		t.Errorf("made: %v", made)
 	}
-	r.may = nil
+	r.authorizer = nil
 	two.Topics = two.Topics[:1]
-	r.ask(two, 7)
+	r.request(two, 7)
 	names := func() (all []string) {
 		m := protocol.NewMetadataRequest()
 		m.Topics = nil
-		for _, row := range r.ask(m, 13).(*protocol.MetadataResponse).Topics {
+		for _, row := range r.request(m, 13).(*protocol.MetadataResponse).Topics {
 			all = append(all, row.Name.Value)
 		}
 		slices.Sort(all)
@@ -240,13 +240,13 @@ func TestTheRestIsServed(t *testing.T) {
 	if all := names(); !slices.Equal(all, []string{"open", "secret"}) {
 		t.Errorf("there are %q", all)
 	}
-	r.may = denyTopic("secret")
+	r.authorizer = denyTopic("secret")
 	if all := names(); !slices.Equal(all, []string{"open"}) {
 		t.Errorf("the client sees %q", all)
 	}
 	both := listOffsets("secret", -1)
 	both.Topics = append(both.Topics, listOffsets("open", -1).Topics...)
-	answer := r.ask(both, 7).(*protocol.ListOffsetsResponse)
+	answer := r.request(both, 7).(*protocol.ListOffsetsResponse)
 	if a, b := answer.Topics[0].Partitions[0].ErrorCode, answer.Topics[1].Partitions[0].ErrorCode; a != protocol.ErrTopicAuthorizationFailed || b != protocol.ErrNone {
 		t.Errorf("the offsets: %s and %s", a, b)
 	}
@@ -254,18 +254,18 @@ func TestTheRestIsServed(t *testing.T) {
 
 // A fetch waits, the right is taken away, and a record comes: the client does not get it.
 func TestAFetchThatWaitsAsksAgain(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	waiting := fetch("led", 0, 12)
 	waiting.MaxWaitMs, waiting.MinBytes = 10_000, 1
-	q := r.begin(waiting, 12)
-	r.pass(100_000_000)
+	q := r.send(waiting, 12)
+	r.advance(100_000_000)
 	if q.done {
 		t.Fatal("it does not wait")
 	}
-	r.may = func(_ *wire.Request, right api.Right) bool { return right.Operation != api.OperationRead }
-	r.produced("led", batch("x"))
-	r.until("the answer", func() bool { return q.done })
-	row := q.answer.(*protocol.FetchResponse).Responses[0].Partitions[0]
+	r.authorizer = func(_ *wire.Request, right api.Right) bool { return right.Operation != api.OperationRead }
+	r.mustProduce("led", batch("x"))
+	r.waitUntil("the answer", func() bool { return q.done })
+	row := q.response.(*protocol.FetchResponse).Responses[0].Partitions[0]
 	if row.ErrorCode != protocol.ErrTopicAuthorizationFailed || row.Records.Len() > 0 {
 		t.Errorf("%s, and %d bytes", row.ErrorCode, row.Records.Len())
 	}

@@ -9,11 +9,11 @@ import (
 	"barnabas/core/protocol"
 )
 
-// groupRig is a broker with a topic, and short waits for groups.
-func groupRig(t *testing.T, given ...string) *rig {
-	r := newRig(t, append([]string{"group.initial.rebalance.delay.ms", "100", "offsets.topic.num.partitions", "3"}, given...)...)
-	r.ask(&protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{{Name: "orders", NumPartitions: 2, ReplicationFactor: 1}}, TimeoutMs: 1000}, 7)
-	found := r.ask(&protocol.FindCoordinatorRequest{CoordinatorKeys: []string{"billing"}}, 4).(*protocol.FindCoordinatorResponse)
+// newGroupHarness is a broker with a topic, and short waits for groups.
+func newGroupHarness(t *testing.T, given ...string) *harness {
+	r := newHarness(t, append([]string{"group.initial.rebalance.delay.ms", "100", "offsets.topic.num.partitions", "3"}, given...)...)
+	r.request(&protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{{Name: "orders", NumPartitions: 2, ReplicationFactor: 1}}, TimeoutMs: 1000}, 7)
+	found := r.request(&protocol.FindCoordinatorRequest{CoordinatorKeys: []string{"billing"}}, 4).(*protocol.FindCoordinatorResponse)
 	if row := found.Coordinators[0]; row.ErrorCode != protocol.ErrNone || row.NodeId != 1 {
 		t.Fatalf("the coordinator is %+v", row)
 	}
@@ -31,16 +31,16 @@ func joinRequest(id string) *protocol.JoinGroupRequest {
 }
 
 // newMember returns the id that the coordinator gives a client.
-func (r *rig) newMember() string {
-	answer := r.ask(joinRequest(""), 9).(*protocol.JoinGroupResponse)
+func (r *harness) newMember() string {
+	answer := r.request(joinRequest(""), 9).(*protocol.JoinGroupResponse)
 	if answer.ErrorCode != protocol.ErrMemberIdRequired {
 		r.t.Fatalf("a client without an id got %s", answer.ErrorCode)
 	}
 	return answer.MemberId
 }
 
-func (r *rig) commit(offset int64, generation int32, member string) protocol.Error {
-	answer := r.ask(&protocol.OffsetCommitRequest{
+func (r *harness) commit(offset int64, generation int32, member string) protocol.Error {
+	answer := r.request(&protocol.OffsetCommitRequest{
 		GroupId: "billing", GenerationIdOrMemberEpoch: generation, MemberId: member, RetentionTimeMs: -1,
 		Topics: []protocol.OffsetCommitRequestTopic{{
 			Name: "orders", Partitions: []protocol.OffsetCommitRequestPartition{{PartitionIndex: 1, CommittedOffset: offset, CommittedLeaderEpoch: -1}},
@@ -49,19 +49,19 @@ func (r *rig) commit(offset int64, generation int32, member string) protocol.Err
 	return answer.Topics[0].Partitions[0].ErrorCode
 }
 
-func (r *rig) committed() int64 {
-	answer := r.ask(&protocol.OffsetFetchRequest{Groups: []protocol.OffsetFetchRequestGroup{{
+func (r *harness) committed() int64 {
+	answer := r.request(&protocol.OffsetFetchRequest{Groups: []protocol.OffsetFetchRequestGroup{{
 		GroupId: "billing", MemberEpoch: -1, Topics: []protocol.OffsetFetchRequestTopics{{Name: "orders", PartitionIndexes: []int32{1}}},
 	}}}, 8).(*protocol.OffsetFetchResponse)
 	return answer.Groups[0].Topics[0].Partitions[0].CommittedOffset
 }
 
 func TestTwoMembersShareATopicAndGoOnAfterACrash(t *testing.T) {
-	r := groupRig(t)
+	r := newGroupHarness(t)
 	first, second := r.newMember(), r.newMember()
-	a, b := r.begin(joinRequest(first), 9), r.begin(joinRequest(second), 9)
-	r.until("the generation", func() bool { return a.done && b.done })
-	one, two := a.answer.(*protocol.JoinGroupResponse), b.answer.(*protocol.JoinGroupResponse)
+	a, b := r.send(joinRequest(first), 9), r.send(joinRequest(second), 9)
+	r.waitUntil("the generation", func() bool { return a.done && b.done })
+	one, two := a.response.(*protocol.JoinGroupResponse), b.response.(*protocol.JoinGroupResponse)
 	if one.GenerationId != 1 || two.GenerationId != 1 || one.Leader != two.Leader || len(one.Members)+len(two.Members) != 2 {
 		t.Fatalf("the members joined as %+v and %+v", one, two)
 	}
@@ -69,16 +69,16 @@ func TestTwoMembersShareATopicAndGoOnAfterACrash(t *testing.T) {
 	if one.Leader == second {
 		leader, follower = second, first
 	}
-	waiting := r.begin(&protocol.SyncGroupRequest{GroupId: "billing", GenerationId: 1, MemberId: follower}, 5)
-	r.pass(time.Second)
+	waiting := r.send(&protocol.SyncGroupRequest{GroupId: "billing", GenerationId: 1, MemberId: follower}, 5)
+	r.advance(time.Second)
 	if waiting.done {
 		t.Fatal("a member learned of its part before the leader assigned it")
 	}
-	r.ask(&protocol.SyncGroupRequest{GroupId: "billing", GenerationId: 1, MemberId: leader, Assignments: []protocol.SyncGroupRequestAssignment{
+	r.request(&protocol.SyncGroupRequest{GroupId: "billing", GenerationId: 1, MemberId: leader, Assignments: []protocol.SyncGroupRequestAssignment{
 		{MemberId: leader, Assignment: []byte("partition 0")}, {MemberId: follower, Assignment: []byte("partition 1")},
 	}}, 5)
-	r.until("the member's part", func() bool { return waiting.done })
-	if part := waiting.answer.(*protocol.SyncGroupResponse); string(part.Assignment) != "partition 1" {
+	r.waitUntil("the member's part", func() bool { return waiting.done })
+	if part := waiting.response.(*protocol.SyncGroupResponse); string(part.Assignment) != "partition 1" {
 		t.Fatalf("the member's part is %+v", part)
 	}
 	if code := r.commit(7, 1, follower); code != protocol.ErrNone {
@@ -96,26 +96,26 @@ func TestTwoMembersShareATopicAndGoOnAfterACrash(t *testing.T) {
 	if code := r.commit(9, 0, follower); code != protocol.ErrIllegalGeneration {
 		t.Errorf("a commit of an earlier generation got %s", code)
 	}
-	described := r.ask(&protocol.DescribeGroupsRequest{Groups: []string{"billing"}}, 6).(*protocol.DescribeGroupsResponse)
+	described := r.request(&protocol.DescribeGroupsRequest{Groups: []string{"billing"}}, 6).(*protocol.DescribeGroupsResponse)
 	if g := described.Groups[0]; g.GroupId != "billing" || g.GroupState != "Stable" || len(g.Members) != 2 {
 		t.Errorf("after a power loss the group is %+v", g)
 	}
 
 	// Only one member goes on. The other one's session ends, and the group needs another generation.
 	beat := func() protocol.Error {
-		return r.ask(&protocol.HeartbeatRequest{GroupId: "billing", GenerationId: 1, MemberId: leader}, 4).(*protocol.HeartbeatResponse).ErrorCode
+		return r.request(&protocol.HeartbeatRequest{GroupId: "billing", GenerationId: 1, MemberId: leader}, 4).(*protocol.HeartbeatResponse).ErrorCode
 	}
 	for range 3 {
 		if code := beat(); code != protocol.ErrNone {
 			t.Fatalf("a heartbeat got %s while the other member may still come", code)
 		}
-		r.pass(3 * time.Second)
+		r.advance(3 * time.Second)
 	}
-	r.pass(2 * time.Second)
+	r.advance(2 * time.Second)
 	if code := beat(); code != protocol.ErrRebalanceInProgress {
 		t.Errorf("a heartbeat got %s after the other member's session", code)
 	}
-	alone := r.ask(joinRequest(leader), 9).(*protocol.JoinGroupResponse)
+	alone := r.request(joinRequest(leader), 9).(*protocol.JoinGroupResponse)
 	if alone.GenerationId != 2 || len(alone.Members) != 1 {
 		t.Errorf("the next generation is %+v", alone)
 	}
@@ -123,17 +123,17 @@ func TestTwoMembersShareATopicAndGoOnAfterACrash(t *testing.T) {
 
 // Offsets go with their topic, also for a group that somebody lists.
 func TestOffsetsGoWithTheirTopic(t *testing.T) {
-	r := groupRig(t)
+	r := newGroupHarness(t)
 	if code := r.commit(7, -1, ""); code != protocol.ErrNone {
 		t.Fatal(code)
 	}
-	r.ask(&protocol.DeleteTopicsRequest{Topics: []protocol.DeleteTopicState{{Name: protocol.String("orders")}}, TimeoutMs: 1000}, 6)
-	r.pass(time.Second)
-	all := r.ask(&protocol.OffsetFetchRequest{Groups: []protocol.OffsetFetchRequestGroup{{GroupId: "billing", MemberEpoch: -1}}}, 8)
+	r.request(&protocol.DeleteTopicsRequest{Topics: []protocol.DeleteTopicState{{Name: protocol.String("orders")}}, TimeoutMs: 1000}, 6)
+	r.advance(time.Second)
+	all := r.request(&protocol.OffsetFetchRequest{Groups: []protocol.OffsetFetchRequestGroup{{GroupId: "billing", MemberEpoch: -1}}}, 8)
 	if topics := all.(*protocol.OffsetFetchResponse).Groups[0].Topics; len(topics) > 0 {
 		t.Errorf("after its topic was deleted the group has %+v", topics)
 	}
-	listed := r.ask(protocol.NewListGroupsRequest(), 5).(*protocol.ListGroupsResponse)
+	listed := r.request(protocol.NewListGroupsRequest(), 5).(*protocol.ListGroupsResponse)
 	if len(listed.Groups) > 0 {
 		t.Errorf("a group without members and offsets is still there: %+v", listed.Groups)
 	}
@@ -141,14 +141,14 @@ func TestOffsetsGoWithTheirTopic(t *testing.T) {
 
 // What is too large is refused at once, with the code that clients know.
 func TestGroupsRefuseWhatIsTooLarge(t *testing.T) {
-	r := groupRig(t)
+	r := newGroupHarness(t)
 	large := joinRequest("")
 	large.Protocols[0].Metadata = make([]byte, 1<<20)
-	if code := r.ask(large, 9).(*protocol.JoinGroupResponse).ErrorCode; code != protocol.ErrGroupMaxSizeReached {
+	if code := r.request(large, 9).(*protocol.JoinGroupResponse).ErrorCode; code != protocol.ErrGroupMaxSizeReached {
 		t.Errorf("a member with 1 MiB of metadata got %s", code)
 	}
 	commit := func(name, text string, rows int) protocol.Error {
-		answer := r.ask(&protocol.OffsetCommitRequest{
+		answer := r.request(&protocol.OffsetCommitRequest{
 			GroupId: name, GenerationIdOrMemberEpoch: -1, RetentionTimeMs: -1,
 			Topics: []protocol.OffsetCommitRequestTopic{{Name: "orders", Partitions: slices.Repeat([]protocol.OffsetCommitRequestPartition{
 				{CommittedMetadata: protocol.String(text)},
@@ -168,8 +168,8 @@ func TestGroupsRefuseWhatIsTooLarge(t *testing.T) {
 }
 
 func TestOnlyBrokersWriteInternalTopics(t *testing.T) {
-	r := groupRig(t)
-	answer := r.ask(produce("__consumer_offsets", -1, batch("x"), 12), 12).(*protocol.ProduceResponse)
+	r := newGroupHarness(t)
+	answer := r.request(produce("__consumer_offsets", -1, batch("x"), 12), 12).(*protocol.ProduceResponse)
 	if code := answer.Responses[0].PartitionResponses[0].ErrorCode; code != protocol.ErrInvalidTopicException {
 		t.Errorf("a producer got %s", code)
 	}
@@ -177,31 +177,31 @@ func TestOnlyBrokersWriteInternalTopics(t *testing.T) {
 
 // A client that waits for a generation is sent on when its group's coordinator changes. Until its own patience ends would be minutes.
 func TestWhoWaitsForAGenerationIsSentOn(t *testing.T) {
-	r := scripted(t, "group.initial.rebalance.delay.ms", "60000")
+	r := newScriptedHarness(t, "group.initial.rebalance.delay.ms", "60000")
 	me := []int32{1}
 	r.publish(topic("__consumer_offsets", 1, me, me)...)
-	waiting := r.begin(joinRequest(""), 3)
-	r.pass(time.Second)
+	waiting := r.send(joinRequest(""), 3)
+	r.advance(time.Second)
 	if waiting.done {
-		t.Fatalf("the generation began at once: %+v", waiting.answer)
+		t.Fatalf("the generation began at once: %+v", waiting.response)
 	}
 	change := protocol.NewPartitionChangeRecord()
 	change.TopicId, change.PartitionId, change.Leader = idOf("__consumer_offsets"), 0, 2
 	r.publish(protocol.Record{Message: change})
-	r.pass(time.Second)
+	r.advance(time.Second)
 	if !waiting.done {
 		t.Fatal("the client waits on")
 	}
-	if code := waiting.answer.(*protocol.JoinGroupResponse).ErrorCode; code != protocol.ErrNotCoordinator {
+	if code := waiting.response.(*protocol.JoinGroupResponse).ErrorCode; code != protocol.ErrNotCoordinator {
 		t.Errorf("the client got %s", code)
 	}
 }
 
 // A broker that does not coordinate a group says so to clients of any age.
 func TestWhoDescribesAGroupElsewhereIsSentOn(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	for version := range int16(7) {
-		row := r.ask(&protocol.DescribeGroupsRequest{Groups: []string{"billing"}}, version).(*protocol.DescribeGroupsResponse).Groups[0]
+		row := r.request(&protocol.DescribeGroupsRequest{Groups: []string{"billing"}}, version).(*protocol.DescribeGroupsResponse).Groups[0]
 		if row.ErrorCode != protocol.ErrNotCoordinator || row.ErrorMessage.Valid != (version >= 6) {
 			t.Errorf("version %d: %+v", version, row)
 		}

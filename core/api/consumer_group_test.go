@@ -10,22 +10,24 @@ import (
 	"barnabas/core/wire"
 )
 
-// reader is a client in a group of the new protocol, as real ones behave: it has what it was last told, and gives up at once what it is to
+// consumer is a client in a group of the new protocol, as real ones behave: it has what it was last told, and gives up at once what it is to
 // give up.
-type reader struct {
-	rig   *rig
-	id    string
-	group string
-	epoch int32
-	has   []int32 // partitions of orders
-	code  protocol.Error
+type consumer struct {
+	harness  *harness
+	id       string
+	group    string
+	epoch    int32
+	assigned []int32 // partitions of orders
+	code     protocol.Error
 }
 
-func (r *rig) reader(id string) *reader { return &reader{rig: r, id: id, group: "billing"} }
+func (r *harness) newConsumer(id string) *consumer {
+	return &consumer{harness: r, id: id, group: "billing"}
+}
 
 // join has the reader begin, or begin anew.
-func (m *reader) join(change ...func(*protocol.ConsumerGroupHeartbeatRequest)) {
-	m.epoch, m.has = 0, nil
+func (m *consumer) join(change ...func(*protocol.ConsumerGroupHeartbeatRequest)) {
+	m.epoch, m.assigned = 0, nil
 	r := protocol.NewConsumerGroupHeartbeatRequest()
 	r.RebalanceTimeoutMs, r.SubscribedTopicNames, r.TopicPartitions = 20_000, []string{"orders"}, []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
 	for _, f := range change {
@@ -34,57 +36,57 @@ func (m *reader) join(change ...func(*protocol.ConsumerGroupHeartbeatRequest)) {
 	m.send(r)
 }
 
-// beat sends a heartbeat, and another one when the reader was told to give up partitions.
-func (m *reader) beat() {
-	before := len(m.has)
+// heartbeat sends a heartbeat, and another one when the reader was told to give up partitions.
+func (m *consumer) heartbeat() {
+	before := len(m.assigned)
 	m.send(protocol.NewConsumerGroupHeartbeatRequest())
-	if len(m.has) < before {
+	if len(m.assigned) < before {
 		r := protocol.NewConsumerGroupHeartbeatRequest()
-		r.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{{TopicId: m.rig.process.Image().Topics.At("orders").ID, Partitions: m.has}}
+		r.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{{TopicId: m.harness.broker.Image().Topics.At("orders").ID, Partitions: m.assigned}}
 		m.send(r)
 	}
 }
 
-func (m *reader) leave() {
+func (m *consumer) leave() {
 	r := protocol.NewConsumerGroupHeartbeatRequest()
 	m.epoch = -1
 	m.send(r)
 }
 
-func (m *reader) send(r *protocol.ConsumerGroupHeartbeatRequest) {
-	m.rig.t.Helper()
+func (m *consumer) send(r *protocol.ConsumerGroupHeartbeatRequest) {
+	m.harness.t.Helper()
 	r.GroupId, r.MemberId, r.MemberEpoch = m.group, m.id, m.epoch
-	answer := m.rig.ask(r, 1).(*protocol.ConsumerGroupHeartbeatResponse)
+	answer := m.harness.request(r, 1).(*protocol.ConsumerGroupHeartbeatResponse)
 	if m.code = answer.ErrorCode; m.code != protocol.ErrNone {
 		return
 	}
 	m.epoch = answer.MemberEpoch
 	if answer.Assignment != nil {
-		m.has = nil
+		m.assigned = nil
 		for _, t := range answer.Assignment.TopicPartitions {
-			m.has = append(m.has, t.Partitions...)
+			m.assigned = append(m.assigned, t.Partitions...)
 		}
 	}
 }
 
-func (m *reader) wants(has ...int32) {
-	m.rig.t.Helper()
-	if m.code != protocol.ErrNone || !slices.Equal(m.has, has) {
-		m.rig.t.Fatalf("%s has partitions %v in epoch %d (%s), not %v", m.id, m.has, m.epoch, m.code, has)
+func (m *consumer) wantAssigned(has ...int32) {
+	m.harness.t.Helper()
+	if m.code != protocol.ErrNone || !slices.Equal(m.assigned, has) {
+		m.harness.t.Fatalf("%s has partitions %v in epoch %d (%s), not %v", m.id, m.assigned, m.epoch, m.code, has)
 	}
 }
 
 func TestMembersOfTheNewProtocolShareATopicAndGoOnAfterACrash(t *testing.T) {
-	r := groupRig(t)
-	a, b := r.reader("a"), r.reader("b")
+	r := newGroupHarness(t)
+	a, b := r.newConsumer("a"), r.newConsumer("b")
 	a.join()
-	a.wants(0, 1)
+	a.wantAssigned(0, 1)
 	b.join()
-	b.wants() // a has not given up anything yet
-	a.beat()
-	a.wants(0)
-	b.beat()
-	b.wants(1)
+	b.wantAssigned() // a has not given up anything yet
+	a.heartbeat()
+	a.wantAssigned(0)
+	b.heartbeat()
+	b.wantAssigned(1)
 	if code := r.commit(7, b.epoch, "b"); code != protocol.ErrNone {
 		t.Fatalf("the commit got %s", code)
 	}
@@ -97,20 +99,20 @@ func TestMembersOfTheNewProtocolShareATopicAndGoOnAfterACrash(t *testing.T) {
 
 	r.crash(true)
 	r.start()
-	described := r.ask(&protocol.ConsumerGroupDescribeRequest{GroupIds: []string{"billing"}}, 1).(*protocol.ConsumerGroupDescribeResponse)
+	described := r.request(&protocol.ConsumerGroupDescribeRequest{GroupIds: []string{"billing"}}, 1).(*protocol.ConsumerGroupDescribeResponse)
 	if g := described.Groups[0]; g.GroupState != "Stable" || len(g.Members) != 2 || g.Members[1].Assignment.TopicPartitions[0].TopicName != "orders" {
 		t.Fatalf("after a power loss the group is %+v", g)
 	}
-	b.beat()
-	b.wants(1)
+	b.heartbeat()
+	b.wantAssigned(1)
 
 	// Only b goes on.
 	for range 10 {
-		r.pass(5 * time.Second)
-		b.beat()
+		r.advance(5 * time.Second)
+		b.heartbeat()
 	}
-	b.wants(0, 1)
-	a.beat()
+	b.wantAssigned(0, 1)
+	a.heartbeat()
 	if a.code != protocol.ErrUnknownMemberId {
 		t.Errorf("a member that was given up got %s", a.code)
 	}
@@ -118,11 +120,11 @@ func TestMembersOfTheNewProtocolShareATopicAndGoOnAfterACrash(t *testing.T) {
 		t.Errorf("the group is at %d, not at 7", at)
 	}
 	b.leave()
-	if listed := r.ask(&protocol.ListGroupsRequest{}, 5).(*protocol.ListGroupsResponse); len(listed.Groups) != 1 ||
+	if listed := r.request(&protocol.ListGroupsRequest{}, 5).(*protocol.ListGroupsResponse); len(listed.Groups) != 1 ||
 		listed.Groups[0].GroupState != "Empty" || listed.Groups[0].GroupType != "consumer" {
 		t.Errorf("the groups are %+v", listed.Groups)
 	}
-	if deleted := r.ask(&protocol.DeleteGroupsRequest{GroupsNames: []string{"billing"}}, 2).(*protocol.DeleteGroupsResponse); deleted.Results[0].ErrorCode != protocol.ErrNone {
+	if deleted := r.request(&protocol.DeleteGroupsRequest{GroupsNames: []string{"billing"}}, 2).(*protocol.DeleteGroupsResponse); deleted.Results[0].ErrorCode != protocol.ErrNone {
 		t.Errorf("an empty group can't be deleted: %s", deleted.Results[0].ErrorCode)
 	}
 	if at := r.committed(); at != -1 {
@@ -131,9 +133,9 @@ func TestMembersOfTheNewProtocolShareATopicAndGoOnAfterACrash(t *testing.T) {
 }
 
 // groupType returns which protocol the only group speaks.
-func (r *rig) groupType() string {
+func (r *harness) groupType() string {
 	r.t.Helper()
-	listed := r.ask(&protocol.ListGroupsRequest{}, 5).(*protocol.ListGroupsResponse)
+	listed := r.request(&protocol.ListGroupsRequest{}, 5).(*protocol.ListGroupsResponse)
 	if len(listed.Groups) != 1 {
 		r.t.Fatalf("the groups are %+v", listed.Groups)
 	}
@@ -141,9 +143,9 @@ func (r *rig) groupType() string {
 }
 
 func TestAGroupChangesItsProtocolWhileItRuns(t *testing.T) {
-	r := groupRig(t)
+	r := newGroupHarness(t)
 	old := r.newMember()
-	joined := r.ask(joinRequest(old), 9).(*protocol.JoinGroupResponse)
+	joined := r.request(joinRequest(old), 9).(*protocol.JoinGroupResponse)
 	assignment := &protocol.ConsumerProtocolAssignment{AssignedPartitions: []protocol.ConsumerProtocolAssignmentTopicPartition{{Topic: "orders", Partitions: []int32{0, 1}}}}
 	bytes, err := protocol.AppendVersioned(nil, assignment, 0)
 	if err != nil {
@@ -151,57 +153,57 @@ func TestAGroupChangesItsProtocolWhileItRuns(t *testing.T) {
 	}
 	sync := &protocol.SyncGroupRequest{GroupId: "billing", GenerationId: joined.GenerationId, MemberId: old}
 	sync.Assignments = []protocol.SyncGroupRequestAssignment{{MemberId: old, Assignment: bytes}}
-	r.ask(sync, 5)
+	r.request(sync, 5)
 
-	a := r.reader("a")
+	a := r.newConsumer("a")
 	a.join()
-	a.wants() // the classic member has both partitions, and learns by its heartbeat that it has to join again
+	a.wantAssigned() // the classic member has both partitions, and learns by its heartbeat that it has to join again
 	if kind := r.groupType(); kind != "consumer" {
 		t.Errorf("a group with a member of the new protocol is a %s one", kind)
 	}
 	beat := &protocol.HeartbeatRequest{GroupId: "billing", GenerationId: joined.GenerationId, MemberId: old}
-	if code := r.ask(beat, 4).(*protocol.HeartbeatResponse).ErrorCode; code != protocol.ErrRebalanceInProgress {
+	if code := r.request(beat, 4).(*protocol.HeartbeatResponse).ErrorCode; code != protocol.ErrRebalanceInProgress {
 		t.Fatalf("the classic member's heartbeat got %s", code)
 	}
-	joined = r.ask(joinRequest(old), 9).(*protocol.JoinGroupResponse)
-	synced := r.ask(&protocol.SyncGroupRequest{GroupId: "billing", GenerationId: joined.GenerationId, MemberId: old}, 5).(*protocol.SyncGroupResponse)
+	joined = r.request(joinRequest(old), 9).(*protocol.JoinGroupResponse)
+	synced := r.request(&protocol.SyncGroupRequest{GroupId: "billing", GenerationId: joined.GenerationId, MemberId: old}, 5).(*protocol.SyncGroupResponse)
 	var part protocol.ConsumerProtocolAssignment
 	if _, err := protocol.DecodeVersioned(&part, synced.Assignment); err != nil || len(part.AssignedPartitions) != 1 || len(part.AssignedPartitions[0].Partitions) != 1 {
 		t.Fatalf("the classic member has %+v (%v)", part, err)
 	}
-	a.beat()
-	a.wants(1 - part.AssignedPartitions[0].Partitions[0])
+	a.heartbeat()
+	a.wantAssigned(1 - part.AssignedPartitions[0].Partitions[0])
 
 	r.crash(true)
 	r.start()
-	a.beat()
-	a.wants(1 - part.AssignedPartitions[0].Partitions[0])
+	a.heartbeat()
+	a.wantAssigned(1 - part.AssignedPartitions[0].Partitions[0])
 	a.leave()
 	if kind := r.groupType(); kind != "classic" {
 		t.Errorf("a group whose last member of the new protocol left is a %s one", kind)
 	}
-	if again := r.ask(joinRequest(old), 9).(*protocol.JoinGroupResponse); again.ErrorCode != protocol.ErrNone || again.Leader != old || again.GenerationId <= joined.GenerationId {
+	if again := r.request(joinRequest(old), 9).(*protocol.JoinGroupResponse); again.ErrorCode != protocol.ErrNone || again.Leader != old || again.GenerationId <= joined.GenerationId {
 		t.Errorf("the classic member goes on as %+v", again)
 	}
 }
 
 // A regular expression stands for the topics that each member may know. Others come and go with its rights.
 func TestAnExpressionStandsForWhatEachMemberMayKnow(t *testing.T) {
-	r := groupRig(t)
+	r := newGroupHarness(t)
 	create := protocol.NewCreateTopicsRequest()
 	create.Topics = []protocol.CreatableTopic{{Name: "orders-secret", NumPartitions: 1, ReplicationFactor: 1}}
-	secret := r.ask(create, 7).(*protocol.CreateTopicsResponse).Topics[0].TopicId
+	secret := r.request(create, 7).(*protocol.CreateTopicsResponse).Topics[0].TopicId
 	hidden := map[string]bool{"orders-secret": true}
-	r.may = func(request *wire.Request, right api.Right) bool {
+	r.authorizer = func(request *wire.Request, right api.Right) bool {
 		m, isHeartbeat := request.Message.(*protocol.ConsumerGroupHeartbeatRequest)
 		return right.Resource != api.ResourceTopic || isHeartbeat && m.MemberId == "trusted" || !hidden[right.Name]
 	}
-	of := func(m *reader) (topics []protocol.UUID) {
+	of := func(m *consumer) (topics []protocol.UUID) {
 		r.t.Helper()
 		full := protocol.NewConsumerGroupHeartbeatRequest()
 		full.GroupId, full.MemberId, full.MemberEpoch, full.RebalanceTimeoutMs = m.group, m.id, m.epoch, 20_000
 		full.SubscribedTopicRegex, full.TopicPartitions = protocol.String("orders.*"), []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
-		answer := r.ask(full, 1).(*protocol.ConsumerGroupHeartbeatResponse)
+		answer := r.request(full, 1).(*protocol.ConsumerGroupHeartbeatResponse)
 		if answer.ErrorCode != protocol.ErrNone {
 			t.Fatalf("%s: %s", m.id, answer.ErrorCode)
 		}
@@ -213,14 +215,14 @@ func TestAnExpressionStandsForWhatEachMemberMayKnow(t *testing.T) {
 		}
 		return topics
 	}
-	a := r.reader("a")
+	a := r.newConsumer("a")
 	if topics := of(a); len(topics) != 1 || slices.Contains(topics, secret) {
 		t.Errorf("a member is given %v, of which %v is hidden from it", topics, secret)
 	}
-	b := r.reader("trusted")
+	b := r.newConsumer("trusted")
 	of(b)
 	for range 3 {
-		a.beat()
+		a.heartbeat()
 		if topics := of(a); slices.Contains(topics, secret) {
 			t.Errorf("beside a member that may know more, one is given %v", topics)
 		}
@@ -232,14 +234,14 @@ func TestAnExpressionStandsForWhatEachMemberMayKnow(t *testing.T) {
 		t.Fatal(b.code)
 	}
 	hidden["orders-secret"] = false // the rights of the other change
-	r.process.Image().Kept.RulesVersion++
-	a.beat()
+	r.broker.Image().Kept.RulesVersion++
+	a.heartbeat()
 	if topics := of(a); len(topics) != 2 {
 		t.Errorf("a member that may know both topics is given %v", topics)
 	}
 	hidden["orders-secret"] = true
-	r.process.Image().Kept.RulesVersion++
-	a.beat()
+	r.broker.Image().Kept.RulesVersion++
+	a.heartbeat()
 	if topics := of(a); slices.Contains(topics, secret) {
 		t.Errorf("a member that may not know it any more is given %v", topics)
 	}

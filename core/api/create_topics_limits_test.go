@@ -12,13 +12,13 @@ import (
 func TestCreatingMoreThanACommitHoldsIsRefused(t *testing.T) {
 	f := func(what string, topics ...protocol.CreatableTopic) {
 		t.Helper()
-		r := newRig(t)
+		r := newHarness(t)
 		m := protocol.NewCreateTopicsRequest()
 		m.Topics = topics
-		if code := codeIn(r.ask(m, 7)); code == protocol.ErrNone {
+		if code := codeIn(r.request(m, 7)); code == protocol.ErrNone {
 			t.Errorf("%s: made", what)
 		}
-		if row := r.made("after", 1); row.ErrorCode != protocol.ErrNone {
+		if row := r.createTopic("after", 1); row.ErrorCode != protocol.ErrNone {
 			t.Errorf("%s: afterwards %s", what, row.ErrorMessage.Value)
 		}
 	}
@@ -38,15 +38,15 @@ func TestCreatingMoreThanACommitHoldsIsRefused(t *testing.T) {
 
 // A start writes a record for every partition of the broker, more than one batch holds.
 func TestABrokerOfManyPartitionsStartsAgain(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	for i := range 5 {
-		r.made(fmt.Sprint("t", i), 300)
+		r.createTopic(fmt.Sprint("t", i), 300)
 	}
 	for range 2 {
 		r.crash(true)
 		r.start()
 	}
-	for _, topic := range r.process.Image().Topics.All {
+	for _, topic := range r.broker.Image().Topics.All {
 		for _, p := range topic.Partitions.All {
 			if p.Leader != 1 || p.LeaderEpoch != 4 {
 				t.Fatalf("%+v", *p)

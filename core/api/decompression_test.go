@@ -10,21 +10,21 @@ import (
 
 // What may come in under a setting says nothing about what is stored: it may have come under another one, or from Kafka.
 func TestStoredBatchesAreSearchedHoweverMuchTheyHold(t *testing.T) {
-	r := newRig(t)
-	r.made("t", 1)
-	r.produced("t", packed(batch(strings.Repeat("a", 9000), "b"), 4))
+	r := newHarness(t)
+	r.createTopic("t", 1)
+	r.mustProduce("t", compressed(batch(strings.Repeat("a", 9000), "b"), 4))
 	r.crash(false)
 	pairs := []config.Pair{{Name: "decompressed.max.bytes", Value: "1024"}}
 	var err error
-	if r.settings, _, err = config.Parse(pairs); err != nil {
+	if r.config, _, err = config.Parse(pairs); err != nil {
 		t.Fatal(err)
 	}
 	r.start()
-	row := r.ask(listOffsets("t", 1010), 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
+	row := r.request(listOffsets("t", 1010), 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 	if row.ErrorCode != protocol.ErrNone || row.Offset != 1 || row.Timestamp != 1010 {
 		t.Errorf("the second record: %+v", row)
 	}
-	refused := answered(r.ask(produce("t", 1, packed(batch(strings.Repeat("a", 9000)), 4), 12), 12))
+	refused := firstProduceResult(r.request(produce("t", 1, compressed(batch(strings.Repeat("a", 9000)), 4), 12), 12))
 	if refused.ErrorCode != protocol.ErrMessageTooLarge || !strings.Contains(refused.ErrorMessage.Value, "decompressed.max.bytes") {
 		t.Errorf("a new one: %+v", refused)
 	}
@@ -32,10 +32,10 @@ func TestStoredBatchesAreSearchedHoweverMuchTheyHold(t *testing.T) {
 
 // Kafka bounds what a batch takes, not what it holds.
 func TestMuchThatCompressesWellIsTaken(t *testing.T) {
-	r := newRig(t)
-	r.made("t", 1)
+	r := newHarness(t)
+	r.createTopic("t", 1)
 	text := strings.Repeat("some text that repeats itself, and again", 1_000_000)
-	if base := r.produced("t", packed(batch(text), 4)); base != 0 {
+	if base := r.mustProduce("t", compressed(batch(text), 4)); base != 0 {
 		t.Errorf("it is at %d", base)
 	}
 }

@@ -17,7 +17,7 @@ func describeConfigs(kind int8, name string, keys ...string) *protocol.DescribeC
 }
 
 func TestDescribeConfigsVerdictsInEveryVersion(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	for _, c := range []struct {
 		kind int8
 		name string
@@ -39,7 +39,7 @@ func TestDescribeConfigsVerdictsInEveryVersion(t *testing.T) {
 		{metadata.ResourceGroup, "", protocol.ErrInvalidRequest},
 		{99, "1", protocol.ErrInvalidRequest},
 	} {
-		r.each(fmt.Sprint(c.kind, c.name), protocol.KeyDescribeConfigs, 1, c.want, func(int16) protocol.Message {
+		r.checkEveryVersion(fmt.Sprint(c.kind, c.name), protocol.KeyDescribeConfigs, 1, c.want, func(int16) protocol.Message {
 			return describeConfigs(c.kind, c.name)
 		})
 	}
@@ -47,12 +47,12 @@ func TestDescribeConfigsVerdictsInEveryVersion(t *testing.T) {
 
 // TestDescribeConfigs shows values, sources, types, synonyms and documentation.
 func TestDescribeConfigs(t *testing.T) {
-	r := scripted(t, "log.retention.hours", "1", "num.partitions", "5")
+	r := newScriptedHarness(t, "log.retention.hours", "1", "num.partitions", "5")
 	r.publish(topic("own", 1, []int32{1}, []int32{1}, "retention.ms", "77")...)
 	row := func(kind int8, name, key string, version int16, synonyms, documented bool) string {
 		m := describeConfigs(kind, name, key)
 		m.IncludeSynonyms, m.IncludeDocumentation = synonyms, documented
-		all := r.ask(m, version).(*protocol.DescribeConfigsResponse).Results[0].Configs
+		all := r.request(m, version).(*protocol.DescribeConfigsResponse).Results[0].Configs
 		if len(all) != 1 || all[0].Name != key {
 			return fmt.Sprint(len(all), " settings")
 		}
@@ -90,7 +90,7 @@ func TestDescribeConfigs(t *testing.T) {
 			t.Errorf("\n got %s\nwant %s", c.got, c.want)
 		}
 	}
-	all := r.ask(describeConfigs(aTopic, "led"), 4).(*protocol.DescribeConfigsResponse).Results[0].Configs
+	all := r.request(describeConfigs(aTopic, "led"), 4).(*protocol.DescribeConfigsResponse).Results[0].Configs
 	if !slices.IsSortedFunc(all, func(a, b protocol.DescribeConfigsResourceResult) int { return strings.Compare(a.Name, b.Name) }) || len(all) < 30 {
 		t.Errorf("%d settings", len(all))
 	}
@@ -98,8 +98,8 @@ func TestDescribeConfigs(t *testing.T) {
 
 // Loggers there are none. Client metrics have what Kafka's metadata gave them, and no defaults: none are in force.
 func TestDescribeConfigsOfWhatIsNotHere(t *testing.T) {
-	r := scripted(t)
-	r.publish(setting(metadata.ResourceClientMetrics, "m", "interval.ms", "1000"), setting(metadata.ResourceGroup, "g", "share.isolation.level", "x"))
+	r := newScriptedHarness(t)
+	r.publish(configRecord(metadata.ResourceClientMetrics, "m", "interval.ms", "1000"), configRecord(metadata.ResourceGroup, "g", "share.isolation.level", "x"))
 	for _, c := range []struct {
 		kind       int8
 		name, want string
@@ -114,7 +114,7 @@ func TestDescribeConfigsOfWhatIsNotHere(t *testing.T) {
 			m.Resources[0].ConfigurationKeys = []string{"share.isolation.level"}
 		}
 		m.IncludeDocumentation = true
-		for _, s := range r.ask(m, 4).(*protocol.DescribeConfigsResponse).Results[0].Configs {
+		for _, s := range r.request(m, 4).(*protocol.DescribeConfigsResponse).Results[0].Configs {
 			got += fmt.Sprintf("%s=%s from %d: %s", s.Name, s.Value.Value, s.ConfigSource, s.Documentation.Value)
 		}
 		if got != c.want {
@@ -124,12 +124,12 @@ func TestDescribeConfigsOfWhatIsNotHere(t *testing.T) {
 }
 
 func TestDescribeConfigsDescribesAResourceOnce(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	m := describeConfigs(metadata.ResourceTopic, "led")
 	for range 3 {
 		m.Resources = append(m.Resources, m.Resources[0])
 	}
-	for i, row := range r.ask(m, 4).(*protocol.DescribeConfigsResponse).Results {
+	for i, row := range r.request(m, 4).(*protocol.DescribeConfigsResponse).Results {
 		if want := i > 0; (row.ErrorCode == protocol.ErrInvalidRequest) != want || (len(row.Configs) == 0) != want {
 			t.Errorf("%d: %q with %d settings", i, row.ErrorCode, len(row.Configs))
 		}
@@ -138,11 +138,11 @@ func TestDescribeConfigsDescribesAResourceOnce(t *testing.T) {
 
 // Nobody is told a password, nor the value of a name that nobody knows: neither as the value nor as a synonym's.
 func TestDescribeConfigsTellsNoSecret(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	r.publish(
-		setting(metadata.ResourceBroker, "1", "ssl.key.password", "hunter2"), setting(metadata.ResourceBroker, "", "config.providers.vault.token", "hunter2"),
-		setting(metadata.ResourceBroker, "1", "num.io.threads", "9"), setting(metadata.ResourceTopic, "led", "no.such.setting", "hunter2"),
-		setting(metadata.ResourceGroup, "g", "no.such.setting", "hunter2"),
+		configRecord(metadata.ResourceBroker, "1", "ssl.key.password", "hunter2"), configRecord(metadata.ResourceBroker, "", "config.providers.vault.token", "hunter2"),
+		configRecord(metadata.ResourceBroker, "1", "num.io.threads", "9"), configRecord(metadata.ResourceTopic, "led", "no.such.setting", "hunter2"),
+		configRecord(metadata.ResourceGroup, "g", "no.such.setting", "hunter2"),
 	)
 	for _, c := range []struct {
 		kind           int8
@@ -164,7 +164,7 @@ func TestDescribeConfigsTellsNoSecret(t *testing.T) {
 			}
 			return v.Value
 		}
-		for _, s := range r.ask(m, 4).(*protocol.DescribeConfigsResponse).Results[0].Configs {
+		for _, s := range r.request(m, 4).(*protocol.DescribeConfigsResponse).Results[0].Configs {
 			got += fmt.Sprintf("%s type %d sensitive %t: %s", text(s.Value), s.ConfigType, s.IsSensitive, text(s.Synonyms[0].Value))
 		}
 		if got != c.want {

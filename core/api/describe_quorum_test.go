@@ -18,13 +18,13 @@ func describeQuorum(topic string, partitions ...int32) *protocol.DescribeQuorumR
 }
 
 func TestDescribeQuorum(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	r.crash(false)
 	r.start()
-	r.made("topic", 1)
+	r.createTopic("topic", 1)
 	for version := int16(0); version <= 2; version++ {
-		answer := r.ask(describeQuorum("__cluster_metadata", 0), version).(*protocol.DescribeQuorumResponse)
-		end := int64(r.process.Image().End)
+		answer := r.request(describeQuorum("__cluster_metadata", 0), version).(*protocol.DescribeQuorumResponse)
+		end := int64(r.broker.Image().End)
 		now, listeners := int64(-1), "[]"
 		if version >= 1 {
 			now = answer.Topics[0].Partitions[0].CurrentVoters[0].LastFetchTimestamp
@@ -48,10 +48,10 @@ func TestDescribeQuorum(t *testing.T) {
 }
 
 func TestOnlyTheMetadataHaveAQuorum(t *testing.T) {
-	r := newRig(t)
-	r.made("topic", 1)
+	r := newHarness(t)
+	r.createTopic("topic", 1)
 	for _, m := range []*protocol.DescribeQuorumRequest{describeQuorum("topic", 0), describeQuorum("__cluster_metadata", 1)} {
-		answer := r.ask(m, 2).(*protocol.DescribeQuorumResponse)
+		answer := r.request(m, 2).(*protocol.DescribeQuorumResponse)
 		if row := answer.Topics[0].Partitions[0]; row.ErrorCode != protocol.ErrUnknownTopicOrPartition || len(answer.Nodes) > 0 {
 			t.Errorf("%+v: %+v", m.Topics, answer)
 		}

@@ -10,15 +10,15 @@ import (
 	"barnabas/core/record"
 )
 
-// word is an error code's name.
-func word(code protocol.Error) string { return strings.SplitN(code.Error(), ":", 2)[0] }
+// errorName is an error code's name.
+func errorName(code protocol.Error) string { return strings.SplitN(code.Error(), ":", 2)[0] }
 
 func TestDescribeCluster(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	for version := int16(0); version <= 2; version++ {
 		m := protocol.NewDescribeClusterRequest()
 		m.IncludeClusterAuthorizedOperations = version == 1
-		answer := r.ask(m, version).(*protocol.DescribeClusterResponse)
+		answer := r.request(m, version).(*protocol.DescribeClusterResponse)
 		if answer.ErrorCode != protocol.ErrNone || answer.ClusterId != "cluster" || answer.ControllerId != 1 || answer.EndpointType != 1 {
 			t.Errorf("version %d: %+v", version, answer)
 		}
@@ -38,7 +38,7 @@ func TestDescribeCluster(t *testing.T) {
 	} {
 		m := protocol.NewDescribeClusterRequest()
 		m.EndpointType = endpoint
-		answer := r.ask(m, 1).(*protocol.DescribeClusterResponse)
+		answer := r.request(m, 1).(*protocol.DescribeClusterResponse)
 		if answer.ErrorCode != want || !answer.ErrorMessage.Valid || len(answer.Brokers) > 0 {
 			t.Errorf("endpoint type %d: %+v", endpoint, answer)
 		}
@@ -46,7 +46,7 @@ func TestDescribeCluster(t *testing.T) {
 }
 
 func TestFencedBrokersAreDescribedWhenAskedFor(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	fenced := protocol.NewRegisterBrokerRecord()
 	fenced.BrokerId, fenced.Fenced, fenced.Rack = 7, true, protocol.String("shelf")
 	fenced.EndPoints = []protocol.BrokerEndpoint{{Name: "PLAINTEXT", Host: "seven", Port: 70}}
@@ -54,7 +54,7 @@ func TestFencedBrokersAreDescribedWhenAskedFor(t *testing.T) {
 	for _, include := range []bool{false, true} {
 		m := protocol.NewDescribeClusterRequest()
 		m.IncludeFencedBrokers = include
-		brokers := r.ask(m, 2).(*protocol.DescribeClusterResponse).Brokers
+		brokers := r.request(m, 2).(*protocol.DescribeClusterResponse).Brokers
 		at := slices.IndexFunc(brokers, func(b protocol.DescribeClusterBroker) bool { return b.BrokerId == 7 })
 		if at >= 0 != include {
 			t.Errorf("included %t: %+v", include, brokers)
@@ -65,20 +65,20 @@ func TestFencedBrokersAreDescribedWhenAskedFor(t *testing.T) {
 	}
 }
 
-// pages asks for topic partitions page by page, and renders each page.
-func (r *rig) pages(limit int32, cursor *protocol.DescribeTopicPartitionsRequestCursor, topics ...string) (pages []string) {
+// describePages asks for topic partitions page by page, and renders each page.
+func (r *harness) describePages(limit int32, cursor *protocol.DescribeTopicPartitionsRequestCursor, topics ...string) (pages []string) {
 	for len(pages) < 20 {
 		m := protocol.NewDescribeTopicPartitionsRequest()
 		m.ResponsePartitionLimit, m.Cursor = limit, cursor
 		for _, name := range topics {
 			m.Topics = append(m.Topics, protocol.DescribeTopicPartitionsTopicRequest{Name: name})
 		}
-		answer := r.ask(m, 0).(*protocol.DescribeTopicPartitionsResponse)
+		answer := r.request(m, 0).(*protocol.DescribeTopicPartitionsResponse)
 		page := ""
 		for _, row := range answer.Topics {
 			page += row.Name.Value
 			if row.ErrorCode != protocol.ErrNone {
-				page += "(" + word(row.ErrorCode) + ")"
+				page += "(" + errorName(row.ErrorCode) + ")"
 			}
 			for _, p := range row.Partitions {
 				page += fmt.Sprintf(" %d", p.PartitionIndex)
@@ -97,10 +97,10 @@ func (r *rig) pages(limit int32, cursor *protocol.DescribeTopicPartitionsRequest
 }
 
 func TestTopicPartitionsAreDescribedInPages(t *testing.T) {
-	r := newRig(t)
-	r.made("a", 3)
-	r.made("b", 1)
-	r.made("c", 2)
+	r := newHarness(t)
+	r.createTopic("a", 3)
+	r.createTopic("b", 1)
+	r.createTopic("c", 2)
 	at := func(name string, partition int32) *protocol.DescribeTopicPartitionsRequestCursor {
 		return &protocol.DescribeTopicPartitionsRequestCursor{TopicName: name, PartitionIndex: partition}
 	}
@@ -122,17 +122,17 @@ func TestTopicPartitionsAreDescribedInPages(t *testing.T) {
 		{"from beyond the last partition", 2000, at("b", 5), nil, "b; c 0 1"},
 		{"from a cursor below all", 2000, at("a", -1), []string{"a"}, "a(INVALID_REQUEST)"},
 	} {
-		if got := strings.Join(r.pages(c.limit, c.cursor, c.topics...), " | "); got != c.want {
+		if got := strings.Join(r.describePages(c.limit, c.cursor, c.topics...), " | "); got != c.want {
 			t.Errorf("%s: %s\nwant %s", c.what, got, c.want)
 		}
 	}
 }
 
 func TestTopicPartitionsSayWhereTheyAre(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	m := protocol.NewDescribeTopicPartitionsRequest()
 	m.Topics = []protocol.DescribeTopicPartitionsTopicRequest{{Name: "followed"}, {Name: "leaderless"}}
-	answer := r.ask(m, 0).(*protocol.DescribeTopicPartitionsResponse)
+	answer := r.request(m, 0).(*protocol.DescribeTopicPartitionsResponse)
 	row, p := answer.Topics[0], answer.Topics[0].Partitions[0]
 	if row.TopicId != idOf("followed") || row.IsInternal || row.TopicAuthorizedOperations != 0b110111111000 {
 		t.Errorf("topic %+v", row)
@@ -147,12 +147,12 @@ func TestTopicPartitionsSayWhereTheyAre(t *testing.T) {
 }
 
 func TestTheEndOfALeaderEpoch(t *testing.T) {
-	r := scripted(t)
-	r.produced("led", batch("a", "b")) // in epoch 3
+	r := newScriptedHarness(t)
+	r.mustProduce("led", batch("a", "b")) // in epoch 3
 	change := protocol.NewPartitionChangeRecord()
 	change.TopicId, change.PartitionId, change.Leader = idOf("led"), 0, 1
 	r.publish(protocol.Record{Message: change, Version: 1})
-	r.produced("led", batch("c")) // in epoch 4
+	r.mustProduce("led", batch("c")) // in epoch 4
 	ask := func(topic string, current, epoch int32) (protocol.OffsetForLeaderEpochEpochEndOffset, string) {
 		m := protocol.NewOffsetForLeaderEpochRequest()
 		m.ReplicaId = -1
@@ -161,9 +161,9 @@ func TestTheEndOfALeaderEpoch(t *testing.T) {
 		}}}
 		var row protocol.OffsetForLeaderEpochEpochEndOffset
 		for version := int16(2); version <= 4; version++ {
-			row = r.ask(m, version).(*protocol.OffsetForLeaderEpochResponse).Topics[0].Partitions[0]
+			row = r.request(m, version).(*protocol.OffsetForLeaderEpochResponse).Topics[0].Partitions[0]
 		}
-		return row, fmt.Sprintf("%s %d %d", word(row.ErrorCode), row.LeaderEpoch, row.EndOffset)
+		return row, fmt.Sprintf("%s %d %d", errorName(row.ErrorCode), row.LeaderEpoch, row.EndOffset)
 	}
 	for _, c := range []struct {
 		topic          string
@@ -186,21 +186,21 @@ func TestTheEndOfALeaderEpoch(t *testing.T) {
 }
 
 func TestDescribeProducers(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	b := record.NewBuilder(nil, 0, 0)
 	b.SetProducer(77, 2, 0)
 	b.Append(5000, nil, []byte("x"))
 	b.Append(4000, nil, []byte("y"))
-	r.produced("led", b.Finish(0))
+	r.mustProduce("led", b.Finish(0))
 	m := protocol.NewDescribeProducersRequest()
 	m.Topics = []protocol.DescribeProducersTopicRequest{
 		{Name: "led", PartitionIndexes: []int32{0, 0, 1}}, {Name: "followed", PartitionIndexes: []int32{0}},
 	}
-	answer := r.ask(m, 0).(*protocol.DescribeProducersResponse)
+	answer := r.request(m, 0).(*protocol.DescribeProducersResponse)
 	got := ""
 	for _, topic := range answer.Topics {
 		for _, p := range topic.Partitions {
-			got += fmt.Sprintf("%s-%d %s %v\n", topic.Name, p.PartitionIndex, word(p.ErrorCode), p.ActiveProducers)
+			got += fmt.Sprintf("%s-%d %s %v\n", topic.Name, p.PartitionIndex, errorName(p.ErrorCode), p.ActiveProducers)
 			if (p.ErrorCode == protocol.ErrNone) == p.ErrorMessage.Valid {
 				t.Errorf("%s-%d: %v", topic.Name, p.PartitionIndex, p.ErrorMessage)
 			}
@@ -217,13 +217,13 @@ followed-0 NONE []
 }
 
 func TestDescribeLogDirs(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	b := batch("a", "b")
-	r.produced("led", b)
+	r.mustProduce("led", b)
 	ask := func(version int16, topics []protocol.DescribableLogDirTopic) protocol.DescribeLogDirsResult {
 		m := protocol.NewDescribeLogDirsRequest()
 		m.Topics = topics
-		answer := r.ask(m, version).(*protocol.DescribeLogDirsResponse)
+		answer := r.request(m, version).(*protocol.DescribeLogDirsResponse)
 		if len(answer.Results) != 1 || answer.ErrorCode != protocol.ErrNone || answer.Results[0].LogDir != "data" {
 			t.Fatalf("version %d: %+v", version, answer)
 		}

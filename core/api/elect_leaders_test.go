@@ -7,16 +7,16 @@ import (
 )
 
 func TestElectLeaders(t *testing.T) {
-	r := newRig(t)
-	r.made("topic", 2)
-	r.each("a partition that is led as it should be", protocol.KeyElectLeaders, 0, protocol.ErrElectionNotNeeded, func(int16) protocol.Message {
+	r := newHarness(t)
+	r.createTopic("topic", 2)
+	r.checkEveryVersion("a partition that is led as it should be", protocol.KeyElectLeaders, 0, protocol.ErrElectionNotNeeded, func(int16) protocol.Message {
 		m := protocol.NewElectLeadersRequest()
 		m.TopicPartitions = []protocol.ElectLeadersTopicPartitions{{Topic: "topic", Partitions: []int32{1}}}
 		return m
 	})
 	all := protocol.NewElectLeadersRequest()
 	all.TopicPartitions = nil
-	if answer := r.ask(all, 2).(*protocol.ElectLeadersResponse); codeIn(answer) != protocol.ErrNone || len(answer.ReplicaElectionResults) > 0 {
+	if answer := r.request(all, 2).(*protocol.ElectLeadersResponse); codeIn(answer) != protocol.ErrNone || len(answer.ReplicaElectionResults) > 0 {
 		t.Errorf("all partitions: %+v", answer)
 	}
 }

@@ -12,14 +12,14 @@ import (
 )
 
 // endOf returns how many records were stored.
-func endOf(r *rig, topic string) int64 {
-	return r.ask(listOffsets(topic, -1), 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0].Offset
+func endOf(r *harness, topic string) int64 {
+	return r.request(listOffsets(topic, -1), 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0].Offset
 }
 
 // A request that is lost was never there. Of one whose answer is lost everything is done, and the client does not hear of it.
 func TestRequestsAndAnswersAreLost(t *testing.T) {
-	faults := &failing{at: -1}
-	r, _, _ := thingsRig(t, faults)
+	faults := &resourceFault{index: -1}
+	r, _, _ := newResourceHarness(t, faults)
 	for _, tt := range []struct {
 		name   string
 		fault  api.Fault
@@ -32,8 +32,8 @@ func TestRequestsAndAnswersAreLost(t *testing.T) {
 	} {
 		faults.fault = &tt.fault
 		began := r.machine.Kernel.Now()
-		q := r.begin(produce("led", -1, batch("x"), 9), 9)
-		r.until(tt.name, func() bool { return q.done })
+		q := r.send(produce("led", -1, batch("x"), 9), 9)
+		r.waitUntil(tt.name, func() bool { return q.done })
 		faults.fault = nil
 		if q.err == nil {
 			t.Errorf("%s is lost, and the client is answered", tt.name)
@@ -47,32 +47,32 @@ func TestRequestsAndAnswersAreLost(t *testing.T) {
 	}
 }
 
-// slowFirst delays the first request that it is asked about.
-type slowFirst struct {
+// delayFirst delays the first request that it is asked about.
+type delayFirst struct {
 	fault *api.Fault
-	drawn []int16
+	keys  []int16
 }
 
-func (f *slowFirst) Draw(r *wire.Request, _ func(func(api.Thing))) *api.Fault {
-	f.drawn = append(f.drawn, r.Header.RequestApiKey)
+func (f *delayFirst) Draw(r *wire.Request, _ func(func(api.Thing))) *api.Fault {
+	f.keys = append(f.keys, r.Header.RequestApiKey)
 	fault := f.fault
 	f.fault = nil
 	return fault
 }
 
-func (f *slowFirst) Any() bool { return f.fault != nil }
+func (f *delayFirst) Any() bool { return f.fault != nil }
 
 // A batch that is delayed holds back those behind it, before the work as after it: the order of one connection is kept.
 func TestDelaysKeepTheOrder(t *testing.T) {
-	faults := &slowFirst{}
-	r, _, _ := thingsRig(t, faults)
+	faults := &delayFirst{}
+	r, _, _ := newResourceHarness(t, faults)
 	for i, fault := range []api.Fault{{Delay: 2 * time.Second}, {AnswerDelay: 2 * time.Second}, {Delay: time.Second, AnswerDelay: time.Second}} {
 		faults.fault = &fault
 		began := r.machine.Kernel.Now()
-		all := r.askOver(r.peer(), 9, produce("led", -1, batch("first"), 9), produce("led", -1, batch("second"), 9), listOffsets("led", -1))
-		r.until("the answers", func() bool { return all[2].done })
+		all := r.sendOver(r.peer(), 9, produce("led", -1, batch("first"), 9), produce("led", -1, batch("second"), 9), listOffsets("led", -1))
+		r.waitUntil("the answers", func() bool { return all[2].done })
 		for k, q := range all[:2] {
-			row := q.answer.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
+			row := q.response.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
 			if row.ErrorCode != protocol.ErrNone || row.BaseOffset != int64(2*i+k) || q.at.Sub(began) < 2*time.Second {
 				t.Errorf("%+v: batch %d has offset %d after %v (%s)", fault, k, row.BaseOffset, q.at.Sub(began), row.ErrorCode)
 			}
@@ -82,15 +82,15 @@ func TestDelaysKeepTheOrder(t *testing.T) {
 
 // A client that goes away while its request or answer is delayed leaves nothing behind.
 func TestAClientLeavesDuringADelay(t *testing.T) {
-	faults := &slowFirst{}
-	r, _, _ := thingsRig(t, faults)
+	faults := &delayFirst{}
+	r, _, _ := newResourceHarness(t, faults)
 	for i, fault := range []api.Fault{{Delay: time.Second}, {AnswerDelay: time.Second}, {AnswerDelay: time.Second, AnswerLost: true}} {
 		faults.fault = &fault
 		peer := r.peer()
-		r.askOver(peer, 9, produce("led", -1, batch("x"), 9))
-		r.pass(500 * time.Millisecond)
-		r.asker.Do(peer.Close)
-		r.pass(time.Second)
+		r.sendOver(peer, 9, produce("led", -1, batch("x"), 9))
+		r.advance(500 * time.Millisecond)
+		r.clientMachine.Do(peer.Close)
+		r.advance(time.Second)
 		if end := endOf(r, "led"); end != int64(i+1) {
 			t.Errorf("%+v: %d records are stored", fault, end)
 		}
@@ -99,55 +99,55 @@ func TestAClientLeavesDuringADelay(t *testing.T) {
 
 // What a broker asks on behalf of a client, of others or of itself, is no request of a client.
 func TestAFaultIsDrawnOnceARequest(t *testing.T) {
-	faults := &slowFirst{}
-	r, _, _ := thingsRig(t, faults)
-	faults.drawn = nil
+	faults := &delayFirst{}
+	r, _, _ := newResourceHarness(t, faults)
+	faults.keys = nil
 	made := protocol.NewMetadataRequest()
 	made.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String("unheard-of")}}
-	r.ask(made, 12) // the topic is made
+	r.request(made, 12) // the topic is made
 	waits := fetch("led", 0, 12)
 	waits.MaxWaitMs, waits.MinBytes = 3000, 1
-	r.ask(waits, 12)
-	if len(faults.drawn) != 2 {
-		t.Errorf("faults are drawn for %v", faults.drawn)
+	r.request(waits, 12)
+	if len(faults.keys) != 2 {
+		t.Errorf("faults are drawn for %v", faults.keys)
 	}
 }
 
 // A fault may be of any partition, also of one that a client of a fetch session would name no more.
 func TestFetchesNameAllPartitions(t *testing.T) {
-	faults := &failing{at: -1}
-	r, _, _ := thingsRig(t, faults)
-	full := r.ask(inSession(12, 0, 0, "led"), 12).(*protocol.FetchResponse)
+	faults := &resourceFault{index: -1}
+	r, _, _ := newResourceHarness(t, faults)
+	full := r.request(sessionFetchRequest(12, 0, 0, "led"), 12).(*protocol.FetchResponse)
 	if full.SessionId == 0 {
 		t.Fatal("no session begins, though nothing fails")
 	}
 	faults.fault = &api.Fault{}
-	if next := r.ask(inSession(12, full.SessionId, 1), 12).(*protocol.FetchResponse); next.ErrorCode != protocol.ErrFetchSessionIdNotFound {
+	if next := r.request(sessionFetchRequest(12, full.SessionId, 1), 12).(*protocol.FetchResponse); next.ErrorCode != protocol.ErrFetchSessionIdNotFound {
 		t.Errorf("the session goes on: %s", next.ErrorCode)
 	}
-	if again := r.ask(inSession(12, 0, 0, "led"), 12).(*protocol.FetchResponse); again.SessionId != 0 || len(again.Responses) != 1 {
+	if again := r.request(sessionFetchRequest(12, 0, 0, "led"), 12).(*protocol.FetchResponse); again.SessionId != 0 || len(again.Responses) != 1 {
 		t.Errorf("session %d begins", again.SessionId)
 	}
 }
 
 // The answer of a request that is throttled comes at once and says so. What the client sends behind it waits.
 func TestThrottledConnectionsWait(t *testing.T) {
-	faults := &slowFirst{}
-	r, _, _ := thingsRig(t, faults)
+	faults := &delayFirst{}
+	r, _, _ := newResourceHarness(t, faults)
 	for _, acks := range []int16{-1, 0} {
 		faults.fault = &api.Fault{Throttle: 3 * time.Second, Throttled: func(answer protocol.Message) {
 			answer.(*protocol.ProduceResponse).ThrottleTimeMs = 3000
 		}}
 		began := r.machine.Kernel.Now()
-		all := r.askOver(r.peer(), 9, produce("led", acks, batch("first"), 9), listOffsets("led", -1))
-		r.until("the answers", func() bool { return all[1].done })
+		all := r.sendOver(r.peer(), 9, produce("led", acks, batch("first"), 9), listOffsets("led", -1))
+		r.waitUntil("the answers", func() bool { return all[1].done })
 		if took := all[1].at.Sub(began); took < 3*time.Second {
 			t.Errorf("acks=%d: the next request is answered after %v", acks, took)
 		}
 		if acks == 0 {
 			continue
 		}
-		if answer := all[0].answer.(*protocol.ProduceResponse); answer.ThrottleTimeMs != 3000 || all[0].at.Sub(began) > time.Second {
+		if answer := all[0].response.(*protocol.ProduceResponse); answer.ThrottleTimeMs != 3000 || all[0].at.Sub(began) > time.Second {
 			t.Errorf("it is answered after %v, and says %d ms", all[0].at.Sub(began), answer.ThrottleTimeMs)
 		}
 	}
@@ -155,11 +155,11 @@ func TestThrottledConnectionsWait(t *testing.T) {
 
 // A batch whose producer wants no answer has none to lose, and its connection ends all the same.
 func TestNoAnswerIsLost(t *testing.T) {
-	faults := &slowFirst{}
-	r, _, _ := thingsRig(t, faults)
+	faults := &delayFirst{}
+	r, _, _ := newResourceHarness(t, faults)
 	faults.fault = &api.Fault{AnswerLost: true}
-	all := r.askOver(r.peer(), 9, produce("led", 0, batch("first"), 9), listOffsets("led", -1))
-	r.until("the end", func() bool { return all[1].done })
+	all := r.sendOver(r.peer(), 9, produce("led", 0, batch("first"), 9), listOffsets("led", -1))
+	r.waitUntil("the end", func() bool { return all[1].done })
 	if end := endOf(r, "led"); !errors.Is(all[0].err, env.ErrClosed) || end != 1 {
 		t.Errorf("%d records are stored, and the connection goes on: %v", end, all[0].err)
 	}

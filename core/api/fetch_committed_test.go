@@ -12,31 +12,31 @@ import (
 	"barnabas/core/storage"
 )
 
-// transact appends a batch of a transaction, or the marker that ends one, as its leader and coordinator do.
-func (r *rig) transact(name string, p []byte) {
+// appendTxnBatch appends a batch of a transaction, or the marker that ends one, as its leader and coordinator do.
+func (r *harness) appendTxnBatch(name string, p []byte) {
 	r.t.Helper()
 	h, err := record.Check(p)
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	r.until("a transactional batch", func() bool {
-		r.in(func() { _, err = r.process.Replicas().Find(idOf(name), 0).Append(p, h, replica.AcksAll) })
+	r.waitUntil("a transactional batch", func() bool {
+		r.onLoop(func() { _, err = r.broker.Replicas().Find(idOf(name), 0).Append(p, h, replica.AcksAll) })
 		return !errors.Is(err, storage.ErrBusy)
 	})
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	r.pass(10 * time.Millisecond)
+	r.advance(10 * time.Millisecond)
 }
 
-// told is what a consumer is sent from an offset on: values, markers left out, and which transactions were aborted.
-func (r *rig) told(name string, offset int64, committed bool) string {
+// fetchSummary is what a consumer is sent from an offset on: values, markers left out, and which transactions were aborted.
+func (r *harness) fetchSummary(name string, offset int64, committed bool) string {
 	r.t.Helper()
 	m := fetch(name, offset, 12)
 	if committed {
 		m.IsolationLevel = 1
 	}
-	row := first(r.ask(m, 12))
+	row := firstFetchResult(r.request(m, 12))
 	var values []string
 	for p := row.Records.Bytes; len(p) > 0; {
 		h, err := record.Check(p)
@@ -52,7 +52,7 @@ func (r *rig) told(name string, offset int64, committed bool) string {
 }
 
 // latest is the end of the log as a consumer is told, and the first offset at or after a time.
-func (r *rig) latest(name string, committed bool, timestamp int64) int64 {
+func (r *harness) latest(name string, committed bool, timestamp int64) int64 {
 	m := protocol.NewListOffsetsRequest()
 	if committed {
 		m.IsolationLevel = 1
@@ -60,21 +60,21 @@ func (r *rig) latest(name string, committed bool, timestamp int64) int64 {
 	row := protocol.NewListOffsetsPartition()
 	row.Timestamp = timestamp
 	m.Topics = []protocol.ListOffsetsTopic{{Name: name, Partitions: []protocol.ListOffsetsPartition{row}}}
-	return r.ask(m, 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0].Offset
+	return r.request(m, 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0].Offset
 }
 
 func TestConsumersOfCommittedRecordsSeeNoOpenTransaction(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	write := func(producer int64, sequence int32, value string) {
 		b := record.NewBuilder(nil, record.TransactionalBatch, 0)
 		b.SetProducer(producer, 0, sequence)
 		b.Append(1000, nil, []byte(value))
-		r.transact("led", b.Finish(0))
+		r.appendTxnBatch("led", b.Finish(0))
 	}
 	end := func(producer int64, committed bool) {
-		r.transact("led", record.AppendMarker(nil, record.Marker{Committed: committed}, producer, 0, 1000))
+		r.appendTxnBatch("led", record.AppendMarker(nil, record.Marker{Committed: committed}, producer, 0, 1000))
 	}
-	r.produced("led", batch("plain"))
+	r.mustProduce("led", batch("plain"))
 	write(7, 0, "aborted")
 	write(8, 0, "committed")
 	for _, c := range []struct {
@@ -88,17 +88,17 @@ func TestConsumersOfCommittedRecordsSeeNoOpenTransaction(t *testing.T) {
 		{func() { write(7, 1, "open") }, "[plain aborted committed] [{7 1}] stable 5 of 6", 5},
 	} {
 		c.after()
-		if got := r.told("led", 0, true); got != c.want {
+		if got := r.fetchSummary("led", 0, true); got != c.want {
 			t.Errorf("committed records:\ngot  %s\nwant %s", got, c.want)
 		}
 		if got := r.latest("led", true, -1); got != c.end {
 			t.Errorf("to a consumer of committed records the log ends at %d, want %d", got, c.end)
 		}
 	}
-	if got, want := r.told("led", 0, false), "[plain aborted committed open] [] stable 5 of 6"; got != want {
+	if got, want := r.fetchSummary("led", 0, false), "[plain aborted committed open] [] stable 5 of 6"; got != want {
 		t.Errorf("all records:\ngot  %s\nwant %s", got, want)
 	}
-	if got, want := r.told("led", 5, true), "[] [] stable 5 of 6"; got != want {
+	if got, want := r.fetchSummary("led", 5, true), "[] [] stable 5 of 6"; got != want {
 		t.Errorf("behind the last stable offset:\ngot  %s\nwant %s", got, want)
 	}
 	if got, all := r.latest("led", true, 1000), r.latest("led", false, 1000); got != 0 || all != 0 {

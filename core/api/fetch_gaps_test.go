@@ -14,13 +14,13 @@ import (
 
 // A consumer that stands where Kafka has compacted all records away, up to the log's end, is told so, and gets what comes next.
 func TestAConsumerLeavesAGapAtTheEnd(t *testing.T) {
-	r := newRig(t)
-	r.made("t", 1)
+	r := newHarness(t)
+	r.createTopic("t", 1)
 	for range 3 {
-		r.ask(produce("t", -1, batch("a", "b"), 9), 9)
+		r.request(produce("t", -1, batch("a", "b"), 9), 9)
 	}
-	r.in(func() { r.process.Stop() })
-	r.pass(10 * time.Second)
+	r.onLoop(func() { r.broker.Stop() })
+	r.advance(10 * time.Second)
 	r.crash(true)
 	// Apache Kafka was here meanwhile. The last two batches are gone, and a new segment was begun.
 	left := false
@@ -48,7 +48,7 @@ func TestAConsumerLeavesAGapAtTheEnd(t *testing.T) {
 		_, _ = e.Disk.SyncDir("data/t-0").Wait(s)
 		left = true
 	})
-	r.until("Kafka's stop", func() bool { return left })
+	r.waitUntil("Kafka's stop", func() bool { return left })
 	r.crash(true)
 	r.start()
 	fetch := protocol.NewFetchRequest()
@@ -57,7 +57,7 @@ func TestAConsumerLeavesAGapAtTheEnd(t *testing.T) {
 	p.FetchOffset, p.PartitionMaxBytes = 3, 1<<20
 	fetch.Topics = []protocol.FetchTopic{{Topic: "t", Partitions: []protocol.FetchPartition{p}}}
 	begun := r.machine.Kernel.Now()
-	row := r.ask(fetch, 11).(*protocol.FetchResponse).Responses[0].Partitions[0]
+	row := r.request(fetch, 11).(*protocol.FetchResponse).Responses[0].Partitions[0]
 	h, err := record.ParseHeader(row.Records.Bytes)
 	if err != nil || h.BaseOffset != 3 || h.EndOffset() != 6 || h.Count != 0 || r.machine.Kernel.Now().Sub(begun) > time.Second {
 		t.Fatalf("after %v: %+v %v", r.machine.Kernel.Now().Sub(begun), h, err)

@@ -26,8 +26,8 @@ func fetch(name string, offset int64, version int16) *protocol.FetchRequest {
 	return m
 }
 
-// first returns the first row of a fetch's answer.
-func first(m protocol.Message) protocol.FetchPartitionData {
+// firstFetchResult returns the first row of a fetch's answer.
+func firstFetchResult(m protocol.Message) protocol.FetchPartitionData {
 	return m.(*protocol.FetchResponse).Responses[0].Partitions[0]
 }
 
@@ -48,19 +48,21 @@ func valuesOf(batches []byte) (all []string) {
 }
 
 // values reads a whole partition.
-func (r *rig) values(name string, offset int64) (all []string) { return r.valuesFrom(name, 0, offset) }
+func (r *harness) values(name string, offset int64) (all []string) {
+	return r.valuesFrom(name, 0, offset)
+}
 
 // valuesIn returns the values in a partition.
-func (r *rig) valuesIn(name string, partition int32) (all []string) {
+func (r *harness) valuesIn(name string, partition int32) (all []string) {
 	return r.valuesFrom(name, partition, 0)
 }
 
-func (r *rig) valuesFrom(name string, partition int32, offset int64) (all []string) {
+func (r *harness) valuesFrom(name string, partition int32, offset int64) (all []string) {
 	r.t.Helper()
 	for {
 		m := fetch(name, offset, 12)
 		m.Topics[0].Partitions[0].Partition = partition
-		row := first(r.ask(m, 12))
+		row := firstFetchResult(r.request(m, 12))
 		if row.ErrorCode != protocol.ErrNone {
 			r.t.Fatalf("fetch of %s: %s", name, row.ErrorCode)
 		}
@@ -74,17 +76,17 @@ func (r *rig) valuesFrom(name string, partition int32, offset int64) (all []stri
 
 // A client that has much to say behind a fetch that waits is answered: what it sent takes memory that all share.
 func TestAFetchDoesNotWaitWhenMuchComesBehindIt(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	poll := fetch("led", 0, 12)
 	poll.MaxWaitMs = 1 << 30
 	peer := r.peer()
-	all := r.askOver(peer, 12, poll, produce("followed", 1, make([]byte, 2000), 12))
-	r.pass(time.Second)
+	all := r.sendOver(peer, 12, poll, produce("followed", 1, make([]byte, 2000), 12))
+	r.advance(time.Second)
 	if all[0].done || all[1].done {
 		t.Fatal("a little behind it ends a wait")
 	}
-	all = append(all, r.askOver(peer, 12, produce("followed", 1, make([]byte, 1<<20), 12))...)
-	r.until("all answers", func() bool { return all[0].done && all[1].done && all[2].done })
+	all = append(all, r.sendOver(peer, 12, produce("followed", 1, make([]byte, 1<<20), 12))...)
+	r.waitUntil("all answers", func() bool { return all[0].done && all[1].done && all[2].done })
 	for i, q := range all {
 		if q.err != nil {
 			t.Errorf("request %d: %v", i, q.err)
@@ -93,11 +95,11 @@ func TestAFetchDoesNotWaitWhenMuchComesBehindIt(t *testing.T) {
 }
 
 func TestFetchVerdictsInEveryVersion(t *testing.T) {
-	r := scripted(t)
-	r.produced("led", batch("a", "b"))
+	r := newScriptedHarness(t)
+	r.mustProduce("led", batch("a", "b"))
 	f := func(name, topic string, offset int64, from int16, want protocol.Error, change func(m *protocol.FetchRequest, p *protocol.FetchPartition, version int16)) {
 		t.Helper()
-		r.each(name, protocol.KeyFetch, from, want, func(version int16) protocol.Message {
+		r.checkEveryVersion(name, protocol.KeyFetch, from, want, func(version int16) protocol.Message {
 			m := fetch(topic, offset, version)
 			if change != nil {
 				change(m, &m.Topics[0].Partitions[0], version)
@@ -125,13 +127,13 @@ func TestFetchVerdictsInEveryVersion(t *testing.T) {
 	f("an unknown partition", "led", 0, 4, protocol.ErrUnknownTopicOrPartition, func(_ *request, p *part, _ int16) { p.Partition = 1 })
 	f("a session nobody has", "led", 0, 7, protocol.ErrFetchSessionIdNotFound, func(m *request, _ *part, _ int16) { m.SessionId, m.SessionEpoch = 9, 1 })
 	f("a session to be made", "led", 0, 7, protocol.ErrNone, func(m *request, _ *part, _ int16) { m.SessionEpoch = 0 })
-	f("from a broker that is no replica", "led", 0, 4, protocol.ErrUnknownTopicOrPartition, func(m *request, _ *part, version int16) { follow(m, 9, version) })
-	f("from a follower", "halted", 0, 4, protocol.ErrNone, func(m *request, _ *part, version int16) { follow(m, 2, version) })
+	f("from a broker that is no replica", "led", 0, 4, protocol.ErrUnknownTopicOrPartition, func(m *request, _ *part, version int16) { asFollower(m, 9, version) })
+	f("from a follower", "halted", 0, 4, protocol.ErrNone, func(m *request, _ *part, version int16) { asFollower(m, 2, version) })
 	f("a log that diverged", "led", 2, 12, protocol.ErrNone, func(_ *request, p *part, _ int16) { p.LastFetchedEpoch = 1 })
 	f("a log with a newer epoch", "led", 2, 12, protocol.ErrOffsetOutOfRange, func(_ *request, p *part, _ int16) { p.LastFetchedEpoch = 4 })
 	f("an unknown topic", "nothing", 0, 13, protocol.ErrUnknownTopicId, nil)
 	for version := int16(4); version < 13; version++ {
-		if code := codeIn(r.ask(fetch("nothing", 0, version), version)); code != protocol.ErrUnknownTopicOrPartition {
+		if code := codeIn(r.request(fetch("nothing", 0, version), version)); code != protocol.ErrUnknownTopicOrPartition {
 			t.Errorf("an unknown topic, version %d: %q", version, code)
 		}
 	}
@@ -139,10 +141,10 @@ func TestFetchVerdictsInEveryVersion(t *testing.T) {
 
 // Who asks the wrong broker is told whom to ask, and where that is.
 func TestARefusedFetchNamesTheLeader(t *testing.T) {
-	r := scripted(t)
-	r.registered(false)
+	r := newScriptedHarness(t)
+	r.registerSecondBroker(false)
 	for _, topic := range []string{"followed", "elsewhere"} {
-		answer := r.ask(fetch(topic, 0, 16), 16).(*protocol.FetchResponse)
+		answer := r.request(fetch(topic, 0, 16), 16).(*protocol.FetchResponse)
 		leader, want := answer.Responses[0].Partitions[0].CurrentLeader, []protocol.FetchNodeEndpoint{{NodeId: 2, Host: "n9", Port: 9092, Rack: protocol.String("")}}
 		if leader.LeaderId != 2 || leader.LeaderEpoch != 3 || !slices.Equal(answer.NodeEndpoints, want) {
 			t.Errorf("%s: %+v at %+v, want %+v", topic, leader, answer.NodeEndpoints, want)
@@ -150,8 +152,8 @@ func TestARefusedFetchNamesTheLeader(t *testing.T) {
 	}
 }
 
-// follow makes a fetch that of a follower.
-func follow(m *protocol.FetchRequest, id int32, version int16) {
+// asFollower makes a fetch that of a follower.
+func asFollower(m *protocol.FetchRequest, id int32, version int16) {
 	if version >= 15 {
 		m.ReplicaState.ReplicaId, m.ReplicaState.ReplicaEpoch = id, 1
 	} else {
@@ -160,43 +162,43 @@ func follow(m *protocol.FetchRequest, id int32, version int16) {
 }
 
 func TestFetchSaysWhereLogsPart(t *testing.T) {
-	r := scripted(t)
-	r.produced("led", batch("a", "b"))
+	r := newScriptedHarness(t)
+	r.mustProduce("led", batch("a", "b"))
 	m := fetch("led", 2, 12)
 	m.Topics[0].Partitions[0].LastFetchedEpoch = 1
-	row := first(r.ask(m, 12))
+	row := firstFetchResult(r.request(m, 12))
 	if row.DivergingEpoch.Epoch != 1 || row.DivergingEpoch.EndOffset != 0 || len(row.Records.Bytes) > 0 {
 		t.Errorf("%+v", row)
 	}
 	m.Topics[0].Partitions[0].LastFetchedEpoch = 3
-	if row := first(r.ask(m, 12)); row.DivergingEpoch.Epoch != -1 || row.DivergingEpoch.EndOffset != -1 {
+	if row := firstFetchResult(r.request(m, 12)); row.DivergingEpoch.Epoch != -1 || row.DivergingEpoch.EndOffset != -1 {
 		t.Errorf("the leader's own epoch: %+v", row)
 	}
 }
 
 func TestSessionsAreDeclinedWhereThereIsNoPlace(t *testing.T) {
-	r := scripted(t, "max.incremental.fetch.session.cache.slots", "0")
+	r := newScriptedHarness(t, "max.incremental.fetch.session.cache.slots", "0")
 	for version := int16(7); version <= 18; version++ {
 		m := fetch("led", 0, version)
 		m.SessionEpoch = 0
-		if id := r.ask(m, version).(*protocol.FetchResponse).SessionId; id != 0 {
+		if id := r.request(m, version).(*protocol.FetchResponse).SessionId; id != 0 {
 			t.Errorf("version %d: session %d", version, id)
 		}
 	}
 }
 
 func TestFetchTakesNoMoreThanItIsAllowedButAlwaysTheFirstBatch(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	one := len(batch("0"))
 	for i := range 5 {
-		r.produced("led", batch(fmt.Sprint(i)))
-		r.produced("small", batch(fmt.Sprint(i)))
+		r.mustProduce("led", batch(fmt.Sprint(i)))
+		r.mustProduce("small", batch(fmt.Sprint(i)))
 	}
 	f := func(maxBytes, partitionMax int, offset int64, want ...string) {
 		t.Helper()
 		m := fetch("led", offset, 12)
 		m.MaxBytes, m.Topics[0].Partitions[0].PartitionMaxBytes = int32(maxBytes), int32(partitionMax)
-		if got := valuesOf(first(r.ask(m, 12)).Records.Bytes); !slices.Equal(got, want) {
+		if got := valuesOf(firstFetchResult(r.request(m, 12)).Records.Bytes); !slices.Equal(got, want) {
 			t.Errorf("max %d, of a partition %d, from %d: %v, want %v", maxBytes, partitionMax, offset, got, want)
 		}
 	}
@@ -215,11 +217,11 @@ func TestFetchTakesNoMoreThanItIsAllowedButAlwaysTheFirstBatch(t *testing.T) {
 
 	// The first batch is exempt in the first partition that has one, and in no other.
 	r.publish(topic("third", 1, []int32{1}, []int32{1})...)
-	r.produced("third", batch("0"))
+	r.mustProduce("third", batch("0"))
 	two := fetch("led", 5, 12)
 	two.MaxBytes = 1
 	two.Topics = append(two.Topics, fetch("small", 0, 12).Topics[0], fetch("third", 0, 12).Topics[0])
-	answer := r.ask(two, 12).(*protocol.FetchResponse)
+	answer := r.request(two, 12).(*protocol.FetchResponse)
 	var got [][]string
 	for _, topic := range answer.Responses {
 		got = append(got, valuesOf(topic.Partitions[0].Records.Bytes))
@@ -228,41 +230,41 @@ func TestFetchTakesNoMoreThanItIsAllowedButAlwaysTheFirstBatch(t *testing.T) {
 		t.Errorf("three partitions with one byte: %v", got)
 	}
 	two.MaxBytes = int32(one) + 5 // something is left for the third, but not a batch
-	if row := r.ask(two, 12).(*protocol.FetchResponse).Responses[2].Partitions[0]; len(row.Records.Bytes) > 0 {
+	if row := r.request(two, 12).(*protocol.FetchResponse).Responses[2].Partitions[0]; len(row.Records.Bytes) > 0 {
 		t.Errorf("the third partition sends %v beyond the limit", valuesOf(row.Records.Bytes))
 	}
 }
 
 func TestTheBrokersOwnBoundOnAFetchHolds(t *testing.T) {
-	r := scripted(t, "fetch.max.bytes", "1024")
+	r := newScriptedHarness(t, "fetch.max.bytes", "1024")
 	for range 4 {
-		r.produced("led", batch(string(make([]byte, 400))))
+		r.mustProduce("led", batch(string(make([]byte, 400))))
 	}
-	if got := valuesOf(first(r.ask(fetch("led", 0, 12), 12)).Records.Bytes); len(got) != 2 {
+	if got := valuesOf(firstFetchResult(r.request(fetch("led", 0, 12), 12)).Records.Bytes); len(got) != 2 {
 		t.Errorf("%d batches of 470 bytes within 1024", len(got))
 	}
 }
 
 func TestAFetchWaitsForEnoughOrForItsTime(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	one := len(batch("x"))
 	f := func(name string, offset int64, minBytes int, wait, want time.Duration, during ...func()) {
 		t.Helper()
 		m := fetch("led", offset, 12)
 		m.MinBytes, m.MaxWaitMs = int32(minBytes), int32(wait.Milliseconds())
 		began := r.machine.Kernel.Now()
-		q := r.begin(m, 12)
-		r.pass(100 * time.Millisecond)
+		q := r.send(m, 12)
+		r.advance(100 * time.Millisecond)
 		for _, d := range during {
 			d()
 		}
-		r.until(name, func() bool { return q.done })
+		r.waitUntil(name, func() bool { return q.done })
 		took := q.at.Sub(began)
 		if q.err != nil || took < want || took > want+10*time.Millisecond {
 			t.Errorf("%s: answered after %v, want %v (%v)", name, took, want, q.err)
 		}
 	}
-	x := func() { r.produced("led", batch("x")) }
+	x := func() { r.mustProduce("led", batch("x")) }
 	const late = 100 * time.Millisecond
 	f("nothing, no wait", 0, 1, 0, 0)
 	f("nothing, no least", 0, 0, time.Minute, 0)
@@ -282,48 +284,48 @@ func TestAFetchWaitsForEnoughOrForItsTime(t *testing.T) {
 
 // More bytes than the limit lets through will never come: what fits is enough.
 func TestAFetchWhoseLeastIsAboveItsLimitIsAnsweredWithWhatFits(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	for range 4 {
-		r.produced("led", batch("x"))
+		r.mustProduce("led", batch("x"))
 	}
 	m := fetch("led", 0, 12)
 	one := int32(len(batch("x")))
 	m.MinBytes, m.MaxWaitMs, m.Topics[0].Partitions[0].PartitionMaxBytes = 3*one, 60_000, 2*one+5
-	q := r.begin(m, 12)
-	r.pass(50 * time.Millisecond)
-	if !q.done || len(valuesOf(first(q.answer).Records.Bytes)) != 2 {
+	q := r.send(m, 12)
+	r.advance(50 * time.Millisecond)
+	if !q.done || len(valuesOf(firstFetchResult(q.response).Records.Bytes)) != 2 {
 		t.Fatalf("answered: %t", q.done)
 	}
 }
 
 func TestAFetchOfADeletedTopicIsAnswered(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	m := fetch("led", 0, 12)
 	m.MaxWaitMs = 60_000
-	fetching := r.begin(m, 12)
-	producing := r.begin(produce("halted", -1, batch("a"), 12), 12)
-	r.pass(50 * time.Millisecond)
+	fetching := r.send(m, 12)
+	producing := r.send(produce("halted", -1, batch("a"), 12), 12)
+	r.advance(50 * time.Millisecond)
 	r.publish(
 		protocol.Record{Message: &protocol.RemoveTopicRecord{TopicId: idOf("led")}},
 		protocol.Record{Message: &protocol.RemoveTopicRecord{TopicId: idOf("halted")}},
 	)
-	r.pass(10 * time.Millisecond)
-	if !fetching.done || codeIn(fetching.answer) != protocol.ErrUnknownTopicOrPartition {
+	r.advance(10 * time.Millisecond)
+	if !fetching.done || codeIn(fetching.response) != protocol.ErrUnknownTopicOrPartition {
 		t.Errorf("the fetch: done %t", fetching.done)
 	}
-	if !producing.done || codeIn(producing.answer) != protocol.ErrNotLeaderOrFollower {
+	if !producing.done || codeIn(producing.response) != protocol.ErrNotLeaderOrFollower {
 		t.Errorf("the produce: done %t", producing.done)
 	}
 }
 
 // What no longer fits into memory comes from the journal; batches of one fetch may come from both.
 func TestAFetchReadsWhatIsNotInMemoryAnyMore(t *testing.T) {
-	r := scripted(t, "arena.max.bytes", "131072", "journal.max.bytes", "4194304")
+	r := newScriptedHarness(t, "arena.max.bytes", "131072", "journal.max.bytes", "4194304")
 	var want []string
 	for i := range 60 {
 		v := fmt.Sprintf("%d-%s", i, string(make([]byte, 10_000)))
 		want = append(want, v)
-		r.produced("led", batch(v))
+		r.mustProduce("led", batch(v))
 	}
 	if got := r.values("led", 0); !slices.Equal(got, want) {
 		t.Fatalf("%d records, %d were stored", len(got), len(want))
@@ -333,27 +335,27 @@ func TestAFetchReadsWhatIsNotInMemoryAnyMore(t *testing.T) {
 // A consumer sees what is committed, a follower everything, and a follower's offset is its promise (rules S2, S4, S5).
 func TestAFollowersFetchCommitsWhatIsBelowIt(t *testing.T) {
 	for version := int16(4); version <= 18; version++ {
-		r := scripted(t)
-		producing := r.begin(produce("halted", -1, batch("a"), 12), 12)
-		r.pass(50 * time.Millisecond)
-		if got := first(r.ask(fetch("halted", 0, version), version)); len(got.Records.Bytes) > 0 || got.HighWatermark != 0 {
+		r := newScriptedHarness(t)
+		producing := r.send(produce("halted", -1, batch("a"), 12), 12)
+		r.advance(50 * time.Millisecond)
+		if got := firstFetchResult(r.request(fetch("halted", 0, version), version)); len(got.Records.Bytes) > 0 || got.HighWatermark != 0 {
 			t.Errorf("version %d: a consumer sees %d bytes, high watermark %d", version, len(got.Records.Bytes), got.HighWatermark)
 		}
 		m := fetch("halted", 0, version)
-		follow(m, 2, version)
-		if n := len(valuesOf(first(r.ask(m, version)).Records.Bytes)); n != 1 || producing.done {
+		asFollower(m, 2, version)
+		if n := len(valuesOf(firstFetchResult(r.request(m, version)).Records.Bytes)); n != 1 || producing.done {
 			t.Errorf("version %d: a follower sees %d records; answered too soon: %t", version, n, producing.done)
 		}
 		m = fetch("halted", 1, version)
-		follow(m, 2, version)
-		if row := first(r.ask(m, version)); row.HighWatermark != 1 {
+		asFollower(m, 2, version)
+		if row := firstFetchResult(r.request(m, version)); row.HighWatermark != 1 {
 			t.Errorf("version %d: high watermark %d, want 1", version, row.HighWatermark)
 		}
-		r.pass(10 * time.Millisecond)
-		if !producing.done || codeIn(producing.answer) != protocol.ErrNone {
+		r.advance(10 * time.Millisecond)
+		if !producing.done || codeIn(producing.response) != protocol.ErrNone {
 			t.Errorf("version %d: produce is answered: %t", version, producing.done)
 		}
-		if got := first(r.ask(fetch("halted", 0, version), version)); len(valuesOf(got.Records.Bytes)) != 1 {
+		if got := firstFetchResult(r.request(fetch("halted", 0, version), version)); len(valuesOf(got.Records.Bytes)) != 1 {
 			t.Errorf("version %d: a consumer does not see what is committed", version)
 		}
 	}
@@ -361,14 +363,14 @@ func TestAFollowersFetchCommitsWhatIsBelowIt(t *testing.T) {
 
 // An error is told at once. The other partitions get their records with one of the next fetches, also if these are not in memory.
 func TestAPartitionWithAnErrorDoesNotStarveColdOnes(t *testing.T) {
-	r := scripted(t, "arena.max.bytes", "131072", "journal.max.bytes", "4194304")
+	r := newScriptedHarness(t, "arena.max.bytes", "131072", "journal.max.bytes", "4194304")
 	for range 60 {
-		r.produced("led", batch(string(make([]byte, 10_000))))
+		r.mustProduce("led", batch(string(make([]byte, 10_000))))
 	}
 	for range 100 {
 		m := fetch("led", 0, 12)
 		m.Topics = append(m.Topics, fetch("nowhere", 0, 12).Topics...)
-		if len(first(r.ask(m, 12)).Records.Bytes) > 0 {
+		if len(firstFetchResult(r.request(m, 12)).Records.Bytes) > 0 {
 			return
 		}
 	}

@@ -11,26 +11,26 @@ import (
 // A group's own settings hold for its members from their next heartbeat on, and for no other group.
 func TestAGroupsSettingsHoldForItsMembers(t *testing.T) {
 	const groups = metadata.ResourceGroup
-	r := groupRig(t)
+	r := newGroupHarness(t)
 	interval := func(group string) int32 {
 		t.Helper()
 		m := protocol.NewConsumerGroupHeartbeatRequest()
 		m.GroupId, m.MemberId, m.RebalanceTimeoutMs, m.SubscribedTopicNames = group, "one", 20_000, []string{"orders"}
 		m.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
-		answer := r.ask(m, 1).(*protocol.ConsumerGroupHeartbeatResponse)
+		answer := r.request(m, 1).(*protocol.ConsumerGroupHeartbeatResponse)
 		if answer.ErrorCode != protocol.ErrNone {
 			t.Fatalf("%s: %s", group, answer.ErrorMessage.Value)
 		}
 		return answer.HeartbeatIntervalMs
 	}
-	r.mustAlter(groups, "billing", alteration(set, "consumer.heartbeat.interval.ms", "7000"))
+	r.mustAlter(groups, "billing", configOp(opSet, "consumer.heartbeat.interval.ms", "7000"))
 	if got, other := interval("billing"), interval("shipping"); got != 7000 || other != 5000 {
 		t.Errorf("the members show themselves every %d ms, and those of another group every %d", got, other)
 	}
-	r.wantSetting(groups, "billing", "consumer.heartbeat.interval.ms",
+	r.wantConfig(groups, "billing", "consumer.heartbeat.interval.ms",
 		"7000 from 8: consumer.heartbeat.interval.ms=7000(8) group.consumer.heartbeat.interval.ms=5000(5)")
-	r.wantSetting(groups, "shipping", "consumer.heartbeat.interval.ms", "5000 from 5: group.consumer.heartbeat.interval.ms=5000(5)")
-	r.mustAlter(groups, "billing", alteration(unset, "consumer.heartbeat.interval.ms", ""))
+	r.wantConfig(groups, "shipping", "consumer.heartbeat.interval.ms", "5000 from 5: group.consumer.heartbeat.interval.ms=5000(5)")
+	r.mustAlter(groups, "billing", configOp(opDelete, "consumer.heartbeat.interval.ms", ""))
 	if got := interval("billing"); got != 5000 {
 		t.Errorf("%d ms, and nothing is set any more", got)
 	}
@@ -45,7 +45,7 @@ func TestAGroupsSettingsHoldForItsMembers(t *testing.T) {
 		{"g", "share.auto.offset.reset", "by_duration:P1DT2H", "NONE", ""},
 		{"g", "streams.num.standby.replicas", "3", "INVALID_CONFIG", "is more than group.streams.max.standby.replicas=2"},
 	} {
-		if code, text := r.altered(alter(groups, c.group, alteration(set, c.name, c.value))); code != c.code || !strings.Contains(text, c.contains) {
+		if code, text := r.alterConfigs(alterConfigsRequest(groups, c.group, configOp(opSet, c.name, c.value))); code != c.code || !strings.Contains(text, c.contains) {
 			t.Errorf("%q %s=%s: %s, %s", c.group, c.name, c.value, code, text)
 		}
 	}
@@ -53,20 +53,20 @@ func TestAGroupsSettingsHoldForItsMembers(t *testing.T) {
 
 // What a setting is good for is said where it is given.
 func TestSettingsWithoutEffectAreNamed(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 1, ReplicationFactor: 1, Configs: []protocol.CreatableTopicConfig{
 		{Name: "flush.ms", Value: protocol.String("5")}, {Name: "retention.ms", Value: protocol.String("5")},
 	}}}
 	const want = "kept, without effect here: flush.ms"
-	if row := r.ask(m, 7).(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrNone || row.ErrorMessage.Value != want {
+	if row := r.request(m, 7).(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrNone || row.ErrorMessage.Value != want {
 		t.Errorf("created: %q, %s", row.ErrorCode, row.ErrorMessage.Value)
 	}
-	changes := alter(topics, "t", alteration(set, "flush.ms", "6"), alteration(set, "retention.ms", "6"), alteration(unset, "preallocate", ""))
-	if code, text := r.altered(changes); code != "NONE" || text != want {
+	changes := alterConfigsRequest(topics, "t", configOp(opSet, "flush.ms", "6"), configOp(opSet, "retention.ms", "6"), configOp(opDelete, "preallocate", ""))
+	if code, text := r.alterConfigs(changes); code != "NONE" || text != want {
 		t.Errorf("altered: %s, %s", code, text)
 	}
-	if code, text := r.altered(alter(topics, "t", alteration(set, "retention.ms", "7"))); code != "NONE" || text != "" {
+	if code, text := r.alterConfigs(alterConfigsRequest(topics, "t", configOp(opSet, "retention.ms", "7"))); code != "NONE" || text != "" {
 		t.Errorf("altered: %s, %s", code, text)
 	}
 }

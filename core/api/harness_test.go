@@ -20,39 +20,39 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// rig is a broker and a client of a simulated world.
-type rig struct {
-	t        testing.TB
-	machine  *simworld.Machine
-	settings *config.Settings
-	process  *core.Broker
-	drawn    byte // secrets so far
-	client   env.Env
-	env      env.Env // of the broker's process
-	asker    *simworld.Machine
-	wrap     func(*rig, env.Disk) env.Disk
-	said     []string
-	offline  bool // the log directory may go offline
-	may      api.May
-	faults   api.Faults
-	elapsed  func() time.Duration // of a step; nil: none
+// harness is a broker and a client of a simulated world.
+type harness struct {
+	t             testing.TB
+	machine       *simworld.Machine
+	config        *config.Settings
+	broker        *core.Broker
+	secretCounter byte // secrets so far
+	client        env.Env
+	env           env.Env // of the broker's process
+	clientMachine *simworld.Machine
+	wrap          func(*harness, env.Disk) env.Disk
+	logs          []string
+	offline       bool // the log directory may go offline
+	authorizer    api.May
+	faults        api.Faults
+	elapsed       func() time.Duration // of a step; nil: none
 }
 
-func plainDisk(_ *rig, d env.Disk) env.Disk { return d }
+func plainDisk(_ *harness, d env.Disk) env.Disk { return d }
 
-// newRig starts a broker.
-func newRig(t testing.TB, given ...string) *rig {
+// newHarness starts a broker.
+func newHarness(t testing.TB, given ...string) *harness {
 	t.Helper()
-	r := &rig{wrap: plainDisk}
+	r := &harness{wrap: plainDisk}
 	r.open(t, given)
 	return r
 }
 
 // open builds the world, with a disk that wrap makes of the simulated one, and starts the broker.
-func (r *rig) open(t testing.TB, given []string) {
+func (r *harness) open(t testing.TB, given []string) {
 	t.Helper()
 	w, disk := simworld.New(env.NewRandom(11, 12)), simdisk.Plain(simdisk.Ordered)
-	r.t, r.machine, r.asker = t, w.Add(disk), w.Add(disk)
+	r.t, r.machine, r.clientMachine = t, w.Add(disk), w.Add(disk)
 	pairs := []config.Pair{
 		{Name: "journal.segment.bytes", Value: "65536"},
 		{Name: "message.max.bytes", Value: "16384"},
@@ -64,75 +64,75 @@ func (r *rig) open(t testing.TB, given []string) {
 		pairs = append(pairs, config.Pair{Name: given[i], Value: given[i+1]})
 	}
 	var err error
-	if r.settings, _, err = config.Parse(pairs); err != nil {
+	if r.config, _, err = config.Parse(pairs); err != nil {
 		t.Fatal(err)
 	}
-	r.client = r.asker.Start()
+	r.client = r.clientMachine.Start()
 	r.start()
 }
 
 // start starts a process and waits until it is ready.
-func (r *rig) start() {
+func (r *harness) start() {
 	r.t.Helper()
 	e := r.machine.Start()
-	e.Disk, e.Secrets, e.Talk, e.Elapsed = r.wrap(r, e.Disk), secrets{&r.drawn}, talk{r}, r.elapsed
+	e.Disk, e.Secrets, e.Talk, e.Elapsed = r.wrap(r, e.Disk), countingSecrets{&r.secretCounter}, testLogger{r}, r.elapsed
 	r.env = e
-	r.process = core.Open(e, core.Options{
-		Settings: r.settings, Listeners: config.PlainListener("n0:9092"), Folder: "data", ClusterID: "cluster",
-		Faults: r.faults, May: func(q *wire.Request, right api.Right) bool { return r.may == nil || r.may(q, right) },
+	r.broker = core.Open(e, core.Options{
+		Settings: r.config, Listeners: config.PlainListener("n0:9092"), Folder: "data", ClusterID: "cluster",
+		Faults: r.faults, May: func(q *wire.Request, right api.Right) bool { return r.authorizer == nil || r.authorizer(q, right) },
 	})
 	var failed error
-	r.process.Ready().Then(func(_ core.Started, err error) { failed = err })
-	r.until("the start", r.process.Ready().IsDone)
+	r.broker.Ready().Then(func(_ core.Started, err error) { failed = err })
+	r.waitUntil("the start", r.broker.Ready().IsDone)
 	if failed != nil {
 		r.t.Fatal(failed)
 	}
 }
 
-func (r *rig) crash(power bool) { r.machine.Crash(power) }
+func (r *harness) crash(power bool) { r.machine.Crash(power) }
 
-func (r *rig) pass(d time.Duration) { r.machine.Kernel.Run(r.machine.Kernel.Now().Add(d)) }
+func (r *harness) advance(d time.Duration) { r.machine.Kernel.Run(r.machine.Kernel.Now().Add(d)) }
 
-// until lets time pass until something is so.
-func (r *rig) until(what string, so func() bool) {
+// waitUntil lets time pass until something is so.
+func (r *harness) waitUntil(what string, so func() bool) {
 	r.t.Helper()
-	for limit := r.machine.Kernel.Now().Add(2 * time.Minute); !so(); r.pass(time.Millisecond) {
+	for limit := r.machine.Kernel.Now().Add(2 * time.Minute); !so(); r.advance(time.Millisecond) {
 		if r.machine.Kernel.Now() > limit {
 			r.t.Fatalf("%s does not come", what)
 		}
 	}
 }
 
-// question is a request on its way.
-type question struct {
-	rig    *rig
-	answer protocol.Message
-	err    error
-	done   bool
-	at     task.Instant // when the answer came
+// call is a request on its way.
+type call struct {
+	harness  *harness
+	response protocol.Message
+	err      error
+	done     bool
+	at       task.Instant // when the answer came
 }
 
 // peer returns a connection to the broker.
-func (r *rig) peer() *wire.Peer { return wire.NewPeer(r.client, "n0:9092", "test", 8<<20) }
+func (r *harness) peer() *wire.Peer { return wire.NewPeer(r.client, "n0:9092", "test", 8<<20) }
 
-// begin sends a request over a connection of its own and lets it arrive.
-func (r *rig) begin(m protocol.Message, version int16) *question {
-	return r.askOver(r.peer(), version, m)[0]
+// send sends a request over a connection of its own and lets it arrive.
+func (r *harness) send(m protocol.Message, version int16) *call {
+	return r.sendOver(r.peer(), version, m)[0]
 }
 
-// askOver sends requests over the connection, one after the other, and lets them arrive.
-func (r *rig) askOver(peer *wire.Peer, version int16, messages ...protocol.Message) []*question {
-	all := make([]*question, len(messages))
+// sendOver sends requests over the connection, one after the other, and lets them arrive.
+func (r *harness) sendOver(peer *wire.Peer, version int16, messages ...protocol.Message) []*call {
+	all := make([]*call, len(messages))
 	for i := range all {
-		all[i] = &question{rig: r}
+		all[i] = &call{harness: r}
 	}
-	r.asker.Do(func() {
+	r.clientMachine.Do(func() {
 		for i, m := range messages {
 			q := all[i]
 			peer.Ask(m, version, time.Minute).Then(func(reply *wire.Reply, err error) { // not released: tests look at it
 				q.done, q.err, q.at = true, err, r.machine.Kernel.Now()
 				if err == nil {
-					q.answer = reply.Message
+					q.response = reply.Message
 				}
 			})
 		}
@@ -140,31 +140,31 @@ func (r *rig) askOver(peer *wire.Peer, version int16, messages ...protocol.Messa
 	return all
 }
 
-// ask sends a request and waits for its answer; an answer that can't be decoded fails the test.
-func (r *rig) ask(m protocol.Message, version int16) protocol.Message {
+// request sends a request and waits for its answer; an answer that can't be decoded fails the test.
+func (r *harness) request(m protocol.Message, version int16) protocol.Message {
 	r.t.Helper()
-	q := r.begin(m, version)
-	r.until(fmt.Sprintf("the answer to %T version %d", m, version), func() bool { return q.done })
+	q := r.send(m, version)
+	r.waitUntil(fmt.Sprintf("the answer to %T version %d", m, version), func() bool { return q.done })
 	if q.err != nil {
 		r.t.Fatalf("%T version %d: %v", m, version, q.err)
 	}
 	if api, _ := protocol.APIByKey(m.APIKey()); version == api.Max {
-		r.errorsHaveMessages(reflect.ValueOf(q.answer))
+		r.checkErrorMessages(reflect.ValueOf(q.response))
 	}
-	return q.answer
+	return q.response
 }
 
-// errorsHaveMessages wants words beside each error code, where the newest version has a place for them.
-func (r *rig) errorsHaveMessages(v reflect.Value) {
+// checkErrorMessages wants words beside each error code, where the newest version has a place for them.
+func (r *harness) checkErrorMessages(v reflect.Value) {
 	r.t.Helper()
 	switch v.Kind() {
 	case reflect.Pointer:
 		if !v.IsNil() {
-			r.errorsHaveMessages(v.Elem())
+			r.checkErrorMessages(v.Elem())
 		}
 	case reflect.Slice:
 		for i := range v.Len() {
-			r.errorsHaveMessages(v.Index(i))
+			r.checkErrorMessages(v.Index(i))
 		}
 	case reflect.Struct:
 		code, text := v.FieldByName("ErrorCode"), v.FieldByName("ErrorMessage")
@@ -174,27 +174,27 @@ func (r *rig) errorsHaveMessages(v reflect.Value) {
 			}
 		}
 		for i := range v.NumField() {
-			r.errorsHaveMessages(v.Field(i))
+			r.checkErrorMessages(v.Field(i))
 		}
 	}
 }
 
-// in has f run within a step of the broker.
-func (r *rig) in(f func()) { r.machine.Do(f) }
+// onLoop has f run within a step of the broker.
+func (r *harness) onLoop(f func()) { r.machine.Do(f) }
 
 // publish commits records of the metadata, whatever the controller would have decided.
-func (r *rig) publish(records ...protocol.Record) {
+func (r *harness) publish(records ...protocol.Record) {
 	r.t.Helper()
 	for some := range slices.Chunk(records, 100) { // which fit into any journal
 		done := false
-		r.in(func() {
-			r.process.Quorum().Append(some, func(err error) {
+		r.onLoop(func() {
+			r.broker.Quorum().Append(some, func(err error) {
 				if done = true; err != nil {
 					r.t.Error(err)
 				}
 			})
 		})
-		r.until("the commit of metadata", func() bool { return done })
+		r.waitUntil("the commit of metadata", func() bool { return done })
 	}
 }
 
@@ -220,10 +220,10 @@ func idOf(name string) (id protocol.UUID) {
 	return id
 }
 
-// scripted starts a broker that knows topics of every kind.
-func scripted(t testing.TB, given ...string) *rig {
+// newScriptedHarness starts a broker that knows topics of every kind.
+func newScriptedHarness(t testing.TB, given ...string) *harness {
 	t.Helper()
-	r := newRig(t, append([]string{"replica.lag.time.max.ms", "86400000"}, given...)...) // who follows here is never missed
+	r := newHarness(t, append([]string{"replica.lag.time.max.ms", "86400000"}, given...)...) // who follows here is never missed
 	me, both := []int32{1}, []int32{1, 2}
 	r.publish(topic("led", 1, me, me)...)
 	r.publish(topic("followed", 2, both, both)...)
@@ -269,30 +269,30 @@ func produce(name string, acks int16, records []byte, version int16) *protocol.P
 	return m
 }
 
-// produced sends a batch to a scripted topic and returns its base offset.
-func (r *rig) produced(name string, records []byte) int64 {
+// mustProduce sends a batch to a scripted topic and returns its base offset.
+func (r *harness) mustProduce(name string, records []byte) int64 {
 	r.t.Helper()
-	row := r.ask(produce(name, -1, records, 12), 12).(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
+	row := r.request(produce(name, -1, records, 12), 12).(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
 	if row.ErrorCode != protocol.ErrNone {
 		r.t.Fatalf("produce to %s: %s", name, row.ErrorMessage)
 	}
 	return row.BaseOffset
 }
 
-// secrets are no secrets here: 1, 2, 3…
-type secrets struct{ drawn *byte }
+// countingSecrets are no secrets here: 1, 2, 3…
+type countingSecrets struct{ drawn *byte }
 
-func (s secrets) Fill(p []byte) {
+func (s countingSecrets) Fill(p []byte) {
 	clear(p)
 	*s.drawn++
 	p[len(p)-1] = *s.drawn
 }
 
-type talk struct{ r *rig }
+type testLogger struct{ r *harness }
 
-func (t talk) Say(line string) { t.r.said = append(t.r.said, line) }
+func (t testLogger) Say(line string) { t.r.logs = append(t.r.logs, line) }
 
-func (t talk) Fail(reason error) {
+func (t testLogger) Fail(reason error) {
 	if !t.r.offline {
 		t.r.t.Error(reason)
 	}

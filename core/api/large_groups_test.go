@@ -15,9 +15,9 @@ import (
 
 const largeGroup = 1000 // members, and topics that each subscribes to
 
-// largeRig returns a broker with the default journal, and the names of the topics that it created.
-func largeRig(t *testing.T, topics, nameBytes int, given ...string) (*rig, []string) {
-	r := groupRig(t, append([]string{
+// newLargeHarness returns a broker with the default journal, and the names of the topics that it created.
+func newLargeHarness(t *testing.T, topics, nameBytes int, given ...string) (*harness, []string) {
+	r := newGroupHarness(t, append([]string{
 		"journal.segment.bytes", "16777216", "message.max.bytes", "1048588", "journal.commit.max.bytes", "1048576",
 		"arena.max.bytes", "134217728", "arena.chunk.bytes", "8388608", "offsets.topic.num.partitions", "1",
 	}, given...)...)
@@ -27,33 +27,33 @@ func largeRig(t *testing.T, topics, nameBytes int, given ...string) (*rig, []str
 		names = append(names, fmt.Sprintf("%0*d", nameBytes, i))
 		request.Topics = append(request.Topics, protocol.CreatableTopic{Name: names[i], NumPartitions: 1, ReplicationFactor: 1})
 	}
-	if code := codeIn(r.ask(request, 7)); code != protocol.ErrNone {
+	if code := codeIn(r.request(request, 7)); code != protocol.ErrNone {
 		t.Fatalf("create topics: %s", code)
 	}
 	return r, names
 }
 
-// askAll sends the requests, each over its own connection, and returns the responses.
-func (r *rig) askAll(version int16, requests []protocol.Message) (all []protocol.Message) {
+// requestAll sends the requests, each over its own connection, and returns the responses.
+func (r *harness) requestAll(version int16, requests []protocol.Message) (all []protocol.Message) {
 	r.t.Helper()
-	var questions []*question
+	var questions []*call
 	for _, m := range requests {
-		questions = append(questions, r.askOver(wire.NewPeer(r.client, "n0:9092", "test", 100<<20), version, m)...)
+		questions = append(questions, r.sendOver(wire.NewPeer(r.client, "n0:9092", "test", 100<<20), version, m)...)
 	}
 	for _, q := range questions {
-		if r.until("a response", func() bool { return q.done }); q.err != nil {
+		if r.waitUntil("a response", func() bool { return q.done }); q.err != nil {
 			r.t.Fatal(q.err)
 		}
-		all = append(all, q.answer)
+		all = append(all, q.response)
 	}
 	return all
 }
 
 // restartCoordinator cuts the power and waits until the groups are loaded.
-func (r *rig) restartCoordinator() {
+func (r *harness) restartCoordinator() {
 	r.crash(true)
 	r.start()
-	r.until("the groups", func() bool { return codeIn(r.ask(&protocol.ListGroupsRequest{}, 4)) == protocol.ErrNone })
+	r.waitUntil("the groups", func() bool { return codeIn(r.request(&protocol.ListGroupsRequest{}, 4)) == protocol.ErrNone })
 }
 
 // largeMember is what a member knows: its epoch, and the topics whose only partition it has.
@@ -62,9 +62,9 @@ type largeMember struct {
 	topics []protocol.UUID
 }
 
-// playLargeGroup runs heartbeats until each member has one partition of its own. After a restart
+// runLargeGroup runs heartbeats until each member has one partition of its own. After a restart
 // the members must continue in their epochs with the same partitions.
-func playLargeGroup(r *rig, request func(id string, m *largeMember) protocol.Message, apply func(*largeMember, protocol.Message)) {
+func runLargeGroup(r *harness, request func(id string, m *largeMember) protocol.Message, apply func(*largeMember, protocol.Message)) {
 	members := make([]largeMember, largeGroup)
 	round := func() (balanced bool) {
 		var requests []protocol.Message
@@ -72,7 +72,7 @@ func playLargeGroup(r *rig, request func(id string, m *largeMember) protocol.Mes
 			requests = append(requests, request(fmt.Sprintf("member-%015d", i), &members[i]))
 		}
 		owned := make(map[protocol.UUID]bool)
-		for i, answer := range r.askAll(1, requests) {
+		for i, answer := range r.requestAll(1, requests) {
 			if code := codeIn(answer); code != protocol.ErrNone {
 				r.t.Fatalf("member %d: %s", i, code)
 			}
@@ -83,7 +83,7 @@ func playLargeGroup(r *rig, request func(id string, m *largeMember) protocol.Mes
 		return len(owned) == largeGroup
 	}
 	for rounds := 0; !round(); rounds++ {
-		if r.pass(2 * time.Second); rounds == 10 {
+		if r.advance(2 * time.Second); rounds == 10 {
 			r.t.Fatal("the group is not balanced after 10 heartbeats of each member")
 		}
 	}
@@ -98,8 +98,8 @@ func TestLargeConsumerGroup(t *testing.T) {
 	if 2*largeGroup <= 1000 { // members and partitions
 		t.Fatal("the group is too small to be assigned off the loop")
 	}
-	r, names := largeRig(t, largeGroup, 23)
-	playLargeGroup(r, func(id string, m *largeMember) protocol.Message {
+	r, names := newLargeHarness(t, largeGroup, 23)
+	runLargeGroup(r, func(id string, m *largeMember) protocol.Message {
 		request := protocol.NewConsumerGroupHeartbeatRequest()
 		request.GroupId, request.MemberId, request.MemberEpoch = "billing", id, m.epoch
 		request.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
@@ -123,8 +123,8 @@ func TestLargeConsumerGroup(t *testing.T) {
 }
 
 func TestLargeShareGroup(t *testing.T) {
-	r, names := largeRig(t, largeGroup, 23)
-	playLargeGroup(r, func(id string, m *largeMember) protocol.Message {
+	r, names := newLargeHarness(t, largeGroup, 23)
+	runLargeGroup(r, func(id string, m *largeMember) protocol.Message {
 		request := protocol.NewShareGroupHeartbeatRequest()
 		if request.GroupId, request.MemberId, request.MemberEpoch = "workers", id, m.epoch; m.epoch == 0 {
 			request.SubscribedTopicNames = names
@@ -143,12 +143,12 @@ func TestLargeShareGroup(t *testing.T) {
 
 // A classic group is one record, of 25 MB here. It also converts to the consumer protocol and back.
 func TestLargeClassicGroup(t *testing.T) {
-	r, names := largeRig(t, largeGroup, 23, "group.initial.rebalance.delay.ms", "3000")
+	r, names := newLargeHarness(t, largeGroup, 23, "group.initial.rebalance.delay.ms", "3000")
 	join := joinRequest("")
 	join.SessionTimeoutMs, join.RebalanceTimeoutMs = 300_000, 300_000
 	join.Protocols[0].Metadata, _ = protocol.AppendVersioned(nil, &protocol.ConsumerProtocolSubscription{Topics: names}, 0)
 	sync := &protocol.SyncGroupRequest{GroupId: "billing", GenerationId: 1}
-	for i, response := range r.askAll(3, slices.Repeat([]protocol.Message{join}, largeGroup)) {
+	for i, response := range r.requestAll(3, slices.Repeat([]protocol.Message{join}, largeGroup)) {
 		answer := response.(*protocol.JoinGroupResponse)
 		if answer.ErrorCode != protocol.ErrNone || answer.GenerationId != 1 {
 			t.Fatalf("member %d: %s, generation %d", i, answer.ErrorCode, answer.GenerationId)
@@ -159,16 +159,16 @@ func TestLargeClassicGroup(t *testing.T) {
 		sync.MemberId = answer.Leader
 		sync.Assignments = append(sync.Assignments, protocol.SyncGroupRequestAssignment{MemberId: answer.MemberId, Assignment: assignment})
 	}
-	if code := codeIn(r.ask(sync, 3)); code != protocol.ErrNone {
+	if code := codeIn(r.request(sync, 3)); code != protocol.ErrNone {
 		t.Fatalf("sync: %s", code)
 	}
 	r.restartCoordinator()
 	last := sync.Assignments[largeGroup-1]
-	answer := r.ask(&protocol.SyncGroupRequest{GroupId: "billing", GenerationId: 1, MemberId: last.MemberId}, 3).(*protocol.SyncGroupResponse)
+	answer := r.request(&protocol.SyncGroupRequest{GroupId: "billing", GenerationId: 1, MemberId: last.MemberId}, 3).(*protocol.SyncGroupResponse)
 	if answer.ErrorCode != protocol.ErrNone || !slices.Equal(answer.Assignment, last.Assignment) {
 		t.Fatalf("assignment after the restart: got %x (%s), want %x", answer.Assignment, answer.ErrorCode, last.Assignment)
 	}
-	m := r.reader("new")
+	m := r.newConsumer("new")
 	if m.join(); m.code != protocol.ErrNone || r.groupType() != "consumer" {
 		t.Fatalf("upgrade: %s, type %s", m.code, r.groupType())
 	}
@@ -178,8 +178,8 @@ func TestLargeClassicGroup(t *testing.T) {
 }
 
 func TestMemberSizeLimit(t *testing.T) {
-	r, _ := largeRig(t, 1, 1)
-	m := r.reader("one")
+	r, _ := newLargeHarness(t, 1, 1)
+	m := r.newConsumer("one")
 	for _, c := range []struct {
 		bytes int
 		want  protocol.Error
@@ -194,23 +194,23 @@ func TestMemberSizeLimit(t *testing.T) {
 		}
 		share := protocol.NewShareGroupHeartbeatRequest()
 		share.GroupId, share.MemberId, share.SubscribedTopicNames = "workers", "one", names
-		if code := codeIn(r.ask(share, 1)); code != c.want {
+		if code := codeIn(r.request(share, 1)); code != c.want {
 			t.Errorf("share subscription of %d bytes: got %s, want %s", c.bytes, code, c.want)
 		}
 		join := joinRequest("")
 		join.GroupId, join.Protocols[0].Metadata = fmt.Sprint("classic", c.bytes), make([]byte, c.bytes)
-		if code := codeIn(r.ask(join, 3)); code != c.want {
+		if code := codeIn(r.request(join, 3)); code != c.want {
 			t.Errorf("classic metadata of %d bytes: got %s, want %s", c.bytes, code, c.want)
 		}
 	}
 }
 
 func TestOffsetCommitSizeLimit(t *testing.T) {
-	r, _ := largeRig(t, 1, 1)
+	r, _ := newLargeHarness(t, 1, 1)
 	row := protocol.OffsetCommitRequestPartition{CommittedMetadata: protocol.String(strings.Repeat("x", 4000))}
 	const metadataFits = 4 << 20 / 4000 // rows, without the overhead of their records
 	for rows, want := range map[int]protocol.Error{metadataFits - 48: protocol.ErrNone, metadataFits + 2: protocol.ErrInvalidCommitOffsetSize} {
-		code := codeIn(r.ask(&protocol.OffsetCommitRequest{
+		code := codeIn(r.request(&protocol.OffsetCommitRequest{
 			GroupId: "billing", GenerationIdOrMemberEpoch: -1, RetentionTimeMs: -1,
 			Topics: []protocol.OffsetCommitRequestTopic{{Name: "orders", Partitions: slices.Repeat([]protocol.OffsetCommitRequestPartition{row}, rows)}},
 		}, 9))
@@ -221,13 +221,13 @@ func TestOffsetCommitSizeLimit(t *testing.T) {
 }
 
 // initProducer returns the id of a new transactional producer "shop", whose epoch is 0.
-func (r *rig) initProducer() int64 {
-	r.ask(&protocol.FindCoordinatorRequest{KeyType: 1, CoordinatorKeys: []string{"shop"}}, 4)
+func (r *harness) initProducer() int64 {
+	r.request(&protocol.FindCoordinatorRequest{KeyType: 1, CoordinatorKeys: []string{"shop"}}, 4)
 	request := protocol.NewInitProducerIdRequest()
 	request.TransactionalId, request.TransactionTimeoutMs = protocol.String("shop"), 60_000
 	var answer *protocol.InitProducerIdResponse
-	r.until("a producer id", func() bool {
-		answer = r.ask(request, 4).(*protocol.InitProducerIdResponse)
+	r.waitUntil("a producer id", func() bool {
+		answer = r.request(request, 4).(*protocol.InitProducerIdResponse)
 		return answer.ErrorCode == protocol.ErrNone
 	})
 	return answer.ProducerId
@@ -235,14 +235,14 @@ func (r *rig) initProducer() int64 {
 
 func TestTransactionSizeLimit(t *testing.T) {
 	const fit = 256 << 10 / (249 + 12)
-	r, names := largeRig(t, fit+1, 249, "transaction.state.log.num.partitions", "1")
+	r, names := newLargeHarness(t, fit+1, 249, "transaction.state.log.num.partitions", "1")
 	producer := r.initProducer()
 	add := func(names []string) protocol.Error {
 		request := &protocol.AddPartitionsToTxnRequest{V3AndBelowTransactionalId: "shop", V3AndBelowProducerId: producer}
 		for _, name := range names {
 			request.V3AndBelowTopics = append(request.V3AndBelowTopics, protocol.AddPartitionsToTxnTopic{Name: name, Partitions: []int32{0}})
 		}
-		return r.ask(request, 3).(*protocol.AddPartitionsToTxnResponse).ResultsByTopicV3AndBelow[0].ResultsByPartition[0].PartitionErrorCode
+		return r.request(request, 3).(*protocol.AddPartitionsToTxnResponse).ResultsByTopicV3AndBelow[0].ResultsByPartition[0].PartitionErrorCode
 	}
 	if code := add(names[:fit]); code != protocol.ErrNone {
 		t.Fatalf("%d topics: %s", fit, code)
@@ -251,40 +251,40 @@ func TestTransactionSizeLimit(t *testing.T) {
 		t.Errorf("one more topic: got %s, want INVALID_REQUEST", code)
 	}
 	end := &protocol.EndTxnRequest{TransactionalId: "shop", ProducerId: producer, Committed: true}
-	if code := codeIn(r.ask(end, 3)); code != protocol.ErrNone {
+	if code := codeIn(r.request(end, 3)); code != protocol.ErrNone {
 		t.Fatalf("commit: %s", code)
 	}
-	r.until("the last marker", func() bool { return committedEnd(r, names[fit-1]) == 1 })
+	r.waitUntil("the last marker", func() bool { return lastStableOffset(r, names[fit-1]) == 1 })
 }
 
 // A group can outgrow a batch without any join, here where followers accept 64 KiB. The
 // other groups of its coordinator must continue, also after a restart.
 func TestOversizedGroupDoesNotBlockItsCoordinator(t *testing.T) {
-	r, _ := largeRig(t, 1, 1, "socket.request.max.bytes", "65536")
-	large := r.reader("one")
+	r, _ := newLargeHarness(t, 1, 1, "socket.request.max.bytes", "65536")
+	large := r.newConsumer("one")
 	large.group = "large"
 	large.join(func(h *protocol.ConsumerGroupHeartbeatRequest) { h.SubscribedTopicNames = []string{"wide"} })
 	share := protocol.NewShareGroupHeartbeatRequest()
 	share.GroupId, share.MemberId, share.SubscribedTopicNames = "workers", "one", []string{"wide"}
-	share.MemberEpoch = r.ask(share, 1).(*protocol.ShareGroupHeartbeatResponse).MemberEpoch
-	if made := r.made("wide", 4000); made.ErrorCode != protocol.ErrNone {
+	share.MemberEpoch = r.request(share, 1).(*protocol.ShareGroupHeartbeatResponse).MemberEpoch
+	if made := r.createTopic("wide", 4000); made.ErrorCode != protocol.ErrNone {
 		t.Fatal(made.ErrorCode)
 	}
 	for round := range 2 {
-		large.beat()
-		if code := codeIn(r.ask(share, 1)); code != protocol.ErrNone || large.code != protocol.ErrNone {
+		large.heartbeat()
+		if code := codeIn(r.request(share, 1)); code != protocol.ErrNone || large.code != protocol.ErrNone {
 			t.Errorf("heartbeats of the oversized groups: share %s, consumer %s", code, large.code)
 		}
-		other := r.reader("one")
+		other := r.newConsumer("one")
 		other.group = fmt.Sprint("other", round)
 		other.join()
-		other.wants(0, 1)
+		other.wantAssigned(0, 1)
 		if code := r.commit(7, -1, ""); code != protocol.ErrNone {
 			t.Fatalf("commit of another group: %s", code)
 		}
 		r.restartCoordinator()
 	}
-	said := strings.Join(r.said, "\n")
+	said := strings.Join(r.logs, "\n")
 	if !strings.Contains(said, `"large" keeps its assignment`) || !strings.Contains(said, `"workers" keeps its assignment`) {
 		t.Errorf("the log does not name both groups:\n%s", said)
 	}

@@ -8,13 +8,13 @@ import (
 	"barnabas/core/protocol"
 )
 
-// setting is the record of a setting that Kafka may have left.
-func setting(kind int8, resource, name, value string) protocol.Record {
+// configRecord is the record of a setting that Kafka may have left.
+func configRecord(kind int8, resource, name, value string) protocol.Record {
 	return protocol.Record{Message: &protocol.ConfigRecord{ResourceType: kind, ResourceName: resource, Name: name, Value: protocol.String(value)}}
 }
 
 func TestListConfigResources(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	fenced := protocol.NewRegisterBrokerRecord()
 	fenced.BrokerId, fenced.Fenced = 2, true
 	there := protocol.NewRegisterBrokerRecord()
@@ -22,7 +22,7 @@ func TestListConfigResources(t *testing.T) {
 	r.publish(protocol.Record{Message: fenced, Version: 3}, protocol.Record{Message: there, Version: 3})
 	r.publish(topic("b", 3, []int32{3}, []int32{3}, "retention.ms", "1")...)
 	r.publish(topic("a", 3, []int32{3}, []int32{3})...)
-	r.publish(setting(metadata.ResourceClientMetrics, "m", "interval.ms", "1000"), setting(metadata.ResourceGroup, "g", "consumer.session.timeout.ms", "1"))
+	r.publish(configRecord(metadata.ResourceClientMetrics, "m", "interval.ms", "1000"), configRecord(metadata.ResourceGroup, "g", "consumer.session.timeout.ms", "1"))
 	for _, c := range []struct {
 		version int16
 		kinds   []int8
@@ -37,10 +37,10 @@ func TestListConfigResources(t *testing.T) {
 	} {
 		m := protocol.NewListConfigResourcesRequest()
 		m.ResourceTypes = c.kinds
-		answer := r.ask(m, c.version).(*protocol.ListConfigResourcesResponse)
+		answer := r.request(m, c.version).(*protocol.ListConfigResourcesResponse)
 		got := fmt.Sprint(answer.ConfigResources)
 		if answer.ErrorCode != protocol.ErrNone {
-			got = word(answer.ErrorCode)
+			got = errorName(answer.ErrorCode)
 		}
 		if got != c.want {
 			t.Errorf("version %d, types %d: %s, want %s", c.version, c.kinds, got, c.want)

@@ -18,11 +18,11 @@ func listOffsets(name string, timestamp int64) *protocol.ListOffsetsRequest {
 }
 
 func TestListOffsetsFindsTheRecordAtOrAfterATimestamp(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	f := func(name string, timestamp int64, from int16, offset, found int64, epoch int32) {
 		t.Helper()
 		for version := max(from, 1); version <= 11; version++ {
-			row := r.ask(listOffsets("led", timestamp), version).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
+			row := r.request(listOffsets("led", timestamp), version).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 			want := epoch
 			if version < 4 {
 				want = -1
@@ -37,9 +37,9 @@ func TestListOffsetsFindsTheRecordAtOrAfterATimestamp(t *testing.T) {
 	f("earliest of nothing", -2, 1, 0, -1, 3)
 	f("greatest timestamp of nothing", -3, 7, -1, -1, -1)
 	f("a timestamp in nothing", 0, 1, -1, -1, -1)
-	r.produced("led", batchAt(1000, "0", "1", "2")) // 1000 1010 1020
-	r.produced("led", batchAt(5000, "3", "4"))      // 5000 5010
-	r.produced("led", batchAt(3000, "5", "6"))      // 3000 3010: older than what is before it
+	r.mustProduce("led", batchAt(1000, "0", "1", "2")) // 1000 1010 1020
+	r.mustProduce("led", batchAt(5000, "3", "4"))      // 5000 5010
+	r.mustProduce("led", batchAt(3000, "5", "6"))      // 3000 3010: older than what is before it
 	f("latest", -1, 1, 7, -1, 3)
 	f("earliest", -2, 1, 0, -1, 3)
 	f("greatest timestamp", -3, 7, 4, 5010, 3)
@@ -58,37 +58,37 @@ func TestListOffsetsFindsTheRecordAtOrAfterATimestamp(t *testing.T) {
 
 // The record with the greatest timestamp may be deleted, and the rest of its batch not.
 func TestTheGreatestTimestampOfWhatIsLeft(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	written := func(stamps ...int64) {
 		b := record.NewBuilder(nil, 0, -1)
 		for _, at := range stamps {
 			b.Append(at, nil, []byte("a"))
 		}
-		r.produced("led", b.Finish(0))
+		r.mustProduce("led", b.Finish(0))
 	}
 	f := func(offset, found int64) {
 		t.Helper()
-		if row := r.ask(listOffsets("led", -3), 11).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]; row.Offset != offset || row.Timestamp != found || row.LeaderEpoch != 3 {
+		if row := r.request(listOffsets("led", -3), 11).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]; row.Offset != offset || row.Timestamp != found || row.LeaderEpoch != 3 {
 			t.Errorf("%v offset %d timestamp %d epoch %d, want offset %d timestamp %d", row.ErrorCode, row.Offset, row.Timestamp, row.LeaderEpoch, offset, found)
 		}
 	}
 	written(9000, 4000, 5000, 5000)
-	r.ask(deleteRecords("led", 1), 2)
+	r.request(deleteRecords("led", 1), 2)
 	f(2, 5000)
 	written(3000)
 	f(2, 5000)
 	written(7000, 8000, 6000)
 	written(2000)
 	f(6, 8000)
-	r.ask(deleteRecords("led", 7), 2)
+	r.request(deleteRecords("led", 7), 2)
 	f(7, 6000)
 }
 
 func TestListOffsetsVerdictsInEveryVersion(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	f := func(name, topic string, from int16, want protocol.Error, change func(*protocol.ListOffsetsPartition)) {
 		t.Helper()
-		r.each(name, protocol.KeyListOffsets, from, want, func(int16) protocol.Message {
+		r.checkEveryVersion(name, protocol.KeyListOffsets, from, want, func(int16) protocol.Message {
 			m := listOffsets(topic, -1)
 			if change != nil {
 				change(&m.Topics[0].Partitions[0])
@@ -107,8 +107,8 @@ func TestListOffsetsVerdictsInEveryVersion(t *testing.T) {
 
 // Until the high watermark has reached the start of its epoch, a new leader does not know what was committed before.
 func TestTheLatestOffsetIsNotAvailableAtOnceAfterAnElection(t *testing.T) {
-	r := scripted(t)
-	r.ask(produce("halted", 1, batch("a"), 12), 12)
+	r := newScriptedHarness(t)
+	r.request(produce("halted", 1, batch("a"), 12), 12)
 	change := protocol.NewPartitionChangeRecord()
 	change.PartitionId, change.TopicId, change.Leader = 0, idOf("halted"), 1
 	r.publish(protocol.Record{Message: change, Version: 1})
@@ -118,31 +118,31 @@ func TestTheLatestOffsetIsNotAvailableAtOnceAfterAnElection(t *testing.T) {
 			want = protocol.ErrLeaderNotAvailable
 		}
 		for timestamp, since := range map[int64]int16{-1: 1, -3: 7, 0: 1} { // the record's own is above 0
-			if got := codeIn(r.ask(listOffsets("halted", timestamp), version)); version >= since && got != want {
+			if got := codeIn(r.request(listOffsets("halted", timestamp), version)); version >= since && got != want {
 				t.Errorf("timestamp %d, version %d: %q, want %q", timestamp, version, got, want)
 			}
 		}
-		if got := codeIn(r.ask(listOffsets("halted", math.MaxInt64), version)); got != protocol.ErrNone {
+		if got := codeIn(r.request(listOffsets("halted", math.MaxInt64), version)); got != protocol.ErrNone {
 			t.Errorf("a time after all records, version %d: %q", version, got)
 		}
 	}
 	m := fetch("halted", 1, 12)
-	follow(m, 2, 12)
-	r.ask(m, 12)
+	asFollower(m, 2, 12)
+	r.request(m, 12)
 	for _, timestamp := range []int64{-1, 0} {
-		r.each("the follower has caught up", protocol.KeyListOffsets, 1, protocol.ErrNone, func(int16) protocol.Message { return listOffsets("halted", timestamp) })
+		r.checkEveryVersion("the follower has caught up", protocol.KeyListOffsets, 1, protocol.ErrNone, func(int16) protocol.Message { return listOffsets("halted", timestamp) })
 	}
 }
 
 func TestListOffsetsRefusesTimestampsOfLaterVersionsAndRepeats(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	for timestamp, since := range map[int64]int16{-1: 1, -2: 1, -3: 7, -4: 8, -5: 9, -6: 11, -7: 99} {
 		for version := int16(1); version <= 11; version++ {
 			want := protocol.ErrNone
 			if version < since {
 				want = protocol.ErrUnsupportedVersion
 			}
-			if got := codeIn(r.ask(listOffsets("led", timestamp), version)); got != want {
+			if got := codeIn(r.request(listOffsets("led", timestamp), version)); got != want {
 				t.Errorf("timestamp %d in version %d: %q, want %q", timestamp, version, got, want)
 			}
 		}
@@ -150,7 +150,7 @@ func TestListOffsetsRefusesTimestampsOfLaterVersionsAndRepeats(t *testing.T) {
 	m := listOffsets("led", -1)
 	m.Topics[0].Partitions = append(m.Topics[0].Partitions, m.Topics[0].Partitions[0])
 	m.Topics = append(m.Topics, m.Topics[0])
-	answer := r.ask(m, 11).(*protocol.ListOffsetsResponse)
+	answer := r.request(m, 11).(*protocol.ListOffsetsResponse)
 	got := []protocol.Error{}
 	for _, topic := range answer.Topics {
 		for _, p := range topic.Partitions {

@@ -12,19 +12,19 @@ import (
 
 // An operator is told of each change of state in a line, and of thousands of them in a few.
 func TestOneLineAStateChange(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	said := func(when string, want ...string) {
 		t.Helper()
-		r.pass(10 * time.Second)
-		if !slices.Equal(r.said, want) {
-			t.Errorf("%s, it says\n%s", when, strings.Join(r.said, "\n"))
+		r.advance(10 * time.Second)
+		if !slices.Equal(r.logs, want) {
+			t.Errorf("%s, it says\n%s", when, strings.Join(r.logs, "\n"))
 		}
-		r.said = nil
+		r.logs = nil
 	}
 	said("at the start")
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 7, ReplicationFactor: 1}}
-	r.ask(m, 7)
+	r.request(m, 7)
 	said("for a topic", "topic t created: partitions 7, replicas 1",
 		"partitions led here: t-0 (epoch 0), t-1 (epoch 0), t-2 (epoch 0), t-3 (epoch 0), t-4 (epoch 0) and 2 more")
 	m.Topics = nil
@@ -36,10 +36,10 @@ func TestOneLineAStateChange(t *testing.T) {
 			want = append(want, "topic "+name+" created: partitions 1, replicas 1")
 		}
 	}
-	r.ask(m, 7)
+	r.request(m, 7)
 	said("for many topics", append(want, "… and 80 more such changes at once",
 		"partitions led here: many00-0 (epoch 0), many01-0 (epoch 0), many02-0 (epoch 0), many03-0 (epoch 0), many04-0 (epoch 0) and 95 more")...)
-	r.ask(deleteTopics("many00"), 6)
+	r.request(deleteTopics("many00"), 6)
 	said("for a deletion", "topic many00 deleted")
 	r.crash(true)
 	r.start()

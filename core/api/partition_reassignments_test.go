@@ -7,22 +7,22 @@ import (
 )
 
 func TestNoPartitionsAreBeingMoved(t *testing.T) {
-	r := newRig(t)
-	r.made("topic", 1)
+	r := newHarness(t)
+	r.createTopic("topic", 1)
 	some := protocol.NewListPartitionReassignmentsRequest()
 	some.Topics = []protocol.ListPartitionReassignmentsTopics{
 		{Name: "topic", PartitionIndexes: []int32{0, 9}}, {Name: "absent", PartitionIndexes: []int32{0}},
 	}
 	for _, m := range []protocol.Message{protocol.NewListPartitionReassignmentsRequest(), some} {
-		answer := r.ask(m, 0).(*protocol.ListPartitionReassignmentsResponse)
+		answer := r.request(m, 0).(*protocol.ListPartitionReassignmentsResponse)
 		if answer.ErrorCode != protocol.ErrNone || len(answer.Topics) > 0 {
 			t.Errorf("%+v", answer)
 		}
 	}
 }
 
-// move asks for a partition to be moved.
-func move(topic string, partition int32, replicas []int32) *protocol.AlterPartitionReassignmentsRequest {
+// reassignRequest asks for a partition to be moved.
+func reassignRequest(topic string, partition int32, replicas []int32) *protocol.AlterPartitionReassignmentsRequest {
 	p := protocol.NewReassignablePartition()
 	p.PartitionIndex, p.Replicas = partition, replicas
 	m := protocol.NewAlterPartitionReassignmentsRequest()
@@ -31,8 +31,8 @@ func move(topic string, partition int32, replicas []int32) *protocol.AlterPartit
 }
 
 func TestPartitionsStayWhereTheyAre(t *testing.T) {
-	r := newRig(t)
-	r.made("topic", 1)
+	r := newHarness(t)
+	r.createTopic("topic", 1)
 	for _, c := range []struct {
 		what      string
 		topic     string
@@ -48,8 +48,8 @@ func TestPartitionsStayWhereTheyAre(t *testing.T) {
 		{"one that is not there", "topic", 1, []int32{1}, protocol.ErrUnknownTopicOrPartition},
 		{"one of no topic", "absent", 0, nil, protocol.ErrUnknownTopicOrPartition},
 	} {
-		r.each(c.what, protocol.KeyAlterPartitionReassignments, 0, c.want, func(int16) protocol.Message {
-			return move(c.topic, c.partition, c.replicas)
+		r.checkEveryVersion(c.what, protocol.KeyAlterPartitionReassignments, 0, c.want, func(int16) protocol.Message {
+			return reassignRequest(c.topic, c.partition, c.replicas)
 		})
 	}
 }

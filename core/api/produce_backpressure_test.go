@@ -11,20 +11,20 @@ import (
 	"barnabas/core/wire"
 )
 
-// flooded is one of many produce requests.
-type flooded struct {
+// floodResult is one of many produce requests.
+type floodResult struct {
 	done bool
 	err  error
 	row  protocol.PartitionProduceResponse
 }
 
 // flood sends so many large batches at once over one connection, each of which may take the time.
-func (r *rig) flood(n int, timeout time.Duration) []*flooded {
-	var all []*flooded
+func (r *harness) flood(n int, timeout time.Duration) []*floodResult {
+	var all []*floodResult
 	for range n {
-		all = append(all, &flooded{})
+		all = append(all, &floodResult{})
 	}
-	r.asker.Do(func() {
+	r.clientMachine.Do(func() {
 		peer := wire.NewPeer(r.client, "n0:9092", "test", 8<<20)
 		for i, q := range all {
 			m := produce("led", -1, batch(fmt.Sprintf("%d %s", i, strings.Repeat("x", 12_000))), 12)
@@ -50,12 +50,12 @@ func TestAFullJournalHoldsProducersBack(t *testing.T) {
 }
 
 func testHeldBack(t *testing.T, times string) {
-	r := scripted(t, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536", "log.message.timestamp.type", times)
+	r := newScriptedHarness(t, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536", "log.message.timestamp.type", times)
 	r.machine.Disk.Limp(r.machine.Kernel.Now().Add(time.Hour), 20)
 	all := r.flood(300, time.Minute)
 	busy := false
-	r.until("the last answer", func() bool {
-		r.in(func() { busy = busy || r.process.Directory().BytesUsed() > 900_000 })
+	r.waitUntil("the last answer", func() bool {
+		r.onLoop(func() { busy = busy || r.broker.Directory().BytesUsed() > 900_000 })
 		return all[len(all)-1].done
 	})
 	if !busy {
@@ -78,28 +78,28 @@ func testHeldBack(t *testing.T, times string) {
 // also when smaller ones come in between.
 func TestHeldRequestsThatTakeTurnsKeepTheirOrder(t *testing.T) {
 	const partitions, clients, requests = 600, 3, 12
-	r := crowd(t, partitions, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536")
+	r := newManyPartitionHarness(t, partitions, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536")
 	r.machine.Disk.Limp(r.machine.Kernel.Now().Add(time.Hour), 6)
 	r.machine.Node.CostBase = 100 * time.Microsecond // of a step: something may happen between two turns
-	var all []*question
+	var all []*call
 	for who := range clients {
 		var messages []protocol.Message
 		for n := range requests {
-			m := everywhere(partitions)
+			m := produceToAll(partitions)
 			if n%3 == who {
-				m = everywhere(5)
+				m = produceToAll(5)
 			}
 			for i := range m.TopicData[0].PartitionData {
 				m.TopicData[0].PartitionData[i].Records.Bytes = batch(fmt.Sprintf("%d %02d %s", who, n, strings.Repeat("x", 60)))
 			}
 			messages = append(messages, m)
 		}
-		all = append(all, r.askOver(wire.NewPeer(r.client, "n0:9092", "test", 8<<20), 9, messages...)...)
+		all = append(all, r.sendOver(wire.NewPeer(r.client, "n0:9092", "test", 8<<20), 9, messages...)...)
 	}
 	busy := false
-	r.until("the last answer", func() bool {
-		r.in(func() { busy = busy || r.process.Directory().BytesUsed() > 900_000 })
-		return !slices.ContainsFunc(all, func(q *question) bool { return !q.done })
+	r.waitUntil("the last answer", func() bool {
+		r.onLoop(func() { busy = busy || r.broker.Directory().BytesUsed() > 900_000 })
+		return !slices.ContainsFunc(all, func(q *call) bool { return !q.done })
 	})
 	if !busy {
 		t.Error("the journal was never full")
@@ -112,7 +112,7 @@ func TestHeldRequestsThatTakeTurnsKeepTheirOrder(t *testing.T) {
 	r.machine.Disk.Limp(0, 1)
 	for _, partition := range []int32{0, 4, 255, 256, 599} {
 		var last [clients]string
-		got := r.valuesIn(crowdName(0), partition)
+		got := r.valuesIn(topicOfPartition(0), partition)
 		for at, value := range got {
 			who := int(value[0] - '0')
 			if value <= last[who] {
@@ -129,10 +129,10 @@ func TestHeldRequestsThatTakeTurnsKeepTheirOrder(t *testing.T) {
 // When the time is up, what was held gets an error that says why, and nothing of it is in the log; a full disk is no reason to
 // wait.
 func TestWhatIsHeldForTooLongIsRefusedWhole(t *testing.T) {
-	r := scripted(t, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536")
+	r := newScriptedHarness(t, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536")
 	r.machine.Disk.Limp(r.machine.Kernel.Now().Add(time.Hour), 400)
 	all := r.flood(200, 2*time.Second)
-	r.until("the last answer", func() bool { return all[len(all)-1].done })
+	r.waitUntil("the last answer", func() bool { return all[len(all)-1].done })
 	taken, refused := map[string]bool{}, 0
 	for i, q := range all {
 		switch row := q.row; row.ErrorCode {
@@ -151,13 +151,13 @@ func TestWhatIsHeldForTooLongIsRefusedWhole(t *testing.T) {
 		t.Fatalf("%d taken, %d refused", len(taken), refused)
 	}
 	r.machine.Disk.Limp(0, 1)
-	r.pass(10 * time.Second)
+	r.advance(10 * time.Second)
 	for _, value := range r.values("led", 0) {
 		if n, _, _ := strings.Cut(value, " "); !taken[n] {
 			t.Errorf("batch %s was refused and is in the log", n)
 		}
 	}
-	if row := r.ask(produce("led", -1, batch("x"), 12), 12).(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]; row.ErrorCode != protocol.ErrNone {
+	if row := r.request(produce("led", -1, batch("x"), 12), 12).(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]; row.ErrorCode != protocol.ErrNone {
 		t.Errorf("it does not go on: %s", row.ErrorMessage.Value)
 	}
 }

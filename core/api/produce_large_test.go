@@ -11,12 +11,12 @@ import (
 // The journal takes what a topic allows, though its segments are smaller. Where it can't, after a start with another setting, the
 // producer is told so in a way that it does not try again, and the operator is told, too.
 func TestTheJournalTakesWhatATopicAllows(t *testing.T) {
-	r := newRig(t)
-	r.made("t", 1)
-	r.mustAlter(topics, "t", alteration(set, "max.message.bytes", "1000000"))
+	r := newHarness(t)
+	r.createTopic("t", 1)
+	r.mustAlter(topics, "t", configOp(opSet, "max.message.bytes", "1000000"))
 	large := strings.Repeat("v", 900_000)
 	for i := range int64(3) {
-		if base := r.produced("t", batch(large)); base != i {
+		if base := r.mustProduce("t", batch(large)); base != i {
 			t.Errorf("batch %d is at %d", i, base)
 		}
 	}
@@ -31,18 +31,18 @@ func TestTheJournalTakesWhatATopicAllows(t *testing.T) {
 		{Name: "message.max.bytes", Value: "16384"},
 	}
 	var err error
-	if r.settings, _, err = config.Parse(pairs); err != nil {
+	if r.config, _, err = config.Parse(pairs); err != nil {
 		t.Fatal(err)
 	}
 	r.start()
 	if got := r.values("t", 0); len(got) != 3 || got[0] != large {
 		t.Errorf("after a crash %d records are there", len(got))
 	}
-	row := answered(r.ask(produce("t", -1, batch(large), 12), 12))
+	row := firstProduceResult(r.request(produce("t", -1, batch(large), 12), 12))
 	if row.ErrorCode != protocol.ErrMessageTooLarge || !strings.Contains(row.ErrorMessage.Value, "journal.max.bytes") {
 		t.Errorf("with a small journal: %+v", row)
 	}
-	if said := strings.Join(r.said, "\n"); !strings.Contains(said, "topic t: max.message.bytes=1000000 does not fit into the broker's journal") {
+	if said := strings.Join(r.logs, "\n"); !strings.Contains(said, "topic t: max.message.bytes=1000000 does not fit into the broker's journal") {
 		t.Errorf("the operator is told: %s", said)
 	}
 }

@@ -20,8 +20,8 @@ var codecs = []kgo.CompressionCodec{
 	kgo.NoCompression(), kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression(),
 }
 
-// packed returns the batch with its records compressed by a client's code.
-func packed(batch []byte, number int) []byte {
+// compressed returns the batch with its records compressed by a client's code.
+func compressed(batch []byte, number int) []byte {
 	if number == 0 {
 		return batch
 	}
@@ -40,8 +40,8 @@ func packed(batch []byte, number int) []byte {
 	return p
 }
 
-// opened returns the records of a batch, as a client opens it.
-func opened(batch []byte) (record.Header, []string) {
+// decompressed returns the records of a batch, as a client opens it.
+func decompressed(batch []byte) (record.Header, []string) {
 	h, err := record.Check(batch)
 	if err != nil {
 		panic(err)
@@ -60,10 +60,10 @@ func opened(batch []byte) (record.Header, []string) {
 	return h, all
 }
 
-// stored returns the batch at the offset as a consumer gets it.
-func (r *rig) stored(name string, offset int64) []byte {
+// storedBatch returns the batch at the offset as a consumer gets it.
+func (r *harness) storedBatch(name string, offset int64) []byte {
 	r.t.Helper()
-	row := first(r.ask(fetch(name, offset, 12), 12))
+	row := firstFetchResult(r.request(fetch(name, offset, 12), 12))
 	if row.ErrorCode != protocol.ErrNone || len(row.Records.Bytes) == 0 {
 		r.t.Fatalf("fetch of %s: %s, %d bytes", name, row.ErrorCode, len(row.Records.Bytes))
 	}
@@ -74,8 +74,8 @@ func (r *rig) stored(name string, offset int64) []byte {
 	return row.Records.Bytes[:h.Length]
 }
 
-func withTopics(t *testing.T, topics map[string][]string, given ...string) *rig {
-	r := scripted(t, given...)
+func withTopics(t *testing.T, topics map[string][]string, given ...string) *harness {
+	r := newScriptedHarness(t, given...)
 	names := make([]string, 0, len(topics))
 	for name := range topics {
 		names = append(names, name)
@@ -87,7 +87,7 @@ func withTopics(t *testing.T, topics map[string][]string, given ...string) *rig 
 	return r
 }
 
-func answered(m protocol.Message) protocol.PartitionProduceResponse {
+func firstProduceResult(m protocol.Message) protocol.PartitionProduceResponse {
 	return m.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
 }
 
@@ -123,9 +123,9 @@ func TestRecordsHaveTheSameVerdictUnderEveryCodec(t *testing.T) {
 	for number := range codecs {
 		f := func(name, topic string, batch []byte, want protocol.Error, records ...int32) {
 			t.Helper()
-			p := packed(batch, number)
+			p := compressed(batch, number)
 			binary.BigEndian.PutUint32(p[17:], record.Checksum(p[21:]))
-			row := answered(r.ask(produce(topic, 1, p, 12), 12))
+			row := firstProduceResult(r.request(produce(topic, 1, p, 12), 12))
 			var got []int32
 			for _, e := range row.RecordErrors {
 				got = append(got, e.BatchIndex)
@@ -156,7 +156,7 @@ func TestRecordsHaveTheSameVerdictUnderEveryCodec(t *testing.T) {
 		f("a control batch", "led", damaged(func(p []byte) { p[22] |= 32 }), protocol.ErrInvalidRecord)
 		if number > 0 {
 			batch := damaged(func(p []byte) { p[22] |= byte(number) }) // plain, and says otherwise
-			row := answered(r.ask(produce("led", 1, resealed(batch), 12), 12))
+			row := firstProduceResult(r.request(produce("led", 1, withValidCRC(batch), 12), 12))
 			if row.ErrorCode != protocol.ErrInvalidRecord {
 				t.Errorf("codec %d that was not used: %q", number, row.ErrorCode)
 			}
@@ -167,27 +167,27 @@ func TestRecordsHaveTheSameVerdictUnderEveryCodec(t *testing.T) {
 		if version < 7 {
 			want = protocol.ErrUnsupportedCompressionType
 		}
-		if row := answered(r.ask(produce("led", 1, packed(batch("a"), 4), version), version)); row.ErrorCode != want {
+		if row := firstProduceResult(r.request(produce("led", 1, compressed(batch("a"), 4), version), version)); row.ErrorCode != want {
 			t.Errorf("zstd in version %d: %q", version, row.ErrorCode)
 		}
 	}
 }
 
-// resealed puts the checksum right.
-func resealed(p []byte) []byte {
+// withValidCRC puts the checksum right.
+func withValidCRC(p []byte) []byte {
 	binary.BigEndian.PutUint32(p[17:], record.Checksum(p[21:]))
 	return p
 }
 
 // What nothing is wrong with is stored as it came, to the byte, but for base offset and leader epoch.
 func TestBatchesStayAsTheyCame(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	for number := range codecs {
-		sent := packed(batch("a", "b", "c"), number)
-		base := r.produced("led", sent)
+		sent := compressed(batch("a", "b", "c"), number)
+		base := r.mustProduce("led", sent)
 		want := bytes.Clone(sent)
 		record.Patch(want, record.Offset(base), 3)
-		if got := r.stored("led", base); !bytes.Equal(got, want) {
+		if got := r.storedBatch("led", base); !bytes.Equal(got, want) {
 			t.Errorf("codec %d:\nsent   %x\nstored %x", number, want, got)
 		}
 	}
@@ -195,13 +195,13 @@ func TestBatchesStayAsTheyCame(t *testing.T) {
 
 // A header that lies about its records' times is put right, as the time index goes by it.
 func TestTheMaxTimestampIsThatOfTheRecords(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	for number := range codecs {
-		p := packed(batch("a", "b"), number) // 1000, 1010
+		p := compressed(batch("a", "b"), number) // 1000, 1010
 		binary.BigEndian.PutUint64(p[35:], 1<<50)
 		p[22] |= 8 // no LogAppendTime either
-		base := r.produced("led", resealed(p))
-		h, records := opened(r.stored("led", base))
+		base := r.mustProduce("led", withValidCRC(p))
+		h, records := decompressed(r.storedBatch("led", base))
 		if h.MaxTimestamp != 1010 || h.Attributes.IsLogAppendTime() || !slices.Equal(records, []string{"0@1000 a", "1@1010 b"}) {
 			t.Errorf("codec %d: %+v %v", number, h, records)
 		}
@@ -211,22 +211,22 @@ func TestTheMaxTimestampIsThatOfTheRecords(t *testing.T) {
 func TestLogAppendTimeIsTheBrokers(t *testing.T) {
 	r := withTopics(t, map[string][]string{"stamped": {"message.timestamp.type", "LogAppendTime"}})
 	for number := range codecs {
-		r.pass(50 * time.Millisecond)
+		r.advance(50 * time.Millisecond)
 		before := wall + int64(r.machine.Kernel.Now()/1e6)
-		sent := packed(batch("a", "b"), number)
-		row := answered(r.ask(produce("stamped", -1, sent, 12), 12))
+		sent := compressed(batch("a", "b"), number)
+		row := firstProduceResult(r.request(produce("stamped", -1, sent, 12), 12))
 		after := wall + int64(r.machine.Kernel.Now()/1e6)
-		h, records := opened(r.stored("stamped", row.BaseOffset))
+		h, records := decompressed(r.storedBatch("stamped", row.BaseOffset))
 		if row.ErrorCode != 0 || h.MaxTimestamp < before || h.MaxTimestamp > after || row.LogAppendTimeMs != h.MaxTimestamp ||
 			!h.Attributes.IsLogAppendTime() || h.Attributes.Codec() != number || h.BaseTimestamp != 1000 || len(records) != 2 {
 			t.Errorf("codec %d: answered %+v, stored %+v %v, want %d to %d", number, row, h, records, before, after)
 		}
-		found := r.ask(listOffsets("stamped", h.MaxTimestamp), 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
+		found := r.request(listOffsets("stamped", h.MaxTimestamp), 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 		if found.Offset != row.BaseOffset || found.Timestamp != h.MaxTimestamp {
 			t.Errorf("codec %d: that time is at offset %d, %d", number, found.Offset, found.Timestamp)
 		}
 	}
-	if row := answered(r.ask(produce("led", -1, batch("a"), 12), 12)); row.LogAppendTimeMs != -1 {
+	if row := firstProduceResult(r.request(produce("led", -1, batch("a"), 12), 12)); row.LogAppendTimeMs != -1 {
 		t.Errorf("CreateTime is answered with the append's time %d", row.LogAppendTimeMs)
 	}
 }
@@ -241,10 +241,10 @@ func TestATopicsOwnCompression(t *testing.T) {
 	r := withTopics(t, topics)
 	for number := range codecs {
 		for c := compress.None; c <= compress.Zstd; c++ {
-			sent := packed(batch("a", "b", "c"), number)
-			base := r.produced("as-"+c.String(), sent)
-			got := r.stored("as-"+c.String(), base)
-			h, records := opened(got)
+			sent := compressed(batch("a", "b", "c"), number)
+			base := r.mustProduce("as-"+c.String(), sent)
+			got := r.storedBatch("as-"+c.String(), base)
+			h, records := decompressed(got)
 			if h.Attributes.Codec() != int(c) || !slices.Equal(records, []string{"0@1000 a", "1@1010 b", "2@1020 c"}) || h.MaxTimestamp != 1020 {
 				t.Errorf("sent with codec %d, stored as %v: %+v %v", number, c, h, records)
 			}
@@ -252,11 +252,11 @@ func TestATopicsOwnCompression(t *testing.T) {
 				t.Errorf("codec %d is the topic's, and the batch was changed", number)
 			}
 		}
-		h, _ := opened(r.stored("hard", r.produced("hard", packed(batch("a"), number))))
+		h, _ := decompressed(r.storedBatch("hard", r.mustProduce("hard", compressed(batch("a"), number))))
 		if h.Attributes.Codec() != 1 || !h.Attributes.IsLogAppendTime() || h.MaxTimestamp < wall {
 			t.Errorf("codec %d into gzip with the broker's time: %+v", number, h)
 		}
-		row := answered(r.ask(produce("tiny", 1, packed(batch(string(make([]byte, 2000))), number), 12), 12))
+		row := firstProduceResult(r.request(produce("tiny", 1, compressed(batch(string(make([]byte, 2000))), number), 12), 12))
 		if row.ErrorCode != protocol.ErrMessageTooLarge {
 			t.Errorf("codec %d: 2000 bytes opened where 1000 are the most: %q", number, row.ErrorCode)
 		}
@@ -267,7 +267,7 @@ func TestATopicsOwnCompression(t *testing.T) {
 func TestAnOldClientWritesToATopicWithZstd(t *testing.T) {
 	r := withTopics(t, map[string][]string{"squeezed": {"compression.type", "zstd"}})
 	for number, want := range map[int]protocol.Error{0: protocol.ErrNone, 1: protocol.ErrNone, 4: protocol.ErrUnsupportedCompressionType} {
-		if row := answered(r.ask(produce("squeezed", 1, packed(batch("a"), number), 6), 6)); row.ErrorCode != want {
+		if row := firstProduceResult(r.request(produce("squeezed", 1, compressed(batch("a"), number), 6), 6)); row.ErrorCode != want {
 			t.Errorf("codec %d: %v, want %v", number, row.ErrorCode, want)
 		}
 	}
@@ -283,7 +283,7 @@ func TestRepackedBatchesKeepTheirOrder(t *testing.T) {
 		b.Append(1000, nil, fmt.Append(nil, i))
 		p := b.Finish(0)
 		if i%3 == 0 {
-			p = packed(p, 4) // this one is not held up by itself
+			p = compressed(p, 4) // this one is not held up by itself
 		}
 		m := produce("squeezed", -1, p, 12)
 		if i%4 == 1 { // and one that goes elsewhere too
@@ -291,13 +291,13 @@ func TestRepackedBatchesKeepTheirOrder(t *testing.T) {
 		}
 		messages = append(messages, m)
 	}
-	all := r.askOver(r.peer(), 12, messages...)
-	r.until("the answers", func() bool { return all[len(all)-1].done })
+	all := r.sendOver(r.peer(), 12, messages...)
+	r.waitUntil("the answers", func() bool { return all[len(all)-1].done })
 	for i, q := range all {
 		if q.err != nil {
 			t.Fatal(q.err)
 		}
-		if row := answered(q.answer); row.ErrorCode != 0 || row.BaseOffset != int64(i) {
+		if row := firstProduceResult(q.response); row.ErrorCode != 0 || row.BaseOffset != int64(i) {
 			t.Errorf("batch %d: %q at %d", i, row.ErrorCode, row.BaseOffset)
 		}
 	}
@@ -310,32 +310,32 @@ func TestRepackingOutlivesItsConnectionAndItsBroker(t *testing.T) {
 	r := withTopics(t, map[string][]string{"squeezed": {"compression.type", "zstd"}})
 	for i := range 30 {
 		peer := r.peer()
-		r.askOver(peer, 12, produce("squeezed", -1, batch(fmt.Sprint(i)), 12))
-		r.pass(time.Duration(i) * 50 * time.Microsecond)
-		r.asker.Do(peer.Close)
+		r.sendOver(peer, 12, produce("squeezed", -1, batch(fmt.Sprint(i)), 12))
+		r.advance(time.Duration(i) * 50 * time.Microsecond)
+		r.clientMachine.Do(peer.Close)
 	}
-	r.pass(time.Second)
-	if got := r.produced("squeezed", batch("more")); got == 0 || got > 30 {
+	r.advance(time.Second)
+	if got := r.mustProduce("squeezed", batch("more")); got == 0 || got > 30 {
 		t.Errorf("a batch after them is at %d", got)
 	}
-	r.begin(produce("squeezed", -1, batch("x"), 12), 12)
-	r.pass(500 * time.Microsecond)
+	r.send(produce("squeezed", -1, batch("x"), 12), 12)
+	r.advance(500 * time.Microsecond)
 	r.crash(false)
-	r.pass(time.Second)
+	r.advance(time.Second)
 }
 
 func TestListOffsetsOpensBatches(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	for number := range codecs {
-		base := r.produced("led", packed(batchAt(1000+int64(number)*10_000, "0", "1", "2", "3"), number))
+		base := r.mustProduce("led", compressed(batchAt(1000+int64(number)*10_000, "0", "1", "2", "3"), number))
 		for i := range int64(4) {
 			timestamp := 1000 + int64(number)*10_000 + 10*i
-			row := r.ask(listOffsets("led", timestamp-5), 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
+			row := r.request(listOffsets("led", timestamp-5), 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 			if row.ErrorCode != 0 || row.Offset != base+i || row.Timestamp != timestamp || row.LeaderEpoch != 3 {
 				t.Errorf("codec %d, %d: offset %d, timestamp %d, want %d, %d", number, timestamp-5, row.Offset, row.Timestamp, base+i, timestamp)
 			}
 		}
-		row := r.ask(listOffsets("led", -3), 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
+		row := r.request(listOffsets("led", -3), 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 		if row.Offset != base+3 || row.Timestamp != 1030+int64(number)*10_000 {
 			t.Errorf("codec %d: the greatest timestamp %d is at %d", number, row.Timestamp, row.Offset)
 		}
@@ -345,16 +345,16 @@ func TestListOffsetsOpensBatches(t *testing.T) {
 // A record below the log's start is not found, though its batch is still there.
 func TestListOffsetsPassesOverDeletedRecords(t *testing.T) {
 	for number := range codecs {
-		r := scripted(t)
-		r.produced("led", packed(batchAt(5000, "0", "1"), number)) // 5000 5010
+		r := newScriptedHarness(t)
+		r.mustProduce("led", compressed(batchAt(5000, "0", "1"), number)) // 5000 5010
 		b := record.NewBuilder(nil, 0, 0)
 		for _, timestamp := range []int64{9000, 100, 200} {
 			b.Append(timestamp, nil, []byte("x"))
 		}
-		r.produced("led", packed(b.Finish(0), number)) // 2 3 4
-		r.produced("led", packed(batchAt(7000, "5"), number))
-		r.ask(deleteRecords("led", 3), 2)
-		row := r.ask(listOffsets("led", 6000), 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
+		r.mustProduce("led", compressed(b.Finish(0), number)) // 2 3 4
+		r.mustProduce("led", compressed(batchAt(7000, "5"), number))
+		r.request(deleteRecords("led", 3), 2)
+		row := r.request(listOffsets("led", 6000), 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0]
 		if row.ErrorCode != 0 || row.Offset != 5 || row.Timestamp != 7000 {
 			t.Errorf("codec %d: %q offset %d, timestamp %d, want 5, 7000", number, row.ErrorCode, row.Offset, row.Timestamp)
 		}

@@ -10,8 +10,8 @@ import (
 	"barnabas/core/record"
 )
 
-// spoilt returns a batch that was changed; the checksum is right again.
-func spoilt(change func(p []byte)) []byte {
+// modifiedBatch returns a batch that was changed; the checksum is right again.
+func modifiedBatch(change func(p []byte)) []byte {
 	p := batch("a", "b")
 	change(p)
 	binary.BigEndian.PutUint32(p[17:], record.Checksum(p[21:]))
@@ -26,10 +26,10 @@ func idempotent(id int64, epoch int16, sequence int32) []byte {
 }
 
 func TestProduceVerdictsInEveryVersion(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	f := func(name, topic string, acks int16, records []byte, want protocol.Error) {
 		t.Helper()
-		r.each(name, protocol.KeyProduce, 3, want, func(version int16) protocol.Message {
+		r.checkEveryVersion(name, protocol.KeyProduce, 3, want, func(version int16) protocol.Message {
 			return produce(topic, acks, records, version)
 		})
 	}
@@ -52,19 +52,19 @@ func TestProduceVerdictsInEveryVersion(t *testing.T) {
 	wrong := batch("a")
 	wrong[len(wrong)-1] ^= 1
 	f("a wrong checksum", "led", 1, wrong, protocol.ErrCorruptMessage)
-	f("magic 1", "led", 1, spoilt(func(p []byte) { p[16] = 1 }), protocol.ErrInvalidRecord)
-	f("magic 3", "led", 1, spoilt(func(p []byte) { p[16] = 3 }), protocol.ErrCorruptMessage)
-	f("a first offset of 1", "led", 1, spoilt(func(p []byte) { p[7] = 1 }), protocol.ErrInvalidRecord)
-	f("a first offset of -1", "led", 1, spoilt(func(p []byte) { copy(p, "\xff\xff\xff\xff\xff\xff\xff\xff") }), protocol.ErrInvalidRecord)
+	f("magic 1", "led", 1, modifiedBatch(func(p []byte) { p[16] = 1 }), protocol.ErrInvalidRecord)
+	f("magic 3", "led", 1, modifiedBatch(func(p []byte) { p[16] = 3 }), protocol.ErrCorruptMessage)
+	f("a first offset of 1", "led", 1, modifiedBatch(func(p []byte) { p[7] = 1 }), protocol.ErrInvalidRecord)
+	f("a first offset of -1", "led", 1, modifiedBatch(func(p []byte) { copy(p, "\xff\xff\xff\xff\xff\xff\xff\xff") }), protocol.ErrInvalidRecord)
 	f("two batches", "led", 1, slices.Concat(batch("a"), batch("b")), protocol.ErrInvalidRecord)
-	f("a control batch", "led", 1, spoilt(func(p []byte) { p[22] |= 32 }), protocol.ErrInvalidRecord)
-	f("a transactional batch", "led", 1, spoilt(func(p []byte) { p[22] |= 16 }), protocol.ErrTransactionalIdAuthorizationFailed)
-	f("an unknown codec", "led", 1, spoilt(func(p []byte) { p[22] |= 5 }), protocol.ErrUnsupportedCompressionType)
-	f("a count too high", "led", 1, spoilt(func(p []byte) { p[60]++; p[26]++ }), protocol.ErrInvalidRecord)
-	f("a last offset delta too high", "led", 1, spoilt(func(p []byte) { p[26]++ }), protocol.ErrInvalidRecord)
+	f("a control batch", "led", 1, modifiedBatch(func(p []byte) { p[22] |= 32 }), protocol.ErrInvalidRecord)
+	f("a transactional batch", "led", 1, modifiedBatch(func(p []byte) { p[22] |= 16 }), protocol.ErrTransactionalIdAuthorizationFailed)
+	f("an unknown codec", "led", 1, modifiedBatch(func(p []byte) { p[22] |= 5 }), protocol.ErrUnsupportedCompressionType)
+	f("a count too high", "led", 1, modifiedBatch(func(p []byte) { p[60]++; p[26]++ }), protocol.ErrInvalidRecord)
+	f("a last offset delta too high", "led", 1, modifiedBatch(func(p []byte) { p[26]++ }), protocol.ErrInvalidRecord)
 	f("a producer without a sequence", "led", 1, idempotent(5, 0, -1), protocol.ErrInvalidRecord)
 	f("a producer without an epoch", "led", 1, idempotent(5, -1, 0), protocol.ErrInvalidRecord)
-	r.produced("led", idempotent(6, 1, 0))
+	r.mustProduce("led", idempotent(6, 1, 0))
 	f("a repeat", "led", -1, idempotent(6, 1, 0), protocol.ErrNone)
 	f("a gap", "led", 1, idempotent(6, 1, 7), protocol.ErrOutOfOrderSequenceNumber)
 	f("an old producer epoch", "led", 1, idempotent(6, 0, 1), protocol.ErrInvalidProducerEpoch)
@@ -76,16 +76,16 @@ func TestProduceVerdictsInEveryVersion(t *testing.T) {
 		if version >= 13 {
 			want = protocol.ErrUnknownTopicId
 		}
-		if got := codeIn(r.ask(unknown(version), version)); got != want {
+		if got := codeIn(r.request(unknown(version), version)); got != want {
 			t.Errorf("an unknown topic, version %d: %q, want %q", version, got, want)
 		}
 	}
-	r.each("an unknown partition", protocol.KeyProduce, 3, protocol.ErrUnknownTopicOrPartition, func(version int16) protocol.Message {
+	r.checkEveryVersion("an unknown partition", protocol.KeyProduce, 3, protocol.ErrUnknownTopicOrPartition, func(version int16) protocol.Message {
 		m := produce("led", 1, batch("a"), version)
 		m.TopicData[0].PartitionData[0].Index = 1
 		return m
 	})
-	r.each("a plain batch with a transactional id", protocol.KeyProduce, 3, protocol.ErrNone, func(version int16) protocol.Message {
+	r.checkEveryVersion("a plain batch with a transactional id", protocol.KeyProduce, 3, protocol.ErrNone, func(version int16) protocol.Message {
 		m := produce("led", 1, batch("a"), version)
 		m.TransactionalId = protocol.String("t")
 		return m
@@ -94,33 +94,33 @@ func TestProduceVerdictsInEveryVersion(t *testing.T) {
 
 // Some clients allow no time at all: they want to wait for no other replica. What is stored must not be called late, or they send it again.
 func TestNoTimeIsTimeForTheLeadersOwnDisk(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	for _, acks := range []int16{1, -1} {
 		for _, timeout := range []int32{0, -1} {
 			m := produce("led", acks, batch("a"), 12)
 			m.TimeoutMs = timeout
-			if code := codeIn(r.ask(m, 12)); code != protocol.ErrNone {
+			if code := codeIn(r.request(m, 12)); code != protocol.ErrNone {
 				t.Errorf("acks %d, timeout %d: %q", acks, timeout, code)
 			}
 		}
 	}
 	m := deleteRecords("led", 2)
 	m.TimeoutMs = 0
-	if row := deleted(r.ask(m, 2)); row.ErrorCode != protocol.ErrNone {
+	if row := firstDeleteResult(r.request(m, 2)); row.ErrorCode != protocol.ErrNone {
 		t.Errorf("DeleteRecords: %q", row.ErrorCode)
 	}
 }
 
 // A repeat is answered with the time that the records have.
 func TestARepeatHasTheTimeOfTheFirst(t *testing.T) {
-	r := newRig(t)
-	r.made("t", 1)
-	r.mustAlter(topics, "t", alteration(set, "message.timestamp.type", "LogAppendTime"))
+	r := newHarness(t)
+	r.createTopic("t", 1)
+	r.mustAlter(topics, "t", configOp(opSet, "message.timestamp.type", "LogAppendTime"))
 	stamp := func() int64 {
-		return r.ask(produce("t", -1, idempotent(6, 1, 0), 12), 12).(*protocol.ProduceResponse).Responses[0].PartitionResponses[0].LogAppendTimeMs
+		return r.request(produce("t", -1, idempotent(6, 1, 0), 12), 12).(*protocol.ProduceResponse).Responses[0].PartitionResponses[0].LogAppendTimeMs
 	}
 	first := stamp()
-	r.pass(time.Second)
+	r.advance(time.Second)
 	if again := stamp(); first <= 0 || again != first {
 		t.Errorf("first %d, again %d", first, again)
 	}
@@ -128,22 +128,22 @@ func TestARepeatHasTheTimeOfTheFirst(t *testing.T) {
 
 // What is refused leaves no trace: the next batch gets the next offset.
 func TestRefusedBatchesTakeNoOffset(t *testing.T) {
-	r := scripted(t)
-	if got := r.produced("led", batch("a", "b")); got != 0 {
+	r := newScriptedHarness(t)
+	if got := r.mustProduce("led", batch("a", "b")); got != 0 {
 		t.Fatalf("the first batch is at %d", got)
 	}
-	r.ask(produce("led", 1, batch("a")[:70], 12), 12)
-	r.ask(produce("led", 2, batch("a"), 12), 12)
-	r.ask(produce("led", 1, slices.Concat(batch("a"), batch("b")), 12), 12)
-	if got := r.produced("led", batch("c")); got != 2 {
+	r.request(produce("led", 1, batch("a")[:70], 12), 12)
+	r.request(produce("led", 2, batch("a"), 12), 12)
+	r.request(produce("led", 1, slices.Concat(batch("a"), batch("b")), 12), 12)
+	if got := r.mustProduce("led", batch("c")); got != 2 {
 		t.Fatalf("the next batch is at %d, want 2", got)
 	}
 }
 
 // Each partition of a request has its own verdict, and its own records.
 func TestOneRefusalLeavesTheOtherPartitionsAlone(t *testing.T) {
-	r := scripted(t)
-	r.registered(false)
+	r := newScriptedHarness(t)
+	r.registerSecondBroker(false)
 	m := produce("led", -1, batch("a"), 12)
 	for _, more := range []*protocol.ProduceRequest{
 		produce("followed", -1, batch("b"), 12), produce("small", -1, batch("c", "d"), 12), produce("led", -1, []byte{1}, 12),
@@ -151,7 +151,7 @@ func TestOneRefusalLeavesTheOtherPartitionsAlone(t *testing.T) {
 	} {
 		m.TopicData = append(m.TopicData, more.TopicData...)
 	}
-	answer := r.ask(m, 12).(*protocol.ProduceResponse)
+	answer := r.request(m, 12).(*protocol.ProduceResponse)
 	want := []struct {
 		code protocol.Error
 		base int64
@@ -179,11 +179,11 @@ func TestOneRefusalLeavesTheOtherPartitionsAlone(t *testing.T) {
 }
 
 func TestAcksNoneIsNotAnsweredAndAnErrorClosesTheConnection(t *testing.T) {
-	r := scripted(t)
+	r := newScriptedHarness(t)
 	for version := int16(3); version <= 13; version++ {
-		good := r.begin(produce("led", 0, batch("a"), version), version)
-		bad := r.begin(produce("followed", 0, batch("a"), version), version)
-		r.pass(5 * time.Second)
+		good := r.send(produce("led", 0, batch("a"), version), version)
+		bad := r.send(produce("followed", 0, batch("a"), version), version)
+		r.advance(5 * time.Second)
 		if good.done {
 			t.Errorf("version %d: acks=0 was answered: %v", version, good.err)
 		}

@@ -11,18 +11,18 @@ import (
 // A producer puts more partitions into its transaction with one request than a step looks at, while others wait for room in the journal.
 func TestManyPartitionsEnterATransactionWhileOthersWait(t *testing.T) {
 	const partitions = 600
-	r := crowd(t, partitions, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536")
+	r := newManyPartitionHarness(t, partitions, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536")
 	find := protocol.NewFindCoordinatorRequest()
 	find.KeyType, find.CoordinatorKeys = 1, []string{"checkout"}
 	init := protocol.NewInitProducerIdRequest()
 	init.TransactionalId, init.TransactionTimeoutMs = protocol.String("checkout"), 60_000
 	var producer *protocol.InitProducerIdResponse
-	r.until("a producer id", func() bool {
-		r.ask(find, 4)
-		producer = r.ask(init, 5).(*protocol.InitProducerIdResponse)
+	r.waitUntil("a producer id", func() bool {
+		r.request(find, 4)
+		producer = r.request(init, 5).(*protocol.InitProducerIdResponse)
 		return producer.ErrorCode == protocol.ErrNone
 	})
-	m := everywhere(partitions)
+	m := produceToAll(partitions)
 	m.TransactionalId = protocol.String("checkout")
 	b := record.NewBuilder(nil, record.TransactionalBatch, 0)
 	b.SetProducer(producer.ProducerId, producer.ProducerEpoch, 0)
@@ -35,13 +35,13 @@ func TestManyPartitionsEnterATransactionWhileOthersWait(t *testing.T) {
 	}
 	r.machine.Disk.Limp(r.machine.Kernel.Now().Add(time.Minute), 20)
 	r.flood(300, time.Minute)
-	r.pass(5 * time.Millisecond)
-	asked := r.begin(m, 12)
-	r.until("the answer", func() bool { return asked.done })
+	r.advance(5 * time.Millisecond)
+	asked := r.send(m, 12)
+	r.waitUntil("the answer", func() bool { return asked.done })
 	if asked.err != nil {
 		t.Fatal(asked.err)
 	}
-	for _, topic := range asked.answer.(*protocol.ProduceResponse).Responses {
+	for _, topic := range asked.response.(*protocol.ProduceResponse).Responses {
 		for _, row := range topic.PartitionResponses {
 			if row.ErrorCode != protocol.ErrNone {
 				t.Fatalf("%s-%d: %v %s", topic.Name, row.Index, row.ErrorCode, row.ErrorMessage.Value)

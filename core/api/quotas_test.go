@@ -18,8 +18,8 @@ func clientID(name string) entity {
 	return entity{EntityType: "client-id", EntityName: protocol.String(name)}
 }
 
-// limit makes a request for one entity. An operation is KEY=VALUE, or a key that is taken away.
-func limit(of []entity, operations ...protocol.OpData) *protocol.AlterClientQuotasRequest {
+// alterQuotasRequest makes a request for one entity. An operation is KEY=VALUE, or a key that is taken away.
+func alterQuotasRequest(of []entity, operations ...protocol.OpData) *protocol.AlterClientQuotasRequest {
 	m := protocol.NewAlterClientQuotasRequest()
 	m.Entries = []protocol.AlterClientQuotasRequestEntryData{{Entity: of, Ops: operations}}
 	return m
@@ -27,32 +27,32 @@ func limit(of []entity, operations ...protocol.OpData) *protocol.AlterClientQuot
 
 func rate(key string, value float64) protocol.OpData { return protocol.OpData{Key: key, Value: value} }
 
-// limits alters quotas, and wants it to succeed.
-func (r *rig) limits(of []entity, operations ...protocol.OpData) {
+// setQuotas alters quotas, and wants it to succeed.
+func (r *harness) setQuotas(of []entity, operations ...protocol.OpData) {
 	r.t.Helper()
-	if row := r.ask(limit(of, operations...), 1).(*protocol.AlterClientQuotasResponse).Entries[0]; row.ErrorCode != protocol.ErrNone {
+	if row := r.request(alterQuotasRequest(of, operations...), 1).(*protocol.AlterClientQuotasResponse).Entries[0]; row.ErrorCode != protocol.ErrNone {
 		r.t.Fatalf("%+v", row)
 	}
 }
 
 // A producer is answered at once, and told how long it should wait. As long nothing more of it is served. Others are not held back.
 func TestProducersAreThrottled(t *testing.T) {
-	r := scripted(t, "quota.window.num", "2")
-	r.limits([]entity{user("ANONYMOUS"), clientID("test")}, rate("producer_byte_rate", 1000))
+	r := newScriptedHarness(t, "quota.window.num", "2")
+	r.setQuotas([]entity{user("ANONYMOUS"), clientID("test")}, rate("producer_byte_rate", 1000))
 	large := produce("led", -1, batch(strings.Repeat("x", 4000)), 9)
 	began := r.machine.Kernel.Now()
-	all := r.askOver(r.peer(), 9, large, listOffsets("led", -1))
-	r.until("the answers", func() bool { return all[1].done })
-	told := time.Duration(all[0].answer.(*protocol.ProduceResponse).ThrottleTimeMs) * time.Millisecond
+	all := r.sendOver(r.peer(), 9, large, listOffsets("led", -1))
+	r.waitUntil("the answers", func() bool { return all[1].done })
+	told := time.Duration(all[0].response.(*protocol.ProduceResponse).ThrottleTimeMs) * time.Millisecond
 	if told < 3*time.Second || told > 3200*time.Millisecond {
 		t.Errorf("4000 bytes at 1000 a second, of which one may be saved up: it should wait %v", told)
 	}
 	if first, next := all[0].at.Sub(began), all[1].at.Sub(began); first > time.Second || next < told {
 		t.Errorf("answered after %v, and the next request after %v", first, next)
 	}
-	r.limits([]entity{user("ANONYMOUS"), clientID("test")}, protocol.OpData{Key: "producer_byte_rate", Remove: true})
-	r.limits([]entity{user("somebody")}, rate("producer_byte_rate", 1))
-	if ms := r.ask(large, 9).(*protocol.ProduceResponse).ThrottleTimeMs; ms != 0 {
+	r.setQuotas([]entity{user("ANONYMOUS"), clientID("test")}, protocol.OpData{Key: "producer_byte_rate", Remove: true})
+	r.setQuotas([]entity{user("somebody")}, rate("producer_byte_rate", 1))
+	if ms := r.request(large, 9).(*protocol.ProduceResponse).ThrottleTimeMs; ms != 0 {
 		t.Errorf("without a quota it should wait %d ms", ms)
 	}
 }
@@ -60,12 +60,12 @@ func TestProducersAreThrottled(t *testing.T) {
 // A consumer that had too much gets an empty answer at once, also in a session, and everything when it has waited.
 func TestConsumersAreThrottled(t *testing.T) {
 	for _, inSession := range []bool{false, true} {
-		r := scripted(t, "quota.window.num", "2")
+		r := newScriptedHarness(t, "quota.window.num", "2")
 		const records = 20
 		for range records {
-			r.ask(produce("led", -1, batch(strings.Repeat("x", 1000)), 9), 9)
+			r.request(produce("led", -1, batch(strings.Repeat("x", 1000)), 9), 9)
 		}
-		r.limits([]entity{clientID("test")}, rate("consumer_byte_rate", 2000))
+		r.setQuotas([]entity{clientID("test")}, rate("consumer_byte_rate", 2000))
 		began, offset, throttled := r.machine.Kernel.Now(), int64(0), 0
 		m := fetch("led", 0, 12)
 		id, epoch := int32(0), int32(-1)
@@ -75,7 +75,7 @@ func TestConsumersAreThrottled(t *testing.T) {
 		for offset < records {
 			m.Topics[0].Partitions[0].FetchOffset = offset
 			m.SessionId, m.SessionEpoch = id, epoch
-			answer := r.ask(m, 12).(*protocol.FetchResponse)
+			answer := r.request(m, 12).(*protocol.FetchResponse)
 			if inSession {
 				id = answer.SessionId
 				epoch++
@@ -87,7 +87,7 @@ func TestConsumersAreThrottled(t *testing.T) {
 				if throttled++; answer.ErrorCode != protocol.ErrNone || len(answer.Responses) > 0 {
 					t.Fatalf("throttled, and it has %+v", answer)
 				}
-				r.pass(time.Duration(answer.ThrottleTimeMs) * time.Millisecond)
+				r.advance(time.Duration(answer.ThrottleTimeMs) * time.Millisecond)
 				continue
 			}
 			if len(answer.Responses) == 0 {
@@ -106,12 +106,12 @@ func TestConsumersAreThrottled(t *testing.T) {
 // Newer requests for partitions are refused when a client has made too many, and older ones are taken: then it waits. What changes nothing is
 // free.
 func TestChangesOfTopicsAreThrottled(t *testing.T) {
-	r := newRig(t, "controller.quota.window.num", "1")
-	r.limits([]entity{clientID("test")}, rate("controller_mutation_rate", 0.5))
+	r := newHarness(t, "controller.quota.window.num", "1")
+	r.setQuotas([]entity{clientID("test")}, rate("controller_mutation_rate", 0.5))
 	create := func(name string, partitions int32, version int16) *protocol.CreateTopicsResponse {
 		m := protocol.NewCreateTopicsRequest()
 		m.Topics = []protocol.CreatableTopic{{Name: name, NumPartitions: partitions, ReplicationFactor: 1}}
-		return r.ask(m, version).(*protocol.CreateTopicsResponse)
+		return r.request(m, version).(*protocol.CreateTopicsResponse)
 	}
 	want := func(what string, got, wanted protocol.Error, ms, least, most int32) {
 		t.Helper()
@@ -131,26 +131,26 @@ func TestChangesOfTopicsAreThrottled(t *testing.T) {
 	row := protocol.NewCreatePartitionsTopic()
 	row.Name, row.Count, row.Assignments = "c", 2, nil
 	more.Topics, more.TimeoutMs = []protocol.CreatePartitionsTopic{row}, 1000
-	b := r.ask(more, 3).(*protocol.CreatePartitionsResponse)
+	b := r.request(more, 3).(*protocol.CreatePartitionsResponse)
 	want("another partition", b.Results[0].ErrorCode, protocol.ErrThrottlingQuotaExceeded, b.ThrottleTimeMs, 8000, 9000)
 	remove := protocol.NewDeleteTopicsRequest()
 	remove.Topics = []protocol.DeleteTopicState{{Name: protocol.String("c")}}
-	c := r.ask(remove, 6).(*protocol.DeleteTopicsResponse)
+	c := r.request(remove, 6).(*protocol.DeleteTopicsResponse)
 	want("a deletion", c.Responses[0].ErrorCode, protocol.ErrThrottlingQuotaExceeded, c.ThrottleTimeMs, 8000, 9000)
-	r.pass(9 * time.Second)
-	c = r.ask(remove, 6).(*protocol.DeleteTopicsResponse)
+	r.advance(9 * time.Second)
+	c = r.request(remove, 6).(*protocol.DeleteTopicsResponse)
 	want("a deletion in time", c.Responses[0].ErrorCode, protocol.ErrNone, c.ThrottleTimeMs, 0, 0)
 }
 
 // Whoever takes the broker's time waits, whatever it asks for, and never longer than one window.
 func TestRequestsAreThrottled(t *testing.T) {
 	var clock time.Duration
-	r := &rig{wrap: plainDisk, elapsed: func() time.Duration { clock += 10 * time.Millisecond; return clock }}
+	r := &harness{wrap: plainDisk, elapsed: func() time.Duration { clock += 10 * time.Millisecond; return clock }}
 	r.open(t, []string{"quota.window.num", "2"})
-	r.limits([]entity{clientID("test")}, rate("request_percentage", 1))
+	r.setQuotas([]entity{clientID("test")}, rate("request_percentage", 1))
 	throttled := 0
 	for range 10 {
-		switch ms := r.ask(listOffsets("nowhere", -1), 7).(*protocol.ListOffsetsResponse).ThrottleTimeMs; {
+		switch ms := r.request(listOffsets("nowhere", -1), 7).(*protocol.ListOffsetsResponse).ThrottleTimeMs; {
 		case ms > 1000:
 			t.Fatalf("it should wait %d ms", ms)
 		case ms > 0:
@@ -164,13 +164,13 @@ func TestRequestsAreThrottled(t *testing.T) {
 
 // Quotas are told as they were set, to the last bit, and found by the parts of their entities.
 func TestQuotasAreToldAsTheyWereSet(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	everybody := entity{EntityType: "user"}
-	r.limits([]entity{user("alice"), clientID("c")}, rate("producer_byte_rate", 1<<40+1), rate("consumer_byte_rate", 3))
-	r.limits([]entity{everybody}, rate("producer_byte_rate", 5))
-	r.limits([]entity{clientID("c"), user("alice")}, rate("consumer_byte_rate", 4)) // the same, named the other way round
-	r.limits([]entity{user("bob")}, rate("producer_byte_rate", 7))
-	r.limits([]entity{user("bob")}, protocol.OpData{Key: "producer_byte_rate", Remove: true})
+	r.setQuotas([]entity{user("alice"), clientID("c")}, rate("producer_byte_rate", 1<<40+1), rate("consumer_byte_rate", 3))
+	r.setQuotas([]entity{everybody}, rate("producer_byte_rate", 5))
+	r.setQuotas([]entity{clientID("c"), user("alice")}, rate("consumer_byte_rate", 4)) // the same, named the other way round
+	r.setQuotas([]entity{user("bob")}, rate("producer_byte_rate", 7))
+	r.setQuotas([]entity{user("bob")}, protocol.OpData{Key: "producer_byte_rate", Remove: true})
 	const exact, theDefault, any = 0, 1, 2
 	for _, test := range []struct {
 		strict bool
@@ -187,7 +187,7 @@ func TestQuotasAreToldAsTheyWereSet(t *testing.T) {
 		for version := range int16(2) {
 			m := protocol.NewDescribeClientQuotasRequest()
 			m.Components, m.Strict = test.filter, test.strict
-			answer := r.ask(m, version).(*protocol.DescribeClientQuotasResponse)
+			answer := r.request(m, version).(*protocol.DescribeClientQuotasResponse)
 			if answer.Entries == nil || answer.ErrorCode != protocol.ErrNone {
 				t.Errorf("%+v: %+v, and Java's client can't read a null list", test.filter, answer)
 			}
@@ -207,7 +207,7 @@ func TestQuotasAreToldAsTheyWereSet(t *testing.T) {
 	} {
 		m := protocol.NewDescribeClientQuotasRequest()
 		m.Components = wrong
-		if answer := r.ask(m, 1).(*protocol.DescribeClientQuotasResponse); answer.ErrorCode == protocol.ErrNone {
+		if answer := r.request(m, 1).(*protocol.DescribeClientQuotasResponse); answer.ErrorCode == protocol.ErrNone {
 			t.Errorf("%+v is no error", wrong)
 		}
 	}
@@ -235,33 +235,33 @@ func quotasIn(answer *protocol.DescribeClientQuotasResponse) string {
 
 // What can't be a quota is refused, for that entity alone, and nothing of it is kept.
 func TestWrongQuotasAreRefused(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	alice := []entity{user("alice")}
 	good := rate("producer_byte_rate", 1)
 	for name, wrong := range map[string]*protocol.AlterClientQuotasRequest{
-		"nobody": limit(nil, good), "no name": limit([]entity{user("")}, good), "a planet": limit([]entity{{EntityType: "planet"}}, good),
-		"two users": limit([]entity{user("a"), user("b")}, good), "an unknown quota": limit(alice, good, rate("speed", 1)),
-		"zero": limit(alice, rate("producer_byte_rate", 0)), "less than zero": limit(alice, rate("producer_byte_rate", -5)),
-		"half a byte": limit(alice, rate("producer_byte_rate", 1.5)), "too much": limit(alice, rate("producer_byte_rate", 1e19)),
-		"twice": limit(alice, good, good),
+		"nobody": alterQuotasRequest(nil, good), "no name": alterQuotasRequest([]entity{user("")}, good), "a planet": alterQuotasRequest([]entity{{EntityType: "planet"}}, good),
+		"two users": alterQuotasRequest([]entity{user("a"), user("b")}, good), "an unknown quota": alterQuotasRequest(alice, good, rate("speed", 1)),
+		"zero": alterQuotasRequest(alice, rate("producer_byte_rate", 0)), "less than zero": alterQuotasRequest(alice, rate("producer_byte_rate", -5)),
+		"half a byte": alterQuotasRequest(alice, rate("producer_byte_rate", 1.5)), "too much": alterQuotasRequest(alice, rate("producer_byte_rate", 1e19)),
+		"twice": alterQuotasRequest(alice, good, good),
 	} {
-		wrong.Entries = append(wrong.Entries, limit([]entity{user("bob")}, good).Entries...)
-		rows := r.ask(wrong, 1).(*protocol.AlterClientQuotasResponse).Entries
+		wrong.Entries = append(wrong.Entries, alterQuotasRequest([]entity{user("bob")}, good).Entries...)
+		rows := r.request(wrong, 1).(*protocol.AlterClientQuotasResponse).Entries
 		if len(rows) != 2 || rows[0].ErrorCode != protocol.ErrInvalidRequest || rows[1].ErrorCode != protocol.ErrNone {
 			t.Errorf("%s: %+v", name, rows)
 		}
 	}
-	twice := limit(alice, good)
+	twice := alterQuotasRequest(alice, good)
 	twice.Entries = append(twice.Entries, twice.Entries...)
-	for _, row := range r.ask(twice, 1).(*protocol.AlterClientQuotasResponse).Entries {
+	for _, row := range r.request(twice, 1).(*protocol.AlterClientQuotasResponse).Entries {
 		if row.ErrorCode != protocol.ErrInvalidRequest {
 			t.Errorf("an entity that is named twice: %+v", row)
 		}
 	}
-	trial := limit(alice, good)
+	trial := alterQuotasRequest(alice, good)
 	trial.ValidateOnly = true
-	r.ask(trial, 1)
-	if got := quotasIn(r.ask(protocol.NewDescribeClientQuotasRequest(), 1).(*protocol.DescribeClientQuotasResponse)); got != "user=bob: producer_byte_rate=1" {
+	r.request(trial, 1)
+	if got := quotasIn(r.request(protocol.NewDescribeClientQuotasRequest(), 1).(*protocol.DescribeClientQuotasResponse)); got != "user=bob: producer_byte_rate=1" {
 		t.Errorf("kept are %s", got)
 	}
 }

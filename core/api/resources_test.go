@@ -11,10 +11,10 @@ import (
 	"barnabas/core/wire"
 )
 
-// two is a request that names two things of each kind, if it can: led and other are topics, of these ids.
-func two(key, version int16, led, other protocol.UUID) protocol.Message {
-	m, more := one(key, version, led), one(key, version, other)
-	rename(reflect.ValueOf(more))
+// requestWithTwoResources is a request that names two things of each kind, if it can: led and other are topics, of these ids.
+func requestWithTwoResources(key, version int16, led, other protocol.UUID) protocol.Message {
+	m, more := requestWithOneResource(key, version, led), requestWithOneResource(key, version, other)
+	renameResources(reflect.ValueOf(more))
 	to, from := reflect.ValueOf(m).Elem(), reflect.ValueOf(more).Elem()
 	for i := range to.NumField() {
 		if to.Field(i).Kind() == reflect.Slice {
@@ -24,10 +24,10 @@ func two(key, version int16, led, other protocol.UUID) protocol.Message {
 	return m
 }
 
-// one is a request that names a thing of each kind that it knows.
-func one(key, version int16, id protocol.UUID) protocol.Message {
+// requestWithOneResource is a request that names a thing of each kind that it knows.
+func requestWithOneResource(key, version int16, id protocol.UUID) protocol.Message {
 	partitions := []int32{0}
-	m := minimal(key, version)
+	m := minimalRequest(key, version)
 	switch m := m.(type) {
 	case *protocol.ProduceRequest:
 		if version >= 13 {
@@ -67,7 +67,7 @@ func one(key, version int16, id protocol.UUID) protocol.Message {
 	case *protocol.ElectLeadersRequest:
 		m.TopicPartitions = []protocol.ElectLeadersTopicPartitions{{Topic: "led", Partitions: partitions}}
 	case *protocol.AlterPartitionReassignmentsRequest:
-		return move("led", 0, []int32{1})
+		return reassignRequest("led", 0, []int32{1})
 	case *protocol.ShareFetchRequest:
 		m.Topics = []protocol.ShareFetchFetchTopic{{TopicId: id, Partitions: []protocol.ShareFetchFetchPartition{{}}}}
 	case *protocol.InitializeShareGroupStateRequest:
@@ -88,20 +88,20 @@ func one(key, version int16, id protocol.UUID) protocol.Message {
 	return m
 }
 
-// rename gives each thing in a request another name.
-func rename(v reflect.Value) {
+// renameResources gives each thing in a request another name.
+func renameResources(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:
 		if !v.IsNil() {
-			rename(v.Elem())
+			renameResources(v.Elem())
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
-			rename(v.Field(i))
+			renameResources(v.Field(i))
 		}
 	case reflect.Slice:
 		for i := range v.Len() {
-			rename(v.Index(i))
+			renameResources(v.Index(i))
 		}
 	case reflect.String:
 		switch name := v.String(); {
@@ -114,37 +114,37 @@ func rename(v reflect.Value) {
 }
 
 // prepare sends what has to come before a request.
-func (r *rig) prepare(key int16, led, other protocol.UUID) {
+func (r *harness) prepare(key int16, led, other protocol.UUID) {
 	switch key {
 	case protocol.KeyOffsetDelete: // of a group that is there
-		r.ask(two(protocol.KeyOffsetCommit, 9, led, other), 9)
+		r.request(requestWithTwoResources(protocol.KeyOffsetCommit, 9, led, other), 9)
 	case protocol.KeyDescribeShareGroupOffsets, protocol.KeyAlterShareGroupOffsets, protocol.KeyDeleteShareGroupOffsets: // of groups without members
-		join := two(protocol.KeyShareGroupHeartbeat, 1, led, other).(*protocol.ShareGroupHeartbeatRequest)
+		join := requestWithTwoResources(protocol.KeyShareGroupHeartbeat, 1, led, other).(*protocol.ShareGroupHeartbeatRequest)
 		for _, group := range []string{"made-share", "made-share-more"} {
 			for _, epoch := range []int32{0, -1} {
 				join.GroupId, join.MemberEpoch = group, epoch
-				r.ask(join, 1)
+				r.request(join, 1)
 			}
 		}
 	case protocol.KeyShareAcknowledge: // in a session
-		r.ask(two(protocol.KeyShareFetch, 2, led, other), 2)
+		r.request(requestWithTwoResources(protocol.KeyShareFetch, 2, led, other), 2)
 	}
 }
 
-// thingsRig is a broker with the two topics, a group and a transactional id, whose requests fail as faults says.
-func thingsRig(t *testing.T, faults api.Faults) (r *rig, led, other protocol.UUID) {
-	r = &rig{faults: faults, wrap: plainDisk}
+// newResourceHarness is a broker with the two topics, a group and a transactional id, whose requests fail as faults says.
+func newResourceHarness(t *testing.T, faults api.Faults) (r *harness, led, other protocol.UUID) {
+	r = &harness{faults: faults, wrap: plainDisk}
 	r.open(t, nil)
 	create := protocol.NewCreateTopicsRequest()
 	for _, name := range []string{"led", "other"} {
 		create.Topics = append(create.Topics, protocol.CreatableTopic{Name: name, NumPartitions: 1, ReplicationFactor: 1})
 	}
-	made := r.ask(create, 7).(*protocol.CreateTopicsResponse).Topics
-	find := minimal(protocol.KeyFindCoordinator, 4).(*protocol.FindCoordinatorRequest)
-	r.ask(find, 4)
+	made := r.request(create, 7).(*protocol.CreateTopicsResponse).Topics
+	find := minimalRequest(protocol.KeyFindCoordinator, 4).(*protocol.FindCoordinatorRequest)
+	r.request(find, 4)
 	find.KeyType = 1
-	r.ask(find, 4)
-	r.ask(one(protocol.KeyInitProducerId, 5, protocol.UUID{}), 5)
+	r.request(find, 4)
+	r.request(requestWithOneResource(protocol.KeyInitProducerId, 5, protocol.UUID{}), 5)
 	return r, made[0].TopicId, made[1].TopicId
 }
 
@@ -176,8 +176,8 @@ func codesAt(v reflect.Value) (own, below []protocol.Error) {
 	return own, below
 }
 
-// checkRefused wants an error for one of the things that a request names, and for the rest what its row says.
-func checkRefused(t *testing.T, row *api.Row, version int16, answer protocol.Message, things []api.Thing, refused api.Thing, want protocol.Error) {
+// checkRejected wants an error for one of the things that a request names, and for the rest what its row says.
+func checkRejected(t *testing.T, row *api.Row, version int16, answer protocol.Message, things []api.Thing, refused api.Thing, want protocol.Error) {
 	t.Helper()
 	described, _ := protocol.APIByKey(row.Key)
 	alike := 0
@@ -212,35 +212,35 @@ func checkRefused(t *testing.T, row *api.Row, version int16, answer protocol.Mes
 	}
 }
 
-// failing is a fault for one thing that each request names, by its place.
-type failing struct {
-	at     int
-	fault  *api.Fault
-	things []api.Thing
-	drawn  int
+// resourceFault is a fault for one thing that each request names, by its place.
+type resourceFault struct {
+	index     int
+	fault     *api.Fault
+	resources []api.Thing
+	calls     int
 }
 
-func (f *failing) Draw(_ *wire.Request, things func(func(api.Thing))) *api.Fault {
-	f.drawn++
-	f.things = nil
-	things(func(thing api.Thing) { f.things = append(f.things, thing) })
-	if f.fault == nil || f.at < 0 {
+func (f *resourceFault) Draw(_ *wire.Request, things func(func(api.Thing))) *api.Fault {
+	f.calls++
+	f.resources = nil
+	things(func(thing api.Thing) { f.resources = append(f.resources, thing) })
+	if f.fault == nil || f.index < 0 {
 		return f.fault
 	}
 	fault := *f.fault
-	if f.at < len(f.things) {
-		fault.Of = func(thing api.Thing) bool { return thing == f.things[f.at] }
+	if f.index < len(f.resources) {
+		fault.Of = func(thing api.Thing) bool { return thing == f.resources[f.index] }
 	}
 	return &fault
 }
 
-func (f *failing) Any() bool { return f.fault != nil }
+func (f *resourceFault) Any() bool { return f.fault != nil }
 
 // Whatever a request names can be refused, in every version, and so can the whole request: the error lands in the row where clients look for
 // it, and the rest gets what the request's row says. A new request has to say what it names, and how it is refused.
 func TestEachThingIsRefusedWhereItBelongs(t *testing.T) {
-	faults := &failing{}
-	r, led, other := thingsRig(t, faults)
+	faults := &resourceFault{}
+	r, led, other := newResourceHarness(t, faults)
 	const refusal = protocol.ErrPolicyViolation // nobody gives it otherwise
 	for _, row := range api.Table() {
 		described, _ := protocol.APIByKey(row.Key)
@@ -248,32 +248,32 @@ func TestEachThingIsRefusedWhereItBelongs(t *testing.T) {
 			if row.Key == protocol.KeyDescribeLogDirs && version < 3 {
 				continue // it has no place for an error
 			}
-			faults.fault, faults.at = &api.Fault{Error: refusal}, -1
-			before := faults.drawn
-			answer := r.ask(two(row.Key, version, led, other), version)
-			if isOfBrokers(row.Key, version) {
-				if faults.drawn != before {
+			faults.fault, faults.index = &api.Fault{Error: refusal}, -1
+			before := faults.calls
+			answer := r.request(requestWithTwoResources(row.Key, version, led, other), version)
+			if isInterBrokerAPI(row.Key, version) {
+				if faults.calls != before {
 					t.Errorf("%s version %d: brokers ask that, and no client", described.Name, version)
 				}
 				continue
 			}
-			if codes := codesIn(answer); faults.drawn != before+1 || !only(refusal, codes) {
-				t.Errorf("%s version %d is refused: %v, drawn %d times", described.Name, version, codes, faults.drawn-before)
+			if codes := codesIn(answer); faults.calls != before+1 || !hasOnlyCode(refusal, codes) {
+				t.Errorf("%s version %d is refused: %v, drawn %d times", described.Name, version, codes, faults.calls-before)
 			}
-			things := faults.things
-			for faults.at = range things {
+			things := faults.resources
+			for faults.index = range things {
 				faults.fault = nil
 				r.prepare(row.Key, led, other)
 				faults.fault = &api.Fault{Error: refusal}
-				answer := r.ask(two(row.Key, version, led, other), version)
-				checkRefused(t, &row, version, answer, things, things[faults.at], refusal)
+				answer := r.request(requestWithTwoResources(row.Key, version, led, other), version)
+				checkRejected(t, &row, version, answer, things, things[faults.index], refusal)
 			}
 		}
 	}
 }
 
-// only says whether there is the code, and no other.
-func only(want protocol.Error, codes []protocol.Error) bool {
+// hasOnlyCode says whether there is the code, and no other.
+func hasOnlyCode(want protocol.Error, codes []protocol.Error) bool {
 	for _, code := range codes {
 		if code != want {
 			return false
@@ -282,8 +282,8 @@ func only(want protocol.Error, codes []protocol.Error) bool {
 	return len(codes) > 0
 }
 
-// isOfBrokers says whether other brokers ask for it.
-func isOfBrokers(key, version int16) bool {
+// isInterBrokerAPI says whether other brokers ask for it.
+func isInterBrokerAPI(key, version int16) bool {
 	return key == protocol.KeyWriteTxnMarkers || key == protocol.KeyAddPartitionsToTxn && version >= 4 ||
 		key >= protocol.KeyInitializeShareGroupState && key <= protocol.KeyReadShareGroupStateSummary
 }

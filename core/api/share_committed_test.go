@@ -10,45 +10,45 @@ import (
 
 // A share group that reads committed records is given none of a transaction before that has ended, and none of an aborted one ever.
 func TestAShareGroupReadsCommittedRecords(t *testing.T) {
-	r := shareRig(t, 0)
-	r.publish(setting(metadata.ResourceGroup, "workers", "share.isolation.level", "read_committed"))
+	r := newShareHarness(t, 0)
+	r.publish(configRecord(metadata.ResourceGroup, "workers", "share.isolation.level", "read_committed"))
 	write := func(producer int64, sequence int32, values ...string) {
 		b := record.NewBuilder(nil, record.TransactionalBatch, 0)
 		b.SetProducer(producer, 0, sequence)
 		for _, value := range values {
 			b.Append(1000, nil, []byte(value))
 		}
-		r.transact("led", b.Finish(0))
+		r.appendTxnBatch("led", b.Finish(0))
 	}
 	end := func(producer int64, committed bool) {
-		r.transact("led", record.AppendMarker(nil, record.Marker{Committed: committed}, producer, 0, 1000))
+		r.appendTxnBatch("led", record.AppendMarker(nil, record.Marker{Committed: committed}, producer, 0, 1000))
 	}
-	a, b := r.sharer("a"), r.sharer("b")
-	r.produced("led", batch("0"))
+	a, b := r.newShareConsumer("a"), r.newShareConsumer("b")
+	r.mustProduce("led", batch("0"))
 	write(7, 0, "1", "2") // is aborted later
 	write(8, 0, "3")
-	r.produced("led", batch("4"))
-	a.wants("0-0×1")
-	a.wants("", "accept 0")
+	r.mustProduce("led", batch("4"))
+	a.wantPoll("0-0×1")
+	a.wantPoll("", "accept 0")
 	end(8, true)
-	a.wants("") // the first open transaction holds back all that follows
-	waiting := b.begin(time.Minute)
-	r.pass(time.Second)
-	if got := told(waiting); got != "waits" {
+	a.wantPoll("") // the first open transaction holds back all that follows
+	waiting := b.send(time.Minute)
+	r.advance(time.Second)
+	if got := shareFetchSummary(waiting); got != "waits" {
 		t.Fatalf("b gets %q", got)
 	}
 	end(7, false)
-	r.pass(time.Second)
-	if got := told(waiting); got != "3-4×1" {
+	r.advance(time.Second)
+	if got := shareFetchSummary(waiting); got != "3-4×1" {
 		t.Errorf("when the last transaction has ended, b gets %q", got)
 	}
 	write(7, 2, "7")
-	b.wants("", "accept 3-4")
+	b.wantPoll("", "accept 3-4")
 	end(7, true)
-	b.wants("7-7×1")
+	b.wantPoll("7-7×1")
 
 	// The next leader knows which records were aborted, too.
 	r.crash(true)
 	r.start()
-	r.sharer("c").wants("7-7×1")
+	r.newShareConsumer("c").wantPoll("7-7×1")
 }

@@ -16,8 +16,8 @@ import (
 )
 
 // deadLetters summarizes each dead letter as "offset key value-length", and fails if a batch exceeds limit.
-func (r *rig) deadLetters(limit int) (all []string) {
-	for p := first(r.ask(fetch("dead-workers", 0, 12), 12)).Records.Bytes; len(p) > 0; {
+func (r *harness) deadLetters(limit int) (all []string) {
+	for p := firstFetchResult(r.request(fetch("dead-workers", 0, 12), 12)).Records.Bytes; len(p) > 0; {
 		h, err := record.Check(p)
 		if err != nil || h.Length > limit {
 			r.t.Fatalf("batch of %d bytes, limit %d: %v", h.Length, limit, err)
@@ -86,27 +86,27 @@ func TestDeadLettersFitTheirTopic(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r, limit := shareRig(t, 0, "share.dead.letter.prefix", "dead-"), cmp.Or(c.limit, 1000)
+			r, limit := newShareHarness(t, 0, "share.dead.letter.prefix", "dead-"), cmp.Or(c.limit, 1000)
 			configs := append(c.configs, "max.message.bytes", fmt.Sprint(limit))
 			r.publish(topic("dead-workers", 1, []int32{1}, []int32{1}, configs...)...)
-			r.produced("led", c.batch)
-			a := r.sharer("a")
+			r.mustProduce("led", c.batch)
+			a := r.newShareConsumer("a")
 			if got := a.poll(); !strings.HasPrefix(got, "0-2×1") {
 				t.Fatalf("acquired: got %q, want 0-2×1", got)
 			}
-			a.wants("", "reject 0-2")
+			a.wantPoll("", "reject 0-2")
 			summary := &protocol.ReadShareGroupStateSummaryRequest{GroupId: "workers", Topics: []protocol.ReadStateSummaryData{
 				{TopicId: idOf("led"), Partitions: []protocol.ReadShareGroupStateSummaryPartitionData{{LeaderEpoch: -1}}},
 			}}
-			r.pass(5 * time.Second)
-			state := r.ask(summary, 0).(*protocol.ReadShareGroupStateSummaryResponse).Results[0].Partitions[0]
+			r.advance(5 * time.Second)
+			state := r.request(summary, 0).(*protocol.ReadShareGroupStateSummaryResponse).Results[0].Partitions[0]
 			if state.StartOffset != 3 {
 				t.Errorf("start offset: got %d, want 3", state.StartOffset)
 			}
 			if got := r.deadLetters(limit); !slices.Equal(got, c.want) {
 				t.Errorf("dead letters: got %q, want %q", got, c.want)
 			}
-			if log := strings.Join(r.said, "\n"); !strings.Contains(log, c.logged) {
+			if log := strings.Join(r.logs, "\n"); !strings.Contains(log, c.logged) {
 				t.Errorf("log: got %q, want %q in it", log, c.logged)
 			}
 		})

@@ -11,16 +11,16 @@ import (
 // A member of a share group gets the partitions of its topics, and their records. Tools see how far the group is, and reset it when it has no
 // members.
 func TestAShareGroupIsJoinedReadAndReset(t *testing.T) {
-	r := groupRig(t)
+	r := newGroupHarness(t)
 	for i := range 3 {
-		r.ask(produce("orders", -1, batch(fmt.Sprint(i)), 9), 9)
+		r.request(produce("orders", -1, batch(fmt.Sprint(i)), 9), 9)
 	}
-	r.mustAlter(32, "workers", alteration(set, "share.auto.offset.reset", "earliest"))
+	r.mustAlter(32, "workers", configOp(opSet, "share.auto.offset.reset", "earliest"))
 	beat := protocol.NewShareGroupHeartbeatRequest()
 	beat.GroupId, beat.MemberId, beat.SubscribedTopicNames = "workers", "one", []string{"orders"}
 	partitions := 0
 	heartbeat := func() bool {
-		answer := r.ask(beat, 1).(*protocol.ShareGroupHeartbeatResponse)
+		answer := r.request(beat, 1).(*protocol.ShareGroupHeartbeatResponse)
 		if answer.ErrorCode != protocol.ErrNone {
 			t.Fatal(answer.ErrorMessage.Value)
 		}
@@ -31,48 +31,48 @@ func TestAShareGroupIsJoinedReadAndReset(t *testing.T) {
 			}
 		}
 		beat.MemberEpoch = answer.MemberEpoch
-		return partitions == r.process.Image().Topics.At("orders").Partitions.Len()
+		return partitions == r.broker.Image().Topics.At("orders").Partitions.Len()
 	}
-	r.until("all partitions", heartbeat)
-	described := r.ask(&protocol.ShareGroupDescribeRequest{GroupIds: []string{"workers"}}, 1).(*protocol.ShareGroupDescribeResponse).Groups[0]
+	r.waitUntil("all partitions", heartbeat)
+	described := r.request(&protocol.ShareGroupDescribeRequest{GroupIds: []string{"workers"}}, 1).(*protocol.ShareGroupDescribeResponse).Groups[0]
 	if described.GroupState != "Stable" || len(described.Members) != 1 || len(described.Members[0].Assignment.TopicPartitions) != 1 {
 		t.Errorf("the group is described as %+v", described)
 	}
 	reset := &protocol.AlterShareGroupOffsetsRequest{GroupId: "workers", Topics: []protocol.AlterShareGroupOffsetsRequestTopic{
 		{TopicName: "orders", Partitions: []protocol.AlterShareGroupOffsetsRequestPartition{{StartOffset: 1}}},
 	}}
-	if got := r.ask(reset, 0).(*protocol.AlterShareGroupOffsetsResponse).ErrorCode; got != protocol.ErrNonEmptyGroup {
+	if got := r.request(reset, 0).(*protocol.AlterShareGroupOffsetsResponse).ErrorCode; got != protocol.ErrNonEmptyGroup {
 		t.Errorf("a reset while there are members: %s", got)
 	}
 	beat.MemberEpoch = -1
-	r.ask(beat, 1)
-	if got := r.ask(reset, 0).(*protocol.AlterShareGroupOffsetsResponse); codeIn(got) != protocol.ErrNone || got.Responses[0].Partitions[0].ErrorCode != protocol.ErrNone {
+	r.request(beat, 1)
+	if got := r.request(reset, 0).(*protocol.AlterShareGroupOffsetsResponse); codeIn(got) != protocol.ErrNone || got.Responses[0].Partitions[0].ErrorCode != protocol.ErrNone {
 		t.Errorf("a reset: %+v", got)
 	}
 	where := &protocol.DescribeShareGroupOffsetsRequest{Groups: []protocol.DescribeShareGroupOffsetsRequestGroup{{GroupId: "workers"}}}
-	if p := r.ask(where, 1).(*protocol.DescribeShareGroupOffsetsResponse).Groups[0].Topics[0].Partitions[0]; p.StartOffset != 1 || p.Lag != 2 {
+	if p := r.request(where, 1).(*protocol.DescribeShareGroupOffsetsResponse).Groups[0].Topics[0].Partitions[0]; p.StartOffset != 1 || p.Lag != 2 {
 		t.Errorf("after it, the group is at %+v", p)
 	}
 	forget := &protocol.DeleteShareGroupOffsetsRequest{GroupId: "workers", Topics: []protocol.DeleteShareGroupOffsetsRequestTopic{{TopicName: "orders"}, {TopicName: "none"}}}
-	if got := r.ask(forget, 0).(*protocol.DeleteShareGroupOffsetsResponse).Responses; got[0].ErrorCode != protocol.ErrNone || got[1].ErrorCode != protocol.ErrUnknownTopicOrPartition {
+	if got := r.request(forget, 0).(*protocol.DeleteShareGroupOffsetsResponse).Responses; got[0].ErrorCode != protocol.ErrNone || got[1].ErrorCode != protocol.ErrUnknownTopicOrPartition {
 		t.Errorf("forgetting topics: %+v", got)
 	}
-	if all := r.ask(where, 1).(*protocol.DescribeShareGroupOffsetsResponse).Groups[0].Topics; len(all) > 0 {
+	if all := r.request(where, 1).(*protocol.DescribeShareGroupOffsetsResponse).Groups[0].Topics; len(all) > 0 {
 		t.Errorf("the group has forgotten its topic, and has %+v", all)
 	}
 	remove := &protocol.DeleteGroupsRequest{GroupsNames: []string{"workers"}}
-	if got := r.ask(remove, 2).(*protocol.DeleteGroupsResponse).Results[0].ErrorCode; got != protocol.ErrNone {
+	if got := r.request(remove, 2).(*protocol.DeleteGroupsResponse).Results[0].ErrorCode; got != protocol.ErrNone {
 		t.Errorf("deleting the group: %s", got)
 	}
-	r.pass(time.Second)
-	if got := r.ask(&protocol.ShareGroupDescribeRequest{GroupIds: []string{"workers"}}, 1).(*protocol.ShareGroupDescribeResponse).Groups[0].ErrorCode; got != protocol.ErrGroupIdNotFound {
+	r.advance(time.Second)
+	if got := r.request(&protocol.ShareGroupDescribeRequest{GroupIds: []string{"workers"}}, 1).(*protocol.ShareGroupDescribeResponse).Groups[0].ErrorCode; got != protocol.ErrGroupIdNotFound {
 		t.Errorf("a group that was deleted: %s", got)
 	}
 }
 
 // The threads of a Kafka Streams application get tasks when the topics are there that it needs.
 func TestAStreamsApplicationGetsItsTasks(t *testing.T) {
-	r := groupRig(t, "group.streams.initial.rebalance.delay.ms", "0")
+	r := newGroupHarness(t, "group.streams.initial.rebalance.delay.ms", "0")
 	none := []protocol.StreamsGroupHeartbeatRequestTaskIds{}
 	beat := protocol.NewStreamsGroupHeartbeatRequest()
 	beat.GroupId, beat.MemberId, beat.RebalanceTimeoutMs, beat.ProcessId = "totals", "one", 1000, protocol.String("p")
@@ -81,8 +81,8 @@ func TestAStreamsApplicationGetsItsTasks(t *testing.T) {
 		SubtopologyId: "0", SourceTopics: []string{"orders"}, StateChangelogTopics: []protocol.StreamsGroupHeartbeatTopicInfo{{Name: "totals-changelog"}},
 	}}}
 	tasks := 0
-	r.until("all tasks", func() bool {
-		answer := r.ask(beat, 0).(*protocol.StreamsGroupHeartbeatResponse)
+	r.waitUntil("all tasks", func() bool {
+		answer := r.request(beat, 0).(*protocol.StreamsGroupHeartbeatResponse)
 		if answer.ErrorCode != protocol.ErrNone {
 			t.Fatal(answer.ErrorMessage.Value)
 		}
@@ -90,12 +90,12 @@ func TestAStreamsApplicationGetsItsTasks(t *testing.T) {
 		for _, row := range answer.ActiveTasks {
 			tasks += len(row.Partitions)
 		}
-		return tasks == r.process.Image().Topics.At("orders").Partitions.Len()
+		return tasks == r.broker.Image().Topics.At("orders").Partitions.Len()
 	})
-	if made := r.process.Image().Topics.At("totals-changelog"); made == nil || made.Partitions.Len() != tasks {
+	if made := r.broker.Image().Topics.At("totals-changelog"); made == nil || made.Partitions.Len() != tasks {
 		t.Errorf("the changelog is %+v", made)
 	}
-	described := r.ask(&protocol.StreamsGroupDescribeRequest{GroupIds: []string{"totals"}}, 0).(*protocol.StreamsGroupDescribeResponse).Groups[0]
+	described := r.request(&protocol.StreamsGroupDescribeRequest{GroupIds: []string{"totals"}}, 0).(*protocol.StreamsGroupDescribeResponse).Groups[0]
 	if described.GroupState != "Stable" || len(described.Members) != 1 || described.Topology == nil {
 		t.Errorf("the group is described as %+v", described)
 	}

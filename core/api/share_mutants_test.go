@@ -15,7 +15,7 @@ func TestQueuesFindMutants(t *testing.T) {
 		t.Error("TestTheStartOfAShareGroupOutlivesItsLeader does not notice that the start is not written")
 	}
 	mutant.Switch(mutant.FormerQueueWrites)
-	if got := confirmedByFormer(t); got != "" {
+	if got := ackAtFormerLeader(t); got != "" {
 		t.Errorf("a leader that was replaced confirms nothing, though its writes are taken: %q", got)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 // The topic that holds the states of share groups keeps all records until its coordinators delete them.
 func TestWhatShareGroupsHaveDoneIsNotForgotten(t *testing.T) {
-	r := shareRig(t, 0)
+	r := newShareHarness(t, 0)
 	alter := func(topic, name, value string) protocol.Error {
 		m := protocol.NewIncrementalAlterConfigsRequest()
 		row := protocol.IncrementalAlterableConfig{Name: name, Value: protocol.String(value)}
@@ -17,7 +17,7 @@ func TestWhatShareGroupsHaveDoneIsNotForgotten(t *testing.T) {
 			row.ConfigOperation, row.Value = 1, protocol.NullString{}
 		}
 		m.Resources = []protocol.IncrementalAlterConfigsResource{{ResourceType: metadata.ResourceTopic, ResourceName: topic, Configs: []protocol.IncrementalAlterableConfig{row}}}
-		return r.ask(m, 1).(*protocol.IncrementalAlterConfigsResponse).Responses[0].ErrorCode
+		return r.request(m, 1).(*protocol.IncrementalAlterConfigsResponse).Responses[0].ErrorCode
 	}
 	const states = "__share_group_state"
 	for _, c := range []struct {

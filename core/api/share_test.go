@@ -13,36 +13,36 @@ import (
 	"barnabas/core/wire"
 )
 
-// sharer is a member of the share group "workers", as real clients behave.
-type sharer struct {
-	rig   *rig
-	peer  *wire.Peer
-	id    string
-	epoch int32
-	edit  func(*protocol.ShareFetchRequest) // if set, applied to the next fetch
+// shareConsumer is a member of the share group "workers", as real clients behave.
+type shareConsumer struct {
+	harness *harness
+	peer    *wire.Peer
+	id      string
+	epoch   int32
+	edit    func(*protocol.ShareFetchRequest) // if set, applied to the next fetch
 }
 
-// shareRig is a broker with the topic "led", of which the group has begun to read at an offset; -1: where its settings say.
-func shareRig(t *testing.T, start int64, settings ...string) *rig {
-	r := scripted(t, settings...)
+// newShareHarness is a broker with the topic "led", of which the group has begun to read at an offset; -1: where its settings say.
+func newShareHarness(t *testing.T, start int64, settings ...string) *harness {
+	r := newScriptedHarness(t, settings...)
 	r.publish(protocol.Record{Message: &protocol.FeatureLevelRecord{Name: metadata.FeatureShare, FeatureLevel: 1}})
 	find := protocol.NewFindCoordinatorRequest()
 	find.KeyType, find.CoordinatorKeys = 2, []string{share.Key{Group: "workers", Topic: idOf("led")}.String()}
-	if row := r.ask(find, 6).(*protocol.FindCoordinatorResponse).Coordinators[0]; row.ErrorCode != protocol.ErrNone || row.NodeId != 1 {
+	if row := r.request(find, 6).(*protocol.FindCoordinatorResponse).Coordinators[0]; row.ErrorCode != protocol.ErrNone || row.NodeId != 1 {
 		t.Fatalf("the state's keeper: %+v", row)
 	}
-	r.initialize(1, start)
+	r.initializeShareState(1, start)
 	return r
 }
 
-// initialize begins a state epoch of the group.
-func (r *rig) initialize(epoch int32, start int64) {
+// initializeShareState begins a state epoch of the group.
+func (r *harness) initializeShareState(epoch int32, start int64) {
 	r.t.Helper()
 	m := &protocol.InitializeShareGroupStateRequest{GroupId: "workers", Topics: []protocol.InitializeStateData{{
 		TopicId: idOf("led"), Partitions: []protocol.InitializeShareGroupStatePartitionData{{StateEpoch: epoch, StartOffset: start}},
 	}}}
-	r.until("the state", func() bool {
-		code := codeIn(r.ask(m, 0))
+	r.waitUntil("the state", func() bool {
+		code := codeIn(r.request(m, 0))
 		if code != protocol.ErrNone && code != protocol.ErrCoordinatorLoadInProgress {
 			r.t.Fatal(code)
 		}
@@ -50,7 +50,9 @@ func (r *rig) initialize(epoch int32, start int64) {
 	})
 }
 
-func (r *rig) sharer(id string) *sharer { return &sharer{rig: r, peer: r.peer(), id: id} }
+func (r *harness) newShareConsumer(id string) *shareConsumer {
+	return &shareConsumer{harness: r, peer: r.peer(), id: id}
+}
 
 // ack is what a member says of records: "accept 3-5".
 func acks(texts ...string) (all []protocol.ShareFetchAcknowledgementBatch) {
@@ -67,8 +69,8 @@ func acks(texts ...string) (all []protocol.ShareFetchAcknowledgementBatch) {
 	return all
 }
 
-// begin sends a fetch that waits for so long.
-func (m *sharer) begin(wait time.Duration, say ...string) *question {
+// send sends a fetch that waits for so long.
+func (m *shareConsumer) send(wait time.Duration, say ...string) *call {
 	request := protocol.NewShareFetchRequest()
 	request.GroupId, request.MemberId, request.ShareSessionEpoch = protocol.String("workers"), protocol.String(m.id), m.epoch
 	request.MaxWaitMs, request.MinBytes, request.MaxBytes, request.MaxRecords = int32(wait.Milliseconds()), 1, 1<<20, 500
@@ -79,18 +81,18 @@ func (m *sharer) begin(wait time.Duration, say ...string) *question {
 		m.edit(request)
 	}
 	m.epoch, m.edit = m.epoch+1, nil
-	return m.rig.askOver(m.peer, 2, request)[0]
+	return m.harness.sendOver(m.peer, 2, request)[0]
 }
 
-// told returns what an answer says: records with how often they were given out, and errors.
-func told(q *question) string {
+// shareFetchSummary returns what an answer says: records with how often they were given out, and errors.
+func shareFetchSummary(q *call) string {
 	if !q.done {
 		return "waits"
 	}
 	if q.err != nil {
 		return q.err.Error()
 	}
-	answer := q.answer.(*protocol.ShareFetchResponse)
+	answer := q.response.(*protocol.ShareFetchResponse)
 	if answer.ErrorCode != protocol.ErrNone {
 		return answer.ErrorCode.Name()
 	}
@@ -115,71 +117,71 @@ func told(q *question) string {
 }
 
 // poll fetches without waiting for records.
-func (m *sharer) poll(say ...string) string {
-	m.rig.t.Helper()
-	q := m.begin(100*time.Millisecond, say...)
-	m.rig.until("the answer", func() bool { return q.done })
-	return told(q)
+func (m *shareConsumer) poll(say ...string) string {
+	m.harness.t.Helper()
+	q := m.send(100*time.Millisecond, say...)
+	m.harness.waitUntil("the answer", func() bool { return q.done })
+	return shareFetchSummary(q)
 }
 
-func (m *sharer) wants(want string, say ...string) {
-	m.rig.t.Helper()
+func (m *shareConsumer) wantPoll(want string, say ...string) {
+	m.harness.t.Helper()
 	if got := m.poll(say...); got != want {
-		m.rig.t.Fatalf("%s says %q and gets %q, want %q", m.id, say, got, want)
+		m.harness.t.Fatalf("%s says %q and gets %q, want %q", m.id, say, got, want)
 	}
 }
 
 func TestMembersOfAShareGroupDivideAPartition(t *testing.T) {
-	r := shareRig(t, 0)
-	a, b := r.sharer("a"), r.sharer("b")
-	r.produced("led", batch("0", "1", "2"))
-	a.wants("0-2×1")
-	b.wants("")
-	r.produced("led", batch("3", "4"))
-	b.wants("3-4×1")
-	a.wants("2-2×2", "accept 0-1", "release 2")
-	b.wants("INVALID_RECORD_STATE", "accept 2")
-	b.wants("", "accept 3-4")
-	a.wants("", "accept 2")
-	a.wants("INVALID_RECORD_STATE", "accept 4-5")
+	r := newShareHarness(t, 0)
+	a, b := r.newShareConsumer("a"), r.newShareConsumer("b")
+	r.mustProduce("led", batch("0", "1", "2"))
+	a.wantPoll("0-2×1")
+	b.wantPoll("")
+	r.mustProduce("led", batch("3", "4"))
+	b.wantPoll("3-4×1")
+	a.wantPoll("2-2×2", "accept 0-1", "release 2")
+	b.wantPoll("INVALID_RECORD_STATE", "accept 2")
+	b.wantPoll("", "accept 3-4")
+	a.wantPoll("", "accept 2")
+	a.wantPoll("INVALID_RECORD_STATE", "accept 4-5")
 
 	// Who goes gives everything back, and who waits gets it at once.
-	r.produced("led", batch("5", "6"))
-	a.wants("5-6×1")
-	a.wants("INVALID_REQUEST", "accept 6-7")
-	waiting := b.begin(time.Minute)
-	r.pass(time.Second)
-	if got := told(waiting); got != "waits" {
+	r.mustProduce("led", batch("5", "6"))
+	a.wantPoll("5-6×1")
+	a.wantPoll("INVALID_REQUEST", "accept 6-7")
+	waiting := b.send(time.Minute)
+	r.advance(time.Second)
+	if got := shareFetchSummary(waiting); got != "waits" {
 		t.Fatalf("b gets %q", got)
 	}
-	r.asker.Do(a.peer.Close)
-	r.pass(50 * time.Millisecond)
-	if got := told(waiting); got != "5-6×2" {
+	r.clientMachine.Do(a.peer.Close)
+	r.advance(50 * time.Millisecond)
+	if got := shareFetchSummary(waiting); got != "5-6×2" {
 		t.Errorf("when a has gone, b gets %q", got)
 	}
 	// And so it is when somebody takes too long.
-	c := r.sharer("c")
-	waiting = c.begin(time.Minute)
-	r.pass(29 * time.Second)
-	if got := told(waiting); got != "waits" {
+	c := r.newShareConsumer("c")
+	waiting = c.send(time.Minute)
+	r.advance(29 * time.Second)
+	if got := shareFetchSummary(waiting); got != "waits" {
 		t.Fatalf("c gets %q", got)
 	}
-	r.pass(2 * time.Second)
-	if got := told(waiting); got != "5-6×3" {
+	r.advance(2 * time.Second)
+	if got := shareFetchSummary(waiting); got != "5-6×3" {
 		t.Errorf("when b has taken too long, c gets %q", got)
 	}
 }
 
 func TestAShareGroupGoesOnAfterAPowerLoss(t *testing.T) {
-	r := shareRig(t, 0)
-	a := r.sharer("a")
-	r.produced("led", batch("0", "1", "2", "3", "4"))
-	a.wants("0-4×1")
-	a.wants("4-4×2", "accept 0", "accept 2", "reject 3", "release 4")
+	r := newShareHarness(t, 0)
+	a := r.newShareConsumer("a")
+	r.mustProduce("led", batch("0", "1", "2", "3", "4"))
+	a.wantPoll("0-4×1")
+	a.wantPoll("4-4×2", "accept 0", "accept 2", "reject 3", "release 4")
 	r.crash(true)
 	r.start()
-	b := r.sharer("b")
-	b.wants("1-1×1 4-4×2")
+	b := r.newShareConsumer("b")
+	b.wantPoll("1-1×1 4-4×2")
 }
 
 // A group that begins with the newest records does so once: where it began is written before the first record goes out.
@@ -191,66 +193,66 @@ func TestTheStartOfAShareGroupOutlivesItsLeader(t *testing.T) {
 
 // afterAnotherLeader returns what a group gets from the next leader that has got the records 2 and 3 from the one before.
 func afterAnotherLeader(t *testing.T) string {
-	r := shareRig(t, -1)
-	r.produced("led", batch("0", "1"))
-	a := r.sharer("a")
-	a.wants("")
-	r.produced("led", batch("2", "3"))
-	a.wants("2-3×1")
+	r := newShareHarness(t, -1)
+	r.mustProduce("led", batch("0", "1"))
+	a := r.newShareConsumer("a")
+	a.wantPoll("")
+	r.mustProduce("led", batch("2", "3"))
+	a.wantPoll("2-3×1")
 	r.crash(true)
 	r.start()
-	r.produced("led", batch("4"))
-	return r.sharer("b").poll()
+	r.mustProduce("led", batch("4"))
+	return r.newShareConsumer("b").poll()
 }
 
 // Whoever resets a group's offsets begins a new epoch, and who joins then reads from there.
 func TestAResetReachesTheLeader(t *testing.T) {
-	r := shareRig(t, 0)
-	r.produced("led", batch("0", "1", "2"))
-	a := r.sharer("a")
-	a.wants("0-2×1")
-	a.wants("", "accept 0-2")
-	r.asker.Do(a.peer.Close)
-	r.pass(50 * time.Millisecond)
-	r.initialize(1, 0) // comes late
-	b := r.sharer("b")
-	b.wants("")
-	r.asker.Do(b.peer.Close)
-	r.pass(50 * time.Millisecond)
-	r.initialize(2, 1)
-	c := r.sharer("c")
-	c.wants("1-2×1")
+	r := newShareHarness(t, 0)
+	r.mustProduce("led", batch("0", "1", "2"))
+	a := r.newShareConsumer("a")
+	a.wantPoll("0-2×1")
+	a.wantPoll("", "accept 0-2")
+	r.clientMachine.Do(a.peer.Close)
+	r.advance(50 * time.Millisecond)
+	r.initializeShareState(1, 0) // comes late
+	b := r.newShareConsumer("b")
+	b.wantPoll("")
+	r.clientMachine.Do(b.peer.Close)
+	r.advance(50 * time.Millisecond)
+	r.initializeShareState(2, 1)
+	c := r.newShareConsumer("c")
+	c.wantPoll("1-2×1")
 }
 
 func TestShareSessions(t *testing.T) {
-	r := shareRig(t, 0, "group.share.max.share.sessions", "2")
-	a, b := r.sharer("a"), r.sharer("b")
-	a.wants("")
+	r := newShareHarness(t, 0, "group.share.max.share.sessions", "2")
+	a, b := r.newShareConsumer("a"), r.newShareConsumer("b")
+	a.wantPoll("")
 	a.epoch = 5
-	a.wants("INVALID_SHARE_SESSION_EPOCH")
+	a.wantPoll("INVALID_SHARE_SESSION_EPOCH")
 	b.epoch = 1
-	b.wants("SHARE_SESSION_NOT_FOUND")
+	b.wantPoll("SHARE_SESSION_NOT_FOUND")
 	b.epoch = 0
-	b.wants("INVALID_REQUEST", "accept 0")
+	b.wantPoll("INVALID_REQUEST", "accept 0")
 	b.epoch = 0
-	b.wants("")
-	r.sharer("c").wants("SHARE_SESSION_LIMIT_REACHED")
+	b.wantPoll("")
+	r.newShareConsumer("c").wantPoll("SHARE_SESSION_LIMIT_REACHED")
 	b.epoch = -1
-	b.wants("")
-	r.sharer("c").wants("")
+	b.wantPoll("")
+	r.newShareConsumer("c").wantPoll("")
 }
 
 // A record that is given up is copied first, with the reason in its headers, and then nobody gets it any more.
 func TestDeadLetters(t *testing.T) {
-	r := shareRig(t, 0, "share.dead.letter.prefix", "dead-")
-	r.produced("led", batch("0", "1", "2"))
-	a := r.sharer("a")
-	a.wants("0-2×1")
-	a.wants("", "accept 0", "reject 1", "accept 2")
+	r := newShareHarness(t, 0, "share.dead.letter.prefix", "dead-")
+	r.mustProduce("led", batch("0", "1", "2"))
+	a := r.newShareConsumer("a")
+	a.wantPoll("0-2×1")
+	a.wantPoll("", "accept 0", "reject 1", "accept 2")
 	letter := func() string {
 		m := fetch("", 0, 12)
 		m.Topics[0].Topic = "dead-workers"
-		row := first(r.ask(m, 12))
+		row := firstFetchResult(r.request(m, 12))
 		text := ""
 		for p := row.Records.Bytes; len(p) > 0; {
 			h, err := record.Check(p)
@@ -268,7 +270,7 @@ func TestDeadLetters(t *testing.T) {
 		}
 		return text
 	}
-	r.until("the copy", func() bool { return letter() != "" })
+	r.waitUntil("the copy", func() bool { return letter() != "" })
 	want := "1 __dlq.errors.topic=led __dlq.errors.partition=0 __dlq.errors.offset=1 __dlq.errors.group=workers __dlq.errors.delivery.count=1" +
 		" __dlq.errors.message=rejected; member a had it last"
 	if got := letter(); got != want {
@@ -276,8 +278,8 @@ func TestDeadLetters(t *testing.T) {
 	}
 	r.crash(true)
 	r.start()
-	r.sharer("b").wants("")
-	r.pass(3 * time.Second)
+	r.newShareConsumer("b").wantPoll("")
+	r.advance(3 * time.Second)
 	if got := letter(); got != want {
 		t.Errorf("after a power loss there is %s", got)
 	}
@@ -285,21 +287,21 @@ func TestDeadLetters(t *testing.T) {
 
 // A leader that was replaced, and does not know it yet, confirms nothing: its successor gives the same records out.
 func TestALeaderThatWasReplacedConfirmsNothing(t *testing.T) {
-	if got := confirmedByFormer(t); got != "NOT_LEADER_OR_FOLLOWER NOT_LEADER_OR_FOLLOWER" {
+	if got := ackAtFormerLeader(t); got != "NOT_LEADER_OR_FOLLOWER NOT_LEADER_OR_FOLLOWER" {
 		t.Errorf("a member is told %q", got)
 	}
 }
 
-// confirmedByFormer returns what a member is told of its acknowledgement when another leader has read the state.
-func confirmedByFormer(t *testing.T) string {
-	r := shareRig(t, 0)
-	r.produced("led", batch("0"))
-	a := r.sharer("a")
-	a.wants("0-0×1")
+// ackAtFormerLeader returns what a member is told of its acknowledgement when another leader has read the state.
+func ackAtFormerLeader(t *testing.T) string {
+	r := newShareHarness(t, 0)
+	r.mustProduce("led", batch("0"))
+	a := r.newShareConsumer("a")
+	a.wantPoll("0-0×1")
 	read := &protocol.ReadShareGroupStateRequest{GroupId: "workers", Topics: []protocol.ReadStateData{{
 		TopicId: idOf("led"), Partitions: []protocol.ReadShareGroupStatePartitionData{{LeaderEpoch: 9}},
 	}}}
-	if code := codeIn(r.ask(read, 0)); code != protocol.ErrNone {
+	if code := codeIn(r.request(read, 0)); code != protocol.ErrNone {
 		t.Fatal(code)
 	}
 	return a.poll("accept 0")
@@ -308,12 +310,12 @@ func confirmedByFormer(t *testing.T) string {
 // A start offset beyond the end of an earlier leader epoch is no sign of lost records if an operator
 // has set it since.
 func TestAResetIsNotMistakenForLostRecords(t *testing.T) {
-	r := shareRig(t, 0)
-	r.produced("led", batch("a"))
-	r.sharer("a").wants("0-0×1")
+	r := newShareHarness(t, 0)
+	r.mustProduce("led", batch("a"))
+	r.newShareConsumer("a").wantPoll("0-0×1")
 	r.crash(true)
 	r.start()
-	r.produced("led", batch("b", "c", "d"))
-	r.initialize(2, 3)
-	r.sharer("b").wants("3-3×1")
+	r.mustProduce("led", batch("b", "c", "d"))
+	r.initializeShareState(2, 3)
+	r.newShareConsumer("b").wantPoll("3-3×1")
 }

@@ -13,66 +13,68 @@ import (
 	"barnabas/sim/kernel"
 )
 
-var turnsFigures = flag.Int("turns.figures", 10_000, "how many partitions the requests of BenchmarkTurns name")
+var benchPartitions = flag.Int("turns.figures", 10_000, "how many partitions the requests of BenchmarkTurns name")
 
-// roomy are settings of a broker with much memory and a large journal.
-var roomy = []string{
+// largeMemoryConfigs are settings of a broker with much memory and a large journal.
+var largeMemoryConfigs = []string{
 	"journal.segment.bytes", "16777216", "journal.max.bytes", "268435456", "journal.checkpoint.bytes", "67108864",
 	"journal.commit.max.bytes", "4194304", "arena.max.bytes", "134217728", "arena.chunk.bytes", "4194304",
 }
 
-// crowd starts a broker that leads so many partitions, a thousand a topic.
-func crowd(t testing.TB, partitions int, settings ...string) *rig {
-	r := scripted(t, settings...)
-	for first := 0; first < partitions; first += crowdTopic {
-		name := crowdName(first)
+// newManyPartitionHarness starts a broker that leads so many partitions, a thousand a topic.
+func newManyPartitionHarness(t testing.TB, partitions int, settings ...string) *harness {
+	r := newScriptedHarness(t, settings...)
+	for first := 0; first < partitions; first += partitionsPerTopic {
+		name := topicOfPartition(first)
 		records := topic(name, 1, []int32{1}, []int32{1})
-		for i := 1; i < min(crowdTopic, partitions-first); i++ {
+		for i := 1; i < min(partitionsPerTopic, partitions-first); i++ {
 			p := *records[1].Message.(*protocol.PartitionRecord)
 			p.PartitionId = int32(i)
 			records = append(records, protocol.Record{Message: &p})
 		}
 		r.publish(records...)
 	}
-	r.pass(time.Second)
+	r.advance(time.Second)
 	return r
 }
 
-const crowdTopic = 1000
+const partitionsPerTopic = 1000
 
-func crowdName(partition int) string { return fmt.Sprintf("t%03d", partition/crowdTopic) }
+func topicOfPartition(partition int) string {
+	return fmt.Sprintf("t%03d", partition/partitionsPerTopic)
+}
 
-// everywhere is a produce request to so many partitions.
-func everywhere(partitions int) *protocol.ProduceRequest {
+// produceToAll is a produce request to so many partitions.
+func produceToAll(partitions int) *protocol.ProduceRequest {
 	m := protocol.NewProduceRequest()
 	m.Acks, m.TimeoutMs = -1, 60_000
 	for i := range partitions {
-		if i%crowdTopic == 0 {
-			m.TopicData = append(m.TopicData, protocol.TopicProduceData{Name: crowdName(i)})
+		if i%partitionsPerTopic == 0 {
+			m.TopicData = append(m.TopicData, protocol.TopicProduceData{Name: topicOfPartition(i)})
 		}
-		t := &m.TopicData[i/crowdTopic]
+		t := &m.TopicData[i/partitionsPerTopic]
 		t.PartitionData = append(t.PartitionData, protocol.PartitionProduceData{
-			Index: int32(i % crowdTopic), Records: protocol.Records{Bytes: batch("v")},
+			Index: int32(i % partitionsPerTopic), Records: protocol.Records{Bytes: batch("v")},
 		})
 	}
 	return m
 }
 
-// everything returns requests for so many partitions.
-func everything(n int) map[string]versioned {
+// largeRequests returns requests for so many partitions.
+func largeRequests(n int) map[string]versioned {
 	fetch := protocol.NewFetchRequest()
 	fetch.MaxWaitMs, fetch.MinBytes, fetch.MaxBytes = 0, 0, 100<<20
 	list, ends := protocol.NewListOffsetsRequest(), protocol.NewOffsetForLeaderEpochRequest()
 	for i := range n {
-		if i%crowdTopic == 0 {
-			fetch.Topics = append(fetch.Topics, protocol.FetchTopic{Topic: crowdName(i)})
-			list.Topics = append(list.Topics, protocol.ListOffsetsTopic{Name: crowdName(i)})
-			ends.Topics = append(ends.Topics, protocol.OffsetForLeaderTopic{Topic: crowdName(i)})
+		if i%partitionsPerTopic == 0 {
+			fetch.Topics = append(fetch.Topics, protocol.FetchTopic{Topic: topicOfPartition(i)})
+			list.Topics = append(list.Topics, protocol.ListOffsetsTopic{Name: topicOfPartition(i)})
+			ends.Topics = append(ends.Topics, protocol.OffsetForLeaderTopic{Topic: topicOfPartition(i)})
 		}
 		f, l, e := protocol.NewFetchPartition(), protocol.NewListOffsetsPartition(), protocol.NewOffsetForLeaderPartition()
-		f.Partition, l.PartitionIndex, e.Partition = int32(i%crowdTopic), int32(i%crowdTopic), int32(i%crowdTopic)
+		f.Partition, l.PartitionIndex, e.Partition = int32(i%partitionsPerTopic), int32(i%partitionsPerTopic), int32(i%partitionsPerTopic)
 		f.PartitionMaxBytes, l.Timestamp, e.LeaderEpoch = 1<<20, -1, 3
-		at := i / crowdTopic
+		at := i / partitionsPerTopic
 		fetch.Topics[at].Partitions = append(fetch.Topics[at].Partitions, f)
 		list.Topics[at].Partitions = append(list.Topics[at].Partitions, l)
 		ends.Topics[at].Partitions = append(ends.Topics[at].Partitions, e)
@@ -80,11 +82,11 @@ func everything(n int) map[string]versioned {
 	all, dirs, configs := protocol.NewMetadataRequest(), protocol.NewDescribeLogDirsRequest(), protocol.NewDescribeConfigsRequest()
 	all.Topics, dirs.Topics = nil, nil
 	for i := range min(n, 200) {
-		configs.Resources = append(configs.Resources, protocol.DescribeConfigsResource{ResourceType: 2, ResourceName: crowdName(i * crowdTopic)})
+		configs.Resources = append(configs.Resources, protocol.DescribeConfigsResource{ResourceType: 2, ResourceName: topicOfPartition(i * partitionsPerTopic)})
 	}
 	return map[string]versioned{
 		"Fetch": {fetch, 11}, "ListOffsets": {list, 7}, "OffsetForLeaderEpoch": {ends, 3}, "Metadata": {all, 9},
-		"Produce": {everywhere(n), 9}, "DescribeLogDirs": {dirs, 4}, "DescribeConfigs": {configs, 4},
+		"Produce": {produceToAll(n), 9}, "DescribeLogDirs": {dirs, 4}, "DescribeConfigs": {configs, 4},
 	}
 }
 
@@ -96,33 +98,33 @@ type versioned struct {
 // A request of very many partitions has others wait for a share of it at most, and is answered in full.
 func TestOthersAreServedBetweenTwoTurns(t *testing.T) {
 	const partitions = 3000
-	r := crowd(t, partitions, roomy...)
+	r := newManyPartitionHarness(t, partitions, largeMemoryConfigs...)
 	r.machine.Node.CostBase = time.Millisecond // of a step
 	large, small := wire.NewPeer(r.client, "n0:9092", "large", 128<<20), r.peer()
 	for _, peer := range []*wire.Peer{large, small} { // they are connected
-		q := r.askOver(peer, 3, protocol.NewApiVersionsRequest())[0]
-		r.until("a connection", func() bool { return q.done })
+		q := r.sendOver(peer, 3, protocol.NewApiVersionsRequest())[0]
+		r.waitUntil("a connection", func() bool { return q.done })
 	}
-	requests := everything(partitions)
+	requests := largeRequests(partitions)
 	for _, name := range []string{"Produce", "Fetch", "ListOffsets", "OffsetForLeaderEpoch", "Metadata", "DescribeLogDirs"} {
-		one := r.askOver(large, requests[name].version, requests[name].message)[0]
-		r.pass(4 * time.Millisecond)
-		other := r.askOver(small, 3, protocol.NewApiVersionsRequest())[0]
-		r.until(name, func() bool { return one.done && other.done })
+		one := r.sendOver(large, requests[name].version, requests[name].message)[0]
+		r.advance(4 * time.Millisecond)
+		other := r.sendOver(small, 3, protocol.NewApiVersionsRequest())[0]
+		r.waitUntil(name, func() bool { return one.done && other.done })
 		if one.err != nil || other.err != nil {
 			t.Fatal(name, one.err, other.err)
 		}
 		if other.at >= one.at {
 			t.Errorf("%s: another client was answered %v after it", name, other.at.Sub(one.at))
 		}
-		if got := rowsIn(one.answer); got != partitions && name != "Metadata" && name != "DescribeLogDirs" || got < partitions {
+		if got := countSuccesses(one.response); got != partitions && name != "Metadata" && name != "DescribeLogDirs" || got < partitions {
 			t.Errorf("%s: %d partitions are in the answer", name, got)
 		}
 	}
 }
 
-// rowsIn counts the partitions of an answer that have no error.
-func rowsIn(m protocol.Message) (n int) {
+// countSuccesses counts the partitions of an answer that have no error.
+func countSuccesses(m protocol.Message) (n int) {
 	count := func(code protocol.Error) {
 		if code == protocol.ErrNone {
 			n++
@@ -176,24 +178,24 @@ func rowsIn(m protocol.Message) (n int) {
 // What moves in a partition that a long poll has read already, while it still reads others, wakes it.
 func TestALongPollInTurnsMissesNothing(t *testing.T) {
 	const partitions = 3000
-	r := crowd(t, partitions)
+	r := newManyPartitionHarness(t, partitions)
 	r.machine.Node.CostBase = time.Millisecond
 	large, small := wire.NewPeer(r.client, "n0:9092", "large", 128<<20), r.peer()
 	offset := int64(0)
 	for delay := range 15 { // a connection holds 16 answers that are not released
-		fetch := everything(partitions)["Fetch"].message.(*protocol.FetchRequest)
+		fetch := largeRequests(partitions)["Fetch"].message.(*protocol.FetchRequest)
 		fetch.MaxWaitMs, fetch.MinBytes = 30_000, 1
 		fetch.Topics[0].Partitions[0].FetchOffset = offset
 		begun := r.machine.Kernel.Now()
-		one := r.askOver(large, 11, fetch)[0]
-		r.pass(time.Duration(delay) * time.Millisecond)
-		r.askOver(small, 9, produce(crowdName(0), 1, batch("v"), 9))
-		r.until("the answer", func() bool { return one.done })
+		one := r.sendOver(large, 11, fetch)[0]
+		r.advance(time.Duration(delay) * time.Millisecond)
+		r.sendOver(small, 9, produce(topicOfPartition(0), 1, batch("v"), 9))
+		r.waitUntil("the answer", func() bool { return one.done })
 		if took := one.at.Sub(begun); one.err != nil || took > time.Second {
 			t.Errorf("produced after %d ms: answered after %v, %v", delay, took, one.err)
 		}
-		if rowsIn(one.answer) != 1 {
-			t.Errorf("produced after %d ms: %d partitions have records", delay, rowsIn(one.answer))
+		if countSuccesses(one.response) != 1 {
+			t.Errorf("produced after %d ms: %d partitions have records", delay, countSuccesses(one.response))
 		}
 		offset++
 	}
@@ -202,8 +204,8 @@ func TestALongPollInTurnsMissesNothing(t *testing.T) {
 // BenchmarkTurns measures how long steps are (just turns). Decoding and encoding are left out: the simulator does that in a step, the
 // real world apart from the loop.
 func BenchmarkTurns(b *testing.B) {
-	n := *turnsFigures
-	r := crowd(b, n)
+	n := *benchPartitions
+	r := newManyPartitionHarness(b, n)
 	var begun time.Time
 	var took []time.Duration
 	apart := false
@@ -221,19 +223,19 @@ func BenchmarkTurns(b *testing.B) {
 		}
 		begun, apart = time.Time{}, false
 	})
-	requests := everything(n)
+	requests := largeRequests(n)
 	for _, name := range []string{"Produce", "Fetch", "Metadata", "ListOffsets", "OffsetForLeaderEpoch", "DescribeLogDirs", "DescribeConfigs"} {
 		if n > 19_000 && (name == "ListOffsets" || name == "OffsetForLeaderEpoch") {
 			continue // more than such a request may name
 		}
 		took = nil
 		for range 5 {
-			q := r.askOver(wire.NewPeer(r.client, "n0:9092", "test", 128<<20), requests[name].version, requests[name].message)[0]
-			r.until(name, func() bool { return q.done })
+			q := r.sendOver(wire.NewPeer(r.client, "n0:9092", "test", 128<<20), requests[name].version, requests[name].message)[0]
+			r.waitUntil(name, func() bool { return q.done })
 			if q.err != nil {
 				b.Fatal(name, q.err)
 			}
-			r.pass(100 * time.Millisecond)
+			r.advance(100 * time.Millisecond)
 		}
 		if slices.Sort(took); len(took) > 0 {
 			b.Logf("%-20s of %6d: %4d steps, half below %v, 95 of 100 below %v, longest %v",

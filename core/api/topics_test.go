@@ -11,12 +11,12 @@ import (
 	"barnabas/core/protocol"
 )
 
-// made creates a topic and returns its row.
-func (r *rig) made(name string, partitions int32) protocol.CreatableTopicResult {
+// createTopic creates a topic and returns its row.
+func (r *harness) createTopic(name string, partitions int32) protocol.CreatableTopicResult {
 	r.t.Helper()
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{{Name: name, NumPartitions: partitions, ReplicationFactor: 1}}
-	return r.ask(m, 7).(*protocol.CreateTopicsResponse).Topics[0]
+	return r.request(m, 7).(*protocol.CreateTopicsResponse).Topics[0]
 }
 
 func names(m *protocol.MetadataResponse) (all []string) {
@@ -27,15 +27,15 @@ func names(m *protocol.MetadataResponse) (all []string) {
 }
 
 func TestMetadataOfAllTopicsOrOfThoseAskedFor(t *testing.T) {
-	r := newRig(t, "auto.create.topics.enable", "false")
+	r := newHarness(t, "auto.create.topics.enable", "false")
 	none := strings.SplitN(protocol.ErrNone.Error(), ":", 2)[0]
-	a, b := r.made("a", 2), r.made("b", 1)
+	a, b := r.createTopic("a", 2), r.createTopic("b", 1)
 	f := func(what string, first int16, topics []protocol.MetadataRequestTopic, want ...string) {
 		t.Helper()
 		for version := first; version <= 13; version++ {
 			m := protocol.NewMetadataRequest()
 			m.Topics = topics
-			answer := r.ask(m, version).(*protocol.MetadataResponse)
+			answer := r.request(m, version).(*protocol.MetadataResponse)
 			if got := names(answer); !slices.Equal(got, want) {
 				t.Errorf("%s, version %d: %v, want %v", what, version, got, want)
 			}
@@ -65,10 +65,10 @@ func TestMetadataOfAllTopicsOrOfThoseAskedFor(t *testing.T) {
 	f("by an id that is not there", 12, []protocol.MetadataRequestTopic{id(protocol.UUID{9})}, ":UNKNOWN_TOPIC_ID")
 	m := protocol.NewMetadataRequest()
 	m.Topics = []protocol.MetadataRequestTopic{} // in version 0 that is all
-	if got := names(r.ask(m, 0).(*protocol.MetadataResponse)); len(got) != 2 {
+	if got := names(r.request(m, 0).(*protocol.MetadataResponse)); len(got) != 2 {
 		t.Errorf("version 0 of no topics: %v", got)
 	}
-	partitions := r.ask(minimalMetadata("a"), 12).(*protocol.MetadataResponse).Topics[0].Partitions
+	partitions := r.request(minimalMetadata("a"), 12).(*protocol.MetadataResponse).Topics[0].Partitions
 	if len(partitions) != 2 || partitions[1].LeaderId != 1 || partitions[1].LeaderEpoch != 0 || len(partitions[1].IsrNodes) != 1 {
 		t.Errorf("partitions of a: %+v", partitions)
 	}
@@ -85,10 +85,10 @@ func minimalMetadata(names ...string) *protocol.MetadataRequest {
 func TestMetadataMakesTopicsWhenClientAndBrokerAllowIt(t *testing.T) {
 	f := func(enabled string, allow bool, version int16, want protocol.Error) {
 		t.Helper()
-		r := newRig(t, "auto.create.topics.enable", enabled, "num.partitions", "3")
+		r := newHarness(t, "auto.create.topics.enable", enabled, "num.partitions", "3")
 		m := minimalMetadata("new", "new")
 		m.AllowAutoTopicCreation = allow
-		answer := r.ask(m, version).(*protocol.MetadataResponse)
+		answer := r.request(m, version).(*protocol.MetadataResponse)
 		row := answer.Topics[0]
 		if row.ErrorCode != want || (want == protocol.ErrNone) != (len(row.Partitions) == 3) {
 			t.Errorf("auto.create.topics.enable=%s, allowed %t, version %d: %q with %d partitions, want %q",
@@ -109,24 +109,24 @@ func TestMetadataMakesTopicsWhenClientAndBrokerAllowIt(t *testing.T) {
 }
 
 func TestMetadataDoesNotMakeTopicsWithNamesThatCantBe(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	for i, name := range []string{".", "..", "a b", "a/b", "ä", strings.Repeat("a", 250), "__cluster_metadata"} {
-		row := r.ask(minimalMetadata(name, fmt.Sprintf("good-%d", i)), 12).(*protocol.MetadataResponse).Topics
+		row := r.request(minimalMetadata(name, fmt.Sprintf("good-%d", i)), 12).(*protocol.MetadataResponse).Topics
 		if row[0].ErrorCode != protocol.ErrInvalidTopicException || row[1].ErrorCode != protocol.ErrNone {
 			t.Errorf("topic %.20q: %q, and the good one beside it %q", name, row[0].ErrorCode, row[1].ErrorCode)
 		}
 	}
-	if code := codeIn(r.ask(minimalMetadata(""), 12)); code == protocol.ErrNone {
+	if code := codeIn(r.request(minimalMetadata(""), 12)); code == protocol.ErrNone {
 		t.Errorf("a topic without a name: %q", code)
 	}
-	if n := r.process.Image().Topics.Len(); n != 7 {
+	if n := r.broker.Image().Topics.Len(); n != 7 {
 		t.Errorf("%d topics were made", n)
 	}
 }
 
 // A producer waits for a topic that may yet come, and is told at once of one that can't.
 func TestNamesThatCantBeAreToldFromThoseNobodyHas(t *testing.T) {
-	r := newRig(t, "auto.create.topics.enable", "false")
+	r := newHarness(t, "auto.create.topics.enable", "false")
 	for name, want := range map[string]protocol.Error{
 		"a b": protocol.ErrInvalidTopicException, "": protocol.ErrInvalidTopicException, "a": protocol.ErrUnknownTopicOrPartition,
 	} {
@@ -135,9 +135,9 @@ func TestNamesThatCantBeAreToldFromThoseNobodyHas(t *testing.T) {
 		partitions := protocol.NewDescribeTopicPartitionsRequest()
 		partitions.Topics = []protocol.DescribeTopicPartitionsTopicRequest{{Name: name}}
 		for _, got := range []protocol.Error{
-			r.ask(minimalMetadata(name), 12).(*protocol.MetadataResponse).Topics[0].ErrorCode,
-			r.ask(settings, 4).(*protocol.DescribeConfigsResponse).Results[0].ErrorCode,
-			r.ask(partitions, 0).(*protocol.DescribeTopicPartitionsResponse).Topics[0].ErrorCode,
+			r.request(minimalMetadata(name), 12).(*protocol.MetadataResponse).Topics[0].ErrorCode,
+			r.request(settings, 4).(*protocol.DescribeConfigsResponse).Results[0].ErrorCode,
+			r.request(partitions, 0).(*protocol.DescribeTopicPartitionsResponse).Topics[0].ErrorCode,
 		} {
 			if got != want {
 				t.Errorf("topic %q: %q, want %q", name, got, want)
@@ -148,9 +148,9 @@ func TestNamesThatCantBeAreToldFromThoseNobodyHas(t *testing.T) {
 
 // Monitors ask for offsets' topic. Made as any other one, it would lose what groups commit after a week.
 func TestInternalTopicsAreNotMadeByWhoAsksForThem(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	for _, name := range []string{"__consumer_offsets", "__transaction_state", "__share_group_state"} {
-		if code := r.ask(minimalMetadata(name), 12).(*protocol.MetadataResponse).Topics[0].ErrorCode; code != protocol.ErrUnknownTopicOrPartition {
+		if code := r.request(minimalMetadata(name), 12).(*protocol.MetadataResponse).Topics[0].ErrorCode; code != protocol.ErrUnknownTopicOrPartition {
 			t.Errorf("%s: %q", name, code)
 		}
 	}
@@ -158,13 +158,13 @@ func TestInternalTopicsAreNotMadeByWhoAsksForThem(t *testing.T) {
 
 // Who makes a topic is told its settings (KIP-525).
 func TestAnAnswerTellsTheSettingsOfANewTopic(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 1, ReplicationFactor: 1, Configs: []protocol.CreatableTopicConfig{
 		{Name: "retention.ms", Value: protocol.String("5")},
 	}}}
 	told := make(map[string]string)
-	for _, c := range r.ask(m, 7).(*protocol.CreateTopicsResponse).Topics[0].Configs {
+	for _, c := range r.request(m, 7).(*protocol.CreateTopicsResponse).Topics[0].Configs {
 		told[c.Name] = fmt.Sprintf("%s from %d", c.Value.Value, c.ConfigSource)
 	}
 	if told["retention.ms"] != "5 from 1" || told["cleanup.policy"] != "delete from 5" || told["max.message.bytes"] != "16384 from 4" {
@@ -174,7 +174,7 @@ func TestAnAnswerTellsTheSettingsOfANewTopic(t *testing.T) {
 
 // Whoever mistypes a setting is told which is near, which takes long: not for thousands of topics, nor for names that are no names.
 func TestManyUnknownSettingsHoldNobodyUp(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	m := protocol.NewCreateTopicsRequest()
 	for i := range 3000 {
 		m.Topics = append(m.Topics, protocol.CreatableTopic{
@@ -183,7 +183,7 @@ func TestManyUnknownSettingsHoldNobodyUp(t *testing.T) {
 		})
 	}
 	begun := time.Now()
-	rows := r.ask(m, 7).(*protocol.CreateTopicsResponse).Topics
+	rows := r.request(m, 7).(*protocol.CreateTopicsResponse).Topics
 	if took := time.Since(begun); took > 2*time.Second { // it would be six
 		t.Errorf("it took %v", took)
 	}
@@ -196,15 +196,15 @@ func TestManyUnknownSettingsHoldNobodyUp(t *testing.T) {
 }
 
 func TestTopicsThatWereMadeAreThereAndThoseDeletedAreGone(t *testing.T) {
-	r := newRig(t, "auto.create.topics.enable", "false")
-	a := r.made("a", 3)
+	r := newHarness(t, "auto.create.topics.enable", "false")
+	a := r.createTopic("a", 3)
 	if a.ErrorCode != protocol.ErrNone || a.NumPartitions != 3 || a.TopicId.IsZero() {
 		t.Fatalf("%+v", a)
 	}
-	if r.made("a", 1).ErrorCode != protocol.ErrTopicAlreadyExists {
+	if r.createTopic("a", 1).ErrorCode != protocol.ErrTopicAlreadyExists {
 		t.Error("a topic was made twice")
 	}
-	if code := codeIn(r.ask(produce("a", -1, batch("x"), 12), 12)); code != protocol.ErrNone {
+	if code := codeIn(r.request(produce("a", -1, batch("x"), 12), 12)); code != protocol.ErrNone {
 		t.Error(code)
 	}
 	r.crash(true)
@@ -214,10 +214,10 @@ func TestTopicsThatWereMadeAreThereAndThoseDeletedAreGone(t *testing.T) {
 	}
 	m := protocol.NewDeleteTopicsRequest()
 	m.Topics = []protocol.DeleteTopicState{{TopicId: a.TopicId}}
-	if code := codeIn(r.ask(m, 6)); code != protocol.ErrNone {
+	if code := codeIn(r.request(m, 6)); code != protocol.ErrNone {
 		t.Error(code)
 	}
-	again := r.made("a", 1)
+	again := r.createTopic("a", 1)
 	if again.TopicId == a.TopicId {
 		t.Error("the new topic has the id of the old one")
 	}
@@ -232,9 +232,9 @@ func TestTopicsThatWereMadeAreThereAndThoseDeletedAreGone(t *testing.T) {
 }
 
 func TestTopicsAreNotDeletedWhereThatIsOff(t *testing.T) {
-	r := newRig(t, "delete.topic.enable", "false")
-	r.made("a", 1)
-	r.each("by name", protocol.KeyDeleteTopics, 1, protocol.ErrTopicDeletionDisabled, func(version int16) protocol.Message {
+	r := newHarness(t, "delete.topic.enable", "false")
+	r.createTopic("a", 1)
+	r.checkEveryVersion("by name", protocol.KeyDeleteTopics, 1, protocol.ErrTopicDeletionDisabled, func(version int16) protocol.Message {
 		m := protocol.NewDeleteTopicsRequest()
 		if version >= 6 {
 			m.Topics = []protocol.DeleteTopicState{{Name: protocol.String("a")}}
@@ -246,13 +246,13 @@ func TestTopicsAreNotDeletedWhereThatIsOff(t *testing.T) {
 }
 
 func TestNoProducerIDIsGivenTwice(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	seen := make(map[int64]bool)
 	take := func(count int) {
 		for i := range count {
 			m := protocol.NewInitProducerIdRequest()
 			m.TransactionalId = protocol.NullString{}
-			answer := r.ask(m, int16(i%6)).(*protocol.InitProducerIdResponse)
+			answer := r.request(m, int16(i%6)).(*protocol.InitProducerIdResponse)
 			if answer.ErrorCode != protocol.ErrNone || answer.ProducerEpoch != 0 || seen[answer.ProducerId] {
 				t.Fatalf("%+v, given before: %t", answer, seen[answer.ProducerId])
 			}

@@ -9,47 +9,47 @@ import (
 	"barnabas/core/record"
 )
 
-// committedEnd is the last stable offset of a partition.
-func committedEnd(r *rig, topic string) int64 {
+// lastStableOffset is the last stable offset of a partition.
+func lastStableOffset(r *harness, topic string) int64 {
 	m := protocol.NewListOffsetsRequest()
 	m.ReplicaId, m.IsolationLevel = -1, 1
 	row := protocol.NewListOffsetsPartition()
 	row.Timestamp = -1
 	m.Topics = []protocol.ListOffsetsTopic{{Name: topic, Partitions: []protocol.ListOffsetsPartition{row}}}
-	return r.ask(m, 5).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0].Offset
+	return r.request(m, 5).(*protocol.ListOffsetsResponse).Topics[0].Partitions[0].Offset
 }
 
 // What a producer left open, and no coordinator knows, is aborted when no transaction may be open for so long.
 func TestWhatNobodyCoordinatesIsAborted(t *testing.T) {
-	r := newRig(t, "transaction.max.timeout.ms", "600000", "transaction.partition.verification.enable", "false",
+	r := newHarness(t, "transaction.max.timeout.ms", "600000", "transaction.partition.verification.enable", "false",
 		"transaction.state.log.num.partitions", "2")
 	named := protocol.NewMetadataRequest()
 	named.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String("orders")}}
-	r.ask(named, 12)
-	r.pass(time.Second)
+	r.request(named, 12)
+	r.advance(time.Second)
 	send := func(producer int64) {
 		b := record.NewBuilder(nil, record.TransactionalBatch, 0)
 		b.SetProducer(producer, 0, 0)
 		b.Append(1000, nil, []byte("v"))
 		m := produce("orders", -1, b.Finish(0), 9)
 		m.TransactionalId = protocol.String("shop")
-		if row := r.ask(m, 9).(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]; row.ErrorCode != protocol.ErrNone {
-			t.Fatalf("producer %d: %s", producer, word(row.ErrorCode))
+		if row := r.request(m, 9).(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]; row.ErrorCode != protocol.ErrNone {
+			t.Fatalf("producer %d: %s", producer, errorName(row.ErrorCode))
 		}
 	}
 	send(1_000_000)
-	if end := committedEnd(r, "orders"); end != 0 {
+	if end := lastStableOffset(r, "orders"); end != 0 {
 		t.Fatalf("consumers of committed records read up to %d while the transaction is open", end)
 	}
-	r.pass(10 * time.Minute)
-	if end := committedEnd(r, "orders"); end != 0 {
+	r.advance(10 * time.Minute)
+	if end := lastStableOffset(r, "orders"); end != 0 {
 		t.Fatalf("a transaction ended before its time: consumers read up to %d", end)
 	}
-	r.pass(4 * time.Minute)
-	if end := committedEnd(r, "orders"); end != 2 {
+	r.advance(4 * time.Minute)
+	if end := lastStableOffset(r, "orders"); end != 2 {
 		t.Errorf("consumers of committed records read up to %d, want 2", end)
 	}
-	if said := strings.Join(r.said, "\n"); !strings.Contains(said, "orders-0: a transaction of producer 1000000 has been open from offset 0 on") {
+	if said := strings.Join(r.logs, "\n"); !strings.Contains(said, "orders-0: a transaction of producer 1000000 has been open from offset 0 on") {
 		t.Errorf("the operator was told: %s", said)
 	}
 }
@@ -57,20 +57,20 @@ func TestWhatNobodyCoordinatesIsAborted(t *testing.T) {
 // The coordinator knows the producer but has no transaction in the partition, as after the loss of a
 // marker, so no marker will come.
 func TestHangingTransactionOfAKnownProducerIsAborted(t *testing.T) {
-	r := groupRig(t, "transaction.max.timeout.ms", "60000", "transaction.partition.verification.enable", "false",
+	r := newGroupHarness(t, "transaction.max.timeout.ms", "60000", "transaction.partition.verification.enable", "false",
 		"transaction.state.log.num.partitions", "1")
 	b := record.NewBuilder(nil, record.TransactionalBatch, 0)
 	b.SetProducer(r.initProducer(), 0, 0)
 	b.Append(1000, nil, []byte("v"))
 	m := produce("orders", -1, b.Finish(0), 9)
 	m.TransactionalId = protocol.String("shop")
-	if code := codeIn(r.ask(m, 9)); code != protocol.ErrNone {
+	if code := codeIn(r.request(m, 9)); code != protocol.ErrNone {
 		t.Fatal(code)
 	}
-	if r.pass(2 * time.Minute); committedEnd(r, "orders") != 0 {
+	if r.advance(2 * time.Minute); lastStableOffset(r, "orders") != 0 {
 		t.Fatal("the transaction was aborted too early")
 	}
-	if r.pass(2 * time.Minute); committedEnd(r, "orders") != 2 {
+	if r.advance(2 * time.Minute); lastStableOffset(r, "orders") != 2 {
 		t.Error("the transaction still holds the last stable offset")
 	}
 }

@@ -11,7 +11,7 @@ import (
 func TestMarkersFindMutants(t *testing.T) {
 	defer mutant.Switch(mutant.None)
 	mutant.Switch(mutant.MarkerRepeatAnsweredEarly)
-	if answeredEarly(t) == 0 {
+	if countEarlyResponses(t) == 0 {
 		t.Error("TestARepeatedMarkerIsNotAnsweredEarly does not notice that a repeated marker is answered before it is committed")
 	}
 }

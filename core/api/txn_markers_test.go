@@ -8,20 +8,20 @@ import (
 	"barnabas/core/record"
 )
 
-// answeredEarly returns how many of two equal requests for a marker are answered while no follower has it.
-func answeredEarly(t *testing.T) (answered int) {
-	r := scripted(t)
+// countEarlyResponses returns how many of two equal requests for a marker are answered while no follower has it.
+func countEarlyResponses(t *testing.T) (answered int) {
+	r := newScriptedHarness(t)
 	b := record.NewBuilder(nil, record.TransactionalBatch, 0)
 	b.SetProducer(7, 0, 0)
 	b.Append(1000, nil, []byte("value"))
-	r.transact("halted", b.Finish(0))
+	r.appendTxnBatch("halted", b.Finish(0))
 	m := &protocol.WriteTxnMarkersRequest{Markers: []protocol.WritableTxnMarker{{
 		ProducerId: 7, TransactionResult: true, Topics: []protocol.WritableTxnMarkerTopic{{Name: "halted", PartitionIndexes: []int32{0}}},
 	}}}
-	asked := []*question{r.begin(m, 1)}
-	r.pass(100 * time.Millisecond)
-	asked = append(asked, r.begin(m, 1))
-	r.pass(time.Second)
+	asked := []*call{r.send(m, 1)}
+	r.advance(100 * time.Millisecond)
+	asked = append(asked, r.send(m, 1))
+	r.advance(time.Second)
 	for _, q := range asked {
 		if q.done {
 			answered++
@@ -32,7 +32,7 @@ func answeredEarly(t *testing.T) (answered int) {
 
 // A coordinator that heard nothing asks for a marker again. The first copy may be gone with this leader, until it is committed.
 func TestARepeatedMarkerIsNotAnsweredEarly(t *testing.T) {
-	if n := answeredEarly(t); n > 0 {
+	if n := countEarlyResponses(t); n > 0 {
 		t.Errorf("%d of 2 requests are answered, and no marker is committed", n)
 	}
 }

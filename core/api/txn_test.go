@@ -9,25 +9,25 @@ import (
 	"barnabas/core/record"
 )
 
-// txnRig is a broker with the topic "orders" and a producer of the transactional id "shop" in epoch 0.
-type txnRig struct {
-	*rig
+// txnHarness is a broker with the topic "orders" and a producer of the transactional id "shop" in epoch 0.
+type txnHarness struct {
+	*harness
 	producer int64
 }
 
-func newTxnRig(t *testing.T, given ...string) txnRig {
-	r := groupRig(t, append(given, "transaction.state.log.num.partitions", "1", "offsets.topic.num.partitions", "1")...)
-	return txnRig{r, r.initProducer()}
+func newTxnHarness(t *testing.T, given ...string) txnHarness {
+	r := newGroupHarness(t, append(given, "transaction.state.log.num.partitions", "1", "offsets.topic.num.partitions", "1")...)
+	return txnHarness{r, r.initProducer()}
 }
 
-func (r txnRig) expect(what string, m protocol.Message, version int16, want protocol.Error) {
+func (r txnHarness) expect(what string, m protocol.Message, version int16, want protocol.Error) {
 	r.t.Helper()
-	if got := codeIn(r.ask(m, version)); got != want {
+	if got := codeIn(r.request(m, version)); got != want {
 		r.t.Errorf("%s: got %s, want %s", what, got.Name(), want.Name())
 	}
 }
 
-func (r txnRig) produceRequest(sequence int32) *protocol.ProduceRequest {
+func (r txnHarness) produceRequest(sequence int32) *protocol.ProduceRequest {
 	b := record.NewBuilder(nil, record.TransactionalBatch, 0)
 	b.SetProducer(r.producer, 0, sequence)
 	b.Append(1000, nil, []byte("v"))
@@ -36,14 +36,14 @@ func (r txnRig) produceRequest(sequence int32) *protocol.ProduceRequest {
 	return m
 }
 
-func (r txnRig) addRequest() *protocol.AddPartitionsToTxnRequest {
+func (r txnHarness) addRequest() *protocol.AddPartitionsToTxnRequest {
 	return &protocol.AddPartitionsToTxnRequest{
 		V3AndBelowTransactionalId: "shop", V3AndBelowProducerId: r.producer,
 		V3AndBelowTopics: []protocol.AddPartitionsToTxnTopic{{Name: "orders", Partitions: []int32{0}}},
 	}
 }
 
-func (r txnRig) offsetCommitRequest(epoch int16) *protocol.TxnOffsetCommitRequest {
+func (r txnHarness) offsetCommitRequest(epoch int16) *protocol.TxnOffsetCommitRequest {
 	m := protocol.NewTxnOffsetCommitRequest()
 	m.TransactionalId, m.ProducerId, m.ProducerEpoch, m.GroupId = "shop", r.producer, epoch, "billing"
 	m.Topics = []protocol.TxnOffsetCommitRequestTopic{{
@@ -52,16 +52,16 @@ func (r txnRig) offsetCommitRequest(epoch int16) *protocol.TxnOffsetCommitReques
 	return m
 }
 
-func (r txnRig) commitRequest() *protocol.EndTxnRequest {
+func (r txnHarness) commitRequest() *protocol.EndTxnRequest {
 	return &protocol.EndTxnRequest{TransactionalId: "shop", ProducerId: r.producer, Committed: true}
 }
 
 func TestSecondBatchCannotOvertakeFirst(t *testing.T) {
-	r := newTxnRig(t)
+	r := newTxnHarness(t)
 	r.expect("new protocol, second batch", r.produceRequest(1), 12, protocol.ErrOutOfOrderSequenceNumber)
 	r.expect("new protocol, first batch", r.produceRequest(0), 12, protocol.ErrNone)
 
-	r = newTxnRig(t) // the partition may have expired a producer of the old protocol at any sequence
+	r = newTxnHarness(t) // the partition may have expired a producer of the old protocol at any sequence
 	r.expect("old protocol, first batch", r.produceRequest(40), 11, protocol.ErrTransactionAbortable)
 	r.expect("AddPartitionsToTxn", r.addRequest(), 3, protocol.ErrNone)
 	r.expect("old protocol, second batch", r.produceRequest(41), 11, protocol.ErrOutOfOrderSequenceNumber)
@@ -70,18 +70,18 @@ func TestSecondBatchCannotOvertakeFirst(t *testing.T) {
 }
 
 func TestBatchIsVerifiedBeforeItsSequence(t *testing.T) {
-	r := newTxnRig(t)
+	r := newTxnHarness(t)
 	r.expect("AddPartitionsToTxn", r.addRequest(), 3, protocol.ErrNone)
 	r.expect("batch", r.produceRequest(0), 11, protocol.ErrNone)
 	r.expect("commit", r.commitRequest(), 4, protocol.ErrNone)
-	r.pass(time.Second)
+	r.advance(time.Second)
 	r.expect("duplicate after the commit", r.produceRequest(0), 11, protocol.ErrTransactionAbortable)
 	r.expect("gap after the commit", r.produceRequest(5), 10, protocol.ErrInvalidTxnState)
 }
 
 func TestProduceNamesUnavailableCoordinator(t *testing.T) {
-	r := txnRig{rig: groupRig(t)} // __transaction_state does not exist
-	row := r.ask(r.produceRequest(0), 12).(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
+	r := txnHarness{harness: newGroupHarness(t)} // __transaction_state does not exist
+	row := r.request(r.produceRequest(0), 12).(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
 	if text := row.ErrorMessage.Value; row.ErrorCode != protocol.ErrNotEnoughReplicas ||
 		!strings.Contains(text, "COORDINATOR_NOT_AVAILABLE") || strings.Contains(text, "replicas") {
 		t.Errorf("got %s with %q, want NOT_ENOUGH_REPLICAS with the coordinator's error", row.ErrorCode.Name(), text)
@@ -90,30 +90,30 @@ func TestProduceNamesUnavailableCoordinator(t *testing.T) {
 
 // The offset of an aborted transaction is still being verified when the next transaction begins.
 func TestMarkerOvertakesOffsetVerification(t *testing.T) {
-	r := newTxnRig(t)
+	r := newTxnHarness(t)
 	add := &protocol.AddOffsetsToTxnRequest{TransactionalId: "shop", ProducerId: r.producer, GroupId: "billing"}
 	r.expect("AddOffsetsToTxn", add, 3, protocol.ErrNone)
 	r.expect("first offset", r.offsetCommitRequest(0), 3, protocol.ErrNone)
 	r.machine.Disk.Limp(r.machine.Kernel.Now().Add(2*time.Millisecond), 20) // delays the abort marker
-	r.begin(&protocol.EndTxnRequest{TransactionalId: "shop", ProducerId: r.producer}, 3)
-	r.pass(time.Millisecond)
-	late := r.begin(r.offsetCommitRequest(0), 3)
-	r.until("the next transaction", func() bool { return codeIn(r.ask(add, 3)) == protocol.ErrNone })
-	r.until("the response", func() bool { return late.done })
-	if got := codeIn(late.answer); got != protocol.ErrInvalidTxnState {
+	r.send(&protocol.EndTxnRequest{TransactionalId: "shop", ProducerId: r.producer}, 3)
+	r.advance(time.Millisecond)
+	late := r.send(r.offsetCommitRequest(0), 3)
+	r.waitUntil("the next transaction", func() bool { return codeIn(r.request(add, 3)) == protocol.ErrNone })
+	r.waitUntil("the response", func() bool { return late.done })
+	if got := codeIn(late.response); got != protocol.ErrInvalidTxnState {
 		t.Errorf("late offset: got %s, want INVALID_TXN_STATE", got.Name())
 	}
 }
 
 func TestTxnOffsetCommitErrors(t *testing.T) {
-	r := newTxnRig(t)
+	r := newTxnHarness(t)
 	r.expect("group not added, version 3", r.offsetCommitRequest(0), 3, protocol.ErrInvalidTxnState)
 	r.expect("group not added, version 4", r.offsetCommitRequest(0), 4, protocol.ErrTransactionAbortable)
 	r.expect("wrong epoch", r.offsetCommitRequest(1), 5, protocol.ErrInvalidProducerEpoch)
 }
 
 func TestInitProducerIDNeedsBothIDAndEpoch(t *testing.T) {
-	r := newTxnRig(t)
+	r := newTxnHarness(t)
 	m := &protocol.InitProducerIdRequest{TransactionalId: protocol.String("shop"), TransactionTimeoutMs: 1000}
 	m.ProducerId, m.ProducerEpoch = r.producer, -1
 	r.expect("id without epoch", m, 4, protocol.ErrInvalidRequest)
@@ -122,7 +122,7 @@ func TestInitProducerIDNeedsBothIDAndEpoch(t *testing.T) {
 }
 
 func TestTransactionVersion0ServesOldProtocol(t *testing.T) {
-	r := txnRig{rig: groupRig(t, "transaction.state.log.num.partitions", "1")}
+	r := txnHarness{harness: newGroupHarness(t, "transaction.state.log.num.partitions", "1")}
 	r.expect("downgrade", &protocol.UpdateFeaturesRequest{
 		TimeoutMs: 1000, FeatureUpdates: []protocol.FeatureUpdateKey{{Feature: "transaction.version", UpgradeType: 2}},
 	}, 1, protocol.ErrNone)
@@ -130,26 +130,26 @@ func TestTransactionVersion0ServesOldProtocol(t *testing.T) {
 	r.expect("AddPartitionsToTxn", r.addRequest(), 3, protocol.ErrNone)
 	r.expect("batch", r.produceRequest(0), 11, protocol.ErrNone)
 	r.expect("commit", r.commitRequest(), 4, protocol.ErrNone)
-	if r.pass(time.Second); committedEnd(r.rig, "orders") != 2 {
-		t.Errorf("last stable offset: got %d, want 2", committedEnd(r.rig, "orders"))
+	if r.advance(time.Second); lastStableOffset(r.harness, "orders") != 2 {
+		t.Errorf("last stable offset: got %d, want 2", lastStableOffset(r.harness, "orders"))
 	}
 }
 
 func TestTransactionalIDsExpireAtConfiguredInterval(t *testing.T) {
-	r := newTxnRig(t, "transactional.id.expiration.ms", "5000",
+	r := newTxnHarness(t, "transactional.id.expiration.ms", "5000",
 		"transaction.remove.expired.transaction.cleanup.interval.ms", "500")
 	describe := &protocol.DescribeTransactionsRequest{TransactionalIds: []string{"shop"}}
-	r.pass(4 * time.Second)
+	r.advance(4 * time.Second)
 	r.expect("after 4 s", describe, 0, protocol.ErrNone)
-	r.pass(2 * time.Second)
+	r.advance(2 * time.Second)
 	r.expect("after 6 s", describe, 0, protocol.ErrTransactionalIdNotFound)
 }
 
 // Broker 2 is in sync and never fetches, as if it had replaced this coordinator.
 func TestReplacedCoordinatorReturnsNoStableOffsets(t *testing.T) {
-	r := txnRig{rig: scripted(t)}
+	r := txnHarness{harness: newScriptedHarness(t)}
 	r.publish(topic("__consumer_offsets", 1, []int32{1, 2}, []int32{1, 2})...)
-	r.pass(100 * time.Millisecond)
+	r.advance(100 * time.Millisecond)
 	fetch := &protocol.OffsetFetchRequest{GroupId: "billing", RequireStable: true}
 	r.expect("in a cluster without transactions", fetch, 7, protocol.ErrNone)
 	r.publish(topic("__transaction_state", 1, []int32{1}, []int32{1})...)

@@ -8,20 +8,20 @@ import (
 
 // Tools that show a cluster ask for what there is not yet, and must not fail for it.
 func TestWhatThereIsNotIsToldInEveryVersion(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	for version := range int16(6) {
-		if a := r.ask(protocol.NewListGroupsRequest(), version).(*protocol.ListGroupsResponse); a.ErrorCode != protocol.ErrNone || len(a.Groups) > 0 {
+		if a := r.request(protocol.NewListGroupsRequest(), version).(*protocol.ListGroupsResponse); a.ErrorCode != protocol.ErrNone || len(a.Groups) > 0 {
 			t.Errorf("groups, version %d: %+v", version, a)
 		}
 	}
 	for version := int16(1); version <= 3; version++ {
-		if a := r.ask(protocol.NewDescribeAclsRequest(), version).(*protocol.DescribeAclsResponse); a.ErrorCode != protocol.ErrSecurityDisabled {
+		if a := r.request(protocol.NewDescribeAclsRequest(), version).(*protocol.DescribeAclsResponse); a.ErrorCode != protocol.ErrSecurityDisabled {
 			t.Errorf("ACLs, version %d: %+v", version, a)
 		}
 	}
 	users := protocol.NewDescribeUserScramCredentialsRequest()
 	users.Users = []protocol.UserName{{Name: "alice"}}
-	a := r.ask(users, 0).(*protocol.DescribeUserScramCredentialsResponse)
+	a := r.request(users, 0).(*protocol.DescribeUserScramCredentialsResponse)
 	if a.ErrorCode != protocol.ErrNone || len(a.Results) != 1 || a.Results[0].ErrorCode != protocol.ErrResourceNotFound {
 		t.Errorf("users: %+v", a)
 	}

@@ -10,8 +10,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// minimal are the plainest requests of every API that is served: Kafka's defaults and one topic.
-func minimal(key, version int16) protocol.Message {
+// minimalRequest are the plainest requests of every API that is served: Kafka's defaults and one topic.
+func minimalRequest(key, version int16) protocol.Message {
 	m := protocol.NewRequest(key)
 	switch m := m.(type) {
 	case *protocol.ProduceRequest:
@@ -129,7 +129,7 @@ func minimal(key, version int16) protocol.Message {
 		more.Name, more.Count, more.Assignments = "led", int32(version)+2, nil
 		m.Topics = []protocol.CreatePartitionsTopic{more}
 	case *protocol.IncrementalAlterConfigsRequest:
-		return alter(metadata.ResourceTopic, "led", alteration(set, "retention.ms", "1000000"))
+		return alterConfigsRequest(metadata.ResourceTopic, "led", configOp(opSet, "retention.ms", "1000000"))
 	case *protocol.AlterConfigsRequest:
 		m.Resources = []protocol.AlterConfigsResource{{ResourceType: metadata.ResourceTopic, ResourceName: "led"}}
 	case *protocol.OffsetForLeaderEpochRequest:
@@ -159,25 +159,25 @@ func minimal(key, version int16) protocol.Message {
 
 // Whatever is advertised can be asked in every version, and the answer fits the version: it is encoded, and decodes.
 func TestEveryAPIAnswersInEveryVersion(t *testing.T) {
-	r := newRig(t)
+	r := newHarness(t)
 	create := protocol.NewCreateTopicsRequest()
 	create.Topics = []protocol.CreatableTopic{{Name: "led", NumPartitions: 1, ReplicationFactor: 1}}
-	id := r.ask(create, 7).(*protocol.CreateTopicsResponse).Topics[0].TopicId
-	advertised := r.ask(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
+	id := r.request(create, 7).(*protocol.CreateTopicsResponse).Topics[0].TopicId
+	advertised := r.request(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
 	if len(advertised.ApiKeys) != 70 {
 		t.Errorf("%d APIs are advertised, this test knows 70", len(advertised.ApiKeys))
 	}
-	find := minimal(protocol.KeyFindCoordinator, 4).(*protocol.FindCoordinatorRequest)
-	r.ask(find, 4) // has the groups' topic made
+	find := minimalRequest(protocol.KeyFindCoordinator, 4).(*protocol.FindCoordinatorRequest)
+	r.request(find, 4) // has the groups' topic made
 	find.KeyType = 1
-	r.ask(find, 4)
+	r.request(find, 4)
 	for _, row := range advertised.ApiKeys {
 		api, ok := protocol.APIByKey(row.ApiKey)
 		if !ok || row.MaxVersion != api.Max || row.MinVersion != api.AdvertisedMin {
 			t.Errorf("API %d is advertised from %d to %d", row.ApiKey, row.MinVersion, row.MaxVersion)
 		}
 		for version := api.Min; version <= api.Max; version++ {
-			m := minimal(api.Key, version)
+			m := minimalRequest(api.Key, version)
 			switch m := m.(type) {
 			case *protocol.ProduceRequest:
 				if version >= 13 {
@@ -190,15 +190,15 @@ func TestEveryAPIAnswersInEveryVersion(t *testing.T) {
 			case *protocol.OffsetCommitRequest:
 				m.Topics[0].TopicId = id
 			}
-			if code, want := codeIn(r.ask(m, version)), plainAnswer(api.Key, version); code != want {
+			if code, want := codeIn(r.request(m, version)), minimalRequestCode(api.Key, version); code != want {
 				t.Errorf("%s version %d: %s, want %s", api.Name, version, code, want)
 			}
 		}
 	}
 }
 
-// plainAnswer is the first error code in the answer to a minimal request.
-func plainAnswer(key, version int16) protocol.Error {
+// minimalRequestCode is the first error code in the answer to a minimal request.
+func minimalRequestCode(key, version int16) protocol.Error {
 	switch key {
 	case protocol.KeyDescribeAcls, protocol.KeyCreateAcls, protocol.KeyDeleteAcls:
 		return protocol.ErrSecurityDisabled
@@ -236,8 +236,8 @@ func plainAnswer(key, version int16) protocol.Error {
 
 // An empty request is legal in every API and version.
 func TestEveryAPIAnswersAnEmptyRequest(t *testing.T) {
-	r := newRig(t)
-	advertised := r.ask(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
+	r := newHarness(t)
+	advertised := r.request(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
 	for _, row := range advertised.ApiKeys {
 		api, _ := protocol.APIByKey(row.ApiKey)
 		for version := api.Min; version <= api.Max; version++ {
@@ -245,22 +245,22 @@ func TestEveryAPIAnswersAnEmptyRequest(t *testing.T) {
 			if p, ok := m.(*protocol.ProduceRequest); ok {
 				p.Acks = -1
 			}
-			r.ask(m, version)
+			r.request(m, version)
 		}
 	}
 }
 
 // What is described and not advertised ends the connection, as a key that nobody knows does.
 func TestWhatIsNotAdvertisedIsRefused(t *testing.T) {
-	r := newRig(t)
-	advertised := r.ask(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
+	r := newHarness(t)
+	advertised := r.request(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
 	refused := 0
 	for api := range protocol.APIs {
 		if slices.ContainsFunc(advertised.ApiKeys, func(row protocol.ApiVersion) bool { return row.ApiKey == api.Key }) {
 			continue
 		}
-		q := r.begin(protocol.NewRequest(api.Key), api.Max)
-		r.until("the end of the connection", func() bool { return q.done })
+		q := r.send(protocol.NewRequest(api.Key), api.Max)
+		r.waitUntil("the end of the connection", func() bool { return q.done })
 		if q.err == nil {
 			t.Errorf("%s is answered, and not advertised", api.Name)
 		}
@@ -300,12 +300,12 @@ func firstCode(v reflect.Value) protocol.Error {
 	return protocol.ErrNone
 }
 
-// each asks one thing in every version from first on, and holds the error code against what is wanted.
-func (r *rig) each(name string, key, first int16, want protocol.Error, build func(version int16) protocol.Message) {
+// checkEveryVersion asks one thing in every version from first on, and holds the error code against what is wanted.
+func (r *harness) checkEveryVersion(name string, key, first int16, want protocol.Error, build func(version int16) protocol.Message) {
 	r.t.Helper()
 	api, _ := protocol.APIByKey(key)
 	for version := max(first, api.Min); version <= api.Max; version++ {
-		if got := codeIn(r.ask(build(version), version)); got != want {
+		if got := codeIn(r.request(build(version), version)); got != want {
 			r.t.Errorf("%s version %d, %s: %q, want %q", api.Name, version, name, got, want)
 		}
 	}

@@ -9,24 +9,24 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// large is an answer to a fetch with so many bytes of records.
-func large(bytes int) *protocol.FetchResponse {
+// largeFetchResponse is an answer to a fetch with so many bytes of records.
+func largeFetchResponse(bytes int) *protocol.FetchResponse {
 	return &protocol.FetchResponse{Responses: []protocol.FetchableTopicResponse{{
 		Partitions: []protocol.FetchPartitionData{{Records: protocol.Records{Bytes: make([]byte, bytes)}}},
 	}}}
 }
 
-// stuck is a connection whose client takes nothing, though more than so many bytes were answered.
-func (w *world) stuck(bytes int) *conn {
+// stalledClient is a connection whose client takes nothing, though more than so many bytes were answered.
+func (w *harness) stalledClient(bytes int) *conn {
 	w.t.Helper()
 	c := w.dialHolding(1)
-	c.holds = true
+	c.holdsFrames = true
 	for range 1 + (bytes+largest-1)/largest { // the first one comes through, then a window of the second
-		c.ask("F")
-		r := w.begun[len(w.begun)-1]
-		w.begun = w.begun[:len(w.begun)-1]
-		w.on(w.there, func() { r.Answer(large(largest), nil) })
-		w.pass(100 * time.Millisecond)
+		c.sendRequests("F")
+		r := w.started[len(w.started)-1]
+		w.started = w.started[:len(w.started)-1]
+		w.on(w.serverNode, func() { r.Answer(largeFetchResponse(largest), nil) })
+		w.advance(100 * time.Millisecond)
 	}
 	return c
 }
@@ -35,8 +35,8 @@ const largest = 600 << 10
 
 // resume has the client read on.
 func (c *conn) resume() {
-	c.w.on(c.w.here, func() {
-		c.holds = false
+	c.w.on(c.w.clientNode, func() {
+		c.holdsFrames = false
 		for _, f := range c.held {
 			f.Release()
 		}
@@ -46,27 +46,27 @@ func (c *conn) resume() {
 
 // Answers that clients do not read hold up everybody's requests but produce, until they are read.
 func TestUnreadAnswersAreBoundedTogether(t *testing.T) {
-	w := newWorld(t)
-	w.unsentMax = 1 << 20
+	w := newHarness(t)
+	w.maxUnsentBytes = 1 << 20
 	s := w.serve(-1, true)
-	slow := w.stuck(1 << 20)
+	slow := w.stalledClient(1 << 20)
 	if n := s.Unsent(); n < 1<<20 || n > 2<<20 {
-		t.Fatalf("%d bytes are unread, %d may be, and an answer more", n, w.unsentMax)
+		t.Fatalf("%d bytes are unread, %d may be, and an answer more", n, w.maxUnsentBytes)
 	}
 	good := w.dial()
-	good.ask("P")
+	good.sendRequests("P")
 	if got := w.keys(); got != "P" {
 		t.Fatalf("%q in progress: a produce waits for nobody's answers", got)
 	}
-	w.on(w.there, func() { w.answer(w.begun[0]) })
-	w.begun = nil
-	good.ask("F")
-	slow.ask("P")
+	w.on(w.serverNode, func() { w.respond(w.started[0]) })
+	w.started = nil
+	good.sendRequests("F")
+	slow.sendRequests("P")
 	if got := w.keys(); got != "" {
 		t.Fatalf("%q began where there is no room for answers", got)
 	}
 	slow.resume()
-	w.pass(time.Second)
+	w.advance(time.Second)
 	if got := w.keys(); got != "FP" && got != "PF" || s.Unsent() != 0 {
 		t.Fatalf("%q in progress when all was read, and %d bytes are unread", got, s.Unsent())
 	}
@@ -77,25 +77,25 @@ func TestUnreadAnswersAreBoundedTogether(t *testing.T) {
 
 // Who reads nothing for a while is closed for the sake of the others, as few as it takes, with a line.
 func TestTheSlowestReaderIsClosed(t *testing.T) {
-	w := newWorld(t)
-	w.unsentMax = 1 << 20
+	w := newHarness(t)
+	w.maxUnsentBytes = 1 << 20
 	s := w.serve(-1, true)
-	slow := []*conn{w.stuck(largest), w.stuck(largest)}
+	slow := []*conn{w.stalledClient(largest), w.stalledClient(largest)}
 	good := w.dial()
-	good.ask("F")
-	w.pass(4 * time.Second)
-	if len(w.begun) != 0 || s.Connections() != 3 {
-		t.Fatalf("%d began, %d connections, too early", len(w.begun), s.Connections())
+	good.sendRequests("F")
+	w.advance(4 * time.Second)
+	if len(w.started) != 0 || s.Connections() != 3 {
+		t.Fatalf("%d began, %d connections, too early", len(w.started), s.Connections())
 	}
-	w.pass(2 * time.Second)
+	w.advance(2 * time.Second)
 	if s.Traffic().Unread != 1 {
 		t.Fatalf("%d closed", s.Traffic().Unread)
 	}
-	if len(w.said) != 1 || !strings.Contains(w.said[0], "has not read") || !strings.Contains(w.said[0], "queued.max.response.bytes=1048576") {
-		t.Fatalf("%q", w.said)
+	if len(w.logs) != 1 || !strings.Contains(w.logs[0], "has not read") || !strings.Contains(w.logs[0], "queued.max.response.bytes=1048576") {
+		t.Fatalf("%q", w.logs)
 	}
-	w.on(w.here, func() { slow[0].conn.Close() }) // a real network gives it up after a few seconds
-	w.pass(time.Second)
+	w.on(w.clientNode, func() { slow[0].conn.Close() }) // a real network gives it up after a few seconds
+	w.advance(time.Second)
 	if w.keys() != "F" || slow[1].closed {
 		t.Fatalf("%q in progress after there is room; the other closed: %t", w.keys(), slow[1].closed)
 	}
@@ -103,31 +103,31 @@ func TestTheSlowestReaderIsClosed(t *testing.T) {
 
 // Who reads one long answer slowly does read, though none has left yet.
 func TestASlowReaderIsNotOneWhoReadsNothing(t *testing.T) {
-	w := newWorld(t)
-	w.unsentMax = 1 << 19
+	w := newHarness(t)
+	w.maxUnsentBytes = 1 << 19
 	s := w.serve(-1, true)
 	c := w.dial()
-	c.ask("F")
+	c.sendRequests("F")
 	w.Network.SetFaults(simnet.Faults{DelayMin: 2 * time.Second})
-	w.on(w.there, func() { w.begun[0].Answer(large(1_000_000), nil) })
-	w.pass(5500 * time.Millisecond)
+	w.on(w.serverNode, func() { w.started[0].Answer(largeFetchResponse(1_000_000), nil) })
+	w.advance(5500 * time.Millisecond)
 	if s.Unsent() == 0 || len(c.got) != 0 {
 		t.Fatal("the answer has left in less than it takes to be called unread")
 	}
-	w.pass(10 * time.Second)
+	w.advance(10 * time.Second)
 	if len(c.got) != 1 || s.Traffic().Unread != 0 {
-		t.Errorf("%d answers came, %d connections were closed: %q", len(c.got), s.Traffic().Unread, w.said)
+		t.Errorf("%d answers came, %d connections were closed: %q", len(c.got), s.Traffic().Unread, w.logs)
 	}
 }
 
 // Other short requests pass where fetches wait.
 func TestMetadataPassWhereFetchesWait(t *testing.T) {
-	w := newWorld(t)
-	w.unsentMax = 1200 << 10
+	w := newHarness(t)
+	w.maxUnsentBytes = 1200 << 10
 	w.serve(-1, true)
-	w.stuck(1200 << 10)
-	w.dial().ask("F")
-	w.dial().ask("M")
+	w.stalledClient(1200 << 10)
+	w.dial().sendRequests("F")
+	w.dial().sendRequests("M")
 	if got := w.keys(); got != "M" {
 		t.Errorf("%q in progress", got)
 	}
@@ -135,22 +135,22 @@ func TestMetadataPassWhereFetchesWait(t *testing.T) {
 
 // An answer that was waited for (a long poll) waits until there is room.
 func TestAnAnswerThatIsWaitedForWaitsForRoom(t *testing.T) {
-	w := newWorld(t)
-	w.unsentMax = 1 << 20
+	w := newHarness(t)
+	w.maxUnsentBytes = 1 << 20
 	w.serve(-1, true)
 	polls := w.dial()
-	polls.ask("F")
-	poll, again := w.begun[0], 0
+	polls.sendRequests("F")
+	poll, again := w.started[0], 0
 	room := func() { again++ }
 	if poll.Crowded(room) {
 		t.Fatal("crowded at the start")
 	}
-	slow := w.stuck(1 << 20)
+	slow := w.stalledClient(1 << 20)
 	if !poll.Crowded(room) || again != 0 {
 		t.Fatalf("not crowded, or %d calls", again)
 	}
 	slow.resume()
-	w.pass(time.Second)
+	w.advance(time.Second)
 	if again != 1 || poll.Crowded(room) {
 		t.Fatalf("%d calls when there is room", again)
 	}

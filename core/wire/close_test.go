@@ -23,16 +23,16 @@ func TestAMalformedRequestClosesItsConnectionAndNothingElse(t *testing.T) {
 	binary.BigEndian.PutUint16(tooNew[6:], 14)
 	f := func(name string, frame []byte) {
 		t.Helper()
-		w := newWorld(t)
+		w := newHarness(t)
 		s := w.serve(-1, true)
 		good, bad := w.dial(), w.dial()
-		good.ask("F")
+		good.sendRequests("F")
 		bad.send(frame)
-		w.pass(5 * time.Second)
+		w.advance(5 * time.Second)
 		if !bad.closed || len(bad.frames) != 0 {
 			t.Fatalf("%s: closed: %t, answers: %d", name, bad.closed, len(bad.frames))
 		}
-		w.on(w.there, func() { w.answer(w.begun[0]) })
+		w.on(w.serverNode, func() { w.respond(w.started[0]) })
 		if good.closed || len(good.got) != 1 || s.Connections() != 1 {
 			t.Fatalf("%s: the other connection: closed %t, answers %v; %d open", name, good.closed, good.got, s.Connections())
 		}
@@ -52,103 +52,103 @@ func TestAMalformedRequestClosesItsConnectionAndNothingElse(t *testing.T) {
 }
 
 func TestWhatWasAnsweredBeforeAMalformedRequestStillLeaves(t *testing.T) {
-	w := newWorld(t)
+	w := newHarness(t)
 	w.serve(-1, true)
 	c := w.dial()
-	c.ask("F")
+	c.sendRequests("F")
 	bad := framed(0x7f, 0xff, 0, 0, 0, 0, 0, 2, 0, 0)
 	c.send(bad)
 	if c.closed {
 		t.Fatal("closed before the request ahead of it was answered")
 	}
-	w.on(w.there, func() { w.answer(w.begun[0]) })
-	w.pass(5 * time.Second)
+	w.on(w.serverNode, func() { w.respond(w.started[0]) })
+	w.advance(5 * time.Second)
 	if len(c.got) != 1 || !c.closed {
 		t.Fatalf("answers %v, closed %t", c.got, c.closed)
 	}
 }
 
 func TestAnAnswerToAClientThatIsGoneIsDropped(t *testing.T) {
-	w := newWorld(t)
+	w := newHarness(t)
 	s := w.serve(-1, true)
 	c := w.dial()
-	c.ask("PPM")
-	w.on(w.here, c.conn.Close)
-	w.pass(time.Second)
-	if s.Connections() != 0 || !w.begun[0].Closed() {
-		t.Fatalf("%d connections, the request's is closed: %t", s.Connections(), w.begun[0].Closed())
+	c.sendRequests("PPM")
+	w.on(w.clientNode, c.conn.Close)
+	w.advance(time.Second)
+	if s.Connections() != 0 || !w.started[0].Closed() {
+		t.Fatalf("%d connections, the request's is closed: %t", s.Connections(), w.started[0].Closed())
 	}
-	w.on(w.there, func() {
-		w.answer(w.begun[1])
-		w.begun[0].AnswerNothing()
+	w.on(w.serverNode, func() {
+		w.respond(w.started[1])
+		w.started[0].AnswerNothing()
 	})
-	if len(w.begun) != 2 {
+	if len(w.started) != 2 {
 		t.Fatal("a request began for a client that is gone")
 	}
 }
 
 func TestAnIdleConnectionIsClosed(t *testing.T) {
-	w := newWorld(t)
+	w := newHarness(t)
 	s := w.serve(time.Second, true)
 	c := w.dial()
-	w.pass(900 * time.Millisecond)
-	c.ask("V")
-	w.on(w.there, func() { w.answer(w.begun[0]) })
-	w.pass(900 * time.Millisecond)
+	w.advance(900 * time.Millisecond)
+	c.sendRequests("V")
+	w.on(w.serverNode, func() { w.respond(w.started[0]) })
+	w.advance(900 * time.Millisecond)
 	if c.closed {
 		t.Fatal("closed though it had asked for something")
 	}
-	w.pass(2 * time.Second)
+	w.advance(2 * time.Second)
 	if !c.closed || s.Connections() != 0 {
 		t.Fatalf("closed: %t; %d open", c.closed, s.Connections())
 	}
 }
 
 func TestAConnectionThatWaitsForAnAnswerIsNotIdle(t *testing.T) {
-	w := newWorld(t)
+	w := newHarness(t)
 	w.serve(time.Second, true)
 	c := w.dial()
-	c.ask("F")
-	w.pass(10 * time.Second)
-	w.on(w.there, func() { w.answer(w.begun[0]) })
+	c.sendRequests("F")
+	w.advance(10 * time.Second)
+	w.on(w.serverNode, func() { w.respond(w.started[0]) })
 	if c.closed || len(c.got) != 1 {
 		t.Fatalf("closed: %t, answers %v", c.closed, c.got)
 	}
-	w.pass(5 * time.Second)
+	w.advance(5 * time.Second)
 	if !c.closed {
 		t.Fatal("not closed when it was idle after that")
 	}
 }
 
-// answeredLate has a client wait 1.4 s for an answer where a connection may be idle for a second, and then do nothing for 900 ms.
-func answeredLate(t *testing.T) (*world, *conn) {
-	w := newWorld(t)
+// respondLate has a client wait 1.4 s for an answer where a connection may be idle for a second, and then do nothing for 900 ms.
+func respondLate(t *testing.T) (*harness, *conn) {
+	w := newHarness(t)
 	w.serve(time.Second, true)
 	c := w.dial()
-	c.ask("F")
-	w.pass(1400 * time.Millisecond)
-	w.on(w.there, func() { w.answer(w.begun[0]) })
-	w.pass(900 * time.Millisecond)
+	c.sendRequests("F")
+	w.advance(1400 * time.Millisecond)
+	w.on(w.serverNode, func() { w.respond(w.started[0]) })
+	w.advance(900 * time.Millisecond)
 	return w, c
 }
 
 // Who has just had the answer that it waited for has the whole time to ask for more.
 func TestAConnectionIsIdleSinceItsLastAnswer(t *testing.T) {
-	w, c := answeredLate(t)
+	w, c := respondLate(t)
 	if c.closed {
 		t.Fatal("closed 900 ms after an answer, and a second is allowed")
 	}
-	w.pass(2 * time.Second)
+	w.advance(2 * time.Second)
 	if !c.closed {
 		t.Fatal("not closed when it was idle after that")
 	}
 }
 
 func TestAConnectionIsNeverIdleWithoutABound(t *testing.T) {
-	w := newWorld(t)
+	w := newHarness(t)
 	w.serve(-1, true)
 	c := w.dial()
-	w.pass(time.Hour)
+	w.advance(time.Hour)
 	if c.closed {
 		t.Fatal("closed")
 	}
@@ -156,33 +156,33 @@ func TestAConnectionIsNeverIdleWithoutABound(t *testing.T) {
 
 // A connection may come and be idle before the server serves, as while it recovers.
 func TestAConnectionFromBeforeServeMayEndBeforeIt(t *testing.T) {
-	w := newWorld(t)
+	w := newHarness(t)
 	s := w.serve(time.Second, false)
 	c := w.dial()
-	c.ask("VV")
-	w.on(w.here, c.conn.Close)
-	w.pass(time.Second)
-	w.on(w.there, s.Serve)
-	if len(w.begun) != 0 || s.Connections() != 0 {
-		t.Fatalf("%d begun, %d open", len(w.begun), s.Connections())
+	c.sendRequests("VV")
+	w.on(w.clientNode, c.conn.Close)
+	w.advance(time.Second)
+	w.on(w.serverNode, s.Serve)
+	if len(w.started) != 0 || s.Connections() != 0 {
+		t.Fatalf("%d begun, %d open", len(w.started), s.Connections())
 	}
 }
 
 // A request that waits for news does not go on waiting when its client is gone.
 func TestWhoWaitsIsToldThatTheClientIsGone(t *testing.T) {
-	w := newWorld(t)
+	w := newHarness(t)
 	s := w.serve(-1, true)
 	c := w.dial()
-	c.ask("F")
+	c.sendRequests("F")
 	told := false
-	w.on(w.there, func() {
-		w.begun[0].WhenPressed(func() {
+	w.on(w.serverNode, func() {
+		w.started[0].WhenPressed(func() {
 			told = true
-			w.answer(w.begun[0])
+			w.respond(w.started[0])
 		})
 	})
-	w.on(w.here, c.conn.Close)
-	w.pass(time.Second)
+	w.on(w.clientNode, c.conn.Close)
+	w.advance(time.Second)
 	if !told || s.Abandoned() != 0 {
 		t.Errorf("told: %t; %d requests go on", told, s.Abandoned())
 	}
@@ -190,23 +190,23 @@ func TestWhoWaitsIsToldThatTheClientIsGone(t *testing.T) {
 
 // The first of several requests that are refused ends their connection. The memory of all is given back.
 func TestRefusedRequestsHoldNothingWhenTheirConnectionHasEnded(t *testing.T) {
-	w := newWorld(t)
+	w := newHarness(t)
 	s := w.serve(-1, true)
 	w.dial()
 	held := 3
-	w.on(w.there, func() {
+	w.on(w.serverNode, func() {
 		for i := range held {
 			f := &env.Frame{Bytes: request(messages()['P'], int32(i))[4:], Free: func(*env.Frame) { held-- }}
 			f.Facts = connOptions().Inspect(f.Bytes, nil)
-			w.taken.OnFrame(f)
+			w.lastAccepted.OnFrame(f)
 		}
 	})
-	w.on(w.there, func() {
-		for _, r := range w.begun {
+	w.on(w.serverNode, func() {
+		for _, r := range w.started {
 			r.Refuse(protocol.ErrUnknownTopicOrPartition)
 		}
 	})
-	if len(w.begun) != 3 || held != 0 || s.Abandoned() != 0 {
-		t.Errorf("of %d requests that were refused, %d hold memory, and %d are in progress", len(w.begun), held, s.Abandoned())
+	if len(w.started) != 3 || held != 0 || s.Abandoned() != 0 {
+		t.Errorf("of %d requests that were refused, %d hold memory, and %d are in progress", len(w.started), held, s.Abandoned())
 	}
 }

@@ -12,33 +12,33 @@ import (
 // and the others are served.
 func TestAnAnswerThatDoesNotFitEndsOneConnection(t *testing.T) {
 	for _, isLong := range []bool{false, true} {
-		w := newWorld(t)
+		w := newHarness(t)
 		s := w.serve(-1, true)
 		c, other := w.dial(), w.dial()
 		released := 0
 		c.send(slices.Concat(
 			requestAt(protocol.NewProduceRequest(), 3, 1), requestAt(protocol.NewProduceRequest(), 3, 2), requestAt(protocol.NewProduceRequest(), 3, 3),
 		))
-		w.on(w.there, func() {
+		w.on(w.serverNode, func() {
 			misfit := protocol.NewProduceResponse()
 			row := protocol.PartitionProduceResponse{CurrentLeader: protocol.ProduceLeaderIdAndEpoch{LeaderId: 1}} // version 3 has no place for it
 			misfit.Responses = []protocol.TopicProduceResponse{{PartitionResponses: []protocol.PartitionProduceResponse{row}}}
-			w.begun[0].Answer(protocol.NewProduceResponse(), func() { released++ })
+			w.started[0].Answer(protocol.NewProduceResponse(), func() { released++ })
 			if isLong {
-				w.begun[1].AnswerIsLong()
+				w.started[1].AnswerIsLong()
 			}
-			w.begun[1].Answer(misfit, func() { released++ })
-			w.begun[2].Answer(protocol.NewProduceResponse(), func() { released++ })
+			w.started[1].Answer(misfit, func() { released++ })
+			w.started[2].Answer(protocol.NewProduceResponse(), func() { released++ })
 		})
 		if len(c.got) != 1 || c.got[0] != 1 || !c.closed || released != 3 {
 			t.Errorf("answers %d came, closed: %t, %d released", c.got, c.closed, released)
 		}
-		if len(w.said) != 1 || !strings.Contains(w.said[0], "Produce request (version 3) can't be written") || s.Traffic().Unwritten != 1 {
-			t.Errorf("it says %q, and counts %d", w.said, s.Traffic().Unwritten)
+		if len(w.logs) != 1 || !strings.Contains(w.logs[0], "Produce request (version 3) can't be written") || s.Traffic().Unwritten != 1 {
+			t.Errorf("it says %q, and counts %d", w.logs, s.Traffic().Unwritten)
 		}
-		w.begun = nil
-		other.ask("M")
-		w.on(w.there, func() { w.answer(w.begun[0]) })
+		w.started = nil
+		other.sendRequests("M")
+		w.on(w.serverNode, func() { w.respond(w.started[0]) })
 		if len(other.got) != 1 || s.Unsent() != 0 {
 			t.Errorf("another client gets %d answers; %d bytes have not left", len(other.got), s.Unsent())
 		}

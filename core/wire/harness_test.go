@@ -13,27 +13,27 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// world is two nodes: one that serves and one that asks.
-type world struct {
+// harness is two nodes: one that serves and one that asks.
+type harness struct {
 	*simworld.World
-	t     *testing.T
-	there *kernel.Node    // serves
-	here  *kernel.Node    // asks
-	begun []*wire.Request // handed to the handler, in order
-	holds bool            // they hold later ones back
-	said  []string
-	taken env.ConnHandler // of the last connection that came
-	// unsentMax bounds the answers of all; 0: nothing does.
-	unsentMax int64
-	// atOnce says that requests are answered in the step they came in.
-	atOnce bool
+	t                *testing.T
+	serverNode       *kernel.Node    // serves
+	clientNode       *kernel.Node    // asks
+	started          []*wire.Request // handed to the handler, in order
+	pausesConnection bool            // they hold later ones back
+	logs             []string
+	lastAccepted     env.ConnHandler // of the last connection that came
+	// maxUnsentBytes bounds the answers of all; 0: nothing does.
+	maxUnsentBytes int64
+	// respondsImmediately says that requests are answered in the step they came in.
+	respondsImmediately bool
 	// elapsed is how long a step takes; nil: no time.
 	elapsed func() time.Duration
 }
 
-func newWorld(t *testing.T) *world {
-	w := &world{World: simworld.New(env.NewRandom(3, 4)), t: t}
-	for _, node := range []**kernel.Node{&w.there, &w.here} {
+func newHarness(t *testing.T) *harness {
+	w := &harness{World: simworld.New(env.NewRandom(3, 4)), t: t}
+	for _, node := range []**kernel.Node{&w.serverNode, &w.clientNode} {
 		*node = w.Add(simdisk.Plain(simdisk.Ordered)).Node
 		(*node).Start()
 	}
@@ -41,27 +41,27 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-func (w *world) env(n *kernel.Node) env.Env {
-	return env.Env{Loop: n.Loop(), Work: env.Inline{Loop: n.Loop()}, Network: w.Network.Endpoint(n), Probe: env.NoProbe{}, Talk: talk{w}, Elapsed: w.elapsed}
+func (w *harness) env(n *kernel.Node) env.Env {
+	return env.Env{Loop: n.Loop(), Work: env.Inline{Loop: n.Loop()}, Network: w.Network.Endpoint(n), Probe: env.NoProbe{}, Talk: testLogger{w}, Elapsed: w.elapsed}
 }
 
-type talk struct{ w *world }
+type testLogger struct{ w *harness }
 
-func (t talk) Say(line string)   { t.w.said = append(t.w.said, line) }
-func (t talk) Fail(reason error) { t.w.t.Error(reason) }
+func (t testLogger) Say(line string)   { t.w.logs = append(t.w.logs, line) }
+func (t testLogger) Fail(reason error) { t.w.t.Error(reason) }
 
 // on has f run in one step of the node, and lets what follows happen.
-func (w *world) on(n *kernel.Node, f func()) {
+func (w *harness) on(n *kernel.Node, f func()) {
 	w.t.Helper()
 	done := false
 	n.Deliver(w.Kernel.Now(), kernel.KindControl, false, 0, kernel.Call(func() { f(); done = true }))
-	w.pass(5 * time.Millisecond)
+	w.advance(5 * time.Millisecond)
 	if !done {
 		w.t.Fatal("the node does not step")
 	}
 }
 
-func (w *world) pass(d time.Duration) { w.Kernel.Run(w.Kernel.Now().Add(d)) }
+func (w *harness) advance(d time.Duration) { w.Kernel.Run(w.Kernel.Now().Add(d)) }
 
 const address = "n0:9092"
 
@@ -70,21 +70,21 @@ func connOptions() env.ConnOptions {
 }
 
 // serve makes a server that hands requests to w.begun, and begins to serve if at once.
-func (w *world) serve(idleMax time.Duration, atOnce bool) *wire.Server {
-	e := w.env(w.there)
-	s := wire.NewServer(e, wire.Limits{IdleMax: idleMax, UnsentBytesMax: w.unsentMax}, func(r *wire.Request) {
-		w.begun = append(w.begun, r)
-		if w.atOnce {
-			w.answer(r)
+func (w *harness) serve(idleMax time.Duration, atOnce bool) *wire.Server {
+	e := w.env(w.serverNode)
+	s := wire.NewServer(e, wire.Limits{IdleMax: idleMax, UnsentBytesMax: w.maxUnsentBytes}, func(r *wire.Request) {
+		w.started = append(w.started, r)
+		if w.respondsImmediately {
+			w.respond(r)
 		}
-		if w.holds {
+		if w.pausesConnection {
 			r.Hold()
 		}
 	})
-	w.on(w.there, func() {
+	w.on(w.serverNode, func() {
 		e.Network.Listen(address, connOptions(), func(c env.Conn) env.ConnHandler {
-			w.taken = s.Accept(c)
-			return w.taken
+			w.lastAccepted = s.Accept(c)
+			return w.lastAccepted
 		})
 		if atOnce {
 			s.Serve()
@@ -94,9 +94,9 @@ func (w *world) serve(idleMax time.Duration, atOnce bool) *wire.Server {
 }
 
 // keys are the requests that are in progress, a letter each, in the order they began.
-func (w *world) keys() string {
+func (w *harness) keys() string {
 	text := ""
-	for _, r := range w.begun {
+	for _, r := range w.started {
 		text += letter(r.Header.RequestApiKey)
 	}
 	return text
@@ -119,29 +119,31 @@ func messages() map[rune]protocol.Message {
 	}
 }
 
-// answer answers a request in progress.
-func (w *world) answer(r *wire.Request) { r.Answer(protocol.NewResponse(r.Header.RequestApiKey), nil) }
+// respond answers a request in progress.
+func (w *harness) respond(r *wire.Request) {
+	r.Answer(protocol.NewResponse(r.Header.RequestApiKey), nil)
+}
 
 // conn is the asking end of a connection, on which bytes are sent as they are.
 type conn struct {
-	w       *world
-	conn    env.Conn
-	got     []int32 // correlation ids, in the order they came
-	frames  [][]byte
-	closed  bool
-	counter int32
-	holds   bool // it keeps the frames, so that the network reads no more than FramesHeldMax of them
-	held    []*env.Frame
+	w           *harness
+	conn        env.Conn
+	got         []int32 // correlation ids, in the order they came
+	frames      [][]byte
+	closed      bool
+	counter     int32
+	holdsFrames bool // it keeps the frames, so that the network reads no more than FramesHeldMax of them
+	held        []*env.Frame
 }
 
-func (w *world) dial() *conn { return w.dialHolding(64) }
+func (w *harness) dial() *conn { return w.dialHolding(64) }
 
 // dialHolding does, and reads so many answers ahead of their release.
-func (w *world) dialHolding(framesHeldMax int) *conn {
+func (w *harness) dialHolding(framesHeldMax int) *conn {
 	w.t.Helper()
 	c := &conn{w: w}
-	e := w.env(w.here)
-	w.on(w.here, func() {
+	e := w.env(w.clientNode)
+	w.on(w.clientNode, func() {
 		e.Network.Dial(address, env.ConnOptions{FrameBytesMax: 1 << 20, FramesHeldMax: framesHeldMax}, c).Then(func(x env.Conn, err error) {
 			if err != nil {
 				w.t.Error(err)
@@ -158,7 +160,7 @@ func (c *conn) OnFrame(f *env.Frame) {
 		c.got = append(c.got, int32(f.Bytes[0])<<24|int32(f.Bytes[1])<<16|int32(f.Bytes[2])<<8|int32(f.Bytes[3]))
 	}
 	c.frames = append(c.frames, append([]byte(nil), f.Bytes...))
-	if c.holds {
+	if c.holdsFrames {
 		c.held = append(c.held, f)
 		return
 	}
@@ -171,11 +173,11 @@ func (c *conn) OnClose(error) { c.closed = true }
 // send sends bytes as they are.
 func (c *conn) send(p []byte) {
 	c.w.t.Helper()
-	c.w.on(c.w.here, func() { c.conn.Send([][]byte{p}, nil) })
+	c.w.on(c.w.clientNode, func() { c.conn.Send([][]byte{p}, nil) })
 }
 
-// ask sends requests, a letter each, with correlation ids from 1 on.
-func (c *conn) ask(letters string) {
+// sendRequests sends requests, a letter each, with correlation ids from 1 on.
+func (c *conn) sendRequests(letters string) {
 	c.w.t.Helper()
 	var all []byte
 	for _, l := range letters {

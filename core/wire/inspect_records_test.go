@@ -19,8 +19,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// looked returns what a look at a produce request with these batches finds, one partition each.
-func looked(t testing.TB, openedMax int64, batches ...[]byte) []record.Facts {
+// inspectBatches returns what a look at a produce request with these batches finds, one partition each.
+func inspectBatches(t testing.TB, openedMax int64, batches ...[]byte) []record.Facts {
 	request := protocol.NewProduceRequest()
 	topic := protocol.TopicProduceData{Name: "t"}
 	for _, b := range batches {
@@ -38,8 +38,8 @@ func looked(t testing.TB, openedMax int64, batches ...[]byte) []record.Facts {
 	return facts.Records
 }
 
-// packed returns the batch with its records compressed by a client's code.
-func packed(t testing.TB, batch []byte, codec kgo.CompressionCodec, number int) []byte {
+// compressed returns the batch with its records compressed by a client's code.
+func compressed(t testing.TB, batch []byte, codec kgo.CompressionCodec, number int) []byte {
 	c, err := kgo.DefaultCompressor(codec)
 	if err != nil {
 		t.Fatal(err)
@@ -59,8 +59,8 @@ var codecs = []kgo.CompressionCodec{
 	kgo.NoCompression(), kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression(),
 }
 
-// aboutRecords is what facts say of the records alone, however they are packed.
-func aboutRecords(f record.Facts) record.Facts {
+// recordFactsOnly is what facts say of the records alone, however they are packed.
+func recordFactsOnly(f record.Facts) record.Facts {
 	f.Header = record.Header{BaseTimestamp: f.BaseTimestamp, Count: f.Count}
 	return f
 }
@@ -72,7 +72,7 @@ func TestBatchesOfKafkasClientAreOpened(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f := looked(t, 1<<20, p)[0]
+		f := inspectBatches(t, 1<<20, p)[0]
 		if f.Err != nil || f.Attributes.Codec() != number || !f.Opened || f.Batches != 1 || f.Count != 40 ||
 			f.Keyless != 5 || f.MinTimestamp != 1_700_000_000_000 || f.MaxSeen != 1_700_000_000_975 {
 			t.Errorf("%s: %+v", name, f)
@@ -95,13 +95,13 @@ func TestCompressedOrNotTheFactsAreTheSame(t *testing.T) {
 			b.Append(rapid.Int64Range(-1, 1<<45).Draw(t, "time"), key, make([]byte, rapid.IntRange(0, 40_000).Draw(t, "value bytes")))
 		}
 		plain := b.Finish(0)
-		want := looked(nil, 1, plain)[0]
+		want := inspectBatches(nil, 1, plain)[0]
 		if want.Err != nil || !want.Opened {
 			t.Fatalf("%+v", want)
 		}
 		for number, codec := range codecs[1:] {
-			got := looked(nil, 4<<20, packed(nil, plain, codec, number+1))[0]
-			if !reflect.DeepEqual(aboutRecords(got), aboutRecords(want)) {
+			got := inspectBatches(nil, 4<<20, compressed(nil, plain, codec, number+1))[0]
+			if !reflect.DeepEqual(recordFactsOnly(got), recordFactsOnly(want)) {
 				t.Fatalf("codec %d: %+v\nplain: %+v", number+1, got, want)
 			}
 		}
@@ -124,9 +124,9 @@ func TestDamagedRecordsAreFoundUnderACodec(t *testing.T) {
 			binary.BigEndian.PutUint32(plain[57:], uint32(rapid.IntRange(0, 6).Draw(t, "n")))
 		}
 		binary.BigEndian.PutUint32(plain[17:], record.Checksum(plain[21:]))
-		want := looked(nil, 1<<20, plain)[0]
+		want := inspectBatches(nil, 1<<20, plain)[0]
 		for number, codec := range codecs[1:] {
-			got := looked(nil, 1<<20, packed(nil, plain, codec, number+1))[0]
+			got := inspectBatches(nil, 1<<20, compressed(nil, plain, codec, number+1))[0]
 			if (got.Err == nil) != (want.Err == nil) || errors.Is(got.Err, record.ErrInvalid) != errors.Is(want.Err, record.ErrInvalid) {
 				t.Fatalf("codec %d: %v; plain: %v", number+1, got.Err, want.Err)
 			}
@@ -158,18 +158,18 @@ func TestWhatComesOutOfAFrameIsCapped(t *testing.T) {
 	const most = 1 << 20
 	b := record.NewBuilder(nil, 0, 0)
 	b.Append(5, nil, make([]byte, most-1000))
-	fits := packed(t, b.Finish(0), kgo.ZstdCompression(), 4)
+	fits := compressed(t, b.Finish(0), kgo.ZstdCompression(), 4)
 	b = record.NewBuilder(nil, 0, 0)
 	b.Append(5, nil, make([]byte, most))
-	large := packed(t, b.Finish(0), kgo.ZstdCompression(), 4)
-	f := looked(t, most, fits, large, fits, fits)
+	large := compressed(t, b.Finish(0), kgo.ZstdCompression(), 4)
+	f := inspectBatches(t, most, fits, large, fits, fits)
 	if f[0].Err != nil || !errors.Is(f[1].Err, compress.ErrTooLarge) {
 		t.Errorf("%v, %v", f[0].Err, f[1].Err)
 	}
 	if !errors.Is(f[3].Err, compress.ErrTooLarge) {
 		t.Errorf("a frame of a few kilobytes opens to four times what one batch may: %v", f[3].Err)
 	}
-	if f := looked(t, most, fits); f[0].Err != nil {
+	if f := inspectBatches(t, most, fits); f[0].Err != nil {
 		t.Errorf("alone: %v", f[0].Err)
 	}
 }
@@ -188,7 +188,7 @@ func TestALookTakesNoMemoryForARecord(t *testing.T) {
 		taken := func(n int) float64 {
 			batch := batchOf(n)
 			if number > 0 {
-				batch = packed(t, batch, codec, number)
+				batch = compressed(t, batch, codec, number)
 			}
 			w := protocol.NewWriter(nil)
 			request := protocol.NewProduceRequest()

@@ -11,7 +11,7 @@ import (
 func TestIdleFindMutants(t *testing.T) {
 	defer mutant.Switch(mutant.None)
 	mutant.Switch(mutant.IdleSinceAsked)
-	if _, c := answeredLate(t); !c.closed {
+	if _, c := respondLate(t); !c.closed {
 		t.Error("TestAConnectionIsIdleSinceItsLastAnswer does not notice a connection that is closed too early")
 	}
 }

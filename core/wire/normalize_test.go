@@ -49,10 +49,10 @@ func TestWhatARequestNamesTwiceItNamesOnce(t *testing.T) {
 		want = slices.Insert(want, 1, "same [1 0 2] [40 30 20]")
 		var got [2][]string
 		for _, topic := range inspected(t, fetch, 4).Message.(*protocol.FetchRequest).Topics {
-			got[0] = append(got[0], shown(topic.Topic, topic.Partitions, func(p protocol.FetchPartition) (int32, int64) { return p.Partition, p.FetchOffset }))
+			got[0] = append(got[0], formatTopic(topic.Topic, topic.Partitions, func(p protocol.FetchPartition) (int32, int64) { return p.Partition, p.FetchOffset }))
 		}
 		for _, topic := range inspected(t, deleteRecords, 0).Message.(*protocol.DeleteRecordsRequest).Topics {
-			got[1] = append(got[1], shown(topic.Name, topic.Partitions, func(p protocol.DeleteRecordsPartition) (int32, int64) { return p.PartitionIndex, p.Offset }))
+			got[1] = append(got[1], formatTopic(topic.Name, topic.Partitions, func(p protocol.DeleteRecordsPartition) (int32, int64) { return p.PartitionIndex, p.Offset }))
 		}
 		for i := range got {
 			if !slices.Equal(got[i], want) {
@@ -68,7 +68,7 @@ func TestWhatARequestNamesTwiceItNamesOnce(t *testing.T) {
 	}
 }
 
-func shown[P any](name string, partitions []P, of func(P) (int32, int64)) string {
+func formatTopic[P any](name string, partitions []P, of func(P) (int32, int64)) string {
 	var numbers []int32
 	var values []int64
 	for _, p := range partitions {

@@ -16,22 +16,22 @@ import (
 func TestConsecutiveProducesOverlapAndAnythingElseIsABarrier(t *testing.T) {
 	f := func(asked string, stages ...string) {
 		t.Helper()
-		w := newWorld(t)
+		w := newHarness(t)
 		w.serve(-1, true)
 		c := w.dial()
-		c.ask(asked)
+		c.sendRequests(asked)
 		for i, stage := range stages {
 			if got := w.keys(); got != stage {
 				t.Fatalf("%s: stage %d has %q in progress, want %q", asked, i, got, stage)
 			}
-			begun, before := w.begun, len(c.got)
-			w.begun = nil
+			begun, before := w.started, len(c.got)
+			w.started = nil
 			for k, r := range slices.Backward(begun) {
 				if len(c.got) != before {
 					t.Fatalf("%s: an answer left before that of an earlier request", asked)
 				}
-				w.on(w.there, func() { w.answer(r) })
-				if k > 0 && len(w.begun) > 0 {
+				w.on(w.serverNode, func() { w.respond(r) })
+				if k > 0 && len(w.started) > 0 {
 					t.Fatalf("%s: a request began before stage %d was answered", asked, i)
 				}
 			}
@@ -58,56 +58,56 @@ func TestConsecutiveProducesOverlapAndAnythingElseIsABarrier(t *testing.T) {
 // A request may hold later ones back once more after it had let them go. The second one, which holds them back as well, is not
 // overtaken for that.
 func TestLaterRequestsWaitForAllThatHold(t *testing.T) {
-	w := newWorld(t)
+	w := newHarness(t)
 	w.serve(-1, true)
 	c := w.dial()
 	f := func(want int, what string, do func()) {
 		t.Helper()
-		w.on(w.there, do)
-		if len(w.begun) != want {
-			t.Fatalf("%s: %d requests are in progress, want %d", what, len(w.begun), want)
+		w.on(w.serverNode, do)
+		if len(w.started) != want {
+			t.Fatalf("%s: %d requests are in progress, want %d", what, len(w.started), want)
 		}
 	}
-	c.ask("P")
-	f(1, "the first holds", func() { w.begun[0].Hold() })
-	c.ask("PP")
+	c.sendRequests("P")
+	f(1, "the first holds", func() { w.started[0].Hold() })
+	c.sendRequests("PP")
 	f(1, "others come", func() {})
 	f(2, "the first lets go, and the second holds at once", func() {
-		w.holds = true
-		w.begun[0].Proceed()
-		w.holds = false
+		w.pausesConnection = true
+		w.started[0].Proceed()
+		w.pausesConnection = false
 	})
 	f(2, "the first holds once more, and lets go", func() {
-		w.begun[0].Hold()
-		w.begun[0].Hold()
-		w.begun[0].Proceed()
+		w.started[0].Hold()
+		w.started[0].Hold()
+		w.started[0].Proceed()
 	})
-	f(3, "the second lets go", func() { w.begun[1].Proceed() })
+	f(3, "the second lets go", func() { w.started[1].Proceed() })
 }
 
 func TestConnectionsDoNotWaitForEachOther(t *testing.T) {
-	w := newWorld(t)
+	w := newHarness(t)
 	w.serve(-1, true)
 	a, b := w.dial(), w.dial()
-	a.ask("FM")
-	b.ask("F")
+	a.sendRequests("FM")
+	b.sendRequests("F")
 	if got := w.keys(); got != "FF" {
 		t.Fatalf("%q in progress, want one fetch of each", got)
 	}
-	w.on(w.there, func() { w.answer(w.begun[1]) })
+	w.on(w.serverNode, func() { w.respond(w.started[1]) })
 	if len(a.got) != 0 || len(b.got) != 1 {
 		t.Fatalf("answers: %v and %v", a.got, b.got)
 	}
 }
 
 func TestAnswersOfOneStepLeaveTogetherAndInOrder(t *testing.T) {
-	w := newWorld(t)
+	w := newHarness(t)
 	w.serve(-1, true)
 	c := w.dial()
-	c.ask("PPP")
-	w.on(w.there, func() {
+	c.sendRequests("PPP")
+	w.on(w.serverNode, func() {
 		for _, i := range []int{1, 2, 0} {
-			w.answer(w.begun[i])
+			w.respond(w.started[i])
 		}
 	})
 	if !slices.Equal(c.got, []int32{1, 2, 3}) {
@@ -116,35 +116,35 @@ func TestAnswersOfOneStepLeaveTogetherAndInOrder(t *testing.T) {
 }
 
 func TestRequestsFromBeforeServeWaitForIt(t *testing.T) {
-	w := newWorld(t)
+	w := newHarness(t)
 	s := w.serve(-1, false)
 	c := w.dial()
-	c.ask("VM")
-	if len(w.begun) != 0 {
+	c.sendRequests("VM")
+	if len(w.started) != 0 {
 		t.Fatal("a request began before Serve")
 	}
-	w.on(w.there, s.Serve)
+	w.on(w.serverNode, s.Serve)
 	if got := w.keys(); got != "V" {
 		t.Fatalf("%q in progress after Serve, want the first request only", got)
 	}
-	w.on(w.there, func() { w.answer(w.begun[0]) })
-	w.on(w.there, func() { w.answer(w.begun[1]) })
+	w.on(w.serverNode, func() { w.respond(w.started[0]) })
+	w.on(w.serverNode, func() { w.respond(w.started[1]) })
 	if !slices.Equal(c.got, []int32{1, 2}) {
 		t.Fatalf("answers came as %v", c.got)
 	}
 }
 
 func TestARequestWithoutAnswerSendsNothingAndHoldsNothingBack(t *testing.T) {
-	w := newWorld(t)
+	w := newHarness(t)
 	w.serve(-1, true)
 	c := w.dial()
-	c.ask("PPM")
-	w.on(w.there, func() { w.begun[0].AnswerNothing() })
+	c.sendRequests("PPM")
+	w.on(w.serverNode, func() { w.started[0].AnswerNothing() })
 	if len(c.frames) != 0 {
 		t.Fatal("something was sent for a request without answer")
 	}
-	w.on(w.there, func() { w.answer(w.begun[1]) })
-	w.on(w.there, func() { w.answer(w.begun[2]) })
+	w.on(w.serverNode, func() { w.respond(w.started[1]) })
+	w.on(w.serverNode, func() { w.respond(w.started[2]) })
 	if !slices.Equal(c.got, []int32{2, 3}) {
 		t.Fatalf("answers came as %v, want those of 2 and 3", c.got)
 	}
@@ -152,7 +152,7 @@ func TestARequestWithoutAnswerSendsNothingAndHoldsNothingBack(t *testing.T) {
 
 // KIP-511: the client is told our range in a form every client can read, and comes back.
 func TestApiVersionsOfAnUnknownVersionIsAnsweredInVersionZero(t *testing.T) {
-	w := newWorld(t)
+	w := newHarness(t)
 	w.serve(-1, true)
 	c := w.dial()
 	frame := requestAt(protocol.NewApiVersionsRequest(), 4, 9)
@@ -173,58 +173,58 @@ func TestApiVersionsOfAnUnknownVersionIsAnsweredInVersionZero(t *testing.T) {
 	if answer.ErrorCode != protocol.ErrUnsupportedVersion || len(answer.ApiKeys) != 1 || fmt.Sprint(answer.ApiKeys[0]) != fmt.Sprint(want) {
 		t.Fatalf("%+v", answer)
 	}
-	c.ask("V")
-	w.on(w.there, func() { w.answer(w.begun[0]) })
+	c.sendRequests("V")
+	w.on(w.serverNode, func() { w.respond(w.started[0]) })
 	if len(c.got) != 2 {
 		t.Fatal("the connection does not go on")
 	}
 }
 
 func TestReleaseRunsOnceWhenTheAnswerHasLeftOrNeverWill(t *testing.T) {
-	f := func(name string, end func(w *world, c *conn)) {
+	f := func(name string, end func(w *harness, c *conn)) {
 		t.Helper()
-		w := newWorld(t)
+		w := newHarness(t)
 		w.serve(-1, true)
 		c := w.dial()
-		c.ask("PP")
+		c.sendRequests("PP")
 		released := 0
-		w.on(w.there, func() { w.begun[1].Answer(protocol.NewProduceResponse(), func() { released++ }) })
+		w.on(w.serverNode, func() { w.started[1].Answer(protocol.NewProduceResponse(), func() { released++ }) })
 		if released != 0 {
 			t.Fatalf("%s: released before it was sent", name)
 		}
 		end(w, c)
-		w.pass(time.Second)
+		w.advance(time.Second)
 		if released != 1 {
 			t.Fatalf("%s: released %d times", name, released)
 		}
 	}
-	f("it is sent", func(w *world, _ *conn) { w.on(w.there, func() { w.answer(w.begun[0]) }) })
-	f("the client goes", func(w *world, c *conn) { w.on(w.here, c.conn.Close) })
-	f("the connection breaks", func(w *world, _ *conn) { w.Network.Reset(w.there, w.here) })
-	f("the connection is refused", func(w *world, _ *conn) {
-		w.on(w.there, func() { w.begun[0].Refuse(protocol.ErrCorruptMessage) })
+	f("it is sent", func(w *harness, _ *conn) { w.on(w.serverNode, func() { w.respond(w.started[0]) }) })
+	f("the client goes", func(w *harness, c *conn) { w.on(w.clientNode, c.conn.Close) })
+	f("the connection breaks", func(w *harness, _ *conn) { w.Network.Reset(w.serverNode, w.clientNode) })
+	f("the connection is refused", func(w *harness, _ *conn) {
+		w.on(w.serverNode, func() { w.started[0].Refuse(protocol.ErrCorruptMessage) })
 	})
 }
 
 // A request that waits for news is told, once, when it should wait no longer: so much came behind it, or the network says so.
 func TestWhoWaitsIsHurried(t *testing.T) {
-	w := newWorld(t)
+	w := newHarness(t)
 	w.serve(-1, true)
 	c := w.dial()
-	c.ask("F")
+	c.sendRequests("F")
 	hurried := 0
-	w.on(w.there, func() { w.begun[0].WhenPressed(func() { hurried++ }) })
-	c.ask("PP")
+	w.on(w.serverNode, func() { w.started[0].WhenPressed(func() { hurried++ }) })
+	c.sendRequests("PP")
 	if hurried != 0 {
 		t.Error("a little that came behind it hurries it")
 	}
-	hurry := func() { w.on(w.there, w.taken.(env.Hurried).OnHurry) }
+	hurry := func() { w.on(w.serverNode, w.lastAccepted.(env.Hurried).OnHurry) }
 	hurry()
 	hurry()
 	if hurried != 1 {
 		t.Errorf("it is hurried %d times", hurried)
 	}
-	w.on(w.there, func() { w.answer(w.begun[0]) })
+	w.on(w.serverNode, func() { w.respond(w.started[0]) })
 	hurry() // produce waits for nothing
 	if got := w.keys(); got != "FPP" {
 		t.Errorf("%q began", got)

@@ -13,35 +13,35 @@ import (
 	"barnabas/core/wire"
 )
 
-// gated is a world whose server asks who clients are: anybody whose password is open.
-type gated struct {
-	*world
-	gate    *wire.Gate
+// saslHarness is a world whose server asks who clients are: anybody whose password is open.
+type saslHarness struct {
+	*harness
+	config  *wire.Gate
 	server  *wire.Server
 	removed bool // every user
 	lasts   time.Duration
 }
 
 const (
-	strangersBytes = 1000
-	refusalDelay   = 50 * time.Millisecond
+	maxUnauthenticatedBytes = 1000
+	failureDelay            = 50 * time.Millisecond
 )
 
-func newGated(t *testing.T, session time.Duration, atOnce bool) *gated {
-	g := &gated{world: newWorld(t)}
-	g.gate = &wire.Gate{
-		Mechanisms: []string{"PLAIN"}, Begin: func(string) wire.Conversation { return g }, Inside: connOptions(), Delay: refusalDelay,
+func newSASLHarness(t *testing.T, session time.Duration, atOnce bool) *saslHarness {
+	g := &saslHarness{harness: newHarness(t)}
+	g.config = &wire.Gate{
+		Mechanisms: []string{"PLAIN"}, Begin: func(string) wire.Conversation { return g }, Inside: connOptions(), Delay: failureDelay,
 		Session: func(string, string) time.Duration { return session },
 	}
-	g.atOnce = true
-	e := g.env(g.there)
+	g.respondsImmediately = true
+	e := g.env(g.serverNode)
 	g.server = wire.NewServer(e, wire.Limits{IdleMax: -1}, func(r *wire.Request) {
-		g.begun = append(g.begun, r)
-		g.answer(r)
+		g.started = append(g.started, r)
+		g.respond(r)
 	})
-	g.server.SetGate(0, g.gate)
-	options := env.ConnOptions{FrameBytesMax: strangersBytes, FramesHeldMax: wire.StrangersHeldMax, Inspect: wire.InspectStranger}
-	g.on(g.there, func() {
+	g.server.SetGate(0, g.config)
+	options := env.ConnOptions{FrameBytesMax: maxUnauthenticatedBytes, FramesHeldMax: wire.StrangersHeldMax, Inspect: wire.InspectStranger}
+	g.on(g.serverNode, func() {
 		e.Network.Listen(address, options, g.server.AcceptAt(0))
 		if atOnce {
 			g.server.Serve()
@@ -50,10 +50,10 @@ func newGated(t *testing.T, session time.Duration, atOnce bool) *gated {
 	return g
 }
 
-func (g *gated) User() string { return "" }
+func (g *saslHarness) User() string { return "" }
 
 // Next takes a password.
-func (g *gated) Next(message []byte, done func([]byte, *wire.Identity, error)) {
+func (g *saslHarness) Next(message []byte, done func([]byte, *wire.Identity, error)) {
 	name, password, err := security.ReadPlain(message)
 	switch {
 	case err != nil:
@@ -82,7 +82,7 @@ func (c *conn) logIn(user, password string) *protocol.SaslAuthenticateResponse {
 	c.w.t.Helper()
 	c.send(handshake(1, 1001, "PLAIN"))
 	c.send(authenticate(1002, user, password))
-	c.w.pass(2 * refusalDelay)
+	c.w.advance(2 * failureDelay)
 	return decoded[*protocol.SaslAuthenticateResponse](c, protocol.KeySaslAuthenticate, 2)
 }
 
@@ -100,31 +100,31 @@ func decoded[R protocol.Message](c *conn, key, version int16) R {
 }
 
 func TestWhoIsNotKnownGetsNothing(t *testing.T) {
-	g := newGated(t, 0, true)
+	g := newSASLHarness(t, 0, true)
 	for _, letters := range []string{"M", "P", "VM"} {
 		c := g.dial()
-		c.ask(letters)
+		c.sendRequests(letters)
 		if g.keys() != strings.Repeat("V", strings.Count(letters, "V")) || !c.closed {
 			t.Errorf("%s: %s was served, closed: %v", letters, g.keys(), c.closed)
 		}
-		g.begun = nil
+		g.started = nil
 	}
-	if len(g.said) == 0 || !strings.Contains(g.said[0], "say who it is") {
-		t.Errorf("the operator reads %q", g.said)
+	if len(g.logs) == 0 || !strings.Contains(g.logs[0], "say who it is") {
+		t.Errorf("the operator reads %q", g.logs)
 	}
 }
 
 func TestRequestsBeforeAuthenticationAreBounded(t *testing.T) {
-	g := newGated(t, 0, true)
+	g := newSASLHarness(t, 0, true)
 	c := g.dial()
-	if c.ask(strings.Repeat("V", 20)); len(g.begun) != 16 || !c.closed {
-		t.Errorf("%d requests were served, closed: %v", len(g.begun), c.closed)
+	if c.sendRequests(strings.Repeat("V", 20)); len(g.started) != 16 || !c.closed {
+		t.Errorf("%d requests were served, closed: %v", len(g.started), c.closed)
 	}
 }
 
 func TestARequestInTheMiddleOfALoginIsAnError(t *testing.T) {
-	g := newGated(t, 0, true)
-	g.gate.Refuse = func(r *wire.Request, err error) {
+	g := newSASLHarness(t, 0, true)
+	g.config.Refuse = func(r *wire.Request, err error) {
 		answer := protocol.NewMetadataResponse()
 		if errors.Is(err, protocol.ErrIllegalSaslState) {
 			answer.ErrorCode = protocol.ErrIllegalSaslState
@@ -140,15 +140,15 @@ func TestARequestInTheMiddleOfALoginIsAnError(t *testing.T) {
 }
 
 func TestWhoIsKnownIsServed(t *testing.T) {
-	g := newGated(t, 0, true)
+	g := newSASLHarness(t, 0, true)
 	c := g.dial()
-	c.ask("V")
+	c.sendRequests("V")
 	if a := c.logIn("alice", "open"); a.ErrorCode != protocol.ErrNone || a.SessionLifetimeMs != 0 {
 		t.Fatalf("%+v", a)
 	}
-	c.ask("MM")
-	if g.keys() != "VMM" || g.begun[2].Connection().Principal() != security.User("alice") {
-		t.Errorf("%s was served, to %v", g.keys(), g.begun[len(g.begun)-1].Connection().Principal())
+	c.sendRequests("MM")
+	if g.keys() != "VMM" || g.started[2].Connection().Principal() != security.User("alice") {
+		t.Errorf("%s was served, to %v", g.keys(), g.started[len(g.started)-1].Connection().Principal())
 	}
 	c.send(handshake(1, 5, "PLAIN")) // to log in anew is for sessions that end
 	if g.keys() != "VMM?" {
@@ -157,14 +157,14 @@ func TestWhoIsKnownIsServed(t *testing.T) {
 }
 
 func TestAWrongPasswordIsToldAfterAWhile(t *testing.T) {
-	g := newGated(t, 0, true)
+	g := newSASLHarness(t, 0, true)
 	c := g.dial()
 	c.send(handshake(1, 1, "PLAIN"))
 	c.send(authenticate(2, "alice", "wrong"))
 	if len(c.frames) != 1 {
 		t.Error("it is told at once")
 	}
-	g.pass(2 * refusalDelay)
+	g.advance(2 * failureDelay)
 	a := decoded[*protocol.SaslAuthenticateResponse](c, protocol.KeySaslAuthenticate, 2)
 	if a.ErrorCode != protocol.ErrSaslAuthenticationFailed || !strings.Contains(a.ErrorMessage.Value, "wrong user name or password") || !c.closed {
 		t.Errorf("%+v, closed: %v", a, c.closed)
@@ -172,7 +172,7 @@ func TestAWrongPasswordIsToldAfterAWhile(t *testing.T) {
 }
 
 func TestAMechanismThatIsNotThere(t *testing.T) {
-	g := newGated(t, 0, true)
+	g := newSASLHarness(t, 0, true)
 	c := g.dial()
 	c.send(handshake(1, 1, "GSSAPI"))
 	a := decoded[*protocol.SaslHandshakeResponse](c, protocol.KeySaslHandshake, 1)
@@ -183,12 +183,12 @@ func TestAMechanismThatIsNotThere(t *testing.T) {
 
 func TestOldClientsLogInWithoutHeaders(t *testing.T) {
 	for password, isKnown := range map[string]bool{"open": true, "wrong": false} {
-		g := newGated(t, 0, true)
+		g := newSASLHarness(t, 0, true)
 		c := g.dial()
 		c.send(handshake(0, 1, "PLAIN"))
 		token := security.WritePlain("alice", password)
 		c.send(append(binary.BigEndian.AppendUint32(nil, uint32(len(token))), token...))
-		g.pass(2 * refusalDelay)
+		g.advance(2 * failureDelay)
 		if !isKnown {
 			if !c.closed || len(c.frames) != 1 {
 				t.Errorf("%s: closed: %v, answers: %d", password, c.closed, len(c.frames))
@@ -198,7 +198,7 @@ func TestOldClientsLogInWithoutHeaders(t *testing.T) {
 		if c.closed || len(c.frames) != 2 || len(c.frames[1]) != 0 {
 			t.Fatalf("%s: closed: %v, answers: %q", password, c.closed, c.frames)
 		}
-		c.ask("M")
+		c.sendRequests("M")
 		if g.keys() != "M" {
 			t.Errorf("%q was served", g.keys())
 		}
@@ -206,9 +206,9 @@ func TestOldClientsLogInWithoutHeaders(t *testing.T) {
 }
 
 func TestStrangersHaveOneSmallFrameAndTenSeconds(t *testing.T) {
-	g := newGated(t, 0, true)
+	g := newSASLHarness(t, 0, true)
 	large := protocol.NewSaslAuthenticateRequest()
-	large.AuthBytes = make([]byte, strangersBytes)
+	large.AuthBytes = make([]byte, maxUnauthenticatedBytes)
 	c := g.dial()
 	c.send(requestAt(large, 2, 1))
 	if !c.closed {
@@ -216,7 +216,7 @@ func TestStrangersHaveOneSmallFrameAndTenSeconds(t *testing.T) {
 	}
 	silent, known := g.dial(), g.dial()
 	known.logIn("alice", "open")
-	g.pass(11 * time.Second)
+	g.advance(11 * time.Second)
 	if !silent.closed || known.closed {
 		t.Errorf("after ten seconds a stranger's connection is closed: %v, that of somebody known: %v", silent.closed, known.closed)
 	}
@@ -232,16 +232,16 @@ func TestStrangersHaveOneSmallFrameAndTenSeconds(t *testing.T) {
 }
 
 func TestClientsWaitForABrokerThatStarts(t *testing.T) {
-	g := newGated(t, 0, false)
+	g := newSASLHarness(t, 0, false)
 	c := g.dial()
 	c.send(handshake(1, 1, "PLAIN"))
-	g.pass(15 * time.Second)
+	g.advance(15 * time.Second)
 	if c.closed || len(c.frames) > 0 {
 		t.Fatal("a client does not wait until the broker has started")
 	}
-	g.on(g.there, g.server.Serve)
+	g.on(g.serverNode, g.server.Serve)
 	c.send(authenticate(2, "alice", "open"))
-	c.ask("M")
+	c.sendRequests("M")
 	if g.keys() != "M" {
 		t.Errorf("%q was served", g.keys())
 	}
@@ -249,38 +249,38 @@ func TestClientsWaitForABrokerThatStarts(t *testing.T) {
 
 func TestSessionsEnd(t *testing.T) {
 	const session = 5 * time.Second
-	g := newGated(t, session, true)
+	g := newSASLHarness(t, session, true)
 	late, anew, other := g.dial(), g.dial(), g.dial()
 	for _, c := range []*conn{late, anew, other} {
 		if a := c.logIn("alice", "open"); a.SessionLifetimeMs != session.Milliseconds() {
 			t.Fatalf("%+v", a)
 		}
 	}
-	g.pass(4 * time.Second)
+	g.advance(4 * time.Second)
 	if a := anew.logIn("alice", "open"); a.ErrorCode != protocol.ErrNone {
 		t.Fatalf("%+v", a)
 	}
 	if a := other.logIn("bob", "open"); a.ErrorCode != protocol.ErrSaslAuthenticationFailed || !other.closed {
 		t.Errorf("a connection becomes another user's: %+v", a)
 	}
-	g.pass(2 * time.Second)
-	anew.ask("M")
-	late.ask("M")
-	if len(g.begun) != 1 || g.begun[0].Connection().ID() != anew.conn.ID()-1 && g.begun[0].Closed() || !late.closed || anew.closed {
-		t.Errorf("%d requests were served; closed: %v, %v", len(g.begun), late.closed, anew.closed)
+	g.advance(2 * time.Second)
+	anew.sendRequests("M")
+	late.sendRequests("M")
+	if len(g.started) != 1 || g.started[0].Connection().ID() != anew.conn.ID()-1 && g.started[0].Closed() || !late.closed || anew.closed {
+		t.Errorf("%d requests were served; closed: %v, %v", len(g.started), late.closed, anew.closed)
 	}
 }
 
 func TestRemovedUsersAreGone(t *testing.T) {
-	g := newGated(t, 0, true)
+	g := newSASLHarness(t, 0, true)
 	c := g.dial()
 	c.logIn("alice", "open")
-	g.on(g.there, g.server.EndRevoked)
+	g.on(g.serverNode, g.server.EndRevoked)
 	if c.closed {
 		t.Fatal("nobody was removed")
 	}
 	g.removed = true
-	g.on(g.there, g.server.EndRevoked)
+	g.on(g.serverNode, g.server.EndRevoked)
 	if !c.closed {
 		t.Error("the connection of a removed user stays")
 	}
@@ -295,22 +295,22 @@ type noSecrets struct{}
 func (noSecrets) Fill(p []byte) { clear(p) }
 
 func TestPeersLogIn(t *testing.T) {
-	g := newGated(t, 0, true)
-	e := g.env(g.here)
+	g := newSASLHarness(t, 0, true)
+	e := g.env(g.clientNode)
 	e.Secrets = noSecrets{}
 	for password, want := range map[string]error{"open": nil, "wrong": wire.ErrNotTakenIn} {
 		var got error
 		answered := false
-		g.on(g.here, func() {
+		g.on(g.clientNode, func() {
 			p := wire.NewPeer(wire.LogIn(e, &security.Login{Mechanism: "PLAIN", User: "node", Password: password}), address, "peer", 1<<20)
 			p.Ask(protocol.NewMetadataRequest(), 12, time.Second).Then(func(_ *wire.Reply, err error) { got, answered = err, true })
 		})
-		g.pass(2 * refusalDelay)
+		g.advance(2 * failureDelay)
 		if !answered || !errors.Is(got, want) || want != nil && !errors.Is(got, wire.ErrUnsent) {
 			t.Errorf("%s: answered: %v, %v, want %v", password, answered, got, want)
 		}
 	}
-	if g.keys() != "M" || g.begun[0].Connection().Principal() != security.User("node") {
+	if g.keys() != "M" || g.started[0].Connection().Principal() != security.User("node") {
 		t.Errorf("%s was served", g.keys())
 	}
 }
@@ -320,7 +320,7 @@ func TestSessionsEndWithTheProof(t *testing.T) {
 	for _, c := range []struct{ session, lasts, want time.Duration }{
 		{0, 4 * time.Second, 4 * time.Second}, {2 * time.Second, 4 * time.Second, 2 * time.Second}, {time.Minute, 4 * time.Second, 4 * time.Second},
 	} {
-		g := newGated(t, c.session, true)
+		g := newSASLHarness(t, c.session, true)
 		g.lasts = c.lasts
 		late, anew := g.dial(), g.dial()
 		for _, d := range []*conn{late, anew} {
@@ -328,11 +328,11 @@ func TestSessionsEndWithTheProof(t *testing.T) {
 				t.Errorf("%+v: %+v", c, a)
 			}
 		}
-		g.pass(c.want - time.Second/2)
+		g.advance(c.want - time.Second/2)
 		anew.logIn("alice", "open")
-		g.pass(time.Second)
-		anew.ask("M")
-		late.ask("M")
+		g.advance(time.Second)
+		anew.sendRequests("M")
+		late.sendRequests("M")
 		if g.keys() != "M" || !late.closed || anew.closed {
 			t.Errorf("%+v: %q was served; closed: %v, %v", c, g.keys(), late.closed, anew.closed)
 		}

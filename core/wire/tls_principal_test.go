@@ -19,15 +19,15 @@ func TestClientsAreNamedAfterTheirCertificates(t *testing.T) {
 		{"CN=Duke,O=Org", "RULE:CN=(.*),O=.*/$1/L", "[User:duke User:ANONYMOUS]"},
 		{"CN=Duke,O=Org", "RULE:CN=(.*),O=Other/$1/", "[closed User:ANONYMOUS]"},
 	} {
-		w := newWorld(t)
-		w.Network.Certify(w.here, c.subject)
+		w := newHarness(t)
+		w.Network.Certify(w.clientNode, c.subject)
 		mapping, err := security.ReadMapping(c.rules)
 		if err != nil {
 			t.Fatal(err)
 		}
 		var principals []string
-		w.on(w.there, func() {
-			e := w.env(w.there)
+		w.on(w.serverNode, func() {
+			e := w.env(w.serverNode)
 			server := wire.NewServer(e, wire.Limits{IdleMax: -1}, func(*wire.Request) {})
 			server.NameClients(0, mapping)
 			for i := range 2 {
@@ -44,8 +44,8 @@ func TestClientsAreNamedAfterTheirCertificates(t *testing.T) {
 			}
 		})
 		for i := range 2 {
-			w.on(w.here, func() {
-				w.env(w.here).Network.Dial(fmt.Sprintf("%s:%d", w.Network.HostOf(w.there), 9092+i), env.ConnOptions{FrameBytesMax: 1, FramesHeldMax: 1}, &otherConn{})
+			w.on(w.clientNode, func() {
+				w.env(w.clientNode).Network.Dial(fmt.Sprintf("%s:%d", w.Network.HostOf(w.serverNode), 9092+i), env.ConnOptions{FrameBytesMax: 1, FramesHeldMax: 1}, &fakeServerConn{})
 			})
 		}
 		if got := fmt.Sprint(principals); got != c.want {

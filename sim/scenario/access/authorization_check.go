@@ -12,13 +12,13 @@ import (
 // timeoutMs is how long a broker may take for a request that says so.
 const timeoutMs = 10_000
 
-// clients are the connections of users. They last while ACLs change.
-type clients struct {
+// userConns are the connections of users. They last while ACLs change.
+type userConns struct {
 	run  *scenario.Run
 	open map[string]*scenario.Conn
 }
 
-func (c *clients) of(user string, broker int32) *scenario.Conn {
+func (c *userConns) connOf(user string, broker int32) *scenario.Conn {
 	key := fmt.Sprint(user, " ", broker)
 	if c.open == nil {
 		c.open = make(map[string]*scenario.Conn)
@@ -29,20 +29,20 @@ func (c *clients) of(user string, broker int32) *scenario.Conn {
 	return c.open[key]
 }
 
-// question is a request, and the rights that it needs.
-type question struct {
-	request protocol.Message
-	version *int16         // nil: any
-	gates   []right        // without one of these all is refused, with the code of the first that lacks
-	rows    []right        // without one of these its resource alone is refused
-	code    protocol.Error // of a refusal, if it is not that of the right
-	sparse  bool           // the answer may say nothing about some rows
+// authCase is a request, and the rights that it needs.
+type authCase struct {
+	request        protocol.Message
+	version        *int16         // nil: any
+	required       []action       // without one of these all is refused, with the code of the first that lacks
+	perResource    []action       // without one of these its resource alone is refused
+	code           protocol.Error // of a refusal, if it is not that of the right
+	mayOmitResults bool           // the answer may say nothing about some rows
 	// state says what the request changes about the resource of a row. It must change if the row has no error, and else it must not.
 	state func(name string) string
 }
 
-// judge sends the request, and compares what is refused with the ACLs.
-func (m *rules) judge(c *scenario.Conn, user string, q question) {
+// checkCase sends the request, and compares what is refused with the ACLs.
+func (m *aclModel) checkCase(c *scenario.Conn, user string, q authCase) {
 	r, version := m.r, m.r.Version(q.request, 0, scenario.Latest)
 	if q.version != nil {
 		version = *q.version
@@ -51,9 +51,9 @@ func (m *rules) judge(c *scenario.Conn, user string, q question) {
 	what := fmt.Sprintf("%s of %s in version %d", api.Name, user, version)
 	before, ids, end := q.states(), topicNames(r), r.Image().End
 	answer := scenario.Ask[protocol.Message](c, q.request, version)
-	facts, lacking := factsOf(answer, ids), slices.IndexFunc(q.gates, func(n right) bool { return !m.serves(user, n) })
+	facts, lacking := flattenResponse(answer, ids), slices.IndexFunc(q.required, func(n action) bool { return !m.isServed(user, n) })
 	if lacking >= 0 {
-		q.judgeRefused(r, what, q.gates[lacking], facts)
+		q.checkDenied(r, what, q.required[lacking], facts)
 		scenario.Same(r, what+" is refused, and the state of its rows", q.states(), before)
 		if len(r.Nodes()) == 1 {
 			scenario.Same(r, what+" is refused, and the end of the metadata", r.Image().End, end)
@@ -61,15 +61,15 @@ func (m *rules) judge(c *scenario.Conn, user string, q question) {
 		return
 	}
 	after, served := q.states(), slices.Clone(facts)
-	for i, n := range q.rows {
-		own := facts.about(n.name)
-		if q.sparse && !slices.ContainsFunc(own, func(f fact) bool { return f.codes != nil || f.tells != "" }) {
+	for i, n := range q.perResource {
+		own := facts.forResource(n.name)
+		if q.mayOmitResults && !slices.ContainsFunc(own, func(f responseItem) bool { return f.codes != nil || f.sensitiveField != "" }) {
 			continue
 		}
-		if !m.serves(user, n) {
-			q.judgeRefused(r, what, n, own)
-			served = slices.DeleteFunc(served, func(f fact) bool { return slices.Contains(f.names, n.name) })
-		} else if len(own) == 0 && len(facts.about("").codes()) == 0 {
+		if !m.isServed(user, n) {
+			q.checkDenied(r, what, n, own)
+			served = slices.DeleteFunc(served, func(f responseItem) bool { return slices.Contains(f.names, n.name) })
+		} else if len(own) == 0 && len(facts.forResource("").codes()) == 0 {
 			r.Wrong("%s has no row about %s: %+v", what, n.name, answer)
 		}
 		if isDone := len(own) > 0 && len(own.codes()) == 0; q.state != nil && isDone == (after[i] == before[i]) {
@@ -77,45 +77,45 @@ func (m *rules) judge(c *scenario.Conn, user string, q question) {
 		}
 	}
 	for _, code := range served.codes() {
-		if isRefusal(code) {
-			r.Wrong("%s is refused with %v where the ACLs allow it. It needs %v and %v: %+v", what, code, q.gates, q.rows, answer)
+		if isAuthorizationError(code) {
+			r.Wrong("%s is refused with %v where the ACLs allow it. It needs %v and %v: %+v", what, code, q.required, q.perResource, answer)
 		}
 	}
 }
 
-func (q *question) states() []string {
+func (q *authCase) states() []string {
 	if q.state == nil {
 		return nil
 	}
-	return each(q.rows, func(n right) string { return q.state(n.name) })
+	return mapSlice(q.perResource, func(n action) string { return q.state(n.name) })
 }
 
-// judgeRefused looks at the part of an answer that is about what the client may not do.
-func (q *question) judgeRefused(r *scenario.Run, what string, lacking right, part facts) {
-	wanted := lacking.refusal()
+// checkDenied looks at the part of an answer that is about what the client may not do.
+func (q *authCase) checkDenied(r *scenario.Run, what string, lacking action, part responseItems) {
+	wanted := lacking.deniedError()
 	if q.code != protocol.ErrNone {
 		wanted = q.code
 	}
 	scenario.Same(r, fmt.Sprintf("%s lacks the right %+v, and its codes are", what, lacking), slices.Compact(part.codes()), []protocol.Error{wanted})
 	for _, f := range part {
-		if f.tells != "" {
-			r.Wrong("%s lacks the right %+v, and is told %s", what, lacking, f.tells)
+		if f.sensitiveField != "" {
+			r.Wrong("%s lacks the right %+v, and is told %s", what, lacking, f.sensitiveField)
 		}
 	}
 }
 
-func isRefusal(code protocol.Error) bool {
-	return slices.ContainsFunc([]int8{ofTopic, ofGroup, ofCluster, ofTransaction}, func(kind int8) bool { return right{kind: kind}.refusal() == code })
+func isAuthorizationError(code protocol.Error) bool {
+	return slices.ContainsFunc([]int8{resourceTopic, resourceGroup, resourceCluster, resourceTxnID}, func(kind int8) bool { return action{kind: kind}.deniedError() == code })
 }
 
-// fact is what one structure in an answer says.
-type fact struct {
-	names []string // of the resources that it and the structures around it name
-	codes []protocol.Error
-	tells string // a field with something that only clients with rights may see
+// responseItem is what one structure in an answer says.
+type responseItem struct {
+	names          []string // of the resources that it and the structures around it name
+	codes          []protocol.Error
+	sensitiveField string // a field with something that only clients with rights may see
 }
 
-type facts []fact
+type responseItems []responseItem
 
 // topicNames returns the names of all topics by their ids.
 func topicNames(r *scenario.Run) map[protocol.UUID]string {
@@ -126,23 +126,23 @@ func topicNames(r *scenario.Run) map[protocol.UUID]string {
 	return names
 }
 
-// factsOf takes an answer of any kind apart.
-func factsOf(answer protocol.Message, topics map[protocol.UUID]string) facts {
-	return facts(nil).with(reflect.ValueOf(answer).Elem(), nil, topics)
+// flattenResponse takes an answer of any kind apart.
+func flattenResponse(answer protocol.Message, topics map[protocol.UUID]string) responseItems {
+	return responseItems(nil).appendFrom(reflect.ValueOf(answer).Elem(), nil, topics)
 }
 
-func (all facts) with(v reflect.Value, around []string, topics map[protocol.UUID]string) facts {
-	f, inner := fact{names: slices.Clone(around)}, []reflect.Value(nil)
+func (all responseItems) appendFrom(v reflect.Value, around []string, topics map[protocol.UUID]string) responseItems {
+	f, inner := responseItem{names: slices.Clone(around)}, []reflect.Value(nil)
 	for i := range v.NumField() {
 		field, title := v.Field(i), v.Type().Field(i).Name
-		if name := nameIn(field, title, topics); name != "" {
+		if name := resourceName(field, title, topics); name != "" {
 			f.names = append(f.names, name)
 		}
 		if code, is := field.Interface().(protocol.Error); is && code != protocol.ErrNone {
 			f.codes = append(f.codes, code)
 		}
-		if isSecret(field, title) {
-			f.tells = title
+		if isSensitive(field, title) {
+			f.sensitiveField = title
 		}
 		if field.Kind() == reflect.Slice && field.Type().Elem().Kind() == reflect.Struct && title != "Configs" {
 			for k := range field.Len() {
@@ -152,13 +152,13 @@ func (all facts) with(v reflect.Value, around []string, topics map[protocol.UUID
 	}
 	all = append(all, f)
 	for _, row := range inner {
-		all = all.with(row, f.names, topics)
+		all = all.appendFrom(row, f.names, topics)
 	}
 	return all
 }
 
-// nameIn returns the resource that a field names, or "".
-func nameIn(field reflect.Value, title string, topics map[protocol.UUID]string) string {
+// resourceName returns the resource that a field names, or "".
+func resourceName(field reflect.Value, title string, topics map[protocol.UUID]string) string {
 	switch title {
 	case "TopicId":
 		return topics[field.Interface().(protocol.UUID)]
@@ -171,7 +171,7 @@ func nameIn(field reflect.Value, title string, topics map[protocol.UUID]string) 
 	return ""
 }
 
-func isSecret(field reflect.Value, title string) bool {
+func isSensitive(field reflect.Value, title string) bool {
 	switch title {
 	case "Records":
 		return len(field.Interface().(protocol.Records).Bytes) > 0
@@ -183,14 +183,14 @@ func isSecret(field reflect.Value, title string) bool {
 	return false
 }
 
-// about returns the facts about a resource. With "" it returns those about none.
-func (all facts) about(name string) facts {
-	return slices.DeleteFunc(slices.Clone(all), func(f fact) bool {
+// forResource returns the facts about a resource. With "" it returns those about none.
+func (all responseItems) forResource(name string) responseItems {
+	return slices.DeleteFunc(slices.Clone(all), func(f responseItem) bool {
 		return !slices.Contains(f.names, name) && (name != "" || len(f.names) > 0)
 	})
 }
 
-func (all facts) codes() (codes []protocol.Error) {
+func (all responseItems) codes() (codes []protocol.Error) {
 	for _, f := range all {
 		codes = append(codes, f.codes...)
 	}

@@ -9,33 +9,33 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// guarded has ACLs count. Brokers and the scenario's usual connections are ANONYMOUS, which is a super user. If open, everybody may do
+// withAuthorizer has ACLs count. Brokers and the scenario's usual connections are ANONYMOUS, which is a super user. If open, everybody may do
 // everything to what no ACL names.
-func guarded(s scenario.Setup, open bool) scenario.Setup {
+func withAuthorizer(s scenario.Setup, open bool) scenario.Setup {
 	return s.With("authorizer.class.name", config.StandardAuthorizer, "super.users", "User:ANONYMOUS;User:"+superUser,
 		"allow.everyone.if.no.acl.found", strconv.FormatBool(open))
 }
 
-// snapshotting draws one broker or three, which mostly write a snapshot of the metadata after a few records.
-func snapshotting(d *scenario.Draws) scenario.Setup {
+// withFrequentSnapshots draws one broker or three, which mostly write a snapshot of the metadata after a few records.
+func withFrequentSnapshots(d *scenario.Draws) scenario.Setup {
 	s := scenario.Setup{Brokers: scenario.Pick(d, 1, 1, 3)}
 	return s.With("metadata.log.max.record.bytes.between.snapshots", scenario.Pick(d, "200", "600", "2000", "1000000"))
 }
 
-// number returns a setting that the scenario's setup has set.
-func number(r *scenario.Run, setting string) int {
+// intConfig returns a setting that the scenario's setup has set.
+func intConfig(r *scenario.Run, setting string) int {
 	n, _ := strconv.Atoi(r.Setting(setting))
 	return n
 }
 
-// millis returns such a setting whose unit is the millisecond.
-func millis(r *scenario.Run, setting string) time.Duration {
-	return time.Duration(number(r, setting)) * time.Millisecond
+// durationConfig returns such a setting whose unit is the millisecond.
+func durationConfig(r *scenario.Run, setting string) time.Duration {
+	return time.Duration(intConfig(r, setting)) * time.Millisecond
 }
 
-// changeAll sends a request that is answered only when all brokers in service know what came of it. If it changes something, another broker
+// changeOnAllBrokers sends a request that is answered only when all brokers in service know what came of it. If it changes something, another broker
 // may stand still for a moment, and the answer must wait for that one.
-func changeAll[T protocol.Message](r *scenario.Run, request protocol.Message, changes bool) T {
+func changeOnAllBrokers[T protocol.Message](r *scenario.Run, request protocol.Message, changes bool) T {
 	to, version := r.Any(), r.Version(request, 0, scenario.Latest)
 	slow := scenario.Pick(r, r.Serving()...)
 	if !changes || len(r.Serving()) < 3 || slow == to.Broker || slow == r.Controller() || r.OneIn(2) {
@@ -50,9 +50,9 @@ func changeAll[T protocol.Message](r *scenario.Run, request protocol.Message, ch
 	return scenario.Answer[T](sent)
 }
 
-// without takes a node of three away while something happens. The node learns of that afterwards, often from a snapshot. Its process goes
+// withNodeDown takes a node of three away while something happens. The node learns of that afterwards, often from a snapshot. Its process goes
 // on, unless restarts.
-func without(r *scenario.Run, id int32, restarts bool, meanwhile func()) {
+func withNodeDown(r *scenario.Run, id int32, restarts bool, meanwhile func()) {
 	r.Step("node %d is away", id)
 	back := r.Mend
 	if restarts {
@@ -68,15 +68,15 @@ func without(r *scenario.Run, id int32, restarts bool, meanwhile func()) {
 	r.Calm()
 }
 
-// upset has a node lose what it has in memory, or miss some changes.
-func upset(r *scenario.Run, change func()) {
+// disruptNode has a node lose what it has in memory, or miss some changes.
+func disruptNode(r *scenario.Run, change func()) {
 	id := scenario.Pick(r, r.Nodes()...)
 	if r.Calm(); len(r.Nodes()) == 1 || r.OneIn(3) {
 		r.Step("shake node %d", id)
 		r.Shake(id)
 		return
 	}
-	without(r, id, r.OneIn(3), func() {
+	withNodeDown(r, id, r.OneIn(3), func() {
 		for range r.Between(2, 8) {
 			change()
 		}

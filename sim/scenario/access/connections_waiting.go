@@ -11,29 +11,29 @@ import (
 
 // idle has a connection end that has had neither request nor answer for its time. The broker may take half as long again.
 // A connection whose request waits is not idle.
-func (w *connections) idle() {
-	r, longest, since := w.r, millis(w.r, "connections.max.idle.ms"), w.r.Now()
+func (w *connectionsRun) idle() {
+	r, longest, since := w.r, durationConfig(w.r, "connections.max.idle.ms"), w.r.Now()
 	l := w.dial()
 	for range r.Below(3) {
 		wait := scenario.Pick(r, 0, time.Second, longest+time.Second)
 		r.Sleep(scenario.Pick(r, longest/4, longest-slack))
 		r.Step("a connection that was silent has a fetch wait for %v", wait)
-		c := l.send(w.waitRequest(wait), scenario.Latest)
-		r.Expect(l.answer(c))
-		judgeTime(r, "the answer", c.at.Sub(c.sent), wait)
-		since = c.sent.Add(wait)
+		c := l.send(w.longPollRequest(wait), scenario.Latest)
+		r.Expect(l.mustReceive(c))
+		checkDuration(r, "the answer", c.respondedAt.Sub(c.sentAt), wait)
+		since = c.sentAt.Add(wait)
 	}
 	r.Step("a connection is idle")
-	l.next()
-	if took := l.ended.Sub(since); took < longest || took > longest+longest/2+slack {
+	l.nextFrame()
+	if took := l.closedAt.Sub(since); took < longest || took > longest+longest/2+slack {
 		r.Wrong("the connection ends after %v, and connections.max.idle.ms is %v", took, longest)
 	}
 }
 
-// behindWait returns a connection with a fetch that waits long, and with so many requests of a size behind it.
-func (w *connections) behindWait(count, bytes int) (l *line, calls []*call) {
+// queueBehindLongPoll returns a connection with a fetch that waits long, and with so many requests of a size behind it.
+func (w *connectionsRun) queueBehindLongPoll(count, bytes int) (l *rawConn, calls []*call) {
 	l = w.dial()
-	calls = append(calls, l.send(w.waitRequest(time.Hour), scenario.Latest))
+	calls = append(calls, l.send(w.longPollRequest(time.Hour), scenario.Latest))
 	for range count {
 		c := l.prepare(protocol.NewApiVersionsRequest(), 0)
 		l.write(padded(c, bytes))
@@ -43,11 +43,11 @@ func (w *connections) behindWait(count, bytes int) (l *line, calls []*call) {
 }
 
 // hangUp has clients leave while their requests wait. The broker keeps nothing for them. Some leave in the middle of a frame.
-func (w *connections) hangUp() {
+func (w *connectionsRun) hangUp() {
 	r := w.r
 	r.Step("clients hang up while their requests wait")
 	for range 5 {
-		l, _ := w.behindWait(r.Below(5), 1000)
+		l, _ := w.queueBehindLongPoll(r.Below(5), 1000)
 		if r.OneIn(2) {
 			l.write(padded(l.prepare(protocol.NewApiVersionsRequest(), 0), 30_000)[:r.Between(1, 30_000)])
 		}
@@ -62,26 +62,26 @@ func (w *connections) hangUp() {
 	})
 }
 
-// pressure sends more than 1 MiB behind a fetch. Then the fetch waits no longer.
-func (w *connections) pressure() {
+// memoryPressure sends more than 1 MiB behind a fetch. Then the fetch waits no longer.
+func (w *connectionsRun) memoryPressure() {
 	w.r.Step("requests behind a fetch that waits take much memory")
-	l, calls := w.behindWait(17, 64<<10)
+	l, calls := w.queueBehindLongPoll(17, 64<<10)
 	for _, c := range calls {
-		w.r.Expect(l.answer(c))
+		w.r.Expect(l.mustReceive(c))
 	}
-	judgeTime(w.r, "the last answer", w.r.Now().Sub(calls[0].sent), 0)
+	checkDuration(w.r, "the last answer", w.r.Now().Sub(calls[0].sentAt), 0)
 	l.close()
 }
 
-// unreadAnswers has a client leave more answers unread than all clients may. Others can still produce at once, and fetch when the broker has
+// unreadResponses has a client leave more answers unread than all clients may. Others can still produce at once, and fetch when the broker has
 // closed that connection, which it does after five seconds. If the client reads before that, it gets all its answers.
-func (w *connections) unreadAnswers() {
+func (w *connectionsRun) unreadResponses() {
 	const patience = 5 * time.Second
 	r, l := w.r, w.dial()
 	r.Step("a client does not read its answers")
-	request := r.FetchRequest(linesTopic, 0, r.Write(linesTopic, 0, r.Values(strings.Repeat("v", 60_000))))
+	request := r.FetchRequest(pipelineTopic, 0, r.Write(pipelineTopic, 0, r.Values(strings.Repeat("v", 60_000))))
 	w.end++
-	l.isDeaf = true
+	l.isPaused = true
 	var calls []*call
 	for range 12 {
 		calls = append(calls, l.send(request, scenario.Latest))
@@ -89,19 +89,19 @@ func (w *connections) unreadAnswers() {
 	r.Sleep(slack)
 	other, since := w.dial(), r.Now()
 	fetch := other.send(request, scenario.Latest)
-	w.judgeEnd()
-	judgeTime(r, "the answer to a producer", r.Now().Sub(since), 0)
+	w.checkEndOffset()
+	checkDuration(r, "the answer to a producer", r.Now().Sub(since), 0)
 	if r.OneIn(2) {
 		r.Sleep(patience - 4*slack)
-		l.listen()
+		l.resumeReading()
 		for _, c := range calls {
-			r.Expect(l.answer(c))
+			r.Expect(l.mustReceive(c))
 		}
 	}
-	if r.Expect(other.answer(fetch)); fetch.at.Sub(since) > 2*patience { // the client has some seconds more for what was on its way
-		r.Missing("another client's fetch is answered only after %v", fetch.at.Sub(since))
+	if r.Expect(other.mustReceive(fetch)); fetch.respondedAt.Sub(since) > 2*patience { // the client has some seconds more for what was on its way
+		r.Missing("another client's fetch is answered only after %v", fetch.respondedAt.Sub(since))
 	}
-	l.listen()
+	l.resumeReading()
 	l.close()
 	other.close()
 }

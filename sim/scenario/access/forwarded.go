@@ -8,19 +8,19 @@ import (
 )
 
 func forwardedSetup(d *scenario.Draws) scenario.Setup {
-	return guarded(scenario.Pick(d, scenario.Setup{Brokers: 3}, scenario.Setup{Brokers: 3, Voters: 1, Apart: true}), false)
+	return withAuthorizer(scenario.Pick(d, scenario.Setup{Brokers: 3}, scenario.Setup{Brokers: 3, Voters: 1, Apart: true}), false)
 }
 
 // playForwarded revokes a user's ACLs while a broker is stalled and fenced. The broker then receives
 // the user's requests before it has the revocation, so only the controller can deny them.
 func playForwarded(r *scenario.Run) {
 	const user, old, recent = "ann", "old", "recent"
-	m, stale := &rules{r: r}, scenario.Pick(r, r.Brokers()...)
+	m, stale := &aclModel{r: r}, scenario.Pick(r, r.Brokers()...)
 	for stale == r.Controller() {
 		stale = scenario.Pick(r, r.Brokers()...)
 	}
 	r.MakeTopic(old, 1)
-	granted := []rule{ruleFor(user, allow, onCluster(opAll)), ruleFor(user, allow, on(opAll, ofTopic, "*"))}
+	granted := []acl{aclFor(user, allow, onCluster(opAll)), aclFor(user, allow, on(opAll, resourceTopic, "*"))}
 	for i := range granted {
 		granted[i].Host = scenario.Pick(r, "*", r.ClientHost())
 	}
@@ -33,7 +33,7 @@ func playForwarded(r *scenario.Run) {
 
 	byID := &protocol.DeleteTopicsRequest{TimeoutMs: timeoutMs}
 	requests := append(revokedRequests(r, user, old), byID)
-	conns := each(requests, func(protocol.Message) *scenario.Conn {
+	conns := mapSlice(requests, func(protocol.Message) *scenario.Conn {
 		c := r.Connect(stale, scenario.Who{User: user})
 		r.Expect(scenario.Ask[protocol.Message](c, protocol.NewApiVersionsRequest(), 0))
 		return c
@@ -42,7 +42,7 @@ func playForwarded(r *scenario.Run) {
 	r.Step("broker %d stalls, and %s loses its ACLs", stale, user)
 	r.Freeze(stale)
 	r.Settle()
-	m.delete(each(granted, filterFor)...)
+	m.delete(mapSlice(granted, filterFor)...)
 	byID.Topics = []protocol.DeleteTopicState{{TopicId: r.MakeTopicOn(recent, [][]int32{{r.Serving()[0]}})}}
 	before := forwardedState(r)
 	var sent []*scenario.Sent
@@ -54,7 +54,7 @@ func playForwarded(r *scenario.Run) {
 	r.Thaw(stale)
 	for i, s := range sent {
 		// The broker may have to find the controller again, and lose a request on the way.
-		if code := scenario.Code(scenario.Answer[protocol.Message](s)); !isRefusal(code) && code != protocol.ErrRequestTimedOut {
+		if code := scenario.Code(scenario.Answer[protocol.Message](s)); !isAuthorizationError(code) && code != protocol.ErrRequestTimedOut {
 			r.Unauthorized("%T of %s, who has no ACL, got %v", requests[i], user, code)
 		}
 	}
@@ -67,7 +67,7 @@ func playForwarded(r *scenario.Run) {
 // revokedRequests returns requests that change the metadata, and that the user's former ACLs allow.
 func revokedRequests(r *scenario.Run, user, topic string) []protocol.Message {
 	return []protocol.Message{
-		&protocol.CreateAclsRequest{Creations: []rule{ruleFor(user, allow, on(opAll, ofGroup, "*"))}},
+		&protocol.CreateAclsRequest{Creations: []acl{aclFor(user, allow, on(opAll, resourceGroup, "*"))}},
 		&protocol.CreateTopicsRequest{TimeoutMs: timeoutMs, Topics: []protocol.CreatableTopic{
 			{Name: "created", NumPartitions: 1, ReplicationFactor: 1},
 		}},
@@ -77,7 +77,7 @@ func revokedRequests(r *scenario.Run, user, topic string) []protocol.Message {
 			Configs: []protocol.IncrementalAlterableConfig{{Name: "retention.ms", Value: protocol.String("1")}},
 		}}},
 		&protocol.AlterUserScramCredentialsRequest{Upsertions: []protocol.ScramCredentialUpsertion{
-			drawCredential(r, user, sha256Kind).upsertion(),
+			randomCredential(r, user, scramSHA256).upsertion(),
 		}},
 		&protocol.MetadataRequest{AllowAutoTopicCreation: true, Topics: []protocol.MetadataRequestTopic{{Name: protocol.String(topic + "-auto")}}},
 	}

@@ -18,7 +18,7 @@ func identitiesSetup(d *scenario.Draws) scenario.Setup {
 	jaas := func(user, password string) string {
 		return (&config.Login{Mechanism: mechanism, User: user, Password: password}).JAAS()
 	}
-	return withUsers(d, scenario.Setup{Brokers: 3}, allMechanisms+",OAUTHBEARER").With(
+	return withSASL(d, scenario.Setup{Brokers: 3}, allMechanisms+",OAUTHBEARER").With(
 		"super.users", "User:ANONYMOUS;User:"+nodeUser, config.ToControllers, mechanism,
 		"listener.name.controller.scram-sha-256.sasl.jaas.config", jaas(nodeUser, nodePassword),
 		"listener.name.users.scram-sha-256.sasl.jaas.config", jaas(jaasUser, jaasPassword),
@@ -27,7 +27,7 @@ func identitiesSetup(d *scenario.Draws) scenario.Setup {
 }
 
 func playIdentities(r *scenario.Run) {
-	tellApart(&rules{r: r})
+	grantIdentifyingACLs(&aclModel{r: r})
 	for _, passage := range scenario.Shuffled(r, []func(*scenario.Run){emptySubject, reservedTokens, clientJAAS, nodeJAAS, replacedPassword}) {
 		passage(r)
 	}
@@ -36,7 +36,7 @@ func playIdentities(r *scenario.Run) {
 // emptySubject connects with a certificate that has no subject. ANONYMOUS is a super user.
 func emptySubject(r *scenario.Run) {
 	r.Step("a client shows a certificate without a subject")
-	request := &protocol.CreateAclsRequest{Creations: []rule{ruleFor(nobody, allow, onCluster(opAll))}}
+	request := &protocol.CreateAclsRequest{Creations: []acl{aclFor(nobody, allow, onCluster(opAll))}}
 	c := r.Connect(scenario.Pick(r, r.Serving()...), scenario.Who{User: env.EmptySubject})
 	if code := scenario.Code(scenario.Ask[protocol.Message](c, request, scenario.Latest)); code != protocol.ErrClusterAuthorizationFailed {
 		r.Misidentified("CreateAcls of a client without a subject got %v", code)
@@ -44,16 +44,16 @@ func emptySubject(r *scenario.Run) {
 }
 
 func reservedTokens(r *scenario.Run) {
-	for _, user := range []string{nodeUser, administrator, "ANONYMOUS", "ann"} {
+	for _, user := range []string{nodeUser, adminUser, "ANONYMOUS", "ann"} {
 		r.Step("a client shows a token of %s", user)
-		l := dialUsers(r, scenario.Pick(r, r.Serving()...))
-		l.choose("OAUTHBEARER")
-		_, isTaken := l.say("n,,\x01auth=Bearer " + user + "\x01\x01")
+		l := dialSASL(r, scenario.Pick(r, r.Serving()...))
+		l.mustHandshake("OAUTHBEARER")
+		_, isTaken := l.sendToken("n,,\x01auth=Bearer " + user + "\x01\x01")
 		if isTaken != (user == "ann") {
 			r.Misidentified("the token of %s is accepted: %t", user, isTaken)
 		}
 		if isTaken {
-			l.judgeUser(user)
+			l.checkPrincipal(user)
 		}
 	}
 }
@@ -61,8 +61,8 @@ func reservedTokens(r *scenario.Run) {
 // clientJAAS checks that the JAAS config of a client listener defines no user.
 func clientJAAS(r *scenario.Run) {
 	r.Step("%s logs in with the password of the JAAS config, and with that of the metadata", jaasUser)
-	stored := drawCredential(r, jaasUser, sha256Kind)
-	expectLogin(r, &credential{user: jaasUser, kind: sha256Kind, password: jaasPassword}, false, false)
+	stored := randomCredential(r, jaasUser, scramSHA256)
+	expectLogin(r, &credential{user: jaasUser, kind: scramSHA256, password: jaasPassword}, false, false)
 	r.Expect(upsert(r, stored))
 	expectLogin(r, stored, false, true)
 }
@@ -70,10 +70,10 @@ func clientJAAS(r *scenario.Run) {
 // nodeJAAS checks that no change of the nodes' user is acknowledged, since none would take effect.
 func nodeJAAS(r *scenario.Run) {
 	r.Step("the password of %s is stored, changed and deleted", nodeUser)
-	r.Expect(upsert(r, drawCredential(r, nodeUser, sha256Kind).withPassword(nodePassword)))
-	deletion := &protocol.AlterUserScramCredentialsRequest{Deletions: []protocol.ScramCredentialDeletion{{Name: nodeUser, Mechanism: sha256Kind}}}
+	r.Expect(upsert(r, randomCredential(r, nodeUser, scramSHA256).withPassword(nodePassword)))
+	deletion := &protocol.AlterUserScramCredentialsRequest{Deletions: []protocol.ScramCredentialDeletion{{Name: nodeUser, Mechanism: scramSHA256}}}
 	for _, response := range []protocol.Message{
-		upsert(r, drawCredential(r, nodeUser, sha256Kind)), scenario.Change[protocol.Message](r, deletion, scenario.Latest),
+		upsert(r, randomCredential(r, nodeUser, scramSHA256)), scenario.Change[protocol.Message](r, deletion, scenario.Latest),
 	} {
 		if code := scenario.Code(response); code != protocol.ErrUnacceptableCredential {
 			r.Misidentified("a change of %s got %v, and its configured password stays valid", nodeUser, code)
@@ -84,20 +84,20 @@ func nodeJAAS(r *scenario.Run) {
 // replacedPassword changes a password for one SCRAM mechanism. PLAIN must not accept the old one.
 func replacedPassword(r *scenario.Run) {
 	r.Step("bob's password is replaced for SCRAM-SHA-256 only")
-	old := drawCredential(r, "bob", sha512Kind).withPassword("first")
-	r.Expect(upsert(r, old, drawCredential(r, "bob", sha256Kind).withPassword("first")))
+	old := randomCredential(r, "bob", scramSHA512).withPassword("first")
+	r.Expect(upsert(r, old, randomCredential(r, "bob", scramSHA256).withPassword("first")))
 	expectLogin(r, old, true, true)
-	r.Expect(upsert(r, drawCredential(r, "bob", sha256Kind)))
+	r.Expect(upsert(r, randomCredential(r, "bob", scramSHA256)))
 	expectLogin(r, old, true, false)
 }
 
 func upsert(r *scenario.Run, credentials ...*credential) protocol.Message {
-	request := &protocol.AlterUserScramCredentialsRequest{Upsertions: each(credentials, (*credential).upsertion)}
+	request := &protocol.AlterUserScramCredentialsRequest{Upsertions: mapSlice(credentials, (*credential).upsertion)}
 	return scenario.Change[protocol.Message](r, request, scenario.Latest)
 }
 
 func expectLogin(r *scenario.Run, c *credential, isPlain, want bool) {
-	if got := dialUsers(r, scenario.Pick(r, r.Serving()...)).enter(c, isPlain); got != want {
+	if got := dialSASL(r, scenario.Pick(r, r.Serving()...)).authenticate(c, isPlain); got != want {
 		r.Misidentified("the login of %s succeeds: %t, want %t", c.user, got, want)
 	}
 }

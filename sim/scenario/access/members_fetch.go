@@ -7,66 +7,66 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// judgeRead looks at whether a fetch has brought records, or is refused for its only topic.
-func (w *members) judgeRead(answer protocol.Message, isAllowed bool) {
+// checkFetch looks at whether a fetch has brought records, or is refused for its only topic.
+func (w *membersRun) checkFetch(answer protocol.Message, isAllowed bool) {
 	wanted, hasRecords := protocol.ErrTopicAuthorizationFailed, false
 	if isAllowed {
 		wanted = protocol.ErrNone
 	}
-	for _, f := range factsOf(answer, nil) {
-		hasRecords = hasRecords || f.tells != ""
+	for _, f := range flattenResponse(answer, nil) {
+		hasRecords = hasRecords || f.sensitiveField != ""
 	}
 	w.r.Expect(answer, wanted)
 	scenario.Same(w.r, "whether the fetch brings records", hasRecords, isAllowed)
 }
 
-// beginReading gives a user the right to read a topic, and returns a fetch that waits at its end.
-func (w *members) beginReading(user string) (reads right, request *protocol.FetchRequest) {
-	r, name := w.r, scenario.Pick(w.r, lastingTopics()...)
-	reads = on(opRead, ofTopic, name)
-	w.set(user, reads, true)
+// grantReadAndPoll gives a user the right to read a topic, and returns a fetch that waits at its end.
+func (w *membersRun) grantReadAndPoll(user string) (reads action, request *protocol.FetchRequest) {
+	r, name := w.r, scenario.Pick(w.r, permanentTopics()...)
+	reads = on(opRead, resourceTopic, name)
+	w.setPermission(user, reads, true)
 	request = r.FetchRequest(name, 1, r.Offset(name, 1, scenario.End, false))
 	request.MinBytes, request.MaxWaitMs = 1, 2000
 	return reads, request
 }
 
-// waitingFetch takes the right away while a fetch waits for records.
-func (w *members) waitingFetch() {
+// parkedFetch takes the right away while a fetch waits for records.
+func (w *membersRun) parkedFetch() {
 	r := w.r
-	reads, request := w.beginReading("fay")
-	sent := w.of("fay", 1).Send(request, r.Version(request, 0, scenario.Latest))
+	reads, request := w.grantReadAndPoll("fay")
+	sent := w.connOf("fay", 1).Send(request, r.Version(request, 0, scenario.Latest))
 	r.Sleep(100 * time.Millisecond)
-	w.restrict("fay", reads)
+	w.revoke("fay", reads)
 	r.Write(reads.name, 1, r.Values("secret"))
-	w.judgeRead(scenario.Answer[protocol.Message](sent), false)
+	w.checkFetch(scenario.Answer[protocol.Message](sent), false)
 }
 
 // fetchSession takes the right away and gives it back while a session has the partition.
-func (w *members) fetchSession() {
-	r, c := w.r, w.of("sue", 1)
-	reads, request := w.beginReading("sue")
+func (w *membersRun) fetchSession() {
+	r, c := w.r, w.connOf("sue", 1)
+	reads, request := w.grantReadAndPoll("sue")
 	version := r.Version(request, 7, scenario.Latest)
 	r.Write(reads.name, 1, r.Values("open"))
 	request.SessionEpoch = 0
 	first := scenario.Ask[*protocol.FetchResponse](c, request, version)
-	w.judgeRead(first, true)
+	w.checkFetch(first, true)
 	request.SessionId, request.Topics = first.SessionId, nil
-	undo := w.restrict("sue", reads)
+	undo := w.revoke("sue", reads)
 	r.Write(reads.name, 1, r.Values("secret"))
 	request.SessionEpoch++
-	w.judgeRead(scenario.Ask[protocol.Message](c, request, version), false)
+	w.checkFetch(scenario.Ask[protocol.Message](c, request, version), false)
 	undo()
 	request.SessionEpoch++
-	w.judgeRead(scenario.Ask[protocol.Message](c, request, version), true)
+	w.checkFetch(scenario.Ask[protocol.Message](c, request, version), true)
 }
 
-// joinShares has a member join a share group that reads from the start, and waits until it has partitions.
-func joinShares(r *scenario.Run, c *scenario.Conn, member, topic string) {
+// joinShareGroup has a member join a share group that reads from the start, and waits until it has partitions.
+func joinShareGroup(r *scenario.Run, c *scenario.Conn, member, topic string) {
 	r.Set(scenario.GroupSettings, shareGroup, "share.auto.offset.reset", "earliest")
 	r.Coordinator(scenario.OfGroup, shareGroup)
 	request := &protocol.ShareGroupHeartbeatRequest{GroupId: shareGroup, MemberId: member, SubscribedTopicNames: []string{topic}}
 	r.Within(scenario.Patience, func() string {
-		answer := askLoaded[*protocol.ShareGroupHeartbeatResponse](c, request)
+		answer := requestWhenLoaded[*protocol.ShareGroupHeartbeatResponse](c, request)
 		r.Expect(answer)
 		if request.MemberEpoch = answer.MemberEpoch; answer.Assignment == nil || len(answer.Assignment.TopicPartitions) == 0 {
 			return "the member of the share group has no partitions"
@@ -75,30 +75,30 @@ func joinShares(r *scenario.Run, c *scenario.Conn, member, topic string) {
 	})
 }
 
-// shares takes the right to read away from a member of a share group that holds a record. It can't accept that, and gets no more.
-func (w *members) shares() {
+// shareGroup takes the right to read away from a member of a share group that holds a record. It can't accept that, and gets no more.
+func (w *membersRun) shareGroup() {
 	const user = "sid"
-	r, c, name := w.r, w.of(user, 1), scenario.Pick(w.r, lastingTopics()...)
-	reads, epoch := on(opRead, ofTopic, name), int32(-1)
+	r, c, name := w.r, w.connOf(user, 1), scenario.Pick(w.r, permanentTopics()...)
+	reads, epoch := on(opRead, resourceTopic, name), int32(-1)
 	next := func() int32 { epoch++; return epoch }
 	fetch := func(names ...string) protocol.Message {
 		request := shareFetchRequest(r, shareGroup, user, next(), names...)
 		request.MinBytes, request.MaxWaitMs = 1, 2000
 		return scenario.Ask[protocol.Message](c, request, r.Version(request, 0, scenario.Latest))
 	}
-	w.set(user, reads, true)
-	w.set(user, on(opRead, ofGroup, shareGroup), true)
-	joinShares(r, c, user, name)
-	w.judgeDescribed(shareGroup, []string{name}, &protocol.ShareGroupDescribeRequest{GroupIds: []string{shareGroup}, IncludeAuthorizedOperations: true})
+	w.setPermission(user, reads, true)
+	w.setPermission(user, on(opRead, resourceGroup, shareGroup), true)
+	joinShareGroup(r, c, user, name)
+	w.checkGroupDescribe(shareGroup, []string{name}, &protocol.ShareGroupDescribeRequest{GroupIds: []string{shareGroup}, IncludeAuthorizedOperations: true})
 	held := r.Write(name, 0, r.Values("open"))
-	w.judgeRead(fetch(name), true)
-	undo := w.restrict(user, reads)
+	w.checkFetch(fetch(name), true)
+	undo := w.revoke(user, reads)
 	r.Expect(scenario.Ask[protocol.Message](c, acceptRequest(r, shareGroup, user, next(), held, name), scenario.Latest), protocol.ErrTopicAuthorizationFailed)
 	undo()
 	r.Expect(scenario.Ask[protocol.Message](c, acceptRequest(r, shareGroup, user, next(), held, name), scenario.Latest))
-	undo = w.restrict(user, reads)
+	undo = w.revoke(user, reads)
 	r.Write(name, 0, r.Values("secret"))
-	w.judgeRead(fetch(), false)
+	w.checkFetch(fetch(), false)
 	undo()
-	w.judgeRead(fetch(name), true)
+	w.checkFetch(fetch(name), true)
 }

@@ -13,16 +13,16 @@ import (
 
 // Kafka's names of the quotas.
 const (
-	produceRate = "producer_byte_rate"
-	consumeRate = "consumer_byte_rate"
-	requestRate = "request_percentage"
-	changeRate  = "controller_mutation_rate"
+	produceRate  = "producer_byte_rate"
+	consumeRate  = "consumer_byte_rate"
+	requestRate  = "request_percentage"
+	mutationRate = "controller_mutation_rate"
 )
 
-// entity is whom a quota is for. A part is a name, byDefault, or "" if the entity does not have it.
+// entity is whom a quota is for. A part is a name, defaultEntity, or "" if the entity does not have it.
 type entity struct{ user, client string }
 
-const byDefault = "<default>"
+const defaultEntity = "<default>"
 
 type (
 	quotaChange = protocol.AlterClientQuotasRequestEntryData
@@ -33,7 +33,7 @@ func (e entity) parts() (parts []entityPart) {
 	for _, part := range [][2]string{{"user", e.user}, {"client-id", e.client}} {
 		switch part[1] {
 		case "":
-		case byDefault:
+		case defaultEntity:
 			parts = append(parts, entityPart{EntityType: part[0]})
 		default:
 			parts = append(parts, entityPart{EntityType: part[0], EntityName: protocol.String(part[1])})
@@ -42,80 +42,80 @@ func (e entity) parts() (parts []entityPart) {
 	return parts
 }
 
-// fitting returns the entities that fit a client, in the order in which their quotas count.
-func fitting(user, client string) []entity {
+// matchingEntities returns the entities that fit a client, in the order in which their quotas count.
+func matchingEntities(user, client string) []entity {
 	return []entity{
-		{user, client}, {user, byDefault}, {user, ""}, {byDefault, client}, {byDefault, byDefault}, {byDefault, ""}, {"", client}, {"", byDefault},
+		{user, client}, {user, defaultEntity}, {user, ""}, {defaultEntity, client}, {defaultEntity, defaultEntity}, {defaultEntity, ""}, {"", client}, {"", defaultEntity},
 	}
 }
 
-// drawClient draws a user and a client id. One name is of both, so that it shows if they are mixed up.
-func drawClient(r *scenario.Run) entity {
+// randomClient draws a user and a client id. One name is of both, so that it shows if they are mixed up.
+func randomClient(r *scenario.Run) entity {
 	return entity{scenario.Pick(r, "ann", "ann", "bob"), scenario.Pick(r, "app", "app", "ann")}
 }
 
-type limit struct {
-	of    entity
-	key   string
-	value float64
+type quotaValue struct {
+	entity entity
+	key    string
+	value  float64
 }
 
-type quotas struct {
-	r     *scenario.Run
-	all   []limit
-	keys  []string  // that are set most often
-	rates []float64 // that they are set to
+type quotaModel struct {
+	r      *scenario.Run
+	values []quotaValue
+	keys   []string  // that are set most often
+	rates  []float64 // that they are set to
 }
 
 // find returns the rate that holds for a client, and who shares it. Under a default quota each name has an account of its own.
-func (m *quotas) find(key string, who entity) (rate float64, shared entity) {
-	for _, e := range fitting(who.user, who.client) {
-		if at := slices.IndexFunc(m.all, func(l limit) bool { return l.of == e && l.key == key }); at >= 0 {
+func (m *quotaModel) find(key string, who entity) (rate float64, shared entity) {
+	for _, e := range matchingEntities(who.user, who.client) {
+		if at := slices.IndexFunc(m.values, func(l quotaValue) bool { return l.entity == e && l.key == key }); at >= 0 {
 			if e.user != "" {
 				shared.user = who.user
 			}
 			if e.client != "" {
 				shared.client = who.client
 			}
-			return m.all[at].value, shared
+			return m.values[at].value, shared
 		}
 	}
 	return 0, shared
 }
 
-// entry is one row of AlterClientQuotas.
-type entry struct {
+// alterEntry is one row of AlterClientQuotas.
+type alterEntry struct {
 	quotaChange
-	of      entity // zero if the parts are wrong
-	isWrong bool
+	target    entity // zero if the parts are wrong
+	isInvalid bool
 }
 
-func (m *quotas) drawEntry() entry {
-	r, who := m.r, drawClient(m.r)
-	e := entry{of: scenario.Pick(r, fitting(who.user, who.client)...)}
-	removes := len(m.all) > 0 && r.Below(14) < len(m.all)
+func (m *quotaModel) randomEntry() alterEntry {
+	r, who := m.r, randomClient(m.r)
+	e := alterEntry{target: scenario.Pick(r, matchingEntities(who.user, who.client)...)}
+	removes := len(m.values) > 0 && r.Below(14) < len(m.values)
 	if removes {
-		e.of = scenario.Pick(r, m.all...).of
+		e.target = scenario.Pick(r, m.values...).entity
 	}
-	e.Entity = scenario.Shuffled(r, e.of.parts())
+	e.Entity = scenario.Shuffled(r, e.target.parts())
 	for _, key := range scenario.Some(r, m.keys) {
 		e.Ops = append(e.Ops, protocol.OpData{Key: key, Value: scenario.Pick(r, m.rates...), Remove: removes != r.OneIn(8)})
 	}
 	if r.OneIn(8) { // no time passes within a simulated step, so this quota holds nobody back
 		e.Ops = append(e.Ops, protocol.OpData{Key: requestRate, Value: scenario.Pick(r, 0.5, 250), Remove: removes})
 	}
-	if e.isWrong = r.OneIn(6); e.isWrong {
-		m.spoil(&e)
+	if e.isInvalid = r.OneIn(6); e.isInvalid {
+		m.invalidate(&e)
 	}
 	return e
 }
 
-// spoil adds a wrong operation to right ones, or makes the entity wrong.
-func (m *quotas) spoil(e *entry) {
+// invalidate adds a wrong operation to right ones, or makes the entity wrong.
+func (m *quotaModel) invalidate(e *alterEntry) {
 	r := m.r
 	if r.OneIn(3) {
 		unknown, unnamed := entityPart{EntityType: "planet"}, entityPart{EntityType: "user", EntityName: protocol.String("")}
-		e.of, e.Entity = entity{}, scenario.Pick(r, nil, []entityPart{unknown}, []entityPart{unnamed}, append(e.Entity[:1:1], e.Entity[0]))
+		e.target, e.Entity = entity{}, scenario.Pick(r, nil, []entityPart{unknown}, []entityPart{unnamed}, append(e.Entity[:1:1], e.Entity[0]))
 		return
 	}
 	wrong := scenario.Pick(r, []protocol.OpData{e.Ops[0]}, []protocol.OpData{{Key: "no_such_rate", Value: 1}}, nil, nil)
@@ -128,13 +128,13 @@ func (m *quotas) spoil(e *entry) {
 }
 
 // alter changes the quotas of some entities at once.
-func (m *quotas) alter() { m.send(several(m.r, 3, m.drawEntry), m.r.OneIn(8)) }
+func (m *quotaModel) alter() { m.send(randomList(m.r, 3, m.randomEntry), m.r.OneIn(8)) }
 
 // send has each entity get all that is asked for it, or nothing. One that is named twice gets nothing.
-func (m *quotas) send(entries []entry, validates bool) {
-	r, before := m.r, fmt.Sprint(m.all)
-	wanted := each(entries, func(e entry) protocol.Error {
-		if e.isWrong || len(slices.DeleteFunc(slices.Clone(entries), func(other entry) bool { return other.of != e.of })) > 1 {
+func (m *quotaModel) send(entries []alterEntry, validates bool) {
+	r, before := m.r, fmt.Sprint(m.values)
+	wanted := mapSlice(entries, func(e alterEntry) protocol.Error {
+		if e.isInvalid || len(slices.DeleteFunc(slices.Clone(entries), func(other alterEntry) bool { return other.target != e.target })) > 1 {
 			return protocol.ErrInvalidRequest
 		}
 		if !validates {
@@ -142,9 +142,9 @@ func (m *quotas) send(entries []entry, validates bool) {
 		}
 		return protocol.ErrNone
 	})
-	request := &protocol.AlterClientQuotasRequest{ValidateOnly: validates, Entries: each(entries, func(e entry) quotaChange { return e.quotaChange })}
+	request := &protocol.AlterClientQuotasRequest{ValidateOnly: validates, Entries: mapSlice(entries, func(e alterEntry) quotaChange { return e.quotaChange })}
 	r.Step("alter quotas: %+v", request)
-	answer := changeAll[*protocol.AlterClientQuotasResponse](r, request, fmt.Sprint(m.all) != before)
+	answer := changeOnAllBrokers[*protocol.AlterClientQuotasResponse](r, request, fmt.Sprint(m.values) != before)
 	scenario.Same(r, "the number of results", len(answer.Entries), len(entries))
 	for i, row := range answer.Entries {
 		scenario.Same(r, fmt.Sprint("the code of entry ", i), row.ErrorCode, wanted[i])
@@ -152,22 +152,22 @@ func (m *quotas) send(entries []entry, validates bool) {
 	}
 }
 
-func (m *quotas) apply(e entry) {
+func (m *quotaModel) apply(e alterEntry) {
 	for _, o := range e.Ops {
-		switch at := slices.IndexFunc(m.all, func(l limit) bool { return l.of == e.of && l.key == o.Key }); {
+		switch at := slices.IndexFunc(m.values, func(l quotaValue) bool { return l.entity == e.target && l.key == o.Key }); {
 		case at >= 0 && o.Remove:
-			m.all = slices.Delete(m.all, at, at+1)
+			m.values = slices.Delete(m.values, at, at+1)
 		case at >= 0:
-			m.all[at].value = o.Value
+			m.values[at].value = o.Value
 		case !o.Remove:
-			m.all = append(m.all, limit{e.of, o.Key, o.Value})
+			m.values = append(m.values, quotaValue{e.target, o.Key, o.Value})
 		}
 	}
 }
 
 // set sets one quota.
-func (m *quotas) set(of entity, key string, value float64) {
-	m.send([]entry{{of: of, quotaChange: quotaChange{Entity: of.parts(), Ops: []protocol.OpData{{Key: key, Value: value}}}}}, false)
+func (m *quotaModel) set(of entity, key string, value float64) {
+	m.send([]alterEntry{{target: of, quotaChange: quotaChange{Entity: of.parts(), Ops: []protocol.OpData{{Key: key, Value: value}}}}}, false)
 }
 
 // How a component of a filter matches.
@@ -178,20 +178,20 @@ const (
 )
 
 // describe asks for the quotas that a drawn filter finds.
-func (m *quotas) describe() {
-	r, who := m.r, drawClient(m.r)
-	request, found := &protocol.DescribeClientQuotasRequest{Strict: r.OneIn(3)}, slices.Clone(m.all)
+func (m *quotaModel) describe() {
+	r, who := m.r, randomClient(m.r)
+	request, found := &protocol.DescribeClientQuotasRequest{Strict: r.OneIn(3)}, slices.Clone(m.values)
 	for _, part := range scenario.Shuffled(r, who.parts()) {
 		match, isLeftOut := int8(r.Below(3)), r.OneIn(2)
-		found = slices.DeleteFunc(found, func(l limit) bool {
-			has := l.of.user
+		found = slices.DeleteFunc(found, func(l quotaValue) bool {
+			has := l.entity.user
 			if part.EntityType != "user" {
-				has = l.of.client
+				has = l.entity.client
 			}
 			if isLeftOut {
 				return request.Strict && has != ""
 			}
-			return has == "" || match == matchName && has != part.EntityName.Value || match == matchDefault && has != byDefault
+			return has == "" || match == matchName && has != part.EntityName.Value || match == matchDefault && has != defaultEntity
 		})
 		if match != matchName {
 			part.EntityName = protocol.NullString{}
@@ -202,16 +202,16 @@ func (m *quotas) describe() {
 	}
 	code := protocol.ErrNone
 	if r.OneIn(8) {
-		request.Components, code = m.drawWrongFilter()
+		request.Components, code = m.randomInvalidFilter()
 		found = nil
 	}
 	r.Step("describe quotas: %+v", request)
 	answer := scenario.Ask[*protocol.DescribeClientQuotasResponse](r.Any(), request, r.Version(request, 0, scenario.Latest))
 	r.Expect(answer, code)
-	sameSet(r, "the quotas", m.limitsIn(answer), found)
+	sameSet(r, "the quotas", m.quotasIn(answer), found)
 }
 
-func (m *quotas) drawWrongFilter() ([]protocol.ComponentData, protocol.Error) {
+func (m *quotaModel) randomInvalidFilter() ([]protocol.ComponentData, protocol.Error) {
 	user := protocol.ComponentData{EntityType: "user", MatchType: matchAny}
 	if m.r.OneIn(5) {
 		return []protocol.ComponentData{{EntityType: "planet", MatchType: matchAny}}, protocol.ErrUnsupportedVersion
@@ -225,12 +225,12 @@ func (m *quotas) drawWrongFilter() ([]protocol.ComponentData, protocol.Error) {
 	}...), protocol.ErrInvalidRequest
 }
 
-// limitsIn returns the quotas in an answer, which has one row for each entity.
-func (m *quotas) limitsIn(answer *protocol.DescribeClientQuotasResponse) (all []limit) {
+// quotasIn returns the quotas in an answer, which has one row for each entity.
+func (m *quotaModel) quotasIn(answer *protocol.DescribeClientQuotasResponse) (all []quotaValue) {
 	for _, row := range answer.Entries {
 		var of entity
 		for _, part := range row.Entity {
-			name := byDefault
+			name := defaultEntity
 			if part.EntityName.Valid {
 				name = part.EntityName.Value
 			}
@@ -240,11 +240,11 @@ func (m *quotas) limitsIn(answer *protocol.DescribeClientQuotasResponse) (all []
 				of.client = name
 			}
 		}
-		if len(row.Values) == 0 || slices.ContainsFunc(all, func(l limit) bool { return l.of == of }) {
+		if len(row.Values) == 0 || slices.ContainsFunc(all, func(l quotaValue) bool { return l.entity == of }) {
 			m.r.Wrong("%v has a second row, or one without quotas", of)
 		}
 		for _, v := range row.Values {
-			all = append(all, limit{of, v.Key, v.Value})
+			all = append(all, quotaValue{of, v.Key, v.Value})
 		}
 	}
 	return all

@@ -7,32 +7,32 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// clusterQuestions need a right to the cluster. What they change, if they are served, matters to no other request.
-func (w *table) clusterQuestions() []func() question {
-	var all []func() question
+// clusterCases need a right to the cluster. What they change, if they are served, matters to no other request.
+func (w *requestsRun) clusterCases() []func() authCase {
+	var all []func() authCase
 	for _, of := range []struct {
 		operation int8
 		requests  []protocol.Message
 	}{
-		{opDescribe, describingRequests()},
-		{opAlter, w.alteringRequests()},
-		{opClusterAction, brokersRequests()},
+		{opDescribe, describeRequests()},
+		{opAlter, w.alterRequests()},
+		{opClusterAction, interBrokerRequests()},
 		{opDescribeConfigs, []protocol.Message{
 			&protocol.DescribeClientQuotasRequest{}, protocol.NewListConfigResourcesRequest(),
-			describeConfigs(scenario.BrokerSettings, []right{{name: scenario.Pick(w.r, "", "1")}}).request,
+			describeConfigs(scenario.BrokerSettings, []action{{name: scenario.Pick(w.r, "", "1")}}).request,
 		}},
-		{opAlterConfigs, w.settingRequests()},
+		{opAlterConfigs, w.configRequests()},
 	} {
 		for _, request := range of.requests {
-			all = append(all, func() question { return gated(request, onCluster(of.operation)) })
+			all = append(all, func() authCase { return requiring(request, onCluster(of.operation)) })
 		}
 	}
-	return append(all, w.describeLogDirs, w.writeMarkers, w.addAsBroker, w.findShareCoordinator, func() question { return w.initProducer(w.user) })
+	return append(all, w.describeLogDirs, w.writeMarkers, w.addAsBroker, w.findShareCoordinator, func() authCase { return w.initProducer(w.user) })
 }
 
-func describingRequests() []protocol.Message {
+func describeRequests() []protocol.Message {
 	return []protocol.Message{
-		&protocol.DescribeAclsRequest{ResourceTypeFilter: ofCluster, PatternTypeFilter: anything, Operation: anything, PermissionType: anything},
+		&protocol.DescribeAclsRequest{ResourceTypeFilter: resourceCluster, PatternTypeFilter: filterAny, Operation: filterAny, PermissionType: filterAny},
 		protocol.NewListPartitionReassignmentsRequest(), &protocol.DescribeUserScramCredentialsRequest{},
 		&protocol.DescribeQuorumRequest{Topics: []protocol.DescribeQuorumRequestTopicData{
 			{TopicName: "__cluster_metadata", Partitions: []protocol.DescribeQuorumRequestPartitionData{{}}},
@@ -40,9 +40,9 @@ func describingRequests() []protocol.Message {
 	}
 }
 
-func (w *table) alteringRequests() []protocol.Message {
-	topic, noVoter := lastingTopics()[0], int32(-1)
-	other := ruleFor(nobody, allow, on(opRead, ofTopic, fmt.Sprint("other-", w.count)))
+func (w *requestsRun) alterRequests() []protocol.Message {
+	topic, noVoter := permanentTopics()[0], int32(-1)
+	other := aclFor(nobody, allow, on(opRead, resourceTopic, fmt.Sprint("other-", w.count)))
 	move, features := protocol.NewAlterPartitionReassignmentsRequest(), protocol.NewUpdateFeaturesRequest()
 	move.Topics = []protocol.ReassignableTopic{{Name: topic, Partitions: []protocol.ReassignablePartition{{Replicas: []int32{1}}}}}
 	feature := protocol.NewFeatureUpdateKey()
@@ -51,15 +51,15 @@ func (w *table) alteringRequests() []protocol.Message {
 	voter := protocol.NewAddRaftVoterRequest()
 	voter.VoterId = noVoter
 	return []protocol.Message{
-		&protocol.CreateAclsRequest{Creations: []rule{other}}, &protocol.DeleteAclsRequest{Filters: []filter{filterFor(other)}},
+		&protocol.CreateAclsRequest{Creations: []acl{other}}, &protocol.DeleteAclsRequest{Filters: []aclFilter{filterFor(other)}},
 		&protocol.ElectLeadersRequest{TimeoutMs: timeoutMs, TopicPartitions: []protocol.ElectLeadersTopicPartitions{{Topic: topic, Partitions: []int32{0}}}},
-		&protocol.AlterUserScramCredentialsRequest{Upsertions: []protocol.ScramCredentialUpsertion{drawCredential(w.r, nobody, sha256Kind).upsertion()}},
+		&protocol.AlterUserScramCredentialsRequest{Upsertions: []protocol.ScramCredentialUpsertion{randomCredential(w.r, nobody, scramSHA256).upsertion()}},
 		move, features, voter, &protocol.RemoveRaftVoterRequest{VoterId: noVoter},
 		&protocol.UnregisterBrokerRequest{BrokerId: noVoter},
 	}
 }
 
-func (w *table) settingRequests() []protocol.Message {
+func (w *requestsRun) configRequests() []protocol.Message {
 	const setting = "log.cleaner.delete.retention.ms"
 	broker := scenario.Pick(w.r, "", "1")
 	return []protocol.Message{
@@ -75,8 +75,8 @@ func (w *table) settingRequests() []protocol.Message {
 	}
 }
 
-// brokersRequests are about the state of a share group in a topic that does not exist.
-func brokersRequests() []protocol.Message {
+// interBrokerRequests are about the state of a share group in a topic that does not exist.
+func interBrokerRequests() []protocol.Message {
 	id := protocol.UUID{1}
 	return []protocol.Message{
 		&protocol.InitializeShareGroupStateRequest{GroupId: nobody, Topics: []protocol.InitializeStateData{
@@ -97,28 +97,28 @@ func brokersRequests() []protocol.Message {
 	}
 }
 
-func (w *table) describeLogDirs() question {
+func (w *requestsRun) describeLogDirs() authCase {
 	const codeSince = 3
 	request := &protocol.DescribeLogDirsRequest{}
-	return question{request: request, version: w.versionOf(request, codeSince, scenario.Latest), gates: []right{onCluster(opDescribe)}}
+	return authCase{request: request, version: w.chooseVersion(request, codeSince, scenario.Latest), required: []action{onCluster(opDescribe)}}
 }
 
-func (w *table) writeMarkers() question {
+func (w *requestsRun) writeMarkers() authCase {
 	request := &protocol.WriteTxnMarkersRequest{Markers: []protocol.WritableTxnMarker{
 		{Topics: []protocol.WritableTxnMarkerTopic{{Name: "missing", PartitionIndexes: []int32{0}}}},
 	}}
-	return gated(request, orOnCluster(opAlter, []right{onCluster(opClusterAction)})...)
+	return requiring(request, orOnCluster(opAlter, []action{onCluster(opClusterAction)})...)
 }
 
-func (w *table) addAsBroker() question {
+func (w *requestsRun) addAsBroker() authCase {
 	request := &protocol.AddPartitionsToTxnRequest{Transactions: []protocol.AddPartitionsToTxnTransaction{
-		{TransactionalId: w.id, VerifyOnly: true, Topics: []protocol.AddPartitionsToTxnTopic{{Name: lastingTopics()[0], Partitions: []int32{0}}}},
+		{TransactionalId: w.txnID, VerifyOnly: true, Topics: []protocol.AddPartitionsToTxnTopic{{Name: permanentTopics()[0], Partitions: []int32{0}}}},
 	}}
-	return question{request: request, version: w.versionOf(request, addedByBrokersSince, scenario.Latest), gates: []right{onCluster(opClusterAction)}}
+	return authCase{request: request, version: w.chooseVersion(request, addedByBrokersSince, scenario.Latest), required: []action{onCluster(opClusterAction)}}
 }
 
-func (w *table) findShareCoordinator() question {
-	key := fmt.Sprintf("%s:%v:0", shareGroup, w.idOf(lastingTopics()[0]))
+func (w *requestsRun) findShareCoordinator() authCase {
+	key := fmt.Sprintf("%s:%v:0", shareGroup, w.topicID(permanentTopics()[0]))
 	request := &protocol.FindCoordinatorRequest{KeyType: int8(scenario.OfShare), CoordinatorKeys: []string{key}}
-	return question{request: request, version: w.versionOf(request, scenario.Latest, scenario.Latest), gates: []right{onCluster(opClusterAction)}}
+	return authCase{request: request, version: w.chooseVersion(request, scenario.Latest, scenario.Latest), required: []action{onCluster(opClusterAction)}}
 }

@@ -7,100 +7,102 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// transactionQuestions may begin or end a transaction.
-func (w *table) transactionQuestions() []func() question {
-	return []func() question{w.initTransactional, w.produceWithin, w.addPartitions, w.addOffsets, w.commitWithin, w.endTransaction}
+// transactionCases may begin or end a transaction.
+func (w *requestsRun) transactionCases() []func() authCase {
+	return []func() authCase{w.initTransactional, w.transactionalProduce, w.addPartitions, w.addOffsets, w.txnOffsetCommit, w.endTransaction}
 }
 
-func (w *table) initRequest() protocol.Message {
+func (w *requestsRun) initRequest() protocol.Message {
 	request := protocol.NewInitProducerIdRequest()
-	request.TransactionalId, request.TransactionTimeoutMs = protocol.String(w.id), 60_000
+	request.TransactionalId, request.TransactionTimeoutMs = protocol.String(w.txnID), 60_000
 	return request
 }
 
 // newProducer gives the transactional id a new epoch, which aborts what is open.
-func (w *table) newProducer() {
-	answer := scenario.AskCoordinator[*protocol.InitProducerIdResponse](w.r, scenario.OfTransaction, w.id, w.initRequest(), scenario.Latest)
+func (w *requestsRun) newProducer() {
+	answer := scenario.AskCoordinator[*protocol.InitProducerIdResponse](w.r, scenario.OfTransaction, w.txnID, w.initRequest(), scenario.Latest)
 	w.r.Expect(answer)
-	w.producers[w.id] = scenario.Producer{ID: answer.ProducerId, Epoch: answer.ProducerEpoch}
+	w.producers[w.txnID] = scenario.Producer{ID: answer.ProducerId, Epoch: answer.ProducerEpoch}
 }
 
-func (w *table) writesID() right { return on(opWrite, ofTransaction, w.id) }
+func (w *requestsRun) txnWriteAction() action { return on(opWrite, resourceTxnID, w.txnID) }
 
-func (w *table) transaction() protocol.Message {
-	return scenario.Ask[protocol.Message](w.r.Any(), &protocol.DescribeTransactionsRequest{TransactionalIds: []string{w.id}}, scenario.Latest)
+func (w *requestsRun) transaction() protocol.Message {
+	return scenario.Ask[protocol.Message](w.r.Any(), &protocol.DescribeTransactionsRequest{TransactionalIds: []string{w.txnID}}, scenario.Latest)
 }
 
-// enlisted is the state that says whether a topic is in the transaction.
-func (w *table) enlisted(name string) string {
-	return fmt.Sprint(len(factsOf(w.transaction(), nil).about(name)) > 0)
+// isInTransaction is the state that says whether a topic is in the transaction.
+func (w *requestsRun) isInTransaction(name string) string {
+	return fmt.Sprint(len(flattenResponse(w.transaction(), nil).forResource(name)) > 0)
 }
 
-func (w *table) initTransactional() question { return gated(w.initRequest(), w.writesID()) }
+func (w *requestsRun) initTransactional() authCase {
+	return requiring(w.initRequest(), w.txnWriteAction())
+}
 
-func (w *table) produceWithin() question {
-	b, producer := w.r.Values("one"), w.producers[w.id]
+func (w *requestsRun) transactionalProduce() authCase {
+	b, producer := w.r.Values("one"), w.producers[w.txnID]
 	b.Transactional, b.Producer = true, &producer
 	q := w.produce(b)
-	q.request.(*protocol.ProduceRequest).TransactionalId, q.gates = protocol.String(w.id), []right{w.writesID()}
+	q.request.(*protocol.ProduceRequest).TransactionalId, q.required = protocol.String(w.txnID), []action{w.txnWriteAction()}
 	end := q.state
-	q.state = func(name string) string { return end(name) + " " + w.enlisted(name) }
+	q.state = func(name string) string { return end(name) + " " + w.isInTransaction(name) }
 	return q
 }
 
 // addedByBrokersSince is the first version of AddPartitionsToTxn that only brokers send.
 const addedByBrokersSince = 4
 
-func (w *table) addRequest(names []string) protocol.Message {
+func (w *requestsRun) addRequest(names []string) protocol.Message {
 	return &protocol.AddPartitionsToTxnRequest{
-		V3AndBelowTransactionalId: w.id, V3AndBelowProducerId: w.producers[w.id].ID, V3AndBelowProducerEpoch: w.producers[w.id].Epoch,
-		V3AndBelowTopics: each(names, func(name string) protocol.AddPartitionsToTxnTopic {
+		V3AndBelowTransactionalId: w.txnID, V3AndBelowProducerId: w.producers[w.txnID].ID, V3AndBelowProducerEpoch: w.producers[w.txnID].Epoch,
+		V3AndBelowTopics: mapSlice(names, func(name string) protocol.AddPartitionsToTxnTopic {
 			return protocol.AddPartitionsToTxnTopic{Name: name, Partitions: []int32{0}}
 		}),
 	}
 }
 
 // addAll begins a transaction with all lasting topics.
-func (w *table) addAll() {
-	w.r.Expect(scenario.Ask[protocol.Message](w.r.Any(), w.addRequest(lastingTopics()), addedByBrokersSince-1))
+func (w *requestsRun) addAll() {
+	w.r.Expect(scenario.Ask[protocol.Message](w.r.Any(), w.addRequest(permanentTopics()), addedByBrokersSince-1))
 }
 
-func (w *table) addPartitions() question {
-	names := w.topics(w.r.OneIn(2))
+func (w *requestsRun) addPartitions() authCase {
+	names := w.chooseTopics(w.r.OneIn(2))
 	request := w.addRequest(names)
-	return question{
-		request: request, version: w.versionOf(request, 0, addedByBrokersSince-1), state: w.enlisted,
-		gates: []right{w.writesID()}, rows: onEach(opWrite, ofTopic, names),
+	return authCase{
+		request: request, version: w.chooseVersion(request, 0, addedByBrokersSince-1), state: w.isInTransaction,
+		required: []action{w.txnWriteAction()}, perResource: onEach(opWrite, resourceTopic, names),
 	}
 }
 
-func (w *table) addOffsets() question {
-	p := w.producers[w.id]
-	request := &protocol.AddOffsetsToTxnRequest{TransactionalId: w.id, ProducerId: p.ID, ProducerEpoch: p.Epoch, GroupId: w.group}
-	return gated(request, w.writesID(), on(opRead, ofGroup, w.group))
+func (w *requestsRun) addOffsets() authCase {
+	p := w.producers[w.txnID]
+	request := &protocol.AddOffsetsToTxnRequest{TransactionalId: w.txnID, ProducerId: p.ID, ProducerEpoch: p.Epoch, GroupId: w.group}
+	return requiring(request, w.txnWriteAction(), on(opRead, resourceGroup, w.group))
 }
 
-func (w *table) commitWithin() question {
-	q, p, names := w.addOffsets(), w.producers[w.id], w.topics(false)
+func (w *requestsRun) txnOffsetCommit() authCase {
+	q, p, names := w.addOffsets(), w.producers[w.txnID], w.chooseTopics(false)
 	w.r.Expect(scenario.Ask[protocol.Message](w.r.Any(), q.request, scenario.Latest))
 	request := protocol.NewTxnOffsetCommitRequest()
-	request.TransactionalId, request.GroupId, request.ProducerId, request.ProducerEpoch = w.id, w.group, p.ID, p.Epoch
-	request.Topics = each(names, func(name string) protocol.TxnOffsetCommitRequestTopic {
+	request.TransactionalId, request.GroupId, request.ProducerId, request.ProducerEpoch = w.txnID, w.group, p.ID, p.Epoch
+	request.Topics = mapSlice(names, func(name string) protocol.TxnOffsetCommitRequestTopic {
 		return protocol.TxnOffsetCommitRequestTopic{
 			Name: name, Partitions: []protocol.TxnOffsetCommitRequestPartition{{CommittedOffset: w.count, CommittedLeaderEpoch: -1}},
 		}
 	})
-	q.request, q.rows, q.state = request, onEach(opRead, ofTopic, names), w.offsetIn
+	q.request, q.perResource, q.state = request, onEach(opRead, resourceTopic, names), w.committedOffset
 	return q
 }
 
-func (w *table) endTransaction() question {
+func (w *requestsRun) endTransaction() authCase {
 	w.addAll()
-	p := w.producers[w.id]
-	return gated(&protocol.EndTxnRequest{TransactionalId: w.id, ProducerId: p.ID, ProducerEpoch: p.Epoch, Committed: w.r.OneIn(2)}, w.writesID())
+	p := w.producers[w.txnID]
+	return requiring(&protocol.EndTxnRequest{TransactionalId: w.txnID, ProducerId: p.ID, ProducerEpoch: p.Epoch, Committed: w.r.OneIn(2)}, w.txnWriteAction())
 }
 
-func (w *table) describeTransactions() question {
+func (w *requestsRun) describeTransactions() authCase {
 	ids := scenario.Some(w.r, transactionIDs())
-	return question{request: &protocol.DescribeTransactionsRequest{TransactionalIds: ids}, rows: onEach(opDescribe, ofTransaction, ids)}
+	return authCase{request: &protocol.DescribeTransactionsRequest{TransactionalIds: ids}, perResource: onEach(opDescribe, resourceTxnID, ids)}
 }

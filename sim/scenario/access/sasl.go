@@ -10,230 +10,236 @@ import (
 	"barnabas/sim/scenario"
 )
 
-func loginsSetup(d *scenario.Draws) scenario.Setup {
-	return withUsers(d, scenario.Setup{Brokers: 1}, scenario.Pick(d, allMechanisms, allMechanisms, "SCRAM-SHA-512,SCRAM-SHA-256")).With(
+func saslSetup(d *scenario.Draws) scenario.Setup {
+	return withSASL(d, scenario.Setup{Brokers: 1}, scenario.Pick(d, allMechanisms, allMechanisms, "SCRAM-SHA-512,SCRAM-SHA-256")).With(
 		"connections.max.reauth.ms", scenario.Pick(d, "0", "3000", "5000", "12000"), "sasl.server.max.receive.size", scenario.Pick(d, "1024", "3000"))
 }
 
-// logins has ann and bob, whose credentials stay the same. Only ann has a password for PLAIN.
-type logins struct {
-	r        *scenario.Run
-	ann, bob *credential
-	hasPlain bool
-	session  time.Duration
+// saslRun has ann and bob, whose credentials stay the same. Only ann has a password for PLAIN.
+type saslRun struct {
+	r               *scenario.Run
+	ann, bob        *credential
+	hasPlain        bool
+	sessionLifetime time.Duration
 }
 
-func playLogins(r *scenario.Run) {
-	w := &logins{
-		r: r, hasPlain: r.Setting("sasl.enabled.mechanisms") == allMechanisms, session: millis(r, "connections.max.reauth.ms"),
-		ann: drawCredential(r, "ann", sha256Kind).withPassword("ann's password"), bob: drawCredential(r, "bob", scenario.Pick(r, sha256Kind, sha512Kind)),
+func playSASL(r *scenario.Run) {
+	w := &saslRun{
+		r: r, hasPlain: r.Setting("sasl.enabled.mechanisms") == allMechanisms, sessionLifetime: durationConfig(r, "connections.max.reauth.ms"),
+		ann: randomCredential(r, "ann", scramSHA256).withPassword("ann's password"), bob: randomCredential(r, "bob", scenario.Pick(r, scramSHA256, scramSHA512)),
 	}
-	tellApart(&rules{r: r})
+	grantIdentifyingACLs(&aclModel{r: r})
 	w.store(w.ann)
 	w.store(w.bob)
 	for _, passage := range scenario.Shuffled(r, []func(){
-		w.wrongFirstMessages, w.wrongLastMessages, w.wrongPlainMessages, w.replay, w.unknownUser, w.wrongOrder, w.otherMechanism,
-		w.requestBehindRefusal, w.deletedMeanwhile, w.silence, w.longRequests, w.sessions, w.wrongRenewals, w.settledUser,
+		w.invalidFirstMessages, w.invalidFinalMessages, w.invalidPlainMessages, w.replay, w.unknownUser, w.outOfOrderRequests, w.unsupportedMechanism,
+		w.requestAfterProof, w.deletedDuringExchange, w.authenticationTimeout, w.oversizedRequests, w.reauthentication, w.invalidReauthentication, w.staticUser,
 	}) {
 		passage()
 	}
 }
 
-func (w *logins) store(c *credential) {
+func (w *saslRun) store(c *credential) {
 	request := &protocol.AlterUserScramCredentialsRequest{Upsertions: []protocol.ScramCredentialUpsertion{c.upsertion()}}
 	w.r.Expect(scenario.Change[protocol.Message](w.r, request, scenario.Latest))
 }
 
-// stranger connects, and may ask for the versions first.
-func (w *logins) stranger(mayBeRaw bool) *login {
-	l := dialUsers(w.r, 1)
+// dialUnauthenticated connects, and may ask for the versions first.
+func (w *saslRun) dialUnauthenticated(mayBeRaw bool) *saslClient {
+	l := dialSASL(w.r, 1)
 	if l.isRaw = mayBeRaw && w.r.OneIn(4); w.r.OneIn(3) {
-		w.r.Expect(l.ask(protocol.NewApiVersionsRequest(), 0))
+		w.r.Expect(l.roundTrip(protocol.NewApiVersionsRequest(), 0))
 	}
 	return l
 }
 
-// inside returns a connection on which the user has logged in.
-func (w *logins) inside(c *credential) *login {
-	l := w.stranger(false)
-	w.mustEnter(l, c)
+// dialAuthenticated returns a connection on which the user has logged in.
+func (w *saslRun) dialAuthenticated(c *credential) *saslClient {
+	l := w.dialUnauthenticated(false)
+	w.mustAuthenticate(l, c)
 	return l
 }
 
-func (w *logins) mustEnter(l *login, c *credential) {
-	scenario.Same(w.r, "whether "+c.user+" is taken in", l.enter(c, w.hasPlain && c.password != "" && w.r.OneIn(4)), true)
+func (w *saslRun) mustAuthenticate(l *saslClient, c *credential) {
+	scenario.Same(w.r, "whether "+c.user+" is taken in", l.authenticate(c, w.hasPlain && c.password != "" && w.r.OneIn(4)), true)
 }
 
-func (w *logins) mustRefuse(l *login, message string) {
+func (w *saslRun) mustReject(l *saslClient, message string) {
 	w.r.Step("a client says %q", message)
-	if said, isTaken := l.say(message); isTaken {
+	if said, isTaken := l.sendToken(message); isTaken {
 		w.r.Wrong("the broker takes the message, and answers %q", said)
 	}
 }
 
-func (w *logins) wrongFirstMessages() {
+func (w *saslRun) invalidFirstMessages() {
 	for _, message := range []string{
 		"n,", "n,,n=bob", "p=tls-unique,,n=bob,r=1", "n,a=ann,n=bob,r=1", "n,,n=,r=1", "n,,n=bob,r=", "n,,n=b=ob,r=1", "n,,r=1,n=bob",
 		"n,,n=bob,x=1", "n,,bob,r=1", "n,,n=bob,r=1,tokenauth=true",
 	} {
-		l := w.stranger(true)
-		l.choose(w.bob.mechanism())
-		w.mustRefuse(l, message)
+		l := w.dialUnauthenticated(true)
+		l.mustHandshake(w.bob.mechanism())
+		w.mustReject(l, message)
 	}
 }
 
-// wrongLastMessages alters one thing in each. Where that is not the proof, the proof fits the altered message.
-func (w *logins) wrongLastMessages() {
+// invalidFinalMessages alters one thing in each. Where that is not the proof, the proof fits the altered message.
+func (w *saslRun) invalidFinalMessages() {
 	r := w.r
-	withProof := func(alter func(proof []byte) []byte) func(*exchange) string {
-		return func(e *exchange) string { return e.unproven() + ",p=" + encoded(alter(e.proof(e.unproven()))) }
+	withProof := func(alter func(proof []byte) []byte) func(*scramExchange) string {
+		return func(e *scramExchange) string {
+			return e.finalWithoutProof() + ",p=" + base64Of(alter(e.proof(e.finalWithoutProof())))
+		}
 	}
-	for _, message := range []func(*exchange) string{
-		func(e *exchange) string { return e.unproven() },
-		func(e *exchange) string { return e.proven(e.unproven()) + "*" },
-		func(e *exchange) string { return e.proven(e.unproven() + "x") },
-		func(e *exchange) string { return e.proven(e.unproven()[:len(e.unproven())-r.Between(1, 24)]) },
-		func(e *exchange) string { return e.proven("c=" + encoded([]byte("n,a=eve,")) + ",r=" + e.nonce) },
-		func(e *exchange) string { return e.proven("c=" + encoded([]byte(e.header))) },
-		func(e *exchange) string { return e.header + e.first },
+	for _, message := range []func(*scramExchange) string{
+		func(e *scramExchange) string { return e.finalWithoutProof() },
+		func(e *scramExchange) string { return e.finalMessage(e.finalWithoutProof()) + "*" },
+		func(e *scramExchange) string { return e.finalMessage(e.finalWithoutProof() + "x") },
+		func(e *scramExchange) string {
+			return e.finalMessage(e.finalWithoutProof()[:len(e.finalWithoutProof())-r.Between(1, 24)])
+		},
+		func(e *scramExchange) string {
+			return e.finalMessage("c=" + base64Of([]byte("n,a=eve,")) + ",r=" + e.nonce)
+		},
+		func(e *scramExchange) string { return e.finalMessage("c=" + base64Of([]byte(e.header))) },
+		func(e *scramExchange) string { return e.header + e.firstBare },
 		withProof(func([]byte) []byte { return nil }),
 		withProof(func(p []byte) []byte { return p[:len(p)-1] }),
 		withProof(func(p []byte) []byte { return append(p, 0) }),
 		withProof(func(p []byte) []byte { p[r.Below(len(p))] ^= 1 << r.Below(8); return p }),
 	} {
-		l := w.stranger(true)
-		w.mustRefuse(l, message(l.begin(w.bob)))
+		l := w.dialUnauthenticated(true)
+		w.mustReject(l, message(l.startScram(w.bob)))
 	}
 }
 
-func (w *logins) wrongPlainMessages() {
+func (w *saslRun) invalidPlainMessages() {
 	if !w.hasPlain {
 		return
 	}
 	own := w.ann.password
 	for _, parts := range [][]string{
 		{"bob", "ann", own},
-		{administrator, "ann", own},
+		{adminUser, "ann", own},
 		{"", "ann", ""},
 		{"ann", own},
 		{"", "ann", own, ""},
 		{"", "", own},
 		scenario.Pick(w.r, []string{"", "ann", own[:len(own)-1]}, []string{"", "Ann", own}, []string{"", "ann", adminPassword}),
-		{"", administrator, adminPassword[:len(adminPassword)-1]},
-		{"", administrator, adminPassword + "x"},
-		{"", administrator, own},
-		{"", administrator, strings.ToUpper(adminPassword)},
+		{"", adminUser, adminPassword[:len(adminPassword)-1]},
+		{"", adminUser, adminPassword + "x"},
+		{"", adminUser, own},
+		{"", adminUser, strings.ToUpper(adminPassword)},
 	} {
-		l := w.stranger(true)
-		l.choose(plain)
-		w.mustRefuse(l, strings.Join(parts, "\x00"))
+		l := w.dialUnauthenticated(true)
+		l.mustHandshake(plain)
+		w.mustReject(l, strings.Join(parts, "\x00"))
 	}
 }
 
 // replay says again what has let a client in.
-func (w *logins) replay() {
-	first, second := w.stranger(true), w.stranger(true)
-	e := first.begin(w.bob)
-	scenario.Same(w.r, "whether bob is taken in", first.finish(e), true)
-	first.judgeUser("bob")
-	second.choose(e.mechanism())
-	second.say(e.header + e.first)
-	w.mustRefuse(second, e.proven(e.unproven()))
+func (w *saslRun) replay() {
+	first, second := w.dialUnauthenticated(true), w.dialUnauthenticated(true)
+	e := first.startScram(w.bob)
+	scenario.Same(w.r, "whether bob is taken in", first.finishScram(e), true)
+	first.checkPrincipal("bob")
+	second.mustHandshake(e.mechanism())
+	second.sendToken(e.header + e.firstBare)
+	w.mustReject(second, e.finalMessage(e.finalWithoutProof()))
 }
 
 // unknownUser looks like a user with a wrong password: it has a salt of its own that stays, and gets the same refusal.
-func (w *logins) unknownUser() {
+func (w *saslRun) unknownUser() {
 	var salts, refusals []string
 	for _, user := range []string{nobody, nobody, "somebody", "bob"} {
 		w.r.Step("%s logs in with a wrong password", user)
-		l := w.stranger(false)
-		e := l.begin(drawCredential(w.r, user, w.bob.kind))
-		scenario.Same(w.r, "whether the client is taken in", l.finish(e), false)
-		salts, refusals = append(salts, e.toldSalt), append(refusals, l.refusal)
+		l := w.dialUnauthenticated(false)
+		e := l.startScram(randomCredential(w.r, user, w.bob.kind))
+		scenario.Same(w.r, "whether the client is taken in", l.finishScram(e), false)
+		salts, refusals = append(salts, e.serverSalt), append(refusals, l.lastError)
 	}
 	if salts[0] != salts[1] || salts[1] == salts[2] || len(slices.Compact(slices.Clone(refusals))) > 1 {
 		w.r.Wrong("a stranger can tell which users exist: the salts are %q, and the refusals %q", salts, refusals)
 	}
 }
 
-// wrongOrder sends requests before the login is over.
-func (w *logins) wrongOrder() {
+// outOfOrderRequests sends requests before the login is over.
+func (w *saslRun) outOfOrderRequests() {
 	r := w.r
 	r.Step("a request comes before the login")
-	l := w.stranger(false)
+	l := w.dialUnauthenticated(false)
 	l.ping()
-	l.awaitEndNow()
+	l.awaitImmediateClose()
 
 	r.Step("SaslAuthenticate comes before SaslHandshake")
-	l = w.stranger(false)
-	r.Expect(l.ask(&protocol.SaslAuthenticateRequest{AuthBytes: []byte("n,,n=bob,r=1")}, 1), protocol.ErrIllegalSaslState)
-	l.awaitEndNow()
+	l = w.dialUnauthenticated(false)
+	r.Expect(l.roundTrip(&protocol.SaslAuthenticateRequest{AuthBytes: []byte("n,,n=bob,r=1")}, 1), protocol.ErrIllegalSaslState)
+	l.awaitImmediateClose()
 
 	r.Step("a request comes during the login")
-	if l = w.stranger(false); r.OneIn(2) {
-		l.choose(w.bob.mechanism())
+	if l = w.dialUnauthenticated(false); r.OneIn(2) {
+		l.mustHandshake(w.bob.mechanism())
 	} else {
-		l.begin(w.bob)
+		l.startScram(w.bob)
 	}
 	request := &protocol.CreateTopicsRequest{TimeoutMs: timeoutMs, Topics: []protocol.CreatableTopic{{Name: nobody, NumPartitions: 1, ReplicationFactor: 1}}}
-	r.Expect(l.ask(request, scenario.Latest), protocol.ErrIllegalSaslState)
-	l.awaitEndNow()
+	r.Expect(l.roundTrip(request, scenario.Latest), protocol.ErrIllegalSaslState)
+	l.awaitImmediateClose()
 	scenario.Same(r, "whether the topic exists", r.Partition(nobody, 0) != nil, false)
 
 	r.Step("a login begins on the listener that asks nobody")
-	l = &login{line: dial(r, r.Address(1), "")}
-	scenario.Same(r, "the code of SaslHandshake", l.shakeHands(w.bob.mechanism()), protocol.ErrIllegalSaslState)
+	l = &saslClient{rawConn: dial(r, r.Address(1), "")}
+	scenario.Same(r, "the code of SaslHandshake", l.handshake(w.bob.mechanism()), protocol.ErrIllegalSaslState)
 }
 
-func (w *logins) otherMechanism() {
+func (w *saslRun) unsupportedMechanism() {
 	mechanisms := []string{"GSSAPI", "OAUTHBEARER", "SCRAM-SHA-1", ""}
 	if !w.hasPlain {
 		mechanisms = append(mechanisms, plain)
 	}
 	for _, mechanism := range mechanisms {
 		w.r.Step("a client chooses %q", mechanism)
-		l := w.stranger(true)
-		scenario.Same(w.r, "the code of SaslHandshake", l.shakeHands(mechanism), protocol.ErrUnsupportedSaslMechanism)
-		l.awaitEndNow()
+		l := w.dialUnauthenticated(true)
+		scenario.Same(w.r, "the code of SaslHandshake", l.handshake(mechanism), protocol.ErrUnsupportedSaslMechanism)
+		l.awaitImmediateClose()
 	}
 }
 
-// requestBehindRefusal sends a request right behind the proof. It is served if the proof is right, and else not.
-func (w *logins) requestBehindRefusal() {
-	for _, c := range []*credential{w.bob, drawCredential(w.r, "bob", w.bob.kind)} {
+// requestAfterProof sends a request right behind the proof. It is served if the proof is right, and else not.
+func (w *saslRun) requestAfterProof() {
+	for _, c := range []*credential{w.bob, randomCredential(w.r, "bob", w.bob.kind)} {
 		w.r.Step("a request comes right behind a proof, which is right: %t", c == w.bob)
-		l := w.stranger(false)
-		e := l.begin(c)
-		proof, behind := l.send(&protocol.SaslAuthenticateRequest{AuthBytes: []byte(e.proven(e.unproven()))}, 1), l.ping()
-		l.answer(proof)
+		l := w.dialUnauthenticated(false)
+		e := l.startScram(c)
+		proof, behind := l.send(&protocol.SaslAuthenticateRequest{AuthBytes: []byte(e.finalMessage(e.finalWithoutProof()))}, 1), l.ping()
+		l.mustReceive(proof)
 		scenario.Same(w.r, "whether the request is served", l.receive(behind) != nil, c == w.bob)
 	}
 }
 
-// deletedMeanwhile deletes a user between challenge and proof. Another user may get the name.
-func (w *logins) deletedMeanwhile() {
-	r, c := w.r, drawCredential(w.r, "eve", sha512Kind)
+// deletedDuringExchange deletes a user between challenge and proof. Another user may get the name.
+func (w *saslRun) deletedDuringExchange() {
+	r, c := w.r, randomCredential(w.r, "eve", scramSHA512)
 	w.store(c)
-	l := w.stranger(true)
-	e := l.begin(c)
+	l := w.dialUnauthenticated(true)
+	e := l.startScram(c)
 	r.Step("a user is deleted while it logs in")
 	request := &protocol.AlterUserScramCredentialsRequest{Deletions: []protocol.ScramCredentialDeletion{{Name: c.user, Mechanism: c.kind}}}
 	if r.Expect(scenario.Change[protocol.Message](r, request, scenario.Latest)); r.OneIn(2) {
-		w.store(drawCredential(r, c.user, c.kind))
+		w.store(randomCredential(r, c.user, c.kind))
 	}
-	scenario.Same(r, "whether the user is taken in", l.finish(e), false)
+	scenario.Same(r, "whether the user is taken in", l.finishScram(e), false)
 }
 
-// silence takes too long to log in, whatever else the client says meanwhile.
-func (w *logins) silence() {
+// authenticationTimeout takes too long to log in, whatever else the client says meanwhile.
+func (w *saslRun) authenticationTimeout() {
 	const patience = 10 * time.Second
 	r, since := w.r, w.r.Now()
 	r.Step("a client does not finish its login")
-	l := w.stranger(false)
+	l := w.dialUnauthenticated(false)
 	if r.Sleep(patience / 2); r.OneIn(2) {
-		l.begin(w.bob)
+		l.startScram(w.bob)
 	}
-	l.awaitEnd(since, patience)
+	l.awaitClose(since, patience)
 }
 
 // padded returns the frame of a call with so many bytes. Brokers pass over bytes behind a request.
@@ -241,14 +247,14 @@ func padded(c *call, bytes int) []byte {
 	return framed(append(c.bytes, make([]byte, bytes-len(c.bytes))...))
 }
 
-// longRequests are bounded for strangers alone.
-func (w *logins) longRequests() {
-	most := number(w.r, "sasl.server.max.receive.size")
+// oversizedRequests are bounded for strangers alone.
+func (w *saslRun) oversizedRequests() {
+	most := intConfig(w.r, "sasl.server.max.receive.size")
 	for _, try := range []struct {
-		l        *login
+		l        *saslClient
 		bytes    int
 		isServed bool
-	}{{w.stranger(false), most, true}, {w.stranger(false), most + 1, false}, {w.inside(w.bob), 2 * most, true}} {
+	}{{w.dialUnauthenticated(false), most, true}, {w.dialUnauthenticated(false), most + 1, false}, {w.dialAuthenticated(w.bob), 2 * most, true}} {
 		w.r.Step("a request has %d bytes, and those of strangers may have %d", try.bytes, most)
 		c := try.l.prepare(protocol.NewApiVersionsRequest(), 0)
 		try.l.write(padded(c, try.bytes))
@@ -256,57 +262,57 @@ func (w *logins) longRequests() {
 	}
 }
 
-// sessions renews a session some times, and lets it end.
-func (w *logins) sessions() {
+// reauthentication renews a session some times, and lets it end.
+func (w *saslRun) reauthentication() {
 	r, c := w.r, scenario.Pick(w.r, w.ann, w.bob)
-	l := w.inside(c)
+	l := w.dialAuthenticated(c)
 	for left := r.Below(3); ; left-- {
-		r.Step("%s uses a session of %v up to its end", c.user, w.session)
-		scenario.Same(r, "the lifetime of the session", l.session, w.session)
-		if w.session == 0 {
+		r.Step("%s uses a session of %v up to its end", c.user, w.sessionLifetime)
+		scenario.Same(r, "the lifetime of the session", l.sessionLifetime, w.sessionLifetime)
+		if w.sessionLifetime == 0 {
 			r.Sleep(11 * time.Second)
-			l.judgeUser(c.user)
-			scenario.Same(r, "the code of another SaslHandshake", l.shakeHands(c.mechanism()), protocol.ErrIllegalSaslState)
+			l.checkPrincipal(c.user)
+			scenario.Same(r, "the code of another SaslHandshake", l.handshake(c.mechanism()), protocol.ErrIllegalSaslState)
 			return
 		}
-		r.Sleep(w.session - slack)
-		l.judgeUser(c.user)
+		r.Sleep(w.sessionLifetime - slack)
+		l.checkPrincipal(c.user)
 		if left == 0 {
 			break
 		}
 		r.Sleep(scenario.Pick(r, 0, 2*slack)) // a client may renew a session that is over
-		w.mustEnter(l, c)
+		w.mustAuthenticate(l, c)
 	}
 	r.Step("%s sends a request after its session", c.user)
 	if r.Sleep(slack); r.OneIn(2) {
-		l.begin(c) // half a login renews nothing
+		l.startScram(c) // half a login renews nothing
 	}
 	l.ping()
-	l.awaitEndNow()
+	l.awaitImmediateClose()
 }
 
-// wrongRenewals come too soon, have a wrong password, or are of another user.
-func (w *logins) wrongRenewals() {
+// invalidReauthentication come too soon, have a wrong password, or are of another user.
+func (w *saslRun) invalidReauthentication() {
 	r := w.r
-	if w.session == 0 {
+	if w.sessionLifetime == 0 {
 		return
 	}
-	for _, c := range []*credential{w.ann, drawCredential(r, "bob", w.bob.kind)} {
-		l := w.inside(w.bob)
+	for _, c := range []*credential{w.ann, randomCredential(r, "bob", w.bob.kind)} {
+		l := w.dialAuthenticated(w.bob)
 		r.Step("bob renews its session at once")
-		scenario.Same(r, "the code of SaslHandshake", l.shakeHands(c.mechanism()), protocol.ErrIllegalSaslState)
+		scenario.Same(r, "the code of SaslHandshake", l.handshake(c.mechanism()), protocol.ErrIllegalSaslState)
 		r.Sleep(time.Second)
 		r.Step("bob renews its session with another credential, of %s", c.user)
-		scenario.Same(r, "whether that is taken", l.enter(c, false), false)
+		scenario.Same(r, "whether that is taken", l.authenticate(c, false), false)
 	}
 }
 
-// settledUser has no session that ends: nodes log in to each other as such a user.
-func (w *logins) settledUser() {
+// staticUser has no session that ends: nodes log in to each other as such a user.
+func (w *saslRun) staticUser() {
 	r := w.r
-	r.Step("%s logs in", administrator)
-	l := w.inside(&credential{user: administrator, kind: sha256Kind, password: adminPassword})
-	scenario.Same(r, fmt.Sprint("the lifetime of the session of ", administrator), l.session, 0)
-	r.Sleep(w.session + slack)
-	l.judgeUser(administrator)
+	r.Step("%s logs in", adminUser)
+	l := w.dialAuthenticated(&credential{user: adminUser, kind: scramSHA256, password: adminPassword})
+	scenario.Same(r, fmt.Sprint("the lifetime of the session of ", adminUser), l.sessionLifetime, 0)
+	r.Sleep(w.sessionLifetime + slack)
+	l.checkPrincipal(adminUser)
 }

@@ -20,16 +20,16 @@ import (
 
 // Kafka's numbers of the kinds of SCRAM.
 const (
-	sha256Kind int8 = 1
-	sha512Kind int8 = 2
+	scramSHA256 int8 = 1
+	scramSHA512 int8 = 2
 )
 
 const (
-	plain           = "PLAIN"
-	iterationsLeast = 4096
-	iterationsMost  = 16384
-	administrator   = "admin"
-	adminPassword   = "a password"
+	plain         = "PLAIN"
+	minIterations = 4096
+	maxIterations = 16384
+	adminUser     = "admin"
+	adminPassword = "a password"
 )
 
 // credential is what a client knows of a password.
@@ -41,16 +41,16 @@ type credential struct {
 	iterations   int32
 }
 
-// drawCredential draws one without a password.
-func drawCredential(r *scenario.Run, user string, kind int8) *credential {
-	c := &credential{user: user, kind: kind, iterations: scenario.Pick[int32](r, iterationsLeast, 5000, iterationsMost)}
+// randomCredential draws one without a password.
+func randomCredential(r *scenario.Run, user string, kind int8) *credential {
+	c := &credential{user: user, kind: kind, iterations: scenario.Pick[int32](r, minIterations, 5000, maxIterations)}
 	c.salt, c.salted = fmt.Append(nil, "salt ", r.Below(1<<30)), c.digest(fmt.Append(nil, r.Below(1<<30)))
 	return c
 }
 
 // withPassword makes the credential one of a password.
 func (c *credential) withPassword(password string) *credential {
-	c.password, c.iterations = password, iterationsLeast
+	c.password, c.iterations = password, minIterations
 	c.hashPassword()
 	return c
 }
@@ -66,7 +66,7 @@ func (c *credential) upsertion() protocol.ScramCredentialUpsertion {
 func (c *credential) mechanism() string { return fmt.Sprint("SCRAM-SHA-", 8*c.hash().Size()) }
 
 func (c *credential) hash() hash.Hash {
-	if c.kind == sha512Kind {
+	if c.kind == scramSHA512 {
 		return sha512.New()
 	}
 	return sha256.New()
@@ -84,124 +84,128 @@ func (c *credential) mac(key []byte, text string) []byte {
 	return h.Sum(nil)
 }
 
-func encoded(p []byte) string { return base64.StdEncoding.EncodeToString(p) }
+func base64Of(p []byte) string { return base64.StdEncoding.EncodeToString(p) }
 
-// login is a line to the listener that asks who clients are.
-type login struct {
-	*line
-	isRaw   bool          // messages have no header, as after SaslHandshake in version 0
-	refusal string        // the text of the last refusal
-	session time.Duration // that the last answer told
+// saslClient is a line to the listener that asks who clients are.
+type saslClient struct {
+	*rawConn
+	isRaw           bool          // messages have no header, as after SaslHandshake in version 0
+	lastError       string        // the text of the last refusal
+	sessionLifetime time.Duration // that the last answer told
 }
 
-func dialUsers(r *scenario.Run, broker int32) *login {
-	return &login{line: dial(r, r.UsersAddress(broker), "")}
+func dialSASL(r *scenario.Run, broker int32) *saslClient {
+	return &saslClient{rawConn: dial(r, r.UsersAddress(broker), "")}
 }
 
-// shakeHands chooses a mechanism, and returns the code of the answer.
-func (l *login) shakeHands(mechanism string) protocol.Error {
+// handshake chooses a mechanism, and returns the code of the answer.
+func (l *saslClient) handshake(mechanism string) protocol.Error {
 	version := int16(1)
 	if l.isRaw {
 		version = 0
 	}
-	answer := l.ask(&protocol.SaslHandshakeRequest{Mechanism: mechanism}, version).(*protocol.SaslHandshakeResponse)
+	answer := l.roundTrip(&protocol.SaslHandshakeRequest{Mechanism: mechanism}, version).(*protocol.SaslHandshakeResponse)
 	if answer.ErrorCode != protocol.ErrIllegalSaslState {
 		sameSet(l.r, "the mechanisms", answer.Mechanisms, strings.Split(l.r.Setting("sasl.enabled.mechanisms"), ","))
 	}
 	return answer.ErrorCode
 }
 
-func (l *login) choose(mechanism string) {
-	scenario.Same(l.r, "the code of SaslHandshake", l.shakeHands(mechanism), protocol.ErrNone)
+func (l *saslClient) mustHandshake(mechanism string) {
+	scenario.Same(l.r, "the code of SaslHandshake", l.handshake(mechanism), protocol.ErrNone)
 }
 
-// say sends a message of the mechanism. A refusal comes after the delay of the settings, and ends the connection.
-func (l *login) say(message string) (said string, isTaken bool) {
-	r, sent, delay := l.r, l.r.Now(), millis(l.r, "connection.failed.authentication.delay.ms")
+// sendToken sends a message of the mechanism. A refusal comes after the delay of the settings, and ends the connection.
+func (l *saslClient) sendToken(message string) (said string, isTaken bool) {
+	r, sent, delay := l.r, l.r.Now(), durationConfig(l.r, "connection.failed.authentication.delay.ms")
 	if l.isRaw {
 		l.write(framed([]byte(message)))
-		f, has := l.next()
+		f, has := l.nextFrame()
 		if !has {
-			l.awaitEnd(sent, delay)
+			l.awaitClose(sent, delay)
 		}
 		return string(f.bytes), has
 	}
 	request := &protocol.SaslAuthenticateRequest{AuthBytes: []byte(message)}
-	answer := l.ask(request, r.Version(request, 1, scenario.Latest)).(*protocol.SaslAuthenticateResponse)
-	if l.session = time.Duration(answer.SessionLifetimeMs) * time.Millisecond; answer.ErrorCode == protocol.ErrNone {
+	answer := l.roundTrip(request, r.Version(request, 1, scenario.Latest)).(*protocol.SaslAuthenticateResponse)
+	if l.sessionLifetime = time.Duration(answer.SessionLifetimeMs) * time.Millisecond; answer.ErrorCode == protocol.ErrNone {
 		return string(answer.AuthBytes), true
 	}
 	r.Expect(answer, protocol.ErrSaslAuthenticationFailed)
-	judgeTime(r, "the refusal of a login", r.Now().Sub(sent), delay)
-	l.refusal = answer.ErrorMessage.Value
-	l.awaitEndNow()
+	checkDuration(r, "the refusal of a login", r.Now().Sub(sent), delay)
+	l.lastError = answer.ErrorMessage.Value
+	l.awaitImmediateClose()
 	return "", false
 }
 
-// exchange is a login with SCRAM that has got its challenge.
-type exchange struct {
+// scramExchange is a login with SCRAM that has got its challenge.
+type scramExchange struct {
 	*credential
-	header, first    string // the parts of the first message
-	challenge, nonce string
-	toldSalt         string // in base64
-	toldIterations   int
+	header, firstBare string // the parts of the first message
+	challenge, nonce  string
+	serverSalt        string // in base64
+	serverIterations  int
 }
 
 func saslName(user string) string { return strings.NewReplacer("=", "=3D", ",", "=2C").Replace(user) }
 
-// begin sends a first message of SCRAM in one of its forms. Everybody gets a challenge, also who is no user.
-func (l *login) begin(c *credential) *exchange {
+// startScram sends a first message of SCRAM in one of its forms. Everybody gets a challenge, also who is no user.
+func (l *saslClient) startScram(c *credential) *scramExchange {
 	r, name, nonce := l.r, saslName(c.user), fmt.Sprint("nonce", l.r.Below(1<<30))
-	e := &exchange{credential: c, header: scenario.Pick(r, "n,,", "n,,", "y,,", "n,a="+name+","), first: "n=" + name + ",r=" + nonce + scenario.Pick(r, "", ",x=1")}
-	l.choose(c.mechanism())
-	e.challenge, _ = l.say(e.header + e.first)
+	e := &scramExchange{credential: c, header: scenario.Pick(r, "n,,", "n,,", "y,,", "n,a="+name+","), firstBare: "n=" + name + ",r=" + nonce + scenario.Pick(r, "", ",x=1")}
+	l.mustHandshake(c.mechanism())
+	e.challenge, _ = l.sendToken(e.header + e.firstBare)
 	fields := strings.Split(e.challenge, ",")
 	if len(fields) != 3 || !strings.HasPrefix(fields[0], "r="+nonce) || fields[0] == "r="+nonce {
-		r.Wrong("the challenge to %q is %q", e.header+e.first, e.challenge)
+		r.Wrong("the challenge to %q is %q", e.header+e.firstBare, e.challenge)
 	}
-	e.nonce, e.toldSalt = fields[0][2:], fields[1][2:]
-	e.toldIterations, _ = strconv.Atoi(fields[2][2:])
+	e.nonce, e.serverSalt = fields[0][2:], fields[1][2:]
+	e.serverIterations, _ = strconv.Atoi(fields[2][2:])
 	if c.salted == nil {
-		c.salt, _ = base64.StdEncoding.DecodeString(e.toldSalt)
-		c.iterations = int32(e.toldIterations)
+		c.salt, _ = base64.StdEncoding.DecodeString(e.serverSalt)
+		c.iterations = int32(e.serverIterations)
 		c.hashPassword()
 	}
 	return e
 }
 
-// unproven returns the last message up to its proof.
-func (e *exchange) unproven() string { return "c=" + encoded([]byte(e.header)) + ",r=" + e.nonce }
+// finalWithoutProof returns the last message up to its proof.
+func (e *scramExchange) finalWithoutProof() string {
+	return "c=" + base64Of([]byte(e.header)) + ",r=" + e.nonce
+}
 
-func (e *exchange) said(unproven string) string { return e.first + "," + e.challenge + "," + unproven }
+func (e *scramExchange) authMessage(unproven string) string {
+	return e.firstBare + "," + e.challenge + "," + unproven
+}
 
-func (e *exchange) proof(unproven string) []byte {
+func (e *scramExchange) proof(unproven string) []byte {
 	key := e.mac(e.salted, "Client Key")
-	for i, b := range e.mac(e.digest(key), e.said(unproven)) {
+	for i, b := range e.mac(e.digest(key), e.authMessage(unproven)) {
 		key[i] ^= b
 	}
 	return key
 }
 
-func (e *exchange) proven(unproven string) string {
-	return unproven + ",p=" + encoded(e.proof(unproven))
+func (e *scramExchange) finalMessage(unproven string) string {
+	return unproven + ",p=" + base64Of(e.proof(unproven))
 }
 
-// finish sends the proof, and says whether the client is taken in. Then the broker must prove that it knows the user, too.
-func (l *login) finish(e *exchange) bool {
-	said, isTaken := l.say(e.proven(e.unproven()))
+// finishScram sends the proof, and says whether the client is taken in. Then the broker must prove that it knows the user, too.
+func (l *saslClient) finishScram(e *scramExchange) bool {
+	said, isTaken := l.sendToken(e.finalMessage(e.finalWithoutProof()))
 	if isTaken {
-		scenario.Same(l.r, "the broker's signature", said, "v="+encoded(e.mac(e.mac(e.salted, "Server Key"), e.said(e.unproven()))))
-		scenario.Same(l.r, "the salt and the iterations", fmt.Sprint(e.toldSalt, " ", e.toldIterations), fmt.Sprint(encoded(e.salt), " ", e.iterations))
+		scenario.Same(l.r, "the broker's signature", said, "v="+base64Of(e.mac(e.mac(e.salted, "Server Key"), e.authMessage(e.finalWithoutProof()))))
+		scenario.Same(l.r, "the salt and the iterations", fmt.Sprint(e.serverSalt, " ", e.serverIterations), fmt.Sprint(base64Of(e.salt), " ", e.iterations))
 	}
 	return isTaken
 }
 
-// enter logs in with SCRAM or with PLAIN, and says whether the client is taken in.
-func (l *login) enter(c *credential, isPlain bool) bool {
+// authenticate logs in with SCRAM or with PLAIN, and says whether the client is taken in.
+func (l *saslClient) authenticate(c *credential, isPlain bool) bool {
 	if !isPlain {
-		return l.finish(l.begin(c))
+		return l.finishScram(l.startScram(c))
 	}
-	l.choose(plain)
-	_, isTaken := l.say(scenario.Pick(l.r, "", c.user) + "\x00" + c.user + "\x00" + c.password)
+	l.mustHandshake(plain)
+	_, isTaken := l.sendToken(scenario.Pick(l.r, "", c.user) + "\x00" + c.user + "\x00" + c.password)
 	return isTaken
 }

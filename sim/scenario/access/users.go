@@ -10,97 +10,97 @@ import (
 
 // The model in this file knows which credentials count, which ones did before, and who has logged in on which connection.
 
-// withUsers adds the listener that asks who clients are.
-func withUsers(d *scenario.Draws, s scenario.Setup, mechanisms string) scenario.Setup {
-	return guarded(s, false).With("admin.password", adminPassword, "sasl.enabled.mechanisms", mechanisms,
+// withSASL adds the listener that asks who clients are.
+func withSASL(d *scenario.Draws, s scenario.Setup, mechanisms string) scenario.Setup {
+	return withAuthorizer(s, false).With("admin.password", adminPassword, "sasl.enabled.mechanisms", mechanisms,
 		"connection.failed.authentication.delay.ms", scenario.Pick(d, "0", "40", "300"))
 }
 
 const allMechanisms = "SCRAM-SHA-256,SCRAM-SHA-512,PLAIN"
 
 func usersSetup(d *scenario.Draws) scenario.Setup {
-	return withUsers(d, snapshotting(d), allMechanisms)
+	return withSASL(d, withFrequentSnapshots(d), allMechanisms)
 }
 
 // userNames have the characters that SCRAM writes in another way. A credential for admin never counts: that user lives in the settings.
-func userNames() []string { return []string{"ann", "ann,b=2C", "bob", administrator} }
+func userNames() []string { return []string{"ann", "ann,b=2C", "bob", adminUser} }
 
-// tellApart lets each user describe the transactional id that has its name, and no other.
-func tellApart(m *rules) {
-	m.create(each(userNames(), func(user string) rule { return ruleFor(user, allow, on(opDescribe, ofTransaction, user)) })...)
+// grantIdentifyingACLs lets each user describe the transactional id that has its name, and no other.
+func grantIdentifyingACLs(m *aclModel) {
+	m.create(mapSlice(userNames(), func(user string) acl { return aclFor(user, allow, on(opDescribe, resourceTxnID, user)) })...)
 }
 
-// judgeUser finds out by those rights as whom the broker serves a connection. The administrator may do everything.
-func (l *login) judgeUser(user string) {
+// checkPrincipal finds out by those rights as whom the broker serves a connection. The administrator may do everything.
+func (l *saslClient) checkPrincipal(user string) {
 	served, wanted := []string(nil), []string{user}
-	if user == administrator {
+	if user == adminUser {
 		wanted = userNames()
 	}
-	for _, row := range l.ask(&protocol.DescribeTransactionsRequest{TransactionalIds: userNames()}, 0).(*protocol.DescribeTransactionsResponse).TransactionStates {
-		if !isRefusal(row.ErrorCode) {
+	for _, row := range l.roundTrip(&protocol.DescribeTransactionsRequest{TransactionalIds: userNames()}, 0).(*protocol.DescribeTransactionsResponse).TransactionStates {
+		if !isAuthorizationError(row.ErrorCode) {
 			served = append(served, row.TransactionalId)
 		}
 	}
 	scenario.Same(l.r, "the user of the connection", served, wanted)
 }
 
-type users struct {
-	r       *scenario.Run
-	present []*credential
-	drawn   []*credential // all, whether they count, did before, or never did
-	visits  []*visit
+type usersRun struct {
+	r         *scenario.Run
+	current   []*credential
+	generated []*credential // all, whether they count, did before, or never did
+	sessions  []*userSession
 }
 
-// visit is a connection whose client has logged in.
-type visit struct {
-	*login
-	with      *credential
-	broker    int32
-	isRevoked bool // its credential was deleted
-	mayEnd    bool // its credential changed while its broker was away, so the user may be another one of that name
+// userSession is a connection whose client has logged in.
+type userSession struct {
+	*saslClient
+	credential *credential
+	broker     int32
+	isRevoked  bool // its credential was deleted
+	mayClose   bool // its credential changed while its broker was away, so the user may be another one of that name
 }
 
 func playUsers(r *scenario.Run) {
-	w := &users{r: r}
-	tellApart(&rules{r: r})
+	w := &usersRun{r: r}
+	grantIdentifyingACLs(&aclModel{r: r})
 	for range r.Between(14, 22) {
 		if r.OneIn(9) {
-			w.upset()
+			w.disrupt()
 		}
 		w.alter()
-		w.judgeVisits()
+		w.checkSessions()
 		w.describe()
-		w.logIn()
-		w.logIn()
+		w.authenticate()
+		w.authenticate()
 	}
 }
 
-// upset restarts a node, or has one miss changes while its connections stay.
-func (w *users) upset() {
+// disrupt restarts a node, or has one miss changes while its connections stay.
+func (w *usersRun) disrupt() {
 	r := w.r
-	if r.Calm(); len(r.Nodes()) > 1 && len(w.visits) > 0 && !r.OneIn(3) {
-		v := scenario.Pick(r, w.visits...)
-		without(r, v.broker, false, func() {
-			if r.OneIn(2) && v.with.user != administrator { // another user gets the name
-				w.send(alteration{credential: v.with, deletes: true})
-				w.send(alteration{credential: drawCredential(r, v.with.user, v.with.kind)})
+	if r.Calm(); len(r.Nodes()) > 1 && len(w.sessions) > 0 && !r.OneIn(3) {
+		v := scenario.Pick(r, w.sessions...)
+		withNodeDown(r, v.broker, false, func() {
+			if r.OneIn(2) && v.credential.user != adminUser { // another user gets the name
+				w.send(alteration{credential: v.credential, deletes: true})
+				w.send(alteration{credential: randomCredential(r, v.credential.user, v.credential.kind)})
 			}
 			for range r.Between(2, 12) {
 				w.alter()
 			}
 		})
-		w.judgeVisits()
+		w.checkSessions()
 		return
 	}
-	for _, v := range w.visits {
+	for _, v := range w.sessions {
 		v.close()
 	}
-	w.visits = nil
-	upset(r, w.alter)
+	w.sessions = nil
+	disruptNode(r, w.alter)
 }
 
-func (w *users) find(user string, kind int8) *credential {
-	for _, c := range w.present {
+func (w *usersRun) find(user string, kind int8) *credential {
+	for _, c := range w.current {
 		if c.user == user && c.kind == kind {
 			return c
 		}
@@ -115,9 +115,9 @@ type alteration struct {
 	code    protocol.Error
 }
 
-func (w *users) drawAlteration() alteration {
+func (w *usersRun) randomAlteration() alteration {
 	r := w.r
-	a := alteration{credential: drawCredential(r, scenario.Pick(r, userNames()...), scenario.Pick(r, sha256Kind, sha512Kind)), deletes: r.OneIn(3)}
+	a := alteration{credential: randomCredential(r, scenario.Pick(r, userNames()...), scenario.Pick(r, scramSHA256, scramSHA512)), deletes: r.OneIn(3)}
 	switch old := w.find(a.user, a.kind); {
 	case r.OneIn(25):
 		a.user, a.code = "", protocol.ErrUnacceptableCredential
@@ -127,24 +127,24 @@ func (w *users) drawAlteration() alteration {
 		a.code = protocol.ErrResourceNotFound
 	case a.deletes:
 	case r.OneIn(8):
-		a.iterations, a.code = scenario.Pick[int32](r, iterationsLeast-1, iterationsMost+1), protocol.ErrUnacceptableCredential
+		a.iterations, a.code = scenario.Pick[int32](r, minIterations-1, maxIterations+1), protocol.ErrUnacceptableCredential
 	case r.OneIn(20):
 		*scenario.Pick(r, &a.salt, &a.salted), a.code = []byte{}, protocol.ErrUnacceptableCredential
 	default:
 		if old != nil && r.OneIn(3) {
 			a.salt, a.iterations = old.salt, old.iterations
 		}
-		if w.drawn = append(w.drawn, a.credential); r.OneIn(6) {
-			a.withPassword(fmt.Sprint("password ", len(w.drawn)))
+		if w.generated = append(w.generated, a.credential); r.OneIn(6) {
+			a.withPassword(fmt.Sprint("password ", len(w.generated)))
 		}
 	}
 	return a
 }
 
-func (w *users) alter() { w.send(several(w.r, 3, w.drawAlteration)...) }
+func (w *usersRun) alter() { w.send(randomList(w.r, 3, w.randomAlteration)...) }
 
 // send sends some alterations at once. Each user gets all of its own, or none.
-func (w *users) send(all ...alteration) {
+func (w *usersRun) send(all ...alteration) {
 	r, request := w.r, &protocol.AlterUserScramCredentialsRequest{}
 	wrong, names := make(map[string][]protocol.Error), []string(nil)
 	for i, a := range all {
@@ -163,9 +163,9 @@ func (w *users) send(all ...alteration) {
 			wrong[a.user] = append(wrong[a.user], protocol.ErrDuplicateResource)
 		}
 	}
-	r.Step("alter users: %v", each(all, func(a alteration) string { return fmt.Sprintf("%q, kind %d, deleted: %t;", a.user, a.kind, a.deletes) }))
-	answer := changeAll[*protocol.AlterUserScramCredentialsResponse](r, request, len(wrong) < len(names))
-	sameSet(r, "the users in the answer", each(answer.Results, func(row protocol.AlterUserScramCredentialsResult) string { return row.User }), names)
+	r.Step("alter users: %v", mapSlice(all, func(a alteration) string { return fmt.Sprintf("%q, kind %d, deleted: %t;", a.user, a.kind, a.deletes) }))
+	answer := changeOnAllBrokers[*protocol.AlterUserScramCredentialsResponse](r, request, len(wrong) < len(names))
+	sameSet(r, "the users in the answer", mapSlice(answer.Results, func(row protocol.AlterUserScramCredentialsResult) string { return row.User }), names)
 	for _, row := range answer.Results {
 		if codes := wrong[row.User]; !slices.Contains(codes, row.ErrorCode) && (codes != nil || row.ErrorCode != protocol.ErrNone) {
 			r.Wrong("user %q is answered with %v, and its errors are %v", row.User, row.ErrorCode, codes)
@@ -178,64 +178,64 @@ func (w *users) send(all ...alteration) {
 	}
 }
 
-func (w *users) apply(a alteration) {
+func (w *usersRun) apply(a alteration) {
 	old := w.find(a.user, a.kind)
-	if w.present = slices.DeleteFunc(w.present, func(c *credential) bool { return c == old }); !a.deletes {
-		w.present = append(w.present, a.credential)
+	if w.current = slices.DeleteFunc(w.current, func(c *credential) bool { return c == old }); !a.deletes {
+		w.current = append(w.current, a.credential)
 	}
-	for _, v := range w.visits {
-		if v.with.user == a.user && v.with.kind == a.kind && a.user != administrator {
-			v.isRevoked, v.mayEnd = v.isRevoked || a.deletes, v.mayEnd || !w.r.IsServing(v.broker)
+	for _, v := range w.sessions {
+		if v.credential.user == a.user && v.credential.kind == a.kind && a.user != adminUser {
+			v.isRevoked, v.mayClose = v.isRevoked || a.deletes, v.mayClose || !w.r.IsServing(v.broker)
 		}
 	}
 }
 
-// judgeVisits looks at the connections: a deleted credential ends them, and a new password does not.
-func (w *users) judgeVisits() {
-	w.visits = slices.DeleteFunc(w.visits, func(v *visit) bool {
+// checkSessions looks at the connections: a deleted credential ends them, and a new password does not.
+func (w *usersRun) checkSessions() {
+	w.sessions = slices.DeleteFunc(w.sessions, func(v *userSession) bool {
 		isServed := v.receive(v.ping()) != nil
-		if isServed == v.isRevoked && (isServed || !v.mayEnd) {
-			w.r.Wrong("the connection of %q to broker %d is served: %t, and its credential is deleted: %t", v.with.user, v.broker, isServed, v.isRevoked)
+		if isServed == v.isRevoked && (isServed || !v.mayClose) {
+			w.r.Wrong("the connection of %q to broker %d is served: %t, and its credential is deleted: %t", v.credential.user, v.broker, isServed, v.isRevoked)
 		}
 		return !isServed
 	})
 }
 
-// logIn tries a credential, which may count or not. PLAIN must match all credentials of the user, and no two have the same password.
-func (w *users) logIn() {
+// authenticate tries a credential, which may count or not. PLAIN must match all credentials of the user, and no two have the same password.
+func (w *usersRun) authenticate() {
 	r := w.r
-	if len(w.drawn) == 0 {
+	if len(w.generated) == 0 {
 		return
 	}
-	c := scenario.Pick(r, w.drawn[max(0, len(w.drawn)-6):]...)
-	if len(w.present) > 0 && r.OneIn(3) {
-		c = scenario.Pick(r, w.present...)
+	c := scenario.Pick(r, w.generated[max(0, len(w.generated)-6):]...)
+	if len(w.current) > 0 && r.OneIn(3) {
+		c = scenario.Pick(r, w.current...)
 	}
 	isPlain := c.password != "" && r.OneIn(2)
-	counts := w.find(c.user, c.kind) == c && c.user != administrator && (!isPlain || w.find(c.user, sha256Kind) == nil || w.find(c.user, sha512Kind) == nil)
-	if c.user == administrator && r.OneIn(2) {
-		c, isPlain, counts = &credential{user: administrator, kind: c.kind, password: adminPassword}, !r.OneIn(4), true
+	counts := w.find(c.user, c.kind) == c && c.user != adminUser && (!isPlain || w.find(c.user, scramSHA256) == nil || w.find(c.user, scramSHA512) == nil)
+	if c.user == adminUser && r.OneIn(2) {
+		c, isPlain, counts = &credential{user: adminUser, kind: c.kind, password: adminPassword}, !r.OneIn(4), true
 	}
-	v := &visit{with: c, broker: scenario.Pick(r, r.Serving()...)}
+	v := &userSession{credential: c, broker: scenario.Pick(r, r.Serving()...)}
 	r.Step("%q logs in at broker %d with its password for %s, by PLAIN: %t", c.user, v.broker, c.mechanism(), isPlain)
-	v.login = dialUsers(r, v.broker)
+	v.saslClient = dialSASL(r, v.broker)
 	v.isRaw = r.OneIn(5)
-	if scenario.Same(r, "whether the login succeeds", v.enter(c, isPlain), counts); counts {
-		v.judgeUser(c.user)
-		w.visits = append(w.visits, v)
+	if scenario.Same(r, "whether the login succeeds", v.authenticate(c, isPlain), counts); counts {
+		v.checkPrincipal(c.user)
+		w.sessions = append(w.sessions, v)
 	}
 }
 
 // describe asks for some users, or for all.
-func (w *users) describe() {
+func (w *usersRun) describe() {
 	r, request := w.r, &protocol.DescribeUserScramCredentialsRequest{}
 	if r.OneIn(2) {
-		request.Users = several(r, 3, func() protocol.UserName { return protocol.UserName{Name: scenario.Pick(r, userNames()...)} })
+		request.Users = randomList(r, 3, func() protocol.UserName { return protocol.UserName{Name: scenario.Pick(r, userNames()...)} })
 	}
 	var wanted []protocol.DescribeUserScramCredentialsResult
 	for _, user := range userNames() {
 		row := protocol.DescribeUserScramCredentialsResult{User: user}
-		for _, kind := range []int8{sha256Kind, sha512Kind} {
+		for _, kind := range []int8{scramSHA256, scramSHA512} {
 			if c := w.find(user, kind); c != nil {
 				row.CredentialInfos = append(row.CredentialInfos, protocol.CredentialInfo{Mechanism: kind, Iterations: c.iterations})
 			}

@@ -14,10 +14,10 @@ import (
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
 		{Name: "admin-topics", Doc: "topics are made, grown and deleted, and every request that describes them agrees", Setup: topicsSetup, Play: playTopics},
-		{Name: "admin-settings", Doc: "settings change at every layer, and brokers show and use the value in force", Setup: settingsSetup, Play: playSettings},
-		{Name: "admin-features", Doc: "features are raised and lowered, and brokers serve what the levels allow", Setup: anyCluster, Play: playFeatures},
-		{Name: "admin-interrupted", Doc: "the controller dies while a broker has passed a change on to it", Setup: interruptedSetup, Play: interrupted},
-		{Name: "admin-metrics", Doc: "the metrics of each broker add up to what the client did", Setup: anyCluster, Play: playMetrics},
+		{Name: "admin-settings", Doc: "settings change at every layer, and brokers show and use the value in force", Setup: configsSetup, Play: playConfigs},
+		{Name: "admin-features", Doc: "features are raised and lowered, and brokers serve what the levels allow", Setup: randomCluster, Play: playFeatures},
+		{Name: "admin-interrupted", Doc: "the controller dies while a broker has passed a change on to it", Setup: interruptedSetup, Play: playInterrupted},
+		{Name: "admin-metrics", Doc: "the metrics of each broker add up to what the client did", Setup: randomCluster, Play: playMetrics},
 		{Name: "admin-functions", Doc: "drawn input goes to the functions that read settings, place replicas and replay metadata", Setup: oneBroker, Play: playFunctions},
 	}
 }
@@ -29,8 +29,8 @@ func playFunctions(r *scenario.Run) {
 	for range 8 {
 		checkProperties(r)
 		checkEnvironment(r)
-		checkStartValue(r)
-		checkContradiction(r)
+		checkStartupValue(r)
+		checkBoundaryCase(r)
 		checkDecimals(r)
 		checkNewPlacement(r)
 		checkSpread(r)
@@ -51,20 +51,20 @@ func playFunctions(r *scenario.Run) {
 // timeoutMs is how long the controller may take for a change.
 const timeoutMs = 10_000
 
-// faults are the codes of all that is wrong with a row of a request. The broker may answer with any of them.
-type faults []protocol.Error
+// expectedErrors are the codes of all that is wrong with a row of a request. The broker may answer with any of them.
+type expectedErrors []protocol.Error
 
-// note adds the code if the row has that fault.
-func (f *faults) note(has bool, code protocol.Error) {
+// addIf adds the code if the row has that fault.
+func (f *expectedErrors) addIf(has bool, code protocol.Error) {
 	if has {
 		*f = append(*f, code)
 	}
 }
 
-// judge compares the code of an answer with the faults, and says whether the row was taken.
-func (f faults) judge(r *scenario.Run, what string, got protocol.Error) bool {
+// check compares the code of an answer with the faults, and says whether the row was taken.
+func (f expectedErrors) check(r *scenario.Run, what string, got protocol.Error) bool {
 	if len(f) == 0 {
-		f = faults{protocol.ErrNone}
+		f = expectedErrors{protocol.ErrNone}
 	}
 	if !slices.Contains(f, got) {
 		r.Wrong("%s is answered with %v, and right is %v", what, got, f)
@@ -92,19 +92,19 @@ func distinct[T comparable](rows []T) (first []T) {
 	return first
 }
 
-// keys returns the keys of a map in ascending order.
-func keys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
+// sortedKeys returns the keys of a map in ascending order.
+func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
 
-// few draws from one to most of the values.
-func few[T any](d scenario.Drawer, values []T, most int) []T {
+// chooseFew draws from one to most of the values.
+func chooseFew[T any](d scenario.Drawer, values []T, most int) []T {
 	return scenario.Shuffled(d, values)[:1+d.Below(min(most, len(values)))]
 }
 
-// rows draws how many rows a request has: mostly one.
-func rows(d scenario.Drawer) int { return scenario.Pick(d, 1, 1, 2, 3) }
+// chooseItemCount draws how many rows a request has: mostly one.
+func chooseItemCount(d scenario.Drawer) int { return scenario.Pick(d, 1, 1, 2, 3) }
 
-// since returns the value if a version has its field, and else what a client reads there.
-func since[T any](version, first int16, value, absent T) T {
+// sinceVersion returns the value if a version has its field, and else what a client reads there.
+func sinceVersion[T any](version, first int16, value, absent T) T {
 	if version < first {
 		return absent
 	}

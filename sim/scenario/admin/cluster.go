@@ -2,9 +2,9 @@ package admin
 
 import "barnabas/sim/scenario"
 
-// anyCluster draws a cluster that can do without any one broker, or a single broker. Its metadata log is often short, so that a node that
+// randomCluster draws a cluster that can do without any one broker, or a single broker. Its metadata log is often short, so that a node that
 // was away learns the metadata from a snapshot. Retention never deletes a record there.
-func anyCluster(d *scenario.Draws) scenario.Setup {
+func randomCluster(d *scenario.Draws) scenario.Setup {
 	s := scenario.Pick(d, scenario.Setup{Brokers: 1}, scenario.Setup{Brokers: 1}, scenario.Setup{Brokers: 3}, scenario.Setup{Brokers: 3},
 		scenario.Setup{Brokers: 4, Voters: 1, Apart: true}, scenario.Setup{Brokers: 4, Voters: 3})
 	if d.OneIn(2) {
@@ -13,16 +13,16 @@ func anyCluster(d *scenario.Draws) scenario.Setup {
 	return s.With("log.initial.task.delay.ms", "3600000", "log.retention.check.interval.ms", "3600000")
 }
 
-// absence is a broker that is away while a walk goes on.
-type absence struct {
-	away int32 // 0: all brokers serve
-	back func()
+// outage is a broker that is away while a walk goes on.
+type outage struct {
+	downBroker int32 // 0: all brokers serve
+	restore    func()
 }
 
-// disturb brings back the broker that is away. If none is, it sends one away or shakes a node, often the controller.
-func (a *absence) disturb(r *scenario.Run) {
+// disrupt brings back the broker that is away. If none is, it sends one away or shakes a node, often the controller.
+func (a *outage) disrupt(r *scenario.Run) {
 	switch {
-	case a.away != 0:
+	case a.downBroker != 0:
 		a.end(r)
 	case len(r.Nodes()) == 1 || r.OneIn(2):
 		id := scenario.Pick(r, r.Controller(), scenario.Pick(r, r.Nodes()...))
@@ -33,35 +33,35 @@ func (a *absence) disturb(r *scenario.Run) {
 	}
 }
 
-func (a *absence) begin(r *scenario.Run, id int32) {
+func (a *outage) begin(r *scenario.Run, id int32) {
 	r.Step("broker %d goes away", id)
-	switch a.away = id; r.Below(3) {
+	switch a.downBroker = id; r.Below(3) {
 	case 0:
 		r.End(id)
-		a.back = func() { r.Start(id) }
+		a.restore = func() { r.Start(id) }
 	case 1:
 		r.Freeze(id)
-		a.back = func() { r.Thaw(id) }
+		a.restore = func() { r.Thaw(id) }
 	default:
 		r.Cut(id)
-		a.back = r.Mend
+		a.restore = r.Mend
 	}
 	r.Settle()
 }
 
 // end brings back the broker that is away, if one is.
-func (a *absence) end(r *scenario.Run) {
-	if a.away != 0 {
-		r.Step("broker %d comes back", a.away)
-		a.back()
-		a.away = 0
+func (a *outage) end(r *scenario.Run) {
+	if a.downBroker != 0 {
+		r.Step("broker %d comes back", a.downBroker)
+		a.restore()
+		a.downBroker = 0
 		r.Calm()
 	}
 }
 
 // isDue draws whether the next step of a walk is a disturbance. An absence lasts for some steps.
-func (a *absence) isDue(r *scenario.Run) bool {
-	if a.away != 0 {
+func (a *outage) isDue(r *scenario.Run) bool {
+	if a.downBroker != 0 {
 		return r.OneIn(7)
 	}
 	return r.OneIn(14)

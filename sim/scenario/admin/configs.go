@@ -11,17 +11,17 @@ import (
 
 // The model knows the layers of all settings, and which topics exist. A play keeps to a few settings, so that their layers cover each other.
 
-func settingsSetup(d *scenario.Draws) scenario.Setup {
-	s := anyCluster(d)
-	s.Settings = append(s.Settings, drawStatic(d, defaultsOfTopics())...)
+func configsSetup(d *scenario.Draws) scenario.Setup {
+	s := randomCluster(d)
+	s.Settings = append(s.Settings, randomStaticConfigs(d, topicDefaultSpecs())...)
 	return s
 }
 
-// drawStatic draws settings to start the nodes with: some of these rules, and the bounds of groups' times.
-func drawStatic(d *scenario.Draws, rules []rule) (all []plan.Setting) {
+// randomStaticConfigs draws settings to start the nodes with: some of these rules, and the bounds of groups' times.
+func randomStaticConfigs(d *scenario.Draws, rules []configSpec) (all []plan.Setting) {
 	for _, u := range rules {
 		if d.OneIn(3) {
-			all = append(all, plan.Setting{Name: u.name, Value: scenario.Pick(d, u.good...)})
+			all = append(all, plan.Setting{Name: u.name, Value: scenario.Pick(d, u.valid...)})
 		}
 	}
 	for _, kind := range groupKinds() {
@@ -33,21 +33,21 @@ func drawStatic(d *scenario.Draws, rules []rule) (all []plan.Setting) {
 	return all
 }
 
-// settingsWalk is one play of admin-settings.
-type settingsWalk struct {
-	*layers
-	absence
+// configsWalk is one play of admin-settings.
+type configsWalk struct {
+	*configModel
+	outage
 	topics []string
 	focus  map[int8][]string // the settings that this play changes, by the kind of resource
 	probes int               // how many batches were written
 }
 
-func playSettings(r *scenario.Run) {
-	w := &settingsWalk{layers: newLayers(r), topics: []string{"a", "b"}}
+func playConfigs(r *scenario.Run) {
+	w := &configsWalk{configModel: newConfigModel(r), topics: []string{"a", "b"}}
 	if least := r.Setting("min.insync.replicas"); toNumber(least) > 1 { // a cluster with eligible leader replicas begins with it for all brokers
-		w.given[resource{ofBroker, ""}] = values{"min.insync.replicas": least}
+		w.dynamic[resource{resourceBroker, ""}] = configValues{"min.insync.replicas": least}
 	}
-	w.drawFocus()
+	w.chooseFocus()
 	for _, name := range w.topics {
 		r.MakeTopic(name, 1)
 	}
@@ -55,39 +55,39 @@ func playSettings(r *scenario.Run) {
 		w.check(w.step())
 	}
 	w.end(r)
-	w.moveBoundsOfGroups()
+	w.changeGroupBounds()
 	for _, id := range r.Brokers() {
-		w.compare(id, w.resources(id), w.refusalAt(id))
+		w.compare(id, w.resources(id), w.describeErrorsAt(id))
 	}
 	w.checkReplicas()
 	if r.OneIn(5) {
-		w.guardShareStates()
+		w.checkShareStateTopicProtected()
 	}
 }
 
-func (w *settingsWalk) drawFocus() {
+func (w *configsWalk) chooseFocus() {
 	r, kind := w.r, scenario.Pick(w.r, groupKinds()...)
 	topics := scenario.Pick(r, []string{"min.compaction.lag.ms", "max.compaction.lag.ms"}, []string{"retention.ms", "segment.ms", "segment.jitter.ms"},
 		[]string{"compression.type", "compression.gzip.level", "compression.lz4.level", "compression.zstd.level"},
 		[]string{"max.message.bytes", "min.insync.replicas", "leader.replication.throttled.replicas"})
 	w.focus = map[int8][]string{
-		ofTopic:         slices.Concat(topics, []string{"cleanup.policy"}, someNames(r, w.rules[ofTopic], 5)),
-		ofBroker:        someNames(r, otherBrokerRules(), 4),
-		ofGroup:         append(someNames(r, w.rules[ofGroup], 2), kind+".heartbeat.interval.ms", kind+".session.timeout.ms", kind+".assignment.interval.ms"),
-		ofClientMetrics: someNames(r, w.rules[ofClientMetrics], 3),
+		resourceTopic:         slices.Concat(topics, []string{"cleanup.policy"}, someNames(r, w.specs[resourceTopic], 5)),
+		resourceBroker:        someNames(r, otherBrokerSpecs(), 4),
+		resourceGroup:         append(someNames(r, w.specs[resourceGroup], 2), kind+".heartbeat.interval.ms", kind+".session.timeout.ms", kind+".assignment.interval.ms"),
+		resourceClientMetrics: someNames(r, w.specs[resourceClientMetrics], 3),
 	}
-	for _, of := range []int8{ofTopic, ofGroup} {
+	for _, of := range []int8{resourceTopic, resourceGroup} {
 		for _, name := range w.focus[of] {
-			for _, above := range w.rule(of, name).above {
-				if !w.rule(ofBroker, above).fixed || r.OneIn(4) {
-					w.focus[ofBroker] = append(w.focus[ofBroker], above)
+			for _, above := range w.spec(of, name).fallbacks {
+				if !w.spec(resourceBroker, above).isReadOnly || r.OneIn(4) {
+					w.focus[resourceBroker] = append(w.focus[resourceBroker], above)
 				}
 			}
 		}
 	}
 }
 
-func someNames(r *scenario.Run, rules []rule, n int) (names []string) {
+func someNames(r *scenario.Run, rules []configSpec, n int) (names []string) {
 	for _, u := range scenario.Shuffled(r, rules)[:n] {
 		names = append(names, u.name)
 	}
@@ -95,28 +95,28 @@ func someNames(r *scenario.Run, rules []rule, n int) (names []string) {
 }
 
 // step does one thing, and returns the resources that it was about.
-func (w *settingsWalk) step() []resource {
+func (w *configsWalk) step() []resource {
 	r := w.r
 	switch {
 	case w.isDue(r):
-		w.disturb(r)
-	case w.away == 0 && r.OneIn(40):
-		w.restartWithOtherSettings()
+		w.disrupt(r)
+	case w.downBroker == 0 && r.OneIn(40):
+		w.restartWithNewConfigs()
 	case r.OneIn(30):
 		name := scenario.Pick(r, w.topics...)
 		r.Step("topic %s is deleted and made again", name)
 		r.DeleteTopic(name)
-		delete(w.given, resource{ofTopic, name})
+		delete(w.dynamic, resource{resourceTopic, name})
 		r.MakeTopic(name, 1)
 	default:
 		return w.alter()
 	}
-	return few(r, w.resources(scenario.Pick(r, r.Serving()...)), 4)
+	return chooseFew(r, w.resources(scenario.Pick(r, r.Serving()...)), 4)
 }
 
-func (w *settingsWalk) restartWithOtherSettings() {
+func (w *configsWalk) restartWithNewConfigs() {
 	r := w.r
-	changed := drawStatic(r.Draws, defaultsOfTopics())
+	changed := randomStaticConfigs(r.Draws, topicDefaultSpecs())
 	r.Step("all nodes start with %v", changed)
 	for _, one := range changed {
 		w.static[one.Name] = one.Value
@@ -124,107 +124,107 @@ func (w *settingsWalk) restartWithOtherSettings() {
 	for _, id := range r.Nodes() {
 		r.Configure(id, changed...)
 	}
-	w.readRules()
+	w.loadSpecs()
 	r.Restart(r.Nodes()...)
 }
 
-// moveBoundsOfGroups gives two groups times at the brokers' bounds, and then starts the nodes with other bounds.
-func (w *settingsWalk) moveBoundsOfGroups() {
+// changeGroupBounds gives two groups times at the brokers' bounds, and then starts the nodes with other bounds.
+func (w *configsWalk) changeGroupBounds() {
 	groups := []string{"a", "2:b"}
 	for _, group := range slices.Repeat(groups, 2) {
-		c := change{of: resource{ofGroup, group}}
+		c := configChange{resource: resource{resourceGroup, group}}
 		for _, name := range []string{kindOf(group) + ".heartbeat.interval.ms", kindOf(group) + ".session.timeout.ms"} {
-			c.alterations = append(c.alterations, alteration{Name: name, Value: protocol.String(scenario.Pick(w.r, w.rule(ofGroup, name).good...))})
+			c.alterations = append(c.alterations, alteration{Name: name, Value: protocol.String(scenario.Pick(w.r, w.spec(resourceGroup, name).valid...))})
 		}
-		w.send([]change{c}, false, false)
+		w.send([]configChange{c}, false, false)
 	}
-	w.restartWithOtherSettings()
+	w.restartWithNewConfigs()
 	for _, group := range groups {
 		w.probeGroup(group)
 	}
 }
 
 // resources returns all that a broker describes. A group has a topic's name, and another one has a colon, as the keys of the metadata do.
-func (w *settingsWalk) resources(broker int32) []resource {
+func (w *configsWalk) resources(broker int32) []resource {
 	return []resource{
-		{ofTopic, "a"}, {ofTopic, "b"}, {ofBroker, ""}, {ofBroker, nameOf(broker)}, {ofGroup, "a"}, {ofGroup, "2:b"}, {ofClientMetrics, "a"},
+		{resourceTopic, "a"}, {resourceTopic, "b"}, {resourceBroker, ""}, {resourceBroker, brokerName(broker)}, {resourceGroup, "a"}, {resourceGroup, "2:b"}, {resourceClientMetrics, "a"},
 	}
 }
 
-// drawResource draws a resource, at times one that can't have settings.
-func (w *settingsWalk) drawResource() resource {
+// chooseResource draws a resource, at times one that can't have settings.
+func (w *configsWalk) chooseResource() resource {
 	r := w.r
 	if r.OneIn(16) {
-		return scenario.Pick(r, resource{ofTopic, "unknown"}, resource{ofTopic, ""}, resource{ofGroup, ""}, resource{ofClientMetrics, ""},
-			resource{ofBroker, "9"}, resource{ofBroker, "01"}, resource{ofBroker, "one"}, resource{1, "a"})
+		return scenario.Pick(r, resource{resourceTopic, "unknown"}, resource{resourceTopic, ""}, resource{resourceGroup, ""}, resource{resourceClientMetrics, ""},
+			resource{resourceBroker, "9"}, resource{resourceBroker, "01"}, resource{resourceBroker, "one"}, resource{1, "a"})
 	}
 	id := scenario.Pick(r, r.Brokers()...)
 	if r.OneIn(4) {
-		return resource{ofBroker, scenario.Pick(r, "", nameOf(id), nameOf(scenario.Pick(r, r.Nodes()...)))}
+		return resource{resourceBroker, scenario.Pick(r, "", brokerName(id), brokerName(scenario.Pick(r, r.Nodes()...)))}
 	}
 	return scenario.Pick(r, w.resources(id)...)
 }
 
-// refusal says why a resource can't have settings. Only these nodes count as brokers.
-func (w *settingsWalk) refusal(of resource, brokers ...int32) (wrong faults) {
+// resourceErrors says why a resource can't have settings. Only these nodes count as brokers.
+func (w *configsWalk) resourceErrors(of resource, brokers ...int32) (wrong expectedErrors) {
 	switch of.kind {
-	case ofTopic:
-		wrong.note(!slices.Contains(w.topics, of.name), protocol.ErrUnknownTopicOrPartition)
-		wrong.note(of.name == "", protocol.ErrInvalidRequest)
-		wrong.note(of.name == "", protocol.ErrInvalidTopicException)
-	case ofBroker:
-		wrong.note(of.name != "" && !slices.ContainsFunc(brokers, func(id int32) bool { return nameOf(id) == of.name }), protocol.ErrInvalidRequest)
+	case resourceTopic:
+		wrong.addIf(!slices.Contains(w.topics, of.name), protocol.ErrUnknownTopicOrPartition)
+		wrong.addIf(of.name == "", protocol.ErrInvalidRequest)
+		wrong.addIf(of.name == "", protocol.ErrInvalidTopicException)
+	case resourceBroker:
+		wrong.addIf(of.name != "" && !slices.ContainsFunc(brokers, func(id int32) bool { return brokerName(id) == of.name }), protocol.ErrInvalidRequest)
 	default:
-		wrong.note(of.name == "" || len(w.rules[of.kind]) == 0, protocol.ErrInvalidRequest)
+		wrong.addIf(of.name == "" || len(w.specs[of.kind]) == 0, protocol.ErrInvalidRequest)
 	}
 	return wrong
 }
 
-// refusalAt is refusal for DescribeConfigs, where a broker tells of no other one.
-func (w *settingsWalk) refusalAt(broker int32) func(resource) faults {
-	return func(of resource) faults { return w.refusal(of, broker) }
+// describeErrorsAt is refusal for DescribeConfigs, where a broker tells of no other one.
+func (w *configsWalk) describeErrorsAt(broker int32) func(resource) expectedErrors {
+	return func(of resource) expectedErrors { return w.resourceErrors(of, broker) }
 }
 
 // check compares the changed resources and a drawn one with the model, and what the brokers go by.
-func (w *settingsWalk) check(changed []resource) {
+func (w *configsWalk) check(changed []resource) {
 	r := w.r
 	broker := scenario.Pick(r, r.Serving()...)
 	for _, id := range r.Serving() {
-		if slices.Contains(changed, resource{ofBroker, nameOf(id)}) && !r.OneIn(4) {
+		if slices.Contains(changed, resource{resourceBroker, brokerName(id)}) && !r.OneIn(4) {
 			broker = id
 		}
 	}
-	w.compare(broker, append(changed, w.drawResource()), w.refusalAt(broker))
+	w.compare(broker, append(changed, w.chooseResource()), w.describeErrorsAt(broker))
 	w.checkReplicas()
 	switch {
 	case r.OneIn(10):
 		w.checkList(broker)
-	case w.away != 0:
+	case w.downBroker != 0:
 	case w.probes < 4 && r.OneIn(8):
 		w.probeTopic(scenario.Pick(r, w.topics...))
-	case changed[0].kind == ofGroup && changed[0].name != "" && r.OneIn(2):
+	case changed[0].kind == resourceGroup && changed[0].name != "" && r.OneIn(2):
 		w.probeGroup(changed[0].name)
 	}
 }
 
 // checkList compares what ListConfigResources lists, apart from internal topics.
-func (w *settingsWalk) checkList(broker int32) {
+func (w *configsWalk) checkList(broker int32) {
 	r, request := w.r, protocol.NewListConfigResourcesRequest()
-	version, kinds := r.Version(request, 0, scenario.Latest), []int8{ofTopic, ofBroker, ofLogger, ofClientMetrics, ofGroup}
+	version, kinds := r.Version(request, 0, scenario.Latest), []int8{resourceTopic, resourceBroker, resourceLogger, resourceClientMetrics, resourceGroup}
 	if version == 0 {
-		kinds = []int8{ofClientMetrics}
+		kinds = []int8{resourceClientMetrics}
 	} else if r.OneIn(2) {
 		kinds = scenario.Some(r, kinds)
 		request.ResourceTypes = append(slices.Clone(kinds), kinds[0])
 	}
 	var all []resource
 	for _, of := range w.resources(broker) {
-		if of.kind == ofTopic || of.kind != ofBroker && len(w.given[of]) > 0 {
+		if of.kind == resourceTopic || of.kind != resourceBroker && len(w.dynamic[of]) > 0 {
 			all = append(all, of)
 		}
 	}
 	for _, id := range r.Serving() {
-		all = append(all, resource{ofBroker, nameOf(id)}, resource{ofLogger, nameOf(id)})
+		all = append(all, resource{resourceBroker, brokerName(id)}, resource{resourceLogger, brokerName(id)})
 	}
 	var got, want []string
 	for _, of := range all {
@@ -242,8 +242,8 @@ func (w *settingsWalk) checkList(broker int32) {
 	scenario.Same(r, "the resources that have settings", slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want)))
 }
 
-// guardShareStates tries to give the topic of share groups' states a setting with which it would lose records.
-func (w *settingsWalk) guardShareStates() {
+// checkShareStateTopicProtected tries to give the topic of share groups' states a setting with which it would lose records.
+func (w *configsWalk) checkShareStateTopicProtected() {
 	r := w.r
 	r.Coordinator(scenario.OfShare, fmt.Sprintf("a:%v:0", r.TopicID("a")))
 	r.Settle()
@@ -251,10 +251,10 @@ func (w *settingsWalk) guardShareStates() {
 		{Name: "cleanup.policy", Value: protocol.String("compact")},
 		{Name: "retention.ms", Value: protocol.String("1000")},
 		{Name: "retention.bytes", Value: protocol.String("1000")},
-		{Name: "retention.ms", ConfigOperation: deletes},
+		{Name: "retention.ms", ConfigOperation: opDelete},
 	} {
 		r.Step("alter __share_group_state: %+v", one)
-		asked := []change{{resource{ofTopic, "__share_group_state"}, []alteration{one}}}
-		faults{protocol.ErrInvalidConfig}.judge(r, "the change", sendIncremental(r, asked, false)[0].ErrorCode)
+		asked := []configChange{{resource{resourceTopic, "__share_group_state"}, []alteration{one}}}
+		expectedErrors{protocol.ErrInvalidConfig}.check(r, "the change", sendIncremental(r, asked, false)[0].ErrorCode)
 	}
 }

@@ -11,32 +11,32 @@ import (
 
 // The operations of IncrementalAlterConfigs.
 const (
-	sets int8 = iota
-	deletes
-	appends
-	subtracts
+	opSet int8 = iota
+	opDelete
+	opAppend
+	opSubtract
 )
 
 type (
-	alteration = protocol.IncrementalAlterableConfig
-	outcome    = protocol.AlterConfigsResourceResponse
+	alteration  = protocol.IncrementalAlterableConfig
+	alterResult = protocol.AlterConfigsResourceResponse
 )
 
-// change is what a request asks for one resource.
-type change struct {
-	of          resource
+// configChange is what a request asks for one resource.
+type configChange struct {
+	resource    resource
 	alterations []alteration
 }
 
 // alter draws a request that changes settings, and returns the resources that it names.
-func (w *settingsWalk) alter() []resource {
+func (w *configsWalk) alter() []resource {
 	r := w.r
 	replaces, validates := r.OneIn(6), r.OneIn(8)
-	var asked []change
-	for range rows(r) {
-		c := change{of: w.drawResource()}
-		for range rows(r) {
-			c.alterations = append(c.alterations, w.drawAlteration(c.of.kind, replaces))
+	var asked []configChange
+	for range chooseItemCount(r) {
+		c := configChange{resource: w.chooseResource()}
+		for range chooseItemCount(r) {
+			c.alterations = append(c.alterations, w.randomAlteration(c.resource.kind, replaces))
 		}
 		asked = append(asked, c)
 	}
@@ -44,57 +44,57 @@ func (w *settingsWalk) alter() []resource {
 }
 
 // send sends AlterConfigs if it replaces, and else IncrementalAlterConfigs. Each resource gets all that is asked for it, or nothing.
-func (w *settingsWalk) send(asked []change, replaces, validates bool) (named []resource) {
+func (w *configsWalk) send(asked []configChange, replaces, validates bool) (named []resource) {
 	r := w.r
 	for _, c := range asked {
-		named = append(named, c.of)
+		named = append(named, c.resource)
 	}
 	r.Step("alter %v; replace all: %t, only validate: %t", asked, replaces, validates)
 	send := sendIncremental
 	if replaces {
-		send = sendReplacing
+		send = sendAlterConfigs
 	}
-	answers, taken := send(r, asked, validates), map[resource]values{}
+	answers, taken := send(r, asked, validates), map[resource]configValues{}
 	scenario.Same(r, "the number of rows", len(answers), len(asked))
 	for i, c := range asked {
-		after, wrong := w.outcomeOf(c, replaces)
-		wrong.note(count(named, func(of resource) bool { return of == c.of }) > 1, protocol.ErrInvalidRequest)
-		scenario.Same(r, "the resource of a row", resource{answers[i].ResourceType, answers[i].ResourceName}, c.of)
-		if wrong.judge(r, "the change of "+c.of.String(), answers[i].ErrorCode) && !validates {
-			taken[c.of] = after
+		after, wrong := w.predict(c, replaces)
+		wrong.addIf(count(named, func(of resource) bool { return of == c.resource }) > 1, protocol.ErrInvalidRequest)
+		scenario.Same(r, "the resource of a row", resource{answers[i].ResourceType, answers[i].ResourceName}, c.resource)
+		if wrong.check(r, "the change of "+c.resource.String(), answers[i].ErrorCode) && !validates {
+			taken[c.resource] = after
 		}
 	}
-	maps.Copy(w.given, taken) // each row is judged by the settings before the request
+	maps.Copy(w.dynamic, taken) // each row is judged by the settings before the request
 	r.Settle()
 	return named
 }
 
-func (w *settingsWalk) drawAlteration(kind int8, replaces bool) alteration {
+func (w *configsWalk) randomAlteration(kind int8, replaces bool) alteration {
 	r := w.r
-	u := rule{name: "no.such.setting", good: []string{"1"}}
+	u := configSpec{name: "no.such.setting", valid: []string{"1"}}
 	if len(w.focus[kind]) > 0 && !r.OneIn(30) {
-		u = w.rule(kind, scenario.Pick(r, w.focus[kind]...))
+		u = w.spec(kind, scenario.Pick(r, w.focus[kind]...))
 	}
-	a := alteration{Name: u.name, Value: protocol.String(drawValue(r, u))}
+	a := alteration{Name: u.name, Value: protocol.String(randomValue(r, u))}
 	switch {
 	case r.OneIn(40):
 		a.Value = protocol.NullString{}
 	case replaces:
 	case r.OneIn(4):
-		a.ConfigOperation, a.Value = deletes, scenario.Pick(r, a.Value, protocol.NullString{})
+		a.ConfigOperation, a.Value = opDelete, scenario.Pick(r, a.Value, protocol.NullString{})
 	case u.kind == typeList && !r.OneIn(3), r.OneIn(40):
-		a.ConfigOperation, a.Value.Value = scenario.Pick(r, appends, subtracts), strings.ReplaceAll(a.Value.Value, ",", scenario.Pick(r, ",", ", "))
+		a.ConfigOperation, a.Value.Value = scenario.Pick(r, opAppend, opSubtract), strings.ReplaceAll(a.Value.Value, ",", scenario.Pick(r, ",", ", "))
 	case r.OneIn(60):
-		a.ConfigOperation = scenario.Pick[int8](r, -1, subtracts+1)
+		a.ConfigOperation = scenario.Pick[int8](r, -1, opSubtract+1)
 	}
 	return a
 }
 
-// drawValue draws a value of a setting, at times a wrong one.
-func drawValue(r *scenario.Run, u rule) string {
-	words := few(r, u.good, 2)
-	if len(u.bad) > 0 && r.OneIn(7) {
-		words[0] = scenario.Pick(r, u.bad...)
+// randomValue draws a value of a setting, at times a wrong one.
+func randomValue(r *scenario.Run, u configSpec) string {
+	words := chooseFew(r, u.valid, 2)
+	if len(u.invalid) > 0 && r.OneIn(7) {
+		words[0] = scenario.Pick(r, u.invalid...)
 	}
 	if u.kind != typeList {
 		return words[0]
@@ -102,41 +102,41 @@ func drawValue(r *scenario.Run, u rule) string {
 	return strings.Join(words, ",")
 }
 
-// outcomeOf returns the resource's own values after a change, and what is wrong with the change.
-func (w *settingsWalk) outcomeOf(c change, replaces bool) (values, faults) {
-	before, after := w.view(c.of, ""), w.view(c.of, "")
-	if after.own = (values{}); !replaces {
+// predict returns the resource's own values after a change, and what is wrong with the change.
+func (w *configsWalk) predict(c configChange, replaces bool) (configValues, expectedErrors) {
+	before, after := w.view(c.resource, ""), w.view(c.resource, "")
+	if after.own = (configValues{}); !replaces {
 		maps.Copy(after.own, before.own)
 	}
-	wrong := w.refusal(c.of, w.r.Nodes()...)
+	wrong := w.resourceErrors(c.resource, w.r.Nodes()...)
 	for i, a := range c.alterations {
-		u := w.rule(c.of.kind, a.Name)
-		wrong.note(slices.ContainsFunc(c.alterations[:i], func(b alteration) bool { return b.Name == a.Name }), protocol.ErrInvalidRequest)
-		wrong.note(u.fixed || a.ConfigOperation < sets || a.ConfigOperation > subtracts, protocol.ErrInvalidRequest)
-		if a.ConfigOperation == deletes {
-			wrong.note(u.name == "" && c.of.kind != ofTopic, protocol.ErrInvalidConfig)
+		u := w.spec(c.resource.kind, a.Name)
+		wrong.addIf(slices.ContainsFunc(c.alterations[:i], func(b alteration) bool { return b.Name == a.Name }), protocol.ErrInvalidRequest)
+		wrong.addIf(u.isReadOnly || a.ConfigOperation < opSet || a.ConfigOperation > opSubtract, protocol.ErrInvalidRequest)
+		if a.ConfigOperation == opDelete {
+			wrong.addIf(u.name == "" && c.resource.kind != resourceTopic, protocol.ErrInvalidConfig)
 			delete(after.own, a.Name)
 			continue
 		}
 		value := a.Value.Value
-		if a.ConfigOperation == appends || a.ConfigOperation == subtracts {
-			wrong.note(u.kind != typeList, protocol.ErrInvalidConfig)
-			value = edited(before.text(a.Name), a)
+		if a.ConfigOperation == opAppend || a.ConfigOperation == opSubtract {
+			wrong.addIf(u.kind != typeList, protocol.ErrInvalidConfig)
+			value = applyListOp(before.value(a.Name), a)
 		}
-		wrong.note(!a.Value.Valid, protocol.ErrInvalidRequest)
-		wrong.note(!u.takes(value), protocol.ErrInvalidConfig)
-		wrong.note(a.Name == "min.insync.replicas" && c.of.kind == ofBroker && c.of.name != "", protocol.ErrInvalidConfig) // KIP-966
+		wrong.addIf(!a.Value.Valid, protocol.ErrInvalidRequest)
+		wrong.addIf(!u.accepts(value), protocol.ErrInvalidConfig)
+		wrong.addIf(a.Name == "min.insync.replicas" && c.resource.kind == resourceBroker && c.resource.name != "", protocol.ErrInvalidConfig) // KIP-966
 		after.own[a.Name] = value
 	}
-	wrong.note(len(wrong) == 0 && after.contradicts(), protocol.ErrInvalidConfig)
+	wrong.addIf(len(wrong) == 0 && after.isInconsistent(), protocol.ErrInvalidConfig)
 	return after.own, wrong
 }
 
-// edited returns a list after words were appended to it or subtracted from it.
-func edited(list string, a alteration) string {
-	words := wordsOf(list)
-	for _, word := range wordsOf(a.Value.Value) {
-		if a.ConfigOperation == subtracts {
+// applyListOp returns a list after words were appended to it or subtracted from it.
+func applyListOp(list string, a alteration) string {
+	words := splitList(list)
+	for _, word := range splitList(a.Value.Value) {
+		if a.ConfigOperation == opSubtract {
 			words = slices.DeleteFunc(words, func(w string) bool { return w == word })
 		} else if !slices.Contains(words, word) {
 			words = append(words, word)
@@ -145,22 +145,22 @@ func edited(list string, a alteration) string {
 	return strings.Join(words, ",")
 }
 
-func sendIncremental(r *scenario.Run, asked []change, validates bool) (all []outcome) {
+func sendIncremental(r *scenario.Run, asked []configChange, validates bool) (all []alterResult) {
 	request := &protocol.IncrementalAlterConfigsRequest{ValidateOnly: validates}
 	for _, c := range asked {
 		request.Resources = append(request.Resources,
-			protocol.IncrementalAlterConfigsResource{ResourceType: c.of.kind, ResourceName: c.of.name, Configs: c.alterations})
+			protocol.IncrementalAlterConfigsResource{ResourceType: c.resource.kind, ResourceName: c.resource.name, Configs: c.alterations})
 	}
 	for _, row := range scenario.Change[*protocol.IncrementalAlterConfigsResponse](r, request, r.Version(request, 0, scenario.Latest)).Responses {
-		all = append(all, outcome(row))
+		all = append(all, alterResult(row))
 	}
 	return all
 }
 
-func sendReplacing(r *scenario.Run, asked []change, validates bool) []outcome {
+func sendAlterConfigs(r *scenario.Run, asked []configChange, validates bool) []alterResult {
 	request := &protocol.AlterConfigsRequest{ValidateOnly: validates}
 	for _, c := range asked {
-		row := protocol.AlterConfigsResource{ResourceType: c.of.kind, ResourceName: c.of.name}
+		row := protocol.AlterConfigsResource{ResourceType: c.resource.kind, ResourceName: c.resource.name}
 		for _, a := range c.alterations {
 			row.Configs = append(row.Configs, protocol.AlterableConfig{Name: a.Name, Value: a.Value})
 		}

@@ -19,11 +19,11 @@ import (
 // with what each open replica was told. Batches and heartbeats show that the rest has an effect.
 
 // checkReplicas compares the settings of all replicas on the brokers that serve.
-func (w *settingsWalk) checkReplicas() {
+func (w *configsWalk) checkReplicas() {
 	r := w.r
 	for _, id := range r.Serving() {
 		for _, topic := range w.topics {
-			p, v := r.Process(id).Replicas().Find(r.TopicID(topic), 0), w.view(resource{ofTopic, topic}, nameOf(id))
+			p, v := r.Process(id).Replicas().Find(r.TopicID(topic), 0), w.view(resource{resourceTopic, topic}, brokerName(id))
 			if p == nil {
 				continue
 			}
@@ -38,13 +38,13 @@ func (w *settingsWalk) checkReplicas() {
 	}
 }
 
-// span returns a time in force. Longer ones than a Duration holds count as the longest.
-func (v view) span(name string) time.Duration {
+// duration returns a time in force. Longer ones than a Duration holds count as the longest.
+func (v configView) duration(name string) time.Duration {
 	return time.Duration(min(v.number(name), math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
 }
 
-func (v view) hasPolicy(policy string) bool {
-	return slices.Contains(wordsOf(v.text("cleanup.policy")), policy)
+func (v configView) hasPolicy(policy string) bool {
+	return slices.Contains(splitList(v.value("cleanup.policy")), policy)
 }
 
 // scaled returns the whole part of a decimal number times factor.
@@ -57,14 +57,14 @@ func scaled(decimal string, factor int64) int64 {
 	return math.MaxInt64
 }
 
-func (v view) logConfig() storage.LogConfig {
+func (v configView) logConfig() storage.LogConfig {
 	c := storage.LogConfig{
-		SegmentBytes: int(v.number("segment.bytes")), SegmentAge: v.span("segment.ms"), SegmentJitter: v.span("segment.jitter.ms"),
+		SegmentBytes: int(v.number("segment.bytes")), SegmentAge: v.duration("segment.ms"), SegmentJitter: v.duration("segment.jitter.ms"),
 		IndexIntervalBytes: int(v.number("index.interval.bytes")), IndexBytesMax: int(v.number("segment.index.bytes")),
-		Delete: v.hasPolicy("delete"), RetentionAge: v.span("retention.ms"), RetentionBytes: v.number("retention.bytes"),
-		FileDeleteDelay: v.span("file.delete.delay.ms"), Compact: v.hasPolicy("compact"),
-		DirtyMillionths: scaled(v.text("min.cleanable.dirty.ratio"), 1_000_000), DeleteRetention: v.span("delete.retention.ms"),
-		CompactionLag: v.span("min.compaction.lag.ms"), CompactionDue: v.span("max.compaction.lag.ms"),
+		Delete: v.hasPolicy("delete"), RetentionAge: v.duration("retention.ms"), RetentionBytes: v.number("retention.bytes"),
+		FileDeleteDelay: v.duration("file.delete.delay.ms"), Compact: v.hasPolicy("compact"),
+		DirtyMillionths: scaled(v.value("min.cleanable.dirty.ratio"), 1_000_000), DeleteRetention: v.duration("delete.retention.ms"),
+		CompactionLag: v.duration("min.compaction.lag.ms"), CompactionDue: v.duration("max.compaction.lag.ms"),
 	}
 	if bytes := v.number("internal.segment.bytes"); bytes > 0 {
 		c.SegmentBytes = int(bytes)
@@ -72,11 +72,11 @@ func (v view) logConfig() storage.LogConfig {
 	return c
 }
 
-func (v view) batchRules() replica.Rules {
-	codec := v.text("compression.type")
+func (v configView) batchRules() replica.Rules {
+	codec := v.value("compression.type")
 	rules := replica.Rules{
 		MessageBytesMax: int(v.number("max.message.bytes")), SegmentBytesMax: int(v.number("segment.bytes")), KeyRequired: v.hasPolicy("compact"),
-		LogAppendTime: v.text("message.timestamp.type") == "LogAppendTime", AsProduced: codec == "producer",
+		LogAppendTime: v.value("message.timestamp.type") == "LogAppendTime", AsProduced: codec == "producer",
 		BeforeMax: v.number("message.timestamp.before.max.ms"), AfterMax: v.number("message.timestamp.after.max.ms"),
 		Level: int(v.number("compression." + codec + ".level")),
 	}
@@ -89,10 +89,10 @@ func (v view) batchRules() replica.Rules {
 }
 
 // probeTopic writes a batch near the limits in force at the leader, and reads how it was stored.
-func (w *settingsWalk) probeTopic(topic string) {
+func (w *configsWalk) probeTopic(topic string) {
 	const tenMinutes, fastLevelMax = 600_000, 9
 	r, leader := w.r, w.r.Leader(topic, 0)
-	rules := w.view(resource{ofTopic, topic}, nameOf(leader)).batchRules()
+	rules := w.view(resource{resourceTopic, topic}, brokerName(leader)).batchRules()
 	if rules.Level > fastLevelMax {
 		return // such an encoder takes longer to make than a play may
 	}
@@ -101,11 +101,11 @@ func (w *settingsWalk) probeTopic(topic string) {
 	record := scenario.Record{Time: r.Wall() + ahead, Key: scenario.Pick(r, nil, []byte("key"), []byte("key"))}
 	bytes := batchOfSize(record, min(max(rules.MessageBytesMax, 300), 5000)+scenario.Pick(r, 0, 0, 1))
 	r.Step("write %d bytes with the key %q to %s, %d ms ahead", len(bytes), record.Key, topic, ahead)
-	var wrong faults
-	wrong.note(len(bytes) > rules.MessageBytesMax, protocol.ErrMessageTooLarge)
-	wrong.note(record.Key == nil && rules.KeyRequired, protocol.ErrInvalidRecord)
-	wrong.note(!rules.LogAppendTime && (ahead > rules.AfterMax || -ahead > rules.BeforeMax), protocol.ErrInvalidTimestamp)
-	if row := produce(r, leader, r.ProduceRequest(topic, 0, bytes)); wrong.judge(r, "the batch", row.ErrorCode) {
+	var wrong expectedErrors
+	wrong.addIf(len(bytes) > rules.MessageBytesMax, protocol.ErrMessageTooLarge)
+	wrong.addIf(record.Key == nil && rules.KeyRequired, protocol.ErrInvalidRecord)
+	wrong.addIf(!rules.LogAppendTime && (ahead > rules.AfterMax || -ahead > rules.BeforeMax), protocol.ErrInvalidTimestamp)
+	if row := produce(r, leader, r.ProduceRequest(topic, 0, bytes)); wrong.check(r, "the batch", row.ErrorCode) {
 		stored := r.ReadBatches(topic, 0, row.BaseOffset, false)
 		scenario.Same(r, "the number of stored batches", len(stored), 1)
 		scenario.Same(r, "the codec of the stored batch", stored[0].Codec, scenario.Codec(rules.Codec))
@@ -135,17 +135,17 @@ func kindOf(group string) string {
 }
 
 // probeGroup joins a group, and compares the interval that the member is told.
-func (w *settingsWalk) probeGroup(group string) {
-	r, v, kind, join := w.r, w.view(resource{ofGroup, group}, ""), kindOf(group), joinShareGroup
+func (w *configsWalk) probeGroup(group string) {
+	r, v, kind, join := w.r, w.view(resource{resourceGroup, group}, ""), kindOf(group), joinShareGroup
 	if kind == "consumer" {
 		join = joinConsumerGroup
 	}
-	if !v.outlastsHeartbeat(kind) { // the bounds have changed, so the broker's times count
+	if !v.sessionExceedsHeartbeat(kind) { // the bounds have changed, so the broker's times count
 		v.own = nil
 	}
 	r.Step("join the %s group %s", kind, group)
 	code, interval := join(r, group)
-	faults{}.judge(r, "the heartbeat", code)
+	expectedErrors{}.check(r, "the heartbeat", code)
 	scenario.Same(r, "the interval between heartbeats", int64(interval), v.bounded(kind+".heartbeat.interval.ms"))
 }
 

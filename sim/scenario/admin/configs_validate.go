@@ -14,22 +14,22 @@ import (
 // checkAllValues has each right and each wrong value of each setting validated.
 func checkAllValues(r *scenario.Run) {
 	s := parse(r, true, "journal.max.bytes", "268435456")
-	groups := groupRules(func(_, standard string) string { return standard })
-	brokers := slices.Concat(defaultsOfTopics(), defaultsOfGroups(groups), otherBrokerRules())
+	groups := groupSpecs(func(_, standard string) string { return standard })
+	brokers := slices.Concat(topicDefaultSpecs(), groupDefaultSpecs(groups), otherBrokerSpecs())
 	for _, u := range brokers {
-		scenario.Same(r, "whether "+u.name+" changes while a broker runs", config.IsDynamic(u.name), !u.fixed && !u.idle)
+		scenario.Same(r, "whether "+u.name+" changes while a broker runs", config.IsDynamic(u.name), !u.isReadOnly && !u.hasNoEffect)
 	}
-	checkValues(r, slices.DeleteFunc(brokers, func(u rule) bool { return u.fixed || u.idle }), s.ValidateBrokerConfig)
-	checkValues(r, topicRules(), s.ValidateTopicConfig)
+	checkValues(r, slices.DeleteFunc(brokers, func(u configSpec) bool { return u.isReadOnly || u.hasNoEffect }), s.ValidateBrokerConfig)
+	checkValues(r, topicSpecs(), s.ValidateTopicConfig)
 	checkValues(r, groups, s.ValidateGroupConfig)
-	checkValues(r, clientMetricsRules(), config.ValidateClientMetrics)
+	checkValues(r, clientMetricsSpecs(), config.ValidateClientMetrics)
 }
 
-func checkValues(r *scenario.Run, rules []rule, validate func(name, value string) error) {
+func checkValues(r *scenario.Run, rules []configSpec, validate func(name, value string) error) {
 	for _, u := range rules {
-		for _, value := range slices.Concat(u.good, u.bad) {
-			if err := validate(u.name, value); (err == nil) != u.takes(value) {
-				r.Wrong("%s=%s is right: %t, and the error is: %v", u.name, value, u.takes(value), err)
+		for _, value := range slices.Concat(u.valid, u.invalid) {
+			if err := validate(u.name, value); (err == nil) != u.accepts(value) {
+				r.Wrong("%s=%s is right: %t, and the error is: %v", u.name, value, u.accepts(value), err)
 			}
 		}
 	}
@@ -40,7 +40,7 @@ func checkValues(r *scenario.Run, rules []rule, validate func(name, value string
 func checkGroupFallbacks(r *scenario.Run) {
 	kind, session, limit := scenario.Pick(r, groupKinds()...), scenario.Pick(r, 7000, 8000, 8001), r.Between(1, 12)
 	s := parse(r, true, "group."+kind+".min.session.timeout.ms", "7500")
-	own := values{kind + ".session.timeout.ms": fmt.Sprint(session), kind + ".heartbeat.interval.ms": "8000", "share.delivery.count.limit": fmt.Sprint(limit)}
+	own := configValues{kind + ".session.timeout.ms": fmt.Sprint(session), kind + ".heartbeat.interval.ms": "8000", "share.delivery.count.limit": fmt.Sprint(limit)}
 	r.Step("give a group %v", own)
 	group := s.OfGroup(func(name string) (string, bool) { return own[name], own[name] != "" })
 	want := config.GroupTimes{Session: 45 * time.Second, Heartbeat: 5 * time.Second, AssignmentInterval: time.Second}

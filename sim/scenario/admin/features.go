@@ -42,14 +42,14 @@ const (
 
 // featuresWalk is one play of admin-features.
 type featuresWalk struct {
-	*layers
-	absence
+	*configModel
+	outage
 	levels map[string]int16
 	epoch  int64 // no broker may tell a lower epoch of the features
 }
 
 func playFeatures(r *scenario.Run) {
-	w := &featuresWalk{layers: newLayers(r), levels: map[string]int16{}}
+	w := &featuresWalk{configModel: newConfigModel(r), levels: map[string]int16{}}
 	for _, f := range supportedFeatures() {
 		w.levels[f.Name] = f.MaxVersion
 	}
@@ -57,7 +57,7 @@ func playFeatures(r *scenario.Run) {
 	r.Coordinator(scenario.OfGroup, "consumers")
 	for range 30 {
 		if w.isDue(r) {
-			w.disturb(r)
+			w.disrupt(r)
 		} else {
 			w.update()
 		}
@@ -78,16 +78,16 @@ func (w *featuresWalk) update() {
 	r, request := w.r, protocol.NewUpdateFeaturesRequest()
 	to, version, after := r.Any(), r.Version(request, 0, scenario.Latest), maps.Clone(w.levels)
 	request.ValidateOnly = version >= 1 && r.OneIn(6)
-	var wrong faults
+	var wrong expectedErrors
 	var named []string
-	for range rows(r) {
-		u := w.drawUpdate(version, &wrong)
-		wrong.note(slices.Contains(named, u.Feature), protocol.ErrInvalidRequest)
+	for range chooseItemCount(r) {
+		u := w.randomUpdate(version, &wrong)
+		wrong.addIf(slices.Contains(named, u.Feature), protocol.ErrInvalidRequest)
 		request.FeatureUpdates, named, after[u.Feature] = append(request.FeatureUpdates, u), append(named, u.Feature), u.MaxVersionLevel
 	}
 	r.Step("update %+v in version %d", *request, version)
 	answer := scenario.Ask[*protocol.UpdateFeaturesResponse](to, request, version)
-	if !wrong.judge(r, "UpdateFeatures", scenario.Code(answer)) {
+	if !wrong.check(r, "UpdateFeatures", scenario.Code(answer)) {
 		return
 	}
 	var got []string
@@ -101,7 +101,7 @@ func (w *featuresWalk) update() {
 		return
 	}
 	if after[featureEligible] > 0 {
-		clear(w.given)
+		clear(w.dynamic)
 	}
 	if !maps.Equal(w.levels, after) && w.levels[featureKRaft] == after[featureKRaft] {
 		w.levels, w.epoch = after, w.epoch+1
@@ -110,8 +110,8 @@ func (w *featuresWalk) update() {
 	w.levels = after
 }
 
-// drawUpdate draws a new level of a feature, mostly with the type of update that it needs.
-func (w *featuresWalk) drawUpdate(version int16, wrong *faults) protocol.FeatureUpdateKey {
+// randomUpdate draws a new level of a feature, mostly with the type of update that it needs.
+func (w *featuresWalk) randomUpdate(version int16, wrong *expectedErrors) protocol.FeatureUpdateKey {
 	r, f := w.r, scenario.Pick(w.r, supportedFeatures()...)
 	level, was, how := int16(r.Between(int(f.MinVersion), int(f.MaxVersion))), w.levels[f.Name], upgrade
 	isKnown := !r.OneIn(25)
@@ -127,10 +127,10 @@ func (w *featuresWalk) drawUpdate(version int16, wrong *faults) protocol.Feature
 		how = scenario.Pick(r, upgrade-1, unsafeDowngrade+1)
 	}
 	staysUp := f.Name == featureKRaft || f.Name == featureMetadata // the newest metadata.version has records that the one before lacks
-	wrong.note(!isKnown || level < f.MinVersion || level > f.MaxVersion || how < upgrade || how > unsafeDowngrade ||
+	wrong.addIf(!isKnown || level < f.MinVersion || level > f.MaxVersion || how < upgrade || how > unsafeDowngrade ||
 		level < was && (how == upgrade || staysUp) || level > was && how != upgrade, protocol.ErrInvalidUpdateVersion)
 	return protocol.FeatureUpdateKey{
-		Feature: f.Name, MaxVersionLevel: level, AllowDowngrade: version == 0 && how != upgrade, UpgradeType: since(version, 1, how, upgrade),
+		Feature: f.Name, MaxVersionLevel: level, AllowDowngrade: version == 0 && how != upgrade, UpgradeType: sinceVersion(version, 1, how, upgrade),
 	}
 }
 
@@ -144,12 +144,12 @@ func (w *featuresWalk) checkLevels(to *scenario.Conn, allKnow bool) {
 	for _, f := range answer.FinalizedFeatures {
 		got[f.Name] = [2]int16{f.MinVersionLevel, f.MaxVersionLevel}
 	}
-	for _, name := range keys(w.levels) {
+	for _, name := range sortedKeys(w.levels) {
 		if level := w.levels[name]; level > 0 {
 			want[name] = [2]int16{level, level}
 		}
 	}
-	scenario.Same(r, "the levels at broker "+nameOf(to.Broker), got, want)
+	scenario.Same(r, "the levels at broker "+brokerName(to.Broker), got, want)
 	scenario.Same(r, "the supported features", answer.SupportedFeatures,
 		slices.DeleteFunc(supportedFeatures(), func(f protocol.SupportedFeatureKey) bool { return version < 4 && f.MinVersion == 0 }))
 	if answer.FinalizedFeaturesEpoch < w.epoch {
@@ -177,13 +177,13 @@ func (w *featuresWalk) probeGroups() {
 // probeMinISR looks at a broker's settings, and then tries to give it its own min.insync.replicas.
 func (w *featuresWalk) probeMinISR() {
 	r, id := w.r, scenario.Pick(w.r, w.r.Serving()...)
-	of, wrong := resource{ofBroker, nameOf(id)}, faults{}
-	w.compare(id, []resource{of}, func(resource) faults { return nil })
+	of, wrong := resource{resourceBroker, brokerName(id)}, expectedErrors{}
+	w.compare(id, []resource{of}, func(resource) expectedErrors { return nil })
 	r.Step("give broker %d its own min.insync.replicas", id)
-	wrong.note(w.levels[featureEligible] > 0, protocol.ErrInvalidConfig)
-	answers := sendIncremental(r, []change{{of, []alteration{{Name: "min.insync.replicas", Value: protocol.String("2")}}}}, false)
-	if wrong.judge(r, "the change", answers[0].ErrorCode) {
-		w.given[of] = values{"min.insync.replicas": "2"}
+	wrong.addIf(w.levels[featureEligible] > 0, protocol.ErrInvalidConfig)
+	answers := sendIncremental(r, []configChange{{of, []alteration{{Name: "min.insync.replicas", Value: protocol.String("2")}}}}, false)
+	if wrong.check(r, "the change", answers[0].ErrorCode) {
+		w.dynamic[of] = configValues{"min.insync.replicas": "2"}
 	}
 }
 
@@ -194,10 +194,10 @@ func (w *featuresWalk) probeSoftware() {
 	request := &protocol.ApiVersionsRequest{
 		ClientSoftwareName: scenario.Pick(r, append(right, scenario.Pick(r, bad...))...), ClientSoftwareVersion: scenario.Pick(r, append(right, scenario.Pick(r, bad...))...),
 	}
-	var wrong faults
-	wrong.note(slices.Contains(bad, request.ClientSoftwareName) || slices.Contains(bad, request.ClientSoftwareVersion), protocol.ErrInvalidRequest)
+	var wrong expectedErrors
+	wrong.addIf(slices.Contains(bad, request.ClientSoftwareName) || slices.Contains(bad, request.ClientSoftwareVersion), protocol.ErrInvalidRequest)
 	r.Step("send %+v", *request)
 	c := r.Connect(r.Any().Broker, scenario.Who{})
 	defer c.Close()
-	wrong.judge(r, "ApiVersions", scenario.Ask[*protocol.ApiVersionsResponse](c, request, r.Version(request, 3, scenario.Latest)).ErrorCode)
+	wrong.check(r, "ApiVersions", scenario.Ask[*protocol.ApiVersionsResponse](c, request, r.Version(request, 3, scenario.Latest)).ErrorCode)
 }

@@ -15,11 +15,11 @@ import (
 // The model knows what drawn records of the metadata log add up to. An image must say the same after it has replayed them, after it was copied,
 // and after it was restored from a snapshot. The records of a metadata transaction count when it ends, or never (KIP-868).
 
-// facts are what the metadata say, each under a name of its own.
-type facts map[string]any
+// imageEntries are what the metadata say, each under a name of its own.
+type imageEntries map[string]any
 
-func factsOf(image *metadata.Image) facts {
-	f := facts{"producer ids": image.NextProducerID}
+func entriesOf(image *metadata.Image) imageEntries {
+	f := imageEntries{"producer ids": image.NextProducerID}
 	for name, t := range image.Topics.All {
 		f["topic "+name] = t.ID
 		for index := range t.Partitions.All {
@@ -27,7 +27,7 @@ func factsOf(image *metadata.Image) facts {
 		}
 	}
 	for id, b := range image.Brokers.All {
-		f["broker "+nameOf(id)] = *b
+		f["broker "+brokerName(id)] = *b
 	}
 	for of, c := range image.Configs.All {
 		for name, value := range c.Values.All {
@@ -55,38 +55,38 @@ func partitionKey(topic string, index int32) string {
 
 // imageWalk draws records, and keeps the model of them.
 type imageWalk struct {
-	r       *scenario.Run
-	facts   facts
-	records []protocol.Record // that are not replayed yet
-	touched []protocol.UUID   // the topics whose replicas these records concern
-	made    byte              // how many topics there were
-	image   metadata.Image
+	r          *scenario.Run
+	entries    imageEntries
+	records    []protocol.Record // that are not replayed yet
+	touched    []protocol.UUID   // the topics whose replicas these records concern
+	topicCount byte              // how many topics there were
+	image      metadata.Image
 }
 
 func checkImage(r *scenario.Run) {
-	w := &imageWalk{r: r, facts: facts{"producer ids": int64(0)}}
+	w := &imageWalk{r: r, entries: imageEntries{"producer ids": int64(0)}}
 	behind := &metadata.Image{}
 	for range 25 {
 		if r.OneIn(5) {
 			w.transaction()
 		} else {
-			w.draw()
-			w.replay(w.facts)
+			w.generate()
+			w.replay(w.entries)
 		}
 		changed := w.image.TakeChanged()
 		if count(w.touched, func(id protocol.UUID) bool { return !slices.Contains(changed, id) }) > 0 {
 			r.Wrong("the image tells of changes in the topics %v, and right is %v", changed, w.touched)
 		}
 		if w.touched = nil; r.OneIn(4) {
-			w.compare("a copy", w.image.Copy(), w.facts)
+			w.compare("a copy", w.image.Copy(), w.entries)
 			w.restore(behind)
 		}
 	}
 }
 
-func (w *imageWalk) compare(what string, image *metadata.Image, want facts) {
-	got := factsOf(image)
-	for _, name := range append(keys(got), keys(want)...) {
+func (w *imageWalk) compare(what string, image *metadata.Image, want imageEntries) {
+	got := entriesOf(image)
+	for _, name := range append(sortedKeys(got), sortedKeys(want)...) {
 		scenario.Same(w.r, name+" in "+what, got[name], want[name])
 	}
 	scenario.Same(w.r, "the end of "+what, image.End, w.image.End)
@@ -112,7 +112,7 @@ func (w *imageWalk) batch(records []protocol.Record, first record.Offset) []byte
 }
 
 // replay gives the image the new records, and compares it.
-func (w *imageWalk) replay(want facts) {
+func (w *imageWalk) replay(want imageEntries) {
 	w.r.Step("replay %d records at offset %d", len(w.records), w.image.End)
 	scenario.Same(w.r, "the error of a batch", w.image.ApplyBatch(w.batch(w.records, w.image.End)), nil)
 	w.records = nil
@@ -120,9 +120,9 @@ func (w *imageWalk) replay(want facts) {
 }
 
 func (w *imageWalk) transaction() {
-	before := maps.Clone(w.facts)
+	before := maps.Clone(w.entries)
 	w.add(0, &protocol.BeginTransactionRecord{})
-	w.draw()
+	w.generate()
 	w.replay(before)
 	if w.r.OneIn(2) {
 		w.image = *w.image.Copy() // a new controller begins with one
@@ -131,9 +131,9 @@ func (w *imageWalk) transaction() {
 		w.add(0, &protocol.EndTransactionRecord{})
 	} else {
 		w.add(0, &protocol.AbortTransactionRecord{})
-		w.facts, w.touched = before, nil
+		w.entries, w.touched = before, nil
 	}
-	w.replay(w.facts)
+	w.replay(w.entries)
 }
 
 // restore gives an image that is behind a snapshot. Its broker must then look at all topics, also at those that are gone, and at its settings.
@@ -146,7 +146,7 @@ func (w *imageWalk) restore(behind *metadata.Image) {
 		}
 	}
 	scenario.Same(r, "the error of a snapshot", behind.Restore([][]byte{w.batch(w.image.Records(), 0)}, w.image.End), nil)
-	w.compare("a restored image", behind, w.facts)
+	w.compare("a restored image", behind, w.entries)
 	changed, brokersChanged := behind.TakeChanged(), behind.TakeBrokersChanged()
 	if count(concerned, func(id protocol.UUID) bool { return !slices.Contains(changed, id) }) > 0 || hadBegun && !brokersChanged {
 		r.Wrong("after a snapshot the topics %v count as changed, of %v, and brokers' settings: %t", changed, concerned, brokersChanged)

@@ -11,76 +11,76 @@ import (
 
 // This file draws records of the metadata log, and notes in the model what each one says.
 
-func (w *imageWalk) draw() {
+func (w *imageWalk) generate() {
 	for range w.r.Between(1, 6) {
-		scenario.Pick(w.r, w.drawTopic, w.drawTopic, w.drawTopic, w.drawBroker, w.drawSetting, w.drawKept)()
+		scenario.Pick(w.r, w.genTopic, w.genTopic, w.genTopic, w.genBroker, w.genConfig, w.genOther)()
 	}
 }
 
-// keep notes a fact, or that it holds no more.
-func (w *imageWalk) keep(name string, value any, holds bool) {
-	if w.facts[name] = value; !holds {
-		delete(w.facts, name)
+// setEntry notes a fact, or that it holds no more.
+func (w *imageWalk) setEntry(name string, value any, holds bool) {
+	if w.entries[name] = value; !holds {
+		delete(w.entries, name)
 	}
 }
 
-// drawIDs draws a list of brokers, which may be empty.
-func (w *imageWalk) drawIDs() []int32 {
+// randomBrokerIDs draws a list of brokers, which may be empty.
+func (w *imageWalk) randomBrokerIDs() []int32 {
 	return scenario.Shuffled(w.r, []int32{1, 2, 3, 4})[:w.r.Below(4)]
 }
 
-func (w *imageWalk) drawTopic() {
+func (w *imageWalk) genTopic() {
 	r, name, index := w.r, scenario.Pick(w.r, "a", "b"), int32(w.r.Below(2))
-	id, exists := w.facts["topic "+name].(protocol.UUID)
-	p, hasPartition := w.facts[partitionKey(name, index)].(metadata.Partition)
+	id, exists := w.entries["topic "+name].(protocol.UUID)
+	p, hasPartition := w.entries[partitionKey(name, index)].(metadata.Partition)
 	switch {
 	case !exists:
-		w.made++
-		id = protocol.UUID{1, w.made}
+		w.topicCount++
+		id = protocol.UUID{1, w.topicCount}
 		w.add(0, &protocol.TopicRecord{Name: name, TopicId: id})
-		w.facts["topic "+name] = id
+		w.entries["topic "+name] = id
 	case r.OneIn(12):
 		w.add(0, &protocol.RemoveTopicRecord{TopicId: id})
 		for _, key := range []string{"topic " + name, partitionKey(name, 0), partitionKey(name, 1), "setting 2:" + name + " x", "setting 2:" + name + " y"} {
-			delete(w.facts, key)
+			delete(w.entries, key)
 		}
 	case !hasPartition:
-		w.drawPartition(metadata.Partition{ID: index, TopicID: id, Topic: name})
+		w.genPartition(metadata.Partition{ID: index, TopicID: id, Topic: name})
 	case r.OneIn(6):
-		w.clearEligible(scenario.Pick(r, name, ""))
+		w.clearELR(scenario.Pick(r, name, ""))
 		return
 	default:
-		w.drawPartitionChange(p)
+		w.genPartitionChange(p)
 	}
 	w.touched = append(w.touched, id)
 }
 
-func (w *imageWalk) drawPartition(p metadata.Partition) {
+func (w *imageWalk) genPartition(p metadata.Partition) {
 	r := w.r
-	p.Replicas, p.ISR, p.Adding, p.Removing, p.ELR, p.LastKnownELR = []int32{1, 2}, w.drawIDs(), w.drawIDs(), w.drawIDs(), w.drawIDs(), w.drawIDs()
+	p.Replicas, p.ISR, p.Adding, p.Removing, p.ELR, p.LastKnownELR = []int32{1, 2}, w.randomBrokerIDs(), w.randomBrokerIDs(), w.randomBrokerIDs(), w.randomBrokerIDs(), w.randomBrokerIDs()
 	p.Leader, p.LeaderEpoch, p.PartitionEpoch, p.Directories = int32(r.Between(-1, 2)), int32(r.Below(9)), int32(r.Below(9)), []protocol.UUID{{1}, {2}}
 	w.add(2, &protocol.PartitionRecord{
 		PartitionId: p.ID, TopicId: p.TopicID, Replicas: p.Replicas, Isr: p.ISR, AddingReplicas: p.Adding, RemovingReplicas: p.Removing,
 		EligibleLeaderReplicas: p.ELR, LastKnownElr: p.LastKnownELR, Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch,
 		Directories: p.Directories,
 	})
-	w.facts[partitionKey(p.Topic, p.ID)] = p
+	w.entries[partitionKey(p.Topic, p.ID)] = p
 }
 
-// drawPartitionChange changes some fields. The leader's epoch rises whenever the record names a leader.
-func (w *imageWalk) drawPartitionChange(p metadata.Partition) {
+// genPartitionChange changes some fields. The leader's epoch rises whenever the record names a leader.
+func (w *imageWalk) genPartitionChange(p metadata.Partition) {
 	r, m := w.r, protocol.NewPartitionChangeRecord()
 	m.TopicId, m.PartitionId = p.TopicID, p.ID
 	for _, field := range [][2]*[]int32{
 		{&m.Isr, &p.ISR}, {&m.AddingReplicas, &p.Adding}, {&m.RemovingReplicas, &p.Removing}, {&m.EligibleLeaderReplicas, &p.ELR}, {&m.LastKnownElr, &p.LastKnownELR},
 	} {
 		if r.OneIn(3) {
-			*field[0] = w.drawIDs()
+			*field[0] = w.randomBrokerIDs()
 			*field[1] = *field[0]
 		}
 	}
 	if r.OneIn(3) {
-		m.Replicas = append(w.drawIDs(), 5)
+		m.Replicas = append(w.randomBrokerIDs(), 5)
 		m.Directories = slices.Repeat([]protocol.UUID{{byte(r.Below(9))}}, len(m.Replicas))
 		p.Replicas, p.Directories = m.Replicas, m.Directories
 	}
@@ -94,23 +94,23 @@ func (w *imageWalk) drawPartitionChange(p metadata.Partition) {
 	}
 	p.PartitionEpoch++
 	w.add(2, m)
-	w.facts[partitionKey(p.Topic, p.ID)] = p
+	w.entries[partitionKey(p.Topic, p.ID)] = p
 }
 
-// clearEligible takes away the eligible leader replicas of a topic, or of all with "". That changes each partition that had some.
-func (w *imageWalk) clearEligible(topic string) {
+// clearELR takes away the eligible leader replicas of a topic, or of all with "". That changes each partition that had some.
+func (w *imageWalk) clearELR(topic string) {
 	w.add(0, &protocol.ClearElrRecord{TopicName: topic})
-	for _, key := range keys(w.facts) {
-		if p, is := w.facts[key].(metadata.Partition); is && (topic == "" || topic == p.Topic) && len(p.ELR)+len(p.LastKnownELR) > 0 {
+	for _, key := range sortedKeys(w.entries) {
+		if p, is := w.entries[key].(metadata.Partition); is && (topic == "" || topic == p.Topic) && len(p.ELR)+len(p.LastKnownELR) > 0 {
 			p.ELR, p.LastKnownELR, p.PartitionEpoch = nil, nil, p.PartitionEpoch+1
-			w.facts[key], w.touched = p, append(w.touched, p.TopicID)
+			w.entries[key], w.touched = p, append(w.touched, p.TopicID)
 		}
 	}
 }
 
-func (w *imageWalk) drawBroker() {
+func (w *imageWalk) genBroker() {
 	r, id := w.r, int32(w.r.Between(1, 2))
-	b, holds := w.facts["broker "+nameOf(id)].(metadata.Broker)
+	b, holds := w.entries["broker "+brokerName(id)].(metadata.Broker)
 	switch {
 	case !holds || r.OneIn(5):
 		b, holds = metadata.Broker{
@@ -137,34 +137,34 @@ func (w *imageWalk) drawBroker() {
 		b.Fenced, b.Stopping = m.Fenced > 0 || b.Fenced && m.Fenced == 0, b.Stopping || m.InControlledShutdown > 0
 		w.add(2, m)
 	}
-	w.keep("broker "+nameOf(id), b, holds)
+	w.setEntry("broker "+brokerName(id), b, holds)
 }
 
-func (w *imageWalk) drawSetting() {
+func (w *imageWalk) genConfig() {
 	r := w.r
 	m := &protocol.ConfigRecord{
-		ResourceType: scenario.Pick(r, ofTopic, ofTopic, ofBroker, ofGroup), ResourceName: scenario.Pick(r, "a", "a", "b", "", "2:a"),
+		ResourceType: scenario.Pick(r, resourceTopic, resourceTopic, resourceBroker, resourceGroup), ResourceName: scenario.Pick(r, "a", "a", "b", "", "2:a"),
 		Name: scenario.Pick(r, "x", "y"), Value: scenario.Pick(r, protocol.NullString{}, protocol.String(""), protocol.String("1"), protocol.String("2")),
 	}
-	if id, exists := w.facts["topic "+m.ResourceName].(protocol.UUID); exists && m.ResourceType == ofTopic {
+	if id, exists := w.entries["topic "+m.ResourceName].(protocol.UUID); exists && m.ResourceType == resourceTopic {
 		w.touched = append(w.touched, id)
 	}
 	w.add(0, m)
-	w.keep(fmt.Sprintf("setting %d:%s %s", m.ResourceType, m.ResourceName, m.Name), m.Value.Value, m.Value.Valid)
+	w.setEntry(fmt.Sprintf("setting %d:%s %s", m.ResourceType, m.ResourceName, m.Name), m.Value.Value, m.Value.Valid)
 }
 
-// drawKept draws a record about features, producer ids, ACLs, quotas or users.
-func (w *imageWalk) drawKept() {
+// genOther draws a record about features, producer ids, ACLs, quotas or users.
+func (w *imageWalk) genOther() {
 	r, n := w.r, w.r.Between(1, 2)
 	switch r.Below(5) {
 	case 0: // a cluster that never named group.version differs from one that has lowered it
 		m := &protocol.FeatureLevelRecord{Name: scenario.Pick(r, featureMetadata, featureGroup, featureShare), FeatureLevel: int16(r.Below(2))}
 		w.add(0, m)
-		w.keep("feature "+m.Name, m.FeatureLevel, m.FeatureLevel > 0 || m.Name == featureGroup)
+		w.setEntry("feature "+m.Name, m.FeatureLevel, m.FeatureLevel > 0 || m.Name == featureGroup)
 	case 1:
-		next := w.facts["producer ids"].(int64) + 1000
+		next := w.entries["producer ids"].(int64) + 1000
 		w.add(0, &protocol.ProducerIdsRecord{NextProducerId: next})
-		w.facts["producer ids"] = next
+		w.entries["producer ids"] = next
 	case 2:
 		acl := protocol.AccessControlEntryRecord{
 			Id: protocol.UUID{byte(n)}, ResourceType: 2, ResourceName: fmt.Sprint(n), PatternType: 3, Principal: "User:a", Host: "*", Operation: 3, PermissionType: 3,
@@ -174,7 +174,7 @@ func (w *imageWalk) drawKept() {
 		who := protocol.QuotaEntity{EntityType: scenario.Pick(r, "user", "ip"), EntityName: scenario.Pick(r, protocol.NullString{}, protocol.String("default"))}
 		m := &protocol.ClientQuotaRecord{Entity: []protocol.QuotaEntity{who}, Key: "producer_byte_rate", Value: float64(n), Remove: r.OneIn(3)}
 		w.add(0, m)
-		w.keep(fmt.Sprint("quota ", m.Entity, m.Key), m.Value, !m.Remove)
+		w.setEntry(fmt.Sprint("quota ", m.Entity, m.Key), m.Value, !m.Remove)
 	default:
 		key := []byte{byte(r.Below(9))}
 		user := protocol.UserScramCredentialRecord{Name: "a", Mechanism: int8(n), Salt: key, StoredKey: key, ServerKey: key, Iterations: 4096}
@@ -184,8 +184,8 @@ func (w *imageWalk) drawKept() {
 
 // toggle adds the record that makes a fact hold. If the fact is there already, it may add the record that ends it instead.
 func (w *imageWalk) toggle(name string, value any, makes, ends protocol.Message) {
-	holds := w.facts[name] == nil || w.r.OneIn(2)
-	if w.keep(name, value, holds); holds {
+	holds := w.entries[name] == nil || w.r.OneIn(2)
+	if w.setEntry(name, value, holds); holds {
 		w.add(0, makes)
 	} else {
 		w.add(0, ends)

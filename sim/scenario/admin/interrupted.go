@@ -14,10 +14,10 @@ import (
 
 func interruptedSetup(*scenario.Draws) scenario.Setup { return scenario.Setup{Brokers: 3} }
 
-func interrupted(r *scenario.Run) {
+func playInterrupted(r *scenario.Run) {
 	for i := range 3 {
 		name := fmt.Sprint("topic-", i)
-		request, isMade := drawChange(r, name)
+		request, isMade := randomTopicChange(r, name)
 		controller := r.Controller()
 		asked := r.To(scenario.Pick(r, slices.DeleteFunc(r.Brokers(), func(id int32) bool { return id == controller })...))
 		r.Step("broker %d is sent %T about %s, and the controller dies", asked.Broker, request, name)
@@ -34,8 +34,8 @@ func interrupted(r *scenario.Run) {
 	}
 }
 
-// drawChange draws a request that would be refused the second time, and how to see that it has had its effect.
-func drawChange(r *scenario.Run, name string) (request protocol.Message, isMade func() bool) {
+// randomTopicChange draws a request that would be refused the second time, and how to see that it has had its effect.
+func randomTopicChange(r *scenario.Run, name string) (request protocol.Message, isMade func() bool) {
 	const timeoutMs = 10_000
 	if r.OneIn(3) {
 		topic := protocol.CreatableTopic{Name: name, NumPartitions: 1, ReplicationFactor: 2}

@@ -16,26 +16,26 @@ import (
 // The model knows where each partition begins and ends, what each group has committed, and what each process took, sent and refused since its
 // start. A topic's counters end with the topic.
 
-// spot names a partition.
-type spot struct {
+// topicPartition names a partition.
+type topicPartition struct {
 	topic string
 	index int32
 }
 
-// logEnds are the offsets of a partition. Consumers see the records below visible.
-type logEnds struct {
-	start, visible, end int64
-	sequence            int32 // of the idempotent producer's next record
+// logOffsets are the offsets of a partition. Consumers see the records below visible.
+type logOffsets struct {
+	start, highWatermark, end int64
+	sequence                  int32 // of the idempotent producer's next record
 }
 
 // counters are those of one process.
 type counters struct {
-	topics   map[string]*replica.Traffic // ReplicatedBytes is the least that followers took
-	refused  map[protocol.Error]int64
-	produces int64
+	topics        map[string]*replica.Traffic // ReplicatedBytes is the least that followers took
+	produceErrors map[protocol.Error]int64
+	produces      int64
 }
 
-func (c *counters) of(topic string) *replica.Traffic {
+func (c *counters) traffic(topic string) *replica.Traffic {
 	if c.topics[topic] == nil {
 		c.topics[topic] = &replica.Traffic{}
 	}
@@ -45,38 +45,38 @@ func (c *counters) of(topic string) *replica.Traffic {
 // metricsWalk is one play of admin-metrics.
 type metricsWalk struct {
 	r *scenario.Run
-	absence
-	spots     []spot
-	logs      map[spot]*logEnds
-	minISR    map[string]int
-	committed map[string]map[spot]int64 // by group
-	processes map[*core.Broker]*counters
-	producer  int64
+	outage
+	partitions []topicPartition
+	logs       map[topicPartition]*logOffsets
+	minISR     map[string]int
+	committed  map[string]map[topicPartition]int64 // by group
+	processes  map[*core.Broker]*counters
+	producer   int64
 }
 
-// batchBytesMax is the max.message.bytes of the topics.
-const batchBytesMax = 2000
+// maxBatchBytes is the max.message.bytes of the topics.
+const maxBatchBytes = 2000
 
 func playMetrics(r *scenario.Run) {
 	w := &metricsWalk{
-		r: r, spots: []spot{{"a", 0}, {"a", 1}, {"a-0", 0}, {"b", 0}, {"b", 1}}, logs: map[spot]*logEnds{}, minISR: map[string]int{},
-		committed: map[string]map[spot]int64{"one": {}, "two": {}}, processes: map[*core.Broker]*counters{},
+		r: r, partitions: []topicPartition{{"a", 0}, {"a", 1}, {"a-0", 0}, {"b", 0}, {"b", 1}}, logs: map[topicPartition]*logOffsets{}, minISR: map[string]int{},
+		committed: map[string]map[topicPartition]int64{"one": {}, "two": {}}, processes: map[*core.Broker]*counters{},
 	}
 	for _, topic := range []string{"a", "a-0", "b"} {
-		w.makeTopic(topic)
+		w.createTopic(topic)
 	}
 	request := &protocol.InitProducerIdRequest{ProducerId: -1, ProducerEpoch: -1}
 	answer := scenario.AskAgain[*protocol.InitProducerIdResponse](r.Any, request, scenario.Latest, protocol.ErrCoordinatorLoadInProgress)
 	r.Expect(answer)
 	w.producer = answer.ProducerId
 	for range 50 {
-		w.step(scenario.Pick(r, w.spots...))
+		w.step(scenario.Pick(r, w.partitions...))
 		if r.OneIn(2) {
 			r.Settle()
 			w.check(scenario.Pick(r, r.Serving()...))
 		}
 	}
-	w.comeBack()
+	w.endOutage()
 	for _, id := range r.Brokers() {
 		w.check(id)
 	}
@@ -88,35 +88,35 @@ func playMetrics(r *scenario.Run) {
 func (w *metricsWalk) counters(broker int32) *counters {
 	process := w.r.Process(broker)
 	if w.processes[process] == nil {
-		w.processes[process] = &counters{topics: map[string]*replica.Traffic{}, refused: map[protocol.Error]int64{}}
+		w.processes[process] = &counters{topics: map[string]*replica.Traffic{}, produceErrors: map[protocol.Error]int64{}}
 	}
 	return w.processes[process]
 }
 
-func (w *metricsWalk) makeTopic(topic string) {
+func (w *metricsWalk) createTopic(topic string) {
 	r := w.r
 	factor := r.Between(1, min(3, len(r.Brokers())))
 	var replicas [][]int32
-	for _, at := range w.spots {
+	for _, at := range w.partitions {
 		if at.topic == topic {
-			replicas, w.logs[at] = append(replicas, scenario.Shuffled(r, r.Brokers())[:factor]), &logEnds{}
+			replicas, w.logs[at] = append(replicas, scenario.Shuffled(r, r.Brokers())[:factor]), &logOffsets{}
 		}
 	}
 	w.minISR[topic] = r.Between(1, 3)
-	r.MakeTopicOn(topic, replicas, "min.insync.replicas", fmt.Sprint(w.minISR[topic]), "max.message.bytes", fmt.Sprint(batchBytesMax))
+	r.MakeTopicOn(topic, replicas, "min.insync.replicas", fmt.Sprint(w.minISR[topic]), "max.message.bytes", fmt.Sprint(maxBatchBytes))
 }
 
-func (w *metricsWalk) step(at spot) {
+func (w *metricsWalk) step(at topicPartition) {
 	r := w.r
 	switch isDue := w.isDue(r); {
-	case isDue && w.away != 0:
-		w.comeBack()
+	case isDue && w.downBroker != 0:
+		w.endOutage()
 	case isDue:
 		r.Sleep(time.Second) // followers learn the high watermark, which a new leader with too few replicas can't raise
-		w.disturb(r)
-	case w.away == 0 && r.OneIn(25):
-		w.remake(at.topic)
-	case w.away == 0 && r.OneIn(20):
+		w.disrupt(r)
+	case w.downBroker == 0 && r.OneIn(25):
+		w.recreateTopic(at.topic)
+	case w.downBroker == 0 && r.OneIn(20):
 		r.Step("%v gets another leader", at)
 		r.Lead(at.topic, at.index, scenario.Pick(r, r.Partition(at.topic, at.index).ISR...))
 	case r.Leader(at.topic, at.index) > 0:
@@ -124,81 +124,81 @@ func (w *metricsWalk) step(at spot) {
 	}
 }
 
-// comeBack ends an absence. Then all records are committed.
-func (w *metricsWalk) comeBack() {
+// endOutage ends an absence. Then all records are committed.
+func (w *metricsWalk) endOutage() {
 	w.end(w.r)
-	for _, at := range w.spots {
-		w.logs[at].visible = w.logs[at].end
+	for _, at := range w.partitions {
+		w.logs[at].highWatermark = w.logs[at].end
 	}
 }
 
-// remake deletes a topic and makes another one with its name.
-func (w *metricsWalk) remake(topic string) {
+// recreateTopic deletes a topic and makes another one with its name.
+func (w *metricsWalk) recreateTopic(topic string) {
 	r := w.r
 	r.Step("topic %s is deleted and made again", topic)
 	r.DeleteTopic(topic)
 	for _, id := range r.Brokers() {
 		delete(w.counters(id).topics, topic)
 	}
-	for _, group := range keys(w.committed) {
-		maps.DeleteFunc(w.committed[group], func(at spot, _ int64) bool { return at.topic == topic })
+	for _, group := range sortedKeys(w.committed) {
+		maps.DeleteFunc(w.committed[group], func(at topicPartition, _ int64) bool { return at.topic == topic })
 	}
-	w.makeTopic(topic)
+	w.createTopic(topic)
 }
 
-// lacksReplicas says whether fewer replicas of a partition are in sync than acks=all needs.
-func (w *metricsWalk) lacksReplicas(at spot) bool {
+// isUnderMinISR says whether fewer replicas of a partition are in sync than acks=all needs.
+func (w *metricsWalk) isUnderMinISR(at topicPartition) bool {
 	p := w.r.Partition(at.topic, at.index)
 	return len(p.ISR) < min(w.minISR[at.topic], len(p.Replicas))
 }
 
 // write sends a batch, which may be refused. It may be sent again, and counts once then.
-func (w *metricsWalk) write(at spot) {
+func (w *metricsWalk) write(at topicPartition) {
 	r, p, log := w.r, w.r.Partition(at.topic, at.index), w.logs[at]
-	b := r.Values(slices.Repeat([]string{strings.Repeat("v", scenario.Pick(r, 0, 30, 100, 100, batchBytesMax))}, r.Between(1, 4))...)
+	b := r.Values(slices.Repeat([]string{strings.Repeat("v", scenario.Pick(r, 0, 30, 100, 100, maxBatchBytes))}, r.Between(1, 4))...)
 	b.Codec, b.Producer = scenario.Pick(r, scenario.Uncompressed, scenario.Snappy), &scenario.Producer{ID: w.producer, Sequence: log.sequence}
 	bytes := b.Bytes()
 	request, to := r.ProduceRequest(at.topic, at.index, bytes), p.Leader
-	if w.lacksReplicas(at) && r.OneIn(2) {
+	if w.isUnderMinISR(at) && r.OneIn(2) {
 		request.Acks = 1
 	} else if r.OneIn(8) {
 		to = scenario.Pick(r, r.Serving()...)
 	}
-	var wrong faults
-	wrong.note(len(bytes) > batchBytesMax, protocol.ErrMessageTooLarge)
-	wrong.note(to != p.Leader, protocol.ErrNotLeaderOrFollower)
-	wrong.note(request.Acks != 1 && w.lacksReplicas(at), protocol.ErrNotEnoughReplicas)
+	var wrong expectedErrors
+	wrong.addIf(len(bytes) > maxBatchBytes, protocol.ErrMessageTooLarge)
+	wrong.addIf(to != p.Leader, protocol.ErrNotLeaderOrFollower)
+	wrong.addIf(request.Acks != 1 && w.isUnderMinISR(at), protocol.ErrNotEnoughReplicas)
 	r.Step("write %d bytes to %v at broker %d with acks=%d", len(bytes), at, to, request.Acks)
 	c := w.counters(to)
 	for range scenario.Pick(r, 1, 1, 2) {
 		c.produces++
-		if code := produce(r, to, request).ErrorCode; !wrong.judge(r, "the batch", code) {
-			c.refused[code]++
+		if code := produce(r, to, request).ErrorCode; !wrong.check(r, "the batch", code) {
+			c.produceErrors[code]++
 		}
 	}
 	if len(wrong) > 0 {
 		return
 	}
-	t, size, records := c.of(at.topic), int64(len(bytes)), int64(len(b.Records))
+	t, size, records := c.traffic(at.topic), int64(len(bytes)), int64(len(b.Records))
 	t.ProducedRecords, t.ProducedBytes, t.ProducedBatches = t.ProducedRecords+records, t.ProducedBytes+size, t.ProducedBatches+1
 	if log.end, log.sequence = log.end+records, log.sequence+int32(records); request.Acks != 1 {
-		log.visible, t.ReplicatedBytes = log.end, t.ReplicatedBytes+size*int64(len(p.ISR)-1)
+		log.highWatermark, t.ReplicatedBytes = log.end, t.ReplicatedBytes+size*int64(len(p.ISR)-1)
 	}
 }
 
-func (w *metricsWalk) read(at spot) {
+func (w *metricsWalk) read(at topicPartition) {
 	r, log, leader := w.r, w.logs[at], w.r.Leader(at.topic, at.index)
-	request := r.FetchRequest(at.topic, at.index, int64(r.Between(int(log.start), int(log.visible))))
+	request := r.FetchRequest(at.topic, at.index, int64(r.Between(int(log.start), int(log.highWatermark))))
 	request.Topics[0].Partitions[0].PartitionMaxBytes = scenario.Pick[int32](r, 100, 1<<20)
 	r.Step("read %v", at)
 	answer := scenario.Ask[*protocol.FetchResponse](r.To(leader), request, r.Version(request, 0, scenario.Latest))
 	r.Expect(answer, protocol.ErrNone, protocol.ErrOffsetNotAvailable)
-	w.counters(leader).of(at.topic).FetchedBytes += int64(len(answer.Responses[0].Partitions[0].Records.Bytes))
+	w.counters(leader).traffic(at.topic).FetchedBytes += int64(len(answer.Responses[0].Partitions[0].Records.Bytes))
 }
 
 // commit stores an offset, which may lie before the partition's start or behind its end.
-func (w *metricsWalk) commit(at spot) {
-	r, group := w.r, scenario.Pick(w.r, keys(w.committed)...)
+func (w *metricsWalk) commit(at topicPartition) {
+	r, group := w.r, scenario.Pick(w.r, sortedKeys(w.committed)...)
 	offset, request := int64(r.Below(int(w.logs[at].end)+2)), protocol.NewOffsetCommitRequest()
 	request.GroupId, request.Topics = group, []protocol.OffsetCommitRequestTopic{{
 		Name: at.topic, TopicId: r.TopicID(at.topic),
@@ -210,12 +210,12 @@ func (w *metricsWalk) commit(at spot) {
 }
 
 // deleteRecords moves a partition's start. It keeps the last record, so that the partition still knows the producer.
-func (w *metricsWalk) deleteRecords(at spot) {
+func (w *metricsWalk) deleteRecords(at topicPartition) {
 	r, log := w.r, w.logs[at]
-	if w.away != 0 || log.start+1 >= log.visible {
+	if w.downBroker != 0 || log.start+1 >= log.highWatermark {
 		return
 	}
-	log.start = int64(r.Between(int(log.start)+1, int(log.visible)-1))
+	log.start = int64(r.Between(int(log.start)+1, int(log.highWatermark)-1))
 	r.Step("delete the records of %v below %d", at, log.start)
 	request := &protocol.DeleteRecordsRequest{TimeoutMs: timeoutMs, Topics: []protocol.DeleteRecordsTopic{
 		{Name: at.topic, Partitions: []protocol.DeleteRecordsPartition{{PartitionIndex: at.index, Offset: log.start}}},

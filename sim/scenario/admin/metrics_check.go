@@ -42,13 +42,13 @@ func (w *metricsWalk) check(broker int32) {
 	r.Within(3*time.Second, func() string {
 		want, m := w.expected(broker), metricsOf(r, broker)
 		got := seriesOf(m)
-		for _, name := range append(keys(got), keys(want)...) {
+		for _, name := range append(sortedKeys(got), sortedKeys(want)...) {
 			if n, has := got[name]; n != want[name] || !has {
 				return fmt.Sprintf("broker %d has %s = %d (told: %t), and right is %d", broker, name, n, has, want[name])
 			}
 		}
 		if len(got) != len(want) {
-			return fmt.Sprintf("broker %d has the series %v, and right is %v", broker, keys(got), keys(want))
+			return fmt.Sprintf("broker %d has the series %v, and right is %v", broker, sortedKeys(got), sortedKeys(want))
 		}
 		w.checkBounds(broker, m)
 		return ""
@@ -105,25 +105,25 @@ func (s series) addTraffic(t core.TopicMetrics) {
 func (w *metricsWalk) expected(broker int32) series {
 	r, s, c := w.r, series{}, w.counters(broker)
 	s.add(c.produces, "produce requests")
-	for _, code := range keys(c.refused) {
-		s.add(c.refused[code], "refused", code)
+	for _, code := range sortedKeys(c.produceErrors) {
+		s.add(c.produceErrors[code], "refused", code)
 	}
-	for _, topic := range keys(c.topics) {
+	for _, topic := range sortedKeys(c.topics) {
 		s.addTraffic(core.TopicMetrics{Topic: topic, Traffic: *c.topics[topic]})
 	}
-	for _, at := range w.spots {
+	for _, at := range w.partitions {
 		if r.Leader(at.topic, at.index) == broker {
 			s.addOffset(w.logs[at].start, "start", at.topic, at.index)
-			s.addOffset(w.logs[at].visible, "end", at.topic, at.index)
+			s.addOffset(w.logs[at].highWatermark, "end", at.topic, at.index)
 		}
 	}
-	for _, group := range keys(w.committed) {
+	for _, group := range sortedKeys(w.committed) {
 		if len(w.committed[group]) == 0 || r.Coordinator(scenario.OfGroup, group) != broker {
 			continue
 		}
-		for _, at := range w.spots {
+		for _, at := range w.partitions {
 			if offset, has := w.committed[group][at]; has && r.Leader(at.topic, at.index) > 0 {
-				s.addOffset(max(0, w.logs[at].visible-max(offset, w.logs[at].start)), "lag", group, at.topic, at.index)
+				s.addOffset(max(0, w.logs[at].highWatermark-max(offset, w.logs[at].start)), "lag", group, at.topic, at.index)
 			}
 		}
 	}
@@ -136,7 +136,7 @@ func (w *metricsWalk) sizes(broker int32) core.Metrics {
 	r := w.r
 	m := core.Metrics{Brokers: len(r.Brokers())}
 	sizes := logSizes(r, broker, &protocol.DescribeLogDirsRequest{})
-	for _, name := range keys(sizes) {
+	for _, name := range sortedKeys(sizes) {
 		m.LogBytes += sizes[name]
 	}
 	m.Topics, m.MetadataEnd = r.Image().Topics.Len(), int64(r.Image().End)
@@ -150,7 +150,7 @@ func (w *metricsWalk) sizes(broker int32) core.Metrics {
 			if m.Leads++; len(p.ISR) < len(p.Replicas) {
 				m.UnderReplicated++
 			}
-			if w.lacksReplicas(spot{p.Topic, p.ID}) {
+			if w.isUnderMinISR(topicPartition{p.Topic, p.ID}) {
 				m.UnderMinISR++
 			}
 		}
@@ -169,7 +169,7 @@ func (w *metricsWalk) checkBounds(broker int32, m core.Metrics) {
 		if i > 0 && m.ByTopic[i-1].Topic == t.Topic {
 			r.Wrong("broker %d tells of %s twice", broker, t.Topic)
 		}
-		least := w.counters(broker).of(t.Topic).ReplicatedBytes
+		least := w.counters(broker).traffic(t.Topic).ReplicatedBytes
 		if t.ReplicatedBytes < least || t.ReplicatedBytes > 0 && len(r.Partition(t.Topic, 0).Replicas) == 1 {
 			r.Wrong("broker %d has sent %d bytes of %s to followers, and they have acknowledged %d", broker, t.ReplicatedBytes, t.Topic, least)
 		}

@@ -11,102 +11,102 @@ import (
 // The model knows what counts when replicas are placed, in this order: a partition is in as many racks as possible, brokers that are away come
 // last and lead nothing, a topic is spread evenly, and all topics together are. Among equal choices the controller is free.
 
-type place = controller.Place
+type brokerLoad = controller.Place
 
 // withLoad returns the places with these partitions added to what they have.
-func withLoad(places []place, partitions ...[]int32) []place {
+func withLoad(places []brokerLoad, partitions ...[]int32) []brokerLoad {
 	places = slices.Clone(places)
 	for i := range places {
-		replicas, leads := load(partitions, places[i].Broker)
+		replicas, leads := countLoad(partitions, places[i].Broker)
 		places[i].Replicas, places[i].Leads = places[i].Replicas+replicas, places[i].Leads+leads
 	}
 	return places
 }
 
-// load returns how many of the partitions a broker has, and of how many it is the first replica.
-func load(partitions [][]int32, broker int32) (replicas, leads int) {
+// countLoad returns how many of the partitions a broker has, and of how many it is the first replica.
+func countLoad(partitions [][]int32, broker int32) (replicas, leads int) {
 	return count(partitions, func(ids []int32) bool { return slices.Contains(ids, broker) }),
 		count(partitions, func(ids []int32) bool { return ids[0] == broker })
 }
 
-// placeOf returns the place of a broker. A broker that is no place has the id 0 there.
-func placeOf(places []place, broker int32) place {
-	if at := slices.IndexFunc(places, func(p place) bool { return p.Broker == broker }); at >= 0 {
+// loadOf returns the place of a broker. A broker that is no place has the id 0 there.
+func loadOf(places []brokerLoad, broker int32) brokerLoad {
+	if at := slices.IndexFunc(places, func(p brokerLoad) bool { return p.Broker == broker }); at >= 0 {
 		return places[at]
 	}
-	return place{}
+	return brokerLoad{}
 }
 
-// judgePlacement reports it if a broker would have been a better choice for one of a new partition's replicas. The topic has the other
+// checkPlacement reports it if a broker would have been a better choice for one of a new partition's replicas. The topic has the other
 // partitions already. Without knowsAll, the loads of the places are not judged.
-func judgePlacement(r *scenario.Run, places []place, others [][]int32, chosen []int32, factor int, knowsAll bool) {
-	judgeDistinct(r, places, chosen, factor)
+func checkPlacement(r *scenario.Run, places []brokerLoad, others [][]int32, chosen []int32, factor int, knowsAll bool) {
+	checkDistinct(r, places, chosen, factor)
 	for i, id := range chosen {
-		cost := func(p place) []int {
+		cost := func(p brokerLoad) []int {
 			if !knowsAll {
 				p.Replicas, p.Leads = 0, 0
 			}
-			replicas, leads := load(others, p.Broker)
-			away := count([]place{p}, func(p place) bool { return p.Away })
+			replicas, leads := countLoad(others, p.Broker)
+			away := count([]brokerLoad{p}, func(p brokerLoad) bool { return p.Away })
 			if i == 0 {
 				return []int{away, leads, p.Leads}
 			}
-			return []int{count(chosen[:i], func(other int32) bool { return placeOf(places, other).Rack == p.Rack }), away, replicas, p.Replicas}
+			return []int{count(chosen[:i], func(other int32) bool { return loadOf(places, other).Rack == p.Rack }), away, replicas, p.Replicas}
 		}
 		for _, p := range places {
-			if !slices.Contains(chosen[:i], p.Broker) && slices.Compare(cost(p), cost(placeOf(places, id))) < 0 {
+			if !slices.Contains(chosen[:i], p.Broker) && slices.Compare(cost(p), cost(loadOf(places, id))) < 0 {
 				r.Wrong("a partition is placed on %v, and broker %d is a better choice than %d; the topic has %v on %+v", chosen, p.Broker, id, others, places)
 			}
 		}
 	}
 }
 
-// judgeDistinct reports it unless the replicas are on so many different places.
-func judgeDistinct(r *scenario.Run, places []place, replicas []int32, factor int) {
-	if len(replicas) != factor || count(places, func(p place) bool { return slices.Contains(replicas, p.Broker) }) != factor {
+// checkDistinct reports it unless the replicas are on so many different places.
+func checkDistinct(r *scenario.Run, places []brokerLoad, replicas []int32, factor int) {
+	if len(replicas) != factor || count(places, func(p brokerLoad) bool { return slices.Contains(replicas, p.Broker) }) != factor {
 		r.Wrong("a partition with %d replicas is placed on %v, among %+v", factor, replicas, places)
 	}
 }
 
-// drawPlaces draws brokers, of which the first one is in service.
-func drawPlaces(r *scenario.Run) (places []place) {
-	racks := few(r, []string{"", "east", "west", "north"}, 4)
+// randomBrokers draws brokers, of which the first one is in service.
+func randomBrokers(r *scenario.Run) (places []brokerLoad) {
+	racks := chooseFew(r, []string{"", "east", "west", "north"}, 4)
 	for i := range r.Between(2, 7) {
-		places = append(places, place{Broker: int32(2*i + 1), Rack: scenario.Pick(r, racks...), Away: i > 0 && r.OneIn(6), Replicas: r.Below(4), Leads: r.Below(3)})
+		places = append(places, brokerLoad{Broker: int32(2*i + 1), Rack: scenario.Pick(r, racks...), Away: i > 0 && r.OneIn(6), Replicas: r.Below(4), Leads: r.Below(3)})
 	}
 	return places
 }
 
-// drawPartitions draws the replicas of some partitions. The broker with the id 2 is no place.
-func drawPartitions(r *scenario.Run, places []place, most int) (all [][]int32) {
+// randomAssignments draws the replicas of some partitions. The broker with the id 2 is no place.
+func randomAssignments(r *scenario.Run, places []brokerLoad, most int) (all [][]int32) {
 	ids := []int32{2}
 	for _, p := range places {
 		ids = append(ids, p.Broker)
 	}
 	for range r.Below(most + 1) {
-		all = append(all, few(r, ids, min(3, len(places))))
+		all = append(all, chooseFew(r, ids, min(3, len(places))))
 	}
 	return all
 }
 
 // checkNewPlacement has partitions added to a topic, on more brokers and racks than a simulated cluster has.
 func checkNewPlacement(r *scenario.Run) {
-	places := drawPlaces(r)
-	others, factor := drawPartitions(r, places, 3), r.Between(1, min(4, len(places)))
+	places := randomBrokers(r)
+	others, factor := randomAssignments(r, places, 3), r.Between(1, min(4, len(places)))
 	placement := controller.NewPlacement(slices.Clone(places), others)
 	r.Step("place new partitions")
 	scenario.Same(r, "the replicas of a partition with more of them than there are brokers", placement.New(len(places)+1), nil)
 	for range r.Between(1, 10) {
 		chosen := placement.New(factor)
-		judgePlacement(r, places, others, chosen, factor, true)
+		checkPlacement(r, places, others, chosen, factor, true)
 		places, others = withLoad(places, chosen), append(others, chosen)
 	}
 }
 
 // checkSpread has a topic spread anew, as a plan of reassignments does. Afterwards no single move makes it better.
 func checkSpread(r *scenario.Run) {
-	idle := drawPlaces(r)
-	before, inService := drawPartitions(r, idle, 9), count(idle, func(p place) bool { return !p.Away })
+	idle := randomBrokers(r)
+	before, inService := randomAssignments(r, idle, 9), count(idle, func(p brokerLoad) bool { return !p.Away })
 	factor := r.Below(min(3, inService) + 1)
 	if factor == 0 && inService < 3 {
 		return // some partition may need more brokers than there are
@@ -114,7 +114,7 @@ func checkSpread(r *scenario.Run) {
 	r.Step("spread %v with the factor %d over %+v", before, factor, idle)
 	after := controller.NewPlacement(withLoad(idle, before...), before).Spread(before, factor)
 	for i, ids := range after {
-		judgeDistinct(r, idle, ids, cmp.Or(factor, len(before[i])))
+		checkDistinct(r, idle, ids, cmp.Or(factor, len(before[i])))
 		for _, p := range idle {
 			had, has := slices.Contains(before[i], p.Broker), slices.Contains(ids, p.Broker)
 			if p.Away && had != has && (has || len(ids) >= len(before[i])) {
@@ -124,26 +124,26 @@ func checkSpread(r *scenario.Run) {
 	}
 	places := withLoad(idle, after...)
 	for _, ids := range after {
-		judgeSpread(r, places, after, ids)
+		checkBalanced(r, places, after, ids)
 	}
 	scenario.Same(r, "the topic after it is spread again", controller.NewPlacement(places, after).Spread(after, factor), after)
 }
 
-// judgeSpread reports it if one replica of a partition should be on another broker, or another replica be the first.
-func judgeSpread(r *scenario.Run, places []place, topic [][]int32, ids []int32) {
+// checkBalanced reports it if one replica of a partition should be on another broker, or another replica be the first.
+func checkBalanced(r *scenario.Run, places []brokerLoad, topic [][]int32, ids []int32) {
 	isUneven := func(ofTopic, ofAll int) bool { return ofTopic > 1 || ofTopic == 1 && ofAll > 1 }
 	racks := func(ids []int32) int {
 		seen := make(map[string]bool)
 		for _, id := range ids {
-			seen[placeOf(places, id).Rack] = true
+			seen[loadOf(places, id).Rack] = true
 		}
 		return len(seen)
 	}
 	for i, id := range ids {
-		from := placeOf(places, id)
-		replicas, leads := load(topic, id)
-		for _, to := range slices.DeleteFunc(slices.Clone(places), func(p place) bool { return p.Away }) {
-			itsReplicas, itsLeads := load(topic, to.Broker)
+		from := loadOf(places, id)
+		replicas, leads := countLoad(topic, id)
+		for _, to := range slices.DeleteFunc(slices.Clone(places), func(p brokerLoad) bool { return p.Away }) {
+			itsReplicas, itsLeads := countLoad(topic, to.Broker)
 			if slices.Contains(ids, to.Broker) {
 				if i == 0 && (from.Away || isUneven(leads-itsLeads, from.Leads-to.Leads)) {
 					r.Wrong("broker %d should be the first of %v, in %v", to.Broker, ids, topic)

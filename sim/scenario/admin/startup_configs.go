@@ -29,8 +29,8 @@ func parse(r *scenario.Run, isRight bool, texts ...string) *config.Settings {
 	return s
 }
 
-// shown returns a setting as a listing shows it.
-func shown(s *config.Settings, name string) string {
+// displayedValue returns a setting as a listing shows it.
+func displayedValue(s *config.Settings, name string) string {
 	all := s.All()
 	if at := slices.IndexFunc(all, func(one config.Setting) bool { return one.Name == name }); at >= 0 {
 		return all[at].Value
@@ -38,26 +38,26 @@ func shown(s *config.Settings, name string) string {
 	return ""
 }
 
-// checkStartValue starts with one setting at or beyond its bounds.
-func checkStartValue(r *scenario.Run) {
-	rules := slices.DeleteFunc(append(defaultsOfTopics(), otherBrokerRules()...), func(u rule) bool {
-		return u.idle || u.fixed || u.name == "log.retention.ms" || u.name == "compression.gzip.level" || u.name == "message.max.bytes"
+// checkStartupValue starts with one setting at or beyond its bounds.
+func checkStartupValue(r *scenario.Run) {
+	rules := slices.DeleteFunc(append(topicDefaultSpecs(), otherBrokerSpecs()...), func(u configSpec) bool {
+		return u.hasNoEffect || u.isReadOnly || u.name == "log.retention.ms" || u.name == "compression.gzip.level" || u.name == "message.max.bytes"
 	}) // a start takes more values of these than a running broker does
 	u := scenario.Pick(r, rules...)
-	value, want := drawValue(r, u), "[hidden]"
+	value, want := randomValue(r, u), "[hidden]"
 	if u.kind != typePassword {
 		want = value
 	}
-	if s := parse(r, u.takes(value), u.name, scenario.Pick(r, "", " ")+value+scenario.Pick(r, "", " \t")); s != nil {
-		scenario.Same(r, "the value that is shown", shown(s, u.name), want)
+	if s := parse(r, u.accepts(value), u.name, scenario.Pick(r, "", " ")+value+scenario.Pick(r, "", " \t")); s != nil {
+		scenario.Same(r, "the value that is shown", displayedValue(s, u.name), want)
 	}
 }
 
-// border is settings that go together with the value right of the last name, and not with the value wrong.
-type border struct{ settings, right, wrong string }
+// boundaryCase is settings that go together with the value right of the last name, and not with the value wrong.
+type boundaryCase struct{ configs, valid, invalid string }
 
-func borders() []border {
-	return []border{
+func boundaryCases() []boundaryCase {
+	return []boundaryCase{
 		{"journal.max.bytes 268435456 journal.segment.bytes", "33554432", "33558528"},
 		{"journal.max.bytes 268435456 journal.checkpoint.bytes", "67108864", "67108865"},
 		{"journal.segment.bytes 4194304 journal.commit.max.bytes", "2097152", "2101248"},
@@ -96,16 +96,16 @@ func borders() []border {
 	}
 }
 
-func checkContradiction(r *scenario.Run) {
-	b := scenario.Pick(r, borders()...)
-	parse(r, true, append(strings.Fields(b.settings), b.right)...)
-	parse(r, false, append(strings.Fields(b.settings), b.wrong)...)
+func checkBoundaryCase(r *scenario.Run) {
+	b := scenario.Pick(r, boundaryCases()...)
+	parse(r, true, append(strings.Fields(b.configs), b.valid)...)
+	parse(r, false, append(strings.Fields(b.configs), b.invalid)...)
 }
 
 // checkPrecedence gives settings twice, under their other names, and under unknown ones.
 func checkPrecedence(r *scenario.Run) {
 	var texts []string
-	last := values{"broker.id": "1"}
+	last := configValues{"broker.id": "1"}
 	for i := range r.Below(5) {
 		name := scenario.Pick(r, "node.id", "broker.id", "num.io.threads", "zookeeper.connect", "vendor.setting")
 		texts, last[name] = append(texts, name, fmt.Sprint(i+2)), fmt.Sprint(i+2)
@@ -114,7 +114,7 @@ func checkPrecedence(r *scenario.Run) {
 	if !has {
 		want = last["broker.id"]
 	}
-	scenario.Same(r, "node.id", shown(parse(r, true, texts...), "node.id"), want)
+	scenario.Same(r, "node.id", displayedValue(parse(r, true, texts...), "node.id"), want)
 	parse(r, false, "port", "9092") // the broker would listen elsewhere
 	if _, _, err := config.Parse([]config.Pair{{Name: "log.segment.byte", Origin: config.Origin{Source: config.FromFlag}}}); err == nil {
 		r.Wrong("an unknown setting in a flag is taken")
@@ -161,7 +161,7 @@ func checkListeners(r *scenario.Run) {
 // checkLogins writes names and passwords into JAAS texts. The users of one listener are not those of another.
 func checkLogins(r *scenario.Run) {
 	const letters, name = `ab "'\=;`, "listener.name.inside.scram-sha-256.sasl.jaas.config"
-	login := &config.Login{Mechanism: "SCRAM-SHA-256", User: drawText(r, letters, 1, 6), Password: drawText(r, letters, 1, 6)}
+	login := &config.Login{Mechanism: "SCRAM-SHA-256", User: randomText(r, letters, 1, 6), Password: randomText(r, letters, 1, 6)}
 	s := parse(r, true, "listeners", "INSIDE://:1,OUTSIDE://:2", "listener.security.protocol.map", "INSIDE:SASL_PLAINTEXT,OUTSIDE:SASL_PLAINTEXT",
 		name, (&config.Login{Mechanism: login.Mechanism, User: "replaced", Password: "replaced"}).JAAS(), name, login.JAAS(),
 		"listener.name.outside.sasl.enabled.mechanisms", "PLAIN", "admin.password", "secret", "super.users", " User:a ;User:b",
@@ -171,7 +171,7 @@ func checkLogins(r *scenario.Run) {
 	scenario.Same(r, "the users outside", s.Users("OUTSIDE"), []config.User{admin, {Name: "ann", Password: "its", Mechanism: "PLAIN"}})
 	scenario.Same(r, "the login to other brokers", s.Login(s.Listeners()[0], config.BetweenBrokers), login)
 	scenario.Same(r, "the super users", s.SuperUsers(), []string{"User:a", "User:b", "User:admin"})
-	scenario.Same(r, "the secrets in a listing", []string{shown(s, name), shown(s, "admin.password")}, []string{"[hidden]", "[hidden]"})
+	scenario.Same(r, "the secrets in a listing", []string{displayedValue(s, name), displayedValue(s, "admin.password")}, []string{"[hidden]", "[hidden]"})
 	got, err := config.ClientLogin(map[string]string{"sasl.mechanism": login.Mechanism, "sasl.jaas.config": login.JAAS()})
 	scenario.Same(r, "the error", err, nil)
 	scenario.Same(r, "a client's login", got, login)

@@ -13,7 +13,7 @@ import (
 // The model of a text is what was written into it: each check draws values, writes them in one of the ways that the format allows, and has the
 // broker's function read them back.
 
-func drawText(r *scenario.Run, letters string, least, most int) string {
+func randomText(r *scenario.Run, letters string, least, most int) string {
 	text := make([]rune, r.Between(least, most))
 	for i := range text {
 		text[i] = scenario.Pick(r, []rune(letters)...)
@@ -30,7 +30,7 @@ func checkProperties(r *scenario.Run) {
 		if r.OneIn(3) {
 			lines = append(lines, scenario.Pick(r, " ", "# a=b", " \t! a=b", `# goes not on \`))
 		}
-		p := config.Pair{Name: drawText(r, letters, 1, 5), Value: drawText(r, letters, 0, 6)}
+		p := config.Pair{Name: randomText(r, letters, 1, 5), Value: randomText(r, letters, 0, 6)}
 		p.Origin = config.Origin{Source: config.FromFile, Name: "file", Line: len(lines) + 1}
 		line := scenario.Pick(r, "", " ", "\t\f") + escape(r, p.Name, " =:#!") + scenario.Pick(r, "=", ":", " ", " = ", "\t:\f")
 		special := " =:"
@@ -78,8 +78,8 @@ func checkEnvironment(r *scenario.Run) {
 		"BARNABAS_SERVICE_HOST=a", "BARNABAS_0_SERVICE_PORT=1", "BARNABAS_SERVICE_PORT_KAFKA=1", "BARNABAS_PORT=tcp://a:1", "BARNABAS_PORT_9092_TCP_ADDR=a",
 	})
 	want := map[string]string{}
-	for _, name := range few(r, []string{"node.id", "log.segment.bytes", "listeners", "advertised.port", "service.host.name"}, 3) {
-		want[name] = drawText(r, "aB=_ ", 0, 5)
+	for _, name := range chooseFew(r, []string{"node.id", "log.segment.bytes", "listeners", "advertised.port", "service.host.name"}, 3) {
+		want[name] = randomText(r, "aB=_ ", 0, 5)
 		variables = append(variables, "BARNABAS_"+strings.ToUpper(strings.ReplaceAll(name, ".", "_"))+"="+want[name])
 	}
 	r.Step("read the environment %q", variables)
@@ -95,7 +95,7 @@ func checkEnvironment(r *scenario.Run) {
 // checkDecimals compares fractions, amounts and ISO 8601 periods with exact arithmetic.
 func checkDecimals(r *scenario.Run) {
 	const digits, rate = "0123456789", "log.cleaner.io.max.bytes.per.second"
-	ratio, amount := "0."+drawText(r, digits, 1, 8), drawText(r, digits, 1, 4)+scenario.Pick(r, "", "."+drawText(r, digits, 1, 4))
+	ratio, amount := "0."+randomText(r, digits, 1, 8), randomText(r, digits, 1, 4)+scenario.Pick(r, "", "."+randomText(r, digits, 1, 4))
 	amount += scenario.Pick(r, "", fmt.Sprintf("%c%d", scenario.Pick(r, 'e', 'E'), r.Between(-3, 19)))
 	s := parse(r, scaled(amount, 1) >= 1, rate, amount, "log.cleaner.min.cleanable.ratio", ratio)
 	if s == nil {
@@ -105,7 +105,7 @@ func checkDecimals(r *scenario.Run) {
 	scenario.Same(r, "the amount", s.Amount(rate), scaled(amount, 1))
 	scenario.Same(r, "the ratio in millionths", s.OfTopic(none).Millionths("min.cleanable.dirty.ratio"), scaled(ratio, 1_000_000))
 
-	period, want := drawPeriod(r)
+	period, want := randomPeriod(r)
 	r.Step("read the period %s", period)
 	scenario.Same(r, "the error", s.ValidateGroupConfig("share.auto.offset.reset", "by_duration:"+period), nil)
 	group := s.OfGroup(func(string) (string, bool) { return "by_duration:" + period, true })
@@ -115,7 +115,7 @@ func checkDecimals(r *scenario.Run) {
 	}
 }
 
-func drawPeriod(r *scenario.Run) (text string, span time.Duration) {
+func randomPeriod(r *scenario.Run) (text string, span time.Duration) {
 	part := func(unit string, worth time.Duration) string {
 		n := r.Below(100)
 		if r.OneIn(2) {

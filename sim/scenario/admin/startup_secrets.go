@@ -13,7 +13,7 @@ import (
 func checkPlaceholders(r *scenario.Run) {
 	var value, want string
 	for range r.Between(1, 4) {
-		text, key := drawText(r, "ab:=", 0, 3), drawText(r, "xy", 1, 3)
+		text, key := randomText(r, "ab:=", 0, 3), randomText(r, "xy", 1, 3)
 		forms := [][2]string{
 			{"${env:" + key + "}", "<env  " + key + ">"},
 			{"${vault:/path:" + key + "}", "<vault /path " + key + ">"},
@@ -39,8 +39,8 @@ func checkJAASFile(r *scenario.Run) {
 		username="%s" password="%s" user_%[2]s="%[3]s";
 	};
 	`
-	general := config.User{Name: "ann", Password: drawText(r, "ab=;{", 1, 6), Mechanism: "PLAIN"}
-	own := config.User{Name: "bob", Password: drawText(r, "ab=;}", 1, 6), Mechanism: "PLAIN"}
+	general := config.User{Name: "ann", Password: randomText(r, "ab=;{", 1, 6), Mechanism: "PLAIN"}
+	own := config.User{Name: "bob", Password: randomText(r, "ab=;}", 1, 6), Mechanism: "PLAIN"}
 	text := fmt.Sprintf(section, "KafkaServer", general.Name, general.Password) +
 		fmt.Sprintf(section, "outside.KafkaServer", own.Name, own.Password)
 	configs := func(text string) []string {

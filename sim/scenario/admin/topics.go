@@ -13,7 +13,7 @@ import (
 // chooses ids and replicas, so the model judges these when a topic is made and then holds the cluster to them.
 
 func topicsSetup(d *scenario.Draws) scenario.Setup {
-	s := anyCluster(d).With("num.partitions", scenario.Pick(d, "1", "2", "3"), "auto.create.topics.enable", scenario.Pick(d, "true", "true", "false"))
+	s := randomCluster(d).With("num.partitions", scenario.Pick(d, "1", "2", "3"), "auto.create.topics.enable", scenario.Pick(d, "true", "true", "false"))
 	if d.OneIn(8) {
 		s = s.With("delete.topic.enable", "false")
 	}
@@ -55,8 +55,8 @@ func (t *topic) replicas() (all [][]int32) {
 
 // topicsWalk is one play of admin-topics.
 type topicsWalk struct {
-	*layers
-	absence
+	*configModel
+	outage
 	names     []string // the right names that this play uses
 	topics    map[string]*topic
 	ids       []protocol.UUID // of all topics that were ever made
@@ -67,15 +67,15 @@ type topicsWalk struct {
 const offsetsTopic = "__consumer_offsets"
 
 func playTopics(r *scenario.Run) {
-	w := &topicsWalk{layers: newLayers(r), topics: map[string]*topic{}, racks: map[int32]string{}}
-	w.names = append(few(r, []string{"a-0", "azAZ09", "...", "_", "__own", strings.Repeat("n", 249)}, 3), "a", "b", "a.b", "a_b")
+	w := &topicsWalk{configModel: newConfigModel(r), topics: map[string]*topic{}, racks: map[int32]string{}}
+	w.names = append(chooseFew(r, []string{"a-0", "azAZ09", "...", "_", "__own", strings.Repeat("n", 249)}, 3), "a", "b", "a.b", "a_b")
 	for _, id := range r.Brokers() {
 		w.racks[id] = firstRack(len(r.Nodes()), id)
 	}
 	for range 40 {
 		w.step()
 		r.Settle()
-		scenario.Pick(r, w.checkMetadata, w.checkMetadata, w.checkPages, w.checkCluster, w.checkLogDirs, w.checkSettings)(scenario.Pick(r, r.Serving()...))
+		scenario.Pick(r, w.checkMetadata, w.checkMetadata, w.checkPages, w.checkCluster, w.checkLogDirs, w.checkConfigs)(scenario.Pick(r, r.Serving()...))
 	}
 	w.end(r)
 	if r.OneIn(6) {
@@ -91,25 +91,25 @@ func (w *topicsWalk) step() {
 	r := w.r
 	switch {
 	case w.isDue(r):
-		w.disturb(r)
-	case w.away == 0 && r.OneIn(50):
+		w.disrupt(r)
+	case w.downBroker == 0 && r.OneIn(50):
 		id, rack := scenario.Pick(r, r.Brokers()...), scenario.Pick(r, "west", "north", "")
 		r.Step("broker %d moves to the rack %q", id, rack)
 		r.Configure(id, plan.Setting{Name: "broker.rack", Value: rack})
 		r.Restart(id)
 		w.racks[id] = rack
 	case w.topics[offsetsTopic] == nil && r.OneIn(40):
-		w.makeOffsetsTopic()
+		w.createOffsetsTopic()
 	default:
 		scenario.Pick(r, w.create, w.create, w.create, w.grow, w.grow, w.remove, w.write, w.write)()
 	}
 }
 
-// drawName draws a name, mostly of a topic that exists or of one that does not, as is asked.
-func (w *topicsWalk) drawName(exists bool) string {
+// chooseName draws a name, mostly of a topic that exists or of one that does not, as is asked.
+func (w *topicsWalk) chooseName(exists bool) string {
 	r := w.r
 	if r.OneIn(12) {
-		return scenario.Pick(r, wrongNames()...)
+		return scenario.Pick(r, invalidNames()...)
 	}
 	for _, name := range scenario.Shuffled(r, w.names) {
 		if (w.topics[name] != nil) == exists || r.OneIn(6) {
@@ -119,18 +119,18 @@ func (w *topicsWalk) drawName(exists bool) string {
 	return w.names[0]
 }
 
-// wrongNames returns names that no topic may have. Most have a character next to those that are allowed.
-func wrongNames() []string {
+// invalidNames returns names that no topic may have. Most have a character next to those that are allowed.
+func invalidNames() []string {
 	return []string{"", ".", "..", "a/b", "a:", "@", "[", "`", "{", "a b", "ä", strings.Repeat("n", 250)}
 }
 
-// nameFaults says why no topic of this name can be made.
-func (w *topicsWalk) nameFaults(name string) (wrong faults) {
+// nameErrors says why no topic of this name can be made.
+func (w *topicsWalk) nameErrors(name string) (wrong expectedErrors) {
 	plain := strings.NewReplacer(".", "_").Replace
-	wrong.note(slices.Contains(wrongNames(), name) || name == "__cluster_metadata", protocol.ErrInvalidTopicException)
-	wrong.note(w.topics[name] != nil, protocol.ErrTopicAlreadyExists)
-	for _, other := range keys(w.topics) {
-		wrong.note(other != name && plain(other) == plain(name) && w.topics[name] == nil, protocol.ErrInvalidTopicException)
+	wrong.addIf(slices.Contains(invalidNames(), name) || name == "__cluster_metadata", protocol.ErrInvalidTopicException)
+	wrong.addIf(w.topics[name] != nil, protocol.ErrTopicAlreadyExists)
+	for _, other := range sortedKeys(w.topics) {
+		wrong.addIf(other != name && plain(other) == plain(name) && w.topics[name] == nil, protocol.ErrInvalidTopicException)
 	}
 	return wrong
 }
@@ -148,7 +148,7 @@ func (w *topicsWalk) adopt(name string) {
 type growth struct {
 	count, factor int
 	manual        [][]int32 // nil: the controller chooses
-	isAlone       bool      // no other row of the request has placed replicas
+	isOnlyItem    bool      // no other row of the request has placed replicas
 }
 
 // adoptPartitions judges the new partitions of a topic, and takes them into the model.
@@ -163,42 +163,42 @@ func (w *topicsWalk) adoptPartitions(name string, g growth) {
 		if g.manual != nil {
 			scenario.Same(r, "the replicas of a new partition of "+name, p.Replicas, g.manual[i])
 		} else {
-			judgePlacement(r, w.places(), t.replicas(), p.Replicas, g.factor, g.isAlone)
+			checkPlacement(r, w.brokerLoads(), t.replicas(), p.Replicas, g.factor, g.isOnlyItem)
 		}
-		inSync := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return id == w.away })
+		inSync := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return id == w.downBroker })
 		scenario.Same(r, "the leader, its epoch and the in-sync replicas of a new partition of "+name,
 			[]any{p.Leader, p.LeaderEpoch, p.ISR}, []any{inSync[0], int32(0), inSync})
 		t.partitions = append(t.partitions, partition{replicas: slices.Clone(p.Replicas)})
 	}
 }
 
-// places returns the brokers with what they have of all topics.
-func (w *topicsWalk) places() (all []place) {
+// brokerLoads returns the brokers with what they have of all topics.
+func (w *topicsWalk) brokerLoads() (all []brokerLoad) {
 	for _, id := range w.r.Brokers() {
-		all = append(all, place{Broker: id, Rack: w.racks[id], Away: id == w.away})
+		all = append(all, brokerLoad{Broker: id, Rack: w.racks[id], Away: id == w.downBroker})
 	}
-	for _, name := range keys(w.topics) {
+	for _, name := range sortedKeys(w.topics) {
 		all = withLoad(all, w.topics[name].replicas()...)
 	}
 	return all
 }
 
-// makeOffsetsTopic has an internal topic made. It has its own number of partitions and settings, and it never grows.
-func (w *topicsWalk) makeOffsetsTopic() {
+// createOffsetsTopic has an internal topic made. It has its own number of partitions and settings, and it never grows.
+func (w *topicsWalk) createOffsetsTopic() {
 	r := w.r
 	r.Step("ask for a coordinator")
 	r.Coordinator(scenario.OfGroup, "group")
 	r.Agree()
 	w.adopt(offsetsTopic)
-	w.adoptPartitions(offsetsTopic, growth{count: 2, factor: min(3, len(r.Brokers())), isAlone: true})
-	w.given[resource{ofTopic, offsetsTopic}] = values{"cleanup.policy": "compact", "compression.type": "producer", "segment.bytes": "104857600"}
+	w.adoptPartitions(offsetsTopic, growth{count: 2, factor: min(3, len(r.Brokers())), isOnlyItem: true})
+	w.dynamic[resource{resourceTopic, offsetsTopic}] = configValues{"cleanup.policy": "compact", "compression.type": "producer", "segment.bytes": "104857600"}
 	request := &protocol.CreatePartitionsRequest{Topics: []protocol.CreatePartitionsTopic{{Name: offsetsTopic, Count: 3}}, TimeoutMs: timeoutMs}
 	r.Expect(scenario.Change[*protocol.CreatePartitionsResponse](r, request, scenario.Latest), protocol.ErrInvalidPartitions)
 }
 
 // write appends to some partitions. The offsets show that a new topic has nothing of an earlier one with its name.
 func (w *topicsWalk) write() {
-	r, name := w.r, w.drawName(true)
+	r, name := w.r, w.chooseName(true)
 	if w.topics[name] == nil {
 		return
 	}
@@ -217,8 +217,8 @@ func (w *topicsWalk) checkRequestLimits() {
 	const most = 10_000
 	r := w.r
 	first, beyond := int32(r.Between(1, most-1)), r.OneIn(2)
-	second, wrong := most-first, faults{}
-	if wrong.note(beyond, protocol.ErrPolicyViolation); beyond {
+	second, wrong := most-first, expectedErrors{}
+	if wrong.addIf(beyond, protocol.ErrPolicyViolation); beyond {
 		second++
 	}
 	r.Step("validate %d and %d more partitions", first, second)
@@ -226,7 +226,7 @@ func (w *topicsWalk) checkRequestLimits() {
 		request := &protocol.CreateTopicsRequest{TimeoutMs: timeoutMs, ValidateOnly: true, Topics: []protocol.CreatableTopic{
 			{Name: "first", NumPartitions: first, ReplicationFactor: 1}, {Name: "second", NumPartitions: second, ReplicationFactor: 1},
 		}}
-		wrong.judge(r, "CreateTopics", scenario.Code(scenario.Change[*protocol.CreateTopicsResponse](r, request, scenario.Latest)))
+		wrong.check(r, "CreateTopics", scenario.Code(scenario.Change[*protocol.CreateTopicsResponse](r, request, scenario.Latest)))
 		return
 	}
 	for _, name := range []string{"first", "second"} {
@@ -237,5 +237,5 @@ func (w *topicsWalk) checkRequestLimits() {
 	request := &protocol.CreatePartitionsRequest{TimeoutMs: timeoutMs, ValidateOnly: true, Topics: []protocol.CreatePartitionsTopic{
 		{Name: "first", Count: 1 + first}, {Name: "second", Count: 1 + second},
 	}}
-	wrong.judge(r, "CreatePartitions", scenario.Code(scenario.Change[*protocol.CreatePartitionsResponse](r, request, scenario.Latest)))
+	wrong.check(r, "CreatePartitions", scenario.Code(scenario.Change[*protocol.CreatePartitionsResponse](r, request, scenario.Latest)))
 }

@@ -12,15 +12,15 @@ import (
 // creation is a row of CreateTopics with what the model expects of it.
 type creation struct {
 	growth
-	own   values
-	wrong faults
+	configs configValues
+	errors  expectedErrors
 }
 
 func (w *topicsWalk) create() {
 	r, request := w.r, &protocol.CreateTopicsRequest{TimeoutMs: timeoutMs, ValidateOnly: w.r.OneIn(6)}
 	var expected []creation
-	for range rows(r) {
-		asked, c := w.drawCreation()
+	for range chooseItemCount(r) {
+		asked, c := w.randomCreation()
 		request.Topics, expected = append(request.Topics, asked), append(expected, c)
 	}
 	to, version := r.Any(), r.Version(request, 0, scenario.Latest)
@@ -31,21 +31,21 @@ func (w *topicsWalk) create() {
 	scenario.Same(r, "the number of rows", len(answer.Topics), len(expected))
 	for i, row := range answer.Topics {
 		name, c := request.Topics[i].Name, expected[i]
-		c.isAlone = len(expected) == 1
-		c.wrong.note(count(request.Topics, func(t protocol.CreatableTopic) bool { return t.Name == name }) > 1, protocol.ErrInvalidRequest)
+		c.isOnlyItem = len(expected) == 1
+		c.errors.addIf(count(request.Topics, func(t protocol.CreatableTopic) bool { return t.Name == name }) > 1, protocol.ErrInvalidRequest)
 		scenario.Same(r, "the name in a row", row.Name, name)
-		isTaken := c.wrong.judge(r, "the creation of "+name, row.ErrorCode)
+		isTaken := c.errors.check(r, "the creation of "+name, row.ErrorCode)
 		if isTaken && version >= 5 {
 			w.checkCreated(row, c)
 		}
 		if isTaken && !request.ValidateOnly {
 			w.adopt(name)
 			w.adoptPartitions(name, c.growth)
-			w.given[resource{ofTopic, name}] = c.own
-			scenario.Same(r, "the id of "+name, row.TopicId, since(version, 7, w.topics[name].id, protocol.UUID{}))
+			w.dynamic[resource{resourceTopic, name}] = c.configs
+			scenario.Same(r, "the id of "+name, row.TopicId, sinceVersion(version, 7, w.topics[name].id, protocol.UUID{}))
 		}
 	}
-	scenario.Same(r, "the topics that the broker lists right after its answer", listed, keys(w.topics))
+	scenario.Same(r, "the topics that the broker lists right after its answer", listed, sortedKeys(w.topics))
 }
 
 // listTopics returns the names of all topics that a broker knows.
@@ -63,7 +63,7 @@ func (w *topicsWalk) listTopics(to *scenario.Conn) (names []string) {
 func (w *topicsWalk) checkCreated(row protocol.CreatableTopicResult, c creation) {
 	scenario.Same(w.r, "the partitions and replicas of "+row.Name, []int{int(row.NumPartitions), int(row.ReplicationFactor)}, []int{c.count, c.factor})
 	var want []protocol.CreatableTopicConfigs
-	for _, d := range (view{w.layers, resource{ofTopic, row.Name}, c.own, ""}).describe() {
+	for _, d := range (configView{w.configModel, resource{resourceTopic, row.Name}, c.configs, ""}).describe() {
 		want = append(want, protocol.CreatableTopicConfigs{Name: d.Name, Value: d.Value, ConfigSource: d.ConfigSource})
 	}
 	scenario.Same(w.r, "the settings of "+row.Name, row.Configs, want)
@@ -71,21 +71,21 @@ func (w *topicsWalk) checkCreated(row protocol.CreatableTopicResult, c creation)
 
 // defaultGrowth returns the partitions of a topic for which nothing is asked.
 func (w *topicsWalk) defaultGrowth() growth {
-	return growth{count: int(toNumber(w.started("num.partitions", "1"))), factor: int(toNumber(w.started("default.replication.factor", "1")))}
+	return growth{count: int(toNumber(w.staticValue("num.partitions", "1"))), factor: int(toNumber(w.staticValue("default.replication.factor", "1")))}
 }
 
-func (w *topicsWalk) drawCreation() (asked protocol.CreatableTopic, c creation) {
+func (w *topicsWalk) randomCreation() (asked protocol.CreatableTopic, c creation) {
 	r, brokers := w.r, len(w.r.Brokers())
-	asked = protocol.CreatableTopic{Name: w.drawName(false), NumPartitions: -1, ReplicationFactor: -1}
+	asked = protocol.CreatableTopic{Name: w.chooseName(false), NumPartitions: -1, ReplicationFactor: -1}
 	if r.OneIn(60) {
 		asked.Name = "__cluster_metadata"
 	}
-	c = creation{growth: w.defaultGrowth(), own: values{}, wrong: w.nameFaults(asked.Name)}
+	c = creation{growth: w.defaultGrowth(), configs: configValues{}, errors: w.nameErrors(asked.Name)}
 	if !r.OneIn(4) {
 		c.count, c.factor = r.Between(1, 4), r.Between(1, brokers)
 	}
 	if r.OneIn(3) {
-		w.drawAssignments(&asked, &c)
+		w.addAssignments(&asked, &c)
 	} else {
 		if r.OneIn(12) {
 			c.count = scenario.Pick(r, 0, -2, 10_001)
@@ -98,24 +98,24 @@ func (w *topicsWalk) drawCreation() (asked protocol.CreatableTopic, c creation) 
 		if c.factor != w.defaultGrowth().factor || r.OneIn(3) {
 			asked.ReplicationFactor = int16(c.factor)
 		}
-		c.wrong.note(c.count < 1 || c.count > 10_000, protocol.ErrInvalidPartitions)
-		c.wrong.note(c.factor < 1 || c.factor > brokers, protocol.ErrInvalidReplicationFactor)
+		c.errors.addIf(c.count < 1 || c.count > 10_000, protocol.ErrInvalidPartitions)
+		c.errors.addIf(c.factor < 1 || c.factor > brokers, protocol.ErrInvalidReplicationFactor)
 	}
 	if r.OneIn(2) {
-		w.drawSettings(&asked, &c)
+		w.addConfigs(&asked, &c)
 	}
 	return asked, c
 }
 
-// drawAssignments gives the row the replicas of each partition, in any order of partitions.
-func (w *topicsWalk) drawAssignments(asked *protocol.CreatableTopic, c *creation) {
+// addAssignments gives the row the replicas of each partition, in any order of partitions.
+func (w *topicsWalk) addAssignments(asked *protocol.CreatableTopic, c *creation) {
 	r := w.r
-	c.manual = w.drawReplicas(c.count, c.factor, &c.wrong)
+	c.manual = w.randomReplicas(c.count, c.factor, &c.errors)
 	for i, ids := range c.manual {
 		asked.Assignments = append(asked.Assignments, protocol.CreatableReplicaAssignment{PartitionIndex: int32(i), BrokerIds: ids})
 	}
 	c.factor = len(c.manual[0])
-	c.wrong.note(slices.ContainsFunc(c.manual, func(ids []int32) bool { return len(ids) != c.factor }), protocol.ErrInvalidReplicaAssignment)
+	c.errors.addIf(slices.ContainsFunc(c.manual, func(ids []int32) bool { return len(ids) != c.factor }), protocol.ErrInvalidReplicaAssignment)
 	switch r.Below(20) {
 	case 0:
 		asked.NumPartitions = int32(c.count)
@@ -123,14 +123,14 @@ func (w *topicsWalk) drawAssignments(asked *protocol.CreatableTopic, c *creation
 		asked.ReplicationFactor = int16(c.factor)
 	case 2, 3:
 		asked.Assignments[0].PartitionIndex = scenario.Pick(r, -1, 1, int32(c.count))
-		c.wrong.note(true, protocol.ErrInvalidReplicaAssignment)
+		c.errors.addIf(true, protocol.ErrInvalidReplicaAssignment)
 	}
-	c.wrong.note(asked.NumPartitions != -1 || asked.ReplicationFactor != -1, protocol.ErrInvalidRequest)
+	c.errors.addIf(asked.NumPartitions != -1 || asked.ReplicationFactor != -1, protocol.ErrInvalidRequest)
 	asked.Assignments = scenario.Shuffled(r, asked.Assignments)
 }
 
-// drawReplicas draws the replicas of some partitions, at times with a mistake. The caller judges whether each has the right number of them.
-func (w *topicsWalk) drawReplicas(partitions, factor int, wrong *faults) (all [][]int32) {
+// randomReplicas draws the replicas of some partitions, at times with a mistake. The caller judges whether each has the right number of them.
+func (w *topicsWalk) randomReplicas(partitions, factor int, wrong *expectedErrors) (all [][]int32) {
 	r := w.r
 	for range partitions {
 		ids := scenario.Shuffled(r, r.Brokers())[:factor]
@@ -143,35 +143,35 @@ func (w *topicsWalk) drawReplicas(partitions, factor int, wrong *faults) (all []
 			ids = ids[1:]
 		}
 		isBroker := func(id int32) bool { return slices.Contains(r.Brokers(), id) }
-		wrong.note(count(distinct(ids), isBroker) < len(ids) || count(ids, r.IsServing) == 0,
+		wrong.addIf(count(distinct(ids), isBroker) < len(ids) || count(ids, r.IsServing) == 0,
 			protocol.ErrInvalidReplicaAssignment)
 		all = append(all, ids)
 	}
 	return all
 }
 
-// drawSettings gives the row settings with which the topic still takes the walk's records.
-func (w *topicsWalk) drawSettings(asked *protocol.CreatableTopic, c *creation) {
+// addConfigs gives the row settings with which the topic still takes the walk's records.
+func (w *topicsWalk) addConfigs(asked *protocol.CreatableTopic, c *creation) {
 	r := w.r
 	names := scenario.Pick(r, []string{"min.compaction.lag.ms", "max.compaction.lag.ms"},
 		[]string{"retention.ms", "segment.bytes", "flush.ms", "remote.storage.enable", "compression.gzip.level", "index.interval.bytes"})
-	for _, name := range few(r, names, 3) {
-		u := w.rule(ofTopic, name)
-		one := protocol.CreatableTopicConfig{Name: name, Value: protocol.String(drawValue(r, u))}
+	for _, name := range chooseFew(r, names, 3) {
+		u := w.spec(resourceTopic, name)
+		one := protocol.CreatableTopicConfig{Name: name, Value: protocol.String(randomValue(r, u))}
 		if r.OneIn(10) {
 			one = scenario.Pick(r, protocol.CreatableTopicConfig{Name: name}, protocol.CreatableTopicConfig{Name: "log." + name, Value: one.Value})
 		}
-		c.wrong.note(one.Name != name || !u.takes(one.Value.Value), protocol.ErrInvalidConfig)
-		asked.Configs, c.own[name] = append(asked.Configs, one), one.Value.Value
+		c.errors.addIf(one.Name != name || !u.accepts(one.Value.Value), protocol.ErrInvalidConfig)
+		asked.Configs, c.configs[name] = append(asked.Configs, one), one.Value.Value
 	}
-	c.wrong.note(view{w.layers, resource{ofTopic, asked.Name}, c.own, ""}.hasCrossedLags(), protocol.ErrInvalidConfig)
+	c.errors.addIf(configView{w.configModel, resource{resourceTopic, asked.Name}, c.configs, ""}.hasCrossedLags(), protocol.ErrInvalidConfig)
 }
 
 func (w *topicsWalk) grow() {
 	r, request := w.r, &protocol.CreatePartitionsRequest{TimeoutMs: timeoutMs, ValidateOnly: w.r.OneIn(6)}
 	var expected []creation
-	for range rows(r) {
-		asked, c := w.drawGrowth()
+	for range chooseItemCount(r) {
+		asked, c := w.randomGrowth()
 		request.Topics, expected = append(request.Topics, asked), append(expected, c)
 	}
 	r.Step("grow %+v", *request)
@@ -179,33 +179,33 @@ func (w *topicsWalk) grow() {
 	scenario.Same(r, "the number of rows", len(answer.Results), len(expected))
 	for i, row := range answer.Results {
 		name, c := request.Topics[i].Name, expected[i]
-		c.isAlone = len(expected) == 1
-		c.wrong.note(count(request.Topics, func(t protocol.CreatePartitionsTopic) bool { return t.Name == name }) > 1, protocol.ErrInvalidRequest)
+		c.isOnlyItem = len(expected) == 1
+		c.errors.addIf(count(request.Topics, func(t protocol.CreatePartitionsTopic) bool { return t.Name == name }) > 1, protocol.ErrInvalidRequest)
 		scenario.Same(r, "the name in a row", row.Name, name)
-		if c.wrong.judge(r, "the growth of "+name, row.ErrorCode) && !request.ValidateOnly {
+		if c.errors.check(r, "the growth of "+name, row.ErrorCode) && !request.ValidateOnly {
 			w.adoptPartitions(name, c.growth)
 		}
 	}
 }
 
-func (w *topicsWalk) drawGrowth() (asked protocol.CreatePartitionsTopic, c creation) {
+func (w *topicsWalk) randomGrowth() (asked protocol.CreatePartitionsTopic, c creation) {
 	r := w.r
-	asked = protocol.CreatePartitionsTopic{Name: w.drawName(true), Count: 2}
+	asked = protocol.CreatePartitionsTopic{Name: w.chooseName(true), Count: 2}
 	t := w.topics[asked.Name]
 	if t == nil {
-		return asked, creation{wrong: faults{protocol.ErrUnknownTopicOrPartition}}
+		return asked, creation{errors: expectedErrors{protocol.ErrUnknownTopicOrPartition}}
 	}
 	c.count, c.factor = scenario.Pick(r, -1, 0, 1, 1, 1, 2, 2, 3), len(t.partitions[0].replicas)
 	asked.Count = int32(len(t.partitions) + c.count)
-	c.wrong.note(c.count < 1, protocol.ErrInvalidPartitions)
+	c.errors.addIf(c.count < 1, protocol.ErrInvalidPartitions)
 	if c.count > 0 && r.OneIn(3) {
-		c.manual = w.drawReplicas(c.count+scenario.Pick(r, 0, 0, 0, 0, 0, 0, 1, -1), c.factor, &c.wrong)
+		c.manual = w.randomReplicas(c.count+scenario.Pick(r, 0, 0, 0, 0, 0, 0, 1, -1), c.factor, &c.errors)
 		asked.Assignments = []protocol.CreatePartitionsAssignment{}
 		for _, ids := range c.manual {
 			asked.Assignments = append(asked.Assignments, protocol.CreatePartitionsAssignment{BrokerIds: ids})
-			c.wrong.note(len(ids) != c.factor, protocol.ErrInvalidReplicaAssignment)
+			c.errors.addIf(len(ids) != c.factor, protocol.ErrInvalidReplicaAssignment)
 		}
-		c.wrong.note(len(c.manual) != c.count, protocol.ErrInvalidReplicaAssignment)
+		c.errors.addIf(len(c.manual) != c.count, protocol.ErrInvalidReplicaAssignment)
 	}
 	return asked, c
 }
@@ -214,8 +214,8 @@ func (w *topicsWalk) remove() {
 	r, request := w.r, &protocol.DeleteTopicsRequest{TimeoutMs: timeoutMs}
 	to, version := r.Any(), scenario.Pick(r, r.Version(request, 0, 5), 6)
 	var asked []protocol.DeleteTopicState
-	for range rows(r) {
-		one := w.drawDeletion(version)
+	for range chooseItemCount(r) {
+		one := w.randomDeletion(version)
 		if asked = append(asked, one); version >= 6 {
 			request.Topics = asked
 		} else {
@@ -232,18 +232,18 @@ func (w *topicsWalk) remove() {
 				return row.ErrorCode == protocol.ErrTopicDeletionDisabled
 			}))
 	} else {
-		for _, name := range w.judgeDeletions(asked, answers, version) {
+		for _, name := range w.checkDeletions(asked, answers, version) {
 			delete(w.topics, name)
-			delete(w.given, resource{ofTopic, name})
+			delete(w.dynamic, resource{resourceTopic, name})
 		}
 	}
-	scenario.Same(r, "the topics that the broker lists right after its answer", listed, keys(w.topics))
+	scenario.Same(r, "the topics that the broker lists right after its answer", listed, sortedKeys(w.topics))
 }
 
-// drawDeletion names a topic by its name or its id, at times by both or by neither.
-func (w *topicsWalk) drawDeletion(version int16) protocol.DeleteTopicState {
+// randomDeletion names a topic by its name or its id, at times by both or by neither.
+func (w *topicsWalk) randomDeletion(version int16) protocol.DeleteTopicState {
 	r := w.r
-	byName, byID := protocol.DeleteTopicState{Name: protocol.String(w.drawName(true))}, protocol.DeleteTopicState{TopicId: w.drawID()}
+	byName, byID := protocol.DeleteTopicState{Name: protocol.String(w.chooseName(true))}, protocol.DeleteTopicState{TopicId: w.chooseID()}
 	switch {
 	case version < 6 || r.OneIn(2):
 		return byName
@@ -255,9 +255,9 @@ func (w *topicsWalk) drawDeletion(version int16) protocol.DeleteTopicState {
 	return byID
 }
 
-// drawID draws the id of a topic, of a deleted one, or one that no topic ever had.
-func (w *topicsWalk) drawID() protocol.UUID {
-	if t := w.topics[w.drawName(true)]; t != nil && !w.r.OneIn(4) {
+// chooseID draws the id of a topic, of a deleted one, or one that no topic ever had.
+func (w *topicsWalk) chooseID() protocol.UUID {
+	if t := w.topics[w.chooseName(true)]; t != nil && !w.r.OneIn(4) {
 		return t.id
 	}
 	return scenario.Pick(w.r, append([]protocol.UUID{{7}}, w.ids...)...)
@@ -265,7 +265,7 @@ func (w *topicsWalk) drawID() protocol.UUID {
 
 // nameWithID returns the name of the topic with this id, or "".
 func (w *topicsWalk) nameWithID(id protocol.UUID) string {
-	for _, name := range keys(w.topics) {
+	for _, name := range sortedKeys(w.topics) {
 		if w.topics[name].id == id {
 			return name
 		}
@@ -273,8 +273,8 @@ func (w *topicsWalk) nameWithID(id protocol.UUID) string {
 	return ""
 }
 
-// meant returns the topic that a row of DeleteTopics names in a right way, or "".
-func (w *topicsWalk) meant(one protocol.DeleteTopicState) string {
+// resolveDeletion returns the topic that a row of DeleteTopics names in a right way, or "".
+func (w *topicsWalk) resolveDeletion(one protocol.DeleteTopicState) string {
 	switch {
 	case !one.Name.Valid:
 		return w.nameWithID(one.TopicId)
@@ -284,20 +284,20 @@ func (w *topicsWalk) meant(one protocol.DeleteTopicState) string {
 	return ""
 }
 
-// judgeDeletions returns the topics that are gone. Equal rows have one answer, and a topic that is named twice stays.
-func (w *topicsWalk) judgeDeletions(asked []protocol.DeleteTopicState, answers []protocol.DeletableTopicResult, version int16) (gone []string) {
+// checkDeletions returns the topics that are gone. Equal rows have one answer, and a topic that is named twice stays.
+func (w *topicsWalk) checkDeletions(asked []protocol.DeleteTopicState, answers []protocol.DeletableTopicResult, version int16) (gone []string) {
 	scenario.Same(w.r, "the number of rows", len(answers), len(distinct(asked)))
 	for i, one := range distinct(asked) {
-		name, wrong := w.meant(one), faults{}
+		name, wrong := w.resolveDeletion(one), expectedErrors{}
 		isSame := func(other protocol.DeleteTopicState) bool {
-			return other == one || name != "" && w.meant(other) == name
+			return other == one || name != "" && w.resolveDeletion(other) == name
 		}
-		wrong.note(count(asked, isSame) > 1 || one.Name.Valid != one.TopicId.IsZero(), protocol.ErrInvalidRequest)
-		wrong.note(len(wrong) == 0 && name == "" && one.Name.Valid, protocol.ErrUnknownTopicOrPartition)
-		wrong.note(len(wrong) == 0 && name == "", protocol.ErrUnknownTopicId)
-		if wrong.judge(w.r, "the deletion of "+one.Name.Value+" "+one.TopicId.String(), answers[i].ErrorCode) {
+		wrong.addIf(count(asked, isSame) > 1 || one.Name.Valid != one.TopicId.IsZero(), protocol.ErrInvalidRequest)
+		wrong.addIf(len(wrong) == 0 && name == "" && one.Name.Valid, protocol.ErrUnknownTopicOrPartition)
+		wrong.addIf(len(wrong) == 0 && name == "", protocol.ErrUnknownTopicId)
+		if wrong.check(w.r, "the deletion of "+one.Name.Value+" "+one.TopicId.String(), answers[i].ErrorCode) {
 			gone = append(gone, name)
-			one = protocol.DeleteTopicState{Name: protocol.String(name), TopicId: since(version, 6, w.topics[name].id, protocol.UUID{})}
+			one = protocol.DeleteTopicState{Name: protocol.String(name), TopicId: sinceVersion(version, 6, w.topics[name].id, protocol.UUID{})}
 		}
 		scenario.Same(w.r, "the topic in a row", protocol.DeleteTopicState{Name: answers[i].Name, TopicId: answers[i].TopicId}, one)
 	}

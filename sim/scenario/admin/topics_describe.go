@@ -36,18 +36,18 @@ func (w *topicsWalk) checkMetadata(broker int32) {
 	request.IncludeClusterAuthorizedOperations = version >= 8 && version <= 10 && r.OneIn(2)
 	request.Topics = []protocol.MetadataRequestTopic{}
 	for range scenario.Pick(r, 0, 0, 1, 2, 4) {
-		request.Topics = append(request.Topics, w.drawWanted(version))
+		request.Topics = append(request.Topics, w.chooseMetadataTopic(version))
 	}
 	asked := distinct(request.Topics)
 	if len(asked) == 0 && (version == 0 || !r.OneIn(6)) {
-		request.Topics = since(version, 1, nil, request.Topics)
-		for _, name := range keys(w.topics) {
+		request.Topics = sinceVersion(version, 1, nil, request.Topics)
+		for _, name := range sortedKeys(w.topics) {
 			asked = append(asked, protocol.MetadataRequestTopic{Name: protocol.String(name)})
 		}
 	}
 	r.Step("ask broker %d for %+v in version %d", broker, *request, version)
 	answer := scenario.Ask[*protocol.MetadataResponse](r.To(broker), request, version)
-	refused := w.adoptAutomatic(request)
+	refused := w.adoptAutoCreated(request)
 	w.checkBrokers(answer, version)
 	scenario.Same(r, "the operations on the cluster", answer.ClusterAuthorizedOperations, operations(request.IncludeClusterAuthorizedOperations, clusterOperations))
 	scenario.Same(r, "the number of topics", len(answer.Topics), len(asked))
@@ -61,19 +61,19 @@ func (w *topicsWalk) checkMetadata(broker int32) {
 	}
 }
 
-func (w *topicsWalk) drawWanted(version int16) protocol.MetadataRequestTopic {
+func (w *topicsWalk) chooseMetadataTopic(version int16) protocol.MetadataRequestTopic {
 	r := w.r
 	switch {
 	case version >= 12 && r.OneIn(2):
-		return protocol.MetadataRequestTopic{TopicId: w.drawID(), Name: protocol.NullString{Valid: version == 12}} // Java sends an empty name, and others null
+		return protocol.MetadataRequestTopic{TopicId: w.chooseID(), Name: protocol.NullString{Valid: version == 12}} // Java sends an empty name, and others null
 	case r.OneIn(10):
 		return protocol.MetadataRequestTopic{Name: protocol.String(offsetsTopic)}
 	}
-	return protocol.MetadataRequestTopic{Name: protocol.String(w.drawName(r.OneIn(2)))}
+	return protocol.MetadataRequestTopic{Name: protocol.String(w.chooseName(r.OneIn(2)))}
 }
 
-// adoptAutomatic takes the topics that a Metadata request makes into the model, and returns the names that are refused.
-func (w *topicsWalk) adoptAutomatic(request *protocol.MetadataRequest) (refused []string) {
+// adoptAutoCreated takes the topics that a Metadata request makes into the model, and returns the names that are refused.
+func (w *topicsWalk) adoptAutoCreated(request *protocol.MetadataRequest) (refused []string) {
 	if !request.AllowAutoTopicCreation || w.r.Setting("auto.create.topics.enable") == "false" {
 		return nil
 	}
@@ -81,7 +81,7 @@ func (w *topicsWalk) adoptAutomatic(request *protocol.MetadataRequest) (refused 
 	for _, one := range request.Topics {
 		switch name := one.Name.Value; {
 		case !one.TopicId.IsZero() || w.topics[name] != nil || name == offsetsTopic || slices.Contains(made, name):
-		case len(w.nameFaults(name)) > 0:
+		case len(w.nameErrors(name)) > 0:
 			refused = append(refused, name)
 		default:
 			made = append(made, name)
@@ -95,16 +95,16 @@ func (w *topicsWalk) adoptAutomatic(request *protocol.MetadataRequest) (refused 
 	return refused
 }
 
-// absentCode returns the code of a topic that is not there.
-func absentCode(name string) protocol.Error {
-	if slices.Contains(wrongNames(), name) {
+// missingTopicError returns the code of a topic that is not there.
+func missingTopicError(name string) protocol.Error {
+	if slices.Contains(invalidNames(), name) {
 		return protocol.ErrInvalidTopicException
 	}
 	return protocol.ErrUnknownTopicOrPartition
 }
 
 func (w *topicsWalk) metadataOf(asked protocol.MetadataRequestTopic, version int16) protocol.MetadataResponseTopic {
-	name, code := asked.Name.Value, absentCode(asked.Name.Value)
+	name, code := asked.Name.Value, missingTopicError(asked.Name.Value)
 	if !asked.TopicId.IsZero() {
 		name, code = w.nameWithID(asked.TopicId), protocol.ErrUnknownTopicId
 	}
@@ -113,13 +113,13 @@ func (w *topicsWalk) metadataOf(asked protocol.MetadataRequestTopic, version int
 		return protocol.MetadataResponseTopic{ErrorCode: code, Name: asked.Name, TopicId: asked.TopicId}
 	}
 	row := protocol.MetadataResponseTopic{
-		Name: protocol.String(name), TopicId: since(version, 10, t.id, protocol.UUID{}), IsInternal: version >= 1 && name == offsetsTopic,
+		Name: protocol.String(name), TopicId: sinceVersion(version, 10, t.id, protocol.UUID{}), IsInternal: version >= 1 && name == offsetsTopic,
 	}
 	for i := range t.partitions {
 		p := w.describePartition(name, int32(i))
 		row.Partitions = append(row.Partitions, protocol.MetadataResponsePartition{
-			ErrorCode: p.ErrorCode, PartitionIndex: p.PartitionIndex, LeaderId: p.LeaderId, LeaderEpoch: since(version, 7, p.LeaderEpoch, -1),
-			ReplicaNodes: p.ReplicaNodes, IsrNodes: p.IsrNodes, OfflineReplicas: since(version, 5, p.OfflineReplicas, nil),
+			ErrorCode: p.ErrorCode, PartitionIndex: p.PartitionIndex, LeaderId: p.LeaderId, LeaderEpoch: sinceVersion(version, 7, p.LeaderEpoch, -1),
+			ReplicaNodes: p.ReplicaNodes, IsrNodes: p.IsrNodes, OfflineReplicas: sinceVersion(version, 5, p.OfflineReplicas, nil),
 		})
 	}
 	return row
@@ -143,14 +143,14 @@ func (w *topicsWalk) describePartition(name string, index int32) protocol.Descri
 func (w *topicsWalk) describeBroker(id int32) protocol.DescribeClusterBroker {
 	host, port, _ := net.SplitHostPort(w.r.Address(id))
 	rack := protocol.NullString{Value: w.racks[id], Valid: w.racks[id] != ""}
-	return protocol.DescribeClusterBroker{BrokerId: id, Host: host, Port: int32(toNumber(port)), Rack: rack, IsFenced: id == w.away}
+	return protocol.DescribeClusterBroker{BrokerId: id, Host: host, Port: int32(toNumber(port)), Rack: rack, IsFenced: id == w.downBroker}
 }
 
 func (w *topicsWalk) checkBrokers(answer *protocol.MetadataResponse, version int16) {
 	var want []protocol.MetadataResponseBroker
 	for _, id := range w.r.Serving() {
 		b := w.describeBroker(id)
-		want = append(want, protocol.MetadataResponseBroker{NodeId: id, Host: b.Host, Port: b.Port, Rack: since(version, 1, b.Rack, protocol.NullString{})})
+		want = append(want, protocol.MetadataResponseBroker{NodeId: id, Host: b.Host, Port: b.Port, Rack: sinceVersion(version, 1, b.Rack, protocol.NullString{})})
 	}
 	scenario.Same(w.r, "the brokers in Metadata", answer.Brokers, want)
 	if version >= 2 {
@@ -178,15 +178,15 @@ func (w *topicsWalk) checkCluster(broker int32) {
 	}
 	r.Step("ask broker %d for %+v in version %d", broker, *request, version)
 	answer := scenario.Ask[*protocol.DescribeClusterResponse](r.To(broker), request, version)
-	var wrong faults
-	wrong.note(request.EndpointType == ofControllers, protocol.ErrMismatchedEndpointType)
-	wrong.note(request.EndpointType != ofControllers && request.EndpointType != ofBrokers, protocol.ErrUnsupportedEndpointType)
-	if !wrong.judge(r, "DescribeCluster", answer.ErrorCode) {
+	var wrong expectedErrors
+	wrong.addIf(request.EndpointType == ofControllers, protocol.ErrMismatchedEndpointType)
+	wrong.addIf(request.EndpointType != ofControllers && request.EndpointType != ofBrokers, protocol.ErrUnsupportedEndpointType)
+	if !wrong.check(r, "DescribeCluster", answer.ErrorCode) {
 		return
 	}
 	var want []protocol.DescribeClusterBroker
 	for _, id := range r.Brokers() {
-		if id != w.away || request.IncludeFencedBrokers {
+		if id != w.downBroker || request.IncludeFencedBrokers {
 			want = append(want, w.describeBroker(id))
 		}
 	}
@@ -198,17 +198,17 @@ func (w *topicsWalk) checkCluster(broker int32) {
 
 // checkPages follows the cursors of DescribeTopicPartitions, from the beginning or from a drawn place.
 func (w *topicsWalk) checkPages(broker int32) {
-	r, request, names := w.r, protocol.NewDescribeTopicPartitionsRequest(), keys(w.topics)
+	r, request, names := w.r, protocol.NewDescribeTopicPartitionsRequest(), sortedKeys(w.topics)
 	if r.OneIn(2) {
 		names = nil
 		for range r.Between(1, 5) {
-			names = append(names, w.drawName(true))
+			names = append(names, w.chooseName(true))
 			request.Topics = append(request.Topics, protocol.DescribeTopicPartitionsTopicRequest{Name: names[len(names)-1]})
 		}
 		names = slices.Compact(slices.Sorted(slices.Values(names)))
 	}
 	if r.OneIn(3) {
-		request.Cursor = &protocol.DescribeTopicPartitionsRequestCursor{TopicName: w.drawName(true), PartitionIndex: int32(r.Below(4))}
+		request.Cursor = &protocol.DescribeTopicPartitionsRequestCursor{TopicName: w.chooseName(true), PartitionIndex: int32(r.Below(4))}
 	}
 	for {
 		request.ResponsePartitionLimit = scenario.Pick[int32](r, 0, 1, 2, 3, 5, 8, 3000)
@@ -239,7 +239,7 @@ func (w *topicsWalk) page(names []string, from *cursor, room int32) (all []proto
 		}
 		row := protocol.DescribeTopicPartitionsResponseTopic{Name: protocol.String(name), TopicAuthorizedOperations: operations(t != nil, topicOperations)}
 		if t == nil {
-			row.ErrorCode = absentCode(name)
+			row.ErrorCode = missingTopicError(name)
 			all = append(all, row)
 			continue
 		}
@@ -261,11 +261,11 @@ func (w *topicsWalk) checkLogDirs(broker int32) {
 	if r.OneIn(3) {
 		request.Topics = []protocol.DescribableLogDirTopic{}
 		for range r.Below(4) {
-			request.Topics = append(request.Topics, protocol.DescribableLogDirTopic{Topic: w.drawName(true), Partitions: few(r, []int32{0, 1, 2, 3}, 4)})
+			request.Topics = append(request.Topics, protocol.DescribableLogDirTopic{Topic: w.chooseName(true), Partitions: chooseFew(r, []int32{0, 1, 2, 3}, 4)})
 		}
 	}
 	want := make(map[string]int64)
-	for _, name := range keys(w.topics) {
+	for _, name := range sortedKeys(w.topics) {
 		for i, p := range w.topics[name].partitions {
 			asks := func(t protocol.DescribableLogDirTopic) bool {
 				return t.Topic == name && slices.Contains(t.Partitions, int32(i))
@@ -299,10 +299,10 @@ func logSizes(r *scenario.Run, broker int32, request *protocol.DescribeLogDirsRe
 	return sizes
 }
 
-func (w *topicsWalk) checkSettings(broker int32) {
-	asked := []resource{{ofTopic, w.drawName(true)}, {ofTopic, scenario.Pick(w.r, w.drawName(true), offsetsTopic)}}
-	w.compare(broker, asked, func(of resource) (wrong faults) {
-		wrong.note(w.topics[of.name] == nil, absentCode(of.name))
+func (w *topicsWalk) checkConfigs(broker int32) {
+	asked := []resource{{resourceTopic, w.chooseName(true)}, {resourceTopic, scenario.Pick(w.r, w.chooseName(true), offsetsTopic)}}
+	w.compare(broker, asked, func(of resource) (wrong expectedErrors) {
+		wrong.addIf(w.topics[of.name] == nil, missingTopicError(of.name))
 		return wrong
 	})
 }
