@@ -40,22 +40,22 @@ func (b *Broker) dryRunLogger() func(*wire.Request, api.Right) {
 	return b.aclDryRun.log
 }
 
-func (t *aclDryRun) log(r *wire.Request, right api.Right) {
+func (t *aclDryRun) log(r *wire.Request, action api.Right) {
 	now := t.broker.env.Loop.Now()
 	if t.logged == nil || now >= t.resetAt {
 		t.logged, t.resetAt = make(map[deniedAction]bool), now.Add(dryRunLogInterval)
 	}
-	who := r.Client()
-	d := deniedAction{who.Principal, right.Operation, right.Resource, right.Name}
+	client := r.Client()
+	d := deniedAction{client.Principal, action.Operation, action.Resource, action.Name}
 	if len(t.logged) > maxDryRunLogLines || t.logged[d] {
 		return
 	}
-	d.name = strings.Clone(right.Name) // of the request's memory
+	d.name = strings.Clone(action.Name) // of the request's memory
 	t.logged[d] = true
 	if len(t.logged) > maxDryRunLogLines {
 		t.broker.env.Talk.Say(fmt.Sprintf("ACLs would refuse more than %d things; the others are not told for an hour", maxDryRunLogLines))
 		return
 	}
-	of := security.ACL{Resource: right.Resource, Name: right.Name}.Of()
-	t.broker.env.Talk.Say(fmt.Sprintf("ACLs would refuse: %q from %s: %s %s", who.Principal, who.Host, right.Operation, of))
+	of := security.ACL{Resource: action.Resource, Name: action.Name}.Of()
+	t.broker.env.Talk.Say(fmt.Sprintf("ACLs would refuse: %q from %s: %s %s", client.Principal, client.Host, action.Operation, of))
 }

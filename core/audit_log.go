@@ -34,12 +34,12 @@ type auditWindow struct {
 }
 
 // denied logs a denied request. Its source is the principal.
-func (a *auditLog) denied(r *wire.Request, right api.Right) {
-	who := r.Client()
-	a.log(&a.denials, who.Principal.Name, func() string {
+func (a *auditLog) denied(r *wire.Request, action api.Right) {
+	client := r.Client()
+	a.log(&a.denials, client.Principal.Name, func() string {
 		request, _ := protocol.APIByKey(r.Header.RequestApiKey)
 		return fmt.Sprintf("audit: request denied: principal=%.256q address=%.64q operation=%q resource=%q name=%.256q request=%q",
-			who.Principal.String(), who.Host, right.Operation.String(), right.Resource.String(), right.Name, request.Name)
+			client.Principal.String(), client.Host, action.Operation.String(), action.Resource.String(), action.Name, request.Name)
 	})
 }
 

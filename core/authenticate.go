@@ -30,20 +30,20 @@ type staticUser struct {
 }
 
 // saslConfig returns what clients may do to a listener until they are known, and how they become so. Where nobody asks them, the options stay.
-func (b *Broker) saslConfig(l config.Listener, inside env.ConnOptions) (env.ConnOptions, *wire.Gate) {
+func (b *Broker) saslConfig(l config.Listener, authenticated env.ConnOptions) (env.ConnOptions, *wire.Gate) {
 	if !l.Protocol.HasSASL() {
-		return inside, nil
+		return authenticated, nil
 	}
 	s := b.options.Settings
 	from := &authenticator{broker: b, listener: l.Name}
 	for _, u := range s.Users(l.Name) {
 		from.users = append(from.users, &staticUser{User: u, credentials: make(map[security.Scram]security.Credential)})
 	}
-	outside := inside
-	outside.FrameBytesMax = min(inside.FrameBytesMax, s.StrangersBytesMax(l.Name))
-	outside.FramesHeldMax, outside.Inspect = wire.StrangersHeldMax, wire.InspectStranger
-	return outside, &wire.Gate{
-		Mechanisms: s.Mechanisms(l.Name), Begin: from.newExchange, OnFailure: b.auditLog.loginFailed, Inside: inside,
+	unauthenticated := authenticated
+	unauthenticated.FrameBytesMax = min(authenticated.FrameBytesMax, s.StrangersBytesMax(l.Name))
+	unauthenticated.FramesHeldMax, unauthenticated.Inspect = wire.StrangersHeldMax, wire.InspectStranger
+	return unauthenticated, &wire.Gate{
+		Mechanisms: s.Mechanisms(l.Name), Begin: from.newExchange, OnFailure: b.auditLog.loginFailed, Inside: authenticated,
 		Refuse: func(r *wire.Request, err error) {
 			if row := b.specs.Of(r.Message); row != nil {
 				row.Answer(r, row.Refuse(r.Message, err))
@@ -133,12 +133,12 @@ func (c *scramExchange) User() string {
 // Next takes the first message of the client, and then the last.
 func (c *scramExchange) Next(message []byte, done func([]byte, *wire.Identity, error)) {
 	if c.server != nil {
-		answer, err := c.server.Finish(message)
+		response, err := c.server.Finish(message)
 		if err != nil {
 			done(nil, nil, err)
 			return
 		}
-		done(answer, &wire.Identity{Principal: security.User(c.server.User), Holds: c.isValid}, nil)
+		done(response, &wire.Identity{Principal: security.User(c.server.User), Holds: c.isValid}, nil)
 		return
 	}
 	server, err := security.BeginScram(c.kind, message)
@@ -147,8 +147,8 @@ func (c *scramExchange) Next(message []byte, done func([]byte, *wire.Identity, e
 		return
 	}
 	c.server = server
-	c.auth.credential(c.kind, server.User, func(credential security.Credential, holds func() bool) {
-		c.isValid = holds
+	c.auth.credential(c.kind, server.User, func(credential security.Credential, isValid func() bool) {
+		c.isValid = isValid
 		done(server.Challenge(credential, wire.Nonce(c.auth.broker.env.Secrets)), nil, nil)
 	})
 }
@@ -182,7 +182,7 @@ func (c *plainExchange) Next(message []byte, done func([]byte, *wire.Identity, e
 	type stored struct {
 		kind       security.Scram
 		credential security.Credential
-		holds      func() bool
+		isValid    func() bool
 	}
 	var all []stored
 	for _, kind := range security.Scrams() {
@@ -206,8 +206,8 @@ func (c *plainExchange) Next(message []byte, done func([]byte, *wire.Identity, e
 			done(nil, nil, security.ErrRefused)
 			return
 		}
-		holds := func() bool { return !slices.ContainsFunc(all, func(s stored) bool { return !s.holds() }) }
-		done(nil, &wire.Identity{Principal: security.User(name), Holds: holds}, nil)
+		isValid := func() bool { return !slices.ContainsFunc(all, func(s stored) bool { return !s.isValid() }) }
+		done(nil, &wire.Identity{Principal: security.User(name), Holds: isValid}, nil)
 	})
 }
 

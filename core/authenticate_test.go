@@ -67,19 +67,19 @@ func (c *cluster) requestAs(user *security.Login, to *node, over *wire.Peer, m p
 	if over == nil {
 		over = wire.NewPeer(wire.LogIn(c.env, user), fmt.Sprint(c.Network.HostOf(to.machine.Node), ":", insidePort), "client", 1<<20)
 	}
-	var answer protocol.Message
+	var response protocol.Message
 	var failed error
 	done := false
 	c.client.Do(func() {
 		api, _ := protocol.APIByKey(m.APIKey())
 		over.Ask(m, api.Max, 10*time.Second).Then(func(reply *wire.Reply, err error) {
 			if done, failed = true, err; err == nil {
-				answer = reply.Message
+				response = reply.Message
 			}
 		})
 	})
 	c.wait("an answer", func() bool { return done })
-	return over, answer, failed
+	return over, response, failed
 }
 
 func TestUsersComeAndGoAtAllBrokers(t *testing.T) {
@@ -91,25 +91,25 @@ func TestUsersComeAndGoAtAllBrokers(t *testing.T) {
 	admin := &security.Login{Mechanism: "SCRAM-SHA-256", User: config.Administrator, Password: "secret"}
 	alter := func(to *node, m *protocol.AlterUserScramCredentialsRequest) protocol.Error {
 		t.Helper()
-		_, answer, err := c.requestAs(admin, to, nil, m)
+		_, response, err := c.requestAs(admin, to, nil, m)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return answer.(*protocol.AlterUserScramCredentialsResponse).Results[0].ErrorCode
+		return response.(*protocol.AlterUserScramCredentialsResponse).Results[0].ErrorCode
 	}
 	salted := security.ScramSHA512.Salt("pass", []byte("salt"), 4096)
 	make := protocol.NewAlterUserScramCredentialsRequest()
 	make.Upsertions = []protocol.ScramCredentialUpsertion{{Name: "alice", Mechanism: 2, Iterations: 4096, Salt: []byte("salt"), SaltedPassword: salted}}
 	remove := protocol.NewAlterUserScramCredentialsRequest()
 	remove.Deletions = []protocol.ScramCredentialDeletion{{Name: "alice", Mechanism: 2}}
-	ask := protocol.NewMetadataRequest()
+	send := protocol.NewMetadataRequest()
 	for round := range 3 {
 		if code := alter(c.nodes[round], make); code != protocol.ErrNone {
 			t.Fatalf("round %d: %v", round, code)
 		}
 		var connections []*wire.Peer
 		for _, n := range c.nodes {
-			over, _, err := c.requestAs(&security.Login{Mechanism: "SCRAM-SHA-512", User: "alice", Password: "pass"}, n, nil, ask)
+			over, _, err := c.requestAs(&security.Login{Mechanism: "SCRAM-SHA-512", User: "alice", Password: "pass"}, n, nil, send)
 			if err != nil {
 				t.Fatalf("round %d: broker %d refuses a user that was made: %v", round, n.id, err)
 			}
@@ -119,10 +119,10 @@ func TestUsersComeAndGoAtAllBrokers(t *testing.T) {
 			t.Fatalf("round %d: %v", round, code)
 		}
 		for i, n := range c.nodes {
-			if _, _, err := c.requestAs(nil, n, connections[i], ask); err == nil {
+			if _, _, err := c.requestAs(nil, n, connections[i], send); err == nil {
 				t.Errorf("round %d: broker %d serves a user that was removed", round, n.id)
 			}
-			_, _, err := c.requestAs(&security.Login{Mechanism: "SCRAM-SHA-512", User: "alice", Password: "pass"}, n, nil, ask)
+			_, _, err := c.requestAs(&security.Login{Mechanism: "SCRAM-SHA-512", User: "alice", Password: "pass"}, n, nil, send)
 			if !errors.Is(err, wire.ErrNotTakenIn) {
 				t.Errorf("round %d: broker %d takes in a user that was removed: %v", round, n.id, err)
 			}

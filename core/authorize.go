@@ -37,35 +37,35 @@ func (b *Broker) authorizer(image func() *metadata.Image) api.May {
 	if settings.Bool("authorizer.trial") && b.aclDryRun == nil {
 		b.aclDryRun = &aclDryRun{broker: b}
 	}
-	may := func(r *wire.Request, right api.Right) bool {
-		who, rules := r.Client(), &image().Kept.Rules
+	authorize := func(r *wire.Request, action api.Right) bool {
+		client, rules := r.Client(), &image().Kept.Rules
 		if b.image.End == 0 { // nobody knows the ACLs yet
-			return a.IsSuper(who.Principal)
+			return a.IsSuper(client.Principal)
 		}
-		if right.Resource == api.ResourceAnyTopic {
-			return a.DecideAny(rules, &who, right.Operation, api.ResourceTopic)
+		if action.Resource == api.ResourceAnyTopic {
+			return a.DecideAny(rules, &client, action.Operation, api.ResourceTopic)
 		}
-		return a.Decide(rules, &who, right.Operation, right.Resource, right.Name).Allowed
+		return a.Decide(rules, &client, action.Operation, action.Resource, action.Name).Allowed
 	}
 	if mutant.On(mutant.DecisionOutlivesRules) {
-		return cacheDecisions(may)
+		return cacheDecisions(authorize)
 	}
-	return may
+	return authorize
 }
 
 // cacheDecisions is a mutant: it decides once.
-func cacheDecisions(may api.May) api.May {
-	type question struct {
-		who   security.Client
-		right api.Right
+func cacheDecisions(authorize api.May) api.May {
+	type request struct {
+		who    security.Client
+		action api.Right
 	}
-	decided := make(map[question]bool)
-	return func(r *wire.Request, right api.Right) bool {
-		q := question{r.Client(), right}
-		q.right.Name = strings.Clone(right.Name)
+	decided := make(map[request]bool)
+	return func(r *wire.Request, action api.Right) bool {
+		q := request{r.Client(), action}
+		q.action.Name = strings.Clone(action.Name)
 		allowed, known := decided[q]
 		if !known {
-			allowed = may(r, right)
+			allowed = authorize(r, action)
 			decided[q] = allowed
 		}
 		return allowed

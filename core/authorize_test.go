@@ -37,25 +37,25 @@ func (n *node) aclCount() int { return n.broker.Image().Kept.Rules.Len() }
 func TestAChangeOfRulesIsKnownEverywhere(t *testing.T) {
 	c := newCluster(t, 1, 3, aclConfigs...)
 	c.awaitAllReady()
-	for _, asked := range c.nodes {
+	for _, requested := range c.nodes {
 		began := c.Kernel.Now()
-		for _, row := range c.request(asked, denyACL("orders")).(*protocol.CreateAclsResponse).Results {
+		for _, row := range c.request(requested, denyACL("orders")).(*protocol.CreateAclsResponse).Results {
 			if row.ErrorCode != protocol.ErrNone {
-				t.Fatalf("broker %d: %+v", asked.id, row)
+				t.Fatalf("broker %d: %+v", requested.id, row)
 			}
 		}
 		for _, n := range c.nodes {
 			if n.aclCount() != 1 {
-				t.Errorf("broker %d has answered, and broker %d goes by %d rules", asked.id, n.id, n.aclCount())
+				t.Errorf("broker %d has answered, and broker %d goes by %d rules", requested.id, n.id, n.aclCount())
 			}
 		}
-		gone := c.request(asked, deleteAllACLs()).(*protocol.DeleteAclsResponse).FilterResults[0]
+		gone := c.request(requested, deleteAllACLs()).(*protocol.DeleteAclsResponse).FilterResults[0]
 		if gone.ErrorCode != protocol.ErrNone || len(gone.MatchingAcls) != 1 {
 			t.Errorf("removed: %+v", gone)
 		}
 		for _, n := range c.nodes {
 			if n.aclCount() != 0 {
-				t.Errorf("broker %d has answered, and broker %d goes by %d rules", asked.id, n.id, n.aclCount())
+				t.Errorf("broker %d has answered, and broker %d goes by %d rules", requested.id, n.id, n.aclCount())
 			}
 		}
 		if took := c.Kernel.Now().Sub(began); took > 500*time.Millisecond {
@@ -69,19 +69,19 @@ func TestAChangeOfRulesWaitsForWhoIsCutOff(t *testing.T) {
 	c := newCluster(t, 2, 3, aclConfigs...)
 	c.awaitAllReady()
 	decides := c.controller()
-	away := c.nodes[decides.id%3]
-	c.isolate(away)
-	answered := false
+	remote := c.nodes[decides.id%3]
+	c.isolate(remote)
+	responded := false
 	p := wire.NewPeer(c.env, c.Network.HostOf(decides.machine.Node)+":9092", "client", 1<<20)
 	c.client.Do(func() {
-		p.Ask(denyACL("orders"), 3, time.Minute).Then(func(_ *wire.Reply, err error) { answered = err == nil })
+		p.Ask(denyACL("orders"), 3, time.Minute).Then(func(_ *wire.Reply, err error) { responded = err == nil })
 	})
-	isFenced := func() bool { return decides.broker.Image().Brokers.At(away.id).Fenced }
+	isFenced := func() bool { return decides.broker.Image().Brokers.At(remote.id).Fenced }
 	c.wait("the rule is there", func() bool { return decides.aclCount() == 1 })
-	if answered || isFenced() {
-		t.Fatalf("answered %t, fenced %t", answered, isFenced())
+	if responded || isFenced() {
+		t.Fatalf("answered %t, fenced %t", responded, isFenced())
 	}
-	c.wait("an answer", func() bool { return answered })
+	c.wait("an answer", func() bool { return responded })
 	if !isFenced() {
 		t.Error("the answer came while the broker was in service, and did not know the rule")
 	}
@@ -105,13 +105,13 @@ func TestRulesOnTrialRefuseNothing(t *testing.T) {
 	if !c.produce("orders", "one") {
 		t.Error("a record is refused")
 	}
-	said := 0
+	output := 0
 	for _, line := range c.nodes[0].logs {
 		if line == `ACLs would refuse: "User:ANONYMOUS" from `+c.Network.HostOf(c.client.Node)+`: Describe topic "orders"` {
-			said++
+			output++
 		}
 	}
-	if said != 1 {
-		t.Errorf("it is said %d times: %q", said, c.nodes[0].logs)
+	if output != 1 {
+		t.Errorf("it is said %d times: %q", output, c.nodes[0].logs)
 	}
 }

@@ -40,7 +40,7 @@ func (b *Broker) discoverClusterID(t *task.Task) (string, error) {
 		return "", err // before the folder belongs to any cluster
 	}
 	voters := s.Voters()
-	founds := false // this node makes the id up, if there is none
+	isFounder := false // this node makes the id up, if there is none
 	var others []*discoveryPeer
 	name := "greeting"
 	add := func(address string) {
@@ -50,7 +50,7 @@ func (b *Broker) discoverClusterID(t *task.Task) (string, error) {
 	}
 	for i, v := range voters {
 		if v.ID == b.self {
-			founds = i == 0
+			isFounder = i == 0
 		} else {
 			add(v.Address)
 		}
@@ -91,7 +91,7 @@ func (b *Broker) discoverClusterID(t *task.Task) (string, error) {
 		b.servesEarly = true
 		b.controllerServer.Serve()
 	}
-	return b.pollClusterID(t, others, founds)
+	return b.pollClusterID(t, others, isFounder)
 }
 
 // resumeDiscovery decides once more whether this node joins others. A crash came between its first start's answer to that and the first
@@ -115,14 +115,14 @@ func (b *Broker) joinsExistingCluster() bool {
 func (b *Broker) discoveryClientID() string { return "greeting-" + b.incarnation.String() }
 
 // pollClusterID asks the nodes until one knows the cluster's id, or until all are there and none does, if this node founds.
-func (b *Broker) pollClusterID(t *task.Task, others []*discoveryPeer, founds bool) (string, error) {
+func (b *Broker) pollClusterID(t *task.Task, others []*discoveryPeer, isFounder bool) (string, error) {
 	b.startupBlocker = func() string { return noClusterMessage + describePeerErrors(others) + b.bootstrapHint(len(others)+1) }
 	defer func() { b.startupBlocker = nil }()
-	question := protocol.NewDescribeClusterRequest()
-	question.EndpointType = endpointTypeControllers
-	told := b.env.Loop.Now().Add(discoveryLogDelay)
+	request := protocol.NewDescribeClusterRequest()
+	request.EndpointType = endpointTypeControllers
+	nextLog := b.env.Loop.Now().Add(discoveryLogDelay)
 	if b.joinsExistingCluster() {
-		told = b.env.Loop.Now() // the operator may have meant to found a cluster
+		nextLog = b.env.Loop.Now() // the operator may have meant to found a cluster
 	}
 	for {
 		reached := 0
@@ -131,7 +131,7 @@ func (b *Broker) pollClusterID(t *task.Task, others []*discoveryPeer, founds boo
 				continue
 			}
 			b.reachedSelf = false
-			reply, err := g.peer.Ask(question, describeClusterVersion, discoveryTimeout).Wait(t)
+			reply, err := g.peer.Ask(request, describeClusterVersion, discoveryTimeout).Wait(t)
 			if g.lastErr = err; err != nil {
 				continue
 			}
@@ -146,15 +146,15 @@ func (b *Broker) pollClusterID(t *task.Task, others []*discoveryPeer, founds boo
 				reached++
 			}
 		}
-		if founds && reached == len(others) {
+		if isFounder && reached == len(others) {
 			return "", nil
 		}
 		if !slices.ContainsFunc(others, func(g *discoveryPeer) bool { return !g.isSelf }) {
 			b.isStandalone = true
 			return "", nil
 		}
-		if b.env.Loop.Now() >= told {
-			told = b.env.Loop.Now().Add(discoveryLogInterval)
+		if b.env.Loop.Now() >= nextLog {
+			nextLog = b.env.Loop.Now().Add(discoveryLogInterval)
 			b.env.Talk.Say(b.startupBlocker())
 		}
 		if err := b.backOffFor(t, discoveryBackoff); err != nil {

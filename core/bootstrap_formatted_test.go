@@ -26,15 +26,15 @@ const (
 func (m *machine) format(standalone bool) {
 	m.t.Helper()
 	files := map[string]string{"data/meta.properties": "meta.properties", "data/bootstrap.checkpoint": "bootstrap.checkpoint"}
-	folders := []string{"data"}
+	dirs := []string{"data"}
 	if standalone {
 		files[votersFile] = "voters.checkpoint"
-		folders = append(folders, "data/__cluster_metadata-0")
+		dirs = append(dirs, "data/__cluster_metadata-0")
 	}
 	disk, done := m.process.Disk, false
 	m.process.Loop.Go("format", func(t *task.Task) {
-		for _, folder := range folders {
-			must(disk.MakeFolder(folder).Wait(t))
+		for _, dir := range dirs {
+			must(disk.MakeFolder(dir).Wait(t))
 		}
 		for path, name := range files {
 			p, err := os.ReadFile("testdata/formatted/" + name)
@@ -44,8 +44,8 @@ func (m *machine) format(standalone bool) {
 			must(f.Sync().Wait(t))
 			f.Close()
 		}
-		for _, folder := range append(folders, "") {
-			must(disk.SyncDir(folder).Wait(t))
+		for _, dir := range append(dirs, "") {
+			must(disk.SyncDir(dir).Wait(t))
 		}
 		done = true
 	})
@@ -64,18 +64,18 @@ func must[T any](v T, err error) T {
 // its users. A start that is cut off changes nothing in that.
 func TestAFormattedFolderBeginsItsCluster(t *testing.T) {
 	for _, standalone := range []bool{true, false} {
-		for cut := range 60 {
+		for partitioned := range 60 {
 			m := newMachine(t)
 			m.format(standalone)
-			if cut > 0 {
+			if partitioned > 0 {
 				core.Open(m.env(), m.options(core.Options{Folder: "data"}))
 				m.Node.Poke()
-				m.Kernel.Run(m.Kernel.Now() + task.Instant(cut)*400_000)
-				m.restart(cut%2 == 0)
+				m.Kernel.Run(m.Kernel.Now() + task.Instant(partitioned)*400_000)
+				m.restart(partitioned%2 == 0)
 			}
 			b, s, err := m.open(core.Options{Folder: "data"})
 			if err != nil {
-				t.Fatalf("standalone %t, cut off after %d: %v", standalone, cut, err)
+				t.Fatalf("standalone %t, cut off after %d: %v", standalone, partitioned, err)
 			}
 			image := b.Image()
 			var features []string
@@ -84,7 +84,7 @@ func TestAFormattedFolderBeginsItsCluster(t *testing.T) {
 			}
 			if s.ClusterID != formattedCluster || image.Features.At("metadata.version") != 30 || image.HasConsumerProtocol() ||
 				!slices.Contains(features, "transaction.version") || !acceptsPassword(image, "alice", "secret") {
-				t.Fatalf("standalone %t, cut off after %d: cluster %s with %v; kept: %s", standalone, cut, s.ClusterID, features, &image.Kept)
+				t.Fatalf("standalone %t, cut off after %d: cluster %s with %v; kept: %s", standalone, partitioned, s.ClusterID, features, &image.Kept)
 			}
 			m.wait(b.Stop().IsDone)
 			if _, there := m.Disk.Bytes(votersFile); there != standalone {

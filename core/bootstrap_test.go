@@ -25,12 +25,12 @@ func (c *cluster) createReplicatedTopic(topic string, at *node, replicas int16) 
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{{Name: topic, NumPartitions: 1, ReplicationFactor: replicas}}
 	for range 10 { // the controller may have died just now
-		answer, _ := c.request(at, m).(*protocol.CreateTopicsResponse)
-		if answer != nil && (answer.Topics[0].ErrorCode == protocol.ErrNone || answer.Topics[0].ErrorCode == protocol.ErrTopicAlreadyExists) {
+		response, _ := c.request(at, m).(*protocol.CreateTopicsResponse)
+		if response != nil && (response.Topics[0].ErrorCode == protocol.ErrNone || response.Topics[0].ErrorCode == protocol.ErrTopicAlreadyExists) {
 			return
 		}
-		if answer != nil && answer.Topics[0].ErrorCode != protocol.ErrRequestTimedOut && answer.Topics[0].ErrorCode != protocol.ErrNotController {
-			c.t.Fatalf("creating %s at broker %d: %+v", topic, at.id, answer)
+		if response != nil && response.Topics[0].ErrorCode != protocol.ErrRequestTimedOut && response.Topics[0].ErrorCode != protocol.ErrNotController {
+			c.t.Fatalf("creating %s at broker %d: %+v", topic, at.id, response)
 		}
 		c.advance(time.Second)
 	}
@@ -104,11 +104,11 @@ func TestASingleBrokerGrows(t *testing.T) {
 // A node with a new folder that is told of one other node joins its cluster, also when it is meant to vote and its start is cut off. Only one
 // that is told of itself, by whatever name, has a cluster of its own.
 func TestANewFolderJoinsWhoIsNamed(t *testing.T) {
-	for cut := range 40 {
-		c := newNodes(t, uint64(cut), 2, config.Pair{Name: "controller.quorum.voters", Value: ""},
+	for partitioned := range 40 {
+		c := newNodes(t, uint64(partitioned), 2, config.Pair{Name: "controller.quorum.voters", Value: ""},
 			config.Pair{Name: "controller.quorum.bootstrap.servers", Value: "n0:9093"})
 		first, second := c.nodes[0], c.nodes[1]
-		if cut%2 == 1 { // it does not know the name for its own
+		if partitioned%2 == 1 { // it does not know the name for its own
 			first.setConfig("listeners", "PLAINTEXT://n0:9092,CONTROLLER://:9093")
 		}
 		second.start()
@@ -117,23 +117,23 @@ func TestANewFolderJoinsWhoIsNamed(t *testing.T) {
 			t.Fatalf("alone it is ready: %t, and says %q", second.ready, second.logs)
 		}
 		for _, n := range c.nodes {
-			if cut > 1 {
-				n.crash(cut%4 < 2)
+			if partitioned > 1 {
+				n.crash(partitioned%4 < 2)
 				n.start()
-				c.advance(time.Duration(cut) * 400 * time.Microsecond)
-				n.crash(cut%4 < 2)
+				c.advance(time.Duration(partitioned) * 400 * time.Microsecond)
+				n.crash(partitioned%4 < 2)
 			}
-			if n == first || cut > 1 {
+			if n == first || partitioned > 1 {
 				n.start()
 			}
 			c.wait("it is ready", func() bool { return n.ready })
 		}
 		if voters, observers := c.describeQuorum(second); voters != 1 || observers != 1 {
-			t.Fatalf("cut off after %d: %d voters and %d observers", cut, voters, observers)
+			t.Fatalf("cut off after %d: %d voters and %d observers", partitioned, voters, observers)
 		}
 		c.createReplicatedTopic("t", first, 2)
 		if !c.produce("t", "a") {
-			t.Fatalf("cut off after %d: a record was not taken", cut)
+			t.Fatalf("cut off after %d: a record was not taken", partitioned)
 		}
 	}
 }
@@ -159,8 +159,8 @@ func (n *node) format() {
 			must(f.Sync().Wait(t))
 			f.Close()
 		}
-		for _, folder := range []string{log, "data", ""} {
-			must(e.Disk.SyncDir(folder).Wait(t))
+		for _, dir := range []string{log, "data", ""} {
+			must(e.Disk.SyncDir(dir).Wait(t))
 		}
 		done = true
 	})
@@ -324,10 +324,10 @@ func TestASingleBrokerWhoseSettingsNameThreeVoters(t *testing.T) {
 		if voters, observers := c.describeQuorum(second); voters != 1 || observers != 2 {
 			t.Errorf("%d voters and %d observers", voters, observers)
 		}
-		var told []string
+		var onCommitted []string
 		for i := range 3 {
 			if v := fmt.Sprint(i); c.produce("new", v) {
-				told = append(told, v)
+				onCommitted = append(onCommitted, v)
 			}
 		}
 		first.crash(true)
@@ -340,8 +340,8 @@ func TestASingleBrokerWhoseSettingsNameThreeVoters(t *testing.T) {
 		first.start()
 		c.awaitAllReady()
 		c.wait("all are in sync again", func() bool { return len(second.partition("new").ISR) == 3 })
-		if got := c.consume("new"); len(told) != 3 || !slices.Equal(got, told) {
-			t.Errorf("%q is there, and %q was acknowledged", got, told)
+		if got := c.consume("new"); len(onCommitted) != 3 || !slices.Equal(got, onCommitted) {
+			t.Errorf("%q is there, and %q was acknowledged", got, onCommitted)
 		}
 		c.createReplicatedTopic("after", second, 3)
 		for _, n := range c.nodes {

@@ -79,13 +79,13 @@ type Started struct {
 
 // Open starts a broker on the loop. It returns at once; Ready tells how it went.
 func Open(e env.Env, o Options) *Broker {
-	var between config.Listener
+	var interBroker config.Listener
 	if len(o.Listeners) > 0 {
-		between = o.Listeners[o.Settings.InterBroker()]
+		interBroker = o.Listeners[o.Settings.InterBroker()]
 	}
 	controllers := o.Settings.ControllerListener()
 	b := &Broker{
-		env:           wire.LogIn(withDialListener(e, between.Name), clientLogin(o.Settings.Login(between, config.BetweenBrokers))),
+		env:           wire.LogIn(withDialListener(e, interBroker.Name), clientLogin(o.Settings.Login(interBroker, config.BetweenBrokers))),
 		controllerEnv: wire.LogIn(withDialListener(e, controllers.Name), clientLogin(o.Settings.Login(controllers, config.ToControllers))),
 		options:       o, config: o.Settings, self: int32(o.Settings.Int("node.id")), ready: task.NewPending[Started](e.Loop),
 		specs: api.NewRows(), incarnation: e.Random.UUID(env.StreamIncarnationID), epoch: -1, heartbeatNow: task.NewSignal(e.Loop),

@@ -18,8 +18,8 @@ func TestAFormerProcessDoesNotCount(t *testing.T) {
 	controller := c.controller()
 	leader, former, fresh := c.nodes[controller.id%3], c.nodes[(controller.id+1)%3], c.nodes[3]
 	c.createAssigned("t", leader.id, former.id)
-	var told []string
-	c.tryProduce(leader, leader.partition("t").TopicID, "a", &told)
+	var onCommitted []string
+	c.tryProduce(leader, leader.partition("t").TopicID, "a", &onCommitted)
 	c.advance(time.Second)
 	former.machine.Node.Pause()
 	c.wait("it counts as dead", func() bool { b, _ := leader.broker.Image().Brokers.Get(former.id); return b.Fenced })
@@ -36,11 +36,11 @@ func TestAFormerProcessDoesNotCount(t *testing.T) {
 	c.Network.Reset(leader.machine.Node, fresh.machine.Node)
 	former.machine.Node.Resume()
 	c.advance(500 * time.Millisecond)
-	c.tryProduce(leader, leader.partition("t").TopicID, "b", &told)
+	c.tryProduce(leader, leader.partition("t").TopicID, "b", &onCommitted)
 	c.advance(1500 * time.Millisecond)
 	end := fresh.broker.Replicas().Find(leader.partition("t").TopicID, 0).Log.End()
-	if len(told) == 0 || int(end) < len(told) {
-		t.Errorf("%q were acknowledged, and the registered replica has %d records", told, end)
+	if len(onCommitted) == 0 || int(end) < len(onCommitted) {
+		t.Errorf("%q were acknowledged, and the registered replica has %d records", onCommitted, end)
 	}
 }
 

@@ -17,7 +17,7 @@ import (
 )
 
 // tryProduce sends a record to a broker, whatever it is to the partition, and notes it in told when it is acknowledged by all in sync.
-func (c *cluster) tryProduce(to *node, topic protocol.UUID, value string, told *[]string) {
+func (c *cluster) tryProduce(to *node, topic protocol.UUID, value string, acked *[]string) {
 	b := record.NewBuilder(nil, 0, -1)
 	b.Append(0, nil, []byte(value))
 	m := protocol.NewProduceRequest()
@@ -25,21 +25,21 @@ func (c *cluster) tryProduce(to *node, topic protocol.UUID, value string, told *
 	m.TopicData = []protocol.TopicProduceData{{
 		TopicId: topic, PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: b.Finish(0)}}},
 	}}
-	c.send(to, m, func(answer protocol.Message) {
-		if answer.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0].ErrorCode == protocol.ErrNone {
-			*told = append(*told, value)
+	c.send(to, m, func(response protocol.Message) {
+		if response.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0].ErrorCode == protocol.ErrNone {
+			*acked = append(*acked, value)
 		}
 	})
 }
 
 // send sends a request to a broker, and goes on. answered gets what comes back, if something does.
-func (c *cluster) send(to *node, m protocol.Message, answered func(protocol.Message)) {
+func (c *cluster) send(to *node, m protocol.Message, responded func(protocol.Message)) {
 	p := wire.NewPeer(c.env, c.Network.HostOf(to.machine.Node)+":9092", "client", 1<<20)
 	c.client.Do(func() {
 		api, _ := protocol.APIByKey(m.APIKey())
 		p.Ask(m, api.Max, 3*time.Second).Then(func(reply *wire.Reply, err error) {
 			if err == nil {
-				answered(reply.Message)
+				responded(reply.Message)
 			}
 			p.Close()
 		})
@@ -47,10 +47,10 @@ func (c *cluster) send(to *node, m protocol.Message, answered func(protocol.Mess
 }
 
 // healAll ends everything that is bad, and returns when all brokers are ready.
-func (c *cluster) healAll(cut map[[2]int]bool) {
+func (c *cluster) healAll(partitioned map[[2]int]bool) {
 	c.t.Helper()
-	for link := range cut {
-		if cut[link] {
+	for link := range partitioned {
+		if partitioned[link] {
 			c.Network.Unblock(c.nodes[link[0]-1].machine.Node, c.nodes[link[1]-1].machine.Node)
 		}
 	}
@@ -64,21 +64,21 @@ func (c *cluster) healAll(cut map[[2]int]bool) {
 }
 
 // injectRandomFault does one bad thing, or ends one.
-func (c *cluster) injectRandomFault(draw *rand.Rand, cut map[[2]int]bool) {
-	at := draw.IntN(len(c.nodes))
-	n, other := c.nodes[at], c.nodes[(at+1+draw.IntN(len(c.nodes)-1))%len(c.nodes)]
+func (c *cluster) injectRandomFault(rng *rand.Rand, partitioned map[[2]int]bool) {
+	at := rng.IntN(len(c.nodes))
+	n, other := c.nodes[at], c.nodes[(at+1+rng.IntN(len(c.nodes)-1))%len(c.nodes)]
 	link := [2]int{int(n.id), int(other.id)}
-	switch draw.IntN(8) {
+	switch rng.IntN(8) {
 	case 0, 1:
 		if n.machine.Node.Alive() {
-			n.crash(draw.IntN(2) == 0)
+			n.crash(rng.IntN(2) == 0)
 		}
 	case 2, 3, 4:
 		if !n.machine.Node.Alive() {
 			n.start()
 		}
 	case 5:
-		if cut[link] = !cut[link]; cut[link] {
+		if partitioned[link] = !partitioned[link]; partitioned[link] {
 			c.Network.Block(n.machine.Node, other.machine.Node)
 		} else {
 			c.Network.Unblock(n.machine.Node, other.machine.Node)
@@ -86,7 +86,7 @@ func (c *cluster) injectRandomFault(draw *rand.Rand, cut map[[2]int]bool) {
 	case 6:
 		if n.machine.Node.Alive() {
 			n.machine.Node.Pause()
-			c.Kernel.At(c.Kernel.Now().Add(time.Duration(draw.IntN(15))*time.Second), n.machine.Node.Resume)
+			c.Kernel.At(c.Kernel.Now().Add(time.Duration(rng.IntN(15))*time.Second), n.machine.Node.Resume)
 		}
 	}
 }
@@ -100,31 +100,31 @@ func TestAClusterUnderFaults(t *testing.T) {
 	}
 	total := 0
 	for seed := range seeds {
-		draw := rand.New(rand.NewPCG(seed, 9))
+		rng := rand.New(rand.NewPCG(seed, 9))
 		c := newCluster(t, seed, 3)
 		c.awaitAllReady()
 		c.createTopic("t", c.nodes[0])
 		topic := c.leader("t").partition("t").TopicID
-		var told []string
+		var onCommitted []string
 		next := 0
-		cut := make(map[[2]int]bool)
+		partitioned := make(map[[2]int]bool)
 		for range 40 {
-			c.injectRandomFault(draw, cut)
-			for range draw.IntN(20) {
+			c.injectRandomFault(rng, partitioned)
+			for range rng.IntN(20) {
 				for _, n := range c.nodes {
 					if p := n.partition("t"); p != nil && p.Leader == n.id {
-						c.tryProduce(n, topic, fmt.Sprint(next), &told)
+						c.tryProduce(n, topic, fmt.Sprint(next), &onCommitted)
 						next++
 					}
 				}
-				c.advance(time.Duration(draw.IntN(300)) * time.Millisecond)
+				c.advance(time.Duration(rng.IntN(300)) * time.Millisecond)
 			}
 		}
-		c.healAll(cut)
+		c.healAll(partitioned)
 		c.wait("all replicas are in sync again", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })
 		c.advance(time.Second)
 		got := c.consume("t")
-		for _, value := range told {
+		for _, value := range onCommitted {
 			if i := slices.Index(got, value); i < 0 || slices.Contains(got[i+1:], value) {
 				t.Errorf("seed %d: %s was acknowledged, and is not there once: %d records", seed, value, len(got))
 			}
@@ -134,7 +134,7 @@ func TestAClusterUnderFaults(t *testing.T) {
 				t.Errorf("seed %d: broker %d failed: %q", seed, n.id, n.failures)
 			}
 		}
-		total += len(told)
+		total += len(onCommitted)
 		if t.Failed() {
 			return
 		}
@@ -175,13 +175,13 @@ func TestALeaderCountsReplicasItAskedFor(t *testing.T) {
 	c.Network.Block(controller.machine.Node, leader.machine.Node)
 	c.Network.Block(replica.machine.Node, leader.machine.Node)
 	c.Network.Block(leader.machine.Node, replica.machine.Node)
-	told := []string{"before"}
-	c.tryProduce(leader, leader.partition("t").TopicID, "cut off", &told)
+	onCommitted := []string{"before"}
+	c.tryProduce(leader, leader.partition("t").TopicID, "cut off", &onCommitted)
 	c.advance(4 * time.Second)
 	leader.crash(false)
 	c.wait("the replica leads", func() bool { return controller.partition("t").Leader == replica.id })
-	if got := c.consume("t"); !slices.Equal(got, told) {
-		t.Errorf("%q is there, and %q was acknowledged", got, told)
+	if got := c.consume("t"); !slices.Equal(got, onCommitted) {
+		t.Errorf("%q is there, and %q was acknowledged", got, onCommitted)
 	}
 }
 
@@ -192,26 +192,26 @@ func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
 	c.createTopic("t", c.nodes[0])
 	leader := c.leader("t")
 	replica := c.nodes[leader.id%3]
-	var told []string
+	var onCommitted []string
 	produce := func(count int) {
 		t.Helper()
 		for range count {
-			value, begun := fmt.Sprintf("value %d of the topic", len(told)), c.Kernel.Now()
+			value, begun := fmt.Sprintf("value %d of the topic", len(onCommitted)), c.Kernel.Now()
 			if !c.produce("t", value) || c.Kernel.Now().Sub(begun) > 2*time.Second {
 				t.Fatalf("%s took %v", value, c.Kernel.Now().Sub(begun))
 			}
-			told = append(told, value)
+			onCommitted = append(onCommitted, value)
 		}
 	}
 	produce(50)
 	c.stop(replica) // which writes the records to the partition's file
-	damaged := 0
+	corrupted := 0
 	for _, path := range replica.machine.Disk.Files() {
 		if strings.HasSuffix(path, ".log") {
 			replica.machine.Disk.Rewrite(path, func(p []byte) []byte {
-				if at := bytes.Index(p, []byte(told[7])); at >= 0 {
+				if at := bytes.Index(p, []byte(onCommitted[7])); at >= 0 {
 					p[at] ^= 1
-					damaged++
+					corrupted++
 				}
 				return p
 			})
@@ -221,8 +221,8 @@ func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
 	c.awaitAllReady()
 	c.wait("all replicas are in sync again", func() bool { return len(leader.partition("t").ISR) == 3 })
 	log := func() *storage.Log { return replica.broker.Replicas().Find(replica.partition("t").TopicID, 0).Log }
-	if damaged != 1 || len(log().Doubts()) > 0 {
-		t.Fatalf("%d files were damaged, and in doubt are %v", damaged, log().Doubts())
+	if corrupted != 1 || len(log().Doubts()) > 0 {
+		t.Fatalf("%d files were damaged, and in doubt are %v", corrupted, log().Doubts())
 	}
 	for limit := c.Kernel.Now().Add(5 * time.Minute); len(log().Doubts()) == 0; c.advance(10 * time.Millisecond) {
 		if c.Kernel.Now() > limit {
@@ -234,8 +234,8 @@ func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
 	produce(1)
 	leader.crash(false)
 	c.wait("the replica leads", func() bool { return c.leader("t") != leader })
-	if got := c.consume("t"); !slices.Equal(got, told) {
-		t.Errorf("%q is there, and %q was acknowledged", got, told)
+	if got := c.consume("t"); !slices.Equal(got, onCommitted) {
+		t.Errorf("%q is there, and %q was acknowledged", got, onCommitted)
 	}
 }
 
@@ -249,22 +249,22 @@ func TestADamagedReplicaIsCopiedAnew(t *testing.T) {
 		{BrokerIds: []int32{leader.id, replica.id}},
 	}}}
 	c.request(leader, m)
-	var told []string
+	var onCommitted []string
 	for i := range 20 {
 		value := fmt.Sprintf("value %d of the topic", i)
 		if !c.produce("t", value) {
 			t.Fatalf("%s was not taken", value)
 		}
-		told = append(told, value)
+		onCommitted = append(onCommitted, value)
 	}
 	c.advance(time.Second)
 	replica.crash(false)
-	damaged := 0
+	corrupted := 0
 	for _, path := range replica.machine.Disk.Files() {
 		replica.machine.Disk.Rewrite(path, func(p []byte) []byte {
-			if at := bytes.Index(p, []byte(told[7])); at >= 0 {
+			if at := bytes.Index(p, []byte(onCommitted[7])); at >= 0 {
 				p[at] ^= 1
-				damaged++
+				corrupted++
 			}
 			return p
 		})
@@ -274,10 +274,10 @@ func TestADamagedReplicaIsCopiedAnew(t *testing.T) {
 	c.wait("the replica is in sync again", func() bool { return len(leader.partition("t").ISR) == 2 })
 	p := replica.broker.Replicas().Find(replica.partition("t").TopicID, 0)
 	if !slices.ContainsFunc(replica.logs, func(line string) bool { return strings.Contains(line, "copied anew") }) || len(p.Log.Doubts()) > 0 {
-		t.Errorf("%d places were damaged; in doubt are %v; it said %q", damaged, p.Log.Doubts(), replica.logs)
+		t.Errorf("%d places were damaged; in doubt are %v; it said %q", corrupted, p.Log.Doubts(), replica.logs)
 	}
 	leader.crash(false)
-	if got := c.consume("t"); !slices.Equal(got, told) {
-		t.Errorf("%q is there, and %q was acknowledged", got, told)
+	if got := c.consume("t"); !slices.Equal(got, onCommitted) {
+		t.Errorf("%q is there, and %q was acknowledged", got, onCommitted)
 	}
 }

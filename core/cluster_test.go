@@ -50,8 +50,8 @@ type node struct {
 	network    func(env.Network) env.Network // wraps the network of its next process; may be nil
 }
 
-func newCluster(t *testing.T, seed uint64, count int, given ...config.Pair) *cluster {
-	c := newNodes(t, seed, count, given...)
+func newCluster(t *testing.T, seed uint64, count int, configs ...config.Pair) *cluster {
+	c := newNodes(t, seed, count, configs...)
 	for _, n := range c.nodes {
 		n.start()
 	}
@@ -59,8 +59,8 @@ func newCluster(t *testing.T, seed uint64, count int, given ...config.Pair) *clu
 }
 
 // newNodes returns a cluster none of whose nodes was started.
-func newNodes(t *testing.T, seed uint64, count int, given ...config.Pair) *cluster {
-	c := &cluster{World: simworld.New(env.NewRandom(seed, 3)), t: t, configs: given}
+func newNodes(t *testing.T, seed uint64, count int, configs ...config.Pair) *cluster {
+	c := &cluster{World: simworld.New(env.NewRandom(seed, 3)), t: t, configs: configs}
 	for i := range count {
 		c.nodes = append(c.nodes, &node{cluster: c, id: int32(i + 1), machine: c.Add(disk)})
 	}
@@ -116,9 +116,9 @@ func (n *node) crash(power bool) {
 func (c *cluster) advance(d time.Duration) { c.Kernel.Run(c.Kernel.Now().Add(d)) }
 
 // wait lets time pass until it holds.
-func (c *cluster) wait(what string, holds func() bool) {
+func (c *cluster) wait(what string, condition func() bool) {
 	c.t.Helper()
-	for limit := c.Kernel.Now().Add(time.Minute); !holds(); c.advance(5 * time.Millisecond) {
+	for limit := c.Kernel.Now().Add(time.Minute); !condition(); c.advance(5 * time.Millisecond) {
 		if c.Kernel.Now() > limit {
 			for _, n := range c.nodes {
 				c.t.Logf("broker %d: ready %t, failed %q, said:\n  %s", n.id, n.ready, n.failures, strings.Join(n.logs, "\n  "))
@@ -146,19 +146,19 @@ func (c *cluster) requestAt(to *node, port int, m protocol.Message) protocol.Mes
 
 func (c *cluster) requestVersion(to *node, port int, m protocol.Message, version int16) protocol.Message {
 	p := wire.NewPeer(c.env, fmt.Sprint(c.Network.HostOf(to.machine.Node), ":", port), "client", 1<<20)
-	var answer protocol.Message
+	var response protocol.Message
 	done := false
 	c.client.Do(func() {
 		p.Ask(m, version, 10*time.Second).Then(func(reply *wire.Reply, err error) {
 			if done = true; err == nil {
-				answer = reply.Message // its memory is not given back, and so the connection is not used again
+				response = reply.Message // its memory is not given back, and so the connection is not used again
 			} else {
 				c.lastError = err
 			}
 		})
 	})
 	c.wait("an answer", func() bool { return done })
-	return answer
+	return response
 }
 
 // partition returns how a node sees the partition.
@@ -196,8 +196,8 @@ func (c *cluster) controller() *node {
 	m.Topics = []protocol.DescribeQuorumRequestTopicData{{
 		TopicName: "__cluster_metadata", Partitions: []protocol.DescribeQuorumRequestPartitionData{{}},
 	}}
-	answer := c.request(c.nodes[0], m).(*protocol.DescribeQuorumResponse)
-	return c.nodes[answer.Topics[0].Partitions[0].LeaderId-1]
+	response := c.request(c.nodes[0], m).(*protocol.DescribeQuorumResponse)
+	return c.nodes[response.Topics[0].Partitions[0].LeaderId-1]
 }
 
 // produce appends a value with acks=all, and says whether it was acknowledged.
@@ -212,8 +212,8 @@ func (c *cluster) produce(topic, value string) bool {
 		TopicId:       leader.partition(topic).TopicID,
 		PartitionData: []protocol.PartitionProduceData{{Records: protocol.Records{Bytes: b.Finish(0)}}},
 	}}
-	answer, _ := c.request(leader, m).(*protocol.ProduceResponse)
-	return answer != nil && answer.Responses[0].PartitionResponses[0].ErrorCode == protocol.ErrNone
+	response, _ := c.request(leader, m).(*protocol.ProduceResponse)
+	return response != nil && response.Responses[0].PartitionResponses[0].ErrorCode == protocol.ErrNone
 }
 
 // consume returns everything that consumers of the partition see.
@@ -227,11 +227,11 @@ func (c *cluster) consume(topic string) (all []string) {
 		row.Default()
 		row.FetchOffset, row.PartitionMaxBytes = at, 1<<20
 		m.Topics = []protocol.FetchTopic{{TopicId: leader.partition(topic).TopicID, Partitions: []protocol.FetchPartition{row}}}
-		answer, _ := c.request(leader, m).(*protocol.FetchResponse)
-		if answer == nil || answer.Responses[0].Partitions[0].ErrorCode != protocol.ErrNone {
-			c.t.Fatalf("fetching from %d: %+v, %v", at, answer, c.lastError)
+		response, _ := c.request(leader, m).(*protocol.FetchResponse)
+		if response == nil || response.Responses[0].Partitions[0].ErrorCode != protocol.ErrNone {
+			c.t.Fatalf("fetching from %d: %+v, %v", at, response, c.lastError)
 		}
-		p := answer.Responses[0].Partitions[0].Records.Bytes
+		p := response.Responses[0].Partitions[0].Records.Bytes
 		if len(p) == 0 {
 			return all
 		}
@@ -253,9 +253,9 @@ func (c *cluster) createTopic(topic string, at *node) {
 	c.t.Helper()
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{{Name: topic, NumPartitions: 1, ReplicationFactor: -1}}
-	answer, _ := c.request(at, m).(*protocol.CreateTopicsResponse)
-	if answer == nil || answer.Topics[0].ErrorCode != protocol.ErrNone || answer.Topics[0].ReplicationFactor != 3 {
-		c.t.Fatalf("creating %s at broker %d: %+v", topic, at.id, answer)
+	response, _ := c.request(at, m).(*protocol.CreateTopicsResponse)
+	if response == nil || response.Topics[0].ErrorCode != protocol.ErrNone || response.Topics[0].ReplicationFactor != 3 {
+		c.t.Fatalf("creating %s at broker %d: %+v", topic, at.id, response)
 	}
 }
 
@@ -265,21 +265,21 @@ func TestThreeBrokersSurviveTheirLeader(t *testing.T) {
 		c := newCluster(t, seed, 3)
 		c.awaitAllReady()
 		c.createTopic("t", c.nodes[seed%3])
-		var told []string
+		var onCommitted []string
 		for round := range 6 {
 			for i := range 5 {
 				if value := fmt.Sprintf("%d-%d", round, i); c.produce("t", value) {
-					told = append(told, value)
+					onCommitted = append(onCommitted, value)
 				}
 			}
-			if len(told) < 5*round {
-				t.Fatalf("seed %d, round %d: only %d were acknowledged", seed, round, len(told))
+			if len(onCommitted) < 5*round {
+				t.Fatalf("seed %d, round %d: only %d were acknowledged", seed, round, len(onCommitted))
 			}
 			c.leader("t").crash(round%2 == 0)
 			if !c.produce("t", fmt.Sprintf("%d-without", round)) {
 				t.Fatalf("seed %d, round %d: two of three take nothing", seed, round)
 			}
-			told = append(told, fmt.Sprintf("%d-without", round))
+			onCommitted = append(onCommitted, fmt.Sprintf("%d-without", round))
 			for _, n := range c.nodes {
 				if !n.machine.Node.Alive() {
 					n.start()
@@ -289,7 +289,7 @@ func TestThreeBrokersSurviveTheirLeader(t *testing.T) {
 			c.wait("all replicas are in sync again", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })
 		}
 		got := c.consume("t")
-		for _, value := range told {
+		for _, value := range onCommitted {
 			if n := strings.Count(" "+strings.Join(got, " ")+" ", " "+value+" "); n != 1 {
 				t.Fatalf("seed %d: %s was acknowledged and is there %d times: %q", seed, value, n, got)
 			}
@@ -409,11 +409,11 @@ func TestAllBrokersMayDieTogether(t *testing.T) {
 		c := newCluster(t, seed, 3, config.Pair{Name: "durability", Value: durability})
 		c.awaitAllReady()
 		c.createTopic("t", c.nodes[0])
-		var told []string
+		var onCommitted []string
 		for round := range 3 {
 			for i := range 4 {
 				if value := fmt.Sprintf("%d-%d", round, i); c.produce("t", value) {
-					told = append(told, value)
+					onCommitted = append(onCommitted, value)
 				}
 			}
 			for _, n := range c.nodes {
@@ -426,8 +426,8 @@ func TestAllBrokersMayDieTogether(t *testing.T) {
 		}
 		c.awaitVerifiedISR("t")
 		c.advance(2 * time.Second) // the new leader learns its high watermark from its followers
-		if got := c.consume("t"); len(told) != 12 || !slices.Equal(got, told) {
-			t.Errorf("seed %d: %q is there, and %q was acknowledged", seed, got, told)
+		if got := c.consume("t"); len(onCommitted) != 12 || !slices.Equal(got, onCommitted) {
+			t.Errorf("seed %d: %q is there, and %q was acknowledged", seed, got, onCommitted)
 		}
 	}
 }
@@ -438,13 +438,13 @@ func TestALostDiskIsCopiedFromTheOthers(t *testing.T) {
 		c := newCluster(t, seed, 3)
 		c.awaitAllReady()
 		c.createTopic("t", c.nodes[0])
-		var told []string
+		var onCommitted []string
 		for round := range 6 {
 			value := fmt.Sprint(round)
 			if !c.produce("t", value) {
 				t.Fatalf("seed %d, round %d: a record was not taken", seed, round)
 			}
-			told = append(told, value)
+			onCommitted = append(onCommitted, value)
 			n := c.nodes[(int(seed)+round)%3]
 			n.crash(true)
 			n.machine.ReplaceDisk(disk)
@@ -452,8 +452,8 @@ func TestALostDiskIsCopiedFromTheOthers(t *testing.T) {
 			c.awaitAllReady()
 			c.wait("all replicas are in sync again", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })
 		}
-		if got := c.consume("t"); !slices.Equal(got, told) {
-			t.Errorf("seed %d: %q is there, and %q was acknowledged", seed, got, told)
+		if got := c.consume("t"); !slices.Equal(got, onCommitted) {
+			t.Errorf("seed %d: %q is there, and %q was acknowledged", seed, got, onCommitted)
 		}
 	}
 }

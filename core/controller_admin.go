@@ -31,40 +31,40 @@ func (b *Broker) controllerAPIVersions(r *wire.Request, m *protocol.ApiVersionsR
 // describeControllers tells which cluster this node belongs to, and where its controllers are. The id is "" while this node does not
 // know it. Other nodes look for the id alone, and get it with any error: they ask before anybody can say what they may do.
 func (b *Broker) describeControllers(r *wire.Request, m *protocol.DescribeClusterRequest) *protocol.DescribeClusterResponse {
-	answer := protocol.NewDescribeClusterResponse()
-	answer.EndpointType, answer.ControllerId = endpointTypeControllers, raft.NoVoter
+	response := protocol.NewDescribeClusterResponse()
+	response.EndpointType, response.ControllerId = endpointTypeControllers, raft.NoVoter
 	if r.Header.RequestApiVersion == 0 { // it can ask for brokers alone, and has no place for the type of what is told
-		answer.EndpointType = endpointTypeBrokers
-		answer.ErrorCode = protocol.ErrInvalidRequest
-		answer.ErrorMessage = protocol.String("brokers were asked for, and this listener is a controller's")
-		return answer
+		response.EndpointType = endpointTypeBrokers
+		response.ErrorCode = protocol.ErrInvalidRequest
+		response.ErrorMessage = protocol.String("brokers were asked for, and this listener is a controller's")
+		return response
 	}
 	if b.directory != nil {
-		answer.ClusterId = b.directory.Identity.ClusterID
+		response.ClusterId = b.directory.Identity.ClusterID
 	}
-	refuse := func(code protocol.Error, format string, args ...any) *protocol.DescribeClusterResponse {
-		answer.ErrorCode, answer.ErrorMessage = code, protocol.String(fmt.Sprintf(format, args...))
-		return answer
+	reject := func(code protocol.Error, format string, args ...any) *protocol.DescribeClusterResponse {
+		response.ErrorCode, response.ErrorMessage = code, protocol.String(fmt.Sprintf(format, args...))
+		return response
 	}
 	switch {
 	case m.EndpointType == endpointTypeBrokers:
-		return refuse(protocol.ErrMismatchedEndpointType, "brokers were asked for, and this listener is a controller's")
+		return reject(protocol.ErrMismatchedEndpointType, "brokers were asked for, and this listener is a controller's")
 	case m.EndpointType != endpointTypeControllers:
-		return refuse(protocol.ErrUnsupportedEndpointType, "there is no type %d, only 1 (brokers) and 2 (controllers)", m.EndpointType)
+		return reject(protocol.ErrUnsupportedEndpointType, "there is no type %d, only 1 (brokers) and 2 (controllers)", m.EndpointType)
 	case b.quorum == nil:
-		return answer
+		return response
 	case !b.guard.AllowsCluster(r, api.OperationAlter):
-		return refuse(protocol.ErrClusterAuthorizationFailed, "who asks for controllers must be allowed to alter the cluster")
+		return reject(protocol.ErrClusterAuthorizationFailed, "who asks for controllers must be allowed to alter the cluster")
 	}
 	for _, c := range b.quorum.Controllers() {
 		if c.ID == b.self {
 			c.Address = r.Connection().LocalAddress() // the client has just reached it there
 		}
 		if c.ID == b.quorum.Leader() {
-			answer.ControllerId = c.ID
+			response.ControllerId = c.ID
 		}
 		host, port := splitAddress(c.Address)
-		answer.Brokers = append(answer.Brokers, protocol.DescribeClusterBroker{BrokerId: c.ID, Host: host, Port: port})
+		response.Brokers = append(response.Brokers, protocol.DescribeClusterBroker{BrokerId: c.ID, Host: host, Port: port})
 	}
-	return answer
+	return response
 }

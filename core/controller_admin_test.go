@@ -39,17 +39,17 @@ func TestAdminClientsLearnTheControllersFromAnyOfThem(t *testing.T) {
 	c := withDedicatedControllers(t)
 	leader := c.nodes[3].broker.Quorum().Leader()
 	for _, n := range c.nodes[:3] {
-		answer := c.describeControllers(n)
-		got := fmt.Sprint(answer.ErrorCode, answer.EndpointType, answer.ControllerId)
-		for _, b := range answer.Brokers {
+		response := c.describeControllers(n)
+		got := fmt.Sprint(response.ErrorCode, response.EndpointType, response.ControllerId)
+		for _, b := range response.Brokers {
 			got += fmt.Sprintf(" %d=%s:%d", b.BrokerId, b.Host, b.Port)
 		}
 		want := fmt.Sprint(protocol.ErrNone, 2, leader) + " 1=n0:9093 2=n1:9093 3=n2:9093"
-		if got != want || answer.ClusterId != n.broker.Directory().Identity.ClusterID {
+		if got != want || response.ClusterId != n.broker.Directory().Identity.ClusterID {
 			t.Errorf("controller %d says %s, want %s", n.id, got, want)
 		}
 		brokers := c.requestAt(n, 9093, protocol.NewDescribeClusterRequest()).(*protocol.DescribeClusterResponse)
-		if brokers.ErrorCode != protocol.ErrMismatchedEndpointType || brokers.ClusterId != answer.ClusterId {
+		if brokers.ErrorCode != protocol.ErrMismatchedEndpointType || brokers.ClusterId != response.ClusterId {
 			t.Errorf("controller %d was asked for brokers: %+v", n.id, brokers)
 		}
 	}
@@ -62,9 +62,9 @@ func TestControllersAreToldToAdministratorsAlone(t *testing.T) {
 	n.authorizer = func(_ *wire.Request, r api.Right) bool { return r.Operation != api.OperationAlter }
 	n.start()
 	c.awaitAllReady()
-	answer := c.describeControllers(n)
-	if answer.ErrorCode != protocol.ErrClusterAuthorizationFailed || len(answer.Brokers) != 0 || answer.ClusterId == "" {
-		t.Errorf("%+v", answer)
+	response := c.describeControllers(n)
+	if response.ErrorCode != protocol.ErrClusterAuthorizationFailed || len(response.Brokers) != 0 || response.ClusterId == "" {
+		t.Errorf("%+v", response)
 	}
 }
 
@@ -77,7 +77,7 @@ func TestControllersServeWhatTheyAnnounce(t *testing.T) {
 		t.Errorf("announced: %+v", versions)
 	}
 	for _, v := range versions.ApiKeys {
-		if answer := c.requestAt(leader, 9093, protocol.NewRequest(v.ApiKey)); answer == nil {
+		if response := c.requestAt(leader, 9093, protocol.NewRequest(v.ApiKey)); response == nil {
 			t.Errorf("request %d is announced, and ends the connection: %v", v.ApiKey, c.lastError)
 		}
 	}
@@ -92,8 +92,8 @@ func TestControllersHaveSettings(t *testing.T) {
 		ResourceType: metadata.ResourceBroker, ResourceName: fmt.Sprint(other.id),
 		Configs: []protocol.IncrementalAlterableConfig{{Name: "message.max.bytes", Value: protocol.String("5000")}},
 	}}
-	if answer := c.requestAt(leader, 9093, alter).(*protocol.IncrementalAlterConfigsResponse); answer.Responses[0].ErrorCode != protocol.ErrNone {
-		t.Fatalf("%+v", answer)
+	if response := c.requestAt(leader, 9093, alter).(*protocol.IncrementalAlterConfigsResponse); response.Responses[0].ErrorCode != protocol.ErrNone {
+		t.Fatalf("%+v", response)
 	}
 	describe := protocol.NewDescribeConfigsRequest()
 	describe.Resources = []protocol.DescribeConfigsResource{{

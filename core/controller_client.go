@@ -41,8 +41,8 @@ func (r controllerClient) Forward(from *wire.Request, m protocol.Message, done f
 		broker: b, spec: row, origin: from, message: m,
 		deadline: b.env.Loop.Now().Add(controllerDiscoveryTimeout), lastErr: protocol.ErrNotController,
 	}
-	q.done = func(answer protocol.Message) {
-		b.whenImage(func() bool { return row.IsKnown(&b.image, m, answer) }, func() { done(answer) })
+	q.done = func(response protocol.Message) {
+		b.whenImage(func() bool { return row.IsKnown(&b.image, m, response) }, func() { done(response) })
 	}
 	q.attempt()
 }
@@ -159,7 +159,7 @@ func (q *controllerCall) retry() {
 // controllerSender returns the same for one kind of request, for who looks into the answer.
 func controllerSender[Q, R protocol.Message](b *Broker) func(Q, func(R)) {
 	return func(m Q, done func(R)) {
-		controllerClient{b}.Ask(m, func(answer protocol.Message) { done(answer.(R)) })
+		controllerClient{b}.Ask(m, func(response protocol.Message) { done(response.(R)) })
 	}
 }
 

@@ -16,13 +16,13 @@ func TestATopicIsMadeByTheNextController(t *testing.T) {
 		dead := c.controller()
 		dead.crash(seed%2 == 0)
 		c.advance(10 * time.Millisecond)
-		asked := c.nodes[dead.id%3]
+		requested := c.nodes[dead.id%3]
 		m := protocol.NewCreateTopicsRequest()
 		m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 1, ReplicationFactor: 2}}
 		begun := c.Kernel.Now()
-		answer, _ := c.request(asked, m).(*protocol.CreateTopicsResponse)
-		if answer == nil || answer.Topics[0].ErrorCode != protocol.ErrNone {
-			t.Errorf("seed %d: after %v: %+v, %v", seed, c.Kernel.Now().Sub(begun), answer, c.lastError)
+		response, _ := c.request(requested, m).(*protocol.CreateTopicsResponse)
+		if response == nil || response.Topics[0].ErrorCode != protocol.ErrNone {
+			t.Errorf("seed %d: after %v: %+v, %v", seed, c.Kernel.Now().Sub(begun), response, c.lastError)
 		}
 	}
 }
@@ -74,9 +74,9 @@ func TestOldUpdateFeaturesAtAnotherBroker(t *testing.T) {
 	c.awaitAllReady()
 	m := protocol.NewUpdateFeaturesRequest()
 	m.FeatureUpdates = []protocol.FeatureUpdateKey{{Feature: "share.version", AllowDowngrade: true, UpgradeType: 1}}
-	answer, _ := c.requestVersion(c.nodes[c.controller().id%3], 9092, m, 0).(*protocol.UpdateFeaturesResponse)
-	if answer == nil || answer.ErrorCode != protocol.ErrNone || len(answer.Results) != 1 || c.controller().broker.Image().HasShareGroups() {
-		t.Errorf("%+v, %v", answer, c.lastError)
+	response, _ := c.requestVersion(c.nodes[c.controller().id%3], 9092, m, 0).(*protocol.UpdateFeaturesResponse)
+	if response == nil || response.ErrorCode != protocol.ErrNone || len(response.Results) != 1 || c.controller().broker.Image().HasShareGroups() {
+		t.Errorf("%+v, %v", response, c.lastError)
 	}
 }
 

@@ -28,9 +28,9 @@ func (b *Broker) listenForNodes(t *task.Task) error {
 			b.controllerServer.NameClients(i, mapping)
 		}
 		options.Listener = m.Name
-		outside, gate := b.saslConfig(m, options)
+		unauthenticated, gate := b.saslConfig(m, options)
 		b.controllerServer.SetGate(i, gate)
-		l, err := b.env.Network.Listen(m.Address, outside, b.controllerServer.AcceptAt(i)).Wait(t)
+		l, err := b.env.Network.Listen(m.Address, unauthenticated, b.controllerServer.AcceptAt(i)).Wait(t)
 		if err != nil {
 			b.controllerListenErr = fmt.Errorf("the controller's listener %s can't be opened: %w", m.Address, err)
 			return nil //nolint:nilerr // a node with a cluster of its own needs none; for others checkControllerListener returns the error
@@ -107,6 +107,6 @@ func (b *Broker) handleControllerRequest(r *wire.Request) {
 		if m, ok := r.Message.(*protocol.BrokerHeartbeatRequest); ok {
 			b.sessions.trackConnection(m.BrokerId, r.Connection())
 		}
-		b.decideAuthorized(r, row, r.Message, func(answer protocol.Message) { row.Answer(r, answer) })
+		b.decideAuthorized(r, row, r.Message, func(response protocol.Message) { row.Answer(r, response) })
 	}
 }

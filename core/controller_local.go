@@ -38,16 +38,16 @@ func (l localController) BrokerRegistration(m *protocol.BrokerRegistrationReques
 		done(errorResponse[*protocol.BrokerRegistrationResponse](l.b, m, protocol.ErrDuplicateBrokerRegistration))
 		return
 	}
-	records, answer := l.b.controller.BrokerRegistration(m, l.b.quorum.End(), l.b.sessions.isAlive(m.BrokerId))
-	if answer.ErrorCode == protocol.ErrNone {
+	records, response := l.b.controller.BrokerRegistration(m, l.b.quorum.End(), l.b.sessions.isAlive(m.BrokerId))
+	if response.ErrorCode == protocol.ErrNone {
 		l.b.sessions.onRegistered(m.BrokerId)
 	}
 	l.b.logChanges(l.b.controller.Losses(records))
 	l.b.appendRecords(records, func(err error) {
 		if err != nil {
-			answer = errorResponse[*protocol.BrokerRegistrationResponse](l.b, m, api.CodeOfCommit(err))
+			response = errorResponse[*protocol.BrokerRegistrationResponse](l.b, m, api.CodeOfCommit(err))
 		}
-		done(answer)
+		done(response)
 	})
 }
 
@@ -58,24 +58,24 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 		done(errorResponse[*protocol.BrokerHeartbeatResponse](l.b, m, protocol.ErrInvalidRequest))
 		return
 	}
-	records, answer := l.b.controller.BrokerHeartbeat(m, func() bool { return l.b.sessions.isHandoverComplete(m.BrokerId) })
-	if answer.ErrorCode == protocol.ErrNone {
+	records, response := l.b.controller.BrokerHeartbeat(m, func() bool { return l.b.sessions.isHandoverComplete(m.BrokerId) })
+	if response.ErrorCode == protocol.ErrNone {
 		l.b.sessions.touch(m.BrokerId)
 		l.b.sessions.metadataOffsets.Set(m.BrokerId, m.CurrentMetadataOffset)
 		l.b.sessions.notifyWaiters()
 	}
 	if len(records) == 0 { // nothing changed, and a heartbeat must not wait for what others change
-		done(answer)
+		done(response)
 	} else {
 		l.b.logChanges(l.b.controller.Losses(records))
 		l.b.appendRecords(records, func(err error) {
 			if err != nil {
-				answer = errorResponse[*protocol.BrokerHeartbeatResponse](l.b, m, api.CodeOfCommit(err))
+				response = errorResponse[*protocol.BrokerHeartbeatResponse](l.b, m, api.CodeOfCommit(err))
 			}
-			done(answer)
+			done(response)
 		})
 	}
-	if answer.ErrorCode == protocol.ErrNone {
+	if response.ErrorCode == protocol.ErrNone {
 		l.b.sessions.onDiskStatus(m.BrokerId, len(m.OfflineLogDirs) > 0)
 		if l.b.controller.Heard(m.BrokerId) {
 			l.b.appendRecords(l.b.controller.CompleteMoves(), func(error) {})

@@ -135,11 +135,11 @@ func (s *brokerSessions) checkPartitions() {
 // If there are more than one step may change, it continues when those are committed.
 func (s *brokerSessions) electUnclean() {
 	b := s.broker
-	most := b.env.Limits.Of(env.LimitLeaderChanges)
-	records := b.controller.ElectUnclean(most)
+	limit := b.env.Limits.Of(env.LimitLeaderChanges)
+	records := b.controller.ElectUnclean(limit)
 	b.logChanges(b.controller.Losses(records))
 	b.appendRecords(records, func(err error) {
-		if err == nil && len(records) >= most {
+		if err == nil && len(records) >= limit {
 			b.env.Loop.Later(func() {
 				if b.quorum.Leads() && !b.isStopped() {
 					s.electUnclean()

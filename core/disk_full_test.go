@@ -80,15 +80,15 @@ func TestALeaderStaysWhereAllAreFull(t *testing.T) {
 // same. On a full disk it does so as far as its segments are large enough.
 func TestATinyJournalFollowsTheMetadata(t *testing.T) {
 	for _, c := range []struct {
-		segment, most, checkpoint string
-		isFull, isEverywhere      bool
+		segment, limit, checkpoint string
+		isFull, isEverywhere       bool
 	}{{"65536", "1048576", "131072", false, false}, {"65536", "1048576", "131072", false, true}, {"1048576", "8388608", "1048576", true, false}} {
 		w := newNodes(t, 1, 3, config.Pair{Name: "journal.segment.bytes", Value: "4194304"}, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"})
 		tiny := w.nodes[2]
 		for _, n := range w.nodes {
 			if n == tiny || c.isEverywhere {
 				n.setConfig("journal.segment.bytes", c.segment)
-				n.setConfig("journal.max.bytes", c.most)
+				n.setConfig("journal.max.bytes", c.limit)
 				n.setConfig("journal.checkpoint.bytes", c.checkpoint)
 			}
 			if n.id > 1 {

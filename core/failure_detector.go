@@ -72,7 +72,7 @@ func (s *brokerSessions) suspect(id int32) {
 // isDead returns true when the broker has refused connections for long enough, without a heartbeat.
 func (s *brokerSessions) isDead(t *task.Task, id int32) bool {
 	b := s.broker
-	term, heard, refused := s.term, s.lastHeartbeat.At(id), b.env.Loop.Now()
+	term, lastHeartbeat, firstRefusal := s.term, s.lastHeartbeat.At(id), b.env.Loop.Now()
 	for {
 		address, known := s.reachableAddress(id)
 		if !known {
@@ -80,10 +80,10 @@ func (s *brokerSessions) isDead(t *task.Task, id int32) bool {
 		}
 		err := b.probe(t, address)
 		broker, registered := b.controller.Image().Brokers.Get(id)
-		if !errors.Is(err, env.ErrRefused) || s.term != term || s.lastHeartbeat.At(id) != heard || !registered || broker.Fenced || b.isStopped() {
+		if !errors.Is(err, env.ErrRefused) || s.term != term || s.lastHeartbeat.At(id) != lastHeartbeat || !registered || broker.Fenced || b.isStopped() {
 			return false
 		}
-		if b.env.Loop.Now().Sub(refused) >= crashConfirmationTime {
+		if b.env.Loop.Now().Sub(firstRefusal) >= crashConfirmationTime {
 			return true
 		}
 		t.Sleep(b.env.Loop.Now().Add(crashProbeInterval))

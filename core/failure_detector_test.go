@@ -91,8 +91,8 @@ func TestNobodyIsFencedForTimeInWhichAllStoodStill(t *testing.T) {
 		if p := n.partition("t"); p.LeaderEpoch != epoch || len(p.ISR) != 3 {
 			t.Errorf("broker %d: %+v", n.id, *p)
 		}
-		if said := strings.Join(n.logs, "\n"); strings.Contains(said, "lead its partitions now") {
-			t.Errorf("broker %d said:\n%s", n.id, said)
+		if output := strings.Join(n.logs, "\n"); strings.Contains(output, "lead its partitions now") {
+			t.Errorf("broker %d said:\n%s", n.id, output)
 		}
 	}
 }

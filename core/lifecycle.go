@@ -108,10 +108,10 @@ func (b *Broker) register(t *task.Task) error {
 	m := b.registrationRequest()
 	began, announced := b.env.Loop.Now(), false
 	for {
-		answer := callController(t, controllerSender[*protocol.BrokerRegistrationRequest, *protocol.BrokerRegistrationResponse](b), m)
-		switch code := answer.ErrorCode; code {
+		response := callController(t, controllerSender[*protocol.BrokerRegistrationRequest, *protocol.BrokerRegistrationResponse](b), m)
+		switch code := response.ErrorCode; code {
 		case protocol.ErrNone:
-			b.epoch = answer.BrokerEpoch
+			b.epoch = response.BrokerEpoch
 			return b.awaitImage(t, func() bool {
 				me, ok := b.image.Brokers.Get(b.self)
 				return ok && me.Incarnation == b.incarnation
@@ -146,10 +146,10 @@ func (b *Broker) backOffFor(t *task.Task, pause time.Duration) error {
 
 // callController has the controller answer m, and waits for that.
 func callController[Q, R protocol.Message](t *task.Task, send func(Q, func(R)), m Q) R {
-	answered := task.NewPending[R](t.Loop())
-	send(m, func(answer R) { answered.Complete(answer, nil) })
-	answer, _ := answered.Wait(t)
-	return answer
+	responded := task.NewPending[R](t.Loop())
+	send(m, func(response R) { responded.Complete(response, nil) })
+	response, _ := responded.Wait(t)
+	return response
 }
 
 // sendHeartbeat sends a heartbeat to the controller.
@@ -169,19 +169,19 @@ func (b *Broker) heartbeatRequest() *protocol.BrokerHeartbeatRequest {
 // unfence says that this broker is ready to lead, and returns when the controller has agreed and the image says so. It goes on saying it
 // meanwhile: a broker that is silent is fenced again.
 func (b *Broker) unfence(t *task.Task) error {
-	mayLead := func() bool { me, ok := b.image.Brokers.Get(b.self); return ok && !me.Fenced }
+	isUnfenced := func() bool { me, ok := b.image.Brokers.Get(b.self); return ok && !me.Fenced }
 	for {
-		answer := callController(t, b.sendHeartbeat, b.heartbeatRequest())
-		if answer.ErrorCode == protocol.ErrBrokerIdNotRegistered {
+		response := callController(t, b.sendHeartbeat, b.heartbeatRequest())
+		if response.ErrorCode == protocol.ErrBrokerIdNotRegistered {
 			return b.unregisteredError()
 		}
-		if answer.ErrorCode == protocol.ErrNone && !answer.IsFenced {
-			if !mayLead() {
-				moved := task.NewSignal(b.env.Loop)
-				b.whenImage(mayLead, moved.Raise)
-				moved.Wait(t, b.env.Loop.Now().Add(registerBackoff))
+		if response.ErrorCode == protocol.ErrNone && !response.IsFenced {
+			if !isUnfenced() {
+				changed := task.NewSignal(b.env.Loop)
+				b.whenImage(isUnfenced, changed.Raise)
+				changed.Wait(t, b.env.Loop.Now().Add(registerBackoff))
 			}
-			if mayLead() {
+			if isUnfenced() {
 				return b.failure
 			}
 		}
@@ -196,12 +196,12 @@ func (b *Broker) unfence(t *task.Task) error {
 func (b *Broker) heartbeatLoop(t *task.Task) {
 	interval := b.options.Settings.Duration("broker.heartbeat.interval.ms")
 	for b.heartbeatNow.Wait(t, b.env.Loop.Now().Add(interval)); b.stopped == nil && b.failure == nil; b.heartbeatNow.Wait(t, b.env.Loop.Now().Add(interval)) {
-		answer := callController(t, b.sendHeartbeat, b.heartbeatRequest())
-		if answer.ErrorCode == protocol.ErrBrokerIdNotRegistered {
+		response := callController(t, b.sendHeartbeat, b.heartbeatRequest())
+		if response.ErrorCode == protocol.ErrBrokerIdNotRegistered {
 			b.env.Talk.Fail(b.unregisteredError())
 			return
 		}
-		if code := answer.ErrorCode; code == protocol.ErrStaleBrokerEpoch {
+		if code := response.ErrorCode; code == protocol.ErrStaleBrokerEpoch {
 			b.env.Talk.Fail(fmt.Errorf("another broker has registered with node.id=%d: %w", b.self, code))
 			return
 		}
@@ -231,14 +231,14 @@ func (b *Broker) controlledShutdown(t *task.Task) {
 	}
 	left, limit := false, b.env.Loop.Now().Add(controlledShutdownTimeout)
 	for !left && b.env.Loop.Now() < limit && b.failure == nil {
-		answered := task.NewSignal(b.env.Loop)
+		responded := task.NewSignal(b.env.Loop)
 		m := b.heartbeatRequest()
 		m.WantShutDown = true
-		b.sendHeartbeat(m, func(answer *protocol.BrokerHeartbeatResponse) {
-			left = answer.ErrorCode == protocol.ErrNone && answer.ShouldShutDown
-			answered.Raise()
+		b.sendHeartbeat(m, func(response *protocol.BrokerHeartbeatResponse) {
+			left = response.ErrorCode == protocol.ErrNone && response.ShouldShutDown
+			responded.Raise()
 		})
-		if answered.Wait(t, limit); !left {
+		if responded.Wait(t, limit); !left {
 			t.Sleep(b.env.Loop.Now().Add(controlledShutdownBackoff))
 		}
 	}

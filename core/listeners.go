@@ -39,9 +39,9 @@ func (b *Broker) listen(t *task.Task) error {
 			b.server.NameClients(i, mapping)
 		}
 		options.Listener = l.Name
-		outside, gate := b.saslConfig(l, options)
+		unauthenticated, gate := b.saslConfig(l, options)
 		b.server.SetGate(i, gate)
-		open, err := b.env.Network.Listen(l.Address, outside, b.server.AcceptAt(i)).Wait(t)
+		open, err := b.env.Network.Listen(l.Address, unauthenticated, b.server.AcceptAt(i)).Wait(t)
 		if err != nil {
 			return err
 		}

@@ -66,8 +66,8 @@ func (c *cluster) createTopicPerBroker(topic string) {
 	}
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{row}
-	if answer := c.request(c.nodes[0], m).(*protocol.CreateTopicsResponse); answer.Topics[0].ErrorCode != protocol.ErrNone {
-		c.t.Fatalf("%+v", answer)
+	if response := c.request(c.nodes[0], m).(*protocol.CreateTopicsResponse); response.Topics[0].ErrorCode != protocol.ErrNone {
+		c.t.Fatalf("%+v", response)
 	}
 }
 

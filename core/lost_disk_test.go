@@ -16,8 +16,8 @@ func (c *cluster) electUnclean(topic string) protocol.Error {
 	c.t.Helper()
 	m := protocol.NewElectLeadersRequest()
 	m.ElectionType, m.TopicPartitions = 1, []protocol.ElectLeadersTopicPartitions{{Topic: topic, Partitions: []int32{0}}}
-	answer := c.request(c.nodes[0], m).(*protocol.ElectLeadersResponse)
-	return answer.ReplicaElectionResults[0].PartitionResult[0].ErrorCode
+	response := c.request(c.nodes[0], m).(*protocol.ElectLeadersResponse)
+	return response.ReplicaElectionResults[0].PartitionResult[0].ErrorCode
 }
 
 // logged says whether any broker has told its operator this.
@@ -34,10 +34,10 @@ func TestTheLastReplicaComesBackWithAnEmptyDisk(t *testing.T) {
 		c := newCluster(t, 1, 3, config.Pair{Name: "min.insync.replicas", Value: minISR})
 		c.awaitAllReady()
 		c.createTopic("t", c.nodes[0])
-		var told []string
+		var onCommitted []string
 		for i := range 20 {
 			if v := fmt.Sprint(i); c.produce("t", v) {
-				told = append(told, v)
+				onCommitted = append(onCommitted, v)
 			}
 		}
 		for _, n := range c.nodes {
@@ -59,8 +59,8 @@ func TestTheLastReplicaComesBackWithAnEmptyDisk(t *testing.T) {
 			}
 		}
 		c.wait("all are in sync again", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })
-		if got := c.consume("t"); len(told) != 20 || !slices.Equal(got, told) {
-			t.Errorf("min.insync.replicas=%s: %d records are there, and %d were acknowledged by three replicas", minISR, len(got), len(told))
+		if got := c.consume("t"); len(onCommitted) != 20 || !slices.Equal(got, onCommitted) {
+			t.Errorf("min.insync.replicas=%s: %d records are there, and %d were acknowledged by three replicas", minISR, len(got), len(onCommitted))
 		}
 	}
 }

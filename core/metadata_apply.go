@@ -18,8 +18,8 @@ func (m metadataListener) Appended(batch []byte) error      { return m.b.control
 func (m metadataListener) Resigned()                        { m.b.sessions.deactivate() }
 
 func (m metadataListener) Committed(batch []byte) error {
-	if told := m.b.options.OnCommitted; told != nil {
-		told(batch)
+	if onCommitted := m.b.options.OnCommitted; onCommitted != nil {
+		onCommitted(batch)
 	}
 	return m.b.applyCommitted(batch)
 }

@@ -18,12 +18,12 @@ type imageWaiter struct {
 const imageWaitTimeout = 2 * time.Second
 
 // whenImage calls then when the image is as holds says, or when that takes too long.
-func (b *Broker) whenImage(holds func() bool, then func()) {
-	if holds() {
+func (b *Broker) whenImage(condition func() bool, then func()) {
+	if condition() {
 		then()
 		return
 	}
-	e := &imageWaiter{condition: holds, done: then}
+	e := &imageWaiter{condition: condition, done: then}
 	b.imageWaiters = append(b.imageWaiters, e)
 	b.env.Loop.Arm(&e.timer, b.env.Loop.Now().Add(imageWaitTimeout), func() {
 		e.condition = func() bool { return true }
@@ -49,11 +49,11 @@ func (b *Broker) notifyImageWaiters() {
 }
 
 // awaitImage returns when the image is as holds says.
-func (b *Broker) awaitImage(t *task.Task, holds func() bool) error {
-	for !holds() && b.failure == nil {
-		moved := task.NewSignal(b.env.Loop)
-		b.whenImage(holds, moved.Raise)
-		moved.Wait(t, task.Never)
+func (b *Broker) awaitImage(t *task.Task, condition func() bool) error {
+	for !condition() && b.failure == nil {
+		changed := task.NewSignal(b.env.Loop)
+		b.whenImage(condition, changed.Raise)
+		changed.Wait(t, task.Never)
 	}
 	return b.failure
 }

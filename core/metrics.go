@@ -170,11 +170,11 @@ func (m *Metrics) addReplica(b *Broker, number storage.LogNumber, p *replica.Par
 	} else {
 		m.LeftOut++
 	}
-	inSync, replicas, least := p.InSync()
+	inSync, replicas, minISR := p.InSync()
 	if inSync < replicas {
 		m.UnderReplicated++
 	}
-	if inSync < least {
+	if inSync < minISR {
 		m.UnderMinISR++
 	}
 }

@@ -17,12 +17,12 @@ const listOffsetsTimeout = time.Second
 // addGroupLags notes how far behind the groups are that are coordinated here. Their partitions may be led by other brokers. One that has a
 // replica here needs no question: its leader has told where it ends.
 func (m *Metrics) addGroupLags(t *task.Task, b *Broker) {
-	var away ordered.Map[int32, []GroupMetrics] // of partitions without a replica here, by leader; Lag is what was committed
-	looked, known := 0, 0
+	var remote ordered.Map[int32, []GroupMetrics] // of partitions without a replica here, by leader; Lag is what was committed
+	scanned, known := 0, 0
 	b.handlers.GroupOffsets(func(group, topic string, partition int32, offset int64) bool {
-		if looked++; known == SeriesMax {
+		if scanned++; known == SeriesMax {
 			m.LeftOut++
-			return looked < 10*SeriesMax // it is enough to know that there are many
+			return scanned < 10*SeriesMax // it is enough to know that there are many
 		}
 		of := b.image.Topics.At(topic)
 		if of == nil {
@@ -33,14 +33,14 @@ func (m *Metrics) addGroupLags(t *task.Task, b *Broker) {
 			row.Lag = lagOf(offset, int64(p.Log.Start()), int64(p.VisibleEnd()))
 			m.ByGroup = append(m.ByGroup, row)
 		} else if leader := leaderOf(of, partition); leader >= 0 {
-			away.Set(leader, append(away.At(leader), row))
+			remote.Set(leader, append(remote.At(leader), row))
 		} else {
 			return true
 		}
 		known++
 		return true
 	})
-	for leader, rows := range away.All {
+	for leader, rows := range remote.All {
 		m.addRemoteLags(t, b, leader, rows)
 	}
 }
@@ -74,24 +74,24 @@ func (m *Metrics) addRemoteLags(t *task.Task, b *Broker, leader int32, rows []Gr
 
 // fetchLags adds the lags of as many rows as fit into one request, and reports whether the leader responded.
 func (m *Metrics) fetchLags(t *task.Task, peer *wire.Peer, rows []GroupMetrics) bool {
-	type place struct {
+	type partitionKey struct {
 		topic     string
 		partition int32
 	}
 	request := protocol.NewListOffsetsRequest()
 	request.ReplicaId = -1
-	asked := make(map[place]bool)
+	requested := make(map[partitionKey]bool)
 	for _, row := range rows {
-		at := place{row.Topic, row.Partition}
-		if asked[at] {
+		at := partitionKey{row.Topic, row.Partition}
+		if requested[at] {
 			continue
 		}
-		asked[at] = true
+		requested[at] = true
 		one := protocol.NewListOffsetsPartition()
 		one.PartitionIndex = row.Partition
 		request.Topics = append(request.Topics, protocol.ListOffsetsTopic{Name: row.Topic, Partitions: []protocol.ListOffsetsPartition{one}})
 	}
-	var found [2]map[place]int64
+	var found [2]map[partitionKey]int64
 	for i, which := range [...]int64{timestampEarliest, timestampLatest} {
 		for k := range request.Topics {
 			request.Topics[k].Partitions[0].Timestamp = which
@@ -100,19 +100,19 @@ func (m *Metrics) fetchLags(t *task.Task, peer *wire.Peer, rows []GroupMetrics) 
 		if err != nil {
 			return false
 		}
-		found[i] = make(map[place]int64)
+		found[i] = make(map[partitionKey]int64)
 		for _, topic := range reply.Message.(*protocol.ListOffsetsResponse).Topics {
 			for _, p := range topic.Partitions {
 				if p.ErrorCode == protocol.ErrNone {
-					found[i][place{topic.Name, p.PartitionIndex}] = p.Offset
+					found[i][partitionKey{topic.Name, p.PartitionIndex}] = p.Offset
 				}
 			}
 		}
 		reply.Release()
 	}
 	for _, row := range rows {
-		start, hasStart := found[0][place{row.Topic, row.Partition}]
-		if end, hasEnd := found[1][place{row.Topic, row.Partition}]; hasStart && hasEnd {
+		start, hasStart := found[0][partitionKey{row.Topic, row.Partition}]
+		if end, hasEnd := found[1][partitionKey{row.Topic, row.Partition}]; hasStart && hasEnd {
 			row.Lag = lagOf(row.Lag, start, end)
 			m.ByGroup = append(m.ByGroup, row)
 		}

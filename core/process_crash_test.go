@@ -22,24 +22,24 @@ func TestProcessesMayDieUnderReplicated(t *testing.T) {
 				t.Fatal("not acknowledged")
 			}
 		}
-		away := c.leader("t")
-		away.crash(power) // the last leader, at the same time as the others
+		remote := c.leader("t")
+		remote.crash(power) // the last leader, at the same time as the others
 		for _, n := range c.nodes {
-			if n != away {
+			if n != remote {
 				n.crash(power)
 			}
 		}
 		for _, n := range c.nodes {
-			if n != away {
+			if n != remote {
 				n.start()
 			}
 		}
 		if power {
 			c.advance(30 * time.Second)
-			if p := c.nodes[away.id%3].partition("t"); p == nil || p.Leader != metadata.NoLeader {
+			if p := c.nodes[remote.id%3].partition("t"); p == nil || p.Leader != metadata.NoLeader {
 				t.Errorf("after a power loss somebody leads who may lack something: %+v", p)
 			}
-			away.start()
+			remote.start()
 		}
 		if got := c.consume("t"); !power && len(got) != count {
 			t.Errorf("%d records are there of %d that were acknowledged", len(got), count)

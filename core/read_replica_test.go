@@ -24,11 +24,11 @@ func fetchFor(at *node, topic, rack string, offset int64) *protocol.FetchRequest
 
 func (c *cluster) fetchFrom(at *node, topic, rack string, offset int64) protocol.FetchPartitionData {
 	c.t.Helper()
-	answer, _ := c.request(at, fetchFor(at, topic, rack, offset)).(*protocol.FetchResponse)
-	if answer == nil {
+	response, _ := c.request(at, fetchFor(at, topic, rack, offset)).(*protocol.FetchResponse)
+	if response == nil {
 		c.t.Fatalf("no answer: %v", c.lastError)
 	}
-	return answer.Responses[0].Partitions[0]
+	return response.Responses[0].Partitions[0]
 }
 
 // A consumer is sent to the replica in its rack, and that has what the leader has committed.
@@ -62,18 +62,18 @@ func TestAConsumerReadsInItsRack(t *testing.T) {
 
 	// A fetch that waits at the follower hears of the next record at once.
 	peer := wire.NewPeer(c.env, fmt.Sprint(c.Network.HostOf(follower.machine.Node), ":9092"), "client", 1<<20)
-	var heard task.Instant
+	var lastHeartbeat task.Instant
 	c.client.Do(func() {
 		api, _ := protocol.APIByKey(protocol.KeyFetch)
-		peer.Ask(fetchFor(follower, "t", "west", 1), api.Max, 10*time.Second).Then(func(*wire.Reply, error) { heard = c.Kernel.Now() })
+		peer.Ask(fetchFor(follower, "t", "west", 1), api.Max, 10*time.Second).Then(func(*wire.Reply, error) { lastHeartbeat = c.Kernel.Now() })
 	})
 	c.advance(500 * time.Millisecond)
 	begun := c.Kernel.Now()
-	if heard != 0 || !c.produce("t", "b") {
+	if lastHeartbeat != 0 || !c.produce("t", "b") {
 		t.Fatal("the fetch did not wait, or b")
 	}
-	if c.wait("the fetch is answered", func() bool { return heard != 0 }); heard.Sub(begun) > 200*time.Millisecond {
-		t.Errorf("the fetch was answered %v after the record was sent", heard.Sub(begun))
+	if c.wait("the fetch is answered", func() bool { return lastHeartbeat != 0 }); lastHeartbeat.Sub(begun) > 200*time.Millisecond {
+		t.Errorf("the fetch was answered %v after the record was sent", lastHeartbeat.Sub(begun))
 	}
 
 	follower.crash(false)

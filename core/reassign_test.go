@@ -18,8 +18,8 @@ func (c *cluster) createAssigned(topic string, replicas ...int32) {
 	m.Topics = []protocol.CreatableTopic{{
 		Name: topic, NumPartitions: -1, ReplicationFactor: -1, Assignments: []protocol.CreatableReplicaAssignment{{BrokerIds: replicas}},
 	}}
-	if answer, ok := c.request(c.nodes[0], m).(*protocol.CreateTopicsResponse); !ok || answer.Topics[0].ErrorCode != protocol.ErrNone {
-		c.t.Fatalf("%s on %v: %+v", topic, replicas, answer)
+	if response, ok := c.request(c.nodes[0], m).(*protocol.CreateTopicsResponse); !ok || response.Topics[0].ErrorCode != protocol.ErrNone {
+		c.t.Fatalf("%s on %v: %+v", topic, replicas, response)
 	}
 }
 
@@ -28,22 +28,22 @@ func (c *cluster) reassign(at *node, topic string, replicas ...int32) protocol.E
 	c.t.Helper()
 	m := protocol.NewAlterPartitionReassignmentsRequest()
 	m.Topics = []protocol.ReassignableTopic{{Name: topic, Partitions: []protocol.ReassignablePartition{{Replicas: replicas}}}}
-	answer, ok := c.request(at, m).(*protocol.AlterPartitionReassignmentsResponse)
+	response, ok := c.request(at, m).(*protocol.AlterPartitionReassignmentsResponse)
 	if !ok {
 		return protocol.ErrNetworkException
 	}
-	return answer.Responses[0].Partitions[0].ErrorCode
+	return response.Responses[0].Partitions[0].ErrorCode
 }
 
 // listReassignments returns what a broker says is being moved.
 func (c *cluster) listReassignments(at *node) string {
 	c.t.Helper()
-	answer, ok := c.request(at, protocol.NewListPartitionReassignmentsRequest()).(*protocol.ListPartitionReassignmentsResponse)
+	response, ok := c.request(at, protocol.NewListPartitionReassignmentsRequest()).(*protocol.ListPartitionReassignmentsResponse)
 	if !ok {
 		c.t.Fatal("no answer")
 	}
 	var all []string
-	for _, topic := range answer.Topics {
+	for _, topic := range response.Topics {
 		for _, p := range topic.Partitions {
 			all = append(all, fmt.Sprintf("%s-%d %v adding %v removing %v", topic.Name, p.PartitionIndex, p.Replicas, p.AddingReplicas, p.RemovingReplicas))
 		}
@@ -61,13 +61,13 @@ func TestAPartitionMoves(t *testing.T) {
 	c := newCluster(t, 1, 4)
 	c.awaitAllReady()
 	c.createAssigned("t", 1)
-	var told []string
+	var onCommitted []string
 	produce := func(value string) {
 		t.Helper()
 		if !c.produce("t", value) {
 			t.Fatalf("%s was not taken", value)
 		}
-		told = append(told, value)
+		onCommitted = append(onCommitted, value)
 	}
 	for i := range 50 {
 		produce(fmt.Sprint("before ", i))
@@ -94,8 +94,8 @@ func TestAPartitionMoves(t *testing.T) {
 	if c.nodes[0].hasReplica("t") || !slices.ContainsFunc(c.nodes[0].logs, func(line string) bool { return strings.Contains(line, "moved away") }) {
 		t.Errorf("the old broker still has a log, or says nothing: %q", c.nodes[0].logs)
 	}
-	if got := c.consume("t"); !slices.Equal(got, told) {
-		t.Errorf("%q is there, and %q was acknowledged", got, told)
+	if got := c.consume("t"); !slices.Equal(got, onCommitted) {
+		t.Errorf("%q is there, and %q was acknowledged", got, onCommitted)
 	}
 	if got := c.listReassignments(c.nodes[0]); got != "" {
 		t.Errorf("still being moved: %s", got)
@@ -127,11 +127,11 @@ func TestWhatWasMovedAwayGoesAtTheNextStart(t *testing.T) {
 }
 
 // reassignRandomly moves the partition to any replicas, or ends its move.
-func (c *cluster) reassignRandomly(draw *rand.Rand, at *node, topic string) {
+func (c *cluster) reassignRandomly(rng *rand.Rand, at *node, topic string) {
 	m := protocol.NewAlterPartitionReassignmentsRequest()
 	row := protocol.ReassignablePartition{}
-	if draw.IntN(5) > 0 {
-		for _, i := range draw.Perm(len(c.nodes))[:1+draw.IntN(3)] {
+	if rng.IntN(5) > 0 {
+		for _, i := range rng.Perm(len(c.nodes))[:1+rng.IntN(3)] {
 			row.Replicas = append(row.Replicas, int32(i+1))
 		}
 	}
@@ -145,42 +145,42 @@ func TestMovesUnderFaults(t *testing.T) {
 	if testing.Short() {
 		seeds = 3
 	}
-	total, moved := 0, 0
+	total, changed := 0, 0
 	for seed := range seeds {
-		draw := rand.New(rand.NewPCG(seed, 10))
+		rng := rand.New(rand.NewPCG(seed, 10))
 		c := newCluster(t, seed, 4)
 		c.awaitAllReady()
 		c.createAssigned("t", 1, 2)
 		topic := c.leader("t").partition("t").TopicID
-		var told []string
-		next, cut, replicas := 0, make(map[[2]int]bool), []int32{1, 2}
+		var onCommitted []string
+		next, partitioned, replicas := 0, make(map[[2]int]bool), []int32{1, 2}
 		for range 40 {
-			c.injectRandomFault(draw, cut)
-			if at := c.nodes[draw.IntN(len(c.nodes))]; at.ready && draw.IntN(2) == 0 {
-				c.reassignRandomly(draw, at, "t")
+			c.injectRandomFault(rng, partitioned)
+			if at := c.nodes[rng.IntN(len(c.nodes))]; at.ready && rng.IntN(2) == 0 {
+				c.reassignRandomly(rng, at, "t")
 			}
-			for range draw.IntN(15) {
+			for range rng.IntN(15) {
 				for _, n := range c.nodes {
 					if p := n.partition("t"); p != nil && p.Leader == n.id {
-						c.tryProduce(n, topic, fmt.Sprint(next), &told)
+						c.tryProduce(n, topic, fmt.Sprint(next), &onCommitted)
 						next++
 					}
 					if p := n.partition("t"); p != nil && !p.IsMoving() && !slices.Equal(p.Replicas, replicas) {
 						replicas = p.Replicas
-						moved++
+						changed++
 					}
 				}
-				c.advance(time.Duration(draw.IntN(300)) * time.Millisecond)
+				c.advance(time.Duration(rng.IntN(300)) * time.Millisecond)
 			}
 		}
-		c.healAll(cut)
+		c.healAll(partitioned)
 		c.wait("no partition is being moved, and all replicas are in sync", func() bool {
 			p := c.nodes[0].partition("t")
 			return !p.IsMoving() && len(p.ISR) == len(p.Replicas)
 		})
 		c.advance(time.Second)
 		got := c.consume("t")
-		for _, value := range told {
+		for _, value := range onCommitted {
 			if i := slices.Index(got, value); i < 0 || slices.Contains(got[i+1:], value) {
 				t.Errorf("seed %d: %s was acknowledged, and is not there once: %d records", seed, value, len(got))
 			}
@@ -193,12 +193,12 @@ func TestMovesUnderFaults(t *testing.T) {
 				t.Errorf("seed %d: broker %d is a replica: %t, and holds a log: %t", seed, n.id, has, n.hasReplica("t"))
 			}
 		}
-		total += len(told)
+		total += len(onCommitted)
 		if t.Failed() {
 			return
 		}
 	}
-	if t.Logf("%d records, %d moves", total, moved); total < 20*int(seeds) || moved < int(seeds) {
-		t.Errorf("only %d records were acknowledged, and %d moves ended", total, moved)
+	if t.Logf("%d records, %d moves", total, changed); total < 20*int(seeds) || changed < int(seeds) {
+		t.Errorf("only %d records were acknowledged, and %d moves ended", total, changed)
 	}
 }

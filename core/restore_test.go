@@ -45,7 +45,7 @@ func (c *cluster) awaitVerifiedISR(topic string) {
 // All brokers lose power. Whichever one returns on a snapshot, and whichever other one stays away, nothing is lost.
 func TestRestoredSnapshotLosesNoRecord(t *testing.T) {
 	for restored := range 3 {
-		for away := -1; away < 3; away++ {
+		for remote := -1; remote < 3; remote++ {
 			c := newCluster(t, uint64(restored), 3)
 			c.awaitAllReady()
 			c.createTopic("t", c.nodes[0])
@@ -57,23 +57,23 @@ func TestRestoredSnapshotLosesNoRecord(t *testing.T) {
 			}
 			c.nodes[restored].machine.Disk.Restore(backup)
 			for i, n := range c.nodes {
-				if i != away {
+				if i != remote {
 					n.start()
 				}
 			}
 			began := c.Kernel.Now()
 			c.leader("t")
 			if took := c.Kernel.Now().Sub(began); took > 14*time.Second {
-				t.Errorf("restored %d, away %d: the election took %v", restored+1, away+1, took)
+				t.Errorf("restored %d, away %d: the election took %v", restored+1, remote+1, took)
 			}
-			if away >= 0 {
-				c.nodes[away].start()
+			if remote >= 0 {
+				c.nodes[remote].start()
 			}
 			c.awaitAllReady()
 			c.awaitVerifiedISR("t")
 			c.produceAll("t", 10, 11)
 			if got := c.consume("t"); len(got) != 11 || c.logged("DATA LOSS") {
-				t.Errorf("restored %d, away %d: got %d records, want 11", restored+1, away+1, len(got))
+				t.Errorf("restored %d, away %d: got %d records, want 11", restored+1, remote+1, len(got))
 			}
 		}
 	}

@@ -22,34 +22,34 @@ func TestABrokerThatWasAwayForLongTakesASnapshot(t *testing.T) {
 		if !c.produce("stays", "first") {
 			t.Fatal("a record was not taken")
 		}
-		away := c.nodes[seed%3]
-		away.crash(seed%2 == 0)
+		remote := c.nodes[seed%3]
+		remote.crash(seed%2 == 0)
 		at := c.nodes[(seed+1)%3]
-		c.wait("the others are in sync without it", func() bool { return !at.partition("stays").IsInISR(away.id) })
+		c.wait("the others are in sync without it", func() bool { return !at.partition("stays").IsInISR(remote.id) })
 		if !c.produce("stays", "second") {
 			t.Fatal("a record was not taken without one broker")
 		}
 		for i := range 30 {
 			m := protocol.NewCreateTopicsRequest()
 			m.Topics = []protocol.CreatableTopic{{Name: fmt.Sprint("new", i), NumPartitions: 3, ReplicationFactor: 2}}
-			if answer, _ := c.request(at, m).(*protocol.CreateTopicsResponse); answer == nil || answer.Topics[0].ErrorCode != protocol.ErrNone {
-				t.Fatalf("%+v", answer)
+			if response, _ := c.request(at, m).(*protocol.CreateTopicsResponse); response == nil || response.Topics[0].ErrorCode != protocol.ErrNone {
+				t.Fatalf("%+v", response)
 			}
 		}
 		m := protocol.NewDeleteTopicsRequest()
 		m.Topics = []protocol.DeleteTopicState{{Name: protocol.String("goes")}}
-		if answer, _ := c.request(at, m).(*protocol.DeleteTopicsResponse); answer == nil || answer.Responses[0].ErrorCode != protocol.ErrNone {
-			t.Fatalf("%+v", answer)
+		if response, _ := c.request(at, m).(*protocol.DeleteTopicsResponse); response == nil || response.Responses[0].ErrorCode != protocol.ErrNone {
+			t.Fatalf("%+v", response)
 		}
 		c.advance(time.Second)
-		away.start()
+		remote.start()
 		c.awaitAllReady()
-		c.wait("all replicas are in sync again", func() bool { return len(away.partition("stays").ISR) == 3 })
-		if image := away.broker.Image(); image.Topics.Len() != 31 || away.partition("goes") != nil {
+		c.wait("all replicas are in sync again", func() bool { return len(remote.partition("stays").ISR) == 3 })
+		if image := remote.broker.Image(); image.Topics.Len() != 31 || remote.partition("goes") != nil {
 			t.Errorf("seed %d: %d topics are there", seed, image.Topics.Len())
 		}
-		if !slices.ContainsFunc(away.logs, func(line string) bool { return strings.Contains(line, "are taken from a snapshot") }) {
-			t.Errorf("seed %d: it took no snapshot: %q", seed, away.logs)
+		if !slices.ContainsFunc(remote.logs, func(line string) bool { return strings.Contains(line, "are taken from a snapshot") }) {
+			t.Errorf("seed %d: it took no snapshot: %q", seed, remote.logs)
 		}
 		if got := c.consume("stays"); !slices.Equal(got, []string{"first", "second"}) {
 			t.Errorf("seed %d: %q is there", seed, got)

@@ -37,8 +37,8 @@ func (m *machine) copyDir(from string) {
 			f.Close()
 			return nil
 		}))
-		for _, folder := range []string{"data/orders-0", "data/__cluster_metadata-0", "data", ""} {
-			must(disk.SyncDir(folder).Wait(t))
+		for _, dir := range []string{"data/orders-0", "data/__cluster_metadata-0", "data", ""} {
+			must(disk.SyncDir(dir).Wait(t))
 		}
 		done = true
 	})
@@ -48,26 +48,26 @@ func (m *machine) copyDir(from string) {
 
 // Whoever takes a folder with ACLs over from Kafka has to say once that these count no more, also after starts that were refused or cut off.
 func TestTheFirstTakeoverOfAFolderWithACLsTakesAWord(t *testing.T) {
-	for cut := range 30 {
+	for partitioned := range 30 {
 		m := newMachine(t)
 		m.copyDir(securedDataDir)
-		if cut > 0 {
+		if partitioned > 0 {
 			core.Open(m.env(), m.options(core.Options{Folder: "data"}))
 			m.Node.Poke()
-			m.Kernel.Run(m.Kernel.Now() + task.Instant(cut)*400_000)
-			m.restart(cut%2 == 0)
+			m.Kernel.Run(m.Kernel.Now() + task.Instant(partitioned)*400_000)
+			m.restart(partitioned%2 == 0)
 		}
 		for range 2 {
 			_, _, err := m.open(core.Options{Folder: "data"})
 			if err == nil || !strings.Contains(err.Error(), "it has ACLs (1)") || !strings.Contains(err.Error(), "--set takeover.ignore.acls=true") {
-				t.Fatalf("cut off after %d: %v", cut, err)
+				t.Fatalf("cut off after %d: %v", partitioned, err)
 			}
 			m.restart(false)
 		}
 		meant := m.config(config.Pair{Name: "takeover.ignore.acls", Value: "true"})
 		b, _, err := m.open(core.Options{Folder: "data", Settings: meant})
 		if err != nil || b.Image().Kept.ACLs.Len() != 1 {
-			t.Fatalf("cut off after %d: %v, kept: %s", cut, err, &b.Image().Kept)
+			t.Fatalf("cut off after %d: %v, kept: %s", partitioned, err, &b.Image().Kept)
 		}
 		m.wait(b.Stop().IsDone)
 
@@ -75,7 +75,7 @@ func TestTheFirstTakeoverOfAFolderWithACLsTakesAWord(t *testing.T) {
 		for range 2 {
 			m.restart(true)
 			if b, _, err = m.open(core.Options{Folder: "data"}); err != nil {
-				t.Fatalf("cut off after %d: %v", cut, err)
+				t.Fatalf("cut off after %d: %v", partitioned, err)
 			}
 			m.wait(b.Stop().IsDone)
 			m.restart(true)

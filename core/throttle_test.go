@@ -14,11 +14,11 @@ func TestAMoveIsSlowedDown(t *testing.T) {
 	const records, bytes, rate = 40, 10_000, 50_000
 	took := make(map[string]time.Duration)
 	for _, side := range []string{"", "leader", "follower"} {
-		var given []config.Pair
+		var configs []config.Pair
 		if side != "" {
-			given = append(given, config.Pair{Name: side + ".replication.throttled.rate", Value: "50000"})
+			configs = append(configs, config.Pair{Name: side + ".replication.throttled.rate", Value: "50000"})
 		}
-		c := newCluster(t, 5, 3, given...)
+		c := newCluster(t, 5, 3, configs...)
 		c.awaitAllReady()
 		m := protocol.NewCreateTopicsRequest()
 		topic := protocol.CreatableTopic{
@@ -28,8 +28,8 @@ func TestAMoveIsSlowedDown(t *testing.T) {
 			topic.Configs = []protocol.CreatableTopicConfig{{Name: side + ".replication.throttled.replicas", Value: protocol.String("*")}}
 		}
 		m.Topics = []protocol.CreatableTopic{topic}
-		if answer, ok := c.request(c.nodes[0], m).(*protocol.CreateTopicsResponse); !ok || answer.Topics[0].ErrorCode != protocol.ErrNone {
-			t.Fatalf("%s: %+v", side, answer)
+		if response, ok := c.request(c.nodes[0], m).(*protocol.CreateTopicsResponse); !ok || response.Topics[0].ErrorCode != protocol.ErrNone {
+			t.Fatalf("%s: %+v", side, response)
 		}
 		begun := c.Kernel.Now()
 		for range records {

@@ -105,7 +105,7 @@ func TestEveryRequestIsAnsweredInEveryVersion(t *testing.T) {
 	for _, row := range api.Table() {
 		served[row.Key] = true
 	}
-	ask := func(c *cluster, to *node, what string) {
+	send := func(c *cluster, to *node, what string) {
 		c.sendEveryRequest(to, 9092, func(key int16) bool { return served[key] })
 		c.sendEveryRequest(to, 9093, func(int16) bool { return false })
 		if to.broker == nil || !to.machine.Node.Alive() || len(to.failures) > 0 {
@@ -117,15 +117,15 @@ func TestEveryRequestIsAnsweredInEveryVersion(t *testing.T) {
 	}
 	alone := newCluster(t, 1, 1)
 	alone.awaitAllReady()
-	ask(alone, alone.nodes[0], "a single broker")
+	send(alone, alone.nodes[0], "a single broker")
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()
 	for _, n := range c.nodes {
-		ask(c, n, "one of three")
+		send(c, n, "one of three")
 	}
 	c.nodes[1].crash(true)
 	c.nodes[2].crash(true)
-	ask(c, c.nodes[0], "a broker whose controller has just died")
+	send(c, c.nodes[0], "a broker whose controller has just died")
 	c.advance(20 * time.Second)
-	ask(c, c.nodes[0], "a broker without a controller")
+	send(c, c.nodes[0], "a broker without a controller")
 }

@@ -62,8 +62,8 @@ func TestOneVoterIsLeft(t *testing.T) {
 			gone := c.controller()
 			m := protocol.NewRemoveRaftVoterRequest()
 			m.VoterId, m.VoterDirectoryId = gone.id, gone.broker.Directory().Identity.Directory
-			if answer, _ := c.request(c.nodes[gone.id%3], m).(*protocol.RemoveRaftVoterResponse); answer == nil || answer.ErrorCode != protocol.ErrNone {
-				t.Fatalf("seed %d: voter %d is not removed: %+v", seed, gone.id, answer)
+			if response, _ := c.request(c.nodes[gone.id%3], m).(*protocol.RemoveRaftVoterResponse); response == nil || response.ErrorCode != protocol.ErrNone {
+				t.Fatalf("seed %d: voter %d is not removed: %+v", seed, gone.id, response)
 			}
 			c.wait("another voter leads", func() bool {
 				return slices.ContainsFunc(c.nodes, func(n *node) bool { return n != gone && n.broker.Quorum().Leads() })

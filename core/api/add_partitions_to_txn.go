@@ -22,11 +22,11 @@ func (h *Handlers) addPartitionsToTxn(r *wire.Request, m *protocol.AddPartitions
 		h.addPartitionsForBrokers(r, m)
 		return
 	}
-	asked := protocol.AddPartitionsToTxnTransaction{
+	requested := protocol.AddPartitionsToTxnTransaction{
 		TransactionalId: m.V3AndBelowTransactionalId, ProducerId: m.V3AndBelowProducerId, ProducerEpoch: m.V3AndBelowProducerEpoch,
 		Topics: m.V3AndBelowTopics,
 	}
-	h.addPartitions(r, &asked, version, func(rows []protocol.AddPartitionsToTxnTopicResult) {
+	h.addPartitions(r, &requested, version, func(rows []protocol.AddPartitionsToTxnTopicResult) {
 		r.Answer(&protocol.AddPartitionsToTxnResponse{ResultsByTopicV3AndBelow: rows}, nil)
 	})
 }
@@ -36,18 +36,18 @@ func (h *Handlers) addPartitionsForBrokers(r *wire.Request, m *protocol.AddParti
 		h.reject(r, protocol.ErrClusterAuthorizationFailed)
 		return
 	}
-	answer := &protocol.AddPartitionsToTxnResponse{ResultsByTransaction: make([]protocol.AddPartitionsToTxnResult, len(m.Transactions))}
+	response := &protocol.AddPartitionsToTxnResponse{ResultsByTransaction: make([]protocol.AddPartitionsToTxnResult, len(m.Transactions))}
 	left := len(m.Transactions)
 	if left == 0 {
-		r.Answer(answer, nil)
+		r.Answer(response, nil)
 	}
 	for i := range m.Transactions {
-		row := &answer.ResultsByTransaction[i]
+		row := &response.ResultsByTransaction[i]
 		row.TransactionalId = m.Transactions[i].TransactionalId
 		h.addPartitions(nil, &m.Transactions[i], r.Header.RequestApiVersion, func(rows []protocol.AddPartitionsToTxnTopicResult) {
 			row.TopicResults = rows
 			if left--; left == 0 {
-				r.Answer(answer, nil)
+				r.Answer(response, nil)
 			}
 		})
 	}
@@ -77,7 +77,7 @@ func (h *Handlers) addPartitions(
 		fail(err)
 		return
 	}
-	wrong, bytes := false, 0
+	invalid, bytes := false, 0
 	added := func(topic string, p int32) error {
 		if err := h.checkPartition(r, OperationWrite, topic, p); err != nil {
 			return err
@@ -93,10 +93,10 @@ func (h *Handlers) addPartitions(
 	for _, topic := range m.Topics {
 		bytes += len(topic.Name) + partitionRecordBytes*(1+len(topic.Partitions))
 		for _, p := range topic.Partitions {
-			wrong = wrong || added(topic.Name, p) != nil
+			invalid = invalid || added(topic.Name, p) != nil
 		}
 	}
-	if wrong && !m.VerifyOnly {
+	if invalid && !m.VerifyOnly {
 		done(rows(func(topic string, p int32) protocol.Error {
 			if code, _ := errorCode(added(topic, p)); code != protocol.ErrNone {
 				return code

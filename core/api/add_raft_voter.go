@@ -9,7 +9,7 @@ func decideAddRaftVoter(s Seat, m *protocol.AddRaftVoterRequest, done func(*prot
 }
 
 func rejectAddRaftVoter(_ *protocol.AddRaftVoterRequest, err error) *protocol.AddRaftVoterResponse {
-	answer := protocol.NewAddRaftVoterResponse()
-	answer.ErrorCode, answer.ErrorMessage = errorCode(err)
-	return answer
+	response := protocol.NewAddRaftVoterResponse()
+	response.ErrorCode, response.ErrorMessage = errorCode(err)
+	return response
 }

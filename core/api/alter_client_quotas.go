@@ -14,9 +14,9 @@ import (
 //
 //   - Each entity gets all that is asked for it, or nothing. One that is named twice gets nothing.
 func decideAlterClientQuotas(s Seat, m *protocol.AlterClientQuotasRequest, done func(*protocol.AlterClientQuotasResponse)) {
-	records, answer := s.Controller().AlterClientQuotas(m)
+	records, response := s.Controller().AlterClientQuotas(m)
 	if m.ValidateOnly {
-		done(answer)
+		done(response)
 		return
 	}
 	s.CommitInPieces(records, func(err error) {
@@ -25,21 +25,21 @@ func decideAlterClientQuotas(s Seat, m *protocol.AlterClientQuotasRequest, done 
 			return
 		}
 		s.Tell(quotaLogLines(records))
-		s.AllKnow(respondOnCommit(m, answer, rejectAlterClientQuotas, done))
+		s.AllKnow(respondOnCommit(m, response, rejectAlterClientQuotas, done))
 	})
 }
 
 func rejectAlterClientQuotas(m *protocol.AlterClientQuotasRequest, err error) *protocol.AlterClientQuotasResponse {
-	answer := protocol.NewAlterClientQuotasResponse()
+	response := protocol.NewAlterClientQuotasResponse()
 	for i := range m.Entries {
 		row := protocol.NewAlterClientQuotasResponseEntryData()
 		row.ErrorCode, row.ErrorMessage = errorCode(err)
 		for _, e := range m.Entries[i].Entity {
 			row.Entity = append(row.Entity, protocol.AlterClientQuotasResponseEntityData(e))
 		}
-		answer.Entries = append(answer.Entries, row)
+		response.Entries = append(response.Entries, row)
 	}
-	return answer
+	return response
 }
 
 // quotaLogLines tell the operator of quotas that changed.

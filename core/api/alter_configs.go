@@ -29,25 +29,25 @@ func alterConfigsItems() *itemAccessor {
 //
 // Key 33, versions 0–2 (flexible from 2). Clients should use IncrementalAlterConfigs, which loses nothing.
 func decideAlterConfigs(s Seat, m *protocol.AlterConfigsRequest, done func(*protocol.AlterConfigsResponse)) {
-	records, answer := s.Controller().AlterConfigs(m)
-	commitResults(s, records, answer.Responses, func(row *protocol.AlterConfigsResourceResponse) (*protocol.Error, *protocol.NullString) {
+	records, response := s.Controller().AlterConfigs(m)
+	commitResults(s, records, response.Responses, func(row *protocol.AlterConfigsResourceResponse) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(err error) {
 		s.Tell(configLogLines(records, err))
-		done(answer)
+		done(response)
 	})
 	s.ElectUnclean()
 }
 
 func rejectAlterConfigs(m *protocol.AlterConfigsRequest, err error) *protocol.AlterConfigsResponse {
-	answer := protocol.NewAlterConfigsResponse()
+	response := protocol.NewAlterConfigsResponse()
 	code, text := errorCode(err)
 	for i := range m.Resources {
-		answer.Responses = append(answer.Responses, protocol.AlterConfigsResourceResponse{
+		response.Responses = append(response.Responses, protocol.AlterConfigsResourceResponse{
 			ResourceType: m.Resources[i].ResourceType, ResourceName: m.Resources[i].ResourceName, ErrorCode: code, ErrorMessage: text,
 		})
 	}
-	return answer
+	return response
 }
 
 // configLogLines tell the operator of settings that changed.

@@ -257,17 +257,17 @@ func TestLongListsAreBounded(t *testing.T) {
 func TestATopicsSettingsAreCheckedTogether(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("t", 1)
-	least, most := configOp(opSet, "min.compaction.lag.ms", "2"), configOp(opSet, "max.compaction.lag.ms", "1")
-	r.mustAlter(topics, "t", most)
-	for _, changes := range [][]protocol.IncrementalAlterableConfig{{least}, {least, configOp(opSet, "retention.ms", "1")}} {
+	minimum, limit := configOp(opSet, "min.compaction.lag.ms", "2"), configOp(opSet, "max.compaction.lag.ms", "1")
+	r.mustAlter(topics, "t", limit)
+	for _, changes := range [][]protocol.IncrementalAlterableConfig{{minimum}, {minimum, configOp(opSet, "retention.ms", "1")}} {
 		if code, text := r.alterConfigs(alterConfigsRequest(topics, "t", changes...)); code != "INVALID_CONFIG" || !strings.Contains(text, "more than max.compaction.lag.ms=1") {
 			t.Errorf("%s: %s", code, text)
 		}
 	}
-	r.mustAlter(topics, "t", least, configOp(opDelete, "max.compaction.lag.ms", ""))
+	r.mustAlter(topics, "t", minimum, configOp(opDelete, "max.compaction.lag.ms", ""))
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{{Name: "u", NumPartitions: 1, ReplicationFactor: 1, Configs: []protocol.CreatableTopicConfig{
-		{Name: least.Name, Value: least.Value}, {Name: most.Name, Value: most.Value},
+		{Name: minimum.Name, Value: minimum.Value}, {Name: limit.Name, Value: limit.Value},
 	}}}
 	if row := r.request(m, 7).(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrInvalidConfig {
 		t.Errorf("a new one: %q", row.ErrorCode)
@@ -337,7 +337,7 @@ func TestPartitionsAreAdded(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("t", 2)
 	r.createTopic("u", 1)
-	ask := func(validate bool, topics ...protocol.CreatePartitionsTopic) (all []string) {
+	send := func(validate bool, topics ...protocol.CreatePartitionsTopic) (all []string) {
 		m := protocol.NewCreatePartitionsRequest()
 		m.Topics, m.TimeoutMs, m.ValidateOnly = topics, 1000, validate
 		for _, row := range r.request(m, 3).(*protocol.CreatePartitionsResponse).Results {
@@ -371,17 +371,17 @@ func TestPartitionsAreAdded(t *testing.T) {
 		{to("t", 3, []int32{1, 1}), "INVALID_REPLICA_ASSIGNMENT"},
 		{to("t", 3, []int32{}), "INVALID_REPLICA_ASSIGNMENT"},
 	} {
-		if got := ask(false, c.topic); got[0] != c.topic.Name+" "+c.want {
+		if got := send(false, c.topic); got[0] != c.topic.Name+" "+c.want {
 			t.Errorf("%+v: %v, want %s", c.topic, got, c.want)
 		}
 	}
-	if got := ask(false, to("u", 2), to("t", 3), to("u", 3)); !slices.Equal(got, []string{"u INVALID_REQUEST", "t NONE", "u INVALID_REQUEST"}) {
+	if got := send(false, to("u", 2), to("t", 3), to("u", 3)); !slices.Equal(got, []string{"u INVALID_REQUEST", "t NONE", "u INVALID_REQUEST"}) {
 		t.Errorf("one twice: %v", got)
 	}
-	if got := ask(true, to("t", 9)); got[0] != "t NONE" {
+	if got := send(true, to("t", 9)); got[0] != "t NONE" {
 		t.Errorf("validated: %v", got)
 	}
-	if got := ask(false, to("t", 5, me, me), to("u", 2)); !slices.Equal(got, []string{"t NONE", "u NONE"}) {
+	if got := send(false, to("t", 5, me, me), to("u", 2)); !slices.Equal(got, []string{"t NONE", "u NONE"}) {
 		t.Errorf("%v", got)
 	}
 	if got := strings.Join(r.describePages(2000, nil), " | "); got != "t 0 1 2 3 4; u 0 1" {

@@ -4,12 +4,12 @@ import "barnabas/core/protocol"
 
 // decideAlterPartition answers when the in-sync replicas are committed.
 func decideAlterPartition(s Seat, m *protocol.AlterPartitionRequest, done func(*protocol.AlterPartitionResponse)) {
-	records, answer := s.Controller().AlterPartition(m)
-	s.CommitInPieces(records, respondOnCommit(m, answer, rejectAlterPartition, done))
+	records, response := s.Controller().AlterPartition(m)
+	s.CommitInPieces(records, respondOnCommit(m, response, rejectAlterPartition, done))
 }
 
 func rejectAlterPartition(_ *protocol.AlterPartitionRequest, err error) *protocol.AlterPartitionResponse {
-	answer := protocol.NewAlterPartitionResponse()
-	answer.ErrorCode, _ = errorCode(err)
-	return answer
+	response := protocol.NewAlterPartitionResponse()
+	response.ErrorCode, _ = errorCode(err)
+	return response
 }

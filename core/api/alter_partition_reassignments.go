@@ -20,69 +20,69 @@ func decideAlterPartitionReassignments(
 	s Seat, m *protocol.AlterPartitionReassignmentsRequest, done func(*protocol.AlterPartitionReassignmentsResponse),
 ) {
 	s.Controller().AwaitAll()
-	records, answer := s.Controller().AlterPartitionReassignments(m)
-	s.CommitInPieces(records, respondOnCommit(m, answer, rejectAlterPartitionReassignments, func(answer *protocol.AlterPartitionReassignmentsResponse) {
+	records, response := s.Controller().AlterPartitionReassignments(m)
+	s.CommitInPieces(records, respondOnCommit(m, response, rejectAlterPartitionReassignments, func(response *protocol.AlterPartitionReassignmentsResponse) {
 		var lines []string
-		forEachReassignment(m, answer, func(topic string, asked *protocol.ReassignablePartition) bool {
-			line := fmt.Sprintf("%s-%d is moved to brokers %d", topic, asked.PartitionIndex, asked.Replicas)
-			if asked.Replicas == nil {
-				line = fmt.Sprintf("%s-%d goes back to the brokers that it was on", topic, asked.PartitionIndex)
+		forEachReassignment(m, response, func(topic string, requested *protocol.ReassignablePartition) bool {
+			line := fmt.Sprintf("%s-%d is moved to brokers %d", topic, requested.PartitionIndex, requested.Replicas)
+			if requested.Replicas == nil {
+				line = fmt.Sprintf("%s-%d goes back to the brokers that it was on", topic, requested.PartitionIndex)
 			}
 			lines = append(lines, line)
 			return true
 		})
 		s.Tell(lines)
-		done(answer)
+		done(response)
 	}))
 }
 
 func rejectAlterPartitionReassignments(m *protocol.AlterPartitionReassignmentsRequest, err error) *protocol.AlterPartitionReassignmentsResponse {
-	answer := protocol.NewAlterPartitionReassignmentsResponse()
-	answer.AllowReplicationFactorChange = m.AllowReplicationFactorChange
-	answer.ErrorCode, answer.ErrorMessage = errorCode(err)
-	for _, asked := range m.Topics {
-		topic := protocol.ReassignableTopicResponse{Name: asked.Name}
-		for _, p := range asked.Partitions {
+	response := protocol.NewAlterPartitionReassignmentsResponse()
+	response.AllowReplicationFactorChange = m.AllowReplicationFactorChange
+	response.ErrorCode, response.ErrorMessage = errorCode(err)
+	for _, requested := range m.Topics {
+		topic := protocol.ReassignableTopicResponse{Name: requested.Name}
+		for _, p := range requested.Partitions {
 			topic.Partitions = append(topic.Partitions, protocol.ReassignablePartitionResponse{
-				PartitionIndex: p.PartitionIndex, ErrorCode: answer.ErrorCode, ErrorMessage: answer.ErrorMessage,
+				PartitionIndex: p.PartitionIndex, ErrorCode: response.ErrorCode, ErrorMessage: response.ErrorMessage,
 			})
 		}
-		answer.Responses = append(answer.Responses, topic)
+		response.Responses = append(response.Responses, topic)
 	}
-	return answer
+	return response
 }
 
 // reassignmentsApplied says whether the image has what the controller agreed to: who asks next where partitions are is told.
 func reassignmentsApplied(
-	image *metadata.Image, m *protocol.AlterPartitionReassignmentsRequest, answer *protocol.AlterPartitionReassignmentsResponse,
+	image *metadata.Image, m *protocol.AlterPartitionReassignmentsRequest, response *protocol.AlterPartitionReassignmentsResponse,
 ) bool {
-	return forEachReassignment(m, answer, func(topic string, asked *protocol.ReassignablePartition) bool {
+	return forEachReassignment(m, response, func(topic string, requested *protocol.ReassignablePartition) bool {
 		var p *metadata.Partition
 		if t := image.Topics.At(topic); t != nil {
-			p = t.Partitions.At(asked.PartitionIndex)
+			p = t.Partitions.At(requested.PartitionIndex)
 		}
 		switch {
 		case p == nil:
 			return true // deleted meanwhile
-		case asked.Replicas == nil:
+		case requested.Replicas == nil:
 			return len(metadata.Except(p.Adding, p.Removing)) == 0
 		default:
-			return slices.Equal(p.Target(), asked.Replicas)
+			return slices.Equal(p.Target(), requested.Replicas)
 		}
 	})
 }
 
 // forEachReassignment calls f for every partition that the controller agreed to move, until f says no, and returns what it said last.
 func forEachReassignment(
-	m *protocol.AlterPartitionReassignmentsRequest, answer *protocol.AlterPartitionReassignmentsResponse,
-	f func(topic string, asked *protocol.ReassignablePartition) bool,
+	m *protocol.AlterPartitionReassignmentsRequest, response *protocol.AlterPartitionReassignmentsResponse,
+	f func(topic string, requested *protocol.ReassignablePartition) bool,
 ) bool {
-	if answer.ErrorCode != protocol.ErrNone {
+	if response.ErrorCode != protocol.ErrNone {
 		return true
 	}
-	for i := range answer.Responses {
-		for k := range answer.Responses[i].Partitions {
-			if answer.Responses[i].Partitions[k].ErrorCode == protocol.ErrNone && !f(m.Topics[i].Name, &m.Topics[i].Partitions[k]) {
+	for i := range response.Responses {
+		for k := range response.Responses[i].Partitions {
+			if response.Responses[i].Partitions[k].ErrorCode == protocol.ErrNone && !f(m.Topics[i].Name, &m.Topics[i].Partitions[k]) {
 				return false
 			}
 		}

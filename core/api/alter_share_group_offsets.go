@@ -24,7 +24,7 @@ func (h *Handlers) alterShareGroupOffsets(r *wire.Request, m *protocol.AlterShar
 		fail(err)
 		return
 	}
-	refused := make(map[string][]protocol.AlterShareGroupOffsetsResponsePartition)
+	rejected := make(map[string][]protocol.AlterShareGroupOffsetsResponsePartition)
 	bytes := offsetRecordBytes + 2*len(m.GroupId)
 	for i := range m.Topics {
 		t := &m.Topics[i]
@@ -37,22 +37,22 @@ func (h *Handlers) alterShareGroupOffsets(r *wire.Request, m *protocol.AlterShar
 			if err != nil {
 				result := protocol.AlterShareGroupOffsetsResponsePartition{PartitionIndex: p.PartitionIndex}
 				result.ErrorCode, result.ErrorMessage = errorCode(err)
-				refused[t.TopicName] = append(refused[t.TopicName], result)
+				rejected[t.TopicName] = append(rejected[t.TopicName], result)
 			}
 			return err != nil
 		})
 	}
 	h.groups.decide(r, OperationRead, m.GroupId, bytes, func(g *group.Groups) {
-		g.AlterShareOffsets(m, func(answer *protocol.AlterShareGroupOffsetsResponse, err error) {
+		g.AlterShareOffsets(m, func(response *protocol.AlterShareGroupOffsetsResponse, err error) {
 			if err != nil {
 				fail(coordinatorError(err))
 				return
 			}
-			for i := range answer.Responses {
-				row := &answer.Responses[i]
-				row.Partitions = append(row.Partitions, refused[row.TopicName]...)
+			for i := range response.Responses {
+				row := &response.Responses[i]
+				row.Partitions = append(row.Partitions, rejected[row.TopicName]...)
 			}
-			r.Answer(answer, nil)
+			r.Answer(response, nil)
 		})
 	}, fail)
 }

@@ -71,19 +71,19 @@ func decideAlterUserScramCredentials(
 		done(rejectAlterUserScramCredentials(m, err))
 		return
 	}
-	records, answer := s.Controller().AlterUserScramCredentials(m)
+	records, response := s.Controller().AlterUserScramCredentials(m)
 	s.CommitInPieces(records, func(err error) {
 		if err != nil {
 			done(rejectAlterUserScramCredentials(m, CodeOfCommit(err)))
 			return
 		}
 		s.Tell(credentialLogLines(records))
-		s.AllKnow(respondOnCommit(m, answer, rejectAlterUserScramCredentials, done))
+		s.AllKnow(respondOnCommit(m, response, rejectAlterUserScramCredentials, done))
 	})
 }
 
 func rejectAlterUserScramCredentials(m *protocol.AlterUserScramCredentialsRequest, err error) *protocol.AlterUserScramCredentialsResponse {
-	answer := protocol.NewAlterUserScramCredentialsResponse()
+	response := protocol.NewAlterUserScramCredentialsResponse()
 	seen := make(map[string]bool)
 	add := func(user string) {
 		if seen[user] {
@@ -93,7 +93,7 @@ func rejectAlterUserScramCredentials(m *protocol.AlterUserScramCredentialsReques
 		row := protocol.NewAlterUserScramCredentialsResult()
 		row.User = user
 		row.ErrorCode, row.ErrorMessage = errorCode(err)
-		answer.Results = append(answer.Results, row)
+		response.Results = append(response.Results, row)
 	}
 	for i := range m.Deletions {
 		add(m.Deletions[i].Name)
@@ -101,7 +101,7 @@ func rejectAlterUserScramCredentials(m *protocol.AlterUserScramCredentialsReques
 	for i := range m.Upsertions {
 		add(m.Upsertions[i].Name)
 	}
-	return answer
+	return response
 }
 
 // credentialLogLines tell the operator of users that changed.

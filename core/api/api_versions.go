@@ -9,7 +9,7 @@ import (
 
 // featureLevels returns those that are known here or that Kafka has left in the metadata, and the levels that the cluster has. Clients before
 // version 4 do not understand a feature that may have level 0.
-func featureLevels(levels *ordered.Map[string, int16], kraft int16, zeros bool) (
+func featureLevels(levels *ordered.Map[string, int16], kraft int16, includeZeroLevels bool) (
 	supported []protocol.SupportedFeatureKey, finalized []protocol.FinalizedFeatureKey,
 ) {
 	if kraft > 0 {
@@ -19,7 +19,7 @@ func featureLevels(levels *ordered.Map[string, int16], kraft int16, zeros bool) 
 		if f.Name == metadata.FeatureKRaft {
 			f.Max = max(f.Max, kraft)
 		}
-		if f.Min > 0 || zeros {
+		if f.Min > 0 || includeZeroLevels {
 			supported = append(supported, protocol.SupportedFeatureKey{Name: f.Name, MinVersion: f.Min, MaxVersion: f.Max})
 		}
 	}
@@ -28,7 +28,7 @@ func featureLevels(levels *ordered.Map[string, int16], kraft int16, zeros bool) 
 			continue
 		}
 		finalized = append(finalized, finalizedFeature(name, level))
-		if _, known := metadata.FindFeature(name); !known && zeros {
+		if _, known := metadata.FindFeature(name); !known && includeZeroLevels {
 			supported = append(supported, protocol.SupportedFeatureKey{Name: name, MaxVersion: level})
 		}
 	}
@@ -52,22 +52,22 @@ func (h *Handlers) apiVersions(r *wire.Request, m *protocol.ApiVersionsRequest) 
 
 // AnswerVersions answers ApiVersions at a listener that serves the requests with these keys.
 func AnswerVersions(r *wire.Request, m *protocol.ApiVersionsRequest, keys []int16, image *metadata.Image, kraft int16) {
-	answer := &protocol.ApiVersionsResponse{}
-	answer.Default()
+	response := &protocol.ApiVersionsResponse{}
+	response.Default()
 	if r.Header.RequestApiVersion >= clientSoftwareSince && !(isValidSoftwareName(m.ClientSoftwareName) && isValidSoftwareName(m.ClientSoftwareVersion)) {
-		answer.ErrorCode = protocol.ErrInvalidRequest
-		r.Answer(answer, nil)
+		response.ErrorCode = protocol.ErrInvalidRequest
+		r.Answer(response, nil)
 		return
 	}
 	for _, key := range keys {
 		api, _ := protocol.APIByKey(key)
-		answer.ApiKeys = append(answer.ApiKeys, protocol.ApiVersion{
+		response.ApiKeys = append(response.ApiKeys, protocol.ApiVersion{
 			ApiKey: api.Key, MinVersion: api.AdvertisedMin, MaxVersion: api.Max,
 		})
 	}
-	answer.FinalizedFeaturesEpoch = int64(image.End)
-	answer.SupportedFeatures, answer.FinalizedFeatures = featureLevels(&image.Features, kraft, r.Header.RequestApiVersion >= 4)
-	r.Answer(answer, nil)
+	response.FinalizedFeaturesEpoch = int64(image.End)
+	response.SupportedFeatures, response.FinalizedFeatures = featureLevels(&image.Features, kraft, r.Header.RequestApiVersion >= 4)
+	r.Answer(response, nil)
 }
 
 // clientSoftwareSince is the version of ApiVersions from which on clients say which software they are.

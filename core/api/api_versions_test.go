@@ -17,15 +17,15 @@ func TestFeaturesAreOfferedFromLevelOneOn(t *testing.T) {
 		protocol.Record{Message: &protocol.FeatureLevelRecord{Name: "eligible.leader.replicas.version"}},
 		protocol.Record{Message: &protocol.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 30}},
 	)
-	answer := r.request(protocol.NewApiVersionsRequest(), 3).(*protocol.ApiVersionsResponse)
-	if all := answer.SupportedFeatures; len(all) != 1 || all[0] != (protocol.SupportedFeatureKey{Name: "metadata.version", MinVersion: 7, MaxVersion: 30}) {
+	response := r.request(protocol.NewApiVersionsRequest(), 3).(*protocol.ApiVersionsResponse)
+	if all := response.SupportedFeatures; len(all) != 1 || all[0] != (protocol.SupportedFeatureKey{Name: "metadata.version", MinVersion: 7, MaxVersion: 30}) {
 		t.Errorf("supported: %+v", all)
 	}
-	if all := answer.FinalizedFeatures; len(all) != 1 || all[0].Name != "metadata.version" || all[0].MinVersionLevel != 30 {
+	if all := response.FinalizedFeatures; len(all) != 1 || all[0].Name != "metadata.version" || all[0].MinVersionLevel != 30 {
 		t.Errorf("finalised: %+v", all)
 	}
-	answer = r.request(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
-	if all := answer.SupportedFeatures; len(all) < 3 || all[1] != (protocol.SupportedFeatureKey{Name: "group.version", MaxVersion: 1}) {
+	response = r.request(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
+	if all := response.SupportedFeatures; len(all) < 3 || all[1] != (protocol.SupportedFeatureKey{Name: "group.version", MaxVersion: 1}) {
 		t.Errorf("supported, in version 4: %+v", all)
 	}
 }

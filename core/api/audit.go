@@ -74,7 +74,7 @@ func (s *fetchSession) audit(a *assert.Audit) {
 }
 
 func (s *shareSessionCache) audit(a *assert.Audit) {
-	places := 0
+	partitions := 0
 	for key, one := range s.byMember.All {
 		count := len(one.partitions)
 		for _, p := range one.retained {
@@ -82,14 +82,14 @@ func (s *shareSessionCache) audit(a *assert.Audit) {
 				count++
 			}
 		}
-		places += count
+		partitions += count
 		if one.isClosed || one.key != key || len(one.byID) != count || !s.connections.At(one.connection) {
 			a.Wrong("the session of share group %s with member %s is over, or its connection is, or %d of its %d partitions are found",
 				one.group, one.holder.Member, len(one.byID), count)
 		}
 	}
-	if places != s.partitionCount {
-		a.Wrong("members of share groups have %d partitions, and %d are counted", places, s.partitionCount)
+	if partitions != s.partitionCount {
+		a.Wrong("members of share groups have %d partitions, and %d are counted", partitions, s.partitionCount)
 	}
 	if a.Quiet && s.byMember.Len()+s.connections.Len() > 0 {
 		a.Wrong("%d members of share groups, on %d connections, still have sessions", s.byMember.Len(), s.connections.Len())

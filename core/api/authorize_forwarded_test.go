@@ -60,7 +60,7 @@ func TestAutoCreationCountsTowardTheMutationQuota(t *testing.T) {
 
 func TestAutoCreationNeedsCreate(t *testing.T) {
 	r := newHarness(t)
-	r.authorizer = func(_ *wire.Request, right api.Right) bool { return right.Operation != api.OperationCreate }
+	r.authorizer = func(_ *wire.Request, action api.Right) bool { return action.Operation != api.OperationCreate }
 	if got := autoCreate(r, "auto"); got != protocol.ErrTopicAuthorizationFailed {
 		t.Errorf("got %v", got)
 	}

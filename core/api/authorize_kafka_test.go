@@ -26,21 +26,21 @@ import (
 func TestKafkaRefusesTheSame(t *testing.T) {
 	cases := aclCases()
 	here, kafka := connectLiveBroker(t, "BARNABAS_ADDRESS", cases), connectLiveBroker(t, "KAFKA_ADDRESS", cases)
-	asked := 0
+	requested := 0
 	for _, c := range cases {
 		described, _ := protocol.APIByKey(c.key)
 		for _, version := range slices.Compact([]int16{described.Min, described.Max}) {
 			if c.key == protocol.KeyAddPartitionsToTxn && version >= 4 != c.isInterBroker {
 				continue
 			}
-			asked++
+			requested++
 			a, sawA := here.probe(c, version)
 			if b, sawB := kafka.probe(c, version); a != b {
 				t.Errorf("%s version %d, %s:\n  here  %s (%s)\n  Kafka %s (%s)", described.Name, version, c.what, a, sawA, b, sawB)
 			}
 		}
 	}
-	t.Logf("%d requests, by %d clients with different rights", asked, len(cases))
+	t.Logf("%d requests, by %d clients with different rights", requested, len(cases))
 }
 
 // aclCase is a client with certain rights that sends one kind of request.
@@ -55,7 +55,7 @@ type aclCase struct {
 // aclCases returns clients for each request: one has what the table says, one has nothing, and to each thing that the request names there is one
 // who lacks only that.
 func aclCases() (all []aclCase) {
-	add := func(key int16, version int16, what string, rights []api.Right, without *api.Thing) {
+	add := func(key int16, version int16, what string, actions []api.Right, without *api.Thing) {
 		n := len(all) + 2
 		c := aclCase{key: key, what: what, host: fmt.Sprintf("127.0.%d.%d", 1+n/250, 1+n%250)}
 		c.isInterBroker = key == protocol.KeyAddPartitionsToTxn && version >= 4
@@ -66,12 +66,12 @@ func aclCases() (all []aclCase) {
 				PermissionType: permission,
 			})
 		}
-		for _, right := range rights {
+		for _, action := range actions {
 			name := "*"
-			if right.Resource == api.ResourceCluster {
+			if action.Resource == api.ResourceCluster {
 				name = api.ClusterName
 			}
-			rule(right.Resource, name, int8(right.Operation), allow)
+			rule(action.Resource, name, int8(action.Operation), allow)
 		}
 		if without != nil {
 			rule(without.Resource, without.Name, everything, deny)
@@ -85,12 +85,12 @@ func aclCases() (all []aclCase) {
 			versions = []int16{described.Min, described.Max}
 		}
 		for _, version := range versions {
-			rights := requiredActionsIn(row.Key, version)
-			add(row.Key, version, "allowed", rights, nil)
+			actions := requiredActionsIn(row.Key, version)
+			add(row.Key, version, "allowed", actions, nil)
 			add(row.Key, version, "without any right", nil, nil)
-			for _, thing := range resourcesIn(&row, requestWithTwoResources(row.Key, version, protocol.UUID{}, protocol.UUID{})) {
-				if slices.ContainsFunc(rights, func(r api.Right) bool { return r.Resource == thing.Resource }) {
-					add(row.Key, version, fmt.Sprintf("denied %s %s", thing.Resource, thing.Name), rights, &thing)
+			for _, resource := range resourcesIn(&row, requestWithTwoResources(row.Key, version, protocol.UUID{}, protocol.UUID{})) {
+				if slices.ContainsFunc(actions, func(r api.Right) bool { return r.Resource == resource.Resource }) {
+					add(row.Key, version, fmt.Sprintf("denied %s %s", resource.Resource, resource.Name), actions, &resource)
 				}
 			}
 		}
@@ -136,8 +136,8 @@ func connectLiveBroker(t *testing.T, variable string, cases []aclCase) *liveBrok
 	for _, name := range []string{"led", "other"} {
 		create.Topics = append(create.Topics, protocol.CreatableTopic{Name: name, NumPartitions: 1, ReplicationFactor: 1})
 	}
-	made := d.mustRequest(create, 7).(*protocol.CreateTopicsResponse).Topics
-	d.led, d.other = made[0].TopicId, made[1].TopicId
+	created := d.mustRequest(create, 7).(*protocol.CreateTopicsResponse).Topics
+	d.led, d.other = created[0].TopicId, created[1].TopicId
 	find := minimalRequest(protocol.KeyFindCoordinator, 6).(*protocol.FindCoordinatorRequest)
 	for kind := range int8(2) {
 		find.KeyType = kind
@@ -152,11 +152,11 @@ func connectLiveBroker(t *testing.T, variable string, cases []aclCase) *liveBrok
 
 func (d *liveBroker) mustRequest(m protocol.Message, version int16) protocol.Message {
 	d.t.Helper()
-	answer, err := d.requestFrom(admin, m, version)
+	response, err := d.requestFrom(admin, m, version)
 	if err != nil {
 		d.t.Fatalf("%s: %T: %v", d.address, m, err)
 	}
-	return answer
+	return response
 }
 
 // probe says what of the request was refused: the errors about rights, and whether anything was served. saw has all that came.
@@ -184,17 +184,17 @@ func (d *liveBroker) probe(c aclCase, version int16) (verdict, saw string) {
 	case *protocol.SyncGroupRequest: // … and at the protocol
 		m.ProtocolType, m.ProtocolName = protocol.String("consumer"), protocol.String("range")
 	}
-	if patience := reflect.ValueOf(m).Elem().FieldByName("TimeoutMs"); patience.IsValid() && patience.Int() == 0 { // Kafka gives up at once
-		patience.SetInt(3000)
+	if timeout := reflect.ValueOf(m).Elem().FieldByName("TimeoutMs"); timeout.IsValid() && timeout.Int() == 0 { // Kafka gives up at once
+		timeout.SetInt(3000)
 	}
-	answer, err := d.requestFrom(c.host, m, version)
+	response, err := d.requestFrom(c.host, m, version)
 	if errors.Is(err, errNoResponse) { // it waits for other members: refusals come at once
 		return "served", err.Error()
 	}
 	if err != nil {
 		return err.Error(), ""
 	}
-	words, codes := []string{}, codesIn(answer)
+	words, codes := []string{}, codesIn(response)
 	if len(codes) == 0 {
 		words = append(words, "served")
 	}
@@ -212,8 +212,8 @@ func (d *liveBroker) probe(c aclCase, version int16) (verdict, saw string) {
 }
 
 func isAuthorizationError(code protocol.Error) bool {
-	for _, refusal := range authorizationErrors {
-		if code == refusal {
+	for _, rejection := range authorizationErrors {
+		if code == rejection {
 			return true
 		}
 	}
@@ -248,8 +248,8 @@ func (d *liveBroker) requestFrom(host string, m protocol.Message, version int16)
 	if _, err = io.ReadFull(c, size[:]); err == nil {
 		frame := make([]byte, binary.BigEndian.Uint32(size[:]))
 		if _, err = io.ReadFull(c, frame); err == nil {
-			_, answer, err := protocol.DecodeResponse(protocol.NewReader(frame, 1<<20+64*len(frame)), m.APIKey(), version)
-			return answer, err
+			_, response, err := protocol.DecodeResponse(protocol.NewReader(frame, 1<<20+64*len(frame)), m.APIKey(), version)
+			return response, err
 		}
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) {

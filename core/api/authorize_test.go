@@ -115,48 +115,48 @@ func checkAuthorization(t *testing.T, a authorizationTarget, led, other protocol
 			t.Errorf("%s: which rights does Kafka want?", described.Name)
 		}
 		for version := described.Min; version <= described.Max; version++ {
-			rights := requiredActionsIn(row.Key, version)
-			ask := func(rights []api.Right, without *api.Thing) protocol.Message {
+			actions := requiredActionsIn(row.Key, version)
+			send := func(actions []api.Right, without *api.Thing) protocol.Message {
 				a.prepare(row.Key)
-				return a.requestWith(rights, without, requestWithTwoResources(row.Key, version, led, other), version)
+				return a.requestWith(actions, without, requestWithTwoResources(row.Key, version, led, other), version)
 			}
-			for _, code := range codesIn(ask(rights, nil)) {
-				for _, refusal := range authorizationErrors {
-					if code == refusal {
+			for _, code := range codesIn(send(actions, nil)) {
+				for _, rejection := range authorizationErrors {
+					if code == rejection {
 						t.Errorf("%s version %d with Kafka's rights: %s", described.Name, version, code)
 					}
 				}
 			}
-			for _, right := range rights {
-				if right.Resource != api.ResourceCluster {
+			for _, action := range actions {
+				if action.Resource != api.ResourceCluster {
 					continue
 				}
-				codes := codesIn(ask(nil, nil))
+				codes := codesIn(send(nil, nil))
 				if noPlace := row.Key == protocol.KeyDescribeLogDirs && version < 3; !noPlace && !hasOnlyCode(protocol.ErrClusterAuthorizationFailed, codes) {
 					t.Errorf("%s version %d without a right to the cluster: %v", described.Name, version, codes)
 				}
 			}
-			things := resourcesIn(&row, requestWithTwoResources(row.Key, version, led, other))
-			for i := range things {
-				if !slices.ContainsFunc(rights, func(right api.Right) bool { return right.Resource == things[i].Resource }) {
+			resources := resourcesIn(&row, requestWithTwoResources(row.Key, version, led, other))
+			for i := range resources {
+				if !slices.ContainsFunc(actions, func(action api.Right) bool { return action.Resource == resources[i].Resource }) {
 					continue
 				}
-				checkRejected(t, &row, version, ask(rights, &things[i]), things, things[i], authorizationErrors[things[i].Resource])
+				checkRejected(t, &row, version, send(actions, &resources[i]), resources, resources[i], authorizationErrors[resources[i].Resource])
 			}
 		}
 	}
 }
 
 // resourcesIn returns what a request of two names. Topics that it names by their ids come in the same order.
-func resourcesIn(row *api.Row, m protocol.Message) (things []api.Thing) {
+func resourcesIn(row *api.Row, m protocol.Message) (resources []api.Thing) {
 	names := []string{"led", "other"}
-	row.Names(m, func(thing api.Thing) {
-		if thing.Resource == api.ResourceTopic && thing.Name == "" {
-			thing.Name, names = names[0], names[1:]
+	row.Names(m, func(resource api.Thing) {
+		if resource.Resource == api.ResourceTopic && resource.Name == "" {
+			resource.Name, names = names[0], names[1:]
 		}
-		things = append(things, thing)
+		resources = append(resources, resource)
 	})
-	return things
+	return resources
 }
 
 // simulatedTarget asks the broker of a rig.
@@ -165,13 +165,13 @@ type simulatedTarget struct {
 	led, other protocol.UUID
 }
 
-func (r simulatedTarget) requestWith(rights []api.Right, without *api.Thing, m protocol.Message, version int16) protocol.Message {
-	r.authorizer = func(_ *wire.Request, right api.Right) bool {
-		if without != nil && right.Resource == without.Resource && right.Name == without.Name {
+func (r simulatedTarget) requestWith(actions []api.Right, without *api.Thing, m protocol.Message, version int16) protocol.Message {
+	r.authorizer = func(_ *wire.Request, action api.Right) bool {
+		if without != nil && action.Resource == without.Resource && action.Name == without.Name {
 			return false
 		}
-		right.Name = ""
-		return slices.Contains(rights, right)
+		action.Name = ""
+		return slices.Contains(actions, action)
 	}
 	return r.harness.request(m, version)
 }
@@ -192,7 +192,7 @@ func TestAProducerIDNeedsARight(t *testing.T) {
 	for _, has := range []api.Right{
 		{}, {api.OperationIdempotentWrite, api.ResourceCluster, api.ClusterName}, {api.OperationWrite, api.ResourceAnyTopic, ""},
 	} {
-		r.authorizer = func(_ *wire.Request, right api.Right) bool { return right == has }
+		r.authorizer = func(_ *wire.Request, action api.Right) bool { return action == has }
 		want := protocol.ErrNone
 		if has.Operation == 0 {
 			want = protocol.ErrClusterAuthorizationFailed
@@ -205,8 +205,8 @@ func TestAProducerIDNeedsARight(t *testing.T) {
 
 // denyTopic lets a client do everything but with topics of this name.
 func denyTopic(name string) api.May {
-	return func(_ *wire.Request, right api.Right) bool {
-		return right.Resource != api.ResourceCluster && (right.Resource != api.ResourceTopic || right.Name != name)
+	return func(_ *wire.Request, action api.Right) bool {
+		return action.Resource != api.ResourceCluster && (action.Resource != api.ResourceTopic || action.Name != name)
 	}
 }
 
@@ -218,12 +218,12 @@ func TestTheRestIsServed(t *testing.T) {
 	for _, name := range []string{"secret", "open"} {
 		two.Topics = append(two.Topics, protocol.CreatableTopic{Name: name, NumPartitions: 1, ReplicationFactor: 1})
 	}
-	made := map[string]protocol.Error{}
+	created := map[string]protocol.Error{}
 	for _, row := range r.request(two, 7).(*protocol.CreateTopicsResponse).Topics {
-		made[row.Name] = row.ErrorCode
+		created[row.Name] = row.ErrorCode
 	}
-	if len(made) != 2 || made["secret"] != protocol.ErrTopicAuthorizationFailed || made["open"] != protocol.ErrNone {
-		t.Errorf("made: %v", made)
+	if len(created) != 2 || created["secret"] != protocol.ErrTopicAuthorizationFailed || created["open"] != protocol.ErrNone {
+		t.Errorf("made: %v", created)
 	}
 	r.authorizer = nil
 	two.Topics = two.Topics[:1]
@@ -246,8 +246,8 @@ func TestTheRestIsServed(t *testing.T) {
 	}
 	both := listOffsets("secret", -1)
 	both.Topics = append(both.Topics, listOffsets("open", -1).Topics...)
-	answer := r.request(both, 7).(*protocol.ListOffsetsResponse)
-	if a, b := answer.Topics[0].Partitions[0].ErrorCode, answer.Topics[1].Partitions[0].ErrorCode; a != protocol.ErrTopicAuthorizationFailed || b != protocol.ErrNone {
+	response := r.request(both, 7).(*protocol.ListOffsetsResponse)
+	if a, b := response.Topics[0].Partitions[0].ErrorCode, response.Topics[1].Partitions[0].ErrorCode; a != protocol.ErrTopicAuthorizationFailed || b != protocol.ErrNone {
 		t.Errorf("the offsets: %s and %s", a, b)
 	}
 }
@@ -262,7 +262,7 @@ func TestAFetchThatWaitsAsksAgain(t *testing.T) {
 	if q.done {
 		t.Fatal("it does not wait")
 	}
-	r.authorizer = func(_ *wire.Request, right api.Right) bool { return right.Operation != api.OperationRead }
+	r.authorizer = func(_ *wire.Request, action api.Right) bool { return action.Operation != api.OperationRead }
 	r.mustProduce("led", batch("x"))
 	r.waitUntil("the answer", func() bool { return q.done })
 	row := q.response.(*protocol.FetchResponse).Responses[0].Partitions[0]

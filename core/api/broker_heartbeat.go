@@ -3,7 +3,7 @@ package api
 import "barnabas/core/protocol"
 
 func rejectBrokerHeartbeat(_ *protocol.BrokerHeartbeatRequest, err error) *protocol.BrokerHeartbeatResponse {
-	answer := protocol.NewBrokerHeartbeatResponse()
-	answer.ErrorCode, _ = errorCode(err)
-	return answer
+	response := protocol.NewBrokerHeartbeatResponse()
+	response.ErrorCode, _ = errorCode(err)
+	return response
 }

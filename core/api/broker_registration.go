@@ -3,7 +3,7 @@ package api
 import "barnabas/core/protocol"
 
 func rejectBrokerRegistration(_ *protocol.BrokerRegistrationRequest, err error) *protocol.BrokerRegistrationResponse {
-	answer := protocol.NewBrokerRegistrationResponse()
-	answer.ErrorCode, _ = errorCode(err)
-	return answer
+	response := protocol.NewBrokerRegistrationResponse()
+	response.ErrorCode, _ = errorCode(err)
+	return response
 }

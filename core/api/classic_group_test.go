@@ -10,8 +10,8 @@ import (
 )
 
 // newGroupHarness is a broker with a topic, and short waits for groups.
-func newGroupHarness(t *testing.T, given ...string) *harness {
-	r := newHarness(t, append([]string{"group.initial.rebalance.delay.ms", "100", "offsets.topic.num.partitions", "3"}, given...)...)
+func newGroupHarness(t *testing.T, configs ...string) *harness {
+	r := newHarness(t, append([]string{"group.initial.rebalance.delay.ms", "100", "offsets.topic.num.partitions", "3"}, configs...)...)
 	r.request(&protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{{Name: "orders", NumPartitions: 2, ReplicationFactor: 1}}, TimeoutMs: 1000}, 7)
 	found := r.request(&protocol.FindCoordinatorRequest{CoordinatorKeys: []string{"billing"}}, 4).(*protocol.FindCoordinatorResponse)
 	if row := found.Coordinators[0]; row.ErrorCode != protocol.ErrNone || row.NodeId != 1 {
@@ -32,28 +32,28 @@ func joinRequest(id string) *protocol.JoinGroupRequest {
 
 // newMember returns the id that the coordinator gives a client.
 func (r *harness) newMember() string {
-	answer := r.request(joinRequest(""), 9).(*protocol.JoinGroupResponse)
-	if answer.ErrorCode != protocol.ErrMemberIdRequired {
-		r.t.Fatalf("a client without an id got %s", answer.ErrorCode)
+	response := r.request(joinRequest(""), 9).(*protocol.JoinGroupResponse)
+	if response.ErrorCode != protocol.ErrMemberIdRequired {
+		r.t.Fatalf("a client without an id got %s", response.ErrorCode)
 	}
-	return answer.MemberId
+	return response.MemberId
 }
 
 func (r *harness) commit(offset int64, generation int32, member string) protocol.Error {
-	answer := r.request(&protocol.OffsetCommitRequest{
+	response := r.request(&protocol.OffsetCommitRequest{
 		GroupId: "billing", GenerationIdOrMemberEpoch: generation, MemberId: member, RetentionTimeMs: -1,
 		Topics: []protocol.OffsetCommitRequestTopic{{
 			Name: "orders", Partitions: []protocol.OffsetCommitRequestPartition{{PartitionIndex: 1, CommittedOffset: offset, CommittedLeaderEpoch: -1}},
 		}},
 	}, 9).(*protocol.OffsetCommitResponse)
-	return answer.Topics[0].Partitions[0].ErrorCode
+	return response.Topics[0].Partitions[0].ErrorCode
 }
 
 func (r *harness) committed() int64 {
-	answer := r.request(&protocol.OffsetFetchRequest{Groups: []protocol.OffsetFetchRequestGroup{{
+	response := r.request(&protocol.OffsetFetchRequest{Groups: []protocol.OffsetFetchRequestGroup{{
 		GroupId: "billing", MemberEpoch: -1, Topics: []protocol.OffsetFetchRequestTopics{{Name: "orders", PartitionIndexes: []int32{1}}},
 	}}}, 8).(*protocol.OffsetFetchResponse)
-	return answer.Groups[0].Topics[0].Partitions[0].CommittedOffset
+	return response.Groups[0].Topics[0].Partitions[0].CommittedOffset
 }
 
 func TestTwoMembersShareATopicAndGoOnAfterACrash(t *testing.T) {
@@ -102,17 +102,17 @@ func TestTwoMembersShareATopicAndGoOnAfterACrash(t *testing.T) {
 	}
 
 	// Only one member goes on. The other one's session ends, and the group needs another generation.
-	beat := func() protocol.Error {
+	heartbeat := func() protocol.Error {
 		return r.request(&protocol.HeartbeatRequest{GroupId: "billing", GenerationId: 1, MemberId: leader}, 4).(*protocol.HeartbeatResponse).ErrorCode
 	}
 	for range 3 {
-		if code := beat(); code != protocol.ErrNone {
+		if code := heartbeat(); code != protocol.ErrNone {
 			t.Fatalf("a heartbeat got %s while the other member may still come", code)
 		}
 		r.advance(3 * time.Second)
 	}
 	r.advance(2 * time.Second)
-	if code := beat(); code != protocol.ErrRebalanceInProgress {
+	if code := heartbeat(); code != protocol.ErrRebalanceInProgress {
 		t.Errorf("a heartbeat got %s after the other member's session", code)
 	}
 	alone := r.request(joinRequest(leader), 9).(*protocol.JoinGroupResponse)
@@ -148,13 +148,13 @@ func TestGroupsRefuseWhatIsTooLarge(t *testing.T) {
 		t.Errorf("a member with 1 MiB of metadata got %s", code)
 	}
 	commit := func(name, text string, rows int) protocol.Error {
-		answer := r.request(&protocol.OffsetCommitRequest{
+		response := r.request(&protocol.OffsetCommitRequest{
 			GroupId: name, GenerationIdOrMemberEpoch: -1, RetentionTimeMs: -1,
 			Topics: []protocol.OffsetCommitRequestTopic{{Name: "orders", Partitions: slices.Repeat([]protocol.OffsetCommitRequestPartition{
 				{CommittedMetadata: protocol.String(text)},
 			}, rows)}},
 		}, 9).(*protocol.OffsetCommitResponse)
-		return answer.Topics[0].Partitions[0].ErrorCode
+		return response.Topics[0].Partitions[0].ErrorCode
 	}
 	if code := commit("billing", strings.Repeat("x", 5000), 1); code != protocol.ErrOffsetMetadataTooLarge {
 		t.Errorf("an offset with 5,000 bytes of metadata got %s", code)
@@ -169,8 +169,8 @@ func TestGroupsRefuseWhatIsTooLarge(t *testing.T) {
 
 func TestOnlyBrokersWriteInternalTopics(t *testing.T) {
 	r := newGroupHarness(t)
-	answer := r.request(produce("__consumer_offsets", -1, batch("x"), 12), 12).(*protocol.ProduceResponse)
-	if code := answer.Responses[0].PartitionResponses[0].ErrorCode; code != protocol.ErrInvalidTopicException {
+	response := r.request(produce("__consumer_offsets", -1, batch("x"), 12), 12).(*protocol.ProduceResponse)
+	if code := response.Responses[0].PartitionResponses[0].ErrorCode; code != protocol.ErrInvalidTopicException {
 		t.Errorf("a producer got %s", code)
 	}
 }

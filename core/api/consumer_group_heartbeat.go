@@ -42,12 +42,12 @@ func (h *Handlers) consumerGroupHeartbeat(r *wire.Request, m *protocol.ConsumerG
 		fail(err)
 		return
 	}
-	from, answered := clientOf(r), false
+	from, responded := clientOf(r), false
 	if h.May != nil {
 		from.MaySee, from.Rules = func(topic string) bool { return h.isAllowed(r, OperationDescribe, ResourceTopic, topic) }, h.image().Kept.RulesVersion
 	}
-	shard.Look(func() { answered = groups.KeepAlive(from, m, reply) })
-	if answered {
+	shard.Look(func() { responded = groups.KeepAlive(from, m, reply) })
+	if responded {
 		return
 	}
 	groups.Match(m, func() {

@@ -56,14 +56,14 @@ func (m *consumer) leave() {
 func (m *consumer) send(r *protocol.ConsumerGroupHeartbeatRequest) {
 	m.harness.t.Helper()
 	r.GroupId, r.MemberId, r.MemberEpoch = m.group, m.id, m.epoch
-	answer := m.harness.request(r, 1).(*protocol.ConsumerGroupHeartbeatResponse)
-	if m.code = answer.ErrorCode; m.code != protocol.ErrNone {
+	response := m.harness.request(r, 1).(*protocol.ConsumerGroupHeartbeatResponse)
+	if m.code = response.ErrorCode; m.code != protocol.ErrNone {
 		return
 	}
-	m.epoch = answer.MemberEpoch
-	if answer.Assignment != nil {
+	m.epoch = response.MemberEpoch
+	if response.Assignment != nil {
 		m.assigned = nil
-		for _, t := range answer.Assignment.TopicPartitions {
+		for _, t := range response.Assignment.TopicPartitions {
 			m.assigned = append(m.assigned, t.Partitions...)
 		}
 	}
@@ -161,8 +161,8 @@ func TestAGroupChangesItsProtocolWhileItRuns(t *testing.T) {
 	if kind := r.groupType(); kind != "consumer" {
 		t.Errorf("a group with a member of the new protocol is a %s one", kind)
 	}
-	beat := &protocol.HeartbeatRequest{GroupId: "billing", GenerationId: joined.GenerationId, MemberId: old}
-	if code := r.request(beat, 4).(*protocol.HeartbeatResponse).ErrorCode; code != protocol.ErrRebalanceInProgress {
+	heartbeat := &protocol.HeartbeatRequest{GroupId: "billing", GenerationId: joined.GenerationId, MemberId: old}
+	if code := r.request(heartbeat, 4).(*protocol.HeartbeatResponse).ErrorCode; code != protocol.ErrRebalanceInProgress {
 		t.Fatalf("the classic member's heartbeat got %s", code)
 	}
 	joined = r.request(joinRequest(old), 9).(*protocol.JoinGroupResponse)
@@ -194,22 +194,22 @@ func TestAnExpressionStandsForWhatEachMemberMayKnow(t *testing.T) {
 	create.Topics = []protocol.CreatableTopic{{Name: "orders-secret", NumPartitions: 1, ReplicationFactor: 1}}
 	secret := r.request(create, 7).(*protocol.CreateTopicsResponse).Topics[0].TopicId
 	hidden := map[string]bool{"orders-secret": true}
-	r.authorizer = func(request *wire.Request, right api.Right) bool {
+	r.authorizer = func(request *wire.Request, action api.Right) bool {
 		m, isHeartbeat := request.Message.(*protocol.ConsumerGroupHeartbeatRequest)
-		return right.Resource != api.ResourceTopic || isHeartbeat && m.MemberId == "trusted" || !hidden[right.Name]
+		return action.Resource != api.ResourceTopic || isHeartbeat && m.MemberId == "trusted" || !hidden[action.Name]
 	}
 	of := func(m *consumer) (topics []protocol.UUID) {
 		r.t.Helper()
 		full := protocol.NewConsumerGroupHeartbeatRequest()
 		full.GroupId, full.MemberId, full.MemberEpoch, full.RebalanceTimeoutMs = m.group, m.id, m.epoch, 20_000
 		full.SubscribedTopicRegex, full.TopicPartitions = protocol.String("orders.*"), []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
-		answer := r.request(full, 1).(*protocol.ConsumerGroupHeartbeatResponse)
-		if answer.ErrorCode != protocol.ErrNone {
-			t.Fatalf("%s: %s", m.id, answer.ErrorCode)
+		response := r.request(full, 1).(*protocol.ConsumerGroupHeartbeatResponse)
+		if response.ErrorCode != protocol.ErrNone {
+			t.Fatalf("%s: %s", m.id, response.ErrorCode)
 		}
-		m.epoch = answer.MemberEpoch
-		if answer.Assignment != nil {
-			for _, t := range answer.Assignment.TopicPartitions {
+		m.epoch = response.MemberEpoch
+		if response.Assignment != nil {
+			for _, t := range response.Assignment.TopicPartitions {
 				topics = append(topics, t.TopicId)
 			}
 		}

@@ -66,12 +66,12 @@ func CodeOfCommit(err error) protocol.Error {
 }
 
 // respondOnCommit returns the function that answers when a decision was committed, or refuses the request with why it could not be.
-func respondOnCommit[Q, R protocol.Message](m Q, answer R, refuse func(Q, error) R, done func(R)) func(error) {
+func respondOnCommit[Q, R protocol.Message](m Q, response R, reject func(Q, error) R, done func(R)) func(error) {
 	return func(err error) {
 		if err != nil {
-			answer = refuse(m, CodeOfCommit(err))
+			response = reject(m, CodeOfCommit(err))
 		}
-		done(answer)
+		done(response)
 	}
 }
 
@@ -81,5 +81,5 @@ func (h *Handlers) serveForwarded(_ *task.Task, r *wire.Request) { h.forwardAndR
 // forwardAndRespond forwards a request to the controller, and sends its response to the client. See forward for admit.
 func (h *Handlers) forwardAndRespond(r *wire.Request, admit func(item int) error) {
 	row := h.specs.Of(r.Message)
-	h.forward(r, r.Message, admit, func(answer protocol.Message) { row.Answer(r, answer) })
+	h.forward(r, r.Message, admit, func(response protocol.Message) { row.Answer(r, response) })
 }

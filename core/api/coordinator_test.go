@@ -19,8 +19,8 @@ func (*countingMachine) Resigned(error)        {}
 // A new leader epoch may begin while the log is read for the one before. Both loads then wait for the same read.
 func TestALogIsLoadedForTwoEpochsAtOnce(t *testing.T) {
 	r := newHarness(t)
-	if made := r.createTopic("kept", 1); made.ErrorCode != protocol.ErrNone {
-		t.Fatal(made.ErrorCode)
+	if created := r.createTopic("kept", 1); created.ErrorCode != protocol.ErrNone {
+		t.Fatal(created.ErrorCode)
 	}
 	r.mustProduce("kept", batch("a"))
 	r.mustProduce("kept", batch("b"))

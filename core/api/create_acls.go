@@ -24,25 +24,25 @@ func (h *Handlers) serveACLChange(t *task.Task, r *wire.Request) {
 //
 //   - A rule that is there already is no error, and its answer waits as well: who asks again may not have got the first one.
 func decideCreateACLs(s Seat, m *protocol.CreateAclsRequest, done func(*protocol.CreateAclsResponse)) {
-	records, answer := s.Controller().CreateACLs(m)
+	records, response := s.Controller().CreateACLs(m)
 	s.CommitInPieces(records, func(err error) {
 		if err != nil {
 			done(rejectCreateACLs(m, CodeOfCommit(err)))
 			return
 		}
 		s.Tell(aclLogLines("ACL added: ", records))
-		s.AllKnow(respondOnCommit(m, answer, rejectCreateACLs, done))
+		s.AllKnow(respondOnCommit(m, response, rejectCreateACLs, done))
 	})
 }
 
 func rejectCreateACLs(m *protocol.CreateAclsRequest, err error) *protocol.CreateAclsResponse {
-	answer := protocol.NewCreateAclsResponse()
+	response := protocol.NewCreateAclsResponse()
 	for range m.Creations {
 		row := protocol.NewAclCreationResult()
 		row.ErrorCode, row.ErrorMessage = errorCode(err)
-		answer.Results = append(answer.Results, row)
+		response.Results = append(response.Results, row)
 	}
-	return answer
+	return response
 }
 
 // maxACLLogLines is how many rules of one request the operator is told each by itself.

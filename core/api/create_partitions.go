@@ -35,30 +35,30 @@ func createPartitionsItems() *itemAccessor {
 //   - Count is how many partitions the topic is to have, more than it has. Without assignments they go round the brokers.
 //   - The answer comes when the partitions are there, and led here if this broker is to lead them.
 func decideCreatePartitions(s Seat, m *protocol.CreatePartitionsRequest, done func(*protocol.CreatePartitionsResponse)) {
-	records, answer := s.Controller().CreatePartitions(m)
-	commitResults(s, records, answer.Results, func(row *protocol.CreatePartitionsTopicResult) (*protocol.Error, *protocol.NullString) {
+	records, response := s.Controller().CreatePartitions(m)
+	commitResults(s, records, response.Results, func(row *protocol.CreatePartitionsTopicResult) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(error) {
 		var lines []string
-		for i := range answer.Results {
-			if row := &answer.Results[i]; row.ErrorCode == protocol.ErrNone && !m.ValidateOnly {
+		for i := range response.Results {
+			if row := &response.Results[i]; row.ErrorCode == protocol.ErrNone && !m.ValidateOnly {
 				lines = append(lines, fmt.Sprintf("topic %s has %d partitions now", row.Name, m.Topics[i].Count))
 			}
 		}
 		s.Tell(lines)
-		done(answer)
+		done(response)
 	})
 }
 
 func rejectCreatePartitions(m *protocol.CreatePartitionsRequest, err error) *protocol.CreatePartitionsResponse {
-	answer := protocol.NewCreatePartitionsResponse()
+	response := protocol.NewCreatePartitionsResponse()
 	for i := range m.Topics {
 		row := protocol.NewCreatePartitionsTopicResult()
 		row.Name = m.Topics[i].Name
 		row.ErrorCode, row.ErrorMessage = errorCode(err)
-		answer.Results = append(answer.Results, row)
+		response.Results = append(response.Results, row)
 	}
-	return answer
+	return response
 }
 
 func createPartitionsResources(m *protocol.CreatePartitionsRequest, name resourceVisitor) {

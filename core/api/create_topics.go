@@ -32,7 +32,7 @@ func (h *Handlers) partitionCount(t *protocol.CreatableTopic) int {
 // connection may carry records; the topics are rejected instead.
 func (h *Handlers) autoCreate(r *wire.Request, topics []protocol.CreatableTopic, done func([]protocol.CreatableTopicResult)) {
 	m := &protocol.CreateTopicsRequest{Topics: topics, TimeoutMs: 30_000}
-	finish := func(answer protocol.Message) { done(answer.(*protocol.CreateTopicsResponse).Topics) }
+	finish := func(response protocol.Message) { done(response.(*protocol.CreateTopicsResponse).Topics) }
 	if mutant.On(mutant.MadeWithoutRight) && r.Header.RequestApiKey == protocol.KeyMetadata {
 		h.controller.Ask(m, finish)
 		return
@@ -59,19 +59,19 @@ func createTopicsItems() *itemAccessor {
 //
 //   - The quota controller_mutation_rate counts at the broker that is asked, in Kafka at the controller.
 func decideCreateTopics(s Seat, m *protocol.CreateTopicsRequest, done func(*protocol.CreateTopicsResponse)) {
-	records, answer := s.Controller().CreateTopics(m)
-	commitResults(s, records, answer.Topics, func(row *protocol.CreatableTopicResult) (*protocol.Error, *protocol.NullString) {
+	records, response := s.Controller().CreateTopics(m)
+	commitResults(s, records, response.Topics, func(row *protocol.CreatableTopicResult) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(error) {
-		s.Tell(createdTopicLogLines(m, answer))
-		done(answer)
+		s.Tell(createdTopicLogLines(m, response))
+		done(response)
 	})
 }
 
 // createdTopicLogLines tell the operator of topics that came to be.
-func createdTopicLogLines(m *protocol.CreateTopicsRequest, answer *protocol.CreateTopicsResponse) (lines []string) {
-	for i := range answer.Topics {
-		if row := &answer.Topics[i]; row.ErrorCode == protocol.ErrNone && !m.ValidateOnly {
+func createdTopicLogLines(m *protocol.CreateTopicsRequest, response *protocol.CreateTopicsResponse) (lines []string) {
+	for i := range response.Topics {
+		if row := &response.Topics[i]; row.ErrorCode == protocol.ErrNone && !m.ValidateOnly {
 			lines = append(lines, fmt.Sprintf("topic %s created: partitions %d, replicas %d", row.Name, row.NumPartitions, row.ReplicationFactor))
 		}
 	}
@@ -79,20 +79,20 @@ func createdTopicLogLines(m *protocol.CreateTopicsRequest, answer *protocol.Crea
 }
 
 func rejectCreateTopics(m *protocol.CreateTopicsRequest, err error) *protocol.CreateTopicsResponse {
-	answer := protocol.NewCreateTopicsResponse()
+	response := protocol.NewCreateTopicsResponse()
 	for i := range m.Topics {
 		row := protocol.NewCreatableTopicResult()
 		row.Name = m.Topics[i].Name
 		row.ErrorCode, row.ErrorMessage = errorCode(err)
-		answer.Topics = append(answer.Topics, row)
+		response.Topics = append(response.Topics, row)
 	}
-	return answer
+	return response
 }
 
 // createTopicsApplied says whether the topics that were made are in the image.
-func createTopicsApplied(image *metadata.Image, m *protocol.CreateTopicsRequest, answer *protocol.CreateTopicsResponse) bool {
-	for i := range answer.Topics {
-		row := &answer.Topics[i]
+func createTopicsApplied(image *metadata.Image, m *protocol.CreateTopicsRequest, response *protocol.CreateTopicsResponse) bool {
+	for i := range response.Topics {
+		row := &response.Topics[i]
 		if row.ErrorCode == protocol.ErrNone && !m.ValidateOnly && image.Topic(row.TopicId) == nil ||
 			row.ErrorCode == protocol.ErrTopicAlreadyExists && image.Topics.At(row.Name) == nil {
 			return false

@@ -24,9 +24,9 @@ func TestStoredBatchesAreSearchedHoweverMuchTheyHold(t *testing.T) {
 	if row.ErrorCode != protocol.ErrNone || row.Offset != 1 || row.Timestamp != 1010 {
 		t.Errorf("the second record: %+v", row)
 	}
-	refused := firstProduceResult(r.request(produce("t", 1, compressed(batch(strings.Repeat("a", 9000)), 4), 12), 12))
-	if refused.ErrorCode != protocol.ErrMessageTooLarge || !strings.Contains(refused.ErrorMessage.Value, "decompressed.max.bytes") {
-		t.Errorf("a new one: %+v", refused)
+	rejected := firstProduceResult(r.request(produce("t", 1, compressed(batch(strings.Repeat("a", 9000)), 4), 12), 12))
+	if rejected.ErrorCode != protocol.ErrMessageTooLarge || !strings.Contains(rejected.ErrorMessage.Value, "decompressed.max.bytes") {
+		t.Errorf("a new one: %+v", rejected)
 	}
 }
 

@@ -9,35 +9,35 @@ import (
 //
 // Key 31, versions 1–3 (flexible from 2).
 func decideDeleteACLs(s Seat, m *protocol.DeleteAclsRequest, done func(*protocol.DeleteAclsResponse)) {
-	records, answer := s.Controller().DeleteACLs(m)
+	records, response := s.Controller().DeleteACLs(m)
 	s.CommitInPieces(records, func(err error) {
 		if err != nil {
 			done(rejectDeleteACLs(m, CodeOfCommit(err)))
 			return
 		}
-		s.Tell(deletedACLLogLines(answer))
+		s.Tell(deletedACLLogLines(response))
 		s.AllKnow(func(err error) {
 			if err != nil { // they are gone; another controller would find none, and the client would not learn which there were
-				answer = rejectDeleteACLs(m, protocol.ErrRequestTimedOut)
+				response = rejectDeleteACLs(m, protocol.ErrRequestTimedOut)
 			}
-			done(answer)
+			done(response)
 		})
 	})
 }
 
 func rejectDeleteACLs(m *protocol.DeleteAclsRequest, err error) *protocol.DeleteAclsResponse {
-	answer := protocol.NewDeleteAclsResponse()
+	response := protocol.NewDeleteAclsResponse()
 	for range m.Filters {
 		row := protocol.NewDeleteAclsFilterResult()
 		row.ErrorCode, row.ErrorMessage = errorCode(err)
-		answer.FilterResults = append(answer.FilterResults, row)
+		response.FilterResults = append(response.FilterResults, row)
 	}
-	return answer
+	return response
 }
 
 // deletedACLLogLines tell the operator of rules that went.
-func deletedACLLogLines(answer *protocol.DeleteAclsResponse) (lines []string) {
-	for _, found := range answer.FilterResults {
+func deletedACLLogLines(response *protocol.DeleteAclsResponse) (lines []string) {
+	for _, found := range response.FilterResults {
 		for i := range found.MatchingAcls {
 			a := &found.MatchingAcls[i]
 			lines = append(lines, "ACL removed: "+security.ACL{

@@ -10,12 +10,12 @@ import (
 //
 // Key 42, versions 0–2 (flexible from 2).
 func (h *Handlers) deleteGroups(r *wire.Request, m *protocol.DeleteGroupsRequest) {
-	answer := &protocol.DeleteGroupsResponse{Results: make([]protocol.DeletableGroupResult, len(m.GroupsNames))}
-	fanOut(len(m.GroupsNames), func() { r.Answer(answer, nil) }, func(i int, done func()) {
+	response := &protocol.DeleteGroupsResponse{Results: make([]protocol.DeletableGroupResult, len(m.GroupsNames))}
+	fanOut(len(m.GroupsNames), func() { r.Answer(response, nil) }, func(i int, done func()) {
 		id := m.GroupsNames[i]
 		fail := func(err error) {
-			answer.Results[i].GroupId = id
-			answer.Results[i].ErrorCode, _ = errorCode(err)
+			response.Results[i].GroupId = id
+			response.Results[i].ErrorCode, _ = errorCode(err)
 			done()
 		}
 		shard, err := h.groups.shardOf(r, OperationDelete, id)
@@ -29,7 +29,7 @@ func (h *Handlers) deleteGroups(r *wire.Request, m *protocol.DeleteGroupsRequest
 					fail(coordinatorError(err))
 					return
 				}
-				answer.Results[i] = *row
+				response.Results[i] = *row
 				done()
 			})
 		}, fail)

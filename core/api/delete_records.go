@@ -26,11 +26,11 @@ func (h *Handlers) deleteRecords(t *task.Task, r *wire.Request, m *protocol.Dele
 	d := &deleteRecordsOp{handlers: h, request: r}
 	d.response.Topics = make([]protocol.DeleteRecordsTopicResult, len(m.Topics))
 	for i := range m.Topics {
-		topic, answer := &m.Topics[i], &d.response.Topics[i]
-		answer.Name = topic.Name
-		answer.Partitions = make([]protocol.DeleteRecordsPartitionResult, len(topic.Partitions))
+		topic, response := &m.Topics[i], &d.response.Topics[i]
+		response.Name = topic.Name
+		response.Partitions = make([]protocol.DeleteRecordsPartitionResult, len(topic.Partitions))
 		for k := range topic.Partitions {
-			row := &answer.Partitions[k]
+			row := &response.Partitions[k]
 			row.PartitionIndex, row.LowWatermark = topic.Partitions[k].PartitionIndex, -1
 			if err := d.deletePartition(topic.Name, record.Offset(topic.Partitions[k].Offset), row); err != nil {
 				row.ErrorCode, _ = errorCode(err)

@@ -150,7 +150,7 @@ func (r *harness) registerSecondBroker(fenced bool) {
 // The answer waits for every replica that lives or is in sync: until the follower says where its log starts, is fenced and out of sync, or the
 // time is up.
 func TestADeletionWaitsForLiveReplicas(t *testing.T) {
-	told := func(r *harness, start int64) protocol.FetchPartitionData {
+	reported := func(r *harness, start int64) protocol.FetchPartitionData {
 		m := fetch("halted", 2, 18)
 		asFollower(m, 2, 18)
 		m.Topics[0].Partitions[0].LogStartOffset = start
@@ -176,8 +176,8 @@ func TestADeletionWaitsForLiveReplicas(t *testing.T) {
 		took   time.Duration
 	}{
 		{"a replica that is down", true, nil, protocol.ErrNone, 1, 0},
-		{"it says so", false, func(r *harness) { told(r, 1) }, protocol.ErrNone, 1, 100 * time.Millisecond},
-		{"it says too little", false, func(r *harness) { told(r, 0) }, protocol.ErrRequestTimedOut, 0, time.Second},
+		{"it says so", false, func(r *harness) { reported(r, 1) }, protocol.ErrNone, 1, 100 * time.Millisecond},
+		{"it says too little", false, func(r *harness) { reported(r, 0) }, protocol.ErrRequestTimedOut, 0, time.Second},
 		{"it is fenced", false, fence, protocol.ErrNone, 1, 100 * time.Millisecond},
 		{"it is fenced, and stays in sync", false, func(r *harness) { r.registerSecondBroker(true) }, protocol.ErrRequestTimedOut, 0, time.Second},
 		{"the leader goes", false, moved, protocol.ErrNotLeaderOrFollower, -1, 100 * time.Millisecond},
@@ -189,7 +189,7 @@ func TestADeletionWaitsForLiveReplicas(t *testing.T) {
 		r.registerSecondBroker(false)
 		q := r.send(produce("halted", -1, batch("a", "b"), 12), 12)
 		r.advance(20 * time.Millisecond)
-		told(r, 0)
+		reported(r, 0)
 		r.waitUntil("the produce", func() bool { return q.done })
 		if c.fenced {
 			fence(r)

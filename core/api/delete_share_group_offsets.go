@@ -21,7 +21,7 @@ func (h *Handlers) deleteShareGroupOffsets(r *wire.Request, m *protocol.DeleteSh
 		fail(err)
 		return
 	}
-	refused := protocol.NewDeleteShareGroupOffsetsResponse()
+	rejected := protocol.NewDeleteShareGroupOffsetsResponse()
 	bytes := 0
 	m.Topics = slices.DeleteFunc(m.Topics, func(t protocol.DeleteShareGroupOffsetsRequestTopic) bool {
 		bytes += 2*len(t.TopicName) + offsetRecordBytes
@@ -29,18 +29,18 @@ func (h *Handlers) deleteShareGroupOffsets(r *wire.Request, m *protocol.DeleteSh
 		if err != nil {
 			row := protocol.DeleteShareGroupOffsetsResponseTopic{TopicName: t.TopicName}
 			row.ErrorCode, row.ErrorMessage = errorCode(err)
-			refused.Responses = append(refused.Responses, row)
+			rejected.Responses = append(rejected.Responses, row)
 		}
 		return err != nil
 	})
 	h.groups.decide(r, OperationDelete, m.GroupId, bytes, func(g *group.Groups) {
-		g.DeleteShareOffsets(m, func(answer *protocol.DeleteShareGroupOffsetsResponse, err error) {
+		g.DeleteShareOffsets(m, func(response *protocol.DeleteShareGroupOffsetsResponse, err error) {
 			if err != nil {
 				fail(coordinatorError(err))
 				return
 			}
-			answer.Responses = append(answer.Responses, refused.Responses...)
-			r.Answer(answer, nil)
+			response.Responses = append(response.Responses, rejected.Responses...)
+			r.Answer(response, nil)
 		})
 	}, fail)
 }

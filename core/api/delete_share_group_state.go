@@ -10,7 +10,7 @@ import (
 // Key 86, version 0 (flexible).
 type deleteStateAPI struct{}
 
-func (deleteStateAPI) calls(m protocol.Message) (all []stateCall) {
+func (deleteStateAPI) listCalls(m protocol.Message) (all []stateCall) {
 	request := m.(*protocol.DeleteShareGroupStateRequest)
 	for _, t := range request.Topics {
 		for _, p := range t.Partitions {
@@ -44,8 +44,8 @@ func (deleteStateAPI) newResponse(m protocol.Message, replies stateReplies) prot
 	return &protocol.DeleteShareGroupStateResponse{Results: mapSlice(topics, topic)}
 }
 
-func (deleteStateAPI) parseResponse(answer protocol.Message) stateReply {
-	results := answer.(*protocol.DeleteShareGroupStateResponse).Results
+func (deleteStateAPI) parseResponse(response protocol.Message) stateReply {
+	results := response.(*protocol.DeleteShareGroupStateResponse).Results
 	if len(results) != 1 || len(results[0].Partitions) != 1 {
 		return stateReply{err: protocol.ErrCoordinatorNotAvailable}
 	}

@@ -56,50 +56,50 @@ func authorizeDeletion(g *Guard, r *wire.Request, t *protocol.DeleteTopicState) 
 // decideDeleteTopics answers when the removal is committed.
 func decideDeleteTopics(s Seat, m *protocol.DeleteTopicsRequest, done func(*protocol.DeleteTopicsResponse)) {
 	if !s.Settings().Bool("delete.topic.enable") {
-		answer := &protocol.DeleteTopicsResponse{}
+		response := &protocol.DeleteTopicsResponse{}
 		for i := range m.Topics {
-			answer.Responses = append(answer.Responses, protocol.DeletableTopicResult{
+			response.Responses = append(response.Responses, protocol.DeletableTopicResult{
 				Name: m.Topics[i].Name, TopicId: m.Topics[i].TopicId, ErrorCode: protocol.ErrTopicDeletionDisabled,
 				ErrorMessage: protocol.String("delete.topic.enable is false"),
 			})
 		}
-		done(answer)
+		done(response)
 		return
 	}
-	records, answer := s.Controller().DeleteTopics(m)
-	commitResults(s, records, answer.Responses, func(row *protocol.DeletableTopicResult) (*protocol.Error, *protocol.NullString) {
+	records, response := s.Controller().DeleteTopics(m)
+	commitResults(s, records, response.Responses, func(row *protocol.DeletableTopicResult) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(error) {
 		var lines []string
-		for i := range answer.Responses {
-			if row := &answer.Responses[i]; row.ErrorCode == protocol.ErrNone {
+		for i := range response.Responses {
+			if row := &response.Responses[i]; row.ErrorCode == protocol.ErrNone {
 				line := fmt.Sprintf("topic %s deleted", row.Name.Value)
-				if heirs := s.Controller().Image().Kept.Rules.Named(ResourceTopic, row.Name.Value); heirs > 0 {
-					line += fmt.Sprintf("; its ACLs stay (%d), and count for the next topic of that name: see barnabas acl list", heirs)
+				if orphanedACLs := s.Controller().Image().Kept.Rules.Named(ResourceTopic, row.Name.Value); orphanedACLs > 0 {
+					line += fmt.Sprintf("; its ACLs stay (%d), and count for the next topic of that name: see barnabas acl list", orphanedACLs)
 				}
 				lines = append(lines, line)
 			}
 		}
 		s.Tell(lines)
-		done(answer)
+		done(response)
 	})
 }
 
 func rejectDeleteTopics(m *protocol.DeleteTopicsRequest, err error) *protocol.DeleteTopicsResponse {
-	answer := protocol.NewDeleteTopicsResponse()
+	response := protocol.NewDeleteTopicsResponse()
 	code, text := errorCode(err)
 	for i := range m.Topics {
-		answer.Responses = append(answer.Responses, protocol.DeletableTopicResult{
+		response.Responses = append(response.Responses, protocol.DeletableTopicResult{
 			Name: m.Topics[i].Name, TopicId: m.Topics[i].TopicId, ErrorCode: code, ErrorMessage: text,
 		})
 	}
-	return answer
+	return response
 }
 
 // deleteTopicsApplied says whether the topics that were removed are gone from the image, and those that were gone before.
-func deleteTopicsApplied(image *metadata.Image, _ *protocol.DeleteTopicsRequest, answer *protocol.DeleteTopicsResponse) bool {
-	for i := range answer.Responses {
-		row := &answer.Responses[i]
+func deleteTopicsApplied(image *metadata.Image, _ *protocol.DeleteTopicsRequest, response *protocol.DeleteTopicsResponse) bool {
+	for i := range response.Responses {
+		row := &response.Responses[i]
 		isGone := row.ErrorCode == protocol.ErrNone || row.ErrorCode == protocol.ErrUnknownTopicId || row.ErrorCode == protocol.ErrUnknownTopicOrPartition
 		if isGone && (image.Topic(row.TopicId) != nil || row.TopicId.IsZero() && image.Topics.At(row.Name.Value) != nil) {
 			return false

@@ -38,19 +38,19 @@ func (h *Handlers) describeACLs(r *wire.Request, m *protocol.DescribeAclsRequest
 	slices.SortStableFunc(found, func(a, b *protocol.AccessControlEntryRecord) int {
 		return cmp.Or(compareACLResources(a, b), cmp.Compare(a.Principal, b.Principal), cmp.Compare(a.Operation, b.Operation))
 	})
-	answer := protocol.NewDescribeAclsResponse()
+	response := protocol.NewDescribeAclsResponse()
 	for i, record := range found {
 		if i == 0 || compareACLResources(found[i-1], record) != 0 {
-			answer.Resources = append(answer.Resources, protocol.DescribeAclsResource{
+			response.Resources = append(response.Resources, protocol.DescribeAclsResource{
 				ResourceType: record.ResourceType, ResourceName: record.ResourceName, PatternType: record.PatternType,
 			})
 		}
-		last := &answer.Resources[len(answer.Resources)-1]
+		last := &response.Resources[len(response.Resources)-1]
 		last.Acls = append(last.Acls, protocol.AclDescription{
 			Principal: record.Principal, Host: record.Host, Operation: record.Operation, PermissionType: record.PermissionType,
 		})
 	}
-	r.Answer(answer, nil)
+	r.Answer(response, nil)
 }
 
 // compareACLResources compares what rules are about.

@@ -17,25 +17,25 @@ func (h *Handlers) describeClientQuotas(r *wire.Request, m *protocol.DescribeCli
 		h.reject(r, err)
 		return
 	}
-	answer := protocol.NewDescribeClientQuotasResponse()
-	answer.Entries = []protocol.DescribeClientQuotasEntryData{} // Java's client can't read a null list
+	response := protocol.NewDescribeClientQuotasResponse()
+	response.Entries = []protocol.DescribeClientQuotasEntryData{} // Java's client can't read a null list
 	last := ""
 	for _, record := range h.image().Kept.Quotas.All {
 		if !matchesQuotaFilter(m, record.Entity) {
 			continue
 		}
-		if name := metadata.QuotaName(record.Entity); name != last || len(answer.Entries) == 0 {
+		if name := metadata.QuotaName(record.Entity); name != last || len(response.Entries) == 0 {
 			last = name
 			row := protocol.NewDescribeClientQuotasEntryData()
 			for _, e := range record.Entity {
 				row.Entity = append(row.Entity, protocol.DescribeClientQuotasEntityData(e))
 			}
-			answer.Entries = append(answer.Entries, row)
+			response.Entries = append(response.Entries, row)
 		}
-		row := &answer.Entries[len(answer.Entries)-1]
+		row := &response.Entries[len(response.Entries)-1]
 		row.Values = append(row.Values, protocol.ValueData{Key: record.Key, Value: record.Value})
 	}
-	r.Answer(answer, nil)
+	r.Answer(response, nil)
 }
 
 // What a part of a filter wants of an entity: this name, the default, or any name and the default.

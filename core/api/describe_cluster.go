@@ -21,25 +21,25 @@ const (
 //   - Fenced brokers are left out unless version 2 asks for them.
 //   - Here brokers answer: who wants controllers is told MISMATCHED_ENDPOINT_TYPE (KIP-919).
 func (h *Handlers) describeCluster(r *wire.Request, m *protocol.DescribeClusterRequest) {
-	answer := protocol.NewDescribeClusterResponse()
-	answer.EndpointType = m.EndpointType
+	response := protocol.NewDescribeClusterResponse()
+	response.EndpointType = m.EndpointType
 	switch m.EndpointType {
 	case endpointBrokers:
-		h.fillClusterResponse(r, m, answer)
+		h.fillClusterResponse(r, m, response)
 	case endpointControllers:
-		answer.EndpointType = endpointBrokers
-		answer.ErrorCode, answer.ErrorMessage = errorCode(fmt.Errorf("%w: controllers were asked for, and this listener is a broker's",
+		response.EndpointType = endpointBrokers
+		response.ErrorCode, response.ErrorMessage = errorCode(fmt.Errorf("%w: controllers were asked for, and this listener is a broker's",
 			protocol.ErrMismatchedEndpointType))
 	default:
-		answer.EndpointType = endpointBrokers
-		answer.ErrorCode, answer.ErrorMessage = errorCode(fmt.Errorf("%w: there is no type %d, only 1 (brokers) and 2 (controllers)",
+		response.EndpointType = endpointBrokers
+		response.ErrorCode, response.ErrorMessage = errorCode(fmt.Errorf("%w: there is no type %d, only 1 (brokers) and 2 (controllers)",
 			protocol.ErrUnsupportedEndpointType, m.EndpointType))
 	}
-	r.Answer(answer, nil)
+	r.Answer(response, nil)
 }
 
-func (h *Handlers) fillClusterResponse(r *wire.Request, m *protocol.DescribeClusterRequest, answer *protocol.DescribeClusterResponse) {
-	answer.ClusterId, answer.ControllerId = h.options.ClusterID, h.options.Self
+func (h *Handlers) fillClusterResponse(r *wire.Request, m *protocol.DescribeClusterRequest, response *protocol.DescribeClusterResponse) {
+	response.ClusterId, response.ControllerId = h.options.ClusterID, h.options.Self
 	for id, b := range h.image().Brokers.All {
 		if b.Fenced && !m.IncludeFencedBrokers {
 			continue
@@ -48,11 +48,11 @@ func (h *Handlers) fillClusterResponse(r *wire.Request, m *protocol.DescribeClus
 		if !has {
 			continue
 		}
-		answer.Brokers = append(answer.Brokers, protocol.DescribeClusterBroker{
+		response.Brokers = append(response.Brokers, protocol.DescribeClusterBroker{
 			BrokerId: id, Host: at.Host, Port: int32(at.Port), Rack: b.Rack, IsFenced: b.Fenced,
 		})
 	}
 	if m.IncludeClusterAuthorizedOperations {
-		answer.ClusterAuthorizedOperations = h.authorizedClusterOperations(r)
+		response.ClusterAuthorizedOperations = h.authorizedClusterOperations(r)
 	}
 }

@@ -29,61 +29,61 @@ const configResourceCost = 16
 //   - Settings that have no effect here are shown all the same, as Kafka would: topics' always, others' if they were given.
 //   - There are no loggers whose levels could be told, and no defaults for client metrics, as there are none yet.
 func (h *Handlers) describeConfigs(t *task.Task, r *wire.Request, m *protocol.DescribeConfigsRequest) {
-	answer := &protocol.DescribeConfigsResponse{Results: make([]protocol.DescribeConfigsResult, len(m.Resources))}
+	response := &protocol.DescribeConfigsResponse{Results: make([]protocol.DescribeConfigsResult, len(m.Resources))}
 	named := make(map[metadata.Resource]bool)
 	for i := range m.Resources {
-		asked, row := &m.Resources[i], &answer.Results[i]
-		row.ResourceType, row.ResourceName = asked.ResourceType, asked.ResourceName
-		key := metadata.ResourceOf(asked.ResourceType, asked.ResourceName)
-		all, err := h.resourceConfigs(r, asked)
+		requested, row := &m.Resources[i], &response.Results[i]
+		row.ResourceType, row.ResourceName = requested.ResourceType, requested.ResourceName
+		key := metadata.ResourceOf(requested.ResourceType, requested.ResourceName)
+		all, err := h.resourceConfigs(r, requested)
 		if named[key] {
-			err = fmt.Errorf("%w: resource %q is named twice in this request", protocol.ErrInvalidRequest, asked.ResourceName)
+			err = fmt.Errorf("%w: resource %q is named twice in this request", protocol.ErrInvalidRequest, requested.ResourceName)
 		}
 		if named[key] = true; err != nil {
 			row.ErrorCode, row.ErrorMessage = errorCode(err)
 			continue
 		}
 		for k := range all {
-			if len(asked.ConfigurationKeys) == 0 || slices.Contains(asked.ConfigurationKeys, all[k].Name) {
-				row.Configs = append(row.Configs, h.describeConfig(m, &all[k], asked.ResourceType == metadata.ResourceBroker))
+			if len(requested.ConfigurationKeys) == 0 || slices.Contains(requested.ConfigurationKeys, all[k].Name) {
+				row.Configs = append(row.Configs, h.describeConfig(m, &all[k], requested.ResourceType == metadata.ResourceBroker))
 			}
 		}
 		h.slicer.charge(t, configResourceCost)
 	}
-	r.Answer(answer, nil)
+	r.Answer(response, nil)
 }
 
 // resourceConfigs returns the settings of one resource.
-func (h *Handlers) resourceConfigs(r *wire.Request, asked *protocol.DescribeConfigsResource) ([]config.Description, error) {
-	if err := h.checkConfigs(r, OperationDescribeConfigs, asked.ResourceType, asked.ResourceName); err != nil {
+func (h *Handlers) resourceConfigs(r *wire.Request, requested *protocol.DescribeConfigsResource) ([]config.Description, error) {
+	if err := h.checkConfigs(r, OperationDescribeConfigs, requested.ResourceType, requested.ResourceName); err != nil {
 		return nil, err
 	}
 	self := strconv.Itoa(int(h.options.Self))
-	switch asked.ResourceType {
+	switch requested.ResourceType {
 	case metadata.ResourceTopic:
-		if _, known := h.image().Topics.Get(asked.ResourceName); !known {
-			return nil, unknownTopicError(asked.ResourceName)
+		if _, known := h.image().Topics.Get(requested.ResourceName); !known {
+			return nil, unknownTopicError(requested.ResourceName)
 		}
-		return h.topicConfig(asked.ResourceName).Describe(), nil
+		return h.topicConfig(requested.ResourceName).Describe(), nil
 	case metadata.ResourceBroker:
-		switch asked.ResourceName {
+		switch requested.ResourceName {
 		case self:
 			return append(h.options.Settings().Describe(), h.extraBrokerConfigs(self)...), nil
 		case "":
 			return append(h.options.Settings().DescribeDefaults(), h.extraBrokerConfigs("")...), nil
 		}
 	case metadata.ResourceBrokerLogger:
-		if asked.ResourceName == self {
+		if requested.ResourceName == self {
 			return nil, nil
 		}
 	case metadata.ResourceGroup:
-		return h.groupConfigs(asked.ResourceName)
+		return h.groupConfigs(requested.ResourceName)
 	case metadata.ResourceClientMetrics:
-		return h.clientMetricsConfigs(asked)
+		return h.clientMetricsConfigs(requested)
 	default:
-		return nil, fmt.Errorf("%w: there is no resource type %d", protocol.ErrInvalidRequest, asked.ResourceType)
+		return nil, fmt.Errorf("%w: there is no resource type %d", protocol.ErrInvalidRequest, requested.ResourceType)
 	}
-	return nil, fmt.Errorf("%w: this is broker %s, and %q was asked for", protocol.ErrInvalidRequest, self, asked.ResourceName)
+	return nil, fmt.Errorf("%w: this is broker %s, and %q was asked for", protocol.ErrInvalidRequest, self, requested.ResourceName)
 }
 
 // groupConfigs returns the settings of a group, whether or not it is there.
@@ -92,8 +92,8 @@ func (h *Handlers) groupConfigs(group string) ([]config.Description, error) {
 		return nil, fmt.Errorf("%w: there are no settings of groups in general: those are the brokers'", protocol.ErrInvalidRequest)
 	}
 	all := h.options.Settings().OfGroup(func(name string) (string, bool) { return h.image().GroupSetting(group, name) }).Describe()
-	if given, ok := h.image().Configs.Get(metadata.ResourceOf(metadata.ResourceGroup, group)); ok {
-		for name, value := range given.Values.All {
+	if configs, ok := h.image().Configs.Get(metadata.ResourceOf(metadata.ResourceGroup, group)); ok {
+		for name, value := range configs.Values.All {
 			if config.TypeOf(metadata.ResourceGroup, name) == config.Unknown {
 				all = append(all, ineffectiveConfig(metadata.ResourceGroup, name, value, config.SourceGroup))
 			}
@@ -103,13 +103,13 @@ func (h *Handlers) groupConfigs(group string) ([]config.Description, error) {
 }
 
 // clientMetricsConfigs returns what Kafka's metadata say of client metrics.
-func (h *Handlers) clientMetricsConfigs(asked *protocol.DescribeConfigsResource) (all []config.Description, err error) {
-	if asked.ResourceName == "" {
+func (h *Handlers) clientMetricsConfigs(requested *protocol.DescribeConfigsResource) (all []config.Description, err error) {
+	if requested.ResourceName == "" {
 		return nil, fmt.Errorf("%w: there are no settings of client metrics in general", protocol.ErrInvalidRequest)
 	}
-	if given, ok := h.image().Configs.Get(metadata.ResourceOf(asked.ResourceType, asked.ResourceName)); ok {
-		for name, value := range given.Values.All {
-			all = append(all, ineffectiveConfig(asked.ResourceType, name, value, config.SourceClientMetrics))
+	if configs, ok := h.image().Configs.Get(metadata.ResourceOf(requested.ResourceType, requested.ResourceName)); ok {
+		for name, value := range configs.Values.All {
+			all = append(all, ineffectiveConfig(requested.ResourceType, name, value, config.SourceClientMetrics))
 		}
 	}
 	return all, nil
@@ -128,11 +128,11 @@ func ineffectiveConfig(of int8, name, value string, source config.DescribedSourc
 func (h *Handlers) extraBrokerConfigs(broker string) (all []config.Description) {
 	image := h.image()
 	add := func(of string, source config.DescribedSource, but string) {
-		given, ok := image.Configs.Get(metadata.ResourceOf(metadata.ResourceBroker, of))
+		configs, ok := image.Configs.Get(metadata.ResourceOf(metadata.ResourceBroker, of))
 		if !ok {
 			return
 		}
-		for name, value := range given.Values.All {
+		for name, value := range configs.Values.All {
 			if _, own := image.BrokerSetting(but, name); config.IsDescribed(name) || own && but != of {
 				continue
 			}

@@ -10,10 +10,10 @@ import (
 //
 // Key 15, versions 0–6 (flexible from 5).
 func (h *Handlers) describeGroups(r *wire.Request, m *protocol.DescribeGroupsRequest) {
-	answer := &protocol.DescribeGroupsResponse{Groups: make([]protocol.DescribeGroupsDescribedGroup, len(m.Groups))}
-	fanOut(len(m.Groups), func() { r.Answer(answer, nil) }, func(i int, done func()) {
+	response := &protocol.DescribeGroupsResponse{Groups: make([]protocol.DescribeGroupsDescribedGroup, len(m.Groups))}
+	fanOut(len(m.Groups), func() { r.Answer(response, nil) }, func(i int, done func()) {
 		fail := func(err error) {
-			row := &answer.Groups[i]
+			row := &response.Groups[i]
 			row.Default()
 			row.GroupId = m.Groups[i]
 			if row.ErrorCode, row.ErrorMessage = errorCode(err); r.Header.RequestApiVersion < describeGroupsMessageSince {
@@ -30,7 +30,7 @@ func (h *Handlers) describeGroups(r *wire.Request, m *protocol.DescribeGroupsReq
 				if m.IncludeAuthorizedOperations {
 					row.AuthorizedOperations = h.authorizedOperations(r, ResourceGroup, row.GroupId, groupOperations)
 				}
-				answer.Groups[i] = *row
+				response.Groups[i] = *row
 				done()
 			})
 		}, fail)
@@ -49,10 +49,10 @@ func rejectDescribeGroups(m *protocol.DescribeGroupsRequest, err error) *protoco
 	})}
 }
 
-func adaptDescribeGroups(version int16, answer *protocol.DescribeGroupsResponse) {
-	for i := range answer.Groups {
+func adaptDescribeGroups(version int16, response *protocol.DescribeGroupsResponse) {
+	for i := range response.Groups {
 		if version < describeGroupsMessageSince {
-			answer.Groups[i].ErrorMessage = protocol.NullString{}
+			response.Groups[i].ErrorMessage = protocol.NullString{}
 		}
 	}
 }

@@ -16,39 +16,39 @@ import (
 //   - An offline directory is KAFKA_STORAGE_ERROR, and has no topics.
 //   - The size of the disk is not known here: -1, as Kafka's own answer where it cannot tell.
 func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.DescribeLogDirsRequest) {
-	answer := protocol.NewDescribeLogDirsResponse()
+	response := protocol.NewDescribeLogDirsResponse()
 	directory := h.replicas.Directory()
 	row := protocol.NewDescribeLogDirsResult()
 	row.LogDir = directory.Folder()
 	if directory.Failure() != nil {
 		row.ErrorCode = protocol.ErrKafkaStorageError
 	} else {
-		asked := make(partitionSet)
+		requested := make(partitionSet)
 		for i := range m.Topics {
 			for _, index := range m.Topics[i].Partitions {
-				asked[topicPartition{m.Topics[i].Topic, index}] = true
+				requested[topicPartition{m.Topics[i].Topic, index}] = true
 			}
 		}
-		place := make(map[string]int) // of topics, in the answer
+		topicIndex := make(map[string]int) // of topics, in the answer
 		for p := h.replicas.Next(0); p != nil; {
-			if m.Topics == nil || asked[topicPartition{p.Topic, p.ID}] {
-				addLogDirPartition(&row, place, p)
+			if m.Topics == nil || requested[topicPartition{p.Topic, p.ID}] {
+				addLogDirPartition(&row, topicIndex, p)
 			}
 			number := p.Log.Number
 			h.slicer.charge(t, 1)
 			p = h.replicas.Next(number)
 		}
 	}
-	answer.Results = []protocol.DescribeLogDirsResult{row}
-	r.Answer(answer, nil)
+	response.Results = []protocol.DescribeLogDirsResult{row}
+	r.Answer(response, nil)
 }
 
 // addLogDirPartition adds a replica's log, under its topic.
-func addLogDirPartition(row *protocol.DescribeLogDirsResult, place map[string]int, p *replica.Partition) {
-	i, ok := place[p.Topic]
+func addLogDirPartition(row *protocol.DescribeLogDirsResult, topicIndex map[string]int, p *replica.Partition) {
+	i, ok := topicIndex[p.Topic]
 	if !ok {
 		i = len(row.Topics)
-		place[p.Topic] = i
+		topicIndex[p.Topic] = i
 		row.Topics = append(row.Topics, protocol.DescribeLogDirsTopic{Name: p.Topic})
 	}
 	row.Topics[i].Partitions = append(row.Topics[i].Partitions, protocol.DescribeLogDirsPartition{

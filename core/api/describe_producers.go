@@ -12,22 +12,22 @@ import (
 //   - Producers whose records are gone, or that were silent for producer.id.expiration.ms, are not remembered.
 //   - A partition that is named twice is INVALID_REQUEST the second time: an answer may be long.
 func (h *Handlers) describeProducers(r *wire.Request, m *protocol.DescribeProducersRequest) {
-	answer := protocol.NewDescribeProducersResponse()
-	asked := make(partitionSet)
+	response := protocol.NewDescribeProducersResponse()
+	seen := make(partitionSet)
 	for i := range m.Topics {
 		topic := protocol.DescribeProducersTopic{Name: m.Topics[i].Name}
 		for _, index := range m.Topics[i].PartitionIndexes {
-			topic.Partitions = append(topic.Partitions, h.describePartitionProducers(r, topic.Name, index, asked))
+			topic.Partitions = append(topic.Partitions, h.describePartitionProducers(r, topic.Name, index, seen))
 		}
-		answer.Topics = append(answer.Topics, topic)
+		response.Topics = append(response.Topics, topic)
 	}
-	r.Answer(answer, nil)
+	r.Answer(response, nil)
 }
 
-func (h *Handlers) describePartitionProducers(r *wire.Request, topic string, index int32, asked partitionSet) protocol.DescribeProducersPartition {
+func (h *Handlers) describePartitionProducers(r *wire.Request, topic string, index int32, seen partitionSet) protocol.DescribeProducersPartition {
 	row := protocol.NewDescribeProducersPartition()
 	row.PartitionIndex = index
-	if err := asked.add(topic, index); err != nil {
+	if err := seen.add(topic, index); err != nil {
 		row.ErrorCode, row.ErrorMessage = errorCode(err)
 		return row
 	}

@@ -14,13 +14,13 @@ import (
 //   - Voters are told with the addresses of their brokers, which clients can reach.
 func (h *Handlers) describeQuorum(r *wire.Request, m *protocol.DescribeQuorumRequest) {
 	h.controller.Forward(r, m, func(a protocol.Message) {
-		answer := a.(*protocol.DescribeQuorumResponse)
+		response := a.(*protocol.DescribeQuorumResponse)
 		if r.Header.RequestApiVersion >= 2 {
-			answer.Nodes = h.voterEndpoints(r, answer)
+			response.Nodes = h.voterEndpoints(r, response)
 		} else {
-			quorum.WithoutDirectories(answer)
+			quorum.WithoutDirectories(response)
 		}
-		r.Answer(answer, nil)
+		r.Answer(response, nil)
 	})
 }
 
@@ -30,17 +30,17 @@ func decideDescribeQuorum(s Seat, m *protocol.DescribeQuorumRequest, done func(*
 }
 
 func rejectDescribeQuorum(_ *protocol.DescribeQuorumRequest, err error) *protocol.DescribeQuorumResponse {
-	answer := protocol.NewDescribeQuorumResponse()
-	answer.ErrorCode, answer.ErrorMessage = errorCode(err)
-	return answer
+	response := protocol.NewDescribeQuorumResponse()
+	response.ErrorCode, response.ErrorMessage = errorCode(err)
+	return response
 }
 
 // voterEndpoints returns where to reach those that the answer names.
-func (h *Handlers) voterEndpoints(r *wire.Request, answer *protocol.DescribeQuorumResponse) (nodes []protocol.Node) {
+func (h *Handlers) voterEndpoints(r *wire.Request, response *protocol.DescribeQuorumResponse) (nodes []protocol.Node) {
 	named := make(map[int32]bool)
-	for i := range answer.Topics {
-		for k := range answer.Topics[i].Partitions {
-			for _, voter := range answer.Topics[i].Partitions[k].CurrentVoters {
+	for i := range response.Topics {
+		for k := range response.Topics[i].Partitions {
+			for _, voter := range response.Topics[i].Partitions[k].CurrentVoters {
 				named[voter.ReplicaId] = true
 			}
 		}

@@ -23,11 +23,11 @@ func TestDescribeQuorum(t *testing.T) {
 	r.start()
 	r.createTopic("topic", 1)
 	for version := int16(0); version <= 2; version++ {
-		answer := r.request(describeQuorum("__cluster_metadata", 0), version).(*protocol.DescribeQuorumResponse)
+		response := r.request(describeQuorum("__cluster_metadata", 0), version).(*protocol.DescribeQuorumResponse)
 		end := int64(r.broker.Image().End)
 		now, listeners := int64(-1), "[]"
 		if version >= 1 {
-			now = answer.Topics[0].Partitions[0].CurrentVoters[0].LastFetchTimestamp
+			now = response.Topics[0].Partitions[0].CurrentVoters[0].LastFetchTimestamp
 			if now < 1_000_000 {
 				t.Errorf("version %d: the leader fetched at %d", version, now)
 			}
@@ -35,9 +35,9 @@ func TestDescribeQuorum(t *testing.T) {
 		if version >= 2 {
 			listeners = "[{1 [{PLAINTEXT n0 9092}]}]"
 		}
-		row := answer.Topics[0].Partitions[0]
+		row := response.Topics[0].Partitions[0]
 		got := fmt.Sprintf("%v leader %d, epoch %d, %d; %+v %v %v", row.ErrorCode, row.LeaderId, row.LeaderEpoch, row.HighWatermark,
-			row.CurrentVoters, row.Observers, answer.Nodes)
+			row.CurrentVoters, row.Observers, response.Nodes)
 		want := fmt.Sprintf("%v leader 1, epoch 2, %d; %+v [] %s", protocol.ErrNone, end, []protocol.DescribeQuorumReplicaState{
 			{ReplicaId: 1, LogEndOffset: end, LastFetchTimestamp: now, LastCaughtUpTimestamp: now},
 		}, listeners)
@@ -51,9 +51,9 @@ func TestOnlyTheMetadataHaveAQuorum(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("topic", 1)
 	for _, m := range []*protocol.DescribeQuorumRequest{describeQuorum("topic", 0), describeQuorum("__cluster_metadata", 1)} {
-		answer := r.request(m, 2).(*protocol.DescribeQuorumResponse)
-		if row := answer.Topics[0].Partitions[0]; row.ErrorCode != protocol.ErrUnknownTopicOrPartition || len(answer.Nodes) > 0 {
-			t.Errorf("%+v: %+v", m.Topics, answer)
+		response := r.request(m, 2).(*protocol.DescribeQuorumResponse)
+		if row := response.Topics[0].Partitions[0]; row.ErrorCode != protocol.ErrUnknownTopicOrPartition || len(response.Nodes) > 0 {
+			t.Errorf("%+v: %+v", m.Topics, response)
 		}
 	}
 }

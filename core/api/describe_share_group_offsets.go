@@ -15,10 +15,10 @@ import (
 //   - Without topics, all that the group has read are told. Of a partition that it has not, the start is -1, and that is no error.
 //   - A group that does not exist has no offsets, which is no error either.
 func (h *Handlers) describeShareGroupOffsets(r *wire.Request, m *protocol.DescribeShareGroupOffsetsRequest) {
-	answer := &protocol.DescribeShareGroupOffsetsResponse{Groups: make([]protocol.DescribeShareGroupOffsetsResponseGroup, len(m.Groups))}
-	fanOut(len(m.Groups), func() { r.Answer(answer, nil) }, func(i int, done func()) {
-		asked, row := &m.Groups[i], &answer.Groups[i]
-		row.GroupId = asked.GroupId
+	response := &protocol.DescribeShareGroupOffsetsResponse{Groups: make([]protocol.DescribeShareGroupOffsetsResponseGroup, len(m.Groups))}
+	fanOut(len(m.Groups), func() { r.Answer(response, nil) }, func(i int, done func()) {
+		requested, row := &m.Groups[i], &response.Groups[i]
+		row.GroupId = requested.GroupId
 		fail := func(err error) {
 			row.Topics = nil
 			row.ErrorCode, row.ErrorMessage = errorCode(err)
@@ -28,10 +28,10 @@ func (h *Handlers) describeShareGroupOffsets(r *wire.Request, m *protocol.Descri
 			fail(errNoShareGroups)
 			return
 		}
-		h.groups.read(r, OperationDescribe, asked.GroupId, func(g *group.Groups) {
-			summary := h.prepareShareOffsets(r, asked, row, g.ShareStates(asked.GroupId))
-			h.shareCoordinator.Send(summary, func(told protocol.Message) {
-				fillShareOffsets(row, told.(*protocol.ReadShareGroupStateSummaryResponse))
+		h.groups.read(r, OperationDescribe, requested.GroupId, func(g *group.Groups) {
+			summary := h.prepareShareOffsets(r, requested, row, g.ShareStates(requested.GroupId))
+			h.shareCoordinator.Send(summary, func(reported protocol.Message) {
+				fillShareOffsets(row, reported.(*protocol.ReadShareGroupStateSummaryResponse))
 				h.fetchEndOffsets(partitionsNeedingLag(row), func(ends map[topicIDPartition]int64) {
 					for k := range row.Topics {
 						for n := range row.Topics[k].Partitions {
@@ -51,10 +51,10 @@ func (h *Handlers) describeShareGroupOffsets(r *wire.Request, m *protocol.Descri
 }
 
 // prepareShareOffsets makes a row for each partition that is asked for, and the question about those that have a state.
-func (h *Handlers) prepareShareOffsets(r *wire.Request, asked *protocol.DescribeShareGroupOffsetsRequestGroup, row *protocol.DescribeShareGroupOffsetsResponseGroup,
+func (h *Handlers) prepareShareOffsets(r *wire.Request, requested *protocol.DescribeShareGroupOffsetsRequestGroup, row *protocol.DescribeShareGroupOffsetsResponseGroup,
 	begun []protocol.TopicPartitionsInfo,
 ) *protocol.ReadShareGroupStateSummaryRequest {
-	wanted := asked.Topics
+	wanted := requested.Topics
 	if wanted == nil {
 		for _, t := range begun {
 			if h.isAllowed(r, OperationDescribe, ResourceTopic, t.TopicName) {
@@ -62,7 +62,7 @@ func (h *Handlers) prepareShareOffsets(r *wire.Request, asked *protocol.Describe
 			}
 		}
 	}
-	summary := &protocol.ReadShareGroupStateSummaryRequest{GroupId: asked.GroupId}
+	summary := &protocol.ReadShareGroupStateSummaryRequest{GroupId: requested.GroupId}
 	for _, t := range wanted {
 		topic := protocol.DescribeShareGroupOffsetsResponseTopic{TopicName: t.TopicName}
 		if known := h.image().Topics.At(t.TopicName); known != nil {
@@ -90,12 +90,12 @@ func (h *Handlers) prepareShareOffsets(r *wire.Request, asked *protocol.Describe
 
 // fillShareOffsets notes what is told of the states. Until the ends are known, the lag has the number of records that are done behind the
 // start.
-func fillShareOffsets(row *protocol.DescribeShareGroupOffsetsResponseGroup, told *protocol.ReadShareGroupStateSummaryResponse) {
+func fillShareOffsets(row *protocol.DescribeShareGroupOffsetsResponseGroup, reported *protocol.ReadShareGroupStateSummaryResponse) {
 	of := make(map[topicIDPartition]*protocol.ReadShareGroupStateSummaryPartitionResult)
-	for i := range told.Results {
-		for k := range told.Results[i].Partitions {
-			p := &told.Results[i].Partitions[k]
-			of[topicIDPartition{told.Results[i].TopicId, p.Partition}] = p
+	for i := range reported.Results {
+		for k := range reported.Results[i].Partitions {
+			p := &reported.Results[i].Partitions[k]
+			of[topicIDPartition{reported.Results[i].TopicId, p.Partition}] = p
 		}
 	}
 	for i := range row.Topics {

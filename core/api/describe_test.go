@@ -18,19 +18,19 @@ func TestDescribeCluster(t *testing.T) {
 	for version := int16(0); version <= 2; version++ {
 		m := protocol.NewDescribeClusterRequest()
 		m.IncludeClusterAuthorizedOperations = version == 1
-		answer := r.request(m, version).(*protocol.DescribeClusterResponse)
-		if answer.ErrorCode != protocol.ErrNone || answer.ClusterId != "cluster" || answer.ControllerId != 1 || answer.EndpointType != 1 {
-			t.Errorf("version %d: %+v", version, answer)
+		response := r.request(m, version).(*protocol.DescribeClusterResponse)
+		if response.ErrorCode != protocol.ErrNone || response.ClusterId != "cluster" || response.ControllerId != 1 || response.EndpointType != 1 {
+			t.Errorf("version %d: %+v", version, response)
 		}
-		if len(answer.Brokers) != 1 || answer.Brokers[0].BrokerId != 1 || answer.Brokers[0].Host != "n0" || answer.Brokers[0].Port != 9092 {
-			t.Errorf("version %d: brokers %+v", version, answer.Brokers)
+		if len(response.Brokers) != 1 || response.Brokers[0].BrokerId != 1 || response.Brokers[0].Host != "n0" || response.Brokers[0].Port != 9092 {
+			t.Errorf("version %d: brokers %+v", version, response.Brokers)
 		}
 		want := int32(-1 << 31)
 		if version == 1 {
 			want = 0b1111110100000 // as Kafka without an authoriser: 8096
 		}
-		if answer.ClusterAuthorizedOperations != want {
-			t.Errorf("version %d: operations %d, want %d", version, answer.ClusterAuthorizedOperations, want)
+		if response.ClusterAuthorizedOperations != want {
+			t.Errorf("version %d: operations %d, want %d", version, response.ClusterAuthorizedOperations, want)
 		}
 	}
 	for endpoint, want := range map[int8]protocol.Error{
@@ -38,9 +38,9 @@ func TestDescribeCluster(t *testing.T) {
 	} {
 		m := protocol.NewDescribeClusterRequest()
 		m.EndpointType = endpoint
-		answer := r.request(m, 1).(*protocol.DescribeClusterResponse)
-		if answer.ErrorCode != want || !answer.ErrorMessage.Valid || len(answer.Brokers) > 0 {
-			t.Errorf("endpoint type %d: %+v", endpoint, answer)
+		response := r.request(m, 1).(*protocol.DescribeClusterResponse)
+		if response.ErrorCode != want || !response.ErrorMessage.Valid || len(response.Brokers) > 0 {
+			t.Errorf("endpoint type %d: %+v", endpoint, response)
 		}
 	}
 }
@@ -73,9 +73,9 @@ func (r *harness) describePages(limit int32, cursor *protocol.DescribeTopicParti
 		for _, name := range topics {
 			m.Topics = append(m.Topics, protocol.DescribeTopicPartitionsTopicRequest{Name: name})
 		}
-		answer := r.request(m, 0).(*protocol.DescribeTopicPartitionsResponse)
+		response := r.request(m, 0).(*protocol.DescribeTopicPartitionsResponse)
 		page := ""
-		for _, row := range answer.Topics {
+		for _, row := range response.Topics {
 			page += row.Name.Value
 			if row.ErrorCode != protocol.ErrNone {
 				page += "(" + errorName(row.ErrorCode) + ")"
@@ -86,11 +86,11 @@ func (r *harness) describePages(limit int32, cursor *protocol.DescribeTopicParti
 			page += "; "
 		}
 		pages = append(pages, strings.TrimSuffix(page, "; "))
-		if answer.NextCursor == nil {
+		if response.NextCursor == nil {
 			return pages
 		}
 		cursor = &protocol.DescribeTopicPartitionsRequestCursor{
-			TopicName: answer.NextCursor.TopicName, PartitionIndex: answer.NextCursor.PartitionIndex,
+			TopicName: response.NextCursor.TopicName, PartitionIndex: response.NextCursor.PartitionIndex,
 		}
 	}
 	return pages
@@ -132,8 +132,8 @@ func TestTopicPartitionsSayWhereTheyAre(t *testing.T) {
 	r := newScriptedHarness(t)
 	m := protocol.NewDescribeTopicPartitionsRequest()
 	m.Topics = []protocol.DescribeTopicPartitionsTopicRequest{{Name: "followed"}, {Name: "leaderless"}}
-	answer := r.request(m, 0).(*protocol.DescribeTopicPartitionsResponse)
-	row, p := answer.Topics[0], answer.Topics[0].Partitions[0]
+	response := r.request(m, 0).(*protocol.DescribeTopicPartitionsResponse)
+	row, p := response.Topics[0], response.Topics[0].Partitions[0]
 	if row.TopicId != idOf("followed") || row.IsInternal || row.TopicAuthorizedOperations != 0b110111111000 {
 		t.Errorf("topic %+v", row)
 	}
@@ -141,7 +141,7 @@ func TestTopicPartitionsSayWhereTheyAre(t *testing.T) {
 		!slices.Equal(p.OfflineReplicas, []int32{2}) || p.EligibleLeaderReplicas == nil || p.LastKnownElr == nil {
 		t.Errorf("partition %+v", p)
 	}
-	if p := answer.Topics[1].Partitions[0]; p.ErrorCode != protocol.ErrLeaderNotAvailable || p.LeaderId != -1 {
+	if p := response.Topics[1].Partitions[0]; p.ErrorCode != protocol.ErrLeaderNotAvailable || p.LeaderId != -1 {
 		t.Errorf("leaderless %+v", p)
 	}
 }
@@ -153,7 +153,7 @@ func TestTheEndOfALeaderEpoch(t *testing.T) {
 	change.TopicId, change.PartitionId, change.Leader = idOf("led"), 0, 1
 	r.publish(protocol.Record{Message: change, Version: 1})
 	r.mustProduce("led", batch("c")) // in epoch 4
-	ask := func(topic string, current, epoch int32) (protocol.OffsetForLeaderEpochEpochEndOffset, string) {
+	send := func(topic string, current, epoch int32) (protocol.OffsetForLeaderEpochEpochEndOffset, string) {
 		m := protocol.NewOffsetForLeaderEpochRequest()
 		m.ReplicaId = -1
 		m.Topics = []protocol.OffsetForLeaderTopic{{Topic: topic, Partitions: []protocol.OffsetForLeaderPartition{
@@ -179,7 +179,7 @@ func TestTheEndOfALeaderEpoch(t *testing.T) {
 		{"followed", -1, 3, "NOT_LEADER_OR_FOLLOWER -1 -1"},
 		{"nowhere", -1, 3, "UNKNOWN_TOPIC_OR_PARTITION -1 -1"},
 	} {
-		if _, got := ask(c.topic, c.current, c.epoch); got != c.want {
+		if _, got := send(c.topic, c.current, c.epoch); got != c.want {
 			t.Errorf("%s, current %d, epoch %d: %s, want %s", c.topic, c.current, c.epoch, got, c.want)
 		}
 	}
@@ -196,9 +196,9 @@ func TestDescribeProducers(t *testing.T) {
 	m.Topics = []protocol.DescribeProducersTopicRequest{
 		{Name: "led", PartitionIndexes: []int32{0, 0, 1}}, {Name: "followed", PartitionIndexes: []int32{0}},
 	}
-	answer := r.request(m, 0).(*protocol.DescribeProducersResponse)
+	response := r.request(m, 0).(*protocol.DescribeProducersResponse)
 	got := ""
-	for _, topic := range answer.Topics {
+	for _, topic := range response.Topics {
 		for _, p := range topic.Partitions {
 			got += fmt.Sprintf("%s-%d %s %v\n", topic.Name, p.PartitionIndex, errorName(p.ErrorCode), p.ActiveProducers)
 			if (p.ErrorCode == protocol.ErrNone) == p.ErrorMessage.Valid {
@@ -220,27 +220,27 @@ func TestDescribeLogDirs(t *testing.T) {
 	r := newScriptedHarness(t)
 	b := batch("a", "b")
 	r.mustProduce("led", b)
-	ask := func(version int16, topics []protocol.DescribableLogDirTopic) protocol.DescribeLogDirsResult {
+	send := func(version int16, topics []protocol.DescribableLogDirTopic) protocol.DescribeLogDirsResult {
 		m := protocol.NewDescribeLogDirsRequest()
 		m.Topics = topics
-		answer := r.request(m, version).(*protocol.DescribeLogDirsResponse)
-		if len(answer.Results) != 1 || answer.ErrorCode != protocol.ErrNone || answer.Results[0].LogDir != "data" {
-			t.Fatalf("version %d: %+v", version, answer)
+		response := r.request(m, version).(*protocol.DescribeLogDirsResponse)
+		if len(response.Results) != 1 || response.ErrorCode != protocol.ErrNone || response.Results[0].LogDir != "data" {
+			t.Fatalf("version %d: %+v", version, response)
 		}
-		return answer.Results[0]
+		return response.Results[0]
 	}
 	for version := int16(1); version <= 5; version++ {
-		row := ask(version, nil)
+		row := send(version, nil)
 		if len(row.Topics) != 6 || row.TotalBytes != -1 || row.UsableBytes != -1 {
 			t.Errorf("version %d: %+v", version, row)
 		}
 	}
-	row := ask(5, []protocol.DescribableLogDirTopic{{Topic: "led", Partitions: []int32{0, 9, 0}}, {Topic: "elsewhere", Partitions: []int32{0}}})
+	row := send(5, []protocol.DescribableLogDirTopic{{Topic: "led", Partitions: []int32{0, 9, 0}}, {Topic: "elsewhere", Partitions: []int32{0}}})
 	want := []protocol.DescribeLogDirsPartition{{PartitionIndex: 0, PartitionSize: int64(len(b))}}
 	if len(row.Topics) != 1 || row.Topics[0].Name != "led" || !slices.Equal(row.Topics[0].Partitions, want) {
 		t.Errorf("led is %+v", row.Topics)
 	}
-	if row = ask(5, []protocol.DescribableLogDirTopic{}); len(row.Topics) != 0 {
+	if row = send(5, []protocol.DescribableLogDirTopic{}); len(row.Topics) != 0 {
 		t.Errorf("no topics are %+v", row.Topics)
 	}
 }

@@ -19,13 +19,13 @@ import (
 //     next request begins at the cursor it gives; topics before the cursor's are passed over.
 //   - If the cursor's topic is gone, the next one follows from its beginning.
 func (h *Handlers) describeTopicPartitions(r *wire.Request, m *protocol.DescribeTopicPartitionsRequest) {
-	answer := protocol.NewDescribeTopicPartitionsResponse()
+	response := protocol.NewDescribeTopicPartitionsResponse()
 	if c := m.Cursor; c != nil && c.PartitionIndex < 0 {
 		h.reject(r, protocol.ErrInvalidRequest)
 		return
 	}
 	page := partitionPage{
-		handlers: h, request: r, image: h.image(), view: h.listenerView(r), response: answer,
+		handlers: h, request: r, image: h.image(), view: h.listenerView(r), response: response,
 		remaining: min(max(int(m.ResponsePartitionLimit), 1), h.env.Limits.Of(env.LimitDescribePage)),
 	}
 	for _, name := range page.topicNames(m) {
@@ -45,7 +45,7 @@ func (h *Handlers) describeTopicPartitions(r *wire.Request, m *protocol.Describe
 			break
 		}
 	}
-	r.Answer(answer, nil)
+	r.Answer(response, nil)
 }
 
 // partitionPage is an answer that is being filled.

@@ -12,9 +12,9 @@ import (
 //
 // Key 65, version 0 (flexible).
 func (h *Handlers) describeTransactions(r *wire.Request, m *protocol.DescribeTransactionsRequest) {
-	answer := &protocol.DescribeTransactionsResponse{TransactionStates: make([]protocol.DescribeTransactionsTransactionState, len(m.TransactionalIds))}
+	response := &protocol.DescribeTransactionsResponse{TransactionStates: make([]protocol.DescribeTransactionsTransactionState, len(m.TransactionalIds))}
 	for i, id := range m.TransactionalIds {
-		row := &answer.TransactionStates[i]
+		row := &response.TransactionStates[i]
 		row.TransactionalId = id
 		if id == "" {
 			row.ErrorCode = protocol.ErrInvalidRequest
@@ -27,7 +27,7 @@ func (h *Handlers) describeTransactions(r *wire.Request, m *protocol.DescribeTra
 			})
 		}, func(err error) { row.ErrorCode, _ = errorCode(err) })
 	}
-	r.Answer(answer, nil)
+	r.Answer(response, nil)
 }
 
 func rejectDescribeTransactions(m *protocol.DescribeTransactionsRequest, err error) *protocol.DescribeTransactionsResponse {

@@ -13,8 +13,8 @@ import (
 //
 // Key 50, version 0 (flexible).
 func (h *Handlers) describeUserScramCredentials(r *wire.Request, m *protocol.DescribeUserScramCredentialsRequest) {
-	answer := protocol.NewDescribeUserScramCredentialsResponse()
-	answer.ErrorMessage = protocol.NullString{}
+	response := protocol.NewDescribeUserScramCredentialsResponse()
+	response.ErrorMessage = protocol.NullString{}
 	times := make(map[string]int)
 	var names []string
 	for _, user := range m.Users {
@@ -44,7 +44,7 @@ func (h *Handlers) describeUserScramCredentials(r *wire.Request, m *protocol.Des
 		case len(row.CredentialInfos) == 0:
 			row.ErrorCode, row.ErrorMessage = protocol.ErrResourceNotFound, protocol.String(fmt.Sprintf("there is no user %q", name))
 		}
-		answer.Results = append(answer.Results, row)
+		response.Results = append(response.Results, row)
 	}
-	r.Answer(answer, nil)
+	r.Answer(response, nil)
 }

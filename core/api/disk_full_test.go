@@ -31,9 +31,9 @@ func TestAFullDiskRefusesProduceOnly(t *testing.T) {
 		}
 	}
 	r.machine.Disk.SetCapacity(r.machine.Disk.Used())
-	refused := put()
-	for again := false; stored < 400; refused = put() {
-		if refused.ErrorCode == protocol.ErrNone {
+	rejected := put()
+	for again := false; stored < 400; rejected = put() {
+		if rejected.ErrorCode == protocol.ErrNone {
 			stored++
 			again = false
 			continue
@@ -44,8 +44,8 @@ func TestAFullDiskRefusesProduceOnly(t *testing.T) {
 		again = true
 		r.advance(time.Second)
 	}
-	if refused.ErrorCode != protocol.ErrKafkaStorageError || !strings.Contains(refused.ErrorMessage.Value, "full") {
-		t.Fatalf("%d batches of 8 kB went to a full disk, then %q: %s", stored, refused.ErrorCode, refused.ErrorMessage.Value)
+	if rejected.ErrorCode != protocol.ErrKafkaStorageError || !strings.Contains(rejected.ErrorMessage.Value, "full") {
+		t.Fatalf("%d batches of 8 kB went to a full disk, then %q: %s", stored, rejected.ErrorCode, rejected.ErrorMessage.Value)
 	}
 	var m core.Metrics
 	r.onLoop(func() { r.machine.Node.Loop().Go("metrics", func(t *task.Task) { m = r.broker.Metrics(t) }) })

@@ -15,40 +15,40 @@ import (
 //   - Null partitions ask for all. Those that need no election are then left out, and else are ELECTION_NOT_NEEDED.
 //   - The answer comes when the metadata have the new leaders.
 func decideElectLeaders(s Seat, m *protocol.ElectLeadersRequest, done func(*protocol.ElectLeadersResponse)) {
-	records, answer := s.Controller().ElectLeaders(m)
+	records, response := s.Controller().ElectLeaders(m)
 	s.Tell(s.Controller().Losses(records))
 	var rows []*protocol.ElectLeadersPartitionResult
-	for i := range answer.ReplicaElectionResults {
-		for k := range answer.ReplicaElectionResults[i].PartitionResult {
-			rows = append(rows, &answer.ReplicaElectionResults[i].PartitionResult[k])
+	for i := range response.ReplicaElectionResults {
+		for k := range response.ReplicaElectionResults[i].PartitionResult {
+			rows = append(rows, &response.ReplicaElectionResults[i].PartitionResult[k])
 		}
 	}
 	commitResults(s, records, rows, func(row **protocol.ElectLeadersPartitionResult) (*protocol.Error, *protocol.NullString) {
 		return &(*row).ErrorCode, &(*row).ErrorMessage
-	}, func(error) { done(answer) })
+	}, func(error) { done(response) })
 }
 
 func rejectElectLeaders(m *protocol.ElectLeadersRequest, err error) *protocol.ElectLeadersResponse {
-	answer := protocol.NewElectLeadersResponse()
+	response := protocol.NewElectLeadersResponse()
 	code, text := errorCode(err)
-	answer.ErrorCode = code
-	for _, asked := range m.TopicPartitions {
-		topic := protocol.ReplicaElectionResult{Topic: asked.Topic}
-		for _, p := range asked.Partitions {
+	response.ErrorCode = code
+	for _, requested := range m.TopicPartitions {
+		topic := protocol.ReplicaElectionResult{Topic: requested.Topic}
+		for _, p := range requested.Partitions {
 			topic.PartitionResult = append(topic.PartitionResult, protocol.ElectLeadersPartitionResult{PartitionId: p, ErrorCode: code, ErrorMessage: text})
 		}
-		answer.ReplicaElectionResults = append(answer.ReplicaElectionResults, topic)
+		response.ReplicaElectionResults = append(response.ReplicaElectionResults, topic)
 	}
-	return answer
+	return response
 }
 
 // adaptElectLeaders: version 0 has no place for an error of the whole. The rows have it.
-func adaptElectLeaders(version int16, answer *protocol.ElectLeadersResponse) {
+func adaptElectLeaders(version int16, response *protocol.ElectLeadersResponse) {
 	if mutant.On(mutant.OldAnswerUnfit) {
 		return
 	}
 	if version == 0 {
-		answer.ErrorCode = protocol.ErrNone
+		response.ErrorCode = protocol.ErrNone
 	}
 }
 

@@ -16,7 +16,7 @@ func TestElectLeaders(t *testing.T) {
 	})
 	all := protocol.NewElectLeadersRequest()
 	all.TopicPartitions = nil
-	if answer := r.request(all, 2).(*protocol.ElectLeadersResponse); codeIn(answer) != protocol.ErrNone || len(answer.ReplicaElectionResults) > 0 {
-		t.Errorf("all partitions: %+v", answer)
+	if response := r.request(all, 2).(*protocol.ElectLeadersResponse); codeIn(response) != protocol.ErrNone || len(response.ReplicaElectionResults) > 0 {
+		t.Errorf("all partitions: %+v", response)
 	}
 }

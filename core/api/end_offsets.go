@@ -40,12 +40,12 @@ func (h *Handlers) fetchEndOffsets(wanted []topicIDPartition, done func(map[topi
 		byLeader.Set(known.Leader, append(byLeader.At(known.Leader), topic))
 	}
 	left := 1
-	answered := func() {
+	responded := func() {
 		if left--; left == 0 {
 			done(ends)
 		}
 	}
-	ask := func(peer *wire.Peer, topics []protocol.ListOffsetsTopic) {
+	send := func(peer *wire.Peer, topics []protocol.ListOffsetsTopic) {
 		request := protocol.NewListOffsetsRequest()
 		request.ReplicaId, request.Topics = -1, topics
 		left++
@@ -60,15 +60,15 @@ func (h *Handlers) fetchEndOffsets(wanted []topicIDPartition, done func(map[topi
 				}
 				reply.Release()
 			}
-			answered()
+			responded()
 		})
 	}
 	for leader, topics := range byLeader.All {
 		if peer := h.shareCoordinator.peers.get(leader); peer != nil {
 			for part := range slices.Chunk(topics, h.maxRequestElements(protocol.KeyListOffsets)/2) { // a topic and its partition
-				ask(peer, part)
+				send(peer, part)
 			}
 		}
 	}
-	answered()
+	responded()
 }

@@ -14,17 +14,17 @@ import (
 //   - The answer comes when the decision is committed. Its markers may still be on their way then.
 func (h *Handlers) endTxn(r *wire.Request, m *protocol.EndTxnRequest) {
 	version := r.Header.RequestApiVersion
-	bumps := version >= 5
+	bumpsEpoch := version >= 5
 	h.withProducerID(func(unused int64, reply func(int64, int16, error)) {
 		h.transactions.decide(r, OperationWrite, m.TransactionalId, 0, func(t *txn.Transactions) {
-			t.End(m, bumps, unused, reply)
+			t.End(m, bumpsEpoch, unused, reply)
 			h.env.Probe.Sometimes(env.MarkTransactionEnding)
 		}, func(err error) { reply(-1, -1, err) })
 	}, func(producer int64, epoch int16, err error) {
-		answer := protocol.NewEndTxnResponse()
-		if answer.ErrorCode = txnErrorCode(err, version, producerFencedSince); err == nil && bumps {
-			answer.ProducerId, answer.ProducerEpoch = producer, epoch
+		response := protocol.NewEndTxnResponse()
+		if response.ErrorCode = txnErrorCode(err, version, producerFencedSince); err == nil && bumpsEpoch {
+			response.ProducerId, response.ProducerEpoch = producer, epoch
 		}
-		r.Answer(answer, nil)
+		r.Answer(response, nil)
 	})
 }

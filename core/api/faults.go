@@ -39,7 +39,7 @@ type Fault struct {
 var errInjectedDrop = errors.New("a fault on command has lost what belongs there")
 
 // injectFault asks for the request's fault, and has it act. It says whether somebody else goes on with the request, or nobody.
-func (h *Handlers) injectFault(r *wire.Request) (away bool) {
+func (h *Handlers) injectFault(r *wire.Request) (isHandled bool) {
 	if isInterBroker(r) {
 		return false
 	}
@@ -71,22 +71,22 @@ func (h *Handlers) injectFault(r *wire.Request) (away bool) {
 
 // injectThrottle does with an answer, and with its connection, what a quota does.
 func injectThrottle(fault *Fault, r *wire.Request) {
-	if answer := r.Given(); answer != nil {
-		fault.Throttled(answer)
+	if response := r.Given(); response != nil {
+		fault.Throttled(response)
 	}
 	r.Connection().Mute(fault.Throttle)
 }
 
 // delayOrDrop goes on when the time is over, unless what belongs there is lost.
-func (h *Handlers) delayOrDrop(delay time.Duration, lost bool, r *wire.Request, goOn func()) {
+func (h *Handlers) delayOrDrop(delay time.Duration, lost bool, r *wire.Request, resume func()) {
 	if lost {
-		goOn = func() { r.Refuse(errInjectedDrop) }
+		resume = func() { r.Refuse(errInjectedDrop) }
 	}
 	if delay == 0 {
-		goOn()
+		resume()
 		return
 	}
-	h.env.Loop.At(h.env.Loop.Now().Add(delay), goOn)
+	h.env.Loop.At(h.env.Loop.Now().Add(delay), resume)
 }
 
 // rejectByFault refuses the request as a whole, if the fault wants that, and says so. If it is about some of the things that the request names,
@@ -104,11 +104,11 @@ func (h *Handlers) rejectByFault(fault *Fault, r *wire.Request) bool {
 }
 
 // injectedError returns the error of a thing that a fault refuses, or nil.
-func injectedError(r *wire.Request, thing Thing) error {
+func injectedError(r *wire.Request, resource Thing) error {
 	if r == nil || r.Note == nil {
 		return nil
 	}
-	if fault, ok := r.Note.(*Fault); ok && fault.Of(thing) {
+	if fault, ok := r.Note.(*Fault); ok && fault.Of(resource) {
 		return fault.Error
 	}
 	return nil

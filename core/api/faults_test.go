@@ -38,8 +38,8 @@ func TestRequestsAndAnswersAreLost(t *testing.T) {
 		if q.err == nil {
 			t.Errorf("%s is lost, and the client is answered", tt.name)
 		}
-		if took, least := r.machine.Kernel.Now().Sub(began), tt.fault.Delay+tt.fault.AnswerDelay; took < least {
-			t.Errorf("%s is lost after %v, want %v", tt.name, took, least)
+		if took, minimum := r.machine.Kernel.Now().Sub(began), tt.fault.Delay+tt.fault.AnswerDelay; took < minimum {
+			t.Errorf("%s is lost after %v, want %v", tt.name, took, minimum)
 		}
 		if end := endOf(r, "led"); end != tt.stored {
 			t.Errorf("%s is lost: %d records are stored, want %d", tt.name, end, tt.stored)
@@ -102,9 +102,9 @@ func TestAFaultIsDrawnOnceARequest(t *testing.T) {
 	faults := &delayFirst{}
 	r, _, _ := newResourceHarness(t, faults)
 	faults.keys = nil
-	made := protocol.NewMetadataRequest()
-	made.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String("unheard-of")}}
-	r.request(made, 12) // the topic is made
+	created := protocol.NewMetadataRequest()
+	created.Topics = []protocol.MetadataRequestTopic{{Name: protocol.String("unheard-of")}}
+	r.request(created, 12) // the topic is made
 	waits := fetch("led", 0, 12)
 	waits.MaxWaitMs, waits.MinBytes = 3000, 1
 	r.request(waits, 12)
@@ -135,8 +135,8 @@ func TestThrottledConnectionsWait(t *testing.T) {
 	faults := &delayFirst{}
 	r, _, _ := newResourceHarness(t, faults)
 	for _, acks := range []int16{-1, 0} {
-		faults.fault = &api.Fault{Throttle: 3 * time.Second, Throttled: func(answer protocol.Message) {
-			answer.(*protocol.ProduceResponse).ThrottleTimeMs = 3000
+		faults.fault = &api.Fault{Throttle: 3 * time.Second, Throttled: func(response protocol.Message) {
+			response.(*protocol.ProduceResponse).ThrottleTimeMs = 3000
 		}}
 		began := r.machine.Kernel.Now()
 		all := r.sendOver(r.peer(), 9, produce("led", acks, batch("first"), 9), listOffsets("led", -1))
@@ -147,8 +147,8 @@ func TestThrottledConnectionsWait(t *testing.T) {
 		if acks == 0 {
 			continue
 		}
-		if answer := all[0].response.(*protocol.ProduceResponse); answer.ThrottleTimeMs != 3000 || all[0].at.Sub(began) > time.Second {
-			t.Errorf("it is answered after %v, and says %d ms", all[0].at.Sub(began), answer.ThrottleTimeMs)
+		if response := all[0].response.(*protocol.ProduceResponse); response.ThrottleTimeMs != 3000 || all[0].at.Sub(began) > time.Second {
+			t.Errorf("it is answered after %v, and says %d ms", all[0].at.Sub(began), response.ThrottleTimeMs)
 		}
 	}
 }

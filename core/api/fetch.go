@@ -54,9 +54,9 @@ func (h *Handlers) fetch(t *task.Task, r *wire.Request, m *protocol.FetchRequest
 // rejectFetchSession has the client begin a new session.
 func (h *Handlers) rejectFetchSession(r *wire.Request, err error) {
 	h.env.Probe.Sometimes(env.MarkFetchFailed)
-	answer := &protocol.FetchResponse{}
-	answer.ErrorCode, _ = errorCode(err)
-	r.Answer(answer, nil)
+	response := &protocol.FetchResponse{}
+	response.ErrorCode, _ = errorCode(err)
+	r.Answer(response, nil)
 }
 
 // fetchOp is one request until it is answered.
@@ -137,14 +137,14 @@ func (f *fetchOp) tryCompleteIn(t *task.Task) {
 		f.watcher = f.newWatcher()
 	}
 	f.read(t)
-	least := min(int(f.message.MinBytes), f.quotaBytes)
+	minBytes := min(int(f.message.MinBytes), f.quotaBytes)
 	late := f.handlers.env.Loop.Now() >= f.deadline
 	if mutant.On(mutant.ExpiredFetchSpins) {
 		late = false
 	}
 	switch {
-	case f.mustRespond || len(f.cold) == 0 && (late || least <= 0 || len(f.message.Topics) == 0 && !f.context.incremental),
-		f.bytes > 0 && f.bytes >= least:
+	case f.mustRespond || len(f.cold) == 0 && (late || minBytes <= 0 || len(f.message.Topics) == 0 && !f.context.incremental),
+		f.bytes > 0 && f.bytes >= minBytes:
 		if late && f.bytes == 0 {
 			f.handlers.env.Probe.Sometimes(env.MarkFetchTimedOut)
 		}
@@ -169,19 +169,19 @@ func (f *fetchOp) read(t *task.Task) {
 	left, n := min(int(f.message.MaxBytes), f.handlers.options.FetchBytesMax, f.quotaBytes), 0
 	for i := range f.message.Topics {
 		topic := &f.message.Topics[i]
-		answer := &f.response.Responses[i]
-		answer.Topic, answer.TopicId = topic.Topic, topic.TopicId
-		answer.Partitions = make([]protocol.FetchPartitionData, len(topic.Partitions))
+		response := &f.response.Responses[i]
+		response.Topic, response.TopicId = topic.Topic, topic.TopicId
+		response.Partitions = make([]protocol.FetchPartitionData, len(topic.Partitions))
 		for k := range topic.Partitions {
-			asked, row := &topic.Partitions[k], &answer.Partitions[k]
+			requested, row := &topic.Partitions[k], &response.Partitions[k]
 			row.Default()
-			row.PartitionIndex, row.Records.Bytes = asked.Partition, []byte{}
+			row.PartitionIndex, row.Records.Bytes = requested.Partition, []byte{}
 			row.HighWatermark, row.LastStableOffset, row.LogStartOffset = -1, -1, -1
 			if f.context.incremental {
 				f.sessionPartition = f.context.reading[n]
 				n++
 			}
-			if err := f.readPartition(topic, asked, row, left-f.bytes); err != nil {
+			if err := f.readPartition(topic, requested, row, left-f.bytes); err != nil {
 				f.handlers.env.Probe.Sometimes(env.MarkFetchFailed)
 				row.ErrorCode, _ = errorCode(err)
 				f.mustRespond = true
@@ -192,10 +192,10 @@ func (f *fetchOp) read(t *task.Task) {
 }
 
 // readPartition fills one row.
-func (f *fetchOp) readPartition(topic *protocol.FetchTopic, asked *protocol.FetchPartition, row *protocol.FetchPartitionData,
+func (f *fetchOp) readPartition(topic *protocol.FetchTopic, requested *protocol.FetchPartition, row *protocol.FetchPartitionData,
 	bytesMax int,
 ) error {
-	p, err := f.handlers.findReplica(f.authRequest(), f.operation(), topic.Topic, topic.TopicId, asked.Partition)
+	p, err := f.handlers.findReplica(f.authRequest(), f.operation(), topic.Topic, topic.TopicId, requested.Partition)
 	if err != nil {
 		f.setLeaderHint(topic, row)
 		return err
@@ -206,11 +206,11 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, asked *protocol.Fetc
 	case f.isSliced:
 		f.watch(p)
 	}
-	if err := f.checkReplica(p, asked.CurrentLeaderEpoch); err != nil {
+	if err := f.checkReplica(p, requested.CurrentLeaderEpoch); err != nil {
 		f.setLeaderHint(topic, row)
 		return err
 	}
-	offset, limit := record.Offset(asked.FetchOffset), p.VisibleEnd()
+	offset, limit := record.Offset(requested.FetchOffset), p.VisibleEnd()
 	if f.isFollower() {
 		limit = p.Log.End()
 		if err := p.CheckFollower(f.replicaID, f.message.ReplicaState.ReplicaEpoch); err != nil {
@@ -226,12 +226,12 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, asked *protocol.Fetc
 		limit = p.VisibleEnd()
 	}
 	if mutant.On(mutant.DivergedFollowerCounted) && f.isFollower() {
-		p.FollowerFetched(f.replicaID, offset, record.Offset(asked.LogStartOffset))
+		p.FollowerFetched(f.replicaID, offset, record.Offset(requested.LogStartOffset))
 	}
 	// Divergence is looked for before the end is: a follower whose log is longer than ours must learn where to cut it.
 	diverges, known := false, true
 	if offset >= p.Log.Start() {
-		diverges, known = f.checkDivergence(p, asked, row)
+		diverges, known = f.checkDivergence(p, requested, row)
 	}
 	if diverges {
 		f.mustRespond = true
@@ -242,14 +242,14 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, asked *protocol.Fetc
 		return protocol.ErrOffsetOutOfRange
 	}
 	if f.isFollower() {
-		p.FollowerFetched(f.replicaID, offset, record.Offset(asked.LogStartOffset))
+		p.FollowerFetched(f.replicaID, offset, record.Offset(requested.LogStartOffset))
 		if f.sessionPartition != nil {
 			p.FollowerStays(f.context.session.follower)
 		}
 		// Records that are gone are news, so that the follower drops them too and says so. A high watermark is news only if the follower
 		// can use it: its own does not pass what it has.
-		logStartAdvanced := asked.LogStartOffset >= 0 && asked.LogStartOffset < int64(p.Log.Start())
-		watermarkAdvanced := asked.HighWatermark >= 0 && int64(min(p.HighWatermark(), offset)) > asked.HighWatermark
+		logStartAdvanced := requested.LogStartOffset >= 0 && requested.LogStartOffset < int64(p.Log.Start())
+		watermarkAdvanced := requested.HighWatermark >= 0 && int64(min(p.HighWatermark(), offset)) > requested.HighWatermark
 		if mutant.On(mutant.WatermarkWithRecords) {
 			watermarkAdvanced = false
 		}
@@ -261,8 +261,8 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, asked *protocol.Fetc
 		}
 	}
 	f.setOffsets(p, row)
-	if nearer, has := f.preferredReadReplica(p, offset); has {
-		row.PreferredReadReplica = nearer
+	if preferred, has := f.preferredReadReplica(p, offset); has {
+		row.PreferredReadReplica = preferred
 		f.mustRespond = true
 		return nil
 	}
@@ -270,7 +270,7 @@ func (f *fetchOp) readPartition(topic *protocol.FetchTopic, asked *protocol.Fetc
 		// A follower that is not in sync is looked at with each fetch: others decide when it may be.
 		f.sessionPartition.isCaughtUp = offset >= limit && (!f.isFollower() || p.IsInSync(f.replicaID))
 	}
-	return f.readRecords(p, asked, row, offset, limit, min(bytesMax, int(asked.PartitionMaxBytes)))
+	return f.readRecords(p, requested, row, offset, limit, min(bytesMax, int(requested.PartitionMaxBytes)))
 }
 
 // setLeaderHint tells the client whom to ask, and where (KIP-951).
@@ -319,15 +319,15 @@ func (f *fetchOp) setOffsets(p *replica.Partition, row *protocol.FetchPartitionD
 
 // checkDivergence says whether the fetcher's log holds an epoch that ended earlier here, and where (KIP-595). It is not known of an epoch
 // that is newer than any here: no records may be added to those of such a history.
-func (f *fetchOp) checkDivergence(p *replica.Partition, asked *protocol.FetchPartition, row *protocol.FetchPartitionData) (diverges, known bool) {
-	if asked.LastFetchedEpoch < 0 {
+func (f *fetchOp) checkDivergence(p *replica.Partition, requested *protocol.FetchPartition, row *protocol.FetchPartitionData) (diverges, known bool) {
+	if requested.LastFetchedEpoch < 0 {
 		return false, true
 	}
-	epoch, end := p.Log.Epochs().EndOf(record.LeaderEpoch(asked.LastFetchedEpoch), p.Log.End())
-	if f.isFollower() && asked.LogStartOffset < int64(p.Log.Start()) {
-		epoch, end = p.Log.Epochs().EndForFollower(record.LeaderEpoch(asked.LastFetchedEpoch), p.Log.Start(), p.Log.End())
+	epoch, end := p.Log.Epochs().EndOf(record.LeaderEpoch(requested.LastFetchedEpoch), p.Log.End())
+	if f.isFollower() && requested.LogStartOffset < int64(p.Log.Start()) {
+		epoch, end = p.Log.Epochs().EndForFollower(record.LeaderEpoch(requested.LastFetchedEpoch), p.Log.Start(), p.Log.End())
 	}
-	if epoch == record.LeaderEpoch(asked.LastFetchedEpoch) && int64(end) >= asked.FetchOffset || epoch < 0 {
+	if epoch == record.LeaderEpoch(requested.LastFetchedEpoch) && int64(end) >= requested.FetchOffset || epoch < 0 {
 		return false, epoch >= 0
 	}
 	row.DivergingEpoch = protocol.FetchEpochEndOffset{Epoch: int32(epoch), EndOffset: int64(end)}
@@ -336,18 +336,18 @@ func (f *fetchOp) checkDivergence(p *replica.Partition, asked *protocol.FetchPar
 }
 
 // readRecords reads batches into the row.
-func (f *fetchOp) readRecords(p *replica.Partition, asked *protocol.FetchPartition, row *protocol.FetchPartitionData,
+func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPartition, row *protocol.FetchPartitionData,
 	offset, limit record.Offset, bytesMax int,
 ) error {
 	if offset >= limit || bytesMax <= 0 && f.bytes > 0 {
 		return nil
 	}
 	if f.isFollower() {
-		most := p.MayCopy(f.replicaID)
-		if most == 0 {
+		limit := p.MayCopy(f.replicaID)
+		if limit == 0 {
 			return nil
 		}
-		bytesMax = min(bytesMax, most)
+		bytesMax = min(bytesMax, limit)
 	}
 	if mutant.On(mutant.BatchSentAgain) && !f.isFollower() && offset > p.Log.Start() {
 		offset--
@@ -571,9 +571,9 @@ func rejectFetch(m *protocol.FetchRequest, err error) *protocol.FetchResponse {
 }
 
 // adaptFetch: from version 13 on clients look at the error of the whole alone.
-func adaptFetch(version int16, answer *protocol.FetchResponse) {
+func adaptFetch(version int16, response *protocol.FetchResponse) {
 	if version >= 13 {
-		answer.Responses = nil
+		response.Responses = nil
 	}
 }
 

@@ -32,7 +32,7 @@ func (f *fetchOp) preferredReadReplica(p *replica.Partition, offset record.Offse
 	if own, ok := h.image().Brokers.Get(h.options.Self); ok && own.Rack.Value == rack {
 		return 0, false
 	}
-	most := record.Offset(-1)
+	highestEnd := record.Offset(-1)
 	for _, other := range p.ISR() {
 		b, known := h.image().Brokers.Get(other)
 		if !known || b.Fenced || b.Stopping || b.Rack.Value != rack {
@@ -41,8 +41,8 @@ func (f *fetchOp) preferredReadReplica(p *replica.Partition, offset record.Offse
 		if _, isReached := h.endpoint(f.request, b); !isReached {
 			continue
 		}
-		if start, end := p.FollowerHolds(other); start <= offset && offset <= end && end > most {
-			id, has, most = other, true, end
+		if start, end := p.FollowerHolds(other); start <= offset && offset <= end && end > highestEnd {
+			id, has, highestEnd = other, true, end
 		}
 	}
 	return id, has

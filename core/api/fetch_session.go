@@ -56,8 +56,8 @@ type cachedPartition struct {
 // update notes what an incremental request adds, alters and takes away. It says whether there is room for that.
 func (all *fetchSessionCache) update(t *task.Task, s *fetchSession, m *protocol.FetchRequest) bool {
 	for i := range m.Topics {
-		for _, asked := range m.Topics[i].Partitions {
-			if all.upsertPartition(s, &m.Topics[i], asked); s.replicaID < 0 && all.partitionCount > all.maxPartitions {
+		for _, requested := range m.Topics[i].Partitions {
+			if all.upsertPartition(s, &m.Topics[i], requested); s.replicaID < 0 && all.partitionCount > all.maxPartitions {
 				return false
 			}
 			all.slicer.charge(t, 1)
@@ -82,8 +82,8 @@ func (all *fetchSessionCache) update(t *task.Task, s *fetchSession, m *protocol.
 }
 
 // upsertPartition notes that the session has a partition, and what is asked of it.
-func (all *fetchSessionCache) upsertPartition(s *fetchSession, topic *protocol.FetchTopic, asked protocol.FetchPartition) {
-	key := fetchSessionKey{topic.Topic, topic.TopicId, asked.Partition}
+func (all *fetchSessionCache) upsertPartition(s *fetchSession, topic *protocol.FetchTopic, requested protocol.FetchPartition) {
+	key := fetchSessionKey{topic.Topic, topic.TopicId, requested.Partition}
 	p := s.partitions[key]
 	if p == nil {
 		p = &cachedPartition{session: s, key: key, highWatermark: -1, logStart: -1}
@@ -96,9 +96,9 @@ func (all *fetchSessionCache) upsertPartition(s *fetchSession, topic *protocol.F
 		all.addPartitionCount(s, 1)
 	}
 	if mutant.On(mutant.SessionKeepsOldOffset) && p.request.PartitionMaxBytes != 0 {
-		asked = p.request
+		requested = p.request
 	}
-	p.request = asked
+	p.request = requested
 	p.markDirty()
 }
 
@@ -214,15 +214,15 @@ func (c *fetchContext) requeue() {
 }
 
 // finishUnsent ends a look without an answer. What the client was not told stays due.
-func (c *fetchContext) finishUnsent(answer *protocol.FetchResponse) {
+func (c *fetchContext) finishUnsent(response *protocol.FetchResponse) {
 	if !c.incremental {
 		return
 	}
 	n := 0
-	for i := range answer.Responses {
-		for k := range answer.Responses[i].Partitions {
+	for i := range response.Responses {
+		for k := range response.Responses[i].Partitions {
 			p := c.reading[n]
-			p.isCaughtUp = p.isCaughtUp && !p.hasChanged(&answer.Responses[i].Partitions[k])
+			p.isCaughtUp = p.isCaughtUp && !p.hasChanged(&response.Responses[i].Partitions[k])
 			n++
 		}
 	}
@@ -231,26 +231,26 @@ func (c *fetchContext) finishUnsent(answer *protocol.FetchResponse) {
 
 // finishResponse makes the answer what the session wants: of an incremental one, only what is news; a new session's id in a full
 // one.
-func (c *fetchContext) finishResponse(t *task.Task, answer *protocol.FetchResponse) {
+func (c *fetchContext) finishResponse(t *task.Task, response *protocol.FetchResponse) {
 	switch {
 	case c.createsSession:
 		if c.session = c.cache.create(t, c); c.session != nil {
-			answer.SessionId = c.session.id
+			response.SessionId = c.session.id
 			c.takeDirty()
-			c.recordFullResponse(t, answer)
+			c.recordFullResponse(t, response)
 			c.requeue()
 		}
 	case c.incremental:
-		answer.SessionId = c.session.id
-		c.trimResponse(answer)
+		response.SessionId = c.session.id
+		c.trimResponse(response)
 		c.requeue()
 	}
 }
 
 // recordFullResponse notes what the client is told by the answer to a full fetch.
-func (c *fetchContext) recordFullResponse(t *task.Task, answer *protocol.FetchResponse) {
-	for i := range answer.Responses {
-		topic := &answer.Responses[i]
+func (c *fetchContext) recordFullResponse(t *task.Task, response *protocol.FetchResponse) {
+	for i := range response.Responses {
+		topic := &response.Responses[i]
 		for k := range topic.Partitions {
 			if p := c.session.partitions[fetchSessionKey{topic.Topic, topic.TopicId, topic.Partitions[k].PartitionIndex}]; p != nil {
 				p.recordSent(&topic.Partitions[k])
@@ -261,10 +261,10 @@ func (c *fetchContext) recordFullResponse(t *task.Task, answer *protocol.FetchRe
 }
 
 // trimResponse notes what the client is told, and takes out of the answer what it knows.
-func (c *fetchContext) trimResponse(answer *protocol.FetchResponse) {
+func (c *fetchContext) trimResponse(response *protocol.FetchResponse) {
 	n := 0
-	topics := answer.Responses[:0]
-	for _, topic := range answer.Responses {
+	topics := response.Responses[:0]
+	for _, topic := range response.Responses {
 		rows := topic.Partitions[:0]
 		for i := range topic.Partitions {
 			p, row := c.reading[n], &topic.Partitions[i]
@@ -277,7 +277,7 @@ func (c *fetchContext) trimResponse(answer *protocol.FetchResponse) {
 			topics = append(topics, topic)
 		}
 	}
-	answer.Responses = topics
+	response.Responses = topics
 }
 
 // hasChanged says whether the client does not know what the row says.

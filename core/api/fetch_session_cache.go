@@ -40,9 +40,9 @@ type fetchSessionCache struct {
 	partitionCount int                     // in all of clients'
 }
 
-func newFetchSessionCache(e env.Env, turns *timeSlicer, replicas *replica.Manager, most int) *fetchSessionCache {
+func newFetchSessionCache(e env.Env, turns *timeSlicer, replicas *replica.Manager, maxSessions int) *fetchSessionCache {
 	return &fetchSessionCache{
-		env: e, slicer: turns, replicas: replicas, maxSessions: most, maxPartitions: e.Limits.Of(env.LimitSessions),
+		env: e, slicer: turns, replicas: replicas, maxSessions: maxSessions, maxPartitions: e.Limits.Of(env.LimitSessions),
 		evictAfter: time.Duration(e.Limits.Of(env.LimitSessionIdle)) * time.Millisecond, byID: make(map[int32]*fetchSession), byFollower: make(map[int32]*fetchSession),
 	}
 }
@@ -102,8 +102,8 @@ func (all *fetchSessionCache) newContext(
 	if s.follower != nil {
 		s.follower.Fetched()
 	}
-	isRoom := all.update(t, s, m)
-	if s.isUpdating = false; !isRoom {
+	fits := all.update(t, s, m)
+	if s.isUpdating = false; !fits {
 		all.remove(s)
 		return nil, fmt.Errorf("%w: it outgrew what all sessions may hold", protocol.ErrFetchSessionIdNotFound)
 	}
@@ -156,8 +156,8 @@ func (all *fetchSessionCache) create(t *task.Task, c *fetchContext) *fetchSessio
 	all.byID[s.id] = s
 	all.lru = append(all.lru, s)
 	for i := range c.topics {
-		for _, asked := range c.topics[i].Partitions {
-			all.upsertPartition(s, &c.topics[i], asked)
+		for _, requested := range c.topics[i].Partitions {
+			all.upsertPartition(s, &c.topics[i], requested)
 			all.slicer.charge(t, 1)
 		}
 	}
@@ -192,20 +192,20 @@ func (all *fetchSessionCache) tryEvict(count int, follower bool) bool {
 		all.remove(stale)
 		return true
 	}
-	var least *fetchSession
+	var victim *fetchSession
 	for _, s := range all.lru {
 		isFollower := s.replicaID >= 0
 		if now <= s.createdAt.Add(all.evictAfter) || isFollower && !follower || len(s.partitions) >= count && isFollower == follower {
 			continue
 		}
-		if least == nil || evictsBefore(s, least) {
-			least = s
+		if victim == nil || evictsBefore(s, victim) {
+			victim = s
 		}
 	}
-	if least == nil {
+	if victim == nil {
 		return false
 	}
-	all.remove(least)
+	all.remove(victim)
 	return true
 }
 

@@ -40,16 +40,16 @@ func sessionFetchRequest(version int16, id, epoch int32, topics ...string) *prot
 // sessionFetch asks, and renders what comes: the error or the session's id, and the topics with their bytes or errors.
 func (r *harness) sessionFetch(version int16, m *protocol.FetchRequest) (int32, string) {
 	r.t.Helper()
-	answer := r.request(m, version).(*protocol.FetchResponse)
-	if answer.ErrorCode != protocol.ErrNone {
-		return answer.SessionId, errorName(answer.ErrorCode)
+	response := r.request(m, version).(*protocol.FetchResponse)
+	if response.ErrorCode != protocol.ErrNone {
+		return response.SessionId, errorName(response.ErrorCode)
 	}
 	names := map[protocol.UUID]string{}
 	for _, name := range []string{"led", "small", "halted", "elsewhere", "followed"} {
 		names[idOf(name)] = name
 	}
 	text := []string{}
-	for _, topic := range answer.Responses {
+	for _, topic := range response.Responses {
 		for _, p := range topic.Partitions {
 			what := fmt.Sprintf("%s%s:%d", topic.Topic, names[topic.TopicId], p.Records.Len())
 			if p.ErrorCode != protocol.ErrNone {
@@ -58,7 +58,7 @@ func (r *harness) sessionFetch(version int16, m *protocol.FetchRequest) (int32, 
 			text = append(text, what)
 		}
 	}
-	return answer.SessionId, strings.Join(text, " ")
+	return response.SessionId, strings.Join(text, " ")
 }
 
 func (r *harness) wantSessionFetch(version int16, m *protocol.FetchRequest, wantID int32, want string) {
@@ -130,8 +130,8 @@ func TestASessionsFetchWaits(t *testing.T) {
 	}
 	r.mustProduce("led", batch("a"))
 	r.waitUntil("the answer", func() bool { return q.done })
-	if answer := q.response.(*protocol.FetchResponse); len(answer.Responses) != 1 || answer.Responses[0].Topic != "led" {
-		t.Errorf("%+v", answer)
+	if response := q.response.(*protocol.FetchResponse); len(response.Responses) != 1 || response.Responses[0].Topic != "led" {
+		t.Errorf("%+v", response)
 	}
 }
 

@@ -144,10 +144,10 @@ func TestARefusedFetchNamesTheLeader(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.registerSecondBroker(false)
 	for _, topic := range []string{"followed", "elsewhere"} {
-		answer := r.request(fetch(topic, 0, 16), 16).(*protocol.FetchResponse)
-		leader, want := answer.Responses[0].Partitions[0].CurrentLeader, []protocol.FetchNodeEndpoint{{NodeId: 2, Host: "n9", Port: 9092, Rack: protocol.String("")}}
-		if leader.LeaderId != 2 || leader.LeaderEpoch != 3 || !slices.Equal(answer.NodeEndpoints, want) {
-			t.Errorf("%s: %+v at %+v, want %+v", topic, leader, answer.NodeEndpoints, want)
+		response := r.request(fetch(topic, 0, 16), 16).(*protocol.FetchResponse)
+		leader, want := response.Responses[0].Partitions[0].CurrentLeader, []protocol.FetchNodeEndpoint{{NodeId: 2, Host: "n9", Port: 9092, Rack: protocol.String("")}}
+		if leader.LeaderId != 2 || leader.LeaderEpoch != 3 || !slices.Equal(response.NodeEndpoints, want) {
+			t.Errorf("%s: %+v at %+v, want %+v", topic, leader, response.NodeEndpoints, want)
 		}
 	}
 }
@@ -221,9 +221,9 @@ func TestFetchTakesNoMoreThanItIsAllowedButAlwaysTheFirstBatch(t *testing.T) {
 	two := fetch("led", 5, 12)
 	two.MaxBytes = 1
 	two.Topics = append(two.Topics, fetch("small", 0, 12).Topics[0], fetch("third", 0, 12).Topics[0])
-	answer := r.request(two, 12).(*protocol.FetchResponse)
+	response := r.request(two, 12).(*protocol.FetchResponse)
 	var got [][]string
-	for _, topic := range answer.Responses {
+	for _, topic := range response.Responses {
 		got = append(got, valuesOf(topic.Partitions[0].Records.Bytes))
 	}
 	if fmt.Sprint(got) != "[[] [0] []]" {

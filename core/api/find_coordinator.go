@@ -29,7 +29,7 @@ func (h *Handlers) findCoordinator(r *wire.Request, m *protocol.FindCoordinatorR
 	if r.Header.RequestApiVersion < 4 {
 		keys = []string{m.Key}
 	}
-	answer := func() {
+	respond := func() {
 		rows := make([]protocol.Coordinator, len(keys))
 		for i, key := range keys {
 			rows[i] = h.coordinatorResult(r, m.KeyType, key)
@@ -37,23 +37,23 @@ func (h *Handlers) findCoordinator(r *wire.Request, m *protocol.FindCoordinatorR
 		h.respondFindCoordinator(r, rows)
 	}
 	if !slices.ContainsFunc(keys, func(id string) bool { return h.authorizeCoordinatorKey(r, m.KeyType, id) == nil }) {
-		answer() // nobody is to have a topic made
+		respond() // nobody is to have a topic made
 		return
 	}
 	switch m.KeyType {
 	case coordinatorTypeGroup:
-		h.groups.topic.ensure(answer)
+		h.groups.topic.ensure(respond)
 	case coordinatorTypeTransaction:
 		if err := h.transactions.checkSupported(); err != nil {
 			h.transactions.logUnsupported(err)
-			answer()
+			respond()
 			return
 		}
-		h.transactions.topic.ensure(answer)
+		h.transactions.topic.ensure(respond)
 	case coordinatorTypeShare:
-		h.shareCoordinator.topic.ensure(answer)
+		h.shareCoordinator.topic.ensure(respond)
 	default:
-		answer()
+		respond()
 	}
 }
 
@@ -132,34 +132,34 @@ func (h *Handlers) lookupCoordinator(kind int8, id string) (*metadata.Broker, er
 
 // respondFindCoordinator answers in the shape of the version. Before version 4 there is one coordinator, without a row.
 func (h *Handlers) respondFindCoordinator(r *wire.Request, rows []protocol.Coordinator) {
-	answer := &protocol.FindCoordinatorResponse{}
-	answer.Default()
+	response := &protocol.FindCoordinatorResponse{}
+	response.Default()
 	if r.Header.RequestApiVersion >= 4 {
-		answer.Coordinators = rows
-		r.Answer(answer, nil)
+		response.Coordinators = rows
+		r.Answer(response, nil)
 		return
 	}
-	answer.ErrorCode, answer.NodeId, answer.Host, answer.Port = rows[0].ErrorCode, rows[0].NodeId, rows[0].Host, rows[0].Port
+	response.ErrorCode, response.NodeId, response.Host, response.Port = rows[0].ErrorCode, rows[0].NodeId, rows[0].Host, rows[0].Port
 	if r.Header.RequestApiVersion >= 1 {
-		answer.ErrorMessage = rows[0].ErrorMessage
+		response.ErrorMessage = rows[0].ErrorMessage
 	}
-	r.Answer(answer, nil)
+	r.Answer(response, nil)
 }
 
 func rejectFindCoordinator(m *protocol.FindCoordinatorRequest, err error) *protocol.FindCoordinatorResponse {
-	answer := protocol.NewFindCoordinatorResponse()
-	answer.NodeId, answer.Port = -1, -1
-	answer.ErrorCode, answer.ErrorMessage = errorCode(err)
-	answer.Coordinators = mapSlice(m.CoordinatorKeys, func(key *string) protocol.Coordinator {
-		return protocol.Coordinator{Key: *key, NodeId: -1, Port: -1, ErrorCode: answer.ErrorCode, ErrorMessage: answer.ErrorMessage}
+	response := protocol.NewFindCoordinatorResponse()
+	response.NodeId, response.Port = -1, -1
+	response.ErrorCode, response.ErrorMessage = errorCode(err)
+	response.Coordinators = mapSlice(m.CoordinatorKeys, func(key *string) protocol.Coordinator {
+		return protocol.Coordinator{Key: *key, NodeId: -1, Port: -1, ErrorCode: response.ErrorCode, ErrorMessage: response.ErrorMessage}
 	})
-	return answer
+	return response
 }
 
 // adaptFindCoordinator: from version 4 on each coordinator has the error.
-func adaptFindCoordinator(version int16, answer *protocol.FindCoordinatorResponse) {
+func adaptFindCoordinator(version int16, response *protocol.FindCoordinatorResponse) {
 	if version >= 4 {
-		*answer = protocol.FindCoordinatorResponse{Coordinators: answer.Coordinators}
+		*response = protocol.FindCoordinatorResponse{Coordinators: response.Coordinators}
 	}
 }
 

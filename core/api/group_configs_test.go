@@ -17,11 +17,11 @@ func TestAGroupsSettingsHoldForItsMembers(t *testing.T) {
 		m := protocol.NewConsumerGroupHeartbeatRequest()
 		m.GroupId, m.MemberId, m.RebalanceTimeoutMs, m.SubscribedTopicNames = group, "one", 20_000, []string{"orders"}
 		m.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
-		answer := r.request(m, 1).(*protocol.ConsumerGroupHeartbeatResponse)
-		if answer.ErrorCode != protocol.ErrNone {
-			t.Fatalf("%s: %s", group, answer.ErrorMessage.Value)
+		response := r.request(m, 1).(*protocol.ConsumerGroupHeartbeatResponse)
+		if response.ErrorCode != protocol.ErrNone {
+			t.Fatalf("%s: %s", group, response.ErrorMessage.Value)
 		}
-		return answer.HeartbeatIntervalMs
+		return response.HeartbeatIntervalMs
 	}
 	r.mustAlter(groups, "billing", configOp(opSet, "consumer.heartbeat.interval.ms", "7000"))
 	if got, other := interval("billing"), interval("shipping"); got != 7000 || other != 5000 {

@@ -36,9 +36,9 @@ func newGroupCoordinator(h *Handlers) *groupCoordinator {
 	g.topic = internalTopic{handlers: h, options: &h.options.Groups.Topic, name: offsetsTopic, usedBy: "consumer groups"}
 	settings := h.options.Groups.Groups
 	settings.Share.AskStates = func(m protocol.Message, done func(protocol.Message)) {
-		h.shareCoordinator.Send(m, func(answer protocol.Message) {
+		h.shareCoordinator.Send(m, func(response protocol.Message) {
 			h.env.Probe.Sometimes(env.MarkQueueBegun)
-			done(answer)
+			done(response)
 		})
 	}
 	o := h.options.Groups.Coordinator
@@ -124,20 +124,20 @@ func checkGroupID(group string) error {
 
 // decide has the group's state machine decide about a request. refuse is called when there is no machine for it here, or nothing can be
 // written; with Kafka's code for that.
-func (g *groupCoordinator) decide(r *wire.Request, o Operation, id string, bytes int, decide func(*group.Groups), refuse func(error)) {
+func (g *groupCoordinator) decide(r *wire.Request, o Operation, id string, bytes int, decide func(*group.Groups), reject func(error)) {
 	shard, err := g.shardOf(r, o, id)
 	if err != nil {
-		refuse(err)
+		reject(err)
 		return
 	}
-	shard.Decide(bytes, func() { decide(shard.Machine()) }, func(err error) { refuse(coordinatorError(err)) })
+	shard.Decide(bytes, func() { decide(shard.Machine()) }, func(err error) { reject(coordinatorError(err)) })
 }
 
 // read is decide for what appends nothing.
-func (g *groupCoordinator) read(r *wire.Request, o Operation, id string, decide func(*group.Groups), refuse func(error)) {
+func (g *groupCoordinator) read(r *wire.Request, o Operation, id string, decide func(*group.Groups), reject func(error)) {
 	shard, err := g.shardOf(r, o, id)
 	if err != nil {
-		refuse(err)
+		reject(err)
 		return
 	}
 	shard.Look(func() { decide(shard.Machine()) })
@@ -161,12 +161,12 @@ func responder[A any, M interface {
 	*A
 	protocol.Message
 }](r *wire.Request, fail func(error)) func(*A, error) {
-	return func(answer *A, err error) {
+	return func(response *A, err error) {
 		if err != nil {
 			fail(coordinatorError(err))
 			return
 		}
-		r.Answer(M(answer), nil)
+		r.Answer(M(response), nil)
 	}
 }
 
@@ -192,12 +192,12 @@ func (h *Handlers) TopicsDeleted() {
 // GroupOffsets walks the offsets that the groups coordinated here have committed.
 func (h *Handlers) GroupOffsets(yield func(group, topic string, partition int32, offset int64) bool) {
 	for s := range h.groups.All {
-		goesOn := true
+		more := true
 		s.Machine().Offsets(func(group, topic string, partition int32, offset int64) bool {
-			goesOn = yield(group, topic, partition, offset)
-			return goesOn
+			more = yield(group, topic, partition, offset)
+			return more
 		})
-		if !goesOn {
+		if !more {
 			return
 		}
 	}

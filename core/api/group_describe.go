@@ -18,9 +18,9 @@ type groupDescriber[Row any] struct {
 }
 
 // describeEachGroup has the coordinator of each group describe it, and calls answer with all rows.
-func describeEachGroup[Row any](h *Handlers, r *wire.Request, d *groupDescriber[Row], answer func([]Row)) {
+func describeEachGroup[Row any](h *Handlers, r *wire.Request, d *groupDescriber[Row], respond func([]Row)) {
 	rows := make([]Row, len(d.groups))
-	fanOut(len(d.groups), func() { answer(rows) }, func(i int, done func()) {
+	fanOut(len(d.groups), func() { respond(rows) }, func(i int, done func()) {
 		id := d.groups[i]
 		fail := func(err error) {
 			rows[i] = d.errorResult(id, err)
@@ -51,6 +51,6 @@ func describeEachGroup[Row any](h *Handlers, r *wire.Request, d *groupDescriber[
 }
 
 // groupErrors returns the rows of a request that is refused as a whole.
-func groupErrors[Row any](groups []string, err error, refused func(string, error) Row) []Row {
-	return mapSlice(groups, func(id *string) Row { return refused(*id, err) })
+func groupErrors[Row any](groups []string, err error, rejected func(string, error) Row) []Row {
+	return mapSlice(groups, func(id *string) Row { return rejected(*id, err) })
 }

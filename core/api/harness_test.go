@@ -41,15 +41,15 @@ type harness struct {
 func plainDisk(_ *harness, d env.Disk) env.Disk { return d }
 
 // newHarness starts a broker.
-func newHarness(t testing.TB, given ...string) *harness {
+func newHarness(t testing.TB, configs ...string) *harness {
 	t.Helper()
 	r := &harness{wrap: plainDisk}
-	r.open(t, given)
+	r.open(t, configs)
 	return r
 }
 
 // open builds the world, with a disk that wrap makes of the simulated one, and starts the broker.
-func (r *harness) open(t testing.TB, given []string) {
+func (r *harness) open(t testing.TB, configs []string) {
 	t.Helper()
 	w, disk := simworld.New(env.NewRandom(11, 12)), simdisk.Plain(simdisk.Ordered)
 	r.t, r.machine, r.clientMachine = t, w.Add(disk), w.Add(disk)
@@ -60,8 +60,8 @@ func (r *harness) open(t testing.TB, given []string) {
 		{Name: "arena.max.bytes", Value: "1048576"},
 		{Name: "arena.chunk.bytes", Value: "65536"},
 	}
-	for i := 0; i < len(given); i += 2 {
-		pairs = append(pairs, config.Pair{Name: given[i], Value: given[i+1]})
+	for i := 0; i < len(configs); i += 2 {
+		pairs = append(pairs, config.Pair{Name: configs[i], Value: configs[i+1]})
 	}
 	var err error
 	if r.config, _, err = config.Parse(pairs); err != nil {
@@ -79,7 +79,7 @@ func (r *harness) start() {
 	r.env = e
 	r.broker = core.Open(e, core.Options{
 		Settings: r.config, Listeners: config.PlainListener("n0:9092"), Folder: "data", ClusterID: "cluster",
-		Faults: r.faults, May: func(q *wire.Request, right api.Right) bool { return r.authorizer == nil || r.authorizer(q, right) },
+		Faults: r.faults, May: func(q *wire.Request, action api.Right) bool { return r.authorizer == nil || r.authorizer(q, action) },
 	})
 	var failed error
 	r.broker.Ready().Then(func(_ core.Started, err error) { failed = err })
@@ -221,9 +221,9 @@ func idOf(name string) (id protocol.UUID) {
 }
 
 // newScriptedHarness starts a broker that knows topics of every kind.
-func newScriptedHarness(t testing.TB, given ...string) *harness {
+func newScriptedHarness(t testing.TB, configs ...string) *harness {
 	t.Helper()
-	r := newHarness(t, append([]string{"replica.lag.time.max.ms", "86400000"}, given...)...) // who follows here is never missed
+	r := newHarness(t, append([]string{"replica.lag.time.max.ms", "86400000"}, configs...)...) // who follows here is never missed
 	me, both := []int32{1}, []int32{1, 2}
 	r.publish(topic("led", 1, me, me)...)
 	r.publish(topic("followed", 2, both, both)...)

@@ -13,11 +13,11 @@ import (
 //   - While the group is read from the log the answer is no error: Java's client knows none for that.
 func (h *Handlers) heartbeat(r *wire.Request, m *protocol.HeartbeatRequest) {
 	fail := func(err error) {
-		answer := protocol.NewHeartbeatResponse()
-		if answer.ErrorCode, _ = errorCode(err); answer.ErrorCode == protocol.ErrCoordinatorLoadInProgress {
-			answer.ErrorCode = protocol.ErrNone
+		response := protocol.NewHeartbeatResponse()
+		if response.ErrorCode, _ = errorCode(err); response.ErrorCode == protocol.ErrCoordinatorLoadInProgress {
+			response.ErrorCode = protocol.ErrNone
 		}
-		r.Answer(answer, nil)
+		r.Answer(response, nil)
 	}
 	if err := checkGroupID(m.GroupId); err != nil {
 		fail(err)

@@ -42,26 +42,26 @@ func incrementalAlterConfigsItems() *itemAccessor {
 func decideIncrementalAlterConfigs(
 	s Seat, m *protocol.IncrementalAlterConfigsRequest, done func(*protocol.IncrementalAlterConfigsResponse),
 ) {
-	records, answer := s.Controller().IncrementalAlterConfigs(m)
-	commitResults(s, records, answer.Responses,
+	records, response := s.Controller().IncrementalAlterConfigs(m)
+	commitResults(s, records, response.Responses,
 		func(row *protocol.IncrementalAlterConfigsResourceResponse) (*protocol.Error, *protocol.NullString) {
 			return &row.ErrorCode, &row.ErrorMessage
 		}, func(err error) {
 			s.Tell(configLogLines(records, err))
-			done(answer)
+			done(response)
 		})
 	s.ElectUnclean()
 }
 
 func rejectIncrementalAlterConfigs(m *protocol.IncrementalAlterConfigsRequest, err error) *protocol.IncrementalAlterConfigsResponse {
-	answer := protocol.NewIncrementalAlterConfigsResponse()
+	response := protocol.NewIncrementalAlterConfigsResponse()
 	code, text := errorCode(err)
 	for i := range m.Resources {
-		answer.Responses = append(answer.Responses, protocol.IncrementalAlterConfigsResourceResponse{
+		response.Responses = append(response.Responses, protocol.IncrementalAlterConfigsResourceResponse{
 			ResourceType: m.Resources[i].ResourceType, ResourceName: m.Resources[i].ResourceName, ErrorCode: code, ErrorMessage: text,
 		})
 	}
-	return answer
+	return response
 }
 
 func incrementalAlterConfigsResources(m *protocol.IncrementalAlterConfigsRequest, name resourceVisitor) {

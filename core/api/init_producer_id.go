@@ -43,15 +43,15 @@ func (h *Handlers) initProducerID(r *wire.Request, m *protocol.InitProducerIdReq
 		return
 	}
 	h.nextProducerID(func(id int64, err error) {
-		answer := &protocol.InitProducerIdResponse{ProducerId: id}
+		response := &protocol.InitProducerIdResponse{ProducerId: id}
 		if err != nil {
-			answer.ErrorCode, _ = errorCode(err)
-			if answer.ErrorCode == protocol.ErrNotController || answer.ErrorCode == protocol.ErrRequestTimedOut {
-				answer.ErrorCode = protocol.ErrCoordinatorLoadInProgress
+			response.ErrorCode, _ = errorCode(err)
+			if response.ErrorCode == protocol.ErrNotController || response.ErrorCode == protocol.ErrRequestTimedOut {
+				response.ErrorCode = protocol.ErrCoordinatorLoadInProgress
 			}
-			answer.ProducerId, answer.ProducerEpoch = -1, -1
+			response.ProducerId, response.ProducerEpoch = -1, -1
 		}
-		r.Answer(answer, nil)
+		r.Answer(response, nil)
 	})
 }
 
@@ -90,11 +90,11 @@ func (h *Handlers) nextProducerID(done func(int64, error)) {
 	m.BrokerId, m.BrokerEpoch = h.options.Self, h.options.Epoch()
 	h.controller.Ask(m, func(a protocol.Message) {
 		var err error
-		answer := a.(*protocol.AllocateProducerIdsResponse)
-		if answer.ErrorCode == protocol.ErrNone { // else nobody knows that they are taken, and they will be given again
-			p.next, p.end = answer.ProducerIdStart, answer.ProducerIdStart+int64(answer.ProducerIdLen)
+		response := a.(*protocol.AllocateProducerIdsResponse)
+		if response.ErrorCode == protocol.ErrNone { // else nobody knows that they are taken, and they will be given again
+			p.next, p.end = response.ProducerIdStart, response.ProducerIdStart+int64(response.ProducerIdLen)
 		} else {
-			err = answer.ErrorCode
+			err = response.ErrorCode
 		}
 		waiting := p.waiting
 		p.waiting = nil

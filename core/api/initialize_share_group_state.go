@@ -14,7 +14,7 @@ import (
 //   - A request that comes twice, or late, changes nothing: each state epoch begins once.
 type initializeStateAPI struct{}
 
-func (initializeStateAPI) calls(m protocol.Message) (all []stateCall) {
+func (initializeStateAPI) listCalls(m protocol.Message) (all []stateCall) {
 	request := m.(*protocol.InitializeShareGroupStateRequest)
 	for _, t := range request.Topics {
 		for _, p := range t.Partitions {
@@ -48,8 +48,8 @@ func (initializeStateAPI) newResponse(m protocol.Message, replies stateReplies) 
 	return &protocol.InitializeShareGroupStateResponse{Results: mapSlice(topics, topic)}
 }
 
-func (initializeStateAPI) parseResponse(answer protocol.Message) stateReply {
-	results := answer.(*protocol.InitializeShareGroupStateResponse).Results
+func (initializeStateAPI) parseResponse(response protocol.Message) stateReply {
+	results := response.(*protocol.InitializeShareGroupStateResponse).Results
 	if len(results) != 1 || len(results[0].Partitions) != 1 {
 		return stateReply{err: protocol.ErrCoordinatorNotAvailable}
 	}

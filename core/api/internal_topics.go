@@ -44,23 +44,23 @@ func (t *internalTopic) ensure(done func()) {
 		replicas = defaultInternalReplicas
 	}
 	replicas = max(1, min(replicas, image.Brokers.Len())) // nobody need wait for more brokers; one that is away comes back
-	setting := func(name, value string) protocol.CreatableTopicConfig {
+	topicConfig := func(name, value string) protocol.CreatableTopicConfig {
 		return protocol.CreatableTopicConfig{Name: name, Value: protocol.String(value)}
 	}
-	policy := []protocol.CreatableTopicConfig{setting("cleanup.policy", "compact")}
+	policy := []protocol.CreatableTopicConfig{topicConfig("cleanup.policy", "compact")}
 	if t.retainsAll {
-		policy = []protocol.CreatableTopicConfig{setting("cleanup.policy", "delete"), setting("retention.ms", "-1"), setting("retention.bytes", "-1")}
+		policy = []protocol.CreatableTopicConfig{topicConfig("cleanup.policy", "delete"), topicConfig("retention.ms", "-1"), topicConfig("retention.bytes", "-1")}
 	}
 	topic := protocol.CreatableTopic{
 		Name: t.name, NumPartitions: t.options.Partitions, ReplicationFactor: int16(replicas),
-		Configs: append(policy, setting("compression.type", "producer"), setting("segment.bytes", strconv.Itoa(t.options.SegmentBytes))),
+		Configs: append(policy, topicConfig("compression.type", "producer"), topicConfig("segment.bytes", strconv.Itoa(t.options.SegmentBytes))),
 	}
 	if t.options.MinISR > 0 {
-		topic.Configs = append(topic.Configs, setting("min.insync.replicas", strconv.Itoa(min(t.options.MinISR, replicas))))
+		topic.Configs = append(topic.Configs, topicConfig("min.insync.replicas", strconv.Itoa(min(t.options.MinISR, replicas))))
 	}
 	request := &protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{topic}, TimeoutMs: 30_000}
-	h.controller.Ask(request, func(answer protocol.Message) {
-		if row := &answer.(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrNone && row.ErrorCode != protocol.ErrTopicAlreadyExists {
+	h.controller.Ask(request, func(response protocol.Message) {
+		if row := &response.(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrNone && row.ErrorCode != protocol.ErrTopicAlreadyExists {
 			h.env.Talk.Say(fmt.Sprintf("%s have to wait, since %s can't be made: %s: %s", t.usedBy, t.name, row.ErrorCode, row.ErrorMessage.Value))
 		}
 		creating := t.waiters

@@ -26,22 +26,22 @@ func (h *Handlers) joinGroup(r *wire.Request, m *protocol.JoinGroupRequest) {
 		bytes += shard.Machine().JoinBytes(m)
 	}
 	h.groups.decide(r, OperationRead, m.GroupId, bytes, func(g *group.Groups) {
-		g.JoinGroup(clientOf(r), r.Header.RequestApiVersion, m, func(answer *protocol.JoinGroupResponse, err error) {
+		g.JoinGroup(clientOf(r), r.Header.RequestApiVersion, m, func(response *protocol.JoinGroupResponse, err error) {
 			if err != nil {
 				fail(coordinatorError(err))
 				return
 			}
-			if r.Header.RequestApiVersion < 7 && !answer.ProtocolName.Valid {
-				answer.ProtocolName = protocol.String("") // it may not be null yet
+			if r.Header.RequestApiVersion < 7 && !response.ProtocolName.Valid {
+				response.ProtocolName = protocol.String("") // it may not be null yet
 			}
-			r.Answer(answer, nil)
+			r.Answer(response, nil)
 		})
 	}, fail)
 }
 
 func rejectJoinGroup(m *protocol.JoinGroupRequest, err error) *protocol.JoinGroupResponse {
-	answer := protocol.NewJoinGroupResponse()
-	answer.ErrorCode, _ = errorCode(err)
-	answer.MemberId = m.MemberId
-	return answer
+	response := protocol.NewJoinGroupResponse()
+	response.ErrorCode, _ = errorCode(err)
+	response.MemberId = m.MemberId
+	return response
 }

@@ -16,11 +16,11 @@ import (
 const largeGroup = 1000 // members, and topics that each subscribes to
 
 // newLargeHarness returns a broker with the default journal, and the names of the topics that it created.
-func newLargeHarness(t *testing.T, topics, nameBytes int, given ...string) (*harness, []string) {
+func newLargeHarness(t *testing.T, topics, nameBytes int, configs ...string) (*harness, []string) {
 	r := newGroupHarness(t, append([]string{
 		"journal.segment.bytes", "16777216", "message.max.bytes", "1048588", "journal.commit.max.bytes", "1048576",
 		"arena.max.bytes", "134217728", "arena.chunk.bytes", "8388608", "offsets.topic.num.partitions", "1",
-	}, given...)...)
+	}, configs...)...)
 	request := &protocol.CreateTopicsRequest{TimeoutMs: 10_000}
 	var names []string
 	for i := range topics {
@@ -36,11 +36,11 @@ func newLargeHarness(t *testing.T, topics, nameBytes int, given ...string) (*har
 // requestAll sends the requests, each over its own connection, and returns the responses.
 func (r *harness) requestAll(version int16, requests []protocol.Message) (all []protocol.Message) {
 	r.t.Helper()
-	var questions []*call
+	var calls []*call
 	for _, m := range requests {
-		questions = append(questions, r.sendOver(wire.NewPeer(r.client, "n0:9092", "test", 100<<20), version, m)...)
+		calls = append(calls, r.sendOver(wire.NewPeer(r.client, "n0:9092", "test", 100<<20), version, m)...)
 	}
-	for _, q := range questions {
+	for _, q := range calls {
 		if r.waitUntil("a response", func() bool { return q.done }); q.err != nil {
 			r.t.Fatal(q.err)
 		}
@@ -72,11 +72,11 @@ func runLargeGroup(r *harness, request func(id string, m *largeMember) protocol.
 			requests = append(requests, request(fmt.Sprintf("member-%015d", i), &members[i]))
 		}
 		owned := make(map[protocol.UUID]bool)
-		for i, answer := range r.requestAll(1, requests) {
-			if code := codeIn(answer); code != protocol.ErrNone {
+		for i, response := range r.requestAll(1, requests) {
+			if code := codeIn(response); code != protocol.ErrNone {
 				r.t.Fatalf("member %d: %s", i, code)
 			}
-			if apply(&members[i], answer); len(members[i].topics) == 1 {
+			if apply(&members[i], response); len(members[i].topics) == 1 {
 				owned[members[i].topics[0]] = true
 			}
 		}
@@ -112,10 +112,10 @@ func TestLargeConsumerGroup(t *testing.T) {
 		}
 		return request
 	}, func(m *largeMember, response protocol.Message) {
-		answer := response.(*protocol.ConsumerGroupHeartbeatResponse)
-		if m.epoch = answer.MemberEpoch; answer.Assignment != nil {
+		result := response.(*protocol.ConsumerGroupHeartbeatResponse)
+		if m.epoch = result.MemberEpoch; result.Assignment != nil {
 			m.topics = nil
-			for _, topic := range answer.Assignment.TopicPartitions {
+			for _, topic := range result.Assignment.TopicPartitions {
 				m.topics = append(m.topics, topic.TopicId)
 			}
 		}
@@ -131,10 +131,10 @@ func TestLargeShareGroup(t *testing.T) {
 		}
 		return request
 	}, func(m *largeMember, response protocol.Message) {
-		answer := response.(*protocol.ShareGroupHeartbeatResponse)
-		if m.epoch = answer.MemberEpoch; answer.Assignment != nil {
+		result := response.(*protocol.ShareGroupHeartbeatResponse)
+		if m.epoch = result.MemberEpoch; result.Assignment != nil {
 			m.topics = nil
-			for _, topic := range answer.Assignment.TopicPartitions {
+			for _, topic := range result.Assignment.TopicPartitions {
 				m.topics = append(m.topics, topic.TopicId)
 			}
 		}
@@ -149,24 +149,24 @@ func TestLargeClassicGroup(t *testing.T) {
 	join.Protocols[0].Metadata, _ = protocol.AppendVersioned(nil, &protocol.ConsumerProtocolSubscription{Topics: names}, 0)
 	sync := &protocol.SyncGroupRequest{GroupId: "billing", GenerationId: 1}
 	for i, response := range r.requestAll(3, slices.Repeat([]protocol.Message{join}, largeGroup)) {
-		answer := response.(*protocol.JoinGroupResponse)
-		if answer.ErrorCode != protocol.ErrNone || answer.GenerationId != 1 {
-			t.Fatalf("member %d: %s, generation %d", i, answer.ErrorCode, answer.GenerationId)
+		response := response.(*protocol.JoinGroupResponse)
+		if response.ErrorCode != protocol.ErrNone || response.GenerationId != 1 {
+			t.Fatalf("member %d: %s, generation %d", i, response.ErrorCode, response.GenerationId)
 		}
 		assignment, _ := protocol.AppendVersioned(nil, &protocol.ConsumerProtocolAssignment{
 			AssignedPartitions: []protocol.ConsumerProtocolAssignmentTopicPartition{{Topic: names[i], Partitions: []int32{0}}},
 		}, 0)
-		sync.MemberId = answer.Leader
-		sync.Assignments = append(sync.Assignments, protocol.SyncGroupRequestAssignment{MemberId: answer.MemberId, Assignment: assignment})
+		sync.MemberId = response.Leader
+		sync.Assignments = append(sync.Assignments, protocol.SyncGroupRequestAssignment{MemberId: response.MemberId, Assignment: assignment})
 	}
 	if code := codeIn(r.request(sync, 3)); code != protocol.ErrNone {
 		t.Fatalf("sync: %s", code)
 	}
 	r.restartCoordinator()
 	last := sync.Assignments[largeGroup-1]
-	answer := r.request(&protocol.SyncGroupRequest{GroupId: "billing", GenerationId: 1, MemberId: last.MemberId}, 3).(*protocol.SyncGroupResponse)
-	if answer.ErrorCode != protocol.ErrNone || !slices.Equal(answer.Assignment, last.Assignment) {
-		t.Fatalf("assignment after the restart: got %x (%s), want %x", answer.Assignment, answer.ErrorCode, last.Assignment)
+	response := r.request(&protocol.SyncGroupRequest{GroupId: "billing", GenerationId: 1, MemberId: last.MemberId}, 3).(*protocol.SyncGroupResponse)
+	if response.ErrorCode != protocol.ErrNone || !slices.Equal(response.Assignment, last.Assignment) {
+		t.Fatalf("assignment after the restart: got %x (%s), want %x", response.Assignment, response.ErrorCode, last.Assignment)
 	}
 	m := r.newConsumer("new")
 	if m.join(); m.code != protocol.ErrNone || r.groupType() != "consumer" {
@@ -225,12 +225,12 @@ func (r *harness) initProducer() int64 {
 	r.request(&protocol.FindCoordinatorRequest{KeyType: 1, CoordinatorKeys: []string{"shop"}}, 4)
 	request := protocol.NewInitProducerIdRequest()
 	request.TransactionalId, request.TransactionTimeoutMs = protocol.String("shop"), 60_000
-	var answer *protocol.InitProducerIdResponse
+	var response *protocol.InitProducerIdResponse
 	r.waitUntil("a producer id", func() bool {
-		answer = r.request(request, 4).(*protocol.InitProducerIdResponse)
-		return answer.ErrorCode == protocol.ErrNone
+		response = r.request(request, 4).(*protocol.InitProducerIdResponse)
+		return response.ErrorCode == protocol.ErrNone
 	})
-	return answer.ProducerId
+	return response.ProducerId
 }
 
 func TestTransactionSizeLimit(t *testing.T) {
@@ -267,8 +267,8 @@ func TestOversizedGroupDoesNotBlockItsCoordinator(t *testing.T) {
 	share := protocol.NewShareGroupHeartbeatRequest()
 	share.GroupId, share.MemberId, share.SubscribedTopicNames = "workers", "one", []string{"wide"}
 	share.MemberEpoch = r.request(share, 1).(*protocol.ShareGroupHeartbeatResponse).MemberEpoch
-	if made := r.createTopic("wide", 4000); made.ErrorCode != protocol.ErrNone {
-		t.Fatal(made.ErrorCode)
+	if created := r.createTopic("wide", 4000); created.ErrorCode != protocol.ErrNone {
+		t.Fatal(created.ErrorCode)
 	}
 	for round := range 2 {
 		large.heartbeat()
@@ -284,8 +284,8 @@ func TestOversizedGroupDoesNotBlockItsCoordinator(t *testing.T) {
 		}
 		r.restartCoordinator()
 	}
-	said := strings.Join(r.logs, "\n")
-	if !strings.Contains(said, `"large" keeps its assignment`) || !strings.Contains(said, `"workers" keeps its assignment`) {
-		t.Errorf("the log does not name both groups:\n%s", said)
+	output := strings.Join(r.logs, "\n")
+	if !strings.Contains(output, `"large" keeps its assignment`) || !strings.Contains(output, `"workers" keeps its assignment`) {
+		t.Errorf("the log does not name both groups:\n%s", output)
 	}
 }

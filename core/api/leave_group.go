@@ -17,15 +17,15 @@ func (h *Handlers) leaveGroup(r *wire.Request, m *protocol.LeaveGroupRequest) {
 		m.Members = []protocol.MemberIdentity{{MemberId: m.MemberId}}
 	}
 	h.groups.decide(r, OperationRead, m.GroupId, 0, func(g *group.Groups) {
-		g.LeaveGroup(m, func(answer *protocol.LeaveGroupResponse, err error) {
+		g.LeaveGroup(m, func(response *protocol.LeaveGroupResponse, err error) {
 			if err != nil {
 				fail(coordinatorError(err))
 				return
 			}
-			if alone && len(answer.Members) > 0 {
-				answer.ErrorCode, answer.Members = answer.Members[0].ErrorCode, nil
+			if alone && len(response.Members) > 0 {
+				response.ErrorCode, response.Members = response.Members[0].ErrorCode, nil
 			}
-			r.Answer(answer, nil)
+			r.Answer(response, nil)
 		})
 	}, fail)
 }

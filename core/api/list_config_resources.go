@@ -23,7 +23,7 @@ func (h *Handlers) listConfigResources(r *wire.Request, m *protocol.ListConfigRe
 			metadata.ResourceTopic, metadata.ResourceBroker, metadata.ResourceBrokerLogger, metadata.ResourceClientMetrics, metadata.ResourceGroup,
 		}
 	}
-	answer := protocol.NewListConfigResourcesResponse()
+	response := protocol.NewListConfigResourcesResponse()
 	listed := make(map[int8]bool)
 	for _, kind := range kinds {
 		if listed[kind] {
@@ -36,10 +36,10 @@ func (h *Handlers) listConfigResources(r *wire.Request, m *protocol.ListConfigRe
 			return
 		}
 		for _, name := range names {
-			answer.ConfigResources = append(answer.ConfigResources, protocol.ConfigResource{ResourceName: name, ResourceType: kind})
+			response.ConfigResources = append(response.ConfigResources, protocol.ConfigResource{ResourceName: name, ResourceType: kind})
 		}
 	}
-	r.Answer(answer, nil)
+	r.Answer(response, nil)
 }
 
 // configResourceNames returns the names of all there are of one type, if it is known.

@@ -37,10 +37,10 @@ func TestListConfigResources(t *testing.T) {
 	} {
 		m := protocol.NewListConfigResourcesRequest()
 		m.ResourceTypes = c.kinds
-		answer := r.request(m, c.version).(*protocol.ListConfigResourcesResponse)
-		got := fmt.Sprint(answer.ConfigResources)
-		if answer.ErrorCode != protocol.ErrNone {
-			got = errorName(answer.ErrorCode)
+		response := r.request(m, c.version).(*protocol.ListConfigResourcesResponse)
+		got := fmt.Sprint(response.ConfigResources)
+		if response.ErrorCode != protocol.ErrNone {
+			got = errorName(response.ErrorCode)
 		}
 		if got != c.want {
 			t.Errorf("version %d, types %d: %s, want %s", c.version, c.kinds, got, c.want)

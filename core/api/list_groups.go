@@ -11,19 +11,19 @@ import (
 //
 // Key 16, versions 0–5 (flexible from 3).
 func (h *Handlers) listGroups(r *wire.Request, m *protocol.ListGroupsRequest) {
-	answer := protocol.NewListGroupsResponse()
+	response := protocol.NewListGroupsResponse()
 	if h.groups.IsLoading() {
-		answer.ErrorCode = protocol.ErrCoordinatorLoadInProgress
-		r.Answer(answer, nil)
+		response.ErrorCode = protocol.ErrCoordinatorLoadInProgress
+		r.Answer(response, nil)
 		return
 	}
 	for s := range h.groups.All {
-		answer.Groups = s.Machine().List(m, answer.Groups)
+		response.Groups = s.Machine().List(m, response.Groups)
 	}
 	if !h.isClusterAuthorized(r, OperationDescribe) {
-		answer.Groups = slices.DeleteFunc(answer.Groups, func(row protocol.ListedGroup) bool {
+		response.Groups = slices.DeleteFunc(response.Groups, func(row protocol.ListedGroup) bool {
 			return !h.isAllowed(r, OperationDescribe, ResourceGroup, row.GroupId)
 		})
 	}
-	r.Answer(answer, nil)
+	r.Answer(response, nil)
 }

@@ -38,11 +38,11 @@ func (h *Handlers) listOffsets(t *task.Task, r *wire.Request, m *protocol.ListOf
 	l.pending = 1
 	for i := range m.Topics {
 		topic := &m.Topics[i]
-		answer := &l.response.Topics[i]
-		answer.Name = topic.Name
-		answer.Partitions = make([]protocol.ListOffsetsPartitionResponse, len(topic.Partitions))
+		response := &l.response.Topics[i]
+		response.Name = topic.Name
+		response.Partitions = make([]protocol.ListOffsetsPartitionResponse, len(topic.Partitions))
 		for k := range topic.Partitions {
-			row := &answer.Partitions[k]
+			row := &response.Partitions[k]
 			row.Default()
 			row.PartitionIndex, row.Offset, row.Timestamp, row.LeaderEpoch = topic.Partitions[k].PartitionIndex, -1, -1, -1
 			l.listPartition(topic.Name, &topic.Partitions[k], row)
@@ -77,16 +77,16 @@ func (l *listOffsetsOp) finish() {
 	l.request.Answer(&l.response, nil)
 }
 
-func (l *listOffsetsOp) listPartition(topic string, asked *protocol.ListOffsetsPartition, row *protocol.ListOffsetsPartitionResponse) {
+func (l *listOffsetsOp) listPartition(topic string, requested *protocol.ListOffsetsPartition, row *protocol.ListOffsetsPartitionResponse) {
 	var p *replica.Partition
-	err := l.seen.add(topic, asked.PartitionIndex)
+	err := l.seen.add(topic, requested.PartitionIndex)
 	if err == nil {
-		p, err = l.handlers.findReplica(l.request, OperationDescribe, topic, protocol.UUID{}, asked.PartitionIndex)
+		p, err = l.handlers.findReplica(l.request, OperationDescribe, topic, protocol.UUID{}, requested.PartitionIndex)
 	}
 	if err == nil {
-		err = p.CheckLeader(asked.CurrentLeaderEpoch)
+		err = p.CheckLeader(requested.CurrentLeaderEpoch)
 	}
-	if err == nil && asked.Timestamp < 0 && l.request.Header.RequestApiVersion < timestampSince(asked.Timestamp) {
+	if err == nil && requested.Timestamp < 0 && l.request.Header.RequestApiVersion < timestampSince(requested.Timestamp) {
 		err = protocol.ErrUnsupportedVersion
 	}
 	if err != nil {
@@ -95,7 +95,7 @@ func (l *listOffsetsOp) listPartition(topic string, asked *protocol.ListOffsetsP
 	}
 	visible := p.VisibleEnd()
 	_, leaderEpoch := p.Leader()
-	switch asked.Timestamp {
+	switch requested.Timestamp {
 	case timestampLatest:
 		if visible < p.EpochStart() {
 			l.setNotAvailable(row)
@@ -112,7 +112,7 @@ func (l *listOffsetsOp) listPartition(topic string, asked *protocol.ListOffsetsP
 	case timestampMax:
 		l.findMaxTimestamp(p, p.Log.Start(), max(visible, p.EpochStart()), nil, row)
 	default:
-		l.findByTimestamp(p, asked.Timestamp, p.Log.Start(), max(visible, p.EpochStart()), row)
+		l.findByTimestamp(p, requested.Timestamp, p.Log.Start(), max(visible, p.EpochStart()), row)
 	}
 }
 

@@ -106,7 +106,7 @@ func (l *listOffsetsOp) loadAndSearch(p *replica.Partition, at storage.Located, 
 // searchSlice searches the batch of the slice, which it gives up: at once, or apart from the loop when it must be opened.
 func (l *listOffsetsOp) searchSlice(slice *storage.Slice, s *timestampSearch, epoch int32, row *protocol.ListOffsetsPartitionResponse) {
 	batch := slice.Parts[0]
-	answer := func() {
+	finish := func() {
 		slice.Release()
 		switch {
 		case s.err != nil:
@@ -120,21 +120,21 @@ func (l *listOffsetsOp) searchSlice(slice *storage.Slice, s *timestampSearch, ep
 	h, err := record.ParseHeader(batch)
 	if err != nil {
 		s.err = err
-		answer()
+		finish()
 		return
 	}
 	if h.Attributes.Codec() == 0 || hasUniformTimestamp(&h) {
 		var w workerScratch
 		s.scanBatch(&w, batch, &h)
-		answer()
+		finish()
 		return
 	}
 	l.pending++
 	handlers := l.handlers
-	handlers.env.Work.Do(func(place int) {
-		s.scanBatch(&handlers.scratch[place], batch, &h)
+	handlers.env.Work.Do(func(worker int) {
+		s.scanBatch(&handlers.scratch[worker], batch, &h)
 	}).Then(func(task.Done, error) {
-		answer()
+		finish()
 		l.finish()
 	})
 }

@@ -150,15 +150,15 @@ func TestListOffsetsRefusesTimestampsOfLaterVersionsAndRepeats(t *testing.T) {
 	m := listOffsets("led", -1)
 	m.Topics[0].Partitions = append(m.Topics[0].Partitions, m.Topics[0].Partitions[0])
 	m.Topics = append(m.Topics, m.Topics[0])
-	answer := r.request(m, 11).(*protocol.ListOffsetsResponse)
+	response := r.request(m, 11).(*protocol.ListOffsetsResponse)
 	got := []protocol.Error{}
-	for _, topic := range answer.Topics {
+	for _, topic := range response.Topics {
 		for _, p := range topic.Partitions {
 			got = append(got, p.ErrorCode)
 		}
 	}
-	refused := protocol.ErrInvalidRequest
-	if want := []protocol.Error{protocol.ErrNone, refused, refused, refused}; !slices.Equal(got, want) {
+	rejected := protocol.ErrInvalidRequest
+	if want := []protocol.Error{protocol.ErrNone, rejected, rejected, rejected}; !slices.Equal(got, want) {
 		t.Errorf("named four times: %v, want %v", got, want)
 	}
 }

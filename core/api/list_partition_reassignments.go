@@ -13,39 +13,39 @@ import (
 //   - Null topics ask for all.
 //   - Partitions that nobody has are left out like those that stay where they are.
 func (h *Handlers) listPartitionReassignments(r *wire.Request, m *protocol.ListPartitionReassignmentsRequest) {
-	answer := protocol.NewListPartitionReassignmentsResponse()
+	response := protocol.NewListPartitionReassignmentsResponse()
 	if m.Topics == nil {
 		for _, t := range h.image().Topics.All {
 			for _, p := range t.Partitions.All {
-				addReassignment(answer, p)
+				addReassignment(response, p)
 			}
 		}
 	}
-	told := make(map[*metadata.Partition]bool) // what a request names many times has one row
-	for _, asked := range m.Topics {
-		t := h.image().Topics.At(asked.Name)
+	seen := make(map[*metadata.Partition]bool) // what a request names many times has one row
+	for _, requested := range m.Topics {
+		t := h.image().Topics.At(requested.Name)
 		if t == nil {
 			continue
 		}
-		for _, partition := range asked.PartitionIndexes {
-			if p := t.Partitions.At(partition); p != nil && !told[p] {
-				told[p] = true
-				addReassignment(answer, p)
+		for _, partition := range requested.PartitionIndexes {
+			if p := t.Partitions.At(partition); p != nil && !seen[p] {
+				seen[p] = true
+				addReassignment(response, p)
 			}
 		}
 	}
-	r.Answer(answer, nil)
+	r.Answer(response, nil)
 }
 
 // addReassignment adds the partition to the answer if it is being moved.
-func addReassignment(answer *protocol.ListPartitionReassignmentsResponse, p *metadata.Partition) {
+func addReassignment(response *protocol.ListPartitionReassignmentsResponse, p *metadata.Partition) {
 	if !p.IsMoving() {
 		return
 	}
-	if n := len(answer.Topics); n == 0 || answer.Topics[n-1].Name != p.Topic {
-		answer.Topics = append(answer.Topics, protocol.OngoingTopicReassignment{Name: p.Topic})
+	if n := len(response.Topics); n == 0 || response.Topics[n-1].Name != p.Topic {
+		response.Topics = append(response.Topics, protocol.OngoingTopicReassignment{Name: p.Topic})
 	}
-	topic := &answer.Topics[len(answer.Topics)-1]
+	topic := &response.Topics[len(response.Topics)-1]
 	topic.Partitions = append(topic.Partitions, protocol.OngoingPartitionReassignment{
 		PartitionIndex: p.ID, Replicas: p.Replicas, AddingReplicas: p.Adding, RemovingReplicas: p.Removing,
 	})

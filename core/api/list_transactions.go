@@ -15,27 +15,27 @@ func (h *Handlers) listTransactions(r *wire.Request, m *protocol.ListTransaction
 
 // listLocalTransactions is that for a request, or with nil for this broker itself.
 func (h *Handlers) listLocalTransactions(r *wire.Request, m *protocol.ListTransactionsRequest) *protocol.ListTransactionsResponse {
-	answer := &protocol.ListTransactionsResponse{}
+	response := &protocol.ListTransactionsResponse{}
 	for _, state := range m.StateFilters {
 		if !txn.IsState(state) {
-			answer.UnknownStateFilters = append(answer.UnknownStateFilters, state)
+			response.UnknownStateFilters = append(response.UnknownStateFilters, state)
 		}
 	}
 	matches, err := txn.Pattern(m.TransactionalIdPattern.Value)
 	if err != nil {
-		answer.ErrorCode, _ = errorCode(err)
-		return answer
+		response.ErrorCode, _ = errorCode(err)
+		return response
 	}
 	if h.transactions.IsLoading() {
-		answer.ErrorCode = protocol.ErrCoordinatorLoadInProgress
-		return answer
+		response.ErrorCode = protocol.ErrCoordinatorLoadInProgress
+		return response
 	}
 	for shard := range h.transactions.All {
 		shard.Machine().List(m, matches, func(row protocol.ListTransactionsTransactionState) {
 			if h.isAllowed(r, OperationDescribe, ResourceTransactionalID, row.TransactionalId) {
-				answer.TransactionStates = append(answer.TransactionStates, row)
+				response.TransactionStates = append(response.TransactionStates, row)
 			}
 		})
 	}
-	return answer
+	return response
 }

@@ -13,7 +13,7 @@ import (
 // An operator is told of each change of state in a line, and of thousands of them in a few.
 func TestOneLineAStateChange(t *testing.T) {
 	r := newHarness(t)
-	said := func(when string, want ...string) {
+	output := func(when string, want ...string) {
 		t.Helper()
 		r.advance(10 * time.Second)
 		if !slices.Equal(r.logs, want) {
@@ -21,11 +21,11 @@ func TestOneLineAStateChange(t *testing.T) {
 		}
 		r.logs = nil
 	}
-	said("at the start")
+	output("at the start")
 	m := protocol.NewCreateTopicsRequest()
 	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 7, ReplicationFactor: 1}}
 	r.request(m, 7)
-	said("for a topic", "topic t created: partitions 7, replicas 1",
+	output("for a topic", "topic t created: partitions 7, replicas 1",
 		"partitions led here: t-0 (epoch 0), t-1 (epoch 0), t-2 (epoch 0), t-3 (epoch 0), t-4 (epoch 0) and 2 more")
 	m.Topics = nil
 	want := []string{}
@@ -37,11 +37,11 @@ func TestOneLineAStateChange(t *testing.T) {
 		}
 	}
 	r.request(m, 7)
-	said("for many topics", append(want, "… and 80 more such changes at once",
+	output("for many topics", append(want, "… and 80 more such changes at once",
 		"partitions led here: many00-0 (epoch 0), many01-0 (epoch 0), many02-0 (epoch 0), many03-0 (epoch 0), many04-0 (epoch 0) and 95 more")...)
 	r.request(deleteTopics("many00"), 6)
-	said("for a deletion", "topic many00 deleted")
+	output("for a deletion", "topic many00 deleted")
 	r.crash(true)
 	r.start()
-	said("at the next start", "partitions led here: t-0 (epoch 2), t-1 (epoch 2), t-2 (epoch 2), t-3 (epoch 2), t-4 (epoch 2) and 101 more")
+	output("at the next start", "partitions led here: t-0 (epoch 2), t-1 (epoch 2), t-2 (epoch 2), t-3 (epoch 2), t-4 (epoch 2) and 101 more")
 }

@@ -39,24 +39,24 @@ func (h *Handlers) metadata(t *task.Task, r *wire.Request, m *protocol.MetadataR
 	topics := mapSlice(missing, func(name *string) protocol.CreatableTopic {
 		return protocol.CreatableTopic{Name: *name, NumPartitions: partitions, ReplicationFactor: factor}
 	})
-	inTurns := t != nil
+	isSliced := t != nil
 	h.autoCreate(r, topics, func(results []protocol.CreatableTopicResult) {
-		refused := make(map[string]protocol.Error)
+		rejected := make(map[string]protocol.Error)
 		for i := range results {
 			switch row := &results[i]; row.ErrorCode {
 			case protocol.ErrNone, protocol.ErrThrottlingQuotaExceeded: // the topic is unknown, so the client retries
 			case protocol.ErrNotController, protocol.ErrRequestTimedOut:
 				// Clients expect another code here, after which they ask again.
-				refused[row.Name] = protocol.ErrLeaderNotAvailable
+				rejected[row.Name] = protocol.ErrLeaderNotAvailable
 			default:
-				refused[row.Name] = row.ErrorCode
+				rejected[row.Name] = row.ErrorCode
 			}
 		}
-		answer := func(t *task.Task) { r.Answer(h.metadataResponse(t, r, m, refused), nil) }
-		if inTurns {
-			h.slicer.start(answer)
+		respond := func(t *task.Task) { r.Answer(h.metadataResponse(t, r, m, rejected), nil) }
+		if isSliced {
+			h.slicer.start(respond)
 		} else {
-			answer(nil)
+			respond(nil)
 		}
 	})
 }
@@ -83,28 +83,28 @@ func (h *Handlers) topicsToAutoCreate(r *wire.Request, m *protocol.MetadataReque
 
 // metadataResponse builds the answer. refused says why topics could not be made.
 func (h *Handlers) metadataResponse(t *task.Task, r *wire.Request, m *protocol.MetadataRequest,
-	refused map[string]protocol.Error,
+	rejected map[string]protocol.Error,
 ) *protocol.MetadataResponse {
-	answer := h.brokersAndTopics(t, r, m, refused)
+	response := h.brokersAndTopics(t, r, m, rejected)
 	if m.IncludeClusterAuthorizedOperations {
-		answer.ClusterAuthorizedOperations = h.authorizedClusterOperations(r)
+		response.ClusterAuthorizedOperations = h.authorizedClusterOperations(r)
 	}
-	for i := range answer.Topics {
-		if row := &answer.Topics[i]; m.IncludeTopicAuthorizedOperations && row.ErrorCode == protocol.ErrNone {
+	for i := range response.Topics {
+		if row := &response.Topics[i]; m.IncludeTopicAuthorizedOperations && row.ErrorCode == protocol.ErrNone {
 			row.TopicAuthorizedOperations = h.authorizedOperations(r, ResourceTopic, row.Name.Value, topicOperations)
 		}
 	}
-	return answer
+	return response
 }
 
 func (h *Handlers) brokersAndTopics(t *task.Task, r *wire.Request, m *protocol.MetadataRequest,
-	refused map[string]protocol.Error,
+	rejected map[string]protocol.Error,
 ) *protocol.MetadataResponse {
 	image, near := h.image(), h.listenerView(r)
-	answer := &protocol.MetadataResponse{}
-	answer.Default()
-	answer.ClusterId = protocol.String(h.options.ClusterID)
-	answer.ControllerId = h.options.Self
+	response := &protocol.MetadataResponse{}
+	response.Default()
+	response.ClusterId = protocol.String(h.options.ClusterID)
+	response.ControllerId = h.options.Self
 	for id, b := range image.Brokers.All {
 		if b.Fenced {
 			continue
@@ -113,23 +113,23 @@ func (h *Handlers) brokersAndTopics(t *task.Task, r *wire.Request, m *protocol.M
 		if !has {
 			continue
 		}
-		answer.Brokers = append(answer.Brokers, protocol.MetadataResponseBroker{NodeId: id, Host: at.Host, Port: int32(at.Port), Rack: b.Rack})
+		response.Brokers = append(response.Brokers, protocol.MetadataResponseBroker{NodeId: id, Host: at.Host, Port: int32(at.Port), Rack: b.Rack})
 	}
 	if isForAllTopics(r, m) {
 		for _, name := range slices.Clone(image.Topics.Keys()) {
 			if topic, ok := image.Topics.Get(name); ok && h.isAllowed(r, OperationDescribe, ResourceTopic, name) { // it may be deleted meanwhile
-				answer.Topics = append(answer.Topics, near.describeTopic(image, topic))
+				response.Topics = append(response.Topics, near.describeTopic(image, topic))
 				h.slicer.charge(t, topic.Partitions.Len())
 			}
 		}
-		return answer
+		return response
 	}
 	for i := range m.Topics {
-		row := h.topicMetadata(r, image, near, &m.Topics[i], refused)
-		answer.Topics = append(answer.Topics, row)
+		row := h.topicMetadata(r, image, near, &m.Topics[i], rejected)
+		response.Topics = append(response.Topics, row)
 		h.slicer.charge(t, max(1, len(row.Partitions)))
 	}
-	return answer
+	return response
 }
 
 // isForAllTopics says whether the request is about all topics.
@@ -161,37 +161,37 @@ func (h *Handlers) countMetadataPartitions(r *wire.Request, m *protocol.Metadata
 }
 
 // isByID says whether a topic is asked for by its id. Java's client sends an empty name with it.
-func isByID(asked *protocol.MetadataRequestTopic) bool {
-	return !asked.Name.Valid || !asked.TopicId.IsZero()
+func isByID(requested *protocol.MetadataRequestTopic) bool {
+	return !requested.Name.Valid || !requested.TopicId.IsZero()
 }
 
 // topicMetadata describes one topic asked for by name or id.
-func (h *Handlers) topicMetadata(r *wire.Request, image *metadata.Image, near listenerView, asked *protocol.MetadataRequestTopic, refused map[string]protocol.Error,
+func (h *Handlers) topicMetadata(r *wire.Request, image *metadata.Image, near listenerView, requested *protocol.MetadataRequestTopic, rejected map[string]protocol.Error,
 ) protocol.MetadataResponseTopic {
 	var row protocol.MetadataResponseTopic
 	row.Default()
-	if isByID(asked) {
-		if t := image.Topic(asked.TopicId); t != nil {
+	if isByID(requested) {
+		if t := image.Topic(requested.TopicId); t != nil {
 			if err := h.check(r, OperationDescribe, ResourceTopic, t.Name); err != nil { // the name is not told
-				row.TopicId = asked.TopicId
+				row.TopicId = requested.TopicId
 				row.ErrorCode, _ = errorCode(err)
 				return row
 			}
 			return near.describeTopic(image, t)
 		}
-		row.ErrorCode, row.TopicId, row.Name = protocol.ErrUnknownTopicId, asked.TopicId, asked.Name
+		row.ErrorCode, row.TopicId, row.Name = protocol.ErrUnknownTopicId, requested.TopicId, requested.Name
 		return row
 	}
-	if err := h.check(r, OperationDescribe, ResourceTopic, asked.Name.Value); err != nil {
-		row.Name = asked.Name
+	if err := h.check(r, OperationDescribe, ResourceTopic, requested.Name.Value); err != nil {
+		row.Name = requested.Name
 		row.ErrorCode, _ = errorCode(err)
 		return row
 	}
-	if t, ok := image.Topics.Get(asked.Name.Value); ok {
+	if t, ok := image.Topics.Get(requested.Name.Value); ok {
 		return near.describeTopic(image, t)
 	}
-	row.ErrorCode, row.Name = unknownTopicError(asked.Name.Value), asked.Name
-	if code, ok := refused[asked.Name.Value]; ok {
+	row.ErrorCode, row.Name = unknownTopicError(requested.Name.Value), requested.Name
+	if code, ok := rejected[requested.Name.Value]; ok {
 		row.ErrorCode = code
 	}
 	return row
@@ -221,14 +221,14 @@ func (n listenerView) describeTopic(image *metadata.Image, t *metadata.Topic) pr
 }
 
 func rejectMetadata(m *protocol.MetadataRequest, err error) *protocol.MetadataResponse {
-	answer := protocol.NewMetadataResponse()
-	answer.ErrorCode, _ = errorCode(err)
-	answer.Topics = mapSlice(m.Topics, func(t *protocol.MetadataRequestTopic) protocol.MetadataResponseTopic {
+	response := protocol.NewMetadataResponse()
+	response.ErrorCode, _ = errorCode(err)
+	response.Topics = mapSlice(m.Topics, func(t *protocol.MetadataRequestTopic) protocol.MetadataResponseTopic {
 		row := protocol.NewMetadataResponseTopic()
-		row.Name, row.TopicId, row.ErrorCode = t.Name, t.TopicId, answer.ErrorCode
+		row.Name, row.TopicId, row.ErrorCode = t.Name, t.TopicId, response.ErrorCode
 		return row
 	})
-	return answer
+	return response
 }
 
 func metadataResources(m *protocol.MetadataRequest, name resourceVisitor) {

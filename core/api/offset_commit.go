@@ -19,11 +19,11 @@ func (h *Handlers) offsetCommit(r *wire.Request, m *protocol.OffsetCommitRequest
 		h.reject(r, err)
 		return
 	}
-	refused := h.removeInvalidCommits(r, m)
-	answer := func(answer *protocol.OffsetCommitResponse) { r.Answer(refused.merge(answer), nil) }
-	fail := func(err error) { answer(rejectOffsetCommit(m, err)) }
+	rejected := h.removeInvalidCommits(r, m)
+	response := func(response *protocol.OffsetCommitResponse) { r.Answer(rejected.merge(response), nil) }
+	fail := func(err error) { response(rejectOffsetCommit(m, err)) }
 	if len(m.Topics) == 0 {
-		answer(&protocol.OffsetCommitResponse{})
+		response(&protocol.OffsetCommitResponse{})
 		return
 	}
 	bytes := 0
@@ -47,86 +47,86 @@ func (h *Handlers) offsetCommit(r *wire.Request, m *protocol.OffsetCommitRequest
 				fail(coordinatorError(err))
 				return
 			}
-			answer(all)
+			response(all)
 		})
 	}, func(err error) { fail(coordinatorError(err)) })
 }
 
 func rejectOffsetCommit(m *protocol.OffsetCommitRequest, err error) *protocol.OffsetCommitResponse {
-	answer := &protocol.OffsetCommitResponse{}
+	response := &protocol.OffsetCommitResponse{}
 	code, _ := errorCode(err)
 	for i := range m.Topics {
 		row := protocol.OffsetCommitResponseTopic{Name: m.Topics[i].Name, TopicId: m.Topics[i].TopicId}
 		for _, p := range m.Topics[i].Partitions {
 			row.Partitions = append(row.Partitions, protocol.OffsetCommitResponsePartition{PartitionIndex: p.PartitionIndex, ErrorCode: code})
 		}
-		answer.Topics = append(answer.Topics, row)
+		response.Topics = append(response.Topics, row)
 	}
-	return answer
+	return response
 }
 
 // rejectedCommits is the answer about partitions that do not exist.
 type rejectedCommits []protocol.OffsetCommitResponseTopic
 
 // removeInvalidCommits takes partitions that do not exist, or that the client may not read, out of the request, and gives every topic its name and its id.
-func (h *Handlers) removeInvalidCommits(r *wire.Request, m *protocol.OffsetCommitRequest) (refused rejectedCommits) {
+func (h *Handlers) removeInvalidCommits(r *wire.Request, m *protocol.OffsetCommitRequest) (rejected rejectedCommits) {
 	image, byID := h.image(), r.Header.RequestApiVersion >= 10
 	topics := m.Topics[:0:0]
 	for i := range m.Topics {
-		asked := m.Topics[i]
-		topic, code := image.Topics.At(asked.Name), protocol.ErrUnknownTopicOrPartition
+		requested := m.Topics[i]
+		topic, code := image.Topics.At(requested.Name), protocol.ErrUnknownTopicOrPartition
 		if byID {
-			topic, code = image.Topic(asked.TopicId), protocol.ErrUnknownTopicId
+			topic, code = image.Topic(requested.TopicId), protocol.ErrUnknownTopicId
 		}
 		if topic != nil {
-			asked.Name, asked.TopicId, code = topic.Name, topic.ID, protocol.ErrUnknownTopicOrPartition
+			requested.Name, requested.TopicId, code = topic.Name, topic.ID, protocol.ErrUnknownTopicOrPartition
 		}
-		bad := protocol.OffsetCommitResponseTopic{Name: asked.Name, TopicId: asked.TopicId}
-		good := asked.Partitions[:0:0]
-		for _, p := range asked.Partitions {
-			known, refusal := false, protocol.ErrNone
+		bad := protocol.OffsetCommitResponseTopic{Name: requested.Name, TopicId: requested.TopicId}
+		good := requested.Partitions[:0:0]
+		for _, p := range requested.Partitions {
+			known, rejection := false, protocol.ErrNone
 			if topic != nil || !byID {
-				refusal, _ = errorCode(h.checkPartition(r, OperationRead, asked.Name, p.PartitionIndex))
+				rejection, _ = errorCode(h.checkPartition(r, OperationRead, requested.Name, p.PartitionIndex))
 			}
 			if topic != nil {
 				_, known = topic.Partitions.Get(p.PartitionIndex)
 			}
-			if refusal == protocol.ErrNone {
+			if rejection == protocol.ErrNone {
 				if known {
 					good = append(good, p)
 					continue
 				}
-				refusal = code
+				rejection = code
 			}
-			bad.Partitions = append(bad.Partitions, protocol.OffsetCommitResponsePartition{PartitionIndex: p.PartitionIndex, ErrorCode: refusal})
+			bad.Partitions = append(bad.Partitions, protocol.OffsetCommitResponsePartition{PartitionIndex: p.PartitionIndex, ErrorCode: rejection})
 		}
-		if asked.Partitions = good; len(good) > 0 {
-			topics = append(topics, asked)
+		if requested.Partitions = good; len(good) > 0 {
+			topics = append(topics, requested)
 		}
 		if len(bad.Partitions) > 0 {
-			refused = append(refused, bad)
+			rejected = append(rejected, bad)
 		}
 	}
 	m.Topics = topics
-	return refused
+	return rejected
 }
 
 // merge adds the refused partitions to an answer about the others.
-func (refused rejectedCommits) merge(answer *protocol.OffsetCommitResponse) *protocol.OffsetCommitResponse {
+func (refused rejectedCommits) merge(response *protocol.OffsetCommitResponse) *protocol.OffsetCommitResponse {
 	for _, bad := range refused {
 		found := false
-		for i := range answer.Topics {
-			if row := &answer.Topics[i]; row.Name == bad.Name && row.TopicId == bad.TopicId {
+		for i := range response.Topics {
+			if row := &response.Topics[i]; row.Name == bad.Name && row.TopicId == bad.TopicId {
 				row.Partitions = append(row.Partitions, bad.Partitions...)
 				found = true
 				break
 			}
 		}
 		if !found {
-			answer.Topics = append(answer.Topics, bad)
+			response.Topics = append(response.Topics, bad)
 		}
 	}
-	return answer
+	return response
 }
 
 func offsetCommitResources(m *protocol.OffsetCommitRequest, name resourceVisitor) {

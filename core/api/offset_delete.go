@@ -13,10 +13,10 @@ import (
 // Key 47, version 0.
 func (h *Handlers) offsetDelete(r *wire.Request, m *protocol.OffsetDeleteRequest) {
 	fail := func(err error) { h.reject(r, err) }
-	refused := &protocol.OffsetDeleteResponse{}
+	rejected := &protocol.OffsetDeleteResponse{}
 	topics := m.Topics[:0]
 	for _, t := range m.Topics {
-		row, asked := protocol.OffsetDeleteResponseTopic{Name: t.Name}, len(t.Partitions)
+		row, requested := protocol.OffsetDeleteResponseTopic{Name: t.Name}, len(t.Partitions)
 		t.Partitions = slices.DeleteFunc(t.Partitions, func(p protocol.OffsetDeleteRequestPartition) bool {
 			err := h.checkPartition(r, OperationRead, t.Name, p.PartitionIndex)
 			if err != nil {
@@ -26,9 +26,9 @@ func (h *Handlers) offsetDelete(r *wire.Request, m *protocol.OffsetDeleteRequest
 			return err != nil
 		})
 		if len(row.Partitions) > 0 {
-			refused.Topics = append(refused.Topics, row)
+			rejected.Topics = append(rejected.Topics, row)
 		}
-		if asked == 0 || len(t.Partitions) > 0 {
+		if requested == 0 || len(t.Partitions) > 0 {
 			topics = append(topics, t)
 		}
 	}
@@ -38,11 +38,11 @@ func (h *Handlers) offsetDelete(r *wire.Request, m *protocol.OffsetDeleteRequest
 		bytes += len(m.Topics[i].Partitions) * (offsetRecordBytes + len(m.GroupId) + len(m.Topics[i].Name))
 	}
 	h.groups.decide(r, OperationDelete, m.GroupId, bytes, func(g *group.Groups) {
-		g.DeleteOffsets(m, func(answer *protocol.OffsetDeleteResponse, err error) {
-			if err == nil && answer.ErrorCode == protocol.ErrNone {
-				answer.Topics = append(answer.Topics, refused.Topics...)
+		g.DeleteOffsets(m, func(response *protocol.OffsetDeleteResponse, err error) {
+			if err == nil && response.ErrorCode == protocol.ErrNone {
+				response.Topics = append(response.Topics, rejected.Topics...)
 			}
-			responder[protocol.OffsetDeleteResponse](r, fail)(answer, err)
+			responder[protocol.OffsetDeleteResponse](r, fail)(response, err)
 		})
 	}, fail)
 }

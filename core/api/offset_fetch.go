@@ -12,9 +12,9 @@ import (
 //
 // Key 9, versions 1–10 (flexible from 6). From version 8 on it asks about several groups, from version 10 on topics have ids.
 func (h *Handlers) offsetFetch(r *wire.Request, m *protocol.OffsetFetchRequest) {
-	answer := &protocol.OffsetFetchResponse{}
+	response := &protocol.OffsetFetchResponse{}
 	version := r.Header.RequestApiVersion
-	asked := m.Groups
+	requested := m.Groups
 	if version < 8 {
 		one := protocol.OffsetFetchRequestGroup{GroupId: m.GroupId, MemberEpoch: -1}
 		if m.Topics != nil {
@@ -23,17 +23,17 @@ func (h *Handlers) offsetFetch(r *wire.Request, m *protocol.OffsetFetchRequest) 
 		for _, t := range m.Topics {
 			one.Topics = append(one.Topics, protocol.OffsetFetchRequestTopics{Name: t.Name, PartitionIndexes: t.PartitionIndexes})
 		}
-		asked = []protocol.OffsetFetchRequestGroup{one}
+		requested = []protocol.OffsetFetchRequestGroup{one}
 	}
-	answer.Groups = make([]protocol.OffsetFetchResponseGroup, len(asked))
-	fanOut(len(asked), func() {
+	response.Groups = make([]protocol.OffsetFetchResponseGroup, len(requested))
+	fanOut(len(requested), func() {
 		if version < 8 {
-			flattenOffsetFetch(answer, m, version)
+			flattenOffsetFetch(response, m, version)
 		}
-		r.Answer(answer, nil)
+		r.Answer(response, nil)
 	}, func(i int, done func()) {
-		h.fetchOffsets(r, &asked[i], version, m.RequireStable, func(row *protocol.OffsetFetchResponseGroup) {
-			answer.Groups[i] = *row
+		h.fetchOffsets(r, &requested[i], version, m.RequireStable, func(row *protocol.OffsetFetchResponseGroup) {
+			response.Groups[i] = *row
 			done()
 		})
 	})
@@ -73,18 +73,18 @@ func (h *Handlers) fetchOffsets(r *wire.Request, m *protocol.OffsetFetchRequestG
 	}
 	all := m.Topics == nil
 	unknown = append(unknown, h.removeDeniedOffsetFetches(r, m, version)...)
-	look := h.groups.read
+	read := h.groups.read
 	if stable {
-		look = h.groups.readFenced
+		read = h.groups.readFenced
 	}
-	look(r, OperationDescribe, m.GroupId, func(g *group.Groups) {
-		g.FetchOffsets(m, stable, func(answer *protocol.OffsetFetchResponseGroup, err error) {
+	read(r, OperationDescribe, m.GroupId, func(g *group.Groups) {
+		g.FetchOffsets(m, stable, func(response *protocol.OffsetFetchResponseGroup, err error) {
 			if err != nil {
 				fail(coordinatorError(err))
 				return
 			}
 			if all && h.May != nil {
-				answer.Topics = slices.DeleteFunc(answer.Topics, func(t protocol.OffsetFetchResponseTopics) bool {
+				response.Topics = slices.DeleteFunc(response.Topics, func(t protocol.OffsetFetchResponseTopics) bool {
 					name := t.Name
 					if topic := h.image().Topic(t.TopicId); version >= 10 && topic != nil {
 						name = topic.Name
@@ -92,19 +92,19 @@ func (h *Handlers) fetchOffsets(r *wire.Request, m *protocol.OffsetFetchRequestG
 					return !h.isAllowed(r, OperationDescribe, ResourceTopic, name)
 				})
 			}
-			if answer.ErrorCode == protocol.ErrNone {
-				answer.Topics = append(answer.Topics, unknown...)
+			if response.ErrorCode == protocol.ErrNone {
+				response.Topics = append(response.Topics, unknown...)
 			}
-			done(answer)
+			done(response)
 		})
 	}, fail)
 }
 
 // removeDeniedOffsetFetches takes partitions out of the request that the client may not know, and returns the answer about them.
-func (h *Handlers) removeDeniedOffsetFetches(r *wire.Request, m *protocol.OffsetFetchRequestGroup, version int16) (refused []protocol.OffsetFetchResponseTopics) {
+func (h *Handlers) removeDeniedOffsetFetches(r *wire.Request, m *protocol.OffsetFetchRequestGroup, version int16) (rejected []protocol.OffsetFetchResponseTopics) {
 	topics := m.Topics[:0]
 	for _, t := range m.Topics {
-		row, asked := protocol.OffsetFetchResponseTopics{Name: t.Name, TopicId: t.TopicId}, len(t.PartitionIndexes)
+		row, requested := protocol.OffsetFetchResponseTopics{Name: t.Name, TopicId: t.TopicId}, len(t.PartitionIndexes)
 		if version >= 10 {
 			row.Name = ""
 		}
@@ -120,23 +120,23 @@ func (h *Handlers) removeDeniedOffsetFetches(r *wire.Request, m *protocol.Offset
 			return err != nil
 		})
 		if len(row.Partitions) > 0 {
-			refused = append(refused, row)
+			rejected = append(rejected, row)
 		}
-		if asked == 0 || len(t.PartitionIndexes) > 0 {
+		if requested == 0 || len(t.PartitionIndexes) > 0 {
 			topics = append(topics, t)
 		}
 	}
 	m.Topics = topics
-	return refused
+	return rejected
 }
 
 // flattenOffsetFetch puts the one group's answer where versions before 8 have it. Version 1 has no place for an error of the group: each partition
 // has it.
-func flattenOffsetFetch(answer *protocol.OffsetFetchResponse, m *protocol.OffsetFetchRequest, version int16) {
-	one := answer.Groups[0]
-	answer.Groups = nil
+func flattenOffsetFetch(response *protocol.OffsetFetchResponse, m *protocol.OffsetFetchRequest, version int16) {
+	one := response.Groups[0]
+	response.Groups = nil
 	if version >= 2 {
-		answer.ErrorCode = one.ErrorCode
+		response.ErrorCode = one.ErrorCode
 	} else if one.ErrorCode != protocol.ErrNone {
 		for _, t := range m.Topics {
 			row := protocol.OffsetFetchResponseTopic{Name: t.Name}
@@ -146,7 +146,7 @@ func flattenOffsetFetch(answer *protocol.OffsetFetchResponse, m *protocol.Offset
 					ErrorCode: one.ErrorCode,
 				})
 			}
-			answer.Topics = append(answer.Topics, row)
+			response.Topics = append(response.Topics, row)
 		}
 	}
 	for _, t := range one.Topics {
@@ -154,7 +154,7 @@ func flattenOffsetFetch(answer *protocol.OffsetFetchResponse, m *protocol.Offset
 		for _, p := range t.Partitions {
 			row.Partitions = append(row.Partitions, protocol.OffsetFetchResponsePartition(p))
 		}
-		answer.Topics = append(answer.Topics, row)
+		response.Topics = append(response.Topics, row)
 	}
 }
 
@@ -174,9 +174,9 @@ func rejectOffsetFetch(m *protocol.OffsetFetchRequest, err error) *protocol.Offs
 }
 
 // adaptOffsetFetch: partitions have the error in version 1, the whole has it in versions 2 to 7, and after that each group.
-func adaptOffsetFetch(version int16, answer *protocol.OffsetFetchResponse) {
+func adaptOffsetFetch(version int16, response *protocol.OffsetFetchResponse) {
 	if version != 1 {
-		answer.Topics = nil
+		response.Topics = nil
 	}
 }
 

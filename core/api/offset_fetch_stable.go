@@ -13,10 +13,10 @@ import (
 // record is a tombstone for an offset that cannot exist.
 //
 // Clusters without transactions skip the record, and so does a coordinator that cannot append.
-func (g *groupCoordinator) readFenced(r *wire.Request, o Operation, id string, decide func(*group.Groups), refuse func(error)) {
+func (g *groupCoordinator) readFenced(r *wire.Request, o Operation, id string, decide func(*group.Groups), reject func(error)) {
 	shard, err := g.shardOf(r, o, id)
 	if err != nil || g.handlers.image().Topics.At(transactionsTopic) == nil {
-		g.read(r, o, id, decide, refuse)
+		g.read(r, o, id, decide, reject)
 		return
 	}
 	shard.DecideExactly(offsetRecordBytes, func() {
@@ -24,5 +24,5 @@ func (g *groupCoordinator) readFenced(r *wire.Request, o Operation, id string, d
 		assert.That(err == nil, "a key can be encoded")
 		shard.Append(key, nil)
 		decide(shard.Machine())
-	}, func(error) { g.read(r, o, id, decide, refuse) })
+	}, func(error) { g.read(r, o, id, decide, reject) })
 }

@@ -15,10 +15,10 @@ import (
 //   - The newest epoch known that is not after the one asked for, and where the next one begins, or the end of the log.
 //   - An epoch that nobody here has heard of is answered by epoch -1 and offset -1, which is no error.
 func (h *Handlers) offsetForLeaderEpoch(t *task.Task, r *wire.Request, m *protocol.OffsetForLeaderEpochRequest) {
-	answer := protocol.NewOffsetForLeaderEpochResponse()
-	answer.Topics = make([]protocol.OffsetForLeaderTopicResult, len(m.Topics))
+	response := protocol.NewOffsetForLeaderEpochResponse()
+	response.Topics = make([]protocol.OffsetForLeaderTopicResult, len(m.Topics))
 	for i := range m.Topics {
-		topic, row := &m.Topics[i], &answer.Topics[i]
+		topic, row := &m.Topics[i], &response.Topics[i]
 		row.Topic = topic.Topic
 		row.Partitions = make([]protocol.OffsetForLeaderEpochEpochEndOffset, len(topic.Partitions))
 		for k := range topic.Partitions {
@@ -26,25 +26,25 @@ func (h *Handlers) offsetForLeaderEpoch(t *task.Task, r *wire.Request, m *protoc
 			h.slicer.charge(t, 1)
 		}
 	}
-	r.Answer(answer, nil)
+	r.Answer(response, nil)
 }
 
-func (h *Handlers) epochEndOffset(r *wire.Request, topic string, asked *protocol.OffsetForLeaderPartition, row *protocol.OffsetForLeaderEpochEpochEndOffset) {
+func (h *Handlers) epochEndOffset(r *wire.Request, topic string, requested *protocol.OffsetForLeaderPartition, row *protocol.OffsetForLeaderEpochEpochEndOffset) {
 	row.Default()
-	row.Partition = asked.Partition
+	row.Partition = requested.Partition
 	operation := OperationDescribe
 	if h.isClusterAuthorized(r, OperationClusterAction) {
 		operation = OperationClusterAction // a follower
 	}
-	p, err := h.findReplica(r, operation, topic, protocol.UUID{}, asked.Partition)
+	p, err := h.findReplica(r, operation, topic, protocol.UUID{}, requested.Partition)
 	if err == nil {
-		err = p.CheckLeader(asked.CurrentLeaderEpoch)
+		err = p.CheckLeader(requested.CurrentLeaderEpoch)
 	}
 	if err != nil {
 		row.ErrorCode, _ = errorCode(err)
 		return
 	}
-	epoch, end := p.Log.Epochs().EndOf(record.LeaderEpoch(asked.LeaderEpoch), p.Log.End())
+	epoch, end := p.Log.Epochs().EndOf(record.LeaderEpoch(requested.LeaderEpoch), p.Log.End())
 	row.LeaderEpoch, row.EndOffset = int32(epoch), int64(end)
 }
 

@@ -14,9 +14,9 @@ func TestNoPartitionsAreBeingMoved(t *testing.T) {
 		{Name: "topic", PartitionIndexes: []int32{0, 9}}, {Name: "absent", PartitionIndexes: []int32{0}},
 	}
 	for _, m := range []protocol.Message{protocol.NewListPartitionReassignmentsRequest(), some} {
-		answer := r.request(m, 0).(*protocol.ListPartitionReassignmentsResponse)
-		if answer.ErrorCode != protocol.ErrNone || len(answer.Topics) > 0 {
-			t.Errorf("%+v", answer)
+		response := r.request(m, 0).(*protocol.ListPartitionReassignmentsResponse)
+		if response.ErrorCode != protocol.ErrNone || len(response.Topics) > 0 {
+			t.Errorf("%+v", response)
 		}
 	}
 }

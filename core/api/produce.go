@@ -69,11 +69,11 @@ func (p *produceOp) prepareResponse() {
 	topics := p.message.TopicData
 	p.response.Responses, p.response.NodeEndpoints = resize(p.response.Responses, len(topics)), nil
 	for i := range topics {
-		answer := &p.response.Responses[i]
-		answer.Name, answer.TopicId = topics[i].Name, topics[i].TopicId
-		answer.PartitionResponses = resize(answer.PartitionResponses, len(topics[i].PartitionData))
+		response := &p.response.Responses[i]
+		response.Name, response.TopicId = topics[i].Name, topics[i].TopicId
+		response.PartitionResponses = resize(response.PartitionResponses, len(topics[i].PartitionData))
 		for k := range topics[i].PartitionData {
-			row := &answer.PartitionResponses[k]
+			row := &response.PartitionResponses[k]
 			row.Default()
 			row.Index, row.LogAppendTimeMs = topics[i].PartitionData[k].Index, -1
 		}
@@ -130,10 +130,10 @@ func (p *produceOp) appendRemaining() {
 }
 
 // suspendAt has the request go on with that row when it is its turn.
-func (p *produceOp) suspendAt(topic, row int, turn func(func())) {
+func (p *produceOp) suspendAt(topic, row int, slice func(func())) {
 	p.nextTopic, p.nextPartition = topic, row
 	p.suspend()
-	turn(p.resume)
+	slice(p.resume)
 }
 
 // produceOp is one request until it is answered.
@@ -257,8 +257,8 @@ func (p *produceOp) fail(row *protocol.PartitionProduceResponse, err error) {
 		p.firstErr = err
 	}
 	row.ErrorCode, row.ErrorMessage = errorCode(err)
-	refused := &p.handlers.produceErrors
-	refused.Set(row.ErrorCode, refused.At(row.ErrorCode)+1)
+	rejected := &p.handlers.produceErrors
+	rejected.Set(row.ErrorCode, rejected.At(row.ErrorCode)+1)
 	row.BaseOffset, row.LogStartOffset, row.LogAppendTimeMs = -1, -1, -1
 	var of *recordErrors
 	if errors.As(err, &of) {

@@ -82,15 +82,15 @@ func TestHeldRequestsThatTakeTurnsKeepTheirOrder(t *testing.T) {
 	r.machine.Disk.Limp(r.machine.Kernel.Now().Add(time.Hour), 6)
 	r.machine.Node.CostBase = 100 * time.Microsecond // of a step: something may happen between two turns
 	var all []*call
-	for who := range clients {
+	for principal := range clients {
 		var messages []protocol.Message
 		for n := range requests {
 			m := produceToAll(partitions)
-			if n%3 == who {
+			if n%3 == principal {
 				m = produceToAll(5)
 			}
 			for i := range m.TopicData[0].PartitionData {
-				m.TopicData[0].PartitionData[i].Records.Bytes = batch(fmt.Sprintf("%d %02d %s", who, n, strings.Repeat("x", 60)))
+				m.TopicData[0].PartitionData[i].Records.Bytes = batch(fmt.Sprintf("%d %02d %s", principal, n, strings.Repeat("x", 60)))
 			}
 			messages = append(messages, m)
 		}
@@ -114,11 +114,11 @@ func TestHeldRequestsThatTakeTurnsKeepTheirOrder(t *testing.T) {
 		var last [clients]string
 		got := r.valuesIn(topicOfPartition(0), partition)
 		for at, value := range got {
-			who := int(value[0] - '0')
-			if value <= last[who] {
-				t.Fatalf("partition %d, offset %d: %.4q comes after %.4q", partition, at, value, last[who])
+			principal := int(value[0] - '0')
+			if value <= last[principal] {
+				t.Fatalf("partition %d, offset %d: %.4q comes after %.4q", partition, at, value, last[principal])
 			}
-			last[who] = value
+			last[principal] = value
 		}
 		if want := clients * requests; partition < 5 && len(got) != want {
 			t.Errorf("partition %d: %d records, want %d", partition, len(got), want)
@@ -133,22 +133,22 @@ func TestWhatIsHeldForTooLongIsRefusedWhole(t *testing.T) {
 	r.machine.Disk.Limp(r.machine.Kernel.Now().Add(time.Hour), 400)
 	all := r.flood(200, 2*time.Second)
 	r.waitUntil("the last answer", func() bool { return all[len(all)-1].done })
-	taken, refused := map[string]bool{}, 0
+	taken, rejected := map[string]bool{}, 0
 	for i, q := range all {
 		switch row := q.row; row.ErrorCode {
 		case protocol.ErrNone, protocol.ErrRequestTimedOut:
 			taken[fmt.Sprint(i)] = true
 		case protocol.ErrKafkaStorageError:
-			refused++
-			if why := row.ErrorMessage.Value; !strings.Contains(why, "journal") {
-				t.Fatalf("batch %d: %s", i, why)
+			rejected++
+			if reason := row.ErrorMessage.Value; !strings.Contains(reason, "journal") {
+				t.Fatalf("batch %d: %s", i, reason)
 			}
 		default:
 			t.Fatalf("batch %d: %s", i, row.ErrorCode)
 		}
 	}
-	if refused == 0 || len(taken) == 0 {
-		t.Fatalf("%d taken, %d refused", len(taken), refused)
+	if rejected == 0 || len(taken) == 0 {
+		t.Fatalf("%d taken, %d refused", len(taken), rejected)
 	}
 	r.machine.Disk.Limp(0, 1)
 	r.advance(10 * time.Second)

@@ -42,7 +42,7 @@ func TestTheJournalTakesWhatATopicAllows(t *testing.T) {
 	if row.ErrorCode != protocol.ErrMessageTooLarge || !strings.Contains(row.ErrorMessage.Value, "journal.max.bytes") {
 		t.Errorf("with a small journal: %+v", row)
 	}
-	if said := strings.Join(r.logs, "\n"); !strings.Contains(said, "topic t: max.message.bytes=1000000 does not fit into the broker's journal") {
-		t.Errorf("the operator is told: %s", said)
+	if output := strings.Join(r.logs, "\n"); !strings.Contains(output, "topic t: max.message.bytes=1000000 does not fit into the broker's journal") {
+		t.Errorf("the operator is told: %s", output)
 	}
 }

@@ -33,7 +33,7 @@ func needsRecompression(rules *replica.Rules, f *record.Facts) bool {
 func (p *produceOp) recompress(r *recompression) {
 	h := p.handlers
 	p.suspend()
-	h.env.Work.Do(func(place int) { r.run(&h.scratch[place]) }).
+	h.env.Work.Do(func(worker int) { r.run(&h.scratch[worker]) }).
 		Then(func(task.Done, error) { p.onRecompressed(r) })
 }
 

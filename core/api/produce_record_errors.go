@@ -57,7 +57,7 @@ func skewOf(rules *replica.Rules, timestamp, now int64) timestampSkew {
 func (p *produceOp) collectRecordErrors(bad *invalidRecordsError, data *protocol.PartitionProduceData, facts *record.Facts) {
 	h := p.handlers
 	p.suspend()
-	h.env.Work.Do(func(place int) { facts.Err = bad.collect(&h.scratch[place], data.Records.Bytes, &facts.Header) }).
+	h.env.Work.Do(func(worker int) { facts.Err = bad.collect(&h.scratch[worker], data.Records.Bytes, &facts.Header) }).
 		Then(func(task.Done, error) { p.resume() })
 }
 
@@ -67,7 +67,7 @@ const maxRecordErrors = 1 << 16
 // collect returns a refusal that names the bad records. It reads no state, so it may run apart from the loop.
 func (b *invalidRecordsError) collect(w *workerScratch, batch []byte, h *record.Header) error {
 	noKey := protocol.String("a record of a compacted topic needs a key")
-	untimely := [...]protocol.NullString{
+	skewMessages := [...]protocol.NullString{
 		skewPast: protocol.String(fmt.Sprintf("the timestamp is before the broker's time %d by more than message.timestamp.before.max.ms=%d",
 			b.now, b.rules.BeforeMax)),
 		skewFuture: protocol.String(fmt.Sprintf("the timestamp is after the broker's time %d by more than message.timestamp.after.max.ms=%d",
@@ -75,22 +75,22 @@ func (b *invalidRecordsError) collect(w *workerScratch, batch []byte, h *record.
 	}
 	code, all, first := protocol.ErrInvalidRecord, 0, ""
 	var named []protocol.ProduceBatchIndexAndErrorMessage
-	err := w.scan(batch, h, func(i int32, look record.Look) error {
-		var why protocol.NullString
-		timestamp := h.BaseTimestamp + look.TimestampDelta
-		if b.rules.KeyRequired && look.Keyless {
-			why = noKey
+	err := w.scan(batch, h, func(i int32, rec record.Look) error {
+		var reason protocol.NullString
+		timestamp := h.BaseTimestamp + rec.TimestampDelta
+		if b.rules.KeyRequired && rec.Keyless {
+			reason = noKey
 		} else if at := skewOf(&b.rules, timestamp, b.now); at != skewNone {
 			code = protocol.ErrInvalidTimestamp // Kafka's code as soon as one timestamp is bad
-			why = untimely[at]
+			reason = skewMessages[at]
 		} else {
 			return nil
 		}
 		if all++; all == 1 {
-			first = fmt.Sprintf("record %d with timestamp %d: %s", i, timestamp, why.Value)
+			first = fmt.Sprintf("record %d with timestamp %d: %s", i, timestamp, reason.Value)
 		}
 		if all <= maxRecordErrors {
-			named = append(named, protocol.ProduceBatchIndexAndErrorMessage{BatchIndex: i, BatchIndexErrorMessage: why})
+			named = append(named, protocol.ProduceBatchIndexAndErrorMessage{BatchIndex: i, BatchIndexErrorMessage: reason})
 		}
 		return nil
 	})

@@ -74,8 +74,8 @@ func (r *harness) storedBatch(name string, offset int64) []byte {
 	return row.Records.Bytes[:h.Length]
 }
 
-func withTopics(t *testing.T, topics map[string][]string, given ...string) *harness {
-	r := newScriptedHarness(t, given...)
+func withTopics(t *testing.T, topics map[string][]string, configs ...string) *harness {
+	r := newScriptedHarness(t, configs...)
 	names := make([]string, 0, len(topics))
 	for name := range topics {
 		names = append(names, name)
@@ -114,7 +114,7 @@ func TestRecordsHaveTheSameVerdictUnderEveryCodec(t *testing.T) {
 		}
 		return b.Finish(0)
 	}
-	damaged := func(change func(p []byte)) []byte {
+	corrupted := func(change func(p []byte)) []byte {
 		p := at(wall, wall)
 		change(p)
 		return p
@@ -148,14 +148,14 @@ func TestRecordsHaveTheSameVerdictUnderEveryCodec(t *testing.T) {
 		f("too early, and no key", "both", at(now-90_000, now, now, now-80_000), protocol.ErrInvalidTimestamp, 0, 1, 3)
 		f("too late by default", "led", at(now, now+4_000_000), protocol.ErrInvalidTimestamp, 1)
 		f("any time where the broker sets it", "stamped", at(now, now+1<<40), protocol.ErrNone)
-		f("a producer that sets the type", "stamped", damaged(func(p []byte) { p[22] |= 8 }), protocol.ErrInvalidTimestamp)
-		f("a count too high", "led", damaged(func(p []byte) { p[60]++; p[26]++ }), protocol.ErrInvalidRecord)
-		f("a count too low", "led", damaged(func(p []byte) { p[60]--; p[26]-- }), protocol.ErrInvalidRecord)
-		f("offsets with a gap", "led", damaged(func(p []byte) { p[record.HeaderBytes+3] = 2 }), protocol.ErrInvalidRecord)
-		f("a delete horizon", "led", damaged(func(p []byte) { p[22] |= 64 }), protocol.ErrInvalidRecord)
-		f("a control batch", "led", damaged(func(p []byte) { p[22] |= 32 }), protocol.ErrInvalidRecord)
+		f("a producer that sets the type", "stamped", corrupted(func(p []byte) { p[22] |= 8 }), protocol.ErrInvalidTimestamp)
+		f("a count too high", "led", corrupted(func(p []byte) { p[60]++; p[26]++ }), protocol.ErrInvalidRecord)
+		f("a count too low", "led", corrupted(func(p []byte) { p[60]--; p[26]-- }), protocol.ErrInvalidRecord)
+		f("offsets with a gap", "led", corrupted(func(p []byte) { p[record.HeaderBytes+3] = 2 }), protocol.ErrInvalidRecord)
+		f("a delete horizon", "led", corrupted(func(p []byte) { p[22] |= 64 }), protocol.ErrInvalidRecord)
+		f("a control batch", "led", corrupted(func(p []byte) { p[22] |= 32 }), protocol.ErrInvalidRecord)
 		if number > 0 {
-			batch := damaged(func(p []byte) { p[22] |= byte(number) }) // plain, and says otherwise
+			batch := corrupted(func(p []byte) { p[22] |= byte(number) }) // plain, and says otherwise
 			row := firstProduceResult(r.request(produce("led", 1, withValidCRC(batch), 12), 12))
 			if row.ErrorCode != protocol.ErrInvalidRecord {
 				t.Errorf("codec %d that was not used: %q", number, row.ErrorCode)

@@ -49,9 +49,9 @@ func TestProduceVerdictsInEveryVersion(t *testing.T) {
 	f("no bytes", "led", 1, []byte{}, protocol.ErrInvalidRecord)
 	f("a batch cut off", "led", 1, batch("a")[:70], protocol.ErrInvalidRecord)
 	f("a header cut off", "led", 1, batch("a")[:20], protocol.ErrInvalidRecord)
-	wrong := batch("a")
-	wrong[len(wrong)-1] ^= 1
-	f("a wrong checksum", "led", 1, wrong, protocol.ErrCorruptMessage)
+	invalid := batch("a")
+	invalid[len(invalid)-1] ^= 1
+	f("a wrong checksum", "led", 1, invalid, protocol.ErrCorruptMessage)
 	f("magic 1", "led", 1, modifiedBatch(func(p []byte) { p[16] = 1 }), protocol.ErrInvalidRecord)
 	f("magic 3", "led", 1, modifiedBatch(func(p []byte) { p[16] = 3 }), protocol.ErrCorruptMessage)
 	f("a first offset of 1", "led", 1, modifiedBatch(func(p []byte) { p[7] = 1 }), protocol.ErrInvalidRecord)
@@ -151,7 +151,7 @@ func TestOneRefusalLeavesTheOtherPartitionsAlone(t *testing.T) {
 	} {
 		m.TopicData = append(m.TopicData, more.TopicData...)
 	}
-	answer := r.request(m, 12).(*protocol.ProduceResponse)
+	response := r.request(m, 12).(*protocol.ProduceResponse)
 	want := []struct {
 		code protocol.Error
 		base int64
@@ -163,18 +163,18 @@ func TestOneRefusalLeavesTheOtherPartitionsAlone(t *testing.T) {
 		{protocol.ErrNone, 1},
 	}
 	for i, w := range want {
-		if row := answer.Responses[i].PartitionResponses[0]; row.ErrorCode != w.code || row.BaseOffset != w.base {
+		if row := response.Responses[i].PartitionResponses[0]; row.ErrorCode != w.code || row.BaseOffset != w.base {
 			t.Errorf("row %d: %q at %d, want %q at %d", i, row.ErrorCode, row.BaseOffset, w.code, w.base)
 		}
 	}
 	if got := r.values("led", 0); !slices.Equal(got, []string{"a", "e"}) {
 		t.Errorf("the log holds %v", got)
 	}
-	if leader := answer.Responses[1].PartitionResponses[0].CurrentLeader; leader.LeaderId != 2 || leader.LeaderEpoch != 3 {
+	if leader := response.Responses[1].PartitionResponses[0].CurrentLeader; leader.LeaderId != 2 || leader.LeaderEpoch != 3 {
 		t.Errorf("the refusal names leader %+v", leader)
 	}
-	if want := []protocol.ProduceNodeEndpoint{{NodeId: 2, Host: "n9", Port: 9092, Rack: protocol.String("")}}; !slices.Equal(answer.NodeEndpoints, want) {
-		t.Errorf("the refusal says that the leader is at %+v", answer.NodeEndpoints)
+	if want := []protocol.ProduceNodeEndpoint{{NodeId: 2, Host: "n9", Port: 9092, Rack: protocol.String("")}}; !slices.Equal(response.NodeEndpoints, want) {
+		t.Errorf("the refusal says that the leader is at %+v", response.NodeEndpoints)
 	}
 }
 

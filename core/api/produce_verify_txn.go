@@ -59,7 +59,7 @@ func (p *produceOp) verifyTxn(part *replica.Partition, facts *record.Facts, at i
 	if version < produceAddsPartitionsSince && !p.handlers.options.Settings().Bool("transaction.partition.verification.enable") {
 		return p.handlers.transactions.checkSupported()
 	}
-	asked := len(p.verifications)
+	first := len(p.verifications)
 	m := protocol.AddPartitionsToTxnTransaction{
 		TransactionalId: p.message.TransactionalId.Value, ProducerId: id, ProducerEpoch: facts.ProducerEpoch, VerifyOnly: version < produceAddsPartitionsSince,
 		Topics: p.partitionsToVerify(facts, at),
@@ -67,7 +67,7 @@ func (p *produceOp) verifyTxn(part *replica.Partition, facts *record.Facts, at i
 	p.suspend()
 	p.handlers.verifyTxnPartitions(&m, func(codes []protocol.Error) {
 		for i, code := range codes {
-			p.verifications[asked+i].err = produceVerificationError(code, version)
+			p.verifications[first+i].err = produceVerificationError(code, version)
 		}
 		p.verifications = slices.DeleteFunc(p.verifications, func(e txnVerification) bool { return errors.Is(e.err, protocol.ErrOperationNotAttempted) })
 		p.handlers.env.Probe.Sometimes(env.MarkBatchEnlisted)
@@ -81,11 +81,11 @@ func (p *produceOp) verifyTxn(part *replica.Partition, facts *record.Facts, at i
 // at the first.
 func (p *produceOp) partitionsToVerify(of *record.Facts, from int) (topics []protocol.AddPartitionsToTxnTopic) {
 	fit := (p.handlers.maxRequestElements(protocol.KeyAddPartitionsToTxn) - 1) / 2 // the transaction, and a topic per partition
-	at, most := 0, from+min(p.handlers.slicer.budget, fit)
+	at, limit := 0, from+min(p.handlers.slicer.budget, fit)
 	for i := range p.message.TopicData {
 		topic := &p.message.TopicData[i]
 		for k := range topic.PartitionData {
-			if at++; at <= from || at > most {
+			if at++; at <= from || at > limit {
 				continue
 			}
 			facts := &p.request.Facts.Records[at-1]
@@ -198,26 +198,26 @@ func commitVerificationError(code protocol.Error, version int16) error {
 // verifyTxnPartitions has the coordinator put partitions into a transaction, or say whether they are in it. There is a code for each, in their order.
 func (h *Handlers) verifyTxnPartitions(m *protocol.AddPartitionsToTxnTransaction, done func([]protocol.Error)) {
 	limit := h.env.Loop.Now().Add(concurrentTxnTimeout)
-	var ask func()
-	ask = func() {
+	var send func()
+	send = func() {
 		h.sendAddPartitionsToTxn(m, func(codes []protocol.Error) {
 			if now := h.env.Loop.Now(); codes[0] == protocol.ErrConcurrentTransactions && now < limit {
-				h.env.Loop.At(now.Add(concurrentTxnBackoff), ask)
+				h.env.Loop.At(now.Add(concurrentTxnBackoff), send)
 				return
 			}
 			done(codes)
 		})
 	}
-	ask()
+	send()
 }
 
 // sendAddPartitionsToTxn asks once, in a later step at the earliest.
 func (h *Handlers) sendAddPartitionsToTxn(m *protocol.AddPartitionsToTxnTransaction, done func([]protocol.Error)) {
-	asked := 0
+	count := 0
 	for i := range m.Topics {
-		asked += len(m.Topics[i].Partitions)
+		count += len(m.Topics[i].Partitions)
 	}
-	same := func(code protocol.Error) []protocol.Error { return slices.Repeat([]protocol.Error{code}, asked) }
+	same := func(code protocol.Error) []protocol.Error { return slices.Repeat([]protocol.Error{code}, count) }
 	coordinator, err := h.lookupCoordinator(coordinatorTypeTransaction, m.TransactionalId)
 	if err != nil {
 		h.env.Loop.Later(func() { done(same(protocol.ErrCoordinatorNotAvailable)) })
@@ -229,7 +229,7 @@ func (h *Handlers) sendAddPartitionsToTxn(m *protocol.AddPartitionsToTxnTransact
 				codes = append(codes, row.PartitionErrorCode)
 			}
 		}
-		if len(codes) != asked {
+		if len(codes) != count {
 			return same(protocol.ErrCoordinatorNotAvailable)
 		}
 		return codes
@@ -251,10 +251,10 @@ func (h *Handlers) sendAddPartitionsToTxn(m *protocol.AddPartitionsToTxnTransact
 			done(same(protocol.ErrCoordinatorNotAvailable))
 			return
 		}
-		answer := reply.Message.(*protocol.AddPartitionsToTxnResponse)
-		codes := same(answer.ErrorCode)
-		if answer.ErrorCode == protocol.ErrNone && len(answer.ResultsByTransaction) == 1 {
-			codes = codesIn(answer.ResultsByTransaction[0].TopicResults)
+		response := reply.Message.(*protocol.AddPartitionsToTxnResponse)
+		codes := same(response.ErrorCode)
+		if response.ErrorCode == protocol.ErrNone && len(response.ResultsByTransaction) == 1 {
+			codes = codesIn(response.ResultsByTransaction[0].TopicResults)
 		}
 		reply.Release()
 		done(codes)

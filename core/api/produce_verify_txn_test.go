@@ -36,12 +36,12 @@ func TestManyPartitionsEnterATransactionWhileOthersWait(t *testing.T) {
 	r.machine.Disk.Limp(r.machine.Kernel.Now().Add(time.Minute), 20)
 	r.flood(300, time.Minute)
 	r.advance(5 * time.Millisecond)
-	asked := r.send(m, 12)
-	r.waitUntil("the answer", func() bool { return asked.done })
-	if asked.err != nil {
-		t.Fatal(asked.err)
+	requested := r.send(m, 12)
+	r.waitUntil("the answer", func() bool { return requested.done })
+	if requested.err != nil {
+		t.Fatal(requested.err)
 	}
-	for _, topic := range asked.response.(*protocol.ProduceResponse).Responses {
+	for _, topic := range requested.response.(*protocol.ProduceResponse).Responses {
 		for _, row := range topic.PartitionResponses {
 			if row.ErrorCode != protocol.ErrNone {
 				t.Fatalf("%s-%d: %v %s", topic.Name, row.Index, row.ErrorCode, row.ErrorMessage.Value)

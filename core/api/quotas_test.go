@@ -43,11 +43,11 @@ func TestProducersAreThrottled(t *testing.T) {
 	began := r.machine.Kernel.Now()
 	all := r.sendOver(r.peer(), 9, large, listOffsets("led", -1))
 	r.waitUntil("the answers", func() bool { return all[1].done })
-	told := time.Duration(all[0].response.(*protocol.ProduceResponse).ThrottleTimeMs) * time.Millisecond
-	if told < 3*time.Second || told > 3200*time.Millisecond {
-		t.Errorf("4000 bytes at 1000 a second, of which one may be saved up: it should wait %v", told)
+	reported := time.Duration(all[0].response.(*protocol.ProduceResponse).ThrottleTimeMs) * time.Millisecond
+	if reported < 3*time.Second || reported > 3200*time.Millisecond {
+		t.Errorf("4000 bytes at 1000 a second, of which one may be saved up: it should wait %v", reported)
 	}
-	if first, next := all[0].at.Sub(began), all[1].at.Sub(began); first > time.Second || next < told {
+	if first, next := all[0].at.Sub(began), all[1].at.Sub(began); first > time.Second || next < reported {
 		t.Errorf("answered after %v, and the next request after %v", first, next)
 	}
 	r.setQuotas([]entity{user("ANONYMOUS"), clientID("test")}, protocol.OpData{Key: "producer_byte_rate", Remove: true})
@@ -75,25 +75,25 @@ func TestConsumersAreThrottled(t *testing.T) {
 		for offset < records {
 			m.Topics[0].Partitions[0].FetchOffset = offset
 			m.SessionId, m.SessionEpoch = id, epoch
-			answer := r.request(m, 12).(*protocol.FetchResponse)
+			response := r.request(m, 12).(*protocol.FetchResponse)
 			if inSession {
-				id = answer.SessionId
+				id = response.SessionId
 				epoch++
 				if id == 0 {
 					epoch = 0
 				}
 			}
-			if answer.ThrottleTimeMs > 0 {
-				if throttled++; answer.ErrorCode != protocol.ErrNone || len(answer.Responses) > 0 {
-					t.Fatalf("throttled, and it has %+v", answer)
+			if response.ThrottleTimeMs > 0 {
+				if throttled++; response.ErrorCode != protocol.ErrNone || len(response.Responses) > 0 {
+					t.Fatalf("throttled, and it has %+v", response)
 				}
-				r.advance(time.Duration(answer.ThrottleTimeMs) * time.Millisecond)
+				r.advance(time.Duration(response.ThrottleTimeMs) * time.Millisecond)
 				continue
 			}
-			if len(answer.Responses) == 0 {
+			if len(response.Responses) == 0 {
 				t.Fatalf("session %v: nothing at offset %d", inSession, offset)
 			}
-			for p := answer.Responses[0].Partitions[0].Records.Bytes; len(p) > 0; offset++ {
+			for p := response.Responses[0].Partitions[0].Records.Bytes; len(p) > 0; offset++ {
 				p = p[12+int(p[8])<<24+int(p[9])<<16+int(p[10])<<8+int(p[11]):]
 			}
 		}
@@ -113,10 +113,10 @@ func TestChangesOfTopicsAreThrottled(t *testing.T) {
 		m.Topics = []protocol.CreatableTopic{{Name: name, NumPartitions: partitions, ReplicationFactor: 1}}
 		return r.request(m, version).(*protocol.CreateTopicsResponse)
 	}
-	want := func(what string, got, wanted protocol.Error, ms, least, most int32) {
+	want := func(what string, got, wanted protocol.Error, ms, least, limit int32) {
 		t.Helper()
-		if got != wanted || ms < least || ms > most {
-			t.Errorf("%s: %v, wait %d ms; want %v and %d to %d", what, got, ms, wanted, least, most)
+		if got != wanted || ms < least || ms > limit {
+			t.Errorf("%s: %v, wait %d ms; want %v and %d to %d", what, got, ms, wanted, least, limit)
 		}
 	}
 	a := create("a", 4, 6) // half a partition may be saved up
@@ -187,16 +187,16 @@ func TestQuotasAreToldAsTheyWereSet(t *testing.T) {
 		for version := range int16(2) {
 			m := protocol.NewDescribeClientQuotasRequest()
 			m.Components, m.Strict = test.filter, test.strict
-			answer := r.request(m, version).(*protocol.DescribeClientQuotasResponse)
-			if answer.Entries == nil || answer.ErrorCode != protocol.ErrNone {
-				t.Errorf("%+v: %+v, and Java's client can't read a null list", test.filter, answer)
+			response := r.request(m, version).(*protocol.DescribeClientQuotasResponse)
+			if response.Entries == nil || response.ErrorCode != protocol.ErrNone {
+				t.Errorf("%+v: %+v, and Java's client can't read a null list", test.filter, response)
 			}
-			if got := quotasIn(answer); got != test.want {
+			if got := quotasIn(response); got != test.want {
 				t.Errorf("%+v: %s\nwant %s", test.filter, got, test.want)
 			}
 		}
 	}
-	for _, wrong := range [][]protocol.ComponentData{
+	for _, invalid := range [][]protocol.ComponentData{
 		{{EntityType: ""}},
 		{{EntityType: "user", MatchType: any}, {EntityType: "user", MatchType: any}},
 		{{EntityType: "planet", MatchType: any}},
@@ -206,16 +206,16 @@ func TestQuotasAreToldAsTheyWereSet(t *testing.T) {
 		{{EntityType: "user", MatchType: any}, {EntityType: "ip", MatchType: any}},
 	} {
 		m := protocol.NewDescribeClientQuotasRequest()
-		m.Components = wrong
-		if answer := r.request(m, 1).(*protocol.DescribeClientQuotasResponse); answer.ErrorCode == protocol.ErrNone {
-			t.Errorf("%+v is no error", wrong)
+		m.Components = invalid
+		if response := r.request(m, 1).(*protocol.DescribeClientQuotasResponse); response.ErrorCode == protocol.ErrNone {
+			t.Errorf("%+v is no error", invalid)
 		}
 	}
 }
 
-func quotasIn(answer *protocol.DescribeClientQuotasResponse) string {
+func quotasIn(response *protocol.DescribeClientQuotasResponse) string {
 	var rows []string
-	for _, e := range answer.Entries {
+	for _, e := range response.Entries {
 		var of, values []string
 		for _, part := range e.Entity {
 			name := part.EntityName.Value
@@ -238,15 +238,15 @@ func TestWrongQuotasAreRefused(t *testing.T) {
 	r := newHarness(t)
 	alice := []entity{user("alice")}
 	good := rate("producer_byte_rate", 1)
-	for name, wrong := range map[string]*protocol.AlterClientQuotasRequest{
+	for name, invalid := range map[string]*protocol.AlterClientQuotasRequest{
 		"nobody": alterQuotasRequest(nil, good), "no name": alterQuotasRequest([]entity{user("")}, good), "a planet": alterQuotasRequest([]entity{{EntityType: "planet"}}, good),
 		"two users": alterQuotasRequest([]entity{user("a"), user("b")}, good), "an unknown quota": alterQuotasRequest(alice, good, rate("speed", 1)),
 		"zero": alterQuotasRequest(alice, rate("producer_byte_rate", 0)), "less than zero": alterQuotasRequest(alice, rate("producer_byte_rate", -5)),
 		"half a byte": alterQuotasRequest(alice, rate("producer_byte_rate", 1.5)), "too much": alterQuotasRequest(alice, rate("producer_byte_rate", 1e19)),
 		"twice": alterQuotasRequest(alice, good, good),
 	} {
-		wrong.Entries = append(wrong.Entries, alterQuotasRequest([]entity{user("bob")}, good).Entries...)
-		rows := r.request(wrong, 1).(*protocol.AlterClientQuotasResponse).Entries
+		invalid.Entries = append(invalid.Entries, alterQuotasRequest([]entity{user("bob")}, good).Entries...)
+		rows := r.request(invalid, 1).(*protocol.AlterClientQuotasResponse).Entries
 		if len(rows) != 2 || rows[0].ErrorCode != protocol.ErrInvalidRequest || rows[1].ErrorCode != protocol.ErrNone {
 			t.Errorf("%s: %+v", name, rows)
 		}

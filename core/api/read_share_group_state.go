@@ -11,7 +11,7 @@ import (
 // Key 84, version 0 (flexible).
 type readStateAPI struct{}
 
-func (readStateAPI) calls(m protocol.Message) (all []stateCall) {
+func (readStateAPI) listCalls(m protocol.Message) (all []stateCall) {
 	request := m.(*protocol.ReadShareGroupStateRequest)
 	for _, t := range request.Topics {
 		for _, p := range t.Partitions {
@@ -49,8 +49,8 @@ func (readStateAPI) newResponse(m protocol.Message, replies stateReplies) protoc
 	return &protocol.ReadShareGroupStateResponse{Results: mapSlice(topics, topic)}
 }
 
-func (readStateAPI) parseResponse(answer protocol.Message) stateReply {
-	results := answer.(*protocol.ReadShareGroupStateResponse).Results
+func (readStateAPI) parseResponse(response protocol.Message) stateReply {
+	results := response.(*protocol.ReadShareGroupStateResponse).Results
 	if len(results) != 1 || len(results[0].Partitions) != 1 {
 		return stateReply{err: protocol.ErrCoordinatorNotAvailable}
 	}

@@ -11,7 +11,7 @@ import (
 // Key 87, versions 0–1 (flexible).
 type readStateSummaryAPI struct{}
 
-func (readStateSummaryAPI) calls(m protocol.Message) (all []stateCall) {
+func (readStateSummaryAPI) listCalls(m protocol.Message) (all []stateCall) {
 	request := m.(*protocol.ReadShareGroupStateSummaryRequest)
 	for _, t := range request.Topics {
 		for _, p := range t.Partitions {
@@ -49,8 +49,8 @@ func (readStateSummaryAPI) newResponse(m protocol.Message, replies stateReplies)
 	return &protocol.ReadShareGroupStateSummaryResponse{Results: mapSlice(topics, topic)}
 }
 
-func (readStateSummaryAPI) parseResponse(answer protocol.Message) stateReply {
-	results := answer.(*protocol.ReadShareGroupStateSummaryResponse).Results
+func (readStateSummaryAPI) parseResponse(response protocol.Message) stateReply {
+	results := response.(*protocol.ReadShareGroupStateSummaryResponse).Results
 	if len(results) != 1 || len(results[0].Partitions) != 1 {
 		return stateReply{err: protocol.ErrCoordinatorNotAvailable}
 	}

@@ -9,7 +9,7 @@ func decideRemoveRaftVoter(s Seat, m *protocol.RemoveRaftVoterRequest, done func
 }
 
 func rejectRemoveRaftVoter(_ *protocol.RemoveRaftVoterRequest, err error) *protocol.RemoveRaftVoterResponse {
-	answer := protocol.NewRemoveRaftVoterResponse()
-	answer.ErrorCode, answer.ErrorMessage = errorCode(err)
-	return answer
+	response := protocol.NewRemoveRaftVoterResponse()
+	response.ErrorCode, response.ErrorMessage = errorCode(err)
+	return response
 }

@@ -55,22 +55,22 @@ func (h *Handlers) forEachResource(r *wire.Request, f func(Thing)) {
 	if row.resources == nil {
 		return
 	}
-	row.resources(r.Message, func(thing Thing, id protocol.UUID) {
-		if thing.Name == "" && !id.IsZero() {
+	row.resources(r.Message, func(resource Thing, id protocol.UUID) {
+		if resource.Name == "" && !id.IsZero() {
 			t := h.image().Topic(id)
 			if t == nil {
 				return // UNKNOWN_TOPIC_ID, whatever else
 			}
-			thing.Name = t.Name
+			resource.Name = t.Name
 		}
-		f(thing)
+		f(resource)
 	})
 }
 
 // Names calls f with each thing that such a request names. Topics may be named by their ids alone: they have no names then.
 func (row *Row) Names(m protocol.Message, f func(Thing)) {
 	if row.resources != nil {
-		row.resources(m, func(thing Thing, _ protocol.UUID) { f(thing) })
+		row.resources(m, func(resource Thing, _ protocol.UUID) { f(resource) })
 	}
 }
 

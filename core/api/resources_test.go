@@ -139,18 +139,18 @@ func newResourceHarness(t *testing.T, faults api.Faults) (r *harness, led, other
 	for _, name := range []string{"led", "other"} {
 		create.Topics = append(create.Topics, protocol.CreatableTopic{Name: name, NumPartitions: 1, ReplicationFactor: 1})
 	}
-	made := r.request(create, 7).(*protocol.CreateTopicsResponse).Topics
+	created := r.request(create, 7).(*protocol.CreateTopicsResponse).Topics
 	find := minimalRequest(protocol.KeyFindCoordinator, 4).(*protocol.FindCoordinatorRequest)
 	r.request(find, 4)
 	find.KeyType = 1
 	r.request(find, 4)
 	r.request(requestWithOneResource(protocol.KeyInitProducerId, 5, protocol.UUID{}), 5)
-	return r, made[0].TopicId, made[1].TopicId
+	return r, created[0].TopicId, created[1].TopicId
 }
 
 // codesIn returns the error codes of an answer's rows, also those that are NONE, and that of the whole if it is none or has no rows.
-func codesIn(answer protocol.Message) []protocol.Error {
-	whole, rows := codesAt(reflect.ValueOf(answer).Elem())
+func codesIn(response protocol.Message) []protocol.Error {
+	whole, rows := codesAt(reflect.ValueOf(response).Elem())
 	for _, code := range whole {
 		if code != protocol.ErrNone || len(rows) == 0 {
 			rows = append(rows, code)
@@ -177,16 +177,16 @@ func codesAt(v reflect.Value) (own, below []protocol.Error) {
 }
 
 // checkRejected wants an error for one of the things that a request names, and for the rest what its row says.
-func checkRejected(t *testing.T, row *api.Row, version int16, answer protocol.Message, things []api.Thing, refused api.Thing, want protocol.Error) {
+func checkRejected(t *testing.T, row *api.Row, version int16, response protocol.Message, resources []api.Thing, rejected api.Thing, want protocol.Error) {
 	t.Helper()
 	described, _ := protocol.APIByKey(row.Key)
 	alike := 0
-	for _, thing := range things {
-		if thing.Resource == refused.Resource {
+	for _, resource := range resources {
+		if resource.Resource == rejected.Resource {
 			alike++
 		}
 	}
-	codes := codesIn(answer)
+	codes := codesIn(response)
 	with, without, skipped := 0, 0, 0
 	for _, code := range codes {
 		switch code {
@@ -208,7 +208,7 @@ func checkRejected(t *testing.T, row *api.Row, version int16, answer protocol.Me
 		good = good && without > 0 && skipped == 0
 	}
 	if !good {
-		t.Errorf("%s version %d, %v is refused: the answer has %v, want %v", described.Name, version, refused, codes, want)
+		t.Errorf("%s version %d, %v is refused: the answer has %v, want %v", described.Name, version, rejected, codes, want)
 	}
 }
 
@@ -220,16 +220,16 @@ type resourceFault struct {
 	calls     int
 }
 
-func (f *resourceFault) Draw(_ *wire.Request, things func(func(api.Thing))) *api.Fault {
+func (f *resourceFault) Draw(_ *wire.Request, resources func(func(api.Thing))) *api.Fault {
 	f.calls++
 	f.resources = nil
-	things(func(thing api.Thing) { f.resources = append(f.resources, thing) })
+	resources(func(resource api.Thing) { f.resources = append(f.resources, resource) })
 	if f.fault == nil || f.index < 0 {
 		return f.fault
 	}
 	fault := *f.fault
 	if f.index < len(f.resources) {
-		fault.Of = func(thing api.Thing) bool { return thing == f.resources[f.index] }
+		fault.Of = func(resource api.Thing) bool { return resource == f.resources[f.index] }
 	}
 	return &fault
 }
@@ -250,23 +250,23 @@ func TestEachThingIsRefusedWhereItBelongs(t *testing.T) {
 			}
 			faults.fault, faults.index = &api.Fault{Error: refusal}, -1
 			before := faults.calls
-			answer := r.request(requestWithTwoResources(row.Key, version, led, other), version)
+			response := r.request(requestWithTwoResources(row.Key, version, led, other), version)
 			if isInterBrokerAPI(row.Key, version) {
 				if faults.calls != before {
 					t.Errorf("%s version %d: brokers ask that, and no client", described.Name, version)
 				}
 				continue
 			}
-			if codes := codesIn(answer); faults.calls != before+1 || !hasOnlyCode(refusal, codes) {
+			if codes := codesIn(response); faults.calls != before+1 || !hasOnlyCode(refusal, codes) {
 				t.Errorf("%s version %d is refused: %v, drawn %d times", described.Name, version, codes, faults.calls-before)
 			}
-			things := faults.resources
-			for faults.index = range things {
+			resources := faults.resources
+			for faults.index = range resources {
 				faults.fault = nil
 				r.prepare(row.Key, led, other)
 				faults.fault = &api.Fault{Error: refusal}
-				answer := r.request(requestWithTwoResources(row.Key, version, led, other), version)
-				checkRejected(t, &row, version, answer, things, things[faults.index], refusal)
+				response := r.request(requestWithTwoResources(row.Key, version, led, other), version)
+				checkRejected(t, &row, version, response, resources, resources[faults.index], refusal)
 			}
 		}
 	}

@@ -33,8 +33,8 @@ func TestRetentionLeavesNoPartitionOut(t *testing.T) {
 	}
 	r.publish(records...)
 	m := produce("wide", -1, batch("a"), 12)
-	ask := protocol.NewListOffsetsRequest()
-	ask.Topics = []protocol.ListOffsetsTopic{{Name: "wide"}}
+	send := protocol.NewListOffsetsRequest()
+	send.Topics = []protocol.ListOffsetsTopic{{Name: "wide"}}
 	for i := range int32(partitions) {
 		row := m.TopicData[0].PartitionData[0]
 		row.Index = i
@@ -43,11 +43,11 @@ func TestRetentionLeavesNoPartitionOut(t *testing.T) {
 		}
 		at := protocol.NewListOffsetsPartition()
 		at.PartitionIndex, at.Timestamp = i, -2
-		ask.Topics[0].Partitions = append(ask.Topics[0].Partitions, at)
+		send.Topics[0].Partitions = append(send.Topics[0].Partitions, at)
 	}
 	r.request(m, 12)
 	r.advance(1100 * time.Millisecond)
-	for _, row := range r.request(ask, 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions {
+	for _, row := range r.request(send, 7).(*protocol.ListOffsetsResponse).Topics[0].Partitions {
 		if row.ErrorCode != protocol.ErrNone || row.Offset != 1 {
 			t.Errorf("partition %d: %q, earliest is %d", row.PartitionIndex, row.ErrorCode, row.Offset)
 		}

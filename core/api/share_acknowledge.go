@@ -51,22 +51,22 @@ func (h *Handlers) shareAcknowledge(r *wire.Request, m *protocol.ShareAcknowledg
 		}
 		h.shareSessions.dropUnlocked(session)
 		settings := h.options.Shares.SettingsOf(session.group)
-		answer := protocol.NewShareAcknowledgeResponse()
+		response := protocol.NewShareAcknowledgeResponse()
 		if r.Header.RequestApiVersion >= 2 {
-			answer.AcquisitionLockTimeoutMs = int32(settings.Lock.Milliseconds())
+			response.AcquisitionLockTimeoutMs = int32(settings.Lock.Milliseconds())
 		}
-		answer.Responses = mapSlice(m.Topics, func(t *protocol.AcknowledgeTopic) protocol.ShareAcknowledgeTopicResponse {
+		response.Responses = mapSlice(m.Topics, func(t *protocol.AcknowledgeTopic) protocol.ShareAcknowledgeTopicResponse {
 			return protocol.ShareAcknowledgeTopicResponse{TopicId: t.TopicId, Partitions: mapSlice(t.Partitions,
 				func(p *protocol.AcknowledgePartition) protocol.ShareAcknowledgePartitionData {
 					row := protocol.NewShareAcknowledgePartitionData()
 					row.PartitionIndex = p.PartitionIndex
 					row.ErrorCode, row.ErrorMessage = errorCode(rows[0].err)
-					row.CurrentLeader, answer.NodeEndpoints = h.ackLeaderHint(r, &rows[0], answer.NodeEndpoints)
+					row.CurrentLeader, response.NodeEndpoints = h.ackLeaderHint(r, &rows[0], response.NodeEndpoints)
 					rows = rows[1:]
 					return row
 				})}
 		})
-		r.Answer(answer, nil)
+		r.Answer(response, nil)
 	})
 }
 
@@ -74,13 +74,13 @@ func (h *Handlers) shareAcknowledge(r *wire.Request, m *protocol.ShareAcknowledg
 func (h *Handlers) ackLeaderHint(r *wire.Request, row *ackResult, nodes []protocol.ShareAcknowledgeNodeEndpoint) (
 	protocol.ShareAcknowledgeLeaderIdAndEpoch, []protocol.ShareAcknowledgeNodeEndpoint,
 ) {
-	nobody := protocol.ShareAcknowledgeLeaderIdAndEpoch{LeaderId: metadata.NoLeader, LeaderEpoch: -1}
+	noLeader := protocol.ShareAcknowledgeLeaderIdAndEpoch{LeaderId: metadata.NoLeader, LeaderEpoch: -1}
 	if row.err == nil {
-		return nobody, nodes
+		return noLeader, nodes
 	}
 	known, err := h.lookupPartition(r, OperationRead, "", row.topic, row.partition)
 	if err != nil || known.Leader == h.options.Self {
-		return nobody, nodes
+		return noLeader, nodes
 	}
 	if node, reached := h.nodeEndpoint(r, known.Leader); reached {
 		nodes = appendUnique(nodes, protocol.ShareAcknowledgeNodeEndpoint(node))
@@ -176,9 +176,9 @@ func (h *Handlers) acknowledgePartition(r *wire.Request, s *shareSession, a *par
 }
 
 func rejectShareAcknowledge(_ *protocol.ShareAcknowledgeRequest, err error) *protocol.ShareAcknowledgeResponse {
-	answer := protocol.NewShareAcknowledgeResponse()
-	answer.ErrorCode, answer.ErrorMessage = errorCode(err)
-	return answer
+	response := protocol.NewShareAcknowledgeResponse()
+	response.ErrorCode, response.ErrorMessage = errorCode(err)
+	return response
 }
 
 func shareAcknowledgeResources(m *protocol.ShareAcknowledgeRequest, name resourceVisitor) {

@@ -118,8 +118,8 @@ func decodeStateBatches[B stateBatch](encoded []B) (batches []share.Batch) {
 
 // stateAPI is one of the requests about states. Each of them may be about many, which other brokers may keep.
 type stateAPI interface {
-	// calls lists the states that the request is about.
-	calls(m protocol.Message) []stateCall
+	// listCalls lists the states that the request is about.
+	listCalls(m protocol.Message) []stateCall
 	// newRequest makes the request for one state.
 	newRequest(c *stateCall) (m protocol.Message, version int16)
 	// execute has the state machine answer for one state.
@@ -154,24 +154,24 @@ func (h *Handlers) shareStateSpec(key int16) Row {
 
 // serveShareState answers a broker's request about states that are kept here.
 func (h *Handlers) serveShareState(r *wire.Request, m protocol.Message) {
-	h.shareCoordinator.forEachCall(m, h.shareCoordinator.execute, func(answer protocol.Message) { r.Answer(answer, nil) })
+	h.shareCoordinator.forEachCall(m, h.shareCoordinator.execute, func(response protocol.Message) { r.Answer(response, nil) })
 }
 
 func rejectShareState(m protocol.Message, err error) protocol.Message {
 	form := stateAPIOf(m)
-	return form.newResponse(m, slices.Repeat([]stateReply{{err: err}}, len(form.calls(m))))
+	return form.newResponse(m, slices.Repeat([]stateReply{{err: err}}, len(form.listCalls(m))))
 }
 
 func shareStateResources(m protocol.Message, name resourceVisitor) {
-	for _, c := range stateAPIOf(m).calls(m) {
+	for _, c := range stateAPIOf(m).listCalls(m) {
 		name.partitions("", c.key.Topic, []int32{c.key.Partition})
 	}
 }
 
 // forEachCall has every state of a request be asked for, and answers when there are all replies.
-func (s *shareCoordinator) forEachCall(m protocol.Message, ask func(stateAPI, *stateCall, func(stateReply)), done func(protocol.Message)) {
+func (s *shareCoordinator) forEachCall(m protocol.Message, send func(stateAPI, *stateCall, func(stateReply)), done func(protocol.Message)) {
 	form := stateAPIOf(m)
-	calls := form.calls(m)
+	calls := form.listCalls(m)
 	replies, left := make([]stateReply, len(calls)), len(calls)+1
 	finish := func() {
 		if left--; left == 0 {
@@ -179,7 +179,7 @@ func (s *shareCoordinator) forEachCall(m protocol.Message, ask func(stateAPI, *s
 		}
 	}
 	for i := range calls {
-		ask(form, &calls[i], func(reply stateReply) {
+		send(form, &calls[i], func(reply stateReply) {
 			replies[i] = reply
 			finish()
 		})
@@ -190,21 +190,21 @@ func (s *shareCoordinator) forEachCall(m protocol.Message, ask func(stateAPI, *s
 // execute has the machine answer that keeps the state. Errors: NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE;
 // UNKNOWN_TOPIC_OR_PARTITION for a state of nothing.
 func (s *shareCoordinator) execute(form stateAPI, c *stateCall, reply func(stateReply)) {
-	refuse := func(err error) { reply(stateReply{err: coordinatorError(err)}) }
+	reject := func(err error) { reply(stateReply{err: coordinatorError(err)}) }
 	image := s.handlers.image()
 	topic := image.Topics.At(shareStateTopic)
 	if topic == nil {
-		refuse(protocol.ErrNotCoordinator)
+		reject(protocol.ErrNotCoordinator)
 		return
 	}
 	shard, err := s.Find(PartitionOf(c.key.String(), topic.Partitions.Len()))
 	if err != nil {
-		refuse(err)
+		reject(err)
 		return
 	}
 	_, deletes := form.(deleteStateAPI)
 	if of := image.Topic(c.key.Topic); !deletes && (of == nil || int(c.key.Partition) >= of.Partitions.Len()) {
-		refuse(fmt.Errorf("%w: partition %d of topic %s", protocol.ErrUnknownTopicOrPartition, c.key.Partition, c.key.Topic))
+		reject(fmt.Errorf("%w: partition %d of topic %s", protocol.ErrUnknownTopicOrPartition, c.key.Partition, c.key.Topic))
 		return
 	}
 	shard.Decide(share.BytesOf(c.key, len(c.Batches)), func() {
@@ -213,7 +213,7 @@ func (s *shareCoordinator) execute(form stateAPI, c *stateCall, reply func(state
 			got.err = coordinatorError(got.err)
 			reply(got)
 		})
-	}, refuse)
+	}, reject)
 }
 
 // shareStateTimeout is how long another broker may take to answer for a state.
@@ -231,16 +231,16 @@ func (s *shareCoordinator) send(form stateAPI, c *stateCall, reply func(stateRep
 	unknown := func(err error) {
 		reply(stateReply{err: fmt.Errorf("%w: %w", protocol.ErrCoordinatorNotAvailable, err)})
 	}
-	keeper, err := h.lookupCoordinator(coordinatorTypeShare, c.key.String())
+	coordinatorNode, err := h.lookupCoordinator(coordinatorTypeShare, c.key.String())
 	if err != nil {
 		h.env.Loop.Later(func() { unknown(err) })
 		return
 	}
-	if keeper.ID == h.options.Self {
+	if coordinatorNode.ID == h.options.Self {
 		h.env.Loop.Later(func() { s.execute(form, c, reply) })
 		return
 	}
-	peer := s.peers.get(keeper.ID)
+	peer := s.peers.get(coordinatorNode.ID)
 	if peer == nil {
 		h.env.Loop.Later(func() { unknown(env.ErrNoAnswer) })
 		return
@@ -250,13 +250,13 @@ func (s *shareCoordinator) send(form stateAPI, c *stateCall, reply func(stateRep
 	part, rest := *c, *c
 	part.State, rest.State = c.Split(h.maxRequestElements(protocol.KeyWriteShareGroupState) - 2) // the topic and the partition
 	m, version := form.newRequest(&part)
-	peer.Ask(m, version, shareStateTimeout).Then(func(answer *wire.Reply, err error) {
+	peer.Ask(m, version, shareStateTimeout).Then(func(response *wire.Reply, err error) {
 		if err != nil {
 			unknown(err)
 			return
 		}
-		got := form.parseResponse(answer.Message)
-		answer.Release()
+		got := form.parseResponse(response.Message)
+		response.Release()
 		if got.err == nil && len(rest.Batches) > 0 {
 			s.send(form, &rest, reply)
 			return

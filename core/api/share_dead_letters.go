@@ -118,7 +118,7 @@ func (l *deadLetterBatch) read() {
 	l.rules = h.options.Shares.RulesOf(l.topic)
 	l.maxBytes = min(l.sizeLimit(), cmp.Or(l.source.deadLetterBytes, math.MaxInt))
 	from, now := slice.Parts[0], int64(h.env.Clock.Wall())
-	encode := func(place int) { l.err = l.encode(&h.scratch[place], from, &header, now) }
+	encode := func(worker int) { l.err = l.encode(&h.scratch[worker], from, &header, now) }
 	h.env.Work.Do(encode).Then(func(task.Done, error) {
 		slice.Release()
 		switch {
@@ -199,8 +199,8 @@ func (l *deadLetterBatch) send() {
 	if topic == nil {
 		create := protocol.NewCreatableTopic()
 		create.Name, create.NumPartitions, create.ReplicationFactor = l.topic, -1, -1
-		h.controller.Ask(&protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{create}, TimeoutMs: 30_000}, func(answer protocol.Message) {
-			row := &answer.(*protocol.CreateTopicsResponse).Topics[0]
+		h.controller.Ask(&protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{create}, TimeoutMs: 30_000}, func(response protocol.Message) {
+			row := &response.(*protocol.CreateTopicsResponse).Topics[0]
 			if row.ErrorCode != protocol.ErrNone && row.ErrorCode != protocol.ErrTopicAlreadyExists {
 				l.complete(errorFromCode(row.ErrorCode, row.ErrorMessage))
 				return
@@ -225,14 +225,14 @@ func (l *deadLetterBatch) send() {
 		{Index: to.ID, Records: protocol.Records{Bytes: l.batch}},
 	}}}
 	const version = 9
-	peer.Ask(request, version, 2*shareStateTimeout).Then(func(answer *wire.Reply, err error) {
+	peer.Ask(request, version, 2*shareStateTimeout).Then(func(response *wire.Reply, err error) {
 		if err == nil {
-			rows := answer.Message.(*protocol.ProduceResponse).Responses
+			rows := response.Message.(*protocol.ProduceResponse).Responses
 			if err = protocol.ErrLeaderNotAvailable; len(rows) == 1 && len(rows[0].PartitionResponses) == 1 {
 				row := &rows[0].PartitionResponses[0]
 				err = errorFromCode(row.ErrorCode, row.ErrorMessage)
 			}
-			answer.Release()
+			response.Release()
 		}
 		l.complete(err)
 	})

@@ -73,7 +73,7 @@ func (h *Handlers) shareFetch(r *wire.Request, m *protocol.ShareFetchRequest) {
 	}
 	session.bumpEpoch()
 	left := 2
-	look := func() {
+	proceed := func() {
 		if left--; left == 0 {
 			f.tryComplete()
 		}
@@ -82,10 +82,10 @@ func (h *Handlers) shareFetch(r *wire.Request, m *protocol.ShareFetchRequest) {
 		if f.ackResults = rows; len(rows) > 0 || m.MaxRecords <= 0 {
 			f.deadline = 0
 		}
-		look()
+		proceed()
 	})
 	h.shareSessions.forgetPartitions(session, m.ForgottenTopicsData) // which may be partitions that had acknowledgements
-	look()
+	proceed()
 }
 
 // checkShareRequest says whether a client may take part in a share group.
@@ -157,7 +157,7 @@ func (f *shareFetchOp) tryComplete() {
 		f.awaitsBacklog = true
 		return
 	}
-	most, wait := h.quotas.fetchAllowance(f.request)
+	quotaBytes, wait := h.quotas.fetchAllowance(f.request)
 	if wait > 0 {
 		h.quotas.throttle(f.request, quota.Consume, wait)
 		f.respond(nil)
@@ -166,7 +166,7 @@ func (f *shareFetchOp) tryComplete() {
 	if f.scan.window == 0 {
 		f.scan = shareScan{rotation: f.session.rotation, isFinal: h.env.Loop.Now() >= f.deadline}
 	}
-	reads, cold := f.read(most)
+	reads, cold := f.read(quotaBytes)
 	bytes, urgent := 0, false
 	for i := range reads {
 		urgent = urgent || reads[i].err != nil
@@ -176,7 +176,7 @@ func (f *shareFetchOp) tryComplete() {
 	}
 	late := f.scan.isFinal && (bytes > 0 || f.isLastWindow())
 	switch {
-	case urgent || late && len(cold) == 0 || bytes > 0 && bytes >= min(int(f.message.MinBytes), most):
+	case urgent || late && len(cold) == 0 || bytes > 0 && bytes >= min(int(f.message.MinBytes), quotaBytes):
 		f.respond(reads)
 	case len(cold) > 0:
 		releaseReads(reads)
@@ -205,14 +205,14 @@ func (f *shareFetchOp) read(bytesMax int) (reads []shareRead, cold []coldRead) {
 		return nil, nil // the member has enough to do
 	}
 	f.hasMoreToSkip = false
-	places, rotation := f.window()
-	most := len(places)
+	partitions, rotation := f.window()
+	count := len(partitions)
 	left := min(int(f.message.MaxBytes), f.handlers.options.FetchBytesMax, bytesMax)
 	first, partitionBytes := true, f.handlers.env.Limits.Of(env.LimitSharePartition)
-	for i := range most {
-		place := places[(rotation+i)%most]
-		one := shareRead{partition: place}
-		one.err = f.readPartition(&one, min(left/(most-i), partitionBytes), first, &cold)
+	for i := range count {
+		entry := partitions[(rotation+i)%count]
+		one := shareRead{partition: entry}
+		one.err = f.readPartition(&one, min(left/(count-i), partitionBytes), first, &cold)
 		if one.slice != nil {
 			left, first = left-one.slice.Bytes, false
 		}
@@ -225,25 +225,25 @@ func (f *shareFetchOp) read(bytesMax int) (reads []shareRead, cold []coldRead) {
 
 // readPartition reads what a member could get of a partition.
 func (f *shareFetchOp) readPartition(one *shareRead, bytesMax int, whole bool, cold *[]coldRead) error {
-	h, place := f.handlers, one.partition
-	p, err := h.findReplica(f.request, OperationRead, "", place.topic, place.partition)
+	h, entry := f.handlers, one.partition
+	p, err := h.findReplica(f.request, OperationRead, "", entry.topic, entry.partition)
 	if err == nil {
 		err = p.CheckLeader(-1)
 	}
 	if err != nil {
-		place.leave(f.session)
+		entry.leave(f.session)
 		return err
 	}
 	if f.message.MaxRecords <= 0 {
 		return nil
 	}
-	if place.shared != nil && place.shared.isClosed && !place.shared.isFenced {
-		place.shared = nil
+	if entry.shared != nil && entry.shared.isClosed && !entry.shared.isFenced {
+		entry.shared = nil
 	}
-	if place.shared == nil {
-		place.shared = h.sharePartitions.join(f.session.group, place.topic, p)
+	if entry.shared == nil {
+		entry.shared = h.sharePartitions.join(f.session.group, entry.topic, p)
 	}
-	q := place.shared
+	q := entry.shared
 	if q.isFenced {
 		return protocol.ErrNotLeaderOrFollower
 	}
@@ -352,10 +352,10 @@ func piecesOf(parts []shareBatch) []share.Piece {
 func (f *shareFetchOp) respond(reads []shareRead) {
 	f.unpark()
 	f.timer.Stop()
-	h, answer := f.handlers, protocol.NewShareFetchResponse()
-	answer.AcquisitionLockTimeoutMs = int32(f.config.Lock.Milliseconds())
+	h, response := f.handlers, protocol.NewShareFetchResponse()
+	response.AcquisitionLockTimeoutMs = int32(f.config.Lock.Milliseconds())
 	rows := make([]shareFetchResult, 0, len(reads)+len(f.ackResults))
-	most := int(f.message.MaxRecords)
+	maxRecords := int(f.message.MaxRecords)
 	f.session.rotation += f.scan.window + 1
 	bytes := 0
 	for i := range reads {
@@ -364,41 +364,41 @@ func (f *shareFetchOp) respond(reads []shareRead) {
 		if one.err != nil {
 			row.ErrorCode, row.ErrorMessage = errorCode(one.err)
 			f.setLeaderHint(one.partition.sharePartitionID, &row.ShareFetchPartitionData)
-		} else if q := one.partition.shared; most > 0 && q != nil && q.isReady() {
-			given := q.state.Acquire(f.session.holder, q.now(), &f.config.Settings, one.from, piecesOf(one.batches), most, len(q.waiting))
+		} else if q := one.partition.shared; maxRecords > 0 && q != nil && q.isReady() {
+			acquired := q.state.Acquire(f.session.holder, q.now(), &f.config.Settings, one.from, piecesOf(one.batches), maxRecords, len(q.waiting))
 			q.onStateChanged()
-			if len(given) > 0 {
+			if len(acquired) > 0 {
 				h.env.Probe.Sometimes(env.MarkQueueGiven)
 			}
-			for _, g := range given {
-				most -= int(g.Last-g.First) + 1
+			for _, g := range acquired {
+				maxRecords -= int(g.Last-g.First) + 1
 				row.AcquiredRecords = append(row.AcquiredRecords, protocol.AcquiredRecords{
 					FirstOffset: int64(g.First), LastOffset: int64(g.Last), DeliveryCount: g.Count,
 				})
 			}
-			row.Records = one.records(given)
+			row.Records = one.records(acquired)
 			bytes += row.Records.Len()
 		}
 		rows = append(rows, row)
 	}
 	f.handlers.quotas.recordFetch(f.request, bytes)
-	answer.Responses = f.mergeResults(rows)
-	answer.NodeEndpoints = f.nodes
-	f.request.Answer(answer, func() { releaseReads(reads) })
+	response.Responses = f.mergeResults(rows)
+	response.NodeEndpoints = f.nodes
+	f.request.Answer(response, func() { releaseReads(reads) })
 }
 
 // records returns the batches in which the member has records.
-func (one *shareRead) records(given []share.Given) (r protocol.Records) {
+func (one *shareRead) records(acquired []share.Given) (r protocol.Records) {
 	r.Bytes = []byte{}
 	last, end := -1, 0
 	for _, p := range one.batches {
-		for len(given) > 0 && given[0].Last < p.First {
-			given = given[1:]
+		for len(acquired) > 0 && acquired[0].Last < p.First {
+			acquired = acquired[1:]
 		}
-		if len(given) == 0 {
+		if len(acquired) == 0 {
 			break
 		}
-		if given[0].First > p.Last {
+		if acquired[0].First > p.Last {
 			continue
 		}
 		if p.part == last && p.from == end {
@@ -451,12 +451,12 @@ func (f *shareFetchOp) mergeResults(rows []shareFetchResult) (topics []protocol.
 		i := find(a.sharePartitionID)
 		rows[i].AcknowledgeErrorCode, rows[i].AcknowledgeErrorMessage = errorCode(a.err)
 	}
-	place := make(map[protocol.UUID]int)
+	topicIndex := make(map[protocol.UUID]int)
 	for i := range rows {
-		n, has := place[rows[i].topic]
+		n, has := topicIndex[rows[i].topic]
 		if !has {
 			n = len(topics)
-			place[rows[i].topic] = n
+			topicIndex[rows[i].topic] = n
 			topics = append(topics, protocol.ShareFetchableTopicResponse{TopicId: rows[i].topic})
 		}
 		topics[n].Partitions = append(topics[n].Partitions, rows[i].ShareFetchPartitionData)
@@ -478,12 +478,12 @@ func (f *shareFetchOp) setLeaderHint(id sharePartitionID, row *protocol.ShareFet
 }
 
 // watch has the fetch woken when one of the partitions grows or one of its records is released.
-func (f *shareFetchOp) watch(places []*shareSessionPartition) {
+func (f *shareFetchOp) watch(partitions []*shareSessionPartition) {
 	if f.watcher == nil {
 		f.watcher = &replica.Watcher{Notify: f.retry}
 	}
-	for _, place := range places {
-		if q := place.shared; q != nil {
+	for _, entry := range partitions {
+		if q := entry.shared; q != nil {
 			q.partition.Watch(f.watcher)
 			q.waiting, f.parkedOn = append(q.waiting, f), append(f.parkedOn, q)
 		}
@@ -543,9 +543,9 @@ func (f *shareFetchOp) loadCold(cold []coldRead) {
 }
 
 func rejectShareFetch(_ *protocol.ShareFetchRequest, err error) *protocol.ShareFetchResponse {
-	answer := protocol.NewShareFetchResponse()
-	answer.ErrorCode, answer.ErrorMessage = errorCode(err)
-	return answer
+	response := protocol.NewShareFetchResponse()
+	response.ErrorCode, response.ErrorMessage = errorCode(err)
+	return response
 }
 
 func shareFetchResources(m *protocol.ShareFetchRequest, name resourceVisitor) {

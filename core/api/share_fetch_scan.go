@@ -20,16 +20,16 @@ func (f *shareFetchOp) isLastWindow() bool { return f.scan.window+1 >= f.windowC
 
 // window returns the partitions to read in this step, and by how many to rotate them. Successive
 // fetches start at successive windows, and every partition eventually comes first in its window.
-func (f *shareFetchOp) window() (places []*shareSessionPartition, rotation int) {
-	turn, count, size := f.scan.rotation+f.scan.window, f.windowCount(), f.handlers.slicer.budget
-	places = f.session.partitions[turn%count*size:]
-	return places[:min(size, len(places))], turn / count
+func (f *shareFetchOp) window() (partitions []*shareSessionPartition, rotation int) {
+	slice, count, size := f.scan.rotation+f.scan.window, f.windowCount(), f.handlers.slicer.budget
+	partitions = f.session.partitions[slice%count*size:]
+	return partitions[:min(size, len(partitions))], slice / count
 }
 
 // finishWindow continues after a window that had too little for a response.
 func (f *shareFetchOp) finishWindow() {
-	places, _ := f.window()
-	f.watch(places)
+	partitions, _ := f.window()
+	f.watch(partitions)
 	switch {
 	case !f.isLastWindow():
 		f.scan.window++

@@ -41,9 +41,9 @@ func (h *Handlers) shareGroupHeartbeat(r *wire.Request, m *protocol.ShareGroupHe
 		fail(err)
 		return
 	}
-	answered := false
-	shard.Look(func() { answered = groups.KeepShareAlive(m, reply) })
-	if answered {
+	responded := false
+	shard.Look(func() { responded = groups.KeepShareAlive(m, reply) })
+	if responded {
 		return
 	}
 	from := clientOf(r)

@@ -20,17 +20,17 @@ func TestAShareGroupIsJoinedReadAndReset(t *testing.T) {
 	beat.GroupId, beat.MemberId, beat.SubscribedTopicNames = "workers", "one", []string{"orders"}
 	partitions := 0
 	heartbeat := func() bool {
-		answer := r.request(beat, 1).(*protocol.ShareGroupHeartbeatResponse)
-		if answer.ErrorCode != protocol.ErrNone {
-			t.Fatal(answer.ErrorMessage.Value)
+		response := r.request(beat, 1).(*protocol.ShareGroupHeartbeatResponse)
+		if response.ErrorCode != protocol.ErrNone {
+			t.Fatal(response.ErrorMessage.Value)
 		}
-		if answer.Assignment != nil {
+		if response.Assignment != nil {
 			partitions = 0
-			for _, topic := range answer.Assignment.TopicPartitions {
+			for _, topic := range response.Assignment.TopicPartitions {
 				partitions += len(topic.Partitions)
 			}
 		}
-		beat.MemberEpoch = answer.MemberEpoch
+		beat.MemberEpoch = response.MemberEpoch
 		return partitions == r.broker.Image().Topics.At("orders").Partitions.Len()
 	}
 	r.waitUntil("all partitions", heartbeat)
@@ -74,26 +74,26 @@ func TestAShareGroupIsJoinedReadAndReset(t *testing.T) {
 func TestAStreamsApplicationGetsItsTasks(t *testing.T) {
 	r := newGroupHarness(t, "group.streams.initial.rebalance.delay.ms", "0")
 	none := []protocol.StreamsGroupHeartbeatRequestTaskIds{}
-	beat := protocol.NewStreamsGroupHeartbeatRequest()
-	beat.GroupId, beat.MemberId, beat.RebalanceTimeoutMs, beat.ProcessId = "totals", "one", 1000, protocol.String("p")
-	beat.ActiveTasks, beat.StandbyTasks, beat.WarmupTasks = none, none, none
-	beat.Topology = &protocol.StreamsGroupHeartbeatTopology{Subtopologies: []protocol.StreamsGroupHeartbeatSubtopology{{
+	heartbeat := protocol.NewStreamsGroupHeartbeatRequest()
+	heartbeat.GroupId, heartbeat.MemberId, heartbeat.RebalanceTimeoutMs, heartbeat.ProcessId = "totals", "one", 1000, protocol.String("p")
+	heartbeat.ActiveTasks, heartbeat.StandbyTasks, heartbeat.WarmupTasks = none, none, none
+	heartbeat.Topology = &protocol.StreamsGroupHeartbeatTopology{Subtopologies: []protocol.StreamsGroupHeartbeatSubtopology{{
 		SubtopologyId: "0", SourceTopics: []string{"orders"}, StateChangelogTopics: []protocol.StreamsGroupHeartbeatTopicInfo{{Name: "totals-changelog"}},
 	}}}
 	tasks := 0
 	r.waitUntil("all tasks", func() bool {
-		answer := r.request(beat, 0).(*protocol.StreamsGroupHeartbeatResponse)
-		if answer.ErrorCode != protocol.ErrNone {
-			t.Fatal(answer.ErrorMessage.Value)
+		response := r.request(heartbeat, 0).(*protocol.StreamsGroupHeartbeatResponse)
+		if response.ErrorCode != protocol.ErrNone {
+			t.Fatal(response.ErrorMessage.Value)
 		}
-		beat.MemberEpoch, beat.Topology, beat.ActiveTasks, beat.StandbyTasks, beat.WarmupTasks = answer.MemberEpoch, nil, nil, nil, nil
-		for _, row := range answer.ActiveTasks {
+		heartbeat.MemberEpoch, heartbeat.Topology, heartbeat.ActiveTasks, heartbeat.StandbyTasks, heartbeat.WarmupTasks = response.MemberEpoch, nil, nil, nil, nil
+		for _, row := range response.ActiveTasks {
 			tasks += len(row.Partitions)
 		}
 		return tasks == r.broker.Image().Topics.At("orders").Partitions.Len()
 	})
-	if made := r.broker.Image().Topics.At("totals-changelog"); made == nil || made.Partitions.Len() != tasks {
-		t.Errorf("the changelog is %+v", made)
+	if created := r.broker.Image().Topics.At("totals-changelog"); created == nil || created.Partitions.Len() != tasks {
+		t.Errorf("the changelog is %+v", created)
 	}
 	described := r.request(&protocol.StreamsGroupDescribeRequest{GroupIds: []string{"totals"}}, 0).(*protocol.StreamsGroupDescribeResponse).Groups[0]
 	if described.GroupState != "Stable" || len(described.Members) != 1 || described.Topology == nil {

@@ -177,11 +177,11 @@ func (q *sharePartition) readState() {
 
 // callCoordinator asks the state's keeper, again and again until there is an answer: what was decided can't be taken back, since the state may have it.
 func (q *sharePartition) callCoordinator(m protocol.Message, done func(stateReply)) {
-	q.handlers.shareCoordinator.Send(m, func(answer protocol.Message) {
+	q.handlers.shareCoordinator.Send(m, func(response protocol.Message) {
 		if q.isClosed {
 			return
 		}
-		reply := stateAPIOf(m).parseResponse(answer)
+		reply := stateAPIOf(m).parseResponse(response)
 		if mutant.On(mutant.QueueWriteAssumed) && q.state != nil {
 			done(reply)
 			return

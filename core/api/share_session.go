@@ -57,8 +57,8 @@ const (
 
 // shareSessionKey names a member's session. Who knows the id of another user's member can't speak for it.
 func shareSessionKey(r *wire.Request, group, member string) string {
-	who := r.Connection().Principal()
-	return fmt.Sprintf("%d:%d:%s:%s:%s:%s", len(who.Name), len(group), who.Type, who.Name, group, member)
+	principal := r.Connection().Principal()
+	return fmt.Sprintf("%d:%d:%s:%s:%s:%s", len(principal.Name), len(group), principal.Type, principal.Name, group, member)
 }
 
 // maxShareSessionPartitions bounds the partitions of all sessions together: what a group knows of each takes memory.

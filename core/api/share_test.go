@@ -92,12 +92,12 @@ func shareFetchSummary(q *call) string {
 	if q.err != nil {
 		return q.err.Error()
 	}
-	answer := q.response.(*protocol.ShareFetchResponse)
-	if answer.ErrorCode != protocol.ErrNone {
-		return answer.ErrorCode.Name()
+	response := q.response.(*protocol.ShareFetchResponse)
+	if response.ErrorCode != protocol.ErrNone {
+		return response.ErrorCode.Name()
 	}
 	var all []string
-	for _, t := range answer.Responses {
+	for _, t := range response.Responses {
 		for _, p := range t.Partitions {
 			for _, code := range []protocol.Error{p.ErrorCode, p.AcknowledgeErrorCode} {
 				if code != protocol.ErrNone {

@@ -29,19 +29,19 @@ func TestAStoppingBrokerIsNoController(t *testing.T) {
 		{describe, 12, protocol.ErrLeaderNotAvailable},
 		{minimalRequest(protocol.KeyInitProducerId, 4), 4, protocol.ErrCoordinatorLoadInProgress},
 	}
-	var asked []*call
+	var requested []*call
 	peer := r.peer()
 	first := r.sendOver(peer, 0, protocol.NewApiVersionsRequest())[0]
 	r.waitUntil("a connection", func() bool { return first.done })
 	r.onLoop(func() { r.broker.Stop() })
 	for _, c := range cases {
-		asked = append(asked, r.sendOver(peer, c.version, c.request)...)
+		requested = append(requested, r.sendOver(peer, c.version, c.request)...)
 	}
 	for i, c := range cases {
-		r.waitUntil("the answer", func() bool { return asked[i].done })
-		if asked[i].err != nil {
-			t.Errorf("%T: %v", c.request, asked[i].err)
-		} else if code := codeIn(asked[i].response); code != c.want {
+		r.waitUntil("the answer", func() bool { return requested[i].done })
+		if requested[i].err != nil {
+			t.Errorf("%T: %v", c.request, requested[i].err)
+		} else if code := codeIn(requested[i].response); code != c.want {
 			t.Errorf("%T: %v, want %v", c.request, code, c.want)
 		}
 	}

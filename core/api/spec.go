@@ -106,11 +106,11 @@ func (all *Rows) Of(m protocol.Message) *Row { return all[m.APIKey()] }
 func (row *Row) Refuse(m protocol.Message, err error) protocol.Message { return row.reject(m, err) }
 
 // Answer gives the answer in the version that was asked.
-func (row *Row) Answer(r *wire.Request, answer protocol.Message) {
+func (row *Row) Answer(r *wire.Request, response protocol.Message) {
 	if row.adapt != nil {
-		row.adapt(r.Header.RequestApiVersion, answer)
+		row.adapt(r.Header.RequestApiVersion, response)
 	}
-	r.Answer(answer, nil)
+	r.Answer(response, nil)
 }
 
 // Decide has the controller decide. It answers when that is committed, or can't be.
@@ -119,16 +119,16 @@ func (row *Row) Decide(s Seat, m protocol.Message, done func(protocol.Message)) 
 }
 
 // IsNotController says whether the answer comes from a node that is not the controller, and has done nothing.
-func (row *Row) IsNotController(answer protocol.Message) bool {
-	return row.errorCode(answer) == protocol.ErrNotController
+func (row *Row) IsNotController(response protocol.Message) bool {
+	return row.errorCode(response) == protocol.ErrNotController
 }
 
 // MayRepeat says whether the request may be carried out twice.
 func (row *Row) MayRepeat() bool { return row.idempotent }
 
 // IsKnown says whether the image has what the controller has answered.
-func (row *Row) IsKnown(image *metadata.Image, m, answer protocol.Message) bool {
-	return row.applied == nil || row.applied(image, m, answer)
+func (row *Row) IsKnown(image *metadata.Image, m, response protocol.Message) bool {
+	return row.applied == nil || row.applied(image, m, response)
 }
 
 // The functions below let a request's file name its own types.
@@ -149,42 +149,42 @@ func rejects[Q, R protocol.Message](f func(Q, error) R) func(protocol.Message, e
 // rejectsWithMessage is for answers that have one error, and maybe a text.
 func rejectsWithMessage[R protocol.Message](at func(R) (*protocol.Error, *protocol.NullString)) func(protocol.Message, error) protocol.Message {
 	return func(m protocol.Message, err error) protocol.Message {
-		answer := protocol.NewResponse(m.APIKey())
-		code, text := at(answer.(R))
+		response := protocol.NewResponse(m.APIKey())
+		code, text := at(response.(R))
 		*code, _ = errorCode(err)
 		if text != nil {
 			_, *text = errorCode(err)
 		}
-		return answer
+		return response
 	}
 }
 
 // rejectsWithCode is rejectsWithMessage without a text.
 func rejectsWithCode[R protocol.Message](at func(R) *protocol.Error) func(protocol.Message, error) protocol.Message {
-	return rejectsWithMessage(func(answer R) (*protocol.Error, *protocol.NullString) { return at(answer), nil })
+	return rejectsWithMessage(func(response R) (*protocol.Error, *protocol.NullString) { return at(response), nil })
 }
 
 // mapSlice returns a row for each that was asked for.
-func mapSlice[Asked, Row any](asked []Asked, row func(*Asked) Row) []Row {
-	rows := make([]Row, len(asked))
-	for i := range asked {
-		rows[i] = row(&asked[i])
+func mapSlice[Asked, Row any](requested []Asked, row func(*Asked) Row) []Row {
+	rows := make([]Row, len(requested))
+	for i := range requested {
+		rows[i] = row(&requested[i])
 	}
 	return rows
 }
 
 func adapts[R protocol.Message](f func(int16, R)) func(int16, protocol.Message) {
-	return func(version int16, answer protocol.Message) { f(version, answer.(R)) }
+	return func(version int16, response protocol.Message) { f(version, response.(R)) }
 }
 
 func topLevelCode[R protocol.Message](f func(R) protocol.Error) func(protocol.Message) protocol.Error {
-	return func(answer protocol.Message) protocol.Error { return f(answer.(R)) }
+	return func(response protocol.Message) protocol.Error { return f(response.(R)) }
 }
 
 // firstResultCode is for answers that have no error of the whole.
 func firstResultCode[R protocol.Message, Row any](rows func(R) []Row, code func(*Row) protocol.Error) func(protocol.Message) protocol.Error {
-	return func(answer protocol.Message) protocol.Error {
-		if all := rows(answer.(R)); len(all) > 0 {
+	return func(response protocol.Message) protocol.Error {
+		if all := rows(response.(R)); len(all) > 0 {
 			return code(&all[0])
 		}
 		return protocol.ErrNone
@@ -193,10 +193,10 @@ func firstResultCode[R protocol.Message, Row any](rows func(R) []Row, code func(
 
 func decides[Q, R protocol.Message](f func(Seat, Q, func(R))) func(Seat, protocol.Message, func(protocol.Message)) {
 	return func(s Seat, m protocol.Message, done func(protocol.Message)) {
-		f(s, m.(Q), func(answer R) { done(answer) })
+		f(s, m.(Q), func(response R) { done(response) })
 	}
 }
 
 func appliedWhen[Q, R protocol.Message](f func(*metadata.Image, Q, R) bool) func(*metadata.Image, protocol.Message, protocol.Message) bool {
-	return func(image *metadata.Image, m, answer protocol.Message) bool { return f(image, m.(Q), answer.(R)) }
+	return func(image *metadata.Image, m, response protocol.Message) bool { return f(image, m.(Q), response.(R)) }
 }

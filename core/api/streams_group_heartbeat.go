@@ -41,24 +41,24 @@ func (h *Handlers) streamsGroupHeartbeat(r *wire.Request, m *protocol.StreamsGro
 		fail(err)
 		return
 	}
-	answered := false
+	responded := false
 	shard.Look(func() {
-		answered = groups.KeepStreamsAlive(m, responder[protocol.StreamsGroupHeartbeatResponse](r, fail))
+		responded = groups.KeepStreamsAlive(m, responder[protocol.StreamsGroupHeartbeatResponse](r, fail))
 	})
-	if answered {
+	if responded {
 		return
 	}
 	from := clientOf(r)
 	h.groups.decide(r, OperationRead, m.GroupId, groups.StreamsHeartbeatBytes(m), func(g *group.Groups) {
-		g.StreamsHeartbeat(from, m, func(answer *protocol.StreamsGroupHeartbeatResponse, wanted []protocol.CreatableTopic, err error) {
+		g.StreamsHeartbeat(from, m, func(response *protocol.StreamsGroupHeartbeatResponse, wanted []protocol.CreatableTopic, err error) {
 			if err != nil {
 				fail(coordinatorError(err))
 				return
 			}
 			if len(wanted) > 0 {
-				h.groups.streamsTopics.create(r, wanted, answer)
+				h.groups.streamsTopics.create(r, wanted, response)
 			}
-			r.Answer(answer, nil)
+			r.Answer(response, nil)
 		})
 	}, fail)
 }

@@ -20,18 +20,18 @@ type streamsTopicCreator struct {
 const maxCreationErrors = 10_000
 
 // create has topics made, if the client may do that. The answer says what has gone wrong so far.
-func (b *streamsTopicCreator) create(r *wire.Request, wanted []protocol.CreatableTopic, answer *protocol.StreamsGroupHeartbeatResponse) {
+func (b *streamsTopicCreator) create(r *wire.Request, wanted []protocol.CreatableTopic, response *protocol.StreamsGroupHeartbeatResponse) {
 	h := b.handlers
 	var topics []protocol.CreatableTopic
 	for _, topic := range wanted {
-		if why := b.lastErrors.At(topic.Name); why != "" {
-			b.addStatusDetail(answer, why)
+		if reason := b.lastErrors.At(topic.Name); reason != "" {
+			b.addStatusDetail(response, reason)
 		}
 		if b.inFlight.At(topic.Name) {
 			continue
 		}
 		if !h.isClusterAuthorized(r, OperationCreate) && !h.authorize(r, OperationCreate, ResourceTopic, topic.Name) {
-			b.addStatusDetail(answer, fmt.Sprintf("the client may not create %s", topic.Name))
+			b.addStatusDetail(response, fmt.Sprintf("the client may not create %s", topic.Name))
 			continue
 		}
 		b.inFlight.Set(topic.Name, true)
@@ -61,11 +61,11 @@ func (b *streamsTopicCreator) create(r *wire.Request, wanted []protocol.Creatabl
 const maxStatusDetailBytes = 8 << 10
 
 // addStatusDetail adds what has gone wrong to what the client is told of missing topics.
-func (b *streamsTopicCreator) addStatusDetail(answer *protocol.StreamsGroupHeartbeatResponse, why string) {
+func (b *streamsTopicCreator) addStatusDetail(response *protocol.StreamsGroupHeartbeatResponse, reason string) {
 	const missing = 3 // the status MISSING_INTERNAL_TOPICS
-	for i := range answer.Status {
-		if answer.Status[i].StatusCode == missing && len(answer.Status[i].StatusDetail) < maxStatusDetailBytes {
-			answer.Status[i].StatusDetail += fmt.Sprintf(" %.1000s", why)
+	for i := range response.Status {
+		if response.Status[i].StatusCode == missing && len(response.Status[i].StatusDetail) < maxStatusDetailBytes {
+			response.Status[i].StatusDetail += fmt.Sprintf(" %.1000s", reason)
 		}
 	}
 }

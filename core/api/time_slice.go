@@ -36,8 +36,8 @@ func (q *timeSlicer) enqueueDelayed(f func()) {
 }
 
 // start has the story told in turns.
-func (q *timeSlicer) start(story func(t *task.Task)) {
-	q.enqueue(func() { q.env.Loop.Go("answer a large request", story) })
+func (q *timeSlicer) start(run func(t *task.Task)) {
+	q.enqueue(func() { q.env.Loop.Go("answer a large request", run) })
 }
 
 func (q *timeSlicer) schedule() {
@@ -63,9 +63,9 @@ func (q *timeSlicer) charge(t *task.Task, rows int) {
 		t.Sleep(q.env.Loop.Now().Add(injectedSliceDelay))
 	}
 	if q.used += rows; q.used >= q.budget {
-		turn := task.NewPending[task.Done](q.env.Loop)
-		q.enqueue(func() { turn.Complete(task.Done{}, nil) })
-		_, _ = turn.Wait(t)
+		slice := task.NewPending[task.Done](q.env.Loop)
+		q.enqueue(func() { slice.Complete(task.Done{}, nil) })
+		_, _ = slice.Wait(t)
 	}
 }
 

@@ -35,15 +35,15 @@ func TestMetadataOfAllTopicsOrOfThoseAskedFor(t *testing.T) {
 		for version := first; version <= 13; version++ {
 			m := protocol.NewMetadataRequest()
 			m.Topics = topics
-			answer := r.request(m, version).(*protocol.MetadataResponse)
-			if got := names(answer); !slices.Equal(got, want) {
+			response := r.request(m, version).(*protocol.MetadataResponse)
+			if got := names(response); !slices.Equal(got, want) {
 				t.Errorf("%s, version %d: %v, want %v", what, version, got, want)
 			}
-			if len(answer.Brokers) == 1 && answer.Brokers[0].Rack.Valid {
-				t.Errorf("%s, version %d: a rack %q that nobody gave", what, version, answer.Brokers[0].Rack.Value)
+			if len(response.Brokers) == 1 && response.Brokers[0].Rack.Valid {
+				t.Errorf("%s, version %d: a rack %q that nobody gave", what, version, response.Brokers[0].Rack.Value)
 			}
-			if len(answer.Brokers) != 1 || answer.Brokers[0].NodeId != 1 || answer.Brokers[0].Host != "n0" || answer.Brokers[0].Port != 9092 {
-				t.Errorf("%s, version %d: brokers %+v", what, version, answer.Brokers)
+			if len(response.Brokers) != 1 || response.Brokers[0].NodeId != 1 || response.Brokers[0].Host != "n0" || response.Brokers[0].Port != 9092 {
+				t.Errorf("%s, version %d: brokers %+v", what, version, response.Brokers)
 			}
 		}
 	}
@@ -88,14 +88,14 @@ func TestMetadataMakesTopicsWhenClientAndBrokerAllowIt(t *testing.T) {
 		r := newHarness(t, "auto.create.topics.enable", enabled, "num.partitions", "3")
 		m := minimalMetadata("new", "new")
 		m.AllowAutoTopicCreation = allow
-		answer := r.request(m, version).(*protocol.MetadataResponse)
-		row := answer.Topics[0]
+		response := r.request(m, version).(*protocol.MetadataResponse)
+		row := response.Topics[0]
 		if row.ErrorCode != want || (want == protocol.ErrNone) != (len(row.Partitions) == 3) {
 			t.Errorf("auto.create.topics.enable=%s, allowed %t, version %d: %q with %d partitions, want %q",
 				enabled, allow, version, row.ErrorCode, len(row.Partitions), want)
 		}
-		if len(answer.Topics) != 1 {
-			t.Errorf("asked twice, the topic is answered %d times", len(answer.Topics))
+		if len(response.Topics) != 1 {
+			t.Errorf("asked twice, the topic is answered %d times", len(response.Topics))
 		}
 	}
 	f("true", true, 13, protocol.ErrNone)
@@ -163,12 +163,12 @@ func TestAnAnswerTellsTheSettingsOfANewTopic(t *testing.T) {
 	m.Topics = []protocol.CreatableTopic{{Name: "t", NumPartitions: 1, ReplicationFactor: 1, Configs: []protocol.CreatableTopicConfig{
 		{Name: "retention.ms", Value: protocol.String("5")},
 	}}}
-	told := make(map[string]string)
+	reported := make(map[string]string)
 	for _, c := range r.request(m, 7).(*protocol.CreateTopicsResponse).Topics[0].Configs {
-		told[c.Name] = fmt.Sprintf("%s from %d", c.Value.Value, c.ConfigSource)
+		reported[c.Name] = fmt.Sprintf("%s from %d", c.Value.Value, c.ConfigSource)
 	}
-	if told["retention.ms"] != "5 from 1" || told["cleanup.policy"] != "delete from 5" || told["max.message.bytes"] != "16384 from 4" {
-		t.Errorf("%v", told)
+	if reported["retention.ms"] != "5 from 1" || reported["cleanup.policy"] != "delete from 5" || reported["max.message.bytes"] != "16384 from 4" {
+		t.Errorf("%v", reported)
 	}
 }
 
@@ -252,11 +252,11 @@ func TestNoProducerIDIsGivenTwice(t *testing.T) {
 		for i := range count {
 			m := protocol.NewInitProducerIdRequest()
 			m.TransactionalId = protocol.NullString{}
-			answer := r.request(m, int16(i%6)).(*protocol.InitProducerIdResponse)
-			if answer.ErrorCode != protocol.ErrNone || answer.ProducerEpoch != 0 || seen[answer.ProducerId] {
-				t.Fatalf("%+v, given before: %t", answer, seen[answer.ProducerId])
+			response := r.request(m, int16(i%6)).(*protocol.InitProducerIdResponse)
+			if response.ErrorCode != protocol.ErrNone || response.ProducerEpoch != 0 || seen[response.ProducerId] {
+				t.Fatalf("%+v, given before: %t", response, seen[response.ProducerId])
 			}
-			seen[answer.ProducerId] = true
+			seen[response.ProducerId] = true
 		}
 	}
 	take(1005) // a block and a little

@@ -90,20 +90,20 @@ func (t *txnCoordinator) shardOf(r *wire.Request, o Operation, id string) (*coor
 
 // decide has the state machine decide about a transactional id. refuse is called when there is no machine for it here, or nothing can be
 // written; with Kafka's code for that.
-func (t *txnCoordinator) decide(r *wire.Request, o Operation, id string, bytes int, decide func(*txn.Transactions), refuse func(error)) {
+func (t *txnCoordinator) decide(r *wire.Request, o Operation, id string, bytes int, decide func(*txn.Transactions), reject func(error)) {
 	shard, err := t.shardOf(r, o, id)
 	if err != nil {
-		refuse(err)
+		reject(err)
 		return
 	}
-	shard.Decide(bytes, func() { decide(shard.Machine()) }, func(err error) { refuse(coordinatorError(err)) })
+	shard.Decide(bytes, func() { decide(shard.Machine()) }, func(err error) { reject(coordinatorError(err)) })
 }
 
 // read is decide for what appends nothing.
-func (t *txnCoordinator) read(r *wire.Request, o Operation, id string, decide func(*txn.Transactions), refuse func(error)) {
+func (t *txnCoordinator) read(r *wire.Request, o Operation, id string, decide func(*txn.Transactions), reject func(error)) {
 	shard, err := t.shardOf(r, o, id)
 	if err != nil {
-		refuse(err)
+		reject(err)
 		return
 	}
 	shard.Look(func() { decide(shard.Machine()) })

@@ -174,31 +174,31 @@ const (
 func (h *Handlers) queryTransactionalID(t *task.Task, coordinator int32, producer int64) (string, error) {
 	m := protocol.NewListTransactionsRequest()
 	m.ProducerIdFilters = []int64{producer}
-	var answer *protocol.ListTransactionsResponse
+	var response *protocol.ListTransactionsResponse
 	if coordinator == h.options.Self {
-		answer = h.listLocalTransactions(nil, m)
+		response = h.listLocalTransactions(nil, m)
 	} else {
 		reply, err := h.sendToTxnCoordinator(t, coordinator, m, listTransactionsVersion)
 		if err != nil {
 			return "", err
 		}
 		defer reply.Release()
-		answer = reply.Message.(*protocol.ListTransactionsResponse)
+		response = reply.Message.(*protocol.ListTransactionsResponse)
 	}
-	if answer.ErrorCode != protocol.ErrNone {
-		return "", answer.ErrorCode
+	if response.ErrorCode != protocol.ErrNone {
+		return "", response.ErrorCode
 	}
-	if len(answer.TransactionStates) == 0 {
+	if len(response.TransactionStates) == 0 {
 		return "", nil
 	}
-	return strings.Clone(answer.TransactionStates[0].TransactionalId), nil
+	return strings.Clone(response.TransactionStates[0].TransactionalId), nil
 }
 
 // queryTransaction asks a coordinator for the state and the partitions of a transactional id.
 func (h *Handlers) queryTransaction(t *task.Task, coordinator int32, id string) (known describedTransaction, err error) {
 	if coordinator == h.options.Self {
 		h.transactions.read(nil, OperationDescribe, id,
-			func(s *txn.Transactions) { known = s.Describe(id) }, func(refused error) { err = refused })
+			func(s *txn.Transactions) { known = s.Describe(id) }, func(rejected error) { err = rejected })
 	} else {
 		m := &protocol.DescribeTransactionsRequest{TransactionalIds: []string{id}}
 		reply, err := h.sendToTxnCoordinator(t, coordinator, m, describeTransactionsVersion)

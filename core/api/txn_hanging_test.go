@@ -49,8 +49,8 @@ func TestWhatNobodyCoordinatesIsAborted(t *testing.T) {
 	if end := lastStableOffset(r, "orders"); end != 2 {
 		t.Errorf("consumers of committed records read up to %d, want 2", end)
 	}
-	if said := strings.Join(r.logs, "\n"); !strings.Contains(said, "orders-0: a transaction of producer 1000000 has been open from offset 0 on") {
-		t.Errorf("the operator was told: %s", said)
+	if output := strings.Join(r.logs, "\n"); !strings.Contains(output, "orders-0: a transaction of producer 1000000 has been open from offset 0 on") {
+		t.Errorf("the operator was told: %s", output)
 	}
 }
 

@@ -139,16 +139,16 @@ func (e *pendingMarkers) sendTo(leader int32, request *protocol.WriteTxnMarkersR
 }
 
 // onResponse takes account of a broker's answer, or that there was none. The last one ends the round.
-func (e *pendingMarkers) onResponse(answer *protocol.WriteTxnMarkersResponse) {
-	if answer != nil {
-		for _, marker := range answer.Markers {
+func (e *pendingMarkers) onResponse(response *protocol.WriteTxnMarkersResponse) {
+	if response != nil {
+		for _, marker := range response.Markers {
 			for i := range marker.Topics {
 				e.removeWritten(&marker.Topics[i])
 			}
 		}
 	}
 	if e.inFlight--; e.inFlight > 0 || e.isFenced {
-		if answer != nil {
+		if response != nil {
 			e.sender.handlers.env.Probe.Sometimes(env.MarkMarkersHalf)
 		}
 		return

@@ -9,7 +9,7 @@ import (
 )
 
 // countEarlyResponses returns how many of two equal requests for a marker are answered while no follower has it.
-func countEarlyResponses(t *testing.T) (answered int) {
+func countEarlyResponses(t *testing.T) (responded int) {
 	r := newScriptedHarness(t)
 	b := record.NewBuilder(nil, record.TransactionalBatch, 0)
 	b.SetProducer(7, 0, 0)
@@ -18,16 +18,16 @@ func countEarlyResponses(t *testing.T) (answered int) {
 	m := &protocol.WriteTxnMarkersRequest{Markers: []protocol.WritableTxnMarker{{
 		ProducerId: 7, TransactionResult: true, Topics: []protocol.WritableTxnMarkerTopic{{Name: "halted", PartitionIndexes: []int32{0}}},
 	}}}
-	asked := []*call{r.send(m, 1)}
+	requested := []*call{r.send(m, 1)}
 	r.advance(100 * time.Millisecond)
-	asked = append(asked, r.send(m, 1))
+	requested = append(requested, r.send(m, 1))
 	r.advance(time.Second)
-	for _, q := range asked {
+	for _, q := range requested {
 		if q.done {
-			answered++
+			responded++
 		}
 	}
-	return answered
+	return responded
 }
 
 // A coordinator that heard nothing asks for a marker again. The first copy may be gone with this leader, until it is committed.

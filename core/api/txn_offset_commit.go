@@ -14,16 +14,16 @@ import (
 func (h *Handlers) txnOffsetCommit(r *wire.Request, m *protocol.TxnOffsetCommitRequest) {
 	missing := &protocol.TxnOffsetCommitResponse{} // with what is refused for other reasons
 	fail := func(err error) {
-		answer := &protocol.TxnOffsetCommitResponse{Topics: missing.Topics}
+		response := &protocol.TxnOffsetCommitResponse{Topics: missing.Topics}
 		code := txnErrorCode(err, r.Header.RequestApiVersion, producerFencedSince)
 		for _, topic := range m.Topics {
 			row := protocol.TxnOffsetCommitResponseTopic{Name: topic.Name}
 			for _, p := range topic.Partitions {
 				row.Partitions = append(row.Partitions, protocol.TxnOffsetCommitResponsePartition{PartitionIndex: p.PartitionIndex, ErrorCode: code})
 			}
-			answer.Topics = append(answer.Topics, row)
+			response.Topics = append(response.Topics, row)
 		}
-		r.Answer(answer, nil)
+		r.Answer(response, nil)
 	}
 	err := h.check(r, OperationWrite, ResourceTransactionalID, m.TransactionalId)
 	if err == nil {
@@ -82,13 +82,13 @@ func (h *Handlers) stageOffsets(
 			fail(protocol.ErrInvalidTxnState)
 			return
 		}
-		shard.Machine().CommitWithin(m, func(answer *protocol.TxnOffsetCommitResponse, err error) {
+		shard.Machine().CommitWithin(m, func(response *protocol.TxnOffsetCommitResponse, err error) {
 			if err != nil {
 				fail(coordinatorError(err))
 				return
 			}
-			answer.Topics = append(answer.Topics, missing.Topics...)
-			r.Answer(answer, nil)
+			response.Topics = append(response.Topics, missing.Topics...)
+			r.Answer(response, nil)
 		})
 		h.env.Probe.Sometimes(env.MarkOffsetsStaged)
 	}, func(err error) { fail(coordinatorError(err)) })

@@ -15,8 +15,8 @@ type txnHarness struct {
 	producer int64
 }
 
-func newTxnHarness(t *testing.T, given ...string) txnHarness {
-	r := newGroupHarness(t, append(given, "transaction.state.log.num.partitions", "1", "offsets.topic.num.partitions", "1")...)
+func newTxnHarness(t *testing.T, configs ...string) txnHarness {
+	r := newGroupHarness(t, append(configs, "transaction.state.log.num.partitions", "1", "offsets.topic.num.partitions", "1")...)
 	return txnHarness{r, r.initProducer()}
 }
 

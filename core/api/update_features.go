@@ -18,8 +18,8 @@ func (h *Handlers) updateFeatures(r *wire.Request, m *protocol.UpdateFeaturesReq
 		}
 	}
 	h.controller.Forward(r, m, func(a protocol.Message) {
-		if answer := a.(*protocol.UpdateFeaturesResponse); answer.ErrorCode == protocol.ErrNone {
-			answer.Results = mapSlice(m.FeatureUpdates, func(u *protocol.FeatureUpdateKey) protocol.UpdatableFeatureResult {
+		if response := a.(*protocol.UpdateFeaturesResponse); response.ErrorCode == protocol.ErrNone {
+			response.Results = mapSlice(m.FeatureUpdates, func(u *protocol.FeatureUpdateKey) protocol.UpdatableFeatureResult {
 				return protocol.UpdatableFeatureResult{Feature: u.Feature}
 			})
 		}
@@ -36,10 +36,10 @@ func (h *Handlers) updateFeatures(r *wire.Request, m *protocol.UpdateFeaturesReq
 //   - Only with a downgrade does a level fall. That of metadata.version falls only as far as its records are the same.
 //   - kraft.version is carried out by the quorum, before all others.
 func decideUpdateFeatures(s Seat, m *protocol.UpdateFeaturesRequest, done func(*protocol.UpdateFeaturesResponse)) {
-	records, raise, answer := s.Controller().UpdateFeatures(m, controller.KRaft{Level: s.Quorum().KRaftVersion(), Check: s.Quorum().CheckKRaftVersion})
-	finish := respondOnCommit(m, answer, rejectUpdateFeatures, done)
-	tell := func(err error) {
-		if err == nil && answer.ErrorCode == protocol.ErrNone && !m.ValidateOnly {
+	records, raise, response := s.Controller().UpdateFeatures(m, controller.KRaft{Level: s.Quorum().KRaftVersion(), Check: s.Quorum().CheckKRaftVersion})
+	finish := respondOnCommit(m, response, rejectUpdateFeatures, done)
+	logAndFinish := func(err error) {
+		if err == nil && response.ErrorCode == protocol.ErrNone && !m.ValidateOnly {
 			var lines []string
 			for _, u := range m.FeatureUpdates {
 				lines = append(lines, fmt.Sprintf("the cluster has %s=%d now", u.Feature, u.MaxVersionLevel))
@@ -49,34 +49,34 @@ func decideUpdateFeatures(s Seat, m *protocol.UpdateFeaturesRequest, done func(*
 		finish(err)
 	}
 	if raise == 0 {
-		s.Commit(records, tell)
+		s.Commit(records, logAndFinish)
 		return
 	}
 	s.Quorum().RaiseKRaftVersion(raise, func(err error) {
 		if err != nil || len(records) == 0 {
-			tell(err)
+			logAndFinish(err)
 			return
 		}
-		s.Commit(records, tell)
+		s.Commit(records, logAndFinish)
 	})
 }
 
 func rejectUpdateFeatures(_ *protocol.UpdateFeaturesRequest, err error) *protocol.UpdateFeaturesResponse {
-	answer := protocol.NewUpdateFeaturesResponse()
-	answer.ErrorCode, answer.ErrorMessage = errorCode(err)
-	return answer
+	response := protocol.NewUpdateFeaturesResponse()
+	response.ErrorCode, response.ErrorMessage = errorCode(err)
+	return response
 }
 
 // adaptUpdateFeatures: from version 2 on there are no rows.
-func adaptUpdateFeatures(version int16, answer *protocol.UpdateFeaturesResponse) {
+func adaptUpdateFeatures(version int16, response *protocol.UpdateFeaturesResponse) {
 	if version >= 2 {
-		answer.Results = nil
+		response.Results = nil
 	}
 }
 
-func updateFeaturesApplied(image *metadata.Image, m *protocol.UpdateFeaturesRequest, answer *protocol.UpdateFeaturesResponse) bool {
+func updateFeaturesApplied(image *metadata.Image, m *protocol.UpdateFeaturesRequest, response *protocol.UpdateFeaturesResponse) bool {
 	for _, u := range m.FeatureUpdates {
-		if answer.ErrorCode == protocol.ErrNone && !m.ValidateOnly && u.Feature != metadata.FeatureKRaft &&
+		if response.ErrorCode == protocol.ErrNone && !m.ValidateOnly && u.Feature != metadata.FeatureKRaft &&
 			image.Features.At(u.Feature) != u.MaxVersionLevel {
 			return false
 		}

@@ -254,7 +254,7 @@ func TestEveryAPIAnswersAnEmptyRequest(t *testing.T) {
 func TestWhatIsNotAdvertisedIsRefused(t *testing.T) {
 	r := newHarness(t)
 	advertised := r.request(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
-	refused := 0
+	rejected := 0
 	for api := range protocol.APIs {
 		if slices.ContainsFunc(advertised.ApiKeys, func(row protocol.ApiVersion) bool { return row.ApiKey == api.Key }) {
 			continue
@@ -264,10 +264,10 @@ func TestWhatIsNotAdvertisedIsRefused(t *testing.T) {
 		if q.err == nil {
 			t.Errorf("%s is answered, and not advertised", api.Name)
 		}
-		refused++
+		rejected++
 	}
-	if refused < 19 { // less, as they are served
-		t.Errorf("%d APIs are refused", refused)
+	if rejected < 19 { // less, as they are served
+		t.Errorf("%d APIs are refused", rejected)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 //   - A DeliveryCompleteCount of share.Replaces truncates the state after the log has lost records.
 type writeStateAPI struct{}
 
-func (writeStateAPI) calls(m protocol.Message) (all []stateCall) {
+func (writeStateAPI) listCalls(m protocol.Message) (all []stateCall) {
 	request := m.(*protocol.WriteShareGroupStateRequest)
 	for _, t := range request.Topics {
 		for _, p := range t.Partitions {
@@ -55,8 +55,8 @@ func (writeStateAPI) newResponse(m protocol.Message, replies stateReplies) proto
 	return &protocol.WriteShareGroupStateResponse{Results: mapSlice(topics, topic)}
 }
 
-func (writeStateAPI) parseResponse(answer protocol.Message) stateReply {
-	results := answer.(*protocol.WriteShareGroupStateResponse).Results
+func (writeStateAPI) parseResponse(response protocol.Message) stateReply {
+	results := response.(*protocol.WriteShareGroupStateResponse).Results
 	if len(results) != 1 || len(results[0].Partitions) != 1 {
 		return stateReply{err: protocol.ErrCoordinatorNotAvailable}
 	}

@@ -25,11 +25,11 @@ func (h *Handlers) writeTxnMarkers(r *wire.Request, m *protocol.WriteTxnMarkersR
 		h.reject(r, protocol.ErrClusterAuthorizationFailed)
 		return
 	}
-	h.writeMarkers(m, func(answer *protocol.WriteTxnMarkersResponse) { r.Answer(answer, nil) })
+	h.writeMarkers(m, func(response *protocol.WriteTxnMarkersResponse) { r.Answer(response, nil) })
 }
 
 func rejectWriteTxnMarkers(m *protocol.WriteTxnMarkersRequest, err error) *protocol.WriteTxnMarkersResponse {
-	answer := &protocol.WriteTxnMarkersResponse{}
+	response := &protocol.WriteTxnMarkersResponse{}
 	code, _ := errorCode(err)
 	for _, marker := range m.Markers {
 		row := protocol.WritableTxnMarkerResult{ProducerId: marker.ProducerId}
@@ -40,30 +40,30 @@ func rejectWriteTxnMarkers(m *protocol.WriteTxnMarkersRequest, err error) *proto
 			}
 			row.Topics = append(row.Topics, result)
 		}
-		answer.Markers = append(answer.Markers, row)
+		response.Markers = append(response.Markers, row)
 	}
-	return answer
+	return response
 }
 
 func (h *Handlers) writeMarkers(m *protocol.WriteTxnMarkersRequest, done func(*protocol.WriteTxnMarkersResponse)) {
-	answer := &protocol.WriteTxnMarkersResponse{Markers: make([]protocol.WritableTxnMarkerResult, len(m.Markers))}
+	response := &protocol.WriteTxnMarkersResponse{Markers: make([]protocol.WritableTxnMarkerResult, len(m.Markers))}
 	left := 1
 	finish := func() {
 		if left--; left == 0 {
-			done(answer)
+			done(response)
 		}
 	}
 	for i := range m.Markers {
-		asked, row := &m.Markers[i], &answer.Markers[i]
-		row.ProducerId, row.Topics = asked.ProducerId, make([]protocol.WritableTxnMarkerTopicResult, len(asked.Topics))
-		for k := range asked.Topics {
-			topic, result := &asked.Topics[k], &row.Topics[k]
+		requested, row := &m.Markers[i], &response.Markers[i]
+		row.ProducerId, row.Topics = requested.ProducerId, make([]protocol.WritableTxnMarkerTopicResult, len(requested.Topics))
+		for k := range requested.Topics {
+			topic, result := &requested.Topics[k], &row.Topics[k]
 			result.Name, result.Partitions = topic.Name, make([]protocol.WritableTxnMarkerPartitionResult, len(topic.PartitionIndexes))
 			for n, index := range topic.PartitionIndexes {
 				cell := &result.Partitions[n]
 				cell.PartitionIndex = index
 				left++
-				h.writeMarker(asked, topic.Name, index, func(err error) {
+				h.writeMarker(requested, topic.Name, index, func(err error) {
 					cell.ErrorCode, _ = errorCode(err)
 					finish()
 				})

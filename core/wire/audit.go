@@ -29,18 +29,18 @@ func (c *Connection) audit(a *assert.Audit) {
 			holding++
 		}
 	}
-	who := c.RemoteAddress()
+	address := c.RemoteAddress()
 	switch {
 	case ahead != c.waitingBytes:
-		a.Wrong("%d bytes of %s wait, and %d are counted", ahead, who, c.waitingBytes)
+		a.Wrong("%d bytes of %s wait, and %d are counted", ahead, address, c.waitingBytes)
 	case c.pauseCount < holding:
-		a.Wrong("%d requests of %s hold later ones back, and %d are counted", holding, who, c.pauseCount)
+		a.Wrong("%d requests of %s hold later ones back, and %d are counted", holding, address, c.pauseCount)
 	case c.waiting.Len() > 0 && c.active.Len() == 0 && c.pauseCount == 0 && !c.awaitsBacklog && c.unsentBytes < c.server.maxUnsentBytes:
-		a.Wrong("a request of %s waits, and nothing holds it up", who)
+		a.Wrong("a request of %s waits, and nothing holds it up", address)
 	case c.active.Len() > 0 && c.active.First().isReady():
-		a.Wrong("an answer to %s is ready, and does not leave", who)
+		a.Wrong("an answer to %s is ready, and does not leave", address)
 	case c.server.maxIdle >= 0 && !c.idleTimer.IsSet():
-		a.Wrong("nobody closes the connection of %s when it is idle", who)
+		a.Wrong("nobody closes the connection of %s when it is idle", address)
 	}
 	if l := c.sasl; l != nil {
 		l.audit(a)
@@ -49,12 +49,12 @@ func (c *Connection) audit(a *assert.Audit) {
 
 // audit looks whether a client that has logged in anew has a new session.
 func (l *saslSession) audit(a *assert.Audit) {
-	who := l.connection.RemoteAddress()
+	address := l.connection.RemoteAddress()
 	switch {
 	case l.identity == nil && !l.timer.IsSet():
-		a.Wrong("%s may take as long as it likes to say who it is", who)
+		a.Wrong("%s may take as long as it likes to say who it is", address)
 	case l.identity != nil && l.exchange == nil && l.lifetime > 0 && l.expiresAt < l.handshakeAt.Add(l.lifetime):
-		a.Wrong("%s logged in at %v for %v, and its session ends at %v", who, l.handshakeAt, l.lifetime, l.expiresAt)
+		a.Wrong("%s logged in at %v for %v, and its session ends at %v", address, l.handshakeAt, l.lifetime, l.expiresAt)
 	}
 }
 

@@ -174,17 +174,17 @@ func TestWhoWaitsIsToldThatTheClientIsGone(t *testing.T) {
 	s := w.serve(-1, true)
 	c := w.dial()
 	c.sendRequests("F")
-	told := false
+	reported := false
 	w.on(w.serverNode, func() {
 		w.started[0].WhenPressed(func() {
-			told = true
+			reported = true
 			w.respond(w.started[0])
 		})
 	})
 	w.on(w.clientNode, c.conn.Close)
 	w.advance(time.Second)
-	if !told || s.Abandoned() != 0 {
-		t.Errorf("told: %t; %d requests go on", told, s.Abandoned())
+	if !reported || s.Abandoned() != 0 {
+		t.Errorf("told: %t; %d requests go on", reported, s.Abandoned())
 	}
 }
 

@@ -251,12 +251,12 @@ func (c *Connection) reject(reason error) {
 }
 
 // close does that, counts it and says why.
-func (c *Connection) close(counted *int64, why string) {
+func (c *Connection) close(counted *int64, reason string) {
 	if c.closed {
 		return
 	}
 	*counted++
-	c.server.logRateLimited("closing a connection: " + why)
+	c.server.logRateLimited("closing a connection: " + reason)
 	c.send()
 	c.conn.Close()
 	c.cleanUp()

@@ -152,10 +152,10 @@ func (l *recordInspector) inspectBatch(p []byte) record.Facts {
 	if !isCompressed(p) {
 		return l.uncompressed.Inspect(p)
 	}
-	place := l.work.Enter()
-	defer l.work.Leave(place)
-	in := &l.decoders[place].inspector
-	in.Opener, in.OpenedMax = &l.decoders[place].decoder, min(l.maxBatchBytes, l.remainingBytes)
+	worker := l.work.Enter()
+	defer l.work.Leave(worker)
+	in := &l.decoders[worker].inspector
+	in.Opener, in.OpenedMax = &l.decoders[worker].decoder, min(l.maxBatchBytes, l.remainingBytes)
 	facts := in.Inspect(p)
 	l.remainingBytes -= in.OpenedBytes()
 	return facts

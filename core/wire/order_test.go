@@ -14,35 +14,35 @@ import (
 // Rule T4: consecutive Produce requests overlap, any other request is a barrier in both directions. A stage is what is in
 // progress at once; it is answered last request first, and the answers come first request first all the same.
 func TestConsecutiveProducesOverlapAndAnythingElseIsABarrier(t *testing.T) {
-	f := func(asked string, stages ...string) {
+	f := func(requested string, stages ...string) {
 		t.Helper()
 		w := newHarness(t)
 		w.serve(-1, true)
 		c := w.dial()
-		c.sendRequests(asked)
+		c.sendRequests(requested)
 		for i, stage := range stages {
 			if got := w.keys(); got != stage {
-				t.Fatalf("%s: stage %d has %q in progress, want %q", asked, i, got, stage)
+				t.Fatalf("%s: stage %d has %q in progress, want %q", requested, i, got, stage)
 			}
 			begun, before := w.started, len(c.got)
 			w.started = nil
 			for k, r := range slices.Backward(begun) {
 				if len(c.got) != before {
-					t.Fatalf("%s: an answer left before that of an earlier request", asked)
+					t.Fatalf("%s: an answer left before that of an earlier request", requested)
 				}
 				w.on(w.serverNode, func() { w.respond(r) })
 				if k > 0 && len(w.started) > 0 {
-					t.Fatalf("%s: a request began before stage %d was answered", asked, i)
+					t.Fatalf("%s: a request began before stage %d was answered", requested, i)
 				}
 			}
 		}
 		for i, id := range c.got {
 			if id != int32(i+1) {
-				t.Fatalf("%s: answers came in the order %v", asked, c.got)
+				t.Fatalf("%s: answers came in the order %v", requested, c.got)
 			}
 		}
-		if len(c.got) != len(asked) {
-			t.Fatalf("%s: %d answers", asked, len(c.got))
+		if len(c.got) != len(requested) {
+			t.Fatalf("%s: %d answers", requested, len(c.got))
 		}
 	}
 	f("P", "P")
@@ -167,11 +167,11 @@ func TestApiVersionsOfAnUnknownVersionIsAnsweredInVersionZero(t *testing.T) {
 	if err != nil || id != 9 {
 		t.Fatalf("answer to %d: %v", id, err)
 	}
-	answer := m.(*protocol.ApiVersionsResponse)
+	response := m.(*protocol.ApiVersionsResponse)
 	api, _ := protocol.APIByKey(protocol.KeyApiVersions)
 	want := protocol.ApiVersion{ApiKey: api.Key, MinVersion: api.Min, MaxVersion: api.Max}
-	if answer.ErrorCode != protocol.ErrUnsupportedVersion || len(answer.ApiKeys) != 1 || fmt.Sprint(answer.ApiKeys[0]) != fmt.Sprint(want) {
-		t.Fatalf("%+v", answer)
+	if response.ErrorCode != protocol.ErrUnsupportedVersion || len(response.ApiKeys) != 1 || fmt.Sprint(response.ApiKeys[0]) != fmt.Sprint(want) {
+		t.Fatalf("%+v", response)
 	}
 	c.sendRequests("V")
 	w.on(w.serverNode, func() { w.respond(w.started[0]) })
@@ -212,17 +212,17 @@ func TestWhoWaitsIsHurried(t *testing.T) {
 	w.serve(-1, true)
 	c := w.dial()
 	c.sendRequests("F")
-	hurried := 0
-	w.on(w.serverNode, func() { w.started[0].WhenPressed(func() { hurried++ }) })
+	urgent := 0
+	w.on(w.serverNode, func() { w.started[0].WhenPressed(func() { urgent++ }) })
 	c.sendRequests("PP")
-	if hurried != 0 {
+	if urgent != 0 {
 		t.Error("a little that came behind it hurries it")
 	}
 	hurry := func() { w.on(w.serverNode, w.lastAccepted.(env.Hurried).OnHurry) }
 	hurry()
 	hurry()
-	if hurried != 1 {
-		t.Errorf("it is hurried %d times", hurried)
+	if urgent != 1 {
+		t.Errorf("it is hurried %d times", urgent)
 	}
 	w.on(w.serverNode, func() { w.respond(w.started[0]) })
 	hurry() // produce waits for nothing

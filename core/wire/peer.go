@@ -154,9 +154,9 @@ func (p *Peer) fail(err error) {
 		err = unsentError{err}
 	}
 	p.wasSent = false
-	asked := p.inFlight
+	inFlight := p.inFlight
 	p.inFlight, p.unsent = ordered.Queue[*inFlightRequest]{}, nil
-	for _, q := range asked.Rest() {
+	for _, q := range inFlight.Rest() {
 		q.timer.Stop()
 		q.pending.Complete(nil, err)
 	}

@@ -83,8 +83,8 @@ func (r *Request) complete() {
 // applyThrottle puts the throttle time into the response and mutes the connection for that long.
 func (r *Request) applyThrottle() {
 	ms := (r.throttleTime + time.Millisecond - 1).Milliseconds()
-	if answer, ok := r.response.(protocol.Throttled); ok {
-		answer.Throttle(int32(min(ms, math.MaxInt32)))
+	if response, ok := r.response.(protocol.Throttled); ok {
+		response.Throttle(int32(min(ms, math.MaxInt32)))
 	}
 	if mutant.On(mutant.ThrottledServed) {
 		return

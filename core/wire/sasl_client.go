@@ -69,11 +69,11 @@ func (n *saslNetwork) Dial(address string, options env.ConnOptions, handler env.
 func (n *saslNetwork) authenticate(t *task.Task, h *saslClientConn) error {
 	m := protocol.NewSaslHandshakeRequest()
 	m.Mechanism = n.login.Mechanism
-	answer, err := h.roundTrip(t, m, 1)
+	response, err := h.roundTrip(t, m, 1)
 	if err != nil {
 		return err
 	}
-	if a := answer.(*protocol.SaslHandshakeResponse); a.ErrorCode != protocol.ErrNone {
+	if a := response.(*protocol.SaslHandshakeResponse); a.ErrorCode != protocol.ErrNone {
 		return fmt.Errorf("%w with %s: %w; the other side takes %q", ErrNotTakenIn, m.Mechanism, a.ErrorCode, a.Mechanisms)
 	}
 	if n.login.Mechanism == security.Plain {
@@ -143,21 +143,21 @@ func (h *saslClientConn) roundTrip(t *task.Task, m protocol.Message, version int
 	if err := protocol.EncodeRequest(w, h.header, m); err != nil {
 		return nil, err
 	}
-	asked := task.NewPending[protocol.Message](h.loop)
-	h.pending = asked
+	pending := task.NewPending[protocol.Message](h.loop)
+	h.pending = pending
 	h.conn.Send(w.Pieces(nil), nil)
-	return asked.Wait(t)
+	return pending.Wait(t)
 }
 
 // authenticate sends a message of the login's mechanism and returns the answer.
 func (h *saslClientConn) authenticate(t *task.Task, message []byte) ([]byte, error) {
 	m := protocol.NewSaslAuthenticateRequest()
 	m.AuthBytes = message
-	answer, err := h.roundTrip(t, m, 2)
+	response, err := h.roundTrip(t, m, 2)
 	if err != nil {
 		return nil, err
 	}
-	a := answer.(*protocol.SaslAuthenticateResponse)
+	a := response.(*protocol.SaslAuthenticateResponse)
 	if a.ErrorCode != protocol.ErrNone {
 		return nil, fmt.Errorf("%w: %w: %q", ErrNotTakenIn, a.ErrorCode, a.ErrorMessage.Value)
 	}
@@ -182,8 +182,8 @@ func (h *saslClientConn) OnFrame(f *env.Frame) {
 
 // OnHurry is passed on.
 func (h *saslClientConn) OnHurry() {
-	if hurried, ok := h.handler.(env.Hurried); ok {
-		hurried.OnHurry()
+	if urgent, ok := h.handler.(env.Hurried); ok {
+		urgent.OnHurry()
 	}
 }
 
@@ -206,8 +206,8 @@ func (h *saslClientConn) fail(err error) {
 }
 
 func (h *saslClientConn) complete(m protocol.Message, err error) {
-	if asked := h.pending; asked != nil {
+	if pending := h.pending; pending != nil {
 		h.pending = nil
-		asked.Complete(m, err)
+		pending.Complete(m, err)
 	}
 }

@@ -94,9 +94,9 @@ func (l *saslSession) intercept(r *Request) bool {
 			l.respondAndClose(r, r.illegalSASLState(), "it wants to log in without having said how")
 			return true
 		}
-		l.evaluate(m.AuthBytes, func(answer []byte) {
+		l.evaluate(m.AuthBytes, func(response []byte) {
 			a := protocol.NewSaslAuthenticateResponse()
-			a.ErrorMessage, a.AuthBytes = protocol.NullString{}, answer
+			a.ErrorMessage, a.AuthBytes = protocol.NullString{}, response
 			if l.identity != nil {
 				a.SessionLifetimeMs = l.lifetime.Milliseconds()
 			}
@@ -160,21 +160,21 @@ func (r *Request) illegalSASLState() protocol.Message {
 }
 
 // respondAndClose answers and ends the connection.
-func (l *saslSession) respondAndClose(r *Request, answer protocol.Message, why string) {
-	r.Answer(answer, nil)
-	l.reject(why)
+func (l *saslSession) respondAndClose(r *Request, response protocol.Message, reason string) {
+	r.Answer(response, nil)
+	l.reject(reason)
 }
 
-func (l *saslSession) reject(why string) {
-	l.connection.reject(fmt.Errorf("%s: %s", l.connection.conn.RemoteAddress(), why))
+func (l *saslSession) reject(reason string) {
+	l.connection.reject(fmt.Errorf("%s: %s", l.connection.conn.RemoteAddress(), reason))
 }
 
 // handleRawToken takes a message without a header. Its answer has none either.
 func (l *saslSession) handleRawToken(f *env.Frame) {
 	c := l.connection
-	l.evaluate(f.Bytes, func(answer []byte) {
+	l.evaluate(f.Bytes, func(response []byte) {
 		l.isRaw = l.identity == nil
-		c.conn.Send([][]byte{binary.BigEndian.AppendUint32(nil, uint32(len(answer))), answer}, nil)
+		c.conn.Send([][]byte{binary.BigEndian.AppendUint32(nil, uint32(len(response))), response}, nil)
 		f.Release()
 	}, func(err error) {
 		l.reject(err.Error())
@@ -183,38 +183,38 @@ func (l *saslSession) handleRawToken(f *env.Frame) {
 }
 
 // evaluate hands a message of the client to the conversation. Then it calls answer, or refuse after a while.
-func (l *saslSession) evaluate(message []byte, answer func([]byte), refuse func(error)) {
+func (l *saslSession) evaluate(message []byte, respond func([]byte), reject func(error)) {
 	c := l.connection
-	l.exchange.Next(message, func(said []byte, who *Identity, err error) {
+	l.exchange.Next(message, func(token []byte, identity *Identity, err error) {
 		if c.closed {
-			refuse(env.ErrClosed)
+			reject(env.ErrClosed)
 			return
 		}
-		if err == nil && who != nil {
-			err = l.complete(who)
+		if err == nil && identity != nil {
+			err = l.complete(identity)
 		}
 		if err == nil {
-			answer(said)
+			respond(token)
 			return
 		}
 		err = fmt.Errorf("%.500s", err.Error()) // it may quote the client, and is kept during the delay
 		l.recordFailure(l.mechanism, l.exchange.User(), err)
-		c.server.loop.At(c.server.loop.Now().Add(l.config.Delay), func() { refuse(err) })
+		c.server.loop.At(c.server.loop.Now().Add(l.config.Delay), func() { reject(err) })
 	})
 }
 
 // complete lets the client in.
-func (l *saslSession) complete(who *Identity) error {
-	if l.identity != nil && l.identity.Principal != who.Principal {
-		return fmt.Errorf("a connection of %q can't become one of %q", l.identity.Name, who.Name)
+func (l *saslSession) complete(identity *Identity) error {
+	if l.identity != nil && l.identity.Principal != identity.Principal {
+		return fmt.Errorf("a connection of %q can't become one of %q", l.identity.Name, identity.Name)
 	}
-	if who.Holds != nil && !who.Holds() {
+	if identity.Holds != nil && !identity.Holds() {
 		return security.ErrRefused // the user was removed meanwhile
 	}
 	c := l.connection
 	isNew := l.identity == nil
-	l.exchange, l.identity, c.principal = nil, who, who.Principal
-	l.lifetime = l.lifetimeOf(who)
+	l.exchange, l.identity, c.principal = nil, identity, identity.Principal
+	l.lifetime = l.lifetimeOf(identity)
 	if mutant.On(mutant.SessionNotRenewed) && !isNew {
 		return nil
 	}
@@ -230,10 +230,10 @@ func (l *saslSession) complete(who *Identity) error {
 }
 
 // lifetimeOf returns the session lifetime: the shorter of the listener's limit and the credential's.
-func (l *saslSession) lifetimeOf(who *Identity) time.Duration {
-	limit := l.config.Session(l.mechanism, who.Name)
-	if limit == 0 || who.Lasts > 0 && who.Lasts < limit {
-		return who.Lasts
+func (l *saslSession) lifetimeOf(identity *Identity) time.Duration {
+	limit := l.config.Session(l.mechanism, identity.Name)
+	if limit == 0 || identity.Lasts > 0 && identity.Lasts < limit {
+		return identity.Lasts
 	}
 	return limit
 }

@@ -125,11 +125,11 @@ func TestRequestsBeforeAuthenticationAreBounded(t *testing.T) {
 func TestARequestInTheMiddleOfALoginIsAnError(t *testing.T) {
 	g := newSASLHarness(t, 0, true)
 	g.config.Refuse = func(r *wire.Request, err error) {
-		answer := protocol.NewMetadataResponse()
+		response := protocol.NewMetadataResponse()
 		if errors.Is(err, protocol.ErrIllegalSaslState) {
-			answer.ErrorCode = protocol.ErrIllegalSaslState
+			response.ErrorCode = protocol.ErrIllegalSaslState
 		}
-		r.Answer(answer, nil)
+		r.Answer(response, nil)
 	}
 	c := g.dial()
 	c.send(handshake(1, 1, "PLAIN"))
@@ -250,24 +250,24 @@ func TestClientsWaitForABrokerThatStarts(t *testing.T) {
 func TestSessionsEnd(t *testing.T) {
 	const session = 5 * time.Second
 	g := newSASLHarness(t, session, true)
-	late, anew, other := g.dial(), g.dial(), g.dial()
-	for _, c := range []*conn{late, anew, other} {
+	late, fresh, other := g.dial(), g.dial(), g.dial()
+	for _, c := range []*conn{late, fresh, other} {
 		if a := c.logIn("alice", "open"); a.SessionLifetimeMs != session.Milliseconds() {
 			t.Fatalf("%+v", a)
 		}
 	}
 	g.advance(4 * time.Second)
-	if a := anew.logIn("alice", "open"); a.ErrorCode != protocol.ErrNone {
+	if a := fresh.logIn("alice", "open"); a.ErrorCode != protocol.ErrNone {
 		t.Fatalf("%+v", a)
 	}
 	if a := other.logIn("bob", "open"); a.ErrorCode != protocol.ErrSaslAuthenticationFailed || !other.closed {
 		t.Errorf("a connection becomes another user's: %+v", a)
 	}
 	g.advance(2 * time.Second)
-	anew.sendRequests("M")
+	fresh.sendRequests("M")
 	late.sendRequests("M")
-	if len(g.started) != 1 || g.started[0].Connection().ID() != anew.conn.ID()-1 && g.started[0].Closed() || !late.closed || anew.closed {
-		t.Errorf("%d requests were served; closed: %v, %v", len(g.started), late.closed, anew.closed)
+	if len(g.started) != 1 || g.started[0].Connection().ID() != fresh.conn.ID()-1 && g.started[0].Closed() || !late.closed || fresh.closed {
+		t.Errorf("%d requests were served; closed: %v, %v", len(g.started), late.closed, fresh.closed)
 	}
 }
 
@@ -300,14 +300,14 @@ func TestPeersLogIn(t *testing.T) {
 	e.Secrets = noSecrets{}
 	for password, want := range map[string]error{"open": nil, "wrong": wire.ErrNotTakenIn} {
 		var got error
-		answered := false
+		responded := false
 		g.on(g.clientNode, func() {
 			p := wire.NewPeer(wire.LogIn(e, &security.Login{Mechanism: "PLAIN", User: "node", Password: password}), address, "peer", 1<<20)
-			p.Ask(protocol.NewMetadataRequest(), 12, time.Second).Then(func(_ *wire.Reply, err error) { got, answered = err, true })
+			p.Ask(protocol.NewMetadataRequest(), 12, time.Second).Then(func(_ *wire.Reply, err error) { got, responded = err, true })
 		})
 		g.advance(2 * failureDelay)
-		if !answered || !errors.Is(got, want) || want != nil && !errors.Is(got, wire.ErrUnsent) {
-			t.Errorf("%s: answered: %v, %v, want %v", password, answered, got, want)
+		if !responded || !errors.Is(got, want) || want != nil && !errors.Is(got, wire.ErrUnsent) {
+			t.Errorf("%s: answered: %v, %v, want %v", password, responded, got, want)
 		}
 	}
 	if g.keys() != "M" || g.started[0].Connection().Principal() != security.User("node") {
@@ -322,19 +322,19 @@ func TestSessionsEndWithTheProof(t *testing.T) {
 	} {
 		g := newSASLHarness(t, c.session, true)
 		g.lasts = c.lasts
-		late, anew := g.dial(), g.dial()
-		for _, d := range []*conn{late, anew} {
+		late, fresh := g.dial(), g.dial()
+		for _, d := range []*conn{late, fresh} {
 			if a := d.logIn("alice", "open"); a.SessionLifetimeMs != c.want.Milliseconds() {
 				t.Errorf("%+v: %+v", c, a)
 			}
 		}
 		g.advance(c.want - time.Second/2)
-		anew.logIn("alice", "open")
+		fresh.logIn("alice", "open")
 		g.advance(time.Second)
-		anew.sendRequests("M")
+		fresh.sendRequests("M")
 		late.sendRequests("M")
-		if g.keys() != "M" || !late.closed || anew.closed {
-			t.Errorf("%+v: %q was served; closed: %v, %v", c, g.keys(), late.closed, anew.closed)
+		if g.keys() != "M" || !late.closed || fresh.closed {
+			t.Errorf("%+v: %q was served; closed: %v, %v", c, g.keys(), late.closed, fresh.closed)
 		}
 	}
 }

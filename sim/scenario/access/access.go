@@ -33,9 +33,9 @@ func mapSlice[T, R any](values []T, f func(T) R) (all []R) {
 }
 
 // randomList draws one value or more, up to most.
-func randomList[T any](r *scenario.Run, most int, draw func() T) (all []T) {
-	for range r.Between(1, most) {
-		all = append(all, draw())
+func randomList[T any](r *scenario.Run, limit int, generate func() T) (all []T) {
+	for range r.Between(1, limit) {
+		all = append(all, generate())
 	}
 	return all
 }

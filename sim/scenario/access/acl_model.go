@@ -180,8 +180,8 @@ func (m *aclModel) create(all ...acl) {
 		}
 		return protocol.ErrNone
 	})
-	answer := changeOnAllBrokers[*protocol.CreateAclsResponse](m.r, &protocol.CreateAclsRequest{Creations: all}, len(m.acls) > before)
-	scenario.Same(m.r, "the results of CreateAcls", mapSlice(answer.Results, func(row protocol.AclCreationResult) protocol.Error { return row.ErrorCode }), wanted)
+	response := changeOnAllBrokers[*protocol.CreateAclsResponse](m.r, &protocol.CreateAclsRequest{Creations: all}, len(m.acls) > before)
+	scenario.Same(m.r, "the results of CreateAcls", mapSlice(response.Results, func(row protocol.AclCreationResult) protocol.Error { return row.ErrorCode }), wanted)
 }
 
 // Kafka's greatest numbers of a resource type and of an operation.
@@ -234,9 +234,9 @@ func (m *aclModel) delete(filters ...aclFilter) {
 		found, _ := m.find(f)
 		gone = append(gone, found...)
 	}
-	answer := changeOnAllBrokers[*protocol.DeleteAclsResponse](m.r, &protocol.DeleteAclsRequest{Filters: filters}, len(gone) > 0)
-	scenario.Same(m.r, "the number of results of DeleteAcls", len(answer.FilterResults), len(filters))
-	for i, row := range answer.FilterResults {
+	response := changeOnAllBrokers[*protocol.DeleteAclsResponse](m.r, &protocol.DeleteAclsRequest{Filters: filters}, len(gone) > 0)
+	scenario.Same(m.r, "the number of results of DeleteAcls", len(response.FilterResults), len(filters))
+	for i, row := range response.FilterResults {
 		m.checkMatches(filters[i], row.ErrorCode, mapSlice(row.MatchingAcls, func(a protocol.DeleteAclsMatchingAcl) acl {
 			return acl{
 				ResourceType: a.ResourceType, ResourceName: a.ResourceName, ResourcePatternType: a.PatternType,
@@ -250,9 +250,9 @@ func (m *aclModel) delete(filters ...aclFilter) {
 // describe asks a broker for the ACLs that a filter finds.
 func (m *aclModel) describe(broker int32, f aclFilter) {
 	request := protocol.DescribeAclsRequest(f)
-	answer := scenario.Ask[*protocol.DescribeAclsResponse](m.r.To(broker), &request, m.r.Version(&request, 0, scenario.Latest))
+	response := scenario.Ask[*protocol.DescribeAclsResponse](m.r.To(broker), &request, m.r.Version(&request, 0, scenario.Latest))
 	var found []acl
-	for _, of := range answer.Resources {
+	for _, of := range response.Resources {
 		for _, a := range of.Acls {
 			found = append(found, acl{
 				ResourceType: of.ResourceType, ResourceName: of.ResourceName, ResourcePatternType: of.PatternType,
@@ -260,7 +260,7 @@ func (m *aclModel) describe(broker int32, f aclFilter) {
 			})
 		}
 	}
-	m.checkMatches(f, answer.ErrorCode, found)
+	m.checkMatches(f, response.ErrorCode, found)
 }
 
 func (m *aclModel) checkMatches(f aclFilter, code protocol.Error, found []acl) {

@@ -113,10 +113,10 @@ func (w *aclWalk) randomFilter() aclFilter {
 	if len(w.acls) > 0 && !r.OneIn(5) {
 		a = scenario.Pick(r, w.acls...)
 	}
-	f, rarely := filterFor(a), r.Between(2, 5)
+	f, odds := filterFor(a), r.Between(2, 5)
 	numbers := []*int8{&f.ResourceTypeFilter, &f.PatternTypeFilter, &f.Operation, &f.PermissionType}
 	for _, field := range numbers {
-		if r.OneIn(rarely) {
+		if r.OneIn(odds) {
 			*field = filterAny
 		}
 	}
@@ -124,7 +124,7 @@ func (w *aclWalk) randomFilter() aclFilter {
 		f.PatternTypeFilter, f.ResourceNameFilter = patternMatch, protocol.String(scenario.Pick(r, nestedNames()...))
 	}
 	for _, field := range []*protocol.NullString{&f.ResourceNameFilter, &f.PrincipalFilter, &f.HostFilter} {
-		if r.OneIn(rarely) {
+		if r.OneIn(odds) {
 			*field = protocol.NullString{}
 		}
 	}
@@ -159,27 +159,27 @@ func (m *aclModel) initProducer(user string) authCase {
 
 // checkAuthorizedOperations compares the authorized operations of the cluster, and of topics that exist.
 func (m *aclModel) checkAuthorizedOperations(c *scenario.Conn, user string, topics []string) {
-	r, ofAll := m.r, int32(0)
+	r, overall := m.r, int32(0)
 	if m.isAuthorized(user, onCluster(opDescribe)) {
-		ofAll = m.authorizedOperations(user, resourceCluster, clusterName)
+		overall = m.authorizedOperations(user, resourceCluster, clusterName)
 	}
 	cluster := protocol.NewDescribeClusterRequest()
 	cluster.IncludeClusterAuthorizedOperations = true
 	described := scenario.Ask[*protocol.DescribeClusterResponse](c, cluster, r.Version(cluster, 0, scenario.Latest))
-	scenario.Same(r, "the authorized operations in DescribeCluster", described.ClusterAuthorizedOperations, ofAll)
+	scenario.Same(r, "the authorized operations in DescribeCluster", described.ClusterAuthorizedOperations, overall)
 
 	const lastWithCluster = 10
 	request := &protocol.MetadataRequest{IncludeTopicAuthorizedOperations: true}
 	version := r.Version(request, 8, scenario.Latest)
 	request.IncludeClusterAuthorizedOperations = version <= lastWithCluster
-	answer := scenario.Ask[*protocol.MetadataResponse](c, request, version)
+	response := scenario.Ask[*protocol.MetadataResponse](c, request, version)
 	if version <= lastWithCluster {
-		scenario.Same(r, "the authorized operations of the cluster in Metadata", answer.ClusterAuthorizedOperations, ofAll)
+		scenario.Same(r, "the authorized operations of the cluster in Metadata", response.ClusterAuthorizedOperations, overall)
 	}
 	for _, name := range topics {
-		at := slices.IndexFunc(answer.Topics, func(t protocol.MetadataResponseTopic) bool { return t.Name.Value == name })
+		at := slices.IndexFunc(response.Topics, func(t protocol.MetadataResponseTopic) bool { return t.Name.Value == name })
 		if scenario.Same(r, "whether Metadata lists "+name, at >= 0, m.isServed(user, on(opDescribe, resourceTopic, name))); at >= 0 {
-			scenario.Same(r, "the authorized operations of topic "+name, answer.Topics[at].TopicAuthorizedOperations, m.authorizedOperations(user, resourceTopic, name))
+			scenario.Same(r, "the authorized operations of topic "+name, response.Topics[at].TopicAuthorizedOperations, m.authorizedOperations(user, resourceTopic, name))
 		}
 	}
 }

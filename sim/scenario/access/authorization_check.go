@@ -50,10 +50,10 @@ func (m *aclModel) checkCase(c *scenario.Conn, user string, q authCase) {
 	api, _ := protocol.APIByKey(q.request.APIKey())
 	what := fmt.Sprintf("%s of %s in version %d", api.Name, user, version)
 	before, ids, end := q.states(), topicNames(r), r.Image().End
-	answer := scenario.Ask[protocol.Message](c, q.request, version)
-	facts, lacking := flattenResponse(answer, ids), slices.IndexFunc(q.required, func(n action) bool { return !m.isServed(user, n) })
-	if lacking >= 0 {
-		q.checkDenied(r, what, q.required[lacking], facts)
+	response := scenario.Ask[protocol.Message](c, q.request, version)
+	facts, missing := flattenResponse(response, ids), slices.IndexFunc(q.required, func(n action) bool { return !m.isServed(user, n) })
+	if missing >= 0 {
+		q.checkDenied(r, what, q.required[missing], facts)
 		scenario.Same(r, what+" is refused, and the state of its rows", q.states(), before)
 		if len(r.Nodes()) == 1 {
 			scenario.Same(r, what+" is refused, and the end of the metadata", r.Image().End, end)
@@ -70,7 +70,7 @@ func (m *aclModel) checkCase(c *scenario.Conn, user string, q authCase) {
 			q.checkDenied(r, what, n, own)
 			served = slices.DeleteFunc(served, func(f responseItem) bool { return slices.Contains(f.names, n.name) })
 		} else if len(own) == 0 && len(facts.forResource("").codes()) == 0 {
-			r.Wrong("%s has no row about %s: %+v", what, n.name, answer)
+			r.Wrong("%s has no row about %s: %+v", what, n.name, response)
 		}
 		if isDone := len(own) > 0 && len(own.codes()) == 0; q.state != nil && isDone == (after[i] == before[i]) {
 			r.Wrong("%s is answered with %v for %s, whose state was %q and is %q", what, own.codes(), n.name, before[i], after[i])
@@ -78,7 +78,7 @@ func (m *aclModel) checkCase(c *scenario.Conn, user string, q authCase) {
 	}
 	for _, code := range served.codes() {
 		if isAuthorizationError(code) {
-			r.Wrong("%s is refused with %v where the ACLs allow it. It needs %v and %v: %+v", what, code, q.required, q.perResource, answer)
+			r.Wrong("%s is refused with %v where the ACLs allow it. It needs %v and %v: %+v", what, code, q.required, q.perResource, response)
 		}
 	}
 }
@@ -91,15 +91,15 @@ func (q *authCase) states() []string {
 }
 
 // checkDenied looks at the part of an answer that is about what the client may not do.
-func (q *authCase) checkDenied(r *scenario.Run, what string, lacking action, part responseItems) {
-	wanted := lacking.deniedError()
+func (q *authCase) checkDenied(r *scenario.Run, what string, missing action, part responseItems) {
+	wanted := missing.deniedError()
 	if q.code != protocol.ErrNone {
 		wanted = q.code
 	}
-	scenario.Same(r, fmt.Sprintf("%s lacks the right %+v, and its codes are", what, lacking), slices.Compact(part.codes()), []protocol.Error{wanted})
+	scenario.Same(r, fmt.Sprintf("%s lacks the right %+v, and its codes are", what, missing), slices.Compact(part.codes()), []protocol.Error{wanted})
 	for _, f := range part {
 		if f.sensitiveField != "" {
-			r.Wrong("%s lacks the right %+v, and is told %s", what, lacking, f.sensitiveField)
+			r.Wrong("%s lacks the right %+v, and is told %s", what, missing, f.sensitiveField)
 		}
 	}
 }
@@ -127,8 +127,8 @@ func topicNames(r *scenario.Run) map[protocol.UUID]string {
 }
 
 // flattenResponse takes an answer of any kind apart.
-func flattenResponse(answer protocol.Message, topics map[protocol.UUID]string) responseItems {
-	return responseItems(nil).appendFrom(reflect.ValueOf(answer).Elem(), nil, topics)
+func flattenResponse(response protocol.Message, topics map[protocol.UUID]string) responseItems {
+	return responseItems(nil).appendFrom(reflect.ValueOf(response).Elem(), nil, topics)
 }
 
 func (all responseItems) appendFrom(v reflect.Value, around []string, topics map[protocol.UUID]string) responseItems {

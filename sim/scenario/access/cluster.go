@@ -23,14 +23,14 @@ func withFrequentSnapshots(d *scenario.Draws) scenario.Setup {
 }
 
 // intConfig returns a setting that the scenario's setup has set.
-func intConfig(r *scenario.Run, setting string) int {
-	n, _ := strconv.Atoi(r.Setting(setting))
+func intConfig(r *scenario.Run, configName string) int {
+	n, _ := strconv.Atoi(r.Setting(configName))
 	return n
 }
 
 // durationConfig returns such a setting whose unit is the millisecond.
-func durationConfig(r *scenario.Run, setting string) time.Duration {
-	return time.Duration(intConfig(r, setting)) * time.Millisecond
+func durationConfig(r *scenario.Run, configName string) time.Duration {
+	return time.Duration(intConfig(r, configName)) * time.Millisecond
 }
 
 // changeOnAllBrokers sends a request that is answered only when all brokers in service know what came of it. If it changes something, another broker
@@ -52,7 +52,7 @@ func changeOnAllBrokers[T protocol.Message](r *scenario.Run, request protocol.Me
 
 // withNodeDown takes a node of three away while something happens. The node learns of that afterwards, often from a snapshot. Its process goes
 // on, unless restarts.
-func withNodeDown(r *scenario.Run, id int32, restarts bool, meanwhile func()) {
+func withNodeDown(r *scenario.Run, id int32, restarts bool, during func()) {
 	r.Step("node %d is away", id)
 	back := r.Mend
 	if restarts {
@@ -62,7 +62,7 @@ func withNodeDown(r *scenario.Run, id int32, restarts bool, meanwhile func()) {
 		r.Cut(id)
 	}
 	r.Settle()
-	meanwhile()
+	during()
 	r.Step("node %d is back", id)
 	back()
 	r.Calm()

@@ -30,10 +30,10 @@ type connectionsRun struct {
 func playConnections(r *scenario.Run) {
 	w := &connectionsRun{r: r}
 	r.MakeTopic(pipelineTopic, 1)
-	for _, passage := range scenario.Shuffled(r, []func(){
+	for _, part := range scenario.Shuffled(r, []func(){
 		w.pipeline, w.pipeline, w.badRequests, w.badLengths, w.unusualRequests, w.duplicatePartitions, w.idle, w.hangUp, w.memoryPressure, w.unreadResponses,
 	}) {
-		passage()
+		part()
 		r.To(1).Close() // or the broker might close it as idle under a request
 		w.checkEndOffset()
 	}
@@ -78,9 +78,9 @@ func (w *connectionsRun) randomPipelined(l *rawConn) pipelinedCall {
 	case 0:
 		return pipelinedCall{prepare(protocol.NewMetadataRequest()), func(protocol.Message) {}}
 	case 1:
-		return pipelinedCall{prepare(w.longPollRequest(time.Duration(r.Below(50)) * time.Millisecond)), func(answer protocol.Message) {
-			r.Expect(answer, protocol.ErrNone, protocol.ErrOffsetNotAvailable)
-			scenario.Same(r, "the bytes of later records", len(answer.(*protocol.FetchResponse).Responses[0].Partitions[0].Records.Bytes), 0)
+		return pipelinedCall{prepare(w.longPollRequest(time.Duration(r.Below(50)) * time.Millisecond)), func(response protocol.Message) {
+			r.Expect(response, protocol.ErrNone, protocol.ErrOffsetNotAvailable)
+			scenario.Same(r, "the bytes of later records", len(response.(*protocol.FetchResponse).Responses[0].Partitions[0].Records.Bytes), 0)
 		}}
 	}
 	w.end++
@@ -88,16 +88,16 @@ func (w *connectionsRun) randomPipelined(l *rawConn) pipelinedCall {
 	if request.Acks == 0 {
 		return pipelinedCall{call: prepare(request)}
 	}
-	return pipelinedCall{prepare(request), func(answer protocol.Message) {
-		r.Expect(answer)
-		scenario.Same(r, "the offset of a record", answer.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0].BaseOffset, end)
+	return pipelinedCall{prepare(request), func(response protocol.Message) {
+		r.Expect(response)
+		scenario.Same(r, "the offset of a record", response.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0].BaseOffset, end)
 	}}
 }
 
 // sendPipelined sends requests and then more bytes, in pieces that end anywhere. It judges the answers.
-func (w *connectionsRun) sendPipelined(l *rawConn, most int, more func() []byte) {
-	r, all := w.r, randomList(w.r, most, func() pipelinedCall { return w.randomPipelined(l) })
-	all = append(all, pipelinedCall{l.prepare(protocol.NewApiVersionsRequest(), 0), func(answer protocol.Message) { r.Expect(answer) }})
+func (w *connectionsRun) sendPipelined(l *rawConn, limit int, more func() []byte) {
+	r, all := w.r, randomList(w.r, limit, func() pipelinedCall { return w.randomPipelined(l) })
+	all = append(all, pipelinedCall{l.prepare(protocol.NewApiVersionsRequest(), 0), func(response protocol.Message) { r.Expect(response) }})
 	bytes := append(slices.Concat(mapSlice(all, func(p pipelinedCall) []byte { return framed(p.bytes) })...), more()...)
 	for range r.Below(4) {
 		cut := r.Below(len(bytes))
@@ -180,9 +180,9 @@ func (w *connectionsRun) unusualRequests() {
 	binary.BigEndian.PutUint16(c.bytes[2:], uint16(int(api.Max)+r.Between(1, 100)))
 	l.write(framed(c.bytes))
 	c.header.RequestApiVersion = 0 // of the answer (KIP-511)
-	answer := l.mustReceive(c).(*protocol.ApiVersionsResponse)
-	r.Expect(answer, protocol.ErrUnsupportedVersion)
-	scenario.Same(r, "the versions", answer.ApiKeys, []protocol.ApiVersion{{ApiKey: api.Key, MinVersion: api.Min, MaxVersion: api.Max}})
+	response := l.mustReceive(c).(*protocol.ApiVersionsResponse)
+	r.Expect(response, protocol.ErrUnsupportedVersion)
+	scenario.Same(r, "the versions", response.ApiKeys, []protocol.ApiVersion{{ApiKey: api.Key, MinVersion: api.Min, MaxVersion: api.Max}})
 
 	r.Step("ApiVersions has a wrong name of the client's software")
 	request := &protocol.ApiVersionsRequest{ClientSoftwareName: "a-1.B", ClientSoftwareVersion: "1.0"}
@@ -206,12 +206,12 @@ func (w *connectionsRun) duplicatePartitions() {
 	})
 	request.Topics = append(request.Topics, last)
 	r.Step("a fetch names %v, and the first of them again", named)
-	var told []string
+	var reported []string
 	for _, t := range scenario.Ask[*protocol.FetchResponse](r.To(1), request, r.Version(request, 0, fetchIDsSince-1)).Responses {
 		for _, p := range t.Partitions {
-			told = append(told, fmt.Sprint(t.Topic, "-", p.PartitionIndex))
-			scenario.Same(r, "whether "+told[len(told)-1]+" can be read", p.ErrorCode == protocol.ErrNone, told[len(told)-1] == named[0])
+			reported = append(reported, fmt.Sprint(t.Topic, "-", p.PartitionIndex))
+			scenario.Same(r, "whether "+reported[len(reported)-1]+" can be read", p.ErrorCode == protocol.ErrNone, reported[len(reported)-1] == named[0])
 		}
 	}
-	sameSet(r, "the rows", told, slices.Compact(slices.Sorted(slices.Values(named))))
+	sameSet(r, "the rows", reported, slices.Compact(slices.Sorted(slices.Values(named))))
 }

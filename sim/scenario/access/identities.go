@@ -28,8 +28,8 @@ func identitiesSetup(d *scenario.Draws) scenario.Setup {
 
 func playIdentities(r *scenario.Run) {
 	grantIdentifyingACLs(&aclModel{r: r})
-	for _, passage := range scenario.Shuffled(r, []func(*scenario.Run){emptySubject, reservedTokens, clientJAAS, nodeJAAS, replacedPassword}) {
-		passage(r)
+	for _, part := range scenario.Shuffled(r, []func(*scenario.Run){emptySubject, reservedTokens, clientJAAS, nodeJAAS, replacedPassword}) {
+		part(r)
 	}
 }
 
@@ -48,11 +48,11 @@ func reservedTokens(r *scenario.Run) {
 		r.Step("a client shows a token of %s", user)
 		l := dialSASL(r, scenario.Pick(r, r.Serving()...))
 		l.mustHandshake("OAUTHBEARER")
-		_, isTaken := l.sendToken("n,,\x01auth=Bearer " + user + "\x01\x01")
-		if isTaken != (user == "ann") {
-			r.Misidentified("the token of %s is accepted: %t", user, isTaken)
+		_, isAccepted := l.sendToken("n,,\x01auth=Bearer " + user + "\x01\x01")
+		if isAccepted != (user == "ann") {
+			r.Misidentified("the token of %s is accepted: %t", user, isAccepted)
 		}
-		if isTaken {
+		if isAccepted {
 			l.checkPrincipal(user)
 		}
 	}

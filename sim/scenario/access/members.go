@@ -26,8 +26,8 @@ func playMembers(r *scenario.Run) {
 	for _, name := range permanentTopics() {
 		r.MakeTopic(name, 2)
 	}
-	for _, passage := range scenario.Shuffled(r, []func(){w.regexSubscriptions, w.parkedFetch, w.fetchSession, w.shareGroup, w.streams}) {
-		passage()
+	for _, part := range scenario.Shuffled(r, []func(){w.regexSubscriptions, w.parkedFetch, w.fetchSession, w.shareGroup, w.streams}) {
+		part()
 	}
 }
 
@@ -94,15 +94,15 @@ func (w *membersRun) reconcile(all []*consumer) string {
 	for _, name := range permanentTopics() {
 		owned, wanted := 0, 0
 		for _, c := range all {
-			sees := w.isAuthorized(c.user, on(opDescribe, resourceTopic, name))
-			if sees {
+			canDescribe := w.isAuthorized(c.user, on(opDescribe, resourceTopic, name))
+			if canDescribe {
 				wanted = 2
 			}
 			for _, t := range c.owned {
 				if t.TopicId != w.r.TopicID(name) {
 					continue
 				}
-				if owned += len(t.Partitions); !sees {
+				if owned += len(t.Partitions); !canDescribe {
 					return fmt.Sprintf("%s has partitions of %s, and may not describe it", c.user, name)
 				}
 			}
@@ -124,13 +124,13 @@ func (w *membersRun) heartbeat(c *consumer) {
 	if !c.hasReportedOwned {
 		request.TopicPartitions, c.hasReportedOwned = append([]protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}, c.owned...), true
 	}
-	answer := requestWhenLoaded[*protocol.ConsumerGroupHeartbeatResponse](w.connOf(c.user, 1), request)
-	w.r.Expect(answer)
-	if c.epoch = answer.MemberEpoch; answer.Assignment == nil {
+	response := requestWhenLoaded[*protocol.ConsumerGroupHeartbeatResponse](w.connOf(c.user, 1), request)
+	w.r.Expect(response)
+	if c.epoch = response.MemberEpoch; response.Assignment == nil {
 		return
 	}
 	before := fmt.Sprint(c.owned)
-	c.owned = mapSlice(answer.Assignment.TopicPartitions, func(t protocol.ConsumerGroupHeartbeatResponseTopicPartitions) protocol.ConsumerGroupHeartbeatRequestTopicPartitions {
+	c.owned = mapSlice(response.Assignment.TopicPartitions, func(t protocol.ConsumerGroupHeartbeatResponseTopicPartitions) protocol.ConsumerGroupHeartbeatRequestTopicPartitions {
 		return protocol.ConsumerGroupHeartbeatRequestTopicPartitions(t)
 	})
 	if c.hasReportedOwned = fmt.Sprint(c.owned) == before; !c.hasReportedOwned {
@@ -148,23 +148,23 @@ func (w *membersRun) checkGroupDescribe(group string, topics []string, request p
 	const eve = "eve"
 	r := w.r
 	w.delete(aclFilter{ResourceTypeFilter: filterAny, PatternTypeFilter: filterAny, PrincipalFilter: protocol.String("User:" + eve), Operation: filterAny, PermissionType: filterAny})
-	rights := append(onEach(opDescribe, resourceTopic, scenario.Shuffled(r, permanentTopics())[r.Below(2):]), on(scenario.Pick(r, operationsOf(resourceGroup)...), resourceGroup, group))
-	w.create(mapSlice(rights, func(n action) acl { return aclFor(eve, allow, n) })...)
-	r.Step("eve describes %s, whose members have %v, with the rights %v", group, topics, rights)
+	actions := append(onEach(opDescribe, resourceTopic, scenario.Shuffled(r, permanentTopics())[r.Below(2):]), on(scenario.Pick(r, operationsOf(resourceGroup)...), resourceGroup, group))
+	w.create(mapSlice(actions, func(n action) acl { return aclFor(eve, allow, n) })...)
+	r.Step("eve describes %s, whose members have %v, with the rights %v", group, topics, actions)
 	w.checkCase(w.connOf(eve, 1), eve, requiring(request, onEach(opDescribe, resourceTopic, topics)...))
-	if answer := requestWhenLoaded[protocol.Message](w.connOf(eve, 1), request); scenario.Code(answer) == protocol.ErrNone {
-		scenario.Same(r, "the authorized operations of the group", reportedOperations(answer), w.authorizedOperations(eve, resourceGroup, group))
+	if response := requestWhenLoaded[protocol.Message](w.connOf(eve, 1), request); scenario.Code(response) == protocol.ErrNone {
+		scenario.Same(r, "the authorized operations of the group", reportedOperations(response), w.authorizedOperations(eve, resourceGroup, group))
 	}
 }
 
-func reportedOperations(answer protocol.Message) int32 {
-	switch a := answer.(type) {
+func reportedOperations(response protocol.Message) int32 {
+	switch a := response.(type) {
 	case *protocol.ConsumerGroupDescribeResponse:
 		return a.Groups[0].AuthorizedOperations
 	case *protocol.ShareGroupDescribeResponse:
 		return a.Groups[0].AuthorizedOperations
 	}
-	return answer.(*protocol.StreamsGroupDescribeResponse).Groups[0].AuthorizedOperations
+	return response.(*protocol.StreamsGroupDescribeResponse).Groups[0].AuthorizedOperations
 }
 
 // streams has the changelog topic of an application made once the application may create it.

@@ -8,15 +8,15 @@ import (
 )
 
 // checkFetch looks at whether a fetch has brought records, or is refused for its only topic.
-func (w *membersRun) checkFetch(answer protocol.Message, isAllowed bool) {
+func (w *membersRun) checkFetch(response protocol.Message, isAllowed bool) {
 	wanted, hasRecords := protocol.ErrTopicAuthorizationFailed, false
 	if isAllowed {
 		wanted = protocol.ErrNone
 	}
-	for _, f := range flattenResponse(answer, nil) {
+	for _, f := range flattenResponse(response, nil) {
 		hasRecords = hasRecords || f.sensitiveField != ""
 	}
-	w.r.Expect(answer, wanted)
+	w.r.Expect(response, wanted)
 	scenario.Same(w.r, "whether the fetch brings records", hasRecords, isAllowed)
 }
 
@@ -66,9 +66,9 @@ func joinShareGroup(r *scenario.Run, c *scenario.Conn, member, topic string) {
 	r.Coordinator(scenario.OfGroup, shareGroup)
 	request := &protocol.ShareGroupHeartbeatRequest{GroupId: shareGroup, MemberId: member, SubscribedTopicNames: []string{topic}}
 	r.Within(scenario.Patience, func() string {
-		answer := requestWhenLoaded[*protocol.ShareGroupHeartbeatResponse](c, request)
-		r.Expect(answer)
-		if request.MemberEpoch = answer.MemberEpoch; answer.Assignment == nil || len(answer.Assignment.TopicPartitions) == 0 {
+		response := requestWhenLoaded[*protocol.ShareGroupHeartbeatResponse](c, request)
+		r.Expect(response)
+		if request.MemberEpoch = response.MemberEpoch; response.Assignment == nil || len(response.Assignment.TopicPartitions) == 0 {
 			return "the member of the share group has no partitions"
 		}
 		return ""

@@ -39,8 +39,8 @@ type bucketKey struct {
 }
 
 // bucket returns that of a client as it is now, or nil if the client has no such quota.
-func (m *bucketModel) bucket(broker int32, key string, who entity, now interval) *quotaBucket {
-	rate, shared := m.find(key, who)
+func (m *bucketModel) bucket(broker int32, key string, client entity, now interval) *quotaBucket {
+	rate, shared := m.find(key, client)
 	if rate == 0 {
 		return nil
 	}
@@ -76,24 +76,24 @@ func (a *quotaBucket) debt(now interval) interval {
 }
 
 // checkThrottleTime compares a throttle time with the debt, which is rounded up to whole milliseconds.
-func (m *bucketModel) checkThrottleTime(toldMs int32, debt interval) {
-	if told := float64(toldMs); told < debt.lower || told > 0 && told > debt.upper+1 || told < 0 {
-		m.r.Wrong("the throttle time is %d ms, and right is from %.0f to %.0f ms. The quotas are %v", toldMs, max(debt.lower, 0), max(debt.upper, 0), m.values)
+func (m *bucketModel) checkThrottleTime(throttleMs int32, debt interval) {
+	if reported := float64(throttleMs); reported < debt.lower || reported > 0 && reported > debt.upper+1 || reported < 0 {
+		m.r.Wrong("the throttle time is %d ms, and right is from %.0f to %.0f ms. The quotas are %v", throttleMs, max(debt.lower, 0), max(debt.upper, 0), m.values)
 	}
 }
 
 // connectRandomClient connects as a drawn client.
-func (m *bucketModel) connectRandomClient(does string) (l *rawConn, who entity, broker int32) {
-	who, broker = randomClient(m.r), scenario.Pick(m.r, m.r.Serving()...)
-	m.r.Step("%v %s at broker %d", who, does, broker)
-	l = dial(m.r, m.r.Address(broker), who.user)
-	l.clientID = who.client
-	return l, who, broker
+func (m *bucketModel) connectRandomClient(does string) (l *rawConn, client entity, broker int32) {
+	client, broker = randomClient(m.r), scenario.Pick(m.r, m.r.Serving()...)
+	m.r.Step("%v %s at broker %d", client, does, broker)
+	l = dial(m.r, m.r.Address(broker), client.user)
+	l.clientID = client.client
+	return l, client, broker
 }
 
 // checkMutedAndClose ends a connection after an answer. Mostly it looks first whether the broker begins no other request for the throttle time.
-func (m *bucketModel) checkMutedAndClose(l *rawConn, last *call, toldMs int32) {
-	wait, behind := time.Duration(toldMs)*time.Millisecond, l.ping()
+func (m *bucketModel) checkMutedAndClose(l *rawConn, last *call, throttleMs int32) {
+	wait, behind := time.Duration(throttleMs)*time.Millisecond, l.ping()
 	if wait < 3*time.Second && m.r.OneIn(3) || wait == 0 {
 		l.mustReceive(behind)
 		if behind.respondedAt < last.sentAt.Add(wait) || behind.respondedAt > last.respondedAt.Add(wait+slack) {

@@ -68,14 +68,14 @@ type quotaModel struct {
 }
 
 // find returns the rate that holds for a client, and who shares it. Under a default quota each name has an account of its own.
-func (m *quotaModel) find(key string, who entity) (rate float64, shared entity) {
-	for _, e := range matchingEntities(who.user, who.client) {
+func (m *quotaModel) find(key string, client entity) (rate float64, shared entity) {
+	for _, e := range matchingEntities(client.user, client.client) {
 		if at := slices.IndexFunc(m.values, func(l quotaValue) bool { return l.entity == e && l.key == key }); at >= 0 {
 			if e.user != "" {
-				shared.user = who.user
+				shared.user = client.user
 			}
 			if e.client != "" {
-				shared.client = who.client
+				shared.client = client.client
 			}
 			return m.values[at].value, shared
 		}
@@ -91,8 +91,8 @@ type alterEntry struct {
 }
 
 func (m *quotaModel) randomEntry() alterEntry {
-	r, who := m.r, randomClient(m.r)
-	e := alterEntry{target: scenario.Pick(r, matchingEntities(who.user, who.client)...)}
+	r, client := m.r, randomClient(m.r)
+	e := alterEntry{target: scenario.Pick(r, matchingEntities(client.user, client.client)...)}
 	removes := len(m.values) > 0 && r.Below(14) < len(m.values)
 	if removes {
 		e.target = scenario.Pick(r, m.values...).entity
@@ -118,8 +118,8 @@ func (m *quotaModel) invalidate(e *alterEntry) {
 		e.target, e.Entity = entity{}, scenario.Pick(r, nil, []entityPart{unknown}, []entityPart{unnamed}, append(e.Entity[:1:1], e.Entity[0]))
 		return
 	}
-	wrong := scenario.Pick(r, []protocol.OpData{e.Ops[0]}, []protocol.OpData{{Key: "no_such_rate", Value: 1}}, nil, nil)
-	if e.Ops = append(e.Ops, wrong...); wrong == nil {
+	invalid := scenario.Pick(r, []protocol.OpData{e.Ops[0]}, []protocol.OpData{{Key: "no_such_rate", Value: 1}}, nil, nil)
+	if e.Ops = append(e.Ops, invalid...); invalid == nil {
 		last := &e.Ops[len(e.Ops)-1]
 		if last.Remove, last.Value = false, scenario.Pick(r, 0, -1, math.NaN()); last.Key == produceRate || last.Key == consumeRate {
 			last.Value = scenario.Pick(r, last.Value, 1000.5, 0.5, 1e19)
@@ -131,22 +131,22 @@ func (m *quotaModel) invalidate(e *alterEntry) {
 func (m *quotaModel) alter() { m.send(randomList(m.r, 3, m.randomEntry), m.r.OneIn(8)) }
 
 // send has each entity get all that is asked for it, or nothing. One that is named twice gets nothing.
-func (m *quotaModel) send(entries []alterEntry, validates bool) {
+func (m *quotaModel) send(entries []alterEntry, validateOnly bool) {
 	r, before := m.r, fmt.Sprint(m.values)
 	wanted := mapSlice(entries, func(e alterEntry) protocol.Error {
 		if e.isInvalid || len(slices.DeleteFunc(slices.Clone(entries), func(other alterEntry) bool { return other.target != e.target })) > 1 {
 			return protocol.ErrInvalidRequest
 		}
-		if !validates {
+		if !validateOnly {
 			m.apply(e)
 		}
 		return protocol.ErrNone
 	})
-	request := &protocol.AlterClientQuotasRequest{ValidateOnly: validates, Entries: mapSlice(entries, func(e alterEntry) quotaChange { return e.quotaChange })}
+	request := &protocol.AlterClientQuotasRequest{ValidateOnly: validateOnly, Entries: mapSlice(entries, func(e alterEntry) quotaChange { return e.quotaChange })}
 	r.Step("alter quotas: %+v", request)
-	answer := changeOnAllBrokers[*protocol.AlterClientQuotasResponse](r, request, fmt.Sprint(m.values) != before)
-	scenario.Same(r, "the number of results", len(answer.Entries), len(entries))
-	for i, row := range answer.Entries {
+	response := changeOnAllBrokers[*protocol.AlterClientQuotasResponse](r, request, fmt.Sprint(m.values) != before)
+	scenario.Same(r, "the number of results", len(response.Entries), len(entries))
+	for i, row := range response.Entries {
 		scenario.Same(r, fmt.Sprint("the code of entry ", i), row.ErrorCode, wanted[i])
 		scenario.Same(r, fmt.Sprint("the entity of entry ", i), fmt.Sprint(row.Entity), fmt.Sprint(entries[i].Entity))
 	}
@@ -179,9 +179,9 @@ const (
 
 // describe asks for the quotas that a drawn filter finds.
 func (m *quotaModel) describe() {
-	r, who := m.r, randomClient(m.r)
+	r, client := m.r, randomClient(m.r)
 	request, found := &protocol.DescribeClientQuotasRequest{Strict: r.OneIn(3)}, slices.Clone(m.values)
-	for _, part := range scenario.Shuffled(r, who.parts()) {
+	for _, part := range scenario.Shuffled(r, client.parts()) {
 		match, isLeftOut := int8(r.Below(3)), r.OneIn(2)
 		found = slices.DeleteFunc(found, func(l quotaValue) bool {
 			has := l.entity.user
@@ -206,9 +206,9 @@ func (m *quotaModel) describe() {
 		found = nil
 	}
 	r.Step("describe quotas: %+v", request)
-	answer := scenario.Ask[*protocol.DescribeClientQuotasResponse](r.Any(), request, r.Version(request, 0, scenario.Latest))
-	r.Expect(answer, code)
-	sameSet(r, "the quotas", m.quotasIn(answer), found)
+	response := scenario.Ask[*protocol.DescribeClientQuotasResponse](r.Any(), request, r.Version(request, 0, scenario.Latest))
+	r.Expect(response, code)
+	sameSet(r, "the quotas", m.quotasIn(response), found)
 }
 
 func (m *quotaModel) randomInvalidFilter() ([]protocol.ComponentData, protocol.Error) {
@@ -226,8 +226,8 @@ func (m *quotaModel) randomInvalidFilter() ([]protocol.ComponentData, protocol.E
 }
 
 // quotasIn returns the quotas in an answer, which has one row for each entity.
-func (m *quotaModel) quotasIn(answer *protocol.DescribeClientQuotasResponse) (all []quotaValue) {
-	for _, row := range answer.Entries {
+func (m *quotaModel) quotasIn(response *protocol.DescribeClientQuotasResponse) (all []quotaValue) {
+	for _, row := range response.Entries {
 		var of entity
 		for _, part := range row.Entity {
 			name := defaultEntity

@@ -68,19 +68,19 @@ func (w *bandwidthRun) createTopics() {
 // produce counts all bytes of the request. With acks=0 nobody is told to wait, and the next request waits all the same.
 func (w *bandwidthRun) produce() {
 	r := w.r
-	l, who, broker := w.connectRandomClient("produces")
+	l, client, broker := w.connectRandomClient("produces")
 	request := r.ProduceRequest(writtenTopic, broker-1, r.Values(strings.Repeat("w", r.Between(1, 2*int(w.burstMs)))).Bytes())
-	if request.Acks = scenario.Pick[int16](r, -1, -1, 1, 0); request.Acks != 0 || w.hasLargeDebt(broker, who) {
+	if request.Acks = scenario.Pick[int16](r, -1, -1, 1, 0); request.Acks != 0 || w.hasLargeDebt(broker, client) {
 		request.Acks = cmp.Or(request.Acks, 1)
-		c, told := w.write(l, who, broker, request)
-		w.checkMutedAndClose(l, c, told)
+		c, reported := w.write(l, client, broker, request)
+		w.checkMutedAndClose(l, c, reported)
 		return
 	}
 	c := l.send(request, r.Version(request, 0, scenario.Latest))
 	behind := l.ping()
 	l.mustReceive(behind)
 	now := interval{inMillis(c.sentAt), inMillis(min(behind.respondedAt, c.sentAt.Add(slack)))}
-	a, due := w.bucket(broker, produceRate, who, now), interval{now.lower, now.lower}
+	a, due := w.bucket(broker, produceRate, client, now), interval{now.lower, now.lower}
 	if a.use(len(c.bytes)); a != nil {
 		due = interval{a.balancedAt.lower, max(a.balancedAt.upper, now.lower)}
 	}
@@ -91,26 +91,26 @@ func (w *bandwidthRun) produce() {
 }
 
 // hasLargeDebt says whether a producer has a debt that takes too long to wait for.
-func (w *bandwidthRun) hasLargeDebt(broker int32, who entity) bool {
-	_, shared := w.find(produceRate, who)
+func (w *bandwidthRun) hasLargeDebt(broker int32, client entity) bool {
+	_, shared := w.find(produceRate, client)
 	a := w.buckets[bucketKey{w.r.Process(broker), produceRate, shared}]
 	return a != nil && a.balancedAt.upper > inMillis(w.r.Now().Add(3*time.Second))
 }
 
-func (w *bandwidthRun) write(l *rawConn, who entity, broker int32, request protocol.Message) (c *call, toldMs int32) {
+func (w *bandwidthRun) write(l *rawConn, client entity, broker int32, request protocol.Message) (c *call, throttleMs int32) {
 	c = l.send(request, w.r.Version(request, 0, scenario.Latest))
-	answer := l.mustReceive(c).(*protocol.ProduceResponse)
-	w.r.Expect(answer)
-	a := w.bucket(broker, produceRate, who, callInterval(c))
+	response := l.mustReceive(c).(*protocol.ProduceResponse)
+	w.r.Expect(response)
+	a := w.bucket(broker, produceRate, client, callInterval(c))
 	a.use(len(c.bytes))
-	w.checkThrottleTime(answer.ThrottleTimeMs, a.debt(callInterval(c)))
-	return c, answer.ThrottleTimeMs
+	w.checkThrottleTime(response.ThrottleTimeMs, a.debt(callInterval(c)))
+	return c, response.ThrottleTimeMs
 }
 
 // fetch reads some times in a row, with a session or without. A fetch that is held back leaves its session as it is.
 func (w *bandwidthRun) fetch() {
 	r := w.r
-	l, who, broker := w.connectRandomClient("consumes")
+	l, client, broker := w.connectRandomClient("consumes")
 	request := r.FetchRequest(readTopic, broker-1, int64(r.Below(batchesRead)))
 	version := r.Version(request, 0, scenario.Latest)
 	if version >= 7 && r.OneIn(2) {
@@ -118,32 +118,32 @@ func (w *bandwidthRun) fetch() {
 	}
 	for left := r.Between(1, 3); ; left-- {
 		c := l.send(request, version)
-		answer, bytes := l.mustReceive(c).(*protocol.FetchResponse), 0
-		if r.Expect(answer); len(answer.Responses) > 0 {
-			bytes = len(answer.Responses[0].Partitions[0].Records.Bytes)
+		response, bytes := l.mustReceive(c).(*protocol.FetchResponse), 0
+		if r.Expect(response); len(response.Responses) > 0 {
+			bytes = len(response.Responses[0].Partitions[0].Records.Bytes)
 		}
-		if answer.ThrottleTimeMs == 0 && bytes == 0 || request.SessionId != 0 && answer.SessionId != request.SessionId {
-			r.Wrong("a fetch in session %d brings no records, or loses its session: %+v", request.SessionId, answer)
+		if response.ThrottleTimeMs == 0 && bytes == 0 || request.SessionId != 0 && response.SessionId != request.SessionId {
+			r.Wrong("a fetch in session %d brings no records, or loses its session: %+v", request.SessionId, response)
 		}
-		if w.checkFetchThrottle(broker, who, c, answer.ThrottleTimeMs, bytes); left == 1 || answer.ThrottleTimeMs > 0 {
-			w.checkMutedAndClose(l, c, answer.ThrottleTimeMs)
+		if w.checkFetchThrottle(broker, client, c, response.ThrottleTimeMs, bytes); left == 1 || response.ThrottleTimeMs > 0 {
+			w.checkMutedAndClose(l, c, response.ThrottleTimeMs)
 			return
 		}
-		if answer.SessionId != 0 {
-			request.SessionId, request.SessionEpoch = answer.SessionId, request.SessionEpoch+1
+		if response.SessionId != 0 {
+			request.SessionId, request.SessionEpoch = response.SessionId, request.SessionEpoch+1
 		}
 	}
 }
 
 // checkFetchThrottle has a consumer get what it has saved up, and at least one batch. One that had too much gets nothing, and waits one window more.
-func (w *bandwidthRun) checkFetchThrottle(broker int32, who entity, c *call, toldMs int32, bytes int) {
-	a := w.bucket(broker, consumeRate, who, callInterval(c))
+func (w *bandwidthRun) checkFetchThrottle(broker int32, client entity, c *call, throttleMs int32, bytes int) {
+	a := w.bucket(broker, consumeRate, client, callInterval(c))
 	debt := a.debt(callInterval(c))
 	switch {
-	case toldMs > 0 && (bytes > 0 || debt.upper < 0):
+	case throttleMs > 0 && (bytes > 0 || debt.upper < 0):
 		w.r.Wrong("a fetch with %d bytes is held back, and the client's debt is %v ms. The quotas are %v", bytes, debt, w.values)
-	case toldMs > 0:
-		w.checkThrottleTime(toldMs, interval{debt.lower + w.window, debt.upper + w.window})
+	case throttleMs > 0:
+		w.checkThrottleTime(throttleMs, interval{debt.lower + w.window, debt.upper + w.window})
 	case debt.lower > 0 || a != nil && bytes > max(w.batchBytes, int(-debt.lower*a.rate/1000)+1):
 		w.r.Wrong("a fetch brings %d bytes, and the client's debt is %v ms. The quotas are %v", bytes, debt, w.values)
 	}
@@ -153,7 +153,7 @@ func (w *bandwidthRun) checkFetchThrottle(broker int32, who entity, c *call, tol
 // shareOrFollowerFetch reads as a member of a share group, which counts alike, or as a follower, which is never held back.
 func (w *bandwidthRun) shareOrFollowerFetch() {
 	r := w.r
-	l, who, broker := w.connectRandomClient("reads as a member of a share group, or as a follower")
+	l, client, broker := w.connectRandomClient("reads as a member of a share group, or as a follower")
 	if !w.hasShareGroup || r.OneIn(4) {
 		request := r.FetchRequest(readTopic, broker-1, 0)
 		request.ReplicaId = 7
@@ -164,12 +164,12 @@ func (w *bandwidthRun) shareOrFollowerFetch() {
 	request := shareFetchRequest(r, shareGroup, fmt.Sprint("member-", r.Below(1<<30)), 0, readTopic)
 	request.MinBytes, request.MaxWaitMs = 1, 50
 	c := l.send(request, r.Version(request, 0, scenario.Latest))
-	answer, bytes := l.mustReceive(c).(*protocol.ShareFetchResponse), 0
-	for _, t := range answer.Responses {
+	response, bytes := l.mustReceive(c).(*protocol.ShareFetchResponse), 0
+	for _, t := range response.Responses {
 		bytes += len(t.Partitions[0].Records.Bytes)
 	}
-	w.checkFetchThrottle(broker, who, c, answer.ThrottleTimeMs, bytes)
-	w.checkMutedAndClose(l, c, answer.ThrottleTimeMs)
+	w.checkFetchThrottle(broker, client, c, response.ThrottleTimeMs, bytes)
+	w.checkMutedAndClose(l, c, response.ThrottleTimeMs)
 }
 
 // manyClients has so many client ids come by that the broker drops accounts. It must keep those that have a debt, or have used their savings.

@@ -56,9 +56,9 @@ func (w *mutationQuotaRun) partitions(name string) int {
 }
 
 // chooseVersion draws the last version that only waits, the first that is refused, or any.
-func (w *mutationQuotaRun) chooseVersion(m *mutation, request protocol.Message, least, strictSince int16) {
+func (w *mutationQuotaRun) chooseVersion(m *mutation, request protocol.Message, minimum, strictSince int16) {
 	m.request, m.strictSince = request, strictSince
-	m.version = scenario.Pick(w.r, strictSince-1, strictSince, w.r.Version(request, least, scenario.Latest))
+	m.version = scenario.Pick(w.r, strictSince-1, strictSince, w.r.Version(request, minimum, scenario.Latest))
 }
 
 func (w *mutationQuotaRun) create(m *mutation) {
@@ -117,34 +117,34 @@ func (w *mutationQuotaRun) remove(m *mutation) {
 // mutate sends the request. Its rows count one after the other, and those that change nothing do not.
 func (w *mutationQuotaRun) mutate(m *mutation) {
 	r, ids, before := w.r, topicNames(w.r), mapSlice(m.names, w.partitions)
-	l, who, broker := w.connectRandomClient(fmt.Sprintf("sends %T in version %d for %v, which have %v partitions and would have %v,", m.request, m.version, m.names, before, m.after))
+	l, client, broker := w.connectRandomClient(fmt.Sprintf("sends %T in version %d for %v, which have %v partitions and would have %v,", m.request, m.version, m.names, before, m.after))
 	c := l.send(m.request, m.version)
-	answer, wait := l.mustReceive(c), interval{-1, -1}
+	response, wait := l.mustReceive(c), interval{-1, -1}
 	var a *quotaBucket
 	for i, name := range m.names {
-		isRefused := slices.Contains(flattenResponse(answer, ids).forResource(name).codes(), protocol.ErrThrottlingQuotaExceeded)
+		isRejected := slices.Contains(flattenResponse(response, ids).forResource(name).codes(), protocol.ErrThrottlingQuotaExceeded)
 		amount, debt := max(m.after[i]-before[i], before[i]-m.after[i]), interval{-1, -1}
 		if m.validateOnly {
 			amount = 0
 		}
 		if amount > 0 && a == nil {
-			a = w.bucket(broker, mutationRate, who, callInterval(c))
+			a = w.bucket(broker, mutationRate, client, callInterval(c))
 		}
 		if amount > 0 && m.version >= m.strictSince {
 			debt = a.debt(callInterval(c))
 		}
-		if isRefused && debt.upper <= 0 || !isRefused && debt.lower > 0 {
-			r.Wrong("%s is refused: %t, and the debt that counts is %v ms. The quotas are %v", name, isRefused, debt, w.values)
+		if isRejected && debt.upper <= 0 || !isRejected && debt.lower > 0 {
+			r.Wrong("%s is refused: %t, and the debt that counts is %v ms. The quotas are %v", name, isRejected, debt, w.values)
 		}
-		if isRefused || amount == 0 {
+		if isRejected || amount == 0 {
 			m.after[i], amount = before[i], 0
 		}
-		if a.use(amount); isRefused || amount > 0 && m.version < m.strictSince {
+		if a.use(amount); isRejected || amount > 0 && m.version < m.strictSince {
 			wait = a.debt(callInterval(c))
 		}
 	}
 	scenario.Same(r, "the partitions of the topics", mapSlice(m.names, w.partitions), m.after)
-	told := int32(reflect.ValueOf(answer).Elem().FieldByName("ThrottleTimeMs").Int())
-	w.checkThrottleTime(told, wait)
-	w.checkMutedAndClose(l, c, told)
+	reported := int32(reflect.ValueOf(response).Elem().FieldByName("ThrottleTimeMs").Int())
+	w.checkThrottleTime(reported, wait)
+	w.checkMutedAndClose(l, c, reported)
 }

@@ -131,20 +131,20 @@ func (l *rawConn) receive(c *call) protocol.Message {
 	}
 	var reader protocol.Reader
 	reader.Reset(f.bytes, 64<<20)
-	correlation, answer, err := protocol.DecodeResponse(&reader, c.header.RequestApiKey, c.header.RequestApiVersion)
+	correlation, response, err := protocol.DecodeResponse(&reader, c.header.RequestApiKey, c.header.RequestApiVersion)
 	if c.respondedAt = f.at; err != nil || correlation != c.header.CorrelationId {
 		l.r.Wrong("the next answer is not that to %+v: its correlation id is %d: %v", c.header, correlation, err)
 	}
-	return answer
+	return response
 }
 
 // mustReceive is receive where the connection must not end.
 func (l *rawConn) mustReceive(c *call) protocol.Message {
-	answer := l.receive(c)
-	if answer == nil {
+	response := l.receive(c)
+	if response == nil {
 		l.r.Wrong("the broker closes the connection instead of answering %+v", c.header)
 	}
-	return answer
+	return response
 }
 
 func (l *rawConn) roundTrip(request protocol.Message, version int16) protocol.Message {

@@ -103,19 +103,19 @@ func (w *requestsRun) conn() *scenario.Conn { return w.connOf(w.user, 1) }
 func (w *requestsRun) checkAllRequests() {
 	r, ofTransactions := w.r, w.transactionCases()
 	all := slices.Concat(w.topicCases(), w.groupCases(), w.shareCases(), w.clusterCases())
-	for _, draw := range ofTransactions {
+	for _, generate := range ofTransactions {
 		all = append(all, func() authCase {
-			q := draw()
+			q := generate()
 			w.checkCase(w.conn(), w.user, q)
 			w.newProducer() // which waits for the markers of what the request has begun
 			return w.describeTransactions()
 		})
 	}
 	r.Step("%s sends requests, and has these ACLs: %v", w.user, slices.DeleteFunc(slices.Clone(w.acls), func(a acl) bool { return a.Principal != "User:"+w.user }))
-	for _, draw := range scenario.Shuffled(r, all) {
+	for _, generate := range scenario.Shuffled(r, all) {
 		w.count++
 		w.group, w.txnID = scenario.Pick(r, offsetGroups()...), scenario.Pick(r, transactionIDs()...)
-		w.checkCase(w.conn(), w.user, draw())
+		w.checkCase(w.conn(), w.user, generate())
 	}
 	w.checkListings()
 	w.checkAutoCreation()
@@ -123,8 +123,8 @@ func (w *requestsRun) checkAllRequests() {
 }
 
 // chooseVersion draws a version of a request.
-func (w *requestsRun) chooseVersion(request protocol.Message, least, most int16) *int16 {
-	version := w.r.Version(request, least, most)
+func (w *requestsRun) chooseVersion(request protocol.Message, minimum, limit int16) *int16 {
+	version := w.r.Version(request, minimum, limit)
 	return &version
 }
 

@@ -161,18 +161,18 @@ func (w *requestsRun) deleteGroups() authCase {
 
 func (w *requestsRun) findCoordinator() authCase {
 	const listSince = 4
-	kind, rights := scenario.OfGroup, onEach(opDescribe, resourceGroup, scenario.Shuffled(w.r, offsetGroups()))
+	kind, actions := scenario.OfGroup, onEach(opDescribe, resourceGroup, scenario.Shuffled(w.r, offsetGroups()))
 	if w.r.OneIn(2) {
-		kind, rights = scenario.OfTransaction, onEach(opDescribe, resourceTxnID, scenario.Shuffled(w.r, transactionIDs()))
+		kind, actions = scenario.OfTransaction, onEach(opDescribe, resourceTxnID, scenario.Shuffled(w.r, transactionIDs()))
 	}
 	request := &protocol.FindCoordinatorRequest{KeyType: int8(kind)}
 	version := w.chooseVersion(request, int16(kind), scenario.Latest)
 	if *version < listSince {
-		request.Key = rights[0].name
-		return authCase{request: request, version: version, required: rights[:1]}
+		request.Key = actions[0].name
+		return authCase{request: request, version: version, required: actions[:1]}
 	}
-	request.CoordinatorKeys = mapSlice(rights, func(n action) string { return n.name })
-	return authCase{request: request, version: version, perResource: rights}
+	request.CoordinatorKeys = mapSlice(actions, func(n action) string { return n.name })
+	return authCase{request: request, version: version, perResource: actions}
 }
 
 func (w *requestsRun) shareCases() []func() authCase {
@@ -201,9 +201,9 @@ func describeShareOffsetsRequest(names ...string) protocol.Message {
 
 // shareStartOffset is the state that is where the share group stands in a topic.
 func (w *requestsRun) shareStartOffset(name string) string {
-	answer := scenario.AskCoordinator[*protocol.DescribeShareGroupOffsetsResponse](w.r, scenario.OfGroup, shareGroup, describeShareOffsetsRequest(name), scenario.Latest)
-	w.r.Expect(answer)
-	return fmt.Sprint(answer.Groups[0].Topics[0].Partitions[0].StartOffset)
+	response := scenario.AskCoordinator[*protocol.DescribeShareGroupOffsetsResponse](w.r, scenario.OfGroup, shareGroup, describeShareOffsetsRequest(name), scenario.Latest)
+	w.r.Expect(response)
+	return fmt.Sprint(response.Groups[0].Topics[0].Partitions[0].StartOffset)
 }
 
 func (w *requestsRun) describeShareOffsets() authCase {

@@ -13,8 +13,8 @@ func (w *requestsRun) checkListings() {
 	w.commitAll()
 	w.initShareOffsets()
 	w.addAll()
-	anyVersion := func(request protocol.Message, rights []action, gates ...action) {
-		w.checkListing(request, r.Version(request, 0, scenario.Latest), rights, gates...)
+	anyVersion := func(request protocol.Message, actions []action, gates ...action) {
+		w.checkListing(request, r.Version(request, 0, scenario.Latest), actions, gates...)
 	}
 	w.checkListing(protocol.NewMetadataRequest(), 0, topics)
 	anyVersion(protocol.NewDescribeTopicPartitionsRequest(), topics)
@@ -31,10 +31,10 @@ func (w *requestsRun) checkListings() {
 }
 
 // checkListing looks for the resources of the rights in a list. All of them exist.
-func (w *requestsRun) checkListing(request protocol.Message, version int16, rights []action, gates ...action) {
+func (w *requestsRun) checkListing(request protocol.Message, version int16, actions []action, gates ...action) {
 	api, _ := protocol.APIByKey(request.APIKey())
 	listed := flattenResponse(scenario.Ask[protocol.Message](w.conn(), request, version), topicNames(w.r))
-	for _, n := range rights {
+	for _, n := range actions {
 		isShown := w.isServed(w.user, n) && (len(gates) == 0 || w.isServed(w.user, gates[0]))
 		scenario.Same(w.r, fmt.Sprintf("whether %s in version %d shows %s", api.Name, version, n.name), len(listed.forResource(n.name)) > 0, isShown)
 	}
@@ -59,8 +59,8 @@ func (w *requestsRun) checkReportedOperations() {
 func (w *requestsRun) checkHiddenTopicName() {
 	for _, name := range permanentTopics() {
 		request := &protocol.MetadataRequest{Topics: []protocol.MetadataRequestTopic{{TopicId: w.topicID(name)}}}
-		told := scenario.Ask[*protocol.MetadataResponse](w.conn(), request, scenario.Latest).Topics[0].Name.Value
-		scenario.Same(w.r, "whether Metadata tells the name of the id of "+name, told == name, w.isServed(w.user, on(opDescribe, resourceTopic, name)))
+		reported := scenario.Ask[*protocol.MetadataResponse](w.conn(), request, scenario.Latest).Topics[0].Name.Value
+		scenario.Same(w.r, "whether Metadata tells the name of the id of "+name, reported == name, w.isServed(w.user, on(opDescribe, resourceTopic, name)))
 	}
 }
 

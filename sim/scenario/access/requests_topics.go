@@ -86,11 +86,11 @@ func (w *requestsRun) listOffsets() authCase {
 }
 
 // orOnCluster has an operation on the cluster be as good as each of the rights.
-func orOnCluster(operation int8, rights []action) []action {
-	for i := range rights {
-		rights[i].instead = operation
+func orOnCluster(operation int8, actions []action) []action {
+	for i := range actions {
+		actions[i].instead = operation
 	}
-	return rights
+	return actions
 }
 
 func (w *requestsRun) offsetForLeaderEpoch() authCase {

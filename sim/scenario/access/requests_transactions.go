@@ -20,9 +20,9 @@ func (w *requestsRun) initRequest() protocol.Message {
 
 // newProducer gives the transactional id a new epoch, which aborts what is open.
 func (w *requestsRun) newProducer() {
-	answer := scenario.AskCoordinator[*protocol.InitProducerIdResponse](w.r, scenario.OfTransaction, w.txnID, w.initRequest(), scenario.Latest)
-	w.r.Expect(answer)
-	w.producers[w.txnID] = scenario.Producer{ID: answer.ProducerId, Epoch: answer.ProducerEpoch}
+	response := scenario.AskCoordinator[*protocol.InitProducerIdResponse](w.r, scenario.OfTransaction, w.txnID, w.initRequest(), scenario.Latest)
+	w.r.Expect(response)
+	w.producers[w.txnID] = scenario.Producer{ID: response.ProducerId, Epoch: response.ProducerEpoch}
 }
 
 func (w *requestsRun) txnWriteAction() action { return on(opWrite, resourceTxnID, w.txnID) }

@@ -31,11 +31,11 @@ func playSASL(r *scenario.Run) {
 	grantIdentifyingACLs(&aclModel{r: r})
 	w.store(w.ann)
 	w.store(w.bob)
-	for _, passage := range scenario.Shuffled(r, []func(){
+	for _, part := range scenario.Shuffled(r, []func(){
 		w.invalidFirstMessages, w.invalidFinalMessages, w.invalidPlainMessages, w.replay, w.unknownUser, w.outOfOrderRequests, w.unsupportedMechanism,
 		w.requestAfterProof, w.deletedDuringExchange, w.authenticationTimeout, w.oversizedRequests, w.reauthentication, w.invalidReauthentication, w.staticUser,
 	}) {
-		passage()
+		part()
 	}
 }
 
@@ -66,8 +66,8 @@ func (w *saslRun) mustAuthenticate(l *saslClient, c *credential) {
 
 func (w *saslRun) mustReject(l *saslClient, message string) {
 	w.r.Step("a client says %q", message)
-	if said, isTaken := l.sendToken(message); isTaken {
-		w.r.Wrong("the broker takes the message, and answers %q", said)
+	if output, isAccepted := l.sendToken(message); isAccepted {
+		w.r.Wrong("the broker takes the message, and answers %q", output)
 	}
 }
 
@@ -149,16 +149,16 @@ func (w *saslRun) replay() {
 
 // unknownUser looks like a user with a wrong password: it has a salt of its own that stays, and gets the same refusal.
 func (w *saslRun) unknownUser() {
-	var salts, refusals []string
+	var salts, rejections []string
 	for _, user := range []string{nobody, nobody, "somebody", "bob"} {
 		w.r.Step("%s logs in with a wrong password", user)
 		l := w.dialUnauthenticated(false)
 		e := l.startScram(randomCredential(w.r, user, w.bob.kind))
 		scenario.Same(w.r, "whether the client is taken in", l.finishScram(e), false)
-		salts, refusals = append(salts, e.serverSalt), append(refusals, l.lastError)
+		salts, rejections = append(salts, e.serverSalt), append(rejections, l.lastError)
 	}
-	if salts[0] != salts[1] || salts[1] == salts[2] || len(slices.Compact(slices.Clone(refusals))) > 1 {
-		w.r.Wrong("a stranger can tell which users exist: the salts are %q, and the refusals %q", salts, refusals)
+	if salts[0] != salts[1] || salts[1] == salts[2] || len(slices.Compact(slices.Clone(rejections))) > 1 {
+		w.r.Wrong("a stranger can tell which users exist: the salts are %q, and the refusals %q", salts, rejections)
 	}
 }
 
@@ -249,13 +249,13 @@ func padded(c *call, bytes int) []byte {
 
 // oversizedRequests are bounded for strangers alone.
 func (w *saslRun) oversizedRequests() {
-	most := intConfig(w.r, "sasl.server.max.receive.size")
+	limit := intConfig(w.r, "sasl.server.max.receive.size")
 	for _, try := range []struct {
 		l        *saslClient
 		bytes    int
 		isServed bool
-	}{{w.dialUnauthenticated(false), most, true}, {w.dialUnauthenticated(false), most + 1, false}, {w.dialAuthenticated(w.bob), 2 * most, true}} {
-		w.r.Step("a request has %d bytes, and those of strangers may have %d", try.bytes, most)
+	}{{w.dialUnauthenticated(false), limit, true}, {w.dialUnauthenticated(false), limit + 1, false}, {w.dialAuthenticated(w.bob), 2 * limit, true}} {
+		w.r.Step("a request has %d bytes, and those of strangers may have %d", try.bytes, limit)
 		c := try.l.prepare(protocol.NewApiVersionsRequest(), 0)
 		try.l.write(padded(c, try.bytes))
 		scenario.Same(w.r, "whether it is served", try.l.receive(c) != nil, try.isServed)

@@ -104,11 +104,11 @@ func (l *saslClient) handshake(mechanism string) protocol.Error {
 	if l.isRaw {
 		version = 0
 	}
-	answer := l.roundTrip(&protocol.SaslHandshakeRequest{Mechanism: mechanism}, version).(*protocol.SaslHandshakeResponse)
-	if answer.ErrorCode != protocol.ErrIllegalSaslState {
-		sameSet(l.r, "the mechanisms", answer.Mechanisms, strings.Split(l.r.Setting("sasl.enabled.mechanisms"), ","))
+	response := l.roundTrip(&protocol.SaslHandshakeRequest{Mechanism: mechanism}, version).(*protocol.SaslHandshakeResponse)
+	if response.ErrorCode != protocol.ErrIllegalSaslState {
+		sameSet(l.r, "the mechanisms", response.Mechanisms, strings.Split(l.r.Setting("sasl.enabled.mechanisms"), ","))
 	}
-	return answer.ErrorCode
+	return response.ErrorCode
 }
 
 func (l *saslClient) mustHandshake(mechanism string) {
@@ -116,7 +116,7 @@ func (l *saslClient) mustHandshake(mechanism string) {
 }
 
 // sendToken sends a message of the mechanism. A refusal comes after the delay of the settings, and ends the connection.
-func (l *saslClient) sendToken(message string) (said string, isTaken bool) {
+func (l *saslClient) sendToken(message string) (output string, isAccepted bool) {
 	r, sent, delay := l.r, l.r.Now(), durationConfig(l.r, "connection.failed.authentication.delay.ms")
 	if l.isRaw {
 		l.write(framed([]byte(message)))
@@ -127,13 +127,13 @@ func (l *saslClient) sendToken(message string) (said string, isTaken bool) {
 		return string(f.bytes), has
 	}
 	request := &protocol.SaslAuthenticateRequest{AuthBytes: []byte(message)}
-	answer := l.roundTrip(request, r.Version(request, 1, scenario.Latest)).(*protocol.SaslAuthenticateResponse)
-	if l.sessionLifetime = time.Duration(answer.SessionLifetimeMs) * time.Millisecond; answer.ErrorCode == protocol.ErrNone {
-		return string(answer.AuthBytes), true
+	response := l.roundTrip(request, r.Version(request, 1, scenario.Latest)).(*protocol.SaslAuthenticateResponse)
+	if l.sessionLifetime = time.Duration(response.SessionLifetimeMs) * time.Millisecond; response.ErrorCode == protocol.ErrNone {
+		return string(response.AuthBytes), true
 	}
-	r.Expect(answer, protocol.ErrSaslAuthenticationFailed)
+	r.Expect(response, protocol.ErrSaslAuthenticationFailed)
 	checkDuration(r, "the refusal of a login", r.Now().Sub(sent), delay)
-	l.lastError = answer.ErrorMessage.Value
+	l.lastError = response.ErrorMessage.Value
 	l.awaitImmediateClose()
 	return "", false
 }
@@ -192,12 +192,12 @@ func (e *scramExchange) finalMessage(unproven string) string {
 
 // finishScram sends the proof, and says whether the client is taken in. Then the broker must prove that it knows the user, too.
 func (l *saslClient) finishScram(e *scramExchange) bool {
-	said, isTaken := l.sendToken(e.finalMessage(e.finalWithoutProof()))
-	if isTaken {
-		scenario.Same(l.r, "the broker's signature", said, "v="+base64Of(e.mac(e.mac(e.salted, "Server Key"), e.authMessage(e.finalWithoutProof()))))
+	output, isAccepted := l.sendToken(e.finalMessage(e.finalWithoutProof()))
+	if isAccepted {
+		scenario.Same(l.r, "the broker's signature", output, "v="+base64Of(e.mac(e.mac(e.salted, "Server Key"), e.authMessage(e.finalWithoutProof()))))
 		scenario.Same(l.r, "the salt and the iterations", fmt.Sprint(e.serverSalt, " ", e.serverIterations), fmt.Sprint(base64Of(e.salt), " ", e.iterations))
 	}
-	return isTaken
+	return isAccepted
 }
 
 // authenticate logs in with SCRAM or with PLAIN, and says whether the client is taken in.
@@ -206,6 +206,6 @@ func (l *saslClient) authenticate(c *credential, isPlain bool) bool {
 		return l.finishScram(l.startScram(c))
 	}
 	l.mustHandshake(plain)
-	_, isTaken := l.sendToken(scenario.Pick(l.r, "", c.user) + "\x00" + c.user + "\x00" + c.password)
-	return isTaken
+	_, isAccepted := l.sendToken(scenario.Pick(l.r, "", c.user) + "\x00" + c.user + "\x00" + c.password)
+	return isAccepted
 }

@@ -146,7 +146,7 @@ func (w *usersRun) alter() { w.send(randomList(w.r, 3, w.randomAlteration)...) }
 // send sends some alterations at once. Each user gets all of its own, or none.
 func (w *usersRun) send(all ...alteration) {
 	r, request := w.r, &protocol.AlterUserScramCredentialsRequest{}
-	wrong, names := make(map[string][]protocol.Error), []string(nil)
+	invalid, names := make(map[string][]protocol.Error), []string(nil)
 	for i, a := range all {
 		if a.deletes {
 			request.Deletions = append(request.Deletions, protocol.ScramCredentialDeletion{Name: a.user, Mechanism: a.kind})
@@ -157,22 +157,22 @@ func (w *usersRun) send(all ...alteration) {
 			names = append(names, a.user)
 		}
 		if a.code != protocol.ErrNone {
-			wrong[a.user] = append(wrong[a.user], a.code)
+			invalid[a.user] = append(invalid[a.user], a.code)
 		}
 		if slices.ContainsFunc(all[:i], func(b alteration) bool { return b.user == a.user && b.kind == a.kind }) {
-			wrong[a.user] = append(wrong[a.user], protocol.ErrDuplicateResource)
+			invalid[a.user] = append(invalid[a.user], protocol.ErrDuplicateResource)
 		}
 	}
 	r.Step("alter users: %v", mapSlice(all, func(a alteration) string { return fmt.Sprintf("%q, kind %d, deleted: %t;", a.user, a.kind, a.deletes) }))
-	answer := changeOnAllBrokers[*protocol.AlterUserScramCredentialsResponse](r, request, len(wrong) < len(names))
-	sameSet(r, "the users in the answer", mapSlice(answer.Results, func(row protocol.AlterUserScramCredentialsResult) string { return row.User }), names)
-	for _, row := range answer.Results {
-		if codes := wrong[row.User]; !slices.Contains(codes, row.ErrorCode) && (codes != nil || row.ErrorCode != protocol.ErrNone) {
+	response := changeOnAllBrokers[*protocol.AlterUserScramCredentialsResponse](r, request, len(invalid) < len(names))
+	sameSet(r, "the users in the answer", mapSlice(response.Results, func(row protocol.AlterUserScramCredentialsResult) string { return row.User }), names)
+	for _, row := range response.Results {
+		if codes := invalid[row.User]; !slices.Contains(codes, row.ErrorCode) && (codes != nil || row.ErrorCode != protocol.ErrNone) {
 			r.Wrong("user %q is answered with %v, and its errors are %v", row.User, row.ErrorCode, codes)
 		}
 	}
 	for _, a := range all {
-		if wrong[a.user] == nil {
+		if invalid[a.user] == nil {
 			w.apply(a)
 		}
 	}
@@ -240,19 +240,19 @@ func (w *usersRun) describe() {
 				row.CredentialInfos = append(row.CredentialInfos, protocol.CredentialInfo{Mechanism: kind, Iterations: c.iterations})
 			}
 		}
-		switch asked := len(slices.DeleteFunc(slices.Clone(request.Users), func(u protocol.UserName) bool { return u.Name != user })); {
-		case asked > 1:
+		switch requested := len(slices.DeleteFunc(slices.Clone(request.Users), func(u protocol.UserName) bool { return u.Name != user })); {
+		case requested > 1:
 			row.ErrorCode, row.CredentialInfos = protocol.ErrDuplicateResource, nil
-		case asked == 0 && (request.Users != nil || row.CredentialInfos == nil):
+		case requested == 0 && (request.Users != nil || row.CredentialInfos == nil):
 			continue
 		case row.CredentialInfos == nil:
 			row.ErrorCode = protocol.ErrResourceNotFound
 		}
 		wanted = append(wanted, row)
 	}
-	told := scenario.Ask[*protocol.DescribeUserScramCredentialsResponse](r.Any(), request, scenario.Latest).Results
-	for i := range told {
-		told[i].ErrorMessage = protocol.NullString{}
+	reported := scenario.Ask[*protocol.DescribeUserScramCredentialsResponse](r.Any(), request, scenario.Latest).Results
+	for i := range reported {
+		reported[i].ErrorMessage = protocol.NullString{}
 	}
-	sameSet(r, fmt.Sprintf("the credentials of %v", request.Users), told, wanted)
+	sameSet(r, fmt.Sprintf("the credentials of %v", request.Users), reported, wanted)
 }

@@ -96,8 +96,8 @@ func distinct[T comparable](rows []T) (first []T) {
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
 
 // chooseFew draws from one to most of the values.
-func chooseFew[T any](d scenario.Drawer, values []T, most int) []T {
-	return scenario.Shuffled(d, values)[:1+d.Below(min(most, len(values)))]
+func chooseFew[T any](d scenario.Drawer, values []T, upper int) []T {
+	return scenario.Shuffled(d, values)[:1+d.Below(min(upper, len(values)))]
 }
 
 // chooseItemCount draws how many rows a request has: mostly one.

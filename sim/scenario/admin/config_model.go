@@ -72,16 +72,16 @@ func (l *configModel) loadSpecs() {
 }
 
 // staticValue returns the value that the nodes were started with, or else standard.
-func (l *configModel) staticValue(name, standard string) string {
-	return cmp.Or(l.static[name], l.r.Setting(name), standard)
+func (l *configModel) staticValue(name, defaultValue string) string {
+	return cmp.Or(l.static[name], l.r.Setting(name), defaultValue)
 }
 
 // spec returns the rule of a setting. That of an unknown setting has no name.
 func (l *configModel) spec(kind int8, name string) configSpec {
-	rules := l.specs[kind]
-	for i := range rules { // no rule is copied: the model looks here all the time
-		if rules[i].name == name {
-			return rules[i]
+	specs := l.specs[kind]
+	for i := range specs { // no rule is copied: the model looks here all the time
+		if specs[i].name == name {
+			return specs[i]
 		}
 	}
 	return configSpec{}
@@ -230,24 +230,24 @@ func (v configView) describeOne(u configSpec) (d description, isShown bool) {
 }
 
 // compare asks a broker for the settings of these resources, and compares them with the model. refusal says why a resource has none.
-func (l *configModel) compare(broker int32, asked []resource, refusal func(resource) expectedErrors) {
+func (l *configModel) compare(broker int32, requested []resource, rejection func(resource) expectedErrors) {
 	r, request := l.r, protocol.NewDescribeConfigsRequest()
 	version := r.Version(request, 0, scenario.Latest)
 	request.IncludeSynonyms, request.IncludeDocumentation = !r.OneIn(4), version >= 3 && r.OneIn(4)
-	asked = distinct(asked)
-	for _, of := range asked {
+	requested = distinct(requested)
+	for _, of := range requested {
 		request.Resources = append(request.Resources,
 			protocol.DescribeConfigsResource{ResourceType: of.kind, ResourceName: of.name, ConfigurationKeys: l.chooseKeys(of.kind)})
 	}
 	if r.OneIn(8) { // what is named twice is answered once
 		request.Resources = append(request.Resources, request.Resources[0])
 	}
-	answer := scenario.Ask[*protocol.DescribeConfigsResponse](r.To(broker), request, version)
-	scenario.Same(r, "the number of rows of DescribeConfigs", len(answer.Results), len(asked))
-	for i, row := range answer.Results {
-		of, wrong := asked[i], refusal(asked[i])
+	response := scenario.Ask[*protocol.DescribeConfigsResponse](r.To(broker), request, version)
+	scenario.Same(r, "the number of rows of DescribeConfigs", len(response.Results), len(requested))
+	for i, row := range response.Results {
+		of, errs := requested[i], rejection(requested[i])
 		scenario.Same(r, "the resource of a row of DescribeConfigs", resource{row.ResourceType, row.ResourceName}, of)
-		if wrong.check(r, "DescribeConfigs of "+of.String(), row.ErrorCode) {
+		if errs.check(r, "DescribeConfigs of "+of.String(), row.ErrorCode) {
 			l.view(of, brokerName(broker)).compareConfigs(row.Configs, request, request.Resources[i].ConfigurationKeys, version)
 		}
 	}

@@ -37,29 +37,29 @@ type configSpec struct {
 const maxLong = "9223372036854775807"
 
 // numberSpec returns the rule of a whole number. Its values lie at the bounds and just beyond them.
-func numberSpec(name string, kind int8, standard string, least, most int64, usual ...string) configSpec {
+func numberSpec(name string, kind int8, defaultValue string, lower, upper int64, usual ...string) configSpec {
 	plus := func(n, more int64) string { return new(big.Int).Add(big.NewInt(n), big.NewInt(more)).String() }
 	return configSpec{
-		name: name, kind: kind, defaultValue: standard, valid: append(usual, plus(least, 0), plus(most, 0)),
-		invalid: []string{plus(least, -1), plus(least, -1), plus(most, 1), "1.5", ""},
+		name: name, kind: kind, defaultValue: defaultValue, valid: append(usual, plus(lower, 0), plus(upper, 0)),
+		invalid: []string{plus(lower, -1), plus(lower, -1), plus(upper, 1), "1.5", ""},
 	}
 }
 
-func longSpec(name, standard string, least int64, usual ...string) configSpec {
-	return numberSpec(name, typeLong, standard, least, math.MaxInt64, usual...)
+func longSpec(name, defaultValue string, lower int64, usual ...string) configSpec {
+	return numberSpec(name, typeLong, defaultValue, lower, math.MaxInt64, usual...)
 }
 
-func intSpec(name, standard string, least int64, usual ...string) configSpec {
-	return numberSpec(name, typeInt, standard, least, math.MaxInt32, usual...)
+func intSpec(name, defaultValue string, lower int64, usual ...string) configSpec {
+	return numberSpec(name, typeInt, defaultValue, lower, math.MaxInt32, usual...)
 }
 
-func boolSpec(name, standard string) configSpec {
-	return configSpec{name: name, kind: typeBool, defaultValue: standard, valid: []string{"true", "false", "TRUE"}, invalid: []string{"yes", "1", ""}}
+func boolSpec(name, defaultValue string) configSpec {
+	return configSpec{name: name, kind: typeBool, defaultValue: defaultValue, valid: []string{"true", "false", "TRUE"}, invalid: []string{"yes", "1", ""}}
 }
 
 // enumSpec returns a rule whose values, or words, have spaces between them.
-func enumSpec(name string, kind int8, standard, good, bad string) configSpec {
-	return configSpec{name: name, kind: kind, defaultValue: standard, valid: strings.Fields(good), invalid: strings.Fields(bad)}
+func enumSpec(name string, kind int8, defaultValue, good, bad string) configSpec {
+	return configSpec{name: name, kind: kind, defaultValue: defaultValue, valid: strings.Fields(good), invalid: strings.Fields(bad)}
 }
 
 func (u configSpec) withFallbacks(above ...string) configSpec {
@@ -192,10 +192,10 @@ func otherBrokerSpecs() []configSpec {
 }
 
 // groupSpecs returns all settings of groups. started gives the broker's bounds: its value of a setting, or the default.
-func groupSpecs(started func(name, standard string) string) []configSpec {
-	bounded := func(of, rest string, kind int8, standard, least, most string) configSpec {
-		least, most = started("group."+of+".min."+rest, least), started("group."+of+".max."+rest, most)
-		return numberSpec(of+"."+rest, kind, standard, toNumber(least), toNumber(most)).withFallbacks("group." + of + "." + rest)
+func groupSpecs(started func(name, defaultValue string) string) []configSpec {
+	bounded := func(of, rest string, kind int8, defaultValue, least, upper string) configSpec {
+		least, upper = started("group."+of+".min."+rest, least), started("group."+of+".max."+rest, upper)
+		return numberSpec(of+"."+rest, kind, defaultValue, toNumber(least), toNumber(upper)).withFallbacks("group." + of + "." + rest)
 	}
 	all := []configSpec{
 		enumSpec("share.auto.offset.reset", typeString, "latest", "earliest latest by_duration:PT1H", "none by_duration: by_duration:1H"),

@@ -18,8 +18,8 @@ func configsSetup(d *scenario.Draws) scenario.Setup {
 }
 
 // randomStaticConfigs draws settings to start the nodes with: some of these rules, and the bounds of groups' times.
-func randomStaticConfigs(d *scenario.Draws, rules []configSpec) (all []plan.Setting) {
-	for _, u := range rules {
+func randomStaticConfigs(d *scenario.Draws, specs []configSpec) (all []plan.Setting) {
+	for _, u := range specs {
 		if d.OneIn(3) {
 			all = append(all, plan.Setting{Name: u.name, Value: scenario.Pick(d, u.valid...)})
 		}
@@ -44,8 +44,8 @@ type configsWalk struct {
 
 func playConfigs(r *scenario.Run) {
 	w := &configsWalk{configModel: newConfigModel(r), topics: []string{"a", "b"}}
-	if least := r.Setting("min.insync.replicas"); toNumber(least) > 1 { // a cluster with eligible leader replicas begins with it for all brokers
-		w.dynamic[resource{resourceBroker, ""}] = configValues{"min.insync.replicas": least}
+	if lower := r.Setting("min.insync.replicas"); toNumber(lower) > 1 { // a cluster with eligible leader replicas begins with it for all brokers
+		w.dynamic[resource{resourceBroker, ""}] = configValues{"min.insync.replicas": lower}
 	}
 	w.chooseFocus()
 	for _, name := range w.topics {
@@ -87,8 +87,8 @@ func (w *configsWalk) chooseFocus() {
 	}
 }
 
-func someNames(r *scenario.Run, rules []configSpec, n int) (names []string) {
-	for _, u := range scenario.Shuffled(r, rules)[:n] {
+func someNames(r *scenario.Run, specs []configSpec, n int) (names []string) {
+	for _, u := range scenario.Shuffled(r, specs)[:n] {
 		names = append(names, u.name)
 	}
 	return names
@@ -166,18 +166,18 @@ func (w *configsWalk) chooseResource() resource {
 }
 
 // resourceErrors says why a resource can't have settings. Only these nodes count as brokers.
-func (w *configsWalk) resourceErrors(of resource, brokers ...int32) (wrong expectedErrors) {
+func (w *configsWalk) resourceErrors(of resource, brokers ...int32) (errs expectedErrors) {
 	switch of.kind {
 	case resourceTopic:
-		wrong.addIf(!slices.Contains(w.topics, of.name), protocol.ErrUnknownTopicOrPartition)
-		wrong.addIf(of.name == "", protocol.ErrInvalidRequest)
-		wrong.addIf(of.name == "", protocol.ErrInvalidTopicException)
+		errs.addIf(!slices.Contains(w.topics, of.name), protocol.ErrUnknownTopicOrPartition)
+		errs.addIf(of.name == "", protocol.ErrInvalidRequest)
+		errs.addIf(of.name == "", protocol.ErrInvalidTopicException)
 	case resourceBroker:
-		wrong.addIf(of.name != "" && !slices.ContainsFunc(brokers, func(id int32) bool { return brokerName(id) == of.name }), protocol.ErrInvalidRequest)
+		errs.addIf(of.name != "" && !slices.ContainsFunc(brokers, func(id int32) bool { return brokerName(id) == of.name }), protocol.ErrInvalidRequest)
 	default:
-		wrong.addIf(of.name == "" || len(w.specs[of.kind]) == 0, protocol.ErrInvalidRequest)
+		errs.addIf(of.name == "" || len(w.specs[of.kind]) == 0, protocol.ErrInvalidRequest)
 	}
-	return wrong
+	return errs
 }
 
 // describeErrorsAt is refusal for DescribeConfigs, where a broker tells of no other one.
@@ -232,9 +232,9 @@ func (w *configsWalk) checkList(broker int32) {
 			want = append(want, of.String())
 		}
 	}
-	answer := scenario.Ask[*protocol.ListConfigResourcesResponse](r.To(broker), request, version)
-	r.Expect(answer)
-	for _, row := range answer.ConfigResources {
+	response := scenario.Ask[*protocol.ListConfigResourcesResponse](r.To(broker), request, version)
+	r.Expect(response)
+	for _, row := range response.ConfigResources {
 		if !protocol.IsInternal(row.ResourceName) {
 			got = append(got, resource{row.ResourceType, row.ResourceName}.String())
 		}
@@ -254,7 +254,7 @@ func (w *configsWalk) checkShareStateTopicProtected() {
 		{Name: "retention.ms", ConfigOperation: opDelete},
 	} {
 		r.Step("alter __share_group_state: %+v", one)
-		asked := []configChange{{resource{resourceTopic, "__share_group_state"}, []alteration{one}}}
-		expectedErrors{protocol.ErrInvalidConfig}.check(r, "the change", sendIncremental(r, asked, false)[0].ErrorCode)
+		requested := []configChange{{resource{resourceTopic, "__share_group_state"}, []alteration{one}}}
+		expectedErrors{protocol.ErrInvalidConfig}.check(r, "the change", sendIncremental(r, requested, false)[0].ErrorCode)
 	}
 }

@@ -31,36 +31,36 @@ type configChange struct {
 // alter draws a request that changes settings, and returns the resources that it names.
 func (w *configsWalk) alter() []resource {
 	r := w.r
-	replaces, validates := r.OneIn(6), r.OneIn(8)
-	var asked []configChange
+	replaces, validateOnly := r.OneIn(6), r.OneIn(8)
+	var requested []configChange
 	for range chooseItemCount(r) {
 		c := configChange{resource: w.chooseResource()}
 		for range chooseItemCount(r) {
 			c.alterations = append(c.alterations, w.randomAlteration(c.resource.kind, replaces))
 		}
-		asked = append(asked, c)
+		requested = append(requested, c)
 	}
-	return w.send(asked, replaces, validates)
+	return w.send(requested, replaces, validateOnly)
 }
 
 // send sends AlterConfigs if it replaces, and else IncrementalAlterConfigs. Each resource gets all that is asked for it, or nothing.
-func (w *configsWalk) send(asked []configChange, replaces, validates bool) (named []resource) {
+func (w *configsWalk) send(requested []configChange, replaces, validateOnly bool) (named []resource) {
 	r := w.r
-	for _, c := range asked {
+	for _, c := range requested {
 		named = append(named, c.resource)
 	}
-	r.Step("alter %v; replace all: %t, only validate: %t", asked, replaces, validates)
+	r.Step("alter %v; replace all: %t, only validate: %t", requested, replaces, validateOnly)
 	send := sendIncremental
 	if replaces {
 		send = sendAlterConfigs
 	}
-	answers, taken := send(r, asked, validates), map[resource]configValues{}
-	scenario.Same(r, "the number of rows", len(answers), len(asked))
-	for i, c := range asked {
-		after, wrong := w.predict(c, replaces)
-		wrong.addIf(count(named, func(of resource) bool { return of == c.resource }) > 1, protocol.ErrInvalidRequest)
-		scenario.Same(r, "the resource of a row", resource{answers[i].ResourceType, answers[i].ResourceName}, c.resource)
-		if wrong.check(r, "the change of "+c.resource.String(), answers[i].ErrorCode) && !validates {
+	responses, taken := send(r, requested, validateOnly), map[resource]configValues{}
+	scenario.Same(r, "the number of rows", len(responses), len(requested))
+	for i, c := range requested {
+		after, errs := w.predict(c, replaces)
+		errs.addIf(count(named, func(of resource) bool { return of == c.resource }) > 1, protocol.ErrInvalidRequest)
+		scenario.Same(r, "the resource of a row", resource{responses[i].ResourceType, responses[i].ResourceName}, c.resource)
+		if errs.check(r, "the change of "+c.resource.String(), responses[i].ErrorCode) && !validateOnly {
 			taken[c.resource] = after
 		}
 	}
@@ -108,28 +108,28 @@ func (w *configsWalk) predict(c configChange, replaces bool) (configValues, expe
 	if after.own = (configValues{}); !replaces {
 		maps.Copy(after.own, before.own)
 	}
-	wrong := w.resourceErrors(c.resource, w.r.Nodes()...)
+	errs := w.resourceErrors(c.resource, w.r.Nodes()...)
 	for i, a := range c.alterations {
 		u := w.spec(c.resource.kind, a.Name)
-		wrong.addIf(slices.ContainsFunc(c.alterations[:i], func(b alteration) bool { return b.Name == a.Name }), protocol.ErrInvalidRequest)
-		wrong.addIf(u.isReadOnly || a.ConfigOperation < opSet || a.ConfigOperation > opSubtract, protocol.ErrInvalidRequest)
+		errs.addIf(slices.ContainsFunc(c.alterations[:i], func(b alteration) bool { return b.Name == a.Name }), protocol.ErrInvalidRequest)
+		errs.addIf(u.isReadOnly || a.ConfigOperation < opSet || a.ConfigOperation > opSubtract, protocol.ErrInvalidRequest)
 		if a.ConfigOperation == opDelete {
-			wrong.addIf(u.name == "" && c.resource.kind != resourceTopic, protocol.ErrInvalidConfig)
+			errs.addIf(u.name == "" && c.resource.kind != resourceTopic, protocol.ErrInvalidConfig)
 			delete(after.own, a.Name)
 			continue
 		}
 		value := a.Value.Value
 		if a.ConfigOperation == opAppend || a.ConfigOperation == opSubtract {
-			wrong.addIf(u.kind != typeList, protocol.ErrInvalidConfig)
+			errs.addIf(u.kind != typeList, protocol.ErrInvalidConfig)
 			value = applyListOp(before.value(a.Name), a)
 		}
-		wrong.addIf(!a.Value.Valid, protocol.ErrInvalidRequest)
-		wrong.addIf(!u.accepts(value), protocol.ErrInvalidConfig)
-		wrong.addIf(a.Name == "min.insync.replicas" && c.resource.kind == resourceBroker && c.resource.name != "", protocol.ErrInvalidConfig) // KIP-966
+		errs.addIf(!a.Value.Valid, protocol.ErrInvalidRequest)
+		errs.addIf(!u.accepts(value), protocol.ErrInvalidConfig)
+		errs.addIf(a.Name == "min.insync.replicas" && c.resource.kind == resourceBroker && c.resource.name != "", protocol.ErrInvalidConfig) // KIP-966
 		after.own[a.Name] = value
 	}
-	wrong.addIf(len(wrong) == 0 && after.isInconsistent(), protocol.ErrInvalidConfig)
-	return after.own, wrong
+	errs.addIf(len(errs) == 0 && after.isInconsistent(), protocol.ErrInvalidConfig)
+	return after.own, errs
 }
 
 // applyListOp returns a list after words were appended to it or subtracted from it.
@@ -145,9 +145,9 @@ func applyListOp(list string, a alteration) string {
 	return strings.Join(words, ",")
 }
 
-func sendIncremental(r *scenario.Run, asked []configChange, validates bool) (all []alterResult) {
-	request := &protocol.IncrementalAlterConfigsRequest{ValidateOnly: validates}
-	for _, c := range asked {
+func sendIncremental(r *scenario.Run, requested []configChange, validateOnly bool) (all []alterResult) {
+	request := &protocol.IncrementalAlterConfigsRequest{ValidateOnly: validateOnly}
+	for _, c := range requested {
 		request.Resources = append(request.Resources,
 			protocol.IncrementalAlterConfigsResource{ResourceType: c.resource.kind, ResourceName: c.resource.name, Configs: c.alterations})
 	}
@@ -157,9 +157,9 @@ func sendIncremental(r *scenario.Run, asked []configChange, validates bool) (all
 	return all
 }
 
-func sendAlterConfigs(r *scenario.Run, asked []configChange, validates bool) []alterResult {
-	request := &protocol.AlterConfigsRequest{ValidateOnly: validates}
-	for _, c := range asked {
+func sendAlterConfigs(r *scenario.Run, requested []configChange, validateOnly bool) []alterResult {
+	request := &protocol.AlterConfigsRequest{ValidateOnly: validateOnly}
+	for _, c := range requested {
 		row := protocol.AlterConfigsResource{ResourceType: c.resource.kind, ResourceName: c.resource.name}
 		for _, a := range c.alterations {
 			row.Configs = append(row.Configs, protocol.AlterableConfig{Name: a.Name, Value: a.Value})

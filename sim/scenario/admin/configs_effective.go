@@ -31,8 +31,8 @@ func (w *configsWalk) checkReplicas() {
 				r.Wrong("the log of %s on broker %d does not go by %+v", topic, id, want)
 			}
 			scenario.Same(r, fmt.Sprintf("what %s asks of batches on broker %d", topic, id), p.Rules, v.batchRules())
-			if _, replicas, least := p.InSync(); p.IsLeader() {
-				scenario.Same(r, "the in-sync replicas that "+topic+" needs", least, min(replicas, int(v.number("min.insync.replicas"))))
+			if _, replicas, lower := p.InSync(); p.IsLeader() {
+				scenario.Same(r, "the in-sync replicas that "+topic+" needs", lower, min(replicas, int(v.number("min.insync.replicas"))))
 			}
 		}
 	}
@@ -74,7 +74,7 @@ func (v configView) logConfig() storage.LogConfig {
 
 func (v configView) batchRules() replica.Rules {
 	codec := v.value("compression.type")
-	rules := replica.Rules{
+	specs := replica.Rules{
 		MessageBytesMax: int(v.number("max.message.bytes")), SegmentBytesMax: int(v.number("segment.bytes")), KeyRequired: v.hasPolicy("compact"),
 		LogAppendTime: v.value("message.timestamp.type") == "LogAppendTime", AsProduced: codec == "producer",
 		BeforeMax: v.number("message.timestamp.before.max.ms"), AfterMax: v.number("message.timestamp.after.max.ms"),
@@ -82,34 +82,34 @@ func (v configView) batchRules() replica.Rules {
 	}
 	for c := scenario.Uncompressed; c <= scenario.Zstd; c++ {
 		if c.String() == codec {
-			rules.Codec = compress.Codec(c)
+			specs.Codec = compress.Codec(c)
 		}
 	}
-	return rules
+	return specs
 }
 
 // probeTopic writes a batch near the limits in force at the leader, and reads how it was stored.
 func (w *configsWalk) probeTopic(topic string) {
 	const tenMinutes, fastLevelMax = 600_000, 9
 	r, leader := w.r, w.r.Leader(topic, 0)
-	rules := w.view(resource{resourceTopic, topic}, brokerName(leader)).batchRules()
-	if rules.Level > fastLevelMax {
+	specs := w.view(resource{resourceTopic, topic}, brokerName(leader)).batchRules()
+	if specs.Level > fastLevelMax {
 		return // such an encoder takes longer to make than a play may
 	}
 	w.probes++
 	ahead := scenario.Pick[int64](r, -tenMinutes, tenMinutes)
 	record := scenario.Record{Time: r.Wall() + ahead, Key: scenario.Pick(r, nil, []byte("key"), []byte("key"))}
-	bytes := batchOfSize(record, min(max(rules.MessageBytesMax, 300), 5000)+scenario.Pick(r, 0, 0, 1))
+	bytes := batchOfSize(record, min(max(specs.MessageBytesMax, 300), 5000)+scenario.Pick(r, 0, 0, 1))
 	r.Step("write %d bytes with the key %q to %s, %d ms ahead", len(bytes), record.Key, topic, ahead)
-	var wrong expectedErrors
-	wrong.addIf(len(bytes) > rules.MessageBytesMax, protocol.ErrMessageTooLarge)
-	wrong.addIf(record.Key == nil && rules.KeyRequired, protocol.ErrInvalidRecord)
-	wrong.addIf(!rules.LogAppendTime && (ahead > rules.AfterMax || -ahead > rules.BeforeMax), protocol.ErrInvalidTimestamp)
-	if row := produce(r, leader, r.ProduceRequest(topic, 0, bytes)); wrong.check(r, "the batch", row.ErrorCode) {
+	var errs expectedErrors
+	errs.addIf(len(bytes) > specs.MessageBytesMax, protocol.ErrMessageTooLarge)
+	errs.addIf(record.Key == nil && specs.KeyRequired, protocol.ErrInvalidRecord)
+	errs.addIf(!specs.LogAppendTime && (ahead > specs.AfterMax || -ahead > specs.BeforeMax), protocol.ErrInvalidTimestamp)
+	if row := produce(r, leader, r.ProduceRequest(topic, 0, bytes)); errs.check(r, "the batch", row.ErrorCode) {
 		stored := r.ReadBatches(topic, 0, row.BaseOffset, false)
 		scenario.Same(r, "the number of stored batches", len(stored), 1)
-		scenario.Same(r, "the codec of the stored batch", stored[0].Codec, scenario.Codec(rules.Codec))
-		scenario.Same(r, "whether the stored batch has the broker's time", stored[0].ByBroker, rules.LogAppendTime)
+		scenario.Same(r, "the codec of the stored batch", stored[0].Codec, scenario.Codec(specs.Codec))
+		scenario.Same(r, "whether the stored batch has the broker's time", stored[0].ByBroker, specs.LogAppendTime)
 	}
 }
 
@@ -154,14 +154,14 @@ func joinConsumerGroup(r *scenario.Run, group string) (protocol.Error, int32) {
 	request := protocol.NewConsumerGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.RebalanceTimeoutMs, request.SubscribedTopicNames = group, "member", 60_000, []string{"unknown"}
 	request.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
-	answer := scenario.AskCoordinator[*protocol.ConsumerGroupHeartbeatResponse](r, scenario.OfGroup, group, request, scenario.Latest)
-	return answer.ErrorCode, answer.HeartbeatIntervalMs
+	response := scenario.AskCoordinator[*protocol.ConsumerGroupHeartbeatResponse](r, scenario.OfGroup, group, request, scenario.Latest)
+	return response.ErrorCode, response.HeartbeatIntervalMs
 }
 
 // joinShareGroup is joinConsumerGroup for a share group.
 func joinShareGroup(r *scenario.Run, group string) (protocol.Error, int32) {
 	request := protocol.NewShareGroupHeartbeatRequest()
 	request.GroupId, request.MemberId, request.SubscribedTopicNames = group, "member", []string{"unknown"}
-	answer := scenario.AskCoordinator[*protocol.ShareGroupHeartbeatResponse](r, scenario.OfGroup, group, request, scenario.Latest)
-	return answer.ErrorCode, answer.HeartbeatIntervalMs
+	response := scenario.AskCoordinator[*protocol.ShareGroupHeartbeatResponse](r, scenario.OfGroup, group, request, scenario.Latest)
+	return response.ErrorCode, response.HeartbeatIntervalMs
 }

@@ -14,7 +14,7 @@ import (
 // checkAllValues has each right and each wrong value of each setting validated.
 func checkAllValues(r *scenario.Run) {
 	s := parse(r, true, "journal.max.bytes", "268435456")
-	groups := groupSpecs(func(_, standard string) string { return standard })
+	groups := groupSpecs(func(_, defaultValue string) string { return defaultValue })
 	brokers := slices.Concat(topicDefaultSpecs(), groupDefaultSpecs(groups), otherBrokerSpecs())
 	for _, u := range brokers {
 		scenario.Same(r, "whether "+u.name+" changes while a broker runs", config.IsDynamic(u.name), !u.isReadOnly && !u.hasNoEffect)
@@ -25,8 +25,8 @@ func checkAllValues(r *scenario.Run) {
 	checkValues(r, clientMetricsSpecs(), config.ValidateClientMetrics)
 }
 
-func checkValues(r *scenario.Run, rules []configSpec, validate func(name, value string) error) {
-	for _, u := range rules {
+func checkValues(r *scenario.Run, specs []configSpec, validate func(name, value string) error) {
+	for _, u := range specs {
 		for _, value := range slices.Concat(u.valid, u.invalid) {
 			if err := validate(u.name, value); (err == nil) != u.accepts(value) {
 				r.Wrong("%s=%s is right: %t, and the error is: %v", u.name, value, u.accepts(value), err)

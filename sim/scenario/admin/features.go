@@ -78,20 +78,20 @@ func (w *featuresWalk) update() {
 	r, request := w.r, protocol.NewUpdateFeaturesRequest()
 	to, version, after := r.Any(), r.Version(request, 0, scenario.Latest), maps.Clone(w.levels)
 	request.ValidateOnly = version >= 1 && r.OneIn(6)
-	var wrong expectedErrors
+	var errs expectedErrors
 	var named []string
 	for range chooseItemCount(r) {
-		u := w.randomUpdate(version, &wrong)
-		wrong.addIf(slices.Contains(named, u.Feature), protocol.ErrInvalidRequest)
+		u := w.randomUpdate(version, &errs)
+		errs.addIf(slices.Contains(named, u.Feature), protocol.ErrInvalidRequest)
 		request.FeatureUpdates, named, after[u.Feature] = append(request.FeatureUpdates, u), append(named, u.Feature), u.MaxVersionLevel
 	}
 	r.Step("update %+v in version %d", *request, version)
-	answer := scenario.Ask[*protocol.UpdateFeaturesResponse](to, request, version)
-	if !wrong.check(r, "UpdateFeatures", scenario.Code(answer)) {
+	response := scenario.Ask[*protocol.UpdateFeaturesResponse](to, request, version)
+	if !errs.check(r, "UpdateFeatures", scenario.Code(response)) {
 		return
 	}
 	var got []string
-	for _, row := range answer.Results {
+	for _, row := range response.Results {
 		got = append(got, row.Feature)
 	}
 	if version < 2 { // later versions have no rows
@@ -111,7 +111,7 @@ func (w *featuresWalk) update() {
 }
 
 // randomUpdate draws a new level of a feature, mostly with the type of update that it needs.
-func (w *featuresWalk) randomUpdate(version int16, wrong *expectedErrors) protocol.FeatureUpdateKey {
+func (w *featuresWalk) randomUpdate(version int16, errs *expectedErrors) protocol.FeatureUpdateKey {
 	r, f := w.r, scenario.Pick(w.r, supportedFeatures()...)
 	level, was, how := int16(r.Between(int(f.MinVersion), int(f.MaxVersion))), w.levels[f.Name], upgrade
 	isKnown := !r.OneIn(25)
@@ -126,9 +126,9 @@ func (w *featuresWalk) randomUpdate(version int16, wrong *expectedErrors) protoc
 	if version >= 1 && r.OneIn(25) {
 		how = scenario.Pick(r, upgrade-1, unsafeDowngrade+1)
 	}
-	staysUp := f.Name == featureKRaft || f.Name == featureMetadata // the newest metadata.version has records that the one before lacks
-	wrong.addIf(!isKnown || level < f.MinVersion || level > f.MaxVersion || how < upgrade || how > unsafeDowngrade ||
-		level < was && (how == upgrade || staysUp) || level > was && how != upgrade, protocol.ErrInvalidUpdateVersion)
+	cannotDowngrade := f.Name == featureKRaft || f.Name == featureMetadata // the newest metadata.version has records that the one before lacks
+	errs.addIf(!isKnown || level < f.MinVersion || level > f.MaxVersion || how < upgrade || how > unsafeDowngrade ||
+		level < was && (how == upgrade || cannotDowngrade) || level > was && how != upgrade, protocol.ErrInvalidUpdateVersion)
 	return protocol.FeatureUpdateKey{
 		Feature: f.Name, MaxVersionLevel: level, AllowDowngrade: version == 0 && how != upgrade, UpgradeType: sinceVersion(version, 1, how, upgrade),
 	}
@@ -138,10 +138,10 @@ func (w *featuresWalk) randomUpdate(version int16, wrong *expectedErrors) protoc
 func (w *featuresWalk) checkLevels(to *scenario.Conn, allKnow bool) {
 	r, request := w.r, &protocol.ApiVersionsRequest{ClientSoftwareName: "scenario", ClientSoftwareVersion: "1"}
 	version := r.Version(request, 3, scenario.Latest)
-	answer := scenario.Ask[*protocol.ApiVersionsResponse](to, request, version)
-	r.Expect(answer)
+	response := scenario.Ask[*protocol.ApiVersionsResponse](to, request, version)
+	r.Expect(response)
 	got, want := map[string][2]int16{}, map[string][2]int16{}
-	for _, f := range answer.FinalizedFeatures {
+	for _, f := range response.FinalizedFeatures {
 		got[f.Name] = [2]int16{f.MinVersionLevel, f.MaxVersionLevel}
 	}
 	for _, name := range sortedKeys(w.levels) {
@@ -150,39 +150,39 @@ func (w *featuresWalk) checkLevels(to *scenario.Conn, allKnow bool) {
 		}
 	}
 	scenario.Same(r, "the levels at broker "+brokerName(to.Broker), got, want)
-	scenario.Same(r, "the supported features", answer.SupportedFeatures,
+	scenario.Same(r, "the supported features", response.SupportedFeatures,
 		slices.DeleteFunc(supportedFeatures(), func(f protocol.SupportedFeatureKey) bool { return version < 4 && f.MinVersion == 0 }))
-	if answer.FinalizedFeaturesEpoch < w.epoch {
-		r.Wrong("the epoch of the features is %d, and right is %d or more", answer.FinalizedFeaturesEpoch, w.epoch)
+	if response.FinalizedFeaturesEpoch < w.epoch {
+		r.Wrong("the epoch of the features is %d, and right is %d or more", response.FinalizedFeaturesEpoch, w.epoch)
 	}
 	if allKnow {
-		w.epoch = answer.FinalizedFeaturesEpoch
+		w.epoch = response.FinalizedFeaturesEpoch
 	}
 }
 
 // probeGroups sees that each kind of group is served exactly while its feature is on.
 func (w *featuresWalk) probeGroups() {
 	r := w.r
-	judge := func(feature string, code protocol.Error) {
+	check := func(feature string, code protocol.Error) {
 		scenario.Same(r, "whether groups are refused for "+feature, code == protocol.ErrUnsupportedVersion, w.levels[feature] == 0)
 	}
 	code, _ := joinConsumerGroup(r, "consumers")
-	judge(featureGroup, code)
+	check(featureGroup, code)
 	code, _ = joinShareGroup(r, "sharers")
-	judge(featureShare, code)
+	check(featureShare, code)
 	request := &protocol.StreamsGroupDescribeRequest{GroupIds: []string{"streams"}}
-	judge(featureStreams, scenario.Code(scenario.Ask[*protocol.StreamsGroupDescribeResponse](r.Any(), request, scenario.Latest)))
+	check(featureStreams, scenario.Code(scenario.Ask[*protocol.StreamsGroupDescribeResponse](r.Any(), request, scenario.Latest)))
 }
 
 // probeMinISR looks at a broker's settings, and then tries to give it its own min.insync.replicas.
 func (w *featuresWalk) probeMinISR() {
 	r, id := w.r, scenario.Pick(w.r, w.r.Serving()...)
-	of, wrong := resource{resourceBroker, brokerName(id)}, expectedErrors{}
+	of, errs := resource{resourceBroker, brokerName(id)}, expectedErrors{}
 	w.compare(id, []resource{of}, func(resource) expectedErrors { return nil })
 	r.Step("give broker %d its own min.insync.replicas", id)
-	wrong.addIf(w.levels[featureEligible] > 0, protocol.ErrInvalidConfig)
-	answers := sendIncremental(r, []configChange{{of, []alteration{{Name: "min.insync.replicas", Value: protocol.String("2")}}}}, false)
-	if wrong.check(r, "the change", answers[0].ErrorCode) {
+	errs.addIf(w.levels[featureEligible] > 0, protocol.ErrInvalidConfig)
+	responses := sendIncremental(r, []configChange{{of, []alteration{{Name: "min.insync.replicas", Value: protocol.String("2")}}}}, false)
+	if errs.check(r, "the change", responses[0].ErrorCode) {
 		w.dynamic[of] = configValues{"min.insync.replicas": "2"}
 	}
 }
@@ -190,14 +190,14 @@ func (w *featuresWalk) probeMinISR() {
 // probeSoftware names the client's software: letters and digits, with hyphens and dots only between them (KIP-511).
 func (w *featuresWalk) probeSoftware() {
 	r := w.r
-	right, bad := []string{"a", "azAZ09", "a-b.c", "3.9.0"}, []string{"-a", "a.", "a b", "a_b", "a/b", "a:b"}
+	valid, bad := []string{"a", "azAZ09", "a-b.c", "3.9.0"}, []string{"-a", "a.", "a b", "a_b", "a/b", "a:b"}
 	request := &protocol.ApiVersionsRequest{
-		ClientSoftwareName: scenario.Pick(r, append(right, scenario.Pick(r, bad...))...), ClientSoftwareVersion: scenario.Pick(r, append(right, scenario.Pick(r, bad...))...),
+		ClientSoftwareName: scenario.Pick(r, append(valid, scenario.Pick(r, bad...))...), ClientSoftwareVersion: scenario.Pick(r, append(valid, scenario.Pick(r, bad...))...),
 	}
-	var wrong expectedErrors
-	wrong.addIf(slices.Contains(bad, request.ClientSoftwareName) || slices.Contains(bad, request.ClientSoftwareVersion), protocol.ErrInvalidRequest)
+	var errs expectedErrors
+	errs.addIf(slices.Contains(bad, request.ClientSoftwareName) || slices.Contains(bad, request.ClientSoftwareVersion), protocol.ErrInvalidRequest)
 	r.Step("send %+v", *request)
 	c := r.Connect(r.Any().Broker, scenario.Who{})
 	defer c.Close()
-	wrong.check(r, "ApiVersions", scenario.Ask[*protocol.ApiVersionsResponse](c, request, r.Version(request, 3, scenario.Latest)).ErrorCode)
+	errs.check(r, "ApiVersions", scenario.Ask[*protocol.ApiVersionsResponse](c, request, r.Version(request, 3, scenario.Latest)).ErrorCode)
 }

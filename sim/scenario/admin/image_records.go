@@ -18,8 +18,8 @@ func (w *imageWalk) generate() {
 }
 
 // setEntry notes a fact, or that it holds no more.
-func (w *imageWalk) setEntry(name string, value any, holds bool) {
-	if w.entries[name] = value; !holds {
+func (w *imageWalk) setEntry(name string, value any, exists bool) {
+	if w.entries[name] = value; !exists {
 		delete(w.entries, name)
 	}
 }
@@ -110,10 +110,10 @@ func (w *imageWalk) clearELR(topic string) {
 
 func (w *imageWalk) genBroker() {
 	r, id := w.r, int32(w.r.Between(1, 2))
-	b, holds := w.entries["broker "+brokerName(id)].(metadata.Broker)
+	b, exists := w.entries["broker "+brokerName(id)].(metadata.Broker)
 	switch {
-	case !holds || r.OneIn(5):
-		b, holds = metadata.Broker{
+	case !exists || r.OneIn(5):
+		b, exists = metadata.Broker{
 			ID: id, Epoch: int64(r.Below(99)), Incarnation: protocol.UUID{byte(r.Below(99))}, Fenced: r.OneIn(2), Stopping: r.OneIn(4),
 			Rack: scenario.Pick(r, protocol.NullString{}, protocol.String("west")), LogDirs: []protocol.UUID{{3}}[:r.Below(2)],
 			EndPoints: []protocol.BrokerEndpoint{{Name: "INSIDE", Host: "host", Port: uint16(r.Below(99))}},
@@ -125,7 +125,7 @@ func (w *imageWalk) genBroker() {
 		})
 	case r.OneIn(6):
 		w.add(0, &protocol.UnregisterBrokerRecord{BrokerId: id, BrokerEpoch: b.Epoch})
-		holds = false
+		exists = false
 	case r.OneIn(3):
 		if b.Fenced = !b.Fenced; b.Fenced {
 			w.add(0, &protocol.FenceBrokerRecord{Id: id, Epoch: b.Epoch})
@@ -137,7 +137,7 @@ func (w *imageWalk) genBroker() {
 		b.Fenced, b.Stopping = m.Fenced > 0 || b.Fenced && m.Fenced == 0, b.Stopping || m.InControlledShutdown > 0
 		w.add(2, m)
 	}
-	w.setEntry("broker "+brokerName(id), b, holds)
+	w.setEntry("broker "+brokerName(id), b, exists)
 }
 
 func (w *imageWalk) genConfig() {
@@ -171,8 +171,8 @@ func (w *imageWalk) genOther() {
 		}
 		w.toggle("ACL "+acl.Id.String(), acl, &acl, &protocol.RemoveAccessControlEntryRecord{Id: acl.Id})
 	case 3:
-		who := protocol.QuotaEntity{EntityType: scenario.Pick(r, "user", "ip"), EntityName: scenario.Pick(r, protocol.NullString{}, protocol.String("default"))}
-		m := &protocol.ClientQuotaRecord{Entity: []protocol.QuotaEntity{who}, Key: "producer_byte_rate", Value: float64(n), Remove: r.OneIn(3)}
+		client := protocol.QuotaEntity{EntityType: scenario.Pick(r, "user", "ip"), EntityName: scenario.Pick(r, protocol.NullString{}, protocol.String("default"))}
+		m := &protocol.ClientQuotaRecord{Entity: []protocol.QuotaEntity{client}, Key: "producer_byte_rate", Value: float64(n), Remove: r.OneIn(3)}
 		w.add(0, m)
 		w.setEntry(fmt.Sprint("quota ", m.Entity, m.Key), m.Value, !m.Remove)
 	default:
@@ -184,8 +184,8 @@ func (w *imageWalk) genOther() {
 
 // toggle adds the record that makes a fact hold. If the fact is there already, it may add the record that ends it instead.
 func (w *imageWalk) toggle(name string, value any, makes, ends protocol.Message) {
-	holds := w.entries[name] == nil || w.r.OneIn(2)
-	if w.setEntry(name, value, holds); holds {
+	exists := w.entries[name] == nil || w.r.OneIn(2)
+	if w.setEntry(name, value, exists); exists {
 		w.add(0, makes)
 	} else {
 		w.add(0, ends)

@@ -17,25 +17,25 @@ func interruptedSetup(*scenario.Draws) scenario.Setup { return scenario.Setup{Br
 func playInterrupted(r *scenario.Run) {
 	for i := range 3 {
 		name := fmt.Sprint("topic-", i)
-		request, isMade := randomTopicChange(r, name)
+		request, isApplied := randomTopicChange(r, name)
 		controller := r.Controller()
-		asked := r.To(scenario.Pick(r, slices.DeleteFunc(r.Brokers(), func(id int32) bool { return id == controller })...))
-		r.Step("broker %d is sent %T about %s, and the controller dies", asked.Broker, request, name)
-		sent := asked.Send(request, r.Version(request, 4, 5))
+		requested := r.To(scenario.Pick(r, slices.DeleteFunc(r.Brokers(), func(id int32) bool { return id == controller })...))
+		r.Step("broker %d is sent %T about %s, and the controller dies", requested.Broker, request, name)
+		sent := requested.Send(request, r.Version(request, 4, 5))
 		r.Sleep(time.Duration(r.Below(800)) * time.Microsecond)
 		r.Kill(controller)
-		answer := scenario.Answer[protocol.Message](sent)
-		r.Expect(answer, protocol.ErrNone, protocol.ErrRequestTimedOut, protocol.ErrNotController)
+		response := scenario.Answer[protocol.Message](sent)
+		r.Expect(response, protocol.ErrNone, protocol.ErrRequestTimedOut, protocol.ErrNotController)
 		r.Start(controller)
 		r.Calm()
-		if code := scenario.Code(answer); code != protocol.ErrRequestTimedOut {
-			scenario.Same(r, fmt.Sprintf("after the answer %v the change is made", code), isMade(), code == protocol.ErrNone)
+		if code := scenario.Code(response); code != protocol.ErrRequestTimedOut {
+			scenario.Same(r, fmt.Sprintf("after the answer %v the change is made", code), isApplied(), code == protocol.ErrNone)
 		}
 	}
 }
 
 // randomTopicChange draws a request that would be refused the second time, and how to see that it has had its effect.
-func randomTopicChange(r *scenario.Run, name string) (request protocol.Message, isMade func() bool) {
+func randomTopicChange(r *scenario.Run, name string) (request protocol.Message, isApplied func() bool) {
 	const timeoutMs = 10_000
 	if r.OneIn(3) {
 		topic := protocol.CreatableTopic{Name: name, NumPartitions: 1, ReplicationFactor: 2}

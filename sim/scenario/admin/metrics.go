@@ -66,9 +66,9 @@ func playMetrics(r *scenario.Run) {
 		w.createTopic(topic)
 	}
 	request := &protocol.InitProducerIdRequest{ProducerId: -1, ProducerEpoch: -1}
-	answer := scenario.AskAgain[*protocol.InitProducerIdResponse](r.Any, request, scenario.Latest, protocol.ErrCoordinatorLoadInProgress)
-	r.Expect(answer)
-	w.producer = answer.ProducerId
+	response := scenario.AskAgain[*protocol.InitProducerIdResponse](r.Any, request, scenario.Latest, protocol.ErrCoordinatorLoadInProgress)
+	r.Expect(response)
+	w.producer = response.ProducerId
 	for range 50 {
 		w.step(scenario.Pick(r, w.partitions...))
 		if r.OneIn(2) {
@@ -164,19 +164,19 @@ func (w *metricsWalk) write(at topicPartition) {
 	} else if r.OneIn(8) {
 		to = scenario.Pick(r, r.Serving()...)
 	}
-	var wrong expectedErrors
-	wrong.addIf(len(bytes) > maxBatchBytes, protocol.ErrMessageTooLarge)
-	wrong.addIf(to != p.Leader, protocol.ErrNotLeaderOrFollower)
-	wrong.addIf(request.Acks != 1 && w.isUnderMinISR(at), protocol.ErrNotEnoughReplicas)
+	var errs expectedErrors
+	errs.addIf(len(bytes) > maxBatchBytes, protocol.ErrMessageTooLarge)
+	errs.addIf(to != p.Leader, protocol.ErrNotLeaderOrFollower)
+	errs.addIf(request.Acks != 1 && w.isUnderMinISR(at), protocol.ErrNotEnoughReplicas)
 	r.Step("write %d bytes to %v at broker %d with acks=%d", len(bytes), at, to, request.Acks)
 	c := w.counters(to)
 	for range scenario.Pick(r, 1, 1, 2) {
 		c.produces++
-		if code := produce(r, to, request).ErrorCode; !wrong.check(r, "the batch", code) {
+		if code := produce(r, to, request).ErrorCode; !errs.check(r, "the batch", code) {
 			c.produceErrors[code]++
 		}
 	}
-	if len(wrong) > 0 {
+	if len(errs) > 0 {
 		return
 	}
 	t, size, records := c.traffic(at.topic), int64(len(bytes)), int64(len(b.Records))
@@ -191,9 +191,9 @@ func (w *metricsWalk) read(at topicPartition) {
 	request := r.FetchRequest(at.topic, at.index, int64(r.Between(int(log.start), int(log.highWatermark))))
 	request.Topics[0].Partitions[0].PartitionMaxBytes = scenario.Pick[int32](r, 100, 1<<20)
 	r.Step("read %v", at)
-	answer := scenario.Ask[*protocol.FetchResponse](r.To(leader), request, r.Version(request, 0, scenario.Latest))
-	r.Expect(answer, protocol.ErrNone, protocol.ErrOffsetNotAvailable)
-	w.counters(leader).traffic(at.topic).FetchedBytes += int64(len(answer.Responses[0].Partitions[0].Records.Bytes))
+	response := scenario.Ask[*protocol.FetchResponse](r.To(leader), request, r.Version(request, 0, scenario.Latest))
+	r.Expect(response, protocol.ErrNone, protocol.ErrOffsetNotAvailable)
+	w.counters(leader).traffic(at.topic).FetchedBytes += int64(len(response.Responses[0].Partitions[0].Records.Bytes))
 }
 
 // commit stores an offset, which may lie before the partition's start or behind its end.

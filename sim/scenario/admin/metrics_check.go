@@ -169,9 +169,9 @@ func (w *metricsWalk) checkBounds(broker int32, m core.Metrics) {
 		if i > 0 && m.ByTopic[i-1].Topic == t.Topic {
 			r.Wrong("broker %d tells of %s twice", broker, t.Topic)
 		}
-		least := w.counters(broker).traffic(t.Topic).ReplicatedBytes
-		if t.ReplicatedBytes < least || t.ReplicatedBytes > 0 && len(r.Partition(t.Topic, 0).Replicas) == 1 {
-			r.Wrong("broker %d has sent %d bytes of %s to followers, and they have acknowledged %d", broker, t.ReplicatedBytes, t.Topic, least)
+		lower := w.counters(broker).traffic(t.Topic).ReplicatedBytes
+		if t.ReplicatedBytes < lower || t.ReplicatedBytes > 0 && len(r.Partition(t.Topic, 0).Replicas) == 1 {
+			r.Wrong("broker %d has sent %d bytes of %s to followers, and they have acknowledged %d", broker, t.ReplicatedBytes, t.Topic, lower)
 		}
 	}
 }

@@ -14,13 +14,13 @@ import (
 type brokerLoad = controller.Place
 
 // withLoad returns the places with these partitions added to what they have.
-func withLoad(places []brokerLoad, partitions ...[]int32) []brokerLoad {
-	places = slices.Clone(places)
-	for i := range places {
-		replicas, leads := countLoad(partitions, places[i].Broker)
-		places[i].Replicas, places[i].Leads = places[i].Replicas+replicas, places[i].Leads+leads
+func withLoad(brokers []brokerLoad, partitions ...[]int32) []brokerLoad {
+	brokers = slices.Clone(brokers)
+	for i := range brokers {
+		replicas, leads := countLoad(partitions, brokers[i].Broker)
+		brokers[i].Replicas, brokers[i].Leads = brokers[i].Replicas+replicas, brokers[i].Leads+leads
 	}
-	return places
+	return brokers
 }
 
 // countLoad returns how many of the partitions a broker has, and of how many it is the first replica.
@@ -30,17 +30,17 @@ func countLoad(partitions [][]int32, broker int32) (replicas, leads int) {
 }
 
 // loadOf returns the place of a broker. A broker that is no place has the id 0 there.
-func loadOf(places []brokerLoad, broker int32) brokerLoad {
-	if at := slices.IndexFunc(places, func(p brokerLoad) bool { return p.Broker == broker }); at >= 0 {
-		return places[at]
+func loadOf(brokers []brokerLoad, broker int32) brokerLoad {
+	if at := slices.IndexFunc(brokers, func(p brokerLoad) bool { return p.Broker == broker }); at >= 0 {
+		return brokers[at]
 	}
 	return brokerLoad{}
 }
 
 // checkPlacement reports it if a broker would have been a better choice for one of a new partition's replicas. The topic has the other
 // partitions already. Without knowsAll, the loads of the places are not judged.
-func checkPlacement(r *scenario.Run, places []brokerLoad, others [][]int32, chosen []int32, factor int, knowsAll bool) {
-	checkDistinct(r, places, chosen, factor)
+func checkPlacement(r *scenario.Run, brokers []brokerLoad, others [][]int32, chosen []int32, factor int, knowsAll bool) {
+	checkDistinct(r, brokers, chosen, factor)
 	for i, id := range chosen {
 		cost := func(p brokerLoad) []int {
 			if !knowsAll {
@@ -51,55 +51,55 @@ func checkPlacement(r *scenario.Run, places []brokerLoad, others [][]int32, chos
 			if i == 0 {
 				return []int{away, leads, p.Leads}
 			}
-			return []int{count(chosen[:i], func(other int32) bool { return loadOf(places, other).Rack == p.Rack }), away, replicas, p.Replicas}
+			return []int{count(chosen[:i], func(other int32) bool { return loadOf(brokers, other).Rack == p.Rack }), away, replicas, p.Replicas}
 		}
-		for _, p := range places {
-			if !slices.Contains(chosen[:i], p.Broker) && slices.Compare(cost(p), cost(loadOf(places, id))) < 0 {
-				r.Wrong("a partition is placed on %v, and broker %d is a better choice than %d; the topic has %v on %+v", chosen, p.Broker, id, others, places)
+		for _, p := range brokers {
+			if !slices.Contains(chosen[:i], p.Broker) && slices.Compare(cost(p), cost(loadOf(brokers, id))) < 0 {
+				r.Wrong("a partition is placed on %v, and broker %d is a better choice than %d; the topic has %v on %+v", chosen, p.Broker, id, others, brokers)
 			}
 		}
 	}
 }
 
 // checkDistinct reports it unless the replicas are on so many different places.
-func checkDistinct(r *scenario.Run, places []brokerLoad, replicas []int32, factor int) {
-	if len(replicas) != factor || count(places, func(p brokerLoad) bool { return slices.Contains(replicas, p.Broker) }) != factor {
-		r.Wrong("a partition with %d replicas is placed on %v, among %+v", factor, replicas, places)
+func checkDistinct(r *scenario.Run, brokers []brokerLoad, replicas []int32, factor int) {
+	if len(replicas) != factor || count(brokers, func(p brokerLoad) bool { return slices.Contains(replicas, p.Broker) }) != factor {
+		r.Wrong("a partition with %d replicas is placed on %v, among %+v", factor, replicas, brokers)
 	}
 }
 
 // randomBrokers draws brokers, of which the first one is in service.
-func randomBrokers(r *scenario.Run) (places []brokerLoad) {
+func randomBrokers(r *scenario.Run) (brokers []brokerLoad) {
 	racks := chooseFew(r, []string{"", "east", "west", "north"}, 4)
 	for i := range r.Between(2, 7) {
-		places = append(places, brokerLoad{Broker: int32(2*i + 1), Rack: scenario.Pick(r, racks...), Away: i > 0 && r.OneIn(6), Replicas: r.Below(4), Leads: r.Below(3)})
+		brokers = append(brokers, brokerLoad{Broker: int32(2*i + 1), Rack: scenario.Pick(r, racks...), Away: i > 0 && r.OneIn(6), Replicas: r.Below(4), Leads: r.Below(3)})
 	}
-	return places
+	return brokers
 }
 
 // randomAssignments draws the replicas of some partitions. The broker with the id 2 is no place.
-func randomAssignments(r *scenario.Run, places []brokerLoad, most int) (all [][]int32) {
+func randomAssignments(r *scenario.Run, brokers []brokerLoad, upper int) (all [][]int32) {
 	ids := []int32{2}
-	for _, p := range places {
+	for _, p := range brokers {
 		ids = append(ids, p.Broker)
 	}
-	for range r.Below(most + 1) {
-		all = append(all, chooseFew(r, ids, min(3, len(places))))
+	for range r.Below(upper + 1) {
+		all = append(all, chooseFew(r, ids, min(3, len(brokers))))
 	}
 	return all
 }
 
 // checkNewPlacement has partitions added to a topic, on more brokers and racks than a simulated cluster has.
 func checkNewPlacement(r *scenario.Run) {
-	places := randomBrokers(r)
-	others, factor := randomAssignments(r, places, 3), r.Between(1, min(4, len(places)))
-	placement := controller.NewPlacement(slices.Clone(places), others)
+	brokers := randomBrokers(r)
+	others, factor := randomAssignments(r, brokers, 3), r.Between(1, min(4, len(brokers)))
+	placement := controller.NewPlacement(slices.Clone(brokers), others)
 	r.Step("place new partitions")
-	scenario.Same(r, "the replicas of a partition with more of them than there are brokers", placement.New(len(places)+1), nil)
+	scenario.Same(r, "the replicas of a partition with more of them than there are brokers", placement.New(len(brokers)+1), nil)
 	for range r.Between(1, 10) {
 		chosen := placement.New(factor)
-		checkPlacement(r, places, others, chosen, factor, true)
-		places, others = withLoad(places, chosen), append(others, chosen)
+		checkPlacement(r, brokers, others, chosen, factor, true)
+		brokers, others = withLoad(brokers, chosen), append(others, chosen)
 	}
 }
 
@@ -122,27 +122,27 @@ func checkSpread(r *scenario.Run) {
 			}
 		}
 	}
-	places := withLoad(idle, after...)
+	brokers := withLoad(idle, after...)
 	for _, ids := range after {
-		checkBalanced(r, places, after, ids)
+		checkBalanced(r, brokers, after, ids)
 	}
-	scenario.Same(r, "the topic after it is spread again", controller.NewPlacement(places, after).Spread(after, factor), after)
+	scenario.Same(r, "the topic after it is spread again", controller.NewPlacement(brokers, after).Spread(after, factor), after)
 }
 
 // checkBalanced reports it if one replica of a partition should be on another broker, or another replica be the first.
-func checkBalanced(r *scenario.Run, places []brokerLoad, topic [][]int32, ids []int32) {
-	isUneven := func(ofTopic, ofAll int) bool { return ofTopic > 1 || ofTopic == 1 && ofAll > 1 }
+func checkBalanced(r *scenario.Run, brokers []brokerLoad, topic [][]int32, ids []int32) {
+	isUneven := func(ofTopic, overall int) bool { return ofTopic > 1 || ofTopic == 1 && overall > 1 }
 	racks := func(ids []int32) int {
 		seen := make(map[string]bool)
 		for _, id := range ids {
-			seen[loadOf(places, id).Rack] = true
+			seen[loadOf(brokers, id).Rack] = true
 		}
 		return len(seen)
 	}
 	for i, id := range ids {
-		from := loadOf(places, id)
+		from := loadOf(brokers, id)
 		replicas, leads := countLoad(topic, id)
-		for _, to := range slices.DeleteFunc(slices.Clone(places), func(p brokerLoad) bool { return p.Away }) {
+		for _, to := range slices.DeleteFunc(slices.Clone(brokers), func(p brokerLoad) bool { return p.Away }) {
 			itsReplicas, itsLeads := countLoad(topic, to.Broker)
 			if slices.Contains(ids, to.Broker) {
 				if i == 0 && (from.Away || isUneven(leads-itsLeads, from.Leads-to.Leads)) {

@@ -16,15 +16,15 @@ import (
 // The model knows which settings a broker starts with and which it refuses, and what it makes of listeners, logins and sizes.
 
 // parse has the broker's function check settings from a file: a name, its value, and so on. It returns nil for those that are rightly refused.
-func parse(r *scenario.Run, isRight bool, texts ...string) *config.Settings {
+func parse(r *scenario.Run, isValid bool, texts ...string) *config.Settings {
 	var pairs []config.Pair
 	for pair := range slices.Chunk(texts, 2) {
 		pairs = append(pairs, config.Pair{Name: pair[0], Value: pair[1], Origin: config.Origin{Source: config.FromFile, Name: "file"}})
 	}
 	r.Step("start with %q", texts)
 	s, _, err := config.Parse(pairs)
-	if (err == nil) != isRight {
-		r.Wrong("the settings are right: %t, and the error is: %v", isRight, err)
+	if (err == nil) != isValid {
+		r.Wrong("the settings are right: %t, and the error is: %v", isValid, err)
 	}
 	return s
 }
@@ -40,10 +40,10 @@ func displayedValue(s *config.Settings, name string) string {
 
 // checkStartupValue starts with one setting at or beyond its bounds.
 func checkStartupValue(r *scenario.Run) {
-	rules := slices.DeleteFunc(append(topicDefaultSpecs(), otherBrokerSpecs()...), func(u configSpec) bool {
+	specs := slices.DeleteFunc(append(topicDefaultSpecs(), otherBrokerSpecs()...), func(u configSpec) bool {
 		return u.hasNoEffect || u.isReadOnly || u.name == "log.retention.ms" || u.name == "compression.gzip.level" || u.name == "message.max.bytes"
 	}) // a start takes more values of these than a running broker does
-	u := scenario.Pick(r, rules...)
+	u := scenario.Pick(r, specs...)
 	value, want := randomValue(r, u), "[hidden]"
 	if u.kind != typePassword {
 		want = value
@@ -181,8 +181,8 @@ func checkLogins(r *scenario.Run) {
 func checkStorageOptions(r *scenario.Run) {
 	const block = 4096
 	var texts []string
-	set := func(name string, least, step int) int {
-		n := least + step*r.Below(100)
+	set := func(name string, lower, step int) int {
+		n := lower + step*r.Below(100)
 		texts = append(texts, name, fmt.Sprint(n))
 		return n
 	}

@@ -13,8 +13,8 @@ import (
 // The model of a text is what was written into it: each check draws values, writes them in one of the ways that the format allows, and has the
 // broker's function read them back.
 
-func randomText(r *scenario.Run, letters string, least, most int) string {
-	text := make([]rune, r.Between(least, most))
+func randomText(r *scenario.Run, letters string, lower, upper int) string {
+	text := make([]rune, r.Between(lower, upper))
 	for i := range text {
 		text[i] = scenario.Pick(r, []rune(letters)...)
 	}

@@ -125,23 +125,23 @@ func invalidNames() []string {
 }
 
 // nameErrors says why no topic of this name can be made.
-func (w *topicsWalk) nameErrors(name string) (wrong expectedErrors) {
+func (w *topicsWalk) nameErrors(name string) (errs expectedErrors) {
 	plain := strings.NewReplacer(".", "_").Replace
-	wrong.addIf(slices.Contains(invalidNames(), name) || name == "__cluster_metadata", protocol.ErrInvalidTopicException)
-	wrong.addIf(w.topics[name] != nil, protocol.ErrTopicAlreadyExists)
+	errs.addIf(slices.Contains(invalidNames(), name) || name == "__cluster_metadata", protocol.ErrInvalidTopicException)
+	errs.addIf(w.topics[name] != nil, protocol.ErrTopicAlreadyExists)
 	for _, other := range sortedKeys(w.topics) {
-		wrong.addIf(other != name && plain(other) == plain(name) && w.topics[name] == nil, protocol.ErrInvalidTopicException)
+		errs.addIf(other != name && plain(other) == plain(name) && w.topics[name] == nil, protocol.ErrInvalidTopicException)
 	}
-	return wrong
+	return errs
 }
 
 // adopt takes a new topic into the model, without partitions.
 func (w *topicsWalk) adopt(name string) {
-	made := w.r.Image().Topics.At(name)
-	if made == nil || made.ID.IsZero() || slices.Contains(w.ids, made.ID) {
+	created := w.r.Image().Topics.At(name)
+	if created == nil || created.ID.IsZero() || slices.Contains(w.ids, created.ID) {
 		w.r.Wrong("the new topic %s is not there, or has no id of its own", name)
 	}
-	w.topics[name], w.ids = &topic{id: made.ID}, append(w.ids, made.ID)
+	w.topics[name], w.ids = &topic{id: created.ID}, append(w.ids, created.ID)
 }
 
 // growth is the partitions that a request adds to a topic.
@@ -217,8 +217,8 @@ func (w *topicsWalk) checkRequestLimits() {
 	const most = 10_000
 	r := w.r
 	first, beyond := int32(r.Between(1, most-1)), r.OneIn(2)
-	second, wrong := most-first, expectedErrors{}
-	if wrong.addIf(beyond, protocol.ErrPolicyViolation); beyond {
+	second, errs := most-first, expectedErrors{}
+	if errs.addIf(beyond, protocol.ErrPolicyViolation); beyond {
 		second++
 	}
 	r.Step("validate %d and %d more partitions", first, second)
@@ -226,7 +226,7 @@ func (w *topicsWalk) checkRequestLimits() {
 		request := &protocol.CreateTopicsRequest{TimeoutMs: timeoutMs, ValidateOnly: true, Topics: []protocol.CreatableTopic{
 			{Name: "first", NumPartitions: first, ReplicationFactor: 1}, {Name: "second", NumPartitions: second, ReplicationFactor: 1},
 		}}
-		wrong.check(r, "CreateTopics", scenario.Code(scenario.Change[*protocol.CreateTopicsResponse](r, request, scenario.Latest)))
+		errs.check(r, "CreateTopics", scenario.Code(scenario.Change[*protocol.CreateTopicsResponse](r, request, scenario.Latest)))
 		return
 	}
 	for _, name := range []string{"first", "second"} {
@@ -237,5 +237,5 @@ func (w *topicsWalk) checkRequestLimits() {
 	request := &protocol.CreatePartitionsRequest{TimeoutMs: timeoutMs, ValidateOnly: true, Topics: []protocol.CreatePartitionsTopic{
 		{Name: "first", Count: 1 + first}, {Name: "second", Count: 1 + second},
 	}}
-	wrong.check(r, "CreatePartitions", scenario.Code(scenario.Change[*protocol.CreatePartitionsResponse](r, request, scenario.Latest)))
+	errs.check(r, "CreatePartitions", scenario.Code(scenario.Change[*protocol.CreatePartitionsResponse](r, request, scenario.Latest)))
 }

@@ -20,25 +20,25 @@ func (w *topicsWalk) create() {
 	r, request := w.r, &protocol.CreateTopicsRequest{TimeoutMs: timeoutMs, ValidateOnly: w.r.OneIn(6)}
 	var expected []creation
 	for range chooseItemCount(r) {
-		asked, c := w.randomCreation()
-		request.Topics, expected = append(request.Topics, asked), append(expected, c)
+		requested, c := w.randomCreation()
+		request.Topics, expected = append(request.Topics, requested), append(expected, c)
 	}
 	to, version := r.Any(), r.Version(request, 0, scenario.Latest)
 	r.Step("create %+v in version %d", *request, version)
-	answer := scenario.Ask[*protocol.CreateTopicsResponse](to, request, version)
+	response := scenario.Ask[*protocol.CreateTopicsResponse](to, request, version)
 	listed := w.listTopics(to)
 	r.Agree()
-	scenario.Same(r, "the number of rows", len(answer.Topics), len(expected))
-	for i, row := range answer.Topics {
+	scenario.Same(r, "the number of rows", len(response.Topics), len(expected))
+	for i, row := range response.Topics {
 		name, c := request.Topics[i].Name, expected[i]
 		c.isOnlyItem = len(expected) == 1
 		c.errors.addIf(count(request.Topics, func(t protocol.CreatableTopic) bool { return t.Name == name }) > 1, protocol.ErrInvalidRequest)
 		scenario.Same(r, "the name in a row", row.Name, name)
-		isTaken := c.errors.check(r, "the creation of "+name, row.ErrorCode)
-		if isTaken && version >= 5 {
+		isAccepted := c.errors.check(r, "the creation of "+name, row.ErrorCode)
+		if isAccepted && version >= 5 {
 			w.checkCreated(row, c)
 		}
-		if isTaken && !request.ValidateOnly {
+		if isAccepted && !request.ValidateOnly {
 			w.adopt(name)
 			w.adoptPartitions(name, c.growth)
 			w.dynamic[resource{resourceTopic, name}] = c.configs
@@ -74,18 +74,18 @@ func (w *topicsWalk) defaultGrowth() growth {
 	return growth{count: int(toNumber(w.staticValue("num.partitions", "1"))), factor: int(toNumber(w.staticValue("default.replication.factor", "1")))}
 }
 
-func (w *topicsWalk) randomCreation() (asked protocol.CreatableTopic, c creation) {
+func (w *topicsWalk) randomCreation() (requested protocol.CreatableTopic, c creation) {
 	r, brokers := w.r, len(w.r.Brokers())
-	asked = protocol.CreatableTopic{Name: w.chooseName(false), NumPartitions: -1, ReplicationFactor: -1}
+	requested = protocol.CreatableTopic{Name: w.chooseName(false), NumPartitions: -1, ReplicationFactor: -1}
 	if r.OneIn(60) {
-		asked.Name = "__cluster_metadata"
+		requested.Name = "__cluster_metadata"
 	}
-	c = creation{growth: w.defaultGrowth(), configs: configValues{}, errors: w.nameErrors(asked.Name)}
+	c = creation{growth: w.defaultGrowth(), configs: configValues{}, errors: w.nameErrors(requested.Name)}
 	if !r.OneIn(4) {
 		c.count, c.factor = r.Between(1, 4), r.Between(1, brokers)
 	}
 	if r.OneIn(3) {
-		w.addAssignments(&asked, &c)
+		w.addAssignments(&requested, &c)
 	} else {
 		if r.OneIn(12) {
 			c.count = scenario.Pick(r, 0, -2, 10_001)
@@ -93,44 +93,44 @@ func (w *topicsWalk) randomCreation() (asked protocol.CreatableTopic, c creation
 			c.factor = scenario.Pick(r, 0, -2, brokers+1, brokers+1)
 		}
 		if c.count != w.defaultGrowth().count || r.OneIn(3) {
-			asked.NumPartitions = int32(c.count)
+			requested.NumPartitions = int32(c.count)
 		}
 		if c.factor != w.defaultGrowth().factor || r.OneIn(3) {
-			asked.ReplicationFactor = int16(c.factor)
+			requested.ReplicationFactor = int16(c.factor)
 		}
 		c.errors.addIf(c.count < 1 || c.count > 10_000, protocol.ErrInvalidPartitions)
 		c.errors.addIf(c.factor < 1 || c.factor > brokers, protocol.ErrInvalidReplicationFactor)
 	}
 	if r.OneIn(2) {
-		w.addConfigs(&asked, &c)
+		w.addConfigs(&requested, &c)
 	}
-	return asked, c
+	return requested, c
 }
 
 // addAssignments gives the row the replicas of each partition, in any order of partitions.
-func (w *topicsWalk) addAssignments(asked *protocol.CreatableTopic, c *creation) {
+func (w *topicsWalk) addAssignments(requested *protocol.CreatableTopic, c *creation) {
 	r := w.r
 	c.manual = w.randomReplicas(c.count, c.factor, &c.errors)
 	for i, ids := range c.manual {
-		asked.Assignments = append(asked.Assignments, protocol.CreatableReplicaAssignment{PartitionIndex: int32(i), BrokerIds: ids})
+		requested.Assignments = append(requested.Assignments, protocol.CreatableReplicaAssignment{PartitionIndex: int32(i), BrokerIds: ids})
 	}
 	c.factor = len(c.manual[0])
 	c.errors.addIf(slices.ContainsFunc(c.manual, func(ids []int32) bool { return len(ids) != c.factor }), protocol.ErrInvalidReplicaAssignment)
 	switch r.Below(20) {
 	case 0:
-		asked.NumPartitions = int32(c.count)
+		requested.NumPartitions = int32(c.count)
 	case 1:
-		asked.ReplicationFactor = int16(c.factor)
+		requested.ReplicationFactor = int16(c.factor)
 	case 2, 3:
-		asked.Assignments[0].PartitionIndex = scenario.Pick(r, -1, 1, int32(c.count))
+		requested.Assignments[0].PartitionIndex = scenario.Pick(r, -1, 1, int32(c.count))
 		c.errors.addIf(true, protocol.ErrInvalidReplicaAssignment)
 	}
-	c.errors.addIf(asked.NumPartitions != -1 || asked.ReplicationFactor != -1, protocol.ErrInvalidRequest)
-	asked.Assignments = scenario.Shuffled(r, asked.Assignments)
+	c.errors.addIf(requested.NumPartitions != -1 || requested.ReplicationFactor != -1, protocol.ErrInvalidRequest)
+	requested.Assignments = scenario.Shuffled(r, requested.Assignments)
 }
 
 // randomReplicas draws the replicas of some partitions, at times with a mistake. The caller judges whether each has the right number of them.
-func (w *topicsWalk) randomReplicas(partitions, factor int, wrong *expectedErrors) (all [][]int32) {
+func (w *topicsWalk) randomReplicas(partitions, factor int, errs *expectedErrors) (all [][]int32) {
 	r := w.r
 	for range partitions {
 		ids := scenario.Shuffled(r, r.Brokers())[:factor]
@@ -143,7 +143,7 @@ func (w *topicsWalk) randomReplicas(partitions, factor int, wrong *expectedError
 			ids = ids[1:]
 		}
 		isBroker := func(id int32) bool { return slices.Contains(r.Brokers(), id) }
-		wrong.addIf(count(distinct(ids), isBroker) < len(ids) || count(ids, r.IsServing) == 0,
+		errs.addIf(count(distinct(ids), isBroker) < len(ids) || count(ids, r.IsServing) == 0,
 			protocol.ErrInvalidReplicaAssignment)
 		all = append(all, ids)
 	}
@@ -151,7 +151,7 @@ func (w *topicsWalk) randomReplicas(partitions, factor int, wrong *expectedError
 }
 
 // addConfigs gives the row settings with which the topic still takes the walk's records.
-func (w *topicsWalk) addConfigs(asked *protocol.CreatableTopic, c *creation) {
+func (w *topicsWalk) addConfigs(requested *protocol.CreatableTopic, c *creation) {
 	r := w.r
 	names := scenario.Pick(r, []string{"min.compaction.lag.ms", "max.compaction.lag.ms"},
 		[]string{"retention.ms", "segment.bytes", "flush.ms", "remote.storage.enable", "compression.gzip.level", "index.interval.bytes"})
@@ -162,22 +162,22 @@ func (w *topicsWalk) addConfigs(asked *protocol.CreatableTopic, c *creation) {
 			one = scenario.Pick(r, protocol.CreatableTopicConfig{Name: name}, protocol.CreatableTopicConfig{Name: "log." + name, Value: one.Value})
 		}
 		c.errors.addIf(one.Name != name || !u.accepts(one.Value.Value), protocol.ErrInvalidConfig)
-		asked.Configs, c.configs[name] = append(asked.Configs, one), one.Value.Value
+		requested.Configs, c.configs[name] = append(requested.Configs, one), one.Value.Value
 	}
-	c.errors.addIf(configView{w.configModel, resource{resourceTopic, asked.Name}, c.configs, ""}.hasCrossedLags(), protocol.ErrInvalidConfig)
+	c.errors.addIf(configView{w.configModel, resource{resourceTopic, requested.Name}, c.configs, ""}.hasCrossedLags(), protocol.ErrInvalidConfig)
 }
 
 func (w *topicsWalk) grow() {
 	r, request := w.r, &protocol.CreatePartitionsRequest{TimeoutMs: timeoutMs, ValidateOnly: w.r.OneIn(6)}
 	var expected []creation
 	for range chooseItemCount(r) {
-		asked, c := w.randomGrowth()
-		request.Topics, expected = append(request.Topics, asked), append(expected, c)
+		requested, c := w.randomGrowth()
+		request.Topics, expected = append(request.Topics, requested), append(expected, c)
 	}
 	r.Step("grow %+v", *request)
-	answer := scenario.Change[*protocol.CreatePartitionsResponse](r, request, r.Version(request, 0, scenario.Latest))
-	scenario.Same(r, "the number of rows", len(answer.Results), len(expected))
-	for i, row := range answer.Results {
+	response := scenario.Change[*protocol.CreatePartitionsResponse](r, request, r.Version(request, 0, scenario.Latest))
+	scenario.Same(r, "the number of rows", len(response.Results), len(expected))
+	for i, row := range response.Results {
 		name, c := request.Topics[i].Name, expected[i]
 		c.isOnlyItem = len(expected) == 1
 		c.errors.addIf(count(request.Topics, func(t protocol.CreatePartitionsTopic) bool { return t.Name == name }) > 1, protocol.ErrInvalidRequest)
@@ -188,51 +188,51 @@ func (w *topicsWalk) grow() {
 	}
 }
 
-func (w *topicsWalk) randomGrowth() (asked protocol.CreatePartitionsTopic, c creation) {
+func (w *topicsWalk) randomGrowth() (requested protocol.CreatePartitionsTopic, c creation) {
 	r := w.r
-	asked = protocol.CreatePartitionsTopic{Name: w.chooseName(true), Count: 2}
-	t := w.topics[asked.Name]
+	requested = protocol.CreatePartitionsTopic{Name: w.chooseName(true), Count: 2}
+	t := w.topics[requested.Name]
 	if t == nil {
-		return asked, creation{errors: expectedErrors{protocol.ErrUnknownTopicOrPartition}}
+		return requested, creation{errors: expectedErrors{protocol.ErrUnknownTopicOrPartition}}
 	}
 	c.count, c.factor = scenario.Pick(r, -1, 0, 1, 1, 1, 2, 2, 3), len(t.partitions[0].replicas)
-	asked.Count = int32(len(t.partitions) + c.count)
+	requested.Count = int32(len(t.partitions) + c.count)
 	c.errors.addIf(c.count < 1, protocol.ErrInvalidPartitions)
 	if c.count > 0 && r.OneIn(3) {
 		c.manual = w.randomReplicas(c.count+scenario.Pick(r, 0, 0, 0, 0, 0, 0, 1, -1), c.factor, &c.errors)
-		asked.Assignments = []protocol.CreatePartitionsAssignment{}
+		requested.Assignments = []protocol.CreatePartitionsAssignment{}
 		for _, ids := range c.manual {
-			asked.Assignments = append(asked.Assignments, protocol.CreatePartitionsAssignment{BrokerIds: ids})
+			requested.Assignments = append(requested.Assignments, protocol.CreatePartitionsAssignment{BrokerIds: ids})
 			c.errors.addIf(len(ids) != c.factor, protocol.ErrInvalidReplicaAssignment)
 		}
 		c.errors.addIf(len(c.manual) != c.count, protocol.ErrInvalidReplicaAssignment)
 	}
-	return asked, c
+	return requested, c
 }
 
 func (w *topicsWalk) remove() {
 	r, request := w.r, &protocol.DeleteTopicsRequest{TimeoutMs: timeoutMs}
 	to, version := r.Any(), scenario.Pick(r, r.Version(request, 0, 5), 6)
-	var asked []protocol.DeleteTopicState
+	var requested []protocol.DeleteTopicState
 	for range chooseItemCount(r) {
 		one := w.randomDeletion(version)
-		if asked = append(asked, one); version >= 6 {
-			request.Topics = asked
+		if requested = append(requested, one); version >= 6 {
+			request.Topics = requested
 		} else {
 			request.TopicNames = append(request.TopicNames, one.Name.Value)
 		}
 	}
-	r.Step("delete %+v in version %d", asked, version)
-	answers := scenario.Ask[*protocol.DeleteTopicsResponse](to, request, version).Responses
+	r.Step("delete %+v in version %d", requested, version)
+	responses := scenario.Ask[*protocol.DeleteTopicsResponse](to, request, version).Responses
 	listed := w.listTopics(to)
 	r.Agree()
 	if r.Setting("delete.topic.enable") == "false" {
-		scenario.Same(r, "the rows that say that deletion is disabled", len(asked),
-			count(answers, func(row protocol.DeletableTopicResult) bool {
+		scenario.Same(r, "the rows that say that deletion is disabled", len(requested),
+			count(responses, func(row protocol.DeletableTopicResult) bool {
 				return row.ErrorCode == protocol.ErrTopicDeletionDisabled
 			}))
 	} else {
-		for _, name := range w.checkDeletions(asked, answers, version) {
+		for _, name := range w.checkDeletions(requested, responses, version) {
 			delete(w.topics, name)
 			delete(w.dynamic, resource{resourceTopic, name})
 		}
@@ -285,21 +285,21 @@ func (w *topicsWalk) resolveDeletion(one protocol.DeleteTopicState) string {
 }
 
 // checkDeletions returns the topics that are gone. Equal rows have one answer, and a topic that is named twice stays.
-func (w *topicsWalk) checkDeletions(asked []protocol.DeleteTopicState, answers []protocol.DeletableTopicResult, version int16) (gone []string) {
-	scenario.Same(w.r, "the number of rows", len(answers), len(distinct(asked)))
-	for i, one := range distinct(asked) {
-		name, wrong := w.resolveDeletion(one), expectedErrors{}
+func (w *topicsWalk) checkDeletions(requested []protocol.DeleteTopicState, responses []protocol.DeletableTopicResult, version int16) (gone []string) {
+	scenario.Same(w.r, "the number of rows", len(responses), len(distinct(requested)))
+	for i, one := range distinct(requested) {
+		name, errs := w.resolveDeletion(one), expectedErrors{}
 		isSame := func(other protocol.DeleteTopicState) bool {
 			return other == one || name != "" && w.resolveDeletion(other) == name
 		}
-		wrong.addIf(count(asked, isSame) > 1 || one.Name.Valid != one.TopicId.IsZero(), protocol.ErrInvalidRequest)
-		wrong.addIf(len(wrong) == 0 && name == "" && one.Name.Valid, protocol.ErrUnknownTopicOrPartition)
-		wrong.addIf(len(wrong) == 0 && name == "", protocol.ErrUnknownTopicId)
-		if wrong.check(w.r, "the deletion of "+one.Name.Value+" "+one.TopicId.String(), answers[i].ErrorCode) {
+		errs.addIf(count(requested, isSame) > 1 || one.Name.Valid != one.TopicId.IsZero(), protocol.ErrInvalidRequest)
+		errs.addIf(len(errs) == 0 && name == "" && one.Name.Valid, protocol.ErrUnknownTopicOrPartition)
+		errs.addIf(len(errs) == 0 && name == "", protocol.ErrUnknownTopicId)
+		if errs.check(w.r, "the deletion of "+one.Name.Value+" "+one.TopicId.String(), responses[i].ErrorCode) {
 			gone = append(gone, name)
 			one = protocol.DeleteTopicState{Name: protocol.String(name), TopicId: sinceVersion(version, 6, w.topics[name].id, protocol.UUID{})}
 		}
-		scenario.Same(w.r, "the topic in a row", protocol.DeleteTopicState{Name: answers[i].Name, TopicId: answers[i].TopicId}, one)
+		scenario.Same(w.r, "the topic in a row", protocol.DeleteTopicState{Name: responses[i].Name, TopicId: responses[i].TopicId}, one)
 	}
 	return gone
 }

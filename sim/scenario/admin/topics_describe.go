@@ -38,26 +38,26 @@ func (w *topicsWalk) checkMetadata(broker int32) {
 	for range scenario.Pick(r, 0, 0, 1, 2, 4) {
 		request.Topics = append(request.Topics, w.chooseMetadataTopic(version))
 	}
-	asked := distinct(request.Topics)
-	if len(asked) == 0 && (version == 0 || !r.OneIn(6)) {
+	requested := distinct(request.Topics)
+	if len(requested) == 0 && (version == 0 || !r.OneIn(6)) {
 		request.Topics = sinceVersion(version, 1, nil, request.Topics)
 		for _, name := range sortedKeys(w.topics) {
-			asked = append(asked, protocol.MetadataRequestTopic{Name: protocol.String(name)})
+			requested = append(requested, protocol.MetadataRequestTopic{Name: protocol.String(name)})
 		}
 	}
 	r.Step("ask broker %d for %+v in version %d", broker, *request, version)
-	answer := scenario.Ask[*protocol.MetadataResponse](r.To(broker), request, version)
-	refused := w.adoptAutoCreated(request)
-	w.checkBrokers(answer, version)
-	scenario.Same(r, "the operations on the cluster", answer.ClusterAuthorizedOperations, operations(request.IncludeClusterAuthorizedOperations, clusterOperations))
-	scenario.Same(r, "the number of topics", len(answer.Topics), len(asked))
-	for i, one := range asked {
+	response := scenario.Ask[*protocol.MetadataResponse](r.To(broker), request, version)
+	rejected := w.adoptAutoCreated(request)
+	w.checkBrokers(response, version)
+	scenario.Same(r, "the operations on the cluster", response.ClusterAuthorizedOperations, operations(request.IncludeClusterAuthorizedOperations, clusterOperations))
+	scenario.Same(r, "the number of topics", len(response.Topics), len(requested))
+	for i, one := range requested {
 		want := w.metadataOf(one, version)
-		if slices.Contains(refused, one.Name.Value) && one.TopicId.IsZero() {
+		if slices.Contains(rejected, one.Name.Value) && one.TopicId.IsZero() {
 			want.ErrorCode = protocol.ErrInvalidTopicException
 		}
 		want.TopicAuthorizedOperations = operations(request.IncludeTopicAuthorizedOperations && want.ErrorCode == protocol.ErrNone, topicOperations)
-		scenario.Same(r, "a topic in Metadata", answer.Topics[i], want)
+		scenario.Same(r, "a topic in Metadata", response.Topics[i], want)
 	}
 }
 
@@ -73,26 +73,26 @@ func (w *topicsWalk) chooseMetadataTopic(version int16) protocol.MetadataRequest
 }
 
 // adoptAutoCreated takes the topics that a Metadata request makes into the model, and returns the names that are refused.
-func (w *topicsWalk) adoptAutoCreated(request *protocol.MetadataRequest) (refused []string) {
+func (w *topicsWalk) adoptAutoCreated(request *protocol.MetadataRequest) (rejected []string) {
 	if !request.AllowAutoTopicCreation || w.r.Setting("auto.create.topics.enable") == "false" {
 		return nil
 	}
-	var made []string
+	var created []string
 	for _, one := range request.Topics {
 		switch name := one.Name.Value; {
-		case !one.TopicId.IsZero() || w.topics[name] != nil || name == offsetsTopic || slices.Contains(made, name):
+		case !one.TopicId.IsZero() || w.topics[name] != nil || name == offsetsTopic || slices.Contains(created, name):
 		case len(w.nameErrors(name)) > 0:
-			refused = append(refused, name)
+			rejected = append(rejected, name)
 		default:
-			made = append(made, name)
+			created = append(created, name)
 		}
 	}
 	w.r.Settle()
-	for _, name := range made {
+	for _, name := range created {
 		w.adopt(name)
 		w.adoptPartitions(name, w.defaultGrowth())
 	}
-	return refused
+	return rejected
 }
 
 // missingTopicError returns the code of a topic that is not there.
@@ -103,14 +103,14 @@ func missingTopicError(name string) protocol.Error {
 	return protocol.ErrUnknownTopicOrPartition
 }
 
-func (w *topicsWalk) metadataOf(asked protocol.MetadataRequestTopic, version int16) protocol.MetadataResponseTopic {
-	name, code := asked.Name.Value, missingTopicError(asked.Name.Value)
-	if !asked.TopicId.IsZero() {
-		name, code = w.nameWithID(asked.TopicId), protocol.ErrUnknownTopicId
+func (w *topicsWalk) metadataOf(requested protocol.MetadataRequestTopic, version int16) protocol.MetadataResponseTopic {
+	name, code := requested.Name.Value, missingTopicError(requested.Name.Value)
+	if !requested.TopicId.IsZero() {
+		name, code = w.nameWithID(requested.TopicId), protocol.ErrUnknownTopicId
 	}
 	t := w.topics[name]
 	if t == nil {
-		return protocol.MetadataResponseTopic{ErrorCode: code, Name: asked.Name, TopicId: asked.TopicId}
+		return protocol.MetadataResponseTopic{ErrorCode: code, Name: requested.Name, TopicId: requested.TopicId}
 	}
 	row := protocol.MetadataResponseTopic{
 		Name: protocol.String(name), TopicId: sinceVersion(version, 10, t.id, protocol.UUID{}), IsInternal: version >= 1 && name == offsetsTopic,
@@ -146,15 +146,15 @@ func (w *topicsWalk) describeBroker(id int32) protocol.DescribeClusterBroker {
 	return protocol.DescribeClusterBroker{BrokerId: id, Host: host, Port: int32(toNumber(port)), Rack: rack, IsFenced: id == w.downBroker}
 }
 
-func (w *topicsWalk) checkBrokers(answer *protocol.MetadataResponse, version int16) {
+func (w *topicsWalk) checkBrokers(response *protocol.MetadataResponse, version int16) {
 	var want []protocol.MetadataResponseBroker
 	for _, id := range w.r.Serving() {
 		b := w.describeBroker(id)
 		want = append(want, protocol.MetadataResponseBroker{NodeId: id, Host: b.Host, Port: b.Port, Rack: sinceVersion(version, 1, b.Rack, protocol.NullString{})})
 	}
-	scenario.Same(w.r, "the brokers in Metadata", answer.Brokers, want)
+	scenario.Same(w.r, "the brokers in Metadata", response.Brokers, want)
 	if version >= 2 {
-		w.checkIdentity(answer.ClusterId.Value, answer.ControllerId)
+		w.checkIdentity(response.ClusterId.Value, response.ControllerId)
 	}
 }
 
@@ -177,11 +177,11 @@ func (w *topicsWalk) checkCluster(broker int32) {
 		request.EndpointType = scenario.Pick[int8](r, 0, ofControllers, 3)
 	}
 	r.Step("ask broker %d for %+v in version %d", broker, *request, version)
-	answer := scenario.Ask[*protocol.DescribeClusterResponse](r.To(broker), request, version)
-	var wrong expectedErrors
-	wrong.addIf(request.EndpointType == ofControllers, protocol.ErrMismatchedEndpointType)
-	wrong.addIf(request.EndpointType != ofControllers && request.EndpointType != ofBrokers, protocol.ErrUnsupportedEndpointType)
-	if !wrong.check(r, "DescribeCluster", answer.ErrorCode) {
+	response := scenario.Ask[*protocol.DescribeClusterResponse](r.To(broker), request, version)
+	var errs expectedErrors
+	errs.addIf(request.EndpointType == ofControllers, protocol.ErrMismatchedEndpointType)
+	errs.addIf(request.EndpointType != ofControllers && request.EndpointType != ofBrokers, protocol.ErrUnsupportedEndpointType)
+	if !errs.check(r, "DescribeCluster", response.ErrorCode) {
 		return
 	}
 	var want []protocol.DescribeClusterBroker
@@ -190,10 +190,10 @@ func (w *topicsWalk) checkCluster(broker int32) {
 			want = append(want, w.describeBroker(id))
 		}
 	}
-	scenario.Same(r, "the brokers in DescribeCluster", answer.Brokers, want)
-	scenario.Same(r, "the type of the endpoints", answer.EndpointType, ofBrokers)
-	scenario.Same(r, "the operations on the cluster", answer.ClusterAuthorizedOperations, operations(request.IncludeClusterAuthorizedOperations, clusterOperations))
-	w.checkIdentity(answer.ClusterId, answer.ControllerId)
+	scenario.Same(r, "the brokers in DescribeCluster", response.Brokers, want)
+	scenario.Same(r, "the type of the endpoints", response.EndpointType, ofBrokers)
+	scenario.Same(r, "the operations on the cluster", response.ClusterAuthorizedOperations, operations(request.IncludeClusterAuthorizedOperations, clusterOperations))
+	w.checkIdentity(response.ClusterId, response.ControllerId)
 }
 
 // checkPages follows the cursors of DescribeTopicPartitions, from the beginning or from a drawn place.
@@ -213,10 +213,10 @@ func (w *topicsWalk) checkPages(broker int32) {
 	for {
 		request.ResponsePartitionLimit = scenario.Pick[int32](r, 0, 1, 2, 3, 5, 8, 3000)
 		r.Step("ask broker %d for %d partitions of %v from %v on", broker, request.ResponsePartitionLimit, request.Topics, request.Cursor)
-		answer := scenario.Ask[*protocol.DescribeTopicPartitionsResponse](r.To(broker), request, scenario.Latest)
+		response := scenario.Ask[*protocol.DescribeTopicPartitionsResponse](r.To(broker), request, scenario.Latest)
 		topics, next := w.page(names, request.Cursor, max(request.ResponsePartitionLimit, 1))
-		scenario.Same(r, "the topics of the page", answer.Topics, topics)
-		if scenario.Same(r, "the next cursor", (*cursor)(answer.NextCursor), next); next == nil {
+		scenario.Same(r, "the topics of the page", response.Topics, topics)
+		if scenario.Same(r, "the next cursor", (*cursor)(response.NextCursor), next); next == nil {
 			return
 		}
 		request.Cursor = next
@@ -281,13 +281,13 @@ func (w *topicsWalk) checkLogDirs(broker int32) {
 
 // logSizes returns the size of each log that DescribeLogDirs tells of, by the name of its folder. Requires: no replica lags.
 func logSizes(r *scenario.Run, broker int32, request *protocol.DescribeLogDirsRequest) map[string]int64 {
-	answer := scenario.Ask[*protocol.DescribeLogDirsResponse](r.To(broker), request, r.Version(request, 0, scenario.Latest))
-	r.Expect(answer)
-	if len(answer.Results) != 1 || answer.Results[0].LogDir != "data" {
-		r.Wrong("DescribeLogDirs does not tell of the one data folder: %+v", answer.Results)
+	response := scenario.Ask[*protocol.DescribeLogDirsResponse](r.To(broker), request, r.Version(request, 0, scenario.Latest))
+	r.Expect(response)
+	if len(response.Results) != 1 || response.Results[0].LogDir != "data" {
+		r.Wrong("DescribeLogDirs does not tell of the one data folder: %+v", response.Results)
 	}
 	sizes := make(map[string]int64)
-	for _, t := range answer.Results[0].Topics {
+	for _, t := range response.Results[0].Topics {
 		for _, p := range t.Partitions {
 			name := fmt.Sprintf("%s-%d", t.Name, p.PartitionIndex)
 			if _, twice := sizes[name]; twice || p.OffsetLag != 0 || p.IsFutureKey {
@@ -300,9 +300,9 @@ func logSizes(r *scenario.Run, broker int32, request *protocol.DescribeLogDirsRe
 }
 
 func (w *topicsWalk) checkConfigs(broker int32) {
-	asked := []resource{{resourceTopic, w.chooseName(true)}, {resourceTopic, scenario.Pick(w.r, w.chooseName(true), offsetsTopic)}}
-	w.compare(broker, asked, func(of resource) (wrong expectedErrors) {
-		wrong.addIf(w.topics[of.name] == nil, missingTopicError(of.name))
-		return wrong
+	requested := []resource{{resourceTopic, w.chooseName(true)}, {resourceTopic, scenario.Pick(w.r, w.chooseName(true), offsetsTopic)}}
+	w.compare(broker, requested, func(of resource) (errs expectedErrors) {
+		errs.addIf(w.topics[of.name] == nil, missingTopicError(of.name))
+		return errs
 	})
 }
