@@ -177,22 +177,22 @@ func TestControllerListenerAuthorizesLikeABroker(t *testing.T) {
 	describe, acl := protocol.NewDescribeQuorumRequest(), denyACL("orders")
 	noPrincipal, truncated := envelope("ops", acl), envelope("ops", acl)
 	noPrincipal.RequestPrincipal, truncated.RequestData = nil, truncated.RequestData[:20]
-	const refused = protocol.ErrClusterAuthorizationFailed
+	const denied = protocol.ErrClusterAuthorizationFailed
 	for i, try := range []struct {
 		user    string
 		request protocol.Message
 		want    protocol.Error
 	}{
 		{"ops", describe, protocol.ErrNone},
-		{"alice", describe, refused},
-		{"copier", acl, refused},
+		{"alice", describe, denied},
+		{"copier", acl, denied},
 		{"copier", createTopic("t", 1), protocol.ErrTopicAuthorizationFailed},
-		{"ops", protocol.NewVoteRequest(), refused},
-		{"ops", protocol.NewFetchRequest(), refused},
-		{"ops", protocol.NewBrokerHeartbeatRequest(), refused},
-		{"ops", envelope("admin", acl), refused},
+		{"ops", protocol.NewVoteRequest(), denied},
+		{"ops", protocol.NewFetchRequest(), denied},
+		{"ops", protocol.NewBrokerHeartbeatRequest(), denied},
+		{"ops", envelope("admin", acl), denied},
 		{"copier", envelope("ops", acl), protocol.ErrNone},
-		{"copier", envelope("alice", acl), refused},
+		{"copier", envelope("alice", acl), denied},
 		{"copier", envelope("admin", protocol.NewBrokerHeartbeatRequest()), protocol.ErrInvalidRequest},
 		{"copier", envelope("admin", envelope("admin", acl)), protocol.ErrInvalidRequest},
 		{"copier", truncated, protocol.ErrInvalidRequest},

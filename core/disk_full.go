@@ -7,7 +7,7 @@ import (
 )
 
 // A broker without room on its disk tells the controller so with its heartbeats, and others lead its partitions then
-// (core/controller/room.go). It counts as full until its disk has had room for as long as a session lasts. Room that is gone again at once
+// (core/controller/disk_full.go). It counts as full until its disk has had room for as long as a session lasts. Room that is gone again at once
 // would otherwise move leadership back and forth.
 
 // onDiskFull is told that something found no room on the disk.

@@ -17,7 +17,7 @@ import (
 //
 // A new controller has no connections yet, and the one before may have died together with its broker. So it suspects everybody.
 //
-// A refused connection is evidence only at an address that is reachable from this node; see reachable.go.
+// A refused connection is evidence only at an address that is reachable from this node; see failure_detector_probe.go.
 
 const (
 	// crashConfirmationTime is how long a broker refuses connections before it counts as dead. One that lives sends a heartbeat at once when it has lost

@@ -50,15 +50,15 @@ const (
 const ClusterName = security.ClusterName
 
 // May answers the question for the client of a request. It is asked each time a request looks at a thing: one that waits is asked again.
-type May func(r *wire.Request, right Right) bool
+type May func(r *wire.Request, action Right) bool
 
 // Guard authorizes requests against one view of the metadata.
 type Guard struct {
 	May May // nil: everything is allowed
 	// OnDenied is called for each denial that fails a request or a part of it.
-	OnDenied func(r *wire.Request, right Right)
+	OnDenied func(r *wire.Request, action Right)
 	// OnTrial, if not nil, is called for what May denies, and the request is allowed.
-	OnTrial func(r *wire.Request, right Right)
+	OnTrial func(r *wire.Request, action Right)
 	// Image resolves topic ids.
 	Image func() *metadata.Image
 }

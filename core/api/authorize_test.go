@@ -100,7 +100,7 @@ var authorizationErrors = map[api.Resource]protocol.Error{
 // authorizationTarget is a broker that is asked by a client whose rights are known.
 type authorizationTarget interface {
 	// requestWith asks with these rights, of things of any name; without, if not nil, names one of which the client has none.
-	requestWith(rights []api.Right, without *api.Thing, m protocol.Message, version int16) protocol.Message
+	requestWith(actions []api.Right, without *api.Thing, m protocol.Message, version int16) protocol.Message
 	// prepare makes what such a request needs, as somebody who may do everything.
 	prepare(key int16)
 }
@@ -132,7 +132,7 @@ func checkAuthorization(t *testing.T, a authorizationTarget, led, other protocol
 					continue
 				}
 				codes := codesIn(send(nil, nil))
-				if noPlace := row.Key == protocol.KeyDescribeLogDirs && version < 3; !noPlace && !hasOnlyCode(protocol.ErrClusterAuthorizationFailed, codes) {
+				if lacksErrorField := row.Key == protocol.KeyDescribeLogDirs && version < 3; !lacksErrorField && !hasOnlyCode(protocol.ErrClusterAuthorizationFailed, codes) {
 					t.Errorf("%s version %d without a right to the cluster: %v", described.Name, version, codes)
 				}
 			}

@@ -1,7 +1,13 @@
-// Package api answers requests: a file and a row for each. The row (see Row) says who decides about the request, and how it is refused.
+// Package api implements the Kafka request handlers. Each request has a file of its own name and
+// an entry in table.go that says which node decides it, how it is authorized, and how an error
+// response is built.
 //
-// A handler runs on the loop and does not wait. What can't be answered at once is parked: a produce until its
-// acknowledgement is due, a fetch until there is enough to send, a change of metadata until it is committed.
+// A handler runs on the event loop and never blocks. A request that cannot complete immediately is
+// parked: a produce until its acks are satisfied, a fetch until enough data is available, and a
+// metadata change until it is committed.
 //
-// What it does not do: it holds no state of partitions or the cluster. Those are replica's and metadata's.
+// The package owns the broker state that exists only to serve requests: fetch sessions, share
+// sessions, quota usage, and the share partitions of the partitions that this broker leads. It also
+// hosts the group, transaction and share coordinators. Logs and replication state belong to package
+// replica, and cluster metadata to package metadata.
 package api

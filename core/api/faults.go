@@ -12,7 +12,7 @@ import (
 type Faults interface {
 	// Draw says what happens to a request. It is asked once for each, before anything is done, by the broker that the client has asked.
 	// things calls its argument with each thing that the request names. Nil: the request is served as ever.
-	Draw(r *wire.Request, things func(func(Thing))) *Fault
+	Draw(r *wire.Request, resources func(func(Thing))) *Fault
 	// Any says whether a request may fail. Consumers have no fetch sessions meanwhile: the fault may be of a partition that they would name no
 	// more.
 	Any() bool
@@ -32,7 +32,7 @@ type Fault struct {
 	// Throttle is how long the connection's later requests wait, from the answer on. Throttled writes into the answer that the client should
 	// wait so long.
 	Throttle  time.Duration
-	Throttled func(answer protocol.Message)
+	Throttled func(response protocol.Message)
 }
 
 // errInjectedDrop is why a connection ends.

@@ -27,7 +27,7 @@ import (
 //   - From version 7 a fetch may belong to a session, and then names only what has changed (KIP-227, see fetchContext). Where
 //     there is no room for one, session id 0 says so.
 //   - A consumer that had more than its quota allows gets an answer without partitions, which says how long it should wait (KIP-219).
-//   - From version 11 a consumer names its rack, and may be sent to a follower there (KIP-392, see nearest.go).
+//   - From version 11 a consumer names its rack, and may be sent to a follower there (KIP-392, see fetch_read_replica.go).
 func (h *Handlers) fetch(t *task.Task, r *wire.Request, m *protocol.FetchRequest) {
 	f := &fetchOp{handlers: h, request: r, message: m, replicaID: m.ReplicaState.ReplicaId, isSliced: t != nil, quotaBytes: math.MaxInt}
 	if r.Header.RequestApiVersion < 15 {

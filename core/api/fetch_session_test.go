@@ -164,17 +164,17 @@ func TestAFetchIsAnsweredWhenItsSessionGivesWay(t *testing.T) {
 	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0, "led"), 1, "led:0")
 	m := sessionFetchRequest(12, 1, 1)
 	m.MinBytes, m.MaxWaitMs = 1, 600_000
-	isAnswered := false
+	responded := false
 	r.clientMachine.Do(func() {
-		r.peer().Ask(m, 12, time.Hour).Then(func(_ *wire.Reply, err error) { isAnswered = err == nil })
+		r.peer().Ask(m, 12, time.Hour).Then(func(_ *wire.Reply, err error) { responded = err == nil })
 	})
 	r.advance(121 * time.Second)
-	if isAnswered {
+	if responded {
 		t.Fatal("nothing was produced, and it is answered")
 	}
 	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0, "small"), 2, "small:0")
 	r.advance(time.Second)
-	if !isAnswered {
+	if !responded {
 		t.Fatal("its session is gone, and it still waits")
 	}
 	r.wantSessionFetch(12, sessionFetchRequest(12, 1, 2), 0, "FETCH_SESSION_ID_NOT_FOUND")

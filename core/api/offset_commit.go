@@ -112,8 +112,8 @@ func (h *Handlers) removeInvalidCommits(r *wire.Request, m *protocol.OffsetCommi
 }
 
 // merge adds the refused partitions to an answer about the others.
-func (refused rejectedCommits) merge(response *protocol.OffsetCommitResponse) *protocol.OffsetCommitResponse {
-	for _, bad := range refused {
+func (rejected rejectedCommits) merge(response *protocol.OffsetCommitResponse) *protocol.OffsetCommitResponse {
+	for _, bad := range rejected {
 		found := false
 		for i := range response.Topics {
 			if row := &response.Topics[i]; row.Name == bad.Name && row.TopicId == bad.TopicId {

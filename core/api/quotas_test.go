@@ -113,10 +113,10 @@ func TestChangesOfTopicsAreThrottled(t *testing.T) {
 		m.Topics = []protocol.CreatableTopic{{Name: name, NumPartitions: partitions, ReplicationFactor: 1}}
 		return r.request(m, version).(*protocol.CreateTopicsResponse)
 	}
-	want := func(what string, got, wanted protocol.Error, ms, least, limit int32) {
+	want := func(what string, got, wanted protocol.Error, ms, minimum, limit int32) {
 		t.Helper()
-		if got != wanted || ms < least || ms > limit {
-			t.Errorf("%s: %v, wait %d ms; want %v and %d to %d", what, got, ms, wanted, least, limit)
+		if got != wanted || ms < minimum || ms > limit {
+			t.Errorf("%s: %v, wait %d ms; want %v and %d to %d", what, got, ms, wanted, minimum, limit)
 		}
 	}
 	a := create("a", 4, 6) // half a partition may be saved up

@@ -24,7 +24,7 @@ const (
 )
 
 // resourceVisitor is told each thing that a request names. A topic may be named by its id.
-type resourceVisitor func(thing Thing, id protocol.UUID)
+type resourceVisitor func(resource Thing, id protocol.UUID)
 
 func (n resourceVisitor) topic(name string, id protocol.UUID) { n(Thing{ResourceTopic, name, -1}, id) }
 

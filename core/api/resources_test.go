@@ -241,14 +241,14 @@ func (f *resourceFault) Any() bool { return f.fault != nil }
 func TestEachThingIsRefusedWhereItBelongs(t *testing.T) {
 	faults := &resourceFault{}
 	r, led, other := newResourceHarness(t, faults)
-	const refusal = protocol.ErrPolicyViolation // nobody gives it otherwise
+	const injected = protocol.ErrPolicyViolation // nobody gives it otherwise
 	for _, row := range api.Table() {
 		described, _ := protocol.APIByKey(row.Key)
 		for version := described.Min; version <= described.Max; version++ {
 			if row.Key == protocol.KeyDescribeLogDirs && version < 3 {
 				continue // it has no place for an error
 			}
-			faults.fault, faults.index = &api.Fault{Error: refusal}, -1
+			faults.fault, faults.index = &api.Fault{Error: injected}, -1
 			before := faults.calls
 			response := r.request(requestWithTwoResources(row.Key, version, led, other), version)
 			if isInterBrokerAPI(row.Key, version) {
@@ -257,16 +257,16 @@ func TestEachThingIsRefusedWhereItBelongs(t *testing.T) {
 				}
 				continue
 			}
-			if codes := codesIn(response); faults.calls != before+1 || !hasOnlyCode(refusal, codes) {
+			if codes := codesIn(response); faults.calls != before+1 || !hasOnlyCode(injected, codes) {
 				t.Errorf("%s version %d is refused: %v, drawn %d times", described.Name, version, codes, faults.calls-before)
 			}
 			resources := faults.resources
 			for faults.index = range resources {
 				faults.fault = nil
 				r.prepare(row.Key, led, other)
-				faults.fault = &api.Fault{Error: refusal}
+				faults.fault = &api.Fault{Error: injected}
 				response := r.request(requestWithTwoResources(row.Key, version, led, other), version)
-				checkRejected(t, &row, version, response, resources, resources[faults.index], refusal)
+				checkRejected(t, &row, version, response, resources, resources[faults.index], injected)
 			}
 		}
 	}

@@ -5,10 +5,10 @@ import (
 	"barnabas/core/wire"
 )
 
-// saslHandshake and saslAuthenticate are how clients say who they are. Connections take these requests themselves, on listeners that ask for
-// it and when it is time (core/wire/login.go). What comes here came to another listener, or at another time.
+// saslHandshake rejects a handshake that arrives on a listener without SASL or in the wrong state.
+// The connection handles valid ones itself (core/wire/sasl_server.go).
 //
-// Keys 17, versions 0–1, and 36, versions 0–2 (flexible from 2).
+// Key 17, versions 0–1.
 func (h *Handlers) saslHandshake(r *wire.Request, _ *protocol.SaslHandshakeRequest) {
 	h.reject(r, protocol.ErrIllegalSaslState)
 }

@@ -127,7 +127,7 @@ type stateAPI interface {
 	// newResponse makes the answer of the replies, in the order of the calls.
 	newResponse(m protocol.Message, replies stateReplies) protocol.Message
 	// parseResponse reads the answer to a request for one state.
-	parseResponse(answer protocol.Message) stateReply
+	parseResponse(response protocol.Message) stateReply
 }
 
 func stateAPIOf(m protocol.Message) stateAPI {

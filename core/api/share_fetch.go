@@ -23,7 +23,7 @@ import (
 //
 // Key 78, versions 1–2 (flexible).
 //
-//   - A request belongs to a session, see share_sessions.go. The first one brings no acknowledgements.
+//   - A request belongs to a session, see share_session.go. The first one brings no acknowledgements.
 //   - Records are locked in the step that answers. They come back when the member says so, takes too long, or its connection ends.
 //   - A fetch that brings acknowledgements does not wait for records: the answer says whether they count.
 //   - A fetch with MaxRecords 0 acquires nothing and does not wait. A fetch with IsRenewAck is one.

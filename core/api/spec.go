@@ -39,17 +39,17 @@ type Row struct {
 	// reject makes the answer to a request of which nothing was done, because of the same error for all that it names.
 	reject func(m protocol.Message, err error) protocol.Message
 	// adapt takes out of an answer what the version has no field for. Nil: handlers do that, or there is no such thing.
-	adapt func(version int16, answer protocol.Message)
+	adapt func(version int16, response protocol.Message)
 
 	// decide is what the controller does, of requests that it decides. It answers when that is committed.
 	decide func(s Seat, m protocol.Message, done func(protocol.Message))
 	// errorCode returns the error of an answer, of requests that the controller decides: that of the whole, or of its first row.
-	errorCode func(answer protocol.Message) protocol.Error
+	errorCode func(response protocol.Message) protocol.Error
 	// idempotent says that the request may be carried out twice, so that one without an answer is sent again.
 	idempotent bool
 	// applied says whether an image has what the controller has answered. The broker that was asked waits for that, so that its client finds
 	// what it has made. Nil: nobody waits.
-	applied func(image *metadata.Image, m, answer protocol.Message) bool
+	applied func(image *metadata.Image, m, response protocol.Message) bool
 }
 
 // Rows finds the row of a request by its key.

@@ -155,21 +155,21 @@ func TestAScanAndAWalkAgree(t *testing.T) {
 }
 
 func TestWhatComesOutOfAFrameIsCapped(t *testing.T) {
-	const most = 1 << 20
+	const limit = 1 << 20
 	b := record.NewBuilder(nil, 0, 0)
-	b.Append(5, nil, make([]byte, most-1000))
+	b.Append(5, nil, make([]byte, limit-1000))
 	fits := compressed(t, b.Finish(0), kgo.ZstdCompression(), 4)
 	b = record.NewBuilder(nil, 0, 0)
-	b.Append(5, nil, make([]byte, most))
+	b.Append(5, nil, make([]byte, limit))
 	large := compressed(t, b.Finish(0), kgo.ZstdCompression(), 4)
-	f := inspectBatches(t, most, fits, large, fits, fits)
+	f := inspectBatches(t, limit, fits, large, fits, fits)
 	if f[0].Err != nil || !errors.Is(f[1].Err, compress.ErrTooLarge) {
 		t.Errorf("%v, %v", f[0].Err, f[1].Err)
 	}
 	if !errors.Is(f[3].Err, compress.ErrTooLarge) {
 		t.Errorf("a frame of a few kilobytes opens to four times what one batch may: %v", f[3].Err)
 	}
-	if f := inspectBatches(t, most, fits); f[0].Err != nil {
+	if f := inspectBatches(t, limit, fits); f[0].Err != nil {
 		t.Errorf("alone: %v", f[0].Err)
 	}
 }

@@ -29,7 +29,7 @@ type Gate struct {
 type Conversation interface {
 	// Next takes what the client says, and calls done with the answer. who is not nil once the client has proved who it is. An error refuses
 	// the client, which is told its text.
-	Next(message []byte, done func(answer []byte, who *Identity, err error))
+	Next(message []byte, done func(response []byte, identity *Identity, err error))
 	// User returns the name that the client has claimed so far, or "".
 	User() string
 }

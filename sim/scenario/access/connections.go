@@ -130,7 +130,7 @@ func (w *connectionsRun) badRequests() {
 			return p
 		}
 	}
-	const keyAt, versionAt, vote, namedMost = 0, 2, 52, 10_000
+	const keyAt, versionAt, vote, maxElements = 0, 2, 52, 10_000
 	metadata, _ := protocol.APIByKey(protocol.KeyMetadata)
 	for i, bad := range []func(*rawConn) []byte{
 		set(protocol.NewMetadataRequest(), keyAt, scenario.Pick[int16](r, -1, 4, 1000, math.MaxInt16)),
@@ -142,7 +142,7 @@ func (w *connectionsRun) badRequests() {
 			return p[:r.Below(len(p))]
 		},
 		func(l *rawConn) []byte {
-			return l.prepare(&protocol.ListGroupsRequest{StatesFilter: slices.Repeat([]string{"Empty"}, namedMost+1)}, scenario.Latest).bytes
+			return l.prepare(&protocol.ListGroupsRequest{StatesFilter: slices.Repeat([]string{"Empty"}, maxElements+1)}, scenario.Latest).bytes
 		},
 	} {
 		r.Step("bad request %d stands between good ones", i)

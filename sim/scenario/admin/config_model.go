@@ -178,8 +178,8 @@ func (v configView) isInconsistent() bool {
 	before := v.dynamic[v.resource]
 	switch v.resource.kind {
 	case resourceTopic:
-		const least, most = "min.compaction.lag.ms", "max.compaction.lag.ms"
-		return (before[least] != v.own[least] || before[most] != v.own[most]) && v.hasCrossedLags()
+		const minLag, maxLag = "min.compaction.lag.ms", "max.compaction.lag.ms"
+		return (before[minLag] != v.own[minLag] || before[maxLag] != v.own[maxLag]) && v.hasCrossedLags()
 	case resourceGroup:
 		return !maps.Equal(before, v.own) && count(groupKinds(), v.sessionExceedsHeartbeat) < len(groupKinds())
 	}

@@ -193,9 +193,9 @@ func otherBrokerSpecs() []configSpec {
 
 // groupSpecs returns all settings of groups. started gives the broker's bounds: its value of a setting, or the default.
 func groupSpecs(started func(name, defaultValue string) string) []configSpec {
-	bounded := func(of, rest string, kind int8, defaultValue, least, upper string) configSpec {
-		least, upper = started("group."+of+".min."+rest, least), started("group."+of+".max."+rest, upper)
-		return numberSpec(of+"."+rest, kind, defaultValue, toNumber(least), toNumber(upper)).withFallbacks("group." + of + "." + rest)
+	bounded := func(of, rest string, kind int8, defaultValue, lower, upper string) configSpec {
+		lower, upper = started("group."+of+".min."+rest, lower), started("group."+of+".max."+rest, upper)
+		return numberSpec(of+"."+rest, kind, defaultValue, toNumber(lower), toNumber(upper)).withFallbacks("group." + of + "." + rest)
 	}
 	all := []configSpec{
 		enumSpec("share.auto.offset.reset", typeString, "latest", "earliest latest by_duration:PT1H", "none by_duration: by_duration:1H"),

@@ -214,10 +214,10 @@ func (w *topicsWalk) write() {
 
 // checkRequestLimits validates requests with as many partitions as one may add, and with more.
 func (w *topicsWalk) checkRequestLimits() {
-	const most = 10_000
+	const limit = 10_000
 	r := w.r
-	first, beyond := int32(r.Between(1, most-1)), r.OneIn(2)
-	second, errs := most-first, expectedErrors{}
+	first, beyond := int32(r.Between(1, limit-1)), r.OneIn(2)
+	second, errs := limit-first, expectedErrors{}
 	if errs.addIf(beyond, protocol.ErrPolicyViolation); beyond {
 		second++
 	}

@@ -20,8 +20,8 @@ const (
 )
 
 // operations returns all of them if the client asks, and else Kafka's value for none.
-func operations(asks bool, all int32) int32 {
-	if asks {
+func operations(isRequested bool, all int32) int32 {
+	if isRequested {
 		return all
 	}
 	return math.MinInt32
@@ -267,10 +267,10 @@ func (w *topicsWalk) checkLogDirs(broker int32) {
 	want := make(map[string]int64)
 	for _, name := range sortedKeys(w.topics) {
 		for i, p := range w.topics[name].partitions {
-			asks := func(t protocol.DescribableLogDirTopic) bool {
+			isRequested := func(t protocol.DescribableLogDirTopic) bool {
 				return t.Topic == name && slices.Contains(t.Partitions, int32(i))
 			}
-			if slices.Contains(p.replicas, broker) && (request.Topics == nil || slices.ContainsFunc(request.Topics, asks)) {
+			if slices.Contains(p.replicas, broker) && (request.Topics == nil || slices.ContainsFunc(request.Topics, isRequested)) {
 				want[fmt.Sprintf("%s-%d", name, i)] = p.bytes
 			}
 		}
