@@ -48,7 +48,7 @@ func prepareACL(p *program, flags *pflag.FlagSet, path string, permission securi
 	yes := flags.BoolP("yes", "y", false, "do not ask, also if it shuts out everybody else")
 	return func() int {
 		rules, err := about.rulesOf(flags.Args(), permission)
-		return p.withCluster(path, &f, err, func(s *session) int {
+		return f.withCluster(path, err, func(s *session) int {
 			shut, err := s.shutsOut(rules)
 			if err != nil {
 				return p.failed(path, err)

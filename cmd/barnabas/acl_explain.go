@@ -32,7 +32,7 @@ func prepareACLExplain(p *program, flags *pflag.FlagSet) func() int {
 				break
 			}
 		}
-		return p.withCluster(path, &f, err, func(s *session) int {
+		return f.withCluster(path, err, func(s *session) int {
 			all, err := s.findACLs(allACLs())
 			if err != nil {
 				return p.failed(path, err)

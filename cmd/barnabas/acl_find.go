@@ -3,20 +3,10 @@ package main
 import (
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"barnabas/core/security"
 )
-
-// coded returns the error of an answer's row, with what the broker said of it.
-func coded(code int16, message *string) error {
-	text := ""
-	if message != nil {
-		text = *message
-	}
-	return refusal(kerr.ErrorForCode(code), text)
-}
 
 // findACLs returns the rules that a request finds.
 func (s *session) findACLs(m *kmsg.DescribeACLsRequest) (rules []security.ACL, err error) {

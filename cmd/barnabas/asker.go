@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strconv"
 	"syscall"
 	"time"
 
+	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 )
 
@@ -27,11 +29,11 @@ const (
 	greetVersion   = 3 // of ApiVersions, which every broker since 2.4 serves
 )
 
-// connect connects to the first of the brokers that answers. Errors: why the first of them does not.
-func (p *program) connect(addresses ...string) (*asker, error) {
+// connect connects to the first bootstrap server that responds. If none does, it returns the first error.
+func (f *clusterFlags) connect() (*asker, error) {
 	var first error
-	for _, address := range addresses {
-		a, err := p.greet(address)
+	for _, address := range f.addresses() {
+		a, err := f.greet(address)
 		if err == nil {
 			return a, nil
 		}
@@ -43,10 +45,10 @@ func (p *program) connect(addresses ...string) (*asker, error) {
 }
 
 // greet connects to a broker and learns what it serves.
-func (p *program) greet(address string) (*asker, error) {
-	conn, err := p.reach(address, askPatience)
+func (f *clusterFlags) greet(address string) (*asker, error) {
+	conn, err := f.reach(address, askPatience)
 	if err != nil {
-		return nil, p.unreachable(address, err)
+		return nil, f.p.unreachable(address, err)
 	}
 	a := &asker{conn: conn, address: address}
 	request := protocol.NewApiVersionsRequest()
@@ -55,7 +57,7 @@ func (p *program) greet(address string) (*asker, error) {
 	if err != nil {
 		a.close()
 		hint := "name a broker with -b HOST:PORT"
-		if errors.Is(err, io.EOF) && p.security.file == "" {
+		if errors.Is(err, io.EOF) && f.security.file == "" {
 			hint += ", or add --command-config FILE if it speaks TLS there"
 		}
 		return nil, fmt.Errorf("%s takes connections but does not answer as a Kafka broker: %s; %s", address, whyUnreachable(err), hint)
@@ -64,18 +66,14 @@ func (p *program) greet(address string) (*asker, error) {
 	for _, key := range answer.(*protocol.ApiVersionsResponse).ApiKeys {
 		a.versions[key.ApiKey] = key.MaxVersion
 	}
-	if login := p.security.login; login != nil {
+	if login := f.security.login; login != nil {
 		if err := a.logIn(login); err != nil {
 			a.close()
 			return nil, fmt.Errorf("cannot reach %s: %s", address, whyUnreachable(err))
 		}
 	}
-	a.isNamed = p.security.login != nil
+	a.isNamed = f.security.login != nil
 	return a, nil
-}
-
-func dialTCP(address string, patience time.Duration) (net.Conn, error) {
-	return net.DialTimeout("tcp", address, patience)
 }
 
 func (a *asker) close() { _ = a.conn.Close() }
@@ -149,4 +147,39 @@ func (a *asker) receive() ([]byte, error) {
 // isEnd says whether the other side has ended the connection.
 func isEnd(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+}
+
+// durability returns a broker's durability config and its description. Both are empty for Apache
+// Kafka, which has no such config.
+func (a *asker) durability(broker int32) (value, description string, err error) {
+	request := protocol.NewDescribeConfigsRequest()
+	request.IncludeDocumentation = true
+	request.Resources = []protocol.DescribeConfigsResource{{
+		ResourceType: metadata.ResourceBroker, ResourceName: strconv.Itoa(int(broker)),
+		ConfigurationKeys: []string{"durability"},
+	}}
+	answer, err := a.ask(request)
+	if err != nil {
+		return "", "", err
+	}
+	for _, result := range answer.(*protocol.DescribeConfigsResponse).Results {
+		for _, c := range result.Configs {
+			value, description = c.Value.Value, c.Documentation.Value
+		}
+	}
+	return value, description, nil
+}
+
+// metadata asks for these topics, or for all; none is made.
+func (a *asker) metadata(names []string) (*protocol.MetadataResponse, error) {
+	request := protocol.NewMetadataRequest()
+	request.Topics, request.AllowAutoTopicCreation = nil, false
+	for _, name := range names {
+		request.Topics = append(request.Topics, protocol.MetadataRequestTopic{Name: protocol.String(name)})
+	}
+	answer, err := a.ask(request)
+	if err != nil {
+		return nil, err
+	}
+	return answer.(*protocol.MetadataResponse), nil
 }

@@ -143,7 +143,7 @@ func (p *program) bench(f benchFlags, mode bench.Mode) int {
 			return p.failed(benchPath, err)
 		}
 	}
-	s, err := p.open(&f.clusterFlags)
+	s, err := f.open()
 	if err != nil {
 		return p.failed(benchPath, err)
 	}
@@ -161,15 +161,15 @@ func (p *program) bench(f benchFlags, mode bench.Mode) int {
 		}
 		defer p.removeBenchGroup(s, f.share)
 	}
-	report := benchReport{Mode: string(mode), flags: &f, Durability: p.durabilityOf(&f.clusterFlags)}
+	report := benchReport{Mode: string(mode), flags: &f, Durability: durabilityOf(&f.clusterFlags)}
 	meter := p.newMeter("records")
 	plan := bench.Plan{
 		Mode: mode, Topic: topic, Partitions: f.partitions, RecordBytes: f.bytes, Text: f.payload == "text",
 		Producers: f.producers, Consumers: f.consumers, Outstanding: f.outstanding, Rate: f.rate, Duration: f.duration, Warmup: f.warmup, Prefill: f.prefill, Share: f.share,
 		Producer: func(more ...kgo.Opt) (*kgo.Client, error) {
-			return p.client(&f.clusterFlags, append(more, options...)...)
+			return f.client(append(more, options...)...)
 		},
-		Consumer: func(more ...kgo.Opt) (*kgo.Client, error) { return p.client(&f.clusterFlags, more...) },
+		Consumer: func(more ...kgo.Opt) (*kgo.Client, error) { return f.client(more...) },
 		Progress: func(n int64, what string) { meter.show(fmt.Sprintf("%d records %s", n, what)) },
 		Begin:    func() { report.server.begin(f.serverPID) },
 		End:      func() { report.server.end(f.serverPID) },
@@ -213,8 +213,8 @@ func (p *program) removeBenchTopic(s *session, topic string) {
 }
 
 // durabilityOf asks the first broker what an acknowledgement means there; "" when it does not say.
-func (p *program) durabilityOf(f *clusterFlags) string {
-	a, err := p.connect(f.addresses()...)
+func durabilityOf(f *clusterFlags) string {
+	a, err := f.connect()
 	if err != nil {
 		return ""
 	}
@@ -223,9 +223,18 @@ func (p *program) durabilityOf(f *clusterFlags) string {
 	if err != nil || len(image.Brokers) == 0 {
 		return ""
 	}
-	view := brokerView{Broker: image.Brokers[0].NodeId}
-	if err := a.addPromise(&view); err != nil {
-		return ""
+	durability, _, _ := a.durability(image.Brokers[0].NodeId) // empty after an error
+	return durability
+}
+
+// benchCommand returns the "bench" command.
+func benchCommand() *command {
+	return &command{
+		name:      "bench",
+		short:     "put a load on a broker, and measure it",
+		usage:     "[produce|consume|e2e] [flags]",
+		long:      benchHelp,
+		arguments: true,
+		prepare:   prepareBench,
 	}
-	return view.Durability
 }

@@ -43,7 +43,7 @@ func TestBenchUsage(t *testing.T) {
 		"bench --server-pid -3":    "barnabas bench: --server-pid -3 is out of bounds",
 		"bench -c retention.sm=10": "barnabas bench: there is no topic setting retention.sm; the nearest is retention.ms",
 	} {
-		p := newTrial()
+		p := newHarness(benchCommand())
 		if code := p.guarded(strings.Fields(words)); code != 2 || !strings.HasPrefix(p.talk.String(), want) {
 			t.Errorf("%s: exit %d, %s\nwant %s", words, code, p.talk.String(), want)
 		}

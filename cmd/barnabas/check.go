@@ -43,7 +43,7 @@ type checkFlags struct {
 	porcupine, picture, output string
 }
 
-func prepareCheck(p *program, flags *pflag.FlagSet) func() int {
+func prepareCheck(p *runner, flags *pflag.FlagSet) func() int {
 	var f checkFlags
 	flags.StringVar(&f.porcupine, "porcupine", "some", "how much Porcupine judges: all windows, some of each partition, or none")
 	flags.StringVar(&f.picture, "picture", "", pictureFlag)
@@ -61,7 +61,7 @@ func prepareCheck(p *program, flags *pflag.FlagSet) func() int {
 }
 
 // check judges a history.
-func (p *program) check(f checkFlags, path string) int {
+func (p *runner) check(f checkFlags, path string) int {
 	h, err := p.readHistory(path)
 	if err != nil {
 		return p.failed(checkPath, fmt.Errorf("%s: %w", path, err))
@@ -72,7 +72,7 @@ func (p *program) check(f checkFlags, path string) int {
 		return p.failed(checkPath, fmt.Errorf("%s: %w", path, err))
 	}
 	took := time.Since(begun)
-	out := newOutput(p)
+	out := p.newOutput()
 	if f.output == "json" {
 		reportAsJSON(out, h, report, took)
 	} else {
@@ -98,7 +98,7 @@ func (p *program) check(f checkFlags, path string) int {
 	return exitViolation
 }
 
-func (p *program) readHistory(path string) (*linearizability.History, error) {
+func (p *runner) readHistory(path string) (*linearizability.History, error) {
 	if path == "-" {
 		return decodeHistory(p.stdin)
 	}

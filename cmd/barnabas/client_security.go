@@ -47,7 +47,7 @@ func readSecurity(file string, environ []string) (s clientSecurity, err error) {
 	}
 	pairs, err := config.Properties(file, properties)
 	if err != nil {
-		return s, errUsage{err.Error()}
+		return s, usagef("%v", err)
 	}
 	if pairs, err = providers.Resolve(pairs, environ, isClientSecurityConfig); err != nil {
 		return s, usagef("--command-config: %v", err)
@@ -114,9 +114,9 @@ func checkLibrdkafkaNames(settings map[string]string, protocol config.Protocol) 
 }
 
 // reach connects to a broker, and begins TLS if it speaks that.
-func (p *program) reach(address string, patience time.Duration) (net.Conn, error) {
-	s, began := &p.security, time.Now()
-	conn, err := p.dial(address, patience)
+func (f *clusterFlags) reach(address string, patience time.Duration) (net.Conn, error) {
+	s, began := &f.security, time.Now()
+	conn, err := f.p.dial(address, patience)
 	if err != nil || s.tls == nil {
 		return conn, err
 	}

@@ -3,10 +3,8 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
-	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -17,7 +15,7 @@ import (
 )
 
 func TestUnreachable(t *testing.T) {
-	p := newTrial()
+	p := newHarness()
 	for _, c := range []struct {
 		err  error
 		want string
@@ -53,60 +51,5 @@ func TestRefusal(t *testing.T) {
 	}
 	if err := refusal(nil, "fine"); err != nil {
 		t.Error(err)
-	}
-}
-
-// TestConfirm asks for consent where there is a terminal.
-func TestConfirm(t *testing.T) {
-	for answer, done := range map[string]bool{"yes\n": true, " yes ": true, "y\n": false, "": false, "no\n": false} {
-		p := newTrial()
-		p.asks, p.stdin = true, strings.NewReader(answer)
-		if err := p.confirm(false, "delete x?"); (err == nil) != done {
-			t.Errorf("%q: %v", answer, err)
-		}
-		if p.talk.String() != "delete x? type yes: " {
-			t.Error(p.talk.String())
-		}
-	}
-}
-
-// TestStrangers gives addresses where something else answers, or nobody, though connections are taken.
-func TestStrangers(t *testing.T) {
-	t.Parallel()
-	for name, answer := range map[string]func(net.Conn){
-		"it closed the connection": func(conn net.Conn) { _ = conn.Close() },
-		"its answer of 1213486160 bytes is none of Kafka's protocol": func(conn net.Conn) {
-			_, _ = io.WriteString(conn, "HTTP/1.1 400 Bad Request\r\n\r\n")
-		},
-		"no answer": func(net.Conn) {},
-	} {
-		for _, words := range []string{"topic list", "topic create x", "consume x", "produce x"} {
-			t.Run(words+": "+name, func(t *testing.T) {
-				t.Parallel()
-				if name == "no answer" && testing.Short() {
-					t.Skip("waits until the client's patience ends")
-				}
-				listener, err := net.Listen("tcp", "127.0.0.1:0")
-				if err != nil {
-					t.Fatal(err)
-				}
-				t.Cleanup(func() { _ = listener.Close() })
-				go func() {
-					var taken []net.Conn // they stay open as long as somebody has them
-					for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
-						taken = append(taken, conn)
-						answer(conn)
-					}
-					runtime.KeepAlive(taken)
-				}()
-				p := newTrial()
-				p.dial = dialTCP
-				address := listener.Addr().String()
-				code := p.guarded(append(strings.Fields(words), "-b", address))
-				if want := address + " takes connections but does not answer as a Kafka broker: " + name; code != 1 || !strings.Contains(p.talk.String(), want) {
-					t.Errorf("exit %d: %s", code, p.talk.String())
-				}
-			})
-		}
 	}
 }

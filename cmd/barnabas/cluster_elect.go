@@ -47,7 +47,7 @@ func prepareClusterElect(p *program, flags *pflag.FlagSet) func() int {
 				return p.misused(clusterElectPath, err)
 			}
 		}
-		s, err := p.open(&f)
+		s, err := f.open()
 		if err != nil {
 			return p.failed(clusterElectPath, err)
 		}
@@ -109,7 +109,7 @@ func (p *program) elect(s *session, wanted kadm.TopicsSet, unclean, asJSON bool)
 	}
 	answer, err := s.admin.ElectLeaders(s.ctx, how, wanted)
 	if err != nil {
-		return p.unserved(err, "ElectLeaders")
+		return unserved(err, "ElectLeaders")
 	}
 	elected, refused := 0, 0
 	var rows strings.Builder // for JSON; for people a few words on stderr are enough

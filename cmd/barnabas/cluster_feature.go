@@ -85,7 +85,7 @@ func prepareFeatureList(p *program, flags *pflag.FlagSet) func() int {
 		if err := f.check(); err != nil {
 			return p.misused(path, err)
 		}
-		a, err := p.connect(f.addresses()...)
+		a, err := f.connect()
 		if err != nil {
 			return p.failed(path, err)
 		}
@@ -155,7 +155,7 @@ func (p *program) prepareFeatureChange(
 		if err := errors.Join(f.check(), checkUpdates(flags.Args())); err != nil {
 			return p.misused(path, err)
 		}
-		a, err := p.connect(f.addresses()...)
+		a, err := f.connect()
 		if err != nil {
 			return p.failed(path, err)
 		}

@@ -56,7 +56,7 @@ func prepareClusterReassign(p *program, flags *pflag.FlagSet) func() int {
 		if err := errors.Join(f.check(), f.checkWishes(flags)); err != nil {
 			return p.misused(clusterReassignPath, err)
 		}
-		s, err := p.open(&f.clusterFlags)
+		s, err := f.open()
 		if err != nil {
 			return p.failed(clusterReassignPath, err)
 		}
@@ -145,7 +145,7 @@ func (p *program) alterAssignments(s *session, wanted kadm.AlterPartitionAssignm
 	for part := range parts(wanted, assignmentsAtOnce) {
 		answer, err := s.admin.AlterPartitionAssignments(s.ctx, part)
 		if err != nil {
-			return p.unserved(err, "AlterPartitionReassignments")
+			return unserved(err, "AlterPartitionReassignments")
 		}
 		for _, row := range answer.Sorted() {
 			if row.Err == nil {
@@ -183,12 +183,4 @@ func parts(wanted kadm.AlterPartitionAssignmentsReq, most int) func(func(kadm.Al
 			yield(part)
 		}
 	}
-}
-
-// amount writes a number of things.
-func amount(n int, thing string) string {
-	if n == 1 {
-		return "1 " + thing
-	}
-	return fmt.Sprintf("%d %ss", n, thing)
 }

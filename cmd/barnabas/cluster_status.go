@@ -75,7 +75,7 @@ func prepareClusterStatus(p *program, flags *pflag.FlagSet) func() int {
 			return p.failed(path, err)
 		}
 		view := viewOfCluster(metadata)
-		asked, err := p.connect(f.addresses()...)
+		asked, err := f.connect()
 		if err != nil {
 			return p.failed(path, err)
 		}
@@ -85,7 +85,7 @@ func prepareClusterStatus(p *program, flags *pflag.FlagSet) func() int {
 			if view.brokers[i].Error != "" {
 				continue
 			}
-			if a, err := p.connect(view.brokers[i].Address); err != nil {
+			if a, err := f.greet(view.brokers[i].Address); err != nil {
 				view.brokers[i].Error = err.Error()
 			} else {
 				a.close()

@@ -24,11 +24,13 @@ Exit codes: 0 unregistered, 1 the broker is running or not registered, or the re
 func prepareClusterUnregister(p *program, flags *pflag.FlagSet) func() int {
 	var f clusterFlags
 	f.declare(p, flags)
-	return p.onNode("barnabas cluster unregister", &f, flags, p.unregister)
+	return p.onNode("barnabas cluster unregister", &f, flags, func(a *asker, id int32) error {
+		return p.unregister(&f, a, id)
+	})
 }
 
 // unregister removes a stopped broker's registration, and names the steps that remain.
-func (p *program) unregister(a *asker, id int32) error {
+func (p *program) unregister(f *clusterFlags, a *asker, id int32) error {
 	m, err := a.metadata(nil)
 	if err != nil {
 		return err
@@ -36,7 +38,7 @@ func (p *program) unregister(a *asker, id int32) error {
 	if slices.ContainsFunc(m.Brokers, func(b protocol.MetadataResponseBroker) bool { return b.NodeId == id }) {
 		return fmt.Errorf("broker %d is in service: stop it, and wait until barnabas cluster status no longer lists its address", id)
 	}
-	voters := &votersOf{program: p, asker: a}
+	voters := &votersOf{program: p, flags: f, asker: a}
 	if err := voters.learn(); err != nil {
 		return err
 	}

@@ -50,7 +50,7 @@ func prepareClusterVoterRemove(p *program, flags *pflag.FlagSet) func() int {
 // onVoter runs what changes one voter.
 func (p *program) onVoter(path string, f *clusterFlags, flags *pflag.FlagSet, change func(*votersOf, int32) error) func() int {
 	return p.onNode(path, f, flags, func(a *asker, id int32) error {
-		v := &votersOf{program: p, asker: a}
+		v := &votersOf{program: p, flags: f, asker: a}
 		if err := v.learn(); err != nil {
 			return err
 		}
@@ -81,7 +81,7 @@ func (p *program) onNode(path string, f *clusterFlags, flags *pflag.FlagSet, run
 		if err != nil {
 			return p.misused(path, err)
 		}
-		a, err := p.connect(f.addresses()...)
+		a, err := f.connect()
 		if err != nil {
 			return p.failed(path, err)
 		}
@@ -96,6 +96,7 @@ func (p *program) onNode(path string, f *clusterFlags, flags *pflag.FlagSet, run
 // votersOf are the voters of a cluster, and who follows them.
 type votersOf struct {
 	program *program
+	flags   *clusterFlags
 	asker   *asker
 	row     protocol.DescribeQuorumResponsePartitionData
 }
@@ -256,7 +257,7 @@ func (v *votersOf) listenerOf(id int32) (name, address string, err error) {
 		return "", "", fmt.Errorf("node %d is no broker, so nothing says where it listens: add --listener HOST:PORT", id)
 	}
 	broker := m.Brokers[i]
-	a, err := v.program.connect(net.JoinHostPort(broker.Host, strconv.Itoa(int(broker.Port))))
+	a, err := v.flags.greet(net.JoinHostPort(broker.Host, strconv.Itoa(int(broker.Port))))
 	if err != nil {
 		return "", "", err
 	}

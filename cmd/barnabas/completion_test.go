@@ -31,7 +31,7 @@ try barnabas -x produce
 		t.Fatalf("%v: %s", err, out)
 	}
 	want := []string{
-		strings.Join(places(commands(), "")[0].words(), " "), "topic", "describe delete", "orders other", "--output", "table json", "produce",
+		strings.Join(places(newTrial().root, "")[0].words(), " "), "topic", "describe delete", "orders other", "--output", "table json", "produce",
 	}
 	if got := strings.Split(strings.TrimSpace(string(out)), "\n"); strings.Join(got, "\n") != strings.Join(want, "\n") {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
@@ -40,8 +40,11 @@ try barnabas -x produce
 
 // TestCompletionKnowsEveryCommand: a command or a flag is in all three scripts.
 func TestCompletionKnowsEveryCommand(t *testing.T) {
-	all := places(commands(), "")
-	for name, script := range map[string]string{"bash": completionBash(all), "zsh": completionZsh(all), "fish": completionFish(all)} {
+	all := places(newTrial().root, "")
+	for _, name := range []string{"bash", "zsh", "fish"} {
+		p := newTrial()
+		p.guarded([]string{"completion", name})
+		script := p.out.String()
 		for _, x := range all {
 			if x.path != "" && !strings.Contains(script, x.path) {
 				t.Errorf("%s does not know %s", name, x.path)

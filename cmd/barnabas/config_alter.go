@@ -1,9 +1,9 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"strings"
-	"unicode"
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -69,7 +69,7 @@ const (
 func (p *program) alterConfigs(path string, s *session, of resource, configs []kadm.AlterConfig, dry bool, names []string) int {
 	answer, err := requestAlteration(s, of, configs, dry, names)
 	if err != nil {
-		return p.failed(path, p.unserved(err, "IncrementalAlterConfigs"))
+		return p.failed(path, unserved(err, "IncrementalAlterConfigs"))
 	}
 	kind := [...]string{"topic ", "group ", "broker "}[of]
 	code := exitDone
@@ -107,12 +107,52 @@ func requestAlteration(s *session, of resource, configs []kadm.AlterConfig, dry 
 	return s.admin.AlterBrokerConfigs(s.ctx, configs, ids...)
 }
 
-// nameIn returns the beginning of a word that may be a setting's name. Behind it may stand a password, which no message should show.
-func nameIn(word string) string {
-	for i, r := range word {
-		if !strings.ContainsRune(".-_", r) && !unicode.IsLetter(r) && !unicode.IsDigit(r) {
-			return word[:i] + "…"
+const configAlterHelp = `It changes settings of topics (--topic), of groups (--group), of brokers (--broker), or of all brokers (--all-brokers), while they run.
+A group need not be there yet.
+
+Exit codes: 0 all were changed, 1 at least one was not (stderr says which and why), 2 wrong usage.
+`
+
+func prepareConfigAlter(p *program, flags *pflag.FlagSet) func() int {
+	const path = "barnabas config alter"
+	var f clusterFlags
+	var of resourceFlags
+	var change configChange
+	f.declareBrokers(p, flags)
+	of.declare(flags)
+	everyBroker := flags.Bool("all-brokers", false, "of all brokers")
+	change.declare(flags)
+	return func() int {
+		known := func(string) error { return nil } // the brokers know what they have
+		switch {
+		case len(of.topics) > 0:
+			known = knownTopicSetting
+		case len(of.groups) > 0:
+			known = knownGroupSetting
 		}
+		configs, err := change.alterations(known)
+		if err = errors.Join(f.check(), of.check(), err); err != nil {
+			return p.misused(path, err)
+		}
+		switch named := len(of.topics) + len(of.groups) + len(of.brokers); {
+		case named == 0 && !*everyBroker:
+			return p.misused(path, usagef("say whose settings: --topic NAME, --group NAME, --broker N or --all-brokers"))
+		case named > 0 && *everyBroker:
+			return p.misused(path, usagef("--all-brokers goes alone"))
+		case len(configs) == 0:
+			return p.misused(path, usagef("say what to change: --set key=value or --unset key"))
+		}
+		s, err := f.open()
+		if err != nil {
+			return p.failed(path, err)
+		}
+		defer s.close()
+		switch {
+		case len(of.topics) > 0:
+			return p.alterConfigs(path, s, topicResource, configs, change.dry, of.topics)
+		case len(of.groups) > 0:
+			return p.alterConfigs(path, s, groupResource, configs, change.dry, of.groups)
+		}
+		return p.alterConfigs(path, s, brokerResource, configs, change.dry, of.brokers)
 	}
-	return word
 }

@@ -25,12 +25,6 @@ With --output json there is an object a line, with all places the value could co
 Exit codes: 0 done, 1 could not be asked, 2 wrong usage.
 `
 
-const configAlterHelp = `It changes settings of topics (--topic), of groups (--group), of brokers (--broker), or of all brokers (--all-brokers), while they run.
-A group need not be there yet.
-
-Exit codes: 0 all were changed, 1 at least one was not (stderr says which and why), 2 wrong usage.
-`
-
 // resourceFlags say whose settings are meant.
 type resourceFlags struct{ topics, groups, brokers []string }
 
@@ -76,7 +70,7 @@ func prepareConfigDescribe(p *program, flags *pflag.FlagSet) func() int {
 		if err := errors.Join(f.check(), of.check()); err != nil {
 			return p.misused(path, err)
 		}
-		s, err := p.open(&f)
+		s, err := f.open()
 		if err != nil {
 			return p.failed(path, err)
 		}
@@ -142,14 +136,6 @@ func describeConfigs(s *session, of *resourceFlags) ([]settingRow, error) {
 		rows = append(rows, settingRows(&answer[i], of)...)
 	}
 	return rows, nil
-}
-
-// unknownBroker puts the client's error about a --broker that is not there into words for who gave it.
-func unknownBroker(err error) error {
-	if strings.HasSuffix(err.Error(), "unknown broker") {
-		return errors.New("there is no such broker: barnabas cluster status shows their numbers")
-	}
-	return err
 }
 
 func settingRows(told *kadm.ResourceConfig, of *resourceFlags) []settingRow {
@@ -220,48 +206,4 @@ func showSettings(rows []settingRow, asJSON bool) string {
 	}
 	_ = table.Flush()
 	return b.String()
-}
-
-func prepareConfigAlter(p *program, flags *pflag.FlagSet) func() int {
-	const path = "barnabas config alter"
-	var f clusterFlags
-	var of resourceFlags
-	var change configChange
-	f.declareBrokers(p, flags)
-	of.declare(flags)
-	everyBroker := flags.Bool("all-brokers", false, "of all brokers")
-	change.declare(flags)
-	return func() int {
-		known := func(string) error { return nil } // the brokers know what they have
-		switch {
-		case len(of.topics) > 0:
-			known = knownTopicSetting
-		case len(of.groups) > 0:
-			known = knownGroupSetting
-		}
-		configs, err := change.alterations(known)
-		if err = errors.Join(f.check(), of.check(), err); err != nil {
-			return p.misused(path, err)
-		}
-		switch named := len(of.topics) + len(of.groups) + len(of.brokers); {
-		case named == 0 && !*everyBroker:
-			return p.misused(path, usagef("say whose settings: --topic NAME, --group NAME, --broker N or --all-brokers"))
-		case named > 0 && *everyBroker:
-			return p.misused(path, usagef("--all-brokers goes alone"))
-		case len(configs) == 0:
-			return p.misused(path, usagef("say what to change: --set key=value or --unset key"))
-		}
-		s, err := p.open(&f)
-		if err != nil {
-			return p.failed(path, err)
-		}
-		defer s.close()
-		switch {
-		case len(of.topics) > 0:
-			return p.alterConfigs(path, s, topicResource, configs, change.dry, of.topics)
-		case len(of.groups) > 0:
-			return p.alterConfigs(path, s, groupResource, configs, change.dry, of.groups)
-		}
-		return p.alterConfigs(path, s, brokerResource, configs, change.dry, of.brokers)
-	}
 }

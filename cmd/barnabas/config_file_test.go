@@ -21,7 +21,7 @@ func TestSettingsFilesOfOthers(t *testing.T) {
 		if err := os.WriteFile(path, []byte(file), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		p := newTrial()
+		p := newStartTrial()
 		code := p.guarded([]string{"config", "show", "--given", "--output", "json", "--config", path})
 		if want := `{"setting":"num.partitions","value":"3","origin":"` + path + ` line 1"}` + "\n"; code != 0 || p.out.String() != want {
 			t.Errorf("%s: exit %d, %s", name, code, p.out.String())

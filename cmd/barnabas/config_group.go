@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -67,13 +68,6 @@ func alterGroupConfigs(s *session, configs []kadm.AlterConfig, dry bool, groups 
 	return all, nil
 }
 
-func orNothing(text *string) string {
-	if text == nil {
-		return ""
-	}
-	return *text
-}
-
 func knownGroupSetting(name string) error {
 	var all []string
 	for _, row := range config.GroupRows() {
@@ -87,4 +81,26 @@ func knownGroupSetting(name string) error {
 		hint = "; the nearest is consumer." + name
 	}
 	return usagef("there is no setting of groups %s%s", name, hint)
+}
+
+// Members of a share group take records of the same partitions, as from a queue. A record is done when it was printed.
+
+const startOfShares = "share.auto.offset.reset"
+
+// setStartOfShares has a share group begin there; "": where groups without that setting begin.
+func (s *session) setStartOfShares(group, start string) error {
+	change := kadm.AlterConfig{Op: kadm.SetConfig, Name: startOfShares, Value: &start}
+	if start == "" {
+		change = kadm.AlterConfig{Op: kadm.DeleteConfig, Name: startOfShares}
+	}
+	answers, err := alterGroupConfigs(s, []kadm.AlterConfig{change}, false, []string{group})
+	if err != nil {
+		return err
+	}
+	for _, answer := range answers {
+		if answer.Err != nil {
+			return fmt.Errorf("%s of group %s: %w", startOfShares, group, refusal(answer.Err, answer.ErrMessage))
+		}
+	}
+	return nil
 }

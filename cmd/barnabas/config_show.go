@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"text/tabwriter"
@@ -38,36 +37,6 @@ func prepareConfigShow(p *program, flags *pflag.FlagSet) func() int {
 		settings = settings.AmongVoters(len(settings.Voters()))
 		return p.print(showConfig(settings.All(), *origin, *given, *output == "json"))
 	}
-}
-
-// settings reads what a start would run with. nil: the reason was told, and there is an exit code.
-func (p *program) settings(path string, f startFlags) (*config.Settings, []config.Warning, int) {
-	pairs, err := f.pairs(p.environ)
-	var wrong errUsage
-	switch {
-	case errors.As(err, &wrong):
-		return nil, nil, p.misused(path, err)
-	case err != nil:
-		return nil, nil, p.failed(path, err)
-	}
-	settings, warnings, err := config.Parse(pairs)
-	if err != nil {
-		return nil, nil, p.misused(path, err)
-	}
-	return settings, append(warnings, p.surprises(settings)...), exitDone
-}
-
-// surprises are what is no error, and not what whoever comes from a cluster of Kafka's expects.
-func (p *program) surprises(settings *config.Settings) []config.Warning {
-	warnings := warnOfJAASFile(settings, p.environ)
-	if w := config.WarnOfKafkas(p.environ); w != "" {
-		warnings = append(warnings, w)
-	}
-	if n := settings.Int("default.replication.factor"); n > 1 && len(settings.Voters()) == 0 && len(settings.List("controller.quorum.bootstrap.servers")) == 0 {
-		warnings = append(warnings, config.Warning(fmt.Sprintf(
-			"default.replication.factor=%d, and there is one broker: no topic comes into being unless its maker asks for one replica; set it to 1", n)))
-	}
-	return warnings
 }
 
 func showConfig(all []config.Setting, origin, given, asJSON bool) string {

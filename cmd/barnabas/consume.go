@@ -95,9 +95,6 @@ func prepareConsume(p *program, flags *pflag.FlagSet) func() int {
 	}
 }
 
-// isPattern says whether the word has characters that no topic's name has, but a pattern of names.
-func isPattern(topic string) bool { return strings.ContainsAny(topic, "*?+^$|()[]{}\\") }
-
 // appender writes records as the flags want them.
 func (f *consumeFlags) appender() (func(b []byte, r *kgo.Record) []byte, error) {
 	if f.json() {
@@ -162,7 +159,7 @@ func (p *program) consume(f consumeFlags, topics []string) int {
 	} else {
 		options = append(options, more...)
 	}
-	s, err := p.open(&f.clusterFlags, options...)
+	s, err := f.open(options...)
 	if err != nil {
 		return p.failed(consumePath, err)
 	}
@@ -172,7 +169,7 @@ func (p *program) consume(f consumeFlags, topics []string) int {
 		return p.failed(consumePath, err)
 	}
 	c := &consumption{
-		session: s, flags: &f, show: show, out: newOutput(p), meter: p.newMeter("records"),
+		session: s, flags: &f, show: show, out: p.newOutput(), meter: p.newMeter("records"),
 		contact: contact{p: p, heard: heard, leads: s.leader, reads: m},
 	}
 	switch {

@@ -3,16 +3,10 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
-
-// Members of a share group take records of the same partitions, as from a queue. A record is done when it was printed.
-
-const startOfShares = "share.auto.offset.reset"
 
 // shareOptions are those of a client that reads as a member of a share group.
 func shareOptions(f *consumeFlags, w *where) ([]kgo.Opt, error) {
@@ -44,24 +38,6 @@ func (c *consumption) beginShares(begin begin) error {
 		}
 	}
 	return c.session.setStartOfShares(c.flags.share, "earliest")
-}
-
-// setStartOfShares has a share group begin there; "": where groups without that setting begin.
-func (s *session) setStartOfShares(group, start string) error {
-	change := kadm.AlterConfig{Op: kadm.SetConfig, Name: startOfShares, Value: &start}
-	if start == "" {
-		change = kadm.AlterConfig{Op: kadm.DeleteConfig, Name: startOfShares}
-	}
-	answers, err := alterGroupConfigs(s, []kadm.AlterConfig{change}, false, []string{group})
-	if err != nil {
-		return err
-	}
-	for _, answer := range answers {
-		if answer.Err != nil {
-			return fmt.Errorf("%s of group %s: %w", startOfShares, group, refusal(answer.Err, answer.ErrMessage))
-		}
-	}
-	return nil
 }
 
 // readShared prints records as a member of a share group until there is a reason to end. What it has not printed goes to others.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -167,3 +168,29 @@ func (w *where) bounds(s *session, partitions map[string][]int32, say func(strin
 	}
 	return found, nil
 }
+
+// parsePartitions reads words as TOPIC or TOPIC:PARTITION. No partitions are all of them.
+func parsePartitions(words []string) (map[string][]int32, error) {
+	all := make(map[string][]int32)
+	for _, word := range words {
+		topic, number, only := strings.Cut(word, ":")
+		if topic == "" {
+			return nil, usagef("--topic %q names no topic: write TOPIC or TOPIC:PARTITION", word)
+		}
+		if !only {
+			all[topic] = nil
+			continue
+		}
+		n, err := strconv.ParseInt(number, 10, 32)
+		if err != nil || n < 0 {
+			return nil, usagef("--topic %q: %q is no partition", word, number)
+		}
+		if of, whole := all[topic]; !whole || of != nil {
+			all[topic] = append(all[topic], int32(n))
+		}
+	}
+	return all, nil
+}
+
+// isPattern says whether the word has characters that no topic's name has, but a pattern of names.
+func isPattern(topic string) bool { return strings.ContainsAny(topic, "*?+^$|()[]{}\\") }

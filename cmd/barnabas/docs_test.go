@@ -165,7 +165,7 @@ func TestDocsNameCommandsAndFlagsThatExist(t *testing.T) {
 // understands says what the program does not know of a command line. Placeholders stand for any value.
 func understands(line string) error {
 	words := regexp.MustCompile(`'[^']*'|"[^"]*"|\S+`).FindAllString(line, -1)
-	at := commands()
+	at := newTrial().root
 	for len(at.below) > 0 && len(words) > 0 && !strings.HasPrefix(words[0], "-") {
 		next := at.find(words[0])
 		if next == nil {
@@ -199,7 +199,7 @@ func TestDocsNameDefaults(t *testing.T) {
 	for _, r := range config.TopicRows() {
 		rows[r.Name] = r.Default
 	}
-	for _, at := range places(commands(), "") {
+	for _, at := range places(newTrial().root, "") {
 		if c := at.command; c.prepare != nil {
 			flags := newFlags(c)
 			c.prepare(&program{}, flags)

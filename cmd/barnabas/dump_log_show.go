@@ -61,8 +61,6 @@ func bytesText(p []byte) string {
 	return strconv.QuoteToASCII(string(p))
 }
 
-func notPrinted(r rune) bool { return !strconv.IsPrint(r) || r == utf8.RuneError }
-
 // showItemJSON writes an item as an object in a line, its fields in their order.
 func showItemJSON(to io.Writer, i storage.Item) error {
 	fields := append([]storage.Field{{Name: "item", Value: i.Kind}}, i.Fields...)

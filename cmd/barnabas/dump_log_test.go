@@ -9,7 +9,7 @@ import (
 
 // dumped runs dump-log in this process.
 func dumped(words ...string) (out, talk string, code int) {
-	p := newTrial()
+	p := newHarness(dumpLogCommand())
 	code = p.guarded(append([]string{"dump-log"}, words...))
 	return p.out.String(), p.talk.String(), code
 }
@@ -42,7 +42,7 @@ func TestDumpLogOfNoSuchFile(t *testing.T) {
 			t.Errorf("%v: exit %d\n%s%s", c.words, code, out, talk)
 		}
 	}
-	p := newTrial()
+	p := newHarness(dumpLogCommand())
 	p.stdout = fullDisk{}
 	if code := p.guarded([]string{"dump-log", good}); code != 1 || p.talk.String() != "barnabas: no space\n" {
 		t.Errorf("exit %d: %s", code, p.talk.String())

@@ -25,3 +25,5 @@ func escapeControls(text string) string {
 	}
 	return b.String()
 }
+
+func notPrinted(r rune) bool { return !strconv.IsPrint(r) || r == utf8.RuneError }

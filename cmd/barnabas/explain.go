@@ -73,3 +73,16 @@ func explainCode(b *strings.Builder, c codes.Code, asJSON bool) {
 		fmt.Fprintf(b, "  %-8s %s\n", line[0], line[1])
 	}
 }
+
+// explainCommand returns the "explain" command.
+func explainCommand() *command {
+	return &command{
+		name:      "explain",
+		short:     "say what an error code means, and what to do",
+		usage:     "[CODE...] [flags]",
+		long:      explainHelp,
+		arguments: true,
+		negative:  true,
+		prepare:   prepareExplain,
+	}
+}

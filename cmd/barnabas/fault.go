@@ -195,3 +195,42 @@ func prepareFaultWhere(p *program, flags *pflag.FlagSet) func() int {
 		return p.print(b.String())
 	}
 }
+
+// faultCommand returns the "fault" command and its subcommands.
+func faultCommand() *command {
+	return &command{
+		name:  "fault",
+		short: "make a broker fail that was started with --faults",
+		below: []*command{
+			{
+				name:      "add",
+				short:     "make requests, brokers or disks fail",
+				usage:     "FAULT... [flags]",
+				long:      faultAddHelp,
+				arguments: true,
+				prepare:   prepareFaultAdd,
+			},
+			{
+				name:    "list",
+				short:   "show the faults, and how often each happened",
+				usage:   "[flags]",
+				long:    faultListHelp,
+				prepare: prepareFaultList,
+			},
+			{
+				name:    "clear",
+				short:   "end all faults",
+				usage:   "[flags]",
+				long:    faultClearHelp,
+				prepare: prepareFaultClear,
+			},
+			{
+				name:    "where",
+				short:   "show where a test asks for faults over HTTP",
+				usage:   "[flags]",
+				long:    faultWhereHelp,
+				prepare: prepareFaultWhere,
+			},
+		},
+	}
+}

@@ -36,7 +36,7 @@ func (p *program) deleteGroups(f *clusterFlags, groups []string, yes bool) int {
 	if err := p.confirm(yes, "delete "+strings.Join(groups, ", ")+" and the offsets that they committed?"); err != nil {
 		return p.misused(groupDeletePath, err)
 	}
-	s, err := p.open(f)
+	s, err := f.open()
 	if err != nil {
 		return p.failed(groupDeletePath, err)
 	}
@@ -60,7 +60,7 @@ type committedView struct {
 
 // deleteOffsets shows what the groups have committed for these partitions, asks, and deletes it.
 func (p *program) deleteOffsets(f *clusterFlags, groups []string, wanted map[string][]int32, yes bool) int {
-	s, err := p.open(f)
+	s, err := f.open()
 	if err != nil {
 		return p.failed(groupDeletePath, err)
 	}
@@ -106,6 +106,12 @@ func (p *program) deleteOffsets(f *clusterFlags, groups []string, wanted map[str
 	return code
 }
 
+// groupPartition identifies a partition. Partition -1 stands for the whole topic.
+type groupPartition struct {
+	topic     string
+	partition int32
+}
+
 // committedIn returns what a group has committed for the partitions, in order. A topic or partition without any is an error.
 func (s *session) committedIn(group string, wanted map[string][]int32) ([]committedView, error) {
 	committed, err := s.admin.FetchOffsets(s.ctx, group)
@@ -113,21 +119,21 @@ func (s *session) committedIn(group string, wanted map[string][]int32) ([]commit
 		return nil, err
 	}
 	var rows []committedView
-	found := make(map[partitionOf]bool)
+	found := make(map[groupPartition]bool)
 	for _, o := range committed.Sorted() {
 		partitions, named := wanted[o.Topic]
 		if named && o.Err == nil && (len(partitions) == 0 || slices.Contains(partitions, o.Partition)) {
 			rows = append(rows, committedView{group, o.Topic, o.Partition, o.At})
-			found[partitionOf{o.Topic, o.Partition}], found[partitionOf{o.Topic, -1}] = true, true
+			found[groupPartition{o.Topic, o.Partition}], found[groupPartition{o.Topic, -1}] = true, true
 		}
 	}
 	var missing []string
 	for _, topic := range slices.Sorted(maps.Keys(wanted)) {
-		if len(wanted[topic]) == 0 && !found[partitionOf{topic, -1}] {
+		if len(wanted[topic]) == 0 && !found[groupPartition{topic, -1}] {
 			missing = append(missing, topic)
 		}
 		for _, n := range wanted[topic] {
-			if !found[partitionOf{topic, n}] {
+			if !found[groupPartition{topic, n}] {
 				missing = append(missing, fmt.Sprintf("%s[%d]", topic, n))
 			}
 		}
@@ -154,3 +160,15 @@ func showCommitted(rows []committedView, asJSON bool) string {
 	_ = table.Flush()
 	return b.String()
 }
+
+const groupDeleteHelp = `A group with members can't be deleted: end them first. On a terminal it asks first. Elsewhere it wants --yes.
+
+With --topic the group stays, and only the offsets that it has committed for these topics are deleted. The command shows them first. Use
+it for topics that the group no longer reads, since they would count as lag for ever. Members may go on reading other topics.
+
+  barnabas group delete billing                       delete the group
+  barnabas group delete billing --topic orders        delete what it committed for orders
+  barnabas group delete billing --topic orders:3      … for partition 3
+
+Exit codes: 0 all were deleted, 1 at least one was not (stderr says which and why), 2 wrong usage.
+`

@@ -109,3 +109,58 @@ func (s *session) streamsGroup(name string) (*groupView, map[string]map[int32]re
 	}
 	return &groupView{Group: name, State: d.State, Protocol: "streams", Coordinator: coordinator, Members: len(d.Members), subscribes: true}, readers, nil
 }
+
+func (s *session) classicGroup(name string) (*groupView, map[string]map[int32]reader, error) {
+	described, err := s.admin.DescribeGroups(s.ctx, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	d := described[name]
+	if d.Err != nil {
+		return nil, nil, d.Err
+	}
+	if d.State == "Dead" { // what older versions say of a group that is not there
+		return nil, nil, kerr.GroupIDNotFound
+	}
+	readers := make(map[string]map[int32]reader)
+	for _, m := range d.Members {
+		if assigned, is := m.Assigned.AsConsumer(); is {
+			for _, t := range assigned.Topics {
+				addReader(readers, t.Topic, t.Partitions, reader{m.MemberID, m.ClientID, strings.TrimPrefix(m.ClientHost, "/")})
+			}
+		}
+	}
+	return &groupView{
+		Group: name, State: d.State, Protocol: "classic", Coordinator: d.Coordinator.NodeID, Members: len(d.Members),
+		subscribes: d.ProtocolType == "consumer",
+	}, readers, nil
+}
+
+func (s *session) newGroup(name string) (*groupView, map[string]map[int32]reader, error) {
+	described, err := s.admin.DescribeConsumerGroups(s.ctx, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	d := described[name]
+	if d.Err != nil {
+		return nil, nil, d.Err
+	}
+	readers := make(map[string]map[int32]reader)
+	for _, m := range d.Members {
+		for topic, partitions := range m.Assignment {
+			for n := range partitions {
+				addReader(readers, topic, []int32{n}, reader{m.MemberID, m.ClientID, strings.TrimPrefix(m.ClientHost, "/")})
+			}
+		}
+	}
+	return &groupView{Group: name, State: d.State, Protocol: "consumer", Coordinator: d.Coordinator.NodeID, Members: len(d.Members), subscribes: true}, readers, nil
+}
+
+func addReader(all map[string]map[int32]reader, topic string, partitions []int32, who reader) {
+	if all[topic] == nil {
+		all[topic] = make(map[int32]reader)
+	}
+	for _, n := range partitions {
+		all[topic][n] = who
+	}
+}

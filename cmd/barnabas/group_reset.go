@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 
@@ -44,14 +43,14 @@ func prepareGroupReset(p *program, flags *pflag.FlagSet) func() int {
 			err = usagef("name one group")
 		}
 		if err != nil {
-			return p.misused(groupResetPath, errUsage{strings.ReplaceAll(err.Error(), "--offset", "--to")})
+			return p.misused(groupResetPath, usagef("%s", strings.ReplaceAll(err.Error(), "--offset", "--to")))
 		}
 		return p.resetGroup(&f, flags.Arg(0), where, wanted, *dry, *yes)
 	}
 }
 
 func (p *program) resetGroup(f *clusterFlags, group string, to begin, wanted map[string][]int32, dry, yes bool) int {
-	s, err := p.open(f)
+	s, err := f.open()
 	if err != nil {
 		return p.failed(groupResetPath, err)
 	}
@@ -119,29 +118,6 @@ func (s *session) partitionsToReset(g *groupView, wanted map[string][]int32) (ma
 	}
 	if len(all) == 0 {
 		return nil, fmt.Errorf("group %s has no offsets yet: name topics with --topic", g.Group)
-	}
-	return all, nil
-}
-
-// parsePartitions reads words as TOPIC or TOPIC:PARTITION. No partitions are all of them.
-func parsePartitions(words []string) (map[string][]int32, error) {
-	all := make(map[string][]int32)
-	for _, word := range words {
-		topic, number, only := strings.Cut(word, ":")
-		if topic == "" {
-			return nil, usagef("--topic %q names no topic: write TOPIC or TOPIC:PARTITION", word)
-		}
-		if !only {
-			all[topic] = nil
-			continue
-		}
-		n, err := strconv.ParseInt(number, 10, 32)
-		if err != nil || n < 0 {
-			return nil, usagef("--topic %q: %q is no partition", word, number)
-		}
-		if of, whole := all[topic]; !whole || of != nil {
-			all[topic] = append(all[topic], int32(n))
-		}
 	}
 	return all, nil
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"text/tabwriter"
@@ -27,7 +28,7 @@ func showGroups(groups []kadm.ListedGroup, protocols map[string]string, asJSON b
 		if asJSON {
 			writeJSON(&b, jsonGroup{g.Group, g.State, g.ProtocolType, protocols[g.Group], g.Coordinator})
 		} else {
-			fmt.Fprintf(table, "%s\t%s\t%s\t%d\n", plainWord(g.Group), g.State, wordOr(protocols[g.Group], "-"), g.Coordinator)
+			fmt.Fprintf(table, "%s\t%s\t%s\t%d\n", plainWord(g.Group), g.State, cmp.Or(protocols[g.Group], "-"), g.Coordinator)
 		}
 	}
 	_ = table.Flush()
@@ -46,25 +47,9 @@ func (g *groupView) show(b *strings.Builder, asJSON bool) {
 		fmt.Fprintln(table, "  TOPIC\tPARTITION\tCOMMITTED\tEND\tLAG\tMEMBER\tHOST")
 		for _, p := range g.Partitions {
 			fmt.Fprintf(table, "  %s\t%d\t%s\t%s\t%d\t%s\t%s\n", p.Topic, p.Partition, numberOr(p.Committed, "-"), numberOr(p.End, "-"), p.Lag,
-				wordOr(plainWord(p.Member), "-"), wordOr(plainWord(p.Host), "-"))
+				cmp.Or(plainWord(p.Member), "-"), cmp.Or(plainWord(p.Host), "-"))
 		}
 		_ = table.Flush()
 	}
 	fmt.Fprintln(b)
-}
-
-func wordOr(word, otherwise string) string {
-	if word == "" {
-		return otherwise
-	}
-	return word
-}
-
-// plainWord is a name that a client chose, safe to show on a terminal: quoted if it has anything but letters, digits and signs.
-func plainWord(name string) string {
-	quoted := fmt.Sprintf("%q", name)
-	if quoted == `"`+name+`"` && !strings.ContainsAny(name, " \t") {
-		return name
-	}
-	return quoted
 }

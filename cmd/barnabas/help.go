@@ -3,11 +3,8 @@ package main
 import (
 	"fmt"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/pflag"
-
-	"barnabas/core/config"
 )
 
 // helpOf explains a command. flags may be nil.
@@ -35,20 +32,20 @@ func helpOf(c *command, path string, flags *pflag.FlagSet) string {
 	return b.String()
 }
 
-func prepareHelp(p *program, flags *pflag.FlagSet) func() int {
+func prepareHelp(p *program, flags *pflag.FlagSet, topics map[string]func() string) func() int {
 	return func() int {
 		words := flags.Args()
-		if len(words) == 1 && words[0] == "settings" {
-			return p.print(settingsHelp())
+		if len(words) == 1 && topics[words[0]] != nil {
+			return p.print(topics[words[0]]())
 		}
-		at, path := commands(), "barnabas"
+		at, path := p.root, "barnabas"
 		for _, word := range words {
 			next := at.find(word)
 			switch {
 			case len(at.below) == 0:
 				return p.misused("barnabas help", usagef("%s has no commands below it", path))
 			case next == nil:
-				return p.misused("barnabas help", unknownCommand(at, path, word))
+				return p.misused("barnabas help", unknownCommand(p.root, at, path, word))
 			}
 			at, path = next, path+" "+word
 		}
@@ -61,22 +58,13 @@ func prepareHelp(p *program, flags *pflag.FlagSet) func() int {
 	}
 }
 
-// settingsHelp lists the table of settings.
-func settingsHelp() string {
-	var b strings.Builder
-	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "SETTING\tDEFAULT\tMEANING")
-	for _, row := range config.Rows() {
-		name := row.Name
-		if row.Alias != "" {
-			name += " (" + row.Alias + ")"
-		}
-		shown := row.Default
-		if len(shown) > 32 {
-			shown = shown[:29] + "..."
-		}
-		fmt.Fprintf(table, "%s\t%s\t%s\n", name, shown, row.Meaning)
+// helpCommand returns the "help" command. topics are help pages that do not belong to a command.
+func helpCommand(topics map[string]func() string) *command {
+	return &command{
+		name:      "help",
+		short:     "explain a command, or the settings (help settings)",
+		usage:     "[COMMAND...]",
+		arguments: true,
+		prepare:   func(p *program, flags *pflag.FlagSet) func() int { return prepareHelp(p, flags, topics) },
 	}
-	_ = table.Flush()
-	return b.String()
 }

@@ -14,7 +14,7 @@ func TestSystemdIsToldThatTheBrokerIsReady(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer socket.Close()
-	p := newTrial()
+	p := newStartTrial()
 	p.environ = []string{"NOTIFY_SOCKET=" + path}
 	p.serve = func(s site, _ <-chan struct{}) error { return s.ready(started{addresses: []string{"localhost:1"}}) }
 	if code := p.guarded([]string{"start"}); code != exitDone {
@@ -28,7 +28,7 @@ func TestSystemdIsToldThatTheBrokerIsReady(t *testing.T) {
 }
 
 func TestABrokerThatCannotTellSystemdSaysSo(t *testing.T) {
-	p := newTrial()
+	p := newStartTrial()
 	p.environ = []string{"NOTIFY_SOCKET=" + filepath.Join(t.TempDir(), "nobody")}
 	p.serve = func(s site, _ <-chan struct{}) error { return s.ready(started{addresses: []string{"localhost:1"}}) }
 	if code := p.guarded([]string{"start"}); code != exitFailed || !strings.Contains(p.talk.last(), "could not tell systemd") {

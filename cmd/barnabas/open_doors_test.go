@@ -33,7 +33,7 @@ func TestAnOpenBrokerIsWarnedOf(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, s := newTrial(), site{settings: settings}
+		p, s := newStartTrial(), site{settings: settings}
 		addresses := []string{c.address}
 		p.logbook(settings).warnOfOpenDoors(started{addresses: addresses, closed: s.closed(settings.Listeners(), addresses)})
 		said := p.talk.String()

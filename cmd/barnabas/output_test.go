@@ -9,17 +9,17 @@ import (
 // TestMeter shows progress on a terminal, and nothing elsewhere.
 func TestMeter(t *testing.T) {
 	for _, shows := range []bool{true, false} {
-		p := newTrial()
-		p.shows = shows
+		var stderr strings.Builder
+		p := &program{shows: shows, stderr: &stderr}
 		m := p.newMeter("records")
 		m.count(256)
-		if p.talk.String() != "" {
-			t.Errorf("short work shows its progress: %q", p.talk.String())
+		if stderr.String() != "" {
+			t.Errorf("short work shows its progress: %q", stderr.String())
 		}
 		m.next = time.Time{}
 		m.count(512)
 		m.end()
-		got := p.talk.String()
+		got := stderr.String()
 		if shows != strings.HasPrefix(got, "\r512 records, ") || shows != strings.HasSuffix(got, " \r") || !shows && got != "" {
 			t.Errorf("terminal %t: %q", shows, got)
 		}

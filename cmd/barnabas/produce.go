@@ -155,12 +155,12 @@ func (p *program) produce(f produceFlags, topic string) int {
 		defer file.Close()
 		input.from = file
 	}
-	s, err := p.open(&f.clusterFlags, options...)
+	s, err := f.open(options...)
 	if err != nil {
 		return p.failed(producePath, err)
 	}
 	defer s.close()
-	to, err := p.newSender(&f, s, topic, options)
+	to, err := newSender(&f, s, topic, options)
 	if err != nil {
 		return p.failed(producePath, err)
 	}

@@ -15,13 +15,13 @@ type sender struct {
 	ctx      context.Context // goes on when the operator asks for the end: what was read is still sent
 }
 
-func (p *program) newSender(f *produceFlags, s *session, topic string, options []kgo.Opt) (*sender, error) {
+func newSender(f *produceFlags, s *session, topic string, options []kgo.Opt) (*sender, error) {
 	to := &sender{session: s, most: mostOf(s, topic), ctx: context.WithoutCancel(s.ctx)}
 	if to.most == 0 || to.most >= int(f.batchBytes) {
 		return to, nil
 	}
 	var err error
-	to.small, err = p.client(&f.clusterFlags, append(options, kgo.ProducerBatchMaxBytes(int32(max(to.most, batchBytesLeast))))...)
+	to.small, err = f.client(append(options, kgo.ProducerBatchMaxBytes(int32(max(to.most, batchBytesLeast))))...)
 	return to, err
 }
 

@@ -32,7 +32,7 @@ type sentReport struct {
 
 // showSent prints where lines went, and names those that failed. Nothing is held back while it waits.
 func (p *program) showSent(f *produceFlags, order <-chan *sending) int {
-	r := &sentReport{p: p, out: newOutput(p)}
+	r := &sentReport{p: p, out: p.newOutput()}
 	meter := p.newMeter("records acknowledged")
 	for on := r.next(order); on != nil; on = r.next(order) {
 		select {

@@ -16,7 +16,7 @@ const produceTimeout = 30 * time.Second
 
 // producing is produce in this process, with somebody at its stdin who can be waited for.
 type producing struct {
-	*trial
+	*harness
 	in    io.Writer     // a write returns when all of it was read
 	end   chan struct{} // closed: the operator asks for the end
 	ended chan int
@@ -25,7 +25,7 @@ type producing struct {
 func startProducing(t *testing.T, b *brokertest.Broker, words ...string) *producing {
 	t.Helper()
 	from, in := io.Pipe()
-	p := &producing{trial: newTrial(), in: in, end: make(chan struct{}), ended: make(chan int, 1)}
+	p := &producing{harness: newHarness(produceCommand()), in: in, end: make(chan struct{}), ended: make(chan int, 1)}
 	p.stdin, p.dial = from, dialTCP
 	p.stop = func() (<-chan struct{}, func()) { return p.end, func() {} }
 	go func() { p.ended <- p.guarded(append([]string{"produce", "topic", "-b", b.Address()}, words...)) }()

@@ -1,65 +1,33 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"io"
 	"net"
+	"os"
+	"path/filepath"
+	"runtime"
 	"strings"
-	"sync"
 	"testing"
-	"time"
 
 	"barnabas/core/mutant"
 	"barnabas/sim"
-	"barnabas/sim/plan"
 )
 
-// trial is a program whose world is in memory.
+// trial is the whole command tree with a fake broker and a fake simulator.
 type trial struct {
-	program
-	out, talk lines
-	given     mutant.ID
-}
-
-// lines is a writer that workers may share.
-type lines struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (l *lines) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.Write(p)
-}
-
-func (l *lines) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.String()
-}
-
-// last is the last line written.
-func (l *lines) last() string {
-	all := strings.Split(strings.TrimSuffix(l.String(), "\n"), "\n")
-	return all[len(all)-1]
+	*harness
+	startRuntime
 }
 
 func newTrial() *trial {
-	t := &trial{}
-	t.program = program{
-		called: "barnabas", stdout: &t.out, stderr: &t.talk,
-		dial:     func(string, time.Duration) (net.Conn, error) { return nil, errors.New("nobody there") },
-		serve:    func(site, <-chan struct{}) error { return nil },
-		stop:     func() (<-chan struct{}, func()) { return nil, func() {} },
+	p := &trial{newHarness(), startRuntime{serve: func(site, <-chan struct{}) error { return nil }}}
+	p.root = commands(&p.startRuntime, &simulator{
 		simulate: func(o sim.Options) sim.Result { return sim.Result{Seed: o.Seed, Virtual: o.Virtual} },
-		rerun:    func(p *plan.Plan, o sim.Options) sim.Result { return sim.Result{Seed: p.Seed, Virtual: p.Virtual} },
 		profiles: func() []sim.Profile { return []sim.Profile{{Name: "swarm", Doc: "all"}, {Name: "calm", Doc: "none"}} },
-		mutants:  true,
-		give:     func(id mutant.ID) { t.given = id },
-	}
-	return t
+		give:     func(mutant.ID) {},
+	})
+	return p
 }
 
 // TestUsage gives wrong and odd words, and shows the code and the first line said.
@@ -193,10 +161,6 @@ func TestPanicIsExitOne(t *testing.T) {
 	}
 }
 
-type fullDisk struct{}
-
-func (fullDisk) Write([]byte) (int, error) { return 0, errors.New("no space") }
-
 func TestUnwritableOutputIsExitOne(t *testing.T) {
 	for _, words := range []string{"version", "sim run", "sim run --output json", "sim mutants", "help"} {
 		p := newTrial()
@@ -204,5 +168,92 @@ func TestUnwritableOutputIsExitOne(t *testing.T) {
 		if code := p.guarded(strings.Fields(words)); code != 1 || !strings.HasSuffix(p.talk.last(), ": no space") {
 			t.Errorf("%s: exit %d: %s", words, code, p.talk.String())
 		}
+	}
+}
+
+// TestStrangers gives addresses where something else answers, or nobody, though connections are taken.
+func TestStrangers(t *testing.T) {
+	t.Parallel()
+	for name, answer := range map[string]func(net.Conn){
+		"it closed the connection": func(conn net.Conn) { _ = conn.Close() },
+		"its answer of 1213486160 bytes is none of Kafka's protocol": func(conn net.Conn) {
+			_, _ = io.WriteString(conn, "HTTP/1.1 400 Bad Request\r\n\r\n")
+		},
+		"no answer": func(net.Conn) {},
+	} {
+		for _, words := range []string{"topic list", "topic create x", "consume x", "produce x"} {
+			t.Run(words+": "+name, func(t *testing.T) {
+				t.Parallel()
+				if name == "no answer" && testing.Short() {
+					t.Skip("waits until the client's patience ends")
+				}
+				listener, err := net.Listen("tcp", "127.0.0.1:0")
+				if err != nil {
+					t.Fatal(err)
+				}
+				t.Cleanup(func() { _ = listener.Close() })
+				go func() {
+					var taken []net.Conn // they stay open as long as somebody has them
+					for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+						taken = append(taken, conn)
+						answer(conn)
+					}
+					runtime.KeepAlive(taken)
+				}()
+				p := newTrial()
+				p.dial = dialTCP
+				address := listener.Addr().String()
+				code := p.guarded(append(strings.Fields(words), "-b", address))
+				if want := address + " takes connections but does not answer as a Kafka broker: " + name; code != 1 || !strings.Contains(p.talk.String(), want) {
+					t.Errorf("exit %d: %s", code, p.talk.String())
+				}
+			})
+		}
+	}
+}
+
+// TestStartClusterRefuses what can't become a cluster, before anything is made.
+func TestStartClusterRefuses(t *testing.T) {
+	single := t.TempDir()
+	if err := os.WriteFile(filepath.Join(single, "meta.properties"), []byte("version=1\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	of3 := t.TempDir()
+	if code := newTrial().guarded(strings.Fields("start --brokers 3 --listen localhost:0 --data " + of3)); code != exitDone {
+		t.Fatalf("creating a cluster directory: exit %d", code)
+	}
+	fresh := filepath.Join(t.TempDir(), "data")
+	for _, c := range []struct {
+		words string
+		code  int
+		want  string
+	}{
+		{"--brokers 0", exitUsage, "--brokers 0: take 1, or 3 to 9"},
+		{"--brokers -3", exitUsage, "--brokers -3: take 1, or 3 to 9"},
+		{"--brokers 2", exitUsage, "--brokers 2: take 1, or 3 to 9"},
+		{"--brokers 10", exitUsage, "--brokers 10: take 1, or 3 to 9"},
+		{"--brokers three", exitUsage, "three"},
+		{"--brokers 3 --listen localhost:0 --listen localhost:0 --data " + fresh, exitUsage, "takes one listener"},
+		{"--brokers 3 --listen :0 --data " + fresh, exitUsage, "advertised.listeners"},
+		{"--brokers 3 --listen localhost:65535 --data " + fresh, exitFailed, "there are no 3 ports from 65535 on"},
+		{"--brokers 3 --listen localhost:0 --data " + single, exitFailed, "is the folder of a single broker"},
+		{"--brokers 5 --listen localhost:0 --data " + of3, exitFailed, "holds a cluster of 3 brokers, not of 5: start it with --brokers 3"},
+		{"--listen localhost:0 --data " + of3, exitFailed, "holds a cluster of 3 brokers: start it with --brokers 3"},
+	} {
+		p := newTrial()
+		p.serve = func(site, <-chan struct{}) error {
+			t.Errorf("%s: it starts", c.words)
+			return nil
+		}
+		if code := p.guarded(strings.Fields("start " + c.words)); code != c.code || !strings.Contains(p.talk.String(), c.want) {
+			t.Errorf("%s: exit %d, want %d and %q\n%s", c.words, code, c.code, c.want, p.talk.String())
+		}
+	}
+	p := newTrial()
+	if code := p.guarded([]string{"doctor", "--data", of3}); code != exitFailed || !strings.Contains(p.talk.String(), "as --data "+filepath.Join(of3, "broker-1")) {
+		t.Errorf("the doctor of a cluster's folder: exit %d\n%s", code, p.talk.String())
+	}
+	if _, err := os.Stat(fresh); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("a refused start left something: %v", err)
 	}
 }

@@ -84,7 +84,7 @@ func prepareQuotaSet(p *program, flags *pflag.FlagSet) func() int {
 		if len(all) == 0 {
 			err = errors.Join(err, usagef("say how much: %s", "--"+strings.Join(quotaWords(), ", --")))
 		}
-		return p.withCluster(path, &f, err, func(s *session) int {
+		return f.withCluster(path, err, func(s *session) int {
 			if err := s.alterQuotas(entity, all); err != nil {
 				return p.failed(path, err)
 			}
@@ -106,7 +106,7 @@ func prepareQuotaRemove(p *program, flags *pflag.FlagSet) func() int {
 				err = errors.Join(err, usagef("%q is no quota; take %s", word, strings.Join(quotaWords(), ", ")))
 			}
 		}
-		return p.withCluster(path, &f, err, func(s *session) int {
+		return f.withCluster(path, err, func(s *session) int {
 			there, err := s.quotasOf(entity)
 			if err != nil {
 				return p.failed(path, err)

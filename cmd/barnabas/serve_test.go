@@ -14,7 +14,7 @@ func TestRealBroker(t *testing.T) {
 	folder := t.TempDir()
 	ready, data := filepath.Join(folder, "ready"), filepath.Join(folder, "data")
 	for range 2 {
-		first, stop, ended := newTrial(), make(chan struct{}), make(chan int)
+		first, stop, ended := newStartTrial(), make(chan struct{}), make(chan int)
 		isReady := make(chan struct{})
 		first.stop = func() (<-chan struct{}, func()) { return stop, func() {} }
 		first.serve = func(s site, stop <-chan struct{}) error {
@@ -59,7 +59,7 @@ func TestRealBroker(t *testing.T) {
 // refused starts a broker that can't start and has a reason.
 func refused(t *testing.T, reason string, flags ...string) {
 	t.Helper()
-	p := newTrial()
+	p := newStartTrial()
 	p.serve = serve
 	if code := p.guarded(append([]string{"start"}, flags...)); code != 1 || !strings.Contains(p.talk.last(), reason) {
 		t.Errorf("%v: exit %d, %s\nwant the reason: %s", flags, code, p.talk.last(), reason)

@@ -30,7 +30,7 @@ printed, with the one before.
 Exit codes: 0 both ran alike, 6 they did not, 2 wrong usage, 1 anything else.
 `
 
-func prepareSimDiverge(p *program, flags *pflag.FlagSet) func() int {
+func prepareSimDiverge(p *runner, flags *pflag.FlagSet) func() int {
 	c := campaign{seeds: 1, profile: defaultProfile}
 	f := simFlags{set: flags}
 	flags.Uint64Var(&c.first, "seed", 1, "run this seed; or name the FILE of a plan instead")
@@ -43,7 +43,7 @@ func prepareSimDiverge(p *program, flags *pflag.FlagSet) func() int {
 		if err != nil {
 			return p.misused(simDivergePath, err)
 		}
-		run := p.divergent(&c)
+		run := newDivergent(&c)
 		if flags.NArg() > 0 {
 			read, code := p.loadPlan(simDivergePath, flags.Args(), false)
 			if read == nil {
@@ -68,7 +68,7 @@ type divergent struct {
 	words []string // after barnabas sim diverge: what makes it
 }
 
-func (p *program) divergent(c *campaign) divergent {
+func newDivergent(c *campaign) divergent {
 	return divergent{
 		plan: sim.Draw(c.options(c.first)), plant: c.plant,
 		words: []string{"--seed", strconv.FormatUint(c.first, 10), "--minutes", minutes(c.virtual), "--profile", c.profile},
@@ -93,7 +93,7 @@ func describeDelivery(row [deliveryBytes]byte) string {
 }
 
 // recordDeliveries writes every delivery of a run, and at last its digest.
-func (p *program) recordDeliveries(run divergent, path string) int {
+func (p *runner) recordDeliveries(run divergent, path string) int {
 	file, err := os.Create(path)
 	if err != nil {
 		return p.failed(simDivergePath, err)
@@ -112,7 +112,7 @@ func (p *program) recordDeliveries(run divergent, path string) int {
 }
 
 // simDiverge runs the other process first, and this one against its record.
-func (p *program) simDiverge(run divergent) int {
+func (p *runner) simDiverge(run divergent) int {
 	folder, err := os.MkdirTemp("", "barnabas-diverge")
 	if err != nil {
 		return p.failed(simDivergePath, err)

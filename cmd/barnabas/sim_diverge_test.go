@@ -14,11 +14,11 @@ import (
 
 // Two runs are alike, unless something is planted: then the first delivery that differs is named, from both.
 func TestDiverge(t *testing.T) {
-	diverge := func(words string) (p *trial, code int) {
-		p = newTrial()
+	diverge := func(words string) (p *simTrial, code int) {
+		p = newSimTrial()
 		p.simulate, p.rerun, p.profiles = sim.Run, sim.RunPlan, sim.Profiles
 		p.another = func(arguments []string) error {
-			child := newTrial()
+			child := newSimTrial()
 			child.rerun, child.profiles = sim.RunPlan, sim.Profiles
 			if code := child.guarded(arguments); code != 0 {
 				t.Fatalf("%v: exit %d, %s", arguments, code, child.talk.String())
@@ -73,10 +73,10 @@ func TestWhatDiverges(t *testing.T) {
 				return sim.Result{Seed: p.Seed, Digest: digest}
 			}
 		}
-		p := newTrial()
+		p := newSimTrial()
 		p.rerun = run(c.here, c.digest)
 		p.another = func(arguments []string) error {
-			child := newTrial()
+			child := newSimTrial()
 			child.rerun = run(c.there, 7)
 			child.guarded(arguments)
 			return nil

@@ -16,7 +16,7 @@ func TestTheHistoryOfARunIsChecked(t *testing.T) {
 	if p, code := realSim("run --seed 3 --minutes 0.05 --profile replicas --history " + path + " --save " + plan); code != 0 {
 		t.Fatalf("exit %d: %s", code, p.talk.String())
 	}
-	p := newTrial()
+	p := newSimTrial()
 	if code := p.guarded([]string{"check", path, "--porcupine", "all"}); code != 0 || !strings.HasSuffix(p.out.String(), ": clean\n") {
 		t.Errorf("exit %d: %s%s", code, p.talk.String(), p.out.String())
 	}
@@ -54,7 +54,7 @@ poll 0 0 30 40 ok from=0 final
 		t.Fatal(err)
 	}
 	folder := t.TempDir()
-	p := newTrial()
+	p := newSimTrial()
 	p.simulate = func(o sim.Options) sim.Result {
 		return sim.Result{
 			Seed: o.Seed, Virtual: o.Virtual, Violations: []sim.Violation{{Invariant: "unseen"}}, History: h, Findings: report.Findings,

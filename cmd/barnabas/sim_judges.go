@@ -18,7 +18,7 @@ type verdict struct {
 }
 
 // simJudges measures one weakness after the other.
-func (p *program) simJudges(m *museum) int {
+func (p *runner) simJudges(m *museum) int {
 	var rows []verdict
 	failed := false
 	p.print(verdictHead)
@@ -29,7 +29,7 @@ func (p *program) simJudges(m *museum) int {
 		}
 		v := verdict{weakness: w, commit: commitOf(debug.ReadBuildInfo), sound: make([]hunt, m.trials), weak: make([]hunt, m.trials)}
 		p.give(e.ID)
-		p.inParallel(m.jobs, m.trials, func(i int) {
+		inParallel(m.jobs, m.trials, func(i int) {
 			h, weak := &v.sound[i], *m
 			weak.class = w.Class()
 			sound := weak

@@ -51,7 +51,7 @@ func (m *museum) world(e mutant.Entry, seed uint64) sim.Options {
 	return o
 }
 
-func prepareSimMuseum(p *program, flags *pflag.FlagSet) func() int {
+func prepareSimMuseum(p *runner, flags *pflag.FlagSet) func() int {
 	m := museum{campaign: campaign{profile: defaultProfile}}
 	f := simFlags{set: flags}
 	flags.IntVar(&m.trials, "trials", 20, "how many trials of each mutant")
@@ -76,7 +76,7 @@ func prepareSimMuseum(p *program, flags *pflag.FlagSet) func() int {
 	}
 }
 
-func (m *museum) check(p *program, f *simFlags) error {
+func (m *museum) check(p *runner, f *simFlags) error {
 	err := errors.Join(f.readMinutes(&m.campaign), f.checkCounts(), p.checkProfile(m.profile), p.readMutant(m.only, &m.campaign))
 	m.jobs = f.jobs
 	switch {
@@ -103,7 +103,7 @@ type hunt struct {
 }
 
 // simMuseum measures one mutant after the other: the switch is one for the whole process.
-func (p *program) simMuseum(m *museum) int {
+func (p *runner) simMuseum(m *museum) int {
 	var rows []exhibit
 	failed := false
 	p.print(exhibitHead)
@@ -114,7 +114,7 @@ func (p *program) simMuseum(m *museum) int {
 		x := exhibit{entry: e, commit: commitOf(debug.ReadBuildInfo)}
 		p.give(e.ID)
 		x.hunts = m.plan(e)
-		p.inParallel(m.jobs, len(x.hunts), func(i int) { p.hunt(m, e, &x.hunts[i]) })
+		inParallel(m.jobs, len(x.hunts), func(i int) { p.hunt(m, e, &x.hunts[i]) })
 		p.give(mutant.None)
 		x.unclean = p.unclean(m, e, x.hunts)
 		for _, h := range x.hunts {
@@ -151,7 +151,7 @@ func (m *museum) plan(e mutant.Entry) []hunt {
 }
 
 // hunt runs seeds until the mutant is found. What the whole history shows says more than a single strange answer.
-func (p *program) hunt(m *museum, e mutant.Entry, h *hunt) {
+func (p *runner) hunt(m *museum, e mutant.Entry, h *hunt) {
 	for h.seeds < m.seeds {
 		o := m.world(e, h.first+h.seeds)
 		o.LedgerOff = h.off
@@ -181,9 +181,9 @@ func (p *program) hunt(m *museum, e mutant.Entry, h *hunt) {
 }
 
 // unclean returns the seeds that found the mutant and are not clean without it. Requires: no mutant is on.
-func (p *program) unclean(m *museum, e mutant.Entry, hunts []hunt) (seeds []uint64) {
+func (p *runner) unclean(m *museum, e mutant.Entry, hunts []hunt) (seeds []uint64) {
 	bad := make([]bool, len(hunts))
-	p.inParallel(m.jobs, len(hunts), func(i int) {
+	inParallel(m.jobs, len(hunts), func(i int) {
 		if h := &hunts[i]; h.oracle != "" {
 			bad[i] = !p.one(m.world(e, h.first+h.seeds-1)).clean()
 		}
@@ -197,7 +197,7 @@ func (p *program) unclean(m *museum, e mutant.Entry, hunts []hunt) (seeds []uint
 }
 
 // inParallel does so many things, some at once, and returns when all are done.
-func (p *program) inParallel(jobs, count int, do func(i int)) {
+func inParallel(jobs, count int, do func(i int)) {
 	next := make(chan int)
 	var workers sync.WaitGroup
 	for range min(jobs, count) {

@@ -3,8 +3,6 @@ package main
 import (
 	"fmt"
 	"maps"
-	"os"
-	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -127,19 +125,6 @@ func writeMuseum(path string, measured []exhibit) error {
 	return rewrite(path, func(text string) (string, error) { return withMuseum(text, measured) })
 }
 
-// rewrite changes the file of --write.
-func rewrite(path string, change func(string) (string, error)) error {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return fmt.Errorf("could not read the file of --write: %w", err)
-	}
-	changed, err := change(string(text))
-	if err != nil {
-		return fmt.Errorf("%s: %w", path, err)
-	}
-	return os.WriteFile(path, []byte(changed), 0o644)
-}
-
 // withMuseum returns the text with the measured rows in the table's region. Other mutants keep the rows they have.
 func withMuseum(text string, measured []exhibit) (string, error) {
 	var order []string
@@ -151,47 +136,4 @@ func withMuseum(text string, measured []exhibit) (string, error) {
 		rows[measured[i].entry.Name] = measured[i].row()
 	}
 	return region{museumBegin, museumEnd, museumHead}.with(text, order, rows)
-}
-
-// region is a table in a document, whose rows begin with a name.
-type region struct{ begin, end, head string }
-
-// with returns the text with these rows in the table, in this order. Names without a new row keep the one they have.
-func (r region) with(text string, order []string, fresh map[string]string) (string, error) {
-	before, rest, opened := strings.Cut(text, r.begin+"\n")
-	old, after, closed := strings.Cut(rest, r.end)
-	if !opened || !closed {
-		return "", fmt.Errorf("there is no region from %s to %s to write the table into", r.begin, r.end)
-	}
-	rows := make(map[string]string)
-	for line := range strings.Lines(old) {
-		if name, _, ok := strings.Cut(strings.TrimPrefix(line, "| "), " | "); ok {
-			rows[name] = line
-		}
-	}
-	maps.Copy(rows, fresh)
-	var table strings.Builder
-	table.WriteString(r.head)
-	for _, name := range order {
-		table.WriteString(rows[name])
-	}
-	return before + r.begin + "\n" + table.String() + r.end + after, nil
-}
-
-// commitOf returns the commit a binary was built from, as far as the build says so.
-func commitOf(read func() (*debug.BuildInfo, bool)) string {
-	info, ok := read()
-	if !ok {
-		return "unknown"
-	}
-	commit, changed := "unknown", ""
-	for _, s := range info.Settings {
-		switch {
-		case s.Key == "vcs.revision":
-			commit = s.Value[:min(7, len(s.Value))]
-		case s.Key == "vcs.modified" && s.Value == "true":
-			changed = " and changes"
-		}
-	}
-	return commit + changed
 }

@@ -14,8 +14,8 @@ import (
 )
 
 // museumOf runs barnabas sim museum on a simulator: find says which violation a seed has with the mutant that is on.
-func museumOf(words string, find func(id mutant.ID, o sim.Options) string) (p *trial, code int) {
-	p = newTrial()
+func museumOf(words string, find func(id mutant.ID, o sim.Options) string) (p *simTrial, code int) {
+	p = newSimTrial()
 	p.simulate = func(o sim.Options) sim.Result {
 		r := sim.Result{Seed: o.Seed}
 		if name := find(p.given, o); name != "" {
@@ -122,7 +122,7 @@ func TestMuseumUsage(t *testing.T) {
 			t.Errorf("%s: exit %d, %s", words, code, p.talk.String())
 		}
 	}
-	p := newTrial()
+	p := newSimTrial()
 	p.mutants = false
 	if code := p.guarded([]string{"sim", "museum"}); code != 2 || !strings.Contains(p.talk.String(), "go build -tags mutants ./cmd/barnabas") {
 		t.Errorf("exit %d, %s", code, p.talk.String())

@@ -25,7 +25,7 @@ type jsonMutant struct {
 	Test      string `json:"test,omitempty"`
 }
 
-func prepareSimMutants(p *program, flags *pflag.FlagSet) func() int {
+func prepareSimMutants(p *runner, flags *pflag.FlagSet) func() int {
 	output := flags.String("output", "table", "table or json")
 	return func() int {
 		if err := oneOf("output", *output, "table", "json"); err != nil {
@@ -35,7 +35,7 @@ func prepareSimMutants(p *program, flags *pflag.FlagSet) func() int {
 	}
 }
 
-func (p *program) listMutants(asJSON bool) string {
+func (p *runner) listMutants(asJSON bool) string {
 	var b strings.Builder
 	encoder := json.NewEncoder(&b)
 	encoder.SetEscapeHTML(false)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -95,7 +94,7 @@ type simFlags struct {
 	pairs                  bool
 }
 
-func prepareSimRun(p *program, flags *pflag.FlagSet) func() int {
+func prepareSimRun(p *runner, flags *pflag.FlagSet) func() int {
 	f := simFlags{set: flags}
 	flags.Uint64Var(&f.seed, "seed", 1, "run this one seed")
 	flags.Uint64Var(&f.seeds, "seeds", 1, "run this many seeds")
@@ -138,7 +137,7 @@ func prepareSimRun(p *program, flags *pflag.FlagSet) func() int {
 }
 
 // campaign checks the flags.
-func (f *simFlags) campaign(p *program) (campaign, error) {
+func (f *simFlags) campaign(p *runner) (campaign, error) {
 	c := campaign{
 		first: f.firstSeed, seeds: f.seeds, brokers: f.brokers, clients: f.clients, profile: f.profile, scenario: f.scenario, jobs: f.jobs,
 		keepGoing: f.keepGoing, save: f.save, history: f.history, picture: f.picture, json: f.output == "json", missed: f.missed, pairs: f.pairs,
@@ -194,7 +193,7 @@ func (f *simFlags) checkCounts() error {
 	return errors.Join(errs...)
 }
 
-func (p *program) checkProfile(name string) error {
+func (p *runner) checkProfile(name string) error {
 	var names []string
 	for _, known := range p.profiles() {
 		names = append(names, known.Name)
@@ -205,7 +204,7 @@ func (p *program) checkProfile(name string) error {
 	return usagef("there is no profile %q; the nearest is %s (--profile help lists them)", name, config.Nearest(name, names))
 }
 
-func (p *program) readMutant(name string, c *campaign) error {
+func (p *runner) readMutant(name string, c *campaign) error {
 	if name == "" {
 		return nil
 	}
@@ -264,30 +263,7 @@ func minutes(d time.Duration) string {
 	return strconv.FormatFloat(float64(d/time.Microsecond)/microsecondsAMinute, 'f', -1, 64)
 }
 
-// called is how to call the program again. What go run builds is gone when it ends.
-func called(argument string, mutants bool) string {
-	switch {
-	case !strings.Contains(filepath.ToSlash(argument), "/go-build"):
-		return quoted(argument)
-	case mutants:
-		return "go run -tags mutants ./cmd/barnabas"
-	default:
-		return "go run ./cmd/barnabas"
-	}
-}
-
-// quoted protects a path from the shell, when it needs it.
-func quoted(path string) string {
-	for _, r := range path {
-		plain := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("/._-+~", r)
-		if !plain {
-			return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
-		}
-	}
-	return path
-}
-
-func (p *program) listProfiles() int {
+func (p *runner) listProfiles() int {
 	var b strings.Builder
 	for _, known := range p.profiles() {
 		fmt.Fprintf(&b, "%-12s %s\n", known.Name, known.Doc)

@@ -21,7 +21,7 @@ const pictureFlag = "write the page about the first failure to this `FILE`, for 
 	pageFile + ", and none with --output json)"
 
 // pictured returns where the page goes, or "" if it goes nowhere.
-func (p *program) pictured(asked string, asJSON bool) string {
+func (p *runner) pictured(asked string, asJSON bool) string {
 	switch {
 	case asked == noPage, asked == "" && asJSON:
 		return ""
@@ -64,7 +64,7 @@ func (f *failure) page() (*page.Page, error) {
 
 // pageOf returns the page about a failing seed of a campaign, if somebody gets it: the first one's does somebody mostly, and each one's
 // where plans are saved.
-func (p *program) pageOf(c *campaign, f *failure, isFirst bool) (*page.Page, error) {
+func (p *runner) pageOf(c *campaign, f *failure, isFirst bool) (*page.Page, error) {
 	if c.save == "" && !(isFirst && p.pictured(c.picture, c.json) != "") {
 		return nil, nil
 	}
@@ -72,7 +72,7 @@ func (p *program) pageOf(c *campaign, f *failure, isFirst bool) (*page.Page, err
 }
 
 // showFailure writes the page about a failure, and says what it says. A file that nobody has asked for may fail.
-func (p *program) showFailure(asked, path string, shown *page.Page) error {
+func (p *runner) showFailure(asked, path string, shown *page.Page) error {
 	if path == "" || shown == nil {
 		return nil
 	}

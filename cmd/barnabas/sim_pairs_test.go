@@ -12,8 +12,8 @@ import (
 // TestPairsCountSeeds has a feature meet a fault in two of three seeds.
 func TestPairsCountSeeds(t *testing.T) {
 	meeting := sim.Meeting{Feature: "full-journal", Fault: "kill"}
-	run := func(words string) *trial {
-		p := newTrial()
+	run := func(words string) *simTrial {
+		p := newSimTrial()
 		p.simulate = func(o sim.Options) (r sim.Result) {
 			if r.Seed = o.Seed; o.Seed != 2 {
 				r.Met = []sim.Meeting{meeting}

@@ -36,7 +36,7 @@ func (c *campaign) prepareSave() error {
 }
 
 // saveRun writes the plan of a run, if it is one that is to be kept, with what came of it as comments.
-func (p *program) saveRun(c *campaign, r *sim.Result, shown *page.Page) error {
+func (p *runner) saveRun(c *campaign, r *sim.Result, shown *page.Page) error {
 	failed := len(r.Violations) > 0 || r.Unknown > 0
 	if c.save == "" || !failed && !c.savesOne() {
 		return nil
@@ -103,7 +103,7 @@ func readPlan(path string) (*plan.Plan, error) {
 }
 
 // loadPlan reads the plan that a command is given, and gives brokers the bug it names.
-func (p *program) loadPlan(path string, arguments []string, without bool) (read *plan.Plan, code int) {
+func (p *runner) loadPlan(path string, arguments []string, without bool) (read *plan.Plan, code int) {
 	if len(arguments) != 1 {
 		return nil, p.misused(path, usagef("one FILE is needed, which barnabas sim run --save wrote"))
 	}

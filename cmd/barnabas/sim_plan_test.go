@@ -12,14 +12,14 @@ import (
 )
 
 // realSim runs a command with the real simulator.
-func realSim(words string) (p *trial, code int) {
-	p = newTrial()
+func realSim(words string) (p *simTrial, code int) {
+	p = newSimTrial()
 	p.simulate, p.rerun, p.profiles, p.mutants = sim.Run, sim.RunPlan, sim.Profiles, false
 	return p, p.guarded(strings.Fields("sim " + words))
 }
 
 // What a run prints, but for the time it took.
-func printed(p *trial) string {
+func printed(p *simTrial) string {
 	return regexp.MustCompile(`"wall_ms":[^,]*,`).ReplaceAllString(p.out.String(), "")
 }
 
@@ -99,7 +99,7 @@ func TestShrink(t *testing.T) {
 			break
 		}
 	}
-	p := newTrial()
+	p := newSimTrial()
 	p.rerun = func(q *plan.Plan, _ sim.Options) (r sim.Result) {
 		if q.Has(plan.Pause, 0) {
 			r.Violations = []sim.Violation{{Invariant: "LostWrite", Detail: "gone", At: 20e9}}

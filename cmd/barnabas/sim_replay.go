@@ -36,7 +36,7 @@ type look struct {
 	picture        string // as it was asked for
 }
 
-func prepareSimReplay(p *program, flags *pflag.FlagSet) func() int {
+func prepareSimReplay(p *runner, flags *pflag.FlagSet) func() int {
 	var l look
 	flags.StringVar(&l.output, "output", "table", "table or json")
 	flags.StringVar(&l.history, "history", "", "write what clients did and saw to this `FILE`, for barnabas check")
@@ -66,7 +66,7 @@ func prepareSimReplay(p *program, flags *pflag.FlagSet) func() int {
 	}
 }
 
-func (p *program) simReplay(read *plan.Plan, l look) int {
+func (p *runner) simReplay(read *plan.Plan, l look) int {
 	o := sim.Options{Twice: l.twice, Plant: l.plant, LedgerOff: !l.ledger, UntilViolation: l.untilViolation, KeepHistory: l.history != ""}
 	var unwritten error
 	if l.log == "table" {
@@ -110,7 +110,7 @@ func (p *program) simReplay(read *plan.Plan, l look) int {
 }
 
 // showReplay writes the page about what the plan has found.
-func (p *program) showReplay(read *plan.Plan, l look, o sim.Options, found *sim.Result) error {
+func (p *runner) showReplay(read *plan.Plan, l look, o sim.Options, found *sim.Result) error {
 	path := p.pictured(l.picture, l.output == "json")
 	if path == "" {
 		return nil

@@ -64,7 +64,7 @@ type report interface {
 }
 
 // simRun runs the campaign. What it prints depends on the order of seeds alone, not on which one ends first.
-func (p *program) simRun(c campaign) int {
+func (p *runner) simRun(c campaign) int {
 	if err := c.prepareSave(); err != nil {
 		return p.failed(simRunPath, err)
 	}
@@ -136,7 +136,7 @@ const aheadMax = 64
 
 // outcomes runs the seeds, several at once, and yields what became of them in the order of seeds. When the caller stops,
 // seeds that still run are left to themselves: the process is about to end, and a long one is not worth waiting for.
-func (p *program) outcomes(c *campaign) func(yield func(*outcome) bool) {
+func (p *runner) outcomes(c *campaign) func(yield func(*outcome) bool) {
 	return func(yield func(*outcome) bool) {
 		stopped := make(chan struct{})
 		defer close(stopped)
@@ -164,7 +164,7 @@ func (p *program) outcomes(c *campaign) func(yield func(*outcome) bool) {
 }
 
 // one runs a seed. Of one that takes long it says so, again and again: when a campaign is ended from outside, its last words name the seed.
-func (p *program) one(o sim.Options) *outcome {
+func (p *runner) one(o sim.Options) *outcome {
 	done := make(chan struct{})
 	defer close(done)
 	go func() {
@@ -181,7 +181,7 @@ func (p *program) one(o sim.Options) *outcome {
 }
 
 // oneOfPlan runs a plan.
-func (p *program) oneOfPlan(read *plan.Plan, o sim.Options) *outcome {
+func (p *runner) oneOfPlan(read *plan.Plan, o sim.Options) *outcome {
 	return guardedRun(read.Seed, func() sim.Result { return p.rerun(read, o) })
 }
 

@@ -29,7 +29,7 @@ func (f *simFlags) checkScenario() error {
 	return usagef("there is no scenario %q; the nearest is %s (--scenario help lists them)", f.scenario, config.Nearest(f.scenario, names))
 }
 
-func (p *program) listScenarios() int {
+func (p *runner) listScenarios() int {
 	var b strings.Builder
 	for _, s := range sim.Scenarios() {
 		fmt.Fprintf(&b, "%-28s %s\n", s.Name, s.Doc)

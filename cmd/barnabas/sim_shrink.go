@@ -22,7 +22,7 @@ a run still violates the same invariant, which is the first one that the given p
 Exit codes: 0 a smaller plan was written, 1 the plan does not fail or anything else, 2 wrong usage.
 `
 
-func prepareSimShrink(p *program, flags *pflag.FlagSet) func() int {
+func prepareSimShrink(p *runner, flags *pflag.FlagSet) func() int {
 	var budget time.Duration
 	spanVar(flags, &budget, "budget", 5*time.Minute, "how long to go on, at most")
 	out := flags.String("out", "", "write the plan into this `file` (default: FILE with .small.plan at its end)")
@@ -45,7 +45,7 @@ func prepareSimShrink(p *program, flags *pflag.FlagSet) func() int {
 	}
 }
 
-func (p *program) simShrink(read *plan.Plan, from, to string, budget time.Duration, jobs int) int {
+func (p *runner) simShrink(read *plan.Plan, from, to string, budget time.Duration, jobs int) int {
 	began := time.Now()
 	first := p.oneOfPlan(read, sim.Options{UntilViolation: true})
 	switch {

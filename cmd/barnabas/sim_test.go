@@ -32,8 +32,8 @@ func someRun(o sim.Options) sim.Result {
 	return r
 }
 
-func runSim(words string) (p *trial, code int) {
-	p = newTrial()
+func runSim(words string) (p *simTrial, code int) {
+	p = newSimTrial()
 	p.simulate = someRun
 	return p, p.guarded(strings.Fields("sim run " + words))
 }
@@ -105,7 +105,7 @@ func TestReplayRunsTheSameOptions(t *testing.T) {
 		"--seed 3 --clients 2 --mutant torn-commit-accepted", "--seed 3 --minutes 1e-7",
 	} {
 		run := func(words []string) (options sim.Options, given mutant.ID, last string) {
-			p := newTrial()
+			p := newSimTrial()
 			p.simulate = func(o sim.Options) sim.Result {
 				if o.Seed == 3 {
 					options = o
@@ -131,7 +131,7 @@ func TestOrderOfSeeds(t *testing.T) {
 		done[i] = make(chan struct{})
 	}
 	close(done[seeds+1])
-	p := newTrial()
+	p := newSimTrial()
 	p.simulate = func(o sim.Options) sim.Result {
 		<-done[o.Seed+1]
 		defer close(done[o.Seed])
@@ -148,7 +148,7 @@ func TestOrderOfSeeds(t *testing.T) {
 }
 
 func TestSimulatorThatPanicsIsExitOne(t *testing.T) {
-	p := newTrial()
+	p := newSimTrial()
 	p.simulate = func(o sim.Options) sim.Result {
 		if o.Seed == 2 {
 			panic("broken")
@@ -233,7 +233,7 @@ set `
 }
 
 func TestMutants(t *testing.T) {
-	p := newTrial()
+	p := newSimTrial()
 	p.mutants = false
 	if code := p.guarded(strings.Fields("sim run --mutant ack-before-sync")); code != 2 || !strings.HasPrefix(p.talk.String(),
 		"barnabas sim run: mutant ack-before-sync is not in this binary; build one that has it: go build -tags mutants ./cmd/barnabas") {
@@ -243,14 +243,14 @@ func TestMutants(t *testing.T) {
 	if p.given != mutant.LostLongPollWakeup {
 		t.Error("the mutant given is", p.given)
 	}
-	p = newTrial()
+	p = newSimTrial()
 	code := p.guarded(strings.Fields("sim mutants --output json"))
 	lines := strings.Split(strings.TrimSuffix(p.out.String(), "\n"), "\n")
 	first := `{"name":"ack-before-sync","origin":"acknowledging at the append, as brokers with a write-back cache do","claim":"C1","oracle":"RecoveredCoversPromised","available":true,"package":"core/storage/journal"}`
 	if code != 0 || len(lines) != len(mutant.Museum()) || lines[0] != first {
 		t.Errorf("exit %d: %s", code, p.out.String())
 	}
-	p = newTrial()
+	p = newSimTrial()
 	p.mutants = false
 	p.guarded(strings.Fields("sim mutants"))
 	if !strings.HasPrefix(p.out.String(), "ack-before-sync\n  breaks C1, found by RecoveredCoversPromised\n") || !strings.HasSuffix(p.out.String(), "-tags mutants ./cmd/barnabas\n") {
@@ -262,25 +262,6 @@ func TestMilliseconds(t *testing.T) {
 	for m, want := range map[ms]string{0: "0", 1: "0.000001", 1e6: "1", 1_500_000: "1.5", 60e9: "60000", -1_500_000: "-1.5", 1<<63 - 1: "9223372036854.775807"} {
 		if got := m.String(); got != want {
 			t.Errorf("%d is %s, want %s", int64(m), got, want)
-		}
-	}
-}
-
-func TestCalled(t *testing.T) {
-	for _, c := range []struct {
-		argument string
-		mutants  bool
-		want     string
-	}{
-		{"barnabas", false, "barnabas"},
-		{"./barnabas", true, "./barnabas"},
-		{"/a b/barnabas", false, "'/a b/barnabas'"},
-		{"/a'b/barnabas", false, `'/a'\''b/barnabas'`},
-		{"/tmp/go-build123/b001/exe/barnabas", false, "go run ./cmd/barnabas"},
-		{"/tmp/go-build123/b001/exe/barnabas", true, "go run -tags mutants ./cmd/barnabas"},
-	} {
-		if got := called(c.argument, c.mutants); got != c.want {
-			t.Errorf("%s: %s, want %s", c.argument, got, c.want)
 		}
 	}
 }

@@ -16,7 +16,7 @@ import (
 const brokersMost = 9
 
 // startCluster runs several brokers in this process, which are one cluster.
-func (p *program) startCluster(f startFlags) int {
+func (p *launcher) startCluster(f startFlags) int {
 	begun := time.Now()
 	if f.brokers < 1 || f.brokers == 2 || f.brokers > brokersMost {
 		return p.misused(startPath, usagef("--brokers %d: take 1, or 3 to %d (2 would stand still as soon as one of them fails)", f.brokers, brokersMost))

@@ -14,10 +14,10 @@ import (
 )
 
 // clusterTrial is a start with --brokers 3 whose brokers do what serve says.
-func clusterTrial(t *testing.T, serve func(node int, s site, stop <-chan struct{}) error, words ...string) (p *trial, code int, folder string) {
+func clusterTrial(t *testing.T, serve func(node int, s site, stop <-chan struct{}) error, words ...string) (p *startTrial, code int, folder string) {
 	t.Helper()
 	folder = filepath.Join(t.TempDir(), "data")
-	p = newTrial()
+	p = newStartTrial()
 	p.serve = func(s site, stop <-chan struct{}) error { return serve(s.settings.Int("node.id"), s, stop) }
 	code = p.guarded(append([]string{"start", "--brokers", "3", "--listen", "localhost:0", "--data", folder}, words...))
 	return p, code, folder
@@ -67,7 +67,7 @@ func TestStartClusterGoesOnWithoutOne(t *testing.T) {
 		t.Run(fmt.Sprint(c.failing), func(t *testing.T) {
 			stop := make(chan struct{})
 			ready := filepath.Join(t.TempDir(), "ready")
-			p := newTrial()
+			p := newStartTrial()
 			p.stop = func() (<-chan struct{}, func()) { return stop, func() {} }
 			var others sync.WaitGroup
 			others.Add(3 - c.failing)
@@ -100,51 +100,5 @@ func TestStartClusterGoesOnWithoutOne(t *testing.T) {
 				t.Errorf("exit %d, ready file %q\n%s", code, text, said)
 			}
 		})
-	}
-}
-
-// TestStartClusterRefuses what can't become a cluster, before anything is made.
-func TestStartClusterRefuses(t *testing.T) {
-	single := t.TempDir()
-	if err := os.WriteFile(filepath.Join(single, "meta.properties"), []byte("version=1\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	of3 := t.TempDir()
-	if err := (clusterFolder{folder: of3, brokers: 3, id: "x", isNew: true}).keep(); err != nil {
-		t.Fatal(err)
-	}
-	fresh := filepath.Join(t.TempDir(), "data")
-	for _, c := range []struct {
-		words string
-		code  int
-		want  string
-	}{
-		{"--brokers 0", exitUsage, "--brokers 0: take 1, or 3 to 9"},
-		{"--brokers -3", exitUsage, "--brokers -3: take 1, or 3 to 9"},
-		{"--brokers 2", exitUsage, "--brokers 2: take 1, or 3 to 9"},
-		{"--brokers 10", exitUsage, "--brokers 10: take 1, or 3 to 9"},
-		{"--brokers three", exitUsage, "three"},
-		{"--brokers 3 --listen localhost:0 --listen localhost:0 --data " + fresh, exitUsage, "takes one listener"},
-		{"--brokers 3 --listen :0 --data " + fresh, exitUsage, "advertised.listeners"},
-		{"--brokers 3 --listen localhost:65535 --data " + fresh, exitFailed, "there are no 3 ports from 65535 on"},
-		{"--brokers 3 --listen localhost:0 --data " + single, exitFailed, "is the folder of a single broker"},
-		{"--brokers 5 --listen localhost:0 --data " + of3, exitFailed, "holds a cluster of 3 brokers, not of 5: start it with --brokers 3"},
-		{"--listen localhost:0 --data " + of3, exitFailed, "holds a cluster of 3 brokers: start it with --brokers 3"},
-	} {
-		p := newTrial()
-		p.serve = func(site, <-chan struct{}) error {
-			t.Errorf("%s: it starts", c.words)
-			return nil
-		}
-		if code := p.guarded(strings.Fields("start " + c.words)); code != c.code || !strings.Contains(p.talk.String(), c.want) {
-			t.Errorf("%s: exit %d, want %d and %q\n%s", c.words, code, c.code, c.want, p.talk.String())
-		}
-	}
-	p := newTrial()
-	if code := p.guarded([]string{"doctor", "--data", of3}); code != exitFailed || !strings.Contains(p.talk.String(), "as --data "+filepath.Join(of3, "broker-1")) {
-		t.Errorf("the doctor of a cluster's folder: exit %d\n%s", code, p.talk.String())
-	}
-	if _, err := os.Stat(fresh); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("a refused start left something: %v", err)
 	}
 }

@@ -11,7 +11,7 @@ import (
 const mutantVariable = "MUSEUM_MUTANT"
 
 // mutate gives the broker the bug that the environment asks for.
-func (p *program) mutate() error {
+func (p *launcher) mutate() error {
 	if !p.mutants {
 		return nil
 	}

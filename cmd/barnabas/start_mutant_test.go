@@ -21,7 +21,7 @@ func TestStartWithAMutant(t *testing.T) {
 		{"", true, mutant.None, exitDone, ""},
 		{"no-such-bug", true, mutant.None, exitUsage, `there is no mutant "no-such-bug"`},
 	} {
-		p := newTrial()
+		p := newStartTrial()
 		p.mutants, p.environ = c.mutants, []string{mutantVariable + "=" + c.value}
 		code := p.guarded([]string{"start"})
 		talk := p.talk.String()

@@ -7,7 +7,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"syscall"
@@ -34,7 +33,7 @@ func TestStartSaysWhatRuns(t *testing.T) {
 	if err := os.WriteFile(ready, []byte("of an earlier start\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p, s := newTrial(), site{}
+	p, s := newStartTrial(), site{}
 	serve := serveOnce(&s, true, nil)
 	p.serve = func(s site, stop <-chan struct{}) error {
 		if _, err := os.Stat(ready); err == nil {
@@ -73,7 +72,7 @@ func TestStartSaysWhatRuns(t *testing.T) {
 func TestStartTakesFaults(t *testing.T) {
 	home := t.TempDir()
 	for _, words := range []string{"start --faults", "start"} {
-		p, s := newTrial(), site{}
+		p, s := newStartTrial(), site{}
 		p.environ = []string{"HOME=" + home}
 		found, serve := 0, serveOnce(&s, true, nil)
 		p.serve = func(s site, stop <-chan struct{}) error {
@@ -93,7 +92,7 @@ func TestStartTakesFaults(t *testing.T) {
 
 // TestLogHasTimes: what happens stands behind its time, and what programs look for at the beginning of a line stays there.
 func TestLogHasTimes(t *testing.T) {
-	p, s := newTrial(), site{}
+	p, s := newStartTrial(), site{}
 	p.now = func() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 6e6, time.UTC) }
 	serve := serveOnce(&s, true, errors.New("the disk is gone"))
 	p.serve = func(s site, stop <-chan struct{}) error {
@@ -111,7 +110,7 @@ func TestLogHasTimes(t *testing.T) {
 	if code != exitFailed || !slices.Equal(lines, want) || !strings.HasPrefix(lines[9], "ready in ") {
 		t.Errorf("exit %d\n%s", code, p.talk.String())
 	}
-	p.talk.b.Reset()
+	p.talk.reset()
 	p.serve = func(site, <-chan struct{}) error { return errors.New("no folder") }
 	if p.guarded([]string{"start"}); p.talk.last() != "barnabas start: no folder" {
 		t.Error(p.talk.last())
@@ -120,7 +119,7 @@ func TestLogHasTimes(t *testing.T) {
 
 // TestStartInJSON writes an object a line, whatever happens.
 func TestStartInJSON(t *testing.T) {
-	p, s := newTrial(), site{}
+	p, s := newStartTrial(), site{}
 	serve := serveOnce(&s, true, errors.New("the disk is gone"))
 	p.serve = func(s site, stop <-chan struct{}) error {
 		s.say("topic orders created")
@@ -146,7 +145,7 @@ func TestStartInJSON(t *testing.T) {
 
 // TestStartWarnsOfOpenDoors: where others than this machine come in, nobody is asked who he is.
 func TestStartWarnsOfOpenDoors(t *testing.T) {
-	p := newTrial()
+	p := newStartTrial()
 	p.serve = func(s site, _ <-chan struct{}) error {
 		return s.ready(started{addresses: []string{"localhost:1", "127.0.0.2:2", "[::1]:3", ":4", "0.0.0.0:5", "host:6", "10.0.0.1:7"}, metrics: "[::]:8"})
 	}
@@ -163,7 +162,7 @@ func TestStartWarnsOfOpenDoors(t *testing.T) {
 }
 
 func TestStartInMemoryClaimsNothing(t *testing.T) {
-	p, s := newTrial(), site{}
+	p, s := newStartTrial(), site{}
 	p.serve = serveOnce(&s, false, nil)
 	p.guarded([]string{"start"})
 	if !strings.Contains(p.talk.String(), "  durability   none (memory)\n") {
@@ -179,7 +178,7 @@ func TestStartSettings(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p, s := newTrial(), site{}
+	p, s := newStartTrial(), site{}
 	p.serve = serveOnce(&s, true, nil)
 	p.environ = []string{"HOME=/", "BARNABAS_NUM_PARTITIONS=6", "BARNABAS_DEFAULT_REPLICATION_FACTOR=6"}
 	code := p.guarded(strings.Fields("start --listen localhost:0 --listen [::1]:7 --data /flag " +
@@ -195,7 +194,7 @@ func TestStartSettings(t *testing.T) {
 }
 
 func TestStartDefaults(t *testing.T) {
-	p, s := newTrial(), site{}
+	p, s := newStartTrial(), site{}
 	p.serve = serveOnce(&s, true, nil)
 	p.guarded([]string{"start"})
 	if got := fmt.Sprintln(s.settings.ListenAddresses(), s.settings.Folder()); got != "[localhost:9092] barnabas-data\n" {
@@ -218,7 +217,7 @@ func TestStartThatFails(t *testing.T) {
 		{fmt.Errorf("make /d: %w", env.ErrNoSpace), "make /d: no space left on the device: make room for /d, or take another folder with --data"},
 		{errors.New("odd"), "odd"},
 	} {
-		p, s := newTrial(), site{}
+		p, s := newStartTrial(), site{}
 		p.serve = serveOnce(&s, true, c.err)
 		code := p.guarded([]string{"start", "--data", "/d"})
 		if want := "barnabas start: " + c.want; code != 1 || p.talk.last() != want {
@@ -233,7 +232,7 @@ func TestDataFolderBelowAFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, folder := range []string{file, file + "/a", file + "/a/b"} {
-		p, s := newTrial(), site{}
+		p, s := newStartTrial(), site{}
 		p.serve = serveOnce(&s, true, fmt.Errorf("make: %w", env.ErrExist))
 		p.guarded([]string{"start", "--data", folder})
 		if want := "barnabas start: make: the file exists: " + file + " is no folder; take another one with --data"; p.talk.last() != want {
@@ -243,7 +242,7 @@ func TestDataFolderBelowAFile(t *testing.T) {
 }
 
 func TestReadyFileThatCanNotBeWritten(t *testing.T) {
-	p, s := newTrial(), site{}
+	p, s := newStartTrial(), site{}
 	p.serve = serveOnce(&s, true, nil)
 	code := p.guarded([]string{"start", "--ready-file", filepath.Join(t.TempDir(), "no", "ready")})
 	if code != 1 || !strings.HasPrefix(p.talk.last(), "barnabas start: could not write the ready file: ") {
@@ -254,7 +253,7 @@ func TestReadyFileThatCanNotBeWritten(t *testing.T) {
 // TestReadyFileLeavesNothingHalf has a folder come in the way of the rename.
 func TestReadyFileLeavesNothingHalf(t *testing.T) {
 	ready := filepath.Join(t.TempDir(), "ready")
-	p, s := newTrial(), site{}
+	p, s := newStartTrial(), site{}
 	serve := serveOnce(&s, true, nil)
 	p.serve = func(s site, stop <-chan struct{}) error {
 		return errors.Join(os.Mkdir(ready, 0o700), serve(s, stop))
@@ -267,29 +266,5 @@ func TestReadyFileLeavesNothingHalf(t *testing.T) {
 	}
 	if files, _ := os.ReadDir(filepath.Dir(ready)); len(files) != 1 {
 		t.Error("more than the folder is left:", files)
-	}
-}
-
-func TestVersion(t *testing.T) {
-	setting := func(key, value string) debug.BuildSetting { return debug.BuildSetting{Key: key, Value: value} }
-	for _, c := range []struct {
-		info    *debug.BuildInfo
-		mutants bool
-		want    string
-	}{
-		{nil, false, "barnabas devel (go"},
-		{&debug.BuildInfo{Main: debug.Module{Version: "(devel)"}}, true, "barnabas devel (with mutants, go"},
-		{
-			&debug.BuildInfo{
-				Main:     debug.Module{Version: "v1.2.3"},
-				Settings: []debug.BuildSetting{setting("vcs.revision", "0123456789abcdef"), setting("vcs.modified", "true")},
-			}, false, "barnabas v1.2.3 (commit 0123456789ab, with changes, go",
-		},
-		{&debug.BuildInfo{Main: debug.Module{Version: "v0.0.0", Replace: &debug.Module{Version: "v1.2.4"}}}, false, "barnabas v1.2.4 (go"},
-		{&debug.BuildInfo{Settings: []debug.BuildSetting{setting("vcs.revision", "01"), setting("vcs.modified", "false")}}, false, "barnabas devel (commit 01, go"},
-	} {
-		if got := version(c.info, c.mutants); !strings.HasPrefix(got, c.want) {
-			t.Errorf("got %s, want %s", got, c.want)
-		}
 	}
 }

@@ -23,6 +23,9 @@ const clientFile = "barnabas.client.properties"
 // clientFileBegins is its first line. A file that begins otherwise is somebody else's, and stays.
 const clientFileBegins = "# Written by barnabas start --tls.\n"
 
+// defaultListenAddress is where --tls listens without --listen.
+const defaultListenAddress = "localhost:9092"
+
 // scheme is what stands before the addresses of --listen.
 func (f *startFlags) scheme() string {
 	if f.tls {
@@ -41,7 +44,7 @@ func (f *startFlags) withTLS(pairs []config.Pair) ([]config.Pair, error) {
 		return nil, usagef("--tls goes with --listen HOST:PORT: %v names listeners, and says itself what each speaks: SASL_SSL://HOST:PORT has TLS and users", pairs[i].Origin)
 	}
 	if len(f.listen) == 0 {
-		pairs = append(pairs, listenPairs(flag, f.scheme()+defaultBroker)...)
+		pairs = append(pairs, listenPairs(flag, f.scheme()+defaultListenAddress)...)
 	}
 	whole, _, err := config.Parse(pairs)
 	if err != nil {

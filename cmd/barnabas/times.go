@@ -56,24 +56,6 @@ func parseSpan(text string) (time.Duration, error) {
 	return span, nil
 }
 
-// settingUnits are how names of settings end that are times, and what their numbers count.
-var settingUnits = []struct {
-	suffix string
-	unit   time.Duration
-}{{".ms", time.Millisecond}, {".seconds", time.Second}, {".minutes", time.Minute}, {".hours", time.Hour}}
-
-// settingValue returns the value as Kafka has it: a time written as 7d becomes the number that the setting counts in. What is no such time
-// stays as it is, for the one who checks settings.
-func settingValue(name, value string) string {
-	span, err := parseSpan(strings.TrimSpace(value))
-	for _, u := range settingUnits {
-		if err == nil && span > 0 && strings.HasSuffix(name, u.suffix) && span%u.unit == 0 {
-			return strconv.FormatInt(int64(span/u.unit), 10)
-		}
-	}
-	return value
-}
-
 // spanValue is a flag that takes a duration with days.
 type spanValue time.Duration
 

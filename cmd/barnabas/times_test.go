@@ -1,12 +1,8 @@
 package main
 
 import (
-	"fmt"
-	"strings"
 	"testing"
 	"time"
-
-	"barnabas/core/config"
 )
 
 func TestSpans(t *testing.T) {
@@ -39,52 +35,5 @@ func TestTimes(t *testing.T) {
 		if got, err := parseTime(text, now); err == nil {
 			t.Errorf("%q is %d", text, got)
 		}
-	}
-}
-
-// TestSettingsTakeTimesAsPeopleWriteThem in every place that takes a setting.
-func TestSettingsTakeTimesAsPeopleWriteThem(t *testing.T) {
-	for _, c := range []struct{ name, value, want string }{
-		{"retention.ms", "7d", "604800000"},
-		{"log.retention.hours", "7d", "168"},
-		{"log.retention.hours", "90m", "90m"}, // not whole: refused as it was written
-		{"retention.ms", "-1", "-1"},
-		{"retention.ms", "-1h", "-1h"},
-		{"log.dirs", "7d", "7d"},
-	} {
-		if got := settingValue(c.name, c.value); got != c.want {
-			t.Errorf("%s=%s: %s, want %s", c.name, c.value, got, c.want)
-		}
-	}
-	for _, row := range config.Rows() {
-		if row.Rule.Type == config.Duration && !strings.HasSuffix(row.Name, ".ms") {
-			t.Errorf("%s is a time that settingValue does not know", row.Name)
-		}
-	}
-	p := newTrial()
-	if p.guarded(strings.Fields("config show --given --set log.retention.ms=7d")); !strings.Contains(p.out.String(), " 604800000\n") {
-		t.Errorf("config show: %s%s", p.out.String(), p.talk.String())
-	}
-	created, err := topicSettings([]string{"retention.ms=1h"})
-	if err != nil || *created["retention.ms"] != "3600000" {
-		t.Errorf("topic create: %v", err)
-	}
-	changed, err := (&configChange{set: []string{"retention.ms=1h"}}).alterations(knownTopicSetting)
-	if err != nil || fmt.Sprint(*changed[0].Value) != "3600000" {
-		t.Errorf("alter: %v", err)
-	}
-}
-
-// TestBeginAtATime begins where a time ago was, with and without the @ of times.
-func TestBeginAtATime(t *testing.T) {
-	for _, word := range []string{"-1h", "@-1h"} {
-		before := time.Now().Add(-time.Hour).UnixMilli()
-		got, err := parseBegin(word)
-		if after := time.Now().Add(-time.Hour).UnixMilli(); err != nil || got.kind != atTime || got.n < before || got.n > after {
-			t.Errorf("%s: %v, %v", word, got, err)
-		}
-	}
-	if got, err := parseBegin("-10"); err != nil || got != (begin{beforeEnd, 10}) {
-		t.Errorf("-10: %v, %v", got, err)
 	}
 }

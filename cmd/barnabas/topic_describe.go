@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/spf13/pflag"
+
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 )
@@ -46,8 +48,8 @@ type brokerView struct {
 
 // describeTopics asks a broker for the topics, or for all, and every broker for what it alone knows. A broker that can't
 // be asked, other than the first, is told of in the description.
-func (p *program) describeTopics(addresses []string, names []string) (*description, error) {
-	first, err := p.connect(addresses...)
+func describeTopics(f *clusterFlags, names []string) (*description, error) {
+	first, err := f.connect()
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +70,7 @@ func (p *program) describeTopics(addresses []string, names []string) (*descripti
 		return nil, err
 	}
 	for _, b := range image.Brokers {
-		d.brokers = append(d.brokers, p.askBroker(b, d.topics))
+		d.brokers = append(d.brokers, askBroker(f, b, d.topics))
 	}
 	return d, nil
 }
@@ -111,12 +113,12 @@ func (a *asker) addSettings(topics []topicView) error {
 }
 
 // askBroker asks one broker what it promises, and for the offsets of the partitions it leads.
-func (p *program) askBroker(b protocol.MetadataResponseBroker, topics []topicView) brokerView {
+func askBroker(f *clusterFlags, b protocol.MetadataResponseBroker, topics []topicView) brokerView {
 	view := brokerView{Broker: b.NodeId, Address: net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))}
-	a, err := p.connect(view.Address)
+	a, err := f.greet(view.Address)
 	if err == nil {
 		defer a.close()
-		err = a.addPromise(&view)
+		view.Durability, view.Promise, err = a.durability(b.NodeId)
 	}
 	if err == nil {
 		err = a.addOffsets(topics, b.NodeId)
@@ -125,25 +127,6 @@ func (p *program) askBroker(b protocol.MetadataResponseBroker, topics []topicVie
 		view.Error = err.Error()
 	}
 	return view
-}
-
-// addPromise asks what durability means there. Kafka's brokers have no such setting.
-func (a *asker) addPromise(view *brokerView) error {
-	request := protocol.NewDescribeConfigsRequest()
-	request.IncludeDocumentation = true
-	request.Resources = []protocol.DescribeConfigsResource{{
-		ResourceType: metadata.ResourceBroker, ResourceName: strconv.Itoa(int(view.Broker)), ConfigurationKeys: []string{"durability"},
-	}}
-	answer, err := a.ask(request)
-	if err != nil {
-		return err
-	}
-	for _, result := range answer.(*protocol.DescribeConfigsResponse).Results {
-		for _, c := range result.Configs {
-			view.Durability, view.Promise = c.Value.Value, c.Documentation.Value
-		}
-	}
-	return nil
 }
 
 // The timestamps of ListOffsets that stand for the ends.
@@ -225,4 +208,35 @@ func (t *topicView) settingsText() string {
 		text += "  " + name + "=" + t.Settings[name]
 	}
 	return text
+}
+
+const topicDescribeHelp = `Without a topic, all are described. START is the first offset that is there, END the one after the last that consumers see.
+At the end stands what each broker promises for the records it acknowledges, on the disk it has.
+
+With --output json there is one object a line, first the topics and then the brokers.
+
+Exit codes: 0 done, 1 the broker could not be asked or a topic is not there, 2 wrong usage.
+`
+
+func prepareTopicDescribe(p *program, flags *pflag.FlagSet) func() int {
+	const path = "barnabas topic describe"
+	var f clusterFlags
+	f.declare(p, flags)
+	return func() int {
+		if err := f.check(); err != nil {
+			return p.misused(path, err)
+		}
+		d, err := describeTopics(&f, flags.Args())
+		if err != nil {
+			return p.failed(path, err)
+		}
+		code := exitDone
+		for _, err := range d.missing {
+			code = p.failed(path, err)
+		}
+		if len(d.topics) == 0 && code != exitDone {
+			return code // the brokers alone are not what was asked for
+		}
+		return max(code, p.print(d.show(f.json())))
+	}
 }

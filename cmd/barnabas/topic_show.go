@@ -1,9 +1,7 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 
@@ -60,12 +58,6 @@ func (d *description) show(asJSON bool) string {
 	return b.String()
 }
 
-func writeJSON(b *strings.Builder, row any) {
-	encoder := json.NewEncoder(b)
-	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(row)
-}
-
 func (t *topicView) write(b *strings.Builder) {
 	fmt.Fprintf(b, "%s  id %s%s\n", t.Topic, t.ID, t.settingsText())
 	table := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
@@ -96,20 +88,4 @@ func (v *brokerView) write(b *strings.Builder) {
 	default:
 		fmt.Fprintf(b, "durability %s: %s\n", v.Durability, v.Promise)
 	}
-}
-
-// numberOr is the number, or otherwise when it is negative.
-func numberOr(n int64, otherwise string) string {
-	if n < 0 {
-		return otherwise
-	}
-	return strconv.FormatInt(n, 10)
-}
-
-func join(ids []int32) string {
-	words := make([]string, len(ids))
-	for i, id := range ids {
-		words[i] = strconv.Itoa(int(id))
-	}
-	return strings.Join(words, ",")
 }

@@ -58,7 +58,7 @@ func (p *program) sizes(s *session, names []string) (sizes []sizeView, code int)
 	}
 	folders, err := s.admin.DescribeAllLogDirs(s.ctx, topics.TopicsSet())
 	if err != nil {
-		code = p.failed(topicSizePath, p.unserved(err, "DescribeLogDirs"))
+		code = p.failed(topicSizePath, unserved(err, "DescribeLogDirs"))
 	}
 	for _, t := range topics.Sorted() {
 		for _, n := range t.Partitions.Numbers() {

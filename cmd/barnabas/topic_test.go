@@ -81,7 +81,7 @@ func TestAskingSomethingElse(t *testing.T) {
 		"HTTP/1.1 400 Bad Request\n": "is none of Kafka's protocol",
 		"\x00\x00\x00\x0c\x00\x00\x00\x09\x00\x00\x01\x00\x00\x00\x00\x00": "request 9, not 1",
 	} {
-		p := newTrial()
+		p := newHarness(topicCommand())
 		p.dial = func(string, time.Duration) (net.Conn, error) {
 			ours, theirs := net.Pipe()
 			go func() {

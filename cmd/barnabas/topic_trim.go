@@ -43,9 +43,9 @@ func prepareTopicTrim(p *program, flags *pflag.FlagSet) func() int {
 		}
 		wanted, errTopics := parsePartitions(flags.Args())
 		if err = errors.Join(f.check(), someTopics(flags), err, errTopics); err != nil {
-			return p.misused(topicTrimPath, errUsage{strings.NewReplacer("--offset", "--to", "--topic ", "").Replace(err.Error())})
+			return p.misused(topicTrimPath, usagef("%s", strings.NewReplacer("--offset", "--to", "--topic ", "").Replace(err.Error())))
 		}
-		s, err := p.open(&f)
+		s, err := f.open()
 		if err != nil {
 			return p.failed(topicTrimPath, err)
 		}
@@ -115,7 +115,7 @@ func (p *program) trim(s *session, cuts []cut) int {
 	}
 	answer, err := s.admin.DeleteRecords(s.ctx, offsets)
 	if err != nil && len(answer) == 0 {
-		return p.failed(topicTrimPath, p.unserved(err, "DeleteRecords"))
+		return p.failed(topicTrimPath, unserved(err, "DeleteRecords"))
 	}
 	code := exitDone
 	for _, c := range cuts {

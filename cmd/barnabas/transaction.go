@@ -126,7 +126,7 @@ func prepareTransactionAbort(p *program, flags *pflag.FlagSet) func() int {
 		if err := p.confirm(*yes, "abort "+what+"?"); err != nil {
 			return p.misused(path, err)
 		}
-		s, err := p.open(&f)
+		s, err := f.open()
 		if err != nil {
 			return p.failed(path, err)
 		}

@@ -65,7 +65,7 @@ func prepareUserDelete(p *program, flags *pflag.FlagSet) func() int {
 		if err := p.confirm(*yes, "delete "+plainWords(names)+"?"); err != nil {
 			return p.misused(path, err)
 		}
-		s, err := p.open(&f)
+		s, err := f.open()
 		if err != nil {
 			return p.failed(path, err)
 		}
@@ -89,14 +89,6 @@ func someUsers(names []string) error {
 		return usagef("name a user")
 	}
 	return nil
-}
-
-func plainWords(names []string) string {
-	words := make([]string, len(names))
-	for i, name := range names {
-		words[i] = plainWord(name)
-	}
-	return strings.Join(words, ", ")
 }
 
 // passwordsOf returns the kinds of passwords that a user has; none: there is no such user.

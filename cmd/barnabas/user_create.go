@@ -79,7 +79,7 @@ func (p *program) givesPassword(path string, flags *pflag.FlagSet, may func(name
 		if err != nil {
 			return p.failed(path, err)
 		}
-		s, err := p.open(&f.clusterFlags)
+		s, err := f.open()
 		if err != nil {
 			return p.failed(path, err)
 		}
@@ -235,33 +235,9 @@ func (f *passwordFlags) clientText(name, password string) ([]byte, error) {
 // userFileBegins is the first line. A file that begins otherwise is somebody else's, and stays.
 const userFileBegins = "# Written by barnabas user.\n"
 
-// propertyValue writes a value as files of properties have it.
-func propertyValue(text string) string {
-	var b strings.Builder
-	for i, r := range text {
-		switch {
-		case r == '\\':
-			b.WriteString(`\\`)
-		case r == '\n':
-			b.WriteString(`\n`)
-		case r == '\r':
-			b.WriteString(`\r`)
-		case r == '\t':
-			b.WriteString(`\t`)
-		case r == ' ' && i == 0:
-			b.WriteString(`\ `)
-		case r > unicode.MaxASCII && r <= 0xffff:
-			fmt.Fprintf(&b, `\u%04x`, r)
-		default:
-			b.WriteRune(r)
-		}
-	}
-	return b.String()
-}
-
 // protocolOfUsers is how a client of the user connects: as we do, and it says who it is.
 func (f *passwordFlags) protocolOfUsers() string {
-	if f.p.security.tls != nil {
+	if f.security.tls != nil {
 		return string(config.SASLTLS)
 	}
 	return string(config.SASLPlaintext)
@@ -272,7 +248,7 @@ func (f *passwordFlags) trust() (all [][2]string) {
 	for _, name := range []string{
 		"ssl.truststore.type", "ssl.truststore.location", "ssl.truststore.password", "ssl.truststore.certificates", "ssl.endpoint.identification.algorithm",
 	} {
-		if value, given := f.p.security.settings[name]; given && f.p.security.tls != nil {
+		if value, given := f.security.settings[name]; given && f.security.tls != nil {
 			all = append(all, [2]string{name, value})
 		}
 	}

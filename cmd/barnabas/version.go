@@ -49,3 +49,12 @@ func version(info *debug.BuildInfo, mutants bool) string {
 	notes = append(notes, runtime.Version()+" "+runtime.GOOS+"/"+runtime.GOARCH)
 	return fmt.Sprintf("barnabas %s (%s)", number, strings.Join(notes, ", "))
 }
+
+// versionCommand returns the "version" command.
+func versionCommand() *command {
+	return &command{
+		name:    "version",
+		short:   "say what was built, from what",
+		prepare: prepareVersion,
+	}
+}

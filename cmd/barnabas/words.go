@@ -112,14 +112,13 @@ func ourFlag(theirs string, flags *pflag.FlagSet) string {
 
 // ourCommand returns the command that was meant by a word that is none at its place; "": nobody knows. A command of ours that stands
 // elsewhere is found by its own name.
-func ourCommand(path, word string) string {
+func ourCommand(root *command, path, word string) string {
 	at := strings.TrimSpace(strings.TrimPrefix(path, "barnabas"))
 	for _, row := range foreignCommands {
 		if row.at == at && hasWord(row.theirs, word) {
 			return "barnabas " + row.ours
 		}
 	}
-	root := commands()
 	if root.find(word) != nil {
 		return "barnabas " + word
 	}
@@ -131,8 +130,8 @@ func ourCommand(path, word string) string {
 	return ""
 }
 
-func unknownCommand(at *command, path, word string) error {
-	if ours := ourCommand(path, word); ours != "" {
+func unknownCommand(root, at *command, path, word string) error {
+	if ours := ourCommand(root, path, word); ours != "" {
 		return usagef("there is no command %q; write %s", word, ours)
 	}
 	if strings.HasPrefix(word, "-") {

@@ -46,7 +46,7 @@ func TestWordsOfOtherTools(t *testing.T) {
 // TestWordsNameWhatIsThere: every flag and command that the tables name exists, and none of theirs hides one of ours.
 func TestWordsNameWhatIsThere(t *testing.T) {
 	there := make(map[string]bool)
-	for _, x := range places(commands(), "") {
+	for _, x := range places(newTrial().root, "") {
 		there[x.path] = true
 		for _, flag := range x.flags {
 			there[flag] = true

@@ -1,0 +1,108 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"strings"
+	"syscall"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"barnabas/core/config"
+	"barnabas/core/protocol"
+)
+
+// refusal is one of Kafka's error codes with what the broker said of it, in one line.
+func refusal(err error, message string) error {
+	if err == nil {
+		return nil
+	}
+	code, found := codeOf(err)
+	if !found && (message == "" || !errors.As(err, &code)) {
+		return err
+	}
+	if message == "" || strings.HasPrefix(message, code.Name()) {
+		message = strings.TrimPrefix(message, code.Name()+": ")
+		if message == "" || message == code.Name() {
+			message = code.Message()
+		}
+	}
+	return fmt.Errorf("%s: %s", code.Name(), message)
+}
+
+// coded returns the error of an answer's row, with what the broker said of it.
+func coded(code int16, message *string) error {
+	return refusal(kerr.ErrorForCode(code), orNothing(message))
+}
+
+// orNothing returns the value of a nullable string, or "" for null.
+func orNothing(text *string) string {
+	if text == nil {
+		return ""
+	}
+	return *text
+}
+
+// codeOf finds the protocol's code in a client's error.
+func codeOf(err error) (protocol.Error, bool) {
+	var coded *kerr.Error
+	if errors.As(err, &coded) {
+		return protocol.Error(coded.Code), true
+	}
+	return 0, false
+}
+
+// unserved says it in our words when a client gave up because the broker does not serve a request.
+func unserved(err error, request string) error {
+	if text := err.Error(); strings.Contains(text, "broker is too old") || strings.Contains(text, "request key is unknown") {
+		return fmt.Errorf("the broker does not serve %s", request)
+	}
+	return unknownBroker(err)
+}
+
+// unknownBroker puts the client's error about a --broker that is not there into words for who gave it.
+func unknownBroker(err error) error {
+	if strings.HasSuffix(err.Error(), "unknown broker") {
+		return errors.New("there is no such broker: barnabas cluster status shows their numbers")
+	}
+	return err
+}
+
+// unreachable says why nobody answers at an address, and what to do. It names no command that starts a broker at an address which may belong to
+// a cluster: that broker would found another one, and take records that the first one never sees.
+func (p *program) unreachable(address string, err error) error {
+	if errors.As(err, new(errTLS)) {
+		return fmt.Errorf("cannot reach %s: %w", address, err)
+	}
+	if errors.As(err, new(*net.DNSError)) {
+		return fmt.Errorf("cannot reach %s: %s; name a broker with -b HOST:PORT", address, whyUnreachable(err))
+	}
+	if address == config.Defaults().ListenAddresses()[0] { // of somebody who may have none yet
+		return fmt.Errorf("cannot reach %s: %s; is a broker running there? start it as before, or name another with -b; to try a first one: %s start",
+			address, whyUnreachable(err), p.called)
+	}
+	return fmt.Errorf("cannot reach %s: %s; is a broker running there? start it as before, or name another with -b", address, whyUnreachable(err))
+}
+
+// whyUnreachable is the error of a connection in a few words.
+func whyUnreachable(err error) string {
+	var lookup *net.DNSError
+	switch {
+	case errors.As(err, &lookup):
+		return "there is no host " + lookup.Name
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return "connection refused"
+	case errors.Is(err, os.ErrDeadlineExceeded), isTimeout(err):
+		return "no answer"
+	case isEnd(err):
+		return "it closed the connection"
+	}
+	return err.Error()
+}
+
+func isTimeout(err error) bool {
+	var t interface{ Timeout() bool }
+	return errors.As(err, &t) && t.Timeout()
+}

@@ -1,0 +1,20 @@
+package main
+
+import (
+	"testing"
+	"time"
+)
+
+// TestBeginAtATime begins where a time ago was, with and without the @ of times.
+func TestBeginAtATime(t *testing.T) {
+	for _, word := range []string{"-1h", "@-1h"} {
+		before := time.Now().Add(-time.Hour).UnixMilli()
+		got, err := parseBegin(word)
+		if after := time.Now().Add(-time.Hour).UnixMilli(); err != nil || got.kind != atTime || got.n < before || got.n > after {
+			t.Errorf("%s: %v, %v", word, got, err)
+		}
+	}
+	if got, err := parseBegin("-10"); err != nil || got != (begin{beforeEnd, 10}) {
+		t.Errorf("-10: %v, %v", got, err)
+	}
+}
