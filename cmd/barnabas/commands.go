@@ -1,32 +1,49 @@
 package main
 
+import (
+	"barnabas/cmd/barnabas/internal/access"
+	"barnabas/cmd/barnabas/internal/bench"
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/cluster"
+	"barnabas/cmd/barnabas/internal/codes"
+	"barnabas/cmd/barnabas/internal/configs"
+	"barnabas/cmd/barnabas/internal/doctor"
+	"barnabas/cmd/barnabas/internal/faults"
+	"barnabas/cmd/barnabas/internal/group"
+	"barnabas/cmd/barnabas/internal/records"
+	"barnabas/cmd/barnabas/internal/simulate"
+	"barnabas/cmd/barnabas/internal/start"
+	"barnabas/cmd/barnabas/internal/topic"
+	"barnabas/cmd/barnabas/internal/transaction"
+)
+
 // commands returns the command tree, in the order that help lists it.
-func commands(rt *startRuntime, s *simulator) *command {
-	return &command{
-		name:  "barnabas",
-		short: "a Kafka-protocol broker, and its simulator",
-		below: []*command{
-			startCommand(rt),
-			topicCommand(),
-			produceCommand(),
-			consumeCommand(),
-			groupCommand(),
-			transactionCommand(),
-			aclCommand(),
-			quotaCommand(),
-			clusterCommand(),
-			userCommand(),
-			faultCommand(),
-			configCommand(configShowCommand()),
-			benchCommand(),
-			explainCommand(),
-			dumpLogCommand(),
-			doctorCommand(),
-			checkCommand(s),
-			simCommand(s),
-			completionCommand(),
-			versionCommand(),
-			helpCommand(map[string]func() string{"settings": settingsHelp}),
+func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
+	return &cli.Command{
+		Name:  "barnabas",
+		Short: "a Kafka-protocol broker, and its simulator",
+		Subcommands: []*cli.Command{
+			start.Command(rt),
+			topic.Command(),
+			records.ProduceCommand(),
+			records.ConsumeCommand(),
+			group.Command(),
+			transaction.Command(),
+			access.ACLCommand(),
+			access.QuotaCommand(),
+			cluster.Command(),
+			access.UserCommand(),
+			faults.Command(),
+			configs.Command(start.ShowConfigCommand()),
+			bench.Command(),
+			codes.Command(),
+			doctor.DumpLogCommand(),
+			doctor.Command(),
+			simulate.CheckCommand(s),
+			simulate.Command(s),
+			cli.CompletionCommand(),
+			cli.VersionCommand(),
+			cli.HelpCommand(map[string]func() string{"settings": configs.Help}),
 		},
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"barnabas/cmd/barnabas/internal/cli"
 )
 
 // TestCompletionBash has bash itself complete, where there is one. .ci/parts/42-completion does the same with zsh and fish.
@@ -12,9 +14,9 @@ func TestCompletionBash(t *testing.T) {
 	if err != nil {
 		t.Skip("this machine has no bash")
 	}
-	p := newTrial()
-	p.guarded([]string{"completion", "bash"})
-	script := p.out.String() + `
+	p := newTestProgram()
+	p.Run([]string{"completion", "bash"})
+	script := p.Out.String() + `
 barnabas() { printf 'TOPIC ID\norders x\nother y\n'; }
 try() { COMP_WORDS=("$@"); COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _barnabas; echo "${COMPREPLY[*]}"; }
 try barnabas ''
@@ -31,7 +33,7 @@ try barnabas -x produce
 		t.Fatalf("%v: %s", err, out)
 	}
 	want := []string{
-		strings.Join(places(newTrial().root, "")[0].words(), " "), "topic", "describe delete", "orders other", "--output", "table json", "produce",
+		strings.Join(cli.CompletionNodes(newTestProgram().Root, "")[0].Candidates(), " "), "topic", "describe delete", "orders other", "--output", "table json", "produce",
 	}
 	if got := strings.Split(strings.TrimSpace(string(out)), "\n"); strings.Join(got, "\n") != strings.Join(want, "\n") {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
@@ -40,18 +42,18 @@ try barnabas -x produce
 
 // TestCompletionKnowsEveryCommand: a command or a flag is in all three scripts.
 func TestCompletionKnowsEveryCommand(t *testing.T) {
-	all := places(newTrial().root, "")
+	all := cli.CompletionNodes(newTestProgram().Root, "")
 	for _, name := range []string{"bash", "zsh", "fish"} {
-		p := newTrial()
-		p.guarded([]string{"completion", name})
-		script := p.out.String()
+		p := newTestProgram()
+		p.Run([]string{"completion", name})
+		script := p.Out.String()
 		for _, x := range all {
-			if x.path != "" && !strings.Contains(script, x.path) {
-				t.Errorf("%s does not know %s", name, x.path)
+			if x.Path != "" && !strings.Contains(script, x.Path) {
+				t.Errorf("%s does not know %s", name, x.Path)
 			}
-			for _, flag := range x.flags {
+			for _, flag := range x.Flags {
 				if long, found := strings.CutPrefix(flag, "--"); found && !strings.Contains(script, long) {
-					t.Errorf("%s does not know %s of %s", name, flag, x.path)
+					t.Errorf("%s does not know %s of %s", name, flag, x.Path)
 				}
 			}
 		}

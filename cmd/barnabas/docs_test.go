@@ -17,28 +17,29 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
 	"barnabas/sim"
 )
 
 // The tests here hold what README.md and docs say against the program: whatever a sentence names has to be there.
 
-const repository = "../.."
+const repoRoot = "../.."
 
-// pages returns README.md and docs/*.md by their paths in the repository.
-func pages(t *testing.T) map[string]string {
+// readDocs returns README.md and docs/*.md by their paths in the repository.
+func readDocs(t *testing.T) map[string]string {
 	t.Helper()
-	found, err := filepath.Glob(repository + "/docs/*.md")
+	found, err := filepath.Glob(repoRoot + "/docs/*.md")
 	if err != nil || len(found) < 10 {
 		t.Fatalf("%d pages, %v", len(found), err)
 	}
 	all := make(map[string]string)
-	for _, file := range append(found, repository+"/README.md") {
+	for _, file := range append(found, repoRoot+"/README.md") {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
-		all[strings.TrimPrefix(filepath.ToSlash(file), repository+"/")] = string(text)
+		all[strings.TrimPrefix(filepath.ToSlash(file), repoRoot+"/")] = string(text)
 	}
 	return all
 }
@@ -53,8 +54,8 @@ var (
 // prose is a page without its blocks of code.
 func prose(page string) string { return fenced.ReplaceAllString(page, "") }
 
-// spans are the pieces of code that stand within sentences.
-func spans(page string) (all []string) {
+// codeSpans are the pieces of code that stand within sentences.
+func codeSpans(page string) (all []string) {
 	for _, m := range inline.FindAllStringSubmatch(prose(page), -1) {
 		all = append(all, m[1])
 	}
@@ -65,11 +66,11 @@ func spans(page string) (all []string) {
 func TestDocsNameFilesThatExist(t *testing.T) {
 	var files []string
 	tests := make(map[string]bool)
-	err := filepath.WalkDir(repository, func(file string, entry fs.DirEntry, err error) error {
+	err := filepath.WalkDir(repoRoot, func(file string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() && entry.Name() == ".git" {
 			return cmp.Or(err, fs.SkipDir)
 		}
-		files = append(files, strings.TrimPrefix(filepath.ToSlash(file), repository))
+		files = append(files, strings.TrimPrefix(filepath.ToSlash(file), repoRoot))
 		if strings.HasSuffix(file, "_test.go") {
 			text, err := os.ReadFile(file)
 			for _, m := range regexp.MustCompile(`(?m)^func ((?:Test|Benchmark)\w+)`).FindAllStringSubmatch(string(text), -1) {
@@ -82,22 +83,22 @@ func TestDocsNameFilesThatExist(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	justfile, err := os.ReadFile(repository + "/justfile")
+	justfile, err := os.ReadFile(repoRoot + "/justfile")
 	if err != nil {
 		t.Fatal(err)
 	}
 	file := regexp.MustCompile(`^(?:[\w.*-]+/)*[\w*-]+\.go$|^(?:\.ci|cmd|core|disk|docs|fuzz|linearizability|net|sim)/[\w./*-]*$`)
 	verb, test := regexp.MustCompile(`^just ([a-z-]+)`), regexp.MustCompile(`\b(?:Test|Benchmark)[A-Z]\w+`)
 	exists := func(name string) bool {
-		return slices.ContainsFunc(files, func(there string) bool {
-			parts, wanted := strings.Split(there, "/"), strings.Split(strings.TrimSuffix(name, "/"), "/")
+		return slices.ContainsFunc(files, func(existing string) bool {
+			parts, wanted := strings.Split(existing, "/"), strings.Split(strings.TrimSuffix(name, "/"), "/")
 			matches, _ := path.Match(strings.Join(wanted, "/"), strings.Join(parts[max(0, len(parts)-len(wanted)):], "/"))
 			return matches
 		})
 	}
 	named := 0
-	for page, text := range pages(t) {
-		for _, word := range spans(text) {
+	for page, text := range readDocs(t) {
+		for _, word := range codeSpans(text) {
 			if file.MatchString(word) {
 				if named++; !strings.Contains(word, "NAME") && !exists(word) {
 					t.Errorf("%s names %s, which is not there", page, word)
@@ -117,7 +118,7 @@ func TestDocsNameFilesThatExist(t *testing.T) {
 			if m[1] == "" {
 				to = page
 			}
-			target, err := os.ReadFile(filepath.Join(repository, to))
+			target, err := os.ReadFile(filepath.Join(repoRoot, to))
 			if err != nil || m[2] != "" && !slices.Contains(anchors(string(target)), m[2]) {
 				t.Errorf("%s links to %s#%s, which is not there", page, to, m[2])
 			}
@@ -141,8 +142,8 @@ func anchors(page string) (all []string) {
 func TestDocsNameCommandsAndFlagsThatExist(t *testing.T) {
 	line := regexp.MustCompile(`(?:^|\$ |\./|[|(;&] ?|sudo -u barnabas )barnabas(?:-mutants)? ([^|;>#)]*)`)
 	seen := 0
-	for page, text := range pages(t) {
-		all := spans(text)
+	for page, text := range readDocs(t) {
+		all := codeSpans(text)
 		for _, block := range fenced.FindAllStringSubmatch(text, -1) {
 			if block[1] == "sh" || block[1] == "console" {
 				all = append(all, strings.Split(block[2], "\n")...)
@@ -150,7 +151,7 @@ func TestDocsNameCommandsAndFlagsThatExist(t *testing.T) {
 		}
 		for _, code := range all {
 			for _, m := range line.FindAllStringSubmatch(code, -1) {
-				if err := understands(m[1]); err != nil {
+				if err := checkCommandLine(m[1]); err != nil {
 					t.Errorf("%s: %s: %v", page, code, err)
 				}
 				seen++
@@ -162,22 +163,22 @@ func TestDocsNameCommandsAndFlagsThatExist(t *testing.T) {
 	}
 }
 
-// understands says what the program does not know of a command line. Placeholders stand for any value.
-func understands(line string) error {
+// checkCommandLine says what the program does not know of a command line. Placeholders stand for any value.
+func checkCommandLine(line string) error {
 	words := regexp.MustCompile(`'[^']*'|"[^"]*"|\S+`).FindAllString(line, -1)
-	at := newTrial().root
-	for len(at.below) > 0 && len(words) > 0 && !strings.HasPrefix(words[0], "-") {
-		next := at.find(words[0])
+	at := newTestProgram().Root
+	for len(at.Subcommands) > 0 && len(words) > 0 && !strings.HasPrefix(words[0], "-") {
+		next := at.Find(words[0])
 		if next == nil {
 			return fmt.Errorf("there is no command %s", words[0])
 		}
 		at, words = next, words[1:]
 	}
-	if at.prepare == nil {
+	if at.Prepare == nil {
 		return nil
 	}
-	flags := newFlags(at)
-	at.prepare(&program{}, flags)
+	flags := cli.NewFlagSet(at)
+	at.Prepare(&cli.Program{}, flags)
 	var missing *pflag.NotExistError
 	if err := flags.Parse(words); errors.As(err, &missing) {
 		return err
@@ -199,15 +200,15 @@ func TestDocsNameDefaults(t *testing.T) {
 	for _, r := range config.TopicRows() {
 		rows[r.Name] = r.Default
 	}
-	for _, at := range places(newTrial().root, "") {
-		if c := at.command; c.prepare != nil {
-			flags := newFlags(c)
-			c.prepare(&program{}, flags)
-			flags.VisitAll(func(f *pflag.Flag) { rows[at.path+" --"+f.Name] = f.DefValue })
+	for _, at := range cli.CompletionNodes(newTestProgram().Root, "") {
+		if c := at.Command; c.Prepare != nil {
+			flags := cli.NewFlagSet(c)
+			c.Prepare(&cli.Program{}, flags)
+			flags.VisitAll(func(f *pflag.Flag) { rows[at.Path+" --"+f.Name] = f.DefValue })
 		}
 	}
 	compared := 0
-	for page, text := range pages(t) {
+	for page, text := range readDocs(t) {
 		for _, m := range sentence.FindAllStringSubmatch(prose(text), -1) {
 			want, known := rows[m[1]]
 			if !known {
@@ -242,7 +243,7 @@ func TestDocsNameDefaults(t *testing.T) {
 
 // TestClaimsNameJudges: an invariant stands in the row of the package that judges it.
 func TestClaimsNameJudges(t *testing.T) {
-	claims := pages(t)["docs/CLAIMS.md"]
+	claims := readDocs(t)["docs/CLAIMS.md"]
 	for _, m := range regexp.MustCompile("(?m)^\\| `(sim/\\w+)` \\|.*\\| (.*) \\|$").FindAllStringSubmatch(claims, -1) {
 		for _, name := range strings.Split(m[2], ", ") {
 			if in := sim.OracleIn(name); in != m[1] {
@@ -254,15 +255,15 @@ func TestClaimsNameJudges(t *testing.T) {
 
 // TestGitIgnoresWhatDocsMake: a reader who types what a page says has a clean repository afterwards.
 func TestGitIgnoresWhatDocsMake(t *testing.T) {
-	ignored, err := os.ReadFile(repository + "/.gitignore")
+	ignored, err := os.ReadFile(repoRoot + "/.gitignore")
 	if err != nil {
 		t.Fatal(err)
 	}
-	made := regexp.MustCompile(`barnabas\S* .*(?:-o|--out|--data|--save|package/build) ([a-z][\w.-]*)(?:\s|$)`)
-	all := pages(t)
+	created := regexp.MustCompile(`barnabas\S* .*(?:-o|--out|--data|--save|package/build) ([a-z][\w.-]*)(?:\s|$)`)
+	all := readDocs(t)
 	for _, page := range []string{"README.md", "docs/OPERATING.md", "docs/SIMULATOR.md"} {
 		for line := range strings.Lines(all[page]) {
-			if m := made.FindStringSubmatch(line); m != nil && !regexp.MustCompile(`(?m)^/`+regexp.QuoteMeta(m[1])+`/?$`).Match(ignored) {
+			if m := created.FindStringSubmatch(line); m != nil && !regexp.MustCompile(`(?m)^/`+regexp.QuoteMeta(m[1])+`/?$`).Match(ignored) {
 				t.Errorf("%s makes %s, which git does not ignore", page, m[1])
 			}
 		}

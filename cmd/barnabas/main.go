@@ -27,10 +27,13 @@ package main
 import (
 	"os"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/simulate"
+	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/core/mutant"
 )
 
 func main() {
-	root := commands(newStartRuntime(), newSimulator())
-	os.Exit(newProgram(root, mutant.Available).guarded(os.Args[1:]))
+	root := commands(start.NewRuntime(), simulate.NewSimulator())
+	os.Exit(cli.NewProgram(root, mutant.Available).Run(os.Args[1:]))
 }

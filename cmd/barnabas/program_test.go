@@ -10,22 +10,26 @@ import (
 	"strings"
 	"testing"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/cli/clitest"
+	"barnabas/cmd/barnabas/internal/simulate"
+	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/core/mutant"
 	"barnabas/sim"
 )
 
-// trial is the whole command tree with a fake broker and a fake simulator.
-type trial struct {
-	*harness
-	startRuntime
+// testProgram is the whole command tree with a fake broker and a fake simulator.
+type testProgram struct {
+	*clitest.Harness
+	start.Runtime
 }
 
-func newTrial() *trial {
-	p := &trial{newHarness(), startRuntime{serve: func(site, <-chan struct{}) error { return nil }}}
-	p.root = commands(&p.startRuntime, &simulator{
-		simulate: func(o sim.Options) sim.Result { return sim.Result{Seed: o.Seed, Virtual: o.Virtual} },
-		profiles: func() []sim.Profile { return []sim.Profile{{Name: "swarm", Doc: "all"}, {Name: "calm", Doc: "none"}} },
-		give:     func(mutant.ID) {},
+func newTestProgram() *testProgram {
+	p := &testProgram{clitest.New(), start.Runtime{Serve: func(start.BrokerSpec, <-chan struct{}) error { return nil }}}
+	p.Root = commands(&p.Runtime, &simulate.Simulator{
+		RunSeed:      func(o sim.Options) sim.Result { return sim.Result{Seed: o.Seed, Virtual: o.Virtual} },
+		Profiles:     func() []sim.Profile { return []sim.Profile{{Name: "swarm", Doc: "all"}, {Name: "calm", Doc: "none"}} },
+		EnableMutant: func(mutant.ID) {},
 	})
 	return p
 }
@@ -120,17 +124,17 @@ func TestUsage(t *testing.T) {
 		{"sim run --mutant ack-before-sink", 2, `barnabas sim run: there is no mutant "ack-before-sink"; the nearest is ack-before-sync (barnabas sim mutants lists them)`},
 		{"sim mutants --output yaml", 2, `barnabas sim mutants: --output "yaml" is none of table, json`},
 	} {
-		p := newTrial()
-		code := p.guarded(strings.Fields(c.words))
-		said := p.talk.String()
+		p := newTestProgram()
+		code := p.Run(strings.Fields(c.words))
+		output := p.Err.String()
 		if c.code == 0 {
-			said = p.out.String()
+			output = p.Out.String()
 		}
-		if code != c.code || !strings.HasPrefix(said, c.want) {
-			t.Errorf("%s: exit %d, want %d\n said %s\n want %s", c.words, code, c.code, said, c.want)
+		if code != c.code || !strings.HasPrefix(output, c.want) {
+			t.Errorf("%s: exit %d, want %d\n said %s\n want %s", c.words, code, c.code, output, c.want)
 		}
-		if code == 2 && p.out.String() != "" {
-			t.Errorf("%s: wrong usage wrote data: %s", c.words, p.out.String())
+		if code == 2 && p.Out.String() != "" {
+			t.Errorf("%s: wrong usage wrote data: %s", c.words, p.Out.String())
 		}
 	}
 }
@@ -143,30 +147,30 @@ func TestHelpNamesEveryFlagAndSetting(t *testing.T) {
 		{"help sim run", "--seed --seeds --first-seed --minutes --brokers --clients --profile --mutant --jobs --keep-going --save --output"},
 		{"help settings", "node.id (broker.id) journal.segment.bytes 16777216"},
 	} {
-		p := newTrial()
-		p.guarded(strings.Fields(c.words))
+		p := newTestProgram()
+		p.Run(strings.Fields(c.words))
 		for _, word := range strings.Fields(c.want) {
-			if !strings.Contains(p.out.String(), word) {
-				t.Errorf("%s does not say %s:\n%s", c.words, word, p.out.String())
+			if !strings.Contains(p.Out.String(), word) {
+				t.Errorf("%s does not say %s:\n%s", c.words, word, p.Out.String())
 			}
 		}
 	}
 }
 
 func TestPanicIsExitOne(t *testing.T) {
-	p := newTrial()
-	p.serve = func(site, <-chan struct{}) error { panic("broken") }
-	if code := p.guarded([]string{"start"}); code != 1 || !strings.Contains(p.talk.String(), "internal error: broken\ngoroutine") {
-		t.Errorf("exit %d: %s", code, p.talk.String())
+	p := newTestProgram()
+	p.Serve = func(start.BrokerSpec, <-chan struct{}) error { panic("broken") }
+	if code := p.Run([]string{"start"}); code != 1 || !strings.Contains(p.Err.String(), "internal error: broken\ngoroutine") {
+		t.Errorf("exit %d: %s", code, p.Err.String())
 	}
 }
 
 func TestUnwritableOutputIsExitOne(t *testing.T) {
 	for _, words := range []string{"version", "sim run", "sim run --output json", "sim mutants", "help"} {
-		p := newTrial()
-		p.stdout = io.Writer(fullDisk{})
-		if code := p.guarded(strings.Fields(words)); code != 1 || !strings.HasSuffix(p.talk.last(), ": no space") {
-			t.Errorf("%s: exit %d: %s", words, code, p.talk.String())
+		p := newTestProgram()
+		p.Stdout = io.Writer(clitest.FailingWriter{})
+		if code := p.Run(strings.Fields(words)); code != 1 || !strings.HasSuffix(p.Err.LastLine(), ": no space") {
+			t.Errorf("%s: exit %d: %s", words, code, p.Err.String())
 		}
 	}
 }
@@ -174,7 +178,7 @@ func TestUnwritableOutputIsExitOne(t *testing.T) {
 // TestStrangers gives addresses where something else answers, or nobody, though connections are taken.
 func TestStrangers(t *testing.T) {
 	t.Parallel()
-	for name, answer := range map[string]func(net.Conn){
+	for name, response := range map[string]func(net.Conn){
 		"it closed the connection": func(conn net.Conn) { _ = conn.Close() },
 		"its answer of 1213486160 bytes is none of Kafka's protocol": func(conn net.Conn) {
 			_, _ = io.WriteString(conn, "HTTP/1.1 400 Bad Request\r\n\r\n")
@@ -196,16 +200,16 @@ func TestStrangers(t *testing.T) {
 					var taken []net.Conn // they stay open as long as somebody has them
 					for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
 						taken = append(taken, conn)
-						answer(conn)
+						response(conn)
 					}
 					runtime.KeepAlive(taken)
 				}()
-				p := newTrial()
-				p.dial = dialTCP
+				p := newTestProgram()
+				p.Dial = cli.DialTCP
 				address := listener.Addr().String()
-				code := p.guarded(append(strings.Fields(words), "-b", address))
-				if want := address + " takes connections but does not answer as a Kafka broker: " + name; code != 1 || !strings.Contains(p.talk.String(), want) {
-					t.Errorf("exit %d: %s", code, p.talk.String())
+				code := p.Run(append(strings.Fields(words), "-b", address))
+				if want := address + " takes connections but does not answer as a Kafka broker: " + name; code != 1 || !strings.Contains(p.Err.String(), want) {
+					t.Errorf("exit %d: %s", code, p.Err.String())
 				}
 			})
 		}
@@ -219,7 +223,7 @@ func TestStartClusterRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	of3 := t.TempDir()
-	if code := newTrial().guarded(strings.Fields("start --brokers 3 --listen localhost:0 --data " + of3)); code != exitDone {
+	if code := newTestProgram().Run(strings.Fields("start --brokers 3 --listen localhost:0 --data " + of3)); code != cli.ExitOK {
 		t.Fatalf("creating a cluster directory: exit %d", code)
 	}
 	fresh := filepath.Join(t.TempDir(), "data")
@@ -228,30 +232,30 @@ func TestStartClusterRefuses(t *testing.T) {
 		code  int
 		want  string
 	}{
-		{"--brokers 0", exitUsage, "--brokers 0: take 1, or 3 to 9"},
-		{"--brokers -3", exitUsage, "--brokers -3: take 1, or 3 to 9"},
-		{"--brokers 2", exitUsage, "--brokers 2: take 1, or 3 to 9"},
-		{"--brokers 10", exitUsage, "--brokers 10: take 1, or 3 to 9"},
-		{"--brokers three", exitUsage, "three"},
-		{"--brokers 3 --listen localhost:0 --listen localhost:0 --data " + fresh, exitUsage, "takes one listener"},
-		{"--brokers 3 --listen :0 --data " + fresh, exitUsage, "advertised.listeners"},
-		{"--brokers 3 --listen localhost:65535 --data " + fresh, exitFailed, "there are no 3 ports from 65535 on"},
-		{"--brokers 3 --listen localhost:0 --data " + single, exitFailed, "is the folder of a single broker"},
-		{"--brokers 5 --listen localhost:0 --data " + of3, exitFailed, "holds a cluster of 3 brokers, not of 5: start it with --brokers 3"},
-		{"--listen localhost:0 --data " + of3, exitFailed, "holds a cluster of 3 brokers: start it with --brokers 3"},
+		{"--brokers 0", cli.ExitUsage, "--brokers 0: take 1, or 3 to 9"},
+		{"--brokers -3", cli.ExitUsage, "--brokers -3: take 1, or 3 to 9"},
+		{"--brokers 2", cli.ExitUsage, "--brokers 2: take 1, or 3 to 9"},
+		{"--brokers 10", cli.ExitUsage, "--brokers 10: take 1, or 3 to 9"},
+		{"--brokers three", cli.ExitUsage, "three"},
+		{"--brokers 3 --listen localhost:0 --listen localhost:0 --data " + fresh, cli.ExitUsage, "takes one listener"},
+		{"--brokers 3 --listen :0 --data " + fresh, cli.ExitUsage, "advertised.listeners"},
+		{"--brokers 3 --listen localhost:65535 --data " + fresh, cli.ExitFailure, "there are no 3 ports from 65535 on"},
+		{"--brokers 3 --listen localhost:0 --data " + single, cli.ExitFailure, "is the folder of a single broker"},
+		{"--brokers 5 --listen localhost:0 --data " + of3, cli.ExitFailure, "holds a cluster of 3 brokers, not of 5: start it with --brokers 3"},
+		{"--listen localhost:0 --data " + of3, cli.ExitFailure, "holds a cluster of 3 brokers: start it with --brokers 3"},
 	} {
-		p := newTrial()
-		p.serve = func(site, <-chan struct{}) error {
+		p := newTestProgram()
+		p.Serve = func(start.BrokerSpec, <-chan struct{}) error {
 			t.Errorf("%s: it starts", c.words)
 			return nil
 		}
-		if code := p.guarded(strings.Fields("start " + c.words)); code != c.code || !strings.Contains(p.talk.String(), c.want) {
-			t.Errorf("%s: exit %d, want %d and %q\n%s", c.words, code, c.code, c.want, p.talk.String())
+		if code := p.Run(strings.Fields("start " + c.words)); code != c.code || !strings.Contains(p.Err.String(), c.want) {
+			t.Errorf("%s: exit %d, want %d and %q\n%s", c.words, code, c.code, c.want, p.Err.String())
 		}
 	}
-	p := newTrial()
-	if code := p.guarded([]string{"doctor", "--data", of3}); code != exitFailed || !strings.Contains(p.talk.String(), "as --data "+filepath.Join(of3, "broker-1")) {
-		t.Errorf("the doctor of a cluster's folder: exit %d\n%s", code, p.talk.String())
+	p := newTestProgram()
+	if code := p.Run([]string{"doctor", "--data", of3}); code != cli.ExitFailure || !strings.Contains(p.Err.String(), "as --data "+filepath.Join(of3, "broker-1")) {
+		t.Errorf("the doctor of a cluster's folder: exit %d\n%s", code, p.Err.String())
 	}
 	if _, err := os.Stat(fresh); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("a refused start left something: %v", err)

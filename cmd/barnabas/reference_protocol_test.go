@@ -27,7 +27,7 @@ func protocolReference() string {
 		served[row.Key] = row
 	}
 	var b strings.Builder
-	b.WriteString(generated + `# Protocol
+	b.WriteString(generatedHeader + `# Protocol
 
 Barnabas speaks the protocol of Apache Kafka 4.3. The column "Served" has the versions of each request that a broker announces
 and serves. If a client sends another request or version, the broker closes the connection. The head of each file in ` + "`core/api`" + `
@@ -41,10 +41,10 @@ controller's listener serves Envelope, to principals with ClusterAction. The con
 request sent to it directly, as a broker would. See [SECURITY](SECURITY.md#requests-that-the-controller-decides).
 
 `)
-	fmt.Fprintf(&b, "## APIs\n\n%d of %d are served.\n\n", len(served), count(protocol.APIs))
+	fmt.Fprintf(&b, "## APIs\n\n%d of %d are served.\n\n", len(served), countAPIs(protocol.APIs))
 	b.WriteString("| Key | API | Kafka 4.3 | Flexible from | Served | Notes |\n|---|---|---|---|---|---|\n")
 	for row := range protocol.APIs {
-		versions, flexible, answered := span(row.Min, row.Max), "never", ""
+		versions, flexible, answered := formatVersionRange(row.Min, row.Max), "never", ""
 		if row.Flexible >= 0 {
 			flexible = fmt.Sprint(max(row.Flexible, row.Min))
 		}
@@ -66,7 +66,7 @@ records and snapshots of ` + "`__cluster_metadata`" + `, and the keys and values
 `)
 	for _, topic := range []protocol.InternalTopic{protocol.ConsumerOffsets, protocol.TransactionState, protocol.ShareGroupState} {
 		for row := range topic.Types {
-			markdownRow(&b, code(topic.String()), fmt.Sprint(row.Key), row.Name, span(row.Min, row.Max))
+			markdownRow(&b, inlineCode(topic.String()), fmt.Sprint(row.Key), row.Name, formatVersionRange(row.Min, row.Max))
 		}
 	}
 	b.WriteString(`
@@ -81,16 +81,16 @@ acks, codec and idempotence (` + "`.ci/parts/40-kcat`" + `).
 	return b.String()
 }
 
-func count(all func(func(protocol.API) bool)) (n int) {
+func countAPIs(all func(func(protocol.API) bool)) (n int) {
 	for range all {
 		n++
 	}
 	return n
 }
 
-func span(least, greatest int16) string {
-	if least == greatest {
-		return fmt.Sprint(least)
+func formatVersionRange(minimum, greatest int16) string {
+	if minimum == greatest {
+		return fmt.Sprint(minimum)
 	}
-	return fmt.Sprintf("%d–%d", least, greatest)
+	return fmt.Sprintf("%d–%d", minimum, greatest)
 }

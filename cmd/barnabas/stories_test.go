@@ -16,7 +16,9 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/cmd/barnabas/internal/faults"
+	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/core/config"
 	"barnabas/net/fault"
 )
@@ -37,14 +39,14 @@ func TestMain(m *testing.M) {
 //	plain FILE           writes what came out last to FILE, with ids and ports that differ each time made equal
 func TestStories(t *testing.T) {
 	testscript.Run(t, testscript.Params{
-		Dir: "testdata/stories", UpdateScripts: *updateStories, Setup: storyBroker,
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "get": get, "plain": plain},
+		Dir: "testdata/stories", UpdateScripts: *updateStories, Setup: startStoryBroker,
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": cmdExits, "get": cmdGet, "plain": cmdPlain},
 	})
 }
 
-func storyBroker(e *testscript.Env) error {
+func startStoryBroker(e *testscript.Env) error {
 	pairs := []config.Pair{
-		flagPair("--data", "log.dirs", filepath.Join(e.WorkDir, "data")), flagPair("--listen", "listeners", "PLAINTEXT://localhost:0"),
+		start.FlagPair("--data", "log.dirs", filepath.Join(e.WorkDir, "data")), start.FlagPair("--listen", "listeners", "PLAINTEXT://localhost:0"),
 	}
 	if text, err := os.ReadFile(filepath.Join(e.WorkDir, "broker.properties")); err == nil {
 		more, err := config.Properties("broker.properties", string(text))
@@ -57,35 +59,35 @@ func storyBroker(e *testscript.Env) error {
 	if err != nil {
 		return err
 	}
-	where := site{settings: settings, say: func(string) {}}
+	spec := start.BrokerSpec{Settings: settings, Log: func(string) {}}
 	e.Setenv("HOME", e.WorkDir)
 	if _, err := os.Stat(filepath.Join(e.WorkDir, "faults")); err == nil {
-		where.faults = &fault.Set{World: &fault.Machines{}}
-		where.machine = machineOf(where.faults, settings)
-		folder, err := faults.Folder(e.Vars)
+		spec.Faults = &fault.Set{World: &fault.Machines{}}
+		spec.Machine = start.FaultMachine(spec.Faults, settings)
+		dir, err := faults.Folder(e.Vars)
 		if err != nil {
 			return err
 		}
-		control, err := faults.Start(folder, faults.Loopback, where.faults)
+		control, err := faults.Start(dir, faults.Loopback, spec.Faults)
 		if err != nil {
 			return err
 		}
 		e.Defer(control.Close)
 	}
-	ready, ended, stop := make(chan started, 1), make(chan error, 1), make(chan struct{})
+	ready, ended, stop := make(chan start.BrokerInfo, 1), make(chan error, 1), make(chan struct{})
 	go func() {
-		where.ready = func(s started) error {
+		spec.OnReady = func(s start.BrokerInfo) error {
 			ready <- s
 			return nil
 		}
-		ended <- serve(where, stop)
+		ended <- start.Serve(spec, stop)
 	}()
 	select {
 	case s := <-ready:
-		port := s.addresses[0][strings.LastIndexByte(s.addresses[0], ':')+1:]
-		e.Setenv(bootstrapVariable, "127.0.0.1:"+port)
+		port := s.Addresses[0][strings.LastIndexByte(s.Addresses[0], ':')+1:]
+		e.Setenv(client.BootstrapServerEnv, "127.0.0.1:"+port)
 		e.Setenv("PORT", port)
-		e.Setenv("METRICS", s.metrics)
+		e.Setenv("METRICS", s.MetricsAddress)
 	case err := <-ended:
 		return fmt.Errorf("the story's broker does not start: %w", err)
 	}
@@ -98,7 +100,7 @@ func storyBroker(e *testscript.Env) error {
 	return nil
 }
 
-func exits(ts *testscript.TestScript, neg bool, words []string) {
+func cmdExits(ts *testscript.TestScript, neg bool, words []string) {
 	if neg || len(words) < 2 {
 		ts.Fatalf("usage: exits CODE WORD...")
 	}
@@ -117,17 +119,17 @@ func exits(ts *testscript.TestScript, neg bool, words []string) {
 	}
 }
 
-func get(ts *testscript.TestScript, neg bool, words []string) {
+func cmdGet(ts *testscript.TestScript, neg bool, words []string) {
 	if neg || len(words) != 1 {
 		ts.Fatalf("usage: get PATH")
 	}
-	answer, err := http.Get("http://" + ts.Getenv("METRICS") + words[0])
+	response, err := http.Get("http://" + ts.Getenv("METRICS") + words[0])
 	ts.Check(err)
-	defer answer.Body.Close()
-	_, err = io.Copy(ts.Stdout(), answer.Body)
+	defer response.Body.Close()
+	_, err = io.Copy(ts.Stdout(), response.Body)
 	ts.Check(err)
-	if answer.StatusCode != http.StatusOK {
-		ts.Fatalf("%s", answer.Status)
+	if response.StatusCode != http.StatusOK {
+		ts.Fatalf("%s", response.Status)
 	}
 }
 
@@ -136,7 +138,7 @@ var (
 	anyTime = regexp.MustCompile(`"timestamp":\d{13}`)
 )
 
-func plain(ts *testscript.TestScript, neg bool, words []string) {
+func cmdPlain(ts *testscript.TestScript, neg bool, words []string) {
 	if neg || len(words) != 1 {
 		ts.Fatalf("usage: plain FILE")
 	}

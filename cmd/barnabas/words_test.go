@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/spf13/pflag"
+
+	"barnabas/cmd/barnabas/internal/cli"
 )
 
 // TestWordsOfOtherTools: who types what another tool is told is told what does the same here.
@@ -34,10 +36,10 @@ func TestWordsOfOtherTools(t *testing.T) {
 		{"frobnicate", `there is no command "frobnicate"`},
 		{"topic list --frobnicate", "topic list: there is no flag --frobnicate; the nearest is --help, which lists them all"},
 	} {
-		p := newTrial()
-		code := p.guarded(strings.Fields(c.words))
-		got, _, _ := strings.Cut(p.talk.String(), "\n")
-		if got = strings.TrimLeft(strings.TrimPrefix(got, "barnabas"), ": "); code != exitUsage || got != c.want {
+		p := newTestProgram()
+		code := p.Run(strings.Fields(c.words))
+		got, _, _ := strings.Cut(p.Err.String(), "\n")
+		if got = strings.TrimLeft(strings.TrimPrefix(got, "barnabas"), ": "); code != cli.ExitUsage || got != c.want {
 			t.Errorf("%s: exit %d\n got %s\nwant %s", c.words, code, got, c.want)
 		}
 	}
@@ -45,30 +47,30 @@ func TestWordsOfOtherTools(t *testing.T) {
 
 // TestWordsNameWhatIsThere: every flag and command that the tables name exists, and none of theirs hides one of ours.
 func TestWordsNameWhatIsThere(t *testing.T) {
-	there := make(map[string]bool)
-	for _, x := range places(newTrial().root, "") {
-		there[x.path] = true
-		for _, flag := range x.flags {
-			there[flag] = true
+	existing := make(map[string]bool)
+	for _, x := range cli.CompletionNodes(newTestProgram().Root, "") {
+		existing[x.Path] = true
+		for _, flag := range x.Flags {
+			existing[flag] = true
 		}
 	}
-	for _, row := range foreignFlags {
-		if write, _, _ := strings.Cut(strings.TrimRight(strings.Fields(row.write)[0], ","), " "); !there["--"+row.ours] || write != "--"+row.ours {
-			t.Errorf("%q: %s", row.theirs, row.write)
+	for _, row := range cli.FlagAliases {
+		if write, _, _ := strings.Cut(strings.TrimRight(strings.Fields(row.Suggestion)[0], ","), " "); !existing["--"+row.Flag] || write != "--"+row.Flag {
+			t.Errorf("%q: %s", row.Aliases, row.Suggestion)
 		}
 	}
-	for _, row := range foreignCommands {
-		command, _, _ := strings.Cut(row.ours, " GROUP") // what follows are its arguments
-		if !there[command] || !there[row.at] {
-			t.Errorf("%q: %s", row.theirs, row.ours)
+	for _, row := range cli.CommandAliases {
+		command, _, _ := strings.Cut(row.Command, " GROUP") // what follows are its arguments
+		if !existing[command] || !existing[row.Parent] {
+			t.Errorf("%q: %s", row.Aliases, row.Command)
 		}
-		for _, word := range strings.Fields(row.theirs) {
-			if there[strings.TrimSpace(row.at+" "+word)] {
-				t.Errorf("%s %s is a command of ours", row.at, word)
+		for _, word := range strings.Fields(row.Aliases) {
+			if existing[strings.TrimSpace(row.Parent+" "+word)] {
+				t.Errorf("%s %s is a command of ours", row.Parent, word)
 			}
 		}
 	}
-	if ourFlag("json", pflag.NewFlagSet("", pflag.ContinueOnError)) != "" {
+	if cli.SuggestFlag("json", pflag.NewFlagSet("", pflag.ContinueOnError)) != "" {
 		t.Error("a flag is named that the command does not have")
 	}
 }

@@ -1,23 +1,24 @@
-package main
+package access
 
 import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/security"
 )
 
-// findACLs returns the rules that a request finds.
-func (s *session) findACLs(m *kmsg.DescribeACLsRequest) (rules []security.ACL, err error) {
-	answer, err := m.RequestWith(s.ctx, s.Client)
+// describeACLs returns the rules that a request finds.
+func describeACLs(s *client.Session, m *kmsg.DescribeACLsRequest) (rules []security.ACL, err error) {
+	response, err := m.RequestWith(s.Ctx, s.Client)
 	if err != nil {
 		return nil, err
 	}
-	if err := coded(answer.ErrorCode, answer.ErrorMessage); err != nil {
+	if err := client.ResponseError(response.ErrorCode, response.ErrorMessage); err != nil {
 		return nil, err
 	}
-	for _, of := range answer.Resources {
+	for _, of := range response.Resources {
 		for _, a := range of.ACLs {
 			rules = append(rules, security.ACL{
 				Resource: security.Resource(of.ResourceType), Pattern: security.Pattern(of.ResourcePatternType), Name: of.ResourceName,
@@ -29,27 +30,27 @@ func (s *session) findACLs(m *kmsg.DescribeACLsRequest) (rules []security.ACL, e
 	return rules, nil
 }
 
-// allACLs is a request that finds all rules.
-func allACLs() *kmsg.DescribeACLsRequest {
+// matchAllACLs is a request that finds all rules.
+func matchAllACLs() *kmsg.DescribeACLsRequest {
 	m := kmsg.NewPtrDescribeACLsRequest()
 	m.ResourceType, m.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
 	m.Operation, m.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
 	return m
 }
 
-// authorizer asks a broker for the settings by which it decides beside its rules.
-func (s *session) authorizer() (a security.Authorizer, err error) {
-	brokers, err := s.admin.ListBrokers(s.ctx)
+// describeAuthorizer asks a broker for the settings by which it decides beside its rules.
+func describeAuthorizer(s *client.Session) (a security.Authorizer, err error) {
+	brokers, err := s.Admin.ListBrokers(s.Ctx)
 	if err != nil || len(brokers) == 0 {
 		return a, err
 	}
-	answer, err := s.admin.DescribeBrokerConfigs(s.ctx, brokers[0].NodeID)
+	response, err := s.Admin.DescribeBrokerConfigs(s.Ctx, brokers[0].NodeID)
 	if err != nil {
 		return a, err
 	}
-	for _, of := range answer {
+	for _, of := range response {
 		if of.Err != nil {
-			return a, refusal(of.Err, of.ErrMessage)
+			return a, client.BrokerError(of.Err, of.ErrMessage)
 		}
 		for _, c := range of.Configs {
 			switch c.Key {

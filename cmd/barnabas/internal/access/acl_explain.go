@@ -1,4 +1,4 @@
-package main
+package access
 
 import (
 	"errors"
@@ -7,10 +7,12 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/security"
 )
 
-const aclExplainHelp = aclWords + `
+const aclExplainHelp = aclSyntaxHelp + `
 It says whether the principal may do that, and which ACL or setting decides. If nothing allows it, it names the command that would.
 
   barnabas acl explain billing write orders
@@ -18,40 +20,40 @@ It says whether the principal may do that, and which ACL or setting decides. If 
 Exit codes: 0 allowed, 1 refused, or could not be asked, 2 wrong usage.
 `
 
-func prepareACLExplain(p *program, flags *pflag.FlagSet) func() int {
+func prepareACLExplain(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas acl explain"
-	var f clusterFlags
-	var about aclFlags
-	f.declareBrokers(p, flags)
-	about.declare(flags)
+	var f client.ClusterFlags
+	var resources aclFlags
+	f.RegisterConnection(p, flags)
+	resources.register(flags)
 	return func() int {
-		questions, err := about.rulesOf(flags.Args(), security.Allow)
-		for _, q := range questions {
+		queries, err := resources.parseRules(flags.Args(), security.Allow)
+		for _, q := range queries {
 			if q.Pattern == security.PatternPrefixed || q.Name == security.Wildcard || q.Operation == security.OperationAll {
-				err = errors.Join(err, usagef("ask about one thing and one operation, not about several at once"))
+				err = errors.Join(err, cli.Usagef("ask about one thing and one operation, not about several at once"))
 				break
 			}
 		}
-		return f.withCluster(path, err, func(s *session) int {
-			all, err := s.findACLs(allACLs())
+		return f.WithSession(path, err, func(s *client.Session) int {
+			all, err := describeACLs(s, matchAllACLs())
 			if err != nil {
-				return p.failed(path, err)
+				return p.Fail(path, err)
 			}
-			a, err := s.authorizer()
+			a, err := describeAuthorizer(s)
 			if err != nil {
-				return p.failed(path, err)
+				return p.Fail(path, err)
 			}
 			var rules security.Rules
 			for _, rule := range all {
 				rules.Add(rule)
 			}
-			code := exitDone
-			for _, q := range questions {
+			code := cli.ExitOK
+			for _, q := range queries {
 				v := a.Decide(&rules, &security.Client{Principal: q.Principal, Host: q.Host}, q.Operation, q.Resource, q.Name)
 				if !v.Allowed {
-					code = exitFailed
+					code = cli.ExitFailure
 				}
-				if shown := p.print(explained(&q, &v)); shown != exitDone {
+				if shown := p.Print(formatDecision(&q, &v)); shown != cli.ExitOK {
 					return shown
 				}
 			}
@@ -60,25 +62,25 @@ func prepareACLExplain(p *program, flags *pflag.FlagSet) func() int {
 	}
 }
 
-// explained says in a line what decides.
-func explained(q *security.ACL, v *security.Verdict) string {
+// formatDecision says in a line what decides.
+func formatDecision(q *security.ACL, v *security.Verdict) string {
 	word := "refused"
 	if v.Allowed {
 		word = "allowed"
 	}
 	switch {
 	case v.Why == security.ByRule:
-		return fmt.Sprintf("%s: %s\n", word, sentence([]security.ACL{v.Rule}))
+		return fmt.Sprintf("%s: %s\n", word, formatRules([]security.ACL{v.Rule}))
 	case v.Why == security.BySuper:
-		return fmt.Sprintf("%s: %s is among the brokers' super.users, who may do everything\n", word, plainWord(q.Principal.String()))
+		return fmt.Sprintf("%s: %s is among the brokers' super.users, who may do everything\n", word, cli.SafeName(q.Principal.String()))
 	case v.Allowed:
-		return fmt.Sprintf("%s: there is no ACL for %s, and the brokers have allow.everyone.if.no.acl.found=true\n", word, thing(q))
+		return fmt.Sprintf("%s: there is no ACL for %s, and the brokers have allow.everyone.if.no.acl.found=true\n", word, formatResource(q))
 	}
-	return fmt.Sprintf("%s: nothing allows it; barnabas acl allow %s\n", word, commandFor(q))
+	return fmt.Sprintf("%s: nothing allows it; barnabas acl allow %s\n", word, allowArguments(q))
 }
 
-// commandFor returns the words of the command that would allow it.
-func commandFor(q *security.ACL) string {
+// allowArguments returns the words of the command that would allow it.
+func allowArguments(q *security.ACL) string {
 	what := strings.ToLower(q.Operation.String())
 	switch {
 	case q.Resource == security.ResourceTopic && q.Operation == security.OperationWrite:
@@ -86,14 +88,14 @@ func commandFor(q *security.ACL) string {
 	case q.Operation == security.OperationRead:
 		what = "consume"
 	}
-	text := quoted(q.Principal.Name) + " " + what
+	text := cli.ShellQuoteIfNeeded(q.Principal.Name) + " " + what
 	switch q.Resource {
 	case security.ResourceTopic:
-		text += " " + quoted(q.Name)
+		text += " " + cli.ShellQuoteIfNeeded(q.Name)
 	case security.ResourceGroup:
-		text += " --group " + quoted(q.Name)
+		text += " --group " + cli.ShellQuoteIfNeeded(q.Name)
 	case security.ResourceTransactionalID:
-		text += " --transactional-id " + quoted(q.Name)
+		text += " --transactional-id " + cli.ShellQuoteIfNeeded(q.Name)
 	case security.ResourceCluster:
 		text += " --cluster"
 	}

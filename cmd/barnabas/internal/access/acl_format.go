@@ -1,23 +1,24 @@
-package main
+package access
 
 import (
 	"fmt"
 	"strings"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/security"
 )
 
-// sentence says what rules of one principal and one permission say together.
-func sentence(rules []security.ACL) string {
-	who := plainWord(rules[0].Principal.Name)
+// formatRules says what rules of one principal and one permission say together.
+func formatRules(rules []security.ACL) string {
+	principal := cli.SafeName(rules[0].Principal.Name)
 	if rules[0].Principal.Name == security.Wildcard {
-		who = "everybody"
+		principal = "everybody"
 	}
 	may := " may "
 	if rules[0].Permission == security.Deny {
 		may = " may not "
 	}
-	text, last := who+may, security.Operation(0)
+	text, last := principal+may, security.Operation(0)
 	for i, rule := range rules {
 		switch {
 		case i > 0 && i == len(rules)-1:
@@ -26,18 +27,18 @@ func sentence(rules []security.ACL) string {
 			text += ", "
 		}
 		if rule.Operation != last {
-			text += deeds(rule.Operation) + " "
+			text += formatOperation(rule.Operation) + " "
 			last = rule.Operation
 		}
-		text += thing(&rule)
+		text += formatResource(&rule)
 	}
 	if rules[0].Host != security.Wildcard {
-		text += " from " + plainWord(rules[0].Host)
+		text += " from " + cli.SafeName(rules[0].Host)
 	}
 	return text
 }
 
-func deeds(o security.Operation) string {
+func formatOperation(o security.Operation) string {
 	switch o {
 	case security.OperationAll:
 		return "do everything to"
@@ -53,14 +54,14 @@ func deeds(o security.Operation) string {
 	return strings.ToLower(o.String())
 }
 
-func thing(rule *security.ACL) string {
+func formatResource(rule *security.ACL) string {
 	switch {
 	case rule.Resource == security.ResourceCluster:
 		return "the cluster"
 	case rule.Pattern == security.PatternPrefixed:
-		return fmt.Sprintf("%ss that begin with %s", rule.Resource, plainWord(rule.Name))
+		return fmt.Sprintf("%ss that begin with %s", rule.Resource, cli.SafeName(rule.Name))
 	case rule.Name == security.Wildcard:
 		return fmt.Sprintf("all %ss", rule.Resource)
 	}
-	return fmt.Sprintf("%s %s", rule.Resource, plainWord(rule.Name))
+	return fmt.Sprintf("%s %s", rule.Resource, cli.SafeName(rule.Name))
 }

@@ -1,4 +1,4 @@
-package main
+package access
 
 import (
 	"fmt"
@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/security"
 )
 
@@ -15,18 +17,18 @@ const aclListHelp = `It shows the ACLs of all, or of the principals that are nam
 Exit codes: 0 done, 1 could not be asked, 2 wrong usage.
 `
 
-func prepareACLList(p *program, flags *pflag.FlagSet) func() int {
+func prepareACLList(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas acl list"
-	return p.onCluster(path, flags, func(s *session, f *clusterFlags) int {
-		rules, err := s.findACLs(allACLs())
+	return client.PrepareWithSession(p, path, flags, func(s *client.Session, f *client.ClusterFlags) int {
+		rules, err := describeACLs(s, matchAllACLs())
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
 		if flags.NArg() > 0 {
 			var of []security.ACL
 			for _, rule := range rules {
 				for _, word := range flags.Args() {
-					if rule.Principal == principalOf(word) {
+					if rule.Principal == parsePrincipal(word) {
 						of = append(of, rule)
 						break
 					}
@@ -34,7 +36,7 @@ func prepareACLList(p *program, flags *pflag.FlagSet) func() int {
 			}
 			rules = of
 		}
-		return p.print(showACLs(rules, f.json()))
+		return p.Print(formatACLs(rules, f.JSON()))
 	})
 }
 
@@ -49,7 +51,7 @@ type aclView struct {
 	Host       string `json:"host"`
 }
 
-func showACLs(rules []security.ACL, asJSON bool) string {
+func formatACLs(rules []security.ACL, asJSON bool) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	if !asJSON {
@@ -64,10 +66,10 @@ func showACLs(rules []security.ACL, asJSON bool) string {
 			pattern = "prefixed"
 		}
 		if asJSON {
-			writeJSON(&b, aclView{rule.Principal.String(), permission, rule.Operation.String(), rule.Resource.String(), rule.Name, pattern, rule.Host})
+			cli.WriteJSON(&b, aclView{rule.Principal.String(), permission, rule.Operation.String(), rule.Resource.String(), rule.Name, pattern, rule.Host})
 			continue
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", plainWord(rule.Principal.String()), permission, rule.Operation, thing(&rule), plainWord(rule.Host))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", cli.SafeName(rule.Principal.String()), permission, rule.Operation, formatResource(&rule), cli.SafeName(rule.Host))
 	}
 	_ = table.Flush()
 	return b.String()

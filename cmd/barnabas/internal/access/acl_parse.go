@@ -1,4 +1,4 @@
-package main
+package access
 
 import (
 	"errors"
@@ -7,46 +7,47 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/security"
 )
 
 // aclFlags say what rules are about, beside the topics.
 type aclFlags struct {
-	groups, transactions []string
-	cluster              bool
-	host                 string
+	groups, transactionalIDs []string
+	cluster                  bool
+	host                     string
 }
 
-func (f *aclFlags) declare(flags *pflag.FlagSet) {
+func (f *aclFlags) register(flags *pflag.FlagSet) {
 	flags.StringArrayVarP(&f.groups, "group", "g", nil, "this consumer `group`, or those that begin with BEGINNING*; may be repeated")
-	flags.StringArrayVar(&f.transactions, "transactional-id", nil, "this transactional `id`, or those that begin with BEGINNING*; may be repeated")
+	flags.StringArrayVar(&f.transactionalIDs, "transactional-id", nil, "this transactional `id`, or those that begin with BEGINNING*; may be repeated")
 	flags.BoolVar(&f.cluster, "cluster", false, "the cluster as a whole")
 	flags.StringVar(&f.host, "host", security.Wildcard, "only when it comes from this IP `address`")
 }
 
-// principalOf reads who is meant: a user's name, Kafka's TYPE:NAME, or * for everybody.
-func principalOf(word string) security.Principal {
+// parsePrincipal reads who is meant: a user's name, Kafka's TYPE:NAME, or * for everybody.
+func parsePrincipal(word string) security.Principal {
 	if strings.HasPrefix(word, security.UserType+":") {
 		return security.PrincipalOf(word)
 	}
 	return security.User(word)
 }
 
-// rulesOf returns the rules that the words stand for: PRINCIPAL WHAT TOPIC...
-func (f *aclFlags) rulesOf(words []string, permission security.Permission) ([]security.ACL, error) {
-	if len(words) < 2 {
-		return nil, usagef("say who may do what, as in billing consume orders")
+// parseRules returns the rules that the words stand for: PRINCIPAL WHAT TOPIC...
+func (f *aclFlags) parseRules(args []string, permission security.Permission) ([]security.ACL, error) {
+	if len(args) < 2 {
+		return nil, cli.Usagef("say who may do what, as in billing consume orders")
 	}
-	who, what, topics := principalOf(words[0]), strings.ToLower(words[1]), words[2:]
+	principal, action, topics := parsePrincipal(args[0]), strings.ToLower(args[1]), args[2:]
 	var rules []security.ACL
 	add := func(o security.Operation, kind security.Resource, names []string) error {
-		if len(names) > 0 && !slices.Contains(possible[kind], o) {
-			return usagef("%s is nothing that is done to a %s; take one of %s", what, kind, operationsOn(kind))
+		if len(names) > 0 && !slices.Contains(operationsByResource[kind], o) {
+			return cli.Usagef("%s is nothing that is done to a %s; take one of %s", action, kind, operationNames(kind))
 		}
 		for _, name := range names {
-			rule := security.ACL{Resource: kind, Principal: who, Host: f.host, Operation: o, Permission: permission}
-			if rule.Name, rule.Pattern = patternOf(name); rule.Name == "" {
-				return usagef("%q is no name of a %s; for all, write '*'", name, kind)
+			rule := security.ACL{Resource: kind, Principal: principal, Host: f.host, Operation: o, Permission: permission}
+			if rule.Name, rule.Pattern = parsePattern(name); rule.Name == "" {
+				return cli.Usagef("%q is no name of a %s; for all, write '*'", name, kind)
 			}
 			rules = append(rules, rule)
 		}
@@ -57,40 +58,40 @@ func (f *aclFlags) rulesOf(words []string, permission security.Permission) ([]se
 		cluster = []string{security.ClusterName}
 	}
 	var err error
-	switch o, known := operationOf(what); {
-	case what == "consume":
-		if len(f.transactions) > 0 || f.cluster {
-			return nil, usagef("consume is about topics and groups")
+	switch o, known := parseOperation(action); {
+	case action == "consume":
+		if len(f.transactionalIDs) > 0 || f.cluster {
+			return nil, cli.Usagef("consume is about topics and groups")
 		}
 		err = errors.Join(add(security.OperationRead, security.ResourceTopic, topics), add(security.OperationRead, security.ResourceGroup, f.groups))
-	case what == "produce":
+	case action == "produce":
 		if len(f.groups) > 0 || f.cluster {
-			return nil, usagef("produce is about topics and transactional ids")
+			return nil, cli.Usagef("produce is about topics and transactional ids")
 		}
 		err = errors.Join(add(security.OperationWrite, security.ResourceTopic, topics),
-			add(security.OperationWrite, security.ResourceTransactionalID, f.transactions))
+			add(security.OperationWrite, security.ResourceTransactionalID, f.transactionalIDs))
 	case known:
 		err = errors.Join(add(o, security.ResourceTopic, topics), add(o, security.ResourceGroup, f.groups),
-			add(o, security.ResourceTransactionalID, f.transactions), add(o, security.ResourceCluster, cluster))
+			add(o, security.ResourceTransactionalID, f.transactionalIDs), add(o, security.ResourceCluster, cluster))
 	default:
-		return nil, usagef("%q is nothing that is allowed or denied; take consume, produce, or one of %s", words[1], operationsOn(security.ResourceAny))
+		return nil, cli.Usagef("%q is nothing that is allowed or denied; take consume, produce, or one of %s", args[1], operationNames(security.ResourceAny))
 	}
 	if err == nil && len(rules) == 0 {
-		err = usagef("say what it is about: a topic, or --group, --transactional-id or --cluster")
+		err = cli.Usagef("say what it is about: a topic, or --group, --transactional-id or --cluster")
 	}
 	return rules, err
 }
 
-// patternOf reads a name. One that ends with * stands for all names that begin so.
-func patternOf(name string) (string, security.Pattern) {
+// parsePattern reads a name. One that ends with * stands for all names that begin so.
+func parsePattern(name string) (string, security.Pattern) {
 	if beginning, found := strings.CutSuffix(name, security.Wildcard); found && beginning != "" {
 		return beginning, security.PatternPrefixed
 	}
 	return name, security.PatternLiteral
 }
 
-// possible are the operations that Kafka checks, for each kind of thing.
-var possible = map[security.Resource][]security.Operation{
+// operationsByResource are the operations that Kafka checks, for each kind of thing.
+var operationsByResource = map[security.Resource][]security.Operation{
 	security.ResourceTopic: {
 		security.OperationAll, security.OperationRead, security.OperationWrite, security.OperationCreate, security.OperationDelete,
 		security.OperationAlter, security.OperationDescribe, security.OperationDescribeConfigs, security.OperationAlterConfigs,
@@ -106,16 +107,16 @@ var possible = map[security.Resource][]security.Operation{
 	},
 }
 
-// operationOf reads an operation as Kafka's tools write it: DescribeConfigs, describe-configs, DESCRIBE_CONFIGS.
-func operationOf(word string) (security.Operation, bool) {
+// parseOperation reads an operation as Kafka's tools write it: DescribeConfigs, describe-configs, DESCRIBE_CONFIGS.
+func parseOperation(word string) (security.Operation, bool) {
 	return security.OperationOf(strings.NewReplacer("-", "", "_", "").Replace(word))
 }
 
-// operationsOn lists what can be done to things of a kind, or to any.
-func operationsOn(kind security.Resource) string {
+// operationNames lists what can be done to things of a kind, or to any.
+func operationNames(kind security.Resource) string {
 	var words []string
 	for o := security.OperationAll; o <= security.OperationTwoPhaseCommit; o++ {
-		for of, all := range possible {
+		for of, all := range operationsByResource {
 			if word := strings.ToLower(o.String()); (kind == security.ResourceAny || of == kind) && slices.Contains(all, o) && !slices.Contains(words, word) {
 				words = append(words, word)
 			}

@@ -1,4 +1,4 @@
-package main
+package access
 
 import (
 	"errors"
@@ -6,10 +6,12 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/security"
 )
 
-const aclRemoveHelp = aclWords + `
+const aclRemoveHelp = aclSyntaxHelp + `
 Without WHAT it removes all ACLs of the principal, with it those that acl allow and acl deny would make of the same words.
 
   barnabas acl remove billing consume orders --group invoices
@@ -18,57 +20,57 @@ Without WHAT it removes all ACLs of the principal, with it those that acl allow 
 Exit codes: 0 done, 1 not done, 2 wrong usage, or not confirmed.
 `
 
-func prepareACLRemove(p *program, flags *pflag.FlagSet) func() int {
+func prepareACLRemove(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas acl remove"
-	var f clusterFlags
-	var about aclFlags
-	f.declare(p, flags)
-	about.declare(flags)
+	var f client.ClusterFlags
+	var resources aclFlags
+	f.Register(p, flags)
+	resources.register(flags)
 	yes := flags.BoolP("yes", "y", false, "do not ask")
 	return func() int {
-		filters, err := about.filtersOf(flags)
-		return f.withCluster(path, err, func(s *session) int {
+		filters, err := resources.parseFilters(flags)
+		return f.WithSession(path, err, func(s *client.Session) int {
 			var found []security.ACL
 			for i := range filters {
-				some, err := s.findACLs(&filters[i])
+				some, err := describeACLs(s, &filters[i])
 				if err != nil {
-					return p.failed(path, err)
+					return p.Fail(path, err)
 				}
 				found = append(found, some...)
 			}
 			if len(found) == 0 {
-				return p.failed(path, errors.New("there is no such ACL; see barnabas acl list"))
+				return p.Fail(path, errors.New("there is no such ACL; see barnabas acl list"))
 			}
-			if shown := p.print(showACLs(found, f.json())); shown != exitDone {
+			if shown := p.Print(formatACLs(found, f.JSON())); shown != cli.ExitOK {
 				return shown
 			}
-			if err := p.confirm(*yes, "remove these ACLs?"); err != nil {
-				return p.misused(path, err)
+			if err := p.Confirm(*yes, "remove these ACLs?"); err != nil {
+				return p.FailUsage(path, err)
 			}
-			if err := s.deleteACLs(found); err != nil {
-				return p.failed(path, err)
+			if err := deleteACLs(s, found); err != nil {
+				return p.Fail(path, err)
 			}
-			return exitDone
+			return cli.ExitOK
 		})
 	}
 }
 
-// filtersOf finds the rules that are meant, whether they allow or deny.
-func (f *aclFlags) filtersOf(flags *pflag.FlagSet) ([]kmsg.DescribeACLsRequest, error) {
+// parseFilters finds the rules that are meant, whether they allow or deny.
+func (f *aclFlags) parseFilters(flags *pflag.FlagSet) ([]kmsg.DescribeACLsRequest, error) {
 	if flags.NArg() == 0 {
-		return nil, usagef("say whose ACLs")
+		return nil, cli.Usagef("say whose ACLs")
 	}
-	if flags.NArg() == 1 && len(f.groups)+len(f.transactions) == 0 && !f.cluster {
-		m, who := allACLs(), principalOf(flags.Arg(0)).String()
-		m.Principal = &who
+	if flags.NArg() == 1 && len(f.groups)+len(f.transactionalIDs) == 0 && !f.cluster {
+		m, principal := matchAllACLs(), parsePrincipal(flags.Arg(0)).String()
+		m.Principal = &principal
 		return []kmsg.DescribeACLsRequest{*m}, nil
 	}
-	rules, err := f.rulesOf(flags.Args(), security.Allow)
+	rules, err := f.parseRules(flags.Args(), security.Allow)
 	var filters []kmsg.DescribeACLsRequest
 	for _, rule := range rules {
-		m, who := allACLs(), rule.Principal.String()
+		m, principal := matchAllACLs(), rule.Principal.String()
 		m.ResourceType, m.ResourceName, m.ResourcePatternType = kmsg.ACLResourceType(rule.Resource), &rule.Name, kmsg.ACLResourcePatternType(rule.Pattern)
-		m.Principal, m.Operation = &who, kmsg.ACLOperation(rule.Operation)
+		m.Principal, m.Operation = &principal, kmsg.ACLOperation(rule.Operation)
 		if flags.Changed("host") {
 			m.Host = &rule.Host
 		}
@@ -78,21 +80,21 @@ func (f *aclFlags) filtersOf(flags *pflag.FlagSet) ([]kmsg.DescribeACLsRequest, 
 }
 
 // deleteACLs removes exactly these rules.
-func (s *session) deleteACLs(rules []security.ACL) error {
+func deleteACLs(s *client.Session, rules []security.ACL) error {
 	m := kmsg.NewPtrDeleteACLsRequest()
 	for _, rule := range rules {
-		who := rule.Principal.String()
+		principal := rule.Principal.String()
 		m.Filters = append(m.Filters, kmsg.DeleteACLsRequestFilter{
 			ResourceType: kmsg.ACLResourceType(rule.Resource), ResourceName: &rule.Name, ResourcePatternType: kmsg.ACLResourcePatternType(rule.Pattern),
-			Principal: &who, Host: &rule.Host, Operation: kmsg.ACLOperation(rule.Operation), PermissionType: kmsg.ACLPermissionType(rule.Permission),
+			Principal: &principal, Host: &rule.Host, Operation: kmsg.ACLOperation(rule.Operation), PermissionType: kmsg.ACLPermissionType(rule.Permission),
 		})
 	}
-	answer, err := m.RequestWith(s.ctx, s.Client)
+	response, err := m.RequestWith(s.Ctx, s.Client)
 	if err != nil {
 		return err
 	}
-	for _, row := range answer.Results {
-		if err := coded(row.ErrorCode, row.ErrorMessage); err != nil {
+	for _, row := range response.Results {
+		if err := client.ResponseError(row.ErrorCode, row.ErrorMessage); err != nil {
 			return err
 		}
 	}

@@ -1,123 +1,125 @@
-package main
+package access
 
-// aclCommand returns the "acl" command and its subcommands.
-func aclCommand() *command {
-	return &command{
-		name:  "acl",
-		short: "say who may do what",
-		below: []*command{
+import "barnabas/cmd/barnabas/internal/cli"
+
+// ACLCommand returns the "acl" command and its subcommands.
+func ACLCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "acl",
+		Short: "say who may do what",
+		Subcommands: []*cli.Command{
 			{
-				name:      "allow",
-				short:     "let somebody do something",
-				usage:     "PRINCIPAL WHAT [TOPIC...] [flags]",
-				long:      aclAllowHelp,
-				arguments: true,
-				prepare:   prepareACLAllow,
+				Name:        "allow",
+				Short:       "let somebody do something",
+				Usage:       "PRINCIPAL WHAT [TOPIC...] [flags]",
+				Long:        aclAllowHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareACLAllow,
 			},
 			{
-				name:      "deny",
-				short:     "keep somebody from something",
-				usage:     "PRINCIPAL WHAT [TOPIC...] [flags]",
-				long:      aclDenyHelp,
-				arguments: true,
-				prepare:   prepareACLDeny,
+				Name:        "deny",
+				Short:       "keep somebody from something",
+				Usage:       "PRINCIPAL WHAT [TOPIC...] [flags]",
+				Long:        aclDenyHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareACLDeny,
 			},
 			{
-				name:      "list",
-				short:     "show the ACLs",
-				usage:     "[PRINCIPAL...] [flags]",
-				long:      aclListHelp,
-				arguments: true,
-				prepare:   prepareACLList,
+				Name:        "list",
+				Short:       "show the ACLs",
+				Usage:       "[PRINCIPAL...] [flags]",
+				Long:        aclListHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareACLList,
 			},
 			{
-				name:      "remove",
-				short:     "remove ACLs",
-				usage:     "PRINCIPAL [WHAT [TOPIC...]] [flags]",
-				long:      aclRemoveHelp,
-				arguments: true,
-				prepare:   prepareACLRemove,
+				Name:        "remove",
+				Short:       "remove ACLs",
+				Usage:       "PRINCIPAL [WHAT [TOPIC...]] [flags]",
+				Long:        aclRemoveHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareACLRemove,
 			},
 			{
-				name:      "explain",
-				short:     "say whether somebody may do something, and why",
-				usage:     "PRINCIPAL WHAT [TOPIC...] [flags]",
-				long:      aclExplainHelp,
-				arguments: true,
-				prepare:   prepareACLExplain,
+				Name:        "explain",
+				Short:       "say whether somebody may do something, and why",
+				Usage:       "PRINCIPAL WHAT [TOPIC...] [flags]",
+				Long:        aclExplainHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareACLExplain,
 			},
 		},
 	}
 }
 
-// quotaCommand returns the "quota" command and its subcommands.
-func quotaCommand() *command {
-	return &command{
-		name:  "quota",
-		short: "say how much clients may do",
-		below: []*command{
+// QuotaCommand returns the "quota" command and its subcommands.
+func QuotaCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "quota",
+		Short: "say how much clients may do",
+		Subcommands: []*cli.Command{
 			{
-				name:    "set",
-				short:   "set quotas",
-				usage:   "[flags]",
-				long:    quotaSetHelp,
-				prepare: prepareQuotaSet,
+				Name:    "set",
+				Short:   "set quotas",
+				Usage:   "[flags]",
+				Long:    quotaSetHelp,
+				Prepare: prepareQuotaSet,
 			},
 			{
-				name:    "list",
-				short:   "show them",
-				usage:   "[flags]",
-				long:    quotaListHelp,
-				prepare: prepareQuotaList,
+				Name:    "list",
+				Short:   "show them",
+				Usage:   "[flags]",
+				Long:    quotaListHelp,
+				Prepare: prepareQuotaList,
 			},
 			{
-				name:      "remove",
-				short:     "take quotas away",
-				usage:     "[WHAT...] [flags]",
-				long:      quotaRemoveHelp,
-				arguments: true,
-				prepare:   prepareQuotaRemove,
+				Name:        "remove",
+				Short:       "take quotas away",
+				Usage:       "[WHAT...] [flags]",
+				Long:        quotaRemoveHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareQuotaRemove,
 			},
 		},
 	}
 }
 
-// userCommand returns the "user" command and its subcommands.
-func userCommand() *command {
-	return &command{
-		name:  "user",
-		short: "make, look at and delete users, and give them passwords",
-		below: []*command{
+// UserCommand returns the "user" command and its subcommands.
+func UserCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "user",
+		Short: "make, look at and delete users, and give them passwords",
+		Subcommands: []*cli.Command{
 			{
-				name:      "create",
-				short:     "make a user, and the file that a client needs",
-				usage:     "NAME [flags]",
-				long:      userCreateHelp,
-				arguments: true,
-				prepare:   prepareUserCreate,
+				Name:        "create",
+				Short:       "make a user, and the file that a client needs",
+				Usage:       "NAME [flags]",
+				Long:        userCreateHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareUserCreate,
 			},
 			{
-				name:    "list",
-				short:   "list them",
-				usage:   "[flags]",
-				long:    userListHelp,
-				prepare: prepareUserList,
+				Name:    "list",
+				Short:   "list them",
+				Usage:   "[flags]",
+				Long:    userListHelp,
+				Prepare: prepareUserList,
 			},
 			{
-				name:      "password",
-				short:     "give a user a new password",
-				usage:     "NAME [flags]",
-				long:      userPasswordHelp,
-				arguments: true,
-				prepare:   prepareUserPassword,
+				Name:        "password",
+				Short:       "give a user a new password",
+				Usage:       "NAME [flags]",
+				Long:        userPasswordHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareUserPassword,
 			},
 			{
-				name:      "delete",
-				short:     "delete users, and end their connections",
-				usage:     "NAME... [flags]",
-				long:      userDeleteHelp,
-				arguments: true,
-				prepare:   prepareUserDelete,
+				Name:        "delete",
+				Short:       "delete users, and end their connections",
+				Usage:       "NAME... [flags]",
+				Long:        userDeleteHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareUserDelete,
 			},
 		},
 	}

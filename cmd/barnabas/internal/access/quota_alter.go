@@ -1,4 +1,4 @@
-package main
+package access
 
 import (
 	"errors"
@@ -7,12 +7,15 @@ import (
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 )
 
-const quotaWhom = `A quota is for a user, for a client id, or for a user with a client id. '*' stands for each user, or each client id, that has none by its name.
+const quotaEntityHelp = `A quota is for a user, for a client id, or for a user with a client id. '*' stands for each user, or each client id, that has none by its name.
 `
 
-const quotaSetHelp = quotaWhom + `
+const quotaSetHelp = quotaEntityHelp + `
   barnabas quota set --user billing --produce 10MB/s --consume 50MB/s
   barnabas quota set --client-id '*' --consume 20MB/s
   barnabas quota set --user billing --client-id reports --consume 500kB/s
@@ -22,129 +25,129 @@ Each broker counts for itself. Who does more is asked to wait, and loses nothing
 Exit codes: 0 done, 1 not done, 2 wrong usage.
 `
 
-const quotaRemoveHelp = quotaWhom + `
+const quotaRemoveHelp = quotaEntityHelp + `
   barnabas quota remove --user billing              all that were set for exactly that
   barnabas quota remove --user billing produce      one of them
 
 Exit codes: 0 done, 1 not done, 2 wrong usage.
 `
 
-// quotaFlags say whom a quota is for.
-type quotaFlags struct{ user, clientID string }
+// quotaEntityFlags say whom a quota is for.
+type quotaEntityFlags struct{ user, clientID string }
 
-func (f *quotaFlags) declare(flags *pflag.FlagSet) {
+func (f *quotaEntityFlags) register(flags *pflag.FlagSet) {
 	flags.StringVarP(&f.user, "user", "u", "", "this `user`, or '*'")
 	flags.StringVar(&f.clientID, "client-id", "", "clients with this `id`, or '*'")
 }
 
-// everyOther is what stands for all that have no quota of their own.
-const everyOther = "*"
+// defaultEntity is what stands for all that have no quota of their own.
+const defaultEntity = "*"
 
 // entity returns whom the flags name, as requests do.
-func (f *quotaFlags) entity() (entity []kmsg.AlterClientQuotasRequestEntryEntity, err error) {
+func (f *quotaEntityFlags) entity() (entity []kmsg.AlterClientQuotasRequestEntryEntity, err error) {
 	for _, part := range []struct{ kind, name string }{{"user", f.user}, {"client-id", f.clientID}} {
 		if part.name == "" {
 			continue
 		}
 		e := kmsg.AlterClientQuotasRequestEntryEntity{Type: part.kind}
-		if part.name != everyOther {
+		if part.name != defaultEntity {
 			e.Name = &part.name
 		}
 		entity = append(entity, e)
 	}
 	if len(entity) == 0 {
-		err = usagef("say for whom: --user, --client-id or both")
+		err = cli.Usagef("say for whom: --user, --client-id or both")
 	}
 	return entity, err
 }
 
-func prepareQuotaSet(p *program, flags *pflag.FlagSet) func() int {
+func prepareQuotaSet(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas quota set"
-	var f clusterFlags
-	var whom quotaFlags
-	f.declareBrokers(p, flags)
-	whom.declare(flags)
-	given := make([]string, len(quotaKinds))
-	for i, kind := range quotaKinds {
-		flags.StringVar(&given[i], kind.word, "", kind.meaning)
+	var f client.ClusterFlags
+	var entityFlags quotaEntityFlags
+	f.RegisterConnection(p, flags)
+	entityFlags.register(flags)
+	given := make([]string, len(quotaTypes))
+	for i, kind := range quotaTypes {
+		flags.StringVar(&given[i], kind.flag, "", kind.usage)
 	}
 	return func() int {
-		entity, err := whom.entity()
+		entity, err := entityFlags.entity()
 		var all []kmsg.AlterClientQuotasRequestEntryOp
-		for i, kind := range quotaKinds {
-			if !flags.Changed(kind.word) {
+		for i, kind := range quotaTypes {
+			if !flags.Changed(kind.flag) {
 				continue
 			}
-			value, wrong := kind.read(given[i])
-			if wrong != nil {
-				err = errors.Join(err, usagef("--%s: %v", kind.word, wrong))
+			value, invalid := kind.parse(given[i])
+			if invalid != nil {
+				err = errors.Join(err, cli.Usagef("--%s: %v", kind.flag, invalid))
 			}
 			all = append(all, kmsg.AlterClientQuotasRequestEntryOp{Key: kind.key, Value: value})
 		}
 		if len(all) == 0 {
-			err = errors.Join(err, usagef("say how much: %s", "--"+strings.Join(quotaWords(), ", --")))
+			err = errors.Join(err, cli.Usagef("say how much: %s", "--"+strings.Join(quotaFlagNames(), ", --")))
 		}
-		return f.withCluster(path, err, func(s *session) int {
-			if err := s.alterQuotas(entity, all); err != nil {
-				return p.failed(path, err)
+		return f.WithSession(path, err, func(s *client.Session) int {
+			if err := alterQuotas(s, entity, all); err != nil {
+				return p.Fail(path, err)
 			}
-			return exitDone
+			return cli.ExitOK
 		})
 	}
 }
 
-func prepareQuotaRemove(p *program, flags *pflag.FlagSet) func() int {
+func prepareQuotaRemove(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas quota remove"
-	var f clusterFlags
-	var whom quotaFlags
-	f.declareBrokers(p, flags)
-	whom.declare(flags)
+	var f client.ClusterFlags
+	var entityFlags quotaEntityFlags
+	f.RegisterConnection(p, flags)
+	entityFlags.register(flags)
 	return func() int {
-		entity, err := whom.entity()
+		entity, err := entityFlags.entity()
 		for _, word := range flags.Args() {
-			if !slices.Contains(quotaWords(), word) {
-				err = errors.Join(err, usagef("%q is no quota; take %s", word, strings.Join(quotaWords(), ", ")))
+			if !slices.Contains(quotaFlagNames(), word) {
+				err = errors.Join(err, cli.Usagef("%q is no quota; take %s", word, strings.Join(quotaFlagNames(), ", ")))
 			}
 		}
-		return f.withCluster(path, err, func(s *session) int {
-			there, err := s.quotasOf(entity)
+		return f.WithSession(path, err, func(s *client.Session) int {
+			existing, err := describeQuotas(s, entity)
 			if err != nil {
-				return p.failed(path, err)
+				return p.Fail(path, err)
 			}
-			var gone []kmsg.AlterClientQuotasRequestEntryOp
-			for _, q := range there {
-				if kind := quotaKindOf(q.Key); flags.NArg() == 0 || kind != nil && slices.Contains(flags.Args(), kind.word) {
-					gone = append(gone, kmsg.AlterClientQuotasRequestEntryOp{Key: q.Key, Remove: true})
+			var removals []kmsg.AlterClientQuotasRequestEntryOp
+			for _, q := range existing {
+				if kind := findQuotaType(q.Key); flags.NArg() == 0 || kind != nil && slices.Contains(flags.Args(), kind.flag) {
+					removals = append(removals, kmsg.AlterClientQuotasRequestEntryOp{Key: q.Key, Remove: true})
 				}
 			}
-			if len(gone) == 0 {
-				return p.failed(path, errors.New("there is no such quota; see barnabas quota list"))
+			if len(removals) == 0 {
+				return p.Fail(path, errors.New("there is no such quota; see barnabas quota list"))
 			}
-			if err := s.alterQuotas(entity, gone); err != nil {
-				return p.failed(path, err)
+			if err := alterQuotas(s, entity, removals); err != nil {
+				return p.Fail(path, err)
 			}
-			return exitDone
+			return cli.ExitOK
 		})
 	}
 }
 
-func (s *session) alterQuotas(entity []kmsg.AlterClientQuotasRequestEntryEntity, changes []kmsg.AlterClientQuotasRequestEntryOp) error {
+func alterQuotas(s *client.Session, entity []kmsg.AlterClientQuotasRequestEntryEntity, changes []kmsg.AlterClientQuotasRequestEntryOp) error {
 	m := kmsg.NewPtrAlterClientQuotasRequest()
 	m.Entries = []kmsg.AlterClientQuotasRequestEntry{{Entity: entity, Ops: changes}}
-	answer, err := m.RequestWith(s.ctx, s.Client)
+	response, err := m.RequestWith(s.Ctx, s.Client)
 	if err != nil {
-		return refusal(err, "")
+		return client.BrokerError(err, "")
 	}
-	for _, row := range answer.Entries {
-		if err := coded(row.ErrorCode, row.ErrorMessage); err != nil {
+	for _, row := range response.Entries {
+		if err := client.ResponseError(row.ErrorCode, row.ErrorMessage); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// quotasOf returns the quotas of exactly this entity.
-func (s *session) quotasOf(entity []kmsg.AlterClientQuotasRequestEntryEntity) ([]kmsg.DescribeClientQuotasResponseEntryValue, error) {
+// describeQuotas returns the quotas of exactly this entity.
+func describeQuotas(s *client.Session, entity []kmsg.AlterClientQuotasRequestEntryEntity) ([]kmsg.DescribeClientQuotasResponseEntryValue, error) {
 	m := kmsg.NewPtrDescribeClientQuotasRequest()
 	m.Strict = true
 	for _, e := range entity {
@@ -154,12 +157,12 @@ func (s *session) quotasOf(entity []kmsg.AlterClientQuotasRequestEntryEntity) ([
 		}
 		m.Components = append(m.Components, c)
 	}
-	answer, err := m.RequestWith(s.ctx, s.Client)
+	response, err := m.RequestWith(s.Ctx, s.Client)
 	if err != nil {
-		return nil, refusal(err, "")
+		return nil, client.BrokerError(err, "")
 	}
-	if err := coded(answer.ErrorCode, answer.ErrorMessage); err != nil || len(answer.Entries) == 0 {
+	if err := client.ResponseError(response.ErrorCode, response.ErrorMessage); err != nil || len(response.Entries) == 0 {
 		return nil, err
 	}
-	return answer.Entries[0].Values, nil
+	return response.Entries[0].Values, nil
 }

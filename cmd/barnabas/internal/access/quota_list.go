@@ -1,4 +1,4 @@
-package main
+package access
 
 import (
 	"fmt"
@@ -7,6 +7,9 @@ import (
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 )
 
 const quotaListHelp = `Of several quotas that fit a client, the first counts: for the user with the client id, for the user with each client id, for the user, then the
@@ -15,17 +18,17 @@ same for each user, and last for the client id.
 Exit codes: 0 done, 1 could not be asked, 2 wrong usage.
 `
 
-func prepareQuotaList(p *program, flags *pflag.FlagSet) func() int {
+func prepareQuotaList(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas quota list"
-	return p.onCluster(path, flags, func(s *session, f *clusterFlags) int {
-		answer, err := kmsg.NewPtrDescribeClientQuotasRequest().RequestWith(s.ctx, s.Client)
+	return client.PrepareWithSession(p, path, flags, func(s *client.Session, f *client.ClusterFlags) int {
+		response, err := kmsg.NewPtrDescribeClientQuotasRequest().RequestWith(s.Ctx, s.Client)
 		if err == nil {
-			err = coded(answer.ErrorCode, answer.ErrorMessage)
+			err = client.ResponseError(response.ErrorCode, response.ErrorMessage)
 		}
 		if err != nil {
-			return p.failed(path, refusal(err, ""))
+			return p.Fail(path, client.BrokerError(err, ""))
 		}
-		return p.print(showQuotas(answer.Entries, f.json()))
+		return p.Print(formatQuotas(response.Entries, f.JSON()))
 	})
 }
 
@@ -35,11 +38,11 @@ type quotaView struct {
 	Quotas map[string]float64 `json:"quotas"`
 }
 
-func showQuotas(all []kmsg.DescribeClientQuotasResponseEntry, asJSON bool) string {
+func formatQuotas(all []kmsg.DescribeClientQuotasResponseEntry, asJSON bool) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	if !asJSON {
-		fmt.Fprintln(table, "FOR\t"+strings.ToUpper(strings.Join(quotaWords(), "\t")))
+		fmt.Fprintln(table, "FOR\t"+strings.ToUpper(strings.Join(quotaFlagNames(), "\t")))
 	}
 	for _, entry := range all {
 		view := quotaView{make(map[string]*string), make(map[string]float64)}
@@ -50,14 +53,14 @@ func showQuotas(all []kmsg.DescribeClientQuotasResponseEntry, asJSON bool) strin
 			view.Quotas[v.Key] = v.Value
 		}
 		if asJSON {
-			writeJSON(&b, view)
+			cli.WriteJSON(&b, view)
 			continue
 		}
-		fmt.Fprint(table, view.whom())
-		for _, kind := range quotaKinds {
+		fmt.Fprint(table, view.formatEntity())
+		for _, kind := range quotaTypes {
 			text := "-"
 			if value, has := view.Quotas[kind.key]; has {
-				text = kind.write(value)
+				text = kind.format(value)
 			}
 			fmt.Fprint(table, "\t", text)
 		}
@@ -67,8 +70,8 @@ func showQuotas(all []kmsg.DescribeClientQuotasResponseEntry, asJSON bool) strin
 	return b.String()
 }
 
-// whom says for whom the quotas are, in words.
-func (v *quotaView) whom() string {
+// formatEntity says for whom the quotas are, in words.
+func (v *quotaView) formatEntity() string {
 	var parts []string
 	for _, kind := range []string{"user", "client-id", "ip"} {
 		name, has := v.Entity[kind]
@@ -77,7 +80,7 @@ func (v *quotaView) whom() string {
 		case name == nil:
 			parts = append(parts, "each "+word)
 		default:
-			parts = append(parts, word+" "+plainWord(*name))
+			parts = append(parts, word+" "+cli.SafeName(*name))
 		}
 	}
 	return strings.Join(parts, ", ")

@@ -1,4 +1,4 @@
-package main
+package access
 
 import (
 	"errors"
@@ -8,34 +8,34 @@ import (
 	"strings"
 )
 
-// quotaKind is one thing that clients may do only so much of.
-type quotaKind struct {
-	key     string // Kafka's
-	word    string // a flag of quota set, and a word of quota remove
-	meaning string
-	read    func(string) (float64, error)
-	write   func(float64) string
+// quotaType is one thing that clients may do only so much of.
+type quotaType struct {
+	key    string // Kafka's
+	flag   string // a flag of quota set, and a word of quota remove
+	usage  string
+	parse  func(string) (float64, error)
+	format func(float64) string
 }
 
-var quotaKinds = []quotaKind{
-	{"producer_byte_rate", "produce", "bytes that producers send, as `10MB/s`", readByteRate, writeByteRate},
-	{"consumer_byte_rate", "consume", "bytes that consumers get, as `10MB/s`", readByteRate, writeByteRate},
-	{"request_percentage", "requests", "`percent` of one processor's time that the broker spends on requests, as 25%", readPercent, writePercent},
-	{"controller_mutation_rate", "changes", "`partitions` made and deleted in a second, as 2.5", readChanges, writeChanges},
+var quotaTypes = []quotaType{
+	{"producer_byte_rate", "produce", "bytes that producers send, as `10MB/s`", parseByteRate, formatByteRate},
+	{"consumer_byte_rate", "consume", "bytes that consumers get, as `10MB/s`", parseByteRate, formatByteRate},
+	{"request_percentage", "requests", "`percent` of one processor's time that the broker spends on requests, as 25%", parsePercent, formatPercent},
+	{"controller_mutation_rate", "changes", "`partitions` made and deleted in a second, as 2.5", parseMutationRate, formatMutationRate},
 }
 
-func quotaWords() []string {
-	words := make([]string, len(quotaKinds))
-	for i := range quotaKinds {
-		words[i] = quotaKinds[i].word
+func quotaFlagNames() []string {
+	words := make([]string, len(quotaTypes))
+	for i := range quotaTypes {
+		words[i] = quotaTypes[i].flag
 	}
 	return words
 }
 
-func quotaKindOf(key string) *quotaKind {
-	for i := range quotaKinds {
-		if quotaKinds[i].key == key {
-			return &quotaKinds[i]
+func findQuotaType(key string) *quotaType {
+	for i := range quotaTypes {
+		if quotaTypes[i].key == key {
+			return &quotaTypes[i]
 		}
 	}
 	return nil
@@ -47,8 +47,8 @@ var byteUnits = []struct {
 	bytes float64
 }{{"GiB", 1 << 30}, {"GB", 1e9}, {"MiB", 1 << 20}, {"MB", 1e6}, {"KiB", 1 << 10}, {"kB", 1e3}, {"B", 1}}
 
-// readByteRate reads a rate in any of the units, or without one.
-func readByteRate(text string) (float64, error) {
+// parseByteRate reads a rate in any of the units, or without one.
+func parseByteRate(text string) (float64, error) {
 	number := strings.TrimSpace(strings.TrimSuffix(text, "/s"))
 	factor := 1.0
 	for _, unit := range byteUnits {
@@ -64,8 +64,8 @@ func readByteRate(text string) (float64, error) {
 	return value, nil
 }
 
-// writeByteRate writes a rate in the greatest unit in which it is a whole number.
-func writeByteRate(value float64) string {
+// formatByteRate writes a rate in the greatest unit in which it is a whole number.
+func formatByteRate(value float64) string {
 	for _, unit := range byteUnits {
 		if n := value / unit.bytes; n >= 1 && n == math.Trunc(n) {
 			return fmt.Sprintf("%.0f %s/s", n, unit.name)
@@ -74,7 +74,7 @@ func writeByteRate(value float64) string {
 	return fmt.Sprintf("%g B/s", value)
 }
 
-func readAmount(text, want string) (float64, error) {
+func parsePositive(text, want string) (float64, error) {
 	value, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 	if err != nil || !(value > 0) || math.IsInf(value, 0) {
 		return 0, errors.New(want)
@@ -82,14 +82,14 @@ func readAmount(text, want string) (float64, error) {
 	return value, nil
 }
 
-func readPercent(text string) (float64, error) {
-	return readAmount(strings.TrimSuffix(text, "%"), "want a percentage, as 25%")
+func parsePercent(text string) (float64, error) {
+	return parsePositive(strings.TrimSuffix(text, "%"), "want a percentage, as 25%")
 }
 
-func writePercent(value float64) string { return strconv.FormatFloat(value, 'f', -1, 64) + "%" }
+func formatPercent(value float64) string { return strconv.FormatFloat(value, 'f', -1, 64) + "%" }
 
-func readChanges(text string) (float64, error) {
-	return readAmount(strings.TrimSuffix(text, "/s"), "want a number of partitions in a second, as 2.5")
+func parseMutationRate(text string) (float64, error) {
+	return parsePositive(strings.TrimSuffix(text, "/s"), "want a number of partitions in a second, as 2.5")
 }
 
-func writeChanges(value float64) string { return strconv.FormatFloat(value, 'f', -1, 64) + "/s" }
+func formatMutationRate(value float64) string { return strconv.FormatFloat(value, 'f', -1, 64) + "/s" }

@@ -1,4 +1,4 @@
-package main
+package access
 
 import (
 	"errors"
@@ -9,6 +9,9 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 )
 
 const userListHelp = `Shows the users that the cluster keeps, and how they may log in. User admin of the settings is not among them.
@@ -20,16 +23,16 @@ type userView struct {
 	Mechanisms []string `json:"mechanisms"`
 }
 
-func prepareUserList(p *program, flags *pflag.FlagSet) func() int {
+func prepareUserList(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas user list"
-	return p.onCluster(path, flags, func(s *session, f *clusterFlags) int {
-		users, err := s.admin.DescribeUserSCRAMs(s.ctx)
+	return client.PrepareWithSession(p, path, flags, func(s *client.Session, f *client.ClusterFlags) int {
+		users, err := s.Admin.DescribeUserSCRAMs(s.Ctx)
 		if err != nil {
-			return p.failed(path, refusal(err, ""))
+			return p.Fail(path, client.BrokerError(err, ""))
 		}
 		var b strings.Builder
 		table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-		if !f.json() {
+		if !f.JSON() {
 			fmt.Fprintln(table, "USER\tLOGS IN WITH")
 		}
 		for _, u := range users.Sorted() {
@@ -37,14 +40,14 @@ func prepareUserList(p *program, flags *pflag.FlagSet) func() int {
 			for _, c := range u.CredInfos {
 				view.Mechanisms = append(view.Mechanisms, c.Mechanism.String())
 			}
-			if f.json() {
-				writeJSON(&b, view)
+			if f.JSON() {
+				cli.WriteJSON(&b, view)
 			} else {
-				fmt.Fprintf(table, "%s\t%s\n", plainWord(view.User), strings.Join(view.Mechanisms, ", "))
+				fmt.Fprintf(table, "%s\t%s\n", cli.SafeName(view.User), strings.Join(view.Mechanisms, ", "))
 			}
 		}
 		_ = table.Flush()
-		return p.print(b.String())
+		return p.Print(b.String())
 	})
 }
 
@@ -52,100 +55,100 @@ const userDeleteHelp = `From then on the users can't log in, and their connectio
 new users of the same names: they are shown.
 `
 
-func prepareUserDelete(p *program, flags *pflag.FlagSet) func() int {
+func prepareUserDelete(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas user delete"
-	var f clusterFlags
-	f.declare(p, flags)
+	var f client.ClusterFlags
+	f.Register(p, flags)
 	yes := flags.BoolP("yes", "y", false, "do not ask")
 	return func() int {
 		names := flags.Args()
-		if err := errors.Join(f.check(), someUsers(names)); err != nil {
-			return p.misused(path, err)
+		if err := errors.Join(f.Load(), requireUsers(names)); err != nil {
+			return p.FailUsage(path, err)
 		}
-		if err := p.confirm(*yes, "delete "+plainWords(names)+"?"); err != nil {
-			return p.misused(path, err)
+		if err := p.Confirm(*yes, "delete "+cli.SafeNames(names)+"?"); err != nil {
+			return p.FailUsage(path, err)
 		}
-		s, err := f.open()
+		s, err := f.OpenSession()
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
-		defer s.close()
-		code := exitDone
+		defer s.Close()
+		code := cli.ExitOK
 		for _, name := range names {
-			if err := s.deleteUser(name); err != nil {
-				code = p.failed(path, fmt.Errorf("user %s: %w", plainWord(name), err))
+			if err := deleteUser(s, name); err != nil {
+				code = p.Fail(path, fmt.Errorf("user %s: %w", cli.SafeName(name), err))
 				continue
 			}
-			for _, rule := range s.rulesOf(name) {
-				p.say("still there: %s", rule)
+			for _, rule := range describeUserACLs(s, name) {
+				p.Logf("still there: %s", rule)
 			}
 		}
 		return code
 	}
 }
 
-func someUsers(names []string) error {
+func requireUsers(names []string) error {
 	if len(names) == 0 {
-		return usagef("name a user")
+		return cli.Usagef("name a user")
 	}
 	return nil
 }
 
-// passwordsOf returns the kinds of passwords that a user has; none: there is no such user.
-func (s *session) passwordsOf(name string) ([]kadm.CredInfo, error) {
-	users, err := s.admin.DescribeUserSCRAMs(s.ctx, name)
+// describeCredentials returns the kinds of passwords that a user has; none: there is no such user.
+func describeCredentials(s *client.Session, name string) ([]kadm.CredInfo, error) {
+	users, err := s.Admin.DescribeUserSCRAMs(s.Ctx, name)
 	if err != nil {
-		return nil, refusal(err, "")
+		return nil, client.BrokerError(err, "")
 	}
 	u := users[name]
 	if u.Err != nil && !errors.Is(u.Err, kerr.ResourceNotFound) {
-		return nil, refusal(u.Err, u.ErrMessage)
+		return nil, client.BrokerError(u.Err, u.ErrMessage)
 	}
 	return u.CredInfos, nil
 }
 
-func (s *session) deleteUser(name string) error {
-	has, err := s.passwordsOf(name)
+func deleteUser(s *client.Session, name string) error {
+	credentials, err := describeCredentials(s, name)
 	if err != nil {
 		return err
 	}
-	if len(has) == 0 {
+	if len(credentials) == 0 {
 		return errors.New("there is no such user")
 	}
-	var gone []kadm.DeleteSCRAM
-	for _, c := range has {
-		gone = append(gone, kadm.DeleteSCRAM{User: name, Mechanism: c.Mechanism})
+	var deletions []kadm.DeleteSCRAM
+	for _, c := range credentials {
+		deletions = append(deletions, kadm.DeleteSCRAM{User: name, Mechanism: c.Mechanism})
 	}
-	return s.alterUser(name, gone, nil)
+	return alterUser(s, name, deletions, nil)
 }
 
-// errUnanswered is why nobody knows what came of a request.
-type errUnanswered struct{ error }
+// unknownOutcomeError is why nobody knows what came of a request.
+type unknownOutcomeError struct{ error }
 
-func (s *session) alterUser(name string, gone []kadm.DeleteSCRAM, given []kadm.UpsertSCRAM) error {
-	answer, err := s.admin.AlterUserSCRAMs(s.ctx, gone, given)
+func alterUser(s *client.Session, name string, deletions []kadm.DeleteSCRAM, upserts []kadm.UpsertSCRAM) error {
+	response, err := s.Admin.AlterUserSCRAMs(s.Ctx, deletions, upserts)
 	if err != nil {
-		return errUnanswered{refusal(err, "")}
+		return unknownOutcomeError{client.BrokerError(err, "")}
 	}
-	row, found := answer[name]
+	row, found := response[name]
 	if !found {
-		return errUnanswered{errors.New("the broker said nothing of it")}
+		return unknownOutcomeError{errors.New("the broker said nothing of it")}
 	}
-	return refusal(row.Err, row.ErrMessage)
+	return client.BrokerError(row.Err, row.ErrMessage)
 }
 
-// rulesOf returns the ACLs that name a user, in words. Where nobody is authorized there are none.
-func (s *session) rulesOf(name string) (rules []string) {
+// describeUserACLs returns the ACLs that name a user, in words. Where nobody is authorized there are none.
+func describeUserACLs(s *client.Session, name string) (rules []string) {
 	filter := kadm.NewACLs().AnyResource().ResourcePatternType(kadm.ACLPatternAny).Operations(kadm.OpAny).
 		Allow("User:" + name).AllowHosts().Deny("User:" + name).DenyHosts()
-	answer, err := s.admin.DescribeACLs(s.ctx, filter)
+	response, err := s.Admin.DescribeACLs(s.Ctx, filter)
 	if err != nil {
 		return nil
 	}
-	for _, of := range answer {
+	for _, of := range response {
 		for _, a := range of.Described {
-			rules = append(rules, fmt.Sprintf("%s may %s of %s %s (host %s): %s", plainWord(a.Principal), a.Operation, a.Type, plainWord(a.Name),
-				plainWord(a.Host), a.Permission))
+			rules = append(rules, fmt.Sprintf("%s may %s of %s %s (host %s): %s", cli.SafeName(a.Principal), a.Operation, a.Type, cli.SafeName(a.Name),
+				cli.SafeName(a.Host), a.Permission))
 		}
 	}
 	return rules

@@ -1,22 +1,26 @@
-package main
+package bench
 
 import (
 	"errors"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
+	"barnabas/cmd/barnabas/internal/configs"
 )
 
-// coordinatorPause is how long to wait until a group's coordinator is asked again.
-const coordinatorPause = 200 * time.Millisecond
+// coordinatorRetryInterval is how long to wait until a group's coordinator is asked again.
+const coordinatorRetryInterval = 200 * time.Millisecond
 
-// beginBenchGroup has a new share group begin with the first record there is. One that is there is somebody's.
-func (s *session) beginBenchGroup(name string) error {
-	if all, err := s.admin.DescribeGroups(s.ctx, name); err == nil && all[name].Err == nil && all[name].State != "Dead" {
+// createShareGroup has a new share group begin with the first record there is. One that is there is somebody's.
+func createShareGroup(s *client.Session, name string) error {
+	if all, err := s.Admin.DescribeGroups(s.Ctx, name); err == nil && all[name].Err == nil && all[name].State != "Dead" {
 		return errors.New("it is there already: take a name that nobody uses")
 	}
-	for begun := time.Now(); ; {
-		described, err := s.admin.DescribeShareGroups(s.ctx, name)
+	for startTime := time.Now(); ; {
+		described, err := s.Admin.DescribeShareGroups(s.Ctx, name)
 		if err == nil {
 			err = described[name].Err
 		}
@@ -26,25 +30,25 @@ func (s *session) beginBenchGroup(name string) error {
 		if errors.Is(err, kerr.GroupIDNotFound) {
 			break
 		}
-		if !kerr.IsRetriable(err) || time.Since(begun) > clientPatience || s.ctx.Err() != nil { // a new cluster makes the topic of its groups first
-			return refusal(err, "")
+		if !kerr.IsRetriable(err) || time.Since(startTime) > client.RetryTimeout || s.Ctx.Err() != nil { // a new cluster makes the topic of its groups first
+			return client.BrokerError(err, "")
 		}
-		time.Sleep(coordinatorPause)
+		time.Sleep(coordinatorRetryInterval)
 	}
-	return s.setStartOfShares(name, "earliest")
+	return configs.SetShareAutoOffsetReset(s, name, "earliest")
 }
 
-// removeBenchGroup deletes the group and its setting.
-func (p *program) removeBenchGroup(s *session, name string) {
-	ctx, cancel := detached(s.ctx)
+// deleteShareGroup deletes the group and its setting.
+func deleteShareGroup(p *cli.Program, s *client.Session, name string) {
+	ctx, cancel := client.CleanupContext(s.Ctx)
 	defer cancel()
 	own := *s
-	own.ctx = ctx
-	_, err := s.admin.DeleteGroup(ctx, name)
+	own.Ctx = ctx
+	_, err := s.Admin.DeleteGroup(ctx, name)
 	if errors.Is(err, kerr.GroupIDNotFound) {
 		err = nil
 	}
-	if err = errors.Join(err, own.setStartOfShares(name, "")); err != nil {
-		p.say("warning: share group %s is left: %v", name, err)
+	if err = errors.Join(err, configs.SetShareAutoOffsetReset(&own, name, "")); err != nil {
+		p.Logf("warning: share group %s is left: %v", name, err)
 	}
 }

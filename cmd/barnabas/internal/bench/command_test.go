@@ -1,32 +1,32 @@
-package main
+package bench
 
 import (
 	"strings"
 	"testing"
 	"time"
 
-	"barnabas/cmd/barnabas/internal/bench"
+	"barnabas/cmd/barnabas/internal/cli/clitest"
 )
 
 // TestBenchReport shows what is printed, with the server's part and without.
 func TestBenchReport(t *testing.T) {
-	f := &benchFlags{partitions: 4, bytes: 1024, producers: 1, consumers: 2, outstanding: 10, rate: 100, acks: "all", codec: "none", payload: "random"}
-	r := &benchReport{Mode: "e2e", Durability: "fsync", flags: f}
-	r.server = serverUse{before: bench.Process{CPU: time.Second}, after: bench.Process{CPU: 3 * time.Second, RSS: 50e6, RSSMost: 60e6}, known: true}
-	r.take(bench.Result{Records: 200, Bytes: 200 * 1024, Window: 2 * time.Second, Errors: 1})
+	f := &commandFlags{partitions: 4, recordBytes: 1024, producers: 1, consumers: 2, outstanding: 10, rate: 100, acks: "all", codec: "none", payload: "random"}
+	r := &report{Mode: "e2e", Durability: "fsync", flags: f}
+	r.server = serverUsage{before: Process{CPU: time.Second}, after: Process{CPU: 3 * time.Second, RSS: 50e6, RSSMost: 60e6}, known: true}
+	r.setResult(Result{Records: 200, Bytes: 200 * 1024, Window: 2 * time.Second, Errors: 1})
 	want := `e2e: 100 records/s, records of 1024 bytes (random), 4 partitions, acks all, compression none, durability fsync
   throughput  100 records/s, 0.1 MB/s (200 records in 2.00 s)
   server      2.00 s CPU, 9765.62 s a GB; RSS 50 MB, at most 60 MB
   errors      1
 `
-	if got := r.show(false); got != want {
+	if got := r.format(false); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 	want = `{"mode":"e2e","durability":"fsync","settings":{"partitions":4,"record_bytes":1024,"producers":1,"consumers":2,"outstanding":10,` +
 		`"rate":100,"acks":"all","compression":"none","linger_ms":0,"payload":"random"},"records":200,"bytes":204800,"seconds":2,` +
 		`"records_per_second":100,"bytes_per_second":102400,"errors":1,` +
 		`"server":{"cpu_seconds":2,"cpu_seconds_per_gb":9765.625,"rss_bytes":50000000,"rss_max_bytes":60000000}}` + "\n"
-	if got := r.show(true); got != want {
+	if got := r.format(true); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
@@ -43,9 +43,9 @@ func TestBenchUsage(t *testing.T) {
 		"bench --server-pid -3":    "barnabas bench: --server-pid -3 is out of bounds",
 		"bench -c retention.sm=10": "barnabas bench: there is no topic setting retention.sm; the nearest is retention.ms",
 	} {
-		p := newHarness(benchCommand())
-		if code := p.guarded(strings.Fields(words)); code != 2 || !strings.HasPrefix(p.talk.String(), want) {
-			t.Errorf("%s: exit %d, %s\nwant %s", words, code, p.talk.String(), want)
+		p := clitest.New(Command())
+		if code := p.Run(strings.Fields(words)); code != 2 || !strings.HasPrefix(p.Err.String(), want) {
+			t.Errorf("%s: exit %d, %s\nwant %s", words, code, p.Err.String(), want)
 		}
 	}
 }

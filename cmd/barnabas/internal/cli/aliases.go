@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"strings"
@@ -11,14 +11,14 @@ import (
 // Words that people bring along from other tools: Kafka's own scripts, rpk, kcat, kaf and nats. The letters of such a word may be near
 // those of a flag or a command that does something else, so what does the same here is looked up before the nearest name.
 
-// foreignFlag says which flag does here what flags of other tools do.
-type foreignFlag struct {
-	theirs string // without dashes, with blanks between
-	ours   string // a flag; the row counts for commands that have it
-	write  string // what to write instead, in full
+// FlagAlias says which flag does here what flags of other tools do.
+type FlagAlias struct {
+	Aliases    string // without dashes, with blanks between
+	Flag       string // a flag; the row counts for commands that have it
+	Suggestion string // what to write instead, in full
 }
 
-var foreignFlags = []foreignFlag{
+var FlagAliases = []FlagAlias{
 	{"json J j format o", "output", "--output json"},
 	{
 		"brokers broker broker-list bootstrap-servers bootstrap server servers s seed-brokers kafka-brokers address addr host zookeeper",
@@ -49,14 +49,14 @@ var foreignFlags = []foreignFlag{
 	{"override property", "set", "--set key=value"},
 }
 
-// foreignCommand says which command does here what words of other tools do.
-type foreignCommand struct {
-	at     string // the command it stands below; "": none
-	theirs string // with blanks between
-	ours   string
+// CommandAlias says which command does here what words of other tools do.
+type CommandAlias struct {
+	Parent  string // the command it stands below; "": none
+	Aliases string // with blanks between
+	Command string
 }
 
-var foreignCommands = []foreignCommand{
+var CommandAliases = []CommandAlias{
 	{"", "server serve run broker up dev kafka-server-start kafka-server-start.sh", "start"},
 	{"", "pub publish put send push write producer -P kafka-console-producer kafka-console-producer.sh", "produce"},
 	{"", "sub subscribe cat tail read get poll consumer -C kafka-console-consumer kafka-console-consumer.sh", "consume"},
@@ -100,49 +100,49 @@ var foreignCommands = []foreignCommand{
 
 func hasWord(words, word string) bool { return strings.Contains(" "+words+" ", " "+word+" ") }
 
-// ourFlag returns what to write instead of another tool's flag; "": nobody knows the flag.
-func ourFlag(theirs string, flags *pflag.FlagSet) string {
-	for _, row := range foreignFlags {
-		if hasWord(row.theirs, theirs) && flags.Lookup(row.ours) != nil {
-			return row.write
+// SuggestFlag returns what to write instead of another tool's flag; "": nobody knows the flag.
+func SuggestFlag(alias string, flags *pflag.FlagSet) string {
+	for _, row := range FlagAliases {
+		if hasWord(row.Aliases, alias) && flags.Lookup(row.Flag) != nil {
+			return row.Suggestion
 		}
 	}
 	return ""
 }
 
-// ourCommand returns the command that was meant by a word that is none at its place; "": nobody knows. A command of ours that stands
+// suggestCommand returns the command that was meant by a word that is none at its place; "": nobody knows. A command of ours that stands
 // elsewhere is found by its own name.
-func ourCommand(root *command, path, word string) string {
+func suggestCommand(root *Command, path, word string) string {
 	at := strings.TrimSpace(strings.TrimPrefix(path, "barnabas"))
-	for _, row := range foreignCommands {
-		if row.at == at && hasWord(row.theirs, word) {
-			return "barnabas " + row.ours
+	for _, row := range CommandAliases {
+		if row.Parent == at && hasWord(row.Aliases, word) {
+			return "barnabas " + row.Command
 		}
 	}
-	if root.find(word) != nil {
+	if root.Find(word) != nil {
 		return "barnabas " + word
 	}
-	for _, c := range root.below {
-		if c.find(word) != nil && c.name != "sim" {
-			return "barnabas " + c.name + " " + word
+	for _, c := range root.Subcommands {
+		if c.Find(word) != nil && c.Name != "sim" {
+			return "barnabas " + c.Name + " " + word
 		}
 	}
 	return ""
 }
 
-func unknownCommand(root, at *command, path, word string) error {
-	if ours := ourCommand(root, path, word); ours != "" {
-		return usagef("there is no command %q; write %s", word, ours)
+func unknownCommandError(root, parent *Command, path, word string) error {
+	if suggestion := suggestCommand(root, path, word); suggestion != "" {
+		return Usagef("there is no command %q; write %s", word, suggestion)
 	}
 	if strings.HasPrefix(word, "-") {
-		return usagef("%q stands before the command; write %s COMMAND [flags]", word, path)
+		return Usagef("%q stands before the command; write %s COMMAND [flags]", word, path)
 	}
-	names := make([]string, len(at.below))
-	for i, below := range at.below {
-		names[i] = below.name
+	names := make([]string, len(parent.Subcommands))
+	for i, sub := range parent.Subcommands {
+		names[i] = sub.Name
 	}
 	if nearest, found := config.Near(word, names); found {
-		return usagef("there is no command %q; the nearest is %s %s", word, path, nearest)
+		return Usagef("there is no command %q; the nearest is %s %s", word, path, nearest)
 	}
-	return usagef("there is no command %q", word)
+	return Usagef("there is no command %q", word)
 }

@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"errors"
@@ -12,82 +12,82 @@ import (
 	"barnabas/core/config"
 )
 
-// command is one thing the program can be told to do. It has either commands below it or something to do.
-type command struct {
-	name  string
-	short string // one line, for the list of commands
-	usage string // what follows its name
-	long  string // what help says of it beyond its flags
-	below []*command
+// Command is one thing the program can be told to do. It has either commands below it or something to do.
+type Command struct {
+	Name        string
+	Short       string // one line, for the list of commands
+	Usage       string // what follows its name
+	Long        string // what help says of it beyond its flags
+	Subcommands []*Command
 
-	// prepare declares the flags and returns what to do once they are read.
-	prepare prepareFunc
-	// arguments says that words which are no flags are allowed.
-	arguments bool
-	// negative says that they may be negative numbers. No flag takes one then.
-	negative bool
+	// Prepare declares the flags and returns what to do once they are read.
+	Prepare PrepareFunc
+	// AcceptsArgs says that words which are no flags are allowed.
+	AcceptsArgs bool
+	// AcceptsNegativeArgs says that they may be negative numbers. No flag takes one then.
+	AcceptsNegativeArgs bool
 }
 
-// prepareFunc declares the flags of a command. It returns the function that runs the command once the
+// PrepareFunc declares the flags of a command. It returns the function that runs the command once the
 // flags are parsed and that returns the exit code.
-type prepareFunc func(p *program, flags *pflag.FlagSet) func() int
+type PrepareFunc func(p *Program, flags *pflag.FlagSet) func() int
 
-// errUsage is what the caller got wrong. Its text names the right way.
-type errUsage struct{ text string }
+// UsageError is what the caller got wrong. Its text names the right way.
+type UsageError struct{ message string }
 
-func (e errUsage) Error() string { return e.text }
+func (e UsageError) Error() string { return e.message }
 
-func usagef(format string, arguments ...any) error {
-	return errUsage{fmt.Sprintf(format, arguments...)}
+func Usagef(format string, args ...any) error {
+	return UsageError{fmt.Sprintf(format, args...)}
 }
 
-// run finds the command and does it.
-func (p *program) run(arguments []string) int {
-	at, path := p.root, "barnabas"
-	if slices.Equal(arguments, []string{"--version"}) { // as most programs have it
-		arguments = []string{"version"}
+// dispatch finds the command and does it.
+func (p *Program) dispatch(args []string) int {
+	c, path := p.Root, "barnabas"
+	if slices.Equal(args, []string{"--version"}) { // as most programs have it
+		args = []string{"version"}
 	}
-	for len(at.below) > 0 {
-		if len(arguments) == 0 {
-			fmt.Fprint(p.stderr, helpOf(at, path, nil))
-			return exitUsage
+	for len(c.Subcommands) > 0 {
+		if len(args) == 0 {
+			fmt.Fprint(p.Stderr, helpText(c, path, nil))
+			return ExitUsage
 		}
-		if isHelpFlag(arguments[0]) {
-			return p.print(helpOf(at, path, nil))
+		if isHelpFlag(args[0]) {
+			return p.Print(helpText(c, path, nil))
 		}
-		next := at.find(arguments[0])
+		next := c.Find(args[0])
 		if next == nil {
-			return p.misused(path, unknownCommand(p.root, at, path, arguments[0]))
+			return p.FailUsage(path, unknownCommandError(p.Root, c, path, args[0]))
 		}
-		at, path, arguments = next, path+" "+next.name, arguments[1:]
+		c, path, args = next, path+" "+next.Name, args[1:]
 	}
-	flags := newFlags(at)
-	do := at.prepare(p, flags)
-	if at.negative {
-		arguments = negativeLast(arguments)
+	flags := NewFlagSet(c)
+	do := c.Prepare(p, flags)
+	if c.AcceptsNegativeArgs {
+		args = moveNegativeNumbersLast(args)
 	}
-	switch err := flags.Parse(arguments); {
+	switch err := flags.Parse(args); {
 	case errors.Is(err, pflag.ErrHelp):
-		return p.print(helpOf(at, path, flags))
+		return p.Print(helpText(c, path, flags))
 	case err != nil:
-		return p.misused(path, flagError(err, flags, at, path))
-	case flags.NArg() > 0 && !at.arguments:
-		return p.misused(path, usagef("%q is no flag of %s", flags.Arg(0), path))
+		return p.FailUsage(path, explainFlagError(err, flags, c, path))
+	case flags.NArg() > 0 && !c.AcceptsArgs:
+		return p.FailUsage(path, Usagef("%q is no flag of %s", flags.Arg(0), path))
 	}
 	return do()
 }
 
-func (c *command) find(name string) *command {
-	for _, below := range c.below {
-		if below.name == name {
-			return below
+func (c *Command) Find(name string) *Command {
+	for _, sub := range c.Subcommands {
+		if sub.Name == name {
+			return sub
 		}
 	}
 	return nil
 }
 
-func newFlags(c *command) *pflag.FlagSet {
-	flags := pflag.NewFlagSet(c.name, pflag.ContinueOnError)
+func NewFlagSet(c *Command) *pflag.FlagSet {
+	flags := pflag.NewFlagSet(c.Name, pflag.ContinueOnError)
 	flags.Usage = func() {}
 	flags.SortFlags = false
 	return flags
@@ -95,29 +95,29 @@ func newFlags(c *command) *pflag.FlagSet {
 
 func isHelpFlag(word string) bool { return word == "-h" || word == "--help" }
 
-// misused reports wrong usage.
-func (p *program) misused(path string, err error) int {
-	p.say("%s: %v", path, err)
-	p.say("see: %s help%s", p.called, strings.TrimPrefix(path, "barnabas"))
-	return exitUsage
+// FailUsage reports wrong usage.
+func (p *Program) FailUsage(path string, err error) int {
+	p.Logf("%s: %v", path, err)
+	p.Logf("see: %s help%s", p.Invocation, strings.TrimPrefix(path, "barnabas"))
+	return ExitUsage
 }
 
-// failed reports what could not be done.
-func (p *program) failed(path string, err error) int {
-	p.say("%s: %v", path, err)
-	return exitFailed
+// Fail reports what could not be done.
+func (p *Program) Fail(path string, err error) int {
+	p.Logf("%s: %v", path, err)
+	return ExitFailure
 }
 
-// print writes data.
-func (p *program) print(text string) int {
-	if _, err := fmt.Fprint(p.stdout, text); err != nil {
-		return p.failed("barnabas", err)
+// Print writes data.
+func (p *Program) Print(text string) int {
+	if _, err := fmt.Fprint(p.Stdout, text); err != nil {
+		return p.Fail("barnabas", err)
 	}
-	return exitDone
+	return ExitOK
 }
 
-// negativeLast puts negative numbers behind all flags, so that none is taken for one.
-func negativeLast(words []string) []string {
+// moveNegativeNumbersLast puts negative numbers behind all flags, so that none is taken for one.
+func moveNegativeNumbersLast(words []string) []string {
 	var others, numbers []string
 	for _, word := range words {
 		if n, err := strconv.Atoi(word); err == nil && n < 0 {
@@ -132,36 +132,36 @@ func negativeLast(words []string) []string {
 	return append(append(others, "--"), numbers...)
 }
 
-// flagError adds to the error about a flag that does not exist what to write instead, or the nearest flag, or that a topic needs none.
-func flagError(err error, flags *pflag.FlagSet, at *command, path string) error {
+// explainFlagError adds to the error about a flag that does not exist what to write instead, or the nearest flag, or that a topic needs none.
+func explainFlagError(err error, flags *pflag.FlagSet, c *Command, path string) error {
 	var missing *pflag.NotExistError
 	if !errors.As(err, &missing) {
-		return usagef("%v", err)
+		return Usagef("%v", err)
 	}
 	names := []string{"help"}
 	flags.VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
-	wrong, dashes := missing.GetSpecifiedName(), "--"
+	name, dashes := missing.GetSpecifiedName(), "--"
 	if missing.GetSpecifiedShortnames() != "" {
 		dashes = "-"
 	}
-	if (wrong == "topic" || wrong == "t") && strings.Contains(at.usage, "TOPIC") {
-		return usagef("there is no flag %s%s: the topic is a plain argument, as in %s %s", dashes, wrong, path, at.usage)
+	if (name == "topic" || name == "t") && strings.Contains(c.Usage, "TOPIC") {
+		return Usagef("there is no flag %s%s: the topic is a plain argument, as in %s %s", dashes, name, path, c.Usage)
 	}
-	if ours := ourFlag(wrong, flags); ours != "" {
-		return usagef("there is no flag %s%s; write %s", dashes, wrong, ours)
+	if suggestion := SuggestFlag(name, flags); suggestion != "" {
+		return Usagef("there is no flag %s%s; write %s", dashes, name, suggestion)
 	}
-	if nearest, found := config.Near(wrong, names); found {
-		return usagef("there is no flag %s%s; the nearest is --%s", dashes, wrong, nearest)
+	if nearest, found := config.Near(name, names); found {
+		return Usagef("there is no flag %s%s; the nearest is --%s", dashes, name, nearest)
 	}
-	return usagef("there is no flag %s%s; the nearest is --help, which lists them all", dashes, wrong)
+	return Usagef("there is no flag %s%s; the nearest is --help, which lists them all", dashes, name)
 }
 
-// oneOf checks a flag that takes one of a few words.
-func oneOf(flag, word string, words ...string) error {
+// OneOf checks a flag that takes one of a few words.
+func OneOf(flag, word string, words ...string) error {
 	for _, w := range words {
 		if word == w {
 			return nil
 		}
 	}
-	return usagef("--%s %q is none of %s; the nearest is %s", flag, word, strings.Join(words, ", "), config.Nearest(word, words))
+	return Usagef("--%s %q is none of %s; the nearest is %s", flag, word, strings.Join(words, ", "), config.Nearest(word, words))
 }

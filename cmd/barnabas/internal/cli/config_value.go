@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"fmt"
@@ -8,26 +8,26 @@ import (
 	"unicode"
 )
 
-// settingUnits are how names of settings end that are times, and what their numbers count.
-var settingUnits = []struct {
+// configTimeUnits are how names of settings end that are times, and what their numbers count.
+var configTimeUnits = []struct {
 	suffix string
 	unit   time.Duration
 }{{".ms", time.Millisecond}, {".seconds", time.Second}, {".minutes", time.Minute}, {".hours", time.Hour}}
 
-// settingValue returns the value as Kafka has it: a time written as 7d becomes the number that the setting counts in. What is no such time
+// NormalizeConfigValue returns the value as Kafka has it: a time written as 7d becomes the number that the setting counts in. What is no such time
 // stays as it is, for the one who checks settings.
-func settingValue(name, value string) string {
-	span, err := parseSpan(strings.TrimSpace(value))
-	for _, u := range settingUnits {
-		if err == nil && span > 0 && strings.HasSuffix(name, u.suffix) && span%u.unit == 0 {
-			return strconv.FormatInt(int64(span/u.unit), 10)
+func NormalizeConfigValue(name, value string) string {
+	d, err := ParseDuration(strings.TrimSpace(value))
+	for _, u := range configTimeUnits {
+		if err == nil && d > 0 && strings.HasSuffix(name, u.suffix) && d%u.unit == 0 {
+			return strconv.FormatInt(int64(d/u.unit), 10)
 		}
 	}
 	return value
 }
 
-// nameIn returns the beginning of a word that may be a setting's name. Behind it may stand a password, which no message should show.
-func nameIn(word string) string {
+// RedactAfterName returns the beginning of a word that may be a setting's name. Behind it may stand a password, which no message should show.
+func RedactAfterName(word string) string {
 	for i, r := range word {
 		if !strings.ContainsRune(".-_", r) && !unicode.IsLetter(r) && !unicode.IsDigit(r) {
 			return word[:i] + "…"
@@ -36,8 +36,8 @@ func nameIn(word string) string {
 	return word
 }
 
-// propertyValue writes a value as files of properties have it.
-func propertyValue(text string) string {
+// EscapeProperty writes a value as files of properties have it.
+func EscapeProperty(text string) string {
 	var b strings.Builder
 	for i, r := range text {
 		switch {

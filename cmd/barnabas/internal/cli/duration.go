@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"errors"
@@ -10,13 +10,13 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// parseTime reads a time as people write it, and returns milliseconds since 1970: these themselves, a time as RFC 3339 has it, a day
+// ParseTime reads a time as people write it, and returns milliseconds since 1970: these themselves, a time as RFC 3339 has it, a day
 // (in UTC), or how long before now it is, as -1h.
-func parseTime(text string, now time.Time) (int64, error) {
+func ParseTime(text string, now time.Time) (int64, error) {
 	if ms, err := strconv.ParseInt(text, 10, 64); err == nil {
 		return ms, nil
 	}
-	if ago, err := parseSpan(text); err == nil && strings.HasPrefix(text, "-") {
+	if ago, err := ParseDuration(text); err == nil && strings.HasPrefix(text, "-") {
 		return now.Add(ago).UnixMilli(), nil
 	}
 	if day, err := time.Parse(time.DateOnly, text); err == nil {
@@ -26,19 +26,19 @@ func parseTime(text string, now time.Time) (int64, error) {
 	return t.UnixMilli(), err
 }
 
-// spanWithDays are a sign, days and the rest of a duration.
-var spanWithDays = regexp.MustCompile(`^(-?)([0-9]{1,5})d(.*)$`)
+// daysPattern are a sign, days and the rest of a duration.
+var daysPattern = regexp.MustCompile(`^(-?)([0-9]{1,5})d(.*)$`)
 
-// parseSpan reads a duration as Go has it, and with days before the rest: 7d, 1d12h, -2d.
-func parseSpan(text string) (time.Duration, error) {
-	wrong := errors.New("write a number and its unit, as 500ms, 10s, 5m, 2h or 7d")
-	parts := spanWithDays.FindStringSubmatch(text)
+// ParseDuration reads a duration as Go has it, and with days before the rest: 7d, 1d12h, -2d.
+func ParseDuration(text string) (time.Duration, error) {
+	invalid := errors.New("write a number and its unit, as 500ms, 10s, 5m, 2h or 7d")
+	parts := daysPattern.FindStringSubmatch(text)
 	if parts == nil {
-		span, err := time.ParseDuration(text)
+		d, err := time.ParseDuration(text)
 		if err != nil {
-			return 0, wrong
+			return 0, invalid
 		}
-		return span, nil
+		return d, nil
 	}
 	var rest time.Duration
 	var err error
@@ -46,30 +46,30 @@ func parseSpan(text string) (time.Duration, error) {
 		rest, err = time.ParseDuration(parts[3])
 	}
 	days, _ := strconv.Atoi(parts[2])
-	span := time.Duration(days)*24*time.Hour + rest
-	if err != nil || rest < 0 || span < rest {
-		return 0, wrong
+	d := time.Duration(days)*24*time.Hour + rest
+	if err != nil || rest < 0 || d < rest {
+		return 0, invalid
 	}
 	if parts[1] != "" {
-		span = -span
+		d = -d
 	}
-	return span, nil
+	return d, nil
 }
 
-// spanValue is a flag that takes a duration with days.
-type spanValue time.Duration
+// durationValue is a flag that takes a duration with days.
+type durationValue time.Duration
 
-func (v *spanValue) String() string { return time.Duration(*v).String() }
-func (v *spanValue) Type() string   { return "duration" }
+func (v *durationValue) String() string { return time.Duration(*v).String() }
+func (v *durationValue) Type() string   { return "duration" }
 
-func (v *spanValue) Set(text string) error {
-	span, err := parseSpan(text)
-	*v = spanValue(span)
+func (v *durationValue) Set(text string) error {
+	d, err := ParseDuration(text)
+	*v = durationValue(d)
 	return err
 }
 
-// spanVar declares a flag for a duration.
-func spanVar(flags *pflag.FlagSet, span *time.Duration, name string, standard time.Duration, usage string) {
-	*span = standard
-	flags.Var((*spanValue)(span), name, usage)
+// DurationVar declares a flag for a duration.
+func DurationVar(flags *pflag.FlagSet, d *time.Duration, name string, defaultValue time.Duration, usage string) {
+	*d = defaultValue
+	flags.Var((*durationValue)(d), name, usage)
 }

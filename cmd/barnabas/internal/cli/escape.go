@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"strconv"
@@ -6,16 +6,16 @@ import (
 	"unicode/utf8"
 )
 
-// escapeControls writes line ends, escape codes and other unprintable characters as Go does in a
+// EscapeControls writes line ends, escape codes and other unprintable characters as Go does in a
 // string literal, so that text from clients cannot forge a line or control a terminal.
-func escapeControls(text string) string {
-	if !strings.ContainsFunc(text, notPrinted) {
+func EscapeControls(text string) string {
+	if !strings.ContainsFunc(text, IsUnprintable) {
 		return text
 	}
 	var b strings.Builder
 	for text != "" {
 		r, size := utf8.DecodeRuneInString(text)
-		if notPrinted(r) {
+		if IsUnprintable(r) {
 			quoted := strconv.Quote(text[:size])
 			b.WriteString(quoted[1 : len(quoted)-1])
 		} else {
@@ -26,4 +26,4 @@ func escapeControls(text string) string {
 	return b.String()
 }
 
-func notPrinted(r rune) bool { return !strconv.IsPrint(r) || r == utf8.RuneError }
+func IsUnprintable(r rune) bool { return !strconv.IsPrint(r) || r == utf8.RuneError }

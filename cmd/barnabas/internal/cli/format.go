@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"encoding/json"
@@ -7,15 +7,15 @@ import (
 	"strings"
 )
 
-// writeJSON appends row as one line of JSON.
-func writeJSON(b *strings.Builder, row any) {
+// WriteJSON appends row as one line of JSON.
+func WriteJSON(b *strings.Builder, row any) {
 	encoder := json.NewEncoder(b)
 	encoder.SetEscapeHTML(false)
 	_ = encoder.Encode(row)
 }
 
-// plainWord is a name that a client chose, safe to show on a terminal: quoted if it has anything but letters, digits and signs.
-func plainWord(name string) string {
+// SafeName is a name that a client chose, safe to show on a terminal: quoted if it has anything but letters, digits and signs.
+func SafeName(name string) string {
 	quoted := fmt.Sprintf("%q", name)
 	if quoted == `"`+name+`"` && !strings.ContainsAny(name, " \t") {
 		return name
@@ -23,16 +23,16 @@ func plainWord(name string) string {
 	return quoted
 }
 
-func plainWords(names []string) string {
+func SafeNames(names []string) string {
 	words := make([]string, len(names))
 	for i, name := range names {
-		words[i] = plainWord(name)
+		words[i] = SafeName(name)
 	}
 	return strings.Join(words, ", ")
 }
 
-// quoted protects a path from the shell, when it needs it.
-func quoted(path string) string {
+// ShellQuoteIfNeeded protects a path from the shell, when it needs it.
+func ShellQuoteIfNeeded(path string) string {
 	for _, r := range path {
 		plain := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("/._-+~", r)
 		if !plain {
@@ -42,19 +42,19 @@ func quoted(path string) string {
 	return path
 }
 
-// quote makes one word of the text in any of the shells.
-func quote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
+// ShellQuote makes one word of the text in any of the shells.
+func ShellQuote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 
-// numberOr is the number, or otherwise when it is negative.
-func numberOr(n int64, otherwise string) string {
+// NumberOr is the number, or otherwise when it is negative.
+func NumberOr(n int64, otherwise string) string {
 	if n < 0 {
 		return otherwise
 	}
 	return strconv.FormatInt(n, 10)
 }
 
-// join formats broker IDs as a comma-separated list.
-func join(ids []int32) string {
+// JoinIDs formats broker IDs as a comma-separated list.
+func JoinIDs(ids []int32) string {
 	words := make([]string, len(ids))
 	for i, id := range ids {
 		words[i] = strconv.Itoa(int(id))
@@ -62,10 +62,10 @@ func join(ids []int32) string {
 	return strings.Join(words, ",")
 }
 
-// amount writes a number of things.
-func amount(n int, thing string) string {
+// Pluralize writes a number of things.
+func Pluralize(n int, noun string) string {
 	if n == 1 {
-		return "1 " + thing
+		return "1 " + noun
 	}
-	return fmt.Sprintf("%d %ss", n, thing)
+	return fmt.Sprintf("%d %ss", n, noun)
 }

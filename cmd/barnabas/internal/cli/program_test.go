@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"strings"
@@ -7,11 +7,11 @@ import (
 
 // TestConfirm asks for consent where there is a terminal.
 func TestConfirm(t *testing.T) {
-	for answer, done := range map[string]bool{"yes\n": true, " yes ": true, "y\n": false, "": false, "no\n": false} {
+	for response, done := range map[string]bool{"yes\n": true, " yes ": true, "y\n": false, "": false, "no\n": false} {
 		var stderr strings.Builder
-		p := &program{asks: true, stdin: strings.NewReader(answer), stderr: &stderr}
-		if err := p.confirm(false, "delete x?"); (err == nil) != done {
-			t.Errorf("%q: %v", answer, err)
+		p := &Program{Interactive: true, Stdin: strings.NewReader(response), Stderr: &stderr}
+		if err := p.Confirm(false, "delete x?"); (err == nil) != done {
+			t.Errorf("%q: %v", response, err)
 		}
 		if stderr.String() != "delete x? type yes: " {
 			t.Error(stderr.String())
@@ -32,7 +32,7 @@ func TestCalled(t *testing.T) {
 		{"/tmp/go-build123/b001/exe/barnabas", false, "go run ./cmd/barnabas"},
 		{"/tmp/go-build123/b001/exe/barnabas", true, "go run -tags mutants ./cmd/barnabas"},
 	} {
-		if got := called(c.argument, c.mutants); got != c.want {
+		if got := invocationName(c.argument, c.mutants); got != c.want {
 			t.Errorf("%s: %s, want %s", c.argument, got, c.want)
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"fmt"
@@ -6,49 +6,49 @@ import (
 	"time"
 )
 
-// meter shows on a terminal how far long work is. Elsewhere it shows nothing.
-type meter struct {
-	p      *program
-	what   string
-	begun  time.Time
-	next   time.Time
-	shown  bool
-	counts int
+// Progress shows on a terminal how far long work is. Elsewhere it shows nothing.
+type Progress struct {
+	p          *Program
+	unit       string
+	startTime  time.Time
+	nextUpdate time.Time
+	visible    bool
+	calls      int
 }
 
-const meterPause = 200 * time.Millisecond
+const ProgressInterval = 200 * time.Millisecond
 
-func (p *program) newMeter(what string) *meter {
+func (p *Program) NewProgress(what string) *Progress {
 	now := time.Now()
-	return &meter{p: p, what: what, begun: now, next: now.Add(5 * meterPause)}
+	return &Progress{p: p, unit: what, startTime: now, nextUpdate: now.Add(5 * ProgressInterval)}
 }
 
-// count says how much is done.
-func (m *meter) count(n int) {
-	m.counts++
-	if !m.p.shows || m.counts%256 != 0 && n%256 != 0 {
+// Count says how much is done.
+func (m *Progress) Count(n int) {
+	m.calls++
+	if !m.p.showProgress || m.calls%256 != 0 && n%256 != 0 {
 		return
 	}
 	now := time.Now()
-	if now.Before(m.next) {
+	if now.Before(m.nextUpdate) {
 		return
 	}
-	m.next = now.Add(meterPause)
-	m.show(fmt.Sprintf("%d %s, %.0f a second", n, m.what, float64(n)/now.Sub(m.begun).Seconds()))
+	m.nextUpdate = now.Add(ProgressInterval)
+	m.Show(fmt.Sprintf("%d %s, %.0f a second", n, m.unit, float64(n)/now.Sub(m.startTime).Seconds()))
 }
 
-// show replaces the line shown before.
-func (m *meter) show(line string) {
-	if m.p.shows {
-		m.shown = true
-		fmt.Fprintf(m.p.stderr, "\r%s", line+strings.Repeat(" ", max(0, 60-len(line))))
+// Show replaces the line shown before.
+func (m *Progress) Show(line string) {
+	if m.p.showProgress {
+		m.visible = true
+		fmt.Fprintf(m.p.Stderr, "\r%s", line+strings.Repeat(" ", max(0, 60-len(line))))
 	}
 }
 
-// end takes the line away.
-func (m *meter) end() {
-	if m.shown {
-		fmt.Fprintf(m.p.stderr, "\r%s\r", strings.Repeat(" ", 60))
-		m.shown = false
+// Clear takes the line away.
+func (m *Progress) Clear() {
+	if m.visible {
+		fmt.Fprintf(m.p.Stderr, "\r%s\r", strings.Repeat(" ", 60))
+		m.visible = false
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"strings"
@@ -10,15 +10,15 @@ import (
 func TestMeter(t *testing.T) {
 	for _, shows := range []bool{true, false} {
 		var stderr strings.Builder
-		p := &program{shows: shows, stderr: &stderr}
-		m := p.newMeter("records")
-		m.count(256)
+		p := &Program{showProgress: shows, Stderr: &stderr}
+		m := p.NewProgress("records")
+		m.Count(256)
 		if stderr.String() != "" {
 			t.Errorf("short work shows its progress: %q", stderr.String())
 		}
-		m.next = time.Time{}
-		m.count(512)
-		m.end()
+		m.nextUpdate = time.Time{}
+		m.Count(512)
+		m.Clear()
 		got := stderr.String()
 		if shows != strings.HasPrefix(got, "\r512 records, ") || shows != strings.HasSuffix(got, " \r") || !shows && got != "" {
 			t.Errorf("terminal %t: %q", shows, got)

@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"fmt"
@@ -9,15 +9,15 @@ import (
 	"github.com/spf13/pflag"
 )
 
-func prepareVersion(p *program, _ *pflag.FlagSet) func() int {
+func prepareVersion(p *Program, _ *pflag.FlagSet) func() int {
 	return func() int {
 		info, _ := debug.ReadBuildInfo()
-		return p.print(version(info, p.mutants) + "\n")
+		return p.Print(Version(info, p.HasMutants) + "\n")
 	}
 }
 
-// version says what was built. info may be nil: a build can leave it out.
-func version(info *debug.BuildInfo, mutants bool) string {
+// Version says what was built. info may be nil: a build can leave it out.
+func Version(info *debug.BuildInfo, mutants bool) string {
 	number, commit, changed := "devel", "", false
 	if info != nil {
 		module := &info.Main
@@ -50,11 +50,11 @@ func version(info *debug.BuildInfo, mutants bool) string {
 	return fmt.Sprintf("barnabas %s (%s)", number, strings.Join(notes, ", "))
 }
 
-// versionCommand returns the "version" command.
-func versionCommand() *command {
-	return &command{
-		name:    "version",
-		short:   "say what was built, from what",
-		prepare: prepareVersion,
+// VersionCommand returns the "version" command.
+func VersionCommand() *Command {
+	return &Command{
+		Name:    "version",
+		Short:   "say what was built, from what",
+		Prepare: prepareVersion,
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"runtime/debug"
@@ -24,7 +24,7 @@ func TestVersion(t *testing.T) {
 		{&debug.BuildInfo{Main: debug.Module{Version: "v0.0.0", Replace: &debug.Module{Version: "v1.2.4"}}}, false, "barnabas v1.2.4 (go"},
 		{&debug.BuildInfo{Settings: []debug.BuildSetting{setting("vcs.revision", "01"), setting("vcs.modified", "false")}}, false, "barnabas devel (commit 01, go"},
 	} {
-		if got := version(c.info, c.mutants); !strings.HasPrefix(got, c.want) {
+		if got := Version(c.info, c.mutants); !strings.HasPrefix(got, c.want) {
 			t.Errorf("got %s, want %s", got, c.want)
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package client
 
 import (
 	"encoding/binary"
@@ -14,26 +14,26 @@ import (
 	"barnabas/core/protocol"
 )
 
-// asker is a connection to a broker for commands: one request at a time, in the newest version both sides know.
-type asker struct {
-	conn        net.Conn
-	address     string
-	correlation int32
-	versions    map[int16]int16 // the greatest that the broker serves
-	isNamed     bool            // the broker knows who asks
+// Conn is a connection to a broker for commands: one request at a time, in the newest version both sides know.
+type Conn struct {
+	conn          net.Conn
+	address       string
+	correlationID int32
+	MaxVersions   map[int16]int16 // the greatest that the broker serves
+	authenticated bool            // the broker knows who asks
 }
 
 const (
-	askPatience    = 10 * time.Second
-	answerBytesMax = 100 << 20
-	greetVersion   = 3 // of ApiVersions, which every broker since 2.4 serves
+	RequestTimeout     = 10 * time.Second
+	maxResponseBytes   = 100 << 20
+	apiVersionsVersion = 3 // of ApiVersions, which every broker since 2.4 serves
 )
 
-// connect connects to the first bootstrap server that responds. If none does, it returns the first error.
-func (f *clusterFlags) connect() (*asker, error) {
+// Connect connects to the first bootstrap server that responds. If none does, it returns the first error.
+func (f *ClusterFlags) Connect() (*Conn, error) {
 	var first error
-	for _, address := range f.addresses() {
-		a, err := f.greet(address)
+	for _, address := range f.Addresses() {
+		a, err := f.ConnectTo(address)
 		if err == nil {
 			return a, nil
 		}
@@ -44,99 +44,99 @@ func (f *clusterFlags) connect() (*asker, error) {
 	return nil, first
 }
 
-// greet connects to a broker and learns what it serves.
-func (f *clusterFlags) greet(address string) (*asker, error) {
-	conn, err := f.reach(address, askPatience)
+// ConnectTo connects to a broker and learns what it serves.
+func (f *ClusterFlags) ConnectTo(address string) (*Conn, error) {
+	conn, err := f.dial(address, RequestTimeout)
 	if err != nil {
-		return nil, f.p.unreachable(address, err)
+		return nil, unreachableError(f.p, address, err)
 	}
-	a := &asker{conn: conn, address: address}
+	a := &Conn{conn: conn, address: address}
 	request := protocol.NewApiVersionsRequest()
 	request.ClientSoftwareName, request.ClientSoftwareVersion = "barnabas", "1"
-	answer, err := a.try(request, greetVersion)
+	response, err := a.roundTrip(request, apiVersionsVersion)
 	if err != nil {
-		a.close()
+		a.Close()
 		hint := "name a broker with -b HOST:PORT"
-		if errors.Is(err, io.EOF) && f.security.file == "" {
+		if errors.Is(err, io.EOF) && f.Security.file == "" {
 			hint += ", or add --command-config FILE if it speaks TLS there"
 		}
-		return nil, fmt.Errorf("%s takes connections but does not answer as a Kafka broker: %s; %s", address, whyUnreachable(err), hint)
+		return nil, fmt.Errorf("%s takes connections but does not answer as a Kafka broker: %s; %s", address, DescribeNetError(err), hint)
 	}
-	a.versions = make(map[int16]int16)
-	for _, key := range answer.(*protocol.ApiVersionsResponse).ApiKeys {
-		a.versions[key.ApiKey] = key.MaxVersion
+	a.MaxVersions = make(map[int16]int16)
+	for _, key := range response.(*protocol.ApiVersionsResponse).ApiKeys {
+		a.MaxVersions[key.ApiKey] = key.MaxVersion
 	}
-	if login := f.security.login; login != nil {
-		if err := a.logIn(login); err != nil {
-			a.close()
-			return nil, fmt.Errorf("cannot reach %s: %s", address, whyUnreachable(err))
+	if login := f.Security.credentials; login != nil {
+		if err := a.authenticate(login); err != nil {
+			a.Close()
+			return nil, fmt.Errorf("cannot reach %s: %s", address, DescribeNetError(err))
 		}
 	}
-	a.isNamed = f.security.login != nil
+	a.authenticated = f.Security.credentials != nil
 	return a, nil
 }
 
-func (a *asker) close() { _ = a.conn.Close() }
+func (a *Conn) Close() { _ = a.conn.Close() }
 
-// ask sends a request and waits for its answer.
-func (a *asker) ask(m protocol.Message) (protocol.Message, error) {
+// Request sends a request and waits for its answer.
+func (a *Conn) Request(m protocol.Message) (protocol.Message, error) {
 	api, _ := protocol.APIByKey(m.APIKey())
-	most, served := a.versions[api.Key]
-	if !served || most < api.Min {
+	maxVersion, supported := a.MaxVersions[api.Key]
+	if !supported || maxVersion < api.Min {
 		return nil, fmt.Errorf("the broker at %s does not serve %s", a.address, api.Name)
 	}
-	return a.exchange(m, min(most, api.Max))
+	return a.requestVersion(m, min(maxVersion, api.Max))
 }
 
-func (a *asker) exchange(m protocol.Message, version int16) (protocol.Message, error) {
-	answer, err := a.try(m, version)
+func (a *Conn) requestVersion(m protocol.Message, version int16) (protocol.Message, error) {
+	response, err := a.roundTrip(m, version)
 	if err != nil {
-		why := whyUnreachable(err)
-		if !a.isNamed && a.correlation == 2 && isEnd(err) { // it has served what it serves to everybody
-			why += "; it may ask who clients are: add --command-config FILE"
+		reason := DescribeNetError(err)
+		if !a.authenticated && a.correlationID == 2 && isConnectionClosed(err) { // it has served what it serves to everybody
+			reason += "; it may ask who clients are: add --command-config FILE"
 		}
-		return nil, fmt.Errorf("the broker at %s: %s", a.address, why)
+		return nil, fmt.Errorf("the broker at %s: %s", a.address, reason)
 	}
-	return answer, nil
+	return response, nil
 }
 
-func (a *asker) try(m protocol.Message, version int16) (protocol.Message, error) {
-	a.correlation++
+func (a *Conn) roundTrip(m protocol.Message, version int16) (protocol.Message, error) {
+	a.correlationID++
 	w := protocol.NewWriter(nil)
 	header := protocol.RequestHeader{
-		RequestApiVersion: version, CorrelationId: a.correlation, ClientId: protocol.String("barnabas"),
+		RequestApiVersion: version, CorrelationId: a.correlationID, ClientId: protocol.String("barnabas"),
 	}
 	if err := protocol.EncodeRequest(w, header, m); err != nil {
 		return nil, err
 	}
-	if err := a.conn.SetDeadline(time.Now().Add(askPatience)); err != nil {
+	if err := a.conn.SetDeadline(time.Now().Add(RequestTimeout)); err != nil {
 		return nil, err
 	}
 	if _, err := a.conn.Write(w.Bytes()); err != nil {
 		return nil, err
 	}
-	frame, err := a.receive()
+	frame, err := a.readFrame()
 	if err != nil {
 		return nil, err
 	}
-	correlation, answer, err := protocol.DecodeResponse(protocol.NewReader(frame, 1<<20+64*len(frame)), m.APIKey(), version)
-	if err == nil && correlation != a.correlation {
-		err = fmt.Errorf("it answered request %d, not %d", correlation, a.correlation)
+	correlation, response, err := protocol.DecodeResponse(protocol.NewReader(frame, 1<<20+64*len(frame)), m.APIKey(), version)
+	if err == nil && correlation != a.correlationID {
+		err = fmt.Errorf("it answered request %d, not %d", correlation, a.correlationID)
 	}
-	return answer, err
+	return response, err
 }
 
-// receive reads one frame without its size.
-func (a *asker) receive() ([]byte, error) {
+// readFrame reads one frame without its size.
+func (a *Conn) readFrame() ([]byte, error) {
 	var size [4]byte
 	if _, err := io.ReadFull(a.conn, size[:]); err != nil {
 		return nil, err
 	}
 	if size[0] == 0x15 && size[1] == 3 { // an alert
-		return nil, errTLS{"it speaks TLS; add --command-config FILE, with security.protocol=SSL"}
+		return nil, tlsError{"it speaks TLS; add --command-config FILE, with security.protocol=SSL"}
 	}
 	n := binary.BigEndian.Uint32(size[:])
-	if n > answerBytesMax {
+	if n > maxResponseBytes {
 		return nil, fmt.Errorf("its answer of %d bytes is none of Kafka's protocol", n)
 	}
 	frame := make([]byte, n)
@@ -144,25 +144,25 @@ func (a *asker) receive() ([]byte, error) {
 	return frame, err
 }
 
-// isEnd says whether the other side has ended the connection.
-func isEnd(err error) bool {
+// isConnectionClosed says whether the other side has ended the connection.
+func isConnectionClosed(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
 
-// durability returns a broker's durability config and its description. Both are empty for Apache
+// Durability returns a broker's durability config and its description. Both are empty for Apache
 // Kafka, which has no such config.
-func (a *asker) durability(broker int32) (value, description string, err error) {
+func (a *Conn) Durability(broker int32) (value, description string, err error) {
 	request := protocol.NewDescribeConfigsRequest()
 	request.IncludeDocumentation = true
 	request.Resources = []protocol.DescribeConfigsResource{{
 		ResourceType: metadata.ResourceBroker, ResourceName: strconv.Itoa(int(broker)),
 		ConfigurationKeys: []string{"durability"},
 	}}
-	answer, err := a.ask(request)
+	response, err := a.Request(request)
 	if err != nil {
 		return "", "", err
 	}
-	for _, result := range answer.(*protocol.DescribeConfigsResponse).Results {
+	for _, result := range response.(*protocol.DescribeConfigsResponse).Results {
 		for _, c := range result.Configs {
 			value, description = c.Value.Value, c.Documentation.Value
 		}
@@ -170,16 +170,16 @@ func (a *asker) durability(broker int32) (value, description string, err error) 
 	return value, description, nil
 }
 
-// metadata asks for these topics, or for all; none is made.
-func (a *asker) metadata(names []string) (*protocol.MetadataResponse, error) {
+// Metadata asks for these topics, or for all; none is made.
+func (a *Conn) Metadata(names []string) (*protocol.MetadataResponse, error) {
 	request := protocol.NewMetadataRequest()
 	request.Topics, request.AllowAutoTopicCreation = nil, false
 	for _, name := range names {
 		request.Topics = append(request.Topics, protocol.MetadataRequestTopic{Name: protocol.String(name)})
 	}
-	answer, err := a.ask(request)
+	response, err := a.Request(request)
 	if err != nil {
 		return nil, err
 	}
-	return answer.(*protocol.MetadataResponse), nil
+	return response.(*protocol.MetadataResponse), nil
 }

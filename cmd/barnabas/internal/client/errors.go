@@ -1,4 +1,4 @@
-package main
+package client
 
 import (
 	"errors"
@@ -10,16 +10,17 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
 	"barnabas/core/protocol"
 )
 
-// refusal is one of Kafka's error codes with what the broker said of it, in one line.
-func refusal(err error, message string) error {
+// BrokerError is one of Kafka's error codes with what the broker said of it, in one line.
+func BrokerError(err error, message string) error {
 	if err == nil {
 		return nil
 	}
-	code, found := codeOf(err)
+	code, found := ErrorCode(err)
 	if !found && (message == "" || !errors.As(err, &code)) {
 		return err
 	}
@@ -32,21 +33,21 @@ func refusal(err error, message string) error {
 	return fmt.Errorf("%s: %s", code.Name(), message)
 }
 
-// coded returns the error of an answer's row, with what the broker said of it.
-func coded(code int16, message *string) error {
-	return refusal(kerr.ErrorForCode(code), orNothing(message))
+// ResponseError returns the error of an answer's row, with what the broker said of it.
+func ResponseError(code int16, message *string) error {
+	return BrokerError(kerr.ErrorForCode(code), StringOrEmpty(message))
 }
 
-// orNothing returns the value of a nullable string, or "" for null.
-func orNothing(text *string) string {
+// StringOrEmpty returns the value of a nullable string, or "" for null.
+func StringOrEmpty(text *string) string {
 	if text == nil {
 		return ""
 	}
 	return *text
 }
 
-// codeOf finds the protocol's code in a client's error.
-func codeOf(err error) (protocol.Error, bool) {
+// ErrorCode finds the protocol's code in a client's error.
+func ErrorCode(err error) (protocol.Error, bool) {
 	var coded *kerr.Error
 	if errors.As(err, &coded) {
 		return protocol.Error(coded.Code), true
@@ -54,40 +55,40 @@ func codeOf(err error) (protocol.Error, bool) {
 	return 0, false
 }
 
-// unserved says it in our words when a client gave up because the broker does not serve a request.
-func unserved(err error, request string) error {
+// ExplainUnsupported says it in our words when a client gave up because the broker does not serve a request.
+func ExplainUnsupported(err error, request string) error {
 	if text := err.Error(); strings.Contains(text, "broker is too old") || strings.Contains(text, "request key is unknown") {
 		return fmt.Errorf("the broker does not serve %s", request)
 	}
-	return unknownBroker(err)
+	return ExplainUnknownBroker(err)
 }
 
-// unknownBroker puts the client's error about a --broker that is not there into words for who gave it.
-func unknownBroker(err error) error {
+// ExplainUnknownBroker puts the client's error about a --broker that is not there into words for who gave it.
+func ExplainUnknownBroker(err error) error {
 	if strings.HasSuffix(err.Error(), "unknown broker") {
 		return errors.New("there is no such broker: barnabas cluster status shows their numbers")
 	}
 	return err
 }
 
-// unreachable says why nobody answers at an address, and what to do. It names no command that starts a broker at an address which may belong to
+// unreachableError says why nobody answers at an address, and what to do. It names no command that starts a broker at an address which may belong to
 // a cluster: that broker would found another one, and take records that the first one never sees.
-func (p *program) unreachable(address string, err error) error {
-	if errors.As(err, new(errTLS)) {
+func unreachableError(p *cli.Program, address string, err error) error {
+	if errors.As(err, new(tlsError)) {
 		return fmt.Errorf("cannot reach %s: %w", address, err)
 	}
 	if errors.As(err, new(*net.DNSError)) {
-		return fmt.Errorf("cannot reach %s: %s; name a broker with -b HOST:PORT", address, whyUnreachable(err))
+		return fmt.Errorf("cannot reach %s: %s; name a broker with -b HOST:PORT", address, DescribeNetError(err))
 	}
 	if address == config.Defaults().ListenAddresses()[0] { // of somebody who may have none yet
 		return fmt.Errorf("cannot reach %s: %s; is a broker running there? start it as before, or name another with -b; to try a first one: %s start",
-			address, whyUnreachable(err), p.called)
+			address, DescribeNetError(err), p.Invocation)
 	}
-	return fmt.Errorf("cannot reach %s: %s; is a broker running there? start it as before, or name another with -b", address, whyUnreachable(err))
+	return fmt.Errorf("cannot reach %s: %s; is a broker running there? start it as before, or name another with -b", address, DescribeNetError(err))
 }
 
-// whyUnreachable is the error of a connection in a few words.
-func whyUnreachable(err error) string {
+// DescribeNetError is the error of a connection in a few words.
+func DescribeNetError(err error) string {
 	var lookup *net.DNSError
 	switch {
 	case errors.As(err, &lookup):
@@ -96,7 +97,7 @@ func whyUnreachable(err error) string {
 		return "connection refused"
 	case errors.Is(err, os.ErrDeadlineExceeded), isTimeout(err):
 		return "no answer"
-	case isEnd(err):
+	case isConnectionClosed(err):
 		return "it closed the connection"
 	}
 	return err.Error()

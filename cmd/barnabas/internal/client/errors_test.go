@@ -1,4 +1,4 @@
-package main
+package client
 
 import (
 	"errors"
@@ -11,11 +11,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"barnabas/cmd/barnabas/internal/cli/clitest"
 	"barnabas/core/protocol"
 )
 
 func TestUnreachable(t *testing.T) {
-	p := newHarness()
+	p := clitest.New()
 	for _, c := range []struct {
 		err  error
 		want string
@@ -27,7 +28,7 @@ func TestUnreachable(t *testing.T) {
 		{&net.OpError{Op: "dial", Err: os.ErrDeadlineExceeded}, "cannot reach h:1: no answer; is a broker running there?"},
 		{&net.DNSError{Name: "h", Err: "no such host"}, "cannot reach h:1: there is no host h; name a broker with -b HOST:PORT"},
 	} {
-		if got := p.unreachable("h:1", c.err).Error(); !strings.HasPrefix(got, c.want) {
+		if got := unreachableError(&p.Program, "h:1", c.err).Error(); !strings.HasPrefix(got, c.want) {
 			t.Errorf("got %s\nwant %s", got, c.want)
 		}
 	}
@@ -45,11 +46,11 @@ func TestRefusal(t *testing.T) {
 		{kerr.InvalidConfig, "INVALID_CONFIG", "INVALID_CONFIG: " + protocol.ErrInvalidConfig.Message()},
 		{errors.New("odd"), "more", "odd"},
 	} {
-		if got := refusal(c.err, c.message).Error(); got != c.want {
+		if got := BrokerError(c.err, c.message).Error(); got != c.want {
 			t.Errorf("got %s\nwant %s", got, c.want)
 		}
 	}
-	if err := refusal(nil, "fine"); err != nil {
+	if err := BrokerError(nil, "fine"); err != nil {
 		t.Error(err)
 	}
 }

@@ -1,50 +1,51 @@
-package main
+package client
 
 import (
 	"strings"
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
 )
 
 const (
-	defaultBroker     = "localhost:9092"
-	bootstrapVariable = "BARNABAS_BOOTSTRAP_SERVER"
+	defaultBootstrapServer = "localhost:9092"
+	BootstrapServerEnv     = "BARNABAS_BOOTSTRAP_SERVER"
 )
 
-// clusterFlags say which cluster a command speaks to, and how it shows what it got.
-type clusterFlags struct {
-	brokers string // HOST:PORT, with commas between
-	output  string
+// ClusterFlags say which cluster a command speaks to, and how it shows what it got.
+type ClusterFlags struct {
+	bootstrapServers string // HOST:PORT, with commas between
+	output           string
 
-	commandConfig string
-	p             *program
-	security      clientSecurity // loaded from --command-config by check
-	isNamed       func() bool    // whether somebody said which brokers
+	commandConfig      string
+	p                  *cli.Program
+	Security           Security    // loaded from --command-config by check
+	hasExplicitServers func() bool // whether somebody said which brokers
 }
 
-func (f *clusterFlags) declare(p *program, flags *pflag.FlagSet) {
-	f.declareBrokers(p, flags)
+func (f *ClusterFlags) Register(p *cli.Program, flags *pflag.FlagSet) {
+	f.RegisterConnection(p, flags)
 	flags.StringVar(&f.output, "output", "table", "table or json")
 }
 
-func (f *clusterFlags) declareBrokers(p *program, flags *pflag.FlagSet) {
+func (f *ClusterFlags) RegisterConnection(p *cli.Program, flags *pflag.FlagSet) {
 	f.output = "table"
-	first := defaultBroker
-	if given := p.variable(bootstrapVariable); given != "" {
-		first = given
+	defaultServers := defaultBootstrapServer
+	if fromEnv := p.Getenv(BootstrapServerEnv); fromEnv != "" {
+		defaultServers = fromEnv
 	}
-	flags.StringVarP(&f.brokers, "bootstrap-server", "b", first,
-		"a broker of the cluster, or several: `HOST:PORT`,... (or set "+bootstrapVariable+")")
-	flags.StringVar(&f.commandConfig, "command-config", p.variable(commandConfigVariable),
-		"a client's properties `file`, with security.protocol and what belongs to it (or set "+commandConfigVariable+")")
-	f.p, f.isNamed = p, func() bool { return first != defaultBroker || flags.Changed("bootstrap-server") }
+	flags.StringVarP(&f.bootstrapServers, "bootstrap-server", "b", defaultServers,
+		"a broker of the cluster, or several: `HOST:PORT`,... (or set "+BootstrapServerEnv+")")
+	flags.StringVar(&f.commandConfig, "command-config", p.Getenv(CommandConfigEnv),
+		"a client's properties `file`, with security.protocol and what belongs to it (or set "+CommandConfigEnv+")")
+	f.p, f.hasExplicitServers = p, func() bool { return defaultServers != defaultBootstrapServer || flags.Changed("bootstrap-server") }
 }
 
-// addresses are the brokers' as HOST:PORT. A host alone has Kafka's port.
-func (f *clusterFlags) addresses() []string {
-	all := strings.Split(f.brokers, ",")
+// Addresses are the brokers' as HOST:PORT. A host alone has Kafka's port.
+func (f *ClusterFlags) Addresses() []string {
+	all := strings.Split(f.bootstrapServers, ",")
 	for i, address := range all {
 		if address != "" && !strings.Contains(address, ":") {
 			all[i] = address + ":9092"
@@ -53,23 +54,23 @@ func (f *clusterFlags) addresses() []string {
 	return all
 }
 
-func (f *clusterFlags) json() bool { return f.output == "json" }
+func (f *ClusterFlags) JSON() bool { return f.output == "json" }
 
-// check reads the file that the flags name, and says what is wrong with them.
-func (f *clusterFlags) check() (err error) {
-	if f.security, err = readSecurity(f.commandConfig, f.p.environ); err != nil {
+// Load reads the file that the flags name, and says what is wrong with them.
+func (f *ClusterFlags) Load() (err error) {
+	if f.Security, err = LoadSecurity(f.commandConfig, f.p.Environ); err != nil {
 		return err
 	}
-	if servers := f.security.settings["bootstrap.servers"]; servers != "" && !f.isNamed() {
-		f.brokers = servers
+	if servers := f.Security.Properties["bootstrap.servers"]; servers != "" && !f.hasExplicitServers() {
+		f.bootstrapServers = servers
 	}
-	for _, address := range f.addresses() {
+	for _, address := range f.Addresses() {
 		if address == "" {
-			return usagef("--bootstrap-server %q names no broker before or behind a comma; write HOST:PORT,...", f.brokers)
+			return cli.Usagef("--bootstrap-server %q names no broker before or behind a comma; write HOST:PORT,...", f.bootstrapServers)
 		}
 		if err := config.CheckAddress(address); err != nil {
-			return usagef("--bootstrap-server: %v", err)
+			return cli.Usagef("--bootstrap-server: %v", err)
 		}
 	}
-	return oneOf("output", f.output, "table", "json")
+	return cli.OneOf("output", f.output, "table", "json")
 }

@@ -1,68 +1,70 @@
-package main
+package client
 
 import (
 	"strconv"
 	"time"
+
+	"barnabas/cmd/barnabas/internal/cli"
 )
 
-// begin is where consuming begins.
-type begin struct {
-	kind beginKind
-	n    int64
+// Position is where consuming begins.
+type Position struct {
+	Kind  PositionKind
+	Value int64
 }
 
-type beginKind int
+type PositionKind int
 
 const (
-	atStart beginKind = iota
-	atEnd
-	atOffset
-	beforeEnd
-	atTime
+	AtStart PositionKind = iota
+	AtEnd
+	AtOffset
+	BeforeEnd
+	AtTime
 )
 
-// parseBegin reads the -o flag.
-func parseBegin(word string) (begin, error) {
+// ParsePosition reads the -o flag.
+func ParsePosition(word string) (Position, error) {
 	switch word {
 	case "start", "beginning", "earliest":
-		return begin{kind: atStart}, nil
+		return Position{Kind: AtStart}, nil
 	case "end", "latest":
-		return begin{kind: atEnd}, nil
+		return Position{Kind: AtEnd}, nil
 	}
-	wrong := usagef("--offset %q is no place to begin: take start, end, N, -N or @MS, or a time as -1h or @2006-01-02T15:04:05Z", word)
+	invalid := cli.Usagef("--offset %q is no place to begin: take start, end, N, -N or @MS, or a time as -1h or @2006-01-02T15:04:05Z", word)
 	if word == "" {
-		return begin{}, wrong
+		return Position{}, invalid
 	}
 	if word[0] == '@' {
-		ms, err := parseTime(word[1:], time.Now())
+		ms, err := cli.ParseTime(word[1:], time.Now())
 		if err != nil {
-			return begin{}, usagef("--offset %q is no time: write ms since 1970, or as @2006-01-02T15:04:05Z, or -1h for an hour ago", word)
+			return Position{}, cli.Usagef("--offset %q is no time: write ms since 1970, or as @2006-01-02T15:04:05Z, or -1h for an hour ago", word)
 		}
-		return begin{kind: atTime, n: ms}, nil
+		return Position{Kind: AtTime, Value: ms}, nil
 	}
 	n, err := strconv.ParseInt(word, 10, 64)
-	ago, errAgo := parseSpan(word)
+	ago, errAgo := cli.ParseDuration(word)
 	switch {
 	case err != nil && errAgo == nil && word[0] == '-':
-		return begin{kind: atTime, n: time.Now().Add(ago).UnixMilli()}, nil
+		return Position{Kind: AtTime, Value: time.Now().Add(ago).UnixMilli()}, nil
 	case err != nil:
-		return begin{}, wrong
+		return Position{}, invalid
 	case word[0] == '-':
-		return begin{kind: beforeEnd, n: -n}, nil
+		return Position{Kind: BeforeEnd, Value: -n}, nil
 	}
-	return begin{kind: atOffset, n: n}, nil
+	return Position{Kind: AtOffset, Value: n}, nil
 }
 
-// offset picks the offset in a partition that holds start to end, and timed at the time asked for.
-func (b begin) offset(start, end, timed int64) int64 {
-	switch b.kind {
-	case atEnd:
+// resolve picks the offset in a partition that holds start to end, and timed at the time asked for.
+func (b Position) resolve(start, end, timed int64) int64 {
+	switch b.Kind {
+	case AtEnd:
 		return end
-	case atOffset:
-		return b.n
-	case beforeEnd:
-		return max(start, end-b.n)
-	case atTime:
+	case AtOffset:
+		return b.Value
+	case BeforeEnd:
+		return max(start, end-b.Value)
+	case AtTime:
 		return max(start, timed)
 	}
 	return start

@@ -1,4 +1,4 @@
-package main
+package client
 
 import (
 	"testing"
@@ -9,12 +9,12 @@ import (
 func TestBeginAtATime(t *testing.T) {
 	for _, word := range []string{"-1h", "@-1h"} {
 		before := time.Now().Add(-time.Hour).UnixMilli()
-		got, err := parseBegin(word)
-		if after := time.Now().Add(-time.Hour).UnixMilli(); err != nil || got.kind != atTime || got.n < before || got.n > after {
+		got, err := ParsePosition(word)
+		if after := time.Now().Add(-time.Hour).UnixMilli(); err != nil || got.Kind != AtTime || got.Value < before || got.Value > after {
 			t.Errorf("%s: %v, %v", word, got, err)
 		}
 	}
-	if got, err := parseBegin("-10"); err != nil || got != (begin{beforeEnd, 10}) {
+	if got, err := ParsePosition("-10"); err != nil || got != (Position{BeforeEnd, 10}) {
 		t.Errorf("-10: %v, %v", got, err)
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package client
 
 import (
 	"context"
@@ -17,8 +17,8 @@ import (
 	"barnabas/net/tokens"
 )
 
-// mechanismOf returns what logs a client in.
-func mechanismOf(l *config.Login) sasl.Mechanism {
+// saslMechanism returns what logs a client in.
+func saslMechanism(l *config.Login) sasl.Mechanism {
 	switch l.Mechanism {
 	case "SCRAM-SHA-256":
 		return scram.Auth{User: l.User, Pass: l.Password}.AsSha256Mechanism()
@@ -36,43 +36,43 @@ func mechanismOf(l *config.Login) sasl.Mechanism {
 	return saslplain.Auth{User: l.User, Pass: l.Password}.AsMechanism()
 }
 
-// errRefusedLogin is why a broker that is there does not serve this command.
-var errRefusedLogin = errors.New("it does not let us in")
+// errAuthentication is why a broker that is there does not serve this command.
+var errAuthentication = errors.New("it does not let us in")
 
-// logIn says who asks.
-func (a *asker) logIn(l *config.Login) error {
-	greeting := protocol.NewSaslHandshakeRequest()
-	greeting.Mechanism = l.Mechanism
-	answer, err := a.try(greeting, 1)
+// authenticate says who asks.
+func (a *Conn) authenticate(l *config.Login) error {
+	handshake := protocol.NewSaslHandshakeRequest()
+	handshake.Mechanism = l.Mechanism
+	response, err := a.roundTrip(handshake, 1)
 	if err != nil {
 		return err
 	}
-	switch greeted := answer.(*protocol.SaslHandshakeResponse); greeted.ErrorCode {
+	switch handshakeResponse := response.(*protocol.SaslHandshakeResponse); handshakeResponse.ErrorCode {
 	case protocol.ErrNone:
 	case protocol.ErrIllegalSaslState:
-		return fmt.Errorf("%w: it asks nobody there who he is; take another port, or security.protocol=PLAINTEXT or SSL", errRefusedLogin)
+		return fmt.Errorf("%w: it asks nobody there who he is; take another port, or security.protocol=PLAINTEXT or SSL", errAuthentication)
 	default:
-		return fmt.Errorf("%w: it takes %q, and not sasl.mechanism=%s", errRefusedLogin, greeted.Mechanisms, l.Mechanism)
+		return fmt.Errorf("%w: it takes %q, and not sasl.mechanism=%s", errAuthentication, handshakeResponse.Mechanisms, l.Mechanism)
 	}
-	session, message, err := mechanismOf(l).Authenticate(context.Background(), a.address)
+	session, message, err := saslMechanism(l).Authenticate(context.Background(), a.address)
 	for done := false; err == nil && !done; {
 		request := protocol.NewSaslAuthenticateRequest()
 		request.AuthBytes = message
-		if answer, err = a.try(request, 1); err != nil {
+		if response, err = a.roundTrip(request, 1); err != nil {
 			return err
 		}
-		said := answer.(*protocol.SaslAuthenticateResponse)
-		if said.ErrorCode != protocol.ErrNone {
+		authResponse := response.(*protocol.SaslAuthenticateResponse)
+		if authResponse.ErrorCode != protocol.ErrNone {
 			as := fmt.Sprintf("as user %q", l.User)
 			if l.Token != "" {
 				as = "with the token of " + l.Token
 			}
-			return fmt.Errorf("%w %s: %s", errRefusedLogin, as, said.ErrorMessage.Value)
+			return fmt.Errorf("%w %s: %s", errAuthentication, as, authResponse.ErrorMessage.Value)
 		}
-		done, message, err = session.Challenge(said.AuthBytes)
+		done, message, err = session.Challenge(authResponse.AuthBytes)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %w", errRefusedLogin, err)
+		return fmt.Errorf("%w: %w", errAuthentication, err)
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package main
+package client
 
 import (
 	"context"
@@ -14,25 +14,27 @@ import (
 	"syscall"
 	"time"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/jaas"
 	"barnabas/cmd/barnabas/internal/providers"
 	"barnabas/core/config"
 	"barnabas/net/secure"
 	"barnabas/net/textfile"
 )
 
-// commandConfigVariable names the file that --command-config does.
-const commandConfigVariable = "BARNABAS_COMMAND_CONFIG"
+// CommandConfigEnv names the file that --command-config does.
+const CommandConfigEnv = "BARNABAS_COMMAND_CONFIG"
 
-// clientSecurity is how a command reaches brokers. The zero value is in clear, and says not who asks.
-type clientSecurity struct {
-	file     string
-	settings map[string]string // the client's, by Kafka's names
-	tls      *secure.Keeper    // nil: nothing is encrypted
-	login    *config.Login     // nil: nobody says who asks
+// Security is how a command reaches brokers. The zero value is in clear, and says not who asks.
+type Security struct {
+	file        string
+	Properties  map[string]string // the client's, by Kafka's names
+	TLS         *secure.Keeper    // nil: nothing is encrypted
+	credentials *config.Login     // nil: nobody says who asks
 }
 
-// readSecurity reads a file of properties as Java's clients have it. What is not about security is left alone.
-func readSecurity(file string, environ []string) (s clientSecurity, err error) {
+// LoadSecurity reads a file of properties as Java's clients have it. What is not about security is left alone.
+func LoadSecurity(file string, environ []string) (s Security, err error) {
 	s.file = file
 	if file == "" {
 		return s, nil
@@ -43,34 +45,34 @@ func readSecurity(file string, environ []string) (s clientSecurity, err error) {
 	}
 	properties, err := textfile.Decode(content)
 	if err != nil {
-		return s, usagef("--command-config %s: %v", file, err)
+		return s, cli.Usagef("--command-config %s: %v", file, err)
 	}
 	pairs, err := config.Properties(file, properties)
 	if err != nil {
-		return s, usagef("%v", err)
+		return s, cli.Usagef("%v", err)
 	}
 	if pairs, err = providers.Resolve(pairs, environ, isClientSecurityConfig); err != nil {
-		return s, usagef("--command-config: %v", err)
+		return s, cli.Usagef("--command-config: %v", err)
 	}
-	if pairs, err = withJAASFile(pairs, environ); err != nil {
+	if pairs, err = jaas.Load(pairs, environ); err != nil {
 		return s, err
 	}
-	s.settings = map[string]string{"ssl.endpoint.identification.algorithm": "https", "security.protocol": "PLAINTEXT"}
+	s.Properties = map[string]string{"ssl.endpoint.identification.algorithm": "https", "security.protocol": "PLAINTEXT"}
 	for _, p := range pairs {
-		s.settings[p.Name] = strings.TrimSpace(p.Value)
+		s.Properties[p.Name] = strings.TrimSpace(p.Value)
 	}
-	protocol := config.Protocol(strings.ToUpper(s.settings["security.protocol"]))
+	protocol := config.Protocol(strings.ToUpper(s.Properties["security.protocol"]))
 	if protocol != config.Plaintext && !protocol.HasTLS() && !protocol.HasSASL() {
-		return s, usagef("--command-config %s: security.protocol=%s is none of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL", file, protocol)
+		return s, cli.Usagef("--command-config %s: security.protocol=%s is none of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL", file, protocol)
 	}
-	if err := checkLibrdkafkaNames(s.settings, protocol); err != nil {
-		return s, usagef("--command-config %s: %v", file, err)
+	if err := checkLibrdkafkaNames(s.Properties, protocol); err != nil {
+		return s, cli.Usagef("--command-config %s: %v", file, err)
 	}
 	if protocol.HasTLS() {
-		s.tls, err = secure.New(func(name string) string { return s.settings[name] }, false)
+		s.TLS, err = secure.New(func(name string) string { return s.Properties[name] }, false)
 	}
 	if err == nil && protocol.HasSASL() {
-		s.login, err = config.ClientLogin(s.settings)
+		s.credentials, err = config.ClientLogin(s.Properties)
 	}
 	if err != nil {
 		return s, fmt.Errorf("--command-config %s: %w", file, err)
@@ -113,41 +115,41 @@ func checkLibrdkafkaNames(settings map[string]string, protocol config.Protocol) 
 	return fmt.Errorf("it has librdkafka's config names, and this command reads Java's; set %s", strings.Join(problems, ", "))
 }
 
-// reach connects to a broker, and begins TLS if it speaks that.
-func (f *clusterFlags) reach(address string, patience time.Duration) (net.Conn, error) {
-	s, began := &f.security, time.Now()
-	conn, err := f.p.dial(address, patience)
-	if err != nil || s.tls == nil {
+// dial connects to a broker, and begins TLS if it speaks that.
+func (f *ClusterFlags) dial(address string, timeout time.Duration) (net.Conn, error) {
+	s, startTime := &f.Security, time.Now()
+	conn, err := f.p.Dial(address, timeout)
+	if err != nil || s.TLS == nil {
 		return conn, err
 	}
 	host, _, _ := net.SplitHostPort(address)
-	secured := tls.Client(conn, s.tls.Client(host))
-	ctx, cancel := context.WithTimeout(context.Background(), patience-time.Since(began))
+	secured := tls.Client(conn, s.TLS.Client(host))
+	ctx, cancel := context.WithTimeout(context.Background(), timeout-time.Since(startTime))
 	defer cancel()
 	if err := secured.HandshakeContext(ctx); err != nil {
 		_ = conn.Close()
-		return nil, s.explain(err)
+		return nil, s.explainTLSError(err)
 	}
 	return secured, nil
 }
 
-// errTLS is why a broker that is there could not be spoken to, and what to do.
-type errTLS struct{ why string }
+// tlsError is why a broker that is there could not be spoken to, and what to do.
+type tlsError struct{ message string }
 
-func (e errTLS) Error() string { return e.why }
+func (e tlsError) Error() string { return e.message }
 
-// explain says why there is no TLS with a broker.
-func (s *clientSecurity) explain(err error) error {
+// explainTLSError says why there is no TLS with a broker.
+func (s *Security) explainTLSError(err error) error {
 	var header tls.RecordHeaderError
 	switch {
 	case errors.As(err, &header), errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
-		return errTLS{"it speaks no TLS there, and " + s.file + " says security.protocol=" + s.settings["security.protocol"]}
+		return tlsError{"it speaks no TLS there, and " + s.file + " says security.protocol=" + s.Properties["security.protocol"]}
 	case strings.Contains(err.Error(), "insecure algorithm"): // x509 has this cause only in the text
-		return errTLS{"its certificate is signed with SHA-1 or MD5, which is not accepted; reissue it with SHA-256"}
+		return tlsError{"its certificate is signed with SHA-1 or MD5, which is not accepted; reissue it with SHA-256"}
 	case errors.As(err, new(x509.UnknownAuthorityError)):
-		return errTLS{"none of the authorities that " + s.file + " names vouches for its certificate"}
+		return tlsError{"none of the authorities that " + s.file + " names vouches for its certificate"}
 	case isTimeout(err):
-		return errTLS{"no answer to the TLS handshake"}
+		return tlsError{"no answer to the TLS handshake"}
 	}
-	return errTLS{err.Error()}
+	return tlsError{err.Error()}
 }

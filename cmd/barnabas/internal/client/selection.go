@@ -1,4 +1,4 @@
-package main
+package client
 
 import (
 	"errors"
@@ -10,44 +10,46 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/cmd/barnabas/internal/cli"
 )
 
-// where says which partitions to read, and from where on. How they are read and printed is a consumption's.
-type where struct {
-	topics     []string
-	patterns   []*regexp.Regexp // not nil: every topic that one of them matches, instead of those
-	partitions []int32          // nil: all
-	begin      begin
-	committed  bool // the end is that of the last transaction that is over
+// Selection says which partitions to read, and from where on. How they are read and printed is a consumption's.
+type Selection struct {
+	Topics        []string
+	Patterns      []*regexp.Regexp // not nil: every topic that one of them matches, instead of those
+	Partitions    []int32          // nil: all
+	From          Position
+	ReadCommitted bool // the end is that of the last transaction that is over
 }
 
-// extent is the part of a partition to read: from one offset on, and with -e up to another, exclusive.
-type extent struct{ begin, end int64 }
+// OffsetRange is the part of a partition to read: from one offset on, and with -e up to another, exclusive.
+type OffsetRange struct{ Start, End int64 }
 
-// extents are those of partitions, by topic.
-type extents map[string]map[int32]extent
+// OffsetRanges are those of partitions, by topic.
+type OffsetRanges map[string]map[int32]OffsetRange
 
-func (x extents) add(topic string, partition int32, e extent) {
+func (x OffsetRanges) Add(topic string, partition int32, e OffsetRange) {
 	if x[topic] == nil {
-		x[topic] = make(map[int32]extent)
+		x[topic] = make(map[int32]OffsetRange)
 	}
 	x[topic][partition] = e
 }
 
-// begins are the offsets to begin at, as the client takes them.
-func (x extents) begins() map[string]map[int32]kgo.Offset {
+// StartOffsets are the offsets to begin at, as the client takes them.
+func (x OffsetRanges) StartOffsets() map[string]map[int32]kgo.Offset {
 	all := make(map[string]map[int32]kgo.Offset)
 	for topic, partitions := range x {
 		all[topic] = make(map[int32]kgo.Offset)
 		for n, e := range partitions {
-			all[topic][n] = kgo.NewOffset().At(e.begin)
+			all[topic][n] = kgo.NewOffset().At(e.Start)
 		}
 	}
 	return all
 }
 
-// partitions are all of them.
-func (x extents) partitions() map[string][]int32 {
+// Partitions are all of them.
+func (x OffsetRanges) Partitions() map[string][]int32 {
 	all := make(map[string][]int32)
 	for topic, partitions := range x {
 		for n := range partitions {
@@ -57,125 +59,125 @@ func (x extents) partitions() map[string][]int32 {
 	return all
 }
 
-// find asks the cluster for the partitions, and where in them to begin. say tells of records that are gone. After an interruption
+// Resolve asks the cluster for the partitions, and where in them to begin. say tells of records that are gone. After an interruption
 // there is nothing to read, and no error.
-func (w *where) find(s *session, say func(format string, arguments ...any)) (extents, error) {
-	partitions, err := w.list(s)
+func (w *Selection) Resolve(s *Session, logf func(format string, args ...any)) (OffsetRanges, error) {
+	partitions, err := w.ListPartitions(s)
 	if err == nil {
-		var found extents
-		if found, err = w.bounds(s, partitions, say); err == nil {
+		var found OffsetRanges
+		if found, err = w.ListRanges(s, partitions, logf); err == nil {
 			return found, nil
 		}
 	}
-	if s.ctx.Err() != nil {
+	if s.Ctx.Err() != nil {
 		return nil, nil
 	}
 	return nil, err
 }
 
-// list returns the partitions to read.
-func (w *where) list(s *session) (map[string][]int32, error) {
-	details, err := w.describe(s)
+// ListPartitions returns the partitions to read.
+func (w *Selection) ListPartitions(s *Session) (map[string][]int32, error) {
+	details, err := w.describeTopics(s)
 	if err != nil {
 		return nil, err
 	}
 	all := make(map[string][]int32)
 	for _, t := range details.Sorted() {
 		if t.Err != nil {
-			return nil, fmt.Errorf("topic %s: %w", t.Topic, refusal(t.Err, ""))
+			return nil, fmt.Errorf("topic %s: %w", t.Topic, BrokerError(t.Err, ""))
 		}
-		there := t.Partitions.Numbers()
-		for _, want := range w.partitions {
-			if !slices.Contains(there, want) {
-				return nil, fmt.Errorf("topic %s has no partition %d: it has 0 to %d", t.Topic, want, len(there)-1)
+		existing := t.Partitions.Numbers()
+		for _, want := range w.Partitions {
+			if !slices.Contains(existing, want) {
+				return nil, fmt.Errorf("topic %s has no partition %d: it has 0 to %d", t.Topic, want, len(existing)-1)
 			}
 		}
-		if all[t.Topic] = there; len(w.partitions) > 0 {
-			all[t.Topic] = w.partitions
+		if all[t.Topic] = existing; len(w.Partitions) > 0 {
+			all[t.Topic] = w.Partitions
 		}
 	}
 	return all, nil
 }
 
-// describe asks for the topics to read.
-func (w *where) describe(s *session) (kadm.TopicDetails, error) {
-	if w.patterns == nil {
-		details, err := s.admin.ListTopics(s.ctx, w.topics...)
-		for _, topic := range w.topics {
+// describeTopics asks for the topics to read.
+func (w *Selection) describeTopics(s *Session) (kadm.TopicDetails, error) {
+	if w.Patterns == nil {
+		details, err := s.Admin.ListTopics(s.Ctx, w.Topics...)
+		for _, topic := range w.Topics {
 			if _, found := details[topic]; err == nil && !found {
 				return nil, fmt.Errorf("there is no topic %s", topic)
 			}
 		}
 		return details, err
 	}
-	details, err := s.admin.ListTopics(s.ctx)
+	details, err := s.Admin.ListTopics(s.Ctx)
 	if err != nil {
 		return nil, err
 	}
 	for name, t := range details {
-		matches := slices.ContainsFunc(w.patterns, func(p *regexp.Regexp) bool { return p.MatchString(name) })
-		if !matches || t.IsInternal && !slices.Contains(w.topics, name) {
+		matches := slices.ContainsFunc(w.Patterns, func(p *regexp.Regexp) bool { return p.MatchString(name) })
+		if !matches || t.IsInternal && !slices.Contains(w.Topics, name) {
 			delete(details, name)
 		}
 	}
 	if len(details) == 0 {
-		return nil, fmt.Errorf("no topic's name matches %s (a regular expression: .* stands for any letters)", strings.Join(w.topics, " or "))
+		return nil, fmt.Errorf("no topic's name matches %s (a regular expression: .* stands for any letters)", strings.Join(w.Topics, " or "))
 	}
 	return details, nil
 }
 
-// bounds asks for the bounds of the partitions and picks an offset in each.
-func (w *where) bounds(s *session, partitions map[string][]int32, say func(string, ...any)) (extents, error) {
+// ListRanges asks for the bounds of the partitions and picks an offset in each.
+func (w *Selection) ListRanges(s *Session, partitions map[string][]int32, logf func(string, ...any)) (OffsetRanges, error) {
 	var topics []string
 	for topic := range partitions {
 		topics = append(topics, topic)
 	}
 	slices.Sort(topics)
-	list := s.admin.ListEndOffsets
-	if w.committed {
-		list = s.admin.ListCommittedOffsets
+	list := s.Admin.ListEndOffsets
+	if w.ReadCommitted {
+		list = s.Admin.ListCommittedOffsets
 	}
-	starts, err := s.admin.ListStartOffsets(s.ctx, topics...)
-	ends, errEnds := list(s.ctx, topics...)
+	starts, err := s.Admin.ListStartOffsets(s.Ctx, topics...)
+	ends, errEnds := list(s.Ctx, topics...)
 	var times kadm.ListedOffsets
 	var errTimes error
-	if w.begin.kind == atTime {
-		times, errTimes = s.admin.ListOffsetsAfterMilli(s.ctx, w.begin.n, topics...)
+	if w.From.Kind == AtTime {
+		times, errTimes = s.Admin.ListOffsetsAfterMilli(s.Ctx, w.From.Value, topics...)
 	}
 	if err = errors.Join(err, errEnds, errTimes); err != nil {
 		return nil, err
 	}
-	found := make(extents)
+	found := make(OffsetRanges)
 	for _, topic := range topics {
 		for _, n := range partitions[topic] {
 			start, _ := starts.Lookup(topic, n)
 			end, _ := ends.Lookup(topic, n)
 			timed, _ := times.Lookup(topic, n)
 			if err := errors.Join(start.Err, end.Err, timed.Err); err != nil {
-				return nil, fmt.Errorf("%s[%d]: %w", topic, n, refusal(err, ""))
+				return nil, fmt.Errorf("%s[%d]: %w", topic, n, BrokerError(err, ""))
 			}
-			offset := w.begin.offset(start.Offset, end.Offset, timed.Offset)
+			offset := w.From.resolve(start.Offset, end.Offset, timed.Offset)
 			if offset > end.Offset {
 				return nil, fmt.Errorf("%s[%d] has no offset %d: it ends before %d; choose another with -o, or partitions with -p",
 					topic, n, offset, end.Offset)
 			}
 			if offset < start.Offset {
-				say("%s[%d] begins at offset %d: what was before is gone", topic, n, start.Offset)
+				logf("%s[%d] begins at offset %d: what was before is gone", topic, n, start.Offset)
 				offset = start.Offset
 			}
-			found.add(topic, n, extent{offset, end.Offset})
+			found.Add(topic, n, OffsetRange{offset, end.Offset})
 		}
 	}
 	return found, nil
 }
 
-// parsePartitions reads words as TOPIC or TOPIC:PARTITION. No partitions are all of them.
-func parsePartitions(words []string) (map[string][]int32, error) {
+// ParsePartitions reads words as TOPIC or TOPIC:PARTITION. No partitions are all of them.
+func ParsePartitions(words []string) (map[string][]int32, error) {
 	all := make(map[string][]int32)
 	for _, word := range words {
 		topic, number, only := strings.Cut(word, ":")
 		if topic == "" {
-			return nil, usagef("--topic %q names no topic: write TOPIC or TOPIC:PARTITION", word)
+			return nil, cli.Usagef("--topic %q names no topic: write TOPIC or TOPIC:PARTITION", word)
 		}
 		if !only {
 			all[topic] = nil
@@ -183,14 +185,14 @@ func parsePartitions(words []string) (map[string][]int32, error) {
 		}
 		n, err := strconv.ParseInt(number, 10, 32)
 		if err != nil || n < 0 {
-			return nil, usagef("--topic %q: %q is no partition", word, number)
+			return nil, cli.Usagef("--topic %q: %q is no partition", word, number)
 		}
-		if of, whole := all[topic]; !whole || of != nil {
+		if of, shared := all[topic]; !shared || of != nil {
 			all[topic] = append(all[topic], int32(n))
 		}
 	}
 	return all, nil
 }
 
-// isPattern says whether the word has characters that no topic's name has, but a pattern of names.
-func isPattern(topic string) bool { return strings.ContainsAny(topic, "*?+^$|()[]{}\\") }
+// LooksLikePattern says whether the word has characters that no topic's name has, but a pattern of names.
+func LooksLikePattern(topic string) bool { return strings.ContainsAny(topic, "*?+^$|()[]{}\\") }

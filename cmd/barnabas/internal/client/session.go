@@ -1,4 +1,4 @@
-package main
+package client
 
 import (
 	"context"
@@ -12,64 +12,65 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/protocol"
 )
 
-// session is a client of a cluster for the time of one command.
-type session struct {
+// Session is a client of a cluster for the time of one command.
+type Session struct {
 	*kgo.Client
-	admin   *kadm.Client
-	ctx     context.Context
+	Admin   *kadm.Client
+	Ctx     context.Context
 	release func()
 }
 
-// close cancels the context and closes the client.
-func (s *session) close() { s.release() }
+// Close cancels the context and closes the client.
+func (s *Session) Close() { s.release() }
 
-// clientPatience bounds what a request may take, with all its repetitions.
-const clientPatience = 30 * time.Second
+// RetryTimeout bounds what a request may take, with all its repetitions.
+const RetryTimeout = 30 * time.Second
 
-// onCluster prepares a command that has the flags of a cluster, and asks it.
-func (p *program) onCluster(path string, flags *pflag.FlagSet, ask func(s *session, f *clusterFlags) int) func() int {
-	f := &clusterFlags{}
-	f.declare(p, flags)
+// PrepareWithSession prepares a command that has the flags of a cluster, and asks it.
+func PrepareWithSession(p *cli.Program, path string, flags *pflag.FlagSet, run func(s *Session, f *ClusterFlags) int) func() int {
+	f := &ClusterFlags{}
+	f.Register(p, flags)
 	return func() int {
-		return f.withCluster(path, nil, func(s *session) int { return ask(s, f) })
+		return f.WithSession(path, nil, func(s *Session) int { return run(s, f) })
 	}
 }
 
-// withCluster asks the cluster that the flags name, unless something is wrong with how the command was called.
-func (f *clusterFlags) withCluster(path string, wrong error, ask func(s *session) int) int {
-	if err := errors.Join(f.check(), wrong); err != nil {
-		return f.p.misused(path, err)
+// WithSession asks the cluster that the flags name, unless something is wrong with how the command was called.
+func (f *ClusterFlags) WithSession(path string, usageErr error, run func(s *Session) int) int {
+	if err := errors.Join(f.Load(), usageErr); err != nil {
+		return f.p.FailUsage(path, err)
 	}
-	s, err := f.open()
+	s, err := f.OpenSession()
 	if err != nil {
-		return f.p.failed(path, err)
+		return f.p.Fail(path, err)
 	}
-	defer s.close()
-	return ask(s)
+	defer s.Close()
+	return run(s)
 }
 
-// open makes a client of the cluster. It ends when the operator asks for the end, and must be closed.
-func (f *clusterFlags) open(options ...kgo.Opt) (*session, error) {
-	probe, err := f.connect() // the client itself would try for long, and not say why
+// OpenSession makes a client of the cluster. It ends when the operator asks for the end, and must be closed.
+func (f *ClusterFlags) OpenSession(options ...kgo.Opt) (*Session, error) {
+	probe, err := f.Connect() // the client itself would try for long, and not say why
 	if err != nil {
 		return nil, err
 	}
-	nothing := protocol.NewMetadataRequest()
-	nothing.Topics, nothing.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{}, false
-	_, err = probe.ask(nothing) // that it greets everybody does not mean that it serves us
-	probe.close()
+	request := protocol.NewMetadataRequest()
+	request.Topics, request.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{}, false
+	_, err = probe.Request(request) // that it greets everybody does not mean that it serves us
+	probe.Close()
 	if err != nil {
 		return nil, err
 	}
-	c, err := f.client(options...)
+	c, err := f.NewClient(options...)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	stopped, release := f.p.stop()
+	stopped, release := f.p.NotifyStop()
 	go func() {
 		select {
 		case <-stopped:
@@ -77,18 +78,18 @@ func (f *clusterFlags) open(options ...kgo.Opt) (*session, error) {
 		case <-ctx.Done():
 		}
 	}()
-	return &session{Client: c, admin: kadm.NewClient(c), ctx: ctx, release: func() {
+	return &Session{Client: c, Admin: kadm.NewClient(c), Ctx: ctx, release: func() {
 		cancel()
 		release()
-		endsWithin(closePatience, c.Close) // a member of a group would wait for a coordinator for long
+		runWithTimeout(closeTimeout, c.Close) // a member of a group would wait for a coordinator for long
 	}}, nil
 }
 
-// closePatience is how long a client may say farewell. The process ends after that, and its connections with it.
-const closePatience = time.Second
+// closeTimeout is how long a client may say farewell. The process ends after that, and its connections with it.
+const closeTimeout = time.Second
 
-// endsWithin does something, and waits for its end no longer than that.
-func endsWithin(patience time.Duration, do func()) bool {
+// runWithTimeout does something, and waits for its end no longer than that.
+func runWithTimeout(timeout time.Duration, do func()) bool {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -97,61 +98,61 @@ func endsWithin(patience time.Duration, do func()) bool {
 	select {
 	case <-done:
 		return true
-	case <-time.After(patience):
+	case <-time.After(timeout):
 		return false
 	}
 }
 
-// leader returns the broker that leads a partition, as far as the client knows; -1: it does not.
-func (s *session) leader(topic string, partition int32) int32 {
+// Leader returns the broker that leads a partition, as far as the client knows; -1: it does not.
+func (s *Session) Leader(topic string, partition int32) int32 {
 	id, _, _ := s.PartitionLeader(topic, partition)
 	return id
 }
 
-// detached is a context that outlives ctx by a little, to clean up in.
-func detached(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(context.WithoutCancel(ctx), clientPatience)
+// CleanupContext is a context that outlives ctx by a little, to clean up in.
+func CleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.WithoutCancel(ctx), RetryTimeout)
 }
 
-// directions are the addresses that a client was given, or was told by a broker.
-type directions struct {
-	p     *program
-	mu    sync.Mutex
-	known []string
+// dialWarner are the addresses that a client was given, or was told by a broker.
+type dialWarner struct {
+	p    *cli.Program
+	mu   sync.Mutex
+	seen []string
 }
 
-// followed hears how it went to connect to an address. When that fails the first time somebody is sent there by a broker, it says so:
+// observe hears how it went to connect to an address. When that fails the first time somebody is sent there by a broker, it says so:
 // the client itself tries for long, and its error names nobody who could mend it.
-func (d *directions) followed(address string, err error) {
+func (d *dialWarner) observe(address string, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if slices.Contains(d.known, address) {
+	if slices.Contains(d.seen, address) {
 		return
 	}
-	d.known = append(d.known, address)
+	d.seen = append(d.seen, address)
 	if err != nil {
-		d.p.say("warning: the broker tells its clients to connect to %s, and from here that fails: %s; see its advertised.listeners",
-			address, whyUnreachable(err))
+		d.p.Logf("warning: the broker tells its clients to connect to %s, and from here that fails: %s; see its advertised.listeners",
+			address, DescribeNetError(err))
 	}
 }
 
-// client makes a client of the cluster.
-func (f *clusterFlags) client(options ...kgo.Opt) (*kgo.Client, error) {
-	d := &directions{p: f.p, known: f.addresses()}
+// NewClient makes a client of the cluster.
+func (f *ClusterFlags) NewClient(options ...kgo.Opt) (*kgo.Client, error) {
+	d := &dialWarner{p: f.p, seen: f.Addresses()}
 	dialer := func(ctx context.Context, _, address string) (net.Conn, error) {
-		patience := askPatience
+		timeout := RequestTimeout
 		if deadline, ok := ctx.Deadline(); ok {
-			patience = min(patience, time.Until(deadline))
+			timeout = min(timeout, time.Until(deadline))
 		}
-		connection, err := f.reach(address, patience)
-		d.followed(address, err)
+		connection, err := f.dial(address, timeout)
+		d.observe(address, err)
 		return connection, err
 	}
-	if login := f.security.login; login != nil {
-		options = append(options, kgo.SASL(mechanismOf(login)))
+	if login := f.Security.credentials; login != nil {
+		options = append(options, kgo.SASL(saslMechanism(login)))
 	}
 	return kgo.NewClient(append([]kgo.Opt{
-		kgo.SeedBrokers(f.addresses()...), kgo.Dialer(dialer), kgo.ClientID("barnabas"), kgo.RetryTimeout(clientPatience),
-		kgo.MetadataMinAge(100 * time.Millisecond), kgo.WithLogger(kgo.BasicLogger(f.p.stderr, kgo.LogLevelNone, nil)),
+		kgo.SeedBrokers(f.Addresses()...), kgo.Dialer(dialer), kgo.ClientID("barnabas"), kgo.RetryTimeout(RetryTimeout),
+		kgo.MetadataMinAge(100 * time.Millisecond), kgo.WithLogger(kgo.BasicLogger(f.p.Stderr, kgo.LogLevelNone, nil)),
 	}, options...)...)
 }

@@ -1,4 +1,4 @@
-package main
+package cluster
 
 import (
 	"fmt"
@@ -10,10 +10,12 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/protocol"
 )
 
-const clusterElectHelp = `One replica of each partition is its leader, and should be the first one in the list (the preferred leader). After a broker was away, this
+const electHelp = `One replica of each partition is its leader, and should be the first one in the list (the preferred leader). After a broker was away, this
 command gives its partitions back to it. A cluster does so by itself after a while (leader.imbalance.check.interval.seconds). Without
 TOPIC it looks at all topics.
 
@@ -27,40 +29,40 @@ replicas that still have their disks.
 Exit codes: 0 done, 1 a partition could not be given a leader, 2 wrong usage, or not confirmed.
 `
 
-const clusterElectPath = "barnabas cluster elect"
+const electPath = "barnabas cluster elect"
 
-func prepareClusterElect(p *program, flags *pflag.FlagSet) func() int {
-	var f clusterFlags
-	f.declare(p, flags)
+func prepareElect(p *cli.Program, flags *pflag.FlagSet) func() int {
+	var f client.ClusterFlags
+	f.Register(p, flags)
 	unclean := flags.Bool("unclean", false, "have partitions without a leader go on with what is there")
 	yes := flags.BoolP("yes", "y", false, "do not ask")
 	return func() int {
-		wanted, err := partitionsOf(flags.Args())
+		wanted, err := parseTopicsSet(flags.Args())
 		if err == nil {
-			err = f.check()
+			err = f.Load()
 		}
 		if err != nil {
-			return p.misused(clusterElectPath, err)
+			return p.FailUsage(electPath, err)
 		}
 		if *unclean {
-			if err := p.confirm(*yes, "what the new leaders do not have is lost. Elect them?"); err != nil {
-				return p.misused(clusterElectPath, err)
+			if err := p.Confirm(*yes, "what the new leaders do not have is lost. Elect them?"); err != nil {
+				return p.FailUsage(electPath, err)
 			}
 		}
-		s, err := f.open()
+		s, err := f.OpenSession()
 		if err != nil {
-			return p.failed(clusterElectPath, err)
+			return p.Fail(electPath, err)
 		}
-		defer s.close()
-		if err := p.elect(s, wanted, *unclean, f.json()); err != nil {
-			return p.failed(clusterElectPath, err)
+		defer s.Close()
+		if err := electLeaders(p, s, wanted, *unclean, f.JSON()); err != nil {
+			return p.Fail(electPath, err)
 		}
-		return exitDone
+		return cli.ExitOK
 	}
 }
 
-// partitionsOf reads TOPIC and TOPIC:PARTITION; a topic without partitions stands for all of its own.
-func partitionsOf(words []string) (kadm.TopicsSet, error) {
+// parseTopicsSet reads TOPIC and TOPIC:PARTITION; a topic without partitions stands for all of its own.
+func parseTopicsSet(words []string) (kadm.TopicsSet, error) {
 	if len(words) == 0 {
 		return nil, nil
 	}
@@ -73,28 +75,28 @@ func partitionsOf(words []string) (kadm.TopicsSet, error) {
 		}
 		partition, err := strconv.ParseInt(number, 10, 32)
 		if err != nil || partition < 0 {
-			return nil, usagef("%q: a partition is a number, as in orders:3", word)
+			return nil, cli.Usagef("%q: a partition is a number, as in orders:3", word)
 		}
 		wanted.Add(topic, int32(partition))
 	}
 	return wanted, nil
 }
 
-// electedView is a partition that got a leader, or should have.
-type electedView struct {
+// electionResult is a partition that got a leader, or should have.
+type electionResult struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
 	Elected   bool   `json:"elected"`
 	Error     string `json:"error,omitempty"`
 }
 
-// elect asks for the elections, and says what came of them.
-func (p *program) elect(s *session, wanted kadm.TopicsSet, unclean, asJSON bool) error {
+// electLeaders asks for the elections, and says what came of them.
+func electLeaders(p *cli.Program, s *client.Session, wanted kadm.TopicsSet, unclean, asJSON bool) error {
 	for topic, partitions := range wanted {
 		if len(partitions) > 0 {
 			continue
 		}
-		known, err := s.admin.ListTopicsWithInternal(s.ctx, topic)
+		known, err := s.Admin.ListTopicsWithInternal(s.Ctx, topic)
 		if err != nil {
 			return err
 		}
@@ -107,33 +109,33 @@ func (p *program) elect(s *session, wanted kadm.TopicsSet, unclean, asJSON bool)
 	if unclean {
 		how = kadm.ElectLiveReplica
 	}
-	answer, err := s.admin.ElectLeaders(s.ctx, how, wanted)
+	response, err := s.Admin.ElectLeaders(s.Ctx, how, wanted)
 	if err != nil {
-		return unserved(err, "ElectLeaders")
+		return client.ExplainUnsupported(err, "ElectLeaders")
 	}
-	elected, refused := 0, 0
+	elected, rejected := 0, 0
 	var rows strings.Builder // for JSON; for people a few words on stderr are enough
-	for _, topic := range slices.Sorted(maps.Keys(answer)) {
-		for _, partition := range slices.Sorted(maps.Keys(answer[topic])) {
-			row := answer[topic][partition]
+	for _, topic := range slices.Sorted(maps.Keys(response)) {
+		for _, partition := range slices.Sorted(maps.Keys(response[topic])) {
+			row := response[topic][partition]
 			if row.Err == nil {
 				elected++
-				writeJSON(&rows, electedView{Topic: topic, Partition: partition, Elected: true})
-			} else if code, _ := codeOf(row.Err); code != protocol.ErrElectionNotNeeded {
-				p.say("%s[%d]: %v", topic, partition, refusal(row.Err, row.ErrMessage))
-				refused++
-				writeJSON(&rows, electedView{Topic: topic, Partition: partition, Error: refusal(row.Err, row.ErrMessage).Error()})
+				cli.WriteJSON(&rows, electionResult{Topic: topic, Partition: partition, Elected: true})
+			} else if code, _ := client.ErrorCode(row.Err); code != protocol.ErrElectionNotNeeded {
+				p.Logf("%s[%d]: %v", topic, partition, client.BrokerError(row.Err, row.ErrMessage))
+				rejected++
+				cli.WriteJSON(&rows, electionResult{Topic: topic, Partition: partition, Error: client.BrokerError(row.Err, row.ErrMessage).Error()})
 			}
 		}
 	}
 	if asJSON {
-		if _, err := fmt.Fprint(p.stdout, rows.String()); err != nil {
+		if _, err := fmt.Fprint(p.Stdout, rows.String()); err != nil {
 			return err
 		}
 	}
-	p.say("leaders elected: %d", elected)
-	if refused > 0 {
-		return fmt.Errorf("%s could not be given a leader", amount(refused, "partition"))
+	p.Logf("leaders elected: %d", elected)
+	if rejected > 0 {
+		return fmt.Errorf("%s could not be given a leader", cli.Pluralize(rejected, "partition"))
 	}
 	return nil
 }

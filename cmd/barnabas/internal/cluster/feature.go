@@ -1,4 +1,4 @@
-package main
+package cluster
 
 import (
 	"cmp"
@@ -11,22 +11,24 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/protocol"
 )
 
-const featureAbout = `A feature is something that all brokers of a cluster do or none does. Its level changes when an operator says so, and only to one that every
+const featureIntroHelp = `A feature is something that all brokers of a cluster do or none does. Its level changes when an operator says so, and only to one that every
 broker knows: so a cluster can still be served by the version before until then.
 
 `
 
-const featureListHelp = featureAbout + `LEVEL is what the cluster has, and KNOWN what the broker that is asked knows. 0 means without the feature.
+const featureListHelp = featureIntroHelp + `LEVEL is what the cluster has, and KNOWN what the broker that is asked knows. 0 means without the feature.
 
 With --output json there is an object a line.
 
 Exit codes: 0 done, 1 could not be asked, 2 wrong usage.
 `
 
-const featureUpgradeHelp = featureAbout + `Without FEATURE=LEVEL, every feature is raised to the highest level that the broker knows which is asked. Do that when all brokers run the
+const featureUpgradeHelp = featureIntroHelp + `Without FEATURE=LEVEL, every feature is raised to the highest level that the broker knows which is asked. Do that when all brokers run the
 new version, and you do not want to go back.
 
   barnabas cluster feature upgrade
@@ -35,7 +37,7 @@ new version, and you do not want to go back.
 Exit codes: 0 done, 1 refused, and nothing changed, 2 wrong usage.
 `
 
-const featureDowngradeHelp = featureAbout + `The cluster goes back to a lower level. metadata.version goes back only as far as all that the metadata say can be said there.
+const featureDowngradeHelp = featureIntroHelp + `The cluster goes back to a lower level. metadata.version goes back only as far as all that the metadata say can be said there.
 
   barnabas cluster feature downgrade group.version=0     the new protocol of consumer groups ends
 
@@ -57,52 +59,52 @@ type featureView struct {
 	Max     int16  `json:"known_max"`
 }
 
-// features asks for the features of the cluster, by name.
-func (a *asker) features() (all []featureView, err error) {
+// describeFeatures asks for the features of the cluster, by name.
+func describeFeatures(a *client.Conn) (all []featureView, err error) {
 	request := protocol.NewApiVersionsRequest()
 	request.ClientSoftwareName, request.ClientSoftwareVersion = "barnabas", "1"
-	message, err := a.ask(request)
+	message, err := a.Request(request)
 	if err != nil {
 		return nil, err
 	}
-	answer := message.(*protocol.ApiVersionsResponse)
+	response := message.(*protocol.ApiVersionsResponse)
 	levels := make(map[string]int16)
-	for _, f := range answer.FinalizedFeatures {
+	for _, f := range response.FinalizedFeatures {
 		levels[f.Name] = f.MaxVersionLevel
 	}
-	for _, f := range answer.SupportedFeatures {
+	for _, f := range response.SupportedFeatures {
 		all = append(all, featureView{f.Name, levels[f.Name], f.MinVersion, f.MaxVersion})
 	}
 	slices.SortFunc(all, func(a, b featureView) int { return strings.Compare(a.Feature, b.Feature) })
 	return all, nil
 }
 
-func prepareFeatureList(p *program, flags *pflag.FlagSet) func() int {
+func prepareFeatureList(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas cluster feature list"
-	var f clusterFlags
-	f.declare(p, flags)
+	var f client.ClusterFlags
+	f.Register(p, flags)
 	return func() int {
-		if err := f.check(); err != nil {
-			return p.misused(path, err)
+		if err := f.Load(); err != nil {
+			return p.FailUsage(path, err)
 		}
-		a, err := f.connect()
+		a, err := f.Connect()
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
-		defer a.close()
-		all, err := a.features()
+		defer a.Close()
+		all, err := describeFeatures(a)
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
-		return p.print(showFeatures(all, f.json()))
+		return p.Print(formatFeatures(all, f.JSON()))
 	}
 }
 
-func showFeatures(all []featureView, asJSON bool) string {
+func formatFeatures(all []featureView, asJSON bool) string {
 	var b strings.Builder
 	if asJSON {
 		for _, f := range all {
-			writeJSON(&b, f)
+			cli.WriteJSON(&b, f)
 		}
 		return b.String()
 	}
@@ -115,13 +117,13 @@ func showFeatures(all []featureView, asJSON bool) string {
 	return b.String()
 }
 
-func prepareFeatureUpgrade(p *program, flags *pflag.FlagSet) func() int {
-	return p.prepareFeatureChange(flags, "barnabas cluster feature upgrade", func(words []string, a *asker) ([]protocol.FeatureUpdateKey, error) {
-		updates, err := updatesOf(words, featureUpgrade)
+func prepareFeatureUpgrade(p *cli.Program, flags *pflag.FlagSet) func() int {
+	return prepareFeatureChange(p, flags, "barnabas cluster feature upgrade", func(words []string, a *client.Conn) ([]protocol.FeatureUpdateKey, error) {
+		updates, err := parseFeatureUpdates(words, featureUpgrade)
 		if err != nil || len(updates) > 0 {
 			return updates, err
 		}
-		all, err := a.features()
+		all, err := describeFeatures(a)
 		for _, f := range all {
 			if f.Level < f.Max {
 				updates = append(updates, protocol.FeatureUpdateKey{Feature: f.Feature, MaxVersionLevel: f.Max, UpgradeType: featureUpgrade})
@@ -131,85 +133,85 @@ func prepareFeatureUpgrade(p *program, flags *pflag.FlagSet) func() int {
 	})
 }
 
-func prepareFeatureDowngrade(p *program, flags *pflag.FlagSet) func() int {
+func prepareFeatureDowngrade(p *cli.Program, flags *pflag.FlagSet) func() int {
 	unsafe := flags.Bool("unsafe", false, "also if something in the metadata is lost by it")
-	return p.prepareFeatureChange(flags, "barnabas cluster feature downgrade", func(words []string, _ *asker) ([]protocol.FeatureUpdateKey, error) {
+	return prepareFeatureChange(p, flags, "barnabas cluster feature downgrade", func(words []string, _ *client.Conn) ([]protocol.FeatureUpdateKey, error) {
 		if len(words) == 0 {
-			return nil, usagef("which feature, and to which level? As in: group.version=0")
+			return nil, cli.Usagef("which feature, and to which level? As in: group.version=0")
 		}
 		if *unsafe {
-			return updatesOf(words, featureUnsafeDowngrade)
+			return parseFeatureUpdates(words, featureUnsafeDowngrade)
 		}
-		return updatesOf(words, featureSafeDowngrade)
+		return parseFeatureUpdates(words, featureSafeDowngrade)
 	})
 }
 
 // prepareFeatureChange returns a command that changes levels as wanted says.
-func (p *program) prepareFeatureChange(
-	flags *pflag.FlagSet, path string, wanted func(words []string, a *asker) ([]protocol.FeatureUpdateKey, error),
+func prepareFeatureChange(
+	p *cli.Program, flags *pflag.FlagSet, path string, wanted func(words []string, a *client.Conn) ([]protocol.FeatureUpdateKey, error),
 ) func() int {
-	var f clusterFlags
-	f.declareBrokers(p, flags)
-	dry := flags.Bool("dry-run", false, "ask whether it could be done, and change nothing")
+	var f client.ClusterFlags
+	f.RegisterConnection(p, flags)
+	dryRun := flags.Bool("dry-run", false, "ask whether it could be done, and change nothing")
 	return func() int {
-		if err := errors.Join(f.check(), checkUpdates(flags.Args())); err != nil {
-			return p.misused(path, err)
+		if err := errors.Join(f.Load(), validateFeatureUpdates(flags.Args())); err != nil {
+			return p.FailUsage(path, err)
 		}
-		a, err := f.connect()
+		a, err := f.Connect()
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
-		defer a.close()
+		defer a.Close()
 		updates, err := wanted(flags.Args(), a)
-		if errors.As(err, new(errUsage)) {
-			return p.misused(path, err)
+		if errors.As(err, new(cli.UsageError)) {
+			return p.FailUsage(path, err)
 		}
 		if err == nil {
-			err = p.updateFeatures(a, updates, *dry)
+			err = updateFeatures(p, a, updates, *dryRun)
 		}
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
-		return exitDone
+		return cli.ExitOK
 	}
 }
 
-func (p *program) updateFeatures(a *asker, updates []protocol.FeatureUpdateKey, dry bool) error {
+func updateFeatures(p *cli.Program, a *client.Conn, updates []protocol.FeatureUpdateKey, dryRun bool) error {
 	if len(updates) == 0 {
-		p.say("nothing to change: every feature has the highest level that the broker knows")
+		p.Logf("nothing to change: every feature has the highest level that the broker knows")
 		return nil
 	}
 	request := protocol.NewUpdateFeaturesRequest()
-	request.FeatureUpdates, request.ValidateOnly = updates, dry
-	message, err := a.ask(request)
+	request.FeatureUpdates, request.ValidateOnly = updates, dryRun
+	message, err := a.Request(request)
 	if err != nil {
 		return err
 	}
-	if answer := message.(*protocol.UpdateFeaturesResponse); answer.ErrorCode != protocol.ErrNone {
-		return fmt.Errorf("%s: %s", answer.ErrorCode.Name(), cmp.Or(answer.ErrorMessage.Value, answer.ErrorCode.Message()))
+	if response := message.(*protocol.UpdateFeaturesResponse); response.ErrorCode != protocol.ErrNone {
+		return fmt.Errorf("%s: %s", response.ErrorCode.Name(), cmp.Or(response.ErrorMessage.Value, response.ErrorCode.Message()))
 	}
 	for _, u := range updates {
-		if dry {
-			p.say("%s could be %d", u.Feature, u.MaxVersionLevel)
+		if dryRun {
+			p.Logf("%s could be %d", u.Feature, u.MaxVersionLevel)
 		} else {
-			p.say("%s is %d now", u.Feature, u.MaxVersionLevel)
+			p.Logf("%s is %d now", u.Feature, u.MaxVersionLevel)
 		}
 	}
 	return nil
 }
 
-func checkUpdates(words []string) error {
-	_, err := updatesOf(words, featureUpgrade)
+func validateFeatureUpdates(words []string) error {
+	_, err := parseFeatureUpdates(words, featureUpgrade)
 	return err
 }
 
-// updatesOf reads FEATURE=LEVEL.
-func updatesOf(words []string, how int8) (updates []protocol.FeatureUpdateKey, err error) {
+// parseFeatureUpdates reads FEATURE=LEVEL.
+func parseFeatureUpdates(words []string, how int8) (updates []protocol.FeatureUpdateKey, err error) {
 	for _, word := range words {
 		name, text, _ := strings.Cut(word, "=")
 		level, err := strconv.ParseInt(text, 10, 16)
 		if err != nil || name == "" || level < 0 {
-			return nil, usagef("%q: name a feature and its level, as in group.version=1", word)
+			return nil, cli.Usagef("%q: name a feature and its level, as in group.version=1", word)
 		}
 		updates = append(updates, protocol.FeatureUpdateKey{Feature: name, MaxVersionLevel: int16(level), UpgradeType: how})
 	}

@@ -1,4 +1,4 @@
-package main
+package cluster
 
 import (
 	"errors"
@@ -7,9 +7,12 @@ import (
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 )
 
-const clusterReassignHelp = `Moves partitions to other brokers: after the cluster has grown, before it shrinks, or to spread it evenly. Without TOPIC it looks at all
+const reassignHelp = `Moves partitions to other brokers: after the cluster has grown, before it shrinks, or to spread it evenly. Without TOPIC it looks at all
 topics, also at internal ones such as __consumer_offsets. With --pattern, each TOPIC is a regular expression for a whole name.
 
   barnabas cluster reassign                    spread all topics over the brokers that are there
@@ -27,151 +30,151 @@ it, or with --no-wait, the partitions go on moving: --status shows how far they 
 Exit codes: 0 done, 1 something could not be moved, 2 wrong usage, or not confirmed.
 `
 
-const clusterReassignPath = "barnabas cluster reassign"
+const reassignPath = "barnabas cluster reassign"
 
 // reassignFlags say what is to be moved, and where to.
 type reassignFlags struct {
-	clusterFlags
-	to, drain                 []int32
-	factor                    int
-	pattern, dry, yes, detach bool
-	status, cancel            bool
-	topics                    []string
+	client.ClusterFlags
+	to, drain                    []int32
+	replicationFactor            int
+	pattern, dryRun, yes, noWait bool
+	status, cancel               bool
+	topics                       []string
 }
 
-func prepareClusterReassign(p *program, flags *pflag.FlagSet) func() int {
+func prepareReassign(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f reassignFlags
-	f.declare(p, flags)
+	f.Register(p, flags)
 	flags.Int32SliceVar(&f.to, "to", nil, "the `BROKER`,... that may have replicas afterwards (default: all that are there)")
 	flags.Int32SliceVar(&f.drain, "drain", nil, "a `BROKER`,... that shall have none afterwards")
-	flags.IntVarP(&f.factor, "replication-factor", "r", 0, "how many `replicas` each partition has afterwards (default: as many as before)")
+	flags.IntVarP(&f.replicationFactor, "replication-factor", "r", 0, "how many `replicas` each partition has afterwards (default: as many as before)")
 	flags.BoolVar(&f.pattern, "pattern", false, "move every topic whose name matches, see below")
-	flags.BoolVar(&f.dry, "dry-run", false, "show what would change, and change nothing")
+	flags.BoolVar(&f.dryRun, "dry-run", false, "show what would change, and change nothing")
 	flags.BoolVarP(&f.yes, "yes", "y", false, "do not ask")
-	flags.BoolVar(&f.detach, "no-wait", false, "do not wait until the partitions have moved")
+	flags.BoolVar(&f.noWait, "no-wait", false, "do not wait until the partitions have moved")
 	flags.BoolVar(&f.status, "status", false, "show which partitions are being moved")
 	flags.BoolVar(&f.cancel, "cancel", false, "have partitions that are being moved stay where they were")
 	return func() int {
 		f.topics = flags.Args()
-		if err := errors.Join(f.check(), f.checkWishes(flags)); err != nil {
-			return p.misused(clusterReassignPath, err)
+		if err := errors.Join(f.Load(), f.validate(flags)); err != nil {
+			return p.FailUsage(reassignPath, err)
 		}
-		s, err := f.open()
+		s, err := f.OpenSession()
 		if err != nil {
-			return p.failed(clusterReassignPath, err)
+			return p.Fail(reassignPath, err)
 		}
-		defer s.close()
+		defer s.Close()
 		switch {
 		case f.status:
-			err = p.showMoves(s, &f)
+			err = printReassignments(p, s, &f)
 		case f.cancel:
-			err = p.cancelMoves(s, &f)
+			err = cancelReassignments(p, s, &f)
 		default:
-			err = p.reassign(s, &f)
+			err = reassign(p, s, &f)
 		}
-		if errors.As(err, new(errUsage)) {
-			return p.misused(clusterReassignPath, err)
+		if errors.As(err, new(cli.UsageError)) {
+			return p.FailUsage(reassignPath, err)
 		}
 		if err != nil {
-			return p.failed(clusterReassignPath, err)
+			return p.Fail(reassignPath, err)
 		}
-		return exitDone
+		return cli.ExitOK
 	}
 }
 
-// checkWishes says what does not fit together.
-func (f *reassignFlags) checkWishes(flags *pflag.FlagSet) error {
+// validate says what does not fit together.
+func (f *reassignFlags) validate(flags *pflag.FlagSet) error {
 	if f.status && f.cancel {
-		return usagef("--status shows moves and --cancel ends them: choose one")
+		return cli.Usagef("--status shows moves and --cancel ends them: choose one")
 	}
 	if f.status || f.cancel {
 		for _, name := range []string{"to", "drain", "replication-factor", "no-wait"} {
 			if flags.Changed(name) {
-				return usagef("--%s is for moving partitions, and goes neither with --status nor with --cancel", name)
+				return cli.Usagef("--%s is for moving partitions, and goes neither with --status nor with --cancel", name)
 			}
 		}
 	}
-	if flags.Changed("replication-factor") && f.factor < 1 {
-		return usagef("--replication-factor is 1 or more; leave it away for as many as before")
+	if flags.Changed("replication-factor") && f.replicationFactor < 1 {
+		return cli.Usagef("--replication-factor is 1 or more; leave it away for as many as before")
 	}
 	for _, id := range f.drain {
 		if slices.Contains(f.to, id) {
-			return usagef("broker %d can't be both in --to and in --drain", id)
+			return cli.Usagef("broker %d can't be both in --to and in --drain", id)
 		}
 	}
-	if !f.pattern && slices.ContainsFunc(f.topics, isPattern) {
-		return usagef("no topic has a name as one of %q; for every topic whose name matches add --pattern", f.topics)
+	if !f.pattern && slices.ContainsFunc(f.topics, client.LooksLikePattern) {
+		return cli.Usagef("no topic has a name as one of %q; for every topic whose name matches add --pattern", f.topics)
 	}
 	if f.pattern && len(f.topics) == 0 {
-		return usagef("--pattern needs a TOPIC, as in: %s 'orders-.*' --pattern", clusterReassignPath)
+		return cli.Usagef("--pattern needs a TOPIC, as in: %s 'orders-.*' --pattern", reassignPath)
 	}
 	_, err := f.matcher()
 	return err
 }
 
 // reassign plans, asks, moves, and waits.
-func (p *program) reassign(s *session, f *reassignFlags) error {
-	plan, err := s.planMoves(f, p.say)
+func reassign(p *cli.Program, s *client.Session, f *reassignFlags) error {
+	plan, err := planReassignments(s, f, p.Logf)
 	if err != nil {
 		return err
 	}
-	if len(plan.moves) == 0 {
-		p.say("nothing to move: the partitions are where they should be")
+	if len(plan.partitions) == 0 {
+		p.Logf("nothing to move: the partitions are where they should be")
 		return nil
 	}
-	if code := p.print(plan.show(f.json())); code != exitDone || f.dry {
+	if code := p.Print(plan.format(f.JSON())); code != cli.ExitOK || f.dryRun {
 		return nil
 	}
-	if err := p.confirm(f.yes, fmt.Sprintf("move %s as shown?", amount(len(plan.moves), "partition"))); err != nil {
+	if err := p.Confirm(f.yes, fmt.Sprintf("move %s as shown?", cli.Pluralize(len(plan.partitions), "partition"))); err != nil {
 		return err
 	}
 	wanted := make(kadm.AlterPartitionAssignmentsReq)
-	for _, m := range plan.moves {
-		wanted.Assign(m.Topic, m.Partition, m.After)
+	for _, m := range plan.partitions {
+		wanted.Assign(m.Topic, m.Partition, m.NewReplicas)
 	}
-	failed := p.alterAssignments(s, wanted)
-	if f.detach || len(wanted) == 0 {
+	failed := alterAssignments(p, s, wanted)
+	if f.noWait || len(wanted) == 0 {
 		return failed
 	}
-	return errors.Join(failed, p.awaitMoves(s, wanted))
+	return errors.Join(failed, awaitReassignments(p, s, wanted))
 }
 
-// assignmentsAtOnce is how many partitions one request moves: brokers take only so much at once.
-const assignmentsAtOnce = 1000
+// maxPartitionsPerRequest is how many partitions one request moves: brokers take only so much at once.
+const maxPartitionsPerRequest = 1000
 
 // alterAssignments asks for all that is wanted, and takes out what is refused.
-func (p *program) alterAssignments(s *session, wanted kadm.AlterPartitionAssignmentsReq) error {
-	refused := 0
-	for part := range parts(wanted, assignmentsAtOnce) {
-		answer, err := s.admin.AlterPartitionAssignments(s.ctx, part)
+func alterAssignments(p *cli.Program, s *client.Session, wanted kadm.AlterPartitionAssignmentsReq) error {
+	rejected := 0
+	for part := range chunkAssignments(wanted, maxPartitionsPerRequest) {
+		response, err := s.Admin.AlterPartitionAssignments(s.Ctx, part)
 		if err != nil {
-			return unserved(err, "AlterPartitionReassignments")
+			return client.ExplainUnsupported(err, "AlterPartitionReassignments")
 		}
-		for _, row := range answer.Sorted() {
+		for _, row := range response.Sorted() {
 			if row.Err == nil {
 				continue
 			}
-			p.say("%s[%d]: %v", row.Topic, row.Partition, refusal(row.Err, row.ErrMessage))
+			p.Logf("%s[%d]: %v", row.Topic, row.Partition, client.BrokerError(row.Err, row.ErrMessage))
 			if delete(wanted[row.Topic], row.Partition); len(wanted[row.Topic]) == 0 {
 				delete(wanted, row.Topic)
 			}
-			refused++
+			rejected++
 		}
 	}
-	if refused > 0 {
-		return fmt.Errorf("%s could not be changed", amount(refused, "partition"))
+	if rejected > 0 {
+		return fmt.Errorf("%s could not be changed", cli.Pluralize(rejected, "partition"))
 	}
 	return nil
 }
 
-// parts yields all that is wanted, in requests of so many partitions.
-func parts(wanted kadm.AlterPartitionAssignmentsReq, most int) func(func(kadm.AlterPartitionAssignmentsReq) bool) {
+// chunkAssignments yields all that is wanted, in requests of so many partitions.
+func chunkAssignments(wanted kadm.AlterPartitionAssignmentsReq, maximum int) func(func(kadm.AlterPartitionAssignmentsReq) bool) {
 	return func(yield func(kadm.AlterPartitionAssignmentsReq) bool) {
 		part, n := make(kadm.AlterPartitionAssignmentsReq), 0
 		for topic, partitions := range wanted {
 			for partition, replicas := range partitions {
 				part.Assign(topic, partition, replicas)
-				if n++; n == most {
+				if n++; n == maximum {
 					if !yield(part) {
 						return
 					}

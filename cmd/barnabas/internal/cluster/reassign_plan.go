@@ -1,4 +1,4 @@
-package main
+package cluster
 
 import (
 	"cmp"
@@ -10,21 +10,23 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/controller"
 )
 
-// moveView is a partition that gets other replicas.
-type moveView struct {
-	Topic     string  `json:"topic"`
-	Partition int32   `json:"partition"`
-	Before    []int32 `json:"replicas"`
-	After     []int32 `json:"new_replicas"`
-	Copied    []int32 `json:"copied_to"`
-	Bytes     int64   `json:"bytes"` // to copy, of all replicas together; -1: not known
+// plannedReassignment is a partition that gets other replicas.
+type plannedReassignment struct {
+	Topic       string  `json:"topic"`
+	Partition   int32   `json:"partition"`
+	Replicas    []int32 `json:"replicas"`
+	NewReplicas []int32 `json:"new_replicas"`
+	CopiedTo    []int32 `json:"copied_to"`
+	Bytes       int64   `json:"bytes"` // to copy, of all replicas together; -1: not known
 }
 
-// movePlan is what shall change.
-type movePlan struct{ moves []moveView }
+// reassignmentPlan is what shall change.
+type reassignmentPlan struct{ partitions []plannedReassignment }
 
 // matcher returns what says whether a topic is meant.
 func (f *reassignFlags) matcher() (func(topic string) bool, error) {
@@ -34,7 +36,7 @@ func (f *reassignFlags) matcher() (func(topic string) bool, error) {
 	var patterns []*regexp.Regexp
 	for _, text := range f.topics {
 		if _, err := regexp.Compile(text); err != nil {
-			return nil, usagef("--pattern: %v", err)
+			return nil, cli.Usagef("--pattern: %v", err)
 		}
 		patterns = append(patterns, regexp.MustCompile(`\A(?:`+text+`)\z`))
 	}
@@ -43,61 +45,61 @@ func (f *reassignFlags) matcher() (func(topic string) bool, error) {
 	}, nil
 }
 
-// planMoves looks at the cluster, and says which partitions should have other replicas.
-func (s *session) planMoves(f *reassignFlags, say func(string, ...any)) (*movePlan, error) {
-	metadata, err := s.admin.Metadata(s.ctx)
+// planReassignments looks at the cluster, and says which partitions should have other replicas.
+func planReassignments(s *client.Session, f *reassignFlags, logf func(string, ...any)) (*reassignmentPlan, error) {
+	metadata, err := s.Admin.Metadata(s.Ctx)
 	if err != nil {
 		return nil, err
 	}
-	moving, err := s.moves()
+	ongoing, err := listReassignments(s)
 	if err != nil {
 		return nil, err
 	}
-	wanted, err := f.meant(metadata.Topics)
+	wanted, err := f.selectTopics(metadata.Topics)
 	if err != nil {
 		return nil, err
 	}
-	now := make(map[string][][]int32) // where partitions are, or will be
+	current := make(map[string][][]int32) // where partitions are, or will be
 	for _, t := range metadata.Topics.Sorted() {
 		for _, x := range t.Partitions.Sorted() {
 			replicas := x.Replicas
-			if m := moving.of(x.Topic, x.Partition); m != nil {
-				replicas = m.After
+			if m := ongoing.find(x.Topic, x.Partition); m != nil {
+				replicas = m.NewReplicas
 			}
-			now[x.Topic] = append(now[x.Topic], replicas)
+			current[x.Topic] = append(current[x.Topic], replicas)
 		}
 	}
-	places, err := f.places(metadata, now, say)
+	candidates, err := f.candidateBrokers(metadata, current, logf)
 	if err != nil {
 		return nil, err
 	}
-	plan := &movePlan{}
+	plan := &reassignmentPlan{}
 	for _, t := range wanted {
-		for i, after := range controller.NewPlacement(places, now[t.Topic]).Spread(now[t.Topic], f.factor) {
+		for i, after := range controller.NewPlacement(candidates, current[t.Topic]).Spread(current[t.Topic], f.replicationFactor) {
 			partition := t.Partitions.Sorted()[i].Partition
 			if len(after) == 0 {
-				there := len(slices.DeleteFunc(slices.Clone(places), func(p controller.Place) bool { return p.Away }))
+				available := len(slices.DeleteFunc(slices.Clone(candidates), func(p controller.Place) bool { return p.Away }))
 				return nil, fmt.Errorf("%s[%d] can't have %s on %s: say how many it shall have with --replication-factor %d",
-					t.Topic, partition, amount(cmp.Or(f.factor, len(now[t.Topic][i])), "replica"), amount(there, "broker"), there)
+					t.Topic, partition, cli.Pluralize(cmp.Or(f.replicationFactor, len(current[t.Topic][i])), "replica"), cli.Pluralize(available, "broker"), available)
 			}
-			if before := now[t.Topic][i]; !slices.Equal(before, after) {
-				plan.moves = append(plan.moves, moveView{Topic: t.Topic, Partition: partition, Before: before, After: after, Copied: without(after, before)})
+			if before := current[t.Topic][i]; !slices.Equal(before, after) {
+				plan.partitions = append(plan.partitions, plannedReassignment{Topic: t.Topic, Partition: partition, Replicas: before, NewReplicas: after, CopiedTo: without(after, before)})
 			}
 		}
 	}
-	plan.weigh(s)
+	plan.estimateBytes(s)
 	return plan, nil
 }
 
-// meant returns the topics to look at, or the first that is not there.
-func (f *reassignFlags) meant(all kadm.TopicDetails) (meant []kadm.TopicDetail, err error) {
+// selectTopics returns the topics to look at, or the first that is not there.
+func (f *reassignFlags) selectTopics(all kadm.TopicDetails) (selected []kadm.TopicDetail, err error) {
 	matches, err := f.matcher()
 	if err != nil {
 		return nil, err
 	}
 	for _, t := range all.Sorted() {
 		if matches(t.Topic) {
-			meant = append(meant, t)
+			selected = append(selected, t)
 		}
 	}
 	for _, name := range f.topics {
@@ -105,28 +107,28 @@ func (f *reassignFlags) meant(all kadm.TopicDetails) (meant []kadm.TopicDetail, 
 			return nil, fmt.Errorf("there is no topic %s", name)
 		}
 	}
-	if f.pattern && len(meant) == 0 {
+	if f.pattern && len(selected) == 0 {
 		return nil, fmt.Errorf("no topic's name matches %s (a regular expression: .* stands for any letters)", strings.Join(f.topics, " or "))
 	}
-	return meant, nil
+	return selected, nil
 }
 
-// places returns the brokers to choose from, with what they have.
-func (f *reassignFlags) places(m kadm.Metadata, now map[string][][]int32, say func(string, ...any)) ([]controller.Place, error) {
+// candidateBrokers returns the brokers to choose from, with what they have.
+func (f *reassignFlags) candidateBrokers(m kadm.Metadata, current map[string][][]int32, logf func(string, ...any)) ([]controller.Place, error) {
 	found := make(map[int32]*controller.Place)
 	for _, b := range m.Brokers {
-		place := controller.Place{Broker: b.NodeID}
+		candidate := controller.Place{Broker: b.NodeID}
 		if b.Rack != nil {
-			place.Rack = *b.Rack
+			candidate.Rack = *b.Rack
 		}
-		found[b.NodeID] = &place
+		found[b.NodeID] = &candidate
 	}
 	for _, id := range f.to {
 		if found[id] == nil {
 			return nil, fmt.Errorf("there is no broker %d, or it is away: barnabas cluster status shows those that are there", id)
 		}
 	}
-	for _, partitions := range now {
+	for _, partitions := range current {
 		for _, replicas := range partitions {
 			for i, id := range replicas {
 				if found[id] == nil {
@@ -138,64 +140,64 @@ func (f *reassignFlags) places(m kadm.Metadata, now map[string][][]int32, say fu
 			}
 		}
 	}
-	var places []controller.Place
-	for id, place := range found {
+	var candidates []controller.Place
+	for id, candidate := range found {
 		if slices.Contains(f.drain, id) || len(f.to) > 0 && !slices.Contains(f.to, id) {
 			continue
 		}
-		places = append(places, *place)
+		candidates = append(candidates, *candidate)
 	}
-	slices.SortFunc(places, func(a, b controller.Place) int { return cmp.Compare(a.Broker, b.Broker) })
-	for _, place := range places {
-		if place.Away {
-			say("broker %d is away: what it has stays there; to move that to others add --drain %d", place.Broker, place.Broker)
+	slices.SortFunc(candidates, func(a, b controller.Place) int { return cmp.Compare(a.Broker, b.Broker) })
+	for _, candidate := range candidates {
+		if candidate.Away {
+			logf("broker %d is away: what it has stays there; to move that to others add --drain %d", candidate.Broker, candidate.Broker)
 		}
 	}
-	return places, nil
+	return candidates, nil
 }
 
 func without(ids, others []int32) []int32 {
 	return slices.DeleteFunc(append([]int32{}, ids...), func(id int32) bool { return slices.Contains(others, id) })
 }
 
-// weigh notes how much is to be copied: as much as the largest replica has, for each new one.
-func (m *movePlan) weigh(s *session) {
-	sizes := s.sizes()
-	for i := range m.moves {
-		x := &m.moves[i]
+// estimateBytes notes how much is to be copied: as much as the largest replica has, for each new one.
+func (m *reassignmentPlan) estimateBytes(s *client.Session) {
+	sizes := describeReplicaSizes(s)
+	for i := range m.partitions {
+		x := &m.partitions[i]
 		x.Bytes = -1
 		if size := sizes.largest(x.Topic, x.Partition); size >= 0 {
-			x.Bytes = size * int64(len(x.Copied))
+			x.Bytes = size * int64(len(x.CopiedTo))
 		}
 	}
 }
 
-func (m *movePlan) show(asJSON bool) string {
+func (m *reassignmentPlan) format(asJSON bool) string {
 	var b strings.Builder
 	if asJSON {
-		for _, x := range m.moves {
-			writeJSON(&b, x)
+		for _, x := range m.partitions {
+			cli.WriteJSON(&b, x)
 		}
 		return b.String()
 	}
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "PARTITION\tREPLICAS\tNEW\tCOPIED TO\tBYTES")
 	copies, bytes := 0, int64(0)
-	for _, x := range m.moves {
+	for _, x := range m.partitions {
 		copied, size := "-", "-"
-		if len(x.Copied) > 0 {
-			copied, size = join(x.Copied), numberOr(x.Bytes, "-")
+		if len(x.CopiedTo) > 0 {
+			copied, size = cli.JoinIDs(x.CopiedTo), cli.NumberOr(x.Bytes, "-")
 		}
-		fmt.Fprintf(table, "%s[%d]\t%s\t%s\t%s\t%s\n", x.Topic, x.Partition, join(x.Before), join(x.After), copied, size)
-		copies, bytes = copies+len(x.Copied), bytes+max(x.Bytes, 0)
+		fmt.Fprintf(table, "%s[%d]\t%s\t%s\t%s\t%s\n", x.Topic, x.Partition, cli.JoinIDs(x.Replicas), cli.JoinIDs(x.NewReplicas), copied, size)
+		copies, bytes = copies+len(x.CopiedTo), bytes+max(x.Bytes, 0)
 	}
 	_ = table.Flush()
-	fmt.Fprintf(&b, "\n%s, %s to copy, %s\n", amount(len(m.moves), "partition"), amount(copies, "replica"), sizeText(bytes))
+	fmt.Fprintf(&b, "\n%s, %s to copy, %s\n", cli.Pluralize(len(m.partitions), "partition"), cli.Pluralize(copies, "replica"), formatBytes(bytes))
 	return b.String()
 }
 
-// sizeText writes a number of bytes for people.
-func sizeText(n int64) string {
+// formatBytes writes a number of bytes for people.
+func formatBytes(n int64) string {
 	for _, unit := range []struct {
 		name  string
 		bytes int64
@@ -204,5 +206,5 @@ func sizeText(n int64) string {
 			return fmt.Sprintf("%.1f %s", float64(n)/float64(unit.bytes), unit.name)
 		}
 	}
-	return amount(int(n), "byte")
+	return cli.Pluralize(int(n), "byte")
 }

@@ -1,4 +1,4 @@
-package main
+package cluster
 
 import (
 	"cmp"
@@ -12,88 +12,91 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 )
 
-// underWay is a partition that is being moved.
-type underWay struct {
-	Topic     string  `json:"topic"`
-	Partition int32   `json:"partition"`
-	Before    []int32 `json:"replicas"`
-	After     []int32 `json:"new_replicas"`
-	Lacking   []int32 `json:"not_in_sync"` // of the new ones
-	Copied    int     `json:"copied_percent"`
+// reassignment is a partition that is being moved.
+type reassignment struct {
+	Topic         string  `json:"topic"`
+	Partition     int32   `json:"partition"`
+	Replicas      []int32 `json:"replicas"`
+	NewReplicas   []int32 `json:"new_replicas"`
+	NotInSync     []int32 `json:"not_in_sync"` // of the new ones
+	CopiedPercent int     `json:"copied_percent"`
 }
 
-type movesUnderWay []underWay
+type reassignments []reassignment
 
-func (m movesUnderWay) of(topic string, partition int32) *underWay {
-	i, found := slices.BinarySearchFunc(m, underWay{Topic: topic, Partition: partition}, byPlace)
+func (m reassignments) find(topic string, partition int32) *reassignment {
+	i, found := slices.BinarySearchFunc(m, reassignment{Topic: topic, Partition: partition}, compareReassignments)
 	if !found {
 		return nil
 	}
 	return &m[i]
 }
 
-func byPlace(a, b underWay) int {
+func compareReassignments(a, b reassignment) int {
 	return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 }
 
-// moves asks which partitions are being moved.
-func (s *session) moves() (all movesUnderWay, err error) {
+// listReassignments asks which partitions are being moved.
+func listReassignments(s *client.Session) (all reassignments, err error) {
 	request := kmsg.NewPtrListPartitionReassignmentsRequest() // of all topics
-	answer, err := request.RequestWith(s.ctx, s.Client)
+	response, err := request.RequestWith(s.Ctx, s.Client)
 	if err == nil {
-		err = kerr.ErrorForCode(answer.ErrorCode)
+		err = kerr.ErrorForCode(response.ErrorCode)
 	}
 	if err != nil {
-		return nil, refusal(err, "")
+		return nil, client.BrokerError(err, "")
 	}
-	for _, t := range answer.Topics {
+	for _, t := range response.Topics {
 		for _, x := range t.Partitions {
-			all = append(all, underWay{
-				Topic: t.Topic, Partition: x.Partition, Before: without(x.Replicas, x.AddingReplicas), After: without(x.Replicas, x.RemovingReplicas),
+			all = append(all, reassignment{
+				Topic: t.Topic, Partition: x.Partition, Replicas: without(x.Replicas, x.AddingReplicas), NewReplicas: without(x.Replicas, x.RemovingReplicas),
 			})
 		}
 	}
-	slices.SortFunc(all, byPlace)
+	slices.SortFunc(all, compareReassignments)
 	return all, nil
 }
 
-// movesMeant returns those of the topics that are meant.
-func (s *session) movesMeant(f *reassignFlags) (movesUnderWay, error) {
-	all, err := s.moves()
+// listSelectedReassignments returns those of the topics that are meant.
+func listSelectedReassignments(s *client.Session, f *reassignFlags) (reassignments, error) {
+	all, err := listReassignments(s)
 	if err != nil {
 		return nil, err
 	}
 	matches, err := f.matcher()
-	return slices.DeleteFunc(all, func(x underWay) bool { return !matches(x.Topic) }), err
+	return slices.DeleteFunc(all, func(x reassignment) bool { return !matches(x.Topic) }), err
 }
 
-// showMoves shows what is being moved, and how far it is.
-func (p *program) showMoves(s *session, f *reassignFlags) error {
-	all, err := s.movesMeant(f)
+// printReassignments shows what is being moved, and how far it is.
+func printReassignments(p *cli.Program, s *client.Session, f *reassignFlags) error {
+	all, err := listSelectedReassignments(s, f)
 	if err != nil {
 		return err
 	}
 	if len(all) == 0 {
-		p.say("no partition is being moved")
+		p.Logf("no partition is being moved")
 		return nil
 	}
-	details, err := s.admin.ListTopicsWithInternal(s.ctx)
+	details, err := s.Admin.ListTopicsWithInternal(s.Ctx)
 	if err != nil {
 		return err
 	}
-	sizes := s.sizes()
+	sizes := describeReplicaSizes(s)
 	for i := range all {
 		x := &all[i]
-		x.Lacking = without(x.After, details[x.Topic].Partitions[x.Partition].ISR)
-		x.Copied = sizes.copied(x)
+		x.NotInSync = without(x.NewReplicas, details[x.Topic].Partitions[x.Partition].ISR)
+		x.CopiedPercent = sizes.copiedPercent(x)
 	}
-	p.print(all.show(f.json()))
+	p.Print(all.format(f.JSON()))
 	return nil
 }
 
-func (m movesUnderWay) show(asJSON bool) string {
+func (m reassignments) format(asJSON bool) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	if !asJSON {
@@ -101,61 +104,61 @@ func (m movesUnderWay) show(asJSON bool) string {
 	}
 	for _, x := range m {
 		if asJSON {
-			writeJSON(&b, x)
+			cli.WriteJSON(&b, x)
 			continue
 		}
 		lacking := "-"
-		if len(x.Lacking) > 0 {
-			lacking = join(x.Lacking)
+		if len(x.NotInSync) > 0 {
+			lacking = cli.JoinIDs(x.NotInSync)
 		}
-		fmt.Fprintf(table, "%s[%d]\t%s\t%s\t%s\t%d%%\n", x.Topic, x.Partition, join(x.Before), join(x.After), lacking, x.Copied)
+		fmt.Fprintf(table, "%s[%d]\t%s\t%s\t%s\t%d%%\n", x.Topic, x.Partition, cli.JoinIDs(x.Replicas), cli.JoinIDs(x.NewReplicas), lacking, x.CopiedPercent)
 	}
 	_ = table.Flush()
 	return b.String()
 }
 
-// cancelMoves has partitions that are being moved stay where they were.
-func (p *program) cancelMoves(s *session, f *reassignFlags) error {
-	all, err := s.movesMeant(f)
+// cancelReassignments has partitions that are being moved stay where they were.
+func cancelReassignments(p *cli.Program, s *client.Session, f *reassignFlags) error {
+	all, err := listSelectedReassignments(s, f)
 	if err != nil {
 		return err
 	}
 	if len(all) == 0 {
-		p.say("no partition is being moved")
+		p.Logf("no partition is being moved")
 		return nil
 	}
 	wanted := make(kadm.AlterPartitionAssignmentsReq)
 	for _, x := range all {
-		p.say("%s[%d] is on its way from %s to %s", x.Topic, x.Partition, join(x.Before), join(x.After))
+		p.Logf("%s[%d] is on its way from %s to %s", x.Topic, x.Partition, cli.JoinIDs(x.Replicas), cli.JoinIDs(x.NewReplicas))
 		wanted.CancelAssign(x.Topic, x.Partition)
 	}
-	if f.dry {
+	if f.dryRun {
 		return nil
 	}
-	if err := p.confirm(f.yes, fmt.Sprintf("have %s stay?", amount(len(all), "partition"))); err != nil {
+	if err := p.Confirm(f.yes, fmt.Sprintf("have %s stay?", cli.Pluralize(len(all), "partition"))); err != nil {
 		return err
 	}
-	return p.alterAssignments(s, wanted)
+	return alterAssignments(p, s, wanted)
 }
 
 const (
-	movesFirstPause = 100 * time.Millisecond
-	movesPause      = time.Second
-	movesNews       = 5 * time.Second
-	movesHeard      = 5 * time.Second // how long a broker may take to hear where the controller has put partitions
+	initialPollInterval        = 100 * time.Millisecond
+	maxPollInterval            = time.Second
+	progressInterval           = 5 * time.Second
+	metadataPropagationTimeout = 5 * time.Second // how long a broker may take to hear where the controller has put partitions
 )
 
-// awaitMoves returns when all that is wanted is so, and tells how far it is meanwhile.
-func (p *program) awaitMoves(s *session, wanted kadm.AlterPartitionAssignmentsReq) error {
-	total, told, pause := 0, time.Now(), movesFirstPause
+// awaitReassignments returns when all that is wanted is so, and tells how far it is meanwhile.
+func awaitReassignments(p *cli.Program, s *client.Session, wanted kadm.AlterPartitionAssignmentsReq) error {
+	total, lastReport, interval := 0, time.Now(), initialPollInterval
 	var ended time.Time // when the controller first said that nothing of ours moves any more
 	for _, partitions := range wanted {
 		total += len(partitions)
 	}
 	for {
-		all, err := s.moves()
-		if s.ctx.Err() != nil {
-			p.say("the partitions move on: %s --status shows how far they are", clusterReassignPath)
+		all, err := listReassignments(s)
+		if s.Ctx.Err() != nil {
+			p.Logf("the partitions move on: %s --status shows how far they are", reassignPath)
 			return nil
 		}
 		if err != nil {
@@ -173,37 +176,37 @@ func (p *program) awaitMoves(s *session, wanted kadm.AlterPartitionAssignmentsRe
 			if ended.IsZero() {
 				ended = time.Now()
 			}
-			strays, err := s.strays(wanted)
+			misplaced, err := misplacedPartitions(s, wanted)
 			if err != nil {
 				return err
 			}
-			if len(strays) == 0 {
-				p.say("%s moved", amount(total, "partition"))
+			if len(misplaced) == 0 {
+				p.Logf("%s moved", cli.Pluralize(total, "partition"))
 				return nil
 			}
-			if time.Since(ended) > movesHeard {
-				for _, line := range strays {
-					p.say("%s", line)
+			if time.Since(ended) > metadataPropagationTimeout {
+				for _, line := range misplaced {
+					p.Logf("%s", line)
 				}
-				return fmt.Errorf("%s did not arrive", amount(len(strays), "partition"))
+				return fmt.Errorf("%s did not arrive", cli.Pluralize(len(misplaced), "partition"))
 			}
 		}
-		if time.Since(told) >= movesNews {
-			told = time.Now()
-			p.say("%d of %s have moved", total-left, amount(total, "partition"))
+		if time.Since(lastReport) >= progressInterval {
+			lastReport = time.Now()
+			p.Logf("%d of %s have moved", total-left, cli.Pluralize(total, "partition"))
 		}
 		select {
-		case <-s.ctx.Done():
-		case <-time.After(pause):
+		case <-s.Ctx.Done():
+		case <-time.After(interval):
 		}
-		pause = min(2*pause, movesPause)
+		interval = min(2*interval, maxPollInterval)
 	}
 }
 
-// strays names the partitions that are not where they were to go. Either somebody has had them go elsewhere, or the broker that is asked
+// misplacedPartitions names the partitions that are not where they were to go. Either somebody has had them go elsewhere, or the broker that is asked
 // has not heard yet what the controller decided.
-func (s *session) strays(wanted kadm.AlterPartitionAssignmentsReq) (lines []string, err error) {
-	details, err := s.admin.ListTopicsWithInternal(s.ctx)
+func misplacedPartitions(s *client.Session, wanted kadm.AlterPartitionAssignmentsReq) (lines []string, err error) {
+	details, err := s.Admin.ListTopicsWithInternal(s.Ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -211,20 +214,20 @@ func (s *session) strays(wanted kadm.AlterPartitionAssignmentsReq) (lines []stri
 		for _, partition := range slices.Sorted(maps.Keys(wanted[topic])) {
 			if is := details[topic].Partitions[partition].Replicas; !slices.Equal(is, wanted[topic][partition]) {
 				lines = append(lines, fmt.Sprintf("%s[%d] is on %s, and was to go to %s: somebody has had it go elsewhere",
-					topic, partition, join(is), join(wanted[topic][partition])))
+					topic, partition, cli.JoinIDs(is), cli.JoinIDs(wanted[topic][partition])))
 			}
 		}
 	}
 	return lines, nil
 }
 
-// logSizes are the bytes of replicas, by topic, partition and broker.
-type logSizes map[string]map[int32]map[int32]int64
+// replicaSizes are the bytes of replicas, by topic, partition and broker.
+type replicaSizes map[string]map[int32]map[int32]int64
 
-// sizes asks all brokers. What one of them does not say is not there.
-func (s *session) sizes() logSizes {
-	sizes := make(logSizes)
-	described, _ := s.admin.DescribeAllLogDirs(s.ctx, nil)
+// describeReplicaSizes asks all brokers. What one of them does not say is not there.
+func describeReplicaSizes(s *client.Session) replicaSizes {
+	sizes := make(replicaSizes)
+	described, _ := s.Admin.DescribeAllLogDirs(s.Ctx, nil)
 	described.Each(func(d kadm.DescribedLogDir) {
 		d.Topics.Each(func(x kadm.DescribedLogDirPartition) {
 			if sizes[x.Topic] == nil {
@@ -240,17 +243,17 @@ func (s *session) sizes() logSizes {
 }
 
 // largest returns the size of the partition's largest replica, or -1.
-func (s logSizes) largest(topic string, partition int32) int64 {
-	most := int64(-1)
+func (s replicaSizes) largest(topic string, partition int32) int64 {
+	maximum := int64(-1)
 	for _, size := range s[topic][partition] {
-		most = max(most, size)
+		maximum = max(maximum, size)
 	}
-	return most
+	return maximum
 }
 
-// copied returns how much of the new replicas is there, in percent.
-func (s logSizes) copied(x *underWay) int {
-	added, largest, has := without(x.After, x.Before), s.largest(x.Topic, x.Partition), int64(0)
+// copiedPercent returns how much of the new replicas is there, in percent.
+func (s replicaSizes) copiedPercent(x *reassignment) int {
+	added, largest, has := without(x.NewReplicas, x.Replicas), s.largest(x.Topic, x.Partition), int64(0)
 	for _, id := range added {
 		has += s[x.Topic][x.Partition][id]
 	}

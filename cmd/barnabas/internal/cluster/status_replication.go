@@ -1,4 +1,4 @@
-package main
+package cluster
 
 import (
 	"cmp"
@@ -7,72 +7,74 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"barnabas/cmd/barnabas/internal/cli"
 )
 
-// thinView is an internal topic that stands on fewer brokers than it should: it was made when there were fewer.
-type thinView struct {
+// lowReplicationTopic is an internal topic that stands on fewer brokers than it should: it was made when there were fewer.
+type lowReplicationTopic struct {
 	Topic    string `json:"topic"`
 	Replicas int    `json:"replicas"`
 	Wanted   int    `json:"wanted"`
 }
 
-// replicasWanted is how many replicas internal topics should have, where there are as many brokers.
-const replicasWanted = 3
+// recommendedReplicas is how many replicas internal topics should have, where there are as many brokers.
+const recommendedReplicas = 3
 
-// viewOfThin returns the internal topics with too few replicas, in ascending order.
-func viewOfThin(m kadm.Metadata) (thin []thinView) {
-	wanted := min(replicasWanted, len(m.Brokers))
+// findLowReplicationTopics returns the internal topics with too few replicas, in ascending order.
+func findLowReplicationTopics(m kadm.Metadata) (topics []lowReplicationTopic) {
+	wanted := min(recommendedReplicas, len(m.Brokers))
 	for _, t := range m.Topics {
 		if !strings.HasPrefix(t.Topic, "__") || len(t.Partitions) == 0 {
 			continue
 		}
-		least := wanted
+		minimum := wanted
 		for _, p := range t.Partitions {
-			least = min(least, len(p.Replicas))
+			minimum = min(minimum, len(p.Replicas))
 		}
-		if least < wanted {
-			thin = append(thin, thinView{t.Topic, least, wanted})
+		if minimum < wanted {
+			topics = append(topics, lowReplicationTopic{t.Topic, minimum, wanted})
 		}
 	}
-	slices.SortFunc(thin, func(a, b thinView) int { return cmp.Compare(a.Topic, b.Topic) })
-	return thin
+	slices.SortFunc(topics, func(a, b lowReplicationTopic) int { return cmp.Compare(a.Topic, b.Topic) })
+	return topics
 }
 
-// showThin says what that means, and how to mend it.
-func (v *clusterView) showThin(b *strings.Builder) {
-	for _, t := range v.Thin {
+// writeLowReplication says what that means, and how to mend it.
+func (v *clusterStatus) writeLowReplication(b *strings.Builder) {
+	for _, t := range v.LowReplication {
 		fmt.Fprintf(b, "\n%s has partitions with %s on %s, and groups depend on it: barnabas cluster reassign %s -r %d\n",
-			t.Topic, amount(t.Replicas, "replica"), amount(len(v.brokers), "broker"), t.Topic, t.Wanted)
+			t.Topic, cli.Pluralize(t.Replicas, "replica"), cli.Pluralize(len(v.brokers), "broker"), t.Topic, t.Wanted)
 	}
 }
 
-// noteSingleReplicaTopics lists the topics with an unreplicated partition, if there are several
-// brokers in service. Internal topics are reported by viewOfThin.
-func (v *clusterView) noteSingleReplicaTopics(m kadm.Metadata) {
-	v.replicasWanted = min(replicasWanted, len(m.Brokers))
-	if v.replicasWanted < 2 {
+// findSingleReplicaTopics lists the topics with an unreplicated partition, if there are several
+// brokers in service. Internal topics are reported by findLowReplicationTopics.
+func (v *clusterStatus) findSingleReplicaTopics(m kadm.Metadata) {
+	v.suggestedReplicas = min(recommendedReplicas, len(m.Brokers))
+	if v.suggestedReplicas < 2 {
 		return
 	}
 	for _, t := range m.Topics.Sorted() {
 		isSingle := func(p kadm.PartitionDetail) bool { return len(p.Replicas) == 1 }
-		isThin := func(thin thinView) bool { return thin.Topic == t.Topic }
-		if slices.ContainsFunc(t.Partitions.Sorted(), isSingle) && !slices.ContainsFunc(v.Thin, isThin) {
+		isThin := func(thin lowReplicationTopic) bool { return thin.Topic == t.Topic }
+		if slices.ContainsFunc(t.Partitions.Sorted(), isSingle) && !slices.ContainsFunc(v.LowReplication, isThin) {
 			v.SingleReplica = append(v.SingleReplica, t.Topic)
 		}
 	}
 }
 
-// singleReplicaShown is how many of those topics the table output names. JSON has all of them.
-const singleReplicaShown = 10
+// maxListedTopics is how many of those topics the table output names. JSON has all of them.
+const maxListedTopics = 10
 
-func (v *clusterView) showSingleReplicaTopics(b *strings.Builder) {
+func (v *clusterStatus) writeSingleReplicaTopics(b *strings.Builder) {
 	if len(v.SingleReplica) == 0 {
 		return
 	}
-	names := strings.Join(v.SingleReplica[:min(len(v.SingleReplica), singleReplicaShown)], ", ")
-	if more := len(v.SingleReplica) - singleReplicaShown; more > 0 {
+	names := strings.Join(v.SingleReplica[:min(len(v.SingleReplica), maxListedTopics)], ", ")
+	if more := len(v.SingleReplica) - maxListedTopics; more > 0 {
 		names += fmt.Sprintf(" and %d more", more)
 	}
 	fmt.Fprintf(b, "\ntopics with one replica, unavailable while its broker is down: %s\n", names)
-	fmt.Fprintf(b, "  add replicas: barnabas cluster reassign -r %d\n", v.replicasWanted)
+	fmt.Fprintf(b, "  add replicas: barnabas cluster reassign -r %d\n", v.suggestedReplicas)
 }

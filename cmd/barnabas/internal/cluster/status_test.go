@@ -1,4 +1,4 @@
-package main
+package cluster
 
 import (
 	"strings"
@@ -15,14 +15,14 @@ func TestShowCluster(t *testing.T) {
 	detail := func(n, leader int32, replicas, isr []int32) kadm.PartitionDetail {
 		return kadm.PartitionDetail{Topic: "orders", Partition: n, Leader: leader, Replicas: replicas, ISR: isr}
 	}
-	view := viewOfCluster(kadm.Metadata{
+	view := newClusterStatus(kadm.Metadata{
 		Cluster: "C", Controller: 1,
 		Brokers: kadm.BrokerDetails{{NodeID: 2, Host: "b", Port: 2, Rack: &rack}, {NodeID: 1, Host: "::1", Port: 1}},
 		Topics: kadm.TopicDetails{"orders": {Topic: "orders", Partitions: kadm.PartitionDetails{
 			0: detail(0, 1, []int32{1, 2}, []int32{1, 2}), 1: detail(1, 1, []int32{1, 2}, []int32{1}), 2: detail(2, -1, []int32{2, 3}, nil),
 		}}},
 	})
-	if view.isWell() {
+	if view.isHealthy() {
 		t.Error("that is called well")
 	}
 	view.brokers[1].Error = "cannot reach b:2"
@@ -42,7 +42,7 @@ orders[2]  none    2,3
 No replica that is there has all records of 1 partition. Bring back the disk on which they were,
 or go on without what is lost: barnabas cluster elect --unclean orders:2
 `
-	if got := view.show(false); got != want {
+	if got := view.format(false); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 	want = `{"cluster":"C","controller":1,"topics":1,"partitions":3,"leaderless_partitions":1,"under_replicated_partitions":2}
@@ -52,15 +52,15 @@ or go on without what is lost: barnabas cluster elect --unclean orders:2
 {"topic":"orders","partition":1,"leader":1,"replicas":[1,2],"isr":[1]}
 {"topic":"orders","partition":2,"leader":-1,"replicas":[2,3],"isr":[]}
 `
-	if got := view.show(true); got != want {
+	if got := view.format(true); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
-	alone := viewOfCluster(kadm.Metadata{Brokers: kadm.BrokerDetails{{NodeID: 1}}})
-	if !alone.isWell() {
+	alone := newClusterStatus(kadm.Metadata{Brokers: kadm.BrokerDetails{{NodeID: 1}}})
+	if !alone.isHealthy() {
 		t.Error("an empty cluster is not called well")
 	}
 	alone.brokers[0].Error = "gone"
-	if alone.isWell() {
+	if alone.isHealthy() {
 		t.Error("a cluster whose broker can't be reached is called well")
 	}
 }
@@ -73,7 +73,7 @@ func TestShowVoters(t *testing.T) {
 		{ReplicaId: 2, LogEndOffset: 5, LastFetchTimestamp: 9000},
 		{ReplicaId: 4, LogEndOffset: -1, LastFetchTimestamp: -1},
 	}}
-	view := &clusterView{Cluster: "C", Controller: 3, voters: viewOfVoters(&row)}
+	view := &clusterStatus{Cluster: "C", Controller: 3, voters: newVoterStatuses(&row)}
 	want := `
 VOTER  METADATA  BEHIND  STATE
 1      8         1       follows
@@ -81,30 +81,30 @@ VOTER  METADATA  BEHIND  STATE
 3      9         0       leads
 4      -         9       silent
 `
-	if got := view.show(false); !strings.Contains(got, want) || view.isWell() {
-		t.Errorf("well: %t\n%s", view.isWell(), got)
+	if got := view.format(false); !strings.Contains(got, want) || view.isHealthy() {
+		t.Errorf("well: %t\n%s", view.isHealthy(), got)
 	}
 	view.voters = view.voters[:1]
-	if !view.isWell() {
+	if !view.isHealthy() {
 		t.Error("a voter that is a little behind is no trouble")
 	}
 	view.quorumError = "nobody leads"
-	if got := view.show(false); !strings.Contains(got, "\nno controller: nobody leads\n") || view.isWell() {
-		t.Errorf("well: %t\n%s", view.isWell(), got)
+	if got := view.format(false); !strings.Contains(got, "\nno controller: nobody leads\n") || view.isHealthy() {
+		t.Errorf("well: %t\n%s", view.isHealthy(), got)
 	}
 }
 
 // TestShowTheOnlyVoter says what it means that several brokers depend on one.
 func TestShowTheOnlyVoter(t *testing.T) {
-	view := &clusterView{Controller: 1, brokers: []memberView{{Broker: 1}, {Broker: 2}}, voters: []voterView{{Voter: 1, State: voterLeads}}}
-	if got := view.show(false); !strings.Contains(got, "\nnode 1 is the only voter: while it is down, ") || !view.isWell() {
-		t.Errorf("well: %t\n%s", view.isWell(), got)
+	view := &clusterStatus{Controller: 1, brokers: []brokerStatus{{Broker: 1}, {Broker: 2}}, voters: []voterStatus{{Voter: 1, State: voterLeader}}}
+	if got := view.format(false); !strings.Contains(got, "\nnode 1 is the only voter: while it is down, ") || !view.isHealthy() {
+		t.Errorf("well: %t\n%s", view.isHealthy(), got)
 	}
-	if got := view.show(true); !strings.Contains(got, `{"voter":1,`) {
+	if got := view.format(true); !strings.Contains(got, `{"voter":1,`) {
 		t.Errorf("got\n%s", got)
 	}
 	view.brokers = view.brokers[:1]
-	if got := view.show(false); strings.Contains(got, "voter") {
+	if got := view.format(false); strings.Contains(got, "voter") {
 		t.Errorf("a broker of its own:\n%s", got)
 	}
 }
@@ -121,17 +121,17 @@ func TestShowThinTopics(t *testing.T) {
 			"__transaction_state": {Topic: "__transaction_state", Partitions: on(1, 2)},
 		},
 	}
-	view := viewOfCluster(m)
+	view := newClusterStatus(m)
 	want := "\n__consumer_offsets has partitions with 1 replica on 2 brokers, and groups depend on it: " +
 		"barnabas cluster reassign __consumer_offsets -r 2\n"
-	if got := view.show(false); strings.Count(got, "reassign __") != 1 || !strings.Contains(got, want) || !view.isWell() {
-		t.Errorf("well: %t\n%s", view.isWell(), got)
+	if got := view.format(false); strings.Count(got, "reassign __") != 1 || !strings.Contains(got, want) || !view.isHealthy() {
+		t.Errorf("well: %t\n%s", view.isHealthy(), got)
 	}
-	if got := view.show(true); !strings.Contains(got, `"thin_topics":[{"topic":"__consumer_offsets","replicas":1,"wanted":2}]`) {
+	if got := view.format(true); !strings.Contains(got, `"thin_topics":[{"topic":"__consumer_offsets","replicas":1,"wanted":2}]`) {
 		t.Errorf("got\n%s", got)
 	}
 	m.Brokers = m.Brokers[:1]
-	if got := viewOfCluster(m).show(false); strings.Contains(got, "reassign") {
+	if got := newClusterStatus(m).format(false); strings.Contains(got, "reassign") {
 		t.Errorf("one broker is all there is:\n%s", got)
 	}
 }
@@ -139,15 +139,15 @@ func TestShowThinTopics(t *testing.T) {
 // TestShowABrokerThatIsGone says since when.
 func TestShowABrokerThatIsGone(t *testing.T) {
 	on := []int32{1, 2, 3}
-	view := viewOfCluster(kadm.Metadata{
+	view := newClusterStatus(kadm.Metadata{
 		Brokers: kadm.BrokerDetails{{NodeID: 1}, {NodeID: 2}},
 		Topics:  kadm.TopicDetails{"t": {Topic: "t", Partitions: kadm.PartitionDetails{0: {Topic: "t", Leader: 1, Replicas: on, ISR: on[:2]}}}},
 	})
-	view.noteGone(&protocol.DescribeQuorumResponsePartitionData{
+	view.recordFencedBrokers(&protocol.DescribeQuorumResponsePartitionData{
 		CurrentVoters: []protocol.DescribeQuorumReplicaState{{ReplicaId: 1, LastFetchTimestamp: 5000}},
 		Observers:     []protocol.DescribeQuorumReplicaState{{ReplicaId: 3, LastFetchTimestamp: 2000}},
 	})
-	if got := view.show(false); !strings.Contains(got, "  gone since 1970-01-01T00:00:02Z\n") {
+	if got := view.format(false); !strings.Contains(got, "  gone since 1970-01-01T00:00:02Z\n") {
 		t.Errorf("got\n%s", got)
 	}
 }
@@ -160,12 +160,12 @@ func TestVoterOfFencedBrokerIsSilent(t *testing.T) {
 		{ReplicaId: 3, LastFetchTimestamp: 2000},
 		{ReplicaId: 4, LastFetchTimestamp: 4800},
 	}}
-	view := &clusterView{
-		voters:  viewOfVoters(row),
-		brokers: []memberView{{Broker: 1}, {Broker: 2}, {Broker: 3, Error: stateGone}, {Broker: 4, Error: stateGone}},
+	view := &clusterStatus{
+		voters:  newVoterStatuses(row),
+		brokers: []brokerStatus{{Broker: 1}, {Broker: 2}, {Broker: 3, Error: stateFenced}, {Broker: 4, Error: stateFenced}},
 	}
-	view.noteGone(row)
-	for i, want := range []string{voterLeads, voterFollows, voterSilent, voterFollows} {
+	view.recordFencedBrokers(row)
+	for i, want := range []string{voterLeader, voterFollower, voterUnresponsive, voterFollower} {
 		if got := view.voters[i].State; got != want {
 			t.Errorf("voter %d: got %s, want %s", i+1, got, want)
 		}
@@ -184,14 +184,14 @@ func TestShowSingleReplicaTopics(t *testing.T) {
 	for _, name := range "abcdefghijkl" {
 		add(string(name), 1)
 	}
-	view := viewOfCluster(m)
-	view.voters = []voterView{{Voter: 1}, {Voter: 2}, {Voter: 3}}
+	view := newClusterStatus(m)
+	view.voters = []voterStatus{{Voter: 1}, {Voter: 2}, {Voter: 3}}
 	want := ": a, b, c, d, e, f, g, h, i, j and 2 more\n  add replicas: barnabas cluster reassign -r 3\n"
-	if got := view.show(false); !strings.Contains(got, want) || !view.isWell() {
-		t.Errorf("healthy: %t\n%s", view.isWell(), got)
+	if got := view.format(false); !strings.Contains(got, want) || !view.isHealthy() {
+		t.Errorf("healthy: %t\n%s", view.isHealthy(), got)
 	}
 	want = `"single_replica_topics":["a","b","c","d","e","f","g","h","i","j","k","l"]`
-	if got := view.show(true); !strings.Contains(got, want) {
+	if got := view.format(true); !strings.Contains(got, want) {
 		t.Errorf("got\n%s", got)
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package cluster
 
 import (
 	"cmp"
@@ -8,50 +8,52 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/protocol"
 )
 
-// voterView is a node that takes part in electing the controller.
-type voterView struct {
+// voterStatus is a node that takes part in electing the controller.
+type voterStatus struct {
 	Voter  int32  `json:"voter"`
 	LogEnd int64  `json:"log_end"` // how far it has the metadata; -1: not known
-	Behind int64  `json:"behind"`
+	Lag    int64  `json:"behind"`
 	State  string `json:"state"` // leads, follows, silent
 
 	sinceFetch time.Duration // 0 if unknown
 }
 
 const (
-	voterLeads   = "leads"
-	voterFollows = "follows"
-	voterSilent  = "silent"
+	voterLeader       = "leads"
+	voterFollower     = "follows"
+	voterUnresponsive = "silent"
 )
 
-// voterPatience is how long a voter may not have fetched before it is called silent. One that has nothing to fetch asks again twice a second.
-const voterPatience = 5 * time.Second
+// voterFetchTimeout is how long a voter may not have fetched before it is called silent. One that has nothing to fetch asks again twice a second.
+const voterFetchTimeout = 5 * time.Second
 
-// askVoters has a broker ask the controller who votes. The metadata that clients get name any broker as the controller, so this is the way
+// describeQuorum has a broker ask the controller who votes. The metadata that clients get name any broker as the controller, so this is the way
 // to learn which it is. A cluster without the request, or which keeps the answer to itself, is taken at its word; one without a controller is in trouble.
-func (v *clusterView) askVoters(a *asker) {
-	if _, served := a.versions[protocol.KeyDescribeQuorum]; !served {
+func (v *clusterStatus) describeQuorum(a *client.Conn) {
+	if _, served := a.MaxVersions[protocol.KeyDescribeQuorum]; !served {
 		return
 	}
 	request := protocol.NewDescribeQuorumRequest()
 	request.Topics = []protocol.DescribeQuorumRequestTopicData{{
 		TopicName: "__cluster_metadata", Partitions: []protocol.DescribeQuorumRequestPartitionData{{}},
 	}}
-	message, err := a.ask(request)
+	message, err := a.Request(request)
 	if err != nil {
 		v.Controller, v.quorumError = -1, err.Error()
 		return
 	}
-	answer := message.(*protocol.DescribeQuorumResponse)
-	code := answer.ErrorCode
-	if code == protocol.ErrNone && len(answer.Topics) == 1 && len(answer.Topics[0].Partitions) == 1 {
-		row := &answer.Topics[0].Partitions[0]
+	response := message.(*protocol.DescribeQuorumResponse)
+	code := response.ErrorCode
+	if code == protocol.ErrNone && len(response.Topics) == 1 && len(response.Topics[0].Partitions) == 1 {
+		row := &response.Topics[0].Partitions[0]
 		if code = row.ErrorCode; code == protocol.ErrNone {
-			v.Controller, v.voters = row.LeaderId, viewOfVoters(row)
-			v.noteGone(row)
+			v.Controller, v.voters = row.LeaderId, newVoterStatuses(row)
+			v.recordFencedBrokers(row)
 		}
 	}
 	if code != protocol.ErrNone && code != protocol.ErrClusterAuthorizationFailed {
@@ -59,7 +61,7 @@ func (v *clusterView) askVoters(a *asker) {
 	}
 }
 
-func viewOfVoters(row *protocol.DescribeQuorumResponsePartitionData) (all []voterView) {
+func newVoterStatuses(row *protocol.DescribeQuorumResponsePartitionData) (all []voterStatus) {
 	end, now := int64(0), int64(0) // of the leader, which has always just fetched from itself
 	for _, r := range row.CurrentVoters {
 		if r.ReplicaId == row.LeaderId {
@@ -67,47 +69,47 @@ func viewOfVoters(row *protocol.DescribeQuorumResponsePartitionData) (all []vote
 		}
 	}
 	for _, r := range row.CurrentVoters {
-		view := voterView{Voter: r.ReplicaId, LogEnd: r.LogEndOffset, Behind: end - max(r.LogEndOffset, 0), State: voterFollows}
+		view := voterStatus{Voter: r.ReplicaId, LogEnd: r.LogEndOffset, Lag: end - max(r.LogEndOffset, 0), State: voterFollower}
 		if r.LastFetchTimestamp >= 0 {
 			view.sinceFetch = time.Duration(now-r.LastFetchTimestamp) * time.Millisecond
 		}
 		switch {
 		case r.ReplicaId == row.LeaderId:
-			view.State = voterLeads
-		case r.LogEndOffset < 0 || view.sinceFetch > voterPatience:
-			view.State = voterSilent
+			view.State = voterLeader
+		case r.LogEndOffset < 0 || view.sinceFetch > voterFetchTimeout:
+			view.State = voterUnresponsive
 		}
 		all = append(all, view)
 	}
-	slices.SortFunc(all, func(a, b voterView) int { return cmp.Compare(a.Voter, b.Voter) })
+	slices.SortFunc(all, func(a, b voterStatus) int { return cmp.Compare(a.Voter, b.Voter) })
 	return all
 }
 
-// votersAreWell says whether somebody leads the voters, and all others follow.
-func (v *clusterView) votersAreWell() bool {
-	return v.quorumError == "" && !slices.ContainsFunc(v.voters, func(x voterView) bool { return x.State == voterSilent })
+// isQuorumHealthy says whether somebody leads the voters, and all others follow.
+func (v *clusterStatus) isQuorumHealthy() bool {
+	return v.quorumError == "" && !slices.ContainsFunc(v.voters, func(x voterStatus) bool { return x.State == voterUnresponsive })
 }
 
-// hasOneForSeveral says whether several brokers depend on one voter.
-func (v *clusterView) hasOneForSeveral() bool { return len(v.voters) == 1 && len(v.brokers) > 1 }
+// dependsOnSingleVoter says whether several brokers depend on one voter.
+func (v *clusterStatus) dependsOnSingleVoter() bool { return len(v.voters) == 1 && len(v.brokers) > 1 }
 
-// votersMeant is how many voters a cluster has that can do without any one of them.
-const votersMeant = 3
+// recommendedVoters is how many voters a cluster has that can do without any one of them.
+const recommendedVoters = 3
 
-// nextVoters returns the brokers to add to the voters, so that the cluster can do without any one.
-func (v *clusterView) nextVoters() (ids []int32) {
+// suggestedVoters returns the brokers to add to the voters, so that the cluster can do without any one.
+func (v *clusterStatus) suggestedVoters() (ids []int32) {
 	for _, b := range v.brokers {
-		votes := slices.ContainsFunc(v.voters, func(x voterView) bool { return x.Voter == b.Broker })
-		if !votes && b.Error == "" && len(v.voters)+len(ids) < votersMeant {
+		votes := slices.ContainsFunc(v.voters, func(x voterStatus) bool { return x.Voter == b.Broker })
+		if !votes && b.Error == "" && len(v.voters)+len(ids) < recommendedVoters {
 			ids = append(ids, b.Broker)
 		}
 	}
 	return ids
 }
 
-// showSteps says what one node still carries alone, and which commands change that.
-func (v *clusterView) showSteps(b *strings.Builder) {
-	if len(v.brokers) < 2 || len(v.voters) == 0 || len(v.voters) >= votersMeant {
+// writeQuorumAdvice says what one node still carries alone, and which commands change that.
+func (v *clusterStatus) writeQuorumAdvice(b *strings.Builder) {
+	if len(v.brokers) < 2 || len(v.voters) == 0 || len(v.voters) >= recommendedVoters {
 		return
 	}
 	if len(v.voters) == 1 {
@@ -115,18 +117,18 @@ func (v *clusterView) showSteps(b *strings.Builder) {
 	} else {
 		fmt.Fprintf(b, "\nthere are 2 voters: while one of them is down, partitions whose leader fails have none, and nothing can be changed\n")
 	}
-	next := v.nextVoters()
+	next := v.suggestedVoters()
 	for _, id := range next {
 		fmt.Fprintf(b, "  have node %d vote too: barnabas cluster voter add %d\n", id, id)
 	}
-	if len(v.voters)+len(next) < votersMeant {
-		fmt.Fprintf(b, "  %d voters can do without one: start another node\n", votersMeant)
+	if len(v.voters)+len(next) < recommendedVoters {
+		fmt.Fprintf(b, "  %d voters can do without one: start another node\n", recommendedVoters)
 	}
 }
 
-// showVoters adds a table of them. A single one needs none: it is the broker above.
-func (v *clusterView) showVoters(b *strings.Builder) {
-	v.showSteps(b)
+// writeVoters adds a table of them. A single one needs none: it is the broker above.
+func (v *clusterStatus) writeVoters(b *strings.Builder) {
+	v.writeQuorumAdvice(b)
 	if v.quorumError != "" {
 		fmt.Fprintf(b, "\nno controller: %s\n", v.quorumError)
 	}
@@ -137,7 +139,7 @@ func (v *clusterView) showVoters(b *strings.Builder) {
 	table := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "VOTER\tMETADATA\tBEHIND\tSTATE")
 	for _, x := range v.voters {
-		fmt.Fprintf(table, "%d\t%s\t%d\t%s\n", x.Voter, numberOr(x.LogEnd, "-"), x.Behind, x.State)
+		fmt.Fprintf(table, "%d\t%s\t%d\t%s\n", x.Voter, cli.NumberOr(x.LogEnd, "-"), x.Lag, x.State)
 	}
 	_ = table.Flush()
 }

@@ -1,4 +1,4 @@
-package main
+package cluster
 
 import (
 	"fmt"
@@ -6,10 +6,12 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/protocol"
 )
 
-const clusterUnregisterHelp = `A broker that has stopped stays registered: new topics may get replicas on it, and its version limits
+const unregisterHelp = `A broker that has stopped stays registered: new topics may get replicas on it, and its version limits
 feature upgrades. This command removes the registration. To decommission broker 3:
 
   barnabas cluster reassign --drain 3    move its replicas to other brokers
@@ -21,35 +23,35 @@ The broker must be stopped. No data is deleted, and it registers again if it is 
 Exit codes: 0 unregistered, 1 the broker is running or not registered, or the request failed, 2 wrong usage.
 `
 
-func prepareClusterUnregister(p *program, flags *pflag.FlagSet) func() int {
-	var f clusterFlags
-	f.declare(p, flags)
-	return p.onNode("barnabas cluster unregister", &f, flags, func(a *asker, id int32) error {
-		return p.unregister(&f, a, id)
+func prepareUnregister(p *cli.Program, flags *pflag.FlagSet) func() int {
+	var f client.ClusterFlags
+	f.Register(p, flags)
+	return prepareNodeCommand(p, "barnabas cluster unregister", &f, flags, func(a *client.Conn, id int32) error {
+		return unregister(p, &f, a, id)
 	})
 }
 
 // unregister removes a stopped broker's registration, and names the steps that remain.
-func (p *program) unregister(f *clusterFlags, a *asker, id int32) error {
-	m, err := a.metadata(nil)
+func unregister(p *cli.Program, f *client.ClusterFlags, a *client.Conn, id int32) error {
+	m, err := a.Metadata(nil)
 	if err != nil {
 		return err
 	}
 	if slices.ContainsFunc(m.Brokers, func(b protocol.MetadataResponseBroker) bool { return b.NodeId == id }) {
 		return fmt.Errorf("broker %d is in service: stop it, and wait until barnabas cluster status no longer lists its address", id)
 	}
-	voters := &votersOf{program: p, flags: f, asker: a}
-	if err := voters.learn(); err != nil {
+	voters := &quorumAdmin{program: p, flags: f, conn: a}
+	if err := voters.refresh(); err != nil {
 		return err
 	}
-	message, err := a.ask(&protocol.UnregisterBrokerRequest{BrokerId: id})
+	message, err := a.Request(&protocol.UnregisterBrokerRequest{BrokerId: id})
 	if err != nil {
 		return err
 	}
 	if response := message.(*protocol.UnregisterBrokerResponse); response.ErrorCode != protocol.ErrNone {
-		return refusal(response.ErrorCode, response.ErrorMessage.Value)
+		return client.BrokerError(response.ErrorCode, response.ErrorMessage.Value)
 	}
-	p.say("broker %d is unregistered", id)
+	p.Logf("broker %d is unregistered", id)
 	replicas := 0
 	for _, topic := range m.Topics {
 		for _, partition := range topic.Partitions {
@@ -59,10 +61,10 @@ func (p *program) unregister(f *clusterFlags, a *asker, id int32) error {
 		}
 	}
 	if replicas > 0 {
-		p.say("it is still assigned %s: barnabas cluster reassign --drain %d", amount(replicas, "replica"), id)
+		p.Logf("it is still assigned %s: barnabas cluster reassign --drain %d", cli.Pluralize(replicas, "replica"), id)
 	}
-	if slices.Contains(voters.ids(), id) {
-		p.say("it is still a voter: barnabas cluster voter remove %d", id)
+	if slices.Contains(voters.voterIDs(), id) {
+		p.Logf("it is still a voter: barnabas cluster voter remove %d", id)
 	}
 	return nil
 }

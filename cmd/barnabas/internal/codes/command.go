@@ -1,4 +1,4 @@
-package main
+package codes
 
 import (
 	"fmt"
@@ -7,42 +7,42 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"barnabas/cmd/barnabas/internal/codes"
+	"barnabas/cmd/barnabas/internal/cli"
 )
 
-const explainHelp = `It explains one of Kafka's error codes: what it means, what usually causes it, and what to do. The code is given as its
+const help = `It explains one of Kafka's error codes: what it means, what usually causes it, and what to do. The code is given as its
 number or its name, as clients and logs show it. Without one, all are listed.
 
 Exit codes: 0 done, 2 there is no such code.
 `
 
-func prepareExplain(p *program, flags *pflag.FlagSet) func() int {
+func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas explain"
 	output := flags.String("output", "table", "table or json")
 	return func() int {
-		if err := oneOf("output", *output, "table", "json"); err != nil {
-			return p.misused(path, err)
+		if err := cli.OneOf("output", *output, "table", "json"); err != nil {
+			return p.FailUsage(path, err)
 		}
 		asJSON := *output == "json"
 		if flags.NArg() == 0 {
-			return p.print(showCodes(codes.All(), asJSON))
+			return p.Print(formatList(All(), asJSON))
 		}
 		var b strings.Builder
 		for i, word := range flags.Args() {
-			c, err := codes.Find(word)
+			c, err := Find(word)
 			if err != nil {
-				return p.misused(path, err)
+				return p.FailUsage(path, err)
 			}
 			if i > 0 && !asJSON {
 				b.WriteString("\n")
 			}
-			explainCode(&b, c, asJSON)
+			writeExplanation(&b, c, asJSON)
 		}
-		return p.print(b.String())
+		return p.Print(b.String())
 	}
 }
 
-func showCodes(all []codes.Code, asJSON bool) string {
+func formatList(all []Code, asJSON bool) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	if !asJSON {
@@ -50,7 +50,7 @@ func showCodes(all []codes.Code, asJSON bool) string {
 	}
 	for _, c := range all {
 		if asJSON {
-			writeJSON(&b, c)
+			cli.WriteJSON(&b, c)
 		} else {
 			fmt.Fprintf(table, "%d\t%s\t%s\n", c.Number, c.Name, c.Meaning)
 		}
@@ -59,9 +59,9 @@ func showCodes(all []codes.Code, asJSON bool) string {
 	return b.String()
 }
 
-func explainCode(b *strings.Builder, c codes.Code, asJSON bool) {
+func writeExplanation(b *strings.Builder, c Code, asJSON bool) {
 	if asJSON {
-		writeJSON(b, c)
+		cli.WriteJSON(b, c)
 		return
 	}
 	retries := "clients do not try again by themselves"
@@ -74,15 +74,15 @@ func explainCode(b *strings.Builder, c codes.Code, asJSON bool) {
 	}
 }
 
-// explainCommand returns the "explain" command.
-func explainCommand() *command {
-	return &command{
-		name:      "explain",
-		short:     "say what an error code means, and what to do",
-		usage:     "[CODE...] [flags]",
-		long:      explainHelp,
-		arguments: true,
-		negative:  true,
-		prepare:   prepareExplain,
+// Command returns the "explain" command.
+func Command() *cli.Command {
+	return &cli.Command{
+		Name:                "explain",
+		Short:               "say what an error code means, and what to do",
+		Usage:               "[CODE...] [flags]",
+		Long:                help,
+		AcceptsArgs:         true,
+		AcceptsNegativeArgs: true,
+		Prepare:             prepare,
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package configs
 
 import (
 	"errors"
@@ -7,24 +7,27 @@ import (
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 )
 
-// configChange is what the flags say about settings to change.
-type configChange struct {
+// AlterFlags is what the flags say about settings to change.
+type AlterFlags struct {
 	set, unset, appended, subtracted []string
-	dry                              bool
+	DryRun                           bool
 }
 
-func (c *configChange) declare(flags *pflag.FlagSet) {
+func (c *AlterFlags) Register(flags *pflag.FlagSet) {
 	flags.StringArrayVarP(&c.set, "set", "s", nil, "give a setting a value, `key=value`, may be repeated")
 	flags.StringArrayVar(&c.unset, "unset", nil, "take a setting away, so that the default holds: its `key`, may be repeated")
 	flags.StringArrayVar(&c.appended, "append", nil, "add to a setting that is a list, `key=value`")
 	flags.StringArrayVar(&c.subtracted, "subtract", nil, "take out of a setting that is a list, `key=value`")
-	flags.BoolVar(&c.dry, "dry-run", false, "ask whether it could be done, and change nothing")
+	flags.BoolVar(&c.DryRun, "dry-run", false, "ask whether it could be done, and change nothing")
 }
 
-// alterations reads the flags. known says what is wrong with a name.
-func (c *configChange) alterations(known func(name string) error) ([]kadm.AlterConfig, error) {
+// Parse reads the flags. known says what is wrong with a name.
+func (c *AlterFlags) Parse(checkName func(name string) error) ([]kadm.AlterConfig, error) {
 	var all []kadm.AlterConfig
 	for _, group := range []struct {
 		flag  string
@@ -38,17 +41,17 @@ func (c *configChange) alterations(known func(name string) error) ([]kadm.AlterC
 		for _, word := range group.words {
 			name, value, found := strings.Cut(word, "=")
 			if !found {
-				return nil, usagef("--%s %q is no setting; write key=value", group.flag, nameIn(word))
+				return nil, cli.Usagef("--%s %q is no setting; write key=value", group.flag, cli.RedactAfterName(word))
 			}
-			if err := known(name); err != nil {
+			if err := checkName(name); err != nil {
 				return nil, err
 			}
-			value = settingValue(name, value)
+			value = cli.NormalizeConfigValue(name, value)
 			all = append(all, kadm.AlterConfig{Op: group.op, Name: name, Value: &value})
 		}
 	}
 	for _, name := range c.unset {
-		if err := known(name); err != nil {
+		if err := checkName(name); err != nil {
 			return nil, err
 		}
 		all = append(all, kadm.AlterConfig{Op: kadm.DeleteConfig, Name: name})
@@ -56,103 +59,103 @@ func (c *configChange) alterations(known func(name string) error) ([]kadm.AlterC
 	return all, nil
 }
 
-// resource is a kind of thing that has settings.
-type resource int
+// ResourceType is a kind of thing that has settings.
+type ResourceType int
 
 const (
-	topicResource resource = iota
-	groupResource
-	brokerResource
+	TopicResource ResourceType = iota
+	GroupResource
+	BrokerResource
 )
 
-// alterConfigs changes the settings of topics, of groups, or of brokers (no name: of all of them).
-func (p *program) alterConfigs(path string, s *session, of resource, configs []kadm.AlterConfig, dry bool, names []string) int {
-	answer, err := requestAlteration(s, of, configs, dry, names)
+// Alter changes the settings of topics, of groups, or of brokers (no name: of all of them).
+func Alter(p *cli.Program, path string, s *client.Session, resourceType ResourceType, configs []kadm.AlterConfig, dryRun bool, names []string) int {
+	response, err := sendAlterRequest(s, resourceType, configs, dryRun, names)
 	if err != nil {
-		return p.failed(path, unserved(err, "IncrementalAlterConfigs"))
+		return p.Fail(path, client.ExplainUnsupported(err, "IncrementalAlterConfigs"))
 	}
-	kind := [...]string{"topic ", "group ", "broker "}[of]
-	code := exitDone
-	for _, row := range answer {
+	kind := [...]string{"topic ", "group ", "broker "}[resourceType]
+	code := cli.ExitOK
+	for _, row := range response {
 		name := kind + row.Name
 		if row.Name == "" {
 			name = "all brokers"
 		}
 		switch {
 		case row.Err != nil:
-			code = p.failed(path, fmt.Errorf("%s: %w", name, refusal(row.Err, row.ErrMessage)))
+			code = p.Fail(path, fmt.Errorf("%s: %w", name, client.BrokerError(row.Err, row.ErrMessage)))
 		case row.ErrMessage != "":
-			p.say("%s: %s", name, row.ErrMessage)
+			p.Logf("%s: %s", name, row.ErrMessage)
 		}
 	}
 	return code
 }
 
-func requestAlteration(s *session, of resource, configs []kadm.AlterConfig, dry bool, names []string) (kadm.AlterConfigsResponses, error) {
+func sendAlterRequest(s *client.Session, resourceType ResourceType, configs []kadm.AlterConfig, dryRun bool, names []string) (kadm.AlterConfigsResponses, error) {
 	switch {
-	case of == topicResource && dry:
-		return s.admin.ValidateAlterTopicConfigs(s.ctx, configs, names...)
-	case of == topicResource:
-		return s.admin.AlterTopicConfigs(s.ctx, configs, names...)
-	case of == groupResource:
-		return alterGroupConfigs(s, configs, dry, names)
+	case resourceType == TopicResource && dryRun:
+		return s.Admin.ValidateAlterTopicConfigs(s.Ctx, configs, names...)
+	case resourceType == TopicResource:
+		return s.Admin.AlterTopicConfigs(s.Ctx, configs, names...)
+	case resourceType == GroupResource:
+		return alterGroups(s, configs, dryRun, names)
 	}
-	ids, err := brokerIDs(names)
+	ids, err := parseBrokerIDs(names)
 	if err != nil {
 		return nil, err
 	}
-	if dry {
-		return s.admin.ValidateAlterBrokerConfigs(s.ctx, configs, ids...)
+	if dryRun {
+		return s.Admin.ValidateAlterBrokerConfigs(s.Ctx, configs, ids...)
 	}
-	return s.admin.AlterBrokerConfigs(s.ctx, configs, ids...)
+	return s.Admin.AlterBrokerConfigs(s.Ctx, configs, ids...)
 }
 
-const configAlterHelp = `It changes settings of topics (--topic), of groups (--group), of brokers (--broker), or of all brokers (--all-brokers), while they run.
+const alterHelp = `It changes settings of topics (--topic), of groups (--group), of brokers (--broker), or of all brokers (--all-brokers), while they run.
 A group need not be there yet.
 
 Exit codes: 0 all were changed, 1 at least one was not (stderr says which and why), 2 wrong usage.
 `
 
-func prepareConfigAlter(p *program, flags *pflag.FlagSet) func() int {
+func prepareAlter(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas config alter"
-	var f clusterFlags
-	var of resourceFlags
-	var change configChange
-	f.declareBrokers(p, flags)
-	of.declare(flags)
-	everyBroker := flags.Bool("all-brokers", false, "of all brokers")
-	change.declare(flags)
+	var f client.ClusterFlags
+	var resources resourceFlags
+	var change AlterFlags
+	f.RegisterConnection(p, flags)
+	resources.register(flags)
+	allBrokers := flags.Bool("all-brokers", false, "of all brokers")
+	change.Register(flags)
 	return func() int {
-		known := func(string) error { return nil } // the brokers know what they have
+		checkName := func(string) error { return nil } // the brokers know what they have
 		switch {
-		case len(of.topics) > 0:
-			known = knownTopicSetting
-		case len(of.groups) > 0:
-			known = knownGroupSetting
+		case len(resources.topics) > 0:
+			checkName = CheckTopicConfigName
+		case len(resources.groups) > 0:
+			checkName = checkGroupConfigName
 		}
-		configs, err := change.alterations(known)
-		if err = errors.Join(f.check(), of.check(), err); err != nil {
-			return p.misused(path, err)
+		configs, err := change.Parse(checkName)
+		if err = errors.Join(f.Load(), resources.validate(), err); err != nil {
+			return p.FailUsage(path, err)
 		}
-		switch named := len(of.topics) + len(of.groups) + len(of.brokers); {
-		case named == 0 && !*everyBroker:
-			return p.misused(path, usagef("say whose settings: --topic NAME, --group NAME, --broker N or --all-brokers"))
-		case named > 0 && *everyBroker:
-			return p.misused(path, usagef("--all-brokers goes alone"))
+		switch named := len(resources.topics) + len(resources.groups) + len(resources.brokers); {
+		case named == 0 && !*allBrokers:
+			return p.FailUsage(path, cli.Usagef("say whose settings: --topic NAME, --group NAME, --broker N or --all-brokers"))
+		case named > 0 && *allBrokers:
+			return p.FailUsage(path, cli.Usagef("--all-brokers goes alone"))
 		case len(configs) == 0:
-			return p.misused(path, usagef("say what to change: --set key=value or --unset key"))
+			return p.FailUsage(path, cli.Usagef("say what to change: --set key=value or --unset key"))
 		}
-		s, err := f.open()
+		s, err := f.OpenSession()
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
-		defer s.close()
+		defer s.Close()
 		switch {
-		case len(of.topics) > 0:
-			return p.alterConfigs(path, s, topicResource, configs, change.dry, of.topics)
-		case len(of.groups) > 0:
-			return p.alterConfigs(path, s, groupResource, configs, change.dry, of.groups)
+		case len(resources.topics) > 0:
+			return Alter(p, path, s, TopicResource, configs, change.DryRun, resources.topics)
+		case len(resources.groups) > 0:
+			return Alter(p, path, s, GroupResource, configs, change.DryRun, resources.groups)
 		}
-		return p.alterConfigs(path, s, brokerResource, configs, change.dry, of.brokers)
+		return Alter(p, path, s, BrokerResource, configs, change.DryRun, resources.brokers)
 	}
 }

@@ -1,10 +1,13 @@
-package main
+package configs
 
 import (
 	"fmt"
 	"strings"
 	"testing"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/cli/clitest"
+	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/core/config"
 )
 
@@ -18,7 +21,7 @@ func TestSettingsTakeTimesAsPeopleWriteThem(t *testing.T) {
 		{"retention.ms", "-1h", "-1h"},
 		{"log.dirs", "7d", "7d"},
 	} {
-		if got := settingValue(c.name, c.value); got != c.want {
+		if got := cli.NormalizeConfigValue(c.name, c.value); got != c.want {
 			t.Errorf("%s=%s: %s, want %s", c.name, c.value, got, c.want)
 		}
 	}
@@ -27,15 +30,15 @@ func TestSettingsTakeTimesAsPeopleWriteThem(t *testing.T) {
 			t.Errorf("%s is a time that settingValue does not know", row.Name)
 		}
 	}
-	p := newHarness(configCommand(configShowCommand()))
-	if p.guarded(strings.Fields("config show --given --set log.retention.ms=7d")); !strings.Contains(p.out.String(), " 604800000\n") {
-		t.Errorf("config show: %s%s", p.out.String(), p.talk.String())
+	p := clitest.New(Command(start.ShowConfigCommand()))
+	if p.Run(strings.Fields("config show --given --set log.retention.ms=7d")); !strings.Contains(p.Out.String(), " 604800000\n") {
+		t.Errorf("config show: %s%s", p.Out.String(), p.Err.String())
 	}
-	created, err := topicSettings([]string{"retention.ms=1h"})
+	created, err := ParseTopicConfigs([]string{"retention.ms=1h"})
 	if err != nil || *created["retention.ms"] != "3600000" {
 		t.Errorf("topic create: %v", err)
 	}
-	changed, err := (&configChange{set: []string{"retention.ms=1h"}}).alterations(knownTopicSetting)
+	changed, err := (&AlterFlags{set: []string{"retention.ms=1h"}}).Parse(CheckTopicConfigName)
 	if err != nil || fmt.Sprint(*changed[0].Value) != "3600000" {
 		t.Errorf("alter: %v", err)
 	}

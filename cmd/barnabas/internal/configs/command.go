@@ -1,42 +1,43 @@
-package main
+package configs
 
 import (
 	"fmt"
 	"strings"
 	"text/tabwriter"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
 )
 
-// configCommand returns the "config" command and its subcommands.
+// Command returns the "config" command and its subcommands.
 // show is "config show", which shares its flags with "start" and is implemented there.
-func configCommand(show *command) *command {
-	return &command{
-		name:  "config",
-		short: "show and change settings",
-		below: []*command{
+func Command(show *cli.Command) *cli.Command {
+	return &cli.Command{
+		Name:  "config",
+		Short: "show and change settings",
+		Subcommands: []*cli.Command{
 			show,
 			{
-				name:      "describe",
-				short:     "ask brokers for settings in force",
-				usage:     "[SETTING...] [flags]",
-				long:      configDescribeHelp,
-				arguments: true,
-				prepare:   prepareConfigDescribe,
+				Name:        "describe",
+				Short:       "ask brokers for settings in force",
+				Usage:       "[SETTING...] [flags]",
+				Long:        describeHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareDescribe,
 			},
 			{
-				name:    "alter",
-				short:   "change settings of topics, groups and running brokers",
-				usage:   "[flags]",
-				long:    configAlterHelp,
-				prepare: prepareConfigAlter,
+				Name:    "alter",
+				Short:   "change settings of topics, groups and running brokers",
+				Usage:   "[flags]",
+				Long:    alterHelp,
+				Prepare: prepareAlter,
 			},
 		},
 	}
 }
 
-// settingsHelp lists the table of settings.
-func settingsHelp() string {
+// Help lists the table of settings.
+func Help() string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "SETTING\tDEFAULT\tMEANING")

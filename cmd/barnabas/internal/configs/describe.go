@@ -1,4 +1,4 @@
-package main
+package configs
 
 import (
 	"errors"
@@ -13,10 +13,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/config"
 )
 
-const configDescribeHelp = `It asks brokers for the settings in force, of topics (--topic), of groups (--group), or of brokers (--broker; without any, of all brokers).
+const describeHelp = `It asks brokers for the settings in force, of topics (--topic), of groups (--group), or of brokers (--broker; without any, of all brokers).
 SOURCE says where a value comes from, in Kafka's words: DYNAMIC_TOPIC_CONFIG the topic was given it, STATIC_BROKER_CONFIG
 the broker was started with it, DEFAULT_CONFIG nobody said anything else. Words without a flag name single settings.
 
@@ -28,159 +30,159 @@ Exit codes: 0 done, 1 could not be asked, 2 wrong usage.
 // resourceFlags say whose settings are meant.
 type resourceFlags struct{ topics, groups, brokers []string }
 
-func (r *resourceFlags) declare(flags *pflag.FlagSet) {
+func (r *resourceFlags) register(flags *pflag.FlagSet) {
 	flags.StringSliceVarP(&r.topics, "topic", "t", nil, "of this `topic`, may be repeated")
 	flags.StringSliceVarP(&r.groups, "group", "g", nil, "of this `group`, may be repeated")
 	flags.StringSliceVar(&r.brokers, "broker", nil, "of this `broker`, by its number, may be repeated")
 }
 
-func (r *resourceFlags) check() error {
+func (r *resourceFlags) validate() error {
 	kinds := 0
 	for _, names := range [][]string{r.topics, r.groups, r.brokers} {
 		kinds += min(len(names), 1)
 	}
 	if kinds > 1 {
-		return usagef("--topic, --group and --broker do not go together: ask twice")
+		return cli.Usagef("--topic, --group and --broker do not go together: ask twice")
 	}
-	_, err := brokerIDs(r.brokers)
+	_, err := parseBrokerIDs(r.brokers)
 	return err
 }
 
-// brokerIDs reads the names of brokers, which are numbers.
-func brokerIDs(names []string) ([]int32, error) {
+// parseBrokerIDs reads the names of brokers, which are numbers.
+func parseBrokerIDs(names []string) ([]int32, error) {
 	var ids []int32
 	for _, name := range names {
 		n, err := strconv.ParseInt(name, 10, 32)
 		if err != nil || n < 0 {
-			return nil, usagef("%q is no broker: give its number, as barnabas cluster status shows it", name)
+			return nil, cli.Usagef("%q is no broker: give its number, as barnabas cluster status shows it", name)
 		}
 		ids = append(ids, int32(n))
 	}
 	return ids, nil
 }
 
-func prepareConfigDescribe(p *program, flags *pflag.FlagSet) func() int {
+func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas config describe"
-	var f clusterFlags
-	var of resourceFlags
-	f.declare(p, flags)
-	of.declare(flags)
+	var f client.ClusterFlags
+	var resources resourceFlags
+	f.Register(p, flags)
+	resources.register(flags)
 	given := flags.Bool("given", false, "only what is not a default")
 	return func() int {
-		if err := errors.Join(f.check(), of.check()); err != nil {
-			return p.misused(path, err)
+		if err := errors.Join(f.Load(), resources.validate()); err != nil {
+			return p.FailUsage(path, err)
 		}
-		s, err := f.open()
+		s, err := f.OpenSession()
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
-		defer s.close()
-		rows, err := describeConfigs(s, &of)
+		defer s.Close()
+		rows, err := describeConfigs(s, &resources)
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
-		if rows, err = pickSettings(rows, flags.Args(), *given); err != nil {
-			return p.failed(path, err)
+		if rows, err = filterConfigs(rows, flags.Args(), *given); err != nil {
+			return p.Fail(path, err)
 		}
-		return p.print(showSettings(rows, f.json()))
+		return p.Print(formatConfigs(rows, f.JSON()))
 	}
 }
 
-// settingRow is a setting in force.
-type settingRow struct {
-	Topic    string         `json:"topic,omitempty"`
-	Group    string         `json:"group,omitempty"`
-	Broker   string         `json:"broker,omitempty"`
-	Setting  string         `json:"setting"`
-	Value    *string        `json:"value"` // null: a secret, or none
-	Source   string         `json:"source"`
-	Synonyms []settingPlace `json:"synonyms"`
-	secret   bool
+// configEntry is a setting in force.
+type configEntry struct {
+	Topic     string          `json:"topic,omitempty"`
+	Group     string          `json:"group,omitempty"`
+	Broker    string          `json:"broker,omitempty"`
+	Name      string          `json:"setting"`
+	Value     *string         `json:"value"` // null: a secret, or none
+	Source    string          `json:"source"`
+	Synonyms  []configSynonym `json:"synonyms"`
+	sensitive bool
 }
 
-// settingPlace is one of the places a value could come from.
-type settingPlace struct {
-	Setting string  `json:"setting"`
-	Value   *string `json:"value"`
-	Source  string  `json:"source"`
+// configSynonym is one of the places a value could come from.
+type configSynonym struct {
+	Name   string  `json:"setting"`
+	Value  *string `json:"value"`
+	Source string  `json:"source"`
 }
 
-func describeConfigs(s *session, of *resourceFlags) ([]settingRow, error) {
-	var answer kadm.ResourceConfigs
+func describeConfigs(s *client.Session, resources *resourceFlags) ([]configEntry, error) {
+	var response kadm.ResourceConfigs
 	var err error
 	switch {
-	case len(of.topics) > 0:
-		answer, err = s.admin.DescribeTopicConfigs(s.ctx, of.topics...)
-	case len(of.groups) > 0:
-		answer, err = describeGroupConfigs(s, of.groups)
+	case len(resources.topics) > 0:
+		response, err = s.Admin.DescribeTopicConfigs(s.Ctx, resources.topics...)
+	case len(resources.groups) > 0:
+		response, err = DescribeGroups(s, resources.groups)
 	default:
-		ids, _ := brokerIDs(of.brokers)
+		ids, _ := parseBrokerIDs(resources.brokers)
 		if len(ids) == 0 {
-			brokers, err := s.admin.ListBrokers(s.ctx)
+			brokers, err := s.Admin.ListBrokers(s.Ctx)
 			if err != nil {
 				return nil, err
 			}
 			ids = brokers.NodeIDs()
 		}
-		answer, err = s.admin.DescribeBrokerConfigs(s.ctx, ids...)
+		response, err = s.Admin.DescribeBrokerConfigs(s.Ctx, ids...)
 	}
 	if err != nil {
-		return nil, unknownBroker(err)
+		return nil, client.ExplainUnknownBroker(err)
 	}
-	slices.SortFunc(answer, func(a, b kadm.ResourceConfig) int { return strings.Compare(a.Name, b.Name) })
-	var rows []settingRow
-	for i := range answer {
-		if answer[i].Err != nil {
-			return nil, fmt.Errorf("%s: %w", answer[i].Name, refusal(answer[i].Err, answer[i].ErrMessage))
+	slices.SortFunc(response, func(a, b kadm.ResourceConfig) int { return strings.Compare(a.Name, b.Name) })
+	var rows []configEntry
+	for i := range response {
+		if response[i].Err != nil {
+			return nil, fmt.Errorf("%s: %w", response[i].Name, client.BrokerError(response[i].Err, response[i].ErrMessage))
 		}
-		rows = append(rows, settingRows(&answer[i], of)...)
+		rows = append(rows, configEntries(&response[i], resources)...)
 	}
 	return rows, nil
 }
 
-func settingRows(told *kadm.ResourceConfig, of *resourceFlags) []settingRow {
-	var rows []settingRow
-	for _, c := range told.Configs {
-		row := settingRow{Setting: c.Key, Value: c.Value, Source: c.Source.String(), Synonyms: []settingPlace{}, secret: c.Sensitive}
+func configEntries(described *kadm.ResourceConfig, resources *resourceFlags) []configEntry {
+	var rows []configEntry
+	for _, c := range described.Configs {
+		row := configEntry{Name: c.Key, Value: c.Value, Source: c.Source.String(), Synonyms: []configSynonym{}, sensitive: c.Sensitive}
 		switch {
-		case len(of.topics) > 0:
-			row.Topic = told.Name
-		case len(of.groups) > 0:
-			row.Group = told.Name
+		case len(resources.topics) > 0:
+			row.Topic = described.Name
+		case len(resources.groups) > 0:
+			row.Group = described.Name
 		default:
-			row.Broker = told.Name
+			row.Broker = described.Name
 		}
 		for _, synonym := range c.Synonyms {
-			row.Synonyms = append(row.Synonyms, settingPlace{synonym.Key, synonym.Value, synonym.Source.String()})
+			row.Synonyms = append(row.Synonyms, configSynonym{synonym.Key, synonym.Value, synonym.Source.String()})
 		}
 		rows = append(rows, row)
 	}
-	slices.SortStableFunc(rows, func(a, b settingRow) int { return strings.Compare(a.Setting, b.Setting) })
+	slices.SortStableFunc(rows, func(a, b configEntry) int { return strings.Compare(a.Name, b.Name) })
 	return rows
 }
 
-// pickSettings leaves the settings of these names, and of these what is given. A name that nothing has is an error.
-func pickSettings(rows []settingRow, names []string, given bool) ([]settingRow, error) {
-	there := make(map[string]bool)
+// filterConfigs leaves the settings of these names, and of these what is given. A name that nothing has is an error.
+func filterConfigs(rows []configEntry, names []string, given bool) ([]configEntry, error) {
+	existing := make(map[string]bool)
 	for _, row := range rows {
-		there[row.Setting] = true
+		existing[row.Name] = true
 	}
 	for _, name := range names {
-		if !there[name] && len(there) > 0 {
-			return nil, fmt.Errorf("there is no setting %s%s", name, config.Hint(name, slices.Sorted(maps.Keys(there))))
+		if !existing[name] && len(existing) > 0 {
+			return nil, fmt.Errorf("there is no setting %s%s", name, config.Hint(name, slices.Sorted(maps.Keys(existing))))
 		}
 	}
-	return slices.DeleteFunc(rows, func(row settingRow) bool {
-		return len(names) > 0 && !slices.Contains(names, row.Setting) ||
+	return slices.DeleteFunc(rows, func(row configEntry) bool {
+		return len(names) > 0 && !slices.Contains(names, row.Name) ||
 			given && row.Source == kmsg.ConfigSourceDefaultConfig.String()
 	}), nil
 }
 
-func showSettings(rows []settingRow, asJSON bool) string {
+func formatConfigs(rows []configEntry, asJSON bool) string {
 	var b strings.Builder
 	if asJSON {
 		for _, row := range rows {
-			writeJSON(&b, row)
+			cli.WriteJSON(&b, row)
 		}
 		return b.String()
 	}
@@ -196,13 +198,13 @@ func showSettings(rows []settingRow, asJSON bool) string {
 	for _, row := range rows {
 		value := "-"
 		switch {
-		case row.secret:
+		case row.sensitive:
 			value = "[hidden]"
 		case row.Value != nil:
 			value = *row.Value
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n",
-			escapeControls(row.Topic+row.Group+row.Broker), escapeControls(row.Setting), escapeControls(value), row.Source)
+			cli.EscapeControls(row.Topic+row.Group+row.Broker), cli.EscapeControls(row.Name), cli.EscapeControls(value), row.Source)
 	}
 	_ = table.Flush()
 	return b.String()

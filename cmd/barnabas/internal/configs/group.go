@@ -1,4 +1,4 @@
-package main
+package configs
 
 import (
 	"fmt"
@@ -8,13 +8,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/config"
 )
 
 // The client's own calls know settings of topics and of brokers. Those of groups are asked for here, with the same answers.
 
-// describeGroupConfigs asks for the settings of groups.
-func describeGroupConfigs(s *session, groups []string) (kadm.ResourceConfigs, error) {
+// DescribeGroups asks for the settings of groups.
+func DescribeGroups(s *client.Session, groups []string) (kadm.ResourceConfigs, error) {
 	m := kmsg.NewPtrDescribeConfigsRequest()
 	m.IncludeSynonyms = true
 	for _, group := range groups {
@@ -22,13 +24,13 @@ func describeGroupConfigs(s *session, groups []string) (kadm.ResourceConfigs, er
 		resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeGroupConfig, group
 		m.Resources = append(m.Resources, resource)
 	}
-	answer, err := m.RequestWith(s.ctx, s.Client)
+	response, err := m.RequestWith(s.Ctx, s.Client)
 	if err != nil {
 		return nil, err
 	}
 	var all kadm.ResourceConfigs
-	for _, r := range answer.Resources {
-		of := kadm.ResourceConfig{Name: r.ResourceName, Err: kerr.ErrorForCode(r.ErrorCode), ErrMessage: orNothing(r.ErrorMessage)}
+	for _, r := range response.Resources {
+		of := kadm.ResourceConfig{Name: r.ResourceName, Err: kerr.ErrorForCode(r.ErrorCode), ErrMessage: client.StringOrEmpty(r.ErrorMessage)}
 		for _, c := range r.Configs {
 			row := kadm.Config{Key: c.Name, Value: c.Value, Sensitive: c.IsSensitive, Source: c.Source}
 			for _, synonym := range c.ConfigSynonyms {
@@ -41,10 +43,10 @@ func describeGroupConfigs(s *session, groups []string) (kadm.ResourceConfigs, er
 	return all, nil
 }
 
-// alterGroupConfigs changes the settings of groups.
-func alterGroupConfigs(s *session, configs []kadm.AlterConfig, dry bool, groups []string) (kadm.AlterConfigsResponses, error) {
+// alterGroups changes the settings of groups.
+func alterGroups(s *client.Session, configs []kadm.AlterConfig, dryRun bool, groups []string) (kadm.AlterConfigsResponses, error) {
 	m := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	m.ValidateOnly = dry
+	m.ValidateOnly = dryRun
 	for _, group := range groups {
 		resource := kmsg.NewIncrementalAlterConfigsRequestResource()
 		resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeGroupConfig, group
@@ -55,20 +57,20 @@ func alterGroupConfigs(s *session, configs []kadm.AlterConfig, dry bool, groups 
 		}
 		m.Resources = append(m.Resources, resource)
 	}
-	answer, err := m.RequestWith(s.ctx, s.Client)
+	response, err := m.RequestWith(s.Ctx, s.Client)
 	if err != nil {
 		return nil, err
 	}
 	var all kadm.AlterConfigsResponses
-	for _, r := range answer.Resources {
+	for _, r := range response.Resources {
 		all = append(all, kadm.AlterConfigsResponse{
-			Name: r.ResourceName, Err: kerr.ErrorForCode(r.ErrorCode), ErrMessage: orNothing(r.ErrorMessage),
+			Name: r.ResourceName, Err: kerr.ErrorForCode(r.ErrorCode), ErrMessage: client.StringOrEmpty(r.ErrorMessage),
 		})
 	}
 	return all, nil
 }
 
-func knownGroupSetting(name string) error {
+func checkGroupConfigName(name string) error {
 	var all []string
 	for _, row := range config.GroupRows() {
 		if row.Name == name {
@@ -80,26 +82,26 @@ func knownGroupSetting(name string) error {
 	if slices.Contains(all, "consumer."+name) { // as a member's own setting is called
 		hint = "; the nearest is consumer." + name
 	}
-	return usagef("there is no setting of groups %s%s", name, hint)
+	return cli.Usagef("there is no setting of groups %s%s", name, hint)
 }
 
 // Members of a share group take records of the same partitions, as from a queue. A record is done when it was printed.
 
-const startOfShares = "share.auto.offset.reset"
+const ShareAutoOffsetReset = "share.auto.offset.reset"
 
-// setStartOfShares has a share group begin there; "": where groups without that setting begin.
-func (s *session) setStartOfShares(group, start string) error {
-	change := kadm.AlterConfig{Op: kadm.SetConfig, Name: startOfShares, Value: &start}
+// SetShareAutoOffsetReset has a share group begin there; "": where groups without that setting begin.
+func SetShareAutoOffsetReset(s *client.Session, group, start string) error {
+	change := kadm.AlterConfig{Op: kadm.SetConfig, Name: ShareAutoOffsetReset, Value: &start}
 	if start == "" {
-		change = kadm.AlterConfig{Op: kadm.DeleteConfig, Name: startOfShares}
+		change = kadm.AlterConfig{Op: kadm.DeleteConfig, Name: ShareAutoOffsetReset}
 	}
-	answers, err := alterGroupConfigs(s, []kadm.AlterConfig{change}, false, []string{group})
+	responses, err := alterGroups(s, []kadm.AlterConfig{change}, false, []string{group})
 	if err != nil {
 		return err
 	}
-	for _, answer := range answers {
-		if answer.Err != nil {
-			return fmt.Errorf("%s of group %s: %w", startOfShares, group, refusal(answer.Err, answer.ErrMessage))
+	for _, response := range responses {
+		if response.Err != nil {
+			return fmt.Errorf("%s of group %s: %w", ShareAutoOffsetReset, group, client.BrokerError(response.Err, response.ErrMessage))
 		}
 	}
 	return nil

@@ -1,29 +1,30 @@
-package main
+package configs
 
 import (
 	"strings"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
 )
 
-// topicSettings reads --config flags and checks the names: a broker's answer comes later and knows no nearest match.
-func topicSettings(words []string) (map[string]*string, error) {
+// ParseTopicConfigs reads --config flags and checks the names: a broker's answer comes later and knows no nearest match.
+func ParseTopicConfigs(words []string) (map[string]*string, error) {
 	settings := make(map[string]*string)
 	for _, word := range words {
 		name, value, found := strings.Cut(word, "=")
 		if !found {
-			return nil, usagef("%q is no setting; write key=value", nameIn(word))
+			return nil, cli.Usagef("%q is no setting; write key=value", cli.RedactAfterName(word))
 		}
-		if err := knownTopicSetting(name); err != nil {
+		if err := CheckTopicConfigName(name); err != nil {
 			return nil, err
 		}
-		value = settingValue(name, value)
+		value = cli.NormalizeConfigValue(name, value)
 		settings[name] = &value
 	}
 	return settings, nil
 }
 
-func knownTopicSetting(name string) error {
+func CheckTopicConfigName(name string) error {
 	if _, found := config.FindTopic(name); found {
 		return nil
 	}
@@ -31,5 +32,5 @@ func knownTopicSetting(name string) error {
 	for _, row := range config.TopicRows() {
 		all = append(all, row.Name)
 	}
-	return usagef("there is no topic setting %s%s", name, config.Hint(name, all))
+	return cli.Usagef("there is no topic setting %s%s", name, config.Hint(name, all))
 }

@@ -1,24 +1,26 @@
-package main
+package doctor
 
-// doctorCommand returns the "doctor" command.
-func doctorCommand() *command {
-	return &command{
-		name:    "doctor",
-		short:   "say what state a data folder is in, and what a start would do",
-		usage:   "[flags]",
-		long:    doctorHelp,
-		prepare: prepareDoctor,
+import "barnabas/cmd/barnabas/internal/cli"
+
+// Command returns the "doctor" command.
+func Command() *cli.Command {
+	return &cli.Command{
+		Name:    "doctor",
+		Short:   "say what state a data folder is in, and what a start would do",
+		Usage:   "[flags]",
+		Long:    doctorHelp,
+		Prepare: prepareDoctor,
 	}
 }
 
-// dumpLogCommand returns the "dump-log" command.
-func dumpLogCommand() *command {
-	return &command{
-		name:      "dump-log",
-		short:     "show what a file of a data folder holds, and check it",
-		usage:     "FILE... [flags]",
-		long:      dumpLogHelp,
-		arguments: true,
-		prepare:   prepareDumpLog,
+// DumpLogCommand returns the "dump-log" command.
+func DumpLogCommand() *cli.Command {
+	return &cli.Command{
+		Name:        "dump-log",
+		Short:       "show what a file of a data folder holds, and check it",
+		Usage:       "FILE... [flags]",
+		Long:        dumpLogHelp,
+		AcceptsArgs: true,
+		Prepare:     prepareDumpLog,
 	}
 }

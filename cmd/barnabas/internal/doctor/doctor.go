@@ -1,4 +1,4 @@
-package main
+package doctor
 
 import (
 	"errors"
@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/core"
 	"barnabas/core/config"
 	"barnabas/core/env"
@@ -32,67 +34,67 @@ would be refused.
 
 // doctorFlags are what barnabas doctor is given.
 type doctorFlags struct {
-	data   string
-	output string
-	deep   bool
+	dataDir string
+	output  string
+	deep    bool
 }
 
 const doctorPath = "barnabas doctor"
 
-func prepareDoctor(p *program, flags *pflag.FlagSet) func() int {
+func prepareDoctor(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f doctorFlags
-	flags.StringVar(&f.data, "data", config.DefaultFolder, "the data `folder`")
+	flags.StringVar(&f.dataDir, "data", config.DefaultFolder, "the data `folder`")
 	flags.BoolVar(&f.deep, "deep", false, "check every batch in the files of partitions")
 	flags.StringVar(&f.output, "output", "table", "table or json")
 	return func() int {
-		if err := oneOf("output", f.output, "table", "json"); err != nil {
-			return p.misused(doctorPath, err)
+		if err := cli.OneOf("output", f.output, "table", "json"); err != nil {
+			return p.FailUsage(doctorPath, err)
 		}
-		return p.doctor(f)
+		return runDoctor(p, f)
 	}
 }
 
-func (p *program) doctor(f doctorFlags) int {
-	if c, err := readClusterFolder(f.data); err == nil {
-		return p.failed(doctorPath, fmt.Errorf("%s holds a cluster of %d brokers, each with a folder of its own: look at one after the other, as --data %s",
-			f.data, c.brokers, c.ofBroker(1)))
+func runDoctor(p *cli.Program, f doctorFlags) int {
+	if c, err := start.ReadClusterDir(f.dataDir); err == nil {
+		return p.Fail(doctorPath, fmt.Errorf("%s holds a cluster of %d brokers, each with a folder of its own: look at one after the other, as --data %s",
+			f.dataDir, c.Brokers, c.BrokerDir(1)))
 	}
-	d := &doctor{folder: f.data, deep: f.deep}
+	d := &doctor{dir: f.dataDir, deep: f.deep}
 	if err := d.examine(); err != nil {
-		return p.failed(doctorPath, err)
+		return p.Fail(doctorPath, err)
 	}
-	show := showItem
+	show := writeItem
 	if f.output == "json" {
-		show = showItemJSON
+		show = writeItemJSON
 	}
 	var text strings.Builder
 	for _, i := range d.items {
 		_ = show(&text, i)
 	}
-	switch code := p.print(text.String()); {
-	case code != exitDone:
+	switch code := p.Print(text.String()); {
+	case code != cli.ExitOK:
 		return code
-	case d.wrong > 0, d.inUse:
-		return exitViolation
+	case d.problems > 0, d.inUse:
+		return cli.ExitViolation
 	}
-	return exitDone
+	return cli.ExitOK
 }
 
 // doctor is one folder being looked at.
 type doctor struct {
-	folder string
-	deep   bool
-	items  []storage.Item
-	wrong  int  // how many items are damaged
-	inUse  bool // by a broker that runs, so that nothing was looked at
+	dir      string
+	deep     bool
+	items    []storage.Item
+	problems int  // how many items are damaged
+	inUse    bool // by a broker that runs, so that nothing was looked at
 }
 
-// tell notes something to say. wrong is "" or what is damaged.
-func (d *doctor) tell(kind, wrong string, fields ...storage.Field) {
-	if wrong != "" {
-		d.wrong++
+// addItem notes something to say. wrong is "" or what is damaged.
+func (d *doctor) addItem(kind, problem string, fields ...storage.Field) {
+	if problem != "" {
+		d.problems++
 	}
-	d.items = append(d.items, storage.Item{Kind: kind, Wrong: wrong, Fields: fields})
+	d.items = append(d.items, storage.Item{Kind: kind, Wrong: problem, Fields: fields})
 }
 
 // field makes one of a name and a value.
@@ -100,102 +102,102 @@ func field(name string, value any) storage.Field { return storage.Field{Name: na
 
 // examine looks at everything. Errors: the folder can't be looked at.
 func (d *doctor) examine() error {
-	info, err := os.Stat(d.folder)
+	info, err := os.Stat(d.dir)
 	if err != nil {
 		return fmt.Errorf("%w: name the data folder with --data", err)
 	}
 	if !info.IsDir() {
-		return fmt.Errorf("%s is no folder: name the data folder with --data", d.folder)
+		return fmt.Errorf("%s is no folder: name the data folder with --data", d.dir)
 	}
-	seen, err := disk.Look(d.folder)
+	seen, err := disk.Look(d.dir)
 	if err != nil {
 		return err
 	}
-	d.place(seen)
-	d.rights()
+	d.reportFileSystem(seen)
+	d.checkPermissions()
 	if seen.Locked != nil {
 		d.inUse = true
-		d.tell("lock", "", field("is", "in use: "+seen.Locked.Error()))
-		d.verdict("be refused: " + seen.Locked.Error() + "; stop it, then look again: what is in the folder changes meanwhile")
+		d.addItem("lock", "", field("is", "in use: "+seen.Locked.Error()))
+		d.addVerdict("be refused: " + seen.Locked.Error() + "; stop it, then look again: what is in the folder changes meanwhile")
 		return nil
 	}
-	d.tell("lock", "", field("is", "free"))
-	if err := d.properties(); err != nil {
+	d.addItem("lock", "", field("is", "free"))
+	if err := d.checkMetaProperties(); err != nil {
 		return err
 	}
-	if err := d.checkpoints(); err != nil {
+	if err := d.checkCheckpoints(); err != nil {
 		return err
 	}
-	found, err := d.recover()
+	found, err := d.dryRunRecovery()
 	switch {
 	case errors.Is(err, fs.ErrPermission):
 		return err
 	case err != nil:
-		d.tell("recovery", err.Error())
-		d.verdict("be refused: " + err.Error())
+		d.addItem("recovery", err.Error())
+		d.addVerdict("be refused: " + err.Error())
 		return nil
 	}
-	return d.report(found)
+	return d.reportRecovery(found)
 }
 
-// place says what the folder is on.
-func (d *doctor) place(seen disk.Seen) {
-	promise := "what is synced survives a power loss"
+// reportFileSystem says what the folder is on.
+func (d *doctor) reportFileSystem(seen disk.Seen) {
+	guarantee := "what is synced survives a power loss"
 	if !seen.Durable {
-		promise = "nothing survives a power loss, since it is in memory"
+		guarantee = "nothing survives a power loss, since it is in memory"
 	}
-	d.tell("folder", "", field("path", d.folder), field("file system", seen.FileSystem), field("free bytes", seen.FreeBytes),
-		field("promise", promise))
+	d.addItem("folder", "", field("path", d.dir), field("file system", seen.FileSystem), field("free bytes", seen.FreeBytes),
+		field("promise", guarantee))
 }
 
-// verdict is the last line.
-func (d *doctor) verdict(would string) {
+// addVerdict is the last line.
+func (d *doctor) addVerdict(would string) {
 	d.items = append(d.items, storage.Item{Kind: "verdict", Fields: []storage.Field{field("a start would:", would)}})
 }
 
-// recovered is what the start's own recovery made of the folder.
-type recovered struct {
+// recoveryResult is what the start's own recovery made of the folder.
+type recoveryResult struct {
 	*storage.Directory
 	report          storage.Report
-	said            []string // to the operator
+	logLines        []string // to the operator
 	batches, bytes  int64    // that are good, when all were read
-	ofBatches       error    // why they could not all be read
+	batchesErr      error    // why they could not all be read
 	segmentsMissing int
 }
 
-// errLooked ends the host when all is done.
-var errLooked = errors.New("looked")
+// errDone ends the host when all is done.
+var errDone = errors.New("looked")
 
-// recover runs the start's recovery on the folder, in memory. Errors: why a start would be refused.
-func (d *doctor) recover() (*recovered, error) {
-	pairs := []config.Pair{flagPair("--data", "log.dirs", d.folder)}
-	if m, err := d.identity(); err == nil {
-		pairs = append(pairs, flagPair("--data", "node.id", fmt.Sprint(m)))
+// dryRunRecovery runs the start's recovery on the folder, in memory. Errors: why a start would be refused.
+func (d *doctor) dryRunRecovery() (*recoveryResult, error) {
+	pairs := []config.Pair{start.FlagPair("--data", "log.dirs", d.dir)}
+	if m, err := d.nodeID(); err == nil {
+		pairs = append(pairs, start.FlagPair("--data", "node.id", fmt.Sprint(m)))
 	}
 	settings, _, err := config.Parse(pairs)
 	if err != nil {
 		return nil, err
 	}
-	found := &recovered{}
-	h := host.New(host.Options{Say: func(line string) { found.said = append(found.said, line) }})
-	e := h.Env(newOverlay(h), nil)
+	found := &recoveryResult{}
+	h := host.New(host.Options{Say: func(line string) { found.logLines = append(found.logLines, line) }})
+	e := h.Env(newOverlayDisk(h), nil)
 	var opened error
 	h.Loop().Go("doctor", func(t *task.Task) {
-		opened = d.open(t, e, core.StorageOptions(core.Options{Settings: settings, Folder: d.folder}), found)
-		h.Fail(errLooked)
+		opened = d.openStorage(t, e, core.StorageOptions(core.Options{Settings: settings, Folder: d.dir}), found)
+		h.Fail(errDone)
 	})
-	if err := h.Run(nil); !errors.Is(err, errLooked) {
+	if err := h.Run(nil); !errors.Is(err, errDone) {
 		return nil, err
 	}
 	return found, opened
 }
 
-func (d *doctor) open(t *task.Task, e env.Env, o storage.Options, found *recovered) (err error) {
+func (d *doctor) openStorage(t *task.Task, e env.Env, o storage.Options, found *recoveryResult) (err error) {
 	if found.Directory, err = storage.Open(t, e, o); err != nil {
 		return err
 	}
 	if d.deep {
-		found.batches, found.bytes, found.ofBatches = found.Examine(t)
+		found.batches, found.bytes, found.batchesErr = found.Examine(t)
 	}
 	found.report = found.Report()
 	return nil

@@ -1,4 +1,4 @@
-package main
+package doctor
 
 import (
 	"errors"
@@ -10,12 +10,13 @@ import (
 	"slices"
 	"strings"
 
+	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/core/storage"
 )
 
-// look looks at one file of the folder as dump-log does, and returns its items of a kind.
-func (d *doctor) look(name, kind string) ([]storage.Item, error) {
-	file, err := openInspected(filepath.Join(d.folder, name))
+// inspectFile looks at one file of the folder as dump-log does, and returns its items of a kind.
+func (d *doctor) inspectFile(name, kind string) ([]storage.Item, error) {
+	file, err := openInspected(filepath.Join(d.dir, name))
 	if err != nil {
 		return nil, err
 	}
@@ -30,8 +31,8 @@ func (d *doctor) look(name, kind string) ([]storage.Item, error) {
 	return items, err
 }
 
-// value returns the value of an item's field, or nil.
-func value(i storage.Item, name string) any {
+// fieldValue returns the value of an item's field, or nil.
+func fieldValue(i storage.Item, name string) any {
 	for _, f := range i.Fields {
 		if f.Name == name {
 			return f.Value
@@ -42,39 +43,39 @@ func value(i storage.Item, name string) any {
 
 const propertiesFile = "meta.properties"
 
-// identity returns the number of the node that the folder is.
-func (d *doctor) identity() (any, error) {
-	items, err := d.look(propertiesFile, "properties")
+// nodeID returns the number of the node that the folder is.
+func (d *doctor) nodeID() (any, error) {
+	items, err := d.inspectFile(propertiesFile, "properties")
 	if err != nil || len(items) == 0 || items[0].Wrong != "" {
 		return nil, errors.Join(errors.New("the folder says no node"), err)
 	}
-	return value(items[0], "node"), nil
+	return fieldValue(items[0], "node"), nil
 }
 
-// properties says whose folder it is.
-func (d *doctor) properties() error {
-	items, err := d.look(propertiesFile, "properties")
+// checkMetaProperties says whose folder it is.
+func (d *doctor) checkMetaProperties() error {
+	items, err := d.inspectFile(propertiesFile, "properties")
 	if errors.Is(err, fs.ErrNotExist) {
-		d.tell("identity", "", field("is", "none: no broker was started on this folder"))
+		d.addItem("identity", "", field("is", "none: no broker was started on this folder"))
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	for _, i := range items {
-		d.tell("identity", i.Wrong, i.Fields...)
+		d.addItem("identity", i.Wrong, i.Fields...)
 	}
 	return nil
 }
 
-// checkpoints says of both checkpoints of the journal whether they are whole. One that is not is no damage: a crash may have
+// checkCheckpoints says of both checkpoints of the journal whether they are whole. One that is not is no damage: a crash may have
 // cut it off.
-func (d *doctor) checkpoints() error {
+func (d *doctor) checkCheckpoints() error {
 	newest := uint64(0)
 	var numbers [2]uint64
 	var is [2]string
 	for which, name := range checkpointNames {
-		p, err := d.look(name, "header")
+		p, err := d.inspectFile(name, "header")
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			is[which] = "not there"
@@ -82,13 +83,13 @@ func (d *doctor) checkpoints() error {
 			return err
 		case err != nil:
 			is[which] = "not readable (" + err.Error() + ")"
-			d.tell("checkpoint", err.Error(), field("name", name))
+			d.addItem("checkpoint", err.Error(), field("name", name))
 		case len(p) == 0:
 			is[which] = "empty"
 		case p[0].Wrong != "":
 			is[which] = "not whole (" + p[0].Wrong + ")"
 		default:
-			numbers[which], _ = value(p[0], "number").(uint64)
+			numbers[which], _ = fieldValue(p[0], "number").(uint64)
 			newest, is[which] = max(newest, numbers[which]), "whole"
 		}
 	}
@@ -97,18 +98,18 @@ func (d *doctor) checkpoints() error {
 		if is[which] == "whole" {
 			fields = append(fields, field("number", numbers[which]), field("newest", numbers[which] == newest))
 		}
-		d.tell("checkpoint", "", fields...)
+		d.addItem("checkpoint", "", fields...)
 	}
 	return nil
 }
 
 var checkpointNames = [2]string{"journal-0.checkpoint", "journal-1.checkpoint"}
 
-// expected is what belongs into the folder: names below it, with why.
-type expected map[string]bool
+// expectedPaths is what belongs into the folder: names below it, with why.
+type expectedPaths map[string]bool
 
-// segments compares the files of a log's segments with what they must be.
-func (d *doctor) segments(l *storage.LogReport, known expected) (missing int) {
+// checkSegments compares the files of a log's segments with what they must be.
+func (d *doctor) checkSegments(l *storage.LogReport, known expectedPaths) (missing int) {
 	for _, s := range l.Segments {
 		name := l.Name + "/" + s.Name
 		known[name] = true
@@ -119,63 +120,63 @@ func (d *doctor) segments(l *storage.LogReport, known expected) (missing int) {
 			continue
 		}
 		fields := []storage.Field{field("file", name), field("base", s.Base), field("last", s.End-1)}
-		info, err := os.Stat(filepath.Join(d.folder, name))
+		info, err := os.Stat(filepath.Join(d.dir, name))
 		switch {
 		case err != nil:
 			missing++
-			d.tell("segment", fmt.Sprintf("the file can't be found (%v)", err), fields...)
+			d.addItem("segment", fmt.Sprintf("the file can't be found (%v)", err), fields...)
 		case info.Size() < int64(s.Filled):
 			missing++
-			d.tell("segment", fmt.Sprintf("the file has %d bytes, %d must be there", info.Size(), s.Filled), fields...)
+			d.addItem("segment", fmt.Sprintf("the file has %d bytes, %d must be there", info.Size(), s.Filled), fields...)
 		case s.Sealed && info.Size() != int64(s.Bytes):
 			missing++
-			d.tell("segment", fmt.Sprintf("the file has %d bytes, it was closed with %d", info.Size(), s.Bytes), fields...)
+			d.addItem("segment", fmt.Sprintf("the file has %d bytes, it was closed with %d", info.Size(), s.Bytes), fields...)
 		}
 	}
 	return missing
 }
 
-// strangers tells files and folders that belong to nothing the journal knows. They are in nobody's way.
-func (d *doctor) strangers(known expected) error {
-	return filepath.WalkDir(d.folder, func(at string, entry fs.DirEntry, err error) error {
+// reportUnknownFiles tells files and folders that belong to nothing the journal knows. They are in nobody's way.
+func (d *doctor) reportUnknownFiles(known expectedPaths) error {
+	return filepath.WalkDir(d.dir, func(at string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		name, err := filepath.Rel(d.folder, at)
+		name, err := filepath.Rel(d.dir, at)
 		if err != nil || name == "." {
 			return err
 		}
 		name = filepath.ToSlash(name)
 		switch {
 		case strings.HasPrefix(name, "quarantine-commit-"):
-			d.tell("quarantine", "", field("file", name), field("is", "a copy of a commit that was found damaged; it is yours to remove"))
+			d.addItem("quarantine", "", field("file", name), field("is", "a copy of a commit that was found damaged; it is yours to remove"))
 		case strings.HasPrefix(name, storage.QuarantinedBatchPrefix):
-			d.tell("quarantine", "", field("file", name), field("is", "a copy of a corrupt batch; the broker does not need it"))
+			d.addItem("quarantine", "", field("file", name), field("is", "a copy of a corrupt batch; the broker does not need it"))
 		case known.has(name):
 		case entry.IsDir():
-			d.tell("stranger", "", field("folder", name))
+			d.addItem("stranger", "", field("folder", name))
 			return fs.SkipDir
 		default:
-			d.tell("stranger", "", field("file", name))
+			d.addItem("stranger", "", field("file", name))
 		}
 		return nil
 	})
 }
 
-// small are the files that stand beside segments, or at the top of a folder that Apache Kafka may open too.
-var small = []string{
+// metadataFiles are the files that stand beside segments, or at the top of a folder that Apache Kafka may open too.
+var metadataFiles = []string{
 	"partition.metadata", "leader-epoch-checkpoint", "quorum-state", "recovery-point-offset-checkpoint",
-	"log-start-offset-checkpoint", "replication-offset-checkpoint", ".kafka_cleanshutdown", "last-boot", "takeover-begun", "tls.pem", "tls-authority.pem", "tls-authority-key.pem", "metrics-token", passwordFile, propertiesFile, propertiesFile + ".tmp",
+	"log-start-offset-checkpoint", "replication-offset-checkpoint", ".kafka_cleanshutdown", "last-boot", "takeover-begun", "tls.pem", "tls-authority.pem", "tls-authority-key.pem", "metrics-token", start.AdminPasswordFile, propertiesFile, propertiesFile + ".tmp",
 }
 
 // has says whether the name belongs into the folder.
-func (k expected) has(name string) bool {
+func (k expectedPaths) has(name string) bool {
 	base, parent := path.Base(name), path.Dir(name)
 	switch {
 	case k[name], k[parent+"/*"]:
 		return true
 	case parent == ".":
-		return base == ".lock" || strings.HasPrefix(base, "journal-") || slices.Contains(small, base)
+		return base == ".lock" || strings.HasPrefix(base, "journal-") || slices.Contains(metadataFiles, base)
 	}
-	return k[parent] && (slices.Contains(small, base) || strings.HasSuffix(base, ".snapshot"))
+	return k[parent] && (slices.Contains(metadataFiles, base) || strings.HasSuffix(base, ".snapshot"))
 }

@@ -1,4 +1,4 @@
-package main
+package doctor
 
 import (
 	"os"
@@ -19,16 +19,16 @@ func TestTheDoctorNamesAFolderThatAllCanRead(t *testing.T) {
 	} {
 		root := t.TempDir()
 		above := filepath.Join(root, "above")
-		folder := filepath.Join(above, "data")
-		if err := os.MkdirAll(folder, 0o700); err != nil {
+		dir := filepath.Join(above, "data")
+		if err := os.MkdirAll(dir, 0o700); err != nil {
 			t.Fatal(err)
 		}
-		for path, mode := range map[string]os.FileMode{folder: c.folder, above: c.above} {
+		for path, mode := range map[string]os.FileMode{dir: c.folder, above: c.above} {
 			if err := os.Chmod(path, mode); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if got := openToAll(folder, root); got != c.open {
+		if got := isWorldReadable(dir, root); got != c.open {
 			t.Errorf("%v in %v: open %v", c.folder, c.above, got)
 		}
 	}

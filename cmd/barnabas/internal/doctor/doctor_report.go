@@ -1,4 +1,4 @@
-package main
+package doctor
 
 import (
 	"fmt"
@@ -7,35 +7,35 @@ import (
 	"barnabas/core/storage"
 )
 
-// report says what the recovery made of the folder, and what is beside it.
-func (d *doctor) report(found *recovered) error {
-	d.redo(found)
-	known := make(expected)
+// reportRecovery says what the recovery made of the folder, and what is beside it.
+func (d *doctor) reportRecovery(found *recoveryResult) error {
+	d.reportJournal(found)
+	known := make(expectedPaths)
 	for i := range found.report.Logs {
-		d.log(&found.report.Logs[i], found, known)
+		d.reportLog(&found.report.Logs[i], found, known)
 	}
 	for _, w := range found.report.Wastes {
-		d.tell("deleted", "", field("name", w.From), field("as", w.To), field("is", "out of its log, and removed later"))
+		d.addItem("deleted", "", field("name", w.From), field("as", w.To), field("is", "out of its log, and removed later"))
 		known[w.From], known[w.To] = true, true
 		if w.Folder {
 			known[w.From+"/*"], known[w.To+"/*"] = true, true
 		}
 	}
-	if err := d.strangers(known); err != nil {
+	if err := d.reportUnknownFiles(known); err != nil {
 		return err
 	}
 	if d.deep {
-		d.batches(found)
+		d.reportBatches(found)
 	}
 	d.conclude(found)
 	return nil
 }
 
-// redo says what of the journal a start would read again.
-func (d *doctor) redo(found *recovered) {
+// reportJournal says what of the journal a start would read again.
+func (d *doctor) reportJournal(found *recoveryResult) {
 	r := found.Recovered
 	if r.Fresh {
-		d.tell("journal", "", field("is", "none: a start makes one"))
+		d.addItem("journal", "", field("is", "none: a start makes one"))
 		return
 	}
 	stop := "a crash"
@@ -46,45 +46,45 @@ func (d *doctor) redo(found *recovered) {
 	if durability == "" {
 		durability = "unknown"
 	}
-	d.tell("journal", "", field("after", stop), field("commits to redo", r.Commits), field("bytes to redo", r.Bytes),
+	d.addItem("journal", "", field("after", stop), field("commits to redo", r.Commits), field("bytes to redo", r.Bytes),
 		field("unfinished tail", r.TornTail), field("older checkpoint taken", r.Fallback != ""), field("ran under durability", durability),
 		field("broker epoch", found.report.BrokerEpoch))
 	if r.Fallback != "" {
-		d.tell("fallback", "", field("is", r.Fallback))
+		d.addItem("fallback", "", field("is", r.Fallback))
 	}
-	for _, why := range r.Damaged {
-		d.tell("commit", why)
+	for _, reason := range r.Damaged {
+		d.addItem("commit", reason)
 	}
 }
 
-// log says what a log is, which ranges of it are in doubt, and what is wrong with its files.
-func (d *doctor) log(l *storage.LogReport, found *recovered, known expected) {
+// reportLog says what a log is, which ranges of it are in doubt, and what is wrong with its files.
+func (d *doctor) reportLog(l *storage.LogReport, found *recoveryResult, known expectedPaths) {
 	known[l.Name] = true
-	d.tell("log", "", field("name", l.Name), field("number", l.Number), field("start", l.Start), field("end", l.End),
+	d.addItem("log", "", field("name", l.Name), field("number", l.Number), field("start", l.Start), field("end", l.End),
 		field("bytes", l.Bytes), field("segments", len(l.Segments)), field("only in the journal", l.Unfilled))
-	found.segmentsMissing += d.segments(l, known)
+	found.segmentsMissing += d.checkSegments(l, known)
 	for _, x := range l.Doubts {
-		why := x.Why
-		if why == "" {
-			why = "it was found before"
+		reason := x.Why
+		if reason == "" {
+			reason = "it was found before"
 		}
-		d.tell("doubt", why, field("log", l.Name), field("base", x.Base), field("last", x.Last))
+		d.addItem("doubt", reason, field("log", l.Name), field("base", x.Base), field("last", x.Last))
 	}
 }
 
-// batches says what reading all of them came to.
-func (d *doctor) batches(found *recovered) {
-	wrong := ""
-	if found.ofBatches != nil {
-		wrong = "not all could be read: " + found.ofBatches.Error()
+// reportBatches says what reading all of them came to.
+func (d *doctor) reportBatches(found *recoveryResult) {
+	problem := ""
+	if found.batchesErr != nil {
+		problem = "not all could be read: " + found.batchesErr.Error()
 	}
-	d.tell("batches", wrong, field("good", found.batches), field("bytes", found.bytes))
+	d.addItem("batches", problem, field("good", found.batches), field("bytes", found.bytes))
 }
 
-// begin is the verdict on a folder without a journal.
-func (d *doctor) begin(found *recovered) string {
+// verdictWithoutJournal is the verdict on a folder without a journal.
+func (d *doctor) verdictWithoutJournal(found *recoveryResult) string {
 	switch logs := len(found.report.Logs); {
-	case logs > 0 && d.wrong > 0:
+	case logs > 0 && d.problems > 0:
 		return fmt.Sprintf("make a journal and take over %d logs that are here, damaged as they are (see above)", logs)
 	case logs > 0:
 		return fmt.Sprintf("make a journal and take over %d logs that are here", logs)
@@ -93,10 +93,10 @@ func (d *doctor) begin(found *recovered) string {
 }
 
 // conclude gives the verdict on a folder that a start would take.
-func (d *doctor) conclude(found *recovered) {
+func (d *doctor) conclude(found *recoveryResult) {
 	r := found.Recovered
 	if r.Fresh {
-		d.verdict(d.begin(found))
+		d.addVerdict(d.verdictWithoutJournal(found))
 		return
 	}
 	stop := "a crash"
@@ -104,24 +104,24 @@ func (d *doctor) conclude(found *recovered) {
 		stop = "a clean stop"
 	}
 	would := fmt.Sprintf("redo %d commits (%d bytes) after %s", r.Commits, r.Bytes, stop)
-	doubts := 0
+	corruptRanges := 0
 	for i := range found.report.Logs {
-		doubts += len(found.report.Logs[i].Doubts)
+		corruptRanges += len(found.report.Logs[i].Doubts)
 	}
-	var harm []string
-	if doubts > 0 {
-		harm = append(harm, fmt.Sprintf("%d ranges of offsets offline", doubts))
+	var problems []string
+	if corruptRanges > 0 {
+		problems = append(problems, fmt.Sprintf("%d ranges of offsets offline", corruptRanges))
 	}
 	if found.segmentsMissing > 0 {
-		harm = append(harm, fmt.Sprintf("%d segment files missing or of the wrong size, whose offsets go offline when they are read", found.segmentsMissing))
+		problems = append(problems, fmt.Sprintf("%d segment files missing or of the wrong size, whose offsets go offline when they are read", found.segmentsMissing))
 	}
 	switch {
-	case len(harm) > 0:
-		would += ", and serve everything but what is damaged: " + strings.Join(harm, "; ")
-	case d.wrong > 0:
+	case len(problems) > 0:
+		would += ", and serve everything but what is damaged: " + strings.Join(problems, "; ")
+	case d.problems > 0:
 		would += ", and serve everything, though something is damaged (see above)"
 	default:
 		would += ", and serve everything"
 	}
-	d.verdict(would)
+	d.addVerdict(would)
 }

@@ -1,4 +1,4 @@
-package main
+package doctor
 
 import (
 	"bufio"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/storage"
 )
 
@@ -26,71 +27,71 @@ With --output json there is one object a line.
 Exit codes: 0 done, 1 a file could not be read or is none of a log directory, 2 wrong usage, 6 damage was found.
 `
 
-// dumpFlags are what barnabas dump-log is given.
-type dumpFlags struct {
+// dumpLogFlags are what barnabas dump-log is given.
+type dumpLogFlags struct {
 	storage.InspectOptions
 	output string
 }
 
-func prepareDumpLog(p *program, flags *pflag.FlagSet) func() int {
-	var f dumpFlags
+func prepareDumpLog(p *cli.Program, flags *pflag.FlagSet) func() int {
+	var f dumpLogFlags
 	flags.BoolVar(&f.Entries, "entries", false, "show the entries of the journal's commits")
 	flags.BoolVar(&f.Records, "records", false, "show the records of uncompressed batches, those of the metadata log decoded")
 	flags.StringVar(&f.output, "output", "table", "table or json")
 	return func() int {
-		if err := oneOf("output", f.output, "table", "json"); err != nil {
-			return p.misused(dumpLogPath, err)
+		if err := cli.OneOf("output", f.output, "table", "json"); err != nil {
+			return p.FailUsage(dumpLogPath, err)
 		}
 		if flags.NArg() == 0 {
-			return p.misused(dumpLogPath, usagef("no FILE is given; name the files to look at"))
+			return p.FailUsage(dumpLogPath, cli.Usagef("no FILE is given; name the files to look at"))
 		}
-		return p.dumpLog(f, flags.Args())
+		return dumpLog(p, f, flags.Args())
 	}
 }
 
 const dumpLogPath = "barnabas dump-log"
 
 // dumpLog looks at each file, also after one that can't be read.
-func (p *program) dumpLog(f dumpFlags, paths []string) int {
-	code := exitDone
+func dumpLog(p *cli.Program, f dumpLogFlags, paths []string) int {
+	code := cli.ExitOK
 	for _, path := range paths {
-		found, err := p.dumpFile(f, path)
-		var unwritable errOutput
+		found, err := dumpFile(p, f, path)
+		var unwritable outputError
 		switch {
 		case errors.As(err, &unwritable):
-			return p.failed("barnabas", unwritable.cause)
+			return p.Fail("barnabas", unwritable.cause)
 		case err != nil:
-			p.failed(dumpLogPath, fmt.Errorf("%s: %w", path, err))
-			code = max(code, exitFailed)
+			p.Fail(dumpLogPath, fmt.Errorf("%s: %w", path, err))
+			code = max(code, cli.ExitFailure)
 		}
 		if found.Damaged > 0 {
-			p.say("%s: %s: DAMAGED in %d places", dumpLogPath, path, found.Damaged)
-			code = exitViolation
+			p.Logf("%s: %s: DAMAGED in %d places", dumpLogPath, path, found.Damaged)
+			code = cli.ExitViolation
 		}
 	}
 	return code
 }
 
-// errOutput is an error of stdout.
-type errOutput struct{ cause error }
+// outputError is an error of stdout.
+type outputError struct{ cause error }
 
-func (e errOutput) Error() string { return e.cause.Error() }
+func (e outputError) Error() string { return e.cause.Error() }
 
-func (p *program) dumpFile(f dumpFlags, path string) (found storage.Inspected, err error) {
+func dumpFile(p *cli.Program, f dumpLogFlags, path string) (found storage.Inspected, err error) {
 	file, err := openInspected(path)
 	if err != nil {
 		return found, err
 	}
 	defer file.close()
-	out := bufio.NewWriter(p.stdout)
-	show := showItem
+	out := bufio.NewWriter(p.Stdout)
+	show := writeItem
 	if f.output == "json" {
-		show = showItemJSON
+		show = writeItemJSON
 	}
 	_ = show(out, storage.Item{Kind: "file", Fields: []storage.Field{{Name: "path", Value: path}, {Name: "bytes", Value: file.Size}}})
 	found, err = storage.Inspect(file.InspectedFile, f.InspectOptions, func(i storage.Item) error {
 		if err := show(out, i); err != nil {
-			return errOutput{err}
+			return outputError{err}
 		}
 		return nil
 	})
@@ -98,7 +99,7 @@ func (p *program) dumpFile(f dumpFlags, path string) (found storage.Inspected, e
 		_ = show(out, storage.Item{Kind: "end", Fields: []storage.Field{{Name: "is", Value: found.What}, {Name: "damaged", Value: found.Damaged}}})
 	}
 	if failed := out.Flush(); failed != nil {
-		return found, errOutput{failed}
+		return found, outputError{failed}
 	}
 	return found, err
 }
@@ -106,7 +107,7 @@ func (p *program) dumpFile(f dumpFlags, path string) (found storage.Inspected, e
 // inspectedFile is a file that is open for reading, and those beside it that were opened too.
 type inspectedFile struct {
 	storage.InspectedFile
-	open []*os.File
+	opened []*os.File
 }
 
 func openInspected(path string) (*inspectedFile, error) {
@@ -116,14 +117,14 @@ func openInspected(path string) (*inspectedFile, error) {
 	}
 	f := &inspectedFile{}
 	f.Name, f.Folder = filepath.Base(absolute), filepath.Base(filepath.Dir(absolute))
-	f.Bytes, f.Size, err = f.take(absolute)
+	f.Bytes, f.Size, err = f.openFile(absolute)
 	f.Beside = func(name string) (io.ReaderAt, int64, error) {
-		return f.take(filepath.Join(filepath.Dir(absolute), name))
+		return f.openFile(filepath.Join(filepath.Dir(absolute), name))
 	}
 	return f, err
 }
 
-func (f *inspectedFile) take(path string) (io.ReaderAt, int64, error) {
+func (f *inspectedFile) openFile(path string) (io.ReaderAt, int64, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, 0, err
@@ -136,12 +137,12 @@ func (f *inspectedFile) take(path string) (io.ReaderAt, int64, error) {
 		_ = file.Close()
 		return nil, 0, err
 	}
-	f.open = append(f.open, file)
+	f.opened = append(f.opened, file)
 	return file, info.Size(), nil
 }
 
 func (f *inspectedFile) close() {
-	for _, file := range f.open {
+	for _, file := range f.opened {
 		_ = file.Close()
 	}
 }

@@ -1,24 +1,26 @@
-package main
+package doctor
 
 import (
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"barnabas/cmd/barnabas/internal/cli/clitest"
 )
 
-// dumped runs dump-log in this process.
-func dumped(words ...string) (out, talk string, code int) {
-	p := newHarness(dumpLogCommand())
-	code = p.guarded(append([]string{"dump-log"}, words...))
-	return p.out.String(), p.talk.String(), code
+// runDumpLog runs dump-log in this process.
+func runDumpLog(words ...string) (out, stderr string, code int) {
+	p := clitest.New(DumpLogCommand())
+	code = p.Run(append([]string{"dump-log"}, words...))
+	return p.Out.String(), p.Err.String(), code
 }
 
 // TestDumpLogOfNoSuchFile gives what can't be looked at: the rest is looked at all the same.
 func TestDumpLogOfNoSuchFile(t *testing.T) {
-	folder := t.TempDir()
-	good, strange := filepath.Join(folder, "leader-epoch-checkpoint"), filepath.Join(folder, "note")
-	aside := filepath.Join(folder, "quarantine-commit-00000000000000000007")
+	dir := t.TempDir()
+	good, strange := filepath.Join(dir, "leader-epoch-checkpoint"), filepath.Join(dir, "note")
+	aside := filepath.Join(dir, "quarantine-commit-00000000000000000007")
 	for path, text := range map[string]string{good: "0\n1\n3 14\n", strange: "a note", aside: "JCMT"} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -29,22 +31,22 @@ func TestDumpLogOfNoSuchFile(t *testing.T) {
 		code      int
 		out, talk string
 	}{
-		{[]string{filepath.Join(folder, "absent"), good}, 1, "epoch       epoch 3  start 14\n", "no such file"},
+		{[]string{filepath.Join(dir, "absent"), good}, 1, "epoch       epoch 3  start 14\n", "no such file"},
 		{[]string{strange, good}, 1, "epoch       epoch 3  start 14\n", "neither its name nor its first bytes"},
 		{[]string{aside, good}, 6, "DAMAGED: no header of a commit stands here", "DAMAGED in 1 places"},
-		{[]string{folder}, 1, "", "it is no plain file"},
+		{[]string{dir}, 1, "", "it is no plain file"},
 		{[]string{good, "--output", "json"}, 0, `{"item":"epoch","epoch":3,"start":14}` + "\n", ""},
 		{nil, 2, "", "no FILE is given"},
 		{[]string{good, "--output", "yaml"}, 2, "", "is none of table, json"},
 	} {
-		out, talk, code := dumped(c.words...)
-		if code != c.code || !strings.Contains(out, c.out) || !strings.Contains(talk, c.talk) {
-			t.Errorf("%v: exit %d\n%s%s", c.words, code, out, talk)
+		out, stderr, code := runDumpLog(c.words...)
+		if code != c.code || !strings.Contains(out, c.out) || !strings.Contains(stderr, c.talk) {
+			t.Errorf("%v: exit %d\n%s%s", c.words, code, out, stderr)
 		}
 	}
-	p := newHarness(dumpLogCommand())
-	p.stdout = fullDisk{}
-	if code := p.guarded([]string{"dump-log", good}); code != 1 || p.talk.String() != "barnabas: no space\n" {
-		t.Errorf("exit %d: %s", code, p.talk.String())
+	p := clitest.New(DumpLogCommand())
+	p.Stdout = clitest.FailingWriter{}
+	if code := p.Run([]string{"dump-log", good}); code != 1 || p.Err.String() != "barnabas: no space\n" {
+		t.Errorf("exit %d: %s", code, p.Err.String())
 	}
 }

@@ -1,9 +1,11 @@
-package main
+package doctor
 
 import (
 	"strings"
 	"testing"
 
+	"barnabas/cmd/barnabas/internal/cli/clitest"
+	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/core/protocol"
 	"barnabas/core/storage"
 )
@@ -13,16 +15,16 @@ const hostileText, escapedText = "é\x1b[31m\nforged\u009b\xff", `é\x1b[31m\nfo
 
 func TestClientTextIsEscaped(t *testing.T) {
 	var log, dump strings.Builder
-	var rt startRuntime
-	p := newHarness(startCommand(&rt))
-	rt.serve = func(s site, _ <-chan struct{}) error {
-		p.stderr = &log
-		s.say(hostileText)
-		p.stderr = &p.talk
+	var rt start.Runtime
+	p := clitest.New(start.Command(&rt))
+	rt.Serve = func(s start.BrokerSpec, _ <-chan struct{}) error {
+		p.Stderr = &log
+		s.Log(hostileText)
+		p.Stderr = &p.Err
 		return nil
 	}
-	p.guarded([]string{"start"})
-	_ = showItem(&dump, storage.Item{Kind: "record", Fields: []storage.Field{
+	p.Run([]string{"start"})
+	_ = writeItem(&dump, storage.Item{Kind: "record", Fields: []storage.Field{
 		{Name: "value", Value: &protocol.ConfigRecord{Name: hostileText}},
 	}})
 	for what, got := range map[string]string{"the log": log.String(), "dump-log": dump.String()} {

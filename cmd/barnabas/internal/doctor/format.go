@@ -1,4 +1,4 @@
-package main
+package doctor
 
 import (
 	"bytes"
@@ -9,12 +9,13 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/protocol"
 	"barnabas/core/storage"
 )
 
-// showItem writes an item in a line: its kind, and names and values. What is damaged comes last, in capitals.
-func showItem(to io.Writer, i storage.Item) error {
+// writeItem writes an item in a line: its kind, and names and values. What is damaged comes last, in capitals.
+func writeItem(to io.Writer, i storage.Item) error {
 	var b strings.Builder
 	kind := i.Kind
 	if i.Within {
@@ -22,17 +23,17 @@ func showItem(to io.Writer, i storage.Item) error {
 	}
 	fmt.Fprintf(&b, "%-10s", kind)
 	for _, f := range i.Fields {
-		fmt.Fprintf(&b, "  %s %s", f.Name, valueText(f.Value))
+		fmt.Fprintf(&b, "  %s %s", f.Name, formatValue(f.Value))
 	}
 	if i.Wrong != "" {
 		fmt.Fprintf(&b, "  DAMAGED: %s", i.Wrong)
 	}
-	_, err := io.WriteString(to, escapeControls(b.String())+"\n")
+	_, err := io.WriteString(to, cli.EscapeControls(b.String())+"\n")
 	return err
 }
 
-// valueText is a value in a line. Texts are shown as they are, but for the empty one.
-func valueText(value any) string {
+// formatValue is a value in a line. Texts are shown as they are, but for the empty one.
+func formatValue(value any) string {
 	switch v := value.(type) {
 	case string:
 		if v == "" {
@@ -40,7 +41,7 @@ func valueText(value any) string {
 		}
 		return v
 	case []byte:
-		return bytesText(v)
+		return formatBytes(v)
 	case bool:
 		if v {
 			return "yes"
@@ -50,25 +51,25 @@ func valueText(value any) string {
 	return strings.TrimPrefix(fmt.Sprintf("%+v", value), "&")
 }
 
-// bytesText is a record's key or value: text as it is, anything else quoted as Go writes it, and so is a text that says null.
-func bytesText(p []byte) string {
+// formatBytes is a record's key or value: text as it is, anything else quoted as Go writes it, and so is a text that says null.
+func formatBytes(p []byte) string {
 	switch {
 	case p == nil:
 		return "null"
-	case string(p) != "null" && len(p) > 0 && utf8.Valid(p) && strings.IndexFunc(string(p), notPrinted) < 0:
+	case string(p) != "null" && len(p) > 0 && utf8.Valid(p) && strings.IndexFunc(string(p), cli.IsUnprintable) < 0:
 		return string(p)
 	}
 	return strconv.QuoteToASCII(string(p))
 }
 
-// showItemJSON writes an item as an object in a line, its fields in their order.
-func showItemJSON(to io.Writer, i storage.Item) error {
+// writeItemJSON writes an item as an object in a line, its fields in their order.
+func writeItemJSON(to io.Writer, i storage.Item) error {
 	fields := append([]storage.Field{{Name: "item", Value: i.Kind}}, i.Fields...)
 	if i.Wrong != "" {
 		fields = append(fields, storage.Field{Name: "damaged", Value: i.Wrong})
 	}
 	p := []byte{'{'}
-	for n, f := range withBytes(fields) {
+	for n, f := range encodeByteFields(fields) {
 		if n > 0 {
 			p = append(p, ',')
 		}
@@ -79,8 +80,8 @@ func showItemJSON(to io.Writer, i storage.Item) error {
 	return err
 }
 
-// withBytes turns bytes into texts, or null. Those that are no UTF-8 are in a field _base64 behind, as consume has it.
-func withBytes(fields []storage.Field) (all []storage.Field) {
+// encodeByteFields turns bytes into texts, or null. Those that are no UTF-8 are in a field _base64 behind, as consume has it.
+func encodeByteFields(fields []storage.Field) (all []storage.Field) {
 	for _, f := range fields {
 		p, is := f.Value.([]byte)
 		switch {
@@ -105,7 +106,7 @@ func jsonName(name string) string {
 // appendJSON appends a value. A message is a text: its ids would be lists of numbers.
 func appendJSON(p []byte, value any) []byte {
 	if m, ok := value.(protocol.Message); ok {
-		value = valueText(m)
+		value = formatValue(m)
 	}
 	var b bytes.Buffer
 	encoder := json.NewEncoder(&b)

@@ -1,4 +1,4 @@
-package main
+package doctor
 
 import (
 	"strings"
@@ -22,7 +22,7 @@ func TestShowBytes(t *testing.T) {
 	} {
 		i := storage.Item{Kind: "record", Fields: []storage.Field{{Name: "value", Value: c.value}}}
 		var text, json strings.Builder
-		_, _ = showItem(&text, i), showItemJSON(&json, i)
+		_, _ = writeItem(&text, i), writeItemJSON(&json, i)
 		if want := "record      value " + c.text + "\n"; text.String() != want {
 			t.Errorf("got  %swant %s", text.String(), want)
 		}

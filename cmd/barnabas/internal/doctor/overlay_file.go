@@ -1,4 +1,4 @@
-package main
+package doctor
 
 import (
 	"errors"
@@ -9,12 +9,12 @@ import (
 	"barnabas/core/task"
 )
 
-// overlaid is a file of an overlay: the real one's bytes below a length, and blocks that were written over them.
-type overlaid struct {
-	path   string // of the real file; "": there is none
-	size   int64
-	below  int64            // the real file counts up to here
-	blocks map[int64][]byte // by number; never changed once they are here
+// overlayInode is a file of an overlay: the real one's bytes below a length, and blocks that were written over them.
+type overlayInode struct {
+	path     string // of the real file; "": there is none
+	size     int64
+	realSize int64            // the real file counts up to here
+	blocks   map[int64][]byte // by number; never changed once they are here
 }
 
 // zeroBlock stands for all blocks of zeros: a new segment of the journal is full of them.
@@ -22,8 +22,8 @@ var zeroBlock = make([]byte, env.BlockBytes)
 
 // overlayFile is one open file of an overlay.
 type overlayFile struct {
-	disk *overlay
-	*overlaid
+	disk *overlayDisk
+	*overlayInode
 	real *os.File // nil: there is none
 }
 
@@ -59,8 +59,8 @@ func (f *overlayFile) read(p []byte, offset int64) (int, error) {
 	}
 	p = p[:min(int64(len(p)), f.size-offset)]
 	clear(p)
-	if f.real != nil && offset < f.below {
-		_, err := f.real.ReadAt(p[:min(int64(len(p)), f.below-offset)], offset)
+	if f.real != nil && offset < f.realSize {
+		_, err := f.real.ReadAt(p[:min(int64(len(p)), f.realSize-offset)], offset)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return 0, errors.Join(env.ErrIO, err)
 		}
@@ -140,7 +140,7 @@ func isZeros(p []byte) bool {
 
 // Truncate sets the length in memory.
 func (f *overlayFile) Truncate(size int64) *task.Pending[task.Done] {
-	f.below = min(f.below, size)
+	f.realSize = min(f.realSize, size)
 	for number, block := range f.blocks {
 		switch keep := size - number*env.BlockBytes; {
 		case keep <= 0:

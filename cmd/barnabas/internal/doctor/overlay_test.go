@@ -1,4 +1,4 @@
-package main
+package doctor
 
 import (
 	"bytes"
@@ -18,16 +18,16 @@ import (
 	"barnabas/net/host"
 )
 
-// onOverlay tells a story on a disk over the real one.
-func onOverlay(t *testing.T, story func(*task.Task, env.Disk)) {
+// runOnOverlay tells a story on a disk over the real one.
+func runOnOverlay(t *testing.T, body func(*task.Task, env.Disk)) {
 	t.Helper()
 	h := host.New(host.Options{})
-	d := newOverlay(h)
+	d := newOverlayDisk(h)
 	h.Loop().Go("story", func(task *task.Task) {
-		story(task, d)
-		h.Fail(errLooked)
+		body(task, d)
+		h.Fail(errDone)
 	})
-	if err := h.Run(nil); !errors.Is(err, errLooked) {
+	if err := h.Run(nil); !errors.Is(err, errDone) {
 		t.Fatal(err)
 	}
 }
@@ -55,7 +55,7 @@ func TestOverlayFile(t *testing.T) {
 			}
 		}
 		before := bytes.Clone(model)
-		onOverlay(t, func(on *task.Task, d env.Disk) {
+		runOnOverlay(t, func(on *task.Task, d env.Disk) {
 			file := wait(t, on, d.Open(path, env.OpenCreate))
 			for range 60 {
 				at := random.IntN(4 * 8192)
@@ -94,15 +94,15 @@ func TestOverlayFile(t *testing.T) {
 
 // TestOverlayNames makes, renames and removes files, and shows that only those who look here see it.
 func TestOverlayNames(t *testing.T) {
-	folder := t.TempDir()
+	dir := t.TempDir()
 	for _, name := range []string{"one", "two"} {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(name), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(name), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	before := footprint(t, folder)
-	onOverlay(t, func(on *task.Task, d env.Disk) {
-		at := func(name string) string { return folder + "/" + name }
+	before := snapshotDir(t, dir)
+	runOnOverlay(t, func(on *task.Task, d env.Disk) {
+		at := func(name string) string { return dir + "/" + name }
 		if _, err := d.Open(at("absent"), env.OpenExisting).Wait(on); !errors.Is(err, env.ErrNotExist) {
 			t.Errorf("opened what is not there: %v", err)
 		}
@@ -113,7 +113,7 @@ func TestOverlayNames(t *testing.T) {
 		wait(t, on, d.Rename(at("one"), at("two")))
 		wait(t, on, d.MakeFolder(at("below")))
 		wait(t, on, d.Open(at("below/four"), env.OpenCreate)).Close()
-		if names := wait(t, on, d.List(folder)); !slices.Equal(names, []string{"three", "two"}) {
+		if names := wait(t, on, d.List(dir)); !slices.Equal(names, []string{"three", "two"}) {
 			t.Errorf("%q", names)
 		}
 		if names := wait(t, on, d.List(at("below"))); !slices.Equal(names, []string{"four"}) {
@@ -130,16 +130,16 @@ func TestOverlayNames(t *testing.T) {
 			t.Errorf("removed twice: %v", err)
 		}
 	})
-	if after := footprint(t, folder); after != before {
+	if after := snapshotDir(t, dir); after != before {
 		t.Errorf("%s\nnow\n%s", before, after)
 	}
 }
 
-// footprint is everything there is to see of a folder but when it was read: names, sizes, times, bytes.
-func footprint(t *testing.T, folder string) string {
+// snapshotDir is everything there is to see of a folder but when it was read: names, sizes, times, bytes.
+func snapshotDir(t *testing.T, dir string) string {
 	t.Helper()
 	var text strings.Builder
-	err := filepath.WalkDir(folder, func(path string, _ fs.DirEntry, err error) error {
+	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}

@@ -1,4 +1,4 @@
-package main
+package faults
 
 import (
 	"fmt"
@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"barnabas/cmd/barnabas/internal/faults"
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/net/fault"
 )
 
-const faultAddHelp = `Each FAULT is one word for the shell, so put it in quotes.
+const addHelp = `Each FAULT is one word for the shell, so put it in quotes.
 
 A fault of requests begins with one of the Kafka protocol. Then stands what the request must name, what happens to it, and how often:
 
@@ -49,110 +49,110 @@ Examples:
 Exit codes: 0 done, 2 there is no such request, field or error, 1 anything else.
 `
 
-const faultListHelp = `It shows all faults since the start or the last clear, also those that are over, with how many requests they were about and
+const listHelp = `It shows all faults since the start or the last clear, also those that are over, with how many requests they were about and
 how often they happened: to requests, to operations of a disk, or to what a broker that is cut off would have sent or received.
 
 Exit codes: 0 done, 1 anything else.
 `
 
-const faultClearHelp = `What a fault delays still comes late. Then all requests are served as ever. Brokers that are gone or stand still come back,
+const clearHelp = `What a fault delays still comes late. Then all requests are served as ever. Brokers that are gone or stand still come back,
 and their disks and connections are well.
 
 Exit codes: 0 done, 1 anything else.
 `
 
-const faultWhereHelp = `The answer is JSON: the address and the token with which a test asks for faults over HTTP. Whoever has the token can have this
+const whereHelp = `The answer is JSON: the address and the token with which a test asks for faults over HTTP. Whoever has the token can have this
 broker fail.
 
 Exit codes: 0 done, 1 anything else.
 `
 
-// faultFlags say which broker is meant.
-type faultFlags struct{ process int }
+// brokerFlags say which broker is meant.
+type brokerFlags struct{ pid int }
 
-func (f *faultFlags) declare(flags *pflag.FlagSet) {
-	flags.IntVar(&f.process, "process", 0, "`PID` of the broker that is meant, if several run with --faults")
+func (f *brokerFlags) register(flags *pflag.FlagSet) {
+	flags.IntVar(&f.pid, "process", 0, "`PID` of the broker that is meant, if several run with --faults")
 }
 
-// find returns where the broker takes faults.
-func (f *faultFlags) find(p *program) (faults.Place, error) {
-	folder, err := faults.Folder(p.environ)
+// findEndpoint returns where the broker takes faults.
+func (f *brokerFlags) findEndpoint(p *cli.Program) (Place, error) {
+	dir, err := Folder(p.Environ)
 	if err != nil {
-		return faults.Place{}, err
+		return Place{}, err
 	}
-	all, err := faults.Find(folder)
+	all, err := Find(dir)
 	if err != nil {
-		return faults.Place{}, err
+		return Place{}, err
 	}
 	var processes []string
-	for _, place := range all {
-		if place.Process == f.process || f.process == 0 && len(all) == 1 {
-			return place, nil
+	for _, endpoint := range all {
+		if endpoint.Process == f.pid || f.pid == 0 && len(all) == 1 {
+			return endpoint, nil
 		}
-		processes = append(processes, fmt.Sprint(place.Process))
+		processes = append(processes, fmt.Sprint(endpoint.Process))
 	}
 	switch {
 	case len(all) == 0:
-		return faults.Place{}, fmt.Errorf("no broker of yours runs with faults on this machine: barnabas start --faults")
-	case f.process == 0:
-		return faults.Place{}, fmt.Errorf("several brokers run with faults: add --process with one of %s", strings.Join(processes, ", "))
+		return Place{}, fmt.Errorf("no broker of yours runs with faults on this machine: barnabas start --faults")
+	case f.pid == 0:
+		return Place{}, fmt.Errorf("several brokers run with faults: add --process with one of %s", strings.Join(processes, ", "))
 	}
-	return faults.Place{}, fmt.Errorf("process %d takes no faults; there are %s", f.process, strings.Join(processes, ", "))
+	return Place{}, fmt.Errorf("process %d takes no faults; there are %s", f.pid, strings.Join(processes, ", "))
 }
 
-func prepareFaultAdd(p *program, flags *pflag.FlagSet) func() int {
+func prepareAdd(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas fault add"
-	var f faultFlags
-	f.declare(flags)
+	var f brokerFlags
+	f.register(flags)
 	return func() int {
 		if flags.NArg() == 0 {
-			return p.misused(path, usagef("name a fault, as in: %s fault add 'Produce topic=orders lose=answer'", p.called))
+			return p.FailUsage(path, cli.Usagef("name a fault, as in: %s fault add 'Produce topic=orders lose=answer'", p.Invocation))
 		}
 		for _, text := range flags.Args() { // all of them, or none
 			if err := fault.Check(text); err != nil {
-				return p.misused(path, err)
+				return p.FailUsage(path, err)
 			}
 		}
-		place, err := f.find(p)
+		endpoint, err := f.findEndpoint(p)
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
 		for _, text := range flags.Args() {
 			var added fault.Status
-			if err := place.Ask(http.MethodPost, faults.Wish{Fault: text}, &added); err != nil {
-				return p.failed(path, err)
+			if err := endpoint.Ask(http.MethodPost, Wish{Fault: text}, &added); err != nil {
+				return p.Fail(path, err)
 			}
-			if code := p.print(fmt.Sprintf("fault %d: %s\n", added.Number, added.Fault)); code != exitDone {
+			if code := p.Print(fmt.Sprintf("fault %d: %s\n", added.Number, added.Fault)); code != cli.ExitOK {
 				return code
 			}
 		}
-		return exitDone
+		return cli.ExitOK
 	}
 }
 
-func prepareFaultList(p *program, flags *pflag.FlagSet) func() int {
+func prepareList(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas fault list"
-	var f faultFlags
-	f.declare(flags)
+	var f brokerFlags
+	f.register(flags)
 	output := flags.String("output", "table", "table or json")
 	return func() int {
-		if err := oneOf("output", *output, "table", "json"); err != nil {
-			return p.misused(path, err)
+		if err := cli.OneOf("output", *output, "table", "json"); err != nil {
+			return p.FailUsage(path, err)
 		}
-		place, err := f.find(p)
+		endpoint, err := f.findEndpoint(p)
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
 		var all []fault.Status
-		if err := place.Ask(http.MethodGet, nil, &all); err != nil {
-			return p.failed(path, err)
+		if err := endpoint.Ask(http.MethodGet, nil, &all); err != nil {
+			return p.Fail(path, err)
 		}
 		var b strings.Builder
 		if *output == "json" {
 			for _, s := range all {
-				writeJSON(&b, s)
+				cli.WriteJSON(&b, s)
 			}
-			return p.print(b.String())
+			return p.Print(b.String())
 		}
 		table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 		fmt.Fprintln(table, "NUMBER\tREQUESTS\tHAPPENED\tFAULT")
@@ -160,76 +160,76 @@ func prepareFaultList(p *program, flags *pflag.FlagSet) func() int {
 			fmt.Fprintf(table, "%d\t%d\t%d\t%s\n", s.Number, s.Matched, s.Happened, s.Fault)
 		}
 		_ = table.Flush()
-		return p.print(b.String())
+		return p.Print(b.String())
 	}
 }
 
-func prepareFaultClear(p *program, flags *pflag.FlagSet) func() int {
+func prepareClear(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas fault clear"
-	var f faultFlags
-	f.declare(flags)
+	var f brokerFlags
+	f.register(flags)
 	return func() int {
-		place, err := f.find(p)
+		endpoint, err := f.findEndpoint(p)
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
-		var done faults.Cleared
-		if err := place.Ask(http.MethodDelete, nil, &done); err != nil {
-			return p.failed(path, err)
+		var done Cleared
+		if err := endpoint.Ask(http.MethodDelete, nil, &done); err != nil {
+			return p.Fail(path, err)
 		}
-		return p.print(fmt.Sprintf("%d faults are over\n", done.Cleared))
+		return p.Print(fmt.Sprintf("%d faults are over\n", done.Cleared))
 	}
 }
 
-func prepareFaultWhere(p *program, flags *pflag.FlagSet) func() int {
+func prepareWhere(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas fault where"
-	var f faultFlags
-	f.declare(flags)
+	var f brokerFlags
+	f.register(flags)
 	return func() int {
-		place, err := f.find(p)
+		endpoint, err := f.findEndpoint(p)
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
 		var b strings.Builder
-		writeJSON(&b, place)
-		return p.print(b.String())
+		cli.WriteJSON(&b, endpoint)
+		return p.Print(b.String())
 	}
 }
 
-// faultCommand returns the "fault" command and its subcommands.
-func faultCommand() *command {
-	return &command{
-		name:  "fault",
-		short: "make a broker fail that was started with --faults",
-		below: []*command{
+// Command returns the "fault" command and its subcommands.
+func Command() *cli.Command {
+	return &cli.Command{
+		Name:  "fault",
+		Short: "make a broker fail that was started with --faults",
+		Subcommands: []*cli.Command{
 			{
-				name:      "add",
-				short:     "make requests, brokers or disks fail",
-				usage:     "FAULT... [flags]",
-				long:      faultAddHelp,
-				arguments: true,
-				prepare:   prepareFaultAdd,
+				Name:        "add",
+				Short:       "make requests, brokers or disks fail",
+				Usage:       "FAULT... [flags]",
+				Long:        addHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareAdd,
 			},
 			{
-				name:    "list",
-				short:   "show the faults, and how often each happened",
-				usage:   "[flags]",
-				long:    faultListHelp,
-				prepare: prepareFaultList,
+				Name:    "list",
+				Short:   "show the faults, and how often each happened",
+				Usage:   "[flags]",
+				Long:    listHelp,
+				Prepare: prepareList,
 			},
 			{
-				name:    "clear",
-				short:   "end all faults",
-				usage:   "[flags]",
-				long:    faultClearHelp,
-				prepare: prepareFaultClear,
+				Name:    "clear",
+				Short:   "end all faults",
+				Usage:   "[flags]",
+				Long:    clearHelp,
+				Prepare: prepareClear,
 			},
 			{
-				name:    "where",
-				short:   "show where a test asks for faults over HTTP",
-				usage:   "[flags]",
-				long:    faultWhereHelp,
-				prepare: prepareFaultWhere,
+				Name:    "where",
+				Short:   "show where a test asks for faults over HTTP",
+				Usage:   "[flags]",
+				Long:    whereHelp,
+				Prepare: prepareWhere,
 			},
 		},
 	}

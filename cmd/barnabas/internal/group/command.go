@@ -1,64 +1,66 @@
-package main
+package group
 
 import (
 	"slices"
 
 	"github.com/spf13/pflag"
+
+	"barnabas/cmd/barnabas/internal/cli"
 )
 
-// groupCommand returns the "group" command and its subcommands.
-func groupCommand() *command {
-	return &command{
-		name:  "group",
-		short: "look at consumer groups, and change where they go on",
-		below: []*command{
+// Command returns the "group" command and its subcommands.
+func Command() *cli.Command {
+	return &cli.Command{
+		Name:  "group",
+		Short: "look at consumer groups, and change where they go on",
+		Subcommands: []*cli.Command{
 			{
-				name:    "list",
-				short:   "list them",
-				usage:   "[flags]",
-				long:    groupListHelp,
-				prepare: prepareGroupList,
+				Name:    "list",
+				Short:   "list them",
+				Usage:   "[flags]",
+				Long:    listHelp,
+				Prepare: prepareList,
 			},
 			{
-				name:      "describe",
-				short:     "show members, offsets and lag",
-				usage:     "[GROUP...] [flags]",
-				long:      groupDescribeHelp,
-				arguments: true,
-				prepare:   prepareGroupDescribe,
+				Name:        "describe",
+				Short:       "show members, offsets and lag",
+				Usage:       "[GROUP...] [flags]",
+				Long:        describeHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareDescribe,
 			},
 			{
-				name:      "stuck",
-				short:     "show records of a share group that fail, or take long",
-				usage:     "GROUP [flags]",
-				long:      groupStuckHelp,
-				arguments: true,
-				prepare:   prepareGroupStuck,
+				Name:        "stuck",
+				Short:       "show records of a share group that fail, or take long",
+				Usage:       "GROUP [flags]",
+				Long:        stuckHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareStuck,
 			},
 			{
-				name:      "reset",
-				short:     "have a group go on from another place",
-				usage:     "GROUP [flags]",
-				long:      groupResetHelp,
-				arguments: true,
-				prepare:   prepareGroupReset,
+				Name:        "reset",
+				Short:       "have a group go on from another place",
+				Usage:       "GROUP [flags]",
+				Long:        resetHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareReset,
 			},
 			{
-				name:      "delete",
-				short:     "delete groups, or some of their offsets",
-				usage:     "GROUP... [flags]",
-				long:      groupDeleteHelp,
-				arguments: true,
-				prepare:   prepareGroupDelete,
+				Name:        "delete",
+				Short:       "delete groups, or some of their offsets",
+				Usage:       "GROUP... [flags]",
+				Long:        deleteHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareDelete,
 			},
 		},
 	}
 }
 
-// someGroups wants at least one group among the words.
-func someGroups(flags *pflag.FlagSet) error {
+// requireGroups wants at least one group among the words.
+func requireGroups(flags *pflag.FlagSet) error {
 	if flags.NArg() == 0 || slices.Contains(flags.Args(), "") {
-		return usagef("name a group")
+		return cli.Usagef("name a group")
 	}
 	return nil
 }

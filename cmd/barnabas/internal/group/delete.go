@@ -1,4 +1,4 @@
-package main
+package group
 
 import (
 	"errors"
@@ -10,48 +10,51 @@ import (
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 )
 
-const groupDeletePath = "barnabas group delete"
+const deletePath = "barnabas group delete"
 
-func prepareGroupDelete(p *program, flags *pflag.FlagSet) func() int {
-	var f clusterFlags
-	f.declare(p, flags)
+func prepareDelete(p *cli.Program, flags *pflag.FlagSet) func() int {
+	var f client.ClusterFlags
+	f.Register(p, flags)
 	topics := flags.StringSliceP("topic", "t", nil, "keep the group, and delete only its offsets for this `TOPIC` or TOPIC:PARTITION, or several with commas between")
 	yes := flags.BoolP("yes", "y", false, "do not ask")
 	return func() int {
-		wanted, err := parsePartitions(*topics)
-		if err = errors.Join(f.check(), someGroups(flags), err); err != nil {
-			return p.misused(groupDeletePath, err)
+		wanted, err := client.ParsePartitions(*topics)
+		if err = errors.Join(f.Load(), requireGroups(flags), err); err != nil {
+			return p.FailUsage(deletePath, err)
 		}
 		groups := slices.Compact(slices.Sorted(slices.Values(flags.Args())))
 		if flags.Changed("topic") {
-			return p.deleteOffsets(&f, groups, wanted, *yes)
+			return deleteOffsets(p, &f, groups, wanted, *yes)
 		}
-		return p.deleteGroups(&f, groups, *yes)
+		return deleteGroups(p, &f, groups, *yes)
 	}
 }
 
-func (p *program) deleteGroups(f *clusterFlags, groups []string, yes bool) int {
-	if err := p.confirm(yes, "delete "+strings.Join(groups, ", ")+" and the offsets that they committed?"); err != nil {
-		return p.misused(groupDeletePath, err)
+func deleteGroups(p *cli.Program, f *client.ClusterFlags, groups []string, yes bool) int {
+	if err := p.Confirm(yes, "delete "+strings.Join(groups, ", ")+" and the offsets that they committed?"); err != nil {
+		return p.FailUsage(deletePath, err)
 	}
-	s, err := f.open()
+	s, err := f.OpenSession()
 	if err != nil {
-		return p.failed(groupDeletePath, err)
+		return p.Fail(deletePath, err)
 	}
-	defer s.close()
-	code := exitDone
+	defer s.Close()
+	code := cli.ExitOK
 	for _, name := range groups {
-		if _, err := s.admin.DeleteGroup(s.ctx, name); err != nil {
-			code = p.failed(groupDeletePath, fmt.Errorf("group %s: %w", name, refusal(err, "")))
+		if _, err := s.Admin.DeleteGroup(s.Ctx, name); err != nil {
+			code = p.Fail(deletePath, fmt.Errorf("group %s: %w", name, client.BrokerError(err, "")))
 		}
 	}
 	return code
 }
 
-// committedView is an offset that a group has committed.
-type committedView struct {
+// committedOffset is an offset that a group has committed.
+type committedOffset struct {
 	Group     string `json:"group"`
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
@@ -59,29 +62,29 @@ type committedView struct {
 }
 
 // deleteOffsets shows what the groups have committed for these partitions, asks, and deletes it.
-func (p *program) deleteOffsets(f *clusterFlags, groups []string, wanted map[string][]int32, yes bool) int {
-	s, err := f.open()
+func deleteOffsets(p *cli.Program, f *client.ClusterFlags, groups []string, wanted map[string][]int32, yes bool) int {
+	s, err := f.OpenSession()
 	if err != nil {
-		return p.failed(groupDeletePath, err)
+		return p.Fail(deletePath, err)
 	}
-	defer s.close()
-	code := exitDone
-	var rows []committedView
+	defer s.Close()
+	code := cli.ExitOK
+	var rows []committedOffset
 	for _, group := range groups {
-		some, err := s.committedIn(group, wanted)
+		some, err := fetchCommitted(s, group, wanted)
 		if err != nil {
-			code = p.failed(groupDeletePath, fmt.Errorf("group %s: %w", group, refusal(err, "")))
+			code = p.Fail(deletePath, fmt.Errorf("group %s: %w", group, client.BrokerError(err, "")))
 		}
 		rows = append(rows, some...)
 	}
 	if len(rows) == 0 {
 		return code
 	}
-	if shown := p.print(showCommitted(rows, f.json())); shown != exitDone {
+	if shown := p.Print(formatCommitted(rows, f.JSON())); shown != cli.ExitOK {
 		return shown
 	}
-	if err := p.confirm(yes, "delete these offsets?"); err != nil {
-		return p.misused(groupDeletePath, err)
+	if err := p.Confirm(yes, "delete these offsets?"); err != nil {
+		return p.FailUsage(deletePath, err)
 	}
 	for _, group := range groups {
 		partitions := make(kadm.TopicsSet)
@@ -90,15 +93,15 @@ func (p *program) deleteOffsets(f *clusterFlags, groups []string, wanted map[str
 				partitions.Add(row.Topic, row.Partition)
 			}
 		}
-		answer, err := s.admin.DeleteOffsets(s.ctx, group, partitions)
+		response, err := s.Admin.DeleteOffsets(s.Ctx, group, partitions)
 		if err != nil {
-			code = p.failed(groupDeletePath, fmt.Errorf("group %s: %w", group, refusal(err, "")))
+			code = p.Fail(deletePath, fmt.Errorf("group %s: %w", group, client.BrokerError(err, "")))
 			continue
 		}
 		for _, t := range partitions.Sorted() {
 			for _, n := range t.Partitions {
-				if err := answer[t.Topic][n]; err != nil {
-					code = p.failed(groupDeletePath, fmt.Errorf("group %s, %s[%d]: %w", group, t.Topic, n, refusal(err, "")))
+				if err := response[t.Topic][n]; err != nil {
+					code = p.Fail(deletePath, fmt.Errorf("group %s, %s[%d]: %w", group, t.Topic, n, client.BrokerError(err, "")))
 				}
 			}
 		}
@@ -106,34 +109,34 @@ func (p *program) deleteOffsets(f *clusterFlags, groups []string, wanted map[str
 	return code
 }
 
-// groupPartition identifies a partition. Partition -1 stands for the whole topic.
-type groupPartition struct {
+// topicPartition identifies a partition. Partition -1 stands for the whole topic.
+type topicPartition struct {
 	topic     string
 	partition int32
 }
 
-// committedIn returns what a group has committed for the partitions, in order. A topic or partition without any is an error.
-func (s *session) committedIn(group string, wanted map[string][]int32) ([]committedView, error) {
-	committed, err := s.admin.FetchOffsets(s.ctx, group)
+// fetchCommitted returns what a group has committed for the partitions, in order. A topic or partition without any is an error.
+func fetchCommitted(s *client.Session, group string, wanted map[string][]int32) ([]committedOffset, error) {
+	committed, err := s.Admin.FetchOffsets(s.Ctx, group)
 	if err != nil {
 		return nil, err
 	}
-	var rows []committedView
-	found := make(map[groupPartition]bool)
+	var rows []committedOffset
+	found := make(map[topicPartition]bool)
 	for _, o := range committed.Sorted() {
 		partitions, named := wanted[o.Topic]
 		if named && o.Err == nil && (len(partitions) == 0 || slices.Contains(partitions, o.Partition)) {
-			rows = append(rows, committedView{group, o.Topic, o.Partition, o.At})
-			found[groupPartition{o.Topic, o.Partition}], found[groupPartition{o.Topic, -1}] = true, true
+			rows = append(rows, committedOffset{group, o.Topic, o.Partition, o.At})
+			found[topicPartition{o.Topic, o.Partition}], found[topicPartition{o.Topic, -1}] = true, true
 		}
 	}
 	var missing []string
 	for _, topic := range slices.Sorted(maps.Keys(wanted)) {
-		if len(wanted[topic]) == 0 && !found[groupPartition{topic, -1}] {
+		if len(wanted[topic]) == 0 && !found[topicPartition{topic, -1}] {
 			missing = append(missing, topic)
 		}
 		for _, n := range wanted[topic] {
-			if !found[groupPartition{topic, n}] {
+			if !found[topicPartition{topic, n}] {
 				missing = append(missing, fmt.Sprintf("%s[%d]", topic, n))
 			}
 		}
@@ -144,7 +147,7 @@ func (s *session) committedIn(group string, wanted map[string][]int32) ([]commit
 	return rows, err
 }
 
-func showCommitted(rows []committedView, asJSON bool) string {
+func formatCommitted(rows []committedOffset, asJSON bool) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	if !asJSON {
@@ -152,16 +155,16 @@ func showCommitted(rows []committedView, asJSON bool) string {
 	}
 	for _, row := range rows {
 		if asJSON {
-			writeJSON(&b, row)
+			cli.WriteJSON(&b, row)
 		} else {
-			fmt.Fprintf(table, "%s\t%s\t%d\t%d\n", plainWord(row.Group), row.Topic, row.Partition, row.Committed)
+			fmt.Fprintf(table, "%s\t%s\t%d\t%d\n", cli.SafeName(row.Group), row.Topic, row.Partition, row.Committed)
 		}
 	}
 	_ = table.Flush()
 	return b.String()
 }
 
-const groupDeleteHelp = `A group with members can't be deleted: end them first. On a terminal it asks first. Elsewhere it wants --yes.
+const deleteHelp = `A group with members can't be deleted: end them first. On a terminal it asks first. Elsewhere it wants --yes.
 
 With --topic the group stays, and only the offsets that it has committed for these topics are deleted. The command shows them first. Use
 it for topics that the group no longer reads, since they would count as lag for ever. Members may go on reading other topics.

@@ -1,4 +1,4 @@
-package main
+package group
 
 import (
 	"fmt"
@@ -6,55 +6,58 @@ import (
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 )
 
-const groupDescribeHelp = `Without a group, all are described. COMMITTED is the offset that the group goes on from, LAG how many records are behind it, and
+const describeHelp = `Without a group, all are described. COMMITTED is the offset that the group goes on from, LAG how many records are behind it, and
 MEMBER who reads the partition now. Several members of a share group read a partition together; COMMITTED is the first record there that
 is not done, and LAG how many are left.
 
 Exit codes: 0 done, 1 the cluster could not be asked or a group is not there, 2 wrong usage.
 `
 
-func prepareGroupDescribe(p *program, flags *pflag.FlagSet) func() int {
+func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas group describe"
-	return p.onCluster(path, flags, func(s *session, f *clusterFlags) int {
+	return client.PrepareWithSession(p, path, flags, func(s *client.Session, f *client.ClusterFlags) int {
 		names := flags.Args()
 		if len(names) == 0 {
-			all, err := s.admin.ListGroups(s.ctx)
+			all, err := s.Admin.ListGroups(s.Ctx)
 			if err != nil {
-				return p.failed(path, refusal(err, ""))
+				return p.Fail(path, client.BrokerError(err, ""))
 			}
 			names = all.Groups()
 		}
-		code := exitDone
+		code := cli.ExitOK
 		var b strings.Builder
 		for _, name := range names {
-			g, err := s.describeGroup(name)
+			g, err := describeGroup(s, name)
 			if err != nil {
-				code = p.failed(path, fmt.Errorf("group %s: %w", name, refusal(err, "")))
+				code = p.Fail(path, fmt.Errorf("group %s: %w", name, client.BrokerError(err, "")))
 				continue
 			}
-			g.show(&b, f.json())
+			g.write(&b, f.JSON())
 		}
-		return max(code, p.print(b.String()))
+		return max(code, p.Print(b.String()))
 	})
 }
 
 // groupView is a group as it is shown.
 type groupView struct {
-	Group       string               `json:"group"`
-	State       string               `json:"state"`
-	Protocol    string               `json:"protocol"` // classic, consumer, share or streams
-	Coordinator int32                `json:"coordinator"`
-	Members     int                  `json:"members"`
-	Lag         int64                `json:"lag"`
-	Partitions  []groupPartitionView `json:"partitions"`
+	Group       string          `json:"group"`
+	State       string          `json:"state"`
+	Protocol    string          `json:"protocol"` // classic, consumer, share or streams
+	Coordinator int32           `json:"coordinator"`
+	Members     int             `json:"members"`
+	Lag         int64           `json:"lag"`
+	Partitions  []partitionView `json:"partitions"`
 
 	subscribes bool // it has, or had, members that read whole topics
 }
 
-// groupPartitionView is how far a group has read a partition, and who reads it.
-type groupPartitionView struct {
+// partitionView is how far a group has read a partition, and who reads it.
+type partitionView struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
 	Committed int64  `json:"committed"` // -1: nothing yet
@@ -65,31 +68,31 @@ type groupPartitionView struct {
 	Host      string `json:"host,omitempty"`
 }
 
-// reader is a member as a partition's row names it.
-type reader struct{ member, client, host string }
+// assignee is a member as a partition's row names it.
+type assignee struct{ member, client, host string }
 
 // describeGroup asks for a group, for its offsets, and for the ends of its partitions. There are several kinds of groups, and each has a
 // request of its own.
-func (s *session) describeGroup(name string) (*groupView, error) {
-	if g, err := s.shareGroup(name); err == nil {
+func describeGroup(s *client.Session, name string) (*groupView, error) {
+	if g, err := describeShareGroup(s, name); err == nil {
 		return g, nil
 	}
-	g, readers, err := s.newGroup(name)
+	g, assignees, err := describeConsumerGroup(s, name)
 	if err != nil {
-		g, readers, err = s.streamsGroup(name)
+		g, assignees, err = describeStreamsGroup(s, name)
 	}
 	if err != nil {
-		if g, readers, err = s.classicGroup(name); err != nil {
+		if g, assignees, err = describeClassicGroup(s, name); err != nil {
 			return nil, err
 		}
 	}
-	committed, err := s.admin.FetchOffsets(s.ctx, name)
+	committed, err := s.Admin.FetchOffsets(s.Ctx, name)
 	if err != nil {
 		return nil, err
 	}
 	partitions := make(kadm.TopicsSet)
 	committed.Each(func(o kadm.OffsetResponse) { partitions.Add(o.Topic, o.Partition) })
-	for topic, of := range readers {
+	for topic, of := range assignees {
 		for n := range of {
 			partitions.Add(topic, n)
 		}
@@ -97,11 +100,11 @@ func (s *session) describeGroup(name string) (*groupView, error) {
 	if len(partitions) == 0 {
 		return g, nil
 	}
-	starts, err := s.admin.ListStartOffsets(s.ctx, partitions.Topics()...)
+	starts, err := s.Admin.ListStartOffsets(s.Ctx, partitions.Topics()...)
 	if err != nil {
 		return nil, err
 	}
-	ends, err := s.admin.ListEndOffsets(s.ctx, partitions.Topics()...)
+	ends, err := s.Admin.ListEndOffsets(s.Ctx, partitions.Topics()...)
 	if err != nil {
 		return nil, err
 	}
@@ -110,8 +113,8 @@ func (s *session) describeGroup(name string) (*groupView, error) {
 	}
 	for _, t := range partitions.Sorted() {
 		for _, n := range t.Partitions {
-			who := readers[t.Topic][n]
-			row := groupPartitionView{Topic: t.Topic, Partition: n, Committed: -1, End: -1, Member: who.member, Client: who.client, Host: who.host}
+			owner := assignees[t.Topic][n]
+			row := partitionView{Topic: t.Topic, Partition: n, Committed: -1, End: -1, Member: owner.member, Client: owner.client, Host: owner.host}
 			if o, found := committed.Lookup(t.Topic, n); found && o.Err == nil {
 				row.Committed = o.At
 			}

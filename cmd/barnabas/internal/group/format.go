@@ -1,4 +1,4 @@
-package main
+package group
 
 import (
 	"cmp"
@@ -7,6 +7,8 @@ import (
 	"text/tabwriter"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"barnabas/cmd/barnabas/internal/cli"
 )
 
 type jsonGroup struct {
@@ -17,8 +19,8 @@ type jsonGroup struct {
 	Coordinator  int32  `json:"coordinator"`
 }
 
-// showGroups is a line for each group.
-func showGroups(groups []kadm.ListedGroup, protocols map[string]string, asJSON bool) string {
+// formatList is a line for each group.
+func formatList(groups []kadm.ListedGroup, protocols map[string]string, asJSON bool) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	if !asJSON {
@@ -26,28 +28,28 @@ func showGroups(groups []kadm.ListedGroup, protocols map[string]string, asJSON b
 	}
 	for _, g := range groups {
 		if asJSON {
-			writeJSON(&b, jsonGroup{g.Group, g.State, g.ProtocolType, protocols[g.Group], g.Coordinator})
+			cli.WriteJSON(&b, jsonGroup{g.Group, g.State, g.ProtocolType, protocols[g.Group], g.Coordinator})
 		} else {
-			fmt.Fprintf(table, "%s\t%s\t%s\t%d\n", plainWord(g.Group), g.State, cmp.Or(protocols[g.Group], "-"), g.Coordinator)
+			fmt.Fprintf(table, "%s\t%s\t%s\t%d\n", cli.SafeName(g.Group), g.State, cmp.Or(protocols[g.Group], "-"), g.Coordinator)
 		}
 	}
 	_ = table.Flush()
 	return b.String()
 }
 
-// show writes a group and its partitions.
-func (g *groupView) show(b *strings.Builder, asJSON bool) {
+// write writes a group and its partitions.
+func (g *groupView) write(b *strings.Builder, asJSON bool) {
 	if asJSON {
-		writeJSON(b, g)
+		cli.WriteJSON(b, g)
 		return
 	}
-	fmt.Fprintf(b, "%s  %s, members %d, lag %d, protocol %s, coordinator %d\n", plainWord(g.Group), g.State, g.Members, g.Lag, g.Protocol, g.Coordinator)
+	fmt.Fprintf(b, "%s  %s, members %d, lag %d, protocol %s, coordinator %d\n", cli.SafeName(g.Group), g.State, g.Members, g.Lag, g.Protocol, g.Coordinator)
 	if len(g.Partitions) > 0 {
 		table := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 		fmt.Fprintln(table, "  TOPIC\tPARTITION\tCOMMITTED\tEND\tLAG\tMEMBER\tHOST")
 		for _, p := range g.Partitions {
-			fmt.Fprintf(table, "  %s\t%d\t%s\t%s\t%d\t%s\t%s\n", p.Topic, p.Partition, numberOr(p.Committed, "-"), numberOr(p.End, "-"), p.Lag,
-				cmp.Or(plainWord(p.Member), "-"), cmp.Or(plainWord(p.Host), "-"))
+			fmt.Fprintf(table, "  %s\t%d\t%s\t%s\t%d\t%s\t%s\n", p.Topic, p.Partition, cli.NumberOr(p.Committed, "-"), cli.NumberOr(p.End, "-"), p.Lag,
+				cmp.Or(cli.SafeName(p.Member), "-"), cmp.Or(cli.SafeName(p.Host), "-"))
 		}
 		_ = table.Flush()
 	}

@@ -1,31 +1,34 @@
-package main
+package group
 
 import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 )
 
-const groupListHelp = `Exit codes: 0 done, 1 the cluster could not be asked, 2 wrong usage.
+const listHelp = `Exit codes: 0 done, 1 the cluster could not be asked, 2 wrong usage.
 `
 
-func prepareGroupList(p *program, flags *pflag.FlagSet) func() int {
+func prepareList(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas group list"
-	return p.onCluster(path, flags, func(s *session, f *clusterFlags) int {
-		groups, err := s.admin.ListGroups(s.ctx)
+	return client.PrepareWithSession(p, path, flags, func(s *client.Session, f *client.ClusterFlags) int {
+		groups, err := s.Admin.ListGroups(s.Ctx)
 		if err != nil {
-			return p.failed(path, refusal(err, ""))
+			return p.Fail(path, client.BrokerError(err, ""))
 		}
-		return p.print(showGroups(groups.Sorted(), s.groupProtocols(), f.json()))
+		return p.Print(formatList(groups.Sorted(), listProtocols(s), f.JSON()))
 	})
 }
 
-// groupProtocols returns which protocol each group speaks: classic, consumer, share or streams, as far as brokers tell.
-func (s *session) groupProtocols() map[string]string {
+// listProtocols returns which protocol each group speaks: classic, consumer, share or streams, as far as brokers tell.
+func listProtocols(s *client.Session) map[string]string {
 	found := make(map[string]string)
-	for _, shard := range s.RequestSharded(s.ctx, kmsg.NewPtrListGroupsRequest()) {
-		if answer, ok := shard.Resp.(*kmsg.ListGroupsResponse); ok && shard.Err == nil {
-			for i := range answer.Groups {
-				found[answer.Groups[i].Group] = answer.Groups[i].GroupType
+	for _, shard := range s.RequestSharded(s.Ctx, kmsg.NewPtrListGroupsRequest()) {
+		if response, ok := shard.Resp.(*kmsg.ListGroupsResponse); ok && shard.Err == nil {
+			for i := range response.Groups {
+				found[response.Groups[i].Group] = response.Groups[i].GroupType
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package group
 
 import (
 	"errors"
@@ -9,9 +9,12 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 )
 
-const groupResetHelp = `Has a group go on from another place. It must have no members: end them first. The place (--to) counts for each partition:
+const resetHelp = `Has a group go on from another place. It must have no members: end them first. The place (--to) counts for each partition:
   start    the first record there is
   end      after the last one
   N        offset N
@@ -24,84 +27,84 @@ It first shows what would change. Then it asks on a terminal; elsewhere it wants
 Exit codes: 0 done, 1 the offsets could not be changed, 2 wrong usage, or not confirmed.
 `
 
-const groupResetPath = "barnabas group reset"
+const resetPath = "barnabas group reset"
 
-func prepareGroupReset(p *program, flags *pflag.FlagSet) func() int {
-	var f clusterFlags
-	f.declareBrokers(p, flags)
+func prepareReset(p *cli.Program, flags *pflag.FlagSet) func() int {
+	var f client.ClusterFlags
+	f.RegisterConnection(p, flags)
 	to := flags.String("to", "", "where to: start, end, `N`, -N or @TIME, see below")
 	topics := flags.StringSliceP("topic", "t", nil, "only this `TOPIC`, or TOPIC:PARTITION, or several with commas between (default: all that the group has offsets for)")
-	dry := flags.Bool("dry-run", false, "show what would change, and change nothing")
+	dryRun := flags.Bool("dry-run", false, "show what would change, and change nothing")
 	yes := flags.BoolP("yes", "y", false, "do not ask")
 	return func() int {
-		where, err := parseBegin(*to)
+		position, err := client.ParsePosition(*to)
 		if *to == "" {
-			err = usagef("say where to: --to start, end, N, -N or @TIME")
+			err = cli.Usagef("say where to: --to start, end, N, -N or @TIME")
 		}
-		wanted, errTopics := parsePartitions(*topics)
-		if err = errors.Join(f.check(), someGroups(flags), err, errTopics); err == nil && flags.NArg() > 1 {
-			err = usagef("name one group")
+		wanted, errTopics := client.ParsePartitions(*topics)
+		if err = errors.Join(f.Load(), requireGroups(flags), err, errTopics); err == nil && flags.NArg() > 1 {
+			err = cli.Usagef("name one group")
 		}
 		if err != nil {
-			return p.misused(groupResetPath, usagef("%s", strings.ReplaceAll(err.Error(), "--offset", "--to")))
+			return p.FailUsage(resetPath, cli.Usagef("%s", strings.ReplaceAll(err.Error(), "--offset", "--to")))
 		}
-		return p.resetGroup(&f, flags.Arg(0), where, wanted, *dry, *yes)
+		return resetGroup(p, &f, flags.Arg(0), position, wanted, *dryRun, *yes)
 	}
 }
 
-func (p *program) resetGroup(f *clusterFlags, group string, to begin, wanted map[string][]int32, dry, yes bool) int {
-	s, err := f.open()
+func resetGroup(p *cli.Program, f *client.ClusterFlags, group string, to client.Position, wanted map[string][]int32, dryRun, yes bool) int {
+	s, err := f.OpenSession()
 	if err != nil {
-		return p.failed(groupResetPath, err)
+		return p.Fail(resetPath, err)
 	}
-	defer s.close()
-	g, err := s.describeGroup(group)
+	defer s.Close()
+	g, err := describeGroup(s, group)
 	if errors.Is(err, kerr.GroupIDNotFound) && len(wanted) > 0 {
 		g, err = &groupView{Group: group}, nil // its first offsets make it
 	}
 	if err != nil {
-		return p.failed(groupResetPath, fmt.Errorf("group %s: %w", group, refusal(err, "")))
+		return p.Fail(resetPath, fmt.Errorf("group %s: %w", group, client.BrokerError(err, "")))
 	}
 	if g.Members > 0 {
-		return p.failed(groupResetPath, fmt.Errorf("group %s has %d members: end them first", group, g.Members))
+		return p.Fail(resetPath, fmt.Errorf("group %s has %d members: end them first", group, g.Members))
 	}
-	partitions, err := s.partitionsToReset(g, wanted)
+	partitions, err := partitionsToReset(s, g, wanted)
 	if err != nil {
-		return p.failed(groupResetPath, err)
+		return p.Fail(resetPath, err)
 	}
-	w := &where{begin: to}
-	found, err := w.bounds(s, partitions, p.say)
+	w := &client.Selection{From: to}
+	found, err := w.ListRanges(s, partitions, p.Logf)
 	if err != nil {
-		return p.failed(groupResetPath, errors.New(strings.ReplaceAll(err.Error(), "choose another with -o, or partitions with -p", "choose another with --to")))
+		return p.Fail(resetPath, errors.New(strings.ReplaceAll(err.Error(), "choose another with -o, or partitions with -p", "choose another with --to")))
 	}
 	offsets := make(kadm.Offsets)
 	for topic, of := range found {
 		for n, e := range of {
-			offsets.AddOffset(topic, n, e.begin, -1)
+			offsets.AddOffset(topic, n, e.Start, -1)
 		}
 	}
-	if code := p.print(showReset(g, offsets)); dry || code != exitDone {
+	if code := p.Print(formatReset(g, offsets)); dryRun || code != cli.ExitOK {
 		return code
 	}
-	if err := p.confirm(yes, "reset "+group+" as shown?"); err != nil {
-		return p.misused(groupResetPath, err)
+	if err := p.Confirm(yes, "reset "+group+" as shown?"); err != nil {
+		return p.FailUsage(resetPath, err)
 	}
 	if g.Protocol == "share" {
 		var all kadm.AlterShareGroupOffsetsResponses
-		if all, err = s.admin.AlterShareGroupOffsets(s.ctx, group, offsets); err == nil {
+		if all, err = s.Admin.AlterShareGroupOffsets(s.Ctx, group, offsets); err == nil {
 			err = all.Error()
 		}
 	} else {
-		err = s.admin.CommitAllOffsets(s.ctx, group, offsets)
+		err = s.Admin.CommitAllOffsets(s.Ctx, group, offsets)
 	}
 	if err != nil {
-		return p.failed(groupResetPath, refusal(err, ""))
+		return p.Fail(resetPath, client.BrokerError(err, ""))
 	}
-	return exitDone
+	return cli.ExitOK
 }
 
 // partitionsToReset returns the partitions that are wanted, or all that the group has offsets for.
-func (s *session) partitionsToReset(g *groupView, wanted map[string][]int32) (map[string][]int32, error) {
+func partitionsToReset(s *client.Session, g *groupView, wanted map[string][]int32) (map[string][]int32, error) {
 	all := make(map[string][]int32)
 	for _, row := range g.Partitions {
 		if len(wanted) == 0 {
@@ -109,8 +112,8 @@ func (s *session) partitionsToReset(g *groupView, wanted map[string][]int32) (ma
 		}
 	}
 	for topic, partitions := range wanted {
-		w := &where{topics: []string{topic}, partitions: partitions}
-		found, err := w.list(s)
+		w := &client.Selection{Topics: []string{topic}, Partitions: partitions}
+		found, err := w.ListPartitions(s)
 		if err != nil {
 			return nil, err
 		}
@@ -122,8 +125,8 @@ func (s *session) partitionsToReset(g *groupView, wanted map[string][]int32) (ma
 	return all, nil
 }
 
-// showReset is a line for each partition, with the offset it has and the one it gets.
-func showReset(g *groupView, offsets kadm.Offsets) string {
+// formatReset is a line for each partition, with the offset it has and the one it gets.
+func formatReset(g *groupView, offsets kadm.Offsets) string {
 	before := make(map[string]int64)
 	for _, row := range g.Partitions {
 		before[fmt.Sprint(row.Topic, ":", row.Partition)] = row.Committed
@@ -136,7 +139,7 @@ func showReset(g *groupView, offsets kadm.Offsets) string {
 		if !known {
 			committed = -1
 		}
-		fmt.Fprintf(table, "%s\t%d\t%s\t%d\n", o.Topic, o.Partition, numberOr(committed, "-"), o.At)
+		fmt.Fprintf(table, "%s\t%d\t%s\t%d\n", o.Topic, o.Partition, cli.NumberOr(committed, "-"), o.At)
 	}
 	_ = table.Flush()
 	return b.String()

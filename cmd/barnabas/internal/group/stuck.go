@@ -1,4 +1,4 @@
-package main
+package group
 
 import (
 	"errors"
@@ -9,10 +9,12 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/cmd/barnabas/internal/monitor"
 )
 
-const groupStuckHelp = `It shows the records of a share group that are tried again and again, or that a member has had for long. Each broker knows that of the
+const stuckHelp = `It shows the records of a share group that are tried again and again, or that a member has had for long. Each broker knows that of the
 partitions that it leads, while the group has members, and tells it at its metrics.listen address: name those of all brokers.
 
   barnabas group stuck workers --monitor host-1:9644,host-2:9644
@@ -24,30 +26,30 @@ Where that address speaks HTTPS, name it so, with the file of its token and that
 Exit codes: 0 done, also if nothing is stuck, 1 a broker could not be asked, 2 wrong usage.
 `
 
-const groupStuckPath = "barnabas group stuck"
+const stuckPath = "barnabas group stuck"
 
-func prepareGroupStuck(p *program, flags *pflag.FlagSet) func() int {
+func prepareStuck(p *cli.Program, flags *pflag.FlagSet) func() int {
 	monitors := flags.StringSlice("monitor", []string{"localhost:9644"}, "metrics.listen of the brokers: `HOST:PORT`,... or https://HOST:PORT,...")
 	tokenFile := flags.String("token-file", "", "the `file` with the token that brokers ask for over HTTPS (metrics.token.file)")
-	commandConfig := flags.String("command-config", p.variable(commandConfigVariable),
-		"a client's properties `file`, which names the authorities of HTTPS (or set "+commandConfigVariable+")")
+	commandConfig := flags.String("command-config", p.Getenv(client.CommandConfigEnv),
+		"a client's properties `file`, which names the authorities of HTTPS (or set "+client.CommandConfigEnv+")")
 	output := flags.String("output", "table", "table or json")
 	return func() int {
 		switch {
 		case flags.NArg() != 1 || flags.Arg(0) == "":
-			return p.misused(groupStuckPath, usagef("name one share group"))
+			return p.FailUsage(stuckPath, cli.Usagef("name one share group"))
 		case *output != "table" && *output != "json":
-			return p.misused(groupStuckPath, usagef("--output %s: take table or json", *output))
+			return p.FailUsage(stuckPath, cli.Usagef("--output %s: take table or json", *output))
 		}
-		asker, err := newMonitorAsker(*commandConfig, *tokenFile, p.environ)
+		monitorAPI, err := newMonitorClient(*commandConfig, *tokenFile, p.Environ)
 		if err != nil {
-			return p.failed(groupStuckPath, err)
+			return p.Fail(stuckPath, err)
 		}
 		var all []monitor.Queue
 		var errs []error
 		for _, address := range *monitors {
-			queues, err := asker.queues(address, flags.Arg(0))
-			all, errs = append(all, queues...), append(errs, err)
+			partitions, err := monitorAPI.sharePartitions(address, flags.Arg(0))
+			all, errs = append(all, partitions...), append(errs, err)
 		}
 		slices.SortFunc(all, func(a, b monitor.Queue) int {
 			if a.Topic != b.Topic {
@@ -58,48 +60,48 @@ func prepareGroupStuck(p *program, flags *pflag.FlagSet) func() int {
 		var b strings.Builder
 		for i := range all {
 			if *output == "json" {
-				writeJSON(&b, &all[i])
+				cli.WriteJSON(&b, &all[i])
 			} else {
-				showStuck(&b, &all[i])
+				writeStuck(&b, &all[i])
 			}
 		}
-		code := p.print(b.String())
+		code := p.Print(b.String())
 		if err := errors.Join(errs...); err != nil {
-			return p.failed(groupStuckPath, err)
+			return p.Fail(stuckPath, err)
 		}
 		return code
 	}
 }
 
-// showStuck writes a line for each range of records.
-func showStuck(b *strings.Builder, q *monitor.Queue) {
+// writeStuck writes a line for each range of records.
+func writeStuck(b *strings.Builder, q *monitor.Queue) {
 	for _, s := range q.Stuck {
 		offsets := fmt.Sprintf("offset %d", s.First)
 		if s.Last > s.First {
 			offsets = fmt.Sprintf("offsets %d to %d", s.First, s.Last)
 		}
-		who := plainWord(s.Member)
+		member := cli.SafeName(s.Member)
 		if s.Host != "" {
-			who += " (" + plainWord(strings.TrimPrefix(s.Host, "/")) + ")"
+			member += " (" + cli.SafeName(strings.TrimPrefix(s.Host, "/")) + ")"
 		}
 		fmt.Fprintf(b, "%s-%d  %s  tried %d of %d", q.Topic, q.Partition, offsets, s.Tries, q.TriesMax)
 		if s.Held > 0 {
-			fmt.Fprintf(b, ", held by %s for %v", who, shortTime(s.Held))
+			fmt.Fprintf(b, ", held by %s for %v", member, roundSeconds(s.Held))
 			if s.Renewed > 0 {
 				fmt.Fprintf(b, ", renewed %d times", s.Renewed)
 			}
 		} else {
 			if s.Next > 0 {
-				fmt.Fprintf(b, ", next in %v", shortTime(s.Next))
+				fmt.Fprintf(b, ", next in %v", roundSeconds(s.Next))
 			}
 			if s.Why != "" {
-				fmt.Fprintf(b, "; last: %s at %s", s.Why, who)
+				fmt.Fprintf(b, "; last: %s at %s", s.Why, member)
 			}
 		}
 		fmt.Fprintln(b)
 	}
 }
 
-func shortTime(seconds float64) time.Duration {
+func roundSeconds(seconds float64) time.Duration {
 	return max(time.Second, time.Duration(seconds*float64(time.Second)).Round(time.Second))
 }

@@ -1,4 +1,4 @@
-package main
+package group
 
 import (
 	"encoding/json"
@@ -11,21 +11,22 @@ import (
 	"strings"
 	"time"
 
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/cmd/barnabas/internal/monitor"
 	"barnabas/net/textfile"
 )
 
-// stuckPatience is how long a broker may take to answer.
-const stuckPatience = 10 * time.Second
+// monitorTimeout is how long a broker may take to answer.
+const monitorTimeout = 10 * time.Second
 
-// monitorAsker asks brokers at their metrics.listen addresses.
-type monitorAsker struct {
-	security clientSecurity // says who vouches for brokers, if it has TLS; else the system does
-	token    string         // for HTTPS alone
+// monitorClient asks brokers at their metrics.listen addresses.
+type monitorClient struct {
+	security client.Security // says who vouches for brokers, if it has TLS; else the system does
+	token    string          // for HTTPS alone
 }
 
-func newMonitorAsker(commandConfig, tokenFile string, environ []string) (a monitorAsker, err error) {
-	if a.security, err = readSecurity(commandConfig, environ); err != nil || tokenFile == "" {
+func newMonitorClient(commandConfig, tokenFile string, environ []string) (a monitorClient, err error) {
+	if a.security, err = client.LoadSecurity(commandConfig, environ); err != nil || tokenFile == "" {
 		return a, err
 	}
 	token, err := textfile.FirstLine(tokenFile)
@@ -38,8 +39,8 @@ func newMonitorAsker(commandConfig, tokenFile string, environ []string) (a monit
 	return a, nil
 }
 
-// queues asks one broker for the queues of a group. The address may begin with https://.
-func (a *monitorAsker) queues(address, group string) (all []monitor.Queue, err error) {
+// sharePartitions asks one broker for the queues of a group. The address may begin with https://.
+func (a *monitorClient) sharePartitions(address, group string) (all []monitor.Queue, err error) {
 	host, isSecured := strings.CutPrefix(address, "https://")
 	at := url.URL{Scheme: "http", Host: host, Path: "/queues", RawQuery: url.Values{"group": {group}}.Encode()}
 	request := &http.Request{Method: http.MethodGet, URL: &at, Header: http.Header{}}
@@ -50,29 +51,29 @@ func (a *monitorAsker) queues(address, group string) (all []monitor.Queue, err e
 		if a.token != "" {
 			request.Header.Set("Authorization", "Bearer "+a.token)
 		}
-		if a.security.tls != nil {
+		if a.security.TLS != nil {
 			name, _, _ := net.SplitHostPort(host)
-			transport.TLSClientConfig = a.security.tls.Client(name)
+			transport.TLSClientConfig = a.security.TLS.Client(name)
 		}
 	}
-	client := http.Client{Timeout: stuckPatience, Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error {
+	client := http.Client{Timeout: monitorTimeout, Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error {
 		return http.ErrUseLastResponse // the token is for this address
 	}}
-	answer, err := client.Do(request)
+	response, err := client.Do(request)
 	if errors.Is(err, io.EOF) && !isSecured {
 		return nil, fmt.Errorf("%s hangs up; if it speaks HTTPS, name it as https://%s", address, address)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w; a broker started with --metrics-listen %s answers there", err, host)
 	}
-	defer answer.Body.Close()
+	defer response.Body.Close()
 	switch {
-	case answer.StatusCode == http.StatusUnauthorized:
+	case response.StatusCode == http.StatusUnauthorized:
 		return nil, fmt.Errorf("%s wants its token: --token-file names the file that has it (metrics.token.file of the broker)", address)
-	case answer.StatusCode != http.StatusOK:
-		return nil, fmt.Errorf("%s answers %s", address, answer.Status)
+	case response.StatusCode != http.StatusOK:
+		return nil, fmt.Errorf("%s answers %s", address, response.Status)
 	}
-	for lines := json.NewDecoder(answer.Body); ; {
+	for lines := json.NewDecoder(response.Body); ; {
 		var q monitor.Queue
 		if err := lines.Decode(&q); errors.Is(err, io.EOF) {
 			return all, nil

@@ -1,4 +1,4 @@
-package main
+package jaas
 
 import (
 	"fmt"
@@ -9,13 +9,13 @@ import (
 	"barnabas/net/textfile"
 )
 
-// javaOptionsVariable is where Kafka's scripts take JVM options from, and so the usual place to name a JAAS file.
-const javaOptionsVariable = "KAFKA_OPTS"
+// javaOptionsEnv is where Kafka's scripts take JVM options from, and so the usual place to name a JAAS file.
+const javaOptionsEnv = "KAFKA_OPTS"
 
-// jaasFileInOptions returns the JAAS file that KAFKA_OPTS names, or "".
-func jaasFileInOptions(environ []string) (path string) {
+// pathFromEnv returns the JAAS file that KAFKA_OPTS names, or "".
+func pathFromEnv(environ []string) (path string) {
 	for _, variable := range environ {
-		options, ok := strings.CutPrefix(variable, javaOptionsVariable+"=")
+		options, ok := strings.CutPrefix(variable, javaOptionsEnv+"=")
 		if !ok {
 			continue
 		}
@@ -28,12 +28,12 @@ func jaasFileInOptions(environ []string) (path string) {
 	return path
 }
 
-// withJAASFile adds the content of the JAAS file that the pairs name, or else KAFKA_OPTS. KAFKA_OPTS may be
+// Load adds the content of the JAAS file that the pairs name, or else KAFKA_OPTS. KAFKA_OPTS may be
 // meant for other programs, so an unreadable file there is not an error; without it, its users do not exist.
-func withJAASFile(pairs []config.Pair, environ []string) ([]config.Pair, error) {
+func Load(pairs []config.Pair, environ []string) ([]config.Pair, error) {
 	named := config.Pair{
-		Name: config.JAASFileConfig, Value: jaasFileInOptions(environ),
-		Origin: config.Origin{Source: config.FromEnvironment, Name: javaOptionsVariable},
+		Name: config.JAASFileConfig, Value: pathFromEnv(environ),
+		Origin: config.Origin{Source: config.FromEnvironment, Name: javaOptionsEnv},
 	}
 	isExplicit := false
 	for _, p := range pairs {
@@ -55,12 +55,12 @@ func withJAASFile(pairs []config.Pair, environ []string) ([]config.Pair, error) 
 	return pairs, nil
 }
 
-// warnOfJAASFile reports a JAAS file in KAFKA_OPTS that withJAASFile could not read.
-func warnOfJAASFile(settings *config.Settings, environ []string) []config.Warning {
-	path := jaasFileInOptions(environ)
+// Warnings reports a JAAS file in KAFKA_OPTS that Load could not read.
+func Warnings(settings *config.Settings, environ []string) []config.Warning {
+	path := pathFromEnv(environ)
 	if path == "" || settings.Origin(config.JAASFileConfig).Source != config.FromTable {
 		return nil
 	}
 	_, err := textfile.Read(path)
-	return []config.Warning{config.Warning(fmt.Sprintf("the JAAS file in %s is ignored: %v", javaOptionsVariable, err))}
+	return []config.Warning{config.Warning(fmt.Sprintf("the JAAS file in %s is ignored: %v", javaOptionsEnv, err))}
 }

@@ -1,25 +1,27 @@
-package main
+package records
 
-// produceCommand returns the "produce" command.
-func produceCommand() *command {
-	return &command{
-		name:      "produce",
-		short:     "send lines as records",
-		usage:     "TOPIC [flags]",
-		long:      produceHelp,
-		arguments: true,
-		prepare:   prepareProduce,
+import "barnabas/cmd/barnabas/internal/cli"
+
+// ProduceCommand returns the "produce" command.
+func ProduceCommand() *cli.Command {
+	return &cli.Command{
+		Name:        "produce",
+		Short:       "send lines as records",
+		Usage:       "TOPIC [flags]",
+		Long:        produceHelp,
+		AcceptsArgs: true,
+		Prepare:     prepareProduce,
 	}
 }
 
-// consumeCommand returns the "consume" command.
-func consumeCommand() *command {
-	return &command{
-		name:      "consume",
-		short:     "print records",
-		usage:     "TOPIC... [flags]",
-		long:      consumeHelp(),
-		arguments: true,
-		prepare:   prepareConsume,
+// ConsumeCommand returns the "consume" command.
+func ConsumeCommand() *cli.Command {
+	return &cli.Command{
+		Name:        "consume",
+		Short:       "print records",
+		Usage:       "TOPIC... [flags]",
+		Long:        consumeHelp(),
+		AcceptsArgs: true,
+		Prepare:     prepareConsume,
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package records
 
 import (
 	"errors"
@@ -9,6 +9,8 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/cmd/barnabas/internal/text"
 )
 
@@ -48,151 +50,151 @@ Exit codes: 0 done, or interrupted, 1 failed, 2 wrong usage.
 
 // consumeFlags are what barnabas consume is given.
 type consumeFlags struct {
-	clusterFlags
-	offset, format, separator, null string
-	group, share                    string
-	partitions                      []int32
-	count                           int
-	exit, committed, pattern        bool
+	client.ClusterFlags
+	offset, format, keySeparator, nullText string
+	group, shareGroup                      string
+	partitions                             []int32
+	count                                  int
+	exitAtEnd, readCommitted, pattern      bool
 }
 
 const consumePath = "barnabas consume"
 
-func prepareConsume(p *program, flags *pflag.FlagSet) func() int {
+func prepareConsume(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f consumeFlags
-	f.declare(p, flags)
+	f.Register(p, flags)
 	flags.StringVarP(&f.offset, "offset", "o", "start", "where to begin: start, end, `N`, -N or @TIME, see below")
 	flags.StringVarP(&f.group, "group", "g", "", "read as a member of this `GROUP`, see below")
-	flags.StringVar(&f.share, "share", "", "take records as a member of this share `GROUP`, see below")
+	flags.StringVar(&f.shareGroup, "share", "", "take records as a member of this share `GROUP`, see below")
 	flags.IntVarP(&f.count, "count", "n", 0, "end after so many `records`")
-	flags.BoolVarP(&f.exit, "exit", "e", false, "end when all is read that was there at the beginning")
+	flags.BoolVarP(&f.exitAtEnd, "exit", "e", false, "end when all is read that was there at the beginning")
 	flags.StringVarP(&f.format, "format", "f", "", "how to print a record, see below (default %s\\n)")
-	flags.StringVarP(&f.separator, "key-separator", "K", "", "print the key and this `TEXT` before the value (\\t: a tab)")
-	flags.StringVarP(&f.null, "null", "Z", "", "`TEXT` to print for a null key or value")
+	flags.StringVarP(&f.keySeparator, "key-separator", "K", "", "print the key and this `TEXT` before the value (\\t: a tab)")
+	flags.StringVarP(&f.nullText, "null", "Z", "", "`TEXT` to print for a null key or value")
 	flags.Int32SliceVarP(&f.partitions, "partition", "p", nil, "only this `partition`, or several with commas between")
 	flags.BoolVar(&f.pattern, "pattern", false, "read every topic whose name matches, see below")
-	flags.BoolVar(&f.committed, "read-committed", false, "leave out records of transactions that are open or were aborted")
+	flags.BoolVar(&f.readCommitted, "read-committed", false, "leave out records of transactions that are open or were aborted")
 	return func() int {
 		switch {
 		case flags.NArg() == 0 || slices.Contains(flags.Args(), ""): // an empty word is a variable of a script that is not set
-			return p.misused(consumePath, usagef("name one topic or several"))
-		case !f.pattern && slices.ContainsFunc(flags.Args(), isPattern):
-			return p.misused(consumePath, usagef("no topic has a name as one of %q; for every topic whose name matches add --pattern", flags.Args()))
+			return p.FailUsage(consumePath, cli.Usagef("name one topic or several"))
+		case !f.pattern && slices.ContainsFunc(flags.Args(), client.LooksLikePattern):
+			return p.FailUsage(consumePath, cli.Usagef("no topic has a name as one of %q; for every topic whose name matches add --pattern", flags.Args()))
 		case flags.Changed("group") && f.group == "":
-			return p.misused(consumePath, usagef("--group names no group"))
-		case flags.Changed("share") && (f.share == "" || f.group != "" || len(f.partitions) > 0):
-			return p.misused(consumePath, usagef("--share names one share group, and goes without --group and --partition"))
+			return p.FailUsage(consumePath, cli.Usagef("--group names no group"))
+		case flags.Changed("share") && (f.shareGroup == "" || f.group != "" || len(f.partitions) > 0):
+			return p.FailUsage(consumePath, cli.Usagef("--share names one share group, and goes without --group and --partition"))
 		case f.group != "" && len(f.partitions) > 0:
-			return p.misused(consumePath, usagef("a group shares its partitions out by itself: leave --partition away"))
+			return p.FailUsage(consumePath, cli.Usagef("a group shares its partitions out by itself: leave --partition away"))
 		case flags.Changed("count") && f.count < 1:
-			return p.misused(consumePath, usagef("--count %d is out of bounds: take 1 or more", f.count))
+			return p.FailUsage(consumePath, cli.Usagef("--count %d is out of bounds: take 1 or more", f.count))
 		case f.format == "json": // as rpk has it
-			return p.misused(consumePath, usagef("--format json would print that word for every record; for JSON write --output json"))
-		case flags.Changed("format") && (f.json() || f.separator != ""):
-			return p.misused(consumePath, usagef("--format says all by itself: leave --output json and --key-separator away"))
+			return p.FailUsage(consumePath, cli.Usagef("--format json would print that word for every record; for JSON write --output json"))
+		case flags.Changed("format") && (f.JSON() || f.keySeparator != ""):
+			return p.FailUsage(consumePath, cli.Usagef("--format says all by itself: leave --output json and --key-separator away"))
 		}
-		return p.consume(f, flags.Args())
+		return consume(p, f, flags.Args())
 	}
 }
 
-// appender writes records as the flags want them.
-func (f *consumeFlags) appender() (func(b []byte, r *kgo.Record) []byte, error) {
-	if f.json() {
+// formatter writes records as the flags want them.
+func (f *consumeFlags) formatter() (func(b []byte, r *kgo.Record) []byte, error) {
+	if f.JSON() {
 		return text.AppendJSON, nil
 	}
 	format, flag := f.format, "format"
 	switch {
 	case format != "":
-	case f.separator != "":
-		format, flag = `%k`+strings.ReplaceAll(f.separator, "%", "%%")+`%s\n`, "key-separator"
+	case f.keySeparator != "":
+		format, flag = `%k`+strings.ReplaceAll(f.keySeparator, "%", "%%")+`%s\n`, "key-separator"
 	default:
 		format = `%s\n`
 	}
-	compiled, err := text.NewFormat(format, f.null)
+	compiled, err := text.NewFormat(format, f.nullText)
 	if err != nil {
-		return nil, usagef("--%s: %v", flag, err)
+		return nil, cli.Usagef("--%s: %v", flag, err)
 	}
 	return compiled.Append, nil
 }
 
-// where says what to read, as the flags and the topics want it.
-func (f *consumeFlags) where(topics []string) (*where, error) {
-	w := &where{topics: slices.Compact(slices.Sorted(slices.Values(topics))), partitions: f.partitions, committed: f.committed}
+// selection says what to read, as the flags and the topics want it.
+func (f *consumeFlags) selection(topics []string) (*client.Selection, error) {
+	w := &client.Selection{Topics: slices.Compact(slices.Sorted(slices.Values(topics))), Partitions: f.partitions, ReadCommitted: f.readCommitted}
 	var err error
-	if w.begin, err = parseBegin(f.offset); err != nil || !f.pattern {
+	if w.From, err = client.ParsePosition(f.offset); err != nil || !f.pattern {
 		return w, err
 	}
-	for _, topic := range w.topics {
+	for _, topic := range w.Topics {
 		expression, err := regexp.Compile(`\A(?:` + topic + `)\z`)
 		if err != nil {
 			_, err = regexp.Compile(topic) // its error shows what the user wrote
-			return nil, usagef("--pattern: %v", err)
+			return nil, cli.Usagef("--pattern: %v", err)
 		}
-		w.patterns = append(w.patterns, expression)
+		w.Patterns = append(w.Patterns, expression)
 	}
 	return w, nil
 }
 
-func (p *program) consume(f consumeFlags, topics []string) int {
-	show, err := f.appender()
-	w, errWhere := f.where(topics)
-	if err = errors.Join(f.check(), err, errWhere); err != nil {
-		return p.misused(consumePath, err)
+func consume(p *cli.Program, f consumeFlags, topics []string) int {
+	formatRecord, err := f.formatter()
+	w, errSelection := f.selection(topics)
+	if err = errors.Join(f.Load(), err, errSelection); err != nil {
+		return p.FailUsage(consumePath, err)
 	}
 	level := kgo.ReadUncommitted()
-	if f.committed {
+	if f.readCommitted {
 		level = kgo.ReadCommitted()
 	}
-	heard := &hearing{}
-	options := []kgo.Opt{kgo.KeepControlRecords(), kgo.FetchIsolationLevel(level), kgo.FetchMaxWait(lookPause), kgo.WithHooks(heard)}
-	m := newMembership()
-	if f.share != "" {
+	tracker := &brokerTracker{}
+	options := []kgo.Opt{kgo.KeepControlRecords(), kgo.FetchIsolationLevel(level), kgo.FetchMaxWait(pollTimeout), kgo.WithHooks(tracker)}
+	m := newAssignment()
+	if f.shareGroup != "" {
 		more, err := shareOptions(&f, w)
 		if err != nil {
-			return p.misused(consumePath, err)
+			return p.FailUsage(consumePath, err)
 		}
 		options = append(options, more...)
 	} else if f.group == "" {
 		options = append(options, kgo.ConsumeResetOffset(kgo.NoResetOffset()))
-	} else if more, err := m.options(&f, w); err != nil {
-		return p.misused(consumePath, err)
+	} else if more, err := m.groupOptions(&f, w); err != nil {
+		return p.FailUsage(consumePath, err)
 	} else {
 		options = append(options, more...)
 	}
-	s, err := f.open(options...)
+	s, err := f.OpenSession(options...)
 	if err != nil {
-		return p.failed(consumePath, err)
+		return p.Fail(consumePath, err)
 	}
-	defer s.close()
-	found, err := w.find(s, p.say)
+	defer s.Close()
+	ranges, err := w.Resolve(s, p.Logf)
 	if err != nil {
-		return p.failed(consumePath, err)
+		return p.Fail(consumePath, err)
 	}
-	c := &consumption{
-		session: s, flags: &f, show: show, out: p.newOutput(), meter: p.newMeter("records"),
-		contact: contact{p: p, heard: heard, leads: s.leader, reads: m},
+	c := &consumer{
+		Session: s, flags: &f, formatRecord: formatRecord, out: p.NewOutput(), progress: p.NewProgress("records"),
+		connectivity: connectivity{p: p, tracker: tracker, leaderOf: s.Leader, assignment: m},
 	}
 	switch {
-	case f.share != "":
-		if err = c.beginShares(w.begin); err == nil || c.ctx.Err() != nil { // an interruption is no error
-			err = c.readShared()
+	case f.shareGroup != "":
+		if err = c.initShareStart(w.From); err == nil || c.Ctx.Err() != nil { // an interruption is no error
+			err = c.runShareGroup()
 		}
 	case f.group != "":
-		err = c.readInGroup(m, found)
+		err = c.runGroup(m, ranges)
 	default:
-		c.expect(found)
-		s.AddConsumePartitions(found.begins())
-		m.change(found.partitions(), true)
-		if !f.exit && len(f.partitions) == 0 {
-			c.following = newFollowing(s, w, found, m)
-			go c.following.run()
+		c.setEndOffsets(ranges)
+		s.AddConsumePartitions(ranges.StartOffsets())
+		m.setAssigned(ranges.Partitions(), true)
+		if !f.exitAtEnd && len(f.partitions) == 0 {
+			c.discovery = newPartitionDiscovery(s, w, ranges, m)
+			go c.discovery.run()
 		}
-		err = c.read()
+		err = c.runStandalone()
 	}
-	c.meter.end()
-	c.out.flush()
-	if err = errors.Join(err, c.out.err); err != nil {
-		return p.failed(consumePath, err)
+	c.progress.Clear()
+	c.out.Flush()
+	if err = errors.Join(err, c.out.Err); err != nil {
+		return p.Fail(consumePath, err)
 	}
-	return exitDone
+	return cli.ExitOK
 }

@@ -1,4 +1,4 @@
-package main
+package records
 
 import (
 	"context"
@@ -12,58 +12,60 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/protocol"
 )
 
-// lookPause is how often consume looks whether its brokers still answer. They hold a fetch no longer, so that silence means
+// pollTimeout is how often consume looks whether its brokers still answer. They hold a fetch no longer, so that silence means
 // something.
-const lookPause = time.Second
+const pollTimeout = time.Second
 
-// contact tells the operator when a broker that has records to read can't be reached, and when that is over.
-type contact struct {
-	p     *program
-	heard *hearing
-	idle  time.Duration // spent waiting since the last record that was wanted
-	told  *lostBroker   // that was said to be lost; nil: none
-	// leads says which broker leads a partition.
-	leads func(topic string, partition int32) int32
-	reads *membership
+// connectivity tells the operator when a broker that has records to read can't be reached, and when that is over.
+type connectivity struct {
+	p        *cli.Program
+	tracker  *brokerTracker
+	idle     time.Duration      // spent waiting since the last record that was wanted
+	reported *unreachableBroker // that was said to be lost; nil: none
+	// leaderOf says which broker leads a partition.
+	leaderOf   func(topic string, partition int32) int32
+	assignment *assignment
 }
 
-// wait waits for records, but no longer than until the next look.
-func (c *consumption) wait() kgo.Fetches {
-	ctx, cancel := context.WithTimeout(c.ctx, lookPause)
+// poll waits for records, but no longer than until the next look.
+func (c *consumer) poll() kgo.Fetches {
+	ctx, cancel := context.WithTimeout(c.Ctx, pollTimeout)
 	defer cancel()
-	begun := time.Now()
+	startTime := time.Now()
 	fetches := c.PollFetches(ctx)
-	c.idle += time.Since(begun)
+	c.idle += time.Since(startTime)
 	return fetches
 }
 
-// judge says it once when a broker can't be reached, and once when it answers or is not needed any more. With -e there is an end to waiting.
-func (c *consumption) judge() error {
-	lost := c.lost()
+// checkConnectivity says it once when a broker can't be reached, and once when it answers or is not needed any more. With -e there is an end to waiting.
+func (c *consumer) checkConnectivity() error {
+	lost := c.unreachableLeader()
 	switch {
-	case c.flags.exit && c.idle >= clientPatience && lost != nil:
-		return fmt.Errorf("no record for %v: cannot reach %s: %s", clientPatience, lost.address, whyUnreachable(lost.why))
-	case c.flags.exit && c.idle >= clientPatience:
-		return fmt.Errorf("no record for %v, though %s has more", clientPatience, strings.Join(slices.Sorted(maps.Keys(c.ends)), ", "))
+	case c.flags.exitAtEnd && c.idle >= client.RetryTimeout && lost != nil:
+		return fmt.Errorf("no record for %v: cannot reach %s: %s", client.RetryTimeout, lost.address, client.DescribeNetError(lost.err))
+	case c.flags.exitAtEnd && c.idle >= client.RetryTimeout:
+		return fmt.Errorf("no record for %v, though %s has more", client.RetryTimeout, strings.Join(slices.Sorted(maps.Keys(c.endOffsets)), ", "))
 	}
-	if line := c.news(lost, time.Now()); line != "" {
-		c.meter.end()
-		c.p.say("%s: %s", consumePath, line)
+	if line := c.statusChange(lost, time.Now()); line != "" {
+		c.progress.Clear()
+		c.p.Logf("%s: %s", consumePath, line)
 	}
 	return nil
 }
 
-// lost returns a broker that leads partitions which are read here, and can't be reached: the one that was told of, if it is still among
+// unreachableLeader returns a broker that leads partitions which are read here, and can't be reached: the one that was told of, if it is still among
 // them. nil: there is none.
-func (c *contact) lost() *lostBroker {
-	var first *lostBroker
-	for topic, partitions := range c.reads.partitions() {
+func (c *connectivity) unreachableLeader() *unreachableBroker {
+	var first *unreachableBroker
+	for topic, partitions := range c.assignment.partitions() {
 		for _, n := range partitions {
-			b := c.heard.lost(c.leads(topic, n))
-			if b != nil && c.told != nil && b.id == c.told.id {
+			b := c.tracker.lookup(c.leaderOf(topic, n))
+			if b != nil && c.reported != nil && b.id == c.reported.id {
 				return b
 			}
 			if b != nil && (first == nil || b.id < first.id) {
@@ -74,63 +76,63 @@ func (c *contact) lost() *lostBroker {
 	return first
 }
 
-// news is what the operator does not know yet; "": nothing.
-func (c *contact) news(lost *lostBroker, now time.Time) string {
-	told := c.told
+// statusChange is what the operator does not know yet; "": nothing.
+func (c *connectivity) statusChange(lost *unreachableBroker, now time.Time) string {
+	reported := c.reported
 	switch {
-	case told == nil && lost != nil && now.Sub(lost.since) >= lookPause:
-		c.told = lost
-		return fmt.Sprintf("cannot reach %s: %s; trying again", lost.address, whyUnreachable(lost.why))
-	case told == nil || lost != nil && lost.id == told.id:
+	case reported == nil && lost != nil && now.Sub(lost.since) >= pollTimeout:
+		c.reported = lost
+		return fmt.Sprintf("cannot reach %s: %s; trying again", lost.address, client.DescribeNetError(lost.err))
+	case reported == nil || lost != nil && lost.id == reported.id:
 		return ""
 	}
-	c.told = nil
-	if c.heard.lost(told.id) != nil {
-		return fmt.Sprintf("other brokers lead the partitions of %s now", told.address)
+	c.reported = nil
+	if c.tracker.lookup(reported.id) != nil {
+		return fmt.Sprintf("other brokers lead the partitions of %s now", reported.address)
 	}
-	return told.address + " answers again"
+	return reported.address + " answers again"
 }
 
-// lostBroker is a broker that could not be reached since it last answered a fetch.
-type lostBroker struct {
+// unreachableBroker is a broker that could not be reached since it last answered a fetch.
+type unreachableBroker struct {
 	id      int32
 	address string
-	why     error
+	err     error
 	since   time.Time
 }
 
-// hearing is what a client's hooks hear of its brokers.
-type hearing struct {
-	mu  sync.Mutex
-	all map[int32]*lostBroker
+// brokerTracker is what a client's hooks hear of its brokers.
+type brokerTracker struct {
+	mu          sync.Mutex
+	unreachable map[int32]*unreachableBroker
 }
 
-// lost returns the broker if it can't be reached; nil: it answers, or nobody has tried.
-func (h *hearing) lost(id int32) *lostBroker {
+// lookup returns the broker if it can't be reached; nil: it answers, or nobody has tried.
+func (h *brokerTracker) lookup(id int32) *unreachableBroker {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.all[id]
+	return h.unreachable[id]
 }
 
 // OnBrokerConnect hears of connections that can't be made.
-func (h *hearing) OnBrokerConnect(broker kgo.BrokerMetadata, _ time.Duration, _ net.Conn, err error) {
+func (h *brokerTracker) OnBrokerConnect(broker kgo.BrokerMetadata, _ time.Duration, _ net.Conn, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if err == nil || h.all[broker.NodeID] != nil {
+	if err == nil || h.unreachable[broker.NodeID] != nil {
 		return
 	}
-	if h.all == nil {
-		h.all = make(map[int32]*lostBroker)
+	if h.unreachable == nil {
+		h.unreachable = make(map[int32]*unreachableBroker)
 	}
 	address := net.JoinHostPort(broker.Host, fmt.Sprint(broker.Port))
-	h.all[broker.NodeID] = &lostBroker{broker.NodeID, address, err, time.Now()}
+	h.unreachable[broker.NodeID] = &unreachableBroker{broker.NodeID, address, err, time.Now()}
 }
 
 // OnBrokerRead hears of fetches that are answered. Other requests say nothing of the records that the broker has.
-func (h *hearing) OnBrokerRead(broker kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration, err error) {
+func (h *brokerTracker) OnBrokerRead(broker kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration, err error) {
 	if err == nil && key == protocol.KeyFetch {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		delete(h.all, broker.NodeID)
+		delete(h.unreachable, broker.NodeID)
 	}
 }

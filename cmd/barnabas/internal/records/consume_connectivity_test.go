@@ -1,4 +1,4 @@
-package main
+package records
 
 import (
 	"errors"
@@ -13,13 +13,13 @@ import (
 
 // TestContact tells the story of three brokers: what is said of one that is away is true.
 func TestContact(t *testing.T) {
-	m, leaders := newMembership(), []int32{1, 2}
-	m.change(map[string][]int32{"orders": {0, 1}}, true)
-	heard := &hearing{}
-	c := contact{heard: heard, reads: m, leads: func(_ string, partition int32) int32 { return leaders[partition] }}
+	m, leaders := newAssignment(), []int32{1, 2}
+	m.setAssigned(map[string][]int32{"orders": {0, 1}}, true)
+	tracker := &brokerTracker{}
+	c := connectivity{tracker: tracker, assignment: m, leaderOf: func(_ string, partition int32) int32 { return leaders[partition] }}
 	broker := func(id int32) kgo.BrokerMetadata { return kgo.BrokerMetadata{NodeID: id, Host: "b", Port: id} }
-	away := func(id int32) { heard.OnBrokerConnect(broker(id), 0, nil, errors.New("gone")) }
-	fetched := func(id int32) { heard.OnBrokerRead(broker(id), protocol.KeyFetch, 1, 0, 0, nil) }
+	away := func(id int32) { tracker.OnBrokerConnect(broker(id), 0, nil, errors.New("gone")) }
+	fetched := func(id int32) { tracker.OnBrokerRead(broker(id), protocol.KeyFetch, 1, 0, 0, nil) }
 	later := time.Now().Add(time.Hour)
 	for _, step := range []struct {
 		what string
@@ -40,7 +40,7 @@ func TestContact(t *testing.T) {
 		{"nothing is new", func() {}, later, ""},
 	} {
 		step.do()
-		if got := c.news(c.lost(), step.now); got != step.want {
+		if got := c.statusChange(c.unreachableLeader(), step.now); got != step.want {
 			t.Errorf("%s: %q, want %q", step.what, got, step.want)
 		}
 	}
@@ -48,10 +48,10 @@ func TestContact(t *testing.T) {
 
 // TestMembershipNews: a member of a group says why it prints nothing, once for each reason.
 func TestMembershipNews(t *testing.T) {
-	m := newMembership()
+	m := newAssignment()
 	assigned := func(partitions ...int32) func() {
 		return func() {
-			m.change(map[string][]int32{"orders": partitions}, true)
+			m.setAssigned(map[string][]int32{"orders": partitions}, true)
 			m.joined = true
 		}
 	}
@@ -67,10 +67,10 @@ func TestMembershipNews(t *testing.T) {
 		{"it got none", func() {}, time.Hour, "other members of group billing read all partitions; "},
 		{"nor later", func() {}, time.Hour, ""},
 		{"one has left", assigned(1), 0, ""},
-		{"and is back", func() { m.change(map[string][]int32{"orders": {1}}, false) }, time.Hour, "other members of group billing read all partitions; "},
+		{"and is back", func() { m.setAssigned(map[string][]int32{"orders": {1}}, false) }, time.Hour, "other members of group billing read all partitions; "},
 	} {
 		step.do()
-		if got := m.news("billing", time.Now().Add(step.later)); !strings.HasPrefix(got, step.want) || (got == "") != (step.want == "") {
+		if got := m.statusChange("billing", time.Now().Add(step.later)); !strings.HasPrefix(got, step.want) || (got == "") != (step.want == "") {
 			t.Errorf("%s: %q, want %q", step.what, got, step.want)
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package records
 
 import (
 	"errors"
@@ -8,36 +8,38 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/cmd/barnabas/internal/client"
 )
 
-// followPause is how often a following looks for new partitions.
-const followPause = 5 * time.Second
+// discoveryInterval is how often a following looks for new partitions.
+const discoveryInterval = 5 * time.Second
 
-// following gives the client partitions that come into being while it reads. All their records are new, so they are read from the start.
-type following struct {
-	*session
-	where *where
-	known extents     // the partitions that the client has
-	reads *membership // told of them
-	gone  chan string // topics that were deleted; one may be made again under the same name
+// partitionDiscovery gives the client partitions that come into being while it reads. All their records are new, so they are read from the start.
+type partitionDiscovery struct {
+	*client.Session
+	selection  *client.Selection
+	known      client.OffsetRanges // the partitions that the client has
+	assignment *assignment         // told of them
+	deleted    chan string         // topics that were deleted; one may be made again under the same name
 }
 
-func newFollowing(s *session, w *where, known extents, reads *membership) *following {
-	return &following{session: s, where: w, known: known, reads: reads, gone: make(chan string)}
+func newPartitionDiscovery(s *client.Session, w *client.Selection, known client.OffsetRanges, assigned *assignment) *partitionDiscovery {
+	return &partitionDiscovery{Session: s, selection: w, known: known, assignment: assigned, deleted: make(chan string)}
 }
 
 // run looks until the command ends. A request that fails is made again at the next look.
-func (f *following) run() {
-	next := time.NewTicker(followPause)
+func (f *partitionDiscovery) run() {
+	next := time.NewTicker(discoveryInterval)
 	defer next.Stop()
 	for {
 		select {
-		case <-f.ctx.Done():
+		case <-f.Ctx.Done():
 			return
-		case topic := <-f.gone:
+		case topic := <-f.deleted:
 			delete(f.known, topic)
 		case <-next.C:
-			if partitions, err := f.where.list(f.session); err == nil {
+			if partitions, err := f.selection.ListPartitions(f.Session); err == nil {
 				f.add(partitions)
 			}
 		}
@@ -45,33 +47,33 @@ func (f *following) run() {
 }
 
 // add gives the client those partitions that it does not have.
-func (f *following) add(partitions map[string][]int32) {
+func (f *partitionDiscovery) add(partitions map[string][]int32) {
 	for topic, numbers := range partitions {
 		added := make(map[int32]kgo.Offset)
 		for _, n := range numbers {
 			if _, found := f.known[topic][n]; !found {
-				f.known.add(topic, n, extent{})
+				f.known.Add(topic, n, client.OffsetRange{})
 				added[n] = kgo.NewOffset().AtStart()
 			}
 		}
 		if len(added) > 0 {
 			f.AddConsumePartitions(map[string]map[int32]kgo.Offset{topic: added})
-			f.reads.change(map[string][]int32{topic: slices.Collect(maps.Keys(added))}, true)
+			f.assignment.setAssigned(map[string][]int32{topic: slices.Collect(maps.Keys(added))}, true)
 		}
 	}
 }
 
-// forgives says whether the error is only that a topic was deleted, and others that match the same pattern may go on. A user who named the
+// handleDeletedTopic says whether the error is only that a topic was deleted, and others that match the same pattern may go on. A user who named the
 // topic itself has to know. It may be called on a following that is nil.
-func (f *following) forgives(topic string, err error) bool {
-	if f == nil || f.where.patterns == nil || !errors.Is(err, kerr.UnknownTopicID) && !errors.Is(err, kerr.UnknownTopicOrPartition) {
+func (f *partitionDiscovery) handleDeletedTopic(topic string, err error) bool {
+	if f == nil || f.selection.Patterns == nil || !errors.Is(err, kerr.UnknownTopicID) && !errors.Is(err, kerr.UnknownTopicOrPartition) {
 		return false
 	}
 	f.PurgeTopicsFromConsuming(topic)
-	f.reads.forget(topic)
+	f.assignment.removeTopic(topic)
 	select {
-	case f.gone <- topic:
-	case <-f.ctx.Done():
+	case f.deleted <- topic:
+	case <-f.Ctx.Done():
 	}
 	return true
 }

@@ -1,4 +1,4 @@
-package main
+package records
 
 import (
 	"context"
@@ -9,28 +9,30 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/config"
 )
 
-// commitPause is how often a member of a group writes down how far it has read. After its death the others repeat no more than that.
-const commitPause = 5 * time.Second
+// commitInterval is how often a member of a group writes down how far it has read. After its death the others repeat no more than that.
+const commitInterval = 5 * time.Second
 
-// handOverPatience is how long a member tries to write down how far it has read when it ends.
-const handOverPatience = 3 * time.Second
+// leaveTimeout is how long a member tries to write down how far it has read when it ends.
+const leaveTimeout = 3 * time.Second
 
-// membership is what this consumer reads at present: all that was asked for, or what its group gave it.
-type membership struct {
-	mu       sync.Mutex
-	assigned map[string]map[int32]bool
-	joined   bool
-	changed  time.Time // when the group last gave or took partitions
-	told     string    // the last news
-	over     bool      // the member has handed over, and commits nothing more
+// assignment is what this consumer reads at present: all that was asked for, or what its group gave it.
+type assignment struct {
+	mu         sync.Mutex
+	assigned   map[string]map[int32]bool
+	joined     bool
+	changed    time.Time // when the group last gave or took partitions
+	lastStatus string    // the last news
+	left       bool      // the member has handed over, and commits nothing more
 }
 
-func newMembership() *membership { return &membership{assigned: make(map[string]map[int32]bool)} }
+func newAssignment() *assignment { return &assignment{assigned: make(map[string]map[int32]bool)} }
 
-func (m *membership) change(partitions map[string][]int32, to bool) {
+func (m *assignment) setAssigned(partitions map[string][]int32, assigned bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.changed = time.Now()
@@ -39,19 +41,19 @@ func (m *membership) change(partitions map[string][]int32, to bool) {
 			m.assigned[topic] = make(map[int32]bool)
 		}
 		for _, n := range numbers {
-			m.assigned[topic][n] = to
+			m.assigned[topic][n] = assigned
 		}
 	}
 }
 
-func (m *membership) forget(topic string) {
+func (m *assignment) removeTopic(topic string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	delete(m.assigned, topic)
 }
 
 // partitions are those that are read.
-func (m *membership) partitions() map[string][]int32 {
+func (m *assignment) partitions() map[string][]int32 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	all := make(map[string][]int32)
@@ -65,57 +67,59 @@ func (m *membership) partitions() map[string][]int32 {
 	return all
 }
 
-// options are those of a client that reads in the group. Only what was printed is committed.
-func (m *membership) options(f *consumeFlags, w *where) ([]kgo.Opt, error) {
+// groupOptions are those of a client that reads in the group. Only what was printed is committed.
+func (m *assignment) groupOptions(f *consumeFlags, w *client.Selection) ([]kgo.Opt, error) {
 	reset := kgo.NewOffset().AtStart()
-	switch w.begin.kind {
-	case atStart:
-	case atEnd:
+	switch w.From.Kind {
+	case client.AtStart:
+	case client.AtEnd:
 		reset = kgo.NewOffset().AtEnd()
-	case atTime:
-		reset = kgo.NewOffset().AfterMilli(w.begin.n)
+	case client.AtTime:
+		reset = kgo.NewOffset().AfterMilli(w.From.Value)
 	default:
-		return nil, usagef("--offset: a group goes on from where it was; for partitions that it has not read yet take start, end or @TIME")
+		return nil, cli.Usagef("--offset: a group goes on from where it was; for partitions that it has not read yet take start, end or @TIME")
 	}
-	topics := w.topics
-	if w.patterns != nil {
+	topics := w.Topics
+	if w.Patterns != nil {
 		topics = nil
-		for _, pattern := range w.patterns {
+		for _, pattern := range w.Patterns {
 			topics = append(topics, pattern.String())
 		}
 	}
 	options := []kgo.Opt{
 		kgo.ConsumerGroup(f.group), kgo.ConsumeTopics(topics...), kgo.ConsumeResetOffset(reset), kgo.AutoCommitMarks(),
-		kgo.AutoCommitInterval(commitPause), kgo.BlockRebalanceOnPoll(),
+		kgo.AutoCommitInterval(commitInterval), kgo.BlockRebalanceOnPoll(),
 		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
-			m.change(partitions, true)
+			m.setAssigned(partitions, true)
 			m.mu.Lock()
 			m.joined = true
 			m.mu.Unlock()
 		}),
 		kgo.OnPartitionsRevoked(func(ctx context.Context, c *kgo.Client, partitions map[string][]int32) {
-			m.change(partitions, false)
-			if !m.isOver() {
+			m.setAssigned(partitions, false)
+			if !m.hasLeft() {
 				_ = c.CommitMarkedOffsets(ctx) // the next member to read them begins there; without it, a little earlier
 			}
 		}),
-		kgo.OnPartitionsLost(func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) { m.change(partitions, false) }),
+		kgo.OnPartitionsLost(func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
+			m.setAssigned(partitions, false)
+		}),
 	}
-	if w.patterns != nil {
+	if w.Patterns != nil {
 		options = append(options, kgo.ConsumeRegex())
 	}
 	return options, nil
 }
 
-func (m *membership) isOver() bool {
+func (m *assignment) hasLeft() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.over
+	return m.left
 }
 
-// handOver writes down how far this member has read, and leaves the group. Without a coordinator it gives up soon: its operator waits.
-func (c *consumption) handOver(m *membership) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.ctx), handOverPatience)
+// commitAndLeave writes down how far this member has read, and leaves the group. Without a coordinator it gives up soon: its operator waits.
+func (c *consumer) commitAndLeave(m *assignment) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Ctx), leaveTimeout)
 	defer cancel()
 	c.AllowRebalance()
 	committed := make(chan error, 1)
@@ -130,66 +134,66 @@ func (c *consumption) handOver(m *membership) {
 		err = errors.New("no coordinator has answered")
 	}
 	if err != nil {
-		c.meter.end()
-		c.p.say("%s: could not write down how far group %s has read, so it will read the last records once more: %v",
-			consumePath, c.flags.group, refusal(err, ""))
+		c.progress.Clear()
+		c.p.Logf("%s: could not write down how far group %s has read, so it will read the last records once more: %v",
+			consumePath, c.flags.group, client.BrokerError(err, ""))
 	}
 	m.mu.Lock()
-	m.over = true
+	m.left = true
 	m.mu.Unlock()
 	_ = c.LeaveGroupContext(ctx)
 }
 
-// sparePause is how long a member has no partitions before it says so: while the group shares them out, it may get some.
-const sparePause = 5 * time.Second
+// idleNoticeDelay is how long a member has no partitions before it says so: while the group shares them out, it may get some.
+const idleNoticeDelay = 5 * time.Second
 
-// news says why there are no records, if that is not known yet; "": there is nothing to say.
-func (m *membership) news(group string, now time.Time) string {
+// statusChange says why there are no records, if that is not known yet; "": there is nothing to say.
+func (m *assignment) statusChange(group string, now time.Time) string {
 	some := len(m.partitions()) > 0
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	line := m.told
+	line := m.lastStatus
 	switch {
 	case some:
 		line = ""
 	case !m.joined:
 		line = fmt.Sprintf("joining group %s; a group without members first waits for more of them, %v by default (group.initial.rebalance.delay.ms)",
 			group, config.Defaults().Duration("group.initial.rebalance.delay.ms"))
-	case now.Sub(m.changed) >= sparePause:
+	case now.Sub(m.changed) >= idleNoticeDelay:
 		line = fmt.Sprintf("other members of group %s read all partitions; this one waits until one of them leaves", group)
 	}
-	if line == m.told {
+	if line == m.lastStatus {
 		return ""
 	}
-	m.told = line
+	m.lastStatus = line
 	return line
 }
 
-// readInGroup prints records as a member until there is a reason to end, and then hands its partitions over.
-func (c *consumption) readInGroup(m *membership, ends extents) error {
-	defer c.handOver(m)
-	exit := c.flags.exit
+// runGroup prints records as a member until there is a reason to end, and then hands its partitions over.
+func (c *consumer) runGroup(m *assignment, ends client.OffsetRanges) error {
+	defer c.commitAndLeave(m)
+	exit := c.flags.exitAtEnd
 	flags := *c.flags
-	flags.exit = false // its meaning here is that of isRead
+	flags.exitAtEnd = false // its meaning here is that of reachedEnd
 	c.flags = &flags
-	for c.ctx.Err() == nil && c.out.err == nil {
-		fetches := c.wait()
+	for c.Ctx.Err() == nil && c.out.Err == nil {
+		fetches := c.poll()
 		if err := c.fetchError(fetches); err != nil {
 			return err
 		}
-		if fetches.Empty() && c.ctx.Err() == nil {
-			if line := m.news(c.flags.group, time.Now()); line != "" {
-				c.p.say("%s: %s", consumePath, line)
+		if fetches.Empty() && c.Ctx.Err() == nil {
+			if line := m.statusChange(c.flags.group, time.Now()); line != "" {
+				c.p.Logf("%s: %s", consumePath, line)
 			}
 		}
 		last := false
 		var printed []*kgo.Record
 		for iter := fetches.RecordIter(); !iter.Done() && !last; {
 			r := iter.Next()
-			last = c.take(r)
+			last = c.printRecord(r)
 			printed = append(printed, r)
 		}
-		if c.out.flush(); c.out.err == nil {
+		if c.out.Flush(); c.out.Err == nil {
 			c.MarkCommitRecords(printed...)
 		}
 		c.AllowRebalance()
@@ -197,25 +201,25 @@ func (c *consumption) readInGroup(m *membership, ends extents) error {
 			return nil
 		}
 		if exit && len(printed) == 0 {
-			if done, err := c.isRead(m, ends); done || err != nil {
+			if done, err := c.reachedEnd(m, ends); done || err != nil {
 				return err
 			}
 		}
-		if err := c.judge(); err != nil {
+		if err := c.checkConnectivity(); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// isRead says whether this member has read its partitions up to where they ended at the beginning. What it never gets is the others'.
-func (c *consumption) isRead(m *membership, ends extents) (bool, error) {
-	if err := c.CommitMarkedOffsets(c.ctx); err != nil {
+// reachedEnd says whether this member has read its partitions up to where they ended at the beginning. What it never gets is the others'.
+func (c *consumer) reachedEnd(m *assignment, ends client.OffsetRanges) (bool, error) {
+	if err := c.CommitMarkedOffsets(c.Ctx); err != nil {
 		return false, nil // a rebalance goes on
 	}
-	committed, err := c.admin.FetchOffsets(c.ctx, c.flags.group)
+	committed, err := c.Admin.FetchOffsets(c.Ctx, c.flags.group)
 	if err != nil {
-		return false, errors.Join(refusal(err, ""), c.ctx.Err())
+		return false, errors.Join(client.BrokerError(err, ""), c.Ctx.Err())
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -225,10 +229,10 @@ func (c *consumption) isRead(m *membership, ends extents) (bool, error) {
 	for topic, partitions := range m.assigned {
 		for n, mine := range partitions {
 			e, known := ends[topic][n]
-			if !mine || !known || e.begin >= e.end {
+			if !mine || !known || e.Start >= e.End {
 				continue
 			}
-			if o, found := committed.Lookup(topic, n); !found || o.At < e.end {
+			if o, found := committed.Lookup(topic, n); !found || o.At < e.End {
 				return false, nil
 			}
 		}

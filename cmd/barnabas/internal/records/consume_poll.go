@@ -1,4 +1,4 @@
-package main
+package records
 
 import (
 	"context"
@@ -6,90 +6,93 @@ import (
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 )
 
-// consumption reads records from the partitions that its client was given, and prints them.
-type consumption struct {
-	*session
-	flags *consumeFlags
-	show  func(b []byte, r *kgo.Record) []byte
-	out   *output
-	meter *meter
-	shown int
-	ends  map[string]map[int32]int64 // with -e: of partitions that are not read yet up to their end as it was
-	piece []byte
-	// following adds partitions that come later; nil: none are wanted.
-	following *following
-	contact
+// consumer reads records from the partitions that its client was given, and prints them.
+type consumer struct {
+	*client.Session
+	flags        *consumeFlags
+	formatRecord func(b []byte, r *kgo.Record) []byte
+	out          *cli.Output
+	progress     *cli.Progress
+	printed      int
+	endOffsets   map[string]map[int32]int64 // with -e: of partitions that are not read yet up to their end as it was
+	buf          []byte
+	// discovery adds partitions that come later; nil: none are wanted.
+	discovery *partitionDiscovery
+	connectivity
 }
 
-// expect notes with -e where the partitions end, so that reading ends there.
-func (c *consumption) expect(found extents) {
-	if !c.flags.exit {
+// setEndOffsets notes with -e where the partitions end, so that reading ends there.
+func (c *consumer) setEndOffsets(found client.OffsetRanges) {
+	if !c.flags.exitAtEnd {
 		return
 	}
-	c.ends = make(map[string]map[int32]int64)
+	c.endOffsets = make(map[string]map[int32]int64)
 	for topic, partitions := range found {
 		for n, e := range partitions {
-			if e.begin >= e.end {
+			if e.Start >= e.End {
 				continue
 			}
-			if c.ends[topic] == nil {
-				c.ends[topic] = make(map[int32]int64)
+			if c.endOffsets[topic] == nil {
+				c.endOffsets[topic] = make(map[int32]int64)
 			}
-			c.ends[topic][n] = e.end
+			c.endOffsets[topic][n] = e.End
 		}
 	}
 }
 
-// read prints records until there is a reason to end.
-func (c *consumption) read() error {
-	for c.ctx.Err() == nil && c.out.err == nil && (!c.flags.exit || len(c.ends) > 0) {
-		fetches := c.wait()
+// runStandalone prints records until there is a reason to end.
+func (c *consumer) runStandalone() error {
+	for c.Ctx.Err() == nil && c.out.Err == nil && (!c.flags.exitAtEnd || len(c.endOffsets) > 0) {
+		fetches := c.poll()
 		if err := c.fetchError(fetches); err != nil {
 			return err
 		}
 		for iter := fetches.RecordIter(); !iter.Done(); {
-			if c.take(iter.Next()) {
+			if c.printRecord(iter.Next()) {
 				return nil
 			}
 		}
-		c.out.flush()
-		if err := c.judge(); err != nil {
+		c.out.Flush()
+		if err := c.checkConnectivity(); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (c *consumption) fetchError(fetches kgo.Fetches) error {
+func (c *consumer) fetchError(fetches kgo.Fetches) error {
 	for _, e := range fetches.Errors() {
-		if errors.Is(e.Err, context.Canceled) || errors.Is(e.Err, context.DeadlineExceeded) || c.following.forgives(e.Topic, e.Err) {
+		if errors.Is(e.Err, context.Canceled) || errors.Is(e.Err, context.DeadlineExceeded) || c.discovery.handleDeletedTopic(e.Topic, e.Err) {
 			continue
 		}
-		return fmt.Errorf("%s[%d]: %w", e.Topic, e.Partition, refusal(e.Err, ""))
+		return fmt.Errorf("%s[%d]: %w", e.Topic, e.Partition, client.BrokerError(e.Err, ""))
 	}
 	return nil
 }
 
-// take prints a record and says whether that was the last one wanted.
-func (c *consumption) take(r *kgo.Record) (last bool) {
-	end, waiting := c.ends[r.Topic][r.Partition]
-	if c.flags.exit && (!waiting || r.Offset >= end) {
+// printRecord prints a record and says whether that was the last one wanted.
+func (c *consumer) printRecord(r *kgo.Record) (last bool) {
+	end, waiting := c.endOffsets[r.Topic][r.Partition]
+	if c.flags.exitAtEnd && (!waiting || r.Offset >= end) {
 		return false // it came after the beginning
 	}
 	c.idle = 0
 	if !r.Attrs.IsControl() {
-		c.piece = c.show(c.piece[:0], r)
-		c.out.addBytes(c.piece)
-		c.shown++
-		c.meter.count(c.shown)
+		c.buf = c.formatRecord(c.buf[:0], r)
+		c.out.AddBytes(c.buf)
+		c.printed++
+		c.progress.Count(c.printed)
 	}
-	if c.flags.exit && r.Offset+1 >= end {
-		delete(c.ends[r.Topic], r.Partition)
-		if len(c.ends[r.Topic]) == 0 {
-			delete(c.ends, r.Topic)
+	if c.flags.exitAtEnd && r.Offset+1 >= end {
+		delete(c.endOffsets[r.Topic], r.Partition)
+		if len(c.endOffsets[r.Topic]) == 0 {
+			delete(c.endOffsets, r.Topic)
 		}
 	}
-	return c.flags.count > 0 && c.shown >= c.flags.count
+	return c.flags.count > 0 && c.printed >= c.flags.count
 }

@@ -1,4 +1,4 @@
-package main
+package records
 
 import (
 	"testing"
@@ -9,8 +9,8 @@ import (
 // TestConsumeSeparator: what stands between key and value is text, as it is for produce.
 func TestConsumeSeparator(t *testing.T) {
 	for separator, want := range map[string]string{`%`: "k%v\n", `%s`: "k%sv\n", `100%%`: "k100%%v\n", `\t`: "k\tv\n", ``: "v\n"} {
-		f := consumeFlags{separator: separator}
-		show, err := f.appender()
+		f := consumeFlags{keySeparator: separator}
+		show, err := f.formatter()
 		if err != nil {
 			t.Errorf("%s: %v", separator, err)
 			continue

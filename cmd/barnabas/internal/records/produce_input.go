@@ -1,4 +1,4 @@
-package main
+package records
 
 import (
 	"errors"
@@ -6,28 +6,28 @@ import (
 	"os"
 )
 
-// errStopped says that the operator asked for the end before there was one.
-var errStopped = errors.New("interrupted")
+// ErrInterrupted says that the operator asked for the end before there was one.
+var ErrInterrupted = errors.New("interrupted")
 
-// stoppable is a reader that ends with errStopped when the operator asks for the end, also while nothing comes: a terminal or
+// interruptibleReader is a reader that ends with ErrInterrupted when the operator asks for the end, also while nothing comes: a terminal or
 // a pipe may be silent for ever. What was read before is given out.
-type stoppable struct {
-	from    io.Reader
+type interruptibleReader struct {
+	source  io.Reader
 	stopped <-chan struct{}
 }
 
 // Read leaves a read behind that still waits when it is stopped: p must not be used after that.
-func (r *stoppable) Read(p []byte) (n int, err error) {
+func (r *interruptibleReader) Read(p []byte) (n int, err error) {
 	select {
 	case <-r.stopped:
-		return 0, errStopped
+		return 0, ErrInterrupted
 	default:
 	}
 	done := make(chan struct{})
 	var got int
 	var failed error
 	go func() {
-		got, failed = r.from.Read(p)
+		got, failed = r.source.Read(p)
 		close(done)
 	}()
 	select {
@@ -36,15 +36,15 @@ func (r *stoppable) Read(p []byte) (n int, err error) {
 		select {
 		case <-done: // both at once
 		default:
-			return 0, errStopped
+			return 0, ErrInterrupted
 		}
 	}
 	return got, failed
 }
 
-// isWhole says whether the input has an end of its own, so that stopping before it leaves something out. What comes through a
+// isRegularFile says whether the input has an end of its own, so that stopping before it leaves something out. What comes through a
 // pipe or from a terminal may go on for ever, and is stopped when its reader has enough.
-func isWhole(input any) bool {
+func isRegularFile(input any) bool {
 	file, ok := input.(*os.File)
 	if !ok {
 		return false

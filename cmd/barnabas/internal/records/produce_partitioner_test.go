@@ -1,4 +1,4 @@
-package main
+package records
 
 import (
 	"testing"
@@ -9,7 +9,7 @@ import (
 // TestProduceInTurn sends batches of one record each, as lines that come slowly are: every partition gets its share, also if every other
 // line has a key.
 func TestProduceInTurn(t *testing.T) {
-	p, of := inTurn{kgo.StickyKeyPartitioner(nil)}.ForTopic("orders").(*turn), make(map[int]int)
+	p, of := roundRobinPartitioner{kgo.StickyKeyPartitioner(nil)}.ForTopic("orders").(*roundRobinTopicPartitioner), make(map[int]int)
 	for range 30 {
 		for _, r := range []*kgo.Record{{}, {Key: []byte("key")}} {
 			p.Partition(r, 3)

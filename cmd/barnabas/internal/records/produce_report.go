@@ -1,4 +1,4 @@
-package main
+package records
 
 import (
 	"errors"
@@ -7,123 +7,126 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 )
 
-// failures are lines one after the other that failed for the same reason.
-type failures struct {
+// failureRange are lines one after the other that failed for the same reason.
+type failureRange struct {
 	first, last int
-	why         string
+	reason      string
 }
 
-func (x failures) String() string {
+func (x failureRange) String() string {
 	if x.first == x.last {
-		return fmt.Sprintf("line %d: %s", x.first, x.why)
+		return fmt.Sprintf("line %d: %s", x.first, x.reason)
 	}
-	return fmt.Sprintf("lines %d to %d: %s", x.first, x.last, x.why)
+	return fmt.Sprintf("lines %d to %d: %s", x.first, x.last, x.reason)
 }
 
-// sentReport is what produce tells of the lines it sends.
-type sentReport struct {
-	p            *program
-	out          *output
-	run          failures // not told yet
+// produceReport is what produce tells of the lines it sends.
+type produceReport struct {
+	p            *cli.Program
+	out          *cli.Output
+	unreported   failureRange // not told yet
 	failed, sent int
 }
 
-// showSent prints where lines went, and names those that failed. Nothing is held back while it waits.
-func (p *program) showSent(f *produceFlags, order <-chan *sending) int {
-	r := &sentReport{p: p, out: p.newOutput()}
-	meter := p.newMeter("records acknowledged")
-	for on := r.next(order); on != nil; on = r.next(order) {
+// reportAcks prints where lines went, and names those that failed. Nothing is held back while it waits.
+func reportAcks(p *cli.Program, f *ProduceFlags, inFlight <-chan *pendingRecord) int {
+	r := &produceReport{p: p, out: p.NewOutput()}
+	progress := p.NewProgress("records acknowledged")
+	for pending := r.next(inFlight); pending != nil; pending = r.next(inFlight) {
 		select {
-		case <-on.done:
+		case <-pending.done:
 		default:
-			r.out.flush()
-			<-on.done
+			r.out.Flush()
+			<-pending.done
 		}
-		if on.err != nil {
-			r.fail(on)
+		if pending.err != nil {
+			r.recordFailure(pending)
 			continue
 		}
 		r.sent++
-		meter.count(r.sent)
+		progress.Count(r.sent)
 		if !f.quiet {
-			r.out.add(sentLine(f, on))
+			r.out.Add(formatAck(f, pending))
 		}
 	}
-	meter.end()
-	r.tell()
-	r.out.flush()
-	return r.end()
+	progress.Clear()
+	r.reportFailures()
+	r.out.Flush()
+	return r.finish()
 }
 
 // next returns the next line on its way, or nil after the last. Failures wait a little for others with the same reason.
-func (r *sentReport) next(order <-chan *sending) *sending {
+func (r *produceReport) next(inFlight <-chan *pendingRecord) *pendingRecord {
 	select {
-	case on := <-order:
-		return on
+	case pending := <-inFlight:
+		return pending
 	default:
 	}
-	r.out.flush()
-	if r.run.why == "" {
-		return <-order
+	r.out.Flush()
+	if r.unreported.reason == "" {
+		return <-inFlight
 	}
 	select {
-	case on := <-order:
-		return on
-	case <-time.After(meterPause):
-		r.tell()
-		return <-order
+	case pending := <-inFlight:
+		return pending
+	case <-time.After(cli.ProgressInterval):
+		r.reportFailures()
+		return <-inFlight
 	}
 }
 
-// fail notes a line that was not acknowledged.
-func (r *sentReport) fail(on *sending) {
+// recordFailure notes a line that was not acknowledged.
+func (r *produceReport) recordFailure(pending *pendingRecord) {
 	r.failed++
-	why := produceError(on.err)
-	if why != r.run.why || r.run.last+1 != on.number {
-		r.tell()
-		r.run = failures{first: on.number, why: why}
+	reason := DescribeProduceError(pending.err)
+	if reason != r.unreported.reason || r.unreported.last+1 != pending.line {
+		r.reportFailures()
+		r.unreported = failureRange{first: pending.line, reason: reason}
 	}
-	r.run.last = on.number
+	r.unreported.last = pending.line
 }
 
-// tell names the failures that were not told yet.
-func (r *sentReport) tell() {
-	if r.run.why != "" {
-		r.p.say("%s: %v", producePath, r.run)
+// reportFailures names the failures that were not told yet.
+func (r *produceReport) reportFailures() {
+	if r.unreported.reason != "" {
+		r.p.Logf("%s: %v", producePath, r.unreported)
 	}
-	r.run = failures{}
+	r.unreported = failureRange{}
 }
 
-// end says what came of it all.
-func (r *sentReport) end() int {
-	code := exitDone
-	if r.out.err != nil {
-		code = r.p.failed(producePath, fmt.Errorf("could not show where all went, though %d records were acknowledged: %w", r.sent, r.out.err))
+// finish says what came of it all.
+func (r *produceReport) finish() int {
+	code := cli.ExitOK
+	if r.out.Err != nil {
+		code = r.p.Fail(producePath, fmt.Errorf("could not show where all went, though %d records were acknowledged: %w", r.sent, r.out.Err))
 	}
 	if r.failed > 0 {
-		code = r.p.failed(producePath, fmt.Errorf("%d of %d records were not acknowledged", r.failed, r.failed+r.sent))
+		code = r.p.Fail(producePath, fmt.Errorf("%d of %d records were not acknowledged", r.failed, r.failed+r.sent))
 	}
 	return code
 }
 
-// sentLine says where a record went. Without acknowledgements nobody knows the offset.
-func sentLine(f *produceFlags, on *sending) string {
-	r := on.record
-	known := f.acks != "0"
-	if f.json() {
+// formatAck says where a record went. Without acknowledgements nobody knows the offset.
+func formatAck(f *ProduceFlags, pending *pendingRecord) string {
+	r := pending.record
+	known := f.Acks != "0"
+	if f.JSON() {
 		row := struct {
 			Line      int    `json:"line"`
 			Topic     string `json:"topic"`
 			Partition int32  `json:"partition"`
 			Offset    *int64 `json:"offset"`
-		}{on.number, r.Topic, r.Partition, &r.Offset}
+		}{pending.line, r.Topic, r.Partition, &r.Offset}
 		if !known {
 			row.Offset = nil
 		}
 		var b strings.Builder
-		writeJSON(&b, row)
+		cli.WriteJSON(&b, row)
 		return b.String()
 	}
 	if !known {
@@ -132,19 +135,19 @@ func sentLine(f *produceFlags, on *sending) string {
 	return fmt.Sprintf("%s[%d]@%d\n", r.Topic, r.Partition, r.Offset)
 }
 
-// produceError says in a line why a record failed, in the broker's words if there are any.
-func produceError(err error) string {
-	if code, found := codeOf(err); found {
+// DescribeProduceError says in a line why a record failed, in the broker's words if there are any.
+func DescribeProduceError(err error) string {
+	if code, found := client.ErrorCode(err); found {
 		return code.Error()
 	}
-	var chosen, there int
-	if n, _ := fmt.Sscanf(err.Error(), "invalid record partitioning choice of %d from %d available", &chosen, &there); n == 2 {
-		return fmt.Sprintf("the topic has no partition %d: it has 0 to %d", chosen, there-1)
+	var chosen, existing int
+	if n, _ := fmt.Sscanf(err.Error(), "invalid record partitioning choice of %d from %d available", &chosen, &existing); n == 2 {
+		return fmt.Sprintf("the topic has no partition %d: it has 0 to %d", chosen, existing-1)
 	}
 	switch {
 	case errors.Is(err, kgo.ErrRecordTimeout):
 		// The client tries again after errors that may pass, as that of a full disk, and keeps them to itself.
-		return fmt.Sprintf("not acknowledged within %v; the broker's log may say why", clientPatience)
+		return fmt.Sprintf("not acknowledged within %v; the broker's log may say why", client.RetryTimeout)
 	case strings.Contains(err.Error(), "context canceled"):
 		return "interrupted before it was acknowledged"
 	}

@@ -1,4 +1,4 @@
-package main
+package records
 
 import (
 	"io"
@@ -8,46 +8,48 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/cli/clitest"
 	"barnabas/net/brokertest"
 )
 
 // produceTimeout bounds every wait for the command. It matters only to a test that fails.
 const produceTimeout = 30 * time.Second
 
-// producing is produce in this process, with somebody at its stdin who can be waited for.
-type producing struct {
-	*harness
-	in    io.Writer     // a write returns when all of it was read
-	end   chan struct{} // closed: the operator asks for the end
-	ended chan int
+// produceRun is produce in this process, with somebody at its stdin who can be waited for.
+type produceRun struct {
+	*clitest.Harness
+	stdin     io.Writer     // a write returns when all of it was read
+	interrupt chan struct{} // closed: the operator asks for the end
+	exitCode  chan int
 }
 
-func startProducing(t *testing.T, b *brokertest.Broker, words ...string) *producing {
+func startProduce(t *testing.T, b *brokertest.Broker, words ...string) *produceRun {
 	t.Helper()
 	from, in := io.Pipe()
-	p := &producing{harness: newHarness(produceCommand()), in: in, end: make(chan struct{}), ended: make(chan int, 1)}
-	p.stdin, p.dial = from, dialTCP
-	p.stop = func() (<-chan struct{}, func()) { return p.end, func() {} }
-	go func() { p.ended <- p.guarded(append([]string{"produce", "topic", "-b", b.Address()}, words...)) }()
+	p := &produceRun{Harness: clitest.New(ProduceCommand()), stdin: in, interrupt: make(chan struct{}), exitCode: make(chan int, 1)}
+	p.Stdin, p.Dial = from, cli.DialTCP
+	p.NotifyStop = func() (<-chan struct{}, func()) { return p.interrupt, func() {} }
+	go func() { p.exitCode <- p.Run(append([]string{"produce", "topic", "-b", b.Address()}, words...)) }()
 	t.Cleanup(func() { _ = in.Close() })
 	return p
 }
 
-func (p *producing) write(t *testing.T, text string) {
+func (p *produceRun) write(t *testing.T, text string) {
 	t.Helper()
-	if _, err := io.WriteString(p.in, text); err != nil {
+	if _, err := io.WriteString(p.stdin, text); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// code waits for the end.
-func (p *producing) code(t *testing.T) int {
+// wait waits for the end.
+func (p *produceRun) wait(t *testing.T) int {
 	t.Helper()
 	select {
-	case code := <-p.ended:
+	case code := <-p.exitCode:
 		return code
 	case <-time.After(produceTimeout):
-		t.Fatal("produce does not end:", p.talk.String())
+		t.Fatal("produce does not end:", p.Err.String())
 		return -1
 	}
 }
@@ -55,12 +57,12 @@ func (p *producing) code(t *testing.T) int {
 // TestRealProduceStopped asks for the end while produce waits for a line that never comes, and has not yet sent what it read.
 func TestRealProduceStopped(t *testing.T) {
 	b := brokertest.Start(t)
-	p := startProducing(t, b, "--linger", "500ms")
+	p := startProduce(t, b, "--linger", "500ms")
 	p.write(t, "first\nsecond\n")
 	p.write(t, "unfinish") // so these two are read for certain
-	close(p.end)
-	if code := p.code(t); code != 0 || p.out.String() != "topic[0]@0\ntopic[0]@1\n" || p.talk.String() != "" {
-		t.Errorf("exit %d: %s%s", code, p.out.String(), p.talk.String())
+	close(p.interrupt)
+	if code := p.wait(t); code != 0 || p.Out.String() != "topic[0]@0\ntopic[0]@1\n" || p.Err.String() != "" {
+		t.Errorf("exit %d: %s%s", code, p.Out.String(), p.Err.String())
 	}
 }
 
@@ -71,30 +73,30 @@ func TestRealProduceOfFileStopped(t *testing.T) {
 	if err := os.WriteFile(file, []byte(strings.Repeat("line\n", 100_000)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p := startProducing(t, b, "-f", file)
-	close(p.end)
-	if code := p.code(t); code != 1 || p.talk.last() != "barnabas produce: not all was read: interrupted" {
-		t.Errorf("exit %d: %s", code, p.talk.String())
+	p := startProduce(t, b, "-f", file)
+	close(p.interrupt)
+	if code := p.wait(t); code != 1 || p.Err.LastLine() != "barnabas produce: not all was read: interrupted" {
+		t.Errorf("exit %d: %s", code, p.Err.String())
 	}
 }
 
 // TestRealProduceShows wants to see where a line went, or why it failed, before the next one is there.
 func TestRealProduceShows(t *testing.T) {
 	b := brokertest.Start(t)
-	p := startProducing(t, b, "--batch-bytes", "1024")
+	p := startProduce(t, b, "--batch-bytes", "1024")
 	for _, c := range []struct {
 		line  string
-		where *lines
+		where *clitest.Buffer
 		want  string
 	}{
-		{"first\n", &p.out, "topic[0]@0\n"},
-		{strings.Repeat("x", 2000) + "\n", &p.talk, "line 2: "},
-		{"third\n", &p.out, "topic[0]@1\n"},
+		{"first\n", &p.Out, "topic[0]@0\n"},
+		{strings.Repeat("x", 2000) + "\n", &p.Err, "line 2: "},
+		{"third\n", &p.Out, "topic[0]@1\n"},
 	} {
 		p.write(t, c.line)
-		for begun := time.Now(); !strings.Contains(c.where.String(), c.want); time.Sleep(time.Millisecond) {
-			if time.Since(begun) > produceTimeout {
-				t.Fatalf("no %q: %s%s", c.want, p.out.String(), p.talk.String())
+		for startTime := time.Now(); !strings.Contains(c.where.String(), c.want); time.Sleep(time.Millisecond) {
+			if time.Since(startTime) > produceTimeout {
+				t.Fatalf("no %q: %s%s", c.want, p.Out.String(), p.Err.String())
 			}
 		}
 	}

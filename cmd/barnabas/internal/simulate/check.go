@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"cmp"
@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/linearizability"
 	"barnabas/net/textfile"
 	"barnabas/sim/page"
@@ -35,26 +36,26 @@ makes no sense in itself (the error names the line).
 `
 )
 
-// someWindows is how many windows of each partition Porcupine judges, when not all.
-const someWindows = 16
+// sampledWindows is how many windows of each partition Porcupine judges, when not all.
+const sampledWindows = 16
 
 // checkFlags are what barnabas check is given.
 type checkFlags struct {
-	porcupine, picture, output string
+	porcupine, page, output string
 }
 
 func prepareCheck(p *runner, flags *pflag.FlagSet) func() int {
 	var f checkFlags
 	flags.StringVar(&f.porcupine, "porcupine", "some", "how much Porcupine judges: all windows, some of each partition, or none")
-	flags.StringVar(&f.picture, "picture", "", pictureFlag)
+	flags.StringVar(&f.page, "picture", "", pageFlagUsage)
 	flags.StringVar(&f.output, "output", "table", "table or json")
 	return func() int {
-		err := errors.Join(oneOf("output", f.output, "table", "json"), oneOf("porcupine", f.porcupine, "all", "some", "none"))
+		err := errors.Join(cli.OneOf("output", f.output, "table", "json"), cli.OneOf("porcupine", f.porcupine, "all", "some", "none"))
 		switch {
 		case err != nil:
-			return p.misused(checkPath, err)
+			return p.FailUsage(checkPath, err)
 		case flags.NArg() != 1:
-			return p.misused(checkPath, usagef("it takes one HISTORY, and was given %d", flags.NArg()))
+			return p.FailUsage(checkPath, cli.Usagef("it takes one HISTORY, and was given %d", flags.NArg()))
 		}
 		return p.check(f, flags.Arg(0))
 	}
@@ -64,43 +65,43 @@ func prepareCheck(p *runner, flags *pflag.FlagSet) func() int {
 func (p *runner) check(f checkFlags, path string) int {
 	h, err := p.readHistory(path)
 	if err != nil {
-		return p.failed(checkPath, fmt.Errorf("%s: %w", path, err))
+		return p.Fail(checkPath, fmt.Errorf("%s: %w", path, err))
 	}
-	begun := time.Now()
-	report, err := judge(h, f.porcupine)
+	startTime := time.Now()
+	report, err := checkHistory(h, f.porcupine)
 	if err != nil {
-		return p.failed(checkPath, fmt.Errorf("%s: %w", path, err))
+		return p.Fail(checkPath, fmt.Errorf("%s: %w", path, err))
 	}
-	took := time.Since(begun)
-	out := p.newOutput()
+	took := time.Since(startTime)
+	out := p.NewOutput()
 	if f.output == "json" {
-		reportAsJSON(out, h, report, took)
+		writeCheckJSON(out, h, report, took)
 	} else {
-		reportAsTable(out, h, report, took)
+		writeCheckTable(out, h, report, took)
 	}
-	if out.flush(); out.err != nil {
-		return p.failed(checkPath, out.err)
+	if out.Flush(); out.Err != nil {
+		return p.Fail(checkPath, out.Err)
 	}
 	if report.Clean() {
-		if f.picture != "" && f.picture != noPage {
-			p.say("%s: nothing was found, so there is no picture", checkPath)
+		if f.page != "" && f.page != noPage {
+			p.Logf("%s: nothing was found, so there is no picture", checkPath)
 		}
-		return exitDone
+		return cli.ExitOK
 	}
-	gravest := slices.MinFunc(report.Findings, func(a, b linearizability.Finding) int { return cmp.Compare(a.Anomaly, b.Anomaly) })
-	shown := page.OfFinding(h, &gravest)
+	mostSevere := slices.MinFunc(report.Findings, func(a, b linearizability.Finding) int { return cmp.Compare(a.Anomaly, b.Anomaly) })
+	failurePage := page.OfFinding(h, &mostSevere)
 	if path != "-" {
-		shown.Command = fmt.Sprintf("%s check %s", p.called, quoted(path))
+		failurePage.Command = fmt.Sprintf("%s check %s", p.Invocation, cli.ShellQuoteIfNeeded(path))
 	}
-	if err := p.showFailure(f.picture, p.pictured(f.picture, f.output == "json"), shown); err != nil {
-		return p.failed(checkPath, err)
+	if err := p.writeFailurePage(f.page, p.pagePath(f.page, f.output == "json"), failurePage); err != nil {
+		return p.Fail(checkPath, err)
 	}
-	return exitViolation
+	return cli.ExitViolation
 }
 
 func (p *runner) readHistory(path string) (*linearizability.History, error) {
 	if path == "-" {
-		return decodeHistory(p.stdin)
+		return decodeHistory(p.Stdin)
 	}
 	file, err := os.Open(path)
 	if err != nil {
@@ -122,19 +123,19 @@ func decodeHistory(r io.Reader) (*linearizability.History, error) {
 	return linearizability.Read(text)
 }
 
-// judge judges with as much of Porcupine as is asked for.
-func judge(h *linearizability.History, porcupine string) (*linearizability.Report, error) {
+// checkHistory judges with as much of Porcupine as is asked for.
+func checkHistory(h *linearizability.History, porcupine string) (*linearizability.Report, error) {
 	switch porcupine {
 	case "none":
 		return linearizability.Check(h)
 	case "all":
 		return linearizability.Examine(h, linearizability.Windows{})
 	default:
-		return linearizability.Examine(h, linearizability.Windows{Most: someWindows})
+		return linearizability.Examine(h, linearizability.Windows{Most: sampledWindows})
 	}
 }
 
-func reportAsTable(out io.Writer, h *linearizability.History, report *linearizability.Report, took time.Duration) {
+func writeCheckTable(out io.Writer, h *linearizability.History, report *linearizability.Report, took time.Duration) {
 	for i := range report.Findings {
 		fmt.Fprintf(out, "%s\n", h.Describe(&report.Findings[i]))
 	}
@@ -149,7 +150,7 @@ func reportAsTable(out io.Writer, h *linearizability.History, report *linearizab
 		verdict = strings.Join(counts, ", ")
 	}
 	fmt.Fprintf(out, "%d operations of %d clients on %d partitions, judged in %s: %s\n",
-		len(h.Operations), len(h.Clients), len(h.Partitions), short(took), verdict)
+		len(h.Operations), len(h.Clients), len(h.Partitions), formatDuration(took), verdict)
 }
 
 // Names and units are a contract with scripts.
@@ -162,15 +163,15 @@ type jsonFinding struct {
 	Operations []string `json:"operations"`
 }
 
-type jsonCheck struct {
+type jsonCheckSummary struct {
 	Operations int            `json:"operations"`
 	Clients    int            `json:"clients"`
 	Partitions int            `json:"partitions"`
-	JudgedMs   ms             `json:"judged_ms"`
+	CheckedMs  milliseconds   `json:"judged_ms"`
 	Anomalies  map[string]int `json:"anomalies"`
 }
 
-func reportAsJSON(out io.Writer, h *linearizability.History, report *linearizability.Report, took time.Duration) {
+func writeCheckJSON(out io.Writer, h *linearizability.History, report *linearizability.Report, took time.Duration) {
 	encoder := json.NewEncoder(out)
 	encoder.SetEscapeHTML(false)
 	for i := range report.Findings {
@@ -185,8 +186,8 @@ func reportAsJSON(out io.Writer, h *linearizability.History, report *linearizabi
 		}
 		_ = encoder.Encode(line) // out keeps its error
 	}
-	sum := jsonCheck{
-		Operations: len(h.Operations), Clients: len(h.Clients), Partitions: len(h.Partitions), JudgedMs: wallMs(took),
+	sum := jsonCheckSummary{
+		Operations: len(h.Operations), Clients: len(h.Clients), Partitions: len(h.Partitions), CheckedMs: wallMs(took),
 		Anomalies: make(map[string]int),
 	}
 	for _, a := range linearizability.Anomalies() {
@@ -194,5 +195,5 @@ func reportAsJSON(out io.Writer, h *linearizability.History, report *linearizabi
 			sum.Anomalies[a.String()] = n
 		}
 	}
-	_ = encoder.Encode(map[string]jsonCheck{"summary": sum})
+	_ = encoder.Encode(map[string]jsonCheckSummary{"summary": sum})
 }

@@ -1,68 +1,70 @@
-package main
+package simulate
 
-// simCommand returns the "sim" command and its subcommands.
-func simCommand(s *simulator) *command {
-	return &command{
-		name:  "sim",
-		short: "run simulated clusters",
-		below: []*command{
+import "barnabas/cmd/barnabas/internal/cli"
+
+// Command returns the "sim" command and its subcommands.
+func Command(s *Simulator) *cli.Command {
+	return &cli.Command{
+		Name:  "sim",
+		Short: "run simulated clusters",
+		Subcommands: []*cli.Command{
 			{
-				name:    "run",
-				short:   "run seeds and check what they promise",
-				usage:   "[flags]",
-				long:    simRunHelp(),
-				prepare: s.bind(prepareSimRun),
+				Name:    "run",
+				Short:   "run seeds and check what they promise",
+				Usage:   "[flags]",
+				Long:    runHelp(),
+				Prepare: s.bind(prepareRun),
 			},
 			{
-				name:      "replay",
-				short:     "run a plan that was kept",
-				usage:     "FILE [flags]",
-				long:      simReplayHelp,
-				arguments: true,
-				prepare:   s.bind(prepareSimReplay),
+				Name:        "replay",
+				Short:       "run a plan that was kept",
+				Usage:       "FILE [flags]",
+				Long:        replayHelp,
+				AcceptsArgs: true,
+				Prepare:     s.bind(prepareReplay),
 			},
 			{
-				name:      "shrink",
-				short:     "make a failing plan small",
-				usage:     "FILE [flags]",
-				long:      simShrinkHelp,
-				arguments: true,
-				prepare:   s.bind(prepareSimShrink),
+				Name:        "shrink",
+				Short:       "make a failing plan small",
+				Usage:       "FILE [flags]",
+				Long:        shrinkHelp,
+				AcceptsArgs: true,
+				Prepare:     s.bind(prepareShrink),
 			},
 			{
-				name:      "diverge",
-				short:     "name the first event in which two runs of one seed differ",
-				usage:     "[FILE] [flags]",
-				long:      simDivergeHelp,
-				arguments: true,
-				prepare:   s.bind(prepareSimDiverge),
+				Name:        "diverge",
+				Short:       "name the first event in which two runs of one seed differ",
+				Usage:       "[FILE] [flags]",
+				Long:        divergeHelp,
+				AcceptsArgs: true,
+				Prepare:     s.bind(prepareDiverge),
 			},
 			{
-				name:    "mutants",
-				short:   "list the historic bugs to run with",
-				usage:   "[flags]",
-				long:    simMutantsHelp,
-				prepare: s.bind(prepareSimMutants),
+				Name:    "mutants",
+				Short:   "list the historic bugs to run with",
+				Usage:   "[flags]",
+				Long:    mutantsHelp,
+				Prepare: s.bind(prepareMutants),
 			},
 			{
-				name:    "museum",
-				short:   "measure how soon each of them is found",
-				usage:   "[flags]",
-				long:    simMuseumHelp,
-				prepare: s.bind(prepareSimMuseum),
+				Name:    "museum",
+				Short:   "measure how soon each of them is found",
+				Usage:   "[flags]",
+				Long:    mutationHelp,
+				Prepare: s.bind(prepareMutation),
 			},
 		},
 	}
 }
 
-// checkCommand returns the "check" command.
-func checkCommand(s *simulator) *command {
-	return &command{
-		name:      "check",
-		short:     "judge a history of what clients did and saw",
-		usage:     "HISTORY [flags]",
-		long:      checkHelp,
-		arguments: true,
-		prepare:   s.bind(prepareCheck),
+// CheckCommand returns the "check" command.
+func CheckCommand(s *Simulator) *cli.Command {
+	return &cli.Command{
+		Name:        "check",
+		Short:       "judge a history of what clients did and saw",
+		Usage:       "HISTORY [flags]",
+		Long:        checkHelp,
+		AcceptsArgs: true,
+		Prepare:     s.bind(prepareCheck),
 	}
 }

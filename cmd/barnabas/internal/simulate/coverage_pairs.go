@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"fmt"
@@ -7,8 +7,8 @@ import (
 	"barnabas/sim"
 )
 
-// pairs says in how many seeds each feature met each fault.
-type pairs map[sim.Meeting]uint64
+// pairCoverage says in how many seeds each feature met each fault.
+type pairCoverage map[sim.Meeting]uint64
 
 // jsonPair is a pair in the summary of a campaign. Those that no seed had are there too, with 0.
 type jsonPair struct {
@@ -17,7 +17,7 @@ type jsonPair struct {
 	Seeds   uint64 `json:"seeds"`
 }
 
-func (all pairs) json() (rows []jsonPair) {
+func (all pairCoverage) json() (rows []jsonPair) {
 	for _, feature := range sim.Features() {
 		for _, fault := range sim.MeetingFaults() {
 			rows = append(rows, jsonPair{feature.Name, fault.Name, all[sim.Meeting{Feature: feature.Name, Fault: fault.Name}]})
@@ -27,7 +27,7 @@ func (all pairs) json() (rows []jsonPair) {
 }
 
 // table has a row for each feature, and a column for each fault.
-func (all pairs) table() string {
+func (all pairCoverage) table() string {
 	var b strings.Builder
 	faults, width := sim.MeetingFaults(), 0
 	for _, feature := range sim.Features() {

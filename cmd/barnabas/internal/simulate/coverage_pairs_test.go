@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"encoding/json"
@@ -12,16 +12,16 @@ import (
 // TestPairsCountSeeds has a feature meet a fault in two of three seeds.
 func TestPairsCountSeeds(t *testing.T) {
 	meeting := sim.Meeting{Feature: "full-journal", Fault: "kill"}
-	run := func(words string) *simTrial {
-		p := newSimTrial()
-		p.simulate = func(o sim.Options) (r sim.Result) {
+	run := func(words string) *testProgram {
+		p := newTestProgram()
+		p.RunSeed = func(o sim.Options) (r sim.Result) {
 			if r.Seed = o.Seed; o.Seed != 2 {
 				r.Met = []sim.Meeting{meeting}
 			}
 			return r
 		}
-		if code := p.guarded(strings.Fields("sim run --seeds 3 " + words)); code != 0 {
-			t.Errorf("%s: exit %d: %s", words, code, p.talk.String())
+		if code := p.Run(strings.Fields("sim run --seeds 3 " + words)); code != 0 {
+			t.Errorf("%s: exit %d: %s", words, code, p.Err.String())
 		}
 		return p
 	}
@@ -32,7 +32,7 @@ func TestPairsCountSeeds(t *testing.T) {
 		} `json:"summary"`
 	}
 	p := run("--pairs --output json")
-	if err := json.Unmarshal([]byte(p.out.last()), &end); err != nil {
+	if err := json.Unmarshal([]byte(p.Out.LastLine()), &end); err != nil {
 		t.Fatal(err)
 	}
 	if got, all := len(end.Summary.Pairs), len(sim.Features())*len(sim.MeetingFaults()); got != all {
@@ -44,7 +44,7 @@ func TestPairsCountSeeds(t *testing.T) {
 	}
 
 	var columns []string
-	for line := range strings.Lines(run("--pairs").out.String()) {
+	for line := range strings.Lines(run("--pairs").Out.String()) {
 		switch fields := strings.Fields(line); {
 		case len(fields) == 0:
 		case fields[0] == sim.MeetingFaults()[0].Name && columns == nil:

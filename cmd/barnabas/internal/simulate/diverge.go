@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"bufio"
@@ -16,62 +16,63 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/sim"
 	"barnabas/sim/kernel"
 	"barnabas/sim/plan"
 )
 
-const simDivergePath = "barnabas sim diverge"
+const divergePath = "barnabas sim diverge"
 
-const simDivergeHelp = `Runs a seed, or a plan that was kept, here and in another process with another number of processors and another pace of
+const divergeHelp = `Runs a seed, or a plan that was kept, here and in another process with another number of processors and another pace of
 the garbage collector, and compares what was delivered to every node. Of the first delivery that differs both sides are
 printed, with the one before.
 
 Exit codes: 0 both ran alike, 6 they did not, 2 wrong usage, 1 anything else.
 `
 
-func prepareSimDiverge(p *runner, flags *pflag.FlagSet) func() int {
+func prepareDiverge(p *runner, flags *pflag.FlagSet) func() int {
 	c := campaign{seeds: 1, profile: defaultProfile}
-	f := simFlags{set: flags}
-	flags.Uint64Var(&c.first, "seed", 1, "run this seed; or name the FILE of a plan instead")
+	f := runFlags{set: flags}
+	flags.Uint64Var(&c.firstSeed, "seed", 1, "run this seed; or name the FILE of a plan instead")
 	flags.Float64Var(&f.minutes, "minutes", 1, "how many virtual minutes it runs")
 	flags.StringVar(&c.profile, "profile", defaultProfile, "how its world is drawn")
-	flags.StringVar(&c.plant, "plant", "", "plant a nondeterminism, to see it found")
+	flags.StringVar(&c.nondeterminism, "plant", "", "plant a nondeterminism, to see it found")
 	record := flags.String("record", "", "write what is delivered into this `file` and compare nothing: what the other process does")
 	return func() int {
-		err := errors.Join(f.readMinutes(&c), p.checkProfile(c.profile), oneOf("plant", c.plant, append([]string{""}, sim.Plants()...)...))
+		err := errors.Join(f.parseMinutes(&c), p.validateProfile(c.profile), cli.OneOf("plant", c.nondeterminism, append([]string{""}, sim.Plants()...)...))
 		if err != nil {
-			return p.misused(simDivergePath, err)
+			return p.FailUsage(divergePath, err)
 		}
-		run := newDivergent(&c)
+		run := newDivergeRun(&c)
 		if flags.NArg() > 0 {
-			read, code := p.loadPlan(simDivergePath, flags.Args(), false)
-			if read == nil {
+			loaded, code := p.loadPlan(divergePath, flags.Args(), false)
+			if loaded == nil {
 				return code
 			}
-			run.plan, run.words = read, []string{flags.Arg(0)}
+			run.plan, run.args = loaded, []string{flags.Arg(0)}
 		}
-		if c.plant != "" {
-			run.words = append(run.words, "--plant", c.plant)
+		if c.nondeterminism != "" {
+			run.args = append(run.args, "--plant", c.nondeterminism)
 		}
 		if *record != "" {
 			return p.recordDeliveries(run, *record)
 		}
-		return p.simDiverge(run)
+		return p.diverge(run)
 	}
 }
 
-// divergent is a run that is to be compared with itself.
-type divergent struct {
-	plan  *plan.Plan
-	plant string
-	words []string // after barnabas sim diverge: what makes it
+// divergeRun is a run that is to be compared with itself.
+type divergeRun struct {
+	plan           *plan.Plan
+	nondeterminism string
+	args           []string // after barnabas sim diverge: what makes it
 }
 
-func newDivergent(c *campaign) divergent {
-	return divergent{
-		plan: sim.Draw(c.options(c.first)), plant: c.plant,
-		words: []string{"--seed", strconv.FormatUint(c.first, 10), "--minutes", minutes(c.virtual), "--profile", c.profile},
+func newDivergeRun(c *campaign) divergeRun {
+	return divergeRun{
+		plan: sim.Draw(c.options(c.firstSeed)), nondeterminism: c.nondeterminism,
+		args: []string{"--seed", strconv.FormatUint(c.firstSeed, 10), "--minutes", formatMinutes(c.virtual), "--profile", c.profile},
 	}
 }
 
@@ -93,59 +94,59 @@ func describeDelivery(row [deliveryBytes]byte) string {
 }
 
 // recordDeliveries writes every delivery of a run, and at last its digest.
-func (p *runner) recordDeliveries(run divergent, path string) int {
+func (p *runner) recordDeliveries(run divergeRun, path string) int {
 	file, err := os.Create(path)
 	if err != nil {
-		return p.failed(simDivergePath, err)
+		return p.Fail(divergePath, err)
 	}
 	w := bufio.NewWriterSize(file, 1<<20)
-	r := p.rerun(run.plan, sim.Options{Plant: run.plant, Event: func(e kernel.Event, _ func() string) {
+	r := p.runPlan(run.plan, sim.Options{Plant: run.nondeterminism, Event: func(e kernel.Event, _ func() string) {
 		row := encodeDelivery(e)
 		_, _ = w.Write(row[:]) // the error stays with the writer
 	}})
 	last := encodeDelivery(kernel.Event{At: -1, Payload: r.Digest})
 	_, _ = w.Write(last[:])
 	if err := errors.Join(w.Flush(), file.Close()); err != nil {
-		return p.failed(simDivergePath, fmt.Errorf("could not write the record: %w", err))
+		return p.Fail(divergePath, fmt.Errorf("could not write the record: %w", err))
 	}
-	return exitDone
+	return cli.ExitOK
 }
 
-// simDiverge runs the other process first, and this one against its record.
-func (p *runner) simDiverge(run divergent) int {
-	folder, err := os.MkdirTemp("", "barnabas-diverge")
+// diverge runs the other process first, and this one against its record.
+func (p *runner) diverge(run divergeRun) int {
+	dir, err := os.MkdirTemp("", "barnabas-diverge")
 	if err != nil {
-		return p.failed(simDivergePath, err)
+		return p.Fail(divergePath, err)
 	}
-	defer os.RemoveAll(folder)
-	path := filepath.Join(folder, "record")
-	if err := p.another(append([]string{"sim", "diverge", "--record", path}, run.words...)); err != nil {
-		return p.failed(simDivergePath, fmt.Errorf("the other process: %w", err))
+	defer os.RemoveAll(dir)
+	path := filepath.Join(dir, "record")
+	if err := p.runChild(append([]string{"sim", "diverge", "--record", path}, run.args...)); err != nil {
+		return p.Fail(divergePath, fmt.Errorf("the other process: %w", err))
 	}
 	file, err := os.Open(path)
 	if err != nil {
-		return p.failed(simDivergePath, err)
+		return p.Fail(divergePath, err)
 	}
 	defer file.Close()
-	c := comparison{record: bufio.NewReaderSize(file, 1<<20)}
-	r := p.rerun(run.plan, sim.Options{Plant: run.plant, Event: c.compare})
+	c := deliveryComparer{record: bufio.NewReaderSize(file, 1<<20)}
+	r := p.runPlan(run.plan, sim.Options{Plant: run.nondeterminism, Event: c.compare})
 	c.end(r.Digest)
-	if c.verdict == "" {
-		return p.print(fmt.Sprintf("seed %d: %d deliveries alike, digest %016x in both processes\n", run.plan.Seed, c.count, r.Digest))
+	if c.difference == "" {
+		return p.Print(fmt.Sprintf("seed %d: %d deliveries alike, digest %016x in both processes\n", run.plan.Seed, c.count, r.Digest))
 	}
-	if code := p.print(c.verdict); code != exitDone {
+	if code := p.Print(c.difference); code != cli.ExitOK {
 		return code
 	}
-	words := []string{p.called, "sim diverge"}
-	for _, word := range run.words {
-		words = append(words, quoted(word))
+	words := []string{p.Invocation, "sim diverge"}
+	for _, word := range run.args {
+		words = append(words, cli.ShellQuoteIfNeeded(word))
 	}
-	p.say("%s", strings.Join(words, " "))
-	return exitViolation
+	p.Logf("%s", strings.Join(words, " "))
+	return cli.ExitViolation
 }
 
-// another runs this program in another process, which differs in what must not matter.
-func another(arguments []string) error {
+// runChildProcess runs this program in another process, which differs in what must not matter.
+func runChildProcess(args []string) error {
 	binary, err := os.Executable()
 	if err != nil {
 		return err
@@ -154,63 +155,63 @@ func another(arguments []string) error {
 	if runtime.GOMAXPROCS(0) == 1 {
 		processors = 2
 	}
-	command := exec.Command(binary, arguments...)
+	command := exec.Command(binary, args...)
 	command.Env = append(os.Environ(), fmt.Sprintf("GOMAXPROCS=%d", processors), "GOGC=25")
 	command.Stderr = os.Stderr
 	return command.Run()
 }
 
-// comparison compares deliveries with a record, one by one, until two differ.
-type comparison struct {
-	record  *bufio.Reader
-	count   int
-	before  string
-	verdict string // what differs; "": nothing yet
+// deliveryComparer compares deliveries with a record, one by one, until two differ.
+type deliveryComparer struct {
+	record     *bufio.Reader
+	count      int
+	lastMatch  string
+	difference string // what differs; "": nothing yet
 }
 
-func (c *comparison) next() (row [deliveryBytes]byte, ok bool) {
+func (c *deliveryComparer) next() (row [deliveryBytes]byte, ok bool) {
 	_, err := io.ReadFull(c.record, row[:])
 	return row, err == nil
 }
 
-func (c *comparison) compare(e kernel.Event, what func() string) {
-	if c.verdict != "" {
+func (c *deliveryComparer) compare(e kernel.Event, what func() string) {
+	if c.difference != "" {
 		return
 	}
-	here := encodeDelivery(e)
-	there, ok := c.next()
-	if ok && here == there {
+	local := encodeDelivery(e)
+	child, ok := c.next()
+	if ok && local == child {
 		c.count++
-		c.before = describeDelivery(here)
+		c.lastMatch = describeDelivery(local)
 		return
 	}
-	other := describeDelivery(there)
+	other := describeDelivery(child)
 	switch {
 	case !ok:
 		other = "nothing more"
-	case int64(binary.BigEndian.Uint64(there[0:])) == -1:
+	case int64(binary.BigEndian.Uint64(child[0:])) == -1:
 		other = "the end of the run"
 	}
 	before := "no delivery is alike"
 	if c.count > 0 {
-		before = fmt.Sprintf("%d deliveries are alike; the last one %s", c.count, c.before)
+		before = fmt.Sprintf("%d deliveries are alike; the last one %s", c.count, c.lastMatch)
 	}
-	c.verdict = fmt.Sprintf("%s\nthen here  %s: %s\nand there  %s\n", before, describeDelivery(here), what(), other)
+	c.difference = fmt.Sprintf("%s\nthen here  %s: %s\nand there  %s\n", before, describeDelivery(local), what(), other)
 }
 
 // end compares what comes after the last delivery: the digest, which has the states of brokers and disks in it.
-func (c *comparison) end(digest uint64) {
-	if c.verdict != "" {
+func (c *deliveryComparer) end(digest uint64) {
+	if c.difference != "" {
 		return
 	}
 	last, ok := c.next()
 	switch {
 	case !ok:
-		c.verdict = "the other process ended too early\n"
+		c.difference = "the other process ended too early\n"
 	case int64(binary.BigEndian.Uint64(last[0:])) != -1:
-		c.verdict = fmt.Sprintf("%d deliveries are alike; here the run ends\nand there  %s\n", c.count, describeDelivery(last))
+		c.difference = fmt.Sprintf("%d deliveries are alike; here the run ends\nand there  %s\n", c.count, describeDelivery(last))
 	case binary.BigEndian.Uint64(last[8:]) != digest:
-		c.verdict = fmt.Sprintf("all %d deliveries are alike, and the states of brokers or disks at the end are not: digest %016x here, %016x there\n",
+		c.difference = fmt.Sprintf("all %d deliveries are alike, and the states of brokers or disks at the end are not: digest %016x here, %016x there\n",
 			c.count, digest, binary.BigEndian.Uint64(last[8:]))
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"path/filepath"
@@ -14,41 +14,41 @@ import (
 
 // Two runs are alike, unless something is planted: then the first delivery that differs is named, from both.
 func TestDiverge(t *testing.T) {
-	diverge := func(words string) (p *simTrial, code int) {
-		p = newSimTrial()
-		p.simulate, p.rerun, p.profiles = sim.Run, sim.RunPlan, sim.Profiles
-		p.another = func(arguments []string) error {
-			child := newSimTrial()
-			child.rerun, child.profiles = sim.RunPlan, sim.Profiles
-			if code := child.guarded(arguments); code != 0 {
-				t.Fatalf("%v: exit %d, %s", arguments, code, child.talk.String())
+	diverge := func(words string) (p *testProgram, code int) {
+		p = newTestProgram()
+		p.RunSeed, p.runPlan, p.Profiles = sim.Run, sim.RunPlan, sim.Profiles
+		p.runChild = func(args []string) error {
+			child := newTestProgram()
+			child.runPlan, child.Profiles = sim.RunPlan, sim.Profiles
+			if code := child.Run(args); code != 0 {
+				t.Fatalf("%v: exit %d, %s", args, code, child.Err.String())
 			}
 			return nil
 		}
-		return p, p.guarded(strings.Fields("sim diverge " + words))
+		return p, p.Run(strings.Fields("sim diverge " + words))
 	}
 	p, code := diverge("--seed 3 --minutes 0.02 --profile single")
-	if code != 0 || !regexp.MustCompile(`^seed 3: \d{3,} deliveries alike, digest [0-9a-f]{16} in both processes\n$`).MatchString(p.out.String()) {
-		t.Errorf("exit %d: %s%s", code, p.out.String(), p.talk.String())
+	if code != 0 || !regexp.MustCompile(`^seed 3: \d{3,} deliveries alike, digest [0-9a-f]{16} in both processes\n$`).MatchString(p.Out.String()) {
+		t.Errorf("exit %d: %s%s", code, p.Out.String(), p.Err.String())
 	}
 	for _, plant := range sim.Plants() {
 		p, code := diverge("--seed 3 --minutes 0.02 --profile single --plant " + plant)
-		if code != 6 || !regexp.MustCompile(`(?s)^(\d+ deliveries are alike; .*|no delivery is alike)\nthen here  at .*\nand there  at .*\n$`).MatchString(p.out.String()) {
-			t.Errorf("%s: exit %d: %s%s", plant, code, p.out.String(), p.talk.String())
+		if code != 6 || !regexp.MustCompile(`(?s)^(\d+ deliveries are alike; .*|no delivery is alike)\nthen here  at .*\nand there  at .*\n$`).MatchString(p.Out.String()) {
+			t.Errorf("%s: exit %d: %s%s", plant, code, p.Out.String(), p.Err.String())
 		}
-		if want := "barnabas sim diverge --seed 3 --minutes 0.02 --profile single --plant " + plant; p.talk.last() != want {
-			t.Errorf("the last line is %s", p.talk.last())
+		if want := "barnabas sim diverge --seed 3 --minutes 0.02 --profile single --plant " + plant; p.Err.LastLine() != want {
+			t.Errorf("the last line is %s", p.Err.LastLine())
 		}
 	}
 	path := filepath.Join(t.TempDir(), "kept.plan")
 	if err := writePlan(path, sim.Draw(sim.Options{Seed: 4, Virtual: 1e9, Profile: "single"}), nil); err != nil {
 		t.Fatal(err)
 	}
-	if p, code := diverge(path); code != 0 || !strings.HasPrefix(p.out.String(), "seed 4: ") {
-		t.Errorf("exit %d: %s%s", code, p.out.String(), p.talk.String())
+	if p, code := diverge(path); code != 0 || !strings.HasPrefix(p.Out.String(), "seed 4: ") {
+		t.Errorf("exit %d: %s%s", code, p.Out.String(), p.Err.String())
 	}
 	if p, code := diverge("--profile none"); code != 2 {
-		t.Errorf("exit %d: %s", code, p.talk.String())
+		t.Errorf("exit %d: %s", code, p.Err.String())
 	}
 }
 
@@ -73,16 +73,16 @@ func TestWhatDiverges(t *testing.T) {
 				return sim.Result{Seed: p.Seed, Digest: digest}
 			}
 		}
-		p := newSimTrial()
-		p.rerun = run(c.here, c.digest)
-		p.another = func(arguments []string) error {
-			child := newSimTrial()
-			child.rerun = run(c.there, 7)
-			child.guarded(arguments)
+		p := newTestProgram()
+		p.runPlan = run(c.here, c.digest)
+		p.runChild = func(args []string) error {
+			child := newTestProgram()
+			child.runPlan = run(c.there, 7)
+			child.Run(args)
 			return nil
 		}
-		if p.guarded([]string{"sim", "diverge"}); !strings.HasPrefix(p.out.String(), c.want) {
-			t.Errorf("%d and %d deliveries: %s", c.here, c.there, p.out.String())
+		if p.Run([]string{"sim", "diverge"}); !strings.HasPrefix(p.Out.String(), c.want) {
+			t.Errorf("%d and %d deliveries: %s", c.here, c.there, p.Out.String())
 		}
 	}
 }

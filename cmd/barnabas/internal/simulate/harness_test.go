@@ -1,26 +1,27 @@
-package main
+package simulate
 
 import (
+	"barnabas/cmd/barnabas/internal/cli/clitest"
 	"barnabas/core/mutant"
 	"barnabas/sim"
 	"barnabas/sim/plan"
 )
 
-// simTrial runs "sim" and "check" with a fake simulator.
-type simTrial struct {
-	*harness
-	simulator
-	given mutant.ID
+// testProgram runs "sim" and "check" with a fake simulator.
+type testProgram struct {
+	*clitest.Harness
+	Simulator
+	enabledMutant mutant.ID
 }
 
-func newSimTrial() *simTrial {
-	p := &simTrial{}
-	p.simulator = simulator{
-		simulate: func(o sim.Options) sim.Result { return sim.Result{Seed: o.Seed, Virtual: o.Virtual} },
-		rerun:    func(p *plan.Plan, _ sim.Options) sim.Result { return sim.Result{Seed: p.Seed, Virtual: p.Virtual} },
-		profiles: func() []sim.Profile { return []sim.Profile{{Name: "swarm", Doc: "all"}, {Name: "calm", Doc: "none"}} },
-		give:     func(id mutant.ID) { p.given = id },
+func newTestProgram() *testProgram {
+	p := &testProgram{}
+	p.Simulator = Simulator{
+		RunSeed:      func(o sim.Options) sim.Result { return sim.Result{Seed: o.Seed, Virtual: o.Virtual} },
+		runPlan:      func(p *plan.Plan, _ sim.Options) sim.Result { return sim.Result{Seed: p.Seed, Virtual: p.Virtual} },
+		Profiles:     func() []sim.Profile { return []sim.Profile{{Name: "swarm", Doc: "all"}, {Name: "calm", Doc: "none"}} },
+		EnableMutant: func(id mutant.ID) { p.enabledMutant = id },
 	}
-	p.harness = newHarness(simCommand(&p.simulator), checkCommand(&p.simulator))
+	p.Harness = clitest.New(Command(&p.Simulator), CheckCommand(&p.Simulator))
 	return p
 }

@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"errors"
@@ -25,9 +25,9 @@ func writeHistory(path string, h *linearizability.History) error {
 
 // writeFindings writes the page about a failure, and the history of a run in which clients saw something wrong, beside the run's
 // plan: under its name, less the suffix.
-func writeFindings(base string, r *sim.Result, shown *page.Page) (err error) {
-	if shown != nil {
-		err = writePage(base+".html", shown)
+func writeFindings(base string, r *sim.Result, failurePage *page.Page) (err error) {
+	if failurePage != nil {
+		err = writePage(base+".html", failurePage)
 	}
 	if len(r.Findings) > 0 {
 		err = errors.Join(err, writeHistory(base+".history", r.History))

@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"os"
@@ -11,18 +11,18 @@ import (
 )
 
 func TestTheHistoryOfARunIsChecked(t *testing.T) {
-	folder := t.TempDir()
-	path, plan := filepath.Join(folder, "run.history"), filepath.Join(folder, "run.plan")
-	if p, code := realSim("run --seed 3 --minutes 0.05 --profile replicas --history " + path + " --save " + plan); code != 0 {
-		t.Fatalf("exit %d: %s", code, p.talk.String())
+	dir := t.TempDir()
+	path, plan := filepath.Join(dir, "run.history"), filepath.Join(dir, "run.plan")
+	if p, code := runRealSim("run --seed 3 --minutes 0.05 --profile replicas --history " + path + " --save " + plan); code != 0 {
+		t.Fatalf("exit %d: %s", code, p.Err.String())
 	}
-	p := newSimTrial()
-	if code := p.guarded([]string{"check", path, "--porcupine", "all"}); code != 0 || !strings.HasSuffix(p.out.String(), ": clean\n") {
-		t.Errorf("exit %d: %s%s", code, p.talk.String(), p.out.String())
+	p := newTestProgram()
+	if code := p.Run([]string{"check", path, "--porcupine", "all"}); code != 0 || !strings.HasSuffix(p.Out.String(), ": clean\n") {
+		t.Errorf("exit %d: %s%s", code, p.Err.String(), p.Out.String())
 	}
-	again := filepath.Join(folder, "again.history")
-	if p, code := realSim("replay --history " + again + " " + plan); code != 0 {
-		t.Fatalf("exit %d: %s", code, p.talk.String())
+	again := filepath.Join(dir, "again.history")
+	if p, code := runRealSim("replay --history " + again + " " + plan); code != 0 {
+		t.Fatalf("exit %d: %s", code, p.Err.String())
 	}
 	first, err := os.ReadFile(path)
 	if err != nil {
@@ -53,20 +53,20 @@ poll 0 0 30 40 ok from=0 final
 	if err != nil {
 		t.Fatal(err)
 	}
-	folder := t.TempDir()
-	p := newSimTrial()
-	p.simulate = func(o sim.Options) sim.Result {
+	dir := t.TempDir()
+	p := newTestProgram()
+	p.RunSeed = func(o sim.Options) sim.Result {
 		return sim.Result{
 			Seed: o.Seed, Virtual: o.Virtual, Violations: []sim.Violation{{Invariant: "unseen"}}, History: h, Findings: report.Findings,
 		}
 	}
-	if code := p.guarded([]string{"sim", "run", "--seed", "4", "--save", folder}); code != 6 {
-		t.Fatalf("exit %d: %s", code, p.talk.String())
+	if code := p.Run([]string{"sim", "run", "--seed", "4", "--save", dir}); code != 6 {
+		t.Fatalf("exit %d: %s", code, p.Err.String())
 	}
 	for name, want := range map[string]string{
 		"seed-4.plan": "expect unseen\n", "seed-4.history": lost, "seed-4.html": "unseen",
 	} {
-		if text, err := os.ReadFile(filepath.Join(folder, name)); err != nil || !strings.Contains(string(text), want) {
+		if text, err := os.ReadFile(filepath.Join(dir, name)); err != nil || !strings.Contains(string(text), want) {
 			t.Errorf("%s: %v: %.200s", name, err, text)
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"fmt"
@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// rewrite changes the file of --write.
-func rewrite(path string, change func(string) (string, error)) error {
+// rewriteFile changes the file of --write.
+func rewriteFile(path string, change func(string) (string, error)) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return fmt.Errorf("could not read the file of --write: %w", err)
@@ -21,11 +21,11 @@ func rewrite(path string, change func(string) (string, error)) error {
 	return os.WriteFile(path, []byte(changed), 0o644)
 }
 
-// region is a table in a document, whose rows begin with a name.
-type region struct{ begin, end, head string }
+// markdownTable is a table in a document, whose rows begin with a name.
+type markdownTable struct{ begin, end, header string }
 
-// with returns the text with these rows in the table, in this order. Names without a new row keep the one they have.
-func (r region) with(text string, order []string, fresh map[string]string) (string, error) {
+// update returns the text with these rows in the table, in this order. Names without a new row keep the one they have.
+func (r markdownTable) update(text string, order []string, fresh map[string]string) (string, error) {
 	before, rest, opened := strings.Cut(text, r.begin+"\n")
 	old, after, closed := strings.Cut(rest, r.end)
 	if !opened || !closed {
@@ -39,15 +39,15 @@ func (r region) with(text string, order []string, fresh map[string]string) (stri
 	}
 	maps.Copy(rows, fresh)
 	var table strings.Builder
-	table.WriteString(r.head)
+	table.WriteString(r.header)
 	for _, name := range order {
 		table.WriteString(rows[name])
 	}
 	return before + r.begin + "\n" + table.String() + r.end + after, nil
 }
 
-// commitOf returns the commit a binary was built from, as far as the build says so.
-func commitOf(read func() (*debug.BuildInfo, bool)) string {
+// buildCommit returns the commit a binary was built from, as far as the build says so.
+func buildCommit(read func() (*debug.BuildInfo, bool)) string {
 	info, ok := read()
 	if !ok {
 		return "unknown"

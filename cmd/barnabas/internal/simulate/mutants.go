@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"cmp"
@@ -8,10 +8,11 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/mutant"
 )
 
-const simMutantsHelp = `Each one is a bug that a real broker had, or nearly had, as one guarded line. A binary carries them when it was built
+const mutantsHelp = `Each one is a bug that a real broker had, or nearly had, as one guarded line. A binary carries them when it was built
 with -tags mutants; barnabas sim run --mutant NAME then shows how it is found.
 `
 
@@ -25,28 +26,28 @@ type jsonMutant struct {
 	Test      string `json:"test,omitempty"`
 }
 
-func prepareSimMutants(p *runner, flags *pflag.FlagSet) func() int {
+func prepareMutants(p *runner, flags *pflag.FlagSet) func() int {
 	output := flags.String("output", "table", "table or json")
 	return func() int {
-		if err := oneOf("output", *output, "table", "json"); err != nil {
-			return p.misused("barnabas sim mutants", err)
+		if err := cli.OneOf("output", *output, "table", "json"); err != nil {
+			return p.FailUsage("barnabas sim mutants", err)
 		}
-		return p.print(p.listMutants(*output == "json"))
+		return p.Print(p.formatMutants(*output == "json"))
 	}
 }
 
-func (p *runner) listMutants(asJSON bool) string {
+func (p *runner) formatMutants(asJSON bool) string {
 	var b strings.Builder
 	encoder := json.NewEncoder(&b)
 	encoder.SetEscapeHTML(false)
 	for _, m := range mutant.Museum() {
 		if asJSON {
-			_ = encoder.Encode(jsonMutant{m.Name, m.Origin, m.Claim, m.Oracle, p.mutants, m.Package, m.Test})
+			_ = encoder.Encode(jsonMutant{m.Name, m.Origin, m.Claim, m.Oracle, p.HasMutants, m.Package, m.Test})
 			continue
 		}
 		fmt.Fprintf(&b, "%s\n  breaks %s, found by %s\n  %s\n", m.Name, m.Claim, cmp.Or(m.Test, m.Oracle), m.Origin)
 	}
-	if !asJSON && !p.mutants {
+	if !asJSON && !p.HasMutants {
 		b.WriteString("\nNone is in this binary; build one that has them: go build -tags mutants ./cmd/barnabas\n")
 	}
 	return b.String()

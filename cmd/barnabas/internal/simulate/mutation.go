@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"errors"
@@ -10,13 +10,14 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/mutant"
 	"barnabas/sim"
 )
 
-const simMuseumPath = "barnabas sim museum"
+const mutationPath = "barnabas sim museum"
 
-const simMuseumHelp = `Measures how soon each historic bug is found. A trial puts the bug into the brokers and runs fresh seeds, each trial
+const mutationHelp = `Measures how soon each historic bug is found. A trial puts the bug into the brokers and runs fresh seeds, each trial
 its own, until an oracle outside the changed package reports a violation. Bugs that lose data are also hunted with the
 ledger off, where only what clients saw counts. The seeds that found a bug must be clean without it.
 
@@ -31,166 +32,166 @@ Exit codes: 0 all found, 6 a bug was not found in a trial or a seed was not clea
 else.
 `
 
-// museum is what barnabas sim museum was asked for.
-type museum struct {
+// mutationCampaign is what barnabas sim museum was asked for.
+type mutationCampaign struct {
 	campaign
-	trials, offTrials int
-	only              string // one mutant, or all
-	write             string
-	judges            bool     // measure the judge's weaknesses instead
-	class             []string // only these invariants count, if any are named
-	drawn             bool     // a profile was named: mutants do not choose their own
+	trials, ledgerOffTrials int
+	onlyMutant              string // one mutant, or all
+	tablePath               string
+	testCheckers            bool     // measure the judge's weaknesses instead
+	invariants              []string // only these invariants count, if any are named
+	explicitProfile         bool     // a profile was named: mutants do not choose their own
 }
 
-// world returns what to run a seed with to find the mutant.
-func (m *museum) world(e mutant.Entry, seed uint64) sim.Options {
+// optionsFor returns what to run a seed with to find the mutant.
+func (m *mutationCampaign) optionsFor(e mutant.Entry, seed uint64) sim.Options {
 	o := m.options(seed)
-	if !m.drawn && e.Profile != "" {
+	if !m.explicitProfile && e.Profile != "" {
 		o.Profile = e.Profile
 	}
 	return o
 }
 
-func prepareSimMuseum(p *runner, flags *pflag.FlagSet) func() int {
-	m := museum{campaign: campaign{profile: defaultProfile}}
-	f := simFlags{set: flags}
+func prepareMutation(p *runner, flags *pflag.FlagSet) func() int {
+	m := mutationCampaign{campaign: campaign{profile: defaultProfile}}
+	f := runFlags{set: flags}
 	flags.IntVar(&m.trials, "trials", 20, "how many trials of each mutant")
-	flags.IntVar(&m.offTrials, "off-trials", 3, "how many trials with the ledger off of each mutant that loses data")
-	flags.StringVar(&m.only, "mutant", "", "measure this mutant only (barnabas sim mutants lists them)")
+	flags.IntVar(&m.ledgerOffTrials, "off-trials", 3, "how many trials with the ledger off of each mutant that loses data")
+	flags.StringVar(&m.onlyMutant, "mutant", "", "measure this mutant only (barnabas sim mutants lists them)")
 	flags.Uint64Var(&m.seeds, "seeds", 1000, "how many seeds a trial runs before it gives up")
-	flags.Uint64Var(&m.first, "first-seed", 1_000_001, "the first seed of the first trial; the others follow")
+	flags.Uint64Var(&m.firstSeed, "first-seed", 1_000_001, "the first seed of the first trial; the others follow")
 	flags.Float64Var(&f.minutes, "minutes", 1, "how many virtual minutes each seed runs")
 	flags.StringVar(&m.profile, "profile", defaultProfile, "how worlds are drawn (if not given, some mutants have one of their own)")
 	flags.IntVar(&f.jobs, "jobs", 1, "how many trials to run at once")
-	flags.BoolVar(&m.judges, "judges", false, "see whether a weak generator or a blind checker is noticed")
-	flags.StringVar(&m.write, "write", "", "write the table into this `file`")
+	flags.BoolVar(&m.testCheckers, "judges", false, "see whether a weak generator or a blind checker is noticed")
+	flags.StringVar(&m.tablePath, "write", "", "write the table into this `file`")
 	return func() int {
-		m.drawn = flags.Changed("profile")
-		if err := m.check(p, &f); err != nil {
-			return p.misused(simMuseumPath, err)
+		m.explicitProfile = flags.Changed("profile")
+		if err := m.validate(p, &f); err != nil {
+			return p.FailUsage(mutationPath, err)
 		}
-		if m.judges {
-			return p.simJudges(&m)
+		if m.testCheckers {
+			return p.testCheckers(&m)
 		}
-		return p.simMuseum(&m)
+		return p.testMutants(&m)
 	}
 }
 
-func (m *museum) check(p *runner, f *simFlags) error {
-	err := errors.Join(f.readMinutes(&m.campaign), f.checkCounts(), p.checkProfile(m.profile), p.readMutant(m.only, &m.campaign))
+func (m *mutationCampaign) validate(p *runner, f *runFlags) error {
+	err := errors.Join(f.parseMinutes(&m.campaign), f.validateCounts(), p.validateProfile(m.profile), p.resolveMutant(m.onlyMutant, &m.campaign))
 	m.jobs = f.jobs
 	switch {
 	case err != nil:
 		return err
-	case !p.mutants:
-		return usagef("no mutant is in this binary; build one that has them: go build -tags mutants ./cmd/barnabas")
-	case m.trials < 1 || m.trials > nodesMax || m.offTrials < 0 || m.offTrials > nodesMax:
-		return usagef("--trials and --off-trials are counts up to %d", nodesMax)
-	case m.seeds < 1 || m.seeds > seedsMax || m.first > math.MaxUint64-m.seeds*uint64(m.trials+m.offTrials):
-		return usagef("--seeds %d or --first-seed %d is out of bounds", m.seeds, m.first)
+	case !p.HasMutants:
+		return cli.Usagef("no mutant is in this binary; build one that has them: go build -tags mutants ./cmd/barnabas")
+	case m.trials < 1 || m.trials > maxNodes || m.ledgerOffTrials < 0 || m.ledgerOffTrials > maxNodes:
+		return cli.Usagef("--trials and --off-trials are counts up to %d", maxNodes)
+	case m.seeds < 1 || m.seeds > maxSeeds || m.firstSeed > math.MaxUint64-m.seeds*uint64(m.trials+m.ledgerOffTrials):
+		return cli.Usagef("--seeds %d or --first-seed %d is out of bounds", m.seeds, m.firstSeed)
 	}
 	return nil
 }
 
-// hunt is one trial with a mutant: seeds in a row until it is found.
-type hunt struct {
-	first  uint64
-	off    bool // without the ledger
-	seeds  uint64
-	oracle string // "": not found
-	inside uint64 // seeds with a violation that only the broker's own checks, or the wrong kind of oracle, reported
-	crash  string // the simulator itself failed
+// mutationTrial is one trial with a mutant: seeds in a row until it is found.
+type mutationTrial struct {
+	firstSeed    uint64
+	ledgerOff    bool // without the ledger
+	seeds        uint64
+	foundBy      string // "": not found
+	ignoredSeeds uint64 // seeds with a violation that only the broker's own checks, or the wrong kind of oracle, reported
+	crash        string // the simulator itself failed
 }
 
-// simMuseum measures one mutant after the other: the switch is one for the whole process.
-func (p *runner) simMuseum(m *museum) int {
-	var rows []exhibit
+// testMutants measures one mutant after the other: the switch is one for the whole process.
+func (p *runner) testMutants(m *mutationCampaign) int {
+	var rows []mutantResult
 	failed := false
-	p.print(exhibitHead)
+	p.Print(mutantHeader)
 	for _, e := range mutant.Museum() {
-		if m.only != "" && e.Name != m.only {
+		if m.onlyMutant != "" && e.Name != m.onlyMutant {
 			continue
 		}
-		x := exhibit{entry: e, commit: commitOf(debug.ReadBuildInfo)}
-		p.give(e.ID)
-		x.hunts = m.plan(e)
-		inParallel(m.jobs, len(x.hunts), func(i int) { p.hunt(m, e, &x.hunts[i]) })
-		p.give(mutant.None)
-		x.unclean = p.unclean(m, e, x.hunts)
-		for _, h := range x.hunts {
+		x := mutantResult{entry: e, commit: buildCommit(debug.ReadBuildInfo)}
+		p.EnableMutant(e.ID)
+		x.trials = m.planTrials(e)
+		inParallel(m.jobs, len(x.trials), func(i int) { p.runTrial(m, e, &x.trials[i]) })
+		p.EnableMutant(mutant.None)
+		x.failingWithout = p.seedsFailingWithoutMutant(m, e, x.trials)
+		for _, h := range x.trials {
 			if h.crash != "" {
-				return p.failed(simMuseumPath, fmt.Errorf("mutant %s: the simulator failed: %s", e.Name, h.crash))
+				return p.Fail(mutationPath, fmt.Errorf("mutant %s: the simulator failed: %s", e.Name, h.crash))
 			}
 		}
-		failed = failed || !x.found()
-		p.print(x.line())
+		failed = failed || !x.alwaysFound()
+		p.Print(x.line())
 		rows = append(rows, x)
 	}
-	if m.write != "" {
-		if err := writeMuseum(m.write, rows); err != nil {
-			return p.failed(simMuseumPath, err)
+	if m.tablePath != "" {
+		if err := writeMutantTable(m.tablePath, rows); err != nil {
+			return p.Fail(mutationPath, err)
 		}
 	}
 	if failed {
-		return exitViolation
+		return cli.ExitViolation
 	}
-	return exitDone
+	return cli.ExitOK
 }
 
-// plan lays out a mutant's trials, each with seeds of its own.
-func (m *museum) plan(e mutant.Entry) []hunt {
+// planTrials lays out a mutant's trials, each with seeds of its own.
+func (m *mutationCampaign) planTrials(e mutant.Entry) []mutationTrial {
 	count := m.trials
 	if e.Loss {
-		count += m.offTrials
+		count += m.ledgerOffTrials
 	}
-	hunts := make([]hunt, count)
-	for i := range hunts {
-		hunts[i] = hunt{first: m.first + uint64(i)*m.seeds, off: i >= m.trials}
+	trials := make([]mutationTrial, count)
+	for i := range trials {
+		trials[i] = mutationTrial{firstSeed: m.firstSeed + uint64(i)*m.seeds, ledgerOff: i >= m.trials}
 	}
-	return hunts
+	return trials
 }
 
-// hunt runs seeds until the mutant is found. What the whole history shows says more than a single strange answer.
-func (p *runner) hunt(m *museum, e mutant.Entry, h *hunt) {
+// runTrial runs seeds until the mutant is found. What the whole history shows says more than a single strange answer.
+func (p *runner) runTrial(m *mutationCampaign, e mutant.Entry, h *mutationTrial) {
 	for h.seeds < m.seeds {
-		o := m.world(e, h.first+h.seeds)
-		o.LedgerOff = h.off
+		o := m.optionsFor(e, h.firstSeed+h.seeds)
+		o.LedgerOff = h.ledgerOff
 		h.seeds++
-		out := p.one(o)
+		out := p.runSeedGuarded(o)
 		if h.crash = out.crash; h.crash != "" {
 			return
 		}
 		for _, v := range out.result.Violations {
-			if len(m.class) > 0 && !slices.Contains(m.class, v.Invariant) {
+			if len(m.invariants) > 0 && !slices.Contains(m.invariants, v.Invariant) {
 				continue
 			}
-			if h.off && sim.SeenByClients(v.Invariant) || !h.off && sim.Outside(v.Invariant, e.Package) {
-				h.oracle = v.Invariant
-				if !h.off || sim.OracleIn(h.oracle) == "linearizability" {
+			if h.ledgerOff && sim.SeenByClients(v.Invariant) || !h.ledgerOff && sim.Outside(v.Invariant, e.Package) {
+				h.foundBy = v.Invariant
+				if !h.ledgerOff || sim.OracleIn(h.foundBy) == "linearizability" {
 					return
 				}
 			}
 		}
-		if h.oracle != "" {
+		if h.foundBy != "" {
 			return
 		}
 		if len(out.result.Violations) > 0 {
-			h.inside++
+			h.ignoredSeeds++
 		}
 	}
 }
 
-// unclean returns the seeds that found the mutant and are not clean without it. Requires: no mutant is on.
-func (p *runner) unclean(m *museum, e mutant.Entry, hunts []hunt) (seeds []uint64) {
-	bad := make([]bool, len(hunts))
-	inParallel(m.jobs, len(hunts), func(i int) {
-		if h := &hunts[i]; h.oracle != "" {
-			bad[i] = !p.one(m.world(e, h.first+h.seeds-1)).clean()
+// seedsFailingWithoutMutant returns the seeds that found the mutant and are not clean without it. Requires: no mutant is on.
+func (p *runner) seedsFailingWithoutMutant(m *mutationCampaign, e mutant.Entry, trials []mutationTrial) (seeds []uint64) {
+	bad := make([]bool, len(trials))
+	inParallel(m.jobs, len(trials), func(i int) {
+		if h := &trials[i]; h.foundBy != "" {
+			bad[i] = !p.runSeedGuarded(m.optionsFor(e, h.firstSeed+h.seeds-1)).clean()
 		}
 	})
 	for i, is := range bad {
 		if is {
-			seeds = append(seeds, hunts[i].first+hunts[i].seeds-1)
+			seeds = append(seeds, trials[i].firstSeed+trials[i].seeds-1)
 		}
 	}
 	return seeds

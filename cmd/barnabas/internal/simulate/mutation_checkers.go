@@ -1,95 +1,96 @@
-package main
+package simulate
 
 import (
 	"fmt"
 	"runtime/debug"
 	"strings"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/mutant"
 	"barnabas/sim"
 )
 
-// verdict is what was measured of one weakness of the judge.
-type verdict struct {
+// weaknessResult is what was measured of one weakness of the judge.
+type weaknessResult struct {
 	weakness sim.Weakness
-	sound    []hunt // for the canary
-	weak     []hunt // for the same, with the weakness, over twice as many seeds
+	baseline []mutationTrial // for the canary
+	weakened []mutationTrial // for the same, with the weakness, over twice as many seeds
 	commit   string
 }
 
-// simJudges measures one weakness after the other.
-func (p *runner) simJudges(m *museum) int {
-	var rows []verdict
+// testCheckers measures one weakness after the other.
+func (p *runner) testCheckers(m *mutationCampaign) int {
+	var rows []weaknessResult
 	failed := false
-	p.print(verdictHead)
+	p.Print(weaknessHeader)
 	for _, w := range sim.Weaknesses() {
 		e, ok := mutant.Find(w.Canary)
-		if !ok || m.only != "" && e.Name != m.only {
+		if !ok || m.onlyMutant != "" && e.Name != m.onlyMutant {
 			continue
 		}
-		v := verdict{weakness: w, commit: commitOf(debug.ReadBuildInfo), sound: make([]hunt, m.trials), weak: make([]hunt, m.trials)}
-		p.give(e.ID)
+		v := weaknessResult{weakness: w, commit: buildCommit(debug.ReadBuildInfo), baseline: make([]mutationTrial, m.trials), weakened: make([]mutationTrial, m.trials)}
+		p.EnableMutant(e.ID)
 		inParallel(m.jobs, m.trials, func(i int) {
-			h, weak := &v.sound[i], *m
-			weak.class = w.Class()
+			h, weak := &v.baseline[i], *m
+			weak.invariants = w.Class()
 			sound := weak
-			h.first, h.off = m.first+uint64(i)*m.seeds, w.LedgerOff
-			v.weak[i] = *h
-			p.hunt(&sound, e, h)
-			if h.oracle == "" || h.crash != "" {
+			h.firstSeed, h.ledgerOff = m.firstSeed+uint64(i)*m.seeds, w.LedgerOff
+			v.weakened[i] = *h
+			p.runTrial(&sound, e, h)
+			if h.foundBy == "" || h.crash != "" {
 				return
 			}
 			weak.seeds, weak.weakness = 2*h.seeds, w.Name
-			p.hunt(&weak, e, &v.weak[i])
+			p.runTrial(&weak, e, &v.weakened[i])
 		})
-		p.give(mutant.None)
-		for _, h := range append(v.sound, v.weak...) {
+		p.EnableMutant(mutant.None)
+		for _, h := range append(v.baseline, v.weakened...) {
 			if h.crash != "" {
-				return p.failed(simMuseumPath, fmt.Errorf("weakness %s: the simulator failed: %s", w.Name, h.crash))
+				return p.Fail(mutationPath, fmt.Errorf("weakness %s: the simulator failed: %s", w.Name, h.crash))
 			}
 		}
-		failed = failed || !v.noticed()
-		p.print(v.line())
+		failed = failed || !v.detected()
+		p.Print(v.line())
 		rows = append(rows, v)
 	}
-	if m.write != "" {
-		if err := rewrite(m.write, func(text string) (string, error) { return withJudges(text, rows) }); err != nil {
-			return p.failed(simMuseumPath, err)
+	if m.tablePath != "" {
+		if err := rewriteFile(m.tablePath, func(text string) (string, error) { return updateWeaknessTable(text, rows) }); err != nil {
+			return p.Fail(mutationPath, err)
 		}
 	}
 	if failed {
-		return exitViolation
+		return cli.ExitViolation
 	}
-	return exitDone
+	return cli.ExitOK
 }
 
-// noticed says whether the sound judge found the canary in every trial, and the weak one in none.
-func (v *verdict) noticed() bool {
-	for i := range v.sound {
-		if v.sound[i].oracle == "" || v.weak[i].oracle != "" {
+// detected says whether the sound judge found the canary in every trial, and the weak one in none.
+func (v *weaknessResult) detected() bool {
+	for i := range v.baseline {
+		if v.baseline[i].foundBy == "" || v.weakened[i].foundBy != "" {
 			return false
 		}
 	}
 	return true
 }
 
-func (v *verdict) word() string {
-	for i := range v.weak {
-		if v.weak[i].oracle != "" {
-			return "NO: " + v.weak[i].oracle
+func (v *weaknessResult) formatDetected() string {
+	for i := range v.weakened {
+		if v.weakened[i].foundBy != "" {
+			return "NO: " + v.weakened[i].foundBy
 		}
 	}
-	if !v.noticed() {
+	if !v.detected() {
 		return "NO: the canary was not found"
 	}
 	return "yes"
 }
 
-// counts lists how many seeds each trial took.
-func counts(hunts []hunt) string {
+// formatSeedCounts lists how many seeds each trial took.
+func formatSeedCounts(trials []mutationTrial) string {
 	var all []string
-	for _, h := range hunts {
-		if h.oracle == "" {
+	for _, h := range trials {
+		if h.foundBy == "" {
 			all = append(all, fmt.Sprintf("over %d", h.seeds))
 			continue
 		}
@@ -98,18 +99,18 @@ func counts(hunts []hunt) string {
 	return strings.Join(all, ", ")
 }
 
-const verdictHead = "WEAKNESS              CANARY                    SOUND                WEAK                 NOTICED\n"
+const weaknessHeader = "WEAKNESS              CANARY                    SOUND                WEAK                 NOTICED\n"
 
-func (v *verdict) line() string {
-	return fmt.Sprintf("%-21s %-25s %-20s %-20s %s\n", v.weakness.Name, v.weakness.Canary, counts(v.sound), counts(v.weak), v.word())
+func (v *weaknessResult) line() string {
+	return fmt.Sprintf("%-21s %-25s %-20s %-20s %s\n", v.weakness.Name, v.weakness.Canary, formatSeedCounts(v.baseline), formatSeedCounts(v.weakened), v.formatDetected())
 }
 
-const verdictTable = `| Weakness | What the judge no longer does | Canary | Seeds of the sound judge | Of the weak one | Noticed | Commit |
+const weaknessTableHeader = `| Weakness | What the judge no longer does | Canary | Seeds of the sound judge | Of the weak one | Noticed | Commit |
 |---|---|---|---|---|---|---|
 `
 
-// withJudges returns the text with what was measured in its region.
-func withJudges(text string, measured []verdict) (string, error) {
+// updateWeaknessTable returns the text with what was measured in its region.
+func updateWeaknessTable(text string, measured []weaknessResult) (string, error) {
 	var order []string
 	for _, w := range sim.Weaknesses() {
 		order = append(order, w.Name)
@@ -117,8 +118,8 @@ func withJudges(text string, measured []verdict) (string, error) {
 	rows := make(map[string]string)
 	for _, v := range measured {
 		rows[v.weakness.Name] = "| " + strings.Join([]string{
-			v.weakness.Name, v.weakness.Does(), v.weakness.Canary, counts(v.sound), counts(v.weak), v.word(), v.commit,
+			v.weakness.Name, v.weakness.Does(), v.weakness.Canary, formatSeedCounts(v.baseline), formatSeedCounts(v.weakened), v.formatDetected(), v.commit,
 		}, " | ") + " |\n"
 	}
-	return region{"<!-- judges -->", "<!-- /judges -->", verdictTable}.with(text, order, rows)
+	return markdownTable{"<!-- judges -->", "<!-- /judges -->", weaknessTableHeader}.update(text, order, rows)
 }

@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"fmt"
@@ -9,34 +9,34 @@ import (
 	"barnabas/core/mutant"
 )
 
-// exhibit is what was measured of one mutant.
-type exhibit struct {
-	entry   mutant.Entry
-	hunts   []hunt
-	unclean []uint64 // seeds with a violation without the mutant, too
-	commit  string
+// mutantResult is what was measured of one mutant.
+type mutantResult struct {
+	entry          mutant.Entry
+	trials         []mutationTrial
+	failingWithout []uint64 // seeds with a violation without the mutant, too
+	commit         string
 }
 
-// found says whether every trial found the mutant, and nothing else.
-func (x *exhibit) found() bool {
-	for _, h := range x.hunts {
-		if h.oracle == "" {
+// alwaysFound says whether every trial found the mutant, and nothing else.
+func (x *mutantResult) alwaysFound() bool {
+	for _, h := range x.trials {
+		if h.foundBy == "" {
 			return false
 		}
 	}
-	return len(x.unclean) == 0
+	return len(x.failingWithout) == 0
 }
 
-// seeds says how many seeds trials took: the median, the least and the most. A trial that gave up counts as more than any other.
-func (x *exhibit) seeds(off bool) string {
+// formatSeeds says how many seeds trials took: the median, the least and the most. A trial that gave up counts as more than any other.
+func (x *mutantResult) formatSeeds(ledgerOff bool) string {
 	const never = ^uint64(0)
 	var counts []uint64
-	most := uint64(0)
-	for _, h := range x.hunts {
+	maximum := uint64(0)
+	for _, h := range x.trials {
 		switch {
-		case h.off != off:
-		case h.oracle == "":
-			counts, most = append(counts, never), h.seeds
+		case h.ledgerOff != ledgerOff:
+		case h.foundBy == "":
+			counts, maximum = append(counts, never), h.seeds
 		default:
 			counts = append(counts, h.seeds)
 		}
@@ -47,19 +47,19 @@ func (x *exhibit) seeds(off bool) string {
 	slices.Sort(counts)
 	show := func(n uint64) string {
 		if n == never {
-			return fmt.Sprintf("over %d", most)
+			return fmt.Sprintf("over %d", maximum)
 		}
 		return fmt.Sprint(n)
 	}
 	return fmt.Sprintf("%s, %s–%s (%d)", show(counts[(len(counts)-1)/2]), show(counts[0]), show(counts[len(counts)-1]), len(counts))
 }
 
-// oracles says who found it, the most frequent first.
-func (x *exhibit) oracles(off bool) string {
+// formatCheckers says who found it, the most frequent first.
+func (x *mutantResult) formatCheckers(ledgerOff bool) string {
 	count := make(map[string]int)
-	for _, h := range x.hunts {
-		if h.off == off && h.oracle != "" {
-			count[h.oracle]++
+	for _, h := range x.trials {
+		if h.ledgerOff == ledgerOff && h.foundBy != "" {
+			count[h.foundBy]++
 		}
 	}
 	names := slices.Sorted(maps.Keys(count))
@@ -73,24 +73,24 @@ func (x *exhibit) oracles(off bool) string {
 	return strings.Join(names, ", ")
 }
 
-func (x *exhibit) cleanWithout() string {
-	if len(x.unclean) > 0 {
-		return fmt.Sprintf("NO: %d", x.unclean)
+func (x *mutantResult) formatCleanWithout() string {
+	if len(x.failingWithout) > 0 {
+		return fmt.Sprintf("NO: %d", x.failingWithout)
 	}
 	return "yes"
 }
 
-const exhibitHead = "MUTANT                        SEEDS                LEDGER OFF           CLEAN  FOUND BY\n"
+const mutantHeader = "MUTANT                        SEEDS                LEDGER OFF           CLEAN  FOUND BY\n"
 
 // line shows the exhibit for eyes.
-func (x *exhibit) line() string {
-	text := fmt.Sprintf("%-29s %-20s %-20s %-6s %s", x.entry.Name, x.seeds(false), x.seeds(true), x.cleanWithout(), x.oracles(false))
+func (x *mutantResult) line() string {
+	text := fmt.Sprintf("%-29s %-20s %-20s %-6s %s", x.entry.Name, x.formatSeeds(false), x.formatSeeds(true), x.formatCleanWithout(), x.formatCheckers(false))
 	if x.entry.Loss {
-		text += "; " + x.oracles(true)
+		text += "; " + x.formatCheckers(true)
 	}
 	inside := uint64(0)
-	for _, h := range x.hunts {
-		inside += h.inside
+	for _, h := range x.trials {
+		inside += h.ignoredSeeds
 	}
 	if inside > 0 {
 		text += fmt.Sprintf("; %d more seeds were noticed, not by an oracle that counts", inside)
@@ -100,19 +100,19 @@ func (x *exhibit) line() string {
 
 // The region of a document that holds the museum's table.
 const (
-	museumBegin = "<!-- museum -->"
-	museumEnd   = "<!-- /museum -->"
+	mutantTableBegin = "<!-- museum -->"
+	mutantTableEnd   = "<!-- /museum -->"
 )
 
-const museumHead = `| Mutant | Breaks | Origin | Found by | Seeds: median, least–most (trials) | Ledger off: found by | Seeds | Clean without | Commit |
+const mutantTableHeader = `| Mutant | Breaks | Origin | Found by | Seeds: median, least–most (trials) | Ledger off: found by | Seeds | Clean without | Commit |
 |---|---|---|---|---|---|---|---|---|
 `
 
-// row is the exhibit in the document's table.
-func (x *exhibit) row() string {
+// markdownRow is the exhibit in the document's table.
+func (x *mutantResult) markdownRow() string {
 	cells := []string{
-		x.entry.Name, x.entry.Claim, x.entry.Origin, x.oracles(false), x.seeds(false), x.oracles(true), x.seeds(true),
-		x.cleanWithout(), x.commit,
+		x.entry.Name, x.entry.Claim, x.entry.Origin, x.formatCheckers(false), x.formatSeeds(false), x.formatCheckers(true), x.formatSeeds(true),
+		x.formatCleanWithout(), x.commit,
 	}
 	for i := range cells {
 		cells[i] = strings.ReplaceAll(cells[i], "|", "/")
@@ -120,20 +120,20 @@ func (x *exhibit) row() string {
 	return "| " + strings.Join(cells, " | ") + " |\n"
 }
 
-// writeMuseum replaces the rows of what was measured in the file's table, and leaves everything else as it is.
-func writeMuseum(path string, measured []exhibit) error {
-	return rewrite(path, func(text string) (string, error) { return withMuseum(text, measured) })
+// writeMutantTable replaces the rows of what was measured in the file's table, and leaves everything else as it is.
+func writeMutantTable(path string, measured []mutantResult) error {
+	return rewriteFile(path, func(text string) (string, error) { return updateMutantTable(text, measured) })
 }
 
-// withMuseum returns the text with the measured rows in the table's region. Other mutants keep the rows they have.
-func withMuseum(text string, measured []exhibit) (string, error) {
+// updateMutantTable returns the text with the measured rows in the table's region. Other mutants keep the rows they have.
+func updateMutantTable(text string, measured []mutantResult) (string, error) {
 	var order []string
 	for _, e := range mutant.Museum() {
 		order = append(order, e.Name)
 	}
 	rows := make(map[string]string)
 	for i := range measured {
-		rows[measured[i].entry.Name] = measured[i].row()
+		rows[measured[i].entry.Name] = measured[i].markdownRow()
 	}
-	return region{museumBegin, museumEnd, museumHead}.with(text, order, rows)
+	return markdownTable{mutantTableBegin, mutantTableEnd, mutantTableHeader}.update(text, order, rows)
 }

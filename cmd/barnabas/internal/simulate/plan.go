@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"errors"
@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/mutant"
 	"barnabas/net/textfile"
 	"barnabas/sim"
@@ -17,54 +18,54 @@ import (
 // planSuffix is how the names of files end that hold a plan.
 const planSuffix = ".plan"
 
-// savesOne says whether --save names the file of one run, and not a folder for failing ones.
-func (c *campaign) savesOne() bool { return strings.HasSuffix(c.save, planSuffix) }
+// savesSinglePlan says whether --save names the file of one run, and not a folder for failing ones.
+func (c *campaign) savesSinglePlan() bool { return strings.HasSuffix(c.save, planSuffix) }
 
-// prepareSave makes the folder of --save.
-func (c *campaign) prepareSave() error {
+// createSaveDir makes the folder of --save.
+func (c *campaign) createSaveDir() error {
 	if c.save == "" {
 		return nil
 	}
-	folder := c.save
-	if c.savesOne() {
-		folder = filepath.Dir(folder)
+	dir := c.save
+	if c.savesSinglePlan() {
+		dir = filepath.Dir(dir)
 	}
-	if err := os.MkdirAll(folder, 0o755); err != nil {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("could not make the folder of --save: %w", err)
 	}
 	return nil
 }
 
 // saveRun writes the plan of a run, if it is one that is to be kept, with what came of it as comments.
-func (p *runner) saveRun(c *campaign, r *sim.Result, shown *page.Page) error {
+func (p *runner) saveRun(c *campaign, r *sim.Result, failurePage *page.Page) error {
 	failed := len(r.Violations) > 0 || r.Unknown > 0
-	if c.save == "" || !failed && !c.savesOne() {
+	if c.save == "" || !failed && !c.savesSinglePlan() {
 		return nil
 	}
-	drawn := sim.Draw(c.options(r.Seed))
-	drawn.Mutant = c.mutant.Name
+	generated := sim.Draw(c.options(r.Seed))
+	generated.Mutant = c.mutant.Name
 	if len(r.Violations) > 0 {
-		drawn.Expect = r.Violations[0].Invariant
+		generated.Expect = r.Violations[0].Invariant
 	}
 	path := c.save
-	if !c.savesOne() {
+	if !c.savesSinglePlan() {
 		name := fmt.Sprintf("seed-%d", r.Seed)
 		if c.mutant.ID != mutant.None {
 			name += "-" + c.mutant.Name
 		}
 		path = filepath.Join(path, name+planSuffix)
 	}
-	comments := []string{c.replay(p.called, r.Seed), fmt.Sprintf("seed %d, digest %016x", r.Seed, r.Digest)}
+	comments := []string{c.replayCommand(p.Invocation, r.Seed), fmt.Sprintf("seed %d, digest %016x", r.Seed, r.Digest)}
 	for _, v := range r.Violations {
 		comments = append(comments, fmt.Sprintf("%s at %v ms: %s", v.Invariant, instantMs(v.At), v.Detail))
 	}
 	if r.Unknown > 0 {
 		comments = append(comments, fmt.Sprintf("%d checks could not decide", r.Unknown))
 	}
-	if err := writePlan(path, drawn, comments); err != nil {
+	if err := writePlan(path, generated, comments); err != nil {
 		return fmt.Errorf("could not save seed %d: %w", r.Seed, err)
 	}
-	if err := writeFindings(strings.TrimSuffix(path, planSuffix), r, shown); err != nil {
+	if err := writeFindings(strings.TrimSuffix(path, planSuffix), r, failurePage); err != nil {
 		return fmt.Errorf("seed %d: %w", r.Seed, err)
 	}
 	return nil
@@ -88,41 +89,41 @@ func readPlan(path string) (*plan.Plan, error) {
 	if err != nil {
 		return nil, fmt.Errorf("could not read the plan: %w", err)
 	}
-	var read *plan.Plan
+	var parsed *plan.Plan
 	written, err := textfile.Decode(file)
 	if err == nil {
-		read, err = plan.Parse(written)
+		parsed, err = plan.Parse(written)
 	}
 	if err == nil {
-		err = sim.Check(read)
+		err = sim.Check(parsed)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	return read, nil
+	return parsed, nil
 }
 
 // loadPlan reads the plan that a command is given, and gives brokers the bug it names.
-func (p *runner) loadPlan(path string, arguments []string, without bool) (read *plan.Plan, code int) {
-	if len(arguments) != 1 {
-		return nil, p.misused(path, usagef("one FILE is needed, which barnabas sim run --save wrote"))
+func (p *runner) loadPlan(path string, args []string, withoutMutant bool) (loaded *plan.Plan, code int) {
+	if len(args) != 1 {
+		return nil, p.FailUsage(path, cli.Usagef("one FILE is needed, which barnabas sim run --save wrote"))
 	}
-	read, err := readPlan(arguments[0])
+	loaded, err := readPlan(args[0])
 	if err != nil {
-		return nil, p.failed(path, err)
+		return nil, p.Fail(path, err)
 	}
-	if without {
-		read.Mutant = ""
+	if withoutMutant {
+		loaded.Mutant = ""
 	}
 	var c campaign
-	err = p.readMutant(read.Mutant, &c)
-	var usage errUsage
+	err = p.resolveMutant(loaded.Mutant, &c)
+	var usage cli.UsageError
 	switch {
 	case errors.As(err, &usage):
-		return nil, p.misused(path, err)
+		return nil, p.FailUsage(path, err)
 	case err != nil:
-		return nil, p.failed(path, err)
+		return nil, p.Fail(path, err)
 	}
-	p.give(c.mutant.ID)
-	return read, exitDone
+	p.EnableMutant(c.mutant.ID)
+	return loaded, cli.ExitOK
 }

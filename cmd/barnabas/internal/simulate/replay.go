@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"fmt"
@@ -6,14 +6,15 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/mutant"
 	"barnabas/sim"
 	"barnabas/sim/plan"
 )
 
-const simReplayPath = "barnabas sim replay"
+const replayPath = "barnabas sim replay"
 
-const simReplayHelp = `Runs a plan that barnabas sim run --save or barnabas sim shrink wrote: the same digest as the run it was saved from, as
+const replayHelp = `Runs a plan that barnabas sim run --save or barnabas sim shrink wrote: the same digest as the run it was saved from, as
 long as the simulator is the same. A plan is text; whatever is taken out of it, or changed, leaves what else happens as
 it was, as far as the brokers let it.
 
@@ -24,121 +25,121 @@ Exit codes: 0 clean, 6 a violation or a check that could not decide (the last li
 replays it), 2 wrong usage, 1 anything else.
 `
 
-// look is how a plan is to be run and shown.
-type look struct {
+// replayFlags is how a plan is to be run and shown.
+type replayFlags struct {
 	file           string
-	without        bool // the plan's mutant
+	withoutMutant  bool // the plan's mutant
 	untilViolation bool
 	log, output    string
 	twice, ledger  bool
-	plant          string
+	nondeterminism string
 	history        string
-	picture        string // as it was asked for
+	page           string // as it was asked for
 }
 
-func prepareSimReplay(p *runner, flags *pflag.FlagSet) func() int {
-	var l look
-	flags.StringVar(&l.output, "output", "table", "table or json")
-	flags.StringVar(&l.history, "history", "", "write what clients did and saw to this `FILE`, for barnabas check")
-	flags.StringVar(&l.picture, "picture", "", pictureFlag)
-	flags.StringVar(&l.log, "log", "", "table: print what happens, line by line")
-	flags.BoolVar(&l.untilViolation, "until-violation", false, "stop at the first violation")
-	flags.BoolVar(&l.without, "without-mutant", false, "leave out the bug that the plan puts into brokers")
-	flags.BoolVar(&l.twice, "twice", false, "run it twice; different digests are a violation")
-	flags.StringVar(&l.plant, "plant", "", "plant a nondeterminism ("+strings.Join(sim.Plants(), ", ")+")")
-	flags.BoolVar(&l.ledger, "ledger", true,
+func prepareReplay(p *runner, flags *pflag.FlagSet) func() int {
+	var f replayFlags
+	flags.StringVar(&f.output, "output", "table", "table or json")
+	flags.StringVar(&f.history, "history", "", "write what clients did and saw to this `FILE`, for barnabas check")
+	flags.StringVar(&f.page, "picture", "", pageFlagUsage)
+	flags.StringVar(&f.log, "log", "", "table: print what happens, line by line")
+	flags.BoolVar(&f.untilViolation, "until-violation", false, "stop at the first violation")
+	flags.BoolVar(&f.withoutMutant, "without-mutant", false, "leave out the bug that the plan puts into brokers")
+	flags.BoolVar(&f.twice, "twice", false, "run it twice; different digests are a violation")
+	flags.StringVar(&f.nondeterminism, "plant", "", "plant a nondeterminism ("+strings.Join(sim.Plants(), ", ")+")")
+	flags.BoolVar(&f.ledger, "ledger", true,
 		"judge with all that the simulator knows; --ledger=false judges only by what clients saw")
 	return func() int {
 		for _, err := range []error{
-			oneOf("output", l.output, "table", "json"), oneOf("log", l.log, "", "table"),
-			oneOf("plant", l.plant, append([]string{""}, sim.Plants()...)...),
+			cli.OneOf("output", f.output, "table", "json"), cli.OneOf("log", f.log, "", "table"),
+			cli.OneOf("plant", f.nondeterminism, append([]string{""}, sim.Plants()...)...),
 		} {
 			if err != nil {
-				return p.misused(simReplayPath, err)
+				return p.FailUsage(replayPath, err)
 			}
 		}
-		read, code := p.loadPlan(simReplayPath, flags.Args(), l.without)
-		if read == nil {
+		loaded, code := p.loadPlan(replayPath, flags.Args(), f.withoutMutant)
+		if loaded == nil {
 			return code
 		}
-		l.file = flags.Arg(0)
-		return p.simReplay(read, l)
+		f.file = flags.Arg(0)
+		return p.replay(loaded, f)
 	}
 }
 
-func (p *runner) simReplay(read *plan.Plan, l look) int {
-	o := sim.Options{Twice: l.twice, Plant: l.plant, LedgerOff: !l.ledger, UntilViolation: l.untilViolation, KeepHistory: l.history != ""}
-	var unwritten error
-	if l.log == "table" {
+func (p *runner) replay(loaded *plan.Plan, f replayFlags) int {
+	o := sim.Options{Twice: f.twice, Plant: f.nondeterminism, LedgerOff: !f.ledger, UntilViolation: f.untilViolation, KeepHistory: f.history != ""}
+	var logErr error
+	if f.log == "table" {
 		o.Log = func(line string) {
-			if _, err := fmt.Fprintln(p.stdout, line); err != nil {
-				unwritten = err
+			if _, err := fmt.Fprintln(p.Stdout, line); err != nil {
+				logErr = err
 			}
 		}
 		o.Log(sim.LogHead)
 	}
-	out := p.oneOfPlan(read, o)
+	out := p.runPlanGuarded(loaded, o)
 	if out.crash != "" {
-		p.say("%s: the simulator failed: %s", simReplayPath, out.crash)
-		p.say("%s", l.command(p.called))
-		return exitFailed
+		p.Logf("%s: the simulator failed: %s", replayPath, out.crash)
+		p.Logf("%s", f.command(p.Invocation))
+		return cli.ExitFailure
 	}
-	shown := newReport(p.stdout, l.output == "json", false)
-	err := shown.seed(&out.result)
+	printer := newReporter(p.Stdout, f.output == "json", false)
+	err := printer.seed(&out.result)
 	if err == nil {
-		err = shown.legend()
+		err = printer.legend()
 	}
-	if err != nil || unwritten != nil {
-		return p.failed(simReplayPath, fmt.Errorf("could not print: %v %v", err, unwritten))
+	if err != nil || logErr != nil {
+		return p.Fail(replayPath, fmt.Errorf("could not print: %v %v", err, logErr))
 	}
-	if l.history != "" {
-		if err := writeHistory(l.history, out.result.History); err != nil {
-			return p.failed(simReplayPath, err)
+	if f.history != "" {
+		if err := writeHistory(f.history, out.result.History); err != nil {
+			return p.Fail(replayPath, err)
 		}
 	}
 	if out.clean() {
-		if read.Expect != "" {
-			p.say("%s: clean, though the plan expects %s", simReplayPath, read.Expect)
+		if loaded.Expect != "" {
+			p.Logf("%s: clean, though the plan expects %s", replayPath, loaded.Expect)
 		}
-		return exitDone
+		return cli.ExitOK
 	}
-	if err := p.showReplay(read, l, o, &out.result); err != nil {
-		p.say("%s: %v", simReplayPath, err)
+	if err := p.writeReplayPage(loaded, f, o, &out.result); err != nil {
+		p.Logf("%s: %v", replayPath, err)
 	}
-	p.say("%s", l.command(p.called))
-	return exitViolation
+	p.Logf("%s", f.command(p.Invocation))
+	return cli.ExitViolation
 }
 
-// showReplay writes the page about what the plan has found.
-func (p *runner) showReplay(read *plan.Plan, l look, o sim.Options, found *sim.Result) error {
-	path := p.pictured(l.picture, l.output == "json")
+// writeReplayPage writes the page about what the plan has found.
+func (p *runner) writeReplayPage(loaded *plan.Plan, f replayFlags, o sim.Options, found *sim.Result) error {
+	path := p.pagePath(f.page, f.output == "json")
 	if path == "" {
 		return nil
 	}
 	o.Log = nil
-	bug, _ := mutant.Find(read.Mutant)
-	failing := failure{found, o, func(o sim.Options) sim.Result { return p.rerun(read, o) }, l.command(p.called), bug}
-	shown, err := failing.page()
+	bug, _ := mutant.Find(loaded.Mutant)
+	failing := failure{found, o, func(o sim.Options) sim.Result { return p.runPlan(loaded, o) }, f.command(p.Invocation), bug}
+	failurePage, err := failing.buildPage()
 	if err != nil {
 		return err
 	}
-	return p.showFailure(l.picture, path, shown)
+	return p.writeFailurePage(f.page, path, failurePage)
 }
 
 // command is what runs the plan again, without the log.
-func (l *look) command(program string) string {
-	words := []string{program, "sim replay", quoted(l.file)}
-	if l.without {
+func (f *replayFlags) command(program string) string {
+	words := []string{program, "sim replay", cli.ShellQuoteIfNeeded(f.file)}
+	if f.withoutMutant {
 		words = append(words, "--without-mutant")
 	}
-	if !l.ledger {
+	if !f.ledger {
 		words = append(words, "--ledger=false")
 	}
-	if l.twice {
+	if f.twice {
 		words = append(words, "--twice")
 	}
-	if l.plant != "" {
-		words = append(words, "--plant", l.plant)
+	if f.nondeterminism != "" {
+		words = append(words, "--plant", f.nondeterminism)
 	}
 	return strings.Join(words, " ")
 }

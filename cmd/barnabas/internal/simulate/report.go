@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"encoding/json"
@@ -13,24 +13,24 @@ import (
 	"barnabas/sim"
 )
 
-// newReport returns how seeds are printed. With missed a table ends with the marks that no seed reached.
-func newReport(w io.Writer, asJSON, missed bool) report {
+// newReporter returns how seeds are printed. With missed a table ends with the marks that no seed reached.
+func newReporter(w io.Writer, asJSON, missed bool) reporter {
 	if !asJSON {
-		return &tableReport{w: w, missed: missed, faults: map[string]bool{}}
+		return &tableReporter{w: w, showMissed: missed, faults: map[string]bool{}}
 	}
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)
-	return jsonReport{encoder}
+	return jsonReporter{encoder}
 }
 
-// jsonReport prints one object a line. Names and units are a contract with scripts.
-type jsonReport struct{ encoder *json.Encoder }
+// jsonReporter prints one object a line. Names and units are a contract with scripts.
+type jsonReporter struct{ encoder *json.Encoder }
 
 type jsonSeed struct {
 	Seed       uint64            `json:"seed"`
 	Digest     string            `json:"digest"`
-	VirtualMs  ms                `json:"virtual_ms"`
-	WallMs     ms                `json:"wall_ms"`
+	VirtualMs  milliseconds      `json:"virtual_ms"`
+	WallMs     milliseconds      `json:"wall_ms"`
 	Events     uint64            `json:"events"`
 	Operations uint64            `json:"operations"`
 	Acked      uint64            `json:"acked"`
@@ -39,25 +39,25 @@ type jsonSeed struct {
 }
 
 type jsonViolation struct {
-	Invariant string `json:"invariant"`
-	Detail    string `json:"detail"`
-	AtMs      ms     `json:"at_ms"`
+	Invariant string       `json:"invariant"`
+	Detail    string       `json:"detail"`
+	AtMs      milliseconds `json:"at_ms"`
 }
 
 type jsonSummary struct {
-	Seeds           uint64     `json:"seeds"`
-	Violations      uint64     `json:"violations"`
-	VirtualMs       ms         `json:"virtual_ms"`
-	WallMs          ms         `json:"wall_ms"`
-	Events          uint64     `json:"events"`
-	Unknown         uint64     `json:"unknown"`
-	SometimesMissed []string   `json:"sometimes_missed"`
-	Pairs           []jsonPair `json:"pairs,omitempty"` // with --pairs
+	Seeds           uint64       `json:"seeds"`
+	Violations      uint64       `json:"violations"`
+	VirtualMs       milliseconds `json:"virtual_ms"`
+	WallMs          milliseconds `json:"wall_ms"`
+	Events          uint64       `json:"events"`
+	Unknown         uint64       `json:"unknown"`
+	SometimesMissed []string     `json:"sometimes_missed"`
+	Pairs           []jsonPair   `json:"pairs,omitempty"` // with --pairs
 }
 
-func (j jsonReport) seed(r *sim.Result) error {
+func (j jsonReporter) seed(r *sim.Result) error {
 	line := jsonSeed{
-		Seed: r.Seed, Digest: fmt.Sprintf("%016x", r.Digest), VirtualMs: ms(r.Virtual), WallMs: wallMs(r.Wall),
+		Seed: r.Seed, Digest: fmt.Sprintf("%016x", r.Digest), VirtualMs: milliseconds(r.Virtual), WallMs: wallMs(r.Wall),
 		Events: r.Events, Operations: r.Operations, Acked: r.Acked,
 		Faults: make(map[string]uint64, len(r.Faults)), Violations: make([]jsonViolation, 0, len(r.Violations)),
 	}
@@ -71,12 +71,12 @@ func (j jsonReport) seed(r *sim.Result) error {
 }
 
 // legend prints nothing: programs know the codes.
-func (j jsonReport) legend() error { return nil }
+func (j jsonReporter) legend() error { return nil }
 
-func (j jsonReport) summary(t *totals) error {
+func (j jsonReporter) summary(t *totals) error {
 	s := jsonSummary{
-		Seeds: t.seeds, Violations: t.violations, VirtualMs: ms(t.virtual), WallMs: wallMs(t.wall), Events: t.events,
-		Unknown: t.unknown, SometimesMissed: t.missed(),
+		Seeds: t.seeds, Violations: t.violations, VirtualMs: milliseconds(t.virtual), WallMs: wallMs(t.wall), Events: t.events,
+		Unknown: t.unknown, SometimesMissed: t.missedProbes(),
 	}
 	if t.pairs != nil {
 		s.Pairs = t.pairs.json()
@@ -84,42 +84,42 @@ func (j jsonReport) summary(t *totals) error {
 	return j.encoder.Encode(map[string]jsonSummary{"summary": s})
 }
 
-// ms is a time that is printed in milliseconds, to the nanosecond.
-type ms time.Duration
+// milliseconds is a time that is printed in milliseconds, to the nanosecond.
+type milliseconds time.Duration
 
-func instantMs(i task.Instant) ms { return ms(i) }
+func instantMs(i task.Instant) milliseconds { return milliseconds(i) }
 
 // wallMs is never zero, which a coarse clock could make it: who divides by it should not have to ask.
-func wallMs(d time.Duration) ms { return ms(max(d, 1)) }
+func wallMs(d time.Duration) milliseconds { return milliseconds(max(d, 1)) }
 
 // String writes whole milliseconds and, where there are any, the nanoseconds below: exact, as floats are not.
-func (m ms) String() string {
+func (m milliseconds) String() string {
 	sign, n := "", uint64(m)
 	if m < 0 {
 		sign, n = "-", -n
 	}
-	whole := sign + strconv.FormatUint(n/1e6, 10)
+	shared := sign + strconv.FormatUint(n/1e6, 10)
 	if n%1e6 == 0 {
-		return whole
+		return shared
 	}
-	return whole + "." + strings.TrimRight(fmt.Sprintf("%06d", n%1e6), "0")
+	return shared + "." + strings.TrimRight(fmt.Sprintf("%06d", n%1e6), "0")
 }
 
 // MarshalJSON writes a number.
-func (m ms) MarshalJSON() ([]byte, error) { return []byte(m.String()), nil }
+func (m milliseconds) MarshalJSON() ([]byte, error) { return []byte(m.String()), nil }
 
-// tableReport prints for eyes.
-type tableReport struct {
-	w      io.Writer
-	headed bool
-	missed bool
-	faults map[string]bool // the kinds that were printed
+// tableReporter prints for eyes.
+type tableReporter struct {
+	w             io.Writer
+	headerWritten bool
+	showMissed    bool
+	faults        map[string]bool // the kinds that were printed
 }
 
-func (t *tableReport) seed(r *sim.Result) error {
+func (t *tableReporter) seed(r *sim.Result) error {
 	var b strings.Builder
-	if !t.headed {
-		t.headed = true
+	if !t.headerWritten {
+		t.headerWritten = true
 		fmt.Fprintf(&b, "%-8s %-16s %9s %9s %10s %10s %8s  %-8s %s\n",
 			"SEED", "DIGEST", "VIRTUAL", "WALL", "EVENTS", "OPERATIONS", "ACKED", "VERDICT", "FAULTS")
 	}
@@ -136,7 +136,7 @@ func (t *tableReport) seed(r *sim.Result) error {
 		faults = append(faults, fmt.Sprintf("%s×%d", f.Kind, f.Count))
 	}
 	line := fmt.Sprintf("%-8d %016x %9s %9s %10d %10d %8d  %-8s %s",
-		r.Seed, r.Digest, short(r.Virtual), short(r.Wall), r.Events, r.Operations, r.Acked, verdict, strings.Join(faults, " "))
+		r.Seed, r.Digest, formatDuration(r.Virtual), formatDuration(r.Wall), r.Events, r.Operations, r.Acked, verdict, strings.Join(faults, " "))
 	b.WriteString(strings.TrimRight(line, " ") + "\n")
 	for _, v := range r.Violations {
 		fmt.Fprintf(&b, "  %s at %v ms: %s\n", v.Invariant, instantMs(v.At), v.Detail)
@@ -148,7 +148,7 @@ func (t *tableReport) seed(r *sim.Result) error {
 	return err
 }
 
-func (t *tableReport) legend() error {
+func (t *tableReporter) legend() error {
 	if len(t.faults) == 0 {
 		return nil
 	}
@@ -170,13 +170,13 @@ func faultLegend(wanted func(kind string) bool) string {
 	return b.String()
 }
 
-func (t *tableReport) summary(sum *totals) error {
+func (t *tableReporter) summary(sum *totals) error {
 	var b strings.Builder
 	wall := max(sum.wall, 1)
 	fmt.Fprintf(&b, "\nseeds %d  violations %d  undecided %d  virtual %s  wall %s (%.0f× real time)  events %d  acked %d\n",
-		sum.seeds, sum.violations, sum.unknown, short(sum.virtual), short(wall), sum.virtual.Seconds()/wall.Seconds(),
+		sum.seeds, sum.violations, sum.unknown, formatDuration(sum.virtual), formatDuration(wall), sum.virtual.Seconds()/wall.Seconds(),
 		sum.events, sum.acked)
-	if missed := sum.missed(); t.missed && len(missed) > 0 {
+	if missed := sum.missedProbes(); t.showMissed && len(missed) > 0 {
 		fmt.Fprintf(&b, "never reached: %s\n", strings.Join(missed, ", "))
 	}
 	if sum.pairs != nil {
@@ -186,8 +186,8 @@ func (t *tableReport) summary(sum *totals) error {
 	return err
 }
 
-// short rounds a time to what eyes need.
-func short(d time.Duration) string {
+// formatDuration rounds a time to what eyes need.
+func formatDuration(d time.Duration) string {
 	switch {
 	case d >= time.Minute:
 		return d.Round(time.Second).String()

@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"errors"
@@ -11,25 +11,26 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
 	"barnabas/core/mutant"
 	"barnabas/sim"
 )
 
 const (
-	simRunPath = "barnabas sim run"
+	runPath = "barnabas sim run"
 
 	defaultProfile = "swarm"
 
-	minutesMax = 1e6 // nearly two years; far below where virtual nanoseconds end
+	maxMinutes = 1e6 // nearly two years; far below where virtual nanoseconds end
 
-	microsecondsAMinute = 60e6
+	microsecondsPerMinute = 60e6
 
-	seedsMax = 1 << 40
-	nodesMax = 1000
+	maxSeeds = 1 << 40
+	maxNodes = 1000
 )
 
-const simRunUse = `Every seed is one run of one simulated cluster, a function of the flags and the commit alone. It stops after the
+const runIntroHelp = `Every seed is one run of one simulated cluster, a function of the flags and the commit alone. It stops after the
 first seed with a violation, unless --keep-going.
 
 With --output json there is one object a line a seed, in the order of seeds, and a summary as the last line.
@@ -38,7 +39,7 @@ Exit codes: 0 clean, 6 a violation or a check that could not decide (the last li
 replays the first one), 2 wrong usage, 1 anything else.
 `
 
-const simRunColumns = `
+const runColumnsHelp = `
 What the columns of the table mean:
   DIGEST      a checksum of everything that happened: two runs with the same digest were the same
   VIRTUAL     how long the run lasted on the simulated clocks
@@ -52,14 +53,14 @@ What the columns of the table mean:
 The faults:
 `
 
-// simRunHelp explains the command and what its table shows.
-func simRunHelp() string {
-	return simRunUse + simRunColumns + faultLegend(func(string) bool { return true })
+// runHelp explains the command and what its table shows.
+func runHelp() string {
+	return runIntroHelp + runColumnsHelp + faultLegend(func(string) bool { return true })
 }
 
 // campaign is what barnabas sim run was asked for.
 type campaign struct {
-	first, seeds     uint64
+	firstSeed, seeds uint64
 	virtual          time.Duration
 	brokers, clients int
 	profile          string
@@ -69,33 +70,33 @@ type campaign struct {
 	keepGoing        bool
 	save             string
 	history          string
-	picture          string // as it was asked for
+	page             string // as it was asked for
 	json             bool
-	missed           bool // print the marks that no seed reached
-	pairs            bool // print which features met which faults
+	showMissed       bool // print the marks that no seed reached
+	showPairs        bool // print which features met which faults
 	twice            bool
-	plant            string
+	nondeterminism   string
 	ledgerOff        bool
 	weakness         string // of the judge
 }
 
-// simFlags are the flags of barnabas sim run as they are read.
-type simFlags struct {
-	set                    *pflag.FlagSet
-	seed, seeds, firstSeed uint64
-	minutes                float64
-	brokers, clients, jobs int
-	profile, mutant        string
-	scenario               string
-	keepGoing              bool
-	save, output, plant    string
-	history, picture       string
-	twice, ledger, missed  bool
-	pairs                  bool
+// runFlags are the flags of barnabas sim run as they are read.
+type runFlags struct {
+	set                          *pflag.FlagSet
+	seed, seeds, firstSeed       uint64
+	minutes                      float64
+	brokers, clients, jobs       int
+	profile, mutant              string
+	scenario                     string
+	keepGoing                    bool
+	save, output, nondeterminism string
+	history, page                string
+	twice, ledger, missed        bool
+	pairs                        bool
 }
 
-func prepareSimRun(p *runner, flags *pflag.FlagSet) func() int {
-	f := simFlags{set: flags}
+func prepareRun(p *runner, flags *pflag.FlagSet) func() int {
+	f := runFlags{set: flags}
 	flags.Uint64Var(&f.seed, "seed", 1, "run this one seed")
 	flags.Uint64Var(&f.seeds, "seeds", 1, "run this many seeds")
 	flags.Uint64Var(&f.firstSeed, "first-seed", 1, "the first one of them")
@@ -111,12 +112,12 @@ func prepareSimRun(p *runner, flags *pflag.FlagSet) func() int {
 	flags.StringVar(&f.save, "save", "",
 		"write the plan of every failing seed into this `folder`, with a page for people, and a history where clients saw it; or, with a name that ends in .plan, that of the one seed")
 	flags.StringVar(&f.history, "history", "", "write what clients did and saw to this `FILE`, for barnabas check (one seed)")
-	flags.StringVar(&f.picture, "picture", "", pictureFlag)
+	flags.StringVar(&f.page, "picture", "", pageFlagUsage)
 	flags.StringVar(&f.output, "output", "table", "table or json")
 	flags.BoolVar(&f.missed, "missed", false, "end the table with the states worth testing that no seed reached (json always has them)")
 	flags.BoolVar(&f.pairs, "pairs", false, "end with the number of seeds in which each feature was at work when a fault happened")
 	flags.BoolVar(&f.twice, "twice", false, "run every seed twice; different digests are a violation")
-	flags.StringVar(&f.plant, "plant", "",
+	flags.StringVar(&f.nondeterminism, "plant", "",
 		"plant a nondeterminism ("+strings.Join(sim.Plants(), ", ")+"), to see the determinism check fail")
 	flags.BoolVar(&f.ledger, "ledger", true,
 		"judge with all that the simulator knows; --ledger=false judges only by what clients saw")
@@ -130,81 +131,81 @@ func prepareSimRun(p *runner, flags *pflag.FlagSet) func() int {
 		}
 		c, err := f.campaign(p)
 		if err != nil {
-			return p.misused(simRunPath, err)
+			return p.FailUsage(runPath, err)
 		}
-		return p.simRun(c)
+		return p.runCampaign(c)
 	}
 }
 
 // campaign checks the flags.
-func (f *simFlags) campaign(p *runner) (campaign, error) {
+func (f *runFlags) campaign(p *runner) (campaign, error) {
 	c := campaign{
-		first: f.firstSeed, seeds: f.seeds, brokers: f.brokers, clients: f.clients, profile: f.profile, scenario: f.scenario, jobs: f.jobs,
-		keepGoing: f.keepGoing, save: f.save, history: f.history, picture: f.picture, json: f.output == "json", missed: f.missed, pairs: f.pairs,
-		twice: f.twice, plant: f.plant, ledgerOff: !f.ledger,
+		firstSeed: f.firstSeed, seeds: f.seeds, brokers: f.brokers, clients: f.clients, profile: f.profile, scenario: f.scenario, jobs: f.jobs,
+		keepGoing: f.keepGoing, save: f.save, history: f.history, page: f.page, json: f.output == "json", showMissed: f.missed, showPairs: f.pairs,
+		twice: f.twice, nondeterminism: f.nondeterminism, ledgerOff: !f.ledger,
 	}
-	err := errors.Join(f.readSeeds(&c), f.readMinutes(&c), f.checkCounts(), p.checkProfile(f.profile), f.checkScenario(),
-		p.readMutant(f.mutant, &c), oneOf("output", f.output, "table", "json"),
-		oneOf("plant", f.plant, append([]string{""}, sim.Plants()...)...))
-	if err == nil && c.savesOne() && c.seeds > 1 {
-		err = usagef("--save %s is one plan, and there are %d seeds; name a folder", c.save, c.seeds)
+	err := errors.Join(f.parseSeeds(&c), f.parseMinutes(&c), f.validateCounts(), p.validateProfile(f.profile), f.validateScenario(),
+		p.resolveMutant(f.mutant, &c), cli.OneOf("output", f.output, "table", "json"),
+		cli.OneOf("plant", f.nondeterminism, append([]string{""}, sim.Plants()...)...))
+	if err == nil && c.savesSinglePlan() && c.seeds > 1 {
+		err = cli.Usagef("--save %s is one plan, and there are %d seeds; name a folder", c.save, c.seeds)
 	}
 	if err == nil && c.history != "" && c.seeds > 1 {
-		err = usagef("--history %s is of one run, and there are %d seeds; take --seed S", c.history, c.seeds)
+		err = cli.Usagef("--history %s is of one run, and there are %d seeds; take --seed S", c.history, c.seeds)
 	}
 	return c, err
 }
 
-func (f *simFlags) readSeeds(c *campaign) error {
+func (f *runFlags) parseSeeds(c *campaign) error {
 	switch {
 	case f.set.Changed("seed") && (f.set.Changed("seeds") || f.set.Changed("first-seed")):
-		return usagef("--seed S is one seed; for several take --seeds N and --first-seed S")
+		return cli.Usagef("--seed S is one seed; for several take --seeds N and --first-seed S")
 	case f.set.Changed("seed"):
-		c.first, c.seeds = f.seed, 1
-	case f.seeds == 0 || f.seeds > seedsMax:
-		return usagef("--seeds %d is out of bounds: take 1 to %d", f.seeds, uint64(seedsMax))
+		c.firstSeed, c.seeds = f.seed, 1
+	case f.seeds == 0 || f.seeds > maxSeeds:
+		return cli.Usagef("--seeds %d is out of bounds: take 1 to %d", f.seeds, uint64(maxSeeds))
 	case f.firstSeed > math.MaxUint64-(f.seeds-1):
-		return usagef("--first-seed %d with --seeds %d goes beyond the last seed, %d", f.firstSeed, f.seeds, uint64(math.MaxUint64))
+		return cli.Usagef("--first-seed %d with --seeds %d goes beyond the last seed, %d", f.firstSeed, f.seeds, uint64(math.MaxUint64))
 	}
 	return nil
 }
 
-func (f *simFlags) readMinutes(c *campaign) error {
-	if !(f.minutes <= minutesMax) { // so that NaN is refused too
-		return usagef("--minutes %v is out of bounds: take at most %d", f.minutes, int(minutesMax))
+func (f *runFlags) parseMinutes(c *campaign) error {
+	if !(f.minutes <= maxMinutes) { // so that NaN is refused too
+		return cli.Usagef("--minutes %v is out of bounds: take at most %d", f.minutes, int(maxMinutes))
 	}
-	c.virtual = time.Duration(math.Round(f.minutes*microsecondsAMinute)) * time.Microsecond
+	c.virtual = time.Duration(math.Round(f.minutes*microsecondsPerMinute)) * time.Microsecond
 	if c.virtual <= 0 {
-		return usagef("--minutes %v is out of bounds: take a microsecond or more", f.minutes)
+		return cli.Usagef("--minutes %v is out of bounds: take a microsecond or more", f.minutes)
 	}
 	return nil
 }
 
-func (f *simFlags) checkCounts() error {
+func (f *runFlags) validateCounts() error {
 	var errs []error
 	for _, n := range []struct {
 		flag  string
 		count int
 	}{{"brokers", f.brokers}, {"clients", f.clients}, {"jobs", f.jobs}} {
-		if f.set.Changed(n.flag) && (n.count < 1 || n.count > nodesMax) {
-			errs = append(errs, usagef("--%s %d is out of bounds: take 1 to %d", n.flag, n.count, nodesMax))
+		if f.set.Changed(n.flag) && (n.count < 1 || n.count > maxNodes) {
+			errs = append(errs, cli.Usagef("--%s %d is out of bounds: take 1 to %d", n.flag, n.count, maxNodes))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-func (p *runner) checkProfile(name string) error {
+func (p *runner) validateProfile(name string) error {
 	var names []string
-	for _, known := range p.profiles() {
+	for _, known := range p.Profiles() {
 		names = append(names, known.Name)
 	}
 	if slices.Contains(names, name) {
 		return nil
 	}
-	return usagef("there is no profile %q; the nearest is %s (--profile help lists them)", name, config.Nearest(name, names))
+	return cli.Usagef("there is no profile %q; the nearest is %s (--profile help lists them)", name, config.Nearest(name, names))
 }
 
-func (p *runner) readMutant(name string, c *campaign) error {
+func (p *runner) resolveMutant(name string, c *campaign) error {
 	if name == "" {
 		return nil
 	}
@@ -215,9 +216,9 @@ func (p *runner) readMutant(name string, c *campaign) error {
 	m, found := mutant.Find(name)
 	switch {
 	case !found:
-		return usagef("there is no mutant %q; the nearest is %s (barnabas sim mutants lists them)", name, config.Nearest(name, names))
-	case !p.mutants:
-		return usagef("mutant %s is not in this binary; build one that has it: go build -tags mutants ./cmd/barnabas", name)
+		return cli.Usagef("there is no mutant %q; the nearest is %s (barnabas sim mutants lists them)", name, config.Nearest(name, names))
+	case !p.HasMutants:
+		return cli.Usagef("mutant %s is not in this binary; build one that has it: go build -tags mutants ./cmd/barnabas", name)
 	}
 	c.mutant = m
 	return nil
@@ -225,14 +226,14 @@ func (p *runner) readMutant(name string, c *campaign) error {
 
 // options returns what to give the simulator for a seed.
 func (c *campaign) options(seed uint64) sim.Options {
-	return sim.Options{Seed: seed, Virtual: c.virtual, Brokers: c.brokers, Clients: c.clients, Profile: c.profile, Scenario: c.scenario, Twice: c.twice, Plant: c.plant, LedgerOff: c.ledgerOff, KeepHistory: c.history != "", Weakness: c.weakness}
+	return sim.Options{Seed: seed, Virtual: c.virtual, Brokers: c.brokers, Clients: c.clients, Profile: c.profile, Scenario: c.scenario, Twice: c.twice, Plant: c.nondeterminism, LedgerOff: c.ledgerOff, KeepHistory: c.history != "", Weakness: c.weakness}
 }
 
-// replay is the command that runs one seed of the campaign again, with every flag that matters, so that a changed
+// replayCommand is the command that runs one seed of the campaign again, with every flag that matters, so that a changed
 // default does not change what it does.
-func (c *campaign) replay(program string, seed uint64) string {
+func (c *campaign) replayCommand(program string, seed uint64) string {
 	words := []string{
-		program, "sim run --seed", strconv.FormatUint(seed, 10), "--minutes", minutes(c.virtual), "--profile", c.profile,
+		program, "sim run --seed", strconv.FormatUint(seed, 10), "--minutes", formatMinutes(c.virtual), "--profile", c.profile,
 	}
 	if c.scenario != "" {
 		words = append(words, "--scenario", c.scenario)
@@ -252,21 +253,21 @@ func (c *campaign) replay(program string, seed uint64) string {
 	if c.twice {
 		words = append(words, "--twice")
 	}
-	if c.plant != "" {
-		words = append(words, "--plant", c.plant)
+	if c.nondeterminism != "" {
+		words = append(words, "--plant", c.nondeterminism)
 	}
 	return strings.Join(words, " ")
 }
 
-// minutes writes a whole number of microseconds so that reading it gives the same one.
-func minutes(d time.Duration) string {
-	return strconv.FormatFloat(float64(d/time.Microsecond)/microsecondsAMinute, 'f', -1, 64)
+// formatMinutes writes a whole number of microseconds so that reading it gives the same one.
+func formatMinutes(d time.Duration) string {
+	return strconv.FormatFloat(float64(d/time.Microsecond)/microsecondsPerMinute, 'f', -1, 64)
 }
 
 func (p *runner) listProfiles() int {
 	var b strings.Builder
-	for _, known := range p.profiles() {
+	for _, known := range p.Profiles() {
 		fmt.Fprintf(&b, "%-12s %s\n", known.Name, known.Doc)
 	}
-	return p.print(b.String())
+	return p.Print(b.String())
 }

@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"encoding/json"
@@ -14,8 +14,8 @@ import (
 	"barnabas/sim"
 )
 
-// someRun is a simulator that finds a violation in seed 3 and can't decide in seed 5.
-func someRun(o sim.Options) sim.Result {
+// fakeRun is a simulator that finds a violation in seed 3 and can't decide in seed 5.
+func fakeRun(o sim.Options) sim.Result {
 	r := sim.Result{
 		Seed: o.Seed, Digest: 0xab0 + o.Seed, Virtual: o.Virtual, Wall: 1500 * time.Microsecond, Events: 1000, Operations: 20, Acked: 10,
 		Faults: []sim.FaultCount{{Kind: "D1", Count: 2}, {Kind: "N10", Count: 1}},
@@ -32,10 +32,10 @@ func someRun(o sim.Options) sim.Result {
 	return r
 }
 
-func runSim(words string) (p *simTrial, code int) {
-	p = newSimTrial()
-	p.simulate = someRun
-	return p, p.guarded(strings.Fields("sim run " + words))
+func runSim(words string) (p *testProgram, code int) {
+	p = newTestProgram()
+	p.RunSeed = fakeRun
+	return p, p.Run(strings.Fields("sim run " + words))
 }
 
 // TestJSONGolden pins the contract with scripts, letter by letter but for the time of the whole run.
@@ -45,18 +45,18 @@ func TestJSONGolden(t *testing.T) {
 {"seed":3,"digest":"0000000000000ab3","virtual_ms":30000,"wall_ms":1.5,"events":1000,"operations":20,"acked":10,"faults":{"D1":2,"N10":1},"violations":[{"invariant":"LostWrite","detail":"<orders[2]@431> \"gone\"","at_ms":12381.0005}]}
 {"summary":{"seeds":2,"violations":1,"virtual_ms":60000,"wall_ms":WALL,"events":2000,"unknown":0,"sometimes_missed":["cold-read","step-of-many"]}}
 `
-	got := p.out.String()
-	before, wall, found := strings.Cut(p.out.last(), `"wall_ms":`)
+	got := p.Out.String()
+	before, wall, found := strings.Cut(p.Out.LastLine(), `"wall_ms":`)
 	number, after, _ := strings.Cut(wall, ",")
 	if f, err := json.Number(number).Float64(); !found || err != nil || f <= 0 {
 		t.Errorf("wall_ms of the summary is %q", number)
 	}
-	got = strings.Replace(got, p.out.last(), before+`"wall_ms":WALL,`+after, 1)
+	got = strings.Replace(got, p.Out.LastLine(), before+`"wall_ms":WALL,`+after, 1)
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
-	if last := "barnabas sim run --seed 3 --minutes 0.5 --profile swarm"; code != 6 || p.talk.last() != last {
-		t.Errorf("exit %d, last line %s", code, p.talk.last())
+	if last := "barnabas sim run --seed 3 --minutes 0.5 --profile swarm"; code != 6 || p.Err.LastLine() != last {
+		t.Errorf("exit %d, last line %s", code, p.Err.LastLine())
 	}
 }
 
@@ -81,7 +81,7 @@ func TestExitCodesOfSeeds(t *testing.T) {
 	} {
 		p, code := runSim("--output json " + c.words)
 		var seeds []string
-		for line := range strings.Lines(p.out.String()) {
+		for line := range strings.Lines(p.Out.String()) {
 			var one struct {
 				Seed *uint64 `json:"seed"`
 			}
@@ -92,8 +92,8 @@ func TestExitCodesOfSeeds(t *testing.T) {
 				seeds = append(seeds, fmt.Sprint(*one.Seed))
 			}
 		}
-		if got := strings.Join(seeds, " "); got != c.seeds || code != c.code || p.talk.last() != c.last {
-			t.Errorf("%s: seeds %s exit %d last line %q\nwant %s exit %d %q", c.words, got, code, p.talk.last(), c.seeds, c.code, c.last)
+		if got := strings.Join(seeds, " "); got != c.seeds || code != c.code || p.Err.LastLine() != c.last {
+			t.Errorf("%s: seeds %s exit %d last line %q\nwant %s exit %d %q", c.words, got, code, p.Err.LastLine(), c.seeds, c.code, c.last)
 		}
 	}
 }
@@ -105,15 +105,15 @@ func TestReplayRunsTheSameOptions(t *testing.T) {
 		"--seed 3 --clients 2 --mutant torn-commit-accepted", "--seed 3 --minutes 1e-7",
 	} {
 		run := func(words []string) (options sim.Options, given mutant.ID, last string) {
-			p := newSimTrial()
-			p.simulate = func(o sim.Options) sim.Result {
+			p := newTestProgram()
+			p.RunSeed = func(o sim.Options) sim.Result {
 				if o.Seed == 3 {
 					options = o
 				}
-				return someRun(o)
+				return fakeRun(o)
 			}
-			p.guarded(words)
-			return options, p.given, p.talk.last()
+			p.Run(words)
+			return options, p.enabledMutant, p.Err.LastLine()
 		}
 		first, mutant1, last := run(strings.Fields("sim run " + words))
 		again, mutant2, _ := run(strings.Fields(last)[1:])
@@ -131,40 +131,40 @@ func TestOrderOfSeeds(t *testing.T) {
 		done[i] = make(chan struct{})
 	}
 	close(done[seeds+1])
-	p := newSimTrial()
-	p.simulate = func(o sim.Options) sim.Result {
+	p := newTestProgram()
+	p.RunSeed = func(o sim.Options) sim.Result {
 		<-done[o.Seed+1]
 		defer close(done[o.Seed])
 		return sim.Result{Seed: o.Seed}
 	}
-	code := p.guarded(strings.Fields(fmt.Sprintf("sim run --output json --seeds %d --jobs %d", seeds, seeds)))
+	code := p.Run(strings.Fields(fmt.Sprintf("sim run --output json --seeds %d --jobs %d", seeds, seeds)))
 	var want strings.Builder
 	for seed := 1; seed <= seeds; seed++ {
 		fmt.Fprintf(&want, `{"seed":%d,"digest":"0000000000000000","virtual_ms":0,"wall_ms":0.000001,"events":0,"operations":0,"acked":0,"faults":{},"violations":[]}`+"\n", seed)
 	}
-	if !strings.HasPrefix(p.out.String(), want.String()) || code != 0 {
-		t.Errorf("exit %d\n%s", code, p.out.String())
+	if !strings.HasPrefix(p.Out.String(), want.String()) || code != 0 {
+		t.Errorf("exit %d\n%s", code, p.Out.String())
 	}
 }
 
 func TestSimulatorThatPanicsIsExitOne(t *testing.T) {
-	p := newSimTrial()
-	p.simulate = func(o sim.Options) sim.Result {
+	p := newTestProgram()
+	p.RunSeed = func(o sim.Options) sim.Result {
 		if o.Seed == 2 {
 			panic("broken")
 		}
 		return sim.Result{Seed: o.Seed}
 	}
-	code := p.guarded(strings.Fields("sim run --seeds 9 --jobs 2"))
-	if code != 1 || !strings.HasPrefix(p.talk.String(), "barnabas sim run: seed 2: the simulator failed: broken\ngoroutine") ||
-		p.talk.last() != "barnabas sim run --seed 2 --minutes 1 --profile swarm" {
-		t.Errorf("exit %d: %s", code, p.talk.String())
+	code := p.Run(strings.Fields("sim run --seeds 9 --jobs 2"))
+	if code != 1 || !strings.HasPrefix(p.Err.String(), "barnabas sim run: seed 2: the simulator failed: broken\ngoroutine") ||
+		p.Err.LastLine() != "barnabas sim run --seed 2 --minutes 1 --profile swarm" {
+		t.Errorf("exit %d: %s", code, p.Err.String())
 	}
 }
 
 func TestTable(t *testing.T) {
 	p, _ := runSim("--first-seed 2 --seeds 4 --keep-going")
-	lines := strings.Split(p.out.String(), "\n")
+	lines := strings.Split(p.Out.String(), "\n")
 	want := []string{
 		"SEED     DIGEST             VIRTUAL      WALL     EVENTS OPERATIONS    ACKED  VERDICT  FAULTS",
 		"2        0000000000000ab2      1m0s     1.5ms       1000         20       10  ok       D1×2 N10×1",
@@ -186,22 +186,22 @@ func TestTable(t *testing.T) {
 		t.Errorf("summary %q", summary)
 	}
 	p, _ = runSim("--first-seed 2 --seeds 4 --keep-going --missed")
-	if last := p.out.last(); last != "never reached: cold-read" {
+	if last := p.Out.LastLine(); last != "never reached: cold-read" {
 		t.Errorf("with --missed the last line is %q", last)
 	}
 }
 
 func TestSave(t *testing.T) {
-	folder := filepath.Join(t.TempDir(), "new", "folder")
-	p, code := runSim("--seeds 5 --keep-going --mutant ack-before-sync --save " + folder)
+	dir := filepath.Join(t.TempDir(), "new", "folder")
+	p, code := runSim("--seeds 5 --keep-going --mutant ack-before-sync --save " + dir)
 	if code != 6 {
-		t.Fatalf("exit %d: %s", code, p.talk.String())
+		t.Fatalf("exit %d: %s", code, p.Err.String())
 	}
-	files, err := os.ReadDir(folder)
+	files, err := os.ReadDir(dir)
 	if err != nil || len(files) != 2 {
 		t.Fatal(files, err)
 	}
-	got, err := os.ReadFile(filepath.Join(folder, "seed-3-ack-before-sync.plan"))
+	got, err := os.ReadFile(filepath.Join(dir, "seed-3-ack-before-sync.plan"))
 	want := `# barnabas sim run --seed 3 --minutes 1 --profile swarm --mutant ack-before-sync
 # seed 3, digest 0000000000000ab3
 # LostWrite at 12381.0005 ms: <orders[2]@431> "gone"
@@ -214,52 +214,52 @@ set `
 	if !strings.HasPrefix(string(got), want) || err != nil {
 		t.Errorf("%v, got\n%.1000s", err, got)
 	}
-	if _, err := readPlan(filepath.Join(folder, "seed-3-ack-before-sync.plan")); err != nil {
+	if _, err := readPlan(filepath.Join(dir, "seed-3-ack-before-sync.plan")); err != nil {
 		t.Error(err)
 	}
-	one := filepath.Join(folder, "one.plan")
+	one := filepath.Join(dir, "one.plan")
 	if _, code := runSim("--seed 4 --save " + one); code != 0 {
 		t.Errorf("exit %d", code)
 	}
 	if p, err := readPlan(one); err != nil || p.Seed != 4 || p.Expect != "" {
 		t.Error(p, err)
 	}
-	if p, code := runSim("--seeds 4 --save " + one); code != 2 || !strings.Contains(p.talk.String(), "is one plan, and there are 4 seeds; name a folder") {
-		t.Errorf("exit %d: %s", code, p.talk.String())
+	if p, code := runSim("--seeds 4 --save " + one); code != 2 || !strings.Contains(p.Err.String(), "is one plan, and there are 4 seeds; name a folder") {
+		t.Errorf("exit %d: %s", code, p.Err.String())
 	}
-	if p, code := runSim("--save /dev/null/x"); code != 1 || !strings.HasPrefix(p.talk.String(), "barnabas sim run: could not make the folder of --save: ") {
-		t.Errorf("exit %d: %s", code, p.talk.String())
+	if p, code := runSim("--save /dev/null/x"); code != 1 || !strings.HasPrefix(p.Err.String(), "barnabas sim run: could not make the folder of --save: ") {
+		t.Errorf("exit %d: %s", code, p.Err.String())
 	}
 }
 
 func TestMutants(t *testing.T) {
-	p := newSimTrial()
-	p.mutants = false
-	if code := p.guarded(strings.Fields("sim run --mutant ack-before-sync")); code != 2 || !strings.HasPrefix(p.talk.String(),
+	p := newTestProgram()
+	p.HasMutants = false
+	if code := p.Run(strings.Fields("sim run --mutant ack-before-sync")); code != 2 || !strings.HasPrefix(p.Err.String(),
 		"barnabas sim run: mutant ack-before-sync is not in this binary; build one that has it: go build -tags mutants ./cmd/barnabas") {
-		t.Errorf("exit %d: %s", code, p.talk.String())
+		t.Errorf("exit %d: %s", code, p.Err.String())
 	}
 	p, _ = runSim("--mutant lost-long-poll-wakeup")
-	if p.given != mutant.LostLongPollWakeup {
-		t.Error("the mutant given is", p.given)
+	if p.enabledMutant != mutant.LostLongPollWakeup {
+		t.Error("the mutant given is", p.enabledMutant)
 	}
-	p = newSimTrial()
-	code := p.guarded(strings.Fields("sim mutants --output json"))
-	lines := strings.Split(strings.TrimSuffix(p.out.String(), "\n"), "\n")
+	p = newTestProgram()
+	code := p.Run(strings.Fields("sim mutants --output json"))
+	lines := strings.Split(strings.TrimSuffix(p.Out.String(), "\n"), "\n")
 	first := `{"name":"ack-before-sync","origin":"acknowledging at the append, as brokers with a write-back cache do","claim":"C1","oracle":"RecoveredCoversPromised","available":true,"package":"core/storage/journal"}`
 	if code != 0 || len(lines) != len(mutant.Museum()) || lines[0] != first {
-		t.Errorf("exit %d: %s", code, p.out.String())
+		t.Errorf("exit %d: %s", code, p.Out.String())
 	}
-	p = newSimTrial()
-	p.mutants = false
-	p.guarded(strings.Fields("sim mutants"))
-	if !strings.HasPrefix(p.out.String(), "ack-before-sync\n  breaks C1, found by RecoveredCoversPromised\n") || !strings.HasSuffix(p.out.String(), "-tags mutants ./cmd/barnabas\n") {
-		t.Error(p.out.String())
+	p = newTestProgram()
+	p.HasMutants = false
+	p.Run(strings.Fields("sim mutants"))
+	if !strings.HasPrefix(p.Out.String(), "ack-before-sync\n  breaks C1, found by RecoveredCoversPromised\n") || !strings.HasSuffix(p.Out.String(), "-tags mutants ./cmd/barnabas\n") {
+		t.Error(p.Out.String())
 	}
 }
 
 func TestMilliseconds(t *testing.T) {
-	for m, want := range map[ms]string{0: "0", 1: "0.000001", 1e6: "1", 1_500_000: "1.5", 60e9: "60000", -1_500_000: "-1.5", 1<<63 - 1: "9223372036854.775807"} {
+	for m, want := range map[milliseconds]string{0: "0", 1: "0.000001", 1e6: "1", 1_500_000: "1.5", 60e9: "60000", -1_500_000: "-1.5", 1<<63 - 1: "9223372036854.775807"} {
 		if got := m.String(); got != want {
 			t.Errorf("%d is %s, want %s", int64(m), got, want)
 		}

@@ -1,22 +1,23 @@
-package main
+package simulate
 
 import (
 	"fmt"
 	"slices"
 	"strings"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
 	"barnabas/sim"
 )
 
-// checkScenario says what is wrong with --scenario.
-func (f *simFlags) checkScenario() error {
+// validateScenario says what is wrong with --scenario.
+func (f *runFlags) validateScenario() error {
 	if f.scenario == "" {
 		return nil
 	}
 	for _, other := range []string{"profile", "brokers", "clients"} {
 		if f.set.Changed(other) && (other != "profile" || f.profile != defaultProfile) {
-			return usagef("a scenario has a cluster of its own, so --scenario does not go with --%s", other)
+			return cli.Usagef("a scenario has a cluster of its own, so --scenario does not go with --%s", other)
 		}
 	}
 	var names []string
@@ -26,7 +27,7 @@ func (f *simFlags) checkScenario() error {
 	if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name+"-", f.scenario+"-") }) {
 		return nil
 	}
-	return usagef("there is no scenario %q; the nearest is %s (--scenario help lists them)", f.scenario, config.Nearest(f.scenario, names))
+	return cli.Usagef("there is no scenario %q; the nearest is %s (--scenario help lists them)", f.scenario, config.Nearest(f.scenario, names))
 }
 
 func (p *runner) listScenarios() int {
@@ -34,5 +35,5 @@ func (p *runner) listScenarios() int {
 	for _, s := range sim.Scenarios() {
 		fmt.Fprintf(&b, "%-28s %s\n", s.Name, s.Doc)
 	}
-	return p.print(b.String())
+	return p.Print(b.String())
 }

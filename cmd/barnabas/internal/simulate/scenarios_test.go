@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"strings"
@@ -9,8 +9,8 @@ import (
 
 func TestScenariosAreListedAndWrongOnesRefused(t *testing.T) {
 	p, code := runSim("--scenario help")
-	if lines := strings.Count(p.out.String(), "\n"); code != 0 || lines != len(sim.Scenarios()) || !strings.Contains(p.out.String(), "\ncosts-leaks ") {
-		t.Errorf("exit %d:\n%s", code, p.out.String())
+	if lines := strings.Count(p.Out.String(), "\n"); code != 0 || lines != len(sim.Scenarios()) || !strings.Contains(p.Out.String(), "\ncosts-leaks ") {
+		t.Errorf("exit %d:\n%s", code, p.Out.String())
 	}
 	for words, want := range map[string]string{
 		"--scenario costs-leeks":          `there is no scenario "costs-leeks"; the nearest is costs-leaks`,
@@ -18,8 +18,8 @@ func TestScenariosAreListedAndWrongOnesRefused(t *testing.T) {
 		"--scenario costs --brokers 3":    "--scenario does not go with --brokers",
 		"--scenario costs --profile calm": "--scenario does not go with --profile",
 	} {
-		if p, code := runSim(words); code != 2 || !strings.Contains(p.talk.String(), want) {
-			t.Errorf("%s: exit %d: %s", words, code, p.talk.String())
+		if p, code := runSim(words); code != 2 || !strings.Contains(p.Err.String(), want) {
+			t.Errorf("%s: exit %d: %s", words, code, p.Err.String())
 		}
 	}
 }

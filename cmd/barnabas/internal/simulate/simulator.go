@@ -1,4 +1,4 @@
-package main
+package simulate
 
 import (
 	"os"
@@ -7,47 +7,48 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/mutant"
 	"barnabas/sim"
 	"barnabas/sim/plan"
 )
 
-// simulator is the part of package sim that the commands call. Tests replace its functions.
-type simulator struct {
-	simulate func(sim.Options) sim.Result
-	rerun    func(*plan.Plan, sim.Options) sim.Result
-	another  func(arguments []string) error // runs this program in a child process
-	profiles func() []sim.Profile
-	give     func(mutant.ID)
-	pageFile string // default path of the failure report; "" for none
+// Simulator is the part of package sim that the commands call. Tests replace its functions.
+type Simulator struct {
+	RunSeed         func(sim.Options) sim.Result
+	runPlan         func(*plan.Plan, sim.Options) sim.Result
+	runChild        func(args []string) error // runs this program in a child process
+	Profiles        func() []sim.Profile
+	EnableMutant    func(mutant.ID)
+	defaultPagePath string // default path of the failure report; "" for none
 }
 
-// newSimulator returns the real simulator.
-func newSimulator() *simulator {
-	return &simulator{
-		simulate: simulate, rerun: sim.RunPlan, another: another, profiles: sim.Profiles,
-		give: mutant.Switch, pageFile: pageFile,
+// NewSimulator returns the real simulator.
+func NewSimulator() *Simulator {
+	return &Simulator{
+		RunSeed: runSimulation, runPlan: sim.RunPlan, runChild: runChildProcess, Profiles: sim.Profiles,
+		EnableMutant: mutant.Switch, defaultPagePath: defaultPageFile,
 	}
 }
 
 // runner is a program that can run simulations.
 type runner struct {
-	*program
-	*simulator
+	*cli.Program
+	*Simulator
 }
 
-func (s *simulator) bind(prepare func(*runner, *pflag.FlagSet) func() int) prepareFunc {
-	return func(p *program, flags *pflag.FlagSet) func() int { return prepare(&runner{p, s}, flags) }
+func (s *Simulator) bind(prepare func(*runner, *pflag.FlagSet) func() int) cli.PrepareFunc {
+	return func(p *cli.Program, flags *pflag.FlagSet) func() int { return prepare(&runner{p, s}, flags) }
 }
 
-func simulate(o sim.Options) sim.Result {
-	spend()
+func runSimulation(o sim.Options) sim.Result {
+	tuneGC()
 	return sim.Run(o)
 }
 
-// spend has the garbage collector take memory rather than time, unless GOGC says otherwise: a simulated world keeps little of
+// tuneGC has the garbage collector take memory rather than time, unless GOGC says otherwise: a simulated world keeps little of
 // what it makes, and is over in a second.
-var spend = sync.OnceFunc(func() {
+var tuneGC = sync.OnceFunc(func() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400)
 	}

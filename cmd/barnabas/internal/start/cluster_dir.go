@@ -1,4 +1,4 @@
-package main
+package start
 
 import (
 	"crypto/rand"
@@ -13,47 +13,47 @@ import (
 	"barnabas/disk"
 )
 
-// clusterFile stands in the data folder of a cluster that runs in one process, beside the folders of its brokers. It is there before any
+// clusterFileName stands in the data folder of a cluster that runs in one process, beside the folders of its brokers. It is there before any
 // of them, so that a start which was cut off is finished with the same cluster.
-const clusterFile = "cluster.properties"
+const clusterFileName = "cluster.properties"
 
-// clusterFolder is the data folder of such a cluster.
-type clusterFolder struct {
-	folder  string
-	brokers int
-	id      string // of the cluster
-	isNew   bool   // nothing of it is on the disk yet
+// ClusterDir is the data folder of such a cluster.
+type ClusterDir struct {
+	path      string
+	Brokers   int
+	clusterID string // of the cluster
+	isNew     bool   // nothing of it is on the disk yet
 }
 
-// ofBroker returns a broker's own data folder. Brokers count from 1.
-func (c clusterFolder) ofBroker(number int) string {
-	return filepath.Join(c.folder, "broker-"+strconv.Itoa(number))
+// BrokerDir returns a broker's own data folder. Brokers count from 1.
+func (c ClusterDir) BrokerDir(number int) string {
+	return filepath.Join(c.path, "broker-"+strconv.Itoa(number))
 }
 
-// findCluster finds the cluster in the folder, or makes one up. Errors: it is the folder of one broker, or of another number of them.
-func findCluster(folder string, brokers int) (clusterFolder, error) {
-	found, err := readClusterFolder(folder)
+// openClusterDir finds the cluster in the folder, or makes one up. Errors: it is the folder of one broker, or of another number of them.
+func openClusterDir(dir string, brokers int) (ClusterDir, error) {
+	found, err := ReadClusterDir(dir)
 	switch {
-	case err == nil && found.brokers != brokers:
+	case err == nil && found.Brokers != brokers:
 		return found, fmt.Errorf("%s holds a cluster of %d brokers, not of %d: start it with --brokers %d, or take another folder with --data",
-			folder, found.brokers, brokers, found.brokers)
+			dir, found.Brokers, brokers, found.Brokers)
 	case err == nil || !errors.Is(err, os.ErrNotExist):
 		return found, err
 	}
-	if _, err := os.Stat(filepath.Join(folder, "meta.properties")); err == nil {
+	if _, err := os.Stat(filepath.Join(dir, "meta.properties")); err == nil {
 		return found, fmt.Errorf("%s is the folder of a single broker, which can't become a cluster: start it without --brokers, or take another folder with --data",
-			folder)
+			dir)
 	}
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // it can't fail: the process would end instead
 	id[0] &= 1<<7 - 1       // the text must not begin with a dash, which command lines take for a flag
-	return clusterFolder{folder: folder, brokers: brokers, id: base64.RawURLEncoding.EncodeToString(id[:]), isNew: true}, nil
+	return ClusterDir{path: dir, Brokers: brokers, clusterID: base64.RawURLEncoding.EncodeToString(id[:]), isNew: true}, nil
 }
 
-// readClusterFolder reads what is said of the cluster. Errors: os.ErrNotExist if there is none; the file is damaged.
-func readClusterFolder(folder string) (clusterFolder, error) {
-	c := clusterFolder{folder: folder}
-	name := filepath.Join(folder, clusterFile)
+// ReadClusterDir reads what is said of the cluster. Errors: os.ErrNotExist if there is none; the file is damaged.
+func ReadClusterDir(dir string) (ClusterDir, error) {
+	c := ClusterDir{path: dir}
+	name := filepath.Join(dir, clusterFileName)
 	text, err := os.ReadFile(name)
 	if err != nil {
 		return c, err
@@ -62,58 +62,58 @@ func readClusterFolder(folder string) (clusterFolder, error) {
 	for _, pair := range pairs {
 		switch pair.Name {
 		case "brokers":
-			c.brokers, _ = strconv.Atoi(pair.Value)
+			c.Brokers, _ = strconv.Atoi(pair.Value)
 		case "cluster.id":
-			c.id = pair.Value
+			c.clusterID = pair.Value
 		}
 	}
-	if err != nil || c.brokers < 1 || c.id == "" {
+	if err != nil || c.Brokers < 1 || c.clusterID == "" {
 		return c, fmt.Errorf("%s does not say which cluster this is: write brokers=N, and the cluster.id of %s/meta.properties",
-			name, c.ofBroker(1))
+			name, c.BrokerDir(1))
 	}
 	return c, nil
 }
 
-// keep has the file of a new cluster appear, whole and durable.
-func (c clusterFolder) keep() error {
+// persist has the file of a new cluster appear, whole and durable.
+func (c ClusterDir) persist() error {
 	if !c.isNew {
 		return nil
 	}
-	rights := disk.Rights(c.folder)
-	if err := os.MkdirAll(filepath.Dir(c.folder), 0o755); err != nil {
+	mode := disk.Rights(c.path)
+	if err := os.MkdirAll(filepath.Dir(c.path), 0o755); err != nil {
 		return err
 	}
-	if err := os.Mkdir(c.folder, rights); err != nil && !errors.Is(err, os.ErrExist) {
+	if err := os.Mkdir(c.path, mode); err != nil && !errors.Is(err, os.ErrExist) {
 		return err
 	}
-	name := filepath.Join(c.folder, clusterFile)
-	file, err := os.OpenFile(name+".tmp", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, rights&0o666)
+	name := filepath.Join(c.path, clusterFileName)
+	file, err := os.OpenFile(name+".tmp", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode&0o666)
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(file, "brokers=%d\ncluster.id=%s\n", c.brokers, c.id)
+	_, err = fmt.Fprintf(file, "brokers=%d\ncluster.id=%s\n", c.Brokers, c.clusterID)
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return err
 	}
 	if err := os.Rename(name+".tmp", name); err != nil {
 		return err
 	}
-	above, err := os.Open(c.folder)
+	dir, err := os.Open(c.path)
 	if err != nil {
 		return err
 	}
-	return errors.Join(above.Sync(), above.Close())
+	return errors.Join(dir.Sync(), dir.Close())
 }
 
-// checkAlone refuses to start one broker in the folder of several.
-func checkAlone(folder string) error {
-	if _, err := os.Stat(filepath.Join(folder, clusterFile)); err != nil {
+// rejectClusterDir refuses to start one broker in the folder of several.
+func rejectClusterDir(dir string) error {
+	if _, err := os.Stat(filepath.Join(dir, clusterFileName)); err != nil {
 		return nil // it is none of several, or it can't be opened, which the broker finds out itself
 	}
-	c, err := readClusterFolder(folder)
+	c, err := ReadClusterDir(dir)
 	if err != nil {
 		return err
 	}
 	return fmt.Errorf("%s holds a cluster of %d brokers: start it with --brokers %d, or take another folder with --data",
-		folder, c.brokers, c.brokers)
+		dir, c.Brokers, c.Brokers)
 }

@@ -1,4 +1,4 @@
-package main
+package start
 
 import (
 	"errors"
@@ -10,21 +10,22 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
 )
 
-// clusterTrial is a start with --brokers 3 whose brokers do what serve says.
-func clusterTrial(t *testing.T, serve func(node int, s site, stop <-chan struct{}) error, words ...string) (p *startTrial, code int, folder string) {
+// runFakeCluster is a start with --brokers 3 whose brokers do what serve says.
+func runFakeCluster(t *testing.T, serve func(node int, s BrokerSpec, stop <-chan struct{}) error, words ...string) (p *testProgram, code int, dir string) {
 	t.Helper()
-	folder = filepath.Join(t.TempDir(), "data")
-	p = newStartTrial()
-	p.serve = func(s site, stop <-chan struct{}) error { return serve(s.settings.Int("node.id"), s, stop) }
-	code = p.guarded(append([]string{"start", "--brokers", "3", "--listen", "localhost:0", "--data", folder}, words...))
-	return p, code, folder
+	dir = filepath.Join(t.TempDir(), "data")
+	p = newTestProgram()
+	p.Serve = func(s BrokerSpec, stop <-chan struct{}) error { return serve(s.Settings.Int("node.id"), s, stop) }
+	code = p.Run(append([]string{"start", "--brokers", "3", "--listen", "localhost:0", "--data", dir}, words...))
+	return p, code, dir
 }
 
-func readyAt(s site) error {
-	return s.ready(started{addresses: s.settings.ListenAddresses(), recovery: "none"})
+func reportReady(s BrokerSpec) error {
+	return s.OnReady(BrokerInfo{Addresses: s.Settings.ListenAddresses(), recovery: "none"})
 }
 
 // TestStartClusterDividesTheProcess: each broker has a folder and a port of its own, and a third of the memory.
@@ -32,10 +33,10 @@ func TestStartClusterDividesTheProcess(t *testing.T) {
 	var lock sync.Mutex
 	seen := make(map[int]*config.Settings)
 	all := make(chan struct{})
-	_, _, folder := clusterTrial(t, func(node int, s site, _ <-chan struct{}) error {
+	_, _, dir := runFakeCluster(t, func(node int, s BrokerSpec, _ <-chan struct{}) error {
 		lock.Lock()
 		defer lock.Unlock()
-		if seen[node] = s.settings; len(seen) == 3 {
+		if seen[node] = s.Settings; len(seen) == 3 {
 			close(all)
 		}
 		if s.cluster.brokers != 3 {
@@ -47,7 +48,7 @@ func TestStartClusterDividesTheProcess(t *testing.T) {
 	for node, s := range seen {
 		got := fmt.Sprintln(s.Folder(), len(s.Voters()), s.Int("default.replication.factor"), s.Listeners()[0].Advertised, s.String("metrics.listen"),
 			s.Long("arena.max.bytes"), s.Long("queued.max.request.bytes"), s.Long("queued.max.response.bytes"))
-		want := fmt.Sprintln(filepath.Join(folder, fmt.Sprint("broker-", node)), 3, 3, fmt.Sprint("host:", 9091+node), fmt.Sprint("localhost:", 9643+node),
+		want := fmt.Sprintln(filepath.Join(dir, fmt.Sprint("broker-", node)), 3, 3, fmt.Sprint("host:", 9091+node), fmt.Sprint("localhost:", 9643+node),
 			(128<<20)/3&^4095, -1, (256<<20)/3&^4095)
 		if got != want {
 			t.Errorf("broker %d has\n%swant\n%s", node, got, want)
@@ -67,15 +68,15 @@ func TestStartClusterGoesOnWithoutOne(t *testing.T) {
 		t.Run(fmt.Sprint(c.failing), func(t *testing.T) {
 			stop := make(chan struct{})
 			ready := filepath.Join(t.TempDir(), "ready")
-			p := newStartTrial()
-			p.stop = func() (<-chan struct{}, func()) { return stop, func() {} }
+			p := newTestProgram()
+			p.NotifyStop = func() (<-chan struct{}, func()) { return stop, func() {} }
 			var others sync.WaitGroup
 			others.Add(3 - c.failing)
-			p.serve = func(s site, stopped <-chan struct{}) error {
-				if s.settings.Int("node.id") <= c.failing {
+			p.Serve = func(s BrokerSpec, stopped <-chan struct{}) error {
+				if s.Settings.Int("node.id") <= c.failing {
 					return errors.New("odd")
 				}
-				err := readyAt(s)
+				err := reportReady(s)
 				others.Done()
 				<-stopped
 				return err
@@ -89,15 +90,15 @@ func TestStartClusterGoesOnWithoutOne(t *testing.T) {
 					close(stop)
 				}()
 			}
-			code := p.guarded(strings.Fields("start --brokers 3 --listen localhost:0 --ready-file " + ready + " --data " + filepath.Join(t.TempDir(), "data")))
-			said := p.talk.String()
+			code := p.Run(strings.Fields("start --brokers 3 --listen localhost:0 --ready-file " + ready + " --data " + filepath.Join(t.TempDir(), "data")))
+			output := p.Err.String()
 			for _, want := range c.want {
-				if !strings.Contains(said, want) {
+				if !strings.Contains(output, want) {
 					t.Errorf("it does not say %q", want)
 				}
 			}
-			if text, _ := os.ReadFile(ready); code != exitFailed || strings.Count(string(text), "\n") != c.ready {
-				t.Errorf("exit %d, ready file %q\n%s", code, text, said)
+			if text, _ := os.ReadFile(ready); code != cli.ExitFailure || strings.Count(string(text), "\n") != c.ready {
+				t.Errorf("exit %d, ready file %q\n%s", code, text, output)
 			}
 		})
 	}

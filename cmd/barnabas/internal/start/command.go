@@ -1,50 +1,51 @@
-package main
+package start
 
 import (
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/mutant"
 )
 
-// startCommand returns the "start" command.
-func startCommand(rt *startRuntime) *command {
-	return &command{
-		name:    "start",
-		short:   "run a broker",
-		usage:   "[flags]",
-		long:    startHelp,
-		prepare: rt.bind(prepareStart),
+// Command returns the "start" command.
+func Command(rt *Runtime) *cli.Command {
+	return &cli.Command{
+		Name:    "start",
+		Short:   "run a broker",
+		Usage:   "[flags]",
+		Long:    startHelp,
+		Prepare: rt.bind(prepareStart),
 	}
 }
 
-// configShowCommand returns the "config show" command.
-func configShowCommand() *command {
-	return &command{
-		name:    "show",
-		short:   "show what a start would run with, and where it comes from",
-		usage:   "[flags]",
-		long:    configShowHelp,
-		prepare: prepareConfigShow,
+// ShowConfigCommand returns the "config show" command.
+func ShowConfigCommand() *cli.Command {
+	return &cli.Command{
+		Name:    "show",
+		Short:   "show what a start would run with, and where it comes from",
+		Usage:   "[flags]",
+		Long:    configShowHelp,
+		Prepare: prepareConfigShow,
 	}
 }
 
-// startRuntime is how the command runs a broker. Tests replace its functions.
-type startRuntime struct {
-	serve func(s site, stop <-chan struct{}) error
-	give  func(mutant.ID)
+// Runtime is how the command runs a broker. Tests replace its functions.
+type Runtime struct {
+	Serve        func(s BrokerSpec, stop <-chan struct{}) error
+	EnableMutant func(mutant.ID)
 }
 
-// newStartRuntime returns the Runtime that runs real brokers.
-func newStartRuntime() *startRuntime {
-	return &startRuntime{serve: serveWithThreads, give: mutant.Switch}
+// NewRuntime returns the Runtime that runs real brokers.
+func NewRuntime() *Runtime {
+	return &Runtime{Serve: serveWithThreads, EnableMutant: mutant.Switch}
 }
 
 // launcher is a program that can start brokers.
 type launcher struct {
-	*program
-	*startRuntime
+	*cli.Program
+	*Runtime
 }
 
-func (rt *startRuntime) bind(prepare func(*launcher, *pflag.FlagSet) func() int) prepareFunc {
-	return func(p *program, flags *pflag.FlagSet) func() int { return prepare(&launcher{p, rt}, flags) }
+func (rt *Runtime) bind(prepare func(*launcher, *pflag.FlagSet) func() int) cli.PrepareFunc {
+	return func(p *cli.Program, flags *pflag.FlagSet) func() int { return prepare(&launcher{p, rt}, flags) }
 }

@@ -1,14 +1,15 @@
-package main
+package start
 
 import (
 	"fmt"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
 	"barnabas/net/textfile"
 )
 
-// withPassword adds the password that stands in the file of admin.password.file.
-func withPassword(pairs []config.Pair) ([]config.Pair, error) {
+// withAdminPasswordFile adds the password that stands in the file of admin.password.file.
+func withAdminPasswordFile(pairs []config.Pair) ([]config.Pair, error) {
 	var of config.Pair
 	isGiven := false
 	for _, p := range pairs {
@@ -23,7 +24,7 @@ func withPassword(pairs []config.Pair) ([]config.Pair, error) {
 		return pairs, nil
 	}
 	if isGiven {
-		return nil, usagef("admin.password.file (%v) and admin.password: take one of them", of.Origin)
+		return nil, cli.Usagef("admin.password.file (%v) and admin.password: take one of them", of.Origin)
 	}
 	password, err := textfile.FirstLine(of.Value)
 	if err != nil {

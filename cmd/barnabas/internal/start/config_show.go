@@ -1,4 +1,4 @@
-package main
+package start
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
 )
 
@@ -16,30 +17,30 @@ Settings that a start would refuse are refused here too, so that it checks a fil
 Exit codes: 0 done, 1 the file could not be read, 2 wrong usage or a setting that would be refused.
 `
 
-func prepareConfigShow(p *program, flags *pflag.FlagSet) func() int {
+func prepareConfigShow(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f startFlags
-	f.declareSettings(flags)
+	f.registerConfigFlags(flags)
 	origin := flags.Bool("origin", false, "say where each value comes from")
 	given := flags.Bool("given", false, "only what is not a default")
 	output := flags.String("output", "table", "table or json")
 	return func() int {
 		const path = "barnabas config show"
-		if err := oneOf("output", *output, "table", "json"); err != nil {
-			return p.misused(path, err)
+		if err := cli.OneOf("output", *output, "table", "json"); err != nil {
+			return p.FailUsage(path, err)
 		}
-		settings, warnings, code := p.settings(path, f)
+		settings, warnings, code := loadConfig(p, path, f)
 		if settings == nil {
 			return code
 		}
 		for _, w := range warnings {
-			p.say("warning: %s", w)
+			p.Logf("warning: %s", w)
 		}
 		settings = settings.AmongVoters(len(settings.Voters()))
-		return p.print(showConfig(settings.All(), *origin, *given, *output == "json"))
+		return p.Print(formatConfig(settings.All(), *origin, *given, *output == "json"))
 	}
 }
 
-func showConfig(all []config.Setting, origin, given, asJSON bool) string {
+func formatConfig(all []config.Setting, origin, given, asJSON bool) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	row := func(words ...string) {
@@ -55,7 +56,7 @@ func showConfig(all []config.Setting, origin, given, asJSON bool) string {
 		switch {
 		case given && s.Origin.Source == config.FromTable:
 		case asJSON:
-			writeJSON(&b, struct {
+			cli.WriteJSON(&b, struct {
 				Setting string `json:"setting"`
 				Value   string `json:"value"`
 				Origin  string `json:"origin"`

@@ -1,4 +1,4 @@
-package main
+package start
 
 import (
 	"encoding/binary"
@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf16"
+
+	"barnabas/cmd/barnabas/internal/cli"
 )
 
 // TestSettingsFilesOfOthers reads files as people have them: with names of vendors, and saved by editors of Windows.
@@ -21,16 +23,16 @@ func TestSettingsFilesOfOthers(t *testing.T) {
 		if err := os.WriteFile(path, []byte(file), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		p := newStartTrial()
-		code := p.guarded([]string{"config", "show", "--given", "--output", "json", "--config", path})
-		if want := `{"setting":"num.partitions","value":"3","origin":"` + path + ` line 1"}` + "\n"; code != 0 || p.out.String() != want {
-			t.Errorf("%s: exit %d, %s", name, code, p.out.String())
+		p := newTestProgram()
+		code := p.Run([]string{"config", "show", "--given", "--output", "json", "--config", path})
+		if want := `{"setting":"num.partitions","value":"3","origin":"` + path + ` line 1"}` + "\n"; code != 0 || p.Out.String() != want {
+			t.Errorf("%s: exit %d, %s", name, code, p.Out.String())
 		}
 		want := "warning: unknown settings in " + path + " that have no effect: confluent.support.metrics.enable, my.reporter.interval\n"
-		if got := p.talk.String(); got != want {
+		if got := p.Err.String(); got != want {
 			t.Errorf("%s: said %s", name, got)
 		}
-		if code := p.guarded(strings.Fields("config show --set my.reporter.interval=5 --config " + path)); code != exitUsage {
+		if code := p.Run(strings.Fields("config show --set my.reporter.interval=5 --config " + path)); code != cli.ExitUsage {
 			t.Errorf("%s: exit %d with an unknown name on the command line", name, code)
 		}
 	}

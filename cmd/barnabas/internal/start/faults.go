@@ -1,8 +1,9 @@
-package main
+package start
 
 import (
 	"fmt"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/faults"
 	"barnabas/core/config"
 	"barnabas/net/fault"
@@ -11,33 +12,33 @@ import (
 // faultsOpenPort is where --faults=open takes them: a container has to say which ports it opens.
 const faultsOpenPort = "9099"
 
-// findFaults turns what the flag says into an address.
-func (f *startFlags) findFaults() error {
-	switch f.faults {
+// resolveFaultsAddress turns what the flag says into an address.
+func (f *startFlags) resolveFaultsAddress() error {
+	switch f.faultsAddress {
 	case "":
 		return nil
 	case "loopback":
-		f.faults = faults.Loopback
+		f.faultsAddress = faults.Loopback
 	case "open":
-		f.faults = ":" + faultsOpenPort
+		f.faultsAddress = ":" + faultsOpenPort
 	}
-	if err := config.CheckAddress(f.faults); err != nil {
-		return usagef("--faults: %v", err)
+	if err := config.CheckAddress(f.faultsAddress); err != nil {
+		return cli.Usagef("--faults: %v", err)
 	}
 	return nil
 }
 
-// takeFaults begins to take faults, if they are asked for.
-func (p *launcher) takeFaults(f startFlags, log *logbook) (*fault.Set, *faults.Control, error) {
-	if f.faults == "" {
+// startFaultServer begins to take faults, if they are asked for.
+func (p *launcher) startFaultServer(f startFlags, log *logger) (*fault.Set, *faults.Control, error) {
+	if f.faultsAddress == "" {
 		return nil, nil, nil
 	}
-	folder, err := faults.Folder(p.environ)
+	dir, err := faults.Folder(p.Environ)
 	if err != nil {
 		return nil, nil, fmt.Errorf("--faults: %w", err)
 	}
 	set := &fault.Set{World: &fault.Machines{}}
-	control, err := faults.Start(folder, f.faults, set)
+	control, err := faults.Start(dir, f.faultsAddress, set)
 	if err != nil {
 		return nil, nil, fmt.Errorf("--faults: %w", err)
 	}
@@ -45,8 +46,8 @@ func (p *launcher) takeFaults(f startFlags, log *logbook) (*fault.Set, *faults.C
 	return set, control, nil
 }
 
-// machineOf returns what a broker runs on that fails on command, or nil.
-func machineOf(faults *fault.Set, settings *config.Settings) *fault.Machine {
+// FaultMachine returns what a broker runs on that fails on command, or nil.
+func FaultMachine(faults *fault.Set, settings *config.Settings) *fault.Machine {
 	if faults == nil {
 		return nil
 	}

@@ -1,18 +1,22 @@
-package main
+package start
 
-import "barnabas/core/mutant"
+import (
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/cli/clitest"
+	"barnabas/core/mutant"
+)
 
-// startTrial runs "start" and "config show" with a fake broker.
-type startTrial struct {
-	*harness
-	startRuntime
-	given mutant.ID
+// testProgram runs "start" and "config show" with a fake broker.
+type testProgram struct {
+	*clitest.Harness
+	Runtime
+	enabledMutant mutant.ID
 }
 
-func newStartTrial() *startTrial {
-	p := &startTrial{}
-	p.serve = func(site, <-chan struct{}) error { return nil }
-	p.give = func(id mutant.ID) { p.given = id }
-	p.harness = newHarness(startCommand(&p.startRuntime), &command{name: "config", below: []*command{configShowCommand()}})
+func newTestProgram() *testProgram {
+	p := &testProgram{}
+	p.Serve = func(BrokerSpec, <-chan struct{}) error { return nil }
+	p.EnableMutant = func(id mutant.ID) { p.enabledMutant = id }
+	p.Harness = clitest.New(Command(&p.Runtime), &cli.Command{Name: "config", Subcommands: []*cli.Command{ShowConfigCommand()}})
 	return p
 }

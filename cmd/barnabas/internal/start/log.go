@@ -1,4 +1,4 @@
-package main
+package start
 
 import (
 	"context"
@@ -7,86 +7,87 @@ import (
 	"slices"
 	"strings"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
 )
 
-// logbook is a running broker's talk: a line a change of state.
+// logger is a running broker's talk: a line a change of state.
 //
 // In JSON every line has its time. In text, what happens while the broker recovers, runs and stops stands behind the time. The report of
 // the start keeps its form and has the time in a line of its own, and "stopped" stays alone: programs wait for "ready in" and the like at
 // the beginning of a line.
-type logbook struct {
-	p     *program
+type logger struct {
+	p     *cli.Program
 	json  *slog.Logger // nil: text for people
 	ready bool         // the report of the start was written
 }
 
-func (p *program) logbook(settings *config.Settings) *logbook {
-	b := &logbook{p: p}
+func newLogger(p *cli.Program, settings *config.Settings) *logger {
+	b := &logger{p: p}
 	if settings.String("logging.format") == "json" {
-		b.json = slog.New(slog.NewJSONHandler(p.stderr, nil))
+		b.json = slog.New(slog.NewJSONHandler(p.Stderr, nil))
 	}
 	return b
 }
 
-// say notes what the start or the end has to say.
-func (b *logbook) say(line string) { b.note(slog.LevelInfo, "", line) }
+// info notes what the start or the end has to say.
+func (b *logger) info(line string) { b.write(slog.LevelInfo, "", line) }
 
 // warn notes what its operator should know.
-func (b *logbook) warn(line string) { b.note(slog.LevelWarn, "warning: ", line) }
+func (b *logger) warn(line string) { b.write(slog.LevelWarn, "warning: ", line) }
 
-// happened notes a change of state, with its time. The line may contain text from clients.
-func (b *logbook) happened(line string) { b.note(slog.LevelInfo, b.time(), escapeControls(line)) }
+// event notes a change of state, with its time. The line may contain text from clients.
+func (b *logger) event(line string) { b.write(slog.LevelInfo, b.timestamp(), cli.EscapeControls(line)) }
 
-func (b *logbook) note(level slog.Level, before, line string) {
+func (b *logger) write(level slog.Level, prefix, line string) {
 	if b.json != nil {
 		b.json.Log(context.Background(), level, line)
 		return
 	}
-	b.p.say("%s%s", before, line)
+	b.p.Logf("%s%s", prefix, line)
 }
 
-// time is what stands before a line of text.
-func (b *logbook) time() string {
-	if b.p.now == nil {
+// timestamp is what stands before a line of text.
+func (b *logger) timestamp() string {
+	if b.p.Now == nil {
 		return ""
 	}
-	return b.p.now().Format(logTime) + " "
+	return b.p.Now().Format(logTimeFormat) + " "
 }
 
-// logTime has milliseconds and the zone, so that lines can be compared with those of other programs.
-const logTime = "2006-01-02T15:04:05.000Z07:00"
+// logTimeFormat has milliseconds and the zone, so that lines can be compared with those of other programs.
+const logTimeFormat = "2006-01-02T15:04:05.000Z07:00"
 
-// fields notes a change of state with a number of facts.
-func (b *logbook) fields(line string, facts [][2]string) {
+// infoWithFields notes a change of state with a number of facts.
+func (b *logger) infoWithFields(line string, fields [][2]string) {
 	if b.json == nil {
-		for _, fact := range facts {
-			b.p.say("  %-12s %s", fact[0], fact[1])
+		for _, field := range fields {
+			b.p.Logf("  %-12s %s", field[0], field[1])
 		}
-		if b.p.now != nil {
-			b.p.say("  %-12s %s", "time", b.p.now().Format(logTime))
+		if b.p.Now != nil {
+			b.p.Logf("  %-12s %s", "time", b.p.Now().Format(logTimeFormat))
 		}
-		b.p.say("%s", line)
+		b.p.Logf("%s", line)
 		return
 	}
 	var all []any
-	for _, fact := range facts {
-		all = append(all, fact[0], fact[1])
+	for _, field := range fields {
+		all = append(all, field[0], field[1])
 	}
 	b.json.Info(line, all...)
 }
 
-// failed notes why the broker ends.
-func (b *logbook) failed(path string, err error) int {
+// fail notes why the broker ends.
+func (b *logger) fail(path string, err error) int {
 	switch {
 	case b.json == nil && b.ready:
-		b.p.say("%s%s: %v", b.time(), path, err)
-		return exitFailed
+		b.p.Logf("%s%s: %v", b.timestamp(), path, err)
+		return cli.ExitFailure
 	case b.json == nil: // it is the error of a command, as others have it
-		return b.p.failed(path, err)
+		return b.p.Fail(path, err)
 	}
 	b.json.Error(path + ": " + err.Error())
-	return exitFailed
+	return cli.ExitFailure
 }
 
 // isLoopback says whether only this machine reaches the address.
@@ -99,20 +100,20 @@ func isLoopback(address string) bool {
 	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// warnOfOpenDoors names the addresses that others reach too: nobody is asked who he is there.
-func (b *logbook) warnOfOpenDoors(s started) {
-	for _, address := range s.addresses {
-		if !isLoopback(address) && !slices.Contains(s.closed, address) {
+// warnUnauthenticated names the addresses that others reach too: nobody is asked who he is there.
+func (b *logger) warnUnauthenticated(s BrokerInfo) {
+	for _, address := range s.Addresses {
+		if !isLoopback(address) && !slices.Contains(s.authenticated, address) {
 			b.warn(address + " is open to other machines, and nobody is authenticated: who reaches it can read, write and delete everything; " +
 				"barnabas start --tls asks clients who they are; or keep strangers out with a firewall, or listen on localhost")
 		}
 	}
-	for _, address := range s.meeting {
-		if !isLoopback(address) && !slices.Contains(s.closed, address) {
+	for _, address := range s.controllerAddresses {
+		if !isLoopback(address) && !slices.Contains(s.authenticated, address) {
 			b.warn(address + " is open to other machines, for the nodes of this cluster, and nobody is authenticated: have it speak TLS with ssl.client.auth=required, or keep strangers out with a firewall")
 		}
 	}
-	if s.metrics != "" && !isLoopback(s.metrics) && !strings.HasPrefix(s.metricsURL, "https:") {
-		b.warn("metrics at " + s.metrics + " are open to other machines without authentication: they show names of topics")
+	if s.MetricsAddress != "" && !isLoopback(s.MetricsAddress) && !strings.HasPrefix(s.metricsURL, "https:") {
+		b.warn("metrics at " + s.MetricsAddress + " are open to other machines without authentication: they show names of topics")
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package start
 
 import (
 	"strings"
@@ -33,13 +33,13 @@ func TestAnOpenBrokerIsWarnedOf(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, s := newStartTrial(), site{settings: settings}
+		p, s := newTestProgram(), BrokerSpec{Settings: settings}
 		addresses := []string{c.address}
-		p.logbook(settings).warnOfOpenDoors(started{addresses: addresses, closed: s.closed(settings.Listeners(), addresses)})
-		said := p.talk.String()
-		isWarned := strings.HasPrefix(said, "warning: "+c.address) && strings.Contains(said, "nobody is authenticated") && strings.Contains(said, "barnabas start --tls")
-		if isWarned != c.warned || !c.warned && said != "" {
-			t.Errorf("%s at %s %v: %q", c.listener, c.address, c.more, said)
+		newLogger(&p.Program, settings).warnUnauthenticated(BrokerInfo{Addresses: addresses, authenticated: s.authenticatedAddresses(settings.Listeners(), addresses)})
+		output := p.Err.String()
+		isWarned := strings.HasPrefix(output, "warning: "+c.address) && strings.Contains(output, "nobody is authenticated") && strings.Contains(output, "barnabas start --tls")
+		if isWarned != c.warned || !c.warned && output != "" {
+			t.Errorf("%s at %s %v: %q", c.listener, c.address, c.more, output)
 		}
 	}
 }

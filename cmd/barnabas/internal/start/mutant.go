@@ -1,31 +1,32 @@
-package main
+package start
 
 import (
 	"strings"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/mutant"
 )
 
-// mutantVariable is the variable of the environment that gives a broker a bug of the museum, in a build with mutants. It
+// mutantEnv is the variable of the environment that gives a broker a bug of the museum, in a build with mutants. It
 // is there for tests that show that they would notice.
-const mutantVariable = "MUSEUM_MUTANT"
+const mutantEnv = "MUSEUM_MUTANT"
 
-// mutate gives the broker the bug that the environment asks for.
-func (p *launcher) mutate() error {
-	if !p.mutants {
+// enableMutantFromEnv gives the broker the bug that the environment asks for.
+func (p *launcher) enableMutantFromEnv() error {
+	if !p.HasMutants {
 		return nil
 	}
-	for _, variable := range p.environ {
-		name, found := strings.CutPrefix(variable, mutantVariable+"=")
+	for _, variable := range p.Environ {
+		name, found := strings.CutPrefix(variable, mutantEnv+"=")
 		if !found || name == "" {
 			continue
 		}
 		entry, found := mutant.Find(name)
 		if !found {
-			return usagef("%s: there is no mutant %q; barnabas sim mutants lists them", mutantVariable, name)
+			return cli.Usagef("%s: there is no mutant %q; barnabas sim mutants lists them", mutantEnv, name)
 		}
-		p.give(entry.ID)
-		p.say("warning: this broker has the bug %s", entry.Name)
+		p.EnableMutant(entry.ID)
+		p.Logf("warning: this broker has the bug %s", entry.Name)
 	}
 	return nil
 }

@@ -1,9 +1,10 @@
-package main
+package start
 
 import (
 	"strings"
 	"testing"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/mutant"
 )
 
@@ -16,17 +17,17 @@ func TestStartWithAMutant(t *testing.T) {
 		code    int
 		said    string
 	}{
-		{"ack-before-sync", true, mutant.AckBeforeSync, exitDone, "warning: this broker has the bug ack-before-sync\n"},
-		{"ack-before-sync", false, mutant.None, exitDone, ""},
-		{"", true, mutant.None, exitDone, ""},
-		{"no-such-bug", true, mutant.None, exitUsage, `there is no mutant "no-such-bug"`},
+		{"ack-before-sync", true, mutant.AckBeforeSync, cli.ExitOK, "warning: this broker has the bug ack-before-sync\n"},
+		{"ack-before-sync", false, mutant.None, cli.ExitOK, ""},
+		{"", true, mutant.None, cli.ExitOK, ""},
+		{"no-such-bug", true, mutant.None, cli.ExitUsage, `there is no mutant "no-such-bug"`},
 	} {
-		p := newStartTrial()
-		p.mutants, p.environ = c.mutants, []string{mutantVariable + "=" + c.value}
-		code := p.guarded([]string{"start"})
-		talk := p.talk.String()
-		if code != c.code || p.given != c.given || !strings.Contains(talk, c.said) || c.said == "" && strings.Contains(talk, "bug") {
-			t.Errorf("%+v: exit %d, mutant %d\n%s", c, code, p.given, talk)
+		p := newTestProgram()
+		p.HasMutants, p.Environ = c.mutants, []string{mutantEnv + "=" + c.value}
+		code := p.Run([]string{"start"})
+		stderr := p.Err.String()
+		if code != c.code || p.enabledMutant != c.given || !strings.Contains(stderr, c.said) || c.said == "" && strings.Contains(stderr, "bug") {
+			t.Errorf("%+v: exit %d, mutant %d\n%s", c, code, p.enabledMutant, stderr)
 		}
 	}
 }

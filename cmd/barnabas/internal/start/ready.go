@@ -1,4 +1,4 @@
-package main
+package start
 
 import (
 	"errors"
@@ -12,8 +12,8 @@ import (
 	"barnabas/core/config"
 )
 
-// announce says what runs, then writes the ready file and tells systemd.
-func (p *launcher) announce(log *logbook, all []started, settings *config.Settings, ready string, took time.Duration) error {
+// announceReady says what runs, then writes the ready file and tells systemd.
+func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config.Settings, readyFile string, took time.Duration) error {
 	s := all[0] // what holds for the disk and its promises holds for all
 	durability := s.durability
 	if !s.disk.Durable {
@@ -21,49 +21,49 @@ func (p *launcher) announce(log *logbook, all []started, settings *config.Settin
 	}
 	var addresses, metrics, recoveries []string
 	for _, s := range all {
-		addresses = append(addresses, s.addresses...)
-		if len(s.addresses) == 0 { // it is a controller only
-			addresses = append(addresses, s.meeting...)
+		addresses = append(addresses, s.Addresses...)
+		if len(s.Addresses) == 0 { // it is a controller only
+			addresses = append(addresses, s.controllerAddresses...)
 		}
-		if s.metrics != "" {
+		if s.MetricsAddress != "" {
 			metrics = append(metrics, s.metricsURL)
 		}
 		if !slices.Contains(recoveries, s.recovery) {
 			recoveries = append(recoveries, s.recovery)
 		}
-		log.warnOfOpenDoors(s)
+		log.warnUnauthenticated(s)
 	}
-	facts := [][2]string{
+	fields := [][2]string{
 		{"listeners", strings.Join(addresses, ", ")},
-		{"data", absolute(settings.Folder())},
+		{"data", AbsPath(settings.Folder())},
 		{"file system", s.disk.FileSystem},
 		{"disk", s.disk.Backend + ", " + s.disk.Write},
 		{"durability", durability},
 		{"recovery", strings.Join(recoveries, "; ")},
 	}
 	if len(metrics) > 0 {
-		facts = append(facts, [2]string{"metrics", strings.Join(metrics, ", ")})
+		fields = append(fields, [2]string{"metrics", strings.Join(metrics, ", ")})
 	}
-	log.fields(fmt.Sprintf("ready in %v", took.Round(100*time.Microsecond)), facts)
+	log.infoWithFields(fmt.Sprintf("ready in %v", took.Round(100*time.Microsecond)), fields)
 	log.ready = true
-	if ready != "" {
-		if err := writeReady(ready, addresses); err != nil {
+	if readyFile != "" {
+		if err := writeReadyFile(readyFile, addresses); err != nil {
 			return err
 		}
 	}
-	return notifyReady(p.environ)
+	return notifySystemd(p.Environ)
 }
 
-// absolute returns the folder's path from the root on, by which others than this process find it.
-func absolute(folder string) string {
-	if path, err := filepath.Abs(folder); err == nil {
+// AbsPath returns the folder's path from the root on, by which others than this process find it.
+func AbsPath(dir string) string {
+	if path, err := filepath.Abs(dir); err == nil {
 		return path
 	}
-	return folder
+	return dir
 }
 
-// removeReady takes away what an earlier start left, which would say that this one is ready.
-func removeReady(path string) error {
+// removeReadyFile takes away what an earlier start left, which would say that this one is ready.
+func removeReadyFile(path string) error {
 	info, err := os.Lstat(path)
 	if path == "" || errors.Is(err, os.ErrNotExist) {
 		return nil
@@ -77,8 +77,8 @@ func removeReady(path string) error {
 	return nil
 }
 
-// writeReady makes the file appear whole.
-func writeReady(path string, addresses []string) error {
+// writeReadyFile makes the file appear whole.
+func writeReadyFile(path string, addresses []string) error {
 	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
 	if err != nil {
 		return fmt.Errorf("could not write the ready file: %w", err)

@@ -1,4 +1,4 @@
-package main
+package start
 
 import (
 	"fmt"
@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// notifyReady tells systemd, if it started this process and waits for that (Type=notify), that the broker takes records.
-func notifyReady(environ []string) error {
+// notifySystemd tells systemd, if it started this process and waits for that (Type=notify), that the broker takes records.
+func notifySystemd(environ []string) error {
 	for _, variable := range environ {
 		path, found := strings.CutPrefix(variable, "NOTIFY_SOCKET=")
 		if !found || path == "" {

@@ -1,10 +1,12 @@
-package main
+package start
 
 import (
 	"net"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"barnabas/cmd/barnabas/internal/cli"
 )
 
 func TestSystemdIsToldThatTheBrokerIsReady(t *testing.T) {
@@ -14,24 +16,28 @@ func TestSystemdIsToldThatTheBrokerIsReady(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer socket.Close()
-	p := newStartTrial()
-	p.environ = []string{"NOTIFY_SOCKET=" + path}
-	p.serve = func(s site, _ <-chan struct{}) error { return s.ready(started{addresses: []string{"localhost:1"}}) }
-	if code := p.guarded([]string{"start"}); code != exitDone {
-		t.Fatalf("exit %d: %s", code, p.talk.String())
+	p := newTestProgram()
+	p.Environ = []string{"NOTIFY_SOCKET=" + path}
+	p.Serve = func(s BrokerSpec, _ <-chan struct{}) error {
+		return s.OnReady(BrokerInfo{Addresses: []string{"localhost:1"}})
 	}
-	told := make([]byte, 100)
-	n, err := socket.Read(told)
-	if got := string(told[:n]); err != nil || got != "READY=1" {
+	if code := p.Run([]string{"start"}); code != cli.ExitOK {
+		t.Fatalf("exit %d: %s", code, p.Err.String())
+	}
+	reported := make([]byte, 100)
+	n, err := socket.Read(reported)
+	if got := string(reported[:n]); err != nil || got != "READY=1" {
 		t.Errorf("systemd is told %q, %v", got, err)
 	}
 }
 
 func TestABrokerThatCannotTellSystemdSaysSo(t *testing.T) {
-	p := newStartTrial()
-	p.environ = []string{"NOTIFY_SOCKET=" + filepath.Join(t.TempDir(), "nobody")}
-	p.serve = func(s site, _ <-chan struct{}) error { return s.ready(started{addresses: []string{"localhost:1"}}) }
-	if code := p.guarded([]string{"start"}); code != exitFailed || !strings.Contains(p.talk.last(), "could not tell systemd") {
-		t.Errorf("exit %d: %s", code, p.talk.String())
+	p := newTestProgram()
+	p.Environ = []string{"NOTIFY_SOCKET=" + filepath.Join(t.TempDir(), "nobody")}
+	p.Serve = func(s BrokerSpec, _ <-chan struct{}) error {
+		return s.OnReady(BrokerInfo{Addresses: []string{"localhost:1"}})
+	}
+	if code := p.Run([]string{"start"}); code != cli.ExitFailure || !strings.Contains(p.Err.LastLine(), "could not tell systemd") {
+		t.Errorf("exit %d: %s", code, p.Err.String())
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package start
 
 import (
 	"crypto/rand"
@@ -18,18 +18,18 @@ import (
 	"barnabas/net/textfile"
 )
 
-// door keeps strangers from metrics where other machines reach them, if the broker has a listener with TLS. Nil: everybody may come in.
-func (s *site) door(address string) (*monitor.Door, error) {
-	all := s.settings.Listeners()
+// metricsAuth keeps strangers from metrics where other machines reach them, if the broker has a listener with TLS. Nil: everybody may come in.
+func (s *BrokerSpec) metricsAuth(address string) (*monitor.Door, error) {
+	all := s.Settings.Listeners()
 	i := slices.IndexFunc(all, func(l config.Listener) bool { return l.Protocol.HasTLS() })
 	if i < 0 || isLoopback(address) {
 		return nil, nil
 	}
-	keeper, err := secure.New(server.TLSOf(func() *config.Settings { return s.settings }, all[i]), true)
+	keeper, err := secure.New(server.TLSOf(func() *config.Settings { return s.Settings }, all[i]), true)
 	if err != nil {
 		return nil, fmt.Errorf("listener %s speaks TLS: %w", all[i].Name, err)
 	}
-	token, err := s.token()
+	token, err := s.metricsToken()
 	if err != nil {
 		return nil, fmt.Errorf("the token for metrics: %w", err)
 	}
@@ -40,12 +40,12 @@ func (s *site) door(address string) (*monitor.Door, error) {
 	}}}, nil
 }
 
-// token reads the secret that Prometheus has to send, or makes one up if the settings name no file.
-func (s *site) token() (string, error) {
-	path := s.settings.String("metrics.token.file")
+// metricsToken reads the secret that Prometheus has to send, or makes one up if the settings name no file.
+func (s *BrokerSpec) metricsToken() (string, error) {
+	path := s.Settings.String("metrics.token.file")
 	isOurs := path == ""
 	if isOurs {
-		path = filepath.Join(s.settings.Folder(), "metrics-token")
+		path = filepath.Join(s.Settings.Folder(), "metrics-token")
 	}
 	token, err := textfile.FirstLine(path)
 	if isOurs && errors.Is(err, os.ErrNotExist) {

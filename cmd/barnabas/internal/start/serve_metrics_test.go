@@ -1,4 +1,4 @@
-package main
+package start
 
 import (
 	"os"
@@ -13,8 +13,8 @@ import (
 
 // TestWhereMetricsHaveADoor: where other machines reach them, if the broker keeps strangers out elsewhere too.
 func TestWhereMetricsHaveADoor(t *testing.T) {
-	folder := filepath.Join(t.TempDir(), "data")
-	trial := secure.TrialIn(folder)
+	dir := filepath.Join(t.TempDir(), "data")
+	trial := secure.TrialIn(dir)
 	if _, err := trial.Ensure([]string{"localhost"}, time.Now()); err != nil {
 		t.Fatal(err)
 	}
@@ -25,24 +25,24 @@ func TestWhereMetricsHaveADoor(t *testing.T) {
 		{"SSL://localhost:0", "0.0.0.0:9644", true}, {"SSL://localhost:0", "localhost:9644", false}, {"PLAINTEXT://localhost:0", "0.0.0.0:9644", false},
 	} {
 		settings, _, err := config.Parse([]config.Pair{
-			{Name: "listeners", Value: c.listener}, {Name: "log.dirs", Value: folder}, {Name: "ssl.keystore.location", Value: trial.Keys},
+			{Name: "listeners", Value: c.listener}, {Name: "log.dirs", Value: dir}, {Name: "ssl.keystore.location", Value: trial.Keys},
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := site{settings: settings}
-		door, err := s.door(c.address)
+		s := BrokerSpec{Settings: settings}
+		door, err := s.metricsAuth(c.address)
 		if err != nil || (door != nil) != c.closed {
 			t.Errorf("%s, metrics at %s: %v, %v", c.listener, c.address, door, err)
 		}
 		if door == nil {
 			continue
 		}
-		kept, err := os.ReadFile(filepath.Join(folder, "metrics-token"))
+		kept, err := os.ReadFile(filepath.Join(dir, "metrics-token"))
 		if err != nil || strings.TrimSpace(string(kept)) != door.Token || len(door.Token) < 20 {
 			t.Errorf("the token is %q, and the file has %q, %v", door.Token, kept, err)
 		}
-		if again, err := s.door(c.address); err != nil || again.Token != door.Token {
+		if again, err := s.metricsAuth(c.address); err != nil || again.Token != door.Token {
 			t.Errorf("the next start has another token: %v", err)
 		}
 	}

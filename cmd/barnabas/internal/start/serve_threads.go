@@ -1,28 +1,28 @@
-package main
+package start
 
 import (
 	"os"
 	"runtime"
 )
 
-// threadsLeast is how many threads of a broker may run Go code at once, also on fewer cores. A thread that waits for the disk keeps its place
+// minThreads is how many threads of a broker may run Go code at once, also on fewer cores. A thread that waits for the disk keeps its place
 // until Go's runtime notices. With as many places as cores, a few writes take all of them, and the loop waits while the cores are idle.
-const threadsLeast = 8
+const minThreads = 8
 
 // serveWithThreads is serve in a process that does nothing else.
-func serveWithThreads(s site, stop <-chan struct{}) error {
+func serveWithThreads(s BrokerSpec, stop <-chan struct{}) error {
 	now := runtime.GOMAXPROCS(0)
-	if n := threads(os.Getenv("GOMAXPROCS"), now, runtime.NumCPU()); n != now {
+	if n := threadCount(os.Getenv("GOMAXPROCS"), now, runtime.NumCPU()); n != now {
 		runtime.GOMAXPROCS(n)
 	}
-	return serve(s, stop)
+	return Serve(s, stop)
 }
 
-// threads returns how many threads may run Go code at once. What the operator has set stays. So does a number below that of the cores:
+// threadCount returns how many threads may run Go code at once. What the operator has set stays. So does a number below that of the cores:
 // it comes from a container's quota, which more threads would use up in bursts.
-func threads(set string, now, cores int) int {
+func threadCount(set string, now, cores int) int {
 	if set != "" || now < cores {
 		return now
 	}
-	return max(now, threadsLeast)
+	return max(now, minThreads)
 }

@@ -1,4 +1,4 @@
-package main
+package start
 
 import "testing"
 
@@ -13,7 +13,7 @@ func TestABrokerHasMoreThreadsThanFewCores(t *testing.T) {
 		{"the operator's number", "2", 2, 2, 2},
 		{"a container's quota", "", 2, 32, 2},
 	} {
-		if got := threads(c.set, c.now, c.cores); got != c.want {
+		if got := threadCount(c.set, c.now, c.cores); got != c.want {
 			t.Errorf("%s: %d threads, want %d", c.why, got, c.want)
 		}
 	}

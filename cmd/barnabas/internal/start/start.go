@@ -1,4 +1,4 @@
-package main
+package start
 
 import (
 	"os/signal"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
 	"barnabas/net/fault"
 )
@@ -27,117 +28,117 @@ Exit codes: 0 after SIGINT or SIGTERM, 1 could not start or go on, 2 wrong usage
 
 // startFlags are what barnabas start is given.
 type startFlags struct {
-	listen []string
-	data   string
-	ready  string
-	config string
-	set    []string
+	listen     []string
+	dataDir    string
+	readyFile  string
+	configFile string
+	set        []string
 
-	brokers int
-	faults  string // the address where they are taken; "": nowhere
+	brokers       int
+	faultsAddress string // the address where they are taken; "": nowhere
 
-	metrics, logFormat string
+	metricsAddress, logFormat string
 
-	tls  bool
-	acls bool
-	made *string // the administrator's password, if --tls makes one up
+	tls               bool
+	acls              bool
+	generatedPassword *string // the administrator's password, if --tls makes one up
 }
 
 func prepareStart(p *launcher, flags *pflag.FlagSet) func() int {
 	var f startFlags
-	f.declareSettings(flags)
-	flags.StringVar(&f.ready, "ready-file", "",
+	f.registerConfigFlags(flags)
+	flags.StringVar(&f.readyFile, "ready-file", "",
 		"`file` to write when the broker takes records: one HOST:PORT a line; what stands there at the start is removed")
 	flags.IntVar(&f.brokers, "brokers", 1, "how many `brokers` to run in this process, as one cluster")
-	flags.StringVar(&f.faults, "faults", "",
+	flags.StringVar(&f.faultsAddress, "faults", "",
 		"fail on command (barnabas fault), for tests of clients; commands come from this machine, or with =open from every interface (port "+
 			faultsOpenPort+"), or to =`HOST:PORT`")
 	flags.Lookup("faults").NoOptDefVal = "loopback"
 	return func() int {
-		if err := f.findFaults(); err != nil {
-			return p.misused(startPath, err)
+		if err := f.resolveFaultsAddress(); err != nil {
+			return p.FailUsage(startPath, err)
 		}
 		if f.brokers != 1 {
 			return p.startCluster(f)
 		}
-		return p.start(f)
+		return p.startBroker(f)
 	}
 }
 
-// declareSettings declares the flags that give settings.
-func (f *startFlags) declareSettings(flags *pflag.FlagSet) {
+// registerConfigFlags declares the flags that give settings.
+func (f *startFlags) registerConfigFlags(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&f.listen, "listen", nil,
 		"`HOST:PORT` to take connections at, may be repeated; port 0 takes a free one (default localhost:9092)")
-	f.made = new(string)
+	f.generatedPassword = new(string)
 	flags.BoolVar(&f.tls, "tls", false,
 		"encrypt what is said, and ask clients who they are; without ssl.keystore.location, with a certificate of its own making, for trying things out")
 	flags.BoolVar(&f.acls, "acls", false, "with --tls: enforce ACLs, with admin as the super user; otherwise every user may do everything")
-	flags.StringVar(&f.data, "data", "", "the data `folder` (default "+config.DefaultFolder+" in the current folder)")
-	flags.StringVar(&f.metrics, "metrics-listen", "", "`HOST:PORT` for /metrics, /livez and /readyz over HTTP (default: nowhere)")
+	flags.StringVar(&f.dataDir, "data", "", "the data `folder` (default "+config.DefaultFolder+" in the current folder)")
+	flags.StringVar(&f.metricsAddress, "metrics-listen", "", "`HOST:PORT` for /metrics, /livez and /readyz over HTTP (default: nowhere)")
 	flags.StringVar(&f.logFormat, "log-format", "", "`FORMAT` of what is written to stderr: text or json (default text)")
-	flags.StringVar(&f.config, "config", "", "properties `file` of settings")
+	flags.StringVar(&f.configFile, "config", "", "properties `file` of settings")
 	flags.StringArrayVar(&f.set, "set", nil, "a setting as `key=value`, may be repeated")
 }
 
 const startPath = "barnabas start"
 
-func (p *launcher) start(f startFlags) int {
-	begun := time.Now()
-	settings, warnings, code := p.settings(startPath, f)
+func (p *launcher) startBroker(f startFlags) int {
+	startTime := time.Now()
+	settings, warnings, code := loadConfig(p.Program, startPath, f)
 	if settings == nil {
 		return code
 	}
-	return p.hosted(f, settings, warnings, func(log *logbook, version string, faults *fault.Set, stopped <-chan struct{}) error {
-		if err := checkAlone(settings.Folder()); err != nil {
+	return p.runProcess(f, settings, warnings, func(log *logger, version string, faults *fault.Set, stopped <-chan struct{}) error {
+		if err := rejectClusterDir(settings.Folder()); err != nil {
 			return err
 		}
-		certificate, err := f.trial(settings, log)
+		certificate, err := f.setUpTLS(settings, log)
 		if err != nil {
 			return err
 		}
-		defer certificate.renew(log)()
-		err = p.serve(site{
-			settings: settings, version: version, say: log.happened, faults: faults, machine: machineOf(faults, settings),
-			ready: func(s started) error {
-				certificate.tellClients(log, s.addresses)
-				return p.announce(log, []started{s}, settings, f.ready, time.Since(begun))
+		defer certificate.startRenewal(log)()
+		err = p.Serve(BrokerSpec{
+			Settings: settings, version: version, Log: log.event, Faults: faults, Machine: FaultMachine(faults, settings),
+			OnReady: func(s BrokerInfo) error {
+				certificate.writeClientFile(log, s.Addresses)
+				return p.announceReady(log, []BrokerInfo{s}, settings, f.readyFile, time.Since(startTime))
 			},
 		}, stopped)
 		if err != nil {
-			return explain(err, settings)
+			return explainStartError(err, settings)
 		}
 		return nil
 	})
 }
 
-// hosted does what is around all that a start runs: signals, the log, and the ready file of an earlier start.
-func (p *launcher) hosted(
+// runProcess does what is around all that a start runs: signals, the log, and the ready file of an earlier start.
+func (p *launcher) runProcess(
 	f startFlags, settings *config.Settings, warnings []config.Warning,
-	serve func(log *logbook, version string, faults *fault.Set, stopped <-chan struct{}) error,
+	serve func(log *logger, version string, faults *fault.Set, stopped <-chan struct{}) error,
 ) int {
 	signal.Ignore(syscall.SIGPIPE) // who reads the log may leave, as journald at its restart, and the broker goes on
-	log := p.logbook(settings)
+	log := newLogger(p.Program, settings)
 	for _, w := range warnings {
 		log.warn(string(w))
 	}
-	if err := removeReady(f.ready); err != nil {
-		return log.failed(startPath, err)
+	if err := removeReadyFile(f.readyFile); err != nil {
+		return log.fail(startPath, err)
 	}
 	info, _ := debug.ReadBuildInfo()
-	log.say(version(info, p.mutants))
-	if err := p.mutate(); err != nil {
-		return p.misused(startPath, err)
+	log.info(cli.Version(info, p.HasMutants))
+	if err := p.enableMutantFromEnv(); err != nil {
+		return p.FailUsage(startPath, err)
 	}
-	set, control, err := p.takeFaults(f, log)
+	set, control, err := p.startFaultServer(f, log)
 	if err != nil {
-		return log.failed(startPath, err)
+		return log.fail(startPath, err)
 	}
 	defer control.Close()
-	stopped, release := p.stop()
+	stopped, release := p.NotifyStop()
 	defer release()
-	if err := serve(log, version(info, p.mutants), set, stopped); err != nil {
-		return log.failed(startPath, err)
+	if err := serve(log, cli.Version(info, p.HasMutants), set, stopped); err != nil {
+		return log.fail(startPath, err)
 	}
-	log.say("stopped")
-	return exitDone
+	log.info("stopped")
+	return cli.ExitOK
 }

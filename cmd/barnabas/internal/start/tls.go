@@ -1,4 +1,4 @@
-package main
+package start
 
 import (
 	"bytes"
@@ -12,16 +12,17 @@ import (
 	"strings"
 	"time"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/config"
 	"barnabas/net/secure"
 	"barnabas/net/textfile"
 )
 
-// clientFile is what start --tls writes for clients, in the folder where it was called.
-const clientFile = "barnabas.client.properties"
+// clientFileName is what start --tls writes for clients, in the folder where it was called.
+const clientFileName = "barnabas.client.properties"
 
-// clientFileBegins is its first line. A file that begins otherwise is somebody else's, and stays.
-const clientFileBegins = "# Written by barnabas start --tls.\n"
+// clientFileHeader is its first line. A file that begins otherwise is somebody else's, and stays.
+const clientFileHeader = "# Written by barnabas start --tls.\n"
 
 // defaultListenAddress is where --tls listens without --listen.
 const defaultListenAddress = "localhost:9092"
@@ -41,97 +42,97 @@ func (f *startFlags) withTLS(pairs []config.Pair) ([]config.Pair, error) {
 		return slices.IndexFunc(pairs, func(p config.Pair) bool { return slices.Contains(names, p.Name) && p.Value != "" })
 	}
 	if i := isGiven("listeners"); len(f.listen) == 0 && i >= 0 {
-		return nil, usagef("--tls goes with --listen HOST:PORT: %v names listeners, and says itself what each speaks: SASL_SSL://HOST:PORT has TLS and users", pairs[i].Origin)
+		return nil, cli.Usagef("--tls goes with --listen HOST:PORT: %v names listeners, and says itself what each speaks: SASL_SSL://HOST:PORT has TLS and users", pairs[i].Origin)
 	}
 	if len(f.listen) == 0 {
 		pairs = append(pairs, listenPairs(flag, f.scheme()+defaultListenAddress)...)
 	}
-	whole, _, err := config.Parse(pairs)
+	shared, _, err := config.Parse(pairs)
 	if err != nil {
 		return pairs, nil //nolint:nilerr // who reads the pairs next finds the same, and tells
 	}
 	if isGiven("admin.password", "admin.password.file") < 0 {
-		password, err := f.password(whole.Folder())
+		password, err := f.adminPassword(shared.Folder())
 		if err != nil {
 			return nil, err
 		}
-		pairs = append(pairs, flagPair(flag, "admin.password", password))
+		pairs = append(pairs, FlagPair(flag, "admin.password", password))
 	}
 	if isGiven("ssl.keystore.location", "ssl.keystore.key") < 0 {
-		made := secure.TrialIn(absolute(whole.Folder()))
-		pairs = append(pairs, flagPair(flag, "ssl.keystore.location", made.Keys))
+		created := secure.TrialIn(AbsPath(shared.Folder()))
+		pairs = append(pairs, FlagPair(flag, "ssl.keystore.location", created.Keys))
 		if isGiven("ssl.truststore.certificates") < 0 {
-			pairs = append(pairs, flagPair(flag, "ssl.truststore.location", made.Authority))
+			pairs = append(pairs, FlagPair(flag, "ssl.truststore.location", created.Authority))
 		}
 	}
 	return pairs, nil
 }
 
-// passwordFile has the administrator's password that start --tls made up. It stands in the data folder.
-const passwordFile = "admin-password"
+// AdminPasswordFile has the administrator's password that start --tls made up. It stands in the data folder.
+const AdminPasswordFile = "admin-password"
 
-// password returns the administrator's password of earlier starts, or makes one up. It is kept when the broker starts.
-func (f *startFlags) password(folder string) (string, error) {
-	kept, err := textfile.Read(filepath.Join(folder, passwordFile))
+// adminPassword returns the administrator's password of earlier starts, or makes one up. It is kept when the broker starts.
+func (f *startFlags) adminPassword(dir string) (string, error) {
+	kept, err := textfile.Read(filepath.Join(dir, AdminPasswordFile))
 	switch {
 	case err == nil && strings.TrimSpace(kept) != "":
 		return strings.TrimSpace(kept), nil
 	case err != nil && !errors.Is(err, os.ErrNotExist):
 		return "", err
-	case *f.made == "":
-		*f.made = rand.Text()
+	case *f.generatedPassword == "":
+		*f.generatedPassword = rand.Text()
 	}
-	return *f.made, nil
+	return *f.generatedPassword, nil
 }
 
-// trialTLS is what a start with --tls has made; nil: it is one without.
-type trialTLS struct {
+// devTLS is what a start with --tls has made; nil: it is one without.
+type devTLS struct {
 	secure.Trial
 	hosts    []string // that the certificate is for; none: the settings name another certificate
 	password string   // the administrator's
 }
 
-// trial makes what --tls needs: a certificate, unless the settings have one, and a password.
-func (f *startFlags) trial(settings *config.Settings, log *logbook) (*trialTLS, error) {
+// setUpTLS makes what --tls needs: a certificate, unless the settings have one, and a password.
+func (f *startFlags) setUpTLS(settings *config.Settings, log *logger) (*devTLS, error) {
 	if !f.tls {
 		return nil, nil
 	}
-	t := &trialTLS{Trial: secure.TrialIn(absolute(settings.Folder())), password: settings.AdminPassword()}
-	if *f.made != "" && t.password == *f.made {
-		if err := secure.WriteSecret(filepath.Join(settings.Folder(), passwordFile), []byte(t.password+"\n")); err != nil {
+	t := &devTLS{Trial: secure.TrialIn(AbsPath(settings.Folder())), password: settings.AdminPassword()}
+	if *f.generatedPassword != "" && t.password == *f.generatedPassword {
+		if err := secure.WriteSecret(filepath.Join(settings.Folder(), AdminPasswordFile), []byte(t.password+"\n")); err != nil {
 			return nil, fmt.Errorf("could not keep the administrator's password: %w", err)
 		}
 	}
 	if settings.String("ssl.keystore.location") != t.Keys {
 		return t, nil
 	}
-	t.hosts = hostsOf(settings)
-	return t, t.ensure(log)
+	t.hosts = certificateHosts(settings)
+	return t, t.ensureCertificate(log)
 }
 
-func (t *trialTLS) ensure(log *logbook) error {
-	made, err := t.Ensure(t.hosts, time.Now())
-	if made > 0 {
-		log.happened(fmt.Sprintf("made a certificate for %s, for trying things out: %d days", t.hosts[0], made/(24*time.Hour)))
+func (t *devTLS) ensureCertificate(log *logger) error {
+	validity, err := t.Ensure(t.hosts, time.Now())
+	if validity > 0 {
+		log.event(fmt.Sprintf("made a certificate for %s, for trying things out: %d days", t.hosts[0], validity/(24*time.Hour)))
 	}
 	return err
 }
 
-// renewEvery is how often it is looked whether the certificate runs out. The broker reads a new one by itself.
-const renewEvery = time.Hour
+// renewInterval is how often it is looked whether the certificate runs out. The broker reads a new one by itself.
+const renewInterval = time.Hour
 
-// renew has the certificate made anew in time, until the returned function is called.
-func (t *trialTLS) renew(log *logbook) (end func()) {
+// startRenewal has the certificate made anew in time, until the returned function is called.
+func (t *devTLS) startRenewal(log *logger) (end func()) {
 	if t == nil || len(t.hosts) == 0 {
 		return func() {}
 	}
-	ticker, ended := time.NewTicker(renewEvery), make(chan struct{})
+	ticker, ended := time.NewTicker(renewInterval), make(chan struct{})
 	go func() {
 		for {
 			select {
 			case <-ticker.C:
-				if err := t.ensure(log); err != nil {
-					log.happened(err.Error())
+				if err := t.ensureCertificate(log); err != nil {
+					log.event(err.Error())
 				}
 			case <-ended:
 				return
@@ -144,8 +145,8 @@ func (t *trialTLS) renew(log *logbook) (end func()) {
 	}
 }
 
-// hostsOf returns the names and addresses by which clients may reach the broker.
-func hostsOf(settings *config.Settings) []string {
+// certificateHosts returns the names and addresses by which clients may reach the broker.
+func certificateHosts(settings *config.Settings) []string {
 	hosts := []string{"localhost", "127.0.0.1", "::1"}
 	add := func(host string) {
 		if host != "" && !slices.Contains(hosts, host) {
@@ -173,31 +174,31 @@ func hostsOf(settings *config.Settings) []string {
 	return hosts
 }
 
-// tellClients writes the file that a client takes.
-func (t *trialTLS) tellClients(log *logbook, addresses []string) {
+// writeClientFile writes the file that a client takes.
+func (t *devTLS) writeClientFile(log *logger, addresses []string) {
 	if t == nil {
 		return
 	}
-	var authority []byte
+	var caPEM []byte
 	var err error
 	if len(t.hosts) > 0 {
-		authority, err = os.ReadFile(t.Authority)
+		caPEM, err = os.ReadFile(t.Authority)
 	}
 	if err == nil {
-		err = keepClientFile(clientFile, t.clientProperties(addresses, string(authority)))
+		err = replaceClientFile(clientFileName, t.clientProperties(addresses, string(caPEM)))
 	}
 	if err != nil {
 		log.warn(fmt.Sprintf("clients are not told how to connect: %v", err))
 		return
 	}
-	log.say(fmt.Sprintf("user %s: %s has what a client needs; add --command-config %s", config.Administrator, clientFile, clientFile))
+	log.info(fmt.Sprintf("user %s: %s has what a client needs; add --command-config %s", config.Administrator, clientFileName, clientFileName))
 }
 
-// keepClientFile replaces the file of an earlier start, and nobody else's.
-func keepClientFile(path, text string) error {
+// replaceClientFile replaces the file of an earlier start, and nobody else's.
+func replaceClientFile(path, text string) error {
 	old, err := os.ReadFile(path)
 	switch {
-	case err == nil && !bytes.HasPrefix(old, []byte(clientFileBegins)):
+	case err == nil && !bytes.HasPrefix(old, []byte(clientFileHeader)):
 		return fmt.Errorf("%s was not written by an earlier start: move it away", path)
 	case err != nil && !errors.Is(err, os.ErrNotExist):
 		return err
@@ -207,17 +208,17 @@ func keepClientFile(path, text string) error {
 
 // clientProperties is the text for Java's clients and this command. Those on librdkafka refuse Java's names, so theirs stand in comments. Without
 // an authority, clients go by those that their system knows.
-func (t *trialTLS) clientProperties(addresses []string, authority string) string {
+func (t *devTLS) clientProperties(addresses []string, caPEM string) string {
 	login := config.Login{Mechanism: "SCRAM-SHA-256", User: config.Administrator, Password: t.password}
 	both := []string{
 		"bootstrap.servers=" + strings.Join(addresses, ","), "security.protocol=" + string(config.SASLTLS), "sasl.mechanism=" + login.Mechanism,
 	}
-	theirs := append(slices.Clone(both), "sasl.username="+login.User, "sasl.password="+login.Password)
-	ours := append(both, "sasl.jaas.config="+propertyValue(login.JAAS()))
-	if authority != "" {
-		theirs = append(theirs, "ssl.ca.location="+filepath.ToSlash(t.Authority))
-		ours = append(ours, "ssl.truststore.type=PEM", "ssl.truststore.certificates="+propertyValue(strings.TrimSpace(authority)))
+	librdkafka := append(slices.Clone(both), "sasl.username="+login.User, "sasl.password="+login.Password)
+	java := append(both, "sasl.jaas.config="+cli.EscapeProperty(login.JAAS()))
+	if caPEM != "" {
+		librdkafka = append(librdkafka, "ssl.ca.location="+filepath.ToSlash(t.Authority))
+		java = append(java, "ssl.truststore.type=PEM", "ssl.truststore.certificates="+cli.EscapeProperty(strings.TrimSpace(caPEM)))
 	}
-	return clientFileBegins + "#\n# Clients on librdkafka, such as kcat and those for Python and .NET, take these lines instead:\n#\n#   " +
-		strings.Join(theirs, "\n#   ") + "\n\n" + strings.Join(ours, "\n") + "\n"
+	return clientFileHeader + "#\n# Clients on librdkafka, such as kcat and those for Python and .NET, take these lines instead:\n#\n#   " +
+		strings.Join(librdkafka, "\n#   ") + "\n\n" + strings.Join(java, "\n") + "\n"
 }

@@ -1,13 +1,17 @@
-package main
+package topic
 
 import (
 	"errors"
 	"fmt"
 
 	"github.com/spf13/pflag"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
+	"barnabas/cmd/barnabas/internal/configs"
 )
 
-const topicAlterHelp = `Partitions can be added, never taken away. Records stay where they are, so that keys go to other partitions than before.
+const alterHelp = `Partitions can be added, never taken away. Records stay where they are, so that keys go to other partitions than before.
 --set gives the topic a setting of its own, --unset takes it away, so that the broker's holds again.
 
 Kafka Streams applications that keep states of a topic end when it gets more partitions: their states have the former number of them. The
@@ -16,56 +20,56 @@ command names their groups. On a terminal it asks then, and elsewhere it wants -
 Exit codes: 0 all were changed, 1 at least one was not (stderr says which and why), 2 wrong usage.
 `
 
-func prepareTopicAlter(p *program, flags *pflag.FlagSet) func() int {
+func prepareAlter(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas topic alter"
-	var f clusterFlags
-	f.declareBrokers(p, flags)
+	var f client.ClusterFlags
+	f.RegisterConnection(p, flags)
 	partitions := flags.Int32P("partitions", "p", 0, "how many `partitions` the topic has afterwards")
-	var change configChange
-	change.declare(flags)
+	var change configs.AlterFlags
+	change.Register(flags)
 	yes := flags.BoolP("yes", "y", false, "do not ask")
 	return func() int {
-		configs, err := change.alterations(knownTopicSetting)
-		if err = errors.Join(f.check(), someTopics(flags), err); err != nil {
-			return p.misused(path, err)
+		changes, err := change.Parse(configs.CheckTopicConfigName)
+		if err = errors.Join(f.Load(), requireTopics(flags), err); err != nil {
+			return p.FailUsage(path, err)
 		}
-		if *partitions < 0 || *partitions == 0 && len(configs) == 0 {
-			return p.misused(path, usagef("say what to change: --partitions N, --set key=value or --unset key"))
+		if *partitions < 0 || *partitions == 0 && len(changes) == 0 {
+			return p.FailUsage(path, cli.Usagef("say what to change: --partitions N, --set key=value or --unset key"))
 		}
-		s, err := f.open()
+		s, err := f.OpenSession()
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
-		defer s.close()
-		if *partitions > 0 && !change.dry {
-			if err := p.confirmEnds(s, flags.Args(), *partitions, *yes); err != nil {
-				return p.misused(path, err)
+		defer s.Close()
+		if *partitions > 0 && !change.DryRun {
+			if err := confirmStreamsShutdown(p, s, flags.Args(), *partitions, *yes); err != nil {
+				return p.FailUsage(path, err)
 			}
 		}
-		code := exitDone
-		if len(configs) > 0 {
-			code = p.alterConfigs(path, s, topicResource, configs, change.dry, flags.Args())
+		code := cli.ExitOK
+		if len(changes) > 0 {
+			code = configs.Alter(p, path, s, configs.TopicResource, changes, change.DryRun, flags.Args())
 		}
-		if *partitions > 0 && code == exitDone {
-			code = p.addPartitions(path, s, int(*partitions), change.dry, flags.Args())
+		if *partitions > 0 && code == cli.ExitOK {
+			code = addPartitions(p, path, s, int(*partitions), change.DryRun, flags.Args())
 		}
 		return code
 	}
 }
 
-func (p *program) addPartitions(path string, s *session, partitions int, dry bool, topics []string) int {
-	update := s.admin.UpdatePartitions
-	if dry {
-		update = s.admin.ValidateUpdatePartitions
+func addPartitions(p *cli.Program, path string, s *client.Session, partitions int, dryRun bool, topics []string) int {
+	update := s.Admin.UpdatePartitions
+	if dryRun {
+		update = s.Admin.ValidateUpdatePartitions
 	}
-	answer, err := update(s.ctx, partitions, topics...)
+	response, err := update(s.Ctx, partitions, topics...)
 	if err != nil {
-		return p.failed(path, unserved(err, "CreatePartitions"))
+		return p.Fail(path, client.ExplainUnsupported(err, "CreatePartitions"))
 	}
-	code := exitDone
-	for _, row := range answer.Sorted() {
+	code := cli.ExitOK
+	for _, row := range response.Sorted() {
 		if row.Err != nil {
-			code = p.failed(path, fmt.Errorf("topic %s: %w", row.Topic, refusal(row.Err, row.ErrMessage)))
+			code = p.Fail(path, fmt.Errorf("topic %s: %w", row.Topic, client.BrokerError(row.Err, row.ErrMessage)))
 		}
 	}
 	return code

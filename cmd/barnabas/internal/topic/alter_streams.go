@@ -1,4 +1,4 @@
-package main
+package topic
 
 import (
 	"fmt"
@@ -6,14 +6,18 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
+	"barnabas/cmd/barnabas/internal/group"
 )
 
 // A Kafka Streams application keeps a state for each partition that it reads, in a topic with as many partitions. When the topic that it reads gets
 // more of them, the numbers differ, and all its processes end.
 
-// confirmEnds asks before topics get so many partitions if that would end applications.
-func (p *program) confirmEnds(s *session, topics []string, partitions int32, yes bool) error {
-	groups := s.endedBy(topics, partitions)
+// confirmStreamsShutdown asks before topics get so many partitions if that would end applications.
+func confirmStreamsShutdown(p *cli.Program, s *client.Session, topics []string, partitions int32, yes bool) error {
+	groups := affectedStreamsGroups(s, topics, partitions)
 	if len(groups) == 0 {
 		return nil
 	}
@@ -21,30 +25,30 @@ func (p *program) confirmEnds(s *session, topics []string, partitions int32, yes
 	if len(groups) == 1 {
 		what = "the Kafka Streams application "
 	}
-	return p.confirm(yes, fmt.Sprintf("add partitions to %s, and end %s%s?", strings.Join(topics, ", "), what, plainWord(strings.Join(groups, ", "))))
+	return p.Confirm(yes, fmt.Sprintf("add partitions to %s, and end %s%s?", strings.Join(topics, ", "), what, cli.SafeName(strings.Join(groups, ", "))))
 }
 
-// endedBy returns the groups of the applications that would end. Brokers that do not know such groups have none.
-func (s *session) endedBy(topics []string, partitions int32) (groups []string) {
-	listed, err := s.admin.ListGroupsByType(s.ctx, []string{"streams"})
+// affectedStreamsGroups returns the groups of the applications that would end. Brokers that do not know such groups have none.
+func affectedStreamsGroups(s *client.Session, topics []string, partitions int32) (groups []string) {
+	listed, err := s.Admin.ListGroupsByType(s.Ctx, []string{"streams"})
 	if err != nil || len(listed) == 0 {
 		return nil
 	}
-	details, err := s.admin.ListTopics(s.ctx, topics...)
+	details, err := s.Admin.ListTopics(s.Ctx, topics...)
 	if err != nil {
 		return nil
 	}
 	grow := slices.DeleteFunc(slices.Clone(topics), func(topic string) bool { return len(details[topic].Partitions) >= int(partitions) })
 	for _, name := range listed.Groups() {
-		if d, _, err := s.describeStreams(name); err == nil && d.Topology != nil && keepsStatesOf(d.Topology.Subtopologies, grow) {
+		if d, _, err := group.DescribeStreams(s, name); err == nil && d.Topology != nil && hasStateFor(d.Topology.Subtopologies, grow) {
 			groups = append(groups, name)
 		}
 	}
 	return groups
 }
 
-// keepsStatesOf says whether an application has topics of its own whose partitions follow from those of one of the topics.
-func keepsStatesOf(all []kmsg.StreamsGroupDescribeResponseGroupTopologySubtopology, topics []string) bool {
+// hasStateFor says whether an application has topics of its own whose partitions follow from those of one of the topics.
+func hasStateFor(all []kmsg.StreamsGroupDescribeResponseGroupTopologySubtopology, topics []string) bool {
 	return slices.ContainsFunc(all, func(s kmsg.StreamsGroupDescribeResponseGroupTopologySubtopology) bool {
 		reads := slices.ContainsFunc(s.SourceTopics, func(t string) bool { return slices.Contains(topics, t) })
 		return reads && len(s.StateChangelogTopics)+len(s.RepartitionSinkTopics) > 0

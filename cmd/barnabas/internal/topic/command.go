@@ -1,76 +1,80 @@
-package main
+package topic
 
-import "github.com/spf13/pflag"
+import (
+	"github.com/spf13/pflag"
 
-// topicCommand returns the "topic" command and its subcommands.
-func topicCommand() *command {
-	return &command{
-		name:  "topic",
-		short: "make, look at, change and delete the topics of a cluster",
-		below: []*command{
+	"barnabas/cmd/barnabas/internal/cli"
+)
+
+// Command returns the "topic" command and its subcommands.
+func Command() *cli.Command {
+	return &cli.Command{
+		Name:  "topic",
+		Short: "make, look at, change and delete the topics of a cluster",
+		Subcommands: []*cli.Command{
 			{
-				name:      "create",
-				short:     "make topics",
-				usage:     "TOPIC... [flags]",
-				long:      topicCreateHelp,
-				arguments: true,
-				prepare:   prepareTopicCreate,
+				Name:        "create",
+				Short:       "make topics",
+				Usage:       "TOPIC... [flags]",
+				Long:        createHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareCreate,
 			},
 			{
-				name:    "list",
-				short:   "list them",
-				usage:   "[flags]",
-				long:    topicListHelp,
-				prepare: prepareTopicList,
+				Name:    "list",
+				Short:   "list them",
+				Usage:   "[flags]",
+				Long:    listHelp,
+				Prepare: prepareList,
 			},
 			{
-				name:      "describe",
-				short:     "show settings, replicas and offsets, and what is promised",
-				usage:     "[TOPIC...] [flags]",
-				long:      topicDescribeHelp,
-				arguments: true,
-				prepare:   prepareTopicDescribe,
+				Name:        "describe",
+				Short:       "show settings, replicas and offsets, and what is promised",
+				Usage:       "[TOPIC...] [flags]",
+				Long:        describeHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareDescribe,
 			},
 			{
-				name:      "alter",
-				short:     "change settings, or add partitions",
-				usage:     "TOPIC... [flags]",
-				long:      topicAlterHelp,
-				arguments: true,
-				prepare:   prepareTopicAlter,
+				Name:        "alter",
+				Short:       "change settings, or add partitions",
+				Usage:       "TOPIC... [flags]",
+				Long:        alterHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareAlter,
 			},
 			{
-				name:      "trim",
-				short:     "delete the records before an offset or a time",
-				usage:     "TOPIC[:PARTITION]... [flags]",
-				long:      topicTrimHelp,
-				arguments: true,
-				prepare:   prepareTopicTrim,
+				Name:        "trim",
+				Short:       "delete the records before an offset or a time",
+				Usage:       "TOPIC[:PARTITION]... [flags]",
+				Long:        trimHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareTrim,
 			},
 			{
-				name:      "size",
-				short:     "show how many bytes topics take",
-				usage:     "[TOPIC...] [flags]",
-				long:      topicSizeHelp,
-				arguments: true,
-				prepare:   prepareTopicSize,
+				Name:        "size",
+				Short:       "show how many bytes topics take",
+				Usage:       "[TOPIC...] [flags]",
+				Long:        sizeHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareSize,
 			},
 			{
-				name:      "delete",
-				short:     "delete topics with their records",
-				usage:     "TOPIC... [flags]",
-				long:      topicDeleteHelp,
-				arguments: true,
-				prepare:   prepareTopicDelete,
+				Name:        "delete",
+				Short:       "delete topics with their records",
+				Usage:       "TOPIC... [flags]",
+				Long:        deleteHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareDelete,
 			},
 		},
 	}
 }
 
-// someTopics wants at least one topic among the words.
-func someTopics(flags *pflag.FlagSet) error {
+// requireTopics wants at least one topic among the words.
+func requireTopics(flags *pflag.FlagSet) error {
 	if flags.NArg() == 0 {
-		return usagef("name a topic")
+		return cli.Usagef("name a topic")
 	}
 	return nil
 }

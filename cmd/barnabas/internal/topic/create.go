@@ -1,4 +1,4 @@
-package main
+package topic
 
 import (
 	"errors"
@@ -8,72 +8,75 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
+	"barnabas/cmd/barnabas/internal/configs"
 	"barnabas/core/protocol"
 )
 
-const topicCreateHelp = `On stdout stand the topics that were made, as topic list shows them. The settings a topic can have are Kafka's; those with
+const createHelp = `On stdout stand the topics that were made, as topic list shows them. The settings a topic can have are Kafka's; those with
 an effect here are listed by: barnabas help settings
 
 Exit codes: 0 all were made, 1 at least one was not (stderr says which and why), 2 wrong usage.
 `
 
-func prepareTopicCreate(p *program, flags *pflag.FlagSet) func() int {
+func prepareCreate(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas topic create"
-	var f clusterFlags
-	f.declare(p, flags)
+	var f client.ClusterFlags
+	f.Register(p, flags)
 	partitions := flags.Int32P("partitions", "p", -1, "how many `partitions` (default: the broker's num.partitions)")
 	replicas := flags.Int16P("replication-factor", "r", -1, "how many `replicas` of each (default: the broker's default.replication.factor)")
 	set := flags.StringArrayP("config", "c", nil, "a setting of the topic as `key=value`, may be repeated")
-	ifNot := flags.Bool("if-not-exists", false, "a topic that is there already is no failure")
-	dry := flags.Bool("dry-run", false, "ask whether they could be made, and make none")
+	ifNotExists := flags.Bool("if-not-exists", false, "a topic that is there already is no failure")
+	dryRun := flags.Bool("dry-run", false, "ask whether they could be made, and make none")
 	return func() int {
-		settings, err := topicSettings(*set)
-		if err = errors.Join(f.check(), someTopics(flags), err); err != nil {
-			return p.misused(path, err)
+		topicConfigs, err := configs.ParseTopicConfigs(*set)
+		if err = errors.Join(f.Load(), requireTopics(flags), err); err != nil {
+			return p.FailUsage(path, err)
 		}
 		if *partitions == 0 || *partitions < -1 || *replicas == 0 || *replicas < -1 {
-			return p.misused(path, usagef("--partitions and --replication-factor are 1 or more; leave them away for the broker's own"))
+			return p.FailUsage(path, cli.Usagef("--partitions and --replication-factor are 1 or more; leave them away for the broker's own"))
 		}
-		s, err := f.open()
+		s, err := f.OpenSession()
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
-		defer s.close()
-		create := s.admin.CreateTopics
-		if *dry {
-			create = s.admin.ValidateCreateTopics
+		defer s.Close()
+		create := s.Admin.CreateTopics
+		if *dryRun {
+			create = s.Admin.ValidateCreateTopics
 		}
-		answer, err := create(s.ctx, *partitions, *replicas, settings, flags.Args()...)
+		response, err := create(s.Ctx, *partitions, *replicas, topicConfigs, flags.Args()...)
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
-		return p.showCreated(path, &f, flags.Args(), answer, *ifNot)
+		return reportCreated(p, path, &f, flags.Args(), response, *ifNotExists)
 	}
 }
 
-func (p *program) showCreated(path string, f *clusterFlags, names []string, answer kadm.CreateTopicResponses, ifNot bool) int {
-	code := exitDone
-	var made []protocol.MetadataResponseTopic
+func reportCreated(p *cli.Program, path string, f *client.ClusterFlags, names []string, response kadm.CreateTopicResponses, ifNotExists bool) int {
+	code := cli.ExitOK
+	var created []protocol.MetadataResponseTopic
 	for _, name := range names {
-		row, found := answer[name]
+		row, found := response[name]
 		switch {
 		case !found:
-			code = p.failed(path, fmt.Errorf("topic %s: the broker said nothing of it", name))
-		case ifNot && errors.Is(row.Err, kerr.TopicAlreadyExists):
-			p.say("topic %s is there already", name)
+			code = p.Fail(path, fmt.Errorf("topic %s: the broker said nothing of it", name))
+		case ifNotExists && errors.Is(row.Err, kerr.TopicAlreadyExists):
+			p.Logf("topic %s is there already", name)
 		case row.Err != nil:
-			code = p.failed(path, fmt.Errorf("topic %s: %w", name, refusal(row.Err, row.ErrMessage)))
+			code = p.Fail(path, fmt.Errorf("topic %s: %w", name, client.BrokerError(row.Err, row.ErrMessage)))
 		default:
 			if row.ErrMessage != "" {
-				p.say("topic %s: %s", name, row.ErrMessage)
+				p.Logf("topic %s: %s", name, row.ErrMessage)
 			}
-			made = append(made, createdTopic(row))
+			created = append(created, createdTopic(row))
 		}
 	}
-	if len(made) == 0 {
+	if len(created) == 0 {
 		return code
 	}
-	return max(code, p.print(showList(made, f.json())))
+	return max(code, p.Print(formatList(created, f.JSON())))
 }
 
 // createdTopic is the topic as Metadata would describe it.

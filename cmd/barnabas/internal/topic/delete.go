@@ -1,4 +1,4 @@
-package main
+package topic
 
 import (
 	"errors"
@@ -8,45 +8,48 @@ import (
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 )
 
-const topicDeleteHelp = `On a terminal it asks first. Elsewhere it wants --yes.
+const deleteHelp = `On a terminal it asks first. Elsewhere it wants --yes.
 
 Exit codes: 0 all were deleted, 1 at least one was not (stderr says which and why), 2 wrong usage.
 `
 
-func prepareTopicDelete(p *program, flags *pflag.FlagSet) func() int {
+func prepareDelete(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas topic delete"
-	var f clusterFlags
-	f.declareBrokers(p, flags)
+	var f client.ClusterFlags
+	f.RegisterConnection(p, flags)
 	yes := flags.BoolP("yes", "y", false, "do not ask")
-	ifThere := flags.Bool("if-exists", false, "a topic that is not there is no failure")
+	ifExists := flags.Bool("if-exists", false, "a topic that is not there is no failure")
 	return func() int {
-		if err := errors.Join(f.check(), someTopics(flags)); err != nil {
-			return p.misused(path, err)
+		if err := errors.Join(f.Load(), requireTopics(flags)); err != nil {
+			return p.FailUsage(path, err)
 		}
 		topics := slices.Compact(slices.Sorted(slices.Values(flags.Args())))
-		if err := p.confirm(*yes, "delete "+strings.Join(topics, ", ")+" and all their records?"); err != nil {
-			return p.misused(path, err)
+		if err := p.Confirm(*yes, "delete "+strings.Join(topics, ", ")+" and all their records?"); err != nil {
+			return p.FailUsage(path, err)
 		}
-		s, err := f.open()
+		s, err := f.OpenSession()
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
-		defer s.close()
-		answer, err := s.admin.DeleteTopics(s.ctx, topics...)
+		defer s.Close()
+		response, err := s.Admin.DeleteTopics(s.Ctx, topics...)
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
-		code := exitDone
+		code := cli.ExitOK
 		for _, name := range topics {
-			switch row, found := answer[name]; {
+			switch row, found := response[name]; {
 			case !found:
-				code = p.failed(path, fmt.Errorf("topic %s: the broker said nothing of it", name))
-			case *ifThere && errors.Is(row.Err, kerr.UnknownTopicOrPartition):
-				p.say("there is no topic %s", name)
+				code = p.Fail(path, fmt.Errorf("topic %s: the broker said nothing of it", name))
+			case *ifExists && errors.Is(row.Err, kerr.UnknownTopicOrPartition):
+				p.Logf("there is no topic %s", name)
 			case row.Err != nil:
-				code = p.failed(path, fmt.Errorf("topic %s: %w", name, refusal(row.Err, row.ErrMessage)))
+				code = p.Fail(path, fmt.Errorf("topic %s: %w", name, client.BrokerError(row.Err, row.ErrMessage)))
 			}
 		}
 		return code

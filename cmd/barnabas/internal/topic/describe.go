@@ -1,4 +1,4 @@
-package main
+package topic
 
 import (
 	"fmt"
@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 )
@@ -17,70 +19,70 @@ import (
 type description struct {
 	topics  []topicView
 	brokers []brokerView
-	missing []error // of topics that can't be described
+	errs    []error // of topics that can't be described
 }
 
 type topicView struct {
 	Topic      string            `json:"topic"`
 	ID         string            `json:"id"`
-	Settings   map[string]string `json:"settings"` // that the topic was given itself
+	Configs    map[string]string `json:"settings"` // that the topic was given itself
 	Partitions []*partitionView  `json:"partitions"`
 }
 
 type partitionView struct {
-	Partition int32   `json:"partition"`
-	Leader    int32   `json:"leader"` // -1: none
-	Replicas  []int32 `json:"replicas"`
-	ISR       []int32 `json:"isr"`
-	Start     int64   `json:"start"` // -1: not known
-	End       int64   `json:"end"`
-	Stable    int64   `json:"stable"` // the last stable offset: consumers of committed records read up to there
-	Error     string  `json:"error,omitempty"`
+	Partition  int32   `json:"partition"`
+	Leader     int32   `json:"leader"` // -1: none
+	Replicas   []int32 `json:"replicas"`
+	ISR        []int32 `json:"isr"`
+	Start      int64   `json:"start"` // -1: not known
+	End        int64   `json:"end"`
+	LastStable int64   `json:"stable"` // the last stable offset: consumers of committed records read up to there
+	Error      string  `json:"error,omitempty"`
 }
 
 type brokerView struct {
 	Broker     int32  `json:"broker"`
 	Address    string `json:"address"`
 	Durability string `json:"durability,omitempty"`
-	Promise    string `json:"promise,omitempty"`
+	Guarantee  string `json:"promise,omitempty"`
 	Error      string `json:"error,omitempty"`
 }
 
 // describeTopics asks a broker for the topics, or for all, and every broker for what it alone knows. A broker that can't
 // be asked, other than the first, is told of in the description.
-func describeTopics(f *clusterFlags, names []string) (*description, error) {
-	first, err := f.connect()
+func describeTopics(f *client.ClusterFlags, names []string) (*description, error) {
+	first, err := f.Connect()
 	if err != nil {
 		return nil, err
 	}
-	defer first.close()
-	image, err := first.metadata(names)
+	defer first.Close()
+	image, err := first.Metadata(names)
 	if err != nil {
 		return nil, err
 	}
 	d := &description{}
 	for i := range image.Topics {
 		if t := &image.Topics[i]; t.ErrorCode != protocol.ErrNone {
-			d.missing = append(d.missing, fmt.Errorf("topic %s: %w", t.Name.Value, t.ErrorCode))
+			d.errs = append(d.errs, fmt.Errorf("topic %s: %w", t.Name.Value, t.ErrorCode))
 			continue
 		}
-		d.topics = append(d.topics, viewOf(&image.Topics[i]))
+		d.topics = append(d.topics, newTopicView(&image.Topics[i]))
 	}
-	if err := first.addSettings(d.topics); err != nil {
+	if err := fillConfigs(first, d.topics); err != nil {
 		return nil, err
 	}
 	for _, b := range image.Brokers {
-		d.brokers = append(d.brokers, askBroker(f, b, d.topics))
+		d.brokers = append(d.brokers, describeBroker(f, b, d.topics))
 	}
 	return d, nil
 }
 
-func viewOf(t *protocol.MetadataResponseTopic) topicView {
+func newTopicView(t *protocol.MetadataResponseTopic) topicView {
 	view := topicView{Topic: t.Name.Value, ID: t.TopicId.String()}
 	for i := range t.Partitions {
 		from := &t.Partitions[i]
 		view.Partitions = append(view.Partitions, &partitionView{
-			Partition: from.PartitionIndex, Leader: from.LeaderId, Start: -1, End: -1, Stable: -1,
+			Partition: from.PartitionIndex, Leader: from.LeaderId, Start: -1, End: -1, LastStable: -1,
 			Replicas: append([]int32{}, from.ReplicaNodes...), ISR: append([]int32{}, from.IsrNodes...), // [] in JSON, not null
 		})
 	}
@@ -88,40 +90,40 @@ func viewOf(t *protocol.MetadataResponseTopic) topicView {
 	return view
 }
 
-// addSettings asks for what the topics were given themselves.
-func (a *asker) addSettings(topics []topicView) error {
+// fillConfigs asks for what the topics were given themselves.
+func fillConfigs(a *client.Conn, topics []topicView) error {
 	request := protocol.NewDescribeConfigsRequest()
 	for i := range topics {
 		request.Resources = append(request.Resources, protocol.DescribeConfigsResource{
 			ResourceType: metadata.ResourceTopic, ResourceName: topics[i].Topic,
 		})
 	}
-	answer, err := a.ask(request)
+	response, err := a.Request(request)
 	if err != nil {
 		return err
 	}
-	results := answer.(*protocol.DescribeConfigsResponse).Results
+	results := response.(*protocol.DescribeConfigsResponse).Results
 	for i := range min(len(topics), len(results)) {
-		topics[i].Settings = make(map[string]string)
+		topics[i].Configs = make(map[string]string)
 		for _, c := range results[i].Configs {
 			if c.ConfigSource == 1 {
-				topics[i].Settings[c.Name] = c.Value.Value
+				topics[i].Configs[c.Name] = c.Value.Value
 			}
 		}
 	}
 	return nil
 }
 
-// askBroker asks one broker what it promises, and for the offsets of the partitions it leads.
-func askBroker(f *clusterFlags, b protocol.MetadataResponseBroker, topics []topicView) brokerView {
+// describeBroker asks one broker what it promises, and for the offsets of the partitions it leads.
+func describeBroker(f *client.ClusterFlags, b protocol.MetadataResponseBroker, topics []topicView) brokerView {
 	view := brokerView{Broker: b.NodeId, Address: net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))}
-	a, err := f.greet(view.Address)
+	a, err := f.ConnectTo(view.Address)
 	if err == nil {
-		defer a.close()
-		view.Durability, view.Promise, err = a.durability(b.NodeId)
+		defer a.Close()
+		view.Durability, view.Guarantee, err = a.Durability(b.NodeId)
 	}
 	if err == nil {
-		err = a.addOffsets(topics, b.NodeId)
+		err = fillOffsets(a, topics, b.NodeId)
 	}
 	if err != nil {
 		view.Error = err.Error()
@@ -135,35 +137,35 @@ const (
 	timestampEarliest = -2
 )
 
-// readsCommitted is the isolation level of consumers of committed records.
-const readsCommitted = 1
+// isolationReadCommitted is the isolation level of consumers of committed records.
+const isolationReadCommitted = 1
 
-// addOffsets asks for both ends of every partition that the broker leads, and for the last stable offset.
-func (a *asker) addOffsets(topics []topicView, leader int32) error {
-	for _, ask := range []struct {
+// fillOffsets asks for both ends of every partition that the broker leads, and for the last stable offset.
+func fillOffsets(a *client.Conn, topics []topicView, leader int32) error {
+	for _, query := range []struct {
 		timestamp int64
 		isolation int8
-	}{{timestampEarliest, 0}, {timestampLatest, 0}, {timestampLatest, readsCommitted}} {
-		request, led := offsetsRequest(topics, leader, ask.timestamp)
-		request.IsolationLevel = ask.isolation
+	}{{timestampEarliest, 0}, {timestampLatest, 0}, {timestampLatest, isolationReadCommitted}} {
+		request, led := newListOffsetsRequest(topics, leader, query.timestamp)
+		request.IsolationLevel = query.isolation
 		if len(request.Topics) == 0 {
 			return nil
 		}
-		answer, err := a.ask(request)
+		response, err := a.Request(request)
 		if err != nil {
 			return err
 		}
-		for _, topic := range answer.(*protocol.ListOffsetsResponse).Topics {
+		for _, topic := range response.(*protocol.ListOffsetsResponse).Topics {
 			for _, row := range topic.Partitions {
-				view := led[partitionOf{topic.Name, row.PartitionIndex}]
+				view := led[topicPartition{topic.Name, row.PartitionIndex}]
 				switch {
 				case view == nil:
 				case row.ErrorCode != protocol.ErrNone:
 					view.Error = row.ErrorCode.Error()
-				case ask.timestamp == timestampEarliest:
+				case query.timestamp == timestampEarliest:
 					view.Start = row.Offset
-				case ask.isolation == readsCommitted:
-					view.Stable = row.Offset
+				case query.isolation == isolationReadCommitted:
+					view.LastStable = row.Offset
 				default:
 					view.End = row.Offset
 				}
@@ -173,16 +175,16 @@ func (a *asker) addOffsets(topics []topicView, leader int32) error {
 	return nil
 }
 
-type partitionOf struct {
+type topicPartition struct {
 	topic     string
 	partition int32
 }
 
-// offsetsRequest asks for one end of the partitions that the broker leads, and returns these too.
-func offsetsRequest(topics []topicView, leader int32, timestamp int64) (*protocol.ListOffsetsRequest, map[partitionOf]*partitionView) {
+// newListOffsetsRequest asks for one end of the partitions that the broker leads, and returns these too.
+func newListOffsetsRequest(topics []topicView, leader int32, timestamp int64) (*protocol.ListOffsetsRequest, map[topicPartition]*partitionView) {
 	request := protocol.NewListOffsetsRequest()
-	request.ReplicaId, request.TimeoutMs = -1, int32(askPatience.Milliseconds())
-	led := make(map[partitionOf]*partitionView)
+	request.ReplicaId, request.TimeoutMs = -1, int32(client.RequestTimeout.Milliseconds())
+	led := make(map[topicPartition]*partitionView)
 	for i := range topics {
 		of := protocol.ListOffsetsTopic{Name: topics[i].Topic}
 		for _, view := range topics[i].Partitions {
@@ -192,7 +194,7 @@ func offsetsRequest(topics []topicView, leader int32, timestamp int64) (*protoco
 			row := protocol.NewListOffsetsPartition()
 			row.PartitionIndex, row.Timestamp = view.Partition, timestamp
 			of.Partitions = append(of.Partitions, row)
-			led[partitionOf{of.Name, view.Partition}] = view
+			led[topicPartition{of.Name, view.Partition}] = view
 		}
 		if len(of.Partitions) > 0 {
 			request.Topics = append(request.Topics, of)
@@ -201,16 +203,16 @@ func offsetsRequest(topics []topicView, leader int32, timestamp int64) (*protoco
 	return request, led
 }
 
-// settingsText is the settings in a line.
-func (t *topicView) settingsText() string {
+// formatConfigs is the settings in a line.
+func (t *topicView) formatConfigs() string {
 	text := ""
-	for _, name := range slices.Sorted(maps.Keys(t.Settings)) {
-		text += "  " + name + "=" + t.Settings[name]
+	for _, name := range slices.Sorted(maps.Keys(t.Configs)) {
+		text += "  " + name + "=" + t.Configs[name]
 	}
 	return text
 }
 
-const topicDescribeHelp = `Without a topic, all are described. START is the first offset that is there, END the one after the last that consumers see.
+const describeHelp = `Without a topic, all are described. START is the first offset that is there, END the one after the last that consumers see.
 At the end stands what each broker promises for the records it acknowledges, on the disk it has.
 
 With --output json there is one object a line, first the topics and then the brokers.
@@ -218,25 +220,25 @@ With --output json there is one object a line, first the topics and then the bro
 Exit codes: 0 done, 1 the broker could not be asked or a topic is not there, 2 wrong usage.
 `
 
-func prepareTopicDescribe(p *program, flags *pflag.FlagSet) func() int {
+func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas topic describe"
-	var f clusterFlags
-	f.declare(p, flags)
+	var f client.ClusterFlags
+	f.Register(p, flags)
 	return func() int {
-		if err := f.check(); err != nil {
-			return p.misused(path, err)
+		if err := f.Load(); err != nil {
+			return p.FailUsage(path, err)
 		}
 		d, err := describeTopics(&f, flags.Args())
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
-		code := exitDone
-		for _, err := range d.missing {
-			code = p.failed(path, err)
+		code := cli.ExitOK
+		for _, err := range d.errs {
+			code = p.Fail(path, err)
 		}
-		if len(d.topics) == 0 && code != exitDone {
+		if len(d.topics) == 0 && code != cli.ExitOK {
 			return code // the brokers alone are not what was asked for
 		}
-		return max(code, p.print(d.show(f.json())))
+		return max(code, p.Print(d.format(f.JSON())))
 	}
 }

@@ -1,10 +1,11 @@
-package main
+package topic
 
 import (
 	"fmt"
 	"strings"
 	"text/tabwriter"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/protocol"
 )
 
@@ -15,8 +16,8 @@ type jsonTopic struct {
 	Replication int    `json:"replication"`
 }
 
-// showList is a line for each topic.
-func showList(topics []protocol.MetadataResponseTopic, asJSON bool) string {
+// formatList is a line for each topic.
+func formatList(topics []protocol.MetadataResponseTopic, asJSON bool) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	if !asJSON {
@@ -29,7 +30,7 @@ func showList(topics []protocol.MetadataResponseTopic, asJSON bool) string {
 			row.Replication = max(row.Replication, len(p.ReplicaNodes))
 		}
 		if asJSON {
-			writeJSON(&b, row)
+			cli.WriteJSON(&b, row)
 		} else {
 			fmt.Fprintf(table, "%s\t%s\t%d\t%d\n", row.Topic, row.ID, row.Partitions, row.Replication)
 		}
@@ -38,19 +39,19 @@ func showList(topics []protocol.MetadataResponseTopic, asJSON bool) string {
 	return b.String()
 }
 
-// show is the whole description.
-func (d *description) show(asJSON bool) string {
+// format is the whole description.
+func (d *description) format(asJSON bool) string {
 	var b strings.Builder
 	for i := range d.topics {
 		if asJSON {
-			writeJSON(&b, d.topics[i])
+			cli.WriteJSON(&b, d.topics[i])
 		} else {
 			d.topics[i].write(&b)
 		}
 	}
 	for i := range d.brokers {
 		if asJSON {
-			writeJSON(&b, d.brokers[i])
+			cli.WriteJSON(&b, d.brokers[i])
 		} else {
 			d.brokers[i].write(&b)
 		}
@@ -59,14 +60,14 @@ func (d *description) show(asJSON bool) string {
 }
 
 func (t *topicView) write(b *strings.Builder) {
-	fmt.Fprintf(b, "%s  id %s%s\n", t.Topic, t.ID, t.settingsText())
+	fmt.Fprintf(b, "%s  id %s%s\n", t.Topic, t.ID, t.formatConfigs())
 	table := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "  PARTITION\tLEADER\tREPLICAS\tISR\tSTART\tEND")
 	for _, p := range t.Partitions {
-		fmt.Fprintf(table, "  %d\t%s\t%s\t%s\t%s\t%s", p.Partition, numberOr(int64(p.Leader), "none"), join(p.Replicas),
-			join(p.ISR), numberOr(p.Start, "-"), numberOr(p.End, "-"))
-		if p.Stable >= 0 && p.Stable < p.End {
-			fmt.Fprintf(table, "\ta transaction is open from %d on", p.Stable)
+		fmt.Fprintf(table, "  %d\t%s\t%s\t%s\t%s\t%s", p.Partition, cli.NumberOr(int64(p.Leader), "none"), cli.JoinIDs(p.Replicas),
+			cli.JoinIDs(p.ISR), cli.NumberOr(p.Start, "-"), cli.NumberOr(p.End, "-"))
+		if p.LastStable >= 0 && p.LastStable < p.End {
+			fmt.Fprintf(table, "\ta transaction is open from %d on", p.LastStable)
 		}
 		if p.Error != "" {
 			fmt.Fprintf(table, "\t%s", p.Error)
@@ -86,6 +87,6 @@ func (v *brokerView) write(b *strings.Builder) {
 	case v.Durability == "":
 		fmt.Fprintln(b, "does not say what it promises")
 	default:
-		fmt.Fprintf(b, "durability %s: %s\n", v.Durability, v.Promise)
+		fmt.Fprintf(b, "durability %s: %s\n", v.Durability, v.Guarantee)
 	}
 }

@@ -1,37 +1,39 @@
-package main
+package topic
 
 import (
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/protocol"
 )
 
-const topicListHelp = `Exit codes: 0 done, 1 the broker could not be asked, 2 wrong usage.
+const listHelp = `Exit codes: 0 done, 1 the broker could not be asked, 2 wrong usage.
 `
 
-func prepareTopicList(p *program, flags *pflag.FlagSet) func() int {
+func prepareList(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas topic list"
-	var f clusterFlags
-	f.declare(p, flags)
+	var f client.ClusterFlags
+	f.Register(p, flags)
 	return func() int {
-		if err := f.check(); err != nil {
-			return p.misused(path, err)
+		if err := f.Load(); err != nil {
+			return p.FailUsage(path, err)
 		}
 		topics, err := listTopics(&f)
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
-		return p.print(showList(topics, f.json()))
+		return p.Print(formatList(topics, f.JSON()))
 	}
 }
 
-func listTopics(f *clusterFlags) ([]protocol.MetadataResponseTopic, error) {
-	a, err := f.connect()
+func listTopics(f *client.ClusterFlags) ([]protocol.MetadataResponseTopic, error) {
+	a, err := f.Connect()
 	if err != nil {
 		return nil, err
 	}
-	defer a.close()
-	metadata, err := a.metadata(nil)
+	defer a.Close()
+	metadata, err := a.Metadata(nil)
 	if err != nil {
 		return nil, err
 	}

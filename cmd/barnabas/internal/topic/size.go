@@ -1,4 +1,4 @@
-package main
+package topic
 
 import (
 	"fmt"
@@ -7,9 +7,12 @@ import (
 	"text/tabwriter"
 
 	"github.com/spf13/pflag"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 )
 
-const topicSizeHelp = `BYTES is what all replicas of a topic take on all brokers together, as their records are stored (compressed). Without a topic, all are
+const sizeHelp = `BYTES is what all replicas of a topic take on all brokers together, as their records are stored (compressed). Without a topic, all are
 shown, the largest first. With --partitions there is a line for each partition.
 
 If a broker does not answer, stderr says so, and its replicas are not counted.
@@ -17,7 +20,7 @@ If a broker does not answer, stderr says so, and its replicas are not counted.
 Exit codes: 0 done, 1 a broker could not be asked or a topic is not there, 2 wrong usage.
 `
 
-const topicSizePath = "barnabas topic size"
+const sizePath = "barnabas topic size"
 
 // sizeView is how much room a topic takes, or one of its partitions.
 type sizeView struct {
@@ -27,45 +30,45 @@ type sizeView struct {
 	Bytes     int64  `json:"bytes"`
 }
 
-func prepareTopicSize(p *program, flags *pflag.FlagSet) func() int {
+func prepareSize(p *cli.Program, flags *pflag.FlagSet) func() int {
 	each := flags.Bool("partitions", false, "a line for each partition")
-	return p.onCluster(topicSizePath, flags, func(s *session, f *clusterFlags) int {
-		sizes, code := p.sizes(s, flags.Args())
+	return client.PrepareWithSession(p, sizePath, flags, func(s *client.Session, f *client.ClusterFlags) int {
+		sizes, code := replicaSizes(p, s, flags.Args())
 		if !*each {
-			sizes = byTopic(sizes)
+			sizes = sumByTopic(sizes)
 		}
 		if flags.NArg() == 0 {
 			slices.SortStableFunc(sizes, func(a, b sizeView) int { return int(min(max(b.Bytes-a.Bytes, -1), 1)) })
 		}
-		return max(code, p.print(showSizes(sizes, *each, f.json())))
+		return max(code, p.Print(formatSizes(sizes, *each, f.JSON())))
 	})
 }
 
-// sizes asks every broker for the replicas that it has. They come by topic and partition.
-func (p *program) sizes(s *session, names []string) (sizes []sizeView, code int) {
-	topics, err := s.admin.ListTopicsWithInternal(s.ctx, names...)
+// replicaSizes asks every broker for the replicas that it has. They come by topic and partition.
+func replicaSizes(p *cli.Program, s *client.Session, names []string) (sizes []sizeView, code int) {
+	topics, err := s.Admin.ListTopicsWithInternal(s.Ctx, names...)
 	if err != nil {
-		return nil, p.failed(topicSizePath, err)
+		return nil, p.Fail(sizePath, err)
 	}
 	for _, t := range topics.Sorted() {
 		if t.Err != nil {
-			code = p.failed(topicSizePath, fmt.Errorf("topic %s: %w", t.Topic, refusal(t.Err, "")))
+			code = p.Fail(sizePath, fmt.Errorf("topic %s: %w", t.Topic, client.BrokerError(t.Err, "")))
 			delete(topics, t.Topic)
 		}
 	}
 	if len(topics) == 0 {
 		return nil, code
 	}
-	folders, err := s.admin.DescribeAllLogDirs(s.ctx, topics.TopicsSet())
+	dirs, err := s.Admin.DescribeAllLogDirs(s.Ctx, topics.TopicsSet())
 	if err != nil {
-		code = p.failed(topicSizePath, unserved(err, "DescribeLogDirs"))
+		code = p.Fail(sizePath, client.ExplainUnsupported(err, "DescribeLogDirs"))
 	}
 	for _, t := range topics.Sorted() {
 		for _, n := range t.Partitions.Numbers() {
 			row := sizeView{Topic: t.Topic, Partition: &n}
-			for _, of := range folders {
-				for _, folder := range of {
-					if found, is := folder.Topics.Lookup(t.Topic, n); is {
+			for _, of := range dirs {
+				for _, dir := range of {
+					if found, is := dir.Topics.Lookup(t.Topic, n); is {
 						row.Replicas++
 						row.Bytes += found.Size
 					}
@@ -77,8 +80,8 @@ func (p *program) sizes(s *session, names []string) (sizes []sizeView, code int)
 	return sizes, code
 }
 
-// byTopic adds up the partitions of each topic.
-func byTopic(partitions []sizeView) []sizeView {
+// sumByTopic adds up the partitions of each topic.
+func sumByTopic(partitions []sizeView) []sizeView {
 	var all []sizeView
 	for _, row := range partitions {
 		if len(all) == 0 || all[len(all)-1].Topic != row.Topic {
@@ -91,7 +94,7 @@ func byTopic(partitions []sizeView) []sizeView {
 	return all
 }
 
-func showSizes(sizes []sizeView, each, asJSON bool) string {
+func formatSizes(sizes []sizeView, each, asJSON bool) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	switch {
@@ -104,7 +107,7 @@ func showSizes(sizes []sizeView, each, asJSON bool) string {
 	for _, row := range sizes {
 		switch {
 		case asJSON:
-			writeJSON(&b, row)
+			cli.WriteJSON(&b, row)
 		case each:
 			fmt.Fprintf(table, "%s\t%d\t%d\t%d\n", row.Topic, *row.Partition, row.Replicas, row.Bytes)
 		default:

@@ -1,4 +1,4 @@
-package main
+package topic
 
 import (
 	"encoding/binary"
@@ -8,22 +8,23 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/cmd/barnabas/internal/cli/clitest"
 	"barnabas/core/protocol"
 )
 
-// described is two topics on two brokers, of which one can't be asked.
-func described() *description {
+// sampleDescription is two topics on two brokers, of which one can't be asked.
+func sampleDescription() *description {
 	return &description{
 		topics: []topicView{
-			{Topic: "a", ID: "AAAA", Settings: map[string]string{"segment.ms": "5", "retention.ms": "10"}, Partitions: []*partitionView{
-				{Partition: 0, Leader: 1, Replicas: []int32{1, 2}, ISR: []int32{1}, Start: 5, End: 12, Stable: 7},
-				{Partition: 1, Leader: -1, Replicas: []int32{2}, ISR: []int32{}, Start: -1, End: -1, Stable: -1},
-				{Partition: 2, Leader: 1, Replicas: []int32{1}, ISR: []int32{1}, Start: 0, End: -1, Stable: -1, Error: "OFFSET_NOT_AVAILABLE"},
+			{Topic: "a", ID: "AAAA", Configs: map[string]string{"segment.ms": "5", "retention.ms": "10"}, Partitions: []*partitionView{
+				{Partition: 0, Leader: 1, Replicas: []int32{1, 2}, ISR: []int32{1}, Start: 5, End: 12, LastStable: 7},
+				{Partition: 1, Leader: -1, Replicas: []int32{2}, ISR: []int32{}, Start: -1, End: -1, LastStable: -1},
+				{Partition: 2, Leader: 1, Replicas: []int32{1}, ISR: []int32{1}, Start: 0, End: -1, LastStable: -1, Error: "OFFSET_NOT_AVAILABLE"},
 			}},
 			{Topic: "b", ID: "BBBB"},
 		},
 		brokers: []brokerView{
-			{Broker: 1, Address: "h:1", Durability: "fsync", Promise: "all is well"},
+			{Broker: 1, Address: "h:1", Durability: "fsync", Guarantee: "all is well"},
 			{Broker: 2, Address: "h:2", Error: "gone"},
 			{Broker: 3, Address: "h:3"},
 		},
@@ -44,10 +45,10 @@ broker 1 at h:1: durability fsync: all is well
 broker 2 at h:2: could not be asked: gone
 broker 3 at h:3: does not say what it promises
 `
-	if got := described().show(false); got != want {
+	if got := sampleDescription().format(false); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
-	json := strings.Split(described().show(true), "\n")
+	json := strings.Split(sampleDescription().format(true), "\n")
 	if len(json) != 6 || json[0] != `{"topic":"a","id":"AAAA","settings":{"retention.ms":"10","segment.ms":"5"},"partitions":[`+
 		`{"partition":0,"leader":1,"replicas":[1,2],"isr":[1],"start":5,"end":12,"stable":7},`+
 		`{"partition":1,"leader":-1,"replicas":[2],"isr":[],"start":-1,"end":-1,"stable":-1},`+
@@ -66,35 +67,35 @@ func TestShowList(t *testing.T) {
 orders  AAAAAAAAAAAAAAAAAAAAAA  2           2
 x       AAAAAAAAAAAAAAAAAAAAAA  0           0
 `
-	if got := showList(topics, false); got != want {
+	if got := formatList(topics, false); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
-	if got := showList(topics[:1], true); got != `{"topic":"orders","id":"AAAAAAAAAAAAAAAAAAAAAA","partitions":2,"replication":2}`+"\n" {
+	if got := formatList(topics[:1], true); got != `{"topic":"orders","id":"AAAAAAAAAAAAAAAAAAAAAA","partitions":2,"replication":2}`+"\n" {
 		t.Error(got)
 	}
 }
 
 // TestAskingSomethingElse: what listens there is no broker.
 func TestAskingSomethingElse(t *testing.T) {
-	for answer, want := range map[string]string{
+	for response, want := range map[string]string{
 		"":                           "it closed the connection",
 		"HTTP/1.1 400 Bad Request\n": "is none of Kafka's protocol",
 		"\x00\x00\x00\x0c\x00\x00\x00\x09\x00\x00\x01\x00\x00\x00\x00\x00": "request 9, not 1",
 	} {
-		p := newHarness(topicCommand())
-		p.dial = func(string, time.Duration) (net.Conn, error) {
+		p := clitest.New(Command())
+		p.Dial = func(string, time.Duration) (net.Conn, error) {
 			ours, theirs := net.Pipe()
 			go func() {
 				var size [4]byte
 				_, _ = io.ReadFull(theirs, size[:])
 				_, _ = io.ReadFull(theirs, make([]byte, binary.BigEndian.Uint32(size[:])))
-				_, _ = io.WriteString(theirs, answer)
+				_, _ = io.WriteString(theirs, response)
 				_ = theirs.Close()
 			}()
 			return ours, nil
 		}
-		if code := p.guarded([]string{"topic", "list"}); code != 1 || !strings.Contains(p.talk.String(), want) {
-			t.Errorf("%q: exit %d, %s", answer, code, p.talk.String())
+		if code := p.Run([]string{"topic", "list"}); code != 1 || !strings.Contains(p.Err.String(), want) {
+			t.Errorf("%q: exit %d, %s", response, code, p.Err.String())
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package topic
 
 import (
 	"errors"
@@ -10,9 +10,12 @@ import (
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 )
 
-const topicTrimHelp = `Deletes the records before a place, so that the topic begins there. The place (--to) counts for each partition:
+const trimHelp = `Deletes the records before a place, so that the topic begins there. The place (--to) counts for each partition:
   end      after the last record: all are deleted
   N        offset N
   -N       N records before the end: so many are kept
@@ -28,120 +31,120 @@ Disk space is free when whole segments are gone, file.delete.delay.ms later.
 Exit codes: 0 done, 1 a partition could not be trimmed (stderr says which and why), 2 wrong usage, or not confirmed.
 `
 
-const topicTrimPath = "barnabas topic trim"
+const trimPath = "barnabas topic trim"
 
-func prepareTopicTrim(p *program, flags *pflag.FlagSet) func() int {
-	var f clusterFlags
-	f.declare(p, flags)
+func prepareTrim(p *cli.Program, flags *pflag.FlagSet) func() int {
+	var f client.ClusterFlags
+	f.Register(p, flags)
 	to := flags.String("to", "", "the place: end, `N`, -N or @TIME, see below")
-	dry := flags.Bool("dry-run", false, "show what would change, and change nothing")
+	dryRun := flags.Bool("dry-run", false, "show what would change, and change nothing")
 	yes := flags.BoolP("yes", "y", false, "do not ask")
 	return func() int {
-		where, err := parseBegin(*to)
+		position, err := client.ParsePosition(*to)
 		if *to == "" {
-			err = usagef("say up to where: --to end, N, -N or @TIME")
+			err = cli.Usagef("say up to where: --to end, N, -N or @TIME")
 		}
-		wanted, errTopics := parsePartitions(flags.Args())
-		if err = errors.Join(f.check(), someTopics(flags), err, errTopics); err != nil {
-			return p.misused(topicTrimPath, usagef("%s", strings.NewReplacer("--offset", "--to", "--topic ", "").Replace(err.Error())))
+		wanted, errTopics := client.ParsePartitions(flags.Args())
+		if err = errors.Join(f.Load(), requireTopics(flags), err, errTopics); err != nil {
+			return p.FailUsage(trimPath, cli.Usagef("%s", strings.NewReplacer("--offset", "--to", "--topic ", "").Replace(err.Error())))
 		}
-		s, err := f.open()
+		s, err := f.OpenSession()
 		if err != nil {
-			return p.failed(topicTrimPath, err)
+			return p.Fail(trimPath, err)
 		}
-		defer s.close()
-		cuts, err := s.planTrim(wanted, where)
+		defer s.Close()
+		trims, err := planTrim(s, wanted, position)
 		if err != nil {
-			return p.failed(topicTrimPath, err)
+			return p.Fail(trimPath, err)
 		}
-		if len(cuts) == 0 {
-			p.say("nothing to delete: there are no records before that")
-			return exitDone
+		if len(trims) == 0 {
+			p.Logf("nothing to delete: there are no records before that")
+			return cli.ExitOK
 		}
-		if code := p.print(showCuts(cuts, f.json())); *dry || code != exitDone {
+		if code := p.Print(formatTrims(trims, f.JSON())); *dryRun || code != cli.ExitOK {
 			return code
 		}
-		if err := p.confirm(*yes, "delete the records before NEW?"); err != nil {
-			return p.misused(topicTrimPath, err)
+		if err := p.Confirm(*yes, "delete the records before NEW?"); err != nil {
+			return p.FailUsage(trimPath, err)
 		}
-		return p.trim(s, cuts)
+		return deleteRecords(p, s, trims)
 	}
 }
 
-// cut is a partition that shall begin later.
-type cut struct {
+// partitionTrim is a partition that shall begin later.
+type partitionTrim struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
 	Start     int64  `json:"start"`
-	New       int64  `json:"new_start"`
+	NewStart  int64  `json:"new_start"`
 }
 
 // planTrim says which partitions would begin later, in order.
-func (s *session) planTrim(wanted map[string][]int32, to begin) ([]cut, error) {
+func planTrim(s *client.Session, wanted map[string][]int32, to client.Position) ([]partitionTrim, error) {
 	partitions := make(map[string][]int32)
 	for topic, some := range wanted {
-		found, err := (&where{topics: []string{topic}, partitions: some}).list(s)
+		found, err := (&client.Selection{Topics: []string{topic}, Partitions: some}).ListPartitions(s)
 		if err != nil {
 			return nil, err
 		}
 		partitions[topic] = found[topic]
 	}
-	silent := func(string, ...any) {} // of offsets that are gone already: they are shown as START
-	starts, err := (&where{}).bounds(s, partitions, silent)
+	discard := func(string, ...any) {} // of offsets that are gone already: they are shown as START
+	starts, err := (&client.Selection{}).ListRanges(s, partitions, discard)
 	if err != nil {
 		return nil, err
 	}
-	places, err := (&where{begin: to}).bounds(s, partitions, silent)
+	targets, err := (&client.Selection{From: to}).ListRanges(s, partitions, discard)
 	if err != nil {
 		return nil, errors.New(strings.ReplaceAll(err.Error(), "choose another with -o, or partitions with -p", "choose another with --to"))
 	}
-	var cuts []cut
-	for _, topic := range slices.Sorted(maps.Keys(places)) {
-		for _, n := range slices.Sorted(maps.Keys(places[topic])) {
-			c := cut{topic, n, starts[topic][n].begin, places[topic][n].begin}
-			if c.New > c.Start {
-				cuts = append(cuts, c)
+	var trims []partitionTrim
+	for _, topic := range slices.Sorted(maps.Keys(targets)) {
+		for _, n := range slices.Sorted(maps.Keys(targets[topic])) {
+			c := partitionTrim{topic, n, starts[topic][n].Start, targets[topic][n].Start}
+			if c.NewStart > c.Start {
+				trims = append(trims, c)
 			}
 		}
 	}
-	return cuts, nil
+	return trims, nil
 }
 
-// trim deletes the records, and names the partitions that keep theirs.
-func (p *program) trim(s *session, cuts []cut) int {
+// deleteRecords deletes the records, and names the partitions that keep theirs.
+func deleteRecords(p *cli.Program, s *client.Session, trims []partitionTrim) int {
 	offsets := make(kadm.Offsets)
-	for _, c := range cuts {
-		offsets.AddOffset(c.Topic, c.Partition, c.New, -1)
+	for _, c := range trims {
+		offsets.AddOffset(c.Topic, c.Partition, c.NewStart, -1)
 	}
-	answer, err := s.admin.DeleteRecords(s.ctx, offsets)
-	if err != nil && len(answer) == 0 {
-		return p.failed(topicTrimPath, unserved(err, "DeleteRecords"))
+	response, err := s.Admin.DeleteRecords(s.Ctx, offsets)
+	if err != nil && len(response) == 0 {
+		return p.Fail(trimPath, client.ExplainUnsupported(err, "DeleteRecords"))
 	}
-	code := exitDone
-	for _, c := range cuts {
-		row, found := answer[c.Topic][c.Partition]
+	code := cli.ExitOK
+	for _, c := range trims {
+		row, found := response[c.Topic][c.Partition]
 		switch {
 		case !found:
-			code = p.failed(topicTrimPath, fmt.Errorf("%s[%d]: its leader did not answer", c.Topic, c.Partition))
+			code = p.Fail(trimPath, fmt.Errorf("%s[%d]: its leader did not answer", c.Topic, c.Partition))
 		case row.Err != nil:
-			code = p.failed(topicTrimPath, fmt.Errorf("%s[%d]: %w", c.Topic, c.Partition, refusal(row.Err, "")))
+			code = p.Fail(trimPath, fmt.Errorf("%s[%d]: %w", c.Topic, c.Partition, client.BrokerError(row.Err, "")))
 		}
 	}
 	return code
 }
 
-// showCuts is a line for each partition that begins later.
-func showCuts(cuts []cut, asJSON bool) string {
+// formatTrims is a line for each partition that begins later.
+func formatTrims(trims []partitionTrim, asJSON bool) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	if !asJSON {
 		fmt.Fprintln(table, "TOPIC\tPARTITION\tSTART\tNEW")
 	}
-	for _, c := range cuts {
+	for _, c := range trims {
 		if asJSON {
-			writeJSON(&b, c)
+			cli.WriteJSON(&b, c)
 		} else {
-			fmt.Fprintf(table, "%s\t%d\t%d\t%d\n", c.Topic, c.Partition, c.Start, c.New)
+			fmt.Fprintf(table, "%s\t%d\t%d\t%d\n", c.Topic, c.Partition, c.Start, c.NewStart)
 		}
 	}
 	_ = table.Flush()

@@ -1,33 +1,35 @@
-package main
+package transaction
 
-// transactionCommand returns the "transaction" command and its subcommands.
-func transactionCommand() *command {
-	return &command{
-		name:  "transaction",
-		short: "look at transactions of producers, and end them",
-		below: []*command{
+import "barnabas/cmd/barnabas/internal/cli"
+
+// Command returns the "transaction" command and its subcommands.
+func Command() *cli.Command {
+	return &cli.Command{
+		Name:  "transaction",
+		Short: "look at transactions of producers, and end them",
+		Subcommands: []*cli.Command{
 			{
-				name:    "list",
-				short:   "list them",
-				usage:   "[flags]",
-				long:    transactionListHelp,
-				prepare: prepareTransactionList,
+				Name:    "list",
+				Short:   "list them",
+				Usage:   "[flags]",
+				Long:    listHelp,
+				Prepare: prepareList,
 			},
 			{
-				name:      "describe",
-				short:     "show what is open, and where",
-				usage:     "[TRANSACTION|TOPIC:PARTITION...] [flags]",
-				long:      transactionDescribeHelp,
-				arguments: true,
-				prepare:   prepareTransactionDescribe,
+				Name:        "describe",
+				Short:       "show what is open, and where",
+				Usage:       "[TRANSACTION|TOPIC:PARTITION...] [flags]",
+				Long:        describeHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareDescribe,
 			},
 			{
-				name:      "abort",
-				short:     "take a transaction from its producer, and abort it",
-				usage:     "[TRANSACTION...] [flags]",
-				long:      transactionAbortHelp,
-				arguments: true,
-				prepare:   prepareTransactionAbort,
+				Name:        "abort",
+				Short:       "take a transaction from its producer, and abort it",
+				Usage:       "[TRANSACTION...] [flags]",
+				Long:        abortHelp,
+				AcceptsArgs: true,
+				Prepare:     prepareAbort,
 			},
 		},
 	}

@@ -1,4 +1,4 @@
-package main
+package transaction
 
 import (
 	"fmt"
@@ -8,45 +8,48 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 )
 
 // transactionView is a transactional id as it is shown.
 type transactionView struct {
-	Transaction string                     `json:"transaction"`
-	State       string                     `json:"state"`
-	Producer    int64                      `json:"producer"`
-	Epoch       int16                      `json:"epoch"`
-	Coordinator int32                      `json:"coordinator"`
-	Timeout     int32                      `json:"timeout_ms"`
-	Started     int64                      `json:"started,omitempty"` // in milliseconds since 1970, if one is open
-	Partitions  []transactionPartitionView `json:"partitions,omitempty"`
+	Transaction    string          `json:"transaction"`
+	State          string          `json:"state"`
+	Producer       int64           `json:"producer"`
+	Epoch          int16           `json:"epoch"`
+	Coordinator    int32           `json:"coordinator"`
+	TimeoutMs      int32           `json:"timeout_ms"`
+	StartTimestamp int64           `json:"started,omitempty"` // in milliseconds since 1970, if one is open
+	Partitions     []partitionView `json:"partitions,omitempty"`
 }
 
-type transactionPartitionView struct {
-	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
-	First     int64  `json:"first"` // -1: it has written nothing there, or ended there
-}
-
-// openView is what a producer has open in a partition.
-type openView struct {
+type partitionView struct {
 	Topic       string `json:"topic"`
 	Partition   int32  `json:"partition"`
-	Producer    int64  `json:"producer"`
-	Epoch       int16  `json:"epoch"`
-	First       int64  `json:"first"`
-	Last        int64  `json:"last_timestamp"`
-	Transaction string `json:"transaction,omitempty"` // its id, if a coordinator knows it
+	FirstOffset int64  `json:"first"` // -1: it has written nothing there, or ended there
+}
+
+// openTransaction is what a producer has open in a partition.
+type openTransaction struct {
+	Topic         string `json:"topic"`
+	Partition     int32  `json:"partition"`
+	Producer      int64  `json:"producer"`
+	Epoch         int16  `json:"epoch"`
+	FirstOffset   int64  `json:"first"`
+	LastTimestamp int64  `json:"last_timestamp"`
+	Transaction   string `json:"transaction,omitempty"` // its id, if a coordinator knows it
 
 	coordinatorEpoch int32
 }
 
-func viewOfTransaction(t kadm.DescribedTransaction) *transactionView {
+func newTransactionView(t kadm.DescribedTransaction) *transactionView {
 	view := &transactionView{
-		Transaction: t.TxnID, State: t.State, Producer: t.ProducerID, Epoch: t.ProducerEpoch, Coordinator: t.Coordinator, Timeout: t.TimeoutMillis,
+		Transaction: t.TxnID, State: t.State, Producer: t.ProducerID, Epoch: t.ProducerEpoch, Coordinator: t.Coordinator, TimeoutMs: t.TimeoutMillis,
 	}
 	if isOpen(t.State) {
-		view.Started = t.StartTimestamp
+		view.StartTimestamp = t.StartTimestamp
 	}
 	return view
 }
@@ -54,20 +57,20 @@ func viewOfTransaction(t kadm.DescribedTransaction) *transactionView {
 // isOpen says whether a transaction in the state holds up consumers of committed records.
 func isOpen(state string) bool { return state == "Ongoing" || strings.HasPrefix(state, "Prepare") }
 
-// showTransactions is a line for each transactional id.
-func showTransactions(all []kadm.DescribedTransaction, now time.Time, asJSON bool) string {
+// formatList is a line for each transactional id.
+func formatList(all []kadm.DescribedTransaction, now time.Time, asJSON bool) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	if !asJSON {
 		fmt.Fprintln(table, "TRANSACTION\tSTATE\tOPEN\tPRODUCER\tCOORDINATOR")
 	}
 	for _, t := range all {
-		view := viewOfTransaction(t)
+		view := newTransactionView(t)
 		if asJSON {
-			writeJSON(&b, view)
+			cli.WriteJSON(&b, view)
 			continue
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\n", plainWord(view.Transaction), view.State, view.age(now), view.Producer, view.Coordinator)
+		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\n", cli.SafeName(view.Transaction), view.State, view.age(now), view.Producer, view.Coordinator)
 	}
 	_ = table.Flush()
 	return b.String()
@@ -75,15 +78,15 @@ func showTransactions(all []kadm.DescribedTransaction, now time.Time, asJSON boo
 
 // age is how long the transaction has been open.
 func (v *transactionView) age(now time.Time) string {
-	if v.Started <= 0 {
+	if v.StartTimestamp <= 0 {
 		return "-"
 	}
-	return max(now.Sub(time.UnixMilli(v.Started)), 0).Truncate(time.Second).String()
+	return max(now.Sub(time.UnixMilli(v.StartTimestamp)), 0).Truncate(time.Second).String()
 }
 
 // describeTransaction asks for a transactional id, and where its transaction begins in each of its partitions.
-func (s *session) describeTransaction(id string) (*transactionView, error) {
-	described, err := s.admin.DescribeTransactions(s.ctx, id)
+func describeTransaction(s *client.Session, id string) (*transactionView, error) {
+	described, err := s.Admin.DescribeTransactions(s.Ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -91,19 +94,19 @@ func (s *session) describeTransaction(id string) (*transactionView, error) {
 	if t.Err != nil {
 		return nil, t.Err
 	}
-	view := viewOfTransaction(t)
+	view := newTransactionView(t)
 	if len(t.Topics) == 0 {
 		return view, nil
 	}
-	producers, err := s.admin.DescribeProducers(s.ctx, t.Topics)
+	producers, err := s.Admin.DescribeProducers(s.Ctx, t.Topics)
 	if err != nil {
 		return nil, err
 	}
 	for _, topic := range t.Topics.Sorted() {
 		for _, n := range topic.Partitions {
-			row := transactionPartitionView{topic.Topic, n, -1}
+			row := partitionView{topic.Topic, n, -1}
 			if known, is := producers[topic.Topic].Partitions[n].ActiveProducers[t.ProducerID]; is {
-				row.First = known.CurrentTxnStartOffset
+				row.FirstOffset = known.CurrentTxnStartOffset
 			}
 			view.Partitions = append(view.Partitions, row)
 		}
@@ -111,10 +114,10 @@ func (s *session) describeTransaction(id string) (*transactionView, error) {
 	return view, nil
 }
 
-// openIn finds what is open in the partitions, or in all, and to whom that belongs. failed says which partitions could not be asked.
-func (s *session) openIn(partitions kadm.TopicsSet) (open []openView, failed []error, err error) {
+// findOpenTransactions finds what is open in the partitions, or in all, and to whom that belongs. failed says which partitions could not be asked.
+func findOpenTransactions(s *client.Session, partitions kadm.TopicsSet) (open []openTransaction, failed []error, err error) {
 	if len(partitions) == 0 {
-		topics, err := s.admin.ListTopicsWithInternal(s.ctx)
+		topics, err := s.Admin.ListTopicsWithInternal(s.Ctx)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -123,26 +126,26 @@ func (s *session) openIn(partitions kadm.TopicsSet) (open []openView, failed []e
 	if len(partitions) == 0 {
 		return nil, nil, nil
 	}
-	described, err := s.admin.DescribeProducers(s.ctx, partitions)
+	described, err := s.Admin.DescribeProducers(s.Ctx, partitions)
 	if err != nil {
 		return nil, nil, err
 	}
-	all, err := s.allTransactions()
+	all, err := describeAll(s)
 	if err != nil {
 		return nil, nil, err
 	}
 	for _, p := range described.SortedPartitions() {
 		if p.Err != nil {
-			failed = append(failed, fmt.Errorf("partition %s:%d: %w", p.Topic, p.Partition, refusal(p.Err, p.ErrMessage)))
+			failed = append(failed, fmt.Errorf("partition %s:%d: %w", p.Topic, p.Partition, client.BrokerError(p.Err, p.ErrMessage)))
 			continue
 		}
 		for _, x := range p.ActiveProducers.Sorted() {
 			if x.CurrentTxnStartOffset < 0 {
 				continue
 			}
-			row := openView{
-				Topic: p.Topic, Partition: p.Partition, Producer: x.ProducerID, Epoch: x.ProducerEpoch, First: x.CurrentTxnStartOffset,
-				Last: x.LastTimestamp, coordinatorEpoch: x.CoordinatorEpoch,
+			row := openTransaction{
+				Topic: p.Topic, Partition: p.Partition, Producer: x.ProducerID, Epoch: x.ProducerEpoch, FirstOffset: x.CurrentTxnStartOffset,
+				LastTimestamp: x.LastTimestamp, coordinatorEpoch: x.CoordinatorEpoch,
 			}
 			for _, t := range all {
 				if t.ProducerID == x.ProducerID && isOpen(t.State) && t.Topics.Lookup(p.Topic, p.Partition) {
@@ -155,30 +158,30 @@ func (s *session) openIn(partitions kadm.TopicsSet) (open []openView, failed []e
 	return open, failed, nil
 }
 
-// show writes a transactional id and its partitions.
-func (v *transactionView) show(b *strings.Builder, asJSON bool) {
+// write writes a transactional id and its partitions.
+func (v *transactionView) write(b *strings.Builder, asJSON bool) {
 	if asJSON {
-		writeJSON(b, v)
+		cli.WriteJSON(b, v)
 		return
 	}
-	fmt.Fprintf(b, "%s  %s, open %s, producer %d, epoch %d, time-out %v, coordinator %d\n", plainWord(v.Transaction), v.State, v.age(time.Now()),
-		v.Producer, v.Epoch, time.Duration(v.Timeout)*time.Millisecond, v.Coordinator)
+	fmt.Fprintf(b, "%s  %s, open %s, producer %d, epoch %d, time-out %v, coordinator %d\n", cli.SafeName(v.Transaction), v.State, v.age(time.Now()),
+		v.Producer, v.Epoch, time.Duration(v.TimeoutMs)*time.Millisecond, v.Coordinator)
 	if len(v.Partitions) > 0 {
 		table := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 		fmt.Fprintln(table, "  TOPIC\tPARTITION\tFIRST")
 		for _, p := range v.Partitions {
-			fmt.Fprintf(table, "  %s\t%d\t%s\n", p.Topic, p.Partition, numberOr(p.First, "-"))
+			fmt.Fprintf(table, "  %s\t%d\t%s\n", p.Topic, p.Partition, cli.NumberOr(p.FirstOffset, "-"))
 		}
 		_ = table.Flush()
 	}
 	fmt.Fprintln(b)
 }
 
-// showOpen is a line for each transaction in each partition.
-func showOpen(b *strings.Builder, all []openView, asJSON bool) {
+// writeOpenTransactions is a line for each transaction in each partition.
+func writeOpenTransactions(b *strings.Builder, all []openTransaction, asJSON bool) {
 	if asJSON {
 		for _, o := range all {
-			writeJSON(b, o)
+			cli.WriteJSON(b, o)
 		}
 		return
 	}
@@ -187,15 +190,15 @@ func showOpen(b *strings.Builder, all []openView, asJSON bool) {
 	for _, o := range all {
 		whose := "none: barnabas transaction abort ends it"
 		if o.Transaction != "" {
-			whose = plainWord(o.Transaction)
+			whose = cli.SafeName(o.Transaction)
 		}
-		fmt.Fprintf(table, "%s\t%d\t%d\t%d\t%d\t%s\n", o.Topic, o.Partition, o.First, o.Producer, o.Epoch, whose)
+		fmt.Fprintf(table, "%s\t%d\t%d\t%d\t%d\t%s\n", o.Topic, o.Partition, o.FirstOffset, o.Producer, o.Epoch, whose)
 	}
 	_ = table.Flush()
 }
 
-// partitionWord reads TOPIC:NUMBER.
-func partitionWord(word string) (topic string, partition int32, is bool) {
+// parseTopicPartition reads TOPIC:NUMBER.
+func parseTopicPartition(word string) (topic string, partition int32, is bool) {
 	at := strings.LastIndexByte(word, ':')
 	if at <= 0 {
 		return "", 0, false

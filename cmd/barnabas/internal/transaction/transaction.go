@@ -1,4 +1,4 @@
-package main
+package transaction
 
 import (
 	"errors"
@@ -11,14 +11,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 )
 
-const transactionListHelp = `There is a row for each transactional id that a producer has used in the last days. OPEN is how long its transaction has been open.
+const listHelp = `There is a row for each transactional id that a producer has used in the last days. OPEN is how long its transaction has been open.
 
 Exit codes: 0 done, 1 the cluster could not be asked, 2 wrong usage.
 `
 
-const transactionDescribeHelp = `A word with a colon and a number at its end is a partition, anything else is a transactional id. Without any, all partitions are looked at in
+const describeHelp = `A word with a colon and a number at its end is a partition, anything else is a transactional id. Without any, all partitions are looked at in
 which a transaction is open.
 
   barnabas transaction describe checkout       what a producer has open, and where
@@ -29,7 +32,7 @@ FIRST is the offset where a transaction begins in the partition. Consumers of co
 Exit codes: 0 done, 1 the cluster could not be asked or something is not there, 2 wrong usage.
 `
 
-const transactionAbortHelp = `The producer of a TRANSACTION can't write any more until it begins anew, and the transaction that it has open is aborted.
+const abortHelp = `The producer of a TRANSACTION can't write any more until it begins anew, and the transaction that it has open is aborted.
 
 With --partition, what one producer has open in one partition is aborted, though no coordinator knows of it any more. What a coordinator knows
 is refused: it ends by itself, or by the name that the error gives.
@@ -42,122 +45,122 @@ On a terminal it asks first. Elsewhere it wants --yes.
 Exit codes: 0 all were aborted, 1 at least one was not (stderr says which and why), 2 wrong usage.
 `
 
-func prepareTransactionList(p *program, flags *pflag.FlagSet) func() int {
+func prepareList(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas transaction list"
-	return p.onCluster(path, flags, func(s *session, f *clusterFlags) int {
-		all, err := s.allTransactions()
+	return client.PrepareWithSession(p, path, flags, func(s *client.Session, f *client.ClusterFlags) int {
+		all, err := describeAll(s)
 		if err != nil {
-			return p.failed(path, refusal(err, ""))
+			return p.Fail(path, client.BrokerError(err, ""))
 		}
-		return p.print(showTransactions(all, time.Now(), f.json()))
+		return p.Print(formatList(all, time.Now(), f.JSON()))
 	})
 }
 
-// allTransactions describes every transactional id there is.
-func (s *session) allTransactions() ([]kadm.DescribedTransaction, error) {
-	listed, err := s.admin.ListTransactions(s.ctx, nil, nil)
+// describeAll describes every transactional id there is.
+func describeAll(s *client.Session) ([]kadm.DescribedTransaction, error) {
+	listed, err := s.Admin.ListTransactions(s.Ctx, nil, nil)
 	if err != nil || len(listed) == 0 {
 		return nil, err
 	}
-	described, err := s.admin.DescribeTransactions(s.ctx, listed.TransactionalIDs()...)
+	described, err := s.Admin.DescribeTransactions(s.Ctx, listed.TransactionalIDs()...)
 	if err != nil {
 		return nil, err
 	}
 	return slices.DeleteFunc(described.Sorted(), func(t kadm.DescribedTransaction) bool { return t.Err != nil }), nil // it is gone since
 }
 
-func prepareTransactionDescribe(p *program, flags *pflag.FlagSet) func() int {
+func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas transaction describe"
-	return p.onCluster(path, flags, func(s *session, f *clusterFlags) int {
-		code := exitDone
+	return client.PrepareWithSession(p, path, flags, func(s *client.Session, f *client.ClusterFlags) int {
+		code := cli.ExitOK
 		var b strings.Builder
 		partitions := make(kadm.TopicsSet)
 		for _, word := range flags.Args() {
-			if topic, partition, is := partitionWord(word); is {
+			if topic, partition, is := parseTopicPartition(word); is {
 				partitions.Add(topic, partition)
 				continue
 			}
-			view, err := s.describeTransaction(word)
+			view, err := describeTransaction(s, word)
 			if err != nil {
-				code = p.failed(path, fmt.Errorf("transaction %s: %w", word, refusal(err, "")))
+				code = p.Fail(path, fmt.Errorf("transaction %s: %w", word, client.BrokerError(err, "")))
 				continue
 			}
-			view.show(&b, f.json())
+			view.write(&b, f.JSON())
 		}
 		if len(partitions) > 0 || flags.NArg() == 0 {
-			open, failed, err := s.openIn(partitions)
+			open, failed, err := findOpenTransactions(s, partitions)
 			if err != nil {
-				return p.failed(path, refusal(err, ""))
+				return p.Fail(path, client.BrokerError(err, ""))
 			}
 			for _, err := range failed {
-				code = p.failed(path, err)
+				code = p.Fail(path, err)
 			}
-			showOpen(&b, open, f.json())
+			writeOpenTransactions(&b, open, f.JSON())
 		}
-		return max(code, p.print(b.String()))
+		return max(code, p.Print(b.String()))
 	})
 }
 
-func prepareTransactionAbort(p *program, flags *pflag.FlagSet) func() int {
+func prepareAbort(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas transaction abort"
-	var f clusterFlags
-	f.declareBrokers(p, flags)
+	var f client.ClusterFlags
+	f.RegisterConnection(p, flags)
 	yes := flags.BoolP("yes", "y", false, "do not ask")
 	partition := flags.String("partition", "", "the partition in which a producer has something open: `TOPIC:NUMBER`")
 	producer := flags.Int64("producer", -1, "its `ID`, as barnabas transaction describe shows it")
 	return func() int {
-		topic, number, isPartition := partitionWord(*partition)
-		err := f.check()
+		topic, number, isPartition := parseTopicPartition(*partition)
+		err := f.Load()
 		switch {
 		case *partition == "" && *producer < 0:
 			if flags.NArg() == 0 || slices.Contains(flags.Args(), "") {
-				err = errors.Join(err, usagef("name a transactional id, or a partition and a producer"))
+				err = errors.Join(err, cli.Usagef("name a transactional id, or a partition and a producer"))
 			}
 		case !isPartition || *producer < 0 || flags.NArg() > 0:
-			err = errors.Join(err, usagef("write either transactional ids, or --partition TOPIC:NUMBER and --producer ID"))
+			err = errors.Join(err, cli.Usagef("write either transactional ids, or --partition TOPIC:NUMBER and --producer ID"))
 		}
 		if err != nil {
-			return p.misused(path, err)
+			return p.FailUsage(path, err)
 		}
 		what := strings.Join(flags.Args(), ", ")
 		if isPartition {
 			what = fmt.Sprintf("what producer %d has open in %s", *producer, *partition)
 		}
-		if err := p.confirm(*yes, "abort "+what+"?"); err != nil {
-			return p.misused(path, err)
+		if err := p.Confirm(*yes, "abort "+what+"?"); err != nil {
+			return p.FailUsage(path, err)
 		}
-		s, err := f.open()
+		s, err := f.OpenSession()
 		if err != nil {
-			return p.failed(path, err)
+			return p.Fail(path, err)
 		}
-		defer s.close()
+		defer s.Close()
 		if isPartition {
-			if err := s.abortIn(topic, number, *producer); err != nil {
-				return p.failed(path, fmt.Errorf("partition %s: %w", *partition, refusal(err, "")))
+			if err := abortHanging(s, topic, number, *producer); err != nil {
+				return p.Fail(path, fmt.Errorf("partition %s: %w", *partition, client.BrokerError(err, "")))
 			}
-			return exitDone
+			return cli.ExitOK
 		}
-		code := exitDone
+		code := cli.ExitOK
 		for _, id := range flags.Args() {
-			if err := s.abort(id); err != nil {
-				code = p.failed(path, fmt.Errorf("transaction %s: %w", id, refusal(err, "")))
+			if err := abortByID(s, id); err != nil {
+				code = p.Fail(path, fmt.Errorf("transaction %s: %w", id, client.BrokerError(err, "")))
 			}
 		}
 		return code
 	}
 }
 
-// abort takes the transactional id from its producer, as a producer does that begins anew: the coordinator aborts what is open then.
-func (s *session) abort(id string) error {
-	if _, err := s.describeTransaction(id); err != nil {
+// abortByID takes the transactional id from its producer, as a producer does that begins anew: the coordinator aborts what is open then.
+func abortByID(s *client.Session, id string) error {
+	if _, err := describeTransaction(s, id); err != nil {
 		return err // who begins anew would make an id that is not there
 	}
-	for deadline := time.Now().Add(clientPatience); ; time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(client.RetryTimeout); ; time.Sleep(50 * time.Millisecond) {
 		request := kmsg.NewPtrInitProducerIDRequest()
 		request.TransactionalID, request.TransactionTimeoutMillis = &id, 1
-		answer, err := request.RequestWith(s.ctx, s.Client)
+		response, err := request.RequestWith(s.Ctx, s.Client)
 		if err == nil {
-			err = kerr.ErrorForCode(answer.ErrorCode)
+			err = kerr.ErrorForCode(response.ErrorCode)
 		}
 		if !errors.Is(err, kerr.ConcurrentTransactions) || time.Now().After(deadline) { // it is being aborted
 			return err
@@ -165,28 +168,28 @@ func (s *session) abort(id string) error {
 	}
 }
 
-// abortIn ends a transaction of a producer in one partition, if no coordinator knows of it.
-func (s *session) abortIn(topic string, partition int32, producer int64) error {
+// abortHanging ends a transaction of a producer in one partition, if no coordinator knows of it.
+func abortHanging(s *client.Session, topic string, partition int32, producer int64) error {
 	in := make(kadm.TopicsSet)
 	in.Add(topic, partition)
-	open, failed, err := s.openIn(in)
+	open, failed, err := findOpenTransactions(s, in)
 	if err = errors.Join(append(failed, err)...); err != nil {
 		return err
 	}
-	i := slices.IndexFunc(open, func(o openView) bool { return o.Producer == producer })
+	i := slices.IndexFunc(open, func(o openTransaction) bool { return o.Producer == producer })
 	if i < 0 {
 		return fmt.Errorf("producer %d has no transaction open there", producer)
 	}
 	if open[i].Transaction != "" {
-		return fmt.Errorf("its coordinator knows it: barnabas transaction abort %s", plainWord(open[i].Transaction))
+		return fmt.Errorf("its coordinator knows it: barnabas transaction abort %s", cli.SafeName(open[i].Transaction))
 	}
-	answers, err := s.admin.WriteTxnMarkers(s.ctx, kadm.TxnMarkers{
+	responses, err := s.Admin.WriteTxnMarkers(s.Ctx, kadm.TxnMarkers{
 		ProducerID: producer, ProducerEpoch: open[i].Epoch, CoordinatorEpoch: open[i].coordinatorEpoch, Topics: in,
 	})
 	if err != nil {
 		return err
 	}
-	for _, a := range answers.SortedPartitions() {
+	for _, a := range responses.SortedPartitions() {
 		err = errors.Join(err, a.Err)
 	}
 	return err

@@ -1,4 +1,4 @@
-package main
+package clitest
 
 import (
 	"bytes"
@@ -10,59 +10,61 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"barnabas/cmd/barnabas/internal/cli"
 )
 
-// harness is a program that captures its output, cannot dial, and receives no signals.
-type harness struct {
-	program
-	out, talk lines
+// Harness is a program that captures its output, cannot dial, and receives no signals.
+type Harness struct {
+	cli.Program
+	Out, Err Buffer
 }
 
-// newHarness returns a Harness whose top-level commands are these.
-func newHarness(commands ...*command) *harness {
-	h := &harness{}
-	h.program = program{
-		root: &command{name: "barnabas", below: commands}, called: "barnabas", mutants: true,
-		stdout: &h.out, stderr: &h.talk,
-		dial: func(string, time.Duration) (net.Conn, error) { return nil, errors.New("nobody there") },
-		stop: func() (<-chan struct{}, func()) { return nil, func() {} },
+// New returns a Harness whose top-level commands are these.
+func New(commands ...*cli.Command) *Harness {
+	h := &Harness{}
+	h.Program = cli.Program{
+		Root: &cli.Command{Name: "barnabas", Subcommands: commands}, Invocation: "barnabas", HasMutants: true,
+		Stdout: &h.Out, Stderr: &h.Err,
+		Dial:       func(string, time.Duration) (net.Conn, error) { return nil, errors.New("nobody there") },
+		NotifyStop: func() (<-chan struct{}, func()) { return nil, func() {} },
 	}
 	return h
 }
 
-// lines is a writer that workers may share.
-type lines struct {
+// Buffer is a writer that workers may share.
+type Buffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer
 }
 
-func (l *lines) Write(p []byte) (int, error) {
+func (l *Buffer) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.b.Write(p)
 }
 
-func (l *lines) String() string {
+func (l *Buffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.b.String()
 }
 
-// last is the last line written.
-func (l *lines) last() string {
+// LastLine is the last line written.
+func (l *Buffer) LastLine() string {
 	all := strings.Split(strings.TrimSuffix(l.String(), "\n"), "\n")
 	return all[len(all)-1]
 }
 
-// reset discards what was written.
-func (l *lines) reset() {
+// Reset discards what was written.
+func (l *Buffer) Reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.b.Reset()
 }
 
-// saveAsUTF16 writes ASCII text as Windows PowerShell does, and returns the path.
-func saveAsUTF16(t *testing.T, text string) string {
+// WriteUTF16File writes ASCII text as Windows PowerShell does, and returns the path.
+func WriteUTF16File(t *testing.T, text string) string {
 	t.Helper()
 	file := []byte{0xFF, 0xFE}
 	for _, c := range []byte(strings.ReplaceAll(text, "\n", "\r\n")) {
@@ -77,11 +79,11 @@ func saveAsUTF16(t *testing.T, text string) string {
 
 // Fragments of Java properties files.
 const (
-	plainModule = "org.apache.kafka.common.security.plain.PlainLoginModule"
-	envProvider = "config.providers=env\nconfig.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\n"
+	PlainLoginModule  = "org.apache.kafka.common.security.plain.PlainLoginModule"
+	EnvProviderConfig = "config.providers=env\nconfig.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\n"
 )
 
-// fullDisk is a writer whose writes fail.
-type fullDisk struct{}
+// FailingWriter is a writer whose writes fail.
+type FailingWriter struct{}
 
-func (fullDisk) Write([]byte) (int, error) { return 0, errors.New("no space") }
+func (FailingWriter) Write([]byte) (int, error) { return 0, errors.New("no space") }

@@ -1,0 +1,2 @@
+// Package access implements "barnabas acl", "barnabas quota" and "barnabas user".
+package access

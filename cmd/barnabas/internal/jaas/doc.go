@@ -1,0 +1,2 @@
+// Package jaas loads the JAAS file that a broker or client config, or KAFKA_OPTS, names.
+package jaas

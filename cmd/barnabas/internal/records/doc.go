@@ -1,0 +1,2 @@
+// Package records implements "barnabas produce" and "barnabas consume".
+package records

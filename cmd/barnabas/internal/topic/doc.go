@@ -1,0 +1,2 @@
+// Package topic implements "barnabas topic".
+package topic

@@ -1,0 +1,2 @@
+// Package transaction implements "barnabas transaction".
+package transaction
