@@ -88,9 +88,9 @@ func countAPIs(all func(func(protocol.API) bool)) (n int) {
 	return n
 }
 
-func formatVersionRange(minimum, greatest int16) string {
-	if minimum == greatest {
+func formatVersionRange(minimum, maximum int16) string {
+	if minimum == maximum {
 		return fmt.Sprint(minimum)
 	}
-	return fmt.Sprintf("%d–%d", minimum, greatest)
+	return fmt.Sprintf("%d–%d", minimum, maximum)
 }

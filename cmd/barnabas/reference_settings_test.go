@@ -109,7 +109,7 @@ The number of series is bounded: no label names a client, and topics beyond the 
 | Series | Type | Labels | Meaning |
 |---|---|---|---|
 `)
-	for _, r := range monitor.Rows() {
+	for _, r := range monitor.Families() {
 		markdownRow(&b, inlineCode(r.Name), r.Type, strings.Join(r.Labels, ", "), r.Help)
 	}
 	return b.String()

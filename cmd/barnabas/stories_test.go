@@ -64,7 +64,7 @@ func startStoryBroker(e *testscript.Env) error {
 	if _, err := os.Stat(filepath.Join(e.WorkDir, "faults")); err == nil {
 		spec.Faults = &fault.Set{World: &fault.Machines{}}
 		spec.Machine = start.FaultMachine(spec.Faults, settings)
-		dir, err := faults.Folder(e.Vars)
+		dir, err := faults.EndpointDir(e.Vars)
 		if err != nil {
 			return err
 		}

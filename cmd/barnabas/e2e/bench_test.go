@@ -21,8 +21,8 @@ func TestRealBenchShowsAStall(t *testing.T) {
 	stalled := make(chan time.Duration, 1)
 	result, err := bench.Run(testContext(t), bench.Plan{
 		Mode: bench.Produce, Topic: "load", Partitions: 1, RecordBytes: 100, Producers: 1, Outstanding: 1, Rate: rate, Duration: 2 * time.Second,
-		Producer: newClient, Consumer: newClient, Progress: func(int64, string) {}, End: func() {},
-		Begin: func() {
+		NewProducer: newClient, NewConsumer: newClient, Progress: func(int64, string) {}, OnWindowEnd: func() {},
+		OnWindowStart: func() {
 			time.AfterFunc(500*time.Millisecond, func() {
 				start := time.Now()
 				_ = b.cmd.Process.Signal(syscall.SIGSTOP)
@@ -63,7 +63,7 @@ func TestRealBenchTimesOneRecordAtATime(t *testing.T) {
 	start := time.Now()
 	result, err := bench.Run(testContext(t), bench.Plan{
 		Mode: bench.Produce, Topic: "load", Partitions: 1, RecordBytes: 100, Producers: 1, Outstanding: 1, Duration: 500 * time.Millisecond,
-		Producer: newClient, Progress: func(int64, string) {}, Begin: func() {}, End: func() {},
+		NewProducer: newClient, Progress: func(int64, string) {}, OnWindowStart: func() {}, OnWindowEnd: func() {},
 	})
 	took := time.Since(start)
 	if err != nil || result.FirstError != nil || result.Errors != 0 || result.Latency.TotalCount() < 2 {
@@ -93,8 +93,8 @@ func TestRealBenchTellsWhenItEnds(t *testing.T) {
 	var calls []string
 	_, err := bench.Run(testContext(t), bench.Plan{
 		Mode: bench.Produce, Topic: "load", Partitions: 1, RecordBytes: 100, Producers: 1, Outstanding: 1, Rate: 0.0001, Duration: time.Hour,
-		Producer: newClient, Progress: func(int64, string) {},
-		Begin: func() { calls = append(calls, "begin") }, End: func() { calls = append(calls, "end") },
+		NewProducer: newClient, Progress: func(int64, string) {},
+		OnWindowStart: func() { calls = append(calls, "begin") }, OnWindowEnd: func() { calls = append(calls, "end") },
 	})
 	if got := strings.Join(calls, " "); err != nil || got != "begin end" {
 		t.Errorf("it told %q, and ended with %v", got, err)

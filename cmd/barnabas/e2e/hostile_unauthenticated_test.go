@@ -44,8 +44,8 @@ func BenchmarkRealStrangers(t *testing.B) {
 	for range 200 { // what a broker in use takes
 		produce()
 	}
-	sample := func() bench.Process {
-		p, err := bench.Look(b.cmd.Process.Pid)
+	sample := func() bench.ProcessUsage {
+		p, err := bench.ReadProcessUsage(b.cmd.Process.Pid)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -39,13 +39,13 @@ func BenchmarkRealBackends(b *testing.B) {
 		for range *backendsRounds {
 			for backend, server := range brokers {
 				used := [3]float64{}
-				var before, after bench.Process
+				var before, after bench.ProcessUsage
 				result, err := bench.Run(testContext(b), bench.Plan{
 					Mode: bench.Produce, Topic: "load", Partitions: 4, RecordBytes: 100, Producers: load.producers, Outstanding: load.outstanding,
 					Warmup: time.Second, Duration: *backendsTime, Progress: func(int64, string) {},
-					Begin: func() { before, _ = bench.Look(server.cmd.Process.Pid) },
-					End:   func() { after, _ = bench.Look(server.cmd.Process.Pid) },
-					Producer: func(more ...kgo.Opt) (*kgo.Client, error) {
+					OnWindowStart: func() { before, _ = bench.ReadProcessUsage(server.cmd.Process.Pid) },
+					OnWindowEnd:   func() { after, _ = bench.ReadProcessUsage(server.cmd.Process.Pid) },
+					NewProducer: func(more ...kgo.Opt) (*kgo.Client, error) {
 						return kgo.NewClient(append(more, kgo.SeedBrokers(server.address()), kgo.ProducerLinger(0), kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
 					},
 				})

@@ -18,10 +18,10 @@ func describeACLs(s *client.Session, m *kmsg.DescribeACLsRequest) (rules []secur
 	if err := client.ResponseError(response.ErrorCode, response.ErrorMessage); err != nil {
 		return nil, err
 	}
-	for _, of := range response.Resources {
-		for _, a := range of.ACLs {
+	for _, resource := range response.Resources {
+		for _, a := range resource.ACLs {
 			rules = append(rules, security.ACL{
-				Resource: security.Resource(of.ResourceType), Pattern: security.Pattern(of.ResourcePatternType), Name: of.ResourceName,
+				Resource: security.Resource(resource.ResourceType), Pattern: security.Pattern(resource.ResourcePatternType), Name: resource.ResourceName,
 				Principal: security.PrincipalOf(a.Principal), Host: a.Host, Operation: security.Operation(a.Operation),
 				Permission: security.Permission(a.PermissionType),
 			})
@@ -48,11 +48,11 @@ func describeAuthorizer(s *client.Session) (a security.Authorizer, err error) {
 	if err != nil {
 		return a, err
 	}
-	for _, of := range response {
-		if of.Err != nil {
-			return a, client.BrokerError(of.Err, of.ErrMessage)
+	for _, resource := range response {
+		if resource.Err != nil {
+			return a, client.BrokerError(resource.Err, resource.ErrMessage)
 		}
-		for _, c := range of.Configs {
+		for _, c := range resource.Configs {
 			switch c.Key {
 			case "allow.everyone.if.no.acl.found":
 				a.IsOpen = strings.EqualFold(c.MaybeValue(), "true")

@@ -53,8 +53,8 @@ func prepareACLExplain(p *cli.Program, flags *pflag.FlagSet) func() int {
 				if !v.Allowed {
 					code = cli.ExitFailure
 				}
-				if shown := p.Print(formatDecision(&q, &v)); shown != cli.ExitOK {
-					return shown
+				if printCode := p.Print(formatDecision(&q, &v)); printCode != cli.ExitOK {
+					return printCode
 				}
 			}
 			return code
@@ -81,14 +81,14 @@ func formatDecision(q *security.ACL, v *security.Verdict) string {
 
 // allowArguments returns the words of the command that would allow it.
 func allowArguments(q *security.ACL) string {
-	what := strings.ToLower(q.Operation.String())
+	action := strings.ToLower(q.Operation.String())
 	switch {
 	case q.Resource == security.ResourceTopic && q.Operation == security.OperationWrite:
-		what = "produce"
+		action = "produce"
 	case q.Operation == security.OperationRead:
-		what = "consume"
+		action = "consume"
 	}
-	text := cli.ShellQuoteIfNeeded(q.Principal.Name) + " " + what
+	text := cli.ShellQuoteIfNeeded(q.Principal.Name) + " " + action
 	switch q.Resource {
 	case security.ResourceTopic:
 		text += " " + cli.ShellQuoteIfNeeded(q.Name)

@@ -14,11 +14,11 @@ func formatRules(rules []security.ACL) string {
 	if rules[0].Principal.Name == security.Wildcard {
 		principal = "everybody"
 	}
-	may := " may "
+	verb := " may "
 	if rules[0].Permission == security.Deny {
-		may = " may not "
+		verb = " may not "
 	}
-	text, last := principal+may, security.Operation(0)
+	text, last := principal+verb, security.Operation(0)
 	for i, rule := range rules {
 		switch {
 		case i > 0 && i == len(rules)-1:

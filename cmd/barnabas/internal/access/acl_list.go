@@ -25,16 +25,16 @@ func prepareACLList(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return p.Fail(path, err)
 		}
 		if flags.NArg() > 0 {
-			var of []security.ACL
+			var selected []security.ACL
 			for _, rule := range rules {
 				for _, word := range flags.Args() {
 					if rule.Principal == parsePrincipal(word) {
-						of = append(of, rule)
+						selected = append(selected, rule)
 						break
 					}
 				}
 			}
-			rules = of
+			rules = selected
 		}
 		return p.Print(formatACLs(rules, f.JSON()))
 	})

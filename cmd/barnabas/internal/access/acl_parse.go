@@ -116,8 +116,8 @@ func parseOperation(word string) (security.Operation, bool) {
 func operationNames(kind security.Resource) string {
 	var words []string
 	for o := security.OperationAll; o <= security.OperationTwoPhaseCommit; o++ {
-		for of, all := range operationsByResource {
-			if word := strings.ToLower(o.String()); (kind == security.ResourceAny || of == kind) && slices.Contains(all, o) && !slices.Contains(words, word) {
+		for resource, all := range operationsByResource {
+			if word := strings.ToLower(o.String()); (kind == security.ResourceAny || resource == kind) && slices.Contains(all, o) && !slices.Contains(words, word) {
 				words = append(words, word)
 			}
 		}

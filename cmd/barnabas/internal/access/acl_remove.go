@@ -32,17 +32,17 @@ func prepareACLRemove(p *cli.Program, flags *pflag.FlagSet) func() int {
 		return f.WithSession(path, err, func(s *client.Session) int {
 			var found []security.ACL
 			for i := range filters {
-				some, err := describeACLs(s, &filters[i])
+				matches, err := describeACLs(s, &filters[i])
 				if err != nil {
 					return p.Fail(path, err)
 				}
-				found = append(found, some...)
+				found = append(found, matches...)
 			}
 			if len(found) == 0 {
 				return p.Fail(path, errors.New("there is no such ACL; see barnabas acl list"))
 			}
-			if shown := p.Print(formatACLs(found, f.JSON())); shown != cli.ExitOK {
-				return shown
+			if printCode := p.Print(formatACLs(found, f.JSON())); printCode != cli.ExitOK {
+				return printCode
 			}
 			if err := p.Confirm(*yes, "remove these ACLs?"); err != nil {
 				return p.FailUsage(path, err)

@@ -145,8 +145,8 @@ func describeUserACLs(s *client.Session, name string) (rules []string) {
 	if err != nil {
 		return nil
 	}
-	for _, of := range response {
-		for _, a := range of.Described {
+	for _, result := range response {
+		for _, a := range result.Described {
 			rules = append(rules, fmt.Sprintf("%s may %s of %s %s (host %s): %s", cli.SafeName(a.Principal), a.Operation, a.Type, cli.SafeName(a.Name),
 				cli.SafeName(a.Host), a.Permission))
 		}

@@ -27,22 +27,22 @@ type batch struct {
 // recordOverhead is more than a record takes beside its value.
 const recordOverhead = 24
 
-// perBatch is how many records a batch has. One producer never has more than Outstanding on their way.
-func (p *Plan) perBatch() int {
+// recordsPerBatch is how many records a batch has. One producer never has more than Outstanding on their way.
+func (p *Plan) recordsPerBatch() int {
 	fit := (p.Prepared.BatchBytes - record.HeaderBytes) / (p.RecordBytes + recordOverhead)
 	return max(1, min(fit, p.Outstanding))
 }
 
-// batches are several, so that nothing is stored or compressed as one.
-func (p *Plan) batches(records int) ([]batch, error) {
+// buildBatches are several, so that nothing is stored or compressed as one.
+func (p *Plan) buildBatches(records int) ([]batch, error) {
 	const count = 8
-	payloads, all := p.payloads(), make([]batch, count)
+	payloads, all := p.generatePayloads(), make([]batch, count)
 	for i := range all {
 		b := record.NewBuilder(nil, 0, 0)
 		for n := range records {
 			b.Append(time.Now().UnixMilli(), nil, payloads[(i*len(payloads)/count+n)%len(payloads)])
 		}
-		packed, err := compressed(b.Finish(0), p.Prepared.Codec)
+		packed, err := compressBatch(b.Finish(0), p.Prepared.Codec)
 		if err != nil {
 			return nil, fmt.Errorf("a batch could not be made: %w", err)
 		}
@@ -51,7 +51,7 @@ func (p *Plan) batches(records int) ([]batch, error) {
 	return all, nil
 }
 
-func compressed(plain []byte, codec kgo.CompressionCodec) ([]byte, error) {
+func compressBatch(plain []byte, codec kgo.CompressionCodec) ([]byte, error) {
 	c, err := kgo.DefaultCompressor(codec)
 	if err != nil || c == nil {
 		return plain, err

@@ -142,7 +142,7 @@ func runCommand(p *cli.Program, f commandFlags, mode Mode) int {
 		return p.FailUsage(commandPath, err)
 	}
 	if f.serverPID > 0 {
-		if _, err := Look(f.serverPID); err != nil {
+		if _, err := ReadProcessUsage(f.serverPID); err != nil {
 			return p.Fail(commandPath, err)
 		}
 	}
@@ -167,15 +167,15 @@ func runCommand(p *cli.Program, f commandFlags, mode Mode) int {
 	summary := report{Mode: string(mode), flags: &f, Durability: describeDurability(&f.ClusterFlags)}
 	progress := p.NewProgress("records")
 	plan := Plan{
-		Mode: mode, Topic: topic, Partitions: f.partitions, RecordBytes: f.recordBytes, Text: f.payload == "text",
-		Producers: f.producers, Consumers: f.consumers, Outstanding: f.outstanding, Rate: f.rate, Duration: f.duration, Warmup: f.warmup, Prefill: f.prefill, Share: f.shareGroup,
-		Producer: func(more ...kgo.Opt) (*kgo.Client, error) {
+		Mode: mode, Topic: topic, Partitions: f.partitions, RecordBytes: f.recordBytes, Compressible: f.payload == "text",
+		Producers: f.producers, Consumers: f.consumers, Outstanding: f.outstanding, Rate: f.rate, Duration: f.duration, Warmup: f.warmup, PrefillBytes: f.prefill, ShareGroup: f.shareGroup,
+		NewProducer: func(more ...kgo.Opt) (*kgo.Client, error) {
 			return f.NewClient(append(more, options...)...)
 		},
-		Consumer: func(more ...kgo.Opt) (*kgo.Client, error) { return f.NewClient(more...) },
-		Progress: func(n int64, what string) { progress.Show(fmt.Sprintf("%d records %s", n, what)) },
-		Begin:    func() { summary.server.begin(f.serverPID) },
-		End:      func() { summary.server.end(f.serverPID) },
+		NewConsumer:   func(more ...kgo.Opt) (*kgo.Client, error) { return f.NewClient(more...) },
+		Progress:      func(n int64, what string) { progress.Show(fmt.Sprintf("%d records %s", n, what)) },
+		OnWindowStart: func() { summary.server.begin(f.serverPID) },
+		OnWindowEnd:   func() { summary.server.end(f.serverPID) },
 	}
 	if f.prepared {
 		plan.Prepared = &Prepared{BatchBytes: int(f.batchBytes), Codec: records.Codecs[f.codec], Acks: acksValues[f.acks]}

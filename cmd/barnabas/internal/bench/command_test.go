@@ -12,7 +12,7 @@ import (
 func TestBenchReport(t *testing.T) {
 	f := &commandFlags{partitions: 4, recordBytes: 1024, producers: 1, consumers: 2, outstanding: 10, rate: 100, acks: "all", codec: "none", payload: "random"}
 	r := &report{Mode: "e2e", Durability: "fsync", flags: f}
-	r.server = serverUsage{before: Process{CPU: time.Second}, after: Process{CPU: 3 * time.Second, RSS: 50e6, RSSMost: 60e6}, known: true}
+	r.server = serverUsage{before: ProcessUsage{CPU: time.Second}, after: ProcessUsage{CPU: 3 * time.Second, RSS: 50e6, MaxRSS: 60e6}, known: true}
 	r.setResult(Result{Records: 200, Bytes: 200 * 1024, Window: 2 * time.Second, Errors: 1})
 	want := `e2e: 100 records/s, records of 1024 bytes (random), 4 partitions, acks all, compression none, durability fsync
   throughput  100 records/s, 0.1 MB/s (200 records in 2.00 s)

@@ -11,10 +11,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// consumers makes clients that share the partitions and read them from their start.
-func (p *Plan) consumers() ([]*kgo.Client, error) {
-	if p.Share != "" {
-		return p.sharers()
+// newConsumers makes clients that share the partitions and read them from their start.
+func (p *Plan) newConsumers() ([]*kgo.Client, error) {
+	if p.ShareGroup != "" {
+		return p.newShareConsumers()
 	}
 	count := min(p.Consumers, p.Partitions)
 	var all []*kgo.Client
@@ -23,7 +23,7 @@ func (p *Plan) consumers() ([]*kgo.Client, error) {
 		for n := i; n < p.Partitions; n += count {
 			from[int32(n)] = kgo.NewOffset().AtStart()
 		}
-		c, err := p.Consumer(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{p.Topic: from}))
+		c, err := p.NewConsumer(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{p.Topic: from}))
 		if err != nil {
 			return all, err
 		}
@@ -34,12 +34,12 @@ func (p *Plan) consumers() ([]*kgo.Client, error) {
 
 // prefill writes what is to be read, and returns how many records that are.
 func (p *Plan) prefill(ctx context.Context) (int64, error) {
-	c, err := p.Producer(kgo.MaxBufferedRecords(p.Outstanding))
+	c, err := p.NewProducer(kgo.MaxBufferedRecords(p.Outstanding))
 	if err != nil {
 		return 0, err
 	}
 	defer c.Close()
-	payloads, records := p.payloads(), max(1, p.Prefill/int64(p.RecordBytes))
+	payloads, records := p.generatePayloads(), max(1, p.PrefillBytes/int64(p.RecordBytes))
 	failed := make(chan error, 1)
 	var done atomic.Int64
 	last := time.Now()
@@ -62,8 +62,8 @@ func (p *Plan) prefill(ctx context.Context) (int64, error) {
 	}
 	err = c.Flush(ctx)
 	select {
-	case why := <-failed:
-		err = fmt.Errorf("could not write what was to be read: %w", why)
+	case reason := <-failed:
+		err = fmt.Errorf("could not write what was to be read: %w", reason)
 	default:
 	}
 	return records, err
@@ -71,19 +71,19 @@ func (p *Plan) prefill(ctx context.Context) (int64, error) {
 
 // consume runs the mode consume: all that was written is read once, without a warm-up, since that would be most of it.
 func (p *Plan) consume(ctx context.Context) (Result, error) {
-	run := &consuming{plan: p, seen: make(map[recordAt]bool)}
+	run := &consumeRun{plan: p, seen: make(map[recordID]bool)}
 	fill, read := p.prefill, run.read
-	if p.Share != "" {
+	if p.ShareGroup != "" {
 		read = run.readShared
 	}
 	if p.Prepared != nil {
-		fill, read = p.fillPrepared, run.readPrepared
+		fill, read = p.prefillPrepared, run.readPrepared
 	}
 	var err error
 	if run.records, err = fill(ctx); err != nil {
 		return run.result, err
 	}
-	consumers, err := p.consumers()
+	consumers, err := p.newConsumers()
 	defer closeAll(consumers)
 	if err != nil {
 		return run.result, err
@@ -92,15 +92,15 @@ func (p *Plan) consume(ctx context.Context) (Result, error) {
 	defer stop()
 	run.stop = stop
 	var group sync.WaitGroup
-	p.Begin()
+	p.OnWindowStart()
 	start := time.Now()
 	run.last = start
 	for i, c := range consumers {
 		group.Go(func() { read(reading, c, i) })
 	}
-	p.watch(&group, &run.done)
-	p.End()
-	if p.Share != "" { // joining the group takes seconds
+	p.reportProgress(&group, &run.done)
+	p.OnWindowEnd()
+	if p.ShareGroup != "" { // joining the group takes seconds
 		start = run.first
 	}
 	run.result.Window = run.last.Sub(start)
@@ -110,8 +110,8 @@ func (p *Plan) consume(ctx context.Context) (Result, error) {
 	return run.result, ctx.Err()
 }
 
-// consuming is one run.
-type consuming struct {
+// consumeRun is one run.
+type consumeRun struct {
 	plan    *Plan
 	records int64  // that were written to be read
 	stop    func() // ends it
@@ -121,24 +121,24 @@ type consuming struct {
 	first  time.Time // when records came first …
 	last   time.Time // … and last
 	result Result
-	seen   map[recordAt]bool // of share groups, which may give records out again
+	seen   map[recordID]bool // of share groups, which may give records out again
 }
 
 // read has a client read until all is read.
-func (r *consuming) read(ctx context.Context, c *kgo.Client, _ int) {
+func (r *consumeRun) read(ctx context.Context, c *kgo.Client, _ int) {
 	for ctx.Err() == nil {
 		fetches := c.PollFetches(ctx)
 		var failed error
 		fetches.EachError(func(_ string, _ int32, err error) { failed = err })
-		r.came(ctx, int64(fetches.NumRecords()), failed)
+		r.recordFetch(ctx, int64(fetches.NumRecords()), failed)
 	}
 }
 
 // readPrepared has it ask for batches, and count what they hold. The client does nothing else.
-func (r *consuming) readPrepared(ctx context.Context, c *kgo.Client, number int) {
-	at, err := r.plan.locate(ctx, c)
+func (r *consumeRun) readPrepared(ctx context.Context, c *kgo.Client, number int) {
+	at, err := r.plan.awaitLeaders(ctx, c)
 	if err != nil {
-		r.came(ctx, 0, err)
+		r.recordFetch(ctx, 0, err)
 		return
 	}
 	led := make(map[int32][]int32) // partitions of this client, by leader
@@ -148,15 +148,15 @@ func (r *consuming) readPrepared(ctx context.Context, c *kgo.Client, number int)
 	var group sync.WaitGroup
 	for leader, partitions := range led {
 		group.Go(func() {
-			err := r.plan.readPrepared(ctx, c, &at, leader, partitions, func(records int64) { r.came(ctx, records, nil) })
-			r.came(ctx, 0, err)
+			err := r.plan.fetchPrepared(ctx, c, &at, leader, partitions, func(records int64) { r.recordFetch(ctx, records, nil) })
+			r.recordFetch(ctx, 0, err)
 		})
 	}
 	group.Wait()
 }
 
-// came is told what came in, and ends the run with the last record, or with an error.
-func (r *consuming) came(ctx context.Context, records int64, err error) {
+// recordFetch is told what came in, and ends the run with the last record, or with an error.
+func (r *consumeRun) recordFetch(ctx context.Context, records int64, err error) {
 	now := time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()

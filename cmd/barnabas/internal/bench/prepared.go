@@ -14,24 +14,24 @@ import (
 	"barnabas/core/record"
 )
 
-// place is where a topic's partitions are.
-type place struct {
+// topicLayout is where a topic's partitions are.
+type topicLayout struct {
 	topic   string
 	id      [16]byte
 	leaders []int32
 }
 
-// locate waits until every partition has a leader.
-func (p *Plan) locate(ctx context.Context, c *kgo.Client) (place, error) {
-	at := place{topic: p.Topic, leaders: make([]int32, p.Partitions)}
+// awaitLeaders waits until every partition has a leader.
+func (p *Plan) awaitLeaders(ctx context.Context, c *kgo.Client) (topicLayout, error) {
+	at := topicLayout{topic: p.Topic, leaders: make([]int32, p.Partitions)}
 	request := kmsg.NewPtrMetadataRequest()
 	request.Topics = []kmsg.MetadataRequestTopic{{Topic: &p.Topic}}
 	for {
-		answer, err := request.RequestWith(ctx, c)
+		response, err := request.RequestWith(ctx, c)
 		if err != nil {
 			return at, err
 		}
-		topic, led := answer.Topics[0], 0
+		topic, led := response.Topics[0], 0
 		for _, partition := range topic.Partitions {
 			if partition.Leader >= 0 && int(partition.Partition) < p.Partitions {
 				at.leaders[partition.Partition] = partition.Leader
@@ -41,41 +41,41 @@ func (p *Plan) locate(ctx context.Context, c *kgo.Client) (place, error) {
 		if at.id = topic.TopicID; led == p.Partitions {
 			return at, nil
 		}
-		if !sleepUntil(ctx, time.Now().Add(retryPause)) {
+		if !sleepUntil(ctx, time.Now().Add(retryInterval)) {
 			return at, ctx.Err()
 		}
 	}
 }
 
-// retryPause is between two tries of what a broker can't do yet.
-const retryPause = 20 * time.Millisecond
+// retryInterval is between two tries of what a broker can't do yet.
+const retryInterval = 20 * time.Millisecond
 
-// put sends a batch to a partition until the broker takes it, or says that it never will.
-func (p *Plan) put(ctx context.Context, c *kgo.Client, to *place, partition int32, b *batch) error {
+// produceBatch sends a batch to a partition until the broker takes it, or says that it never will.
+func (p *Plan) produceBatch(ctx context.Context, c *kgo.Client, to *topicLayout, partition int32, b *batch) error {
 	request := kmsg.NewPtrProduceRequest()
-	request.Acks, request.TimeoutMillis = p.Prepared.Acks, int32(settle.Milliseconds())
+	request.Acks, request.TimeoutMillis = p.Prepared.Acks, int32(drainTimeout.Milliseconds())
 	request.Topics = []kmsg.ProduceRequestTopic{{
 		Topic: to.topic, TopicID: to.id,
 		Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: partition, Records: b.bytes}},
 	}}
 	for {
-		answer, err := c.Broker(int(to.leaders[partition])).Request(ctx, request)
+		response, err := c.Broker(int(to.leaders[partition])).Request(ctx, request)
 		if err != nil {
 			return err
 		}
-		topics := answer.(*kmsg.ProduceResponse).Topics
+		topics := response.(*kmsg.ProduceResponse).Topics
 		if len(topics) == 0 { // acks=0 has no answer
 			return nil
 		}
 		err = kerr.ErrorForCode(topics[0].Partitions[0].ErrorCode)
-		if err == nil || !kerr.IsRetriable(err) || !sleepUntil(ctx, time.Now().Add(retryPause)) {
+		if err == nil || !kerr.IsRetriable(err) || !sleepUntil(ctx, time.Now().Add(retryInterval)) {
 			return err
 		}
 	}
 }
 
 // sendPrepared is send for prepared batches: so many of them are on their way that their records come to Outstanding.
-func (r *producing) sendPrepared(ctx context.Context, c *kgo.Client, to *place, batches []batch) {
+func (r *produceRun) sendPrepared(ctx context.Context, c *kgo.Client, to *topicLayout, batches []batch) {
 	var group sync.WaitGroup
 	for range max(1, r.plan.Outstanding/batches[0].records) {
 		group.Go(func() {
@@ -87,7 +87,7 @@ func (r *producing) sendPrepared(ctx context.Context, c *kgo.Client, to *place, 
 }
 
 // sendNext sends the next batch of the schedule, and says whether there may be another.
-func (r *producing) sendNext(ctx context.Context, c *kgo.Client, to *place, batches []batch) bool {
+func (r *produceRun) sendNext(ctx context.Context, c *kgo.Client, to *topicLayout, batches []batch) bool {
 	n := r.next.Add(1) - 1
 	b, due := &batches[n%int64(len(batches))], time.Now()
 	if r.plan.Rate > 0 {
@@ -96,37 +96,37 @@ func (r *producing) sendNext(ctx context.Context, c *kgo.Client, to *place, batc
 	if !due.Before(r.window.to) || !sleepUntil(ctx, due) {
 		return false
 	}
-	if r.window.holds(due) {
+	if r.window.contains(due) {
 		r.due.Add(int64(b.records))
 	}
-	err := r.plan.put(ctx, c, to, int32(n%int64(r.plan.Partitions)), b)
-	r.acknowledged(due, int64(b.records), err)
+	err := r.plan.produceBatch(ctx, c, to, int32(n%int64(r.plan.Partitions)), b)
+	r.recordAck(due, int64(b.records), err)
 	return err == nil
 }
 
-// fillPrepared writes what is to be read.
-func (p *Plan) fillPrepared(ctx context.Context) (int64, error) {
-	c, err := p.Producer()
+// prefillPrepared writes what is to be read.
+func (p *Plan) prefillPrepared(ctx context.Context) (int64, error) {
+	c, err := p.NewProducer()
 	if err != nil {
 		return 0, err
 	}
 	defer c.Close()
-	to, err := p.locate(ctx, c)
+	to, err := p.awaitLeaders(ctx, c)
 	if err != nil {
 		return 0, err
 	}
-	records, each := max(1, p.Prefill/int64(p.RecordBytes)), p.perBatch()
-	batches, err := p.batches(each)
+	records, each := max(1, p.PrefillBytes/int64(p.RecordBytes)), p.recordsPerBatch()
+	batches, err := p.buildBatches(each)
 	last := time.Now()
 	for n, done := int64(0), int64(0); err == nil && done < records; n++ {
 		if records-done < int64(each) {
-			batches, err = p.batches(int(records - done))
+			batches, err = p.buildBatches(int(records - done))
 			if err != nil {
 				break
 			}
 		}
 		b := &batches[n%int64(len(batches))]
-		err = p.put(ctx, c, &to, int32(n%int64(p.Partitions)), b)
+		err = p.produceBatch(ctx, c, &to, int32(n%int64(p.Partitions)), b)
 		done += int64(b.records)
 		if now := time.Now(); now.Sub(last) > 200*time.Millisecond {
 			last = now
@@ -139,8 +139,8 @@ func (p *Plan) fillPrepared(ctx context.Context) (int64, error) {
 	return records, nil
 }
 
-// readPrepared reads partitions of one leader from their start, and tells how many records came. It looks at the headers of batches alone.
-func (p *Plan) readPrepared(ctx context.Context, c *kgo.Client, from *place, leader int32, partitions []int32, came func(records int64)) error {
+// fetchPrepared reads partitions of one leader from their start, and tells how many records came. It looks at the headers of batches alone.
+func (p *Plan) fetchPrepared(ctx context.Context, c *kgo.Client, from *topicLayout, leader int32, partitions []int32, onRecords func(records int64)) error {
 	at := make(map[int32]int64)
 	for ctx.Err() == nil {
 		request := kmsg.NewPtrFetchRequest()
@@ -154,18 +154,18 @@ func (p *Plan) readPrepared(ctx context.Context, c *kgo.Client, from *place, lea
 		// Brokers begin with the first partition, so each has to be the first in turn.
 		partitions = append(partitions[1:len(partitions):len(partitions)], partitions[0])
 		request.Topics = []kmsg.FetchRequestTopic{topic}
-		answer, err := c.Broker(int(leader)).Request(ctx, request)
+		response, err := c.Broker(int(leader)).Request(ctx, request)
 		if err != nil {
 			return err
 		}
 		records := int64(0)
-		for _, topic := range answer.(*kmsg.FetchResponse).Topics {
+		for _, topic := range response.(*kmsg.FetchResponse).Topics {
 			for i := range topic.Partitions {
 				row := &topic.Partitions[i]
 				if err := kerr.ErrorForCode(row.ErrorCode); err != nil {
 					return err
 				}
-				count, next, err := headers(row.RecordBatches)
+				count, next, err := countRecords(row.RecordBatches)
 				if err != nil {
 					return err
 				}
@@ -174,13 +174,13 @@ func (p *Plan) readPrepared(ctx context.Context, c *kgo.Client, from *place, lea
 				}
 			}
 		}
-		came(records)
+		onRecords(records)
 	}
 	return nil
 }
 
-// headers counts the records of whole batches, and returns the offset after them. The last batch of an answer may be cut off.
-func headers(p []byte) (records, next int64, err error) {
+// countRecords counts the records of whole batches, and returns the offset after them. The last batch of an answer may be cut off.
+func countRecords(p []byte) (records, next int64, err error) {
 	for len(p) > 0 {
 		h, err := record.ParseHeader(p)
 		if errors.Is(err, record.ErrTruncated) {

@@ -8,18 +8,18 @@ import (
 	"time"
 )
 
-// Process is what another process used, as Linux tells in /proc.
-type Process struct {
-	CPU          time.Duration // user and system, since it began
-	RSS, RSSMost int64         // bytes now, and at most ever
+// ProcessUsage is what another process used, as Linux tells in /proc.
+type ProcessUsage struct {
+	CPU         time.Duration // user and system, since it began
+	RSS, MaxRSS int64         // bytes now, and at most ever
 }
 
-// ticks a second, in which Linux gives CPU times to user space on every architecture that Go runs on.
-const ticks = 100
+// clockTicksPerSecond a second, in which Linux gives CPU times to user space on every architecture that Go runs on.
+const clockTicksPerSecond = 100
 
-// Look finds out about a process. Errors: there is none, or the system has no /proc.
-func Look(pid int) (Process, error) {
-	var p Process
+// ReadProcessUsage finds out about a process. Errors: there is none, or the system has no /proc.
+func ReadProcessUsage(pid int) (ProcessUsage, error) {
+	var p ProcessUsage
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return p, fmt.Errorf("nothing can be said of process %d: %w", pid, err)
@@ -34,17 +34,17 @@ func Look(pid int) (Process, error) {
 		if err != nil {
 			return p, err
 		}
-		p.CPU += time.Duration(n) * time.Second / ticks
+		p.CPU += time.Duration(n) * time.Second / clockTicksPerSecond
 	}
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		return p, err
 	}
-	p.RSS, p.RSSMost = kilobytes(string(status), "VmRSS:"), kilobytes(string(status), "VmHWM:")
+	p.RSS, p.MaxRSS = parseStatusBytes(string(status), "VmRSS:"), parseStatusBytes(string(status), "VmHWM:")
 	return p, nil
 }
 
-func kilobytes(status, name string) int64 {
+func parseStatusBytes(status, name string) int64 {
 	_, after, found := strings.Cut(status, name)
 	if !found {
 		return 0

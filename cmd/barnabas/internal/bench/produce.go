@@ -14,8 +14,8 @@ import (
 func (p *Plan) produce(ctx context.Context) (Result, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	run := &producing{plan: p, result: Result{Window: p.Duration, Latency: newHistogram()}, payloads: p.payloads()}
-	clients, err := p.producers()
+	run := &produceRun{plan: p, result: Result{Window: p.Duration, Latency: newHistogram()}, payloads: p.generatePayloads()}
+	clients, err := p.newProducers()
 	defer closeAll(clients)
 	if err != nil {
 		return run.result, err
@@ -23,7 +23,7 @@ func (p *Plan) produce(ctx context.Context) (Result, error) {
 	var readers sync.WaitGroup
 	readersDone := func() {}
 	if p.Mode == EndToEnd {
-		consumers, err := p.consumers()
+		consumers, err := p.newConsumers()
 		defer closeAll(consumers)
 		if err != nil {
 			return run.result, err
@@ -37,44 +37,44 @@ func (p *Plan) produce(ctx context.Context) (Result, error) {
 	}
 	send := run.send
 	if p.Prepared != nil {
-		batches, err := p.batches(p.perBatch())
+		batches, err := p.buildBatches(p.recordsPerBatch())
 		if err != nil {
 			return run.result, err
 		}
-		to, err := p.locate(ctx, clients[0])
+		to, err := p.awaitLeaders(ctx, clients[0])
 		if err != nil {
 			return run.result, err
 		}
 		send = func(ctx context.Context, c *kgo.Client) { run.sendPrepared(ctx, c, &to, batches) }
 	}
-	run.window = p.window()
-	sent := p.tellOf(ctx, run.window)
+	run.window = p.newWindow()
+	sent := p.signalWindow(ctx, run.window)
 	var senders sync.WaitGroup
 	for _, c := range clients {
 		senders.Go(func() { send(ctx, c) })
 	}
-	p.watch(&senders, &run.done)
+	p.reportProgress(&senders, &run.done)
 	sent()
-	run.settle(ctx, clients)
+	run.drain(ctx, clients)
 	readersDone()
 	return run.finish(ctx)
 }
 
-// tellOf calls Begin and End at the borders of the window. sent ends the window early, and returns when both were called.
-func (p *Plan) tellOf(ctx context.Context, w window) (sent func()) {
+// signalWindow calls Begin and End at the borders of the window. sent ends the window early, and returns when both were called.
+func (p *Plan) signalWindow(ctx context.Context, w window) (sent func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	var teller sync.WaitGroup
-	teller.Go(func() {
+	var notifier sync.WaitGroup
+	notifier.Go(func() {
 		sleepUntil(ctx, w.from)
-		p.Begin()
+		p.OnWindowStart()
 		sleepUntil(ctx, w.to)
-		p.End()
+		p.OnWindowEnd()
 	})
-	return func() { cancel(); teller.Wait() }
+	return func() { cancel(); notifier.Wait() }
 }
 
-// producing is one run.
-type producing struct {
+// produceRun is one run.
+type produceRun struct {
 	plan     *Plan
 	window   window
 	payloads [][]byte
@@ -88,7 +88,7 @@ type producing struct {
 }
 
 // send sends until the window is over.
-func (r *producing) send(ctx context.Context, c *kgo.Client) {
+func (r *produceRun) send(ctx context.Context, c *kgo.Client) {
 	unacknowledged := make(chan struct{}, r.plan.Outstanding)
 	for {
 		n := r.next.Add(1) - 1
@@ -108,14 +108,14 @@ func (r *producing) send(ctx context.Context, c *kgo.Client) {
 		}
 		value := r.payloads[n%int64(len(r.payloads))]
 		if r.plan.Mode == EndToEnd {
-			value = stamp(value, due)
+			value = withDueTime(value, due)
 		}
-		if r.window.holds(due) {
+		if r.window.contains(due) {
 			r.due.Add(1)
 		}
 		record := &kgo.Record{Topic: r.plan.Topic, Value: value, Partition: int32(n % int64(r.plan.Partitions))}
 		c.Produce(ctx, record, func(_ *kgo.Record, err error) {
-			r.acknowledged(due, 1, err)
+			r.recordAck(due, 1, err)
 			<-unacknowledged
 		})
 	}
@@ -137,8 +137,8 @@ func sleepUntil(ctx context.Context, due time.Time) bool {
 	}
 }
 
-// acknowledged is told how records fared that were due at once.
-func (r *producing) acknowledged(due time.Time, records int64, err error) {
+// recordAck is told how records fared that were due at once.
+func (r *produceRun) recordAck(due time.Time, records int64, err error) {
 	now := time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -156,19 +156,19 @@ func (r *producing) acknowledged(due time.Time, records int64, err error) {
 }
 
 // count counts records that have arrived where they are to be measured. Requires: the lock.
-func (r *producing) count(due, now time.Time, records int64) {
-	if r.window.holds(now) {
+func (r *produceRun) count(due, now time.Time, records int64) {
+	if r.window.contains(now) {
 		r.result.Records += records
 		r.result.Bytes += records * int64(r.plan.RecordBytes)
 	}
-	if r.window.holds(due) {
+	if r.window.contains(due) {
 		r.seen.Add(records)
 		observe(r.result.Latency, now.Sub(due), records)
 	}
 }
 
 // read reads along until ctx ends.
-func (r *producing) read(ctx context.Context, c *kgo.Client) {
+func (r *produceRun) read(ctx context.Context, c *kgo.Client) {
 	for ctx.Err() == nil {
 		fetches := c.PollFetches(ctx)
 		now := time.Now()
@@ -178,14 +178,14 @@ func (r *producing) read(ctx context.Context, c *kgo.Client) {
 				r.result.FirstError = err
 			}
 		})
-		fetches.EachRecord(func(record *kgo.Record) { r.count(stamped(record.Value), now, 1) })
+		fetches.EachRecord(func(record *kgo.Record) { r.count(dueTimeOf(record.Value), now, 1) })
 		r.mu.Unlock()
 	}
 }
 
-// settle waits until every record is acknowledged, and read, or it takes too long.
-func (r *producing) settle(ctx context.Context, clients []*kgo.Client) {
-	ctx, cancel := context.WithTimeout(ctx, settle)
+// drain waits until every record is acknowledged, and read, or it takes too long.
+func (r *produceRun) drain(ctx context.Context, clients []*kgo.Client) {
+	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()
 	for _, c := range clients {
 		_ = c.Flush(ctx) // what is left counts as an error
@@ -194,15 +194,15 @@ func (r *producing) settle(ctx context.Context, clients []*kgo.Client) {
 	}
 }
 
-func (r *producing) finish(ctx context.Context) (Result, error) {
+func (r *produceRun) finish(ctx context.Context) (Result, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.result.Errors = r.due.Load() - r.seen.Load()
 	return r.result, ctx.Err()
 }
 
-// watch tells of progress until all is sent.
-func (p *Plan) watch(group *sync.WaitGroup, done *atomic.Int64) {
+// reportProgress tells of progress until all is sent.
+func (p *Plan) reportProgress(group *sync.WaitGroup, done *atomic.Int64) {
 	over := make(chan struct{})
 	go func() { group.Wait(); close(over) }()
 	ticker := time.NewTicker(200 * time.Millisecond)
@@ -217,11 +217,11 @@ func (p *Plan) watch(group *sync.WaitGroup, done *atomic.Int64) {
 	}
 }
 
-// producers makes the clients that send. They never wait for room in their own buffers: who sends bounds what is outstanding.
-func (p *Plan) producers() ([]*kgo.Client, error) {
+// newProducers makes the clients that send. They never wait for room in their own buffers: who sends bounds what is outstanding.
+func (p *Plan) newProducers() ([]*kgo.Client, error) {
 	var all []*kgo.Client
 	for range p.Producers {
-		c, err := p.Producer(kgo.MaxBufferedRecords(p.Outstanding + 1))
+		c, err := p.NewProducer(kgo.MaxBufferedRecords(p.Outstanding + 1))
 		if err != nil {
 			return all, err
 		}

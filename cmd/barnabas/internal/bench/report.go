@@ -59,20 +59,20 @@ type reportServer struct {
 
 // serverUsage is the broker's process before and after what is measured.
 type serverUsage struct {
-	before, after Process
+	before, after ProcessUsage
 	known         bool
 }
 
 func (u *serverUsage) begin(pid int) {
 	if pid > 0 {
-		u.before, _ = Look(pid)
+		u.before, _ = ReadProcessUsage(pid)
 	}
 }
 
 func (u *serverUsage) end(pid int) {
 	if pid > 0 {
 		var err error
-		u.after, err = Look(pid)
+		u.after, err = ReadProcessUsage(pid)
 		u.known = err == nil && u.before.RSS > 0
 	}
 }
@@ -97,7 +97,7 @@ func (r *report) setResult(result Result) {
 	}
 	if r.server.known {
 		r.Server = &reportServer{
-			CPUSeconds: (r.server.after.CPU - r.server.before.CPU).Seconds(), RSS: r.server.after.RSS, MaxRSS: r.server.after.RSSMost,
+			CPUSeconds: (r.server.after.CPU - r.server.before.CPU).Seconds(), RSS: r.server.after.RSS, MaxRSS: r.server.after.MaxRSS,
 		}
 		if r.Bytes > 0 {
 			r.Server.CPUPerGB = r.Server.CPUSeconds / (float64(r.Bytes) / 1e9)

@@ -8,10 +8,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// sharers makes the members of a share group.
-func (p *Plan) sharers() (all []*kgo.Client, err error) {
+// newShareConsumers makes the members of a share group.
+func (p *Plan) newShareConsumers() (all []*kgo.Client, err error) {
 	for range p.Consumers {
-		c, err := p.Consumer(kgo.ShareGroup(p.Share), kgo.ConsumeTopics(p.Topic))
+		c, err := p.NewConsumer(kgo.ShareGroup(p.ShareGroup), kgo.ConsumeTopics(p.Topic))
 		if err != nil {
 			return all, err
 		}
@@ -21,28 +21,28 @@ func (p *Plan) sharers() (all []*kgo.Client, err error) {
 }
 
 // readShared has a member take records and say that they are done, until all are. A record that comes once more counts once.
-func (r *consuming) readShared(ctx context.Context, c *kgo.Client, _ int) {
+func (r *consumeRun) readShared(ctx context.Context, c *kgo.Client, _ int) {
 	for ctx.Err() == nil {
 		fetches := c.PollFetches(ctx)
 		var failed error
 		fetches.EachError(func(_ string, _ int32, err error) { failed = err })
 		records := fetches.Records()
 		c.MarkAcks(kgo.AckAccept, records...)
-		r.came(ctx, r.fresh(records), failed)
+		r.recordFetch(ctx, r.countNew(records), failed)
 	}
-	over, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaving)
+	over, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
 	defer cancel()
 	if err := errors.Join(c.FlushAcks(over), c.LeaveGroupContext(over)); err != nil {
-		r.came(over, 0, err)
+		r.recordFetch(over, 0, err)
 	}
 }
 
-// fresh returns how many of the records come for the first time.
-func (r *consuming) fresh(records []*kgo.Record) (n int64) {
+// countNew returns how many of the records come for the first time.
+func (r *consumeRun) countNew(records []*kgo.Record) (n int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, one := range records {
-		at := recordAt{one.Partition, one.Offset}
+		at := recordID{one.Partition, one.Offset}
 		if !r.seen[at] {
 			r.seen[at] = true
 			n++
@@ -51,10 +51,10 @@ func (r *consuming) fresh(records []*kgo.Record) (n int64) {
 	return n
 }
 
-type recordAt struct {
+type recordID struct {
 	partition int32
 	offset    int64
 }
 
-// leaving is how long a member may take to say what it has done, and to leave.
-const leaving = 10 * time.Second
+// leaveTimeout is how long a member may take to say what it has done, and to leave.
+const leaveTimeout = 10 * time.Second

@@ -187,7 +187,7 @@ func ParsePartitions(words []string) (map[string][]int32, error) {
 		if err != nil || n < 0 {
 			return nil, cli.Usagef("--topic %q: %q is no partition", word, number)
 		}
-		if of, shared := all[topic]; !shared || of != nil {
+		if partitions, seen := all[topic]; !seen || partitions != nil {
 			all[topic] = append(all[topic], int32(n))
 		}
 	}

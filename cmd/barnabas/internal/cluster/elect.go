@@ -105,11 +105,11 @@ func electLeaders(p *cli.Program, s *client.Session, wanted kadm.TopicsSet, uncl
 		}
 		wanted.Add(topic, known[topic].Partitions.Numbers()...)
 	}
-	how := kadm.ElectPreferredReplica
+	electionType := kadm.ElectPreferredReplica
 	if unclean {
-		how = kadm.ElectLiveReplica
+		electionType = kadm.ElectLiveReplica
 	}
-	response, err := s.Admin.ElectLeaders(s.Ctx, how, wanted)
+	response, err := s.Admin.ElectLeaders(s.Ctx, electionType, wanted)
 	if err != nil {
 		return client.ExplainUnsupported(err, "ElectLeaders")
 	}

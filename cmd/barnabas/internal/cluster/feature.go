@@ -206,14 +206,14 @@ func validateFeatureUpdates(words []string) error {
 }
 
 // parseFeatureUpdates reads FEATURE=LEVEL.
-func parseFeatureUpdates(words []string, how int8) (updates []protocol.FeatureUpdateKey, err error) {
+func parseFeatureUpdates(words []string, upgradeType int8) (updates []protocol.FeatureUpdateKey, err error) {
 	for _, word := range words {
 		name, text, _ := strings.Cut(word, "=")
 		level, err := strconv.ParseInt(text, 10, 16)
 		if err != nil || name == "" || level < 0 {
 			return nil, cli.Usagef("%q: name a feature and its level, as in group.version=1", word)
 		}
-		updates = append(updates, protocol.FeatureUpdateKey{Feature: name, MaxVersionLevel: int16(level), UpgradeType: how})
+		updates = append(updates, protocol.FeatureUpdateKey{Feature: name, MaxVersionLevel: int16(level), UpgradeType: upgradeType})
 	}
 	return updates, nil
 }

@@ -166,7 +166,7 @@ func awaitReassignments(p *cli.Program, s *client.Session, wanted kadm.AlterPart
 		}
 		left := 0
 		for _, x := range all {
-			if _, ours := wanted[x.Topic][x.Partition]; ours {
+			if _, requested := wanted[x.Topic][x.Partition]; requested {
 				left++
 			}
 		}
@@ -253,12 +253,12 @@ func (s replicaSizes) largest(topic string, partition int32) int64 {
 
 // copiedPercent returns how much of the new replicas is there, in percent.
 func (s replicaSizes) copiedPercent(x *reassignment) int {
-	added, largest, has := without(x.NewReplicas, x.Replicas), s.largest(x.Topic, x.Partition), int64(0)
+	added, largest, copied := without(x.NewReplicas, x.Replicas), s.largest(x.Topic, x.Partition), int64(0)
 	for _, id := range added {
-		has += s[x.Topic][x.Partition][id]
+		copied += s[x.Topic][x.Partition][id]
 	}
 	if len(added) == 0 || largest <= 0 {
 		return 100
 	}
-	return int(100 * has / (largest * int64(len(added))))
+	return int(100 * copied / (largest * int64(len(added))))
 }

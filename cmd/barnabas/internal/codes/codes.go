@@ -18,12 +18,12 @@ type Code struct {
 	Retriable bool   `json:"retriable"` // clients try again by themselves
 	Meaning   string `json:"meaning"`
 	Cause     string `json:"cause"`
-	Do        string `json:"do"`
+	Remedy    string `json:"do"`
 }
 
 func explain(e protocol.Error) Code {
-	x := table[e]
-	return Code{int16(e), e.Name(), e.Retriable(), e.Message(), x.cause, x.do}
+	x := adviceByCode[e]
+	return Code{int16(e), e.Name(), e.Retriable(), e.Message(), x.cause, x.remedy}
 }
 
 // All returns every code there is, in ascending order.
@@ -46,7 +46,7 @@ func Find(word string) (Code, error) {
 	}
 	var names []string
 	for _, c := range All() {
-		if letters(c.Name) == letters(word) || letters(c.Name)+"exception" == letters(word) {
+		if normalize(c.Name) == normalize(word) || normalize(c.Name)+"exception" == normalize(word) {
 			return c, nil
 		}
 		names = append(names, c.Name)
@@ -55,6 +55,6 @@ func Find(word string) (Code, error) {
 	return Code{}, fmt.Errorf("there is no error %q%s", word, config.Hint(upper, names))
 }
 
-func letters(name string) string {
+func normalize(name string) string {
 	return strings.ToLower(strings.NewReplacer("_", "", "-", "", " ", "").Replace(name))
 }

@@ -9,11 +9,11 @@ import (
 // TestEveryCodeIsExplained also compares names with a list that is not ours.
 func TestEveryCodeIsExplained(t *testing.T) {
 	all := All()
-	if len(all) != len(table) {
-		t.Errorf("%d codes, %d explanations", len(all), len(table))
+	if len(all) != len(adviceByCode) {
+		t.Errorf("%d codes, %d explanations", len(all), len(adviceByCode))
 	}
 	for _, c := range all {
-		if c.Meaning == "" || c.Cause == "" || c.Do == "" {
+		if c.Meaning == "" || c.Cause == "" || c.Remedy == "" {
 			t.Errorf("%s is not explained", c.Name)
 		}
 		theirs := kerr.TypedErrorForCode(c.Number)

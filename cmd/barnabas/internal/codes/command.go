@@ -69,7 +69,7 @@ func writeExplanation(b *strings.Builder, c Code, asJSON bool) {
 		retries = "clients try again by themselves"
 	}
 	fmt.Fprintf(b, "%d  %s\n", c.Number, c.Name)
-	for _, line := range [][2]string{{"meaning", c.Meaning}, {"cause", c.Cause}, {"do", c.Do}, {"retried", retries}} {
+	for _, line := range [][2]string{{"meaning", c.Meaning}, {"cause", c.Cause}, {"do", c.Remedy}, {"retried", retries}} {
 		fmt.Fprintf(b, "  %-8s %s\n", line[0], line[1])
 	}
 }

@@ -2,10 +2,10 @@ package codes
 
 import "barnabas/core/protocol"
 
-// words are what there is to say of a code beyond its meaning.
-type words struct{ cause, do string }
+// advice are what there is to say of a code beyond its meaning.
+type advice struct{ cause, remedy string }
 
-var table = map[protocol.Error]words{
+var adviceByCode = map[protocol.Error]advice{
 	protocol.ErrUnknownServerError: {
 		"the broker met something it did not expect: often a bug",
 		"look at the broker's log at that time, and report it with what it says",

@@ -46,11 +46,11 @@ func Help() string {
 		if row.Alias != "" {
 			name += " (" + row.Alias + ")"
 		}
-		shown := row.Default
-		if len(shown) > 32 {
-			shown = shown[:29] + "..."
+		defaultValue := row.Default
+		if len(defaultValue) > 32 {
+			defaultValue = defaultValue[:29] + "..."
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\n", name, shown, row.Meaning)
+		fmt.Fprintf(table, "%s\t%s\t%s\n", name, defaultValue, row.Meaning)
 	}
 	_ = table.Flush()
 	return b.String()

@@ -30,15 +30,15 @@ func DescribeGroups(s *client.Session, groups []string) (kadm.ResourceConfigs, e
 	}
 	var all kadm.ResourceConfigs
 	for _, r := range response.Resources {
-		of := kadm.ResourceConfig{Name: r.ResourceName, Err: kerr.ErrorForCode(r.ErrorCode), ErrMessage: client.StringOrEmpty(r.ErrorMessage)}
+		described := kadm.ResourceConfig{Name: r.ResourceName, Err: kerr.ErrorForCode(r.ErrorCode), ErrMessage: client.StringOrEmpty(r.ErrorMessage)}
 		for _, c := range r.Configs {
 			row := kadm.Config{Key: c.Name, Value: c.Value, Sensitive: c.IsSensitive, Source: c.Source}
 			for _, synonym := range c.ConfigSynonyms {
 				row.Synonyms = append(row.Synonyms, kadm.ConfigSynonym{Key: synonym.Name, Value: synonym.Value, Source: synonym.Source})
 			}
-			of.Configs = append(of.Configs, row)
+			described.Configs = append(described.Configs, row)
 		}
-		all = append(all, of)
+		all = append(all, described)
 	}
 	return all, nil
 }

@@ -151,8 +151,8 @@ func (d *doctor) reportFileSystem(seen disk.Seen) {
 }
 
 // addVerdict is the last line.
-func (d *doctor) addVerdict(would string) {
-	d.items = append(d.items, storage.Item{Kind: "verdict", Fields: []storage.Field{field("a start would:", would)}})
+func (d *doctor) addVerdict(action string) {
+	d.items = append(d.items, storage.Item{Kind: "verdict", Fields: []storage.Field{field("a start would:", action)}})
 }
 
 // recoveryResult is what the start's own recovery made of the folder.

@@ -103,7 +103,7 @@ func (d *doctor) conclude(found *recoveryResult) {
 	if r.Clean {
 		stop = "a clean stop"
 	}
-	would := fmt.Sprintf("redo %d commits (%d bytes) after %s", r.Commits, r.Bytes, stop)
+	action := fmt.Sprintf("redo %d commits (%d bytes) after %s", r.Commits, r.Bytes, stop)
 	corruptRanges := 0
 	for i := range found.report.Logs {
 		corruptRanges += len(found.report.Logs[i].Doubts)
@@ -117,11 +117,11 @@ func (d *doctor) conclude(found *recoveryResult) {
 	}
 	switch {
 	case len(problems) > 0:
-		would += ", and serve everything but what is damaged: " + strings.Join(problems, "; ")
+		action += ", and serve everything but what is damaged: " + strings.Join(problems, "; ")
 	case d.problems > 0:
-		would += ", and serve everything, though something is damaged (see above)"
+		action += ", and serve everything, though something is damaged (see above)"
 	default:
-		would += ", and serve everything"
+		action += ", and serve everything"
 	}
-	d.addVerdict(would)
+	d.addVerdict(action)
 }

@@ -75,29 +75,29 @@ func (f *brokerFlags) register(flags *pflag.FlagSet) {
 }
 
 // findEndpoint returns where the broker takes faults.
-func (f *brokerFlags) findEndpoint(p *cli.Program) (Place, error) {
-	dir, err := Folder(p.Environ)
+func (f *brokerFlags) findEndpoint(p *cli.Program) (Endpoint, error) {
+	dir, err := EndpointDir(p.Environ)
 	if err != nil {
-		return Place{}, err
+		return Endpoint{}, err
 	}
-	all, err := Find(dir)
+	all, err := FindEndpoints(dir)
 	if err != nil {
-		return Place{}, err
+		return Endpoint{}, err
 	}
 	var processes []string
 	for _, endpoint := range all {
-		if endpoint.Process == f.pid || f.pid == 0 && len(all) == 1 {
+		if endpoint.PID == f.pid || f.pid == 0 && len(all) == 1 {
 			return endpoint, nil
 		}
-		processes = append(processes, fmt.Sprint(endpoint.Process))
+		processes = append(processes, fmt.Sprint(endpoint.PID))
 	}
 	switch {
 	case len(all) == 0:
-		return Place{}, fmt.Errorf("no broker of yours runs with faults on this machine: barnabas start --faults")
+		return Endpoint{}, fmt.Errorf("no broker of yours runs with faults on this machine: barnabas start --faults")
 	case f.pid == 0:
-		return Place{}, fmt.Errorf("several brokers run with faults: add --process with one of %s", strings.Join(processes, ", "))
+		return Endpoint{}, fmt.Errorf("several brokers run with faults: add --process with one of %s", strings.Join(processes, ", "))
 	}
-	return Place{}, fmt.Errorf("process %d takes no faults; there are %s", f.pid, strings.Join(processes, ", "))
+	return Endpoint{}, fmt.Errorf("process %d takes no faults; there are %s", f.pid, strings.Join(processes, ", "))
 }
 
 func prepareAdd(p *cli.Program, flags *pflag.FlagSet) func() int {
@@ -119,7 +119,7 @@ func prepareAdd(p *cli.Program, flags *pflag.FlagSet) func() int {
 		}
 		for _, text := range flags.Args() {
 			var added fault.Status
-			if err := endpoint.Ask(http.MethodPost, Wish{Fault: text}, &added); err != nil {
+			if err := endpoint.Request(http.MethodPost, AddRequest{Fault: text}, &added); err != nil {
 				return p.Fail(path, err)
 			}
 			if code := p.Print(fmt.Sprintf("fault %d: %s\n", added.Number, added.Fault)); code != cli.ExitOK {
@@ -144,7 +144,7 @@ func prepareList(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return p.Fail(path, err)
 		}
 		var all []fault.Status
-		if err := endpoint.Ask(http.MethodGet, nil, &all); err != nil {
+		if err := endpoint.Request(http.MethodGet, nil, &all); err != nil {
 			return p.Fail(path, err)
 		}
 		var b strings.Builder
@@ -173,8 +173,8 @@ func prepareClear(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if err != nil {
 			return p.Fail(path, err)
 		}
-		var done Cleared
-		if err := endpoint.Ask(http.MethodDelete, nil, &done); err != nil {
+		var done ClearResponse
+		if err := endpoint.Request(http.MethodDelete, nil, &done); err != nil {
 			return p.Fail(path, err)
 		}
 		return p.Print(fmt.Sprintf("%d faults are over\n", done.Cleared))

@@ -24,32 +24,32 @@ import (
 	"barnabas/net/fault"
 )
 
-// Place is where a broker takes faults, and what to show there. It is what stands in the file.
-type Place struct {
+// Endpoint is where a broker takes faults, and what to show there. It is what stands in the file.
+type Endpoint struct {
 	Address string `json:"address"` // HOST:PORT
 	Token   string `json:"token"`
-	Process int    `json:"process"`
+	PID     int    `json:"process"`
 }
 
-// Control takes faults until it is closed.
-type Control struct {
-	Place
+// Server takes faults until it is closed.
+type Server struct {
+	Endpoint
 	File   string // that has the place
 	server http.Server
-	ended  chan struct{}
+	done   chan struct{}
 }
 
-// patience is how long an answer may take: a broker that comes back recovers first.
-const patience = 2 * time.Minute
+// requestTimeout is how long an answer may take: a broker that comes back recovers first.
+const requestTimeout = 2 * time.Minute
 
-// bodyMax is how long a request may be.
-const bodyMax = 64 << 10
+// maxBodyBytes is how long a request may be.
+const maxBodyBytes = 64 << 10
 
 // Loopback is where faults are taken unless somebody wants them from elsewhere: any free port.
 const Loopback = "127.0.0.1:0"
 
 // Start takes faults for the set at an address, and writes where into the folder.
-func Start(folder, listen string, set *fault.Set) (*Control, error) {
+func Start(dir, listen string, set *fault.Set) (*Server, error) {
 	l, err := net.Listen("tcp", listen)
 	if err != nil {
 		return nil, err
@@ -58,35 +58,35 @@ func Start(folder, listen string, set *fault.Set) (*Control, error) {
 	if at.IP.IsUnspecified() { // who reads the file is on this machine
 		at.IP = net.IPv4(127, 0, 0, 1)
 	}
-	c := &Control{
-		Place: Place{Address: at.String(), Token: rand.Text(), Process: os.Getpid()}, ended: make(chan struct{}),
-		File: filepath.Join(folder, strconv.Itoa(os.Getpid())+".json"),
+	c := &Server{
+		Endpoint: Endpoint{Address: at.String(), Token: rand.Text(), PID: os.Getpid()}, done: make(chan struct{}),
+		File: filepath.Join(dir, strconv.Itoa(os.Getpid())+".json"),
 	}
-	if err := c.write(folder); err != nil {
+	if err := c.writeEndpointFile(dir); err != nil {
 		_ = l.Close()
 		return nil, err
 	}
 	c.server = http.Server{
-		Handler: c.guard(handler(set)), ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 5 * time.Second, WriteTimeout: patience,
+		Handler: c.requireToken(handler(set)), ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 5 * time.Second, WriteTimeout: requestTimeout,
 		MaxHeaderBytes: 16 << 10,
 	}
 	go func() {
-		defer close(c.ended)
+		defer close(c.done)
 		_ = c.server.Serve(l) // ends by Close
 	}()
 	return c, nil
 }
 
-// write leaves no moment in which others could read the file, or somebody half of it.
-func (c *Control) write(folder string) error {
-	if err := os.MkdirAll(folder, 0o700); err != nil {
+// writeEndpointFile leaves no moment in which others could read the file, or somebody half of it.
+func (c *Server) writeEndpointFile(dir string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	text, err := json.Marshal(c.Place)
+	text, err := json.Marshal(c.Endpoint)
 	if err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(folder, "new-*") // for its owner alone
+	f, err := os.CreateTemp(dir, "new-*") // for its owner alone
 	if err != nil {
 		return err
 	}
@@ -104,39 +104,41 @@ func (c *Control) write(folder string) error {
 }
 
 // Close ends it, and takes the file away.
-func (c *Control) Close() {
+func (c *Server) Close() {
 	if c == nil {
 		return
 	}
 	_ = os.Remove(c.File)
 	_ = c.server.Close()
-	<-c.ended
+	<-c.done
 }
 
-// guard refuses who has not read the file. A browser says on behalf of which page it asks: no page has any business here.
-func (c *Control) guard(next http.Handler) http.Handler {
+// requireToken refuses who has not read the file. A browser says on behalf of which page it asks: no page has any business here.
+func (c *Server) requireToken(next http.Handler) http.Handler {
 	wanted := []byte("Bearer " + c.Token)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.Header.Get("Origin") != "" || r.Header.Get("Sec-Fetch-Site") != "":
-			refuse(w, http.StatusForbidden, "web pages are not served")
+			respondError(w, http.StatusForbidden, "web pages are not served")
 		case subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), wanted) != 1:
-			refuse(w, http.StatusUnauthorized, "send the header Authorization: Bearer TOKEN, with the token of "+c.File)
+			respondError(w, http.StatusUnauthorized, "send the header Authorization: Bearer TOKEN, with the token of "+c.File)
 		default:
-			r.Body = http.MaxBytesReader(w, r.Body, bodyMax)
+			r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
 			next.ServeHTTP(w, r)
 		}
 	})
 }
 
-// refusal is an answer that has an error.
-type refusal struct {
+// errorResponse is an answer that has an error.
+type errorResponse struct {
 	Error string `json:"error"`
 }
 
-func refuse(w http.ResponseWriter, code int, why string) { answer(w, code, refusal{why}) }
+func respondError(w http.ResponseWriter, code int, reason string) {
+	respond(w, code, errorResponse{reason})
+}
 
-func answer(w http.ResponseWriter, code int, body any) {
+func respond(w http.ResponseWriter, code int, body any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(code)
 	encoder := json.NewEncoder(w)
@@ -144,39 +146,39 @@ func answer(w http.ResponseWriter, code int, body any) {
 	_ = encoder.Encode(body) // who has gone away gets nothing
 }
 
-// Wish is the body that asks for a fault, and Cleared the answer to who ends all.
+// AddRequest is the body that asks for a fault, and Cleared the answer to who ends all.
 type (
-	Wish struct {
+	AddRequest struct {
 		Fault string `json:"fault"`
 	}
-	Cleared struct {
+	ClearResponse struct {
 		Cleared int `json:"cleared"`
 	}
 )
 
 func handler(set *fault.Set) http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /faults", func(w http.ResponseWriter, _ *http.Request) { answer(w, http.StatusOK, set.List()) })
+	mux.HandleFunc("GET /faults", func(w http.ResponseWriter, _ *http.Request) { respond(w, http.StatusOK, set.List()) })
 	mux.HandleFunc("DELETE /faults", func(w http.ResponseWriter, _ *http.Request) {
 		n, err := set.End()
 		if err != nil {
-			refuse(w, http.StatusInternalServerError, err.Error())
+			respondError(w, http.StatusInternalServerError, err.Error())
 			return
 		}
-		answer(w, http.StatusOK, Cleared{n})
+		respond(w, http.StatusOK, ClearResponse{n})
 	})
 	mux.HandleFunc("POST /faults", func(w http.ResponseWriter, r *http.Request) {
-		var wish Wish
-		if err := json.NewDecoder(r.Body).Decode(&wish); err != nil {
-			refuse(w, http.StatusBadRequest, fmt.Sprintf(`a body like {"fault": "Produce lose=answer"} is wanted: %v`, err))
+		var request AddRequest
+		if err := json.NewDecoder(r.Body).Decode(&request); err != nil {
+			respondError(w, http.StatusBadRequest, fmt.Sprintf(`a body like {"fault": "Produce lose=answer"} is wanted: %v`, err))
 			return
 		}
-		done, err := set.Do(wish.Fault)
+		done, err := set.Do(request.Fault)
 		if err != nil {
-			refuse(w, http.StatusBadRequest, err.Error())
+			respondError(w, http.StatusBadRequest, err.Error())
 			return
 		}
-		answer(w, http.StatusOK, done)
+		respond(w, http.StatusOK, done)
 	})
 	return mux
 }

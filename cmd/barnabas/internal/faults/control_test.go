@@ -13,8 +13,8 @@ import (
 
 // Only who can read the file is served, and no web page.
 func TestWhoMayAsk(t *testing.T) {
-	folder := filepath.Join(t.TempDir(), "faults")
-	c, err := Start(folder, Loopback, &fault.Set{})
+	dir := filepath.Join(t.TempDir(), "faults")
+	c, err := Start(dir, Loopback, &fault.Set{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,32 +39,32 @@ func TestWhoMayAsk(t *testing.T) {
 		for _, h := range tt.header {
 			r.Header.Set(h[0], h[1])
 		}
-		answer, err := client.Do(r)
+		response, err := httpClient.Do(r)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if answer.Body.Close(); answer.StatusCode != tt.want {
-			t.Errorf("%v: %s, want %d", tt.header, answer.Status, tt.want)
+		if response.Body.Close(); response.StatusCode != tt.want {
+			t.Errorf("%v: %s, want %d", tt.header, response.Status, tt.want)
 		}
 	}
 }
 
 // A broker is found while it runs. What a killed one has left is taken away.
 func TestFind(t *testing.T) {
-	folder := filepath.Join(t.TempDir(), "faults")
-	c, err := Start(folder, Loopback, &fault.Set{})
+	dir := filepath.Join(t.TempDir(), "faults")
+	c, err := Start(dir, Loopback, &fault.Set{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	all, err := Find(folder)
-	if err != nil || len(all) != 1 || all[0] != c.Place {
+	all, err := FindEndpoints(dir)
+	if err != nil || len(all) != 1 || all[0] != c.Endpoint {
 		t.Fatalf("%v, %v", all, err)
 	}
 	var added fault.Status
-	if err := all[0].Ask(http.MethodPost, Wish{"Produce lose=answer"}, &added); err != nil || added.Number != 1 {
+	if err := all[0].Request(http.MethodPost, AddRequest{"Produce lose=answer"}, &added); err != nil || added.Number != 1 {
 		t.Errorf("%v, %v", added, err)
 	}
-	if err := all[0].Ask(http.MethodPost, Wish{"Produce"}, &added); err == nil || !strings.Contains(err.Error(), "nothing happens") {
+	if err := all[0].Request(http.MethodPost, AddRequest{"Produce"}, &added); err == nil || !strings.Contains(err.Error(), "nothing happens") {
 		t.Errorf("what is wrong is not said: %v", err)
 	}
 	text, err := os.ReadFile(c.File)
@@ -78,7 +78,7 @@ func TestFind(t *testing.T) {
 	if err := os.WriteFile(c.File, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if all, err := Find(folder); err != nil || len(all) != 0 {
+	if all, err := FindEndpoints(dir); err != nil || len(all) != 0 {
 		t.Errorf("%v, %v", all, err)
 	}
 	if _, err := os.Stat(c.File); err == nil {
@@ -88,8 +88,8 @@ func TestFind(t *testing.T) {
 
 // Who listens on every interface is found from this machine, and wants the token too.
 func TestFaultsFromElsewhere(t *testing.T) {
-	folder := filepath.Join(t.TempDir(), "faults")
-	c, err := Start(folder, "0.0.0.0:0", &fault.Set{})
+	dir := filepath.Join(t.TempDir(), "faults")
+	c, err := Start(dir, "0.0.0.0:0", &fault.Set{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,12 +97,12 @@ func TestFaultsFromElsewhere(t *testing.T) {
 	if !strings.HasPrefix(c.Address, "127.0.0.1:") {
 		t.Errorf("the file says %s", c.Address)
 	}
-	if all, err := Find(folder); err != nil || len(all) != 1 {
+	if all, err := FindEndpoints(dir); err != nil || len(all) != 1 {
 		t.Errorf("%v, %v", all, err)
 	}
-	stranger := c.Place
+	stranger := c.Endpoint
 	stranger.Token = "guessed"
-	if err := stranger.Ask(http.MethodGet, nil, new([]any)); err == nil || !strings.Contains(err.Error(), "Authorization") {
+	if err := stranger.Request(http.MethodGet, nil, new([]any)); err == nil || !strings.Contains(err.Error(), "Authorization") {
 		t.Errorf("without the token: %v", err)
 	}
 }

@@ -14,8 +14,8 @@ import (
 	"syscall"
 )
 
-// Folder returns where a user's brokers say that they take faults.
-func Folder(environ []string) (string, error) {
+// EndpointDir returns where a user's brokers say that they take faults.
+func EndpointDir(environ []string) (string, error) {
 	for _, from := range [][2]string{{"XDG_CACHE_HOME", "barnabas-faults"}, {"HOME", ".cache/barnabas-faults"}} {
 		for _, pair := range slices.Backward(environ) { // the last one counts
 			if value, found := strings.CutPrefix(pair, from[0]+"="); found && filepath.IsAbs(value) {
@@ -26,27 +26,27 @@ func Folder(environ []string) (string, error) {
 	return "", errors.New("HOME names no folder, so that there is no place for the token: set it")
 }
 
-// Find returns where the user's brokers take faults.
-func Find(folder string) ([]Place, error) {
-	files, err := filepath.Glob(filepath.Join(folder, "*.json"))
+// FindEndpoints returns where the user's brokers take faults.
+func FindEndpoints(dir string) ([]Endpoint, error) {
+	files, err := filepath.Glob(filepath.Join(dir, "*.json"))
 	if err != nil {
 		return nil, err
 	}
-	var all []Place
+	var all []Endpoint
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if errors.Is(err, os.ErrNotExist) {
 			continue // its broker has just ended
 		}
-		var place Place
+		var endpoint Endpoint
 		if err == nil {
-			err = json.Unmarshal(text, &place)
+			err = json.Unmarshal(text, &endpoint)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
-		if place.answers() {
-			all = append(all, place)
+		if endpoint.isListening() {
+			all = append(all, endpoint)
 		} else {
 			_ = os.Remove(file) // its broker was killed
 		}
@@ -54,17 +54,17 @@ func Find(folder string) ([]Place, error) {
 	return all, nil
 }
 
-// answers says whether somebody listens there.
-func (p Place) answers() bool {
-	err := p.Ask(http.MethodGet, nil, new([]any))
+// isListening says whether somebody listens there.
+func (p Endpoint) isListening() bool {
+	err := p.Request(http.MethodGet, nil, new([]any))
 	return !errors.Is(err, syscall.ECONNREFUSED)
 }
 
-// client goes to the broker, whatever proxy others are to take.
-var client = http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: patience}
+// httpClient goes to the broker, whatever proxy others are to take.
+var httpClient = http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: requestTimeout}
 
-// Ask sends a request, and reads the answer into the place that it is given.
-func (p Place) Ask(method string, body, into any) error {
+// Request sends a request, and reads the answer into the place that it is given.
+func (p Endpoint) Request(method string, body, into any) error {
 	var b bytes.Buffer
 	if body != nil {
 		if err := json.NewEncoder(&b).Encode(body); err != nil {
@@ -76,21 +76,21 @@ func (p Place) Ask(method string, body, into any) error {
 		return err
 	}
 	r.Header.Set("Authorization", "Bearer "+p.Token)
-	answer, err := client.Do(r)
+	response, err := httpClient.Do(r)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
 	if err != nil {
 		return err
 	}
-	if answer.StatusCode != http.StatusOK {
-		var why refusal
-		if json.Unmarshal(text, &why) != nil || why.Error == "" {
-			return errors.New(answer.Status)
+	if response.StatusCode != http.StatusOK {
+		var reason errorResponse
+		if json.Unmarshal(text, &reason) != nil || reason.Error == "" {
+			return errors.New(response.Status)
 		}
-		return errors.New(why.Error)
+		return errors.New(reason.Error)
 	}
 	return json.Unmarshal(text, into)
 }

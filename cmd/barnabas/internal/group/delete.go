@@ -71,17 +71,17 @@ func deleteOffsets(p *cli.Program, f *client.ClusterFlags, groups []string, want
 	code := cli.ExitOK
 	var rows []committedOffset
 	for _, group := range groups {
-		some, err := fetchCommitted(s, group, wanted)
+		committed, err := fetchCommitted(s, group, wanted)
 		if err != nil {
 			code = p.Fail(deletePath, fmt.Errorf("group %s: %w", group, client.BrokerError(err, "")))
 		}
-		rows = append(rows, some...)
+		rows = append(rows, committed...)
 	}
 	if len(rows) == 0 {
 		return code
 	}
-	if shown := p.Print(formatCommitted(rows, f.JSON())); shown != cli.ExitOK {
-		return shown
+	if printCode := p.Print(formatCommitted(rows, f.JSON())); printCode != cli.ExitOK {
+		return printCode
 	}
 	if err := p.Confirm(yes, "delete these offsets?"); err != nil {
 		return p.FailUsage(deletePath, err)

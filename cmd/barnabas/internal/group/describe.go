@@ -92,8 +92,8 @@ func describeGroup(s *client.Session, name string) (*groupView, error) {
 	}
 	partitions := make(kadm.TopicsSet)
 	committed.Each(func(o kadm.OffsetResponse) { partitions.Add(o.Topic, o.Partition) })
-	for topic, of := range assignees {
-		for n := range of {
+	for topic, owners := range assignees {
+		for n := range owners {
 			partitions.Add(topic, n)
 		}
 	}

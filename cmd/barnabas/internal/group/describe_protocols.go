@@ -93,10 +93,10 @@ func describeStreamsGroup(s *client.Session, name string) (*groupView, map[strin
 	topics := make(map[string][]string)
 	if d.Topology != nil {
 		for i := range d.Topology.Subtopologies {
-			of := &d.Topology.Subtopologies[i]
-			topics[of.SubtopologyID] = append(topics[of.SubtopologyID], of.SourceTopics...)
-			for k := range of.RepartitionSourceTopics {
-				topics[of.SubtopologyID] = append(topics[of.SubtopologyID], of.RepartitionSourceTopics[k].Topic)
+			subtopology := &d.Topology.Subtopologies[i]
+			topics[subtopology.SubtopologyID] = append(topics[subtopology.SubtopologyID], subtopology.SourceTopics...)
+			for k := range subtopology.RepartitionSourceTopics {
+				topics[subtopology.SubtopologyID] = append(topics[subtopology.SubtopologyID], subtopology.RepartitionSourceTopics[k].Topic)
 			}
 		}
 	}

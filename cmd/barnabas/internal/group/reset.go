@@ -78,8 +78,8 @@ func resetGroup(p *cli.Program, f *client.ClusterFlags, group string, to client.
 		return p.Fail(resetPath, errors.New(strings.ReplaceAll(err.Error(), "choose another with -o, or partitions with -p", "choose another with --to")))
 	}
 	offsets := make(kadm.Offsets)
-	for topic, of := range found {
-		for n, e := range of {
+	for topic, ranges := range found {
+		for n, e := range ranges {
 			offsets.AddOffset(topic, n, e.Start, -1)
 		}
 	}

@@ -45,13 +45,13 @@ func prepareStuck(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if err != nil {
 			return p.Fail(stuckPath, err)
 		}
-		var all []monitor.Queue
+		var all []monitor.SharePartition
 		var errs []error
 		for _, address := range *monitors {
 			partitions, err := monitorAPI.sharePartitions(address, flags.Arg(0))
 			all, errs = append(all, partitions...), append(errs, err)
 		}
-		slices.SortFunc(all, func(a, b monitor.Queue) int {
+		slices.SortFunc(all, func(a, b monitor.SharePartition) int {
 			if a.Topic != b.Topic {
 				return strings.Compare(a.Topic, b.Topic)
 			}
@@ -74,28 +74,28 @@ func prepareStuck(p *cli.Program, flags *pflag.FlagSet) func() int {
 }
 
 // writeStuck writes a line for each range of records.
-func writeStuck(b *strings.Builder, q *monitor.Queue) {
+func writeStuck(b *strings.Builder, q *monitor.SharePartition) {
 	for _, s := range q.Stuck {
-		offsets := fmt.Sprintf("offset %d", s.First)
-		if s.Last > s.First {
-			offsets = fmt.Sprintf("offsets %d to %d", s.First, s.Last)
+		offsets := fmt.Sprintf("offset %d", s.FirstOffset)
+		if s.LastOffset > s.FirstOffset {
+			offsets = fmt.Sprintf("offsets %d to %d", s.FirstOffset, s.LastOffset)
 		}
 		member := cli.SafeName(s.Member)
 		if s.Host != "" {
 			member += " (" + cli.SafeName(strings.TrimPrefix(s.Host, "/")) + ")"
 		}
-		fmt.Fprintf(b, "%s-%d  %s  tried %d of %d", q.Topic, q.Partition, offsets, s.Tries, q.TriesMax)
-		if s.Held > 0 {
-			fmt.Fprintf(b, ", held by %s for %v", member, roundSeconds(s.Held))
-			if s.Renewed > 0 {
-				fmt.Fprintf(b, ", renewed %d times", s.Renewed)
+		fmt.Fprintf(b, "%s-%d  %s  tried %d of %d", q.Topic, q.Partition, offsets, s.DeliveryCount, q.DeliveryCountLimit)
+		if s.HeldSeconds > 0 {
+			fmt.Fprintf(b, ", held by %s for %v", member, roundSeconds(s.HeldSeconds))
+			if s.Renewals > 0 {
+				fmt.Fprintf(b, ", renewed %d times", s.Renewals)
 			}
 		} else {
-			if s.Next > 0 {
-				fmt.Fprintf(b, ", next in %v", roundSeconds(s.Next))
+			if s.RetryInSeconds > 0 {
+				fmt.Fprintf(b, ", next in %v", roundSeconds(s.RetryInSeconds))
 			}
-			if s.Why != "" {
-				fmt.Fprintf(b, "; last: %s at %s", s.Why, member)
+			if s.Reason != "" {
+				fmt.Fprintf(b, "; last: %s at %s", s.Reason, member)
 			}
 		}
 		fmt.Fprintln(b)

@@ -40,7 +40,7 @@ func newMonitorClient(commandConfig, tokenFile string, environ []string) (a moni
 }
 
 // sharePartitions asks one broker for the queues of a group. The address may begin with https://.
-func (a *monitorClient) sharePartitions(address, group string) (all []monitor.Queue, err error) {
+func (a *monitorClient) sharePartitions(address, group string) (all []monitor.SharePartition, err error) {
 	host, isSecured := strings.CutPrefix(address, "https://")
 	at := url.URL{Scheme: "http", Host: host, Path: "/queues", RawQuery: url.Values{"group": {group}}.Encode()}
 	request := &http.Request{Method: http.MethodGet, URL: &at, Header: http.Header{}}
@@ -74,7 +74,7 @@ func (a *monitorClient) sharePartitions(address, group string) (all []monitor.Qu
 		return nil, fmt.Errorf("%s answers %s", address, response.Status)
 	}
 	for lines := json.NewDecoder(response.Body); ; {
-		var q monitor.Queue
+		var q monitor.SharePartition
 		if err := lines.Decode(&q); errors.Is(err, io.EOF) {
 			return all, nil
 		} else if err != nil {

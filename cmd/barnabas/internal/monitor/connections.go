@@ -8,10 +8,10 @@ import (
 	"sync"
 )
 
-// connectionsMax bounds the open connections. Each takes a descriptor, which storage may need.
-const connectionsMax = 32
+// maxConnections bounds the open connections. Each takes a descriptor, which storage may need.
+const maxConnections = 32
 
-// connections enforces connectionsMax by closing an old connection for each new one. If new ones
+// connections enforces maxConnections by closing an old connection for each new one. If new ones
 // waited instead, idle clients could make /livez time out and have a healthy broker restarted.
 type connections struct {
 	mu   sync.Mutex
@@ -34,7 +34,7 @@ func (all *connections) track(c net.Conn, state http.ConnState) {
 		all.open = slices.Delete(all.open, at, at+1)
 	case state != http.StateNew:
 		return // it was evicted
-	case len(all.open) >= connectionsMax:
+	case len(all.open) >= maxConnections:
 		at = max(0, slices.IndexFunc(all.open, func(other connection) bool { return !other.isActive }))
 		evicted := all.open[at].Conn
 		if encrypted, ok := evicted.(*tls.Conn); ok {

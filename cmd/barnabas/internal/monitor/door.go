@@ -7,23 +7,23 @@ import (
 	"strings"
 )
 
-// Door keeps strangers from metrics, which name topics and groups. Health is for everybody: whoever asks for it, as Kubernetes does, can't
+// Auth keeps strangers from metrics, which name topics and groups. Health is for everybody: whoever asks for it, as Kubernetes does, can't
 // always keep a secret.
-type Door struct {
+type Auth struct {
 	TLS   *tls.Config
 	Token string // that Prometheus sends as its credentials
 }
 
-// guard lets in who has the token.
-func (d *Door) guard(inside http.Handler) http.Handler {
+// requireToken lets in who has the token.
+func (d *Auth) requireToken(next http.Handler) http.Handler {
 	if d == nil {
-		return inside
+		return next
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		token, isToken := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
-		isKnown := isToken && subtle.ConstantTimeCompare([]byte(token), []byte(d.Token)) == 1
-		if isKnown || isHealthCheck(r) {
-			inside.ServeHTTP(w, r)
+		authenticated := isToken && subtle.ConstantTimeCompare([]byte(token), []byte(d.Token)) == 1
+		if authenticated || isHealthCheck(r) {
+			next.ServeHTTP(w, r)
 			return
 		}
 		w.Header().Set("WWW-Authenticate", "Bearer")

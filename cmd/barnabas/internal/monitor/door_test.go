@@ -24,7 +24,7 @@ func TestDoor(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := Start("127.0.0.1:0", "devel", &still{metrics: core.Metrics{Ready: true}}, &Door{TLS: &tls.Config{Certificates: []tls.Certificate{pair}}, Token: "secret"})
+	s, err := Start("127.0.0.1:0", "devel", &fakeBroker{metrics: core.Metrics{Ready: true}}, &Auth{TLS: &tls.Config{Certificates: []tls.Certificate{pair}}, Token: "secret"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,14 +55,14 @@ func TestDoor(t *testing.T) {
 			t.Fatal(err)
 		}
 		request.Header.Set("Authorization", c.credentials)
-		answer, err := client.Do(request)
+		response, err := client.Do(request)
 		if err != nil {
 			t.Fatal(err)
 		}
-		body, _ := io.ReadAll(answer.Body)
-		_ = answer.Body.Close()
-		if answer.StatusCode != c.code || strings.Contains(string(body), "barnabas_ready") != (c.path == "/metrics" && c.code == http.StatusOK) {
-			t.Errorf("%s with %q: %d %s", c.path, c.credentials, answer.StatusCode, body)
+		body, _ := io.ReadAll(response.Body)
+		_ = response.Body.Close()
+		if response.StatusCode != c.code || strings.Contains(string(body), "barnabas_ready") != (c.path == "/metrics" && c.code == http.StatusOK) {
+			t.Errorf("%s with %q: %d %s", c.path, c.credentials, response.StatusCode, body)
 		}
 	}
 }

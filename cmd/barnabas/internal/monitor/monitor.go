@@ -36,33 +36,33 @@ type Broker interface {
 	Certificates() []server.Certificate
 }
 
-// livePatience is how long a loop may be busy and still count as alive.
-const livePatience = 5 * time.Second
+// healthTimeout is how long a loop may be busy and still count as alive.
+const healthTimeout = 5 * time.Second
 
 // Server serves one broker's metrics and health.
 type Server struct {
 	listener net.Listener
-	isSafe   bool
+	usesTLS  bool
 	server   http.Server
-	ended    chan struct{}
+	done     chan struct{}
 }
 
 // Start listens at address and serves until Close, to everybody if door is nil. Errors: the address can't be listened on.
-func Start(address, version string, b Broker, door *Door) (*Server, error) {
+func Start(address, version string, b Broker, auth *Auth) (*Server, error) {
 	l, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	if door != nil {
-		l = tls.NewListener(l, door.TLS)
+	if auth != nil {
+		l = tls.NewListener(l, auth.TLS)
 	}
-	s := &Server{listener: l, isSafe: door != nil, ended: make(chan struct{}), server: http.Server{
-		Handler: checkHost(address, l.Addr(), door.guard(handler(version, b))), ConnState: new(connections).track,
+	s := &Server{listener: l, usesTLS: auth != nil, done: make(chan struct{}), server: http.Server{
+		Handler: checkHost(address, l.Addr(), auth.requireToken(handler(version, b))), ConnState: new(connections).track,
 		ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 5 * time.Second,
 		WriteTimeout: 30 * time.Second, IdleTimeout: 30 * time.Second, MaxHeaderBytes: 16 << 10,
 	}}
 	go func() {
-		defer close(s.ended)
+		defer close(s.done)
 		_ = s.server.Serve(l) // ends by Close
 	}()
 	return s, nil
@@ -81,7 +81,7 @@ func (s *Server) URL() string {
 	switch {
 	case s == nil:
 		return ""
-	case s.isSafe:
+	case s.usesTLS:
 		return "https://" + s.Address() + "/metrics"
 	}
 	return "http://" + s.Address() + "/metrics"
@@ -93,7 +93,7 @@ func (s *Server) Close() {
 		return
 	}
 	_ = s.server.Close()
-	<-s.ended
+	<-s.done
 }
 
 func handler(version string, b Broker) http.Handler {
@@ -104,32 +104,32 @@ func handler(version string, b Broker) http.Handler {
 	)
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{
-		ErrorHandling: promhttp.HTTPErrorOnError, MaxRequestsInFlight: 2, Timeout: 2 * scrapePatience,
+		ErrorHandling: promhttp.HTTPErrorOnError, MaxRequestsInFlight: 2, Timeout: 2 * scrapeTimeout,
 	}))
-	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, r *http.Request) { answer(w, "live", live(r.Context(), b)) })
-	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) { answer(w, "ready", ready(r.Context(), b)) })
-	mux.HandleFunc("GET /queues", func(w http.ResponseWriter, r *http.Request) { queues(w, r, b) })
+	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, r *http.Request) { respondHealth(w, "live", checkLive(r.Context(), b)) })
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) { respondHealth(w, "ready", checkReady(r.Context(), b)) })
+	mux.HandleFunc("GET /queues", func(w http.ResponseWriter, r *http.Request) { serveSharePartitions(w, r, b) })
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = fmt.Fprintln(w, "Barnabas: /metrics /livez /readyz /queues")
 	})
 	return mux
 }
 
-func live(ctx context.Context, b Broker) error {
-	ctx, cancel := context.WithTimeout(ctx, livePatience)
+func checkLive(ctx context.Context, b Broker) error {
+	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
 	if b.Turns(ctx) != nil {
-		return fmt.Errorf("the broker's loop did not turn within %v", livePatience)
+		return fmt.Errorf("the broker's loop did not turn within %v", healthTimeout)
 	}
 	return nil
 }
 
-func ready(ctx context.Context, b Broker) error {
-	ctx, cancel := context.WithTimeout(ctx, livePatience)
+func checkReady(ctx context.Context, b Broker) error {
+	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
 	switch m, err := b.Metrics(ctx); {
 	case err != nil:
-		return fmt.Errorf("the broker's loop did not answer within %v", livePatience)
+		return fmt.Errorf("the broker's loop did not answer within %v", healthTimeout)
 	case m.Failure != nil:
 		return m.Failure
 	case m.Waits != "":
@@ -140,8 +140,8 @@ func ready(ctx context.Context, b Broker) error {
 	return nil
 }
 
-// answer says yes with 200, or no with 503 and why.
-func answer(w http.ResponseWriter, word string, err error) {
+// respondHealth says yes with 200, or no with 503 and why.
+func respondHealth(w http.ResponseWriter, word string, err error) {
 	body := map[string]any{word: err == nil}
 	code := http.StatusOK
 	if err != nil {

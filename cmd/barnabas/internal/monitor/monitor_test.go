@@ -26,22 +26,24 @@ import (
 	"barnabas/net/server"
 )
 
-// still is a broker whose counts a test sets. (A real one is watched in the stories of cmd/barnabas.)
-type still struct {
+// fakeBroker is a broker whose counts a test sets. (A real one is watched in the stories of cmd/barnabas.)
+type fakeBroker struct {
 	metrics core.Metrics
 	stuck   bool
 }
 
-func (s *still) Metrics(ctx context.Context) (core.Metrics, error) { return s.metrics, s.Turns(ctx) }
+func (s *fakeBroker) Metrics(ctx context.Context) (core.Metrics, error) {
+	return s.metrics, s.Turns(ctx)
+}
 
-func (s *still) Counts() listen.Counts { return listen.Counts{Refused: 3, Delayed: 4} }
-func (s *still) Certificates() []server.Certificate {
+func (s *fakeBroker) Counts() listen.Counts { return listen.Counts{Refused: 3, Delayed: 4} }
+func (s *fakeBroker) Certificates() []server.Certificate {
 	return []server.Certificate{{Listener: "SSL", Expires: time.Now().Add(36 * time.Hour)}}
 }
-func (s *still) FreeBytes() int64  { return 1000 }
-func (s *still) Views() disk.Views { return disk.Views{Kept: 3, Mapped: 2, Read: 1} }
+func (s *fakeBroker) FreeBytes() int64  { return 1000 }
+func (s *fakeBroker) Views() disk.Views { return disk.Views{Kept: 3, Mapped: 2, Read: 1} }
 
-func (s *still) Turns(context.Context) error {
+func (s *fakeBroker) Turns(context.Context) error {
 	if s.stuck {
 		return context.DeadlineExceeded
 	}
@@ -50,19 +52,19 @@ func (s *still) Turns(context.Context) error {
 
 func get(t *testing.T, s *Server, path string) (int, string) {
 	t.Helper()
-	answer, err := http.Get("http://" + s.Address() + path)
+	response, err := http.Get("http://" + s.Address() + path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	body, err := io.ReadAll(answer.Body)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answer.StatusCode, string(body)
+	return response.StatusCode, string(body)
 }
 
-func serving(t *testing.T, b Broker) *Server {
+func startServer(t *testing.T, b Broker) *Server {
 	t.Helper()
 	s, err := Start("127.0.0.1:0", "devel", b, nil)
 	if err != nil {
@@ -73,8 +75,8 @@ func serving(t *testing.T, b Broker) *Server {
 }
 
 func TestHealth(t *testing.T) {
-	b := &still{}
-	s := serving(t, b)
+	b := &fakeBroker{}
+	s := startServer(t, b)
 	for _, c := range []struct {
 		name        string
 		set         func()
@@ -109,7 +111,7 @@ var seriesLine = regexp.MustCompile(`(?m)^(barnabas_[a-z_]+)[{ ]`)
 
 // TestEveryFamilyIsListedAndThere: what is served is documented, and the reverse.
 func TestEveryFamilyIsListedAndThere(t *testing.T) {
-	b := &still{metrics: core.Metrics{ByTopic: []core.TopicMetrics{{Topic: "orders", Traffic: replica.Traffic{ProducedRecords: 3}}}}}
+	b := &fakeBroker{metrics: core.Metrics{ByTopic: []core.TopicMetrics{{Topic: "orders", Traffic: replica.Traffic{ProducedRecords: 3}}}}}
 	b.metrics.Traffic.Requests[0].Observe(1)
 	b.metrics.Refused = []core.Refused{{Error: protocol.ErrKafkaStorageError, Partitions: 5}}
 	b.metrics.Throttled[quota.Consume] = api.Throttled{Answers: 2, Time: 3 * time.Second}
@@ -118,7 +120,7 @@ func TestEveryFamilyIsListedAndThere(t *testing.T) {
 	b.metrics.ByQueue = []api.QueueLook{{Group: "workers", Topic: "jobs", TriesMax: 5, Counts: share.Counts{End: 3, Open: 2}, Stuck: []share.Stuck{
 		{First: 1, Last: 2, Tries: 4, Member: "w", Next: 8 * time.Second, Why: share.LockEnded},
 	}}}
-	s := serving(t, b)
+	s := startServer(t, b)
 	const want = `{"group":"workers","topic":"jobs","partition":0,"start":0,"end":3,"open":2,"locked":0,"tries_max":5,"stuck":[{"first_offset":1,"last_offset":2,"tries":4,"member":"w","next_seconds":8,"why":"lock ended"}]}` + "\n"
 	if _, queues := get(t, s, "/queues?group=workers"); queues != want {
 		t.Errorf("/queues says %s", queues)
@@ -127,21 +129,21 @@ func TestEveryFamilyIsListedAndThere(t *testing.T) {
 		t.Errorf("of another group /queues says %s", queues)
 	}
 	_, body := get(t, s, "/metrics")
-	there := make(map[string]bool)
+	existing := make(map[string]bool)
 	for _, found := range seriesLine.FindAllStringSubmatch(body, -1) {
 		name := found[1]
 		for _, end := range []string{"_bucket", "_sum", "_count"} {
 			name = strings.TrimSuffix(name, end)
 		}
-		there[name] = true
+		existing[name] = true
 	}
-	for _, row := range Rows() {
-		if !there[row.Name] {
+	for _, row := range Families() {
+		if !existing[row.Name] {
 			t.Errorf("%s is documented and not served", row.Name)
 		}
-		delete(there, row.Name)
+		delete(existing, row.Name)
 	}
-	for name := range there {
+	for name := range existing {
 		t.Errorf("%s is served and not documented", name)
 	}
 	for _, want := range []string{
@@ -160,7 +162,7 @@ func TestEveryFamilyIsListedAndThere(t *testing.T) {
 
 // TestTopicsAreBounded: however many there are, and whichever come and go, no counter goes back.
 func TestTopicsAreBounded(t *testing.T) {
-	var bound topics
+	var bound topicLimiter
 	many := func(from, to int, records int64) []core.TopicMetrics {
 		var all []core.TopicMetrics
 		for i := from; i < to; i++ {
@@ -174,24 +176,24 @@ func TestTopicsAreBounded(t *testing.T) {
 		}
 		return -1
 	}
-	if got := bound.bounded(many(0, topicsMax, 1)); len(got) != topicsMax || others(got) != -1 {
+	if got := bound.limit(many(0, maxTopics, 1)); len(got) != maxTopics || others(got) != -1 {
 		t.Errorf("%d topics, others %d", len(got), others(got))
 	}
-	if got := bound.bounded(many(0, 3*topicsMax, 1)); len(got) != topicsMax+1 || others(got) != 2*topicsMax {
+	if got := bound.limit(many(0, 3*maxTopics, 1)); len(got) != maxTopics+1 || others(got) != 2*maxTopics {
 		t.Errorf("%d topics, others %d", len(got), others(got))
 	}
 	// The own ones are deleted, and half of the others: those that stay do not move.
-	got := bound.bounded(many(2*topicsMax, 3*topicsMax, 2))
-	if len(got) != 1 || others(got) != topicsMax+2*topicsMax {
+	got := bound.limit(many(2*maxTopics, 3*maxTopics, 2))
+	if len(got) != 1 || others(got) != maxTopics+2*maxTopics {
 		t.Errorf("%d topics, others %d", len(got), others(got))
 	}
-	if got := bound.bounded(append(many(0, 1, 7), many(2*topicsMax, 3*topicsMax, 2)...)); len(got) != 2 || got[0].ProducedRecords != 7 {
+	if got := bound.limit(append(many(0, 1, 7), many(2*maxTopics, 3*maxTopics, 2)...)); len(got) != 2 || got[0].ProducedRecords != 7 {
 		t.Errorf("a new topic has no series of its own: %v", got)
 	}
 }
 
 func TestIdleConnectionsDoNotHideHealth(t *testing.T) {
-	s := serving(t, &still{})
+	s := startServer(t, &fakeBroker{})
 	dial := func() net.Conn {
 		c, err := net.Dial("tcp", s.Address())
 		if err != nil {
@@ -215,7 +217,7 @@ func TestIdleConnectionsDoNotHideHealth(t *testing.T) {
 		return r
 	}
 	oldest := probe()
-	for range 2 * connectionsMax {
+	for range 2 * maxConnections {
 		probe()
 	}
 	if _, err := oldest.ReadByte(); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
@@ -245,7 +247,7 @@ func TestHostIsCheckedOnLoopback(t *testing.T) {
 			t.Errorf("%s%s on %v: got %d, want %d", c.host, c.path, c.bound, w.Code, c.want)
 		}
 	}
-	s := serving(t, &still{})
+	s := startServer(t, &fakeBroker{})
 	w := httptest.NewRecorder()
 	if s.server.Handler.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://page.example/metrics", nil)); w.Code != http.StatusForbidden {
 		t.Errorf("the server responds to a foreign Host with %d", w.Code)

@@ -11,7 +11,7 @@ import (
 // TestSamplesUseMetricsThatExist looks for every metric that the sample alerts and the sample dashboard name.
 func TestSamplesUseMetricsThatExist(t *testing.T) {
 	series := map[string]bool{}
-	for _, r := range Rows() {
+	for _, r := range Families() {
 		series[r.Name] = true
 		if r.Type == histogram {
 			series[r.Name+"_bucket"], series[r.Name+"_sum"], series[r.Name+"_count"] = true, true, true
@@ -25,7 +25,7 @@ func TestSamplesUseMetricsThatExist(t *testing.T) {
 		if strings.HasSuffix(file, ".json") && !json.Valid(text) {
 			t.Errorf("%s is no JSON", file)
 		}
-		for _, watched := range []string{rowLag.Name, rowUnder.Name, rowUnderMinISR.Name, rowOffline.Name, rowDiskFree.Name} {
+		for _, watched := range []string{metricGroupLag.Name, metricUnderReplicated.Name, metricUnderMinISR.Name, metricOfflineRanges.Name, metricDiskFree.Name} {
 			if !strings.Contains(string(text), watched) {
 				t.Errorf("%s does not watch %s", file, watched)
 			}

@@ -5,60 +5,60 @@ import (
 	"barnabas/core/replica"
 )
 
-// topicsMax is how many topics have series of their own.
-const topicsMax = 200
+// maxTopics is how many topics have series of their own.
+const maxTopics = 200
 
 // otherTopics is the label of all others.
 const otherTopics = "*"
 
-// topics decides which topics have series of their own. One that has keeps them, and one of the others stays there, so that
+// topicLimiter decides which topics have series of their own. One that has keeps them, and one of the others stays there, so that
 // no counter goes back; what topics of the others counted until they were deleted stays in their sum.
-type topics struct {
-	own    map[string]bool
-	others map[string]replica.Traffic
-	gone   replica.Traffic
+type topicLimiter struct {
+	tracked map[string]bool
+	others  map[string]replica.Traffic
+	deleted replica.Traffic
 }
 
-// bounded returns at most topicsMax topics and one for the others.
-func (t *topics) bounded(all []core.TopicMetrics) []core.TopicMetrics {
-	if t.own == nil {
-		t.own, t.others = make(map[string]bool), make(map[string]replica.Traffic)
+// limit returns at most maxTopics topics and one for the others.
+func (t *topicLimiter) limit(all []core.TopicMetrics) []core.TopicMetrics {
+	if t.tracked == nil {
+		t.tracked, t.others = make(map[string]bool), make(map[string]replica.Traffic)
 	}
-	t.forget(all)
+	t.removeDeleted(all)
 	var bounded []core.TopicMetrics
 	var sum replica.Traffic
 	for _, m := range all {
 		_, among := t.others[m.Topic]
 		switch {
-		case t.own[m.Topic], !among && len(t.own) < topicsMax:
-			t.own[m.Topic] = true
+		case t.tracked[m.Topic], !among && len(t.tracked) < maxTopics:
+			t.tracked[m.Topic] = true
 			bounded = append(bounded, m)
 		default:
 			t.others[m.Topic] = m.Traffic
 			sum.Add(&m.Traffic)
 		}
 	}
-	sum.Add(&t.gone)
+	sum.Add(&t.deleted)
 	if len(t.others) > 0 || sum != (replica.Traffic{}) {
 		bounded = append(bounded, core.TopicMetrics{Topic: otherTopics, Traffic: sum})
 	}
 	return bounded
 }
 
-// forget gives up what is no more.
-func (t *topics) forget(all []core.TopicMetrics) {
-	there := make(map[string]bool, len(all))
+// removeDeleted gives up what is no more.
+func (t *topicLimiter) removeDeleted(all []core.TopicMetrics) {
+	existing := make(map[string]bool, len(all))
 	for i := range all {
-		there[all[i].Topic] = true
+		existing[all[i].Topic] = true
 	}
-	for name := range t.own {
-		if !there[name] {
-			delete(t.own, name)
+	for name := range t.tracked {
+		if !existing[name] {
+			delete(t.tracked, name)
 		}
 	}
 	for name, last := range t.others {
-		if !there[name] {
-			t.gone.Add(&last)
+		if !existing[name] {
+			t.deleted.Add(&last)
 			delete(t.others, name)
 		}
 	}

@@ -39,7 +39,7 @@ comes back, and goes to another. A group that is new begins with the first recor
 member ends when nothing comes for 5 seconds.
 
 In a format (-f):
-` + text.Verbs() + `
+` + text.VerbsHelp() + `
 It waits for more records until it is interrupted, unless -e or -n says when to end. Records of one partition come in their order,
 and those of several partitions in any. With --output json each record is an object on a line of its own. Keys and values that are no
 valid UTF-8 are in key_base64 and value_base64.

@@ -58,8 +58,8 @@ func (m *assignment) partitions() map[string][]int32 {
 	defer m.mu.Unlock()
 	all := make(map[string][]int32)
 	for topic, partitions := range m.assigned {
-		for n, mine := range partitions {
-			if mine {
+		for n, assigned := range partitions {
+			if assigned {
 				all[topic] = append(all[topic], n)
 			}
 		}
@@ -149,12 +149,12 @@ const idleNoticeDelay = 5 * time.Second
 
 // statusChange says why there are no records, if that is not known yet; "": there is nothing to say.
 func (m *assignment) statusChange(group string, now time.Time) string {
-	some := len(m.partitions()) > 0
+	hasPartitions := len(m.partitions()) > 0
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	line := m.lastStatus
 	switch {
-	case some:
+	case hasPartitions:
 		line = ""
 	case !m.joined:
 		line = fmt.Sprintf("joining group %s; a group without members first waits for more of them, %v by default (group.initial.rebalance.delay.ms)",
@@ -227,9 +227,9 @@ func (c *consumer) reachedEnd(m *assignment, ends client.OffsetRanges) (bool, er
 		return false, nil
 	}
 	for topic, partitions := range m.assigned {
-		for n, mine := range partitions {
+		for n, assigned := range partitions {
 			e, known := ends[topic][n]
-			if !mine || !known || e.Start >= e.End {
+			if !assigned || !known || e.Start >= e.End {
 				continue
 			}
 			if o, found := committed.Lookup(topic, n); !found || o.At < e.End {

@@ -34,8 +34,8 @@ func (c *consumer) initShareStart(from client.Position) error {
 	if err != nil || from.Kind != client.AtStart {
 		return err
 	}
-	for _, of := range all {
-		for _, row := range of.Configs {
+	for _, resource := range all {
+		for _, row := range resource.Configs {
 			if row.Key == configs.ShareAutoOffsetReset && row.Source.String() == "GROUP_CONFIG" {
 				return nil
 			}

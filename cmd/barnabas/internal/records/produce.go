@@ -114,9 +114,9 @@ var Codecs = map[string]kgo.CompressionCodec{
 }
 
 // newLineReader cuts what is to be sent.
-func (f *ProduceFlags) newLineReader(input io.Reader) (*text.Lines, error) {
-	l := text.NewLines(input)
-	l.BytesMax, l.Text = int(f.BatchBytes), !f.raw
+func (f *ProduceFlags) newLineReader(input io.Reader) (*text.LineReader, error) {
+	l := text.NewLineReader(input)
+	l.MaxBytes, l.Text = int(f.BatchBytes), !f.raw
 	if f.hasNullText {
 		l.Null = &f.nullText
 	}
@@ -140,7 +140,7 @@ func produce(p *cli.Program, f ProduceFlags, topic string) int {
 	if err != nil {
 		return p.FailUsage(producePath, err)
 	}
-	headers, err := text.Headers(f.headers)
+	headers, err := text.ParseHeaders(f.headers)
 	if err != nil {
 		return p.FailUsage(producePath, cli.Usagef("--header: %v", err))
 	}
@@ -184,7 +184,7 @@ func produce(p *cli.Program, f ProduceFlags, topic string) int {
 }
 
 // sendAll sends lines until there are no more. What is sent goes into order.
-func sendAll(producer *sender, lines *text.Lines, headers []kgo.RecordHeader, partition int32, inFlight chan<- *pendingRecord) error {
+func sendAll(producer *sender, lines *text.LineReader, headers []kgo.RecordHeader, partition int32, inFlight chan<- *pendingRecord) error {
 	for {
 		record, number, err := lines.Next()
 		if errors.Is(err, io.EOF) {

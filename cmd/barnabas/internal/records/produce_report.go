@@ -140,9 +140,9 @@ func DescribeProduceError(err error) string {
 	if code, found := client.ErrorCode(err); found {
 		return code.Error()
 	}
-	var chosen, existing int
-	if n, _ := fmt.Sscanf(err.Error(), "invalid record partitioning choice of %d from %d available", &chosen, &existing); n == 2 {
-		return fmt.Sprintf("the topic has no partition %d: it has 0 to %d", chosen, existing-1)
+	var chosen, available int
+	if n, _ := fmt.Sscanf(err.Error(), "invalid record partitioning choice of %d from %d available", &chosen, &available); n == 2 {
+		return fmt.Sprintf("the topic has no partition %d: it has 0 to %d", chosen, available-1)
 	}
 	switch {
 	case errors.Is(err, kgo.ErrRecordTimeout):

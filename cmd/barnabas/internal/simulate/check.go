@@ -72,12 +72,12 @@ func (p *runner) check(f checkFlags, path string) int {
 	if err != nil {
 		return p.Fail(checkPath, fmt.Errorf("%s: %w", path, err))
 	}
-	took := time.Since(startTime)
+	elapsed := time.Since(startTime)
 	out := p.NewOutput()
 	if f.output == "json" {
-		writeCheckJSON(out, h, report, took)
+		writeCheckJSON(out, h, report, elapsed)
 	} else {
-		writeCheckTable(out, h, report, took)
+		writeCheckTable(out, h, report, elapsed)
 	}
 	if out.Flush(); out.Err != nil {
 		return p.Fail(checkPath, out.Err)
@@ -135,11 +135,11 @@ func checkHistory(h *linearizability.History, porcupine string) (*linearizabilit
 	}
 }
 
-func writeCheckTable(out io.Writer, h *linearizability.History, report *linearizability.Report, took time.Duration) {
+func writeCheckTable(out io.Writer, h *linearizability.History, report *linearizability.Report, elapsed time.Duration) {
 	for i := range report.Findings {
 		fmt.Fprintf(out, "%s\n", h.Describe(&report.Findings[i]))
 	}
-	verdict := "clean"
+	status := "clean"
 	var counts []string
 	for _, a := range linearizability.Anomalies() {
 		if n := report.Counts[a]; n > 0 {
@@ -147,10 +147,10 @@ func writeCheckTable(out io.Writer, h *linearizability.History, report *lineariz
 		}
 	}
 	if len(counts) > 0 {
-		verdict = strings.Join(counts, ", ")
+		status = strings.Join(counts, ", ")
 	}
 	fmt.Fprintf(out, "%d operations of %d clients on %d partitions, judged in %s: %s\n",
-		len(h.Operations), len(h.Clients), len(h.Partitions), formatDuration(took), verdict)
+		len(h.Operations), len(h.Clients), len(h.Partitions), formatDuration(elapsed), status)
 }
 
 // Names and units are a contract with scripts.
@@ -171,7 +171,7 @@ type jsonCheckSummary struct {
 	Anomalies  map[string]int `json:"anomalies"`
 }
 
-func writeCheckJSON(out io.Writer, h *linearizability.History, report *linearizability.Report, took time.Duration) {
+func writeCheckJSON(out io.Writer, h *linearizability.History, report *linearizability.Report, elapsed time.Duration) {
 	encoder := json.NewEncoder(out)
 	encoder.SetEscapeHTML(false)
 	for i := range report.Findings {
@@ -187,7 +187,7 @@ func writeCheckJSON(out io.Writer, h *linearizability.History, report *lineariza
 		_ = encoder.Encode(line) // out keeps its error
 	}
 	sum := jsonCheckSummary{
-		Operations: len(h.Operations), Clients: len(h.Clients), Partitions: len(h.Partitions), CheckedMs: wallMs(took),
+		Operations: len(h.Operations), Clients: len(h.Clients), Partitions: len(h.Partitions), CheckedMs: wallMs(elapsed),
 		Anomalies: make(map[string]int),
 	}
 	for _, a := range linearizability.Anomalies() {

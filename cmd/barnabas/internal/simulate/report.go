@@ -98,11 +98,11 @@ func (m milliseconds) String() string {
 	if m < 0 {
 		sign, n = "-", -n
 	}
-	shared := sign + strconv.FormatUint(n/1e6, 10)
+	whole := sign + strconv.FormatUint(n/1e6, 10)
 	if n%1e6 == 0 {
-		return shared
+		return whole
 	}
-	return shared + "." + strings.TrimRight(fmt.Sprintf("%06d", n%1e6), "0")
+	return whole + "." + strings.TrimRight(fmt.Sprintf("%06d", n%1e6), "0")
 }
 
 // MarshalJSON writes a number.
@@ -123,12 +123,12 @@ func (t *tableReporter) seed(r *sim.Result) error {
 		fmt.Fprintf(&b, "%-8s %-16s %9s %9s %10s %10s %8s  %-8s %s\n",
 			"SEED", "DIGEST", "VIRTUAL", "WALL", "EVENTS", "OPERATIONS", "ACKED", "VERDICT", "FAULTS")
 	}
-	verdict := "ok"
+	status := "ok"
 	switch {
 	case len(r.Violations) > 0:
-		verdict = "VIOLATED"
+		status = "VIOLATED"
 	case r.Unknown > 0:
-		verdict = "UNKNOWN"
+		status = "UNKNOWN"
 	}
 	var faults []string
 	for _, f := range r.Faults {
@@ -136,7 +136,7 @@ func (t *tableReporter) seed(r *sim.Result) error {
 		faults = append(faults, fmt.Sprintf("%s×%d", f.Kind, f.Count))
 	}
 	line := fmt.Sprintf("%-8d %016x %9s %9s %10d %10d %8d  %-8s %s",
-		r.Seed, r.Digest, formatDuration(r.Virtual), formatDuration(r.Wall), r.Events, r.Operations, r.Acked, verdict, strings.Join(faults, " "))
+		r.Seed, r.Digest, formatDuration(r.Virtual), formatDuration(r.Wall), r.Events, r.Operations, r.Acked, status, strings.Join(faults, " "))
 	b.WriteString(strings.TrimRight(line, " ") + "\n")
 	for _, v := range r.Violations {
 		fmt.Fprintf(&b, "  %s at %v ms: %s\n", v.Invariant, instantMs(v.At), v.Detail)

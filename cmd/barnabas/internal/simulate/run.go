@@ -169,12 +169,12 @@ func (p *runner) runSeedGuarded(o sim.Options) *seedOutcome {
 	done := make(chan struct{})
 	defer close(done)
 	go func() {
-		for took := slowSeedInterval; ; took += slowSeedInterval {
+		for elapsed := slowSeedInterval; ; elapsed += slowSeedInterval {
 			select {
 			case <-done:
 				return
 			case <-time.After(slowSeedInterval):
-				p.Logf("%s: seed %d has been running for %v", runPath, o.Seed, took)
+				p.Logf("%s: seed %d has been running for %v", runPath, o.Seed, elapsed)
 			}
 		}
 	}()

@@ -20,8 +20,8 @@ func fakeRun(o sim.Options) sim.Result {
 		Seed: o.Seed, Digest: 0xab0 + o.Seed, Virtual: o.Virtual, Wall: 1500 * time.Microsecond, Events: 1000, Operations: 20, Acked: 10,
 		Faults: []sim.FaultCount{{Kind: "D1", Count: 2}, {Kind: "N10", Count: 1}},
 	}
-	for mark := range r.Seen {
-		r.Seen[mark] = mark != int(env.MarkColdRead) && (mark != int(env.MarkStepOfMany) || o.Seed == 4)
+	for probe := range r.Seen {
+		r.Seen[probe] = probe != int(env.MarkColdRead) && (probe != int(env.MarkStepOfMany) || o.Seed == 4)
 	}
 	switch o.Seed {
 	case 3:

@@ -10,29 +10,29 @@ import (
 
 // withAdminPasswordFile adds the password that stands in the file of admin.password.file.
 func withAdminPasswordFile(pairs []config.Pair) ([]config.Pair, error) {
-	var of config.Pair
+	var filePair config.Pair
 	isGiven := false
 	for _, p := range pairs {
 		switch p.Name {
 		case "admin.password.file":
-			of = p
+			filePair = p
 		case "admin.password":
 			isGiven = p.Value != ""
 		}
 	}
-	if of.Value == "" {
+	if filePair.Value == "" {
 		return pairs, nil
 	}
 	if isGiven {
-		return nil, cli.Usagef("admin.password.file (%v) and admin.password: take one of them", of.Origin)
+		return nil, cli.Usagef("admin.password.file (%v) and admin.password: take one of them", filePair.Origin)
 	}
-	password, err := textfile.FirstLine(of.Value)
+	password, err := textfile.FirstLine(filePair.Value)
 	if err != nil {
-		return nil, fmt.Errorf("admin.password.file (%v): %w", of.Origin, err)
+		return nil, fmt.Errorf("admin.password.file (%v): %w", filePair.Origin, err)
 	}
 	if password == "" {
-		return nil, fmt.Errorf("admin.password.file (%v): the first line of %s is empty", of.Origin, of.Value)
+		return nil, fmt.Errorf("admin.password.file (%v): the first line of %s is empty", filePair.Origin, filePair.Value)
 	}
-	of.Origin.Reference = of.Value
-	return append(pairs, config.Pair{Name: "admin.password", Value: password, Origin: of.Origin}), nil
+	filePair.Origin.Reference = filePair.Value
+	return append(pairs, config.Pair{Name: "admin.password", Value: password, Origin: filePair.Origin}), nil
 }

@@ -29,11 +29,11 @@ func (f *startFlags) resolveFaultsAddress() error {
 }
 
 // startFaultServer begins to take faults, if they are asked for.
-func (p *launcher) startFaultServer(f startFlags, log *logger) (*fault.Set, *faults.Control, error) {
+func (p *launcher) startFaultServer(f startFlags, log *logger) (*fault.Set, *faults.Server, error) {
 	if f.faultsAddress == "" {
 		return nil, nil, nil
 	}
-	dir, err := faults.Folder(p.Environ)
+	dir, err := faults.EndpointDir(p.Environ)
 	if err != nil {
 		return nil, nil, fmt.Errorf("--faults: %w", err)
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // announceReady says what runs, then writes the ready file and tells systemd.
-func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config.Settings, readyFile string, took time.Duration) error {
+func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config.Settings, readyFile string, elapsed time.Duration) error {
 	s := all[0] // what holds for the disk and its promises holds for all
 	durability := s.durability
 	if !s.disk.Durable {
@@ -44,7 +44,7 @@ func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config
 	if len(metrics) > 0 {
 		fields = append(fields, [2]string{"metrics", strings.Join(metrics, ", ")})
 	}
-	log.infoWithFields(fmt.Sprintf("ready in %v", took.Round(100*time.Microsecond)), fields)
+	log.infoWithFields(fmt.Sprintf("ready in %v", elapsed.Round(100*time.Microsecond)), fields)
 	log.ready = true
 	if readyFile != "" {
 		if err := writeReadyFile(readyFile, addresses); err != nil {

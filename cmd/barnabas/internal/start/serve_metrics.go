@@ -19,7 +19,7 @@ import (
 )
 
 // metricsAuth keeps strangers from metrics where other machines reach them, if the broker has a listener with TLS. Nil: everybody may come in.
-func (s *BrokerSpec) metricsAuth(address string) (*monitor.Door, error) {
+func (s *BrokerSpec) metricsAuth(address string) (*monitor.Auth, error) {
 	all := s.Settings.Listeners()
 	i := slices.IndexFunc(all, func(l config.Listener) bool { return l.Protocol.HasTLS() })
 	if i < 0 || isLoopback(address) {
@@ -33,7 +33,7 @@ func (s *BrokerSpec) metricsAuth(address string) (*monitor.Door, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the token for metrics: %w", err)
 	}
-	return &monitor.Door{Token: token, TLS: &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+	return &monitor.Auth{Token: token, TLS: &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		c := keeper.Fresh(time.Now()).Server()
 		c.ClientAuth = tls.NoClientCert
 		return c, nil

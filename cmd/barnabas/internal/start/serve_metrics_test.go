@@ -31,18 +31,18 @@ func TestWhereMetricsHaveADoor(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := BrokerSpec{Settings: settings}
-		door, err := s.metricsAuth(c.address)
-		if err != nil || (door != nil) != c.closed {
-			t.Errorf("%s, metrics at %s: %v, %v", c.listener, c.address, door, err)
+		auth, err := s.metricsAuth(c.address)
+		if err != nil || (auth != nil) != c.closed {
+			t.Errorf("%s, metrics at %s: %v, %v", c.listener, c.address, auth, err)
 		}
-		if door == nil {
+		if auth == nil {
 			continue
 		}
-		kept, err := os.ReadFile(filepath.Join(dir, "metrics-token"))
-		if err != nil || strings.TrimSpace(string(kept)) != door.Token || len(door.Token) < 20 {
-			t.Errorf("the token is %q, and the file has %q, %v", door.Token, kept, err)
+		saved, err := os.ReadFile(filepath.Join(dir, "metrics-token"))
+		if err != nil || strings.TrimSpace(string(saved)) != auth.Token || len(auth.Token) < 20 {
+			t.Errorf("the token is %q, and the file has %q, %v", auth.Token, saved, err)
 		}
-		if again, err := s.metricsAuth(c.address); err != nil || again.Token != door.Token {
+		if again, err := s.metricsAuth(c.address); err != nil || again.Token != auth.Token {
 			t.Errorf("the next start has another token: %v", err)
 		}
 	}

@@ -77,7 +77,7 @@ func TestStartTakesFaults(t *testing.T) {
 		p.Environ = []string{"HOME=" + home}
 		found, serve := 0, fakeServe(&s, true, nil)
 		p.Serve = func(s BrokerSpec, stop <-chan struct{}) error {
-			all, err := faults.Find(filepath.Join(home, ".cache/barnabas-faults"))
+			all, err := faults.FindEndpoints(filepath.Join(home, ".cache/barnabas-faults"))
 			if found = len(all); err != nil {
 				t.Error(err)
 			}

@@ -47,22 +47,22 @@ func (f *startFlags) withTLS(pairs []config.Pair) ([]config.Pair, error) {
 	if len(f.listen) == 0 {
 		pairs = append(pairs, listenPairs(flag, f.scheme()+defaultListenAddress)...)
 	}
-	shared, _, err := config.Parse(pairs)
+	settings, _, err := config.Parse(pairs)
 	if err != nil {
 		return pairs, nil //nolint:nilerr // who reads the pairs next finds the same, and tells
 	}
 	if isGiven("admin.password", "admin.password.file") < 0 {
-		password, err := f.adminPassword(shared.Folder())
+		password, err := f.adminPassword(settings.Folder())
 		if err != nil {
 			return nil, err
 		}
 		pairs = append(pairs, FlagPair(flag, "admin.password", password))
 	}
 	if isGiven("ssl.keystore.location", "ssl.keystore.key") < 0 {
-		created := secure.TrialIn(AbsPath(shared.Folder()))
-		pairs = append(pairs, FlagPair(flag, "ssl.keystore.location", created.Keys))
+		paths := secure.TrialIn(AbsPath(settings.Folder()))
+		pairs = append(pairs, FlagPair(flag, "ssl.keystore.location", paths.Keys))
 		if isGiven("ssl.truststore.certificates") < 0 {
-			pairs = append(pairs, FlagPair(flag, "ssl.truststore.location", created.Authority))
+			pairs = append(pairs, FlagPair(flag, "ssl.truststore.location", paths.Authority))
 		}
 	}
 	return pairs, nil
@@ -73,10 +73,10 @@ const AdminPasswordFile = "admin-password"
 
 // adminPassword returns the administrator's password of earlier starts, or makes one up. It is kept when the broker starts.
 func (f *startFlags) adminPassword(dir string) (string, error) {
-	kept, err := textfile.Read(filepath.Join(dir, AdminPasswordFile))
+	saved, err := textfile.Read(filepath.Join(dir, AdminPasswordFile))
 	switch {
-	case err == nil && strings.TrimSpace(kept) != "":
-		return strings.TrimSpace(kept), nil
+	case err == nil && strings.TrimSpace(saved) != "":
+		return strings.TrimSpace(saved), nil
 	case err != nil && !errors.Is(err, os.ErrNotExist):
 		return "", err
 	case *f.generatedPassword == "":

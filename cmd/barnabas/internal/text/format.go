@@ -39,8 +39,8 @@ var verbs = []struct {
 	{'%', "a percent sign"},
 }
 
-// Verbs explains them, one a line.
-func Verbs() string {
+// VerbsHelp explains them, one a line.
+func VerbsHelp() string {
 	var b strings.Builder
 	for _, v := range verbs {
 		fmt.Fprintf(&b, "  %%%c  %s\n", v.letter, v.meaning)
@@ -56,7 +56,7 @@ func NewFormat(text, null string) (*Format, error) {
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
 		case '\\':
-			c, length, err := escape(text[i:])
+			c, length, err := parseEscape(text[i:])
 			if err != nil {
 				return nil, err
 			}
@@ -72,7 +72,7 @@ func NewFormat(text, null string) (*Format, error) {
 				continue
 			}
 			if !isVerb(text[i]) {
-				return nil, fmt.Errorf("%%%c stands for nothing; there are\n%s", text[i], Verbs())
+				return nil, fmt.Errorf("%%%c stands for nothing; there are\n%s", text[i], VerbsHelp())
 			}
 			f.parts = append(f.parts, part{text: string(plain)}, part{verb: text[i]})
 			plain = plain[:0]
@@ -93,8 +93,8 @@ func isVerb(c byte) bool {
 	return false
 }
 
-// escape reads what begins with a backslash.
-func escape(text string) (c byte, length int, err error) {
+// parseEscape reads what begins with a backslash.
+func parseEscape(text string) (c byte, length int, err error) {
 	if len(text) == 1 {
 		return 0, 0, fmt.Errorf(`a backslash ends it; write \\ for one`)
 	}
@@ -125,7 +125,7 @@ func Unescape(text string) (string, error) {
 			b.WriteByte(text[i])
 			continue
 		}
-		c, length, err := escape(text[i:])
+		c, length, err := parseEscape(text[i:])
 		if err != nil {
 			return "", err
 		}
@@ -142,17 +142,17 @@ func (f *Format) Append(b []byte, r *kgo.Record) []byte {
 		case 0:
 			b = append(b, p.text...)
 		case 's':
-			b = f.bytes(b, r.Value)
+			b = f.appendNullable(b, r.Value)
 		case 'S':
-			b = strconv.AppendInt(b, size(r.Value), 10)
+			b = strconv.AppendInt(b, nullableSize(r.Value), 10)
 		case 'R':
-			b = binary.BigEndian.AppendUint32(b, uint32(size(r.Value)))
+			b = binary.BigEndian.AppendUint32(b, uint32(nullableSize(r.Value)))
 		case 'k':
-			b = f.bytes(b, r.Key)
+			b = f.appendNullable(b, r.Key)
 		case 'K':
-			b = strconv.AppendInt(b, size(r.Key), 10)
+			b = strconv.AppendInt(b, nullableSize(r.Key), 10)
 		case 'h':
-			b = f.headers(b, r.Headers)
+			b = f.appendHeaders(b, r.Headers)
 		case 't':
 			b = append(b, r.Topic...)
 		case 'p':
@@ -166,26 +166,26 @@ func (f *Format) Append(b []byte, r *kgo.Record) []byte {
 	return b
 }
 
-func (f *Format) bytes(b, field []byte) []byte {
+func (f *Format) appendNullable(b, field []byte) []byte {
 	if field == nil {
 		return append(b, f.null...)
 	}
 	return append(b, field...)
 }
 
-func (f *Format) headers(b []byte, headers []kgo.RecordHeader) []byte {
+func (f *Format) appendHeaders(b []byte, headers []kgo.RecordHeader) []byte {
 	for i, h := range headers {
 		if i > 0 {
 			b = append(b, ',')
 		}
 		b = append(append(b, h.Key...), '=')
-		b = f.bytes(b, h.Value)
+		b = f.appendNullable(b, h.Value)
 	}
 	return b
 }
 
-// size is the length, or -1 of null.
-func size(field []byte) int64 {
+// nullableSize is the length, or -1 of null.
+func nullableSize(field []byte) int64 {
 	if field == nil {
 		return -1
 	}

@@ -9,21 +9,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// object is a record in JSON. A field that is no valid UTF-8 is in its …_base64 instead, so that no byte is lost.
-type object struct {
-	Topic         string   `json:"topic"`
-	Partition     int32    `json:"partition"`
-	Offset        int64    `json:"offset"`
-	Timestamp     int64    `json:"timestamp"`
-	TimestampType string   `json:"timestamp_type"`
-	Key           *string  `json:"key"`
-	KeyBase64     string   `json:"key_base64,omitempty"`
-	Value         *string  `json:"value"`
-	ValueBase64   string   `json:"value_base64,omitempty"`
-	Headers       []header `json:"headers"`
+// jsonRecord is a record in JSON. A field that is no valid UTF-8 is in its …_base64 instead, so that no byte is lost.
+type jsonRecord struct {
+	Topic         string       `json:"topic"`
+	Partition     int32        `json:"partition"`
+	Offset        int64        `json:"offset"`
+	Timestamp     int64        `json:"timestamp"`
+	TimestampType string       `json:"timestamp_type"`
+	Key           *string      `json:"key"`
+	KeyBase64     string       `json:"key_base64,omitempty"`
+	Value         *string      `json:"value"`
+	ValueBase64   string       `json:"value_base64,omitempty"`
+	Headers       []jsonHeader `json:"headers"`
 }
 
-type header struct {
+type jsonHeader struct {
 	Key         string  `json:"key"`
 	Value       *string `json:"value"`
 	ValueBase64 string  `json:"value_base64,omitempty"`
@@ -31,18 +31,18 @@ type header struct {
 
 // AppendJSON writes the record as an object on a line of its own.
 func AppendJSON(b []byte, r *kgo.Record) []byte {
-	o := object{
+	o := jsonRecord{
 		Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Timestamp: r.Timestamp.UnixMilli(),
-		TimestampType: "CreateTime", Headers: []header{},
+		TimestampType: "CreateTime", Headers: []jsonHeader{},
 	}
 	if r.Attrs.TimestampType() == 1 {
 		o.TimestampType = "LogAppendTime"
 	}
-	o.Key, o.KeyBase64 = field(r.Key)
-	o.Value, o.ValueBase64 = field(r.Value)
+	o.Key, o.KeyBase64 = encodeField(r.Key)
+	o.Value, o.ValueBase64 = encodeField(r.Value)
 	for _, h := range r.Headers {
-		to := header{Key: h.Key}
-		to.Value, to.ValueBase64 = field(h.Value)
+		to := jsonHeader{Key: h.Key}
+		to.Value, to.ValueBase64 = encodeField(h.Value)
 		o.Headers = append(o.Headers, to)
 	}
 	var w bytes.Buffer
@@ -52,7 +52,7 @@ func AppendJSON(b []byte, r *kgo.Record) []byte {
 	return append(b, w.Bytes()...)
 }
 
-func field(bytes []byte) (text *string, encoded string) {
+func encodeField(bytes []byte) (text *string, encoded string) {
 	switch {
 	case bytes == nil:
 		return nil, ""

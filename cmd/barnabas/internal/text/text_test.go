@@ -8,9 +8,10 @@ import (
 	"testing"
 	"time"
 
-	_ "barnabas/fuzz/seeded"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"pgregory.net/rapid"
+
+	_ "barnabas/fuzz/seeded"
 )
 
 var sample = &kgo.Record{
@@ -64,8 +65,8 @@ func TestJSON(t *testing.T) {
 	}
 }
 
-// all reads every line and shows it.
-func all(l *Lines) string {
+// readAll reads every line and shows it.
+func readAll(l *LineReader) string {
 	var b strings.Builder
 	for {
 		r, number, err := l.Next()
@@ -75,12 +76,12 @@ func all(l *Lines) string {
 		case err != nil:
 			fmt.Fprintf(&b, "%d:%v ", number, err)
 		default:
-			fmt.Fprintf(&b, "%d:%s/%s ", number, show(r.Key), show(r.Value))
+			fmt.Fprintf(&b, "%d:%s/%s ", number, formatNullable(r.Key), formatNullable(r.Value))
 		}
 	}
 }
 
-func show(b []byte) string {
+func formatNullable(b []byte) string {
 	if b == nil {
 		return "null"
 	}
@@ -104,9 +105,9 @@ func TestLines(t *testing.T) {
 		{"\n", "", new(string), `1:null/null `},
 		{strings.Repeat("x", 99999) + "\n1234567890\n12345678901", "", nil, `1:the line is too long: more than 10 bytes 2:null/"1234567890" 3:the line is too long: more than 10 bytes `},
 	} {
-		l := NewLines(strings.NewReader(c.text))
-		l.Separator, l.Null, l.BytesMax = c.separator, c.null, 10
-		if got := all(l); got != c.want {
+		l := NewLineReader(strings.NewReader(c.text))
+		l.Separator, l.Null, l.MaxBytes = c.separator, c.null, 10
+		if got := readAll(l); got != c.want {
 			t.Errorf("%q:\n got %s\nwant %s", c.text, got, c.want)
 		}
 	}
@@ -127,9 +128,9 @@ func TestTypedLines(t *testing.T) {
 		{"\xFF\xFEa\x00:\x00\xFC\x00\r\x00\n\x00\x3D\xD8\x00\xDE", `1:"a"/"ü" 2:null/"😀" `},
 		{"\xFE\xFF\x00a\x00\n\xD8\x3D\x00b", `1:null/"a" 2:null/"` + "\uFFFD" + `b" `},
 	} {
-		l := NewLines(strings.NewReader(c.text))
-		l.Separator, l.Null, l.BytesMax, l.Text = ":", &null, 10, true
-		if got := all(l); got != c.want {
+		l := NewLineReader(strings.NewReader(c.text))
+		l.Separator, l.Null, l.MaxBytes, l.Text = ":", &null, 10, true
+		if got := readAll(l); got != c.want {
 			t.Errorf("%q:\n got %s\nwant %s", c.text, got, c.want)
 		}
 	}
@@ -137,7 +138,7 @@ func TestTypedLines(t *testing.T) {
 
 // TestLongWideLines reads more than any buffer holds, and text that ends too early.
 func TestLongWideLines(t *testing.T) {
-	l := NewLines(strings.NewReader("\xFF\xFE" + strings.Repeat("\xFC\x00", 200_000) + "\n\x00x"))
+	l := NewLineReader(strings.NewReader("\xFF\xFE" + strings.Repeat("\xFC\x00", 200_000) + "\n\x00x"))
 	l.Text = true
 	if r, _, err := l.Next(); err != nil || string(r.Value) != strings.Repeat("ü", 200_000) {
 		t.Errorf("%v", err)
@@ -164,14 +165,14 @@ func TestLinesComeBack(t *testing.T) {
 			if string(r.Key) == "~" || string(r.Value) == "~" {
 				continue
 			}
-			want = append(want, show(r.Key)+"/"+show(r.Value))
+			want = append(want, formatNullable(r.Key)+"/"+formatNullable(r.Value))
 			text = f.Append(text, r)
 		}
-		l := NewLines(strings.NewReader(string(text)))
+		l := NewLineReader(strings.NewReader(string(text)))
 		l.Separator, l.Null = "\t", &null
 		for _, w := range want {
 			r, _, err := l.Next()
-			if err != nil || show(r.Key)+"/"+show(r.Value) != w {
+			if err != nil || formatNullable(r.Key)+"/"+formatNullable(r.Value) != w {
 				t.Fatalf("%s came back as %v, %v", w, r, err)
 			}
 		}
@@ -182,13 +183,13 @@ func TestLinesComeBack(t *testing.T) {
 }
 
 func TestHeaders(t *testing.T) {
-	got, err := Headers([]string{"a=b=c", "e="})
+	got, err := ParseHeaders([]string{"a=b=c", "e="})
 	if err != nil || len(got) != 2 || got[0].Key != "a" || string(got[0].Value) != "b=c" || string(got[1].Value) != "" {
 		t.Error(got, err)
 	}
-	for _, wrong := range []string{"", "a", "=b"} {
-		if _, err := Headers([]string{wrong}); err == nil {
-			t.Errorf("%q is taken", wrong)
+	for _, invalid := range []string{"", "a", "=b"} {
+		if _, err := ParseHeaders([]string{invalid}); err == nil {
+			t.Errorf("%q is taken", invalid)
 		}
 	}
 }

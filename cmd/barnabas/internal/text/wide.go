@@ -9,36 +9,36 @@ import (
 	"unicode/utf8"
 )
 
-// wide reads UTF-16 and gives UTF-8.
-type wide struct {
-	from  *bufio.Reader
-	order binary.ByteOrder
-	ready []byte // was read and not given yet
+// utf16Reader reads UTF-16 and gives UTF-8.
+type utf16Reader struct {
+	source  *bufio.Reader
+	order   binary.ByteOrder
+	decoded []byte // was read and not given yet
 }
 
-// readyMost is how much is read ahead at most, of what came already.
-const readyMost = 4096
+// maxReadAhead is how much is read ahead at most, of what came already.
+const maxReadAhead = 4096
 
-func (w *wide) Read(p []byte) (int, error) {
-	if len(w.ready) == 0 {
-		w.ready = make([]byte, 0, readyMost+utf8.UTFMax)
-		for len(w.ready) == 0 || len(w.ready) < readyMost && w.from.Buffered() >= 4 {
+func (w *utf16Reader) Read(p []byte) (int, error) {
+	if len(w.decoded) == 0 {
+		w.decoded = make([]byte, 0, maxReadAhead+utf8.UTFMax)
+		for len(w.decoded) == 0 || len(w.decoded) < maxReadAhead && w.source.Buffered() >= 4 {
 			character, err := w.next()
 			if err != nil {
 				return 0, err
 			}
-			w.ready = utf8.AppendRune(w.ready, character)
+			w.decoded = utf8.AppendRune(w.decoded, character)
 		}
 	}
-	n := copy(p, w.ready)
-	w.ready = w.ready[n:]
+	n := copy(p, w.decoded)
+	w.decoded = w.decoded[n:]
 	return n, nil
 }
 
 // next reads a character of one unit of 16 bits, or of two.
-func (w *wide) next() (rune, error) {
+func (w *utf16Reader) next() (rune, error) {
 	var unit [2]byte
-	if _, err := io.ReadFull(w.from, unit[:]); err != nil {
+	if _, err := io.ReadFull(w.source, unit[:]); err != nil {
 		if errors.Is(err, io.ErrUnexpectedEOF) {
 			err = errors.New("the input is in UTF-16, and ends in the middle of a character")
 		}
@@ -48,9 +48,9 @@ func (w *wide) next() (rune, error) {
 	if !utf16.IsSurrogate(first) {
 		return first, nil
 	}
-	if second, err := w.from.Peek(2); err == nil {
+	if second, err := w.source.Peek(2); err == nil {
 		if character := utf16.DecodeRune(first, rune(w.order.Uint16(second))); character != utf8.RuneError {
-			_, _ = w.from.Discard(2)
+			_, _ = w.source.Discard(2)
 			return character, nil
 		}
 	}

@@ -186,18 +186,18 @@ func newListOffsetsRequest(topics []topicView, leader int32, timestamp int64) (*
 	request.ReplicaId, request.TimeoutMs = -1, int32(client.RequestTimeout.Milliseconds())
 	led := make(map[topicPartition]*partitionView)
 	for i := range topics {
-		of := protocol.ListOffsetsTopic{Name: topics[i].Topic}
+		topic := protocol.ListOffsetsTopic{Name: topics[i].Topic}
 		for _, view := range topics[i].Partitions {
 			if view.Leader != leader {
 				continue
 			}
 			row := protocol.NewListOffsetsPartition()
 			row.PartitionIndex, row.Timestamp = view.Partition, timestamp
-			of.Partitions = append(of.Partitions, row)
-			led[topicPartition{of.Name, view.Partition}] = view
+			topic.Partitions = append(topic.Partitions, row)
+			led[topicPartition{topic.Name, view.Partition}] = view
 		}
-		if len(of.Partitions) > 0 {
-			request.Topics = append(request.Topics, of)
+		if len(topic.Partitions) > 0 {
+			request.Topics = append(request.Topics, topic)
 		}
 	}
 	return request, led

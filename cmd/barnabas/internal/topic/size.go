@@ -66,8 +66,8 @@ func replicaSizes(p *cli.Program, s *client.Session, names []string) (sizes []si
 	for _, t := range topics.Sorted() {
 		for _, n := range t.Partitions.Numbers() {
 			row := sizeView{Topic: t.Topic, Partition: &n}
-			for _, of := range dirs {
-				for _, dir := range of {
+			for _, brokerDirs := range dirs {
+				for _, dir := range brokerDirs {
 					if found, is := dir.Topics.Lookup(t.Topic, n); is {
 						row.Replicas++
 						row.Bytes += found.Size

@@ -82,8 +82,8 @@ type partitionTrim struct {
 // planTrim says which partitions would begin later, in order.
 func planTrim(s *client.Session, wanted map[string][]int32, to client.Position) ([]partitionTrim, error) {
 	partitions := make(map[string][]int32)
-	for topic, some := range wanted {
-		found, err := (&client.Selection{Topics: []string{topic}, Partitions: some}).ListPartitions(s)
+	for topic, numbers := range wanted {
+		found, err := (&client.Selection{Topics: []string{topic}, Partitions: numbers}).ListPartitions(s)
 		if err != nil {
 			return nil, err
 		}
