@@ -16,43 +16,43 @@ import (
 
 // Broker is one simulated broker on a machine of its own. Its disk stays when its process ends.
 type Broker struct {
-	cluster  *Cluster
-	id       int
-	host     *simworld.Machine
-	settings *config.Settings
-	process  *core.Broker // nil: it does not run
-	ready    bool         // it takes records
-	stopping *stop        // nil: nobody stops it
-	paused   bool
-	excused  bool // its disk has refused something since the process started
-	troubled bool // something went wrong with it that Trouble drew
-	cut      bool // off from everybody
-	noticed  bool // something was held back since
-	faults   fault.Set
-	cause    *fault.BrokerFault // what its disk was told to do in words, or nil
+	cluster           *Cluster
+	id                int
+	host              *simworld.Machine
+	config            *config.Settings
+	process           *core.Broker // nil: it does not run
+	ready             bool         // it takes records
+	stopping          *shutdown    // nil: nobody stops it
+	paused            bool
+	diskFailed        bool // its disk has refused something since the process started
+	hitByNemesis      bool // something went wrong with it that Trouble drew
+	partitioned       bool // off from everybody
+	partitionCounted  bool // something was held back since
+	faults            fault.Set
+	injectedDiskFault *fault.BrokerFault // what its disk was told to do in words, or nil
 }
 
-// stop is a clean end that is on its way.
-type stop struct {
-	err   error
-	ended chan struct{}
-	again bool // the broker is to start when it has ended
+// shutdown is a clean end that is on its way.
+type shutdown struct {
+	err     error
+	done    chan struct{}
+	restart bool // the broker is to start when it has ended
 }
 
 func newBroker(c *Cluster, id int) *Broker {
 	b := &Broker{cluster: c, id: id, host: c.world.Add(simdisk.Plain(simdisk.Ordered))}
-	b.faults.World = commanded{c, b}
+	b.faults.World = faultTarget{c, b}
 	c.world.Network.Name(b.host.Node, simworld.HostName(id))
-	b.host.Disk.Counted = b.diskFault
+	b.host.Disk.Counted = b.onDiskFault
 	b.host.Node.Crashed = func(cause any, stack string) {
-		b.lost()
+		b.onProcessExit()
 		c.t.Errorf("clustertest: broker %d panicked, which is a bug of Barnabas: %v\n%s", id, cause, stack)
 	}
 	return b
 }
 
-// settingsOf returns those of the test, on top of what makes a broker small, and its place in the cluster.
-func (b *Broker) settingsOf() (*config.Settings, error) {
+// buildConfig returns those of the test, on top of what makes a broker small, and its place in the cluster.
+func (b *Broker) buildConfig() (*config.Settings, error) {
 	var voters []int
 	for _, other := range b.cluster.brokers {
 		voters = append(voters, other.id)
@@ -61,7 +61,7 @@ func (b *Broker) settingsOf() (*config.Settings, error) {
 		config.Pair{Name: "node.id", Value: fmt.Sprint(b.id)},
 		config.Pair{Name: "advertised.listeners", Value: "PLAINTEXT://" + b.Address()},
 	)
-	for _, given := range b.cluster.given {
+	for _, given := range b.cluster.configs {
 		for _, pair := range place {
 			if pair.Name == given.Name {
 				return nil, fmt.Errorf("%s is a setting that the cluster makes itself", given.Name)
@@ -72,7 +72,7 @@ func (b *Broker) settingsOf() (*config.Settings, error) {
 		{Name: "journal.segment.bytes", Value: "4194304"},
 		{Name: "offsets.topic.num.partitions", Value: "3"},
 		{Name: "transaction.state.log.num.partitions", Value: "3"},
-	}, b.cluster.given...)
+	}, b.cluster.configs...)
 	settings, warnings, err := config.Parse(append(pairs, place...))
 	if b.id == 1 {
 		for _, w := range warnings {
@@ -95,29 +95,29 @@ func (b *Broker) start() {
 	c := b.cluster
 	e := b.host.Start()
 	e.Loop.KeepTasks(4)
-	e.Clock, e.Talk = clock{c.driver.began.UnixMilli(), e.Loop}, talk{b}
+	e.Clock, e.Talk = clock{c.driver.startTime.UnixMilli(), e.Loop}, brokerLogger{b}
 	b.host.Disk.Wall = e.Clock.Wall
-	b.paused, b.ready, b.stopping, b.excused = false, false, nil, false
+	b.paused, b.ready, b.stopping, b.diskFailed = false, false, nil, false
 	id := int32(b.id)
 	process := core.Open(e, core.Options{
-		Settings: b.settings, Listeners: b.settings.Listeners(), Folder: "data",
-		Faults: faults{c.troubles.Of(id), c.faults.Of(id), b.faults.Of(id)},
+		Settings: b.config, Listeners: b.config.Listeners(), Folder: "data",
+		Faults: faultChain{c.nemesisFaults.Of(id), c.faults.Of(id), b.faults.Of(id)},
 	})
 	b.process = process
 	process.Ready().Then(func(_ core.Started, err error) {
 		if b.ready = err == nil; err != nil {
-			talk{b}.Fail(err)
+			brokerLogger{b}.Fail(err)
 		}
 	})
 }
 
-// lost notes that the process is gone.
-func (b *Broker) lost() {
+// onProcessExit notes that the process is gone.
+func (b *Broker) onProcessExit() {
 	b.process, b.ready, b.paused = nil, false, false
 	if s := b.stopping; s != nil {
 		b.stopping = nil
-		close(s.ended)
-		if s.again {
+		close(s.done)
+		if s.restart {
 			b.start()
 		}
 	}
@@ -126,14 +126,14 @@ func (b *Broker) lost() {
 // crash ends the process at once, or with the power of its machine.
 func (b *Broker) crash(power bool) {
 	b.host.Crash(power)
-	b.lost()
+	b.onProcessExit()
 }
 
 // stop ends the process as SIGTERM would. Requires: it runs.
-func (b *Broker) stop() *stop {
+func (b *Broker) stop() *shutdown {
 	if b.stopping == nil {
 		b.resume()
-		s, process, life := &stop{ended: make(chan struct{})}, b.process, b.host.Node.Life()
+		s, process, life := &shutdown{done: make(chan struct{})}, b.process, b.host.Node.Life()
 		b.stopping = s
 		b.host.Node.Deliver(b.now(), kernel.KindControl, false, 0, kernel.Call(func() {
 			process.Stop().Then(func(_ task.Done, err error) {
@@ -172,23 +172,23 @@ type clock struct {
 // Wall returns the time in milliseconds.
 func (c clock) Wall() env.Timestamp { return env.Timestamp(c.began + int64(c.loop.Now()/1e6)) }
 
-// talk is what a broker says.
-type talk struct{ b *Broker }
+// brokerLogger is what a broker says.
+type brokerLogger struct{ b *Broker }
 
 // Say writes a line into the log of the test, if somebody wants to know it all.
-func (t talk) Say(line string) {
+func (t brokerLogger) Say(line string) {
 	if testing.Verbose() {
-		t.b.log("says: %s", line)
+		t.b.logf("says: %s", line)
 	}
 }
 
 // Fail ends the broker's process, as its host does.
-func (t talk) Fail(reason error) {
+func (t brokerLogger) Fail(reason error) {
 	b, life := t.b, t.b.host.Node.Life()
-	if !b.excused {
+	if !b.diskFailed {
 		b.cluster.t.Errorf("clustertest: broker %d gives up, which is a bug of Barnabas: %v", b.id, reason)
 	}
-	b.log("gives up: %v", reason)
+	b.logf("gives up: %v", reason)
 	b.host.Kernel.At(b.now(), func() {
 		if b.host.Node.Life() == life {
 			b.crash(false)
@@ -196,7 +196,7 @@ func (t talk) Fail(reason error) {
 	})
 }
 
-// log writes what happened to the broker into the log of the test.
-func (b *Broker) log(format string, arguments ...any) {
-	b.cluster.note(fmt.Sprintf("broker %d", b.id), fmt.Sprintf(format, arguments...))
+// logf writes what happened to the broker into the log of the test.
+func (b *Broker) logf(format string, arguments ...any) {
+	b.cluster.logEvent(fmt.Sprintf("broker %d", b.id), fmt.Sprintf(format, arguments...))
 }

@@ -28,14 +28,14 @@ var (
 )
 
 func TestOneTestRunsAgainstRealAndSimulatedBrokers(t *testing.T) {
-	t.Run("real", func(t *testing.T) { survive(t, brokertest.Start(t)) })
+	t.Run("real", func(t *testing.T) { runLifecycleFaults(t, brokertest.Start(t)) })
 	t.Run("simulated", func(t *testing.T) {
-		clustertest.Explore(t, 2, 1, func(t *testing.T, c *clustertest.Cluster) { survive(t, c.Brokers()[0], kgo.Dialer(c.Dial)) })
+		clustertest.Explore(t, 2, 1, func(t *testing.T, c *clustertest.Cluster) { runLifecycleFaults(t, c.Brokers()[0], kgo.Dialer(c.Dial)) })
 	})
 }
 
-// survive has everything happen to a broker, and looks whether what it acknowledged is there once.
-func survive(t *testing.T, b broker, options ...kgo.Opt) {
+// runLifecycleFaults has everything happen to a broker, and looks whether what it acknowledged is there once.
+func runLifecycleFaults(t *testing.T, b broker, options ...kgo.Opt) {
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(b.Address()), kgo.AllowAutoTopicCreation(), kgo.ConsumeTopics("orders"))...)
 	if err != nil {
 		t.Fatal(err)

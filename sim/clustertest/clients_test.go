@@ -17,7 +17,7 @@ import (
 // Compressors keep channels, and clients keep compressors for longer than a test.
 func TestEachSeedMayCompress(t *testing.T) {
 	clustertest.Explore(t, 3, 1, func(t *testing.T, c *clustertest.Cluster) {
-		client := open(t, c, kgo.ConsumeTopics("orders"), kgo.ProducerBatchCompression(kgo.ZstdCompression()))
+		client := newClient(t, c, kgo.ConsumeTopics("orders"), kgo.ProducerBatchCompression(kgo.ZstdCompression()))
 		defer client.Close()
 		for range 10 {
 			if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: make([]byte, 10_000)}).FirstErr(); err != nil {
@@ -34,12 +34,12 @@ func TestEachSeedMayCompress(t *testing.T) {
 func TestTransactionsCountEachInputOnce(t *testing.T) {
 	clustertest.Explore(t, 3, 3, func(t *testing.T, c *clustertest.Cluster) {
 		const inputs = 300
-		client := open(t, c)
+		client := newClient(t, c)
 		defer client.Close()
 		ctx, stop := context.WithCancel(t.Context())
 		var workers sync.WaitGroup
 		for n := range 2 {
-			workers.Go(func() { work(ctx, t, c, fmt.Sprint("worker-", n)) })
+			workers.Go(func() { runWorker(ctx, t, c, fmt.Sprint("worker-", n)) })
 		}
 		go func() {
 			for i := range inputs {
@@ -52,7 +52,7 @@ func TestTransactionsCountEachInputOnce(t *testing.T) {
 		stop()
 		workers.Wait()
 
-		results := open(t, c, kgo.ConsumeTopics("out"), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+		results := newClient(t, c, kgo.ConsumeTopics("out"), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 		defer results.Close()
 		seen := map[string]int{}
 		ctx, stop = context.WithTimeout(t.Context(), time.Minute)
@@ -68,8 +68,8 @@ func TestTransactionsCountEachInputOnce(t *testing.T) {
 	}, "num.partitions=4")
 }
 
-// work copies records in transactions until it is stopped. After an error it begins anew, as a service does that is started again.
-func work(ctx context.Context, t *testing.T, c *clustertest.Cluster, id string) {
+// runWorker copies records in transactions until it is stopped. After an error it begins anew, as a service does that is started again.
+func runWorker(ctx context.Context, t *testing.T, c *clustertest.Cluster, id string) {
 	for ctx.Err() == nil {
 		session, err := kgo.NewGroupTransactSession(
 			kgo.SeedBrokers(c.Addresses()...), kgo.Dialer(c.Dial), kgo.AllowAutoTopicCreation(), kgo.TransactionalID(id),
@@ -81,14 +81,14 @@ func work(ctx context.Context, t *testing.T, c *clustertest.Cluster, id string) 
 			return
 		}
 		for err == nil && ctx.Err() == nil {
-			err = copySome(ctx, session)
+			err = copyInTransaction(ctx, session)
 		}
 		session.Close()
 	}
 }
 
-// copySome copies what there is in one transaction.
-func copySome(ctx context.Context, session *kgo.GroupTransactSession) error {
+// copyInTransaction copies what there is in one transaction.
+func copyInTransaction(ctx context.Context, session *kgo.GroupTransactSession) error {
 	fetches := session.PollFetches(ctx)
 	if fetches.NumRecords() == 0 {
 		return nil

@@ -7,23 +7,23 @@ import (
 
 // deadline is a time from which on reads or writes fail. It may be moved at any time.
 type deadline struct {
-	mu    sync.Mutex
-	timer *time.Timer
-	over  chan struct{} // closed when it has passed
+	mu      sync.Mutex
+	timer   *time.Timer
+	expired chan struct{} // closed when it has passed
 }
 
-func newDeadline() deadline { return deadline{over: make(chan struct{})} }
+func newDeadline() deadline { return deadline{expired: make(chan struct{})} }
 
-// passed returns a channel that is closed when the deadline has passed.
-func (d *deadline) passed() chan struct{} {
+// done returns a channel that is closed when the deadline has passed.
+func (d *deadline) done() chan struct{} {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.over
+	return d.expired
 }
 
-func (d *deadline) isOver() bool {
+func (d *deadline) isExpired() bool {
 	select {
-	case <-d.passed():
+	case <-d.done():
 		return true
 	default:
 		return false
@@ -35,18 +35,18 @@ func (d *deadline) set(t time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.timer != nil && !d.timer.Stop() {
-		<-d.over // its function runs, and needs no lock
+		<-d.expired // its function runs, and needs no lock
 	}
 	d.timer = nil
 	select {
-	case <-d.over:
-		d.over = make(chan struct{})
+	case <-d.expired:
+		d.expired = make(chan struct{})
 	default:
 	}
 	if t.IsZero() {
 		return
 	}
-	over := d.over
+	over := d.expired
 	if left := time.Until(t); left > 0 {
 		d.timer = time.AfterFunc(left, func() { close(over) })
 		return

@@ -21,15 +21,15 @@ func (c *Cluster) Dial(ctx context.Context, _, address string) (net.Conn, error)
 		return nil, err
 	}
 	select {
-	case err = <-conn.opened:
+	case err = <-conn.dialResult:
 	case <-ctx.Done():
 		err = ctx.Err()
-	case <-c.driver.ended:
+	case <-c.driver.done:
 		err = net.ErrClosed
 	}
 	if err != nil {
 		_ = conn.Close()
-		return nil, conn.fail("dial", err)
+		return nil, conn.opError("dial", err)
 	}
 	return conn, nil
 }
@@ -62,9 +62,9 @@ func (c *Cluster) connect(to string) (*conn, error) {
 			"there is no such broker; the simulated cluster has %s", strings.Join(c.Addresses(), ", "))}
 	}
 	conn := newConn(c.driver, c.dials.Add(1), to)
-	c.driver.post(conn.number, func() {
+	c.driver.post(conn.id, func() {
 		options := env.ConnOptions{FrameBytesMax: math.MaxInt32, FramesHeldMax: 1}
-		c.own.Dial(to, options, conn).Then(conn.open)
+		c.clientNetwork.Dial(to, options, conn).Then(conn.onDialed)
 	})
 	return conn, nil
 }

@@ -16,40 +16,40 @@ import (
 //
 // What the test's goroutines do to the world is posted, and happens a nanosecond later: by then all that they do in one instant is there.
 type driver struct {
-	kernel *kernel.Kernel
-	own    *kernel.Node // on which the test's code runs, as the network sees it
-	began  time.Time
+	kernel     *kernel.Kernel
+	clientNode *kernel.Node // on which the test's code runs, as the network sees it
+	startTime  time.Time
 
 	// For the lookout: how often the world ran, and until when.
-	turns   atomic.Uint64
-	reached atomic.Int64
+	rounds      atomic.Uint64
+	virtualTime atomic.Int64
 
 	mu    sync.Mutex
-	posts []post
+	posts []postedCall
 	wake  chan struct{}
-	over  chan struct{} // closed to end it
-	ended chan struct{} // closed when it has
+	quit  chan struct{} // closed to end it
+	done  chan struct{} // closed when it has
 }
 
-// post is something that a goroutine of the test does to the world.
-type post struct {
-	at  task.Instant
-	who uint64 // the connection that does it in a step of the test's own node, or 0
-	do  func()
+// postedCall is something that a goroutine of the test does to the world.
+type postedCall struct {
+	at     task.Instant
+	connID uint64 // the connection that does it in a step of the test's own node, or 0
+	do     func()
 }
 
 func newDriver(own *kernel.Node) *driver {
 	return &driver{
-		kernel: own.Kernel, own: own, began: time.Now(), wake: make(chan struct{}, 1), over: make(chan struct{}), ended: make(chan struct{}),
+		kernel: own.Kernel, clientNode: own, startTime: time.Now(), wake: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{}),
 	}
 }
 
-func (d *driver) now() task.Instant { return task.Instant(time.Since(d.began)) }
+func (d *driver) now() task.Instant { return task.Instant(time.Since(d.startTime)) }
 
 // post has f called soon: between two steps of the world, or in a step of the test's own node if a connection does it. It never waits.
 func (d *driver) post(who uint64, f func()) {
 	d.mu.Lock()
-	d.posts = append(d.posts, post{d.now(), who, f})
+	d.posts = append(d.posts, postedCall{d.now(), who, f})
 	d.mu.Unlock()
 	signal(d.wake)
 }
@@ -60,22 +60,22 @@ func (d *driver) do(f func()) {
 	d.post(0, func() { defer close(done); f() })
 	select {
 	case <-done:
-	case <-d.ended:
+	case <-d.done:
 	}
 }
 
 // run runs the world until stop.
 func (d *driver) run() {
-	defer close(d.ended)
+	defer close(d.done)
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	for {
 		now := d.now()
 		d.kernel.Run(now)
-		more := d.happen(now)
+		more := d.runPosted(now)
 		d.kernel.Run(now)
-		d.turns.Add(1)
-		d.reached.Store(int64(now))
+		d.rounds.Add(1)
+		d.virtualTime.Store(int64(now))
 		if more {
 			time.Sleep(time.Nanosecond)
 			continue
@@ -88,15 +88,15 @@ func (d *driver) run() {
 		select {
 		case <-timer.C:
 		case <-d.wake:
-		case <-d.over:
+		case <-d.quit:
 			return
 		}
 	}
 }
 
-// happen does what was posted before now. Goroutines post in any order, so that of connections is made the same in every run. It says
+// runPosted does what was posted before now. Goroutines post in any order, so that of connections is made the same in every run. It says
 // whether more was posted since.
-func (d *driver) happen(now task.Instant) (more bool) {
+func (d *driver) runPosted(now task.Instant) (more bool) {
 	d.mu.Lock()
 	due := 0
 	for due < len(d.posts) && d.posts[due].at < now {
@@ -106,13 +106,13 @@ func (d *driver) happen(now task.Instant) (more bool) {
 	d.posts = slices.Delete(d.posts, 0, due)
 	more = len(d.posts) > 0
 	d.mu.Unlock()
-	slices.SortStableFunc(posts, func(a, b post) int { return cmp.Compare(a.who, b.who) })
-	for len(posts) > 0 && posts[0].who == 0 {
+	slices.SortStableFunc(posts, func(a, b postedCall) int { return cmp.Compare(a.connID, b.connID) })
+	for len(posts) > 0 && posts[0].connID == 0 {
 		posts[0].do()
 		posts = posts[1:]
 	}
 	if len(posts) > 0 {
-		d.own.Deliver(now, kernel.KindControl, false, 0, kernel.Call(func() {
+		d.clientNode.Deliver(now, kernel.KindControl, false, 0, kernel.Call(func() {
 			for _, p := range posts {
 				p.do()
 			}
@@ -122,8 +122,8 @@ func (d *driver) happen(now task.Instant) (more bool) {
 }
 
 func (d *driver) stop() {
-	close(d.over)
-	<-d.ended
+	close(d.quit)
+	<-d.done
 }
 
 // signal wakes who waits for the channel, or who will.

@@ -21,13 +21,13 @@ import (
 func Explore(t *testing.T, seeds, brokers int, test func(t *testing.T, c *Cluster), settings ...string) {
 	t.Helper()
 	switch {
-	case !tagged:
+	case !hasSynctestsTag:
 		t.Fatal("clustertest: run this test with the build tag synctests: go test -tags synctests")
 	case seeds < 1 || brokers < 1:
 		t.Fatalf("clustertest: %d seeds of %d brokers are no cluster", seeds, brokers)
 	}
-	holdFinalizers()
-	defer takeProcessor()()
+	blockFinalizers()
+	defer useSingleProc()()
 	for seed := 1; seed <= seeds; seed++ {
 		if !t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { run(t, uint64(seed), brokers, test, settings) }) {
 			return
@@ -39,32 +39,32 @@ func Explore(t *testing.T, seeds, brokers int, test func(t *testing.T, c *Cluste
 func run(t *testing.T, seed uint64, brokers int, test func(t *testing.T, c *Cluster), settings []string) {
 	defer func() {
 		if t.Failed() {
-			_, _ = fmt.Fprintf(t.Output(), "This runs the same faults again:\n%s\n", again(t.Name()))
+			_, _ = fmt.Fprintf(t.Output(), "This runs the same faults again:\n%s\n", rerunCommand(t.Name()))
 		}
 	}()
-	forgetPools()
-	l := newLookout(t.Name())
-	defer close(l.over)
+	drainPools()
+	l := newWatchdog(t.Name())
+	defer close(l.quit)
 	defer func() {
 		switch cause := recover(); {
 		case cause == nil:
 		case strings.Contains(fmt.Sprint(cause), "blocked goroutines remain"):
-			t.Errorf("clustertest: the test has ended, and something that it started has not. Are all clients closed?\n%s", leftovers(goroutinesOf(l.bubble)))
+			t.Errorf("clustertest: the test has ended, and something that it started has not. Are all clients closed?\n%s", describeLeakedGoroutines(bubbleGoroutines(l.bubble)))
 		default:
 			panic(cause)
 		}
 	}()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, l, seed, brokers, settings)
-		t.Cleanup(c.end)
-		t.Cleanup(c.show)
+		t.Cleanup(c.close)
+		t.Cleanup(c.writeFailurePage)
 		c.start()
 		test(t, c)
 	})
 }
 
-// again returns the command that runs a test, which may be one within another.
-func again(name string) string {
+// rerunCommand returns the command that runs a test, which may be one within another.
+func rerunCommand(name string) string {
 	command := "go test -tags synctests"
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, s := range info.Settings {

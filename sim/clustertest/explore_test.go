@@ -15,12 +15,12 @@ import (
 )
 
 func TestAFailureSaysHowToRunItAgain(t *testing.T) {
-	says(t, failing(t, "TestOnPurposeFails"), "this is wrong",
+	assertContains(t, runFailingTest(t, "TestOnPurposeFails"), "this is wrong",
 		"go test -tags synctests barnabas/sim/clustertest -run '^TestOnPurposeFails$/^seed=1$'")
 }
 
 func TestOnPurposeMeetsTrouble(t *testing.T) {
-	onPurpose(t)
+	skipUnlessSubprocess(t)
 	clustertest.Explore(t, 1, 3, func(t *testing.T, c *clustertest.Cluster) {
 		time.Sleep(time.Duration(os.Getpid()%1000) * time.Millisecond)
 		c.Trouble(5 * time.Minute)
@@ -32,7 +32,7 @@ func TestOnPurposeMeetsTrouble(t *testing.T) {
 func TestASeedRepeatsItsFaults(t *testing.T) {
 	var runs [2]string
 	for i := range runs {
-		for line := range strings.Lines(failing(t, "TestOnPurposeMeetsTrouble")) {
+		for line := range strings.Lines(runFailingTest(t, "TestOnPurposeMeetsTrouble")) {
 			if _, fault, found := strings.Cut(line, "meet"); found {
 				runs[i] += fault
 			}
@@ -46,7 +46,7 @@ func TestASeedRepeatsItsFaults(t *testing.T) {
 // TestTenMinutes is what the benchmark measures: three brokers, of which one is cut off, and a client that sends a record each second.
 func TestTenMinutes(t *testing.T) {
 	clustertest.Explore(t, 1, 3, func(t *testing.T, c *clustertest.Cluster) {
-		client := open(t, c)
+		client := newClient(t, c)
 		defer client.Close()
 		for second := range 600 {
 			if second == 60 {

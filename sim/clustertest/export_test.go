@@ -3,4 +3,4 @@ package clustertest
 import "time"
 
 // LookOften has tests wait less for what the lookout says.
-func LookOften() { lookEvery = 500 * time.Millisecond }
+func LookOften() { watchdogInterval = 500 * time.Millisecond }

@@ -15,17 +15,17 @@ import (
 func (c *Cluster) Faults() map[string]int {
 	var all map[string]int
 	c.driver.do(func() {
-		all = maps.Clone(c.took)
-		tally(all, &c.troubles)
-		tally(all, &c.faults)
+		all = maps.Clone(c.faultCounts)
+		addFaultCounts(all, &c.nemesisFaults)
+		addFaultCounts(all, &c.faults)
 		for _, b := range c.brokers {
-			tally(all, &b.faults)
+			addFaultCounts(all, &b.faults)
 		}
 	})
 	return all
 }
 
-func tally(all map[string]int, s *fault.Set) {
+func addFaultCounts(all map[string]int, s *fault.Set) {
 	for _, status := range s.List() {
 		if status.Happened > 0 {
 			all[status.Fault] += status.Happened
@@ -39,7 +39,7 @@ func tally(all map[string]int, s *fault.Set) {
 //	c.Fail("broker=2 pause for=10s")
 func (c *Cluster) Fail(words string) (happened func() int) {
 	c.t.Helper()
-	return c.fail(&c.faults, words)
+	return c.injectFault(&c.faults, words)
 }
 
 // Fail has requests, the broker or its disk fail, in the words of barnabas fault add. It returns a function that says how often that has
@@ -50,10 +50,10 @@ func (c *Cluster) Fail(words string) (happened func() int) {
 //	b.Fail("back")
 func (b *Broker) Fail(words string) (happened func() int) {
 	b.cluster.t.Helper()
-	return b.cluster.fail(&b.faults, words)
+	return b.cluster.injectFault(&b.faults, words)
 }
 
-func (c *Cluster) fail(at *fault.Set, words string) (happened func() int) {
+func (c *Cluster) injectFault(at *fault.Set, words string) (happened func() int) {
 	c.t.Helper()
 	done, err := at.Do(words)
 	if err != nil {
@@ -62,11 +62,11 @@ func (c *Cluster) fail(at *fault.Set, words string) (happened func() int) {
 	return func() int { return at.Happened(done.Number) }
 }
 
-// faults are those of several sets: the first that has one for a request has it happen.
-type faults []api.Faults
+// faultChain are those of several sets: the first that has one for a request has it happen.
+type faultChain []api.Faults
 
 // Any says whether a fault may still happen.
-func (all faults) Any() bool {
+func (all faultChain) Any() bool {
 	for _, f := range all {
 		if f.Any() {
 			return true
@@ -76,7 +76,7 @@ func (all faults) Any() bool {
 }
 
 // Draw says what happens to a request.
-func (all faults) Draw(r *wire.Request, things func(func(api.Thing))) *api.Fault {
+func (all faultChain) Draw(r *wire.Request, things func(func(api.Thing))) *api.Fault {
 	for _, f := range all {
 		if drawn := f.Draw(r, things); drawn != nil {
 			return drawn
@@ -87,43 +87,43 @@ func (all faults) Draw(r *wire.Request, things func(func(api.Thing))) *api.Fault
 
 // SlowDisk has each sync of the disk take so long, and everything else longer by as much, until MendDisk.
 func (b *Broker) SlowDisk(sync time.Duration) {
-	b.disk("meets SlowDisk", func() { b.slowDisk(sync) })
+	b.injectDiskFault("meets SlowDisk", func() { b.slowDisk(sync) })
 }
 
 // FillDisk has the disk be full, until MendDisk.
 func (b *Broker) FillDisk() {
-	b.disk("meets FillDisk", func() { b.host.Disk.Fill(task.Never, 0) })
+	b.injectDiskFault("meets FillDisk", func() { b.host.Disk.Fill(task.Never, 0) })
 }
 
 // FailDisk has everything fail that the broker asks of its disk, until MendDisk. The broker gives up then, and Restart starts it again.
-func (b *Broker) FailDisk() { b.disk("meets FailDisk", b.failDisk) }
+func (b *Broker) FailDisk() { b.injectDiskFault("meets FailDisk", b.failDisk) }
 
 // MendDisk ends SlowDisk, FillDisk and FailDisk.
-func (b *Broker) MendDisk() { b.disk("has a good disk again", b.host.Disk.EndFaults) }
+func (b *Broker) MendDisk() { b.injectDiskFault("has a good disk again", b.host.Disk.EndFaults) }
 
-func (b *Broker) disk(what string, f func()) {
+func (b *Broker) injectDiskFault(what string, f func()) {
 	b.cluster.driver.do(func() {
-		b.log("%s", what)
-		b.cause = nil
+		b.logf("%s", what)
+		b.injectedDiskFault = nil
 		f()
 	})
 }
 
-// diskFault is told that a fault of the disk took effect.
-func (b *Broker) diskFault(kind string) {
+// onDiskFault is told that a fault of the disk took effect.
+func (b *Broker) onDiskFault(kind string) {
 	switch kind {
 	case "D1":
 		kind = "SlowDisk"
 	case "D7":
-		kind, b.excused = "FillDisk", true
+		kind, b.diskFailed = "FillDisk", true
 	case "FailDisk":
-		b.excused = true
+		b.diskFailed = true
 	default:
 		return // what any disk does
 	}
-	if b.cause != nil {
-		b.cause.Took()
+	if b.injectedDiskFault != nil {
+		b.injectedDiskFault.Took()
 	} else {
-		b.cluster.took[kind]++
+		b.cluster.faultCounts[kind]++
 	}
 }

@@ -5,28 +5,28 @@ import "barnabas/sim/kernel"
 // CutOff keeps the broker from the other brokers and from all clients: nothing arrives, and nobody is told.
 func (b *Broker) CutOff() {
 	b.cluster.driver.do(func() {
-		b.log("meets CutOff")
-		b.split(true)
+		b.logf("meets CutOff")
+		b.setPartitioned(true)
 	})
 }
 
 // Reconnect ends CutOff.
 func (b *Broker) Reconnect() {
 	b.cluster.driver.do(func() {
-		b.log("is connected again")
-		b.split(false)
+		b.logf("is connected again")
+		b.setPartitioned(false)
 	})
 }
 
-func (b *Broker) split(cut bool) {
-	if b.cut == cut {
+func (b *Broker) setPartitioned(cut bool) {
+	if b.partitioned == cut {
 		return
 	}
-	b.cut, b.noticed = cut, false
-	b.cluster.block(cut, b.host.Node, b.cluster.driver.own)
+	b.partitioned, b.partitionCounted = cut, false
+	b.cluster.setBlocked(cut, b.host.Node, b.cluster.driver.clientNode)
 	for _, other := range b.cluster.brokers {
 		if other != b {
-			b.cluster.block(cut, b.host.Node, other.host.Node)
+			b.cluster.setBlocked(cut, b.host.Node, other.host.Node)
 		}
 	}
 }
@@ -35,31 +35,31 @@ func (b *Broker) split(cut bool) {
 // groups take it for dead.
 func (c *Cluster) CutOffClients() {
 	c.driver.do(func() {
-		c.log("the clients are cut off")
-		c.splitClients(true)
+		c.logf("the clients are cut off")
+		c.setClientsPartitioned(true)
 	})
 }
 
 // ReconnectClients ends CutOffClients.
 func (c *Cluster) ReconnectClients() {
 	c.driver.do(func() {
-		c.log("the clients are connected again")
-		c.splitClients(false)
+		c.logf("the clients are connected again")
+		c.setClientsPartitioned(false)
 	})
 }
 
-func (c *Cluster) splitClients(cut bool) {
-	if c.cut == cut {
+func (c *Cluster) setClientsPartitioned(cut bool) {
+	if c.clientsPartitioned == cut {
 		return
 	}
-	c.cut, c.noticed = cut, false
+	c.clientsPartitioned, c.partitionCounted = cut, false
 	for _, b := range c.brokers {
-		c.block(cut, b.host.Node, c.driver.own)
+		c.setBlocked(cut, b.host.Node, c.driver.clientNode)
 	}
 }
 
-// block keeps two nodes apart, or no longer.
-func (c *Cluster) block(cut bool, a, b *kernel.Node) {
+// setBlocked keeps two nodes apart, or no longer.
+func (c *Cluster) setBlocked(cut bool, a, b *kernel.Node) {
 	change := c.world.Network.Unblock
 	if cut {
 		change = c.world.Network.Block
@@ -68,16 +68,16 @@ func (c *Cluster) block(cut bool, a, b *kernel.Node) {
 	change(b, a)
 }
 
-// heldBack is told that something does not arrive. It counts each cut that this happens to, once.
-func (c *Cluster) heldBack(from, to *kernel.Node) {
-	if own := c.driver.own; c.cut && !c.noticed && (own == from || own == to) {
-		c.noticed = true
-		c.took["CutOffClients"]++
+// onMessageBlocked is told that something does not arrive. It counts each cut that this happens to, once.
+func (c *Cluster) onMessageBlocked(from, to *kernel.Node) {
+	if own := c.driver.clientNode; c.clientsPartitioned && !c.partitionCounted && (own == from || own == to) {
+		c.partitionCounted = true
+		c.faultCounts["CutOffClients"]++
 	}
 	for _, b := range c.brokers {
-		if b.cut && !b.noticed && (b.host.Node == from || b.host.Node == to) {
-			b.noticed = true
-			c.took["CutOff"]++
+		if b.partitioned && !b.partitionCounted && (b.host.Node == from || b.host.Node == to) {
+			b.partitionCounted = true
+			c.faultCounts["CutOff"]++
 		}
 	}
 }

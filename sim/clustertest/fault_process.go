@@ -8,23 +8,23 @@ import (
 // These methods have the names and the meaning of those in package brokertest, so that one test can use either.
 
 // Kill ends the broker at once, as kill -9 would: what it has not answered is not answered any more, and connections break.
-func (b *Broker) Kill() { b.happens("Kill", func() { b.crash(false) }) }
+func (b *Broker) Kill() { b.injectNamedFault("Kill", func() { b.crash(false) }) }
 
 // PowerCut takes the power from the broker's machine. What it wrote and did not sync is lost, or not.
-func (b *Broker) PowerCut() { b.happens("PowerCut", func() { b.crash(true) }) }
+func (b *Broker) PowerCut() { b.injectNamedFault("PowerCut", func() { b.crash(true) }) }
 
 // Stop ends the broker as SIGTERM would: others lead its partitions, it stores what it took, then closes its connections.
 func (b *Broker) Stop() {
 	b.cluster.t.Helper()
-	var s *stop
-	b.happens("Stop", func() { s = b.stop() })
+	var s *shutdown
+	b.injectNamedFault("Stop", func() { s = b.stop() })
 	select {
-	case <-s.ended:
+	case <-s.done:
 		if s.err != nil {
 			b.cluster.t.Errorf("clustertest: broker %d did not stop cleanly: %v", b.id, s.err)
 		}
-	case <-time.After(patience):
-		b.cluster.t.Errorf("clustertest: broker %d has not stopped after %v", b.id, patience)
+	case <-time.After(awaitTimeout):
+		b.cluster.t.Errorf("clustertest: broker %d has not stopped after %v", b.id, awaitTimeout)
 	}
 }
 
@@ -39,12 +39,12 @@ func (b *Broker) Restart() {
 		b.Stop()
 	}
 	c.driver.do(func() {
-		b.log("starts")
+		b.logf("starts")
 		b.start()
 	})
 	c.await(fmt.Sprintf("broker %d does not start", b.id), func() string {
 		switch {
-		case b.ready || b.cut || !c.hasMajority():
+		case b.ready || b.partitioned || !c.hasMajority():
 			return ""
 		case b.process == nil:
 			return "it has given up"
@@ -57,7 +57,7 @@ func (b *Broker) Restart() {
 func (c *Cluster) hasMajority() bool {
 	n := 0
 	for _, b := range c.brokers {
-		if b.process != nil && !b.cut && !b.paused {
+		if b.process != nil && !b.partitioned && !b.paused {
 			n++
 		}
 	}
@@ -65,26 +65,26 @@ func (c *Cluster) hasMajority() bool {
 }
 
 // Pause halts the broker, as SIGSTOP would: connections stay, and nothing is answered until Resume.
-func (b *Broker) Pause() { b.happens("Pause", b.pause) }
+func (b *Broker) Pause() { b.injectNamedFault("Pause", b.pause) }
 
 // Resume lets a paused broker go on. It does nothing to one that is not paused.
 func (b *Broker) Resume() {
 	b.cluster.t.Helper()
-	b.whileItRuns(b.resume)
+	b.doIfRunning(b.resume)
 }
 
-// happens has something happen to a broker that runs, and counts it.
-func (b *Broker) happens(what string, f func()) {
+// injectNamedFault has something happen to a broker that runs, and counts it.
+func (b *Broker) injectNamedFault(what string, f func()) {
 	b.cluster.t.Helper()
-	b.whileItRuns(func() {
-		b.log("meets %s", what)
-		b.cluster.took[what]++
+	b.doIfRunning(func() {
+		b.logf("meets %s", what)
+		b.cluster.faultCounts[what]++
 		f()
 	})
 }
 
-// whileItRuns calls f between two steps of the world, or fails the test if the broker does not run.
-func (b *Broker) whileItRuns(f func()) {
+// doIfRunning calls f between two steps of the world, or fails the test if the broker does not run.
+func (b *Broker) doIfRunning(f func()) {
 	b.cluster.t.Helper()
 	runs := false
 	b.cluster.driver.do(func() {

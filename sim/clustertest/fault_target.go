@@ -10,37 +10,37 @@ import (
 	"barnabas/net/fault"
 )
 
-// commanded is a cluster as Fail's words see it. They are Fail's of one broker, or of the cluster.
-type commanded struct {
+// faultTarget is a cluster as Fail's words see it. They are Fail's of one broker, or of the cluster.
+type faultTarget struct {
 	cluster *Cluster
 	broker  *Broker // nil: the words name it
 }
 
 // Do has something happen to a broker. It is called from the goroutine of the test.
-func (w commanded) Do(d *fault.BrokerFault) error {
+func (w faultTarget) Do(d *fault.BrokerFault) error {
 	if d.Verb == fault.Move || d.Verb == fault.Rebalance {
 		return errors.New("simulated brokers can't do that yet; Stop moves what a broker leads")
 	}
-	named, err := w.named(d)
+	named, err := w.selectBrokers(d)
 	if err != nil {
 		return err
 	}
 	w.cluster.driver.do(func() {
 		for _, b := range named {
-			if err = errors.Join(err, b.perform(d)); err == nil && d.For > 0 {
+			if err = errors.Join(err, b.inject(d)); err == nil && d.For > 0 {
 				k := w.cluster.world.Kernel
 				k.At(k.Now().Add(d.For), b.heal)
 			}
 		}
 	})
 	if err == nil && d.Verb == fault.Back {
-		w.cluster.await("the brokers do not come back", w.cluster.unready)
+		w.cluster.await("the brokers do not come back", w.cluster.unreadyReason)
 	}
 	return err
 }
 
-// named returns the brokers that it happens to.
-func (w commanded) named(d *fault.BrokerFault) ([]*Broker, error) {
+// selectBrokers returns the brokers that it happens to.
+func (w faultTarget) selectBrokers(d *fault.BrokerFault) ([]*Broker, error) {
 	all := w.cluster.brokers
 	if w.broker != nil {
 		all = []*Broker{w.broker}
@@ -53,15 +53,15 @@ func (w commanded) named(d *fault.BrokerFault) ([]*Broker, error) {
 	return slices.DeleteFunc(slices.Clone(all), func(b *Broker) bool { return !slices.Contains(ids, int32(b.id)) }), err
 }
 
-// perform has it happen to the broker, between two steps of the world.
-func (b *Broker) perform(d *fault.BrokerFault) error {
+// inject has it happen to the broker, between two steps of the world.
+func (b *Broker) inject(d *fault.BrokerFault) error {
 	if b.process == nil && d.Verb != fault.Back {
 		return fmt.Errorf("broker %d does not run", b.id)
 	}
-	b.log("meets %s", d.Text)
+	b.logf("meets %s", d.Text)
 	switch d.Verb {
 	case fault.SlowDisk, fault.FullDisk, fault.FailingDisk:
-		b.cause = d // which the disk tells when it takes effect
+		b.injectedDiskFault = d // which the disk tells when it takes effect
 	default:
 		d.Took()
 	}
@@ -71,7 +71,7 @@ func (b *Broker) perform(d *fault.BrokerFault) error {
 	case fault.Pause:
 		b.pause()
 	case fault.Cut:
-		b.split(true)
+		b.setPartitioned(true)
 	case fault.SlowDisk:
 		b.slowDisk(d.Delay)
 	case fault.FullDisk:
@@ -86,9 +86,9 @@ func (b *Broker) perform(d *fault.BrokerFault) error {
 
 // heal ends all that is wrong with the broker and its machine.
 func (b *Broker) heal() {
-	b.split(false)
+	b.setPartitioned(false)
 	b.resume()
-	b.mend()
+	b.repairDisk()
 }
 
 // slowDisk has a sync take so long, and everything else longer by as much.

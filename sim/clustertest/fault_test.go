@@ -16,7 +16,7 @@ import (
 func TestEachFaultTakesEffect(t *testing.T) {
 	const lost = "Produce topic=orders lose=answer times=2"
 	clustertest.Explore(t, 2, 3, func(t *testing.T, c *clustertest.Cluster) {
-		client := open(t, c, kgo.ConsumeTopics("orders"), kgo.ProducerBatchCompression(kgo.NoCompression()))
+		client := newClient(t, c, kgo.ConsumeTopics("orders"), kgo.ProducerBatchCompression(kgo.NoCompression()))
 		defer client.Close()
 		sent := 0
 		send := func() {
@@ -81,7 +81,7 @@ func TestEachFaultTakesEffect(t *testing.T) {
 // A leader that clients can't reach is none. When all brokers have lost their power, each may be started on its own.
 func TestLeadersAreInReach(t *testing.T) {
 	clustertest.Explore(t, 1, 3, func(t *testing.T, c *clustertest.Cluster) {
-		client := open(t, c)
+		client := newClient(t, c)
 		defer client.Close()
 		produce := func() {
 			t.Helper()
@@ -112,12 +112,12 @@ func TestLeadersAreInReach(t *testing.T) {
 }
 
 func TestOnPurposeAsksForWhatIsNotThere(t *testing.T) {
-	onPurpose(t)
+	skipUnlessSubprocess(t)
 	clustertest.Explore(t, 1, 1, func(_ *testing.T, c *clustertest.Cluster) { c.Leader("ordres", 0) })
 }
 
 func TestOnPurposeKillsTheDead(t *testing.T) {
-	onPurpose(t)
+	skipUnlessSubprocess(t)
 	clustertest.Explore(t, 1, 1, func(_ *testing.T, c *clustertest.Cluster) {
 		c.Brokers()[0].Kill()
 		c.Brokers()[0].Kill()
@@ -125,7 +125,7 @@ func TestOnPurposeKillsTheDead(t *testing.T) {
 }
 
 func TestOnPurposeIsSetWrong(t *testing.T) {
-	onPurpose(t)
+	skipUnlessSubprocess(t)
 	clustertest.Explore(t, 1, 1, func(*testing.T, *clustertest.Cluster) {}, "num.partition=3")
 }
 
@@ -135,6 +135,6 @@ func TestWhatIsWrongIsSaid(t *testing.T) {
 		"KillsTheDead":          "broker 1 does not run; Restart starts it again",
 		"IsSetWrong":            "num.partitions",
 	} {
-		says(t, failing(t, "TestOnPurpose"+name), want, fmt.Sprintf("-run '^TestOnPurpose%s$/^seed=1$'", name))
+		assertContains(t, runFailingTest(t, "TestOnPurpose"+name), want, fmt.Sprintf("-run '^TestOnPurpose%s$/^seed=1$'", name))
 	}
 }

@@ -23,7 +23,7 @@ func (s *shop) order(t *testing.T) {
 	_ = s.client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}) // here
 }
 
-func open(t *testing.T, c *clustertest.Cluster, options ...kgo.Opt) *kgo.Client {
+func newClient(t *testing.T, c *clustertest.Cluster, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(c.Addresses()...), kgo.Dialer(c.Dial), kgo.AllowAutoTopicCreation())...)
 	if err != nil {
@@ -33,10 +33,10 @@ func open(t *testing.T, c *clustertest.Cluster, options ...kgo.Opt) *kgo.Client 
 }
 
 func TestOnPurposeHangs(t *testing.T) {
-	onPurpose(t)
+	skipUnlessSubprocess(t)
 	clustertest.LookOften()
 	clustertest.Explore(t, 1, 1, func(t *testing.T, c *clustertest.Cluster) {
-		s := shop{client: open(t, c)}
+		s := shop{client: newClient(t, c)}
 		defer s.client.Close()
 		var both sync.WaitGroup
 		for range 2 {
@@ -47,18 +47,18 @@ func TestOnPurposeHangs(t *testing.T) {
 }
 
 func TestALockThatStopsTimeIsNamed(t *testing.T) {
-	says(t, failing(t, "TestOnPurposeHangs"), "TestOnPurposeHangs/seed=1 hangs",
+	assertContains(t, runFailingTest(t, "TestOnPurposeHangs"), "TestOnPurposeHangs/seed=1 hangs",
 		"hang_test.go:21 in clustertest_test.(*shop).order: waits for a lock",
 		"hang_test.go:23 in clustertest_test.(*shop).order: holds it, as it seems")
 }
 
 func TestOnPurposeLeavesAClient(t *testing.T) {
-	onPurpose(t)
+	skipUnlessSubprocess(t)
 	clustertest.Explore(t, 1, 1, func(t *testing.T, c *clustertest.Cluster) {
-		_ = open(t, c).ProduceSync(t.Context(), &kgo.Record{Topic: "orders"})
+		_ = newClient(t, c).ProduceSync(t.Context(), &kgo.Record{Topic: "orders"})
 	})
 }
 
 func TestAClientThatIsLeftIsNamed(t *testing.T) {
-	says(t, failing(t, "TestOnPurposeLeavesAClient"), "Are all clients closed?", "updateMetadataLoop, started at", "in kgo.NewClient")
+	assertContains(t, runFailingTest(t, "TestOnPurposeLeavesAClient"), "Are all clients closed?", "updateMetadataLoop, started at", "in kgo.NewClient")
 }

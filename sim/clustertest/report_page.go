@@ -15,19 +15,19 @@ import (
 // pageFile is the page about a test that failed, in the folder for temporary files. The next one replaces it.
 const pageFile = "barnabas-failure.html"
 
-// asksForSeed says whether go test was told to run a certain seed, as again does. Then what happens is written down: that takes time, which
+// isSingleSeedRun says whether go test was told to run a certain seed, as again does. Then what happens is written down: that takes time, which
 // tests of many seeds do not spend.
-func asksForSeed() bool {
+func isSingleSeedRun() bool {
 	run := flag.Lookup("test.run")
 	return run != nil && strings.Contains(run.Value.String(), "seed=")
 }
 
-// tellStory has what happens written down.
-func (c *Cluster) tellStory() {
-	c.story = story.New(c.world.Kernel)
-	c.story.Name(c.driver.own, "the test")
+// startRecorder has what happens written down.
+func (c *Cluster) startRecorder() {
+	c.recorder = story.New(c.world.Kernel)
+	c.recorder.Name(c.driver.clientNode, "the test")
 	for _, b := range c.brokers {
-		c.story.Broker(int32(b.id), b.host, func() *replica.Manager {
+		c.recorder.Broker(int32(b.id), b.host, func() *replica.Manager {
 			if b.process == nil {
 				return nil
 			}
@@ -36,29 +36,29 @@ func (c *Cluster) tellStory() {
 	}
 }
 
-// tell adds a line of the log to the story.
-func (c *Cluster) tell(who, what string) {
+// recordEvent adds a line of the log to the story.
+func (c *Cluster) recordEvent(who, what string) {
 	mark := page.Other
 	if strings.Contains(what, "meet") || strings.Contains(what, "cut off") {
 		mark = page.Fault
 	}
-	c.story.Note(who, mark, what)
+	c.recorder.Note(who, mark, what)
 }
 
-// show writes a page about the test, if that has failed and what happened was written down.
-func (c *Cluster) show() {
-	if c.story == nil || !c.t.Failed() {
+// writeFailurePage writes a page about the test, if that has failed and what happened was written down.
+func (c *Cluster) writeFailurePage() {
+	if c.recorder == nil || !c.t.Failed() {
 		return
 	}
 	var p *page.Page
 	c.driver.do(func() {
-		c.story.Broke(c.t.Name(), "It failed, and its log says why.")
-		p = c.story.Page(nil)
+		c.recorder.Broke(c.t.Name(), "It failed, and its log says why.")
+		p = c.recorder.Page(nil)
 	})
 	if p == nil {
 		return
 	}
-	p.Promised, p.Command = fmt.Sprintf("%s passes, whatever goes wrong.", c.t.Name()), again(c.t.Name())
+	p.Promised, p.Command = fmt.Sprintf("%s passes, whatever goes wrong.", c.t.Name()), rerunCommand(c.t.Name())
 	path := filepath.Join(os.TempDir(), pageFile)
 	file, err := os.Create(path)
 	if err == nil {
@@ -66,7 +66,7 @@ func (c *Cluster) show() {
 		_ = file.Close()
 	}
 	if err != nil {
-		c.log("the page about this could not be written: %v", err)
+		c.logf("the page about this could not be written: %v", err)
 		return
 	}
 	_, _ = fmt.Fprintf(c.t.Output(), "This page shows what happened to the brokers: %s\n", path)

@@ -13,9 +13,9 @@ import (
 )
 
 func TestOnPurposeFailsAfterAPowerCut(t *testing.T) {
-	onPurpose(t)
+	skipUnlessSubprocess(t)
 	clustertest.Explore(t, 2, 3, func(t *testing.T, c *clustertest.Cluster) {
-		client := open(t, c)
+		client := newClient(t, c)
 		defer client.Close()
 		if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr(); err != nil {
 			t.Fatal(err)
@@ -30,14 +30,14 @@ func TestASeedThatFailsWritesAPage(t *testing.T) {
 	folder := t.TempDir()
 	t.Setenv("TMPDIR", folder)
 	path := filepath.Join(folder, "barnabas-failure.html")
-	failing(t, "TestOnPurposeFailsAfterAPowerCut")
+	runFailingTest(t, "TestOnPurposeFailsAfterAPowerCut")
 	if _, err := os.Stat(path); err == nil {
 		t.Error("nobody asked for a page, and there is one")
 	}
-	says(t, failing(t, "TestOnPurposeFailsAfterAPowerCut$/^seed=1"), path)
+	assertContains(t, runFailingTest(t, "TestOnPurposeFailsAfterAPowerCut$/^seed=1"), path)
 	shown, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	says(t, string(shown), "its log says why", "</em><b>broker 1</b> meets PowerCut", "the test asks broker", ": Produce, and is answered after ", "into its log of orders-0")
+	assertContains(t, string(shown), "its log says why", "</em><b>broker 1</b> meets PowerCut", "the test asks broker", ": Produce, and is answered after ", "into its log of orders-0")
 }

@@ -7,46 +7,48 @@ import (
 	"barnabas/core/metadata"
 )
 
-// patience is how much virtual time brokers get for what they must do: to start, to stop, to elect a leader.
-const patience = 5 * time.Minute
+// awaitTimeout is how much virtual time brokers get for what they must do: to start, to stop, to elect a leader.
+const awaitTimeout = 5 * time.Minute
 
 // Settle returns when each partition has a leader, and all its replicas are in sync that can be. A test that has one broker fail after the
 // other calls it in between: else the second may be the only one that has all records, and the partition has no leader without it.
 func (c *Cluster) Settle() {
 	c.t.Helper()
-	c.await("the brokers do not settle", c.unsettled)
+	c.await("the brokers do not settle", c.unsettledReason)
 }
 
 // await returns when nothing is amiss any more, or fails the test with what is. amiss looks at the world between two of its steps.
 func (c *Cluster) await(what string, amiss func() string) {
 	c.t.Helper()
-	for end := time.Now().Add(patience); ; time.Sleep(10 * time.Millisecond) {
+	for end := time.Now().Add(awaitTimeout); ; time.Sleep(10 * time.Millisecond) {
 		var why string
 		c.driver.do(func() { why = amiss() })
 		if why == "" {
 			return
 		}
 		if time.Now().After(end) {
-			c.t.Fatalf("clustertest: %s within %v: %s", what, patience, why)
+			c.t.Fatalf("clustertest: %s within %v: %s", what, awaitTimeout, why)
 		}
 	}
 }
 
-// isInReach says whether clients can use the broker.
-func (b *Broker) isInReach() bool { return b.ready && !b.cut && !b.paused && b.stopping == nil }
+// isReachable says whether clients can use the broker.
+func (b *Broker) isReachable() bool {
+	return b.ready && !b.partitioned && !b.paused && b.stopping == nil
+}
 
-// image returns the newest metadata that a broker in reach has, or nil.
-func (c *Cluster) image() (newest *metadata.Image) {
+// newestImage returns the newest metadata that a broker in reach has, or nil.
+func (c *Cluster) newestImage() (newest *metadata.Image) {
 	for _, b := range c.brokers {
-		if b.isInReach() && (newest == nil || b.process.Image().End > newest.End) {
+		if b.isReachable() && (newest == nil || b.process.Image().End > newest.End) {
 			newest = b.process.Image()
 		}
 	}
 	return newest
 }
 
-// unready names the brokers that run and do not take records yet.
-func (c *Cluster) unready() (why string) {
+// unreadyReason names the brokers that run and do not take records yet.
+func (c *Cluster) unreadyReason() (why string) {
 	for _, b := range c.brokers {
 		if b.process != nil && !b.ready {
 			why += fmt.Sprintf("broker %d is not ready; ", b.id)
@@ -55,12 +57,12 @@ func (c *Cluster) unready() (why string) {
 	return why
 }
 
-// unsettled says which broker or partition is not well yet.
-func (c *Cluster) unsettled() string {
-	if why := c.unready(); why != "" {
+// unsettledReason says which broker or partition is not well yet.
+func (c *Cluster) unsettledReason() string {
+	if why := c.unreadyReason(); why != "" {
 		return why
 	}
-	image := c.image()
+	image := c.newestImage()
 	if image == nil {
 		return "no broker can be reached"
 	}
@@ -78,7 +80,7 @@ func (c *Cluster) unsettled() string {
 func (c *Cluster) isSettled(leader int32, replicas, inSync []int32) bool {
 	reached := 0
 	for _, id := range replicas {
-		if c.brokers[id-1].isInReach() {
+		if c.brokers[id-1].isReachable() {
 			reached++
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"barnabas/sim/clustertest"
 )
 
-// failing runs one of these tests, which fail on purpose, in a process of its own, and returns what that prints.
-func failing(t *testing.T, name string) string {
+// runFailingTest runs one of these tests, which fail on purpose, in a process of its own, and returns what that prints.
+func runFailingTest(t *testing.T, name string) string {
 	t.Helper()
 	program, err := os.Executable()
 	if err != nil {
@@ -25,20 +25,20 @@ func failing(t *testing.T, name string) string {
 	return string(out)
 }
 
-// onPurpose leaves a test out that only failing runs.
-func onPurpose(t *testing.T) {
+// skipUnlessSubprocess leaves a test out that only failing runs.
+func skipUnlessSubprocess(t *testing.T) {
 	if os.Getenv("ON_PURPOSE") == "" {
 		t.Skip("it fails on purpose: another test runs it in a process of its own")
 	}
 }
 
 func TestOnPurposeFails(t *testing.T) {
-	onPurpose(t)
+	skipUnlessSubprocess(t)
 	clustertest.Explore(t, 3, 1, func(t *testing.T, _ *clustertest.Cluster) { t.Error("this is wrong") })
 }
 
-// says makes sure that a text has some others in it.
-func says(t *testing.T, text string, wants ...string) {
+// assertContains makes sure that a text has some others in it.
+func assertContains(t *testing.T, text string, wants ...string) {
 	t.Helper()
 	for _, want := range wants {
 		if !strings.Contains(text, want) {

@@ -2,5 +2,5 @@
 
 package clustertest
 
-// tagged says that franz-go has locks that let virtual time go on.
-const tagged = true
+// hasSynctestsTag says that franz-go has locks that let virtual time go on.
+const hasSynctestsTag = true

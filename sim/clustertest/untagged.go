@@ -2,5 +2,5 @@
 
 package clustertest
 
-// tagged says that franz-go has locks that let virtual time go on.
-const tagged = false
+// hasSynctestsTag says that franz-go has locks that let virtual time go on.
+const hasSynctestsTag = false

@@ -5,5 +5,5 @@ package clustertest_test
 import "testing"
 
 func TestExploreNamesTheTag(t *testing.T) {
-	says(t, failing(t, "TestOnPurposeFails"), "go test -tags synctests")
+	assertContains(t, runFailingTest(t, "TestOnPurposeFails"), "go test -tags synctests")
 }

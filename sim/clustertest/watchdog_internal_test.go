@@ -6,7 +6,7 @@ import (
 )
 
 // What the runtime prints, without a process that hangs.
-const locked = `sync.runtime_SemacquireRWMutexR(0x0?, 0x0?, 0x0?)
+const blockedStack = `sync.runtime_SemacquireRWMutexR(0x0?, 0x0?, 0x0?)
 	/usr/local/go/src/runtime/sema.go:100 +0x25
 sync.(*RWMutex).RLock(...)
 	/usr/local/go/src/sync/rwmutex.go:74
@@ -16,7 +16,7 @@ created by mine/shop.Open in goroutine 6
 	/home/me/shop/shop.go:12 +0x73
 `
 
-const holding = `time.Sleep(0x3b9aca00)
+const holderStack = `time.Sleep(0x3b9aca00)
 	/usr/local/go/src/runtime/time.go:361 +0x145
 mine/shop.(*Shop).restock.func1()
 	/home/me/shop/shop.go:45 +0x78
@@ -25,8 +25,8 @@ created by mine/shop.Open in goroutine 6
 `
 
 func TestStandstill(t *testing.T) {
-	waits, holds := parseGoroutine("sync.RWMutex.RLock", locked), parseGoroutine("sleep (durable)", holding)
-	real, works := parseGoroutine("IO wait", holding), parseGoroutine("runnable", holding)
+	waits, holds := parseGoroutine("sync.RWMutex.RLock", blockedStack), parseGoroutine("sleep (durable)", holderStack)
+	real, works := parseGoroutine("IO wait", holderStack), parseGoroutine("runnable", holderStack)
 	for _, c := range []struct {
 		all     []goroutine
 		says    string
@@ -37,11 +37,11 @@ func TestStandstill(t *testing.T) {
 		{[]goroutine{real, holds}, "shop.go:45 in shop.(*Shop).restock.func1: waits for something real (IO wait)", false},
 		{[]goroutine{waits, works}, "", false},
 	} {
-		if why, forever := standstill(c.all); !strings.Contains(why, c.says) || (why == "") != (c.says == "") || forever != c.forever {
+		if why, forever := diagnoseHang(c.all); !strings.Contains(why, c.says) || (why == "") != (c.says == "") || forever != c.forever {
 			t.Errorf("for ever: %t, it says:\n%s\nand not\n%s", forever, why, c.says)
 		}
 	}
-	if waits.maker.String() != "/home/me/shop/shop.go:12 in shop.Open" {
-		t.Errorf("started at %s", waits.maker)
+	if waits.createdBy.String() != "/home/me/shop/shop.go:12 in shop.Open" {
+		t.Errorf("started at %s", waits.createdBy)
 	}
 }

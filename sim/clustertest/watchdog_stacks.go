@@ -9,22 +9,22 @@ import (
 
 // goroutine is one of a bubble, as the runtime prints it.
 type goroutine struct {
-	state  string  // what it waits for
-	frames []frame // the innermost first
-	maker  frame   // that started it
+	state     string  // what it waits for
+	frames    []frame // the innermost first
+	createdBy frame   // that started it
 }
 
 // frame is a function that has not returned.
 type frame struct {
 	function string // with its package: barnabas/core.(*Broker).start
-	place    string // FILE:LINE
+	location string // FILE:LINE
 }
 
 // String returns where it is.
-func (f frame) String() string { return f.place + " in " + path.Base(f.function) }
+func (f frame) String() string { return f.location + " in " + path.Base(f.function) }
 
-// bubbleOfMine returns how the runtime names the bubble of the calling goroutine.
-func bubbleOfMine() string {
+// currentBubble returns how the runtime names the bubble of the calling goroutine.
+func currentBubble() string {
 	head, _, _ := strings.Cut(stacks(false), "\n")
 	if at := strings.Index(head, "synctest bubble "); at >= 0 {
 		return strings.TrimRight(head[at:], "]:")
@@ -32,8 +32,8 @@ func bubbleOfMine() string {
 	return ""
 }
 
-// goroutinesOf returns those of a bubble.
-func goroutinesOf(bubble string) (all []goroutine) {
+// bubbleGoroutines returns those of a bubble.
+func bubbleGoroutines(bubble string) (all []goroutine) {
 	for text := range strings.SplitSeq(stacks(true), "\n\n") {
 		head, rest, _ := strings.Cut(text, "\n")
 		_, state, _ := strings.Cut(strings.TrimSuffix(head, "]:"), "[")
@@ -62,7 +62,7 @@ func parseGoroutine(state, text string) goroutine {
 		place, _, _ := strings.Cut(strings.TrimSpace(lines[i+1]), " +0x")
 		if function, made := strings.CutPrefix(lines[i], "created by "); made {
 			function, _, _ = strings.Cut(function, " in goroutine")
-			g.maker = frame{function, place}
+			g.createdBy = frame{function, place}
 			break
 		}
 		function := lines[i]
@@ -79,11 +79,13 @@ func (g *goroutine) waitsForLock() bool {
 	return strings.HasPrefix(g.state, "sync.Mutex") || strings.HasPrefix(g.state, "sync.RWMutex")
 }
 
-// isDurable says whether virtual time may go on while the goroutine waits.
-func (g *goroutine) isDurable() bool { return strings.HasSuffix(g.state, "(durable)") }
+// isDurablyBlocked says whether virtual time may go on while the goroutine waits.
+func (g *goroutine) isDurablyBlocked() bool { return strings.HasSuffix(g.state, "(durable)") }
 
-// works says whether the goroutine does something, or will as soon as there is a processor.
-func (g *goroutine) works() bool { return strings.HasPrefix(g.state, "run") || g.state == "preempted" }
+// isRunning says whether the goroutine does something, or will as soon as there is a processor.
+func (g *goroutine) isRunning() bool {
+	return strings.HasPrefix(g.state, "run") || g.state == "preempted"
+}
 
 // caller returns the innermost function that is not of a package in which everybody waits.
 func (g *goroutine) caller() frame {
@@ -105,8 +107,8 @@ func packageOf(function string) string {
 	return function[:slash] + name
 }
 
-// typeOf returns the function without its own name: the type that it is a method of, or the function that a closure stands in.
-func typeOf(function string) string {
+// receiverOf returns the function without its own name: the type that it is a method of, or the function that a closure stands in.
+func receiverOf(function string) string {
 	if at := strings.Index(function, ")."); at >= 0 {
 		return function[:at]
 	}

@@ -18,9 +18,9 @@ import (
 
 // The streams of the simulator's randomness; each package has its own range of ten.
 const (
-	streamTie env.Stream = env.StreamSimulator + iota
-	streamCut
-	streamPick
+	streamTieBreak env.Stream = env.StreamSimulator + iota
+	streamInputCount
+	streamTaskChoice
 	streamCost
 	streamWork
 	StreamDisk      = env.StreamSimulator + 10
@@ -35,14 +35,14 @@ const (
 
 // Kernel is one simulated world.
 type Kernel struct {
-	Random env.Random
-	now    task.Instant
-	queue  eventHeap
-	count  uint64 // events ever scheduled; also the last key of ties
-	calls  uint64 // those of them that are functions
-	digest Digest
-	nodes  []*Node
-	halted bool
+	Random         env.Random
+	now            task.Instant
+	queue          eventHeap
+	scheduled      uint64 // events ever scheduled; also the last key of ties
+	scheduledCalls uint64 // those of them that are functions
+	digest         Digest
+	nodes          []*Node
+	halted         bool
 
 	// Events counts what was taken from the queue. At EventsMax, if that is set, nothing happens any more, see Exhausted: a world
 	// that turns in circles would never come to its end.
@@ -87,9 +87,9 @@ func (k *Kernel) Note(values ...uint64) {
 
 // At has f called at when, or now if when is past. Events of one instant run in the order of a keyed hash.
 func (k *Kernel) At(when task.Instant, f func()) {
-	k.count++
-	k.calls++
-	k.queue.push(event{when: max(when, k.now), tie: k.Random.Uint64(streamTie, k.calls), count: k.count, run: f})
+	k.scheduled++
+	k.scheduledCalls++
+	k.queue.push(event{when: max(when, k.now), tieBreak: k.Random.Uint64(streamTieBreak, k.scheduledCalls), seq: k.scheduled, run: f})
 }
 
 // Run runs events until the instant; events at it included. It says whether any are left.
@@ -102,7 +102,7 @@ func (k *Kernel) Run(until task.Instant) bool {
 			return false
 		}
 		if e.node != nil {
-			e.node.wake(e)
+			e.node.handleEvent(e)
 		} else {
 			e.run()
 		}
@@ -138,49 +138,49 @@ type Event struct {
 
 // event is one thing to come: a function, or an input for a node.
 type event struct {
-	when  task.Instant
-	tie   uint64
-	count uint64
-	run   func()
-	node  *Node
-	life  int
-	input delivery
+	when        task.Instant
+	tieBreak    uint64
+	seq         uint64
+	run         func()
+	node        *Node
+	incarnation int
+	input       delivery
 }
 
 // eventHeap holds events by (when, tie, count). The heap itself is one of keys, 4-ary: shallower than a binary one, and
 // cheaper for queues of this size; the events, which are large, stay where they are until they are taken.
 type eventHeap struct {
-	keys   []eventKey
-	events []event
-	free   []int32 // places of events that were taken
+	keys      []eventKey
+	events    []event
+	freeSlots []int32 // places of events that were taken
 }
 
 type eventKey struct {
-	when  task.Instant
-	tie   uint64
-	count uint64
-	at    int32
+	when     task.Instant
+	tieBreak uint64
+	seq      uint64
+	slot     int32
 }
 
-func (a *eventKey) before(b *eventKey) bool {
+func (a *eventKey) less(b *eventKey) bool {
 	if a.when != b.when {
 		return a.when < b.when
 	}
-	if a.tie != b.tie {
-		return a.tie < b.tie
+	if a.tieBreak != b.tieBreak {
+		return a.tieBreak < b.tieBreak
 	}
-	return a.count < b.count
+	return a.seq < b.seq
 }
 
-// due says whether an event is due now.
-func (h *eventHeap) due(now task.Instant) bool { return len(h.keys) > 0 && h.keys[0].when <= now }
+// hasDue says whether an event is due now.
+func (h *eventHeap) hasDue(now task.Instant) bool { return len(h.keys) > 0 && h.keys[0].when <= now }
 
 func (h *eventHeap) push(e event) {
-	key := eventKey{e.when, e.tie, e.count, int32(len(h.events))}
-	if last := len(h.free) - 1; last >= 0 {
-		key.at = h.free[last]
-		h.free = h.free[:last]
-		h.events[key.at] = e
+	key := eventKey{e.when, e.tieBreak, e.seq, int32(len(h.events))}
+	if last := len(h.freeSlots) - 1; last >= 0 {
+		key.slot = h.freeSlots[last]
+		h.freeSlots = h.freeSlots[:last]
+		h.events[key.slot] = e
 	} else {
 		h.events = append(h.events, e)
 	}
@@ -188,7 +188,7 @@ func (h *eventHeap) push(e event) {
 	s, i := h.keys, len(h.keys)-1
 	for i > 0 {
 		parent := (i - 1) / 4
-		if !key.before(&s[parent]) {
+		if !key.less(&s[parent]) {
 			break
 		}
 		s[i] = s[parent]
@@ -199,14 +199,14 @@ func (h *eventHeap) push(e event) {
 
 func (h *eventHeap) pop() event {
 	s := h.keys
-	first, last := s[0].at, len(s)-1
+	first, last := s[0].slot, len(s)-1
 	key := s[last]
 	s = s[:last]
 	h.keys = s
 	for i := 0; last > 0; {
 		least, with := i, &key
 		for child := 4*i + 1; child <= 4*i+4 && child < last; child++ {
-			if s[child].before(with) {
+			if s[child].less(with) {
 				least, with = child, &s[child]
 			}
 		}
@@ -219,6 +219,6 @@ func (h *eventHeap) pop() event {
 	}
 	e := h.events[first]
 	h.events[first] = event{}
-	h.free = append(h.free, first)
+	h.freeSlots = append(h.freeSlots, first)
 	return e
 }

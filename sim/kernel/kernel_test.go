@@ -9,15 +9,15 @@ import (
 	"barnabas/core/task"
 )
 
-// note is an input that writes its name down.
-type note struct {
+// recordingInput is an input that writes its name down.
+type recordingInput struct {
 	name string
-	book *[]string
+	log  *[]string
 }
 
-func (n note) Happen() { *n.book = append(*n.book, n.name) }
+func (n recordingInput) Happen() { *n.log = append(*n.log, n.name) }
 
-func world(seed uint64) (*Kernel, *Node) {
+func newKernelWithNode(seed uint64) (*Kernel, *Node) {
 	k := New(env.NewRandom(seed, 1))
 	n := k.Add()
 	n.Start()
@@ -25,7 +25,7 @@ func world(seed uint64) (*Kernel, *Node) {
 }
 
 func TestEventsComeInTheOrderOfTheirTimes(t *testing.T) {
-	k, _ := world(1)
+	k, _ := newKernelWithNode(1)
 	var got []int
 	for _, at := range []int{30, 10, 20} {
 		k.At(task.Instant(at), func() { got = append(got, at) })
@@ -39,7 +39,7 @@ func TestEventsComeInTheOrderOfTheirTimes(t *testing.T) {
 func TestTiesAreBrokenByTheSeedAndNotByInsertion(t *testing.T) {
 	orders := make(map[string]bool)
 	for seed := range uint64(40) {
-		k, _ := world(seed)
+		k, _ := newKernelWithNode(seed)
 		order := ""
 		for _, name := range []string{"a", "b", "c"} {
 			k.At(5, func() { order += name })
@@ -53,14 +53,14 @@ func TestTiesAreBrokenByTheSeedAndNotByInsertion(t *testing.T) {
 }
 
 func TestInputsOfABusyNodeComeInOneList(t *testing.T) {
-	k, n := world(1)
+	k, n := newKernelWithNode(1)
 	n.ListMax = 1 << 20 // a cut is unlikely then
 	lists := 0
 	k.OnList = func(*Node) { lists++ }
 	var got []string
-	n.Deliver(10_000, KindBytes, false, 0, note{"first", &got})
+	n.Deliver(10_000, KindBytes, false, 0, recordingInput{"first", &got})
 	for _, name := range []string{"b", "c", "d"} {
-		n.Deliver(10_001, KindBytes, name == "d", 0, note{name, &got}) // the node is busy for microseconds
+		n.Deliver(10_001, KindBytes, name == "d", 0, recordingInput{name, &got}) // the node is busy for microseconds
 	}
 	k.Run(1_000_000)
 	if lists != 1 || len(got) != 4 || got[0] != "first" || got[1] != "d" {
@@ -69,11 +69,11 @@ func TestInputsOfABusyNodeComeInOneList(t *testing.T) {
 }
 
 func TestAPausedNodeGetsItsInputsWhenItGoesOn(t *testing.T) {
-	k, n := world(1)
+	k, n := newKernelWithNode(1)
 	k.Run(1000)
 	var got []string
 	n.Pause()
-	n.Deliver(2000, KindBytes, false, 0, note{"x", &got})
+	n.Deliver(2000, KindBytes, false, 0, recordingInput{"x", &got})
 	k.Run(100_000)
 	if len(got) != 0 {
 		t.Fatal("a paused node stepped")
@@ -86,12 +86,12 @@ func TestAPausedNodeGetsItsInputsWhenItGoesOn(t *testing.T) {
 }
 
 func TestWhatADeadProcessBeganNeverReachesTheNext(t *testing.T) {
-	k, n := world(1)
+	k, n := newKernelWithNode(1)
 	var got []string
-	n.Deliver(500, KindDisk, true, 0, note{"old", &got})
+	n.Deliver(500, KindDisk, true, 0, recordingInput{"old", &got})
 	n.Kill()
 	n.Start()
-	n.Deliver(500, KindDisk, true, 0, note{"new", &got})
+	n.Deliver(500, KindDisk, true, 0, recordingInput{"new", &got})
 	k.Run(100_000)
 	if !slices.Equal(got, []string{"new"}) {
 		t.Fatalf("%v", got)
@@ -99,7 +99,7 @@ func TestWhatADeadProcessBeganNeverReachesTheNext(t *testing.T) {
 }
 
 func TestTimersWakeANode(t *testing.T) {
-	k, n := world(1)
+	k, n := newKernelWithNode(1)
 	fired := task.Instant(0)
 	n.Loop().At(task.Instant(0).Add(time.Second), func() { fired = n.Loop().Now() })
 	n.Poke()
@@ -110,19 +110,19 @@ func TestTimersWakeANode(t *testing.T) {
 }
 
 func TestAPanicEndsTheProcessAndIsReported(t *testing.T) {
-	k, n := world(1)
+	k, n := newKernelWithNode(1)
 	var cause any
 	n.Crashed = func(c any, _ string) { cause = c }
-	n.Deliver(10, KindControl, false, 0, boom{})
+	n.Deliver(10, KindControl, false, 0, panickingInput{})
 	k.Run(100_000)
 	if cause != "boom" || n.Alive() {
 		t.Fatalf("%v, alive %t", cause, n.Alive())
 	}
 }
 
-type boom struct{}
+type panickingInput struct{}
 
-func (boom) Happen() { panic("boom") }
+func (panickingInput) Happen() { panic("boom") }
 
 func TestTheDigestLooksAtTimeNodeKindAndPayload(t *testing.T) {
 	digest := func(at task.Instant, second bool, kind Kind, payload uint64) uint64 {
@@ -134,7 +134,7 @@ func TestTheDigestLooksAtTimeNodeKindAndPayload(t *testing.T) {
 		}
 		n.Start()
 		var got []string
-		n.Deliver(at, kind, false, payload, note{"x", &got})
+		n.Deliver(at, kind, false, payload, recordingInput{"x", &got})
 		k.Run(1_000_000)
 		return k.Digest()
 	}

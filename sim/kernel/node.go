@@ -56,22 +56,22 @@ type Node struct {
 	// Delivered counts the inputs and timer wake-ups that its processes were given.
 	Delivered uint64
 
-	loop      *task.Loop
-	life      int // incarnation; deliveries to an older one vanish
-	waiting   []delivery
-	complete  []task.Input // of the present step; reused
-	arrive    []task.Input
-	busyUntil task.Instant
-	stepAt    task.Instant // when the next step is scheduled, or Never
-	// wakes are the instants of the node's own events in the queue, the next one last. There is none between it and stepAt.
-	wakes  []task.Instant
-	paused bool
+	loop        *task.Loop
+	incarnation int // incarnation; deliveries to an older one vanish
+	pending     []delivery
+	completions []task.Input // of the present step; reused
+	arrivals    []task.Input
+	busyUntil   task.Instant
+	nextStepAt  task.Instant // when the next step is scheduled, or Never
+	// wakeups are the instants of the node's own events in the queue, the next one last. There is none between it and nextStepAt.
+	wakeups []task.Instant
+	paused  bool
 }
 
 // Add makes a node without a process.
 func (k *Kernel) Add() *Node {
 	n := &Node{
-		ID: len(k.nodes), Key: uint64(len(k.nodes)), Kernel: k, ListMax: 16, stepAt: task.Never,
+		ID: len(k.nodes), Key: uint64(len(k.nodes)), Kernel: k, ListMax: 16, nextStepAt: task.Never,
 		CostBase: 2 * time.Microsecond, CostInput: 3 * time.Microsecond,
 	}
 	k.nodes = append(k.nodes, n)
@@ -80,9 +80,9 @@ func (k *Kernel) Add() *Node {
 
 // Start gives the node a new process and returns its loop. Requires: no process runs.
 func (n *Node) Start() *task.Loop {
-	n.life++
-	n.waiting, n.wakes = n.waiting[:0], n.wakes[:0]
-	n.busyUntil, n.stepAt, n.paused = n.Kernel.now, task.Never, false
+	n.incarnation++
+	n.pending, n.wakeups = n.pending[:0], n.wakeups[:0]
+	n.busyUntil, n.nextStepAt, n.paused = n.Kernel.now, task.Never, false
 	var picks uint64
 	var pickedAt task.Instant
 	n.loop = task.NewLoop(n.Kernel.now, func(count int) int {
@@ -90,14 +90,14 @@ func (n *Node) Start() *task.Loop {
 			pickedAt, picks = n.Kernel.now, 0
 		}
 		picks++
-		return int(n.Kernel.Random.Below(uint64(count), streamPick, n.Key, uint64(pickedAt), picks))
+		return int(n.Kernel.Random.Below(uint64(count), streamTaskChoice, n.Key, uint64(pickedAt), picks))
 	})
 	n.Poke()
 	return n.loop
 }
 
 // Life returns the number of the node's present process; what belongs to an older one is dead.
-func (n *Node) Life() int { return n.life }
+func (n *Node) Life() int { return n.incarnation }
 
 // Loop returns the loop of the present process, or nil.
 func (n *Node) Loop() *task.Loop { return n.loop }
@@ -110,9 +110,9 @@ func (n *Node) Alive() bool { return n.loop != nil }
 func (n *Node) Kill() {
 	loop := n.loop
 	n.loop = nil
-	n.life++
-	n.waiting = n.waiting[:0]
-	n.stepAt = task.Never
+	n.incarnation++
+	n.pending = n.pending[:0]
+	n.nextStepAt = task.Never
 	if loop != nil {
 		loop.Kill()
 	}
@@ -130,62 +130,62 @@ func (n *Node) Resume() {
 // Deliver has the input reach the present process at when. payload is its hash for the digest.
 func (n *Node) Deliver(when task.Instant, kind Kind, completion bool, payload uint64, in task.Input) {
 	k := n.Kernel
-	k.count++
+	k.scheduled++
 	k.queue.push(event{
-		when: max(when, k.now), tie: k.Random.Uint64(streamTie, n.Key, uint64(max(when, k.now)), payload), count: k.count,
-		node: n, life: n.life, input: delivery{kind, completion, payload, in},
+		when: max(when, k.now), tieBreak: k.Random.Uint64(streamTieBreak, n.Key, uint64(max(when, k.now)), payload), seq: k.scheduled,
+		node: n, incarnation: n.incarnation, input: delivery{kind, completion, payload, in},
 	})
 }
 
 // Poke has the node step soon without an input.
 func (n *Node) Poke() { n.scheduleAt(n.Kernel.now) }
 
-// wake handles an event of the queue that is the node's own: an input that arrived, or a step that is due.
-func (n *Node) wake(e event) {
-	if e.life != n.life || n.loop == nil {
+// handleEvent handles an event of the queue that is the node's own: an input that arrived, or a step that is due.
+func (n *Node) handleEvent(e event) {
+	if e.incarnation != n.incarnation || n.loop == nil {
 		return
 	}
 	k := n.Kernel
 	if e.input.input != nil {
-		n.waiting = append(n.waiting, e.input)
-		if n.busyUntil <= k.now && !n.paused && !k.queue.due(k.now) {
-			n.stepAt = task.Never
+		n.pending = append(n.pending, e.input)
+		if n.busyUntil <= k.now && !n.paused && !k.queue.hasDue(k.now) {
+			n.nextStepAt = task.Never
 			n.step() // nothing else can come in between
 			return
 		}
 		n.scheduleAt(k.now)
 		return
 	}
-	n.wakes = n.wakes[:len(n.wakes)-1]
-	if e.when == n.stepAt {
-		n.stepAt = task.Never
+	n.wakeups = n.wakeups[:len(n.wakeups)-1]
+	if e.when == n.nextStepAt {
+		n.nextStepAt = task.Never
 		n.step()
 		return
 	}
-	n.queueWake()
+	n.queueWakeup()
 }
 
 // scheduleAt makes sure that the node steps no later than when, or as soon as it is not busy.
 func (n *Node) scheduleAt(when task.Instant) {
 	when = max(when, n.busyUntil, n.Kernel.now)
-	if n.loop == nil || n.paused || when >= n.stepAt {
+	if n.loop == nil || n.paused || when >= n.nextStepAt {
 		return
 	}
-	n.stepAt = when
-	n.queueWake()
+	n.nextStepAt = when
+	n.queueWakeup()
 }
 
-// queueWake sees to it that an event wakes the node no later than its next step is due. One that comes too early leads to the
+// queueWakeup sees to it that an event wakes the node no later than its next step is due. One that comes too early leads to the
 // next, so a deadline that moves away with every step costs nothing.
-func (n *Node) queueWake() {
-	when := n.stepAt
-	if last := len(n.wakes) - 1; when == task.Never || last >= 0 && n.wakes[last] <= when {
+func (n *Node) queueWakeup() {
+	when := n.nextStepAt
+	if last := len(n.wakeups) - 1; when == task.Never || last >= 0 && n.wakeups[last] <= when {
 		return
 	}
-	n.wakes = append(n.wakes, when)
+	n.wakeups = append(n.wakeups, when)
 	k := n.Kernel
-	k.count++
-	k.queue.push(event{when: when, tie: k.Random.Uint64(streamTie, n.Key, uint64(when)), count: k.count, node: n, life: n.life})
+	k.scheduled++
+	k.queue.push(event{when: when, tieBreak: k.Random.Uint64(streamTieBreak, n.Key, uint64(when)), seq: k.scheduled, node: n, incarnation: n.incarnation})
 }
 
 // step gives the process the list of what is waiting, cut at a keyed length.
@@ -194,32 +194,32 @@ func (n *Node) step() {
 		return
 	}
 	k := n.Kernel
-	take := len(n.waiting)
+	take := len(n.pending)
 	if take > 1 {
-		limit := 1 + int(k.Random.Below(uint64(n.ListMax), streamCut, n.Key, uint64(k.now)))
+		limit := 1 + int(k.Random.Below(uint64(n.ListMax), streamInputCount, n.Key, uint64(k.now)))
 		take = min(take, limit)
 	}
-	completions, arrivals := n.complete[:0], n.arrive[:0]
-	for _, d := range n.waiting[:take] {
-		k.note(n.ID, d.kind, d.payload, d.input)
+	completions, arrivals := n.completions[:0], n.arrivals[:0]
+	for _, d := range n.pending[:take] {
+		k.recordDelivery(n.ID, d.kind, d.payload, d.input)
 		if d.completion {
 			completions = append(completions, d.input)
 		} else {
 			arrivals = append(arrivals, d.input)
 		}
 	}
-	left := copy(n.waiting, n.waiting[take:])
-	clear(n.waiting[left:])
-	n.waiting = n.waiting[:left]
-	n.complete, n.arrive = completions, arrivals
+	left := copy(n.pending, n.pending[take:])
+	clear(n.pending[left:])
+	n.pending = n.pending[:left]
+	n.completions, n.arrivals = completions, arrivals
 	if take > 1 && k.OnList != nil {
 		k.OnList(n)
 	}
 	if take == 0 {
-		k.note(n.ID, KindTimer, 0, nil)
+		k.recordDelivery(n.ID, KindTimer, 0, nil)
 	}
 	n.busyUntil = k.now.Add(n.CostBase + time.Duration(take)*n.CostInput)
-	n.run(completions, arrivals)
+	n.stepLoop(completions, arrivals)
 	if n.loop == nil {
 		return
 	}
@@ -232,14 +232,14 @@ func (n *Node) step() {
 	if n.loop == nil {
 		return
 	}
-	if len(n.waiting) > 0 {
+	if len(n.pending) > 0 {
 		n.scheduleAt(k.now)
 	} else if deadline := n.loop.NextDeadline(); deadline != task.Never {
 		n.scheduleAt(deadline)
 	}
 }
 
-func (n *Node) run(completions, arrivals []task.Input) {
+func (n *Node) stepLoop(completions, arrivals []task.Input) {
 	if n.Crashed != nil {
 		defer func() {
 			if cause := recover(); cause != nil {
@@ -252,8 +252,8 @@ func (n *Node) run(completions, arrivals []task.Input) {
 	n.loop.Step(n.Kernel.now, completions, arrivals)
 }
 
-// note counts a delivery and adds it to the digest.
-func (k *Kernel) note(node int, kind Kind, payload uint64, in task.Input) {
+// recordDelivery counts a delivery and adds it to the digest.
+func (k *Kernel) recordDelivery(node int, kind Kind, payload uint64, in task.Input) {
 	k.Delivered++
 	k.nodes[node].Delivered++
 	if k.Perturb != nil {

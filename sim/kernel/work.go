@@ -22,24 +22,24 @@ func (Work) Enter() int { return 0 }
 // Leave does nothing.
 func (Work) Leave(int) {}
 
-// workMax is the longest that a piece of work takes.
-const workMax = 5 * time.Millisecond
+// maxWorkDuration is the longest that a piece of work takes.
+const maxWorkDuration = 5 * time.Millisecond
 
 // Do has f called after a while.
 func (w Work) Do(f func(place int)) *task.Pending[task.Done] {
 	n := w.node
-	took := time.Duration(n.Kernel.Random.Below(uint64(workMax), streamWork, n.Key, uint64(n.Kernel.now)))
+	took := time.Duration(n.Kernel.Random.Below(uint64(maxWorkDuration), streamWork, n.Key, uint64(n.Kernel.now)))
 	done := task.NewPending[task.Done](n.loop)
-	n.Deliver(n.Kernel.now.Add(took), KindWork, true, 0, worked{f, done})
+	n.Deliver(n.Kernel.now.Add(took), KindWork, true, 0, workCompletion{f, done})
 	return done
 }
 
-type worked struct {
+type workCompletion struct {
 	f    func(place int)
 	done *task.Pending[task.Done]
 }
 
-func (w worked) Happen() {
+func (w workCompletion) Happen() {
 	w.f(0)
 	w.done.Complete(task.Done{}, nil)
 }

@@ -71,7 +71,7 @@ func ReadBatches(p []byte, visit func(offset int64, value []byte)) error {
 // readBatch hands the records of a checked batch to visit.
 func readBatch(p []byte, visit func(offset int64, value []byte)) error {
 	base := int64(binary.BigEndian.Uint64(p))
-	records, err := openBatch(p)
+	records, err := decompressBatch(p)
 	if err == nil {
 		err = readRecords(records, base, visit)
 	}
@@ -84,8 +84,8 @@ func readBatch(p []byte, visit func(offset int64, value []byte)) error {
 // decoders open compressed batches. What they keep from one to the next has no influence on what comes out, so seeds may share them.
 var decoders = sync.Pool{New: func() any { return new(compress.Decoder) }}
 
-// openBatch returns the records of a checked batch, opened if they are compressed.
-func openBatch(p []byte) ([]byte, error) {
+// decompressBatch returns the records of a checked batch, opened if they are compressed.
+func decompressBatch(p []byte) ([]byte, error) {
 	codec := int(p[22] & 7)
 	if codec == 0 {
 		return p[batchHeaderBytes:], nil
@@ -93,15 +93,15 @@ func openBatch(p []byte) ([]byte, error) {
 	d := decoders.Get().(*compress.Decoder)
 	defer decoders.Put(d)
 	defer d.Close()
-	stream, err := d.Open(codec, p[batchHeaderBytes:], openedMax)
+	stream, err := d.Open(codec, p[batchHeaderBytes:], maxDecompressedBytes)
 	if err != nil {
 		return nil, err
 	}
 	return io.ReadAll(stream)
 }
 
-// openedMax is more than the records of any batch of a run.
-const openedMax = 64 << 20
+// maxDecompressedBytes is more than the records of any batch of a run.
+const maxDecompressedBytes = 64 << 20
 
 func readRecords(p []byte, base int64, visit func(offset int64, value []byte)) error {
 	for len(p) > 0 {

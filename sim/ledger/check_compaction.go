@@ -17,24 +17,24 @@ type KeyedRecord struct {
 
 // Keyed knows what one writer has written to a compacted partition, and what must be left of it.
 type Keyed struct {
-	written map[int64]KeyedRecord
-	at      map[int64]int64 // when, by the wall clock
-	last    map[string]int64
+	written    map[int64]KeyedRecord
+	writtenAt  map[int64]int64 // when, by the wall clock
+	lastOffset map[string]int64
 }
 
 // NewKeyed returns the memory of an empty partition.
 func NewKeyed() *Keyed {
-	return &Keyed{written: make(map[int64]KeyedRecord), at: make(map[int64]int64), last: make(map[string]int64)}
+	return &Keyed{written: make(map[int64]KeyedRecord), writtenAt: make(map[int64]int64), lastOffset: make(map[string]int64)}
 }
 
 // Wrote notes an acknowledged record. Records come in the order of their offsets.
 func (k *Keyed) Wrote(r KeyedRecord, wall int64) {
-	k.written[r.Offset], k.at[r.Offset], k.last[r.Key] = r, wall, r.Offset
+	k.written[r.Offset], k.writtenAt[r.Offset], k.lastOffset[r.Key] = r, wall, r.Offset
 }
 
 // End returns the offset behind the last acknowledged record.
 func (k *Keyed) End() (end int64) {
-	for _, at := range k.last {
+	for _, at := range k.lastOffset {
 		end = max(end, at+1)
 	}
 	return end
@@ -58,8 +58,8 @@ func (k *Keyed) Judge(read []KeyedRecord, after int64, violate func(invariant, d
 		}
 		state[r.Key], next = r.Offset, r.Offset+1
 	}
-	for _, key := range slices.Sorted(maps.Keys(k.last)) {
-		last := k.written[k.last[key]]
+	for _, key := range slices.Sorted(maps.Keys(k.lastOffset)) {
+		last := k.written[k.lastOffset[key]]
 		at, found := state[key]
 		switch {
 		case found && at == last.Offset:
@@ -69,7 +69,7 @@ func (k *Keyed) Judge(read []KeyedRecord, after int64, violate func(invariant, d
 		case found:
 			violate("DeletedKeyBack", fmt.Sprintf("%s was deleted at offset %d, and stands at %d", key, last.Offset, at))
 			return false
-		case k.at[last.Offset] > after:
+		case k.writtenAt[last.Offset] > after:
 			violate("DeletionGoneEarly", fmt.Sprintf("%s was deleted at offset %d, and nobody can learn that any more", key, last.Offset))
 			return false
 		}
@@ -114,7 +114,7 @@ func ReadKeyed(p []byte, from int64, visit func(KeyedRecord)) (int64, error) {
 		if base > from {
 			return from, fmt.Errorf("a batch begins at offset %d where %d belongs", base, from)
 		}
-		records, err := openBatch(p[:length])
+		records, err := decompressBatch(p[:length])
 		if err != nil {
 			return from, err
 		}

@@ -16,7 +16,7 @@ func (l *Ledger) JudgeDiskOf(who string, held Holding, inSync func(Partition) bo
 			continue
 		}
 		p := l.partitions[name]
-		log := held.find(name.String(), p.topic, p.named)
+		log := held.find(name.String(), p.topicID, p.hasTopicID)
 		from := p.start
 		if log != nil {
 			l.SeeStart(name, log.Start)
@@ -27,12 +27,12 @@ func (l *Ledger) JudgeDiskOf(who string, held Holding, inSync func(Partition) bo
 			continue
 		}
 		if log == nil || log.End < end {
-			l.Violate("AckedOnDisk", fmt.Sprintf("%s has %s of %s, though offset %d was %s", who, log.inWords(), name, end-1, told(p.ackedEnd == end)))
+			l.Violate("AckedOnDisk", fmt.Sprintf("%s has %s of %s, though offset %d was %s", who, log.describeRange(), name, end-1, obligationText(p.ackedEnd == end)))
 			continue
 		}
-		if missing := p.missing(log.Runs, from); missing >= 0 {
+		if missing := p.firstMissing(log.Runs, from); missing >= 0 {
 			l.Violate("AckedOnDisk", fmt.Sprintf("%s has %s of %s, and lacks the record at offset %d, which was %s",
-				who, log.inWords(), name, missing, told(p.slots[missing].acked)))
+				who, log.describeRange(), name, missing, obligationText(p.slots[missing].acked)))
 		}
 	}
 }
@@ -41,16 +41,16 @@ func (l *Ledger) JudgeDiskOf(who string, held Holding, inSync func(Partition) bo
 func (l *Ledger) Holds(held Holding) bool {
 	for _, name := range l.Partitions() {
 		p := l.partitions[name]
-		log, end := held.find(name.String(), p.topic, p.named), max(p.ackedEnd, p.readEnd)
-		if end > p.start && (log == nil || log.End < end || p.missing(log.Runs, max(p.start, log.Start)) >= 0) {
+		log, end := held.find(name.String(), p.topicID, p.hasTopicID), max(p.ackedEnd, p.readEnd)
+		if end > p.start && (log == nil || log.End < end || p.firstMissing(log.Runs, max(p.start, log.Start)) >= 0) {
 			return false
 		}
 	}
 	return true
 }
 
-// missing returns the first offset from from on whose record is in none of the runs, or -1.
-func (p *partition) missing(runs []Run, from int64) int64 {
+// firstMissing returns the first offset from from on whose record is in none of the runs, or -1.
+func (p *partitionState) firstMissing(runs []Run, from int64) int64 {
 	end := int64(len(p.slots))
 	found := make([]bool, max(end-from, 0))
 	for _, run := range runs {
@@ -70,16 +70,16 @@ func (p *partition) missing(runs []Run, from int64) int64 {
 	return -1
 }
 
-// told says why a record is owed.
-func told(acked bool) string {
+// obligationText says why a record is owed.
+func obligationText(acked bool) string {
 	if acked {
 		return "acknowledged"
 	}
 	return "read by a consumer"
 }
 
-// inWords says what a disk has of a log that should have more.
-func (l *Log) inWords() string {
+// describeRange says what a disk has of a log that should have more.
+func (l *Log) describeRange() string {
 	switch {
 	case l == nil || l.Start >= l.End:
 		return "nothing"

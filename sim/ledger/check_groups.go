@@ -10,16 +10,16 @@ import (
 // A group whose offsets may expire can be forgotten, and begins at generation 1 again. So generations count here only once an offset
 // was committed that stays: from then on the group does.
 type Group struct {
-	ledger *Ledger
-	name   string
-	stays  bool
-	synced int32                          // the newest generation in which a member was told its part
-	owners map[Part]string                // who was told to own what
-	parts  map[int32]map[Partition]string // … and what the leader of each generation gave to whom
-	read   map[Partition]int64            // all records before the offset were read by some member, or deleted
-	holds  map[Partition][]hold
-	taken  map[Partition][]commit
-	one    string // the invariant that each partition has one owner
+	ledger           *Ledger
+	name             string
+	persistent       bool
+	syncedGeneration int32                          // the newest generation in which a member was told its part
+	owners           map[Part]string                // who was told to own what
+	assignments      map[int32]map[Partition]string // … and what the leader of each generation gave to whom
+	readEnd          map[Partition]int64            // all records before the offset were read by some member, or deleted
+	ownerships       map[Partition][]ownership
+	commits          map[Partition][]offsetCommit
+	ownerInvariant   string // the invariant that each partition has one owner
 }
 
 // Part is a partition in one generation, or epoch, of a group.
@@ -32,39 +32,39 @@ type Part struct {
 func (l *Ledger) Group(name string) *Group {
 	g := l.groups[name]
 	if g == nil {
-		g = &Group{ledger: l, name: name, owners: make(map[Part]string), parts: make(map[int32]map[Partition]string), read: make(map[Partition]int64), holds: make(map[Partition][]hold), taken: make(map[Partition][]commit), one: "OneOwner"}
+		g = &Group{ledger: l, name: name, owners: make(map[Part]string), assignments: make(map[int32]map[Partition]string), readEnd: make(map[Partition]int64), ownerships: make(map[Partition][]ownership), commits: make(map[Partition][]offsetCommit), ownerInvariant: "OneOwner"}
 		l.groups[name] = g
 	}
 	return g
 }
 
 // Judges gives the invariant another name that each partition has one owner: to some groups, partitions are something else.
-func (g *Group) Judges(name string) { g.one = name }
+func (g *Group) Judges(name string) { g.ownerInvariant = name }
 
 // Told is what members knew at the moment when one of them asked for something.
 type Told struct {
-	stays  bool
-	synced int32
+	persistent       bool
+	syncedGeneration int32
 }
 
 // Now returns what members know now. A request that is sent now is answered by a coordinator that knows it too.
-func (g *Group) Now() Told { return Told{g.stays, g.synced} }
+func (g *Group) Now() Told { return Told{g.persistent, g.syncedGeneration} }
 
 // Joined judges the generation that a member was told to be in, having asked at that moment.
 func (g *Group) Joined(asked Told, member string, generation int32) {
-	if asked.stays && generation < asked.synced {
+	if asked.persistent && generation < asked.syncedGeneration {
 		g.ledger.Violate("GenerationMonotone", fmt.Sprintf("group %s: member %s joins generation %d, after others had been assigned their parts of generation %d",
-			g.name, member, generation, asked.synced))
+			g.name, member, generation, asked.syncedGeneration))
 	}
 }
 
 // Owns judges the part of a generation that a member was told, having asked at that moment.
 func (g *Group) Owns(asked Told, member string, generation int32, parts []Partition) {
-	if !asked.stays {
+	if !asked.persistent {
 		return
 	}
-	g.synced = max(g.synced, generation)
-	g.keeps(member, generation, parts)
+	g.syncedGeneration = max(g.syncedGeneration, generation)
+	g.checkAssignmentDelivered(member, generation, parts)
 	for _, p := range parts {
 		key := Part{generation, p}
 		if other, owned := g.owners[key]; owned && other != member {
@@ -76,15 +76,15 @@ func (g *Group) Owns(asked Told, member string, generation int32, parts []Partit
 
 // Assigned notes what the leader of a generation gave to whom, once the coordinator has taken that.
 func (g *Group) Assigned(generation int32, parts map[Partition]string) {
-	if g.parts[generation] == nil {
-		g.parts[generation] = parts
+	if g.assignments[generation] == nil {
+		g.assignments[generation] = parts
 	}
 }
 
-// keeps judges that a member was told all that the leader of the generation gave it.
-func (g *Group) keeps(member string, generation int32, own []Partition) {
-	for index := range int32(len(g.parts[generation])) {
-		for p, to := range g.parts[generation] {
+// checkAssignmentDelivered judges that a member was told all that the leader of the generation gave it.
+func (g *Group) checkAssignmentDelivered(member string, generation int32, own []Partition) {
+	for index := range int32(len(g.assignments[generation])) {
+		for p, to := range g.assignments[generation] {
 			if p.Index == index && to == member && !slices.Contains(own, p) {
 				g.ledger.Violate("AssignmentLost", fmt.Sprintf("group %s, generation %d: its leader gave %s to %s, who was told %v", g.name, generation, p, member, own))
 				return
@@ -97,64 +97,64 @@ func (g *Group) keeps(member string, generation int32, own []Partition) {
 // no retention of its own, fenced that members of older generations may not commit. (In the new protocol they may, as long as the
 // partition is theirs.)
 func (g *Group) Committed(asked Told, member string, generation int32, stays, fenced bool) {
-	if fenced && asked.stays && generation < asked.synced {
+	if fenced && asked.persistent && generation < asked.syncedGeneration {
 		g.ledger.Violate("FencedCommit", fmt.Sprintf("group %s: member %s committed in generation %d, after others had been assigned their parts of generation %d",
-			g.name, member, generation, asked.synced))
+			g.name, member, generation, asked.syncedGeneration))
 	}
-	g.stays = g.stays || stays
+	g.persistent = g.persistent || stays
 }
 
 // Begins judges where a member begins to read, on the coordinator's word: the group has read everything before.
 func (g *Group) Begins(member string, p Partition, offset int64) {
-	if read := g.read[p]; offset > read {
+	if read := g.readEnd[p]; offset > read {
 		g.ledger.Violate("GroupSkipped", fmt.Sprintf("group %s: member %s begins %s at offset %d, and nobody read offset %d", g.name, member, p, offset, read))
 	}
 }
 
 // Read notes that a member read everything from one offset up to the other, or found it deleted.
 func (g *Group) Read(p Partition, from, to int64) {
-	if from <= g.read[p] {
-		g.read[p] = max(g.read[p], to)
+	if from <= g.readEnd[p] {
+		g.readEnd[p] = max(g.readEnd[p], to)
 	}
 }
 
-// hold is the time in which a member of the new protocol certainly had a partition: since the coordinator had heard of it, until the member
+// ownership is the time in which a member of the new protocol certainly had a partition: since the coordinator had heard of it, until the member
 // last said so. What it is to lose is its own until it has said that it gave it up.
-type hold struct {
+type ownership struct {
 	member      string
 	from, until int64
-	over        bool // the member gave it up
+	released    bool // the member gave it up
 }
 
-// commit is an offset that was taken from a member between two moments.
-type commit struct {
-	member      string
-	asked, told int64
+// offsetCommit is an offset that was taken from a member between two moments.
+type offsetCommit struct {
+	member          string
+	sentAt, ackedAt int64
 }
 
 // Took notes that an offset of the partition was taken from a member of the new protocol, who had sent it at that moment. If another member
 // had the partition all that time, it is a former owner's, and would have that member's work be done again.
 func (g *Group) Took(member string, asked, told int64, p Partition) {
-	g.taken[p] = append(g.taken[p], commit{member, asked, told})
+	g.commits[p] = append(g.commits[p], offsetCommit{member, asked, told})
 }
 
-// judgeTaken judges the commits that were taken while the partition was certainly the holder's.
-func (g *Group) judgeTaken(p Partition, own *hold) {
-	g.taken[p] = slices.DeleteFunc(g.taken[p], func(c commit) bool {
-		if c.member != own.member && own.from <= c.asked && c.told <= own.until {
+// checkCommits judges the commits that were taken while the partition was certainly the holder's.
+func (g *Group) checkCommits(p Partition, own *ownership) {
+	g.commits[p] = slices.DeleteFunc(g.commits[p], func(c offsetCommit) bool {
+		if c.member != own.member && own.from <= c.sentAt && c.ackedAt <= own.until {
 			g.ledger.Violate("FencedCommit", fmt.Sprintf("group %s: an offset of %s was taken from member %s, while member %s had that partition", g.name, p, c.member, own.member))
 		}
-		return c.told <= own.until
+		return c.ackedAt <= own.until
 	})
 }
 
 // Keeps judges what a member says it has in a heartbeat, which was sent at that moment and is answered now. Of two members that had the same partition,
 // one gave it up before the other got it. Where the answer proves nothing, it only ends what the member no longer has.
 func (g *Group) Keeps(member string, asked, now int64, parts []Partition, proves bool) {
-	for p, holds := range g.holds {
+	for p, holds := range g.ownerships {
 		for i := range holds {
 			if h := &holds[i]; h.member == member && !slices.Contains(parts, p) {
-				h.over = true
+				h.released = true
 			}
 		}
 	}
@@ -162,17 +162,17 @@ func (g *Group) Keeps(member string, asked, now int64, parts []Partition, proves
 		return
 	}
 	for _, p := range parts {
-		at := slices.IndexFunc(g.holds[p], func(h hold) bool { return h.member == member && !h.over })
+		at := slices.IndexFunc(g.ownerships[p], func(h ownership) bool { return h.member == member && !h.released })
 		if at < 0 {
-			g.holds[p] = append(g.holds[p], hold{member: member, from: now, until: now})
+			g.ownerships[p] = append(g.ownerships[p], ownership{member: member, from: now, until: now})
 			continue
 		}
-		own := &g.holds[p][at]
+		own := &g.ownerships[p][at]
 		own.until = max(own.until, asked)
-		g.judgeTaken(p, own)
-		for _, other := range g.holds[p] {
+		g.checkCommits(p, own)
+		for _, other := range g.ownerships[p] {
 			if other.member != member && other.from < own.until && own.from < other.until {
-				g.ledger.Violate(g.one, fmt.Sprintf("group %s: %s belongs to member %s and to member %s at the same time", g.name, p, member, other.member))
+				g.ledger.Violate(g.ownerInvariant, fmt.Sprintf("group %s: %s belongs to member %s and to member %s at the same time", g.name, p, member, other.member))
 			}
 		}
 	}

@@ -16,7 +16,7 @@ func TestAMemberIsToldAllThatItWasGiven(t *testing.T) {
 	} {
 		got := ""
 		g := New(func(invariant, _ string) { got = invariant }, func() int64 { return 0 }).Group("g")
-		g.stays = true
+		g.persistent = true
 		g.Assigned(1, map[Partition]string{first: "one", second: "one"})
 		g.Owns(g.Now(), c.member, 1, c.told)
 		if got != c.want {

@@ -16,23 +16,23 @@ func TestALogStartNeedsAReason(t *testing.T) {
 		happens func(l *Ledger)
 		want    []string
 	}{
-		{"it stays", func(l *Ledger) { l.SeeStart(part, 0) }, nil},
-		{"nothing allows it to move", func(l *Ledger) { l.SeeStart(part, 1) }, []string{"StartWithoutReason"}},
+		{"it stays", func(l *Ledger) { l.SeeStart(testPartition, 0) }, nil},
+		{"nothing allows it to move", func(l *Ledger) { l.SeeStart(testPartition, 1) }, []string{"StartWithoutReason"}},
 		{"records are old enough", func(l *Ledger) {
-			l.Retains(part, Retention{Age: time.Second, Bytes: -1})
-			l.SeeStart(part, 9)
+			l.Retains(testPartition, Retention{Age: time.Second, Bytes: -1})
+			l.SeeStart(testPartition, 9)
 		}, nil},
 		{"one record is not", func(l *Ledger) {
-			l.Retains(part, Retention{Age: time.Second, Bytes: -1})
-			l.SeeStart(part, 10)
+			l.Retains(testPartition, Retention{Age: time.Second, Bytes: -1})
+			l.SeeStart(testPartition, 10)
 		}, []string{"StartWithoutReason"}},
 		{"enough bytes may stay behind", func(l *Ledger) {
-			l.Retains(part, Retention{Age: -1, Bytes: 700})
-			l.SeeStart(part, 10)
+			l.Retains(testPartition, Retention{Age: -1, Bytes: 700})
+			l.SeeStart(testPartition, 10)
 		}, nil},
 		{"too few bytes stay behind", func(l *Ledger) {
-			l.Retains(part, Retention{Age: -1, Bytes: 800})
-			l.SeeStart(part, 10)
+			l.Retains(testPartition, Retention{Age: -1, Bytes: 800})
+			l.SeeStart(testPartition, 10)
 		}, []string{"StartWithoutReason"}},
 		{"some go by size and the rest by age", func(l *Ledger) {
 			l.Retains(young, Retention{Age: time.Second, Bytes: 940})
@@ -43,16 +43,16 @@ func TestALogStartNeedsAReason(t *testing.T) {
 			l.SeeStart(young, 3)
 		}, []string{"StartWithoutReason"}},
 		{"it was asked for", func(l *Ledger) {
-			l.AskDelete(part, 4)
-			l.SeeStart(part, 4)
+			l.AskDelete(testPartition, 4)
+			l.SeeStart(testPartition, 4)
 		}, nil},
 		{"more goes than was asked for", func(l *Ledger) {
-			l.AskDelete(part, 4)
-			l.SeeStart(part, 5)
+			l.AskDelete(testPartition, 4)
+			l.SeeStart(testPartition, 5)
 		}, []string{"StartWithoutReason"}},
 		{"what was deleted comes back", func(l *Ledger) {
-			l.AskDelete(part, 4)
-			l.Deleted(part, 4)
+			l.AskDelete(testPartition, 4)
+			l.Deleted(testPartition, 4)
 			l.ReadAgain()
 			l.Finish(func(p Partition) (from, to int64) {
 				if p == young {
@@ -63,8 +63,8 @@ func TestALogStartNeedsAReason(t *testing.T) {
 		}, []string{"DeletedRecordsBack"}},
 		{"what is deleted while it is read may have been read", func(l *Ledger) {
 			l.ReadAgain()
-			l.AskDelete(part, 4)
-			l.Deleted(part, 4)
+			l.AskDelete(testPartition, 4)
+			l.Deleted(testPartition, 4)
 			l.Finish(func(p Partition) (from, to int64) {
 				if p == young {
 					return 0, 4
@@ -73,21 +73,21 @@ func TestALogStartNeedsAReason(t *testing.T) {
 			})
 		}, nil},
 		{"a deleted topic may do as it likes", func(l *Ledger) {
-			l.Gone(part)
-			l.SeeStart(part, 10)
+			l.Gone(testPartition)
+			l.SeeStart(testPartition, 10)
 		}, nil},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var got []string
 			l := New(func(invariant, _ string) { got = append(got, invariant) }, func() int64 { return now })
-			p := l.AddProducer(Class{Partition: part, Idempotent: true, Lasting: true})
+			p := l.AddProducer(Class{Partition: testPartition, Idempotent: true, Lasting: true})
 			for i := range int64(10) { // 10 batches of 30 bytes, sent twice, and 700 bytes that nobody knows the place of
 				v := []Value{l.Issue(p, i*100)}
 				l.Ack(v, i)
-				l.Sent(part, v, 30)
-				l.Sent(part, v, 30)
+				l.Sent(testPartition, v, 30)
+				l.Sent(testPartition, v, 30)
 			}
-			l.Sent(part, []Value{l.Issue(p, 0)}, 700)
+			l.Sent(testPartition, []Value{l.Issue(p, 0)}, 700)
 			q := l.AddProducer(Class{Partition: young, Lasting: true})
 			for i, stamp := range []int64{0, now, 0, now} {
 				v := []Value{l.Issue(q, stamp)}

@@ -12,25 +12,25 @@ type Known struct {
 
 // Known returns what is known of the partition now.
 func (l *Ledger) Known(name Partition) Known {
-	p := l.of(name)
-	return Known{p.start, p.deleted, l.End(name), p.retention == Forever && p.asked == 0}
+	p := l.stateOf(name)
+	return Known{p.start, p.confirmedStart, l.End(name), p.retention == Forever && p.requestedStart == 0}
 }
 
 // HasID says whether a broker gave a producer this id.
-func (l *Ledger) HasID(id int64) bool { return l.ids[id] }
+func (l *Ledger) HasID(id int64) bool { return l.producerIDs[id] }
 
-// greatest asks for the record with the greatest timestamp.
-const greatest = -3
+// maxTimestampQuery asks for the record with the greatest timestamp.
+const maxTimestampQuery = -3
 
 // JudgeTime judges the answer to which is the first offset whose record is not older than the time, or which has the greatest
 // timestamp; -1 says none. What was known before the question must be considered, as far as it was still there: start is a log start that
 // was told later, or beyond all where that is not known.
 func (l *Ledger) JudgeTime(name Partition, time, offset, told int64, before Known, start int64) {
-	p := l.of(name)
+	p := l.stateOf(name)
 	wrong := func(why string, at int64) {
 		l.Violate("OffsetOfTimestamp", fmt.Sprintf("%s: asked for %d, offset %d was told with %d; %s %d", name, time, offset, told, why, at))
 	}
-	is, known := l.stampAt(p, offset)
+	is, known := l.timestampAt(p, offset)
 	switch {
 	case known && (is != told || time >= 0 && is < time):
 		wrong("its record has", is)
@@ -44,9 +44,9 @@ func (l *Ledger) JudgeTime(name Partition, time, offset, told int64, before Know
 		end = min(end, offset)
 	}
 	for at := max(start, 0); at < end; at++ {
-		is, ok := l.stampAt(p, at)
+		is, ok := l.timestampAt(p, at)
 		missed := is >= time
-		if time == greatest {
+		if time == maxTimestampQuery {
 			missed = is > told
 		}
 		if ok && missed && (p.slots[at].acked || p.slots[at].read) {
@@ -58,9 +58,9 @@ func (l *Ledger) JudgeTime(name Partition, time, offset, told int64, before Know
 
 // BatchAt returns where the batch begins that has the record at the offset, as far as it is known.
 func (l *Ledger) BatchAt(name Partition, offset int64) int64 {
-	p := l.of(name)
+	p := l.stateOf(name)
 	for at := min(offset, int64(len(p.slots))-1); at >= 0 && p.slots[at].known; at-- {
-		if v := p.slots[at].value; l.producers[v.Producer].sizes[v.Number] > 0 {
+		if v := p.slots[at].value; l.producers[v.Producer].batchSizes[v.Number] > 0 {
 			return at
 		}
 	}
@@ -69,23 +69,23 @@ func (l *Ledger) BatchAt(name Partition, offset int64) int64 {
 
 // StampOf returns the timestamp of the record at the offset, if it is known.
 func (l *Ledger) StampOf(name Partition, offset int64) (stamp int64, ok bool) {
-	return l.stampAt(l.of(name), offset)
+	return l.timestampAt(l.stateOf(name), offset)
 }
 
 // AskDeleteAll notes that the deletion of all that is committed was asked for, wherever that ends. What it returns is told the end once
 // that is known, or -1 if nothing was deleted; until then everything may be.
 func (l *Ledger) AskDeleteAll(name Partition) (ended func(before int64)) {
-	l.of(name).allAsked++
+	l.stateOf(name).pendingDeleteAll++
 	return func(before int64) {
-		l.of(name).allAsked--
+		l.stateOf(name).pendingDeleteAll--
 		l.AskDelete(name, before)
 	}
 }
 
-// mayBeDeleted returns up to where deletions were asked for.
-func (p *partition) mayBeDeleted() int64 {
-	if p.allAsked > 0 {
-		return offsetMax
+// deletableEnd returns up to where deletions were asked for.
+func (p *partitionState) deletableEnd() int64 {
+	if p.pendingDeleteAll > 0 {
+		return maxOffset
 	}
-	return p.asked
+	return p.requestedStart
 }

@@ -13,27 +13,27 @@ func TestAnswersAboutTimesAreJudgedByWhatWasKnown(t *testing.T) {
 		end                       int64 // of what was known before
 		wrong                     bool
 	}{
-		{"the greatest", greatest, 3, 40, 1, 4, false},
-		{"not the greatest", greatest, 1, 30, 1, 4, true},
-		{"the greatest that was known", greatest, 1, 30, 1, 3, false},
-		{"greater ones may be gone", greatest, 2, 20, 2, 3, false},
+		{"the greatest", maxTimestampQuery, 3, 40, 1, 4, false},
+		{"not the greatest", maxTimestampQuery, 1, 30, 1, 4, true},
+		{"the greatest that was known", maxTimestampQuery, 1, 30, 1, 3, false},
+		{"greater ones may be gone", maxTimestampQuery, 2, 20, 2, 3, false},
 		{"the first that is not older", 15, 1, 30, 1, 4, false},
 		{"not the first", 15, 2, 20, 1, 4, true},
 		{"nobody knows where the log starts", 15, 2, 20, 1 << 62, 4, false},
 		{"deleted", 5, 0, 10, 1, 4, true},
-		{"its time is told wrongly", greatest, 3, 41, 1, 4, true},
+		{"its time is told wrongly", maxTimestampQuery, 3, 41, 1, 4, true},
 	} {
 		var got []string
 		l := New(func(invariant, _ string) { got = append(got, invariant) }, func() int64 { return 100 })
-		p := l.AddProducer(Class{Partition: part, Lasting: true})
+		p := l.AddProducer(Class{Partition: testPartition, Lasting: true})
 		for i, stamp := range []int64{10, 30, 20, 40} {
 			l.Ack([]Value{l.Issue(p, stamp)}, int64(i))
 		}
-		l.AskDelete(part, 1)
-		l.Deleted(part, 1)
-		before := l.Known(part)
+		l.AskDelete(testPartition, 1)
+		l.Deleted(testPartition, 1)
+		before := l.Known(testPartition)
 		before.End = test.end
-		l.JudgeTime(part, test.time, test.offset, test.told, before, test.start)
+		l.JudgeTime(testPartition, test.time, test.offset, test.told, before, test.start)
 		if wrong := slices.Equal(got, []string{"OffsetOfTimestamp"}); wrong != test.wrong || !wrong && len(got) > 0 {
 			t.Errorf("%s: %v", test.name, got)
 		}
@@ -44,18 +44,18 @@ func TestAnswersAboutTimesAreJudgedByWhatWasKnown(t *testing.T) {
 func TestEverythingMayBeDeleted(t *testing.T) {
 	var got []string
 	l := New(func(invariant, _ string) { got = append(got, invariant) }, func() int64 { return 100 })
-	p := l.AddProducer(Class{Partition: part, Lasting: true})
+	p := l.AddProducer(Class{Partition: testPartition, Lasting: true})
 	for i := range int64(5) {
 		l.Ack([]Value{l.Issue(p, 90)}, i)
 	}
-	ended := l.AskDeleteAll(part)
-	l.SeeStart(part, 2)
+	ended := l.AskDeleteAll(testPartition)
+	l.SeeStart(testPartition, 2)
 	ended(3)
-	l.SeeStart(part, 3)
+	l.SeeStart(testPartition, 3)
 	if len(got) > 0 {
 		t.Error(got)
 	}
-	if l.SeeStart(part, 4); !slices.Equal(got, []string{"StartWithoutReason"}) {
+	if l.SeeStart(testPartition, 4); !slices.Equal(got, []string{"StartWithoutReason"}) {
 		t.Error(got)
 	}
 }

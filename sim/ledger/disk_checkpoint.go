@@ -7,15 +7,15 @@ import (
 	"slices"
 )
 
-// checkpointHeader is the size of a checkpoint's header.
-const checkpointHeader = 108
+// checkpointHeaderBytes is the size of a checkpoint's header.
+const checkpointHeaderBytes = 108
 
 // checkpoint is what a checkpoint file says.
 type checkpoint struct {
-	number     uint64
-	journal    [16]byte
-	generation uint64
-	durable    uint64 // the highest sequence known durable when it was written
+	number          uint64
+	journalID       [16]byte
+	generation      uint64
+	durableSequence uint64 // the highest sequence known durable when it was written
 	// The chain goes on after this commit, at this place.
 	sequence, hash    uint64
 	segment, position uint32
@@ -50,16 +50,16 @@ func WholeCheckpoints(image Image) (whole [][]byte) {
 
 func parseCheckpoint(p []byte) (c checkpoint, ok bool) {
 	be := binary.BigEndian
-	if len(p) < checkpointHeader || string(p[:8]) != "BARNJCHK" {
+	if len(p) < checkpointHeaderBytes || string(p[:8]) != "BARNJCHK" {
 		return c, false
 	}
-	end := checkpointHeader + int(be.Uint32(p[100:]))
-	if end > len(p) || crc32.Update(checksum(p[:104]), castagnoli, p[checkpointHeader:end]) != be.Uint32(p[104:]) {
+	end := checkpointHeaderBytes + int(be.Uint32(p[100:]))
+	if end > len(p) || crc32.Update(checksum(p[:104]), castagnoli, p[checkpointHeaderBytes:end]) != be.Uint32(p[104:]) {
 		return c, false
 	}
 	return checkpoint{
-		number: be.Uint64(p[16:]), journal: [16]byte(p[28:44]), generation: be.Uint64(p[60:]), durable: be.Uint64(p[68:]),
+		number: be.Uint64(p[16:]), journalID: [16]byte(p[28:44]), generation: be.Uint64(p[60:]), durableSequence: be.Uint64(p[68:]),
 		sequence: be.Uint64(p[76:]), hash: be.Uint64(p[84:]), segment: be.Uint32(p[92:]), position: be.Uint32(p[96:]),
-		state: p[checkpointHeader:end],
+		state: p[checkpointHeaderBytes:end],
 	}, true
 }

@@ -6,121 +6,121 @@ import (
 	"fmt"
 )
 
-// state takes over the logs that the checkpoint describes, in the layout that the documentation of the log directory's
+// readState takes over the logs that the checkpoint describes, in the layout that the documentation of the log directory's
 // state gives. Of the batches that were not synced into a log's files then, it says where in the journal they are.
 // Errors: a state of another version; a row where there is no such batch.
-func (r *journalReader) state() error {
-	if len(r.from.state) == 0 {
+func (r *journalReader) readState() error {
+	if len(r.checkpoint.state) == 0 {
 		return nil
 	}
-	s := &stateReader{rest: r.from.state}
-	version := s.number(2)
-	if version < stateVersion || version > stateOfTransactions {
+	s := &stateReader{rest: r.checkpoint.state}
+	version := s.uint(2)
+	if version < stateVersion || version > stateVersionTransactions {
 		return fmt.Errorf("its state has version %d, which the ledger does not read", version)
 	}
-	s.take(8 + 8 + 1)        // last log number, broker epoch, durability
-	s.take(int(s.number(4))) // quorum state
-	for range s.number(4) {
-		if err := r.stateLog(s, version); err != nil {
+	s.take(8 + 8 + 1)      // last log number, broker epoch, durability
+	s.take(int(s.uint(4))) // quorum state
+	for range s.uint(4) {
+		if err := r.readLogState(s, version); err != nil {
 			return err
 		}
 	}
-	for range s.number(4) { // wastes
+	for range s.uint(4) { // wastes
 		s.take(8)
-		s.take(int(s.number(2)))
-		s.take(int(s.number(2)))
+		s.take(int(s.uint(2)))
+		s.take(int(s.uint(2)))
 		s.take(1)
 		if s.err != nil {
 			return s.err
 		}
 	}
 	var gone []uint64
-	for range s.number(4) {
-		if gone = append(gone, s.number(8)); s.err != nil {
+	for range s.uint(4) {
+		if gone = append(gone, s.uint(8)); s.err != nil {
 			return s.err
 		}
 	}
-	until := s.moment()
+	until := s.journalPosition()
 	for _, number := range gone {
-		r.taken[number] = until
+		r.checkpointedUpTo[number] = until
 	}
 	return s.err
 }
 
 // The versions of the state: of directories in which nothing was ever compacted, of others, and of those that have had transactions.
 const (
-	stateVersion        = 2
-	stateOfCompacted    = 3
-	stateOfTransactions = 4
+	stateVersion             = 2
+	stateVersionCompaction   = 3
+	stateVersionTransactions = 4
 )
 
-// moment is a place among entries: behind a commit, and so many entries of the next one.
-type moment struct{ sequence, entries uint64 }
+// journalPosition is a place among entries: behind a commit, and so many entries of the next one.
+type journalPosition struct{ sequence, entries uint64 }
 
-func (m moment) covers(o moment) bool {
+func (m journalPosition) covers(o journalPosition) bool {
 	return o.sequence < m.sequence || o.sequence == m.sequence && o.entries <= m.entries
 }
 
-func (s *stateReader) moment() moment { return moment{s.number(8), s.number(4)} }
+func (s *stateReader) journalPosition() journalPosition { return journalPosition{s.uint(8), s.uint(4)} }
 
 // The sizes of what the ledger passes over, and of a row.
 const (
-	stateEpoch   = 12
-	stateDoubt   = 16
-	stateBatch   = 32
-	stateSegment = 77
-	stateRow     = 61
-	rowSegment   = 32
-	rowPosition  = 36
-	rowBytes     = 44
-	rowFlags     = 60
-	rowGap       = 1
+	stateEpochBytes         = 12
+	stateCorruptRangeBytes  = 16
+	stateProducerBatchBytes = 32
+	stateSegmentBytes       = 77
+	stateRowBytes           = 61
+	rowSegmentOffset        = 32
+	rowPositionOffset       = 36
+	rowSizeOffset           = 44
+	rowFlagsOffset          = 60
+	rowFlagGap              = 1
 	// What directories with compacted logs have besides.
-	stateCompaction = 20 // of a log
-	stateRewritten  = 12 // of a segment
+	stateCompactionBytes = 20 // of a log
+	stateRewrittenBytes  = 12 // of a segment
 	// … and with transactions.
-	stateMarked  = 12 // of a producer
-	stateOpen    = 16
-	stateAborted = 32
+	stateProducerMarkerBytes = 12 // of a producer
+	stateOpenTxnBytes        = 16
+	stateAbortedTxnBytes     = 32
 )
 
-func (r *journalReader) stateLog(s *stateReader, version uint64) error {
-	number := s.number(8)
-	r.taken[number] = s.moment()
-	log := &Log{Topic: s.id(), Partition: int32(s.number(4)), Name: string(s.take(int(s.number(2))))}
+func (r *journalReader) readLogState(s *stateReader, version uint64) error {
+	number := s.uint(8)
+	r.checkpointedUpTo[number] = s.journalPosition()
+	log := &Log{Topic: s.uuid(), Partition: int32(s.uint(4)), Name: string(s.take(int(s.uint(2))))}
 	s.take(1) // flags
-	log.Start, log.End = int64(s.number(8)), int64(s.number(8))
-	saved := int64(s.number(8))
-	segmentBytes := stateSegment
-	if version >= stateOfCompacted {
-		s.take(stateCompaction)
-		segmentBytes += stateRewritten
+	log.Start, log.End = int64(s.uint(8)), int64(s.uint(8))
+	saved := int64(s.uint(8))
+	segmentBytes := stateSegmentBytes
+	if version >= stateVersionCompaction {
+		s.take(stateCompactionBytes)
+		segmentBytes += stateRewrittenBytes
 	}
-	block := s.take(int(s.number(2)))     // what a file has after its last whole block
-	s.take(int(s.number(4)) * stateEpoch) // leader epochs
-	s.take(int(s.number(4)) * stateDoubt)
-	for range s.number(4) { // producers
+	block := s.take(int(s.uint(2)))          // what a file has after its last whole block
+	s.take(int(s.uint(4)) * stateEpochBytes) // leader epochs
+	s.take(int(s.uint(4)) * stateCorruptRangeBytes)
+	for range s.uint(4) { // producers
 		s.take(8 + 2)
-		s.take(int(s.number(1)) * stateBatch)
-		if version >= stateOfTransactions {
-			s.take(stateMarked)
+		s.take(int(s.uint(1)) * stateProducerBatchBytes)
+		if version >= stateVersionTransactions {
+			s.take(stateProducerMarkerBytes)
 		}
 		if s.err != nil {
 			return s.err
 		}
 	}
-	if version >= stateOfTransactions {
+	if version >= stateVersionTransactions {
 		s.take(8)
-		s.take(int(s.number(4)) * stateOpen)
-		s.take(int(s.number(4)) * stateAborted)
+		s.take(int(s.uint(4)) * stateOpenTxnBytes)
+		s.take(int(s.uint(4)) * stateAbortedTxnBytes)
 	}
-	segments := s.take(int(s.number(4)) * segmentBytes)
+	segments := s.take(int(s.uint(4)) * segmentBytes)
 	r.logs[number] = log
-	rows := s.take(int(s.number(4)) * stateRow)
-	log.unfinishedAt(saved, block, segments, segmentBytes, rows)
-	log.writtenAt(saved, segments, segmentBytes, rows)
-	for ; len(rows) > 0; rows = rows[stateRow:] {
-		if err := r.stateRow(log, rows[:stateRow]); err != nil {
+	rows := s.take(int(s.uint(4)) * stateRowBytes)
+	log.addPartialBlockFromState(saved, block, segments, segmentBytes, rows)
+	log.addUnsyncedFromState(saved, segments, segmentBytes, rows)
+	for ; len(rows) > 0; rows = rows[stateRowBytes:] {
+		if err := r.readStateRow(log, rows[:stateRowBytes]); err != nil {
 			return fmt.Errorf("log %d (%s): %w", number, log.Name, err)
 		}
 		if s.err != nil {
@@ -130,13 +130,13 @@ func (r *journalReader) stateLog(s *stateReader, version uint64) error {
 	return s.err
 }
 
-// stateRow reads a batch where the checkpoint says it is. One that is damaged is not there.
-func (r *journalReader) stateRow(log *Log, row []byte) error {
+// readStateRow reads a batch where the checkpoint says it is. One that is damaged is not there.
+func (r *journalReader) readStateRow(log *Log, row []byte) error {
 	be := binary.BigEndian
-	if len(row) < stateRow || row[rowFlags]&rowGap != 0 {
+	if len(row) < stateRowBytes || row[rowFlagsOffset]&rowFlagGap != 0 {
 		return nil
 	}
-	segment, position, size := be.Uint32(row[rowSegment:]), int(be.Uint32(row[rowPosition:])), int(be.Uint32(row[rowBytes:]))
+	segment, position, size := be.Uint32(row[rowSegmentOffset:]), int(be.Uint32(row[rowPositionOffset:])), int(be.Uint32(row[rowSizeOffset:]))
 	p, ok := r.segment(segment)
 	if !ok || position+size > len(p) {
 		return nil
@@ -156,11 +156,11 @@ type stateReader struct {
 	err  error
 }
 
-var errState = errors.New("its state is too short")
+var errShortState = errors.New("its state is too short")
 
 func (s *stateReader) take(n int) []byte {
 	if n < 0 || n > len(s.rest) {
-		s.rest, s.err = nil, errState
+		s.rest, s.err = nil, errShortState
 		return nil
 	}
 	p := s.rest[:n]
@@ -168,15 +168,15 @@ func (s *stateReader) take(n int) []byte {
 	return p
 }
 
-// number reads a number of so many bytes.
-func (s *stateReader) number(bytes int) (n uint64) {
+// uint reads a number of so many bytes.
+func (s *stateReader) uint(bytes int) (n uint64) {
 	for _, b := range s.take(bytes) {
 		n = n<<8 | uint64(b)
 	}
 	return n
 }
 
-func (s *stateReader) id() (id [16]byte) {
+func (s *stateReader) uuid() (id [16]byte) {
 	copy(id[:], s.take(16))
 	return id
 }

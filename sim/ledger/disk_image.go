@@ -24,9 +24,9 @@ type Log struct {
 	// what was cut off may still be among them.
 	Runs []Run
 	// what files had in their last blocks, as the journal knows it: a power loss may have taken it while those were written anew
-	unfinished []unfinished
-	written    []written
-	bases      []int64 // of segments
+	partialBlocks   []partialBlock
+	unsyncedBatches []unsyncedBatch
+	segmentBases    []int64 // of segments
 }
 
 // Run is a row of records of one producer whose offsets and numbers go on together.
@@ -45,16 +45,16 @@ type Holding struct {
 // Reader reads images of one log directory, again and again. What it found in a segment it remembers by the checksum of those
 // bytes, so that what was there before costs no more than a look at it.
 type Reader struct {
-	files map[string]scanned
+	scans map[string]segmentScan
 }
 
 // NewReader returns a reader that remembers nothing.
-func NewReader() *Reader { return &Reader{files: make(map[string]scanned)} }
+func NewReader() *Reader { return &Reader{scans: make(map[string]segmentScan)} }
 
-// scanned is what a segment had from its beginning on: whole batches back to back, up to end.
-type scanned struct {
+// segmentScan is what a segment had from its beginning on: whole batches back to back, up to end.
+type segmentScan struct {
 	end  int
-	sum  uint32 // of the bytes up to there
+	crc  uint32 // of the bytes up to there
 	runs []Run
 }
 
@@ -62,13 +62,13 @@ type scanned struct {
 // folders. It knows nothing of the broker's code, and trusts nothing without its checksum.
 // Errors: whole commits that contradict each other.
 func (r *Reader) Read(image Image) (Holding, error) {
-	j := &journalReader{image: image, segments: make(map[uint32][]byte), logs: make(map[uint64]*Log), taken: make(map[uint64]moment)}
+	j := &journalReader{image: image, segments: make(map[uint32][]byte), logs: make(map[uint64]*Log), checkpointedUpTo: make(map[uint64]journalPosition)}
 	if err := j.read(); err != nil {
 		return Holding{Logs: j.logs}, err
 	}
 	folders := make(map[string][]*Log)
 	for _, log := range j.logs {
-		log.endAtWhole(image)
+		log.truncateAtTornBatch(image)
 		folders[log.Name] = append(folders[log.Name], log)
 	}
 	for _, name := range image.Files() {
@@ -77,28 +77,28 @@ func (r *Reader) Read(image Image) (Holding, error) {
 			continue
 		}
 		if logs := folders[folder]; len(logs) > 0 {
-			runs := r.scan(image, name)
+			runs := r.scanSegment(image, name)
 			for _, log := range logs {
 				log.Runs = append(log.Runs, runs...)
-				log.Runs = log.appendUnfinished(log.Runs, image, name)
+				log.Runs = log.appendPartialBlockRuns(log.Runs, image, name)
 			}
 		}
 	}
-	return Holding{j.logs, j.closed}, nil
+	return Holding{j.logs, j.cleanShutdown}, nil
 }
 
-// scan returns the records in whole batches of a segment: back to back from its beginning, of which those that were there the
+// scanSegment returns the records in whole batches of a segment: back to back from its beginning, of which those that were there the
 // last time cost a look at their bytes. Zeros and what failed or was cut off stand behind them, and are passed over block by
 // block, since a batch may stand there too.
-func (r *Reader) scan(image Image, name string) []Run {
+func (r *Reader) scanSegment(image Image, name string) []Run {
 	p, ok := image.Read(name)
 	if !ok {
-		delete(r.files, name)
+		delete(r.scans, name)
 		return nil
 	}
-	s := r.files[name]
-	if s.end > len(p) || checksum(p[:s.end]) != s.sum {
-		s = scanned{}
+	s := r.scans[name]
+	if s.end > len(p) || checksum(p[:s.end]) != s.crc {
+		s = segmentScan{}
 	}
 	from := s.end
 	for s.end+batchHeaderBytes <= len(p) {
@@ -109,13 +109,13 @@ func (r *Reader) scan(image Image, name string) []Run {
 		s.runs, _ = appendRuns(s.runs, p[s.end:s.end+length])
 		s.end += length
 	}
-	s.sum = crc32.Update(s.sum, castagnoli, p[from:s.end])
-	r.files[name] = s
-	return scanRest(slices.Clip(s.runs), p, s.end)
+	s.crc = crc32.Update(s.crc, castagnoli, p[from:s.end])
+	r.scans[name] = s
+	return scanAfterGap(slices.Clip(s.runs), p, s.end)
 }
 
-// scanRest adds the records of whole batches behind a place where none begins.
-func scanRest(runs []Run, p []byte, at int) []Run {
+// scanAfterGap adds the records of whole batches behind a place where none begins.
+func scanAfterGap(runs []Run, p []byte, at int) []Run {
 	var rest []Run
 	for at+batchHeaderBytes <= len(p) {
 		length, err := checkBatch(p[at:])

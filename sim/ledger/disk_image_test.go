@@ -9,10 +9,10 @@ import (
 	"testing"
 )
 
-// folder is a log directory made by hand: the parser under test shares nothing with core's writers, nor does this.
-type folder map[string][]byte
+// fakeDir is a log directory made by hand: the parser under test shares nothing with core's writers, nor does this.
+type fakeDir map[string][]byte
 
-func (f folder) image() Image {
+func (f fakeDir) image() Image {
 	return Image{
 		Files: func() (names []string) {
 			for name := range f {
@@ -29,83 +29,83 @@ func (f folder) image() Image {
 }
 
 var (
-	theJournal = [16]byte{1, 2, 3}
-	theTopic   = [16]byte{7, 7, 7}
+	testJournalID = [16]byte{1, 2, 3}
+	testTopicID   = [16]byte{7, 7, 7}
 )
 
-// maker writes a journal: commits of one entry each, one after the other.
-type maker struct {
-	folder
+// journalBuilder writes a journal: commits of one entry each, one after the other.
+type journalBuilder struct {
+	fakeDir
 	segment    uint32
-	at         int
+	position   int
 	sequence   uint64
 	hash       uint64
 	generation uint64
 }
 
-const madeSegmentBytes = 16 * blockBytes
+const testSegmentBytes = 16 * blockBytes
 
-func newMaker() *maker {
-	m := &maker{folder: folder{}, generation: 1}
-	m.begin(1)
+func newJournalBuilder() *journalBuilder {
+	m := &journalBuilder{fakeDir: fakeDir{}, generation: 1}
+	m.beginSegment(1)
 	m.checkpoint(0, 0, nil)
 	return m
 }
 
-// begin makes a segment and goes on in it.
-func (m *maker) begin(number uint32) {
-	p := make([]byte, madeSegmentBytes)
+// beginSegment makes a segment and goes on in it.
+func (m *journalBuilder) beginSegment(number uint32) {
+	p := make([]byte, testSegmentBytes)
 	copy(p, segmentMagic)
 	p[9] = 1
 	binary.BigEndian.PutUint64(p[16:], uint64(number))
-	copy(p[24:], theJournal[:])
+	copy(p[24:], testJournalID[:])
 	binary.BigEndian.PutUint32(p[64:], checksum(p[:64]))
-	m.folder[segmentName(number)] = p
-	m.segment, m.at = number, blockBytes
+	m.fakeDir[segmentName(number)] = p
+	m.segment, m.position = number, blockBytes
 }
 
 func segmentName(number uint32) string { return fmt.Sprintf("journal-%010d.segment", number) }
 
 // checkpoint writes a checkpoint: the chain goes on behind what was committed so far.
-func (m *maker) checkpoint(number, durable uint64, state []byte) {
+func (m *journalBuilder) checkpoint(number, durable uint64, state []byte) {
 	be := binary.BigEndian
-	p := make([]byte, checkpointHeader, 200)
+	p := make([]byte, checkpointHeaderBytes, 200)
 	copy(p, "BARNJCHK")
 	be.PutUint64(p[16:], number)
-	copy(p[28:], theJournal[:])
+	copy(p[28:], testJournalID[:])
 	be.PutUint64(p[60:], m.generation)
 	be.PutUint64(p[68:], durable)
 	be.PutUint64(p[76:], m.sequence)
 	be.PutUint64(p[84:], m.hash)
 	be.PutUint32(p[92:], m.segment)
-	be.PutUint32(p[96:], uint32(m.at))
+	be.PutUint32(p[96:], uint32(m.position))
 	be.PutUint32(p[100:], uint32(len(state)))
 	be.PutUint32(p[104:], checksum(append(slices.Clone(p[:104]), state...)))
-	m.folder[fmt.Sprintf("journal-%d.checkpoint", number%2)] = append(append(p, state...), "left from before"...)
+	m.fakeDir[fmt.Sprintf("journal-%d.checkpoint", number%2)] = append(append(p, state...), "left from before"...)
 }
 
 // commit writes a commit of one entry and returns where its payload is.
-func (m *maker) commit(kind byte, log uint64, base, end int64, extra string, payload []byte) (position int) {
+func (m *journalBuilder) commit(kind byte, log uint64, base, end int64, extra string, payload []byte) (position int) {
 	be := binary.BigEndian
-	table := make([]byte, entryHeader+entryFixed)
+	table := make([]byte, entryHeaderBytes+entryFixedBytes)
 	table[0] = kind
-	be.PutUint16(table[2:], uint16(entryFixed+len(extra)))
+	be.PutUint16(table[2:], uint16(entryFixedBytes+len(extra)))
 	be.PutUint64(table[4:], log)
 	be.PutUint64(table[12:], uint64(base))
 	be.PutUint64(table[20:], uint64(end))
-	be.PutUint32(table[32:], commitHeader)
+	be.PutUint32(table[32:], commitHeaderBytes)
 	be.PutUint32(table[36:], uint32(len(payload)))
 	table = append(table, extra...)
-	total := (commitHeader + len(payload) + len(table) + blockBytes - 1) &^ (blockBytes - 1)
+	total := (commitHeaderBytes + len(payload) + len(table) + blockBytes - 1) &^ (blockBytes - 1)
 	m.sequence++
-	c := m.folder[segmentName(m.segment)][m.at:][:total]
+	c := m.fakeDir[segmentName(m.segment)][m.position:][:total]
 	be.PutUint32(c, commitMagic)
-	be.PutUint16(c[4:], commitHeader)
-	copy(c[8:], theJournal[:])
+	be.PutUint16(c[4:], commitHeaderBytes)
+	copy(c[8:], testJournalID[:])
 	be.PutUint64(c[24:], m.generation)
 	be.PutUint64(c[32:], m.sequence)
 	be.PutUint64(c[40:], uint64(m.segment))
-	be.PutUint64(c[48:], uint64(m.at))
+	be.PutUint64(c[48:], uint64(m.position))
 	be.PutUint32(c[56:], uint32(total))
 	be.PutUint32(c[60:], uint32(len(payload)))
 	be.PutUint32(c[64:], uint32(len(table)))
@@ -113,35 +113,35 @@ func (m *maker) commit(kind byte, log uint64, base, end int64, extra string, pay
 	be.PutUint32(c[88:], checksum(payload))
 	be.PutUint32(c[92:], checksum(table))
 	be.PutUint32(c[124:], checksum(c[:124]))
-	copy(c[copy(c[commitHeader:], payload)+commitHeader:], table)
+	copy(c[copy(c[commitHeaderBytes:], payload)+commitHeaderBytes:], table)
 	m.hash = uint64(be.Uint32(c[124:]))<<32 | uint64(checksum(payload))
-	position = m.at + commitHeader
-	m.at += total
+	position = m.position + commitHeaderBytes
+	m.position += total
 	return position
 }
 
-func (m *maker) create(log uint64, name string) {
-	m.commit(entryCreate, log, 0, 0, string(theTopic[:])+"\x00\x00\x00\x00"+name, nil)
+func (m *journalBuilder) create(log uint64, name string) {
+	m.commit(entryCreate, log, 0, 0, string(testTopicID[:])+"\x00\x00\x00\x00"+name, nil)
 }
 
-func (m *maker) append(log uint64, base int64, v Value) (position int) {
-	return m.commit(entryAppend, log, base, base+1, "", batch(base, payload(v)))
+func (m *journalBuilder) append(log uint64, base int64, v Value) (position int) {
+	return m.commit(entryAppend, log, base, base+1, "", buildBatch(base, payload(v)))
 }
 
-// state is a checkpoint's state of one log, with one row for a batch of one record in the journal.
-func state(start, end int64, segment uint32, position, size int) []byte {
-	return stateOf(0, 0, start, end, segment, position, size)
+// buildState is a checkpoint's state of one log, with one row for a batch of one record in the journal.
+func buildState(start, end int64, segment uint32, position, size int) []byte {
+	return buildFuzzyState(0, 0, start, end, segment, position, size)
 }
 
-// stateOf is one that was not taken in one moment: the log is as of a commit, and log 6 was dropped by a commit before its turn
+// buildFuzzyState is one that was not taken in one moment: the log is as of a commit, and log 6 was dropped by a commit before its turn
 // came.
-func stateOf(asOf, dropped uint64, start, end int64, segment uint32, position, size int) []byte {
+func buildFuzzyState(asOf, dropped uint64, start, end int64, segment uint32, position, size int) []byte {
 	be := binary.BigEndian
 	p := append([]byte{0, 2}, make([]byte, 17)...)
 	p = append(be.AppendUint32(p, 2), "qs"...)
 	p = be.AppendUint32(p, 1)
 	p = be.AppendUint32(be.AppendUint64(be.AppendUint64(p, 5), asOf), 0)
-	p = append(p, theTopic[:]...)
+	p = append(p, testTopicID[:]...)
 	p = append(be.AppendUint16(be.AppendUint32(p, 0), 3), "t-0\x01"...)
 	for _, v := range []int64{start, end, end - 1} {
 		p = be.AppendUint64(p, uint64(v))
@@ -164,9 +164,9 @@ func stateOf(asOf, dropped uint64, start, end int64, segment uint32, position, s
 	return be.AppendUint32(be.AppendUint64(p, dropped), 0)
 }
 
-// show writes what was found of the log t-0.
-func show(h Holding) string {
-	log := h.find("t-0", theTopic, true)
+// describeLog writes what was found of the log t-0.
+func describeLog(h Holding) string {
+	log := h.find("t-0", testTopicID, true)
 	if log == nil {
 		return "nothing"
 	}
@@ -179,156 +179,156 @@ func show(h Holding) string {
 	return fmt.Sprintf("%v %s", log, strings.Join(offsets, " "))
 }
 
-func value(number uint32) Value { return Value{0, number} }
+func testValue(number uint32) Value { return Value{0, number} }
 
 func TestWhatADiskHolds(t *testing.T) {
-	size := len(batch(0, payload(value(0))))
+	size := len(buildBatch(0, payload(testValue(0))))
 	for _, test := range []struct {
 		name string
-		make func(m *maker)
+		make func(m *journalBuilder)
 		want string
 	}{
-		{"nothing", func(*maker) {}, "nothing"},
-		{"a chain", func(m *maker) {
+		{"nothing", func(*journalBuilder) {}, "nothing"},
+		{"a chain", func(m *journalBuilder) {
 			m.create(5, "t-0")
-			m.append(5, 0, value(0))
-			m.append(5, 1, value(1))
+			m.append(5, 0, testValue(0))
+			m.append(5, 1, testValue(1))
 		}, "[0, 2) 0=0 1=1"},
-		{"a chain over two segments", func(m *maker) {
+		{"a chain over two segments", func(m *journalBuilder) {
 			m.create(5, "t-0")
-			m.append(5, 0, value(0))
-			m.begin(2)
-			m.append(5, 1, value(1))
+			m.append(5, 0, testValue(0))
+			m.beginSegment(2)
+			m.append(5, 1, testValue(1))
 		}, "[0, 2) 0=0 1=1"},
-		{"a truncation, a reset and a moved start", func(m *maker) {
+		{"a truncation, a reset and a moved start", func(m *journalBuilder) {
 			m.create(5, "t-0")
-			m.append(5, 0, value(0))
-			m.append(5, 1, value(1))
+			m.append(5, 0, testValue(0))
+			m.append(5, 1, testValue(1))
 			m.commit(entryTruncate, 5, 0, 1, "", nil)
 			m.commit(entryReset, 5, 0, 7, "", nil)
-			m.append(5, 7, value(2))
-			m.append(5, 8, value(3))
+			m.append(5, 7, testValue(2))
+			m.append(5, 8, testValue(3))
 			m.commit(entryStart, 5, 0, 8, "", nil)
 		}, "[8, 9) 0=0 1=1 7=2 8=3"},
-		{"a truncation, and other records", func(m *maker) {
+		{"a truncation, and other records", func(m *journalBuilder) {
 			m.create(5, "t-0")
-			m.append(5, 0, value(0))
-			m.append(5, 1, value(1))
+			m.append(5, 0, testValue(0))
+			m.append(5, 1, testValue(1))
 			m.commit(entryTruncate, 5, 0, 1, "", nil)
-			m.append(5, 1, value(9))
+			m.append(5, 1, testValue(9))
 		}, "[0, 2) 0=0 1=1 1=9"},
-		{"a commit that follows another one", func(m *maker) {
+		{"a commit that follows another one", func(m *journalBuilder) {
 			m.create(5, "t-0")
-			m.append(5, 0, value(0))
+			m.append(5, 0, testValue(0))
 			m.hash ^= 1
-			m.append(5, 1, value(1))
+			m.append(5, 1, testValue(1))
 		}, "[0, 1) 0=0"},
-		{"a commit that stands in two places", func(m *maker) {
+		{"a commit that stands in two places", func(m *journalBuilder) {
 			m.create(5, "t-0")
-			end := m.at
-			m.begin(2)
-			m.append(5, 0, value(0))
-			copy(m.folder[segmentName(1)][end:], m.folder[segmentName(2)][blockBytes:m.at])
-			m.append(5, 1, value(1))
+			end := m.position
+			m.beginSegment(2)
+			m.append(5, 0, testValue(0))
+			copy(m.fakeDir[segmentName(1)][end:], m.fakeDir[segmentName(2)][blockBytes:m.position])
+			m.append(5, 1, testValue(1))
 		}, "[0, 2) 0=0 1=1"},
-		{"a row in a spare segment", func(m *maker) {
+		{"a row in a spare segment", func(m *journalBuilder) {
 			m.create(5, "t-0")
-			at := m.append(5, 0, value(0))
-			m.folder[segmentName(4)] = m.folder[segmentName(1)]
-			m.checkpoint(1, m.sequence, state(0, 1, 4, at, size))
+			at := m.append(5, 0, testValue(0))
+			m.fakeDir[segmentName(4)] = m.fakeDir[segmentName(1)]
+			m.checkpoint(1, m.sequence, buildState(0, 1, 4, at, size))
 		}, "[0, 1) "},
-		{"a log that was dropped", func(m *maker) {
+		{"a log that was dropped", func(m *journalBuilder) {
 			m.create(5, "t-0")
-			m.append(5, 0, value(0))
+			m.append(5, 0, testValue(0))
 			m.commit(entryDrop, 5, 0, 0, "", nil)
 		}, "nothing"},
-		{"a torn commit", func(m *maker) {
+		{"a torn commit", func(m *journalBuilder) {
 			m.create(5, "t-0")
-			m.append(5, 0, value(0))
-			at := m.append(5, 1, value(1))
-			m.folder[segmentName(1)][at+70] ^= 1
-			m.append(5, 2, value(2))
+			m.append(5, 0, testValue(0))
+			at := m.append(5, 1, testValue(1))
+			m.fakeDir[segmentName(1)][at+70] ^= 1
+			m.append(5, 2, testValue(2))
 		}, "[0, 1) 0=0"},
-		{"a commit that an earlier recovery dropped", func(m *maker) {
+		{"a commit that an earlier recovery dropped", func(m *journalBuilder) {
 			m.create(5, "t-0")
-			m.append(5, 0, value(0))
+			m.append(5, 0, testValue(0))
 			at := *m
-			m.sequence, m.hash, m.at = 0, 0, blockBytes
+			m.sequence, m.hash, m.position = 0, 0, blockBytes
 			m.generation = 2
 			m.checkpoint(1, 1, nil)
 			*m = at
 		}, "[0, 0) "},
-		{"a checkpoint and what follows it", func(m *maker) {
+		{"a checkpoint and what follows it", func(m *journalBuilder) {
 			m.create(5, "t-0")
-			at := m.append(5, 0, value(0))
-			m.checkpoint(1, m.sequence, state(0, 1, 1, at, size))
-			m.append(5, 1, value(1))
+			at := m.append(5, 0, testValue(0))
+			m.checkpoint(1, m.sequence, buildState(0, 1, 1, at, size))
+			m.append(5, 1, testValue(1))
 		}, "[0, 2) 0=0 1=1"},
-		{"a checkpoint that was not taken in one moment", func(m *maker) {
+		{"a checkpoint that was not taken in one moment", func(m *journalBuilder) {
 			m.create(5, "t-0")
 			m.create(6, "t-0")
 			begun := *m
-			m.append(6, 0, value(6))
-			m.append(5, 0, value(0))
-			at := m.append(5, 1, value(1))
+			m.append(6, 0, testValue(6))
+			m.append(5, 0, testValue(0))
+			at := m.append(5, 1, testValue(1))
 			taken := m.sequence
-			m.append(6, 1, value(7))
+			m.append(6, 1, testValue(7))
 			m.commit(entryDrop, 6, 0, 0, "", nil)
-			begun.checkpoint(1, m.sequence, stateOf(taken, m.sequence, 1, 2, 1, at, size))
-			m.append(5, 2, value(2))
+			begun.checkpoint(1, m.sequence, buildFuzzyState(taken, m.sequence, 1, 2, 1, at, size))
+			m.append(5, 2, testValue(2))
 		}, "[1, 3) 1=1 2=2"},
-		{"a checkpoint that is not whole, and the one before it", func(m *maker) {
+		{"a checkpoint that is not whole, and the one before it", func(m *journalBuilder) {
 			m.create(5, "t-0")
-			at := m.append(5, 0, value(0))
-			m.checkpoint(1, m.sequence, state(0, 1, 1, at, size))
-			m.folder["journal-1.checkpoint"][150] ^= 1
-			m.append(5, 1, value(1))
+			at := m.append(5, 0, testValue(0))
+			m.checkpoint(1, m.sequence, buildState(0, 1, 1, at, size))
+			m.fakeDir["journal-1.checkpoint"][150] ^= 1
+			m.append(5, 1, testValue(1))
 		}, "[0, 2) 0=0 1=1"},
-		{"a row whose batch is not where the checkpoint says", func(m *maker) {
+		{"a row whose batch is not where the checkpoint says", func(m *journalBuilder) {
 			m.create(5, "t-0")
-			at := m.append(5, 0, value(0))
-			m.checkpoint(1, m.sequence, state(0, 1, 1, at+1, size))
+			at := m.append(5, 0, testValue(0))
+			m.checkpoint(1, m.sequence, buildState(0, 1, 1, at+1, size))
 		}, "[0, 1) "},
-		{"a recycled journal", func(m *maker) {
+		{"a recycled journal", func(m *journalBuilder) {
 			m.create(5, "t-0")
-			m.append(5, 0, value(0))
-			old := slices.Clone(m.folder[segmentName(1)])
-			m.begin(7)
-			at := m.append(5, 1, value(1))
-			m.checkpoint(1, m.sequence, state(1, 2, 7, at, size))
-			m.append(5, 2, value(2))
-			m.folder[segmentName(8)] = old // a spare that was renamed, and has its old header
-			delete(m.folder, segmentName(1))
+			m.append(5, 0, testValue(0))
+			old := slices.Clone(m.fakeDir[segmentName(1)])
+			m.beginSegment(7)
+			at := m.append(5, 1, testValue(1))
+			m.checkpoint(1, m.sequence, buildState(1, 2, 7, at, size))
+			m.append(5, 2, testValue(2))
+			m.fakeDir[segmentName(8)] = old // a spare that was renamed, and has its old header
+			delete(m.fakeDir, segmentName(1))
 		}, "[1, 3) 1=1 2=2"},
-		{"old commits behind the end of a recycled segment", func(m *maker) {
+		{"old commits behind the end of a recycled segment", func(m *journalBuilder) {
 			m.create(5, "t-0")
-			m.append(5, 0, value(0))
-			m.append(5, 1, value(1))
-			left := slices.Clone(m.folder[segmentName(1)][m.at-2*blockBytes:])
-			m.begin(2)
-			m.append(5, 2, value(2))
-			copy(m.folder[segmentName(2)][m.at:], left)
+			m.append(5, 0, testValue(0))
+			m.append(5, 1, testValue(1))
+			left := slices.Clone(m.fakeDir[segmentName(1)][m.position-2*blockBytes:])
+			m.beginSegment(2)
+			m.append(5, 2, testValue(2))
+			copy(m.fakeDir[segmentName(2)][m.position:], left)
 		}, "[0, 3) 0=0 1=1 2=2"},
-		{"a log's own files", func(m *maker) {
+		{"a log's own files", func(m *journalBuilder) {
 			m.create(5, "t-0")
-			m.append(5, 0, value(0))
-			file := append(batch(0, payload(value(0))), batch(1, payload(value(1)))...)
+			m.append(5, 0, testValue(0))
+			file := append(buildBatch(0, payload(testValue(0))), buildBatch(1, payload(testValue(1)))...)
 			file = append(file, make([]byte, blockBytes-len(file))...)
-			file = append(file, batch(2, payload(value(2)))...)
-			damaged := batch(3, payload(value(3)))
+			file = append(file, buildBatch(2, payload(testValue(2)))...)
+			damaged := buildBatch(3, payload(testValue(3)))
 			damaged[size-3] ^= 1
-			m.folder["t-0/00000000000000000000.log"] = append(file, damaged...)
-			m.folder["t-0/00000000000000000000.index"] = batch(4, payload(value(4)))
-			m.folder["other-0/00000000000000000000.log"] = batch(5, payload(value(5)))
+			m.fakeDir["t-0/00000000000000000000.log"] = append(file, damaged...)
+			m.fakeDir["t-0/00000000000000000000.index"] = buildBatch(4, payload(testValue(4)))
+			m.fakeDir["other-0/00000000000000000000.log"] = buildBatch(5, payload(testValue(5)))
 		}, "[0, 1) 0=0 0=0 1=1 2=2"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			m := newMaker()
+			m := newJournalBuilder()
 			test.make(m)
 			reader := NewReader()
 			for range 2 { // the second time from what is remembered
 				held, err := reader.Read(m.image())
-				if got := show(held); err != nil || got != test.want {
+				if got := describeLog(held); err != nil || got != test.want {
 					t.Fatalf("%v, found %q, want %q", err, got, test.want)
 				}
 			}
@@ -337,42 +337,42 @@ func TestWhatADiskHolds(t *testing.T) {
 }
 
 func TestAReaderNoticesThatAFileChanged(t *testing.T) {
-	m := newMaker()
+	m := newJournalBuilder()
 	m.create(5, "t-0")
 	name := "t-0/00000000000000000000.log"
 	reader := NewReader()
 	for number, want := range []string{"[0, 0) 0=0", "[0, 0) 0=1"} {
-		m.folder[name] = batch(0, payload(value(uint32(number))))
-		if held, err := reader.Read(m.image()); err != nil || show(held) != want {
-			t.Fatalf("%v, found %q, want %q", err, show(held), want)
+		m.fakeDir[name] = buildBatch(0, payload(testValue(uint32(number))))
+		if held, err := reader.Read(m.image()); err != nil || describeLog(held) != want {
+			t.Fatalf("%v, found %q, want %q", err, describeLog(held), want)
 		}
 	}
-	delete(m.folder, name)
-	if held, err := reader.Read(m.image()); err != nil || show(held) != "[0, 0) " {
-		t.Fatalf("%v, found %q", err, show(held))
+	delete(m.fakeDir, name)
+	if held, err := reader.Read(m.image()); err != nil || describeLog(held) != "[0, 0) " {
+		t.Fatalf("%v, found %q", err, describeLog(held))
 	}
 }
 
 // Whole commits that contradict each other are no tear.
 func TestContradictionsAreErrors(t *testing.T) {
-	for name, contradict := range map[string]func(m *maker){
-		"an append behind a gap":      func(m *maker) { m.append(5, 2, value(1)) },
-		"an append with other ends":   func(m *maker) { m.commit(entryAppend, 5, 1, 3, "", batch(1, payload(value(1)))) },
-		"an append of another offset": func(m *maker) { m.commit(entryAppend, 5, 1, 2, "", batch(7, payload(value(1)))) },
-		"an append that is no batch":  func(m *maker) { m.commit(entryAppend, 5, 1, 2, "", make([]byte, 70)) },
-		"an entry of an unknown log":  func(m *maker) { m.append(6, 0, value(1)) },
-		"a state of another version":  func(m *maker) { s := state(0, 1, 1, 0, 0); s[1] = 3; m.checkpoint(1, m.sequence, s) },
-		"an append that the state has not": func(m *maker) {
+	for name, contradict := range map[string]func(m *journalBuilder){
+		"an append behind a gap":      func(m *journalBuilder) { m.append(5, 2, testValue(1)) },
+		"an append with other ends":   func(m *journalBuilder) { m.commit(entryAppend, 5, 1, 3, "", buildBatch(1, payload(testValue(1)))) },
+		"an append of another offset": func(m *journalBuilder) { m.commit(entryAppend, 5, 1, 2, "", buildBatch(7, payload(testValue(1)))) },
+		"an append that is no batch":  func(m *journalBuilder) { m.commit(entryAppend, 5, 1, 2, "", make([]byte, 70)) },
+		"an entry of an unknown log":  func(m *journalBuilder) { m.append(6, 0, testValue(1)) },
+		"a state of another version":  func(m *journalBuilder) { s := buildState(0, 1, 1, 0, 0); s[1] = 3; m.checkpoint(1, m.sequence, s) },
+		"an append that the state has not": func(m *journalBuilder) {
 			begun := *m
-			m.append(5, 1, value(1))
-			begun.checkpoint(1, m.sequence, stateOf(m.sequence-1, 0, 0, 0, 1, 0, 0))
+			m.append(5, 1, testValue(1))
+			begun.checkpoint(1, m.sequence, buildFuzzyState(m.sequence-1, 0, 0, 0, 1, 0, 0))
 		},
-		"a state without its logs":    func(m *maker) { m.checkpoint(1, m.sequence, state(0, 1, 1, 0, 0)[:19]) },
-		"a state that ends too early": func(m *maker) { s := state(0, 1, 1, 0, 0); m.checkpoint(1, m.sequence, s[:len(s)-90]) },
+		"a state without its logs":    func(m *journalBuilder) { m.checkpoint(1, m.sequence, buildState(0, 1, 1, 0, 0)[:19]) },
+		"a state that ends too early": func(m *journalBuilder) { s := buildState(0, 1, 1, 0, 0); m.checkpoint(1, m.sequence, s[:len(s)-90]) },
 	} {
-		m := newMaker()
+		m := newJournalBuilder()
 		m.create(5, "t-0")
-		m.append(5, 0, value(0))
+		m.append(5, 0, testValue(0))
 		contradict(m)
 		if _, err := NewReader().Read(m.image()); err == nil {
 			t.Errorf("%s: not noticed", name)
@@ -381,17 +381,17 @@ func TestContradictionsAreErrors(t *testing.T) {
 }
 
 func TestACleanStopIsSeen(t *testing.T) {
-	m := newMaker()
+	m := newJournalBuilder()
 	m.create(5, "t-0")
-	at := m.at
-	m.append(5, 0, value(0))
-	c := m.folder[segmentName(1)][at:]
+	at := m.position
+	m.append(5, 0, testValue(0))
+	c := m.fakeDir[segmentName(1)][at:]
 	c[7] |= flagClosing
 	binary.BigEndian.PutUint32(c[124:], checksum(c[:124]))
 	if held, err := NewReader().Read(m.image()); err != nil || !held.Closed {
 		t.Errorf("%v %v", held.Closed, err)
 	}
-	m = newMaker()
+	m = newJournalBuilder()
 	m.create(5, "t-0")
 	if held, err := NewReader().Read(m.image()); err != nil || held.Closed {
 		t.Errorf("%v %v", held.Closed, err)

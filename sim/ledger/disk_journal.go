@@ -8,59 +8,59 @@ import (
 
 // Sizes and places of the journal's format, written down a second time on purpose (see the journal's documentation).
 const (
-	blockBytes   = 4096
-	commitHeader = 128
-	commitMagic  = 0x4a434d54
-	segmentMagic = "BARNJSEG"
-	flagClosing  = 1
-	entryHeader  = 12
-	entryFixed   = 28
+	blockBytes        = 4096
+	commitHeaderBytes = 128
+	commitMagic       = 0x4a434d54
+	segmentMagic      = "BARNJSEG"
+	flagClosing       = 1
+	entryHeaderBytes  = 12
+	entryFixedBytes   = 28
 )
 
 // journalReader follows the chain of commits.
 type journalReader struct {
-	image    Image
-	segments map[uint32][]byte // read so far; nil: not of this journal
-	logs     map[uint64]*Log
-	taken    map[uint64]moment // up to when the checkpoint has what happened to a log
-	from     checkpoint
-	sequence uint64
-	hash     uint64
-	closed   bool
-	passed   []passed
+	image            Image
+	segments         map[uint32][]byte // read so far; nil: not of this journal
+	logs             map[uint64]*Log
+	checkpointedUpTo map[uint64]journalPosition // up to when the checkpoint has what happened to a log
+	checkpoint       checkpoint
+	sequence         uint64
+	hash             uint64
+	cleanShutdown    bool
+	commits          []commitInfo
 }
 
-// passed is a commit of the chain.
-type passed struct {
-	segment        uint32
-	at             int
-	payload, table int
-	durable        uint64 // the highest sequence that it says is durable
-	sequence       uint64
+// commitInfo is a commit of the chain.
+type commitInfo struct {
+	segment                  uint32
+	position                 int
+	payloadBytes, tableBytes int
+	durableSequence          uint64 // the highest sequence that it says is durable
+	sequence                 uint64
 }
 
 // read takes the state of the newest checkpoint and applies the chain that begins there. Without a checkpoint there is no
 // journal yet.
 func (r *journalReader) read() error {
 	var found bool
-	if r.from, found = newestCheckpoint(r.image); !found {
+	if r.checkpoint, found = newestCheckpoint(r.image); !found {
 		return nil
 	}
-	r.sequence, r.hash = r.from.sequence, r.from.hash
-	if err := r.state(); err != nil {
-		return fmt.Errorf("checkpoint %d: %w", r.from.number, err)
+	r.sequence, r.hash = r.checkpoint.sequence, r.checkpoint.hash
+	if err := r.readState(); err != nil {
+		return fmt.Errorf("checkpoint %d: %w", r.checkpoint.number, err)
 	}
-	at := r.from.position
-	for number := r.from.segment; ; number, at = number+1, blockBytes {
+	at := r.checkpoint.position
+	for number := r.checkpoint.segment; ; number, at = number+1, blockBytes {
 		p, ok := r.segment(number)
 		if !ok {
 			return nil
 		}
 		before := r.sequence
-		if err := r.follow(p, number, int(at)); err != nil {
+		if err := r.replaySegment(p, number, int(at)); err != nil {
 			return fmt.Errorf("segment %d, commit %d: %w", number, r.sequence+1, err)
 		}
-		if r.sequence == before && number > r.from.segment {
+		if r.sequence == before && number > r.checkpoint.segment {
 			return nil
 		}
 	}
@@ -71,30 +71,30 @@ func (r *journalReader) read() error {
 func (r *journalReader) segment(number uint32) ([]byte, bool) {
 	p, known := r.segments[number]
 	if !known {
-		p = r.load(number)
+		p = r.loadSegment(number)
 		r.segments[number] = p
 	}
 	return p, p != nil
 }
 
-func (r *journalReader) load(number uint32) []byte {
+func (r *journalReader) loadSegment(number uint32) []byte {
 	p, ok := r.image.Read(fmt.Sprintf("journal-%010d.segment", number))
 	if !ok || len(p) < blockBytes || string(p[:8]) != segmentMagic || checksum(p[:64]) != binary.BigEndian.Uint32(p[64:]) ||
-		binary.BigEndian.Uint64(p[16:]) != uint64(number) || [16]byte(p[24:40]) != r.from.journal {
+		binary.BigEndian.Uint64(p[16:]) != uint64(number) || [16]byte(p[24:40]) != r.checkpoint.journalID {
 		return nil
 	}
 	return p
 }
 
-// follow applies the chain's commits within one segment.
-func (r *journalReader) follow(p []byte, number uint32, at int) error {
+// replaySegment applies the chain's commits within one segment.
+func (r *journalReader) replaySegment(p []byte, number uint32, at int) error {
 	be := binary.BigEndian
 	for at+blockBytes <= len(p) {
 		c := p[at:]
 		if be.Uint32(c) != commitMagic || checksum(c[:124]) != be.Uint32(c[124:]) ||
-			[16]byte(c[8:24]) != r.from.journal || be.Uint64(c[32:]) != r.sequence+1 || be.Uint64(c[72:]) != r.hash ||
+			[16]byte(c[8:24]) != r.checkpoint.journalID || be.Uint64(c[32:]) != r.sequence+1 || be.Uint64(c[72:]) != r.hash ||
 			be.Uint64(c[40:]) != uint64(number) || be.Uint64(c[48:]) != uint64(at) {
-			next, err := r.mend(p, number, at)
+			next, err := r.repairCommit(p, number, at)
 			if next == 0 || err != nil {
 				return err
 			}
@@ -102,55 +102,55 @@ func (r *journalReader) follow(p []byte, number uint32, at int) error {
 			continue
 		}
 		// Beyond what the checkpoint says was durable, commits of an older generation were dropped by an earlier recovery.
-		if be.Uint64(c[32:]) > r.from.durable && be.Uint64(c[24:]) < r.from.generation {
+		if be.Uint64(c[32:]) > r.checkpoint.durableSequence && be.Uint64(c[24:]) < r.checkpoint.generation {
 			return nil
 		}
 		total, payload, table := int(be.Uint32(c[56:])), int(be.Uint32(c[60:])), int(be.Uint32(c[64:]))
-		if total > len(c) || commitHeader+payload+table > total {
+		if total > len(c) || commitHeaderBytes+payload+table > total {
 			return nil
 		}
-		rows := c[commitHeader+payload : commitHeader+payload+table]
-		if checksum(c[commitHeader:commitHeader+payload]) != be.Uint32(c[88:]) {
+		rows := c[commitHeaderBytes+payload : commitHeaderBytes+payload+table]
+		if checksum(c[commitHeaderBytes:commitHeaderBytes+payload]) != be.Uint32(c[88:]) {
 			return nil
 		}
 		if checksum(rows) != be.Uint32(c[92:]) {
-			next, err := r.mend(p, number, at)
+			next, err := r.repairCommit(p, number, at)
 			if next == 0 || err != nil {
 				return err
 			}
 			at = next
 			continue
 		}
-		if err := r.table(rows, c[:total]); err != nil {
+		if err := r.applyTable(rows, c[:total]); err != nil {
 			return err
 		}
 		r.sequence, r.hash = be.Uint64(c[32:]), uint64(be.Uint32(c[124:]))<<32|uint64(be.Uint32(c[88:]))
-		r.closed = be.Uint16(c[6:])&flagClosing != 0
-		r.passed = append(r.passed, passed{number, at, payload, table, be.Uint64(c[80:]), r.sequence})
+		r.cleanShutdown = be.Uint16(c[6:])&flagClosing != 0
+		r.commits = append(r.commits, commitInfo{number, at, payload, table, be.Uint64(c[80:]), r.sequence})
 		at += total
 	}
 	return nil
 }
 
-// mend applies a commit whose header or table is damaged, by the copy of the table in the next one, if that says that the commit was
+// repairCommit applies a commit whose header or table is damaged, by the copy of the table in the next one, if that says that the commit was
 // durable. It returns where the next one stands, or 0.
-func (r *journalReader) mend(p []byte, number uint32, at int) (next int, err error) {
+func (r *journalReader) repairCommit(p []byte, number uint32, at int) (next int, err error) {
 	be := binary.BigEndian
 	for next = at + blockBytes; next+blockBytes <= len(p); next += blockBytes {
 		n := p[next:]
-		if be.Uint32(n) != commitMagic || checksum(n[:124]) != be.Uint32(n[124:]) || [16]byte(n[8:24]) != r.from.journal ||
+		if be.Uint32(n) != commitMagic || checksum(n[:124]) != be.Uint32(n[124:]) || [16]byte(n[8:24]) != r.checkpoint.journalID ||
 			be.Uint64(n[32:]) != r.sequence+2 || be.Uint64(n[40:]) != uint64(number) || be.Uint64(n[48:]) != uint64(next) ||
-			be.Uint64(n[80:]) < r.sequence+1 || be.Uint64(n[32:]) > r.from.durable && be.Uint64(n[24:]) < r.from.generation {
+			be.Uint64(n[80:]) < r.sequence+1 || be.Uint64(n[32:]) > r.checkpoint.durableSequence && be.Uint64(n[24:]) < r.checkpoint.generation {
 			continue
 		}
-		from, size := commitHeader+int(be.Uint32(n[60:]))+int(be.Uint32(n[64:])), int(be.Uint32(n[68:]))
+		from, size := commitHeaderBytes+int(be.Uint32(n[60:]))+int(be.Uint32(n[64:])), int(be.Uint32(n[68:]))
 		if from+size > len(n) || checksum(n[from:from+size]) != be.Uint32(n[96:]) {
 			return 0, nil
 		}
-		if err := r.table(n[from:from+size], p[at:next]); err != nil {
+		if err := r.applyTable(n[from:from+size], p[at:next]); err != nil {
 			return 0, err
 		}
-		r.sequence, r.hash, r.closed = r.sequence+1, be.Uint64(n[72:]), false
+		r.sequence, r.hash, r.cleanShutdown = r.sequence+1, be.Uint64(n[72:]), false
 		return next, nil
 	}
 	return 0, nil
@@ -171,29 +171,29 @@ const (
 	flagStartsSegment = 2
 )
 
-// table applies a commit's entries.
-func (r *journalReader) table(p, commit []byte) error {
-	now := moment{sequence: r.sequence}
-	for len(p) >= entryHeader+entryFixed {
+// applyTable applies a commit's entries.
+func (r *journalReader) applyTable(p, commit []byte) error {
+	now := journalPosition{sequence: r.sequence}
+	for len(p) >= entryHeaderBytes+entryFixedBytes {
 		body := int(binary.BigEndian.Uint16(p[2:]))
-		if body < entryFixed || body > len(p)-entryHeader {
-			return fmt.Errorf("entry of %d bytes with %d left", body, len(p)-entryHeader)
+		if body < entryFixedBytes || body > len(p)-entryHeaderBytes {
+			return fmt.Errorf("entry of %d bytes with %d left", body, len(p)-entryHeaderBytes)
 		}
 		now.entries++
-		if number := binary.BigEndian.Uint64(p[4:]); !r.taken[number].covers(now) {
-			if err := r.entry(p[:entryHeader+body], commit); err != nil {
+		if number := binary.BigEndian.Uint64(p[4:]); !r.checkpointedUpTo[number].covers(now) {
+			if err := r.applyEntry(p[:entryHeaderBytes+body], commit); err != nil {
 				return fmt.Errorf("log %d: %w", number, err)
 			}
 		}
-		p = p[entryHeader+body:]
+		p = p[entryHeaderBytes+body:]
 	}
 	return nil
 }
 
 var errUnknownLog = errors.New("an entry of a log that was not created")
 
-// entry applies one entry.
-func (r *journalReader) entry(p, commit []byte) error {
+// applyEntry applies one entry.
+func (r *journalReader) applyEntry(p, commit []byte) error {
 	be := binary.BigEndian
 	kind, number := p[0], be.Uint64(p[4:])
 	base, end := int64(be.Uint64(p[12:])), int64(be.Uint64(p[20:]))
@@ -201,7 +201,7 @@ func (r *journalReader) entry(p, commit []byte) error {
 		return nil
 	}
 	if kind == entryCreate {
-		extra := p[entryHeader+entryFixed:]
+		extra := p[entryHeaderBytes+entryFixedBytes:]
 		r.logs[number] = &Log{Topic: [16]byte(extra), Partition: int32(be.Uint32(extra[16:])), Name: string(extra[20:])}
 		return nil
 	}
@@ -209,49 +209,49 @@ func (r *journalReader) entry(p, commit []byte) error {
 	if log == nil {
 		return errUnknownLog
 	}
-	if p[1]&flagStartsSegment != 0 || len(log.bases) == 0 && (kind == entryAppend || kind == entryFiled || kind == entryWritten) {
-		log.bases = append(log.bases, base)
+	if p[1]&flagStartsSegment != 0 || len(log.segmentBases) == 0 && (kind == entryAppend || kind == entryFiled || kind == entryWritten) {
+		log.segmentBases = append(log.segmentBases, base)
 	}
 	switch kind {
 	case entryAppend:
 		position, size := int(be.Uint32(p[32:])), int(be.Uint32(p[36:]))
-		return log.append(commit[position:position+size], base, end)
+		return log.applyAppend(commit[position:position+size], base, end)
 	case entryFiled:
 		if base != log.End {
 			return fmt.Errorf("it ends at %d, and its files go on at %d", log.End, base)
 		}
 		log.End = end
-		log.syncedTo(end)
+		log.markSynced(end)
 		position, size := int(be.Uint32(p[32:])), int(be.Uint32(p[36:]))
-		return log.unfinishedOf(p[entryHeader+entryFixed:], commit[position:position+size])
+		return log.addPartialBlockFromFiled(p[entryHeaderBytes+entryFixedBytes:], commit[position:position+size])
 	case entryWritten:
 		if base != log.End {
 			return fmt.Errorf("it ends at %d, and its files go on at %d", log.End, base)
 		}
 		log.End = end
-		return log.writtenOf(p[entryHeader+entryFixed:])
+		return log.addUnsyncedFromEntry(p[entryHeaderBytes+entryFixedBytes:])
 	case entrySynced:
-		log.syncedTo(end)
+		log.markSynced(end)
 		position, size := int(be.Uint32(p[32:])), int(be.Uint32(p[36:]))
-		log.unfinishedIn(base, p[entryHeader+entryFixed:], commit[position:position+size])
+		log.addPartialBlockFromSynced(base, p[entryHeaderBytes+entryFixedBytes:], commit[position:position+size])
 	case entryTruncate:
 		log.End = end
-		log.cutTo(end)
+		log.truncateTo(end)
 	case entryReset:
 		log.Start, log.End = end, end
-		log.written, log.bases = nil, nil
+		log.unsyncedBatches, log.segmentBases = nil, nil
 	case entryStart:
 		log.Start = end
-		log.startAt(end)
+		log.advanceStart(end)
 	case entryDrop:
 		delete(r.logs, number)
 	}
 	return nil
 }
 
-// append applies an append: batches that begin where the log ends, or the first of an empty log that holds its start, because
+// applyAppend applies an append: batches that begin where the log ends, or the first of an empty log that holds its start, because
 // records were deleted up to the middle of it.
-func (l *Log) append(p []byte, base, end int64) error {
+func (l *Log) applyAppend(p []byte, base, end int64) error {
 	if holds := l.Start == l.End && base < l.End && l.End < end; base != l.End && !holds {
 		return fmt.Errorf("it ends at %d, append begins at %d", l.End, base)
 	}

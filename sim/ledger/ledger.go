@@ -37,17 +37,17 @@ type Class struct {
 	Once bool
 }
 
-// producer is one producer's history on its partition.
-type producer struct {
+// producerState is one producer's history on its partition.
+type producerState struct {
 	Class
-	offsets []int64 // of each number; -1 when not known
-	tried   []bool  // more than once: a producer that is not idempotent may then be duplicated
-	stamps  []int64 // the record's timestamp, in milliseconds
-	sizes   []int32 // of the batch that begins with the number, in bytes, once it was sent
+	offsets    []int64 // of each number; -1 when not known
+	retried    []bool  // more than once: a producer that is not idempotent may then be duplicated
+	timestamps []int64 // the record's timestamp, in milliseconds
+	batchSizes []int32 // of the batch that begins with the number, in bytes, once it was sent
 }
 
-// slot is what is known of one offset.
-type slot struct {
+// offsetState is what is known of one offset.
+type offsetState struct {
 	value Value
 	known bool
 	acked bool // for good
@@ -70,53 +70,53 @@ type Ledger struct {
 	// Packs: brokers may compress batches anew, and a small one may become larger by that.
 	Packs bool
 
-	producers  []*producer
-	partitions map[Partition]*partition
-	ids        map[int64]bool
-	order      []Partition
-	last       Partition // what of was asked for, and found: mostly the same again
-	lastKnown  *partition
-	deleted    map[[16]byte]bool // topics, by id
-	groups     map[string]*Group
+	producers        []*producerState
+	partitions       map[Partition]*partitionState
+	producerIDs      map[int64]bool
+	sortedPartitions []Partition
+	cachedPartition  Partition // what of was asked for, and found: mostly the same again
+	cachedState      *partitionState
+	deletedTopics    map[[16]byte]bool // topics, by id
+	groups           map[string]*Group
 }
 
-type partition struct {
-	slots    []slot
-	ackedEnd int64 // after the last acknowledged offset, for good
-	readEnd  int64
-	topic    [16]byte
-	named    bool // the topic's id is known
-	gone     bool // its deletion was asked for: nothing is owed
-	starts
+type partitionState struct {
+	slots           []offsetState
+	ackedEnd        int64 // after the last acknowledged offset, for good
+	readEnd         int64
+	topicID         [16]byte
+	hasTopicID      bool // the topic's id is known
+	deleteRequested bool // its deletion was asked for: nothing is owed
+	logStartState
 }
 
 // New returns an empty ledger.
 func New(violate func(invariant, detail string), wall func() int64) *Ledger {
 	return &Ledger{
-		Violate: violate, Wall: wall, Memory: math.MaxInt64, partitions: make(map[Partition]*partition), ids: make(map[int64]bool), deleted: make(map[[16]byte]bool),
+		Violate: violate, Wall: wall, Memory: math.MaxInt64, partitions: make(map[Partition]*partitionState), producerIDs: make(map[int64]bool), deletedTopics: make(map[[16]byte]bool),
 		groups: make(map[string]*Group),
 	}
 }
 
 // AddProducer gives a producer its number.
 func (l *Ledger) AddProducer(c Class) uint32 {
-	l.producers = append(l.producers, &producer{Class: c})
-	l.of(c.Partition)
+	l.producers = append(l.producers, &producerState{Class: c})
+	l.stateOf(c.Partition)
 	return uint32(len(l.producers) - 1)
 }
 
-func (l *Ledger) of(p Partition) *partition {
-	if l.lastKnown != nil && l.last == p {
-		return l.lastKnown
+func (l *Ledger) stateOf(p Partition) *partitionState {
+	if l.cachedState != nil && l.cachedPartition == p {
+		return l.cachedState
 	}
 	known, ok := l.partitions[p]
 	if !ok {
-		known = &partition{starts: starts{retention: Forever}}
+		known = &partitionState{logStartState: logStartState{retention: Forever}}
 		l.partitions[p] = known
-		at, _ := slices.BinarySearchFunc(l.order, p, comparePartitions)
-		l.order = slices.Insert(l.order, at, p)
+		at, _ := slices.BinarySearchFunc(l.sortedPartitions, p, comparePartitions)
+		l.sortedPartitions = slices.Insert(l.sortedPartitions, at, p)
 	}
-	l.last, l.lastKnown = p, known
+	l.cachedPartition, l.cachedState = p, known
 	return known
 }
 
@@ -126,8 +126,8 @@ func comparePartitions(a, b Partition) int {
 
 // Partitions returns the partitions of the run that are there, in order.
 func (l *Ledger) Partitions() (there []Partition) {
-	for _, p := range l.order {
-		if !l.partitions[p].gone {
+	for _, p := range l.sortedPartitions {
+		if !l.partitions[p].deleteRequested {
 			there = append(there, p)
 		}
 	}
@@ -136,56 +136,56 @@ func (l *Ledger) Partitions() (there []Partition) {
 
 // Made notes the id of the topic that a partition belongs to.
 func (l *Ledger) Made(p Partition, topic [16]byte) {
-	known := l.of(p)
-	known.topic, known.named = topic, true
+	known := l.stateOf(p)
+	known.topicID, known.hasTopicID = topic, true
 }
 
 // Topic returns the id of the topic that a partition belongs to, if it is known.
 func (l *Ledger) Topic(p Partition) (id [16]byte, ok bool) {
-	known := l.of(p)
-	return known.topic, known.named
+	known := l.stateOf(p)
+	return known.topicID, known.hasTopicID
 }
 
 // Gone notes that the partition's deletion was asked for: from now on nothing of it is owed.
 func (l *Ledger) Gone(p Partition) {
-	known := l.of(p)
-	known.gone = true
-	l.deleted[known.topic] = true
+	known := l.stateOf(p)
+	known.deleteRequested = true
+	l.deletedTopics[known.topicID] = true
 }
 
 // Remove notes that somebody asks for the deletion of a topic about which the ledger knows nothing else.
-func (l *Ledger) Remove(topic [16]byte) { l.deleted[topic] = true }
+func (l *Ledger) Remove(topic [16]byte) { l.deletedTopics[topic] = true }
 
 // IsGone says whether the deletion of the topic was asked for.
-func (l *Ledger) IsGone(topic [16]byte) bool { return l.deleted[topic] }
+func (l *Ledger) IsGone(topic [16]byte) bool { return l.deletedTopics[topic] }
 
 // GiveID notes that a broker gave a producer this id with epoch 0: nobody may ever be given it again.
 func (l *Ledger) GiveID(id int64) {
-	if l.ids[id] {
+	if l.producerIDs[id] {
 		l.Violate("ProducerIDReused", fmt.Sprintf("producer id %d was given twice", id))
 	}
-	l.ids[id] = true
+	l.producerIDs[id] = true
 }
 
 // AckedEnd returns the offset after the last that was acknowledged for good.
-func (l *Ledger) AckedEnd(p Partition) int64 { return l.of(p).ackedEnd }
+func (l *Ledger) AckedEnd(p Partition) int64 { return l.stateOf(p).ackedEnd }
 
 // End returns the offset after the last that was acknowledged for good, or given to a consumer: what a leader alone had acknowledged is
 // there for good once it was read.
 func (l *Ledger) End(name Partition) int64 {
-	p := l.of(name)
+	p := l.stateOf(name)
 	return max(p.ackedEnd, p.readEnd)
 }
 
 // Issue gives out the producer's next value, for a record with the timestamp.
 func (l *Ledger) Issue(number uint32, stamp int64) Value {
 	p := l.producers[number]
-	p.offsets, p.tried, p.stamps, p.sizes = append(p.offsets, -1), append(p.tried, false), append(p.stamps, stamp), append(p.sizes, 0)
+	p.offsets, p.retried, p.timestamps, p.batchSizes = append(p.offsets, -1), append(p.retried, false), append(p.timestamps, stamp), append(p.batchSizes, 0)
 	return Value{number, uint32(len(p.offsets) - 1)}
 }
 
 // Retry notes that the value was sent once more.
-func (l *Ledger) Retry(v Value) { l.producers[v.Producer].tried[v.Number] = true }
+func (l *Ledger) Retry(v Value) { l.producers[v.Producer].retried[v.Number] = true }
 
 // Ack notes that the broker acknowledged the values, the first at the base offset.
 func (l *Ledger) Ack(values []Value, base int64) {
@@ -195,8 +195,8 @@ func (l *Ledger) Ack(values []Value, base int64) {
 	}
 	for i, v := range values {
 		offset := base + int64(i)
-		l.place(p.Partition, offset, v, "acknowledged")
-		part := l.of(p.Partition)
+		l.recordValue(p.Partition, offset, v, "acknowledged")
+		part := l.stateOf(p.Partition)
 		if offset < int64(len(part.slots)) { // place refused nothing
 			part.slots[offset].acked = true
 			part.ackedEnd = max(part.ackedEnd, offset+1)
@@ -207,37 +207,37 @@ func (l *Ledger) Ack(values []Value, base int64) {
 // Read notes that a consumer was given the value at the offset.
 func (l *Ledger) Read(part Partition, offset int64, payload []byte) {
 	v, ok := Decode(payload)
-	if !ok || !l.wrote(v, part) {
+	if !ok || !l.wasIssued(v, part) {
 		l.Violate("NeverWritten", fmt.Sprintf("%s offset %d holds what nobody wrote there: %x", part, offset, payload[:min(len(payload), ValueBytes)]))
 		return
 	}
-	l.place(part, offset, v, "read")
-	p := l.of(part)
+	l.recordValue(part, offset, v, "read")
+	p := l.stateOf(part)
 	if offset < int64(len(p.slots)) {
 		p.slots[offset].read = true
 		p.readEnd = max(p.readEnd, offset+1)
 	}
 }
 
-// wrote says whether the value was issued for the partition.
-func (l *Ledger) wrote(v Value, part Partition) bool {
+// wasIssued says whether the value was issued for the partition.
+func (l *Ledger) wasIssued(v Value, part Partition) bool {
 	return int(v.Producer) < len(l.producers) && int(v.Number) < len(l.producers[v.Producer].offsets) &&
 		l.producers[v.Producer].Partition == part
 }
 
-// offsetMax bounds what a slice is made for on a broker's word.
-const offsetMax = 1 << 28
+// maxOffset bounds what a slice is made for on a broker's word.
+const maxOffset = 1 << 28
 
-// place notes that the value stands at the offset, and judges: one offset holds one value for ever, and a value of an
+// recordValue notes that the value stands at the offset, and judges: one offset holds one value for ever, and a value of an
 // idempotent producer stands at one offset only.
-func (l *Ledger) place(part Partition, offset int64, v Value, how string) {
-	if offset < 0 || offset > offsetMax {
+func (l *Ledger) recordValue(part Partition, offset int64, v Value, how string) {
+	if offset < 0 || offset > maxOffset {
 		l.Violate("NeverWritten", fmt.Sprintf("%s: value %s %s at offset %d", part, v, how, offset))
 		return
 	}
-	p := l.of(part)
+	p := l.stateOf(part)
 	for int64(len(p.slots)) <= offset {
-		p.slots = append(p.slots, slot{})
+		p.slots = append(p.slots, offsetState{})
 	}
 	s := &p.slots[offset]
 	if s.known && s.value != v {
@@ -251,8 +251,8 @@ func (l *Ledger) place(part Partition, offset int64, v Value, how string) {
 	s.value, s.known = v, true
 	of := l.producers[v.Producer]
 	before := of.offsets[v.Number]
-	protected := of.Idempotent && l.Wall()-of.stamps[v.Number]+l.Behind <= l.Memory.Milliseconds()
-	if before >= 0 && before != offset && (protected || !of.tried[v.Number]) {
+	protected := of.Idempotent && l.Wall()-of.timestamps[v.Number]+l.Behind <= l.Memory.Milliseconds()
+	if before >= 0 && before != offset && (protected || !of.retried[v.Number]) {
 		l.Violate("Duplicate", fmt.Sprintf("%s: record %s stands at offset %d, and once more at offset %d", part, v, before, offset))
 		return
 	}
@@ -272,8 +272,8 @@ func (l *Ledger) Finish(read func(Partition) (from, to int64)) {
 		if to < p.ackedEnd {
 			l.Violate("LostWrite", fmt.Sprintf("%s ends before offset %d, though offset %d was acknowledged", name, to, p.ackedEnd-1))
 		}
-		if from < p.without {
-			l.Violate("DeletedRecordsBack", fmt.Sprintf("%s begins at offset %d, though all before offset %d was deleted", name, from, p.without))
+		if from < p.startAtFinalRead {
+			l.Violate("DeletedRecordsBack", fmt.Sprintf("%s begins at offset %d, though all before offset %d was deleted", name, from, p.startAtFinalRead))
 		}
 	}
 }

@@ -7,20 +7,20 @@ import (
 	"testing"
 )
 
-var part = Partition{Topic: "t", Index: 0}
+var testPartition = Partition{Topic: "t", Index: 0}
 
-// wall is the time of these stories, in milliseconds.
-const wall = 1_000_000
+// testWallMillis is the time of these stories, in milliseconds.
+const testWallMillis = 1_000_000
 
-// judged runs a history and returns the invariants that the ledger saw broken, in order.
-func judged(history func(l *Ledger)) []string {
+// violationsOf runs a history and returns the invariants that the ledger saw broken, in order.
+func violationsOf(history func(l *Ledger)) []string {
 	var broken []string
-	l := New(func(invariant, _ string) { broken = append(broken, invariant) }, func() int64 { return wall })
+	l := New(func(invariant, _ string) { broken = append(broken, invariant) }, func() int64 { return testWallMillis })
 	history(l)
 	return broken
 }
 
-func held(logs ...*Log) Holding {
+func holdingOf(logs ...*Log) Holding {
 	h := Holding{Logs: make(map[uint64]*Log)}
 	for i, log := range logs {
 		h.Logs[uint64(i)] = log
@@ -35,9 +35,9 @@ func payload(v Value) []byte {
 }
 
 func TestEveryAnomalyIsNoticedAndNothingElse(t *testing.T) {
-	lasting := Class{Partition: part, Idempotent: true, Lasting: true}
-	plain := Class{Partition: part, Lasting: true}
-	fleeting := Class{Partition: part}
+	lasting := Class{Partition: testPartition, Idempotent: true, Lasting: true}
+	plain := Class{Partition: testPartition, Lasting: true}
+	fleeting := Class{Partition: testPartition}
 	end := func(n int64) func(Partition) (from, to int64) {
 		return func(Partition) (from, to int64) { return 0, n }
 	}
@@ -51,21 +51,21 @@ func TestEveryAnomalyIsNoticedAndNothingElse(t *testing.T) {
 			p := l.AddProducer(lasting)
 			a, b := l.Issue(p, 0), l.Issue(p, 0)
 			l.Ack([]Value{a, b}, 0)
-			l.Read(part, 0, payload(a))
-			l.Read(part, 1, payload(b))
+			l.Read(testPartition, 0, payload(a))
+			l.Read(testPartition, 1, payload(b))
 			l.Finish(end(2))
 		}, nil},
 		{"an acknowledged value is replaced", func(l *Ledger) {
 			p := l.AddProducer(lasting)
 			a, b := l.Issue(p, 0), l.Issue(p, 0)
 			l.Ack([]Value{a}, 0)
-			l.Read(part, 0, payload(b))
+			l.Read(testPartition, 0, payload(b))
 		}, []string{"LostWrite"}},
 		{"a value that was read is replaced", func(l *Ledger) {
 			p := l.AddProducer(plain)
 			a, b := l.Issue(p, 0), l.Issue(p, 0)
-			l.Read(part, 0, payload(a))
-			l.Read(part, 0, payload(b))
+			l.Read(testPartition, 0, payload(a))
+			l.Read(testPartition, 0, payload(b))
 		}, []string{"InconsistentOffset"}},
 		{"the log ends before what was acknowledged", func(l *Ledger) {
 			p := l.AddProducer(lasting)
@@ -77,26 +77,26 @@ func TestEveryAnomalyIsNoticedAndNothingElse(t *testing.T) {
 			a := l.Issue(p, 0)
 			l.Retry(a)
 			l.Ack([]Value{a}, 0)
-			l.Read(part, 1, payload(a))
+			l.Read(testPartition, 1, payload(a))
 		}, []string{"Duplicate"}},
 		{"a plain value that was sent once stands twice", func(l *Ledger) {
 			p := l.AddProducer(plain)
 			a := l.Issue(p, 0)
 			l.Ack([]Value{a}, 0)
-			l.Read(part, 1, payload(a))
+			l.Read(testPartition, 1, payload(a))
 		}, []string{"Duplicate"}},
 		{"a plain value that was sent twice may stand twice", func(l *Ledger) {
 			p := l.AddProducer(plain)
 			a := l.Issue(p, 0)
 			l.Retry(a)
 			l.Ack([]Value{a}, 0)
-			l.Read(part, 1, payload(a))
+			l.Read(testPartition, 1, payload(a))
 		}, nil},
 		{"idempotent values change places", func(l *Ledger) {
 			p := l.AddProducer(lasting)
 			a, b := l.Issue(p, 0), l.Issue(p, 0)
-			l.Read(part, 1, payload(a))
-			l.Read(part, 0, payload(b))
+			l.Read(testPartition, 1, payload(a))
+			l.Read(testPartition, 0, payload(b))
 		}, []string{"Order"}},
 		{"an acknowledgement that promises little may be lost", func(l *Ledger) {
 			p := l.AddProducer(fleeting)
@@ -105,9 +105,9 @@ func TestEveryAnomalyIsNoticedAndNothingElse(t *testing.T) {
 		}, nil},
 		{"a value nobody wrote", func(l *Ledger) {
 			l.AddProducer(lasting)
-			l.Read(part, 0, payload(Value{0, 7}))
-			l.Read(part, 0, payload(Value{9, 0}))
-			l.Read(part, 0, []byte("garbage that is long enough"))
+			l.Read(testPartition, 0, payload(Value{0, 7}))
+			l.Read(testPartition, 0, payload(Value{9, 0}))
+			l.Read(testPartition, 0, []byte("garbage that is long enough"))
 		}, []string{"NeverWritten", "NeverWritten", "NeverWritten"}},
 		{"a value of another partition", func(l *Ledger) {
 			p := l.AddProducer(lasting)
@@ -126,24 +126,24 @@ func TestEveryAnomalyIsNoticedAndNothingElse(t *testing.T) {
 			p := l.AddProducer(lasting)
 			l.Ack([]Value{l.Issue(p, 0), l.Issue(p, 0)}, 0)
 			whole := &Log{Name: "t-0", End: 2, Runs: []Run{{0, Value{p, 0}, 2}}}
-			l.JudgeDisk("disk", held(whole))
-			l.JudgeDisk("disk", held(&Log{Name: "t-0", End: 1, Runs: whole.Runs}))
-			l.JudgeDisk("disk", held(&Log{Name: "t-0", End: 2, Runs: []Run{{0, Value{p, 0}, 1}, {1, Value{p, 0}, 1}}}))
-			l.JudgeDisk("disk", held(&Log{Name: "t-0", End: 2, Start: 1, Runs: whole.Runs}))
+			l.JudgeDisk("disk", holdingOf(whole))
+			l.JudgeDisk("disk", holdingOf(&Log{Name: "t-0", End: 1, Runs: whole.Runs}))
+			l.JudgeDisk("disk", holdingOf(&Log{Name: "t-0", End: 2, Runs: []Run{{0, Value{p, 0}, 1}, {1, Value{p, 0}, 1}}}))
+			l.JudgeDisk("disk", holdingOf(&Log{Name: "t-0", End: 2, Start: 1, Runs: whole.Runs}))
 			l.JudgeDisk("disk", Holding{})
 		}, []string{"AckedOnDisk", "AckedOnDisk", "StartWithoutReason", "AckedOnDisk"}},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			if got := judged(test.history); !slices.Equal(got, test.want) {
+			if got := violationsOf(test.history); !slices.Equal(got, test.want) {
 				t.Errorf("broken: %v, want %v", got, test.want)
 			}
 		})
 	}
 }
 
-// batch makes a batch of one record by hand: the parser under test shares nothing with core's builder, nor does this.
-func batch(base int64, value []byte) []byte {
+// buildBatch makes a batch of one record by hand: the parser under test shares nothing with core's builder, nor does this.
+func buildBatch(base int64, value []byte) []byte {
 	record := append([]byte{0, 0, 0, 1}, binary.AppendVarint(nil, int64(len(value)))...) // attributes, deltas, null key
 	record = append(append(record, value...), 0)
 	p := make([]byte, batchHeaderBytes)
@@ -157,7 +157,7 @@ func batch(base int64, value []byte) []byte {
 }
 
 func TestReadBatchesHandsOutValuesAndNoticesDamage(t *testing.T) {
-	both := append(batch(3, []byte("first")), batch(4, []byte("second"))...)
+	both := append(buildBatch(3, []byte("first")), buildBatch(4, []byte("second"))...)
 	var got []string
 	err := ReadBatches(both, func(offset int64, value []byte) { got = append(got, string(value)) })
 	if err != nil || !slices.Equal(got, []string{"first", "second"}) {

@@ -14,12 +14,12 @@ func (p *Page) RestsOnNamed() {
 	for i := range p.Events {
 		e := &p.Events[i]
 		for _, r := range e.Of {
-			if len(r.Partition) > len(on.Partition) && names(p.Happened, r.Partition) {
+			if len(r.Partition) > len(on.Partition) && containsName(p.Happened, r.Partition) {
 				on.Partition = r.Partition
 			}
 		}
 		if e.Who != "" && !lanes[e.Who] {
-			lanes[e.Who] = names(p.Happened, e.Who)
+			lanes[e.Who] = containsName(p.Happened, e.Who)
 		}
 	}
 	var named []string
@@ -29,37 +29,37 @@ func (p *Page) RestsOnNamed() {
 		}
 	}
 	if on.Partition != "" {
-		on.First, on.End = offsets(p.Happened)
+		on.First, on.End = mentionedOffsets(p.Happened)
 	}
 	p.Rests(on, named...)
 }
 
-// names says whether the text has the name, and not only as a part of a longer one.
-func names(text, name string) bool {
+// containsName says whether the text has the name, and not only as a part of a longer one.
+func containsName(text, name string) bool {
 	for at := 0; ; at++ {
 		next := strings.Index(text[at:], name)
 		if next < 0 {
 			return false
 		}
 		at += next
-		before, after := at == 0 || !isNamePart(text[at-1]), at+len(name) == len(text) || !isNamePart(text[at+len(name)])
+		before, after := at == 0 || !isNameChar(text[at-1]), at+len(name) == len(text) || !isNameChar(text[at+len(name)])
 		if before && after {
 			return true
 		}
 	}
 }
 
-func isNamePart(c byte) bool {
+func isNameChar(c byte) bool {
 	return c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c == '_' || c == '-'
 }
 
 // An offset is named as such, or it is where something ends.
-var offsetNamed, endNamed = regexp.MustCompile(`\boffset (\d+)`), regexp.MustCompile(`\b(?:up to|ends at|is at|has) (\d+)\b`)
+var offsetPattern, endOffsetPattern = regexp.MustCompile(`\boffset (\d+)`), regexp.MustCompile(`\b(?:up to|ends at|is at|has) (\d+)\b`)
 
-// offsets returns the last offset that the text names, or all there are if it names none: what is said first is what there is, and what
+// mentionedOffsets returns the last offset that the text names, or all there are if it names none: what is said first is what there is, and what
 // is wrong with it follows.
-func offsets(text string) (first, end int64) {
-	for _, pattern := range []*regexp.Regexp{offsetNamed, endNamed} {
+func mentionedOffsets(text string) (first, end int64) {
+	for _, pattern := range []*regexp.Regexp{offsetPattern, endOffsetPattern} {
 		if found := pattern.FindAllStringSubmatch(text, -1); found != nil {
 			if offset, err := strconv.ParseInt(found[len(found)-1][1], 10, 64); err == nil && offset < math.MaxInt64 {
 				return offset, offset + 1

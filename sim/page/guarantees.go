@@ -2,9 +2,9 @@ package page
 
 // Promise says in a sentence what an invariant of the simulator, or an anomaly of package linearizability, stands for. It is
 // "" for a name that is neither.
-func Promise(invariant string) string { return promises[invariant] }
+func Promise(invariant string) string { return guarantees[invariant] }
 
-var promises = map[string]string{
+var guarantees = map[string]string{
 	// What was acknowledged.
 	"AckedOnDisk":             "A record that was acknowledged is on disk, and stays there.",
 	"LostWrite":               "A record that was acknowledged is never lost.",

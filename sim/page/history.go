@@ -61,17 +61,17 @@ func clientEvents(h *linearizability.History, o *linearizability.Operation) (cal
 	called.Of, ended.Of = of(0, 0), of(0, 0)
 	switch o.Kind {
 	case linearizability.Send:
-		called.Text = fmt.Sprintf("sends %s to %s", records(o.First, o.Count), name)
+		called.Text = fmt.Sprintf("sends %s to %s", describeRecords(o.First, o.Count), name)
 		switch o.Outcome {
 		case linearizability.OK:
 			called.Of = of(o.Offset, o.Offset+int64(o.Count))
 			ended.Of = called.Of
-			ended.Text = fmt.Sprintf("is told that %s %s of %s", records(o.First, o.Count), stand(called.Of[0]), name)
+			ended.Text = fmt.Sprintf("is told that %s %s of %s", describeRecords(o.First, o.Count), describeOffsets(called.Of[0]), name)
 			if o.Epoch >= 0 {
 				ended.Text += fmt.Sprintf(", in epoch %d", o.Epoch)
 			}
 		case linearizability.Failed:
-			ended.Text, ended.Mark = "is told that nothing was stored: "+records(o.First, o.Count), Lost
+			ended.Text, ended.Mark = "is told that nothing was stored: "+describeRecords(o.First, o.Count), Lost
 		default:
 			called.Text += ", and never learns what came of it"
 		}
@@ -84,7 +84,7 @@ func clientEvents(h *linearizability.History, o *linearizability.Operation) (cal
 				ended.Text += ", "
 			}
 			ended.Of = append(ended.Of, Records{name, r.Offset, r.Offset + int64(r.Count)})
-			ended.Text += fmt.Sprintf("%s at offset %d", records(r.First, r.Count), r.Offset)
+			ended.Text += fmt.Sprintf("%s at offset %d", describeRecords(r.First, r.Count), r.Offset)
 		}
 		if len(o.Runs) > 0 {
 			ended.Text += " of " + name
@@ -107,8 +107,8 @@ func clientName(h *linearizability.History, client uint32) string {
 	return fmt.Sprintf("producer %d", client)
 }
 
-// records names records by their client and number.
-func records(first linearizability.Value, count int32) string {
+// describeRecords names records by their client and number.
+func describeRecords(first linearizability.Value, count int32) string {
 	switch {
 	case first == linearizability.Refused:
 		return "an error instead of records"
@@ -119,7 +119,7 @@ func records(first linearizability.Value, count int32) string {
 	}
 }
 
-func stand(r Records) string {
+func describeOffsets(r Records) string {
 	if r.End == r.First+1 {
 		return fmt.Sprintf("stands at offset %d", r.First)
 	}

@@ -52,8 +52,8 @@ type Records struct {
 	First, End int64 // End is the one after the last
 }
 
-// has says whether the event is about some of the records.
-func (e *Event) has(r Records) bool {
+// overlaps says whether the event is about some of the records.
+func (e *Event) overlaps(r Records) bool {
 	return slices.ContainsFunc(e.Of, func(own Records) bool {
 		return own.Partition == r.Partition && own.First < r.End && r.First < own.End
 	})
@@ -89,32 +89,32 @@ func (m Mark) Label() string {
 
 // Sentence says what was promised, and what happened.
 func (p *Page) Sentence() string {
-	if promised := p.promised(); promised != "" {
+	if promised := p.guarantee(); promised != "" {
 		return "Promised: " + promised + " Happened: " + p.Happened
 	}
 	return p.Happened
 }
 
-func (p *Page) promised() string { return cmp.Or(p.Promised, Promise(p.Invariant)) }
+func (p *Page) guarantee() string { return cmp.Or(p.Promised, Promise(p.Invariant)) }
 
 // A broken promise rests on so many faults and changes of leaders at most: the last ones before it.
 const (
-	faultsMax  = 4
-	leadersMax = 6
+	maxEvidenceFaults        = 4
+	maxEvidenceLeaderChanges = 6
 )
 
 // Rests marks what the first broken promise rests on: what happened to the records, who led, and the last faults before it, of
 // those who are named or had to do with the records, or of anybody if there are none. Of what one lane did several times to the
 // records, the first and the last time count.
 func (p *Page) Rests(on Records, named ...string) {
-	p.sort()
+	p.sortEvents()
 	broken := slices.IndexFunc(p.Events, func(e Event) bool { return e.Mark == Broken })
 	if broken < 0 {
 		broken = len(p.Events) - 1
 	}
 	concerned := slices.Clone(named)
 	for i := range broken {
-		if e := &p.Events[i]; e.Mark != Other && e.has(on) {
+		if e := &p.Events[i]; e.Mark != Other && e.overlaps(on) {
 			concerned = append(concerned, e.Who)
 		}
 	}
@@ -130,16 +130,16 @@ func (p *Page) Rests(on Records, named ...string) {
 			e.Proof = true
 		case e.Mark == Other:
 		case e.Mark == Led:
-			if e.has(on) && leaders < leadersMax {
+			if e.overlaps(on) && leaders < maxEvidenceLeaderChanges {
 				e.Proof, leaders = true, leaders+1
 			}
-		case e.has(on):
+		case e.overlaps(on):
 			d := deed{e.Who, e.Whom, e.Mark}
 			if _, known := first[d]; !known {
 				e.Proof = true // it is the last one
 			}
 			first[d] = i
-		case e.Mark == Fault && faults < faultsMax && (len(concerned) == 0 || e.Who == "" || slices.Contains(concerned, e.Who)):
+		case e.Mark == Fault && faults < maxEvidenceFaults && (len(concerned) == 0 || e.Who == "" || slices.Contains(concerned, e.Who)):
 			e.Proof, faults = true, faults+1
 		}
 	}
@@ -148,7 +148,7 @@ func (p *Page) Rests(on Records, named ...string) {
 	}
 }
 
-// sort puts the events in the order in which they happened.
-func (p *Page) sort() {
+// sortEvents puts the events in the order in which they happened.
+func (p *Page) sortEvents() {
 	slices.SortStableFunc(p.Events, func(a, b Event) int { return int(min(max(a.At-b.At, -1), 1)) })
 }

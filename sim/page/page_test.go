@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func written(t *testing.T, p *Page) string {
+func render(t *testing.T, p *Page) string {
 	t.Helper()
 	var b strings.Builder
 	if err := p.Write(&b); err != nil {
@@ -17,31 +17,31 @@ func written(t *testing.T, p *Page) string {
 	return b.String()
 }
 
-func at(ms int, who string, mark Mark, text string, of ...Records) Event {
+func eventAt(ms int, who string, mark Mark, text string, of ...Records) Event {
 	return Event{At: time.Duration(ms) * time.Millisecond, Who: who, Mark: mark, Text: text, Of: of}
 }
 
-// story is what a broker does that acknowledges before it has synced.
-func story() *Page {
+// lostWritePage is what a broker does that acknowledges before it has synced.
+func lostWritePage() *Page {
 	here, other := Records{"orders-0", 7, 8}, Records{"orders-0", 3, 4}
 	return &Page{
 		Invariant: "LostWrite", Happened: "offset 7 of orders-0 was acknowledged, and is gone from broker 1", Command: "barnabas sim run --seed 7",
 		Events: []Event{
-			at(1, "producer 2", Sent, "sends record 2.1", other),
-			at(2, "producer 2", Sent, "sends record 2.2", here),
-			at(3, "broker 1", Written, "puts offset 7 into its log", here),
-			at(4, "producer 2", Answered, "is told", here),
-			at(4, "broker 2", Fault, "is killed"),
-			at(5, "broker 1", Other, "says hello"),
-			at(6, "disk 1", Fault, "loses its power"),
-			at(7, "", Broken, "offset 7 is gone"),
-			at(8, "broker 1", Fault, "is killed"),
+			eventAt(1, "producer 2", Sent, "sends record 2.1", other),
+			eventAt(2, "producer 2", Sent, "sends record 2.2", here),
+			eventAt(3, "broker 1", Written, "puts offset 7 into its log", here),
+			eventAt(4, "producer 2", Answered, "is told", here),
+			eventAt(4, "broker 2", Fault, "is killed"),
+			eventAt(5, "broker 1", Other, "says hello"),
+			eventAt(6, "disk 1", Fault, "loses its power"),
+			eventAt(7, "", Broken, "offset 7 is gone"),
+			eventAt(8, "broker 1", Fault, "is killed"),
 		},
 	}
 }
 
 func TestWhatThePromiseRestsOnStandsOut(t *testing.T) {
-	p := story()
+	p := lostWritePage()
 	p.RestsOnNamed()
 	var proof []string
 	for _, e := range p.Events {
@@ -53,7 +53,7 @@ func TestWhatThePromiseRestsOnStandsOut(t *testing.T) {
 	if got := strings.Join(proof, ", "); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
-	text := written(t, p)
+	text := render(t, p)
 	for _, want := range []string{
 		"A record that was acknowledged is never lost.", p.Happened, p.Command, "<summary>1 more event</summary>",
 		"<span>producer 2</span><span>broker 1</span><span>disk 1</span><span>others</span>",
@@ -67,13 +67,13 @@ func TestWhatThePromiseRestsOnStandsOut(t *testing.T) {
 // Topics, keys and values of users may hold anything.
 func TestTextsStayTexts(t *testing.T) {
 	const evil = `</script><img src=x onerror=alert(1)>"'--></style>{{.}}`
-	p := story()
+	p := lostWritePage()
 	for _, text := range []*string{&p.Invariant, &p.Promised, &p.Happened, &p.Command} {
 		*text = evil
 	}
 	p.Facts = []Fact{{evil, evil}}
 	p.Events = append(p.Events, Event{Who: evil, Whom: evil, Mark: Broken, Text: evil, Proof: true}, Event{Who: evil, Text: evil})
-	text := written(t, p)
+	text := render(t, p)
 	if n := strings.Count(text, "&lt;img src=x"); n < 12 {
 		t.Errorf("the text stands in the page %d times", n)
 	}
@@ -89,14 +89,14 @@ func TestTextsStayTexts(t *testing.T) {
 
 // A page shows what fits into a browser, and says what it does not show.
 func TestTooManyEventsAreCut(t *testing.T) {
-	p := story()
-	for i := range eventsMax {
-		p.Events = append(p.Events, at(6, "broker 1", Other, fmt.Sprint("does ", i)))
+	p := lostWritePage()
+	for i := range maxEvents {
+		p.Events = append(p.Events, eventAt(6, "broker 1", Other, fmt.Sprint("does ", i)))
 	}
 	p.LeftOut = 100
 	p.RestsOnNamed()
-	text := written(t, p)
-	if rows := strings.Count(text, "<time>"); rows != eventsMax {
+	text := render(t, p)
+	if rows := strings.Count(text, "<time>"); rows != maxEvents {
 		t.Errorf("%d rows", rows)
 	}
 	if !strings.Contains(text, "This page shows 10000 of 10109 events") || !strings.Contains(text, "sends record 2.2") {

@@ -14,42 +14,42 @@ import (
 
 // What a page shows at most. A browser opens that within a second.
 const (
-	eventsMax = 10_000
-	textMax   = 600 // of the characters of a text
-	lanesMax  = 12  // of their own; the others share one
+	maxEvents    = 10_000
+	maxTextBytes = 600 // of the characters of a text
+	maxLanes     = 12  // of their own; the others share one
 )
 
 //go:embed page.html
-var source string
+var templateSource string
 
-var layout = template.Must(template.New("page").Parse(source))
+var pageTemplate = template.Must(template.New("page").Parse(templateSource))
 
 // Write writes the page as one HTML file.
 func (p *Page) Write(w io.Writer) error {
-	p.sort()
-	lanes := p.lanes()
-	v := view{
-		Title: p.Invariant, Promised: cut(p.promised()), Happened: cut(p.Happened), Command: p.Command, Facts: p.Facts,
+	p.sortEvents()
+	lanes := p.visibleLanes()
+	v := templateData{
+		Title: p.Invariant, Promised: truncateText(p.guarantee()), Happened: truncateText(p.Happened), Command: p.Command, Facts: p.Facts,
 		Lanes: lanes, Width: len(lanes) + 1,
 	}
-	shown := p.shown()
+	shown := p.visibleEvents()
 	v.Shown, v.Events = len(shown), len(p.Events)+p.LeftOut
-	v.Items = items(shown, lanes)
-	return layout.Execute(w, v)
+	v.Items = groupRows(shown, lanes)
+	return pageTemplate.Execute(w, v)
 }
 
-// view is what the layout shows.
-type view struct {
+// templateData is what the layout shows.
+type templateData struct {
 	Title, Promised, Happened, Command string
 	Facts                              []Fact
 	Lanes                              []string
 	Width                              int
 	Shown, Events                      int
-	Items                              []item
+	Items                              []rowGroup
 }
 
-// item is a row that stands out, or several others that can be opened.
-type item struct {
+// rowGroup is a row that stands out, or several others that can be opened.
+type rowGroup struct {
 	Proof  row
 	Others []row
 }
@@ -60,8 +60,8 @@ type row struct {
 	From, To        int // lanes
 }
 
-// lanes returns the names of the lanes that are shown as such: those of what stands out.
-func (p *Page) lanes() (names []string) {
+// visibleLanes returns the names of the lanes that are shown as such: those of what stands out.
+func (p *Page) visibleLanes() (names []string) {
 	wanted := make(map[string]bool)
 	order := slices.Clone(p.Lanes)
 	for i := range p.Events {
@@ -74,9 +74,9 @@ func (p *Page) lanes() (names []string) {
 			}
 		}
 	}
-	slices.SortStableFunc(order[len(p.Lanes):], func(a, b string) int { return cmp.Compare(rank(a), rank(b)) })
+	slices.SortStableFunc(order[len(p.Lanes):], func(a, b string) int { return cmp.Compare(laneRank(a), laneRank(b)) })
 	for _, name := range order {
-		if wanted[name] && len(names) < lanesMax {
+		if wanted[name] && len(names) < maxLanes {
 			names = append(names, name)
 			wanted[name] = false
 		}
@@ -84,8 +84,8 @@ func (p *Page) lanes() (names []string) {
 	return names
 }
 
-// rank has clients stand to the left of brokers, and each broker beside its disk.
-func rank(lane string) int {
+// laneRank has clients stand to the left of brokers, and each broker beside its disk.
+func laneRank(lane string) int {
 	for place, kind := range []string{"broker ", "disk "} {
 		if number, ok := strings.CutPrefix(lane, kind); ok {
 			n, _ := strconv.Atoi(number)
@@ -95,9 +95,9 @@ func rank(lane string) int {
 	return 0
 }
 
-// shown returns the events that are shown, by their places: those that stand out, and the last ones of the others.
-func (p *Page) shown() (shown []*Event) {
-	room := eventsMax
+// visibleEvents returns the events that are shown, by their places: those that stand out, and the last ones of the others.
+func (p *Page) visibleEvents() (shown []*Event) {
+	room := maxEvents
 	for i := range p.Events {
 		if p.Events[i].Proof {
 			room--
@@ -115,7 +115,7 @@ func (p *Page) shown() (shown []*Event) {
 	return shown
 }
 
-func items(events []*Event, lanes []string) (all []item) {
+func groupRows(events []*Event, lanes []string) (all []rowGroup) {
 	laneOf := func(name string) int {
 		if at := slices.Index(lanes, name); at >= 0 {
 			return at
@@ -123,7 +123,7 @@ func items(events []*Event, lanes []string) (all []item) {
 		return len(lanes)
 	}
 	for _, e := range events {
-		r := row{Time: seconds(e.At), Who: e.Who, Text: cut(e.Text), Mark: e.Mark, From: laneOf(e.Who)}
+		r := row{Time: formatSeconds(e.At), Who: e.Who, Text: truncateText(e.Text), Mark: e.Mark, From: laneOf(e.Who)}
 		r.To = r.From
 		if e.Whom != "" {
 			r.To = laneOf(e.Whom)
@@ -133,9 +133,9 @@ func items(events []*Event, lanes []string) (all []item) {
 		}
 		switch {
 		case e.Proof:
-			all = append(all, item{Proof: r})
+			all = append(all, rowGroup{Proof: r})
 		case len(all) == 0 || all[len(all)-1].Others == nil:
-			all = append(all, item{Others: []row{r}})
+			all = append(all, rowGroup{Others: []row{r}})
 		default:
 			last := &all[len(all)-1]
 			last.Others = append(last.Others, r)
@@ -156,13 +156,13 @@ func (r row) Class() string {
 	}
 }
 
-// seconds writes a time to the microsecond, as the log of a replay does.
-func seconds(d time.Duration) string { return fmt.Sprintf("%.6f", d.Seconds()) }
+// formatSeconds writes a time to the microsecond, as the log of a replay does.
+func formatSeconds(d time.Duration) string { return fmt.Sprintf("%.6f", d.Seconds()) }
 
-// cut shortens a text that would fill the page.
-func cut(text string) string {
-	if len(text) <= textMax {
+// truncateText shortens a text that would fill the page.
+func truncateText(text string) string {
+	if len(text) <= maxTextBytes {
 		return text
 	}
-	return strings.ToValidUTF8(text[:textMax], "") + "…"
+	return strings.ToValidUTF8(text[:maxTextBytes], "") + "…"
 }

@@ -5,89 +5,89 @@ import (
 	"strings"
 )
 
-// actor is somebody whom a client may have. One line begins him, and the lines behind it each say one thing that he does.
-type actor struct {
-	name  string // the word of his line
-	deeds string // the word of the lines behind it
-	// begin reads the rest of his line. It returns what reads each of the others.
-	begin func(c *Client, l *line, p *Plan) func(*line)
+// actorSyntax is somebody whom a client may have. One line begins him, and the lines behind it each say one thing that he does.
+type actorSyntax struct {
+	keyword       string // the word of his line
+	actionKeyword string // the word of the lines behind it
+	// parseHeader reads the rest of his line. It returns what reads each of the others.
+	parseHeader func(c *Client, l *lineScanner, p *Plan) func(*lineScanner)
 }
 
-var actors = []actor{
-	{"deletion", "turn", func(c *Client, l *line, p *Plan) func(*line) {
-		l.keyword("topic")
-		return begun(&c.Deletions, Deletion{Topic: l.topic(p)}, func(d *Deletion) *[]Turn { return &d.Turns }, (*line).turn)
+var actorSyntaxes = []actorSyntax{
+	{"deletion", "turn", func(c *Client, l *lineScanner, p *Plan) func(*lineScanner) {
+		l.expect("topic")
+		return appendActor(&c.Deletions, Deletion{Topic: l.topic(p)}, func(d *Deletion) *[]Turn { return &d.Turns }, (*lineScanner).turn)
 	}},
-	{"member", "deed", func(c *Client, l *line, _ *Plan) func(*line) {
-		return begun(&c.Members, l.member(), func(m *Member) *[]Deed { return &m.Deeds }, (*line).deed)
+	{"member", "deed", func(c *Client, l *lineScanner, _ *Plan) func(*lineScanner) {
+		return appendActor(&c.Members, l.member(), func(m *Member) *[]Deed { return &m.Deeds }, (*lineScanner).deed)
 	}},
-	{"inquiry", "ask", func(c *Client, l *line, p *Plan) func(*line) {
+	{"inquiry", "ask", func(c *Client, l *lineScanner, p *Plan) func(*lineScanner) {
 		q := Inquiry{ID: l.unsigned(1 << 32)}
-		l.keyword("topic")
+		l.expect("topic")
 		q.Topic, q.Partition = l.topic(p), l.partition()
-		return begun(&c.Inquiries, q, func(q *Inquiry) *[]Ask { return &q.Asks }, (*line).ask)
+		return appendActor(&c.Inquiries, q, func(q *Inquiry) *[]Ask { return &q.Asks }, (*lineScanner).ask)
 	}},
-	{"solo", "step", func(c *Client, l *line, p *Plan) func(*line) {
+	{"solo", "step", func(c *Client, l *lineScanner, p *Plan) func(*lineScanner) {
 		if p.Brokers() > 1 {
-			l.fail("a solo with several brokers: their topics are fixed")
+			l.failf("a solo with several brokers: their topics are fixed")
 		}
-		return begun(&c.Solos, l.solo(), func(s *Solo) *[]Ask { return &s.Steps }, (*line).step)
+		return appendActor(&c.Solos, l.solo(), func(s *Solo) *[]Ask { return &s.Steps }, (*lineScanner).step)
 	}},
-	{"rival", "act", func(c *Client, l *line, _ *Plan) func(*line) {
-		return begun(&c.Rivals, l.rival(), func(r *Rival) *[]Act { return &r.Acts }, (*line).act)
+	{"rival", "act", func(c *Client, l *lineScanner, _ *Plan) func(*lineScanner) {
+		return appendActor(&c.Rivals, l.rival(), func(r *Rival) *[]Act { return &r.Acts }, (*lineScanner).act)
 	}},
-	{"guest", "does", func(c *Client, l *line, _ *Plan) func(*line) {
-		return begun(&c.Guests, l.guest(), func(g *Guest) *[]Ask { return &g.Deeds }, (*line).does)
+	{"guest", "does", func(c *Client, l *lineScanner, _ *Plan) func(*lineScanner) {
+		return appendActor(&c.Guests, l.guest(), func(g *Guest) *[]Ask { return &g.Deeds }, (*lineScanner).guestAction)
 	}},
-	{"transactor", "deal", func(c *Client, l *line, _ *Plan) func(*line) {
-		return begun(&c.Transactors, l.transactor(), func(t *Transactor) *[]Ask { return &t.Deals }, (*line).deal)
+	{"transactor", "deal", func(c *Client, l *lineScanner, _ *Plan) func(*lineScanner) {
+		return appendActor(&c.Transactors, l.transactor(), func(t *Transactor) *[]Ask { return &t.Deals }, (*lineScanner).deal)
 	}},
-	{"worker", "shift", func(c *Client, l *line, _ *Plan) func(*line) {
-		return begun(&c.Workers, Worker{ID: l.unsigned(1 << 32)}, func(w *Worker) *[]Ask { return &w.Shifts }, (*line).shift)
+	{"worker", "shift", func(c *Client, l *lineScanner, _ *Plan) func(*lineScanner) {
+		return appendActor(&c.Workers, Worker{ID: l.unsigned(1 << 32)}, func(w *Worker) *[]Ask { return &w.Shifts }, (*lineScanner).shift)
 	}},
-	{"visitor", "visit", func(c *Client, l *line, _ *Plan) func(*line) {
-		return begun(&c.Visitors, l.visitor(), func(v *Visitor) *[]Visit { return &v.Visits }, (*line).visit)
+	{"visitor", "visit", func(c *Client, l *lineScanner, _ *Plan) func(*lineScanner) {
+		return appendActor(&c.Visitors, l.visitor(), func(v *Visitor) *[]Visit { return &v.Visits }, (*lineScanner).visit)
 	}},
-	{"administrator", "job", func(c *Client, l *line, _ *Plan) func(*line) {
-		return begun(&c.Administrators, Administrator{ID: l.unsigned(1 << 32)}, func(a *Administrator) *[]Ask { return &a.Jobs }, (*line).job)
+	{"administrator", "job", func(c *Client, l *lineScanner, _ *Plan) func(*lineScanner) {
+		return appendActor(&c.Administrators, Administrator{ID: l.unsigned(1 << 32)}, func(a *Administrator) *[]Ask { return &a.Jobs }, (*lineScanner).job)
 	}},
 }
 
-// begun adds an actor to those of his kind, and returns what reads a line of what he does.
-func begun[A, D any](all *[]A, one A, deeds func(*A) *[]D, read func(*line) D) func(*line) {
+// appendActor adds an actor to those of his kind, and returns what reads a line of what he does.
+func appendActor[A, D any](all *[]A, one A, deeds func(*A) *[]D, read func(*lineScanner) D) func(*lineScanner) {
 	*all = append(*all, one)
 	list := deeds(&(*all)[len(*all)-1])
-	return func(l *line) { *list = append(*list, read(l)) }
+	return func(l *lineScanner) { *list = append(*list, read(l)) }
 }
 
-// actorOf returns the actor whose line begins with the word, or the lines behind it.
-func actorOf(word string) (a *actor, found bool) {
-	i := slices.IndexFunc(actors, func(a actor) bool { return word == a.name || word == a.deeds })
+// findActorSyntax returns the actor whose line begins with the word, or the lines behind it.
+func findActorSyntax(word string) (a *actorSyntax, found bool) {
+	i := slices.IndexFunc(actorSyntaxes, func(a actorSyntax) bool { return word == a.keyword || word == a.actionKeyword })
 	if i < 0 {
 		return nil, false
 	}
-	return &actors[i], true
+	return &actorSyntaxes[i], true
 }
 
-// takeOfActor takes a line of an actor of the last client.
-func (r *reader) takeOfActor(l *line, a *actor, keyword string) {
+// parseActorLine takes a line of an actor of the last client.
+func (r *parser) parseActorLine(l *lineScanner, a *actorSyntax, keyword string) {
 	switch {
-	case keyword == a.name:
-		r.leave(l)
-		r.actor, r.does = a, a.begin(r.client, l, r.plan)
+	case keyword == a.keyword:
+		r.endActor(l)
+		r.actor, r.parseAction = a, a.parseHeader(r.client, l, r.plan)
 	case r.actor != a:
 		article := "a"
-		if strings.ContainsRune("aeiou", rune(a.name[0])) {
+		if strings.ContainsRune("aeiou", rune(a.keyword[0])) {
 			article = "an"
 		}
-		l.fail("%s without %s %s before it", keyword, article, a.name)
+		l.failf("%s without %s %s before it", keyword, article, a.keyword)
 	default:
-		r.does(l)
+		r.parseAction(l)
 	}
 }
 
-func (l *line) turn() Turn { return Turn{ID: l.unsigned(1 << 32), At: l.duration()} }
+func (l *lineScanner) turn() Turn { return Turn{ID: l.unsigned(1 << 32), At: l.duration()} }
 
-func (l *line) ask() Ask {
+func (l *lineScanner) ask() Ask {
 	return Ask{ID: l.unsigned(1 << 32), At: l.duration(), What: l.oneOf("question", Questions())}
 }

@@ -20,7 +20,7 @@ func (w *writer) administrator(a *Administrator) {
 	}
 }
 
-func (l *line) job() Ask {
+func (l *lineScanner) job() Ask {
 	return Ask{ID: l.unsigned(1 << 32), At: l.duration(), What: l.oneOf("job", Jobs())}
 }
 

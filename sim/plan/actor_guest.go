@@ -21,14 +21,14 @@ func (w *writer) guest(g *Guest) {
 	}
 }
 
-func (l *line) guest() Guest {
+func (l *lineScanner) guest() Guest {
 	g := Guest{ID: l.unsigned(1 << 32)}
-	l.keyword("topic")
+	l.expect("topic")
 	g.Topic = l.name()
 	return g
 }
 
-func (l *line) does() Ask {
+func (l *lineScanner) guestAction() Ask {
 	return Ask{ID: l.unsigned(1 << 32), At: l.duration(), What: l.oneOf("deed of guests", GuestDeeds())}
 }
 

@@ -57,35 +57,35 @@ func (w *writer) member(m *Member) {
 	}
 	w.line(words...)
 	for _, d := range m.Deeds {
-		w.line("  deed", d.ID, d.At, d.Kind, "for", d.For, flag("syncing", d.Syncing))
+		w.line("  deed", d.ID, d.At, d.Kind, "for", d.For, flagWord("syncing", d.Syncing))
 	}
 }
 
-func (l *line) member() (m Member) {
+func (l *lineScanner) member() (m Member) {
 	m.ID = l.unsigned(1 << 32)
-	l.keyword("group")
+	l.expect("group")
 	m.Group = l.name()
-	l.keyword("topic")
+	l.expect("topic")
 	m.Topic = l.name()
 	m.Protocol = l.oneOf("group protocol", append(GroupProtocols(), StreamsProtocol))
-	l.keyword("session")
+	l.expect("session")
 	m.Session = l.duration()
-	l.keyword("rebalance")
+	l.expect("rebalance")
 	m.Rebalance = l.duration()
-	if l.flag("instance") {
+	if l.accept("instance") {
 		m.Instance = l.name()
 	}
-	if l.flag("expires") {
+	if l.accept("expires") {
 		m.Expires = l.duration()
 	}
 	return m
 }
 
-func (l *line) deed() Deed {
+func (l *lineScanner) deed() Deed {
 	d := Deed{ID: l.unsigned(1 << 32), At: l.duration(), Kind: l.oneOf("deed", Deeds())}
-	l.keyword("for")
+	l.expect("for")
 	d.For = l.duration()
-	d.Syncing = l.flag("syncing")
+	d.Syncing = l.accept("syncing")
 	return d
 }
 

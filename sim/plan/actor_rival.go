@@ -28,13 +28,13 @@ func (w *writer) rival(r *Rival) {
 	}
 }
 
-func (l *line) rival() (r Rival) {
+func (l *lineScanner) rival() (r Rival) {
 	r.ID = l.unsigned(1 << 32)
-	l.keyword("topic")
+	l.expect("topic")
 	r.Topic = l.name()
 	return r
 }
 
-func (l *line) act() Act {
+func (l *lineScanner) act() Act {
 	return Act{ID: l.unsigned(1 << 32), At: l.duration(), What: l.oneOf("act", Acts())}
 }

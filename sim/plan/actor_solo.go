@@ -25,14 +25,14 @@ func (w *writer) solo(s *Solo) {
 	}
 }
 
-func (l *line) solo() Solo {
+func (l *lineScanner) solo() Solo {
 	s := Solo{ID: l.unsigned(1 << 32)}
-	l.keyword("topic")
+	l.expect("topic")
 	s.Topic = l.name()
 	return s
 }
 
-func (l *line) step() Ask {
+func (l *lineScanner) step() Ask {
 	return Ask{ID: l.unsigned(1 << 32), At: l.duration(), What: l.oneOf("step", SoloSteps())}
 }
 

@@ -20,7 +20,7 @@ type Transactor struct {
 func Deals() []string { return []string{"commit", "abort", "forget", "oversleep", "replace"} }
 
 func (w *writer) transactor(t *Transactor) {
-	words := []any{" transactor", t.ID, flag("newer", t.Newer), "timeout", t.Timeout}
+	words := []any{" transactor", t.ID, flagWord("newer", t.Newer), "timeout", t.Timeout}
 	if t.Chain {
 		words = append(words, "reads", t.Reads)
 	}
@@ -30,17 +30,17 @@ func (w *writer) transactor(t *Transactor) {
 	}
 }
 
-func (l *line) transactor() (t Transactor) {
-	t.ID, t.Newer = l.unsigned(1<<32), l.flag("newer")
-	l.keyword("timeout")
+func (l *lineScanner) transactor() (t Transactor) {
+	t.ID, t.Newer = l.unsigned(1<<32), l.accept("newer")
+	l.expect("timeout")
 	t.Timeout = l.duration()
-	if t.Chain = l.flag("reads"); t.Chain {
-		t.Reads = int32(l.unsigned(partitionsMax))
+	if t.Chain = l.accept("reads"); t.Chain {
+		t.Reads = int32(l.unsigned(maxPartitions))
 	}
 	return t
 }
 
-func (l *line) deal() Ask {
+func (l *lineScanner) deal() Ask {
 	return Ask{ID: l.unsigned(1 << 32), At: l.duration(), What: l.oneOf("deal", Deals())}
 }
 

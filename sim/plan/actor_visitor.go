@@ -29,14 +29,14 @@ func (w *writer) visitor(g *Visitor) {
 	}
 }
 
-func (l *line) visitor() (g Visitor) {
+func (l *lineScanner) visitor() (g Visitor) {
 	g.ID = l.unsigned(1 << 32)
-	l.keyword("user")
+	l.expect("user")
 	g.User = l.name()
 	return g
 }
 
-func (l *line) visit() Visit {
+func (l *lineScanner) visit() Visit {
 	return Visit{ID: l.unsigned(1 << 32), At: l.duration(), What: l.oneOf("visit", Visits())}
 }
 

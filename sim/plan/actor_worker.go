@@ -20,7 +20,7 @@ func (w *writer) worker(k *Worker) {
 	}
 }
 
-func (l *line) shift() Ask {
+func (l *lineScanner) shift() Ask {
 	return Ask{ID: l.unsigned(1 << 32), At: l.duration(), What: l.oneOf("shift", Shifts())}
 }
 

@@ -32,7 +32,7 @@ type Fault struct {
 // Kind says what goes wrong.
 type Kind uint8
 
-// The kinds of fault. P1 and so on are the rows of the fault matrix.
+// The numKinds of fault. P1 and so on are the rows of the fault matrix.
 const (
 	Crash         Kind = iota // P1: the process is killed while its disk is at work
 	Power                     // P2: the machine loses its power while its disk is at work
@@ -65,63 +65,63 @@ const (
 	Restore                   // D13: all brokers are killed, and this one returns with an older copy of its directory
 	Remount                   // D2: all brokers are killed, and this one loses its page cache without a reboot
 	Clone                     // a copy of the broker's directory starts beside it
-	kinds
+	numKinds
 )
 
-// row is how a kind is written: its name, and the names of the fields that it has.
-type row struct {
-	name                                     string
-	broker, down, lasts, files               bool
-	hows                                     []string // the values of How; nil: it has none
-	shift                                    bool     // For is a difference, with a sign
-	says                                     bool
-	number, flag                             string // their names in this kind, or none
-	least, most                              uint64 // of the number
-	mayEndDirectory, losesData, spoilsAtRest bool
+// kindSyntax is how a kind is written: its name, and the names of the fields that it has.
+type kindSyntax struct {
+	name                                        string
+	hasBroker, hasDown, hasFor, hasFiles        bool
+	variants                                    []string // the values of How; nil: it has none
+	hasShift                                    bool     // For is a difference, with a sign
+	hasRule                                     bool
+	numberName, flagName                        string // their names in this kind, or none
+	minNumber, maxNumber                        uint64 // of the number
+	mayFailDirectory, losesData, corruptsAtRest bool
 }
 
-func rows() [kinds]row {
-	return [kinds]row{
-		Crash:         {name: "crash", broker: true, down: true},
-		Power:         {name: "power", broker: true, down: true, flag: "together"},
-		Pause:         {name: "pause", broker: true, lasts: true},
-		Limp:          {name: "limp", broker: true, lasts: true, number: "factor", least: 1, most: 1 << 20},
+func kindSyntaxes() [numKinds]kindSyntax {
+	return [numKinds]kindSyntax{
+		Crash:         {name: "crash", hasBroker: true, hasDown: true},
+		Power:         {name: "power", hasBroker: true, hasDown: true, flagName: "together"},
+		Pause:         {name: "pause", hasBroker: true, hasFor: true},
+		Limp:          {name: "limp", hasBroker: true, hasFor: true, numberName: "factor", minNumber: 1, maxNumber: 1 << 20},
 		Lead:          {name: "lead"},
-		Stop:          {name: "stop", broker: true, down: true, flag: "cut"},
-		Clock:         {name: "clock", broker: true, shift: true},
-		FailSync:      {name: "fail-sync", broker: true, files: true, mayEndDirectory: true},
-		Fail:          {name: "fail", broker: true, lasts: true, number: "one-in", least: 1, most: 1 << 20, mayEndDirectory: true},
-		Full:          {name: "full", broker: true, lasts: true, number: "free", most: 1 << 40},
-		ReadOnly:      {name: "read-only", broker: true, lasts: true, mayEndDirectory: true},
-		NoDescriptors: {name: "no-descriptors", broker: true, lasts: true, mayEndDirectory: true},
-		Damage:        {name: "damage", broker: true, down: true, files: true, hows: hows(), flag: "kill", mayEndDirectory: true, spoilsAtRest: true},
-		Lie:           {name: "lie", broker: true, lasts: true, number: "one-in", least: 1, most: 1 << 20, mayEndDirectory: true, losesData: true},
-		Rollback:      {name: "rollback", broker: true, down: true, number: "back", least: 1, most: 1 << 20, mayEndDirectory: true, losesData: true},
-		Aim:           {name: "aim", broker: true, down: true, lasts: true, hows: sights(), number: "instant", least: 1, most: 2 * instants, flag: "cut"},
-		Depose:        {name: "depose", down: true, lasts: true, number: "crash-us", most: 1 << 30, flag: "cut"},
-		RotLast:       {name: "rot-last", broker: true, down: true, hows: rotNames(), number: "back", least: 1, most: 4, flag: "cut", mayEndDirectory: true, spoilsAtRest: true},
-		CrashTopic:    {name: "crash-topic", broker: true, down: true, lasts: true, flag: "cut"},
-		Split:         {name: "split", broker: true, lasts: true, hows: splits(), number: "ways", most: OnlyIn},
-		Roll:          {name: "roll", down: true, flag: "cut"},
-		Replace:       {name: "replace", broker: true, down: true, flag: "in-sync", losesData: true},
-		FailLoad:      {name: "fail-load", broker: true, lasts: true, hows: Loads(), number: "times", least: 1, most: 1 << 20, flag: "open", mayEndDirectory: true},
-		CrashWithin:   {name: "crash-within", down: true, lasts: true, hows: append(Moments(), QueueMoments()...), flag: "cut"},
-		Grow:          {name: "grow", down: true, flag: "cut"},
-		Succeed:       {name: "succeed", broker: true, down: true, lasts: true},
-		ChangeVoter:   {name: "voter", broker: true, hows: []string{AddVoter, RemoveVoter}},
-		Command:       {name: "command", broker: true, says: true},
-		Restore:       {name: "restore", broker: true, down: true, lasts: true, number: "back", least: 1, most: 1 << 20, flag: "controllers", losesData: true},
-		Remount:       {name: "remount", broker: true, down: true, lasts: true, flag: "controllers", losesData: true},
-		Clone:         {name: "clone", broker: true, lasts: true},
+		Stop:          {name: "stop", hasBroker: true, hasDown: true, flagName: "cut"},
+		Clock:         {name: "clock", hasBroker: true, hasShift: true},
+		FailSync:      {name: "fail-sync", hasBroker: true, hasFiles: true, mayFailDirectory: true},
+		Fail:          {name: "fail", hasBroker: true, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, mayFailDirectory: true},
+		Full:          {name: "full", hasBroker: true, hasFor: true, numberName: "free", maxNumber: 1 << 40},
+		ReadOnly:      {name: "read-only", hasBroker: true, hasFor: true, mayFailDirectory: true},
+		NoDescriptors: {name: "no-descriptors", hasBroker: true, hasFor: true, mayFailDirectory: true},
+		Damage:        {name: "damage", hasBroker: true, hasDown: true, hasFiles: true, variants: corruptionVariants(), flagName: "kill", mayFailDirectory: true, corruptsAtRest: true},
+		Lie:           {name: "lie", hasBroker: true, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, mayFailDirectory: true, losesData: true},
+		Rollback:      {name: "rollback", hasBroker: true, hasDown: true, numberName: "back", minNumber: 1, maxNumber: 1 << 20, mayFailDirectory: true, losesData: true},
+		Aim:           {name: "aim", hasBroker: true, hasDown: true, hasFor: true, variants: sightNames(), numberName: "instant", minNumber: 1, maxNumber: 2 * numCrashInstants, flagName: "cut"},
+		Depose:        {name: "depose", hasDown: true, hasFor: true, numberName: "crash-us", maxNumber: 1 << 30, flagName: "cut"},
+		RotLast:       {name: "rot-last", hasBroker: true, hasDown: true, variants: rotNames(), numberName: "back", minNumber: 1, maxNumber: 4, flagName: "cut", mayFailDirectory: true, corruptsAtRest: true},
+		CrashTopic:    {name: "crash-topic", hasBroker: true, hasDown: true, hasFor: true, flagName: "cut"},
+		Split:         {name: "split", hasBroker: true, hasFor: true, variants: splitVariants(), numberName: "ways", maxNumber: OnlyIn},
+		Roll:          {name: "roll", hasDown: true, flagName: "cut"},
+		Replace:       {name: "replace", hasBroker: true, hasDown: true, flagName: "in-sync", losesData: true},
+		FailLoad:      {name: "fail-load", hasBroker: true, hasFor: true, variants: Loads(), numberName: "times", minNumber: 1, maxNumber: 1 << 20, flagName: "open", mayFailDirectory: true},
+		CrashWithin:   {name: "crash-within", hasDown: true, hasFor: true, variants: append(Moments(), QueueMoments()...), flagName: "cut"},
+		Grow:          {name: "grow", hasDown: true, flagName: "cut"},
+		Succeed:       {name: "succeed", hasBroker: true, hasDown: true, hasFor: true},
+		ChangeVoter:   {name: "voter", hasBroker: true, variants: []string{AddVoter, RemoveVoter}},
+		Command:       {name: "command", hasBroker: true, hasRule: true},
+		Restore:       {name: "restore", hasBroker: true, hasDown: true, hasFor: true, numberName: "back", minNumber: 1, maxNumber: 1 << 20, flagName: "controllers", losesData: true},
+		Remount:       {name: "remount", hasBroker: true, hasDown: true, hasFor: true, flagName: "controllers", losesData: true},
+		Clone:         {name: "clone", hasBroker: true, hasFor: true},
 	}
 }
 
 // String returns the kind's name as it stands in a plan.
-func (k Kind) String() string { return rows()[k].name }
+func (k Kind) String() string { return kindSyntaxes()[k].name }
 
 // Kinds returns all kinds.
 func Kinds() (all []Kind) {
-	for k := range kinds {
+	for k := range numKinds {
 		all = append(all, k)
 	}
 	return all
@@ -142,7 +142,7 @@ func rotNames() []string {
 	return rots[:]
 }
 
-func hows() []string { return append([]string{Unreadable, Astray, Twice}, rotNames()...) }
+func corruptionVariants() []string { return append([]string{Unreadable, Astray, Twice}, rotNames()...) }
 
 // What an operator does about a voter.
 const (
@@ -159,7 +159,9 @@ const (
 	FromClients    = "clients"
 )
 
-func splits() []string { return []string{FromAll, FromBrokers, FromOne, FromController, FromClients} }
+func splitVariants() []string {
+	return []string{FromAll, FromBrokers, FromOne, FromController, FromClients}
+}
 
 // Which ways a split closes.
 const (
@@ -180,16 +182,16 @@ func Loads() []string { return []string{LoadGroups, LoadIndexes, LoadSnapshots} 
 
 // Moments returns those of transactions at which brokers may crash, by the names of their marks.
 func Moments() []string {
-	return namesOf(env.MarkTransactionEnding, env.MarkMarkersSent, env.MarkMarkersHalf, env.MarkMarkersWritten, env.MarkMarkerAppended, env.MarkBatchEnlisted,
+	return probeNames(env.MarkTransactionEnding, env.MarkMarkersSent, env.MarkMarkersHalf, env.MarkMarkersWritten, env.MarkMarkerAppended, env.MarkBatchEnlisted,
 		env.MarkOffsetsStaged)
 }
 
 // QueueMoments returns those of share groups.
 func QueueMoments() []string {
-	return namesOf(env.MarkQueueGiven, env.MarkQueueWriting, env.MarkQueueWritten, env.MarkQueueBegun)
+	return probeNames(env.MarkQueueGiven, env.MarkQueueWriting, env.MarkQueueWritten, env.MarkQueueBegun)
 }
 
-func namesOf(marks ...env.Mark) []string {
+func probeNames(marks ...env.Mark) []string {
 	names := make([]string, len(marks))
 	for i, m := range marks {
 		names[i] = m.String()
@@ -225,35 +227,35 @@ func Sights() []Sight {
 	}
 }
 
-func sights() (names []string) {
+func sightNames() (names []string) {
 	for _, s := range Sights() {
 		names = append(names, s.Name)
 	}
 	return names
 }
 
-// instants is how many there are of an aimed crash.
-const instants = 9
+// numCrashInstants is how many there are of an aimed crash.
+const numCrashInstants = 9
 
 // Instant says what an aimed crash does to which of the operations it is aimed at, the first being 1; and whether there is
 // another one after it, of the power, when the next process does the same: what the first left may be in memory only.
 func (f *Fault) Instant() (nth uint64, effect simdisk.Effect, twice bool) {
 	n := f.Number - 1
-	return 1 + n%instants/3, simdisk.CrashBefore + simdisk.Effect(n%3), n >= instants
+	return 1 + n%numCrashInstants/3, simdisk.CrashBefore + simdisk.Effect(n%3), n >= numCrashInstants
 }
 
 // Second returns the crash that follows an aimed one.
 func (f *Fault) Second() *Fault {
 	again := *f
-	again.Number, again.Flag = 1+(f.Number-1)%instants, true
+	again.Number, again.Flag = 1+(f.Number-1)%numCrashInstants, true
 	return &again
 }
 
 // MayEndDirectory says whether some fault may make a broker give up its log directory. Want of room does not.
 func (p *Plan) MayEndDirectory() bool {
-	all := rows()
+	all := kindSyntaxes()
 	for _, f := range p.Faults {
-		if all[f.Kind].mayEndDirectory {
+		if all[f.Kind].mayFailDirectory {
 			return true
 		}
 	}

@@ -22,7 +22,7 @@ func (p *Plan) String() string {
 	w.optional("mutant", p.Mutant)
 	w.optional("expect", p.Expect)
 	for _, s := range p.Settings {
-		w.line("set", s.Name, text(s.Value))
+		w.line("set", s.Name, quotable(s.Value))
 	}
 	for i := range p.Disks {
 		w.disk(&p.Disks[i])
@@ -35,7 +35,7 @@ func (p *Plan) String() string {
 		w.line("limit", l.Name, l.Value)
 	}
 	if p.Voters > 0 {
-		w.line("voters", p.Voters, flag("apart", p.Apart))
+		w.line("voters", p.Voters, flagWord("apart", p.Apart))
 	}
 	for _, topic := range p.Topics {
 		w.line("topic", topic)
@@ -52,8 +52,8 @@ func (p *Plan) String() string {
 	return w.b.String()
 }
 
-// text is a string that may need quotes.
-type text string
+// quotable is a string that may need quotes.
+type quotable string
 
 // writer writes lines of words.
 type writer struct{ b strings.Builder }
@@ -68,12 +68,12 @@ func (w *writer) line(words ...any) {
 			if s = x; s == "" {
 				continue
 			}
-		case text:
+		case quotable:
 			if s = string(x); s == "" || strings.ContainsFunc(s, func(r rune) bool { return r <= ' ' || r == '"' || r == '#' || r > '~' }) {
 				s = strconv.QuoteToASCII(s)
 			}
 		case time.Duration:
-			s = duration(x)
+			s = formatDuration(x)
 		default:
 			s = fmt.Sprint(x)
 		}
@@ -92,10 +92,10 @@ func (w *writer) optional(name, value string) {
 	}
 }
 
-// duration writes a time in ASCII.
-func duration(d time.Duration) string { return strings.ReplaceAll(d.String(), "µ", "u") }
+// formatDuration writes a time in ASCII.
+func formatDuration(d time.Duration) string { return strings.ReplaceAll(d.String(), "µ", "u") }
 
-func flag(name string, on bool) string {
+func flagWord(name string, on bool) string {
 	if on {
 		return name
 	}
@@ -123,33 +123,33 @@ func (w *writer) network(f *simnet.Faults) {
 }
 
 func (w *writer) fault(f *Fault) {
-	r := rows()[f.Kind]
+	r := kindSyntaxes()[f.Kind]
 	words := []any{"fault", f.ID, "at", f.At, r.name}
-	if r.broker {
+	if r.hasBroker {
 		words = append(words, "broker", f.Broker)
 	}
-	if r.hows != nil {
+	if r.variants != nil {
 		words = append(words, f.How)
 	}
-	if r.files {
-		words = append(words, "files", text(f.Files))
+	if r.hasFiles {
+		words = append(words, "files", quotable(f.Files))
 	}
-	if r.lasts {
+	if r.hasFor {
 		words = append(words, "for", f.For)
 	}
-	if r.shift {
+	if r.hasShift {
 		words = append(words, "by", f.For)
 	}
-	if r.number != "" {
-		words = append(words, r.number, f.Number)
+	if r.numberName != "" {
+		words = append(words, r.numberName, f.Number)
 	}
-	if r.down {
+	if r.hasDown {
 		words = append(words, "down", f.Down)
 	}
-	if r.says {
-		words = append(words, text(f.Says))
+	if r.hasRule {
+		words = append(words, quotable(f.Says))
 	}
-	w.line(append(words, flag(r.flag, f.Flag))...)
+	w.line(append(words, flagWord(r.flagName, f.Flag))...)
 }
 
 func (w *writer) client(c *Client) {
@@ -168,12 +168,12 @@ func (w *writer) client(c *Client) {
 		churn := &c.Churns[i]
 		w.line(" churn", churn.Topic)
 		for _, s := range churn.Settings {
-			w.line("  with", s.Name, text(s.Value))
+			w.line("  with", s.Name, quotable(s.Value))
 		}
 		for k := range churn.Lives {
 			w.line("  life", churn.Lives[k].Partitions)
 			for _, s := range churn.Lives[k].Settings {
-				w.line("   with", s.Name, text(s.Value))
+				w.line("   with", s.Name, quotable(s.Value))
 			}
 		}
 		if churn.Idle != 0 {
@@ -196,7 +196,7 @@ func (w *writer) client(c *Client) {
 	}
 	for i := range c.Inquiries {
 		q := &c.Inquiries[i]
-		w.line(append([]any{" inquiry", q.ID, "topic", q.Topic}, partition(q.Partition)...)...)
+		w.line(append([]any{" inquiry", q.ID, "topic", q.Topic}, partitionWords(q.Partition)...)...)
 		for _, a := range q.Asks {
 			w.line("  ask", a.ID, a.At, a.What)
 		}
@@ -224,8 +224,8 @@ func (w *writer) client(c *Client) {
 	}
 }
 
-// partition names one that is not the first.
-func partition(index int32) []any {
+// partitionWords names one that is not the first.
+func partitionWords(index int32) []any {
 	if index == 0 {
 		return nil
 	}
@@ -233,12 +233,12 @@ func partition(index int32) []any {
 }
 
 func (w *writer) producer(keyword string, p *Producer) {
-	words := append([]any{keyword, p.ID, "topic", p.Topic}, partition(p.Partition)...)
-	words = append(words, flag("idempotent", p.Idempotent), "acks", p.Acks, "version", p.Version)
+	words := append([]any{keyword, p.ID, "topic", p.Topic}, partitionWords(p.Partition)...)
+	words = append(words, flagWord("idempotent", p.Idempotent), "acks", p.Acks, "version", p.Version)
 	if p.Codec != "" {
 		words = append(words, "codec", p.Codec)
 	}
-	words = append(words, flag("alternates", p.Alternates))
+	words = append(words, flagWord("alternates", p.Alternates))
 	w.line(words...)
 	for _, s := range p.Sends {
 		words := []any{"   send", s.ID, s.At, fmt.Sprintf("%dx%d", s.Records, s.Bytes)}
@@ -250,12 +250,12 @@ func (w *writer) producer(keyword string, p *Producer) {
 }
 
 func (w *writer) consumer(keyword string, c *Consumer) {
-	words := append([]any{keyword, c.ID, "topic", c.Topic}, partition(c.Partition)...)
+	words := append([]any{keyword, c.ID, "topic", c.Topic}, partitionWords(c.Partition)...)
 	words = append(words, "wait", c.WaitMax, "least", c.BytesMin, "most", c.BytesMax, "rereads", c.Rereads)
 	if c.Wanders != 0 {
 		words = append(words, "wanders", c.Wanders)
 	}
-	words = append(words, flag("session", c.Session))
+	words = append(words, flagWord("session", c.Session))
 	if c.Ends != 0 {
 		words = append(words, "ends", c.Ends)
 	}

@@ -12,20 +12,20 @@ type Limit struct {
 	Value int
 }
 
-// limitMax bounds the value of a limit.
-const limitMax = 1 << 30
+// maxLimitValue bounds the value of a limit.
+const maxLimitValue = 1 << 30
 
-func (l *line) limit(known []Limit) Limit {
+func (l *lineScanner) limit(known []Limit) Limit {
 	var names []string
 	for _, limit := range env.AllLimits() {
 		names = append(names, limit.String())
 	}
-	limit := Limit{Name: l.oneOf("limit", names), Value: int(l.unsigned(limitMax))}
+	limit := Limit{Name: l.oneOf("limit", names), Value: int(l.unsigned(maxLimitValue))}
 	if limit.Value == 0 {
-		l.fail("limit %s is at least 1", limit.Name)
+		l.failf("limit %s is at least 1", limit.Name)
 	}
 	if slices.ContainsFunc(known, func(k Limit) bool { return k.Name == limit.Name }) {
-		l.fail("limit %s is given twice", limit.Name)
+		l.failf("limit %s is given twice", limit.Name)
 	}
 	return limit
 }

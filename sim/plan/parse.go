@@ -15,64 +15,64 @@ import (
 
 // Bounds of what a plan may ask for, so that a bad one is refused instead of filling the memory.
 const (
-	bytesMax      = 256 << 20
-	brokersMax    = 1000
-	partitionsMax = 1000
-	timeMax       = 1 << 60 * time.Nanosecond // 36 years
-	recordsMax    = 1 << 16
-	valueMax      = 1 << 24
-	windowMax     = 1 << 30
+	maxPlanBytes    = 256 << 20
+	maxBrokers      = 1000
+	maxPartitions   = 1000
+	maxDuration     = 1 << 60 * time.Nanosecond // 36 years
+	maxBatchRecords = 1 << 16
+	maxValueBytes   = 1 << 24
+	maxWindowBytes  = 1 << 30
 )
 
 // Parse reads a plan that String wrote. An error names the line.
 func Parse(input string) (*Plan, error) {
-	if len(input) > bytesMax {
-		return nil, fmt.Errorf("a plan of %d bytes; at most %d are read", len(input), bytesMax)
+	if len(input) > maxPlanBytes {
+		return nil, fmt.Errorf("a plan of %d bytes; at most %d are read", len(input), maxPlanBytes)
 	}
-	r := &reader{plan: &Plan{}}
+	r := &parser{plan: &Plan{}}
 	number := 0
 	for one := range strings.Lines(input) {
 		number++
-		l := &line{}
-		l.split(one)
+		l := &lineScanner{}
+		l.tokenize(one)
 		if len(l.words) > 0 {
-			r.take(l)
+			r.parseLine(l)
 		}
 		if l.err != nil {
 			return nil, fmt.Errorf("line %d: %w", number, l.err)
 		}
 	}
-	if err := r.complete(); err != nil {
+	if err := r.checkPlan(); err != nil {
 		return nil, fmt.Errorf("line %d: %w", number, err)
 	}
 	return r.plan, nil
 }
 
-// reader takes lines in the order of a plan.
-type reader struct {
-	plan     *Plan
-	headed   bool
-	client   *Client
-	producer *Producer // that sends are of
-	churn    *Churn
-	actor    *actor      // whose deeds follow
-	does     func(*line) // reads one of them
-	used     [2]bool     // whether the present churn has its consumer and its producer
-	seeded   bool
+// parser takes lines in the order of a plan.
+type parser struct {
+	plan        *Plan
+	sawHeader   bool
+	client      *Client
+	producer    *Producer // that sends are of
+	churn       *Churn
+	actor       *actorSyntax       // whose deeds follow
+	parseAction func(*lineScanner) // reads one of them
+	churnHas    [2]bool            // whether the present churn has its consumer and its producer
+	sawSeed     bool
 }
 
-func (r *reader) take(l *line) {
+func (r *parser) parseLine(l *lineScanner) {
 	keyword := l.word()
-	if !r.headed {
-		if r.headed = strings.Join(append([]string{keyword}, l.words...), " ") == Header; !r.headed {
-			l.fail("this is no plan of a version that can be read here: a plan begins with %q", Header)
+	if !r.sawHeader {
+		if r.sawHeader = strings.Join(append([]string{keyword}, l.words...), " ") == Header; !r.sawHeader {
+			l.failf("this is no plan of a version that can be read here: a plan begins with %q", Header)
 		}
 		return
 	}
 	p := r.plan
 	switch keyword {
 	case "seed":
-		p.Seed, r.seeded = l.unsigned(1<<64-1), true
+		p.Seed, r.sawSeed = l.unsigned(1<<64-1), true
 	case "virtual":
 		p.Virtual = l.duration()
 	case "mutant":
@@ -83,19 +83,19 @@ func (r *reader) take(l *line) {
 		p.Settings = append(p.Settings, l.setting(p.Settings))
 	case "disk":
 		p.Disks = append(p.Disks, l.disk())
-		if len(p.Disks) > brokersMax {
-			l.fail("more than %d disks", brokersMax)
+		if len(p.Disks) > maxBrokers {
+			l.failf("more than %d disks", maxBrokers)
 		}
 	case "network":
 		l.network(p)
 	case "chance":
-		p.Chances = append(p.Chances, l.oneOf("site", siteNames()))
+		p.Chances = append(p.Chances, l.oneOf("site", buggifyPointNames()))
 	case "limit":
 		p.Limits = append(p.Limits, l.limit(p.Limits))
 	case "voters":
 		l.voters(p)
 	case "replicas":
-		l.replicas(p)
+		l.legacyReplicas(p)
 	case "topic":
 		p.Topics = append(p.Topics, l.name())
 	case "fault":
@@ -103,45 +103,45 @@ func (r *reader) take(l *line) {
 	case "scenario":
 		p.Scenarios = append(p.Scenarios, Scenario{Name: l.name(), Seed: l.unsigned(1<<64 - 1)})
 	case "client":
-		r.leave(l)
+		r.endActor(l)
 		p.Clients = append(p.Clients, Client{ID: l.unsigned(1 << 32), FetchVersion: l.version("fetch-version")})
 		r.client = &p.Clients[len(p.Clients)-1]
-		if l.flag("linger") {
+		if l.accept("linger") {
 			r.client.Linger = l.duration()
 		}
 	default:
-		r.takeOfClient(l, keyword)
+		r.parseClientLine(l, keyword)
 	}
-	l.end()
+	l.expectEnd()
 }
 
-// takeOfClient takes a line that belongs to the last client.
-func (r *reader) takeOfClient(l *line, keyword string) {
+// parseClientLine takes a line that belongs to the last client.
+func (r *parser) parseClientLine(l *lineScanner, keyword string) {
 	c := r.client
-	one, isActor := actorOf(keyword)
+	one, isActor := findActorSyntax(keyword)
 	switch {
 	case !isActor && !slices.Contains([]string{"producer", "consumer", "send", "churn", "with", "idle", "delete", "used-by-consumer", "used-by-producer", "life"}, keyword):
-		l.fail("unknown word %q", keyword)
+		l.failf("unknown word %q", keyword)
 	case c == nil:
-		l.fail("%s without a client before it", keyword)
+		l.failf("%s without a client before it", keyword)
 	case isActor:
-		r.takeOfActor(l, one, keyword)
+		r.parseActorLine(l, one, keyword)
 	case keyword == "producer":
-		r.leave(l)
+		r.endActor(l)
 		c.Producers = append(c.Producers, l.producer(r.plan))
 		r.producer = &c.Producers[len(c.Producers)-1]
 	case keyword == "consumer":
 		c.Consumers = append(c.Consumers, l.consumer(r.plan))
 	case keyword == "send":
-		r.send(l)
+		r.parseSend(l)
 	case keyword == "churn":
-		r.open(l)
+		r.beginChurn(l)
 	case r.churn == nil:
-		l.fail("%s without a churn before it", keyword)
+		l.failf("%s without a churn before it", keyword)
 	case keyword == "life":
-		r.churn.Lives = append(r.churn.Lives, Life{Partitions: int32(l.unsigned(partitionsMax))})
+		r.churn.Lives = append(r.churn.Lives, Life{Partitions: int32(l.unsigned(maxPartitions))})
 		if r.churn.Lives[len(r.churn.Lives)-1].Partitions == 0 {
-			l.fail("a topic without a partition")
+			l.failf("a topic without a partition")
 		}
 	case keyword == "with":
 		settings := &r.churn.Settings
@@ -154,144 +154,144 @@ func (r *reader) takeOfClient(l *line, keyword string) {
 	case keyword == "delete":
 		r.churn.Deletes = append(r.churn.Deletes, l.duration())
 	case keyword == "used-by-consumer":
-		r.churn.Consumer, r.used[0] = l.consumer(nil), true
+		r.churn.Consumer, r.churnHas[0] = l.consumer(nil), true
 	default:
-		r.churn.Producer, r.used[1] = l.producer(nil), true
+		r.churn.Producer, r.churnHas[1] = l.producer(nil), true
 		r.producer = &r.churn.Producer
 	}
 }
 
-func (r *reader) send(l *line) {
+func (r *parser) parseSend(l *lineScanner) {
 	if r.producer == nil {
-		l.fail("send without a producer before it")
+		l.failf("send without a producer before it")
 		return
 	}
 	s := Send{ID: l.unsigned(1 << 32), At: l.duration()}
 	records, bytes, ok := strings.Cut(l.word(), "x")
 	if !ok {
-		l.fail("a batch is RECORDSxBYTES")
+		l.failf("a batch is RECORDSxBYTES")
 	}
-	s.Records, s.Bytes = l.parsed(records, recordsMax), l.parsed(bytes, valueMax)
+	s.Records, s.Bytes = l.parseUnsigned(records, maxBatchRecords), l.parseUnsigned(bytes, maxValueBytes)
 	if s.Records == 0 || s.Bytes == 0 {
-		l.fail("a batch without records, or records without a byte")
+		l.failf("a batch without records, or records without a byte")
 	}
-	if l.flag("again") {
+	if l.accept("again") {
 		s.Again = l.duration()
 	}
 	r.producer.Sends = append(r.producer.Sends, s)
 }
 
-// open begins a churn.
-func (r *reader) open(l *line) {
-	r.leave(l)
+// beginChurn begins a churn.
+func (r *parser) beginChurn(l *lineScanner) {
+	r.endActor(l)
 	r.client.Churns = append(r.client.Churns, Churn{Topic: l.name()})
 	r.churn = &r.client.Churns[len(r.client.Churns)-1]
 	if r.plan.Brokers() > 1 {
-		l.fail("a churn with several brokers: their topics are fixed")
+		l.failf("a churn with several brokers: their topics are fixed")
 	}
 }
 
-// leave ends whatever of a client was being read.
-func (r *reader) leave(l *line) {
-	if err := r.lacks(); err != nil {
-		l.fail("%w", err)
+// endActor ends whatever of a client was being read.
+func (r *parser) endActor(l *lineScanner) {
+	if err := r.checkChurn(); err != nil {
+		l.failf("%w", err)
 	}
-	r.producer, r.churn, r.actor, r.does, r.used = nil, nil, nil, nil, [2]bool{}
+	r.producer, r.churn, r.actor, r.parseAction, r.churnHas = nil, nil, nil, nil, [2]bool{}
 }
 
-// lacks says what the present churn does not have yet.
-func (r *reader) lacks() error {
-	if r.churn == nil || r.used == [2]bool{true, true} {
+// checkChurn says what the present churn does not have yet.
+func (r *parser) checkChurn() error {
+	if r.churn == nil || r.churnHas == [2]bool{true, true} {
 		return nil
 	}
 	return errors.New("the churn before lacks its used-by-consumer or its used-by-producer")
 }
 
-// complete says what the plan as a whole lacks.
-func (r *reader) complete() error {
+// checkPlan says what the plan as a whole lacks.
+func (r *parser) checkPlan() error {
 	p := r.plan
 	switch {
-	case !r.headed:
+	case !r.sawHeader:
 		return fmt.Errorf("this is no plan: a plan begins with %q", Header)
-	case !r.seeded || p.Virtual <= 0 || p.Brokers() == 0 || len(p.Topics) == 0:
+	case !r.sawSeed || p.Virtual <= 0 || p.Brokers() == 0 || len(p.Topics) == 0:
 		return errors.New("the plan is cut off: it needs seed, virtual, a disk for every broker, and a topic")
 	case p.Brokers() > 1 && len(p.Topics) > 1:
 		return fmt.Errorf("%d topics; several brokers share one", len(p.Topics))
 	}
-	return r.lacks()
+	return r.checkChurn()
 }
 
-func (l *line) voters(p *Plan) {
-	p.Voters = int(l.unsigned(brokersMax))
-	p.Apart = l.flag("apart") && p.Voters > 0
+func (l *lineScanner) voters(p *Plan) {
+	p.Voters = int(l.unsigned(maxBrokers))
+	p.Apart = l.accept("apart") && p.Voters > 0
 	if p.Voters > p.Brokers() || p.Apart && p.Voters == p.Brokers() {
-		l.fail("%d voters of %d brokers", p.Voters, p.Brokers())
+		l.failf("%d voters of %d brokers", p.Voters, p.Brokers())
 	}
 }
 
-// replicas reads a line of older plans. In some of those that have none of its words, a script was the controller and said which brokers hold
+// legacyReplicas reads a line of older plans. In some of those that have none of its words, a script was the controller and said which brokers hold
 // the topic: now brokers elect their controller in every plan, and it puts as many replicas where it likes.
-func (l *line) replicas(p *Plan) {
-	if count := l.unsigned(brokersMax); count > 0 && p.Value("default.replication.factor") == "" {
+func (l *lineScanner) legacyReplicas(p *Plan) {
+	if count := l.unsigned(maxBrokers); count > 0 && p.Value("default.replication.factor") == "" {
 		p.Set("default.replication.factor", strconv.FormatUint(count, 10))
 	}
-	l.flag("moving")
-	l.flag("elected")
-	if l.flag("voters") {
+	l.accept("moving")
+	l.accept("elected")
+	if l.accept("voters") {
 		l.voters(p)
 	}
 }
 
-func siteNames() (names []string) {
+func buggifyPointNames() (names []string) {
 	for site := range env.Sites {
 		names = append(names, env.Site(site).String())
 	}
 	return names
 }
 
-func (l *line) setting(known []Setting) Setting {
+func (l *lineScanner) setting(known []Setting) Setting {
 	s := Setting{Name: l.name(), Value: l.word()}
 	for _, k := range known {
 		if k.Name == s.Name {
-			l.fail("%s is set twice", s.Name)
+			l.failf("%s is set twice", s.Name)
 		}
 	}
 	return s
 }
 
-func (l *line) disk() (d simdisk.Profile) {
+func (l *lineScanner) disk() (d simdisk.Profile) {
 	strictness := []string{simdisk.Ordered.String(), simdisk.PosixMin.String(), simdisk.Adversarial.String()}
 	d.Strictness = simdisk.Strictness(slices.Index(strictness, l.oneOf("strictness", strictness)))
-	l.keyword("call")
+	l.expect("call")
 	d.Call = l.duration()
-	l.keyword("read")
+	l.expect("read")
 	d.Read = l.duration()
-	l.keyword("sync")
+	l.expect("sync")
 	d.Sync = l.duration()
-	d.BytesPerMicrosecond = l.least("bytes-per-us", 1)
-	d.Jitter = l.least("jitter", 0)
-	d.SlowOneIn = l.least("slow-in", 1)
-	d.SlowFactor = l.least("slow-factor", 1)
-	d.Capacity = l.least("capacity", 0)
+	d.BytesPerMicrosecond = l.namedNumber("bytes-per-us", 1)
+	d.Jitter = l.namedNumber("jitter", 0)
+	d.SlowOneIn = l.namedNumber("slow-in", 1)
+	d.SlowFactor = l.namedNumber("slow-factor", 1)
+	d.Capacity = l.namedNumber("capacity", 0)
 	return d
 }
 
-// least reads a named number that has a lower bound.
-func (l *line) least(name string, least int64) int64 {
-	l.keyword(name)
+// namedNumber reads a named number that has a lower bound.
+func (l *lineScanner) namedNumber(name string, least int64) int64 {
+	l.expect(name)
 	n := int64(l.unsigned(1 << 40))
 	if n < least {
-		l.fail("%s is at least %d", name, least)
+		l.failf("%s is at least %d", name, least)
 		return least
 	}
 	return n
 }
 
-func (l *line) network(p *Plan) {
+func (l *lineScanner) network(p *Plan) {
 	f := &p.Network
-	l.keyword("delay-min")
+	l.expect("delay-min")
 	f.DelayMin = l.duration()
-	l.keyword("delay-mean")
+	l.expect("delay-mean")
 	f.DelayMean = l.duration()
 	for _, n := range []struct {
 		name string
@@ -304,19 +304,19 @@ func (l *line) network(p *Plan) {
 		{"slow-percent", 100, &f.SlowPercent},
 		{"half-open-percent", 100, &f.HalfOpenPercent},
 	} {
-		l.keyword(n.name)
+		l.expect(n.name)
 		*n.to = l.unsigned(n.most)
 	}
-	l.keyword("half-open-max")
+	l.expect("half-open-max")
 	f.HalfOpenMax = l.duration()
-	if l.flag("window") {
-		f.WindowBytes = int(l.unsigned(windowMax))
+	if l.accept("window") {
+		f.WindowBytes = int(l.unsigned(maxWindowBytes))
 	}
 }
 
-func (l *line) fault(brokers int) (f Fault) {
+func (l *lineScanner) fault(brokers int) (f Fault) {
 	f.ID = l.unsigned(1 << 32)
-	l.keyword("at")
+	l.expect("at")
 	f.At = l.duration()
 	var names []string
 	for _, k := range Kinds() {
@@ -327,104 +327,104 @@ func (l *line) fault(brokers int) (f Fault) {
 		return f
 	}
 	f.Kind = Kind(at)
-	row := rows()[f.Kind]
-	if row.broker {
-		l.keyword("broker")
-		f.Broker = int32(l.unsigned(brokersMax))
+	row := kindSyntaxes()[f.Kind]
+	if row.hasBroker {
+		l.expect("broker")
+		f.Broker = int32(l.unsigned(maxBrokers))
 		if f.Broker < 1 || int(f.Broker) > brokers {
-			l.fail("there is no broker %d; brokers, each with its disk line, come before faults", f.Broker)
+			l.failf("there is no broker %d; brokers, each with its disk line, come before faults", f.Broker)
 		}
 	}
-	if row.hows != nil {
-		f.How = l.oneOf("kind of "+row.name, row.hows)
+	if row.variants != nil {
+		f.How = l.oneOf("kind of "+row.name, row.variants)
 	}
-	if row.files {
-		l.keyword("files")
+	if row.hasFiles {
+		l.expect("files")
 		f.Files = l.word()
 	}
-	if row.lasts {
-		l.keyword("for")
+	if row.hasFor {
+		l.expect("for")
 		f.For = l.duration()
 	}
-	if row.shift {
-		l.keyword("by")
+	if row.hasShift {
+		l.expect("by")
 		f.For = l.signedDuration()
 	}
-	if row.number != "" {
-		f.Number = uint64(l.least(row.number, int64(row.least)))
-		if f.Number > row.most {
-			l.fail("%s is at most %d", row.number, row.most)
+	if row.numberName != "" {
+		f.Number = uint64(l.namedNumber(row.numberName, int64(row.minNumber)))
+		if f.Number > row.maxNumber {
+			l.failf("%s is at most %d", row.numberName, row.maxNumber)
 		}
 	}
-	if row.down {
-		l.keyword("down")
+	if row.hasDown {
+		l.expect("down")
 		f.Down = l.duration()
 	}
-	if row.says {
+	if row.hasRule {
 		f.Says = l.word()
 		if _, err := fault.Parse(f.Says); err != nil && l.err == nil {
-			l.fail("%s: %v", row.name, err)
+			l.failf("%s: %v", row.name, err)
 		}
 	}
-	f.Flag = row.flag != "" && l.flag(row.flag)
+	f.Flag = row.flagName != "" && l.accept(row.flagName)
 	return f
 }
 
 // topic reads the name of a topic. Of a churn's, with no plan, anything goes: it is the churn's own.
-func (l *line) topic(p *Plan) string {
+func (l *lineScanner) topic(p *Plan) string {
 	name := l.name()
 	if p != nil && !slices.Contains(p.Topics, name) {
-		l.fail("there is no topic %q; topics come before clients", name)
+		l.failf("there is no topic %q; topics come before clients", name)
 	}
 	return name
 }
 
-func (l *line) partition() int32 {
-	if !l.flag("partition") {
+func (l *lineScanner) partition() int32 {
+	if !l.accept("partition") {
 		return 0
 	}
-	return int32(l.unsigned(partitionsMax))
+	return int32(l.unsigned(maxPartitions))
 }
 
-func (l *line) version(name string) int16 {
-	l.keyword(name)
+func (l *lineScanner) version(name string) int16 {
+	l.expect(name)
 	return int16(l.unsigned(1<<15 - 1))
 }
 
-func (l *line) producer(p *Plan) (producer Producer) {
+func (l *lineScanner) producer(p *Plan) (producer Producer) {
 	producer.ID = l.unsigned(1 << 32)
-	l.keyword("topic")
+	l.expect("topic")
 	producer.Topic, producer.Partition = l.topic(p), l.partition()
-	producer.Idempotent = l.flag("idempotent")
-	l.keyword("acks")
+	producer.Idempotent = l.accept("idempotent")
+	l.expect("acks")
 	acks, err := strconv.ParseInt(l.word(), 10, 16)
 	if err != nil || acks < -1 || acks > 1 || producer.Idempotent && acks != -1 {
-		l.fail("acks are -1, 0 or 1, and those of an idempotent producer -1")
+		l.failf("acks are -1, 0 or 1, and those of an idempotent producer -1")
 	}
 	producer.Acks = int16(acks)
 	producer.Version = l.version("version")
-	if l.flag("codec") {
+	if l.accept("codec") {
 		producer.Codec = l.oneOf("codec", Codecs())
 	}
-	producer.Alternates = l.flag("alternates")
+	producer.Alternates = l.accept("alternates")
 	return producer
 }
 
-func (l *line) consumer(p *Plan) (c Consumer) {
+func (l *lineScanner) consumer(p *Plan) (c Consumer) {
 	c.ID = l.unsigned(1 << 32)
-	l.keyword("topic")
+	l.expect("topic")
 	c.Topic, c.Partition = l.topic(p), l.partition()
-	l.keyword("wait")
+	l.expect("wait")
 	c.WaitMax = l.duration()
-	c.BytesMin = int32(min(l.least("least", 0), 1<<31-1))
-	c.BytesMax = int32(min(l.least("most", 1), 1<<31-1))
-	l.keyword("rereads")
+	c.BytesMin = int32(min(l.namedNumber("least", 0), 1<<31-1))
+	c.BytesMax = int32(min(l.namedNumber("most", 1), 1<<31-1))
+	l.expect("rereads")
 	c.Rereads = l.unsigned(1 << 32)
-	if l.flag("wanders") {
+	if l.accept("wanders") {
 		c.Wanders = l.unsigned(1 << 32)
 	}
-	c.Session = l.flag("session")
-	if l.flag("ends") {
+	c.Session = l.accept("session")
+	if l.accept("ends") {
 		c.Ends = l.unsigned(1 << 32)
 	}
 	return c

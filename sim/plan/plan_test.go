@@ -16,8 +16,8 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// anyPlan draws a plan that may be run, or not: it is only written and read.
-func anyPlan(t *rapid.T) *Plan {
+// randomPlan draws a plan that may be run, or not: it is only written and read.
+func randomPlan(t *rapid.T) *Plan {
 	name := rapid.StringMatching(`[a-z][a-z0-9.-]{0,9}`)
 	times := rapid.Custom(func(t *rapid.T) time.Duration { return time.Duration(rapid.Int64Range(0, 1<<50).Draw(t, "ns")) })
 	id := rapid.Uint64Range(0, 1<<32)
@@ -54,7 +54,7 @@ func anyPlan(t *rapid.T) *Plan {
 	}
 	p.Topics = []string{name.Draw(t, "topic")}
 	for range rapid.IntRange(0, 5).Draw(t, "faults") {
-		p.Faults = append(p.Faults, anyFault(t, p, times, id))
+		p.Faults = append(p.Faults, randomFault(t, p, times, id))
 	}
 	producer := func() Producer {
 		made := Producer{ID: id.Draw(t, "id"), Topic: p.Topics[0], Acks: int16(rapid.IntRange(-1, 1).Draw(t, "acks")), Version: 9, Codec: rapid.SampledFrom([]string{"", "lz4"}).Draw(t, "codec"), Alternates: rapid.Bool().Draw(t, "alternates")}
@@ -62,8 +62,8 @@ func anyPlan(t *rapid.T) *Plan {
 		made.Idempotent = made.Acks == -1 && rapid.Bool().Draw(t, "idempotent")
 		for range rapid.IntRange(0, 4).Draw(t, "sends") {
 			made.Sends = append(made.Sends, Send{
-				ID: id.Draw(t, "id"), At: times.Draw(t, "at"), Records: rapid.Uint64Range(1, recordsMax).Draw(t, "records"),
-				Bytes: rapid.Uint64Range(1, valueMax).Draw(t, "bytes"), Again: times.Draw(t, "again"),
+				ID: id.Draw(t, "id"), At: times.Draw(t, "at"), Records: rapid.Uint64Range(1, maxBatchRecords).Draw(t, "records"),
+				Bytes: rapid.Uint64Range(1, maxValueBytes).Draw(t, "bytes"), Again: times.Draw(t, "again"),
 			})
 		}
 		return made
@@ -135,41 +135,41 @@ func anyPlan(t *rapid.T) *Plan {
 	return p
 }
 
-// anyFault draws a fault with all the fields that its kind has.
-func anyFault(t *rapid.T, p *Plan, times *rapid.Generator[time.Duration], id *rapid.Generator[uint64]) Fault {
+// randomFault draws a fault with all the fields that its kind has.
+func randomFault(t *rapid.T, p *Plan, times *rapid.Generator[time.Duration], id *rapid.Generator[uint64]) Fault {
 	f := Fault{ID: id.Draw(t, "id"), At: times.Draw(t, "at"), Kind: rapid.SampledFrom(Kinds()).Draw(t, "kind")}
-	r := rows()[f.Kind]
-	if r.broker {
+	r := kindSyntaxes()[f.Kind]
+	if r.hasBroker {
 		f.Broker = int32(rapid.IntRange(1, p.Brokers()).Draw(t, "broker"))
 	}
-	if r.down {
+	if r.hasDown {
 		f.Down = times.Draw(t, "down")
 	}
-	if r.lasts {
+	if r.hasFor {
 		f.For = times.Draw(t, "for")
 	}
-	if r.shift {
+	if r.hasShift {
 		f.For = times.Draw(t, "by") - times.Draw(t, "back")
 	}
-	if r.files {
+	if r.hasFiles {
 		f.Files = rapid.SampledFrom([]string{"", "*.log", "a b"}).Draw(t, "files")
 	}
-	if r.hows != nil {
-		f.How = rapid.SampledFrom(r.hows).Draw(t, "how")
+	if r.variants != nil {
+		f.How = rapid.SampledFrom(r.variants).Draw(t, "how")
 	}
-	if r.number != "" {
-		f.Number = rapid.Uint64Range(r.least, r.most).Draw(t, "number")
+	if r.numberName != "" {
+		f.Number = rapid.Uint64Range(r.minNumber, r.maxNumber).Draw(t, "number")
 	}
-	if r.says {
+	if r.hasRule {
 		f.Says = rapid.SampledFrom([]string{"Produce lose=answer", "Fetch delay=2s times=3"}).Draw(t, "says")
 	}
-	f.Flag = r.flag != "" && rapid.Bool().Draw(t, "flag")
+	f.Flag = r.flagName != "" && rapid.Bool().Draw(t, "flag")
 	return f
 }
 
 func TestEveryPlanReadsBackAsItWasWritten(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		want := anyPlan(t)
+		want := randomPlan(t)
 		text := want.String()
 		got, err := Parse(text)
 		if err != nil {
@@ -181,7 +181,7 @@ func TestEveryPlanReadsBackAsItWasWritten(t *testing.T) {
 	})
 }
 
-const small = `barnabas plan 1
+const smallPlan = `barnabas plan 1
 seed 7
 virtual 10s
 set log.cleanup.policy "compact,delete" # a comment
@@ -196,12 +196,12 @@ consumer 0 topic t wait 500ms least 1 most 1048576 rereads 0
 `
 
 func TestWhatIsNoPlanIsRefusedWithItsLine(t *testing.T) {
-	if _, err := Parse(small); err != nil {
+	if _, err := Parse(smallPlan); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct{ old, to, want string }{
 		{"barnabas plan 1", "barnabas plan 2", `line 1: this is no plan of a version that can be read here: a plan begins with "barnabas plan 1"`},
-		{small, "", `line 0: this is no plan: a plan begins with "barnabas plan 1"`},
+		{smallPlan, "", `line 0: this is no plan: a plan begins with "barnabas plan 1"`},
 		{"seed 7", "seed seven", `line 2: "seven" is no number from 0 to 18446744073709551615`},
 		{"seed 7\n", "", `line 11: the plan is cut off: it needs seed, virtual, a disk for every broker, and a topic`},
 		{"10s", "10", `line 3: "10" is no time: write 1.5s, 20ms, 100us`},
@@ -225,7 +225,7 @@ func TestWhatIsNoPlanIsRefusedWithItsLine(t *testing.T) {
 		{"consumer 0", "turn 0 1s\nconsumer 0", `line 12: turn without a deletion before it`},
 		{"consumer 0", "churn again\nconsumer 0", ``},
 	} {
-		_, err := Parse(strings.Replace(small, c.old, c.to, 1))
+		_, err := Parse(strings.Replace(smallPlan, c.old, c.to, 1))
 		if c.want == "" {
 			c.want = "line 13: the churn before lacks its used-by-consumer or its used-by-producer"
 		}
@@ -245,7 +245,7 @@ func TestOlderPlansOpen(t *testing.T) {
 	}{
 		{"replicas 2 moving", "2", 0, false}, {"replicas 0 moving elected", "", 0, false}, {"replicas 0 moving elected voters 1 apart", "", 1, true},
 	} {
-		p, err := Parse(strings.Replace(small, "topic t\n", disk+disk+c.line+"\ntopic t\n", 1))
+		p, err := Parse(strings.Replace(smallPlan, "topic t\n", disk+disk+c.line+"\ntopic t\n", 1))
 		if err != nil {
 			t.Errorf("%s: %v", c.line, err)
 			continue
@@ -258,7 +258,7 @@ func TestOlderPlansOpen(t *testing.T) {
 
 // FuzzParse reads anything: it is refused with a line, or it is a plan that reads back as it was written.
 func FuzzParse(f *testing.F) {
-	f.Add(small)
+	f.Add(smallPlan)
 	files, err := filepath.Glob("../testdata/regressions/*.plan")
 	if err != nil {
 		f.Fatal(err)

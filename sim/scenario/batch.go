@@ -45,14 +45,14 @@ type Batch struct {
 // The bits of a batch's attributes, and the places in its header.
 const (
 	codecBits        = 7
-	byBrokerBit      = 8
+	logAppendTimeBit = 8
 	transactionalBit = 16
 	controlBit       = 32
 
-	lengthEnd    = 12
-	checksumAt   = 17
-	attributesAt = 21
-	headerBytes  = 61
+	lengthEnd        = 12
+	crcOffset        = 17
+	attributesOffset = 21
+	headerBytes      = 61
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -86,7 +86,7 @@ func (b *Batch) Bytes() []byte {
 // Seal gives the bytes of a batch their length and checksum.
 func Seal(p []byte) []byte {
 	binary.BigEndian.PutUint32(p[lengthEnd-4:], uint32(len(p)-lengthEnd))
-	binary.BigEndian.PutUint32(p[checksumAt:], crc32.Checksum(p[attributesAt:], castagnoli))
+	binary.BigEndian.PutUint32(p[crcOffset:], crc32.Checksum(p[attributesOffset:], castagnoli))
 	return p
 }
 
@@ -108,12 +108,12 @@ func ParseBatches(p []byte) (batches []Batch, err error) {
 
 func parseBatch(p []byte) (Batch, error) {
 	var k kmsg.RecordBatch
-	if len(p) < headerBytes || k.ReadFrom(p) != nil || k.Magic != 2 || uint32(k.CRC) != crc32.Checksum(p[attributesAt:], castagnoli) {
+	if len(p) < headerBytes || k.ReadFrom(p) != nil || k.Magic != 2 || uint32(k.CRC) != crc32.Checksum(p[attributesOffset:], castagnoli) {
 		return Batch{}, errors.New("its header or its checksum is wrong")
 	}
 	b := Batch{
 		Codec: Codec(k.Attributes & codecBits), Transactional: k.Attributes&transactionalBit != 0, Control: k.Attributes&controlBit != 0,
-		ByBroker: k.Attributes&byBrokerBit != 0, First: k.FirstOffset, Last: k.FirstOffset + int64(k.LastOffsetDelta),
+		ByBroker: k.Attributes&logAppendTimeBit != 0, First: k.FirstOffset, Last: k.FirstOffset + int64(k.LastOffsetDelta),
 		LeaderEpoch: k.PartitionLeaderEpoch, MaxTime: k.MaxTimestamp, Size: len(p),
 	}
 	if k.ProducerID >= 0 {

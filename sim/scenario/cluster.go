@@ -83,7 +83,7 @@ type Copies interface {
 
 // Start has the scenario play in a task of the process with this env. It calls done when the scenario has come to its end.
 func Start(s Scenario, e env.Env, c Cluster, d *Draws, done func()) {
-	r := &Run{Cluster: c, Draws: d, shared: &shared{env: e}}
+	r := &Run{Cluster: c, Draws: d, runState: &runState{env: e}}
 	r.Go(func(r *Run) {
 		r.Calm()
 		s.Play(r)

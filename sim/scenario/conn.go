@@ -26,41 +26,41 @@ type Conn struct {
 	run    *Run
 }
 
-// frameBytesMax is more than any answer to a scenario has.
-const frameBytesMax = 64 << 20
+// maxFrameBytes is more than any answer to a scenario has.
+const maxFrameBytes = 64 << 20
 
 // Connect returns a new connection, for the task of r.
 func (r *Run) Connect(broker int32, who Who) *Conn {
 	e, address := r.env, r.Address(broker)
-	e.Network = network{e.Network, who.User}
+	e.Network = userNetwork{e.Network, who.User}
 	if who.LogsIn {
 		address = r.UsersAddress(broker)
 	}
 	if who.ClientID == "" {
 		who.ClientID = "scenario"
 	}
-	c := &Conn{Peer: wire.NewPeer(e, address, who.ClientID, frameBytesMax), Broker: broker, run: r}
+	c := &Conn{Peer: wire.NewPeer(e, address, who.ClientID, maxFrameBytes), Broker: broker, run: r}
 	r.conns = append(r.conns, c)
 	return c
 }
 
 // To returns the usual connection of this task to a broker.
 func (r *Run) To(broker int32) *Conn {
-	for _, c := range r.usual {
+	for _, c := range r.defaultConns {
 		if c.Broker == broker && c.run == r {
 			return c
 		}
 	}
 	c := r.Connect(broker, Who{})
-	r.usual = append(r.usual, c)
+	r.defaultConns = append(r.defaultConns, c)
 	return c
 }
 
 // Any returns the usual connection to a drawn broker that serves.
 func (r *Run) Any() *Conn { return r.To(Pick(r, r.Serving()...)) }
 
-// hangUp closes all connections to a broker whose process is gone. After a power loss nobody would tell them.
-func (r *Run) hangUp(broker int32) {
+// closeConns closes all connections to a broker whose process is gone. After a power loss nobody would tell them.
+func (r *Run) closeConns(broker int32) {
 	for _, c := range r.conns {
 		if c.Broker == broker {
 			c.Close()
@@ -68,23 +68,23 @@ func (r *Run) hangUp(broker int32) {
 	}
 }
 
-// network is how a scenario dials: as a user that brokers know by name, if it has one.
-type network struct {
+// userNetwork is how a scenario dials: as a user that brokers know by name, if it has one.
+type userNetwork struct {
 	env.Network
 	user string
 }
 
-func (n network) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
+func (n userNetwork) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
 	if n.user != "" {
 		options.Listener = simnet.Shows(n.user)
 	}
-	return n.Network.Dial(address, options, copying{handler})
+	return n.Network.Dial(address, options, copyingHandler{handler})
 }
 
-// copying copies each answer out of the network's memory, so that a scenario may keep any part of it.
-type copying struct{ env.ConnHandler }
+// copyingHandler copies each answer out of the network's memory, so that a scenario may keep any part of it.
+type copyingHandler struct{ env.ConnHandler }
 
-func (c copying) OnFrame(f *env.Frame) {
+func (c copyingHandler) OnFrame(f *env.Frame) {
 	own := &env.Frame{Bytes: slices.Clone(f.Bytes)}
 	f.Release()
 	c.ConnHandler.OnFrame(own)
@@ -102,50 +102,50 @@ func (r *Run) Version(request protocol.Message, least, most int16) int16 {
 
 // Sent is a request that is on its way.
 type Sent struct {
-	run     *Run
-	name    string
-	version int16
-	arrived *task.Signal
-	answer  protocol.Message
-	err     error
-	At      task.Instant // when it was sent
-	Ended   task.Instant // when the answer came, or the connection ended; 0: not yet
+	run      *Run
+	api      string
+	version  int16
+	arrived  *task.Signal
+	response protocol.Message
+	err      error
+	At       task.Instant // when it was sent
+	Ended    task.Instant // when the answer came, or the connection ended; 0: not yet
 }
 
 // Send sends a request, and does not wait for the answer.
 func (c *Conn) Send(request protocol.Message, version int16) *Sent {
 	r := c.run
 	api, _ := protocol.APIByKey(request.APIKey())
-	s := &Sent{run: r, name: api.Name, version: min(version, api.Max), arrived: task.NewSignal(r.env.Loop), At: r.Now()}
+	s := &Sent{run: r, api: api.Name, version: min(version, api.Max), arrived: task.NewSignal(r.env.Loop), At: r.Now()}
 	r.Asked(request, s.version)
 	c.Peer.Ask(request, s.version, time.Hour).Then(func(reply *wire.Reply, err error) {
 		if s.Ended, s.err = r.Now(), err; err == nil {
-			s.answer = reply.Message
-			r.compareCodecs(request, s.answer, s.version)
+			s.response = reply.Message
+			r.checkAgainstFranz(request, s.response, s.version)
 		}
 		s.arrived.Raise()
 	})
 	return s
 }
 
-// answerPatience is longer than any request of a scenario waits.
-const answerPatience = 90 * time.Second
+// responseTimeout is longer than any request of a scenario waits.
+const responseTimeout = 90 * time.Second
 
 // Wait returns the answer, or why the connection ended without one.
 func (s *Sent) Wait() (protocol.Message, error) {
-	for deadline := s.run.Now().Add(answerPatience); s.Ended == 0; s.arrived.Wait(s.run.task, deadline) {
+	for deadline := s.run.Now().Add(responseTimeout); s.Ended == 0; s.arrived.Wait(s.run.task, deadline) {
 		if s.run.Now() >= deadline {
-			s.run.Missing("%s has no answer after %v", s.name, answerPatience)
+			s.run.Missing("%s has no answer after %v", s.api, responseTimeout)
 		}
 	}
-	return s.answer, s.err
+	return s.response, s.err
 }
 
 // Answer returns the answer, and reports it if there is none.
 func Answer[T protocol.Message](s *Sent) T {
 	answer, err := s.Wait()
 	if err != nil {
-		s.run.Wrong("%s in version %d has no answer: %v", s.name, s.version, err)
+		s.run.Wrong("%s in version %d has no answer: %v", s.api, s.version, err)
 	}
 	return answer.(T)
 }

@@ -33,7 +33,7 @@ func (r *Run) Agree() {
 // Kill ends a node's process at once. With durability=fsync its machine loses its power, too, in half of the cases.
 func (r *Run) Kill(id int32) {
 	r.Crash(id, r.OneIn(2) && r.Setting("durability") == "fsync")
-	r.hangUp(id)
+	r.closeConns(id)
 }
 
 // Stop stops a node's process as an operator does.
@@ -45,7 +45,7 @@ func (r *Run) Stop(id int32) {
 		}
 		return ""
 	})
-	r.hangUp(id)
+	r.closeConns(id)
 }
 
 // End kills a node's process, or stops it.
@@ -91,19 +91,19 @@ func (r *Run) Shake(id int32) {
 	switch n := len(r.Nodes()); {
 	case n > 1 && r.OneIn(6):
 		r.Restart(r.Nodes()...)
-	case n >= 3 && r.OneIn(5) && r.canDoWithout(id):
+	case n >= 3 && r.OneIn(5) && r.hasQuorumWithout(id):
 		r.Freeze(id)
 		r.Settle()
 		r.Thaw(id)
-		r.hangUp(id)
+		r.closeConns(id)
 		r.Calm()
 	default:
 		r.Restart(id)
 	}
 }
 
-// canDoWithout says whether the other nodes can elect a controller.
-func (r *Run) canDoWithout(id int32) bool {
+// hasQuorumWithout says whether the other nodes can elect a controller.
+func (r *Run) hasQuorumWithout(id int32) bool {
 	return r.Controller() != id || r.Process(id).Quorum().Voters() >= 3
 }
 

@@ -17,7 +17,7 @@ func (r *Run) LosePower() {
 	r.Step("all nodes lose power")
 	for _, id := range r.Nodes() {
 		r.Crash(id, true)
-		r.hangUp(id)
+		r.closeConns(id)
 	}
 	r.Start(r.Nodes()...)
 	r.Calm()

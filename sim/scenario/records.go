@@ -26,13 +26,13 @@ func (r *Run) ProduceRequest(topic string, index int32, records []byte) *protoco
 	return request
 }
 
-// zstdSince is the first version of Produce that may have batches compressed with zstd.
-const zstdSince = 7
+// minProduceVersionForZstd is the first version of Produce that may have batches compressed with zstd.
+const minProduceVersionForZstd = 7
 
 // Write has the leader append a batch, which must go well, and returns its first offset.
 func (r *Run) Write(topic string, index int32, b *Batch) int64 {
 	request := r.ProduceRequest(topic, index, b.Bytes())
-	answer := Ask[*protocol.ProduceResponse](r.To(r.Leader(topic, index)), request, r.Version(request, zstdSince, Latest))
+	answer := Ask[*protocol.ProduceResponse](r.To(r.Leader(topic, index)), request, r.Version(request, minProduceVersionForZstd, Latest))
 	r.Expect(answer)
 	return answer.Responses[0].PartitionResponses[0].BaseOffset
 }
@@ -46,8 +46,8 @@ func (r *Run) FetchRequest(topic string, index int32, from int64) *protocol.Fetc
 	return request
 }
 
-// fetchZstdSince is the first version of Fetch whose answers may have batches compressed with zstd.
-const fetchZstdSince = 10
+// minFetchVersionForZstd is the first version of Fetch whose answers may have batches compressed with zstd.
+const minFetchVersionForZstd = 10
 
 // Read returns the records of a partition from an offset up to its high watermark, without markers. If committed, it reads up to the last stable
 // offset and leaves out aborted records, as Kafka's consumers do.
@@ -71,7 +71,7 @@ func (r *Run) ReadBatches(topic string, index int32, from int64, committed bool)
 			request.IsolationLevel = 1
 		}
 		answer := AskAgain[*protocol.FetchResponse](func() *Conn { return r.To(r.Leader(topic, index)) }, request,
-			r.Version(request, fetchZstdSince, Latest), protocol.ErrOffsetNotAvailable)
+			r.Version(request, minFetchVersionForZstd, Latest), protocol.ErrOffsetNotAvailable)
 		r.Expect(answer)
 		row := &answer.Responses[0].Partitions[0]
 		end := row.HighWatermark

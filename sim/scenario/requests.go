@@ -56,7 +56,7 @@ func AskAgain[T protocol.Message](to func() *Conn, request protocol.Message, ver
 		c, answer = nil, Answer[T](sent)
 		for _, code := range Codes(answer) {
 			if slices.Contains(passing, code) {
-				return fmt.Sprintf("%s is still answered with %v", sent.name, code)
+				return fmt.Sprintf("%s is still answered with %v", sent.api, code)
 			}
 		}
 		return ""

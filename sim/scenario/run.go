@@ -13,22 +13,22 @@ import (
 type Run struct {
 	Cluster
 	*Draws
-	*shared
+	*runState
 	task *task.Task
 }
 
-// shared is what the tasks of a scenario have in common.
-type shared struct {
-	env   env.Env
-	conns []*Conn // all that were made
-	usual []*Conn // those that To returns
-	step  string  // what the scenario said last that it does
+// runState is what the tasks of a scenario have in common.
+type runState struct {
+	env          env.Env
+	conns        []*Conn // all that were made
+	defaultConns []*Conn // those that To returns
+	lastStep     string  // what the scenario said last that it does
 }
 
 // Go starts another task, for example for a member that sends heartbeats. All tasks end when the first one does.
 func (r *Run) Go(play func(r *Run)) {
 	r.env.Loop.Go("play a scenario", func(t *task.Task) {
-		play(&Run{Cluster: r.Cluster, Draws: r.Draws, shared: r.shared, task: t})
+		play(&Run{Cluster: r.Cluster, Draws: r.Draws, runState: r.runState, task: t})
 	})
 }
 
@@ -46,45 +46,45 @@ func (r *Run) Sleep(span time.Duration) { r.task.Sleep(r.Now().Add(span)) }
 
 // Step says what the scenario does next. The log has all steps, and the report of a failure the last one.
 func (r *Run) Step(format string, arguments ...any) {
-	r.step = fmt.Sprintf(format, arguments...)
-	r.Trace(func() string { return "the scenario: " + r.step })
+	r.lastStep = fmt.Sprintf(format, arguments...)
+	r.Trace(func() string { return "the scenario: " + r.lastStep })
 }
 
 // Wrong reports an answer that the model rules out, and does not return.
 func (r *Run) Wrong(format string, arguments ...any) {
-	r.Violate("UnlikeModel", r.detail(fmt.Sprintf(format, arguments...)))
+	r.Violate("UnlikeModel", r.withLastStep(fmt.Sprintf(format, arguments...)))
 	r.task.Sleep(task.Never)
 }
 
 // Missing reports that something did not happen in its time, and does not return.
 func (r *Run) Missing(format string, arguments ...any) {
-	r.Violate("NotInTime", r.detail(fmt.Sprintf(format, arguments...)))
+	r.Violate("NotInTime", r.withLastStep(fmt.Sprintf(format, arguments...)))
 	r.task.Sleep(task.Never)
 }
 
 // Excessive reports that the cluster takes much more of something than the work needs, and does not return.
 func (r *Run) Excessive(format string, arguments ...any) {
-	r.Violate("CostsTooMuch", r.detail(fmt.Sprintf(format, arguments...)))
+	r.Violate("CostsTooMuch", r.withLastStep(fmt.Sprintf(format, arguments...)))
 	r.task.Sleep(task.Never)
 }
 
 // Unauthorized reports that the controller executed a request that the ACLs deny, and does not return.
 func (r *Run) Unauthorized(format string, arguments ...any) {
-	r.Violate("ForwardedUnauthorized", r.detail(fmt.Sprintf(format, arguments...)))
+	r.Violate("ForwardedUnauthorized", r.withLastStep(fmt.Sprintf(format, arguments...)))
 	r.task.Sleep(task.Never)
 }
 
 // Misidentified reports that a credential yields the wrong principal, or none, and does not return.
 func (r *Run) Misidentified(format string, arguments ...any) {
-	r.Violate("IdentityConfused", r.detail(fmt.Sprintf(format, arguments...)))
+	r.Violate("IdentityConfused", r.withLastStep(fmt.Sprintf(format, arguments...)))
 	r.task.Sleep(task.Never)
 }
 
-func (r *Run) detail(text string) string {
-	if r.step == "" {
+func (r *Run) withLastStep(text string) string {
+	if r.lastStep == "" {
 		return text
 	}
-	return text + " (last step: " + r.step + ")"
+	return text + " (last step: " + r.lastStep + ")"
 }
 
 // Same reports it if what the cluster says differs from what the model says. An empty list or map is the same as none.

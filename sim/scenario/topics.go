@@ -9,7 +9,7 @@ const changeTimeoutMs = 10_000
 func (r *Run) MakeTopic(name string, partitions int32, settings ...string) protocol.UUID {
 	topic := protocol.NewCreatableTopic()
 	topic.Name, topic.NumPartitions, topic.ReplicationFactor = name, partitions, -1
-	return r.makeTopic(topic, settings)
+	return r.createTopic(topic, settings)
 }
 
 // MakeTopicOn is MakeTopic with the replicas of each partition. The first of them leads.
@@ -19,10 +19,10 @@ func (r *Run) MakeTopicOn(name string, replicas [][]int32, settings ...string) p
 	for i, ids := range replicas {
 		topic.Assignments = append(topic.Assignments, protocol.CreatableReplicaAssignment{PartitionIndex: int32(i), BrokerIds: ids})
 	}
-	return r.makeTopic(topic, settings)
+	return r.createTopic(topic, settings)
 }
 
-func (r *Run) makeTopic(topic protocol.CreatableTopic, settings []string) protocol.UUID {
+func (r *Run) createTopic(topic protocol.CreatableTopic, settings []string) protocol.UUID {
 	for i := 0; i < len(settings); i += 2 {
 		topic.Configs = append(topic.Configs, protocol.CreatableTopicConfig{Name: settings[i], Value: protocol.String(settings[i+1])})
 	}

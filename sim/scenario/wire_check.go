@@ -12,8 +12,8 @@ import (
 // Brokers and simulated clients encode and decode with the same code. A mistake that both directions share would fail real clients only. So
 // franz-go reads each request that was answered, and its answer, and must write the same bytes again.
 
-// compareCodecs reports a message that franz-go understands otherwise.
-func (r *Run) compareCodecs(request, answer protocol.Message, version int16) {
+// checkAgainstFranz reports a message that franz-go understands otherwise.
+func (r *Run) checkAgainstFranz(request, answer protocol.Message, version int16) {
 	theirs := kmsg.RequestForKey(request.APIKey())
 	if theirs == nil || version > theirs.MaxVersion() {
 		return // franz-go does not know it yet
@@ -21,9 +21,9 @@ func (r *Run) compareCodecs(request, answer protocol.Message, version int16) {
 	theirs.SetVersion(version)
 	theirAnswer := theirs.ResponseKind()
 	theirAnswer.SetVersion(version)
-	for _, why := range []string{differs(request, theirs, version), differs(answer, theirAnswer, version)} {
+	for _, why := range []string{roundTripMismatch(request, theirs, version), roundTripMismatch(answer, theirAnswer, version)} {
 		if why != "" {
-			r.Violate("UnlikeModel", r.detail(why))
+			r.Violate("UnlikeModel", r.withLastStep(why))
 		}
 	}
 }
@@ -34,7 +34,7 @@ type franzMessage interface {
 	AppendTo(p []byte) []byte
 }
 
-func differs(ours protocol.Message, theirs franzMessage, version int16) string {
+func roundTripMismatch(ours protocol.Message, theirs franzMessage, version int16) string {
 	w := protocol.NewWriter(nil)
 	ours.Encode(w, version)
 	written := w.Bytes()

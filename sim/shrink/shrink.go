@@ -36,39 +36,39 @@ type Options struct {
 // shrinker is one shrinking.
 type shrinker struct {
 	Options
-	best  *plan.Plan
-	runs  int
-	tries int             // how many draws a candidate is run with before it is given up
-	known map[string]bool // candidates that did not fail, by their text
+	best              *plan.Plan
+	runs              int
+	seedsPerCandidate int             // how many draws a candidate is run with before it is given up
+	passingPlans      map[string]bool // candidates that did not fail, by their text
 }
 
 // Minimise returns the smallest plan that was found, and how many runs that took. Requires: the plan fails at that time.
 func Minimise(p *plan.Plan, at time.Duration, o Options) (smallest *plan.Plan, runs int) {
-	s := &shrinker{Options: o, best: p.Clone(), known: make(map[string]bool)}
-	s.pass("scenarios", s.fewerScenarios)
-	s.cutTail(at)
-	s.pass("batches", s.thin) // first what makes runs short
-	s.pass("time", func() { s.endEarlier(s.best.Virtual / 16) })
+	s := &shrinker{Options: o, best: p.Clone(), passingPlans: make(map[string]bool)}
+	s.runPass("scenarios", s.reduceScenarios)
+	s.truncateAfterFailure(at)
+	s.runPass("batches", s.thinSends) // first what makes runs short
+	s.runPass("time", func() { s.reduceDuration(s.best.Virtual / 16) })
 	for round := 0; !s.Over(); round++ {
 		before := s.best.String()
-		s.pass("clients", func() { s.list(clients) })
-		s.pass("faults", func() { s.list(faults) })
-		s.pass("scripts", func() { s.list(scripts) })
-		s.pass("batches", func() {
-			s.tries = manyTries
-			s.thin()
-			s.list(sends)
+		s.runPass("clients", func() { s.reduceList(clients) })
+		s.runPass("faults", func() { s.reduceList(faults) })
+		s.runPass("scripts", func() { s.reduceList(scripts) })
+		s.runPass("batches", func() {
+			s.seedsPerCandidate = maxSeedsPerCandidate
+			s.thinSends()
+			s.reduceList(sends)
 		})
-		s.pass("deletions", func() { s.list(deletions) })
-		s.pass("rare paths", func() { s.list(chances) })
-		s.pass("limits", func() { s.list(limits) })
-		s.pass("world", s.plainWorld)
-		s.pass("settings", func() { s.list(settings) })
-		s.pass("brokers", s.fewerBrokers)
-		s.pass("replicas", s.plainVoters)
-		s.pass("topics", func() { s.list(topics) })
-		s.pass("time", s.lessTime)
-		s.pass("values", s.simplerValues)
+		s.runPass("deletions", func() { s.reduceList(actions) })
+		s.runPass("rare paths", func() { s.reduceList(buggifyPoints) })
+		s.runPass("limits", func() { s.reduceList(limits) })
+		s.runPass("world", s.simplifyNetworkAndDisks)
+		s.runPass("settings", func() { s.reduceList(configs) })
+		s.runPass("brokers", s.reduceBrokers)
+		s.runPass("replicas", s.simplifyVoters)
+		s.runPass("topics", func() { s.reduceList(unusedTopicList) })
+		s.runPass("time", s.reduceTime)
+		s.runPass("values", s.simplifyValues)
 		if s.best.String() == before {
 			break
 		}
@@ -76,7 +76,7 @@ func Minimise(p *plan.Plan, at time.Duration, o Options) (smallest *plan.Plan, r
 	return s.best, s.runs
 }
 
-func (s *shrinker) pass(what string, do func()) {
+func (s *shrinker) runPass(what string, do func()) {
 	if s.Over() {
 		return
 	}
@@ -87,20 +87,20 @@ func (s *shrinker) pass(what string, do func()) {
 	}
 }
 
-// fewerScenarios keeps the one scenario that fails, without the clients and faults of the plan, or keeps none.
-func (s *shrinker) fewerScenarios() {
+// reduceScenarios keeps the one scenario that fails, without the clients and faults of the plan, or keeps none.
+func (s *shrinker) reduceScenarios() {
 	if len(s.best.Scenarios) == 0 {
 		return
 	}
 	if s.try(func(p *plan.Plan) { p.Clients, p.Faults = nil, nil }) {
-		s.pieces(scenarios, 1)
+		s.removeChunks(scenarios, 1)
 	} else {
 		s.try(func(p *plan.Plan) { p.Scenarios = nil })
 	}
 }
 
-// first tries candidates, some at once, and takes the first in their order that fails. It returns its place, or -1.
-func (s *shrinker) first(count int, candidate func(i int) *plan.Plan) int {
+// firstFailing tries candidates, some at once, and takes the first in their order that fails. It returns its place, or -1.
+func (s *shrinker) firstFailing(count int, candidate func(i int) *plan.Plan) int {
 	for begin := 0; begin < count && !s.Over(); begin += s.Jobs {
 		end := min(begin+s.Jobs, count)
 		tried, texts := make([]*plan.Plan, end-begin), make([]string, end-begin)
@@ -108,17 +108,17 @@ func (s *shrinker) first(count int, candidate func(i int) *plan.Plan) int {
 		fails, runs := make([]bool, end-begin), make([]int, end-begin)
 		for i := range tried {
 			tried[i] = candidate(begin + i)
-			if texts[i] = tried[i].String(); s.known[texts[i]] {
+			if texts[i] = tried[i].String(); s.passingPlans[texts[i]] {
 				continue
 			}
-			group.Go(func() { fails[i] = s.fails(tried[i], &runs[i]) })
+			group.Go(func() { fails[i] = s.reproduces(tried[i], &runs[i]) })
 		}
 		group.Wait()
 		for _, n := range runs {
 			s.runs += n
 		}
 		for i, text := range texts {
-			s.known[text] = s.known[text] || !fails[i]
+			s.passingPlans[text] = s.passingPlans[text] || !fails[i]
 		}
 		if i := slices.Index(fails, true); i >= 0 {
 			s.best = tried[i]
@@ -128,11 +128,11 @@ func (s *shrinker) first(count int, candidate func(i int) *plan.Plan) int {
 	return -1
 }
 
-// fails runs a candidate, with other small draws too if there are tries left: what is taken out moves everything after it in
+// reproduces runs a candidate, with other small draws too if there are tries left: what is taken out moves everything after it in
 // time, so that a fault may miss the spot that it met by chance. A candidate that fails keeps the draws it failed with.
-func (s *shrinker) fails(p *plan.Plan, runs *int) bool {
+func (s *shrinker) reproduces(p *plan.Plan, runs *int) bool {
 	seed := p.Seed
-	for try := range max(1, min(s.tries, triedOperations/(1+p.Operations()))) {
+	for try := range max(1, min(s.seedsPerCandidate, maxOperationsPerCandidate/(1+p.Operations()))) {
 		p.Seed = seed + uint64(try)
 		*runs++
 		if s.Fails(p) {
@@ -148,38 +148,38 @@ func (s *shrinker) fails(p *plan.Plan, runs *int) bool {
 
 // try takes one candidate if it fails.
 func (s *shrinker) try(change func(p *plan.Plan)) bool {
-	return s.first(1, func(int) *plan.Plan {
+	return s.firstFailing(1, func(int) *plan.Plan {
 		p := s.best.Clone()
 		change(p)
 		return p
 	}) == 0
 }
 
-// part is a kind of thing that a plan has a list of.
-type part struct {
+// elementList is a kind of thing that a plan has a list of.
+type elementList struct {
 	count  func(p *plan.Plan) int
 	remove func(p *plan.Plan, out func(i int) bool) // those that out says yes to
 }
 
-// list takes out of the plan as many parts of a kind as it can: half of them, then smaller and smaller pieces.
-func (s *shrinker) list(of part) {
+// reduceList takes out of the plan as many parts of a kind as it can: half of them, then smaller and smaller pieces.
+func (s *shrinker) reduceList(of elementList) {
 	whole := of.count(s.best)
 	for size := whole; size > 0 && !s.Over(); size /= 2 {
-		s.tries = min(manyTries, max(1, manyTries*4*size/whole)) // what is large is worth more
-		s.pieces(of, size)
+		s.seedsPerCandidate = min(maxSeedsPerCandidate, max(1, maxSeedsPerCandidate*4*size/whole)) // what is large is worth more
+		s.removeChunks(of, size)
 	}
-	s.tries = 1
+	s.seedsPerCandidate = 1
 }
 
-// manyTries is how many draws a candidate that is worth it is run with, and triedOperations how many operations all these
+// maxSeedsPerCandidate is how many draws a candidate that is worth it is run with, and maxOperationsPerCandidate how many operations all these
 // runs may have together: the runs of a large plan take long.
 const (
-	manyTries       = 8
-	triedOperations = 4000
+	maxSeedsPerCandidate      = 8
+	maxOperationsPerCandidate = 4000
 )
 
-// pieces goes through the list once, and takes out each piece of the size that is not needed.
-func (s *shrinker) pieces(of part, size int) {
+// removeChunks goes through the list once, and takes out each piece of the size that is not needed.
+func (s *shrinker) removeChunks(of elementList, size int) {
 	for begin := 0; ; {
 		count := of.count(s.best)
 		left := (count - begin + size - 1) / size
@@ -187,7 +187,7 @@ func (s *shrinker) pieces(of part, size int) {
 			return
 		}
 		base := s.best
-		taken := s.first(left, func(i int) *plan.Plan {
+		taken := s.firstFailing(left, func(i int) *plan.Plan {
 			p := base.Clone()
 			from, to := begin+i*size, begin+(i+1)*size
 			of.remove(p, func(k int) bool { return k >= from && k < to })

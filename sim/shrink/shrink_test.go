@@ -10,8 +10,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// planted fails when three faults and three batches are there, in their order of time, and one setting.
-func planted(p *plan.Plan) bool {
+// hasPlantedFailure fails when three faults and three batches are there, in their order of time, and one setting.
+func hasPlantedFailure(p *plan.Plan) bool {
 	var met []uint64
 	for _, f := range p.Faults {
 		if f.ID == 5 || f.ID == 9 || f.ID == 11 {
@@ -31,11 +31,11 @@ func planted(p *plan.Plan) bool {
 	return slices.Equal(met, []uint64{5, 9, 11}) && sent >= 3 && p.Value("durability") != ""
 }
 
-// drawn returns a plan with enough of everything.
-func drawn(t *testing.T) *plan.Plan {
+// largeFailingPlan returns a plan with enough of everything.
+func largeFailingPlan(t *testing.T) *plan.Plan {
 	for seed := uint64(1); ; seed++ {
 		p := sim.Draw(sim.Options{Seed: seed, Virtual: time.Minute, Profile: "swarm"})
-		if len(p.Faults) > 30 && p.Brokers() == 3 && planted(p) {
+		if len(p.Faults) > 30 && p.Brokers() == 3 && hasPlantedFailure(p) {
 			t.Logf("seed %d: %d faults, %d operations", seed, len(p.Faults), p.Operations())
 			return p
 		}
@@ -46,12 +46,12 @@ func TestWhatTheFailureDoesNotNeedGoes(t *testing.T) {
 	var texts []string
 	for _, jobs := range []int{1, 2, 7} {
 		var runs atomic.Int64
-		small, tried := Minimise(drawn(t), time.Minute, Options{
+		small, tried := Minimise(largeFailingPlan(t), time.Minute, Options{
 			Jobs: jobs, Over: func() bool { return false },
-			Fails: func(p *plan.Plan) bool { runs.Add(1); return planted(p) },
+			Fails: func(p *plan.Plan) bool { runs.Add(1); return hasPlantedFailure(p) },
 		})
-		if !planted(small) || int(runs.Load()) != tried {
-			t.Fatalf("%d runs, %d told; fails: %t\n%s", runs.Load(), tried, planted(small), small)
+		if !hasPlantedFailure(small) || int(runs.Load()) != tried {
+			t.Fatalf("%d runs, %d told; fails: %t\n%s", runs.Load(), tried, hasPlantedFailure(small), small)
 		}
 		most := 2 // brokers; as many as the faults that are left need
 		for _, f := range small.Faults {
@@ -71,17 +71,17 @@ func TestWhatTheFailureDoesNotNeedGoes(t *testing.T) {
 func TestTheTimeMayBeUp(t *testing.T) {
 	for most := range 12 {
 		runs := 0
-		small, _ := Minimise(drawn(t), time.Minute, Options{
-			Jobs: 1, Over: func() bool { return runs >= most }, Fails: func(p *plan.Plan) bool { runs++; return planted(p) },
+		small, _ := Minimise(largeFailingPlan(t), time.Minute, Options{
+			Jobs: 1, Over: func() bool { return runs >= most }, Fails: func(p *plan.Plan) bool { runs++; return hasPlantedFailure(p) },
 		})
-		if !planted(small) {
+		if !hasPlantedFailure(small) {
 			t.Fatalf("after %d runs it does not fail any more", most)
 		}
 	}
 }
 
 func TestOfAFailingScenarioOnlyThatIsLeft(t *testing.T) {
-	p := drawn(t)
+	p := largeFailingPlan(t)
 	failing := p.Scenarios[2]
 	small, _ := Minimise(p, time.Second, Options{
 		Jobs: 1, Over: func() bool { return false },

@@ -9,28 +9,28 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// cutTail ends the plan where the failure was seen, or soon after.
-func (s *shrinker) cutTail(at time.Duration) {
+// truncateAfterFailure ends the plan where the failure was seen, or soon after.
+func (s *shrinker) truncateAfterFailure(at time.Duration) {
 	for _, more := range []time.Duration{time.Millisecond, 100 * time.Millisecond, 2 * time.Second} {
 		end := (at + more).Truncate(time.Millisecond)
-		if end < s.best.Virtual && s.try(func(p *plan.Plan) { cut(p, end) }) {
+		if end < s.best.Virtual && s.try(func(p *plan.Plan) { truncatePlan(p, end) }) {
 			return
 		}
 	}
 }
 
-// cut ends the plan at that time.
-func cut(p *plan.Plan, end time.Duration) {
+// truncatePlan ends the plan at that time.
+func truncatePlan(p *plan.Plan, end time.Duration) {
 	p.Virtual = max(end, time.Millisecond)
 	p.Faults = slices.DeleteFunc(p.Faults, func(f plan.Fault) bool { return f.At >= end })
 	for i := range p.Clients {
 		c := &p.Clients[i]
 		for k := range c.Producers {
-			cutSends(&c.Producers[k], end)
+			truncateSends(&c.Producers[k], end)
 		}
 		for k := range c.Churns {
 			churn := &c.Churns[k]
-			cutSends(&churn.Producer, end)
+			truncateSends(&churn.Producer, end)
 			churn.Deletes = slices.DeleteFunc(churn.Deletes, func(at time.Duration) bool { return at >= end })
 		}
 		for k := range c.Deletions {
@@ -72,30 +72,30 @@ func cut(p *plan.Plan, end time.Duration) {
 	}
 }
 
-func cutSends(p *plan.Producer, end time.Duration) {
+func truncateSends(p *plan.Producer, end time.Duration) {
 	p.Sends = slices.DeleteFunc(p.Sends, func(s plan.Send) bool { return s.At >= end })
 }
 
-// endEarlier ends the plan as early as it can, to a step or so.
-func (s *shrinker) endEarlier(least time.Duration) {
+// reduceDuration ends the plan as early as it can, to a step or so.
+func (s *shrinker) reduceDuration(least time.Duration) {
 	for step := s.best.Virtual / 2; step >= max(least, 10*time.Millisecond) && !s.Over(); {
-		if end := (s.best.Virtual - step).Truncate(time.Millisecond); end <= 0 || !s.try(func(p *plan.Plan) { cut(p, end) }) {
+		if end := (s.best.Virtual - step).Truncate(time.Millisecond); end <= 0 || !s.try(func(p *plan.Plan) { truncatePlan(p, end) }) {
 			step /= 2
 		}
 	}
 }
 
-// lessTime ends the plan earlier, and takes idle time out of it.
-func (s *shrinker) lessTime() {
-	s.endEarlier(0)
+// reduceTime ends the plan earlier, and takes idle time out of it.
+func (s *shrinker) reduceTime() {
+	s.reduceDuration(0)
 	for i := 0; !s.Over(); i++ {
-		gaps := gapsOf(s.best)
+		gaps := idleGaps(s.best)
 		if i >= len(gaps) {
 			return
 		}
 		g := gaps[i]
 		for _, part := range []time.Duration{1, 2, 8} {
-			if s.try(func(p *plan.Plan) { shift(p, g.to, (g.to-g.from)/part) }) {
+			if s.try(func(p *plan.Plan) { shiftEarlier(p, g.to, (g.to-g.from)/part) }) {
 				i-- // there may be more to take out of it
 				break
 			}
@@ -103,40 +103,40 @@ func (s *shrinker) lessTime() {
 	}
 }
 
-// gap is a time in which the plan has nothing happen.
-type gap struct{ from, to time.Duration }
+// idleGap is a time in which the plan has nothing happen.
+type idleGap struct{ from, to time.Duration }
 
-// gapMin is how long a time without anything must be to be worth a run.
-const gapMin = 100 * time.Millisecond
+// minIdleGap is how long a time without anything must be to be worth a run.
+const minIdleGap = 100 * time.Millisecond
 
-// gapsOf returns the plan's idle times, the longest first.
-func gapsOf(p *plan.Plan) (gaps []gap) {
+// idleGaps returns the plan's idle times, the longest first.
+func idleGaps(p *plan.Plan) (gaps []idleGap) {
 	var times []time.Duration
-	each(p, func(at *time.Duration) { times = append(times, *at) })
+	forEachTime(p, func(at *time.Duration) { times = append(times, *at) })
 	slices.Sort(times)
 	from := time.Duration(0)
 	for _, at := range times {
-		if at-from >= gapMin {
-			gaps = append(gaps, gap{from, at})
+		if at-from >= minIdleGap {
+			gaps = append(gaps, idleGap{from, at})
 		}
 		from = at
 	}
-	slices.SortStableFunc(gaps, func(a, b gap) int { return int((b.to - b.from) - (a.to - a.from)) })
+	slices.SortStableFunc(gaps, func(a, b idleGap) int { return int((b.to - b.from) - (a.to - a.from)) })
 	return gaps
 }
 
-// each visits all times at which something happens.
-func each(p *plan.Plan, visit func(at *time.Duration)) {
+// forEachTime visits all times at which something happens.
+func forEachTime(p *plan.Plan, visit func(at *time.Duration)) {
 	for i := range p.Faults {
 		visit(&p.Faults[i].At)
 	}
 	for i := range p.Clients {
 		c := &p.Clients[i]
 		for k := range c.Producers {
-			eachSend(&c.Producers[k], visit)
+			forEachSendTime(&c.Producers[k], visit)
 		}
 		for k := range c.Churns {
-			eachSend(&c.Churns[k].Producer, visit)
+			forEachSendTime(&c.Churns[k].Producer, visit)
 			for d := range c.Churns[k].Deletes {
 				visit(&c.Churns[k].Deletes[d])
 			}
@@ -185,16 +185,16 @@ func each(p *plan.Plan, visit func(at *time.Duration)) {
 	visit(&p.Virtual)
 }
 
-func eachSend(p *plan.Producer, visit func(at *time.Duration)) {
+func forEachSendTime(p *plan.Producer, visit func(at *time.Duration)) {
 	for i := range p.Sends {
 		visit(&p.Sends[i].At)
 	}
 }
 
-// shift has everything from a time on happen so much earlier.
-func shift(p *plan.Plan, from, by time.Duration) {
+// shiftEarlier has everything from a time on happen so much earlier.
+func shiftEarlier(p *plan.Plan, from, by time.Duration) {
 	by = by.Truncate(time.Millisecond)
-	each(p, func(at *time.Duration) {
+	forEachTime(p, func(at *time.Duration) {
 		if *at >= from {
 			*at -= by
 		}
@@ -202,8 +202,8 @@ func shift(p *plan.Plan, from, by time.Duration) {
 	p.Virtual = max(p.Virtual, time.Millisecond)
 }
 
-// plainWorld has the network calm and the disks fast and honest, as a whole or in parts.
-func (s *shrinker) plainWorld() {
+// simplifyNetworkAndDisks has the network calm and the disks fast and honest, as a whole or in parts.
+func (s *shrinker) simplifyNetworkAndDisks() {
 	if s.best.Network != (simnet.Faults{}) && !s.try(func(p *plan.Plan) { p.Network = simnet.Faults{} }) {
 		for _, calm := range []func(f *simnet.Faults){
 			func(f *simnet.Faults) { f.DelayMin, f.DelayMean, f.TailIn = 0, 0, 0 },
@@ -227,16 +227,16 @@ func (s *shrinker) plainWorld() {
 	}
 }
 
-// plainVoters has every broker vote.
-func (s *shrinker) plainVoters() {
+// simplifyVoters has every broker vote.
+func (s *shrinker) simplifyVoters() {
 	if s.best.Voters > 0 {
 		s.try(func(p *plan.Plan) { p.Voters, p.Apart = 0, false })
 	}
 }
 
-// fewerBrokers takes out one broker after the other, but none of those that vote where others do not. Faults of others keep meeting whom they
+// reduceBrokers takes out one broker after the other, but none of those that vote where others do not. Faults of others keep meeting whom they
 // met.
-func (s *shrinker) fewerBrokers() {
+func (s *shrinker) reduceBrokers() {
 	for i := s.best.Brokers(); i > s.best.Voters && s.best.Brokers() > s.best.Voters+1 && !s.Over(); i-- {
 		gone := int32(i)
 		s.try(func(p *plan.Plan) {
@@ -251,17 +251,17 @@ func (s *shrinker) fewerBrokers() {
 	}
 }
 
-// simplerValues makes what is left plainer: batches of one small record that are sent once, faults that last no longer than
+// simplifyValues makes what is left plainer: batches of one small record that are sent once, faults that last no longer than
 // they must.
-func (s *shrinker) simplerValues() {
+func (s *shrinker) simplifyValues() {
 	s.try(func(p *plan.Plan) {
-		eachProducer(p, func(one *plan.Producer) {
+		forEachProducer(p, func(one *plan.Producer) {
 			for i := range one.Sends {
 				one.Sends[i].Records, one.Sends[i].Bytes, one.Sends[i].Again = 1, 1, 0
 			}
 		})
 	})
-	s.try(func(p *plan.Plan) { eachProducer(p, func(one *plan.Producer) { again(one, 0) }) })
+	s.try(func(p *plan.Plan) { forEachProducer(p, func(one *plan.Producer) { setEarlyRetry(one, 0) }) })
 	for i := range s.best.Faults {
 		if f := s.best.Faults[i]; f.Flag && f.Kind != plan.Power {
 			s.try(func(p *plan.Plan) { p.Faults[i].Flag = false })
@@ -279,7 +279,7 @@ func (s *shrinker) simplerValues() {
 	}
 }
 
-func eachProducer(p *plan.Plan, visit func(one *plan.Producer)) {
+func forEachProducer(p *plan.Plan, visit func(one *plan.Producer)) {
 	for i := range p.Clients {
 		for k := range p.Clients[i].Producers {
 			visit(&p.Clients[i].Producers[k])
@@ -290,17 +290,17 @@ func eachProducer(p *plan.Plan, visit func(one *plan.Producer)) {
 	}
 }
 
-func again(p *plan.Producer, after time.Duration) {
+func setEarlyRetry(p *plan.Producer, after time.Duration) {
 	for i := range p.Sends {
 		p.Sends[i].Again = after
 	}
 }
 
-// thin keeps one batch in so many, and lets each be as much larger: a failure often needs so many records, or bytes, and not
+// thinSends keeps one batch in so many, and lets each be as much larger: a failure often needs so many records, or bytes, and not
 // so many batches.
-func (s *shrinker) thin() {
+func (s *shrinker) thinSends() {
 	for _, in := range []int{16, 4, 2} {
-		for s.try(func(p *plan.Plan) { keepOneIn(p, in, false) }) || s.try(func(p *plan.Plan) { keepOneIn(p, in, true) }) {
+		for s.try(func(p *plan.Plan) { keepEveryNthSend(p, in, false) }) || s.try(func(p *plan.Plan) { keepEveryNthSend(p, in, true) }) {
 			if s.Over() || sends.count(s.best) < 2*in {
 				break
 			}
@@ -308,19 +308,19 @@ func (s *shrinker) thin() {
 	}
 }
 
-// batchBytesMax is what a batch may become: no drawn message.max.bytes is lower.
-const batchBytesMax = 12_000
+// maxBatchBytes is what a batch may become: no drawn message.max.bytes is lower.
+const maxBatchBytes = 12_000
 
-func keepOneIn(p *plan.Plan, in int, larger bool) {
+func keepEveryNthSend(p *plan.Plan, in int, larger bool) {
 	at := 0
-	eachProducer(p, func(one *plan.Producer) {
+	forEachProducer(p, func(one *plan.Producer) {
 		one.Sends = slices.DeleteFunc(one.Sends, func(plan.Send) bool {
 			at++
 			return at%in != 0
 		})
 		for i := range one.Sends {
 			if s := &one.Sends[i]; larger {
-				s.Records = max(s.Records, min(s.Records*uint64(in), batchBytesMax/(s.Bytes+40)))
+				s.Records = max(s.Records, min(s.Records*uint64(in), maxBatchBytes/(s.Bytes+40)))
 			}
 		}
 	})

@@ -38,8 +38,8 @@ type Machine struct {
 	Node *kernel.Node
 	Disk *simdisk.Machine
 
-	starts  uint64
-	secrets uint64 // drawn so far
+	starts      uint64
+	secretBytes uint64 // drawn so far
 }
 
 // Add adds a machine with an empty disk and without a process.
@@ -69,8 +69,8 @@ func (m *Machine) Start() env.Env {
 	loop := m.Node.Start()
 	return env.Env{
 		Loop: loop, Clock: clock{loop}, Disk: m.Disk.Disk(m.Node.Life()), Network: m.Network.Endpoint(m.Node), Work: m.Node.Work(),
-		Random:  m.Kernel.Random.Sub(streamProcess, m.key(), m.starts),
-		Secrets: secrets{m}, Probe: env.NoProbe{}, Talk: silence{},
+		Random:  m.Kernel.Random.Sub(streamProcess, m.randomKey(), m.starts),
+		Secrets: secretSource{m}, Probe: env.NoProbe{}, Talk: nopLogger{},
 	}
 }
 
@@ -98,23 +98,23 @@ func (m *Machine) Do(f func()) {
 // streamProcess is the stream from which each process gets its randomness.
 const streamProcess env.Stream = kernel.StreamWorkload + 9
 
-func (m *Machine) key() uint64 { return uint64(m.Node.ID + 1) }
+func (m *Machine) randomKey() uint64 { return uint64(m.Node.ID + 1) }
 
 // clock begins a quarter of an hour after 1970. Tests write records with the timestamp 0, which are not too old to keep then.
 type clock struct{ loop *task.Loop }
 
 func (c clock) Wall() env.Timestamp { return 1_000_000 + env.Timestamp(c.loop.Now()/1e6) }
 
-type secrets struct{ m *Machine }
+type secretSource struct{ m *Machine }
 
-func (s secrets) Fill(p []byte) {
+func (s secretSource) Fill(p []byte) {
 	for i := range p {
-		s.m.secrets++
-		p[i] = byte(s.m.Kernel.Random.Uint64(kernel.StreamSecret, s.m.key(), s.m.secrets))
+		s.m.secretBytes++
+		p[i] = byte(s.m.Kernel.Random.Uint64(kernel.StreamSecret, s.m.randomKey(), s.m.secretBytes))
 	}
 }
 
-type silence struct{}
+type nopLogger struct{}
 
-func (silence) Say(string) {}
-func (silence) Fail(error) {}
+func (nopLogger) Say(string) {}
+func (nopLogger) Fail(error) {}

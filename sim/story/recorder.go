@@ -30,31 +30,31 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// eventsMax is how many events are kept. Of more, the oldest go, see thin.
-const eventsMax = 200_000
+// maxEvents is how many events are kept. Of more, the oldest go, see thin.
+const maxEvents = 200_000
 
 // Teller writes down what happens in one world.
 type Teller struct {
-	kernel  *kernel.Kernel
-	page    page.Page
-	broken  bool    // a promise: what follows is of no interest
-	late    []begun // in the present step
-	brokers map[int]*broker
-	names   map[int]string // of nodes
-	streams map[uint64]*stream
-	open    map[call]request    // without an answer
-	elected map[string]election // by partition
+	kernel         *kernel.Kernel
+	page           page.Page
+	violated       bool            // a promise: what follows is of no interest
+	pendingCommits []pendingCommit // in the present step
+	brokers        map[int]*brokerState
+	names          map[int]string // of nodes
+	streams        map[uint64]*frameScanner
+	inFlight       map[callID]pendingRequest // without an answer
+	leaderStates   map[string]leaderState    // by partition
 
-	stepper   int // the node that got something last, and when
-	steppedAt task.Instant
+	lastNode       int // the node that got something last, and when
+	lastDeliveryAt task.Instant
 }
 
 // New has all told that happens from now on. Whoever else watches the kernel says so before.
 func New(k *kernel.Kernel) *Teller {
-	t := &Teller{kernel: k, brokers: make(map[int]*broker), names: make(map[int]string), streams: make(map[uint64]*stream), open: make(map[call]request), elected: make(map[string]election)}
+	t := &Teller{kernel: k, brokers: make(map[int]*brokerState), names: make(map[int]string), streams: make(map[uint64]*frameScanner), inFlight: make(map[callID]pendingRequest), leaderStates: make(map[string]leaderState)}
 	trace, afterStep := k.Trace, k.AfterStep
 	k.Trace = func(e kernel.Event, in task.Input) {
-		t.delivered(e, in)
+		t.onDelivery(e, in)
 		if trace != nil {
 			trace(e, in)
 		}
@@ -63,7 +63,7 @@ func New(k *kernel.Kernel) *Teller {
 		if afterStep != nil {
 			afterStep(n)
 		}
-		t.stepped(n)
+		t.afterStep(n)
 	}
 	return t
 }
@@ -73,12 +73,12 @@ func (t *Teller) Broker(id int32, m *simworld.Machine, replicas func() *replica.
 	if t == nil {
 		return
 	}
-	b := &broker{name: fmt.Sprintf("broker %d", id), disk: fmt.Sprintf("disk %d", id), replicas: replicas, writes: make(map[uint64][]page.Records)}
-	b.known = make(map[string]stand)
+	b := &brokerState{name: fmt.Sprintf("broker %d", id), diskName: fmt.Sprintf("disk %d", id), replicas: replicas, journalWrites: make(map[uint64][]page.Records)}
+	b.replicaStates = make(map[string]replicaState)
 	t.brokers[m.Node.ID], t.names[m.Node.ID] = b, b.name
 	before := m.Disk.Told
 	m.Disk.Told = func(p simdisk.Progress) {
-		if t.disk(b, p); before != nil {
+		if t.recordDiskOperation(b, p); before != nil {
 			before(p)
 		}
 	}
@@ -100,26 +100,26 @@ func (t *Teller) Note(who string, mark page.Mark, text string) {
 
 // Broke tells of a broken promise. Only the first one is told of, and nothing that follows it.
 func (t *Teller) Broke(invariant, happened string) {
-	if t == nil || t.broken {
+	if t == nil || t.violated {
 		return
 	}
-	t.flush()
-	t.noticed()
-	t.unanswered(invariant)
+	t.recordPendingCommits()
+	t.markLastRequests()
+	t.recordPendingRequests(invariant)
 	t.add(page.Event{Mark: page.Broken, Text: happened})
-	t.page.Invariant, t.page.Happened, t.broken = invariant, happened, true
+	t.page.Invariant, t.page.Happened, t.violated = invariant, happened, true
 }
 
 // Page returns the page about the first broken promise, or nil if there is none. Clients are what was recorded of them, or
 // nil.
 func (t *Teller) Page(clients []page.Event) *page.Page {
-	if t == nil || !t.broken {
+	if t == nil || !t.violated {
 		return nil
 	}
 	p := t.page
 	end := p.Events[len(p.Events)-1]
 	p.Events = p.Events[:len(p.Events)-1]
-	leaders := t.leaders()
+	leaders := t.firstWriters()
 	for _, e := range clients {
 		if e.At > end.At {
 			continue
@@ -134,8 +134,8 @@ func (t *Teller) Page(clients []page.Event) *page.Page {
 	return &p
 }
 
-// leaders returns which broker was the first to have what records, and so took them from a client.
-func (t *Teller) leaders() map[page.Records]string {
+// firstWriters returns which broker was the first to have what records, and so took them from a client.
+func (t *Teller) firstWriters() map[page.Records]string {
 	first := make(map[page.Records]string)
 	for _, e := range t.page.Events {
 		if e.Mark == page.Written && e.Whom == "" && first[e.Of[0]] == "" {
@@ -146,20 +146,20 @@ func (t *Teller) leaders() map[page.Records]string {
 }
 
 func (t *Teller) add(e page.Event) {
-	if t.broken {
+	if t.violated {
 		return
 	}
 	if e.At == 0 {
 		e.At = time.Duration(t.kernel.Now())
 	}
 	t.page.Events = append(t.page.Events, e)
-	if len(t.page.Events) >= eventsMax {
-		t.thin()
+	if len(t.page.Events) >= maxEvents {
+		t.dropOldEvents()
 	}
 }
 
-// thin drops the older half, but for faults and what happened to records, and that too if it is too much.
-func (t *Teller) thin() {
+// dropOldEvents drops the older half, but for faults and what happened to records, and that too if it is too much.
+func (t *Teller) dropOldEvents() {
 	all := t.page.Events
 	kept := all[:0]
 	for i, e := range all {
@@ -167,8 +167,8 @@ func (t *Teller) thin() {
 			kept = append(kept, e)
 		}
 	}
-	if len(kept) > eventsMax*3/4 {
-		kept = append(kept[:0], kept[len(kept)-eventsMax/2:]...)
+	if len(kept) > maxEvents*3/4 {
+		kept = append(kept[:0], kept[len(kept)-maxEvents/2:]...)
 	}
 	t.page.LeftOut += len(all) - len(kept)
 	clear(all[len(kept):])

@@ -14,27 +14,27 @@ import (
 	"barnabas/sim/page"
 )
 
-// call names a request that waits for its answer.
-type call struct {
+// callID names a request that waits for its answer.
+type callID struct {
 	connection  uint64
 	correlation uint32
 }
 
-// request is one of them.
-type request struct {
-	at        task.Instant
-	who, whom string
-	name      string
+// pendingRequest is one of them.
+type pendingRequest struct {
+	sentAt   task.Instant
+	from, to string
+	api      string
 }
 
-// delivered tells who asks a broker for what, and how long the answer takes.
-func (t *Teller) delivered(e kernel.Event, in task.Input) {
-	if t.broken {
+// onDelivery tells who asks a broker for what, and how long the answer takes.
+func (t *Teller) onDelivery(e kernel.Event, in task.Input) {
+	if t.violated {
 		return
 	}
-	t.stepper, t.steppedAt = int(e.Node), e.At
+	t.lastNode, t.lastDeliveryAt = int(e.Node), e.At
 	if e.Kind == kernel.KindConnection {
-		t.ends(e.Payload >> 1)
+		t.onConnectionClosed(e.Payload >> 1)
 		return
 	}
 	chunk, ok := in.(interface {
@@ -46,78 +46,78 @@ func (t *Teller) delivered(e kernel.Event, in task.Input) {
 	from, end, bytes := chunk.Stream()
 	s := t.streams[end]
 	if s == nil {
-		s = &stream{}
+		s = &frameScanner{}
 		t.streams[end] = s
 	}
-	s.frames(bytes, func(head []byte) {
+	s.scan(bytes, func(head []byte) {
 		switch {
 		case len(head) < 8:
 		case end&1 == 1: // who was dialled answers
-			asked := call{end >> 1, binary.BigEndian.Uint32(head[4:])}
-			if r, known := t.open[asked]; known {
-				t.tell(r, page.Sent, fmt.Sprintf("and is answered after %v", e.At.Sub(r.at).Round(time.Microsecond)))
-				delete(t.open, asked)
+			asked := callID{end >> 1, binary.BigEndian.Uint32(head[4:])}
+			if r, known := t.inFlight[asked]; known {
+				t.recordRequest(r, page.Sent, fmt.Sprintf("and is answered after %v", e.At.Sub(r.sentAt).Round(time.Microsecond)))
+				delete(t.inFlight, asked)
 			}
-		case len(head) >= 12 && !isOneWay(head):
+		case len(head) >= 12 && !isAcksZeroProduce(head):
 			api, _ := protocol.APIByKey(int16(binary.BigEndian.Uint16(head[4:])))
-			t.open[call{end >> 1, binary.BigEndian.Uint32(head[8:])}] = request{e.At, t.names[from.ID], t.names[int(e.Node)], api.Name}
+			t.inFlight[callID{end >> 1, binary.BigEndian.Uint32(head[8:])}] = pendingRequest{e.At, t.names[from.ID], t.names[int(e.Node)], api.Name}
 		}
 	})
 }
 
-func (t *Teller) tell(r request, mark page.Mark, what string) (at int) {
-	t.add(page.Event{At: time.Duration(r.at), Who: r.who, Whom: r.whom, Mark: mark, Text: fmt.Sprintf("asks %s: %s, %s", r.whom, r.name, what)})
+func (t *Teller) recordRequest(r pendingRequest, mark page.Mark, what string) (at int) {
+	t.add(page.Event{At: time.Duration(r.sentAt), Who: r.from, Whom: r.to, Mark: mark, Text: fmt.Sprintf("asks %s: %s, %s", r.to, r.api, what)})
 	return len(t.page.Events) - 1
 }
 
-// ends tells of the requests that the end of a connection leaves without an answer.
-func (t *Teller) ends(connection uint64) {
+// onConnectionClosed tells of the requests that the end of a connection leaves without an answer.
+func (t *Teller) onConnectionClosed(connection uint64) {
 	if t.streams[2*connection] == nil {
 		return
 	}
-	for _, c := range t.waiting() {
+	for _, c := range t.pendingCalls() {
 		if c.connection == connection {
-			t.tell(t.open[c], page.Lost, "and the connection ends without an answer")
-			delete(t.open, c)
+			t.recordRequest(t.inFlight[c], page.Lost, "and the connection ends without an answer")
+			delete(t.inFlight, c)
 		}
 	}
 	delete(t.streams, 2*connection)
 	delete(t.streams, 2*connection+1)
 }
 
-// waiting returns the requests without an answer, the oldest first.
-func (t *Teller) waiting() []call {
-	return slices.SortedFunc(maps.Keys(t.open), func(a, b call) int {
-		return cmp.Or(cmp.Compare(t.open[a].at, t.open[b].at), cmp.Compare(a.connection, b.connection), cmp.Compare(a.correlation, b.correlation))
+// pendingCalls returns the requests without an answer, the oldest first.
+func (t *Teller) pendingCalls() []callID {
+	return slices.SortedFunc(maps.Keys(t.inFlight), func(a, b callID) int {
+		return cmp.Or(cmp.Compare(t.inFlight[a].sentAt, t.inFlight[b].sentAt), cmp.Compare(a.connection, b.connection), cmp.Compare(a.correlation, b.correlation))
 	})
 }
 
 // A promise about time rests on who has waited for longest.
 const (
-	patience   = time.Second
-	waitersMax = 4
+	minEvidenceWait    = time.Second
+	maxEvidenceWaiters = 4
 )
 
-// unanswered tells of the requests that have no answer when a promise is broken.
-func (t *Teller) unanswered(invariant string) {
+// recordPendingRequests tells of the requests that have no answer when a promise is broken.
+func (t *Teller) recordPendingRequests(invariant string) {
 	isAboutTime := slices.Contains([]string{"Liveness", "Standstill", "GoesOnWithout"}, invariant)
-	for i, c := range t.waiting() {
-		r := t.open[c]
-		waits := t.kernel.Now().Sub(r.at).Round(time.Microsecond)
-		at := t.tell(r, page.Lost, fmt.Sprintf("and has had no answer for %v", waits))
-		t.page.Events[at].Proof = isAboutTime && i < waitersMax && waits > patience
+	for i, c := range t.pendingCalls() {
+		r := t.inFlight[c]
+		waits := t.kernel.Now().Sub(r.sentAt).Round(time.Microsecond)
+		at := t.recordRequest(r, page.Lost, fmt.Sprintf("and has had no answer for %v", waits))
+		t.page.Events[at].Proof = isAboutTime && i < maxEvidenceWaiters && waits > minEvidenceWait
 	}
 }
 
-// exchangesMax is how many of its last requests a client shows that has noticed a broken promise in an answer.
-const exchangesMax = 3
+// maxEvidenceRequests is how many of its last requests a client shows that has noticed a broken promise in an answer.
+const maxEvidenceRequests = 3
 
-// noticed marks what the client has asked last that finds a promise broken in the present step, if it is one.
-func (t *Teller) noticed() {
-	if t.steppedAt != t.kernel.Now() || t.brokers[t.stepper] != nil {
+// markLastRequests marks what the client has asked last that finds a promise broken in the present step, if it is one.
+func (t *Teller) markLastRequests() {
+	if t.lastDeliveryAt != t.kernel.Now() || t.brokers[t.lastNode] != nil {
 		return
 	}
-	left, who := exchangesMax, t.names[t.stepper]
+	left, who := maxEvidenceRequests, t.names[t.lastNode]
 	for i := len(t.page.Events) - 1; i >= 0 && left > 0; i-- {
 		if e := &t.page.Events[i]; e.Who == who && e.Mark == page.Sent {
 			e.Proof = true
@@ -126,21 +126,21 @@ func (t *Teller) noticed() {
 	}
 }
 
-// stream is one direction of a connection, of which the beginnings of frames are read.
-type stream struct {
-	head []byte // of the present frame, as far as it came
-	left int    // bytes of it behind the head
+// frameScanner is one direction of a connection, of which the beginnings of frames are read.
+type frameScanner struct {
+	head      []byte // of the present frame, as far as it came
+	remaining int    // bytes of it behind the head
 }
 
-// headBytes is how much of a frame is read: its length, the header of a request, and how a produce request begins.
-const headBytes = 64
+// frameHeadBytes is how much of a frame is read: its length, the header of a request, and how a produce request begins.
+const frameHeadBytes = 64
 
-// frames hands the beginning of each frame to found.
-func (s *stream) frames(bytes []byte, found func(head []byte)) {
+// scan hands the beginning of each frame to found.
+func (s *frameScanner) scan(bytes []byte, found func(head []byte)) {
 	for len(bytes) > 0 {
-		if s.left > 0 {
-			skipped := min(s.left, len(bytes))
-			s.left, bytes = s.left-skipped, bytes[skipped:]
+		if s.remaining > 0 {
+			skipped := min(s.remaining, len(bytes))
+			s.remaining, bytes = s.remaining-skipped, bytes[skipped:]
 			continue
 		}
 		s.head, bytes = append(s.head, bytes[0]), bytes[1:]
@@ -148,15 +148,15 @@ func (s *stream) frames(bytes []byte, found func(head []byte)) {
 			continue
 		}
 		size := 4 + int(binary.BigEndian.Uint32(s.head))
-		if read := min(size, headBytes); len(s.head) == read {
+		if read := min(size, frameHeadBytes); len(s.head) == read {
 			found(s.head)
-			s.head, s.left = s.head[:0], size-read
+			s.head, s.remaining = s.head[:0], size-read
 		}
 	}
 }
 
-// isOneWay says whether the request is a produce request with acks=0, which nobody answers. Who sends in a transaction waits for answers.
-func isOneWay(head []byte) bool {
+// isAcksZeroProduce says whether the request is a produce request with acks=0, which nobody answers. Who sends in a transaction waits for answers.
+func isAcksZeroProduce(head []byte) bool {
 	if binary.BigEndian.Uint16(head[4:]) != 0 || len(head) < 14 {
 		return false
 	}

@@ -8,8 +8,8 @@ import (
 	"barnabas/core/protocol"
 )
 
-// produce returns the frame of a produce request.
-func produce(t *testing.T, version, acks int16, correlation int32) []byte {
+// produceFrame returns the frame of a produce request.
+func produceFrame(t *testing.T, version, acks int16, correlation int32) []byte {
 	t.Helper()
 	m := protocol.NewProduceRequest()
 	m.Acks, m.TimeoutMs = acks, 1000
@@ -32,18 +32,18 @@ func TestRequestsAreReadFromTheStream(t *testing.T) {
 	for version := int16(3); version <= 13; version++ {
 		for _, acks := range []int16{-1, 0, 1} {
 			number := int32(version)*10 + int32(acks)
-			bytes = append(bytes, produce(t, version, acks, number)...)
+			bytes = append(bytes, produceFrame(t, version, acks, number)...)
 			if acks != 0 {
 				want = append(want, number)
 			}
 		}
 	}
 	for piece := 1; piece < 300; piece += 7 {
-		var s stream
+		var s frameScanner
 		var got []int32
 		for part := range slices.Chunk(bytes, piece) {
-			s.frames(part, func(head []byte) {
-				if !isOneWay(head) {
+			s.scan(part, func(head []byte) {
+				if !isAcksZeroProduce(head) {
 					got = append(got, int32(binary.BigEndian.Uint32(head[8:])))
 				}
 			})

@@ -16,20 +16,20 @@ import (
 
 // Witness collects one run's history.
 type Witness struct {
-	now        func() task.Instant
-	history    linearizability.History
-	partitions map[ledger.Partition]uint32
-	producers  []producer // by the ledger's numbers
-	readers    []reader
-	strange    uint32 // payloads that are no values
+	now         func() task.Instant
+	history     linearizability.History
+	partitions  map[ledger.Partition]uint32
+	producers   []producer // by the ledger's numbers
+	readers     []reader
+	undecodable uint32 // payloads that are no values
 }
 
 // producer is one producer: a client of the history.
 type producer struct {
-	client    uint32
-	partition uint32
-	lossy     bool
-	again     uint32 // the client that stands for answers to repeats, or noClient
+	client      uint32
+	partition   uint32
+	lossy       bool
+	retryClient uint32 // the client that stands for answers to repeats, or noClient
 }
 
 const noClient = math.MaxUint32
@@ -39,14 +39,14 @@ type Reader int
 
 // reader is one consumer: a client of the history.
 type reader struct {
-	client    uint32
-	partition uint32
-	from      int64 // what it reads next, by its own choice; -1: it goes on
-	call      task.Instant
-	last      int // its last poll's place in the history, or -1 when that returned nothing
-	lastCall  task.Instant
-	lastEnd   task.Instant
-	answered  bool // since it went where it is
+	client          uint32
+	partition       uint32
+	seekOffset      int64 // what it reads next, by its own choice; -1: it goes on
+	pollStart       task.Instant
+	lastPoll        int // its last poll's place in the history, or -1 when that returned nothing
+	lastPollStart   task.Instant
+	lastPollEnd     task.Instant
+	polledSinceSeek bool // since it went where it is
 }
 
 // Sent names a batch on its way.
@@ -60,7 +60,7 @@ func New(now func() task.Instant) *Witness {
 // History returns what was recorded.
 func (w *Witness) History() *linearizability.History { return &w.history }
 
-func (w *Witness) partition(p ledger.Partition) uint32 {
+func (w *Witness) partitionIndex(p ledger.Partition) uint32 {
 	number, ok := w.partitions[p]
 	if !ok {
 		name := p.String()
@@ -84,13 +84,13 @@ func (w *Witness) AddProducer(c ledger.Class) {
 	}
 	w.producers = append(w.producers, producer{
 		client:    w.history.AddClient(linearizability.Client{Class: class, Lossy: !c.Lasting}),
-		partition: w.partition(c.Partition), lossy: !c.Lasting, again: noClient,
+		partition: w.partitionIndex(c.Partition), lossy: !c.Lasting, retryClient: noClient,
 	})
 }
 
 // AddReader notes a consumer of the partition. It begins at the offset 0.
 func (w *Witness) AddReader(p ledger.Partition) Reader {
-	w.readers = append(w.readers, reader{client: w.AddClient(), partition: w.partition(p)})
+	w.readers = append(w.readers, reader{client: w.AddClient(), partition: w.partitionIndex(p)})
 	return Reader(len(w.readers) - 1)
 }
 
@@ -98,10 +98,12 @@ func (w *Witness) AddReader(p ledger.Partition) Reader {
 func (w *Witness) AddClient() uint32 { return w.history.AddClient(linearizability.Client{}) }
 
 // Expires notes that old records of the partition may rightly go: by retention, or because somebody asked for it.
-func (w *Witness) Expires(p ledger.Partition) { w.history.Partitions[w.partition(p)].Expires = true }
+func (w *Witness) Expires(p ledger.Partition) {
+	w.history.Partitions[w.partitionIndex(p)].Expires = true
+}
 
-// value returns the history's name for a value.
-func (w *Witness) value(v ledger.Value) linearizability.Value {
+// historyValue returns the history's name for a value.
+func (w *Witness) historyValue(v ledger.Value) linearizability.Value {
 	return linearizability.MakeValue(w.producers[v.Producer].client, v.Number)
 }
 
@@ -110,7 +112,7 @@ func (w *Witness) Send(values []ledger.Value) Sent {
 	p := &w.producers[values[0].Producer]
 	return Sent(w.history.Add(linearizability.Operation{
 		Kind: linearizability.Send, Outcome: linearizability.Unknown, Client: p.client, Partition: p.partition,
-		Epoch: linearizability.NoEpoch, Offset: -1, First: w.value(values[0]), Count: int32(len(values)),
+		Epoch: linearizability.NoEpoch, Offset: -1, First: w.historyValue(values[0]), Count: int32(len(values)),
 		Call: int64(w.now()), Return: linearizability.Never,
 	}))
 }
@@ -130,21 +132,21 @@ func (w *Witness) Acked(s Sent, base int64) {
 
 // ackedElsewhere notes that the answer to a repeat named another offset: somebody saw the batch there too.
 func (w *Witness) ackedElsewhere(send linearizability.Operation, base int64) {
-	p := &w.producers[w.producerOf(send.Client)]
+	p := &w.producers[w.producerIndex(send.Client)]
 	if p.lossy {
 		return
 	}
-	if p.again == noClient {
-		p.again = w.AddClient()
+	if p.retryClient == noClient {
+		p.retryClient = w.AddClient()
 	}
 	w.history.Add(linearizability.Operation{
-		Kind: linearizability.Poll, Client: p.again, Partition: p.partition, Epoch: linearizability.NoEpoch, Offset: base,
+		Kind: linearizability.Poll, Client: p.retryClient, Partition: p.partition, Epoch: linearizability.NoEpoch, Offset: base,
 		Call: int64(w.now()), Return: int64(w.now()),
 		Runs: []linearizability.Run{{Offset: base, First: send.First, Count: send.Count, Epoch: linearizability.NoEpoch}},
 	})
 }
 
-func (w *Witness) producerOf(client uint32) int {
+func (w *Witness) producerIndex(client uint32) int {
 	for i := range w.producers {
 		if w.producers[i].client == client {
 			return i
@@ -161,32 +163,32 @@ func (w *Witness) Failed(s Sent) {
 
 // Seek notes that the consumer goes on elsewhere, of its own choice.
 func (w *Witness) Seek(r Reader, offset int64) {
-	w.readers[r].from, w.readers[r].answered = offset, false
+	w.readers[r].seekOffset, w.readers[r].polledSinceSeek = offset, false
 }
 
 // Poll notes that the consumer asks for records now.
-func (w *Witness) Poll(r Reader) { w.readers[r].call = w.now() }
+func (w *Witness) Poll(r Reader) { w.readers[r].pollStart = w.now() }
 
 // Polled notes that the consumer was given records, which records hands to visit in turn, by a leader of that epoch, or -1 if
 // it is not known: the epoch of a batch tells only who took it, not who showed it. Requires: Poll.
 func (w *Witness) Polled(r Reader, epoch int32, records func(visit func(offset int64, payload []byte))) {
 	reader := &w.readers[r]
-	reader.answered, reader.last = true, -1
-	reader.lastCall, reader.lastEnd = reader.call, w.now()
+	reader.polledSinceSeek, reader.lastPoll = true, -1
+	reader.lastPollStart, reader.lastPollEnd = reader.pollStart, w.now()
 	var runs []linearizability.Run
-	records(func(offset int64, payload []byte) { runs = w.extend(runs, offset, epoch, payload) })
+	records(func(offset int64, payload []byte) { runs = w.appendToRuns(runs, offset, epoch, payload) })
 	if len(runs) == 0 {
 		return
 	}
-	reader.last = w.history.Add(linearizability.Operation{
+	reader.lastPoll = w.history.Add(linearizability.Operation{
 		Kind: linearizability.Poll, Client: reader.client, Partition: reader.partition, Epoch: linearizability.NoEpoch,
-		Offset: reader.from, Call: int64(reader.call), Return: int64(w.now()), Runs: runs,
+		Offset: reader.seekOffset, Call: int64(reader.pollStart), Return: int64(w.now()), Runs: runs,
 	})
-	reader.from = -1
+	reader.seekOffset = -1
 }
 
-// extend adds a record to runs.
-func (w *Witness) extend(runs []linearizability.Run, offset int64, epoch int32, payload []byte) []linearizability.Run {
+// appendToRuns adds a record to runs.
+func (w *Witness) appendToRuns(runs []linearizability.Run, offset int64, epoch int32, payload []byte) []linearizability.Run {
 	v := w.decode(payload)
 	if n := len(runs); n > 0 {
 		if last := &runs[n-1]; last.Offset+int64(last.Count) == offset && last.First+linearizability.Value(last.Count) == v {
@@ -201,26 +203,26 @@ func (w *Witness) extend(runs []linearizability.Run, offset int64, epoch int32, 
 func (w *Witness) decode(payload []byte) linearizability.Value {
 	v, ok := ledger.Decode(payload)
 	if !ok || int(v.Producer) >= len(w.producers) {
-		w.strange++
-		return linearizability.MakeValue(noClient-1, w.strange)
+		w.undecodable++
+		return linearizability.MakeValue(noClient-1, w.undecodable)
 	}
-	return w.value(v)
+	return w.historyValue(v)
 }
 
 // Ends notes that the consumer's last answer left it at the end of the log, and that it is known by other means that
 // nothing more was acknowledged.
 func (w *Witness) Ends(r Reader) {
 	reader := &w.readers[r]
-	if !reader.answered {
+	if !reader.polledSinceSeek {
 		return
 	}
-	if reader.last < 0 {
-		reader.last = w.history.Add(linearizability.Operation{
+	if reader.lastPoll < 0 {
+		reader.lastPoll = w.history.Add(linearizability.Operation{
 			Kind: linearizability.Poll, Client: reader.client, Partition: reader.partition, Epoch: linearizability.NoEpoch,
-			Offset: reader.from, Call: int64(reader.lastCall), Return: int64(reader.lastEnd),
+			Offset: reader.seekOffset, Call: int64(reader.lastPollStart), Return: int64(reader.lastPollEnd),
 		})
 	}
-	w.history.Operations[reader.last].Final = true
+	w.history.Operations[reader.lastPoll].Final = true
 }
 
 // Starts notes that the consumer asked where the log starts, since that instant, and was told.

@@ -9,19 +9,19 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// scene is a witness with a clock that stands until it is moved.
-type scene struct {
+// fixture is a witness with a clock that stands until it is moved.
+type fixture struct {
 	*Witness
 	time task.Instant
 }
 
-func newScene() *scene {
-	s := &scene{}
+func newFixture() *fixture {
+	s := &fixture{}
 	s.Witness = New(func() task.Instant { return s.time })
 	return s
 }
 
-func (s *scene) polled(r Reader, base int64, values ...ledger.Value) {
+func (s *fixture) polled(r Reader, base int64, values ...ledger.Value) {
 	s.Polled(r, -1, func(visit func(int64, []byte)) {
 		for i, v := range values {
 			p := make([]byte, ledger.ValueBytes+3)
@@ -34,7 +34,7 @@ func (s *scene) polled(r Reader, base int64, values ...ledger.Value) {
 func TestWhatClientsSeeIsWritten(t *testing.T) {
 	part := ledger.Partition{Topic: "t"}
 	next := ledger.Partition{Topic: "t", Life: 2}
-	s := newScene()
+	s := newFixture()
 	s.AddProducer(ledger.Class{Partition: part, Idempotent: true, Lasting: true})
 	early := s.AddReader(part)
 	s.AddProducer(ledger.Class{Partition: part})

@@ -11,80 +11,80 @@ import (
 // Settings of brokers that change what becomes of every topic's records, or of every client's requests, are drawn here: each in few worlds,
 // since they take something from those who judge there.
 
-// drawDefaults draws them after everything else, as some fit only certain clients.
-func (s *swarm) drawDefaults() {
-	if s.profile.fast {
+// genBrokerDefaults draws them after everything else, as some fit only certain clients.
+func (g *generator) genBrokerDefaults() {
+	if g.profile.fast {
 		return
 	}
-	d := &drawer{random: s.random, stream: rng.StreamBrokerDefaults}
+	rnd := g.sequence(rng.StreamBrokerDefaults)
 	set := func(oneIn uint64, possible bool, name string, values ...string) (drawn bool) {
-		on, value := d.oneIn(oneIn), values[d.below(uint64(len(values)))]
+		on, value := rnd.oneIn(oneIn), values[rnd.below(uint64(len(values)))]
 		if on && possible {
-			s.Set(name, value)
+			g.Set(name, value)
 		}
 		return on && possible
 	}
 	set(10, true, "log.message.timestamp.type", "LogAppendTime")
 	if set(10, true, "compression.type", "snappy", "lz4", "snappy", "lz4", "uncompressed", "gzip", "zstd") {
-		s.hurryConsumers()
+		g.capFetchWaits()
 	}
-	s.drawCodecs()
+	g.genCodecs()
 	set(6, true, "max.incremental.fetch.session.cache.slots", "0", "1", "2")
-	set(6, !s.wide.large && s.focus == unfocused, "decompressed.max.bytes", "65536")
-	set(6, !s.wide.large, "socket.request.max.bytes", "1048576")
+	set(6, !g.scale.largeBatches && g.focus == noFocus, "decompressed.max.bytes", "65536")
+	set(6, !g.scale.largeBatches, "socket.request.max.bytes", "1048576")
 	set(6, true, "log.initial.task.delay.ms", "0", "100")
 	set(10, true, "log.cleaner.enable", "false")
 	set(6, true, "log.cleaner.dedupe.buffer.size", "1048576")
-	if set(4, s.Brokers() == 1, "metadata.log.max.record.bytes.between.snapshots", "1000", "10000") {
+	if set(4, g.Brokers() == 1, "metadata.log.max.record.bytes.between.snapshots", "1000", "10000") {
 		set(2, true, "metadata.log.max.snapshot.interval.ms", "500", "5000")
 		set(2, true, "metadata.log.segment.ms", "1000", "10000")
 		set(2, true, "metadata.log.segment.bytes", "1048576")
 	}
 	alone, churned := false, false
-	for i := range s.Clients {
-		alone, churned = alone || len(s.Clients[i].Solos) > 0, churned || len(s.Clients[i].Churns) > 0
+	for i := range g.Clients {
+		alone, churned = alone || len(g.Clients[i].Solos) > 0, churned || len(g.Clients[i].Churns) > 0
 	}
 	set(3, alone, "auto.create.topics.enable", "false") // the client that has a topic of its own makes the others too
 	set(2, alone && !churned, "delete.topic.enable", "false")
 }
 
-// drawCodecs has some producers compress, seldom with the slow codecs. Not where consumers wait for long until there are many bytes: nobody
+// genCodecs has some producers compress, seldom with the slow codecs. Not where consumers wait for long until there are many bytes: nobody
 // knows how many compressed records have; nor where a bound of what they hold is drawn, or brokers open them.
-func (s *swarm) drawCodecs() {
-	d := &drawer{random: s.random, stream: rng.StreamCodecs}
+func (g *generator) genCodecs() {
+	rnd := g.sequence(rng.StreamCodecs)
 	waits := func(c plan.Consumer) bool { return c.BytesMin > 1 && c.WaitMax > 10*time.Second }
-	for i := range s.Clients {
-		c := &s.Clients[i]
+	for i := range g.Clients {
+		c := &g.Clients[i]
 		if slices.ContainsFunc(c.Consumers, waits) || slices.ContainsFunc(c.Churns, func(c plan.Churn) bool { return waits(c.Consumer) }) {
 			return
 		}
 	}
-	if !d.oneIn(4) || s.Value("compression.type") != "" || s.wide.large || s.focus != unfocused { // which take large requests
+	if !rnd.oneIn(4) || g.Value("compression.type") != "" || g.scale.largeBatches || g.focus != noFocus { // which take large requests
 		return
 	}
 	codecs := plan.Codecs()
-	for i := range s.Clients {
-		for k := range s.Clients[i].Producers {
-			codec := codecs[d.below(2)]
-			if d.oneIn(8) {
-				codec = codecs[2+d.below(2)]
+	for i := range g.Clients {
+		for k := range g.Clients[i].Producers {
+			codec := codecs[rnd.below(2)]
+			if rnd.oneIn(8) {
+				codec = codecs[2+rnd.below(2)]
 			}
-			if p := &s.Clients[i].Producers[k]; d.oneIn(2) && (codec != "zstd" || p.Version >= 7) {
+			if p := &g.Clients[i].Producers[k]; rnd.oneIn(2) && (codec != "zstd" || p.Version >= 7) {
 				p.Codec = codec
 			}
 		}
 	}
 }
 
-// hurryConsumers has no consumer wait for long until there are many bytes: nobody knows how many compressed records have.
-func (s *swarm) hurryConsumers() {
+// capFetchWaits has no consumer wait for long until there are many bytes: nobody knows how many compressed records have.
+func (g *generator) capFetchWaits() {
 	hurry := func(c *plan.Consumer) { c.WaitMax = min(c.WaitMax, 5*time.Second) }
-	for i := range s.Clients {
-		for k := range s.Clients[i].Consumers {
-			hurry(&s.Clients[i].Consumers[k])
+	for i := range g.Clients {
+		for k := range g.Clients[i].Consumers {
+			hurry(&g.Clients[i].Consumers[k])
 		}
-		for k := range s.Clients[i].Churns {
-			hurry(&s.Clients[i].Churns[k].Consumer)
+		for k := range g.Clients[i].Churns {
+			hurry(&g.Clients[i].Churns[k].Consumer)
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// commands returns what may be commanded. Each is something that Kafka's own clients meet, and try again after.
-func commands() []string {
+// requestFaultRules returns what may be commanded. Each is something that Kafka's own clients meet, and try again after.
+func requestFaultRules() []string {
 	return []string{
 		"Produce lose=answer", "Produce lose=request", "Produce delay=300ms", "Produce throttle=500ms", "Produce error=NOT_LEADER_OR_FOLLOWER",
 		"Produce error=NOT_ENOUGH_REPLICAS", "Fetch lose=answer", "Fetch delay=300ms", "Fetch throttle=500ms", "Fetch error=NOT_LEADER_OR_FOLLOWER",
@@ -23,25 +23,25 @@ func commands() []string {
 	}
 }
 
-// drawCommands has each broker be commanded now and then. The faults that were drawn before keep their numbers, and so their draws.
-func (s *swarm) drawCommands(calm bool) {
-	d := &drawer{random: s.random, stream: rng.StreamRequestFaults}
-	if isDrawn := d.oneIn(8) && !calm && !s.profile.fast; !isDrawn && !s.profile.commanded {
+// genRequestFaults has each broker be commanded now and then. The faults that were drawn before keep their numbers, and so their draws.
+func (g *generator) genRequestFaults(calm bool) {
+	rnd := g.sequence(rng.StreamRequestFaults)
+	if isDrawn := rnd.oneIn(8) && !calm && !g.profile.fast; !isDrawn && !g.profile.requestFaults {
 		return
 	}
-	all := commands()
-	if slices.ContainsFunc(s.Clients, func(c plan.Client) bool { return len(c.Solos) > 0 }) { // a client that knows each right answer takes no other
+	all := requestFaultRules()
+	if slices.ContainsFunc(g.Clients, func(c plan.Client) bool { return len(c.Solos) > 0 }) { // a client that knows each right answer takes no other
 		all = slices.DeleteFunc(all, func(says string) bool { return strings.Contains(says, " error=") })
 	}
-	for i := range s.Brokers() {
+	for i := range g.Brokers() {
 		id := int32(i + 1)
-		if !s.Keeps(int(id)) {
+		if !g.Keeps(int(id)) {
 			continue
 		}
-		every := d.between(500*time.Millisecond, 8*time.Second)
-		for at := d.upTo(2 * every); at < s.Virtual; at += time.Microsecond + d.upTo(2*every) {
-			says := all[d.below(uint64(len(all)))] + [...]string{" times=1", " times=2 every=3", " times=4 chance=30% seed=7"}[d.below(3)]
-			s.add(plan.Fault{ID: uint64(len(s.Faults)) + 1, At: at, Kind: plan.Command, Broker: id, Says: says})
+		every := rnd.between(500*time.Millisecond, 8*time.Second)
+		for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
+			says := all[rnd.below(uint64(len(all)))] + [...]string{" times=1", " times=2 every=3", " times=4 chance=30% seed=7"}[rnd.below(3)]
+			g.addFault(plan.Fault{ID: uint64(len(g.Faults)) + 1, At: at, Kind: plan.Command, Broker: id, Says: says})
 		}
 	}
 }

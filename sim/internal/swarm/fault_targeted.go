@@ -8,73 +8,73 @@ import (
 	"barnabas/sim/plan"
 )
 
-// aimedRates is rates for the faults that wait for their moment.
-type aimedRates struct {
-	aim     time.Duration // a crash at an operation, of each broker
-	depose  time.Duration // with several
-	rotLast time.Duration // D9 of the last commits, with one broker and no other damage
-	topic   time.Duration // crashes after topics are made
+// targetedFaultIntervals is rates for the faults that wait for their moment.
+type targetedFaultIntervals struct {
+	crashAtOperation      time.Duration // a crash at an operation, of each broker
+	deposeLeader          time.Duration // with several
+	corruptLastCommit     time.Duration // D9 of the last commits, with one broker and no other damage
+	crashAfterCreateTopic time.Duration // crashes after topics are made
 }
 
-// drawAimedFaults draws them in a stream of their own, so that they change no other draw.
-func (s *swarm) drawAimedFaults(disk *diskRates) (r aimedRates) {
-	d := &drawer{random: s.random, stream: rng.StreamTargetedFaults}
-	pick := func(oneIn uint64, least, most time.Duration, possible bool) time.Duration {
-		on, every := d.oneIn(oneIn), d.between(least, most)
+// genTargetedFaultIntervals draws them in a stream of their own, so that they change no other draw.
+func (g *generator) genTargetedFaultIntervals(disk *diskFaultIntervals) (r targetedFaultIntervals) {
+	rnd := g.sequence(rng.StreamTargetedFaults)
+	pick := func(oneIn uint64, lo, hi time.Duration, possible bool) time.Duration {
+		on, every := rnd.oneIn(oneIn), rnd.between(lo, hi)
 		if !on || !possible {
 			return 0
 		}
 		return every
 	}
-	alone := s.Brokers() == 1
-	r.aim = pick(3, time.Second, 16*time.Second, true)
-	r.depose = pick(2, time.Second, 8*time.Second, s.Brokers() > 2)
-	r.topic = pick(2, 500*time.Millisecond, 4*time.Second, alone)
-	r.rotLast = pick(5, time.Second, 8*time.Second, alone && s.Value("durability") == "fsync" && !s.profile.sound)
-	if r.rotLast > 0 {
-		disk.damage = 0
+	alone := g.Brokers() == 1
+	r.crashAtOperation = pick(3, time.Second, 16*time.Second, true)
+	r.deposeLeader = pick(2, time.Second, 8*time.Second, g.Brokers() > 2)
+	r.crashAfterCreateTopic = pick(2, 500*time.Millisecond, 4*time.Second, alone)
+	r.corruptLastCommit = pick(5, time.Second, 8*time.Second, alone && g.Value("durability") == "fsync" && !g.profile.reliableDisks)
+	if r.corruptLastCommit > 0 {
+		disk.corruption = 0
 	}
 	return r
 }
 
-func (s *swarm) drawAimedEvents(r aimedRates) {
+func (g *generator) genTargetedFaults(r targetedFaultIntervals) {
 	sights, rots := plan.Sights(), plan.Rots()
-	for i := range s.Brokers() {
-		s.happen(r.aim, plan.Aim, int32(i+1), func(d *drawer, f plan.Fault) {
-			f.How, f.Number = sights[d.below(uint64(len(sights)))].Name, 1+d.below(18)
-			f.For, f.Down, f.Flag = aimPatience, d.upTo(planinfo.MaxDowntime), d.oneIn(2)
-			s.add(f)
+	for i := range g.Brokers() {
+		g.repeatFault(r.crashAtOperation, plan.Aim, int32(i+1), func(rnd *sequence, f plan.Fault) {
+			f.How, f.Number = sights[rnd.below(uint64(len(sights)))].Name, 1+rnd.below(18)
+			f.For, f.Down, f.Flag = targetedCrashTimeout, rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
+			g.addFault(f)
 		})
 	}
-	s.happen(r.depose, plan.Depose, 0, func(d *drawer, f plan.Fault) {
-		f.For, f.Down, f.Flag = 50*time.Millisecond<<d.below(7), d.upTo(planinfo.MaxDowntime), d.oneIn(2)
-		if !d.oneIn(4) {
-			f.Number = 1 + d.below(1000<<d.below(9))
+	g.repeatFault(r.deposeLeader, plan.Depose, 0, func(rnd *sequence, f plan.Fault) {
+		f.For, f.Down, f.Flag = 50*time.Millisecond<<rnd.below(7), rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
+		if !rnd.oneIn(4) {
+			f.Number = 1 + rnd.below(1000<<rnd.below(9))
 		}
-		s.add(f)
+		g.addFault(f)
 	})
-	s.happen(r.rotLast, plan.RotLast, 1, func(d *drawer, f plan.Fault) {
-		f.How, f.Number, f.Down, f.Flag = rots[d.below(4)], 1+d.below(2), d.upTo(planinfo.MaxDowntime), d.oneIn(2)
-		s.add(f)
+	g.repeatFault(r.corruptLastCommit, plan.RotLast, 1, func(rnd *sequence, f plan.Fault) {
+		f.How, f.Number, f.Down, f.Flag = rots[rnd.below(4)], 1+rnd.below(2), rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
+		g.addFault(f)
 	})
-	s.happen(r.topic, plan.CrashTopic, 1, func(d *drawer, f plan.Fault) {
-		f.For, f.Down, f.Flag = time.Microsecond+d.upTo(time.Millisecond<<d.below(10)), d.upTo(planinfo.MaxDowntime), d.oneIn(2)
-		s.add(f)
+	g.repeatFault(r.crashAfterCreateTopic, plan.CrashTopic, 1, func(rnd *sequence, f plan.Fault) {
+		f.For, f.Down, f.Flag = time.Microsecond+rnd.upTo(time.Millisecond<<rnd.below(10)), rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
+		g.addFault(f)
 	})
 }
 
-// aimPatience is how long an aimed crash waits for its operation.
-const aimPatience = 5 * time.Second
+// targetedCrashTimeout is how long an aimed crash waits for its operation.
+const targetedCrashTimeout = 5 * time.Second
 
-// drawCrashesWithin has brokers crash at these moments: before others know what one has decided, or written.
-func (s *swarm) drawCrashesWithin(d *drawer, moments []string) {
-	every := d.between(500*time.Millisecond, 8*time.Second)
-	for at := d.upTo(2 * every); at < s.Virtual; at += time.Microsecond + d.upTo(2*every) {
-		f := plan.Fault{At: at, Kind: plan.CrashWithin, How: moments[d.below(uint64(len(moments)))], Down: d.upTo(planinfo.MaxDowntime), Flag: d.oneIn(2)}
-		if !d.oneIn(3) {
-			f.For = d.upTo(100 * time.Microsecond << d.below(8))
+// genCrashesAtProbes has brokers crash at these moments: before others know what one has decided, or written.
+func (g *generator) genCrashesAtProbes(rnd *sequence, moments []string) {
+	every := rnd.between(500*time.Millisecond, 8*time.Second)
+	for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
+		f := plan.Fault{At: at, Kind: plan.CrashWithin, How: moments[rnd.below(uint64(len(moments)))], Down: rnd.upTo(planinfo.MaxDowntime), Flag: rnd.oneIn(2)}
+		if !rnd.oneIn(3) {
+			f.For = rnd.upTo(100 * time.Microsecond << rnd.below(8))
 		}
-		s.add(f)
+		g.addFault(f)
 	}
-	s.number()
+	g.sortAndNumberFaults()
 }

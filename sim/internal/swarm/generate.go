@@ -10,13 +10,13 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// swarm draws one plan.
-type swarm struct {
+// generator draws one plan.
+type generator struct {
 	*plan.Plan
 	profile Profile
 	random  env.Random
 	focus   focus
-	wide    wide
+	scale   scale
 }
 
 // Options are the inputs of Generate.
@@ -35,82 +35,82 @@ type Options struct {
 
 // Generate returns the plan for the options. It is a pure function of them.
 func Generate(o Options) *plan.Plan {
-	s := &swarm{Plan: &plan.Plan{Seed: o.Seed, Virtual: o.Virtual}, profile: profileOf(o.Profile), random: rng.ForSeed(o.Seed)}
-	if o.SingleScenario || s.profile.scenarios {
-		s.Disks, s.Topics, s.Scenarios = []simdisk.Profile{simdisk.Plain(simdisk.Ordered)}, []string{"unused"}, drawScenarios(o, s.random)
-		return s.Plan
+	g := &generator{Plan: &plan.Plan{Seed: o.Seed, Virtual: o.Virtual}, profile: findProfile(o.Profile), random: rng.ForSeed(o.Seed)}
+	if o.SingleScenario || g.profile.scenariosOnly {
+		g.Disks, g.Topics, g.Scenarios = []simdisk.Profile{simdisk.Plain(simdisk.Ordered)}, []string{"unused"}, genScenarios(o, g.random)
+		return g.Plan
 	}
-	topology := &drawer{random: s.random, stream: rng.StreamTopology}
+	topology := g.sequence(rng.StreamTopology)
 	chances := topology.oneIn(2)
-	calm := topology.oneIn(10) && !s.profile.reference || s.profile.calm
-	several, brokers := topology.oneIn(2) || s.profile.several, 1
+	calm := topology.oneIn(10) && !g.profile.reference || g.profile.noFaults
+	several, brokers := topology.oneIn(2) || g.profile.multiBroker, 1
 	switch {
 	case o.Brokers > 0:
 		brokers = o.Brokers
-	case s.profile.brokers > 0:
-		brokers = s.profile.brokers
+	case g.profile.brokers > 0:
+		brokers = g.profile.brokers
 	case several:
-		brokers = s.drawTopology()
+		brokers = g.genTopology()
 	}
-	s.focus = s.focusOf(calm, brokers)
-	s.wide = s.wideOf()
-	s.drawDisks(brokers)
-	s.focusDisks()
-	s.drawSettings()
-	if chances && !s.profile.fast {
-		s.drawChances()
+	g.focus = g.chooseFocus(calm, brokers)
+	g.scale = g.chooseScale()
+	g.genDisks(brokers)
+	g.focusDisks()
+	g.genConfigs()
+	if chances && !g.profile.fast {
+		g.genBuggifyPoints()
 	}
-	s.focusChances()
-	s.drawClusterSettings()
+	g.focusBuggifyPoints()
+	g.genClusterConfigs()
 	topics := 1
 	if brokers == 1 {
 		topics = 1 + int(topology.below(3))
 	}
 	for i := range topics {
-		s.Topics = append(s.Topics, "topic-"+strconv.Itoa(i))
+		g.Topics = append(g.Topics, "topic-"+strconv.Itoa(i))
 	}
 	switch {
 	case calm:
-	case s.profile.reference:
-		s.drawReferenceFaults()
+	case g.profile.reference:
+		g.genReferenceFaults()
 	case brokers > 1:
-		s.drawClusterFaults()
+		g.genClusterFaults()
 	default:
-		s.drawFaults()
-		s.focusFaults()
-		s.drawMendable()
+		g.genSingleBrokerFaults()
+		g.focusFaults()
+		g.genFrequentRecoverableCorruption()
 	}
-	s.drawClients(o, topology)
-	s.drawChurn()
-	s.drawOldRecords()
-	s.drawWandering()
-	s.drawInquiries()
-	s.drawMoves()
-	s.drawSessions()
-	s.drawRivals()
-	s.drawLives()
-	s.drawLimits()
-	s.drawWriteBack()
-	s.drawLongAbsence(calm)
-	s.focusClients()
-	s.wideClients()
-	s.drawGroups()
-	s.drawRenewed()
-	s.drawStreams()
-	s.drawCompaction()
-	s.drawSolo()
-	s.drawDefaults()
-	s.drawLone(calm)
-	s.drawTransactions(calm)
-	s.drawQueues(calm)
-	s.drawGuests()
-	s.elevateAcks()
-	s.drawCommands(calm)
-	s.drawVisitors()
-	s.drawRetention()
-	s.drawAdministrators()
+	g.genClients(o, topology)
+	g.genTopicChurn()
+	g.genRereadsAndDeleteRecords()
+	g.genRandomSeeks()
+	g.genInquiries()
+	g.genReassignments()
+	g.genFetchSessions()
+	g.genRacingAdmins()
+	g.genTopicIncarnations()
+	g.genLimits()
+	g.genWriteBack()
+	g.genLongOutage(calm)
+	g.focusClients()
+	g.scaleClients()
+	g.genConsumerGroup()
+	g.genRecreatedTopicGroup()
+	g.genStreamsGroup()
+	g.genCompaction()
+	g.genTopicModel()
+	g.genBrokerDefaults()
+	g.genLoneProducer(calm)
+	g.genTransactions(calm)
+	g.genShareGroup(calm)
+	g.genACLUsers()
+	g.preferAcksAll()
+	g.genRequestFaults(calm)
+	g.genSASLUsers()
+	g.genOffsetRetention()
+	g.genAdmins()
 	if isSwarm := o.Profile == "" || o.Profile == "swarm"; isSwarm && o.Brokers == 0 && o.Clients == 0 { // scenarios have brokers and clients of their own
-		s.Scenarios = drawScenarios(o, s.random)
+		g.Scenarios = genScenarios(o, g.random)
 	}
-	return s.Plan
+	return g.Plan
 }

@@ -6,31 +6,40 @@ import (
 	"barnabas/core/env"
 )
 
-// drawer draws by name-less keys in one stream after another; each call has its own key.
-type drawer struct {
+// sequence draws by name-less keys in one stream after another; each call has its own key.
+type sequence struct {
 	random env.Random
 	stream env.Stream
 	key    uint64
 }
 
-func (d *drawer) below(n uint64) uint64 {
-	d.key++
-	return d.random.Below(n, d.stream, d.key)
+// sequence returns the sequence that starts at the beginning of a stream.
+func (g *generator) sequence(stream env.Stream) *sequence { return g.sequenceAt(stream, 0) }
+
+// sequenceAt returns the sequence that starts after a key. Sequences of one stream are independent
+// if their keys are far apart.
+func (g *generator) sequenceAt(stream env.Stream, key uint64) *sequence {
+	return &sequence{random: g.random, stream: stream, key: key}
 }
 
-func (d *drawer) oneIn(n uint64) bool { return d.below(n) == 0 }
+func (s *sequence) below(n uint64) uint64 {
+	s.key++
+	return s.random.Below(n, s.stream, s.key)
+}
+
+func (s *sequence) oneIn(n uint64) bool { return s.below(n) == 0 }
 
 // between draws a duration, evenly on a logarithmic scale of factors of two.
-func (d *drawer) between(least, most time.Duration) time.Duration {
+func (s *sequence) between(lo, hi time.Duration) time.Duration {
 	steps := uint64(0)
-	for x := least; x < most; x *= 2 {
+	for x := lo; x < hi; x *= 2 {
 		steps++
 	}
-	base := least << d.below(steps+1)
-	return min(most, base+time.Duration(d.below(uint64(base)))).Truncate(time.Microsecond)
+	base := lo << s.below(steps+1)
+	return min(hi, base+time.Duration(s.below(uint64(base)))).Truncate(time.Microsecond)
 }
 
 // upTo draws a duration below the bound.
-func (d *drawer) upTo(bound time.Duration) time.Duration {
-	return time.Duration(d.below(uint64(bound))).Truncate(time.Microsecond)
+func (s *sequence) upTo(bound time.Duration) time.Duration {
+	return time.Duration(s.below(uint64(bound))).Truncate(time.Microsecond)
 }

@@ -9,15 +9,15 @@ import (
 	"barnabas/sim/plan"
 )
 
-// drawQueues has some worlds have workers. Nothing that was acknowledged may be lost there.
-func (s *swarm) drawQueues(calm bool) {
-	d := &drawer{random: s.random, stream: rng.StreamShareGroups}
-	mayLose := s.Brokers() == 1 && s.MayEndDirectory() || s.Value("durability") == "replicated" && !s.profile.queues
-	if s.profile.fast || mayLose || !s.profile.queues && !d.oneIn(6) {
+// genShareGroup has some worlds have workers. Nothing that was acknowledged may be lost there.
+func (g *generator) genShareGroup(calm bool) {
+	rnd := g.sequence(rng.StreamShareGroups)
+	mayLose := g.Brokers() == 1 && g.MayEndDirectory() || g.Value("durability") == "replicated" && !g.profile.shareGroups
+	if g.profile.fast || mayLose || !g.profile.shareGroups && !rnd.oneIn(6) {
 		return
 	}
-	if s.profile.queues {
-		s.Set("durability", "fsync")
+	if g.profile.shareGroups {
+		g.Set("durability", "fsync")
 	}
 	for _, one := range []plan.Setting{
 		{Name: "share.coordinator.state.topic.num.partitions", Value: "3"},
@@ -28,45 +28,45 @@ func (s *swarm) drawQueues(calm bool) {
 		{Name: "group.share.min.heartbeat.interval.ms", Value: "100"},
 		{Name: "group.share.heartbeat.interval.ms", Value: "500"},
 	} {
-		s.Set(one.Name, one.Value)
+		g.Set(one.Name, one.Value)
 	}
-	s.Set("group.share.min.record.lock.duration.ms", strconv.Itoa(int(planinfo.ShareLockDuration.Milliseconds())))
-	s.Set("group.share.record.lock.duration.ms", strconv.Itoa(int(planinfo.ShareLockDuration.Milliseconds())))
-	s.drawShareSettings(d)
-	every := d.between(50*time.Millisecond, 800*time.Millisecond)
-	for i := range 2 + d.below(4) {
+	g.Set("group.share.min.record.lock.duration.ms", strconv.Itoa(int(planinfo.ShareLockDuration.Milliseconds())))
+	g.Set("group.share.record.lock.duration.ms", strconv.Itoa(int(planinfo.ShareLockDuration.Milliseconds())))
+	g.genShareConfigs(rnd)
+	every := rnd.between(50*time.Millisecond, 800*time.Millisecond)
+	for i := range 2 + rnd.below(4) {
 		w, all := plan.Worker{ID: i}, plan.Shifts()
-		for at := d.upTo(2 * every); at < s.Virtual; at += time.Microsecond + d.upTo(2*every) {
-			what := all[d.below(uint64(len(all)))]
-			if d.oneIn(3) {
+		for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
+			what := all[rnd.below(uint64(len(all)))]
+			if rnd.oneIn(3) {
 				what = "accept"
 			}
 			w.Shifts = append(w.Shifts, plan.Ask{ID: uint64(len(w.Shifts)), At: at, What: what})
 		}
-		s.addClient(plan.Client{Workers: []plan.Worker{w}})
+		g.addClient(plan.Client{Workers: []plan.Worker{w}})
 	}
-	if !calm && s.Brokers() > 1 {
-		s.drawQueueFaults(d)
+	if !calm && g.Brokers() > 1 {
+		g.genShareGroupFaults(rnd)
 	}
 }
 
-// drawQueueFaults has other brokers lead the queue, coordinate its group and keep its states, and brokers crash in the middle of what they do for
+// genShareGroupFaults has other brokers lead the queue, coordinate its group and keep its states, and brokers crash in the middle of what they do for
 // each other there.
-func (s *swarm) drawQueueFaults(d *drawer) {
-	if d.oneIn(2) {
-		every := d.between(500*time.Millisecond, 8*time.Second)
-		for at := d.upTo(2 * every); at < s.Virtual; at += time.Microsecond + d.upTo(2*every) {
-			s.add(plan.Fault{At: at, Kind: plan.Lead})
+func (g *generator) genShareGroupFaults(rnd *sequence) {
+	if rnd.oneIn(2) {
+		every := rnd.between(500*time.Millisecond, 8*time.Second)
+		for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
+			g.addFault(plan.Fault{At: at, Kind: plan.Lead})
 		}
 	}
-	if d.oneIn(2) {
-		s.drawCrashesWithin(d, plan.QueueMoments())
+	if rnd.oneIn(2) {
+		g.genCrashesAtProbes(rnd, plan.QueueMoments())
 	}
-	s.number()
+	g.sortAndNumberFaults()
 }
 
-// drawShareSettings draws the other settings of share groups, each in some worlds.
-func (s *swarm) drawShareSettings(d *drawer) {
+// genShareConfigs draws the other settings of share groups, each in some worlds.
+func (g *generator) genShareConfigs(rnd *sequence) {
 	for _, one := range []plan.Setting{
 		{Name: "group.share.max.session.timeout.ms", Value: "70000"},
 		{Name: "group.share.max.heartbeat.interval.ms", Value: "16000"},
@@ -89,11 +89,11 @@ func (s *swarm) drawShareSettings(d *drawer) {
 		{Name: "share.coordinator.state.topic.min.isr", Value: "1"},
 		{Name: "share.coordinator.state.topic.segment.bytes", Value: "1048576"},
 	} {
-		if d.oneIn(4) {
-			s.Set(one.Name, one.Value)
+		if rnd.oneIn(4) {
+			g.Set(one.Name, one.Value)
 		}
 	}
-	if s.Value("share.coordinator.state.topic.replication.factor") == "2" { // else a queue stands still while one of the two is ill
-		s.Set("share.coordinator.state.topic.min.isr", "1")
+	if g.Value("share.coordinator.state.topic.replication.factor") == "2" { // else a queue stands still while one of the two is ill
+		g.Set("share.coordinator.state.topic.min.isr", "1")
 	}
 }

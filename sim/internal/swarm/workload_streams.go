@@ -7,10 +7,10 @@ import (
 	"barnabas/sim/plan"
 )
 
-// drawStreams has the threads of an application share its tasks, and come and go.
-func (s *swarm) drawStreams() {
-	d := &drawer{random: s.random, stream: rng.StreamStreamsGroups}
-	if s.profile.fast || !d.oneIn(6) && !(s.profile.groups && d.oneIn(2)) {
+// genStreamsGroup has the threads of an application share its tasks, and come and go.
+func (g *generator) genStreamsGroup() {
+	rnd := g.sequence(rng.StreamStreamsGroups)
+	if g.profile.fast || !rnd.oneIn(6) && !(g.profile.groups && rnd.oneIn(2)) {
 		return
 	}
 	for _, setting := range []plan.Setting{
@@ -18,25 +18,25 @@ func (s *swarm) drawStreams() {
 		{Name: "group.streams.min.session.timeout.ms", Value: "1000"},
 		{Name: "group.streams.heartbeat.interval.ms", Value: "500"},
 		{Name: "group.streams.min.heartbeat.interval.ms", Value: "100"},
-		{Name: "group.streams.num.standby.replicas", Value: []string{"0", "1"}[d.below(2)]},
-		{Name: "group.streams.initial.rebalance.delay.ms", Value: []string{"0", "500", "3000"}[d.below(3)]},
+		{Name: "group.streams.num.standby.replicas", Value: []string{"0", "1"}[rnd.below(2)]},
+		{Name: "group.streams.initial.rebalance.delay.ms", Value: []string{"0", "500", "3000"}[rnd.below(3)]},
 	} {
-		s.Set(setting.Name, setting.Value)
+		g.Set(setting.Name, setting.Value)
 	}
-	s.drawStreamsSettings()
-	topic, every, c := s.Topics[d.below(uint64(len(s.Topics)))], d.between(time.Second, 16*time.Second), plan.Client{}
-	for id := range 1 + d.below(5) {
-		m := drawMember(d, []string{plan.StreamsProtocol})
+	g.genStreamsConfigs()
+	topic, every, c := g.Topics[rnd.below(uint64(len(g.Topics)))], rnd.between(time.Second, 16*time.Second), plan.Client{}
+	for id := range 1 + rnd.below(5) {
+		m := genMember(rnd, []string{plan.StreamsProtocol})
 		m.ID, m.Group, m.Topic = id, "words", topic
-		s.drawDeeds(d, &m, every)
+		g.genMemberActions(rnd, &m, every)
 		c.Members = append(c.Members, m)
 	}
-	s.addClient(c)
+	g.addClient(c)
 }
 
-// drawStreamsSettings draws the other settings of streams groups, each in some worlds.
-func (s *swarm) drawStreamsSettings() {
-	d := &drawer{random: s.random, stream: rng.StreamStreamsConfigs}
+// genStreamsConfigs draws the other settings of streams groups, each in some worlds.
+func (g *generator) genStreamsConfigs() {
+	rnd := g.sequence(rng.StreamStreamsConfigs)
 	for _, one := range []plan.Setting{
 		{Name: "group.streams.max.session.timeout.ms", Value: "20000"},
 		{Name: "group.streams.max.heartbeat.interval.ms", Value: "6000"},
@@ -46,8 +46,8 @@ func (s *swarm) drawStreamsSettings() {
 		{Name: "group.streams.max.size", Value: "100"},
 		{Name: "group.streams.max.standby.replicas", Value: "1"},
 	} {
-		if d.oneIn(4) {
-			s.Set(one.Name, one.Value)
+		if rnd.oneIn(4) {
+			g.Set(one.Name, one.Value)
 		}
 	}
 }

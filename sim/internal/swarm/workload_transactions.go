@@ -8,36 +8,36 @@ import (
 	"barnabas/sim/plan"
 )
 
-// drawTransactions has some worlds have transactors and chains. Nothing that was acknowledged may be lost there.
-func (s *swarm) drawTransactions(calm bool) {
-	d := &drawer{random: s.random, stream: rng.StreamTransactions}
-	if s.profile.transacts {
-		s.Set("durability", "fsync")
+// genTransactions has some worlds have transactors and chains. Nothing that was acknowledged may be lost there.
+func (g *generator) genTransactions(calm bool) {
+	rnd := g.sequence(rng.StreamTransactions)
+	if g.profile.transactions {
+		g.Set("durability", "fsync")
 	}
-	mayLose := s.Brokers() == 1 && s.MayEndDirectory() || s.Value("durability") == "replicated"
-	if s.profile.fast || mayLose || !s.profile.transacts && !d.oneIn(4) {
+	mayLose := g.Brokers() == 1 && g.MayEndDirectory() || g.Value("durability") == "replicated"
+	if g.profile.fast || mayLose || !g.profile.transactions && !rnd.oneIn(4) {
 		return
 	}
-	s.Set("transaction.state.log.num.partitions", "3")
-	s.Set("offsets.topic.num.partitions", "3")
-	every, newer := d.between(100*time.Millisecond, 1600*time.Millisecond), d.below(3)
-	plain := 1 + d.below(3)
-	for i := range plain + d.below(3) {
-		a := plan.Transactor{ID: i, Newer: newer == 0 || newer == 1 && d.oneIn(2), Timeout: d.between(time.Second, 8*time.Second)}
+	g.Set("transaction.state.log.num.partitions", "3")
+	g.Set("offsets.topic.num.partitions", "3")
+	every, newer := rnd.between(100*time.Millisecond, 1600*time.Millisecond), rnd.below(3)
+	plain := 1 + rnd.below(3)
+	for i := range plain + rnd.below(3) {
+		a := plan.Transactor{ID: i, Newer: newer == 0 || newer == 1 && rnd.oneIn(2), Timeout: rnd.between(time.Second, 8*time.Second)}
 		if a.Chain = i >= plain; a.Chain {
-			a.Reads = int32(d.below(planinfo.TransactionPartitions))
+			a.Reads = int32(rnd.below(planinfo.TransactionPartitions))
 		}
 		deals := plan.Deals()
-		for at := d.upTo(2 * every); at < s.Virtual; at += time.Microsecond + d.upTo(2*every) {
+		for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
 			what := "commit"
-			if d.oneIn(2) {
-				what = deals[d.below(uint64(len(deals)))]
+			if rnd.oneIn(2) {
+				what = deals[rnd.below(uint64(len(deals)))]
 			}
 			a.Deals = append(a.Deals, plan.Ask{ID: uint64(len(a.Deals)), At: at, What: what})
 		}
-		s.addClient(plan.Client{Transactors: []plan.Transactor{a}})
+		g.addClient(plan.Client{Transactors: []plan.Transactor{a}})
 	}
-	if !calm && d.oneIn(2) {
-		s.drawCrashesWithin(d, plan.Moments())
+	if !calm && rnd.oneIn(2) {
+		g.genCrashesAtProbes(rnd, plan.Moments())
 	}
 }

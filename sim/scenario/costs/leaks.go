@@ -9,8 +9,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// forgetful draws a cluster that forgets within a second whatever Kafka keeps for a while.
-func forgetful(d *scenario.Draws) scenario.Setup {
+// shortExpirationSetup draws a cluster that forgets within a second whatever Kafka keeps for a while.
+func shortExpirationSetup(d *scenario.Draws) scenario.Setup {
 	return scenario.Setup{Brokers: scenario.Pick(d, 1, 1, 3)}.With(
 		"log.segment.delete.delay.ms", "0", "producer.id.expiration.ms", "1000", "producer.id.expiration.check.interval.ms", "300",
 		"offsets.retention.check.interval.ms", "300", "max.incremental.fetch.session.cache.slots", "1000",
@@ -19,24 +19,24 @@ func forgetful(d *scenario.Draws) scenario.Setup {
 
 // The work is done in rounds. Pools and caches may fill in the first ones. A leak is what grows in every one of the others.
 const (
-	leakWarmUp = 2
-	leakRounds = 14
+	leakWarmUpRounds = 2
+	leakRounds       = 14
 )
 
-// leaks has clients do some of everything, undo it, and leave. It ends as soon as nothing is left that has grown in each round.
-func leaks(r *scenario.Run) {
-	r.MakeTopic(lasting, 1)
+// playLeaks has clients do some of everything, undo it, and leave. It ends as soon as nothing is left that has grown in each round.
+func playLeaks(r *scenario.Run) {
+	r.MakeTopic(sharedTopic, 1)
 	var stock map[string]int
 	var growing []string
 	for number := range leakRounds {
 		r.Step("round %d", number)
-		doRound(r, number)
+		playRound(r, number)
 		r.Sleep(2 * time.Second)
-		if number < leakWarmUp {
+		if number < leakWarmUpRounds {
 			continue
 		}
 		before := stock
-		if stock = stockOf(r); before == nil {
+		if stock = countResources(r); before == nil {
 			growing = slices.DeleteFunc(slices.Sorted(maps.Keys(stock)), mayGrow)
 			continue
 		}
@@ -44,14 +44,14 @@ func leaks(r *scenario.Run) {
 			return
 		}
 	}
-	r.Excessive("the brokers have had more of %s after each of %d rounds of the same work, and now %d", growing[0], leakRounds-leakWarmUp-1, stock[growing[0]])
+	r.Excessive("the brokers have had more of %s after each of %d rounds of the same work, and now %d", growing[0], leakRounds-leakWarmUpRounds-1, stock[growing[0]])
 }
 
-// stockOf counts what all nodes hold.
-func stockOf(r *scenario.Run) map[string]int {
+// countResources counts what all nodes hold.
+func countResources(r *scenario.Run) map[string]int {
 	stock := make(map[string]int)
 	for _, id := range r.Nodes() {
-		count(r.Process(id), stock)
+		countElements(r.Process(id), stock)
 		held := r.Disk(id).Held()
 		_, _, connections := r.Traffic(id)
 		stock["connections"] += connections

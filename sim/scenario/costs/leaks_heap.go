@@ -6,31 +6,31 @@ import (
 	"unsafe"
 )
 
-// census counts what a broker has in memory: for each field of the types of core, the elements of all slices and maps in it. It follows every
+// heapCounter counts what a broker has in memory: for each field of the types of core, the elements of all slices and maps in it. It follows every
 // pointer that reflection can, so a field that is added to core is counted without a change here.
-type census struct {
-	counts map[string]int // by "package.Type.field"
-	seen   map[visit]bool
+type heapCounter struct {
+	counts  map[string]int // by "package.Type.field"
+	visited map[pointerKey]bool
 }
 
-// visit is something that a pointer points to.
-type visit struct {
-	at unsafe.Pointer
-	of reflect.Type
+// pointerKey is something that a pointer points to.
+type pointerKey struct {
+	address unsafe.Pointer
+	typ     reflect.Type
 }
 
-// count adds what can be reached from root to the counts.
-func count(root any, counts map[string]int) {
-	c := &census{counts: counts, seen: make(map[visit]bool)}
+// countElements adds what can be reached from root to the counts.
+func countElements(root any, counts map[string]int) {
+	c := &heapCounter{counts: counts, visited: make(map[pointerKey]bool)}
 	c.walk(reflect.ValueOf(root), "")
 }
 
 // walk counts what is in a value that the field holds. The sums do not depend on the order in which maps are walked.
-func (c *census) walk(v reflect.Value, field string) {
+func (c *heapCounter) walk(v reflect.Value, field string) {
 	switch v.Kind() {
 	case reflect.Pointer:
-		if at := (visit{v.UnsafePointer(), v.Type()}); !v.IsNil() && !c.seen[at] {
-			c.seen[at] = true
+		if at := (pointerKey{v.UnsafePointer(), v.Type()}); !v.IsNil() && !c.visited[at] {
+			c.visited[at] = true
 			c.walk(v.Elem(), field)
 		}
 	case reflect.Interface:
@@ -52,7 +52,7 @@ func (c *census) walk(v reflect.Value, field string) {
 	}
 }
 
-func (c *census) walkFields(v reflect.Value, field string) {
+func (c *heapCounter) walkFields(v reflect.Value, field string) {
 	t := v.Type()
 	if path := t.PkgPath(); path != "" && !strings.HasPrefix(path, "barnabas/core") {
 		return // the simulated world, or a library

@@ -8,23 +8,23 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// lasting is the topic that all rounds use.
-const lasting = "lasting"
+// sharedTopic is the topic that all rounds use.
+const sharedTopic = "lasting"
 
 // round is some of everything that clients do, with a topic and groups that no other round has.
 type round struct {
 	*scenario.Run
-	name string
-	id   protocol.UUID // of the topic
+	name    string
+	topicID protocol.UUID // of the topic
 }
 
-func doRound(r *scenario.Run, number int) {
+func playRound(r *scenario.Run, number int) {
 	w := &round{Run: r, name: fmt.Sprint("round-", number)}
-	w.id = r.MakeTopic(w.name, 2, "retention.ms", "100000")
-	r.Write(w.name, 0, filled(r, 100))
+	w.topicID = r.MakeTopic(w.name, 2, "retention.ms", "100000")
+	r.Write(w.name, 0, batchOfSize(r, 100))
 	r.Read(w.name, 0, 0, false)
-	w.wait()
-	w.hangUp()
+	w.fetchInSession()
+	w.disconnectMidRequest()
 	w.transact()
 	w.useClassicGroup()
 	w.useConsumerGroup()
@@ -37,11 +37,11 @@ func doRound(r *scenario.Run, number int) {
 	}
 }
 
-// wait has a fetch wait in vain, in a session that is closed then.
-func (w *round) wait() {
-	c := w.Connect(w.Leader(lasting, 0), scenario.Who{ClientID: w.name})
+// fetchInSession has a fetch wait in vain, in a session that is closed then.
+func (w *round) fetchInSession() {
+	c := w.Connect(w.Leader(sharedTopic, 0), scenario.Who{ClientID: w.name})
 	defer c.Close()
-	request := w.FetchRequest(lasting, 0, 0)
+	request := w.FetchRequest(sharedTopic, 0, 0)
 	request.MinBytes, request.MaxWaitMs, request.SessionEpoch = 1, 5, 0
 	answer := scenario.Ask[*protocol.FetchResponse](c, request, scenario.Latest)
 	request.SessionId, request.SessionEpoch = answer.SessionId, 1
@@ -50,10 +50,10 @@ func (w *round) wait() {
 	w.Expect(scenario.Ask[*protocol.FetchResponse](c, request, scenario.Latest))
 }
 
-// hangUp has a client go while one of its requests waits, and others wait behind that.
-func (w *round) hangUp() {
-	c := w.Connect(w.Leader(lasting, 0), scenario.Who{})
-	request := w.FetchRequest(lasting, 0, 0)
+// disconnectMidRequest has a client go while one of its requests waits, and others wait behind that.
+func (w *round) disconnectMidRequest() {
+	c := w.Connect(w.Leader(sharedTopic, 0), scenario.Who{})
+	request := w.FetchRequest(sharedTopic, 0, 0)
 	request.MinBytes, request.MaxWaitMs = 1, 600_000
 	for range 3 {
 		c.Send(request, scenario.Latest)
@@ -65,26 +65,26 @@ func (w *round) hangUp() {
 // transact commits a transaction, and aborts one. All rounds have the same transactional id, since brokers forget ids only once an hour.
 func (w *round) transact() {
 	begin := protocol.NewInitProducerIdRequest()
-	begin.TransactionalId, begin.TransactionTimeoutMs = protocol.String(lasting), 60_000
-	producer := scenario.AskCoordinator[*protocol.InitProducerIdResponse](w.Run, scenario.OfTransaction, lasting, begin, scenario.Latest)
+	begin.TransactionalId, begin.TransactionTimeoutMs = protocol.String(sharedTopic), 60_000
+	producer := scenario.AskCoordinator[*protocol.InitProducerIdResponse](w.Run, scenario.OfTransaction, sharedTopic, begin, scenario.Latest)
 	w.Expect(producer)
 	epoch := producer.ProducerEpoch
 	for _, commits := range []bool{true, false} {
-		b := filled(w.Run, 100)
+		b := batchOfSize(w.Run, 100)
 		b.Transactional, b.Producer = true, &scenario.Producer{ID: producer.ProducerId, Epoch: epoch}
 		write := w.ProduceRequest(w.name, 1, b.Bytes())
-		write.TransactionalId = protocol.String(lasting)
+		write.TransactionalId = protocol.String(sharedTopic)
 		w.Expect(scenario.AskAgain[*protocol.ProduceResponse](func() *scenario.Conn { return w.To(w.Leader(w.name, 1)) }, write, scenario.Latest,
 			protocol.ErrConcurrentTransactions))
-		end := &protocol.EndTxnRequest{TransactionalId: lasting, ProducerId: producer.ProducerId, ProducerEpoch: epoch, Committed: commits}
-		ended := scenario.AskCoordinator[*protocol.EndTxnResponse](w.Run, scenario.OfTransaction, lasting, end, scenario.Latest)
+		end := &protocol.EndTxnRequest{TransactionalId: sharedTopic, ProducerId: producer.ProducerId, ProducerEpoch: epoch, Committed: commits}
+		ended := scenario.AskCoordinator[*protocol.EndTxnResponse](w.Run, scenario.OfTransaction, sharedTopic, end, scenario.Latest)
 		w.Expect(ended)
 		epoch = ended.ProducerEpoch
 	}
 }
 
-// askGroup sends a request to a group's coordinator, which must not refuse it.
-func askGroup[T protocol.Message](w *round, group string, request protocol.Message, version int16) T {
+// sendToGroupCoordinator sends a request to a group's coordinator, which must not refuse it.
+func sendToGroupCoordinator[T protocol.Message](w *round, group string, request protocol.Message, version int16) T {
 	answer := scenario.AskCoordinator[T](w.Run, scenario.OfGroup, group, request, version)
 	w.Expect(answer)
 	return answer
@@ -96,41 +96,41 @@ func (w *round) useClassicGroup() {
 	join := protocol.NewJoinGroupRequest()
 	join.GroupId, join.SessionTimeoutMs, join.RebalanceTimeoutMs, join.ProtocolType = group, 300_000, 300_000, "any"
 	join.GroupInstanceId, join.Protocols = protocol.String(w.name), []protocol.JoinGroupRequestProtocol{{Name: "any"}}
-	member := askGroup[*protocol.JoinGroupResponse](w, group, join, scenario.Latest)
+	member := sendToGroupCoordinator[*protocol.JoinGroupResponse](w, group, join, scenario.Latest)
 	sync := protocol.NewSyncGroupRequest()
 	sync.GroupId, sync.GenerationId, sync.MemberId = group, member.GenerationId, member.MemberId
-	askGroup[*protocol.SyncGroupResponse](w, group, sync, 2)
+	sendToGroupCoordinator[*protocol.SyncGroupResponse](w, group, sync, 2)
 	commit := protocol.NewOffsetCommitRequest()
 	commit.GroupId, commit.GenerationIdOrMemberEpoch, commit.MemberId = group, member.GenerationId, member.MemberId
-	commit.Topics = []protocol.OffsetCommitRequestTopic{{Name: lasting, Partitions: []protocol.OffsetCommitRequestPartition{{}}}}
-	askGroup[*protocol.OffsetCommitResponse](w, group, commit, 8)
-	askGroup[*protocol.LeaveGroupResponse](w, group, &protocol.LeaveGroupRequest{GroupId: group, MemberId: member.MemberId}, 2)
+	commit.Topics = []protocol.OffsetCommitRequestTopic{{Name: sharedTopic, Partitions: []protocol.OffsetCommitRequestPartition{{}}}}
+	sendToGroupCoordinator[*protocol.OffsetCommitResponse](w, group, commit, 8)
+	sendToGroupCoordinator[*protocol.LeaveGroupResponse](w, group, &protocol.LeaveGroupRequest{GroupId: group, MemberId: member.MemberId}, 2)
 }
 
-// leaves is the epoch of a member that leaves its group.
-const leaves = -1
+// leaveEpoch is the epoch of a member that leaves its group.
+const leaveEpoch = -1
 
 func (w *round) useConsumerGroup() {
 	beat := protocol.NewConsumerGroupHeartbeatRequest()
 	beat.GroupId, beat.MemberId, beat.RebalanceTimeoutMs = w.name+"consumer", "member", 300_000
-	beat.SubscribedTopicNames, beat.TopicPartitions = []string{w.name, lasting}, []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
-	askGroup[*protocol.ConsumerGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)
-	beat.MemberEpoch = leaves
-	askGroup[*protocol.ConsumerGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)
+	beat.SubscribedTopicNames, beat.TopicPartitions = []string{w.name, sharedTopic}, []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
+	sendToGroupCoordinator[*protocol.ConsumerGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)
+	beat.MemberEpoch = leaveEpoch
+	sendToGroupCoordinator[*protocol.ConsumerGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)
 }
 
 // useShareGroup has a member join, fetch in a session, and go.
 func (w *round) useShareGroup() {
 	beat := protocol.NewShareGroupHeartbeatRequest()
 	beat.GroupId, beat.MemberId, beat.SubscribedTopicNames = w.name+"share", "member", []string{w.name}
-	askGroup[*protocol.ShareGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)
+	sendToGroupCoordinator[*protocol.ShareGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)
 	fetch := protocol.NewShareFetchRequest()
 	fetch.GroupId, fetch.MemberId = protocol.String(beat.GroupId), protocol.String(beat.MemberId)
 	fetch.MaxWaitMs, fetch.MinBytes, fetch.MaxBytes, fetch.MaxRecords, fetch.BatchSize = 200, 1, 1<<20, 10, 10
-	fetch.Topics = []protocol.ShareFetchFetchTopic{{TopicId: w.id, Partitions: []protocol.ShareFetchFetchPartition{{}}}}
+	fetch.Topics = []protocol.ShareFetchFetchTopic{{TopicId: w.topicID, Partitions: []protocol.ShareFetchFetchPartition{{}}}}
 	c := w.Connect(w.Leader(w.name, 0), scenario.Who{})
 	scenario.Ask[*protocol.ShareFetchResponse](c, fetch, scenario.Latest) // it is refused while the group's state is being made
 	c.Close()
-	beat.MemberEpoch = leaves
-	askGroup[*protocol.ShareGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)
+	beat.MemberEpoch = leaveEpoch
+	sendToGroupCoordinator[*protocol.ShareGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)
 }

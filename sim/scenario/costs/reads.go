@@ -11,18 +11,18 @@ import (
 
 // The log that is read has so many batches of so many bytes.
 const (
-	longBatches = 400
-	longBytes   = 4000
-	longLog     = longBatches * longBytes
+	longLogBatches    = 400
+	longLogBatchBytes = 4000
+	longLogBytes      = longLogBatches * longLogBatchBytes
 )
 
-// reads writes a long log, and measures what a broker reads of it after a start.
-func reads(r *scenario.Run) {
+// playReads writes a long log, and measures what a broker reads of it after a start.
+func playReads(r *scenario.Run) {
 	const topic = "long"
 	r.MakeTopic(topic, 1, "internal.segment.bytes", scenario.Pick(r, "500000", "4000000"))
 	first := r.Wall()
-	for i := range int64(longBatches) {
-		b := filled(r, longBytes)
+	for i := range int64(longLogBatches) {
+		b := batchOfSize(r, longLogBatchBytes)
 		b.Records[0].Time = first + i
 		r.Write(topic, 0, b)
 	}
@@ -32,30 +32,30 @@ func reads(r *scenario.Run) {
 		r.Start(1)
 		r.Calm()
 	})
-	atMost(r, "bytes read at a start", cost.read, 4*journalSegment)
-	atMost(r, "the time of a start", cost.took, 100*time.Millisecond)
+	checkAtMost(r, "bytes read at a start", cost.bytesRead, 4*journalSegmentBytes)
+	checkAtMost(r, "the time of a start", cost.elapsed, 100*time.Millisecond)
 
-	at := int64(r.Below(longBatches))
+	at := int64(r.Below(longLogBatches))
 	r.Step("a search for the time of offset %d", at)
-	r.Offset(topic, 0, first+longBatches-1, false) // the first search after a start may have to build an index
+	r.Offset(topic, 0, first+longLogBatches-1, false) // the first search after a start may have to build an index
 	cost = measure(r, func() { scenario.Same(r, "the offset of a time", r.Offset(topic, 0, first+at, false), at) })
-	atMost(r, "bytes read for a search by time", cost.read, longLog/2)
+	checkAtMost(r, "bytes read for a search by time", cost.bytesRead, longLogBytes/2)
 
-	at = int64(r.Below(longBatches))
+	at = int64(r.Below(longLogBatches))
 	r.Step("a fetch of the batch at offset %d", at)
 	cost = measure(r, func() { fetch(r, topic, at, 1) })
-	atMost(r, "bytes read for one batch", cost.read, longLog/3)
+	checkAtMost(r, "bytes read for one batch", cost.bytesRead, longLogBytes/3)
 
 	r.Step("a consumer reads everything")
 	fetches := 0
 	cost = measure(r, func() {
-		for at := int64(0); at < longBatches; fetches++ {
-			at = fetch(r, topic, at, longLog/8)
+		for at := int64(0); at < longLogBatches; fetches++ {
+			at = fetch(r, topic, at, longLogBytes/8)
 		}
 	})
-	atMost(r, "bytes read for the whole log", cost.read, 2*longLog)
-	atMost(r, "fetches for the whole log", fetches, 24)
-	atMost(r, "the time for the whole log", cost.took, 50*time.Millisecond)
+	checkAtMost(r, "bytes read for the whole log", cost.bytesRead, 2*longLogBytes)
+	checkAtMost(r, "fetches for the whole log", fetches, 24)
+	checkAtMost(r, "the time for the whole log", cost.elapsed, 50*time.Millisecond)
 
 	r.Step("the topic is deleted")
 	r.DeleteTopic(topic)
