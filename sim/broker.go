@@ -13,7 +13,6 @@ import (
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/net/fault"
-	"barnabas/sim/internal/rng"
 	"barnabas/sim/kernel"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
@@ -155,27 +154,6 @@ func (b *broker) counted(kind string) {
 	b.world.count(kind)
 }
 
-// committed is how far a partition was ever committed, and the epoch that wrote the last offset of that.
-type committed struct {
-	end   record.Offset
-	epoch record.LeaderEpoch // or −1, where a log did not know it any more
-	by    record.LeaderEpoch // of the leader who committed it, which may be a later one; only with several brokers
-}
-
-// committedIn returns what a leader's log says of what is committed up to the end. All of that may be deleted already.
-func committedIn(log *storage.Log, end record.Offset) committed {
-	if log.Start() >= end {
-		return committed{end: end, epoch: log.Epochs().Before()}
-	}
-	return committed{end: end, epoch: log.Epochs().At(end - 1)}
-}
-
-// isIn says whether the log, which is long enough, has that history and not another one: a disk that was set back may have a
-// tail that was cut since. The same epoch at the same offset is the same history before it.
-func (c committed) isIn(log *storage.Log) bool {
-	return c.epoch < 0 || log.Start() >= c.end || log.Epochs().At(c.end-1) == c.epoch
-}
-
 // crash ends the process: kill -9, or with the power.
 func (b *broker) crash(power bool) {
 	b.world.cluster.killClone()
@@ -209,133 +187,4 @@ func (b *broker) crash(power bool) {
 	if b.world.down() == len(b.world.brokers) {
 		b.world.sometimes("all-brokers-down")
 	}
-}
-
-// logKey names a partition by the topic's id.
-type logKey struct {
-	topic     [16]byte
-	partition int32
-}
-
-// watch remembers what a broker has shown, to see that it never takes it back.
-type watch struct {
-	led      map[logKey]ledEpoch          // the newest epoch each partition was led in, and by which process
-	promised map[logKey]record.Offset     // outlives processes
-	log      map[logKey]storage.LogNumber // that promised it: a partition that was moved away and back has another one
-	logs     []seen                       // of the present process
-
-	recovered   bool          // its recovery was judged; only with several brokers
-	metadataEnd record.Offset // of the metadata log, as it was last seen
-	elected     int32         // the epoch of the metadata in which it led last
-	committed   record.Offset // what it took for committed when that began
-	current     task.Instant  // when it last knew all metadata that were committed
-}
-
-// ledEpoch is an epoch in which a process led.
-type ledEpoch struct {
-	epoch record.LeaderEpoch
-	start uint64
-}
-
-// seen is what was last seen of one replica.
-type seen struct {
-	log   *storage.Log
-	epoch record.LeaderEpoch
-	high  record.Offset
-	end   record.Offset
-	stab  record.Offset
-	isr   []int32
-	anew  bool // the log was emptied, and that was not stable
-	// stable is the last stable offset that a leader told of, or -1.
-	stable record.Offset
-}
-
-func (s *watch) newLife() {
-	s.logs, s.recovered, s.metadataEnd, s.current = s.logs[:0], false, 0, 0
-	s.elected = 0
-}
-
-// begins notes whose promises count.
-func (s *watch) begins(log *storage.Log) {
-	key := logKey{log.TopicID, log.Partition}
-	if number, known := s.log[key]; known && number != log.Number {
-		s.promised[key] = 0
-	}
-	s.log[key] = log.Number
-}
-
-// look judges the broker after a step: what may only grow has grown, and what is promised is backed.
-func (b *broker) look() {
-	if b.process == nil || b.process.Replicas() == nil {
-		return
-	}
-	if b.world.cluster != nil {
-		if !b.watch.recovered {
-			b.watch.recovered = true
-			b.judgeRecovery()
-		}
-		b.lookAtQuorum()
-	}
-	i := 0
-	for p := range b.process.Replicas().All {
-		for i < len(b.watch.logs) && b.watch.logs[i].log != p.Log && b.watch.logs[i].log.Number < p.Log.Number {
-			i++
-		}
-		if i == len(b.watch.logs) || b.watch.logs[i].log != p.Log {
-			b.watch.logs = append(b.watch.logs, seen{})
-			copy(b.watch.logs[i+1:], b.watch.logs[i:])
-			b.watch.logs[i] = seen{log: p.Log, epoch: -1}
-			b.watch.begins(p.Log)
-		}
-		b.lookAt(&b.watch.logs[i], p)
-		i++
-	}
-}
-
-// clock is a broker's wall clock: virtual time since a fixed date, and however far faults have shifted it.
-type clock struct {
-	broker *broker
-	loop   *task.Loop
-}
-
-const firstWall = 1_700_000_000_000
-
-func (c clock) Wall() env.Timestamp {
-	return env.Timestamp(firstWall + int64(c.loop.Now()/1e6) + c.broker.shift)
-}
-
-type talk struct{ b *broker }
-
-func (t talk) Say(line string) {
-	t.b.world.trace(func() string { return fmt.Sprintf("broker %d says: %s", t.b.id, line) })
-}
-
-// Fail is a violation, unless the disk entitled the broker to give up.
-func (t talk) Fail(reason error) {
-	if t.b.failed = reason; t.b.isFormer {
-		t.b.ends(reason)
-		return
-	}
-	if t.b.gaveUp(reason) {
-		return
-	}
-	t.b.world.violate("BrokerFailed", fmt.Sprintf("broker %d: %v", t.b.id, reason))
-	t.b.comeBack()
-}
-
-// probe takes rare paths: the plan turns some of the sites on, each of which then says yes once in a while.
-type probe struct{ b *broker }
-
-func (p probe) Chance(site env.Site) bool {
-	w := p.b.world
-	if !w.chances[site] || w.healed {
-		return false
-	}
-	p.b.chances[site]++
-	return w.kernel.Random.OneIn(8, rng.StreamBuggify, uint64(p.b.id), uint64(site), p.b.chances[site])
-}
-
-func (p probe) Sometimes(mark env.Mark) {
-	p.b.world.result.Seen[mark] = true
-	p.b.noticed(mark)
 }

@@ -88,13 +88,3 @@ func (c *connection) judgeEnd(err error) {
 	c.world.violate("ClosedWithoutReason", fmt.Sprintf("broker %d closed a connection that a client had for %v, and that had its last answer %v before: %v",
 		c.broker.id, c.world.kernel.Now().Sub(c.began), quiet, err))
 }
-
-// brokerAt returns the broker that clients reach at the address.
-func (w *world) brokerAt(address string) *broker {
-	for _, b := range w.brokers {
-		if w.addressOf(b) == address {
-			return b
-		}
-	}
-	panic("clients know the addresses of brokers alone: " + address)
-}

@@ -167,3 +167,15 @@ func (w *world) seatedSince(b *broker, topic, key string) (since task.Instant, s
 func (w *world) sessionOfMembers() time.Duration {
 	return w.brokers[0].settings.Duration("group.consumer.session.timeout.ms")
 }
+
+// noteOut notes which brokers are out of service, as it is committed.
+func (c *cluster) noteOut() {
+	for _, b := range c.world.brokers {
+		registered, ok := c.image.Brokers.Get(b.id)
+		if isOut := !ok || registered.Fenced; isOut {
+			c.outUntil[b.id] = task.Never
+		} else if c.outUntil[b.id] == task.Never {
+			c.outUntil[b.id] = c.world.kernel.Now()
+		}
+	}
+}

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
-	"barnabas/core/config"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
@@ -17,25 +15,10 @@ import (
 	"barnabas/sim/kernel"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
-	"barnabas/sim/simworld"
 )
 
 // Several brokers elect their controller, as real nodes do. Nobody outside writes metadata: what is committed is learned from the brokers, and
 // each of them must say the same (cluster_judges.go).
-
-// placeOf returns the settings that give a broker its place in the cluster; none where it is the only one.
-func placeOf(p *plan.Plan, id int) []config.Pair {
-	if p.Brokers() == 1 {
-		return nil
-	}
-	var voters []int
-	for i := range p.Brokers() {
-		if p.Votes(i + 1) {
-			voters = append(voters, i+1)
-		}
-	}
-	return withUsers(p, id, simworld.Place(id, voters, p.Keeps(id)))
-}
 
 // cluster is what is known of several brokers.
 type cluster struct {
@@ -202,41 +185,6 @@ func (w *world) controller() *broker {
 		}
 	}
 	return nil
-}
-
-// depose cuts the leader of a partition off from the other brokers, with whatever it appends meanwhile, so that another one is elected.
-// That one may crash soon after it begins to lead, which leaves a history that nobody else has. Or the old leader crashes soon after it has
-// cut what only it had, which is what a replica has to get right (rule J10).
-func (c *cluster) depose(f *plan.Fault) {
-	w := c.world
-	p := c.named(ledger.Partition{Topic: w.plan.Topics[0]})
-	if p == nil || p.Leader == metadata.NoLeader {
-		return
-	}
-	b := w.broker(p.Leader)
-	w.sometimes("leader-deposed")
-	w.split(b, &plan.Fault{ID: f.ID, At: f.At, Kind: plan.Split, Broker: b.id, How: plan.FromBrokers, For: f.For})
-	switch {
-	case f.Number == 0:
-	case f.Number%2 == 0:
-		c.deposed = f
-	default:
-		b.deposed = f
-	}
-}
-
-// succeeded is told that a broker begins to lead a partition.
-func (c *cluster) succeeded(b *broker) {
-	w, f, life := c.world, c.deposed, b.node.Life()
-	if f == nil {
-		return
-	}
-	c.deposed = nil
-	w.kernel.At(w.kernel.Now().Add(time.Duration(f.Number)*time.Microsecond), func() {
-		if b.node.Life() == life && b.node.Alive() && !w.healed {
-			w.crash(b, f.Flag, f.Down)
-		}
-	})
 }
 
 // leading returns the partition at its leader, once he knows that he is.

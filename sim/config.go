@@ -10,6 +10,7 @@ import (
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
+	"barnabas/sim/simworld"
 )
 
 // settingsOf returns each broker's: the same ones, but for the node's id and those that it has of its own.
@@ -66,4 +67,55 @@ func retentionOfTopic(p *plan.Plan, settings []plan.Setting) ledger.Retention {
 		}
 	}
 	return r
+}
+
+// placeOf returns the settings that give a broker its place in the cluster; none where it is the only one.
+func placeOf(p *plan.Plan, id int) []config.Pair {
+	if p.Brokers() == 1 {
+		return nil
+	}
+	var voters []int
+	for i := range p.Brokers() {
+		if p.Votes(i + 1) {
+			voters = append(voters, i+1)
+		}
+	}
+	return withUsers(p, id, simworld.Place(id, voters, p.Keeps(id)))
+}
+
+// usersPort is the port of the listener that authenticates clients.
+const usersPort = 9094
+
+// hasUsers says whether brokers of the plan ask clients who they are.
+func hasUsers(p *plan.Plan) bool { return p.Value(planinfo.AdminPasswordConfig) != "" }
+
+// withUsers adds the listener to the place that a broker has in a cluster.
+func withUsers(p *plan.Plan, id int, place []config.Pair) []config.Pair {
+	if !hasUsers(p) {
+		return place
+	}
+	for i := range place {
+		switch place[i].Name {
+		case "listeners":
+			if p.Keeps(id) {
+				place[i].Value += fmt.Sprintf(",%s://%s:%d", planinfo.SASLListener, simworld.HostName(id), usersPort)
+			}
+		case "listener.security.protocol.map":
+			if p.Value(config.ToControllers) != "" {
+				place[i].Value = strings.Replace(place[i].Value, "CONTROLLER:PLAINTEXT", "CONTROLLER:SASL_PLAINTEXT", 1)
+			}
+			place[i].Value += "," + planinfo.SASLListener + ":SASL_PLAINTEXT"
+		}
+	}
+	return place
+}
+
+// listenersOf returns those of a broker that is alone.
+func (b *broker) listenersAlone() []config.Listener {
+	host := b.world.network.HostOf(b.node)
+	all := config.PlainListener(fmt.Sprintf("%s:%d", host, simworld.BrokerPort))
+	if hasUsers(b.world.plan) {
+		all = append(all, config.Listener{Name: planinfo.SASLListener, Address: fmt.Sprintf("%s:%d", host, usersPort), Protocol: config.SASLPlaintext})
+	}
+	return all
 }

@@ -1,12 +1,8 @@
 package sim
 
 import (
-	"strconv"
-	"strings"
-
 	"barnabas/core/api"
 	"barnabas/core/protocol"
-	"barnabas/sim/ledger"
 )
 
 // Every request that brokers serve is sent by some client of the swarm, who knows the right answer. A mark for each shows that a
@@ -31,16 +27,4 @@ func (w *world) asked(key, version int16) {
 	if w.options.versions != nil {
 		w.options.versions[[2]int16{key, version}] = true
 	}
-}
-
-// segments returns where the files of the partition begin, on the first broker's disk.
-func (w *world) segments(p ledger.Partition) (bases []int64) {
-	for _, name := range w.brokers[0].machine.Names(dataFolder + "/" + p.String()) {
-		if digits, isLog := strings.CutSuffix(name, ".log"); isLog {
-			if base, err := strconv.ParseInt(digits, 10, 64); err == nil {
-				bases = append(bases, base)
-			}
-		}
-	}
-	return bases
 }

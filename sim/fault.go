@@ -1,10 +1,9 @@
 package sim
 
 import (
-	"time"
-
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
+	"barnabas/sim/simnet"
 )
 
 // crashTries is how often a crash waits for the disk to be at work, and killTries how often after damage.
@@ -142,14 +141,42 @@ func (w *world) happen(f *plan.Fault) {
 	}
 }
 
-func (w *world) down() (n int) {
-	for _, b := range w.brokers {
-		if !b.node.Alive() {
-			n++
-		}
+// heal ends all faults: brokers that are down come back, the network is calm.
+func (w *world) heal() {
+	if w.cluster != nil {
+		w.cluster.away, w.cluster.holds = nil, false
 	}
-	return n
+	w.healBut(nil)
 }
 
-// elapsed is the virtual time since the run began.
-func (w *world) elapsed() time.Duration { return time.Duration(w.kernel.Now()) }
+// healBut does so for all brokers but one, if there is one that is left out.
+func (w *world) healBut(out *broker) {
+	w.healed, w.healedAt = true, w.kernel.Now()
+	if w.over() {
+		return
+	}
+	if w.cluster != nil {
+		w.cluster.growAtLast()
+	}
+	w.lookAround() // a split hinders for a while after its end
+	for _, s := range w.splits {
+		s.end()
+	}
+	w.network.SetFaults(simnet.Faults{HalfOpenMax: w.plan.Network.HalfOpenMax})
+	w.healFormers()
+	for _, b := range w.brokers {
+		b.commanded.Clear()
+		if b == out {
+			continue
+		}
+		b.healDisk()
+		b.shift = 0
+		if !b.node.Alive() {
+			b.start()
+		} else {
+			b.node.Resume()
+		}
+	}
+}
+
+func (w *world) count(kind string) { w.faults[kind]++ }

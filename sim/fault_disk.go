@@ -231,3 +231,6 @@ func (b *broker) healDisk() {
 	b.machine.EndFaults()
 	b.machine.Limp(0, 1)
 }
+
+// damaged says whether stored records may be refused for good.
+func (w *world) damaged() bool { return len(w.brokers) == 1 && w.brokers[0].trouble.damaged }

@@ -1,8 +1,9 @@
 package sim
 
 import (
+	"time"
+
 	"barnabas/core/metadata"
-	"barnabas/sim/client"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
@@ -24,12 +25,37 @@ func (c *cluster) lead(f *plan.Fault) {
 	c.administrator().Lead(ledger.Partition{Topic: p.Topic, Index: p.ID}, p.Replicas)
 }
 
-// administrator returns the client that moves partitions and leaders.
-func (c *cluster) administrator() *client.Client {
-	if c.mover == nil {
-		c.mover = c.world.startClient(c.world.clientOptions(moverID, 13))
-		c.desk = c.world.clientNodes[len(c.world.clientNodes)-1]
+// depose cuts the leader of a partition off from the other brokers, with whatever it appends meanwhile, so that another one is elected.
+// That one may crash soon after it begins to lead, which leaves a history that nobody else has. Or the old leader crashes soon after it has
+// cut what only it had, which is what a replica has to get right (rule J10).
+func (c *cluster) depose(f *plan.Fault) {
+	w := c.world
+	p := c.named(ledger.Partition{Topic: w.plan.Topics[0]})
+	if p == nil || p.Leader == metadata.NoLeader {
+		return
 	}
-	c.desk.Poke() // else a new task waits for the client's next step
-	return c.mover
+	b := w.broker(p.Leader)
+	w.sometimes("leader-deposed")
+	w.split(b, &plan.Fault{ID: f.ID, At: f.At, Kind: plan.Split, Broker: b.id, How: plan.FromBrokers, For: f.For})
+	switch {
+	case f.Number == 0:
+	case f.Number%2 == 0:
+		c.deposed = f
+	default:
+		b.deposed = f
+	}
+}
+
+// succeeded is told that a broker begins to lead a partition.
+func (c *cluster) succeeded(b *broker) {
+	w, f, life := c.world, c.deposed, b.node.Life()
+	if f == nil {
+		return
+	}
+	c.deposed = nil
+	w.kernel.At(w.kernel.Now().Add(time.Duration(f.Number)*time.Microsecond), func() {
+		if b.node.Life() == life && b.node.Alive() && !w.healed {
+			w.crash(b, f.Flag, f.Down)
+		}
+	})
 }

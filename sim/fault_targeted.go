@@ -121,3 +121,22 @@ func (w *world) madeTopic() {
 		}
 	})
 }
+
+// crashWithin has the broker crash if a crash waits for this moment.
+func (b *broker) crashWithin(mark env.Mark) {
+	w, f, life := b.world, b.world.within, b.node.Life()
+	if f == nil || mark.String() != f.How || w.healed {
+		return
+	}
+	w.within = nil
+	w.kernel.At(w.kernel.Now().Add(f.For), func() {
+		if b.node.Life() == life && b.node.Alive() && !w.healed {
+			if slices.Contains(plan.QueueMoments(), f.How) {
+				w.sometimes("crashed-within-queue")
+			} else {
+				w.sometimes("crashed-within-transaction")
+			}
+			w.crash(b, f.Flag && w.mayLosePower(), f.Down)
+		}
+	})
+}

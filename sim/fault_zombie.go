@@ -121,19 +121,3 @@ func (c *cluster) voterEnd(b *broker) record.Offset {
 	}
 	return b.stableMetadata()
 }
-
-// owner returns the broker whose process the node runs, or nil for a client's.
-func (w *world) owner(node int) *broker {
-	if node < len(w.owners) {
-		return w.owners[node]
-	}
-	return nil
-}
-
-// owns notes that the node runs the broker's processes.
-func (w *world) owns(b *broker) {
-	for len(w.owners) <= b.node.ID {
-		w.owners = append(w.owners, nil)
-	}
-	w.owners[b.node.ID] = b
-}

@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"barnabas/core/task"
@@ -78,4 +80,21 @@ type Result struct {
 
 	// Page shows the first violation to people. Nil without one, and without Options.Page.
 	Page *page.Page
+}
+
+// add takes what a scenario of the same run has found.
+func (r *Result) add(of *Result) {
+	r.Digest = (r.Digest<<1 | r.Digest>>63) ^ of.Digest
+	r.Events, r.Operations = r.Events+of.Events, r.Operations+of.Operations
+	r.Violations, r.Page = append(r.Violations, of.Violations...), of.Page
+	for mark, seen := range of.Seen {
+		r.Seen[mark] = r.Seen[mark] || seen
+	}
+	for _, f := range of.Faults {
+		at, known := slices.BinarySearchFunc(r.Faults, f.Kind, func(a FaultCount, kind string) int { return strings.Compare(a.Kind, kind) })
+		if !known {
+			r.Faults = slices.Insert(r.Faults, at, FaultCount{Kind: f.Kind})
+		}
+		r.Faults[at].Count += f.Count
+	}
 }

@@ -2,9 +2,10 @@ package sim
 
 import (
 	"fmt"
+	"strconv"
+	"strings"
 	"time"
 
-	"barnabas/core/metadata"
 	"barnabas/core/task"
 	"barnabas/linearizability"
 	"barnabas/sim/client"
@@ -125,14 +126,6 @@ func (w *world) leads(p ledger.Partition, address string) bool {
 	return w.leading(elected) != nil && w.formerOf(elected.Leader) == nil && w.addressOf(w.broker(elected.Leader)) == address
 }
 
-// image returns the committed metadata of worlds with several brokers, or nil.
-func (w *world) image() *metadata.Image {
-	if w.cluster == nil {
-		return nil
-	}
-	return &w.cluster.image
-}
-
 func (w *world) startClient(o client.Options) *client.Client {
 	host := w.simulated.Add(simdisk.Plain(simdisk.Ordered)) // clients use no disk
 	host.Node.Key = firstClientKey + o.ID
@@ -144,5 +137,14 @@ func (w *world) startClient(o client.Options) *client.Client {
 	return client.Start(e, o)
 }
 
-// instant is a plan's time as the world's clocks show it.
-func instant(at time.Duration) task.Instant { return task.Instant(0).Add(at) }
+// segments returns where the files of the partition begin, on the first broker's disk.
+func (w *world) segments(p ledger.Partition) (bases []int64) {
+	for _, name := range w.brokers[0].machine.Names(dataFolder + "/" + p.String()) {
+		if digits, isLog := strings.CutSuffix(name, ".log"); isLog {
+			if base, err := strconv.ParseInt(digits, 10, 64); err == nil {
+				bases = append(bases, base)
+			}
+		}
+	}
+	return bases
+}

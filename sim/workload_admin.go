@@ -24,3 +24,13 @@ func (w *world) unsettledAdministrators() string {
 	}
 	return ""
 }
+
+// administrator returns the client that moves partitions and leaders.
+func (c *cluster) administrator() *client.Client {
+	if c.mover == nil {
+		c.mover = c.world.startClient(c.world.clientOptions(moverID, 13))
+		c.desk = c.world.clientNodes[len(c.world.clientNodes)-1]
+	}
+	c.desk.Poke() // else a new task waits for the client's next step
+	return c.mover
+}

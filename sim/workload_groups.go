@@ -8,7 +8,6 @@ import (
 	"barnabas/sim/client"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/ledger"
-	"barnabas/sim/simworld"
 )
 
 // offsetsTopic is where brokers keep consumer groups.
@@ -65,12 +64,6 @@ func (w *world) lastingOffsets(group string) (parts []ledger.Partition) {
 		}
 	}
 	return parts
-}
-
-var brokerPort = fmt.Sprintf(":%d", simworld.BrokerPort)
-
-func (w *world) addressOf(b *broker) string {
-	return w.network.HostOf(b.node) + brokerPort
 }
 
 // membersOf returns all members of consumer groups.

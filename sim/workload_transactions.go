@@ -4,11 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"barnabas/core/env"
-	"barnabas/core/record"
-	"barnabas/core/replica"
 	"barnabas/core/task"
-	"barnabas/linearizability"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
@@ -24,25 +20,6 @@ type transacting struct {
 	all     []*client.Transactor
 	reading bool // the last look at everything has begun
 	read    bool // … and is over
-}
-
-// crashWithin has the broker crash if a crash waits for this moment.
-func (b *broker) crashWithin(mark env.Mark) {
-	w, f, life := b.world, b.world.within, b.node.Life()
-	if f == nil || mark.String() != f.How || w.healed {
-		return
-	}
-	w.within = nil
-	w.kernel.At(w.kernel.Now().Add(f.For), func() {
-		if b.node.Life() == life && b.node.Alive() && !w.healed {
-			if slices.Contains(plan.QueueMoments(), f.How) {
-				w.sometimes("crashed-within-queue")
-			} else {
-				w.sometimes("crashed-within-transaction")
-			}
-			w.crash(b, f.Flag && w.mayLosePower(), f.Down)
-		}
-	})
 }
 
 // startTransactors starts them, and consumers of what they commit.
@@ -103,28 +80,6 @@ func (w *world) unreadTransactions() string {
 		w.startClient(w.clientOptions(transactionFinalReaderID, 12)).ReadLeft(x.shared, func() { x.read = true })
 	}
 	return "what transactions have left was not read to its end"
-}
-
-// judgeTransactions judges what clients saw of them.
-func (w *world) judgeTransactions() {
-	if w.transacting == nil || w.damaged() {
-		return
-	}
-	for _, f := range linearizability.JudgeTransactions(&w.transacting.shared.History) {
-		w.violate(f.Anomaly.String(), f.Detail)
-	}
-}
-
-// lookAtStable judges that a leader takes back no last stable offset within its epoch.
-func (b *broker) lookAtStable(s *seen, p *replica.Partition, epoch record.LeaderEpoch) record.Offset {
-	if b.world.transacting == nil || !p.IsLeader() {
-		return -1
-	}
-	stable := p.Log.CommittedEnd(p.HighWatermark())
-	if stable < s.stable && epoch == s.epoch {
-		b.world.judge("StableEndMonotone", fmt.Sprintf("broker %d, %s: last stable offset %d after %d in epoch %d", b.id, p.Log.Name, stable, s.stable, epoch))
-	}
-	return stable
 }
 
 // hasTransactors says whether a client of the plan writes in transactions.
