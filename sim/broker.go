@@ -20,106 +20,106 @@ import (
 	"barnabas/sim/simworld"
 )
 
-const dataFolder = "data"
+const dataDir = "data"
 
 // broker is one broker's place in the world: its machine stays, its processes come and go.
 type broker struct {
-	world     *world
-	id        int32
-	host      *simworld.Machine
-	node      *kernel.Node     // of the host
-	machine   *simdisk.Machine // the host's disk
-	settings  *config.Settings
-	with      *config.Settings  // of the present process
-	listeners []config.Listener // of the present process
-	process   *core.Broker
-	up        bool          // ready, in the present process
-	made      bool          // it was ready once: there is a log directory
-	isNew     bool          // its disk was replaced, and it was not ready since
-	folder    protocol.UUID // the id of its data folder, as it was last seen; only where brokers elect their controller
-	swapped   int64         // the broker epoch in which it lost its disk while it was in sync; 0: in none
-	failed    error
-	starts    uint64
-	upSince   task.Instant // when the present process was ready, or the last one
-	chances   [env.Sites]uint64
-	watch     watch
-	before    ledger.Holding // what the disk held when the present process started
-	powerless bool           // the last process ended with the power
-	unclean   bool           // the power took what was acknowledged and not synced (durability=replicated)
-	shift     int64          // of its wall clock, in milliseconds
-	trouble   trouble        // that its disk made
-	paused    task.Instant   // until when it stood still last
-	isFormer  bool           // another machine has taken its place
-	stopping  bool           // the present process is being stopped cleanly
-	stopped   task.Instant   // when the last process that was being stopped cleanly ended
-	aimed     *plan.Fault    // the last crash that was aimed at it
-	deposed   *plan.Fault    // that its next cut below what files have belongs to
-	onTopic   *plan.Fault    // that happens when a topic is made
-	onLoad    *plan.Fault    // that happens when it reads consumer groups back from its disk
-	live      *ledger.Reader // of what a process reads
-	durable   *ledger.Reader // of what survives for sure
-	commanded fault.Set      // faults of requests
-	refused   task.Instant   // when it last refused one because of these
-	atWork    atWork         // when a fault takes effect
-	lost      int            // connections that these are to end, and whose clients have not heard of it
-	audits    audits
-	commits   ledger.Commits // of the present process
+	sim                   *simulation
+	id                    int32
+	host                  *simworld.Machine
+	node                  *kernel.Node     // of the host
+	disk                  *simdisk.Machine // the host's disk
+	config                *config.Settings
+	runningConfig         *config.Settings  // of the present process
+	listeners             []config.Listener // of the present process
+	process               *core.Broker
+	up                    bool          // ready, in the present process
+	formatted             bool          // it was ready once: there is a log directory
+	hasNewDisk            bool          // its disk was replaced, and it was not ready since
+	directoryID           protocol.UUID // the id of its data folder, as it was last seen; only where brokers elect their controller
+	diskLostInEpoch       int64         // the broker epoch in which it lost its disk while it was in sync; 0: in none
+	failure               error
+	starts                uint64
+	upSince               task.Instant // when the present process was ready, or the last one
+	buggifyCounts         [env.Sites]uint64
+	observed              observedState
+	diskAtStart           ledger.Holding // what the disk held when the present process started
+	lostPower             bool           // the last process ended with the power
+	lostAckedData         bool           // the power took what was acknowledged and not synced (durability=replicated)
+	clockShift            int64          // of its wall clock, in milliseconds
+	diskFaults            diskFaultState // that its disk made
+	pausedUntil           task.Instant   // until when it stood still last
+	isZombie              bool           // another machine has taken its place
+	stopping              bool           // the present process is being stopped cleanly
+	stoppedAt             task.Instant   // when the last process that was being stopped cleanly ended
+	targetedCrash         *plan.Fault    // the last crash that was aimed at it
+	crashAfterTruncation  *plan.Fault    // that its next cut below what files have belongs to
+	crashAfterCreateTopic *plan.Fault    // that happens when a topic is made
+	failGroupLoad         *plan.Fault    // that happens when it reads consumer groups back from its disk
+	liveReader            *ledger.Reader // of what a process reads
+	durableReader         *ledger.Reader // of what survives for sure
+	requestFaults         fault.Set      // faults of requests
+	lastInjectedErrorAt   task.Instant   // when it last refused one because of these
+	activity              brokerActivity // when a fault takes effect
+	injectedDisconnects   int            // connections that these are to end, and whose clients have not heard of it
+	auditSchedule         auditSchedule
+	commitTracker         ledger.Commits // of the present process
 
 	journalWrites []journalWrite // oldest first
 }
 
-func newBroker(w *world, id int32, settings *config.Settings) *broker {
-	host := w.simulated.Add(w.plan.Disks[id-1])
+func newBroker(s *simulation, id int32, configs *config.Settings) *broker {
+	host := s.world.Add(s.plan.Disks[id-1])
 	b := &broker{
-		world: w, id: id, host: host, node: host.Node, machine: host.Disk, settings: settings,
-		live: ledger.NewReader(), durable: ledger.NewReader(),
+		sim: s, id: id, host: host, node: host.Node, disk: host.Disk, config: configs,
+		liveReader: ledger.NewReader(), durableReader: ledger.NewReader(),
 	}
-	b.watch.promised, b.watch.led = make(map[logKey]record.Offset), make(map[logKey]ledEpoch)
-	b.watch.log = make(map[logKey]storage.LogNumber)
-	b.machine.Counted, b.machine.OnCrash = b.counted, b.crashed
-	b.machine.Told = b.watchDisk
-	b.node.Crashed = func(cause any, stack string) { w.panicked(fmt.Sprintf("broker %d", b.id), cause, stack) }
-	w.owns(b)
+	b.observed.durableEnds, b.observed.ledEpochs = make(map[logKey]record.Offset), make(map[logKey]ledEpoch)
+	b.observed.logNumbers = make(map[logKey]storage.LogNumber)
+	b.disk.Counted, b.disk.OnCrash = b.onDiskFault, b.onTargetedCrash
+	b.disk.Told = b.onDiskProgress
+	b.node.Crashed = func(cause any, stack string) { s.reportPanic(fmt.Sprintf("broker %d", b.id), cause, stack) }
+	s.registerNode(b)
 	return b
 }
 
 // start starts a process on the machine as it is.
 func (b *broker) start() {
-	w := b.world
-	if b.isFormer {
+	s := b.sim
+	if b.isZombie {
 		return
 	}
 	switch {
 	case b.starts == 0:
-	case b.powerless:
-		w.sometimes("start-after-power-loss")
+	case b.lostPower:
+		s.probe("start-after-power-loss")
 	default:
-		w.sometimes("start-after-kill")
+		s.probe("start-after-kill")
 	}
 	b.starts++
-	b.up, b.failed, b.with = false, nil, b.settings
-	b.before = b.readDisk()
-	b.judgeDisk()
+	b.up, b.failure, b.runningConfig = false, nil, b.config
+	b.diskAtStart = b.readDisk()
+	b.checkDisk()
 	e := b.host.Start()
 	e.Loop.KeepTasks(4) // as a host does: the world's end kills them all
-	e.Clock, e.Probe, e.Talk, e.Limits = clock{b, e.Loop}, probe{b}, talk{b}, w.plan.EnvLimits()
-	b.watch.newLife()
-	b.commits = ledger.Commits{}
-	b.trouble.newLife()
+	e.Clock, e.Probe, e.Talk, e.Limits = brokerClock{b, e.Loop}, brokerProbe{b}, brokerLogger{b}, s.plan.EnvLimits()
+	b.observed.resetForNewProcess()
+	b.commitTracker = ledger.Commits{}
+	b.diskFaults.resetForNewProcess()
 	o := core.Options{
-		Settings: b.settings, Folder: dataFolder,
-		Listeners: b.listenersAlone(),
+		Settings: b.config, Folder: dataDir,
+		Listeners: b.standaloneListeners(),
 		// A simulated token is the name of its user, and is always valid.
 		CheckToken: func(_, token string) (string, time.Duration, error) { return token, time.Hour, nil },
 	}
-	if w.plan.Has(plan.Command, b.id) {
-		o.Faults = commanded{b.commanded.Of(b.id), b}
+	if s.plan.Has(plan.Command, b.id) {
+		o.Faults = requestFaultInjector{b.requestFaults.Of(b.id), b}
 	}
-	if w.cluster != nil {
-		o.Listeners = b.settings.Listeners()
-		o.OnCommitted = func(batch []byte) { w.cluster.committed(b, batch) }
+	if s.cluster != nil {
+		o.Listeners = b.config.Listeners()
+		o.OnCommitted = func(batch []byte) { s.cluster.onMetadataCommitted(b, batch) }
 	}
-	if b.settings.HasAuthorizer() { // clients may show who they are, as with certificates
+	if b.config.HasAuthorizer() { // clients may show who they are, as with certificates
 		o.Listeners = slices.Clone(o.Listeners)
 		for i := range o.Listeners {
 			if o.Listeners[i].Protocol != config.SASLPlaintext {
@@ -128,63 +128,63 @@ func (b *broker) start() {
 		}
 	}
 	b.listeners, b.process = o.Listeners, core.Open(e, o)
-	b.process.Ready().Then(func(s core.Started, err error) { b.ready(err) })
+	b.process.Ready().Then(func(_ core.Started, err error) { b.onReady(err) })
 }
 
-func (b *broker) ready(err error) {
+func (b *broker) onReady(err error) {
 	if err != nil {
-		if !b.gaveUp(err) {
-			b.world.violate("BrokerStarts", fmt.Sprintf("broker %d: %v", b.id, err))
-			b.comeBack()
+		if !b.handleFatalError(err) {
+			b.sim.reportViolation("BrokerStarts", fmt.Sprintf("broker %d: %v", b.id, err))
+			b.restartAfterFailure()
 		}
 		return
 	}
-	b.up, b.made, b.isNew, b.trouble.refused = true, true, false, 0
-	b.upSince = b.world.kernel.Now()
-	if b.world.cluster == nil { // else that was done when the log directory was open: others have been heard since
-		b.judgeRecovery()
+	b.up, b.formatted, b.hasNewDisk, b.diskFaults.failedStarts = true, true, false, 0
+	b.upSince = b.sim.kernel.Now()
+	if b.sim.cluster == nil { // else that was done when the log directory was open: others have been heard since
+		b.checkRecovery()
 	}
 }
 
-// counted counts a fault of the broker's disk.
-func (b *broker) counted(kind string) {
+// onDiskFault counts a fault of the broker's disk.
+func (b *broker) onDiskFault(kind string) {
 	if kind == "D5" || kind == "D6" {
-		b.meets(metError, b.world.kernel.Now())
+		b.markFaultActive(pairDiskError, b.sim.kernel.Now())
 	}
-	b.world.count(kind)
+	b.sim.countFault(kind)
 }
 
 // crash ends the process: kill -9, or with the power.
 func (b *broker) crash(power bool) {
-	b.world.cluster.killClone()
-	if b.world.story != nil && b.process != nil {
-		b.tellCrash(power)
+	b.sim.cluster.killClone()
+	if b.sim.recorder != nil && b.process != nil {
+		b.recordCrash(power)
 	}
-	if (b.trouble.damaged || b.trouble.harmed) && b.world.cluster != nil && b.isMended() {
-		b.trouble.damaged, b.trouble.harmed = false, false
+	if (b.diskFaults.corrupted || b.diskFaults.lostSyncedData) && b.sim.cluster != nil && b.isRepaired() {
+		b.diskFaults.corrupted, b.diskFaults.lostSyncedData = false, false
 	}
 	switch {
 	case power:
-		b.meets(metPower, b.world.kernel.Now())
+		b.markFaultActive(pairPowerLoss, b.sim.kernel.Now())
 	case !b.stopping:
-		b.meets(metKill, b.world.kernel.Now())
+		b.markFaultActive(pairKill, b.sim.kernel.Now())
 	}
 	b.host.Crash(power)
 	if power {
-		b.unclean = b.unclean || b.settings.String("durability") == "replicated" || b.lies()
-		b.trouble.harmed = b.trouble.harmed || b.lies()
-		for _, i := range b.trouble.lied {
+		b.lostAckedData = b.lostAckedData || b.config.String("durability") == "replicated" || b.hasFalseSyncs()
+		b.diskFaults.lostSyncedData = b.diskFaults.lostSyncedData || b.hasFalseSyncs()
+		for _, i := range b.diskFaults.falseSyncs {
 			i.End()
 		}
-		b.trouble.lied = nil
+		b.diskFaults.falseSyncs = nil
 	}
 	if b.stopping {
-		b.stopping, b.stopped = false, b.world.kernel.Now()
+		b.stopping, b.stoppedAt = false, b.sim.kernel.Now()
 	}
 	b.up = false
 	b.process = nil
-	b.powerless = power
-	if b.world.down() == len(b.world.brokers) {
-		b.world.sometimes("all-brokers-down")
+	b.lostPower = power
+	if b.sim.brokersDown() == len(b.sim.brokers) {
+		b.sim.probe("all-brokers-down")
 	}
 }

@@ -8,50 +8,50 @@ import (
 	"barnabas/sim/internal/rng"
 )
 
-// clock is a broker's wall clock: virtual time since a fixed date, and however far faults have shifted it.
-type clock struct {
+// brokerClock is a broker's wall clock: virtual time since a fixed date, and however far faults have shifted it.
+type brokerClock struct {
 	broker *broker
 	loop   *task.Loop
 }
 
-const firstWall = 1_700_000_000_000
+const wallEpochMillis = 1_700_000_000_000
 
-func (c clock) Wall() env.Timestamp {
-	return env.Timestamp(firstWall + int64(c.loop.Now()/1e6) + c.broker.shift)
+func (c brokerClock) Wall() env.Timestamp {
+	return env.Timestamp(wallEpochMillis + int64(c.loop.Now()/1e6) + c.broker.clockShift)
 }
 
-type talk struct{ b *broker }
+type brokerLogger struct{ b *broker }
 
-func (t talk) Say(line string) {
-	t.b.world.trace(func() string { return fmt.Sprintf("broker %d says: %s", t.b.id, line) })
+func (t brokerLogger) Say(line string) {
+	t.b.sim.trace(func() string { return fmt.Sprintf("broker %d says: %s", t.b.id, line) })
 }
 
 // Fail is a violation, unless the disk entitled the broker to give up.
-func (t talk) Fail(reason error) {
-	if t.b.failed = reason; t.b.isFormer {
-		t.b.ends(reason)
+func (t brokerLogger) Fail(reason error) {
+	if t.b.failure = reason; t.b.isZombie {
+		t.b.terminateZombie(reason)
 		return
 	}
-	if t.b.gaveUp(reason) {
+	if t.b.handleFatalError(reason) {
 		return
 	}
-	t.b.world.violate("BrokerFailed", fmt.Sprintf("broker %d: %v", t.b.id, reason))
-	t.b.comeBack()
+	t.b.sim.reportViolation("BrokerFailed", fmt.Sprintf("broker %d: %v", t.b.id, reason))
+	t.b.restartAfterFailure()
 }
 
-// probe takes rare paths: the plan turns some of the sites on, each of which then says yes once in a while.
-type probe struct{ b *broker }
+// brokerProbe takes rare paths: the plan turns some of the sites on, each of which then says yes once in a while.
+type brokerProbe struct{ b *broker }
 
-func (p probe) Chance(site env.Site) bool {
-	w := p.b.world
-	if !w.chances[site] || w.healed {
+func (p brokerProbe) Chance(site env.Site) bool {
+	s := p.b.sim
+	if !s.buggifyEnabled[site] || s.healed {
 		return false
 	}
-	p.b.chances[site]++
-	return w.kernel.Random.OneIn(8, rng.StreamBuggify, uint64(p.b.id), uint64(site), p.b.chances[site])
+	p.b.buggifyCounts[site]++
+	return s.kernel.Random.OneIn(8, rng.StreamBuggify, uint64(p.b.id), uint64(site), p.b.buggifyCounts[site])
 }
 
-func (p probe) Sometimes(mark env.Mark) {
-	p.b.world.result.Seen[mark] = true
-	p.b.noticed(mark)
+func (p brokerProbe) Sometimes(probe env.Mark) {
+	p.b.sim.result.Seen[probe] = true
+	p.b.onProbe(probe)
 }

@@ -13,44 +13,46 @@ import (
 // later, or in a way that looks like bad luck. So brokers are asked now and then to compute all of it anew (core.Broker.Audit), and more often
 // after a change of leaders, when most of it changes.
 
-// auditsApart is how far two audits are apart at most, half of that on average. After a change of leaders that is auditsClose, so many times.
+// maxAuditInterval is how far two audits are apart at most, half of that on average. After a change of leaders that is auditIntervalAfterElection, so many times.
 const (
-	auditsApart = 3 * time.Second
-	auditsClose = 20 * time.Millisecond
-	auditsMore  = 1
+	maxAuditInterval           = 3 * time.Second
+	auditIntervalAfterElection = 20 * time.Millisecond
+	extraAuditsAfterElection   = 1
 )
 
-// audits says when a broker is audited next.
-type audits struct {
-	next  task.Instant
-	count uint64
-	close int // so many are close to each other
+// auditSchedule says when a broker is audited next.
+type auditSchedule struct {
+	next      task.Instant
+	count     uint64
+	extraLeft int // so many are close to each other
 }
 
-// leadersChanged has the broker be audited at once, and soon again.
-func (s *audits) leadersChanged(now task.Instant) { s.next, s.close = now, auditsMore }
+// onLeaderChange has the broker be audited at once, and soon again.
+func (s *auditSchedule) onLeaderChange(now task.Instant) {
+	s.next, s.extraLeft = now, extraAuditsAfterElection
+}
 
 // auditIfDue audits the broker after a step, if it is time.
 func (b *broker) auditIfDue() {
-	w, s := b.world, &b.audits
-	now := w.kernel.Now()
-	if now < s.next || b.process == nil {
+	s, schedule := b.sim, &b.auditSchedule
+	now := s.kernel.Now()
+	if now < schedule.next || b.process == nil {
 		return
 	}
-	apart := auditsApart
-	if s.close > 0 {
-		s.close--
-		apart = auditsClose
+	apart := maxAuditInterval
+	if schedule.extraLeft > 0 {
+		schedule.extraLeft--
+		apart = auditIntervalAfterElection
 	}
-	s.count++
-	s.next = now.Add(1 + time.Duration(w.kernel.Random.Below(uint64(apart), rng.StreamAudits, uint64(b.id), s.count)))
+	schedule.count++
+	schedule.next = now.Add(1 + time.Duration(s.kernel.Random.Below(uint64(apart), rng.StreamAudits, uint64(b.id), schedule.count)))
 	a := assert.Audit{}
 	b.process.Audit(&a)
-	for _, wrong := range a.Found {
-		w.judge("StateFits", fmt.Sprintf("broker %d, %s", b.id, wrong))
+	for _, violations := range a.Found {
+		s.reportInternalViolation("StateFits", fmt.Sprintf("broker %d, %s", b.id, violations))
 	}
-	if w.cluster != nil {
-		w.cluster.auditFollowers(b)
+	if s.cluster != nil {
+		s.cluster.auditFollowers(b)
 	}
 }
 
@@ -64,10 +66,10 @@ func (c *cluster) auditFollowers(b *broker) {
 			continue
 		}
 		_, epoch := p.Leader()
-		if c.leaders[leadership{logKey{p.Log.TopicID, p.Log.Partition}, epoch}].since != c.world.kernel.Now() {
+		if c.leaders[partitionEpoch{logKey{p.Log.TopicID, p.Log.Partition}, epoch}].since != c.sim.kernel.Now() {
 			continue
 		}
-		for _, f := range c.world.brokers {
+		for _, f := range c.sim.brokers {
 			_, end := p.FollowerHolds(f.id)
 			if f == b || end < 0 || f.process == nil || f.process.Replicas() == nil {
 				continue
@@ -75,15 +77,15 @@ func (c *cluster) auditFollowers(b *broker) {
 			if its := f.process.Replicas().Find(p.Log.TopicID, p.ID); its == nil {
 				continue
 			} else if _, known := its.Leader(); known < epoch {
-				c.world.judge("FollowersAsTold", fmt.Sprintf("broker %d begins to lead %s in epoch %d, and takes broker %d for one that has it up to %d, which has not heard of that epoch",
+				c.sim.reportInternalViolation("FollowersAsTold", fmt.Sprintf("broker %d begins to lead %s in epoch %d, and takes broker %d for one that has it up to %d, which has not heard of that epoch",
 					b.id, p.Log.Name, epoch, f.id, end))
 			}
 		}
 	}
 }
 
-// keptInMemory says what the broker holds for clients that are gone, or nothing.
-func (b *broker) keptInMemory() string {
+// findMemoryLeak says what the broker holds for clients that are gone, or nothing.
+func (b *broker) findMemoryLeak() string {
 	a := assert.Audit{Quiet: true}
 	if b.process.Audit(&a); len(a.Found) > 0 {
 		return a.Found[0]

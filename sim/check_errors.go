@@ -16,17 +16,17 @@ import (
 // told that nobody can decide now, or go on without. The codes that say so need a cause. Answers to producers and consumers are judged where these
 // know more (client.judgeCause, client.judgeNotLeader).
 
-// codeWalk calls found with each error code in a value.
-type codeWalk func(v reflect.Value, found func(protocol.Error))
+// errorWalker calls found with each error code in a value.
+type errorWalker func(v reflect.Value, found func(protocol.Error))
 
-// walkOf returns how to find the error codes in values of the type, or nil if it has none.
-func (w *world) walkOf(t reflect.Type) codeWalk {
+// newErrorWalker returns how to find the error codes in values of the type, or nil if it has none.
+func (s *simulation) newErrorWalker(t reflect.Type) errorWalker {
 	if t == reflect.TypeFor[protocol.Error]() {
 		return func(v reflect.Value, found func(protocol.Error)) { found(protocol.Error(v.Int())) }
 	}
 	switch t.Kind() {
 	case reflect.Pointer:
-		if of := w.walkOf(t.Elem()); of != nil {
+		if of := s.newErrorWalker(t.Elem()); of != nil {
 			return func(v reflect.Value, found func(protocol.Error)) {
 				if !v.IsNil() {
 					of(v.Elem(), found)
@@ -34,7 +34,7 @@ func (w *world) walkOf(t reflect.Type) codeWalk {
 			}
 		}
 	case reflect.Slice:
-		if of := w.walkOf(t.Elem()); of != nil {
+		if of := s.newErrorWalker(t.Elem()); of != nil {
 			return func(v reflect.Value, found func(protocol.Error)) {
 				for i := range v.Len() {
 					of(v.Index(i), found)
@@ -42,19 +42,19 @@ func (w *world) walkOf(t reflect.Type) codeWalk {
 			}
 		}
 	case reflect.Struct:
-		return w.walkOfFields(t)
+		return s.newStructErrorWalker(t)
 	}
 	return nil
 }
 
-func (w *world) walkOfFields(t reflect.Type) codeWalk {
+func (s *simulation) newStructErrorWalker(t reflect.Type) errorWalker {
 	type field struct {
 		index int
-		walk  codeWalk
+		walk  errorWalker
 	}
 	var fields []field
 	for i := range t.NumField() {
-		if walk := w.walkOf(t.Field(i).Type); walk != nil {
+		if walk := s.newErrorWalker(t.Field(i).Type); walk != nil {
 			fields = append(fields, field{i, walk})
 		}
 	}
@@ -68,40 +68,40 @@ func (w *world) walkOfFields(t reflect.Type) codeWalk {
 	}
 }
 
-// heard judges the answer that the broker at the address has given to a client's request of that time. It knew all metadata at the other time.
+// unjustifiedErrors judges the answer that the broker at the address has given to a client's request of that time. It knew all metadata at the other time.
 // Returned are the refusals that have no cause.
-func (w *world) heard(address string, request, answer protocol.Message, asked, current task.Instant) (without []string) {
+func (s *simulation) unjustifiedErrors(address string, request, response protocol.Message, sentAt, current task.Instant) (without []string) {
 	key := request.APIKey()
 	if key == protocol.KeyProduce || key == protocol.KeyFetch {
 		return nil
 	}
-	t := reflect.TypeOf(answer)
-	walk, known := w.codeWalks[t]
+	t := reflect.TypeOf(response)
+	walk, known := s.errorWalkers[t]
 	if !known {
-		walk = w.walkOf(t)
-		w.codeWalks[t] = walk
+		walk = s.newErrorWalker(t)
+		s.errorWalkers[t] = walk
 	}
 	if walk == nil {
 		return nil
 	}
-	walk(reflect.ValueOf(answer), func(code protocol.Error) {
+	walk(reflect.ValueOf(response), func(code protocol.Error) {
 		if code == protocol.ErrNone {
 			return
 		}
-		if why := w.unfounded(address, request, code, asked, current); why != "" {
+		if reason := s.unjustifiedError(address, request, code, sentAt, current); reason != "" {
 			described, _ := protocol.APIByKey(key)
-			without = append(without, fmt.Sprintf("%s at %s: %v after %v: %s", described.Name, address, code, w.kernel.Now().Sub(asked), why))
+			without = append(without, fmt.Sprintf("%s at %s: %v after %v: %s", described.Name, address, code, s.kernel.Now().Sub(sentAt), reason))
 		}
 	})
 	return without
 }
 
-// unfounded says why there is no cause for the code, or nothing.
-func (w *world) unfounded(address string, request protocol.Message, code protocol.Error, asked, current task.Instant) string {
+// unjustifiedError says why there is no cause for the code, or nothing.
+func (s *simulation) unjustifiedError(address string, request protocol.Message, code protocol.Error, sentAt, current task.Instant) string {
 	if code == protocol.ErrUnknownServerError {
 		return "no request may be answered with that"
 	}
-	row := w.rows.Of(request)
+	row := s.apiTable.Of(request)
 	switch m := request.(type) {
 	case *protocol.AddRaftVoterRequest, *protocol.RemoveRaftVoterRequest: // they wait for what a node does that may not be there
 		return ""
@@ -114,25 +114,25 @@ func (w *world) unfounded(address string, request protocol.Message, code protoco
 			keys = []string{m.Key}
 		}
 		if code == protocol.ErrCoordinatorNotAvailable && len(keys) == 1 {
-			return w.foundInVain(address, m.KeyType, keys[0], asked, current)
+			return s.unjustifiedFindCoordinatorError(address, m.KeyType, keys[0], sentAt, current)
 		}
 		return ""
 	}
 	switch code {
 	case protocol.ErrNotController, protocol.ErrRequestTimedOut:
 		if row != nil && row.By == api.ByController {
-			return w.undecided(address, asked)
+			return s.unjustifiedControllerError(address, sentAt)
 		}
 	case protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress:
-		if group := groupOf(request); group != "" && row != nil && row.By == api.ByCoordinator {
-			return w.causeless(coordinatesGroups, group, address, code, asked, current)
+		if group := groupIDOf(request); group != "" && row != nil && row.By == api.ByCoordinator {
+			return s.unjustifiedCoordinatorError(groupCoordinator, group, address, code, sentAt, current)
 		}
 	}
 	return ""
 }
 
-// groupOf returns the group that a request is about, if it is about one, and its coordinator alone decides.
-func groupOf(request protocol.Message) string {
+// groupIDOf returns the group that a request is about, if it is about one, and its coordinator alone decides.
+func groupIDOf(request protocol.Message) string {
 	v := reflect.ValueOf(request).Elem()
 	if v.FieldByName("TransactionalId").IsValid() { // what the transaction's coordinator says is passed on
 		return ""
@@ -148,64 +148,64 @@ func groupOf(request protocol.Message) string {
 	}
 }
 
-// mayRefuse says whether something entitles the broker at the address to refuse whatever it was asked then: it has no room, its disk errs, it is
+// mayRejectAnything says whether something entitles the broker at the address to refuse whatever it was asked then: it has no room, its disk errs, it is
 // stopping or starting, or it was told to.
-func (w *world) mayRefuse(address string, asked task.Instant) bool {
-	b := w.brokerAt(address)
-	isFull := w.plan.Has(plan.Full, 0) || w.cluster != nil && w.cluster.filled != nil
-	return isFull || w.plan.MayEndDirectory() || w.damaged() || !b.up || b.upSince > asked || w.stopping(address, asked) || w.wasCommanded(address, asked)
+func (s *simulation) mayRejectAnything(address string, sentAt task.Instant) bool {
+	b := s.brokerAt(address)
+	isFull := s.plan.Has(plan.Full, 0) || s.cluster != nil && s.cluster.fullDiskBroker != nil
+	return isFull || s.plan.MayEndDirectory() || s.hasCorruption() || !b.up || b.upSince > sentAt || s.wasStoppingSince(address, sentAt) || s.injectedErrorSince(address, sentAt)
 }
 
-// undecided says why somebody can decide about metadata, or nothing.
-func (w *world) undecided(address string, asked task.Instant) string {
-	if w.mayRefuse(address, asked) {
+// unjustifiedControllerError says why somebody can decide about metadata, or nothing.
+func (s *simulation) unjustifiedControllerError(address string, sentAt task.Instant) string {
+	if s.mayRejectAnything(address, sentAt) {
 		return ""
 	}
-	if w.cluster == nil {
+	if s.cluster == nil {
 		return "that broker decides alone, and is not stopping"
 	}
-	if since := asked.Add(-w.electionTime()); w.isCalm(since) {
-		return fmt.Sprintf("for %v now nothing has hindered any broker", w.kernel.Now().Sub(since))
+	if since := sentAt.Add(-s.maxElectionTime()); s.isFaultFreeSince(since) {
+		return fmt.Sprintf("for %v now nothing has hindered any broker", s.kernel.Now().Sub(since))
 	}
 	return ""
 }
 
-// electionTime is how long the effects of a fault may last for who asks the controller: until it is missed, another one is elected, and brokers
+// maxElectionTime is how long the effects of a fault may last for who asks the controller: until it is missed, another one is elected, and brokers
 // have heard of that.
-func (w *world) electionTime() time.Duration {
-	s := w.brokers[0].settings
-	return s.Duration("controller.quorum.fetch.timeout.ms") + 3*s.Duration("controller.quorum.election.timeout.ms") + slackOfLoss
+func (s *simulation) maxElectionTime() time.Duration {
+	config := s.brokers[0].config
+	return config.Duration("controller.quorum.fetch.timeout.ms") + 3*config.Duration("controller.quorum.election.timeout.ms") + failureDetectionSlack
 }
 
-// isCalm says whether nothing has hindered any broker since then, nor the network between them.
-func (w *world) isCalm(since task.Instant) bool {
-	if since < 0 || w.healed && w.healedAt > since {
+// isFaultFreeSince says whether nothing has hindered any broker since then, nor the network between them.
+func (s *simulation) isFaultFreeSince(since task.Instant) bool {
+	if since < 0 || s.healed && s.healedAt > since {
 		return false
 	}
-	n := &w.plan.Network
-	if !w.healed && (n.SlowPercent > 0 || n.LossIn > 0 || n.TailIn > 0 || n.WindowBytes > 0) {
+	n := &s.plan.Network
+	if !s.healed && (n.SlowPercent > 0 || n.LossIn > 0 || n.TailIn > 0 || n.WindowBytes > 0) {
 		return false
 	}
-	w.lookAround()
-	s := &w.standing
-	return max(s.network, s.late.until) <= since && !slices.ContainsFunc(s.hindered, func(until task.Instant) bool { return until > since }) &&
-		(w.cluster == nil || !w.cluster.holds && !w.cluster.isChanging())
+	s.updateDisruptions()
+	progress := &s.progress
+	return max(progress.partitionedUntil, progress.packetDelay.until) <= since && !slices.ContainsFunc(progress.disruptedUntil, func(until task.Instant) bool { return until > since }) &&
+		(s.cluster == nil || !s.cluster.inOutage && !s.cluster.isVoterChangePending())
 }
 
-// foundInVain says why the broker at the address has no cause to say that nobody coordinates what has that key, or nothing.
-func (w *world) foundInVain(address string, kind int8, key string, asked, current task.Instant) string {
-	if w.mayRefuse(address, asked) {
+// unjustifiedFindCoordinatorError says why the broker at the address has no cause to say that nobody coordinates what has that key, or nothing.
+func (s *simulation) unjustifiedFindCoordinatorError(address string, kind int8, key string, sentAt, current task.Instant) string {
+	if s.mayRejectAnything(address, sentAt) {
 		return ""
 	}
-	if w.cluster == nil {
+	if s.cluster == nil {
 		return "that broker coordinates everything"
 	}
-	t := w.cluster.image.Topics.At(coordinatedIn(kind))
+	t := s.cluster.image.Topics.At(coordinatorTopic(kind))
 	if t == nil {
-		return w.undecided(address, asked) // who asks first has the topic made
+		return s.unjustifiedControllerError(address, sentAt) // who asks first has the topic made
 	}
-	p := t.Partitions.At(shardOf(key, t.Partitions.Len()))
-	if w.cluster.unledUntil[logKey{p.TopicID, p.ID}] >= current || w.cluster.outUntil[p.Leader] >= current {
+	p := t.Partitions.At(coordinatorPartition(key, t.Partitions.Len()))
+	if s.cluster.leaderlessUntil[logKey{p.TopicID, p.ID}] >= current || s.cluster.fencedUntil[p.Leader] >= current {
 		return ""
 	}
 	return fmt.Sprintf("%s-%d has had a leader all the time, and broker %d is it", p.Topic, p.ID, p.Leader)

@@ -15,52 +15,52 @@ import (
 
 // The budget for one crowd of clients and brokers. The busiest worlds of the swarm need a quarter of it.
 const (
-	eventsOfAnyRun  = 3_000_000 // reading everything again at the end among them
-	eventsOfASecond = 30_000    // that each second of the plan adds to it
-	eventsAtOnce    = 300_000   // in one second
-	crowd           = 16
+	baseEventBudget      = 3_000_000 // reading everything again at the end among them
+	eventBudgetPerSecond = 30_000    // that each second of the plan adds to it
+	maxEventsPerSecond   = 300_000   // in one second
+	nodesPerBudget       = 16
 )
 
-// budget is what a run may still cost.
-type budget struct {
-	all, atOnce uint64 // events
-	begun       task.Instant
-	atOnceEnd   uint64 // events at which the present second is over its budget
+// eventBudget is what a run may still cost.
+type eventBudget struct {
+	total, perSecond uint64 // events
+	windowStart      task.Instant
+	windowLimit      uint64 // events at which the present second is over its budget
 }
 
-func newBudget(p *plan.Plan) budget {
-	crowds := uint64(1 + (len(p.Clients)+p.Brokers())/crowd)
-	return budget{
-		all: crowds * (eventsOfAnyRun + uint64(p.Virtual.Milliseconds())*eventsOfASecond/1000), atOnce: crowds * eventsAtOnce,
-		begun: -task.Instant(time.Second),
+func newEventBudget(p *plan.Plan) eventBudget {
+	crowds := uint64(1 + (len(p.Clients)+p.Brokers())/nodesPerBudget)
+	return eventBudget{
+		total: crowds * (baseEventBudget + uint64(p.Virtual.Milliseconds())*eventBudgetPerSecond/1000), perSecond: crowds * maxEventsPerSecond,
+		windowStart: -task.Instant(time.Second),
 	}
 }
 
 // renew gives the kernel what it may do now.
-func (b *budget) renew(k *kernel.Kernel) {
-	if k.Now().Sub(b.begun) >= time.Second {
-		b.begun, b.atOnceEnd = k.Now(), k.Events+b.atOnce
+func (b *eventBudget) renew(k *kernel.Kernel) {
+	if k.Now().Sub(b.windowStart) >= time.Second {
+		b.windowStart, b.windowLimit = k.Now(), k.Events+b.perSecond
 	}
-	k.EventsMax = min(b.all, b.atOnceEnd)
+	k.EventsMax = min(b.total, b.windowLimit)
 }
 
-// judgeBudget reports a run that is beyond its budget, and ends it.
-func (w *world) judgeBudget() {
-	if !w.kernel.Exhausted() || w.broken {
+// checkEventBudget reports a run that is beyond its budget, and ends it.
+func (s *simulation) checkEventBudget() {
+	if !s.kernel.Exhausted() || s.aborted {
 		return
 	}
-	w.broken = true
-	who, most := "", uint64(0)
-	for _, b := range w.brokers {
-		if b.node.Delivered > most {
-			who, most = fmt.Sprintf("broker %d", b.id), b.node.Delivered
+	s.aborted = true
+	who, maxEvents := "", uint64(0)
+	for _, b := range s.brokers {
+		if b.node.Delivered > maxEvents {
+			who, maxEvents = fmt.Sprintf("broker %d", b.id), b.node.Delivered
 		}
 	}
-	for _, n := range w.clientNodes {
-		if n.Delivered > most {
-			who, most = fmt.Sprintf("client %d", n.Key-firstClientKey), n.Delivered
+	for _, n := range s.clientNodes {
+		if n.Delivered > maxEvents {
+			who, maxEvents = fmt.Sprintf("client %d", n.Key-firstClientKey), n.Delivered
 		}
 	}
-	w.violate("OverBudget", fmt.Sprintf("%d events by %v of virtual time, of which the last second had too many, or all together; the busiest is %s, with %d of them",
-		w.kernel.Events, w.elapsed(), who, most))
+	s.reportViolation("OverBudget", fmt.Sprintf("%d events by %v of virtual time, of which the last second had too many, or all together; the busiest is %s, with %d of them",
+		s.kernel.Events, s.elapsed(), who, maxEvents))
 }

@@ -9,16 +9,16 @@ import (
 	"barnabas/sim/plan"
 )
 
-// auditTime is how long reading everything once more may take, on the slowest disk with the smallest fetches.
-const auditTime = 5 * time.Minute
+// finalReadTimeout is how long reading everything once more may take, on the slowest disk with the smallest fetches.
+const finalReadTimeout = 5 * time.Minute
 
-// audit starts the client that reads every partition once more from its start.
-func (w *world) audit() {
-	w.ledger.ReadAgain()
-	o := w.clientOptions(auditorID, 18)
+// startFinalRead starts the client that reads every partition once more from its start.
+func (s *simulation) startFinalRead() {
+	s.ledger.ReadAgain()
+	o := s.clientOptions(finalReaderID, 18)
 	o.Lives = make(map[ledger.Partition]protocol.UUID)
-	for i, partition := range w.ledger.Partitions() {
-		if id, ok := w.ledger.Topic(partition); ok {
+	for i, partition := range s.ledger.Partitions() {
+		if id, ok := s.ledger.Topic(partition); ok {
 			o.Lives[partition] = id
 		}
 		o.Consumers = append(o.Consumers, client.ConsumerPlan{
@@ -26,50 +26,50 @@ func (w *world) audit() {
 			Partition: partition, LookUps: 8, Spots: 8,
 		})
 	}
-	w.auditor = w.startClient(o)
+	s.finalReader = s.startClient(o)
 }
 
-// unaudited says what the auditor has not read yet, or nothing.
-func (w *world) unaudited() string {
-	if why := w.unfinishedKeyed(); why != "" {
-		return why
+// pendingFinalRead says what the auditor has not read yet, or nothing.
+func (s *simulation) pendingFinalRead() string {
+	if reason := s.pendingCompactedTopic(); reason != "" {
+		return reason
 	}
-	if why := w.unfinishedSolos(); why != "" {
-		return why
+	if reason := s.pendingTopicModels(); reason != "" {
+		return reason
 	}
-	if why := w.unreadTransactions(); why != "" {
-		return why
+	if reason := s.pendingTransactionRead(); reason != "" {
+		return reason
 	}
-	for _, consumer := range w.auditor.Consumers {
+	for _, consumer := range s.finalReader.Consumers {
 		if !consumer.LookedUp() {
 			return "auditor of " + consumer.Partition().String() + " has not looked up all offsets by time, or not fetched from all spots"
 		}
-		if w.options.LedgerOff && consumer.AtEnd() {
+		if s.options.LedgerOff && consumer.AtEnd() {
 			continue // nobody knows better
 		}
-		if why := w.behind(consumer, "auditor"); why != "" {
-			return why
+		if reason := s.describeLag(consumer, "auditor"); reason != "" {
+			return reason
 		}
 	}
 	return ""
 }
 
-// judgeEnd judges what was read at the end.
-func (w *world) judgeEnd() {
+// checkFinalState judges what was read at the end.
+func (s *simulation) checkFinalState() {
 	type row struct{ from, to int64 }
 	rows := make(map[ledger.Partition]row)
-	for _, c := range w.auditor.Consumers {
+	for _, c := range s.finalReader.Consumers {
 		rows[c.Partition()] = row{c.From(), c.Position()}
 		if c.AtEnd() {
-			w.witness.Ends(c.Reader())
+			s.witness.Ends(c.Reader())
 		}
 	}
-	w.ledger.Finish(func(p ledger.Partition) (from, to int64) { return rows[p].from, rows[p].to })
-	if w.cluster != nil {
-		w.cluster.judgeImages()
+	s.ledger.Finish(func(p ledger.Partition) (from, to int64) { return rows[p].from, rows[p].to })
+	if s.cluster != nil {
+		s.cluster.checkMetadataConverged()
 	}
-	for _, b := range w.brokers {
-		b.before = b.readDisk()
-		b.judgeDisk()
+	for _, b := range s.brokers {
+		b.diskAtStart = b.readDisk()
+		b.checkDisk()
 	}
 }

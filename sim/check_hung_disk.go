@@ -13,31 +13,31 @@ import (
 
 // journalWrite is a write or sync of the journal that is in flight.
 type journalWrite struct {
-	number uint64
-	began  task.Instant
+	number    uint64
+	startedAt task.Instant
 }
 
-// watchJournalLatency tracks the journal writes of a voter.
-func (b *broker) watchJournalLatency(p simdisk.Progress) {
-	if b.world.cluster == nil || !strings.HasSuffix(p.Path, ".segment") {
+// trackJournalLatency tracks the journal writes of a voter.
+func (b *broker) trackJournalLatency(p simdisk.Progress) {
+	if b.sim.cluster == nil || !strings.HasSuffix(p.Path, ".segment") {
 		return
 	}
 	if p.Stage == simdisk.Begun {
-		b.journalWrites = append(b.journalWrites, journalWrite{p.Number, b.world.kernel.Now()})
+		b.journalWrites = append(b.journalWrites, journalWrite{p.Number, b.sim.kernel.Now()})
 		return
 	}
-	b.noteHungDisk()
-	b.journalWrites = slices.DeleteFunc(b.journalWrites, func(w journalWrite) bool { return w.number == p.Number })
+	b.markIfDiskHung()
+	b.journalWrites = slices.DeleteFunc(b.journalWrites, func(write journalWrite) bool { return write.number == p.Number })
 }
 
-// noteHungDisk counts a voter as hindered while one of its journal writes is overdue.
-func (b *broker) noteHungDisk() {
-	w := b.world
+// markIfDiskHung counts a voter as hindered while one of its journal writes is overdue.
+func (b *broker) markIfDiskHung() {
+	s := b.sim
 	if len(b.journalWrites) == 0 {
 		return
 	}
-	overdue := w.kernel.Now().Sub(b.journalWrites[0].began) > b.settings.Duration("controller.quorum.fetch.timeout.ms")
-	if overdue && w.cluster.votes(b) {
-		w.hinderUntil(b, w.kernel.Now())
+	overdue := s.kernel.Now().Sub(b.journalWrites[0].startedAt) > b.config.Duration("controller.quorum.fetch.timeout.ms")
+	if overdue && s.cluster.isVoter(b) {
+		s.markDisrupted(b, s.kernel.Now())
 	}
 }

@@ -13,49 +13,49 @@ import (
 // Traffic hides who was not woken: the next request has him look again. So when all clients are gone, an operator does one thing, and then
 // nobody asks for anything. What follows from it the brokers must do by themselves.
 
-// quietTime is how long the brokers may take, and operatorTime how long the operator is there.
+// idleProgressTimeout is how long the brokers may take, and idleAdminTime how long the operator is there.
 const (
-	quietTime    = 30 * time.Second
-	operatorTime = 2 * time.Second
+	idleProgressTimeout = 30 * time.Second
+	idleAdminTime       = 2 * time.Second
 )
 
-// doOneThing has the operator move a partition or start a broker anew, and judges what becomes of it.
-func (c *cluster) doOneThing() {
-	w := c.world
-	if w.over() {
+// checkProgressWhileIdle has the operator move a partition or start a broker anew, and judges what becomes of it.
+func (c *cluster) checkProgressWhileIdle() {
+	s := c.sim
+	if s.shouldStop() {
 		return
 	}
-	what := c.moveQuietly()
+	what := c.reassignRandomPartition()
 	if what == "" {
-		b := w.brokers[w.kernel.Random.Below(uint64(len(w.brokers)), rng.StreamIdleCheck, w.plan.Seed, 2)]
+		b := s.brokers[s.kernel.Random.Below(uint64(len(s.brokers)), rng.StreamIdleCheck, s.plan.Seed, 2)]
 		what = fmt.Sprintf("broker %d was started anew", b.id)
-		w.stop(b, &plan.Fault{Down: time.Second})
+		s.stop(b, &plan.Fault{Down: time.Second})
 	}
-	w.runUntil(w.kernel.Now().Add(operatorTime))
-	for _, host := range w.clientHosts {
+	s.runUntil(s.kernel.Now().Add(idleAdminTime))
+	for _, host := range s.clientHosts {
 		if host.Node.Alive() {
 			host.Crash(false)
 		}
 	}
-	for deadline := w.kernel.Now().Add(quietTime); !w.over(); {
-		w.runUntil(w.kernel.Now().Add(100 * time.Millisecond))
-		why := c.unfinished()
-		if why == "" {
-			w.sometimes("finished-in-silence")
+	for deadline := s.kernel.Now().Add(idleProgressTimeout); !s.shouldStop(); {
+		s.runUntil(s.kernel.Now().Add(100 * time.Millisecond))
+		reason := c.pendingIdleWork()
+		if reason == "" {
+			s.probe("finished-in-silence")
 			return
 		}
-		if w.kernel.Now() >= deadline {
-			w.judge("Liveness", fmt.Sprintf("%s, and in %v of silence this was not finished: %s%s", what, quietTime, why, w.describe()))
+		if s.kernel.Now() >= deadline {
+			s.reportInternalViolation("Liveness", fmt.Sprintf("%s, and in %v of silence this was not finished: %s%s", what, idleProgressTimeout, reason, s.describeReplicas()))
 			return
 		}
 	}
 }
 
-// moveQuietly moves a drawn partition to the brokers that follow its own, in half of the worlds, and says so.
-func (c *cluster) moveQuietly() string {
-	w := c.world
-	draw := func(n int, which uint64) int {
-		return int(w.kernel.Random.Below(uint64(n), rng.StreamIdleCheck, w.plan.Seed, which))
+// reassignRandomPartition moves a drawn partition to the brokers that follow its own, in half of the worlds, and says so.
+func (c *cluster) reassignRandomPartition() string {
+	s := c.sim
+	choose := func(n int, which uint64) int {
+		return int(s.kernel.Random.Below(uint64(n), rng.StreamIdleCheck, s.plan.Seed, which))
 	}
 	var all []*metadata.Partition
 	for _, t := range c.image.Topics.All {
@@ -63,35 +63,35 @@ func (c *cluster) moveQuietly() string {
 			all = append(all, p)
 		}
 	}
-	var keep []int32
-	for _, b := range w.brokers {
-		if w.plan.Keeps(int(b.id)) {
-			keep = append(keep, b.id)
+	var dataBrokers []int32
+	for _, b := range s.brokers {
+		if s.plan.Keeps(int(b.id)) {
+			dataBrokers = append(dataBrokers, b.id)
 		}
 	}
-	if len(all) == 0 || len(keep) < 2 || draw(2, 0) == 0 {
+	if len(all) == 0 || len(dataBrokers) < 2 || choose(2, 0) == 0 {
 		return ""
 	}
-	p, to := all[draw(len(all), 1)], make([]int32, 0, len(keep))
+	p, to := all[choose(len(all), 1)], make([]int32, 0, len(dataBrokers))
 	for _, id := range p.Replicas {
-		to = append(to, keep[(int(id-keep[0])+1)%len(keep)])
+		to = append(to, dataBrokers[(int(id-dataBrokers[0])+1)%len(dataBrokers)])
 	}
-	c.mover = nil // the one before is gone
-	c.administrator().Move(ledger.Partition{Topic: p.Topic, Index: p.ID}, to)
+	c.adminClient = nil // the one before is gone
+	c.admin().Move(ledger.Partition{Topic: p.Topic, Index: p.ID}, to)
 	return fmt.Sprintf("%s-%d was moved from %d to %d", p.Topic, p.ID, p.Replicas, to)
 }
 
-// unfinished says what the brokers still have to do, or nothing.
-func (c *cluster) unfinished() string {
-	for _, b := range c.world.brokers {
+// pendingIdleWork says what the brokers still have to do, or nothing.
+func (c *cluster) pendingIdleWork() string {
+	for _, b := range c.sim.brokers {
 		if !b.up {
 			return fmt.Sprintf("broker %d is not up", b.id)
 		}
 	}
-	if why := c.unsettled(); why != "" {
-		return why
+	if reason := c.pendingWork(); reason != "" {
+		return reason
 	}
-	for _, b := range c.world.brokers {
+	for _, b := range c.sim.brokers {
 		if b.process.Replicas() == nil {
 			continue
 		}
@@ -101,5 +101,5 @@ func (c *cluster) unfinished() string {
 			}
 		}
 	}
-	return c.world.kept()
+	return c.sim.findLeak()
 }

@@ -10,60 +10,60 @@ import (
 // At the end all clients go. What brokers still keep then must have a reason: the metadata, or a time for which they say that they keep it.
 // Nothing that is kept for nobody does harm at once, so no other judge sees it.
 
-// stockTime is how long a broker may take to give up what nobody needs any more: longer than it waits for an answer of the controller. Files that
+// leakTimeout is how long a broker may take to give up what nobody needs any more: longer than it waits for an answer of the controller. Files that
 // wait for their end longer than that, as settings may say, have a reason.
-const stockTime = 45 * time.Second
+const leakTimeout = 45 * time.Second
 
-// takeStock ends all clients, and judges what is kept.
-func (w *world) takeStock() {
-	if w.over() || w.damaged() {
+// checkLeaks ends all clients, and judges what is kept.
+func (s *simulation) checkLeaks() {
+	if s.shouldStop() || s.hasCorruption() {
 		return
 	}
-	for _, host := range w.clientHosts {
+	for _, host := range s.clientHosts {
 		if host.Node.Alive() {
 			host.Crash(false)
 		}
 	}
-	for deadline := w.kernel.Now().Add(stockTime); !w.over(); {
-		w.runUntil(w.kernel.Now().Add(100 * time.Millisecond))
-		why := w.kept()
-		if why == "" {
+	for deadline := s.kernel.Now().Add(leakTimeout); !s.shouldStop(); {
+		s.runUntil(s.kernel.Now().Add(100 * time.Millisecond))
+		reason := s.findLeak()
+		if reason == "" {
 			return
 		}
-		if w.kernel.Now() >= deadline {
-			w.judge("KeptForNobody", fmt.Sprintf("%v after the last client was gone, %s", stockTime, why))
+		if s.kernel.Now() >= deadline {
+			s.reportInternalViolation("KeptForNobody", fmt.Sprintf("%v after the last client was gone, %s", leakTimeout, reason))
 			return
 		}
 	}
 }
 
-// kept says what a broker keeps for nobody, or nothing.
-func (w *world) kept() string {
-	for _, b := range w.brokers {
+// findLeak says what a broker keeps for nobody, or nothing.
+func (s *simulation) findLeak() string {
+	for _, b := range s.brokers {
 		if b.process == nil || b.process.Directory() == nil {
 			continue
 		}
 		if n := b.process.Abandoned(); n > 0 {
 			return fmt.Sprintf("broker %d still has %d requests in progress whose connections are closed", b.id, n)
 		}
-		if why := b.keptInMemory(); why != "" {
-			return fmt.Sprintf("broker %d, %s", b.id, why)
+		if reason := b.findMemoryLeak(); reason != "" {
+			return fmt.Sprintf("broker %d, %s", b.id, reason)
 		}
-		if _, frames := w.network.Held(b.node); frames > 0 {
+		if _, frames := s.network.Held(b.node); frames > 0 {
 			return fmt.Sprintf("broker %d has not given back the memory of %d messages whose connections are closed", b.id, frames)
 		}
-		if removed := b.machine.Held().Removed; len(removed) > 0 {
+		if removed := b.disk.Held().Removed; len(removed) > 0 {
 			return fmt.Sprintf("broker %d has %s open, which is removed, so the disk does not get its room back", b.id, removed[0])
 		}
-		if name := b.unneededFolder(); name != "" {
+		if name := b.findOrphanDir(); name != "" {
 			return fmt.Sprintf("broker %d has files of %s, which it is no replica of", b.id, name)
 		}
 	}
 	return ""
 }
 
-// unneededFolder returns a folder of a partition that the metadata do not give to this broker, or "". One that waits for its end has another name.
-func (b *broker) unneededFolder() string {
+// findOrphanDir returns a folder of a partition that the metadata do not give to this broker, or "". One that waits for its end has another name.
+func (b *broker) findOrphanDir() string {
 	var needed []string
 	for _, t := range b.process.Image().Topics.All {
 		for id, p := range t.Partitions.All {
@@ -72,10 +72,10 @@ func (b *broker) unneededFolder() string {
 			}
 		}
 	}
-	for _, path := range b.machine.Files() {
-		folder, _, isIn := strings.Cut(strings.TrimPrefix(path, dataFolder+"/"), "/")
-		if isIn && folder != "__cluster_metadata-0" && !strings.HasSuffix(folder, "-delete") && !slices.Contains(needed, folder) {
-			return folder
+	for _, path := range b.disk.Files() {
+		dir, _, isIn := strings.Cut(strings.TrimPrefix(path, dataDir+"/"), "/")
+		if isIn && dir != "__cluster_metadata-0" && !strings.HasSuffix(dir, "-delete") && !slices.Contains(needed, dir) {
+			return dir
 		}
 	}
 	return ""

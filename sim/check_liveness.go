@@ -9,37 +9,37 @@ import (
 	"barnabas/sim/client"
 )
 
-// settleTime is how long after the last fault everything must have settled.
-const settleTime = 30 * time.Second
+// settleTimeout is how long after the last fault everything must have settled.
+const settleTimeout = 30 * time.Second
 
-// standstill is how long a consumer may go without a record it could have before it counts as stuck.
-const standstill = 5 * time.Second
+// readStallTimeout is how long a consumer may go without a record it could have before it counts as stuck.
+const readStallTimeout = 5 * time.Second
 
-// settle runs until everything has settled, or until that takes too long, which is a violation.
-func (w *world) settle(deadline task.Instant, unsettled func() string) {
-	for !w.over() {
-		w.runUntil(w.kernel.Now().Add(100 * time.Millisecond))
-		why := unsettled()
-		if why == "" {
+// awaitSettled runs until everything has settled, or until that takes too long, which is a violation.
+func (s *simulation) awaitSettled(deadline task.Instant, unsettled func() string) {
+	for !s.shouldStop() {
+		s.runUntil(s.kernel.Now().Add(100 * time.Millisecond))
+		reason := unsettled()
+		if reason == "" {
 			return
 		}
-		if w.kernel.Now() >= deadline && !w.isReading() {
+		if s.kernel.Now() >= deadline && !s.isMakingProgress() {
 			invariant := "Liveness"
-			if why == w.idleTasks() {
+			if reason == s.unassignedStreamsTask() {
 				invariant = "TaskIdle"
 			}
-			w.violate(invariant, fmt.Sprintf("%v after the last fault: %s%s",
-				w.elapsed()-w.plan.Virtual, why, w.describe()))
+			s.reportViolation(invariant, fmt.Sprintf("%v after the last fault: %s%s",
+				s.elapsed()-s.plan.Virtual, reason, s.describeReplicas()))
 			return
 		}
 	}
 }
 
-// isReading says whether consumers moved in the last seconds, or replicas that copy a partition: one that asked for little at a time over
+// isMakingProgress says whether consumers moved in the last seconds, or replicas that copy a partition: one that asked for little at a time over
 // a slow network may take longer than the rest, as long as it does not stand still.
-func (w *world) isReading() bool {
+func (s *simulation) isMakingProgress() bool {
 	total := int64(0)
-	for _, c := range append(slices.Clone(w.clients), w.auditor) {
+	for _, c := range append(slices.Clone(s.clients), s.finalReader) {
 		if c != nil {
 			for _, consumer := range c.Consumers {
 				total += consumer.Position()
@@ -49,31 +49,31 @@ func (w *world) isReading() bool {
 			}
 		}
 	}
-	if w.cluster != nil {
-		total += w.cluster.copied()
+	if s.cluster != nil {
+		total += s.cluster.totalDurableEnd()
 	}
-	if total != w.positions {
-		w.positions, w.movedAt = total, w.kernel.Now()
+	if total != s.readProgress {
+		s.readProgress, s.readProgressAt = total, s.kernel.Now()
 	}
-	return w.kernel.Now().Sub(w.movedAt) < standstill && w.kernel.Now() < task.Instant(0).Add(w.plan.Virtual+2*auditTime)
+	return s.kernel.Now().Sub(s.readProgressAt) < readStallTimeout && s.kernel.Now() < task.Instant(0).Add(s.plan.Virtual+2*finalReadTimeout)
 }
 
-// unsettled says what is not as it should be yet, or nothing.
-func (w *world) unsettled() string {
-	for _, b := range w.brokers {
+// pendingWork says what is not as it should be yet, or nothing.
+func (s *simulation) pendingWork() string {
+	for _, b := range s.brokers {
 		if !b.up {
 			return fmt.Sprintf("broker %d is not up", b.id)
 		}
-		if w.formerOf(b.id) != nil && w.plan.Keeps(int(b.id)) { // one that only votes may go on with its own folder
+		if s.zombieOf(b.id) != nil && s.plan.Keeps(int(b.id)) { // one that only votes may go on with its own folder
 			return fmt.Sprintf("a former process of broker %d has not ended", b.id)
 		}
 	}
-	if w.cluster != nil {
-		if why := w.cluster.unsettled(); why != "" {
-			return why
+	if s.cluster != nil {
+		if reason := s.cluster.pendingWork(); reason != "" {
+			return reason
 		}
 	}
-	for _, c := range w.clients {
+	for _, c := range s.clients {
 		for _, p := range c.Producers {
 			if !p.Settled() {
 				return p.Pending()
@@ -88,31 +88,31 @@ func (w *world) unsettled() string {
 			if consumer.Over() {
 				continue
 			}
-			if why := w.behind(consumer, "consumer"); why != "" && !consumer.MayWait(w.ledger.End(consumer.Partition())) {
-				return why
+			if reason := s.describeLag(consumer, "consumer"); reason != "" && !consumer.MayWait(s.ledger.End(consumer.Partition())) {
+				return reason
 			}
 		}
 	}
-	if why := w.unsettledTransactions(); why != "" {
-		return why
+	if reason := s.pendingTransactions(); reason != "" {
+		return reason
 	}
-	if why := w.unsettledQueues(); why != "" {
-		return why
+	if reason := s.pendingShareGroup(); reason != "" {
+		return reason
 	}
-	if why := w.unsettledGroups(); why != "" {
-		return why
+	if reason := s.pendingGroups(); reason != "" {
+		return reason
 	}
-	if why := w.unsettledAdministrators(); why != "" {
-		return why
+	if reason := s.pendingAdmins(); reason != "" {
+		return reason
 	}
-	if why := w.idleTasks(); why != "" {
-		return why
+	if reason := s.unassignedStreamsTask(); reason != "" {
+		return reason
 	}
-	return w.misledThreads()
+	return s.staleStreamsEndpoint()
 }
 
-func (w *world) behind(c *client.Consumer, who string) string {
-	if end := w.ledger.End(c.Partition()); c.Position() < end {
+func (s *simulation) describeLag(c *client.Consumer, who string) string {
+	if end := s.ledger.End(c.Partition()); c.Position() < end {
 		return fmt.Sprintf("%s of %s is at offset %d of %d", who, c.Partition(), c.Position(), end)
 	}
 	return ""

@@ -15,201 +15,201 @@ type logKey struct {
 	partition int32
 }
 
-// committed is how far a partition was ever committed, and the epoch that wrote the last offset of that.
-type committed struct {
-	end   record.Offset
-	epoch record.LeaderEpoch // or −1, where a log did not know it any more
-	by    record.LeaderEpoch // of the leader who committed it, which may be a later one; only with several brokers
+// commitPoint is how far a partition was ever committed, and the epoch that wrote the last offset of that.
+type commitPoint struct {
+	end              record.Offset
+	writtenInEpoch   record.LeaderEpoch // or −1, where a log did not know it any more
+	committedInEpoch record.LeaderEpoch // of the leader who committed it, which may be a later one; only with several brokers
 }
 
-// committedIn returns what a leader's log says of what is committed up to the end. All of that may be deleted already.
-func committedIn(log *storage.Log, end record.Offset) committed {
+// commitPointAt returns what a leader's log says of what is committed up to the end. All of that may be deleted already.
+func commitPointAt(log *storage.Log, end record.Offset) commitPoint {
 	if log.Start() >= end {
-		return committed{end: end, epoch: log.Epochs().Before()}
+		return commitPoint{end: end, writtenInEpoch: log.Epochs().Before()}
 	}
-	return committed{end: end, epoch: log.Epochs().At(end - 1)}
+	return commitPoint{end: end, writtenInEpoch: log.Epochs().At(end - 1)}
 }
 
-// isIn says whether the log, which is long enough, has that history and not another one: a disk that was set back may have a
+// matches says whether the log, which is long enough, has that history and not another one: a disk that was set back may have a
 // tail that was cut since. The same epoch at the same offset is the same history before it.
-func (c committed) isIn(log *storage.Log) bool {
-	return c.epoch < 0 || log.Start() >= c.end || log.Epochs().At(c.end-1) == c.epoch
+func (c commitPoint) matches(log *storage.Log) bool {
+	return c.writtenInEpoch < 0 || log.Start() >= c.end || log.Epochs().At(c.end-1) == c.writtenInEpoch
 }
 
-// watch remembers what a broker has shown, to see that it never takes it back.
-type watch struct {
-	led      map[logKey]ledEpoch          // the newest epoch each partition was led in, and by which process
-	promised map[logKey]record.Offset     // outlives processes
-	log      map[logKey]storage.LogNumber // that promised it: a partition that was moved away and back has another one
-	logs     []seen                       // of the present process
+// observedState remembers what a broker has shown, to see that it never takes it back.
+type observedState struct {
+	ledEpochs   map[logKey]ledEpoch          // the newest epoch each partition was led in, and by which process
+	durableEnds map[logKey]record.Offset     // outlives processes
+	logNumbers  map[logKey]storage.LogNumber // that promised it: a partition that was moved away and back has another one
+	replicas    []replicaState               // of the present process
 
-	recovered   bool          // its recovery was judged; only with several brokers
-	metadataEnd record.Offset // of the metadata log, as it was last seen
-	elected     int32         // the epoch of the metadata in which it led last
-	committed   record.Offset // what it took for committed when that began
-	current     task.Instant  // when it last knew all metadata that were committed
+	recoveryChecked     bool          // its recovery was judged; only with several brokers
+	metadataEnd         record.Offset // of the metadata log, as it was last seen
+	controllerEpoch     int32         // the epoch of the metadata in which it led last
+	committedAtElection record.Offset // what it took for committed when that began
+	metadataCurrentAt   task.Instant  // when it last knew all metadata that were committed
 }
 
 // ledEpoch is an epoch in which a process led.
 type ledEpoch struct {
-	epoch record.LeaderEpoch
-	start uint64
+	epoch       record.LeaderEpoch
+	incarnation uint64
 }
 
-// seen is what was last seen of one replica.
-type seen struct {
-	log   *storage.Log
-	epoch record.LeaderEpoch
-	high  record.Offset
-	end   record.Offset
-	stab  record.Offset
-	isr   []int32
-	anew  bool // the log was emptied, and that was not stable
-	// stable is the last stable offset that a leader told of, or -1.
-	stable record.Offset
+// replicaState is what was last seen of one replica.
+type replicaState struct {
+	log           *storage.Log
+	epoch         record.LeaderEpoch
+	highWatermark record.Offset
+	end           record.Offset
+	durableEnd    record.Offset
+	isr           []int32
+	resetPending  bool // the log was emptied, and that was not stable
+	// lastStableOffset is the last stable offset that a leader told of, or -1.
+	lastStableOffset record.Offset
 }
 
-func (s *watch) newLife() {
-	s.logs, s.recovered, s.metadataEnd, s.current = s.logs[:0], false, 0, 0
-	s.elected = 0
+func (s *observedState) resetForNewProcess() {
+	s.replicas, s.recoveryChecked, s.metadataEnd, s.metadataCurrentAt = s.replicas[:0], false, 0, 0
+	s.controllerEpoch = 0
 }
 
-// begins notes whose promises count.
-func (s *watch) begins(log *storage.Log) {
+// trackLog notes whose promises count.
+func (s *observedState) trackLog(log *storage.Log) {
 	key := logKey{log.TopicID, log.Partition}
-	if number, known := s.log[key]; known && number != log.Number {
-		s.promised[key] = 0
+	if number, known := s.logNumbers[key]; known && number != log.Number {
+		s.durableEnds[key] = 0
 	}
-	s.log[key] = log.Number
+	s.logNumbers[key] = log.Number
 }
 
-// look judges the broker after a step: what may only grow has grown, and what is promised is backed.
-func (b *broker) look() {
+// checkAfterStep judges the broker after a step: what may only grow has grown, and what is promised is backed.
+func (b *broker) checkAfterStep() {
 	if b.process == nil || b.process.Replicas() == nil {
 		return
 	}
-	if b.world.cluster != nil {
-		if !b.watch.recovered {
-			b.watch.recovered = true
-			b.judgeRecovery()
+	if b.sim.cluster != nil {
+		if !b.observed.recoveryChecked {
+			b.observed.recoveryChecked = true
+			b.checkRecovery()
 		}
-		b.lookAtQuorum()
+		b.checkQuorum()
 	}
 	i := 0
 	for p := range b.process.Replicas().All {
-		for i < len(b.watch.logs) && b.watch.logs[i].log != p.Log && b.watch.logs[i].log.Number < p.Log.Number {
+		for i < len(b.observed.replicas) && b.observed.replicas[i].log != p.Log && b.observed.replicas[i].log.Number < p.Log.Number {
 			i++
 		}
-		if i == len(b.watch.logs) || b.watch.logs[i].log != p.Log {
-			b.watch.logs = append(b.watch.logs, seen{})
-			copy(b.watch.logs[i+1:], b.watch.logs[i:])
-			b.watch.logs[i] = seen{log: p.Log, epoch: -1}
-			b.watch.begins(p.Log)
+		if i == len(b.observed.replicas) || b.observed.replicas[i].log != p.Log {
+			b.observed.replicas = append(b.observed.replicas, replicaState{})
+			copy(b.observed.replicas[i+1:], b.observed.replicas[i:])
+			b.observed.replicas[i] = replicaState{log: p.Log, epoch: -1}
+			b.observed.trackLog(p.Log)
 		}
-		b.lookAt(&b.watch.logs[i], p)
+		b.checkReplica(&b.observed.replicas[i], p)
 		i++
 	}
 }
 
-// lookAt judges one replica after a step of its broker. These checks run after every step, so they are cheap.
-func (b *broker) lookAt(s *seen, p *replica.Partition) {
+// checkReplica judges one replica after a step of its broker. These checks run after every step, so they are cheap.
+func (b *broker) checkReplica(prev *replicaState, p *replica.Partition) {
 	log := p.Log
 	_, epoch := p.Leader()
 	high := p.HighWatermark()
-	if s.high == high && s.end == log.End() && s.stab == log.StableEnd() && s.epoch == epoch && isSame(s.isr, p.ISR()) && s.anew == beginsAnew(log) {
+	if prev.highWatermark == high && prev.end == log.End() && prev.durableEnd == log.StableEnd() && prev.epoch == epoch && isSameSlice(prev.isr, p.ISR()) && prev.resetPending == isResetPending(log) {
 		return
 	}
-	w := b.world
-	if epoch != s.epoch {
-		b.audits.leadersChanged(w.kernel.Now())
+	s := b.sim
+	if epoch != prev.epoch {
+		b.auditSchedule.onLeaderChange(s.kernel.Now())
 	}
 	switch {
-	case epoch < s.epoch:
-		w.judge("EpochMonotone", fmt.Sprintf("broker %d knew of epoch %d of %s, and goes back to epoch %d", b.id, s.epoch, log.Name, epoch))
+	case epoch < prev.epoch:
+		s.reportInternalViolation("EpochMonotone", fmt.Sprintf("broker %d knew of epoch %d of %s, and goes back to epoch %d", b.id, prev.epoch, log.Name, epoch))
 	case log.Start() > log.StableEnd() || log.StableEnd() > log.End():
-		w.judge("EndsInOrder", fmt.Sprintf("broker %d, %s: start %d, stable end %d, end %d", b.id, log.Name, log.Start(), log.StableEnd(), log.End()))
+		s.reportInternalViolation("EndsInOrder", fmt.Sprintf("broker %d, %s: start %d, stable end %d, end %d", b.id, log.Name, log.Start(), log.StableEnd(), log.End()))
 	case high > log.StableEnd():
-		w.judge("HighWatermarkStable", fmt.Sprintf("broker %d counts %s as committed up to offset %d, and has nothing on its disk from offset %d on", b.id, log.Name, high-1, log.StableEnd()))
-	case high < s.high && epoch == s.epoch && !(w.cluster != nil && !p.IsLeader() && log.End() == log.Start()): // but for a damaged one that is copied anew
-		w.judge("HighWatermarkMonotone", fmt.Sprintf("broker %d counted %s as committed up to offset %d, and in the same epoch, %d, no longer counts offset %d", b.id, log.Name, s.high-1, epoch, high))
-	case log.End() < s.end && p.IsLeader():
-		w.judge("LeaderAppendOnly", fmt.Sprintf("broker %d leads %s, had offset %d, and takes back all from offset %d on", b.id, log.Name, s.end-1, log.End()))
+		s.reportInternalViolation("HighWatermarkStable", fmt.Sprintf("broker %d counts %s as committed up to offset %d, and has nothing on its disk from offset %d on", b.id, log.Name, high-1, log.StableEnd()))
+	case high < prev.highWatermark && epoch == prev.epoch && !(s.cluster != nil && !p.IsLeader() && log.End() == log.Start()): // but for a damaged one that is copied anew
+		s.reportInternalViolation("HighWatermarkMonotone", fmt.Sprintf("broker %d counted %s as committed up to offset %d, and in the same epoch, %d, no longer counts offset %d", b.id, log.Name, prev.highWatermark-1, epoch, high))
+	case log.End() < prev.end && p.IsLeader():
+		s.reportInternalViolation("LeaderAppendOnly", fmt.Sprintf("broker %d leads %s, had offset %d, and takes back all from offset %d on", b.id, log.Name, prev.end-1, log.End()))
 	}
 	switch {
 	case !p.IsLeader():
-	case w.cluster != nil:
-		w.cluster.lookAtLeader(b, p, epoch != s.epoch)
-		if high > s.high && isSame(s.isr, p.ISR()) { // else it may have been another one when that happened
-			b.judgeEnough(p, high)
+	case s.cluster != nil:
+		s.cluster.checkLeader(b, p, epoch != prev.epoch)
+		if high > prev.highWatermark && isSameSlice(prev.isr, p.ISR()) { // else it may have been another one when that happened
+			b.checkMinISR(p, high)
 		}
 	default:
-		if at := (logKey{log.TopicID, log.Partition}); high > w.committed[at].end {
-			w.committed[at] = committedIn(log, high)
+		if at := (logKey{log.TopicID, log.Partition}); high > s.committed[at].end {
+			s.committed[at] = commitPointAt(log, high)
 		}
 	}
 	key := logKey{log.TopicID, log.Partition}
-	if w.spreading.last != nil {
-		w.noteSpread(key, p, s)
+	if s.commitLatency.last != nil {
+		s.recordCommitLatency(key, p, prev)
 	}
 	if p.IsLeader() {
 		// A process leads only in epochs that began after its registration, so never in one that an earlier process led in
 		// (rule S6). A disk that lost what it had confirmed may have lost the registration.
-		isSound := !b.trouble.damaged && !b.trouble.harmed
-		if led, ok := b.watch.led[key]; ok && led.start != b.starts && led.epoch >= epoch && isSound {
-			w.judge("LedInOldEpoch", fmt.Sprintf("broker %d leads %s in epoch %d, as it did before it was restarted", b.id, log.Name, epoch))
+		isIntact := !b.diskFaults.corrupted && !b.diskFaults.lostSyncedData
+		if led, ok := b.observed.ledEpochs[key]; ok && led.incarnation != b.starts && led.epoch >= epoch && isIntact {
+			s.reportInternalViolation("LedInOldEpoch", fmt.Sprintf("broker %d leads %s in epoch %d, as it did before it was restarted", b.id, log.Name, epoch))
 		}
-		b.watch.led[key] = ledEpoch{epoch, b.starts}
+		b.observed.ledEpochs[key] = ledEpoch{epoch, b.starts}
 	}
-	if log.End() < s.end {
+	if log.End() < prev.end {
 		// A follower may cut what was never committed; what was is committed for good.
-		b.watch.promised[key] = min(b.watch.promised[key], log.End())
-		if b.inSyncWith(key) {
-			b.watch.promised[key] = max(b.watch.promised[key], w.committed[key].end)
+		b.observed.durableEnds[key] = min(b.observed.durableEnds[key], log.End())
+		if b.isInSync(key) {
+			b.observed.durableEnds[key] = max(b.observed.durableEnds[key], s.committed[key].end)
 		}
 	}
-	if !beginsAnew(log) {
-		b.watch.promised[key] = max(b.watch.promised[key], high, log.StableEnd())
+	if !isResetPending(log) {
+		b.observed.durableEnds[key] = max(b.observed.durableEnds[key], high, log.StableEnd())
 	}
-	*s = seen{log, epoch, high, log.End(), log.StableEnd(), p.ISR(), beginsAnew(log), b.lookAtStable(s, p, epoch)}
+	*prev = replicaState{log, epoch, high, log.End(), log.StableEnd(), p.ISR(), isResetPending(log), b.checkLastStableOffset(prev, p, epoch)}
 }
 
-// beginsAnew says whether the log was emptied, to start where its leader's does, and that is not stable yet: until then a
+// isResetPending says whether the log was emptied, to start where its leader's does, and that is not stable yet: until then a
 // follower tells nobody (rule S2), and its next process may find the old log.
-func beginsAnew(log *storage.Log) bool {
+func isResetPending(log *storage.Log) bool {
 	return log.StableStart() < log.Start() && log.StableEnd() == log.Start()
 }
 
-// isSame says whether two ISRs are the same one, and not only alike.
-func isSame(a, b []int32) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
+// isSameSlice says whether two ISRs are the same one, and not only alike.
+func isSameSlice(a, b []int32) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
 
-// judgeEnough sees to it that nothing is committed while fewer replicas are in sync than the setting asks for, or than there are without
+// checkMinISR sees to it that nothing is committed while fewer replicas are in sync than the setting asks for, or than there are without
 // those that a move adds (rule S3).
-func (b *broker) judgeEnough(p *replica.Partition, high record.Offset) {
+func (b *broker) checkMinISR(p *replica.Partition, high record.Offset) {
 	known := b.process.Image().Partition(p.Log.TopicID, p.Log.Partition)
 	if known == nil {
 		return
 	}
 	image := b.process.Image()
-	settings := b.settings.OfTopic(func(name string) (string, bool) {
+	configs := b.config.OfTopic(func(name string) (string, bool) {
 		if value, ok := image.Setting(p.Topic, name); ok { // internal topics have their own
 			return value, true
 		}
 		return image.BrokerSetting("", name) // the dynamic cluster default overrides the static config
 	})
-	if n, least := len(p.ISR()), min(settings.Int("min.insync.replicas"), len(known.Before())); n < least {
-		b.world.judge("HighWatermarkBacked", fmt.Sprintf("%s: broker %d's high watermark is %d with %d replicas in sync, and must not move with fewer than %d",
-			p.Log.Name, b.id, high, n, least))
+	if n, minISR := len(p.ISR()), min(configs.Int("min.insync.replicas"), len(known.Before())); n < minISR {
+		b.sim.reportInternalViolation("HighWatermarkBacked", fmt.Sprintf("%s: broker %d's high watermark is %d with %d replicas in sync, and must not move with fewer than %d",
+			p.Log.Name, b.id, high, n, minISR))
 	}
 }
 
-// lookAtStable judges that a leader takes back no last stable offset within its epoch.
-func (b *broker) lookAtStable(s *seen, p *replica.Partition, epoch record.LeaderEpoch) record.Offset {
-	if b.world.transacting == nil || !p.IsLeader() {
+// checkLastStableOffset judges that a leader takes back no last stable offset within its epoch.
+func (b *broker) checkLastStableOffset(prev *replicaState, p *replica.Partition, epoch record.LeaderEpoch) record.Offset {
+	if b.sim.transactions == nil || !p.IsLeader() {
 		return -1
 	}
 	stable := p.Log.CommittedEnd(p.HighWatermark())
-	if stable < s.stable && epoch == s.epoch {
-		b.world.judge("StableEndMonotone", fmt.Sprintf("broker %d, %s: last stable offset %d after %d in epoch %d", b.id, p.Log.Name, stable, s.stable, epoch))
+	if stable < prev.lastStableOffset && epoch == prev.epoch {
+		b.sim.reportInternalViolation("StableEndMonotone", fmt.Sprintf("broker %d, %s: last stable offset %d after %d in epoch %d", b.id, p.Log.Name, stable, prev.lastStableOffset, epoch))
 	}
 	return stable
 }

@@ -18,7 +18,7 @@ func TestABrokerThatBeginsAloneHasAListenerForUsers(t *testing.T) {
 		{Name: "inter.broker.listener.name", Value: planinfo.SASLListener},
 		{Name: config.BetweenBrokers, Value: "SCRAM-SHA-512"},
 	}}
-	s, err := aloneSettings(p)
+	s, err := standaloneConfig(p)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,13 +31,13 @@ func TestABrokerThatBeginsAloneHasAListenerForUsers(t *testing.T) {
 
 // A client that asks for the settings of brokers expects of a broker that begins alone only what it was started with.
 func TestNobodyExpectsSettingsThatABrokerBeginsWithout(t *testing.T) {
-	p := &plan.Plan{Settings: []plan.Setting{{Name: replicasByDefault, Value: "3"}, {Name: "num.partitions", Value: "2"}}}
-	w := &world{plan: p}
-	if got := w.startedWith(replicasByDefault); got != "3" {
+	p := &plan.Plan{Settings: []plan.Setting{{Name: defaultReplicationFactorConfig, Value: "3"}, {Name: "num.partitions", Value: "2"}}}
+	s := &simulation{plan: p}
+	if got := s.staticConfig(defaultReplicationFactorConfig); got != "3" {
 		t.Errorf("a cluster from the beginning: %q", got)
 	}
 	p.Faults = []plan.Fault{{Kind: plan.Grow, Broker: 1}}
-	if got, other := w.startedWith(replicasByDefault), w.startedWith("num.partitions"); got != "" || other != "2" {
+	if got, other := s.staticConfig(defaultReplicationFactorConfig), s.staticConfig("num.partitions"); got != "" || other != "2" {
 		t.Errorf("a cluster that grows: %q and %q", got, other)
 	}
 }

@@ -10,21 +10,21 @@ import (
 
 // A voter that came back with an empty disk does not vote yet. The others can do without one more only when it does.
 func TestNobodyVotesWithANewDisk(t *testing.T) {
-	c := &cluster{world: &world{plan: &plan.Plan{}}}
+	c := &cluster{sim: &simulation{plan: &plan.Plan{}}}
 	for id := byte(1); id <= 3; id++ {
-		folder := protocol.UUID{id}
-		c.world.brokers = append(c.world.brokers, &broker{id: int32(id), folder: folder})
-		c.seats = append(c.seats, raft.Voter{ID: int32(id), Directory: folder})
+		dir := protocol.UUID{id}
+		c.sim.brokers = append(c.sim.brokers, &broker{id: int32(id), directoryID: dir})
+		c.voterSet = append(c.voterSet, raft.Voter{ID: int32(id), Directory: dir})
 	}
-	if spare := c.spare(); len(spare) != 3 {
+	if spare := c.dispensableBrokers(); len(spare) != 3 {
 		t.Errorf("all vote, and %d can be done without", len(spare))
 	}
-	c.world.brokers[0].folder = protocol.UUID{9}
-	if spare := c.spare(); len(spare) != 0 {
+	c.sim.brokers[0].directoryID = protocol.UUID{9}
+	if spare := c.dispensableBrokers(); len(spare) != 0 {
 		t.Errorf("one does not vote, and %d can be done without", len(spare))
 	}
-	c.seats[0].Directory = protocol.UUID{9}
-	if spare := c.spare(); len(spare) != 3 {
+	c.voterSet[0].Directory = protocol.UUID{9}
+	if spare := c.dispensableBrokers(); len(spare) != 3 {
 		t.Errorf("all vote again, and %d can be done without", len(spare))
 	}
 }

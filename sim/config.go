@@ -13,15 +13,15 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// settingsOf returns each broker's: the same ones, but for the node's id and those that it has of its own.
-func settingsOf(p *plan.Plan, own map[int32][]plan.Setting) (all []*config.Settings, err error) {
+// parseBrokerConfigs returns each broker's: the same ones, but for the node's id and those that it has of its own.
+func parseBrokerConfigs(p *plan.Plan, own map[int32][]plan.Setting) (all []*config.Settings, err error) {
 	for i := range p.Brokers() {
 		its := plan.Plan{Settings: slices.Clone(p.Settings)}
 		for _, one := range own[int32(i+1)] {
 			its.Set(one.Name, one.Value)
 		}
 		pairs := append(planinfo.ConfigPairs(&its), config.Pair{Name: "node.id", Value: fmt.Sprint(i + 1)})
-		pairs = append(pairs, placeOf(p, i+1)...)
+		pairs = append(pairs, clusterConfigsOf(p, i+1)...)
 		s, _, err := config.Parse(pairs)
 		if err != nil {
 			return nil, fmt.Errorf("the plan's settings are refused: %w", err)
@@ -31,8 +31,8 @@ func settingsOf(p *plan.Plan, own map[int32][]plan.Setting) (all []*config.Setti
 	return all, nil
 }
 
-// partitionsOf returns how many partitions each topic has.
-func partitionsOf(p *plan.Plan) int32 {
+// partitionsPerTopic returns how many partitions each topic has.
+func partitionsPerTopic(p *plan.Plan) int32 {
 	n, err := strconv.ParseInt(p.Value("num.partitions"), 10, 32)
 	if err != nil {
 		return 1
@@ -40,8 +40,8 @@ func partitionsOf(p *plan.Plan) int32 {
 	return int32(n)
 }
 
-// retentionOf works out what the settings let a broker delete unasked. Kafka's default, a week, is beyond any run.
-func retentionOf(p *plan.Plan) ledger.Retention {
+// defaultRetention works out what the settings let a broker delete unasked. Kafka's default, a week, is beyond any run.
+func defaultRetention(p *plan.Plan) ledger.Retention {
 	r := ledger.Forever
 	if policy := p.Value("log.cleanup.policy"); policy != "" && !strings.Contains(policy, "delete") {
 		return r
@@ -55,10 +55,10 @@ func retentionOf(p *plan.Plan) ledger.Retention {
 	return r
 }
 
-// retentionOfTopic is retentionOf for a topic that has settings of its own.
-func retentionOfTopic(p *plan.Plan, settings []plan.Setting) ledger.Retention {
-	r := retentionOf(p)
-	for _, s := range settings {
+// topicRetention is defaultRetention for a topic that has settings of its own.
+func topicRetention(p *plan.Plan, configs []plan.Setting) ledger.Retention {
+	r := defaultRetention(p)
+	for _, s := range configs {
 		switch s.Name {
 		case "retention.ms":
 			r.Age = planinfo.ParseMillis(s.Value)
@@ -69,8 +69,8 @@ func retentionOfTopic(p *plan.Plan, settings []plan.Setting) ledger.Retention {
 	return r
 }
 
-// placeOf returns the settings that give a broker its place in the cluster; none where it is the only one.
-func placeOf(p *plan.Plan, id int) []config.Pair {
+// clusterConfigsOf returns the settings that give a broker its place in the cluster; none where it is the only one.
+func clusterConfigsOf(p *plan.Plan, id int) []config.Pair {
 	if p.Brokers() == 1 {
 		return nil
 	}
@@ -80,25 +80,25 @@ func placeOf(p *plan.Plan, id int) []config.Pair {
 			voters = append(voters, i+1)
 		}
 	}
-	return withUsers(p, id, simworld.Place(id, voters, p.Keeps(id)))
+	return withSASLListener(p, id, simworld.Place(id, voters, p.Keeps(id)))
 }
 
-// usersPort is the port of the listener that authenticates clients.
-const usersPort = 9094
+// saslPort is the port of the listener that authenticates clients.
+const saslPort = 9094
 
-// hasUsers says whether brokers of the plan ask clients who they are.
-func hasUsers(p *plan.Plan) bool { return p.Value(planinfo.AdminPasswordConfig) != "" }
+// hasSASLListener says whether brokers of the plan ask clients who they are.
+func hasSASLListener(p *plan.Plan) bool { return p.Value(planinfo.AdminPasswordConfig) != "" }
 
-// withUsers adds the listener to the place that a broker has in a cluster.
-func withUsers(p *plan.Plan, id int, place []config.Pair) []config.Pair {
-	if !hasUsers(p) {
+// withSASLListener adds the listener to the place that a broker has in a cluster.
+func withSASLListener(p *plan.Plan, id int, place []config.Pair) []config.Pair {
+	if !hasSASLListener(p) {
 		return place
 	}
 	for i := range place {
 		switch place[i].Name {
 		case "listeners":
 			if p.Keeps(id) {
-				place[i].Value += fmt.Sprintf(",%s://%s:%d", planinfo.SASLListener, simworld.HostName(id), usersPort)
+				place[i].Value += fmt.Sprintf(",%s://%s:%d", planinfo.SASLListener, simworld.HostName(id), saslPort)
 			}
 		case "listener.security.protocol.map":
 			if p.Value(config.ToControllers) != "" {
@@ -111,11 +111,11 @@ func withUsers(p *plan.Plan, id int, place []config.Pair) []config.Pair {
 }
 
 // listenersOf returns those of a broker that is alone.
-func (b *broker) listenersAlone() []config.Listener {
-	host := b.world.network.HostOf(b.node)
+func (b *broker) standaloneListeners() []config.Listener {
+	host := b.sim.network.HostOf(b.node)
 	all := config.PlainListener(fmt.Sprintf("%s:%d", host, simworld.BrokerPort))
-	if hasUsers(b.world.plan) {
-		all = append(all, config.Listener{Name: planinfo.SASLListener, Address: fmt.Sprintf("%s:%d", host, usersPort), Protocol: config.SASLPlaintext})
+	if hasSASLListener(b.sim.plan) {
+		all = append(all, config.Listener{Name: planinfo.SASLListener, Address: fmt.Sprintf("%s:%d", host, saslPort), Protocol: config.SASLPlaintext})
 	}
 	return all
 }

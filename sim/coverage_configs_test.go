@@ -9,8 +9,8 @@ import (
 	"barnabas/sim/internal/workload/admin"
 )
 
-// notDrawn are the settings that change what a broker does, and that no simulated world has yet, or can have.
-var notDrawn = map[string]string{
+// configsNotGenerated are the settings that change what a broker does, and that no simulated world has yet, or can have.
+var configsNotGenerated = map[string]string{
 	"node.id": "the topology decides", "log.dirs": "the simulator gives each broker its folder", "listeners": "the simulator gives each broker its address",
 	"advertised.listeners": "of names that the simulated network does not have", "listener.security.protocol.map": "there is one protocol",
 	"inter.broker.listener.name": "of clusters", "sasl.mechanism.inter.broker.protocol": "of clusters", "sasl.mechanism.controller.protocol": "of clusters",
@@ -53,14 +53,14 @@ var notDrawn = map[string]string{
 	"offsets.retention.minutes": "of groups", "offsets.topic.segment.bytes": "of groups",
 }
 
-// notAltered are settings of topics that no simulated client alters.
-var notAltered = map[string]string{"unclean.leader.election.enable": "it gives up records that judges want to see again"}
+// configsNotAltered are settings of topics that no simulated client alters.
+var configsNotAltered = map[string]string{"unclean.leader.election.enable": "it gives up records that judges want to see again"}
 
 // Whoever adds a setting that changes what happens has the swarm draw it, or a client alter it, and a judge know what is right then.
 func TestEverySettingHasAPlaceInTheSwarm(t *testing.T) {
 	altered, defaults := admin.AlteredConfigs(), make(map[string]bool)
 	for _, row := range config.TopicRows() {
-		if row.Effect && !slices.Contains(altered, row.Name) && notAltered[row.Name] == "" {
+		if row.Effect && !slices.Contains(altered, row.Name) && configsNotAltered[row.Name] == "" {
 			t.Errorf("%s: no client of the swarm alters it; see topicConfigs of sim/internal/workload/admin", row.Name)
 		}
 		for _, of := range row.Broker {
@@ -81,12 +81,12 @@ func TestEverySettingHasAPlaceInTheSwarm(t *testing.T) {
 		}
 	}
 	for _, row := range config.Rows() {
-		why, excused := notDrawn[row.Name]
-		switch drawn := len(values[row.Name]) > 0 || defaults[row.Name]; {
-		case !drawn && !excused:
-			t.Errorf("%s: no world of the swarm has another value than its default; see drawDefaults", row.Name)
-		case drawn && excused && why != "of groups" && why != "of clusters":
-			t.Errorf("%s is drawn: take it out of notDrawn", row.Name)
+		reason, excused := configsNotGenerated[row.Name]
+		switch chosen := len(values[row.Name]) > 0 || defaults[row.Name]; {
+		case !chosen && !excused:
+			t.Errorf("%s: no world of the swarm has another value than its default; see genBrokerDefaults in package swarm", row.Name)
+		case chosen && excused && reason != "of groups" && reason != "of clusters":
+			t.Errorf("%s is drawn: take it out of configsNotGenerated", row.Name)
 		}
 	}
 }

@@ -23,22 +23,22 @@ type Named struct{ Name, Doc string }
 // feature is work of a broker that a fault may interrupt. It counts as at work for so long after each of the marks.
 type feature struct {
 	Named
-	lasts time.Duration
-	marks []env.Mark
+	duration time.Duration
+	probes   []env.Mark
 }
 
 // The features that have no mark of core, by their places.
 const (
-	moving = iota
-	shrunk
+	featureReassignment = iota
+	featureSoleISR
 )
 
-const featuresMax = 24
+const maxFeatures = 24
 
 func allFeatures() []feature {
 	return []feature{
-		moving: {Named: Named{"move", "a partition moves to other brokers"}, lasts: time.Second},
-		shrunk: {Named: Named{"lone-leader", "a leader is the only replica in sync"}, lasts: time.Second},
+		featureReassignment: {Named: Named{"move", "a partition moves to other brokers"}, duration: time.Second},
+		featureSoleISR:      {Named: Named{"lone-leader", "a leader is the only replica in sync"}, duration: time.Second},
 		{Named{"full-journal", "producers wait for room in the journal"}, 100 * time.Millisecond, []env.Mark{env.MarkProduceHeld, env.MarkLogsLag, env.MarkJournalFull}},
 		{Named{"large-batch", "batches of many blocks are written"}, 5 * time.Millisecond, []env.Mark{env.MarkBatchSummed, env.MarkFilledInPlace, env.MarkAppendsFiled}},
 		{Named{"checkpoint", "the journal begins anew after a checkpoint"}, 20 * time.Millisecond, []env.Mark{env.MarkCheckpointWritten, env.MarkJournalRecycled}},
@@ -62,87 +62,89 @@ func Features() (all []Named) {
 	return all
 }
 
-// metFault is a fault that may meet a feature.
-type metFault uint8
+// pairFault is a fault that may meet a feature.
+type pairFault uint8
 
 const (
-	metKill metFault = iota
-	metPower
-	metStop
-	metPause
-	metSplit
-	metFailover
-	metFull
-	metError
-	metSlow
-	metFaults
+	pairKill pairFault = iota
+	pairPowerLoss
+	pairStop
+	pairPause
+	pairPartition
+	pairFailover
+	pairDiskFull
+	pairDiskError
+	pairSlowDisk
+	numPairFaults
 )
 
 // MeetingFaults returns the faults that a feature may meet.
 func MeetingFaults() []Named {
 	return []Named{
-		metKill: {"kill", "the process was killed"}, metPower: {"power", "the machine lost its power"}, metStop: {"stop", "an operator stopped the broker"},
-		metPause: {"pause", "the process stood still"}, metSplit: {"split", "the broker was cut off"},
-		metFailover: {"failover", "another broker became the leader of a partition, of this one or instead of it"},
-		metFull:     {"full-disk", "the disk was full"}, metError: {"disk-error", "an operation of the disk failed"}, metSlow: {"slow-disk", "the disk was slow"},
+		pairKill: {"kill", "the process was killed"}, pairPowerLoss: {"power", "the machine lost its power"}, pairStop: {"stop", "an operator stopped the broker"},
+		pairPause: {"pause", "the process stood still"}, pairPartition: {"split", "the broker was cut off"},
+		pairFailover: {"failover", "another broker became the leader of a partition, of this one or instead of it"},
+		pairDiskFull: {"full-disk", "the disk was full"}, pairDiskError: {"disk-error", "an operation of the disk failed"}, pairSlowDisk: {"slow-disk", "the disk was slow"},
 	}
 }
 
-// featureOf returns the feature that each mark tells of; -1: none.
-func featureOf() (all [env.Marks]int8) {
-	for mark := range all {
-		all[mark] = -1
+// featuresByProbe returns the feature that each mark tells of; -1: none.
+func featuresByProbe() (all [env.Marks]int8) {
+	for probe := range all {
+		all[probe] = -1
 	}
 	for i, f := range allFeatures() {
-		for _, mark := range f.marks {
-			all[mark] = int8(i)
+		for _, probe := range f.probes {
+			all[probe] = int8(i)
 		}
 	}
 	return all
 }
 
-// meetings are those of a world.
-type meetings struct {
-	features []feature
-	of       [env.Marks]int8
-	met      [featuresMax][metFaults]bool
+// pairCoverage are those of a world.
+type pairCoverage struct {
+	features       []feature
+	featureOfProbe [env.Marks]int8
+	covered        [maxFeatures][numPairFaults]bool
 }
 
-func newMeetings() meetings { return meetings{features: allFeatures(), of: featureOf()} }
-
-// atWork is what is at work on a broker, and which faults are in force there: until when.
-type atWork struct {
-	features [featuresMax]task.Instant
-	faults   [metFaults]task.Instant
+func newPairCoverage() pairCoverage {
+	return pairCoverage{features: allFeatures(), featureOfProbe: featuresByProbe()}
 }
 
-// works notes that a feature is at work on the broker.
-func (b *broker) works(feature int) {
-	m, now := &b.world.meetings, b.world.kernel.Now()
-	b.atWork.features[feature] = now.Add(m.features[feature].lasts)
-	for fault, until := range b.atWork.faults {
+// brokerActivity is what is at work on a broker, and which faults are in force there: until when.
+type brokerActivity struct {
+	features [maxFeatures]task.Instant
+	faults   [numPairFaults]task.Instant
+}
+
+// markFeatureActive notes that a feature is at work on the broker.
+func (b *broker) markFeatureActive(feature int) {
+	m, now := &b.sim.pairCoverage, b.sim.kernel.Now()
+	b.activity.features[feature] = now.Add(m.features[feature].duration)
+	for fault, until := range b.activity.faults {
 		if until > now {
-			m.met[feature][fault] = true
+			m.covered[feature][fault] = true
 		}
 	}
 }
 
-// meets notes that a fault takes effect on the broker, and stays in force until then.
-func (b *broker) meets(fault metFault, until task.Instant) {
-	m, now := &b.world.meetings, b.world.kernel.Now()
-	b.atWork.faults[fault] = max(b.atWork.faults[fault], until)
+// markFaultActive notes that a fault takes effect on the broker, and stays in force until then.
+func (b *broker) markFaultActive(fault pairFault, until task.Instant) {
+	m, now := &b.sim.pairCoverage, b.sim.kernel.Now()
+	b.activity.faults[fault] = max(b.activity.faults[fault], until)
 	for feature := range m.features {
-		if b.atWork.features[feature] > now {
-			m.met[feature][fault] = true
+		if b.activity.features[feature] > now {
+			m.covered[feature][fault] = true
 		}
 	}
 }
 
-// all returns who met whom.
-func (m *meetings) all() (all []Meeting) {
+// coveredPairs returns who met whom.
+func (m *pairCoverage) coveredPairs() (all []Meeting) {
 	faults := MeetingFaults()
 	for i, f := range m.features {
-		for fault, met := range m.met[i] {
+		for fault, met := range m.covered[i] {
 			if met {
 				all = append(all, Meeting{f.Name, faults[fault].Name})
 			}
@@ -151,32 +153,32 @@ func (m *meetings) all() (all []Meeting) {
 	return all
 }
 
-// failoverLasts is how long after a new leader was elected brokers are busy with that.
-const failoverLasts = 100 * time.Millisecond
+// failoverDuration is how long after a new leader was elected brokers are busy with that.
+const failoverDuration = 100 * time.Millisecond
 
-// noteMeetings notes what a change of a partition tells of.
-func (c *cluster) noteMeetings(now, was lineup) {
-	w := c.world
+// trackPartitionCoverage notes what a change of a partition tells of.
+func (c *cluster) trackPartitionCoverage(now, was assignment) {
+	s := c.sim
 	tell := func(id int32, feature int) {
-		if b := w.broker(id); b != nil {
-			b.works(feature)
+		if b := s.broker(id); b != nil {
+			b.markFeatureActive(feature)
 		}
 	}
 	if now.target != nil {
 		for _, id := range now.replicas {
-			tell(id, moving)
+			tell(id, featureReassignment)
 		}
 		if was.target != nil && !slices.Equal(now.target, was.target) {
-			w.sometimes("moved-while-moving")
+			s.probe("moved-while-moving")
 		}
 	}
 	if len(now.isr) == 1 && len(now.replicas) > 1 {
-		tell(now.leader, shrunk)
+		tell(now.leader, featureSoleISR)
 	}
 	if now.leader != was.leader {
 		for _, id := range []int32{now.leader, was.leader} {
-			if b := w.broker(id); b != nil {
-				b.meets(metFailover, w.kernel.Now().Add(failoverLasts))
+			if b := s.broker(id); b != nil {
+				b.markFaultActive(pairFailover, s.kernel.Now().Add(failoverDuration))
 			}
 		}
 	}

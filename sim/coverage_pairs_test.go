@@ -12,38 +12,38 @@ import (
 
 func TestAFeatureMeetsAFaultAtTheSameTimeOnTheSameBroker(t *testing.T) {
 	simulated := simworld.New(rng.ForSeed(1))
-	w := &world{simulated: simulated, kernel: simulated.Kernel, meetings: newMeetings()}
-	one, other := &broker{world: w, id: 1}, &broker{world: w, id: 2}
-	held, read := int(w.meetings.of[env.MarkProduceHeld]), int(w.meetings.of[env.MarkGroupsRead])
+	s := &simulation{world: simulated, kernel: simulated.Kernel, pairCoverage: newPairCoverage()}
+	one, other := &broker{sim: s, id: 1}, &broker{sim: s, id: 2}
+	held, read := int(s.pairCoverage.featureOfProbe[env.MarkProduceHeld]), int(s.pairCoverage.featureOfProbe[env.MarkGroupsRead])
 	wait := func(d time.Duration) {
-		until := w.kernel.Now().Add(d)
-		w.kernel.At(until, func() {})
-		w.kernel.Run(until)
+		until := s.kernel.Now().Add(d)
+		s.kernel.At(until, func() {})
+		s.kernel.Run(until)
 	}
 	wait(time.Second)
-	one.works(held)
-	other.meets(metPower, w.kernel.Now())
-	if met := w.meetings.all(); met != nil {
+	one.markFeatureActive(held)
+	other.markFaultActive(pairPowerLoss, s.kernel.Now())
+	if met := s.pairCoverage.coveredPairs(); met != nil {
 		t.Errorf("the power went elsewhere, and met %v", met)
 	}
-	one.meets(metFailover, w.kernel.Now().Add(time.Second))
+	one.markFaultActive(pairFailover, s.kernel.Now().Add(time.Second))
 	wait(500 * time.Millisecond)
-	one.works(read)
-	one.meets(metKill, w.kernel.Now())
+	one.markFeatureActive(read)
+	one.markFaultActive(pairKill, s.kernel.Now())
 	wait(time.Second)
-	one.works(read)
+	one.markFeatureActive(read)
 	want := []Meeting{{"full-journal", "failover"}, {"new-coordinator", "kill"}, {"new-coordinator", "failover"}}
-	if met := w.meetings.all(); !slices.Equal(met, want) {
+	if met := s.pairCoverage.coveredPairs(); !slices.Equal(met, want) {
 		t.Errorf("met %v, want %v", met, want)
 	}
 }
 
 func TestEachFeatureHasAPlaceAndAMark(t *testing.T) {
-	if n := len(allFeatures()); n > featuresMax || len(MeetingFaults()) != int(metFaults) {
-		t.Errorf("%d features, of %d, and %d faults, of %d", n, featuresMax, len(MeetingFaults()), metFaults)
+	if n := len(allFeatures()); n > maxFeatures || len(MeetingFaults()) != int(numPairFaults) {
+		t.Errorf("%d features, of %d, and %d faults, of %d", n, maxFeatures, len(MeetingFaults()), numPairFaults)
 	}
 	for i, f := range allFeatures() {
-		if f.Name == "" || f.Doc == "" || f.lasts == 0 || len(f.marks) == 0 && i > shrunk {
+		if f.Name == "" || f.Doc == "" || f.duration == 0 || len(f.probes) == 0 && i > featureSoleISR {
 			t.Errorf("feature %d: %+v", i, f)
 		}
 	}

@@ -10,9 +10,9 @@ import (
 
 // A mark is a state worth reaching in a campaign: those of core, and those that are seen from outside of it.
 
-// seenOutside are the marks that the simulator sees by itself: each kind of fault when it takes effect, what became of
+// simulatorProbes are the marks that the simulator sees by itself: each kind of fault when it takes effect, what became of
 // brokers, and each error that a client was answered with. Before them come the requests that are served.
-var seenOutside = append(requestMarks(), strings.Fields(`
+var simulatorProbes = append(requestProbes(), strings.Fields(`
 	fault-N1 fault-N2 fault-N5 fault-N6 fault-N8
 	fault-D1 fault-D2 fault-D3 fault-D4 fault-D5 fault-D6 fault-D7 fault-D8 fault-D9 fault-D10 fault-D11 fault-D13
 	fault-P1 fault-P2 fault-P3 fault-P5 fault-T1 fault-C2 fault-DeleteRecords fault-Command
@@ -51,22 +51,22 @@ const MarksMax = 320
 // Marks returns the names of all marks, by their places in Result.Seen.
 func Marks() []string {
 	var names []string
-	for mark := range env.Marks {
-		names = append(names, env.Mark(mark).String())
+	for probe := range env.Marks {
+		names = append(names, env.Mark(probe).String())
 	}
-	return append(names, seenOutside...)
+	return append(names, simulatorProbes...)
 }
 
-// sometimes notes that a mark of the simulator's own was reached. A name that is no mark is not worth reaching.
-func (w *world) sometimes(name string) {
-	if at := slices.Index(seenOutside, name); at >= 0 {
-		w.result.Seen[env.Marks+at] = true
+// probe notes that a mark of the simulator's own was reached. A name that is no mark is not worth reaching.
+func (s *simulation) probe(name string) {
+	if at := slices.Index(simulatorProbes, name); at >= 0 {
+		s.result.Seen[env.Marks+at] = true
 	}
 }
 
-// answered notes an error that a client got.
-func (w *world) answered(request string, code protocol.Error) {
+// countResponse notes an error that a client got.
+func (s *simulation) countResponse(request string, code protocol.Error) {
 	if code != protocol.ErrNone {
-		w.sometimes(request + "-" + code.Name())
+		s.probe(request + "-" + code.Name())
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"barnabas/core/protocol"
 )
 
-// versionsOfMembers are the requests whose versions belong together: members of consumer groups send them as old, middle-aged and new
+// groupMemberAPIs are the requests whose versions belong together: members of consumer groups send them as old, middle-aged and new
 // clients do.
-var versionsOfMembers = []int16{
+var groupMemberAPIs = []int16{
 	protocol.KeyOffsetCommit, protocol.KeyOffsetFetch, protocol.KeyFindCoordinator, protocol.KeyJoinGroup, protocol.KeyHeartbeat, protocol.KeyLeaveGroup,
 	protocol.KeySyncGroup, protocol.KeyDescribeGroups, protocol.KeyListGroups, protocol.KeyDeleteGroups, protocol.KeyOffsetDelete,
 	protocol.KeyConsumerGroupHeartbeat, protocol.KeyConsumerGroupDescribe,
@@ -25,14 +25,14 @@ func TestEveryServedRequestIsSentInTheSwarm(t *testing.T) {
 	}
 	missing := make(map[string]bool)
 	for _, row := range api.Table() {
-		missing[requestMark(row.Key)] = true
+		missing[requestProbe(row.Key)] = true
 	}
-	marks, sent := Marks(), make(map[[2]int16]bool)
+	probes, sent := Marks(), make(map[[2]int16]bool)
 	// unsent returns the versions that nobody has sent yet.
 	unsent := func() (all []string) {
 		for _, row := range api.Table() {
 			described, _ := protocol.APIByKey(row.Key)
-			for version := described.Min; version <= described.Max && !slices.Contains(versionsOfMembers, row.Key); version++ {
+			for version := described.Min; version <= described.Max && !slices.Contains(groupMemberAPIs, row.Key); version++ {
 				if !sent[[2]int16{row.Key, version}] {
 					all = append(all, fmt.Sprintf("%s %d", described.Name, version))
 				}
@@ -45,10 +45,10 @@ func TestEveryServedRequestIsSentInTheSwarm(t *testing.T) {
 		if seed%2 == 0 {
 			profile = "settings"
 		}
-		r := Run(Options{Seed: seed, Virtual: 20 * time.Second, Profile: profile, versions: sent})
+		r := Run(Options{Seed: seed, Virtual: 20 * time.Second, Profile: profile, sentVersions: sent})
 		for at, seen := range r.Seen {
 			if seen {
-				delete(missing, marks[at])
+				delete(missing, probes[at])
 			}
 		}
 	}
@@ -58,7 +58,7 @@ func TestEveryServedRequestIsSentInTheSwarm(t *testing.T) {
 	for name := range missing {
 		t.Errorf("%s: no client of the swarm sends it; see apiChecks of sim/internal/workload/admin", name)
 	}
-	if len(marks) > MarksMax || len(slices.Compact(slices.Sorted(slices.Values(marks)))) != len(marks) {
-		t.Errorf("%d marks, of which some have the same name, or there is no room for all", len(marks))
+	if len(probes) > MarksMax || len(slices.Compact(slices.Sorted(slices.Values(probes)))) != len(probes) {
+		t.Errorf("%d marks, of which some have the same name, or there is no room for all", len(probes))
 	}
 }

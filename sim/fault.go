@@ -6,171 +6,171 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// crashTries is how often a crash waits for the disk to be at work, and killTries how often after damage.
+// crashDuringIOAttempts is how often a crash waits for the disk to be at work, and crashAfterCorruptionAttempts how often after damage.
 const (
-	crashTries = 50
-	killTries  = 5
+	crashDuringIOAttempts        = 50
+	crashAfterCorruptionAttempts = 5
 )
 
 // scheduleFaults has the plan's faults happen, until the world is healed.
-func (w *world) scheduleFaults() {
-	for i := range w.plan.Faults {
-		f := &w.plan.Faults[i]
-		w.kernel.At(instant(f.At), func() {
-			if !w.healed {
-				w.happen(f)
+func (s *simulation) scheduleFaults() {
+	for i := range s.plan.Faults {
+		f := &s.plan.Faults[i]
+		s.kernel.At(instant(f.At), func() {
+			if !s.healed {
+				s.injectFault(f)
 			}
 		})
 	}
-	for _, b := range w.brokers {
-		if w.plan.Has(plan.Rollback, b.id) || w.plan.Has(plan.Restore, b.id) {
-			w.keepPast(b)
+	for _, b := range s.brokers {
+		if s.plan.Has(plan.Rollback, b.id) || s.plan.Has(plan.Restore, b.id) {
+			s.scheduleDiskSnapshots(b)
 		}
 	}
 }
 
-// size draws a number below n for a fault that happens.
-func (w *world) size(n uint64, f *plan.Fault, which uint64) uint64 {
-	return w.kernel.Random.Below(n, rng.StreamFaultDetails, f.ID, which)
+// faultRandom draws a number below n for a fault that happens.
+func (s *simulation) faultRandom(n uint64, f *plan.Fault, which uint64) uint64 {
+	return s.kernel.Random.Below(n, rng.StreamFaultDetails, f.ID, which)
 }
 
-// happen has one fault happen, if the world is such that it can.
-func (w *world) happen(f *plan.Fault) {
-	b := w.broker(f.Broker)
-	until := w.kernel.Now().Add(f.For)
-	if hinders := f.Kind == plan.Pause || f.Kind == plan.Split || f.Kind == plan.Depose || f.Kind == plan.Succeed; hinders && w.cluster != nil && !w.cluster.mayHinder() {
+// injectFault has one fault happen, if the world is such that it can.
+func (s *simulation) injectFault(f *plan.Fault) {
+	b := s.broker(f.Broker)
+	until := s.kernel.Now().Add(f.For)
+	if disrupts := f.Kind == plan.Pause || f.Kind == plan.Split || f.Kind == plan.Depose || f.Kind == plan.Succeed; disrupts && s.cluster != nil && !s.cluster.mayDisrupt() {
 		return
 	}
-	if w.cluster != nil && w.cluster.rewound != nil {
+	if s.cluster != nil && s.cluster.rewound != nil {
 		return // see faults_restore.go
 	}
-	w.cluster.killClone()
-	w.hinder(f)
-	if w.story != nil {
-		w.tellFault(f)
+	s.cluster.killClone()
+	s.recordFaultDisruption(f)
+	if s.recorder != nil {
+		s.recordFault(f)
 	}
 	switch f.Kind {
 	case plan.Crash:
-		w.crashSoon(b, false, crashTries, f.Down)
+		s.crashDuringIO(b, false, crashDuringIOAttempts, f.Down)
 	case plan.Power:
-		w.powerLoss(b, f)
+		s.injectPowerLoss(b, f)
 	case plan.Pause:
-		w.pause(b, f.For)
+		s.pause(b, f.For)
 	case plan.Limp:
-		b.meets(metSlow, until)
-		b.machine.Limp(until, int64(f.Number))
+		b.markFaultActive(pairSlowDisk, until)
+		b.disk.Limp(until, int64(f.Number))
 	case plan.Lead:
-		if w.cluster != nil {
-			w.cluster.lead(f)
+		if s.cluster != nil {
+			s.cluster.transferLeadership(f)
 		}
 	case plan.Stop:
-		w.stop(b, f)
+		s.stop(b, f)
 	case plan.Clock:
-		w.shiftClock(b, f.For)
+		s.shiftClock(b, f.For)
 	case plan.FailSync:
-		b.trouble.errors = append(b.trouble.errors, diskError{Injection: b.machine.FailSync(f.Files)})
+		b.diskFaults.errors = append(b.diskFaults.errors, diskError{Injection: b.disk.FailSync(f.Files)})
 	case plan.Fail:
-		b.trouble.errors = append(b.trouble.errors, diskError{Injection: b.machine.Fail(0, "", until, f.Number)})
+		b.diskFaults.errors = append(b.diskFaults.errors, diskError{Injection: b.disk.Fail(0, "", until, f.Number)})
 	case plan.Full:
-		b.meets(metFull, until)
-		b.machine.Fill(until, int64(f.Number))
+		b.markFaultActive(pairDiskFull, until)
+		b.disk.Fill(until, int64(f.Number))
 	case plan.ReadOnly:
-		b.trouble.errors = append(b.trouble.errors, diskError{Injection: b.machine.MakeReadOnly(until)})
+		b.diskFaults.errors = append(b.diskFaults.errors, diskError{Injection: b.disk.MakeReadOnly(until)})
 	case plan.NoDescriptors:
-		b.trouble.errors = append(b.trouble.errors, diskError{Injection: b.machine.TakeDescriptors(until)})
+		b.diskFaults.errors = append(b.diskFaults.errors, diskError{Injection: b.disk.TakeDescriptors(until)})
 	case plan.Damage:
-		w.damage(b, f)
+		s.corruptBlock(b, f)
 	case plan.Lie:
-		if w.cluster != nil && w.cluster.mayLose(b) {
-			b.trouble.lied = append(b.trouble.lied, b.machine.LieAboutSyncs("journal-*.segment", until, f.Number))
+		if s.cluster != nil && s.cluster.mayLoseDurableData(b) {
+			b.diskFaults.falseSyncs = append(b.diskFaults.falseSyncs, b.disk.LieAboutSyncs("journal-*.segment", until, f.Number))
 		}
 	case plan.Rollback:
-		if w.cluster != nil {
-			w.cluster.rollBack(b, f)
+		if s.cluster != nil {
+			s.cluster.rollBack(b, f)
 		}
 	case plan.Aim:
 		if b.node.Alive() {
-			w.aim(b, f)
+			s.armTargetedCrash(b, f)
 		}
 	case plan.Depose:
-		if w.cluster != nil {
-			w.cluster.depose(f)
+		if s.cluster != nil {
+			s.cluster.deposeLeader(f)
 		}
 	case plan.RotLast:
-		if w.cluster != nil {
-			w.cluster.loseDisk(b, f)
+		if s.cluster != nil {
+			s.cluster.loseDisk(b, f)
 		} else {
-			w.rotLast(b, f, rotTries)
+			s.corruptLastCommit(b, f, corruptLastCommitAttempts)
 		}
 	case plan.Split:
-		w.split(b, f)
+		s.partition(b, f)
 	case plan.CrashTopic:
-		b.onTopic = f
+		b.crashAfterCreateTopic = f
 	case plan.Roll:
-		w.roll(f, 0)
+		s.rollingRestart(f, 0)
 	case plan.Replace:
-		if w.cluster != nil {
-			w.cluster.loseDisk(b, f)
+		if s.cluster != nil {
+			s.cluster.loseDisk(b, f)
 		}
 	case plan.CrashWithin:
-		w.within = f
+		s.crashAtProbe = f
 	case plan.Grow:
-		if w.cluster != nil {
-			w.cluster.grow(f)
+		if s.cluster != nil {
+			s.cluster.beginGrowth(f)
 		}
 	case plan.Succeed:
-		if w.cluster != nil {
-			w.cluster.giveUp(b, f)
+		if s.cluster != nil {
+			s.cluster.injectZombie(b, f)
 		}
 	case plan.ChangeVoter:
-		if w.cluster != nil {
-			w.cluster.changeVoter(b, f.How == plan.AddVoter)
+		if s.cluster != nil {
+			s.cluster.changeVoter(b, f.How == plan.AddVoter)
 		}
 	case plan.FailLoad:
 		b.failLoad(f)
 	case plan.Command:
-		w.command(b, f)
+		s.addRequestFault(b, f)
 	case plan.Restore, plan.Remount:
-		if w.cluster != nil {
-			w.cluster.rewind(f)
+		if s.cluster != nil {
+			s.cluster.rewind(f)
 		}
 	case plan.Clone:
-		if w.cluster != nil {
-			w.cluster.cloneSoon(f)
+		if s.cluster != nil {
+			s.cluster.injectClone(f)
 		}
 	}
 }
 
 // heal ends all faults: brokers that are down come back, the network is calm.
-func (w *world) heal() {
-	if w.cluster != nil {
-		w.cluster.away, w.cluster.holds = nil, false
+func (s *simulation) heal() {
+	if s.cluster != nil {
+		s.cluster.keptDown, s.cluster.inOutage = nil, false
 	}
-	w.healBut(nil)
+	s.healExcept(nil)
 }
 
-// healBut does so for all brokers but one, if there is one that is left out.
-func (w *world) healBut(out *broker) {
-	w.healed, w.healedAt = true, w.kernel.Now()
-	if w.over() {
+// healExcept does so for all brokers but one, if there is one that is left out.
+func (s *simulation) healExcept(out *broker) {
+	s.healed, s.healedAt = true, s.kernel.Now()
+	if s.shouldStop() {
 		return
 	}
-	if w.cluster != nil {
-		w.cluster.growAtLast()
+	if s.cluster != nil {
+		s.cluster.forceGrowth()
 	}
-	w.lookAround() // a split hinders for a while after its end
-	for _, s := range w.splits {
-		s.end()
+	s.updateDisruptions() // a split hinders for a while after its end
+	for _, partition := range s.partitions {
+		partition.heal()
 	}
-	w.network.SetFaults(simnet.Faults{HalfOpenMax: w.plan.Network.HalfOpenMax})
-	w.healFormers()
-	for _, b := range w.brokers {
-		b.commanded.Clear()
+	s.network.SetFaults(simnet.Faults{HalfOpenMax: s.plan.Network.HalfOpenMax})
+	s.healZombies()
+	for _, b := range s.brokers {
+		b.requestFaults.Clear()
 		if b == out {
 			continue
 		}
 		b.healDisk()
-		b.shift = 0
+		b.clockShift = 0
 		if !b.node.Alive() {
 			b.start()
 		} else {
@@ -179,4 +179,4 @@ func (w *world) healBut(out *broker) {
 	}
 }
 
-func (w *world) count(kind string) { w.faults[kind]++ }
+func (s *simulation) countFault(kind string) { s.faultCounts[kind]++ }

@@ -6,26 +6,28 @@ import "slices"
 // the successor registers: until then the metadata count on replicas that are gone. So this happens only while each of its partitions has
 // another replica in sync that lives. A voter is known by its disk where the metadata log names that, and then all others have to vote.
 
-// mayHinder says whether brokers may be hindered now: not while a partition counts on a disk that is lost. The controller could take its former
+// mayDisrupt says whether brokers may be hindered now: not while a partition counts on a disk that is lost. The controller could take its former
 // owner for the last replica in sync.
-func (c *cluster) mayHinder() bool { return !slices.ContainsFunc(c.world.brokers, c.isSwapped) }
+func (c *cluster) mayDisrupt() bool {
+	return !slices.ContainsFunc(c.sim.brokers, c.hasUndetectedDiskLoss)
+}
 
-// isCovered says whether others have everything that the broker has.
-func (c *cluster) isCovered(b *broker) bool {
-	if registered, ok := c.image.Brokers.Get(b.id); !ok || registered.Epoch == 0 || c.isSwapped(b) {
+// isFullyReplicated says whether others have everything that the broker has.
+func (c *cluster) isFullyReplicated(b *broker) bool {
+	if registered, ok := c.image.Brokers.Get(b.id); !ok || registered.Epoch == 0 || c.hasUndetectedDiskLoss(b) {
 		return false
 	}
-	if slices.ContainsFunc(c.world.splits, func(s *split) bool { return s.undo != nil }) {
+	if c.sim.hasPartition() {
 		return false
 	}
-	if c.votes(b) && (!c.areNamed() || !c.haveSeats()) {
+	if c.isVoter(b) && (!c.votersHaveDirectoryIDs() || !c.allVotersCurrent()) {
 		return false
 	}
 	for _, t := range c.image.Topics.All {
 		for _, p := range t.Partitions.All {
-			if slices.Contains(p.ELR, b.id) && !c.isElsewhere(b, p) || p.IsInISR(b.id) && !slices.ContainsFunc(p.ISR, func(id int32) bool {
-				other := c.world.broker(id)
-				return other != b && other.up && !other.stopping && other.paused <= c.world.kernel.Now() && !other.unclean && !other.trouble.damaged && !other.trouble.harmed && !c.isSwapped(other)
+			if slices.Contains(p.ELR, b.id) && !c.hasIntactPeer(b, p) || p.IsInISR(b.id) && !slices.ContainsFunc(p.ISR, func(id int32) bool {
+				other := c.sim.broker(id)
+				return other != b && other.up && !other.stopping && other.pausedUntil <= c.sim.kernel.Now() && !other.lostAckedData && !other.diskFaults.corrupted && !other.diskFaults.lostSyncedData && !c.hasUndetectedDiskLoss(other)
 			}) {
 				return false
 			}
@@ -34,28 +36,28 @@ func (c *cluster) isCovered(b *broker) bool {
 	return true
 }
 
-// noteSwapped remembers as whom the broker lost its disk.
-func (c *cluster) noteSwapped(b *broker) {
-	if registered, ok := c.image.Brokers.Get(b.id); ok && !c.isGone(b, true) {
-		b.swapped = registered.Epoch
-		c.world.sometimes("disk-replaced-in-sync")
+// recordInSyncDiskLoss remembers as whom the broker lost its disk.
+func (c *cluster) recordInSyncDiskLoss(b *broker) {
+	if registered, ok := c.image.Brokers.Get(b.id); ok && !c.isFencedAndUnneeded(b, true) {
+		b.diskLostInEpoch = registered.Epoch
+		c.sim.probe("disk-replaced-in-sync")
 	}
 }
 
-// isSwapped says whether the broker has lost its disk, and no successor has registered yet.
-func (c *cluster) isSwapped(b *broker) bool {
+// hasUndetectedDiskLoss says whether the broker has lost its disk, and no successor has registered yet.
+func (c *cluster) hasUndetectedDiskLoss(b *broker) bool {
 	registered, ok := c.image.Brokers.Get(b.id)
-	return ok && b.swapped > 0 && registered.Epoch == b.swapped
+	return ok && b.diskLostInEpoch > 0 && registered.Epoch == b.diskLostInEpoch
 }
 
-// coversSwapped says whether the broker is the last one that has everything of a partition which also counts on a disk that is lost. If it went,
+// isLastIntactReplica says whether the broker is the last one that has everything of a partition which also counts on a disk that is lost. If it went,
 // the controller could take the lost disk for the last replica in sync.
-func (c *cluster) coversSwapped(b *broker) bool {
+func (c *cluster) isLastIntactReplica(b *broker) bool {
 	for _, t := range c.image.Topics.All {
 		for _, p := range t.Partitions.All {
-			isSwapped := func(id int32) bool { return c.isSwapped(c.world.broker(id)) }
+			isSwapped := func(id int32) bool { return c.hasUndetectedDiskLoss(c.sim.broker(id)) }
 			if p.IsInISR(b.id) && slices.ContainsFunc(p.ISR, isSwapped) &&
-				!slices.ContainsFunc(p.ISR, func(id int32) bool { return id != b.id && c.world.broker(id).up && !isSwapped(id) }) {
+				!slices.ContainsFunc(p.ISR, func(id int32) bool { return id != b.id && c.sim.broker(id).up && !isSwapped(id) }) {
 				return true
 			}
 		}

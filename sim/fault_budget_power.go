@@ -11,12 +11,14 @@ import (
 // that, so power goes only where they do, and from one machine at a time: until no partition counts on the broker any more. From then on it is
 // a replica as any other, which is in sync when it has copied what it lacks.
 
-// keeps says whether a power loss leaves what the broker has acknowledged.
-func (b *broker) keeps() bool { return b.settings.String("durability") == "fsync" && !b.lies() }
+// survivesPowerLoss says whether a power loss leaves what the broker has acknowledged.
+func (b *broker) survivesPowerLoss() bool {
+	return b.config.String("durability") == "fsync" && !b.hasFalseSyncs()
+}
 
 // mayLosePower says whether the cluster can do without what a power loss takes from the broker.
 func (c *cluster) mayLosePower(b *broker) bool {
-	if b.keeps() {
+	if b.survivesPowerLoss() {
 		return true
 	}
 	if b.up && b.process.Replicas() != nil && b.process.Replicas().AsksForISR() {
@@ -24,12 +26,12 @@ func (c *cluster) mayLosePower(b *broker) bool {
 	}
 	backed := func(p *metadata.Partition) bool {
 		return !p.IsInISR(b.id) && !slices.Contains(p.ELR, b.id) || slices.ContainsFunc(p.ISR, func(id int32) bool {
-			other := c.world.broker(id)
+			other := c.sim.broker(id)
 			return other != b && other.up && !other.stopping
 		})
 	}
-	for _, other := range c.world.brokers {
-		if other != b && (other.unclean || !other.keeps() && (!other.up || other.stopping)) {
+	for _, other := range c.sim.brokers {
+		if other != b && (other.lostAckedData || !other.survivesPowerLoss() && (!other.up || other.stopping)) {
 			return false
 		}
 	}
@@ -43,14 +45,14 @@ func (c *cluster) mayLosePower(b *broker) bool {
 	return true
 }
 
-// isNeeded says whether another broker has lost what it had acknowledged, and could commit alone if this one went: a partition counts on both,
+// mustStayUp says whether another broker has lost what it had acknowledged, and could commit alone if this one went: a partition counts on both,
 // and min.insync.replicas is 1 for it. Then the controller would go by what is left of the other one's records. With a higher setting this one
 // stays eligible, and leads when it is back.
-func (c *cluster) isNeeded(b *broker) bool {
-	if c.coversSwapped(b) || c.rewound != nil {
+func (c *cluster) mustStayUp(b *broker) bool {
+	if c.isLastIntactReplica(b) || c.rewound != nil {
 		return true
 	}
-	if !slices.ContainsFunc(c.world.brokers, func(other *broker) bool { return other != b && other.unclean }) {
+	if !slices.ContainsFunc(c.sim.brokers, func(other *broker) bool { return other != b && other.lostAckedData }) {
 		return false
 	}
 	for name, t := range c.image.Topics.All {
@@ -58,7 +60,7 @@ func (c *cluster) isNeeded(b *broker) bool {
 			if !p.IsInISR(b.id) || min(c.minISR(name), len(p.Before())) > 1 {
 				continue
 			}
-			if slices.ContainsFunc(p.ISR, func(id int32) bool { return id != b.id && c.world.broker(id).unclean }) {
+			if slices.ContainsFunc(p.ISR, func(id int32) bool { return id != b.id && c.sim.broker(id).lostAckedData }) {
 				return true
 			}
 		}
@@ -75,24 +77,24 @@ func (c *cluster) minISR(topic string) int {
 	if n, err := strconv.Atoi(text); given && err == nil {
 		return n
 	}
-	return c.world.brokers[0].settings.Int("min.insync.replicas")
+	return c.sim.brokers[0].config.Int("min.insync.replicas")
 }
 
-// forgive is called when metadata were committed. A broker that lost what it had acknowledged is a sound one again when it is in sync nowhere.
-func (c *cluster) forgive() {
-	for _, b := range c.world.brokers {
-		if b.unclean && !c.isRewound(b) && !c.countsOn(b) {
-			b.unclean = false
-			metadata := b.watch.promised[metadataKey] // which are always synced
-			b.forgetPromises()
-			b.watch.promised[metadataKey] = metadata
-			c.world.sometimes("broker-out-of-sync-after-power-loss")
+// clearDataLossExemptions is called when metadata were committed. A broker that lost what it had acknowledged is a sound one again when it is in sync nowhere.
+func (c *cluster) clearDataLossExemptions() {
+	for _, b := range c.sim.brokers {
+		if b.lostAckedData && !c.isRewound(b) && !c.isInAnyISROrELR(b) {
+			b.lostAckedData = false
+			metadata := b.observed.durableEnds[metadataKey] // which are always synced
+			b.forgetDurableEnds()
+			b.observed.durableEnds[metadataKey] = metadata
+			c.sim.probe("broker-out-of-sync-after-power-loss")
 		}
 	}
 }
 
-// countsOn says whether the broker is in sync with any partition, or eligible.
-func (c *cluster) countsOn(b *broker) bool {
+// isInAnyISROrELR says whether the broker is in sync with any partition, or eligible.
+func (c *cluster) isInAnyISROrELR(b *broker) bool {
 	for _, t := range c.image.Topics.All {
 		for _, p := range t.Partitions.All {
 			if p.IsInISR(b.id) || slices.Contains(p.ELR, b.id) {

@@ -18,32 +18,32 @@ import (
 
 // clone is the process that runs on the copy.
 type clone struct {
-	of      *broker
-	epoch   int64 // the original's broker epoch
-	machine *simworld.Machine
+	original *broker
+	epoch    int64 // the original's broker epoch
+	machine  *simworld.Machine
 }
 
-// cloneSoon injects plan.Clone. A copy of a voter would also vote, which Raft does not tolerate.
-func (c *cluster) cloneSoon(f *plan.Fault) {
-	w := c.world
-	w.whenAllowed(f, func() bool {
+// injectClone injects plan.Clone. A copy of a voter would also vote, which Raft does not tolerate.
+func (c *cluster) injectClone(f *plan.Fault) {
+	s := c.sim
+	s.whenAllowed(f, func() bool {
 		registered, ok := c.image.Brokers.Get(f.Broker)
-		return ok && !registered.Fenced && !c.votes(w.broker(f.Broker)) && planinfo.IsReliable(&w.plan.Network) &&
-			c.isUndisturbed() && w.controller() != nil
-	}, func() { c.startClone(w.broker(f.Broker), f.For) })
+		return ok && !registered.Fenced && !c.isVoter(s.broker(f.Broker)) && planinfo.IsReliable(&s.plan.Network) &&
+			c.isUndisturbed() && s.activeController() != nil
+	}, func() { c.startClone(s.broker(f.Broker), f.For) })
 }
 
-func (c *cluster) startClone(b *broker, lasts time.Duration) {
-	w := c.world
-	machine := w.simulated.Add(b.machine.Profile())
-	w.clones++
-	machine.Node.Key = uint64(cloneKey + w.clones)
+func (c *cluster) startClone(b *broker, duration time.Duration) {
+	s := c.sim
+	machine := s.world.Add(b.disk.Profile())
+	s.cloneCount++
+	machine.Node.Key = uint64(firstCloneKey + s.cloneCount)
 	machine.Node.Crashed = func(cause any, stack string) {
-		w.panicked(fmt.Sprintf("the clone of broker %d", b.id), cause, stack)
+		s.reportPanic(fmt.Sprintf("the clone of broker %d", b.id), cause, stack)
 	}
-	machine.Disk.Restore(b.machine.Snapshot())
-	host := fmt.Sprintf("clone-%d", w.clones)
-	w.network.Name(machine.Node, host)
+	machine.Disk.Restore(b.disk.Snapshot())
+	host := fmt.Sprintf("clone-%d", s.cloneCount)
+	s.network.Name(machine.Node, host)
 	listeners := slices.Clone(b.listeners)
 	for i := range listeners {
 		l := &listeners[i]
@@ -51,14 +51,14 @@ func (c *cluster) startClone(b *broker, lasts time.Duration) {
 		l.Advertised = strings.Replace(l.Advertised, simworld.HostName(int(b.id)), host, 1)
 	}
 	e := machine.Start()
-	e.Clock, e.Limits = clock{b, e.Loop}, w.plan.EnvLimits()
-	core.Open(e, core.Options{Settings: b.with, Folder: dataFolder, Listeners: listeners})
+	e.Clock, e.Limits = brokerClock{b, e.Loop}, s.plan.EnvLimits()
+	core.Open(e, core.Options{Settings: b.runningConfig, Folder: dataDir, Listeners: listeners})
 
-	started := &clone{of: b, epoch: c.image.Brokers.At(b.id).Epoch, machine: machine}
+	started := &clone{original: b, epoch: c.image.Brokers.At(b.id).Epoch, machine: machine}
 	c.clone = started
-	w.sometimes("clone-started")
-	w.trace(func() string { return fmt.Sprintf("a copy of broker %d starts beside it", b.id) })
-	w.kernel.At(w.kernel.Now().Add(lasts), func() {
+	s.probe("clone-started")
+	s.trace(func() string { return fmt.Sprintf("a copy of broker %d starts beside it", b.id) })
+	s.kernel.At(s.kernel.Now().Add(duration), func() {
 		if c.clone == started {
 			c.killClone()
 		}
@@ -77,8 +77,8 @@ func (c *cluster) checkClone() {
 	if c.clone == nil {
 		return
 	}
-	if registered, ok := c.image.Brokers.Get(c.clone.of.id); ok && registered.Epoch != c.clone.epoch {
-		c.world.judge("CloneRegistered", fmt.Sprintf(
+	if registered, ok := c.image.Brokers.Get(c.clone.original.id); ok && registered.Epoch != c.clone.epoch {
+		c.sim.reportInternalViolation("CloneRegistered", fmt.Sprintf(
 			"a copy of broker %d was registered with broker epoch %d while the original, with epoch %d, was running",
 			registered.ID, registered.Epoch, c.clone.epoch))
 	}

@@ -26,94 +26,94 @@ import (
 //     served as it was, or its place answers KAFKA_STORAGE_ERROR, or the start is refused with a message that names the
 //     place. Nothing else is owed, and nothing wrong may be served.
 
-// trouble is what a broker's disk did to it.
-type trouble struct {
-	errors  []diskError          // in force, or past
-	damaged bool                 // blocks at rest are not what was written, for good
-	spare   bool                 // … of which all is there twice, or can be made anew
-	lied    []*simdisk.Injection // syncs since the last power loss that may not have been true
-	harmed  bool                 // so the power took more than the end of what was written
-	refused int                  // starts in a row that failed
-	past    []past               // of the disk, for a rollback
+// diskFaultState is what a broker's disk did to it.
+type diskFaultState struct {
+	errors               []diskError          // in force, or past
+	corrupted            bool                 // blocks at rest are not what was written, for good
+	recoverablyCorrupted bool                 // … of which all is there twice, or can be made anew
+	falseSyncs           []*simdisk.Injection // syncs since the last power loss that may not have been true
+	lostSyncedData       bool                 // so the power took more than the end of what was written
+	failedStarts         int                  // starts in a row that failed
+	snapshots            []diskSnapshot       // of the disk, for a rollback
 }
 
-// past is a disk as it was once.
-type past struct {
+// diskSnapshot is a disk as it was once.
+type diskSnapshot struct {
 	simdisk.Snapshot
-	harmed bool // it had less than it had said, and no power loss had shown it yet
+	lostSyncedData bool // it had less than it had said, and no power loss had shown it yet
 
-	wasReady bool          // the broker was serving
-	folder   protocol.UUID // the id of its directory
+	wasReady    bool          // the broker was serving
+	directoryID protocol.UUID // the id of its directory
 }
 
 // diskError is a fault that entitles a process which met it to give up.
 type diskError struct {
 	*simdisk.Injection
-	before uint64 // how often it had fired when the present process started
+	firedAtStart uint64 // how often it had fired when the present process started
 }
 
-// newLife is told that a process starts.
-func (t *trouble) newLife() {
+// resetForNewProcess is told that a process starts.
+func (t *diskFaultState) resetForNewProcess() {
 	for i := range t.errors {
-		t.errors[i].before = t.errors[i].Fired
+		t.errors[i].firedAtStart = t.errors[i].Fired
 	}
 }
 
-// damage harms a block at rest of one kind of file, or lets a block of the next write go astray, and may have the process
+// corruptBlock harms a block at rest of one kind of file, or lets a block of the next write go astray, and may have the process
 // killed, so that the next one has to find it. It is for worlds with one broker.
-func (w *world) damage(b *broker, f *plan.Fault) {
+func (s *simulation) corruptBlock(b *broker, f *plan.Fault) {
 	if f.How == plan.Twice {
-		w.damageTwice(b, f)
+		s.corruptRedundantRange(b, f)
 		return
 	}
-	blocks := b.machine.Blocks(f.Files)
+	blocks := b.disk.Blocks(f.Files)
 	if len(blocks) == 0 {
-		blocks = b.machine.Blocks("")
+		blocks = b.disk.Blocks("")
 	}
-	if len(blocks) == 0 || len(w.brokers) > 1 {
+	if len(blocks) == 0 || len(s.brokers) > 1 {
 		return
 	}
-	target := blocks[w.size(uint64(len(blocks)), f, 0)]
-	if spare := takesNothing(target, f.How); spare && f.Files != "" {
-		w.trace(func() string {
+	target := blocks[s.faultRandom(uint64(len(blocks)), f, 0)]
+	if spare := isRecoverableCorruption(target, f.How); spare && f.Files != "" {
+		s.trace(func() string {
 			return fmt.Sprintf("damage of %s, block %d, which takes nothing", target.Path, target.Block)
 		})
-		w.damageSpare(b, f, func() { w.harm(b, f, target) })
+		s.corruptRecoverable(b, f, func() { s.applyCorruption(b, f, target) })
 		return
 	}
-	b.trouble.damaged = true
-	w.harm(b, f, target)
-	w.trace(func() string { return fmt.Sprintf("damage of %s, block %d", target.Path, target.Block) })
+	b.diskFaults.corrupted = true
+	s.applyCorruption(b, f, target)
+	s.trace(func() string { return fmt.Sprintf("damage of %s, block %d", target.Path, target.Block) })
 	if f.Flag {
-		w.crashSoon(b, false, killTries, f.Down)
+		s.crashDuringIO(b, false, crashAfterCorruptionAttempts, f.Down)
 	}
 }
 
-// harm does that to the block.
-func (w *world) harm(b *broker, f *plan.Fault, target simdisk.Target) {
+// applyCorruption does that to the block.
+func (s *simulation) applyCorruption(b *broker, f *plan.Fault, target simdisk.Target) {
 	switch f.How {
 	case plan.Unreadable:
-		b.machine.Unreadable(target)
+		b.disk.Unreadable(target)
 	case plan.Astray:
 		stray := simdisk.Of(simdisk.OpWriteSync, simdisk.OpSync)
 		// A commit that went astray is noticed by what follows it. Of the last ones before a process ends nothing tells, and a
 		// start can't but take them for writes that were never done: that is more than any journal notices (rule S13), so it
 		// does not happen.
-		b.machine.Inject(simdisk.Rule{Kinds: stray, Times: 4, Effect: simdisk.Misdirect, Witnessed: true})
+		b.disk.Inject(simdisk.Rule{Kinds: stray, Times: 4, Effect: simdisk.Misdirect, Witnessed: true})
 	default:
 		rots := plan.Rots()
-		b.machine.Rot(target, simdisk.Rot(slices.Index(rots[:], f.How)))
+		b.disk.Rot(target, simdisk.Rot(slices.Index(rots[:], f.How)))
 	}
 }
 
-// mayLose is the budget of rule O3: one disk at a time may lose what it has. When nobody counts on that broker any more, another one may.
-func (c *cluster) mayLose(b *broker) bool {
-	return !slices.ContainsFunc(c.world.brokers, func(other *broker) bool { return other != b && (other.unclean || !other.keeps()) })
+// mayLoseDurableData is the budget of rule O3: one disk at a time may lose what it has. When nobody counts on that broker any more, another one may.
+func (c *cluster) mayLoseDurableData(b *broker) bool {
+	return !slices.ContainsFunc(c.sim.brokers, func(other *broker) bool { return other != b && (other.lostAckedData || !other.survivesPowerLoss()) })
 }
 
-// lies says whether the broker's disk has less than it said.
-func (b *broker) lies() bool {
-	for _, i := range b.trouble.lied {
+// hasFalseSyncs says whether the broker's disk has less than it said.
+func (b *broker) hasFalseSyncs() bool {
+	for _, i := range b.diskFaults.falseSyncs {
 		if i.Fired > 0 {
 			return true
 		}
@@ -121,116 +121,118 @@ func (b *broker) lies() bool {
 	return false
 }
 
-// pastEvery is the interval between two snapshots of a disk.
-const pastEvery = 3 * time.Second
+// diskSnapshotInterval is the interval between two snapshots of a disk.
+const diskSnapshotInterval = 3 * time.Second
 
-// keepPast takes snapshots of the broker's disk, as a virtual machine's host does.
-func (w *world) keepPast(b *broker) {
-	w.kernel.At(w.kernel.Now().Add(pastEvery), func() {
-		if w.healed {
+// scheduleDiskSnapshots takes snapshots of the broker's disk, as a virtual machine's host does.
+func (s *simulation) scheduleDiskSnapshots(b *broker) {
+	s.kernel.At(s.kernel.Now().Add(diskSnapshotInterval), func() {
+		if s.healed {
 			return
 		}
 		if b.starts > 0 {
-			b.trouble.past = append(b.trouble.past, past{b.machine.Snapshot(), b.trouble.harmed || b.lies(), b.up && !b.trouble.damaged, b.folder})
+			b.diskFaults.snapshots = append(b.diskFaults.snapshots, diskSnapshot{b.disk.Snapshot(), b.diskFaults.lostSyncedData || b.hasFalseSyncs(), b.up && !b.diskFaults.corrupted, b.directoryID})
 		}
-		if len(b.trouble.past) > planinfo.MaxDiskSnapshots {
-			b.trouble.past = b.trouble.past[1:]
+		if len(b.diskFaults.snapshots) > planinfo.MaxDiskSnapshots {
+			b.diskFaults.snapshots = b.diskFaults.snapshots[1:]
 		}
-		w.keepPast(b)
+		s.scheduleDiskSnapshots(b)
 	})
 }
 
 // rollBack gives the broker's machine the disk of some time before.
 func (c *cluster) rollBack(b *broker, f *plan.Fault) {
-	if len(b.trouble.past) > 0 && b.node.Alive() && c.mayLose(b) {
+	if len(b.diskFaults.snapshots) > 0 && b.node.Alive() && c.mayLoseDurableData(b) {
 		c.loseDisk(b, f)
 	}
 }
 
-// goBack gives a broker that does not run the disk of some time before.
-func (b *broker) goBack(f *plan.Fault) {
-	then := b.trouble.past[len(b.trouble.past)-min(len(b.trouble.past), int(f.Number))]
-	b.machine.Restore(then.Snapshot)
-	b.unclean, b.trouble.harmed = true, then.harmed
+// restoreOldSnapshot gives a broker that does not run the disk of some time before.
+func (b *broker) restoreOldSnapshot(f *plan.Fault) {
+	then := b.diskFaults.snapshots[len(b.diskFaults.snapshots)-min(len(b.diskFaults.snapshots), int(f.Number))]
+	b.disk.Restore(then.Snapshot)
+	b.lostAckedData, b.diskFaults.lostSyncedData = true, then.lostSyncedData
 }
 
-// place is what a message about damage must have in it: the file, or the offsets of a log that were found damaged before. The
+// corruptionLocation is what a message about damage must have in it: the file, or the offsets of a log that were found damaged before. The
 // last of several starts may have met an error of the folder itself.
-var place = regexp.MustCompile(`offsets \d+ to \d+ of|journal-[^ ]*(segment|checkpoint)|checkpoint|\.log\b|\.index\b|\.timeindex\b|meta\.properties|\.kafka_cleanshutdown|\.lock\b|(list|sync folder) \S+:`)
+var corruptionLocation = regexp.MustCompile(`offsets \d+ to \d+ of|journal-[^ ]*(segment|checkpoint)|checkpoint|\.log\b|\.index\b|\.timeindex\b|meta\.properties|\.kafka_cleanshutdown|\.lock\b|(list|sync folder) \S+:`)
 
-// gaveUp is told that the broker could not start, or that its log directory is offline. It says whether a fault entitles
+// handleFatalError is told that the broker could not start, or that its log directory is offline. It says whether a fault entitles
 // it to that, and sees to it that the broker comes back, if it can.
-func (b *broker) gaveUp(reason error) bool {
-	w := b.world
+func (b *broker) handleFatalError(reason error) bool {
+	s := b.sim
 	// A start needs no room, but for the first one, which makes the log directory (rules J15, A5).
-	entitled := b.trouble.damaged || b.trouble.spare || b.trouble.harmed || !b.made && errors.Is(reason, env.ErrNoSpace)
-	for _, e := range b.trouble.errors {
-		entitled = entitled || e.Fired > e.before
+	justified := b.diskFaults.corrupted || b.diskFaults.recoverablyCorrupted || b.diskFaults.lostSyncedData || !b.formatted && errors.Is(reason, env.ErrNoSpace)
+	for _, e := range b.diskFaults.errors {
+		justified = justified || e.Fired > e.firedAtStart
 	}
-	if !entitled {
+	if !justified {
 		return false
 	}
-	w.sometimes("broker-gave-up")
-	w.trace(func() string { return fmt.Sprintf("broker %d gave up: %v", b.id, reason) })
-	life := b.node.Life()
-	w.kernel.At(w.kernel.Now(), func() {
-		if b.node.Life() != life {
+	s.probe("broker-gave-up")
+	s.trace(func() string { return fmt.Sprintf("broker %d gave up: %v", b.id, reason) })
+	incarnation := b.node.Life()
+	s.kernel.At(s.kernel.Now(), func() {
+		if b.node.Life() != incarnation {
 			return
 		}
-		b.trouble.refused++
+		b.diskFaults.failedStarts++
 		b.crash(false)
 		switch {
-		case b.trouble.refused < refusalsMax && !(w.healed && (b.trouble.damaged || b.trouble.spare) && b.trouble.refused >= refusalsHealed):
-		case b.trouble.damaged && len(w.brokers) == 1:
-			w.sometimes("broker-refused-for-good")
-			b.judgeRefusal(reason)
-			w.refused = true
+		case b.diskFaults.failedStarts < maxFailedStarts && !(s.healed && (b.diskFaults.corrupted || b.diskFaults.recoverablyCorrupted) && b.diskFaults.failedStarts >= maxFailedStartsAfterHeal):
+		case b.diskFaults.corrupted && len(s.brokers) == 1:
+			s.probe("broker-refused-for-good")
+			b.checkErrorNamesLocation(reason)
+			s.startRejected = true
 			return
-		case b.trouble.damaged:
-			b.judgeRefusal(reason)
+		case b.diskFaults.corrupted:
+			b.checkErrorNamesLocation(reason)
 			b.replaceDisk()
-		case b.trouble.spare:
-			b.refusedForNothing(reason)
+		case b.diskFaults.recoverablyCorrupted:
+			b.reportRecoverableStartFailure(reason)
 			return
-		case b.trouble.harmed:
-			w.sometimes("broker-got-new-disk")
+		case b.diskFaults.lostSyncedData:
+			s.probe("broker-got-new-disk")
 			b.replaceDisk()
 		}
-		w.startAgain(b, time.Duration(w.kernel.Random.Below(uint64(planinfo.MaxDowntime), rng.StreamFaultDetails, uint64(b.id), b.starts, 1)))
+		s.restartAfter(b, time.Duration(s.kernel.Random.Below(uint64(planinfo.MaxDowntime), rng.StreamFaultDetails, uint64(b.id), b.starts, 1)))
 	})
 	return true
 }
 
-// comeBack starts a broker's process again that gave up with no right to, as an operator would.
-func (b *broker) comeBack() {
-	w, life := b.world, b.node.Life()
-	w.kernel.At(w.kernel.Now(), func() {
-		if b.node.Life() == life {
+// restartAfterFailure starts a broker's process again that gave up with no right to, as an operator would.
+func (b *broker) restartAfterFailure() {
+	s, incarnation := b.sim, b.node.Life()
+	s.kernel.At(s.kernel.Now(), func() {
+		if b.node.Life() == incarnation {
 			b.crash(false)
-			w.startAgain(b, planinfo.MaxDowntime/2)
+			s.restartAfter(b, planinfo.MaxDowntime/2)
 		}
 	})
 }
 
-// refusalsMax is how many times in a row a broker may give up before it is not started again on the same disk.
-const refusalsMax = 8
+// maxFailedStarts is how many times in a row a broker may give up before it is not started again on the same disk.
+const maxFailedStarts = 8
 
-// refusalsHealed is how many tell, when faults have ended, that damage will not go away: a start that can't read a checkpoint
+// maxFailedStartsAfterHeal is how many tell, when faults have ended, that damage will not go away: a start that can't read a checkpoint
 // tries for seconds.
-const refusalsHealed = 3
+const maxFailedStartsAfterHeal = 3
 
-// judgeRefusal sees to it that an operator is told where the damage is, unless the last start met a disk that takes nothing.
-func (b *broker) judgeRefusal(reason error) {
-	if !errors.Is(reason, env.ErrReadOnly) && !errors.Is(reason, env.ErrNoSpace) && !place.MatchString(reason.Error()) {
-		b.world.violate("RefusalNamesPlace", fmt.Sprintf("broker %d gave up and does not say where the damage is: %v", b.id, reason))
+// checkErrorNamesLocation sees to it that an operator is told where the damage is, unless the last start met a disk that takes nothing.
+func (b *broker) checkErrorNamesLocation(reason error) {
+	if !errors.Is(reason, env.ErrReadOnly) && !errors.Is(reason, env.ErrNoSpace) && !corruptionLocation.MatchString(reason.Error()) {
+		b.sim.reportViolation("RefusalNamesPlace", fmt.Sprintf("broker %d gave up and does not say where the damage is: %v", b.id, reason))
 	}
 }
 
 // healDisk ends what the disk still does to the broker. Damage stays.
 func (b *broker) healDisk() {
-	b.machine.EndFaults()
-	b.machine.Limp(0, 1)
+	b.disk.EndFaults()
+	b.disk.Limp(0, 1)
 }
 
-// damaged says whether stored records may be refused for good.
-func (w *world) damaged() bool { return len(w.brokers) == 1 && w.brokers[0].trouble.damaged }
+// hasCorruption says whether stored records may be refused for good.
+func (s *simulation) hasCorruption() bool {
+	return len(s.brokers) == 1 && s.brokers[0].diskFaults.corrupted
+}

@@ -13,25 +13,25 @@ import (
 func (b *broker) failLoad(f *plan.Fault) {
 	switch f.How {
 	case plan.LoadGroups:
-		b.onLoad = f
+		b.failGroupLoad = f
 	case plan.LoadIndexes:
 		b.failReads(f, "*index")
 	case plan.LoadSnapshots:
-		b.failReads(f, dataFolder+"/__cluster_metadata-0/*.checkpoint")
+		b.failReads(f, dataDir+"/__cluster_metadata-0/*.checkpoint")
 	}
 }
 
 // failReads has the next reads of the files fail, or the next times that one is opened.
 func (b *broker) failReads(f *plan.Fault, files string) {
-	if b.world.healed {
+	if b.sim.healed {
 		return
 	}
-	until := b.world.kernel.Now().Add(f.For)
-	b.world.hinderUntil(b, until)
+	until := b.sim.kernel.Now().Add(f.For)
+	b.sim.markDisrupted(b, until)
 	rule := simdisk.Rule{Kinds: simdisk.Of(simdisk.OpReadAt), Files: files, Times: f.Number, Until: until, Effect: simdisk.FailBefore}
 	if f.Flag {
 		rule.Kinds, rule.Error = simdisk.Of(simdisk.OpOpen), env.ErrTooManyFiles
 	}
-	b.trouble.errors = append(b.trouble.errors, diskError{Injection: b.machine.Inject(rule)})
-	b.world.sometimes("load-failed")
+	b.diskFaults.errors = append(b.diskFaults.errors, diskError{Injection: b.disk.Inject(rule)})
+	b.sim.probe("load-failed")
 }

@@ -15,58 +15,58 @@ import (
 // Some damage takes nothing: an index is built anew, one of two checkpoints is enough, and what a commit did stands in the next one too.
 // Such damage excuses no loss and no refusal, so every judge goes on. A process that meets it may end, but the next one must start.
 
-// takesNothing says whether damage of that file leaves all that is stored.
-func takesNothing(target simdisk.Target, how string) bool {
+// isRecoverableCorruption says whether damage of that file leaves all that is stored.
+func isRecoverableCorruption(target simdisk.Target, how string) bool {
 	name := path.Base(target.Path)
 	return how != plan.Astray && (strings.HasSuffix(name, "index") || isCheckpoint(name))
 }
 
 func isCheckpoint(name string) bool { return strings.HasSuffix(name, ".checkpoint") }
 
-// damageSpare harms something that is there twice, or can be made anew, and ends the process if the plan says so. A checkpoint is harmed
+// corruptRecoverable harms something that is there twice, or can be made anew, and ends the process if the plan says so. A checkpoint is harmed
 // when no process runs and the other one is whole and durable: a power loss may tear what was written and not synced.
-func (w *world) damageSpare(b *broker, f *plan.Fault, harm func()) {
+func (s *simulation) corruptRecoverable(b *broker, f *plan.Fault, harm func()) {
 	if f.Files != "journal-*.checkpoint" {
 		harm()
-		b.trouble.spare = true
+		b.diskFaults.recoverablyCorrupted = true
 		if f.Flag {
-			w.crashSoon(b, false, killTries, f.Down)
+			s.crashDuringIO(b, false, crashAfterCorruptionAttempts, f.Down)
 		}
 		return
 	}
-	if !b.up || !b.node.Alive() || w.healed {
+	if !b.up || !b.node.Alive() || s.healed {
 		return
 	}
-	w.crash(b, false, f.Down)
-	if written := ledger.WholeCheckpoints(b.image(false)); len(written) == 2 && slices.EqualFunc(written, ledger.WholeCheckpoints(b.image(true)), bytes.Equal) {
+	s.crash(b, false, f.Down)
+	if written := ledger.WholeCheckpoints(b.diskImage(false)); len(written) == 2 && slices.EqualFunc(written, ledger.WholeCheckpoints(b.diskImage(true)), bytes.Equal) {
 		harm()
-		b.trouble.spare = true
+		b.diskFaults.recoverablyCorrupted = true
 	}
 }
 
-// damageTwice ends the process and harms one of the places where the journal says what happened in a commit. The next process must find all
+// corruptRedundantRange ends the process and harms one of the places where the journal says what happened in a commit. The next process must find all
 // there is, by the other place.
-func (w *world) damageTwice(b *broker, f *plan.Fault) {
-	if !b.up || !b.node.Alive() || w.healed || len(w.brokers) > 1 {
+func (s *simulation) corruptRedundantRange(b *broker, f *plan.Fault) {
+	if !b.up || !b.node.Alive() || s.healed || len(s.brokers) > 1 {
 		return
 	}
-	w.crash(b, f.Flag && w.mayLosePower(), f.Down)
-	all := ledger.Twice(b.image(true))
+	s.crash(b, f.Flag && s.isPowerLossSafe(), f.Down)
+	all := ledger.Twice(b.diskImage(true))
 	if len(all) == 0 {
 		return
 	}
-	target := all[w.size(uint64(len(all)), f, 0)]
-	at := target.From + int(w.size(uint64(target.To-target.From), f, 1))
-	if b.machine.Flip(dataFolder+"/"+target.File, int64(at)) {
-		b.trouble.spare = true
-		w.sometimes("damaged-one-of-two")
-		w.trace(func() string { return fmt.Sprintf("damage of %s at %d, which stands elsewhere too", target.File, at) })
+	target := all[s.faultRandom(uint64(len(all)), f, 0)]
+	at := target.From + int(s.faultRandom(uint64(target.To-target.From), f, 1))
+	if b.disk.Flip(dataDir+"/"+target.File, int64(at)) {
+		b.diskFaults.recoverablyCorrupted = true
+		s.probe("damaged-one-of-two")
+		s.trace(func() string { return fmt.Sprintf("damage of %s at %d, which stands elsewhere too", target.File, at) })
 	}
 }
 
-// refusedForNothing reports a broker that does not start any more, though all that it needs is there.
-func (b *broker) refusedForNothing(reason error) {
-	b.world.violate("RefusedRecoverable", fmt.Sprintf("broker %d does not start any more, though only what can be made anew, or stands elsewhere too, was damaged: %v",
+// reportRecoverableStartFailure reports a broker that does not start any more, though all that it needs is there.
+func (b *broker) reportRecoverableStartFailure(reason error) {
+	b.sim.reportViolation("RefusedRecoverable", fmt.Sprintf("broker %d does not start any more, though only what can be made anew, or stands elsewhere too, was damaged: %v",
 		b.id, reason))
-	b.world.refused = true
+	b.sim.startRejected = true
 }

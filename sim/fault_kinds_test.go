@@ -14,8 +14,8 @@ func TestEveryFaultIsExplained(t *testing.T) {
 		}
 		explained[k.Kind] = true
 	}
-	for _, mark := range Marks() {
-		if kind, isFault := strings.CutPrefix(mark, "fault-"); isFault {
+	for _, probe := range Marks() {
+		if kind, isFault := strings.CutPrefix(probe, "fault-"); isFault {
 			if !explained[kind] {
 				t.Errorf("sim/fault_kinds.go does not say what %s means", kind)
 			}
@@ -23,6 +23,6 @@ func TestEveryFaultIsExplained(t *testing.T) {
 		}
 	}
 	for kind := range explained {
-		t.Errorf("%s is explained, and has no mark in sim/marks.go", kind)
+		t.Errorf("%s is explained, and has no mark in sim/coverage_probes.go", kind)
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"barnabas/sim/plan"
 )
 
-// lead has an administrator let another replica lead one of all partitions, those of consumer groups too: mostly without need.
-func (c *cluster) lead(f *plan.Fault) {
+// transferLeadership has an administrator let another replica lead one of all partitions, those of consumer groups too: mostly without need.
+func (c *cluster) transferLeadership(f *plan.Fault) {
 	var all []*metadata.Partition
 	for _, t := range c.image.Topics.All {
 		for _, p := range t.Partitions.All {
@@ -21,41 +21,41 @@ func (c *cluster) lead(f *plan.Fault) {
 	if len(all) == 0 {
 		return
 	}
-	p := all[c.world.size(uint64(len(all)), f, 0)]
-	c.administrator().Lead(ledger.Partition{Topic: p.Topic, Index: p.ID}, p.Replicas)
+	p := all[c.sim.faultRandom(uint64(len(all)), f, 0)]
+	c.admin().Lead(ledger.Partition{Topic: p.Topic, Index: p.ID}, p.Replicas)
 }
 
-// depose cuts the leader of a partition off from the other brokers, with whatever it appends meanwhile, so that another one is elected.
+// deposeLeader cuts the leader of a partition off from the other brokers, with whatever it appends meanwhile, so that another one is elected.
 // That one may crash soon after it begins to lead, which leaves a history that nobody else has. Or the old leader crashes soon after it has
 // cut what only it had, which is what a replica has to get right (rule J10).
-func (c *cluster) depose(f *plan.Fault) {
-	w := c.world
-	p := c.named(ledger.Partition{Topic: w.plan.Topics[0]})
+func (c *cluster) deposeLeader(f *plan.Fault) {
+	s := c.sim
+	p := c.partitionByName(ledger.Partition{Topic: s.plan.Topics[0]})
 	if p == nil || p.Leader == metadata.NoLeader {
 		return
 	}
-	b := w.broker(p.Leader)
-	w.sometimes("leader-deposed")
-	w.split(b, &plan.Fault{ID: f.ID, At: f.At, Kind: plan.Split, Broker: b.id, How: plan.FromBrokers, For: f.For})
+	b := s.broker(p.Leader)
+	s.probe("leader-deposed")
+	s.partition(b, &plan.Fault{ID: f.ID, At: f.At, Kind: plan.Split, Broker: b.id, How: plan.FromBrokers, For: f.For})
 	switch {
 	case f.Number == 0:
 	case f.Number%2 == 0:
-		c.deposed = f
+		c.crashNextLeader = f
 	default:
-		b.deposed = f
+		b.crashAfterTruncation = f
 	}
 }
 
-// succeeded is told that a broker begins to lead a partition.
-func (c *cluster) succeeded(b *broker) {
-	w, f, life := c.world, c.deposed, b.node.Life()
+// onBecameLeader is told that a broker begins to lead a partition.
+func (c *cluster) onBecameLeader(b *broker) {
+	s, f, incarnation := c.sim, c.crashNextLeader, b.node.Life()
 	if f == nil {
 		return
 	}
-	c.deposed = nil
-	w.kernel.At(w.kernel.Now().Add(time.Duration(f.Number)*time.Microsecond), func() {
-		if b.node.Life() == life && b.node.Alive() && !w.healed {
-			w.crash(b, f.Flag, f.Down)
+	c.crashNextLeader = nil
+	s.kernel.At(s.kernel.Now().Add(time.Duration(f.Number)*time.Microsecond), func() {
+		if b.node.Life() == incarnation && b.node.Alive() && !s.healed {
+			s.crash(b, f.Flag, f.Down)
 		}
 	})
 }

@@ -9,141 +9,141 @@ import (
 	"barnabas/sim/plan"
 )
 
-// crashSoon kills the broker's process in a moment when its disk has something in progress, if one comes within so many
+// crashDuringIO kills the broker's process in a moment when its disk has something in progress, if one comes within so many
 // tries: that is where bugs are.
-func (w *world) crashSoon(b *broker, power bool, tries int, down time.Duration) {
-	if !b.node.Alive() || w.healed {
+func (s *simulation) crashDuringIO(b *broker, power bool, tries int, down time.Duration) {
+	if !b.node.Alive() || s.healed {
 		return
 	}
-	if tries > 0 && b.machine.InFlight() == 0 && !w.weak.crashIdle {
-		w.kernel.At(w.kernel.Now().Add(200*time.Microsecond), func() { w.crashSoon(b, power, tries-1, down) })
+	if tries > 0 && b.disk.InFlight() == 0 && !s.weakness.crashIdle {
+		s.kernel.At(s.kernel.Now().Add(200*time.Microsecond), func() { s.crashDuringIO(b, power, tries-1, down) })
 		return
 	}
-	w.crash(b, power, down)
+	s.crash(b, power, down)
 }
 
 // crash ends the broker's process and starts another one after a while.
-func (w *world) crash(b *broker, power bool, down time.Duration) {
-	if w.weak.crashIdle && b.machine.InFlight() > 0 {
-		w.kernel.At(w.kernel.Now().Add(50*time.Microsecond), func() {
-			if b.node.Alive() && !w.healed {
-				w.crash(b, power, down)
+func (s *simulation) crash(b *broker, power bool, down time.Duration) {
+	if s.weakness.crashIdle && b.disk.InFlight() > 0 {
+		s.kernel.At(s.kernel.Now().Add(50*time.Microsecond), func() {
+			if b.node.Alive() && !s.healed {
+				s.crash(b, power, down)
 			}
 		})
 		return
 	}
-	if w.cluster != nil && w.cluster.isNeeded(b) {
+	if s.cluster != nil && s.cluster.mustStayUp(b) {
 		return
 	}
-	if power && w.cluster != nil && !b.keeps() {
-		if b.lies() {
-			w.cluster.loseDisk(b, &plan.Fault{Kind: plan.Lie, Down: down})
+	if power && s.cluster != nil && !b.survivesPowerLoss() {
+		if b.hasFalseSyncs() {
+			s.cluster.loseDisk(b, &plan.Fault{Kind: plan.Lie, Down: down})
 			return
 		}
-		power = w.cluster.mayLosePower(b)
+		power = s.cluster.mayLosePower(b)
 	}
 	if power {
-		w.count("P2")
+		s.countFault("P2")
 	} else {
-		w.count("P1")
+		s.countFault("P1")
 	}
-	w.trace(func() string { return fmt.Sprintf("broker %d crashes, with its power: %t", b.id, power) })
+	s.trace(func() string { return fmt.Sprintf("broker %d crashes, with its power: %t", b.id, power) })
 	b.crash(power)
-	w.startAgain(b, down)
+	s.restartAfter(b, down)
 }
 
-// startAgain starts another process of a broker that has none, after a while.
-func (w *world) startAgain(b *broker, down time.Duration) {
-	w.kernel.At(w.kernel.Now().Add(down), func() {
-		if !b.node.Alive() && (w.cluster == nil || w.cluster.away != b) {
+// restartAfter starts another process of a broker that has none, after a while.
+func (s *simulation) restartAfter(b *broker, down time.Duration) {
+	s.kernel.At(s.kernel.Now().Add(down), func() {
+		if !b.node.Alive() && (s.cluster == nil || s.cluster.keptDown != b) {
 			b.start()
 		}
 	})
 }
 
-// powerLoss takes the power from a broker's machine, in a moment when its disk is at work unless others lose theirs at the
+// injectPowerLoss takes the power from a broker's machine, in a moment when its disk is at work unless others lose theirs at the
 // same moment.
-func (w *world) powerLoss(b *broker, f *plan.Fault) {
-	if len(w.brokers) == 1 && w.plan.Value("durability") == "replicated" {
+func (s *simulation) injectPowerLoss(b *broker, f *plan.Fault) {
+	if len(s.brokers) == 1 && s.plan.Value("durability") == "replicated" {
 		return // that setting relies on other replicas
 	}
 	if f.Flag && b.node.Alive() {
-		w.crash(b, true, f.Down)
+		s.crash(b, true, f.Down)
 		return
 	}
-	w.crashSoon(b, true, crashTries, f.Down)
+	s.crashDuringIO(b, true, crashDuringIOAttempts, f.Down)
 }
 
 // pause stops a broker's steps for a while; the network and its disk go on.
-func (w *world) pause(b *broker, lasts time.Duration) {
+func (s *simulation) pause(b *broker, duration time.Duration) {
 	if !b.node.Alive() {
 		return
 	}
-	life := b.node.Life()
-	w.count("P3")
+	incarnation := b.node.Life()
+	s.countFault("P3")
 	b.node.Pause()
-	b.meets(metPause, w.kernel.Now())
-	b.paused = max(b.paused, w.kernel.Now().Add(lasts))
-	w.kernel.At(w.kernel.Now().Add(lasts), func() {
-		if b.node.Life() == life {
+	b.markFaultActive(pairPause, s.kernel.Now())
+	b.pausedUntil = max(b.pausedUntil, s.kernel.Now().Add(duration))
+	s.kernel.At(s.kernel.Now().Add(duration), func() {
+		if b.node.Life() == incarnation {
 			b.node.Resume()
 		}
 	})
 }
 
-// stopPatience is how long a process may take to stop before it is killed, as an operator's tools would.
-const stopPatience = 10 * time.Second
+// shutdownTimeout is how long a process may take to stop before it is killed, as an operator's tools would.
+const shutdownTimeout = 10 * time.Second
 
 // stop ends the broker's process as an operator does, and starts another one. Half of the times the machine loses its
 // power once the process is gone: a clean stop leaves nothing that this could take, whatever the setting.
-func (w *world) stop(b *broker, f *plan.Fault) {
-	if !b.up || !b.node.Alive() || w.cluster != nil && w.cluster.isNeeded(b) {
+func (s *simulation) stop(b *broker, f *plan.Fault) {
+	if !b.up || !b.node.Alive() || s.cluster != nil && s.cluster.mustStayUp(b) {
 		return
 	}
-	w.cluster.killClone()
-	life, process := b.node.Life(), b.process
+	s.cluster.killClone()
+	incarnation, process := b.node.Life(), b.process
 	gone := func(cleanly bool) {
-		if b.node.Life() != life || w.healed && !cleanly {
+		if b.node.Life() != incarnation || s.healed && !cleanly {
 			return
 		}
-		w.count("P5")
+		s.countFault("P5")
 		if cleanly {
-			w.sometimes("broker-stopped-cleanly")
+			s.probe("broker-stopped-cleanly")
 		} else {
-			w.sometimes("broker-killed-stopping")
+			s.probe("broker-killed-stopping")
 		}
 		b.crash(false)
-		if cleanly && !b.lies() && f.Flag {
-			b.machine.PowerLost()
+		if cleanly && !b.hasFalseSyncs() && f.Flag {
+			b.disk.PowerLost()
 		}
-		w.startAgain(b, f.Down)
+		s.restartAfter(b, f.Down)
 	}
-	b.node.Deliver(w.kernel.Now(), kernel.KindControl, false, f.ID, kernel.Call(func() {
+	b.node.Deliver(s.kernel.Now(), kernel.KindControl, false, f.ID, kernel.Call(func() {
 		b.stopping = true
-		b.meets(metStop, w.kernel.Now())
+		b.markFaultActive(pairStop, s.kernel.Now())
 		process.Stop().Then(func(_ task.Done, err error) {
-			w.kernel.At(w.kernel.Now(), func() { gone(err == nil) })
+			s.kernel.At(s.kernel.Now(), func() { gone(err == nil) })
 		})
 	}))
-	w.kernel.At(w.kernel.Now().Add(stopPatience), func() { gone(false) })
+	s.kernel.At(s.kernel.Now().Add(shutdownTimeout), func() { gone(false) })
 }
 
-// stopping says whether the broker at that address was being stopped cleanly at any time since then.
-func (w *world) stopping(address string, since task.Instant) bool {
-	for _, b := range w.brokers {
-		if w.addressOf(b) == address {
-			return b.stopping || b.stopped > since || w.formerOf(b.id) != nil
+// wasStoppingSince says whether the broker at that address was being stopped cleanly at any time since then.
+func (s *simulation) wasStoppingSince(address string, since task.Instant) bool {
+	for _, b := range s.brokers {
+		if s.addressOf(b) == address {
+			return b.stopping || b.stoppedAt > since || s.zombieOf(b.id) != nil
 		}
 	}
 	return false
 }
 
 // shiftClock sets the broker's wall clock wrong by so much, or right again. Its monotonic clock goes on as before.
-func (w *world) shiftClock(b *broker, by time.Duration) {
-	w.count("T1")
-	b.shift = by.Milliseconds()
-	w.shiftMin, w.shiftMax = min(w.shiftMin, b.shift), max(w.shiftMax, b.shift)
-	if w.ledger.ByBroker {
-		w.ledger.Behind = max(w.ledger.Behind, -b.shift)
+func (s *simulation) shiftClock(b *broker, by time.Duration) {
+	s.countFault("T1")
+	b.clockShift = by.Milliseconds()
+	s.minClockShift, s.maxClockShift = min(s.minClockShift, b.clockShift), max(s.maxClockShift, b.clockShift)
+	if s.ledger.ByBroker {
+		s.ledger.Behind = max(s.ledger.Behind, -b.clockShift)
 	}
 }

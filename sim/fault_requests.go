@@ -12,43 +12,43 @@ import (
 // Requests of clients fail on command in some worlds, and in all of one profile, as those of a broker that was started with --faults. What
 // clients make of it is judged as ever.
 
-// command puts a fault into force. The plan was read, or drawn from words that can be read.
-func (w *world) command(b *broker, f *plan.Fault) {
+// addRequestFault puts a fault into force. The plan was read, or drawn from words that can be read.
+func (s *simulation) addRequestFault(b *broker, f *plan.Fault) {
 	rule, err := fault.Parse(f.Says)
 	if err != nil {
 		panic(err)
 	}
-	b.commanded.Add(rule)
+	b.requestFaults.Add(rule)
 }
 
-// commanded draws the faults of a broker, and lets the world know of each that happens.
-type commanded struct {
+// requestFaultInjector draws the faults of a broker, and lets the world know of each that happens.
+type requestFaultInjector struct {
 	api.Faults
 	broker *broker
 }
 
 // Draw says what happens to a request.
-func (c commanded) Draw(r *wire.Request, things func(func(api.Thing))) *api.Fault {
-	drawn := c.Faults.Draw(r, things)
-	if drawn == nil {
+func (c requestFaultInjector) Draw(r *wire.Request, things func(func(api.Thing))) *api.Fault {
+	chosen := c.Faults.Draw(r, things)
+	if chosen == nil {
 		return nil
 	}
 	b := c.broker
-	b.world.count("Command")
-	if drawn.Lost || drawn.AnswerLost {
-		b.lost++
+	b.sim.countFault("Command")
+	if chosen.Lost || chosen.AnswerLost {
+		b.injectedDisconnects++
 	}
-	if drawn.Error != protocol.ErrNone {
-		b.refused = b.world.kernel.Now()
+	if chosen.Error != protocol.ErrNone {
+		b.lastInjectedErrorAt = b.sim.kernel.Now()
 	}
-	if drawn.Delay > 0 || drawn.Throttle > 0 || drawn.Error != protocol.ErrNone {
-		b.world.hinderUntil(b, b.world.kernel.Now().Add(drawn.Delay+drawn.Throttle))
+	if chosen.Delay > 0 || chosen.Throttle > 0 || chosen.Error != protocol.ErrNone {
+		b.sim.markDisrupted(b, b.sim.kernel.Now().Add(chosen.Delay+chosen.Throttle))
 	}
-	return drawn
+	return chosen
 }
 
-// wasCommanded says whether the broker at the address has refused a request on command since then.
-func (w *world) wasCommanded(address string, since task.Instant) bool {
-	b := w.brokerAt(address)
-	return b != nil && b.refused > 0 && b.refused >= since
+// injectedErrorSince says whether the broker at the address has refused a request on command since then.
+func (s *simulation) injectedErrorSince(address string, since task.Instant) bool {
+	b := s.brokerAt(address)
+	return b != nil && b.lastInjectedErrorAt > 0 && b.lastInjectedErrorAt >= since
 }

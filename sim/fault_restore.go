@@ -15,76 +15,76 @@ import (
 // same time, so none of them can prove that its own log is complete. Nothing may be lost (rule S10). The fault
 // budget (rule O3) allows one such replica, and no further fault until the cluster has verified it.
 
-// rewindPatience is how long such a fault waits for a moment in which the budget allows it.
-const rewindPatience = 10 * time.Second
+// faultPreconditionTimeout is how long such a fault waits for a moment in which the budget allows it.
+const faultPreconditionTimeout = 10 * time.Second
 
-// rewound is a broker whose directory has lost records, and that is not verified yet.
-type rewound struct {
+// rewoundBroker is a broker whose directory has lost records, and that is not verified yet.
+type rewoundBroker struct {
 	broker *broker
 	epoch  int64 // its broker epoch at the time of the fault
 }
 
 // whenAllowed calls inject at the first moment in which the condition holds, if one comes in time.
-func (w *world) whenAllowed(f *plan.Fault, allowed func() bool, inject func()) {
+func (s *simulation) whenAllowed(f *plan.Fault, allowed func() bool, inject func()) {
 	switch {
-	case w.healed:
+	case s.healed:
 	case allowed():
 		inject()
-	case w.elapsed() < f.At+rewindPatience:
-		w.kernel.At(w.kernel.Now().Add(replaceEvery), func() { w.whenAllowed(f, allowed, inject) })
+	case s.elapsed() < f.At+faultPreconditionTimeout:
+		s.kernel.At(s.kernel.Now().Add(faultPollInterval), func() { s.whenAllowed(f, allowed, inject) })
 	}
 }
 
 // rewind injects plan.Restore or plan.Remount.
 func (c *cluster) rewind(f *plan.Fault) {
-	w := c.world
-	w.whenAllowed(f, func() bool { return c.mayRewind(w.broker(f.Broker), f) }, func() {
-		b := w.broker(f.Broker)
-		for _, other := range w.brokers {
-			if f.Flag || w.plan.Keeps(int(other.id)) {
-				w.count("P1")
+	s := c.sim
+	s.whenAllowed(f, func() bool { return c.mayRewind(s.broker(f.Broker), f) }, func() {
+		b := s.broker(f.Broker)
+		for _, other := range s.brokers {
+			if f.Flag || s.plan.Keeps(int(other.id)) {
+				s.countFault("P1")
 				other.crash(false)
 				if other != b {
-					w.startAgain(other, f.Down)
+					s.restartAfter(other, f.Down)
 				}
 			}
 		}
 		if f.Kind == plan.Restore {
-			b.machine.Restore(b.backup(f).Snapshot)
+			b.disk.Restore(b.restorableSnapshot(f).Snapshot)
 		} else {
-			b.machine.LoseCache()
+			b.disk.LoseCache()
 		}
-		c.noteRewound(b, f.Kind)
-		w.startAgain(b, f.Down+f.For)
+		c.recordRewound(b, f.Kind)
+		s.restartAfter(b, f.Down+f.For)
 	})
 }
 
-// backup returns the snapshot that the fault restores, or nil if the broker's current directory has none.
-func (b *broker) backup(f *plan.Fault) *past {
-	snapshots := b.trouble.past
+// restorableSnapshot returns the snapshot that the fault restores, or nil if the broker's current directory has none.
+func (b *broker) restorableSnapshot(f *plan.Fault) *diskSnapshot {
+	snapshots := b.diskFaults.snapshots
 	for i := len(snapshots) - min(len(snapshots), int(f.Number)); i < len(snapshots); i++ {
-		if s := &snapshots[i]; s.wasReady && !s.harmed && s.folder == b.folder {
+		if s := &snapshots[i]; s.wasReady && !s.lostSyncedData && s.directoryID == b.directoryID {
 			return s
 		}
 	}
 	return nil
 }
 
-// noteRewound records that the directory of a broker that is not running may have lost records.
-func (c *cluster) noteRewound(b *broker, how plan.Kind) {
-	c.rewound = &rewound{broker: b, epoch: c.image.Brokers.At(b.id).Epoch}
-	b.unclean = true
-	b.forgetPromises()
-	mark, text := "directory-restored", "returns with an older copy of its directory"
+// recordRewound records that the directory of a broker that is not running may have lost records.
+func (c *cluster) recordRewound(b *broker, how plan.Kind) {
+	c.rewound = &rewoundBroker{broker: b, epoch: c.image.Brokers.At(b.id).Epoch}
+	b.lostAckedData = true
+	b.forgetDurableEnds()
+	probe, text := "directory-restored", "returns with an older copy of its directory"
 	if how == plan.Remount {
-		mark, text = "page-cache-lost", "loses its page cache without a reboot"
+		probe, text = "page-cache-lost", "loses its page cache without a reboot"
 	}
-	c.world.sometimes(mark)
-	c.world.trace(func() string { return fmt.Sprintf("broker %d %s", b.id, text) })
+	c.sim.probe(probe)
+	c.sim.trace(func() string { return fmt.Sprintf("broker %d %s", b.id, text) })
 }
 
-// checkRewound ends the exemption of a rewound broker when it has registered and has no unverified replica.
-func (c *cluster) checkRewound() {
+// clearRewoundIfVerified ends the exemption of a rewound broker when it has registered and has no unverified replica.
+func (c *cluster) clearRewoundIfVerified() {
 	if c.rewound == nil {
 		return
 	}
@@ -93,7 +93,7 @@ func (c *cluster) checkRewound() {
 		return
 	}
 	if !c.anyPartition(func(p *metadata.Partition) bool { return p.IsUnverified(b.id) }) {
-		b.unclean, c.rewound = false, nil
+		b.lostAckedData, c.rewound = false, nil
 	}
 }
 
@@ -101,11 +101,11 @@ func (c *cluster) isRewound(b *broker) bool { return c.rewound != nil && c.rewou
 
 // mayRewind reports whether every committed record and vote of the broker is intact elsewhere.
 func (c *cluster) mayRewind(b *broker, f *plan.Fault) bool {
-	w := c.world
-	if !c.isUndisturbed() || !w.plan.Keeps(int(b.id)) || f.Kind == plan.Restore && b.backup(f) == nil {
+	s := c.sim
+	if !c.isUndisturbed() || !s.plan.Keeps(int(b.id)) || f.Kind == plan.Restore && b.restorableSnapshot(f) == nil {
 		return false
 	}
-	if c.votes(b) && f.Kind == plan.Restore && !c.isQuorumReplicated() {
+	if c.isVoter(b) && f.Kind == plan.Restore && !c.isQuorumReplicated() {
 		return false
 	}
 	return !c.anyPartition(func(p *metadata.Partition) bool {
@@ -116,23 +116,23 @@ func (c *cluster) mayRewind(b *broker, f *plan.Fault) bool {
 
 // isUndisturbed reports whether all nodes are running on intact disks, with no fault in effect.
 func (c *cluster) isUndisturbed() bool {
-	w := c.world
-	if c.rewound != nil || c.clone != nil || c.holds || c.isChanging() {
+	s := c.sim
+	if c.rewound != nil || c.clone != nil || c.inOutage || c.isVoterChangePending() {
 		return false
 	}
-	return !slices.ContainsFunc(w.splits, func(s *split) bool { return s.undo != nil }) &&
-		!slices.ContainsFunc(w.brokers, func(b *broker) bool {
-			w.hinderUntil(b, b.paused)
-			return !b.up || b.stopping || b.unclean || b.lies() || b.trouble.damaged || b.trouble.harmed ||
-				w.formerOf(b.id) != nil || w.standing.hindered[b.id-1] > w.kernel.Now()
+	return !s.hasPartition() &&
+		!slices.ContainsFunc(s.brokers, func(b *broker) bool {
+			s.markDisrupted(b, b.pausedUntil)
+			return !b.up || b.stopping || b.lostAckedData || b.hasFalseSyncs() || b.diskFaults.corrupted || b.diskFaults.lostSyncedData ||
+				s.zombieOf(b.id) != nil || s.progress.disruptedUntil[b.id-1] > s.kernel.Now()
 		})
 }
 
 // isQuorumReplicated reports whether the quorum can do without the log and the votes of any one voter. Raft
 // does not tolerate a voter that forgets them (docs/CLAIMS.md).
 func (c *cluster) isQuorumReplicated() bool {
-	w, voters := c.world, c.voters()
-	if len(voters) < 3 || !c.haveSeats() || w.plan.Has(plan.Grow, 0) || w.plan.Has(plan.ChangeVoter, 0) {
+	s, voters := c.sim, c.voters()
+	if len(voters) < 3 || !c.allVotersCurrent() || s.plan.Has(plan.Grow, 0) || s.plan.Has(plan.ChangeVoter, 0) {
 		return false
 	}
 	return !slices.ContainsFunc(voters, func(b *broker) bool {

@@ -7,21 +7,21 @@ import (
 	"barnabas/sim/plan"
 )
 
-// rollEvery is how often an operator looks whether the next broker may be started anew.
-const rollEvery = 100 * time.Millisecond
+// rollingRestartPollInterval is how often an operator looks whether the next broker may be started anew.
+const rollingRestartPollInterval = 100 * time.Millisecond
 
-// roll starts all brokers anew, one after the other, as an operator does for a new version: the next one when all serve again.
-func (w *world) roll(f *plan.Fault, done int) {
-	if w.healed {
+// rollingRestart starts all brokers anew, one after the other, as an operator does for a new version: the next one when all serve again.
+func (s *simulation) rollingRestart(f *plan.Fault, done int) {
+	if s.healed {
 		return
 	}
-	if !slices.ContainsFunc(w.brokers, func(b *broker) bool { return !b.up || b.stopping }) {
-		if done == len(w.brokers) {
-			w.sometimes("brokers-rolled")
+	if !slices.ContainsFunc(s.brokers, func(b *broker) bool { return !b.up || b.stopping }) {
+		if done == len(s.brokers) {
+			s.probe("brokers-rolled")
 			return
 		}
-		w.stop(w.brokers[done], f)
+		s.stop(s.brokers[done], f)
 		done++
 	}
-	w.kernel.At(w.kernel.Now().Add(rollEvery), func() { w.roll(f, done) })
+	s.kernel.At(s.kernel.Now().Add(rollingRestartPollInterval), func() { s.rollingRestart(f, done) })
 }

@@ -15,75 +15,75 @@ import (
 // same node.id, the same name and a new disk. When the former process wakes, it goes on where it was, with the connections that it has. Nothing
 // that it does may count for its successor, and it has to end by itself.
 
-// giveUp has the broker's process stand still until the others go on without it, and then be replaced.
-func (c *cluster) giveUp(b *broker, f *plan.Fault) {
-	w := c.world
-	if !b.up || b.stopping || !c.mayForget(b) || c.votes(b) && !c.areNamed() {
+// injectZombie has the broker's process stand still until the others go on without it, and then be replaced.
+func (c *cluster) injectZombie(b *broker, f *plan.Fault) {
+	s := c.sim
+	if !b.up || b.stopping || !c.mayLoseMetadata(b) || c.isVoter(b) && !c.votersHaveDirectoryIDs() {
 		return
 	}
-	w.count("P3")
+	s.countFault("P3")
 	known := b.process.Directory().Find(protocol.MetadataTopicID(), 0).End()
-	c.giveUpSoon(b, f, known, w.kernel.Now().Add(replacePatience))
+	c.pauseUntilFenced(b, f, known, s.kernel.Now().Add(fencingTimeout))
 }
 
-func (c *cluster) giveUpSoon(b *broker, f *plan.Fault, known record.Offset, deadline task.Instant) {
-	w := c.world
-	if !b.node.Alive() || w.healed {
+func (c *cluster) pauseUntilFenced(b *broker, f *plan.Fault, known record.Offset, deadline task.Instant) {
+	s := c.sim
+	if !b.node.Alive() || s.healed {
 		return
 	}
 	b.node.Pause() // also when an earlier pause ends
-	b.paused = w.kernel.Now().Add(replaceEvery)
+	b.pausedUntil = s.kernel.Now().Add(faultPollInterval)
 	switch {
-	case !c.isChanging() && c.image.End > known && c.isGone(b, true):
-		c.succeedTo(b, f)
+	case !c.isVoterChangePending() && c.image.End > known && c.isFencedAndUnneeded(b, true):
+		c.replaceZombie(b, f)
 		return
-	case w.kernel.Now() >= deadline:
+	case s.kernel.Now() >= deadline:
 		b.node.Resume()
 		return
 	}
-	w.kernel.At(w.kernel.Now().Add(replaceEvery), func() { c.giveUpSoon(b, f, known, deadline) })
+	s.kernel.At(s.kernel.Now().Add(faultPollInterval), func() { c.pauseUntilFenced(b, f, known, deadline) })
 }
 
-// succeedTo puts another machine in the place of the broker's, which goes on to stand still.
-func (c *cluster) succeedTo(b *broker, f *plan.Fault) {
-	w := c.world
-	next := newBroker(w, b.id, b.settings)
-	next.node.Key = uint64(formerKey + len(w.formers))
-	next.starts, next.isNew, next.shift = b.starts, true, b.shift
-	w.network.Succeed(b.node, next.node)
-	b.isFormer = true
-	w.formers, w.brokers[b.id-1] = append(w.formers, b), next
-	w.trace(func() string { return fmt.Sprintf("broker %d has a successor, and stands still", b.id) })
-	w.startAgain(next, f.Down)
-	c.wakeLater(b, f)
+// replaceZombie puts another machine in the place of the broker's, which goes on to stand still.
+func (c *cluster) replaceZombie(b *broker, f *plan.Fault) {
+	s := c.sim
+	next := newBroker(s, b.id, b.config)
+	next.node.Key = uint64(firstReplacementKey + len(s.zombies))
+	next.starts, next.hasNewDisk, next.clockShift = b.starts, true, b.clockShift
+	s.network.Succeed(b.node, next.node)
+	b.isZombie = true
+	s.zombies, s.brokers[b.id-1] = append(s.zombies, b), next
+	s.trace(func() string { return fmt.Sprintf("broker %d has a successor, and stands still", b.id) })
+	s.restartAfter(next, f.Down)
+	c.scheduleZombieWakeup(b, f)
 }
 
-// wakeLater has the former process wake some time after its successor serves.
-func (c *cluster) wakeLater(b *broker, f *plan.Fault) {
-	w, wait := c.world, replaceEvery
-	isUp := w.broker(b.id).up
+// scheduleZombieWakeup has the former process wake some time after its successor serves.
+func (c *cluster) scheduleZombieWakeup(b *broker, f *plan.Fault) {
+	s, wait := c.sim, faultPollInterval
+	isUp := s.broker(b.id).up
 	if isUp {
 		wait = f.For
 	}
-	w.kernel.At(w.kernel.Now().Add(wait), func() {
+	s.kernel.At(s.kernel.Now().Add(wait), func() {
 		switch {
-		case !b.node.Alive() || w.healed:
+		case !b.node.Alive() || s.healed:
 		case isUp:
-			w.sometimes("former-process-woke")
-			w.trace(func() string { return fmt.Sprintf("the former process of broker %d wakes", b.id) })
+			s.probe("former-process-woke")
+			s.trace(func() string { return fmt.Sprintf("the former process of broker %d wakes", b.id) })
 			b.node.Resume()
 		default:
-			c.wakeLater(b, f)
+			c.scheduleZombieWakeup(b, f)
 		}
 	})
 }
 
-// healFormers wakes all former processes. Where no successor serves yet, an operator ends them first.
-func (w *world) healFormers() {
-	for _, b := range w.formers {
+// healZombies wakes all former processes. Where no successor serves yet, an operator ends them first.
+func (s *simulation) healZombies() {
+	for _, b := range s.zombies {
 		switch {
 		case !b.node.Alive():
-		case w.broker(b.id).up || !w.plan.Keeps(int(b.id)):
+		case s.broker(b.id).up || !s.plan.Keeps(int(b.id)):
 			b.healDisk()
 			b.node.Resume()
 		default:
@@ -92,32 +92,32 @@ func (w *world) healFormers() {
 	}
 }
 
-// ends has the process of a former broker end, as it said that it has to.
-func (b *broker) ends(reason error) {
-	w, life := b.world, b.node.Life()
-	w.trace(func() string { return fmt.Sprintf("the former process of broker %d ends: %v", b.id, reason) })
-	w.kernel.At(w.kernel.Now(), func() {
-		if b.node.Life() == life {
-			w.sometimes("former-process-ended")
+// terminateZombie has the process of a former broker end, as it said that it has to.
+func (b *broker) terminateZombie(reason error) {
+	s, incarnation := b.sim, b.node.Life()
+	s.trace(func() string { return fmt.Sprintf("the former process of broker %d ends: %v", b.id, reason) })
+	s.kernel.At(s.kernel.Now(), func() {
+		if b.node.Life() == incarnation {
+			s.probe("former-process-ended")
 			b.crash(false)
 		}
 	})
 }
 
-// formerOf returns a former process of the broker that has not ended, or nil.
-func (w *world) formerOf(id int32) *broker {
-	if i := slices.IndexFunc(w.formers, func(b *broker) bool { return b.id == id && b.node.Alive() }); i >= 0 {
-		return w.formers[i]
+// zombieOf returns a former process of the broker that has not ended, or nil.
+func (s *simulation) zombieOf(id int32) *broker {
+	if i := slices.IndexFunc(s.zombies, func(b *broker) bool { return b.id == id && b.node.Alive() }); i >= 0 {
+		return s.zombies[i]
 	}
 	return nil
 }
 
-// voterEnd returns how far a voter has the metadata log durably. While its successor only follows, that is the former process.
-func (c *cluster) voterEnd(b *broker) record.Offset {
-	for _, former := range c.world.formers {
-		if slices.Contains(c.seats, raft.Voter{ID: b.id, Directory: former.folder}) {
-			return former.stableMetadata()
+// voterDurableEnd returns how far a voter has the metadata log durably. While its successor only follows, that is the former process.
+func (c *cluster) voterDurableEnd(b *broker) record.Offset {
+	for _, zombie := range c.sim.zombies {
+		if slices.Contains(c.voterSet, raft.Voter{ID: b.id, Directory: zombie.directoryID}) {
+			return zombie.durableMetadataEnd()
 		}
 	}
-	return b.stableMetadata()
+	return b.durableMetadataEnd()
 }

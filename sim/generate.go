@@ -24,7 +24,7 @@ func Profiles() []Profile {
 // Scenario, Brokers and Clients.
 func Draw(o Options) *plan.Plan {
 	var scenarios []string
-	for _, s := range scenariosOf(o.Scenario) {
+	for _, s := range scenariosMatching(o.Scenario) {
 		scenarios = append(scenarios, s.Name)
 	}
 	return swarm.Generate(swarm.Options{

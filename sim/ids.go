@@ -4,20 +4,20 @@ package sim
 // any client of a plan. A client's ID keys its random choices, so the values are part of every
 // digest. That is why two clients still share one.
 const (
-	auditorID                = 1 << 33   // reads every partition again at the end
-	keyedClientID            = 1<<33 + 1 // writes and verifies the compacted topic
-	operatorID               = 1<<33 + 2 // administers consumer groups
-	moverID                  = 1<<33 + 3 // reassigns partitions, elects leaders and changes voters
-	watchersID               = 1<<33 + 3 // consumes the transactional topics during the run
+	finalReaderID            = 1 << 33   // reads every partition again at the end
+	compactedTopicClientID   = 1<<33 + 1 // writes and verifies the compacted topic
+	groupAdminID             = 1<<33 + 2 // administers consumer groups
+	clusterAdminID           = 1<<33 + 3 // reassigns partitions, elects leaders and changes voters
+	transactionReaderID      = 1<<33 + 3 // consumes the transactional topics during the run
 	transactionFinalReaderID = 1<<33 + 4 // reads the transactional topics again at the end
-	foremanID                = 1<<33 + 5 // administers the share group
-	checkupID                = 1<<33 + 9 // measures the latency of each operation in an idle cluster
+	shareAdminID             = 1<<33 + 5 // administers the share group
+	healthCheckID            = 1<<33 + 9 // measures the latency of each operation in an idle cluster
 )
 
 // Node keys, which key the random choices of a node. Each kind of node has its own range above the
 // keys of brokers, so that removing nodes of one kind from a plan does not affect the others.
 const (
-	formerKey      = 500  // machines that replace a broker whose process is still alive
-	cloneKey       = 750  // machines that run on a copy of a broker's disk
-	firstClientKey = 1000 // clients
+	firstReplacementKey = 500  // machines that replace a broker whose process is still alive
+	firstCloneKey       = 750  // machines that run on a copy of a broker's disk
+	firstClientKey      = 1000 // clients
 )

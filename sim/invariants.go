@@ -6,12 +6,12 @@ import (
 	"barnabas/linearizability"
 )
 
-// homes returns every invariant there is, with the folder of the package that judges it, below the module.
-func homes() map[string]string {
+// invariantPackages returns every invariant there is, with the folder of the package that judges it, below the module.
+func invariantPackages() map[string]string {
 	all := make(map[string]string)
-	add := func(folder, invariants string) {
+	add := func(dir, invariants string) {
 		for _, name := range strings.Fields(invariants) {
-			all[name] = folder
+			all[name] = dir
 		}
 	}
 	add("sim", `EpochMonotone EndsInOrder HighWatermarkStable HighWatermarkMonotone LeaderAppendOnly
@@ -38,7 +38,7 @@ func homes() map[string]string {
 }
 
 // OracleIn returns the folder of the package that judges the invariant, or "" for one that does not exist.
-func OracleIn(invariant string) string { return homes()[invariant] }
+func OracleIn(invariant string) string { return invariantPackages()[invariant] }
 
 // SeenByClients says whether clients alone saw it: one in an answer, or the judge of histories in all of them together.
 func SeenByClients(invariant string) bool {
@@ -47,7 +47,7 @@ func SeenByClients(invariant string) bool {
 }
 
 // Outside says whether the invariant is judged outside the package: neither in it, nor below or above it.
-func Outside(invariant, folder string) bool {
+func Outside(invariant, dir string) bool {
 	in := OracleIn(invariant)
-	return in != "" && !strings.HasPrefix(folder+"/", in+"/") && !strings.HasPrefix(in+"/", folder+"/")
+	return in != "" && !strings.HasPrefix(dir+"/", in+"/") && !strings.HasPrefix(in+"/", dir+"/")
 }

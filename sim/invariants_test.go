@@ -12,12 +12,12 @@ import (
 
 // Every invariant that is reported anywhere has a home, and the home is where it is reported.
 func TestEveryInvariantHasItsHome(t *testing.T) {
-	report := regexp.MustCompile(`(?:violate|judge|Violate|wrong|say|reportViolation)\((?:\w+, )?"(\w+)"`)
+	report := regexp.MustCompile(`(?:violate|Violate|wrong|say|reportViolation|reportInternalViolation)\((?:\w+, )?"(\w+)"`)
 	named := map[string]bool{ // through a variable, or a literal
 		"LostWrite": true, "InconsistentOffset": true, "DigestMismatch": true, "TaskIdle": true, "TwoActive": true,
 	}
-	for _, folder := range []string{".", "ledger", "client", "internal/workload/admin", "internal/workload/access", "scenario"} {
-		files, err := filepath.Glob(filepath.Join(folder, "*.go"))
+	for _, dir := range []string{".", "ledger", "client", "internal/workload/admin", "internal/workload/access", "scenario"} {
+		files, err := filepath.Glob(filepath.Join(dir, "*.go"))
 		if err != nil || len(files) == 0 {
 			t.Fatal(files, err)
 		}
@@ -31,8 +31,8 @@ func TestEveryInvariantHasItsHome(t *testing.T) {
 			}
 			for _, m := range report.FindAllStringSubmatch(string(text), -1) {
 				named[m[1]] = true
-				want := filepath.ToSlash(filepath.Join("sim", folder))
-				if strings.HasPrefix(folder, "internal/workload/") { // workloads report through the client
+				want := filepath.ToSlash(filepath.Join("sim", dir))
+				if strings.HasPrefix(dir, "internal/workload/") { // workloads report through the client
 					want = "sim/client"
 				}
 				if in := OracleIn(m[1]); in != want && in != "core" {
@@ -41,7 +41,7 @@ func TestEveryInvariantHasItsHome(t *testing.T) {
 			}
 		}
 	}
-	for name, in := range homes() {
+	for name, in := range invariantPackages() {
 		if !named[name] && in != "linearizability" {
 			t.Errorf("nobody reports %s", name)
 		}
@@ -50,8 +50,8 @@ func TestEveryInvariantHasItsHome(t *testing.T) {
 
 func TestOutside(t *testing.T) {
 	for _, c := range []struct {
-		invariant, folder string
-		want              bool
+		invariant, dir string
+		want           bool
 	}{
 		{"AckedOnDisk", "core/storage", true},
 		{"Panic", "core/storage/journal", false},
@@ -60,8 +60,8 @@ func TestOutside(t *testing.T) {
 		{"AckedOnDisk", "sim", false},
 		{"NoSuchThing", "core/storage", false},
 	} {
-		if got := Outside(c.invariant, c.folder); got != c.want {
-			t.Errorf("%s of %s: %v", c.invariant, c.folder, got)
+		if got := Outside(c.invariant, c.dir); got != c.want {
+			t.Errorf("%s of %s: %v", c.invariant, c.dir, got)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func TestClientsNoticeLostRecords(t *testing.T) {
 func TestPlansFindTheirMutants(t *testing.T) {
 	defer mutant.Switch(mutant.None)
 	const tries = 100
-	for file, p := range regressions(t) {
+	for file, p := range regressionPlans(t) {
 		if p.Mutant == "" {
 			continue
 		}

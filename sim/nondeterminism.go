@@ -5,9 +5,9 @@ import (
 	"unsafe"
 )
 
-// plants are the nondeterminisms that the determinism check must notice: each gives a number that a program should not
+// nondeterminismSources are the nondeterminisms that the determinism check must notice: each gives a number that a program should not
 // depend on. They stand outside core, where the architecture test would refuse them.
-func plants() map[string]func() uint64 {
+func nondeterminismSources() map[string]func() uint64 {
 	return map[string]func() uint64{
 		"map-range":     rangeOverMap,
 		"wall-clock":    func() uint64 { return uint64(time.Now().UnixNano()) },
@@ -26,14 +26,14 @@ func rangeOverMap() uint64 {
 	return 0
 }
 
-// kept keeps what orderOfPointers looks at from standing in one place for ever.
-var kept [64]*[128]byte
+// retainedAllocations keeps what orderOfPointers looks at from standing in one place for ever.
+var retainedAllocations [64]*[128]byte
 
 // orderOfPointers says how the addresses of new objects are ordered, as sorting by pointer would.
 func orderOfPointers() (order uint64) {
-	for i := range kept {
-		kept[i] = new([128]byte)
-		order = order*31 + uint64(uintptr(unsafe.Pointer(kept[i]))>>4)
+	for i := range retainedAllocations {
+		retainedAllocations[i] = new([128]byte)
+		order = order*31 + uint64(uintptr(unsafe.Pointer(retainedAllocations[i]))>>4)
 	}
 	return order
 }

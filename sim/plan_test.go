@@ -18,12 +18,12 @@ func TestARunByItsPlanIsTheRunByItsSeed(t *testing.T) {
 	for _, profile := range Profiles() {
 		for seed := range uint64(20) {
 			o := Options{Seed: 60 + seed, Virtual: 5 * time.Second, Profile: profile.Name}
-			drawn := Draw(o)
-			read, err := plan.Parse(drawn.String())
+			chosen := Draw(o)
+			read, err := plan.Parse(chosen.String())
 			if err != nil {
 				t.Fatalf("%s, seed %d: %v", profile.Name, o.Seed, err)
 			}
-			if !reflect.DeepEqual(drawn, read) {
+			if !reflect.DeepEqual(chosen, read) {
 				t.Fatalf("%s, seed %d reads back as another plan", profile.Name, o.Seed)
 			}
 			if seed > 0 && (seed > 3 || profile.Name != "swarm") {
@@ -60,8 +60,8 @@ func TestARunWithoutItsLastFaultIsTheSameUntilThen(t *testing.T) {
 	}
 }
 
-// regressions returns the plans that once found a bug, or a mutant, by the names of their files.
-func regressions(t *testing.T) map[string]*plan.Plan {
+// regressionPlans returns the plans that once found a bug, or a mutant, by the names of their files.
+func regressionPlans(t *testing.T) map[string]*plan.Plan {
 	files, err := filepath.Glob("testdata/regressions/*.plan")
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
@@ -89,7 +89,7 @@ func regressions(t *testing.T) map[string]*plan.Plan {
 
 // What a plan once found is fixed, or was a mutant's doing: without one, every plan is clean.
 func TestRegressionsStayFixed(t *testing.T) {
-	for file, p := range regressions(t) {
+	for file, p := range regressionPlans(t) {
 		for _, v := range RunPlan(p, Options{}).Violations {
 			t.Errorf("%s at %v: %s: %s\ngo run ./cmd/barnabas sim replay --without-mutant sim/%s", file, time.Duration(v.At), v.Invariant, v.Detail, file)
 		}

@@ -21,39 +21,39 @@ type Cost struct {
 	Spread time.Duration
 }
 
-// spreading is the last append of each partition, until everybody knows that it is committed.
-type spreading struct {
-	last  map[logKey]appended
+// commitLatency is the last append of each partition, until everybody knows that it is committed.
+type commitLatency struct {
+	last  map[logKey]lastAppend
 	total time.Duration
 	count int64
 }
 
-// appended is where the leader's log ended, and since when.
-type appended struct {
+// lastAppend is where the leader's log ended, and since when.
+type lastAppend struct {
 	end record.Offset
 	at  task.Instant
 }
 
-// noteSpread notes how far a replica was before a step, and is now. Only runs that are asked for what they cost do so.
-func (w *world) noteSpread(key logKey, p *replica.Partition, was *seen) {
-	now, s := w.kernel.Now(), &w.spreading
+// recordCommitLatency notes how far a replica was before a step, and is now. Only runs that are asked for what they cost do so.
+func (s *simulation) recordCommitLatency(key logKey, p *replica.Partition, was *replicaState) {
+	now, tracker := s.kernel.Now(), &s.commitLatency
 	if p.IsLeader() && p.Log.End() > was.end {
-		s.last[key] = appended{p.Log.End(), now}
+		tracker.last[key] = lastAppend{p.Log.End(), now}
 	}
-	if last := s.last[key]; was.high < last.end && p.HighWatermark() >= last.end {
-		s.total += now.Sub(last.at)
-		s.count++
+	if last := tracker.last[key]; was.highWatermark < last.end && p.HighWatermark() >= last.end {
+		tracker.total += now.Sub(last.at)
+		tracker.count++
 	}
 }
 
 // cost returns what the run took.
-func (w *world) cost() (c Cost) {
-	for _, b := range w.brokers {
-		c.Written += b.machine.BytesWritten
-		c.Calls += b.machine.Operations
+func (s *simulation) cost() (c Cost) {
+	for _, b := range s.brokers {
+		c.Written += b.disk.BytesWritten
+		c.Calls += b.disk.Operations
 	}
-	if c.Sent = w.network.Sent; w.spreading.count > 0 {
-		c.Spread = w.spreading.total / time.Duration(w.spreading.count)
+	if c.Sent = s.network.Sent; s.commitLatency.count > 0 {
+		c.Spread = s.commitLatency.total / time.Duration(s.commitLatency.count)
 	}
 	return c
 }

@@ -11,7 +11,7 @@ import (
 
 func TestCostsFindMutants(t *testing.T) {
 	defer mutant.Switch(mutant.None)
-	_, kept := keptCosts(t)
+	_, kept := readBaselineCosts(t)
 	names, plans := costPlans(t)
 	for _, m := range mutant.Museum() {
 		if m.Test != "sim TestCostsFindMutants" {
@@ -20,7 +20,7 @@ func TestCostsFindMutants(t *testing.T) {
 		mutant.Switch(m.ID)
 		found := ""
 		for _, name := range names {
-			if changed := changedCosts(kept[name], costsOf(t, name, plans[name])); len(changed) > 0 {
+			if changed := changedCosts(kept[name], measureCosts(t, name, plans[name])); len(changed) > 0 {
 				found = name + ": " + strings.Join(changed, "; ")
 				break
 			}

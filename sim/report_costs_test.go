@@ -13,20 +13,20 @@ import (
 	"barnabas/sim/plan"
 )
 
-// costFolder has plans, and a table of what each of them took in the release before.
-const costFolder = "testdata/costs/"
+// costDir has plans, and a table of what each of them took in the release before.
+const costDir = "testdata/costs/"
 
-// costFactor is by how much a figure may have changed since, up or down.
-const costFactor = 1.25
+// costTolerance is by how much a figure may have changed since, up or down.
+const costTolerance = 1.25
 
 var costsWrite = flag.String("costs.write", "", "write what the plans take into the table, as that of this `release`")
 
-// costFigures are what is compared, each for an operation or a batch, so that more work costs no more.
-func costFigures() []string {
+// costMetrics are what is compared, each for an operation or a batch, so that more work costs no more.
+func costMetrics() []string {
 	return []string{"events/operation", "written/batch", "disk-calls/batch", "sent/operation", "µs-to-know"}
 }
 
-func figuresOf(r *Result) []float64 {
+func costMetricsOf(r *Result) []float64 {
 	operations, batches := float64(r.Operations), float64(r.Acked)
 	return []float64{
 		float64(r.Events) / operations, float64(r.Cost.Written) / batches, float64(r.Cost.Calls) / batches, float64(r.Cost.Sent) / operations,
@@ -36,7 +36,7 @@ func figuresOf(r *Result) []float64 {
 
 // costPlans returns the plans by their names, and the names in order.
 func costPlans(t *testing.T) (names []string, plans map[string]*plan.Plan) {
-	files, err := os.ReadDir(costFolder)
+	files, err := os.ReadDir(costDir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +46,7 @@ func costPlans(t *testing.T) (names []string, plans map[string]*plan.Plan) {
 		if !isPlan {
 			continue
 		}
-		text, err := os.ReadFile(costFolder + file.Name())
+		text, err := os.ReadFile(costDir + file.Name())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -59,8 +59,8 @@ func costPlans(t *testing.T) (names []string, plans map[string]*plan.Plan) {
 	return names, plans
 }
 
-// costsOf replays a plan.
-func costsOf(t *testing.T, name string, p *plan.Plan) []float64 {
+// measureCosts replays a plan.
+func measureCosts(t *testing.T, name string, p *plan.Plan) []float64 {
 	r := RunPlan(p, Options{Costs: true})
 	for _, v := range r.Violations {
 		t.Errorf("%s: %s: %s", name, v.Invariant, v.Detail)
@@ -68,12 +68,12 @@ func costsOf(t *testing.T, name string, p *plan.Plan) []float64 {
 	if r.Acked == 0 || r.Operations == 0 {
 		t.Fatalf("%s does nothing", name)
 	}
-	return figuresOf(&r)
+	return costMetricsOf(&r)
 }
 
-// keptCosts reads the table.
-func keptCosts(t *testing.T) (release string, kept map[string][]float64) {
-	text, err := os.ReadFile(costFolder + "figures.txt")
+// readBaselineCosts reads the table.
+func readBaselineCosts(t *testing.T) (release string, kept map[string][]float64) {
+	text, err := os.ReadFile(costDir + "figures.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,11 +83,11 @@ func keptCosts(t *testing.T) (release string, kept map[string][]float64) {
 		if len(words) == 0 || words[0] == "#" {
 			continue
 		}
-		if len(words) != 1+len(costFigures()) {
+		if len(words) != 1+len(costMetrics()) {
 			t.Fatalf("figures.txt: %q", line)
 		}
 		if words[0] == "plan" {
-			if !slices.Equal(words[1:], costFigures()) {
+			if !slices.Equal(words[1:], costMetrics()) {
 				t.Fatalf("figures.txt has the figures %v; write it anew: just costs RELEASE", words[1:])
 			}
 			continue
@@ -106,8 +106,8 @@ func keptCosts(t *testing.T) (release string, kept map[string][]float64) {
 
 // changedCosts says which figures are no longer as they were.
 func changedCosts(kept, now []float64) (changed []string) {
-	for i, name := range costFigures() {
-		if now[i] > kept[i]*costFactor || now[i]*costFactor < kept[i] {
+	for i, name := range costMetrics() {
+		if now[i] > kept[i]*costTolerance || now[i]*costTolerance < kept[i] {
 			changed = append(changed, fmt.Sprintf("%s was %.4g, and is %.4g", name, kept[i], now[i]))
 		}
 	}
@@ -121,13 +121,13 @@ func TestCosts(t *testing.T) {
 		writeCosts(t, names, plans)
 		return
 	}
-	release, kept := keptCosts(t)
+	release, kept := readBaselineCosts(t)
 	for _, name := range names {
 		if kept[name] == nil {
 			t.Errorf("figures.txt lacks %s", name)
 			continue
 		}
-		for _, change := range changedCosts(kept[name], costsOf(t, name, plans[name])) {
+		for _, change := range changedCosts(kept[name], measureCosts(t, name, plans[name])) {
 			t.Errorf("%s: since %s: %s. If that is right, write it down: just costs RELEASE", name, release, change)
 		}
 	}
@@ -140,10 +140,10 @@ func writeCosts(t *testing.T, names []string, plans map[string]*plan.Plan) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# What each plan took in %s\n# just costs RELEASE writes this file; TestCosts of package sim compares with it.\n", *costsWrite)
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(w, "plan\t%s\n", strings.Join(costFigures(), "\t"))
+	fmt.Fprintf(w, "plan\t%s\n", strings.Join(costMetrics(), "\t"))
 	for _, name := range names {
 		fmt.Fprint(w, name)
-		for _, f := range costsOf(t, name, plans[name]) {
+		for _, f := range measureCosts(t, name, plans[name]) {
 			fmt.Fprintf(w, "\t%s", strconv.FormatFloat(f, 'f', 2, 64))
 		}
 		fmt.Fprintln(w)
@@ -151,7 +151,7 @@ func writeCosts(t *testing.T, names []string, plans map[string]*plan.Plan) {
 	if err := w.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(costFolder+"figures.txt", []byte(b.String()), 0o644); err != nil {
+	if err := os.WriteFile(costDir+"figures.txt", []byte(b.String()), 0o644); err != nil {
 		t.Fatal(err)
 	}
 }

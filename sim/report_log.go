@@ -15,56 +15,56 @@ const LogHead = "     SECONDS NODE      PARTITION   ROLE EPOCH  START STABLE    
 
 // eventLog writes a line for every step of a node.
 type eventLog struct {
-	world *world
-	given []string // to the node in the present step
-	node  int32
-	at    task.Instant
-	shown map[*replica.Partition]string // how each stood when it was shown last
+	sim       *simulation
+	inputs    []string // to the node in the present step
+	node      int32
+	at        task.Instant
+	lastShown map[*replica.Partition]string // how each stood when it was shown last
 }
 
-// watchEvents has the log, and whoever else was to be told, hear of every delivery.
-func (w *world) watchEvents() {
-	if w.options.Log != nil {
-		w.log = &eventLog{world: w, shown: make(map[*replica.Partition]string)}
+// attachEventLog has the log, and whoever else was to be told, hear of every delivery.
+func (s *simulation) attachEventLog() {
+	if s.options.Log != nil {
+		s.eventLog = &eventLog{sim: s, lastShown: make(map[*replica.Partition]string)}
 	}
-	if w.log == nil && w.options.Event == nil {
+	if s.eventLog == nil && s.options.Event == nil {
 		return
 	}
-	w.kernel.Trace = func(e kernel.Event, in task.Input) {
-		if w.options.Event != nil {
-			w.options.Event(e, func() string { return what(e, in) })
+	s.kernel.Trace = func(e kernel.Event, in task.Input) {
+		if s.options.Event != nil {
+			s.options.Event(e, func() string { return describeEvent(e, in) })
 		}
-		if w.log != nil {
-			w.log.given, w.log.node, w.log.at = append(w.log.given, what(e, in)), e.Node, e.At
+		if s.eventLog != nil {
+			s.eventLog.inputs, s.eventLog.node, s.eventLog.at = append(s.eventLog.inputs, describeEvent(e, in)), e.Node, e.At
 		}
 	}
 }
 
-// what describes a delivery in a few words.
-func what(e kernel.Event, in task.Input) string {
+// describeEvent describes a delivery in a few words.
+func describeEvent(e kernel.Event, in task.Input) string {
 	if d, ok := in.(interface{ What() string }); ok {
 		return e.Kind.String() + " " + d.What()
 	}
 	return e.Kind.String()
 }
 
-// step writes the line of a step that has just ended: the node, how its partition stands, and what the node was given. Of
+// logStep writes the line of a step that has just ended: the node, how its partition stands, and what the node was given. Of
 // several partitions it is the one that changed; if several did, each has a line.
-func (l *eventLog) step(n *kernel.Node) {
-	given := strings.Join(l.given, "; ")
-	l.given = l.given[:0]
-	w := l.world
-	b := w.owner(n.ID)
+func (l *eventLog) logStep(n *kernel.Node) {
+	given := strings.Join(l.inputs, "; ")
+	l.inputs = l.inputs[:0]
+	s := l.sim
+	b := s.brokerOfNode(n.ID)
 	if b == nil && n.Key < firstClientKey {
-		l.line("clone", "", given)
+		l.writeLine("clone", "", given)
 		return
 	}
 	if b == nil {
-		l.line(fmt.Sprintf("client-%d", n.Key-firstClientKey), "", given)
+		l.writeLine(fmt.Sprintf("client-%d", n.Key-firstClientKey), "", given)
 		return
 	}
 	name, lines := fmt.Sprintf("broker-%d", b.id), 0
-	if b.isFormer {
+	if b.isZombie {
 		name = "former-" + name
 	}
 	if b.process != nil && b.process.Replicas() != nil {
@@ -73,24 +73,24 @@ func (l *eventLog) step(n *kernel.Node) {
 			if strings.HasPrefix(p.Log.Name, "__") {
 				continue
 			}
-			last = stand(p)
-			if l.shown[p] == last {
+			last = formatReplica(p)
+			if l.lastShown[p] == last {
 				continue
 			}
-			l.shown[p] = last
-			l.line(name, last, given)
+			l.lastShown[p] = last
+			l.writeLine(name, last, given)
 			given, lines = "^", lines+1
 		}
 		if lines == 0 {
-			l.line(name, last, given)
+			l.writeLine(name, last, given)
 		}
 		return
 	}
-	l.line(name, "", given)
+	l.writeLine(name, "", given)
 }
 
-// stand is how a replica stands, in columns.
-func stand(p *replica.Partition) string {
+// formatReplica is how a replica stands, in columns.
+func formatReplica(p *replica.Partition) string {
 	role := "-"
 	switch leader, _ := p.Leader(); {
 	case p.IsLeader():
@@ -102,21 +102,21 @@ func stand(p *replica.Partition) string {
 	return fmt.Sprintf("%-11s %-4s %5d %6d %6d %6d %7d", p.Log.Name, role, epoch, p.Log.Start(), p.Log.StableEnd(), p.Log.End(), p.HighWatermark())
 }
 
-func (l *eventLog) line(node, stand, what string) {
-	l.world.options.Log(strings.TrimRight(fmt.Sprintf("%12.6f %-9s %-51s  %s", float64(l.world.kernel.Now())/1e9, node, stand, what), " "))
+func (l *eventLog) writeLine(node, state, what string) {
+	l.sim.options.Log(strings.TrimRight(fmt.Sprintf("%12.6f %-9s %-51s  %s", float64(l.sim.kernel.Now())/1e9, node, state, what), " "))
 }
 
 // trace writes down what somebody has to say.
-func (w *world) trace(line func() string) {
-	if w.options.Trace == nil && w.log == nil && w.story == nil {
+func (s *simulation) trace(line func() string) {
+	if s.options.Trace == nil && s.eventLog == nil && s.recorder == nil {
 		return
 	}
 	text := line()
-	w.story.Note("", page.Other, text)
-	if w.options.Trace != nil {
-		w.options.Trace(fmt.Sprintf("%12.6f %s", float64(w.kernel.Now())/1e9, text))
+	s.recorder.Note("", page.Other, text)
+	if s.options.Trace != nil {
+		s.options.Trace(fmt.Sprintf("%12.6f %s", float64(s.kernel.Now())/1e9, text))
 	}
-	if w.log != nil {
-		w.log.line("*", "", text)
+	if s.eventLog != nil {
+		s.eventLog.writeLine("*", "", text)
 	}
 }

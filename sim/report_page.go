@@ -11,14 +11,14 @@ import (
 	"barnabas/sim/story"
 )
 
-// startStory has what happens written down, for a page about the first violation. It changes none of it.
-func (w *world) startStory() {
-	if !w.options.Page {
+// startRecorder has what happens written down, for a page about the first violation. It changes none of it.
+func (s *simulation) startRecorder() {
+	if !s.options.Page {
 		return
 	}
-	w.story = story.New(w.kernel)
-	for _, b := range w.brokers {
-		w.story.Broker(b.id, b.host, func() *replica.Manager {
+	s.recorder = story.New(s.kernel)
+	for _, b := range s.brokers {
+		s.recorder.Broker(b.id, b.host, func() *replica.Manager {
 			if b.process == nil {
 				return nil
 			}
@@ -27,45 +27,45 @@ func (w *world) startStory() {
 	}
 }
 
-// endStory makes the page.
-func (w *world) endStory() {
-	if p := w.story.Page(page.OfClients(w.witness.History(), nil)); p != nil {
-		p.Facts = append(p.Facts, page.Fact{Name: "Seed", Value: fmt.Sprint(w.plan.Seed)})
-		w.result.Page = p
+// buildPage makes the page.
+func (s *simulation) buildPage() {
+	if p := s.recorder.Page(page.OfClients(s.witness.History(), nil)); p != nil {
+		p.Facts = append(p.Facts, page.Fact{Name: "Seed", Value: fmt.Sprint(s.plan.Seed)})
+		s.result.Page = p
 	}
 }
 
-// tellBroken tells of a violation. What a judge says of all replicas is too much for a sentence, and goes into the next line.
-func (w *world) tellBroken(invariant, detail string) {
-	if w.story == nil {
+// recordViolation tells of a violation. What a judge says of all replicas is too much for a sentence, and goes into the next line.
+func (s *simulation) recordViolation(invariant, detail string) {
+	if s.recorder == nil {
 		return
 	}
 	sentence, rest, _ := strings.Cut(detail, "; broker ")
 	sentence, operations, _ := strings.Cut(sentence, "\n")
 	for _, more := range []string{"broker " + rest, operations} {
 		if len(more) > len("broker ") {
-			w.story.Note("", page.Other, more)
+			s.recorder.Note("", page.Other, more)
 		}
 	}
-	w.story.Broke(invariant, sentence)
+	s.recorder.Broke(invariant, sentence)
 }
 
-// tellCrash tells that a broker's process ends.
-func (b *broker) tellCrash(power bool) {
+// recordCrash tells that a broker's process ends.
+func (b *broker) recordCrash(power bool) {
 	text := "is killed"
 	switch {
 	case power:
 		text = "loses its power"
 	case b.stopping:
 		text = "stops, as it was told to"
-	case b.failed != nil:
+	case b.failure != nil:
 		text = "gives up, and its process ends"
 	}
-	b.world.story.Note(fmt.Sprintf("broker %d", b.id), page.Fault, text)
+	b.sim.recorder.Note(fmt.Sprintf("broker %d", b.id), page.Fault, text)
 }
 
-// tellFault tells of a fault that lasts, or waits for its moment. Crashes are told of when they happen.
-func (w *world) tellFault(f *plan.Fault) {
+// recordFault tells of a fault that lasts, or waits for its moment. Crashes are told of when they happen.
+func (s *simulation) recordFault(f *plan.Fault) {
 	who, text := fmt.Sprintf("disk %d", f.Broker), ""
 	switch f.Kind {
 	case plan.Limp:
@@ -113,18 +113,18 @@ func (w *world) tellFault(f *plan.Fault) {
 	default:
 		return
 	}
-	w.story.Note(who, page.Fault, text)
+	s.recorder.Note(who, page.Fault, text)
 }
 
-// tellElected tells who leads the partitions of topics that changed.
-func (c *cluster) tellElected(topics []protocol.UUID) {
-	if c.world.story == nil {
+// recordLeaders tells who leads the partitions of topics that changed.
+func (c *cluster) recordLeaders(topics []protocol.UUID) {
+	if c.sim.recorder == nil {
 		return
 	}
 	for _, id := range topics {
 		if t := c.image.Topic(id); t != nil {
 			for _, p := range t.Partitions.All {
-				c.world.story.Elected(p)
+				c.sim.recorder.Elected(p)
 			}
 		}
 	}

@@ -24,8 +24,8 @@ func TestAPageChangesNothing(t *testing.T) {
 	}
 }
 
-// tooLarge is a run in which a client breaks a promise: it sends more than the setting allows.
-const tooLarge = `barnabas plan 1
+// oversizedBatchPlan is a run in which a client breaks a promise: it sends more than the setting allows.
+const oversizedBatchPlan = `barnabas plan 1
 seed 1
 virtual 133ms
 set message.max.bytes 100
@@ -39,7 +39,7 @@ client 3 fetch-version 4
 `
 
 func TestThePageTellsWhatHappened(t *testing.T) {
-	p, err := plan.Parse(tooLarge)
+	p, err := plan.Parse(oversizedBatchPlan)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +74,7 @@ func TestThePageTellsWhatHappened(t *testing.T) {
 
 // Every invariant has a sentence that says what was promised.
 func TestEveryInvariantHasAPromise(t *testing.T) {
-	for name := range homes() {
+	for name := range invariantPackages() {
 		if page.Promise(name) == "" {
 			t.Errorf("nothing says what %s stands for", name)
 		}

@@ -7,60 +7,60 @@ import (
 	"barnabas/core/task"
 )
 
-// violationsMax is how many violations of one kind are kept; the first is what matters.
-const violationsMax = 5
+// maxViolationsPerInvariant is how many violations of one kind are kept; the first is what matters.
+const maxViolationsPerInvariant = 5
 
-// violate reports a broken promise that somebody outside the cluster can see.
-func (w *world) violate(invariant, detail string) {
-	if !w.weak.sees(invariant) {
+// reportViolation reports a broken promise that somebody outside the cluster can see.
+func (s *simulation) reportViolation(invariant, detail string) {
+	if !s.weakness.detects(invariant) {
 		return
 	}
 	kept := 0
-	for _, v := range w.result.Violations {
+	for _, v := range s.result.Violations {
 		if v.Invariant == invariant {
 			kept++
 		}
 	}
-	if kept < violationsMax {
-		w.result.Violations = append(w.result.Violations, Violation{invariant, detail, w.kernel.Now()})
+	if kept < maxViolationsPerInvariant {
+		s.result.Violations = append(s.result.Violations, Violation{invariant, detail, s.kernel.Now()})
 	}
-	w.tellBroken(invariant, detail)
-	w.trace(func() string { return "VIOLATED " + invariant + ": " + detail })
-	w.broken = w.broken || invariant == "Panic"
-	w.told = w.told || OracleIn(invariant) != "core"
-	if w.options.UntilViolation {
-		w.broken = true
-		w.kernel.Halt()
+	s.recordViolation(invariant, detail)
+	s.trace(func() string { return "VIOLATED " + invariant + ": " + detail })
+	s.aborted = s.aborted || invariant == "Panic"
+	s.checkerFailed = s.checkerFailed || OracleIn(invariant) != "core"
+	if s.options.UntilViolation {
+		s.aborted = true
+		s.kernel.Halt()
 	}
 }
 
-// judge reports a broken promise that takes more than clients to see: the ledger's knowledge, a disk's bytes, a look into
+// reportInternalViolation reports a broken promise that takes more than clients to see: the ledger's knowledge, a disk's bytes, a look into
 // brokers. With the ledger off there is no such knowledge.
-func (w *world) judge(invariant, detail string) {
-	if !w.options.LedgerOff {
-		w.violate(invariant, detail)
+func (s *simulation) reportInternalViolation(invariant, detail string) {
+	if !s.options.LedgerOff {
+		s.reportViolation(invariant, detail)
 	}
 }
 
-// panicked reports a broken assertion, or worse. The stack goes to the trace only: it holds addresses, and what a run
+// reportPanic reports a broken assertion, or worse. The stack goes to the trace only: it holds addresses, and what a run
 // finds is the same in every process.
-func (w *world) panicked(who string, cause any, stack string) {
+func (s *simulation) reportPanic(who string, cause any, stack string) {
 	text := fmt.Sprint(cause)
 	if p, ok := cause.(*task.Panic); ok {
 		text, stack = fmt.Sprintf("task %q: %v", p.Task, p.Cause), p.Stack
 	}
-	w.violate("Panic", who+": "+text)
-	w.trace(func() string { return "panic: " + text + "\n" + stack })
+	s.reportViolation("Panic", who+": "+text)
+	s.trace(func() string { return "panic: " + text + "\n" + stack })
 }
 
-// describe says where every replica stands, for a violation's detail.
-func (w *world) describe() string {
+// describeReplicas says where every replica stands, for a violation's detail.
+func (s *simulation) describeReplicas() string {
 	var text strings.Builder
-	for _, b := range w.brokers {
+	for _, b := range s.brokers {
 		if b.process == nil || b.process.Replicas() == nil {
 			continue
 		}
-		if q := b.process.Quorum(); w.cluster != nil && q != nil {
+		if q := b.process.Quorum(); s.cluster != nil && q != nil {
 			fmt.Fprintf(&text, "; broker %d has metadata up to %d, led by %d in epoch %d, of %d voters", b.id, b.process.Image().End, q.Leader(), q.Epoch(), q.Voters())
 		}
 		for p := range b.process.Replicas().All {

@@ -38,7 +38,7 @@ type Options struct {
 	Weakness string // of the judge itself, by name; "": none
 	Costs    bool   // the result says how soon all brokers know a commit
 
-	versions map[[2]int16]bool // gets the key and the version of each request that is sent; nil: nobody is told
+	sentVersions map[[2]int16]bool // gets the key and the version of each request that is sent; nil: nobody is told
 }
 
 // Violation is one promise that was broken or, as BadOptions, the reason why nothing ran.
@@ -82,13 +82,13 @@ type Result struct {
 	Page *page.Page
 }
 
-// add takes what a scenario of the same run has found.
-func (r *Result) add(of *Result) {
+// merge takes what a scenario of the same run has found.
+func (r *Result) merge(of *Result) {
 	r.Digest = (r.Digest<<1 | r.Digest>>63) ^ of.Digest
 	r.Events, r.Operations = r.Events+of.Events, r.Operations+of.Operations
 	r.Violations, r.Page = append(r.Violations, of.Violations...), of.Page
-	for mark, seen := range of.Seen {
-		r.Seen[mark] = r.Seen[mark] || seen
+	for probe, seen := range of.Seen {
+		r.Seen[probe] = r.Seen[probe] || seen
 	}
 	for _, f := range of.Faults {
 		at, known := slices.BinarySearchFunc(r.Faults, f.Kind, func(a FaultCount, kind string) int { return strings.Compare(a.Kind, kind) })

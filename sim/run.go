@@ -11,8 +11,8 @@ import (
 
 // Run draws a seed's plan and runs it. Options that name no world to simulate are answered with violations called BadOptions.
 func Run(o Options) Result {
-	if wrong := refuse(o); len(wrong) > 0 {
-		return Result{Seed: o.Seed, Wall: 1, Violations: wrong}
+	if violations := validateOptions(o); len(violations) > 0 {
+		return Result{Seed: o.Seed, Wall: 1, Violations: violations}
 	}
 	return RunPlan(Draw(o), o)
 }
@@ -39,8 +39,8 @@ func run(p *plan.Plan, o Options) Result {
 	}
 	for _, one := range p.Scenarios {
 		if len(r.Violations) == 0 && o.Weakness == "" { // a weakness shows only if no other check steps in
-			of := play(one, o)
-			r.add(&of)
+			of := runScenario(one, o)
+			r.merge(&of)
 			if p.HasOnlyScenarios() { // else idle hours of a scenario would hide how fast the cluster was simulated
 				r.Virtual += of.Virtual
 			}
@@ -52,72 +52,72 @@ func run(p *plan.Plan, o Options) Result {
 
 // runCluster runs the brokers, clients and faults of a plan.
 func runCluster(p *plan.Plan, o Options) Result {
-	w := newWorld(p, o)
-	w.build()
+	s := newSimulation(p, o)
+	s.build()
 	end := task.Instant(0).Add(p.Virtual)
-	w.runUntil(end)
-	if w.cluster != nil {
-		w.cluster.goOnWithout()
-		end = w.kernel.Now()
+	s.runUntil(end)
+	if s.cluster != nil {
+		s.cluster.checkAvailabilityDuringOutage()
+		end = s.kernel.Now()
 	}
-	w.heal()
-	w.settle(end.Add(settleTime), w.unsettled)
-	w.audit()
-	w.settle(w.kernel.Now().Add(auditTime), w.unaudited)
-	w.takeStock()
-	w.checkUp()
-	if w.cluster != nil {
-		w.cluster.doOneThing()
+	s.heal()
+	s.awaitSettled(end.Add(settleTimeout), s.pendingWork)
+	s.startFinalRead()
+	s.awaitSettled(s.kernel.Now().Add(finalReadTimeout), s.pendingFinalRead)
+	s.checkLeaks()
+	s.checkIdleLatency()
+	if s.cluster != nil {
+		s.cluster.checkProgressWhileIdle()
 	}
-	w.finish()
-	w.kernel.End()
-	return w.result
+	s.finish()
+	s.kernel.End()
+	return s.result
 }
 
 // finish judges the end.
-func (w *world) finish() {
-	if !w.over() {
-		w.judgeEnd()
+func (s *simulation) finish() {
+	if !s.shouldStop() {
+		s.checkFinalState()
 	}
-	w.conclude()
+	s.finalizeResult()
 }
 
-// conclude completes the digest and the result.
-func (w *world) conclude() {
-	for _, b := range w.brokers {
+// finalizeResult completes the digest and the result.
+func (s *simulation) finalizeResult() {
+	for _, b := range s.brokers {
 		if b.process != nil {
-			b.process.Hash(func(v uint64) { w.kernel.Note(v) })
+			b.process.Hash(func(v uint64) { s.kernel.Note(v) })
 		}
-		w.kernel.Note(b.machine.Hash())
+		s.kernel.Note(b.disk.Hash())
 	}
-	r := &w.result
-	r.Digest, r.Virtual, r.Events = w.kernel.Digest(), time.Duration(w.kernel.Now()), w.kernel.Delivered
-	for kind, count := range w.faults {
-		w.sometimes("fault-" + kind)
+	r := &s.result
+	r.Digest, r.Virtual, r.Events = s.kernel.Digest(), time.Duration(s.kernel.Now()), s.kernel.Delivered
+	for kind, count := range s.faultCounts {
+		s.probe("fault-" + kind)
 		r.Faults = append(r.Faults, FaultCount{kind, count})
 	}
 	slices.SortFunc(r.Faults, func(a, b FaultCount) int { return strings.Compare(a.Kind, b.Kind) })
-	r.Met, r.Cost = w.meetings.all(), w.cost()
-	w.judgeHistory()
-	if w.story != nil {
-		w.endStory()
+	r.Met, r.Cost = s.pairCoverage.coveredPairs(), s.cost()
+	s.checkHistory()
+	if s.recorder != nil {
+		s.buildPage()
 	}
 }
 
-// over says whether the run need not go on: the first violation that an oracle reports is what matters. What a broker says of
+// shouldStop says whether the run need not go on: the first violation that an oracle reports is what matters. What a broker says of
 // itself is no reason to stop, as somebody else may still see what is wrong. With the ledger off the run goes on to the final
 // reading, where most of what clients can see is seen.
-func (w *world) over() bool {
-	return w.broken || w.refused || !w.options.LedgerOff && w.told
+func (s *simulation) shouldStop() bool {
+	return s.aborted || s.startRejected || !s.options.LedgerOff && s.checkerFailed
 }
 
 // runUntil runs events until the instant, unless something is broken beyond use.
-func (w *world) runUntil(end task.Instant) {
+func (s *simulation) runUntil(end task.Instant) {
 	const slice = 100 * time.Millisecond
-	for w.kernel.Now() < end && !w.over() {
-		w.budget.renew(w.kernel)
-		w.kernel.Run(min(w.kernel.Now().Add(slice), end))
-		w.judgeStanding()
-		w.judgeBudget()
+	for s.kernel.Now() < end && !s.shouldStop() {
+		s.budget.renew(s.kernel)
+		s.kernel.Run(min(s.kernel.Now().Add(slice), end))
+		s.checkProgress()
+		s.checkEventBudget()
 	}
 }

@@ -23,8 +23,8 @@ func Scenarios() []scenario.Scenario {
 	return slices.Concat(records.All(), replicas.All(), groups.All(), transactions.All(), queues.All(), streams.All(), access.All(), admin.All(), costs.All())
 }
 
-// scenariosOf returns the scenario with this name, or those whose names go on after it with a hyphen. "" names all.
-func scenariosOf(name string) []scenario.Scenario {
+// scenariosMatching returns the scenario with this name, or those whose names go on after it with a hyphen. "" names all.
+func scenariosMatching(name string) []scenario.Scenario {
 	all := Scenarios()
 	if at := slices.IndexFunc(all, func(s scenario.Scenario) bool { return s.Name == name }); at >= 0 {
 		return all[at : at+1]

@@ -14,51 +14,55 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// played is a world as a scenario sees it. scenario.Cluster says what the methods do.
-type played struct {
-	w       *world
-	host    *simworld.Machine        // of the scenario's client
-	own     map[int32][]plan.Setting // settings that differ from the plan's
-	frozen  map[int32]bool
-	cut     map[int32]bool // from all other nodes
-	deletes bool           // the scenario has asked for a topic to be deleted
+// scenarioCluster is a world as a scenario sees it. scenario.Cluster says what the methods do.
+type scenarioCluster struct {
+	sim           *simulation
+	host          *simworld.Machine        // of the scenario's client
+	nodeConfigs   map[int32][]plan.Setting // settings that differ from the plan's
+	frozen        map[int32]bool
+	isolated      map[int32]bool // from all other nodes
+	deletesTopics bool           // the scenario has asked for a topic to be deleted
 }
 
-// untilEnded is longer than any scenario: a fault that lasts so long is ended by the scenario, or not at all.
-const untilEnded = 2 * scenarioTime
+// indefinitely is longer than any scenario: a fault that lasts so long is ended by the scenario, or not at all.
+const indefinitely = 2 * scenarioTimeout
 
-func (c *played) Nodes() (ids []int32) {
-	for _, b := range c.w.brokers {
+func (c *scenarioCluster) Nodes() (ids []int32) {
+	for _, b := range c.sim.brokers {
 		ids = append(ids, b.id)
 	}
 	return ids
 }
 
-func (c *played) Brokers() []int32 {
-	return slices.DeleteFunc(c.Nodes(), func(id int32) bool { return !c.w.plan.Keeps(int(id)) })
+func (c *scenarioCluster) Brokers() []int32 {
+	return slices.DeleteFunc(c.Nodes(), func(id int32) bool { return !c.sim.plan.Keeps(int(id)) })
 }
 
-func (c *played) Address(id int32) string          { return c.w.addressOf(c.w.broker(id)) }
-func (c *played) UsersAddress(id int32) string     { return c.w.doorOf(c.w.broker(id)) }
-func (c *played) ClientHost() string               { return c.w.network.HostOf(c.host.Node) }
-func (c *played) Setting(name string) string       { return c.w.plan.Value(name) }
-func (c *played) Wall() int64                      { return c.w.wallMax() }
-func (c *played) Process(id int32) *core.Broker    { return c.w.broker(id).process }
-func (c *played) Disk(id int32) *simdisk.Machine   { return c.w.broker(id).machine }
-func (c *played) Violate(invariant, detail string) { c.w.violate(invariant, detail) }
-func (c *played) Trace(line func() string)         { c.w.trace(line) }
+func (c *scenarioCluster) Address(id int32) string { return c.sim.addressOf(c.sim.broker(id)) }
 
-func (c *played) Asked(request protocol.Message, version int16) {
-	c.w.result.Operations++
-	c.w.asked(request.APIKey(), version)
-	c.deletes = c.deletes || request.APIKey() == protocol.KeyDeleteTopics
+func (c *scenarioCluster) UsersAddress(id int32) string { return c.sim.saslAddressOf(c.sim.broker(id)) }
+
+func (c *scenarioCluster) ClientHost() string               { return c.sim.network.HostOf(c.host.Node) }
+func (c *scenarioCluster) Setting(name string) string       { return c.sim.plan.Value(name) }
+func (c *scenarioCluster) Wall() int64                      { return c.sim.maxWallMillis() }
+func (c *scenarioCluster) Process(id int32) *core.Broker    { return c.sim.broker(id).process }
+func (c *scenarioCluster) Disk(id int32) *simdisk.Machine   { return c.sim.broker(id).disk }
+func (c *scenarioCluster) Violate(invariant, detail string) { c.sim.reportViolation(invariant, detail) }
+func (c *scenarioCluster) Trace(line func() string)         { c.sim.trace(line) }
+
+func (c *scenarioCluster) Asked(request protocol.Message, version int16) {
+	c.sim.result.Operations++
+	c.sim.countRequest(request.APIKey(), version)
+	c.deletesTopics = c.deletesTopics || request.APIKey() == protocol.KeyDeleteTopics
 }
 
-func (c *played) Count(id int32, done func(core.Metrics)) { c.w.askMetrics(c.w.broker(id), done) }
+func (c *scenarioCluster) Count(id int32, done func(core.Metrics)) {
+	c.sim.readMetrics(c.sim.broker(id), done)
+}
 
-func (c *played) Image() *metadata.Image {
-	if c.w.cluster != nil {
-		return &c.w.cluster.image
+func (c *scenarioCluster) Image() *metadata.Image {
+	if c.sim.cluster != nil {
+		return &c.sim.cluster.image
 	}
 	if process := c.Process(1); process != nil {
 		return process.Image()
@@ -66,8 +70,8 @@ func (c *played) Image() *metadata.Image {
 	return &metadata.Image{}
 }
 
-func (c *played) Controller() int32 {
-	for _, b := range c.w.brokers {
+func (c *scenarioCluster) Controller() int32 {
+	for _, b := range c.sim.brokers {
 		if c.IsServing(b.id) && b.process.Quorum() != nil && b.process.Quorum().Leads() {
 			return b.id
 		}
@@ -75,23 +79,23 @@ func (c *played) Controller() int32 {
 	return -1
 }
 
-func (c *played) Traffic(id int32) (events, bytes uint64, connections int) {
-	for _, b := range c.w.brokers {
+func (c *scenarioCluster) Traffic(id int32) (events, bytes uint64, connections int) {
+	for _, b := range c.sim.brokers {
 		events += b.node.Delivered
 	}
-	connections, _ = c.w.network.Held(c.w.broker(id).node)
-	return events, c.w.network.Sent, connections
+	connections, _ = c.sim.network.Held(c.sim.broker(id).node)
+	return events, c.sim.network.Sent, connections
 }
 
-func (c *played) IsServing(id int32) bool {
-	b := c.w.broker(id)
-	return b != nil && b.up && !b.stopping && !c.frozen[id] && !c.cut[id]
+func (c *scenarioCluster) IsServing(id int32) bool {
+	b := c.sim.broker(id)
+	return b != nil && b.up && !b.stopping && !c.frozen[id] && !c.isolated[id]
 }
 
-func (c *played) Unrest(whole bool) string {
+func (c *scenarioCluster) Unrest(whole bool) string {
 	for _, id := range c.Nodes() {
-		if why := c.unrestOfNode(id, whole); why != "" {
-			return fmt.Sprintf("node %d %s", id, why)
+		if reason := c.pendingOnNode(id, whole); reason != "" {
+			return fmt.Sprintf("node %d %s", id, reason)
 		}
 	}
 	if c.Controller() < 0 {
@@ -99,15 +103,15 @@ func (c *played) Unrest(whole bool) string {
 	}
 	for _, t := range c.Image().Topics.All {
 		for _, p := range t.Partitions.All {
-			if why := c.unrestOfPartition(p, whole); why != "" {
-				return fmt.Sprintf("%s-%d %s: it is led by %d, and in sync are %d of %d", p.Topic, p.ID, why, p.Leader, p.ISR, p.Replicas)
+			if reason := c.pendingOnPartition(p, whole); reason != "" {
+				return fmt.Sprintf("%s-%d %s: it is led by %d, and in sync are %d of %d", p.Topic, p.ID, reason, p.Leader, p.ISR, p.Replicas)
 			}
 		}
 	}
 	return ""
 }
 
-func (c *played) unrestOfNode(id int32, whole bool) string {
+func (c *scenarioCluster) pendingOnNode(id int32, whole bool) string {
 	registered, isRegistered := c.Image().Brokers.Get(id)
 	inService, serves := isRegistered && !registered.Fenced, c.IsServing(id)
 	switch {
@@ -115,7 +119,7 @@ func (c *played) unrestOfNode(id int32, whole bool) string {
 		return "does not serve"
 	case !serves && inService:
 		return "does not serve, and is not fenced"
-	case serves && !inService && c.w.plan.Keeps(int(id)):
+	case serves && !inService && c.sim.plan.Keeps(int(id)):
 		return "is fenced"
 	case serves && c.Process(id).Image().End != c.Image().End:
 		return "does not know all metadata"
@@ -123,7 +127,7 @@ func (c *played) unrestOfNode(id int32, whole bool) string {
 	return ""
 }
 
-func (c *played) unrestOfPartition(p *metadata.Partition, whole bool) string {
+func (c *scenarioCluster) pendingOnPartition(p *metadata.Partition, whole bool) string {
 	if p.Leader == metadata.NoLeader {
 		// An unverified replica needs a second log to be compared with, unless it is the only member (rule S10).
 		serving := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return !c.IsServing(id) })
@@ -133,7 +137,7 @@ func (c *played) unrestOfPartition(p *metadata.Partition, whole bool) string {
 		}
 		return ""
 	}
-	led := c.w.leading(p)
+	led := c.sim.leaderReplica(p)
 	switch {
 	case led == nil || !c.IsServing(p.Leader):
 		return "has a leader that does not know it"
@@ -149,110 +153,110 @@ func (c *played) unrestOfPartition(p *metadata.Partition, whole bool) string {
 	return ""
 }
 
-func (c *played) Crash(id int32, power bool) {
-	w, b := c.w, c.w.broker(id)
-	if w.trace(func() string { return fmt.Sprintf("broker %d crashes, with its power: %t", id, power) }); power {
-		w.count("P2")
+func (c *scenarioCluster) Crash(id int32, power bool) {
+	s, b := c.sim, c.sim.broker(id)
+	if s.trace(func() string { return fmt.Sprintf("broker %d crashes, with its power: %t", id, power) }); power {
+		s.countFault("P2")
 	} else {
-		w.count("P1")
+		s.countFault("P1")
 	}
 	delete(c.frozen, id)
-	b.paused = min(b.paused, w.kernel.Now())
+	b.pausedUntil = min(b.pausedUntil, s.kernel.Now())
 	b.crash(power)
 }
 
-func (c *played) BeginStop(id int32) {
-	c.w.stop(c.w.broker(id), &plan.Fault{Down: untilEnded})
+func (c *scenarioCluster) BeginStop(id int32) {
+	c.sim.stop(c.sim.broker(id), &plan.Fault{Down: indefinitely})
 }
 
 // BeginStart starts the process outside of the client's step, as all processes are started.
-func (c *played) BeginStart(id int32) {
-	c.w.kernel.At(c.w.kernel.Now(), c.w.broker(id).start)
+func (c *scenarioCluster) BeginStart(id int32) {
+	c.sim.kernel.At(c.sim.kernel.Now(), c.sim.broker(id).start)
 }
 
-func (c *played) Configure(id int32, settings ...plan.Setting) {
-	c.own[id] = slices.Concat(c.own[id], settings)
-	c.w.broker(id).settings = c.w.settings()[id-1]
+func (c *scenarioCluster) Configure(id int32, configs ...plan.Setting) {
+	c.nodeConfigs[id] = slices.Concat(c.nodeConfigs[id], configs)
+	c.sim.broker(id).config = c.sim.brokerConfigs()[id-1]
 }
 
-func (c *played) Wipe(id int32) {
-	b := c.w.broker(id)
-	c.w.count("D13")
-	c.w.cluster.noteSwapped(b)
+func (c *scenarioCluster) Wipe(id int32) {
+	b := c.sim.broker(id)
+	c.sim.countFault("D13")
+	c.sim.cluster.recordInSyncDiskLoss(b)
 	b.replaceDisk()
 }
 
-func (c *played) Restore(id int32, backup simdisk.Snapshot) {
-	c.w.broker(id).machine.Restore(backup)
-	c.w.cluster.noteRewound(c.w.broker(id), plan.Restore)
+func (c *scenarioCluster) Restore(id int32, backup simdisk.Snapshot) {
+	c.sim.broker(id).disk.Restore(backup)
+	c.sim.cluster.recordRewound(c.sim.broker(id), plan.Restore)
 }
 
-func (c *played) LoseCache(id int32) {
-	c.w.broker(id).machine.LoseCache()
-	c.w.cluster.noteRewound(c.w.broker(id), plan.Remount)
+func (c *scenarioCluster) LoseCache(id int32) {
+	c.sim.broker(id).disk.LoseCache()
+	c.sim.cluster.recordRewound(c.sim.broker(id), plan.Remount)
 }
 
-func (c *played) Clone(id int32, lasts time.Duration) {
-	c.w.kernel.At(c.w.kernel.Now(), func() { c.w.cluster.startClone(c.w.broker(id), lasts) })
+func (c *scenarioCluster) Clone(id int32, duration time.Duration) {
+	c.sim.kernel.At(c.sim.kernel.Now(), func() { c.sim.cluster.startClone(c.sim.broker(id), duration) })
 }
 
-func (c *played) Freeze(id int32) {
-	b := c.w.broker(id)
+func (c *scenarioCluster) Freeze(id int32) {
+	b := c.sim.broker(id)
 	c.frozen[id] = true
-	c.fault(plan.Fault{Kind: plan.Pause, Broker: id, For: untilEnded})
-	c.w.pause(b, untilEnded)
+	c.recordFault(plan.Fault{Kind: plan.Pause, Broker: id, For: indefinitely})
+	c.sim.pause(b, indefinitely)
 }
 
-func (c *played) Thaw(id int32) {
-	w, b := c.w, c.w.broker(id)
+func (c *scenarioCluster) Thaw(id int32) {
+	s, b := c.sim, c.sim.broker(id)
 	delete(c.frozen, id)
-	w.lookAround()
-	b.paused, w.standing.hindered[id-1] = w.kernel.Now(), w.kernel.Now()
+	s.updateDisruptions()
+	b.pausedUntil, s.progress.disruptedUntil[id-1] = s.kernel.Now(), s.kernel.Now()
 	b.node.Resume()
 }
 
-func (c *played) Cut(id int32, from ...int32) {
-	w, f := c.w, plan.Fault{Kind: plan.Split, Broker: id, How: plan.FromBrokers, For: untilEnded}
+func (c *scenarioCluster) Cut(id int32, from ...int32) {
+	s, f := c.sim, plan.Fault{Kind: plan.Split, Broker: id, How: plan.FromBrokers, For: indefinitely}
 	if len(from) == 0 {
-		c.cut[id] = true
-		c.fault(f)
-		w.split(w.broker(id), &f)
+		c.isolated[id] = true
+		c.recordFault(f)
+		s.partition(s.broker(id), &f)
 	}
 	for _, other := range from {
 		f.How = plan.FromOne
-		c.fault(f)
-		w.splitFrom(w.broker(id), w.broker(other), &f)
+		c.recordFault(f)
+		s.partitionFrom(s.broker(id), s.broker(other), &f)
 	}
-	w.lookAround()
+	s.updateDisruptions()
 }
 
-func (c *played) Mend() {
-	clear(c.cut)
-	for _, s := range c.w.splits {
-		s.end()
-	}
-}
-
-func (c *played) Slow(id int32, factor int64, lasts time.Duration) {
-	c.w.happen(&plan.Fault{Kind: plan.Limp, Broker: id, For: lasts, Number: uint64(factor)})
-}
-
-func (c *played) Fill(id int32, lasts time.Duration) {
-	f := plan.Fault{At: time.Duration(c.w.kernel.Now() - task.Instant(0)), Kind: plan.Full, Broker: id, For: lasts}
-	c.w.plan.Faults = append(c.w.plan.Faults, f) // checks look there for what a full disk excuses
-	c.w.happen(&f)
-}
-
-func (c *played) SetClocksAhead(by time.Duration) {
-	by += time.Duration(c.w.shiftMax) * time.Millisecond
-	for _, b := range c.w.brokers {
-		c.w.shiftClock(b, by)
+func (c *scenarioCluster) Mend() {
+	clear(c.isolated)
+	for _, s := range c.sim.partitions {
+		s.heal()
 	}
 }
 
-// fault tells the page about a failure of a fault.
-func (c *played) fault(f plan.Fault) {
-	if c.w.story != nil {
-		c.w.tellFault(&f)
+func (c *scenarioCluster) Slow(id int32, factor int64, duration time.Duration) {
+	c.sim.injectFault(&plan.Fault{Kind: plan.Limp, Broker: id, For: duration, Number: uint64(factor)})
+}
+
+func (c *scenarioCluster) Fill(id int32, duration time.Duration) {
+	f := plan.Fault{At: time.Duration(c.sim.kernel.Now() - task.Instant(0)), Kind: plan.Full, Broker: id, For: duration}
+	c.sim.plan.Faults = append(c.sim.plan.Faults, f) // checks look there for what a full disk excuses
+	c.sim.injectFault(&f)
+}
+
+func (c *scenarioCluster) SetClocksAhead(by time.Duration) {
+	by += time.Duration(c.sim.maxClockShift) * time.Millisecond
+	for _, b := range c.sim.brokers {
+		c.sim.shiftClock(b, by)
+	}
+}
+
+// recordFault tells the page about a failure of a fault.
+func (c *scenarioCluster) recordFault(f plan.Fault) {
+	if c.sim.recorder != nil {
+		c.sim.recordFault(&f)
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// replay is the command that runs a seed again; the last line of every failure.
-func replay(o Options) string {
+// replayCommand is the command that runs a seed again; the last line of every failure.
+func replayCommand(o Options) string {
 	minutes := strconv.FormatFloat(o.Virtual.Minutes(), 'f', -1, 64)
 	text := fmt.Sprintf("go run ./cmd/barnabas sim run --seed %d --minutes %s --profile %s", o.Seed, minutes, o.Profile)
 	if o.Brokers > 0 {
@@ -26,7 +26,7 @@ func mustBeClean(t *testing.T, o Options) Result {
 		t.Errorf("seed %d at %v: %s: %s", o.Seed, time.Duration(v.At), v.Invariant, v.Detail)
 	}
 	if len(r.Violations) > 0 {
-		t.Fatal(replay(o))
+		t.Fatal(replayCommand(o))
 	}
 	return r
 }

@@ -25,205 +25,205 @@ import (
 	"barnabas/sim/witness"
 )
 
-// world is one run.
-type world struct {
-	options     Options
-	weak        Weakness // of the judge, or none
-	plan        *plan.Plan
-	chances     [env.Sites]bool
-	retention   ledger.Retention // of the plan's topics
-	simulated   *simworld.World
-	kernel      *kernel.Kernel  // of the simulated world
-	network     *simnet.Network // of it too
-	cluster     *cluster        // of worlds with several brokers, or nil
-	brokers     []*broker
-	formers     []*broker // whose place another machine has taken
-	clones      int       // started so far
-	owners      []*broker // of all, by the number of their node
-	clients     []*client.Client
-	clientNodes []*kernel.Node
-	clientHosts []*simworld.Machine // on which they run
-	altered     client.Settings     // of topics
-	auditor     *client.Client
-	keyed       *admin.CompactedTopic // of the compacted topic, or nil
-	solos       []*admin.TopicModel
-	transacting *transacting // or nil
-	queueing    *queueing    // or nil
-	admins      []*client.Administrator
-	played      *played     // of the world of a scenario, or nil
-	within      *plan.Fault // a crash that waits for its moment in a transaction, or nil
-	ledger      *ledger.Ledger
-	witness     *witness.Witness
-	committed   map[logKey]committed
-	faults      map[string]uint64
-	splits      []*split
-	result      Result
-	log         *eventLog     // or nil
-	story       *story.Teller // or nil
-	healed      bool
-	healedAt    task.Instant // when faults last ended, all or all but one
-	broken      bool         // beyond use
-	told        bool         // somebody outside the brokers reported a violation
-	refused     bool         // the only broker rightly refuses to start on a damaged disk, and the run is over
-	shiftMax    int64        // of any wall clock ever, in milliseconds
-	shiftMin    int64        // likewise, zero or negative
-	imageMemory imageMemory
-	budget      budget
-	positions   int64        // of all consumers together, when last looked at
-	movedAt     task.Instant // when that last changed
-	standing    standing
-	contested   []linearizability.TopicRequest // of rivals
-	meetings    meetings
-	spreading   spreading
-	rows        *api.Rows // of the requests that brokers serve
-	codeWalks   map[reflect.Type]codeWalk
+// simulation is one run.
+type simulation struct {
+	options            Options
+	weakness           Weakness // of the judge, or none
+	plan               *plan.Plan
+	buggifyEnabled     [env.Sites]bool
+	retention          ledger.Retention // of the plan's topics
+	world              *simworld.World
+	kernel             *kernel.Kernel  // of the simulated world
+	network            *simnet.Network // of it too
+	cluster            *cluster        // of worlds with several brokers, or nil
+	brokers            []*broker
+	zombies            []*broker // whose place another machine has taken
+	cloneCount         int       // started so far
+	brokersByNode      []*broker // of all, by the number of their node
+	clients            []*client.Client
+	clientNodes        []*kernel.Node
+	clientHosts        []*simworld.Machine // on which they run
+	topicConfigs       client.Settings     // of topics
+	finalReader        *client.Client
+	compactedTopic     *admin.CompactedTopic // of the compacted topic, or nil
+	topicModels        []*admin.TopicModel
+	transactions       *transactionWorkload // or nil
+	shareGroup         *shareWorkload       // or nil
+	admins             []*client.Administrator
+	scenario           *scenarioCluster // of the world of a scenario, or nil
+	crashAtProbe       *plan.Fault      // a crash that waits for its moment in a transaction, or nil
+	ledger             *ledger.Ledger
+	witness            *witness.Witness
+	committed          map[logKey]commitPoint
+	faultCounts        map[string]uint64
+	partitions         []*networkPartition
+	result             Result
+	eventLog           *eventLog     // or nil
+	recorder           *story.Teller // or nil
+	healed             bool
+	healedAt           task.Instant // when faults last ended, all or all but one
+	aborted            bool         // beyond use
+	checkerFailed      bool         // somebody outside the brokers reported a violation
+	startRejected      bool         // the only broker rightly refuses to start on a damaged disk, and the run is over
+	maxClockShift      int64        // of any wall clock ever, in milliseconds
+	minClockShift      int64        // likewise, zero or negative
+	imageBuffer        imageBuffer
+	budget             eventBudget
+	readProgress       int64        // of all consumers together, when last looked at
+	readProgressAt     task.Instant // when that last changed
+	progress           progressTracker
+	racingAdminHistory []linearizability.TopicRequest // of rivals
+	pairCoverage       pairCoverage
+	commitLatency      commitLatency
+	apiTable           *api.Rows // of the requests that brokers serve
+	errorWalkers       map[reflect.Type]errorWalker
 }
 
-// newWorld returns a world without machines.
-func newWorld(p *plan.Plan, o Options) *world {
-	weak := weaknessOf(o.Weakness)
+// newSimulation returns a world without machines.
+func newSimulation(p *plan.Plan, o Options) *simulation {
+	weak := findWeakness(o.Weakness)
 	p = weak.weaken(p)
 	simulated := simworld.New(rng.ForSeed(p.Seed))
-	w := &world{
-		options: o, weak: weak, plan: p, simulated: simulated, kernel: simulated.Kernel, network: simulated.Network, retention: retentionOf(p),
-		committed: make(map[logKey]committed), faults: make(map[string]uint64), result: Result{Seed: p.Seed}, meetings: newMeetings(),
-		rows: api.NewRows(), codeWalks: make(map[reflect.Type]codeWalk),
+	s := &simulation{
+		options: o, weakness: weak, plan: p, world: simulated, kernel: simulated.Kernel, network: simulated.Network, retention: defaultRetention(p),
+		committed: make(map[logKey]commitPoint), faultCounts: make(map[string]uint64), result: Result{Seed: p.Seed}, pairCoverage: newPairCoverage(),
+		apiTable: api.NewRows(), errorWalkers: make(map[reflect.Type]errorWalker),
 	}
-	w.ledger = ledger.New(w.judge, w.wallMax)
-	w.ledger.Memory = planinfo.ProducerIDExpiration(p)
-	w.ledger.ByBroker, w.ledger.Packs = p.Value("log.message.timestamp.type") == "LogAppendTime", p.Value("compression.type") != ""
-	w.witness = witness.New(w.kernel.Now)
+	s.ledger = ledger.New(s.reportInternalViolation, s.maxWallMillis)
+	s.ledger.Memory = planinfo.ProducerIDExpiration(p)
+	s.ledger.ByBroker, s.ledger.Packs = p.Value("log.message.timestamp.type") == "LogAppendTime", p.Value("compression.type") != ""
+	s.witness = witness.New(s.kernel.Now)
 	if o.Costs {
-		w.spreading.last = make(map[logKey]appended)
+		s.commitLatency.last = make(map[logKey]lastAppend)
 	}
-	w.budget = newBudget(p)
-	return w
+	s.budget = newEventBudget(p)
+	return s
 }
 
 // build makes nodes and starts their processes.
-func (w *world) build() {
-	o := w.options
-	w.network.SetFaults(w.plan.Network)
-	w.network.Counted = w.count
-	settings := w.settings()
+func (s *simulation) build() {
+	o := s.options
+	s.network.SetFaults(s.plan.Network)
+	s.network.Counted = s.countFault
+	configs := s.brokerConfigs()
 	for site := range env.Sites {
-		w.chances[site] = slices.Contains(w.plan.Chances, env.Site(site).String())
+		s.buggifyEnabled[site] = slices.Contains(s.plan.Chances, env.Site(site).String())
 	}
-	if w.plan.Brokers() > 1 {
-		w.cluster = newCluster(w)
+	if s.plan.Brokers() > 1 {
+		s.cluster = newCluster(s)
 	}
-	for i := range w.plan.Brokers() {
-		w.brokers = append(w.brokers, newBroker(w, int32(i+1), settings[i]))
-		w.network.Name(w.brokers[i].node, simworld.HostName(i+1))
+	for i := range s.plan.Brokers() {
+		s.brokers = append(s.brokers, newBroker(s, int32(i+1), configs[i]))
+		s.network.Name(s.brokers[i].node, simworld.HostName(i+1))
 	}
-	if w.plan.Has(plan.Grow, 0) && w.cluster != nil {
-		w.cluster.beginAlone()
+	if s.plan.Has(plan.Grow, 0) && s.cluster != nil {
+		s.cluster.startStandalone()
 	}
-	for _, b := range w.brokers {
-		if w.cluster == nil || w.cluster.mayBegin(b) {
+	for _, b := range s.brokers {
+		if s.cluster == nil || s.cluster.startsAtBoot(b) {
 			b.start()
 		}
 	}
-	for _, topic := range w.plan.Topics {
-		for index := range partitionsOf(w.plan) {
+	for _, topic := range s.plan.Topics {
+		for index := range partitionsPerTopic(s.plan) {
 			p := ledger.Partition{Topic: topic, Index: index}
-			w.ledger.Retains(p, w.retention)
-			if w.retention != ledger.Forever {
-				w.witness.Expires(p)
+			s.ledger.Retains(p, s.retention)
+			if s.retention != ledger.Forever {
+				s.witness.Expires(p)
 			}
 		}
 	}
-	w.kernel.OnList = func(n *kernel.Node) {
-		if w.owner(n.ID) != nil {
-			w.result.Seen[env.MarkStepOfMany] = true
+	s.kernel.OnList = func(n *kernel.Node) {
+		if s.brokerOfNode(n.ID) != nil {
+			s.result.Seen[env.MarkStepOfMany] = true
 		}
 	}
-	w.kernel.Perturb = plants()[o.Plant]
-	w.kernel.AfterStep = func(n *kernel.Node) {
-		if b := w.owner(n.ID); b != nil {
-			b.look()
+	s.kernel.Perturb = nondeterminismSources()[o.Plant]
+	s.kernel.AfterStep = func(n *kernel.Node) {
+		if b := s.brokerOfNode(n.ID); b != nil {
+			b.checkAfterStep()
 			b.auditIfDue()
 		}
-		if w.log != nil {
-			w.log.step(n)
+		if s.eventLog != nil {
+			s.eventLog.logStep(n)
 		}
 	}
-	w.watchEvents()
-	w.startStory()
-	for i := range w.plan.Clients {
-		w.clients = append(w.clients, w.startClient(w.scriptOf(&w.plan.Clients[i])))
-		w.startWorkloads(w.clients[i], &w.plan.Clients[i])
+	s.attachEventLog()
+	s.startRecorder()
+	for i := range s.plan.Clients {
+		s.clients = append(s.clients, s.startClient(s.plannedClientOptions(&s.plan.Clients[i])))
+		s.startWorkloads(s.clients[i], &s.plan.Clients[i])
 	}
-	w.startKeyed()
-	w.startOperator()
-	w.startSolos()
-	w.startTransactors()
-	w.startQueues()
-	w.startVisitors()
-	w.startAdministrators()
-	w.scheduleFaults()
+	s.startCompactedTopic()
+	s.startGroupAdmin()
+	s.startTopicModels()
+	s.startTxnProducers()
+	s.startShareGroup()
+	s.startSASLUsers()
+	s.startAdmins()
+	s.scheduleFaults()
 }
 
-// settings returns those of each broker.
-func (w *world) settings() []*config.Settings {
+// brokerConfigs returns those of each broker.
+func (s *simulation) brokerConfigs() []*config.Settings {
 	var own map[int32][]plan.Setting
-	if w.played != nil {
-		own = w.played.own
+	if s.scenario != nil {
+		own = s.scenario.nodeConfigs
 	}
-	settings, err := settingsOf(w.plan, own)
+	configs, err := parseBrokerConfigs(s.plan, own)
 	if err != nil {
-		panic(fmt.Sprintf("seed %d: %v", w.plan.Seed, err))
+		panic(fmt.Sprintf("seed %d: %v", s.plan.Seed, err))
 	}
-	return settings
+	return configs
 }
 
-func (w *world) broker(id int32) *broker {
-	if id < 1 || int(id) > len(w.brokers) {
+func (s *simulation) broker(id int32) *broker {
+	if id < 1 || int(id) > len(s.brokers) {
 		return nil
 	}
-	return w.brokers[id-1]
+	return s.brokers[id-1]
 }
 
-// wall is what an honest wall clock shows, in milliseconds.
-func (w *world) wall() int64 { return firstWall + int64(w.kernel.Now()/1e6) }
+// wallMillis is what an honest wall clock shows, in milliseconds.
+func (s *simulation) wallMillis() int64 { return wallEpochMillis + int64(s.kernel.Now()/1e6) }
 
-// wallMax is the latest any broker's wall clock may have shown.
-func (w *world) wallMax() int64 { return w.wall() + w.shiftMax }
+// maxWallMillis is the latest any broker's wall clock may have shown.
+func (s *simulation) maxWallMillis() int64 { return s.wallMillis() + s.maxClockShift }
 
-// owner returns the broker whose process the node runs, or nil for a client's.
-func (w *world) owner(node int) *broker {
-	if node < len(w.owners) {
-		return w.owners[node]
+// brokerOfNode returns the broker whose process the node runs, or nil for a client's.
+func (s *simulation) brokerOfNode(node int) *broker {
+	if node < len(s.brokersByNode) {
+		return s.brokersByNode[node]
 	}
 	return nil
 }
 
-// owns notes that the node runs the broker's processes.
-func (w *world) owns(b *broker) {
-	for len(w.owners) <= b.node.ID {
-		w.owners = append(w.owners, nil)
+// registerNode notes that the node runs the broker's processes.
+func (s *simulation) registerNode(b *broker) {
+	for len(s.brokersByNode) <= b.node.ID {
+		s.brokersByNode = append(s.brokersByNode, nil)
 	}
-	w.owners[b.node.ID] = b
+	s.brokersByNode[b.node.ID] = b
 }
 
-var brokerPort = fmt.Sprintf(":%d", simworld.BrokerPort)
+var brokerPortSuffix = fmt.Sprintf(":%d", simworld.BrokerPort)
 
-func (w *world) addressOf(b *broker) string {
-	return w.network.HostOf(b.node) + brokerPort
+func (s *simulation) addressOf(b *broker) string {
+	return s.network.HostOf(b.node) + brokerPortSuffix
 }
 
 // brokerAt returns the broker that clients reach at the address.
-func (w *world) brokerAt(address string) *broker {
-	for _, b := range w.brokers {
-		if w.addressOf(b) == address {
+func (s *simulation) brokerAt(address string) *broker {
+	for _, b := range s.brokers {
+		if s.addressOf(b) == address {
 			return b
 		}
 	}
 	panic("clients know the addresses of brokers alone: " + address)
 }
 
-func (w *world) down() (n int) {
-	for _, b := range w.brokers {
+func (s *simulation) brokersDown() (n int) {
+	for _, b := range s.brokers {
 		if !b.node.Alive() {
 			n++
 		}
@@ -232,14 +232,14 @@ func (w *world) down() (n int) {
 }
 
 // elapsed is the virtual time since the run began.
-func (w *world) elapsed() time.Duration { return time.Duration(w.kernel.Now()) }
+func (s *simulation) elapsed() time.Duration { return time.Duration(s.kernel.Now()) }
 
-// image returns the committed metadata of worlds with several brokers, or nil.
-func (w *world) image() *metadata.Image {
-	if w.cluster == nil {
+// committedImage returns the committed metadata of worlds with several brokers, or nil.
+func (s *simulation) committedImage() *metadata.Image {
+	if s.cluster == nil {
 		return nil
 	}
-	return &w.cluster.image
+	return &s.cluster.image
 }
 
 // instant is a plan's time as the world's clocks show it.

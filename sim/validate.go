@@ -13,8 +13,8 @@ import (
 // BadOptions is the Invariant of a violation that says why Run did not run anything. No broker did anything wrong then.
 const BadOptions = "BadOptions"
 
-// refuse returns a violation for each option that leaves Run without a world to simulate. An empty profile is "swarm".
-func refuse(o Options) (wrong []Violation) {
+// validateOptions returns a violation for each option that leaves Run without a world to simulate. An empty profile is "swarm".
+func validateOptions(o Options) (violations []Violation) {
 	var names []string
 	known := o.Profile == ""
 	for _, p := range Profiles() {
@@ -22,26 +22,26 @@ func refuse(o Options) (wrong []Violation) {
 		known = known || p.Name == o.Profile
 	}
 	if !known {
-		wrong = append(wrong, Violation{Invariant: BadOptions, Detail: fmt.Sprintf(
+		violations = append(violations, Violation{Invariant: BadOptions, Detail: fmt.Sprintf(
 			"there is no profile %q; the profiles are %s", o.Profile, strings.Join(names, ", "))})
 	}
-	if len(scenariosOf(o.Scenario)) == 0 {
-		wrong = append(wrong, Violation{Invariant: BadOptions, Detail: fmt.Sprintf("there is no scenario %q; sim.Scenarios lists them", o.Scenario)})
+	if len(scenariosMatching(o.Scenario)) == 0 {
+		violations = append(violations, Violation{Invariant: BadOptions, Detail: fmt.Sprintf("there is no scenario %q; sim.Scenarios lists them", o.Scenario)})
 	}
 	if o.Virtual <= 0 {
-		wrong = append(wrong, Violation{Invariant: BadOptions, Detail: fmt.Sprintf(
+		violations = append(violations, Violation{Invariant: BadOptions, Detail: fmt.Sprintf(
 			"there is nothing to simulate: Options.Virtual is %v; set how long the run lasts in virtual time, such as time.Minute", o.Virtual)})
 	}
-	return wrong
+	return violations
 }
 
 // Check says whether the plan can be run at all: whether its settings are good, and the partitions there that it uses.
 func Check(p *plan.Plan) error {
-	settings, err := settingsOf(p, nil)
-	if err = cmp.Or(err, checkScenarios(p)); err != nil {
+	configs, err := parseBrokerConfigs(p, nil)
+	if err = cmp.Or(err, validateScenarios(p)); err != nil {
 		return err
 	}
-	all := partitionsOf(p)
+	all := partitionsPerTopic(p)
 	for i := range p.Clients {
 		for _, producer := range p.Clients[i].Producers {
 			if producer.Partition >= all {
@@ -54,17 +54,17 @@ func Check(p *plan.Plan) error {
 			}
 		}
 		for _, member := range p.Clients[i].Members {
-			least := settings[0].Duration("group.min.session.timeout.ms")
-			if member.Session < least && member.Protocol != plan.StreamsProtocol { // whose settings say how long the session is
-				return fmt.Errorf("a member of group %s whose session of %v is shorter than group.min.session.timeout.ms, which is %v", member.Group, member.Session, least)
+			minSession := configs[0].Duration("group.min.session.timeout.ms")
+			if member.Session < minSession && member.Protocol != plan.StreamsProtocol { // whose settings say how long the session is
+				return fmt.Errorf("a member of group %s whose session of %v is shorter than group.min.session.timeout.ms, which is %v", member.Group, member.Session, minSession)
 			}
 		}
 	}
 	return nil
 }
 
-// checkScenarios says which scenario of the plan does not exist.
-func checkScenarios(p *plan.Plan) error {
+// validateScenarios says which scenario of the plan does not exist.
+func validateScenarios(p *plan.Plan) error {
 	var names []string
 	for _, s := range Scenarios() {
 		names = append(names, s.Name)

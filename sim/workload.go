@@ -18,56 +18,56 @@ import (
 )
 
 // clientOptions are what every client of this world has.
-func (w *world) clientOptions(id uint64, fetchVersion int16) client.Options {
-	forgetful, troubled, resets := planinfo.ProducerIDExpiration(w.plan) < planinfo.Week, w.plan.MayEndDirectory(), w.mayReset()
+func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options {
+	forgetful, troubled, resets := planinfo.ProducerIDExpiration(s.plan) < planinfo.Week, s.plan.MayEndDirectory(), s.mayResetProducerState()
 	o := client.Options{
-		ID: id, Random: w.kernel.Random, FetchVersion: fetchVersion,
+		ID: id, Random: s.kernel.Random, FetchVersion: fetchVersion,
 		Hooks: client.Hooks{
-			Ledger: w.ledger, Witness: w.witness, Violate: w.violate, Wall: w.wall, Forgetful: forgetful,
-			MayForget: forgetful || w.plan.Value("durability") == "replicated" || troubled || resets, Resets: resets, Trouble: troubled, Full: w.plan.Has(plan.Full, 0), Damaged: w.damaged,
-			Operation: func() { w.result.Operations++ }, Acked: func() { w.result.Acked++ }, Changed: w.count,
-			Segments: w.segments, Setting: w.startedWith, Settings: &w.altered, Asked: w.asked,
-			Made: w.madeTopic, Deleted: w.judgeDeleted, Once: w.weak.neverRetry, Sometimes: w.sometimes, Answered: w.answered,
-			Coordinates: w.coordinates, Stopping: w.stopping, Commanded: w.wasCommanded, Current: w.currentSince, Leads: w.leads, Silent: w.judgeSilence,
-			Reigns: w.reigns, TooFew: w.tooFew, Late: w.isLate,
+			Ledger: s.ledger, Witness: s.witness, Violate: s.reportViolation, Wall: s.wallMillis, Forgetful: forgetful,
+			MayForget: forgetful || s.plan.Value("durability") == "replicated" || troubled || resets, Resets: resets, Trouble: troubled, Full: s.plan.Has(plan.Full, 0), Damaged: s.hasCorruption,
+			Operation: func() { s.result.Operations++ }, Acked: func() { s.result.Acked++ }, Changed: s.countFault,
+			Segments: s.segmentBaseOffsets, Setting: s.staticConfig, Settings: &s.topicConfigs, Asked: s.countRequest,
+			Made: s.onTopicCreated, Deleted: s.checkRecordsDeleted, Once: s.weakness.neverRetry, Sometimes: s.probe, Answered: s.countResponse,
+			Coordinates: s.coordinatorEpochAt, Stopping: s.wasStoppingSince, Commanded: s.injectedErrorSince, Current: s.metadataCurrentAt, Leads: s.isLeaderAt, Silent: s.checkRequestTimeout,
+			Reigns: s.leaderEpochAt, TooFew: s.wasUnderMinISR, Late: s.mayBeDelayedAt,
 
-			ShareStateUnconfirmedUntil: w.shareStateUnconfirmedUntil,
-			Causeless:                  w.causeless, Seated: w.isSeated, Session: w.sessionOfMembers, Heard: w.heard, Calm: w.isCalm, Commands: w.plan.Has(plan.Command, 0),
-			Process:   func(address string) uint64 { return w.brokerAt(address).starts },
-			Writes:    func() time.Duration { return w.longest("write") },
-			ClockSkew: func() time.Duration { return time.Duration(w.shiftMax-w.shiftMin) * time.Millisecond },
-			Transacts: hasTransactors(w.plan),
+			ShareStateUnconfirmedUntil: s.shareStateUnconfirmedUntil,
+			Causeless:                  s.unjustifiedCoordinatorError, Seated: s.wasCoordinatorSince, Session: s.consumerSessionTimeout, Heard: s.unjustifiedErrors, Calm: s.isFaultFreeSince, Commands: s.plan.Has(plan.Command, 0),
+			Process:   func(address string) uint64 { return s.brokerAt(address).starts },
+			Writes:    func() time.Duration { return s.maxLatency("write") },
+			ClockSkew: func() time.Duration { return time.Duration(s.maxClockShift-s.minClockShift) * time.Millisecond },
+			Transacts: usesTransactions(s.plan),
 		},
 	}
-	for _, b := range w.brokers {
-		if w.plan.Keeps(int(b.id)) {
-			o.Brokers = append(o.Brokers, w.addressOf(b))
+	for _, b := range s.brokers {
+		if s.plan.Keeps(int(b.id)) {
+			o.Brokers = append(o.Brokers, s.addressOf(b))
 		} else {
 			o.Apart++
 		}
 	}
-	o.Movable = w.cluster != nil
+	o.Movable = s.cluster != nil
 	return o
 }
 
-// mayReset says whether a replica may come back behind its leader's log start. It begins anew there, and knows nothing of the
+// mayResetProducerState says whether a replica may come back behind its leader's log start. It begins anew there, and knows nothing of the
 // producers from before when it leads one day, as in Kafka. One is that far behind when it has left the ISR, or when its disk went back.
-func (w *world) mayReset() bool {
-	goes := w.retention.Age >= 0 && w.retention.Age < planinfo.Week || w.retention.Bytes != ledger.Forever.Bytes
-	for i := range w.plan.Clients {
-		goes = goes || len(w.plan.Clients[i].Deletions) > 0
+func (s *simulation) mayResetProducerState() bool {
+	goes := s.retention.Age >= 0 && s.retention.Age < planinfo.Week || s.retention.Bytes != ledger.Forever.Bytes
+	for i := range s.plan.Clients {
+		goes = goes || len(s.plan.Clients[i].Deletions) > 0
 	}
-	return goes && w.plan.Brokers() > 1
+	return goes && s.plan.Brokers() > 1
 }
 
-// scriptOf is what a client of the plan does.
-func (w *world) scriptOf(p *plan.Client) client.Options {
-	o := w.clientOptions(p.ID, p.FetchVersion)
+// plannedClientOptions is what a client of the plan does.
+func (s *simulation) plannedClientOptions(p *plan.Client) client.Options {
+	o := s.clientOptions(p.ID, p.FetchVersion)
 	o.Linger = p.Linger
-	stopAt := task.Instant(0).Add(w.plan.Virtual)
+	stopAt := task.Instant(0).Add(s.plan.Virtual)
 	for _, producer := range p.Producers {
 		o.Producers = append(o.Producers, client.ProducerPlan{
-			Producer: producer, Partition: ledger.Partition{Topic: producer.Topic, Index: producer.Partition}, Lasting: w.lasts(producer.Acks), StopAt: stopAt,
+			Producer: producer, Partition: ledger.Partition{Topic: producer.Topic, Index: producer.Partition}, Lasting: s.isDurableAck(producer.Acks), StopAt: stopAt,
 		})
 	}
 	for _, consumer := range p.Consumers {
@@ -77,7 +77,7 @@ func (w *world) scriptOf(p *plan.Client) client.Options {
 	}
 	for _, churn := range p.Churns {
 		o.Churns = append(o.Churns, client.ChurnPlan{
-			Churn: churn, Retention: func(own []plan.Setting) ledger.Retention { return retentionOfTopic(w.plan, own) }, Lasting: w.lasts(churn.Producer.Acks), StopAt: stopAt,
+			Churn: churn, Retention: func(own []plan.Setting) ledger.Retention { return topicRetention(s.plan, own) }, Lasting: s.isDurableAck(churn.Producer.Acks), StopAt: stopAt,
 		})
 	}
 	for _, deletion := range p.Deletions {
@@ -86,14 +86,14 @@ func (w *world) scriptOf(p *plan.Client) client.Options {
 		})
 	}
 	for _, member := range p.Members {
-		o.Members = append(o.Members, client.MemberPlan{Member: member, Partitions: partitionsOf(w.plan), StopAt: stopAt})
+		o.Members = append(o.Members, client.MemberPlan{Member: member, Partitions: partitionsPerTopic(s.plan), StopAt: stopAt})
 	}
 	return o
 }
 
 // startWorkloads starts the workloads of a client that begin right after its producers, consumers and group members.
-func (w *world) startWorkloads(c *client.Client, p *plan.Client) {
-	stopAt := instant(w.plan.Virtual)
+func (s *simulation) startWorkloads(c *client.Client, p *plan.Client) {
+	stopAt := instant(s.plan.Virtual)
 	for _, inquiry := range p.Inquiries {
 		admin.StartAPIChecker(c, admin.APICheckerPlan{
 			Inquiry: inquiry, Partition: ledger.Partition{Topic: inquiry.Topic, Index: inquiry.Partition}, StopAt: stopAt,
@@ -101,7 +101,7 @@ func (w *world) startWorkloads(c *client.Client, p *plan.Client) {
 	}
 	for _, rival := range p.Rivals {
 		admin.StartRacingAdmin(c, admin.RacingAdminPlan{
-			Rival: rival, StopAt: stopAt, Record: func(r linearizability.TopicRequest) { w.contested = append(w.contested, r) },
+			Rival: rival, StopAt: stopAt, Record: func(r linearizability.TopicRequest) { s.racingAdminHistory = append(s.racingAdminHistory, r) },
 		})
 	}
 	for _, guest := range p.Guests {
@@ -109,12 +109,14 @@ func (w *world) startWorkloads(c *client.Client, p *plan.Client) {
 	}
 }
 
-// lasts says whether an acknowledgement is for good: not of a leader alone where another one may be elected.
-func (w *world) lasts(acks int16) bool { return acks == -1 || acks == 1 && w.plan.Brokers() == 1 }
+// isDurableAck says whether an acknowledgement is for good: not of a leader alone where another one may be elected.
+func (s *simulation) isDurableAck(acks int16) bool {
+	return acks == -1 || acks == 1 && s.plan.Brokers() == 1
+}
 
-// leads says whether the broker at the address leads the partition: the controller has elected it, and it knows that.
-func (w *world) leads(p ledger.Partition, address string) bool {
-	image := w.image()
+// isLeaderAt says whether the broker at the address leads the partition: the controller has elected it, and it knows that.
+func (s *simulation) isLeaderAt(p ledger.Partition, address string) bool {
+	image := s.committedImage()
 	if image == nil {
 		return true // there is one broker
 	}
@@ -123,23 +125,23 @@ func (w *world) leads(p ledger.Partition, address string) bool {
 		return false
 	}
 	elected := t.Partitions.At(p.Index)
-	return w.leading(elected) != nil && w.formerOf(elected.Leader) == nil && w.addressOf(w.broker(elected.Leader)) == address
+	return s.leaderReplica(elected) != nil && s.zombieOf(elected.Leader) == nil && s.addressOf(s.broker(elected.Leader)) == address
 }
 
-func (w *world) startClient(o client.Options) *client.Client {
-	host := w.simulated.Add(simdisk.Plain(simdisk.Ordered)) // clients use no disk
+func (s *simulation) startClient(o client.Options) *client.Client {
+	host := s.world.Add(simdisk.Plain(simdisk.Ordered)) // clients use no disk
 	host.Node.Key = firstClientKey + o.ID
-	host.Node.Crashed = func(cause any, stack string) { w.panicked(fmt.Sprintf("client %d", o.ID), cause, stack) }
-	w.clientNodes, w.clientHosts = append(w.clientNodes, host.Node), append(w.clientHosts, host)
-	w.story.Name(host.Node, fmt.Sprintf("client %d", o.ID))
+	host.Node.Crashed = func(cause any, stack string) { s.reportPanic(fmt.Sprintf("client %d", o.ID), cause, stack) }
+	s.clientNodes, s.clientHosts = append(s.clientNodes, host.Node), append(s.clientHosts, host)
+	s.recorder.Name(host.Node, fmt.Sprintf("client %d", o.ID))
 	e := host.Start()
-	e.Network = watched{e.Network, w}
+	e.Network = checkedNetwork{e.Network, s}
 	return client.Start(e, o)
 }
 
-// segments returns where the files of the partition begin, on the first broker's disk.
-func (w *world) segments(p ledger.Partition) (bases []int64) {
-	for _, name := range w.brokers[0].machine.Names(dataFolder + "/" + p.String()) {
+// segmentBaseOffsets returns where the files of the partition begin, on the first broker's disk.
+func (s *simulation) segmentBaseOffsets(p ledger.Partition) (bases []int64) {
+	for _, name := range s.brokers[0].disk.Names(dataDir + "/" + p.String()) {
 		if digits, isLog := strings.CutSuffix(name, ".log"); isLog {
 			if base, err := strconv.ParseInt(digits, 10, 64); err == nil {
 				bases = append(bases, base)

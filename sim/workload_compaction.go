@@ -9,43 +9,43 @@ import (
 
 // The compacted topic. Its segments are so small that compaction has something to do every second.
 const (
-	keyedTopic        = "values"
-	keyedSegmentBytes = "4096"
+	compactedTopicName    = "values"
+	compactedSegmentBytes = "4096"
 )
 
-// isCompacted says whether the world has a compacted topic: where compaction runs soon, and no disk of a single broker may lose or forget
+// hasCompactedTopic says whether the world has a compacted topic: where compaction runs soon, and no disk of a single broker may lose or forget
 // what was acknowledged. Of several replicas one that leads has everything, whatever became of the others' disks.
-func (w *world) isCompacted() bool {
-	backoff := w.plan.Value("log.cleaner.backoff.ms")
-	if backoff != "50" && backoff != "500" || w.plan.Value("durability") == "replicated" || planinfo.ProducerIDExpiration(w.plan) != planinfo.Week {
+func (s *simulation) hasCompactedTopic() bool {
+	backoff := s.plan.Value("log.cleaner.backoff.ms")
+	if backoff != "50" && backoff != "500" || s.plan.Value("durability") == "replicated" || planinfo.ProducerIDExpiration(s.plan) != planinfo.Week {
 		return false
 	}
-	if w.plan.Brokers() > 1 { // where compaction all the time would take too long to simulate
+	if s.plan.Brokers() > 1 { // where compaction all the time would take too long to simulate
 		return backoff == "500"
 	}
-	return !w.plan.MayEndDirectory()
+	return !s.plan.MayEndDirectory()
 }
 
-// startKeyed starts the one client of the compacted topic.
-func (w *world) startKeyed() {
-	if !w.isCompacted() {
+// startCompactedTopic starts the one client of the compacted topic.
+func (s *simulation) startCompactedTopic() {
+	if !s.hasCompactedTopic() {
 		return
 	}
-	retention := planinfo.ParseMillis(w.plan.Value("log.cleaner.delete.retention.ms"))
-	if w.plan.Has(plan.Clock, 0) { // the time may be over at any time
+	retention := planinfo.ParseMillis(s.plan.Value("log.cleaner.delete.retention.ms"))
+	if s.plan.Has(plan.Clock, 0) { // the time may be over at any time
 		retention = 0
 	}
-	w.keyed = admin.StartCompactedTopic(w.startClient(w.clientOptions(keyedClientID, 11)), admin.CompactedTopicPlan{
-		Topic: keyedTopic, SegmentBytes: keyedSegmentBytes, TombstoneRetention: retention,
-		CompactionEnabled: w.plan.Value("log.cleaner.enable") != "false", StopAt: task.Instant(0).Add(w.plan.Virtual),
+	s.compactedTopic = admin.StartCompactedTopic(s.startClient(s.clientOptions(compactedTopicClientID, 11)), admin.CompactedTopicPlan{
+		Topic: compactedTopicName, SegmentBytes: compactedSegmentBytes, TombstoneRetention: retention,
+		CompactionEnabled: s.plan.Value("log.cleaner.enable") != "false", StopAt: task.Instant(0).Add(s.plan.Virtual),
 	})
 }
 
-// unfinishedKeyed says that the compacted topic was not read once more yet, or nothing.
-func (w *world) unfinishedKeyed() string {
-	if w.keyed == nil || w.keyed.Done() {
+// pendingCompactedTopic says that the compacted topic was not read once more yet, or nothing.
+func (s *simulation) pendingCompactedTopic() string {
+	if s.compactedTopic == nil || s.compactedTopic.Done() {
 		return ""
 	}
-	w.keyed.Finish()
+	s.compactedTopic.Finish()
 	return "the compacted topic was not read to its end"
 }

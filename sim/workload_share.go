@@ -10,43 +10,43 @@ import (
 
 // In some worlds the members of a share group divide a queue. Package client says what must not happen to its records.
 
-// queueing is what a world has where there are workers.
-type queueing struct {
-	shared  *client.Queue
-	foreman *client.Foreman
-	workers []*client.Worker
+// shareWorkload is what a world has where there are workers.
+type shareWorkload struct {
+	model     *client.Queue
+	admin     *client.Foreman
+	consumers []*client.Worker
 }
 
-// startQueues starts them.
-func (w *world) startQueues() {
-	stopAt := task.Instant(0).Add(w.plan.Virtual)
-	for i := range w.plan.Clients {
-		for _, p := range w.plan.Clients[i].Workers {
-			if w.queueing == nil {
-				w.queueing = &queueing{shared: client.NewQueue(w.drawQueue())}
+// startShareGroup starts them.
+func (s *simulation) startShareGroup() {
+	stopAt := task.Instant(0).Add(s.plan.Virtual)
+	for i := range s.plan.Clients {
+		for _, p := range s.plan.Clients[i].Workers {
+			if s.shareGroup == nil {
+				s.shareGroup = &shareWorkload{model: client.NewQueue(s.shareGroupPlan())}
 			}
-			w.queueing.workers = append(w.queueing.workers, w.clients[i].StartWorker(w.queueing.shared, p, stopAt))
+			s.shareGroup.consumers = append(s.shareGroup.consumers, s.clients[i].StartWorker(s.shareGroup.model, p, stopAt))
 		}
 	}
-	if w.queueing != nil {
-		w.queueing.foreman = w.startClient(w.clientOptions(foremanID, 12)).StartForeman(w.queueing.shared, stopAt)
+	if s.shareGroup != nil {
+		s.shareGroup.admin = s.startClient(s.clientOptions(shareAdminID, 12)).StartForeman(s.shareGroup.model, stopAt)
 	}
 }
 
-// drawQueue draws what the queue is like.
-func (w *world) drawQueue() client.QueuePlan {
-	choose := func(n, key uint64) uint64 { return w.kernel.Random.Below(n, rng.StreamShareGroups, 1<<32+key) }
+// shareGroupPlan draws what the queue is like.
+func (s *simulation) shareGroupPlan() client.QueuePlan {
+	choose := func(n, key uint64) uint64 { return s.kernel.Random.Below(n, rng.StreamShareGroups, 1<<32+key) }
 	return client.QueuePlan{
-		Lock: planinfo.ShareLockDuration, Session: planinfo.ShareSessionTimeout, TriesMax: int16(w.brokers[0].settings.Int("group.share.delivery.count.limit")), Reign: w.queueReign,
+		Lock: planinfo.ShareLockDuration, Session: planinfo.ShareSessionTimeout, TriesMax: int16(s.brokers[0].config.Int("group.share.delivery.count.limit")), Reign: s.localLeaderEpochAt,
 		Partitions: 1 + int32(choose(3, 1)), Grows: choose(2, 2) == 0, Latest: choose(2, 3) == 0,
 		Committed: choose(2, 4) == 0, Resets: choose(2, 5) == 0,
 	}
 }
 
-// queueReign returns the leader epoch in which the broker at that address leads the partition, if it does and knows it.
-func (w *world) queueReign(p ledger.Partition, address string) (epoch int32, ok bool) {
-	for _, b := range w.brokers {
-		if w.addressOf(b) != address || !b.up || b.process == nil || b.process.Replicas() == nil {
+// localLeaderEpochAt returns the leader epoch in which the broker at that address leads the partition, if it does and knows it.
+func (s *simulation) localLeaderEpochAt(p ledger.Partition, address string) (epoch int32, ok bool) {
+	for _, b := range s.brokers {
+		if s.addressOf(b) != address || !b.up || b.process == nil || b.process.Replicas() == nil {
 			continue
 		}
 		topic := b.process.Image().Topics.At(p.Topic)
@@ -61,15 +61,15 @@ func (w *world) queueReign(p ledger.Partition, address string) (epoch int32, ok 
 	return -1, false
 }
 
-// unsettledQueues says what is not done yet, or nothing.
-func (w *world) unsettledQueues() string {
-	if w.queueing == nil {
+// pendingShareGroup says what is not done yet, or nothing.
+func (s *simulation) pendingShareGroup() string {
+	if s.shareGroup == nil {
 		return ""
 	}
-	if !w.queueing.foreman.Done() {
-		return w.queueing.foreman.Pending()
+	if !s.shareGroup.admin.Done() {
+		return s.shareGroup.admin.Pending()
 	}
-	for _, one := range w.queueing.workers {
+	for _, one := range s.shareGroup.consumers {
 		if !one.Done() {
 			return one.Pending()
 		}

@@ -7,22 +7,22 @@ import (
 	"barnabas/sim/ledger"
 )
 
-// idleTasks says which task nobody works on, or which thread is not at rest, or nothing.
-func (w *world) idleTasks() string {
+// unassignedStreamsTask says which task nobody works on, or which thread is not at rest, or nothing.
+func (s *simulation) unassignedStreamsTask() string {
 	owned, groups := make(map[ledger.Partition]bool), 0
 	var all []ledger.Partition
-	for _, c := range w.clients {
-		for _, s := range c.Threads {
-			if !w.isThere(s.Source()) {
+	for _, c := range s.clients {
+		for _, thread := range c.Threads {
+			if !s.topicExists(thread.Source()) {
 				return "" // nobody produces to it, so nobody has made it
 			}
-			if why := s.Pending(); why != "" {
-				return why
+			if reason := thread.Pending(); reason != "" {
+				return reason
 			}
-			for _, at := range s.Tasks() {
+			for _, at := range thread.Tasks() {
 				owned[at] = true
 			}
-			all, groups = s.AllTasks(), groups+1
+			all, groups = thread.AllTasks(), groups+1
 		}
 	}
 	for _, at := range all {
@@ -33,16 +33,16 @@ func (w *world) idleTasks() string {
 	return ""
 }
 
-// misledThreads says which thread does not know where others work, or nothing. They ask each other for what their tasks know.
-func (w *world) misledThreads() string {
+// staleStreamsEndpoint says which thread does not know where others work, or nothing. They ask each other for what their tasks know.
+func (s *simulation) staleStreamsEndpoint() string {
 	var all []*client.Thread
-	for _, c := range w.clients {
+	for _, c := range s.clients {
 		all = append(all, c.Threads...)
 	}
 	for _, one := range all {
 		for _, other := range all {
-			if why := one.Misled(other); why != "" {
-				return why
+			if reason := one.Misled(other); reason != "" {
+				return reason
 			}
 		}
 	}

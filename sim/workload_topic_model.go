@@ -9,31 +9,31 @@ import (
 	"barnabas/sim/plan"
 )
 
-// startSolos starts the clients that have a topic of their own.
-func (w *world) startSolos() {
-	for i := range w.plan.Clients {
-		for _, solo := range w.plan.Clients[i].Solos {
-			checks := planinfo.ParseMillis(w.plan.Value("log.retention.check.interval.ms"))
+// startTopicModels starts the clients that have a topic of their own.
+func (s *simulation) startTopicModels() {
+	for i := range s.plan.Clients {
+		for _, solo := range s.plan.Clients[i].Solos {
+			checks := planinfo.ParseMillis(s.plan.Value("log.retention.check.interval.ms"))
 			if checks == 0 {
 				checks = 5 * time.Minute
 			}
 			p := admin.TopicModelPlan{
-				Solo: solo, StopAt: task.Instant(0).Add(w.plan.Virtual), ClocksAccurate: !w.plan.Has(plan.Clock, 0), ProducerIDsExpire: planinfo.ProducerIDExpiration(w.plan) < planinfo.Week, RetentionCheckInterval: checks,
+				Solo: solo, StopAt: task.Instant(0).Add(s.plan.Virtual), ClocksAccurate: !s.plan.Has(plan.Clock, 0), ProducerIDsExpire: planinfo.ProducerIDExpiration(s.plan) < planinfo.Week, RetentionCheckInterval: checks,
 			}
-			if w.plan.Value("auto.create.topics.enable") == "false" {
-				p.OtherTopics = w.plan.Topics
+			if s.plan.Value("auto.create.topics.enable") == "false" {
+				p.OtherTopics = s.plan.Topics
 			}
-			w.solos = append(w.solos, admin.StartTopicModel(w.clients[i], p))
+			s.topicModels = append(s.topicModels, admin.StartTopicModel(s.clients[i], p))
 		}
 	}
 }
 
-// unfinishedSolos says which of them has not had its last look at everything yet, or nothing.
-func (w *world) unfinishedSolos() string {
-	for _, s := range w.solos {
-		if !s.Done() {
-			s.Finish()
-			return s.Pending()
+// pendingTopicModels says which of them has not had its last look at everything yet, or nothing.
+func (s *simulation) pendingTopicModels() string {
+	for _, model := range s.topicModels {
+		if !model.Done() {
+			model.Finish()
+			return model.Pending()
 		}
 	}
 	return ""

@@ -8,10 +8,10 @@ import (
 
 // What clients do in transactions has to happen, or their judges see nothing.
 func TestTransactionsEndInAllWays(t *testing.T) {
-	missing, marks := []string{"transaction-committed", "transaction-aborted", "transaction-forgotten", "chain-committed", "transaction-PRODUCER_FENCED"}, Marks()
+	missing, probes := []string{"transaction-committed", "transaction-aborted", "transaction-forgotten", "chain-committed", "transaction-PRODUCER_FENCED"}, Marks()
 	for seed := uint64(1); seed <= 8 && len(missing) > 0; seed++ {
 		r := mustBeClean(t, Options{Seed: seed, Virtual: 10 * time.Second, Profile: "transactions"})
-		missing = slices.DeleteFunc(missing, func(name string) bool { return r.Seen[slices.Index(marks, name)] })
+		missing = slices.DeleteFunc(missing, func(name string) bool { return r.Seen[slices.Index(probes, name)] })
 	}
 	if len(missing) > 0 {
 		t.Errorf("never reached: %v", missing)

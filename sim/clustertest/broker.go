@@ -133,12 +133,12 @@ func (b *Broker) crash(power bool) {
 func (b *Broker) stop() *shutdown {
 	if b.stopping == nil {
 		b.resume()
-		s, process, life := &shutdown{done: make(chan struct{})}, b.process, b.host.Node.Life()
+		s, process, incarnation := &shutdown{done: make(chan struct{})}, b.process, b.host.Node.Life()
 		b.stopping = s
 		b.host.Node.Deliver(b.now(), kernel.KindControl, false, 0, kernel.Call(func() {
 			process.Stop().Then(func(_ task.Done, err error) {
 				b.host.Kernel.At(b.now(), func() {
-					if b.host.Node.Life() == life {
+					if b.host.Node.Life() == incarnation {
 						s.err = err
 						b.crash(false)
 					}

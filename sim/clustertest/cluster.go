@@ -99,15 +99,15 @@ func (c *Cluster) Brokers() []*Broker { return slices.Clone(c.brokers) }
 // Leader returns the broker that leads a partition. While none does that clients can reach, it waits: after a fault another one is elected.
 func (c *Cluster) Leader(topic string, partition int32) (leader *Broker) {
 	c.t.Helper()
-	c.await(fmt.Sprintf("nobody leads %s-%d", topic, partition), func() (why string) {
-		leader, why = c.findLeader(topic, partition)
-		return why
+	c.await(fmt.Sprintf("nobody leads %s-%d", topic, partition), func() (reason string) {
+		leader, reason = c.findLeader(topic, partition)
+		return reason
 	})
 	return leader
 }
 
 // findLeader returns who leads according to the newest metadata that a broker in reach has, or says why nobody does.
-func (c *Cluster) findLeader(topic string, partition int32) (leader *Broker, why string) {
+func (c *Cluster) findLeader(topic string, partition int32) (leader *Broker, reason string) {
 	image := c.newestImage()
 	if image == nil {
 		return nil, "no broker can be reached"

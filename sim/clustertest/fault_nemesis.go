@@ -83,16 +83,16 @@ func (c *Cluster) Trouble(lasts time.Duration) {
 }
 
 // scheduleNemesis draws all of it before, so that nothing depends on how the brokers fare, or on when the test got here.
-func (c *Cluster) scheduleNemesis(lasts time.Duration) {
+func (c *Cluster) scheduleNemesis(duration time.Duration) {
 	c.nemesisRuns++
 	k, all := c.world.Kernel, nemesisFaults()
-	for at, n := time.Duration(0), uint64(0); at < lasts; n++ {
-		draw := func(most time.Duration, what uint64) time.Duration {
-			return time.Duration(k.Random.Below(uint64(most), streamNemesis, c.nemesisRuns, n, what))
+	for at, n := time.Duration(0), uint64(0); at < duration; n++ {
+		choose := func(bound time.Duration, what uint64) time.Duration {
+			return time.Duration(k.Random.Below(uint64(bound), streamNemesis, c.nemesisRuns, n, what))
 		}
-		at += draw(min(10*time.Second, lasts/4+1), 0)
+		at += choose(min(10*time.Second, duration/4+1), 0)
 		p := scheduledFault{
-			all[draw(time.Duration(len(all)), 1)], c.brokers[draw(time.Duration(len(c.brokers)), 2)], min(time.Second+draw(maxFaultDuration, 3), lasts-at),
+			all[choose(time.Duration(len(all)), 1)], c.brokers[choose(time.Duration(len(c.brokers)), 2)], min(time.Second+choose(maxFaultDuration, 3), duration-at),
 		}
 		if p.duration > 0 {
 			k.At(k.Now().Add(at), func() { c.beginNemesisFault(p) })
@@ -108,13 +108,13 @@ func (c *Cluster) beginNemesisFault(p scheduledFault) {
 		return
 	}
 	b.hitByNemesis = true
-	switch lasts := p.duration.Round(time.Millisecond); {
+	switch duration := p.duration.Round(time.Millisecond); {
 	case p.name == "CutOffClients":
-		c.logf("all clients meet CutOffClients for %v", lasts)
+		c.logf("all clients meet CutOffClients for %v", duration)
 	case strings.Contains(p.name, " "):
 		c.logf("all brokers meet %s", p.name)
 	default:
-		b.logf("meets %s for %v", p.name, lasts)
+		b.logf("meets %s for %v", p.name, duration)
 	}
 	switch p.name {
 	case "Kill", "PowerCut", "Stop", "Pause":

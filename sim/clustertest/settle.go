@@ -18,16 +18,16 @@ func (c *Cluster) Settle() {
 }
 
 // await returns when nothing is amiss any more, or fails the test with what is. amiss looks at the world between two of its steps.
-func (c *Cluster) await(what string, amiss func() string) {
+func (c *Cluster) await(what string, pending func() string) {
 	c.t.Helper()
 	for end := time.Now().Add(awaitTimeout); ; time.Sleep(10 * time.Millisecond) {
-		var why string
-		c.driver.do(func() { why = amiss() })
-		if why == "" {
+		var reason string
+		c.driver.do(func() { reason = pending() })
+		if reason == "" {
 			return
 		}
 		if time.Now().After(end) {
-			c.t.Fatalf("clustertest: %s within %v: %s", what, awaitTimeout, why)
+			c.t.Fatalf("clustertest: %s within %v: %s", what, awaitTimeout, reason)
 		}
 	}
 }
@@ -48,19 +48,19 @@ func (c *Cluster) newestImage() (newest *metadata.Image) {
 }
 
 // unreadyReason names the brokers that run and do not take records yet.
-func (c *Cluster) unreadyReason() (why string) {
+func (c *Cluster) unreadyReason() (reason string) {
 	for _, b := range c.brokers {
 		if b.process != nil && !b.ready {
-			why += fmt.Sprintf("broker %d is not ready; ", b.id)
+			reason += fmt.Sprintf("broker %d is not ready; ", b.id)
 		}
 	}
-	return why
+	return reason
 }
 
 // unsettledReason says which broker or partition is not well yet.
 func (c *Cluster) unsettledReason() string {
-	if why := c.unreadyReason(); why != "" {
-		return why
+	if reason := c.unreadyReason(); reason != "" {
+		return reason
 	}
 	image := c.newestImage()
 	if image == nil {

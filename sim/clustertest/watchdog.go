@@ -47,20 +47,20 @@ func (l *watchdog) attach(d *driver) {
 
 // recordLine remembers a line of the log.
 func (l *watchdog) recordLine(line string) {
-	const most = 30
+	const maxLines = 30
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.logTail) == most {
+	if len(l.logTail) == maxLines {
 		l.logTail = slices.Delete(l.logTail, 0, 1)
 	}
 	l.logTail = append(l.logTail, line)
 }
 
 // abort ends the process: nothing else ends a test that waits.
-func (l *watchdog) abort(why string) {
+func (l *watchdog) abort(reason string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	panic(fmt.Sprintf("clustertest: %s %sWhat happened before:\n%s\n", l.testName, why, strings.Join(l.logTail, "\n")))
+	panic(fmt.Sprintf("clustertest: %s %sWhat happened before:\n%s\n", l.testName, reason, strings.Join(l.logTail, "\n")))
 }
 
 func (l *watchdog) monitor() {
@@ -86,22 +86,22 @@ func (l *watchdog) monitor() {
 			if still++; still < 2 {
 				continue // it may be a slow machine
 			}
-			why, forever := diagnoseHang(bubbleGoroutines(l.bubble))
-			if why == "" {
+			reason, forever := diagnoseHang(bubbleGoroutines(l.bubble))
+			if reason == "" {
 				still = 0
 			} else {
-				why = "hangs, since virtual time stands still:\n" + why
+				reason = "hangs, since virtual time stands still:\n" + reason
 				if forever {
-					l.abort(why)
+					l.abort(reason)
 				}
-				fmt.Printf("clustertest: %s %s", l.testName, why)
+				fmt.Printf("clustertest: %s %s", l.testName, reason)
 			}
 		}
 	}
 }
 
 // diagnoseHang says what keeps virtual time from going on, and whether that can't change any more. It says nothing while somebody works.
-func diagnoseHang(all []goroutine) (why string, forever bool) {
+func diagnoseHang(all []goroutine) (reason string, forever bool) {
 	forever = true
 	for i := range all {
 		g := &all[i]
@@ -110,19 +110,19 @@ func diagnoseHang(all []goroutine) (why string, forever bool) {
 			return "", false
 		case g.isDurablyBlocked():
 		case g.waitsForLock():
-			why += fmt.Sprintf("\t%s: waits for a lock\n", g.caller())
+			reason += fmt.Sprintf("\t%s: waits for a lock\n", g.caller())
 			if holder := findLockHolder(g.caller(), all); holder != nil {
-				why += fmt.Sprintf("\t%s: holds it, as it seems, and waits (%s)\n", holder.frame, holder.state)
+				reason += fmt.Sprintf("\t%s: holds it, as it seems, and waits (%s)\n", holder.frame, holder.state)
 			}
 		default:
-			why += fmt.Sprintf("\t%s: waits for something real (%s), which takes no virtual time\n", g.caller(), g.state)
+			reason += fmt.Sprintf("\t%s: waits for something real (%s), which takes no virtual time\n", g.caller(), g.state)
 			forever = false
 		}
 	}
-	if strings.Contains(why, "lock") {
-		why += "Hold no lock while you wait for a client, a channel or time.\n"
+	if strings.Contains(reason, "lock") {
+		reason += "Hold no lock while you wait for a client, a channel or time.\n"
 	}
-	return why, forever
+	return reason, forever
 }
 
 // lockHolder is where somebody waits who holds a lock.
@@ -171,9 +171,9 @@ func describeLeakedGoroutines(all []goroutine) string {
 			lines = append(lines, line)
 		}
 	}
-	const most = 10
-	if len(lines) > most {
-		lines = append(lines[:most], fmt.Sprintf("\tand %d others\n", len(lines)-most))
+	const maxLines = 10
+	if len(lines) > maxLines {
+		lines = append(lines[:maxLines], fmt.Sprintf("\tand %d others\n", len(lines)-maxLines))
 	}
 	return strings.Join(lines, "")
 }

@@ -37,8 +37,8 @@ func TestStandstill(t *testing.T) {
 		{[]goroutine{real, holds}, "shop.go:45 in shop.(*Shop).restock.func1: waits for something real (IO wait)", false},
 		{[]goroutine{waits, works}, "", false},
 	} {
-		if why, forever := diagnoseHang(c.all); !strings.Contains(why, c.says) || (why == "") != (c.says == "") || forever != c.forever {
-			t.Errorf("for ever: %t, it says:\n%s\nand not\n%s", forever, why, c.says)
+		if reason, forever := diagnoseHang(c.all); !strings.Contains(reason, c.says) || (reason == "") != (c.says == "") || forever != c.forever {
+			t.Errorf("for ever: %t, it says:\n%s\nand not\n%s", forever, reason, c.says)
 		}
 	}
 	if waits.createdBy.String() != "/home/me/shop/shop.go:12 in shop.Open" {

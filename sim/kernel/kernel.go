@@ -204,18 +204,18 @@ func (h *eventHeap) pop() event {
 	s = s[:last]
 	h.keys = s
 	for i := 0; last > 0; {
-		least, with := i, &key
+		smallest, with := i, &key
 		for child := 4*i + 1; child <= 4*i+4 && child < last; child++ {
 			if s[child].less(with) {
-				least, with = child, &s[child]
+				smallest, with = child, &s[child]
 			}
 		}
-		if least == i {
+		if smallest == i {
 			s[i] = key
 			break
 		}
-		s[i] = s[least]
-		i = least
+		s[i] = s[smallest]
+		i = smallest
 	}
 	e := h.events[first]
 	h.events[first] = event{}

@@ -51,16 +51,16 @@ type Told struct {
 func (g *Group) Now() Told { return Told{g.persistent, g.syncedGeneration} }
 
 // Joined judges the generation that a member was told to be in, having asked at that moment.
-func (g *Group) Joined(asked Told, member string, generation int32) {
-	if asked.persistent && generation < asked.syncedGeneration {
+func (g *Group) Joined(atSend Told, member string, generation int32) {
+	if atSend.persistent && generation < atSend.syncedGeneration {
 		g.ledger.Violate("GenerationMonotone", fmt.Sprintf("group %s: member %s joins generation %d, after others had been assigned their parts of generation %d",
-			g.name, member, generation, asked.syncedGeneration))
+			g.name, member, generation, atSend.syncedGeneration))
 	}
 }
 
 // Owns judges the part of a generation that a member was told, having asked at that moment.
-func (g *Group) Owns(asked Told, member string, generation int32, parts []Partition) {
-	if !asked.persistent {
+func (g *Group) Owns(atSend Told, member string, generation int32, parts []Partition) {
+	if !atSend.persistent {
 		return
 	}
 	g.syncedGeneration = max(g.syncedGeneration, generation)
@@ -96,10 +96,10 @@ func (g *Group) checkAssignmentDelivered(member string, generation int32, own []
 // Committed judges a commit that was confirmed to a member of the generation, who had sent it at that moment. stays says that the offset has
 // no retention of its own, fenced that members of older generations may not commit. (In the new protocol they may, as long as the
 // partition is theirs.)
-func (g *Group) Committed(asked Told, member string, generation int32, stays, fenced bool) {
-	if fenced && asked.persistent && generation < asked.syncedGeneration {
+func (g *Group) Committed(atSend Told, member string, generation int32, stays, fenced bool) {
+	if fenced && atSend.persistent && generation < atSend.syncedGeneration {
 		g.ledger.Violate("FencedCommit", fmt.Sprintf("group %s: member %s committed in generation %d, after others had been assigned their parts of generation %d",
-			g.name, member, generation, asked.syncedGeneration))
+			g.name, member, generation, atSend.syncedGeneration))
 	}
 	g.persistent = g.persistent || stays
 }
@@ -134,8 +134,8 @@ type offsetCommit struct {
 
 // Took notes that an offset of the partition was taken from a member of the new protocol, who had sent it at that moment. If another member
 // had the partition all that time, it is a former owner's, and would have that member's work be done again.
-func (g *Group) Took(member string, asked, told int64, p Partition) {
-	g.commits[p] = append(g.commits[p], offsetCommit{member, asked, told})
+func (g *Group) Took(member string, sentAt, ackedAt int64, p Partition) {
+	g.commits[p] = append(g.commits[p], offsetCommit{member, sentAt, ackedAt})
 }
 
 // checkCommits judges the commits that were taken while the partition was certainly the holder's.
@@ -150,7 +150,7 @@ func (g *Group) checkCommits(p Partition, own *ownership) {
 
 // Keeps judges what a member says it has in a heartbeat, which was sent at that moment and is answered now. Of two members that had the same partition,
 // one gave it up before the other got it. Where the answer proves nothing, it only ends what the member no longer has.
-func (g *Group) Keeps(member string, asked, now int64, parts []Partition, proves bool) {
+func (g *Group) Keeps(member string, sentAt, now int64, parts []Partition, proves bool) {
 	for p, holds := range g.ownerships {
 		for i := range holds {
 			if h := &holds[i]; h.member == member && !slices.Contains(parts, p) {
@@ -168,7 +168,7 @@ func (g *Group) Keeps(member string, asked, now int64, parts []Partition, proves
 			continue
 		}
 		own := &g.ownerships[p][at]
-		own.until = max(own.until, asked)
+		own.until = max(own.until, sentAt)
 		g.checkCommits(p, own)
 		for _, other := range g.ownerships[p] {
 			if other.member != member && other.from < own.until && own.from < other.until {

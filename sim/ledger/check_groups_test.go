@@ -6,9 +6,9 @@ import "testing"
 func TestAMemberIsToldAllThatItWasGiven(t *testing.T) {
 	first, second := Partition{Topic: "t"}, Partition{Topic: "t", Index: 1}
 	for _, c := range []struct {
-		member string
-		told   []Partition
-		want   string
+		member   string
+		assigned []Partition
+		want     string
 	}{
 		{"one", []Partition{first, second}, ""},
 		{"one", []Partition{second}, "AssignmentLost"},
@@ -18,9 +18,9 @@ func TestAMemberIsToldAllThatItWasGiven(t *testing.T) {
 		g := New(func(invariant, _ string) { got = invariant }, func() int64 { return 0 }).Group("g")
 		g.persistent = true
 		g.Assigned(1, map[Partition]string{first: "one", second: "one"})
-		g.Owns(g.Now(), c.member, 1, c.told)
+		g.Owns(g.Now(), c.member, 1, c.assigned)
 		if got != c.want {
-			t.Errorf("%s was told %v: %q is reported, want %q", c.member, c.told, got, c.want)
+			t.Errorf("%s was told %v: %q is reported, want %q", c.member, c.assigned, got, c.want)
 		}
 	}
 }

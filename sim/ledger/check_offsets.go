@@ -25,14 +25,14 @@ const maxTimestampQuery = -3
 // JudgeTime judges the answer to which is the first offset whose record is not older than the time, or which has the greatest
 // timestamp; -1 says none. What was known before the question must be considered, as far as it was still there: start is a log start that
 // was told later, or beyond all where that is not known.
-func (l *Ledger) JudgeTime(name Partition, time, offset, told int64, before Known, start int64) {
+func (l *Ledger) JudgeTime(name Partition, time, offset, gotTimestamp int64, before Known, start int64) {
 	p := l.stateOf(name)
-	wrong := func(why string, at int64) {
-		l.Violate("OffsetOfTimestamp", fmt.Sprintf("%s: asked for %d, offset %d was told with %d; %s %d", name, time, offset, told, why, at))
+	wrong := func(reason string, at int64) {
+		l.Violate("OffsetOfTimestamp", fmt.Sprintf("%s: asked for %d, offset %d was told with %d; %s %d", name, time, offset, gotTimestamp, reason, at))
 	}
 	is, known := l.timestampAt(p, offset)
 	switch {
-	case known && (is != told || time >= 0 && is < time):
+	case known && (is != gotTimestamp || time >= 0 && is < time):
 		wrong("its record has", is)
 		return
 	case offset >= 0 && offset < before.Deleted:
@@ -47,7 +47,7 @@ func (l *Ledger) JudgeTime(name Partition, time, offset, told int64, before Know
 		is, ok := l.timestampAt(p, at)
 		missed := is >= time
 		if time == maxTimestampQuery {
-			missed = is > told
+			missed = is > gotTimestamp
 		}
 		if ok && missed && (p.slots[at].acked || p.slots[at].read) {
 			wrong("so late is also the record at", at)

@@ -8,10 +8,10 @@ import (
 // The records have the timestamps 10, 30, 20, 40, and the first was deleted.
 func TestAnswersAboutTimesAreJudgedByWhatWasKnown(t *testing.T) {
 	for _, test := range []struct {
-		name                      string
-		time, offset, told, start int64
-		end                       int64 // of what was known before
-		wrong                     bool
+		name                     string
+		time, offset, got, start int64
+		end                      int64 // of what was known before
+		wrong                    bool
 	}{
 		{"the greatest", maxTimestampQuery, 3, 40, 1, 4, false},
 		{"not the greatest", maxTimestampQuery, 1, 30, 1, 4, true},
@@ -33,7 +33,7 @@ func TestAnswersAboutTimesAreJudgedByWhatWasKnown(t *testing.T) {
 		l.Deleted(testPartition, 1)
 		before := l.Known(testPartition)
 		before.End = test.end
-		l.JudgeTime(testPartition, test.time, test.offset, test.told, before, test.start)
+		l.JudgeTime(testPartition, test.time, test.offset, test.got, before, test.start)
 		if wrong := slices.Equal(got, []string{"OffsetOfTimestamp"}); wrong != test.wrong || !wrong && len(got) > 0 {
 			t.Errorf("%s: %v", test.name, got)
 		}

@@ -27,10 +27,10 @@ func (l *Ledger) timestampAt(p *partitionState, offset int64) (stamp int64, ok b
 
 // JudgeLookUp judges the answer to which is the first offset whose record is not older than the timestamp; -1 says none.
 // start is a log start that was told after that answer, and nothing was appended since.
-func (l *Ledger) JudgeLookUp(name Partition, stamp, offset, told, start int64) {
+func (l *Ledger) JudgeLookUp(name Partition, stamp, offset, gotTimestamp, start int64) {
 	p := l.stateOf(name)
-	if is, ok := l.timestampAt(p, offset); ok && (is < stamp || is != told) {
-		l.Violate("OffsetOfTimestamp", fmt.Sprintf("%s: asked for %d, offset %d was told with %d; its record has %d", name, stamp, offset, told, is))
+	if is, ok := l.timestampAt(p, offset); ok && (is < stamp || is != gotTimestamp) {
+		l.Violate("OffsetOfTimestamp", fmt.Sprintf("%s: asked for %d, offset %d was told with %d; its record has %d", name, stamp, offset, gotTimestamp, is))
 		return
 	}
 	end := offset

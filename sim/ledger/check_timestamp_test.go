@@ -8,9 +8,9 @@ import (
 // The records have the timestamps 10, 30, 20, 40.
 func TestLookUpsAreJudged(t *testing.T) {
 	for _, test := range []struct {
-		name                       string
-		stamp, offset, told, start int64
-		wrong                      bool
+		name                      string
+		stamp, offset, got, start int64
+		wrong                     bool
 	}{
 		{"the first of that time", 30, 1, 30, 0, false},
 		{"the first that is not older", 15, 1, 30, 0, false},
@@ -27,7 +27,7 @@ func TestLookUpsAreJudged(t *testing.T) {
 		for i, stamp := range []int64{10, 30, 20, 40} {
 			l.Ack([]Value{l.Issue(p, stamp)}, int64(i))
 		}
-		l.JudgeLookUp(testPartition, test.stamp, test.offset, test.told, test.start)
+		l.JudgeLookUp(testPartition, test.stamp, test.offset, test.got, test.start)
 		if wrong := slices.Equal(got, []string{"OffsetOfTimestamp"}); wrong != test.wrong || !wrong && len(got) > 0 {
 			t.Errorf("%s: %v", test.name, got)
 		}

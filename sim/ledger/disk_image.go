@@ -66,17 +66,17 @@ func (r *Reader) Read(image Image) (Holding, error) {
 	if err := j.read(); err != nil {
 		return Holding{Logs: j.logs}, err
 	}
-	folders := make(map[string][]*Log)
+	dirs := make(map[string][]*Log)
 	for _, log := range j.logs {
 		log.truncateAtTornBatch(image)
-		folders[log.Name] = append(folders[log.Name], log)
+		dirs[log.Name] = append(dirs[log.Name], log)
 	}
 	for _, name := range image.Files() {
-		folder, file, found := strings.Cut(name, "/")
+		dir, file, found := strings.Cut(name, "/")
 		if !found || !strings.HasSuffix(file, ".log") {
 			continue
 		}
-		if logs := folders[folder]; len(logs) > 0 {
+		if logs := dirs[dir]; len(logs) > 0 {
 			runs := r.scanSegment(image, name)
 			for _, log := range logs {
 				log.Runs = append(log.Runs, runs...)

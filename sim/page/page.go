@@ -118,11 +118,11 @@ func (p *Page) Rests(on Records, named ...string) {
 			concerned = append(concerned, e.Who)
 		}
 	}
-	type deed struct {
+	type action struct {
 		who, whom string
 		mark      Mark
 	}
-	first, faults, leaders := make(map[deed]int), 0, 0 // first: of each deed, by its place
+	first, faults, leaders := make(map[action]int), 0, 0 // first: of each deed, by its place
 	for i := broken; i >= 0; i-- {
 		e := &p.Events[i]
 		switch {
@@ -134,7 +134,7 @@ func (p *Page) Rests(on Records, named ...string) {
 				e.Proof, leaders = true, leaders+1
 			}
 		case e.overlaps(on):
-			d := deed{e.Who, e.Whom, e.Mark}
+			d := action{e.Who, e.Whom, e.Mark}
 			if _, known := first[d]; !known {
 				e.Proof = true // it is the last one
 			}

@@ -54,9 +54,9 @@ var actorSyntaxes = []actorSyntax{
 }
 
 // appendActor adds an actor to those of his kind, and returns what reads a line of what he does.
-func appendActor[A, D any](all *[]A, one A, deeds func(*A) *[]D, read func(*lineScanner) D) func(*lineScanner) {
+func appendActor[A, D any](all *[]A, one A, actions func(*A) *[]D, read func(*lineScanner) D) func(*lineScanner) {
 	*all = append(*all, one)
-	list := deeds(&(*all)[len(*all)-1])
+	list := actions(&(*all)[len(*all)-1])
 	return func(l *lineScanner) { *list = append(*list, read(l)) }
 }
 

@@ -191,9 +191,9 @@ func QueueMoments() []string {
 	return probeNames(env.MarkQueueGiven, env.MarkQueueWriting, env.MarkQueueWritten, env.MarkQueueBegun)
 }
 
-func probeNames(marks ...env.Mark) []string {
-	names := make([]string, len(marks))
-	for i, m := range marks {
+func probeNames(probes ...env.Mark) []string {
+	names := make([]string, len(probes))
+	for i, m := range probes {
 		names[i] = m.String()
 	}
 	return names

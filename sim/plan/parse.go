@@ -277,12 +277,12 @@ func (l *lineScanner) disk() (d simdisk.Profile) {
 }
 
 // namedNumber reads a named number that has a lower bound.
-func (l *lineScanner) namedNumber(name string, least int64) int64 {
+func (l *lineScanner) namedNumber(name string, minValue int64) int64 {
 	l.expect(name)
 	n := int64(l.unsigned(1 << 40))
-	if n < least {
-		l.failf("%s is at least %d", name, least)
-		return least
+	if n < minValue {
+		l.failf("%s is at least %d", name, minValue)
+		return minValue
 	}
 	return n
 }
@@ -294,9 +294,9 @@ func (l *lineScanner) network(p *Plan) {
 	l.expect("delay-mean")
 	f.DelayMean = l.duration()
 	for _, n := range []struct {
-		name string
-		most uint64
-		to   *uint64
+		name     string
+		maxValue uint64
+		to       *uint64
 	}{
 		{"tail-in", 1 << 40, &f.TailIn},
 		{"loss-in", 1 << 40, &f.LossIn},
@@ -305,7 +305,7 @@ func (l *lineScanner) network(p *Plan) {
 		{"half-open-percent", 100, &f.HalfOpenPercent},
 	} {
 		l.expect(n.name)
-		*n.to = l.unsigned(n.most)
+		*n.to = l.unsigned(n.maxValue)
 	}
 	l.expect("half-open-max")
 	f.HalfOpenMax = l.duration()

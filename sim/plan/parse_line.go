@@ -90,12 +90,12 @@ func (l *lineScanner) accept(name string) bool {
 	return false
 }
 
-func (l *lineScanner) unsigned(most uint64) uint64 { return l.parseUnsigned(l.word(), most) }
+func (l *lineScanner) unsigned(maxValue uint64) uint64 { return l.parseUnsigned(l.word(), maxValue) }
 
-func (l *lineScanner) parseUnsigned(word string, most uint64) uint64 {
+func (l *lineScanner) parseUnsigned(word string, maxValue uint64) uint64 {
 	n, err := strconv.ParseUint(word, 10, 64)
-	if err != nil || n > most {
-		l.failf("%q is no number from 0 to %d", word, most)
+	if err != nil || n > maxValue {
+		l.failf("%q is no number from 0 to %d", word, maxValue)
 		return 0
 	}
 	return n

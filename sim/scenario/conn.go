@@ -143,11 +143,11 @@ func (s *Sent) Wait() (protocol.Message, error) {
 
 // Answer returns the answer, and reports it if there is none.
 func Answer[T protocol.Message](s *Sent) T {
-	answer, err := s.Wait()
+	response, err := s.Wait()
 	if err != nil {
 		s.run.Wrong("%s in version %d has no answer: %v", s.api, s.version, err)
 	}
-	return answer.(T)
+	return response.(T)
 }
 
 // Ask sends a request and returns its answer.

@@ -32,9 +32,9 @@ const minProduceVersionForZstd = 7
 // Write has the leader append a batch, which must go well, and returns its first offset.
 func (r *Run) Write(topic string, index int32, b *Batch) int64 {
 	request := r.ProduceRequest(topic, index, b.Bytes())
-	answer := Ask[*protocol.ProduceResponse](r.To(r.Leader(topic, index)), request, r.Version(request, minProduceVersionForZstd, Latest))
-	r.Expect(answer)
-	return answer.Responses[0].PartitionResponses[0].BaseOffset
+	response := Ask[*protocol.ProduceResponse](r.To(r.Leader(topic, index)), request, r.Version(request, minProduceVersionForZstd, Latest))
+	r.Expect(response)
+	return response.Responses[0].PartitionResponses[0].BaseOffset
 }
 
 // FetchRequest returns a request that does not wait and fits every version, for one partition of a topic that exists.
@@ -70,10 +70,10 @@ func (r *Run) ReadBatches(topic string, index int32, from int64, committed bool)
 		if request.Topics[0].Partitions[0].PartitionMaxBytes = bytesMax; committed {
 			request.IsolationLevel = 1
 		}
-		answer := AskAgain[*protocol.FetchResponse](func() *Conn { return r.To(r.Leader(topic, index)) }, request,
+		response := AskAgain[*protocol.FetchResponse](func() *Conn { return r.To(r.Leader(topic, index)) }, request,
 			r.Version(request, minFetchVersionForZstd, Latest), protocol.ErrOffsetNotAvailable)
-		r.Expect(answer)
-		row := &answer.Responses[0].Partitions[0]
+		r.Expect(response)
+		row := &response.Responses[0].Partitions[0]
 		end := row.HighWatermark
 		if committed {
 			end = row.LastStableOffset
@@ -132,8 +132,8 @@ func (r *Run) Offset(topic string, index int32, at int64, committed bool) int64 
 	if request.ReplicaId, request.Topics = -1, []protocol.ListOffsetsTopic{{Name: topic, Partitions: []protocol.ListOffsetsPartition{row}}}; committed {
 		request.IsolationLevel = 1
 	}
-	answer := AskAgain[*protocol.ListOffsetsResponse](func() *Conn { return r.To(r.Leader(topic, index)) }, request,
+	response := AskAgain[*protocol.ListOffsetsResponse](func() *Conn { return r.To(r.Leader(topic, index)) }, request,
 		r.Version(request, 5, Latest), protocol.ErrOffsetNotAvailable)
-	r.Expect(answer)
-	return answer.Topics[0].Partitions[0].Offset
+	r.Expect(response)
+	return response.Topics[0].Partitions[0].Offset
 }

@@ -10,9 +10,9 @@ import (
 
 // Change sends a request that the controller decides to any broker, and waits until all serving nodes know what came of it.
 func Change[T protocol.Message](r *Run, request protocol.Message, version int16) T {
-	answer := Ask[T](r.Any(), request, version)
+	response := Ask[T](r.Any(), request, version)
 	r.Agree()
-	return answer
+	return response
 }
 
 // Kind is a kind of coordinators.
@@ -46,27 +46,27 @@ func AskCoordinator[T protocol.Message](r *Run, kind Kind, key string, request p
 }
 
 // AskAgain sends a request until its answer has none of these codes.
-func AskAgain[T protocol.Message](to func() *Conn, request protocol.Message, version int16, passing ...protocol.Error) (answer T) {
+func AskAgain[T protocol.Message](to func() *Conn, request protocol.Message, version int16, passing ...protocol.Error) (response T) {
 	c := to()
 	c.run.Within(Patience, func() string {
 		if c == nil {
 			c = to()
 		}
 		sent := c.Send(request, version)
-		c, answer = nil, Answer[T](sent)
-		for _, code := range Codes(answer) {
+		c, response = nil, Answer[T](sent)
+		for _, code := range Codes(response) {
 			if slices.Contains(passing, code) {
 				return fmt.Sprintf("%s is still answered with %v", sent.api, code)
 			}
 		}
 		return ""
 	})
-	return answer
+	return response
 }
 
 // Codes returns all error codes in an answer, in the order of its fields, without those that say that there is no error.
-func Codes(answer protocol.Message) []protocol.Error {
-	return appendCodes(nil, reflect.ValueOf(answer))
+func Codes(response protocol.Message) []protocol.Error {
+	return appendCodes(nil, reflect.ValueOf(response))
 }
 
 func appendCodes(codes []protocol.Error, v reflect.Value) []protocol.Error {
@@ -90,15 +90,17 @@ func appendCodes(codes []protocol.Error, v reflect.Value) []protocol.Error {
 }
 
 // Code returns the first error code in an answer, or ErrNone.
-func Code(answer protocol.Message) protocol.Error { return append(Codes(answer), protocol.ErrNone)[0] }
+func Code(response protocol.Message) protocol.Error {
+	return append(Codes(response), protocol.ErrNone)[0]
+}
 
 // Expect reports it if the first error code in the answer is none of those wanted. Without any, the answer must have no error.
-func (r *Run) Expect(answer protocol.Message, wanted ...protocol.Error) {
+func (r *Run) Expect(response protocol.Message, wanted ...protocol.Error) {
 	if len(wanted) == 0 {
 		wanted = []protocol.Error{protocol.ErrNone}
 	}
-	if code := Code(answer); !slices.Contains(wanted, code) {
-		api, _ := protocol.APIByKey(answer.APIKey())
+	if code := Code(response); !slices.Contains(wanted, code) {
+		api, _ := protocol.APIByKey(response.APIKey())
 		r.Wrong("%s is answered with %v, and right is %v", api.Name, code, wanted)
 	}
 }

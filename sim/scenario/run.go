@@ -99,12 +99,12 @@ func (r *Run) Within(most time.Duration, lacks func() string) {
 	deadline := r.Now().Add(most)
 	for pause := 2 * time.Millisecond; ; pause = min(2*pause, 200*time.Millisecond) {
 		isLast := r.Now() >= deadline
-		why := lacks()
-		if why == "" {
+		reason := lacks()
+		if reason == "" {
 			return
 		}
 		if isLast {
-			r.Missing("after %v: %s", most, why)
+			r.Missing("after %v: %s", most, reason)
 		}
 		r.Sleep(pause)
 	}

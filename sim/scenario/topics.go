@@ -28,10 +28,10 @@ func (r *Run) createTopic(topic protocol.CreatableTopic, settings []string) prot
 	}
 	request := protocol.NewCreateTopicsRequest()
 	request.Topics, request.TimeoutMs = []protocol.CreatableTopic{topic}, changeTimeoutMs
-	answer := Change[*protocol.CreateTopicsResponse](r, request, Latest)
-	r.Expect(answer)
+	response := Change[*protocol.CreateTopicsResponse](r, request, Latest)
+	r.Expect(response)
 	r.Settle()
-	return answer.Topics[0].TopicId
+	return response.Topics[0].TopicId
 }
 
 // TopicID returns the id of a topic that exists.

@@ -13,17 +13,17 @@ import (
 // franz-go reads each request that was answered, and its answer, and must write the same bytes again.
 
 // checkAgainstFranz reports a message that franz-go understands otherwise.
-func (r *Run) checkAgainstFranz(request, answer protocol.Message, version int16) {
+func (r *Run) checkAgainstFranz(request, response protocol.Message, version int16) {
 	theirs := kmsg.RequestForKey(request.APIKey())
 	if theirs == nil || version > theirs.MaxVersion() {
 		return // franz-go does not know it yet
 	}
 	theirs.SetVersion(version)
-	theirAnswer := theirs.ResponseKind()
-	theirAnswer.SetVersion(version)
-	for _, why := range []string{roundTripMismatch(request, theirs, version), roundTripMismatch(answer, theirAnswer, version)} {
-		if why != "" {
-			r.Violate("UnlikeModel", r.withLastStep(why))
+	theirResponse := theirs.ResponseKind()
+	theirResponse.SetVersion(version)
+	for _, reason := range []string{roundTripMismatch(request, theirs, version), roundTripMismatch(response, theirResponse, version)} {
+		if reason != "" {
+			r.Violate("UnlikeModel", r.withLastStep(reason))
 		}
 	}
 }

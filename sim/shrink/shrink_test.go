@@ -53,11 +53,11 @@ func TestWhatTheFailureDoesNotNeedGoes(t *testing.T) {
 		if !hasPlantedFailure(small) || int(runs.Load()) != tried {
 			t.Fatalf("%d runs, %d told; fails: %t\n%s", runs.Load(), tried, hasPlantedFailure(small), small)
 		}
-		most := 2 // brokers; as many as the faults that are left need
+		maxBrokers := 2 // brokers; as many as the faults that are left need
 		for _, f := range small.Faults {
-			most = max(most, int(f.Broker))
+			maxBrokers = max(maxBrokers, int(f.Broker))
 		}
-		if len(small.Faults) != 3 || small.Operations() != 3 || small.Brokers() > most || len(small.Settings) != 1 || len(small.Chances) != 0 {
+		if len(small.Faults) != 3 || small.Operations() != 3 || small.Brokers() > maxBrokers || len(small.Settings) != 1 || len(small.Chances) != 0 {
 			t.Errorf("%d jobs: more than is needed is left:\n%s", jobs, small)
 		}
 		texts = append(texts, small.String())
@@ -69,13 +69,13 @@ func TestWhatTheFailureDoesNotNeedGoes(t *testing.T) {
 
 // A plan that was shrunk for no time at all still fails.
 func TestTheTimeMayBeUp(t *testing.T) {
-	for most := range 12 {
+	for maxRuns := range 12 {
 		runs := 0
 		small, _ := Minimise(largeFailingPlan(t), time.Minute, Options{
-			Jobs: 1, Over: func() bool { return runs >= most }, Fails: func(p *plan.Plan) bool { runs++; return hasPlantedFailure(p) },
+			Jobs: 1, Over: func() bool { return runs >= maxRuns }, Fails: func(p *plan.Plan) bool { runs++; return hasPlantedFailure(p) },
 		})
 		if !hasPlantedFailure(small) {
-			t.Fatalf("after %d runs it does not fail any more", most)
+			t.Fatalf("after %d runs it does not fail any more", maxRuns)
 		}
 	}
 }

@@ -77,8 +77,8 @@ func truncateSends(p *plan.Producer, end time.Duration) {
 }
 
 // reduceDuration ends the plan as early as it can, to a step or so.
-func (s *shrinker) reduceDuration(least time.Duration) {
-	for step := s.best.Virtual / 2; step >= max(least, 10*time.Millisecond) && !s.Over(); {
+func (s *shrinker) reduceDuration(minStep time.Duration) {
+	for step := s.best.Virtual / 2; step >= max(minStep, 10*time.Millisecond) && !s.Over(); {
 		if end := (s.best.Virtual - step).Truncate(time.Millisecond); end <= 0 || !s.try(func(p *plan.Plan) { truncatePlan(p, end) }) {
 			step /= 2
 		}

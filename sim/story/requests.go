@@ -53,10 +53,10 @@ func (t *Teller) onDelivery(e kernel.Event, in task.Input) {
 		switch {
 		case len(head) < 8:
 		case end&1 == 1: // who was dialled answers
-			asked := callID{end >> 1, binary.BigEndian.Uint32(head[4:])}
-			if r, known := t.inFlight[asked]; known {
+			id := callID{end >> 1, binary.BigEndian.Uint32(head[4:])}
+			if r, known := t.inFlight[id]; known {
 				t.recordRequest(r, page.Sent, fmt.Sprintf("and is answered after %v", e.At.Sub(r.sentAt).Round(time.Microsecond)))
-				delete(t.inFlight, asked)
+				delete(t.inFlight, id)
 			}
 		case len(head) >= 12 && !isAcksZeroProduce(head):
 			api, _ := protocol.APIByKey(int16(binary.BigEndian.Uint16(head[4:])))

@@ -106,11 +106,11 @@ func (g *generator) genClusterConfigs() {
 		g.Set("min.insync.replicas", "3")
 	}
 	if g.Voters > 0 {
-		keep := g.Brokers()
+		dataBrokers := g.Brokers()
 		if g.Apart {
-			keep -= g.Voters
+			dataBrokers -= g.Voters
 		}
-		g.Set("default.replication.factor", strconv.Itoa(min(keep, 3)))
+		g.Set("default.replication.factor", strconv.Itoa(min(dataBrokers, 3)))
 	}
 	if g.Set("durability", "fsync"); rnd.oneIn(4) && !g.profile.fast {
 		g.Set("durability", "replicated")

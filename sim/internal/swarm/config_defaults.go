@@ -17,7 +17,7 @@ func (g *generator) genBrokerDefaults() {
 		return
 	}
 	rnd := g.sequence(rng.StreamBrokerDefaults)
-	set := func(oneIn uint64, possible bool, name string, values ...string) (drawn bool) {
+	set := func(oneIn uint64, possible bool, name string, values ...string) (chosen bool) {
 		on, value := rnd.oneIn(oneIn), values[rnd.below(uint64(len(values)))]
 		if on && possible {
 			g.Set(name, value)

@@ -78,12 +78,12 @@ func (g *generator) genStopAndClockIntervals(r *faultIntervals) {
 }
 
 // repeatFault has a fault happen again and again, at drawn times, until the end. Each kind and broker has its own keys.
-func (g *generator) repeatFault(every time.Duration, kind plan.Kind, broker int32, draw func(rnd *sequence, f plan.Fault)) {
-	if every == 0 {
+func (g *generator) repeatFault(interval time.Duration, kind plan.Kind, broker int32, draw func(rnd *sequence, f plan.Fault)) {
+	if interval == 0 {
 		return
 	}
 	rnd := g.sequenceAt(rng.StreamFaultTimes, uint64(kind)<<48|uint64(broker)<<32)
-	for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
+	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
 		draw(rnd, plan.Fault{At: at, Kind: kind, Broker: broker})
 	}
 }

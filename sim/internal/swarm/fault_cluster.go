@@ -13,11 +13,11 @@ import (
 func (g *generator) genClusterFaults() {
 	rnd := g.sequence(rng.StreamClusterFaults)
 	pick := func(lo, hi time.Duration) time.Duration {
-		every := rnd.between(lo, hi)
+		interval := rnd.between(lo, hi)
 		if rnd.oneIn(3) {
 			return 0
 		}
-		return every
+		return interval
 	}
 	r := faultIntervals{
 		crash: pick(6*time.Second, 40*time.Second), powerLoss: pick(4*time.Second, 30*time.Second),
@@ -31,14 +31,14 @@ func (g *generator) genClusterFaults() {
 	}
 	g.genProcessFaults(r)
 	g.genNetworkFaults()
-	every := pick(2*time.Second, 12*time.Second)
+	interval := pick(2*time.Second, 12*time.Second)
 	if g.profile.frequentPartitions {
-		every = rnd.between(2*time.Second, 6*time.Second)
+		interval = rnd.between(2*time.Second, 6*time.Second)
 	}
-	if every > 0 {
+	if interval > 0 {
 		hows := []string{plan.FromAll, plan.FromAll, plan.FromBrokers, plan.FromOne, plan.FromOne, plan.FromController, plan.FromController, plan.FromClients}
 		for i := range g.Brokers() {
-			g.repeatFault(every*time.Duration(g.Brokers()), plan.Split, int32(i+1), func(rnd *sequence, f plan.Fault) {
+			g.repeatFault(interval*time.Duration(g.Brokers()), plan.Split, int32(i+1), func(rnd *sequence, f plan.Fault) {
 				f.How, f.For = hows[rnd.below(uint64(len(hows)))], 100*time.Millisecond<<rnd.below(8)+rnd.upTo(100*time.Millisecond)
 				if rnd.oneIn(3) {
 					f.Number = plan.OnlyOut + rnd.below(2)
@@ -81,9 +81,9 @@ func (g *generator) genClusterDiskFaults(disk diskFaultIntervals) {
 // genRestartsAndReplacements has operators start all brokers anew, disks be damaged, and machines be replaced.
 func (g *generator) genRestartsAndReplacements() {
 	rnd := g.sequence(rng.StreamReplacements)
-	every, replaces := rnd.between(10*time.Second, 40*time.Second), rnd.between(5*time.Second, 40*time.Second)
+	interval, replaces := rnd.between(10*time.Second, 40*time.Second), rnd.between(5*time.Second, 40*time.Second)
 	if rnd.oneIn(4) {
-		g.repeatFault(every, plan.Roll, 0, func(rnd *sequence, f plan.Fault) {
+		g.repeatFault(interval, plan.Roll, 0, func(rnd *sequence, f plan.Fault) {
 			f.Down, f.Flag = rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
 			g.addFault(f)
 		})
@@ -115,13 +115,13 @@ func (g *generator) genGrowthAndVoterChanges() {
 		g.addFault(plan.Fault{At: rnd.upTo(g.Virtual / 3), Kind: plan.Grow, Down: rnd.upTo(planinfo.MaxDowntime), Flag: rnd.oneIn(2)})
 	}
 	rnd = g.sequence(rng.StreamVoterChanges)
-	every := rnd.between(time.Second, 10*time.Second)
+	interval := rnd.between(time.Second, 10*time.Second)
 	if !rnd.oneIn(4) {
 		return
 	}
 	for i := range g.Brokers() {
 		if g.Votes(i + 1) {
-			g.repeatFault(every*time.Duration(g.Brokers()), plan.ChangeVoter, int32(i+1), func(rnd *sequence, f plan.Fault) {
+			g.repeatFault(interval*time.Duration(g.Brokers()), plan.ChangeVoter, int32(i+1), func(rnd *sequence, f plan.Fault) {
 				if f.How = plan.AddVoter; rnd.oneIn(2) {
 					f.How = plan.RemoveVoter
 				}
@@ -132,13 +132,13 @@ func (g *generator) genGrowthAndVoterChanges() {
 }
 
 // genZombies has processes be given up that wake again.
-func (g *generator) genZombies(every time.Duration) {
+func (g *generator) genZombies(interval time.Duration) {
 	rnd := g.sequence(rng.StreamZombies)
 	if !rnd.oneIn(4) {
 		return
 	}
 	for i := range g.Brokers() {
-		g.repeatFault(every*time.Duration(g.Brokers()), plan.Succeed, int32(i+1), func(rnd *sequence, f plan.Fault) {
+		g.repeatFault(interval*time.Duration(g.Brokers()), plan.Succeed, int32(i+1), func(rnd *sequence, f plan.Fault) {
 			f.Down, f.For = rnd.upTo(planinfo.MaxDowntime), rnd.upTo(time.Second<<rnd.below(4))
 			g.addFault(f)
 		})
@@ -148,14 +148,14 @@ func (g *generator) genZombies(every time.Duration) {
 // genRestoresAndClones draws the faults in which a directory is restored, remounted or cloned.
 func (g *generator) genRestoresAndClones() {
 	rnd := g.sequenceAt(rng.StreamReplacements, 1<<40)
-	kind, every := plan.Restore, rnd.between(15*time.Second, 40*time.Second)*time.Duration(g.Brokers())
+	kind, interval := plan.Restore, rnd.between(15*time.Second, 40*time.Second)*time.Duration(g.Brokers())
 	if g.Value("durability") == "replicated" && rnd.oneIn(2) {
 		kind = plan.Remount
 	}
 	rewinds := rnd.oneIn(3) && !g.profile.reliableDisks && !g.profile.fast
 	for i := range g.Brokers() {
 		if rewinds && g.Keeps(i+1) {
-			g.repeatFault(every, kind, int32(i+1), func(rnd *sequence, f plan.Fault) {
+			g.repeatFault(interval, kind, int32(i+1), func(rnd *sequence, f plan.Fault) {
 				f.Down, f.For, f.Flag = rnd.upTo(planinfo.MaxDowntime), rnd.upTo(100*time.Millisecond), rnd.oneIn(2)
 				if kind == plan.Restore {
 					f.Number = 1 + rnd.below(planinfo.MaxDiskSnapshots)
@@ -164,7 +164,7 @@ func (g *generator) genRestoresAndClones() {
 			})
 		}
 		if !g.Votes(i+1) && planinfo.IsReliable(&g.Network) && !g.profile.fast {
-			g.repeatFault(every, plan.Clone, int32(i+1), func(rnd *sequence, f plan.Fault) {
+			g.repeatFault(interval, plan.Clone, int32(i+1), func(rnd *sequence, f plan.Fault) {
 				f.For = rnd.between(time.Second, 5*time.Second)
 				g.addFault(f)
 			})
@@ -173,9 +173,9 @@ func (g *generator) genRestoresAndClones() {
 }
 
 // genLongOutage has one replica stay away for long, in some of the worlds where the others go on without it.
-func (g *generator) genLongOutage(calm bool) {
+func (g *generator) genLongOutage(noFaults bool) {
 	rnd := g.sequence(rng.StreamLongOutage)
-	if calm || g.Brokers() == 1 || g.profile.fast || !rnd.oneIn(3) || g.Virtual < 30*time.Second {
+	if noFaults || g.Brokers() == 1 || g.profile.fast || !rnd.oneIn(3) || g.Virtual < 30*time.Second {
 		return
 	}
 	at := rnd.upTo(g.Virtual / 4)

@@ -22,11 +22,11 @@ type diskFaultIntervals struct {
 func (g *generator) genDiskFaultIntervals() diskFaultIntervals {
 	rnd := g.sequence(rng.StreamDiskFaults)
 	pick := func(oneIn uint64, lo, hi time.Duration) time.Duration {
-		on, every := rnd.oneIn(oneIn), rnd.between(lo, hi)
+		on, interval := rnd.oneIn(oneIn), rnd.between(lo, hi)
 		if !on {
 			return 0
 		}
-		return every
+		return interval
 	}
 	r := diskFaultIntervals{
 		errors:     pick(5, 2*time.Second, 30*time.Second),
@@ -139,8 +139,8 @@ func (g *generator) genFrequentRecoverableCorruption() {
 		return
 	}
 	rnd := g.sequenceAt(rng.StreamRedundantCorruption, 1<<62)
-	every := rnd.between(500*time.Millisecond, 4*time.Second)
-	for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
+	interval := rnd.between(500*time.Millisecond, 4*time.Second)
+	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
 		g.genRecoverableCorruption(rnd, plan.Fault{At: at, Kind: plan.Damage, Broker: 1})
 	}
 	g.sortAndNumberFaults()
@@ -168,9 +168,9 @@ func (g *generator) genLoadFailures() {
 	if g.profile.reliableDisks || !rnd.oneIn(2) || !grouped && !rnd.oneIn(5) {
 		return
 	}
-	every := rnd.between(500*time.Millisecond, 4*time.Second)
+	interval := rnd.between(500*time.Millisecond, 4*time.Second)
 	for i := range g.Brokers() {
-		g.repeatFault(every, plan.FailLoad, int32(i+1), func(rnd *sequence, f plan.Fault) {
+		g.repeatFault(interval, plan.FailLoad, int32(i+1), func(rnd *sequence, f plan.Fault) {
 			loads := plan.Loads()
 			if f.How = loads[rnd.below(uint64(len(loads)))]; grouped && rnd.oneIn(2) {
 				f.How = plan.LoadGroups

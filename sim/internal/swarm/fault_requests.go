@@ -24,24 +24,24 @@ func requestFaultRules() []string {
 }
 
 // genRequestFaults has each broker be commanded now and then. The faults that were drawn before keep their numbers, and so their draws.
-func (g *generator) genRequestFaults(calm bool) {
+func (g *generator) genRequestFaults(noFaults bool) {
 	rnd := g.sequence(rng.StreamRequestFaults)
-	if isDrawn := rnd.oneIn(8) && !calm && !g.profile.fast; !isDrawn && !g.profile.requestFaults {
+	if chosen := rnd.oneIn(8) && !noFaults && !g.profile.fast; !chosen && !g.profile.requestFaults {
 		return
 	}
 	all := requestFaultRules()
 	if slices.ContainsFunc(g.Clients, func(c plan.Client) bool { return len(c.Solos) > 0 }) { // a client that knows each right answer takes no other
-		all = slices.DeleteFunc(all, func(says string) bool { return strings.Contains(says, " error=") })
+		all = slices.DeleteFunc(all, func(rule string) bool { return strings.Contains(rule, " error=") })
 	}
 	for i := range g.Brokers() {
 		id := int32(i + 1)
 		if !g.Keeps(int(id)) {
 			continue
 		}
-		every := rnd.between(500*time.Millisecond, 8*time.Second)
-		for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
-			says := all[rnd.below(uint64(len(all)))] + [...]string{" times=1", " times=2 every=3", " times=4 chance=30% seed=7"}[rnd.below(3)]
-			g.addFault(plan.Fault{ID: uint64(len(g.Faults)) + 1, At: at, Kind: plan.Command, Broker: id, Says: says})
+		interval := rnd.between(500*time.Millisecond, 8*time.Second)
+		for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+			rule := all[rnd.below(uint64(len(all)))] + [...]string{" times=1", " times=2 every=3", " times=4 chance=30% seed=7"}[rnd.below(3)]
+			g.addFault(plan.Fault{ID: uint64(len(g.Faults)) + 1, At: at, Kind: plan.Command, Broker: id, Says: rule})
 		}
 	}
 }

@@ -20,11 +20,11 @@ type targetedFaultIntervals struct {
 func (g *generator) genTargetedFaultIntervals(disk *diskFaultIntervals) (r targetedFaultIntervals) {
 	rnd := g.sequence(rng.StreamTargetedFaults)
 	pick := func(oneIn uint64, lo, hi time.Duration, possible bool) time.Duration {
-		on, every := rnd.oneIn(oneIn), rnd.between(lo, hi)
+		on, interval := rnd.oneIn(oneIn), rnd.between(lo, hi)
 		if !on || !possible {
 			return 0
 		}
-		return every
+		return interval
 	}
 	alone := g.Brokers() == 1
 	r.crashAtOperation = pick(3, time.Second, 16*time.Second, true)
@@ -68,8 +68,8 @@ const targetedCrashTimeout = 5 * time.Second
 
 // genCrashesAtProbes has brokers crash at these moments: before others know what one has decided, or written.
 func (g *generator) genCrashesAtProbes(rnd *sequence, moments []string) {
-	every := rnd.between(500*time.Millisecond, 8*time.Second)
-	for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
+	interval := rnd.between(500*time.Millisecond, 8*time.Second)
+	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
 		f := plan.Fault{At: at, Kind: plan.CrashWithin, How: moments[rnd.below(uint64(len(moments)))], Down: rnd.upTo(planinfo.MaxDowntime), Flag: rnd.oneIn(2)}
 		if !rnd.oneIn(3) {
 			f.For = rnd.upTo(100 * time.Microsecond << rnd.below(8))

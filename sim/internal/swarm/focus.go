@@ -34,11 +34,11 @@ const (
 )
 
 // chooseFocus draws what the seed is aimed at. It changes no other draw: what it adds has streams of its own.
-func (g *generator) chooseFocus(calm bool, brokers int) focus {
+func (g *generator) chooseFocus(noFaults bool, brokers int) focus {
 	rnd := g.sequence(rng.StreamFocus)
 	f := focus(1 + rnd.below(uint64(numFocuses)-1))
 	switch {
-	case !rnd.oneIn(4), g.profile.fast, brokers > 1, g.profile.smallJournal, calm && f != focusColdReads && f != focusFullJournal, g.profile.reliableDisks && f == focusFailedSyncs:
+	case !rnd.oneIn(4), g.profile.fast, brokers > 1, g.profile.smallJournal, noFaults && f != focusColdReads && f != focusFullJournal, g.profile.reliableDisks && f == focusFailedSyncs:
 		return noFocus
 	}
 	return f
@@ -153,9 +153,9 @@ func (g *generator) focusFaults() {
 }
 
 // repeatFocusFault is happen with keys of the focus's own.
-func (g *generator) repeatFocusFault(every time.Duration, kind plan.Kind, broker int32, draw func(rnd *sequence, f plan.Fault)) {
+func (g *generator) repeatFocusFault(interval time.Duration, kind plan.Kind, broker int32, draw func(rnd *sequence, f plan.Fault)) {
 	rnd := g.sequenceAt(rng.StreamFocusFaults, uint64(kind+1)<<48|uint64(broker)<<32)
-	for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
+	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
 		draw(rnd, plan.Fault{At: at, Kind: kind, Broker: broker})
 	}
 }

@@ -41,8 +41,8 @@ func Generate(o Options) *plan.Plan {
 		return g.Plan
 	}
 	topology := g.sequence(rng.StreamTopology)
-	chances := topology.oneIn(2)
-	calm := topology.oneIn(10) && !g.profile.reference || g.profile.noFaults
+	buggify := topology.oneIn(2)
+	noFaults := topology.oneIn(10) && !g.profile.reference || g.profile.noFaults
 	several, brokers := topology.oneIn(2) || g.profile.multiBroker, 1
 	switch {
 	case o.Brokers > 0:
@@ -52,12 +52,12 @@ func Generate(o Options) *plan.Plan {
 	case several:
 		brokers = g.genTopology()
 	}
-	g.focus = g.chooseFocus(calm, brokers)
+	g.focus = g.chooseFocus(noFaults, brokers)
 	g.scale = g.chooseScale()
 	g.genDisks(brokers)
 	g.focusDisks()
 	g.genConfigs()
-	if chances && !g.profile.fast {
+	if buggify && !g.profile.fast {
 		g.genBuggifyPoints()
 	}
 	g.focusBuggifyPoints()
@@ -70,7 +70,7 @@ func Generate(o Options) *plan.Plan {
 		g.Topics = append(g.Topics, "topic-"+strconv.Itoa(i))
 	}
 	switch {
-	case calm:
+	case noFaults:
 	case g.profile.reference:
 		g.genReferenceFaults()
 	case brokers > 1:
@@ -91,7 +91,7 @@ func Generate(o Options) *plan.Plan {
 	g.genTopicIncarnations()
 	g.genLimits()
 	g.genWriteBack()
-	g.genLongOutage(calm)
+	g.genLongOutage(noFaults)
 	g.focusClients()
 	g.scaleClients()
 	g.genConsumerGroup()
@@ -100,12 +100,12 @@ func Generate(o Options) *plan.Plan {
 	g.genCompaction()
 	g.genTopicModel()
 	g.genBrokerDefaults()
-	g.genLoneProducer(calm)
-	g.genTransactions(calm)
-	g.genShareGroup(calm)
+	g.genLoneProducer(noFaults)
+	g.genTransactions(noFaults)
+	g.genShareGroup(noFaults)
 	g.genACLUsers()
 	g.preferAcksAll()
-	g.genRequestFaults(calm)
+	g.genRequestFaults(noFaults)
 	g.genSASLUsers()
 	g.genOffsetRetention()
 	g.genAdmins()

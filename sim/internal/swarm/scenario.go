@@ -17,16 +17,16 @@ import (
 const virtualTimePerScenario = 10 * time.Second
 
 // genScenarios has seeds take turns with the scenarios, so that a campaign plays each equally often.
-func genScenarios(o Options, random env.Random) (drawn []plan.Scenario) {
+func genScenarios(o Options, random env.Random) (chosen []plan.Scenario) {
 	count := uint64(o.Virtual / virtualTimePerScenario)
 	if o.SingleScenario {
 		count = 1
 	}
 	for i := range count {
 		name := o.Scenarios[(o.Seed*count+i)%uint64(len(o.Scenarios))]
-		drawn = append(drawn, plan.Scenario{Name: name, Seed: random.Below(1<<32, rng.StreamScenarioSeeds, i)})
+		chosen = append(chosen, plan.Scenario{Name: name, Seed: random.Below(1<<32, rng.StreamScenarioSeeds, i)})
 	}
-	return drawn
+	return chosen
 }
 
 // transparentConfigs are those that the swarm draws, and that change no answer.
@@ -83,13 +83,13 @@ func (g *generator) setScenarioDefaultConfigs() {
 		"transaction.state.log.num.partitions=2", "share.coordinator.state.topic.num.partitions=2",
 	}
 	if g.Brokers() > 1 {
-		keep := g.Brokers()
+		dataBrokers := g.Brokers()
 		if g.Apart {
-			keep -= g.Voters
+			dataBrokers -= g.Voters
 		}
 		defaults = append(defaults, "controller.quorum.fetch.timeout.ms=1000", "controller.quorum.election.timeout.ms=300",
 			"broker.session.timeout.ms=2000", "broker.heartbeat.interval.ms=400", "replica.lag.time.max.ms=2000", "replica.fetch.backoff.ms=50",
-			"auto.leader.rebalance.enable=false", "default.replication.factor="+strconv.Itoa(min(keep, 3)))
+			"auto.leader.rebalance.enable=false", "default.replication.factor="+strconv.Itoa(min(dataBrokers, 3)))
 	}
 	for _, pair := range defaults {
 		name, value, _ := strings.Cut(pair, "=")

@@ -9,12 +9,12 @@ import (
 // only some of them vote: one or three, which may keep no records.
 func (g *generator) genTopology() int {
 	if rnd := g.sequence(rng.StreamNodeRoles); rnd.oneIn(3) {
-		keep := 1 + int(rnd.below(5))
+		dataBrokers := 1 + int(rnd.below(5))
 		g.Voters = 1 + 2*int(rnd.below(2))
-		if g.Apart = rnd.oneIn(2) || keep == 1 || keep < g.Voters; g.Apart {
-			return keep + g.Voters
+		if g.Apart = rnd.oneIn(2) || dataBrokers == 1 || dataBrokers < g.Voters; g.Apart {
+			return dataBrokers + g.Voters
 		}
-		return keep
+		return dataBrokers
 	}
 	rnd := g.sequence(rng.StreamBrokerCount)
 	return []int{3, 3, 3, 5, 5, 5, 5, 2}[rnd.below(8)]

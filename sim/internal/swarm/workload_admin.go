@@ -18,9 +18,9 @@ func (g *generator) genAdmins() {
 	if g.Brokers() > 1 { // of the topics that say so
 		g.Set("leader.replication.throttled.rate", "4000")
 	}
-	jobs, every := plan.Jobs(), rnd.between(2*time.Second, 8*time.Second)
+	jobs, interval := plan.Jobs(), rnd.between(2*time.Second, 8*time.Second)
 	a := plan.Administrator{}
-	for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
+	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
 		a.Jobs = append(a.Jobs, plan.Ask{ID: uint64(len(a.Jobs)), At: at, What: jobs[rnd.below(uint64(len(jobs)))]})
 	}
 	g.addClient(plan.Client{Administrators: []plan.Administrator{a}})
@@ -32,14 +32,14 @@ func (g *generator) genInquiries() {
 	if g.profile.fast || !rnd.oneIn(2) {
 		return
 	}
-	all, every := plan.Questions(), rnd.between(100*time.Millisecond, 3*time.Second)
+	all, interval := plan.Questions(), rnd.between(100*time.Millisecond, 3*time.Second)
 	q := plan.Inquiry{Topic: g.Topics[rnd.below(uint64(len(g.Topics)))]}
-	for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
-		what := all[rnd.below(uint64(len(all)))]
+	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+		kind := all[rnd.below(uint64(len(all)))]
 		if rnd.oneIn(3) {
-			what = "offsets" // which has the most to get wrong
+			kind = "offsets" // which has the most to get wrong
 		}
-		q.Asks = append(q.Asks, plan.Ask{ID: uint64(len(q.Asks)), At: at, What: what})
+		q.Asks = append(q.Asks, plan.Ask{ID: uint64(len(q.Asks)), At: at, What: kind})
 	}
 	g.addClient(plan.Client{Inquiries: []plan.Inquiry{q}})
 }
@@ -50,10 +50,10 @@ func (g *generator) genReassignments() {
 	if g.Brokers() == 1 || g.profile.fast || !rnd.oneIn(2) {
 		return
 	}
-	every := rnd.between(500*time.Millisecond, 10*time.Second)
+	interval := rnd.between(500*time.Millisecond, 10*time.Second)
 	for _, topic := range g.Topics {
 		q := plan.Inquiry{Topic: topic}
-		for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
+		for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
 			q.Asks = append(q.Asks, plan.Ask{ID: uint64(len(q.Asks)), At: at, What: "reassign"})
 		}
 		if len(q.Asks) > 0 {
@@ -68,9 +68,9 @@ func (g *generator) genRacingAdmins() {
 	if g.profile.fast || !rnd.oneIn(2) {
 		return
 	}
-	every, acts := rnd.between(500*time.Millisecond, 4*time.Second), plan.Acts()
+	interval, acts := rnd.between(500*time.Millisecond, 4*time.Second), plan.Acts()
 	rivals := []plan.Rival{{ID: 0, Topic: "contested"}, {ID: 1, Topic: "contested"}}
-	for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
+	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
 		for i := range rivals {
 			r := &rivals[i]
 			act := plan.Act{ID: uint64(len(r.Acts)), At: at, What: acts[rnd.below(uint64(len(acts)))]}
@@ -93,14 +93,14 @@ func (g *generator) genTopicModel() {
 		!g.profile.topicModel && rnd.oneIn(4) {
 		return
 	}
-	steps, every := plan.SoloSteps(), rnd.between(50*time.Millisecond, 800*time.Millisecond)
+	steps, interval := plan.SoloSteps(), rnd.between(50*time.Millisecond, 800*time.Millisecond)
 	solo := plan.Solo{Topic: "alone"}
-	for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
-		what := steps[rnd.below(uint64(len(steps)))]
+	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+		kind := steps[rnd.below(uint64(len(steps)))]
 		if rnd.oneIn(3) {
-			what = "write"
+			kind = "write"
 		}
-		solo.Steps = append(solo.Steps, plan.Ask{ID: uint64(len(solo.Steps)), At: at, What: what})
+		solo.Steps = append(solo.Steps, plan.Ask{ID: uint64(len(solo.Steps)), At: at, What: kind})
 	}
 	g.addClient(plan.Client{Solos: []plan.Solo{solo}})
 }

@@ -28,9 +28,9 @@ func (g *generator) genCompaction() {
 		g.Set(setting.Name, setting.Value)
 	}
 	g.unthrottleCleanerIfMapIsSmall()
-	every := rnd.between(250*time.Millisecond, 2*time.Second)
-	for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
-		g.addFault(plan.Fault{At: at, Kind: []plan.Kind{plan.Crash, plan.Power}[rnd.below(2)], Broker: 1, Down: rnd.upTo(every / 2)})
+	interval := rnd.between(250*time.Millisecond, 2*time.Second)
+	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+		g.addFault(plan.Fault{At: at, Kind: []plan.Kind{plan.Crash, plan.Power}[rnd.below(2)], Broker: 1, Down: rnd.upTo(interval / 2)})
 	}
 	g.sortAndNumberFaults()
 }

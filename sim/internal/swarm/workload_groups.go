@@ -23,7 +23,7 @@ func (g *generator) genConsumerGroup() {
 	g.setShortSessionTimeouts()
 	rnd := g.sequenceAt(rng.StreamGroups, 1)
 	topic, members := g.Topics[rnd.below(uint64(len(g.Topics)))], 1+rnd.below(4)
-	every, expires := rnd.between(time.Second, 16*time.Second), time.Duration(0)
+	interval, expires := rnd.between(time.Second, 16*time.Second), time.Duration(0)
 	if rnd.oneIn(5) {
 		expires = rnd.between(250*time.Millisecond, 4*time.Second)
 		g.Set("offsets.retention.check.interval.ms", "500")
@@ -45,7 +45,7 @@ func (g *generator) genConsumerGroup() {
 		case static && m.Protocol != protocols[0]:
 			m.Instance = fmt.Sprint("instance-", i)
 		}
-		g.genMemberActions(rnd, &m, every)
+		g.genMemberActions(rnd, &m, interval)
 		c.Members = append(c.Members, m)
 	}
 	switch {
@@ -59,11 +59,11 @@ func (g *generator) genConsumerGroup() {
 
 // genCoordinatorFailovers has the leader change again and again, and disks be so slow at times that the next one has what the last one lacks.
 func (g *generator) genCoordinatorFailovers(rnd *sequence) {
-	every := rnd.between(500*time.Millisecond, 2*time.Second)
-	for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
+	interval := rnd.between(500*time.Millisecond, 2*time.Second)
+	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
 		g.addFault(plan.Fault{At: at, Kind: plan.Lead})
 		if rnd.oneIn(2) {
-			g.addFault(plan.Fault{At: at, Kind: plan.Limp, Broker: 1 + int32(rnd.below(uint64(g.Brokers()))), For: rnd.upTo(2 * every), Number: 100 << rnd.below(7)})
+			g.addFault(plan.Fault{At: at, Kind: plan.Limp, Broker: 1 + int32(rnd.below(uint64(g.Brokers()))), For: rnd.upTo(2 * interval), Number: 100 << rnd.below(7)})
 		}
 	}
 	g.sortAndNumberFaults()
@@ -84,7 +84,7 @@ func (g *generator) genFinalPause(rnd *sequence, members []plan.Member) {
 	g.sortAndNumberFaults()
 	for i := range members {
 		m := &members[i]
-		m.Deeds = slices.DeleteFunc(m.Deeds, func(deed plan.Deed) bool { return deed.At > begins })
+		m.Deeds = slices.DeleteFunc(m.Deeds, func(action plan.Deed) bool { return action.At > begins })
 		m.Deeds = append(m.Deeds, plan.Deed{ID: uint64(len(m.Deeds)), At: begins + 2*time.Second + rnd.upTo(2*time.Second), Kind: plan.Die, For: rnd.upTo(m.Session)})
 	}
 }
@@ -124,24 +124,24 @@ func (g *generator) genRecreatedTopicGroup() {
 		}
 		g.setShortSessionTimeouts()
 		byID := plan.GroupProtocols()[2:]
-		protocol, every := byID[rnd.below(uint64(len(byID)))], rnd.between(time.Second, 16*time.Second)
+		protocol, interval := byID[rnd.below(uint64(len(byID)))], rnd.between(time.Second, 16*time.Second)
 		for id := range 1 + rnd.below(3) {
 			m := genMember(rnd, []string{protocol})
 			m.ID, m.Group, m.Topic = id, "renewed", c.Churns[0].Topic
-			g.genMemberActions(rnd, &m, every)
+			g.genMemberActions(rnd, &m, interval)
 			c.Members = append(c.Members, m)
 		}
 	}
 }
 
 // genMemberActions draws what a member does besides reading, until the end.
-func (g *generator) genMemberActions(rnd *sequence, m *plan.Member, every time.Duration) {
+func (g *generator) genMemberActions(rnd *sequence, m *plan.Member, interval time.Duration) {
 	kinds := plan.Deeds()
-	for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
-		deed := plan.Deed{ID: uint64(len(m.Deeds)), At: at, Kind: kinds[rnd.below(uint64(len(kinds)))], For: rnd.upTo(2 * m.Session), Syncing: rnd.oneIn(3)}
-		if deed.Kind == plan.Idle {
-			deed.For, deed.Syncing = time.Minute, true
+	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+		action := plan.Deed{ID: uint64(len(m.Deeds)), At: at, Kind: kinds[rnd.below(uint64(len(kinds)))], For: rnd.upTo(2 * m.Session), Syncing: rnd.oneIn(3)}
+		if action.Kind == plan.Idle {
+			action.For, action.Syncing = time.Minute, true
 		}
-		m.Deeds = append(m.Deeds, deed)
+		m.Deeds = append(m.Deeds, action)
 	}
 }

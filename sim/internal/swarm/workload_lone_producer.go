@@ -20,16 +20,16 @@ const (
 )
 
 // genLoneProducer makes the world such a one.
-func (g *generator) genLoneProducer(calm bool) {
+func (g *generator) genLoneProducer(noFaults bool) {
 	rnd := g.sequence(rng.StreamLoneProducer)
-	var keep []int32
+	var dataBrokers []int32
 	for i := range g.Brokers() {
 		if id := int32(i + 1); g.Keeps(int(id)) {
-			keep = append(keep, id)
+			dataBrokers = append(dataBrokers, id)
 		}
 	}
 	isElected := g.Voters == 3 || g.Voters == 0 && g.Brokers() > 2 // also while one broker is away
-	if calm || g.profile.fast || len(keep) < 2 || !isElected || g.Virtual < 2*loneMinDowntime || len(g.Groups()) > 0 || !rnd.oneIn(6) {
+	if noFaults || g.profile.fast || len(dataBrokers) < 2 || !isElected || g.Virtual < 2*loneMinDowntime || len(g.Groups()) > 0 || !rnd.oneIn(6) {
 		return
 	}
 	g.Network = simnet.Faults{}
@@ -45,7 +45,7 @@ func (g *generator) genLoneProducer(calm bool) {
 	g.addClient(plan.Client{Producers: []plan.Producer{p}})
 	g.Faults = nil
 	for at := rnd.upTo(loneUptime); at < g.Virtual; at += loneUptime {
-		away := plan.Fault{At: at, Kind: plan.Crash, Broker: keep[rnd.below(uint64(len(keep)))], Down: loneMinDowntime + rnd.upTo(5*time.Second)}
+		away := plan.Fault{At: at, Kind: plan.Crash, Broker: dataBrokers[rnd.below(uint64(len(dataBrokers)))], Down: loneMinDowntime + rnd.upTo(5*time.Second)}
 		g.addFault(away)
 		at += away.Down
 	}

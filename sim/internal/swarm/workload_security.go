@@ -13,26 +13,26 @@ import (
 // genACLUsers has some worlds have ACLs. Brokers and all other clients are super users there: what they may do does not change.
 func (g *generator) genACLUsers() {
 	rnd, rules := g.sequence(rng.StreamACLUsers), g.sequence(rng.StreamACLs)
-	if isDrawn := rules.oneIn(3) && !g.profile.fast && !g.profile.saslUsers; !isDrawn && !g.profile.acls {
+	if chosen := rules.oneIn(3) && !g.profile.fast && !g.profile.saslUsers; !chosen && !g.profile.acls {
 		return
 	}
 	g.Set("authorizer.class.name", config.StandardAuthorizer)
 	g.Set("super.users", "User:ANONYMOUS")
-	every, deeds := rnd.between(100*time.Millisecond, time.Second), plan.GuestDeeds()
+	interval, actions := rnd.between(100*time.Millisecond, time.Second), plan.GuestDeeds()
 	if !g.profile.acls {
-		every *= 2
+		interval *= 2
 	}
-	deeds = deeds[:len(deeds)-1]
+	actions = actions[:len(actions)-1]
 	user := plan.Guest{Topic: "guarded"}
-	for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
-		what := deeds[rnd.below(uint64(len(deeds)))]
+	for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+		kind := actions[rnd.below(uint64(len(actions)))]
 		if rnd.oneIn(4) {
-			what = "allow" // else there would be little to take away
+			kind = "allow" // else there would be little to take away
 		}
 		if rules.oneIn(8) {
-			what = "pair"
+			kind = "pair"
 		}
-		user.Deeds = append(user.Deeds, plan.Ask{ID: uint64(len(user.Deeds)), At: at, What: what})
+		user.Deeds = append(user.Deeds, plan.Ask{ID: uint64(len(user.Deeds)), At: at, What: kind})
 	}
 	g.addClient(plan.Client{Guests: []plan.Guest{user}})
 }
@@ -44,7 +44,7 @@ func (g *generator) hasACLs() bool { return g.Value("authorizer.class.name") != 
 func (g *generator) genSASLUsers() {
 	rnd := g.sequence(rng.StreamSASLUsers)
 	more := g.sequence(rng.StreamReauthentication)
-	if isDrawn := (rnd.oneIn(8) || more.oneIn(3)) && !g.profile.fast; !isDrawn && !g.profile.saslUsers || g.hasACLs() { // whose brokers know each other without passwords
+	if chosen := (rnd.oneIn(8) || more.oneIn(3)) && !g.profile.fast; !chosen && !g.profile.saslUsers || g.hasACLs() { // whose brokers know each other without passwords
 		return
 	}
 	g.Set(planinfo.AdminPasswordConfig, "a password")
@@ -67,18 +67,18 @@ func (g *generator) genSASLUsers() {
 			g.Set(config.ToControllers, "SCRAM-SHA-512")
 		}
 	}
-	whats, every := plan.Visits()[:4], rnd.between(200*time.Millisecond, 2*time.Second)
+	actions, interval := plan.Visits()[:4], rnd.between(200*time.Millisecond, 2*time.Second)
 	for i := range 1 + rnd.below(2) {
 		user := plan.Visitor{ID: i, User: fmt.Sprint("visitor-", i)}
-		for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
-			what := whats[rnd.below(uint64(len(whats)))]
+		for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+			kind := actions[rnd.below(uint64(len(actions)))]
 			if rnd.oneIn(3) {
-				what = "ask"
+				kind = "ask"
 			}
 			if more.oneIn(4) {
-				what = []string{"return", "return", "renew"}[more.below(3)]
+				kind = []string{"return", "return", "renew"}[more.below(3)]
 			}
-			user.Visits = append(user.Visits, plan.Visit{ID: uint64(len(user.Visits)), At: at, What: what})
+			user.Visits = append(user.Visits, plan.Visit{ID: uint64(len(user.Visits)), At: at, What: kind})
 		}
 		g.addClient(plan.Client{Visitors: []plan.Visitor{user}})
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // genShareGroup has some worlds have workers. Nothing that was acknowledged may be lost there.
-func (g *generator) genShareGroup(calm bool) {
+func (g *generator) genShareGroup(noFaults bool) {
 	rnd := g.sequence(rng.StreamShareGroups)
 	mayLose := g.Brokers() == 1 && g.MayEndDirectory() || g.Value("durability") == "replicated" && !g.profile.shareGroups
 	if g.profile.fast || mayLose || !g.profile.shareGroups && !rnd.oneIn(6) {
@@ -33,19 +33,19 @@ func (g *generator) genShareGroup(calm bool) {
 	g.Set("group.share.min.record.lock.duration.ms", strconv.Itoa(int(planinfo.ShareLockDuration.Milliseconds())))
 	g.Set("group.share.record.lock.duration.ms", strconv.Itoa(int(planinfo.ShareLockDuration.Milliseconds())))
 	g.genShareConfigs(rnd)
-	every := rnd.between(50*time.Millisecond, 800*time.Millisecond)
+	interval := rnd.between(50*time.Millisecond, 800*time.Millisecond)
 	for i := range 2 + rnd.below(4) {
 		w, all := plan.Worker{ID: i}, plan.Shifts()
-		for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
-			what := all[rnd.below(uint64(len(all)))]
+		for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+			kind := all[rnd.below(uint64(len(all)))]
 			if rnd.oneIn(3) {
-				what = "accept"
+				kind = "accept"
 			}
-			w.Shifts = append(w.Shifts, plan.Ask{ID: uint64(len(w.Shifts)), At: at, What: what})
+			w.Shifts = append(w.Shifts, plan.Ask{ID: uint64(len(w.Shifts)), At: at, What: kind})
 		}
 		g.addClient(plan.Client{Workers: []plan.Worker{w}})
 	}
-	if !calm && g.Brokers() > 1 {
+	if !noFaults && g.Brokers() > 1 {
 		g.genShareGroupFaults(rnd)
 	}
 }
@@ -54,8 +54,8 @@ func (g *generator) genShareGroup(calm bool) {
 // each other there.
 func (g *generator) genShareGroupFaults(rnd *sequence) {
 	if rnd.oneIn(2) {
-		every := rnd.between(500*time.Millisecond, 8*time.Second)
-		for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
+		interval := rnd.between(500*time.Millisecond, 8*time.Second)
+		for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
 			g.addFault(plan.Fault{At: at, Kind: plan.Lead})
 		}
 	}

@@ -24,11 +24,11 @@ func (g *generator) genStreamsGroup() {
 		g.Set(setting.Name, setting.Value)
 	}
 	g.genStreamsConfigs()
-	topic, every, c := g.Topics[rnd.below(uint64(len(g.Topics)))], rnd.between(time.Second, 16*time.Second), plan.Client{}
+	topic, interval, c := g.Topics[rnd.below(uint64(len(g.Topics)))], rnd.between(time.Second, 16*time.Second), plan.Client{}
 	for id := range 1 + rnd.below(5) {
 		m := genMember(rnd, []string{plan.StreamsProtocol})
 		m.ID, m.Group, m.Topic = id, "words", topic
-		g.genMemberActions(rnd, &m, every)
+		g.genMemberActions(rnd, &m, interval)
 		c.Members = append(c.Members, m)
 	}
 	g.addClient(c)

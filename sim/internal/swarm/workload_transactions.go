@@ -9,7 +9,7 @@ import (
 )
 
 // genTransactions has some worlds have transactors and chains. Nothing that was acknowledged may be lost there.
-func (g *generator) genTransactions(calm bool) {
+func (g *generator) genTransactions(noFaults bool) {
 	rnd := g.sequence(rng.StreamTransactions)
 	if g.profile.transactions {
 		g.Set("durability", "fsync")
@@ -20,24 +20,24 @@ func (g *generator) genTransactions(calm bool) {
 	}
 	g.Set("transaction.state.log.num.partitions", "3")
 	g.Set("offsets.topic.num.partitions", "3")
-	every, newer := rnd.between(100*time.Millisecond, 1600*time.Millisecond), rnd.below(3)
+	interval, newer := rnd.between(100*time.Millisecond, 1600*time.Millisecond), rnd.below(3)
 	plain := 1 + rnd.below(3)
 	for i := range plain + rnd.below(3) {
 		a := plan.Transactor{ID: i, Newer: newer == 0 || newer == 1 && rnd.oneIn(2), Timeout: rnd.between(time.Second, 8*time.Second)}
 		if a.Chain = i >= plain; a.Chain {
 			a.Reads = int32(rnd.below(planinfo.TransactionPartitions))
 		}
-		deals := plan.Deals()
-		for at := rnd.upTo(2 * every); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*every) {
-			what := "commit"
+		outcomes := plan.Deals()
+		for at := rnd.upTo(2 * interval); at < g.Virtual; at += time.Microsecond + rnd.upTo(2*interval) {
+			kind := "commit"
 			if rnd.oneIn(2) {
-				what = deals[rnd.below(uint64(len(deals)))]
+				kind = outcomes[rnd.below(uint64(len(outcomes)))]
 			}
-			a.Deals = append(a.Deals, plan.Ask{ID: uint64(len(a.Deals)), At: at, What: what})
+			a.Deals = append(a.Deals, plan.Ask{ID: uint64(len(a.Deals)), At: at, What: kind})
 		}
 		g.addClient(plan.Client{Transactors: []plan.Transactor{a}})
 	}
-	if !calm && rnd.oneIn(2) {
+	if !noFaults && rnd.oneIn(2) {
 		g.genCrashesAtProbes(rnd, plan.Moments())
 	}
 }

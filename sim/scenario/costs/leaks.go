@@ -26,7 +26,7 @@ const (
 // playLeaks has clients do some of everything, undo it, and leave. It ends as soon as nothing is left that has grown in each round.
 func playLeaks(r *scenario.Run) {
 	r.MakeTopic(sharedTopic, 1)
-	var stock map[string]int
+	var resources map[string]int
 	var growing []string
 	for number := range leakRounds {
 		r.Step("round %d", number)
@@ -35,37 +35,37 @@ func playLeaks(r *scenario.Run) {
 		if number < leakWarmUpRounds {
 			continue
 		}
-		before := stock
-		if stock = countResources(r); before == nil {
-			growing = slices.DeleteFunc(slices.Sorted(maps.Keys(stock)), mayGrow)
+		before := resources
+		if resources = countResources(r); before == nil {
+			growing = slices.DeleteFunc(slices.Sorted(maps.Keys(resources)), mayGrow)
 			continue
 		}
-		if growing = slices.DeleteFunc(growing, func(what string) bool { return stock[what] <= before[what] }); len(growing) == 0 {
+		if growing = slices.DeleteFunc(growing, func(what string) bool { return resources[what] <= before[what] }); len(growing) == 0 {
 			return
 		}
 	}
-	r.Excessive("the brokers have had more of %s after each of %d rounds of the same work, and now %d", growing[0], leakRounds-leakWarmUpRounds-1, stock[growing[0]])
+	r.Excessive("the brokers have had more of %s after each of %d rounds of the same work, and now %d", growing[0], leakRounds-leakWarmUpRounds-1, resources[growing[0]])
 }
 
 // countResources counts what all nodes hold.
 func countResources(r *scenario.Run) map[string]int {
-	stock := make(map[string]int)
+	resources := make(map[string]int)
 	for _, id := range r.Nodes() {
-		countElements(r.Process(id), stock)
+		countElements(r.Process(id), resources)
 		held := r.Disk(id).Held()
 		_, _, connections := r.Traffic(id)
-		stock["connections"] += connections
-		stock["open files"] += held.Files
-		stock["memory for the disk"] += held.Memory
+		resources["connections"] += connections
+		resources["open files"] += held.Files
+		resources["memory for the disk"] += held.Memory
 		for _, path := range r.Disk(id).Files() {
 			if !strings.Contains(path, "__") && !strings.Contains(path, "journal") {
-				stock["files"]++
+				resources["files"]++
 			}
 		}
 	}
-	stock["open files"] -= stock["journal.Journal.segments"]
-	stock["memory for the disk"] -= stock["journal.chunk.memory"]
-	return stock
+	resources["open files"] -= resources["journal.Journal.segments"]
+	resources["memory for the disk"] -= resources["journal.chunk.memory"]
+	return resources
 }
 
 // mayGrow says whether something grows with the records of the internal topics, until the journal's memory is full or the topics are compacted.

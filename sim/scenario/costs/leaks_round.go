@@ -43,8 +43,8 @@ func (w *round) fetchInSession() {
 	defer c.Close()
 	request := w.FetchRequest(sharedTopic, 0, 0)
 	request.MinBytes, request.MaxWaitMs, request.SessionEpoch = 1, 5, 0
-	answer := scenario.Ask[*protocol.FetchResponse](c, request, scenario.Latest)
-	request.SessionId, request.SessionEpoch = answer.SessionId, 1
+	response := scenario.Ask[*protocol.FetchResponse](c, request, scenario.Latest)
+	request.SessionId, request.SessionEpoch = response.SessionId, 1
 	w.Expect(scenario.Ask[*protocol.FetchResponse](c, request, scenario.Latest))
 	request.SessionEpoch = -1
 	w.Expect(scenario.Ask[*protocol.FetchResponse](c, request, scenario.Latest))
@@ -85,9 +85,9 @@ func (w *round) transact() {
 
 // sendToGroupCoordinator sends a request to a group's coordinator, which must not refuse it.
 func sendToGroupCoordinator[T protocol.Message](w *round, group string, request protocol.Message, version int16) T {
-	answer := scenario.AskCoordinator[T](w.Run, scenario.OfGroup, group, request, version)
-	w.Expect(answer)
-	return answer
+	response := scenario.AskCoordinator[T](w.Run, scenario.OfGroup, group, request, version)
+	w.Expect(response)
+	return response
 }
 
 // useClassicGroup has a member join, commit and leave.
