@@ -18,7 +18,7 @@ import (
 )
 
 // Several brokers elect their controller, as real nodes do. Nobody outside writes metadata: what is committed is learned from the brokers, and
-// each of them must say the same (cluster_judges.go).
+// each of them must say the same (check_cluster.go).
 
 // cluster is what is known of several brokers.
 type cluster struct {

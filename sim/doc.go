@@ -1,17 +1,37 @@
-// Package sim runs a whole cluster in one thread: brokers of the real core, simulated clocks, networks and disks, clients
-// that speak real frames, faults, and oracles that judge all of it.
+// Package sim is a deterministic simulator. It runs a whole cluster on one thread: real brokers on
+// simulated clocks, networks and disks, clients that speak the Kafka protocol, injected faults, and
+// checkers.
 //
-// A seed first becomes a plan (packages swarm and plan): topology, settings, timed faults, a script for every client. The run
-// is a function of the plan: the same digest, bit for bit, in any process. Plans are kept, replayed and made small (package
-// shrink); those under testdata/regressions once found something. Faults and work go on for the time asked, then
-// everything is healed, and within 30 virtual seconds the cluster must have settled: every idempotent batch acknowledged,
-// every consumer at the end, and the whole log read again and compared with the ledger.
+// A seed first becomes a plan (package plan): topology, configs, timed faults and a script for each
+// client. Package internal/swarm generates plans, and this package runs them. A run is a function of
+// its plan and has the same digest in any process. Plans can be saved, replayed and minimized
+// (package shrink). Those in testdata/regressions once found a bug.
 //
-// There is one broker with its own metadata quorum, or there are several, which elect their controller.
+// Faults and workloads run for the requested virtual time. Then all faults are healed, and the
+// cluster has 30 virtual seconds to settle: every idempotent batch is acknowledged and every
+// consumer reaches the log end. Finally, every log is read again and compared with the ledger.
+// runCluster in run.go lists these phases. The cluster is either one broker with its own metadata
+// quorum, or several brokers that elect a controller.
 //
-// What a violation rests on has three sources: brokers looked at from inside, the ledger (all that was sent, told and read,
-// and the bytes of disks by its own parser), and the history of what clients saw, which package linearizability judges and
-// which suffices alone when the ledger is off (rule O5). homes.go says which invariant comes from where.
+// Violations come from three sources:
+//   - the internal state of the brokers;
+//   - the ledger, which records everything that was sent, acknowledged and read, and reads the disks
+//     with its own parser;
+//   - the history of client operations, which package linearizability checks. It is sufficient on
+//     its own when the ledger is off (rule O5).
 //
-// What it does not do yet: a broker that is replaced by another machine with a copy of its disk.
+// invariants.go maps each invariant to the package that checks it.
+//
+// The other files are grouped by prefix:
+//
+//	broker*     a broker's machine and its successive processes
+//	cluster*    committed metadata and voters of a cluster with several brokers
+//	workload*   starting the clients of a plan
+//	fault*      fault injection, and the budget that keeps faults within what brokers must tolerate
+//	check_*     invariant checks
+//	scenario*   running scenarios (package scenario)
+//	coverage_*  which states, requests and feature-fault pairs a run reached
+//	report_*    violations, the event log, the failure page and costs
+//
+// Not simulated yet: replacing a broker by another machine that has a copy of its disk.
 package sim

@@ -42,7 +42,7 @@ func (s *simulation) injectFault(f *plan.Fault) {
 		return
 	}
 	if s.cluster != nil && s.cluster.rewound != nil {
-		return // see faults_restore.go
+		return // see fault_restore.go
 	}
 	s.cluster.killClone()
 	s.recordFaultDisruption(f)
