@@ -160,9 +160,17 @@ func (s *picture) log(l *Log) {
 			return
 		}
 	}
-	if !mutant.On(mutant.CheckpointWithoutEntering) {
-		l.enter()
+	if mutant.On(mutant.CheckpointWithoutEntering) {
+		s.encodeLog(l)
+		return
 	}
+	l.enter()
+	s.encodeLog(l)
+}
+
+// encodeLog appends the state of a log and its tail to the snapshot. Requires: the log has no
+// pending large appends.
+func (s *picture) encodeLog(l *Log) {
 	rows := l.tail[l.row(l.anchor):]
 	p := s.piece()
 	*p = l.encode(*p, s.now(), len(rows))

@@ -120,7 +120,8 @@ func (s *sieve) keeps(h *record.Header, r *record.Record, isAborted bool) bool {
 		return false
 	case r.Value != nil:
 		return true
-	case mutant.On(mutant.TombstoneTooEarly):
+	}
+	if mutant.On(mutant.TombstoneTooEarly) {
 		return false
 	}
 	return at >= s.deletesStay || !h.Attributes.HasDeleteHorizon() || s.now < h.BaseTimestamp
@@ -137,7 +138,10 @@ func (s *sieve) take(w *sieving, p []byte, h *record.Header) error {
 	}
 	isAborted := s.endings.take(h)
 	last, known := s.lasts[h.ProducerID]
-	isLast := h.ProducerID != record.NoProducer && known && last == h.LastOffset() && !mutant.On(mutant.ProducersLastRemoved)
+	isLast := h.ProducerID != record.NoProducer && known && last == h.LastOffset()
+	if mutant.On(mutant.ProducersLastRemoved) {
+		isLast = false
+	}
 	if h.Count == 0 {
 		if isLast {
 			s.write(h, p[:h.Length])
@@ -156,7 +160,10 @@ func (s *sieve) take(w *sieving, p []byte, h *record.Header) error {
 	if err != nil {
 		return errors.Join(errUnreadable, err)
 	}
-	begins := left.Deletes && !h.Attributes.HasDeleteHorizon() && !mutant.On(mutant.DeletionsStay) // from now on the time runs for records that delete
+	begins := left.Deletes && !h.Attributes.HasDeleteHorizon() // from now on the time runs for records that delete
+	if mutant.On(mutant.DeletionsStay) {
+		begins = false
+	}
 	if left.Count == h.Count && !begins {
 		s.write(h, p[:h.Length])
 		return nil

@@ -199,7 +199,10 @@ func (l *Log) redoReplaced(e *journal.Entry) error {
 
 // cutsClean says whether a cut at the offset takes records for whose sake older ones are gone. What is left would lack both.
 func (l *Log) cutsClean(end record.Offset) bool {
-	return end < l.basis && !mutant.On(mutant.CleanAboveCut)
+	if mutant.On(mutant.CleanAboveCut) {
+		return false
+	}
+	return end < l.basis
 }
 
 // hasGaps says whether offsets may be missing between batches of some segment.

@@ -129,10 +129,13 @@ func (f *files) sync(t *task.Task, o *openFile) error {
 	}
 	o.unsynced = false
 	_, err := o.Sync().Take(t)
-	if err != nil && mutant.On(mutant.SyncRetried) {
+	if mutant.On(mutant.SyncRetried) && err != nil {
 		_, err = o.Sync().Take(t)
 	}
-	if err != nil && !mutant.On(mutant.SyncErrorIgnored) {
+	if mutant.On(mutant.SyncErrorIgnored) {
+		err = nil
+	}
+	if err != nil {
 		f.failure = fmt.Errorf("%w: %w", errSync, err)
 	}
 	return f.failure

@@ -40,7 +40,7 @@ func (b *batch) isOnlyInFile() bool { return b.isFiled() && !b.gap }
 // redoWritten adds the batches of such an entry to the log. Whether its file has them, a start finds out when everything is redone.
 func (l *Log) redoWritten(e *journal.Entry) error {
 	_, err := l.redoRows(e)
-	if err == nil && mutant.On(mutant.WrittenTrusted) {
+	if mutant.On(mutant.WrittenTrusted) && err == nil {
 		l.trust(l.end, nil)
 	}
 	return err

@@ -130,7 +130,11 @@ func (l *Log) file(t *task.Task) error {
 	if len(l.pending) == 0 {
 		return nil
 	}
-	if l.ready() < l.entered() && !mutant.On(mutant.OlderNotSynced) || l.filled < l.entered() || !l.mayGoFirst() {
+	prepared := l.ready() >= l.entered()
+	if mutant.On(mutant.OlderNotSynced) {
+		prepared = true
+	}
+	if !prepared || l.filled < l.entered() || !l.mayGoFirst() {
 		l.enter()
 		return nil
 	}
@@ -149,8 +153,11 @@ func (l *Log) ready() record.Offset {
 // prepare has the log's files hold what the journal has, and durably where the entry promises that: it speaks of everything before the
 // appends, too.
 func (l *Log) prepare(t *task.Task) error {
-	if err := l.fillUp(t); err != nil || l.directory.isCached() || mutant.On(mutant.OlderNotSynced) {
+	if err := l.fillUp(t); err != nil || l.directory.isCached() {
 		return err
+	}
+	if mutant.On(mutant.OlderNotSynced) {
+		return nil
 	}
 	return l.syncOrSurvive(t)
 }
@@ -198,14 +205,15 @@ func (l *Log) writeBlocks(t *task.Task, s *logSegment, blocks []byte, position i
 		return err
 	}
 	defer d.files.release(file)
-	switch {
-	case d.isCached():
+	writeSync := file.WriteSync
+	if mutant.On(mutant.FiledBeforeSync) {
+		writeSync = file.WriteAt
+	}
+	if d.isCached() {
 		_, err = file.WriteCached(blocks, position).Take(t)
 		s.unsynced, s.cached, file.unsynced = true, true, true
-	case mutant.On(mutant.FiledBeforeSync):
-		_, err = file.WriteAt(blocks, position).Take(t)
-	default:
-		_, err = file.WriteSync(blocks, position).Take(t)
+	} else {
+		_, err = writeSync(blocks, position).Take(t)
 	}
 	if err != nil {
 		return err
@@ -228,7 +236,8 @@ func (l *Log) tell(s *logSegment, g *group) {
 		d.proveSoon(l)
 	} else {
 		l.save(g.end, l.block)
-		if unfinished = l.block; mutant.On(mutant.BlockNotCarried) {
+		unfinished = l.block
+		if mutant.On(mutant.BlockNotCarried) {
 			unfinished = nil
 		}
 	}

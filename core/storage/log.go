@@ -311,11 +311,17 @@ func (l *Log) MoveStart(start record.Offset) {
 	}
 	assert.That(start <= l.stable, "the log start does not pass the stable end")
 	l.moveStart(start)
-	if !mutant.On(mutant.StartNotJournalled) {
-		l.journal(journal.Entry{Kind: journal.StartMoved, End: int64(start)})
-	}
+	l.journalStart(start)
 	l.directory.holdTrash(l)
 	l.directory.env.Probe.Sometimes(env.MarkLogStartMoved)
+}
+
+// journalStart records a new log start offset in the journal.
+func (l *Log) journalStart(start record.Offset) {
+	if mutant.On(mutant.StartNotJournalled) {
+		return
+	}
+	l.journal(journal.Entry{Kind: journal.StartMoved, End: int64(start)})
 }
 
 func (l *Log) moveStart(start record.Offset) {
@@ -369,10 +375,13 @@ func (l *Log) changed() {
 // journal appends an entry of this log, without a payload, to the journal's open commit, behind everything that happened to the log before.
 // The commit makes stable what the log's end is now; who moves the end after this touches the log again.
 func (l *Log) journal(e journal.Entry) {
-	if !mutant.On(mutant.CutWithoutEntering) || e.Kind != journal.Truncate {
-		l.enter()
-	}
 	e.Log, e.Flags = uint64(l.Number), e.Flags|journal.FlagRequired
+	if mutant.On(mutant.CutWithoutEntering) && e.Kind == journal.Truncate {
+		l.directory.journal.Append(e, nil, l.always)
+		l.directory.touch(l)
+		return
+	}
+	l.enter()
 	l.directory.journal.Append(e, nil, l.always)
 	l.directory.touch(l)
 }

@@ -70,7 +70,11 @@ func (l *Log) cut(border record.Offset, position uint32) {
 		l.directory.env.Probe.Sometimes(env.MarkCutBelowFilled)
 		l.filled, l.block = border, block
 	}
-	if border < l.saved && !mutant.On(mutant.TruncateKeepsSynced) {
+	truncatesSynced := border < l.saved
+	if mutant.On(mutant.TruncateKeepsSynced) {
+		truncatesSynced = false
+	}
+	if truncatesSynced {
 		l.saved, l.safe = border, safe
 		l.risky = int(position%env.BlockBytes) != len(safe)
 		l.exposed = l.exposed || l.risky

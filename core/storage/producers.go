@@ -132,10 +132,13 @@ func (p *Producers) checkSequence(h *record.Header) (*Duplicate, error) {
 		}
 	}
 	last := known.window[len(known.window)-1].last
-	if last == math.MaxInt32-1 && mutant.On(mutant.SequencesEndEarly) {
+	if mutant.On(mutant.SequencesEndEarly) && last == math.MaxInt32-1 {
 		last = math.MaxInt32
 	}
-	if want := record.AddSequence(last, 1); h.BaseSequence != want && !mutant.On(mutant.SequenceGapAccepted) {
+	if mutant.On(mutant.SequenceGapAccepted) {
+		return nil, nil
+	}
+	if want := record.AddSequence(last, 1); h.BaseSequence != want {
 		return nil, fmt.Errorf("%w: sequence %d of producer %d, expected %d",
 			protocol.ErrOutOfOrderSequenceNumber, h.BaseSequence, h.ProducerID, want)
 	}
@@ -166,7 +169,11 @@ func (p *Producers) note(b *batch) {
 		known.marked = max(known.marked, b.maxTimestamp)
 		return
 	}
-	if len(known.window) == windowBatches-mutant.One(mutant.WindowOffByOne) {
+	capacity := windowBatches
+	if mutant.On(mutant.WindowOffByOne) {
+		capacity--
+	}
+	if len(known.window) == capacity {
 		known.window = append(known.window[:0], known.window[1:]...)
 	}
 	known.seen = 0

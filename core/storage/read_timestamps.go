@@ -80,7 +80,11 @@ func (l *Log) findInFile(t *task.Task, s *logSegment, timestamp int64, from, lim
 		return false, err
 	}
 	sc := &scanner{log: l, segment: s, cuts: cuts, want: l.directory.knobs.read, next: s.base}
-	if last, ok := s.index.LookupTimestamp(timestamp - 1 + 2*int64(mutant.One(mutant.TimestampOffByOne))); ok {
+	before := timestamp - 1
+	if mutant.On(mutant.TimestampOffByOne) {
+		before, timestamp = timestamp+1, timestamp+1
+	}
+	if last, ok := s.index.LookupTimestamp(before); ok {
 		sc.seek(last)
 	}
 	err = sc.walk(t, func(h *record.Header, _ []byte) bool {
@@ -88,7 +92,7 @@ func (l *Log) findInFile(t *task.Task, s *logSegment, timestamp int64, from, lim
 			over = true
 			return false
 		}
-		if h.MaxTimestamp >= timestamp+int64(mutant.One(mutant.TimestampOffByOne)) && h.EndOffset() > from {
+		if h.MaxTimestamp >= timestamp && h.EndOffset() > from {
 			*found = Located{h.BaseOffset, h.EndOffset(), h.MaxTimestamp, h.LeaderEpoch, true}
 			return false
 		}
@@ -178,7 +182,11 @@ func (l *Log) greatestIn(from, limit record.Offset) (found Located) {
 		if s.end <= from {
 			continue
 		}
-		if at := l.greatestOf(s, from, limit); at.Found && (!found.Found || at.MaxTimestamp > found.MaxTimestamp || mutant.On(mutant.GreatestIsLast)) {
+		at := l.greatestOf(s, from, limit)
+		if mutant.On(mutant.GreatestIsLast) && at.Found {
+			found = at
+		}
+		if at.Found && (!found.Found || at.MaxTimestamp > found.MaxTimestamp) {
 			found = at
 		}
 		if s.end > limit {

@@ -116,9 +116,10 @@ func (r redo) Entry(e journal.Entry, after journal.Moment, at journal.Location, 
 	case journal.Replaced:
 		return l.redoReplaced(&e)
 	case journal.Drop:
-		if !mutant.On(mutant.DroppedLogRedone) {
-			d.forget(l, 0)
+		if mutant.On(mutant.DroppedLogRedone) {
+			return nil
 		}
+		d.forget(l, 0)
 	}
 	return nil
 }

@@ -68,7 +68,11 @@ func (s *logSegment) add(b *batch) {
 		s.maxTimestamp, s.maxOffset = b.maxTimestamp, b.end-1
 	}
 	if s.index != nil && !b.gap {
-		s.index.Append(b.end-1, b.position+b.bytes*uint32(mutant.One(mutant.IndexOffByOne)), b.maxTimestamp)
+		position := b.position
+		if mutant.On(mutant.IndexOffByOne) {
+			position += b.bytes
+		}
+		s.index.Append(b.end-1, position, b.maxTimestamp)
 	}
 	s.size += b.bytes
 	s.end = b.end

@@ -68,7 +68,10 @@ func (t *transactions) end(producer int64) {
 	}
 	t.first = -1
 	for _, first := range t.open.All {
-		if t.first < 0 || first < t.first && !mutant.On(mutant.StableByProducer) {
+		if mutant.On(mutant.StableByProducer) && t.first >= 0 {
+			continue
+		}
+		if t.first < 0 || first < t.first {
 			t.first = first
 		}
 	}
@@ -169,7 +172,10 @@ func (l *Log) AbortedIn(from, end record.Offset) []segment.Aborted {
 func (l *Log) IsWithin(producer int64, epoch int16) bool {
 	_, open := l.producers.transactions.open.Get(producer)
 	known, ok := l.producers.byID.Get(producer)
-	return open && ok && (known.epoch == epoch || mutant.On(mutant.NextTransactionInLast))
+	if mutant.On(mutant.NextTransactionInLast) {
+		return open && ok
+	}
+	return open && ok && known.epoch == epoch
 }
 
 // OpenTransactions yields the producers that have a transaction open, and where it begins.

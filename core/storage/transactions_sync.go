@@ -35,7 +35,10 @@ const flushRetryDelay = 50 * time.Millisecond
 func (l *Log) admits(a record.Attributes) bool {
 	d := l.directory
 	allowed := d.admits(a)
-	if !a.IsTransactional() || !d.isCached() || l.cacheFlushed || mutant.On(mutant.TransactionInPageCache) {
+	if mutant.On(mutant.TransactionInPageCache) {
+		return allowed
+	}
+	if !a.IsTransactional() || !d.isCached() || l.cacheFlushed {
 		return allowed
 	}
 	l.bypassesCache = true

@@ -14,7 +14,11 @@ import (
 func (l *Log) discardReplaced(s *logSegment) {
 	l.bytes -= int64(s.size)
 	for _, kind := range segmentKinds {
-		l.discardFile(s, kind, !mutant.On(mutant.ReplacedGoesEarly))
+		if mutant.On(mutant.ReplacedGoesEarly) {
+			l.discardFile(s, kind, false)
+			continue
+		}
+		l.discardFile(s, kind, true)
 	}
 }
 

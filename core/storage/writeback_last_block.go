@@ -35,8 +35,11 @@ func (l *Log) knowsBlock() bool {
 
 // leftOf returns what a cut leaves of the unfinished block behind an offset: nothing, unless the border falls into it.
 func (l *Log) leftOf(block []byte, end, border record.Offset, position uint32) []byte {
+	if mutant.On(mutant.BlockForgottenAtCut) {
+		return nil
+	}
 	s, at := l.placeOf(end)
-	if s == nil || s.base >= border || border > end || position > at || mutant.On(mutant.BlockForgottenAtCut) {
+	if s == nil || s.base >= border || border > end || position > at {
 		return nil
 	}
 	if left := int(position) - int(at) + len(block); left > 0 {
@@ -47,7 +50,10 @@ func (l *Log) leftOf(block []byte, end, border record.Offset, position uint32) [
 
 // mend writes the block anew that a crash may have torn. Requires: the caller has claimed the log. Errors: the disk's.
 func (l *Log) mend(t *task.Task) error {
-	if !l.torn || mutant.On(mutant.TornBlockLeft) {
+	if mutant.On(mutant.TornBlockLeft) {
+		return nil
+	}
+	if !l.torn {
 		return nil
 	}
 	s, at := l.placeOf(l.filled)

@@ -125,11 +125,18 @@ func (l *Log) syncSegment(t *task.Task, s *logSegment, closed bool) error {
 	}
 	defer d.files.release(file)
 	s.unsynced, s.cached = false, false
-	if !mutant.On(mutant.UnsyncedTrusted) {
-		if err := d.files.sync(t, file); err != nil {
-			return err
-		}
+	if mutant.On(mutant.UnsyncedTrusted) {
+		return l.sealIfClosed(t, s, closed, cuts)
 	}
+	if err := d.files.sync(t, file); err != nil {
+		return err
+	}
+	return l.sealIfClosed(t, s, closed, cuts)
+}
+
+// sealIfClosed writes the index files of a closed segment whose log file was just synced, and marks
+// the segment as sealed. It does nothing if the log has changed since the sync began.
+func (l *Log) sealIfClosed(t *task.Task, s *logSegment, closed bool, cuts uint64) error {
 	if !closed || l.cuts != cuts {
 		return nil
 	}
@@ -139,7 +146,7 @@ func (l *Log) syncSegment(t *task.Task, s *logSegment, closed bool) error {
 	}
 	if l.cuts == cuts {
 		s.indexes, s.sealed, s.index = sums, true, nil
-		d.env.Probe.Sometimes(env.MarkSegmentSealed)
+		l.directory.env.Probe.Sometimes(env.MarkSegmentSealed)
 	}
 	return nil
 }

@@ -172,7 +172,11 @@ func (s *slots) readCheckpoints(t *task.Task) (found checkpoints, err error) {
 		}
 		found.whole++
 	}
-	if found.lost != "" && (found.whole == 0 || mutant.On(mutant.OneCheckpointTooFew)) {
+	hasFallback := found.whole > 0
+	if mutant.On(mutant.OneCheckpointTooFew) {
+		hasFallback = false
+	}
+	if found.lost != "" && !hasFallback {
 		return found, fmt.Errorf("%w: %s, and the other checkpoint is not whole. Nothing was changed; mend the disk, or restore the folder from a copy",
 			env.ErrIO, found.bad)
 	}

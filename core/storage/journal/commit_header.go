@@ -97,10 +97,10 @@ func parseHeader(p []byte, journalID [16]byte) (h header, hash uint64, ok bool) 
 }
 
 // body checks the rest of a commit against its header. p is the whole commit.
-func (h *header) body(p []byte, skipPayload bool) (payload, table []byte, err error) {
+func (h *header) body(p []byte) (payload, table []byte, err error) {
 	payload = p[HeaderBytes : HeaderBytes+h.payload]
 	table = p[HeaderBytes+h.payload : HeaderBytes+h.payload+h.table]
-	if !skipPayload && record.Checksum(payload) != h.payloadSum {
+	if record.Checksum(payload) != h.payloadSum {
 		return nil, nil, fmt.Errorf("payload of commit %d fails its checksum", h.sequence)
 	}
 	if record.Checksum(table) != h.tableSum {

@@ -274,7 +274,7 @@ func (h *header) facts(hash uint64) CommitFacts {
 
 // wrong says which checksum of the commit p fails, or "".
 func (h *header) wrong(p []byte) string {
-	if _, _, err := h.body(p, false); err != nil {
+	if _, _, err := h.body(p); err != nil {
 		return err.Error()
 	}
 	return ""

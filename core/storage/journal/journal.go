@@ -450,7 +450,10 @@ func (j *Journal) onWritten(c *commit, err error) {
 		})
 		return
 	}
-	if err != nil && !mutant.On(mutant.SyncErrorIgnored) {
+	if mutant.On(mutant.SyncErrorIgnored) {
+		err = nil
+	}
+	if err != nil {
 		j.fail(err)
 		return
 	}
@@ -498,7 +501,11 @@ func (j *Journal) marked(m Marks) {
 
 // expectSuccessor gives the last commit an empty successor if nothing else follows it soon (rule J4).
 func (j *Journal) expectSuccessor() {
-	if mutant.On(mutant.LastCommitUnwitnessed) || j.successor.IsSet() || !j.lacksWitness() || j.marks.Written < j.sequence || j.open != nil || j.failure != nil || j.closed {
+	if mutant.On(mutant.LastCommitUnwitnessed) {
+		return
+	}
+	busy := j.marks.Written < j.sequence || j.open != nil
+	if j.successor.IsSet() || !j.lacksWitness() || busy || j.failure != nil || j.closed {
 		return
 	}
 	j.witnessed = j.sequence

@@ -119,7 +119,10 @@ func (j *Journal) resume(t *task.Task, c *chain, found checkpoints, redo Redo) e
 // secure makes the newer of two checkpoints durable, by writing it again where it is. It may have been found in memory only: then
 // the older one is what a power loss leaves, and neither its file may be written over, nor a segment that it needs be used again.
 func (j *Journal) secure(t *task.Task, found checkpoints) error {
-	if found.whole < 2 || mutant.On(mutant.CheckpointInCache) {
+	if mutant.On(mutant.CheckpointInCache) {
+		return nil
+	}
+	if found.whole < 2 {
 		return nil
 	}
 	err := j.slots.writeOne(t, found.newest.number, found.newest.encode(t, j.slots.chunkBytes))

@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/mutant"
+	"barnabas/core/record"
 	"barnabas/core/task"
 )
 
@@ -52,7 +53,10 @@ func (c *chain) toTheEnd(t *task.Task) error {
 		if err := c.survey(t); err != nil {
 			return err
 		}
-		if c.durable <= c.j.sequence || mutant.On(mutant.CorruptionTruncated) {
+		if mutant.On(mutant.CorruptionTruncated) {
+			return nil
+		}
+		if c.durable <= c.j.sequence {
 			return nil
 		}
 		if err := c.mend(t); err != nil {
@@ -106,7 +110,10 @@ func (c *chain) commit(s *segment, memory []byte, at int) (total int, ok bool, e
 		at+int(h.total) > len(memory) || c.leftover(&h) {
 		return 0, false, nil
 	}
-	payload, table, err := h.body(memory[at:], mutant.On(mutant.TornCommitAccepted))
+	if mutant.On(mutant.TornCommitAccepted) {
+		h.payloadSum = record.Checksum(memory[at+HeaderBytes:][:h.payload])
+	}
+	payload, table, err := h.body(memory[at:])
 	if err != nil {
 		return 0, false, nil //nolint:nilerr // torn or corrupt: finish decides
 	}

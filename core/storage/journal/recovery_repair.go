@@ -96,7 +96,10 @@ func (c *chain) tableOf(t *task.Task, memory []byte, own header, whole bool, nex
 			return table, true, nil
 		}
 	}
-	if next == nil || mutant.On(mutant.CopyOfTableIgnored) {
+	if mutant.On(mutant.CopyOfTableIgnored) {
+		return nil, false, nil
+	}
+	if next == nil {
 		return nil, false, nil
 	}
 	p, err := c.read(t, next.at)
