@@ -34,7 +34,7 @@ func (r *report) checkRoom(at place, room string) {
 	if known || inner[room] != "" || outside[room] != "" {
 		return
 	}
-	if parent := path.Dir(room); parent != "." {
+	if parent := parentOf(room); parent != "." {
 		r.add(at, "core/%s is not in the table of inner packages: add it to inner in tables_test.go, and say why "+
 			"core/%s needs it", room, parent)
 		return
@@ -89,9 +89,9 @@ func (r *report) checkTop(u *unit, at place, mine string, tests bool) bool {
 	case from == to && from != "core":
 		return true
 	}
-	if !tests && isInner(mine) && !underAny(self, []string{path.Dir(mine), "fuzz"}) {
+	if !tests && isInner(mine) && !underAny(self, []string{parentOf(mine), "fuzz"}) {
 		r.add(at, "%s imports %s: only core/%s may, an inner package serves its room alone",
-			self, mine, path.Dir(strings.TrimPrefix(mine, "core/")))
+			self, mine, parentOf(strings.TrimPrefix(mine, "core/")))
 		return false
 	}
 	allowed, known := top[from]
@@ -131,7 +131,7 @@ func (r *report) checkFloor(at place, room, to string) {
 		r.add(at, "%s imports core/%s, which is no part of the broker: %s", name, target, outside[target])
 	case !okFrom || !okTo:
 		// The package without a floor is told of by checkRoom, once it is listed.
-	case path.Dir(target) == room && inner[target] != "":
+	case parentOf(target) == room && inner[target] != "":
 		// A room stands on its own inner packages.
 	case isInner("core/"+room) && isInner("core/"+target):
 		r.add(at, "%s imports core/%s: inner packages of a room do not import each other; move what both need below, "+
@@ -192,6 +192,9 @@ func isInner(mine string) bool {
 	room, ok := strings.CutPrefix(mine, "core/")
 	return ok && strings.Contains(room, "/") && outside[room] == ""
 }
+
+// parentOf returns the package that an inner package belongs to, skipping a directory named internal.
+func parentOf(inner string) string { return strings.TrimSuffix(path.Dir(inner), "/internal") }
 
 // under says whether a path is a tree's root or inside it.
 func under(p, root string) bool {

@@ -32,6 +32,9 @@ var floors = map[string]int{
 var inner = map[string]string{
 	"storage/journal": "the journal has one user, the log directory, and its own exhaustive crash tests",
 	"storage/segment": "Kafka's files have one user, the log directory, and are checked against Kafka's own programs",
+
+	"storage/internal/epochs":    "a log's leader epochs depend on nothing else in the log",
+	"storage/internal/producers": "a log's producer and transaction state depends on nothing else in the log",
 }
 
 // sameFloor are the imports allowed between packages of one floor, or between inner packages of one room, each for a
@@ -41,6 +44,8 @@ var sameFloor = map[[2]string]string{
 	{"task", "assert"}:     "assertions stand below everything",
 	{"protocol", "assert"}: "assertions stand below everything",
 	{"compress", "assert"}: "assertions stand below everything",
+
+	{"storage/internal/producers", "storage/segment"}: "producer state uses the entries of Kafka's snapshots and transaction indexes",
 }
 
 // outside are packages under core which are no part of the broker, and so are free of core's rules.

@@ -69,41 +69,8 @@ func (l *Log) audit(a *assert.Audit) {
 	if a.Quiet && len(l.reading.under) > 0 {
 		a.Wrong("%s is still being read at %d places", l.Name, len(l.reading.under))
 	}
-	l.epochs.audit(a, l)
-	l.producers.transactions.audit(a, l.Name)
-}
-
-func (e *Epochs) audit(a *assert.Audit, l *Log) {
-	for i, s := range e.starts {
-		if i > 0 && (s.Epoch <= e.starts[i-1].Epoch || s.Start <= e.starts[i-1].Start) || s.Start > l.end {
-			a.Wrong("%s ends at %d, and its epochs begin at %v", l.Name, l.end, e.starts)
-			return
-		}
-	}
-}
-
-// audit looks whether a search for aborted transactions finds all of them, wherever it may end: see abortedIn.
-func (t *transactions) audit(a *assert.Audit, log string) {
-	first := record.Offset(-1)
-	for _, at := range t.open.All {
-		if first < 0 || at < first {
-			first = at
-		}
-	}
-	if t.open.Len() > 0 && first != t.first {
-		a.Wrong("%s: the first open transaction begins at %d, and %d is told", log, first, t.first)
-	}
-	marker, stable := record.Offset(-1), record.Offset(-1)
-	for _, one := range t.aborted {
-		if one.Marker <= marker || one.First < stable {
-			a.Wrong("%s: the aborted transaction from %d to %d would not be found behind one that ended at %d and says that none is open below %d",
-				log, one.First, one.Marker, marker, stable)
-		}
-		marker, stable = one.Marker, max(stable, one.Stable)
-	}
-	if t.open.Len() > 0 && first < stable {
-		a.Wrong("%s: a transaction is open since %d, and an aborted one says that none is below %d", log, first, stable)
-	}
+	l.epochs.Audit(a, l.Name, l.end)
+	l.producers.Txns.Audit(a, l.Name)
 }
 
 func (tr *trash) audit(a *assert.Audit) {

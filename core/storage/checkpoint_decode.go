@@ -19,10 +19,10 @@ func (r *stateReader) Int32() int32      { return r.in.Int32(stateField) }
 func (r *stateReader) Int64() int64      { return r.in.Int64(stateField) }
 func (r *stateReader) Take(n int) []byte { return r.in.Raw(n, stateField) }
 
-// count reads the length of a list whose elements have at least so many bytes.
-func count(r *stateReader, least int) int {
+// Count reads the length of a list whose elements have at least so many bytes.
+func (r *stateReader) Count(minBytes int) int {
 	n := int(uint32(r.Int32()))
-	if n*least > r.in.Remaining() {
+	if n*minBytes > r.in.Remaining() {
 		r.in.Fail(stateField, "a list is longer than what follows")
 		return 0
 	}
@@ -50,21 +50,21 @@ func (d *Directory) decode(state []byte) error {
 	if n := int(r.Int32()); n > 0 {
 		d.votes = append([]byte(nil), r.Take(n)...)
 	}
-	for range count(r, 60) {
+	for range r.Count(60) {
 		l, err := d.decodeLog(r, v > 1)
 		if err != nil {
 			return err
 		}
 		d.take(l)
 	}
-	for range count(r, 13) {
+	for range r.Count(13) {
 		w := &waste{log: LogNumber(r.Int64()), from: text(r), to: text(r)}
 		f := byte(r.Int8())
 		w.folder, w.renamed, w.replaced = f&wasteFolder != 0, f&wasteRenamed != 0, f&wasteReplaced != 0
 		d.trash.add(w)
 	}
 	if v > 1 {
-		for range count(r, 8) {
+		for range r.Count(8) {
 			d.gone.Set(LogNumber(r.Int64()), true)
 		}
 		d.goneUntil = readMoment(r)
@@ -98,18 +98,18 @@ func (d *Directory) decodeLog(r *stateReader, dated bool) (*Log, error) {
 	l.filled = l.saved
 	l.safe = append([]byte(nil), r.Take(int(uint16(r.Int16())))...)
 	l.block = l.safe
-	for range count(r, 12) {
-		if e := (EpochStart{record.LeaderEpoch(r.Int32()), offset(r)}); e.Start < l.start {
-			l.epochs.before = e.Epoch + 1
+	for range r.Count(12) {
+		if e := (EpochStart{Epoch: record.LeaderEpoch(r.Int32()), Start: offset(r)}); e.Start < l.start {
+			l.epochs.RestoreBefore(e.Epoch)
 		} else {
-			l.epochs.starts = append(l.epochs.starts, e)
+			l.epochs.Restore(e)
 		}
 	}
-	for range count(r, 16) {
+	for range r.Count(16) {
 		l.doubts = append(l.doubts, doubt{base: offset(r), end: offset(r)})
 	}
-	l.base.decode(r, d.transacts)
-	for range count(r, 69) {
+	l.base.Decode(r, d.transacts)
+	for range r.Count(69) {
 		s := decodeSegment(r)
 		if d.compacts {
 			s.generation, s.aged = uint32(r.Int32()), r.Int64()
@@ -122,7 +122,7 @@ func (d *Directory) decodeLog(r *stateReader, dated bool) (*Log, error) {
 			s.gaps = true
 		}
 	}
-	for range count(r, rowBytes) {
+	for range r.Count(rowBytes) {
 		l.tail = append(l.tail, decodeRow(r))
 	}
 	l.settled, l.anchor = l.start, min(l.saved, l.tailStart())
@@ -149,26 +149,6 @@ func (l *Log) checkDecoded(end record.Offset) error {
 		return fmt.Errorf("the checkpoint contradicts itself: log %d (%s) has rows up to %d and ends at %d", l.Number, l.Name, at, end)
 	}
 	return nil
-}
-
-func (p *Producers) decode(r *stateReader, transacts bool) {
-	for range count(r, 11) {
-		id, known := r.Int64(), newProducer(r.Int16())
-		for range int(uint8(r.Int8())) {
-			known.window = append(known.window, producedBatch{
-				first: r.Int32(), last: r.Int32(), base: offset(r), end: offset(r), timestamp: r.Int64(),
-			})
-		}
-		if transacts {
-			known.coordinator, known.marked = r.Int32(), r.Int64()
-		}
-		if len(known.window) > 0 || transacts {
-			p.byID.Set(id, known)
-		}
-	}
-	if transacts {
-		p.transactions.decode(r)
-	}
 }
 
 func decodeSegment(r *stateReader) *logSegment {

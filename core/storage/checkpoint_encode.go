@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"barnabas/core/mutant"
 	"barnabas/core/storage/journal"
 )
 
@@ -127,12 +126,12 @@ func (l *Log) encode(p []byte, now journal.Moment, rows int) []byte {
 	}
 	p = be.AppendUint16(p, uint16(len(l.safe)))
 	p = append(p, l.safe...)
-	epochs := l.epochs.starts
-	if l.epochs.before > 0 { // it stands at the offset before the start
-		epochs = slices.Concat([]EpochStart{{l.epochs.before - 1, l.start - 1}}, epochs)
+	entries := l.epochs.All()
+	if before := l.epochs.Before(); before >= 0 { // it stands at the offset before the start
+		entries = slices.Concat([]EpochStart{{Epoch: before, Start: l.start - 1}}, entries)
 	}
-	p = be.AppendUint32(p, uint32(len(epochs)))
-	for _, e := range epochs {
+	p = be.AppendUint32(p, uint32(len(entries)))
+	for _, e := range entries {
 		p = be.AppendUint32(p, uint32(e.Epoch))
 		p = be.AppendUint64(p, uint64(e.Start))
 	}
@@ -141,7 +140,7 @@ func (l *Log) encode(p []byte, now journal.Moment, rows int) []byte {
 		p = be.AppendUint64(p, uint64(x.base))
 		p = be.AppendUint64(p, uint64(x.end))
 	}
-	p = l.base.encode(p, l.directory.transacts)
+	p = l.base.Encode(p, l.directory.transacts)
 	p = be.AppendUint32(p, uint32(len(l.segments)))
 	for _, s := range l.segments {
 		p = s.encode(p, s.made && s.base < l.saved)
@@ -150,33 +149,6 @@ func (l *Log) encode(p []byte, now journal.Moment, rows int) []byte {
 		}
 	}
 	return be.AppendUint32(p, uint32(rows))
-}
-
-func (p *Producers) encode(to []byte, transacts bool) []byte {
-	be := binary.BigEndian
-	if mutant.On(mutant.ProducersForgotten) {
-		p = &Producers{}
-	}
-	to = be.AppendUint32(to, uint32(p.byID.Len()))
-	for id, known := range p.byID.All {
-		to = be.AppendUint64(to, uint64(id))
-		to = be.AppendUint16(to, uint16(known.epoch))
-		to = append(to, byte(len(known.window)))
-		for _, b := range known.window {
-			to = be.AppendUint32(to, uint32(b.first))
-			to = be.AppendUint32(to, uint32(b.last))
-			to = be.AppendUint64(to, uint64(b.base))
-			to = be.AppendUint64(to, uint64(b.end))
-			to = be.AppendUint64(to, uint64(b.timestamp))
-		}
-		if transacts {
-			to = be.AppendUint64(be.AppendUint32(to, uint32(known.coordinator)), uint64(known.marked))
-		}
-	}
-	if transacts {
-		to = p.transactions.encode(to)
-	}
-	return to
 }
 
 // encode writes a segment. made says that it has a file, durably: something in it is saved.

@@ -175,7 +175,7 @@ func (s *picture) encodeLog(l *Log) {
 	p := s.piece()
 	*p = l.encode(*p, s.now(), len(rows))
 	s.count++
-	s.rows += len(l.segments) + len(l.epochs.starts) + len(l.doubts) + l.base.byID.Len() + len(l.base.transactions.aborted)
+	s.rows += len(l.segments) + len(l.epochs.All()) + len(l.doubts) + l.base.Len() + len(l.base.Txns.Aborted())
 	s.oldest = l.needed(s.oldest)
 	if l.always && l.folder {
 		s.folder = l

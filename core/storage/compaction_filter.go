@@ -222,7 +222,7 @@ func (s *sieve) missing(end record.Offset, epoch record.LeaderEpoch) {
 		if e := s.epochs.At(s.next); e >= 0 {
 			of = e
 		}
-		for _, e := range s.epochs.starts {
+		for _, e := range s.epochs.All() {
 			if e.Start > s.next {
 				to = min(to, e.Start)
 				break

@@ -252,9 +252,9 @@ func (m *keyedModel) again(t *rapid.T) {
 	m.written, m.writers = m.written[:l.End()], m.writers[:l.End()]
 	m.step(func() { l.Configure(m.config) })
 	m.ids, m.epochs = map[int64]int32{}, map[int64]int16{}
-	for id, known := range l.producers.byID.All {
-		last, _ := known.last()
-		m.ids[id], m.epochs[id] = last.last+1, known.epoch
+	for id, known := range l.producers.All {
+		last, _ := known.LastBatch()
+		m.ids[id], m.epochs[id] = last.LastSequence+1, known.Epoch
 	}
 	m.judge(fmt.Sprint("after end ", how))
 }

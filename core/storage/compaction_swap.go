@@ -148,8 +148,8 @@ func (l *Log) replace(r *replacement) error {
 		l.bytes += int64(r.segment.size)
 		l.generation = max(l.generation, r.segment.generation)
 		l.swaps++
-		l.base.transactions.forget(r.forgotten)
-		l.producers.transactions.forget(r.forgotten)
+		l.base.Txns.RemoveAborted(r.forgotten)
+		l.producers.Txns.RemoveAborted(r.forgotten)
 		l.changed()
 	}
 	l.clean, l.basis = max(l.clean, r.clean), max(l.basis, r.basis)

@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"slices"
 	"sort"
 
 	"barnabas/core/record"
@@ -33,9 +32,9 @@ func (l *Log) endingsOf(end record.Offset) *endings {
 	for _, a := range l.AbortedIn(l.start, end) {
 		o.aborted[a.Producer] = append(o.aborted[a.Producer], a)
 	}
-	for id, known := range l.producers.byID.All {
-		if len(known.window) == 0 {
-			o.newest[id] = lastSign{known.epoch, known.marked}
+	for id, known := range l.producers.All {
+		if len(known.Window) == 0 {
+			o.newest[id] = lastSign{known.Epoch, known.MarkerTimestamp}
 		}
 	}
 	return o
@@ -92,15 +91,4 @@ func (s *sieve) takeMarker(w *sieving, p []byte, h *record.Header) error {
 	s.changed = true
 	s.remove(h.BaseOffset, h.EndOffset(), h.LeaderEpoch)
 	return nil
-}
-
-// forget takes aborted transactions off the list, by their markers, ascending. Others may have the present list.
-func (t *transactions) forget(markers []record.Offset) {
-	if len(markers) == 0 {
-		return
-	}
-	t.aborted = slices.DeleteFunc(slices.Clone(t.aborted), func(a segment.Aborted) bool {
-		_, goes := slices.BinarySearch(markers, a.Marker)
-		return goes
-	})
 }

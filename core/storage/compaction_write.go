@@ -39,22 +39,11 @@ func (p *pass) begin(group []*logSegment) (*rewriting, error) {
 		stay = min(stay, l.keepsOf())
 	}
 	w := &rewriting{pass: p, group: group, segment: s, sieve: &sieve{
-		keys: p.keys, epochs: Epochs{starts: append([]EpochStart(nil), l.epochs.starts...)}, lasts: l.producers.lasts(last.end),
+		keys: p.keys, epochs: l.epochs.Clone(), lasts: l.producers.LastOffsets(last.end),
 		now: now, retention: l.config.DeleteRetention.Milliseconds(), deletesStay: stay, endings: p.endings,
 		next: first.base, changed: len(group) > 1, forgottenMax: l.directory.env.Limits.Of(env.LimitForgottenAborts),
 	}}
 	return w, nil
-}
-
-// lasts returns the last offset that each producer has in the log, as far as those lie below the end.
-func (p *Producers) lasts(end record.Offset) map[int64]record.Offset {
-	lasts := make(map[int64]record.Offset)
-	for id, known := range p.byID.All {
-		if last, ok := known.last(); ok && last.end <= end {
-			lasts[id] = last.end - 1
-		}
-	}
-	return lasts
 }
 
 // write writes the segment's batches. Errors: as of run; errDoubt, errUnreadable.

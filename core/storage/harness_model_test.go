@@ -166,9 +166,9 @@ func (p *play) note() {
 // restOf tells what a log has beside its batches.
 func restOf(l *Log) string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "epochs %v before %d producers", l.epochs.starts, l.epochs.before)
-	for id, known := range l.producers.byID.All {
-		fmt.Fprintf(&text, " %d.%d%v", id, known.epoch, known.window)
+	fmt.Fprintf(&text, "epochs %v before %d producers", l.epochs.All(), l.epochs.Before()+1)
+	for id, known := range l.producers.All {
+		fmt.Fprintf(&text, " %d.%d%v", id, known.Epoch, known.Window)
 	}
 	return text.String()
 }

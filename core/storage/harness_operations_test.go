@@ -45,8 +45,8 @@ func (p *play) append(t *task.Task, l *Log, count, size int, producer int64) err
 	b := record.NewBuilder(nil, 0, 0)
 	if producer >= 0 {
 		sequence := int32(0)
-		if known, ok := l.producers.byID.Get(producer); ok {
-			sequence = record.AddSequence(known.window[len(known.window)-1].last, 1)
+		if known, ok := l.producers.Get(producer); ok {
+			sequence = record.AddSequence(known.Window[len(known.Window)-1].LastSequence, 1)
 		}
 		b.SetProducer(producer, 1, sequence)
 	}

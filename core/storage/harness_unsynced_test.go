@@ -34,7 +34,7 @@ func looseOf(d *Directory) (all []loose) {
 		return nil
 	}
 	for _, l := range d.Logs().All {
-		starts := l.epochs.starts
+		starts := l.epochs.All()
 		opens := len(starts) > 0 && starts[len(starts)-1].Start == l.end
 		all = append(all, loose{log: l, cuts: l.cuts, end: l.end, from: looseFrom(l), opens: opens})
 	}

@@ -15,23 +15,11 @@ func (d *Directory) hashLogs(add func(uint64)) {
 		add(uint64(l.start))
 		add(uint64(l.end))
 		add(uint64(l.stable))
-		add(uint64(l.epochs.before))
-		for _, e := range l.epochs.starts {
+		add(uint64(l.epochs.Before() + 1))
+		for _, e := range l.epochs.All() {
 			add(uint64(e.Epoch)<<40 ^ uint64(e.Start))
 		}
-		for id, p := range l.producers.byID.All {
-			add(uint64(id))
-			for _, b := range p.window {
-				add(uint64(b.first)<<32 | uint64(uint32(b.last)))
-				add(uint64(b.base))
-			}
-		}
-		for id, first := range l.producers.transactions.open.All {
-			add(uint64(id)<<32 ^ uint64(first))
-		}
-		for _, a := range l.producers.transactions.aborted {
-			add(uint64(a.Marker))
-		}
+		l.producers.Hash(add)
 	}
 }
 

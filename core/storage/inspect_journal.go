@@ -267,7 +267,7 @@ func (in *inspection) logState(l *Log) error {
 	err := in.tell("log", "", Field{"number", uint64(l.Number)}, Field{"name", l.Name}, Field{"topic", uuidText.EncodeToString(l.TopicID[:])},
 		Field{"start", l.start}, Field{"end", l.end}, Field{"saved", l.saved}, Field{"folder durable", l.folder}, Field{"gaps", l.hasGaps()},
 		Field{"safe bytes", len(l.safe)})
-	for _, e := range l.epochs.starts {
+	for _, e := range l.epochs.All() {
 		if err == nil {
 			err = in.within("epoch", "", Field{"epoch", e.Epoch}, Field{"start", e.Start})
 		}
@@ -277,11 +277,11 @@ func (in *inspection) logState(l *Log) error {
 			err = in.within("doubt", "", Field{"base", x.base}, Field{"last", x.end - 1})
 		}
 	}
-	for id, known := range l.base.byID.All {
-		for _, b := range known.window {
+	for id, known := range l.base.All {
+		for _, b := range known.Window {
 			if err == nil {
-				err = in.within("producer", "", Field{"id", id}, Field{"epoch", known.epoch}, Field{"first sequence", b.first},
-					Field{"last sequence", b.last}, Field{"base", b.base}, Field{"last", b.end - 1}, Field{"timestamp", b.timestamp})
+				err = in.within("producer", "", Field{"id", id}, Field{"epoch", known.Epoch}, Field{"first sequence", b.FirstSequence},
+					Field{"last sequence", b.LastSequence}, Field{"base", b.Base}, Field{"last", b.End - 1}, Field{"timestamp", b.MaxTimestamp})
 			}
 		}
 	}

@@ -138,26 +138,6 @@ func (d *Directory) giveAway(t *task.Task) error {
 	return writeIdentity(t, d.env, d.options.Folder, d.Identity, sharedVersion)
 }
 
-// producerStates are the log's producers as Kafka keeps them.
-func (p *Producers) states() []segment.ProducerState {
-	var states []segment.ProducerState
-	for id, known := range p.byID.All {
-		s := segment.ProducerState{
-			ID: id, Epoch: known.epoch, LastSequence: -1, LastOffset: -1, Timestamp: known.marked, CoordinatorEpoch: known.coordinator,
-			TxnFirstOffset: -1,
-		}
-		if last, ok := known.last(); ok {
-			s.LastSequence, s.LastOffset, s.OffsetDelta = last.last, last.end-1, int32(last.end-1-last.base)
-			s.Timestamp = max(last.timestamp, known.marked)
-		}
-		if first, open := p.transactions.open.Get(id); open {
-			s.TxnFirstOffset = first
-		}
-		states = append(states, s)
-	}
-	return states
-}
-
 // finishTrash removes what waits to be removed, whatever its delay.
 func (d *Directory) finishTrash(t *task.Task) error {
 	if err := d.renameAll(t); err != nil {

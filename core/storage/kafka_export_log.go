@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"barnabas/core/env"
-	"barnabas/core/record"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -19,11 +18,11 @@ func (l *Log) export(t *task.Task) error {
 		return err
 	}
 	if l.intact && !l.always { // but leader epochs may have begun
-		if l.epochs.mark() == l.intactAt {
+		if l.epochs.Fingerprint() == l.intactAt {
 			return nil
 		}
 		// Its name is durable, and stays.
-		return d.writeSmall(t, l.folderPath()+"/"+segment.LeaderEpochFile, segment.EncodeEpochs(l.epochs.lines()))
+		return d.writeSmall(t, l.folderPath()+"/"+segment.LeaderEpochFile, l.encodeEpochFile())
 	}
 	if err := l.renameForKafka(t); err != nil {
 		return err
@@ -38,12 +37,12 @@ func (l *Log) export(t *task.Task) error {
 	}
 	if l.end > 0 {
 		name := segment.FileName{Offset: l.end, Kind: segment.ProducerSnapshot}.String()
-		if err := d.writeAnew(t, l.folderPath()+"/"+name, segment.EncodeProducers(l.producers.states())); err != nil {
+		if err := d.writeAnew(t, l.folderPath()+"/"+name, segment.EncodeProducers(l.producers.Snapshot())); err != nil {
 			return err
 		}
 		wanted = append(wanted, name)
 	}
-	if err := d.writeAnew(t, l.folderPath()+"/"+segment.LeaderEpochFile, segment.EncodeEpochs(l.epochs.lines())); err != nil {
+	if err := d.writeAnew(t, l.folderPath()+"/"+segment.LeaderEpochFile, l.encodeEpochFile()); err != nil {
 		return err
 	}
 	if err := l.exportVote(t); err != nil {
@@ -56,20 +55,7 @@ func (l *Log) export(t *task.Task) error {
 }
 
 // keepIntact notes that the log's folder holds what a clean stop has to leave.
-func (l *Log) keepIntact() { l.intact, l.intactAt = true, l.epochs.mark() }
-
-// epochsMark tells whether leader epochs have changed: they only grow at one end and go away at either.
-type epochsMark struct {
-	count       int
-	first, last EpochStart
-}
-
-func (e *Epochs) mark() epochsMark {
-	if len(e.starts) == 0 {
-		return epochsMark{}
-	}
-	return epochsMark{len(e.starts), e.starts[0], e.starts[len(e.starts)-1]}
-}
+func (l *Log) keepIntact() { l.intact, l.intactAt = true, l.epochs.Fingerprint() }
 
 // exportVote writes quorum-state beside the metadata log.
 func (l *Log) exportVote(t *task.Task) error {
@@ -181,32 +167,11 @@ func (l *Log) removeOthers(t *task.Task, names, wanted []string) error {
 	return nil
 }
 
-// lines are the epochs as leader-epoch-checkpoint has them.
-func (e *Epochs) lines() []segment.EpochStart {
-	lines := make([]segment.EpochStart, 0, len(e.starts))
-	for _, s := range e.starts {
-		lines = append(lines, segment.EpochStart{Epoch: s.Epoch, Start: s.Start})
+// encodeEpochFile returns the contents of the log's leader-epoch-checkpoint file.
+func (l *Log) encodeEpochFile() []byte {
+	lines := make([]segment.EpochStart, 0, len(l.epochs.All()))
+	for _, e := range l.epochs.All() {
+		lines = append(lines, segment.EpochStart(e))
 	}
-	return lines
-}
-
-// producersFrom is the reverse of states.
-func producersFrom(states []segment.ProducerState) (p Producers) {
-	for _, s := range states {
-		known := newProducer(s.Epoch)
-		known.coordinator = s.CoordinatorEpoch
-		if s.TxnFirstOffset >= 0 {
-			p.transactions.begin(s.ID, s.TxnFirstOffset)
-		}
-		if s.LastOffset >= 0 && s.LastSequence >= 0 {
-			known.window = []producedBatch{{
-				first: record.AddSequence(s.LastSequence, -s.OffsetDelta), last: s.LastSequence,
-				base: s.LastOffset - record.Offset(s.OffsetDelta), end: s.LastOffset + 1, timestamp: s.Timestamp,
-			}}
-		} else if known.marked = s.Timestamp; s.CoordinatorEpoch < 0 && s.TxnFirstOffset < 0 {
-			continue
-		}
-		p.byID.Set(s.ID, known)
-	}
-	return p
+	return segment.EncodeEpochs(lines)
 }

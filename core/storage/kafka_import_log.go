@@ -69,8 +69,8 @@ func (im *importer) log(t *task.Task, name string, f segment.Folder) error {
 	}
 	l.filled, l.saved, l.anchor = l.end, l.end, l.end
 	l.settled = min(max(im.marks[f], l.start), l.end)
-	l.producers = l.base.clone()
-	if l.base.transactions.any() {
+	l.producers = l.base.Clone()
+	if l.base.Txns.InUse() {
 		d.allowTransactions()
 	}
 	if im.clean {
@@ -116,7 +116,7 @@ func (l *Log) takeEpochs(t *task.Task) error {
 	}
 	lines, err := segment.DecodeEpochs(p)
 	for _, e := range lines {
-		l.epochs.starts = append(l.epochs.starts, EpochStart{e.Epoch, e.Start})
+		l.epochs.Restore(EpochStart(e))
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/producers"
 	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -74,7 +75,7 @@ func (im *importer) producers(t *task.Task, l *Log, snapshots []record.Offset, f
 			im.d.env.Talk.Say(fmt.Sprintf("%s/%s: %v: an older one is taken", l.Name, name, err))
 			continue
 		}
-		l.base = producersFrom(states)
+		l.base = producers.FromSnapshot(states)
 		return snapshots[i], nil
 	}
 	return 0, nil
@@ -215,11 +216,11 @@ func (l *Log) takeBatch(s *logSegment, p []byte, h *record.Header, covered recor
 		s.maxTimestamp, s.maxOffset = h.MaxTimestamp, h.LastOffset()
 	}
 	if h.LeaderEpoch > l.epochs.Latest() {
-		l.epochs.begin(h.LeaderEpoch, h.BaseOffset)
+		l.epochs.Begin(h.LeaderEpoch, h.BaseOffset)
 	}
 	if h.BaseOffset >= covered {
 		b := indexed(p, h, journal.Location{})
-		l.base.note(&b)
+		l.base.Apply(b.producerBatch())
 	}
 }
 
@@ -255,7 +256,7 @@ func (im *importer) cut(t *task.Task, l *Log, i int, position uint32, why error)
 	}
 	s.size, s.sealed, s.index, s.indexes = position, false, nil, indexSums{}
 	l.bytes -= bytes
-	l.epochs.truncateEnd(s.end)
+	l.epochs.TruncateEnd(s.end)
 	return im.sync(t, l, s)
 }
 

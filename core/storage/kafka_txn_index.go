@@ -31,7 +31,7 @@ func (im *importer) takeAborts(t *task.Task, l *Log, covered record.Offset) erro
 		}
 		for _, a := range all {
 			if a.Marker < covered {
-				l.base.transactions.aborted = append(l.base.transactions.aborted, a)
+				l.base.Txns.RestoreAborted(a)
 			}
 		}
 	}
@@ -42,7 +42,7 @@ func (im *importer) takeAborts(t *task.Task, l *Log, covered record.Offset) erro
 // there are none.
 func (l *Log) exportAborts(t *task.Task, s *logSegment) (string, error) {
 	var all []segment.Aborted
-	for _, a := range l.producers.transactions.aborted {
+	for _, a := range l.producers.Txns.Aborted() {
 		if a.Marker >= s.base && a.Marker < s.end {
 			all = append(all, a)
 		}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"barnabas/core/env"
+	"barnabas/core/storage/internal/producers"
 	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -67,18 +68,17 @@ func TestStateIsReadInSeveralChunks(t *testing.T) {
 	r := newRig(1, simdisk.PosixMin)
 	r.useDefaultSizes()
 	d := r.mustOpen()
-	const producers = 60_000 // 43 bytes each
+	const count = 60_000 // 43 bytes each
 	r.step(func() {
 		l := d.Create(topic, 0, "orders-0")
-		for id := range int64(producers) {
-			l.base.byID.Set(id, newProducer(0))
-			l.base.byID.At(id).window = []producedBatch{{}}
+		for id := range int64(count) {
+			l.base.Apply(producers.Batch{ProducerID: id, End: 1})
 		}
 	})
 	r.checkpoint()
 	r.crash(simdisk.PowerLoss)
-	if got := r.mustOpen().Find(topic, 0).base.byID.Len(); got != producers || r.directory.Recovered.Fallback != "" {
-		t.Errorf("producers: got %d, want %d; %s", got, producers, r.directory.Recovered.Fallback)
+	if got := r.mustOpen().Find(topic, 0).base.Len(); got != count || r.directory.Recovered.Fallback != "" {
+		t.Errorf("producers: got %d, want %d; %s", got, count, r.directory.Recovered.Fallback)
 	}
 }
 

@@ -7,11 +7,19 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/epochs"
+	"barnabas/core/storage/internal/producers"
 	"barnabas/core/storage/journal"
 )
 
 // LogNumber names a log within its directory. It is never reused (rule J7); 0 is no log.
 type LogNumber uint64
+
+// Epochs is the read-only view of a log's leader epochs.
+type Epochs = epochs.History
+
+// EpochStart is the offset at which a leader epoch begins.
+type EpochStart = epochs.Entry
 
 // Log is one replica of a partition.
 type Log struct {
@@ -28,33 +36,33 @@ type Log struct {
 	stable      record.Offset
 	stableStart record.Offset
 	bytes       int64
-	epochs      Epochs
-	producers   Producers // as of the end
+	epochs      epochs.Cache
+	producers   producers.State // as of the end
 
-	segments []*logSegment // ascending; the last takes appends
-	tail     []batch       // ascending: every batch that is not saved, and some before
-	filled   record.Offset // the files have everything below
-	saved    record.Offset // … durably, and the checkpoint may say so; never above filled
-	anchor   record.Offset // every batch from here on is in the tail, so that a cut there is exact
-	base     Producers     // as of the anchor
-	block    []byte        // the last, unfinished block of what is filled: the next write begins with it; see keepBlock
-	safe     []byte        // the same as of saved, for the checkpoint: a rewrite that tears takes nothing with it
-	risky    bool          // the block is in no durable checkpoint yet: no rewrite before it is
-	exposed  bool          // nor is another one that a start would read from the file
-	torn     bool          // the last crash may have torn the block, see mend
-	settled  record.Offset // no truncation below is expected (the high watermark)
-	barrier  uint64        // files are not written before this commit is durable: it takes back what they hold (rule J10)
-	folder   bool          // the folder is there, durably
-	vouched  int           // how many checkpoints say so, of the metadata log
-	intact   bool          // the folder holds what a clean stop has to leave: nothing was changed since it was taken over
-	intactAt epochsMark    // the epochs as of then
-	fresh    bool          // a file was made in it whose name may not be durable
-	pending  []*group      // what goes to its file before the journal hears of it
-	waits    bool          // it is on the directory's list of logs with something pending
-	toClose  bool          // a segment takes no more, and no file lacks anything: only a checkpoint closes it
-	isFiled  bool          // and somebody sees to that
-	proves   bool          // it is on the directory's list of logs whose files are to be synced soon
-	judges   bool          // a start looks whether its files have what is nowhere else
+	segments []*logSegment      // ascending; the last takes appends
+	tail     []batch            // ascending: every batch that is not saved, and some before
+	filled   record.Offset      // the files have everything below
+	saved    record.Offset      // … durably, and the checkpoint may say so; never above filled
+	anchor   record.Offset      // every batch from here on is in the tail, so that a cut there is exact
+	base     producers.State    // as of the anchor
+	block    []byte             // the last, unfinished block of what is filled: the next write begins with it; see keepBlock
+	safe     []byte             // the same as of saved, for the checkpoint: a rewrite that tears takes nothing with it
+	risky    bool               // the block is in no durable checkpoint yet: no rewrite before it is
+	exposed  bool               // nor is another one that a start would read from the file
+	torn     bool               // the last crash may have torn the block, see mend
+	settled  record.Offset      // no truncation below is expected (the high watermark)
+	barrier  uint64             // files are not written before this commit is durable: it takes back what they hold (rule J10)
+	folder   bool               // the folder is there, durably
+	vouched  int                // how many checkpoints say so, of the metadata log
+	intact   bool               // the folder holds what a clean stop has to leave: nothing was changed since it was taken over
+	intactAt epochs.Fingerprint // the epochs as of then
+	fresh    bool               // a file was made in it whose name may not be durable
+	pending  []*group           // what goes to its file before the journal hears of it
+	waits    bool               // it is on the directory's list of logs with something pending
+	toClose  bool               // a segment takes no more, and no file lacks anything: only a checkpoint closes it
+	isFiled  bool               // and somebody sees to that
+	proves   bool               // it is on the directory's list of logs whose files are to be synced soon
+	judges   bool               // a start looks whether its files have what is nowhere else
 	compactState
 	transactionSync
 	holes    []hole // where some are missing, as reads found
@@ -95,7 +103,7 @@ func (l *Log) End() record.Offset { return l.end }
 func (l *Log) StableEnd() record.Offset { return l.stable }
 
 // Epochs returns the log's leader epochs.
-func (l *Log) Epochs() *Epochs { return &l.epochs }
+func (l *Log) Epochs() *Epochs { return &l.epochs.History }
 
 // Bytes returns the size of the log's batches.
 func (l *Log) Bytes() int64 { return l.bytes }
@@ -106,19 +114,11 @@ func (l *Log) OnStable(f func()) { l.onStable = f }
 // Settle says that no truncation below the offset is expected any more: the high watermark. Batches above it are kept at hand.
 func (l *Log) Settle(offset record.Offset) {
 	l.settled = max(l.settled, offset)
-	l.producers.transactions.settle(l.settled)
+	l.producers.Txns.AdvanceHighWatermark(l.settled)
 }
 
 // KnownCommitted returns an offset that the high watermark had reached: in this process, or by the last checkpoint.
 func (l *Log) KnownCommitted() record.Offset { return max(l.settled, l.anchor) }
-
-// CheckProducer decides whether the batch may follow, see Producers. Nothing is changed.
-func (l *Log) CheckProducer(h *record.Header) (*Duplicate, error) {
-	if h.ProducerID == record.NoProducer {
-		return nil, nil
-	}
-	return l.producers.check(h)
-}
 
 // AppendAsLeader gives the batch the next offsets and the epoch, appends it, and returns its base offset. p is copied.
 // Errors: ErrBusy, ErrStopping, journal.ErrFull, journal.ErrOffline. Requires: the batch was checked, and its producer too.
@@ -249,14 +249,14 @@ func (l *Log) add(b batch) {
 // join makes a batch part of the log. Its epoch starts with it if it is new. Requires: there is a segment.
 func (l *Log) join(b batch) {
 	if b.epoch > l.epochs.Latest() {
-		l.epochs.begin(b.epoch, max(b.base, l.start))
+		l.epochs.Begin(b.epoch, max(b.base, l.start))
 	}
 	if b.attributes.IsTransactional() && !l.directory.transacts { // a start redoes what came behind a checkpoint that allowed it
 		l.directory.allowTransactions()
 	}
 	l.intact = false
 	l.place(&b)
-	l.producers.note(&b) // also of a gap: it was acknowledged
+	l.producers.Apply(b.producerBatch()) // also of a gap: it was acknowledged
 }
 
 // place puts the batch at the end of the last segment and of the tail.
@@ -274,7 +274,7 @@ func (l *Log) place(b *batch) {
 
 // BeginEpoch notes that the epoch starts at the log's end, also when it never writes anything (KAFKA-7415).
 func (l *Log) BeginEpoch(epoch record.LeaderEpoch) {
-	l.epochs.begin(epoch, l.end)
+	l.epochs.Begin(epoch, l.end)
 	l.journal(journal.Entry{Kind: journal.EpochStart, End: int64(l.end), Epoch: int32(epoch)})
 }
 
@@ -300,8 +300,8 @@ func (l *Log) reset(start record.Offset) {
 	l.block, l.safe, l.risky, l.exposed, l.torn = nil, nil, false, false, false
 	l.doubts = nil
 	l.changed()
-	l.epochs = Epochs{}
-	l.producers, l.base = Producers{}, Producers{}
+	l.epochs = epochs.Cache{}
+	l.producers, l.base = producers.State{}, producers.State{}
 }
 
 // MoveStart has the log start at the offset; what lies wholly below it is gone. Requires: start ≤ stable end.
@@ -326,9 +326,9 @@ func (l *Log) journalStart(start record.Offset) {
 
 func (l *Log) moveStart(start record.Offset) {
 	l.start = start
-	l.epochs.truncateStart(start)
-	l.producers.transactions.moveStart(start)
-	l.base.transactions.moveStart(start)
+	l.epochs.TruncateStart(start)
+	l.producers.Txns.AdvanceStart(start)
+	l.base.Txns.AdvanceStart(start)
 	if mutant.On(mutant.RedoAfterRetention) && l.directory.recovering {
 		return
 	}

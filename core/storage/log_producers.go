@@ -1,38 +1,43 @@
 package storage
 
 import (
-	"fmt"
-
-	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/producers"
+	"barnabas/core/storage/segment"
 )
 
-// CheckMarker says whether a transaction of the producer may be ended in the log. Nothing is changed.
-//
-// Errors: INVALID_PRODUCER_EPOCH, if the producer has written in a later epoch; TRANSACTION_COORDINATOR_FENCED, if a later coordinator has
-// ended one. Under transaction.version 2 each end has an epoch of its own, so a marker that comes late can't end the next transaction.
-func (l *Log) CheckMarker(producer int64, epoch int16, coordinator int32, version int16) error {
-	known, ok := l.producers.byID.Get(producer)
-	if !ok {
-		return nil
+// Producers is the state of a log's idempotent producers and their transactions.
+type Producers = producers.State
+
+// Duplicate identifies the earlier batch that a retried batch repeats.
+type Duplicate = producers.Duplicate
+
+// ActiveProducer describes a producer for DescribeProducers.
+type ActiveProducer = producers.Description
+
+// CheckProducer decides whether the batch may follow, see Producers. Nothing is changed.
+func (l *Log) CheckProducer(h *record.Header) (*Duplicate, error) {
+	if h.ProducerID == record.NoProducer {
+		return nil, nil
 	}
-	_, open := l.producers.transactions.open.Get(producer)
-	isLate := version >= markersBumpSince && epoch == known.epoch && open
-	switch {
-	case epoch < known.epoch || isLate:
-		return fmt.Errorf("%w: a marker of epoch %d for producer %d, whose newest is %d", protocol.ErrInvalidProducerEpoch, epoch, producer, known.epoch)
-	case coordinator >= 0 && coordinator < known.coordinator:
-		return fmt.Errorf("%w: coordinator epoch %d, the newest is %d", protocol.ErrTransactionCoordinatorFenced, coordinator, known.coordinator)
-	}
-	return nil
+	return l.producers.Check(h)
 }
 
-// markersBumpSince is the transaction.version from which on each end of a transaction has a new epoch.
-const markersBumpSince = 2
+// ExpectSequence notes that an unknown producer begins its transaction at this sequence or below, so
+// that a later batch cannot overtake a first one that is rejected and retried.
+func (l *Log) ExpectSequence(producer int64, epoch int16, sequence int32) {
+	l.producers.ExpectSequence(producer, epoch, sequence)
+}
+
+// CheckMarker reports whether a transaction marker may be appended. It changes nothing.
+// Errors: INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED.
+func (l *Log) CheckMarker(producer int64, epoch int16, coordinator int32, version int16) error {
+	return l.producers.CheckMarker(producer, epoch, coordinator, version)
+}
 
 // CheckWriter says whether what a coordinator writes for a producer may be appended. Errors: INVALID_PRODUCER_EPOCH.
 func (l *Log) CheckWriter(producer int64, epoch int16) error {
-	_, err := l.producers.check(&record.Header{
+	_, err := l.producers.Check(&record.Header{
 		ProducerID: producer, ProducerEpoch: epoch, BaseSequence: -1, Attributes: record.TransactionalBatch,
 	})
 	return err
@@ -40,8 +45,36 @@ func (l *Log) CheckWriter(producer int64, epoch int16) error {
 
 // EndedOf returns a number that is another one after a transaction of the producer has ended in the log.
 func (l *Log) EndedOf(producer int64) int {
-	if known, ok := l.producers.byID.Get(producer); ok {
-		return known.ended
-	}
-	return 0
+	return l.producers.CompletedTransactions(producer)
+}
+
+// ActiveProducers yields the producers that are remembered, in the order of their ids.
+func (l *Log) ActiveProducers(yield func(ActiveProducer) bool) {
+	l.producers.Active(yield)
+}
+
+// CommittedEnd returns the last stable offset: consumers of committed records read up to there. highWater is the end of what other
+// consumers may read.
+func (l *Log) CommittedEnd(highWater record.Offset) record.Offset {
+	return max(l.producers.Txns.LastStableOffset(highWater), min(l.start, highWater))
+}
+
+// AbortedIn returns the aborted transactions that have records in [from, end). Consumers of committed records leave these out.
+func (l *Log) AbortedIn(from, end record.Offset) []segment.Aborted {
+	return l.producers.Txns.AbortedIn(from, end)
+}
+
+// IsWithin reports whether the producer has an open transaction in that producer epoch.
+func (l *Log) IsWithin(producer int64, epoch int16) bool {
+	return l.producers.InTransaction(producer, epoch)
+}
+
+// OpenTransactions yields the producers that have a transaction open, and where it begins.
+func (l *Log) OpenTransactions(yield func(producer int64, first record.Offset) bool) {
+	l.producers.Txns.Open(yield)
+}
+
+// OpenSince returns where the producer's open transaction begins, or -1.
+func (l *Log) OpenSince(producer int64) record.Offset {
+	return l.producers.Txns.FirstOffset(producer)
 }

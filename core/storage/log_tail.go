@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/producers"
 	"barnabas/core/storage/journal"
 )
 
@@ -34,11 +35,19 @@ func indexed(p []byte, h *record.Header, at journal.Location) batch {
 	if h.Attributes.IsMarker() {
 		if m, err := record.ParseMarker(p, h); err == nil {
 			if b.sequence = m.CoordinatorEpoch; !m.Committed {
-				b.attributes |= markerAborts
+				b.attributes |= producers.AbortMarker
 			}
 		}
 	}
 	return b
+}
+
+// producerBatch returns the fields that producer state depends on.
+func (b *batch) producerBatch() producers.Batch {
+	return producers.Batch{
+		Base: b.base, End: b.end, MaxTimestamp: b.maxTimestamp, ProducerID: b.producerID,
+		Sequence: b.sequence, ProducerEpoch: b.producerEpoch, Attributes: b.attributes,
+	}
 }
 
 // producerBytes is what the entry of an idempotent producer's append says of it, in its body: producer id int64, epoch int16,

@@ -118,9 +118,9 @@ func TestCutsTakeEpochsAndProducersWithThem(t *testing.T) {
 		epochs    []EpochStart
 		producers int
 	}{
-		{"an epoch that wrote nothing goes at the end", func() { l.Truncate(9) }, []EpochStart{{2, 0}, {4, 3}, {6, 6}}, 3},
-		{"a cut at a border", func() { l.Truncate(6) }, []EpochStart{{2, 0}, {4, 3}}, 2},
-		{"a cut within a batch", func() { l.Truncate(5) }, []EpochStart{{2, 0}}, 1},
+		{"an epoch that wrote nothing goes at the end", func() { l.Truncate(9) }, []EpochStart{{Epoch: 2, Start: 0}, {Epoch: 4, Start: 3}, {Epoch: 6, Start: 6}}, 3},
+		{"a cut at a border", func() { l.Truncate(6) }, []EpochStart{{Epoch: 2, Start: 0}, {Epoch: 4, Start: 3}}, 2},
+		{"a cut within a batch", func() { l.Truncate(5) }, []EpochStart{{Epoch: 2, Start: 0}}, 1},
 		{"a reset", func() { l.Reset(50) }, nil, 0},
 	} {
 		r.step(c.cut)

@@ -22,7 +22,7 @@ func (l *Log) Truncate(end record.Offset) record.Offset {
 		return l.end
 	}
 	border, position := l.border(min(end, l.end))
-	if border < l.anchor && border < l.base.transactions.decided { // nobody remembers where the transactions began that are open there
+	if border < l.anchor && border < l.base.Txns.LastCommitEnd() { // nobody remembers where the transactions began that are open there
 		l.Reset(l.start)
 		return l.end
 	}
@@ -64,7 +64,7 @@ func (l *Log) cut(border record.Offset, position uint32) {
 	l.cutSegments(border, position)
 	l.end = border
 	l.stable, l.settled = min(l.stable, border), min(l.settled, border)
-	l.epochs.truncateEnd(border)
+	l.epochs.TruncateEnd(border)
 	l.cutDoubts(border)
 	if border < l.filled {
 		l.directory.env.Probe.Sometimes(env.MarkCutBelowFilled)
@@ -81,7 +81,7 @@ func (l *Log) cut(border record.Offset, position uint32) {
 	}
 	if border < l.anchor {
 		l.anchor = border
-		l.base.cut(border)
+		l.base.Truncate(border)
 	}
 	l.recallProducers()
 	l.countUnfilled()
@@ -90,10 +90,10 @@ func (l *Log) cut(border record.Offset, position uint32) {
 
 // recallProducers makes the producers what they are at the log's end.
 func (l *Log) recallProducers() {
-	l.producers = l.base.clone()
+	l.producers = l.base.Clone()
 	for i := l.row(l.anchor); i < len(l.tail); i++ {
 		if b := &l.tail[i]; b.base >= l.anchor {
-			l.producers.note(b)
+			l.producers.Apply(b.producerBatch())
 		}
 	}
 }

@@ -110,7 +110,7 @@ func (r redo) Entry(e journal.Entry, after journal.Moment, at journal.Location, 
 	case journal.StartMoved:
 		l.moveStart(record.Offset(e.End))
 	case journal.EpochStart:
-		l.epochs.begin(record.LeaderEpoch(e.Epoch), record.Offset(e.End))
+		l.epochs.Begin(record.LeaderEpoch(e.Epoch), record.Offset(e.End))
 	case journal.Doubt:
 		l.addDoubt(doubt{base: record.Offset(e.Base), end: record.Offset(e.End)})
 	case journal.Replaced:

@@ -92,27 +92,6 @@ func TestATimeOfWritingThatIsNotKnownIsNow(t *testing.T) {
 	}
 }
 
-// An idempotent producer whose records have no timestamps is remembered as long as any other.
-func TestAProducerWithoutTimestampsIsNotForgottenAtOnce(t *testing.T) {
-	b := batch{producerID: 7, end: 1, maxTimestamp: record.NoTimestamp}
-	p := &Producers{}
-	p.note(&b)
-	for _, c := range []struct {
-		now  int64
-		gone int
-	}{{5000, 0}, {6000, 0}, {6001, 1}} {
-		if gone := p.expire(c.now, 1000); gone != c.gone {
-			t.Errorf("at %d: %d are forgotten, want %d", c.now, gone, c.gone)
-		}
-	}
-	p.note(&b)
-	p.expire(5000, 1000)
-	p.note(&b)
-	if gone := p.expire(9000, 1000); gone != 0 {
-		t.Error("a new batch does not count")
-	}
-}
-
 // What Kafka has left is as old as its files, as it was there.
 func TestSegmentsOfKafkasWithoutTimestampsHaveTheAgeOfTheirFiles(t *testing.T) {
 	r := newRig(63, simdisk.PosixMin)

@@ -1,11 +1,6 @@
 package storage
 
-import (
-	"encoding/binary"
-
-	"barnabas/core/record"
-	"barnabas/core/storage/segment"
-)
+import "barnabas/core/record"
 
 // A version that does not know transactions would serve their open and aborted records as committed. So a checkpoint of a version that it
 // does not read is durable before the first transactional batch is appended.
@@ -39,33 +34,6 @@ func (d *Directory) transactionsAllowed() {
 	if d.transacts && !d.mayTransact {
 		d.mayTransact = true
 		d.roomMoved()
-	}
-}
-
-func (t *transactions) encode(p []byte) []byte {
-	be := binary.BigEndian
-	p = be.AppendUint64(p, uint64(t.decided))
-	p = be.AppendUint32(p, uint32(t.open.Len()))
-	for id, first := range t.open.All {
-		p = be.AppendUint64(be.AppendUint64(p, uint64(id)), uint64(first))
-	}
-	p = be.AppendUint32(p, uint32(len(t.aborted)))
-	for _, a := range t.aborted {
-		for _, v := range []int64{a.Producer, int64(a.First), int64(a.Marker), int64(a.Stable)} {
-			p = be.AppendUint64(p, uint64(v))
-		}
-	}
-	return p
-}
-
-func (t *transactions) decode(r *stateReader) {
-	t.decided = offset(r)
-	for range count(r, 16) {
-		id := r.Int64()
-		t.begin(id, offset(r))
-	}
-	for range count(r, 32) {
-		t.aborted = append(t.aborted, segment.Aborted{Producer: r.Int64(), First: offset(r), Marker: offset(r), Stable: offset(r)})
 	}
 }
 

@@ -8,87 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"pgregory.net/rapid"
-
-	_ "barnabas/fuzz/seeded"
-
 	"barnabas/core/record"
 	"barnabas/core/storage/segment"
+	_ "barnabas/fuzz/seeded"
 	"barnabas/sim/simdisk"
 )
-
-// spanned is a transaction as one reads it off a list of rows.
-type spanned struct {
-	producer      int64
-	first, marker record.Offset // -1: it is open
-	aborted       bool
-}
-
-func spans(rows []batch) (all []spanned) {
-	for _, b := range rows {
-		i := slices.IndexFunc(all, func(s spanned) bool { return s.producer == b.producerID && s.marker < 0 })
-		switch {
-		case !b.attributes.IsTransactional():
-		case !b.attributes.IsControl() && i < 0:
-			all = append(all, spanned{b.producerID, b.base, -1, false})
-		case b.attributes.IsControl() && i >= 0:
-			all[i].marker, all[i].aborted = b.base, b.attributes&markerAborts != 0
-		}
-	}
-	return all
-}
-
-// Whatever is appended and cut, a log knows of its transactions what its batches say.
-func TestTransactionsAreThoseOfTheBatches(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		var rows []batch
-		all, end := transactions{}, record.Offset(0)
-		for range rapid.IntRange(1, 60).Draw(t, "steps") {
-			b := batch{base: end, end: end + 1, producerID: int64(rapid.IntRange(1, 4).Draw(t, "producer")), attributes: record.TransactionalBatch}
-			switch rapid.IntRange(0, 9).Draw(t, "what") {
-			case 0:
-				b.attributes = 0
-			case 1, 2:
-				b.attributes |= record.ControlBatch
-			case 3, 4:
-				b.attributes |= record.ControlBatch | markerAborts
-			case 5:
-				if end = record.Offset(rapid.IntRange(int(all.decided), int(end)).Draw(t, "cut")); true {
-					all.cut(end)
-					rows = rows[:end]
-				}
-				continue
-			}
-			all.note(&b)
-			rows, end = append(rows, b), b.end
-		}
-		highWater := record.Offset(rapid.IntRange(0, int(end)).Draw(t, "high watermark"))
-		from := record.Offset(rapid.IntRange(0, int(end)).Draw(t, "from"))
-		stable, aborted := highWater, ""
-		for _, s := range spans(rows) {
-			if s.marker < 0 || s.marker >= highWater {
-				stable = min(stable, s.first)
-			}
-		}
-		marks := spans(rows)
-		slices.SortFunc(marks, func(a, b spanned) int { return int(a.marker - b.marker) })
-		for _, s := range marks {
-			if s.aborted && s.marker >= from && s.first < stable {
-				aborted += fmt.Sprint(s.producer, s.first, s.marker, " ")
-			}
-		}
-		if got := all.stableEnd(highWater); got != stable {
-			t.Fatalf("with the high watermark at %d, %d is stable, want %d", highWater, got, stable)
-		}
-		got := ""
-		for _, a := range all.abortedIn(from, stable) {
-			got += fmt.Sprint(a.Producer, a.First, a.Marker, " ")
-		}
-		if got != aborted {
-			t.Fatalf("aborted in [%d, %d): %q, want %q", from, stable, got, aborted)
-		}
-	})
-}
 
 // transact appends a transactional batch or a marker, and waits where the log may have none yet.
 func transact(t *testing.T, r *rig, l *Log, p []byte) {

@@ -300,7 +300,7 @@ func (l *Log) raiseAnchor(to record.Offset, most int) (done bool) {
 			return false
 		}
 		if b := &l.tail[i]; b.base >= l.anchor {
-			l.base.note(b)
+			l.base.Apply(b.producerBatch())
 		}
 		l.anchor = l.tail[i].end
 	}

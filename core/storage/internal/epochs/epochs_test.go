@@ -1,4 +1,4 @@
-package storage
+package epochs
 
 import (
 	"slices"
@@ -7,16 +7,16 @@ import (
 	"barnabas/core/record"
 )
 
-func epochs(pairs ...int64) *Epochs {
-	e := &Epochs{}
+func newCache(pairs ...int64) *Cache {
+	e := &Cache{}
 	for i := 0; i < len(pairs); i += 2 {
-		e.begin(record.LeaderEpoch(pairs[i]), record.Offset(pairs[i+1]))
+		e.Begin(record.LeaderEpoch(pairs[i]), record.Offset(pairs[i+1]))
 	}
 	return e
 }
 
-func (e *Epochs) pairs() (pairs []int64) {
-	for _, s := range e.starts {
+func (e *Cache) pairs() (pairs []int64) {
+	for _, s := range e.entries {
 		pairs = append(pairs, int64(s.Epoch), int64(s.Start))
 	}
 	return pairs
@@ -39,7 +39,7 @@ func TestEpochsBegin(t *testing.T) {
 		{"not ascending in the epoch only", []int64{3, 5, 2, 9}, []int64{2, 9}},
 	}
 	for _, c := range cases {
-		if got := epochs(c.begin...).pairs(); !slices.Equal(got, c.want) {
+		if got := newCache(c.begin...).pairs(); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v, want %v", c.name, got, c.want)
 		}
 	}
@@ -47,15 +47,15 @@ func TestEpochsBegin(t *testing.T) {
 
 func TestTheEndOfAnEpoch(t *testing.T) {
 	const end = 30
-	known := epochs(2, 5, 4, 10, 5, 20)
+	known := newCache(2, 5, 4, 10, 5, 20)
 	cases := []struct {
 		name      string
-		e         *Epochs
+		e         *Cache
 		epoch     record.LeaderEpoch
 		wantEpoch record.LeaderEpoch
 		want      record.Offset
 	}{
-		{"nothing is known", &Epochs{}, 3, -1, -1},
+		{"nothing is known", &Cache{}, 3, -1, -1},
 		{"undefined", known, -1, -1, -1},
 		{"the newest ends at the log's end", known, 5, 5, end},
 		{"one before ends where the next begins", known, 4, 4, 20},
@@ -75,20 +75,20 @@ func TestEpochsAreTruncated(t *testing.T) {
 	known := []int64{2, 6, 3, 8, 4, 11}
 	cases := []struct {
 		name string
-		cut  func(e *Epochs)
+		cut  func(e *Cache)
 		want []int64
 	}{
-		{"the end at a start takes that epoch", func(e *Epochs) { e.truncateEnd(8) }, []int64{2, 6}},
-		{"the end within an epoch leaves it", func(e *Epochs) { e.truncateEnd(9) }, []int64{2, 6, 3, 8}},
-		{"the end beyond all leaves all", func(e *Epochs) { e.truncateEnd(12) }, known},
-		{"the end below all takes all", func(e *Epochs) { e.truncateEnd(6) }, nil},
-		{"the start at a start", func(e *Epochs) { e.truncateStart(8) }, []int64{3, 8, 4, 11}},
-		{"the start within an epoch moves it", func(e *Epochs) { e.truncateStart(9) }, []int64{3, 9, 4, 11}},
-		{"the start before the first leaves it", func(e *Epochs) { e.truncateStart(1) }, known},
-		{"the start beyond the last leaves the last", func(e *Epochs) { e.truncateStart(20) }, []int64{4, 20}},
+		{"the end at a start takes that epoch", func(e *Cache) { e.TruncateEnd(8) }, []int64{2, 6}},
+		{"the end within an epoch leaves it", func(e *Cache) { e.TruncateEnd(9) }, []int64{2, 6, 3, 8}},
+		{"the end beyond all leaves all", func(e *Cache) { e.TruncateEnd(12) }, known},
+		{"the end below all takes all", func(e *Cache) { e.TruncateEnd(6) }, nil},
+		{"the start at a start", func(e *Cache) { e.TruncateStart(8) }, []int64{3, 8, 4, 11}},
+		{"the start within an epoch moves it", func(e *Cache) { e.TruncateStart(9) }, []int64{3, 9, 4, 11}},
+		{"the start before the first leaves it", func(e *Cache) { e.TruncateStart(1) }, known},
+		{"the start beyond the last leaves the last", func(e *Cache) { e.TruncateStart(20) }, []int64{4, 20}},
 	}
 	for _, c := range cases {
-		e := epochs(known...)
+		e := newCache(known...)
 		c.cut(e)
 		if got := e.pairs(); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v, want %v", c.name, got, c.want)
@@ -97,13 +97,13 @@ func TestEpochsAreTruncated(t *testing.T) {
 }
 
 func TestTheEpochOfAnOffset(t *testing.T) {
-	e := epochs(2, 6, 3, 8)
+	e := newCache(2, 6, 3, 8)
 	for offset, want := range map[record.Offset]record.LeaderEpoch{0: -1, 5: -1, 6: 2, 7: 2, 8: 3, 100: 3} {
 		if got := e.At(offset); got != want {
 			t.Errorf("offset %d: epoch %d, want %d", offset, got, want)
 		}
 	}
-	if (&Epochs{}).Latest() != -1 || e.Latest() != 3 {
+	if (&Cache{}).Latest() != -1 || e.Latest() != 3 {
 		t.Error("the latest epoch is wrong")
 	}
 }
@@ -111,12 +111,12 @@ func TestTheEpochOfAnOffset(t *testing.T) {
 // A follower's history must be the leader's up to its log start, of which the leader remembers one epoch more.
 func TestTheEndOfAnEpochForAFollower(t *testing.T) {
 	const start, end = 15, 30
-	known := epochs(2, 5, 4, 10, 6, 15, 8, 20)
-	known.truncateStart(start)
-	anew := epochs(6, 15)
+	known := newCache(2, 5, 4, 10, 6, 15, 8, 20)
+	known.TruncateStart(start)
+	anew := newCache(6, 15)
 	cases := []struct {
 		name      string
-		e         *Epochs
+		e         *Cache
 		epoch     record.LeaderEpoch
 		wantEpoch record.LeaderEpoch
 		want      record.Offset

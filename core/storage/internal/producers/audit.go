@@ -1,0 +1,47 @@
+package producers
+
+import (
+	"barnabas/core/assert"
+	"barnabas/core/record"
+)
+
+// Audit looks whether a search for aborted transactions finds all of them, wherever it may end: see abortedIn.
+func (t *Transactions) Audit(a *assert.Audit, log string) {
+	first := record.Offset(-1)
+	for _, at := range t.open.All {
+		if first < 0 || at < first {
+			first = at
+		}
+	}
+	if t.open.Len() > 0 && first != t.first {
+		a.Wrong("%s: the first open transaction begins at %d, and %d is told", log, first, t.first)
+	}
+	marker, stable := record.Offset(-1), record.Offset(-1)
+	for _, one := range t.aborted {
+		if one.Marker <= marker || one.First < stable {
+			a.Wrong("%s: the aborted transaction from %d to %d would not be found behind one that ended at %d and says that none is open below %d",
+				log, one.First, one.Marker, marker, stable)
+		}
+		marker, stable = one.Marker, max(stable, one.Stable)
+	}
+	if t.open.Len() > 0 && first < stable {
+		a.Wrong("%s: a transaction is open since %d, and an aborted one says that none is below %d", log, first, stable)
+	}
+}
+
+// Hash feeds the state to add in a fixed order.
+func (p *State) Hash(add func(uint64)) {
+	for id, known := range p.byID.All {
+		add(uint64(id))
+		for _, b := range known.Window {
+			add(uint64(b.FirstSequence)<<32 | uint64(uint32(b.LastSequence)))
+			add(uint64(b.Base))
+		}
+	}
+	for id, first := range p.Txns.open.All {
+		add(uint64(id)<<32 ^ uint64(first))
+	}
+	for _, a := range p.Txns.aborted {
+		add(uint64(a.Marker))
+	}
+}

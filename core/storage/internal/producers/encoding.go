@@ -1,0 +1,139 @@
+package producers
+
+import (
+	"encoding/binary"
+
+	"barnabas/core/mutant"
+	"barnabas/core/record"
+	"barnabas/core/storage/segment"
+)
+
+// Decoder reads the big-endian integers of a checkpoint. After an error it returns zeros.
+type Decoder interface {
+	Int8() int8
+	Int16() int16
+	Int32() int32
+	Int64() int64
+	// Count reads the length of a list whose elements take at least minBytes each.
+	Count(minBytes int) int
+}
+
+func offset(r Decoder) record.Offset { return record.Offset(r.Int64()) }
+
+// Encode appends the state in the checkpoint format, which package storage documents. Checkpoints
+// before version 4 have no transactions.
+func (p *State) Encode(to []byte, withTransactions bool) []byte {
+	be := binary.BigEndian
+	if mutant.On(mutant.ProducersForgotten) {
+		p = &State{}
+	}
+	to = be.AppendUint32(to, uint32(p.byID.Len()))
+	for id, known := range p.byID.All {
+		to = be.AppendUint64(to, uint64(id))
+		to = be.AppendUint16(to, uint16(known.Epoch))
+		to = append(to, byte(len(known.Window)))
+		for _, b := range known.Window {
+			to = be.AppendUint32(to, uint32(b.FirstSequence))
+			to = be.AppendUint32(to, uint32(b.LastSequence))
+			to = be.AppendUint64(to, uint64(b.Base))
+			to = be.AppendUint64(to, uint64(b.End))
+			to = be.AppendUint64(to, uint64(b.MaxTimestamp))
+		}
+		if withTransactions {
+			to = be.AppendUint64(be.AppendUint32(to, uint32(known.CoordinatorEpoch)), uint64(known.MarkerTimestamp))
+		}
+	}
+	if withTransactions {
+		to = p.Txns.encode(to)
+	}
+	return to
+}
+
+// Decode reads what Encode has written.
+func (p *State) Decode(r Decoder, withTransactions bool) {
+	for range r.Count(11) {
+		id, known := r.Int64(), newProducer(r.Int16())
+		for range int(uint8(r.Int8())) {
+			known.Window = append(known.Window, RecentBatch{
+				FirstSequence: r.Int32(), LastSequence: r.Int32(), Base: offset(r), End: offset(r), MaxTimestamp: r.Int64(),
+			})
+		}
+		if withTransactions {
+			known.CoordinatorEpoch, known.MarkerTimestamp = r.Int32(), r.Int64()
+		}
+		if len(known.Window) > 0 || withTransactions {
+			p.byID.Set(id, known)
+		}
+	}
+	if withTransactions {
+		p.Txns.decode(r)
+	}
+}
+
+func (t *Transactions) encode(p []byte) []byte {
+	be := binary.BigEndian
+	p = be.AppendUint64(p, uint64(t.decided))
+	p = be.AppendUint32(p, uint32(t.open.Len()))
+	for id, first := range t.open.All {
+		p = be.AppendUint64(be.AppendUint64(p, uint64(id)), uint64(first))
+	}
+	p = be.AppendUint32(p, uint32(len(t.aborted)))
+	for _, a := range t.aborted {
+		for _, v := range []int64{a.Producer, int64(a.First), int64(a.Marker), int64(a.Stable)} {
+			p = be.AppendUint64(p, uint64(v))
+		}
+	}
+	return p
+}
+
+func (t *Transactions) decode(r Decoder) {
+	t.decided = offset(r)
+	for range r.Count(16) {
+		id := r.Int64()
+		t.begin(id, offset(r))
+	}
+	for range r.Count(32) {
+		t.aborted = append(t.aborted, segment.Aborted{Producer: r.Int64(), First: offset(r), Marker: offset(r), Stable: offset(r)})
+	}
+}
+
+// Snapshot returns the entries of a Kafka producer snapshot file.
+func (p *State) Snapshot() []segment.ProducerState {
+	var states []segment.ProducerState
+	for id, known := range p.byID.All {
+		s := segment.ProducerState{
+			ID: id, Epoch: known.Epoch, LastSequence: -1, LastOffset: -1, Timestamp: known.MarkerTimestamp, CoordinatorEpoch: known.CoordinatorEpoch,
+			TxnFirstOffset: -1,
+		}
+		if last, ok := known.LastBatch(); ok {
+			s.LastSequence, s.LastOffset, s.OffsetDelta = last.LastSequence, last.End-1, int32(last.End-1-last.Base)
+			s.Timestamp = max(last.MaxTimestamp, known.MarkerTimestamp)
+		}
+		if first, open := p.Txns.open.Get(id); open {
+			s.TxnFirstOffset = first
+		}
+		states = append(states, s)
+	}
+	return states
+}
+
+// FromSnapshot builds the state from the entries of a Kafka producer snapshot file.
+func FromSnapshot(states []segment.ProducerState) (p State) {
+	for _, s := range states {
+		known := newProducer(s.Epoch)
+		known.CoordinatorEpoch = s.CoordinatorEpoch
+		if s.TxnFirstOffset >= 0 {
+			p.Txns.begin(s.ID, s.TxnFirstOffset)
+		}
+		if s.LastOffset >= 0 && s.LastSequence >= 0 {
+			known.Window = []RecentBatch{{
+				FirstSequence: record.AddSequence(s.LastSequence, -s.OffsetDelta), LastSequence: s.LastSequence,
+				Base: s.LastOffset - record.Offset(s.OffsetDelta), End: s.LastOffset + 1, MaxTimestamp: s.Timestamp,
+			}}
+		} else if known.MarkerTimestamp = s.Timestamp; s.CoordinatorEpoch < 0 && s.TxnFirstOffset < 0 {
+			continue
+		}
+		p.byID.Set(s.ID, known)
+	}
+	return p
+}

@@ -1,0 +1,188 @@
+package producers
+
+import (
+	"slices"
+	"sort"
+
+	"barnabas/core/mutant"
+	"barnabas/core/ordered"
+	"barnabas/core/record"
+	"barnabas/core/storage/segment"
+)
+
+// Transactions is what a log remembers of its producers' transactions, as of some offset. A transaction begins with a producer's first
+// transactional batch, and ends with a marker. Consumers of committed records read up to the first offset whose transaction is open, and
+// are told which of those before were aborted.
+type Transactions struct {
+	open    ordered.Map[int64, record.Offset] // by producer: where its open transaction begins
+	first   record.Offset                     // the least of these, if there is one
+	ended   []ended                           // ascending: those whose markers may be above the high watermark
+	aborted []segment.Aborted                 // ascending by their markers
+	decided record.Offset                     // the end of the newest marker that committed something
+}
+
+// ended is a transaction that has its marker.
+type ended struct{ first, marker record.Offset }
+
+// AbortMarker is an attribute of rows alone: the marker aborts its transaction. Kafka uses the lower seven bits.
+const AbortMarker record.Attributes = 1 << 14
+
+// note takes account of a batch that was appended.
+func (t *Transactions) note(b Batch) {
+	if !b.Attributes.IsTransactional() {
+		return
+	}
+	first, open := t.open.Get(b.ProducerID)
+	switch {
+	case !b.Attributes.IsControl():
+		if !open {
+			t.begin(b.ProducerID, b.Base)
+		}
+	case open:
+		t.end(b.ProducerID)
+		t.ended = append(t.ended, ended{first, b.Base})
+		if b.Attributes&AbortMarker == 0 {
+			t.decided = b.End
+			return
+		}
+		stable := b.End
+		if t.open.Len() > 0 {
+			stable = t.first
+		}
+		t.aborted = append(t.aborted, segment.Aborted{Producer: b.ProducerID, First: first, Marker: b.Base, Stable: stable})
+	}
+}
+
+func (t *Transactions) begin(producer int64, first record.Offset) {
+	if t.open.Len() == 0 || first < t.first {
+		t.first = first
+	}
+	t.open.Set(producer, first)
+}
+
+func (t *Transactions) end(producer int64) {
+	was := t.open.At(producer)
+	t.open.Delete(producer)
+	if was > t.first {
+		return
+	}
+	t.first = -1
+	for _, first := range t.open.All {
+		if mutant.On(mutant.StableByProducer) && t.first >= 0 {
+			continue
+		}
+		if t.first < 0 || first < t.first {
+			t.first = first
+		}
+	}
+}
+
+// AdvanceHighWatermark forgets which transactions ended below the high watermark: their markers are committed.
+func (t *Transactions) AdvanceHighWatermark(highWater record.Offset) {
+	n := 0
+	for n < len(t.ended) && t.ended[n].marker < highWater {
+		n++
+	}
+	t.ended = t.ended[n:]
+}
+
+// LastStableOffset returns up to where every transaction has ended below the high watermark: the last stable offset.
+func (t *Transactions) LastStableOffset(highWater record.Offset) record.Offset {
+	end := highWater
+	if mutant.On(mutant.OpenTransactionsShown) {
+		return end
+	}
+	if t.open.Len() > 0 {
+		end = min(end, t.first)
+	}
+	for i := len(t.ended) - 1; i >= 0 && t.ended[i].marker >= highWater; i-- {
+		end = min(end, t.ended[i].first)
+	}
+	return end
+}
+
+// AbortedIn returns the aborted transactions that have records from one offset on and below another.
+func (t *Transactions) AbortedIn(from, end record.Offset) (all []segment.Aborted) {
+	i := sort.Search(len(t.aborted), func(i int) bool { return t.aborted[i].Marker >= from })
+	for ; i < len(t.aborted); i++ {
+		if t.aborted[i].First < end {
+			all = append(all, t.aborted[i])
+		}
+		if t.aborted[i].Stable >= end {
+			break // every transaction that ended later began there or beyond
+		}
+	}
+	return all
+}
+
+// cut takes back what was noted from the offset on. Requires: no marker that committed something stands there, see Truncate.
+func (t *Transactions) cut(end record.Offset) {
+	var gone []int64
+	for id, first := range t.open.All {
+		if first >= end {
+			gone = append(gone, id)
+		}
+	}
+	for _, id := range gone {
+		t.end(id)
+	}
+	n := sort.Search(len(t.aborted), func(i int) bool { return t.aborted[i].Marker >= end })
+	for _, a := range t.aborted[n:] {
+		if a.First < end {
+			t.begin(a.Producer, a.First)
+		}
+	}
+	t.aborted = t.aborted[:n:n]
+	for len(t.ended) > 0 && t.ended[len(t.ended)-1].marker >= end {
+		t.ended = t.ended[:len(t.ended)-1]
+	}
+}
+
+// AdvanceStart forgets the aborted transactions whose records are all below the log's start.
+func (t *Transactions) AdvanceStart(start record.Offset) {
+	n := sort.Search(len(t.aborted), func(i int) bool { return t.aborted[i].Marker >= start })
+	t.aborted = t.aborted[n:]
+}
+
+// clone returns a copy that shares nothing that changes.
+func (t *Transactions) clone() Transactions {
+	c := Transactions{first: t.first, ended: slices.Clone(t.ended), aborted: slices.Clip(t.aborted), decided: t.decided}
+	for id, first := range t.open.All {
+		c.open.Set(id, first)
+	}
+	return c
+}
+
+// InUse says whether the log has had transactions that still matter.
+func (t *Transactions) InUse() bool { return t.open.Len() > 0 || len(t.aborted) > 0 || t.decided > 0 }
+
+// FirstOffset returns where the producer's open transaction begins, or -1.
+func (t *Transactions) FirstOffset(producer int64) record.Offset {
+	if first, ok := t.open.Get(producer); ok {
+		return first
+	}
+	return -1
+}
+
+// RemoveAborted takes aborted transactions off the list, by their markers, ascending. Others may have the present list.
+func (t *Transactions) RemoveAborted(markers []record.Offset) {
+	if len(markers) == 0 {
+		return
+	}
+	t.aborted = slices.DeleteFunc(slices.Clone(t.aborted), func(a segment.Aborted) bool {
+		_, goes := slices.BinarySearch(markers, a.Marker)
+		return goes
+	})
+}
+
+// Open yields the producers that have an open transaction, with its first offset.
+func (t *Transactions) Open(yield func(producer int64, first record.Offset) bool) { t.open.All(yield) }
+
+// Aborted returns all aborted transactions, ordered by marker offset. The caller must not change them.
+func (t *Transactions) Aborted() []segment.Aborted { return t.aborted }
+
+// RestoreAborted appends an aborted transaction that was read from one of Kafka's transaction indexes.
+func (t *Transactions) RestoreAborted(a segment.Aborted) { t.aborted = append(t.aborted, a) }
+
+// LastCommitEnd returns the offset after the newest commit marker, or 0.
+func (t *Transactions) LastCommitEnd() record.Offset { return t.decided }

@@ -1,0 +1,85 @@
+package producers
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"barnabas/core/record"
+	_ "barnabas/fuzz/seeded"
+
+	"pgregory.net/rapid"
+)
+
+// spanned is a transaction as one reads it off a list of rows.
+type spanned struct {
+	producer      int64
+	first, marker record.Offset // -1: it is open
+	aborted       bool
+}
+
+func spans(rows []Batch) (all []spanned) {
+	for _, b := range rows {
+		i := slices.IndexFunc(all, func(s spanned) bool { return s.producer == b.ProducerID && s.marker < 0 })
+		switch {
+		case !b.Attributes.IsTransactional():
+		case !b.Attributes.IsControl() && i < 0:
+			all = append(all, spanned{b.ProducerID, b.Base, -1, false})
+		case b.Attributes.IsControl() && i >= 0:
+			all[i].marker, all[i].aborted = b.Base, b.Attributes&AbortMarker != 0
+		}
+	}
+	return all
+}
+
+// Whatever is appended and cut, a log knows of its transactions what its batches say.
+func TestTransactionsAreThoseOfTheBatches(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var rows []Batch
+		all, end := Transactions{}, record.Offset(0)
+		for range rapid.IntRange(1, 60).Draw(t, "steps") {
+			b := Batch{Base: end, End: end + 1, ProducerID: int64(rapid.IntRange(1, 4).Draw(t, "producer")), Attributes: record.TransactionalBatch}
+			switch rapid.IntRange(0, 9).Draw(t, "what") {
+			case 0:
+				b.Attributes = 0
+			case 1, 2:
+				b.Attributes |= record.ControlBatch
+			case 3, 4:
+				b.Attributes |= record.ControlBatch | AbortMarker
+			case 5:
+				if end = record.Offset(rapid.IntRange(int(all.decided), int(end)).Draw(t, "cut")); true {
+					all.cut(end)
+					rows = rows[:end]
+				}
+				continue
+			}
+			all.note(b)
+			rows, end = append(rows, b), b.End
+		}
+		highWater := record.Offset(rapid.IntRange(0, int(end)).Draw(t, "high watermark"))
+		from := record.Offset(rapid.IntRange(0, int(end)).Draw(t, "from"))
+		stable, aborted := highWater, ""
+		for _, s := range spans(rows) {
+			if s.marker < 0 || s.marker >= highWater {
+				stable = min(stable, s.first)
+			}
+		}
+		marks := spans(rows)
+		slices.SortFunc(marks, func(a, b spanned) int { return int(a.marker - b.marker) })
+		for _, s := range marks {
+			if s.aborted && s.marker >= from && s.first < stable {
+				aborted += fmt.Sprint(s.producer, s.first, s.marker, " ")
+			}
+		}
+		if got := all.LastStableOffset(highWater); got != stable {
+			t.Fatalf("with the high watermark at %d, %d is stable, want %d", highWater, got, stable)
+		}
+		got := ""
+		for _, a := range all.AbortedIn(from, stable) {
+			got += fmt.Sprint(a.Producer, a.First, a.Marker, " ")
+		}
+		if got != aborted {
+			t.Fatalf("aborted in [%d, %d): %q, want %q", from, stable, got, aborted)
+		}
+	})
+}
