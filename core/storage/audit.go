@@ -10,12 +10,12 @@ func (d *Directory) Audit(a *assert.Audit) {
 	if d.recovering || d.stopping || d.journal.Failure() != nil {
 		return
 	}
-	if len(d.found) != d.logs.Len() {
-		a.Wrong("there are %d logs, and %d are found", d.logs.Len(), len(d.found))
+	if len(d.byPartition) != d.logs.Len() {
+		a.Wrong("there are %d logs, and %d are found", d.logs.Len(), len(d.byPartition))
 	}
 	pending := 0
 	for _, l := range d.logs.All {
-		if d.found[partitionKey{l.TopicID, l.Partition}] != l {
+		if d.byPartition[partitionKey{l.TopicID, l.Partition}] != l {
 			a.Wrong("%s is not found", l.Name)
 		}
 		for _, g := range l.pending {
@@ -27,11 +27,11 @@ func (d *Directory) Audit(a *assert.Audit) {
 		a.Wrong("%d bytes are to go to files first, and %d are counted", pending, d.pendingBytes)
 	}
 	d.trash.audit(a)
-	d.cold.audit(a)
+	d.readCache.audit(a)
 	if a.Quiet {
-		for o := d.files.recent.next; o != nil && o != &d.files.recent; o = o.next {
-			if o.uses > 0 {
-				a.Wrong("%s is still in use by %d", o.path, o.uses)
+		for o := d.files.lru.next; o != nil && o != &d.files.lru; o = o.next {
+			if o.refs > 0 {
+				a.Wrong("%s is still in use by %d", o.path, o.refs)
 			}
 		}
 		if len(d.roomWaits) > 0 {
@@ -60,14 +60,14 @@ func (l *Log) audit(a *assert.Audit) {
 			a.Wrong("%s ends at %d, with %d bytes in its last segment, and its last batch at %d, position %d", l.Name, l.end, s.size, last.end, last.position+last.bytes)
 		}
 	}
-	if l.saved > l.filled || l.filled > l.end || l.stable > l.end || l.start > l.end {
-		a.Wrong("%s: from %d to %d, stable up to %d, in files up to %d, durably up to %d", l.Name, l.start, l.end, l.stable, l.filled, l.saved)
+	if l.saved > l.filled || l.filled > l.end || l.durableEnd > l.end || l.start > l.end {
+		a.Wrong("%s: from %d to %d, stable up to %d, in files up to %d, durably up to %d", l.Name, l.start, l.end, l.durableEnd, l.filled, l.saved)
 	}
 	if l.holds < 0 || a.Quiet && l.holds > 0 {
 		a.Wrong("%s is kept from compaction by %d who read it", l.Name, l.holds)
 	}
-	if a.Quiet && len(l.reading.under) > 0 {
-		a.Wrong("%s is still being read at %d places", l.Name, len(l.reading.under))
+	if a.Quiet && len(l.reading.inflight) > 0 {
+		a.Wrong("%s is still being read at %d places", l.Name, len(l.reading.inflight))
 	}
 	l.epochs.Audit(a, l.Name, l.end)
 	l.producers.Txns.Audit(a, l.Name)
@@ -75,25 +75,25 @@ func (l *Log) audit(a *assert.Audit) {
 
 func (tr *trash) audit(a *assert.Audit) {
 	names := make(map[string]int)
-	for _, w := range tr.wastes {
+	for _, w := range tr.items {
 		if !w.renamed && !w.replaced {
-			names[w.place()]++
+			names[w.partitionDir()]++
 		}
 	}
-	for folder, n := range tr.renames.All {
+	for folder, n := range tr.pendingRenames.All {
 		if names[folder] != n {
 			a.Wrong("%d files of %s wait for another name, and %d are counted", names[folder], folder, n)
 		}
 	}
-	if len(names) != tr.renames.Len() {
-		a.Wrong("files of %d folders wait for another name, and %d folders are known", len(names), tr.renames.Len())
+	if len(names) != tr.pendingRenames.Len() {
+		a.Wrong("files of %d folders wait for another name, and %d folders are known", len(names), tr.pendingRenames.Len())
 	}
 }
 
-func (c *coldCache) audit(a *assert.Audit) {
+func (c *readCache) audit(a *assert.Audit) {
 	bytes := 0
-	for _, r := range c.runs {
-		if bytes += len(r.memory); r.gone || r.pins < 0 {
+	for _, r := range c.ranges {
+		if bytes += len(r.memory); r.evicted || r.pins < 0 {
 			a.Wrong("a piece of a log is kept in memory that was given back, or that %d use", r.pins)
 		}
 		if a.Quiet && r.pins > 0 {

@@ -18,10 +18,10 @@ var ErrFull = journal.ErrFull
 // ErrStopping is returned by appends when the directory is being closed: nothing enters it any more.
 var ErrStopping = errors.New("the broker is stopping")
 
-// room says whether data may enter. The metadata log goes on in the reserve (rule J14).
-func (l *Log) room(size int) error {
+// checkCapacity says whether data may enter. The metadata log goes on in the reserve (rule J14).
+func (l *Log) checkCapacity(size int) error {
 	d := l.directory
-	if most := d.BatchBytesMax(); size > most && !l.always {
+	if most := d.BatchBytesMax(); size > most && !l.alwaysSync {
 		return fmt.Errorf("%w: a batch of %d bytes, and the journal takes at most %d: raise journal.max.bytes to eight times what is wanted, and a little",
 			protocol.ErrMessageTooLarge, size, most)
 	}
@@ -30,9 +30,9 @@ func (l *Log) room(size int) error {
 	}
 	enter := d.journal.Room
 	switch {
-	case l.always:
+	case l.alwaysSync:
 		enter = d.journal.RoomForMetadata
-	case isCoordinated(l.Name):
+	case isCoordinatorLog(l.Name):
 		enter = d.journal.RoomForOffsets
 	}
 	err := enter(size)
@@ -48,34 +48,34 @@ func (l *Log) room(size int) error {
 }
 
 // MayAppend says whether a leader may append a batch of this size now. In the same step it then can. Errors: as AppendAsLeader.
-func (l *Log) MayAppend(size int) error { return l.roomToLead(size) }
+func (l *Log) MayAppend(size int) error { return l.checkLeaderCapacity(size) }
 
 // BatchBytesMax returns the size of the largest batch that can be appended.
 func (d *Directory) BatchBytesMax() int {
 	return max(d.options.Journal.SegmentBytes/2, d.options.Journal.BatchBytesMax)
 }
 
-// roomToLead is room for what a leader appends. Producers wait, too, when logs lag so far behind that what they lack would leave
+// checkLeaderCapacity is room for what a leader appends. Producers wait, too, when logs lag so far behind that what they lack would leave
 // the arena, and have to be read back: then everything would become slower, and they would never catch up.
-func (l *Log) roomToLead(size int) error {
-	if err := l.room(size); err != nil || l.always || isCoordinated(l.Name) {
+func (l *Log) checkLeaderCapacity(size int) error {
+	if err := l.checkCapacity(size); err != nil || l.alwaysSync || isCoordinatorLog(l.Name) {
 		return err
 	}
-	if d := l.directory; d.lags() {
+	if d := l.directory; d.isLagging() {
 		d.env.Probe.Sometimes(env.MarkLogsLag)
-		d.lagging = lagging{bytes: d.lag + d.pendingBytes, logs: d.ageing.Len()}
+		d.lagging = lagError{bytes: d.lag + d.pendingBytes, logs: d.ageing.Len()}
 		return &d.lagging
 	}
 	return nil
 }
 
-// lagging is ErrBusy because logs lag. Thousands of requests a second may be told and try again, so there is one of it, as of the last
+// lagError is ErrBusy because logs lag. Thousands of requests a second may be told and try again, so there is one of it, as of the last
 // refusal, and the words are for who gives up.
-type lagging struct{ bytes, logs int }
+type lagError struct{ bytes, logs int }
 
-func (e *lagging) Unwrap() error { return ErrBusy }
+func (e *lagError) Unwrap() error { return ErrBusy }
 
-func (e *lagging) Error() string {
+func (e *lagError) Error() string {
 	if e.bytes == 0 {
 		return fmt.Sprintf("%v: %d of them lack a little, and for long", ErrBusy, e.logs)
 	}
@@ -86,8 +86,8 @@ func (e *lagging) Error() string {
 // another answer.
 func (d *Directory) AwaitRoom(f func()) { d.roomWaits = append(d.roomWaits, f) }
 
-// roomMoved wakes who waits for room.
-func (d *Directory) roomMoved() {
+// wakeCapacityWaiters wakes who waits for room.
+func (d *Directory) wakeCapacityWaiters() {
 	for _, f := range d.roomWaits {
 		d.env.Loop.Later(f)
 	}

@@ -13,15 +13,15 @@ import (
 
 // A log that lacks half of what the arena holds has its producer wait, and told as soon as there is less.
 func TestProducersWaitForLogsThatLag(t *testing.T) {
-	r := newRig(43, simdisk.PosixMin)
+	r := newHarness(43, simdisk.PosixMin)
 	r.options.Journal.SegmentBytes, r.options.Journal.BytesMax = 1<<20, 64<<20
 	r.options.Journal.ArenaBytesMax, r.options.CheckpointBytes = 4<<20, 16<<20
 	d := r.mustOpen()
 	var l *Log
 	r.step(func() { l = d.Create(topic, 0, "orders-0") })
 	put := func() error {
-		p := made(l.End(), 1, 1, strings.Repeat("x", 100_000))
-		_, err := l.AppendAsLeader(p, head(p), 1)
+		p := newBatch(l.End(), 1, 1, strings.Repeat("x", 100_000))
+		_, err := l.AppendAsLeader(p, mustParseHeader(p), 1)
 		return err
 	}
 	var err error
@@ -33,7 +33,7 @@ func TestProducersWaitForLogsThatLag(t *testing.T) {
 		t.Fatalf("after %d batches and %d bytes of journal: %v", taken, d.BytesUsed(), err)
 	}
 	r.step(func() { d.AwaitRoom(func() { told++; err = put() }) })
-	r.pass(time.Second)
+	r.advance(time.Second)
 	if told != 1 || err != nil {
 		t.Errorf("told %d times that there is room, and then: %v", told, err)
 	}
@@ -42,7 +42,7 @@ func TestProducersWaitForLogsThatLag(t *testing.T) {
 // Logs that each get a little are filled before what they lack leaves the arena, also where none has a whole piece to write and no
 // checkpoint is due; and their producers go on.
 func TestManyLogsThatGetLittleAreFilledInTime(t *testing.T) {
-	r := newRig(44, simdisk.PosixMin)
+	r := newHarness(44, simdisk.PosixMin)
 	r.options.Journal.SegmentBytes, r.options.Journal.BytesMax = 1<<20, 64<<20
 	r.options.Journal.ArenaBytesMax, r.options.CheckpointBytes = 4<<20, 1<<30
 	d := r.mustOpen()
@@ -56,12 +56,12 @@ func TestManyLogsThatGetLittleAreFilledInTime(t *testing.T) {
 		var err error
 		r.step(func() {
 			for _, l := range logs {
-				p := made(l.End(), 1, 1, strings.Repeat("x", 1000))
-				_, failed := l.AppendAsLeader(p, head(p), 1)
+				p := newBatch(l.End(), 1, 1, strings.Repeat("x", 1000))
+				_, failed := l.AppendAsLeader(p, mustParseHeader(p), 1)
 				err = errors.Join(err, failed)
 			}
 		})
-		if r.pass(100 * time.Millisecond); err != nil {
+		if r.advance(100 * time.Millisecond); err != nil {
 			t.Fatalf("round %d: %v", round, err)
 		}
 	}
@@ -70,7 +70,7 @@ func TestManyLogsThatGetLittleAreFilledInTime(t *testing.T) {
 		if i == len(l.tail) {
 			continue
 		}
-		if lacks := d.distance(l.tail[i].at, d.journal.Position()); lacks > r.options.Journal.ArenaBytesMax {
+		if lacks := d.journalDistance(l.tail[i].location, d.journal.Position()); lacks > r.options.Journal.ArenaBytesMax {
 			t.Fatalf("%s lacks what stands %d bytes behind the journal's end", l.Name, lacks)
 		}
 	}
@@ -79,14 +79,14 @@ func TestManyLogsThatGetLittleAreFilledInTime(t *testing.T) {
 // A log that is listed late, with something that it has lacked for long, comes before those that were listed earlier and lack newer
 // things.
 func TestTheLogThatHasLackedSomethingForLongestComesFirst(t *testing.T) {
-	r := newRig(45, simdisk.PosixMin)
+	r := newHarness(45, simdisk.PosixMin)
 	d := r.mustOpen()
 	r.step(func() {
 		var logs []*Log
 		for i := range 3 {
 			l := d.Create(topic, int32(i), fmt.Sprintf("orders-%d", i))
-			p := made(0, 1, 1, "a")
-			if _, err := l.AppendAsLeader(p, head(p), 1); err != nil {
+			p := newBatch(0, 1, 1, "a")
+			if _, err := l.AppendAsLeader(p, mustParseHeader(p), 1); err != nil {
 				t.Fatal(err)
 			}
 			logs = append(logs, l)
@@ -95,9 +95,9 @@ func TestTheLogThatHasLackedSomethingForLongestComesFirst(t *testing.T) {
 			d.ageing.Pop().log.ages = false
 		}
 		for _, i := range []int{2, 0, 1} {
-			d.age(logs[i])
+			d.enqueueByAge(logs[i])
 		}
-		if l, _ := d.eldest(); l != logs[0] {
+		if l, _ := d.peekOldest(); l != logs[0] {
 			t.Errorf("%s comes first", l.Name)
 		}
 	})

@@ -9,22 +9,22 @@ import (
 	"barnabas/core/task"
 )
 
-// wantDelay is how long after a checkpoint the next one tries whether a want is over: nothing else says so.
-const wantDelay = time.Second
+// shortageRetryDelay is how long after a checkpoint the next one tries whether a want is over: nothing else says so.
+const shortageRetryDelay = time.Second
 
-// retry says whether an error tells of a want that may go away, of space or of descriptors, and tells the operator once. A failed
+// handleShortage says whether an error tells of a want that may go away, of space or of descriptors, and tells the operator once. A failed
 // sync is never tried again, whatever the reason.
-func (d *Directory) retry(err error) bool {
+func (d *Directory) handleShortage(err error) bool {
 	switch {
 	case errors.Is(err, errSync):
 		return false
 	case errors.Is(err, env.ErrNoSpace):
 		d.env.Probe.Sometimes(env.MarkDiskFull)
-		d.note(env.ErrNoSpace, err)
+		d.beginShortage(env.ErrNoSpace, err)
 		return true
 	case errors.Is(err, env.ErrTooManyFiles):
 		if !d.freeDescriptors() { // else there are some now
-			d.note(env.ErrTooManyFiles, err)
+			d.beginShortage(env.ErrTooManyFiles, err)
 		}
 		return true
 	}
@@ -35,9 +35,9 @@ func (d *Directory) retry(err error) bool {
 // unsynced writes. It says whether there were any.
 func (d *Directory) freeDescriptors() bool {
 	closed, needsSync := d.files.closeIdle(false), d.files.oldestIdle() != nil
-	if needsSync && !d.evicting && !d.isOver() {
+	if needsSync && !d.evicting && !d.isDone() {
 		d.evicting = true
-		d.run("sync and close files", func(t *task.Task) {
+		d.startTask("sync and close files", func(t *task.Task) {
 			_ = d.files.evict(t, 0) // an error takes the directory offline
 			d.evicting = false
 			d.stopped()
@@ -52,30 +52,30 @@ func (d *Directory) IsFull() bool { return errors.Is(d.want, env.ErrNoSpace) || 
 // OnFull has f called whenever something finds no room on the disk. It may be called again while the disk stays full.
 func (d *Directory) OnFull(f func()) { d.onFull = f }
 
-func (d *Directory) full() {
+func (d *Directory) notifyFull() {
 	if d.onFull != nil {
 		d.onFull()
 	}
 }
 
-// note notes what logs can't be filled for, unless there is a want already.
-func (d *Directory) note(want, err error) {
+// beginShortage notes what logs can't be filled for, unless there is a want already.
+func (d *Directory) beginShortage(want, err error) {
 	if d.want != nil {
 		return
 	}
-	d.want, d.wantDue = want, d.env.Loop.Now().Add(wantDelay)
+	d.want, d.wantDue = want, d.env.Loop.Now().Add(shortageRetryDelay)
 	d.work.Raise() // it waits until then
-	d.roomMoved()
+	d.wakeCapacityWaiters()
 	if d.IsFull() {
-		d.full()
+		d.notifyFull()
 	}
 	d.env.Talk.Say(journal.Advice(want) + "; records are taken as long as the journal has room: " + err.Error())
 }
 
-// satisfied notes that everything could be filled. The want lasts as long as files can't be removed for it.
-func (d *Directory) satisfied() {
+// endShortage notes that everything could be filled. The want lasts as long as files can't be removed for it.
+func (d *Directory) endShortage() {
 	switch {
-	case d.want == nil || d.trash.wants:
+	case d.want == nil || d.trash.hitShortage:
 		return
 	case errors.Is(d.want, env.ErrTooManyFiles):
 		d.env.Talk.Say("files can be opened again")

@@ -10,11 +10,11 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// heard is a broker's talk as a list of lines.
-type heard struct{ lines *[]string }
+// sliceLogger is a broker's talk as a list of lines.
+type sliceLogger struct{ lines *[]string }
 
-func (h heard) Say(line string) { *h.lines = append(*h.lines, line) }
-func (heard) Fail(error)        {}
+func (h sliceLogger) Say(line string) { *h.lines = append(*h.lines, line) }
+func (sliceLogger) Fail(error)        {}
 
 // Files that are only kept open are closed for whatever needs a descriptor.
 func TestKeptFilesMakeRoomForOthers(t *testing.T) {
@@ -24,18 +24,18 @@ func TestKeptFilesMakeRoomForOthers(t *testing.T) {
 		kind simdisk.Kind
 		file string
 	}{
-		{"sync a folder", func(t *task.Task, d *Directory) error { return d.syncFolder(t, "data") }, simdisk.OpSyncDir, ""},
+		{"sync a folder", func(t *task.Task, d *Directory) error { return d.syncDir(t, "data") }, simdisk.OpSyncDir, ""},
 		{"open a file", func(t *task.Task, d *Directory) error {
-			_, err := d.files.take(t, "data/other", env.OpenCreate)
+			_, err := d.files.acquire(t, "data/other", env.OpenCreate)
 			return err
 		}, simdisk.OpOpen, "other"},
-		{"stop", func(t *task.Task, d *Directory) error { return d.settleAll(t) }, simdisk.OpOpen, "journal-?.checkpoint"},
+		{"stop", func(t *task.Task, d *Directory) error { return d.flushAll(t) }, simdisk.OpOpen, "journal-?.checkpoint"},
 	} {
-		r := newRig(49, simdisk.PosixMin)
+		r := newHarness(49, simdisk.PosixMin)
 		d := r.mustOpen()
-		r.step(func() { lead(d.Create(topic, 0, "orders-0"), made(0, 1, 0, "v"), 0) })
-		r.tell(func(t2 *task.Task) {
-			file, err := d.files.take(t2, "data/kept", env.OpenCreate)
+		r.step(func() { mustAppendAsLeader(d.Create(topic, 0, "orders-0"), newBatch(0, 1, 0, "v"), 0) })
+		r.runTask(func(t2 *task.Task) {
+			file, err := d.files.acquire(t2, "data/kept", env.OpenCreate)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -55,21 +55,21 @@ func TestKeptFilesMakeRoomForOthers(t *testing.T) {
 
 // A want of descriptors that lasts is told once, and so is its end.
 func TestAWantOfDescriptorsIsToldOnce(t *testing.T) {
-	r := newRig(50, simdisk.PosixMin)
+	r := newHarness(50, simdisk.PosixMin)
 	d := r.mustOpen()
 	var lines []string
-	d.env.Talk = heard{&lines}
+	d.env.Talk = sliceLogger{&lines}
 	r.machine.TakeDescriptors(r.kernel.Now().Add(5 * time.Second))
 	r.step(func() {
-		lead(d.Create(topic, 0, "orders-0"), made(0, 1, 0, "v"), 0)
+		mustAppendAsLeader(d.Create(topic, 0, "orders-0"), newBatch(0, 1, 0, "v"), 0)
 		d.forced = true
 		d.work.Raise()
 	})
-	r.pass(4 * time.Second)
+	r.advance(4 * time.Second)
 	if len(lines) != 1 || !strings.Contains(lines[0], "ulimit -n") {
 		t.Errorf("while it lasts, it says %q", lines)
 	}
-	r.pass(4 * time.Second)
+	r.advance(4 * time.Second)
 	if len(lines) != 2 || lines[1] != "files can be opened again" {
 		t.Errorf("afterwards it says %q", lines)
 	}
@@ -77,15 +77,15 @@ func TestAWantOfDescriptorsIsToldOnce(t *testing.T) {
 
 // The journal's next segment may lack space, or a descriptor. Who is refused is told which.
 func TestWhoIsRefusedIsToldWhatIsWanted(t *testing.T) {
-	r := newRig(50, simdisk.PosixMin)
+	r := newHarness(50, simdisk.PosixMin)
 	d := r.mustOpen()
 	var l *Log
 	r.step(func() { l = d.Create(topic, 0, "orders-0") })
-	r.pass(time.Second)
+	r.advance(time.Second)
 	r.machine.TakeDescriptors(r.kernel.Now().Add(time.Minute))
 	r.fillJournal(l)
 	r.step(func() {
-		if err := put(l, 3000); err == nil || !strings.Contains(err.Error(), "ulimit -n") || strings.Contains(err.Error(), "disk is full") {
+		if err := appendBytes(l, 3000); err == nil || !strings.Contains(err.Error(), "ulimit -n") || strings.Contains(err.Error(), "disk is full") {
 			t.Errorf("it is told %v", err)
 		}
 	})
@@ -93,21 +93,21 @@ func TestWhoIsRefusedIsToldWhatIsWanted(t *testing.T) {
 
 // A disk may be so full that no file gets another name, while those that are there can be written.
 func TestAFullDiskIsToldOnceThatOnlyRemovalsFind(t *testing.T) {
-	r := newRig(50, simdisk.PosixMin)
+	r := newHarness(50, simdisk.PosixMin)
 	d := r.mustOpen()
 	var lines []string
-	d.env.Talk = heard{&lines}
+	d.env.Talk = sliceLogger{&lines}
 	r.step(func() {
-		_ = put(d.Create(topic, 0, "orders-0"), 1)
-		_ = put(d.Create(topic, 1, "orders-1"), 1)
+		_ = appendBytes(d.Create(topic, 0, "orders-0"), 1)
+		_ = appendBytes(d.Create(topic, 1, "orders-1"), 1)
 	})
 	r.checkpoint()
 	full := r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpRename), Files: "orders-0", Effect: simdisk.FailBefore, Error: env.ErrNoSpace})
 	r.step(func() { d.Drop(d.Find(topic, 0)) })
 	use := func() {
 		for range 50 {
-			r.step(func() { _ = put(d.Find(topic, 1), 100) })
-			r.pass(200 * time.Millisecond)
+			r.step(func() { _ = appendBytes(d.Find(topic, 1), 100) })
+			r.advance(200 * time.Millisecond)
 		}
 	}
 	use()
@@ -123,21 +123,21 @@ func TestAFullDiskIsToldOnceThatOnlyRemovalsFind(t *testing.T) {
 
 // The first commit to a segment that is written through the system's cache may need a descriptor, since the segment was made past it.
 func TestACommitWaitsForADescriptor(t *testing.T) {
-	r := newRig(50, simdisk.PosixMin)
+	r := newHarness(50, simdisk.PosixMin)
 	r.options.Durability = Replicated
 	d := r.mustOpen()
 	var l *Log
 	r.step(func() { l = d.Create(topic, 0, "orders-0") })
 	r.checkpoint()
-	r.tell(func(t *task.Task) {
-		file, _ := d.files.take(t, "data/kept", env.OpenCreate)
+	r.runTask(func(t *task.Task) {
+		file, _ := d.files.acquire(t, "data/kept", env.OpenCreate)
 		d.files.release(file)
 	})
 	r.machine.Inject(simdisk.Rule{
 		Kinds: simdisk.Of(simdisk.OpWriteAt), Files: "journal-*.segment", Times: 3, Effect: simdisk.FailBefore, Error: env.ErrTooManyFiles,
 	})
-	r.step(func() { _ = put(l, 1) })
-	r.pass(time.Second)
+	r.step(func() { _ = appendBytes(l, 1) })
+	r.advance(time.Second)
 	if d.Failure() != nil || l.StableEnd() != 1 || d.files.open["data/kept"] != nil {
 		t.Errorf("the log is stable up to %d, the directory: %v; files are kept open: %d", l.StableEnd(), d.Failure(), len(d.files.open))
 	}
@@ -146,14 +146,14 @@ func TestACommitWaitsForADescriptor(t *testing.T) {
 // A start that lacks a descriptor ends, or leaves nothing behind that would be used twice.
 func TestAStartWithoutADescriptorUsesNoSegmentTwice(t *testing.T) {
 	for which := range uint64(6) {
-		r := newRig(6, simdisk.PosixMin)
+		r := newHarness(6, simdisk.PosixMin)
 		r.options.Durability = Replicated
 		d := r.mustOpen()
 		r.step(func() { d.Create(topic, 0, "orders-0") })
 		add := func(count int, pause time.Duration) {
 			for range count {
-				r.step(func() { _ = put(r.directory.Find(topic, 0), 12000) })
-				r.pass(pause)
+				r.step(func() { _ = appendBytes(r.directory.Find(topic, 0), 12000) })
+				r.advance(pause)
 			}
 		}
 		add(40, 5*time.Millisecond)

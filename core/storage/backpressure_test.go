@@ -17,8 +17,8 @@ import (
 // Partition logs find no room, so the journal fills up. When there is room again, and nothing else happens, the journal is
 // emptied and records are taken.
 func TestAFullJournalIsEmptiedWhenThereIsRoomAgain(t *testing.T) {
-	p := newPlay(1, simdisk.PosixMin)
-	err := p.live(func(t *task.Task) error {
+	p := newModelHarness(1, simdisk.PosixMin)
+	err := p.startAndRun(func(t *task.Task) error {
 		l := p.create([16]byte{1}, 0, "orders-0")
 		lack := p.machine.Inject(simdisk.Rule{
 			Kinds: simdisk.Of(simdisk.OpWriteAt), Files: "*.log", Effect: simdisk.FailBefore, Error: env.ErrNoSpace,
@@ -51,8 +51,8 @@ func TestAFullJournalIsEmptiedWhenThereIsRoomAgain(t *testing.T) {
 
 // Groups commit their offsets also while producers find no room, but not into all that is kept for control entries.
 func TestOffsetsOfGroupsHaveRoomWhenProducersHaveNone(t *testing.T) {
-	p := newPlay(1, simdisk.PosixMin)
-	err := p.live(func(t *task.Task) error {
+	p := newModelHarness(1, simdisk.PosixMin)
+	err := p.startAndRun(func(t *task.Task) error {
 		orders, offsets := p.create([16]byte{1}, 0, "orders-0"), p.create([16]byte{2}, 0, "__consumer_offsets-0")
 		p.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpWriteAt), Files: "*.log", Effect: simdisk.FailBefore, Error: env.ErrNoSpace})
 		fill := func(l *Log) (n int, err error) {
@@ -79,15 +79,15 @@ func TestOffsetsOfGroupsHaveRoomWhenProducersHaveNone(t *testing.T) {
 
 // Reads of partition logs fail for two seconds: who reads waits, and nothing is in doubt for that.
 func TestReadsThatFailForAWhilePutNothingInDoubt(t *testing.T) {
-	p := newPlay(2, simdisk.PosixMin)
-	if err := p.live(func(t *task.Task) error { return filled(p, t) }); err != nil {
+	p := newModelHarness(2, simdisk.PosixMin)
+	if err := p.startAndRun(func(t *task.Task) error { return setUpSegments(p, t) }); err != nil {
 		t.Fatal(err)
 	}
-	p.end(simdisk.ProcessDeath)
+	p.kill(simdisk.ProcessDeath)
 	reads := p.machine.Inject(simdisk.Rule{
 		Kinds: simdisk.Of(simdisk.OpReadAt), Files: "*.log", Effect: simdisk.FailPartly, Until: p.kernel.Now().Add(2 * time.Second),
 	})
-	if _, err := p.recovered(p.moments[p.floor:]); err != nil {
+	if _, err := p.checkRecovery(p.history[p.floor:]); err != nil {
 		t.Error(err)
 	}
 	if reads.Fired == 0 {
@@ -97,14 +97,14 @@ func TestReadsThatFailForAWhilePutNothingInDoubt(t *testing.T) {
 
 // The journal fails before anybody has asked to be told: a start waits for commits then that never come.
 func TestAFailureIsToldWhoeverAsksLater(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin)
+	r := newHarness(1, simdisk.PosixMin)
 	d := r.mustOpen()
 	var told []error
 	r.step(func() { d.journal.Fail(env.ErrIO) })
 	r.step(func() { d.OnFailure(func(err error) { told = append(told, err) }) })
-	r.pass(time.Millisecond)
+	r.advance(time.Millisecond)
 	r.step(func() { d.journal.Fail(env.ErrReadOnly) })
-	r.pass(time.Millisecond)
+	r.advance(time.Millisecond)
 	if len(told) != 1 || !errors.Is(told[0], env.ErrIO) {
 		t.Errorf("told %v", told)
 	}
@@ -115,12 +115,12 @@ func TestAFailureIsToldWhoeverAsksLater(t *testing.T) {
 func TestTheJournalIsKeptForTheOldestBatchThatNoFileHas(t *testing.T) {
 	l := &Log{saved: 1}
 	for i, segment := range []uint32{2, 9, 7, 5, 8} {
-		l.tail = append(l.tail, batch{
-			base: record.Offset(i), end: record.Offset(i) + 1, at: journal.Location{Segment: segment}, gap: segment == 5,
+		l.tail = append(l.tail, batchInfo{
+			base: record.Offset(i), end: record.Offset(i) + 1, location: journal.Location{Segment: segment}, lost: segment == 5,
 		})
 	}
 	for oldest, want := range map[uint32]uint32{10: 7, 7: 7, 3: 3} {
-		if got := l.needed(oldest); got != want {
+		if got := l.oldestNeededSegment(oldest); got != want {
 			t.Errorf("needed from %d on, with segment %d: want %d", got, oldest, want)
 		}
 	}
@@ -129,13 +129,13 @@ func TestTheJournalIsKeptForTheOldestBatchThatNoFileHas(t *testing.T) {
 // The largest batch fits into a segment with the largest table of a commit before it; and a segment size that was changed holds for
 // what comes after the start.
 func TestTheLargestBatchFitsIntoASegment(t *testing.T) {
-	r := newRig(49, simdisk.PosixMin)
+	r := newHarness(49, simdisk.PosixMin)
 	r.options.Journal = JournalOptions{
 		SegmentBytes: 64 << 10, BytesMax: 16 << 20, CommitBytesMax: 16 << 10, ArenaBytesMax: 8 << 20, ChunkBytes: 64 << 10,
 	}
 	d := r.mustOpen()
-	r.step(func() { lead(d.Create(topic, 0, "orders-0"), made(0, 1, 0, "v"), 0) })
-	r.pass(time.Second)
+	r.step(func() { mustAppendAsLeader(d.Create(topic, 0, "orders-0"), newBatch(0, 1, 0, "v"), 0) })
+	r.advance(time.Second)
 	r.crash(simdisk.PowerLoss)
 	o := &r.options.Journal
 	o.SegmentBytes, o.CommitBytesMax = 1<<20, 128<<10
@@ -143,8 +143,8 @@ func TestTheLargestBatchFitsIntoASegment(t *testing.T) {
 	d = r.mustOpen()
 	l := d.Find(topic, 0)
 	put := func(bytes int) error {
-		p := made(l.End(), 1, 0, strings.Repeat("x", bytes-72))
-		_, err := l.AppendAsLeader(p, head(p), 0)
+		p := newBatch(l.End(), 1, 0, strings.Repeat("x", bytes-72))
+		_, err := l.AppendAsLeader(p, mustParseHeader(p), 0)
 		return err
 	}
 	for range 3 {
@@ -161,7 +161,7 @@ func TestTheLargestBatchFitsIntoASegment(t *testing.T) {
 				t.Error("a larger one is taken")
 			}
 		})
-		r.pass(time.Second)
+		r.advance(time.Second)
 	}
 	r.crash(simdisk.PowerLoss)
 	if l = r.mustOpen().Find(topic, 0); l.End() != 4 {
@@ -171,28 +171,28 @@ func TestTheLargestBatchFitsIntoASegment(t *testing.T) {
 
 // What a start writes anew need not fit into segments of the size that was set since.
 func TestLargeBatchesOutliveASmallerSegmentSize(t *testing.T) {
-	r := newRig(49, simdisk.PosixMin)
+	r := newHarness(49, simdisk.PosixMin)
 	r.options.Durability, r.options.CheckpointBytes = Replicated, 4<<20
 	r.options.Journal = JournalOptions{
 		SegmentBytes: 1 << 20, BytesMax: 16 << 20, CommitBytesMax: 16 << 10, ArenaBytesMax: 8 << 20, ChunkBytes: 64 << 10,
 	}
 	d := r.mustOpen()
 	r.step(func() { d.Create(topic, 0, "orders-0") })
-	r.pass(2 * time.Second)
+	r.advance(2 * time.Second)
 	for i := range 5 {
-		r.step(func() { _ = put(d.Find(topic, 0), 400<<10) })
+		r.step(func() { _ = appendBytes(d.Find(topic, 0), 400<<10) })
 		for d.Find(topic, 0).StableEnd() <= record.Offset(i) {
-			r.pass(100 * time.Microsecond)
+			r.advance(100 * time.Microsecond)
 		}
 	}
 	r.options.Journal.SegmentBytes = 256 << 10
 	for range 3 {
 		r.crash(simdisk.ProcessDeath)
 		d = r.mustOpen()
-		r.step(func() { _ = put(d.Find(topic, 0), 1) })
-		r.pass(time.Second)
+		r.step(func() { _ = appendBytes(d.Find(topic, 0), 1) })
+		r.advance(time.Second)
 	}
-	if served := r.served(d.Find(topic, 0)); served != "01234567" {
+	if served := r.readableOffsets(d.Find(topic, 0)); served != "01234567" {
 		t.Errorf("served are %q", served)
 	}
 }
@@ -200,7 +200,7 @@ func TestLargeBatchesOutliveASmallerSegmentSize(t *testing.T) {
 // The journal's last segment may be larger than all of the journal may be now, or one of the new segments as large as all there are.
 func TestAJournalOfAnotherSizeTakesRecords(t *testing.T) {
 	for _, now := range []int{64 << 10, 4 << 20} {
-		r := newRig(49, simdisk.PosixMin)
+		r := newHarness(49, simdisk.PosixMin)
 		o := &r.options.Journal
 		o.SegmentBytes, o.BytesMax, o.ArenaBytesMax = 1<<20, 8<<20, 8<<20
 		r.options.CheckpointBytes = 2 << 20
@@ -208,19 +208,19 @@ func TestAJournalOfAnotherSizeTakesRecords(t *testing.T) {
 		r.step(func() { d.Create(topic, 0, "orders-0") })
 		for range 21 {
 			r.step(func() {
-				if err := put(d.Find(topic, 0), 250<<10); err != nil {
+				if err := appendBytes(d.Find(topic, 0), 250<<10); err != nil {
 					t.Fatal(err)
 				}
 			})
-			r.pass(10 * time.Millisecond)
+			r.advance(10 * time.Millisecond)
 		}
 		r.checkpoint()
 		r.crash(simdisk.PowerLoss)
 		o.SegmentBytes, o.BytesMax = now, 8*now
 		d = r.mustOpen()
-		r.pass(5 * time.Second)
+		r.advance(5 * time.Second)
 		r.step(func() {
-			if err := put(d.Find(topic, 0), 1000); err != nil {
+			if err := appendBytes(d.Find(topic, 0), 1000); err != nil {
 				t.Errorf("with segments of %d bytes: %v", now, err)
 			}
 		})

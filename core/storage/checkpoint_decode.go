@@ -13,11 +13,11 @@ type stateReader struct{ in protocol.Reader }
 
 const stateField = "the checkpoint's state"
 
-func (r *stateReader) Int8() int8        { return r.in.Int8(stateField) }
-func (r *stateReader) Int16() int16      { return r.in.Int16(stateField) }
-func (r *stateReader) Int32() int32      { return r.in.Int32(stateField) }
-func (r *stateReader) Int64() int64      { return r.in.Int64(stateField) }
-func (r *stateReader) Take(n int) []byte { return r.in.Raw(n, stateField) }
+func (r *stateReader) Int8() int8         { return r.in.Int8(stateField) }
+func (r *stateReader) Int16() int16       { return r.in.Int16(stateField) }
+func (r *stateReader) Int32() int32       { return r.in.Int32(stateField) }
+func (r *stateReader) Int64() int64       { return r.in.Int64(stateField) }
+func (r *stateReader) Bytes(n int) []byte { return r.in.Raw(n, stateField) }
 
 // Count reads the length of a list whose elements have at least so many bytes.
 func (r *stateReader) Count(minBytes int) int {
@@ -29,9 +29,9 @@ func (r *stateReader) Count(minBytes int) int {
 	return n
 }
 
-func text(r *stateReader) string { return string(r.Take(int(uint16(r.Int16())))) }
+func readString(r *stateReader) string { return string(r.Bytes(int(uint16(r.Int16())))) }
 
-func offset(r *stateReader) record.Offset { return record.Offset(r.Int64()) }
+func readOffset(r *stateReader) record.Offset { return record.Offset(r.Int64()) }
 
 // decode takes a state over. Errors: a newer version; anything that can't be.
 func (d *Directory) decode(state []byte) error {
@@ -41,26 +41,26 @@ func (d *Directory) decode(state []byte) error {
 	r := &stateReader{}
 	r.in.Reset(state, len(state))
 	v := r.Int16()
-	if v < 1 || v > stateVersion {
-		return fmt.Errorf("the checkpoint's state has version %d, this version reads up to %d: start a newer version on this folder", v, stateVersion)
+	if v < 1 || v > stateVersionTransactions {
+		return fmt.Errorf("the checkpoint's state has version %d, this version reads up to %d: start a newer version on this folder", v, stateVersionTransactions)
 	}
-	d.compacts, d.transacts, d.mayTransact = v > stateUncompacted, v > stateCompacted, v > stateCompacted
-	d.last, d.epoch = LogNumber(r.Int64()), r.Int64()
+	d.compacts, d.transacts, d.mayTransact = v > stateVersionBase, v > stateVersionCompaction, v > stateVersionCompaction
+	d.lastLogNumber, d.epoch = LogNumber(r.Int64()), r.Int64()
 	d.ranUnder = append(d.ranUnder, Durability(r.Int8()))
 	if n := int(r.Int32()); n > 0 {
-		d.votes = append([]byte(nil), r.Take(n)...)
+		d.votes = append([]byte(nil), r.Bytes(n)...)
 	}
 	for range r.Count(60) {
 		l, err := d.decodeLog(r, v > 1)
 		if err != nil {
 			return err
 		}
-		d.take(l)
+		d.addLog(l)
 	}
 	for range r.Count(13) {
-		w := &waste{log: LogNumber(r.Int64()), from: text(r), to: text(r)}
+		w := &trashItem{log: LogNumber(r.Int64()), from: readString(r), to: readString(r)}
 		f := byte(r.Int8())
-		w.folder, w.renamed, w.replaced = f&wasteFolder != 0, f&wasteRenamed != 0, f&wasteReplaced != 0
+		w.isDir, w.renamed, w.replaced = f&trashIsDir != 0, f&trashRenamed != 0, f&trashReplaced != 0
 		d.trash.add(w)
 	}
 	if v > 1 {
@@ -83,58 +83,58 @@ func (d *Directory) decodeLog(r *stateReader, dated bool) (*Log, error) {
 		asOf = readMoment(r)
 	}
 	var id [16]byte
-	copy(id[:], r.Take(16))
-	l := newLog(d, number, id, r.Int32(), text(r))
-	l.asOf = asOf
+	copy(id[:], r.Bytes(16))
+	l := newLog(d, number, id, r.Int32(), readString(r))
+	l.checkpointedAt = asOf
 	f := byte(r.Int8())
-	if l.folder, l.either = f&logFolderDurable != 0, f&logEitherName != 0; l.folder {
+	if l.folder, l.either = f&logDirDurable != 0, f&logEitherName != 0; l.folder {
 		l.vouched = checkpointFiles // a start writes the one it found again, and then another one
 	}
-	l.start, l.end, l.saved = offset(r), offset(r), offset(r)
+	l.start, l.end, l.saved = readOffset(r), readOffset(r), readOffset(r)
 	if d.compacts {
-		l.clean, l.basis, l.generation = offset(r), offset(r), uint32(r.Int32())
+		l.clean, l.basis, l.generation = readOffset(r), readOffset(r), uint32(r.Int32())
 	}
 	end := l.end
 	l.filled = l.saved
-	l.safe = append([]byte(nil), r.Take(int(uint16(r.Int16())))...)
+	l.safe = append([]byte(nil), r.Bytes(int(uint16(r.Int16())))...)
 	l.block = l.safe
 	for range r.Count(12) {
-		if e := (EpochStart{Epoch: record.LeaderEpoch(r.Int32()), Start: offset(r)}); e.Start < l.start {
+		if e := (EpochStart{Epoch: record.LeaderEpoch(r.Int32()), Start: readOffset(r)}); e.Start < l.start {
 			l.epochs.RestoreBefore(e.Epoch)
 		} else {
 			l.epochs.Restore(e)
 		}
 	}
 	for range r.Count(16) {
-		l.doubts = append(l.doubts, doubt{base: offset(r), end: offset(r)})
+		l.doubts = append(l.doubts, corruptRange{base: readOffset(r), end: readOffset(r)})
 	}
 	l.base.Decode(r, d.transacts)
 	for range r.Count(69) {
 		s := decodeSegment(r)
 		if d.compacts {
-			s.generation, s.aged = uint32(r.Int32()), r.Int64()
+			s.generation, s.replacedTimestamp = uint32(r.Int32()), r.Int64()
 		}
 		l.segments = append(l.segments, s)
 		l.bytes += int64(s.size)
 	}
 	if f&logHasGaps != 0 && !l.hasGaps() { // of a version that did not say in which segments
 		for _, s := range l.segments {
-			s.gaps = true
+			s.mayHaveGaps = true
 		}
 	}
-	for range r.Count(rowBytes) {
-		l.tail = append(l.tail, decodeRow(r))
+	for range r.Count(batchInfoBytes) {
+		l.tail = append(l.tail, decodeBatchInfo(r))
 	}
-	l.settled, l.anchor = l.start, min(l.saved, l.tailStart())
-	l.recallProducers()
+	l.highWatermark, l.anchor = l.start, min(l.saved, l.tailStart())
+	l.rebuildProducers()
 	if err := r.in.Err(); err != nil {
 		return nil, err
 	}
-	return l, l.checkDecoded(end)
+	return l, l.validateDecoded(end)
 }
 
-// checkDecoded says what can't be of a log that was read.
-func (l *Log) checkDecoded(end record.Offset) error {
+// validateDecoded says what can't be of a log that was read.
+func (l *Log) validateDecoded(end record.Offset) error {
 	at := l.saved
 	if len(l.tail) > 0 {
 		at = min(at, l.tail[0].base)
@@ -152,25 +152,25 @@ func (l *Log) checkDecoded(end record.Offset) error {
 }
 
 func decodeSegment(r *stateReader) *logSegment {
-	s := &logSegment{base: offset(r), end: offset(r), size: uint32(r.Int32())}
+	s := &logSegment{base: readOffset(r), end: readOffset(r), size: uint32(r.Int32())}
 	f := byte(r.Int8())
-	s.sealed, s.made, s.gaps, s.own = f&segmentSealed != 0, f&segmentMade != 0, f&segmentHasGaps != 0, f&segmentOwnName != 0
-	s.firstTimestamp, s.written.first = splitTime(r.Int64())
-	s.savedMax, s.savedMaxOffset = r.Int64(), offset(r)
-	s.maxTimestamp, s.written.last = splitTime(r.Int64())
-	s.maxOffset = offset(r)
-	s.indexes = indexSums{uint32(r.Int32()), uint32(r.Int32()), uint32(r.Int32()), uint32(r.Int32())}
+	s.sealed, s.fileExists, s.mayHaveGaps, s.hasGenerationName = f&segmentSealed != 0, f&segmentFileExists != 0, f&segmentHasGaps != 0, f&segmentGenerationName != 0
+	s.firstTimestamp, s.writeTimes.first = decodeTimestamp(r.Int64())
+	s.syncedMaxTimestamp, s.syncedMaxTimestampOffset = r.Int64(), readOffset(r)
+	s.maxTimestamp, s.writeTimes.last = decodeTimestamp(r.Int64())
+	s.maxTimestampOffset = readOffset(r)
+	s.indexSums = indexSums{uint32(r.Int32()), uint32(r.Int32()), uint32(r.Int32()), uint32(r.Int32())}
 	return s
 }
 
-func decodeRow(r *stateReader) batch {
-	b := batch{base: offset(r), end: offset(r), maxTimestamp: r.Int64(), producerID: r.Int64()}
-	if b.at = (journal.Location{Segment: uint32(r.Int32()), Position: uint32(r.Int32())}); b.at.Segment == 0 {
-		b.at.Position, b.sum = 0, b.at.Position
+func decodeBatchInfo(r *stateReader) batchInfo {
+	b := batchInfo{base: readOffset(r), end: readOffset(r), maxTimestamp: r.Int64(), producerID: r.Int64()}
+	if b.location = (journal.Location{Segment: uint32(r.Int32()), Position: uint32(r.Int32())}); b.location.Segment == 0 {
+		b.location.Position, b.crc = 0, b.location.Position
 	}
 	b.position, b.bytes = uint32(r.Int32()), uint32(r.Int32())
 	b.epoch, b.sequence = record.LeaderEpoch(r.Int32()), r.Int32()
 	b.producerEpoch, b.attributes = r.Int16(), record.Attributes(r.Int16())
-	b.gap = byte(r.Int8())&rowGap != 0
+	b.lost = byte(r.Int8())&batchLost != 0
 	return b
 }

@@ -52,48 +52,48 @@ import (
 //
 // Version 1 has all as of the place where redo begins: no moments, and no dropped logs.
 const (
-	stateVersion     = 4
-	stateCompacted   = 3
-	stateUncompacted = 2
+	stateVersionTransactions = 4
+	stateVersionCompaction   = 3
+	stateVersionBase         = 2
 )
 
 const (
-	logFolderDurable = 1
-	logHasGaps       = 2
-	logEitherName    = 4
-	segmentSealed    = 1
-	segmentMade      = 2
-	segmentHasGaps   = 4
-	segmentOwnName   = 8
-	rowGap           = 1
-	wasteFolder      = 1
-	wasteRenamed     = 2
-	wasteReplaced    = 4
+	logDirDurable         = 1
+	logHasGaps            = 2
+	logEitherName         = 4
+	segmentSealed         = 1
+	segmentFileExists     = 2
+	segmentHasGaps        = 4
+	segmentGenerationName = 8
+	batchLost             = 1
+	trashIsDir            = 1
+	trashRenamed          = 2
+	trashReplaced         = 4
 )
 
-// encodeHead begins a state: what is above the logs. Their number comes last, so that it can be put in later.
-func (d *Directory) encodeHead(p []byte) []byte {
+// encodeHeader begins a state: what is above the logs. Their number comes last, so that it can be put in later.
+func (d *Directory) encodeHeader(p []byte) []byte {
 	be := binary.BigEndian
 	p = be.AppendUint16(p, d.stateVersion())
-	p = be.AppendUint64(p, uint64(d.last))
+	p = be.AppendUint64(p, uint64(d.lastLogNumber))
 	p = be.AppendUint64(p, uint64(d.epoch))
-	p = append(p, byte(d.promisedUnder()))
+	p = append(p, byte(d.checkpointDurability()))
 	p = appendBytes32(p, d.votes)
 	return be.AppendUint32(p, 0)
 }
 
-func (w *waste) encode(p []byte) []byte {
+func (w *trashItem) encode(p []byte) []byte {
 	p = binary.BigEndian.AppendUint64(p, uint64(w.log))
 	p = appendString(p, w.from)
 	p = appendString(p, w.to)
-	return append(p, flags(w.folder, wasteFolder)|flags(w.renamed, wasteRenamed)|flags(w.replaced, wasteReplaced))
+	return append(p, flagIf(w.isDir, trashIsDir)|flagIf(w.renamed, trashRenamed)|flagIf(w.replaced, trashReplaced))
 }
 
 func appendMoment(p []byte, m journal.Moment) []byte {
 	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(p, m.Sequence), m.Entries)
 }
 
-func flags(on bool, bit byte) byte {
+func flagIf(on bool, bit byte) byte {
 	if on {
 		return bit
 	}
@@ -115,7 +115,7 @@ func (l *Log) encode(p []byte, now journal.Moment, rows int) []byte {
 	p = append(p, l.TopicID[:]...)
 	p = be.AppendUint32(p, uint32(l.Partition))
 	p = appendString(p, l.Name)
-	p = append(p, flags(l.folder, logFolderDurable)|flags(l.hasGaps(), logHasGaps)|flags(l.either, logEitherName))
+	p = append(p, flagIf(l.folder, logDirDurable)|flagIf(l.hasGaps(), logHasGaps)|flagIf(l.either, logEitherName))
 	p = be.AppendUint64(p, uint64(l.start))
 	p = be.AppendUint64(p, uint64(l.end))
 	p = be.AppendUint64(p, uint64(l.saved))
@@ -143,9 +143,9 @@ func (l *Log) encode(p []byte, now journal.Moment, rows int) []byte {
 	p = l.base.Encode(p, l.directory.transacts)
 	p = be.AppendUint32(p, uint32(len(l.segments)))
 	for _, s := range l.segments {
-		p = s.encode(p, s.made && s.base < l.saved)
+		p = s.encode(p, s.fileExists && s.base < l.saved)
 		if l.directory.compacts {
-			p = be.AppendUint64(be.AppendUint32(p, s.generation), uint64(s.aged))
+			p = be.AppendUint64(be.AppendUint32(p, s.generation), uint64(s.replacedTimestamp))
 		}
 	}
 	return be.AppendUint32(p, uint32(rows))
@@ -157,32 +157,32 @@ func (s *logSegment) encode(p []byte, made bool) []byte {
 	p = be.AppendUint64(p, uint64(s.base))
 	p = be.AppendUint64(p, uint64(s.end))
 	p = be.AppendUint32(p, s.size)
-	p = append(p, flags(s.sealed, segmentSealed)|flags(made, segmentMade)|flags(s.gaps, segmentHasGaps)|flags(s.own, segmentOwnName))
+	p = append(p, flagIf(s.sealed, segmentSealed)|flagIf(made, segmentFileExists)|flagIf(s.mayHaveGaps, segmentHasGaps)|flagIf(s.hasGenerationName, segmentGenerationName))
 	for _, v := range []int64{
-		timeOrWritten(s.firstTimestamp, s.written.first), s.savedMax, int64(s.savedMaxOffset),
-		timeOrWritten(s.maxTimestamp, s.written.last), int64(s.maxOffset),
+		encodeTimestamp(s.firstTimestamp, s.writeTimes.first), s.syncedMaxTimestamp, int64(s.syncedMaxTimestampOffset),
+		encodeTimestamp(s.maxTimestamp, s.writeTimes.last), int64(s.maxTimestampOffset),
 	} {
 		p = be.AppendUint64(p, uint64(v))
 	}
-	p = be.AppendUint32(p, s.indexes.offsetEntries)
-	p = be.AppendUint32(p, s.indexes.timeEntries)
-	p = be.AppendUint32(p, s.indexes.offsetSum)
-	return be.AppendUint32(p, s.indexes.timeSum)
+	p = be.AppendUint32(p, s.indexSums.offsetEntries)
+	p = be.AppendUint32(p, s.indexSums.timeEntries)
+	p = be.AppendUint32(p, s.indexSums.offsetSum)
+	return be.AppendUint32(p, s.indexSums.timeSum)
 }
 
-// rowBytes is the size of a row.
-const rowBytes = 61
+// batchInfoBytes is the size of a row.
+const batchInfoBytes = 61
 
-func encodeRows(p []byte, rows []batch) []byte {
+func encodeBatchInfos(p []byte, rows []batchInfo) []byte {
 	be := binary.BigEndian
 	for i := range rows {
 		b := &rows[i]
 		for _, v := range []int64{int64(b.base), int64(b.end), b.maxTimestamp, b.producerID} {
 			p = be.AppendUint64(p, uint64(v))
 		}
-		at := b.at
-		if b.isFiled() {
-			at = journal.Location{Position: b.sum}
+		at := b.location
+		if b.bypassesJournal() {
+			at = journal.Location{Position: b.crc}
 		}
 		p = be.AppendUint32(p, at.Segment)
 		for _, v := range []uint32{at.Position, b.position, b.bytes, uint32(b.epoch), uint32(b.sequence)} {
@@ -190,13 +190,13 @@ func encodeRows(p []byte, rows []batch) []byte {
 		}
 		p = be.AppendUint16(p, uint16(b.producerEpoch))
 		p = be.AppendUint16(p, uint16(b.attributes))
-		p = append(p, flags(b.gap, rowGap))
+		p = append(p, flagIf(b.lost, batchLost))
 	}
 	return p
 }
 
-// firstUnsaved returns the index in the tail of the first batch that is not saved.
-func (l *Log) firstUnsaved() int {
+// firstUnsynced returns the index in the tail of the first batch that is not saved.
+func (l *Log) firstUnsynced() int {
 	i := l.row(l.saved)
 	if i < len(l.tail) && l.tail[i].base < l.saved {
 		i++

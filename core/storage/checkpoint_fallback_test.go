@@ -19,15 +19,15 @@ func TestOneCheckpointIsEnough(t *testing.T) {
 			"can't be read": func(m *simdisk.Machine) { m.Unreadable(simdisk.Target{Path: lost, Block: 0}) },
 			"is not whole":  func(m *simdisk.Machine) { m.Rewrite(lost, func(p []byte) []byte { p[200] ^= 4; return p }) },
 		} {
-			c := stopped(t, false)
+			c := newCorruptionCampaign(t, false)
 			spoil(c.machine)
-			p := onto(c.machine, 9, c.options)
+			p := newModelHarnessOn(c.machine, 9, c.options)
 			for start := range 2 {
-				p.said = nil
-				if outcome, err := c.look(p); err != nil || outcome != harmless {
+				p.logLines = nil
+				if outcome, err := c.openAndCheck(p); err != nil || outcome != harmless {
 					t.Fatalf("%s %s, start %d: outcome %d, %v", lost, name, start, outcome, err)
 				}
-				said := strings.Join(p.said, "\n")
+				said := strings.Join(p.logLines, "\n")
 				told := strings.Contains(said, lost[5:]+" "+name) && strings.Contains(said, "goes on from "+other)
 				if told != (start == 0) { // the first has written it anew
 					t.Errorf("%s %s, start %d: it says %q", lost, name, start, said)
@@ -40,7 +40,7 @@ func TestOneCheckpointIsEnough(t *testing.T) {
 }
 
 func TestACheckpointThatTheJournalDoesNotReachIsRefused(t *testing.T) {
-	c := stopped(t, false)
+	c := newCorruptionCampaign(t, false)
 	older := "data/journal-0.checkpoint"
 	if c.bytes["data/journal-1.checkpoint"][23] < c.bytes[older][23] {
 		older = "data/journal-1.checkpoint"
@@ -49,9 +49,9 @@ func TestACheckpointThatTheJournalDoesNotReachIsRefused(t *testing.T) {
 	newer := map[string]string{"data/journal-0.checkpoint": "data/journal-1.checkpoint", "data/journal-1.checkpoint": "data/journal-0.checkpoint"}[older]
 	c.machine.Unreadable(simdisk.Target{Path: newer, Block: 0})
 	c.machine.Rewrite(oldest, func(p []byte) []byte { clear(p); return p })
-	p := onto(c.machine, 9, c.options)
+	p := newModelHarnessOn(c.machine, 9, c.options)
 	defer p.kernel.End()
-	err := p.live(func(*task.Task) error { return nil })
+	err := p.startAndRun(func(*task.Task) error { return nil })
 	if err == nil || !strings.Contains(err.Error(), newer[5:]) {
 		t.Errorf("the start says %v", err)
 	}

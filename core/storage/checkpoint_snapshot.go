@@ -25,138 +25,140 @@ import (
 // To write a log down whenever it is first changed would give one moment for all. But each place that changes a log would have to
 // remember that, and only a crash would show one that forgets.
 
-// shareRest is how long the simulator lets other things happen between two logs.
-const shareRest = 3 * time.Millisecond
+// buggifyYieldDelay is how long the simulator lets other things happen between two logs.
+const buggifyYieldDelay = 3 * time.Millisecond
 
-// walk is one going through a directory's logs.
-type walk struct {
-	d    *Directory
-	t    *task.Task // nil: all at once, nobody waits for anything yet
-	last LogNumber  // the newest log there was at the beginning: later ones are left out
-	at   LogNumber  // the one that was visited last
-	logs int        // in this share
-	rows int
+// logIterator is one going through a directory's logs.
+type logIterator struct {
+	d       *Directory
+	t       *task.Task // nil: all at once, nobody waits for anything yet
+	last    LogNumber  // the newest log there was at the beginning: later ones are left out
+	current LogNumber  // the one that was visited last
+	logs    int        // in this share
+	batches int
 
 	visits int // in all
 }
 
-func (d *Directory) walk(t *task.Task) *walk { return &walk{d: d, t: t, last: d.last} }
-
-// next returns the next log, or nil at the end. It may wait before.
-func (w *walk) next() *Log {
-	if w.logs == w.d.knobs.walkLogs || w.rows > w.d.knobs.walkRows {
-		w.rest()
-	}
-	if w.t != nil && w.d.env.Probe.Chance(env.SiteShareEnd) {
-		w.rest()
-		w.t.Sleep(w.d.env.Loop.Now().Add(shareRest))
-	}
-	keys := w.d.logs.Keys()
-	i, _ := slices.BinarySearch(keys, w.at+1)
-	if i == len(keys) || keys[i] > w.last {
-		w.at = w.last
-		return nil
-	}
-	w.at = keys[i]
-	w.logs++
-	w.visits++
-	return w.d.logs.At(w.at)
+func (d *Directory) iterateLogs(t *task.Task) *logIterator {
+	return &logIterator{d: d, t: t, last: d.lastLogNumber}
 }
 
-// rest ends the share.
-func (w *walk) rest() {
-	if w.d.watch != nil {
-		w.d.watch(w)
+// next returns the next log, or nil at the end. It may wait before.
+func (w *logIterator) next() *Log {
+	if w.logs == w.d.knobs.logsPerStep || w.batches > w.d.knobs.batchesPerStep {
+		w.yield()
 	}
-	w.logs, w.rows = 0, 0
+	if w.t != nil && w.d.env.Probe.Chance(env.SiteShareEnd) {
+		w.yield()
+		w.t.Sleep(w.d.env.Loop.Now().Add(buggifyYieldDelay))
+	}
+	keys := w.d.logs.Keys()
+	i, _ := slices.BinarySearch(keys, w.current+1)
+	if i == len(keys) || keys[i] > w.last {
+		w.current = w.last
+		return nil
+	}
+	w.current = keys[i]
+	w.logs++
+	w.visits++
+	return w.d.logs.At(w.current)
+}
+
+// yield ends the share.
+func (w *logIterator) yield() {
+	if w.d.onYield != nil {
+		w.d.onYield(w)
+	}
+	w.logs, w.batches = 0, 0
 	if w.t != nil {
 		w.t.Yield()
 	}
 }
 
-// each visits every log.
-func (d *Directory) each(t *task.Task, visit func(l *Log)) {
-	w := d.walk(t)
+// forEachLog visits every log.
+func (d *Directory) forEachLog(t *task.Task, visit func(l *Log)) {
+	w := d.iterateLogs(t)
 	for l := w.next(); l != nil; l = w.next() {
 		visit(l)
 	}
 }
 
-// picture is the taking of a checkpoint's state.
-type picture struct {
-	*walk
-	now    func() journal.Moment
-	pieces [][]byte
-	count  uint32      // of logs
-	place  int         // of the count in the first piece
-	oldest uint32      // journal segment that holds a batch which is in no file
-	risky  []risk      // logs whose unfinished block is in this checkpoint
-	folder *Log        // the metadata log, if this checkpoint says that its folder is there
-	gone   []LogNumber // dropped before they were written down
+// stateSnapshot is the taking of a checkpoint's state.
+type stateSnapshot struct {
+	*logIterator
+	now              func() journal.Moment
+	chunks           [][]byte
+	logCount         uint32       // of logs
+	logCountPosition int          // of the count in the first piece
+	oldestSegment    uint32       // journal segment that holds a batch which is in no file
+	savedBlocks      []logVersion // logs whose unfinished block is in this checkpoint
+	metadataLog      *Log         // the metadata log, if this checkpoint says that its folder is there
+	droppedLogs      []LogNumber  // dropped before they were written down
 }
 
-// risk is a log as it was when it was written down.
-type risk struct {
-	log  *Log
-	cuts uint64
+// logVersion is a log as it was when it was written down.
+type logVersion struct {
+	log     *Log
+	version uint64
 }
 
-// beginPicture begins a state at the place where redo will.
-func (d *Directory) beginPicture(now func() journal.Moment, place journal.Location) *picture {
-	head := d.encodeHead(d.firstPiece[:0])
+// beginSnapshot begins a state at the place where redo will.
+func (d *Directory) beginSnapshot(now func() journal.Moment, place journal.Location) *stateSnapshot {
+	head := d.encodeHeader(d.firstPiece[:0])
 	d.firstPiece = nil // until nobody reads it any more
-	return &picture{walk: d.walk(nil), now: now, pieces: [][]byte{head}, place: len(head) - 4, oldest: place.Segment}
+	return &stateSnapshot{logIterator: d.iterateLogs(nil), now: now, chunks: [][]byte{head}, logCountPosition: len(head) - 4, oldestSegment: place.Segment}
 }
 
-// dropped is told of a log that is no more.
-func (s *picture) dropped(l *Log) {
-	if s != nil && l.Number > s.at && l.Number <= s.last {
-		s.gone = append(s.gone, l.Number)
+// logDropped is told of a log that is no more.
+func (s *stateSnapshot) logDropped(l *Log) {
+	if s != nil && l.Number > s.current && l.Number <= s.last {
+		s.droppedLogs = append(s.droppedLogs, l.Number)
 	}
 }
 
-// pieceBytes is about the size of a piece of a state.
-const pieceBytes = 64 << 10
+// snapshotChunkBytes is about the size of a piece of a state.
+const snapshotChunkBytes = 64 << 10
 
-// piece returns the piece to go on with.
-func (s *picture) piece() *[]byte {
-	if len(s.pieces[len(s.pieces)-1]) >= pieceBytes {
-		s.pieces = append(s.pieces, make([]byte, 0, pieceBytes+pieceBytes/8))
+// currentChunk returns the piece to go on with.
+func (s *stateSnapshot) currentChunk() *[]byte {
+	if len(s.chunks[len(s.chunks)-1]) >= snapshotChunkBytes {
+		s.chunks = append(s.chunks, make([]byte, 0, snapshotChunkBytes+snapshotChunkBytes/8))
 	}
-	return &s.pieces[len(s.pieces)-1]
+	return &s.chunks[len(s.chunks)-1]
 }
 
-// take takes the state, in shares if there is a task.
-func (s *picture) take(t *task.Task) {
+// encodeAll takes the state, in shares if there is a task.
+func (s *stateSnapshot) encodeAll(t *task.Task) {
 	s.t = t
 	for l := s.next(); l != nil; l = s.next() {
-		s.log(l)
+		s.addLog(l)
 	}
-	wastes := slices.Clone(s.d.trash.wastes) // one that is through meanwhile may come back: everything it had to do is done
-	p := s.piece()
+	wastes := slices.Clone(s.d.trash.items) // one that is through meanwhile may come back: everything it had to do is done
+	p := s.currentChunk()
 	*p = binary.BigEndian.AppendUint32(*p, uint32(len(wastes)))
 	for _, w := range wastes {
-		if s.rows++; s.rows > s.d.knobs.walkRows {
-			s.rest()
+		if s.batches++; s.batches > s.d.knobs.batchesPerStep {
+			s.yield()
 		}
-		p := s.piece()
+		p := s.currentChunk()
 		*p = w.encode(*p)
 	}
-	p = s.piece()
-	*p = binary.BigEndian.AppendUint32(*p, uint32(len(s.gone)))
-	for _, number := range s.gone {
+	p = s.currentChunk()
+	*p = binary.BigEndian.AppendUint32(*p, uint32(len(s.droppedLogs)))
+	for _, number := range s.droppedLogs {
 		*p = binary.BigEndian.AppendUint64(*p, uint64(number))
 	}
 	*p = appendMoment(*p, s.now())
-	binary.BigEndian.PutUint32(s.pieces[0][s.place:], s.count)
+	binary.BigEndian.PutUint32(s.chunks[0][s.logCountPosition:], s.logCount)
 }
 
-// log writes a log down as it is now. Its rows may take more than one share: those that are there now never change.
-func (s *picture) log(l *Log) {
-	for !l.raiseAnchor(min(l.saved, l.settled), s.d.knobs.walkRows) {
-		s.rest()
+// addLog writes a log down as it is now. Its rows may take more than one share: those that are there now never change.
+func (s *stateSnapshot) addLog(l *Log) {
+	for !l.advanceAnchor(min(l.saved, l.highWatermark), s.d.knobs.batchesPerStep) {
+		s.yield()
 		if s.d.logs.At(l.Number) != l {
-			s.gone = append(s.gone, l.Number)
+			s.droppedLogs = append(s.droppedLogs, l.Number)
 			return
 		}
 	}
@@ -164,32 +166,32 @@ func (s *picture) log(l *Log) {
 		s.encodeLog(l)
 		return
 	}
-	l.enter()
+	l.journalPending()
 	s.encodeLog(l)
 }
 
 // encodeLog appends the state of a log and its tail to the snapshot. Requires: the log has no
 // pending large appends.
-func (s *picture) encodeLog(l *Log) {
+func (s *stateSnapshot) encodeLog(l *Log) {
 	rows := l.tail[l.row(l.anchor):]
-	p := s.piece()
+	p := s.currentChunk()
 	*p = l.encode(*p, s.now(), len(rows))
-	s.count++
-	s.rows += len(l.segments) + len(l.epochs.All()) + len(l.doubts) + l.base.Len() + len(l.base.Txns.Aborted())
-	s.oldest = l.needed(s.oldest)
-	if l.always && l.folder {
-		s.folder = l
+	s.logCount++
+	s.batches += len(l.segments) + len(l.epochs.All()) + len(l.doubts) + l.base.Len() + len(l.base.Txns.Aborted())
+	s.oldestSegment = l.oldestNeededSegment(s.oldestSegment)
+	if l.alwaysSync && l.folder {
+		s.metadataLog = l
 	}
-	if l.risky && l.safe != nil || l.exposed && l.knowsBlock() {
-		s.risky = append(s.risky, risk{l, l.cuts})
+	if l.risky && l.safe != nil || l.exposed && l.hasSyncedBlock() {
+		s.savedBlocks = append(s.savedBlocks, logVersion{l, l.version})
 	}
 	for len(rows) > 0 {
-		n := min(len(rows), max(s.d.knobs.walkRows/4, 1))
-		p := s.piece()
-		*p = encodeRows(*p, rows[:n])
+		n := min(len(rows), max(s.d.knobs.batchesPerStep/4, 1))
+		p := s.currentChunk()
+		*p = encodeBatchInfos(*p, rows[:n])
 		rows = rows[n:]
-		if s.rows += n; len(rows) > 0 && s.rows > s.d.knobs.walkRows {
-			s.rest()
+		if s.batches += n; len(rows) > 0 && s.batches > s.d.knobs.batchesPerStep {
+			s.yield()
 		}
 	}
 }
@@ -201,38 +203,38 @@ func (d *Directory) writeCheckpoint(t *task.Task) error {
 		d.journal.Allow(journal.Replaced)
 	}
 	if d.toFile {
-		d.journal.Allow(d.entryOfLarge())
+		d.journal.Allow(d.largeAppendKind())
 	}
 	if d.toTransact {
-		d.allowTransactions()
+		d.useTransactionFormat()
 	}
 	boundary := d.journal.Boundary()
 	position := boundary.Next()
-	s := d.beginPicture(d.journal.Now, position)
+	s := d.beginSnapshot(d.journal.Now, position)
 	d.picture = s
-	s.take(t)
+	s.encodeAll(t)
 	d.picture = nil
 	if mutant.On(mutant.RedoFromTheEnd) {
 		boundary = d.journal.Boundary()
 	}
 	until := d.journal.LastSequence()
 	d.journal.Flush()
-	if err := d.journal.Checkpoint(t, boundary, until, s.pieces, s.oldest); err != nil {
+	if err := d.journal.Checkpoint(t, boundary, until, s.chunks, s.oldestSegment); err != nil {
 		return err
 	}
-	d.firstPiece = s.pieces[0]
-	d.transactionsAllowed()
-	for _, r := range s.risky {
-		if r.log.cuts == r.cuts {
+	d.firstPiece = s.chunks[0]
+	d.onTransactionFormatDurable()
+	for _, r := range s.savedBlocks {
+		if r.log.version == r.version {
 			r.log.risky, r.log.exposed = false, false
 		}
 	}
-	if s.folder != nil {
-		s.folder.vouched = min(s.folder.vouched+1, checkpointFiles)
+	if s.metadataLog != nil {
+		s.metadataLog.vouched = min(s.metadataLog.vouched+1, checkpointFiles)
 	}
-	d.checked, d.needed = position, s.oldest
-	d.freeReplaced(boundary.Sequence())
+	d.checked, d.needed = position, s.oldestSegment
+	d.releaseReplaced(boundary.Sequence())
 	d.env.Probe.Sometimes(env.MarkCheckpointWritten)
-	d.each(t, (*Log).trim)
+	d.forEachLog(t, (*Log).trimTail)
 	return nil
 }

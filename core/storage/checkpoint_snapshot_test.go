@@ -12,9 +12,9 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// many makes a directory of so many logs with a batch each.
-func many(logs int) (*rig, *Directory) {
-	r := newRig(1, simdisk.Ordered)
+// newHarnessWithLogs makes a directory of so many logs with a batch each.
+func newHarnessWithLogs(logs int) (*harness, *Directory) {
+	r := newHarness(1, simdisk.Ordered)
 	r.options.Journal = JournalOptions{
 		SegmentBytes: 8 << 20, BytesMax: 256 << 20, CommitBytesMax: 4 << 20, ArenaBytesMax: 64 << 20, ChunkBytes: 4 << 20,
 	}
@@ -25,12 +25,12 @@ func many(logs int) (*rig, *Directory) {
 			for range 500 {
 				id := [16]byte{0: 7, 14: byte(i >> 8), 15: byte(i)}
 				l := d.Create(id, int32(i), fmt.Sprintf("orders-%d", i))
-				lead(l, made(0, 1, 0, "v"), 0)
+				mustAppendAsLeader(l, newBatch(0, 1, 0, "v"), 0)
 				i++
 			}
 		})
 	}
-	r.pass(20 * time.Millisecond)
+	r.advance(20 * time.Millisecond)
 	return r, d
 }
 
@@ -38,54 +38,54 @@ func many(logs int) (*rig, *Directory) {
 // were appended to, cut, made and dropped, is what recovery needs.
 func TestACheckpointIsTakenInShares(t *testing.T) {
 	const logs = 2000
-	r, d := many(logs)
+	r, d := newHarnessWithLogs(logs)
 	long := d.Logs().At(7)
 	for range 30 {
 		r.step(func() {
 			for range 600 {
-				lead(long, made(0, 1, 0, "v"), 0)
+				mustAppendAsLeader(long, newBatch(0, 1, 0, "v"), 0)
 			}
 		})
-		r.pass(time.Millisecond)
+		r.advance(time.Millisecond)
 	}
-	r.pass(20 * time.Millisecond)
+	r.advance(20 * time.Millisecond)
 	steps, most, rows, before := 0, 0, 0, 0
-	d.watch = func(w *walk) {
+	d.onYield = func(w *logIterator) {
 		if w.visits == 0 {
 			before = 0
 		}
-		most, rows, steps = max(most, w.visits-before), max(rows, w.rows), steps+1
+		most, rows, steps = max(most, w.visits-before), max(rows, w.batches), steps+1
 		before = w.visits
 	}
 	var number LogNumber
 	change := func(at LogNumber) {
-		lead(d.Logs().At(at), made(0, 1, 0, "later"), 3)
+		mustAppendAsLeader(d.Logs().At(at), newBatch(0, 1, 0, "later"), 3)
 		d.Logs().At(at + 1).Truncate(0)
 		d.Drop(d.Logs().At(at + 2))
 		number = d.Create([16]byte{15: 9, 13: byte(at), 14: byte(at >> 8)}, 0, fmt.Sprintf("new-%d", at)).Number
-		lead(d.Logs().At(number), made(0, 2, 0, "new"), 0)
+		mustAppendAsLeader(d.Logs().At(number), newBatch(0, 2, 0, "new"), 0)
 	}
 	changes := 0
 	r.loop.AtStepEnd(func() {
-		if p := d.picture; p != nil && p.at > 0 && changes < 12 {
+		if p := d.picture; p != nil && p.current > 0 && changes < 12 {
 			changes++
 			at := LogNumber(100 + 150*changes)
 			change(at)
 		}
 	})
 	written := 0
-	r.tell(func(s *task.Task) {
+	r.runTask(func(s *task.Task) {
 		if err := d.writeCheckpoint(s); err != nil {
 			t.Error(err)
 		}
 		written++
 	})
-	if steps < logs/d.knobs.walkLogs || most > d.knobs.walkLogs || rows > d.knobs.walkRows+d.knobs.walkRows/2 || changes < 12 {
+	if steps < logs/d.knobs.logsPerStep || most > d.knobs.logsPerStep || rows > d.knobs.batchesPerStep+d.knobs.batchesPerStep/2 || changes < 12 {
 		t.Errorf("%d shares, of up to %d logs and %d rows; %d changes meanwhile", steps, most, rows, changes)
 	}
-	r.pass(20 * time.Millisecond)
+	r.advance(20 * time.Millisecond)
 	want := describe(d)
-	d.watch = nil
+	d.onYield = nil
 	r.crash(simdisk.PowerLoss)
 	if got := describe(r.mustOpen()); got != want {
 		t.Errorf("recovered\n%s\nwant\n%s", diffLines(got, want), diffLines(want, got))
@@ -98,24 +98,24 @@ func TestACheckpointIsTakenInShares(t *testing.T) {
 // Where nothing is to be read, the scrubber finds that out in shares, and goes on where it was.
 func TestTheScrubberLooksAtAShareOfLogsAtOnce(t *testing.T) {
 	const logs = 1000
-	r, d := many(logs)
+	r, d := newHarnessWithLogs(logs)
 	var shares []LogNumber
-	d.watch = func(w *walk) {
-		if w.logs > d.knobs.walkLogs {
+	d.onYield = func(w *logIterator) {
+		if w.logs > d.knobs.logsPerStep {
 			t.Errorf("%d logs in one step", w.logs)
 		}
-		shares = append(shares, w.at)
+		shares = append(shares, w.current)
 	}
 	r.step(func() {
 		d.options.ScrubBytes = 1 << 20
-		d.run("scrub", d.scrub)
+		d.startTask("scrub", d.scrub)
 	})
-	r.pass(time.Second)
-	if len(shares) != logs/d.knobs.walkLogs {
+	r.advance(time.Second)
+	if len(shares) != logs/d.knobs.logsPerStep {
 		t.Errorf("%d logs in shares that end at %d", logs, shares)
 	}
 	shares = nil
-	r.tell(func(s *task.Task) { d.nextScrub(s, 900, 0) })
+	r.runTask(func(s *task.Task) { d.nextSegmentToScrub(s, 900, 0) })
 	if len(shares) != 0 {
 		t.Errorf("from log 900 on, it looked at shares that end at %d", shares)
 	}
@@ -151,26 +151,26 @@ func TestRedoGoesOnWithinACommit(t *testing.T) {
 	if !a.Before(b) || b.Before(a) || a.Before(a) || !b.Before(journal.Moment{Sequence: 5}) {
 		t.Error("moments are in another order")
 	}
-	r := newRig(3, simdisk.Ordered)
+	r := newHarness(3, simdisk.Ordered)
 	d := r.mustOpen()
 	l := d.Create(topic, 0, "orders-0")
-	r.pass(20 * time.Millisecond)
+	r.advance(20 * time.Millisecond)
 	var state [][]byte
 	r.step(func() {
 		boundary := d.journal.Boundary()
-		lead(l, made(0, 1, 0, "first"), 0)
-		p := d.beginPicture(d.journal.Now, boundary.Next())
-		p.take(nil)
-		state = p.pieces
-		lead(l, made(0, 1, 0, "second"), 0)
+		mustAppendAsLeader(l, newBatch(0, 1, 0, "first"), 0)
+		p := d.beginSnapshot(d.journal.Now, boundary.Next())
+		p.encodeAll(nil)
+		state = p.chunks
+		mustAppendAsLeader(l, newBatch(0, 1, 0, "second"), 0)
 		until := d.journal.LastSequence()
 		r.loop.Go("checkpoint", func(s *task.Task) {
-			if err := d.journal.Checkpoint(s, boundary, until, state, p.oldest); err != nil {
+			if err := d.journal.Checkpoint(s, boundary, until, state, p.oldestSegment); err != nil {
 				t.Error(err)
 			}
 		})
 	})
-	r.pass(20 * time.Millisecond)
+	r.advance(20 * time.Millisecond)
 	r.crash(simdisk.PowerLoss)
 	if end := r.mustOpen().Logs().At(l.Number).End(); end != record.Offset(2) {
 		t.Errorf("the log ends at %d, want 2", end)
@@ -182,7 +182,7 @@ func BenchmarkCheckpointStep(b *testing.B) {
 	best := time.Hour
 	for b.Loop() {
 		b.StopTimer()
-		r, d := many(10000)
+		r, d := newHarnessWithLogs(10000)
 		var longest time.Duration
 		var begun time.Time
 		r.loop.AtStepEnd(func() {
@@ -190,7 +190,7 @@ func BenchmarkCheckpointStep(b *testing.B) {
 			begun = time.Now()
 		})
 		b.StartTimer()
-		r.tell(func(s *task.Task) {
+		r.runTask(func(s *task.Task) {
 			begun, longest = time.Now(), 0
 			if err := d.writeCheckpoint(s); err != nil {
 				b.Error(err)

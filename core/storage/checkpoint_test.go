@@ -13,19 +13,19 @@ import (
 
 // A sync that fails while another log finds the disk full is not taken for a want of room: bytes may be lost (rule S5).
 func TestAFailedSyncOutranksAFullDisk(t *testing.T) {
-	r := newRig(45, simdisk.PosixMin)
+	r := newHarness(45, simdisk.PosixMin)
 	d := r.mustOpen()
 	var logs []*Log
 	r.step(func() { logs = []*Log{d.Create(topic, 0, "orders-0"), d.Create(topic, 1, "orders-1")} })
-	r.tell(func(t2 *task.Task) {
-		err := together(t2, "fail", 2, logs, func(t2 *task.Task, l *Log) error {
+	r.runTask(func(t2 *task.Task) {
+		err := forEachParallel(t2, "fail", 2, logs, func(t2 *task.Task, l *Log) error {
 			if l == logs[1] {
 				return fmt.Errorf("a write: %w", env.ErrNoSpace)
 			}
 			t2.Sleep(d.env.Loop.Now().Add(time.Millisecond))
 			return fmt.Errorf("%w: %w", errSync, env.ErrIO)
 		})
-		if !errors.Is(err, errSync) || d.retry(err) {
+		if !errors.Is(err, errSync) || d.handleShortage(err) {
 			t.Errorf("it would be tried again: %v", err)
 		}
 	})
@@ -36,7 +36,7 @@ func TestAFailedSyncOutranksAFullDisk(t *testing.T) {
 func TestSmallSegmentsAreClosedTogether(t *testing.T) {
 	const count = 40
 	took := func(most int) time.Duration {
-		r := newRig(48, simdisk.PosixMin)
+		r := newHarness(48, simdisk.PosixMin)
 		d := r.mustOpen()
 		var l *Log
 		r.step(func() {
@@ -45,17 +45,17 @@ func TestSmallSegmentsAreClosedTogether(t *testing.T) {
 			c.SegmentBytes = 100
 			l.Configure(c)
 			for range most + 1 {
-				lead(l, made(0, 1, 0, "v"), 0)
+				mustAppendAsLeader(l, newBatch(0, 1, 0, "v"), 0)
 			}
 		})
-		r.pass(time.Second)
+		r.advance(time.Second)
 		r.step(func() {
 			d.forced = true
 			d.work.Raise()
 		})
 		begun := r.kernel.Now()
 		for !l.segments[most-1].sealed && r.kernel.Now().Sub(begun) < time.Minute {
-			r.pass(100 * time.Microsecond)
+			r.advance(100 * time.Microsecond)
 		}
 		return r.kernel.Now().Sub(begun)
 	}
@@ -67,35 +67,35 @@ func TestSmallSegmentsAreClosedTogether(t *testing.T) {
 // A clean stop has many logs filled at once: each takes a folder and a few syncs, and nothing else is going on.
 func TestAStopFillsManyLogsTogether(t *testing.T) {
 	took := func(logs int) time.Duration {
-		r := newRig(51, simdisk.PosixMin)
+		r := newHarness(51, simdisk.PosixMin)
 		d := r.mustOpen()
 		r.step(func() {
 			for i := range logs {
-				lead(d.Create(topic, int32(i), fmt.Sprint("orders-", i)), made(0, 1, 0, "v"), 0)
+				mustAppendAsLeader(d.Create(topic, int32(i), fmt.Sprint("orders-", i)), newBatch(0, 1, 0, "v"), 0)
 			}
 		})
 		begun := r.kernel.Now()
-		r.tell(func(t2 *task.Task) {
-			if err := d.settleAll(t2); err != nil {
+		r.runTask(func(t2 *task.Task) {
+			if err := d.flushAll(t2); err != nil {
 				t.Error(err)
 			}
 		})
 		return r.kernel.Now().Sub(begun)
 	}
-	one, many := took(1), took(4*fillersOfMany)
-	t.Logf("one takes %v, %d take %v", one, 4*fillersOfMany, many)
+	one, many := took(1), took(4*maxWritebackWorkers)
+	t.Logf("one takes %v, %d take %v", one, 4*maxWritebackWorkers, many)
 	if many > 6*one {
-		t.Errorf("one takes %v, %d take %v", one, 4*fillersOfMany, many)
+		t.Errorf("one takes %v, %d take %v", one, 4*maxWritebackWorkers, many)
 	}
 }
 
 // A folder's sync that fails for want of space has failed: the next one would succeed, and the new names in it be lost with the power.
 func TestAFailedSyncOfAFolderIsNotTriedAgain(t *testing.T) {
 	for _, folder := range []string{"data", "orders-0"} {
-		r := newRig(50, simdisk.PosixMin)
+		r := newHarness(50, simdisk.PosixMin)
 		r.options.Journal.SegmentBytes = 16 << 10
 		d := r.mustOpen()
-		r.step(func() { _ = put(d.Create(topic, 0, "orders-0"), 1) })
+		r.step(func() { _ = appendBytes(d.Create(topic, 0, "orders-0"), 1) })
 		r.checkpoint()
 		failed := r.machine.Inject(simdisk.Rule{
 			Kinds: simdisk.Of(simdisk.OpSyncDir), Files: folder, Times: 1, Effect: simdisk.FailPartly, Error: env.ErrNoSpace,
@@ -105,8 +105,8 @@ func TestAFailedSyncOfAFolderIsNotTriedAgain(t *testing.T) {
 			c := defaultConfig()
 			c.SegmentBytes = 100 // the next batch begins a file
 			l.Configure(c)
-			_ = put(l, 5000)
-			_ = put(l, 5000) // and this one a segment of the journal
+			_ = appendBytes(l, 5000)
+			_ = appendBytes(l, 5000) // and this one a segment of the journal
 		})
 		r.checkpoint()
 		if failed.Fired != 1 || !errors.Is(d.Failure(), errSync) {

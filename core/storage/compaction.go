@@ -30,14 +30,14 @@ type CompactionOptions struct {
 	BytesPerSecond int64         // read and written; 0: without bound
 }
 
-// compacting is what a directory knows of compaction.
-type compacting struct {
+// compactorState is what a directory knows of compaction.
+type compactorState struct {
 	compacts      bool // something was compacted here, or may be: the state and the journal have the formats for it
 	toCompact     bool // the next checkpoint takes them
 	replacedWaits bool // a checkpoint is due for that, or to let replaced files go
 	compactStop   *task.Signal
-	wakeCompactor bool      // the next checkpoint raises compactStop when it ends
-	sieving       []sieving // what each place of work keeps
+	wakeCompactor bool            // the next checkpoint raises compactStop when it ends
+	sieving       []filterScratch // what each place of work keeps
 }
 
 // HoldCompaction has the log left alone until release is called: who replays it needs everything in its place.
@@ -65,16 +65,16 @@ func (d *Directory) ConfigureCompaction(o CompactionOptions) {
 	}
 }
 
-// compactLogs compacts what needs it most, until the directory fails or closes.
-func (d *Directory) compactLogs(t *task.Task) {
+// runCompactor compacts what needs it most, until the directory fails or closes.
+func (d *Directory) runCompactor(t *task.Task) {
 	for !d.stopping && d.journal.Failure() == nil {
-		l, unsaved := d.filthiest(t)
+		l, unsaved := d.dirtiestLog(t)
 		if l == nil && unsaved { // on a quiet broker the next checkpoint may be far away
 			d.forced = true
 			d.awaitCheckpoint(t)
-			l, _ = d.filthiest(t)
+			l, _ = d.dirtiestLog(t)
 		}
-		if l != nil && d.compactOne(t, l) {
+		if l != nil && d.compactLog(t, l) {
 			continue
 		}
 		if !d.stopping && d.journal.Failure() == nil {
@@ -94,33 +94,33 @@ func (d *Directory) awaitCheckpoint(t *task.Task) {
 	d.compactStop.Wait(t, d.env.Loop.Now().Add(max(d.options.Compaction.Backoff, time.Millisecond)))
 }
 
-// filthiest returns the log of which the greatest share is new, among those that are due, or nil.
+// dirtiestLog returns the log of which the greatest share is new, among those that are due, or nil.
 // unsaved reports whether a log would be due if its segment files were durable.
-func (d *Directory) filthiest(t *task.Task) (filthiest *Log, unsaved bool) {
+func (d *Directory) dirtiestLog(t *task.Task) (filthiest *Log, unsaved bool) {
 	most := int64(-1)
 	wall := int64(d.env.Clock.Wall())
-	d.each(t, func(l *Log) {
+	d.forEachLog(t, func(l *Log) {
 		if l.config.Compact && l.config.Delete {
-			l.Expire(d.env.Clock.Wall(), l.settled) // old segments go before anybody compacts them
+			l.Expire(d.env.Clock.Wall(), l.highWatermark) // old segments go before anybody compacts them
 		}
-		if share, due := l.filth(wall, true); due && share > most {
+		if share, due := l.dirtyRatio(wall, true); due && share > most {
 			filthiest, most = l, share
 		} else if !due && !unsaved {
-			_, due = l.filth(wall, false)
+			_, due = l.dirtyRatio(wall, false)
 			unsaved = unsaved || due
 		}
 	})
 	return filthiest, unsaved
 }
 
-// filth returns which share of the log is new since its last pass, in millionths, of what may be compacted now; and whether that is
+// dirtyRatio returns which share of the log is new since its last pass, in millionths, of what may be compacted now; and whether that is
 // enough for another one (Kafka: LogToClean, LogCleanerManager). Without durable, what its files do not have durably yet counts as if they had.
-func (l *Log) filth(wall int64, durable bool) (share int64, due bool) {
+func (l *Log) dirtyRatio(wall int64, durable bool) (share int64, due bool) {
 	c := &l.config
-	if !c.Compact || l.always || l.holds > 0 {
+	if !c.Compact || l.alwaysSync || l.holds > 0 {
 		return 0, false
 	}
-	end, from := l.compactable(wall, durable), max(l.clean, l.reached)
+	end, from := l.cleanableEnd(wall, durable), max(l.clean, l.reached)
 	all, dirty := int64(0), int64(0)
 	for _, s := range l.segments {
 		if s.end > end {
@@ -130,7 +130,7 @@ func (l *Log) filth(wall int64, durable bool) (share int64, due bool) {
 		if s.end <= from {
 			continue
 		}
-		if first := max(s.firstTimestamp, s.written.first); dirty == 0 && c.CompactionDue > 0 && first > 0 && older(wall, first, c.CompactionDue) {
+		if first := max(s.firstTimestamp, s.writeTimes.first); dirty == 0 && c.CompactionDue > 0 && first > 0 && isOlderThan(wall, first, c.CompactionDue) {
 			due = true
 		}
 		dirty += int64(s.size)
@@ -143,12 +143,12 @@ func (l *Log) filth(wall int64, durable bool) (share int64, due bool) {
 	return int64(millionths), due || int64(millionths) > c.DirtyMillionths
 }
 
-// compactable returns the offset up to which the log may be compacted now: closed segments that files have durably, that nobody may
+// cleanableEnd returns the offset up to which the log may be compacted now: closed segments that files have durably, that nobody may
 // want to cut any more, whose transactions have ended, and that are old enough.
-func (l *Log) compactable(wall int64, durable bool) record.Offset {
-	end, settled := l.start, min(l.CommittedEnd(l.settled), l.stable)
+func (l *Log) cleanableEnd(wall int64, durable bool) record.Offset {
+	end, settled := l.start, min(l.CommittedEnd(l.highWatermark), l.durableEnd)
 	for i, s := range l.segments {
-		young := l.config.CompactionLag > 0 && !older(wall, s.newest(wall), l.config.CompactionLag)
+		young := l.config.CompactionLag > 0 && !isOlderThan(wall, s.retentionTimestamp(wall), l.config.CompactionLag)
 		lacks := durable && (!s.sealed || s.end > l.saved)
 		if i == len(l.segments)-1 || lacks || s.end > settled || young {
 			break
@@ -158,12 +158,12 @@ func (l *Log) compactable(wall int64, durable bool) record.Offset {
 	return end
 }
 
-// compactOne makes a pass over the log, and says whether it got anywhere. A pass that fails is given up, and tried again later.
-func (d *Directory) compactOne(t *task.Task, l *Log) bool {
-	if !d.mayReplace(t) {
+// compactLog makes a pass over the log, and says whether it got anywhere. A pass that fails is given up, and tried again later.
+func (d *Directory) compactLog(t *task.Task, l *Log) bool {
+	if !d.enableCompactionFormat(t) {
 		return false
 	}
-	p := &pass{log: l, cuts: l.cuts, end: l.compactable(int64(d.env.Clock.Wall()), true), began: d.env.Loop.Now(), rate: d.options.Compaction.BytesPerSecond}
+	p := &compactionPass{log: l, version: l.version, end: l.cleanableEnd(int64(d.env.Clock.Wall()), true), started: d.env.Loop.Now(), rate: d.options.Compaction.BytesPerSecond}
 	err := p.run(t)
 	if p.replaced > 0 {
 		d.replacedWaits = true
@@ -175,7 +175,7 @@ func (d *Directory) compactOne(t *task.Task, l *Log) bool {
 		return true
 	case errors.Is(err, errSync):
 		d.journal.Fail(err) // of the folder, which concerns others' files
-	case !errors.Is(err, errChanged) && l.gaveUp != err.Error():
+	case !errors.Is(err, errStale) && l.gaveUp != err.Error():
 		l.gaveUp = err.Error()
 		d.env.Talk.Say(fmt.Sprintf("compaction of %s was given up, and will be tried again: %v", l.Name, err))
 	}
@@ -183,9 +183,9 @@ func (d *Directory) compactOne(t *task.Task, l *Log) bool {
 	return false
 }
 
-// mayReplace has the journal and the state take the formats that compaction needs, and says whether a durable checkpoint has them: a
+// enableCompactionFormat has the journal and the state take the formats that compaction needs, and says whether a durable checkpoint has them: a
 // version that does not know them refuses the folder from then on.
-func (d *Directory) mayReplace(t *task.Task) bool {
+func (d *Directory) enableCompactionFormat(t *task.Task) bool {
 	if !d.compacts || !d.journal.MayHold(journal.Replaced) {
 		d.toCompact, d.replacedWaits = true, true
 		d.awaitCheckpoint(t)

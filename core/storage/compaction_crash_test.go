@@ -13,12 +13,12 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// compactionWorld is a log of few keys that is compacted and stopped, and crashed at every step of that.
-type compactionWorld struct {
-	*play
-	written []keyedRecord
-	passes  int
-	left    int // crash states that were judged
+// compactionScenario is a log of few keys that is compacted and stopped, and crashed at every step of that.
+type compactionScenario struct {
+	*modelHarness
+	written     []keyedRecord
+	passes      int
+	crashStates int // crash states that were judged
 }
 
 // keyedConfig has segments of a few batches, and deletions that go with the second pass.
@@ -28,24 +28,24 @@ func keyedConfig() LogConfig {
 	return c
 }
 
-func (w *compactionWorld) log() *Log { return w.directory.Find(topic, 0) }
+func (w *compactionScenario) log() *Log { return w.directory.Find(topic, 0) }
 
 // write appends a batch with each of the keys once; one in four of them is deleted.
-func (w *compactionWorld) write(t *task.Task, keys ...int) error {
-	var records []keyed
+func (w *compactionScenario) write(t *task.Task, keys ...int) error {
+	var records []keyValue
 	for _, key := range keys {
-		x := keyed{fmt.Sprint("k", key), fmt.Sprint(len(w.written), strings.Repeat("v", 150))}
+		x := keyValue{fmt.Sprint("k", key), fmt.Sprint(len(w.written), strings.Repeat("v", 150))}
 		if (len(w.written)+len(records))%4 == 3 {
 			x.value = ""
 		}
 		records = append(records, x)
 	}
 	l := w.log()
-	at := lead(l, keyedBatch(int64(w.directory.env.Clock.Wall()), records...), 0)
+	at := mustAppendAsLeader(l, keyedBatch(int64(w.directory.env.Clock.Wall()), records...), 0)
 	for i, x := range records {
-		w.written = append(w.written, keyedRecord{keyed: x, offset: at + record.Offset(i)})
+		w.written = append(w.written, keyedRecord{keyValue: x, offset: at + record.Offset(i)})
 	}
-	if err := w.settle(t); err != nil {
+	if err := w.awaitDurable(t); err != nil {
 		return err
 	}
 	l.Settle(l.StableEnd())
@@ -53,34 +53,34 @@ func (w *compactionWorld) write(t *task.Task, keys ...int) error {
 }
 
 // compact makes a pass, once the formats allow it.
-func (w *compactionWorld) compact(t *task.Task) error {
+func (w *compactionScenario) compact(t *task.Task) error {
 	d := w.directory
-	d.sieving = make([]sieving, 1)
-	for try := 0; !d.mayReplace(t); try++ {
+	d.sieving = make([]filterScratch, 1)
+	for try := 0; !d.enableCompactionFormat(t); try++ {
 		if try > 100 || d.Failure() != nil {
 			return fmt.Errorf("no checkpoint allows compaction: %w", d.Failure())
 		}
 	}
-	if !d.compactOne(t, w.log()) {
-		return fmt.Errorf("the pass was given up: %q", w.said)
+	if !d.compactLog(t, w.log()) {
+		return fmt.Errorf("the pass was given up: %q", w.logLines)
 	}
 	w.passes++
 	return nil
 }
 
-// judge recovers what a crash left, and says what is wrong with it.
-func (w *compactionWorld) judge(left *simdisk.Machine, kind simdisk.Crash) error {
-	w.left++
-	p := &compactionWorld{play: onto(left, uint64(w.left), w.options), written: w.written}
+// checkCrashState recovers what a crash left, and says what is wrong with it.
+func (w *compactionScenario) checkCrashState(left *simdisk.Machine, kind simdisk.Crash) error {
+	w.crashStates++
+	p := &compactionScenario{modelHarness: newModelHarnessOn(left, uint64(w.crashStates), w.options), written: w.written}
 	defer p.kernel.End()
-	if err := p.recovered(); err != nil {
-		return fmt.Errorf("%v after a %v, state %d: %w", left.Profile().Strictness, kind, w.left, err)
+	if err := p.checkRecovery(); err != nil {
+		return fmt.Errorf("%v after a %v, state %d: %w", left.Profile().Strictness, kind, w.crashStates, err)
 	}
-	if w.left%3 != 0 {
+	if w.crashStates%3 != 0 {
 		return nil
 	}
 	// It goes on, is compacted once more and stopped, and is whole again.
-	err := p.proceed(func(t *task.Task) error {
+	err := p.run(func(t *task.Task) error {
 		p.log().Configure(keyedConfig())
 		p.log().Settle(p.log().StableEnd())
 		p.written = append([]keyedRecord(nil), p.written[:p.log().End()]...)
@@ -90,25 +90,25 @@ func (w *compactionWorld) judge(left *simdisk.Machine, kind simdisk.Crash) error
 		return p.directory.Close(t)
 	})
 	if err != nil {
-		return fmt.Errorf("%v after a %v, state %d, going on: %w", left.Profile().Strictness, kind, w.left, err)
+		return fmt.Errorf("%v after a %v, state %d, going on: %w", left.Profile().Strictness, kind, w.crashStates, err)
 	}
 	p.crash(simdisk.PowerLoss)
-	if err := p.recovered(); err != nil {
-		return fmt.Errorf("%v after a %v, state %d, stopped: %w", left.Profile().Strictness, kind, w.left, err)
+	if err := p.checkRecovery(); err != nil {
+		return fmt.Errorf("%v after a %v, state %d, stopped: %w", left.Profile().Strictness, kind, w.crashStates, err)
 	}
 	return nil
 }
 
-func (w *compactionWorld) recovered() error {
-	err := w.live(w.check)
-	if alarms := alarms(w.said); err == nil && len(alarms) > 0 {
+func (w *compactionScenario) checkRecovery() error {
+	err := w.startAndRun(w.check)
+	if alarms := unexpectedWarnings(w.logLines); err == nil && len(alarms) > 0 {
 		err = fmt.Errorf("a false alarm: %q", alarms)
 	}
 	return err
 }
 
 // check compares the log with what was written, as far as it was recovered.
-func (w *compactionWorld) check(t *task.Task) error {
+func (w *compactionScenario) check(t *task.Task) error {
 	l := w.log()
 	all, err := readKeyed(t, l)
 	if err != nil || len(l.Doubts()) > 0 {
@@ -116,7 +116,7 @@ func (w *compactionWorld) check(t *task.Task) error {
 	}
 	state, want := map[string]record.Offset{}, map[string]keyedRecord{}
 	for _, x := range all {
-		if int(x.offset) >= len(w.written) || w.written[x.offset].keyed != x.keyed {
+		if int(x.offset) >= len(w.written) || w.written[x.offset].keyValue != x.keyValue {
 			return fmt.Errorf("%+v was never written", x)
 		}
 		state[x.key] = x.offset
@@ -133,11 +133,11 @@ func (w *compactionWorld) check(t *task.Task) error {
 }
 
 // exploreCompaction tells the world and crashes it everywhere. Appends of largeBytes or more go to their file first; 0: none do.
-func exploreCompaction(s simdisk.Strictness, durability Durability, largeBytes, most int) (*compactionWorld, error) {
-	w := &compactionWorld{play: &play{rig: newRig(3, s), marks: map[env.Mark]bool{}}}
+func exploreCompaction(s simdisk.Strictness, durability Durability, largeBytes, most int) (*compactionScenario, error) {
+	w := &compactionScenario{modelHarness: &modelHarness{harness: newHarness(3, s), probesHit: map[env.Mark]bool{}}}
 	w.options.Durability, w.options.LargeBytes, w.options.Compaction.Backoff = durability, largeBytes, 2*time.Millisecond
 	defer w.kernel.End()
-	err := w.live(func(t *task.Task) error {
+	err := w.startAndRun(func(t *task.Task) error {
 		w.directory.Create(topic, 0, "orders-0").Configure(keyedConfig())
 		for i := range 6 {
 			if err := w.write(t, i%3, (i+1)%3, 4+i%2); err != nil {
@@ -151,11 +151,11 @@ func exploreCompaction(s simdisk.Strictness, durability Durability, largeBytes, 
 	}
 	w.crash(simdisk.ProcessDeath)
 	var told error
-	done := w.machine.Explore(simdisk.Exploration{CombinationsMax: most, Promised: func() uint64 { return uint64(w.passes) }, Judge: w.judge}, func() {
-		told = w.live(func(t *task.Task) error {
+	done := w.machine.Explore(simdisk.Exploration{CombinationsMax: most, Promised: func() uint64 { return uint64(w.passes) }, Judge: w.checkCrashState}, func() {
+		told = w.startAndRun(func(t *task.Task) error {
 			w.log().Configure(keyedConfig())
 			w.log().Settle(w.log().StableEnd())
-			if err := errors.Join(w.compact(t), w.check(t), w.write(t, 0, 1), w.checkpoint(t), w.compact(t), w.checkpoint(t), w.rest(t, 5*time.Millisecond)); err != nil {
+			if err := errors.Join(w.compact(t), w.check(t), w.write(t, 0, 1), w.checkpoint(t), w.compact(t), w.checkpoint(t), w.sleep(t, 5*time.Millisecond)); err != nil {
 				return err
 			}
 			return w.directory.Close(t)
@@ -176,7 +176,7 @@ func TestEveryCrashOfACompactionRecovers(t *testing.T) {
 				if err != nil {
 					t.Errorf("%.3000v", err)
 				}
-				if t.Logf("%d crash states, %d passes", w.left, w.passes); w.left < 250 || w.passes < 2 || w.marks[env.MarkAppendsFiled] != (largeBytes > 0) {
+				if t.Logf("%d crash states, %d passes", w.crashStates, w.passes); w.crashStates < 250 || w.passes < 2 || w.probesHit[env.MarkAppendsFiled] != (largeBytes > 0) {
 					t.Error("too little happened")
 				}
 			})

@@ -17,7 +17,7 @@ import (
 // fileName returns the name of one of the segment's files.
 func (s *logSegment) fileName(kind segment.Kind) string {
 	name := segment.FileName{Offset: s.base, Kind: kind}
-	if s.own {
+	if s.hasGenerationName {
 		return segment.Rewritten{FileName: name, Generation: s.generation}.String()
 	}
 	return name.String()
@@ -26,7 +26,7 @@ func (s *logSegment) fileName(kind segment.Kind) string {
 // fileNames returns the names that the file may have.
 func (l *Log) fileNames(s *logSegment, kind segment.Kind) []string {
 	names := []string{s.fileName(kind)}
-	if l.either && s.own {
+	if l.either && s.hasGenerationName {
 		names = append(names, segment.FileName{Offset: s.base, Kind: kind}.String())
 	}
 	return names
@@ -38,33 +38,33 @@ var segmentKinds = [...]segment.Kind{segment.Log, segment.OffsetIndex, segment.T
 // indexKinds are those of them that can be made anew from the first.
 var indexKinds = [...]segment.Kind{segment.OffsetIndex, segment.TimeIndex}
 
-// settleNames looks which names the files have where a stop was cut off that gave them others. Errors: the disk's.
-func (d *Directory) settleNames(t *task.Task) error {
+// resolveFileNames looks which names the files have where a stop was cut off that gave them others. Errors: the disk's.
+func (d *Directory) resolveFileNames(t *task.Task) error {
 	for _, l := range d.logs.All {
 		if !l.either {
 			continue
 		}
-		names, err := d.env.Disk.List(l.folderPath()).Wait(t)
+		names, err := d.env.Disk.List(l.dirPath()).Wait(t)
 		if err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
 		for _, s := range l.segments {
-			if err := l.settleName(t, s, names); err != nil {
+			if err := l.resolveFileName(t, s, names); err != nil {
 				return err
 			}
 		}
-		l.either, l.named = false, named{}
+		l.either, l.named = false, cachedPath{}
 	}
 	return nil
 }
 
-// settleName decides for one segment. Where a power loss left both names, both are one file, and Kafka's goes.
-func (l *Log) settleName(t *task.Task, s *logSegment, names []string) error {
-	if !s.own {
+// resolveFileName decides for one segment. Where a power loss left both names, both are one file, and Kafka's goes.
+func (l *Log) resolveFileName(t *task.Task, s *logSegment, names []string) error {
+	if !s.hasGenerationName {
 		return nil
 	}
 	if !slices.Contains(names, s.fileName(segment.Log)) {
-		s.own = false
+		s.hasGenerationName = false
 		return nil
 	}
 	for _, kind := range segmentKinds {
@@ -72,19 +72,19 @@ func (l *Log) settleName(t *task.Task, s *logSegment, names []string) error {
 		if !slices.Contains(names, plain) {
 			continue
 		}
-		if _, err := l.directory.env.Disk.Remove(l.folderPath() + "/" + plain).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
+		if _, err := l.directory.env.Disk.Remove(l.dirPath() + "/" + plain).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
 	}
 	return nil
 }
 
-// takePlainNames notes that a clean stop has given all files the names that Kafka expects.
-func (l *Log) takePlainNames() {
+// useKafkaNames notes that a clean stop has given all files the names that Kafka expects.
+func (l *Log) useKafkaNames() {
 	for _, s := range l.segments {
-		s.own = false
+		s.hasGenerationName = false
 	}
-	l.either, l.named = false, named{}
+	l.either, l.named = false, cachedPath{}
 }
 
 // renameForKafka gives the log's files the names that Kafka expects. Requires: a durable checkpoint says that either name counts.
@@ -92,46 +92,46 @@ func (l *Log) takePlainNames() {
 func (l *Log) renameForKafka(t *task.Task) error {
 	d := l.directory
 	for _, s := range l.segments {
-		if !s.own {
+		if !s.hasGenerationName {
 			continue
 		}
 		for _, kind := range segmentKinds {
-			from := l.fileOf(s, kind)
-			to := l.folderPath() + "/" + segment.FileName{Offset: s.base, Kind: kind}.String()
-			d.files.forget(from)
-			d.files.forget(to)
+			from := l.filePath(s, kind)
+			to := l.dirPath() + "/" + segment.FileName{Offset: s.base, Kind: kind}.String()
+			d.files.invalidate(from)
+			d.files.invalidate(to)
 			_, err := d.env.Disk.Rename(from, to).Wait(t)
 			if err != nil && (kind == segment.Log || !errors.Is(err, env.ErrNotExist)) { // indexes are made anew
 				return err
 			}
 		}
-		s.own, l.named = false, named{}
+		s.hasGenerationName, l.named = false, cachedPath{}
 	}
 	return nil
 }
 
-// tidy removes what compaction wrote in an earlier life and no entry took into the log. Errors: the disk's.
-func (l *Log) tidy(t *task.Task) error {
+// removeOrphanedFiles removes what compaction wrote in an earlier life and no entry took into the log. Errors: the disk's.
+func (l *Log) removeOrphanedFiles(t *task.Task) error {
 	d := l.directory
-	names, err := d.env.Disk.List(l.folderPath()).Wait(t)
+	names, err := d.env.Disk.List(l.dirPath()).Wait(t)
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
 		f, ok := segment.ParseRewritten(name)
-		if !ok || l.names(f) || d.trash.has(l.Name+"/"+name) {
+		if !ok || l.ownsRewrittenFile(f) || d.trash.contains(l.Name+"/"+name) {
 			continue
 		}
-		d.files.forget(l.folderPath() + "/" + name)
-		if err := d.removeFile(t, l.folderPath()+"/"+name, d.hurried); err != nil {
+		d.files.invalidate(l.dirPath() + "/" + name)
+		if err := d.removeFile(t, l.dirPath()+"/"+name, d.mustYieldToClose); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// names says whether the file is one of the log's.
-func (l *Log) names(f segment.Rewritten) bool {
+// ownsRewrittenFile says whether the file is one of the log's.
+func (l *Log) ownsRewrittenFile(f segment.Rewritten) bool {
 	s := l.segmentAt(f.Offset)
-	return s != nil && s.own && s.generation == f.Generation
+	return s != nil && s.hasGenerationName && s.generation == f.Generation
 }

@@ -14,9 +14,9 @@ import (
 
 // halfCompacted returns a log with closed segments, of which a pass has just replaced the first. The key "gone" is deleted, and a producer
 // is silent since its first batch.
-func halfCompacted(t *testing.T, r *rig) *Log {
+func halfCompacted(t *testing.T, r *harness) *Log {
 	t.Helper()
-	compactsOften(&r.options)
+	enableFastCompaction(&r.options)
 	d := r.mustOpen()
 	r.step(func() {
 		l := d.Create(topic, 0, "orders-0")
@@ -26,14 +26,14 @@ func halfCompacted(t *testing.T, r *rig) *Log {
 		b := record.NewBuilder(nil, 0, 0)
 		b.SetProducer(9, 0, 0)
 		b.Append(1, []byte("k0"), []byte("by a producer"))
-		lead(l, b.Finish(0), 0)
-		lead(l, keyedBatch(1, keyed{"gone", "a value"}), 0)
+		mustAppendAsLeader(l, b.Finish(0), 0)
+		mustAppendAsLeader(l, keyedBatch(1, keyValue{"gone", "a value"}), 0)
 		for i := range 90 {
-			x := keyed{fmt.Sprint("k", i%5), strings.Repeat("v", 100)}
+			x := keyValue{fmt.Sprint("k", i%5), strings.Repeat("v", 100)}
 			if i == 20 {
-				x = keyed{"gone", ""}
+				x = keyValue{"gone", ""}
 			}
-			lead(l, keyedBatch(int64(i+2), x), 0)
+			mustAppendAsLeader(l, keyedBatch(int64(i+2), x), 0)
 		}
 	})
 	l := d.Find(topic, 0)
@@ -44,7 +44,7 @@ func halfCompacted(t *testing.T, r *rig) *Log {
 			d.work.Raise()
 		})
 		for range 200 {
-			if r.pass(10 * time.Microsecond); l.swaps > 0 {
+			if r.advance(10 * time.Microsecond); l.swaps > 0 {
 				return l
 			}
 		}
@@ -53,21 +53,21 @@ func halfCompacted(t *testing.T, r *rig) *Log {
 	return nil
 }
 
-// whatCompactionBreaks compacts a log and says which promise was broken, or nothing.
-func whatCompactionBreaks(t *testing.T) string {
-	r := newRig(5, simdisk.PosixMin)
+// compactionViolation compacts a log and says which promise was broken, or nothing.
+func compactionViolation(t *testing.T) string {
+	r := newHarness(5, simdisk.PosixMin)
 	defer r.kernel.End()
 	l := halfCompacted(t, r)
-	if !l.segments[0].own {
+	if !l.segments[0].hasGenerationName {
 		return "a segment is replaced before one that is older"
 	}
-	for checkpoint := l.directory.checked; l.directory.checked == checkpoint; r.pass(10 * time.Microsecond) {
-		if _, there := r.file("orders-0/" + segment.FileName{Kind: segment.Log}.String()); !there {
+	for checkpoint := l.directory.checked; l.directory.checked == checkpoint; r.advance(10 * time.Microsecond) {
+		if _, there := r.readFile("orders-0/" + segment.FileName{Kind: segment.Log}.String()); !there {
 			return "a file is gone that the last checkpoint names"
 		}
 	}
-	r.pass(2 * time.Second)
-	batches := headers(read(r, l))
+	r.advance(2 * time.Second)
+	batches := headers(readLogBytes(r, l))
 	if !slices.ContainsFunc(batches, func(h record.Header) bool { return h.ProducerID == 9 && h.LastOffset() == 0 }) {
 		return "the last batch of a producer is gone"
 	}
@@ -83,7 +83,7 @@ func whatCompactionBreaks(t *testing.T) string {
 
 func headers(p []byte) (all []record.Header) {
 	for len(p) > 0 {
-		h := head(p)
+		h := mustParseHeader(p)
 		all = append(all, h)
 		p = p[h.Length:]
 	}
@@ -91,25 +91,25 @@ func headers(p []byte) (all []record.Header) {
 }
 
 func TestCompactionKeepsItsPromises(t *testing.T) {
-	if broken := whatCompactionBreaks(t); broken != "" {
+	if broken := compactionViolation(t); broken != "" {
 		t.Error(broken)
 	}
 }
 
 // Who replays a log finds everything in its place until the end.
 func TestCompactionIsHeld(t *testing.T) {
-	r := newRig(6, simdisk.PosixMin)
+	r := newHarness(6, simdisk.PosixMin)
 	defer r.kernel.End()
 	l := halfCompacted(t, r)
 	release := l.HoldCompaction()
-	before, swaps := read(r, l), l.swaps
-	r.pass(time.Second)
-	if l.swaps != swaps || len(read(r, l)) != len(before) {
+	before, swaps := readLogBytes(r, l), l.swaps
+	r.advance(time.Second)
+	if l.swaps != swaps || len(readLogBytes(r, l)) != len(before) {
 		t.Error("a log that is held was compacted")
 	}
 	release()
 	release()
-	if r.pass(time.Second); l.swaps == swaps || l.holds != 0 {
+	if r.advance(time.Second); l.swaps == swaps || l.holds != 0 {
 		t.Error("a log is not compacted any more after it was held")
 	}
 }

@@ -17,9 +17,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// keyedModel is a compacted log beside all that was ever appended to it.
-type keyedModel struct {
-	*rig
+// compactionModel is a compacted log beside all that was ever appended to it.
+type compactionModel struct {
+	*harness
 	t       *rapid.T
 	written []keyedRecord // by offset
 	config  LogConfig
@@ -27,21 +27,21 @@ type keyedModel struct {
 	codec   compress.Codec
 	ids     map[int64]int32 // producers, with their next sequence
 	epochs  map[int64]int16
-	writers []writer // by offset
+	writers []offsetOrigin // by offset
 }
 
-func (m *keyedModel) log() *Log { return m.directory.Find(topic, 0) }
+func (m *compactionModel) log() *Log { return m.directory.Find(topic, 0) }
 
 // append appends a batch of a few records with few keys, of which some are deletions.
-func (m *keyedModel) append(t *rapid.T) {
+func (m *compactionModel) append(t *rapid.T) {
 	m.number++
-	attributes, w := record.Attributes(m.codec), writer{producer: -1}
+	attributes, w := record.Attributes(m.codec), offsetOrigin{producer: -1}
 	id := rapid.Int64Range(-1, 5).Draw(t, "producer")
 	sequence := m.ids[id]
 	if id >= 3 {
 		attributes |= record.TransactionalBatch
-		id, sequence = m.within(t)
-		w = writer{id, isOpen}
+		id, sequence = m.drawTransactional(t)
+		w = offsetOrigin{id, outcomeOpen}
 	}
 	b := record.NewBuilder(nil, attributes, 0)
 	count := rapid.IntRange(1, 4).Draw(t, "count")
@@ -51,7 +51,7 @@ func (m *keyedModel) append(t *rapid.T) {
 	now := int64(m.directory.env.Clock.Wall())
 	var records []keyedRecord
 	for i := range count {
-		x := keyed{fmt.Sprint("k", rapid.IntRange(0, 5).Draw(t, "key")), ""}
+		x := keyValue{fmt.Sprint("k", rapid.IntRange(0, 5).Draw(t, "key")), ""}
 		value := []byte(nil)
 		if rapid.IntRange(0, 3).Draw(t, "deletes") > 0 {
 			x.value = fmt.Sprint(m.number, ".", i, strings.Repeat("v", rapid.SampledFrom([]int{0, 100, 900}).Draw(t, "size")))
@@ -63,15 +63,15 @@ func (m *keyedModel) append(t *rapid.T) {
 	p := b.Finish(0)
 	if m.codec != compress.None {
 		var e compress.Encoder
-		packed, err := e.Append(bytes.Clone(p[:record.HeaderBytes]), m.codec, levels[m.codec], bytes.NewReader(p[record.HeaderBytes:]), int64(len(p)), 1<<20)
+		packed, err := e.Append(bytes.Clone(p[:record.HeaderBytes]), m.codec, defaultCompressionLevels[m.codec], bytes.NewReader(p[record.HeaderBytes:]), int64(len(p)), 1<<20)
 		if err != nil {
 			m.t.Fatal(err)
 		}
-		h := head(p)
+		h := mustParseHeader(p)
 		record.Repack(packed, &h, int(m.codec))
 		p = packed
 	}
-	if !m.lead(p) {
+	if !m.tryAppend(p) {
 		return
 	}
 	m.written = append(m.written, records...)
@@ -83,14 +83,14 @@ func (m *keyedModel) append(t *rapid.T) {
 	}
 }
 
-// lead appends a batch, and says whether there was room.
-func (m *keyedModel) lead(p []byte) (taken bool) {
+// tryAppend appends a batch, and says whether there was room.
+func (m *compactionModel) tryAppend(p []byte) (taken bool) {
 	m.step(func() {
 		l := m.log()
 		if l.directory.journal.Room(len(p)) != nil {
 			return
 		}
-		h := head(p)
+		h := mustParseHeader(p)
 		if _, err := l.CheckProducer(&h); err != nil {
 			m.t.Fatalf("a producer that goes on is refused: %v", err)
 		}
@@ -100,18 +100,18 @@ func (m *keyedModel) lead(p []byte) (taken bool) {
 	return taken
 }
 
-// judge compares what the log holds with what was written.
-func (m *keyedModel) judge(when string) {
+// check compares what the log holds with what was written.
+func (m *compactionModel) check(when string) {
 	l := m.log()
 	var all []keyedRecord
-	m.tell(func(s *task.Task) {
+	m.runTask(func(s *task.Task) {
 		var err error
-		if all, err = readOpened(s, l); err != nil {
+		if all, err = readDecompressed(s, l); err != nil {
 			m.t.Fatalf("%s: %v", when, err)
 		}
-		m.judgeCommitted(when, s)
+		m.checkReadCommitted(when, s)
 	})
-	fates := m.fates()
+	fates := m.outcomes()
 	if len(l.Doubts()) > 0 {
 		m.t.Fatalf("%s: %v are in doubt", when, l.Doubts())
 	}
@@ -120,13 +120,13 @@ func (m *keyedModel) judge(when string) {
 		if x.offset <= last || int(x.offset) >= len(m.written) || m.written[x.offset] != x {
 			m.t.Fatalf("%s: after %d there is %+v, which was never written there", when, last, x)
 		}
-		if last = x.offset; fates[last] == counts {
+		if last = x.offset; fates[last] == outcomeCommitted {
 			state[x.key] = x
 		}
 	}
 	want := map[string]keyedRecord{}
 	for i, x := range m.written[:l.End()] {
-		if fates[i] == counts {
+		if fates[i] == outcomeCommitted {
 			want[x.key] = x
 		}
 	}
@@ -138,11 +138,11 @@ func (m *keyedModel) judge(when string) {
 	}
 }
 
-// readOpened is readKeyed of batches that may be compressed.
-func readOpened(t *task.Task, l *Log) (all []keyedRecord, err error) {
-	var w sieving
+// readDecompressed is readKeyed of batches that may be compressed.
+func readDecompressed(t *task.Task, l *Log) (all []keyedRecord, err error) {
+	var w filterScratch
 	next := l.Start()
-	for p := contents(t, l); len(p) > 0; {
+	for p := readAllBatches(t, l); len(p) > 0; {
 		h, err := record.Check(p)
 		if err != nil {
 			return all, err
@@ -152,7 +152,7 @@ func readOpened(t *task.Task, l *Log) (all []keyedRecord, err error) {
 		}
 		from := next // it may begin before, where a segment was replaced since the last batch was read
 		next = h.EndOffset()
-		records, err := w.open(p, &h)
+		records, err := w.decompress(p, &h)
 		if err != nil {
 			return all, err
 		}
@@ -161,7 +161,7 @@ func readOpened(t *task.Task, l *Log) (all []keyedRecord, err error) {
 			continue
 		}
 		err = record.Walk(records, h.Count, func(r *record.Record) error {
-			x := keyedRecord{keyed{string(r.Key), string(r.Value)}, h.BaseOffset + record.Offset(r.OffsetDelta), h.BaseTimestamp + r.TimestampDelta}
+			x := keyedRecord{keyValue{string(r.Key), string(r.Value)}, h.BaseOffset + record.Offset(r.OffsetDelta), h.BaseTimestamp + r.TimestampDelta}
 			if x.time > h.MaxTimestamp {
 				return fmt.Errorf("%+v is newer than its batch says", x)
 			}
@@ -182,14 +182,14 @@ func readOpened(t *task.Task, l *Log) (all []keyedRecord, err error) {
 }
 
 // lookUp looks a record up by its time, which must be found if it is there.
-func (m *keyedModel) lookUp(t *rapid.T) {
-	m.tell(func(s *task.Task) {
-		all, err := readOpened(s, m.log())
+func (m *compactionModel) lookUp(t *rapid.T) {
+	m.runTask(func(s *task.Task) {
+		all, err := readDecompressed(s, m.log())
 		if err != nil || len(all) == 0 {
 			return
 		}
 		x := all[rapid.IntRange(0, len(all)-1).Draw(t, "looked up")]
-		if x.value == "" || m.fates()[x.offset] != counts || slices.ContainsFunc(m.written[x.offset+1:], func(y keyedRecord) bool { return y.key == x.key }) {
+		if x.value == "" || m.outcomes()[x.offset] != outcomeCommitted || slices.ContainsFunc(m.written[x.offset+1:], func(y keyedRecord) bool { return y.key == x.key }) {
 			return // it may go at any time
 		}
 		for from := record.Offset(0); ; {
@@ -205,16 +205,16 @@ func (m *keyedModel) lookUp(t *rapid.T) {
 	})
 }
 
-func (m *keyedModel) act(t *rapid.T) {
+func (m *compactionModel) act(t *rapid.T) {
 	switch rapid.IntRange(0, 15).Draw(t, "action") {
 	default:
 		m.append(t)
 	case 4, 5, 6:
-		m.end(t)
+		m.endTransaction(t)
 	case 7:
 		m.step(func() { m.log().Settle(m.log().StableEnd()) })
 	case 8, 9:
-		m.pass(time.Duration(rapid.IntRange(1, 40).Draw(t, "ms")) * time.Millisecond)
+		m.advance(time.Duration(rapid.IntRange(1, 40).Draw(t, "ms")) * time.Millisecond)
 	case 10:
 		m.step(func() {
 			m.directory.forced = true
@@ -223,12 +223,12 @@ func (m *keyedModel) act(t *rapid.T) {
 	case 11:
 		m.lookUp(t)
 	case 12:
-		m.again(t)
+		m.restart(t)
 	}
 }
 
-// again ends the process in some way, and starts another one.
-func (m *keyedModel) again(t *rapid.T) {
+// restart ends the process in some way, and starts another one.
+func (m *compactionModel) restart(t *rapid.T) {
 	how := rapid.IntRange(0, 2).Draw(t, "end")
 	promised := m.log().StableEnd()
 	switch how {
@@ -256,7 +256,7 @@ func (m *keyedModel) again(t *rapid.T) {
 		last, _ := known.LastBatch()
 		m.ids[id], m.epochs[id] = last.LastSequence+1, known.Epoch
 	}
-	m.judge(fmt.Sprint("after end ", how))
+	m.check(fmt.Sprint("after end ", how))
 }
 
 // Whatever is written, compacted and crashed: of every key the last record stands at its offset, a key that was deleted stays so, and
@@ -264,29 +264,29 @@ func (m *keyedModel) again(t *rapid.T) {
 func TestCompactionKeepsTheLastOfEveryKey(t *testing.T) {
 	compacted := 0
 	rapid.Check(t, func(rt *rapid.T) {
-		r := newRig(rapid.Uint64().Draw(rt, "seed"), simdisk.Strictness(rapid.IntRange(0, 2).Draw(rt, "strictness")))
+		r := newHarness(rapid.Uint64().Draw(rt, "seed"), simdisk.Strictness(rapid.IntRange(0, 2).Draw(rt, "strictness")))
 		defer r.kernel.End()
 		r.options.Durability = Durability(rapid.IntRange(0, 1).Draw(rt, "durability"))
-		compactsOften(&r.options)
-		r.options.Compaction.KeyBytes = rapid.SampledFrom([]int{2 * keySlotBytes, 8 * keySlotBytes, 1 << 20}).Draw(rt, "key bytes")
+		enableFastCompaction(&r.options)
+		r.options.Compaction.KeyBytes = rapid.SampledFrom([]int{2 * offsetMapSlotBytes, 8 * offsetMapSlotBytes, 1 << 20}).Draw(rt, "key bytes")
 		c := compactedConfig()
 		c.SegmentBytes = rapid.SampledFrom([]int{300, 2000, 9000}).Draw(rt, "segment bytes")
 		c.DirtyMillionths = rapid.SampledFrom([]int64{0, 500000}).Draw(rt, "ratio")
 		c.DeleteRetention = rapid.SampledFrom([]time.Duration{0, 20 * time.Millisecond, time.Hour}).Draw(rt, "delete retention")
 		c.CompactionLag = rapid.SampledFrom([]time.Duration{0, 10 * time.Millisecond}).Draw(rt, "lag")
-		m := &keyedModel{rig: r, t: rt, config: c, ids: map[int64]int32{}, epochs: map[int64]int16{}, codec: compress.Codec(rapid.IntRange(0, 4).Draw(rt, "codec"))}
+		m := &compactionModel{harness: r, t: rt, config: c, ids: map[int64]int32{}, epochs: map[int64]int16{}, codec: compress.Codec(rapid.IntRange(0, 4).Draw(rt, "codec"))}
 		m.mustOpen()
 		r.step(func() {
 			r.directory.Create(topic, 0, "orders-0").Configure(c)
 			_ = m.log().MayTransact() // not yet, but soon
 		})
-		r.pass(1200 * time.Millisecond) // the log is there for good
+		r.advance(1200 * time.Millisecond) // the log is there for good
 		for range rapid.IntRange(5, 90).Draw(rt, "actions") {
 			m.act(rt)
 		}
-		m.judge("at the end")
+		m.check("at the end")
 		compacted += int(m.log().generation)
-		m.again(rt)
+		m.restart(rt)
 	})
 	if t.Logf("%d segments were written by compaction", compacted); compacted < 20 {
 		t.Error("hardly anything was compacted")

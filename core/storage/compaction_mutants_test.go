@@ -18,7 +18,7 @@ func TestCompactionWithoutItsRulesBreaksPromises(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			mutant.Switch(id)
 			defer mutant.Switch(mutant.None)
-			broken := whatCompactionBreaks(t)
+			broken := compactionViolation(t)
 			if t.Log(broken); broken == "" {
 				t.Error("it is not found")
 			}

@@ -8,31 +8,31 @@ import (
 	"barnabas/core/record"
 )
 
-// keyTable remembers the newest offset of each key, in a bounded number of slots. It keeps 128 bits of a keyed hash in the place of a
+// offsetMap remembers the newest offset of each key, in a bounded number of slots. It keeps 128 bits of a keyed hash in the place of a
 // key: two keys that fall together would cost the older one's value, and without the secret nobody can make such two.
-type keyTable struct {
+type offsetMap struct {
 	secret [2]uint64
-	slots  []keySlot
-	room   int           // how many more keys it takes
+	slots  []offsetMapSlot
+	free   int           // how many more keys it takes
 	end    record.Offset // it knows the records below; see put
 }
 
-type keySlot struct {
+type offsetMapSlot struct {
 	hash [2]uint64
 	next record.Offset // the key's newest offset, plus one; 0: the slot is free
 }
 
-// keySlotBytes is the size of a slot.
-const keySlotBytes = 24
+// offsetMapSlotBytes is the size of a slot.
+const offsetMapSlotBytes = 24
 
-// newKeyTable returns a table for so many keys, or for as many as the bytes have room for: a quarter of the slots stays free.
-func newKeyTable(secret [2]uint64, keys, bytesMax int) *keyTable {
-	slots := max(min(keys+keys/3+2, bytesMax/keySlotBytes), 2)
-	return &keyTable{secret: secret, slots: make([]keySlot, slots), room: max(slots*3/4, 1)}
+// newOffsetMap returns a table for so many keys, or for as many as the bytes have room for: a quarter of the slots stays free.
+func newOffsetMap(secret [2]uint64, keys, bytesMax int) *offsetMap {
+	slots := max(min(keys+keys/3+2, bytesMax/offsetMapSlotBytes), 2)
+	return &offsetMap{secret: secret, slots: make([]offsetMapSlot, slots), free: max(slots*3/4, 1)}
 }
 
 // slot returns where the key is, or would be.
-func (k *keyTable) slot(key []byte) (*keySlot, [2]uint64) {
+func (k *offsetMap) slot(key []byte) (*offsetMapSlot, [2]uint64) {
 	hash := hashKey(k.secret, key)
 	if mutant.On(mutant.KeysShareHash) {
 		hash = [2]uint64{hash[0] >> 60 << 60, 0}
@@ -50,60 +50,60 @@ func (k *keyTable) slot(key []byte) (*keySlot, [2]uint64) {
 
 // put notes that the record at the offset has the key. It returns false when there is no room for another key: the table then ends
 // below this offset.
-func (k *keyTable) put(key []byte, at record.Offset) bool {
+func (k *offsetMap) put(key []byte, at record.Offset) bool {
 	s, hash := k.slot(key)
 	if s.next == 0 {
-		if k.room == 0 {
+		if k.free == 0 {
 			return false
 		}
-		k.room--
+		k.free--
 		s.hash = hash
 	}
 	s.next = max(s.next, at+1)
 	return true
 }
 
-// newest says whether the table knows no newer record of the key than the one at the offset.
-func (k *keyTable) newest(key []byte, at record.Offset) bool {
+// isLatest says whether the table knows no newer record of the key than the one at the offset.
+func (k *offsetMap) isLatest(key []byte, at record.Offset) bool {
 	s, _ := k.slot(key)
 	return s.next <= at+1
 }
 
 // hashKey is SipHash-2-4 with 128 bits of output (Aumasson, Bernstein).
 func hashKey(secret [2]uint64, key []byte) [2]uint64 {
-	v := sip{secret[0] ^ 0x736f6d6570736575, secret[1] ^ 0x646f72616e646f6d ^ 0xee, secret[0] ^ 0x6c7967656e657261, secret[1] ^ 0x7465646279746573}
+	v := sipState{secret[0] ^ 0x736f6d6570736575, secret[1] ^ 0x646f72616e646f6d ^ 0xee, secret[0] ^ 0x6c7967656e657261, secret[1] ^ 0x7465646279746573}
 	last := uint64(len(key)) << 56
 	for ; len(key) >= 8; key = key[8:] {
-		v.take(binary.LittleEndian.Uint64(key))
+		v.absorb(binary.LittleEndian.Uint64(key))
 	}
 	for i, b := range key {
 		last |= uint64(b) << (8 * i)
 	}
-	v.take(last)
+	v.absorb(last)
 	v[2] ^= 0xee
 	first := v.finish()
 	v[1] ^= 0xdd
 	return [2]uint64{first, v.finish()}
 }
 
-// sip is the state of the hash.
-type sip [4]uint64
+// sipState is the state of the hash.
+type sipState [4]uint64
 
-func (v *sip) take(m uint64) {
+func (v *sipState) absorb(m uint64) {
 	v[3] ^= m
 	v.round()
 	v.round()
 	v[0] ^= m
 }
 
-func (v *sip) finish() uint64 {
+func (v *sipState) finish() uint64 {
 	for range 4 {
 		v.round()
 	}
 	return v[0] ^ v[1] ^ v[2] ^ v[3]
 }
 
-func (v *sip) round() {
+func (v *sipState) round() {
 	v[0] += v[1]
 	v[1] = bits.RotateLeft64(v[1], 13) ^ v[0]
 	v[0] = bits.RotateLeft64(v[0], 32)
@@ -116,7 +116,7 @@ func (v *sip) round() {
 	v[2] = bits.RotateLeft64(v[2], 32)
 }
 
-// secretOf makes a secret of an id.
-func secretOf(id [16]byte) [2]uint64 {
+// sipKeyOf makes a secret of an id.
+func sipKeyOf(id [16]byte) [2]uint64 {
 	return [2]uint64{binary.BigEndian.Uint64(id[:]), binary.BigEndian.Uint64(id[8:])}
 }

@@ -27,7 +27,7 @@ func TestKeysAreHashedAsPublished(t *testing.T) {
 // The table says the same as a map, as far as it got.
 func TestAKeyTableKnowsTheNewest(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		table := newKeyTable([2]uint64{1, rapid.Uint64().Draw(t, "secret")}, rapid.IntRange(1, 40).Draw(t, "keys"), rapid.IntRange(1, 40).Draw(t, "slots")*keySlotBytes)
+		table := newOffsetMap([2]uint64{1, rapid.Uint64().Draw(t, "secret")}, rapid.IntRange(1, 40).Draw(t, "keys"), rapid.IntRange(1, 40).Draw(t, "slots")*offsetMapSlotBytes)
 		known := map[string]record.Offset{}
 		keys := rapid.SliceOfN(rapid.StringN(0, 20, 20), 1, 60).Draw(t, "records")
 		end := len(keys)
@@ -43,7 +43,7 @@ func TestAKeyTableKnowsTheNewest(t *testing.T) {
 		}
 		for at, key := range keys {
 			last, ok := known[key]
-			if got, want := table.newest([]byte(key), record.Offset(at)), !ok || last <= record.Offset(at); got != want {
+			if got, want := table.isLatest([]byte(key), record.Offset(at)), !ok || last <= record.Offset(at); got != want {
 				t.Errorf("%q at %d: newest %t, the newest is at %d", key, at, got, last)
 			}
 		}

@@ -13,8 +13,8 @@ import (
 	"barnabas/core/task"
 )
 
-// compactState is what a log knows of its compaction.
-type compactState struct {
+// compactionState is what a log knows of its compaction.
+type compactionState struct {
 	clean      record.Offset // compaction is through with everything below: for each key there, nothing older is left
 	basis      record.Offset // records may have gone because of newer ones, all of which lie below
 	generation uint32        // of the segment that compaction wrote last
@@ -32,11 +32,11 @@ type compactState struct {
 // replacement is one segment that compaction wrote, and the segments whose place it takes. Without any it says no more than how
 // far compaction came.
 type replacement struct {
-	segment   *logSegment
-	replaced  []segmentKey
-	clean     record.Offset // see compactState
-	basis     record.Offset
-	forgotten []record.Offset // markers of aborted transactions of which nothing is left
+	segment       *logSegment
+	replaced      []segmentKey
+	cleanEnd      record.Offset // see compactionState
+	offsetMapEnd  record.Offset
+	removedAborts []record.Offset // markers of aborted transactions of which nothing is left
 }
 
 // segmentKey names one segment for ever: another one that begins at its offset has another generation, or came after the log was
@@ -51,34 +51,34 @@ type segmentKey struct {
 // timestamp int64, max offset int64, greatest timestamp of what it replaces int64; index files: offset entries uint32, time
 // entries uint32, offset sum uint32, time sum uint32. Then the forgotten markers, each int64.
 const (
-	replacedRowBytes  = 12
-	replacementBytes  = 18
-	rewrittenRowBytes = 56
+	segmentKeyBytes        = 12
+	replacementHeaderBytes = 18
+	newSegmentBytes        = 56
 )
 
 func (r *replacement) entry() journal.Entry {
 	be := binary.BigEndian
-	p := make([]byte, 0, replacementBytes+replacedRowBytes*len(r.replaced)+rewrittenRowBytes)
-	p = be.AppendUint64(p, uint64(r.clean))
-	p = be.AppendUint64(p, uint64(r.basis))
+	p := make([]byte, 0, replacementHeaderBytes+segmentKeyBytes*len(r.replaced)+newSegmentBytes)
+	p = be.AppendUint64(p, uint64(r.cleanEnd))
+	p = be.AppendUint64(p, uint64(r.offsetMapEnd))
 	p = be.AppendUint16(p, uint16(len(r.replaced)))
 	for _, k := range r.replaced {
 		p = be.AppendUint64(p, uint64(k.base))
 		p = be.AppendUint32(p, k.generation)
 	}
-	e := journal.Entry{Kind: journal.Replaced, Base: int64(r.clean), End: int64(r.clean)}
+	e := journal.Entry{Kind: journal.Replaced, Base: int64(r.cleanEnd), End: int64(r.cleanEnd)}
 	if len(r.replaced) > 0 {
 		s := r.segment
 		e.Base, e.End = int64(s.base), int64(s.end)
 		p = be.AppendUint32(p, s.generation)
 		p = be.AppendUint32(p, s.size)
-		for _, v := range []int64{s.firstTimestamp, s.maxTimestamp, int64(s.maxOffset), s.aged} {
+		for _, v := range []int64{s.firstTimestamp, s.maxTimestamp, int64(s.maxTimestampOffset), s.replacedTimestamp} {
 			p = be.AppendUint64(p, uint64(v))
 		}
-		for _, v := range []uint32{s.indexes.offsetEntries, s.indexes.timeEntries, s.indexes.offsetSum, s.indexes.timeSum} {
+		for _, v := range []uint32{s.indexSums.offsetEntries, s.indexSums.timeEntries, s.indexSums.offsetSum, s.indexSums.timeSum} {
 			p = be.AppendUint32(p, v)
 		}
-		for _, at := range r.forgotten {
+		for _, at := range r.removedAborts {
 			p = be.AppendUint64(p, uint64(at))
 		}
 	}
@@ -86,39 +86,39 @@ func (r *replacement) entry() journal.Entry {
 	return e
 }
 
-// readReplacement reads what entry has written. Errors: it is none.
-func readReplacement(e *journal.Entry) (*replacement, error) {
+// decodeReplacement reads what entry has written. Errors: it is none.
+func decodeReplacement(e *journal.Entry) (*replacement, error) {
 	r := &stateReader{}
 	r.in.Reset(e.Body, len(e.Body))
-	x := &replacement{clean: offset(r), basis: offset(r)}
+	x := &replacement{cleanEnd: readOffset(r), offsetMapEnd: readOffset(r)}
 	n := int(uint16(r.Int16()))
-	if n*replacedRowBytes > r.in.Remaining() {
-		return nil, fmt.Errorf("%w: %d segments are replaced, and the entry has %d bytes", errRedo, n, len(e.Body))
+	if n*segmentKeyBytes > r.in.Remaining() {
+		return nil, fmt.Errorf("%w: %d segments are replaced, and the entry has %d bytes", errInconsistentJournal, n, len(e.Body))
 	}
 	for range n {
-		x.replaced = append(x.replaced, segmentKey{offset(r), uint32(r.Int32())})
+		x.replaced = append(x.replaced, segmentKey{readOffset(r), uint32(r.Int32())})
 	}
 	if n > 0 {
 		s := &logSegment{base: record.Offset(e.Base), end: record.Offset(e.End), generation: uint32(r.Int32()), size: uint32(r.Int32())}
-		s.firstTimestamp, s.maxTimestamp, s.maxOffset, s.aged = r.Int64(), r.Int64(), offset(r), r.Int64()
-		s.indexes = indexSums{uint32(r.Int32()), uint32(r.Int32()), uint32(r.Int32()), uint32(r.Int32())}
-		s.settle()
+		s.firstTimestamp, s.maxTimestamp, s.maxTimestampOffset, s.replacedTimestamp = r.Int64(), r.Int64(), readOffset(r), r.Int64()
+		s.indexSums = indexSums{uint32(r.Int32()), uint32(r.Int32()), uint32(r.Int32()), uint32(r.Int32())}
+		s.markCompacted()
 		x.segment = s
 		for r.in.Remaining() > 0 && r.in.Err() == nil {
-			x.forgotten = append(x.forgotten, offset(r))
+			x.removedAborts = append(x.removedAborts, readOffset(r))
 		}
 	}
 	return x, r.in.Done()
 }
 
-// settle has the segment be what compaction leaves: complete, durable, and under names of its own.
-func (s *logSegment) settle() {
-	s.savedMax, s.savedMaxOffset = s.maxTimestamp, s.maxOffset
-	s.sealed, s.made, s.own = true, true, true
+// markCompacted has the segment be what compaction leaves: complete, durable, and under names of its own.
+func (s *logSegment) markCompacted() {
+	s.syncedMaxTimestamp, s.syncedMaxTimestampOffset = s.maxTimestamp, s.maxTimestampOffset
+	s.sealed, s.fileExists, s.hasGenerationName = true, true, true
 }
 
-// standing returns where the segments stand that are to be replaced. ok is false when one of them does not any more.
-func (l *Log) standing(replaced []segmentKey) (at int, ok bool) {
+// findSegments returns where the segments stand that are to be replaced. ok is false when one of them does not any more.
+func (l *Log) findSegments(replaced []segmentKey) (at int, ok bool) {
 	at = slices.IndexFunc(l.segments, func(s *logSegment) bool { return s.base == replaced[0].base })
 	if at < 0 || at+len(replaced) > len(l.segments) {
 		return 0, false
@@ -135,12 +135,12 @@ func (l *Log) standing(replaced []segmentKey) (at int, ok bool) {
 // stand there. Requires: files have all of them durably.
 func (l *Log) replace(r *replacement) error {
 	if len(r.replaced) > 0 {
-		at, ok := l.standing(r.replaced)
+		at, ok := l.findSegments(r.replaced)
 		if !ok || r.segment.end != l.segments[at+len(r.replaced)-1].end {
-			return fmt.Errorf("%w: %s has not the segments from offset %d on that were replaced", errRedo, l.Name, r.replaced[0].base)
+			return fmt.Errorf("%w: %s has not the segments from offset %d on that were replaced", errInconsistentJournal, l.Name, r.replaced[0].base)
 		}
 		end := at + len(r.replaced)
-		l.vouch(r.segment.end)
+		l.markSyncedBelow(r.segment.end)
 		for _, s := range l.segments[at:end] {
 			l.discardReplaced(s)
 		}
@@ -148,57 +148,57 @@ func (l *Log) replace(r *replacement) error {
 		l.bytes += int64(r.segment.size)
 		l.generation = max(l.generation, r.segment.generation)
 		l.swaps++
-		l.base.Txns.RemoveAborted(r.forgotten)
-		l.producers.Txns.RemoveAborted(r.forgotten)
-		l.changed()
+		l.base.Txns.RemoveAborted(r.removedAborts)
+		l.producers.Txns.RemoveAborted(r.removedAborts)
+		l.invalidate()
 	}
-	l.clean, l.basis = max(l.clean, r.clean), max(l.basis, r.basis)
+	l.clean, l.basis = max(l.clean, r.cleanEnd), max(l.basis, r.offsetMapEnd)
 	return nil
 }
 
-// vouch has files count as complete and durable below the offset, where a segment ends. That is so when something there was replaced; a
+// markSyncedBelow has files count as complete and durable below the offset, where a segment ends. That is so when something there was replaced; a
 // checkpoint from before need not know it yet.
-func (l *Log) vouch(end record.Offset) {
+func (l *Log) markSyncedBelow(end record.Offset) {
 	if l.saved <= end { // the unfinished block that is kept was of a file that goes
-		l.save(end, nil)
+		l.advanceSyncedEnd(end, nil)
 		l.risky = false
 		for _, s := range l.segments {
-			s.made = s.made || s.end <= end
+			s.fileExists = s.fileExists || s.end <= end
 		}
 	}
 	if l.filled <= end {
 		l.filled, l.block = end, nil
 	}
-	l.raiseAnchor(end, len(l.tail))
+	l.advanceAnchor(end, len(l.tail))
 	n := 0
 	for n < len(l.tail) && l.tail[n].end <= end { // a reader would find there what was removed
 		n++
 	}
 	l.tail = l.tail[n:]
-	l.countUnfilled()
+	l.recountBacklog()
 }
 
-// countUnfilled counts what the log's files lack.
-func (l *Log) countUnfilled() {
+// recountBacklog counts what the log's files lack.
+func (l *Log) recountBacklog() {
 	bytes := 0
-	for i := l.row(l.filled); i < len(l.tail) && l.tail[i].base < l.entered(); i++ {
+	for i := l.row(l.filled); i < len(l.tail) && l.tail[i].base < l.journaledEnd(); i++ {
 		bytes += int(l.tail[i].bytes)
 	}
 	l.lack(bytes)
 }
 
-// redoReplaced redoes an entry of that kind.
-func (l *Log) redoReplaced(e *journal.Entry) error {
+// replayReplaced redoes an entry of that kind.
+func (l *Log) replayReplaced(e *journal.Entry) error {
 	l.directory.compacts = true
-	r, err := readReplacement(e)
+	r, err := decodeReplacement(e)
 	if err != nil {
 		return err
 	}
 	return l.replace(r)
 }
 
-// cutsClean says whether a cut at the offset takes records for whose sake older ones are gone. What is left would lack both.
-func (l *Log) cutsClean(end record.Offset) bool {
+// truncatesCompacted says whether a cut at the offset takes records for whose sake older ones are gone. What is left would lack both.
+func (l *Log) truncatesCompacted(end record.Offset) bool {
 	if mutant.On(mutant.CleanAboveCut) {
 		return false
 	}
@@ -207,32 +207,32 @@ func (l *Log) cutsClean(end record.Offset) bool {
 
 // hasGaps says whether offsets may be missing between batches of some segment.
 func (l *Log) hasGaps() bool {
-	return slices.ContainsFunc(l.segments, func(s *logSegment) bool { return s.gaps })
+	return slices.ContainsFunc(l.segments, func(s *logSegment) bool { return s.mayHaveGaps })
 }
 
 // stateVersion is that of the next checkpoint: what was never compacted, or never had transactions, stays as older versions read it.
 func (d *Directory) stateVersion() uint16 {
 	switch {
 	case d.transacts:
-		return stateVersion
+		return stateVersionTransactions
 	case d.compacts:
-		return stateCompacted
+		return stateVersionCompaction
 	}
-	return stateUncompacted
+	return stateVersionBase
 }
 
-// findAgain is findInFiles, and begins anew when a segment was replaced meanwhile, or the start of the log moved. Errors: as of
+// findInFilesWithRetry is findInFiles, and begins anew when a segment was replaced meanwhile, or the start of the log moved. Errors: as of
 // FindTimestamp.
-func (l *Log) findAgain(t *task.Task, timestamp int64, from, limit record.Offset) (Located, error) {
-	return again(t, l, func(t *task.Task) (Located, error) { return l.findInFiles(t, timestamp, max(from, l.start), limit) })
+func (l *Log) findInFilesWithRetry(t *task.Task, timestamp int64, from, limit record.Offset) (Located, error) {
+	return retryIfStale(t, l, func(t *task.Task) (Located, error) { return l.findInFiles(t, timestamp, max(from, l.start), limit) })
 }
 
-// again looks for something in files of the log until none of them is replaced meanwhile.
-func again(t *task.Task, l *Log, find func(t *task.Task) (Located, error)) (Located, error) {
+// retryIfStale looks for something in files of the log until none of them is replaced meanwhile.
+func retryIfStale(t *task.Task, l *Log, find func(t *task.Task) (Located, error)) (Located, error) {
 	for {
-		swaps, cuts := l.swaps, l.cuts
+		swaps, cuts := l.swaps, l.version
 		found, err := find(t)
-		if !errors.Is(err, errChanged) || l.swaps == swaps && l.cuts == cuts || l.directory.logs.At(l.Number) != l {
+		if !errors.Is(err, errStale) || l.swaps == swaps && l.version == cuts || l.directory.logs.At(l.Number) != l {
 			return found, err
 		}
 	}
@@ -240,7 +240,7 @@ func again(t *task.Task, l *Log, find func(t *task.Task) (Located, error)) (Loca
 
 // fields say what was replaced by what.
 func (r *replacement) fields() []Field {
-	fields := []Field{{"clean", r.clean}, {"basis", r.basis}, {"replaced segments", len(r.replaced)}}
+	fields := []Field{{"clean", r.cleanEnd}, {"basis", r.offsetMapEnd}, {"replaced segments", len(r.replaced)}}
 	if r.segment == nil {
 		return fields
 	}

@@ -10,10 +10,10 @@ import (
 // The entry is on disks. These bytes never change.
 func TestTheEntryOfAReplacementIsFrozen(t *testing.T) {
 	r := &replacement{
-		clean: 0x11, basis: 0x22, replaced: []segmentKey{{0x33, 0}, {0x44, 5}},
+		cleanEnd: 0x11, offsetMapEnd: 0x22, replaced: []segmentKey{{0x33, 0}, {0x44, 5}},
 		segment: &logSegment{
-			base: 0x33, end: 0x66, generation: 7, size: 0x88, firstTimestamp: 0x99, maxTimestamp: 0xaa, maxOffset: 0xbb, aged: 0xcc,
-			indexes: indexSums{1, 2, 3, 4},
+			base: 0x33, end: 0x66, generation: 7, size: 0x88, firstTimestamp: 0x99, maxTimestamp: 0xaa, maxTimestampOffset: 0xbb, replacedTimestamp: 0xcc,
+			indexSums: indexSums{1, 2, 3, 4},
 		},
 	}
 	e := r.entry()
@@ -24,16 +24,16 @@ func TestTheEntryOfAReplacementIsFrozen(t *testing.T) {
 	if got := hex.EncodeToString(e.Body); got != want || e.Kind != 13 || e.Base != 0x33 || e.End != 0x66 {
 		t.Errorf("kind %d, [%d, %d), body\n%s, want\n%s", e.Kind, e.Base, e.End, got, want)
 	}
-	again, err := readReplacement(&e)
-	if err != nil || hex.EncodeToString(again.entry().Body) != want || !again.segment.own || !again.segment.sealed {
+	again, err := decodeReplacement(&e)
+	if err != nil || hex.EncodeToString(again.entry().Body) != want || !again.segment.hasGenerationName || !again.segment.sealed {
 		t.Errorf("it is read as %+v, %v", again, err)
 	}
 	for n := range e.Body {
-		if _, err := readReplacement(&journal.Entry{Kind: journal.Replaced, Body: e.Body[:n]}); err == nil {
+		if _, err := decodeReplacement(&journal.Entry{Kind: journal.Replaced, Body: e.Body[:n]}); err == nil {
 			t.Errorf("%d bytes of it pass for an entry", n)
 		}
 	}
-	moved := (&replacement{clean: 1, basis: 2}).entry()
+	moved := (&replacement{cleanEnd: 1, offsetMapEnd: 2}).entry()
 	if got := hex.EncodeToString(moved.Body); got != "0000000000000001"+"0000000000000002"+"0000" {
 		t.Errorf("an entry that replaces nothing is %s", got)
 	}

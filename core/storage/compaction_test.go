@@ -18,15 +18,15 @@ func compactedConfig() LogConfig {
 	return c
 }
 
-// compactsOften has a directory look for something to compact every few milliseconds.
-func compactsOften(o *Options) {
+// enableFastCompaction has a directory look for something to compact every few milliseconds.
+func enableFastCompaction(o *Options) {
 	o.Compaction = CompactionOptions{Enabled: true, Backoff: 5 * time.Millisecond, KeyBytes: 1 << 20}
 }
 
-// keyed is one record of a batch; an empty value deletes the key.
-type keyed struct{ key, value string }
+// keyValue is one record of a batch; an empty value deletes the key.
+type keyValue struct{ key, value string }
 
-func keyedBatch(time int64, records ...keyed) []byte {
+func keyedBatch(time int64, records ...keyValue) []byte {
 	b := record.NewBuilder(nil, 0, 0)
 	for _, r := range records {
 		value := []byte(r.value)
@@ -40,7 +40,7 @@ func keyedBatch(time int64, records ...keyed) []byte {
 
 // keyedRecord is a record as it was read.
 type keyedRecord struct {
-	keyed
+	keyValue
 	offset record.Offset
 	time   int64
 }
@@ -48,7 +48,7 @@ type keyedRecord struct {
 // readKeyed reads a log batch by batch, and says what is wrong with the row of offsets.
 func readKeyed(t *task.Task, l *Log) (all []keyedRecord, err error) {
 	next := l.Start()
-	for p := contents(t, l); len(p) > 0; {
+	for p := readAllBatches(t, l); len(p) > 0; {
 		h, err := record.Check(p)
 		if err != nil {
 			return all, err
@@ -58,7 +58,7 @@ func readKeyed(t *task.Task, l *Log) (all []keyedRecord, err error) {
 		}
 		next = h.EndOffset()
 		if err := record.Walk(p[record.HeaderBytes:h.Length], h.Count, func(r *record.Record) error {
-			all = append(all, keyedRecord{keyed{string(r.Key), string(r.Value)}, h.BaseOffset + record.Offset(r.OffsetDelta), h.BaseTimestamp + r.TimestampDelta})
+			all = append(all, keyedRecord{keyValue{string(r.Key), string(r.Value)}, h.BaseOffset + record.Offset(r.OffsetDelta), h.BaseTimestamp + r.TimestampDelta})
 			return nil
 		}); err != nil {
 			return all, err
@@ -73,25 +73,25 @@ func readKeyed(t *task.Task, l *Log) (all []keyedRecord, err error) {
 
 // Of many records with few keys little more than the last of each is left, at its offset, before and after a crash and a stop.
 func TestALogIsCompacted(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin)
-	compactsOften(&r.options)
+	r := newHarness(1, simdisk.PosixMin)
+	enableFastCompaction(&r.options)
 	d := r.mustOpen()
 	want := map[string]keyedRecord{}
 	r.step(func() { d.Create(topic, 0, "orders-0").Configure(compactedConfig()) })
 	for i := range 100 {
 		r.step(func() {
 			l := r.directory.Find(topic, 0)
-			x := keyed{fmt.Sprint("k", i%7), fmt.Sprint(i, strings.Repeat("v", 100))}
-			at := lead(l, keyedBatch(int64(i), x), 0)
+			x := keyValue{fmt.Sprint("k", i%7), fmt.Sprint(i, strings.Repeat("v", 100))}
+			at := mustAppendAsLeader(l, keyedBatch(int64(i), x), 0)
 			want[x.key] = keyedRecord{x, at, int64(i)}
 			l.Settle(l.StableEnd())
 		})
-		r.pass(time.Millisecond)
+		r.advance(time.Millisecond)
 	}
 	check := func(when string) {
 		t.Helper()
 		l := r.directory.Find(topic, 0)
-		r.tell(func(s *task.Task) {
+		r.runTask(func(s *task.Task) {
 			all, err := readKeyed(s, l)
 			if err != nil || l.End() != 100 {
 				t.Fatalf("%s: %v, the end is %d", when, err, l.End())
@@ -114,7 +114,7 @@ func TestALogIsCompacted(t *testing.T) {
 		}
 	}
 	r.step(func() { r.directory.forced = true; r.directory.work.Raise() })
-	r.pass(100 * time.Millisecond)
+	r.advance(100 * time.Millisecond)
 	check("at first")
 	r.crash(simdisk.PowerLoss)
 	r.mustOpen()
@@ -125,28 +125,28 @@ func TestALogIsCompacted(t *testing.T) {
 	r.crash(simdisk.PowerLoss)
 	r.mustOpen()
 	check("after a stop")
-	if r.directory.Find(topic, 0).segments[0].own {
+	if r.directory.Find(topic, 0).segments[0].hasGenerationName {
 		t.Error("a clean stop has left a name that Kafka does not know")
 	}
 }
 
 // A log that nobody writes to any more is compacted as well, though the journal would not need a checkpoint for long.
 func TestAQuietLogIsCompacted(t *testing.T) {
-	r := newRig(2, simdisk.PosixMin)
-	compactsOften(&r.options)
+	r := newHarness(2, simdisk.PosixMin)
+	enableFastCompaction(&r.options)
 	r.options.CheckpointBytes = 1 << 30
 	d := r.mustOpen()
 	r.step(func() {
 		l := d.Create(topic, 0, "orders-0")
 		l.Configure(compactedConfig())
 		for i := range 100 {
-			lead(l, keyedBatch(int64(i), keyed{"k", fmt.Sprint(i, strings.Repeat("v", 100))}), 0)
+			mustAppendAsLeader(l, keyedBatch(int64(i), keyValue{"k", fmt.Sprint(i, strings.Repeat("v", 100))}), 0)
 		}
 	})
-	r.pass(time.Second)
+	r.advance(time.Second)
 	r.step(func() { d.Find(topic, 0).Settle(100) })
-	r.pass(2 * time.Second)
-	r.tell(func(story *task.Task) {
+	r.advance(2 * time.Second)
+	r.runTask(func(story *task.Task) {
 		left, err := readKeyed(story, d.Find(topic, 0))
 		if err != nil || len(left) > 20 {
 			t.Errorf("%d of 100 records of one key are left: %v", len(left), err)
@@ -156,21 +156,21 @@ func TestAQuietLogIsCompacted(t *testing.T) {
 
 // The checkpoints that a first pass needs do not cost further backoffs.
 func TestCompactionStartsWithinOneBackoff(t *testing.T) {
-	r := newRig(2, simdisk.PosixMin)
-	compactsOften(&r.options)
+	r := newHarness(2, simdisk.PosixMin)
+	enableFastCompaction(&r.options)
 	r.options.Compaction.Backoff, r.options.CheckpointBytes = 15*time.Second, 1<<30
 	d := r.mustOpen()
 	r.step(func() {
 		l := d.Create(topic, 0, "orders-0")
 		l.Configure(compactedConfig())
 		for i := range 100 {
-			lead(l, keyedBatch(int64(i), keyed{"k", fmt.Sprint(i, strings.Repeat("v", 100))}), 0)
+			mustAppendAsLeader(l, keyedBatch(int64(i), keyValue{"k", fmt.Sprint(i, strings.Repeat("v", 100))}), 0)
 		}
 	})
-	r.pass(time.Second)
+	r.advance(time.Second)
 	r.step(func() { d.Find(topic, 0).Settle(100) })
-	r.pass(15 * time.Second)
-	r.tell(func(story *task.Task) {
+	r.advance(15 * time.Second)
+	r.runTask(func(story *task.Task) {
 		if left, err := readKeyed(story, d.Find(topic, 0)); err != nil || len(left) > 20 {
 			t.Errorf("records of one key: got %d of 100, want at most 20: %v", len(left), err)
 		}
@@ -179,8 +179,8 @@ func TestCompactionStartsWithinOneBackoff(t *testing.T) {
 
 // How compaction goes about may change while it waits, however long that wait would have been.
 func TestCompactionIsConfiguredWhileItWaits(t *testing.T) {
-	r := newRig(2, simdisk.PosixMin)
-	compactsOften(&r.options)
+	r := newHarness(2, simdisk.PosixMin)
+	enableFastCompaction(&r.options)
 	often := r.options.Compaction
 	r.options.Compaction.Backoff = time.Hour
 	d := r.mustOpen()
@@ -188,12 +188,12 @@ func TestCompactionIsConfiguredWhileItWaits(t *testing.T) {
 		l := d.Create(topic, 0, "orders-0")
 		l.Configure(compactedConfig())
 		for i := range 100 {
-			lead(l, keyedBatch(int64(i), keyed{"k", fmt.Sprint(i, strings.Repeat("v", 100))}), 0)
+			mustAppendAsLeader(l, keyedBatch(int64(i), keyValue{"k", fmt.Sprint(i, strings.Repeat("v", 100))}), 0)
 		}
 	})
-	r.pass(time.Second)
+	r.advance(time.Second)
 	left := func() (count int) {
-		r.tell(func(story *task.Task) {
+		r.runTask(func(story *task.Task) {
 			all, err := readKeyed(story, d.Find(topic, 0))
 			if count = len(all); err != nil {
 				t.Error(err)
@@ -202,12 +202,12 @@ func TestCompactionIsConfiguredWhileItWaits(t *testing.T) {
 		return count
 	}
 	r.step(func() { d.Find(topic, 0).Settle(100); d.forced = true; d.work.Raise() })
-	r.pass(10 * time.Second)
+	r.advance(10 * time.Second)
 	if n := left(); n != 100 {
 		t.Fatalf("%d records are left before the first look", n)
 	}
 	r.step(func() { d.ConfigureCompaction(often) })
-	r.pass(2 * time.Second)
+	r.advance(2 * time.Second)
 	if n := left(); n > 20 {
 		t.Errorf("%d of 100 records of one key are left", n)
 	}

@@ -7,41 +7,41 @@ import (
 	"barnabas/core/storage/segment"
 )
 
-// endings tell a pass of compaction how transactions ended. Records of an aborted one go, whatever their keys.
+// txnOutcomes tell a pass of compaction how transactions ended. Records of an aborted one go, whatever their keys.
 //
 // A marker stays while a batch of its transaction stands before it. After that it stays as long as a record that deletes a key, since a
 // replica may have the batches and lack the marker. An abort marker and its row in the list of aborted transactions go in the same entry
 // of the journal: a consumer that is told of the row leaves out what the producer wrote until it meets the marker.
 //
 // A pass shows them all batches from the log's start on, in order.
-type endings struct {
-	aborted map[int64][]segment.Aborted // by producer, ascending
-	newest  map[int64]lastSign          // of producers of whom no batch is remembered
-	begun   map[int64]bool              // producers of whose transaction a batch was seen, and not yet its end
+type txnOutcomes struct {
+	aborted     map[int64][]segment.Aborted // by producer, ascending
+	lastMarkers map[int64]markerStamp       // of producers of whom no batch is remembered
+	ongoing     map[int64]bool              // producers of whose transaction a batch was seen, and not yet its end
 }
 
-// lastSign is what a log knows of a producer whose last sign of life was a marker.
-type lastSign struct {
+// markerStamp is what a log knows of a producer whose last sign of life was a marker.
+type markerStamp struct {
 	epoch int16
 	time  int64
 }
 
-// endingsOf returns how the transactions ended that have batches below the offset. Requires: all of them have.
-func (l *Log) endingsOf(end record.Offset) *endings {
-	o := &endings{aborted: map[int64][]segment.Aborted{}, newest: map[int64]lastSign{}, begun: map[int64]bool{}}
+// txnOutcomesBelow returns how the transactions ended that have batches below the offset. Requires: all of them have.
+func (l *Log) txnOutcomesBelow(end record.Offset) *txnOutcomes {
+	o := &txnOutcomes{aborted: map[int64][]segment.Aborted{}, lastMarkers: map[int64]markerStamp{}, ongoing: map[int64]bool{}}
 	for _, a := range l.AbortedIn(l.start, end) {
 		o.aborted[a.Producer] = append(o.aborted[a.Producer], a)
 	}
 	for id, known := range l.producers.All {
 		if len(known.Window) == 0 {
-			o.newest[id] = lastSign{known.Epoch, known.MarkerTimestamp}
+			o.lastMarkers[id] = markerStamp{known.Epoch, known.MarkerTimestamp}
 		}
 	}
 	return o
 }
 
-// abortOf returns the aborted transaction whose batches or marker the offset lies in.
-func (o *endings) abortOf(producer int64, at record.Offset) (a segment.Aborted, ok bool) {
+// findAborted returns the aborted transaction whose batches or marker the offset lies in.
+func (o *txnOutcomes) findAborted(producer int64, at record.Offset) (a segment.Aborted, ok bool) {
 	all := o.aborted[producer]
 	i := sort.Search(len(all), func(i int) bool { return all[i].Marker >= at })
 	if i == len(all) || all[i].First > at {
@@ -50,30 +50,30 @@ func (o *endings) abortOf(producer int64, at record.Offset) (a segment.Aborted, 
 	return all[i], true
 }
 
-// take notes a batch of records, and says whether its transaction was aborted.
-func (o *endings) take(h *record.Header) (isAborted bool) {
+// onBatch notes a batch of records, and says whether its transaction was aborted.
+func (o *txnOutcomes) onBatch(h *record.Header) (isAborted bool) {
 	if !h.Attributes.IsTransactional() {
 		return false
 	}
-	o.begun[h.ProducerID] = true
-	_, isAborted = o.abortOf(h.ProducerID, h.BaseOffset)
+	o.ongoing[h.ProducerID] = true
+	_, isAborted = o.findAborted(h.ProducerID, h.BaseOffset)
 	return isAborted
 }
 
-// needs notes a marker, and says whether it has to stay: for batches before it, or as the last sign of its producer.
-func (o *endings) needs(h *record.Header) bool {
-	hasBatches := o.begun[h.ProducerID]
-	delete(o.begun, h.ProducerID)
-	newest, isNewest := o.newest[h.ProducerID]
-	return hasBatches || isNewest && newest == lastSign{h.ProducerEpoch, h.MaxTimestamp}
+// onMarker notes a marker, and says whether it has to stay: for batches before it, or as the last sign of its producer.
+func (o *txnOutcomes) onMarker(h *record.Header) bool {
+	hasBatches := o.ongoing[h.ProducerID]
+	delete(o.ongoing, h.ProducerID)
+	newest, isNewest := o.lastMarkers[h.ProducerID]
+	return hasBatches || isNewest && newest == markerStamp{h.ProducerEpoch, h.MaxTimestamp}
 }
 
-// takeMarker handles a control batch. Errors: errUnreadable.
-func (s *sieve) takeMarker(w *sieving, p []byte, h *record.Header) error {
-	isNeeded := h.Count > 0 && !h.Attributes.IsMarker() || s.endings.needs(h) || h.BaseOffset >= min(s.deletesStay, s.keys.end)
-	_, isListed := s.endings.abortOf(h.ProducerID, h.BaseOffset)
+// filterMarker handles a control batch. Errors: errUnreadable.
+func (s *batchFilter) filterMarker(w *filterScratch, p []byte, h *record.Header) error {
+	isNeeded := h.Count > 0 && !h.Attributes.IsMarker() || s.txns.onMarker(h) || h.BaseOffset >= min(s.retainTombstonesFrom, s.offsets.end)
+	_, isListed := s.txns.findAborted(h.ProducerID, h.BaseOffset)
 	switch {
-	case isNeeded || isListed && len(s.forgotten) == s.forgottenMax:
+	case isNeeded || isListed && len(s.removedAborts) == s.maxRemovedAborts:
 		s.write(h, p[:h.Length])
 		return nil
 	case h.Count == 0: // Apache Kafka leaves that of some markers
@@ -86,7 +86,7 @@ func (s *sieve) takeMarker(w *sieving, p []byte, h *record.Header) error {
 		return nil
 	}
 	if isListed {
-		s.forgotten = append(s.forgotten, h.BaseOffset)
+		s.removedAborts = append(s.removedAborts, h.BaseOffset)
 	}
 	s.changed = true
 	s.remove(h.BaseOffset, h.EndOffset(), h.LeaderEpoch)

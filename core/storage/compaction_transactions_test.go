@@ -17,13 +17,13 @@ import (
 // Half of many transactions over few keys are aborted. Of all that little more is left than the last committed record of each key: neither
 // aborted records, nor markers without any, nor rows in the list of aborted transactions.
 func TestTransactionsAreCompacted(t *testing.T) {
-	r := newRig(31, simdisk.PosixMin)
-	compactsOften(&r.options)
+	r := newHarness(31, simdisk.PosixMin)
+	enableFastCompaction(&r.options)
 	r.mustOpen()
 	c := compactedConfig()
 	c.DeleteRetention = 0
 	r.step(func() { r.directory.Create(topic, 0, "orders-0").Configure(c) })
-	want, fates := map[string]record.Offset{}, map[record.Offset]fate{}
+	want, fates := map[string]record.Offset{}, map[record.Offset]txnOutcome{}
 	for i := range 300 {
 		key := fmt.Sprint("k", i%7)
 		b := record.NewBuilder(nil, record.TransactionalBatch, 0)
@@ -31,16 +31,16 @@ func TestTransactionsAreCompacted(t *testing.T) {
 		b.Append(int64(i), []byte(key), []byte(fmt.Sprint(i, strings.Repeat("v", 100))))
 		commits := i/2%2 == 0
 		for _, p := range [][]byte{b.Finish(0), record.AppendMarker(nil, record.Marker{Committed: commits}, int64(i%2), 0, int64(i))} {
-			for taken := false; !taken; r.pass(time.Millisecond) {
+			for taken := false; !taken; r.advance(time.Millisecond) {
 				r.step(func() {
 					l := r.directory.Find(topic, 0)
-					at, err := l.AppendAsLeader(p, head(p), 0)
+					at, err := l.AppendAsLeader(p, mustParseHeader(p), 0)
 					if taken = err == nil; !taken && !errors.Is(err, ErrBusy) {
 						t.Fatal(err)
 					}
-					if l.Settle(l.StableEnd()); taken && !head(p).Attributes.IsControl() {
-						if fates[at] = wasAborted; commits {
-							want[key], fates[at] = at, counts
+					if l.Settle(l.StableEnd()); taken && !mustParseHeader(p).Attributes.IsControl() {
+						if fates[at] = outcomeAborted; commits {
+							want[key], fates[at] = at, outcomeCommitted
 						}
 					}
 				})
@@ -48,15 +48,15 @@ func TestTransactionsAreCompacted(t *testing.T) {
 		}
 	}
 	r.step(func() { r.directory.forced = true; r.directory.work.Raise() })
-	r.pass(100 * time.Millisecond)
+	r.advance(100 * time.Millisecond)
 	check := func(when string) {
 		t.Helper()
 		l := r.directory.Find(topic, 0)
 		r.step(func() { l.Settle(l.End()) })
-		r.tell(func(s *task.Task) {
+		r.runTask(func(s *task.Task) {
 			markers, last := 0, map[string]record.Offset{}
-			for p := contents(s, l); len(p) > 0; {
-				h := head(p)
+			for p := readAllBatches(s, l); len(p) > 0; {
+				h := mustParseHeader(p)
 				if h.Attributes.IsMarker() {
 					markers++
 				}
@@ -75,7 +75,7 @@ func TestTransactionsAreCompacted(t *testing.T) {
 			if rows := len(l.AbortedIn(0, l.End())); len(visible) > 40 || markers > 60 || rows > 30 {
 				t.Errorf("%s: %d records, %d markers and %d aborted transactions are left", when, len(visible), markers, rows)
 			}
-			for at, got := range readFates(s, l) {
+			for at, got := range readOutcomes(s, l) {
 				if got != fates[at] {
 					t.Errorf("%s: by the markers that are left, offset %d is %d, want %d", when, at, got, fates[at])
 				}
@@ -88,34 +88,34 @@ func TestTransactionsAreCompacted(t *testing.T) {
 	check("after a power loss")
 }
 
-// fate is what becomes of a record, or that the offset has a marker.
-type fate int
+// txnOutcome is what becomes of a record, or that the offset has a marker.
+type txnOutcome int
 
 const (
-	counts fate = iota
-	isOpen
-	wasAborted
-	isCommit
-	isAbort
+	outcomeCommitted txnOutcome = iota
+	outcomeOpen
+	outcomeAborted
+	outcomeCommitMarker
+	outcomeAbortMarker
 )
 
-// writer is who wrote an offset.
-type writer struct {
-	producer int64 // -1: it was no transaction
-	fate     fate  // of a record in a transaction: isOpen
+// offsetOrigin is who wrote an offset.
+type offsetOrigin struct {
+	producer int64      // -1: it was no transaction
+	outcome  txnOutcome // of a record in a transaction: outcomeOpen
 }
 
-// fates says what has become of each offset of the log.
-func (m *keyedModel) fates() []fate {
-	all, open := make([]fate, len(m.writers)), map[int64][]int{}
+// outcomes says what has become of each offset of the log.
+func (m *compactionModel) outcomes() []txnOutcome {
+	all, open := make([]txnOutcome, len(m.writers)), map[int64][]int{}
 	for i, w := range m.writers {
-		switch all[i] = w.fate; w.fate {
-		case isOpen:
+		switch all[i] = w.outcome; w.outcome {
+		case outcomeOpen:
 			open[w.producer] = append(open[w.producer], i)
-		case isCommit, isAbort:
+		case outcomeCommitMarker, outcomeAbortMarker:
 			for _, k := range open[w.producer] {
-				if all[k] = counts; w.fate == isAbort {
-					all[k] = wasAborted
+				if all[k] = outcomeCommitted; w.outcome == outcomeAbortMarker {
+					all[k] = outcomeAborted
 				}
 			}
 			delete(open, w.producer)
@@ -124,27 +124,27 @@ func (m *keyedModel) fates() []fate {
 	return all
 }
 
-// within has the next batch belong to a transaction. Producer 12 is one whose offsets a coordinator writes: they have no sequences.
-func (m *keyedModel) within(t *rapid.T) (id int64, sequence int32) {
+// drawTransactional has the next batch belong to a transaction. Producer 12 is one whose offsets a coordinator writes: they have no sequences.
+func (m *compactionModel) drawTransactional(t *rapid.T) (id int64, sequence int32) {
 	if id = rapid.Int64Range(10, 12).Draw(t, "in a transaction of"); id == 12 {
 		return id, -1
 	}
 	return id, m.ids[id]
 }
 
-// end ends a transaction. Producer 11 gets a new epoch with it.
-func (m *keyedModel) end(t *rapid.T) {
-	id, w := rapid.Int64Range(10, 12).Draw(t, "end of"), writer{fate: isAbort}
+// endTransaction ends a transaction. Producer 11 gets a new epoch with it.
+func (m *compactionModel) endTransaction(t *rapid.T) {
+	id, w := rapid.Int64Range(10, 12).Draw(t, "end of"), offsetOrigin{outcome: outcomeAbortMarker}
 	if w.producer = id; rapid.Bool().Draw(t, "commits") {
-		w.fate = isCommit
+		w.outcome = outcomeCommitMarker
 	}
 	epoch := m.epochs[id]
 	if id == 11 {
 		epoch++
 	}
 	now := int64(m.directory.env.Clock.Wall())
-	p := record.AppendMarker(nil, record.Marker{Committed: w.fate == isCommit}, id, epoch, now)
-	if !m.lead(p) {
+	p := record.AppendMarker(nil, record.Marker{Committed: w.outcome == outcomeCommitMarker}, id, epoch, now)
+	if !m.tryAppend(p) {
 		return
 	}
 	if m.written, m.writers = append(m.written, keyedRecord{}), append(m.writers, w); id == 11 {
@@ -155,10 +155,10 @@ func (m *keyedModel) end(t *rapid.T) {
 // readCommitted reads as a consumer of committed records does: it leaves out what the producers of aborted transactions wrote, from where
 // these begin until it meets the marker.
 func readCommitted(t *task.Task, l *Log) (all []record.Offset, err error) {
-	var w sieving
-	end := l.CommittedEnd(l.settled)
+	var w filterScratch
+	end := l.CommittedEnd(l.highWatermark)
 	aborted, gone := l.AbortedIn(l.Start(), end), map[int64]bool{}
-	for p := contents(t, l); len(p) > 0; {
+	for p := readAllBatches(t, l); len(p) > 0; {
 		h, err := record.Check(p)
 		if err != nil || h.BaseOffset >= end {
 			return all, err
@@ -179,7 +179,7 @@ func readCommitted(t *task.Task, l *Log) (all []record.Offset, err error) {
 			}
 		case h.Attributes.IsTransactional() && gone[h.ProducerID]:
 		default:
-			records, err := w.open(batch, &h)
+			records, err := w.decompress(batch, &h)
 			if err != nil {
 				return all, err
 			}
@@ -192,23 +192,23 @@ func readCommitted(t *task.Task, l *Log) (all []record.Offset, err error) {
 	return all, nil
 }
 
-// readFates says what has become of the transactional batches that are left, as one reads it off the log alone: a new replica does, and so
+// readOutcomes says what has become of the transactional batches that are left, as one reads it off the log alone: a new replica does, and so
 // do groups.
-func readFates(t *task.Task, l *Log) map[record.Offset]fate {
-	all, open := map[record.Offset]fate{}, map[int64][]record.Offset{}
-	for p := contents(t, l); len(p) > 0; {
-		h := head(p)
+func readOutcomes(t *task.Task, l *Log) map[record.Offset]txnOutcome {
+	all, open := map[record.Offset]txnOutcome{}, map[int64][]record.Offset{}
+	for p := readAllBatches(t, l); len(p) > 0; {
+		h := mustParseHeader(p)
 		switch {
 		case h.Attributes.IsMarker():
 			m, _ := record.ParseMarker(p, &h)
 			for _, at := range open[h.ProducerID] {
-				if all[at] = counts; !m.Committed && h.Count > 0 {
-					all[at] = wasAborted
+				if all[at] = outcomeCommitted; !m.Committed && h.Count > 0 {
+					all[at] = outcomeAborted
 				}
 			}
 			delete(open, h.ProducerID)
 		case h.Attributes.IsTransactional():
-			all[h.BaseOffset] = isOpen
+			all[h.BaseOffset] = outcomeOpen
 			open[h.ProducerID] = append(open[h.ProducerID], h.BaseOffset)
 		}
 		p = p[h.Length:]
@@ -216,11 +216,11 @@ func readFates(t *task.Task, l *Log) map[record.Offset]fate {
 	return all
 }
 
-// judgeRows wants the marker of each row in the list of aborted transactions.
-func (m *keyedModel) judgeRows(when string, t *task.Task) {
+// checkAbortedMarkers wants the marker of each row in the list of aborted transactions.
+func (m *compactionModel) checkAbortedMarkers(when string, t *task.Task) {
 	markers := map[record.Offset]bool{}
-	for p := contents(t, m.log()); len(p) > 0; {
-		h := head(p)
+	for p := readAllBatches(t, m.log()); len(p) > 0; {
+		h := mustParseHeader(p)
 		markers[h.BaseOffset] = h.Attributes.IsMarker()
 		p = p[h.Length:]
 	}
@@ -231,11 +231,11 @@ func (m *keyedModel) judgeRows(when string, t *task.Task) {
 	}
 }
 
-// judgeCommitted compares what consumers of committed records see with what was committed.
-func (m *keyedModel) judgeCommitted(when string, t *task.Task) {
-	m.judgeRows(when, t)
-	fates, seen := m.fates(), map[record.Offset]bool{}
-	for at, got := range readFates(t, m.log()) {
+// checkReadCommitted compares what consumers of committed records see with what was committed.
+func (m *compactionModel) checkReadCommitted(when string, t *task.Task) {
+	m.checkAbortedMarkers(when, t)
+	fates, seen := m.outcomes(), map[record.Offset]bool{}
+	for at, got := range readOutcomes(t, m.log()) {
 		if got != fates[at] {
 			m.t.Fatalf("%s: by the markers that are left, offset %d is %d, want %d", when, at, got, fates[at])
 		}
@@ -245,20 +245,20 @@ func (m *keyedModel) judgeCommitted(when string, t *task.Task) {
 		m.t.Fatalf("%s: %v", when, err)
 	}
 	for _, at := range all {
-		if seen[at] = true; fates[at] != counts {
+		if seen[at] = true; fates[at] != outcomeCommitted {
 			m.t.Fatalf("%s: a consumer of committed records sees offset %d: %s", when, at, fmt.Sprint(fates[at]))
 		}
 	}
 	last := map[string]record.Offset{}
-	for at := record.Offset(0); at < m.log().CommittedEnd(m.log().settled); at++ {
-		if fates[at] == counts {
+	for at := record.Offset(0); at < m.log().CommittedEnd(m.log().highWatermark); at++ {
+		if fates[at] == outcomeCommitted {
 			last[m.written[at].key] = at
 		}
 	}
 	for key, at := range last {
 		isReplaced := false // by a record that this consumer does not see yet
 		for k := int(at) + 1; k < len(fates); k++ {
-			isReplaced = isReplaced || fates[k] == counts && m.written[k].key == key
+			isReplaced = isReplaced || fates[k] == outcomeCommitted && m.written[k].key == key
 		}
 		if !seen[at] && m.written[at].value != "" && !isReplaced {
 			m.t.Fatalf("%s: a consumer of committed records misses offset %d, the last of %s", when, at, key)
@@ -269,11 +269,11 @@ func (m *keyedModel) judgeCommitted(when string, t *task.Task) {
 // A crash may come before the next checkpoint, so the entry says which aborted transactions were forgotten.
 func TestForgottenTransactionsAreInTheJournal(t *testing.T) {
 	r := &replacement{
-		segment: &logSegment{base: 5, end: 90}, replaced: []segmentKey{{5, 0}, {50, 1}}, clean: 5, basis: 90, forgotten: []record.Offset{7, 88},
+		segment: &logSegment{base: 5, end: 90}, replaced: []segmentKey{{5, 0}, {50, 1}}, cleanEnd: 5, offsetMapEnd: 90, removedAborts: []record.Offset{7, 88},
 	}
 	e := r.entry()
-	got, err := readReplacement(&e)
-	if err != nil || fmt.Sprint(got.forgotten, got.replaced, got.clean, got.basis) != "[7 88] [{5 0} {50 1}] 5 90" {
+	got, err := decodeReplacement(&e)
+	if err != nil || fmt.Sprint(got.removedAborts, got.replaced, got.cleanEnd, got.offsetMapEnd) != "[7 88] [{5 0} {50 1}] 5 90" {
 		t.Errorf("%+v, %v", got, err)
 	}
 }

@@ -11,163 +11,163 @@ import (
 	"barnabas/core/task"
 )
 
-// rewriting is the writing of one segment that will take the place of a group. Its files stand beside theirs, and are nothing to the log
+// segmentWriter is the writing of one segment that will take the place of a group. Its files stand beside theirs, and are nothing to the log
 // until an entry says so.
-type rewriting struct {
-	*sieve
-	pass    *pass
-	group   []*logSegment
-	segment *logSegment
-	made    bool // its file may be there
+type segmentWriter struct {
+	*batchFilter
+	pass        *compactionPass
+	group       []*logSegment
+	segment     *logSegment
+	fileCreated bool // its file may be there
 }
 
-// begin begins to write beside a group of segments.
-func (p *pass) begin(group []*logSegment) (*rewriting, error) {
+// newSegmentWriter begins to write beside a group of segments.
+func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, error) {
 	l, d := p.log, p.log.directory
 	l.generation++ // also of what is given up: its name must not be met again
 	first, last := group[0], group[len(group)-1]
 	s := &logSegment{
-		base: first.base, end: last.end, generation: l.generation, own: true, firstTimestamp: first.firstTimestamp, maxTimestamp: -1, savedMax: -1,
+		base: first.base, end: last.end, generation: l.generation, hasGenerationName: true, firstTimestamp: first.firstTimestamp, maxTimestamp: -1, syncedMaxTimestamp: -1,
 	}
 	s.index = newIndex(s.base, &l.config)
 	now := int64(d.env.Clock.Wall())
 	for _, x := range group {
-		s.aged = max(s.aged, x.newest(now))
+		s.replacedTimestamp = max(s.replacedTimestamp, x.retentionTimestamp(now))
 	}
-	stay := min(p.through, p.keys.end)
+	stay := min(p.cleanEnd, p.offsets.end)
 	if l.keepsOf != nil {
 		stay = min(stay, l.keepsOf())
 	}
-	w := &rewriting{pass: p, group: group, segment: s, sieve: &sieve{
-		keys: p.keys, epochs: l.epochs.Clone(), lasts: l.producers.LastOffsets(last.end),
-		now: now, retention: l.config.DeleteRetention.Milliseconds(), deletesStay: stay, endings: p.endings,
-		next: first.base, changed: len(group) > 1, forgottenMax: l.directory.env.Limits.Of(env.LimitForgottenAborts),
+	w := &segmentWriter{pass: p, group: group, segment: s, batchFilter: &batchFilter{
+		offsets: p.offsets, epochs: l.epochs.Clone(), producerLastOffsets: l.producers.LastOffsets(last.end),
+		now: now, deleteRetention: l.config.DeleteRetention.Milliseconds(), retainTombstonesFrom: stay, txns: p.txns,
+		nextOffset: first.base, changed: len(group) > 1, maxRemovedAborts: l.directory.env.Limits.Of(env.LimitForgottenAborts),
 	}}
 	return w, nil
 }
 
-// write writes the segment's batches. Errors: as of run; errDoubt, errUnreadable.
-func (w *rewriting) write(t *task.Task) error {
+// write writes the segment's batches. Errors: as of run; errCorruptSegment, errUnreadable.
+func (w *segmentWriter) write(t *task.Task) error {
 	l, d := w.pass.log, w.pass.log.directory
 	path := l.path(w.segment)
 	for _, s := range w.group {
 		if l.doubtsIn(s) {
-			return errDoubt
+			return errCorruptSegment
 		}
 	}
-	w.made = true
-	file, err := d.files.take(t, path, env.OpenNew)
+	w.fileCreated = true
+	file, err := d.files.acquire(t, path, env.OpenNew)
 	if err != nil {
 		return err
 	}
 	defer d.files.release(file)
 	for _, s := range w.group {
 		var failed error
-		err := w.pass.read(t, s, func(x *sieving, batch []byte, h *record.Header) bool {
-			failed = w.take(x, batch, h)
+		err := w.pass.readSegment(t, s, func(x *filterScratch, batch []byte, h *record.Header) bool {
+			failed = w.filterBatch(x, batch, h)
 			return failed == nil
 		})
 		if err = errors.Join(err, failed); err != nil {
 			return err
 		}
-		if w.next < s.end {
-			w.missing(s.end, l.epochs.Latest())
+		if w.nextOffset < s.end {
+			w.fillGap(s.end, l.epochs.Latest())
 		}
-		if err := w.drain(t, file); err != nil {
+		if err := w.writeOutput(t, file); err != nil {
 			return err
 		}
 	}
-	w.sieve.finish(w.segment.end)
-	if err := w.drain(t, file); err != nil {
+	w.batchFilter.finish(w.segment.end)
+	if err := w.writeOutput(t, file); err != nil {
 		return err
 	}
-	w.segment.size = w.at
-	if !w.worth() {
+	w.segment.size = w.position
+	if !w.hasChanges() {
 		return nil
 	}
 	_, err = file.Sync().Take(t)
 	return err
 }
 
-// drain writes what has come together.
-func (w *rewriting) drain(t *task.Task, file env.File) error {
+// writeOutput writes what has come together.
+func (w *segmentWriter) writeOutput(t *task.Task, file env.File) error {
 	if len(w.out) == 0 {
 		return nil
 	}
-	if int64(w.at)+int64(len(w.out)) > math.MaxInt32 {
+	if int64(w.position)+int64(len(w.out)) > math.MaxInt32 {
 		return fmt.Errorf("%w: compressed anew, the segment from offset %d on would be too large", errUnreadable, w.segment.base)
 	}
-	for i := range w.written {
-		b, s := &w.written[i], w.segment
+	for i := range w.outBatches {
+		b, s := &w.outBatches[i], w.segment
 		s.index.Append(b.end-1, b.position, b.maxTimestamp)
-		if b.maxTimestamp > s.maxTimestamp && !b.gap {
-			s.maxTimestamp, s.maxOffset = b.maxTimestamp, b.end-1
+		if b.maxTimestamp > s.maxTimestamp && !b.lost {
+			s.maxTimestamp, s.maxTimestampOffset = b.maxTimestamp, b.end-1
 		}
 	}
-	_, err := file.WriteAt(w.out, int64(w.at)).Wait(t)
-	w.at += uint32(len(w.out))
-	w.pass.pace(t, int64(len(w.out)))
-	w.out, w.written = w.out[:0], w.written[:0]
+	_, err := file.WriteAt(w.out, int64(w.position)).Wait(t)
+	w.position += uint32(len(w.out))
+	w.pass.throttle(t, int64(len(w.out)))
+	w.out, w.outBatches = w.out[:0], w.outBatches[:0]
 	if err == nil {
-		err = w.pass.check()
+		err = w.pass.checkStale()
 	}
 	return err
 }
 
-// worth says whether the log gains anything.
-func (w *rewriting) worth() bool { return w.changed }
+// hasChanges says whether the log gains anything.
+func (w *segmentWriter) hasChanges() bool { return w.changed }
 
 // finish writes the indexes and makes all names durable. Errors: the disk's; errSync, when names of others are concerned.
-func (w *rewriting) finish(t *task.Task) error {
+func (w *segmentWriter) finish(t *task.Task) error {
 	l, d, s := w.pass.log, w.pass.log.directory, w.segment
 	s.index.Seal()
-	s.indexes = sumsOf(s.index)
+	s.indexSums = indexSumsOf(s.index)
 	for _, kind := range indexKinds {
 		p := s.index.OffsetBytes(0)
 		if kind == segment.TimeIndex {
 			p = s.index.TimeBytes(0)
 		}
-		if err := d.writeSmall(t, l.fileOf(s, kind), p); err != nil {
+		if err := d.writeWholeFile(t, l.filePath(s, kind), p); err != nil {
 			return err
 		}
 	}
 	s.index = nil
-	s.settle()
-	return w.name(t)
+	s.markCompacted()
+	return w.syncNames(t)
 }
 
-// name makes the names durable. Nobody else makes or renames files in the folder meanwhile: a sync that fails leaves open what it should
+// syncNames makes the names durable. Nobody else makes or renames files in the folder meanwhile: a sync that fails leaves open what it should
 // have covered, and must not concern them.
-func (w *rewriting) name(t *task.Task) error {
+func (w *segmentWriter) syncNames(t *task.Task) error {
 	l, d := w.pass.log, w.pass.log.directory
-	l.syncing.take(t) // a sync that closes a segment writes its index files, and must not do so meanwhile
-	defer l.syncing.leave()
-	l.claim(t)
-	defer l.release()
+	l.syncing.lock(t) // a sync that closes a segment writes its index files, and must not do so meanwhile
+	defer l.syncing.unlock()
+	l.lockFiles(t)
+	defer l.unlockAndRequeue()
 	if d.trash.blocks(l.Name) || l.naming > 0 {
-		return errChanged
+		return errStale
 	}
-	d.trash.use(l.Name)
-	defer d.trash.leave(l.Name)
+	d.trash.pinDir(l.Name)
+	defer d.trash.unpinDir(l.Name)
 	alone := !l.fresh
-	_, err := d.env.Disk.SyncDir(l.folderPath()).Take(t)
+	_, err := d.env.Disk.SyncDir(l.dirPath()).Take(t)
 	if err == nil || errors.Is(err, env.ErrTooManyFiles) || errors.Is(err, env.ErrNotExist) || alone && !l.fresh && l.naming == 0 {
 		return err
 	}
 	return fmt.Errorf("%w: %w", errSync, err)
 }
 
-// remove removes what was written, after a pass that was given up. What can't be removed now goes before the first pass of the next
+// removeFiles removes what was written, after a pass that was given up. What can't be removed now goes before the first pass of the next
 // life.
-func (w *rewriting) remove(t *task.Task) {
+func (w *segmentWriter) removeFiles(t *task.Task) {
 	l, d := w.pass.log, w.pass.log.directory
-	if !w.made || d.logs.At(l.Number) != l {
+	if !w.fileCreated || d.logs.At(l.Number) != l {
 		return
 	}
 	for _, kind := range segmentKinds {
-		path := l.fileOf(w.segment, kind)
-		d.files.forget(path)
-		if err := d.removeFile(t, path, d.hurried); err != nil {
+		path := l.filePath(w.segment, kind)
+		d.files.invalidate(path)
+		if err := d.removeFile(t, path, d.mustYieldToClose); err != nil {
 			l.tidied = false
 		}
 	}

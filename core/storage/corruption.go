@@ -10,11 +10,11 @@ import (
 	"barnabas/core/storage/journal"
 )
 
-// doubt is a range of offsets whose bytes were acknowledged, or may have been, and are damaged (rules S11, S12). The range is
+// corruptRange is a range of offsets whose bytes were acknowledged, or may have been, and are damaged (rules S11, S12). The range is
 // offline; what lies around it is served. It is part of the log's state, so a restart does not clear it.
-type doubt struct {
+type corruptRange struct {
 	base, end record.Offset
-	why       string // where the damage is; "" when it was found in an earlier life
+	reason    string // where the damage is; "" when it was found in an earlier life
 }
 
 // Doubts returns the ranges in doubt, ascending, as pairs of a first offset and the offset after the last.
@@ -27,7 +27,7 @@ func (l *Log) Doubts() [][2]record.Offset {
 }
 
 // doubtAt returns the doubt about the offset, or nil.
-func (l *Log) doubtAt(offset record.Offset) *doubt {
+func (l *Log) doubtAt(offset record.Offset) *corruptRange {
 	for i := range l.doubts {
 		if d := &l.doubts[i]; d.base <= offset && offset < d.end {
 			return d
@@ -44,10 +44,10 @@ func (l *Log) PastDamage(offset record.Offset) record.Offset {
 	return offset
 }
 
-// refuse is the error of a read within a doubt.
-func (l *Log) refuse(d *doubt) error {
+// corruptionError is the error of a read within a doubt.
+func (l *Log) corruptionError(d *corruptRange) error {
 	l.directory.env.Probe.Sometimes(env.MarkDoubtRefused)
-	why := d.why
+	why := d.reason
 	if why == "" {
 		why = "found damaged before the last start"
 	}
@@ -55,16 +55,16 @@ func (l *Log) refuse(d *doubt) error {
 		protocol.ErrKafkaStorageError, d.base, d.end-1, l.Name, why)
 }
 
-// doubted puts the range in doubt, durably, and says so.
-func (l *Log) doubted(base, end record.Offset, why string) {
+// markCorrupt puts the range in doubt, durably, and says so.
+func (l *Log) markCorrupt(base, end record.Offset, why string) {
 	if base >= end || l.covered(base, end) {
 		return
 	}
-	l.addDoubt(doubt{base, end, why})
-	l.journal(journal.Entry{Kind: journal.Doubt, Base: int64(base), End: int64(end)})
+	l.addCorruptRange(corruptRange{base, end, why})
+	l.appendEntry(journal.Entry{Kind: journal.Doubt, Base: int64(base), End: int64(end)})
 	l.directory.env.Loop.Later(func() {
-		if l.onStable != nil {
-			l.onStable()
+		if l.onDurable != nil {
+			l.onDurable()
 		}
 	})
 	l.directory.env.Probe.Sometimes(env.MarkDoubtFound)
@@ -84,8 +84,8 @@ func (l *Log) covered(base, end record.Offset) bool {
 	return true
 }
 
-// addDoubt keeps the ranges ascending and apart.
-func (l *Log) addDoubt(d doubt) {
+// addCorruptRange keeps the ranges ascending and apart.
+func (l *Log) addCorruptRange(d corruptRange) {
 	kept := l.doubts[:0:0]
 	for _, o := range l.doubts {
 		if o.end < d.base || d.end < o.base {
@@ -95,19 +95,19 @@ func (l *Log) addDoubt(d doubt) {
 		d.base, d.end = min(d.base, o.base), max(d.end, o.end)
 	}
 	kept = append(kept, d)
-	slices.SortFunc(kept, func(a, b doubt) int { return int(a.base - b.base) })
+	slices.SortFunc(kept, func(a, b corruptRange) int { return int(a.base - b.base) })
 	l.doubts = kept
-	l.directory.cold.forget(l.Number)
+	l.directory.readCache.invalidate(l.Number)
 }
 
 // forgetDoubts forgets what lies below the log's start.
 func (l *Log) forgetDoubts(start record.Offset) {
-	l.doubts = slices.DeleteFunc(l.doubts, func(d doubt) bool { return d.end <= start })
+	l.doubts = slices.DeleteFunc(l.doubts, func(d corruptRange) bool { return d.end <= start })
 }
 
 // cutDoubts forgets what lies beyond the log's end.
 func (l *Log) cutDoubts(end record.Offset) {
-	l.doubts = slices.DeleteFunc(l.doubts, func(d doubt) bool { return d.base >= end })
+	l.doubts = slices.DeleteFunc(l.doubts, func(d corruptRange) bool { return d.base >= end })
 	for i := range l.doubts {
 		l.doubts[i].end = min(l.doubts[i].end, end)
 	}

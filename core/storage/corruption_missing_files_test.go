@@ -20,7 +20,7 @@ func TestALogOutlivesItsFiles(t *testing.T) {
 		"a file that is closed": {"00000000000000000000.log"},
 	} {
 		for _, stopped := range []bool{false, true} {
-			r := newRig(50, simdisk.PosixMin)
+			r := newHarness(50, simdisk.PosixMin)
 			r.mustOpen()
 			put := func(count int) {
 				r.step(func() {
@@ -29,7 +29,7 @@ func TestALogOutlivesItsFiles(t *testing.T) {
 					c.SegmentBytes = 5000
 					l.Configure(c)
 					for range count {
-						lead(l, made(0, 1, 0, strings.Repeat("v", 1500)), 0)
+						mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", 1500)), 0)
 					}
 				})
 			}
@@ -40,7 +40,7 @@ func TestALogOutlivesItsFiles(t *testing.T) {
 				r.crash(simdisk.PowerLoss)
 				r.mustOpen()
 			}
-			r.tell(func(s *task.Task) {
+			r.runTask(func(s *task.Task) {
 				for _, file := range files {
 					_, err := r.directory.env.Disk.Remove(strings.TrimSuffix("data/orders-0/"+file, "/")).Wait(s)
 					if err != nil && !strings.HasSuffix(file, "index") {
@@ -60,7 +60,7 @@ func TestALogOutlivesItsFiles(t *testing.T) {
 					t.Fatalf("%s, stopped %v: the log ends at %d, %d are saved; the directory: %v", name, stopped, l.End(), l.saved, err)
 				}
 				// What was written to a file that somebody removed while it was open is lost with it.
-				if served := r.served(l); !strings.HasSuffix(served, "6789") {
+				if served := r.readableOffsets(l); !strings.HasSuffix(served, "6789") {
 					t.Errorf("%s, stopped %v: served are %q", name, stopped, served)
 				}
 				r.crash(simdisk.PowerLoss)
@@ -70,9 +70,9 @@ func TestALogOutlivesItsFiles(t *testing.T) {
 	}
 }
 
-// served returns the offsets that can be read, a digit each.
-func (r *rig) served(l *Log) (digits string) {
-	r.tell(func(t *task.Task) {
+// readableOffsets returns the offsets that can be read, a digit each.
+func (r *harness) readableOffsets(l *Log) (digits string) {
+	r.runTask(func(t *task.Task) {
 		for at := l.Start(); at < l.End(); at++ {
 			s := &Slice{}
 			err := l.Read(s, at, l.End(), 1, true)
@@ -80,7 +80,7 @@ func (r *rig) served(l *Log) (digits string) {
 				_, _ = l.Load(at).Wait(t)
 				err = l.Read(s, at, l.End(), 1, true)
 			}
-			if err == nil && len(s.Parts) > 0 && head(s.Parts[0]).BaseOffset == at {
+			if err == nil && len(s.Parts) > 0 && mustParseHeader(s.Parts[0]).BaseOffset == at {
 				digits += string(rune('0' + at))
 			}
 			s.Release()
@@ -89,26 +89,26 @@ func (r *rig) served(l *Log) (digits string) {
 	return digits
 }
 
-// remove removes the folder of orders-0 when none of its segments is kept open.
-func (r *rig) remove(t *task.Task) {
+// removePartitionDir removes the folder of orders-0 when none of its segments is kept open.
+func (r *harness) removePartitionDir(t *task.Task) {
 	disk := r.directory.env.Disk
 	for err := error(nil); !errors.Is(err, env.ErrNotExist); { // somebody may write there
 		names, _ := disk.List("data/orders-0").Wait(t)
 		for _, name := range names {
 			if strings.HasSuffix(name, ".log") {
-				r.directory.files.forget("data/orders-0/" + name)
+				r.directory.files.invalidate("data/orders-0/" + name)
 			}
 			_, _ = disk.Remove("data/orders-0/" + name).Wait(t)
 		}
 		_, err = disk.Remove("data/orders-0").Wait(t)
 	}
-	wait(t, disk.SyncDir("data"))
+	mustWait(t, disk.SyncDir("data"))
 }
 
 // Files are removed while several tasks work on them, and so are those that replace them.
 func TestABusyLogOutlivesItsFiles(t *testing.T) {
 	for seed := range uint64(20) {
-		r := newRig(seed, simdisk.PosixMin)
+		r := newHarness(seed, simdisk.PosixMin)
 		d := r.mustOpen()
 		var l *Log
 		r.step(func() { l = d.Create(topic, 0, "orders-0") })
@@ -117,17 +117,17 @@ func TestABusyLogOutlivesItsFiles(t *testing.T) {
 			if i == 100+int(seed) {
 				r.loop.Go("remove", func(t *task.Task) {
 					for range 20 {
-						r.remove(t)
+						r.removePartitionDir(t)
 					}
 					gone = true
 				})
 			}
 			r.step(func() {
 				for range 10 {
-					_ = put(l, 3000) // it may have to wait
+					_ = appendBytes(l, 3000) // it may have to wait
 				}
 			})
-			r.pass(100 * time.Microsecond)
+			r.advance(100 * time.Microsecond)
 		}
 		r.checkpoint()
 		r.checkpoint()
@@ -139,24 +139,24 @@ func TestABusyLogOutlivesItsFiles(t *testing.T) {
 
 // A journal that is full when files are found gone has no commits that ask for the next checkpoint.
 func TestAFullJournalOutlivesFiles(t *testing.T) {
-	r := newRig(50, simdisk.PosixMin)
+	r := newHarness(50, simdisk.PosixMin)
 	d := r.mustOpen()
 	var l *Log
 	r.step(func() {
 		l = d.Create(topic, 0, "orders-0")
-		_ = put(l, 1)
+		_ = appendBytes(l, 1)
 	})
 	r.checkpoint()
 	full := r.machine.Inject(simdisk.Rule{
 		Kinds: simdisk.Of(simdisk.OpWriteAt), Files: "*.log", Effect: simdisk.FailBefore, Error: env.ErrNoSpace,
 	})
 	r.fillJournal(l)
-	r.pass(3 * time.Second)
-	r.tell(r.remove)
+	r.advance(3 * time.Second)
+	r.runTask(r.removePartitionDir)
 	full.End()
-	r.pass(10 * time.Second)
+	r.advance(10 * time.Second)
 	r.step(func() {
-		if err := put(l, 3000); err != nil {
+		if err := appendBytes(l, 3000); err != nil {
 			t.Errorf("ten seconds later: %v", err)
 		}
 	})
@@ -165,24 +165,24 @@ func TestAFullJournalOutlivesFiles(t *testing.T) {
 // The new files are as durable as the old ones were, and as complete; and the operator is told.
 func TestWhatReplacesRemovedFilesIsDurable(t *testing.T) {
 	for seed := range uint64(10) {
-		r := newRig(seed, simdisk.PosixMin)
+		r := newHarness(seed, simdisk.PosixMin)
 		d := r.mustOpen()
 		var lines []string
-		d.env.Talk = heard{&lines}
-		r.step(func() { _ = put(d.Create(topic, 0, "orders-0"), 1) })
+		d.env.Talk = sliceLogger{&lines}
+		r.step(func() { _ = appendBytes(d.Create(topic, 0, "orders-0"), 1) })
 		r.checkpoint()
 		l := d.Find(topic, 0)
-		r.tell(func(s *task.Task) {
+		r.runTask(func(s *task.Task) {
 			if seed%2 == 0 {
-				r.remove(s)
+				r.removePartitionDir(s)
 			} else {
-				d.files.forget("data/orders-0/00000000000000000000.log")
-				wait(s, d.env.Disk.Remove("data/orders-0/00000000000000000000.log"))
-				wait(s, d.env.Disk.SyncDir("data/orders-0"))
+				d.files.invalidate("data/orders-0/00000000000000000000.log")
+				mustWait(s, d.env.Disk.Remove("data/orders-0/00000000000000000000.log"))
+				mustWait(s, d.env.Disk.SyncDir("data/orders-0"))
 			}
 		})
 		for range 9 { // until the journal has let go of the first ones
-			r.step(func() { _ = put(l, 20000) })
+			r.step(func() { _ = appendBytes(l, 20000) })
 			r.checkpoint()
 		}
 		if len(lines) != 1 || !strings.HasPrefix(lines[0], "MISSING: ") {
@@ -190,10 +190,10 @@ func TestWhatReplacesRemovedFilesIsDurable(t *testing.T) {
 		}
 		r.crash(simdisk.PowerLoss)
 		l = r.mustOpen().Find(topic, 0)
-		if served := r.served(l); !strings.HasSuffix(served, "123456789") {
+		if served := r.readableOffsets(l); !strings.HasSuffix(served, "123456789") {
 			t.Errorf("seed %d: after a power loss %q are served", seed, served)
 		}
-		if _, ok := r.file("orders-0/partition.metadata"); !ok {
+		if _, ok := r.readFile("orders-0/partition.metadata"); !ok {
 			t.Errorf("seed %d: there is no partition.metadata", seed)
 		}
 	}
@@ -201,14 +201,14 @@ func TestWhatReplacesRemovedFilesIsDurable(t *testing.T) {
 
 // A directory that can't be listed for want of a descriptor is not one that is gone.
 func TestAMissingFileWithoutDescriptorsIsWaitedFor(t *testing.T) {
-	r := newRig(50, simdisk.PosixMin)
+	r := newHarness(50, simdisk.PosixMin)
 	d := r.mustOpen()
-	r.step(func() { _ = put(d.Create(topic, 0, "orders-0"), 1) })
+	r.step(func() { _ = appendBytes(d.Create(topic, 0, "orders-0"), 1) })
 	r.checkpoint()
-	r.tell(r.remove)
+	r.runTask(r.removePartitionDir)
 	r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpList), Times: 2, Effect: simdisk.FailBefore, Error: env.ErrTooManyFiles})
 	l := d.Find(topic, 0)
-	r.step(func() { _ = put(l, 1) })
+	r.step(func() { _ = appendBytes(l, 1) })
 	r.checkpoint()
 	r.checkpoint()
 	if d.Failure() != nil || l.saved != 2 {
@@ -219,7 +219,7 @@ func TestAMissingFileWithoutDescriptorsIsWaitedFor(t *testing.T) {
 // A topic is deleted whose files somebody removed a moment before.
 func TestADroppedLogNeedsNoFiles(t *testing.T) {
 	for after := range 100 {
-		r := newRig(50, simdisk.PosixMin)
+		r := newHarness(50, simdisk.PosixMin)
 		d := r.mustOpen()
 		var l *Log
 		r.step(func() {
@@ -227,20 +227,20 @@ func TestADroppedLogNeedsNoFiles(t *testing.T) {
 			c := defaultConfig()
 			c.SegmentBytes = 100
 			l.Configure(c)
-			for range 2 * openFilesMin { // some are closed again before they are synced
-				_ = put(l, 100)
+			for range 2 * minOpenFiles { // some are closed again before they are synced
+				_ = appendBytes(l, 100)
 			}
 		})
-		r.pass(time.Second)
+		r.advance(time.Second)
 		r.step(func() {
 			d.forced = true
 			d.work.Raise()
 		})
 		for i := 0; l.filled < l.end && i < 10000; i++ {
-			r.pass(10 * time.Microsecond)
+			r.advance(10 * time.Microsecond)
 		}
 		r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpOpen), Files: "*.log", Effect: simdisk.FailBefore, Error: env.ErrNotExist})
-		r.pass(time.Duration(after) * 20 * time.Microsecond)
+		r.advance(time.Duration(after) * 20 * time.Microsecond)
 		r.step(func() { d.Drop(l) })
 		r.checkpoint()
 		if d.Failure() != nil {
@@ -251,20 +251,20 @@ func TestADroppedLogNeedsNoFiles(t *testing.T) {
 
 // The whole directory is moved away for a moment while somebody reads: what it holds is not damaged.
 func TestADirectoryThatIsAwayIsNotDamaged(t *testing.T) {
-	r := newRig(50, simdisk.PosixMin)
+	r := newHarness(50, simdisk.PosixMin)
 	d := r.mustOpen()
-	r.step(func() { _ = put(d.Create(topic, 0, "orders-0"), 20000) })
+	r.step(func() { _ = appendBytes(d.Create(topic, 0, "orders-0"), 20000) })
 	for range 9 { // until the journal has let go of the first ones
-		r.step(func() { _ = put(d.Find(topic, 0), 20000) })
+		r.step(func() { _ = appendBytes(d.Find(topic, 0), 20000) })
 		r.checkpoint()
 	}
 	r.crash(simdisk.PowerLoss) // and memory
 	l := r.mustOpen().Find(topic, 0)
 	disk := r.directory.env.Disk
-	r.tell(func(t *task.Task) { wait(t, disk.Rename("data", "away")) })
-	during := r.served(l)
-	r.tell(func(t *task.Task) { wait(t, disk.Rename("away", "data")) })
-	if after := r.served(l); after != "0123456789" || strings.HasPrefix(during, "0") {
+	r.runTask(func(t *task.Task) { mustWait(t, disk.Rename("data", "away")) })
+	during := r.readableOffsets(l)
+	r.runTask(func(t *task.Task) { mustWait(t, disk.Rename("away", "data")) })
+	if after := r.readableOffsets(l); after != "0123456789" || strings.HasPrefix(during, "0") {
 		t.Errorf("served are %q while it is away, and %q afterwards", during, after)
 	}
 }

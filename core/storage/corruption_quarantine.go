@@ -17,20 +17,20 @@ import (
 // QuarantinedBatchPrefix begins the names of those files, which lie in the root of the directory.
 const QuarantinedBatchPrefix = "quarantine-batch-"
 
-// quarantineGaps copies the file contents of every gap that was not written back yet.
-// Requires: the caller has claimed the log. Errors: the disk's; errChanged.
-func (l *Log) quarantineGaps(t *task.Task, cuts uint64) error {
+// quarantineLost copies the file contents of every gap that was not written back yet.
+// Requires: the caller has claimed the log. Errors: the disk's; errStale.
+func (l *Log) quarantineLost(t *task.Task, cuts uint64) error {
 	if len(l.doubts) == 0 {
 		return nil
 	}
 	for i := l.row(l.filled); i < len(l.tail); i++ {
 		b := l.tail[i]
-		if !b.gap || b.quarantined {
+		if !b.lost || b.quarantined {
 			continue
 		}
 		err := l.quarantine(t, &b)
-		if l.cuts != cuts || l.directory.logs.At(l.Number) != l {
-			return errChanged
+		if l.version != cuts || l.directory.logs.At(l.Number) != l {
+			return errStale
 		}
 		if err != nil {
 			return err
@@ -43,14 +43,14 @@ func (l *Log) quarantineGaps(t *task.Task, cuts uint64) error {
 
 // quarantine makes a durable copy of what the segment file holds in the place of a batch, unless
 // that is all zeros or the disk is full. Errors: the disk's.
-func (l *Log) quarantine(t *task.Task, b *batch) error {
+func (l *Log) quarantine(t *task.Task, b *batchInfo) error {
 	d, s := l.directory, l.segmentOf(b.base)
 	within := int(b.position % env.BlockBytes)
 	blocks := d.env.Disk.Buffer(within + int(b.bytes))
 	defer d.env.Disk.FreeBuffer(blocks)
 	clear(blocks)
 	sc := &scanner{log: l, segment: s}
-	if _, err := sc.fetch(t, b.position-uint32(within), blocks[:roundUp(within+int(b.bytes))]); err != nil {
+	if _, err := sc.readFile(t, b.position-uint32(within), blocks[:roundUp(within+int(b.bytes))]); err != nil {
 		return err
 	}
 	p := blocks[within:][:b.bytes]
@@ -60,10 +60,10 @@ func (l *Log) quarantine(t *task.Task, b *batch) error {
 	// With the checksum in the name, a recovery that finds the batch partly zeroed after another
 	// crash does not replace the first copy.
 	path := fmt.Sprintf("%s/%s%d-%020d-%08x", d.options.Folder, QuarantinedBatchPrefix, l.Number, b.base, record.Checksum(p))
-	err := d.writeSmall(t, path, p)
-	d.files.forget(path)
+	err := d.writeWholeFile(t, path, p)
+	d.files.invalidate(path)
 	if err == nil {
-		err = d.syncFolder(t, d.options.Folder)
+		err = d.syncDir(t, d.options.Folder)
 	}
 	what := fmt.Sprintf("the %d corrupt bytes at position %d of %s", b.bytes, b.position, l.path(s))
 	switch {

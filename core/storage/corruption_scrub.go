@@ -17,14 +17,14 @@ func (d *Directory) scrub(t *task.Task) {
 	var at LogNumber
 	var base record.Offset
 	for d.options.ScrubBytes > 0 && !d.stopping && d.journal.Failure() == nil {
-		l, s := d.nextScrub(t, at, base)
+		l, s := d.nextSegmentToScrub(t, at, base)
 		pause := scrubInterval
 		if s == nil {
 			at, base = 0, 0
 			pause = 10 * scrubInterval
 		} else {
 			at, base = l.Number, s.end
-			if err := d.scrubSegment(t, l, s); err != nil && !errors.Is(err, errChanged) && !d.retry(err) {
+			if err := d.scrubSegment(t, l, s); err != nil && !errors.Is(err, errStale) && !d.handleShortage(err) {
 				d.journal.Fail(err)
 				break
 			}
@@ -36,10 +36,10 @@ func (d *Directory) scrub(t *task.Task) {
 	d.stopped()
 }
 
-// nextScrub returns the first segment with something saved at or after the place.
-func (d *Directory) nextScrub(t *task.Task, at LogNumber, base record.Offset) (*Log, *logSegment) {
-	w := d.walk(t)
-	w.at = max(at, 1) - 1
+// nextSegmentToScrub returns the first segment with something saved at or after the place.
+func (d *Directory) nextSegmentToScrub(t *task.Task, at LogNumber, base record.Offset) (*Log, *logSegment) {
+	w := d.iterateLogs(t)
+	w.current = max(at, 1) - 1
 	for l := w.next(); l != nil; l = w.next() {
 		for _, s := range l.segments {
 			if (l.Number > at || s.base >= base) && s.base < l.saved {
@@ -53,11 +53,11 @@ func (d *Directory) nextScrub(t *task.Task, at LogNumber, base record.Offset) (*
 // scrubSegment reads what files have of a segment.
 func (d *Directory) scrubSegment(t *task.Task, l *Log, s *logSegment) error {
 	d.env.Probe.Sometimes(env.MarkScrubbed)
-	sc := &scanner{log: l, segment: s, cuts: l.cuts, want: scanBytes, scrubs: true, next: s.base}
+	sc := &scanner{log: l, segment: s, version: l.version, readSize: scanBytes, bypassCache: true, nextOffset: s.base}
 	read, since := 0, d.env.Loop.Now()
 	var err error
-	for err == nil && sc.at < sc.limit() && !sc.given && !d.stopping {
-		err = sc.walk(t, func(_ *record.Header, p []byte) bool {
+	for err == nil && sc.position < sc.limit() && !sc.gaveUp && !d.stopping {
+		err = sc.scan(t, func(_ *record.Header, p []byte) bool {
 			read += len(p)
 			return true
 		}, func() bool { return read >= scanBytes })
@@ -67,8 +67,8 @@ func (d *Directory) scrubSegment(t *task.Task, l *Log, s *logSegment) error {
 			d.scrubStop.Wait(t, since)
 			read, since = 0, d.env.Loop.Now()
 		}
-		if l.cuts != sc.cuts || d.logs.At(l.Number) != l {
-			return errChanged
+		if l.version != sc.version || d.logs.At(l.Number) != l {
+			return errStale
 		}
 	}
 	return err

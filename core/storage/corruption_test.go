@@ -16,30 +16,30 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// A damage changes the bytes of one file at a place. It returns nil where it can't be done there. One that does nothing to them
+// A corruption changes the bytes of one file at a place. It returns nil where it can't be done there. One that does nothing to them
 // makes the block there unreadable.
-type damage struct {
-	name string
-	do   func(c *campaign, path string, p []byte, at int) []byte
+type corruption struct {
+	name  string
+	apply func(c *corruptionCampaign, path string, p []byte, at int) []byte
 }
 
-var damages = []damage{
-	{"bit flip", func(_ *campaign, _ string, p []byte, at int) []byte {
+var corruptions = []corruption{
+	{"bit flip", func(_ *corruptionCampaign, _ string, p []byte, at int) []byte {
 		p[at] ^= 1 << (at % 8)
 		return p
 	}},
-	{"zeroed sector", func(_ *campaign, _ string, p []byte, at int) []byte {
+	{"zeroed sector", func(_ *corruptionCampaign, _ string, p []byte, at int) []byte {
 		clear(p[at&^511 : min(at&^511+512, len(p))])
 		return p
 	}},
-	{"zeroed block", func(_ *campaign, _ string, p []byte, at int) []byte {
+	{"zeroed block", func(_ *corruptionCampaign, _ string, p []byte, at int) []byte {
 		clear(p[at&^4095 : min(at&^4095+4096, len(p))])
 		return p
 	}},
-	{"truncation", func(_ *campaign, _ string, p []byte, at int) []byte { return p[:at] }},
-	{"older version", func(c *campaign, path string, _ []byte, _ int) []byte { return c.older[path] }},
+	{"truncation", func(_ *corruptionCampaign, _ string, p []byte, at int) []byte { return p[:at] }},
+	{"older version", func(c *corruptionCampaign, path string, _ []byte, _ int) []byte { return c.older[path] }},
 	{"unreadable block", nil},
-	{"misdirected block", func(c *campaign, path string, p []byte, at int) []byte {
+	{"misdirected block", func(c *corruptionCampaign, path string, p []byte, at int) []byte {
 		from := slices.Index(c.paths, path) + 1
 		other := c.bytes[c.paths[from%len(c.paths)]] // of another file
 		if len(p) > 3*env.BlockBytes {
@@ -52,34 +52,34 @@ var damages = []damage{
 	}},
 }
 
-// campaign is a stopped machine that is damaged again and again, each time in another way.
-type campaign struct {
-	machine *simdisk.Machine
-	options Options
-	want    scene
-	clean   bool
-	paths   []string
-	bytes   map[string][]byte
-	older   map[string][]byte
-	table   map[string]map[string]*[outcomes]int // by structure and damage
-	silent  []string
+// corruptionCampaign is a stopped machine that is damaged again and again, each time in another way.
+type corruptionCampaign struct {
+	machine  *simdisk.Machine
+	options  Options
+	want     directoryState
+	clean    bool
+	paths    []string
+	bytes    map[string][]byte
+	older    map[string][]byte
+	table    map[string]map[string]*[outcomeCount]int // by structure and damage
+	failures []string
 }
 
-// The outcomes of damage.
+// The outcomeCount of damage.
 const (
-	harmless = iota // everything is served, as it was
-	offlined        // some offsets are offline, the rest is served
-	refused         // the open names the file
-	outcomes
+	harmless      = iota // everything is served, as it was
+	partlyOffline        // some offsets are offline, the rest is served
+	openRejected         // the open names the file
+	outcomeCount
 )
 
-// stopped returns a machine whose directory has everything that a directory has, as a stop or a crash left it.
-func stopped(t *testing.T, clean bool) *campaign {
+// newCorruptionCampaign returns a machine whose directory has everything that a directory has, as a stop or a crash left it.
+func newCorruptionCampaign(t *testing.T, clean bool) *corruptionCampaign {
 	t.Helper()
-	p := newPlay(3, simdisk.PosixMin)
-	c := &campaign{options: p.options, clean: clean, bytes: map[string][]byte{}, older: map[string][]byte{}, table: map[string]map[string]*[outcomes]int{}}
-	err := p.live(func(t *task.Task) error {
-		if err := nearTheEnd(p, t); err != nil {
+	p := newModelHarness(3, simdisk.PosixMin)
+	c := &corruptionCampaign{options: p.options, clean: clean, bytes: map[string][]byte{}, older: map[string][]byte{}, table: map[string]map[string]*[outcomeCount]int{}}
+	err := p.startAndRun(func(t *task.Task) error {
+		if err := setUpFullJournalSegment(p, t); err != nil {
 			return err
 		}
 		p.vote("one", 3)
@@ -90,7 +90,7 @@ func stopped(t *testing.T, clean bool) *campaign {
 			if err := p.append(t, p.log(1+LogNumber(i%2)), 2, 2500, 7); err != nil {
 				return err
 			}
-			if err := p.rest(t, time.Millisecond); err != nil {
+			if err := p.sleep(t, time.Millisecond); err != nil {
 				return err
 			}
 			if i == 4 {
@@ -105,13 +105,13 @@ func stopped(t *testing.T, clean bool) *campaign {
 		if clean {
 			return p.directory.Close(t)
 		}
-		return p.rest(t, 15*time.Millisecond) // the last commit has its successor
+		return p.sleep(t, 15*time.Millisecond) // the last commit has its successor
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	p.crash(simdisk.PowerLoss)
-	c.machine, c.want = p.machine, p.moments[len(p.moments)-1]
+	c.machine, c.want = p.machine, p.history[len(p.history)-1]
 	for _, path := range c.machine.Files() {
 		if p, ok := c.machine.Bytes(path); ok && len(p) > 0 {
 			c.paths = append(c.paths, path)
@@ -121,8 +121,8 @@ func stopped(t *testing.T, clean bool) *campaign {
 	return c
 }
 
-// structure names what the file's bytes at a place are.
-func structure(path string, p []byte, at int) string {
+// structureAt names what the file's bytes at a place are.
+func structureAt(path string, p []byte, at int) string {
 	switch class := simdisk.Class(path); class {
 	case "journal-#.segment":
 		if binary.BigEndian.Uint64(p[16:]) == 0 {
@@ -161,75 +161,75 @@ func partOfCommit(p []byte, at int) string {
 }
 
 // try damages a copy of the machine and looks what becomes of it.
-func (c *campaign) try(path string, at int, d damage) {
+func (c *corruptionCampaign) try(path string, at int, d corruption) {
 	before := c.bytes[path]
 	var after []byte
-	if d.do != nil {
-		if after = d.do(c, path, slices.Clone(before), at); after == nil || string(after) == string(before) {
+	if d.apply != nil {
+		if after = d.apply(c, path, slices.Clone(before), at); after == nil || string(after) == string(before) {
 			return
 		}
 	}
 	left := c.machine.Clone()
-	p := onto(left, 9, c.options)
+	p := newModelHarnessOn(left, 9, c.options)
 	defer p.kernel.End()
-	if d.do == nil {
+	if d.apply == nil {
 		if !left.Unreadable(simdisk.Target{Path: path, Block: at / env.BlockBytes}) {
 			return
 		}
 	} else {
 		left.Rewrite(path, func([]byte) []byte { return after })
 	}
-	outcome, err := c.look(p)
-	part := structure(path, before, at)
+	outcome, err := c.openAndCheck(p)
+	part := structureAt(path, before, at)
 	if c.table[part] == nil {
-		c.table[part] = map[string]*[outcomes]int{}
+		c.table[part] = map[string]*[outcomeCount]int{}
 	}
 	if c.table[part][d.name] == nil {
-		c.table[part][d.name] = &[outcomes]int{}
+		c.table[part][d.name] = &[outcomeCount]int{}
 	}
 	if err != nil {
-		c.silent = append(c.silent, fmt.Sprintf("%s at %d of %s (%s): %v", d.name, at, path, part, err))
+		c.failures = append(c.failures, fmt.Sprintf("%s at %d of %s (%s): %v", d.name, at, path, part, err))
 		return
 	}
 	c.table[part][d.name][outcome]++
 }
 
-// look opens the directory, reads everything and looks everything up.
-func (c *campaign) look(p *play) (int, error) {
-	var found scene
-	err := p.live(func(t *task.Task) (err error) {
+// openAndCheck opens the directory, reads everything and looks everything up.
+func (c *corruptionCampaign) openAndCheck(p *modelHarness) (int, error) {
+	var found directoryState
+	err := p.startAndRun(func(t *task.Task) (err error) {
 		if found, err = p.observe(t); err != nil {
 			return err
 		}
 		p.adopt(found)
-		return p.lookUp(t)
+		return p.verifyTimestamps(t)
 	})
 	if err != nil && p.directory == nil {
-		return refused, names(err)
+		return openRejected, checkNamesFile(err)
 	}
 	if err != nil {
 		return 0, err
 	}
-	if !found.is(&c.want) {
-		return 0, fmt.Errorf("silent: it holds\n%vwant\n%vsaid %q", found, c.want, p.said)
+	if !found.matches(&c.want) {
+		return 0, fmt.Errorf("silent: it holds\n%vwant\n%vsaid %q", found, c.want, p.logLines)
 	}
 	doubted := 0
 	for _, l := range found.logs {
-		doubted += len(l.doubts)
-		for _, d := range l.doubts {
-			if err := c.refuses(p, l, d); err != nil {
+		doubted += len(l.corrupt)
+		for _, d := range l.corrupt {
+			if err := c.checkRejected(p, l, d); err != nil {
 				return 0, err
 			}
 		}
 	}
 	if doubted > 0 {
-		return offlined, nil
+		return partlyOffline, nil
 	}
 	return harmless, nil
 }
 
-// refuses expects that a range in doubt is refused with all that an operator must know.
-func (c *campaign) refuses(p *play, l sceneLog, d [2]record.Offset) error {
+// checkRejected expects that a range in doubt is refused with all that an operator must know.
+func (c *corruptionCampaign) checkRejected(p *modelHarness, l logState, d [2]record.Offset) error {
 	err := p.log(l.number).Read(&Slice{}, d[0], l.end, 1<<20, true)
 	if !errors.Is(err, protocol.ErrKafkaStorageError) {
 		return fmt.Errorf("a read of what is damaged says %w", err)
@@ -242,8 +242,8 @@ func (c *campaign) refuses(p *play, l sceneLog, d [2]record.Offset) error {
 	return nil
 }
 
-// names expects that an error names a file.
-func names(err error) error {
+// checkNamesFile expects that an error names a file.
+func checkNamesFile(err error) error {
 	for _, file := range []string{"journal", "meta.properties", "partition.metadata", ".log", ".kafka_cleanshutdown", "by Apache Kafka"} {
 		if strings.Contains(err.Error(), file) {
 			return nil
@@ -260,10 +260,10 @@ func TestDamageIsNeverServedNorDroppedInSilence(t *testing.T) {
 	for _, clean := range []bool{true, false} {
 		t.Run(map[bool]string{true: "after a clean stop", false: "after a crash"}[clean], func(t *testing.T) {
 			t.Parallel()
-			c := stopped(t, clean)
+			c := newCorruptionCampaign(t, clean)
 			for _, path := range c.paths {
-				for at := range c.places(path) {
-					for _, d := range damages {
+				for at := range c.positions(path) {
+					for _, d := range corruptions {
 						c.try(path, at, d)
 					}
 				}
@@ -273,13 +273,13 @@ func TestDamageIsNeverServedNorDroppedInSilence(t *testing.T) {
 	}
 }
 
-// places yields places of the file: of each structure in it some.
-func (c *campaign) places(path string) map[int]bool {
+// positions yields places of the file: of each structure in it some.
+func (c *corruptionCampaign) positions(path string) map[int]bool {
 	p := c.bytes[path]
 	places := map[int]bool{}
 	last, count := "", map[string]int{}
 	for at := 0; at < len(p); at += 37 {
-		if part := structure(path, p, at); part != last || len(p) < 600 {
+		if part := structureAt(path, p, at); part != last || len(p) < 600 {
 			last = part
 			if count[part]++; count[part] <= 6 {
 				places[at] = true
@@ -293,7 +293,7 @@ func (c *campaign) places(path string) map[int]bool {
 	return places
 }
 
-func (c *campaign) report(t *testing.T) {
+func (c *corruptionCampaign) report(t *testing.T) {
 	tries := 0
 	var parts []string
 	for part := range c.table {
@@ -301,18 +301,18 @@ func (c *campaign) report(t *testing.T) {
 	}
 	slices.Sort(parts)
 	for _, part := range parts {
-		for _, d := range damages {
+		for _, d := range corruptions {
 			if n := c.table[part][d.name]; n != nil {
-				t.Logf("%-28s %-18s harmless %4d, offline %4d, refused %4d", part, d.name, n[harmless], n[offlined], n[refused])
-				tries += n[harmless] + n[offlined] + n[refused]
-				if part == "journal-#.checkpoint" && n[offlined]+n[refused] > 0 {
+				t.Logf("%-28s %-18s harmless %4d, offline %4d, refused %4d", part, d.name, n[harmless], n[partlyOffline], n[openRejected])
+				tries += n[harmless] + n[partlyOffline] + n[openRejected]
+				if part == "journal-#.checkpoint" && n[partlyOffline]+n[openRejected] > 0 {
 					t.Errorf("%s of one checkpoint, and the other one is not enough", d.name)
 				}
 			}
 		}
 	}
-	t.Logf("%d tries, %d wrong", tries, len(c.silent))
-	for _, s := range c.silent[:min(len(c.silent), 25)] {
+	t.Logf("%d tries, %d wrong", tries, len(c.failures))
+	for _, s := range c.failures[:min(len(c.failures), 25)] {
 		t.Errorf("%.2000s", s)
 	}
 }

@@ -16,9 +16,11 @@ import (
 
 // The last block of a segment that then takes no more.
 func TestASegmentWhoseEndCannotBeReadIsClosed(t *testing.T) {
-	r := newRig(46, simdisk.PosixMin)
-	r.endsUnreadably(t)
-	r.step(func() { lead(r.directory.Find(topic, 0), made(0, 1, 0, strings.Repeat("v", 1500)), 0) })
+	r := newHarness(46, simdisk.PosixMin)
+	r.makeLastBlockUnreadable(t)
+	r.step(func() {
+		mustAppendAsLeader(r.directory.Find(topic, 0), newBatch(0, 1, 0, strings.Repeat("v", 1500)), 0)
+	})
 	r.checkpoint()
 	for range 2 {
 		if err := r.directory.Failure(); err != nil {
@@ -34,20 +36,20 @@ func TestASegmentWhoseEndCannotBeReadIsClosed(t *testing.T) {
 
 // The last block of a log when the broker stops, which cuts the file to its size, too.
 func TestALogWhoseEndCannotBeReadIsHandedOver(t *testing.T) {
-	r := newRig(46, simdisk.PosixMin)
-	r.endsUnreadably(t)
+	r := newHarness(46, simdisk.PosixMin)
+	r.makeLastBlockUnreadable(t)
 	if err := r.stop(); err != nil {
 		t.Fatal(err)
 	}
 	r.crash(simdisk.PowerLoss)
-	p, _ := r.file("orders-0/00000000000000000000.log")
-	if _, handed := r.file(".kafka_cleanshutdown"); !handed || len(p) != 3*(61+7+1502) {
+	p, _ := r.readFile("orders-0/00000000000000000000.log")
+	if _, handed := r.readFile(".kafka_cleanshutdown"); !handed || len(p) != 3*(61+7+1502) {
 		t.Errorf("handed over: %v; the file has %d bytes", handed, len(p))
 	}
 }
 
-// endsUnreadably makes a log whose next batch begins a segment, and whose last block can't be read.
-func (r *rig) endsUnreadably(t *testing.T) {
+// makeLastBlockUnreadable makes a log whose next batch begins a segment, and whose last block can't be read.
+func (r *harness) makeLastBlockUnreadable(t *testing.T) {
 	t.Helper()
 	d := r.mustOpen()
 	r.step(func() {
@@ -56,7 +58,7 @@ func (r *rig) endsUnreadably(t *testing.T) {
 		c.SegmentBytes = 6000
 		l.Configure(c)
 		for range 3 {
-			lead(l, made(0, 1, 0, strings.Repeat("v", 1500)), 0)
+			mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", 1500)), 0)
 		}
 	})
 	r.checkpoint()
@@ -66,18 +68,18 @@ func (r *rig) endsUnreadably(t *testing.T) {
 }
 
 // checkpoint has the directory write one with everything.
-func (r *rig) checkpoint() {
-	r.pass(time.Second)
+func (r *harness) checkpoint() {
+	r.advance(time.Second)
 	r.step(func() {
 		r.directory.forced = true
 		r.directory.work.Raise()
 	})
-	r.pass(20 * time.Second) // with time for what is tried again
+	r.advance(20 * time.Second) // with time for what is tried again
 }
 
 // A file that is written anew, and one that is given back in steps.
 func TestAFileWhoseEndCannotBeReadIsReplacedAndRemoved(t *testing.T) {
-	r := newRig(47, simdisk.PosixMin)
+	r := newHarness(47, simdisk.PosixMin)
 	d := r.mustOpen()
 	spoil := func(path string, block int) {
 		t.Helper()
@@ -85,23 +87,23 @@ func TestAFileWhoseEndCannotBeReadIsReplacedAndRemoved(t *testing.T) {
 			t.Fatalf("%s has no block %d", path, block)
 		}
 	}
-	r.tell(func(s *task.Task) {
+	r.runTask(func(s *task.Task) {
 		for _, bytes := range []int{5000, 4500, 4500, 4900} {
-			if err := d.writeSmall(s, "data/small", make([]byte, bytes)); err != nil {
+			if err := d.writeWholeFile(s, "data/small", make([]byte, bytes)); err != nil {
 				t.Fatalf("to %d bytes: %v", bytes, err)
 			}
-			wait(s, d.env.Disk.SyncDir("data"))
+			mustWait(s, d.env.Disk.SyncDir("data"))
 			spoil("data/small", 1)
 		}
 		step := int64(env.LimitRemoveStep.Usual())
-		file := wait(s, d.env.Disk.Open("data/large", env.OpenNew))
-		wait(s, file.WriteAt(make([]byte, 100), 2*step+env.BlockBytes))
-		wait(s, file.WriteAt(make([]byte, env.BlockBytes), step))
-		wait(s, file.Sync())
-		wait(s, d.env.Disk.SyncDir("data"))
+		file := mustWait(s, d.env.Disk.Open("data/large", env.OpenNew))
+		mustWait(s, file.WriteAt(make([]byte, 100), 2*step+env.BlockBytes))
+		mustWait(s, file.WriteAt(make([]byte, env.BlockBytes), step))
+		mustWait(s, file.Sync())
+		mustWait(s, d.env.Disk.SyncDir("data"))
 		file.Close()
 		spoil("data/large", env.LimitRemoveStep.Usual()/env.BlockBytes+1)
-		if err := d.removeFile(s, "data/large", patient); err != nil {
+		if err := d.removeFile(s, "data/large", neverAbort); err != nil {
 			t.Errorf("it can't be removed: %v", err)
 		}
 	})
@@ -109,38 +111,38 @@ func TestAFileWhoseEndCannotBeReadIsReplacedAndRemoved(t *testing.T) {
 
 // The journal still has what the block held.
 func TestAnEndThatCannotBeReadIsWrittenAnew(t *testing.T) {
-	r := newRig(46, simdisk.PosixMin)
-	r.endsUnreadably(t)
+	r := newHarness(46, simdisk.PosixMin)
+	r.makeLastBlockUnreadable(t)
 	l := r.directory.Find(topic, 0)
 	for range 7 { // until the journal has let go of the first ones
 		r.step(func() {
 			l.Settle(l.StableEnd())
-			_ = put(l, 20000)
+			_ = appendBytes(l, 20000)
 		})
 		r.checkpoint()
 	}
 	r.crash(simdisk.PowerLoss)
-	if served := r.served(r.mustOpen().Find(topic, 0)); served != "0123456789" {
+	if served := r.readableOffsets(r.mustOpen().Find(topic, 0)); served != "0123456789" {
 		t.Errorf("served are %q", served)
 	}
 }
 
 // A file that can't be opened once says nothing of what is in it. What is written behind that must leave it as it is.
 func TestAFileThatCantBeOpenedOnceKeepsItsRecords(t *testing.T) {
-	r := newRig(48, simdisk.PosixMin)
+	r := newHarness(48, simdisk.PosixMin)
 	d := r.mustOpen()
-	first := made(0, 1, 0, "first")
+	first := newBatch(0, 1, 0, "first")
 	r.step(func() {
 		l := d.Create(topic, 0, "orders-0")
-		lead(l, first, 0)
-		lead(l, made(1, 1, 0, strings.Repeat("v", 3*env.BlockBytes)), 0)
+		mustAppendAsLeader(l, first, 0)
+		mustAppendAsLeader(l, newBatch(1, 1, 0, strings.Repeat("v", 3*env.BlockBytes)), 0)
 	})
 	r.checkpoint()
 	r.step(func() { d.Find(topic, 0).Truncate(1) }) // within a block that nobody remembers
-	r.pass(time.Second)
+	r.advance(time.Second)
 	r.step(func() { d.files.closeIdle(true) }) // so that the file is opened again
 	failed := r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpOpen), Files: "*.log", Times: 1, Effect: simdisk.FailBefore, Error: env.ErrIO})
-	r.step(func() { lead(d.Find(topic, 0), made(1, 1, 0, "second"), 0) })
+	r.step(func() { mustAppendAsLeader(d.Find(topic, 0), newBatch(1, 1, 0, "second"), 0) })
 	r.checkpoint() // which knows the block, so that it may be written
 	r.checkpoint()
 	if failed.Fired == 0 {

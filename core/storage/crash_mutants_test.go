@@ -22,9 +22,9 @@ func TestSmallWorldsFindMutants(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			mutant.Switch(id)
 			defer mutant.Switch(mutant.None)
-			for _, w := range worlds {
+			for _, w := range crashScenarios {
 				x := explore(w, simdisk.PosixMin, 0, 48)
-				if err := errors.Join(x.wrong...); err != nil {
+				if err := errors.Join(x.violations...); err != nil {
 					t.Logf("%.400v", err)
 					return
 				}
@@ -40,8 +40,8 @@ func TestTheSweepFindsMutants(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			mutant.Switch(id)
 			defer mutant.Switch(mutant.None)
-			s := faultSort{"sync", offline, false}
-			report, err := sweep.Over(sweep.Options{PerClass: 3, Keep: s.keep, Outcomes: s.outcomes}, program(1, simdisk.PosixMin, s.expect))
+			s := faultClass{"sync", expectOffline, false}
+			report, err := sweep.Over(sweep.Options{PerClass: 3, Keep: s.keep, Outcomes: s.outcomes}, mixedProgram(1, simdisk.PosixMin, s.expect))
 			if err != nil || len(report.Failures) == 0 {
 				t.Errorf("%d failures in %d tries, %v", len(report.Failures), report.Tries, err)
 				return

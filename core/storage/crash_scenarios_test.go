@@ -7,16 +7,16 @@ import (
 	"barnabas/core/task"
 )
 
-// A world is a script short enough that every crash of it can be tried. What comes before is told and not crashed.
-type world struct {
+// A crashScenario is a script short enough that every crash of it can be tried. What comes before is told and not crashed.
+type crashScenario struct {
 	name       string
 	durability Durability
-	before     func(p *play, t *task.Task) error // nil: there is no directory yet
-	script     func(p *play, t *task.Task) error // of another life
+	before     func(p *modelHarness, t *task.Task) error // nil: there is no directory yet
+	script     func(p *modelHarness, t *task.Task) error // of another life
 }
 
-var worlds = []world{
-	{"birth", Fsync, nil, func(p *play, t *task.Task) error {
+var crashScenarios = []crashScenario{
+	{"birth", Fsync, nil, func(p *modelHarness, t *task.Task) error {
 		l := p.create(topic, 0, "orders-0")
 		if err := p.append(t, l, 2, 100, 7); err != nil {
 			return err
@@ -24,7 +24,7 @@ var worlds = []world{
 		p.vote("one", 3)
 		return p.directory.Close(t)
 	}},
-	{"fill and checkpoint", Fsync, twoLogs, func(p *play, t *task.Task) error {
+	{"fill and checkpoint", Fsync, setUpTwoLogs, func(p *modelHarness, t *task.Task) error {
 		for _, l := range p.directory.Logs().All {
 			if err := p.append(t, l, 1, 2000, 7); err != nil {
 				return err
@@ -38,61 +38,61 @@ var worlds = []world{
 		}
 		return p.checkpoint(t)
 	}},
-	{"roll and seal", Fsync, twoLogs, func(p *play, t *task.Task) error {
+	{"roll and seal", Fsync, setUpTwoLogs, func(p *modelHarness, t *task.Task) error {
 		for range 4 {
 			if err := p.append(t, p.log(1), 1, 4000, -1); err != nil {
 				return err
 			}
-			if err := p.rest(t, 100*time.Microsecond); err != nil {
+			if err := p.sleep(t, 100*time.Microsecond); err != nil {
 				return err
 			}
 		}
 		return p.checkpoint(t)
 	}},
-	{"truncate and refill", Fsync, filled, func(p *play, t *task.Task) error {
+	{"truncate and refill", Fsync, setUpSegments, func(p *modelHarness, t *task.Task) error {
 		l := p.log(1)
-		p.cut(l, l.End()-3)
+		p.truncate(l, l.End()-3)
 		for range 2 {
-			if err := p.copied(t, l, 2, 1500); err != nil {
+			if err := p.appendAsFollower(t, l, 2, 1500); err != nil {
 				return err
 			}
 		}
 		if err := p.checkpoints(t); err != nil {
 			return err
 		}
-		p.cut(l, l.End()-1)
-		return p.rest(t, time.Millisecond)
+		p.truncate(l, l.End()-1)
+		return p.sleep(t, time.Millisecond)
 	}},
-	{"retention", Fsync, filled, func(p *play, t *task.Task) error {
+	{"retention", Fsync, setUpSegments, func(p *modelHarness, t *task.Task) error {
 		p.expire(p.log(1))
 		if err := p.append(t, p.log(1), 1, 2000, 7); err != nil {
 			return err
 		}
-		if err := p.rest(t, 3*time.Millisecond); err != nil {
+		if err := p.sleep(t, 3*time.Millisecond); err != nil {
 			return err
 		}
 		return p.checkpoints(t)
 	}},
-	{"drop and make again", Fsync, filled, func(p *play, t *task.Task) error {
+	{"drop and make again", Fsync, setUpSegments, func(p *modelHarness, t *task.Task) error {
 		p.drop(p.log(1))
 		l := p.create([16]byte{9}, 0, "orders-0")
 		if err := p.append(t, l, 3, 500, 7); err != nil {
 			return err
 		}
-		if err := p.rest(t, 2*time.Millisecond); err != nil {
+		if err := p.sleep(t, 2*time.Millisecond); err != nil {
 			return err
 		}
 		return p.checkpoints(t)
 	}},
-	{"reset", Fsync, filled, func(p *play, t *task.Task) error {
+	{"reset", Fsync, setUpSegments, func(p *modelHarness, t *task.Task) error {
 		l := p.log(1)
 		p.reset(l, l.End()+10)
-		if err := p.copied(t, l, 2, 1500); err != nil {
+		if err := p.appendAsFollower(t, l, 2, 1500); err != nil {
 			return err
 		}
 		return p.checkpoints(t)
 	}},
-	{"recycle", Fsync, nearTheEnd, func(p *play, t *task.Task) error {
+	{"recycle", Fsync, setUpFullJournalSegment, func(p *modelHarness, t *task.Task) error {
 		for i := range 3 {
 			if err := p.append(t, p.log(1+LogNumber(i%2)), 1, 7000, 7); err != nil {
 				return err
@@ -103,18 +103,18 @@ var worlds = []world{
 		}
 		return nil
 	}},
-	{"stop", Fsync, filled, func(p *play, t *task.Task) error {
+	{"stop", Fsync, setUpSegments, func(p *modelHarness, t *task.Task) error {
 		if err := p.append(t, p.log(1), 3, 2000, 7); err != nil {
 			return err
 		}
 		return p.directory.Close(t)
 	}},
-	{"replicated", Replicated, twoLogs, func(p *play, t *task.Task) error {
+	{"replicated", Replicated, setUpTwoLogs, func(p *modelHarness, t *task.Task) error {
 		for i := range 4 {
 			if err := p.append(t, p.log(1+LogNumber(i%2)), 1, 2000, 7); err != nil {
 				return err
 			}
-			if err := p.rest(t, 30*time.Microsecond); err != nil {
+			if err := p.sleep(t, 30*time.Microsecond); err != nil {
 				return err
 			}
 		}
@@ -124,10 +124,10 @@ var worlds = []world{
 		}
 		return p.checkpoint(t)
 	}},
-	{"replicated, truncate and refill", Replicated, filled, func(p *play, t *task.Task) error {
+	{"replicated, truncate and refill", Replicated, setUpSegments, func(p *modelHarness, t *task.Task) error {
 		l := p.log(1)
-		p.cut(l, l.End()-3)
-		if err := p.copied(t, l, 2, 1500); err != nil {
+		p.truncate(l, l.End()-3)
+		if err := p.appendAsFollower(t, l, 2, 1500); err != nil {
 			return err
 		}
 		return p.checkpoints(t)
@@ -135,7 +135,7 @@ var worlds = []world{
 }
 
 // checkpoints writes several: what was cut is written again only after the second or third.
-func (p *play) checkpoints(t *task.Task) error {
+func (p *modelHarness) checkpoints(t *task.Task) error {
 	for range 4 {
 		if err := p.checkpoint(t); err != nil {
 			return err
@@ -144,22 +144,22 @@ func (p *play) checkpoints(t *task.Task) error {
 	return nil
 }
 
-func (p *play) log(number LogNumber) *Log { return p.directory.Logs().At(number) }
+func (p *modelHarness) log(number LogNumber) *Log { return p.directory.Logs().At(number) }
 
-// twoLogs have a little each, in the journal only.
-func twoLogs(p *play, t *task.Task) error {
+// setUpTwoLogs have a little each, in the journal only.
+func setUpTwoLogs(p *modelHarness, t *task.Task) error {
 	for i := range int32(2) {
 		l := p.create(topic, i, [...]string{"orders-0", "orders-1"}[i])
 		if err := p.append(t, l, 2, 700, 7); err != nil {
 			return err
 		}
 	}
-	return p.settle(t)
+	return p.awaitDurable(t)
 }
 
-// filled logs have segments on disk, and some of the last in the journal only.
-func filled(p *play, t *task.Task) error {
-	if err := twoLogs(p, t); err != nil {
+// setUpSegments logs have segments on disk, and some of the last in the journal only.
+func setUpSegments(p *modelHarness, t *task.Task) error {
+	if err := setUpTwoLogs(p, t); err != nil {
 		return err
 	}
 	for i := range 5 {
@@ -174,21 +174,21 @@ func filled(p *play, t *task.Task) error {
 	if err := p.append(t, p.log(1), 2, 300, 7); err != nil {
 		return err
 	}
-	return p.settle(t)
+	return p.awaitDurable(t)
 }
 
-// nearTheEnd has the journal's segment nearly full.
-func nearTheEnd(p *play, t *task.Task) error {
-	if err := twoLogs(p, t); err != nil {
+// setUpFullJournalSegment has the journal's segment nearly full.
+func setUpFullJournalSegment(p *modelHarness, t *task.Task) error {
+	if err := setUpTwoLogs(p, t); err != nil {
 		return err
 	}
 	for p.directory.journal.Position().Position < uint32(p.options.Journal.SegmentBytes)-14000 {
 		if err := p.append(t, p.log(1), 1, 3500, 7); err != nil {
 			return err
 		}
-		if err := p.rest(t, 400*time.Microsecond); err != nil {
+		if err := p.sleep(t, 400*time.Microsecond); err != nil {
 			return err
 		}
 	}
-	return p.settle(t)
+	return p.awaitDurable(t)
 }

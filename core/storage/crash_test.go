@@ -17,8 +17,8 @@ import (
 
 var exploreSeeds = flag.Int("explore.seeds", 1, "how often every small world is explored, each time with other latencies")
 
-// exploreMost is how many combinations are tried at one moment: few where a world is explored once, as every run of the tests does.
-func exploreMost() int {
+// maxCombinations is how many combinations are tried at one moment: few where a world is explored once, as every run of the tests does.
+func maxCombinations() int {
 	if *exploreSeeds == 1 {
 		return 8
 	}
@@ -27,99 +27,99 @@ func exploreMost() int {
 
 // exploration crashes one world wherever it can.
 type exploration struct {
-	*play
-	world  world
-	wrong  []error
-	after  func(p *play, t *task.Task) error // goes on with each recovered directory, or nil
-	states int
-	deeper int
-	done   simdisk.Explored
+	*modelHarness
+	scenario           crashScenario
+	violations         []error
+	after              func(p *modelHarness, t *task.Task) error // goes on with each recovered directory, or nil
+	states             int
+	repeatedRecoveries int
+	done               simdisk.Explored
 }
 
 // explore tells a world and crashes it everywhere, trying at most so many combinations of choices at one moment.
-func explore(w world, s simdisk.Strictness, seed uint64, most int) *exploration {
+func explore(w crashScenario, s simdisk.Strictness, seed uint64, most int) *exploration {
 	return exploreThen(w, s, seed, most, nil)
 }
 
 // exploreThen is explore, and has something done after each recovery.
-func exploreThen(w world, s simdisk.Strictness, seed uint64, most int, after func(*play, *task.Task) error) *exploration {
-	x := &exploration{play: newPlay(seed, s), world: w, after: after}
+func exploreThen(w crashScenario, s simdisk.Strictness, seed uint64, most int, after func(*modelHarness, *task.Task) error) *exploration {
+	x := &exploration{modelHarness: newModelHarness(seed, s), scenario: w, after: after}
 	x.options.Durability = w.durability
 	defer x.kernel.End()
 	if w.before != nil {
-		if err := x.live(func(t *task.Task) error { return w.before(x.play, t) }); err != nil {
-			x.wrong = append(x.wrong, fmt.Errorf("before: %w", err))
+		if err := x.startAndRun(func(t *task.Task) error { return w.before(x.modelHarness, t) }); err != nil {
+			x.violations = append(x.violations, fmt.Errorf("before: %w", err))
 			return x
 		}
-		x.end(simdisk.ProcessDeath)
+		x.kill(simdisk.ProcessDeath)
 	}
 	done := x.machine.Explore(simdisk.Exploration{
 		CombinationsMax: most,
 		Promised:        x.promised,
-		Judge:           x.judge,
+		Judge:           x.checkCrashState,
 	}, func() {
-		if err := x.live(func(t *task.Task) error { return w.script(x.play, t) }); err != nil {
-			x.wrong = append(x.wrong, err)
+		if err := x.startAndRun(func(t *task.Task) error { return w.script(x.modelHarness, t) }); err != nil {
+			x.violations = append(x.violations, err)
 		}
 	})
-	x.wrong = append(x.wrong, done.Wrong...)
+	x.violations = append(x.violations, done.Wrong...)
 	x.done = done
 	return x
 }
 
 // promised changes whenever more must survive.
 func (x *exploration) promised() uint64 {
-	return uint64(x.survives(simdisk.PowerLoss))<<32 | uint64(x.survives(simdisk.ProcessDeath))
+	return uint64(x.firstSurvivingState(simdisk.PowerLoss))<<32 | uint64(x.firstSurvivingState(simdisk.ProcessDeath))
 }
 
-// judge recovers from a crash and says what is wrong with what was recovered. Now and then it crashes the recovery too.
-func (x *exploration) judge(left *simdisk.Machine, kind simdisk.Crash) error {
+// checkCrashState recovers from a crash and says what is wrong with what was recovered. Now and then it crashes the recovery too.
+func (x *exploration) checkCrashState(left *simdisk.Machine, kind simdisk.Crash) error {
 	x.states++
 	n := uint64(x.states)
-	moments := x.moments[x.survives(kind):]
+	moments := x.history[x.firstSurvivingState(kind):]
 	err := x.recover(left, n, moments)
 	if err != nil {
-		return fmt.Errorf("%s, %v, state %d, %v: %w", x.world.name, left.Profile().Strictness, n, kind, err)
+		return fmt.Errorf("%s, %v, state %d, %v: %w", x.scenario.name, left.Profile().Strictness, n, kind, err)
 	}
 	return nil
 }
 
-func (x *exploration) recover(left *simdisk.Machine, n uint64, moments []scene) error {
-	p := onto(left, n, x.options)
+func (x *exploration) recover(left *simdisk.Machine, n uint64, moments []directoryState) error {
+	p := newModelHarnessOn(left, n, x.options)
 	defer p.kernel.End()
-	first, err := p.recovered(moments)
+	first, err := p.checkRecovery(moments)
 	if err != nil {
 		return err
 	}
 	if x.after != nil {
 		p.adopt(first)
-		return p.proceed(func(t *task.Task) error { return x.after(p, t) })
+		return p.run(func(t *task.Task) error { return x.after(p, t) })
 	}
 	if n%4 != 0 {
 		return nil
 	}
-	before := hash(p.directory)
+	before := stateHash(p.directory)
 	again := []simdisk.Crash{simdisk.ProcessDeath, simdisk.PowerLoss}[n/4%2]
-	if !areSafe(looseOf(p.directory)) {
+	if !areSafe(unsyncedStates(p.directory)) {
 		again = simdisk.ProcessDeath
 	}
 	p.crash(again)
-	x.deeper++
-	if _, err := p.recovered([]scene{first}); err != nil {
+	x.repeatedRecoveries++
+	if _, err := p.checkRecovery([]directoryState{first}); err != nil {
 		return fmt.Errorf("recovered twice: %w", err)
 	}
-	if after := hash(p.directory); !slices.Equal(before, after) {
+	if after := stateHash(p.directory); !slices.Equal(before, after) {
 		return fmt.Errorf("recovered twice, the state was %x and is %x", before, after)
 	}
 	if n%16 != 0 {
 		return nil
 	}
-	return p.goOn(first)
+	return p.continueAndRestart(first)
 }
 
-// alarms leaves out that a crash cut a checkpoint's writing off, and that the power took what was never promised to survive it: neither is
+// unexpectedWarnings leaves out that a crash cut a checkpoint's writing off, and that the power took what was never promised to survive it: neither is
 // damage.
-func alarms(said []string) (left []string) {
+func unexpectedWarnings(said []string) (left []string) {
 	for _, line := range said {
 		if !strings.Contains(line, "a crash cut its writing off") && !strings.HasPrefix(line, "LOST: ") {
 			left = append(left, line)
@@ -128,30 +128,30 @@ func alarms(said []string) (left []string) {
 	return left
 }
 
-// recovered opens the directory and returns what it holds, which must be one of the moments, found without an alarm.
-func (p *play) recovered(moments []scene) (found scene, err error) {
-	err = p.live(func(t *task.Task) error {
+// checkRecovery opens the directory and returns what it holds, which must be one of the moments, found without an alarm.
+func (p *modelHarness) checkRecovery(moments []directoryState) (found directoryState, err error) {
+	err = p.startAndRun(func(t *task.Task) error {
 		if found, err = p.observe(t); err != nil {
 			return err
 		}
-		return found.among(moments)
+		return found.checkAmong(moments)
 	})
-	if alarms := alarms(p.said); err == nil && (len(alarms) > 0 || len(p.directory.Recovered.Damaged) > 0) {
+	if alarms := unexpectedWarnings(p.logLines); err == nil && (len(alarms) > 0 || len(p.directory.Recovered.Damaged) > 0) {
 		err = fmt.Errorf("a false alarm: %q, %q", alarms, p.directory.Recovered.Damaged)
 	}
 	for _, l := range found.logs {
-		if err == nil && len(l.doubts) > 0 {
-			err = fmt.Errorf("a false alarm: %s doubts %v", l.name, l.doubts)
+		if err == nil && len(l.corrupt) > 0 {
+			err = fmt.Errorf("a false alarm: %s doubts %v", l.name, l.corrupt)
 		}
 	}
 	return found, err
 }
 
-// goOn uses a recovered directory, stops it, and opens it again.
-func (p *play) goOn(from scene) error {
+// continueAndRestart uses a recovered directory, stops it, and opens it again.
+func (p *modelHarness) continueAndRestart(from directoryState) error {
 	p.adopt(from)
 	forgets := !p.directory.ClosedCleanly() // it never registers, so its clean stop must not hide the crash (rule S10)
-	err := p.proceed(func(t *task.Task) error {
+	err := p.run(func(t *task.Task) error {
 		for _, l := range p.directory.Logs().All {
 			if err := p.append(t, l, 2, 3000, -1); err != nil {
 				return err
@@ -160,7 +160,7 @@ func (p *play) goOn(from scene) error {
 		if err := p.checkpoint(t); err != nil {
 			return err
 		}
-		if err := p.look(t); err != nil {
+		if err := p.verify(t); err != nil {
 			return err
 		}
 		return p.directory.Close(t)
@@ -169,18 +169,18 @@ func (p *play) goOn(from scene) error {
 		return fmt.Errorf("going on: %w", err)
 	}
 	p.crash(simdisk.PowerLoss)
-	left := p.moments[len(p.moments)-1:]
+	left := p.history[len(p.history)-1:]
 	if forgets {
 		left[0].epoch = -1
 	}
-	if _, err := p.recovered(left); err != nil {
+	if _, err := p.checkRecovery(left); err != nil {
 		return fmt.Errorf("after a clean stop: %w", err)
 	}
 	return nil
 }
 
-// exploreLeast is how many crash states a round over all worlds visits at least.
-const exploreLeast = 12_000
+// minCrashStates is how many crash states a round over all worlds visits at least.
+const minCrashStates = 12_000
 
 // TestEveryCrashOfASmallWorldRecovers crashes every world at every moment in every way, or as many as there is time for.
 func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
@@ -195,21 +195,21 @@ func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
 			t.Run(strictness.String(), func(t *testing.T) {
 				t.Parallel()
 				for seed := range uint64(*exploreSeeds) {
-					for _, w := range worlds {
-						x := explore(w, strictness, seed, exploreMost())
-						if len(x.wrong) > 0 {
-							t.Errorf("%s, seed %d: %v", w.name, seed, errors.Join(x.wrong...))
+					for _, w := range crashScenarios {
+						x := explore(w, strictness, seed, maxCombinations())
+						if len(x.violations) > 0 {
+							t.Errorf("%s, seed %d: %v", w.name, seed, errors.Join(x.violations...))
 						}
 						t.Logf("%s: %d states at %d moments, %d combinations", w.name, x.states, x.done.Moments, x.done.Combinations)
 						states.Add(int64(x.states))
-						deeper.Add(int64(x.deeper))
+						deeper.Add(int64(x.repeatedRecoveries))
 					}
 				}
 			})
 		}
 	})
 	t.Logf("%d crash states recovered, %d of them twice, in %v", states.Load(), deeper.Load(), time.Since(began).Round(time.Millisecond))
-	if want := int64(exploreLeast * *exploreSeeds); states.Load() < want && !t.Failed() {
+	if want := int64(minCrashStates * *exploreSeeds); states.Load() < want && !t.Failed() {
 		t.Errorf("%d crash states, want %d", states.Load(), want)
 	}
 }

@@ -50,34 +50,34 @@ type Directory struct {
 	Identity  Identity
 	Recovered journal.Recovered
 
-	env      env.Env
-	options  Options
-	journal  *journal.Journal
-	logs     ordered.Map[LogNumber, *Log]
-	found    map[partitionKey]*Log // the same
-	last     LogNumber
-	flights  []flight
-	landed   []flight     // over: their memory is used again
-	woken    []*Log       // in onMarks
-	votes    []byte       // the newest quorum state
-	epoch    int64        // the newest broker epoch, or -1
-	ranUnder []Durability // that the recovered journal was written under, in order (rule J17)
-	boot     env.File     // nil, or what says under which boot of the machine this process promises
-	sameBoot bool         // the machine has run on since the newest broker epoch began
+	env           env.Env
+	options       Options
+	journal       *journal.Journal
+	logs          ordered.Map[LogNumber, *Log]
+	byPartition   map[partitionKey]*Log // the same
+	lastLogNumber LogNumber
+	flights       []inflightCommit
+	landed        []inflightCommit // over: their memory is used again
+	woken         []*Log           // in onJournalProgress
+	votes         []byte           // the newest quorum state
+	epoch         int64            // the newest broker epoch, or -1
+	ranUnder      []Durability     // that the recovered journal was written under, in order (rule J17)
+	boot          env.File         // nil, or what says under which boot of the machine this process promises
+	sameBoot      bool             // the machine has run on since the newest broker epoch began
 
-	registered bool // this process has a broker epoch
-	returns    bool // Apache Kafka got the directory from us
-	onFailed   func(error)
-	onFull     func()
-	compacting
-	filing
-	transacting
+	registered        bool // this process has a broker epoch
+	returnedFromKafka bool // Apache Kafka got the directory from us
+	onFailure         func(error)
+	onFull            func()
+	compactorState
+	largeAppendWriter
+	txnFormatState
 
 	fillBytes  int // env.LimitFillBytes
 	knobs      knobs
-	files      files
+	files      fileCache
 	evicting   bool // a task syncs and closes files, see freeDescriptors
-	cold       coldCache
+	readCache  readCache
 	trash      trash
 	recovering bool
 	work       *task.Signal     // a checkpoint is due
@@ -92,23 +92,23 @@ type Directory struct {
 	closing    bool   // the tasks have ended: what they would have done later is done now
 	tasks      int    // that run
 	large      []*Log // have a whole piece to fill, and nobody does
-	ageing     ordered.Heap[ageing]
-	fillers    []*filler
-	claimed    []*Log   // are being filled
-	pieces     []*piece // that were filled, to be used again
-	lag        int      // bytes that large logs lack, as of the last look
-	late       bool     // one of them is, see isLate
-	lagging    lagging
+	ageing     ordered.Heap[ageEntry]
+	fillers    []*worker
+	claimed    []*Log         // are being filled
+	pieces     []*writeBuffer // that were filled, to be used again
+	lag        int            // bytes that large logs lack, as of the last look
+	late       bool           // one of them is, see isLate
+	lagging    lagError
 	scrubStop  *task.Signal
 	awayStop   *task.Signal
 	idle       *task.Signal
-	picture    *picture                     // a checkpoint that is being taken
+	picture    *stateSnapshot               // a checkpoint that is being taken
 	firstPiece []byte                       // memory for the beginning of the next one
-	watch      func(*walk)                  // a test's: told when a share ends
+	onYield    func(*logIterator)           // a test's: told when a share ends
 	gone       ordered.Map[LogNumber, bool] // while recovering: logs that the checkpoint had no time to write before they were dropped
 	goneUntil  journal.Moment               // entries of theirs up to here are nobody's
 	roomWaits  []func()                     // of who has more to append than the journal takes now
-	body       [producerBytes + 2]byte      // of the entry that is being appended: no garbage for each
+	entryBody  [producerEntryBytes + 2]byte // of the entry that is being appended: no garbage for each
 
 	folderWaits bool // a checkpoint is due to say that the metadata log's folder is there
 }
@@ -118,7 +118,7 @@ type Directory struct {
 // the journal's.
 func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d := &Directory{env: e, options: o, epoch: -1, fillBytes: e.Limits.Of(env.LimitFillBytes)}
-	if err := makeFolder(t, e.Disk, o.Folder); err != nil {
+	if err := createDataDir(t, e.Disk, o.Folder); err != nil {
 		return nil, err
 	}
 	if _, err := e.Disk.Lock(o.Folder + "/.lock").Wait(t); err != nil {
@@ -129,51 +129,51 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		return nil, err
 	}
 	d.Identity = id
-	left, err := d.readTenure(t, version)
+	left, err := d.readOwnership(t, version)
 	if err != nil {
 		return nil, err
 	}
 	o.Journal.Folder, o.Journal.Synced = o.Folder, o.Durability == Fsync
-	d.files = files{disk: e.Disk, most: max(o.OpenFilesMax, openFilesMin)}
-	d.cold = newColdCache(e)
+	d.files = fileCache{disk: e.Disk, maxOpen: max(o.OpenFilesMax, minOpenFiles)}
+	d.readCache = newReadCache(e)
 	d.knobs = newKnobs(e.Limits)
 	d.work, d.idle, d.trash.wake = task.NewSignal(e.Loop), task.NewSignal(e.Loop), task.NewSignal(e.Loop)
 	d.proveDue = task.NewSignal(e.Loop)
 	d.scrubStop, d.awayStop, d.compactStop = task.NewSignal(e.Loop), task.NewSignal(e.Loop), task.NewSignal(e.Loop)
 	d.recovering = true
-	if left.foreign() {
-		if err := d.adopt(t, left); err != nil {
+	if left.leftByKafka() {
+		if err := d.importFromKafka(t, left); err != nil {
 			return nil, err
 		}
 	}
-	o.Journal.Existing = !fresh && !left.foreign()
-	d.journal, d.Recovered, err = journal.Open(t, e, o.Journal, d.Identity.Directory, redo{d})
+	o.Journal.Existing = !fresh && !left.leftByKafka()
+	d.journal, d.Recovered, err = journal.Open(t, e, o.Journal, d.Identity.Directory, replayer{d})
 	if err != nil {
 		return nil, err
 	}
 	d.files.onFailure = d.journal.Fail
-	d.journal.OnMarks(d.onMarks)
-	d.journal.OnRoom(d.roomMoved)
+	d.journal.OnMarks(d.onJournalProgress)
+	d.journal.OnRoom(d.wakeCapacityWaiters)
 	d.journal.OnWant(func(err error) {
 		if errors.Is(err, env.ErrTooManyFiles) {
 			d.freeDescriptors() // those that are only kept open are in its way
 		} else {
-			d.full()
+			d.notifyFull()
 		}
 	})
 	d.journal.OnFailure(func(err error) {
-		d.roomMoved()
+		d.wakeCapacityWaiters()
 		d.forgetBoot()
-		if d.onFailed != nil {
-			d.onFailed(err)
+		if d.onFailure != nil {
+			d.onFailure(err)
 		}
 	})
 	d.recovering = false
-	d.readBoot(t)
+	d.readBootFile(t)
 	d.gone = ordered.Map[LogNumber, bool]{}
 	for _, l := range d.logs.All {
-		l.stable, l.stableStart = l.end, l.start
-		l.exposed, l.torn = !l.knowsBlock(), len(l.safe) > 0
+		l.durableEnd, l.durableStart = l.end, l.start
+		l.exposed, l.torn = !l.hasSyncedBlock(), len(l.safe) > 0
 	}
 	if d.Recovered.Fallback != "" {
 		e.Talk.Say(o.Folder + ": " + d.Recovered.Fallback)
@@ -181,44 +181,44 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	for _, damage := range d.Recovered.Damaged {
 		e.Talk.Say("DAMAGED: " + damage)
 	}
-	if version == ownVersion {
+	if version == exclusiveVersion {
 		// Last, for a new directory; and anew, for an old one: a sync of the folder may have failed after it was written.
-		if err := writeIdentity(t, e, o.Folder, d.Identity, ownVersion); err != nil {
+		if err := writeIdentity(t, e, o.Folder, d.Identity, exclusiveVersion); err != nil {
 			return nil, err
 		}
 	}
-	if err := d.claim(t, left); err != nil {
+	if err := d.takeOwnership(t, left); err != nil {
 		return nil, err
 	}
-	if err := d.settleNames(t); err != nil {
+	if err := d.resolveFileNames(t); err != nil {
 		return nil, err
 	}
-	d.checked = journal.Location{Segment: d.oldest(t, d.journal.Position())}
+	d.checked = journal.Location{Segment: d.oldestNeededSegment(t, d.journal.Position())}
 	e.Loop.AtStepEnd(d.journal.Flush)
-	if err := d.judgeAppends(t); err != nil {
+	if err := d.verifyLargeAppends(t); err != nil {
 		return nil, err
 	}
-	d.control(journal.Entry{Kind: journal.Setting, Base: int64(o.Durability)}, nil)
-	d.run("keep partition logs", d.keepLogs)
-	if d.isCached() {
-		d.run("sync large appends", d.proveAppends)
+	d.appendControl(journal.Entry{Kind: journal.Setting, Base: int64(o.Durability)}, nil)
+	d.startTask("keep partition logs", d.runCheckpointer)
+	if d.acksFromPageCache() {
+		d.startTask("sync large appends", d.runLargeAppendSyncer)
 	}
-	d.runFillers(fillersMax)
-	d.run("remove files", d.cleanUp)
-	d.run("scrub", d.scrub)
-	d.run("look whether the folder is there", d.watchFolder)
+	d.startWritebackWorkers(writebackWorkers)
+	d.startTask("remove files", d.runTrashCollector)
+	d.startTask("scrub", d.scrub)
+	d.startTask("look whether the folder is there", d.watchDir)
 	if o.Compaction.Enabled {
-		d.sieving = make([]sieving, e.Work.Places())
-		d.run("compact logs", d.compactLogs)
+		d.sieving = make([]filterScratch, e.Work.Places())
+		d.startTask("compact logs", d.runCompactor)
 	}
 	return d, nil
 }
 
-// openFilesMin is the least number of partition files that may be open at once.
-const openFilesMin = 16
+// minOpenFiles is the least number of partition files that may be open at once.
+const minOpenFiles = 16
 
-// run starts one of the directory's tasks. It calls stopped when it ends.
-func (d *Directory) run(name string, story func(*task.Task)) {
+// startTask starts one of the directory's tasks. It calls stopped when it ends.
+func (d *Directory) startTask(name string, story func(*task.Task)) {
 	d.tasks++
 	d.env.Loop.Go(name, story)
 }
@@ -231,7 +231,7 @@ func (d *Directory) stopped() {
 
 // OnFailure has f called once, when the directory goes offline for good: at once if it did while it was opened.
 func (d *Directory) OnFailure(f func(error)) {
-	d.onFailed = f
+	d.onFailure = f
 	if err := d.Failure(); err != nil {
 		f(err)
 	}
@@ -248,16 +248,16 @@ func (d *Directory) Logs() *ordered.Map[LogNumber, *Log] { return &d.logs }
 
 // Find returns the log of the partition, or nil.
 func (d *Directory) Find(topicID [16]byte, partition int32) *Log {
-	return d.found[partitionKey{topicID, partition}]
+	return d.byPartition[partitionKey{topicID, partition}]
 }
 
-// take makes the log one of the directory's.
-func (d *Directory) take(l *Log) {
+// addLog makes the log one of the directory's.
+func (d *Directory) addLog(l *Log) {
 	d.logs.Set(l.Number, l)
-	if d.found == nil {
-		d.found = make(map[partitionKey]*Log)
+	if d.byPartition == nil {
+		d.byPartition = make(map[partitionKey]*Log)
 	}
-	d.found[partitionKey{l.TopicID, l.Partition}] = l
+	d.byPartition[partitionKey{l.TopicID, l.Partition}] = l
 }
 
 // partitionKey names a partition.
@@ -268,9 +268,9 @@ type partitionKey struct {
 
 // Create makes a log. synced is for logs that are durable before they count, whatever the setting (rule S9).
 func (d *Directory) Create(topicID [16]byte, partition int32, name string) *Log {
-	d.last++
-	l := newLog(d, d.last, topicID, partition, name)
-	d.take(l)
+	d.lastLogNumber++
+	l := newLog(d, d.lastLogNumber, topicID, partition, name)
+	d.addLog(l)
 	body := make([]byte, 0, 20+len(name))
 	body = append(body, topicID[:]...)
 	body = binary.BigEndian.AppendUint32(body, uint32(partition))
@@ -281,33 +281,33 @@ func (d *Directory) Create(topicID [16]byte, partition int32, name string) *Log 
 func (l *Log) journalCreate(body []byte) {
 	l.directory.journal.Append(journal.Entry{
 		Kind: journal.Create, Flags: journal.FlagRequired, Log: uint64(l.Number), Body: body,
-	}, nil, l.always)
-	l.directory.touch(l)
+	}, nil, l.alwaysSync)
+	l.directory.trackAdvance(l)
 }
 
 // Drop ends the log: its number is never used again, and its space is dead.
 func (d *Directory) Drop(l *Log) {
 	assert.That(d.logs.At(l.Number) == l, "a log is dropped once")
-	l.journal(journal.Entry{Kind: journal.Drop})
-	d.forget(l, held)
-	d.holdTrash(l)
-	l.onStable = nil
+	l.appendEntry(journal.Entry{Kind: journal.Drop})
+	d.removeLog(l, pendingSequence)
+	d.assignTrashSequence(l)
+	l.onDurable = nil
 }
 
-// forget takes the log out of the directory and its folder to the trash.
-func (d *Directory) forget(l *Log, sequence uint64) {
+// removeLog takes the log out of the directory and its folder to the trash.
+func (d *Directory) removeLog(l *Log, sequence uint64) {
 	d.logs.Delete(l.Number)
-	d.picture.dropped(l)
-	if key := (partitionKey{l.TopicID, l.Partition}); d.found[key] == l {
-		delete(d.found, key)
+	d.picture.logDropped(l)
+	if key := (partitionKey{l.TopicID, l.Partition}); d.byPartition[key] == l {
+		delete(d.byPartition, key)
 	}
-	l.changed()
+	l.invalidate()
 	l.lack(0)
-	l.discardFolder(sequence)
+	l.discardDir(sequence)
 }
 
-// isMetadata says whether the topic id is that of __cluster_metadata, which Kafka reserves.
-func isMetadata(id [16]byte) bool {
+// isMetadataTopic says whether the topic id is that of __cluster_metadata, which Kafka reserves.
+func isMetadataTopic(id [16]byte) bool {
 	metadata := [16]byte{15: 1}
 	return id == metadata
 }
@@ -318,7 +318,7 @@ func (d *Directory) QuorumState() []byte { return d.votes }
 // Vote writes the whole quorum state; done runs when it is durable (rules S9, J8).
 func (d *Directory) Vote(state []byte, done func()) {
 	d.votes = state
-	d.control(journal.Entry{Kind: journal.Vote, Flags: journal.FlagRequired, Body: state}, done)
+	d.appendControl(journal.Entry{Kind: journal.Vote, Flags: journal.FlagRequired, Body: state}, done)
 }
 
 // Opened returns how often the directory was opened, also by this process.
@@ -330,14 +330,14 @@ func (d *Directory) BrokerEpoch() int64 { return d.epoch }
 // SetBrokerEpoch journals the broker epoch of a confirmed registration (rule S10).
 func (d *Directory) SetBrokerEpoch(epoch int64) {
 	d.epoch, d.registered = epoch, true
-	d.control(journal.Entry{Kind: journal.BrokerEpoch, Flags: journal.FlagRequired, Base: epoch}, nil)
-	d.run("note the machine's boot", d.noteBoot)
+	d.appendControl(journal.Entry{Kind: journal.BrokerEpoch, Flags: journal.FlagRequired, Base: epoch}, nil)
+	d.startTask("note the machine's boot", d.writeBootFile)
 }
 
-func (d *Directory) control(e journal.Entry, done func()) {
+func (d *Directory) appendControl(e journal.Entry, done func()) {
 	d.journal.Append(e, nil, true)
 	if done != nil {
-		f := d.flight()
-		f.waiting = append(f.waiting, done)
+		f := d.currentCommit()
+		f.callbacks = append(f.callbacks, done)
 	}
 }

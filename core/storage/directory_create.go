@@ -8,9 +8,9 @@ import (
 	"barnabas/core/task"
 )
 
-// makeFolder makes the data folder if it is not there, and its name durable, and that of every folder above it: a directory whose
+// createDataDir makes the data folder if it is not there, and its name durable, and that of every folder above it: a directory whose
 // own name is lost takes everything that was acknowledged with it.
-func makeFolder(t *task.Task, disk env.Disk, folder string) error {
+func createDataDir(t *task.Task, disk env.Disk, folder string) error {
 	file, err := disk.Open(folder+"/"+identityFile, env.OpenExisting).Wait(t)
 	if err == nil {
 		file.Close()
@@ -19,15 +19,15 @@ func makeFolder(t *task.Task, disk env.Disk, folder string) error {
 	if !errors.Is(err, env.ErrNotExist) {
 		return err // it may be there
 	}
-	return settleFolder(t, disk, folder)
+	return createDirDurably(t, disk, folder)
 }
 
-// settleFolder has a folder be there for good, after those above it. So if this fails, at most the last one that is there was made
+// createDirDurably has a folder be there for good, after those above it. So if this fails, at most the last one that is there was made
 // and not made durable, and it is empty.
-func settleFolder(t *task.Task, disk env.Disk, folder string) error {
+func createDirDurably(t *task.Task, disk env.Disk, folder string) error {
 	above := folder[:max(strings.LastIndexByte(folder, '/'), 0)]
 	if above != "" {
-		if err := settleFolder(t, disk, above); err != nil {
+		if err := createDirDurably(t, disk, above); err != nil {
 			return err
 		}
 	}
@@ -36,11 +36,11 @@ func settleFolder(t *task.Task, disk env.Disk, folder string) error {
 	switch {
 	case errors.Is(err, env.ErrNotExist):
 		ours = true
-		if _, err = disk.Rename(folder+aside, folder).Wait(t); errors.Is(err, env.ErrNotExist) {
+		if _, err = disk.Rename(folder+renamingSuffix, folder).Wait(t); errors.Is(err, env.ErrNotExist) {
 			_, err = disk.MakeFolder(folder).Wait(t)
 		}
 	case err == nil && len(names) == 0:
-		ours, err = renewName(t, disk, folder)
+		ours, err = relinkDir(t, disk, folder)
 	case errors.Is(err, env.ErrPermission):
 		err = nil // what is in it is found by its name all the same
 	}
@@ -57,19 +57,19 @@ func settleFolder(t *task.Task, disk env.Disk, folder string) error {
 	return err
 }
 
-// renewName gives an empty folder its name anew, and says whether it could. A start before may have made it and failed to sync
+// relinkDir gives an empty folder its name anew, and says whether it could. A start before may have made it and failed to sync
 // that, after which no later sync proves that it is durable: only a change that came after the failure is. What can't be renamed, a
 // mount point or a folder in another user's or in a read-only one, was made by no start of ours.
-func renewName(t *task.Task, disk env.Disk, folder string) (bool, error) {
-	if _, err := disk.Rename(folder, folder+aside).Wait(t); err != nil {
+func relinkDir(t *task.Task, disk env.Disk, folder string) (bool, error) {
+	if _, err := disk.Rename(folder, folder+renamingSuffix).Wait(t); err != nil {
 		if errors.Is(err, env.ErrIO) || errors.Is(err, env.ErrNoSpace) || errors.Is(err, env.ErrTooManyFiles) {
 			return false, err
 		}
 		return false, nil
 	}
-	_, err := disk.Rename(folder+aside, folder).Wait(t)
+	_, err := disk.Rename(folder+renamingSuffix, folder).Wait(t)
 	return true, err
 }
 
-// aside is how the name of a folder ends that is being renamed. A start that ended between gives it back its own.
-const aside = ".being-renamed"
+// renamingSuffix is how the name of a folder ends that is being renamed. A start that ended between gives it back its own.
+const renamingSuffix = ".being-renamed"

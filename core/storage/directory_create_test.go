@@ -13,7 +13,7 @@ import (
 // durable is gone after a power loss, with all that was acknowledged.
 func TestTheNameOfTheFolderSurvivesAFailedSync(t *testing.T) {
 	for seed := range uint64(120) {
-		r := newRig(seed, simdisk.PosixMin)
+		r := newHarness(seed, simdisk.PosixMin)
 		r.options.Folder = "above/between/data"
 		failed := r.machine.Inject(simdisk.Rule{
 			Kinds: simdisk.Of(simdisk.OpSyncDir), First: 1 + seed%3, Effect: simdisk.FailPartly, Error: env.ErrIO, Times: 1,
@@ -32,10 +32,10 @@ func TestTheNameOfTheFolderSurvivesAFailedSync(t *testing.T) {
 
 // A folder that was made for the broker may stand in one that it may not read.
 func TestAFolderAboveMayBeSomebodyElses(t *testing.T) {
-	r := newRig(1, simdisk.Ordered)
+	r := newHarness(1, simdisk.Ordered)
 	r.options.Folder = "theirs/data"
-	e := r.begin()
-	r.tell(func(t *task.Task) { wait(t, e.Disk.MakeFolder(r.options.Folder)) })
+	e := r.startProcess()
+	r.runTask(func(t *task.Task) { mustWait(t, e.Disk.MakeFolder(r.options.Folder)) })
 	r.crash(simdisk.ProcessDeath)
 	refuse := func(kinds simdisk.Kinds, folder string) *simdisk.Injection {
 		return r.machine.Inject(simdisk.Rule{Kinds: kinds, Files: folder, Effect: simdisk.FailBefore, Error: env.ErrPermission})

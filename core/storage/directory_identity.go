@@ -24,22 +24,22 @@ const (
 	identityFile = segment.MetaPropertiesFile
 	// While we own a directory the version is 2, which Apache Kafka refuses: our last writes are in the journal, and it
 	// would not see them (rule K1).
-	ownVersion = 2
+	exclusiveVersion = 2
 	// Kafka's version: it owns the directory, or we left it complete.
-	sharedVersion = 1
-	identityMax   = 64 << 10
+	sharedVersion     = 1
+	maxSmallFileBytes = 64 << 10
 )
 
-var uuidText = base64.RawURLEncoding
+var uuidEncoding = base64.RawURLEncoding
 
 // openIdentity reads the directory's identity and its version, or finds one for a directory that is none yet. That one is
 // written when all else is there (see Open), so a directory with an identity has a journal.
 func openIdentity(t *task.Task, e env.Env, o Options) (id Identity, version int, fresh bool, err error) {
 	name := o.Folder + "/" + identityFile
-	p, err := readFile(t, e.Disk, name, identityMax)
+	p, err := readFile(t, e.Disk, name, maxSmallFileBytes)
 	if errors.Is(err, env.ErrNotExist) {
 		id, err := newIdentity(t, e, o)
-		return id, ownVersion, true, err
+		return id, exclusiveVersion, true, err
 	}
 	if err != nil {
 		return Identity{}, 0, false, err
@@ -82,7 +82,7 @@ func parseIdentity(p []byte) (Identity, int, error) {
 		return Identity{}, 0, errors.New("the folder was written by Apache Kafka with ZooKeeper, which is not read here: upgrade it to Kafka 4 first")
 	case err != nil:
 		return Identity{}, 0, err
-	case m.Version > ownVersion:
+	case m.Version > exclusiveVersion:
 		return Identity{}, 0, fmt.Errorf("version %d is not known here: start a newer version on this folder", m.Version)
 	case m.Directory == [16]byte{}:
 		return Identity{}, 0, errors.New("it has no directory.id, so Apache Kafka wrote it before version 3.7: start Kafka 4 on the folder once")
@@ -97,7 +97,7 @@ func newIdentity(t *task.Task, e env.Env, o Options) (Identity, error) {
 	if err != nil {
 		return Identity{}, err
 	}
-	if orphan := findRecords(t, e.Disk, o.Folder, names); orphan != "" {
+	if orphan := findDirWithRecords(t, e.Disk, o.Folder, names); orphan != "" {
 		return Identity{}, fmt.Errorf("%s holds records in %s and no %s: files were removed from the folder; put them back, or give this broker an empty one",
 			o.Folder, orphan, identityFile)
 	}
@@ -125,24 +125,24 @@ func newIdentity(t *task.Task, e env.Env, o Options) (Identity, error) {
 	}
 	if id.ClusterID == "" {
 		cluster := e.Random.UUID(env.StreamClusterID)
-		id.ClusterID = uuidText.EncodeToString(cluster[:])
+		id.ClusterID = uuidEncoding.EncodeToString(cluster[:])
 	}
 	return id, nil
 }
 
-// findRecords returns the first folder among names that holds a topic's records, or "". A new log directory knows of no topic, so
+// findDirWithRecords returns the first folder among names that holds a topic's records, or "". A new log directory knows of no topic, so
 // the next one of that name would be written over them.
-func findRecords(t *task.Task, disk env.Disk, folder string, names []string) string {
+func findDirWithRecords(t *task.Task, disk env.Disk, folder string, names []string) string {
 	for _, name := range names {
 		f, err := segment.ParseFolder(name)
-		if err != nil || f.State != segment.Live || name == metadataFolder {
+		if err != nil || f.State != segment.Live || name == metadataDir {
 			continue // the metadata log may be left of a first start that was cut off
 		}
 		files, err := disk.List(folder + "/" + name).Wait(t)
 		if err != nil {
 			continue // it is a file
 		}
-		if slices.ContainsFunc(files, isRecords) {
+		if slices.ContainsFunc(files, isSegmentFile) {
 			return name
 		}
 	}

@@ -37,24 +37,24 @@ func TestAnIdentityIsParsed(t *testing.T) {
 	}
 }
 
-// rewrite puts other bytes into a file of a stopped machine; nil removes it.
-func (r *rig) rewrite(path string, p []byte) {
-	e := r.begin()
-	r.tell(func(t *task.Task) {
+// replaceFile puts other bytes into a file of a stopped machine; nil removes it.
+func (r *harness) replaceFile(path string, p []byte) {
+	e := r.startProcess()
+	r.runTask(func(t *task.Task) {
 		if p == nil {
-			wait(t, e.Disk.Remove(path))
+			mustWait(t, e.Disk.Remove(path))
 		} else {
-			f := wait(t, e.Disk.Open(path, env.OpenCreate))
-			wait(t, f.Truncate(0))
-			wait(t, f.WriteAt(p, 0))
-			wait(t, f.Sync())
+			f := mustWait(t, e.Disk.Open(path, env.OpenCreate))
+			mustWait(t, f.Truncate(0))
+			mustWait(t, f.WriteAt(p, 0))
+			mustWait(t, f.Sync())
 		}
-		wait(t, e.Disk.SyncDir("data"))
+		mustWait(t, e.Disk.SyncDir("data"))
 	})
 	r.crash(simdisk.ProcessDeath)
 }
 
-func wait[T any](t *task.Task, p *task.Pending[T]) T {
+func mustWait[T any](t *task.Task, p *task.Pending[T]) T {
 	value, err := p.Wait(t)
 	if err != nil {
 		panic(err)
@@ -65,37 +65,37 @@ func wait[T any](t *task.Task, p *task.Pending[T]) T {
 func TestAFolderOfSomeoneElseIsRefused(t *testing.T) {
 	cases := []struct {
 		name   string
-		change func(r *rig, text string)
+		change func(r *harness, text string)
 		want   string
 	}{
-		{"another node", func(r *rig, _ string) { r.options.NodeID = 2 }, "node 1's"},
-		{"another cluster", func(r *rig, _ string) { r.options.ClusterID = "other" }, "belongs to cluster cluster"},
-		{"Kafka's", func(r *rig, text string) {
-			r.rewrite("data/meta.properties", []byte(strings.Replace(text, "version=2", "version=1", 1)))
+		{"another node", func(r *harness, _ string) { r.options.NodeID = 2 }, "node 1's"},
+		{"another cluster", func(r *harness, _ string) { r.options.ClusterID = "other" }, "belongs to cluster cluster"},
+		{"Kafka's", func(r *harness, text string) {
+			r.replaceFile("data/meta.properties", []byte(strings.Replace(text, "version=2", "version=1", 1)))
 		}, "Apache Kafka"},
-		{"a newer version's", func(r *rig, text string) {
-			r.rewrite("data/meta.properties", []byte(strings.Replace(text, "version=2", "version=3", 1)))
+		{"a newer version's", func(r *harness, text string) {
+			r.replaceFile("data/meta.properties", []byte(strings.Replace(text, "version=2", "version=3", 1)))
 		}, "newer version"},
-		{"a journal without identity", func(r *rig, _ string) { r.rewrite("data/meta.properties", nil) }, "files were removed"},
-		{"an identity without a journal", func(r *rig, _ string) {
+		{"a journal without identity", func(r *harness, _ string) { r.replaceFile("data/meta.properties", nil) }, "files were removed"},
+		{"an identity without a journal", func(r *harness, _ string) {
 			for _, path := range r.machine.Files() {
 				if strings.HasPrefix(path, "data/journal-") {
-					r.rewrite(path, nil)
+					r.replaceFile(path, nil)
 				}
 			}
 		}, "journal-0.checkpoint"},
-		{"an identity without checkpoints", func(r *rig, _ string) {
-			r.rewrite("data/journal-0.checkpoint", nil)
-			r.rewrite("data/journal-1.checkpoint", nil)
+		{"an identity without checkpoints", func(r *harness, _ string) {
+			r.replaceFile("data/journal-0.checkpoint", nil)
+			r.replaceFile("data/journal-1.checkpoint", nil)
 		}, "Nothing was changed"},
-		{"another directory's journal", func(r *rig, text string) {
+		{"another directory's journal", func(r *harness, text string) {
 			at := strings.Index(text, "directory.id=") + len("directory.id=")
-			r.rewrite("data/meta.properties", []byte(text[:at]+directoryID+"\n"))
+			r.replaceFile("data/meta.properties", []byte(text[:at]+directoryID+"\n"))
 		}, "directory.id differs"},
-		{"no cluster asked for", func(r *rig, _ string) { r.options.ClusterID = "" }, ""},
+		{"no cluster asked for", func(r *harness, _ string) { r.options.ClusterID = "" }, ""},
 	}
 	for _, c := range cases {
-		r := newRig(1, simdisk.PosixMin)
+		r := newHarness(1, simdisk.PosixMin)
 		r.mustOpen()
 		r.crash(simdisk.PowerLoss)
 		text, _ := r.machine.Bytes("data/meta.properties")
@@ -118,14 +118,14 @@ func TestRecordsWithoutIdentityAreNotWrittenOver(t *testing.T) {
 		{"orders/00000000000000000000.log", false},
 		{"__cluster_metadata-0/00000000000000000000.log", false},
 	} {
-		r := newRig(1, simdisk.PosixMin)
-		e := r.begin()
-		r.tell(func(t *task.Task) {
+		r := newHarness(1, simdisk.PosixMin)
+		e := r.startProcess()
+		r.runTask(func(t *task.Task) {
 			folder, _, _ := strings.Cut(c.file, "/")
-			wait(t, e.Disk.MakeFolder("data/"+folder))
-			wait(t, wait(t, e.Disk.Open("data/"+c.file, env.OpenCreate)).Sync())
-			wait(t, e.Disk.SyncDir("data/"+folder))
-			wait(t, e.Disk.SyncDir("data"))
+			mustWait(t, e.Disk.MakeFolder("data/"+folder))
+			mustWait(t, mustWait(t, e.Disk.Open("data/"+c.file, env.OpenCreate)).Sync())
+			mustWait(t, e.Disk.SyncDir("data/"+folder))
+			mustWait(t, e.Disk.SyncDir("data"))
 		})
 		r.crash(simdisk.ProcessDeath)
 		if err := r.open(); (err != nil && strings.Contains(err.Error(), "holds records in orders-0 and no meta.properties")) != c.want {
@@ -135,11 +135,11 @@ func TestRecordsWithoutIdentityAreNotWrittenOver(t *testing.T) {
 }
 
 func TestADirectoryIsOpenOnce(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin)
+	r := newHarness(1, simdisk.PosixMin)
 	r.mustOpen()
 	e := r.directory.env
 	e.Disk = r.machine.Disk(r.node.Life()) // another process
-	r.tell(func(s *task.Task) {
+	r.runTask(func(s *task.Task) {
 		if _, err := Open(s, e, r.options); !errors.Is(err, env.ErrLocked) {
 			t.Errorf("got %v", err)
 		}
@@ -148,8 +148,8 @@ func TestADirectoryIsOpenOnce(t *testing.T) {
 
 func TestAFirstStartMaySufferAnyCrash(t *testing.T) {
 	for at := task.Instant(0); at < 3_000_000; at += 23_000 {
-		r := newRig(uint64(at), simdisk.Strictness(at%3))
-		e := r.begin()
+		r := newHarness(uint64(at), simdisk.Strictness(at%3))
+		e := r.startProcess()
 		r.loop.Go("open", func(s *task.Task) {
 			if _, err := Open(s, e, r.options); err != nil {
 				t.Error(err)
@@ -171,15 +171,15 @@ func TestAFirstStartMaySufferAnyCrash(t *testing.T) {
 
 // A power loss may leave anything in a file that was never written: no commit, so there is nothing to keep.
 func TestAFirstStartMayFindGarbage(t *testing.T) {
-	r := newRig(1, simdisk.Ordered)
+	r := newHarness(1, simdisk.Ordered)
 	r.mustOpen()
 	r.crash(simdisk.ProcessDeath)
 	segment := make([]byte, 64<<10)
 	segment[env.BlockBytes+2048] = 0xAE
-	r.rewrite("data/journal-0000000001.segment", segment)
+	r.replaceFile("data/journal-0000000001.segment", segment)
 	for _, name := range []string{"meta.properties", "journal-0.checkpoint", "journal-1.checkpoint"} {
 		if _, there := r.machine.Bytes("data/" + name); there {
-			r.rewrite("data/"+name, nil)
+			r.replaceFile("data/"+name, nil)
 		}
 	}
 	if err := r.open(); err != nil {
@@ -188,7 +188,7 @@ func TestAFirstStartMayFindGarbage(t *testing.T) {
 }
 
 func TestAFirstStartOnAFullDiskSaysSo(t *testing.T) {
-	r := newRig(44, simdisk.PosixMin)
+	r := newHarness(44, simdisk.PosixMin)
 	full := r.machine.Inject(simdisk.Rule{
 		Kinds: simdisk.Of(simdisk.OpWriteAt), Files: "*" + identityFile + ".tmp", Effect: simdisk.FailBefore, Error: env.ErrNoSpace, Times: 1,
 	})

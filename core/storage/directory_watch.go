@@ -10,12 +10,12 @@ import (
 	"barnabas/core/task"
 )
 
-// awayInterval is how often it is looked whether the directory is still there.
-const awayInterval = 5 * time.Second
+// dirCheckInterval is how often it is looked whether the directory is still there.
+const dirCheckInterval = 5 * time.Second
 
-// watchFolder takes the directory offline when somebody has removed it. Files that are open take writes all the same, so records would be
+// watchDir takes the directory offline when somebody has removed it. Files that are open take writes all the same, so records would be
 // acknowledged that nobody finds again. It may be away for a moment: two looks must miss it.
-func (d *Directory) watchFolder(t *task.Task) {
+func (d *Directory) watchDir(t *task.Task) {
 	missed := false
 	for !d.stopping && d.journal.Failure() == nil {
 		file, err := d.env.Disk.Open(d.options.Folder+"/"+identityFile, env.OpenExisting).Wait(t)
@@ -29,15 +29,15 @@ func (d *Directory) watchFolder(t *task.Task) {
 			break
 		}
 		if missed = away; !d.stopping {
-			d.awayStop.Wait(t, d.env.Loop.Now().Add(awayInterval))
+			d.awayStop.Wait(t, d.env.Loop.Now().Add(dirCheckInterval))
 		}
 	}
 	d.stopped()
 }
 
-// ifAway returns the error that says that a file is missing if the whole directory is, and nil if not: it may come back, with all it
+// checkDirExists returns the error that says that a file is missing if the whole directory is, and nil if not: it may come back, with all it
 // had. Errors: also env.ErrTooManyFiles, when nobody can tell.
-func (d *Directory) ifAway(t *task.Task, missing error) error {
+func (d *Directory) checkDirExists(t *task.Task, missing error) error {
 	names, err := d.env.Disk.List(d.options.Folder).Wait(t)
 	if errors.Is(err, env.ErrTooManyFiles) {
 		return err

@@ -11,20 +11,20 @@ import (
 
 // Files that are open take records also when their folder was removed: a broker that goes on would acknowledge what nobody finds again.
 func TestADirectoryThatWasRemovedGoesOffline(t *testing.T) {
-	r := newRig(51, simdisk.PosixMin)
+	r := newHarness(51, simdisk.PosixMin)
 	d := r.mustOpen()
 	move := func(from, to string) {
-		r.tell(func(t *task.Task) { wait(t, d.env.Disk.Rename(from, to)) })
+		r.runTask(func(t *task.Task) { mustWait(t, d.env.Disk.Rename(from, to)) })
 	}
-	r.pass(time.Minute) // the journal has its spare
+	r.advance(time.Minute) // the journal has its spare
 	move("data", "away")
-	r.pass(awayInterval)
+	r.advance(dirCheckInterval)
 	move("away", "data")
-	if r.pass(time.Minute); d.Failure() != nil {
+	if r.advance(time.Minute); d.Failure() != nil {
 		t.Fatalf("after a moment away: %v", d.Failure())
 	}
 	move("data", "away")
-	if r.pass(2 * awayInterval); d.Failure() == nil || !strings.Contains(d.Failure().Error(), "was removed") {
+	if r.advance(2 * dirCheckInterval); d.Failure() == nil || !strings.Contains(d.Failure().Error(), "was removed") {
 		t.Errorf("it takes records: %v", d.Failure())
 	}
 }

@@ -10,17 +10,17 @@ import (
 	"barnabas/core/task"
 )
 
-// files are the open files of partition logs: at most so many, the least recently used are closed first, so that many
+// fileCache are the open files of partition logs: at most so many, the least recently used are closed first, so that many
 // partitions work under a small limit of descriptors.
 //
 // A file with unsynced writes is synced before it is closed (rule S15). Linux remembers a failed
 // write-back only while the inode is cached, and only an open descriptor keeps it there: a sync
 // after reopening the file could succeed although the bytes are lost.
-type files struct {
-	disk   env.Disk
-	most   int
-	open   map[string]*openFile
-	recent openFile // a ring of all that are open: recent.next was used last, recent.prev longest ago
+type fileCache struct {
+	disk    env.Disk
+	maxOpen int
+	open    map[string]*openFile
+	lru     openFile // a ring of all that are open: recent.next was used last, recent.prev longest ago
 
 	failure   error       // the first failed sync; later syncs prove nothing
 	onFailure func(error) // reports a failed sync during eviction, which no log waits for
@@ -30,22 +30,22 @@ type files struct {
 type openFile struct {
 	env.File
 	path       string
-	uses       int
-	stale      bool  // forgotten: closed after the last use
-	unsynced   bool  // a write completed since the last sync began
-	syncing    turns // the kernel reports an error to only one of two concurrent syncs
+	refs       int
+	stale      bool      // forgotten: closed after the last use
+	unsynced   bool      // a write completed since the last sync began
+	syncMutex  taskMutex // the kernel reports an error to only one of two concurrent syncs
 	prev, next *openFile
 }
 
 // touch makes the file the one used last.
-func (f *files) touch(o *openFile) {
+func (f *fileCache) touch(o *openFile) {
 	if o.next != nil {
 		o.unlink()
 	}
-	if f.recent.next == nil {
-		f.recent.prev, f.recent.next = &f.recent, &f.recent
+	if f.lru.next == nil {
+		f.lru.prev, f.lru.next = &f.lru, &f.lru
 	}
-	o.prev, o.next = &f.recent, f.recent.next
+	o.prev, o.next = &f.lru, f.lru.next
 	o.prev.next, o.next.prev = o, o
 }
 
@@ -54,9 +54,9 @@ func (o *openFile) unlink() {
 	o.prev, o.next = nil, nil
 }
 
-// insist does something that takes descriptors. When there are none left it closes the files that are only kept, and does it once
+// retryWithEviction does something that takes descriptors. When there are none left it closes the files that are only kept, and does it once
 // more.
-func (f *files) insist(t *task.Task, do func(t *task.Task) error) error {
+func (f *fileCache) retryWithEviction(t *task.Task, do func(t *task.Task) error) error {
 	err := do(t)
 	if errors.Is(err, env.ErrTooManyFiles) && !errors.Is(err, errSync) {
 		if err = f.evict(t, 0); err == nil {
@@ -66,18 +66,18 @@ func (f *files) insist(t *task.Task, do func(t *task.Task) error) error {
 	return err
 }
 
-// take opens the file, or finds it open, and keeps it so until release. Errors: the disk's.
-func (f *files) take(t *task.Task, path string, mode env.OpenMode) (*openFile, error) {
+// acquire opens the file, or finds it open, and keeps it so until release. Errors: the disk's.
+func (f *fileCache) acquire(t *task.Task, path string, mode env.OpenMode) (*openFile, error) {
 	if o, ok := f.open[path]; ok {
-		o.uses++
+		o.refs++
 		f.touch(o)
 		return o, nil
 	}
-	if err := f.evict(t, f.most-1); err != nil {
+	if err := f.evict(t, f.maxOpen-1); err != nil {
 		return nil, err
 	}
 	var file env.File
-	err := f.insist(t, func(t *task.Task) (err error) {
+	err := f.retryWithEviction(t, func(t *task.Task) (err error) {
 		file, err = f.disk.Open(path, mode).Wait(t)
 		return err
 	})
@@ -86,10 +86,10 @@ func (f *files) take(t *task.Task, path string, mode env.OpenMode) (*openFile, e
 	}
 	if o, ok := f.open[path]; ok { // somebody else opened it meanwhile
 		file.Close()
-		o.uses++
+		o.refs++
 		return o, nil
 	}
-	o := &openFile{File: file, path: path, uses: 1}
+	o := &openFile{File: file, path: path, refs: 1}
 	if f.open == nil {
 		f.open = make(map[string]*openFile)
 	}
@@ -98,32 +98,32 @@ func (f *files) take(t *task.Task, path string, mode env.OpenMode) (*openFile, e
 	return o, nil
 }
 
-func (f *files) release(o *openFile) {
-	if o.uses--; o.uses == 0 && o.stale {
+func (f *fileCache) release(o *openFile) {
+	if o.refs--; o.refs == 0 && o.stale {
 		o.Close()
 	}
 }
 
-// forget closes the file, now or after its last use: it will get another name, or go.
-func (f *files) forget(path string) {
+// invalidate closes the file, now or after its last use: it will get another name, or go.
+func (f *fileCache) invalidate(path string) {
 	if o, ok := f.open[path]; ok {
 		f.drop(o)
 	}
 }
 
-func (f *files) drop(o *openFile) {
+func (f *fileCache) drop(o *openFile) {
 	delete(f.open, o.path)
 	o.unlink()
-	if o.stale = true; o.uses == 0 {
+	if o.stale = true; o.refs == 0 {
 		o.Close()
 	}
 }
 
 // sync makes the completed writes of a file durable. Requires: the caller has taken the file.
 // Errors: errSync.
-func (f *files) sync(t *task.Task, o *openFile) error {
-	o.syncing.take(t)
-	defer o.syncing.leave()
+func (f *fileCache) sync(t *task.Task, o *openFile) error {
+	o.syncMutex.lock(t)
+	defer o.syncMutex.unlock()
 	if f.failure != nil {
 		return f.failure
 	}
@@ -142,9 +142,9 @@ func (f *files) sync(t *task.Task, o *openFile) error {
 }
 
 // oldestIdle returns the least recently used file that is not in use, or nil.
-func (f *files) oldestIdle() *openFile {
-	for o := f.recent.prev; o != nil && o != &f.recent; o = o.prev {
-		if o.uses == 0 {
+func (f *fileCache) oldestIdle() *openFile {
+	for o := f.lru.prev; o != nil && o != &f.lru; o = o.prev {
+		if o.refs == 0 {
 			return o
 		}
 	}
@@ -153,7 +153,7 @@ func (f *files) oldestIdle() *openFile {
 
 // evict closes files that are not in use, least recently used first, until no more than most
 // are open. Errors: errSync.
-func (f *files) evict(t *task.Task, most int) error {
+func (f *fileCache) evict(t *task.Task, most int) error {
 	// A sync and a close for each file: one that is written all the time must not keep the loop going.
 	for steps := 2 * len(f.open); steps > 0 && len(f.open) > most; steps-- {
 		o := f.oldestIdle()
@@ -164,7 +164,7 @@ func (f *files) evict(t *task.Task, most int) error {
 			f.drop(o)
 			continue
 		}
-		o.uses++
+		o.refs++
 		err := f.sync(t, o)
 		f.release(o)
 		if err != nil {
@@ -177,10 +177,10 @@ func (f *files) evict(t *task.Task, most int) error {
 
 // closeIdle closes the files that are not in use, and returns how many. Those with unsynced writes
 // stay open, unless the caller will never rely on those writes.
-func (f *files) closeIdle(unsyncedToo bool) (closed int) {
-	for o := f.recent.prev; o != nil && o != &f.recent; {
+func (f *fileCache) closeIdle(unsyncedToo bool) (closed int) {
+	for o := f.lru.prev; o != nil && o != &f.lru; {
 		before := o.prev
-		if o.uses == 0 && (unsyncedToo || !o.unsynced) {
+		if o.refs == 0 && (unsyncedToo || !o.unsynced) {
 			f.drop(o)
 			closed++
 		}
@@ -189,9 +189,9 @@ func (f *files) closeIdle(unsyncedToo bool) (closed int) {
 	return closed
 }
 
-// forgetUnder forgets all files in the folder.
-func (f *files) forgetUnder(folder string) {
-	for o := f.recent.prev; o != nil && o != &f.recent; {
+// invalidateDir forgets all files in the folder.
+func (f *fileCache) invalidateDir(folder string) {
+	for o := f.lru.prev; o != nil && o != &f.lru; {
 		before := o.prev
 		if strings.HasPrefix(o.path, folder+"/") {
 			f.drop(o)

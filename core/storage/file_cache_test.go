@@ -15,11 +15,11 @@ import (
 
 // Of the files that are kept open, those used longest ago go first, and none that is in use.
 func TestTheLeastRecentlyUsedFileIsClosed(t *testing.T) {
-	r := newRig(21, simdisk.PosixMin)
-	e := r.begin()
-	f := &files{disk: e.Disk, most: 3}
+	r := newHarness(21, simdisk.PosixMin)
+	e := r.startProcess()
+	f := &fileCache{disk: e.Disk, maxOpen: 3}
 	kept := func() (names []string) {
-		for o := f.recent.prev; o != &f.recent; o = o.prev {
+		for o := f.lru.prev; o != &f.lru; o = o.prev {
 			names = append(names, o.path)
 		}
 		if len(names) != len(f.open) {
@@ -33,10 +33,10 @@ func TestTheLeastRecentlyUsedFileIsClosed(t *testing.T) {
 			t.Fatalf("open are %v, want %v", got, names)
 		}
 	}
-	r.tell(func(s *task.Task) {
-		wait(s, e.Disk.MakeFolder("x"))
+	r.runTask(func(s *task.Task) {
+		mustWait(s, e.Disk.MakeFolder("x"))
 		take := func(name string) *openFile {
-			o, err := f.take(s, name, env.OpenCreate)
+			o, err := f.acquire(s, name, env.OpenCreate)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -58,11 +58,11 @@ func TestTheLeastRecentlyUsedFileIsClosed(t *testing.T) {
 		f.release(take("6"))
 		want("1", "5", "6")
 		f.release(take("x/3"))
-		f.forgetUnder("x")
+		f.invalidateDir("x")
 		want("1", "6")
-		f.forget("1")
+		f.invalidate("1")
 		want("6")
-		if held.stale != true || held.uses != 1 {
+		if held.stale != true || held.refs != 1 {
 			t.Errorf("a file in use was let go: %+v", held)
 		}
 		f.release(held)
@@ -120,30 +120,30 @@ func (f *lossyFile) Sync() *task.Pending[task.Done] {
 // The directory must go offline, so that the journal keeps the acknowledged batch.
 func TestWriteBackErrorOfAnEvictedFileIsNoticed(t *testing.T) {
 	for _, durability := range []Durability{Fsync, Replicated} {
-		r := newRig(1, simdisk.PosixMin)
+		r := newHarness(1, simdisk.PosixMin)
 		r.options.Durability = durability
-		e := r.begin()
+		e := r.startProcess()
 		e.Disk = &lossyDisk{e.Disk, firstSegment, e.Loop, r.machine}
 		var d *Directory
-		batch := made(0, 1, 0, "acknowledged")
-		r.tell(func(t *task.Task) {
+		batch := newBatch(0, 1, 0, "acknowledged")
+		r.runTask(func(t *task.Task) {
 			d, _ = Open(t, e, r.options)
 			for i := range int32(3 * r.options.OpenFilesMax) {
-				lead(d.Create(topic, i, fmt.Sprint("orders-", i)), slices.Clone(batch), 0)
+				mustAppendAsLeader(d.Create(topic, i, fmt.Sprint("orders-", i)), slices.Clone(batch), 0)
 			}
 			t.Yield()
-			wait(t, d.journal.AwaitDurable(d.journal.LastSequence()))
+			mustWait(t, d.journal.AwaitDurable(d.journal.LastSequence()))
 		})
 		r.step(func() {
 			d.forced = true
 			d.work.Raise()
 		})
-		r.pass(5 * time.Second)
+		r.advance(5 * time.Second)
 		if !errors.Is(d.Failure(), errSync) {
 			t.Errorf("%v: directory failure: got %v, want a failed sync", durability, d.Failure())
 		}
 		r.crash(simdisk.PowerLoss)
-		if got := read(r, r.mustOpen().Find(topic, 0)); !bytes.Equal(got, batch) {
+		if got := readLogBytes(r, r.mustOpen().Find(topic, 0)); !bytes.Equal(got, batch) {
 			t.Errorf("%v: got %q, want %q", durability, got, batch)
 		}
 	}
@@ -151,15 +151,15 @@ func TestWriteBackErrorOfAnEvictedFileIsNoticed(t *testing.T) {
 
 // When the journal needs a descriptor and all open files have unsynced writes, they are synced and closed.
 func TestUnsyncedFilesMakeRoomForTheJournal(t *testing.T) {
-	r := newRig(1, simdisk.Adversarial)
+	r := newHarness(1, simdisk.Adversarial)
 	batches := r.appendUnsynced(t, 5000)
 	d := r.directory
 	r.machine.Inject(simdisk.Rule{
 		Kinds: simdisk.Of(simdisk.OpWriteAt), Files: "journal-*.segment", Times: 1,
 		Effect: simdisk.FailBefore, Error: env.ErrTooManyFiles,
 	})
-	r.step(func() { _ = put(d.Find(topic, 0), 1) })
-	r.pass(50 * time.Millisecond)
+	r.step(func() { _ = appendBytes(d.Find(topic, 0), 1) })
+	r.advance(50 * time.Millisecond)
 	durable, _ := r.machine.DurableBytes(firstSegment)
 	if synced := bytes.HasPrefix(durable, slices.Concat(batches...)); !synced || d.files.open[firstSegment] != nil {
 		t.Errorf("synced: %t, open files: %d", synced, len(d.files.open))

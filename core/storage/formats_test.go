@@ -18,7 +18,7 @@ import (
 )
 
 // unpack puts a data folder that a real broker left, killed, on the rig's disk.
-func (r *rig) unpack(t *testing.T, archive string) {
+func (r *harness) unpack(t *testing.T, archive string) {
 	t.Helper()
 	file, err := os.Open(archive)
 	if err != nil {
@@ -48,22 +48,22 @@ func (r *rig) unpack(t *testing.T, archive string) {
 		}
 		names = append(names, name)
 	}
-	e := r.begin()
-	r.tell(func(s *task.Task) {
+	e := r.startProcess()
+	r.runTask(func(s *task.Task) {
 		for _, name := range names {
 			if folder, _, within := strings.Cut(name, "/"); within {
-				wait(s, e.Disk.MakeFolder("data/"+folder))
+				mustWait(s, e.Disk.MakeFolder("data/"+folder))
 			} else {
-				wait(s, e.Disk.MakeFolder("data"))
+				mustWait(s, e.Disk.MakeFolder("data"))
 			}
 		}
 	})
 	r.crash(simdisk.ProcessDeath)
 	for _, name := range names {
-		r.rewrite("data/"+name, files[name])
+		r.replaceFile("data/"+name, files[name])
 	}
-	e = r.begin()
-	r.tell(func(s *task.Task) { // it was there for long
+	e = r.startProcess()
+	r.runTask(func(s *task.Task) { // it was there for long
 		for _, folder := range []string{"data/orders-0", "data/__cluster_metadata-0", "data", ""} {
 			if _, err := e.Disk.SyncDir(folder).Wait(s); err != nil && !errors.Is(err, env.ErrNotExist) {
 				panic(err)
@@ -80,7 +80,7 @@ func (r *rig) unpack(t *testing.T, archive string) {
 // that was killed: they were in its journal alone, or in a file before the journal knew.
 func TestFoldersOfEveryFormatOpen(t *testing.T) {
 	for format, least := range map[int]int{1: 65, 2: 10, 3: 65, 4: 65} {
-		r := newRig(uint64(format), simdisk.PosixMin)
+		r := newHarness(uint64(format), simdisk.PosixMin)
 		r.unpack(t, fmt.Sprintf("testdata/format-%d.tar.gz", format))
 		for _, when := range []string{"at first", "after a power loss", "after a stop"} {
 			d := r.mustOpen()
@@ -93,7 +93,7 @@ func TestFoldersOfEveryFormatOpen(t *testing.T) {
 			if l == nil {
 				t.Fatalf("format %d, %s: there are %d logs, and none of the topic; %+v", format, when, d.Logs().Len(), d.Recovered)
 			}
-			r.tell(func(s *task.Task) {
+			r.runTask(func(s *task.Task) {
 				all, err := readKeyed(s, l)
 				if err != nil || l.End() != 65 || len(all) < least || len(l.Doubts()) > 0 {
 					t.Fatalf("format %d, %s: %d records up to %d, in doubt %v: %v", format, when, len(all), l.End(), l.Doubts(), err)
@@ -130,7 +130,7 @@ func TestDirectoriesKilledWithLargeBatchesOpen(t *testing.T) {
 	const records = 5001
 	for name, durability := range map[string]Durability{"replicated": Replicated, "replicated-mixed": Replicated, "fsync": Fsync} {
 		t.Run(name, func(t *testing.T) {
-			r := newRig(1, simdisk.PosixMin)
+			r := newHarness(1, simdisk.PosixMin)
 			r.useDefaultSizes()
 			r.options.Durability = durability
 			r.unpack(t, "testdata/killed-"+name+".tar.gz")
@@ -149,7 +149,7 @@ func TestDirectoriesKilledWithLargeBatchesOpen(t *testing.T) {
 				}
 				var all []keyedRecord
 				var err error
-				r.tell(func(s *task.Task) { all, err = readKeyed(s, l) })
+				r.runTask(func(s *task.Task) { all, err = readKeyed(s, l) })
 				if err != nil || len(all) != records {
 					t.Fatalf("%s: got %d records, want %d: %v", when, len(all), records, err)
 				}
@@ -163,7 +163,7 @@ func TestDirectoriesKilledWithLargeBatchesOpen(t *testing.T) {
 					r.crash(simdisk.ProcessDeath)
 					continue
 				case 1:
-					r.pass(3 * time.Second) // the files are synced
+					r.advance(3 * time.Second) // the files are synced
 				case 2:
 					if err := r.stop(); err != nil {
 						t.Fatal(err)

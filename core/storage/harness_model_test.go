@@ -16,78 +16,78 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// play is a directory on a simulated machine that a script uses, and beside it what the directory should hold. Recovery must
+// modelHarness is a directory on a simulated machine that a script uses, and beside it what the directory should hold. Recovery must
 // lead to one of its moments (rule S7): one that no acknowledgement lies behind.
-type play struct {
-	*rig
-	shadows []*shadow // ascending by number
-	moments []scene
-	number  uint32
-	said    []string // to the operator
-	floor   int      // the first moment that the last crash may have left
-	marks   map[env.Mark]bool
+type modelHarness struct {
+	*harness
+	expected  []*expectedLog // ascending by number
+	history   []directoryState
+	number    uint32
+	logLines  []string // to the operator
+	floor     int      // the first moment that the last crash may have left
+	probesHit map[env.Mark]bool
 }
 
-// shadow is what one log should hold.
-type shadow struct {
+// expectedLog is what one log should hold.
+type expectedLog struct {
 	modelLog
 	number LogNumber
 	name   string
 }
 
-// scene is what a whole directory holds after one change, and the commit that took it.
-type scene struct {
+// directoryState is what a whole directory holds after one change, and the commit that took it.
+type directoryState struct {
 	sequence uint64
-	awaits   *awaited // or nil
-	loose    []loose
+	awaits   *pendingAppend // or nil
+	unsynced []unsyncedState
 	votes    string
 	epoch    int64
-	logs     []sceneLog
+	logs     []logState
 }
 
-// sceneLog is what one log holds.
-type sceneLog struct {
+// logState is what one log holds.
+type logState struct {
 	number     LogNumber
 	name       string
 	start, end record.Offset
 	batches    []modelBatch
-	rest       string // epochs and producers
-	doubts     [][2]record.Offset
+	metadata   string // epochs and producers
+	corrupt    [][2]record.Offset
 }
 
-func (s scene) String() string {
+func (s directoryState) String() string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "vote %q, broker epoch %d\n", s.votes, s.epoch)
 	for _, l := range s.logs {
-		fmt.Fprintf(&text, "%d %s [%d,%d) %v %s, in doubt %v\n", l.number, l.name, l.start, l.end, l.batches, l.rest, l.doubts)
+		fmt.Fprintf(&text, "%d %s [%d,%d) %v %s, in doubt %v\n", l.number, l.name, l.start, l.end, l.batches, l.metadata, l.corrupt)
 	}
 	return text.String()
 }
 
-// newPlay returns a machine whose directories do everything they do soon.
-func newPlay(seed uint64, s simdisk.Strictness) *play {
-	p := &play{rig: newRig(seed, s), marks: map[env.Mark]bool{}}
+// newModelHarness returns a machine whose directories do everything they do soon.
+func newModelHarness(seed uint64, s simdisk.Strictness) *modelHarness {
+	p := &modelHarness{harness: newHarness(seed, s), probesHit: map[env.Mark]bool{}}
 	p.options.CheckpointBytes = 24 << 10
 	p.options.Journal.BytesMax = 512 << 10
-	p.note()
+	p.recordState()
 	return p
 }
 
-// onto returns a play of its own that goes on with a machine no process uses.
-func onto(left *simdisk.Machine, seed uint64, o Options) *play {
-	r := rigOn(simworld.New(env.NewRandom(seed, 21)).AddWith(left), seed)
+// newModelHarnessOn returns a play of its own that goes on with a machine no process uses.
+func newModelHarnessOn(left *simdisk.Machine, seed uint64, o Options) *modelHarness {
+	r := newHarnessOn(simworld.New(env.NewRandom(seed, 21)).AddWith(left), seed)
 	r.options = o
-	return &play{rig: r, marks: map[env.Mark]bool{}}
+	return &modelHarness{harness: r, probesHit: map[env.Mark]bool{}}
 }
 
 // Say takes a line for the operator.
-func (p *play) Say(line string) { p.said = append(p.said, line) }
+func (p *modelHarness) Say(line string) { p.logLines = append(p.logLines, line) }
 
 // Fail takes the reason why the process ends.
-func (p *play) Fail(reason error) { p.Say(reason.Error()) }
+func (p *modelHarness) Fail(reason error) { p.Say(reason.Error()) }
 
 // Sometimes notes what was reached.
-func (p *play) Sometimes(m env.Mark) { p.marks[m] = true }
+func (p *modelHarness) Sometimes(m env.Mark) { p.probesHit[m] = true }
 
 // errKilled says that the process died before its story was over; errHangs that it waits for ever.
 var (
@@ -95,12 +95,12 @@ var (
 	errHangs  = errors.New("the story hangs")
 )
 
-// live starts a process, has it open the directory and tell a story, and returns how that ended. The process may live on.
-func (p *play) live(story func(t *task.Task) error) error {
-	e := p.begin()
+// startAndRun starts a process, has it open the directory and tell a story, and returns how that ended. The process may live on.
+func (p *modelHarness) startAndRun(story func(t *task.Task) error) error {
+	e := p.startProcess()
 	e.Talk, e.Probe = p, p
 	p.directory = nil
-	return p.proceed(func(t *task.Task) error {
+	return p.run(func(t *task.Task) error {
 		d, err := Open(t, e, p.options)
 		if err != nil {
 			return err
@@ -111,8 +111,8 @@ func (p *play) live(story func(t *task.Task) error) error {
 	})
 }
 
-// proceed has the living process tell a story.
-func (p *play) proceed(story func(t *task.Task) error) error {
+// run has the living process tell a story.
+func (p *modelHarness) run(story func(t *task.Task) error) error {
 	result := errHangs
 	ended := false
 	p.loop.Go("story", func(t *task.Task) {
@@ -133,7 +133,7 @@ func (p *play) proceed(story func(t *task.Task) error) error {
 }
 
 // configure gives the logs small segments.
-func (p *play) configure() {
+func (p *modelHarness) configure() {
 	for _, l := range p.directory.Logs().All {
 		l.Configure(smallSegments())
 	}
@@ -146,25 +146,25 @@ func smallSegments() LogConfig {
 	return c
 }
 
-// note remembers the present moment.
-func (p *play) note() {
-	s := scene{epoch: -1}
+// recordState remembers the present moment.
+func (p *modelHarness) recordState() {
+	s := directoryState{epoch: -1}
 	if d := p.directory; d != nil {
 		s.sequence, s.votes, s.epoch = d.journal.LastSequence(), string(d.QuorumState()), d.BrokerEpoch()
 	}
-	for _, x := range p.shadows {
+	for _, x := range p.expected {
 		l := p.directory.Logs().At(x.number)
-		s.logs = append(s.logs, sceneLog{x.number, x.name, x.start, x.end, slices.Clone(x.batches), restOf(l), nil})
+		s.logs = append(s.logs, logState{x.number, x.name, x.start, x.end, slices.Clone(x.batches), describeMetadata(l), nil})
 	}
-	s.loose = looseOf(p.directory)
-	if s.awaits = awaitedOf(p.directory); s.awaits != nil {
-		s.sequence = notYet
+	s.unsynced = unsyncedStates(p.directory)
+	if s.awaits = pendingAppendOf(p.directory); s.awaits != nil {
+		s.sequence = unassignedSequence
 	}
-	p.moments = append(p.moments, s)
+	p.history = append(p.history, s)
 }
 
-// restOf tells what a log has beside its batches.
-func restOf(l *Log) string {
+// describeMetadata tells what a log has beside its batches.
+func describeMetadata(l *Log) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "epochs %v before %d producers", l.epochs.All(), l.epochs.Before()+1)
 	for id, known := range l.producers.All {
@@ -173,27 +173,27 @@ func restOf(l *Log) string {
 	return text.String()
 }
 
-// end ends the process.
-func (p *play) end(kind simdisk.Crash) {
-	p.floor = p.survives(kind)
+// kill ends the process.
+func (p *modelHarness) kill(kind simdisk.Crash) {
+	p.floor = p.firstSurvivingState(kind)
 	p.directory = nil
 	p.crash(kind)
 }
 
-// survives returns the index of the first moment that may be left by a crash now.
-func (p *play) survives(kind simdisk.Crash) int {
+// firstSurvivingState returns the index of the first moment that may be left by a crash now.
+func (p *modelHarness) firstSurvivingState(kind simdisk.Crash) int {
 	if p.directory == nil {
 		return p.floor
 	}
-	p.resolve()
+	p.resolvePending()
 	first := p.floor
 	marks := p.directory.journal.Marks()
 	sequence := marks.Durable
 	if kind == simdisk.ProcessDeath {
 		sequence = marks.Written
 	}
-	for i, m := range p.moments {
-		if m.sequence <= sequence && (kind == simdisk.ProcessDeath || areSafe(m.loose)) {
+	for i, m := range p.history {
+		if m.sequence <= sequence && (kind == simdisk.ProcessDeath || areSafe(m.unsynced)) {
 			first = max(first, i)
 		}
 	}
@@ -201,11 +201,11 @@ func (p *play) survives(kind simdisk.Crash) int {
 }
 
 // observe reads everything the open directory holds.
-func (p *play) observe(t *task.Task) (scene, error) {
+func (p *modelHarness) observe(t *task.Task) (directoryState, error) {
 	d := p.directory
-	s := scene{votes: string(d.QuorumState()), epoch: d.BrokerEpoch()}
+	s := directoryState{votes: string(d.QuorumState()), epoch: d.BrokerEpoch()}
 	for number, l := range d.Logs().All {
-		o := sceneLog{number: number, name: l.Name, start: l.Start(), end: l.End(), rest: restOf(l)}
+		o := logState{number: number, name: l.Name, start: l.Start(), end: l.End(), metadata: describeMetadata(l)}
 		if l.StableEnd() > l.End() {
 			return s, fmt.Errorf("%s is stable up to %d of %d", l.Name, l.StableEnd(), l.End())
 		}
@@ -213,14 +213,14 @@ func (p *play) observe(t *task.Task) (scene, error) {
 		if o.batches, err = p.batches(t, l); err != nil {
 			return s, err
 		}
-		o.doubts = l.Doubts()
+		o.corrupt = l.Doubts()
 		s.logs = append(s.logs, o)
 	}
 	return s, nil
 }
 
 // batches reads the batches of a log, but for those in doubt.
-func (p *play) batches(t *task.Task, l *Log) (all []modelBatch, err error) {
+func (p *modelHarness) batches(t *task.Task, l *Log) (all []modelBatch, err error) {
 	for at := l.Start(); at < l.End(); {
 		s := &Slice{}
 		err := l.Read(s, at, l.End(), 1<<20, true)
@@ -244,7 +244,7 @@ func (p *play) batches(t *task.Task, l *Log) (all []modelBatch, err error) {
 			return all, fmt.Errorf("%s serves nothing at %d of [%d,%d)", l.Name, at, l.Start(), l.End())
 		}
 		for part := range slices.Values(s.Parts) {
-			if all, err = numbered(all, part); err != nil {
+			if all, err = appendModelBatches(all, part); err != nil {
 				return all, fmt.Errorf("%s serves what is no batch: %w", l.Name, err)
 			}
 		}
@@ -254,8 +254,8 @@ func (p *play) batches(t *task.Task, l *Log) (all []modelBatch, err error) {
 	return all, nil
 }
 
-// numbered appends the batches that lie one after another in p.
-func numbered(all []modelBatch, p []byte) ([]modelBatch, error) {
+// appendModelBatches appends the batches that lie one after another in p.
+func appendModelBatches(all []modelBatch, p []byte) ([]modelBatch, error) {
 	for len(p) > 0 {
 		h, err := record.Check(p)
 		if err != nil {
@@ -275,28 +275,28 @@ func numbered(all []modelBatch, p []byte) ([]modelBatch, error) {
 	return all, nil
 }
 
-// is says whether the scene is the other one, but for what is in doubt.
-func (s scene) is(want *scene) bool {
+// matches says whether the scene is the other one, but for what is in doubt.
+func (s directoryState) matches(want *directoryState) bool {
 	if s.votes != want.votes || s.epoch != want.epoch || len(s.logs) != len(want.logs) {
 		return false
 	}
 	for i := range s.logs {
-		if !s.logs[i].is(&want.logs[i]) {
+		if !s.logs[i].matches(&want.logs[i]) {
 			return false
 		}
 	}
 	return true
 }
 
-func (s *sceneLog) is(want *sceneLog) bool {
-	if s.number != want.number || s.name != want.name || s.start != want.start || s.end != want.end || s.rest != want.rest {
+func (s *logState) matches(want *logState) bool {
+	if s.number != want.number || s.name != want.name || s.start != want.start || s.end != want.end || s.metadata != want.metadata {
 		return false
 	}
-	if len(s.doubts) == 0 {
+	if len(s.corrupt) == 0 {
 		return slices.Equal(s.batches, want.batches)
 	}
 	served := slices.DeleteFunc(slices.Clone(want.batches), func(b modelBatch) bool {
-		for _, d := range s.doubts {
+		for _, d := range s.corrupt {
 			if b.base < d[1] && d[0] < b.end {
 				return true
 			}
@@ -306,10 +306,10 @@ func (s *sceneLog) is(want *sceneLog) bool {
 	return slices.Equal(s.batches, served)
 }
 
-// among finds the scene among the moments from the first on.
-func (s scene) among(moments []scene) error {
+// checkAmong finds the scene among the moments from the first on.
+func (s directoryState) checkAmong(moments []directoryState) error {
 	for i := range moments {
-		if s.is(&moments[i]) {
+		if s.matches(&moments[i]) {
 			return nil
 		}
 	}

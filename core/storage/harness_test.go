@@ -14,8 +14,8 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// rig is one simulated machine with one log directory.
-type rig struct {
+// harness is one simulated machine with one log directory.
+type harness struct {
 	host    *simworld.Machine
 	kernel  *kernel.Kernel   // of its world
 	node    *kernel.Node     // of the host
@@ -23,7 +23,7 @@ type rig struct {
 	loop    *task.Loop
 	clock   env.Clock
 	seed    uint64
-	lives   uint64
+	starts  uint64
 	options Options
 	probe   env.Probe
 	limits  env.Limits
@@ -31,8 +31,8 @@ type rig struct {
 	directory *Directory
 }
 
-func newRig(seed uint64, s simdisk.Strictness) *rig {
-	r := rigOn(simworld.New(env.NewRandom(seed, 21)).Add(simdisk.Plain(s)), seed)
+func newHarness(seed uint64, s simdisk.Strictness) *harness {
+	r := newHarnessOn(simworld.New(env.NewRandom(seed, 21)).Add(simdisk.Plain(s)), seed)
 	r.options = Options{
 		Folder: "data", NodeID: 1, ClusterID: "cluster",
 		Journal: JournalOptions{
@@ -44,20 +44,20 @@ func newRig(seed uint64, s simdisk.Strictness) *rig {
 	return r
 }
 
-func rigOn(host *simworld.Machine, seed uint64) *rig {
-	return &rig{host: host, kernel: host.Kernel, node: host.Node, machine: host.Disk, seed: seed, probe: env.NoProbe{}}
+func newHarnessOn(host *simworld.Machine, seed uint64) *harness {
+	return &harness{host: host, kernel: host.Kernel, node: host.Node, machine: host.Disk, seed: seed, probe: env.NoProbe{}}
 }
 
-func (r *rig) begin() env.Env {
-	r.lives++
+func (r *harness) startProcess() env.Env {
+	r.starts++
 	e := r.host.Start()
 	r.loop, r.clock, e.Limits = e.Loop, e.Clock, r.limits
-	e.Random, e.Probe, e.Work = env.NewRandom(r.seed, r.lives), r.probe, env.Inline{Loop: e.Loop}
+	e.Random, e.Probe, e.Work = env.NewRandom(r.seed, r.starts), r.probe, env.Inline{Loop: e.Loop}
 	return e
 }
 
-// tell runs a story to its end.
-func (r *rig) tell(story func(t *task.Task)) {
+// runTask runs a story to its end.
+func (r *harness) runTask(story func(t *task.Task)) {
 	ended := false
 	r.loop.Go("story", func(t *task.Task) {
 		story(t)
@@ -71,34 +71,34 @@ func (r *rig) tell(story func(t *task.Task)) {
 	}
 }
 
-func (r *rig) open() (err error) {
-	e := r.begin()
-	r.tell(func(t *task.Task) { r.directory, err = Open(t, e, r.options) })
+func (r *harness) open() (err error) {
+	e := r.startProcess()
+	r.runTask(func(t *task.Task) { r.directory, err = Open(t, e, r.options) })
 	return err
 }
 
-func (r *rig) mustOpen() *Directory {
+func (r *harness) mustOpen() *Directory {
 	if err := r.open(); err != nil {
 		panic(err)
 	}
 	return r.directory
 }
 
-func (r *rig) crash(kind simdisk.Crash) { r.host.Crash(kind == simdisk.PowerLoss) }
+func (r *harness) crash(kind simdisk.Crash) { r.host.Crash(kind == simdisk.PowerLoss) }
 
-func (r *rig) pass(d time.Duration) { r.kernel.Run(r.kernel.Now().Add(d)) }
+func (r *harness) advance(d time.Duration) { r.kernel.Run(r.kernel.Now().Add(d)) }
 
 // step has f run within one step.
-func (r *rig) step(f func()) { r.host.Do(f) }
+func (r *harness) step(f func()) { r.host.Do(f) }
 
-// hash is the directory's state as one list of numbers, but for the journal's sequence, which every start moves.
-func hash(d *Directory) (state []uint64) {
+// stateHash is the directory's state as one list of numbers, but for the journal's sequence, which every start moves.
+func stateHash(d *Directory) (state []uint64) {
 	d.hashLogs(func(v uint64) { state = append(state, v) })
 	return slices.Delete(state, 1, 2)
 }
 
-// made returns a batch of count records, as a producer or a leader sends it.
-func made(base record.Offset, count int, epoch record.LeaderEpoch, value string) []byte {
+// newBatch returns a batch of count records, as a producer or a leader sends it.
+func newBatch(base record.Offset, count int, epoch record.LeaderEpoch, value string) []byte {
 	b := record.NewBuilder(nil, 0, epoch)
 	for i := range count {
 		b.Append(int64(base)+int64(i), nil, []byte(value))
@@ -106,8 +106,8 @@ func made(base record.Offset, count int, epoch record.LeaderEpoch, value string)
 	return b.Finish(base)
 }
 
-// produced is made by an idempotent producer.
-func produced(id int64, epoch int16, sequence int32, count int) []byte {
+// newIdempotentBatch is made by an idempotent producer.
+func newIdempotentBatch(id int64, epoch int16, sequence int32, count int) []byte {
 	b := record.NewBuilder(nil, 0, 0)
 	b.SetProducer(id, epoch, sequence)
 	for range count {
@@ -116,7 +116,7 @@ func produced(id int64, epoch int16, sequence int32, count int) []byte {
 	return b.Finish(0)
 }
 
-func head(p []byte) record.Header {
+func mustParseHeader(p []byte) record.Header {
 	h, err := record.Check(p)
 	if err != nil {
 		panic(err)
@@ -124,36 +124,36 @@ func head(p []byte) record.Header {
 	return h
 }
 
-func lead(l *Log, p []byte, epoch record.LeaderEpoch) record.Offset {
-	base, err := l.AppendAsLeader(p, head(p), epoch)
+func mustAppendAsLeader(l *Log, p []byte, epoch record.LeaderEpoch) record.Offset {
+	base, err := l.AppendAsLeader(p, mustParseHeader(p), epoch)
 	if err != nil {
 		panic(err)
 	}
 	return base
 }
 
-// put appends a batch of about so many bytes.
-func put(l *Log, bytes int) error {
-	p := made(0, 1, 0, strings.Repeat("v", bytes))
-	_, err := l.AppendAsLeader(p, head(p), 0)
+// appendBytes appends a batch of about so many bytes.
+func appendBytes(l *Log, bytes int) error {
+	p := newBatch(0, 1, 0, strings.Repeat("v", bytes))
+	_, err := l.AppendAsLeader(p, mustParseHeader(p), 0)
 	return err
 }
 
 // fillJournal appends until nothing more is taken.
-func (r *rig) fillJournal(l *Log) {
-	for taken := true; taken; r.pass(100 * time.Microsecond) {
-		r.step(func() { taken = put(l, 3000) == nil })
+func (r *harness) fillJournal(l *Log) {
+	for taken := true; taken; r.advance(100 * time.Microsecond) {
+		r.step(func() { taken = appendBytes(l, 3000) == nil })
 	}
 }
 
-func follow(l *Log, p []byte) {
+func mustAppendAsFollower(l *Log, p []byte) {
 	if _, err := l.AppendAsFollower(p); err != nil {
 		panic(err)
 	}
 }
 
-// contents reads everything a log holds, from memory or from the journal.
-func contents(t *task.Task, l *Log) (all []byte) {
+// readAllBatches reads everything a log holds, from memory or from the journal.
+func readAllBatches(t *task.Task, l *Log) (all []byte) {
 	for at := l.Start(); at < l.End(); {
 		s := &Slice{}
 		switch err := l.Read(s, at, l.End(), 1<<20, true); err {

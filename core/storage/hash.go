@@ -3,18 +3,18 @@ package storage
 // Hash feeds the state of the directory's logs to add, in a fixed order: what the logs are, and where it stands.
 func (d *Directory) Hash(add func(uint64)) {
 	d.hashLogs(add)
-	d.hashPlaces(add)
+	d.hashPositions(add)
 }
 
 // hashLogs feeds what the logs are: ends, epochs, producers.
 func (d *Directory) hashLogs(add func(uint64)) {
-	add(uint64(d.last))
+	add(uint64(d.lastLogNumber))
 	add(d.journal.LastSequence())
 	for _, l := range d.logs.All {
 		add(uint64(l.Number))
 		add(uint64(l.start))
 		add(uint64(l.end))
-		add(uint64(l.stable))
+		add(uint64(l.durableEnd))
 		add(uint64(l.epochs.Before() + 1))
 		for _, e := range l.epochs.All() {
 			add(uint64(e.Epoch)<<40 ^ uint64(e.Start))
@@ -23,8 +23,8 @@ func (d *Directory) hashLogs(add func(uint64)) {
 	}
 }
 
-// hashPlaces feeds where the logs' batches stand.
-func (d *Directory) hashPlaces(add func(uint64)) {
+// hashPositions feeds where the logs' batches stand.
+func (d *Directory) hashPositions(add func(uint64)) {
 	for _, l := range d.logs.All {
 		add(uint64(l.saved))
 		for _, x := range l.segments {
@@ -33,7 +33,7 @@ func (d *Directory) hashPlaces(add func(uint64)) {
 		for i := range l.tail {
 			b := &l.tail[i]
 			add(uint64(b.base)<<20 ^ uint64(b.bytes))
-			add(uint64(b.at.Segment)<<32 | uint64(b.at.Position))
+			add(uint64(b.location.Segment)<<32 | uint64(b.location.Position))
 		}
 	}
 }

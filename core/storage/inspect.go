@@ -51,30 +51,30 @@ type Inspected struct {
 // ErrUnknownFile says that neither name nor first bytes tell what a file is.
 var ErrUnknownFile = errors.New("neither its name nor its first bytes are those of a file of a log directory")
 
-// quarantineName begins the names of the files with damaged commits.
-const quarantineName = "quarantine-commit-"
+// quarantinedCommitPrefix begins the names of the files with damaged commits.
+const quarantinedCommitPrefix = "quarantine-commit-"
 
 // Inspect looks at any file of a log directory, alone, and tells visit what it holds, in order. Batches and commits are
 // streamed: memory holds one of them at a time. Errors: ErrUnknownFile, the reader's, visit's; damage is no error.
 func Inspect(file InspectedFile, o InspectOptions, visit func(Item) error) (Inspected, error) {
-	in := &inspection{file: file, options: o, visit: visit}
+	in := &inspector{file: file, options: o, visit: visit}
 	what, look, err := in.recognize()
 	if err == nil {
 		err = look()
 	}
-	return Inspected{what, in.damaged}, err
+	return Inspected{what, in.corrupt}, err
 }
 
-// inspection is one file on its way through Inspect.
-type inspection struct {
+// inspector is one file on its way through Inspect.
+type inspector struct {
 	file    InspectedFile
 	options InspectOptions
 	visit   func(Item) error
-	damaged int
+	corrupt int
 }
 
 // recognize tells by name, and else by the first bytes, what the file is and how to look at it.
-func (in *inspection) recognize() (what string, look func() error, err error) {
+func (in *inspector) recognize() (what string, look func() error, err error) {
 	head := make([]byte, record.HeaderBytes)
 	n, err := in.file.read(head, 0)
 	if err != nil {
@@ -88,7 +88,7 @@ func (in *inspection) recognize() (what string, look func() error, err error) {
 	case name == journal.CheckpointName(0) || name == journal.CheckpointName(1) || journal.IsCheckpoint(head[:n]):
 		return "journal checkpoint", in.journalCheckpoint, nil
 	}
-	if strings.HasPrefix(name, quarantineName) {
+	if strings.HasPrefix(name, quarantinedCommitPrefix) {
 		return "quarantined commit", in.quarantined, nil
 	}
 	if f, ok := segment.ParseRewritten(name); ok {
@@ -130,24 +130,24 @@ func (in *inspection) recognize() (what string, look func() error, err error) {
 }
 
 // batchAt reads and checks the batch at the position.
-func (in *inspection) batchAt(position int64) (record.Header, error) {
-	w := window{file: in.file}
-	return w.batch(position)
+func (in *inspector) batchAt(position int64) (record.Header, error) {
+	w := fileWindow{file: in.file}
+	return w.readBatch(position)
 }
 
-// tell hands an item on. wrong is "" or what is damaged.
-func (in *inspection) tell(kind, wrong string, fields ...Field) error {
-	return in.hand(Item{Kind: kind, Wrong: wrong, Fields: fields})
+// report hands an item on. wrong is "" or what is damaged.
+func (in *inspector) report(kind, wrong string, fields ...Field) error {
+	return in.emit(Item{Kind: kind, Wrong: wrong, Fields: fields})
 }
 
-// within hands on an item that belongs to the one before it.
-func (in *inspection) within(kind, wrong string, fields ...Field) error {
-	return in.hand(Item{Kind: kind, Within: true, Wrong: wrong, Fields: fields})
+// reportNested hands on an item that belongs to the one before it.
+func (in *inspector) reportNested(kind, wrong string, fields ...Field) error {
+	return in.emit(Item{Kind: kind, Within: true, Wrong: wrong, Fields: fields})
 }
 
-func (in *inspection) hand(i Item) error {
+func (in *inspector) emit(i Item) error {
 	if i.Wrong != "" {
-		in.damaged++
+		in.corrupt++
 	}
 	return in.visit(i)
 }
@@ -164,9 +164,9 @@ func (f *InspectedFile) read(p []byte, at int64) (int, error) {
 	return n, err
 }
 
-// whole reads the file into memory. Errors: the reader's; it is larger than such a file can be.
-func (f *InspectedFile) whole() ([]byte, error) {
-	if f.Size > wholeFileMax {
+// readAll reads the file into memory. Errors: the reader's; it is larger than such a file can be.
+func (f *InspectedFile) readAll() ([]byte, error) {
+	if f.Size > maxWholeFileBytes {
 		return nil, fmt.Errorf("%w: %d bytes", errTooLarge, f.Size)
 	}
 	p := make([]byte, f.Size)
@@ -174,8 +174,8 @@ func (f *InspectedFile) whole() ([]byte, error) {
 	return p[:n], err
 }
 
-// checkpoint reads as much of a checkpoint file as its header names. Errors: the reader's.
-func (f *InspectedFile) checkpoint() ([]byte, error) {
+// readCheckpoint reads as much of a checkpoint file as its header names. Errors: the reader's.
+func (f *InspectedFile) readCheckpoint() ([]byte, error) {
 	p := make([]byte, env.BlockBytes)
 	n, err := f.read(p, 0)
 	if length := journal.CheckpointLength(p[:n]); err == nil && length > int64(n) && length <= f.Size {
@@ -185,8 +185,8 @@ func (f *InspectedFile) checkpoint() ([]byte, error) {
 	return p[:n], err
 }
 
-// beside opens another file of the folder.
-func (f *InspectedFile) beside(name string) (InspectedFile, error) {
+// openSibling opens another file of the folder.
+func (f *InspectedFile) openSibling(name string) (InspectedFile, error) {
 	if f.Beside == nil {
 		return InspectedFile{}, errors.New("no folder is known")
 	}

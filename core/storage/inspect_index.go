@@ -10,38 +10,38 @@ import (
 // indexInterval is only there for ParseIndex to have one: nothing is appended to what is parsed here.
 const indexInterval = 4096
 
-// batchesBeside opens the .log that an index belongs to. ok is false when it is not there.
-func (in *inspection) batchesBeside(base record.Offset) (w *window, ok bool) {
+// openLogFile opens the .log that an index belongs to. ok is false when it is not there.
+func (in *inspector) openLogFile(base record.Offset) (w *fileWindow, ok bool) {
 	name := segment.FileName{Offset: base, Kind: segment.Log}
 	of := name.String()
 	if f, ok := segment.ParseRewritten(in.file.Name); ok {
 		of = segment.Rewritten{FileName: name, Generation: f.Generation}.String()
 	}
-	file, err := in.file.beside(of)
-	return &window{file: file}, err == nil
+	file, err := in.file.openSibling(of)
+	return &fileWindow{file: file}, err == nil
 }
 
-// notVerified tells that there is nothing to compare an index with.
-func (in *inspection) notVerified(entries int) error {
-	return in.tell("verified", "", Field{"entries", entries}, Field{"is", "not compared: its .log is not beside it"})
+// reportUnverified tells that there is nothing to compare an index with.
+func (in *inspector) reportUnverified(entries int) error {
+	return in.report("verified", "", Field{"entries", entries}, Field{"is", "not compared: its .log is not beside it"})
 }
 
 // offsetIndex tells an offset index, and compares each entry with the batch that stands at its position.
-func (in *inspection) offsetIndex(base record.Offset) error {
-	p, err := in.file.whole()
+func (in *inspector) offsetIndex(base record.Offset) error {
+	p, err := in.file.readAll()
 	if err != nil {
 		return err
 	}
 	x, err := segment.ParseKafkaIndex(base, indexInterval, p, nil)
 	if err != nil {
-		return in.tell("index", err.Error(), Field{"base", base})
+		return in.report("index", err.Error(), Field{"base", base})
 	}
-	w, beside := in.batchesBeside(base)
+	w, beside := in.openLogFile(base)
 	entries, _ := x.Len()
 	for i := range entries {
 		e, wrong := x.Entry(i), ""
 		if beside {
-			h, err := w.batch(int64(e.Position))
+			h, err := w.readBatch(int64(e.Position))
 			if err == nil {
 				err = e.Verify(&h)
 			}
@@ -49,27 +49,27 @@ func (in *inspection) offsetIndex(base record.Offset) error {
 				wrong = fmt.Sprintf("at position %d of its .log: %v", e.Position, err)
 			}
 		}
-		if err := in.tell("entry", wrong, Field{"last", e.Last}, Field{"position", e.Position}); err != nil {
+		if err := in.report("entry", wrong, Field{"last", e.Last}, Field{"position", e.Position}); err != nil {
 			return err
 		}
 	}
 	if !beside {
-		return in.notVerified(entries)
+		return in.reportUnverified(entries)
 	}
 	return nil
 }
 
 // timeIndex tells a time index, and compares each entry with the batch that holds its offset.
-func (in *inspection) timeIndex(base record.Offset) error {
-	p, err := in.file.whole()
+func (in *inspector) timeIndex(base record.Offset) error {
+	p, err := in.file.readAll()
 	if err != nil {
 		return err
 	}
 	x, err := segment.ParseKafkaIndex(base, indexInterval, nil, p)
 	if err != nil {
-		return in.tell("index", err.Error(), Field{"base", base})
+		return in.report("index", err.Error(), Field{"base", base})
 	}
-	w, beside := in.batchesBeside(base)
+	w, beside := in.openLogFile(base)
 	_, entries := x.Len()
 	position, next := int64(0), base
 	for i := range entries {
@@ -89,21 +89,21 @@ func (in *inspection) timeIndex(base record.Offset) error {
 				}
 			}
 		}
-		if err := in.tell("entry", wrong, Field{"timestamp", e.Timestamp}, Field{"last", e.Last}); err != nil {
+		if err := in.report("entry", wrong, Field{"timestamp", e.Timestamp}, Field{"last", e.Last}); err != nil {
 			return err
 		}
 	}
 	if !beside {
-		return in.notVerified(entries)
+		return in.reportUnverified(entries)
 	}
 	return nil
 }
 
 // find walks on from a position to the good batch that holds the offset, and returns where it stopped: at that batch, or at the
 // first beyond it.
-func (w *window) find(offset record.Offset, at int64, next, base record.Offset) (record.Header, int64, record.Offset, bool, error) {
+func (w *fileWindow) find(offset record.Offset, at int64, next, base record.Offset) (record.Header, int64, record.Offset, bool, error) {
 	for at < w.file.Size {
-		p, err := w.bytes(at)
+		p, err := w.peekBatch(at)
 		if err != nil {
 			return record.Header{}, at, next, false, err
 		}

@@ -8,7 +8,7 @@ import (
 )
 
 // journalSegment tells the header and every commit of a segment of the journal.
-func (in *inspection) journalSegment() error {
+func (in *inspector) journalSegment() error {
 	number := int64(-1)
 	if n, ok := journal.SegmentNumber(in.file.Name); ok {
 		number = int64(n)
@@ -16,33 +16,33 @@ func (in *inspection) journalSegment() error {
 	facts, wrong, err := journal.InspectHeader(in.file.Bytes, number)
 	if err != nil {
 		if zeros, readErr := in.onlyZeros(0); readErr != nil || !zeros {
-			return in.tell("header", err.Error())
+			return in.report("header", err.Error())
 		}
-		return in.tell("unused", "", Field{"position", 0}, Field{"bytes", in.file.Size}, Field{"is", "zeros: a segment whose making was cut off"})
+		return in.report("unused", "", Field{"position", 0}, Field{"bytes", in.file.Size}, Field{"is", "zeros: a segment whose making was cut off"})
 	}
-	err = in.tell("header", wrong, Field{"format", facts.Format}, Field{"features", facts.Features}, Field{"number", facts.Number},
-		Field{"bytes", facts.Bytes}, Field{"journal", uuidText.EncodeToString(facts.Journal[:])},
-		Field{"directory", uuidText.EncodeToString(facts.Directory[:])})
+	err = in.report("header", wrong, Field{"format", facts.Format}, Field{"features", facts.Features}, Field{"number", facts.Number},
+		Field{"bytes", facts.Bytes}, Field{"journal", uuidEncoding.EncodeToString(facts.Journal[:])},
+		Field{"directory", uuidEncoding.EncodeToString(facts.Directory[:])})
 	if err != nil || wrong != "" {
 		return err
 	}
 	if facts.Bytes != uint64(in.file.Size) {
 		wrong := fmt.Sprintf("the file has %d bytes, its header says %d", in.file.Size, facts.Bytes)
-		if err := in.tell("size", wrong); err != nil {
+		if err := in.report("size", wrong); err != nil {
 			return err
 		}
 	}
-	return journal.InspectSegment(in.file.Bytes, in.file.Size, facts, in.known(facts), in.finding)
+	return journal.InspectSegment(in.file.Bytes, in.file.Size, facts, in.journalContext(facts), in.finding)
 }
 
-// known is what the checkpoints and the next segment beside this one say of its journal.
-func (in *inspection) known(facts journal.SegmentFacts) (k journal.Known) {
+// journalContext is what the checkpoints and the next segment beside this one say of its journal.
+func (in *inspector) journalContext(facts journal.SegmentFacts) (k journal.Known) {
 	for which := range uint64(2) {
-		file, err := in.file.beside(journal.CheckpointName(which))
+		file, err := in.file.openSibling(journal.CheckpointName(which))
 		if err != nil {
 			continue
 		}
-		p, err := file.checkpoint()
+		p, err := file.readCheckpoint()
 		if err != nil {
 			continue
 		}
@@ -52,14 +52,14 @@ func (in *inspection) known(facts journal.SegmentFacts) (k journal.Known) {
 		}
 	}
 	number := uint32(facts.Number) + 1
-	if next, err := in.file.beside(journal.SegmentName(number)); err == nil && k.InspectNext(next.Bytes, facts, number) != nil {
+	if next, err := in.file.openSibling(journal.SegmentName(number)); err == nil && k.InspectNext(next.Bytes, facts, number) != nil {
 		k.Doubtful = true
 	}
 	return k
 }
 
 // finding tells one finding of a segment.
-func (in *inspection) finding(f journal.Finding) error {
+func (in *inspector) finding(f journal.Finding) error {
 	c := &f.Commit
 	place := []Field{{"position", f.Position}, {"sequence", f.Sequence}}
 	switch {
@@ -72,15 +72,15 @@ func (in *inspection) finding(f journal.Finding) error {
 		if !zeros {
 			is = "left from earlier use"
 		}
-		return in.tell("unused", "", Field{"position", f.Position}, Field{"bytes", in.file.Size - int64(f.Position)}, Field{"is", is})
+		return in.report("unused", "", Field{"position", f.Position}, Field{"bytes", in.file.Size - int64(f.Position)}, Field{"is", is})
 	case f.Kind == journal.Torn:
 		is := "unfinished: nothing says that it was ever durable, so recovery drops it and all behind it"
 		if f.Why != "" {
 			is += " (" + f.Why + ")"
 		}
-		return in.tell("torn", "", append(place, Field{"is", is})...)
+		return in.report("torn", "", append(place, Field{"is", is})...)
 	case c.Total == 0:
-		return in.tell("commit", f.Why, place...)
+		return in.report("commit", f.Why, place...)
 	}
 	fields := append(place, Field{"generation", c.Generation}, Field{"bytes", c.Total}, Field{"payload", c.Payload}, Field{"table", c.Table},
 		Field{"copied", c.PreviousTable}, Field{"durable", c.KnownDurable}, Field{"hash", fmt.Sprintf("%016x", c.Hash)},
@@ -88,15 +88,15 @@ func (in *inspection) finding(f journal.Finding) error {
 	if f.Kind == journal.Whole {
 		fields = append(fields, Field{"checksums", "good"})
 	}
-	if err := in.tell("commit", f.Why, fields...); err != nil || !in.options.Entries || f.Kind != journal.Whole {
+	if err := in.report("commit", f.Why, fields...); err != nil || !in.options.Entries || f.Kind != journal.Whole {
 		return err
 	}
 	return journal.EachEntry(c.Entries, in.entry)
 }
 
 // quarantined tells a damaged commit that a recovery has put aside.
-func (in *inspection) quarantined() error {
-	p, err := in.file.whole()
+func (in *inspector) quarantined() error {
+	p, err := in.file.readAll()
 	if err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ var entryNames = [...]string{
 }
 
 // entry tells one entry of a commit, with what its kind has.
-func (in *inspection) entry(e journal.Entry) error {
+func (in *inspector) entry(e journal.Entry) error {
 	fields := []Field{{"kind", entryNames[e.Kind]}}
 	if e.Log != 0 {
 		fields = append(fields, Field{"log", e.Log})
@@ -127,17 +127,17 @@ func (in *inspection) entry(e journal.Entry) error {
 	switch e.Kind {
 	case journal.Create:
 		if len(e.Body) < 20 {
-			return in.within("entry", "an entry that makes a log is too short", fields...)
+			return in.reportNested("entry", "an entry that makes a log is too short", fields...)
 		}
-		fields = append(fields, Field{"name", string(e.Body[20:])}, Field{"topic", uuidText.EncodeToString(e.Body[:16])})
+		fields = append(fields, Field{"name", string(e.Body[20:])}, Field{"topic", uuidEncoding.EncodeToString(e.Body[:16])})
 	case journal.Append, journal.Carried:
 		fields = append(fields, Field{"base", e.Base}, Field{"last", e.End - 1}, Field{"epoch", e.Epoch}, Field{"at", e.Position},
 			Field{"bytes", e.Bytes})
 		if e.Kind == journal.Append {
 			fields = append(fields, Field{"begins segment", e.Flags&journal.FlagStartsSegment != 0})
 		}
-		if b := (batch{producerID: record.NoProducer}); e.Kind == journal.Append {
-			if b.readProducer(e.Body); b.producerID != record.NoProducer {
+		if b := (batchInfo{producerID: record.NoProducer}); e.Kind == journal.Append {
+			if b.decodeProducer(e.Body); b.producerID != record.NoProducer {
 				fields = append(fields, Field{"producer", b.producerID}, Field{"producer epoch", b.producerEpoch},
 					Field{"first sequence", b.sequence}, Field{"max timestamp", b.maxTimestamp})
 			}
@@ -155,22 +155,22 @@ func (in *inspection) entry(e journal.Entry) error {
 	case journal.Setting:
 		fields = append(fields, Field{"durability", durabilityText(e.Base)})
 	case journal.Replaced:
-		r, err := readReplacement(&e)
+		r, err := decodeReplacement(&e)
 		if err != nil {
-			return in.within("entry", err.Error(), fields...)
+			return in.reportNested("entry", err.Error(), fields...)
 		}
 		fields = append(fields, r.fields()...)
 	case journal.Filed, journal.Written:
-		f, err := readFiled(&e)
+		f, err := decodeLargeAppendEntry(&e)
 		if err != nil {
-			return in.within("entry", err.Error(), fields...)
+			return in.reportNested("entry", err.Error(), fields...)
 		}
 		fields = append(fields, f.fields(&e)...)
 	case journal.Synced:
 		fields = append(fields, Field{"to", e.End}, Field{"unfinished", e.Bytes})
 	case journal.Drop:
 	}
-	return in.within("entry", "", fields...)
+	return in.reportNested("entry", "", fields...)
 }
 
 func durabilityText(number int64) string {
@@ -181,7 +181,7 @@ func durabilityText(number int64) string {
 }
 
 // onlyZeros says whether there is nothing but zeros from the position on.
-func (in *inspection) onlyZeros(at int64) (bool, error) {
+func (in *inspector) onlyZeros(at int64) (bool, error) {
 	p := make([]byte, 256<<10)
 	for at < in.file.Size {
 		n, err := in.file.read(p, at)
@@ -201,8 +201,8 @@ func (in *inspection) onlyZeros(at int64) (bool, error) {
 }
 
 // journalCheckpoint tells a checkpoint and the state in it.
-func (in *inspection) journalCheckpoint() error {
-	p, err := in.file.checkpoint()
+func (in *inspector) journalCheckpoint() error {
+	p, err := in.file.readCheckpoint()
 	if err != nil {
 		return err
 	}
@@ -216,34 +216,34 @@ func (in *inspection) journalCheckpoint() error {
 		}
 	}
 	if err != nil {
-		return in.tell("header", err.Error())
+		return in.report("header", err.Error())
 	}
 	if empty {
-		return in.tell("unused", "", Field{"bytes", in.file.Size}, Field{"is", "room for a checkpoint; none was written yet"})
+		return in.report("unused", "", Field{"bytes", in.file.Size}, Field{"is", "room for a checkpoint; none was written yet"})
 	}
-	err = in.tell("header", "", Field{"number", c.Number}, Field{"generation", c.Generation}, Field{"sequence", c.Sequence},
+	err = in.report("header", "", Field{"number", c.Number}, Field{"generation", c.Generation}, Field{"sequence", c.Sequence},
 		Field{"hash", fmt.Sprintf("%016x", c.Hash)}, Field{"durable", c.Durable},
 		Field{"redo from", fmt.Sprintf("segment %d, position %d", c.Next.Segment, c.Next.Position)}, Field{"oldest", c.Oldest},
-		Field{"journal", uuidText.EncodeToString(c.Journal[:])}, Field{"directory", uuidText.EncodeToString(c.Directory[:])},
+		Field{"journal", uuidEncoding.EncodeToString(c.Journal[:])}, Field{"directory", uuidEncoding.EncodeToString(c.Directory[:])},
 		Field{"state", len(c.State)})
 	if err != nil {
 		return err
 	}
 	d := &Directory{epoch: -1, knobs: newKnobs(nil)}
 	if err := d.decode(c.State); err != nil {
-		return in.tell("state", err.Error())
+		return in.report("state", err.Error())
 	}
 	return in.state(d)
 }
 
 // state tells what a checkpoint knows of the directory.
-func (in *inspection) state(d *Directory) error {
+func (in *inspector) state(d *Directory) error {
 	under := "unknown"
 	if n := len(d.ranUnder); n > 0 {
 		under = durabilityText(int64(d.ranUnder[n-1]))
 	}
-	err := in.tell("state", "", Field{"last log", uint64(d.last)}, Field{"broker epoch", d.epoch}, Field{"durability", under},
-		Field{"quorum state", len(d.votes)}, Field{"logs", d.logs.Len()}, Field{"wastes", len(d.trash.wastes)})
+	err := in.report("state", "", Field{"last log", uint64(d.lastLogNumber)}, Field{"broker epoch", d.epoch}, Field{"durability", under},
+		Field{"quorum state", len(d.votes)}, Field{"logs", d.logs.Len()}, Field{"wastes", len(d.trash.items)})
 	if err != nil {
 		return err
 	}
@@ -252,8 +252,8 @@ func (in *inspection) state(d *Directory) error {
 			return err
 		}
 	}
-	for _, w := range d.trash.wastes {
-		err := in.tell("waste", "", Field{"log", uint64(w.log)}, Field{"from", w.from}, Field{"to", w.to}, Field{"folder", w.folder},
+	for _, w := range d.trash.items {
+		err := in.report("waste", "", Field{"log", uint64(w.log)}, Field{"from", w.from}, Field{"to", w.to}, Field{"folder", w.isDir},
 			Field{"renamed", w.renamed})
 		if err != nil {
 			return err
@@ -263,48 +263,48 @@ func (in *inspection) state(d *Directory) error {
 }
 
 // logState tells a log of a checkpoint, with all that belongs to it.
-func (in *inspection) logState(l *Log) error {
-	err := in.tell("log", "", Field{"number", uint64(l.Number)}, Field{"name", l.Name}, Field{"topic", uuidText.EncodeToString(l.TopicID[:])},
+func (in *inspector) logState(l *Log) error {
+	err := in.report("log", "", Field{"number", uint64(l.Number)}, Field{"name", l.Name}, Field{"topic", uuidEncoding.EncodeToString(l.TopicID[:])},
 		Field{"start", l.start}, Field{"end", l.end}, Field{"saved", l.saved}, Field{"folder durable", l.folder}, Field{"gaps", l.hasGaps()},
 		Field{"safe bytes", len(l.safe)})
 	for _, e := range l.epochs.All() {
 		if err == nil {
-			err = in.within("epoch", "", Field{"epoch", e.Epoch}, Field{"start", e.Start})
+			err = in.reportNested("epoch", "", Field{"epoch", e.Epoch}, Field{"start", e.Start})
 		}
 	}
 	for _, x := range l.doubts {
 		if err == nil {
-			err = in.within("doubt", "", Field{"base", x.base}, Field{"last", x.end - 1})
+			err = in.reportNested("doubt", "", Field{"base", x.base}, Field{"last", x.end - 1})
 		}
 	}
 	for id, known := range l.base.All {
 		for _, b := range known.Window {
 			if err == nil {
-				err = in.within("producer", "", Field{"id", id}, Field{"epoch", known.Epoch}, Field{"first sequence", b.FirstSequence},
+				err = in.reportNested("producer", "", Field{"id", id}, Field{"epoch", known.Epoch}, Field{"first sequence", b.FirstSequence},
 					Field{"last sequence", b.LastSequence}, Field{"base", b.Base}, Field{"last", b.End - 1}, Field{"timestamp", b.MaxTimestamp})
 			}
 		}
 	}
 	for _, s := range l.segments {
 		if err == nil {
-			err = in.within("segment", "", Field{"base", s.base}, Field{"end", s.end}, Field{"bytes", s.size}, Field{"sealed", s.sealed},
-				Field{"file", s.made}, Field{"max timestamp", s.maxTimestamp}, Field{"offset entries", s.indexes.offsetEntries},
-				Field{"time entries", s.indexes.timeEntries})
+			err = in.reportNested("segment", "", Field{"base", s.base}, Field{"end", s.end}, Field{"bytes", s.size}, Field{"sealed", s.sealed},
+				Field{"file", s.fileExists}, Field{"max timestamp", s.maxTimestamp}, Field{"offset entries", s.indexSums.offsetEntries},
+				Field{"time entries", s.indexSums.timeEntries})
 		}
 	}
 	for i := range l.tail {
 		if err == nil {
-			err = in.row(&l.tail[i])
+			err = in.tailBatch(&l.tail[i])
 		}
 	}
 	return err
 }
 
-func (in *inspection) row(b *batch) error {
-	return in.within("row", "", Field{"base", b.base}, Field{"last", b.end - 1}, Field{"epoch", b.epoch}, Field{"bytes", b.bytes},
-		Field{"journal", fmt.Sprintf("%d:%d", b.at.Segment, b.at.Position)}, Field{"position", b.position},
+func (in *inspector) tailBatch(b *batchInfo) error {
+	return in.reportNested("row", "", Field{"base", b.base}, Field{"last", b.end - 1}, Field{"epoch", b.epoch}, Field{"bytes", b.bytes},
+		Field{"journal", fmt.Sprintf("%d:%d", b.location.Segment, b.location.Position)}, Field{"position", b.position},
 		Field{"producer", b.producerID}, Field{"producer epoch", b.producerEpoch}, Field{"sequence", b.sequence},
-		Field{"codec", codecText(b.attributes)}, Field{"gap", b.gap})
+		Field{"codec", codecText(b.attributes)}, Field{"gap", b.lost})
 }
 
 var codecNames = [...]string{"none", "gzip", "snappy", "lz4", "zstd"}

@@ -9,13 +9,13 @@ import (
 	"barnabas/core/record"
 )
 
-// metadataFolder is the folder of the metadata log.
-const metadataFolder = "__cluster_metadata-0"
+// metadataDir is the folder of the metadata log.
+const metadataDir = "__cluster_metadata-0"
 
 // records tells the records of an uncompressed batch, decoded where it is known what they are. Those of the metadata log are
 // decoded in any case: one that can't be is damage.
-func (in *inspection) records(h *record.Header, p []byte) error {
-	control, metadata := h.Attributes.IsControl(), in.file.Folder == metadataFolder
+func (in *inspector) records(h *record.Header, p []byte) error {
+	control, metadata := h.Attributes.IsControl(), in.file.Folder == metadataDir
 	if !in.options.Records && !metadata {
 		return nil
 	}
@@ -34,12 +34,12 @@ func (in *inspection) records(h *record.Header, p []byte) error {
 			more = dataFields(r)
 		}
 		if err != nil {
-			return in.within("record", err.Error(), fields...)
+			return in.reportNested("record", err.Error(), fields...)
 		}
 		if !in.options.Records {
 			return nil
 		}
-		return in.within("record", "", append(fields, more...)...)
+		return in.reportNested("record", "", append(fields, more...)...)
 	})
 }
 
@@ -67,16 +67,16 @@ func metadataFields(r *record.Record) ([]Field, error) {
 		return nil, err
 	}
 	fields := []Field{{"metadata", messageName(decoded.Message)}, {"version", decoded.Version}}
-	value, hidden := withoutSecrets(decoded.Message)
+	value, hidden := redactSecrets(decoded.Message)
 	if fields = append(fields, Field{"value", value}); hidden != "" {
 		fields = append(fields, Field{"hidden", hidden})
 	}
 	return fields, nil
 }
 
-// withoutSecrets returns what anybody may see of a metadata record, and the names of the fields that it leaves empty for that. What
+// redactSecrets returns what anybody may see of a metadata record, and the names of the fields that it leaves empty for that. What
 // Kafka stores of a user's password is nearly as good as the password.
-func withoutSecrets(m protocol.Message) (shown protocol.Message, hidden string) {
+func redactSecrets(m protocol.Message) (shown protocol.Message, hidden string) {
 	switch m := m.(type) {
 	case *protocol.ConfigRecord:
 		if m.Value.Valid && config.TypeOf(m.ResourceType, m.Name).IsSecret() {

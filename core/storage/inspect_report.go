@@ -57,8 +57,8 @@ func (d *Directory) Report() Report {
 	for _, l := range d.logs.All {
 		r.Logs = append(r.Logs, l.report())
 	}
-	for _, w := range d.trash.wastes {
-		r.Wastes = append(r.Wastes, WasteReport{w.from, w.to, w.folder})
+	for _, w := range d.trash.items {
+		r.Wastes = append(r.Wastes, WasteReport{w.from, w.to, w.isDir})
 	}
 	return r
 }
@@ -66,10 +66,10 @@ func (d *Directory) Report() Report {
 func (l *Log) report() LogReport {
 	r := LogReport{Number: uint64(l.Number), Name: l.Name, Start: l.start, End: l.end, Bytes: l.bytes, Folder: l.folder}
 	for _, x := range l.doubts {
-		r.Doubts = append(r.Doubts, DoubtReport{x.base, x.end - 1, x.why})
+		r.Doubts = append(r.Doubts, DoubtReport{x.base, x.end - 1, x.reason})
 	}
 	for _, s := range l.segments {
-		filled := l.filledIn(s)
+		filled := l.fileBytes(s)
 		r.Unfilled += int64(s.size - filled)
 		of := SegmentReport{Name: s.fileName(segment.Log), Base: s.base, End: s.end, Bytes: s.size, Filled: filled, Sealed: s.sealed}
 		for _, kind := range indexKinds {
@@ -87,8 +87,8 @@ func (d *Directory) Examine(t *task.Task) (batches, bytes int64, err error) {
 	d.stopping = true
 	for _, l := range d.logs.All {
 		for _, s := range l.segments {
-			sc := &scanner{log: l, segment: s, cuts: l.cuts, want: scanBytes, next: s.base}
-			err := sc.walk(t, func(_ *record.Header, p []byte) bool {
+			sc := &scanner{log: l, segment: s, version: l.version, readSize: scanBytes, nextOffset: s.base}
+			err := sc.scan(t, func(_ *record.Header, p []byte) bool {
 				batches, bytes = batches+1, bytes+int64(len(p))
 				return true
 			}, nil)

@@ -4,26 +4,26 @@ import (
 	"barnabas/core/storage/segment"
 )
 
-// decoded reads a small file whole and decodes it. What is wrong with it is told as an item of the kind, and ok is false then.
-func decoded[T any](in *inspection, kind string, decode func([]byte) (T, error)) (value T, ok bool, err error) {
-	p, err := in.file.whole()
+// decodeFile reads a small file whole and decodes it. What is wrong with it is told as an item of the kind, and ok is false then.
+func decodeFile[T any](in *inspector, kind string, decode func([]byte) (T, error)) (value T, ok bool, err error) {
+	p, err := in.file.readAll()
 	if err != nil {
 		return value, false, err
 	}
 	value, wrong := decode(p)
 	if wrong != nil {
-		return value, false, in.tell(kind, wrong.Error())
+		return value, false, in.report(kind, wrong.Error())
 	}
 	return value, true, nil
 }
 
-func (in *inspection) producers() error {
-	producers, ok, err := decoded(in, "snapshot", segment.DecodeProducers)
+func (in *inspector) producers() error {
+	producers, ok, err := decodeFile(in, "snapshot", segment.DecodeProducers)
 	if !ok {
 		return err
 	}
 	for _, s := range producers {
-		err := in.tell("producer", "", Field{"id", s.ID}, Field{"epoch", s.Epoch}, Field{"last sequence", s.LastSequence},
+		err := in.report("producer", "", Field{"id", s.ID}, Field{"epoch", s.Epoch}, Field{"last sequence", s.LastSequence},
 			Field{"last", s.LastOffset}, Field{"offset delta", s.OffsetDelta}, Field{"timestamp", s.Timestamp},
 			Field{"coordinator epoch", s.CoordinatorEpoch}, Field{"transaction from", s.TxnFirstOffset})
 		if err != nil {
@@ -33,40 +33,40 @@ func (in *inspection) producers() error {
 	return nil
 }
 
-func (in *inspection) epochs() error {
-	epochs, ok, err := decoded(in, "epochs", segment.DecodeEpochs)
+func (in *inspector) epochs() error {
+	epochs, ok, err := decodeFile(in, "epochs", segment.DecodeEpochs)
 	if !ok {
 		return err
 	}
 	for _, e := range epochs {
-		if err := in.tell("epoch", "", Field{"epoch", e.Epoch}, Field{"start", e.Start}); err != nil {
+		if err := in.report("epoch", "", Field{"epoch", e.Epoch}, Field{"start", e.Start}); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (in *inspection) partitionMetadata() error {
-	id, ok, err := decoded(in, "topic", segment.DecodePartitionMetadata)
+func (in *inspector) partitionMetadata() error {
+	id, ok, err := decodeFile(in, "topic", segment.DecodePartitionMetadata)
 	if !ok {
 		return err
 	}
-	return in.tell("topic", "", Field{"id", uuidText.EncodeToString(id[:])})
+	return in.report("topic", "", Field{"id", uuidEncoding.EncodeToString(id[:])})
 }
 
-func (in *inspection) metaProperties() error {
-	m, ok, err := decoded(in, "properties", segment.DecodeMetaProperties)
+func (in *inspector) metaProperties() error {
+	m, ok, err := decodeFile(in, "properties", segment.DecodeMetaProperties)
 	if !ok {
 		return err
 	}
-	return in.tell("properties", "", Field{"version", m.Version}, Field{"cluster", m.ClusterID}, Field{"node", m.NodeID},
-		Field{"directory", uuidText.EncodeToString(m.Directory[:])}, Field{"is", versionText(m.Version)})
+	return in.report("properties", "", Field{"version", m.Version}, Field{"cluster", m.ClusterID}, Field{"node", m.NodeID},
+		Field{"directory", uuidEncoding.EncodeToString(m.Directory[:])}, Field{"is", versionText(m.Version)})
 }
 
 // versionText says what a version of meta.properties means here.
 func versionText(version int) string {
 	switch version {
-	case ownVersion:
+	case exclusiveVersion:
 		return "this broker's own folder"
 	case sharedVersion:
 		return "a folder that Apache Kafka may open: its own, or ours after a clean stop"
@@ -74,24 +74,24 @@ func versionText(version int) string {
 	return "of a version that is not known here"
 }
 
-func (in *inspection) quorumState() error {
-	s, ok, err := decoded(in, "quorum", segment.DecodeQuorumState)
+func (in *inspector) quorumState() error {
+	s, ok, err := decodeFile(in, "quorum", segment.DecodeQuorumState)
 	if !ok {
 		return err
 	}
-	return in.tell("quorum", "", Field{"leader", s.LeaderID}, Field{"epoch", s.LeaderEpoch}, Field{"voted", s.VotedID},
-		Field{"voted directory", uuidText.EncodeToString(s.VotedDirectory[:])})
+	return in.report("quorum", "", Field{"leader", s.LeaderID}, Field{"epoch", s.LeaderEpoch}, Field{"voted", s.VotedID},
+		Field{"voted directory", uuidEncoding.EncodeToString(s.VotedDirectory[:])})
 }
 
-func (in *inspection) offsets() error {
-	offsets, ok, err := decoded(in, "offsets", func(p []byte) ([]segment.PartitionOffset, error) {
+func (in *inspector) offsets() error {
+	offsets, ok, err := decodeFile(in, "offsets", func(p []byte) ([]segment.PartitionOffset, error) {
 		return segment.DecodeOffsets(in.file.Name, p)
 	})
 	if !ok {
 		return err
 	}
 	for _, o := range offsets {
-		err := in.tell("partition", "", Field{"topic", o.Topic}, Field{"partition", o.Partition}, Field{"offset", o.Offset})
+		err := in.report("partition", "", Field{"topic", o.Topic}, Field{"partition", o.Partition}, Field{"offset", o.Offset})
 		if err != nil {
 			return err
 		}
@@ -99,10 +99,10 @@ func (in *inspection) offsets() error {
 	return nil
 }
 
-func (in *inspection) cleanShutdown() error {
-	epoch, ok, err := decoded(in, "shutdown", segment.DecodeCleanShutdown)
+func (in *inspector) cleanShutdown() error {
+	epoch, ok, err := decodeFile(in, "shutdown", segment.DecodeCleanShutdown)
 	if !ok {
 		return err
 	}
-	return in.tell("shutdown", "", Field{"broker epoch", epoch})
+	return in.report("shutdown", "", Field{"broker epoch", epoch})
 }

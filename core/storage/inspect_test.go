@@ -16,15 +16,15 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// told is an outcome of Inspect, its items as text.
-type told struct {
+// inspectOutput is an outcome of Inspect, its items as text.
+type inspectOutput struct {
 	Inspected
 	items []string
 	err   error
 }
 
 // inspect looks at a file of a folder that holds no more than these.
-func inspect(folder, name string, files map[string][]byte, o InspectOptions) (got told) {
+func inspect(folder, name string, files map[string][]byte, o InspectOptions) (got inspectOutput) {
 	open := func(name string) (io.ReaderAt, int64, error) {
 		p, ok := files[name]
 		if !ok {
@@ -50,7 +50,7 @@ func inspect(folder, name string, files map[string][]byte, o InspectOptions) (go
 	return got
 }
 
-func (got told) String() string { return strings.Join(got.items, "\n") }
+func (got inspectOutput) String() string { return strings.Join(got.items, "\n") }
 
 const (
 	logName   = "00000000000000000100.log"
@@ -63,8 +63,8 @@ func indexedFiles(count int) map[string][]byte {
 	x := segment.NewIndex(100, 300)
 	var p []byte
 	for i := range count {
-		b := made(record.Offset(100+2*i), 2, 7, strings.Repeat("value", 20))
-		h := head(b)
+		b := newBatch(record.Offset(100+2*i), 2, 7, strings.Repeat("value", 20))
+		h := mustParseHeader(b)
 		x.Append(h.LastOffset(), uint32(len(p)), h.MaxTimestamp)
 		p = append(p, b...)
 	}
@@ -72,10 +72,10 @@ func indexedFiles(count int) map[string][]byte {
 	return map[string][]byte{logName: p, indexName: x.OffsetBytes(0), timesName: x.TimeBytes(0)}
 }
 
-// openQuietly opens the directory, and has story told in the same step.
-func (r *rig) openQuietly(story func(*task.Task, *Directory)) (d *Directory) {
-	e := r.begin()
-	r.tell(func(t *task.Task) {
+// openAndRun opens the directory, and has story told in the same step.
+func (r *harness) openAndRun(story func(*task.Task, *Directory)) (d *Directory) {
+	e := r.startProcess()
+	r.runTask(func(t *task.Task) {
 		var err error
 		if d, err = Open(t, e, r.options); err != nil {
 			panic(err)
@@ -138,8 +138,8 @@ func TestInspectFindsEveryFlip(t *testing.T) {
 
 // Batches larger than what is read at once are told, and searched for behind damage.
 func TestInspectLargeBatches(t *testing.T) {
-	one := made(100, 1, 0, strings.Repeat("a", windowBytes+1000))
-	two := made(101, 1, 0, strings.Repeat("b", 3*windowBytes))
+	one := newBatch(100, 1, 0, strings.Repeat("a", windowBytes+1000))
+	two := newBatch(101, 1, 0, strings.Repeat("b", 3*windowBytes))
 	p := append(bytes.Clone(one), two...)
 	for at, damaged := range map[int]int{-1: 0, 61: 1, len(one) - 1: 1, 9: 1} {
 		q := bytes.Clone(p)
@@ -196,7 +196,7 @@ func TestInspectMetadata(t *testing.T) {
 	c.Append(2, protocol.AppendControlKey(nil, 2), control)
 	p = append(p, c.Finish(1)...)
 	const name = "00000000000000000000.log"
-	got := inspect(metadataFolder, name, map[string][]byte{name: p}, InspectOptions{Records: true})
+	got := inspect(metadataDir, name, map[string][]byte{name: p}, InspectOptions{Records: true})
 	for i, want := range []string{1: "metadata=TopicRecord version=0 value=&{orders", 3: "control=LeaderChangeMessage value=&{0"} {
 		if got.Damaged != 0 || len(got.items) != 4 || !strings.Contains(got.items[i], want) {
 			t.Errorf("nothing is like %s in\n%v", want, got)
@@ -205,7 +205,7 @@ func TestInspectMetadata(t *testing.T) {
 	b = record.NewBuilder(nil, 0, 1)
 	b.Append(1, nil, append(value, 0))
 	p = b.Finish(0)
-	for folder, damaged := range map[string]int{metadataFolder: 1, "t-0": 0} {
+	for folder, damaged := range map[string]int{metadataDir: 1, "t-0": 0} {
 		if got := inspect(folder, name, map[string][]byte{name: p}, InspectOptions{}); got.Damaged != damaged {
 			t.Errorf("%s: %v", folder, got)
 		}
@@ -228,7 +228,7 @@ func TestInspectTellsNoSecret(t *testing.T) {
 		b.Append(1, nil, value)
 	}
 	const name = "00000000000000000000.log"
-	got := inspect(metadataFolder, name, map[string][]byte{name: b.Finish(0)}, InspectOptions{Records: true})
+	got := inspect(metadataDir, name, map[string][]byte{name: b.Finish(0)}, InspectOptions{Records: true})
 	text := fmt.Sprint(got)
 	for i, want := range []string{
 		1: "value=&{4 1 ssl.key.password } hidden=Value", 2: "value=&{4 1 ssl.key.password }", 3: "value=&{2 t retention.ms 7}",
@@ -266,25 +266,25 @@ func TestInspectSmallFiles(t *testing.T) {
 	if got := inspect("t-0", "note", map[string][]byte{"note": []byte("hello")}, InspectOptions{}); !errors.Is(got.err, ErrUnknownFile) {
 		t.Errorf("%v", got.err)
 	}
-	if got := inspect("t-0", "saved", map[string][]byte{"saved": made(3, 1, 0, "v")}, InspectOptions{}); got.err != nil || got.Damaged != 0 {
+	if got := inspect("t-0", "saved", map[string][]byte{"saved": newBatch(3, 1, 0, "v")}, InspectOptions{}); got.err != nil || got.Damaged != 0 {
 		t.Errorf("batches under another name: %v\n%v", got.err, got)
 	}
 }
 
 // A checkpoint tells all of its state, and the segments beside it are told with what it knows.
 func TestInspectADirectory(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin)
-	d := r.openQuietly(func(*task.Task, *Directory) {})
+	r := newHarness(1, simdisk.PosixMin)
+	d := r.openAndRun(func(*task.Task, *Directory) {})
 	l := d.Create(topic, 3, "t-3")
 	for i := range 40 {
-		r.step(func() { lead(l, produced(9, 0, int32(2*i), 2), 1) })
-		r.pass(time.Millisecond)
+		r.step(func() { mustAppendAsLeader(l, newIdempotentBatch(9, 0, int32(2*i), 2), 1) })
+		r.advance(time.Millisecond)
 	}
 	r.step(func() {
-		l.doubted(4, 6, "for the test")
+		l.markCorrupt(4, 6, "for the test")
 		l.Settle(70)
 	})
-	r.tell(func(t *task.Task) {
+	r.runTask(func(t *task.Task) {
 		if err := d.Close(t); err != nil {
 			panic(err)
 		}
@@ -333,24 +333,24 @@ func TestInspectADirectory(t *testing.T) {
 
 // The report has what the directory has, and Examine finds damage in files that redo did not touch.
 func TestReportAndExamine(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin)
-	d := r.openQuietly(func(*task.Task, *Directory) {})
+	r := newHarness(1, simdisk.PosixMin)
+	d := r.openAndRun(func(*task.Task, *Directory) {})
 	l := d.Create(topic, 3, "t-3")
 	c := defaultConfig()
 	c.SegmentBytes = 600
 	l.Configure(c)
 	for range 40 {
-		r.step(func() { lead(l, made(0, 2, 0, "value"), 1) })
-		r.pass(time.Millisecond)
+		r.step(func() { mustAppendAsLeader(l, newBatch(0, 2, 0, "value"), 1) })
+		r.advance(time.Millisecond)
 	}
-	r.tell(func(t *task.Task) {
+	r.runTask(func(t *task.Task) {
 		if err := d.Close(t); err != nil {
 			panic(err)
 		}
 	})
 	r.crash(simdisk.ProcessDeath)
 	examined := func() (report Report, batches, size int64) {
-		r.openQuietly(func(t *task.Task, d *Directory) {
+		r.openAndRun(func(t *task.Task, d *Directory) {
 			var err error
 			if batches, size, err = d.Examine(t); err != nil {
 				panic(err)
@@ -377,8 +377,8 @@ func TestReportAndExamine(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	path := "data/t-3/" + got.Segments[1].Name
-	r.begin()
-	r.tell(func(t *task.Task) {
+	r.startProcess()
+	r.runTask(func(t *task.Task) {
 		file, _ := r.machine.Disk(r.node.Life()).Open(path, 0).Wait(t)
 		p, _ := r.machine.Bytes(path)
 		_, _ = file.WriteAt([]byte{p[70] ^ 1}, 70).Wait(t)

@@ -29,48 +29,48 @@ type VoteForms struct {
 	FromFile func(QuorumState) []byte
 }
 
-// errKept is why a directory is not handed over.
-var errKept = errors.New("the folder stays in this broker's own form, which Apache Kafka refuses")
+// errNotExportable is why a directory is not handed over.
+var errNotExportable = errors.New("the folder stays in this broker's own form, which Apache Kafka refuses")
 
-// export writes Kafka's files. Requires: everything was filled and synced. Errors: errKept; the disk's.
+// export writes Kafka's files. Requires: everything was filled and synced. Errors: errNotExportable; the disk's.
 func (d *Directory) export(t *task.Task) error {
-	if len(d.trash.wastes) > 0 {
-		return fmt.Errorf("%w: %s is not removed yet", errKept, d.trash.wastes[0].from)
+	if len(d.trash.items) > 0 {
+		return fmt.Errorf("%w: %s is not removed yet", errNotExportable, d.trash.items[0].from)
 	}
 	if d.votes != nil && d.options.Votes.ToFile == nil {
-		return fmt.Errorf("%w: there is a vote that nobody reads", errKept)
+		return fmt.Errorf("%w: there is a vote that nobody reads", errNotExportable)
 	}
 	var logs []*Log
 	for _, l := range d.logs.All {
-		if err := l.mayExport(); err != nil {
+		if err := l.checkExportable(); err != nil {
 			return err
 		}
 		logs = append(logs, l)
 	}
-	if err := together(t, "export partition logs", syncsMax, logs, func(t *task.Task, l *Log) error { return d.files.insist(t, l.export) }); err != nil {
+	if err := forEachParallel(t, "export partition logs", maxConcurrentSyncs, logs, func(t *task.Task, l *Log) error { return d.files.retryWithEviction(t, l.export) }); err != nil {
 		return err
 	}
 	for _, l := range logs {
-		if err := l.mayExport(); err != nil { // exporting reads files, and may have found damage
+		if err := l.checkExportable(); err != nil { // exporting reads files, and may have found damage
 			return err
 		}
 	}
 	if err := d.exportOffsets(t, logs); err != nil {
 		return err
 	}
-	return d.syncFolder(t, d.options.Folder)
+	return d.syncDir(t, d.options.Folder)
 }
 
-// mayExport says why the log can't be handed over, or nil.
-func (l *Log) mayExport() error {
+// checkExportable says why the log can't be handed over, or nil.
+func (l *Log) checkExportable() error {
 	_, err := segment.ParseFolder(l.Name)
 	switch {
 	case err != nil:
-		return fmt.Errorf("%w: %w", errKept, err)
+		return fmt.Errorf("%w: %w", errNotExportable, err)
 	case len(l.doubts) > 0:
-		return fmt.Errorf("%w: offsets %d to %d of %s are damaged", errKept, l.doubts[0].base, l.doubts[0].end-1, l.Name)
-	case l.saved < l.end || l.stable < l.end || l.risky:
-		return fmt.Errorf("%w: %s has %d of %d offsets in its files", errKept, l.Name, l.saved, l.end)
+		return fmt.Errorf("%w: offsets %d to %d of %s are damaged", errNotExportable, l.doubts[0].base, l.doubts[0].end-1, l.Name)
+	case l.saved < l.end || l.durableEnd < l.end || l.risky:
+		return fmt.Errorf("%w: %s has %d of %d offsets in its files", errNotExportable, l.Name, l.saved, l.end)
 	}
 	return nil
 }
@@ -83,12 +83,12 @@ func (d *Directory) exportOffsets(t *task.Task, logs []*Log) error {
 		if err != nil {
 			return err
 		}
-		if l.always {
+		if l.alwaysSync {
 			continue
 		}
 		at := segment.PartitionOffset{Topic: f.Topic, Partition: f.Partition, Offset: l.end}
 		ends = append(ends, at)
-		at.Offset = min(max(l.settled, l.start), l.end)
+		at.Offset = min(max(l.highWatermark, l.start), l.end)
 		marks = append(marks, at)
 		if at.Offset = l.start; len(l.segments) > 0 && l.start > l.segments[0].base {
 			starts = append(starts, at)
@@ -104,20 +104,20 @@ func (d *Directory) exportOffsets(t *task.Task, logs []*Log) error {
 		if f.name == segment.CleanerFile && len(f.offsets) == 0 {
 			continue // Kafka makes it when it needs it
 		}
-		if err := d.writeAnew(t, d.options.Folder+"/"+f.name, segment.EncodeOffsets(f.offsets)); err != nil {
+		if err := d.recreateFile(t, d.options.Folder+"/"+f.name, segment.EncodeOffsets(f.offsets)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// writeAnew is writeSmall with a new name: one that is there may be what a failed sync of the folder left in memory only.
-func (d *Directory) writeAnew(t *task.Task, path string, p []byte) error {
-	d.files.forget(path)
+// recreateFile is writeWholeFile with a new name: one that is there may be what a failed sync of the folder left in memory only.
+func (d *Directory) recreateFile(t *task.Task, path string, p []byte) error {
+	d.files.invalidate(path)
 	if _, err := d.env.Disk.Remove(path).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
-	return d.writeSmall(t, path, p)
+	return d.writeWholeFile(t, path, p)
 }
 
 // signature names the last commit of the journal.
@@ -125,10 +125,10 @@ func (d *Directory) signature() string {
 	return fmt.Sprintf("%x-%d", d.journal.ID(), d.journal.LastSequence())
 }
 
-// giveAway makes the directory Kafka's as much as ours. Requires: it was exported, and the journal is closed.
-func (d *Directory) giveAway(t *task.Task) error {
+// releaseOwnership makes the directory Kafka's as much as ours. Requires: it was exported, and the journal is closed.
+func (d *Directory) releaseOwnership(t *task.Task) error {
 	root := d.options.Folder + "/"
-	if err := d.writeAnew(t, root+segment.CleanShutdownFile, segment.EncodeSignedShutdown(d.epoch, d.signature())); err != nil {
+	if err := d.recreateFile(t, root+segment.CleanShutdownFile, segment.EncodeSignedShutdown(d.epoch, d.signature())); err != nil {
 		return err
 	}
 	d.files.closeIdle(true)
@@ -138,16 +138,16 @@ func (d *Directory) giveAway(t *task.Task) error {
 	return writeIdentity(t, d.env, d.options.Folder, d.Identity, sharedVersion)
 }
 
-// finishTrash removes what waits to be removed, whatever its delay.
-func (d *Directory) finishTrash(t *task.Task) error {
-	if err := d.renameAll(t); err != nil {
+// emptyTrash removes what waits to be removed, whatever its delay.
+func (d *Directory) emptyTrash(t *task.Task) error {
+	if err := d.renameTrash(t); err != nil {
 		return err
 	}
-	for _, w := range append([]*waste(nil), d.trash.wastes...) {
+	for _, w := range append([]*trashItem(nil), d.trash.items...) {
 		if !w.renamed {
 			continue
 		}
-		if err := d.destroy(t, w); err != nil {
+		if err := d.deleteTrashItem(t, w); err != nil {
 			return err
 		}
 		d.trash.remove(w)

@@ -11,23 +11,23 @@ import (
 )
 
 // export has the log's folder hold what Kafka would have left, and no file of a segment or a snapshot beside it.
-// Errors: errKept; the disk's.
+// Errors: errNotExportable; the disk's.
 func (l *Log) export(t *task.Task) error {
 	d := l.directory
-	if err := l.makeFolder(t); err != nil {
+	if err := l.createDir(t); err != nil {
 		return err
 	}
-	if l.intact && !l.always { // but leader epochs may have begun
+	if l.intact && !l.alwaysSync { // but leader epochs may have begun
 		if l.epochs.Fingerprint() == l.intactAt {
 			return nil
 		}
 		// Its name is durable, and stays.
-		return d.writeSmall(t, l.folderPath()+"/"+segment.LeaderEpochFile, l.encodeEpochFile())
+		return d.writeWholeFile(t, l.dirPath()+"/"+segment.LeaderEpochFile, l.encodeEpochFile())
 	}
 	if err := l.renameForKafka(t); err != nil {
 		return err
 	}
-	names, err := d.env.Disk.List(l.folderPath()).Wait(t)
+	names, err := d.env.Disk.List(l.dirPath()).Wait(t)
 	if err != nil {
 		return err
 	}
@@ -37,37 +37,37 @@ func (l *Log) export(t *task.Task) error {
 	}
 	if l.end > 0 {
 		name := segment.FileName{Offset: l.end, Kind: segment.ProducerSnapshot}.String()
-		if err := d.writeAnew(t, l.folderPath()+"/"+name, segment.EncodeProducers(l.producers.Snapshot())); err != nil {
+		if err := d.recreateFile(t, l.dirPath()+"/"+name, segment.EncodeProducers(l.producers.Snapshot())); err != nil {
 			return err
 		}
 		wanted = append(wanted, name)
 	}
-	if err := d.writeAnew(t, l.folderPath()+"/"+segment.LeaderEpochFile, l.encodeEpochFile()); err != nil {
+	if err := d.recreateFile(t, l.dirPath()+"/"+segment.LeaderEpochFile, l.encodeEpochFile()); err != nil {
 		return err
 	}
-	if err := l.exportVote(t); err != nil {
+	if err := l.exportQuorumState(t); err != nil {
 		return err
 	}
-	if err := l.removeOthers(t, names, wanted); err != nil {
+	if err := l.removeStaleFiles(t, names, wanted); err != nil {
 		return err
 	}
-	return d.syncFolder(t, l.folderPath())
+	return d.syncDir(t, l.dirPath())
 }
 
-// keepIntact notes that the log's folder holds what a clean stop has to leave.
-func (l *Log) keepIntact() { l.intact, l.intactAt = true, l.epochs.Fingerprint() }
+// markExported notes that the log's folder holds what a clean stop has to leave.
+func (l *Log) markExported() { l.intact, l.intactAt = true, l.epochs.Fingerprint() }
 
-// exportVote writes quorum-state beside the metadata log.
-func (l *Log) exportVote(t *task.Task) error {
+// exportQuorumState writes quorum-state beside the metadata log.
+func (l *Log) exportQuorumState(t *task.Task) error {
 	d := l.directory
-	if !l.always || d.votes == nil {
+	if !l.alwaysSync || d.votes == nil {
 		return nil
 	}
 	state, err := d.options.Votes.ToFile(d.votes)
 	if err != nil {
 		return err
 	}
-	return d.writeAnew(t, l.folderPath()+"/"+segment.QuorumStateFile, segment.EncodeQuorumState(state))
+	return d.recreateFile(t, l.dirPath()+"/"+segment.QuorumStateFile, segment.EncodeQuorumState(state))
 }
 
 // exportSegments has each segment's files complete, and returns their names. A log without segments gets an empty one, as
@@ -83,13 +83,13 @@ func (l *Log) exportSegments(t *task.Task, names []string) (wanted []string, err
 			files = append(files, segment.FileName{Offset: s.base, Kind: kind}.String())
 		}
 		wanted = append(wanted, files...)
-		if aborts, err := l.exportAborts(t, s); err != nil {
+		if aborts, err := l.exportTxnIndex(t, s); err != nil {
 			return nil, err
 		} else if aborts != "" {
 			wanted = append(wanted, aborts)
 		}
 		whole := s.sealed && slices.Contains(names, files[1]) && slices.Contains(names, files[2])
-		if err := l.exportBytes(t, s, !s.sealed); err != nil {
+		if err := l.exportLogFile(t, s, !s.sealed); err != nil {
 			return nil, err
 		}
 		if whole {
@@ -102,14 +102,14 @@ func (l *Log) exportSegments(t *task.Task, names []string) (wanted []string, err
 	return wanted, nil
 }
 
-// exportBytes cuts the segment's file to its size: the zeros after its last batch would be damage to Kafka.
-func (l *Log) exportBytes(t *task.Task, s *logSegment, cut bool) error {
+// exportLogFile cuts the segment's file to its size: the zeros after its last batch would be damage to Kafka.
+func (l *Log) exportLogFile(t *task.Task, s *logSegment, cut bool) error {
 	d := l.directory
 	mode := env.OpenExisting
 	if s.size == 0 {
 		mode = env.OpenCreate
 	}
-	file, err := d.files.take(t, l.path(s), mode)
+	file, err := d.files.acquire(t, l.path(s), mode)
 	if err != nil {
 		return err
 	}
@@ -119,18 +119,18 @@ func (l *Log) exportBytes(t *task.Task, s *logSegment, cut bool) error {
 		return err
 	}
 	if size < int64(s.size) {
-		return fmt.Errorf("%w: %s has %d of %d bytes", errKept, l.path(s), size, s.size)
+		return fmt.Errorf("%w: %s has %d of %d bytes", errNotExportable, l.path(s), size, s.size)
 	}
 	if size == int64(s.size) && s.sealed {
 		return nil
 	}
 	if !cut {
-		return fmt.Errorf("%w: %s has %d bytes beyond its end", errKept, l.path(s), size-int64(s.size))
+		return fmt.Errorf("%w: %s has %d bytes beyond its end", errNotExportable, l.path(s), size-int64(s.size))
 	}
-	if err := l.mend(t); err != nil {
+	if err := l.repairTornBlock(t); err != nil {
 		return err
 	}
-	if err := l.endFile(t, file, s); err != nil {
+	if err := l.trimFile(t, file, s); err != nil {
 		return err
 	}
 	_, err = file.Sync().Wait(t)
@@ -144,22 +144,22 @@ func (l *Log) exportIndex(t *task.Task, s *logSegment) error {
 		s.index = newIndex(s.base, &l.config)
 	}
 	_, err := l.writeIndex(t, s, true)
-	if errors.Is(err, errChanged) {
-		return fmt.Errorf("%w: %s is damaged", errKept, l.path(s))
+	if errors.Is(err, errStale) {
+		return fmt.Errorf("%w: %s is damaged", errNotExportable, l.path(s))
 	}
 	return err
 }
 
-// removeOthers removes the files of segments and snapshots that are no part of the log: a crash left them.
-func (l *Log) removeOthers(t *task.Task, names, wanted []string) error {
+// removeStaleFiles removes the files of segments and snapshots that are no part of the log: a crash left them.
+func (l *Log) removeStaleFiles(t *task.Task, names, wanted []string) error {
 	d := l.directory
 	for _, name := range names {
 		_, ours := segment.ParseRewritten(name)
 		if _, ok := segment.ParseFileName(name); !ok && !ours || slices.Contains(wanted, name) {
 			continue
 		}
-		path := l.folderPath() + "/" + name
-		d.files.forget(path)
+		path := l.dirPath() + "/" + name
+		d.files.invalidate(path)
 		if _, err := d.env.Disk.Remove(path).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}

@@ -18,29 +18,29 @@ import (
 
 // importer reads the directory.
 type importer struct {
-	d        *Directory
-	clean    bool
-	recovery map[segment.Folder]record.Offset // recovery points: Kafka had synced what is below
-	starts   map[segment.Folder]record.Offset // log starts, where they are not the first segment's base
-	marks    map[segment.Folder]record.Offset // high watermarks
-	// compacted has the logs that Kafka's cleaner has been at, with how far it was.
-	compacted map[segment.Folder]record.Offset
-	records   int64
+	d              *Directory
+	cleanShutdown  bool
+	recoveryPoints map[segment.Folder]record.Offset // recovery points: Kafka had synced what is below
+	logStarts      map[segment.Folder]record.Offset // log starts, where they are not the first segment's base
+	highWatermarks map[segment.Folder]record.Offset // high watermarks
+	// cleanerOffsets has the logs that Kafka's cleaner has been at, with how far it was.
+	cleanerOffsets map[segment.Folder]record.Offset
+	records        int64
 }
 
-// adopt makes logs of what Kafka left. Errors: what can't be taken over, by name; the disk's.
-func (d *Directory) adopt(t *task.Task, left tenure) error {
+// importFromKafka makes logs of what Kafka left. Errors: what can't be taken over, by name; the disk's.
+func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 	if d.options.Votes.FromFile == nil || d.options.Examine == nil {
 		return fmt.Errorf("%s was left by Apache Kafka, and nobody here reads its metadata", d.options.Folder)
 	}
 	if err := d.beginTakeover(t); err != nil {
 		return err
 	}
-	if err := d.dropJournal(t); err != nil {
+	if err := d.removeOldJournal(t); err != nil {
 		return err
 	}
-	d.epoch = left.epoch
-	im := &importer{d: d, clean: left.clean}
+	d.epoch = left.brokerEpoch
+	im := &importer{d: d, cleanShutdown: left.cleanShutdown}
 	if err := im.readOffsets(t); err != nil {
 		return err
 	}
@@ -50,11 +50,11 @@ func (d *Directory) adopt(t *task.Task, left tenure) error {
 	}
 	if formatted, err := isFormatted(t, d, names); formatted || err != nil {
 		if err == nil {
-			err = im.adoptFormatted(t, names)
+			err = im.importFormatted(t, names)
 		}
 		return err
 	}
-	if !left.clean {
+	if !left.cleanShutdown {
 		d.env.Talk.Say(fmt.Sprintf("Apache Kafka did not stop in order on %s: its logs are being recovered", d.options.Folder))
 	}
 	for _, name := range names {
@@ -62,19 +62,19 @@ func (d *Directory) adopt(t *task.Task, left tenure) error {
 		if err != nil {
 			continue
 		}
-		if err := im.folder(t, name, folder); err != nil {
+		if err := im.importDir(t, name, folder); err != nil {
 			return fmt.Errorf("%s can't be taken over from Apache Kafka: %s: %w", d.options.Folder, name, err)
 		}
 	}
-	if err := d.takeVote(t); err != nil {
+	if err := d.importQuorumState(t); err != nil {
 		return err
 	}
 	d.env.Talk.Say(fmt.Sprintf("taking %s over from Apache Kafka: %d logs with %d records", d.options.Folder, d.logs.Len(), im.records))
 	return nil
 }
 
-// dropJournal removes what is left of an earlier journal of ours: Kafka has gone on since.
-func (d *Directory) dropJournal(t *task.Task) error {
+// removeOldJournal removes what is left of an earlier journal of ours: Kafka has gone on since.
+func (d *Directory) removeOldJournal(t *task.Task) error {
 	journals, err := d.journalFiles(t)
 	if err != nil || len(journals) == 0 {
 		return err
@@ -94,12 +94,12 @@ func (im *importer) readOffsets(t *task.Task) error {
 		name string
 		into *map[segment.Folder]record.Offset
 	}{
-		{segment.RecoveryPointFile, &im.recovery},
-		{segment.LogStartFile, &im.starts},
-		{segment.HighWatermarkFile, &im.marks},
-		{segment.CleanerFile, &im.compacted},
+		{segment.RecoveryPointFile, &im.recoveryPoints},
+		{segment.LogStartFile, &im.logStarts},
+		{segment.HighWatermarkFile, &im.highWatermarks},
+		{segment.CleanerFile, &im.cleanerOffsets},
 	} {
-		p, err := readFile(t, im.d.env.Disk, im.d.options.Folder+"/"+f.name, wholeFileMax)
+		p, err := readFile(t, im.d.env.Disk, im.d.options.Folder+"/"+f.name, maxWholeFileBytes)
 		if err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
@@ -115,14 +115,14 @@ func (im *importer) readOffsets(t *task.Task) error {
 	return nil
 }
 
-// folder takes one folder over.
-func (im *importer) folder(t *task.Task, name string, f segment.Folder) error {
+// importDir takes one folder over.
+func (im *importer) importDir(t *task.Task, name string, f segment.Folder) error {
 	d := im.d
 	switch f.State {
 	case segment.Live:
-		return im.log(t, name, f)
+		return im.importLog(t, name, f)
 	case segment.Deleting:
-		d.trash.add(&waste{from: name, to: name, folder: true, renamed: true})
+		d.trash.add(&trashItem{from: name, to: name, isDir: true, renamed: true})
 	case segment.FutureReplica:
 		return errors.New("it is being moved between log directories: let Kafka finish that first")
 	case segment.StrayPartition:
@@ -131,15 +131,15 @@ func (im *importer) folder(t *task.Task, name string, f segment.Folder) error {
 	return nil
 }
 
-// takeVote keeps what quorum-state says, so that no epoch is voted in twice.
-func (d *Directory) takeVote(t *task.Task) error {
+// importQuorumState keeps what quorum-state says, so that no epoch is voted in twice.
+func (d *Directory) importQuorumState(t *task.Task) error {
 	for _, l := range d.logs.All {
-		if !l.always {
+		if !l.alwaysSync {
 			continue
 		}
-		p, err := readFile(t, d.env.Disk, l.folderPath()+"/"+segment.QuorumStateFile, identityMax)
+		p, err := readFile(t, d.env.Disk, l.dirPath()+"/"+segment.QuorumStateFile, maxSmallFileBytes)
 		if errors.Is(err, env.ErrNotExist) {
-			return fmt.Errorf("%s has no %s", l.folderPath(), segment.QuorumStateFile)
+			return fmt.Errorf("%s has no %s", l.dirPath(), segment.QuorumStateFile)
 		}
 		if err != nil {
 			return err

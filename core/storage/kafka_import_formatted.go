@@ -27,7 +27,7 @@ func isFormatted(t *task.Task, d *Directory, names []string) (bool, error) {
 			return false, err
 		}
 		for _, file := range files {
-			if isRecords(file) || file == segment.QuorumStateFile {
+			if isSegmentFile(file) || file == segment.QuorumStateFile {
 				return false, nil
 			}
 		}
@@ -35,30 +35,30 @@ func isFormatted(t *task.Task, d *Directory, names []string) (bool, error) {
 	return true, nil
 }
 
-// adoptFormatted takes a directory over that was formatted and never used. The folder of the metadata log gets what tells whose it is,
+// importFormatted takes a directory over that was formatted and never used. The folder of the metadata log gets what tells whose it is,
 // as Kafka's first start gives it; until the directory is ours that changes nothing for Kafka.
-func (im *importer) adoptFormatted(t *task.Task, names []string) error {
+func (im *importer) importFormatted(t *task.Task, names []string) error {
 	d := im.d
 	for _, name := range names {
 		f, err := segment.ParseFolder(name)
 		if err != nil || f.State != segment.Live {
 			continue
 		}
-		if name != metadataFolder {
+		if name != metadataDir {
 			return fmt.Errorf("%s has an empty folder %s, of a topic that its metadata do not know: remove it", d.options.Folder, name)
 		}
 		path := d.options.Folder + "/" + name
 		id := [16]byte{15: 1}
-		if err := d.writeSmall(t, path+"/"+segment.PartitionMetadataFile, segment.EncodePartitionMetadata(id)); err != nil {
+		if err := d.writeWholeFile(t, path+"/"+segment.PartitionMetadataFile, segment.EncodePartitionMetadata(id)); err != nil {
 			return err
 		}
 		if _, err := d.env.Disk.SyncDir(path).Wait(t); err != nil {
 			return err
 		}
-		d.last++
-		l := newLog(d, d.last, id, f.Partition, name)
+		d.lastLogNumber++
+		l := newLog(d, d.lastLogNumber, id, f.Partition, name)
 		l.folder = true
-		d.take(l)
+		d.addLog(l)
 	}
 	d.env.Talk.Say(fmt.Sprintf("%s was formatted for Apache Kafka and not used yet: its cluster begins here", d.options.Folder))
 	return nil
@@ -67,7 +67,7 @@ func (im *importer) adoptFormatted(t *task.Task, names []string) error {
 // BootstrapRecords returns the file with the records that `kafka-storage format` wants a new cluster to begin with, or nothing.
 // Errors: the disk's.
 func (d *Directory) BootstrapRecords(t *task.Task) ([]byte, error) {
-	p, err := readFile(t, d.env.Disk, d.options.Folder+"/"+bootstrapFile, wholeFileMax)
+	p, err := readFile(t, d.env.Disk, d.options.Folder+"/"+bootstrapFile, maxWholeFileBytes)
 	if errors.Is(err, env.ErrNotExist) {
 		return nil, nil
 	}

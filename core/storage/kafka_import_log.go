@@ -13,15 +13,15 @@ import (
 	"barnabas/core/task"
 )
 
-// log makes a log of a partition's folder.
-func (im *importer) log(t *task.Task, name string, f segment.Folder) error {
+// importLog makes a log of a partition's folder.
+func (im *importer) importLog(t *task.Task, name string, f segment.Folder) error {
 	d := im.d
 	path := d.options.Folder + "/" + name
 	names, err := d.env.Disk.List(path).Wait(t)
 	if err != nil {
 		return err
 	}
-	p, err := readFile(t, d.env.Disk, path+"/"+segment.PartitionMetadataFile, identityMax)
+	p, err := readFile(t, d.env.Disk, path+"/"+segment.PartitionMetadataFile, maxSmallFileBytes)
 	if errors.Is(err, env.ErrNotExist) {
 		return fmt.Errorf("it has no %s: it is older than Kafka 2.8, or no partition's", segment.PartitionMetadataFile)
 	}
@@ -32,33 +32,33 @@ func (im *importer) log(t *task.Task, name string, f segment.Folder) error {
 	if err != nil {
 		return err
 	}
-	d.last++
-	l := newLog(d, d.last, id, f.Partition, name)
+	d.lastLogNumber++
+	l := newLog(d, d.lastLogNumber, id, f.Partition, name)
 	l.folder = true
-	bases, snapshots, err := im.files(l, names)
+	bases, snapshots, err := im.classifyFiles(l, names)
 	if err != nil {
 		return err
 	}
-	if err := l.takeEpochs(t); err != nil {
+	if err := l.importEpochs(t); err != nil {
 		return err
 	}
-	if err := im.segments(t, l, bases); err != nil {
+	if err := im.importSegments(t, l, bases); err != nil {
 		return err
 	}
-	if clean, ok := im.compacted[f]; ok {
+	if clean, ok := im.cleanerOffsets[f]; ok {
 		for _, s := range l.segments {
-			s.gaps = true
+			s.mayHaveGaps = true
 		}
 		l.clean, l.basis = clean, clean
 	}
-	point, ok := im.recovery[f]
-	if im.clean || !ok {
+	point, ok := im.recoveryPoints[f]
+	if im.cleanShutdown || !ok {
 		point = 0
 	}
-	if err := im.recover(t, l, snapshots, point); err != nil {
+	if err := im.recoverLog(t, l, snapshots, point); err != nil {
 		return err
 	}
-	if start, ok := im.starts[f]; ok {
+	if start, ok := im.logStarts[f]; ok {
 		l.start = max(l.start, start)
 		if len(l.segments) == 0 {
 			l.end = l.start
@@ -68,33 +68,33 @@ func (im *importer) log(t *task.Task, name string, f segment.Folder) error {
 		return fmt.Errorf("its log start %d lies beyond its end %d", l.start, l.end)
 	}
 	l.filled, l.saved, l.anchor = l.end, l.end, l.end
-	l.settled = min(max(im.marks[f], l.start), l.end)
+	l.highWatermark = min(max(im.highWatermarks[f], l.start), l.end)
 	l.producers = l.base.Clone()
 	if l.base.Txns.InUse() {
-		d.allowTransactions()
+		d.useTransactionFormat()
 	}
-	if im.clean {
-		l.keepIntact()
+	if im.cleanShutdown {
+		l.markExported()
 	}
 	im.records += int64(l.end - l.start)
-	d.take(l)
+	d.addLog(l)
 	return nil
 }
 
-// isCoordinated says whether the folder is one of the topics in which coordinators keep their state.
-func isCoordinated(name string) bool {
+// isCoordinatorLog says whether the folder is one of the topics in which coordinators keep their state.
+func isCoordinatorLog(name string) bool {
 	return strings.HasPrefix(name, protocol.ConsumerOffsets.String()+"-") || strings.HasPrefix(name, protocol.TransactionState.String()+"-") ||
 		strings.HasPrefix(name, protocol.ShareGroupState.String()+"-")
 }
 
-// files sorts the names of a folder: the segments' base offsets, and the snapshots' offsets, each ascending.
-func (im *importer) files(l *Log, names []string) (bases, snapshots []record.Offset, err error) {
+// classifyFiles sorts the names of a folder: the segments' base offsets, and the snapshots' offsets, each ascending.
+func (im *importer) classifyFiles(l *Log, names []string) (bases, snapshots []record.Offset, err error) {
 	for _, name := range names {
 		n, ok := segment.ParseFileName(name)
 		switch {
 		case !ok:
 		case n.Stage == segment.Deleted:
-			im.d.trash.add(&waste{log: l.Number, from: l.Name + "/" + name, to: l.Name + "/" + name, renamed: true})
+			im.d.trash.add(&trashItem{log: l.Number, from: l.Name + "/" + name, to: l.Name + "/" + name, renamed: true})
 		case n.Stage != segment.InUse:
 			return nil, nil, fmt.Errorf("%s: compaction was cut off: start and stop Kafka once", name)
 		case n.Kind == segment.Log:
@@ -108,9 +108,9 @@ func (im *importer) files(l *Log, names []string) (bases, snapshots []record.Off
 	return bases, snapshots, nil
 }
 
-// takeEpochs reads the log's leader epochs.
-func (l *Log) takeEpochs(t *task.Task) error {
-	p, err := readFile(t, l.directory.env.Disk, l.folderPath()+"/"+segment.LeaderEpochFile, wholeFileMax)
+// importEpochs reads the log's leader epochs.
+func (l *Log) importEpochs(t *task.Task) error {
+	p, err := readFile(t, l.directory.env.Disk, l.dirPath()+"/"+segment.LeaderEpochFile, maxWholeFileBytes)
 	if err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
@@ -121,11 +121,11 @@ func (l *Log) takeEpochs(t *task.Task) error {
 	return err
 }
 
-// segments makes the log's segments of their files. All but the last are closed: they end where the next one begins.
-func (im *importer) segments(t *task.Task, l *Log, bases []record.Offset) error {
+// importSegments makes the log's segments of their files. All but the last are closed: they end where the next one begins.
+func (im *importer) importSegments(t *task.Task, l *Log, bases []record.Offset) error {
 	for i, base := range bases {
 		s := newSegment(base, &l.config)
-		s.made = true
+		s.fileExists = true
 		size, err := fileSize(t, im.d.env.Disk, l.path(s))
 		if err != nil {
 			return err
@@ -138,7 +138,7 @@ func (im *importer) segments(t *task.Task, l *Log, bases []record.Offset) error 
 			s.end, s.sealed = bases[i+1], true
 		}
 		if s.size > 0 {
-			if err := l.takeIndex(t, s); err != nil {
+			if err := l.importIndex(t, s); err != nil {
 				return err
 			}
 		}
@@ -151,22 +151,22 @@ func (im *importer) segments(t *task.Task, l *Log, bases []record.Offset) error 
 	return nil
 }
 
-// takeIndex reads the index files of a segment. Where they are missing or are no index, it is built anew when it is needed.
+// importIndex reads the index files of a segment. Where they are missing or are no index, it is built anew when it is needed.
 // What an index says is checked against the batches whenever it is used.
-func (l *Log) takeIndex(t *task.Task, s *logSegment) error {
+func (l *Log) importIndex(t *task.Task, s *logSegment) error {
 	var parts [2][]byte
 	for i, kind := range []segment.Kind{segment.OffsetIndex, segment.TimeIndex} {
-		p, err := readFile(t, l.directory.env.Disk, l.fileOf(s, kind), wholeFileMax)
+		p, err := readFile(t, l.directory.env.Disk, l.filePath(s, kind), maxWholeFileBytes)
 		if err != nil && !errors.Is(err, env.ErrNotExist) && !errors.Is(err, env.ErrIO) && !errors.Is(err, errTooLarge) {
 			return err
 		}
 		if parts[i] = p; err != nil {
-			s.index, s.indexes = nil, indexSums{}
+			s.index, s.indexSums = nil, indexSums{}
 			return nil //nolint:nilerr // it is derived
 		}
 	}
 	x, err := segment.ParseKafkaIndex(s.base, l.config.IndexIntervalBytes, parts[0], parts[1])
-	s.index, s.indexes = nil, indexSums{}
+	s.index, s.indexSums = nil, indexSums{}
 	if err != nil {
 		return nil //nolint:nilerr // it is derived
 	}
@@ -175,7 +175,7 @@ func (l *Log) takeIndex(t *task.Task, s *logSegment) error {
 			s.index = nil
 			return nil //nolint:nilerr // it is derived
 		}
-		s.indexes = sumsOf(&x)
+		s.indexSums = indexSumsOf(&x)
 	}
 	return nil
 }

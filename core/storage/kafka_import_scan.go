@@ -13,21 +13,21 @@ import (
 	"barnabas/core/task"
 )
 
-// recover finds the log's end, what its segments' timestamps reach to, and its producers. After a clean stop it reads the
+// recoverLog finds the log's end, what its segments' timestamps reach to, and its producers. After a clean stop it reads the
 // newest batches of the last segment, and what the newest snapshot of producers does not cover; after a crash everything
 // from the recovery point on. Of the other segments it reads the first batch alone.
-func (im *importer) recover(t *task.Task, l *Log, snapshots []record.Offset, point record.Offset) error {
+func (im *importer) recoverLog(t *task.Task, l *Log, snapshots []record.Offset, point record.Offset) error {
 	first := max(len(l.segments)-1, 0)
-	if !im.clean {
+	if !im.cleanShutdown {
 		for first > 0 && l.segments[first].base > point {
 			first--
 		}
 	}
-	covered, err := im.producers(t, l, snapshots, first)
+	covered, err := im.importProducers(t, l, snapshots, first)
 	if err != nil {
 		return err
 	}
-	if err := im.takeAborts(t, l, covered); err != nil {
+	if err := im.importTxnIndexes(t, l, covered); err != nil {
 		return err
 	}
 	for first > 0 && l.segments[first].base > covered {
@@ -37,36 +37,36 @@ func (im *importer) recover(t *task.Task, l *Log, snapshots []record.Offset, poi
 		if i >= len(l.segments) {
 			break // cut off
 		}
-		if err := l.takeHead(t, s); err != nil {
+		if err := l.importFirstBatch(t, s); err != nil {
 			return err
 		}
 		if i < first {
-			if err := im.takeTimes(t, l, s); err != nil {
+			if err := im.importMaxTimestamp(t, l, s); err != nil {
 				return err
 			}
 			s.index = nil
-			s.gaps = true // there may be some: it was a replica of a compacted log, or was one itself once
-		} else if err := im.scan(t, l, i, covered); err != nil {
+			s.mayHaveGaps = true // there may be some: it was a replica of a compacted log, or was one itself once
+		} else if err := im.scanSegment(t, l, i, covered); err != nil {
 			return err
 		}
-		s.savedMax, s.savedMaxOffset = s.maxTimestamp, s.maxOffset
+		s.syncedMaxTimestamp, s.syncedMaxTimestampOffset = s.maxTimestamp, s.maxTimestampOffset
 	}
 	if n := len(l.segments); n > 0 {
 		l.end = l.segments[n-1].end
-		return l.takeBlock(t, l.segments[n-1])
+		return l.importLastBlock(t, l.segments[n-1])
 	}
 	return nil
 }
 
-// producers reads the newest snapshot that is whole, and returns the offset up to which it covers the log. After a crash
+// importProducers reads the newest snapshot that is whole, and returns the offset up to which it covers the log. After a crash
 // it must not reach into what is going to be checked.
-func (im *importer) producers(t *task.Task, l *Log, snapshots []record.Offset, first int) (record.Offset, error) {
+func (im *importer) importProducers(t *task.Task, l *Log, snapshots []record.Offset, first int) (record.Offset, error) {
 	for i := len(snapshots) - 1; i >= 0; i-- {
-		if !im.clean && snapshots[i] > l.segments[first].base {
+		if !im.cleanShutdown && snapshots[i] > l.segments[first].base {
 			continue
 		}
 		name := segment.FileName{Offset: snapshots[i], Kind: segment.ProducerSnapshot}.String()
-		p, err := readFile(t, im.d.env.Disk, l.folderPath()+"/"+name, wholeFileMax)
+		p, err := readFile(t, im.d.env.Disk, l.dirPath()+"/"+name, maxWholeFileBytes)
 		if err != nil && !errors.Is(err, env.ErrIO) {
 			return 0, err
 		}
@@ -81,16 +81,16 @@ func (im *importer) producers(t *task.Task, l *Log, snapshots []record.Offset, f
 	return 0, nil
 }
 
-// takeTimes finds the greatest timestamp of a closed segment: in its time index, or in its batches where that is missing or tells of
+// importMaxTimestamp finds the greatest timestamp of a closed segment: in its time index, or in its batches where that is missing or tells of
 // none though the first batch has one. Damage is left for whoever reads the records.
-func (im *importer) takeTimes(t *task.Task, l *Log, s *logSegment) error {
+func (im *importer) importMaxTimestamp(t *task.Task, l *Log, s *logSegment) error {
 	if s.indexHasTimes() {
-		s.maxTimestamp, s.maxOffset = s.index.Greatest().Timestamp, s.index.Greatest().Last
+		s.maxTimestamp, s.maxTimestampOffset = s.index.Greatest().Timestamp, s.index.Greatest().Last
 		return nil
 	}
 	end := s.end
-	_, _, err := im.walk(t, l, s, 0, s.base, end)
-	s.end, s.indexes = end, indexSums{}
+	_, _, err := im.scanBatches(t, l, s, 0, s.base, end)
+	s.end, s.indexSums = end, indexSums{}
 	return err
 }
 
@@ -99,8 +99,8 @@ func (s *logSegment) indexHasTimes() bool {
 	return s.index != nil && (s.index.Greatest().Timestamp >= 0 || s.firstTimestamp < 0)
 }
 
-// takeHead reads the first batch's header of the segment: what it says of the format, and of the age of the segment.
-func (l *Log) takeHead(t *task.Task, s *logSegment) error {
+// importFirstBatch reads the first batch's header of the segment: what it says of the format, and of the age of the segment.
+func (l *Log) importFirstBatch(t *task.Task, s *logSegment) error {
 	if s.size < record.HeaderBytes {
 		return nil
 	}
@@ -118,48 +118,48 @@ func (l *Log) takeHead(t *task.Task, s *logSegment) error {
 	}
 	s.firstTimestamp = max(int64(binary.BigEndian.Uint64(p[35:])), record.NoTimestamp)
 	modified, err := file.Modified().Wait(t)
-	s.written.last = int64(modified) // in case no record says more
+	s.writeTimes.last = int64(modified) // in case no record says more
 	return err
 }
 
-// scan checks the batches of segment number i: all of them, or after a clean stop those from the last index entry on, if
+// scanSegment checks the batches of segment number i: all of them, or after a clean stop those from the last index entry on, if
 // the producers are known up to there.
-func (im *importer) scan(t *task.Task, l *Log, i int, covered record.Offset) error {
+func (im *importer) scanSegment(t *task.Task, l *Log, i int, covered record.Offset) error {
 	s := l.segments[i]
 	last := i == len(l.segments)-1
 	at, next := uint32(0), s.base
-	if x := s.index; im.clean && last && s.indexHasTimes() && x.Resume() < s.size {
+	if x := s.index; im.cleanShutdown && last && s.indexHasTimes() && x.Resume() < s.size {
 		if entries, _ := x.Len(); entries > 0 && x.Entry(entries-1).Last < covered {
 			at = x.Resume()
-			s.maxTimestamp, s.maxOffset = x.Greatest().Timestamp, x.Greatest().Last
+			s.maxTimestamp, s.maxTimestampOffset = x.Greatest().Timestamp, x.Greatest().Last
 			next = -1 // the entry tells the batch's last offset, the batch its first
 		}
 	}
-	end, why, err := im.walk(t, l, s, at, next, covered)
+	end, why, err := im.scanBatches(t, l, s, at, next, covered)
 	if err != nil {
 		return err
 	}
 	s.index = nil // it is read again when it is needed
 	if last {
-		s.indexes = indexSums{}
+		s.indexSums = indexSums{}
 	} else if begins := l.segments[i+1].base; why == nil && s.end != begins {
 		if s.end > begins {
 			why = fmt.Errorf("the segment ends at offset %d and the next one begins at %d", s.end, begins)
 		}
-		s.end, s.gaps = begins, true
+		s.end, s.mayHaveGaps = begins, true
 	}
 	if why == nil {
-		return im.sync(t, l, s)
+		return im.syncSegment(t, l, s)
 	}
-	if im.clean {
+	if im.cleanShutdown {
 		return fmt.Errorf("%s, position %d: %w", l.path(s), end, why)
 	}
-	return im.cut(t, l, i, end, why)
+	return im.truncateLog(t, l, i, end, why)
 }
 
-// walk goes from batch to batch to the end of the segment's file and notes what each brings. It returns where it ended,
+// scanBatches goes from batch to batch to the end of the segment's file and notes what each brings. It returns where it ended,
 // and why if that is not the file's end.
-func (im *importer) walk(t *task.Task, l *Log, s *logSegment, at uint32, next, covered record.Offset) (uint32, error, error) {
+func (im *importer) scanBatches(t *task.Task, l *Log, s *logSegment, at uint32, next, covered record.Offset) (uint32, error, error) {
 	disk := im.d.env.Disk
 	file, err := disk.Open(l.path(s), env.OpenExisting).Wait(t)
 	if err != nil {
@@ -171,7 +171,7 @@ func (im *importer) walk(t *task.Task, l *Log, s *logSegment, at uint32, next, c
 	s.end = max(next, s.base)
 	for held, base := 0, at; at < s.size; {
 		rest := p[at-base : held]
-		need := batchBytes(rest)
+		need := bytesToCheck(rest)
 		if need > len(rest) && int64(need) <= int64(s.size-at) {
 			if need > len(p) {
 				disk.FreeBuffer(p)
@@ -180,8 +180,8 @@ func (im *importer) walk(t *task.Task, l *Log, s *logSegment, at uint32, next, c
 			if held, err = file.ReadAt(p[:min(len(p), int(s.size-at))], int64(at)).Wait(t); err != nil {
 				return at, nil, err
 			}
-			if base = at; batchBytes(p[:held]) > held {
-				if need = batchBytes(p[:held]); need <= int(s.size-at) && need > len(p) {
+			if base = at; bytesToCheck(p[:held]) > held {
+				if need = bytesToCheck(p[:held]); need <= int(s.size-at) && need > len(p) {
 					continue
 				}
 			}
@@ -194,38 +194,38 @@ func (im *importer) walk(t *task.Task, l *Log, s *logSegment, at uint32, next, c
 		if why != nil {
 			return at, why, nil
 		}
-		s.gaps = s.gaps || next >= 0 && h.BaseOffset > next
-		l.takeBatch(s, rest, &h, covered)
+		s.mayHaveGaps = s.mayHaveGaps || next >= 0 && h.BaseOffset > next
+		l.importBatch(s, rest, &h, covered)
 		at, next = at+uint32(h.Length), h.EndOffset()
 	}
 	return at, nil, nil
 }
 
-// batchBytes is how many bytes must be at hand to check the batch that p begins with.
-func batchBytes(p []byte) int {
+// bytesToCheck is how many bytes must be at hand to check the batch that p begins with.
+func bytesToCheck(p []byte) int {
 	if len(p) < record.HeaderBytes {
 		return record.HeaderBytes
 	}
 	return max(record.HeaderBytes, int(int64(int32(binary.BigEndian.Uint32(p[8:])))+12))
 }
 
-// takeBatch notes a batch that was found in the segment's file.
-func (l *Log) takeBatch(s *logSegment, p []byte, h *record.Header, covered record.Offset) {
+// importBatch notes a batch that was found in the segment's file.
+func (l *Log) importBatch(s *logSegment, p []byte, h *record.Header, covered record.Offset) {
 	s.end = h.EndOffset()
 	if h.MaxTimestamp > s.maxTimestamp {
-		s.maxTimestamp, s.maxOffset = h.MaxTimestamp, h.LastOffset()
+		s.maxTimestamp, s.maxTimestampOffset = h.MaxTimestamp, h.LastOffset()
 	}
 	if h.LeaderEpoch > l.epochs.Latest() {
 		l.epochs.Begin(h.LeaderEpoch, h.BaseOffset)
 	}
 	if h.BaseOffset >= covered {
-		b := indexed(p, h, journal.Location{})
+		b := newBatchInfo(p, h, journal.Location{})
 		l.base.Apply(b.producerBatch())
 	}
 }
 
-// cut ends a log where its first damaged batch stands, as Kafka does after a crash, and says so.
-func (im *importer) cut(t *task.Task, l *Log, i int, position uint32, why error) error {
+// truncateLog ends a log where its first damaged batch stands, as Kafka does after a crash, and says so.
+func (im *importer) truncateLog(t *task.Task, l *Log, i int, position uint32, why error) error {
 	s := l.segments[i]
 	bytes := int64(s.size - position)
 	for _, later := range l.segments[i+1:] {
@@ -235,14 +235,14 @@ func (im *importer) cut(t *task.Task, l *Log, i int, position uint32, why error)
 		l.Name, s.end, l.path(s), position, why, bytes))
 	for _, later := range l.segments[i+1:] {
 		for _, kind := range []segment.Kind{segment.Log, segment.OffsetIndex, segment.TimeIndex} {
-			if _, err := im.d.env.Disk.Remove(l.fileOf(later, kind)).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
+			if _, err := im.d.env.Disk.Remove(l.filePath(later, kind)).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 				return err
 			}
 		}
 	}
 	// The removals are durable first. Otherwise a power loss could bring the later segments back
 	// behind a truncated one, and the next import would accept the log with a hole in it.
-	if _, err := im.d.env.Disk.SyncDir(l.folderPath()).Wait(t); err != nil {
+	if _, err := im.d.env.Disk.SyncDir(l.dirPath()).Wait(t); err != nil {
 		return err
 	}
 	l.segments = l.segments[:i+1]
@@ -254,15 +254,15 @@ func (im *importer) cut(t *task.Task, l *Log, i int, position uint32, why error)
 	if _, err := file.Truncate(int64(position)).Wait(t); err != nil {
 		return err
 	}
-	s.size, s.sealed, s.index, s.indexes = position, false, nil, indexSums{}
+	s.size, s.sealed, s.index, s.indexSums = position, false, nil, indexSums{}
 	l.bytes -= bytes
 	l.epochs.TruncateEnd(s.end)
-	return im.sync(t, l, s)
+	return im.syncSegment(t, l, s)
 }
 
-// sync makes what was found in a segment durable, which a Kafka that crashed may not have done.
-func (im *importer) sync(t *task.Task, l *Log, s *logSegment) error {
-	if im.clean {
+// syncSegment makes what was found in a segment durable, which a Kafka that crashed may not have done.
+func (im *importer) syncSegment(t *task.Task, l *Log, s *logSegment) error {
+	if im.cleanShutdown {
 		return nil
 	}
 	file, err := im.d.env.Disk.Open(l.path(s), env.OpenExisting).Wait(t)
@@ -274,8 +274,8 @@ func (im *importer) sync(t *task.Task, l *Log, s *logSegment) error {
 	return err
 }
 
-// takeBlock reads what the last segment's file has of its last block: the next write begins with it.
-func (l *Log) takeBlock(t *task.Task, s *logSegment) error {
+// importLastBlock reads what the last segment's file has of its last block: the next write begins with it.
+func (l *Log) importLastBlock(t *task.Task, s *logSegment) error {
 	file, err := l.directory.env.Disk.Open(l.path(s), env.OpenExisting).Wait(t)
 	if err != nil {
 		return err

@@ -10,24 +10,24 @@ import (
 	"barnabas/core/task"
 )
 
-// tenure is how a log directory was left: who is to be asked for what it holds.
-type tenure struct {
-	shared    bool   // version 1: complete by itself, or somebody else's
-	clean     bool   // there is a clean-shutdown file
-	epoch     int64  // the broker epoch in it, or −1
-	signature string // our own in it, if our journal is there too; else what is there was left by Apache Kafka
+// ownership is how a log directory was left: who is to be asked for what it holds.
+type ownership struct {
+	shared        bool   // version 1: complete by itself, or somebody else's
+	cleanShutdown bool   // there is a clean-shutdown file
+	brokerEpoch   int64  // the broker epoch in it, or −1
+	signature     string // our own in it, if our journal is there too; else what is there was left by Apache Kafka
 }
 
-// foreign says that Apache Kafka had the directory last.
-func (n *tenure) foreign() bool { return n.shared && n.signature == "" }
+// leftByKafka says that Apache Kafka had the directory last.
+func (n *ownership) leftByKafka() bool { return n.shared && n.signature == "" }
 
-// readTenure looks who left the directory.
-func (d *Directory) readTenure(t *task.Task, version int) (tenure, error) {
-	n := tenure{shared: version == sharedVersion, epoch: -1}
+// readOwnership looks who left the directory.
+func (d *Directory) readOwnership(t *task.Task, version int) (ownership, error) {
+	n := ownership{shared: version == sharedVersion, brokerEpoch: -1}
 	if !n.shared {
 		return n, nil
 	}
-	p, err := readFile(t, d.env.Disk, d.options.Folder+"/"+segment.CleanShutdownFile, identityMax)
+	p, err := readFile(t, d.env.Disk, d.options.Folder+"/"+segment.CleanShutdownFile, maxSmallFileBytes)
 	if errors.Is(err, env.ErrNotExist) {
 		return n, nil
 	}
@@ -38,9 +38,9 @@ func (d *Directory) readTenure(t *task.Task, version int) (tenure, error) {
 	if err != nil {
 		return n, err
 	}
-	n.clean = true
-	if n.epoch, err = segment.DecodeCleanShutdown(p); err != nil {
-		n.epoch = -1 // as Kafka reads it: a clean stop of a broker whose epoch is not known
+	n.cleanShutdown = true
+	if n.brokerEpoch, err = segment.DecodeCleanShutdown(p); err != nil {
+		n.brokerEpoch = -1 // as Kafka reads it: a clean stop of a broker whose epoch is not known
 	}
 	journals, err := d.journalFiles(t)
 	if len(journals) > 0 {
@@ -60,24 +60,24 @@ func (d *Directory) journalFiles(t *task.Task) (journals []string, err error) {
 	return journals, err
 }
 
-// claim makes the directory ours alone, durably, before anything enters it: version 2 comes first, and only then does the
+// takeOwnership makes the directory ours alone, durably, before anything enters it: version 2 comes first, and only then does the
 // clean-shutdown file go. Errors: the journal is another one than the one that left the directory; the disk's.
-func (d *Directory) claim(t *task.Task, n tenure) error {
+func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 	if !n.shared {
 		return nil
 	}
-	if !n.foreign() && n.signature != d.signature() {
+	if !n.leftByKafka() && n.signature != d.signature() {
 		return fmt.Errorf("%s was left by a journal that ended with %s, and the one that is here ends with %s: files of the folder were mixed up",
 			d.options.Folder, n.signature, d.signature())
 	}
-	if !n.foreign() {
+	if !n.leftByKafka() {
 		for _, l := range d.logs.All {
-			l.keepIntact() // our own clean stop left it complete, and its folder durable
+			l.markExported() // our own clean stop left it complete, and its folder durable
 			l.folder, l.torn = true, false
-			l.takePlainNames()
+			l.useKafkaNames()
 		}
 	}
-	if n.foreign() {
+	if n.leftByKafka() {
 		if err := d.options.Examine(t, d); err != nil {
 			return fmt.Errorf("%s can't be taken over from Apache Kafka: %w", d.options.Folder, err)
 		}
@@ -85,7 +85,7 @@ func (d *Directory) claim(t *task.Task, n tenure) error {
 			return err
 		}
 	}
-	if err := writeIdentity(t, d.env, d.options.Folder, d.Identity, ownVersion); err != nil {
+	if err := writeIdentity(t, d.env, d.options.Folder, d.Identity, exclusiveVersion); err != nil {
 		return err
 	}
 	_, err := d.env.Disk.Remove(d.options.Folder + "/" + segment.CleanShutdownFile).Wait(t)

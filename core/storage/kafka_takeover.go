@@ -11,11 +11,11 @@ import (
 // that a directory was ours before. But a takeover has a journal before it has succeeded, and one that was refused or cut off leaves it
 // there. So a file says that the directory has never been ours, from before that journal until nothing speaks against the takeover.
 
-// neverOursFile is its name.
-const neverOursFile = "takeover-begun"
+// firstTakeoverFile is its name.
+const firstTakeoverFile = "takeover-begun"
 
 // Returns says whether Apache Kafka got the directory from us, and we have it back.
-func (d *Directory) Returns() bool { return d.returns }
+func (d *Directory) Returns() bool { return d.returnedFromKafka }
 
 // beginTakeover finds out whether the directory was ours before, and notes durably if it was not.
 func (d *Directory) beginTakeover(t *task.Task) error {
@@ -23,7 +23,7 @@ func (d *Directory) beginTakeover(t *task.Task) error {
 	if err != nil {
 		return err
 	}
-	name := d.options.Folder + "/" + neverOursFile
+	name := d.options.Folder + "/" + firstTakeoverFile
 	file, err := d.env.Disk.Open(name, env.OpenExisting).Wait(t)
 	switch {
 	case err == nil:
@@ -32,7 +32,7 @@ func (d *Directory) beginTakeover(t *task.Task) error {
 	case !errors.Is(err, env.ErrNotExist):
 		return err
 	case len(journals) > 0:
-		d.returns = true
+		d.returnedFromKafka = true
 		return nil
 	}
 	if file, err = d.env.Disk.Open(name, env.OpenCreate).Wait(t); err != nil {
@@ -45,7 +45,7 @@ func (d *Directory) beginTakeover(t *task.Task) error {
 
 // endTakeover says that the directory may be ours. The caller makes that durable.
 func (d *Directory) endTakeover(t *task.Task) error {
-	_, err := d.env.Disk.Remove(d.options.Folder + "/" + neverOursFile).Wait(t)
+	_, err := d.env.Disk.Remove(d.options.Folder + "/" + firstTakeoverFile).Wait(t)
 	if errors.Is(err, env.ErrNotExist) {
 		return nil
 	}

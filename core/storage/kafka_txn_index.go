@@ -10,15 +10,15 @@ import (
 	"barnabas/core/task"
 )
 
-// takeAborts reads which transactions were aborted below the offset that the snapshot of producers covers. What lies beyond is found in
+// importTxnIndexes reads which transactions were aborted below the offset that the snapshot of producers covers. What lies beyond is found in
 // the batches: a Kafka that crashed may have left an index without its last entries.
-func (im *importer) takeAborts(t *task.Task, l *Log, covered record.Offset) error {
+func (im *importer) importTxnIndexes(t *task.Task, l *Log, covered record.Offset) error {
 	for _, s := range l.segments {
 		if s.base >= covered {
 			return nil
 		}
-		path := l.fileOf(s, segment.TxnIndex)
-		p, err := readFile(t, im.d.env.Disk, path, wholeFileMax)
+		path := l.filePath(s, segment.TxnIndex)
+		p, err := readFile(t, im.d.env.Disk, path, maxWholeFileBytes)
 		if errors.Is(err, env.ErrNotExist) {
 			continue
 		}
@@ -38,9 +38,9 @@ func (im *importer) takeAborts(t *task.Task, l *Log, covered record.Offset) erro
 	return nil
 }
 
-// exportAborts writes the index of the transactions that were aborted in a segment, as Kafka needs it, and returns its name, or "" if
+// exportTxnIndex writes the index of the transactions that were aborted in a segment, as Kafka needs it, and returns its name, or "" if
 // there are none.
-func (l *Log) exportAborts(t *task.Task, s *logSegment) (string, error) {
+func (l *Log) exportTxnIndex(t *task.Task, s *logSegment) (string, error) {
 	var all []segment.Aborted
 	for _, a := range l.producers.Txns.Aborted() {
 		if a.Marker >= s.base && a.Marker < s.end {
@@ -51,5 +51,5 @@ func (l *Log) exportAborts(t *task.Task, s *logSegment) (string, error) {
 		return "", nil
 	}
 	name := segment.FileName{Offset: s.base, Kind: segment.TxnIndex}.String()
-	return name, l.directory.writeAnew(t, l.folderPath()+"/"+name, segment.EncodeAborted(all))
+	return name, l.directory.recreateFile(t, l.dirPath()+"/"+name, segment.EncodeAborted(all))
 }

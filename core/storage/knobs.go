@@ -4,18 +4,18 @@ import "barnabas/core/env"
 
 // knobs caches the limits that hot paths read. Each is documented at its env.Limit.
 type knobs struct {
-	read, sequentialRead                   int
-	directWrite, directRows, directPending int
-	manyLogs, ageingScan                   int
-	walkLogs, walkRows                     int
+	readBytes, sequentialReadBytes                        int
+	largeWriteBytes, largeWriteBatches, largePendingBytes int
+	manyLogs, ageQueueScan                                int
+	logsPerStep, batchesPerStep                           int
 }
 
 func newKnobs(l env.Limits) knobs {
 	return knobs{
-		read: l.Of(env.LimitRead), sequentialRead: l.Of(env.LimitSequentialRead),
-		directWrite: l.Of(env.LimitDirectWrite), directRows: l.Of(env.LimitDirectRows),
-		directPending: l.Of(env.LimitDirectPending),
-		manyLogs:      l.Of(env.LimitManyLogs), ageingScan: l.Of(env.LimitAgeingScan),
-		walkLogs: l.Of(env.LimitWalkLogs), walkRows: l.Of(env.LimitWalkRows),
+		readBytes: l.Of(env.LimitRead), sequentialReadBytes: l.Of(env.LimitSequentialRead),
+		largeWriteBytes: l.Of(env.LimitDirectWrite), largeWriteBatches: l.Of(env.LimitDirectRows),
+		largePendingBytes: l.Of(env.LimitDirectPending),
+		manyLogs:          l.Of(env.LimitManyLogs), ageQueueScan: l.Of(env.LimitAgeingScan),
+		logsPerStep: l.Of(env.LimitWalkLogs), batchesPerStep: l.Of(env.LimitWalkRows),
 	}
 }

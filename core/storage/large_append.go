@@ -28,78 +28,78 @@ import (
 // goes by way of the journal, which answers sooner. Where several wait for the same commits, there is nothing to write at times, though the
 // disk is busy.
 const (
-	busyShare = 32
-	calmShare = 8
-	calmTime  = 200 * time.Millisecond
+	busyFactor      = 32
+	stillBusyFactor = 8
+	busyHoldTime    = 200 * time.Millisecond
 )
 
-// busyLag is the part of the arena that logs lack when the disk is busy although commits wait for nothing: under durability=replicated they
+// busyLagDivisor is the part of the arena that logs lack when the disk is busy although commits wait for nothing: under durability=replicated they
 // are written to the system's memory. Up to there, who fills logs leaves the device to others now and then (pace).
-const busyLag = 4
+const busyLagDivisor = 4
 
-// group is what goes to a file in one write.
-type group struct {
-	base, end record.Offset
-	begins    bool // a segment
-	memory    journal.Pin
-	rows      int
-	bytes     int
-	writing   bool // what comes now is in the next one
+// appendGroup is what goes to a file in one write.
+type appendGroup struct {
+	base, end     record.Offset
+	startsSegment bool // a segment
+	memory        journal.Pin
+	batches       int
+	bytes         int
+	writing       bool // what comes now is in the next one
 }
 
-// store makes a batch the log's last one, and returns the copy that is kept of it, which may be patched in this step. arriving is how many
+// appendBatch makes a batch the log's last one, and returns the copy that is kept of it, which may be patched in this step. arriving is how many
 // bytes of the log come together, this batch first.
-func (l *Log) store(p []byte, h *record.Header, arriving int) []byte {
-	if l.goesFirst(h, arriving) {
-		return l.hold(p, h, arriving)
+func (l *Log) appendBatch(p []byte, h *record.Header, arriving int) []byte {
+	if l.shouldBypassJournal(h, arriving) {
+		return l.bufferLargeAppend(p, h, arriving)
 	}
-	at, memory := l.appendEntry(p, h)
-	l.add(indexed(p, h, at))
-	l.directory.touch(l)
+	at, memory := l.rollAndJournal(p, h)
+	l.addJournaled(newBatchInfo(p, h, at))
+	l.directory.trackAdvance(l)
 	return memory
 }
 
 // lack notes how many bytes the log's files lack.
 func (l *Log) lack(bytes int) { l.unfilled = max(0, bytes) }
 
-// goesFirst says whether a batch goes to the log's file before the journal hears of it.
-func (l *Log) goesFirst(h *record.Header, arriving int) bool {
+// shouldBypassJournal says whether a batch goes to the log's file before the journal hears of it.
+func (l *Log) shouldBypassJournal(h *record.Header, arriving int) bool {
 	d := l.directory
 	switch {
 	case d.want != nil || h.BaseOffset != l.end:
 		return false
 	case len(l.pending) > 0: // it can't come before them
 		return true
-	case d.options.LargeBytes == 0 || arriving < d.options.LargeBytes || l.always || l.bypassesCache || isCoordinated(l.Name):
+	case d.options.LargeBytes == 0 || arriving < d.options.LargeBytes || l.alwaysSync || l.bypassesCache || isCoordinatorLog(l.Name):
 		return false
 	}
 	// Where acknowledgements wait for the system's memory alone, that takes the file's part at once.
-	return (d.isCached() || d.isBusy() || d.env.Probe.Chance(env.SiteFiledFirst)) && l.mayGoFirst() && d.mayFile()
+	return (d.acksFromPageCache() || d.isDiskBusy() || d.env.Probe.Chance(env.SiteFiledFirst)) && l.canBypassJournal() && d.enableLargeAppendFormat()
 }
 
-// mayGoFirst says whether the log's file may be written before the journal knows what.
-func (l *Log) mayGoFirst() bool {
-	return l.fillable() && !l.risky && !l.exposed && l.directory.want == nil
+// canBypassJournal says whether the log's file may be written before the journal knows what.
+func (l *Log) canBypassJournal() bool {
+	return l.canWriteBack() && !l.risky && !l.exposed && l.directory.want == nil
 }
 
-// isBusy says whether the disk has more to write than it can.
-func (d *Directory) isBusy() bool {
+// isDiskBusy says whether the disk has more to write than it can.
+func (d *Directory) isDiskBusy() bool {
 	waits := (d.journal.Waiting() + d.pendingBytes) / d.options.LargeBytes
 	now := d.env.Loop.Now()
-	if waits >= busyShare || busyLag*d.lag >= d.options.Journal.ArenaBytesMax || now < d.busyUntil && waits >= calmShare {
-		d.busyUntil = now.Add(calmTime)
+	if waits >= busyFactor || busyLagDivisor*d.lag >= d.options.Journal.ArenaBytesMax || now < d.busyUntil && waits >= stillBusyFactor {
+		d.busyUntil = now.Add(busyHoldTime)
 	}
 	return now < d.busyUntil
 }
 
-// pendingMost is how much may be pending before producers wait: one spare segment is kept for a full disk, and has to take it.
-func (d *Directory) pendingMost() int {
-	return min(d.knobs.directPending, d.options.Journal.SegmentBytes/2)
+// maxPendingBytes is how much may be pending before producers wait: one spare segment is kept for a full disk, and has to take it.
+func (d *Directory) maxPendingBytes() int {
+	return min(d.knobs.largePendingBytes, d.options.Journal.SegmentBytes/2)
 }
 
-// mayFile says whether the journal may hold entries of large appends, and has the next checkpoint allow it.
-func (d *Directory) mayFile() bool {
-	if d.journal.MayHold(d.entryOfLarge()) {
+// enableLargeAppendFormat says whether the journal may hold entries of large appends, and has the next checkpoint allow it.
+func (d *Directory) enableLargeAppendFormat() bool {
+	if d.journal.MayHold(d.largeAppendKind()) {
 		return true
 	}
 	if !d.toFile {
@@ -109,58 +109,58 @@ func (d *Directory) mayFile() bool {
 	return false
 }
 
-// hold is store of a batch that goes to its file first.
-func (l *Log) hold(p []byte, h *record.Header, arriving int) []byte {
+// bufferLargeAppend is store of a batch that goes to its file first.
+func (l *Log) bufferLargeAppend(p []byte, h *record.Header, arriving int) []byte {
 	d := l.directory
-	begins := l.mustRoll(h)
+	begins := l.shouldRoll(h)
 	if begins {
 		l.roll(h.BaseOffset)
 	}
 	g := l.groupFor(h.BaseOffset, begins, len(p), arriving)
 	at, memory := g.memory.Put(p)
-	b := indexed(p, h, at)
-	if d.isCached() {
-		b.sum = h.CRC
+	b := newBatchInfo(p, h, at)
+	if d.acksFromPageCache() {
+		b.crc = h.CRC
 	}
-	l.join(b)
-	g.end, g.rows, g.bytes = l.end, g.rows+1, g.bytes+len(p)
+	l.addBatch(b)
+	g.end, g.batches, g.bytes = l.end, g.batches+1, g.bytes+len(p)
 	d.pendingBytes += len(p)
 	d.journal.Reserve(len(p))
 	if !l.waits {
 		l.waits = true
 		d.waiting = append(d.waiting, l)
 	}
-	if l.pending[0] == g && g.rows == 1 { // nobody is under way for the log
-		d.wakeFilers()
+	if l.pending[0] == g && g.batches == 1 { // nobody is under way for the log
+		d.wakeLargeAppendWriters()
 	}
 	return memory
 }
 
 // groupFor returns the group that a batch of so many bytes joins.
-func (l *Log) groupFor(base record.Offset, begins bool, bytes, arriving int) *group {
-	size := max(bytes, min(arriving, l.directory.knobs.directWrite))
+func (l *Log) groupFor(base record.Offset, begins bool, bytes, arriving int) *appendGroup {
+	size := max(bytes, min(arriving, l.directory.knobs.largeWriteBytes))
 	if n := len(l.pending); n > 0 {
 		last := l.pending[n-1]
-		if !begins && !last.writing && last.rows < l.directory.knobs.directRows && last.memory.Rest() >= bytes {
+		if !begins && !last.writing && last.batches < l.directory.knobs.largeWriteBatches && last.memory.Rest() >= bytes {
 			return last
 		}
-		size = max(size, min(2*last.bytes, l.directory.knobs.directWrite)) // there is more than the disk takes one by one
+		size = max(size, min(2*last.bytes, l.directory.knobs.largeWriteBytes)) // there is more than the disk takes one by one
 	}
-	g := &group{base: base, begins: begins, memory: l.directory.journal.Beside(l.segments[len(l.segments)-1].size, size)}
+	g := &appendGroup{base: base, startsSegment: begins, memory: l.directory.journal.Beside(l.segments[len(l.segments)-1].size, size)}
 	l.pending = append(l.pending, g)
 	return g
 }
 
-// entered returns the end of what the journal knows of the log.
-func (l *Log) entered() record.Offset {
+// journaledEnd returns the end of what the journal knows of the log.
+func (l *Log) journaledEnd() record.Offset {
 	if len(l.pending) > 0 {
 		return l.pending[0].base
 	}
 	return l.end
 }
 
-// enter has everything that is pending enter the journal. A group that is being written then ends as what was filled.
-func (l *Log) enter() {
+// journalPending has everything that is pending enter the journal. A group that is being written then ends as what was filled.
+func (l *Log) journalPending() {
 	groups := l.pending
 	if len(groups) == 0 {
 		return
@@ -168,17 +168,17 @@ func (l *Log) enter() {
 	l.pending = nil
 	i := l.row(groups[0].base)
 	for _, g := range groups {
-		for begins := g.begins; i < len(l.tail) && l.tail[i].base < g.end; i++ {
-			l.enterBatch(&l.tail[i], g, begins)
+		for begins := g.startsSegment; i < len(l.tail) && l.tail[i].base < g.end; i++ {
+			l.journalPendingBatch(&l.tail[i], g, begins)
 			begins = false
 		}
-		l.letGo(g)
+		l.releaseGroup(g)
 	}
 	l.directory.env.Probe.Sometimes(env.MarkAppendsEntered)
 }
 
-func (l *Log) enterBatch(b *batch, g *group, begins bool) {
-	p, err := g.memory.Batch(b.at, b.bytes)
+func (l *Log) journalPendingBatch(b *batchInfo, g *appendGroup, begins bool) {
+	p, err := g.memory.Batch(b.location, b.bytes)
 	if err != nil {
 		panic(err) // it never was on a disk
 	}
@@ -186,13 +186,13 @@ func (l *Log) enterBatch(b *batch, g *group, begins bool) {
 	if err != nil {
 		panic(err)
 	}
-	b.at, _ = l.journalBatch(p, &h, begins, b.position)
-	l.directory.touchUpTo(l, b.end)
-	l.directory.noteUnfilled(l, int(b.bytes))
+	b.location, _ = l.journalBatch(p, &h, begins, b.position)
+	l.directory.trackAdvanceTo(l, b.end)
+	l.directory.addBacklog(l, int(b.bytes))
 }
 
-// letGo ends that a group is pending.
-func (l *Log) letGo(g *group) {
+// releaseGroup ends that a group is pending.
+func (l *Log) releaseGroup(g *appendGroup) {
 	d := l.directory
 	d.pendingBytes -= g.bytes
 	d.journal.Reserve(-g.bytes)
@@ -201,11 +201,11 @@ func (l *Log) letGo(g *group) {
 	}
 }
 
-// cutPending takes back what is pending from the border on.
-func (l *Log) cutPending(border record.Offset) {
+// truncatePending takes back what is pending from the border on.
+func (l *Log) truncatePending(border record.Offset) {
 	n := len(l.pending)
 	for ; n > 0 && l.pending[n-1].base >= border; n-- {
-		l.letGo(l.pending[n-1])
+		l.releaseGroup(l.pending[n-1])
 	}
 	l.pending = l.pending[:n]
 }

@@ -10,14 +10,14 @@ import (
 
 // exploreLarge crashes a world of large appends, and the first of them twice more: what follows a start must not depend on a block that the
 // crash has torn.
-func exploreLarge(w world, s simdisk.Strictness, seed uint64, most int) error {
-	then := []func(*play, *task.Task) error{nil}
-	if w.name == largeWorlds[0].name && s == simdisk.Adversarial {
-		then = append(then, extend, cutIntoBlock)
+func exploreLarge(w crashScenario, s simdisk.Strictness, seed uint64, most int) error {
+	then := []func(*modelHarness, *task.Task) error{nil}
+	if w.name == largeAppendScenarios[0].name && s == simdisk.Adversarial {
+		then = append(then, appendToNewSegment, truncateIntoBlock)
 	}
 	for _, after := range then {
-		if x := exploreThen(w, s, seed, most, after); len(x.wrong) > 0 {
-			return errors.Join(x.wrong...)
+		if x := exploreThen(w, s, seed, most, after); len(x.violations) > 0 {
+			return errors.Join(x.violations...)
 		}
 	}
 	return nil
@@ -29,7 +29,7 @@ func TestEveryCrashOfASmallWorldRecoversLargeAppends(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: a crash at every moment of small worlds")
 	}
-	for i, w := range largeWorlds {
+	for i, w := range largeAppendScenarios {
 		t.Run(w.name, func(t *testing.T) {
 			t.Parallel()
 			for seed := range uint64(*exploreSeeds) {
@@ -37,7 +37,7 @@ func TestEveryCrashOfASmallWorldRecoversLargeAppends(t *testing.T) {
 					if *exploreSeeds == 1 && int(s) != (i+2)%3 {
 						continue
 					}
-					if err := exploreLarge(w, s, seed, exploreMost()); err != nil {
+					if err := exploreLarge(w, s, seed, maxCombinations()); err != nil {
 						t.Errorf("%v, seed %d: %v", s, seed, err)
 					}
 				}

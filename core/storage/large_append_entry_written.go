@@ -19,56 +19,56 @@ import (
 // What the last such entry, or the state of a checkpoint, does not vouch for may be gone after a power loss, in any part. So the next start
 // looks at those batches, and cuts the log at the first that is not whole (judging.go).
 
-// isCached says whether large appends count when the system's memory has them.
-func (d *Directory) isCached() bool { return d.options.Durability == Replicated }
+// acksFromPageCache says whether large appends count when the system's memory has them.
+func (d *Directory) acksFromPageCache() bool { return d.options.Durability == Replicated }
 
-// entryOfLarge returns the kind of the entry that names large appends.
-func (d *Directory) entryOfLarge() journal.Kind {
-	if d.isCached() {
+// largeAppendKind returns the kind of the entry that names large appends.
+func (d *Directory) largeAppendKind() journal.Kind {
+	if d.acksFromPageCache() {
 		return journal.Written
 	}
 	return journal.Filed
 }
 
-// isFiled says whether the batch stands in its file and not in the journal.
-func (b *batch) isFiled() bool { return b.at.Segment == 0 || b.at.IsBeside() }
+// bypassesJournal says whether the batch stands in its file and not in the journal.
+func (b *batchInfo) bypassesJournal() bool { return b.location.Segment == 0 || b.location.IsBeside() }
 
 // isOnlyInFile says whether the segment file holds the only copy of a batch that is not known to be
 // corrupt.
-func (b *batch) isOnlyInFile() bool { return b.isFiled() && !b.gap }
+func (b *batchInfo) isOnlyInFile() bool { return b.bypassesJournal() && !b.lost }
 
-// redoWritten adds the batches of such an entry to the log. Whether its file has them, a start finds out when everything is redone.
-func (l *Log) redoWritten(e *journal.Entry) error {
-	_, err := l.redoRows(e)
+// replayWritten adds the batches of such an entry to the log. Whether its file has them, a start finds out when everything is redone.
+func (l *Log) replayWritten(e *journal.Entry) error {
+	_, err := l.replayBatches(e)
 	if mutant.On(mutant.WrittenTrusted) && err == nil {
-		l.trust(l.end, nil)
+		l.trustFilesUpTo(l.end, nil)
 	}
 	return err
 }
 
-// syncedBytes is the size of the body of an entry of the kind Synced: the size of the last of those files uint32, and the checksum of the
+// syncedEntryBytes is the size of the body of an entry of the kind Synced: the size of the last of those files uint32, and the checksum of the
 // payload uint32. Base is the offset that the file begins with. The payload is what the file has after its last whole block, as in the kind
 // Filed.
-const syncedBytes = 8
+const syncedEntryBytes = 8
 
-// tellSynced has the journal say up to where the log's files are durable.
-func (l *Log) tellSynced() {
+// journalSynced has the journal say up to where the log's files are durable.
+func (l *Log) journalSynced() {
 	d := l.directory
-	s, at := l.placeOf(l.saved)
+	s, at := l.positionOf(l.saved)
 	if s == nil || !d.journal.MayHold(journal.Synced) { // a start had no room for a checkpoint of its own; the next one says the same
 		return
 	}
-	body := binary.BigEndian.AppendUint32(make([]byte, 0, syncedBytes), at)
+	body := binary.BigEndian.AppendUint32(make([]byte, 0, syncedEntryBytes), at)
 	d.journal.Append(journal.Entry{
 		Kind: journal.Synced, Flags: journal.FlagRequired, Log: uint64(l.Number), Base: int64(s.base), End: int64(l.saved),
 		Body: binary.BigEndian.AppendUint32(body, record.Checksum(l.safe)),
 	}, l.safe, false)
 }
 
-// redoSynced has the log's files count as durable as far as such an entry says.
-func (l *Log) redoSynced(e *journal.Entry, payload []byte) error {
-	if len(e.Body) != syncedBytes || record.Offset(e.End) > l.end {
-		return fmt.Errorf("%w: log %d (%s) ends at %d, and its files are durable up to %d", errRedo, l.Number, l.Name, l.end, e.End)
+// replaySynced has the log's files count as durable as far as such an entry says.
+func (l *Log) replaySynced(e *journal.Entry, payload []byte) error {
+	if len(e.Body) != syncedEntryBytes || record.Offset(e.End) > l.end {
+		return fmt.Errorf("%w: log %d (%s) ends at %d, and its files are durable up to %d", errInconsistentJournal, l.Number, l.Name, l.end, e.End)
 	}
 	if record.Offset(e.End) <= l.saved {
 		return nil
@@ -79,9 +79,9 @@ func (l *Log) redoSynced(e *journal.Entry, payload []byte) error {
 	// The files are there, whatever an older checkpoint says: it names only those that were durable when it was written. One that is taken for
 	// missing would be made anew, without its records.
 	for _, s := range l.segments {
-		s.made = s.made || s.base < record.Offset(e.End)
+		s.fileExists = s.fileExists || s.base < record.Offset(e.End)
 	}
 	l.folder = true
-	l.trust(record.Offset(e.End), payload)
+	l.trustFilesUpTo(record.Offset(e.End), payload)
 	return nil
 }

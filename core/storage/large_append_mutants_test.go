@@ -22,7 +22,7 @@ func TestLargeAppendsWithoutTheirRulesBreakPromises(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			mutant.Switch(id)
 			defer mutant.Switch(mutant.None)
-			if broken := whatLargeAppendsBreak(); broken == nil {
+			if broken := largeAppendViolation(); broken == nil {
 				t.Error("it is not found")
 			} else {
 				t.Logf("%.300v", broken)
@@ -31,15 +31,15 @@ func TestLargeAppendsWithoutTheirRulesBreakPromises(t *testing.T) {
 	}
 }
 
-// whatLargeAppendsBreak crashes small worlds, and returns what was wrong first. An assertion that breaks counts.
-func whatLargeAppendsBreak() (wrong error) {
+// largeAppendViolation crashes small worlds, and returns what was wrong first. An assertion that breaks counts.
+func largeAppendViolation() (wrong error) {
 	defer func() {
 		if r := recover(); r != nil {
 			wrong = errors.New("an assertion broke")
 		}
 	}()
 	for _, s := range []simdisk.Strictness{simdisk.Adversarial, simdisk.PosixMin} {
-		for _, w := range largeWorlds {
+		for _, w := range largeAppendScenarios {
 			if err := exploreLarge(w, s, 0, 48); err != nil {
 				return err
 			}

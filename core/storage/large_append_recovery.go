@@ -19,19 +19,19 @@ import (
 // of the batch was never written: the file system failed, and was mounted again. Any other mismatch is
 // corruption, and the batches behind it are kept.
 
-// judgeAppends does that for all logs. Errors: the disk's.
-func (d *Directory) judgeAppends(t *task.Task) error {
+// verifyLargeAppends does that for all logs. Errors: the disk's.
+func (d *Directory) verifyLargeAppends(t *task.Task) error {
 	var logs []*Log
 	for _, l := range d.logs.All {
-		if l.lastWritten() != nil {
+		if l.lastUnsyncedLargeAppend() != nil {
 			logs = append(logs, l)
 		}
 	}
-	return together(t, "look at large appends", fillersMax, logs, func(t *task.Task, l *Log) error { return l.judge(t) })
+	return forEachParallel(t, "look at large appends", writebackWorkers, logs, func(t *task.Task, l *Log) error { return l.verifyLargeAppends(t) })
 }
 
-// lastWritten returns the last batch that only a file has, and maybe not durably, or nil.
-func (l *Log) lastWritten() *batch {
+// lastUnsyncedLargeAppend returns the last batch that only a file has, and maybe not durably, or nil.
+func (l *Log) lastUnsyncedLargeAppend() *batchInfo {
 	for i := len(l.tail) - 1; i >= 0 && l.tail[i].end > l.saved; i-- {
 		if b := &l.tail[i]; b.isOnlyInFile() {
 			return b
@@ -40,48 +40,48 @@ func (l *Log) lastWritten() *batch {
 	return nil
 }
 
-// judge does it for one log. Errors: the disk's.
-func (l *Log) judge(t *task.Task) error {
+// verifyLargeAppends does it for one log. Errors: the disk's.
+func (l *Log) verifyLargeAppends(t *task.Task) error {
 	l.judges = true
 	defer func() { l.judges = false }()
-	if err := l.renew(t, l.lastWritten().end); err != nil {
+	if err := l.rewriteUpTo(t, l.lastUnsyncedLargeAppend().end); err != nil {
 		return err
 	}
-	if l.directory.isCached() {
-		l.directory.proveSoon(l)
+	if l.directory.acksFromPageCache() {
+		l.directory.scheduleSync(l)
 		return nil
 	}
-	return l.prove(t) // what counts is durable from now on
+	return l.syncLargeAppends(t) // what counts is durable from now on
 }
 
-// renew fills the log's files anew up to an offset. They were written when no earlier file of their names was left, and every cut before them
+// rewriteUpTo fills the log's files anew up to an offset. They were written when no earlier file of their names was left, and every cut before them
 // was durable, so nothing has to be waited for. Errors: the disk's.
-func (l *Log) renew(t *task.Task, end record.Offset) error {
-	l.claim(t)
-	defer l.release()
+func (l *Log) rewriteUpTo(t *task.Task, end record.Offset) error {
+	l.lockFiles(t)
+	defer l.unlockAndRequeue()
 	for _, s := range l.segments {
 		if s.end > l.saved && s.base < end {
-			s.made, s.cached = true, true // an entry names batches after the names of their files were durable
+			s.fileExists, s.dirtyInPageCache = true, true // an entry names batches after the names of their files were durable
 		}
 	}
 	l.folder, l.risky = true, false
 	if mutant.On(mutant.WrittenNotJudged) {
-		l.trust(end, nil)
+		l.trustFilesUpTo(end, nil)
 		return nil
 	}
 	for l.filled < min(end, l.end) {
-		more, err := l.fill(t)
+		more, err := l.writeBack(t)
 		if errors.Is(err, env.ErrNoSpace) {
-			next := l.nextWritten()
+			next := l.nextUnverifiedLargeAppend()
 			if next == nil {
 				return nil // the journal has the rest, which the fillers write when there is space
 			}
 			if !l.directory.sameBoot && next.base > l.filled { // the power loss took batches before it from the file
-				l.cutLost(next, err)
+				l.truncateLost(next, err)
 				continue
 			}
 		}
-		again, err := l.survive(t, err)
+		again, err := l.handleMissingFiles(t, err)
 		if err != nil || !more && !again {
 			return err
 		}
@@ -89,8 +89,8 @@ func (l *Log) renew(t *task.Task, end record.Offset) error {
 	return nil
 }
 
-// nextWritten returns the first batch that is only in the file and was not rewritten yet, or nil.
-func (l *Log) nextWritten() *batch {
+// nextUnverifiedLargeAppend returns the first batch that is only in the file and was not rewritten yet, or nil.
+func (l *Log) nextUnverifiedLargeAppend() *batchInfo {
 	for i := l.row(l.filled); i < len(l.tail); i++ {
 		if b := &l.tail[i]; b.isOnlyInFile() {
 			return b
@@ -99,8 +99,8 @@ func (l *Log) nextWritten() *batch {
 	return nil
 }
 
-// cutLost ends the log at a batch that the power took.
-func (l *Log) cutLost(b *batch, why error) {
+// truncateLost ends the log at a batch that the power took.
+func (l *Log) truncateLost(b *batchInfo, why error) {
 	d, end := l.directory, l.end
 	left := l.Truncate(b.base)
 	d.sameBoot = false // the page cache did not survive, whatever the boot id says
@@ -109,19 +109,19 @@ func (l *Log) cutLost(b *batch, why error) {
 		l.Name, left, end, why))
 }
 
-// readFiled reads a batch that only its file has, laid out as it is there. Errors: the disk's; errChanged, also when the batch is not whole.
-func (l *Log) readFiled(t *task.Task, b *batch, cuts uint64) ([]byte, pin, error) {
+// readLargeAppend reads a batch that only its file has, laid out as it is there. Errors: the disk's; errStale, also when the batch is not whole.
+func (l *Log) readLargeAppend(t *task.Task, b *batchInfo, cuts uint64) ([]byte, pin, error) {
 	d, s := l.directory, l.segmentOf(b.base)
 	within := int(b.position % env.BlockBytes)
-	held := &loan{disk: d.env.Disk, bytes: d.env.Disk.Buffer(within + int(b.bytes))}
-	n, err := l.readWritten(t, s, held.bytes[:roundUp(within+int(b.bytes))], int64(b.position)-int64(within))
-	if l.cuts != cuts || d.logs.At(l.Number) != l {
-		err = errChanged
+	held := &diskBuffer{disk: d.env.Disk, bytes: d.env.Disk.Buffer(within + int(b.bytes))}
+	n, err := l.readAvailable(t, s, held.bytes[:roundUp(within+int(b.bytes))], int64(b.position)-int64(within))
+	if l.version != cuts || d.logs.At(l.Number) != l {
+		err = errStale
 	}
 	isUnwritten := true
 	if err == nil && n >= within+int(b.bytes) {
 		p := held.bytes[within:][:b.bytes]
-		if h, wrong := record.Check(p); wrong == nil && h.Length == int(b.bytes) && h.CRC == b.sum && l.fits(p, b) {
+		if h, wrong := record.Check(p); wrong == nil && h.Length == int(b.bytes) && h.CRC == b.crc && l.matchesHeader(p, b) {
 			return p, held, nil
 		}
 		isUnwritten = hasZeroSector(p, within)
@@ -132,11 +132,11 @@ func (l *Log) readFiled(t *task.Task, b *batch, cuts uint64) ([]byte, pin, error
 	}
 	why := fmt.Errorf("%s does not have at position %d what was written there", l.path(s), b.position)
 	if l.judges && (!d.sameBoot || isUnwritten) && b.base >= l.basis { // compaction has seen all below that, so it was durable
-		l.cutLost(b, why)
+		l.truncateLost(b, why)
 	} else {
-		l.lose(b, why)
+		l.markBatchLost(b, why)
 	}
-	return nil, nil, errChanged
+	return nil, nil, errStale
 }
 
 // hasZeroSector reports whether a sector's share of p is all zeros, as a write leaves it that never
@@ -153,12 +153,12 @@ func hasZeroSector(p []byte, offset int) bool {
 	return false
 }
 
-// readWritten reads a part of the segment's file, of which a file that is gone, and a block that can't be read, have nothing. Errors: the disk's.
-func (l *Log) readWritten(t *task.Task, s *logSegment, p []byte, at int64) (int, error) {
+// readAvailable reads a part of the segment's file, of which a file that is gone, and a block that can't be read, have nothing. Errors: the disk's.
+func (l *Log) readAvailable(t *task.Task, s *logSegment, p []byte, at int64) (int, error) {
 	d := l.directory
-	file, err := d.files.take(t, l.path(s), env.OpenExisting)
+	file, err := d.files.acquire(t, l.path(s), env.OpenExisting)
 	if errors.Is(err, env.ErrNotExist) {
-		return 0, d.ifAway(t, err)
+		return 0, d.checkDirExists(t, err)
 	}
 	if err != nil {
 		return 0, err
@@ -166,7 +166,7 @@ func (l *Log) readWritten(t *task.Task, s *logSegment, p []byte, at int64) (int,
 	defer d.files.release(file)
 	n, err := file.ReadCached(p, at).Take(t) // the device may have less than the system's memory
 	if errors.Is(err, env.ErrIO) {
-		n, err = d.readPatiently(t, file, p, at)
+		n, err = d.readWithRetry(t, file, p, at)
 	}
 	if errors.Is(err, env.ErrIO) {
 		return 0, nil
@@ -174,11 +174,11 @@ func (l *Log) readWritten(t *task.Task, s *logSegment, p []byte, at int64) (int,
 	return n, err
 }
 
-// loan is memory of the disk.
-type loan struct {
+// diskBuffer is memory of the disk.
+type diskBuffer struct {
 	disk  env.Disk
 	bytes []byte
 }
 
 // Release gives it back.
-func (m *loan) Release() { m.disk.FreeBuffer(m.bytes) }
+func (m *diskBuffer) Release() { m.disk.FreeBuffer(m.bytes) }

@@ -12,17 +12,17 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// cachedLog returns a directory with a log whose large appends go to the system's memory.
-func (r *rig) cachedLog() *Log {
-	r.options.Durability, r.options.LargeBytes, r.probe = Replicated, 1000, filesFirst{}
+// openPageCacheLog returns a directory with a log whose large appends go to the system's memory.
+func (r *harness) openPageCacheLog() *Log {
+	r.options.Durability, r.options.LargeBytes, r.probe = Replicated, 1000, largeAppendOnlyProbe{}
 	d := r.mustOpen()
 	var l *Log
 	r.step(func() {
 		d.SetBrokerEpoch(7)
 		l = d.Create(topic, 0, "orders-0")
-		lead(l, made(0, 1, 0, strings.Repeat("v", 2000)), 0) // from the next checkpoint on files may be first
+		mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", 2000)), 0) // from the next checkpoint on files may be first
 	})
-	r.pass(100 * time.Millisecond)
+	r.advance(100 * time.Millisecond)
 	return l
 }
 
@@ -31,17 +31,17 @@ func (r *rig) cachedLog() *Log {
 func TestLargeAppendsInTheSystemsMemorySurviveTheProcessAlone(t *testing.T) {
 	cut, whole := 0, 0
 	for seed := range uint64(24) {
-		r := newRig(seed, simdisk.Strictness(seed%3))
-		l := r.cachedLog()
-		batches := [][]byte{made(0, 1, 0, strings.Repeat("v", 2000))}
+		r := newHarness(seed, simdisk.Strictness(seed%3))
+		l := r.openPageCacheLog()
+		batches := [][]byte{newBatch(0, 1, 0, strings.Repeat("v", 2000))}
 		for i := range 5 {
-			p := made(l.End(), 2, 0, strings.Repeat(string(rune('a'+i)), 700+500*i))
-			r.step(func() { lead(l, slices.Clone(p), 0) })
-			r.pass(10 * time.Millisecond)
+			p := newBatch(l.End(), 2, 0, strings.Repeat(string(rune('a'+i)), 700+500*i))
+			r.step(func() { mustAppendAsLeader(l, slices.Clone(p), 0) })
+			r.advance(10 * time.Millisecond)
 			batches = append(batches, p)
 			if i == 1 {
-				r.tell(func(t *task.Task) {
-					if err := l.prove(t); err != nil {
+				r.runTask(func(t *task.Task) {
+					if err := l.syncLargeAppends(t); err != nil {
 						panic(err)
 					}
 				})
@@ -51,7 +51,7 @@ func TestLargeAppendsInTheSystemsMemorySurviveTheProcessAlone(t *testing.T) {
 		if l.StableEnd() != end || saved != 5 || l.filled != end {
 			t.Fatalf("seed %d: stable up to %d, in files up to %d, durably up to %d of %d", seed, l.StableEnd(), l.filled, saved, end)
 		}
-		r.tell(func(t *task.Task) { wait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
+		r.runTask(func(t *task.Task) { mustWait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
 		for _, kind := range []simdisk.Crash{simdisk.ProcessDeath, simdisk.PowerLoss, simdisk.PowerLoss} {
 			r.crash(kind)
 			d := r.mustOpen()
@@ -63,13 +63,13 @@ func TestLargeAppendsInTheSystemsMemorySurviveTheProcessAlone(t *testing.T) {
 				t.Errorf("seed %d, %v: it kept its promises: %t", seed, kind, kept)
 			}
 			var got []byte
-			r.tell(func(t *task.Task) { got = contents(t, l) })
+			r.runTask(func(t *task.Task) { got = readAllBatches(t, l) })
 			if want := slices.Concat(batches...); !bytes.HasPrefix(want, got) || l.End() == 11 && len(got) < len(want) || len(l.Doubts()) > 0 {
 				t.Fatalf("seed %d, %v: %d bytes of %d are there, in doubt %v", seed, kind, len(got), len(want), l.Doubts())
 			}
 			if kind == simdisk.PowerLoss { // what was found is durable now
 				end, saved = l.End(), l.End()
-				r.tell(func(t *task.Task) { wait(t, d.journal.AwaitDurable(d.journal.LastSequence())) })
+				r.runTask(func(t *task.Task) { mustWait(t, d.journal.AwaitDurable(d.journal.LastSequence())) })
 			}
 		}
 		if end < 11 {
@@ -85,14 +85,14 @@ func TestLargeAppendsInTheSystemsMemorySurviveTheProcessAlone(t *testing.T) {
 
 // Files are synced soon after, and the journal says so: the next start believes it.
 func TestLargeAppendsInTheSystemsMemoryAreSyncedSoon(t *testing.T) {
-	r := newRig(1, simdisk.Adversarial)
-	l := r.cachedLog()
-	r.step(func() { lead(l, made(0, 1, 0, strings.Repeat("v", 5000)), 0) })
-	r.pass(10 * time.Millisecond)
+	r := newHarness(1, simdisk.Adversarial)
+	l := r.openPageCacheLog()
+	r.step(func() { mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", 5000)), 0) })
+	r.advance(10 * time.Millisecond)
 	if l.StableEnd() != 2 || l.saved == 2 || !r.directory.journal.MayHold(journal.Written) {
 		t.Fatalf("stable up to %d, durable up to %d", l.StableEnd(), l.saved)
 	}
-	r.pass(3 * time.Second)
+	r.advance(3 * time.Second)
 	if l.saved != 2 {
 		t.Fatalf("after three seconds, the log is durable up to %d", l.saved)
 	}
@@ -108,23 +108,23 @@ func TestLargeAppendsInTheSystemsMemoryAreSyncedSoon(t *testing.T) {
 func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 	whole, missed := 0, 0
 	for seed := range uint64(40) {
-		r := newRig(seed, simdisk.Adversarial)
-		l := r.cachedLog()
-		batches := [][]byte{made(0, 1, 0, strings.Repeat("v", 2000))}
+		r := newHarness(seed, simdisk.Adversarial)
+		l := r.openPageCacheLog()
+		batches := [][]byte{newBatch(0, 1, 0, strings.Repeat("v", 2000))}
 		for i := range 4 {
-			p := made(l.End(), 2, 0, strings.Repeat(string(rune('a'+i)), 3000))
-			r.step(func() { lead(l, slices.Clone(p), 0) })
-			r.pass(10 * time.Millisecond)
+			p := newBatch(l.End(), 2, 0, strings.Repeat(string(rune('a'+i)), 3000))
+			r.step(func() { mustAppendAsLeader(l, slices.Clone(p), 0) })
+			r.advance(10 * time.Millisecond)
 			batches = append(batches, p)
 		}
 		end := l.End()
-		r.tell(func(t *task.Task) { wait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
+		r.runTask(func(t *task.Task) { mustWait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
 		failed := r.machine.Inject(simdisk.Rule{
 			Kinds: simdisk.Of(simdisk.OpSync), Files: "*.log", Effect: simdisk.FailPartly, Times: 1, Variant: seed,
 		})
-		r.step(func() { r.loop.Go("sync", func(t *task.Task) { _ = l.prove(t) }) })
+		r.step(func() { r.loop.Go("sync", func(t *task.Task) { _ = l.syncLargeAppends(t) }) })
 		for failed.Fired == 0 {
-			r.pass(10 * time.Microsecond)
+			r.advance(10 * time.Microsecond)
 		}
 		r.crash(simdisk.ProcessDeath)
 		for _, when := range []string{"after the kill", "after a power loss"} {
@@ -135,9 +135,9 @@ func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 			}
 			end = l.End()
 			in := 0 // truncated batches
-			r.tell(func(s *task.Task) {
+			r.runTask(func(s *task.Task) {
 				for _, p := range batches {
-					h := head(p)
+					h := mustParseHeader(p)
 					if h.BaseOffset >= end {
 						in++
 						continue
@@ -169,11 +169,11 @@ func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 			} else {
 				missed++
 			}
-			r.pass(3 * time.Second) // files are synced
+			r.advance(3 * time.Second) // files are synced
 			if l.saved != end {
 				t.Fatalf("seed %d, %s: durable up to %d of %d", seed, when, l.saved, end)
 			}
-			r.tell(func(t *task.Task) { wait(t, d.journal.AwaitDurable(d.journal.LastSequence())) })
+			r.runTask(func(t *task.Task) { mustWait(t, d.journal.AwaitDurable(d.journal.LastSequence())) })
 			r.crash(simdisk.PowerLoss)
 		}
 	}
@@ -185,10 +185,10 @@ func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 // A process that finds that the power took something, and stops before it has registered, leaves a clean stop. The next one must not take that for
 // a proof that nothing is missing (rule S10).
 func TestACleanStopHidesNoLoss(t *testing.T) {
-	r := newRig(3, simdisk.Adversarial)
-	l := r.cachedLog()
-	r.step(func() { lead(l, made(0, 1, 0, strings.Repeat("v", 5000)), 0) })
-	r.pass(10 * time.Millisecond)
+	r := newHarness(3, simdisk.Adversarial)
+	l := r.openPageCacheLog()
+	r.step(func() { mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", 5000)), 0) })
+	r.advance(10 * time.Millisecond)
 	r.crash(simdisk.PowerLoss)
 	if d := r.mustOpen(); d.KeptPromises() || d.BrokerEpoch() != 7 {
 		t.Fatalf("after the power loss, it kept its promises: %t, of epoch %d", d.KeptPromises(), d.BrokerEpoch())
@@ -204,8 +204,8 @@ func TestACleanStopHidesNoLoss(t *testing.T) {
 
 // A directory that crashed is not made clean by a process that stops before it has registered (rule S10).
 func TestACleanStopHidesNoCrash(t *testing.T) {
-	r := newRig(3, simdisk.Adversarial)
-	r.cachedLog()
+	r := newHarness(3, simdisk.Adversarial)
+	r.openPageCacheLog()
 	r.crash(simdisk.ProcessDeath)
 	if r.mustOpen().ClosedCleanly() {
 		t.Fatal("a crashed directory reports a clean shutdown")
@@ -222,28 +222,28 @@ func TestACleanStopHidesNoCrash(t *testing.T) {
 // A checkpoint that is taken before a file is synced does not vouch for the file. The entry that says later that it is durable does, so the next
 // process goes on with that file and does not make it anew.
 func TestFilesThatWereSyncedAfterACheckpointAreKept(t *testing.T) {
-	r := newRig(1, simdisk.Adversarial)
-	l := r.cachedLog()
-	p := made(1, 1, 0, strings.Repeat("v", 5000))
-	r.step(func() { lead(l, slices.Clone(p), 0) })
-	r.pass(10 * time.Millisecond)
+	r := newHarness(1, simdisk.Adversarial)
+	l := r.openPageCacheLog()
+	p := newBatch(1, 1, 0, strings.Repeat("v", 5000))
+	r.step(func() { mustAppendAsLeader(l, slices.Clone(p), 0) })
+	r.advance(10 * time.Millisecond)
 	r.crash(simdisk.ProcessDeath)
 	if l = r.mustOpen().Find(topic, 0); l.saved != 0 { // the start has written a checkpoint
 		t.Fatalf("the log is durable up to %d right after a start", l.saved)
 	}
-	r.pass(3 * time.Second)
+	r.advance(3 * time.Second)
 	if l.saved != 2 {
 		t.Fatalf("after three seconds, the log is durable up to %d", l.saved)
 	}
-	r.tell(func(t *task.Task) { wait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
+	r.runTask(func(t *task.Task) { mustWait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
 	r.crash(simdisk.ProcessDeath)
 	l = r.mustOpen().Find(topic, 0)
-	r.step(func() { lead(l, made(2, 1, 0, strings.Repeat("w", 5000)), 0) })
-	r.pass(3 * time.Second)
+	r.step(func() { mustAppendAsLeader(l, newBatch(2, 1, 0, strings.Repeat("w", 5000)), 0) })
+	r.advance(3 * time.Second)
 	r.crash(simdisk.ProcessDeath)
 	l = r.mustOpen().Find(topic, 0)
 	var got []byte
-	r.tell(func(t *task.Task) { got = contents(t, l) })
+	r.runTask(func(t *task.Task) { got = readAllBatches(t, l) })
 	if !bytes.Contains(got, p) || l.End() != 3 {
 		t.Errorf("the log ends at %d, with %d bytes, in doubt are %v", l.End(), len(got), l.Doubts())
 	}

@@ -8,11 +8,11 @@ import (
 	"barnabas/core/task"
 )
 
-// proveInterval is how long large appends stay unsynced, but for how long the syncs before take (rule J6).
-const proveInterval = time.Second
+// largeAppendSyncInterval is how long large appends stay unsynced, but for how long the syncs before take (rule J6).
+const largeAppendSyncInterval = time.Second
 
-// proveSoon has the log's files synced soon.
-func (d *Directory) proveSoon(l *Log) {
+// scheduleSync has the log's files synced soon.
+func (d *Directory) scheduleSync(l *Log) {
 	if l.proves {
 		return
 	}
@@ -21,14 +21,14 @@ func (d *Directory) proveSoon(l *Log) {
 	d.proveDue.Raise()
 }
 
-// proveAppends makes large appends durable behind their acknowledgements, until the directory fails or closes: a clean stop syncs everything.
-func (d *Directory) proveAppends(t *task.Task) {
+// runLargeAppendSyncer makes large appends durable behind their acknowledgements, until the directory fails or closes: a clean stop syncs everything.
+func (d *Directory) runLargeAppendSyncer(t *task.Task) {
 	for !d.stopping && d.journal.Failure() == nil {
 		if len(d.toProve) == 0 {
 			d.proveDue.Wait(t, task.Never)
 			continue
 		}
-		for next := d.env.Loop.Now().Add(proveInterval); d.env.Loop.Now() < next && !d.stopping; {
+		for next := d.env.Loop.Now().Add(largeAppendSyncInterval); d.env.Loop.Now() < next && !d.stopping; {
 			d.proveDue.Wait(t, next)
 		}
 		if d.stopping {
@@ -39,12 +39,12 @@ func (d *Directory) proveAppends(t *task.Task) {
 		for _, l := range logs {
 			l.proves = false
 		}
-		err := together(t, "sync large appends", syncsMax, logs, func(t *task.Task, l *Log) error { return l.prove(t) })
+		err := forEachParallel(t, "sync large appends", maxConcurrentSyncs, logs, func(t *task.Task, l *Log) error { return l.syncLargeAppends(t) })
 		switch {
 		case err == nil:
-		case d.retry(err):
+		case d.handleShortage(err):
 			for _, l := range logs {
-				d.proveSoon(l)
+				d.scheduleSync(l)
 			}
 		default:
 			d.journal.Fail(err)
@@ -53,18 +53,18 @@ func (d *Directory) proveAppends(t *task.Task) {
 	d.stopped()
 }
 
-// prove syncs the log's files, and has the journal say so. Errors: the disk's.
-func (l *Log) prove(t *task.Task) error {
+// syncLargeAppends syncs the log's files, and has the journal say so. Errors: the disk's.
+func (l *Log) syncLargeAppends(t *task.Task) error {
 	d, saved := l.directory, l.saved
 	if mutant.On(mutant.SyncedBeforeSync) && d.logs.At(l.Number) == l {
-		l.save(l.filled, append([]byte(nil), l.block...))
-		l.tellSynced()
+		l.advanceSyncedEnd(l.filled, append([]byte(nil), l.block...))
+		l.journalSynced()
 	}
-	if err := l.syncOrSurvive(t); err != nil || d.logs.At(l.Number) != l || d.journal.Failure() != nil {
+	if err := l.syncOrRecreate(t); err != nil || d.logs.At(l.Number) != l || d.journal.Failure() != nil {
 		return err
 	}
 	if l.saved > saved {
-		l.tellSynced()
+		l.journalSynced()
 		d.env.Probe.Sometimes(env.MarkAppendsProved)
 	}
 	return nil

@@ -12,24 +12,24 @@ import (
 
 // What was pending enters the journal before anybody could write it, and the disk falls quiet. The next large append is written all the same.
 func TestALargeAppendIsWrittenAfterOneThatEnteredTheJournal(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin)
-	r.options.LargeBytes, r.probe = 2000, filedFirst{env.NoProbe{}}
+	r := newHarness(1, simdisk.PosixMin)
+	r.options.LargeBytes, r.probe = 2000, largeAppendProbe{env.NoProbe{}}
 	d := r.mustOpen()
 	var l *Log
 	r.step(func() { l = d.Create(topic, 0, "orders-0") })
 	for range 3 { // the first one has a checkpoint allow the entry
 		r.step(func() {
-			if err := put(l, 3000); err != nil {
+			if err := appendBytes(l, 3000); err != nil {
 				t.Error(err)
 			}
 		})
-		r.pass(time.Second)
+		r.advance(time.Second)
 	}
 	r.step(func() {
-		if err := put(l, 100); err != nil {
+		if err := appendBytes(l, 100); err != nil {
 			t.Error(err)
 		}
-		if err := put(l, 3000); err != nil {
+		if err := appendBytes(l, 3000); err != nil {
 			t.Error(err)
 		}
 		if len(l.pending) != 1 {
@@ -37,22 +37,22 @@ func TestALargeAppendIsWrittenAfterOneThatEnteredTheJournal(t *testing.T) {
 		}
 		l.BeginEpoch(2)
 	})
-	r.pass(time.Second)
+	r.advance(time.Second)
 	r.step(func() {
-		if err := put(l, 3000); err != nil {
+		if err := appendBytes(l, 3000); err != nil {
 			t.Error(err)
 		}
 	})
-	r.pass(time.Second)
-	if l.stable != l.end {
-		t.Errorf("the stable end is %d, and the end %d", l.stable, l.end)
+	r.advance(time.Second)
+	if l.durableEnd != l.end {
+		t.Errorf("the stable end is %d, and the end %d", l.durableEnd, l.end)
 	}
 }
 
 // Who sends one large append at a time is answered sooner by way of the journal, though files lack all of them for a while. Where many wait,
 // the next ones go to their file first.
 func TestALoneLargeAppendGoesToTheJournal(t *testing.T) {
-	r := newRig(1, simdisk.Ordered)
+	r := newHarness(1, simdisk.Ordered)
 	r.options.LargeBytes = 1000
 	d := r.mustOpen()
 	var l *Log
@@ -62,23 +62,23 @@ func TestALoneLargeAppendGoesToTheJournal(t *testing.T) {
 		d.forced = true
 		d.work.Raise()
 	})
-	r.pass(100 * time.Millisecond)
+	r.advance(100 * time.Millisecond)
 	if !d.journal.MayHold(journal.Filed) {
 		t.Fatal("the journal may not hold the entry")
 	}
-	large := made(0, 1, 0, strings.Repeat("v", 8000))
+	large := newBatch(0, 1, 0, strings.Repeat("v", 8000))
 	for i := range 40 {
-		r.step(func() { lead(l, large, 0) })
+		r.step(func() { mustAppendAsLeader(l, large, 0) })
 		if len(l.pending) > 0 {
 			t.Fatalf("append %d goes to its file first", i)
 		}
 		for l.StableEnd() < l.End() {
-			r.pass(100 * time.Microsecond)
+			r.advance(100 * time.Microsecond)
 		}
 	}
 	r.step(func() {
 		for range 8 {
-			lead(l, large, 0)
+			mustAppendAsLeader(l, large, 0)
 		}
 	})
 	if len(l.pending) == 0 {

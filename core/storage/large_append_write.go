@@ -8,12 +8,12 @@ import (
 	"barnabas/core/task"
 )
 
-// filing is what a directory knows of large appends that go to their files first.
-type filing struct {
+// largeAppendWriter is what a directory knows of large appends that go to their files first.
+type largeAppendWriter struct {
 	waiting      []*Log // with something pending
 	pendingBytes int
 	busyUntil    task.Instant
-	filers       []*filler
+	filers       []*worker
 	filedBytes   int  // since the last checkpoint
 	toFile       bool // the next checkpoint allows the entry
 	toFileWaits  bool // and is due for that
@@ -22,18 +22,18 @@ type filing struct {
 	proveDue     *task.Signal // there are some
 }
 
-// filersMax is how many logs' files are written first at once.
-const filersMax = 8
+// maxLargeAppendWriters is how many logs' files are written first at once.
+const maxLargeAppendWriters = 8
 
-// filedShare is how many bytes that went to files first have a checkpoint come as early as one that was journalled: each has what is pending
+// largeAppendCheckpointDivisor is how many bytes that went to files first have a checkpoint come as early as one that was journalled: each has what is pending
 // written twice, but closes segments, and forgets what is known of their batches.
-const filedShare = 8
+const largeAppendCheckpointDivisor = 8
 
-// segmentsOpenMax is how many segments large appends may fill until a checkpoint closes them.
-const segmentsOpenMax = 16
+// maxUnsealedSegments is how many segments large appends may fill until a checkpoint closes them.
+const maxUnsealedSegments = 16
 
-// fileAppends writes one group after the other to its file, until the directory fails or closes.
-func (d *Directory) fileAppends(t *task.Task, f *filler) {
+// runLargeAppendWriter writes one group after the other to its file, until the directory fails or closes.
+func (d *Directory) runLargeAppendWriter(t *task.Task, f *worker) {
 	for !d.stopping && d.journal.Failure() == nil {
 		l := d.nextPending()
 		if l == nil {
@@ -43,16 +43,16 @@ func (d *Directory) fileAppends(t *task.Task, f *filler) {
 			continue
 		}
 		l.isFiled = true
-		err := l.file(t)
+		err := l.writePending(t)
 		l.isFiled = false
 		switch {
 		case err == nil:
-		case d.retry(err):
-			l.enter()
+		case d.handleShortage(err):
+			l.journalPending()
 		default:
 			d.journal.Fail(err)
 		}
-		d.noteLag()
+		d.updateLag()
 	}
 	d.stopped()
 }
@@ -65,7 +65,7 @@ func (d *Directory) nextPending() (next *Log) {
 		case len(l.pending) == 0:
 			l.waits = false
 			continue
-		case next == nil && l.canFile():
+		case next == nil && l.canWritePending():
 			next = l
 			continue
 		}
@@ -79,14 +79,16 @@ func (d *Directory) nextPending() (next *Log) {
 	return next
 }
 
-// canFile says whether what is pending can go on its way: what the journal has of the log is stable, so that it may be filled.
-func (l *Log) canFile() bool { return len(l.pending) > 0 && !l.isFiled && l.stable >= l.entered() }
+// canWritePending says whether what is pending can go on its way: what the journal has of the log is stable, so that it may be filled.
+func (l *Log) canWritePending() bool {
+	return len(l.pending) > 0 && !l.isFiled && l.durableEnd >= l.journaledEnd()
+}
 
-// wakeFilers wakes as many tasks as there are logs for, or all of them when they are to end.
-func (d *Directory) wakeFilers() {
+// wakeLargeAppendWriters wakes as many tasks as there are logs for, or all of them when they are to end.
+func (d *Directory) wakeLargeAppendWriters() {
 	n := 0
 	for _, l := range d.waiting {
-		if l.canFile() {
+		if l.canWritePending() {
 			n++
 		}
 	}
@@ -99,78 +101,78 @@ func (d *Directory) wakeFilers() {
 			n--
 		}
 	}
-	for ; n > 0 && len(d.filers) < filersMax && !d.stopping; n-- {
-		f := &filler{wake: task.NewSignal(d.env.Loop)}
+	for ; n > 0 && len(d.filers) < maxLargeAppendWriters && !d.stopping; n-- {
+		f := &worker{wake: task.NewSignal(d.env.Loop)}
 		d.filers = append(d.filers, f)
-		d.run("write large appends to partition logs", func(t *task.Task) { d.fileAppends(t, f) })
+		d.startTask("write large appends to partition logs", func(t *task.Task) { d.runLargeAppendWriter(t, f) })
 	}
 }
 
-// file writes the first group that is pending, or has everything enter the journal where that can't be. Errors: the disk's.
-func (l *Log) file(t *task.Task) error {
+// writePending writes the first group that is pending, or has everything enter the journal where that can't be. Errors: the disk's.
+func (l *Log) writePending(t *task.Task) error {
 	bytes := 0
 	for _, g := range l.pending {
 		bytes += g.bytes
 	}
 	if bytes < l.directory.options.LargeBytes { // only small ones follow: the journal is faster
-		l.enter()
+		l.journalPending()
 		return nil
 	}
-	if l.ready() < l.entered() {
-		if err := l.prepare(t); err != nil {
+	if l.preparedEnd() < l.journaledEnd() {
+		if err := l.prepareForLargeAppend(t); err != nil {
 			return err
 		}
 	}
-	if !l.directory.isCached() {
-		l.syncing.take(t)
-		defer l.syncing.leave()
+	if !l.directory.acksFromPageCache() {
+		l.syncing.lock(t)
+		defer l.syncing.unlock()
 	}
-	l.claim(t)
-	defer l.release()
+	l.lockFiles(t)
+	defer l.unlockAndRequeue()
 	if len(l.pending) == 0 {
 		return nil
 	}
-	prepared := l.ready() >= l.entered()
+	prepared := l.preparedEnd() >= l.journaledEnd()
 	if mutant.On(mutant.OlderNotSynced) {
 		prepared = true
 	}
-	if !prepared || l.filled < l.entered() || !l.mayGoFirst() {
-		l.enter()
+	if !prepared || l.filled < l.journaledEnd() || !l.canBypassJournal() {
+		l.journalPending()
 		return nil
 	}
-	_, err := l.survive(t, l.writeFirst(t))
+	_, err := l.handleMissingFiles(t, l.writeFirstGroup(t))
 	return err
 }
 
-// ready returns the end of what the log's files have in the way that an entry of large appends promises.
-func (l *Log) ready() record.Offset {
-	if l.directory.isCached() {
+// preparedEnd returns the end of what the log's files have in the way that an entry of large appends promises.
+func (l *Log) preparedEnd() record.Offset {
+	if l.directory.acksFromPageCache() {
 		return l.filled
 	}
 	return l.saved
 }
 
-// prepare has the log's files hold what the journal has, and durably where the entry promises that: it speaks of everything before the
+// prepareForLargeAppend has the log's files hold what the journal has, and durably where the entry promises that: it speaks of everything before the
 // appends, too.
-func (l *Log) prepare(t *task.Task) error {
-	if err := l.fillUp(t); err != nil || l.directory.isCached() {
+func (l *Log) prepareForLargeAppend(t *task.Task) error {
+	if err := l.writeBackAll(t); err != nil || l.directory.acksFromPageCache() {
 		return err
 	}
 	if mutant.On(mutant.OlderNotSynced) {
 		return nil
 	}
-	return l.syncOrSurvive(t)
+	return l.syncOrRecreate(t)
 }
 
-// writeFirst writes the first group to its file, and has the journal say so. Requires: the caller has claimed the log, and nobody else syncs
+// writeFirstGroup writes the first group to its file, and has the journal say so. Requires: the caller has claimed the log, and nobody else syncs
 // it. Errors: the disk's.
-func (l *Log) writeFirst(t *task.Task) error {
-	d, g, cuts := l.directory, l.pending[0], l.cuts
-	d.trash.use(l.Name)
-	defer d.trash.leave(l.Name)
+func (l *Log) writeFirstGroup(t *task.Task) error {
+	d, g, cuts := l.directory, l.pending[0], l.version
+	d.trash.pinDir(l.Name)
+	defer d.trash.unpinDir(l.Name)
 	s := l.segmentOf(g.base)
-	if err := l.ensureBlock(t, s, l.tail[l.row(g.base)].position); err != nil {
-		return ignoreChanged(err)
+	if err := l.loadLastBlock(t, s, l.tail[l.row(g.base)].position); err != nil {
+		return ignoreStale(err)
 	}
 	if len(l.pending) == 0 || l.pending[0] != g {
 		return nil
@@ -179,8 +181,8 @@ func (l *Log) writeFirst(t *task.Task) error {
 	defer g.memory.Release()
 	blocks, position, unfinished := g.memory.Blocks(l.block)
 	err := l.writeBlocks(t, s, blocks, position)
-	if err != nil || l.cuts != cuts || d.logs.At(l.Number) != l {
-		l.enter() // if it has not: what was written, or was not, is beyond what counts now
+	if err != nil || l.version != cuts || d.logs.At(l.Number) != l {
+		l.journalPending() // if it has not: what was written, or was not, is beyond what counts now
 		return err
 	}
 	l.filled, l.torn = g.end, false
@@ -189,7 +191,7 @@ func (l *Log) writeFirst(t *task.Task) error {
 		l.lack(l.unfilled - g.bytes)
 		return nil
 	}
-	l.tell(s, g)
+	l.journalGroup(s, g)
 	return nil
 }
 
@@ -197,10 +199,10 @@ func (l *Log) writeFirst(t *task.Task) error {
 // names where bytes may stay in the system's memory.
 func (l *Log) writeBlocks(t *task.Task, s *logSegment, blocks []byte, position int64) error {
 	d := l.directory
-	if err := l.makeFolder(t); err != nil {
+	if err := l.createDir(t); err != nil {
 		return err
 	}
-	file, err := l.takeOrMake(t, s)
+	file, err := l.openOrCreate(t, s)
 	if err != nil {
 		return err
 	}
@@ -209,46 +211,46 @@ func (l *Log) writeBlocks(t *task.Task, s *logSegment, blocks []byte, position i
 	if mutant.On(mutant.FiledBeforeSync) {
 		writeSync = file.WriteAt
 	}
-	if d.isCached() {
+	if d.acksFromPageCache() {
 		_, err = file.WriteCached(blocks, position).Take(t)
-		s.unsynced, s.cached, file.unsynced = true, true, true
+		s.unsynced, s.dirtyInPageCache, file.unsynced = true, true, true
 	} else {
 		_, err = writeSync(blocks, position).Take(t)
 	}
 	if err != nil {
 		return err
 	}
-	l.fresh = l.fresh || !s.made
-	s.made = true
-	return l.nameFiles(t)
+	l.fresh = l.fresh || !s.fileExists
+	s.fileExists = true
+	return l.syncNewFileNames(t)
 }
 
-// tell has the journal say that the file has the first group.
-func (l *Log) tell(s *logSegment, g *group) {
+// journalGroup has the journal say that the file has the first group.
+func (l *Log) journalGroup(s *logSegment, g *appendGroup) {
 	d := l.directory
 	if l.pending = l.pending[1:]; len(l.pending) == 0 {
 		l.pending = nil
 	}
-	l.letGo(g)
-	l.toClose = l.toClose || g.begins
+	l.releaseGroup(g)
+	l.toClose = l.toClose || g.startsSegment
 	var unfinished []byte
-	if d.isCached() {
-		d.proveSoon(l)
+	if d.acksFromPageCache() {
+		d.scheduleSync(l)
 	} else {
-		l.save(g.end, l.block)
+		l.advanceSyncedEnd(g.end, l.block)
 		unfinished = l.block
 		if mutant.On(mutant.BlockNotCarried) {
 			unfinished = nil
 		}
 	}
-	e := entryFiled(d.filedBody[:0], s, g.begins, l.tail[l.row(g.base):l.row(g.end)], unfinished)
+	e := encodeLargeAppendEntry(d.filedBody[:0], s, g.startsSegment, l.tail[l.row(g.base):l.row(g.end)], unfinished)
 	d.filedBody = e.Body
-	e.Kind, e.Log, e.Flags = d.entryOfLarge(), uint64(l.Number), e.Flags|journal.FlagRequired
+	e.Kind, e.Log, e.Flags = d.largeAppendKind(), uint64(l.Number), e.Flags|journal.FlagRequired
 	d.journal.Append(e, unfinished, false)
-	d.touch(l)
+	d.trackAdvance(l)
 	d.filedBytes += g.bytes
-	if g.begins {
-		d.filedBytes += filedShare * d.options.CheckpointBytes / segmentsOpenMax
+	if g.startsSegment {
+		d.filedBytes += largeAppendCheckpointDivisor * d.options.CheckpointBytes / maxUnsealedSegments
 	}
 	d.env.Probe.Sometimes(env.MarkAppendsFiled)
 }

@@ -13,13 +13,13 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// extend gives a file of a stopped machine that size, with zeros that take no memory.
-func (r *rig) extend(path string, size int64) {
-	e := r.begin()
-	r.tell(func(t *task.Task) {
-		file := wait(t, e.Disk.Open(path, env.OpenExisting))
-		wait(t, file.Truncate(size))
-		wait(t, file.Sync())
+// extendFile gives a file of a stopped machine that size, with zeros that take no memory.
+func (r *harness) extendFile(path string, size int64) {
+	e := r.startProcess()
+	r.runTask(func(t *task.Task) {
+		file := mustWait(t, e.Disk.Open(path, env.OpenExisting))
+		mustWait(t, file.Truncate(size))
+		mustWait(t, file.Sync())
 	})
 	r.crash(simdisk.ProcessDeath)
 }
@@ -49,14 +49,14 @@ func checkInspects(t *testing.T, name string, file io.ReaderAt, size int64) {
 // producers on 1,000 partitions left.
 func TestLargeCheckpointFilesAreRead(t *testing.T) {
 	const size = 343_080_960
-	r := newRig(1, simdisk.PosixMin)
+	r := newHarness(1, simdisk.PosixMin)
 	batches := r.appendUnsynced(t, 5000)
 	r.crash(simdisk.ProcessDeath)
 	for which := range uint64(2) {
 		name := journal.CheckpointName(which)
 		p, _ := r.machine.Bytes("data/" + name)
 		checkInspects(t, name, zeroPadded(p), size)
-		r.extend("data/"+name, size)
+		r.extendFile("data/"+name, size)
 	}
 	if err := r.open(); err != nil {
 		t.Fatal(err)
@@ -65,7 +65,7 @@ func TestLargeCheckpointFilesAreRead(t *testing.T) {
 }
 
 func TestStateIsReadInSeveralChunks(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin)
+	r := newHarness(1, simdisk.PosixMin)
 	r.useDefaultSizes()
 	d := r.mustOpen()
 	const count = 60_000 // 43 bytes each
@@ -94,9 +94,9 @@ func TestLargeProducerSnapshotIsInspected(t *testing.T) {
 
 // The size of a producer snapshot does not stop the import. This one is corrupt, so it is skipped.
 func TestImportReadsALargeProducerSnapshot(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin)
-	kafkas(r, true)
-	r.extend("data/orders-0/00000000000000000027.snapshot", 65<<20)
+	r := newHarness(1, simdisk.PosixMin)
+	populateKafkaDirectory(r, true)
+	r.extendFile("data/orders-0/00000000000000000027.snapshot", 65<<20)
 	if err := r.open(); err != nil {
 		t.Fatal(err)
 	}

@@ -28,65 +28,65 @@ type Log struct {
 	Partition int32
 	Name      string // of its folder in Kafka's layout
 
-	directory   *Directory
-	config      LogConfig
-	always      bool // durable before it counts, whatever the setting (rule S9)
-	start       record.Offset
-	end         record.Offset
-	stable      record.Offset
-	stableStart record.Offset
-	bytes       int64
-	epochs      epochs.Cache
-	producers   producers.State // as of the end
+	directory    *Directory
+	config       LogConfig
+	alwaysSync   bool // durable before it counts, whatever the setting (rule S9)
+	start        record.Offset
+	end          record.Offset
+	durableEnd   record.Offset
+	durableStart record.Offset
+	bytes        int64
+	epochs       epochs.Cache
+	producers    producers.State // as of the end
 
-	segments []*logSegment      // ascending; the last takes appends
-	tail     []batch            // ascending: every batch that is not saved, and some before
-	filled   record.Offset      // the files have everything below
-	saved    record.Offset      // … durably, and the checkpoint may say so; never above filled
-	anchor   record.Offset      // every batch from here on is in the tail, so that a cut there is exact
-	base     producers.State    // as of the anchor
-	block    []byte             // the last, unfinished block of what is filled: the next write begins with it; see keepBlock
-	safe     []byte             // the same as of saved, for the checkpoint: a rewrite that tears takes nothing with it
-	risky    bool               // the block is in no durable checkpoint yet: no rewrite before it is
-	exposed  bool               // nor is another one that a start would read from the file
-	torn     bool               // the last crash may have torn the block, see mend
-	settled  record.Offset      // no truncation below is expected (the high watermark)
-	barrier  uint64             // files are not written before this commit is durable: it takes back what they hold (rule J10)
-	folder   bool               // the folder is there, durably
-	vouched  int                // how many checkpoints say so, of the metadata log
-	intact   bool               // the folder holds what a clean stop has to leave: nothing was changed since it was taken over
-	intactAt epochs.Fingerprint // the epochs as of then
-	fresh    bool               // a file was made in it whose name may not be durable
-	pending  []*group           // what goes to its file before the journal hears of it
-	waits    bool               // it is on the directory's list of logs with something pending
-	toClose  bool               // a segment takes no more, and no file lacks anything: only a checkpoint closes it
-	isFiled  bool               // and somebody sees to that
-	proves   bool               // it is on the directory's list of logs whose files are to be synced soon
-	judges   bool               // a start looks whether its files have what is nowhere else
-	compactState
-	transactionSync
-	holes    []hole // where some are missing, as reads found
-	doubts   []doubt
-	reading  reading
-	named    named
-	touched  int   // where it is among what the last commit touches, if it is
-	unfilled int   // bytes appended and not filled
-	large    bool  // on the directory's list of logs with much to fill
-	ages     bool  // on that of all logs with something to fill
-	filling  turns // of who writes to its files, see claim
-	syncing  turns // of who makes them durable: a sync beside another one that fails proves nothing
-	namers   turns // of who makes their names durable. Who has to wait for it may have the other two, and nobody who has it waits for those
+	segments      []*logSegment      // ascending; the last takes appends
+	tail          []batchInfo        // ascending: every batch that is not saved, and some before
+	filled        record.Offset      // the files have everything below
+	saved         record.Offset      // … durably, and the checkpoint may say so; never above filled
+	anchor        record.Offset      // every batch from here on is in the tail, so that a cut there is exact
+	base          producers.State    // as of the anchor
+	block         []byte             // the last, unfinished block of what is filled: the next write begins with it; see keepBlock
+	safe          []byte             // the same as of saved, for the checkpoint: a rewrite that tears takes nothing with it
+	risky         bool               // the block is in no durable checkpoint yet: no rewrite before it is
+	exposed       bool               // nor is another one that a start would read from the file
+	torn          bool               // the last crash may have torn the block, see mend
+	highWatermark record.Offset      // no truncation below is expected (the high watermark)
+	barrier       uint64             // files are not written before this commit is durable: it takes back what they hold (rule J10)
+	folder        bool               // the folder is there, durably
+	vouched       int                // how many checkpoints say so, of the metadata log
+	intact        bool               // the folder holds what a clean stop has to leave: nothing was changed since it was taken over
+	intactAt      epochs.Fingerprint // the epochs as of then
+	fresh         bool               // a file was made in it whose name may not be durable
+	pending       []*appendGroup     // what goes to its file before the journal hears of it
+	waits         bool               // it is on the directory's list of logs with something pending
+	toClose       bool               // a segment takes no more, and no file lacks anything: only a checkpoint closes it
+	isFiled       bool               // and somebody sees to that
+	proves        bool               // it is on the directory's list of logs whose files are to be synced soon
+	judges        bool               // a start looks whether its files have what is nowhere else
+	compactionState
+	txnSyncState
+	holes       []offsetGap // where some are missing, as reads found
+	doubts      []corruptRange
+	reading     readState
+	named       cachedPath
+	commitIndex int       // where it is among what the last commit touches, if it is
+	unfilled    int       // bytes appended and not filled
+	large       bool      // on the directory's list of logs with much to fill
+	ages        bool      // on that of all logs with something to fill
+	filling     taskMutex // of who writes to its files, see claim
+	syncing     taskMutex // of who makes them durable: a sync beside another one that fails proves nothing
+	namers      taskMutex // of who makes their names durable. Who has to wait for it may have the other two, and nobody who has it waits for those
 
-	asOf journal.Moment // of the state that recovery took over: entries up to it are in it
+	checkpointedAt journal.Moment // of the state that recovery took over: entries up to it are in it
 
-	onStable func()
-	cuts     uint64 // truncations so far: what was begun before one does not count after it
+	onDurable func()
+	version   uint64 // truncations so far: what was begun before one does not count after it
 }
 
 func newLog(d *Directory, number LogNumber, topicID [16]byte, partition int32, name string) *Log {
 	return &Log{
 		Number: number, TopicID: topicID, Partition: partition, Name: name, directory: d, config: defaultConfig(),
-		always: isMetadata(topicID),
+		alwaysSync: isMetadataTopic(topicID),
 	}
 }
 
@@ -94,13 +94,13 @@ func newLog(d *Directory, number LogNumber, topicID [16]byte, partition int32, n
 func (l *Log) Start() record.Offset { return l.start }
 
 // StableStart returns the log start offset that a crash leaves in force.
-func (l *Log) StableStart() record.Offset { return l.stableStart }
+func (l *Log) StableStart() record.Offset { return l.durableStart }
 
 // End returns the log end offset: what was appended.
 func (l *Log) End() record.Offset { return l.end }
 
 // StableEnd returns the end of what this replica may promise (rule S1).
-func (l *Log) StableEnd() record.Offset { return l.stable }
+func (l *Log) StableEnd() record.Offset { return l.durableEnd }
 
 // Epochs returns the log's leader epochs.
 func (l *Log) Epochs() *Epochs { return &l.epochs.History }
@@ -109,24 +109,24 @@ func (l *Log) Epochs() *Epochs { return &l.epochs.History }
 func (l *Log) Bytes() int64 { return l.bytes }
 
 // OnStable has f called whenever the stable end, or the stable start, moved forward, and when something turned out to be damaged.
-func (l *Log) OnStable(f func()) { l.onStable = f }
+func (l *Log) OnStable(f func()) { l.onDurable = f }
 
 // Settle says that no truncation below the offset is expected any more: the high watermark. Batches above it are kept at hand.
 func (l *Log) Settle(offset record.Offset) {
-	l.settled = max(l.settled, offset)
-	l.producers.Txns.AdvanceHighWatermark(l.settled)
+	l.highWatermark = max(l.highWatermark, offset)
+	l.producers.Txns.AdvanceHighWatermark(l.highWatermark)
 }
 
 // KnownCommitted returns an offset that the high watermark had reached: in this process, or by the last checkpoint.
-func (l *Log) KnownCommitted() record.Offset { return max(l.settled, l.anchor) }
+func (l *Log) KnownCommitted() record.Offset { return max(l.highWatermark, l.anchor) }
 
 // AppendAsLeader gives the batch the next offsets and the epoch, appends it, and returns its base offset. p is copied.
 // Errors: ErrBusy, ErrStopping, journal.ErrFull, journal.ErrOffline. Requires: the batch was checked, and its producer too.
 func (l *Log) AppendAsLeader(p []byte, h record.Header, epoch record.LeaderEpoch) (record.Offset, error) {
-	if err := l.roomToLead(len(p)); err != nil {
+	if err := l.checkLeaderCapacity(len(p)); err != nil {
 		return -1, err
 	}
-	if !l.admits(h.Attributes) {
+	if !l.admitsBatch(h.Attributes) {
 		return -1, ErrBusy
 	}
 	assert.That(h.Length == len(p), "a leader appends one batch at a time")
@@ -134,7 +134,7 @@ func (l *Log) AppendAsLeader(p []byte, h record.Header, epoch record.LeaderEpoch
 	if epoch > l.epochs.Latest() {
 		l.BeginEpoch(epoch)
 	}
-	record.Patch(l.store(p, &h, len(p)), h.BaseOffset, epoch)
+	record.Patch(l.appendBatch(p, &h, len(p)), h.BaseOffset, epoch)
 	return h.BaseOffset, nil
 }
 
@@ -153,55 +153,55 @@ func (l *Log) AppendAsFollower(p []byte) (record.Offset, error) {
 			if epoch < 0 {
 				epoch = h.LeaderEpoch
 			}
-			if err := l.bridge(h.BaseOffset, epoch); err != nil {
+			if err := l.fillGap(h.BaseOffset, epoch); err != nil {
 				return l.end, err
 			}
 		case h.Count == 0 && h.ProducerID == record.NoProducer && h.BaseOffset < l.end && l.end < h.EndOffset():
 			// The leader's compaction has put one empty batch in the place of several, and this log ends among those.
-			if err := l.bridge(h.EndOffset(), h.LeaderEpoch); err != nil {
+			if err := l.fillGap(h.EndOffset(), h.LeaderEpoch); err != nil {
 				return l.end, err
 			}
 			p = p[h.Length:]
 			continue
 		}
-		if !l.follows(h.BaseOffset, h.EndOffset()) {
+		if !l.canFollow(h.BaseOffset, h.EndOffset()) {
 			return l.end, fmt.Errorf("batch at offset %d does not follow the log's end %d", h.BaseOffset, l.end)
 		}
 		if h.BaseOffset < l.end && len(l.segments) > 0 { // a cut has left an empty segment, which begins behind this batch's first offset
 			l.Reset(l.start)
 		}
-		if err := l.room(h.Length); err != nil {
+		if err := l.checkCapacity(h.Length); err != nil {
 			return l.end, err
 		}
-		if !l.admits(h.Attributes) {
+		if !l.admitsBatch(h.Attributes) {
 			return l.end, ErrBusy
 		}
-		l.store(p[:h.Length], &h, len(p))
+		l.appendBatch(p[:h.Length], &h, len(p))
 		p = p[h.Length:]
 	}
 	return l.end, nil
 }
 
-// bridge appends empty batches up to an offset, so that this log has no gaps of its own. Errors: as of AppendAsFollower.
-func (l *Log) bridge(to record.Offset, epoch record.LeaderEpoch) error {
+// fillGap appends empty batches up to an offset, so that this log has no gaps of its own. Errors: as of AppendAsFollower.
+func (l *Log) fillGap(to record.Offset, epoch record.LeaderEpoch) error {
 	for p := record.AppendEmpty(nil, l.end, to, epoch); len(p) > 0; {
 		h, err := record.ParseHeader(p)
 		if err == nil {
-			err = l.room(h.Length)
+			err = l.checkCapacity(h.Length)
 		}
 		if err != nil {
 			return err
 		}
-		l.store(p[:h.Length], &h, h.Length)
+		l.appendBatch(p[:h.Length], &h, h.Length)
 		p = p[h.Length:]
 	}
 	return nil
 }
 
-// appendEntry journals a batch, and begins a segment with it if it must.
-func (l *Log) appendEntry(p []byte, h *record.Header) (journal.Location, []byte) {
-	l.enter()
-	begins := l.mustRoll(h)
+// rollAndJournal journals a batch, and begins a segment with it if it must.
+func (l *Log) rollAndJournal(p []byte, h *record.Header) (journal.Location, []byte) {
+	l.journalPending()
+	begins := l.shouldRoll(h)
 	if begins {
 		l.roll(h.BaseOffset)
 	}
@@ -216,14 +216,14 @@ func (l *Log) journalBatch(p []byte, h *record.Header, begins bool, position uin
 		Base: int64(h.BaseOffset), End: int64(h.EndOffset()), Epoch: int32(h.LeaderEpoch),
 	}
 	if h.ProducerID != record.NoProducer {
-		b := indexed(p, h, journal.Location{})
-		e.Body = appendProducer(d.body[:0], &b)
+		b := newBatchInfo(p, h, journal.Location{})
+		e.Body = encodeProducer(d.entryBody[:0], &b)
 	}
 	if begins {
 		e.Flags |= journal.FlagStartsSegment
 	}
 	needsSync := l.needsSync(h)
-	if len(p) < placedBytesMin && (len(p) < placeableBytes || !d.env.Probe.Chance(env.SiteBatchPlaced)) {
+	if len(p) < minAlignedBatchBytes && (len(p) < minZeroCopyBytes || !d.env.Probe.Chance(env.SiteBatchPlaced)) {
 		at, memory = d.journal.Append(e, p, needsSync)
 	} else {
 		at, memory = d.journal.AppendWithin(e, p, needsSync, int(position%env.BlockBytes))
@@ -234,37 +234,37 @@ func (l *Log) journalBatch(p []byte, h *record.Header, begins bool, position uin
 	return at, memory
 }
 
-// follows says whether a batch may be appended: it begins where the log ends, or it is the first of an empty log and holds the
+// canFollow says whether a batch may be appended: it begins where the log ends, or it is the first of an empty log and holds the
 // start, because records were deleted up to the middle of it (KIP-107).
-func (l *Log) follows(base, end record.Offset) bool {
+func (l *Log) canFollow(base, end record.Offset) bool {
 	return base == l.end || l.start == l.end && base < l.end && l.end < end
 }
 
-// add makes a batch part of the log that its files lack.
-func (l *Log) add(b batch) {
-	l.join(b)
-	l.directory.noteUnfilled(l, int(b.bytes))
+// addJournaled makes a batch part of the log that its files lack.
+func (l *Log) addJournaled(b batchInfo) {
+	l.addBatch(b)
+	l.directory.addBacklog(l, int(b.bytes))
 }
 
-// join makes a batch part of the log. Its epoch starts with it if it is new. Requires: there is a segment.
-func (l *Log) join(b batch) {
+// addBatch makes a batch part of the log. Its epoch starts with it if it is new. Requires: there is a segment.
+func (l *Log) addBatch(b batchInfo) {
 	if b.epoch > l.epochs.Latest() {
 		l.epochs.Begin(b.epoch, max(b.base, l.start))
 	}
 	if b.attributes.IsTransactional() && !l.directory.transacts { // a start redoes what came behind a checkpoint that allowed it
-		l.directory.allowTransactions()
+		l.directory.useTransactionFormat()
 	}
 	l.intact = false
-	l.place(&b)
+	l.addToSegment(&b)
 	l.producers.Apply(b.producerBatch()) // also of a gap: it was acknowledged
 }
 
-// place puts the batch at the end of the last segment and of the tail.
-func (l *Log) place(b *batch) {
+// addToSegment puts the batch at the end of the last segment and of the tail.
+func (l *Log) addToSegment(b *batchInfo) {
 	s := l.segments[len(l.segments)-1]
 	b.position = s.size
 	if b.maxTimestamp < 0 {
-		l.noteWritten(s)
+		l.recordWriteTime(s)
 	}
 	s.add(b)
 	l.tail = append(l.tail, *b)
@@ -275,31 +275,31 @@ func (l *Log) place(b *batch) {
 // BeginEpoch notes that the epoch starts at the log's end, also when it never writes anything (KAFKA-7415).
 func (l *Log) BeginEpoch(epoch record.LeaderEpoch) {
 	l.epochs.Begin(epoch, l.end)
-	l.journal(journal.Entry{Kind: journal.EpochStart, End: int64(l.end), Epoch: int32(epoch)})
+	l.appendEntry(journal.Entry{Kind: journal.EpochStart, End: int64(l.end), Epoch: int32(epoch)})
 }
 
 // Reset empties the log and has it start at the offset (a follower whose leader's log begins beyond our end).
 func (l *Log) Reset(start record.Offset) {
 	l.reset(start)
-	l.journal(journal.Entry{Kind: journal.Reset, End: int64(start)})
+	l.appendEntry(journal.Entry{Kind: journal.Reset, End: int64(start)})
 	l.directory.capFlights(l)
-	l.holdFiles()
+	l.setWriteBarrier()
 }
 
 func (l *Log) reset(start record.Offset) {
-	l.cutPending(l.start)
+	l.truncatePending(l.start)
 	l.lack(0)
 	for _, s := range l.segments {
-		l.discard(s)
+		l.discardSegment(s)
 	}
 	l.segments, l.tail, l.bytes = nil, nil, 0
-	l.start, l.end, l.stable = start, start, start
-	l.stableStart = min(l.stableStart, start)
-	l.filled, l.saved, l.anchor, l.settled = start, start, start, min(l.settled, start)
+	l.start, l.end, l.durableEnd = start, start, start
+	l.durableStart = min(l.durableStart, start)
+	l.filled, l.saved, l.anchor, l.highWatermark = start, start, start, min(l.highWatermark, start)
 	l.clean, l.basis, l.reached = start, start, start
 	l.block, l.safe, l.risky, l.exposed, l.torn = nil, nil, false, false, false
 	l.doubts = nil
-	l.changed()
+	l.invalidate()
 	l.epochs = epochs.Cache{}
 	l.producers, l.base = producers.State{}, producers.State{}
 }
@@ -309,10 +309,10 @@ func (l *Log) MoveStart(start record.Offset) {
 	if start <= l.start {
 		return
 	}
-	assert.That(start <= l.stable, "the log start does not pass the stable end")
-	l.moveStart(start)
+	assert.That(start <= l.durableEnd, "the log start does not pass the stable end")
+	l.advanceStart(start)
 	l.journalStart(start)
-	l.directory.holdTrash(l)
+	l.directory.assignTrashSequence(l)
 	l.directory.env.Probe.Sometimes(env.MarkLogStartMoved)
 }
 
@@ -321,10 +321,10 @@ func (l *Log) journalStart(start record.Offset) {
 	if mutant.On(mutant.StartNotJournalled) {
 		return
 	}
-	l.journal(journal.Entry{Kind: journal.StartMoved, End: int64(start)})
+	l.appendEntry(journal.Entry{Kind: journal.StartMoved, End: int64(start)})
 }
 
-func (l *Log) moveStart(start record.Offset) {
+func (l *Log) advanceStart(start record.Offset) {
 	l.start = start
 	l.epochs.TruncateStart(start)
 	l.producers.Txns.AdvanceStart(start)
@@ -334,23 +334,23 @@ func (l *Log) moveStart(start record.Offset) {
 	}
 	kept := 0
 	for kept < len(l.segments) && l.segments[kept].end <= start {
-		l.discard(l.segments[kept])
+		l.discardSegment(l.segments[kept])
 		kept++
 	}
 	if kept > 0 {
 		l.segments = append([]*logSegment(nil), l.segments[kept:]...)
-		l.dropTail(start)
+		l.dropTailBelow(start)
 		l.forgetDoubts(start)
 	}
 }
 
-// dropTail forgets the rows of segments that are gone, and has the files count as written up to there.
-func (l *Log) dropTail(start record.Offset) {
+// dropTailBelow forgets the rows of segments that are gone, and has the files count as written up to there.
+func (l *Log) dropTailBelow(start record.Offset) {
 	from := start
 	if len(l.segments) > 0 {
 		from = min(start, l.segments[0].base)
 	}
-	l.raiseAnchor(from, len(l.tail))
+	l.advanceAnchor(from, len(l.tail))
 	n := 0
 	for n < len(l.tail) && l.tail[n].end <= from {
 		n++
@@ -362,26 +362,26 @@ func (l *Log) dropTail(start record.Offset) {
 	if l.saved < from {
 		l.saved, l.safe, l.risky = from, nil, false
 	}
-	l.changed()
+	l.invalidate()
 }
 
-// changed has everything that was begun on the log before not count any more.
-func (l *Log) changed() {
+// invalidate has everything that was begun on the log before not count any more.
+func (l *Log) invalidate() {
 	l.intact, l.holes = false, nil
-	l.cuts++
-	l.directory.cold.forget(l.Number)
+	l.version++
+	l.directory.readCache.invalidate(l.Number)
 }
 
-// journal appends an entry of this log, without a payload, to the journal's open commit, behind everything that happened to the log before.
+// appendEntry appends an entry of this log, without a payload, to the journal's open commit, behind everything that happened to the log before.
 // The commit makes stable what the log's end is now; who moves the end after this touches the log again.
-func (l *Log) journal(e journal.Entry) {
+func (l *Log) appendEntry(e journal.Entry) {
 	e.Log, e.Flags = uint64(l.Number), e.Flags|journal.FlagRequired
 	if mutant.On(mutant.CutWithoutEntering) && e.Kind == journal.Truncate {
-		l.directory.journal.Append(e, nil, l.always)
-		l.directory.touch(l)
+		l.directory.journal.Append(e, nil, l.alwaysSync)
+		l.directory.trackAdvance(l)
 		return
 	}
-	l.enter()
-	l.directory.journal.Append(e, nil, l.always)
-	l.directory.touch(l)
+	l.journalPending()
+	l.directory.journal.Append(e, nil, l.alwaysSync)
+	l.directory.trackAdvance(l)
 }

@@ -13,25 +13,25 @@ import (
 
 // What an append's entry says of its producer is on disks, so its format stays.
 func TestTheProducerOfAnEntryIsFrozen(t *testing.T) {
-	h := batch{producerID: 1<<40 + 7, producerEpoch: 3, sequence: math.MaxInt32, maxTimestamp: 1700000000123}
-	p := appendProducer(nil, &h)
+	h := batchInfo{producerID: 1<<40 + 7, producerEpoch: 3, sequence: math.MaxInt32, maxTimestamp: 1700000000123}
+	p := encodeProducer(nil, &h)
 	const want = "0000010000000007" + "0003" + "7fffffff" + "0000018bcfe5687b"
-	if got := hex.EncodeToString(p); got != want || len(p) != producerBytes {
+	if got := hex.EncodeToString(p); got != want || len(p) != producerEntryBytes {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	b := batch{producerID: record.NoProducer, maxTimestamp: -1}
-	if b.readProducer(p[:producerBytes-1]); b.producerID != record.NoProducer {
+	b := batchInfo{producerID: record.NoProducer, maxTimestamp: -1}
+	if b.decodeProducer(p[:producerEntryBytes-1]); b.producerID != record.NoProducer {
 		t.Errorf("half an entry's body is read as producer %d", b.producerID)
 	}
-	b.readProducer(append(p, 1, 2)) // a later version may say more
+	b.decodeProducer(append(p, 1, 2)) // a later version may say more
 	if b.producerID != h.producerID || b.producerEpoch != 3 || b.sequence != math.MaxInt32 || b.maxTimestamp != h.maxTimestamp {
 		t.Errorf("read back as %+v", b)
 	}
 	h.attributes = record.TransactionalBatch | record.ControlBatch | producers.AbortMarker
-	if p = appendProducer(nil, &h); hex.EncodeToString(p[producerBytes:]) != "4030" {
-		t.Errorf("the attributes of a marker that aborts: %x", p[producerBytes:])
+	if p = encodeProducer(nil, &h); hex.EncodeToString(p[producerEntryBytes:]) != "4030" {
+		t.Errorf("the attributes of a marker that aborts: %x", p[producerEntryBytes:])
 	}
-	if b.readProducer(p); b.attributes != h.attributes {
+	if b.decodeProducer(p); b.attributes != h.attributes {
 		t.Errorf("read back as %+v", b)
 	}
 }

@@ -18,13 +18,13 @@ func (l *Log) Expire(wall env.Timestamp, limit record.Offset) int {
 	}
 	start, gone, bytes := l.start, 0, l.bytes
 	for _, s := range l.segments {
-		byTime := c.RetentionAge >= 0 && older(int64(wall), s.newest(int64(wall)), c.RetentionAge)
+		byTime := c.RetentionAge >= 0 && isOlderThan(int64(wall), s.retentionTimestamp(int64(wall)), c.RetentionAge)
 		excess := bytes - c.RetentionBytes
 		bySize := c.RetentionBytes >= 0 && excess >= int64(s.size)
 		if mutant.On(mutant.RetentionTooEager) {
 			bySize = c.RetentionBytes >= 0 && excess >= 0
 		}
-		if s.size == 0 || s.end > min(limit, l.stable) || !byTime && !bySize {
+		if s.size == 0 || s.end > min(limit, l.durableEnd) || !byTime && !bySize {
 			break
 		}
 		start, bytes = s.end, bytes-int64(s.size)

@@ -8,27 +8,27 @@ import (
 	"barnabas/core/storage/journal"
 )
 
-// batch is a row of a log's tail: where a batch stands, and what must be known of it without reading it.
-type batch struct {
+// batchInfo is a row of a log's tail: where a batch stands, and what must be known of it without reading it.
+type batchInfo struct {
 	base, end     record.Offset
 	maxTimestamp  int64
 	producerID    int64
-	at            journal.Location // in the journal
+	location      journal.Location // in the journal
 	position      uint32           // in the segment's file
 	bytes         uint32
 	epoch         record.LeaderEpoch
 	sequence      int32
 	producerEpoch int16
 	attributes    record.Attributes
-	gap           bool   // it was damaged before it reached its file, which has zeros in its place
-	quarantined   bool   // of a gap: what the file held in its place was copied, see quarantineGaps
-	sum           uint32 // its checksum, if a start has to look whether the file has it
+	lost          bool   // it was damaged before it reached its file, which has zeros in its place
+	quarantined   bool   // of a gap: what the file held in its place was copied, see quarantineLost
+	crc           uint32 // its checksum, if a start has to look whether the file has it
 }
 
-// indexed returns the row of a batch. A marker, which has no sequence, has the epoch of the coordinator that wrote it there.
-func indexed(p []byte, h *record.Header, at journal.Location) batch {
-	b := batch{
-		base: h.BaseOffset, end: h.EndOffset(), maxTimestamp: h.MaxTimestamp, producerID: h.ProducerID, at: at,
+// newBatchInfo returns the row of a batch. A marker, which has no sequence, has the epoch of the coordinator that wrote it there.
+func newBatchInfo(p []byte, h *record.Header, at journal.Location) batchInfo {
+	b := batchInfo{
+		base: h.BaseOffset, end: h.EndOffset(), maxTimestamp: h.MaxTimestamp, producerID: h.ProducerID, location: at,
 		bytes: uint32(h.Length), epoch: h.LeaderEpoch, sequence: h.BaseSequence, producerEpoch: h.ProducerEpoch,
 		attributes: h.Attributes,
 	}
@@ -43,21 +43,21 @@ func indexed(p []byte, h *record.Header, at journal.Location) batch {
 }
 
 // producerBatch returns the fields that producer state depends on.
-func (b *batch) producerBatch() producers.Batch {
+func (b *batchInfo) producerBatch() producers.Batch {
 	return producers.Batch{
 		Base: b.base, End: b.end, MaxTimestamp: b.maxTimestamp, ProducerID: b.producerID,
 		Sequence: b.sequence, ProducerEpoch: b.producerEpoch, Attributes: b.attributes,
 	}
 }
 
-// producerBytes is what the entry of an idempotent producer's append says of it, in its body: producer id int64, epoch int16,
+// producerEntryBytes is what the entry of an idempotent producer's append says of it, in its body: producer id int64, epoch int16,
 // first sequence int32, max timestamp int64; and, if it is transactional, the attributes of its row uint16. Redo takes all that from the batch itself, but where that is damaged: a repeat of
 // it must be known all the same, or it would be stored a second time. Such a repeat is answered as a repeat of an intact batch: the
 // first copy did become durable, and the only error that fits is one that clients try again for ever. The timestamp says when the
 // producer may be forgotten.
-const producerBytes = 22
+const producerEntryBytes = 22
 
-func appendProducer(p []byte, b *batch) []byte {
+func encodeProducer(p []byte, b *batchInfo) []byte {
 	be := binary.BigEndian
 	p = be.AppendUint64(p, uint64(b.producerID))
 	p = be.AppendUint16(p, uint16(b.producerEpoch))
@@ -69,16 +69,16 @@ func appendProducer(p []byte, b *batch) []byte {
 	return p
 }
 
-// readProducer takes over what an entry says of the batch's producer. There is nothing when it had none, or was appended by a
+// decodeProducer takes over what an entry says of the batch's producer. There is nothing when it had none, or was appended by a
 // version that did not write this.
-func (b *batch) readProducer(p []byte) {
-	if len(p) < producerBytes {
+func (b *batchInfo) decodeProducer(p []byte) {
+	if len(p) < producerEntryBytes {
 		return
 	}
 	be := binary.BigEndian
 	b.producerID, b.producerEpoch = int64(be.Uint64(p)), int16(be.Uint16(p[8:]))
 	b.sequence, b.maxTimestamp = int32(be.Uint32(p[10:])), int64(be.Uint64(p[14:]))
-	if len(p) >= producerBytes+2 {
-		b.attributes = record.Attributes(be.Uint16(p[producerBytes:]))
+	if len(p) >= producerEntryBytes+2 {
+		b.attributes = record.Attributes(be.Uint16(p[producerEntryBytes:]))
 	}
 }

@@ -20,53 +20,53 @@ func TestAfterReopenTheStateIsWhatItWas(t *testing.T) {
 		tell func(d *Directory, l *Log)
 	}{
 		{"appends as leader", func(_ *Directory, l *Log) {
-			lead(l, made(0, 3, 0, "a"), 1)
-			lead(l, made(0, 1, 0, "b"), 1)
-			lead(l, made(0, 2, 0, "c"), 4)
+			mustAppendAsLeader(l, newBatch(0, 3, 0, "a"), 1)
+			mustAppendAsLeader(l, newBatch(0, 1, 0, "b"), 1)
+			mustAppendAsLeader(l, newBatch(0, 2, 0, "c"), 4)
 		}},
 		{"appends as follower", func(_ *Directory, l *Log) {
-			follow(l, slices.Concat(made(0, 3, 2, "a"), made(3, 1, 2, "b"), made(4, 5, 6, "c")))
+			mustAppendAsFollower(l, slices.Concat(newBatch(0, 3, 2, "a"), newBatch(3, 1, 2, "b"), newBatch(4, 5, 6, "c")))
 		}},
 		{"an epoch that writes nothing", func(_ *Directory, l *Log) {
-			lead(l, made(0, 3, 0, "a"), 1)
+			mustAppendAsLeader(l, newBatch(0, 3, 0, "a"), 1)
 			l.BeginEpoch(7)
 		}},
 		{"truncates within a batch", func(_ *Directory, l *Log) {
-			follow(l, slices.Concat(made(0, 3, 2, "a"), made(3, 3, 2, "b"), made(6, 3, 6, "c")))
+			mustAppendAsFollower(l, slices.Concat(newBatch(0, 3, 2, "a"), newBatch(3, 3, 2, "b"), newBatch(6, 3, 6, "c")))
 			if got := l.Truncate(5); got != 3 {
 				t.Errorf("truncated to %d, want 3", got)
 			}
-			follow(l, made(3, 4, 8, "d"))
+			mustAppendAsFollower(l, newBatch(3, 4, 8, "d"))
 		}},
 		{"truncates all", func(_ *Directory, l *Log) {
-			follow(l, made(0, 3, 2, "a"))
+			mustAppendAsFollower(l, newBatch(0, 3, 2, "a"))
 			l.Truncate(0)
 		}},
 		{"resets", func(_ *Directory, l *Log) {
-			follow(l, made(0, 3, 2, "a"))
+			mustAppendAsFollower(l, newBatch(0, 3, 2, "a"))
 			l.Reset(100)
-			follow(l, made(100, 2, 3, "b"))
+			mustAppendAsFollower(l, newBatch(100, 2, 3, "b"))
 		}},
 		{"remembers producers", func(_ *Directory, l *Log) {
 			for i := range int32(7) {
-				lead(l, produced(9, 2, i, 1), 1)
+				mustAppendAsLeader(l, newIdempotentBatch(9, 2, i, 1), 1)
 			}
-			lead(l, produced(11, 0, 1<<31-2, 4), 1)
+			mustAppendAsLeader(l, newIdempotentBatch(11, 0, 1<<31-2, 4), 1)
 		}},
 		{"drops and makes again", func(d *Directory, l *Log) {
-			lead(l, made(0, 3, 0, "a"), 1)
+			mustAppendAsLeader(l, newBatch(0, 3, 0, "a"), 1)
 			d.Drop(l)
 			again := d.Create(topic, 0, "orders-0")
 			if again.Number == l.Number {
 				t.Error("a log number was used again")
 			}
-			lead(again, made(0, 2, 0, "b"), 1)
+			mustAppendAsLeader(again, newBatch(0, 2, 0, "b"), 1)
 		}},
 	}
 	for _, story := range stories {
 		for _, durability := range []Durability{Fsync, Replicated} {
 			for _, stop := range []string{"clean", "process", "power"} {
-				r := newRig(1, simdisk.PosixMin)
+				r := newHarness(1, simdisk.PosixMin)
 				r.options.Durability = durability
 				d := r.mustOpen()
 				var l *Log
@@ -74,26 +74,26 @@ func TestAfterReopenTheStateIsWhatItWas(t *testing.T) {
 					l = d.Create(topic, 0, "orders-0")
 					story.tell(d, l)
 				})
-				r.pass(1200 * time.Millisecond)
-				r.tell(func(s *task.Task) {
+				r.advance(1200 * time.Millisecond)
+				r.runTask(func(s *task.Task) {
 					if stop == "clean" {
 						if err := d.Close(s); err != nil {
 							t.Error(err)
 						}
 					}
 				})
-				before, l := hash(d), d.Find(topic, 0)
+				before, l := stateHash(d), d.Find(topic, 0)
 				var bytesBefore []byte
 				if stop != "clean" {
-					r.tell(func(s *task.Task) { bytesBefore = contents(s, l) })
+					r.runTask(func(s *task.Task) { bytesBefore = readAllBatches(s, l) })
 				}
 				r.crash(map[string]simdisk.Crash{"clean": simdisk.ProcessDeath, "power": simdisk.PowerLoss}[stop])
 				d = r.mustOpen()
-				if after := hash(d); !slices.Equal(before, after) {
+				if after := stateHash(d); !slices.Equal(before, after) {
 					t.Errorf("%s, %v, %s: state before\n%x\nafter\n%x", story.name, durability, stop, before, after)
 				}
-				r.tell(func(s *task.Task) {
-					if stop != "clean" && !bytes.Equal(contents(s, d.Find(topic, 0)), bytesBefore) {
+				r.runTask(func(s *task.Task) {
+					if stop != "clean" && !bytes.Equal(readAllBatches(s, d.Find(topic, 0)), bytesBefore) {
 						t.Errorf("%s, %v, %s: other bytes", story.name, durability, stop)
 					}
 				})
@@ -103,13 +103,13 @@ func TestAfterReopenTheStateIsWhatItWas(t *testing.T) {
 }
 
 func TestCutsTakeEpochsAndProducersWithThem(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin)
+	r := newHarness(1, simdisk.PosixMin)
 	d := r.mustOpen()
 	l := d.Create(topic, 0, "orders-0")
 	r.step(func() {
-		lead(l, produced(7, 0, 0, 3), 2)
-		lead(l, produced(8, 0, 0, 3), 4)
-		lead(l, produced(9, 0, 0, 3), 6)
+		mustAppendAsLeader(l, newIdempotentBatch(7, 0, 0, 3), 2)
+		mustAppendAsLeader(l, newIdempotentBatch(8, 0, 0, 3), 4)
+		mustAppendAsLeader(l, newIdempotentBatch(9, 0, 0, 3), 6)
 		l.BeginEpoch(8)
 	})
 	for _, c := range []struct {
@@ -134,15 +134,17 @@ func TestCutsTakeEpochsAndProducersWithThem(t *testing.T) {
 }
 
 func TestTheStartMovesAndStays(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin)
+	r := newHarness(1, simdisk.PosixMin)
 	d := r.mustOpen()
 	l := d.Create(topic, 0, "orders-0")
-	r.step(func() { follow(l, slices.Concat(made(0, 3, 2, "a"), made(3, 3, 4, "b"), made(6, 3, 6, "c"))) })
-	r.pass(time.Millisecond)
+	r.step(func() {
+		mustAppendAsFollower(l, slices.Concat(newBatch(0, 3, 2, "a"), newBatch(3, 3, 4, "b"), newBatch(6, 3, 6, "c")))
+	})
+	r.advance(time.Millisecond)
 	r.step(func() { l.MoveStart(4) })
 	r.step(func() { l.MoveStart(2) }) // never back
-	r.pass(20 * time.Millisecond)
-	before := hash(d)
+	r.advance(20 * time.Millisecond)
+	before := stateHash(d)
 	for range 2 {
 		if l.Start() != 4 || l.End() != 9 || l.StableEnd() != 9 || l.Segments() != 1 || l.Epochs().At(4) != 4 || l.Epochs().At(3) != -1 {
 			t.Fatalf("start %d, end %d, stable %d, %d segments, epochs %v", l.Start(), l.End(), l.StableEnd(), l.Segments(), l.Epochs().All())
@@ -150,7 +152,7 @@ func TestTheStartMovesAndStays(t *testing.T) {
 		r.crash(simdisk.PowerLoss)
 		d = r.mustOpen()
 		l = d.Find(topic, 0)
-		if !slices.Equal(hash(d), before) {
+		if !slices.Equal(stateHash(d), before) {
 			t.Fatal("another state")
 		}
 	}
@@ -160,26 +162,26 @@ func TestTheStartMovesAndStays(t *testing.T) {
 func TestTheStableEndMovesWithTheSetting(t *testing.T) {
 	metadata := [16]byte{15: 1}
 	for _, durability := range []Durability{Fsync, Replicated} {
-		r := newRig(1, simdisk.PosixMin)
+		r := newHarness(1, simdisk.PosixMin)
 		r.options.Durability = durability
 		d := r.mustOpen()
 		var data, control *Log
 		r.step(func() { data, control = d.Create(topic, 0, "orders-0"), d.Create(metadata, 0, "__cluster_metadata-0") })
-		r.pass(7 * time.Millisecond)
+		r.advance(7 * time.Millisecond)
 		woken := 0
 		data.OnStable(func() { woken++ })
-		r.step(func() { lead(data, made(0, 3, 0, "a"), 1) })
+		r.step(func() { mustAppendAsLeader(data, newBatch(0, 3, 0, "a"), 1) })
 		if data.End() != 3 || data.StableEnd() != 0 {
 			t.Fatalf("%v: end %d, stable end %d in the step of the append", durability, data.End(), data.StableEnd())
 		}
-		r.pass(7 * time.Millisecond)
+		r.advance(7 * time.Millisecond)
 		m := d.journal.Marks()
 		if data.StableEnd() != 3 || woken == 0 || (durability == Replicated) == (m.Durable == m.Written) {
 			t.Errorf("%v: stable end %d at %+v, woken %d times", durability, data.StableEnd(), m, woken)
 		}
-		r.step(func() { lead(control, made(0, 2, 0, "m"), 1) })
+		r.step(func() { mustAppendAsLeader(control, newBatch(0, 2, 0, "m"), 1) })
 		for range 1500 {
-			r.pass(5 * time.Microsecond)
+			r.advance(5 * time.Microsecond)
 			if m := d.journal.Marks(); control.StableEnd() == 2 && m.Durable < m.Written {
 				t.Fatalf("%v: metadata counts before it is durable: %+v", durability, m)
 			}
@@ -193,12 +195,12 @@ func TestTheStableEndMovesWithTheSetting(t *testing.T) {
 // TestACommitInFlightMakesNothingStableThatWasCut: the new bytes at an offset are not the old ones.
 func TestACommitInFlightMakesNothingStableThatWasCut(t *testing.T) {
 	for _, how := range []string{"truncate", "reset"} {
-		r := newRig(1, simdisk.PosixMin)
+		r := newHarness(1, simdisk.PosixMin)
 		d := r.mustOpen()
 		l := d.Create(topic, 0, "orders-0")
-		r.step(func() { follow(l, made(0, 3, 1, "a")) })
-		r.pass(time.Millisecond)
-		r.step(func() { follow(l, made(3, 7, 1, "old")) })
+		r.step(func() { mustAppendAsFollower(l, newBatch(0, 3, 1, "a")) })
+		r.advance(time.Millisecond)
+		r.step(func() { mustAppendAsFollower(l, newBatch(3, 7, 1, "old")) })
 		first := d.journal.LastSequence()
 		r.step(func() {
 			if how == "truncate" {
@@ -206,13 +208,13 @@ func TestACommitInFlightMakesNothingStableThatWasCut(t *testing.T) {
 			} else {
 				l.Reset(3)
 			}
-			follow(l, made(3, 9, 2, "new"))
+			mustAppendAsFollower(l, newBatch(3, 9, 2, "new"))
 		})
 		if m := d.journal.Marks(); m.Durable >= first {
 			t.Fatalf("commit %d is not in flight: %+v", first, m)
 		}
 		for l.StableEnd() < 12 {
-			r.pass(5 * time.Microsecond)
+			r.advance(5 * time.Microsecond)
 			m := d.journal.Marks()
 			if l.StableEnd() > 3 && m.Durable == first {
 				t.Fatalf("%s: stable up to %d with commit %d", how, l.StableEnd(), first)
@@ -223,76 +225,76 @@ func TestACommitInFlightMakesNothingStableThatWasCut(t *testing.T) {
 
 // After an unclean election a follower is cut back to its start, where its only segment begins. The new leader's batch there begins earlier.
 func TestAFollowerThatWasCutToItsStartTakesABatchAroundIt(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin)
+	r := newHarness(1, simdisk.PosixMin)
 	l := r.mustOpen().Create(topic, 0, "orders-0")
-	r.step(func() { follow(l, made(0, 4, 1, "deleted")) })
-	r.pass(time.Second)
+	r.step(func() { mustAppendAsFollower(l, newBatch(0, 4, 1, "deleted")) })
+	r.advance(time.Second)
 	r.step(func() {
 		l.MoveStart(4)
-		follow(l, made(4, 2, 1, "lost"))
+		mustAppendAsFollower(l, newBatch(4, 2, 1, "lost"))
 	})
-	r.pass(time.Second)
-	want := made(3, 3, 2, "new")
+	r.advance(time.Second)
+	want := newBatch(3, 3, 2, "new")
 	r.step(func() {
 		l.Truncate(4)
-		follow(l, want)
+		mustAppendAsFollower(l, want)
 	})
 	if base, _, _, _ := l.FirstSegment(); base != 3 {
 		t.Fatalf("the batch at offset 3 is in a segment that begins at %d", base)
 	}
-	r.pass(time.Second)
+	r.advance(time.Second)
 	r.crash(simdisk.PowerLoss)
 	l = r.mustOpen().Find(topic, 0)
 	r.checkpoint()
-	if got := read(r, l); l.Start() != 4 || !bytes.Equal(got, want) {
+	if got := readLogBytes(r, l); l.Start() != 4 || !bytes.Equal(got, want) {
 		t.Errorf("it starts at %d, and holds\n%x\nwant\n%x", l.Start(), got, want)
 	}
 }
 
 // What a leader lacks since another program compacted its log, a follower's own log says with an empty batch.
 func TestAFollowerBridgesGaps(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin)
+	r := newHarness(1, simdisk.PosixMin)
 	d := r.mustOpen()
 	l := d.Create(topic, 0, "orders-0")
 	r.step(func() {
-		end, err := l.AppendAsFollower(slices.Concat(made(0, 2, 1, "a"), made(3, 2, 1, "b")))
+		end, err := l.AppendAsFollower(slices.Concat(newBatch(0, 2, 1, "a"), newBatch(3, 2, 1, "b")))
 		if err != nil || end != 5 || l.End() != 5 {
 			t.Errorf("end %d, %v", end, err)
 		}
 		if _, err := l.AppendAsFollower([]byte("no batch")); err == nil {
 			t.Error("took what is no batch")
 		}
-		if _, err := l.AppendAsFollower(made(4, 3, 1, "c")); err == nil {
+		if _, err := l.AppendAsFollower(newBatch(4, 3, 1, "c")); err == nil {
 			t.Error("took offsets that it has")
 		}
 	})
-	r.pass(time.Second)
+	r.advance(time.Second)
 	r.crash(simdisk.PowerLoss)
 	l = r.mustOpen().Find(topic, 0)
-	want := slices.Concat(made(0, 2, 1, "a"), record.Empty(2, 3, 1), made(3, 2, 1, "b"))
-	if got := read(r, l); !bytes.Equal(got, want) {
+	want := slices.Concat(newBatch(0, 2, 1, "a"), record.Empty(2, 3, 1), newBatch(3, 2, 1, "b"))
+	if got := readLogBytes(r, l); !bytes.Equal(got, want) {
 		t.Errorf("it holds\n%x\nwant\n%x", got, want)
 	}
 }
 
 // A leader's compaction puts one empty batch in the place of several. A follower whose log ends among them takes the rest of it.
 func TestAFollowerEndsWithinAnEmptyBatch(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin)
+	r := newHarness(1, simdisk.PosixMin)
 	l := r.mustOpen().Create(topic, 0, "orders-0")
 	r.step(func() {
-		follow(l, made(0, 2, 1, "a"))
-		if end, err := l.AppendAsFollower(slices.Concat(record.Empty(1, 5, 1), made(5, 2, 1, "b"))); err != nil || end != 7 {
+		mustAppendAsFollower(l, newBatch(0, 2, 1, "a"))
+		if end, err := l.AppendAsFollower(slices.Concat(record.Empty(1, 5, 1), newBatch(5, 2, 1, "b"))); err != nil || end != 7 {
 			t.Errorf("end %d, %v", end, err)
 		}
 	})
-	want := slices.Concat(made(0, 2, 1, "a"), record.Empty(2, 5, 1), made(5, 2, 1, "b"))
-	if got := read(r, l); !bytes.Equal(got, want) {
+	want := slices.Concat(newBatch(0, 2, 1, "a"), record.Empty(2, 5, 1), newBatch(5, 2, 1, "b"))
+	if got := readLogBytes(r, l); !bytes.Equal(got, want) {
 		t.Errorf("it holds\n%x\nwant\n%x", got, want)
 	}
 }
 
 func TestVotesAndTheBrokerEpochSurvive(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin)
+	r := newHarness(1, simdisk.PosixMin)
 	r.options.Durability = Replicated
 	d := r.mustOpen()
 	if d.QuorumState() != nil || d.BrokerEpoch() != -1 {
@@ -307,7 +309,7 @@ func TestVotesAndTheBrokerEpochSurvive(t *testing.T) {
 		t.Error("a vote counts before it is durable")
 	}
 	for !durable {
-		r.pass(5 * time.Microsecond)
+		r.advance(5 * time.Microsecond)
 	}
 	r.crash(simdisk.PowerLoss)
 	d = r.mustOpen()
@@ -317,7 +319,7 @@ func TestVotesAndTheBrokerEpochSurvive(t *testing.T) {
 }
 
 func TestTimestampsAreFound(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin)
+	r := newHarness(1, simdisk.PosixMin)
 	d := r.mustOpen()
 	l := d.Create(topic, 0, "orders-0")
 	at := func(base record.Offset, times ...int64) []byte {
@@ -327,7 +329,7 @@ func TestTimestampsAreFound(t *testing.T) {
 		}
 		return b.Finish(base)
 	}
-	r.step(func() { follow(l, slices.Concat(at(0, 10, 20), at(2, 50), at(3, 30), at(4, 50))) })
+	r.step(func() { mustAppendAsFollower(l, slices.Concat(at(0, 10, 20), at(2, 50), at(3, 30), at(4, 50))) })
 	cases := []struct {
 		timestamp int64
 		limit     record.Offset
@@ -335,14 +337,14 @@ func TestTimestampsAreFound(t *testing.T) {
 	}{{0, 5, 0}, {20, 5, 0}, {21, 5, 2}, {50, 5, 2}, {51, 5, -1}, {21, 2, -1}}
 	for _, c := range cases {
 		var got Located
-		r.tell(func(s *task.Task) { got, _ = l.FindTimestamp(c.timestamp, 0, c.limit).Wait(s) })
+		r.runTask(func(s *task.Task) { got, _ = l.FindTimestamp(c.timestamp, 0, c.limit).Wait(s) })
 		if got.Found != (c.want >= 0) || got.Found && got.Base != c.want {
 			t.Errorf("timestamp %d below %d: %+v, want %d", c.timestamp, c.limit, got, c.want)
 		}
 	}
 	for _, c := range [][4]int64{{0, 5, 2, 50}, {3, 5, 4, 50}, {3, 4, 3, 30}} { // from, limit, where, what
 		var got Located
-		r.tell(func(s *task.Task) { got, _ = l.FindMaxTimestamp(record.Offset(c[0]), record.Offset(c[1])).Wait(s) })
+		r.runTask(func(s *task.Task) { got, _ = l.FindMaxTimestamp(record.Offset(c[0]), record.Offset(c[1])).Wait(s) })
 		if int64(got.Base) != c[2] || got.MaxTimestamp != c[3] {
 			t.Errorf("greatest timestamp of [%d, %d): %+v", c[0], c[1], got)
 		}
@@ -351,7 +353,7 @@ func TestTimestampsAreFound(t *testing.T) {
 
 // The greatest timestamp of a file is that of what is left in it when its end was cut.
 func TestGreatestTimestampAfterACut(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin)
+	r := newHarness(1, simdisk.PosixMin)
 	d := r.mustOpen()
 	l := d.Create(topic, 0, "orders-0")
 	at := func(base record.Offset, ms int64) []byte {
@@ -359,15 +361,15 @@ func TestGreatestTimestampAfterACut(t *testing.T) {
 		b.Append(ms, nil, nil)
 		return b.Finish(base)
 	}
-	r.step(func() { follow(l, slices.Concat(at(0, 10), at(1, 30), at(2, 20), at(3, 50))) })
+	r.step(func() { mustAppendAsFollower(l, slices.Concat(at(0, 10), at(1, 30), at(2, 20), at(3, 50))) })
 	r.checkpoint()
 	if l.saved != 4 {
 		t.Fatalf("saved is what lies below %d", l.saved)
 	}
 	r.step(func() { l.Truncate(3) })
-	r.step(func() { follow(l, at(3, 5)) })
+	r.step(func() { mustAppendAsFollower(l, at(3, 5)) })
 	var got Located
-	r.tell(func(s *task.Task) { got, _ = l.FindMaxTimestamp(0, 4).Wait(s) })
+	r.runTask(func(s *task.Task) { got, _ = l.FindMaxTimestamp(0, 4).Wait(s) })
 	if got.Base != 1 || got.MaxTimestamp != 30 {
 		t.Errorf("%+v, want offset 1 with 30", got)
 	}
@@ -375,18 +377,20 @@ func TestGreatestTimestampAfterACut(t *testing.T) {
 
 // Files may have more than was committed when somebody asked for the greatest timestamp of that.
 func TestGreatestTimestampBelowWhatIsInFiles(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin)
+	r := newHarness(1, simdisk.PosixMin)
 	l := r.mustOpen().Create(topic, 0, "orders-0")
-	r.step(func() { follow(l, slices.Concat(made(0, 1, 0, "a"), made(1, 1, 0, "b"), made(2, 1, 0, "c"))) })
+	r.step(func() {
+		mustAppendAsFollower(l, slices.Concat(newBatch(0, 1, 0, "a"), newBatch(1, 1, 0, "b"), newBatch(2, 1, 0, "c")))
+	})
 	r.step(func() { l.Settle(3) })
 	other := r.directory.Create(topic, 1, "orders-1")
 	for len(l.tail) > 0 { // until the journal's segment is used again
-		r.step(func() { _ = put(other, 3000) })
+		r.step(func() { _ = appendBytes(other, 3000) })
 		r.checkpoint()
 	}
 	for limit := range record.Offset(4) {
 		var got Located
-		r.tell(func(s *task.Task) { got, _ = l.FindMaxTimestamp(0, limit).Wait(s) })
+		r.runTask(func(s *task.Task) { got, _ = l.FindMaxTimestamp(0, limit).Wait(s) })
 		if got.Found != (limit > 0) || got.Found && got.End != limit {
 			t.Errorf("below %d: %+v", limit, got)
 		}
@@ -395,7 +399,7 @@ func TestGreatestTimestampBelowWhatIsInFiles(t *testing.T) {
 
 // A directory that went offline before anybody asked to be told, as while it was opened, says so at once.
 func TestAFailureBeforeItIsAskedForIsTold(t *testing.T) {
-	r := newRig(3, simdisk.Ordered)
+	r := newHarness(3, simdisk.Ordered)
 	d := r.mustOpen()
 	d.journal.Fail(env.ErrIO)
 	var told []error

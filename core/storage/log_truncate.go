@@ -17,25 +17,25 @@ import (
 // A cut that takes what compaction went by empties the log, which is then copied anew: the older records are gone already. So does one
 // that opens transactions again whose beginnings are forgotten.
 func (l *Log) Truncate(end record.Offset) record.Offset {
-	if l.cutsClean(end) {
+	if l.truncatesCompacted(end) {
 		l.Reset(l.start)
 		return l.end
 	}
-	border, position := l.border(min(end, l.end))
+	border, position := l.truncationPoint(min(end, l.end))
 	if border < l.anchor && border < l.base.Txns.LastCommitEnd() { // nobody remembers where the transactions began that are open there
 		l.Reset(l.start)
 		return l.end
 	}
-	l.cut(border, position)
+	l.truncate(border, position)
 	// Redo has fewer rows at hand than there were, so the entry says where in its segment's file the log ends.
-	l.journal(journal.Entry{Kind: journal.Truncate, Base: int64(position), End: int64(border)})
+	l.appendEntry(journal.Entry{Kind: journal.Truncate, Base: int64(position), End: int64(border)})
 	l.directory.capFlights(l)
-	l.holdFiles()
+	l.setWriteBarrier()
 	return l.end
 }
 
-// border returns the greatest known batch border ≤ end, and its place in the segment that has it.
-func (l *Log) border(end record.Offset) (record.Offset, uint32) {
+// truncationPoint returns the greatest known batch border ≤ end, and its place in the segment that has it.
+func (l *Log) truncationPoint(end record.Offset) (record.Offset, uint32) {
 	if end >= l.end {
 		if n := len(l.segments); n > 0 {
 			return l.end, l.segments[n-1].size
@@ -51,19 +51,19 @@ func (l *Log) border(end record.Offset) (record.Offset, uint32) {
 	return l.start, 0
 }
 
-// cut has the log end at the border, which stands at the position of its segment.
-func (l *Log) cut(border record.Offset, position uint32) {
+// truncate has the log end at the border, which stands at the position of its segment.
+func (l *Log) truncate(border record.Offset, position uint32) {
 	if s := l.segmentOf(border); border == l.start && border < l.end && s != nil && s.base < border {
 		l.reset(border) // the batch that the start lies in goes, and with it the last one
 		return
 	}
-	block, safe := l.leftOf(l.block, l.filled, border, position), l.leftOf(l.safe, l.saved, border, position)
+	block, safe := l.truncatedBlock(l.block, l.filled, border, position), l.truncatedBlock(l.safe, l.saved, border, position)
 	n := sort.Search(len(l.tail), func(i int) bool { return l.tail[i].end > border })
-	l.cutPending(border)
+	l.truncatePending(border)
 	l.tail = l.tail[:n:n] // who writes rows to a checkpoint keeps those that go
-	l.cutSegments(border, position)
+	l.truncateSegments(border, position)
 	l.end = border
-	l.stable, l.settled = min(l.stable, border), min(l.settled, border)
+	l.durableEnd, l.highWatermark = min(l.durableEnd, border), min(l.highWatermark, border)
 	l.epochs.TruncateEnd(border)
 	l.cutDoubts(border)
 	if border < l.filled {
@@ -83,13 +83,13 @@ func (l *Log) cut(border record.Offset, position uint32) {
 		l.anchor = border
 		l.base.Truncate(border)
 	}
-	l.recallProducers()
-	l.countUnfilled()
-	l.changed()
+	l.rebuildProducers()
+	l.recountBacklog()
+	l.invalidate()
 }
 
-// recallProducers makes the producers what they are at the log's end.
-func (l *Log) recallProducers() {
+// rebuildProducers makes the producers what they are at the log's end.
+func (l *Log) rebuildProducers() {
 	l.producers = l.base.Clone()
 	for i := l.row(l.anchor); i < len(l.tail); i++ {
 		if b := &l.tail[i]; b.base >= l.anchor {
@@ -98,12 +98,12 @@ func (l *Log) recallProducers() {
 	}
 }
 
-// cutSegments takes the segments beyond the border away and shortens the one it falls into, which takes appends again.
-func (l *Log) cutSegments(border record.Offset, position uint32) {
+// truncateSegments takes the segments beyond the border away and shortens the one it falls into, which takes appends again.
+func (l *Log) truncateSegments(border record.Offset, position uint32) {
 	n := len(l.segments)
 	for n > 1 && l.segments[n-1].base > border || n > 1 && l.segments[n-1].base == border && position > 0 {
 		n--
-		l.discard(l.segments[n])
+		l.discardSegment(l.segments[n])
 	}
 	l.segments = l.segments[:n]
 	if n == 0 {
@@ -112,32 +112,32 @@ func (l *Log) cutSegments(border record.Offset, position uint32) {
 	s := l.segments[n-1]
 	l.bytes -= int64(s.size - min(s.size, position))
 	if position < s.size || border < s.end {
-		s.cut(border, position)
-		l.cutIndex(s)
+		s.truncate(border, position)
+		l.truncateIndex(s)
 	}
 	for i := range l.tail {
-		if b := &l.tail[i]; b.base >= s.base && b.maxTimestamp > s.maxTimestamp && !b.gap {
-			s.maxTimestamp, s.maxOffset = b.maxTimestamp, b.end-1
+		if b := &l.tail[i]; b.base >= s.base && b.maxTimestamp > s.maxTimestamp && !b.lost {
+			s.maxTimestamp, s.maxTimestampOffset = b.maxTimestamp, b.end-1
 		}
 	}
 }
 
-// cut shortens the segment. What is known of its timestamps is that of its saved part; the log adds the rest.
-func (s *logSegment) cut(border record.Offset, position uint32) {
+// truncate shortens the segment. What is known of its timestamps is that of its saved part; the log adds the rest.
+func (s *logSegment) truncate(border record.Offset, position uint32) {
 	s.end, s.size = max(border, s.base), position
-	if s.savedMaxOffset >= s.end { // what is left has no greater one, and nobody knows which it is
-		s.savedMaxOffset = s.base - 1
+	if s.syncedMaxTimestampOffset >= s.end { // what is left has no greater one, and nobody knows which it is
+		s.syncedMaxTimestampOffset = s.base - 1
 	}
-	s.maxTimestamp, s.maxOffset = s.savedMax, s.savedMaxOffset
+	s.maxTimestamp, s.maxTimestampOffset = s.syncedMaxTimestamp, s.syncedMaxTimestampOffset
 	if position == 0 {
 		s.end = s.base
-		s.firstTimestamp, s.maxTimestamp, s.savedMax = -1, -1, -1
+		s.firstTimestamp, s.maxTimestamp, s.syncedMaxTimestamp = -1, -1, -1
 	}
-	s.sealed, s.indexes = false, indexSums{}
+	s.sealed, s.indexSums = false, indexSums{}
 }
 
-// cutIndex shortens the segment's index, or forgets it when the batches that it must see again are not at hand.
-func (l *Log) cutIndex(s *logSegment) {
+// truncateIndex shortens the segment's index, or forgets it when the batches that it must see again are not at hand.
+func (l *Log) truncateIndex(s *logSegment) {
 	if s.size == 0 {
 		s.index = newIndex(s.base, &l.config)
 	}
@@ -151,14 +151,14 @@ func (l *Log) cutIndex(s *logSegment) {
 		return
 	}
 	for ; i < len(l.tail); i++ {
-		if b := &l.tail[i]; !b.gap {
+		if b := &l.tail[i]; !b.lost {
 			s.index.Append(b.end-1, b.position, b.maxTimestamp)
 		}
 	}
 }
 
-// holdFiles lets no file of the log be written before the last entry is durable (rule J10).
-func (l *Log) holdFiles() {
+// setWriteBarrier lets no file of the log be written before the last entry is durable (rule J10).
+func (l *Log) setWriteBarrier() {
 	l.barrier = l.directory.journal.LastSequence()
-	l.directory.holdTrash(l)
+	l.directory.assignTrashSequence(l)
 }

@@ -18,12 +18,12 @@ import (
 // MetadataSnapshot names a snapshot of the metadata log.
 type MetadataSnapshot = segment.MetadataSnapshot
 
-// partial is how the name of a snapshot ends that is being written, as Kafka has it.
-const partial = ".part"
+// partialSuffix is how the name of a snapshot ends that is being written, as Kafka has it.
+const partialSuffix = ".part"
 
 // Snapshots returns the snapshots in the metadata log's folder, the newest first. Errors: the disk's.
 func (l *Log) Snapshots(t *task.Task) (snapshots []MetadataSnapshot, err error) {
-	names, err := l.directory.env.Disk.List(l.folderPath()).Wait(t)
+	names, err := l.directory.env.Disk.List(l.dirPath()).Wait(t)
 	if errors.Is(err, env.ErrNotExist) {
 		return nil, nil
 	}
@@ -39,44 +39,44 @@ func (l *Log) Snapshots(t *task.Task) (snapshots []MetadataSnapshot, err error) 
 // ReadSnapshot returns the bytes of a snapshot's file: record batches. As in KeepSnapshot, its
 // size is not limited. Errors: the disk's.
 func (l *Log) ReadSnapshot(t *task.Task, s MetadataSnapshot) ([]byte, error) {
-	return readFile(t, l.directory.env.Disk, l.folderPath()+"/"+s.String(), math.MaxInt64)
+	return readFile(t, l.directory.env.Disk, l.dirPath()+"/"+s.String(), math.MaxInt64)
 }
 
 // KeepSnapshot writes a snapshot's file: it has its name when it is whole and durable. A stop waits for it.
 // Errors: ErrStopping; the disk's. After a failed sync the directory is offline, as after any other (rule S15).
 func (l *Log) KeepSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 	d := l.directory
-	if d.isOver() {
+	if d.isDone() {
 		return ErrStopping
 	}
 	d.tasks++
 	defer d.stopped()
-	l.claim(t)
-	err := l.makeFolder(t)
-	l.release()
+	l.lockFiles(t)
+	err := l.createDir(t)
+	l.unlockAndRequeue()
 	if err != nil {
-		if !d.retry(err) {
+		if !d.handleShortage(err) {
 			d.journal.Fail(err) // as where the folder is made for the log itself
 		}
 		return err
 	}
-	path := l.folderPath() + "/" + s.String()
-	if err = d.writeAside(t, path+partial, p); err == nil {
-		if _, err = d.env.Disk.Rename(path+partial, path).Wait(t); err == nil {
-			err = d.syncFolder(t, l.folderPath())
+	path := l.dirPath() + "/" + s.String()
+	if err = d.writeThrottled(t, path+partialSuffix, p); err == nil {
+		if _, err = d.env.Disk.Rename(path+partialSuffix, path).Wait(t); err == nil {
+			err = d.syncDir(t, l.dirPath())
 		}
 	}
 	switch {
 	case errors.Is(err, errSync):
 		d.journal.Fail(err)
 	case err != nil:
-		_, _ = d.env.Disk.Remove(path + partial).Wait(t) // the next one removes it, if that fails
+		_, _ = d.env.Disk.Remove(path + partialSuffix).Wait(t) // the next one removes it, if that fails
 	}
 	return err
 }
 
-// writeAside writes a new file in pieces, so that commits need not wait for long (rule A2). Errors: ErrStopping; errSync; the disk's.
-func (d *Directory) writeAside(t *task.Task, path string, p []byte) error {
+// writeThrottled writes a new file in pieces, so that commits need not wait for long (rule A2). Errors: ErrStopping; errSync; the disk's.
+func (d *Directory) writeThrottled(t *task.Task, path string, p []byte) error {
 	if _, err := d.env.Disk.Remove(path).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
@@ -87,14 +87,14 @@ func (d *Directory) writeAside(t *task.Task, path string, p []byte) error {
 	defer file.Close()
 	at := int64(0)
 	for piece := range slices.Chunk(p, d.fillBytes) {
-		if d.isOver() {
+		if d.isDone() {
 			return ErrStopping
 		}
 		if _, err := file.WriteAt(piece, at).Wait(t); err != nil {
 			return err
 		}
 		if at += int64(len(piece)); at < int64(len(p)) {
-			d.pace(t)
+			d.throttleWriteback(t)
 		}
 	}
 	if _, err := file.Sync().Wait(t); err != nil {
@@ -103,8 +103,8 @@ func (d *Directory) writeAside(t *task.Task, path string, p []byte) error {
 	return nil
 }
 
-// isOver says whether nothing is begun any more.
-func (d *Directory) isOver() bool { return d.stopping || d.journal.Failure() != nil }
+// isDone says whether nothing is begun any more.
+func (d *Directory) isDone() bool { return d.stopping || d.journal.Failure() != nil }
 
 // checkpointFiles is how many there are: a start may have to go on from the older one.
 const checkpointFiles = 2
@@ -115,44 +115,44 @@ const checkpointFiles = 2
 func (l *Log) SecureFolder(t *task.Task) error {
 	d := l.directory
 	assert.That(l.folder, "a folder that is secured was made")
-	if d.isOver() {
+	if d.isDone() {
 		return ErrStopping
 	}
 	d.tasks++
 	defer d.stopped()
 	for l.vouched < checkpointFiles {
-		if d.isOver() {
+		if d.isDone() {
 			return ErrStopping
 		}
 		d.folderWaits = true
 		d.work.Raise()
-		t.Sleep(d.env.Loop.Now().Add(folderPause))
+		t.Sleep(d.env.Loop.Now().Add(checkpointPollInterval))
 	}
 	return nil
 }
 
-// folderPause is how often it is looked whether a checkpoint was written.
-const folderPause = 20 * time.Millisecond
+// checkpointPollInterval is how often it is looked whether a checkpoint was written.
+const checkpointPollInterval = 20 * time.Millisecond
 
 // ForgetSnapshots removes the snapshots that end below the offset, and what is left of those that were never whole.
 // Errors: ErrStopping; the disk's.
 func (l *Log) ForgetSnapshots(t *task.Task, before record.Offset) error {
 	d := l.directory
-	if d.isOver() {
+	if d.isDone() {
 		return ErrStopping
 	}
 	d.tasks++
 	defer d.stopped()
-	names, err := d.env.Disk.List(l.folderPath()).Wait(t)
+	names, err := d.env.Disk.List(l.dirPath()).Wait(t)
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
-		whole := strings.TrimSuffix(strings.TrimSuffix(name, partial), deletedEnding)
+		whole := strings.TrimSuffix(strings.TrimSuffix(name, partialSuffix), deletedSuffix)
 		if s, ok := segment.ParseMetadataSnapshot(whole); !ok || whole == name && s.End >= before {
 			continue
 		}
-		if _, err := d.env.Disk.Remove(l.folderPath() + "/" + name).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
+		if _, err := d.env.Disk.Remove(l.dirPath() + "/" + name).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
 	}

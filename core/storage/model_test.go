@@ -27,7 +27,7 @@ type modelBatch struct {
 	number    uint32
 }
 
-func (m *modelLog) cut(end record.Offset) {
+func (m *modelLog) truncate(end record.Offset) {
 	for n := len(m.batches); n > 0 && m.batches[n-1].end > end; n-- {
 		m.batches = m.batches[:n-1]
 	}
@@ -39,21 +39,21 @@ func (m *modelLog) cut(end record.Offset) {
 
 func (m *modelLog) String() string { return fmt.Sprintf("[%d,%d) %v", m.start, m.end, m.batches) }
 
-// moment is the model after one operation, and the commit that took it.
-type moment struct {
+// modelState is the model after one operation, and the commit that took it.
+type modelState struct {
 	logs     string
 	sequence uint64
-	awaits   *awaited // or nil
-	loose    []loose
+	awaits   *pendingAppend // or nil
+	unsynced []unsyncedState
 }
 
 // model is a directory beside what it should hold. Recovery must lead to one of its moments (rule S7): one that no
 // acknowledgement lies behind.
 type model struct {
-	*rig
+	*harness
 	t       *rapid.T
 	logs    []*modelLog
-	moments []moment
+	history []modelState
 	number  uint32
 
 	segmentBytes int
@@ -76,18 +76,18 @@ func (m *model) configure() {
 	}
 }
 
-// note remembers the present moment.
-func (m *model) note() {
-	for i := range m.moments {
-		if at := &m.moments[i]; at.awaits != nil && !at.awaits.isPending() {
+// recordState remembers the present moment.
+func (m *model) recordState() {
+	for i := range m.history {
+		if at := &m.history[i]; at.awaits != nil && !at.awaits.isPending() {
 			at.sequence, at.awaits = m.directory.journal.LastSequence(), nil
 		}
 	}
-	at := moment{m.render(), m.directory.journal.LastSequence(), awaitedOf(m.directory), looseOf(m.directory)}
-	for i := range at.loose {
-		at.loose[i].held = modelLog{m.logs[i].start, m.logs[i].end, slices.Clone(m.logs[i].batches)}
+	at := modelState{m.render(), m.directory.journal.LastSequence(), pendingAppendOf(m.directory), unsyncedStates(m.directory)}
+	for i := range at.unsynced {
+		at.unsynced[i].contents = modelLog{m.logs[i].start, m.logs[i].end, slices.Clone(m.logs[i].batches)}
 	}
-	m.moments = append(m.moments, at)
+	m.history = append(m.history, at)
 }
 
 func (m *model) log(t *rapid.T) (*Log, *modelLog) {
@@ -106,7 +106,7 @@ func (m *model) act(t *rapid.T) {
 	}
 	switch action {
 	case 6, 7:
-		m.pass(time.Duration(rapid.IntRange(1, 600).Draw(t, "µs")) * time.Microsecond)
+		m.advance(time.Duration(rapid.IntRange(1, 600).Draw(t, "µs")) * time.Microsecond)
 	case 8:
 		m.crashAndReopen(t)
 	case 9:
@@ -128,7 +128,7 @@ func (m *model) change(t *rapid.T) {
 		if got := l.Truncate(at); got > at {
 			m.t.Fatalf("cut at %d, the log ends at %d", at, got)
 		}
-		shadow.cut(l.End())
+		shadow.truncate(l.End())
 	case 8:
 		at = min(at, l.StableEnd())
 		l.MoveStart(at)
@@ -144,7 +144,7 @@ func (m *model) change(t *rapid.T) {
 	default:
 		m.append(t, l, shadow)
 	}
-	m.note()
+	m.recordState()
 	if l.End() != shadow.end || l.Start() != shadow.start || l.StableEnd() > l.End() {
 		m.t.Fatalf("the log is [%d,%d), stable %d, and the model %v", l.Start(), l.End(), l.StableEnd(), shadow)
 	}
@@ -158,11 +158,11 @@ func (m *model) append(t *rapid.T, l *Log, shadow *modelLog) {
 	if l.MayAppend(count*len(value)+500) != nil {
 		return
 	}
-	p := made(shadow.end, count, record.LeaderEpoch(m.number/4), string(value))
+	p := newBatch(shadow.end, count, record.LeaderEpoch(m.number/4), string(value))
 	if rapid.Bool().Draw(t, "lead") {
-		lead(l, p, record.LeaderEpoch(m.number/4))
+		mustAppendAsLeader(l, p, record.LeaderEpoch(m.number/4))
 	} else {
-		follow(l, p)
+		mustAppendAsFollower(l, p)
 	}
 	end := shadow.end + record.Offset(count)
 	shadow.batches = append(shadow.batches, modelBatch{shadow.end, end, m.number})
@@ -178,7 +178,7 @@ func (m *model) crashAndReopen(t *rapid.T) {
 		survives = marks.Written
 	}
 	first := 0
-	for i, at := range m.moments {
+	for i, at := range m.history {
 		promised := at.sequence <= survives
 		if at.awaits != nil { // an entry of no other change has taken it
 			promised = at.awaits.log.StableEnd() >= at.awaits.end && (m.options.Durability == Fsync || kind == simdisk.ProcessDeath)
@@ -188,11 +188,11 @@ func (m *model) crashAndReopen(t *rapid.T) {
 		}
 	}
 	var left []string
-	for _, at := range m.moments[first:] {
+	for _, at := range m.history[first:] {
 		left = append(left, at.logs)
-		for i := range at.loose {
+		for i := range at.unsynced {
 			if kind == simdisk.PowerLoss {
-				left = append(left, at.loose[i].leftovers()...)
+				left = append(left, at.unsynced[i].possibleOutcomes()...)
 			}
 		}
 	}
@@ -202,18 +202,18 @@ func (m *model) crashAndReopen(t *rapid.T) {
 		m.t.Fatal(err)
 	}
 	m.configure()
-	found := m.found()
+	found := m.readState()
 	if slices.Contains(left, found) {
 		m.adopt()
 		return
 	}
-	m.t.Fatalf("after a %v loss, what was recovered is none of %d moments:\n%s\nthe least is\n%s", kind, len(m.moments)-first, found, m.moments[first].logs)
+	m.t.Fatalf("after a %v loss, what was recovered is none of %d moments:\n%s\nthe least is\n%s", kind, len(m.history)-first, found, m.history[first].logs)
 }
 
-// found reads the logs as they are.
-func (m *model) found() string {
+// readState reads the logs as they are.
+func (m *model) readState() string {
 	held := model{}
-	m.tell(func(s *task.Task) {
+	m.runTask(func(s *task.Task) {
 		for _, l := range m.directory.Logs().All {
 			held.logs = append(held.logs, readLog(s, l))
 		}
@@ -223,8 +223,8 @@ func (m *model) found() string {
 
 func readLog(s *task.Task, l *Log) *modelLog {
 	found := &modelLog{start: l.Start(), end: l.End()}
-	for p := contents(s, l); len(p) > 0; {
-		h := head(p)
+	for p := readAllBatches(s, l); len(p) > 0; {
+		h := mustParseHeader(p)
 		b := modelBatch{base: h.BaseOffset, end: h.EndOffset()}
 		err := record.Walk(p[record.HeaderBytes:h.Length], h.Count, func(r *record.Record) error {
 			b.number = binary.BigEndian.Uint32(r.Value)
@@ -241,7 +241,7 @@ func readLog(s *task.Task, l *Log) *modelLog {
 
 // adopt has the model go on from what was recovered.
 func (m *model) adopt() {
-	m.tell(func(s *task.Task) {
+	m.runTask(func(s *task.Task) {
 		for i := range m.logs {
 			l := m.directory.Logs().At(LogNumber(i + 1))
 			if l.StableEnd() != l.End() {
@@ -250,47 +250,49 @@ func (m *model) adopt() {
 			m.logs[i] = readLog(s, l)
 		}
 	})
-	m.moments = nil
-	m.note()
-	m.moments[0].sequence = 0
+	m.history = nil
+	m.recordState()
+	m.history[0].sequence = 0
 }
 
 func (m *model) verify() {
-	if want, got := m.render(), m.found(); want != got {
+	if want, got := m.render(), m.readState(); want != got {
 		m.t.Fatalf("the logs hold\n%s\nwant\n%s", got, want)
 	}
 }
 
-// shareEnds lets walks through the logs wait between any two of them.
-type shareEnds struct {
+// yieldProbe lets walks through the logs wait between any two of them.
+type yieldProbe struct {
 	env.NoProbe
 	random env.Random
 	oneIn  uint64
-	asked  uint64
+	calls  uint64
 }
 
-func (p *shareEnds) Chance(s env.Site) bool {
-	p.asked++
-	return s == env.SiteShareEnd && p.random.OneIn(p.oneIn, env.StreamJournalID, p.asked)
+func (p *yieldProbe) Chance(s env.Site) bool {
+	p.calls++
+	return s == env.SiteShareEnd && p.random.OneIn(p.oneIn, env.StreamJournalID, p.calls)
 }
 
-// filedFirst has large appends go to their file first.
-type filedFirst struct{ env.Probe }
+// largeAppendProbe has large appends go to their file first.
+type largeAppendProbe struct{ env.Probe }
 
-func (p filedFirst) Chance(s env.Site) bool { return s == env.SiteFiledFirst || p.Probe.Chance(s) }
+func (p largeAppendProbe) Chance(s env.Site) bool {
+	return s == env.SiteFiledFirst || p.Probe.Chance(s)
+}
 
 func TestRecoveryLeadsToAMomentThatWas(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		r := newRig(rapid.Uint64().Draw(rt, "seed"), simdisk.Strictness(rapid.IntRange(0, 2).Draw(rt, "strictness")))
+		r := newHarness(rapid.Uint64().Draw(rt, "seed"), simdisk.Strictness(rapid.IntRange(0, 2).Draw(rt, "strictness")))
 		r.options.Durability = Durability(rapid.IntRange(0, 1).Draw(rt, "durability"))
 		if oneIn := rapid.IntRange(0, 3).Draw(rt, "share ends in"); oneIn > 0 {
-			r.probe = &shareEnds{random: env.NewRandom(r.seed, 77), oneIn: uint64(oneIn)}
+			r.probe = &yieldProbe{random: env.NewRandom(r.seed, 77), oneIn: uint64(oneIn)}
 		}
-		m := &model{rig: r, t: rt}
+		m := &model{harness: r, t: rt}
 		logs := 2
 		if rapid.Bool().Draw(rt, "large") { // of one log: nothing orders what is pending of one and journalled of another
 			r.options.LargeBytes, logs = 1000, 1
-			r.probe = filedFirst{r.probe}
+			r.probe = largeAppendProbe{r.probe}
 		}
 		d := m.mustOpen()
 		for i := range logs {
@@ -303,11 +305,11 @@ func TestRecoveryLeadsToAMomentThatWas(t *testing.T) {
 			d.toFile, d.forced = r.options.LargeBytes > 0, true
 			d.work.Raise()
 		})
-		r.pass(1200 * time.Millisecond)
-		if r.options.LargeBytes > 0 && !d.journal.MayHold(d.entryOfLarge()) {
+		r.advance(1200 * time.Millisecond)
+		if r.options.LargeBytes > 0 && !d.journal.MayHold(d.largeAppendKind()) {
 			t.Fatal("the journal may not hold large appends")
 		}
-		m.note()
+		m.recordState()
 		for range rapid.IntRange(3, 40).Draw(rt, "actions") {
 			m.act(rt)
 		}

@@ -10,28 +10,28 @@ import (
 	"barnabas/core/task"
 )
 
-// makeFolder makes the log's folder durable, with the file that names the topic. It is called when the log is first written to files, and
+// createDir makes the log's folder durable, with the file that names the topic. It is called when the log is first written to files, and
 // not when it is created: a topic of 1,000 partitions then takes one commit, and not 2,000 syncs of folders. The checkpoint says which
 // folders are durable, so one that is missing is noticed all the same. One that is there already is worth as little
-// as a file, see takeOrMake, unless it is somebody else's.
-func (l *Log) makeFolder(t *task.Task) error {
+// as a file, see openOrCreate, unless it is somebody else's.
+func (l *Log) createDir(t *task.Task) error {
 	if l.folder {
 		return nil
 	}
 	d := l.directory
-	if err := l.setAside(t); err != nil {
+	if err := l.renameStrayDir(t); err != nil {
 		return err
 	}
-	if err := d.removeFolder(t, l.folderPath(), patient); err != nil {
+	if err := d.removeDir(t, l.dirPath(), neverAbort); err != nil {
 		return err
 	}
-	if _, err := d.env.Disk.MakeFolder(l.folderPath()).Wait(t); err != nil {
+	if _, err := d.env.Disk.MakeFolder(l.dirPath()).Wait(t); err != nil {
 		return err
 	}
-	if err := d.writeSmall(t, l.folderPath()+"/"+segment.PartitionMetadataFile, segment.EncodePartitionMetadata(l.TopicID)); err != nil {
+	if err := d.writeWholeFile(t, l.dirPath()+"/"+segment.PartitionMetadataFile, segment.EncodePartitionMetadata(l.TopicID)); err != nil {
 		return err
 	}
-	for _, folder := range []string{l.folderPath(), d.options.Folder} {
+	for _, folder := range []string{l.dirPath(), d.options.Folder} {
 		if _, err := d.env.Disk.SyncDir(folder).Wait(t); err != nil {
 			return err
 		}
@@ -40,11 +40,11 @@ func (l *Log) makeFolder(t *task.Task) error {
 	return nil
 }
 
-// setAside gives a folder that stands where the log's is to be another name, if it holds records that are not the log's: somebody put
+// renameStrayDir gives a folder that stands where the log's is to be another name, if it holds records that are not the log's: somebody put
 // them there, as from a copy. Kafka calls such folders stray, too.
-func (l *Log) setAside(t *task.Task) error {
+func (l *Log) renameStrayDir(t *task.Task) error {
 	d := l.directory
-	stray, err := l.isStray(t)
+	stray, err := l.isStrayDir(t)
 	if !stray || err != nil {
 		return err
 	}
@@ -55,9 +55,9 @@ func (l *Log) setAside(t *task.Task) error {
 	f.State = segment.StrayPartition
 	for n := 0; ; n++ {
 		f.ID = fmt.Sprintf("%016x%016x", uint64(l.Number), n)
-		_, err := d.env.Disk.Rename(l.folderPath(), d.options.Folder+"/"+f.String()).Wait(t)
+		_, err := d.env.Disk.Rename(l.dirPath(), d.options.Folder+"/"+f.String()).Wait(t)
 		if err == nil {
-			d.env.Talk.Say(fmt.Sprintf("STRAY: %s held records that this broker knows nothing of; they are in %s now, and not served", l.folderPath(), f))
+			d.env.Talk.Say(fmt.Sprintf("STRAY: %s held records that this broker knows nothing of; they are in %s now, and not served", l.dirPath(), f))
 		}
 		if !errors.Is(err, env.ErrExist) {
 			return err
@@ -65,18 +65,18 @@ func (l *Log) setAside(t *task.Task) error {
 	}
 }
 
-// isStray says whether the folder of the log's name holds records of something else, and says so: what an earlier life of the log left
+// isStrayDir says whether the folder of the log's name holds records of something else, and says so: what an earlier life of the log left
 // when the power went need not tell whose it is.
-func (l *Log) isStray(t *task.Task) (bool, error) {
+func (l *Log) isStrayDir(t *task.Task) (bool, error) {
 	d := l.directory
-	names, err := d.env.Disk.List(l.folderPath()).Wait(t)
+	names, err := d.env.Disk.List(l.dirPath()).Wait(t)
 	if errors.Is(err, env.ErrNotExist) {
 		return false, nil
 	}
-	if err != nil || !slices.ContainsFunc(names, isRecords) {
+	if err != nil || !slices.ContainsFunc(names, isSegmentFile) {
 		return false, err
 	}
-	p, err := readFile(t, d.env.Disk, l.folderPath()+"/"+segment.PartitionMetadataFile, identityMax)
+	p, err := readFile(t, d.env.Disk, l.dirPath()+"/"+segment.PartitionMetadataFile, maxSmallFileBytes)
 	if errors.Is(err, env.ErrTooManyFiles) {
 		return false, err
 	}
@@ -84,8 +84,8 @@ func (l *Log) isStray(t *task.Task) (bool, error) {
 	return err == nil && id != l.TopicID, nil
 }
 
-// isRecords says whether a file of that name holds records.
-func isRecords(name string) bool {
+// isSegmentFile says whether a file of that name holds records.
+func isSegmentFile(name string) bool {
 	f, ok := segment.ParseFileName(name)
 	return ok && f.Kind == segment.Log && f.Stage == segment.InUse
 }

@@ -14,13 +14,13 @@ import (
 func TestWhatIsSavedIsInFilesWhoseNamesAreDurable(t *testing.T) {
 	failed := 0
 	for seed := range uint64(120) {
-		p := newPlay(seed, []simdisk.Strictness{simdisk.PosixMin, simdisk.Adversarial}[seed%2])
+		p := newModelHarness(seed, []simdisk.Strictness{simdisk.PosixMin, simdisk.Adversarial}[seed%2])
 		var broken *simdisk.Injection
 		rule := simdisk.Rule{Kinds: simdisk.Of(simdisk.OpSyncDir), Effect: simdisk.FailPartly, Times: 1}
 		if rule.Files = "data/orders-0"; seed%4 < 2 {
 			rule.Files, rule.First = "data", 1+seed/4%4
 		}
-		err := p.live(func(t *task.Task) error {
+		err := p.startAndRun(func(t *task.Task) error {
 			l := p.create([16]byte{1}, 0, "orders-0")
 			if err := p.append(t, l, 1, 4000, 7); err != nil {
 				return err
@@ -36,7 +36,7 @@ func TestWhatIsSavedIsInFilesWhoseNamesAreDurable(t *testing.T) {
 				}
 			}
 			_ = p.checkpoints(t)
-			return p.rest(t, 50*time.Millisecond)
+			return p.sleep(t, 50*time.Millisecond)
 		})
 		if broken.Fired > 0 && p.directory != nil && p.directory.Failure() != nil {
 			failed++
@@ -44,8 +44,8 @@ func TestWhatIsSavedIsInFilesWhoseNamesAreDurable(t *testing.T) {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 		broken.End()
-		p.end(simdisk.ProcessDeath)
-		err = p.live(func(t *task.Task) error {
+		p.kill(simdisk.ProcessDeath)
+		err = p.startAndRun(func(t *task.Task) error {
 			found, err := p.observe(t)
 			if err != nil {
 				return err
@@ -63,8 +63,8 @@ func TestWhatIsSavedIsInFilesWhoseNamesAreDurable(t *testing.T) {
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		p.end(simdisk.PowerLoss)
-		if _, err := p.recovered(p.moments[p.floor:]); err != nil {
+		p.kill(simdisk.PowerLoss)
+		if _, err := p.checkRecovery(p.history[p.floor:]); err != nil {
 			t.Errorf("seed %d: %.600v", seed, err)
 		}
 		for _, l := range p.directory.Logs().All {

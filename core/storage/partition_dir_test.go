@@ -25,22 +25,22 @@ func TestAFolderOfSomethingElseIsSetAside(t *testing.T) {
 		"the log's own":       {segment.EncodePartitionMetadata(topic), false},
 		"a damaged statement": {[]byte("version: 0\ntopic_id: ?"), false},
 	} {
-		r := newRig(52, simdisk.PosixMin)
+		r := newHarness(52, simdisk.PosixMin)
 		d := r.mustOpen()
-		r.tell(func(t *task.Task) {
-			wait(t, d.env.Disk.MakeFolder("data/orders-0"))
+		r.runTask(func(t *task.Task) {
+			mustWait(t, d.env.Disk.MakeFolder("data/orders-0"))
 			for file, content := range map[string][]byte{"00000000000000000000.log": []byte("old records"), segment.PartitionMetadataFile: c.metadata} {
 				if content != nil {
-					f := wait(t, d.env.Disk.Open("data/orders-0/"+file, env.OpenNew))
-					wait(t, f.WriteAt(content, 0))
+					f := mustWait(t, d.env.Disk.Open("data/orders-0/"+file, env.OpenNew))
+					mustWait(t, f.WriteAt(content, 0))
 					f.Close()
 				}
 			}
 		})
-		r.step(func() { _ = put(d.Create(topic, 0, "orders-0"), 1000) })
+		r.step(func() { _ = appendBytes(d.Create(topic, 0, "orders-0"), 1000) })
 		r.checkpoint()
 		var names []string
-		r.tell(func(t *task.Task) { names = wait(t, d.env.Disk.List("data")) })
+		r.runTask(func(t *task.Task) { names = mustWait(t, d.env.Disk.List("data")) })
 		i := slices.IndexFunc(names, func(n string) bool { return strings.HasSuffix(n, "-stray") })
 		if !slices.Contains(names, "orders-0") || (i >= 0) != c.stays {
 			t.Fatalf("%s: the directory has %v", name, names)
@@ -48,7 +48,7 @@ func TestAFolderOfSomethingElseIsSetAside(t *testing.T) {
 		if i < 0 {
 			continue
 		}
-		r.tell(func(s *task.Task) {
+		r.runTask(func(s *task.Task) {
 			p, err := readFile(s, d.env.Disk, "data/"+names[i]+"/00000000000000000000.log", 100)
 			if err != nil || string(p) != "old records" {
 				t.Errorf("%s: %s holds %q, %v", name, names[i], p, err)

@@ -22,13 +22,13 @@ type Slice struct {
 	// MergesEmpty makes one of batches without records that follow each other: some consumers can't read two of them in a row.
 	MergesEmpty bool
 
-	End  record.Offset // after the last batch
-	More bool          // there is another batch: it would have exceeded the bytes allowed, or is not in memory
-	pins []pin
-	last view   // an empty batch that another one may follow
-	to   uint32 // where the last part ends in what holds it
+	End          record.Offset // after the last batch
+	More         bool          // there is another batch: it would have exceeded the bytes allowed, or is not in memory
+	pins         []pin
+	pendingEmpty batchView // an empty batch that another one may follow
+	lastPartEnd  uint32    // where the last part ends in what holds it
 
-	spoils bool // see Batches
+	poison bool // see Batches
 }
 
 // Batches walks the batches one by one. The bytes of each are valid until the next one comes: they are the log's, which uses its memory again. That
@@ -37,7 +37,7 @@ func (s *Slice) Batches(yield func([]byte) bool) {
 	for _, part := range s.Parts {
 		for len(part) > 0 {
 			length := 12 + binary.BigEndian.Uint32(part[8:])
-			if !s.lend(part[:length], yield) {
+			if !s.yieldBatch(part[:length], yield) {
 				return
 			}
 			part = part[length:]
@@ -45,20 +45,20 @@ func (s *Slice) Batches(yield func([]byte) bool) {
 	}
 }
 
-func (s *Slice) lend(batch []byte, yield func([]byte) bool) bool {
-	if !s.spoils {
+func (s *Slice) yieldBatch(batch []byte, yield func([]byte) bool) bool {
+	if !s.poison {
 		return yield(batch)
 	}
 	lent := bytes.Clone(batch)
 	goesOn := yield(lent)
 	for i := range lent {
-		lent[i] = spoilt
+		lent[i] = poisonByte
 	}
 	return goesOn
 }
 
-// spoilt fills memory that nobody may look at any more.
-const spoilt = 0xDB
+// poisonByte fills memory that nobody may look at any more.
+const poisonByte = 0xDB
 
 // pin keeps memory in place.
 type pin interface{ Release() }
@@ -74,8 +74,8 @@ func (s *Slice) Release() {
 // ErrNotInMemory is returned by Read when the first batch must be loaded first.
 var ErrNotInMemory = errors.New("the batch is not in memory")
 
-// view is a batch in memory.
-type view struct {
+// batchView is a batch in memory.
+type batchView struct {
 	base, end record.Offset
 	bytes     []byte // with the capacity of what holds it, of which nobody writes anything
 	from      uint32 // where it stands in what holds it
@@ -83,10 +83,10 @@ type view struct {
 }
 
 // add appends a batch that is in memory. Neighbours become one part, under one pin.
-func (s *Slice) add(v view) {
+func (s *Slice) add(v batchView) {
 	if last := len(s.pins) - 1; last >= 0 && s.pins[last] == v.pin {
 		v.pin.Release()
-		if s.to == v.from {
+		if s.lastPartEnd == v.from {
 			part := &s.Parts[len(s.Parts)-1]
 			*part = (*part)[:len(*part)+len(v.bytes)]
 		} else {
@@ -97,7 +97,7 @@ func (s *Slice) add(v view) {
 		s.pins = append(s.pins, v.pin)
 	}
 	s.Bytes += len(v.bytes)
-	s.End, s.to = v.end, v.from+uint32(len(v.bytes))
+	s.End, s.lastPartEnd = v.end, v.from+uint32(len(v.bytes))
 }
 
 // Read adds to s the batches from the one that holds the offset on, as long as they end at or before limit and s stays
@@ -106,10 +106,10 @@ func (s *Slice) add(v view) {
 // for a damaged batch.
 func (l *Log) Read(s *Slice, from, limit record.Offset, bytesMax int, whole bool) error {
 	err := l.read(s, from, limit, bytesMax, whole)
-	s.spoils = !s.ToSend && l.directory.env.Probe.Chance(env.SiteReadSpoilt)
-	if s.last.pin != nil {
-		s.add(s.last)
-		s.last = view{}
+	s.poison = !s.ToSend && l.directory.env.Probe.Chance(env.SiteReadSpoilt)
+	if s.pendingEmpty.pin != nil {
+		s.add(s.pendingEmpty)
+		s.pendingEmpty = batchView{}
 	}
 	return err
 }
@@ -126,12 +126,12 @@ func (l *Log) read(s *Slice, from, limit record.Offset, bytesMax int, whole bool
 		s.End = at
 		if d := l.doubtAt(at); d != nil {
 			if s.isEmpty() {
-				return l.refuse(d)
+				return l.corruptionError(d)
 			}
 			s.More = true
 			return nil
 		}
-		v, ok, err := l.view(at, s.ToSend)
+		v, ok, err := l.viewBatch(at, s.ToSend)
 		if err != nil && !s.isEmpty() {
 			s.More = true // what lies before the damage is served
 			return nil
@@ -152,8 +152,8 @@ func (l *Log) read(s *Slice, from, limit record.Offset, bytesMax int, whole bool
 			s.More = s.More || over && v.end <= limit
 			return nil
 		}
-		if r, ok := v.pin.(*run); ok {
-			r.give(v)
+		if r, ok := v.pin.(*cachedRange); ok {
+			r.markRead(v)
 		}
 		if s.MergesEmpty {
 			s.merge(v)
@@ -165,14 +165,14 @@ func (l *Log) read(s *Slice, from, limit record.Offset, bytesMax int, whole bool
 }
 
 // merge adds a batch behind those without records before it, which become one.
-func (s *Slice) merge(v view) {
+func (s *Slice) merge(v batchView) {
 	hasRecords := len(v.bytes) > record.HeaderBytes
-	if last := s.last; last.pin != nil {
-		if s.last = (view{}); !hasRecords && v.end-last.base <= math.MaxInt32 {
+	if last := s.pendingEmpty; last.pin != nil {
+		if s.pendingEmpty = (batchView{}); !hasRecords && v.end-last.base <= math.MaxInt32 {
 			last.pin.Release()
 			v.pin.Release()
 			epoch := record.LeaderEpoch(binary.BigEndian.Uint32(v.bytes[12:]))
-			v = view{base: last.base, end: v.end, bytes: record.Empty(last.base, v.end, epoch), pin: &merged{}}
+			v = batchView{base: last.base, end: v.end, bytes: record.Empty(last.base, v.end, epoch), pin: &noopPin{}}
 		} else {
 			s.add(last)
 		}
@@ -180,57 +180,57 @@ func (s *Slice) merge(v view) {
 	if hasRecords {
 		s.add(v)
 	} else {
-		s.last = v
+		s.pendingEmpty = v
 	}
 }
 
-// merged is a batch that was made for its reader.
-type merged struct{ _ byte }
+// noopPin is a batch that was made for its reader.
+type noopPin struct{ _ byte }
 
 // Release has nothing to do.
-func (*merged) Release() {}
+func (*noopPin) Release() {}
 
-func (s *Slice) isEmpty() bool { return len(s.pins) == 0 && s.last.pin == nil }
+func (s *Slice) isEmpty() bool { return len(s.pins) == 0 && s.pendingEmpty.pin == nil }
 
-// view returns the batch that holds the offset, or the next one when there is none for it. ok is false when it is not in
+// viewBatch returns the batch that holds the offset, or the next one when there is none for it. ok is false when it is not in
 // memory.
-func (l *Log) view(at record.Offset, toSend bool) (view, bool, error) {
+func (l *Log) viewBatch(at record.Offset, toSend bool) (batchView, bool, error) {
 	if l.tailStart() > at {
-		v, ok := l.directory.cold.find(l, at, toSend)
+		v, ok := l.directory.readCache.find(l, at, toSend)
 		return v, ok, nil
 	}
 	i := l.row(at)
 	if i == len(l.tail) {
-		return view{}, false, nil
+		return batchView{}, false, nil
 	}
 	b := &l.tail[i]
-	if b.at.Segment < l.directory.journal.First() {
-		v, ok := l.directory.cold.find(l, at, toSend)
+	if b.location.Segment < l.directory.journal.First() {
+		v, ok := l.directory.readCache.find(l, at, toSend)
 		return v, ok, nil
 	}
-	p, from, held, err := l.directory.journal.Bytes(b.at, b.bytes)
+	p, from, held, err := l.directory.journal.Bytes(b.location, b.bytes)
 	ok := held != nil
-	if err == nil && ok && !l.fits(p, b) {
+	if err == nil && ok && !l.matchesHeader(p, b) {
 		held.Release() // the two fields that the batch's own checksum leaves out
-		err = b.misfit()
+		err = b.mismatchError()
 	}
 	if err != nil && b.end > l.filled {
-		l.doubted(b.base, b.end, err.Error())
-		return view{}, false, l.refuse(l.doubtAt(at))
+		l.markCorrupt(b.base, b.end, err.Error())
+		return batchView{}, false, l.corruptionError(l.doubtAt(at))
 	}
 	if err != nil || !ok {
-		v, ok := l.directory.cold.find(l, at, toSend)
+		v, ok := l.directory.readCache.find(l, at, toSend)
 		return v, ok, nil
 	}
-	return view{b.base, b.end, p, from, held}, true, nil
+	return batchView{b.base, b.end, p, from, held}, true, nil
 }
 
-// fits says whether the bytes are those of the row.
-func (l *Log) fits(p []byte, b *batch) bool {
+// matchesHeader says whether the bytes are those of the row.
+func (l *Log) matchesHeader(p []byte, b *batchInfo) bool {
 	return record.Offset(binary.BigEndian.Uint64(p)) == b.base && record.LeaderEpoch(binary.BigEndian.Uint32(p[12:])) == b.epoch
 }
 
-// misfit is the error for bytes that are not the row's.
-func (b *batch) misfit() error {
-	return fmt.Errorf("journal-%010d.segment, position %d: the stored batch says another offset or epoch", b.at.Segment, b.at.Position)
+// mismatchError is the error for bytes that are not the row's.
+func (b *batchInfo) mismatchError() error {
+	return fmt.Errorf("journal-%010d.segment, position %d: the stored batch says another offset or epoch", b.location.Segment, b.location.Position)
 }

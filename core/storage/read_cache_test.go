@@ -10,13 +10,13 @@ import (
 // Runs that were read to their end make room for others, long before those go that are still wanted.
 func TestWhatWasReadToItsEndGoesFirst(t *testing.T) {
 	const size = 1 << 20
-	r := newRig(1, simdisk.Ordered)
-	c := newColdCache(r.begin())
+	r := newHarness(1, simdisk.Ordered)
+	c := newReadCache(r.startProcess())
 	spent, wanted := 0, 0
 	count := func() {
 		spent, wanted = 0, 0
-		for _, r := range c.runs {
-			if r.spent {
+		for _, r := range c.ranges {
+			if r.consumed {
 				spent++
 			} else {
 				wanted++
@@ -24,26 +24,26 @@ func TestWhatWasReadToItsEndGoesFirst(t *testing.T) {
 		}
 	}
 	for i := range record.Offset(12) {
-		c.add(&run{log: 1, reading: new(reading), memory: c.disk.Buffer(size), batches: []coldBatch{{base: i, end: i + 1}}, spent: i%2 == 0})
+		c.add(&cachedRange{log: 1, reader: new(readState), memory: c.disk.Buffer(size), batches: []cachedBatch{{base: i, end: i + 1}}, consumed: i%2 == 0})
 	}
-	if count(); spent != 2 || wanted != 6 || c.bytes != c.bytesKept {
+	if count(); spent != 2 || wanted != 6 || c.bytes != c.softLimit {
 		t.Errorf("of 12 MiB there are %d runs that were read and %d that were not, %d bytes", spent, wanted, c.bytes)
 	}
 	for i := range record.Offset(40) {
-		c.add(&run{log: 2, reading: new(reading), memory: c.disk.Buffer(size), batches: []coldBatch{{base: i, end: i + 1}}})
+		c.add(&cachedRange{log: 2, reader: new(readState), memory: c.disk.Buffer(size), batches: []cachedBatch{{base: i, end: i + 1}}})
 	}
-	if count(); spent != 0 || wanted != c.bytesMax/size || c.runs[0].log != 2 {
+	if count(); spent != 0 || wanted != c.hardLimit/size || c.ranges[0].log != 2 {
 		t.Errorf("of 60 MiB there are %d runs that were read and %d that were not", spent, wanted)
 	}
 }
 
 // What follows a run without a gap is known, and how much of it is still to be read.
 func TestRunsThatFollowEachOther(t *testing.T) {
-	r := newRig(1, simdisk.Ordered)
-	c := newColdCache(r.begin())
-	var runs []*run
+	r := newHarness(1, simdisk.Ordered)
+	c := newReadCache(r.startProcess())
+	var runs []*cachedRange
 	for _, base := range []record.Offset{0, 10, 20, 30, 50, 60} { // a gap before 50
-		a := &run{log: 1, reading: new(reading), memory: c.disk.Buffer(1), batches: []coldBatch{{base: base, end: base + 10}}, found: base == 10}
+		a := &cachedRange{log: 1, reader: new(readState), memory: c.disk.Buffer(1), batches: []cachedBatch{{base: base, end: base + 10}}, accessed: base == 10}
 		c.add(a)
 		runs = append(runs, a)
 	}
@@ -57,24 +57,24 @@ func TestRunsThatFollowEachOther(t *testing.T) {
 // Where one reader follows another, what the first has read stays for the second.
 func TestWhatSeveralReadStays(t *testing.T) {
 	for _, behind := range []int{0, 3} {
-		r := newRig(1, simdisk.Ordered)
-		c, of := newColdCache(r.begin()), new(reading)
-		var runs []*run
+		r := newHarness(1, simdisk.Ordered)
+		c, of := newReadCache(r.startProcess()), new(readState)
+		var runs []*cachedRange
 		read := func(i int) {
 			if i >= 0 {
-				runs[i].give(view{base: runs[i].base(), end: runs[i].end()})
+				runs[i].markRead(batchView{base: runs[i].base(), end: runs[i].end()})
 			}
 		}
 		for i := range 40 {
 			at := record.Offset(i)
-			runs = append(runs, &run{log: 1, reading: of, memory: c.disk.Buffer(1 << 20), batches: []coldBatch{{base: at, end: at + 1}}})
+			runs = append(runs, &cachedRange{log: 1, reader: of, memory: c.disk.Buffer(1 << 20), batches: []cachedBatch{{base: at, end: at + 1}}})
 			c.add(runs[i])
 			read(i)
 			if behind > 0 {
 				read(i - behind)
 			}
 		}
-		if want := map[int]int{0: c.bytesKept, 3: c.bytesMax}[behind]; c.bytes != want {
+		if want := map[int]int{0: c.softLimit, 3: c.hardLimit}[behind]; c.bytes != want {
 			t.Errorf("with a reader %d runs behind the first, %d bytes are kept, want %d", behind, c.bytes, want)
 		}
 	}

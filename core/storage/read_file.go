@@ -12,29 +12,29 @@ import (
 	"barnabas/core/task"
 )
 
-// errChanged ends what was begun before the log was cut, emptied or dropped.
-var errChanged = errors.New("the log was changed meanwhile")
+// errStale ends what was begun before the log was cut, emptied or dropped.
+var errStale = errors.New("the log was changed meanwhile")
 
-// reading is what a log knows of reads of its files.
-type reading struct {
-	next  record.Offset // where the last run ended: who goes on there reads one run after the other
-	place place         // of what follows it
-	bytes int           // the last run's
-	under []load        // way
-	guide guide         // through the segment that is shown
+// readState is what a log knows of reads of its files.
+type readState struct {
+	nextOffset   record.Offset   // where the last run ended: who goes on there reads one run after the other
+	nextPosition filePosition    // of what follows it
+	readSize     int             // the last run's
+	inflight     []inflightLoad  // way
+	boundaries   rangeBoundaries // through the segment that is shown
 
-	shared bool // several read the log, one behind the other
+	multipleReaders bool // several read the log, one behind the other
 }
 
-// place is where a batch begins in a segment's file, as long as the log is not cut.
-type place struct {
-	segment *logSegment
-	at      uint32
-	cuts    uint64
+// filePosition is where a batch begins in a segment's file, as long as the log is not cut.
+type filePosition struct {
+	segment  *logSegment
+	position uint32
+	version  uint64
 }
 
-// load is a run that is being read.
-type load struct {
+// inflightLoad is a run that is being read.
+type inflightLoad struct {
 	offset record.Offset
 	done   *task.Pending[task.Done]
 	toSend bool
@@ -52,12 +52,12 @@ func (l *Log) load(offset record.Offset, toSend bool) *task.Pending[task.Done] {
 	offset = l.pastHoles(offset)
 	if i := l.row(offset); i < len(l.tail) && l.tail[i].base <= offset && l.tail[i].end > l.filled {
 		done := task.NewPending[task.Done](loop)
-		if l.tail[i].isFiled() { // who fills the log will find that, too, and put it in doubt
+		if l.tail[i].bypassesJournal() { // who fills the log will find that, too, and put it in doubt
 			done.Complete(task.Done{}, fmt.Errorf("%w: offset %d of %s was in a file that was removed", protocol.ErrKafkaStorageError, offset, l.Name))
 			return done
 		}
-		assert.That(l.tail[i].gap || l.tail[i].at.Segment >= l.directory.journal.First(), "what no file has is in the journal")
-		l.directory.journal.Load(l.tail[i].at, l.tail[i].bytes).Then(func(_ task.Done, err error) {
+		assert.That(l.tail[i].lost || l.tail[i].location.Segment >= l.directory.journal.First(), "what no file has is in the journal")
+		l.directory.journal.Load(l.tail[i].location, l.tail[i].bytes).Then(func(_ task.Done, err error) {
 			done.Complete(task.Done{}, loadError(err))
 		})
 		return done
@@ -65,12 +65,12 @@ func (l *Log) load(offset record.Offset, toSend bool) *task.Pending[task.Done] {
 	if offset >= l.end {
 		return task.Completed(loop, task.Done{}, nil)
 	}
-	return l.loadRun(offset, toSend)
+	return l.loadRange(offset, toSend)
 }
 
 // loadError is the error of a load for who asked. Nil where it is worth looking again: the batch is elsewhere now.
 func loadError(err error) error {
-	if errors.Is(err, journal.ErrRecycled) || errors.Is(err, errChanged) {
+	if errors.Is(err, journal.ErrRecycled) || errors.Is(err, errStale) {
 		return nil
 	}
 	if err != nil && !errors.Is(err, protocol.ErrKafkaStorageError) {
@@ -79,21 +79,21 @@ func loadError(err error) error {
 	return err
 }
 
-// loadRun reads a run that begins with the offset's batch, unless that is being done already.
-func (l *Log) loadRun(offset record.Offset, toSend bool) *task.Pending[task.Done] {
-	for _, u := range l.reading.under {
+// loadRange reads a run that begins with the offset's batch, unless that is being done already.
+func (l *Log) loadRange(offset record.Offset, toSend bool) *task.Pending[task.Done] {
+	for _, u := range l.reading.inflight {
 		if u.offset == offset && (toSend || !u.toSend) {
 			return u.done
 		}
 	}
 	loop := l.directory.env.Loop
 	done := task.NewPending[task.Done](loop)
-	l.reading.under = append(l.reading.under, load{offset, done, toSend})
+	l.reading.inflight = append(l.reading.inflight, inflightLoad{offset, done, toSend})
 	loop.Go("read a partition log", func(t *task.Task) {
 		err := l.loadFile(t, offset, toSend)
-		for i, u := range l.reading.under {
+		for i, u := range l.reading.inflight {
 			if u.done == done {
-				l.reading.under = append(l.reading.under[:i:i], l.reading.under[i+1:]...)
+				l.reading.inflight = append(l.reading.inflight[:i:i], l.reading.inflight[i+1:]...)
 				break
 			}
 		}
@@ -102,28 +102,28 @@ func (l *Log) loadRun(offset record.Offset, toSend bool) *task.Pending[task.Done
 	return done
 }
 
-// aheadRuns is how many runs are read before their reader comes to them: while one is on its way to a client, the device should be
+// readAheadRanges is how many runs are read before their reader comes to them: while one is on its way to a client, the device should be
 // at the next.
-const aheadRuns = 2
+const readAheadRanges = 2
 
 // readAhead begins to read what follows a run, and those after it, when its reader is likely to want it soon.
-func (l *Log) readAhead(r *run) {
-	last, unread := l.directory.cold.unread(r)
+func (l *Log) readAhead(r *cachedRange) {
+	last, unread := l.directory.readCache.unread(r)
 	next := last.end()
-	if r.ahead && unread < aheadRuns && next < l.filled && !l.isAtHand(next) && l.directory.cold.roomAhead() {
+	if r.sequential && unread < readAheadRanges && next < l.filled && !l.isInArena(next) && l.directory.readCache.canReadAhead() {
 		l.directory.env.Probe.Sometimes(env.MarkReadAhead)
-		l.loadRun(next, r.toSend)
+		l.loadRange(next, r.toSend)
 	}
 }
 
-// isAtHand says whether the journal's memory has the batch with the offset.
-func (l *Log) isAtHand(offset record.Offset) bool {
+// isInArena says whether the journal's memory has the batch with the offset.
+func (l *Log) isInArena(offset record.Offset) bool {
 	i := l.row(offset)
-	return i < len(l.tail) && l.tail[i].base <= offset && l.directory.journal.IsAtHand(l.tail[i].at, l.tail[i].bytes)
+	return i < len(l.tail) && l.tail[i].base <= offset && l.directory.journal.IsAtHand(l.tail[i].location, l.tail[i].bytes)
 }
 
 // loadFile brings the batch that holds the offset, and what follows it, from its segment's file into memory. Batches are
-// checked first (rule A4). Errors: the disk's; KAFKA_STORAGE_ERROR for damage; errChanged.
+// checked first (rule A4). Errors: the disk's; KAFKA_STORAGE_ERROR for damage; errStale.
 func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
 	d := l.directory
 	d.env.Probe.Sometimes(env.MarkFileRead)
@@ -131,48 +131,48 @@ func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
 	if s == nil {
 		return fmt.Errorf("no segment of %s has offset %d", l.Name, offset)
 	}
-	cuts := l.cuts
-	ahead := offset == l.reading.next
-	if ahead && l.reading.bytes > 0 {
-		l.reading.bytes = min(2*l.reading.bytes, d.knobs.sequentialRead)
+	cuts := l.version
+	ahead := offset == l.reading.nextOffset
+	if ahead && l.reading.readSize > 0 {
+		l.reading.readSize = min(2*l.reading.readSize, d.knobs.sequentialReadBytes)
 	} else {
-		l.reading.bytes = d.knobs.read
+		l.reading.readSize = d.knobs.readBytes
 	}
-	sc := &scanner{log: l, segment: s, cuts: cuts, want: l.reading.bytes}
-	p := l.reading.place
-	known := ahead && p.segment == s && p.cuts == cuts // the index would lead to the batch before, which would be read once more
-	r := &run{log: l.Number, reading: &l.reading, ahead: ahead, toSend: toSend}
+	sc := &scanner{log: l, segment: s, version: cuts, readSize: l.reading.readSize}
+	p := l.reading.nextPosition
+	known := ahead && p.segment == s && p.version == cuts // the index would lead to the batch before, which would be read once more
+	r := &cachedRange{log: l.Number, reader: &l.reading, sequential: ahead, toSend: toSend}
 	if toSend {
-		if ok, err := sc.show(t, r, offset, known); ok || err != nil {
+		if ok, err := sc.mapRange(t, r, offset, known); ok || err != nil {
 			return err
 		}
 	}
 	// After a crash the active segment has no index, and a rebuild reads up to 1 GiB. Followers fetch
 	// the end of the log, where the rows have the positions.
-	if b := l.activeRow(s, offset); known {
-		sc.at, sc.next = p.at, offset
+	if b := l.activeTailBatch(s, offset); known {
+		sc.position, sc.nextOffset = p.position, offset
 	} else if b != nil && s.index == nil {
-		sc.at, sc.next = b.position, b.base
+		sc.position, sc.nextOffset = b.position, b.base
 	} else if err := l.ensureIndex(t, s); err != nil {
 		return err
 	} else {
 		sc.seek(offset)
 	}
-	sc.endAtBatch()
-	err := sc.walk(t, func(h *record.Header, p []byte) bool {
+	sc.alignReadToBatch()
+	err := sc.scan(t, func(h *record.Header, p []byte) bool {
 		if h.EndOffset() > offset {
-			from := sc.at - sc.base
-			r.batches = append(r.batches, coldBatch{h.BaseOffset, h.EndOffset(), from, from + uint32(len(p)), h.LeaderEpoch})
-			r.memory = sc.keep()
+			from := sc.position - sc.memoryStart
+			r.batches = append(r.batches, cachedBatch{h.BaseOffset, h.EndOffset(), from, from + uint32(len(p)), h.LeaderEpoch})
+			r.memory = sc.detach()
 		}
 		return true
 	}, func() bool { return r.memory != nil })
 	switch {
-	case r.memory == nil && err == nil && l.doubtAt(offset) == nil && s.gaps && l.endIn(s) > offset:
-		l.noteHole(offset, l.endIn(s))
+	case r.memory == nil && err == nil && l.doubtAt(offset) == nil && s.mayHaveGaps && l.fileEndOffset(s) > offset:
+		l.addGap(offset, l.fileEndOffset(s))
 		return nil
 	case r.memory == nil && err == nil && l.doubtAt(offset) == nil:
-		return l.loadUnsaved(t, s, offset)
+		return l.loadFromJournal(t, s, offset)
 	case r.memory == nil:
 		return err
 	case err != nil:
@@ -180,42 +180,42 @@ func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
 		return err
 	}
 	if first := r.batches[0].base; first > offset && l.doubtAt(offset) == nil {
-		if !s.gaps { // who asked would look, not find it, and ask again, for ever
+		if !s.mayHaveGaps { // who asked would look, not find it, and ask again, for ever
 			d.env.Disk.FreeBuffer(r.memory)
-			return l.loadUnsaved(t, s, offset)
+			return l.loadFromJournal(t, s, offset)
 		}
-		l.noteHole(offset, first)
+		l.addGap(offset, first)
 	}
-	l.reading.next, l.reading.place = r.end(), place{s, sc.at, cuts}
-	d.cold.add(r)
-	if !s.gaps { // else the next run may be there already, behind a gap
+	l.reading.nextOffset, l.reading.nextPosition = r.end(), filePosition{s, sc.position, cuts}
+	d.readCache.add(r)
+	if !s.mayHaveGaps { // else the next run may be there already, behind a gap
 		l.readAhead(r)
 	}
 	return nil
 }
 
-// loadUnsaved brings a batch that the segment's file should have, and has not, from the journal into memory. Errors: as of loadFile.
-func (l *Log) loadUnsaved(t *task.Task, s *logSegment, offset record.Offset) error {
+// loadFromJournal brings a batch that the segment's file should have, and has not, from the journal into memory. Errors: as of loadFile.
+func (l *Log) loadFromJournal(t *task.Task, s *logSegment, offset record.Offset) error {
 	i := l.row(offset)
-	if offset < l.saved || i == len(l.tail) || l.tail[i].gap || l.tail[i].isFiled() {
+	if offset < l.saved || i == len(l.tail) || l.tail[i].lost || l.tail[i].bypassesJournal() {
 		return fmt.Errorf("%s has no batch for offset %d", l.path(s), offset)
 	}
-	b, j, cuts := l.tail[i], l.directory.journal, l.cuts
-	if _, err := j.Load(b.at, b.bytes).Wait(t); err != nil {
+	b, j, cuts := l.tail[i], l.directory.journal, l.version
+	if _, err := j.Load(b.location, b.bytes).Wait(t); err != nil {
 		return err
 	}
-	if l.cuts != cuts || l.directory.logs.At(l.Number) != l {
-		return errChanged
+	if l.version != cuts || l.directory.logs.At(l.Number) != l {
+		return errStale
 	}
-	p, _, held, err := j.Bytes(b.at, b.bytes)
+	p, _, held, err := j.Bytes(b.location, b.bytes)
 	if held != nil {
 		defer held.Release()
-		if !l.fits(p, &b) {
-			err = b.misfit()
+		if !l.matchesHeader(p, &b) {
+			err = b.mismatchError()
 		}
 	}
 	if err != nil {
-		l.lose(&b, err)
+		l.markBatchLost(&b, err)
 	}
 	return nil
 }

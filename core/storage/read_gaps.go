@@ -11,8 +11,8 @@ import (
 // is gone gets the next batch. Only the files tell where offsets are missing, so what a load found of it is remembered: a reader
 // would ask for ever otherwise.
 
-// hole is a range of offsets that no batch of the log holds.
-type hole struct{ from, end record.Offset }
+// offsetGap is a range of offsets that no batch of the log holds.
+type offsetGap struct{ from, end record.Offset }
 
 // pastHoles returns the offset, or where the holes that it lies in end.
 func (l *Log) pastHoles(at record.Offset) record.Offset {
@@ -28,15 +28,15 @@ func (l *Log) pastHoles(at record.Offset) record.Offset {
 // there may be one for it.
 func (l *Log) MissingTo(from record.Offset) record.Offset { return min(l.pastHoles(from), l.end) }
 
-// noteHole remembers that no batch holds the offsets. A hole that continues another is merged with
+// addGap remembers that no batch holds the offsets. A hole that continues another is merged with
 // it, so that a reader never needs more than one entry, however many empty segments it crosses.
-func (l *Log) noteHole(from, end record.Offset) {
-	if i := slices.IndexFunc(l.holes, func(h hole) bool { return h.end == from }); i >= 0 {
+func (l *Log) addGap(from, end record.Offset) {
+	if i := slices.IndexFunc(l.holes, func(h offsetGap) bool { return h.end == from }); i >= 0 {
 		from = l.holes[i].from
 		l.holes = slices.Delete(l.holes, i, i+1)
 	}
 	if len(l.holes) == l.directory.env.Limits.Of(env.LimitHoles) {
 		l.holes = append(l.holes[:0], l.holes[1:]...)
 	}
-	l.holes = append(l.holes, hole{from, end})
+	l.holes = append(l.holes, offsetGap{from, end})
 }

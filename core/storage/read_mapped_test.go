@@ -14,9 +14,9 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// closedLog returns a machine that was stopped, with a log of three closed segments and an open one.
-func closedLog() *rig {
-	r := newRig(51, simdisk.PosixMin)
+// newHarnessWithClosedSegments returns a machine that was stopped, with a log of three closed segments and an open one.
+func newHarnessWithClosedSegments() *harness {
+	r := newHarness(51, simdisk.PosixMin)
 	d := r.mustOpen()
 	r.step(func() {
 		l := d.Create(topic, 0, "orders-0")
@@ -27,9 +27,9 @@ func closedLog() *rig {
 	for i := range 250 {
 		r.step(func() {
 			l := d.Find(topic, 0)
-			lead(l, made(l.End(), 1, 1, strings.Repeat("x", 9000+i*91)), 1)
+			mustAppendAsLeader(l, newBatch(l.End(), 1, 1, strings.Repeat("x", 9000+i*91)), 1)
 		})
-		r.pass(5 * time.Millisecond)
+		r.advance(5 * time.Millisecond)
 	}
 	if err := r.stop(); err != nil {
 		panic(err)
@@ -38,10 +38,10 @@ func closedLog() *rig {
 	return r
 }
 
-// sent reads the log as a fetch does, from the offset on, and returns the bytes, where the views began that they came from, and the
+// fetchAll reads the log as a fetch does, from the offset on, and returns the bytes, where the views began that they came from, and the
 // offsets that it was refused.
-func (r *rig) sent(l *Log, from record.Offset) (all []byte, views []record.Offset, refused []record.Offset) {
-	r.tell(func(t *task.Task) {
+func (r *harness) fetchAll(l *Log, from record.Offset) (all []byte, views []record.Offset, refused []record.Offset) {
+	r.runTask(func(t *task.Task) {
 		for at := from; at < l.End(); {
 			s := &Slice{ToSend: true}
 			err := l.Read(s, at, l.End(), 100<<10, true)
@@ -57,7 +57,7 @@ func (r *rig) sent(l *Log, from record.Offset) (all []byte, views []record.Offse
 				panic(err)
 			}
 			for _, p := range s.pins {
-				if r, ok := p.(*run); ok && r.view != nil && !slices.Contains(views, r.base()) {
+				if r, ok := p.(*cachedRange); ok && r.mapping != nil && !slices.Contains(views, r.base()) {
 					views = append(views, r.base())
 				}
 			}
@@ -71,9 +71,9 @@ func (r *rig) sent(l *Log, from record.Offset) (all []byte, views []record.Offse
 
 // What is only sent comes in views of closed segments, the same for all who read the log. Who reads the bytes gets none of them.
 func TestClosedSegmentsAreShown(t *testing.T) {
-	r := closedLog()
+	r := newHarnessWithClosedSegments()
 	l := r.mustOpen().Find(topic, 0)
-	all, views, _ := r.sent(l, 0)
+	all, views, _ := r.fetchAll(l, 0)
 	if len(views) < 4 || int64(len(all)) != l.Bytes() {
 		t.Errorf("%d bytes of %d, in %d views", len(all), l.Bytes(), len(views))
 	}
@@ -83,27 +83,27 @@ func TestClosedSegmentsAreShown(t *testing.T) {
 		}
 	}
 	var read []byte
-	r.tell(func(t *task.Task) { read = contents(t, l) })
+	r.runTask(func(t *task.Task) { read = readAllBatches(t, l) })
 	if !bytes.Equal(read, all) {
 		t.Error("who reads the log gets other bytes than who sends it")
 	}
 	r.crash(simdisk.ProcessDeath)
 	l = r.mustOpen().Find(topic, 0)
-	if _, others, _ := r.sent(l, 33); len(others) < 4 || !slices.Equal(others[len(others)-3:], views[len(views)-3:]) {
+	if _, others, _ := r.fetchAll(l, 33); len(others) < 4 || !slices.Equal(others[len(others)-3:], views[len(views)-3:]) {
 		t.Errorf("views begin at %v, and at %v for who began elsewhere", views, others)
 	}
 }
 
 // Damage in a closed segment is found when it is to be sent, and costs the batch that has it.
 func TestWhatIsShownWasChecked(t *testing.T) {
-	r := closedLog()
+	r := newHarnessWithClosedSegments()
 	name := "orders-0/00000000000000000000.log"
-	text, _ := r.file(name)
+	text, _ := r.readFile(name)
 	p := []byte(text)
 	p[len(p)/2] ^= 1
-	r.rewrite("data/"+name, p)
+	r.replaceFile("data/"+name, p)
 	l := r.mustOpen().Find(topic, 0)
-	all, _, refused := r.sent(l, 0)
+	all, _, refused := r.fetchAll(l, 0)
 	if len(refused) != 1 || int64(len(all)) >= l.Bytes() || int64(len(all)) < l.Bytes()-50_000 {
 		t.Errorf("refused are %v; %d bytes of %d were sent", refused, len(all), l.Bytes())
 	}
@@ -111,41 +111,41 @@ func TestWhatIsShownWasChecked(t *testing.T) {
 
 // An index that is not what was written is built anew.
 func TestADamagedIndexIsNoGuide(t *testing.T) {
-	r := closedLog()
+	r := newHarnessWithClosedSegments()
 	name := "orders-0/00000000000000000000.index"
-	text, _ := r.file(name)
+	text, _ := r.readFile(name)
 	p := []byte(text)
 	p[len(p)/2+1] ^= 1
-	r.rewrite("data/"+name, p)
+	r.replaceFile("data/"+name, p)
 	l := r.mustOpen().Find(topic, 0)
-	if all, _, refused := r.sent(l, 7); len(refused) > 0 || int64(len(all)) < l.Bytes()-100_000 || l.segments[0].index == nil {
+	if all, _, refused := r.fetchAll(l, 7); len(refused) > 0 || int64(len(all)) < l.Bytes()-100_000 || l.segments[0].index == nil {
 		t.Errorf("%d bytes of %d were sent, refused are %v", len(all), l.Bytes(), refused)
 	}
 }
 
 // A view that somebody holds is not changed by a cut into its segment, and nobody gets it after that.
 func TestACutIntoWhatIsShown(t *testing.T) {
-	r := closedLog()
+	r := newHarnessWithClosedSegments()
 	l := r.mustOpen().Find(topic, 0)
 	s := &Slice{ToSend: true}
-	r.tell(func(t *task.Task) {
+	r.runTask(func(t *task.Task) {
 		_, _ = l.LoadToSend(20).Wait(t)
 		if err := l.Read(s, 20, l.End(), 100<<10, true); err != nil {
 			panic(err)
 		}
 	})
-	if s.pins[0].(*run).view == nil {
+	if s.pins[0].(*cachedRange).mapping == nil {
 		t.Fatal("it is no view")
 	}
 	before := slices.Concat(s.Parts...)
 	r.step(func() { l.Truncate(15) })
-	r.step(func() { lead(l, made(l.End(), 1, 2, strings.Repeat("z", 30_000)), 2) })
-	r.pass(time.Second)
+	r.step(func() { mustAppendAsLeader(l, newBatch(l.End(), 1, 2, strings.Repeat("z", 30_000)), 2) })
+	r.advance(time.Second)
 	if !bytes.Equal(slices.Concat(s.Parts...), before) {
 		t.Error("what is being sent has changed")
 	}
 	r.step(s.Release)
-	all, _, _ := r.sent(l, 0)
+	all, _, _ := r.fetchAll(l, 0)
 	if int64(len(all)) != l.Bytes() || !bytes.Contains(all, []byte("zzz")) {
 		t.Errorf("%d bytes of %d after the cut", len(all), l.Bytes())
 	}

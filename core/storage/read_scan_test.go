@@ -15,7 +15,7 @@ import (
 // Who looks for a timestamp goes from one segment to the next, and waits for the disk. Meanwhile retention may remove the next one. Its file is
 // gone then, and nothing is damaged.
 func TestASegmentRemovedUnderItsReaderIsNotDamaged(t *testing.T) {
-	r := newRig(51, simdisk.PosixMin)
+	r := newHarness(51, simdisk.PosixMin)
 	r.mustOpen()
 	r.step(func() {
 		l := r.directory.Create(topic, 0, "orders-0")
@@ -23,7 +23,7 @@ func TestASegmentRemovedUnderItsReaderIsNotDamaged(t *testing.T) {
 		c.SegmentBytes = 5000
 		l.Configure(c)
 		for range 10 {
-			lead(l, made(0, 1, 0, strings.Repeat("v", 1500)), 0)
+			mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", 1500)), 0)
 		}
 	})
 	r.checkpoint()
@@ -31,14 +31,14 @@ func TestASegmentRemovedUnderItsReaderIsNotDamaged(t *testing.T) {
 	first := l.segments[0]
 	r.step(func() { l.MoveStart(9) })
 	r.checkpoint()
-	r.pass(2 * time.Minute)
-	r.tell(func(s *task.Task) {
+	r.advance(2 * time.Minute)
+	r.runTask(func(s *task.Task) {
 		if _, err := r.directory.env.Disk.Open("data/orders-0/00000000000000000000.log", env.OpenExisting).Wait(s); err == nil {
 			t.Fatal("the file is still there: the test tests nothing")
 		}
-		reader := &scanner{log: l, segment: first, cuts: l.cuts, want: l.directory.knobs.read}
-		err := reader.walk(s, func(*record.Header, []byte) bool { return true }, nil)
-		if !errors.Is(err, errChanged) || len(l.Doubts()) > 0 {
+		reader := &scanner{log: l, segment: first, version: l.version, readSize: l.directory.knobs.readBytes}
+		err := reader.scan(s, func(*record.Header, []byte) bool { return true }, nil)
+		if !errors.Is(err, errStale) || len(l.Doubts()) > 0 {
 			t.Errorf("the reader is told %v, and in doubt are %d", err, l.Doubts())
 		}
 	})

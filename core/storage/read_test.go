@@ -10,16 +10,16 @@ import (
 
 // Compaction leaves a batch without records for each producer. Consumers get one in place of several, with the same offsets.
 func TestConsumersGetNoTwoEmptyBatchesInARow(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin)
+	r := newHarness(1, simdisk.PosixMin)
 	d := r.mustOpen()
 	r.step(func() {
 		l := d.Create(topic, 0, "orders-0")
-		batches := made(0, 2, 3, "a")
+		batches := newBatch(0, 2, 3, "a")
 		for producer := range int64(3) {
 			h := record.Header{BaseOffset: record.Offset(2 + 2*producer), LeaderEpoch: 3, LastOffsetDelta: 1, ProducerID: producer, BaseTimestamp: -1, MaxTimestamp: -1}
 			batches = h.Append(batches, nil)
 		}
-		batches = append(batches, made(8, 1, 3, "b")...)
+		batches = append(batches, newBatch(8, 1, 3, "b")...)
 		batches = append(batches, record.Empty(9, 10, 3)...)
 		if _, err := l.AppendAsFollower(batches); err != nil {
 			t.Fatal(err)

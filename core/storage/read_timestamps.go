@@ -16,7 +16,9 @@ type Located struct {
 	Found        bool
 }
 
-func located(b *batch) Located { return Located{b.base, b.end, b.maxTimestamp, b.epoch, true} }
+func timestampMatch(b *batchInfo) Located {
+	return Located{b.base, b.end, b.maxTimestamp, b.epoch, true}
+}
 
 // FindTimestamp finds the first batch that has offsets in [from, limit), ends within them, and has a record at or after the
 // timestamp, which may lie below from. Errors: the disk's; the log was dropped meanwhile.
@@ -29,7 +31,7 @@ func (l *Log) FindTimestamp(timestamp int64, from, limit record.Offset) *task.Pe
 		}
 		if s.base < l.tailStart() {
 			done := task.NewPending[Located](loop)
-			loop.Go("find a timestamp", func(t *task.Task) { done.Complete(l.findAgain(t, timestamp, from, limit)) })
+			loop.Go("find a timestamp", func(t *task.Task) { done.Complete(l.findInFilesWithRetry(t, timestamp, from, limit)) })
 			return done
 		}
 		break
@@ -43,8 +45,8 @@ func (l *Log) findInTail(timestamp int64, from, limit record.Offset) Located {
 		if b.end > limit {
 			break
 		}
-		if b.maxTimestamp >= timestamp && b.end > from && !b.gap {
-			return located(b)
+		if b.maxTimestamp >= timestamp && b.end > from && !b.lost {
+			return timestampMatch(b)
 		}
 	}
 	return Located{}
@@ -75,11 +77,11 @@ func (l *Log) findInFiles(t *task.Task, timestamp int64, from, limit record.Offs
 // findInFile looks through one segment's file, from where its time index says, and says whether the limit was reached.
 func (l *Log) findInFile(t *task.Task, s *logSegment, timestamp int64, from, limit record.Offset, found *Located,
 ) (over bool, err error) {
-	cuts := l.cuts
+	cuts := l.version
 	if err := l.ensureIndex(t, s); err != nil {
 		return false, err
 	}
-	sc := &scanner{log: l, segment: s, cuts: cuts, want: l.directory.knobs.read, next: s.base}
+	sc := &scanner{log: l, segment: s, version: cuts, readSize: l.directory.knobs.readBytes, nextOffset: s.base}
 	before := timestamp - 1
 	if mutant.On(mutant.TimestampOffByOne) {
 		before, timestamp = timestamp+1, timestamp+1
@@ -87,7 +89,7 @@ func (l *Log) findInFile(t *task.Task, s *logSegment, timestamp int64, from, lim
 	if last, ok := s.index.LookupTimestamp(before); ok {
 		sc.seek(last)
 	}
-	err = sc.walk(t, func(h *record.Header, _ []byte) bool {
+	err = sc.scan(t, func(h *record.Header, _ []byte) bool {
 		if h.EndOffset() > limit {
 			over = true
 			return false
@@ -106,48 +108,48 @@ func (l *Log) findInFile(t *task.Task, s *logSegment, timestamp int64, from, lim
 func (l *Log) FindMaxTimestamp(from, limit record.Offset) *task.Pending[Located] {
 	loop := l.directory.env.Loop
 	from = max(from, l.start)
-	if l.knowsGreatest(from, limit) {
-		return task.Completed(loop, l.greatestIn(from, limit), nil)
+	if l.knowsMaxTimestamp(from, limit) {
+		return task.Completed(loop, l.cachedMaxTimestamp(from, limit), nil)
 	}
 	done := task.NewPending[Located](loop)
 	loop.Go("find the greatest timestamp", func(t *task.Task) {
-		done.Complete(again(t, l, func(t *task.Task) (Located, error) { return l.greatestFrom(t, max(from, l.start), limit) }))
+		done.Complete(retryIfStale(t, l, func(t *task.Task) (Located, error) { return l.scanMaxTimestamp(t, max(from, l.start), limit) }))
 	})
 	return done
 }
 
-// knowsGreatest says whether each segment knows its greatest timestamp among the batches that end in (from, limit].
-func (l *Log) knowsGreatest(from, limit record.Offset) bool {
-	return !slices.ContainsFunc(l.segments, func(s *logSegment) bool { return s.end > from && s.base < limit && !s.knowsGreatest(from, limit) })
+// knowsMaxTimestamp says whether each segment knows its greatest timestamp among the batches that end in (from, limit].
+func (l *Log) knowsMaxTimestamp(from, limit record.Offset) bool {
+	return !slices.ContainsFunc(l.segments, func(s *logSegment) bool { return s.end > from && s.base < limit && !s.knowsMaxTimestamp(from, limit) })
 }
 
-// knowsGreatest says whether the batch that has the segment's greatest timestamp is one of those from the offset on. It is not if it was
+// knowsMaxTimestamp says whether the batch that has the segment's greatest timestamp is one of those from the offset on. It is not if it was
 // cut: then it counts as standing before the segment.
-func (s *logSegment) knowsGreatest(from, limit record.Offset) bool {
+func (s *logSegment) knowsMaxTimestamp(from, limit record.Offset) bool {
 	from = max(from, s.base)
 	if s.end <= limit {
-		return s.maxTimestamp < 0 || s.maxOffset >= from
+		return s.maxTimestamp < 0 || s.maxTimestampOffset >= from
 	}
-	return s.savedMax < 0 || s.savedMaxOffset >= from && s.savedMaxOffset < limit
+	return s.syncedMaxTimestamp < 0 || s.syncedMaxTimestampOffset >= from && s.syncedMaxTimestampOffset < limit
 }
 
-// greatestFrom does the same, and looks through the files of segments that do not know it.
-func (l *Log) greatestFrom(t *task.Task, from, limit record.Offset) (found Located, err error) {
+// scanMaxTimestamp does the same, and looks through the files of segments that do not know it.
+func (l *Log) scanMaxTimestamp(t *task.Task, from, limit record.Offset) (found Located, err error) {
 	note := func(at Located) {
 		if at.End > from && at.End <= limit && at.MaxTimestamp >= 0 && (!found.Found || at.MaxTimestamp > found.MaxTimestamp) {
 			found = at
 		}
 	}
-	cuts := l.cuts
+	cuts := l.version
 	for i := 0; i < len(l.segments) && l.segments[i].base < limit; i++ {
 		s := l.segments[i]
 		switch {
 		case s.end <= from:
-		case s.knowsGreatest(from, limit):
-			note(l.greatestOf(s, from, limit))
+		case s.knowsMaxTimestamp(from, limit):
+			note(l.segmentMaxTimestamp(s, from, limit))
 		default:
-			if err = l.visitBatches(t, s, from, limit, note); err == nil && l.cuts != cuts {
-				err = errChanged
+			if err = l.visitBatches(t, s, from, limit, note); err == nil && l.version != cuts {
+				err = errStale
 			}
 			if err != nil {
 				return found, err
@@ -159,30 +161,30 @@ func (l *Log) greatestFrom(t *task.Task, from, limit record.Offset) (found Locat
 
 // visitBatches visits the batches of a segment that end behind from, and ends with the first that reaches the limit.
 func (l *Log) visitBatches(t *task.Task, s *logSegment, from, limit record.Offset, visit func(Located)) error {
-	sc := &scanner{log: l, segment: s, cuts: l.cuts, want: l.directory.knobs.read, next: s.base}
+	sc := &scanner{log: l, segment: s, version: l.version, readSize: l.directory.knobs.readBytes, nextOffset: s.base}
 	if err := l.ensureIndex(t, s); err != nil {
 		return err
 	}
 	sc.seek(from)
-	err := sc.walk(t, func(h *record.Header, _ []byte) bool {
+	err := sc.scan(t, func(h *record.Header, _ []byte) bool {
 		visit(Located{h.BaseOffset, h.EndOffset(), h.MaxTimestamp, h.LeaderEpoch, true})
 		return h.EndOffset() < limit
 	}, nil)
 	for i := range l.tail {
-		if b := &l.tail[i]; b.base >= s.base && b.base < s.end && !b.gap {
-			visit(located(b))
+		if b := &l.tail[i]; b.base >= s.base && b.base < s.end && !b.lost {
+			visit(timestampMatch(b))
 		}
 	}
 	return err
 }
 
-// greatestIn returns what FindMaxTimestamp finds where each segment knows its greatest timestamp.
-func (l *Log) greatestIn(from, limit record.Offset) (found Located) {
+// cachedMaxTimestamp returns what FindMaxTimestamp finds where each segment knows its greatest timestamp.
+func (l *Log) cachedMaxTimestamp(from, limit record.Offset) (found Located) {
 	for _, s := range l.segments {
 		if s.end <= from {
 			continue
 		}
-		at := l.greatestOf(s, from, limit)
+		at := l.segmentMaxTimestamp(s, from, limit)
 		if mutant.On(mutant.GreatestIsLast) && at.Found {
 			found = at
 		}
@@ -196,20 +198,20 @@ func (l *Log) greatestIn(from, limit record.Offset) (found Located) {
 	return found
 }
 
-// greatestOf is greatestIn for one segment.
-func (l *Log) greatestOf(s *logSegment, from, limit record.Offset) (found Located) {
+// segmentMaxTimestamp is cachedMaxTimestamp for one segment.
+func (l *Log) segmentMaxTimestamp(s *logSegment, from, limit record.Offset) (found Located) {
 	note := func(timestamp int64, last record.Offset) {
 		if timestamp >= 0 && last >= from && last < limit && (!found.Found || timestamp > found.MaxTimestamp) {
 			found = Located{last, last + 1, timestamp, l.epochs.At(last), true}
 		}
 	}
 	if s.end <= limit {
-		note(s.maxTimestamp, s.maxOffset)
+		note(s.maxTimestamp, s.maxTimestampOffset)
 		return found
 	}
-	note(s.savedMax, s.savedMaxOffset)
+	note(s.syncedMaxTimestamp, s.syncedMaxTimestampOffset)
 	for i := range l.tail {
-		if b := &l.tail[i]; b.base >= s.base && b.end <= limit && !b.gap {
+		if b := &l.tail[i]; b.base >= s.base && b.end <= limit && !b.lost {
 			note(b.maxTimestamp, b.end-1)
 		}
 	}

@@ -11,31 +11,31 @@ import (
 	"barnabas/core/storage/journal"
 )
 
-// redo applies the entries of an existing journal to the state of its checkpoint (rule J11). No file is opened: the state says
+// replayer applies the entries of an existing journal to the state of its checkpoint (rule J11). No file is opened: the state says
 // what files may be trusted for, and everything beyond is in the journal. Every entry was applied once before, so anything
 // that does not fit is damage, and nothing is guessed (rule J8).
-type redo struct{ d *Directory }
+type replayer struct{ d *Directory }
 
 // State takes the checkpoint's state over.
-func (r redo) State(p []byte) error { return r.d.decode(p) }
+func (r replayer) State(p []byte) error { return r.d.decode(p) }
 
 // Snapshot returns the state as it is now.
-func (r redo) Snapshot(now journal.Moment, position journal.Location) ([][]byte, uint32) {
-	s := r.d.beginPicture(func() journal.Moment { return now }, position)
-	s.take(nil)
-	return s.pieces, s.oldest
+func (r replayer) Snapshot(now journal.Moment, position journal.Location) ([][]byte, uint32) {
+	s := r.d.beginSnapshot(func() journal.Moment { return now }, position)
+	s.encodeAll(nil)
+	return s.chunks, s.oldestSegment
 }
 
 // Unproven returns the batches that stand in the journal from a place on and durably in no file.
-func (r redo) Unproven(from journal.Location) (pieces []journal.Piece) {
+func (r replayer) Unproven(from journal.Location) (pieces []journal.Piece) {
 	for _, l := range r.d.logs.All {
-		for i := l.firstUnsaved(); i < len(l.tail); i++ {
+		for i := l.firstUnsynced(); i < len(l.tail); i++ {
 			b := &l.tail[i]
-			if b.gap || b.at.Before(from) {
+			if b.lost || b.location.Before(from) {
 				continue
 			}
 			pieces = append(pieces, journal.Piece{
-				Log: uint64(l.Number), Base: int64(b.base), End: int64(b.end), Epoch: int32(b.epoch), At: b.at, Bytes: b.bytes,
+				Log: uint64(l.Number), Base: int64(b.base), End: int64(b.end), Epoch: int32(b.epoch), At: b.location, Bytes: b.bytes,
 			})
 		}
 	}
@@ -49,7 +49,7 @@ func (r redo) Unproven(from journal.Location) (pieces []journal.Piece) {
 }
 
 // Carried has the batch read from its new place.
-func (r redo) Carried(p journal.Piece, at journal.Location) {
+func (r replayer) Carried(p journal.Piece, at journal.Location) {
 	l, ok := r.d.logs.Get(LogNumber(p.Log))
 	if !ok {
 		return
@@ -59,12 +59,12 @@ func (r redo) Carried(p journal.Piece, at journal.Location) {
 	if i == len(l.tail) || l.tail[i].base != base || l.tail[i].end != end || l.tail[i].epoch != record.LeaderEpoch(p.Epoch) {
 		return // it was cut off since, or is in a file
 	}
-	l.tail[i].at = at
+	l.tail[i].location = at
 }
 
-var errRedo = errors.New("the journal contradicts itself")
+var errInconsistentJournal = errors.New("the journal contradicts itself")
 
-func (r redo) Entry(e journal.Entry, after journal.Moment, at journal.Location, payload []byte) error {
+func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Location, payload []byte) error {
 	d := r.d
 	switch e.Kind {
 	case journal.Vote:
@@ -89,44 +89,44 @@ func (r redo) Entry(e journal.Entry, after journal.Moment, at journal.Location, 
 		return nil
 	}
 	if !ok {
-		return fmt.Errorf("%w: an entry of kind %d for log %d, which does not exist", errRedo, e.Kind, e.Log)
+		return fmt.Errorf("%w: an entry of kind %d for log %d, which does not exist", errInconsistentJournal, e.Kind, e.Log)
 	}
-	if !l.asOf.Before(after) {
+	if !l.checkpointedAt.Before(after) {
 		return nil // the state has it
 	}
 	switch e.Kind {
 	case journal.Append:
-		return l.redoAppend(e, at, payload)
+		return l.replayAppend(e, at, payload)
 	case journal.Filed:
-		return l.redoFiled(&e, payload)
+		return l.replayFiled(&e, payload)
 	case journal.Written:
-		return l.redoWritten(&e)
+		return l.replayWritten(&e)
 	case journal.Synced:
-		return l.redoSynced(&e, payload)
+		return l.replaySynced(&e, payload)
 	case journal.Truncate:
-		l.cut(record.Offset(e.End), uint32(e.Base))
+		l.truncate(record.Offset(e.End), uint32(e.Base))
 	case journal.Reset:
 		l.reset(record.Offset(e.End))
 	case journal.StartMoved:
-		l.moveStart(record.Offset(e.End))
+		l.advanceStart(record.Offset(e.End))
 	case journal.EpochStart:
 		l.epochs.Begin(record.LeaderEpoch(e.Epoch), record.Offset(e.End))
 	case journal.Doubt:
-		l.addDoubt(doubt{base: record.Offset(e.Base), end: record.Offset(e.End)})
+		l.addCorruptRange(corruptRange{base: record.Offset(e.Base), end: record.Offset(e.End)})
 	case journal.Replaced:
-		return l.redoReplaced(&e)
+		return l.replayReplaced(&e)
 	case journal.Drop:
 		if mutant.On(mutant.DroppedLogRedone) {
 			return nil
 		}
-		d.forget(l, 0)
+		d.removeLog(l, 0)
 	}
 	return nil
 }
 
 // Damaged redoes what has a payload and stands in a damaged commit. A batch that is whole by its own checksum is good; another one leaves a gap
 // in doubt.
-func (r redo) Damaged(e journal.Entry, after journal.Moment, at journal.Location, payload []byte, why string) error {
+func (r replayer) Damaged(e journal.Entry, after journal.Moment, at journal.Location, payload []byte, why string) error {
 	if e.Kind == journal.Carried {
 		return nil // the batch is known from its first place, and read there
 	}
@@ -139,57 +139,57 @@ func (r redo) Damaged(e journal.Entry, after journal.Moment, at journal.Location
 		return r.Entry(e, after, at, payload)
 	}
 	l, ok := r.d.logs.Get(LogNumber(e.Log))
-	if ok && !l.asOf.Before(after) {
-		l.damagedRow(e, at, why)
+	if ok && !l.checkpointedAt.Before(after) {
+		l.markCorruptInTail(e, at, why)
 		return nil
 	}
 	if !ok && r.d.gone.At(LogNumber(e.Log)) && !r.d.goneUntil.Before(after) {
 		return nil
 	}
-	if !ok || !l.follows(record.Offset(e.Base), record.Offset(e.End)) {
-		return fmt.Errorf("%w: %s: log %d does not end at %d", errRedo, why, e.Log, e.Base)
+	if !ok || !l.canFollow(record.Offset(e.Base), record.Offset(e.End)) {
+		return fmt.Errorf("%w: %s: log %d does not end at %d", errInconsistentJournal, why, e.Log, e.Base)
 	}
 	if e.Flags&journal.FlagStartsSegment != 0 || len(l.segments) == 0 {
 		l.roll(record.Offset(e.Base))
 	}
-	lost := batch{
-		base: record.Offset(e.Base), end: record.Offset(e.End), at: at, bytes: e.Bytes, epoch: record.LeaderEpoch(e.Epoch),
-		maxTimestamp: -1, producerID: record.NoProducer, gap: true,
+	lost := batchInfo{
+		base: record.Offset(e.Base), end: record.Offset(e.End), location: at, bytes: e.Bytes, epoch: record.LeaderEpoch(e.Epoch),
+		maxTimestamp: -1, producerID: record.NoProducer, lost: true,
 	}
-	lost.readProducer(e.Body)
-	l.add(lost)
-	l.addDoubt(doubt{record.Offset(e.Base), record.Offset(e.End), why})
+	lost.decodeProducer(e.Body)
+	l.addJournaled(lost)
+	l.addCorruptRange(corruptRange{record.Offset(e.Base), record.Offset(e.End), why})
 	return nil
 }
 
-// damagedRow makes a gap of a row that the state has, and whose bytes are damaged where the journal has them, if no file has
+// markCorruptInTail makes a gap of a row that the state has, and whose bytes are damaged where the journal has them, if no file has
 // them durably.
-func (l *Log) damagedRow(e journal.Entry, at journal.Location, why string) {
+func (l *Log) markCorruptInTail(e journal.Entry, at journal.Location, why string) {
 	i := l.row(record.Offset(e.Base))
-	if i == len(l.tail) || l.tail[i].base != record.Offset(e.Base) || l.tail[i].at != at || l.tail[i].end <= l.saved {
+	if i == len(l.tail) || l.tail[i].base != record.Offset(e.Base) || l.tail[i].location != at || l.tail[i].end <= l.saved {
 		return
 	}
-	l.tail[i].gap = true
-	l.addDoubt(doubt{l.tail[i].base, l.tail[i].end, why})
+	l.tail[i].lost = true
+	l.addCorruptRange(corruptRange{l.tail[i].base, l.tail[i].end, why})
 }
 
-func (r redo) create(e journal.Entry) error {
-	if len(e.Body) < 20 || LogNumber(e.Log) <= r.d.last {
-		return fmt.Errorf("%w: log %d is created after log %d", errRedo, e.Log, r.d.last)
+func (r replayer) create(e journal.Entry) error {
+	if len(e.Body) < 20 || LogNumber(e.Log) <= r.d.lastLogNumber {
+		return fmt.Errorf("%w: log %d is created after log %d", errInconsistentJournal, e.Log, r.d.lastLogNumber)
 	}
 	l := newLog(r.d, LogNumber(e.Log), [16]byte(e.Body[:16]), int32(binary.BigEndian.Uint32(e.Body[16:])), string(e.Body[20:]))
-	r.d.last = l.Number
+	r.d.lastLogNumber = l.Number
 	if mutant.On(mutant.DroppedLogRedone) {
-		l = r.d.takeOver(l)
+		l = r.d.reuseLogByName(l)
 	}
-	r.d.take(l)
+	r.d.addLog(l)
 	return nil
 }
 
-// redoAppend indexes what an append entry holds. Redo compares offsets, never bytes (rule J11).
-func (l *Log) redoAppend(e journal.Entry, at journal.Location, payload []byte) error {
-	if !l.follows(record.Offset(e.Base), record.Offset(e.End)) {
-		return fmt.Errorf("%w: log %d (%s) ends at %d and an append begins at %d", errRedo, l.Number, l.Name, l.end, e.Base)
+// replayAppend indexes what an append entry holds. Redo compares offsets, never bytes (rule J11).
+func (l *Log) replayAppend(e journal.Entry, at journal.Location, payload []byte) error {
+	if !l.canFollow(record.Offset(e.Base), record.Offset(e.End)) {
+		return fmt.Errorf("%w: log %d (%s) ends at %d and an append begins at %d", errInconsistentJournal, l.Number, l.Name, l.end, e.Base)
 	}
 	if e.Flags&journal.FlagStartsSegment != 0 || len(l.segments) == 0 {
 		l.roll(record.Offset(e.Base))
@@ -197,23 +197,23 @@ func (l *Log) redoAppend(e journal.Entry, at journal.Location, payload []byte) e
 	for len(payload) > 0 {
 		h, err := record.ParseHeader(payload)
 		if err != nil {
-			return fmt.Errorf("%w: log %d (%s) at offset %d: %w", errRedo, l.Number, l.Name, l.end, err)
+			return fmt.Errorf("%w: log %d (%s) at offset %d: %w", errInconsistentJournal, l.Number, l.Name, l.end, err)
 		}
-		if !l.follows(h.BaseOffset, h.EndOffset()) {
-			return fmt.Errorf("%w: log %d (%s) ends at %d and a batch begins at %d", errRedo, l.Number, l.Name, l.end, h.BaseOffset)
+		if !l.canFollow(h.BaseOffset, h.EndOffset()) {
+			return fmt.Errorf("%w: log %d (%s) ends at %d and a batch begins at %d", errInconsistentJournal, l.Number, l.Name, l.end, h.BaseOffset)
 		}
-		l.add(indexed(payload, &h, at))
+		l.addJournaled(newBatchInfo(payload, &h, at))
 		at.Position += uint32(h.Length)
 		payload = payload[h.Length:]
 	}
 	if l.end != record.Offset(e.End) {
-		return fmt.Errorf("%w: log %d (%s) ends at %d after an append to %d", errRedo, l.Number, l.Name, l.end, e.End)
+		return fmt.Errorf("%w: log %d (%s) ends at %d after an append to %d", errInconsistentJournal, l.Number, l.Name, l.end, e.End)
 	}
 	return nil
 }
 
-// takeOver is a mutant's: a log that is known by its name inherits what a dropped one of that name held.
-func (d *Directory) takeOver(l *Log) *Log {
+// reuseLogByName is a mutant's: a log that is known by its name inherits what a dropped one of that name held.
+func (d *Directory) reuseLogByName(l *Log) *Log {
 	for _, old := range d.logs.All {
 		if old.Name == l.Name {
 			d.logs.Delete(old.Number)

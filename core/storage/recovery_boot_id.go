@@ -19,14 +19,14 @@ import (
 // bootFile has one line: the broker epoch, and the machine's boot.
 const bootFile = "last-boot"
 
-// bootMax bounds what is read of it.
-const bootMax = 4096
+// maxBootFileBytes bounds what is read of it.
+const maxBootFileBytes = 4096
 
 // bootLine returns what the file says when promises of this epoch are still in this machine's memory.
 func (d *Directory) bootLine(boot string) string { return fmt.Sprintf("%d %s\n", d.epoch, boot) }
 
-// noteBoot writes the file. Without it the next process only knows less, so an error changes nothing.
-func (d *Directory) noteBoot(t *task.Task) {
+// writeBootFile writes the file. Without it the next process only knows less, so an error changes nothing.
+func (d *Directory) writeBootFile(t *task.Task) {
 	defer d.stopped()
 	boot := d.env.Disk.Describe().Boot
 	if boot == "" || d.options.Durability == Fsync {
@@ -47,9 +47,9 @@ func (d *Directory) forgetBoot() {
 	}
 }
 
-// readBoot looks whether the machine still runs that the newest epoch began on. Requires: the journal is recovered.
-func (d *Directory) readBoot(t *task.Task) {
+// readBootFile looks whether the machine still runs that the newest epoch began on. Requires: the journal is recovered.
+func (d *Directory) readBootFile(t *task.Task) {
 	boot := d.env.Disk.Describe().Boot
-	p, err := readFile(t, d.env.Disk, d.options.Folder+"/"+bootFile, bootMax)
+	p, err := readFile(t, d.env.Disk, d.options.Folder+"/"+bootFile, maxBootFileBytes)
 	d.sameBoot = err == nil && boot != "" && strings.HasPrefix(string(p), d.bootLine(boot))
 }

@@ -29,9 +29,9 @@ func (d *Directory) weakest() Durability {
 	return Fsync
 }
 
-// promisedUnder returns the setting that a checkpoint names. Until this process has a broker epoch, what counts is what its predecessors
+// checkpointDurability returns the setting that a checkpoint names. Until this process has a broker epoch, what counts is what its predecessors
 // promised: it may end before, and the next one is asked for the same.
-func (d *Directory) promisedUnder() Durability {
+func (d *Directory) checkpointDurability() Durability {
 	if weakest := d.weakest(); !d.registered && weakest != Fsync {
 		return weakest
 	}

@@ -18,7 +18,7 @@ import (
 const firstSegment = "data/orders-0/00000000000000000000.log"
 
 // useDefaultSizes gives the journal the sizes of the broker's default configs.
-func (r *rig) useDefaultSizes() {
+func (r *harness) useDefaultSizes() {
 	r.options.Journal = JournalOptions{
 		SegmentBytes: 16 << 20, BytesMax: 1 << 30, CommitBytesMax: 1 << 20, ArenaBytesMax: 64 << 20, ChunkBytes: 8 << 20,
 	}
@@ -27,44 +27,44 @@ func (r *rig) useDefaultSizes() {
 // appendUnsynced appends batches with values of these sizes under durability=replicated, and returns
 // all batches of the log. All are acknowledged, and the segment file was never synced. Batches
 // below 1000 bytes go to the journal, the others only to the file.
-func (r *rig) appendUnsynced(t *testing.T, sizes ...int) (batches [][]byte) {
+func (r *harness) appendUnsynced(t *testing.T, sizes ...int) (batches [][]byte) {
 	t.Helper()
 	r.options.CheckpointBytes = 64 << 20
-	l := r.cachedLog()
-	batches = append(batches, made(0, 1, 0, strings.Repeat("v", 2000)))
+	l := r.openPageCacheLog()
+	batches = append(batches, newBatch(0, 1, 0, strings.Repeat("v", 2000)))
 	for i, size := range sizes {
-		p := made(l.End(), 1, 0, strings.Repeat(string(rune('a'+i)), size))
-		r.step(func() { lead(l, slices.Clone(p), 0) })
-		r.pass(20 * time.Millisecond)
+		p := newBatch(l.End(), 1, 0, strings.Repeat(string(rune('a'+i)), size))
+		r.step(func() { mustAppendAsLeader(l, slices.Clone(p), 0) })
+		r.advance(20 * time.Millisecond)
 		batches = append(batches, p)
 	}
-	if l.StableEnd() != l.End() || l.saved != 0 || l.lastWritten() == nil {
+	if l.StableEnd() != l.End() || l.saved != 0 || l.lastUnsyncedLargeAppend() == nil {
 		t.Fatalf("durable end offset %d, synced up to %d, end %d", l.StableEnd(), l.saved, l.End())
 	}
 	return batches
 }
 
 // crashDuringOpen starts recovery and crashes after the delay. It returns whether recovery was over.
-func (r *rig) crashDuringOpen(delay time.Duration, kind simdisk.Crash) (finished bool) {
-	e := r.begin()
+func (r *harness) crashDuringOpen(delay time.Duration, kind simdisk.Crash) (finished bool) {
+	e := r.startProcess()
 	r.loop.Go("open", func(t *task.Task) {
 		_, _ = Open(t, e, r.options)
 		finished = true
 	})
 	r.node.Poke()
-	r.pass(delay)
+	r.advance(delay)
 	r.crash(kind)
 	return finished
 }
 
 // checkLog fails unless the open log holds exactly these batches.
-func (r *rig) checkLog(t *testing.T, batches [][]byte) {
+func (r *harness) checkLog(t *testing.T, batches [][]byte) {
 	t.Helper()
 	l := r.directory.Find(topic, 0)
 	if len(l.Doubts()) > 0 {
 		t.Fatalf("corrupt ranges: %v", l.Doubts())
 	}
-	if got, want := read(r, l), slices.Concat(batches...); !bytes.Equal(got, want) {
+	if got, want := readLogBytes(r, l), slices.Concat(batches...); !bytes.Equal(got, want) {
 		t.Fatalf("log contents differ: got %d bytes, want %d", len(got), len(want))
 	}
 }
@@ -76,13 +76,13 @@ func TestRecoveryKeepsLargeUnsyncedBatches(t *testing.T) {
 		"several batches in last block": {1<<20 - 3500, 1000, 10, 1000, 1000, 900_000},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newRig(1, simdisk.Adversarial)
+			r := newHarness(1, simdisk.Adversarial)
 			r.useDefaultSizes()
 			batches := r.appendUnsynced(t, sizes...)
 			r.crash(simdisk.ProcessDeath)
 			r.mustOpen()
 			r.checkLog(t, batches)
-			r.pass(3 * time.Second) // the file is synced
+			r.advance(3 * time.Second) // the file is synced
 			r.crash(simdisk.PowerLoss)
 			r.mustOpen()
 			r.checkLog(t, batches)
@@ -93,7 +93,7 @@ func TestRecoveryKeepsLargeUnsyncedBatches(t *testing.T) {
 // Recovery is killed ever later until it gets through. No kill may change an acknowledged byte.
 func TestKillsDuringRecoveryLoseNothing(t *testing.T) {
 	for seed := range uint64(6) {
-		r := newRig(seed, simdisk.Strictness(seed%3))
+		r := newHarness(seed, simdisk.Strictness(seed%3))
 		r.limits = make(env.Limits, env.LimitFillBytes+1)
 		r.limits[env.LimitFillBytes] = 1 << (9 + seed)
 		batches := r.appendUnsynced(t, 5000, 10, 1200, 1200, 9000, 300, 300, 4096, 7000, 1500)
@@ -124,12 +124,12 @@ func TestRecoveryTellsCorruptionFromALostPageCache(t *testing.T) {
 		"flipped bit":     {func(batch []byte) { batch[6000] ^= 1 }, 4, 1},
 		"unwritten block": {func(batch []byte) { clear(batch[2000:][:env.BlockBytes]) }, 2, 0},
 	} {
-		r := newRig(1, simdisk.Adversarial)
+		r := newHarness(1, simdisk.Adversarial)
 		batches := r.appendUnsynced(t, 5000, 9000, 5000)
 		r.crash(simdisk.ProcessDeath)
 		file, _ := r.machine.Bytes(firstSegment)
 		c.harm(file[len(batches[0])+len(batches[1]):])
-		r.rewrite(firstSegment, file)
+		r.replaceFile(firstSegment, file)
 		d := r.mustOpen()
 		if l := d.Find(topic, 0); int(l.End()) != c.end || len(l.Doubts()) != c.corrupt || d.KeptPromises() {
 			t.Errorf("%s: got log end %d and corrupt ranges %v, want %d and %d; the loss is reported: %t",
@@ -141,15 +141,15 @@ func TestRecoveryTellsCorruptionFromALostPageCache(t *testing.T) {
 // The journal's copy of a batch is corrupt, so the batch becomes a gap. The copy in the segment
 // file must not be destroyed, also when recovery is killed.
 func TestRecoveryQuarantinesACorruptBatch(t *testing.T) {
-	r := newRig(1, simdisk.Adversarial)
+	r := newHarness(1, simdisk.Adversarial)
 	batches := r.appendUnsynced(t, 5000, 800, 5000)
-	r.tell(func(t *task.Task) { wait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
-	r.pass(50 * time.Millisecond) // a later commit says that the batch was durable
+	r.runTask(func(t *task.Task) { mustWait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
+	r.advance(50 * time.Millisecond) // a later commit says that the batch was durable
 	r.crash(simdisk.ProcessDeath)
 	path := "data/" + journal.SegmentName(1)
 	file, _ := r.machine.Bytes(path)
 	file[bytes.Index(file, bytes.Repeat([]byte("b"), 800))] ^= 1
-	r.rewrite(path, file)
+	r.replaceFile(path, file)
 	for delay := time.Duration(0); !r.crashDuringOpen(delay, simdisk.ProcessDeath); {
 		delay += 20 * time.Microsecond
 	}
@@ -170,12 +170,12 @@ func TestRecoveryQuarantinesACorruptBatch(t *testing.T) {
 // start (rule J15) nor truncate the intact batch before them.
 func TestRecoveryOnAFullDiskKeepsIntactBatches(t *testing.T) {
 	for _, kind := range []simdisk.Crash{simdisk.ProcessDeath, simdisk.PowerLoss} {
-		r := newRig(1, simdisk.Adversarial)
+		r := newHarness(1, simdisk.Adversarial)
 		batches := r.appendUnsynced(t, 5000, 800, 800, 800, 800, 800, 800)
 		d := r.directory
-		r.tell(func(t *task.Task) {
-			wait(t, d.journal.AwaitDurable(d.journal.LastSequence()))
-			wait(t, wait(t, d.env.Disk.Open(firstSegment, env.OpenExisting)).Sync()) // as the kernel may
+		r.runTask(func(t *task.Task) {
+			mustWait(t, d.journal.AwaitDurable(d.journal.LastSequence()))
+			mustWait(t, mustWait(t, d.env.Disk.Open(firstSegment, env.OpenExisting)).Sync()) // as the kernel may
 		})
 		r.crash(kind)
 		r.machine.Fill(r.kernel.Now().Add(time.Hour), 0)
@@ -189,12 +189,12 @@ func TestRecoveryOnAFullDiskKeepsIntactBatches(t *testing.T) {
 // A power loss while the import truncates a crashed Kafka's log must not leave a hole in the log.
 func TestPowerLossDuringImportLeavesNoHole(t *testing.T) {
 	for delay, finished := time.Duration(0), false; !finished; delay += 50 * time.Microsecond {
-		r := newRig(uint64(delay), simdisk.Adversarial)
-		kafkas(r, false)
+		r := newHarness(uint64(delay), simdisk.Adversarial)
+		populateKafkaDirectory(r, false)
 		l := r.directory.Find(topic, 0)
 		first := l.segments[0]
-		r.rewrite("data/"+segment.RecoveryPointFile, nil)
-		r.rewrite("data/"+segment.LogStartFile, nil)
+		r.replaceFile("data/"+segment.RecoveryPointFile, nil)
+		r.replaceFile("data/"+segment.LogStartFile, nil)
 		if len(l.segments) < 2 || !r.machine.Flip(l.path(first), int64(first.size)-1) {
 			t.Fatalf("the log has %d segments, or its first one is not synced", len(l.segments))
 		}

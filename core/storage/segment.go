@@ -19,26 +19,26 @@ type logSegment struct {
 	end  record.Offset
 	size uint32
 
-	firstTimestamp int64         // the greatest of the first batch, or -1: what rolling by time is measured from
-	maxTimestamp   int64         // the greatest of all, or -1
-	maxOffset      record.Offset // the last offset of the batch that has it
-	savedMax       int64         // maxTimestamp and maxOffset as of the log's saved end
-	savedMaxOffset record.Offset
-	written        written // where records have no timestamps
+	firstTimestamp           int64         // the greatest of the first batch, or -1: what rolling by time is measured from
+	maxTimestamp             int64         // the greatest of all, or -1
+	maxTimestampOffset       record.Offset // the last offset of the batch that has it
+	syncedMaxTimestamp       int64         // maxTimestamp and maxTimestampOffset as of the log's saved end
+	syncedMaxTimestampOffset record.Offset
+	writeTimes               writeTimes // where records have no timestamps
 
-	generation uint32 // unique in the log for what compaction wrote; 0: it took appends
-	own        bool   // its files have names of their own, with the generation, and not those that Kafka gives
-	gaps       bool   // offsets may be missing between its batches: another program compacted it
-	aged       int64  // how new what it replaced was, see newest, or 0: it grows old like that, whatever is left
+	generation        uint32 // unique in the log for what compaction wrote; 0: it took appends
+	hasGenerationName bool   // its files have names of their own, with the generation, and not those that Kafka gives
+	mayHaveGaps       bool   // offsets may be missing between its batches: another program compacted it
+	replacedTimestamp int64  // how new what it replaced was, see newest, or 0: it grows old like that, whatever is left
 
-	index    *segment.Index // nil: not in memory
-	indexes  indexSums      // of the index files, when sealed or exported
-	sealed   bool           // its files are complete, cut to size, indexed and durable
-	made     bool           // its file is there
-	unsynced bool           // its file has bytes that were not synced
-	cached   bool           // some of them in the system's memory
+	index            *segment.Index // nil: not in memory
+	indexSums        indexSums      // of the index files, when sealed or exported
+	sealed           bool           // its files are complete, cut to size, indexed and durable
+	fileExists       bool           // its file is there
+	unsynced         bool           // its file has bytes that were not synced
+	dirtyInPageCache bool           // some of them in the system's memory
 
-	isIndexing   bool                       // a task is in loadIndex
+	loadingIndex bool                       // a task is in loadIndex
 	indexWaiters []*task.Pending[task.Done] // for that task
 }
 
@@ -49,7 +49,7 @@ type indexSums struct {
 }
 
 func newSegment(base record.Offset, c *LogConfig) *logSegment {
-	s := &logSegment{base: base, end: base, firstTimestamp: -1, maxTimestamp: -1, savedMax: -1}
+	s := &logSegment{base: base, end: base, firstTimestamp: -1, maxTimestamp: -1, syncedMaxTimestamp: -1}
 	s.index = newIndex(base, c)
 	return s
 }
@@ -60,14 +60,14 @@ func newIndex(base record.Offset, c *LogConfig) *segment.Index {
 }
 
 // add makes the batch, which stands at the segment's end, part of it.
-func (s *logSegment) add(b *batch) {
+func (s *logSegment) add(b *batchInfo) {
 	if s.size == 0 {
 		s.firstTimestamp = b.maxTimestamp
 	}
-	if b.maxTimestamp > s.maxTimestamp && !b.gap {
-		s.maxTimestamp, s.maxOffset = b.maxTimestamp, b.end-1
+	if b.maxTimestamp > s.maxTimestamp && !b.lost {
+		s.maxTimestamp, s.maxTimestampOffset = b.maxTimestamp, b.end-1
 	}
-	if s.index != nil && !b.gap {
+	if s.index != nil && !b.lost {
 		position := b.position
 		if mutant.On(mutant.IndexOffByOne) {
 			position += b.bytes
@@ -78,10 +78,10 @@ func (s *logSegment) add(b *batch) {
 	s.end = b.end
 }
 
-// noteSaved takes account of a batch that is durable in the file.
-func (s *logSegment) noteSaved(b *batch) {
-	if b.maxTimestamp > s.savedMax && !b.gap {
-		s.savedMax, s.savedMaxOffset = b.maxTimestamp, b.end-1
+// markSynced takes account of a batch that is durable in the file.
+func (s *logSegment) markSynced(b *batchInfo) {
+	if b.maxTimestamp > s.syncedMaxTimestamp && !b.lost {
+		s.syncedMaxTimestamp, s.syncedMaxTimestampOffset = b.maxTimestamp, b.end-1
 	}
 }
 
@@ -93,8 +93,8 @@ func defaultConfig() LogConfig {
 	}
 }
 
-// mustRoll says whether a batch of so many bytes must begin a new segment (Kafka: LogSegment.shouldRoll).
-func (l *Log) mustRoll(h *record.Header) bool {
+// shouldRoll says whether a batch of so many bytes must begin a new segment (Kafka: LogSegment.shouldRoll).
+func (l *Log) shouldRoll(h *record.Header) bool {
 	if len(l.segments) == 0 {
 		return true
 	}
@@ -102,7 +102,7 @@ func (l *Log) mustRoll(h *record.Header) bool {
 	switch {
 	case int64(s.size)+int64(h.Length) > int64(min(c.SegmentBytes, math.MaxInt32)):
 		return s.size > 0
-	case s.size > 0 && l.outgrown(s, h):
+	case s.size > 0 && l.exceedsRollAge(s, h):
 		l.directory.env.Probe.Sometimes(env.MarkSegmentRolledByTime)
 		return true
 	case s.index != nil && s.index.Full(c.IndexBytesMax):
@@ -111,8 +111,8 @@ func (l *Log) mustRoll(h *record.Header) bool {
 	return int64(h.EndOffset()-s.base) > math.MaxInt32
 }
 
-// older says whether more than age lies between two timestamps.
-func older(now, then int64, age time.Duration) bool {
+// isOlderThan says whether more than age lies between two timestamps.
+func isOlderThan(now, then int64, age time.Duration) bool {
 	return now-then > age.Milliseconds()
 }
 
@@ -149,8 +149,8 @@ func (l *Log) FirstSegment() (base, end record.Offset, bytes int, ok bool) {
 	return s.base, s.end, int(s.size), true
 }
 
-// filledIn returns how many bytes of the segment its file has.
-func (l *Log) filledIn(s *logSegment) uint32 {
+// fileBytes returns how many bytes of the segment its file has.
+func (l *Log) fileBytes(s *logSegment) uint32 {
 	if s.end <= l.filled {
 		return s.size
 	}

@@ -6,64 +6,64 @@ import "barnabas/core/record"
 // is that of its bytes: retention and rolling go by the clock of the broker that wrote them. Apache Kafka takes the times of the
 // files, and of the segment in memory.
 
-// written says when a segment got its bytes, in milliseconds of the broker's clock, as far as its records do not say so. 0: not
+// writeTimes says when a segment got its bytes, in milliseconds of the broker's clock, as far as its records do not say so. 0: not
 // known, as in the state of a version that did not keep this.
-type written struct {
+type writeTimes struct {
 	first int64 // the first batch, which has no timestamp
 	last  int64 // the last batch, as long as no record of the segment has a timestamp
 }
 
-// noteWritten takes account of a batch without a timestamp, which is about to become part of the segment.
-func (l *Log) noteWritten(s *logSegment) {
+// recordWriteTime takes account of a batch without a timestamp, which is about to become part of the segment.
+func (l *Log) recordWriteTime(s *logSegment) {
 	now := int64(l.directory.env.Clock.Wall())
 	if s.size == 0 {
-		s.written.first = now
+		s.writeTimes.first = now
 	}
-	s.written.last = now
+	s.writeTimes.last = now
 }
 
-// newest returns the time that retention compares with the clock: of the newest record, or, where none has a timestamp, of the
+// retentionTimestamp returns the time that retention compares with the clock: of the newest record, or, where none has a timestamp, of the
 // last append. Where that is not known, it is now, from now on.
-func (s *logSegment) newest(now int64) int64 {
-	if s.aged > 0 {
-		return max(s.maxTimestamp, s.aged)
+func (s *logSegment) retentionTimestamp(now int64) int64 {
+	if s.replacedTimestamp > 0 {
+		return max(s.maxTimestamp, s.replacedTimestamp)
 	}
 	if s.maxTimestamp >= 0 {
 		return s.maxTimestamp
 	}
-	if s.written.last == 0 {
-		s.written.last = now
+	if s.writeTimes.last == 0 {
+		s.writeTimes.last = now
 	}
-	return s.written.last
+	return s.writeTimes.last
 }
 
-// outgrown says whether the segment is too old to take the batch. That is told by the times of its first batch and of the new one,
+// exceedsRollAge says whether the segment is too old to take the batch. That is told by the times of its first batch and of the new one,
 // or, where the first has none, by the clock (Kafka: LogSegment.timeWaitedForRoll).
-func (l *Log) outgrown(s *logSegment, h *record.Header) bool {
+func (l *Log) exceedsRollAge(s *logSegment, h *record.Header) bool {
 	from, to := s.firstTimestamp, h.MaxTimestamp
 	if from < 0 {
 		to = int64(l.directory.env.Clock.Wall())
-		if s.written.first == 0 {
-			s.written.first = to
+		if s.writeTimes.first == 0 {
+			s.writeTimes.first = to
 		}
-		from = s.written.first
+		from = s.writeTimes.first
 	}
-	return older(to, from, l.config.rollAge())
+	return isOlderThan(to, from, l.config.rollAge())
 }
 
 // The state of a checkpoint has one number for a timestamp and for what takes its place: a time of writing stands there as a
 // negative number, which a version that does not know of it takes for no timestamp.
 
-// timeOrWritten returns the number for a timestamp, or for the time of writing if there is none.
-func timeOrWritten(timestamp, written int64) int64 {
+// encodeTimestamp returns the number for a timestamp, or for the time of writing if there is none.
+func encodeTimestamp(timestamp, written int64) int64 {
 	if timestamp >= 0 || written <= 0 {
 		return max(timestamp, record.NoTimestamp)
 	}
 	return record.NoTimestamp - written
 }
 
-// splitTime is the reverse.
-func splitTime(n int64) (timestamp, written int64) {
+// decodeTimestamp is the reverse.
+func decodeTimestamp(n int64) (timestamp, written int64) {
 	if n >= record.NoTimestamp {
 		return n, 0
 	}

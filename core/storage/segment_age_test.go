@@ -11,15 +11,15 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// timeless returns a batch as a producer sends it that knows no time.
-func timeless(value string) []byte {
+// newBatchWithoutTimestamp returns a batch as a producer sends it that knows no time.
+func newBatchWithoutTimestamp(value string) []byte {
 	b := record.NewBuilder(nil, 0, 0)
 	b.Append(record.NoTimestamp, nil, []byte(value))
 	return b.Finish(0)
 }
 
-// expired has retention look at the log and returns where it starts then.
-func (r *rig) expired(l *Log) (start record.Offset) {
+// applyRetention has retention look at the log and returns where it starts then.
+func (r *harness) applyRetention(l *Log) (start record.Offset) {
 	r.step(func() {
 		l.Expire(r.clock.Wall(), l.End())
 		start = l.Start()
@@ -27,7 +27,7 @@ func (r *rig) expired(l *Log) (start record.Offset) {
 	return start
 }
 
-func brief() LogConfig {
+func shortRetentionConfig() LogConfig {
 	c := defaultConfig()
 	c.Delete, c.RetentionAge, c.SegmentAge = true, 10*time.Second, 4*time.Second
 	return c
@@ -36,26 +36,26 @@ func brief() LogConfig {
 // Records without timestamps are as old as their bytes: their segments are closed and removed all the same, and what comes behind
 // them is, too. A restart changes nothing in that.
 func TestRecordsWithoutTimestampsGrowOld(t *testing.T) {
-	r := newRig(61, simdisk.PosixMin)
+	r := newHarness(61, simdisk.PosixMin)
 	d := r.mustOpen()
 	var l *Log
 	r.step(func() {
 		l = d.Create(topic, 0, "orders-0")
-		l.Configure(brief())
-		lead(l, timeless("a"), 0)
+		l.Configure(shortRetentionConfig())
+		mustAppendAsLeader(l, newBatchWithoutTimestamp("a"), 0)
 	})
-	r.pass(3 * time.Second)
-	r.step(func() { lead(l, timeless("b"), 0) })
+	r.advance(3 * time.Second)
+	r.step(func() { mustAppendAsLeader(l, newBatchWithoutTimestamp("b"), 0) })
 	if l.Segments() != 1 {
 		t.Errorf("%d segments after 3 of 4 seconds", l.Segments())
 	}
-	r.pass(3 * time.Second)
-	r.step(func() { lead(l, timeless("c"), 0) })
+	r.advance(3 * time.Second)
+	r.step(func() { mustAppendAsLeader(l, newBatchWithoutTimestamp("c"), 0) })
 	if l.Segments() != 2 {
 		t.Errorf("%d segments after 6 of 4 seconds", l.Segments())
 	}
-	r.pass(6 * time.Second) // the newest of the first segment is 9 seconds old
-	if start := r.expired(l); start != 0 {
+	r.advance(6 * time.Second) // the newest of the first segment is 9 seconds old
+	if start := r.applyRetention(l); start != 0 {
 		t.Errorf("too early: the log starts at %d", start)
 	}
 	if err := r.stop(); err != nil {
@@ -63,13 +63,13 @@ func TestRecordsWithoutTimestampsGrowOld(t *testing.T) {
 	}
 	r.crash(simdisk.PowerLoss)
 	l = r.mustOpen().Find(topic, 0)
-	l.Configure(brief())
-	r.pass(2 * time.Second)
-	if start := r.expired(l); start != 2 {
+	l.Configure(shortRetentionConfig())
+	r.advance(2 * time.Second)
+	if start := r.applyRetention(l); start != 2 {
 		t.Errorf("after 11 of 10 seconds the log starts at %d, want 2", start)
 	}
-	r.pass(4 * time.Second)
-	if start := r.expired(l); start != 3 {
+	r.advance(4 * time.Second)
+	if start := r.applyRetention(l); start != 3 {
 		t.Errorf("the log starts at %d, want its end 3", start)
 	}
 }
@@ -79,64 +79,64 @@ func TestATimeOfWritingThatIsNotKnownIsNow(t *testing.T) {
 	for _, c := range []struct{ timestamp, written, number int64 }{
 		{-1, 0, -1}, {0, 0, 0}, {5, 0, 5}, {-1, 7, -8},
 	} {
-		if got := timeOrWritten(c.timestamp, c.written); got != c.number {
+		if got := encodeTimestamp(c.timestamp, c.written); got != c.number {
 			t.Errorf("%+v is written as %d", c, got)
 		}
-		if timestamp, written := splitTime(c.number); timestamp != c.timestamp || written != c.written {
+		if timestamp, written := decodeTimestamp(c.number); timestamp != c.timestamp || written != c.written {
 			t.Errorf("%d is read as %d, %d", c.number, timestamp, written)
 		}
 	}
 	s := &logSegment{maxTimestamp: -1}
-	if first, later := s.newest(1000), s.newest(5000); first != 1000 || later != 1000 {
+	if first, later := s.retentionTimestamp(1000), s.retentionTimestamp(5000); first != 1000 || later != 1000 {
 		t.Errorf("the segment is of %d, and later of %d", first, later)
 	}
 }
 
 // What Kafka has left is as old as its files, as it was there.
 func TestSegmentsOfKafkasWithoutTimestampsHaveTheAgeOfTheirFiles(t *testing.T) {
-	r := newRig(63, simdisk.PosixMin)
+	r := newHarness(63, simdisk.PosixMin)
 	r.machine.Wall = func() env.Timestamp { return r.clock.Wall() }
 	d := r.mustOpen()
 	r.step(func() {
-		lead(d.Create(topic, 0, "orders-0"), timeless("a"), 0)
-		lead(d.Create([16]byte{15: 1}, 0, "__cluster_metadata-0"), made(0, 1, 0, "metadata"), 0)
+		mustAppendAsLeader(d.Create(topic, 0, "orders-0"), newBatchWithoutTimestamp("a"), 0)
+		mustAppendAsLeader(d.Create([16]byte{15: 1}, 0, "__cluster_metadata-0"), newBatch(0, 1, 0, "metadata"), 0)
 	})
-	r.pass(time.Second)
+	r.advance(time.Second)
 	r.step(func() { d.Vote([]byte("a vote"), nil) })
 	if err := r.stop(); err != nil {
 		t.Fatal(err)
 	}
-	r.pass(11 * time.Second)
+	r.advance(11 * time.Second)
 	r.crash(simdisk.PowerLoss)
-	r.leftByKafka(true)
-	if _, err := talkTo(r); err != nil {
+	r.markLeftByKafka(true)
+	if _, err := openWithLog(r); err != nil {
 		t.Fatal(err)
 	}
 	l := r.directory.Find(topic, 0)
-	l.Configure(brief())
-	if start := r.expired(l); start != 1 {
+	l.Configure(shortRetentionConfig())
+	if start := r.applyRetention(l); start != 1 {
 		t.Errorf("after 11 of 10 seconds the log starts at %d, want 1", start)
 	}
 }
 
 // Kafka builds indexes anew that are missing. What they tell of times must be known after a take-over, too.
 func TestTimesAreKnownWithoutIndexFiles(t *testing.T) {
-	for name, spoil := range map[string]func(r *rig, base string){
-		"both are missing": func(r *rig, base string) {
-			r.rewrite(base+".index", nil)
-			r.rewrite(base+".timeindex", nil)
+	for name, spoil := range map[string]func(r *harness, base string){
+		"both are missing": func(r *harness, base string) {
+			r.replaceFile(base+".index", nil)
+			r.replaceFile(base+".timeindex", nil)
 		},
-		"the time index is missing": func(r *rig, base string) { r.rewrite(base+".timeindex", nil) },
-		"the time index is empty":   func(r *rig, base string) { r.rewrite(base+".timeindex", []byte{}) },
+		"the time index is missing": func(r *harness, base string) { r.replaceFile(base+".timeindex", nil) },
+		"the time index is empty":   func(r *harness, base string) { r.replaceFile(base+".timeindex", []byte{}) },
 	} {
-		r := newRig(62, simdisk.PosixMin)
-		kafkas(r, true)
+		r := newHarness(62, simdisk.PosixMin)
+		populateKafkaDirectory(r, true)
 		var want []int64
 		for _, s := range r.directory.Find(topic, 0).segments {
 			want = append(want, s.maxTimestamp)
 			spoil(r, "data/orders-0/"+strings.TrimSuffix(segment.FileName{Offset: s.base, Kind: segment.Log}.String(), ".log"))
 		}
-		if _, err := talkTo(r); err != nil {
+		if _, err := openWithLog(r); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
 		for i, s := range r.directory.Find(topic, 0).segments {

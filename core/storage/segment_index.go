@@ -12,23 +12,23 @@ import (
 )
 
 // ensureIndex has the segment's index in memory: from its files where they are what they must be, else built anew from the
-// batches, which are checked on the way. Errors: the disk's; errChanged.
+// batches, which are checked on the way. Errors: the disk's; errStale.
 func (l *Log) ensureIndex(t *task.Task, s *logSegment) error {
-	cuts := l.cuts
-	for s.index == nil && s.isIndexing { // a rebuild reads the whole segment, so concurrent readers share one
+	cuts := l.version
+	for s.index == nil && s.loadingIndex { // a rebuild reads the whole segment, so concurrent readers share one
 		done := task.NewPending[task.Done](t.Loop())
 		s.indexWaiters = append(s.indexWaiters, done)
-		if _, _ = done.Wait(t); l.cuts != cuts || l.segmentAt(s.base) != s {
-			return errChanged
+		if _, _ = done.Wait(t); l.version != cuts || l.segmentAt(s.base) != s {
+			return errStale
 		}
 	}
 	if s.index != nil {
 		return nil
 	}
-	s.isIndexing = true
+	s.loadingIndex = true
 	err := l.loadIndex(t, s, cuts)
 	waiters := s.indexWaiters
-	s.isIndexing, s.indexWaiters = false, nil
+	s.loadingIndex, s.indexWaiters = false, nil
 	for _, done := range waiters {
 		done.Complete(task.Done{}, nil)
 	}
@@ -46,8 +46,8 @@ func (l *Log) loadIndex(t *task.Task, s *logSegment, cuts uint64) error {
 	} else if x, err = l.buildIndex(t, s, cuts); err != nil {
 		return err
 	}
-	if l.cuts != cuts || l.segmentAt(s.base) != s {
-		return errChanged
+	if l.version != cuts || l.segmentAt(s.base) != s {
+		return errStale
 	}
 	if s.index == nil {
 		s.index = x
@@ -55,10 +55,10 @@ func (l *Log) loadIndex(t *task.Task, s *logSegment, cuts uint64) error {
 	return nil
 }
 
-// activeRow returns the row of the batch with the offset, if s is the active segment and the log still has the row.
-func (l *Log) activeRow(s *logSegment, offset record.Offset) *batch {
+// activeTailBatch returns the row of the batch with the offset, if s is the active segment and the log still has the row.
+func (l *Log) activeTailBatch(s *logSegment, offset record.Offset) *batchInfo {
 	i := l.row(offset)
-	if n := len(l.segments); n == 0 || s != l.segments[n-1] || i == len(l.tail) || l.tail[i].base > offset || l.tail[i].gap {
+	if n := len(l.segments); n == 0 || s != l.segments[n-1] || i == len(l.tail) || l.tail[i].base > offset || l.tail[i].lost {
 		return nil
 	}
 	return &l.tail[i]
@@ -77,12 +77,12 @@ func (l *Log) segmentAt(base record.Offset) *logSegment {
 // readIndex reads the index files of a segment that has them. ok is false where they are missing or not what was written:
 // they are derived, so that is no loss.
 func (l *Log) readIndex(t *task.Task, s *logSegment) (x *segment.Index, ok bool, err error) {
-	if s.indexes == (indexSums{}) || l.filledIn(s) < s.size {
+	if s.indexSums == (indexSums{}) || l.fileBytes(s) < s.size {
 		return nil, false, nil
 	}
 	var parts [2][]byte
 	for i, kind := range []segment.Kind{segment.OffsetIndex, segment.TimeIndex} {
-		p, err := l.directory.readSmall(t, l.fileOf(s, kind), l.config.IndexBytesMax+1<<20)
+		p, err := l.directory.readWholeFile(t, l.filePath(s, kind), l.config.IndexBytesMax+1<<20)
 		if errors.Is(err, env.ErrNotExist) || errors.Is(err, env.ErrIO) || errors.Is(err, errTooLarge) {
 			return nil, false, nil
 		}
@@ -92,13 +92,13 @@ func (l *Log) readIndex(t *task.Task, s *logSegment) (x *segment.Index, ok bool,
 		parts[i] = p
 	}
 	parsed, err := segment.ParseIndex(s.base, l.config.IndexIntervalBytes, parts[0], parts[1])
-	if err != nil || sumsOf(&parsed) != s.indexes {
+	if err != nil || indexSumsOf(&parsed) != s.indexSums {
 		return nil, false, nil //nolint:nilerr // it is built anew
 	}
 	return &parsed, true, nil
 }
 
-func sumsOf(x *segment.Index) indexSums {
+func indexSumsOf(x *segment.Index) indexSums {
 	offsets, times := x.Len()
 	offsetSum, timeSum := x.Sums()
 	return indexSums{uint32(offsets), uint32(times), offsetSum, timeSum}
@@ -108,30 +108,30 @@ func sumsOf(x *segment.Index) indexSums {
 func (l *Log) buildIndex(t *task.Task, s *logSegment, cuts uint64) (*segment.Index, error) {
 	l.directory.env.Probe.Sometimes(env.MarkIndexRebuilt)
 	x := newIndex(s.base, &l.config)
-	sc := &scanner{log: l, segment: s, cuts: cuts, want: scanBytes}
-	sc.next = s.base
-	err := sc.walk(t, func(h *record.Header, _ []byte) bool {
-		if l.activeRow(s, h.BaseOffset) != nil {
+	sc := &scanner{log: l, segment: s, version: cuts, readSize: scanBytes}
+	sc.nextOffset = s.base
+	err := sc.scan(t, func(h *record.Header, _ []byte) bool {
+		if l.activeTailBatch(s, h.BaseOffset) != nil {
 			return false // the rows describe the rest, and the file may grow faster than it is read
 		}
-		x.Append(h.LastOffset(), sc.at, h.MaxTimestamp)
+		x.Append(h.LastOffset(), sc.position, h.MaxTimestamp)
 		return true
 	}, nil)
 	if err != nil {
 		return nil, err
 	}
-	if l.cuts != cuts {
-		return nil, errChanged
+	if l.version != cuts {
+		return nil, errStale
 	}
 	for i := range l.tail {
-		if b := &l.tail[i]; b.base >= s.base && b.end <= s.end && b.position >= sc.at && !b.gap {
+		if b := &l.tail[i]; b.base >= s.base && b.end <= s.end && b.position >= sc.position && !b.lost {
 			x.Append(b.end-1, b.position, b.maxTimestamp)
 		}
 	}
 	return x, nil
 }
 
-// writeIndex writes the index files of the segment and makes them durable. Errors: the disk's; errChanged.
+// writeIndex writes the index files of the segment and makes them durable. Errors: the disk's; errStale.
 func (l *Log) writeIndex(t *task.Task, s *logSegment, sealed bool) (indexSums, error) {
 	if err := l.ensureIndex(t, s); err != nil {
 		return indexSums{}, err
@@ -139,45 +139,45 @@ func (l *Log) writeIndex(t *task.Task, s *logSegment, sealed bool) (indexSums, e
 	if sealed {
 		s.index.Seal()
 	}
-	sums := sumsOf(s.index)
+	sums := indexSumsOf(s.index)
 	offsets, times := s.index.OffsetBytes(0), s.index.TimeBytes(0)
-	if err := l.directory.writeSmall(t, l.fileOf(s, segment.OffsetIndex), offsets); err != nil {
+	if err := l.directory.writeWholeFile(t, l.filePath(s, segment.OffsetIndex), offsets); err != nil {
 		return sums, err
 	}
-	return sums, l.directory.writeSmall(t, l.fileOf(s, segment.TimeIndex), times)
+	return sums, l.directory.writeWholeFile(t, l.filePath(s, segment.TimeIndex), times)
 }
 
-// fileOf returns the path of one of the segment's files.
-func (l *Log) fileOf(s *logSegment, kind segment.Kind) string {
-	return l.folderPath() + "/" + s.fileName(kind)
+// filePath returns the path of one of the segment's files.
+func (l *Log) filePath(s *logSegment, kind segment.Kind) string {
+	return l.dirPath() + "/" + s.fileName(kind)
 }
 
 // path returns the path of the file with the segment's batches.
 func (l *Log) path(s *logSegment) string {
 	if l.named.segment != s {
-		l.named = named{s, l.fileOf(s, segment.Log)}
+		l.named = cachedPath{s, l.filePath(s, segment.Log)}
 	}
 	return l.named.path
 }
 
-// named is the path of the file that was wanted last: mostly of the segment that is filled.
-type named struct {
+// cachedPath is the path of the file that was wanted last: mostly of the segment that is filled.
+type cachedPath struct {
 	segment *logSegment
 	path    string
 }
 
-func (l *Log) folderPath() string { return l.directory.options.Folder + "/" + l.Name }
+func (l *Log) dirPath() string { return l.directory.options.Folder + "/" + l.Name }
 
-// wholeFileMax limits the files in Kafka's formats that are written and read in one piece: indexes,
+// maxWholeFileBytes limits the files in Kafka's formats that are written and read in one piece: indexes,
 // producer snapshots, and the lists of epochs and offsets. It is the size of the largest Java
-// array. writeSmall enforces it too, so the broker can read every file that it wrote.
-const wholeFileMax = math.MaxInt32
+// array. writeWholeFile enforces it too, so the broker can read every file that it wrote.
+const maxWholeFileBytes = math.MaxInt32
 
 var errTooLarge = errors.New("the file is larger than it can be")
 
-// readSmall reads a whole file. Errors: the disk's; errTooLarge.
-func (d *Directory) readSmall(t *task.Task, path string, most int) ([]byte, error) {
-	file, err := d.files.take(t, path, env.OpenExisting)
+// readWholeFile reads a whole file. Errors: the disk's; errTooLarge.
+func (d *Directory) readWholeFile(t *task.Task, path string, most int) ([]byte, error) {
+	file, err := d.files.acquire(t, path, env.OpenExisting)
 	if err != nil {
 		return nil, err
 	}
@@ -194,12 +194,12 @@ func (d *Directory) readSmall(t *task.Task, path string, most int) ([]byte, erro
 	return p[:n], err
 }
 
-// writeSmall has the file hold just p, durably but for its name.
-func (d *Directory) writeSmall(t *task.Task, path string, p []byte) error {
-	if len(p) > wholeFileMax {
+// writeWholeFile has the file hold just p, durably but for its name.
+func (d *Directory) writeWholeFile(t *task.Task, path string, p []byte) error {
+	if len(p) > maxWholeFileBytes {
 		return fmt.Errorf("%s: %w: %d bytes", path, errTooLarge, len(p))
 	}
-	file, err := d.files.take(t, path, env.OpenCreate)
+	file, err := d.files.acquire(t, path, env.OpenCreate)
 	if err != nil {
 		return err
 	}

@@ -12,24 +12,24 @@ import (
 
 // crashedWithLargeSegment returns a recovered log whose active segment has 8 MB and no index, and a
 // counter of the bytes that are read from it.
-func crashedWithLargeSegment(t *testing.T) (r *rig, l *Log, bytesRead *int) {
-	r = newRig(1, simdisk.Adversarial)
+func crashedWithLargeSegment(t *testing.T) (r *harness, l *Log, bytesRead *int) {
+	r = newHarness(1, simdisk.Adversarial)
 	r.useDefaultSizes()
 	r.options.CheckpointBytes = 1 << 20
-	l = r.cachedLog()
+	l = r.openPageCacheLog()
 	for range 80 {
 		r.step(func() {
 			l.Settle(l.End())
-			lead(l, made(l.End(), 1, 0, strings.Repeat("v", 100_000)), 0)
+			mustAppendAsLeader(l, newBatch(l.End(), 1, 0, strings.Repeat("v", 100_000)), 0)
 		})
-		r.pass(100 * time.Millisecond)
+		r.advance(100 * time.Millisecond)
 	}
-	r.pass(3 * time.Second)
+	r.advance(3 * time.Second)
 	r.step(func() {
 		r.directory.forced = true
 		r.directory.work.Raise()
 	})
-	r.pass(time.Second) // a checkpoint keeps only the batches above the high watermark
+	r.advance(time.Second) // a checkpoint keeps only the batches above the high watermark
 	r.crash(simdisk.ProcessDeath)
 	l = r.mustOpen().Find(topic, 0)
 	bytesRead = new(int)
@@ -41,14 +41,14 @@ func crashedWithLargeSegment(t *testing.T) (r *rig, l *Log, bytesRead *int) {
 	return r, l, bytesRead
 }
 
-func (r *rig) loadAll(l *Log, offsets ...record.Offset) {
-	r.tell(func(t *task.Task) {
+func (r *harness) loadAll(l *Log, offsets ...record.Offset) {
+	r.runTask(func(t *task.Task) {
 		var loads []*task.Pending[task.Done]
 		for _, offset := range offsets {
 			loads = append(loads, l.Load(offset))
 		}
 		for _, load := range loads {
-			wait(t, load)
+			mustWait(t, load)
 		}
 	})
 }

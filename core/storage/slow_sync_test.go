@@ -10,30 +10,30 @@ import (
 	"barnabas/sim/simworld"
 )
 
-// slowSync is how long the device of slowRig takes for a sync, in virtual time.
+// slowSync is how long the device of newSlowSyncHarness takes for a sync, in virtual time.
 const slowSync = 100 * time.Millisecond
 
-// slowRig has durability=replicated, and a device that is slow in nothing but its syncs.
-func slowRig() *rig {
+// newSlowSyncHarness has durability=replicated, and a device that is slow in nothing but its syncs.
+func newSlowSyncHarness() *harness {
 	p := simdisk.Plain(simdisk.Ordered)
 	p.Sync, p.Jitter, p.SlowOneIn = slowSync, 0, 1<<20
-	r := rigOn(simworld.New(env.NewRandom(1, 21)).Add(p), 1)
-	r.options = newRig(1, simdisk.Ordered).options
+	r := newHarnessOn(simworld.New(env.NewRandom(1, 21)).Add(p), 1)
+	r.options = newHarness(1, simdisk.Ordered).options
 	r.options.Durability = Replicated
 	return r
 }
 
 // longestWait appends batches one after the other, and returns how many syncs fit into the longest wait for an acknowledgement.
-func (r *rig) longestWait(t *testing.T, l *Log, batches, bytes int) (syncs int) {
+func (r *harness) longestWait(t *testing.T, l *Log, batches, bytes int) (syncs int) {
 	for range batches {
 		begun := r.kernel.Now()
-		for err := ErrBusy; err != nil; r.pass(time.Millisecond) {
-			if r.step(func() { err = put(l, bytes) }); err != nil && !errors.Is(err, ErrBusy) {
+		for err := ErrBusy; err != nil; r.advance(time.Millisecond) {
+			if r.step(func() { err = appendBytes(l, bytes) }); err != nil && !errors.Is(err, ErrBusy) {
 				t.Fatal(err)
 			}
 		}
 		for l.StableEnd() < l.End() {
-			r.pass(time.Millisecond)
+			r.advance(time.Millisecond)
 		}
 		syncs = max(syncs, int(r.kernel.Now().Sub(begun)/slowSync))
 	}
@@ -42,7 +42,7 @@ func (r *rig) longestWait(t *testing.T, l *Log, batches, bytes int) (syncs int) 
 
 // A young journal has no segments to use again. Commits that find none wait for a few syncs, not for one with each MiB of the new one.
 func TestANewSegmentOfTheJournalHoldsProducersForFewSyncs(t *testing.T) {
-	r := slowRig()
+	r := newSlowSyncHarness()
 	r.options.Journal = JournalOptions{
 		SegmentBytes: 16 << 20, BytesMax: 1 << 30, CommitBytesMax: 1 << 20, ArenaBytesMax: 128 << 20, ChunkBytes: 8 << 20,
 	}
@@ -57,14 +57,14 @@ func TestANewSegmentOfTheJournalHoldsProducersForFewSyncs(t *testing.T) {
 
 // Large appends go on while a full segment of their log is synced and gets its indexes. They wait only for the name of the next file.
 func TestClosingASegmentHoldsNoProducer(t *testing.T) {
-	r := slowRig()
+	r := newSlowSyncHarness()
 	r.options.Journal.SegmentBytes, r.options.Journal.BytesMax = 1<<20, 64<<20
 	r.options.CheckpointBytes = 16 << 20
-	l := r.cachedLog()
+	l := r.openPageCacheLog()
 	c := l.config
 	c.SegmentBytes = 2 << 20
 	r.step(func() { l.Configure(c) })
-	r.pass(10 * time.Second)
+	r.advance(10 * time.Second)
 	r.longestWait(t, l, 1, 2000) // which makes the folder
 	if syncs := r.longestWait(t, l, 3000, 2000); syncs > 1 {
 		t.Errorf("a producer waited for %d syncs", syncs)

@@ -19,8 +19,8 @@ import (
 // durable only if no unsynced large append precedes it. Before its first transactional batch, a log
 // stops using the page cache for large appends and syncs those that it has made.
 
-// transactionSync is the state that a log keeps for rule S24. It is not persisted.
-type transactionSync struct {
+// txnSyncState is the state that a log keeps for rule S24. It is not persisted.
+type txnSyncState struct {
 	bypassesCache bool   // large appends go through the journal
 	cacheFlushing bool   // a task is syncing the earlier large appends
 	cacheFlushed  bool   // they are durable, and the journal has an entry that says so
@@ -30,27 +30,27 @@ type transactionSync struct {
 // flushRetryDelay is the pause before another attempt to sync a log's large appends.
 const flushRetryDelay = 50 * time.Millisecond
 
-// admits reports whether a batch with these attributes may be appended now. If not, AwaitRoom tells
+// admitsBatch reports whether a batch with these attributes may be appended now. If not, AwaitRoom tells
 // when to retry.
-func (l *Log) admits(a record.Attributes) bool {
+func (l *Log) admitsBatch(a record.Attributes) bool {
 	d := l.directory
-	allowed := d.admits(a)
+	allowed := d.admitsTransactions(a)
 	if mutant.On(mutant.TransactionInPageCache) {
 		return allowed
 	}
-	if !a.IsTransactional() || !d.isCached() || l.cacheFlushed {
+	if !a.IsTransactional() || !d.acksFromPageCache() || l.cacheFlushed {
 		return allowed
 	}
 	l.bypassesCache = true
-	l.enter()
-	if l.lastWritten() != nil {
+	l.journalPending()
+	if l.lastUnsyncedLargeAppend() != nil {
 		if !l.cacheFlushing {
 			l.cacheFlushing = true
-			d.run("sync large appends before a transaction", l.flushCache)
+			d.startTask("sync large appends before a transaction", l.flushCache)
 		}
 		return false
 	}
-	l.tellSynced() // a checkpoint may have synced the files, and not be durable itself yet
+	l.journalSynced() // a checkpoint may have synced the files, and not be durable itself yet
 	l.cacheFlushed = true
 	return allowed
 }
@@ -60,23 +60,23 @@ func (l *Log) flushCache(t *task.Task) {
 	d := l.directory
 	defer d.stopped()
 	if !d.stopping && d.logs.At(l.Number) == l {
-		if err := l.prove(t); err != nil && !d.retry(err) {
+		if err := l.syncLargeAppends(t); err != nil && !d.handleShortage(err) {
 			d.journal.Fail(err)
-		} else if l.lastWritten() != nil {
+		} else if l.lastUnsyncedLargeAppend() != nil {
 			t.Sleep(d.env.Loop.Now().Add(flushRetryDelay))
 		}
 	}
 	l.cacheFlushing = false
-	d.roomMoved()
+	d.wakeCapacityWaiters()
 }
 
 // needsSync reports whether a batch of this log must be durable before it is stable, whatever the
 // durability setting is.
 func (l *Log) needsSync(h *record.Header) bool {
 	if mutant.On(mutant.TransactionNotSynced) {
-		return l.always
+		return l.alwaysSync
 	}
-	return l.always || h.Attributes.IsTransactional() || strings.HasPrefix(l.Name, transactionLogPrefix)
+	return l.alwaysSync || h.Attributes.IsTransactional() || strings.HasPrefix(l.Name, transactionLogPrefix)
 }
 
 // transactionLogPrefix begins the names of the transaction coordinator's logs.

@@ -14,37 +14,37 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// transact appends a transactional batch or a marker, and waits where the log may have none yet.
-func transact(t *testing.T, r *rig, l *Log, p []byte) {
+// appendTransactional appends a transactional batch or a marker, and waits where the log may have none yet.
+func appendTransactional(t *testing.T, r *harness, l *Log, p []byte) {
 	t.Helper()
 	for range 100 {
 		var err error
-		r.step(func() { _, err = l.AppendAsLeader(p, head(p), 1) })
+		r.step(func() { _, err = l.AppendAsLeader(p, mustParseHeader(p), 1) })
 		if !errors.Is(err, ErrBusy) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r.pass(10 * time.Millisecond)
+			r.advance(10 * time.Millisecond)
 			return
 		}
-		r.pass(100 * time.Millisecond)
+		r.advance(100 * time.Millisecond)
 	}
 	t.Fatal("the log takes no transactions")
 }
 
-func within(producer int64, sequence int32) []byte {
+func newTransactionalBatch(producer int64, sequence int32) []byte {
 	b := record.NewBuilder(nil, record.TransactionalBatch, 0)
 	b.SetProducer(producer, 0, sequence)
 	b.Append(1, nil, []byte("v"))
 	return b.Finish(0)
 }
 
-func marker(producer int64, committed bool) []byte {
+func newMarker(producer int64, committed bool) []byte {
 	return record.AppendMarker(nil, record.Marker{Committed: committed, CoordinatorEpoch: 5}, producer, 0, 2)
 }
 
-// known says what the log knows of its transactions.
-func known(l *Log) string {
+// describeTransactions says what the log knows of its transactions.
+func describeTransactions(l *Log) string {
 	text := fmt.Sprint("stable ", l.CommittedEnd(l.End()), " of ", l.End(), ", aborted ", l.AbortedIn(0, l.End()))
 	for p := range l.ActiveProducers {
 		text += fmt.Sprint(", ", p.ID, " open since ", p.OpenSince, " coordinator ", p.Coordinator)
@@ -53,31 +53,31 @@ func known(l *Log) string {
 }
 
 func TestTransactionsSurviveWhateverALogSurvives(t *testing.T) {
-	r := newRig(21, simdisk.PosixMin)
+	r := newHarness(21, simdisk.PosixMin)
 	r.mustOpen()
 	var l *Log
 	r.step(func() {
 		l = r.directory.Create(topic, 0, "orders-0")
 		m := r.directory.Create([16]byte{15: 1}, 0, "__cluster_metadata-0")
-		lead(m, made(0, 1, 0, "metadata"), 0)
+		mustAppendAsLeader(m, newBatch(0, 1, 0, "metadata"), 0)
 		r.directory.Vote([]byte("a vote"), func() {})
 	})
 	for _, p := range [][]byte{
-		within(1, 0), within(2, 0), within(3, 0), marker(1, false), within(1, 1), marker(1, true), marker(2, false), within(3, 1),
+		newTransactionalBatch(1, 0), newTransactionalBatch(2, 0), newTransactionalBatch(3, 0), newMarker(1, false), newTransactionalBatch(1, 1), newMarker(1, true), newMarker(2, false), newTransactionalBatch(3, 1),
 	} {
-		transact(t, r, l, p)
+		appendTransactional(t, r, l, p)
 	}
 	const want = "stable 2 of 8, aborted [{1 0 3 1} {2 1 6 2}], 1 open since -1 coordinator 5, 2 open since -1 coordinator 5, 3 open since 2 coordinator -1"
-	if got := known(l); got != want {
+	if got := describeTransactions(l); got != want {
 		t.Fatalf("at first:\ngot  %s\nwant %s", got, want)
 	}
 	again := func(when string) {
 		t.Helper()
-		if l = r.directory.Find(topic, 0); l == nil || known(l) != want {
-			t.Fatalf("%s:\ngot  %s\nwant %s", when, known(l), want)
+		if l = r.directory.Find(topic, 0); l == nil || describeTransactions(l) != want {
+			t.Fatalf("%s:\ngot  %s\nwant %s", when, describeTransactions(l), want)
 		}
 	}
-	r.pass(time.Second)
+	r.advance(time.Second)
 	r.crash(simdisk.PowerLoss)
 	r.mustOpen()
 	again("after a power loss")
@@ -91,17 +91,17 @@ func TestTransactionsSurviveWhateverALogSurvives(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.crash(simdisk.PowerLoss)
-	if index, ok := r.file("orders-0/00000000000000000000.txnindex"); !ok || len(index) != 68 {
+	if index, ok := r.readFile("orders-0/00000000000000000000.txnindex"); !ok || len(index) != 68 {
 		t.Errorf("Kafka would find an index of aborted transactions of %d bytes", len(index))
 	}
 	for _, clean := range []bool{true, false} {
 		if !clean { // only the batches tell then
 			for _, name := range []string{"00000000000000000008.snapshot", "00000000000000000000.txnindex"} {
-				r.rewrite("data/orders-0/"+name, nil)
+				r.replaceFile("data/orders-0/"+name, nil)
 			}
 		}
-		r.leftByKafka(clean)
-		if said, err := talkTo(r); err != nil {
+		r.markLeftByKafka(clean)
+		if said, err := openWithLog(r); err != nil {
 			t.Fatal(err, said)
 		}
 		again(fmt.Sprintf("taken over from Kafka, clean: %t", clean))
@@ -114,20 +114,22 @@ func TestTransactionsSurviveWhateverALogSurvives(t *testing.T) {
 
 // A version that knows no transactions would serve aborted records: it has to refuse the folder before there are any.
 func TestOlderVersionsRefuseAFolderWithTransactions(t *testing.T) {
-	r := newRig(22, simdisk.PosixMin)
+	r := newHarness(22, simdisk.PosixMin)
 	r.mustOpen()
 	var l *Log
 	r.step(func() { l = r.directory.Create(topic, 0, "orders-0") })
-	if v := r.directory.stateVersion(); v != stateUncompacted {
+	if v := r.directory.stateVersion(); v != stateVersionBase {
 		t.Errorf("a new folder has a state of version %d", v)
 	}
 	var err error
-	r.step(func() { _, err = l.AppendAsLeader(within(1, 0), head(within(1, 0)), 1) })
+	r.step(func() {
+		_, err = l.AppendAsLeader(newTransactionalBatch(1, 0), mustParseHeader(newTransactionalBatch(1, 0)), 1)
+	})
 	if !errors.Is(err, ErrBusy) {
 		t.Errorf("the first transactional batch came before a checkpoint: %v", err)
 	}
-	transact(t, r, l, within(1, 0))
-	if v := r.directory.stateVersion(); v != stateVersion {
+	appendTransactional(t, r, l, newTransactionalBatch(1, 0))
+	if v := r.directory.stateVersion(); v != stateVersionTransactions {
 		t.Errorf("there is a transaction, and the state has version %d", v)
 	}
 }

@@ -13,32 +13,32 @@ import (
 	"barnabas/core/task"
 )
 
-// waste is a file or folder that is out of its log and will be removed: it first gets another name, so that its successor may
+// trashItem is a file or folder that is out of its log and will be removed: it first gets another name, so that its successor may
 // have the old one, and goes after a delay, in small steps.
-type waste struct {
+type trashItem struct {
 	log      LogNumber
 	from, to string // in the directory
-	folder   bool
+	isDir    bool
 	sequence uint64 // the commit that takes it out of the log; nothing happens before that is durable (rules J10, J12)
 	renamed  bool
-	replaced bool         // by compaction: nothing happens before a durable checkpoint names its successor, see freeReplaced
+	replaced bool         // by compaction: nothing happens before a durable checkpoint names its successor, see releaseReplaced
 	due      task.Instant // when it goes
 	delay    time.Duration
 }
 
 // trash is what a directory will remove. It is part of the checkpoint, so a crash forgets none of it.
 type trash struct {
-	wastes  []*waste
-	renames ordered.Map[string, int] // folders with wastes that have not got their new name yet
-	inUse   ordered.Map[string, int] // folders that are being written to: nothing gets a new name there meanwhile
-	wake    *task.Signal
-	wants   bool // for space or descriptors, when last tried
+	items          []*trashItem
+	pendingRenames ordered.Map[string, int] // folders with wastes that have not got their new name yet
+	inUse          ordered.Map[string, int] // folders that are being written to: nothing gets a new name there meanwhile
+	wake           *task.Signal
+	hitShortage    bool // for space or descriptors, when last tried
 }
 
-// use keeps wastes of the folder from getting new names until leave: who writes there would make the old ones anew.
-func (tr *trash) use(folder string) { tr.inUse.Set(folder, tr.inUse.At(folder)+1) }
+// pinDir keeps wastes of the folder from getting new names until leave: who writes there would make the old ones anew.
+func (tr *trash) pinDir(folder string) { tr.inUse.Set(folder, tr.inUse.At(folder)+1) }
 
-func (tr *trash) leave(folder string) {
+func (tr *trash) unpinDir(folder string) {
 	if n := tr.inUse.At(folder) - 1; n > 0 {
 		tr.inUse.Set(folder, n)
 		return
@@ -49,38 +49,38 @@ func (tr *trash) leave(folder string) {
 	}
 }
 
-// held is the sequence of a waste whose entry is not journalled yet.
-const held = ^uint64(0)
+// pendingSequence is the sequence of a waste whose entry is not journalled yet.
+const pendingSequence = ^uint64(0)
 
 // blocks says whether files must not be made in the folder yet, nor the folder itself.
-func (tr *trash) blocks(folder string) bool { return tr.renames.At(folder) > 0 }
+func (tr *trash) blocks(folder string) bool { return tr.pendingRenames.At(folder) > 0 }
 
-func (tr *trash) add(w *waste) {
-	tr.wastes = append(tr.wastes, w)
+func (tr *trash) add(w *trashItem) {
+	tr.items = append(tr.items, w)
 	if !w.renamed && !w.replaced {
-		tr.renames.Set(w.place(), tr.renames.At(w.place())+1)
+		tr.pendingRenames.Set(w.partitionDir(), tr.pendingRenames.At(w.partitionDir())+1)
 	}
 }
 
-func (tr *trash) noteRenamed(w *waste) {
+func (tr *trash) markRenamed(w *trashItem) {
 	w.renamed = true
-	folder := w.place()
-	if n := tr.renames.At(folder) - 1; n > 0 {
-		tr.renames.Set(folder, n)
+	folder := w.partitionDir()
+	if n := tr.pendingRenames.At(folder) - 1; n > 0 {
+		tr.pendingRenames.Set(folder, n)
 	} else {
-		tr.renames.Delete(folder)
+		tr.pendingRenames.Delete(folder)
 	}
 }
 
-// discard takes the segment out of the log and its files to the trash.
-func (l *Log) discard(s *logSegment) {
+// discardSegment takes the segment out of the log and its files to the trash.
+func (l *Log) discardSegment(s *logSegment) {
 	d := l.directory
 	l.bytes -= int64(s.size)
-	if !s.made && !d.recovering {
+	if !s.fileExists && !d.recovering {
 		return
 	}
 	for _, kind := range segmentKinds {
-		if kind != segment.Log && !s.sealed && s.indexes == (indexSums{}) && !d.recovering {
+		if kind != segment.Log && !s.sealed && s.indexSums == (indexSums{}) && !d.recovering {
 			continue
 		}
 		l.discardFile(s, kind, false)
@@ -90,49 +90,49 @@ func (l *Log) discard(s *logSegment) {
 // discardFile takes one file of a segment to the trash.
 func (l *Log) discardFile(s *logSegment, kind segment.Kind, replaced bool) {
 	d := l.directory
-	sequence := held
+	sequence := pendingSequence
 	if d.recovering {
 		sequence = 0
 	}
 	for _, name := range l.fileNames(s, kind) {
 		from := l.Name + "/" + name
-		d.trash.add(&waste{
-			log: l.Number, from: from, to: from + deletedEnding, sequence: sequence, replaced: replaced, delay: l.config.FileDeleteDelay,
+		d.trash.add(&trashItem{
+			log: l.Number, from: from, to: from + deletedSuffix, sequence: sequence, replaced: replaced, delay: l.config.FileDeleteDelay,
 		})
 	}
 }
 
-// deletedEnding is how the names of files end that are out of their log, here as in Kafka.
-const deletedEnding = ".deleted"
+// deletedSuffix is how the names of files end that are out of their log, here as in Kafka.
+const deletedSuffix = ".deleted"
 
-// discardFolder takes the whole folder of a dropped log to the trash.
-func (l *Log) discardFolder(sequence uint64) {
+// discardDir takes the whole folder of a dropped log to the trash.
+func (l *Log) discardDir(sequence uint64) {
 	to := l.Name + fmt.Sprintf(".%032x-delete", uint64(l.Number))
 	if f, err := segment.ParseFolder(l.Name); err == nil {
 		f.State, f.ID = segment.Deleting, fmt.Sprintf("%032x", uint64(l.Number))
 		to = f.String()
 	}
-	l.directory.trash.add(&waste{
-		log: l.Number, from: l.Name, to: to, folder: true, sequence: sequence, delay: l.config.FileDeleteDelay,
+	l.directory.trash.add(&trashItem{
+		log: l.Number, from: l.Name, to: to, isDir: true, sequence: sequence, delay: l.config.FileDeleteDelay,
 	})
 }
 
-// holdTrash lets the log's new wastes wait for the commit of the last entry.
-func (d *Directory) holdTrash(l *Log) {
-	for i := len(d.trash.wastes) - 1; i >= 0 && d.trash.wastes[i].sequence == held; i-- {
-		d.trash.wastes[i].sequence = d.journal.LastSequence() // they are this log's: no call leaves any behind
+// assignTrashSequence lets the log's new wastes wait for the commit of the last entry.
+func (d *Directory) assignTrashSequence(l *Log) {
+	for i := len(d.trash.items) - 1; i >= 0 && d.trash.items[i].sequence == pendingSequence; i-- {
+		d.trash.items[i].sequence = d.journal.LastSequence() // they are this log's: no call leaves any behind
 	}
 	d.trash.wake.Raise()
 }
 
-// cleanUp renames and removes what may go, until the directory fails or closes.
-func (d *Directory) cleanUp(t *task.Task) {
+// runTrashCollector renames and removes what may go, until the directory fails or closes.
+func (d *Directory) runTrashCollector(t *task.Task) {
 	for !d.stopping && d.journal.Failure() == nil {
-		next, err := d.cleanSome(t)
-		d.trash.wants = err != nil
+		next, err := d.collectTrash(t)
+		d.trash.hitShortage = err != nil
 		switch {
 		case err == nil:
-		case d.retry(err):
+		case d.handleShortage(err):
 			next = d.env.Loop.Now().Add(retryDelay)
 		default:
 			d.journal.Fail(err)
@@ -145,13 +145,13 @@ func (d *Directory) cleanUp(t *task.Task) {
 	d.stopped()
 }
 
-// cleanSome goes through the trash once and returns when to look again.
-func (d *Directory) cleanSome(t *task.Task) (next task.Instant, err error) {
-	if err := d.renameAll(t); err != nil {
+// collectTrash goes through the trash once and returns when to look again.
+func (d *Directory) collectTrash(t *task.Task) (next task.Instant, err error) {
+	if err := d.renameTrash(t); err != nil {
 		return task.Never, err
 	}
 	next = task.Never
-	for _, w := range append([]*waste(nil), d.trash.wastes...) {
+	for _, w := range append([]*trashItem(nil), d.trash.items...) {
 		if d.stopping || d.journal.Failure() != nil {
 			return next, nil
 		}
@@ -162,7 +162,7 @@ func (d *Directory) cleanSome(t *task.Task) (next task.Instant, err error) {
 			next = min(next, w.due)
 			continue
 		}
-		if err := d.destroy(t, w); err != nil {
+		if err := d.deleteTrashItem(t, w); err != nil {
 			return next, err
 		}
 		d.trash.remove(w)
@@ -170,27 +170,27 @@ func (d *Directory) cleanSome(t *task.Task) (next task.Instant, err error) {
 	return next, nil
 }
 
-// renameAll gives the wastes that may have them their new names, and makes those durable, folder by folder.
-func (d *Directory) renameAll(t *task.Task) error {
-	var moved []*waste
+// renameTrash gives the wastes that may have them their new names, and makes those durable, folder by folder.
+func (d *Directory) renameTrash(t *task.Task) error {
+	var moved []*trashItem
 	var parents ordered.Map[string, bool]
-	for _, w := range append([]*waste(nil), d.trash.wastes...) {
-		if w.renamed || w.replaced || w.sequence > d.journal.Marks().Durable || d.trash.inUse.At(w.place()) > 0 || d.hurried() {
+	for _, w := range append([]*trashItem(nil), d.trash.items...) {
+		if w.renamed || w.replaced || w.sequence > d.journal.Marks().Durable || d.trash.inUse.At(w.partitionDir()) > 0 || d.mustYieldToClose() {
 			continue
 		}
-		if err := d.rename(t, w); err != nil {
+		if err := d.renameTrashItem(t, w); err != nil {
 			return err
 		}
 		moved = append(moved, w)
-		parents.Set(w.parent(d.options.Folder), true)
+		parents.Set(w.parentDir(d.options.Folder), true)
 	}
 	for parent := range parents.All {
-		if err := d.syncFolder(t, parent); err != nil && !errors.Is(err, env.ErrNotExist) {
+		if err := d.syncDir(t, parent); err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
 	}
 	for _, w := range moved {
-		d.trash.noteRenamed(w)
+		d.trash.markRenamed(w)
 		w.due = d.env.Loop.Now().Add(w.delay)
 	}
 	if len(moved) > 0 {
@@ -200,62 +200,62 @@ func (d *Directory) renameAll(t *task.Task) error {
 	return nil
 }
 
-// place is the partition's folder that the waste is in, or is.
-func (w *waste) place() string {
+// partitionDir is the partition's folder that the waste is in, or is.
+func (w *trashItem) partitionDir() string {
 	folder, _, _ := strings.Cut(w.from, "/")
 	return folder
 }
 
-// parent is the folder that has the waste's name.
-func (w *waste) parent(root string) string {
-	if w.folder {
+// parentDir is the folder that has the waste's name.
+func (w *trashItem) parentDir(root string) string {
+	if w.isDir {
 		return root
 	}
 	return root + "/" + w.from[:strings.LastIndexByte(w.from, '/')]
 }
 
-func (tr *trash) remove(w *waste) {
-	for i, x := range tr.wastes {
+func (tr *trash) remove(w *trashItem) {
+	for i, x := range tr.items {
 		if x == w {
-			tr.wastes = append(tr.wastes[:i:i], tr.wastes[i+1:]...)
+			tr.items = append(tr.items[:i:i], tr.items[i+1:]...)
 			return
 		}
 	}
 }
 
-// hurried says that a task must end, whatever is left to do.
-func (d *Directory) hurried() bool { return d.stopping && !d.closing }
+// mustYieldToClose says that a task must end, whatever is left to do.
+func (d *Directory) mustYieldToClose() bool { return d.stopping && !d.closing }
 
-// rename gives the waste its new name. What is not there any more was renamed in an earlier life.
-func (d *Directory) rename(t *task.Task, w *waste) error {
+// renameTrashItem gives the waste its new name. What is not there any more was renamed in an earlier life.
+func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
 	root := d.options.Folder + "/"
-	if d.isSucceeded(w) {
+	if d.isNameReused(w) {
 		return nil
 	}
-	if w.folder {
-		d.files.forgetUnder(root + w.from)
+	if w.isDir {
+		d.files.invalidateDir(root + w.from)
 	} else {
-		d.files.forget(root + w.from)
+		d.files.invalidate(root + w.from)
 	}
 	_, err := d.env.Disk.Rename(root+w.from, root+w.to).Wait(t)
-	if err == nil && !w.folder {
+	if err == nil && !w.isDir {
 		// After a crash in the middle of a rename both names may stand for one file; it must not keep the old one.
 		_, err = d.env.Disk.Remove(root + w.from).Wait(t)
 	}
-	if errors.Is(err, env.ErrNotExist) || w.folder && errors.Is(err, env.ErrExist) {
+	if errors.Is(err, env.ErrNotExist) || w.isDir && errors.Is(err, env.ErrExist) {
 		return nil // renamed in an earlier life; a folder of the old name is its successor's then
 	}
 	return err
 }
 
-// isSucceeded says whether what has the waste's name belongs to a log in use. Nobody makes a file of that name, or in that folder, before the
+// isNameReused says whether what has the waste's name belongs to a log in use. Nobody makes a file of that name, or in that folder, before the
 // waste has its new one. So it got that in an earlier life, and may be removed by now. Large appends are in their file alone.
-func (d *Directory) isSucceeded(w *waste) bool {
+func (d *Directory) isNameReused(w *trashItem) bool {
 	if w.sequence > 0 { // it is of this life
 		return false
 	}
 	for _, l := range d.logs.All {
-		if l.Name == w.place() && slices.ContainsFunc(l.segments, func(s *logSegment) bool { return s.made && (w.folder || l.isFileOf(s, w)) }) {
+		if l.Name == w.partitionDir() && slices.ContainsFunc(l.segments, func(s *logSegment) bool { return s.fileExists && (w.isDir || l.isFileOf(s, w)) }) {
 			return true
 		}
 	}
@@ -263,7 +263,7 @@ func (d *Directory) isSucceeded(w *waste) bool {
 }
 
 // isFileOf says whether the waste has the name of one of the segment's files.
-func (l *Log) isFileOf(s *logSegment, w *waste) bool {
+func (l *Log) isFileOf(s *logSegment, w *trashItem) bool {
 	for _, kind := range segmentKinds {
 		if w.from == l.Name+"/"+s.fileName(kind) {
 			return true
@@ -272,22 +272,22 @@ func (l *Log) isFileOf(s *logSegment, w *waste) bool {
 	return false
 }
 
-// destroy removes the waste for good.
-func (d *Directory) destroy(t *task.Task, w *waste) error {
+// deleteTrashItem removes the waste for good.
+func (d *Directory) deleteTrashItem(t *task.Task, w *trashItem) error {
 	path := d.options.Folder + "/" + w.to
-	if !w.folder {
+	if !w.isDir {
 		d.env.Probe.Sometimes(env.MarkSegmentDeleted)
-		return d.removeFile(t, path, d.hurried)
+		return d.removeFile(t, path, d.mustYieldToClose)
 	}
 	d.env.Probe.Sometimes(env.MarkLogDropped)
-	return d.removeFolder(t, path, d.hurried)
+	return d.removeDir(t, path, d.mustYieldToClose)
 }
 
-// patient never hurries.
-func patient() bool { return false }
+// neverAbort never hurries.
+func neverAbort() bool { return false }
 
-// removeFolder removes a folder and the files in it, or leaves what is left when there is hurry.
-func (d *Directory) removeFolder(t *task.Task, path string, hurried func() bool) error {
+// removeDir removes a folder and the files in it, or leaves what is left when there is hurry.
+func (d *Directory) removeDir(t *task.Task, path string, hurried func() bool) error {
 	for range 3 { // who wrote there when it was renamed may have left one more file
 		names, err := d.env.Disk.List(path).Wait(t)
 		if errors.Is(err, env.ErrNotExist) {

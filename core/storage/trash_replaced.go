@@ -22,26 +22,26 @@ func (l *Log) discardReplaced(s *logSegment) {
 	}
 }
 
-// freeReplaced lets the files go whose successors are named by a checkpoint that is durable now, and covers the commits up to the
+// releaseReplaced lets the files go whose successors are named by a checkpoint that is durable now, and covers the commits up to the
 // sequence. One whose log is gone went with its folder. One that a log still has, since the entry was lost, stays.
-func (d *Directory) freeReplaced(covered uint64) {
-	kept := d.trash.wastes[:0:0]
-	for _, w := range d.trash.wastes {
+func (d *Directory) releaseReplaced(covered uint64) {
+	kept := d.trash.items[:0:0]
+	for _, w := range d.trash.items {
 		if w.replaced && w.sequence <= covered {
-			if l := d.logs.At(w.log); l == nil || l.has(w) {
+			if l := d.logs.At(w.log); l == nil || l.ownsFile(w) {
 				continue
 			}
 			w.replaced = false
-			d.trash.renames.Set(w.place(), d.trash.renames.At(w.place())+1)
+			d.trash.pendingRenames.Set(w.partitionDir(), d.trash.pendingRenames.At(w.partitionDir())+1)
 			d.trash.wake.Raise()
 		}
 		kept = append(kept, w)
 	}
-	d.trash.wastes = kept
+	d.trash.items = kept
 }
 
-// has says whether the file is one of the log's segments'.
-func (l *Log) has(w *waste) bool {
+// ownsFile says whether the file is one of the log's segments'.
+func (l *Log) ownsFile(w *trashItem) bool {
 	name := w.from[strings.LastIndexByte(w.from, '/')+1:]
 	f, ok := segment.ParseFileName(name)
 	if rewritten, is := segment.ParseRewritten(name); is {
@@ -54,9 +54,9 @@ func (l *Log) has(w *waste) bool {
 	return s != nil && s.fileName(f.Kind) == name
 }
 
-// has says whether a file of that name waits to be removed.
-func (tr *trash) has(from string) bool {
-	for _, w := range tr.wastes {
+// contains says whether a file of that name waits to be removed.
+func (tr *trash) contains(from string) bool {
+	for _, w := range tr.items {
 		if w.from == from {
 			return true
 		}

@@ -4,74 +4,74 @@ import (
 	"barnabas/core/env"
 )
 
-// piece is what one write to a partition log takes: whole blocks, most of them copies in a buffer. The blocks of a large batch
+// writeBuffer is what one write to a partition log takes: whole blocks, most of them copies in a buffer. The blocks of a large batch
 // that lies in the journal's memory as it will lie in the file are written from there.
-type piece struct {
-	rows   []batch
-	buffer []byte
-	from   int // what lies before is in parts
-	used   int // where the next byte goes: as far into a block as in the file
-	parts  [][]byte
-	held   []pin // what parts lie in
+type writeBuffer struct {
+	batches   []batchInfo
+	buffer    []byte
+	partStart int // what lies before is in parts
+	used      int // where the next byte goes: as far into a block as in the file
+	parts     [][]byte
+	pins      []pin // what parts lie in
 }
 
-// placedBytesMin is how large a batch is for which it pays that it lies in the journal as it will in its file: on average half a
+// minAlignedBatchBytes is how large a batch is for which it pays that it lies in the journal as it will in its file: on average half a
 // block is lost before it.
-const placedBytesMin = 64 << 10
+const minAlignedBatchBytes = 64 << 10
 
-// placeableBytes is how large a batch is that has a whole block, wherever it begins.
-const placeableBytes = 2 * env.BlockBytes
+// minZeroCopyBytes is how large a batch is that has a whole block, wherever it begins.
+const minZeroCopyBytes = 2 * env.BlockBytes
 
 // begin has the piece begin with the block that the file's last bytes are in.
-func (w *piece) begin(buffer, block []byte) {
-	w.buffer, w.from, w.used = buffer, 0, copy(buffer, block)
+func (w *writeBuffer) begin(buffer, block []byte) {
+	w.buffer, w.partStart, w.used = buffer, 0, copy(buffer, block)
 }
 
-func (w *piece) add(p []byte) { w.used += copy(w.buffer[w.used:], p) }
+func (w *writeBuffer) add(p []byte) { w.used += copy(w.buffer[w.used:], p) }
 
-func (w *piece) addZeros(n int) {
+func (w *writeBuffer) addZeros(n int) {
 	clear(w.buffer[w.used : w.used+n])
 	w.used += n
 }
 
 // addInPlace adds bytes of which whole blocks are written from where they are. Requires: they begin as far into a block as what is
-// added does, and there are placeableBytes or more.
-func (w *piece) addInPlace(p []byte, held pin) {
+// added does, and there are minZeroCopyBytes or more.
+func (w *writeBuffer) addInPlace(p []byte, held pin) {
 	head := -w.used & (env.BlockBytes - 1)
 	w.add(p[:head])
-	w.cut()
+	w.endPart()
 	whole := (len(p) - head) &^ (env.BlockBytes - 1)
 	w.parts = append(w.parts, p[head:head+whole])
-	w.held = append(w.held, held)
+	w.pins = append(w.pins, held)
 	w.add(p[head+whole:])
 }
 
-// cut makes a part of what was copied since the last one.
-func (w *piece) cut() {
-	if w.used > w.from {
-		w.parts = append(w.parts, w.buffer[w.from:w.used])
-		w.from = w.used
+// endPart makes a part of what was copied since the last one.
+func (w *writeBuffer) endPart() {
+	if w.used > w.partStart {
+		w.parts = append(w.parts, w.buffer[w.partStart:w.used])
+		w.partStart = w.used
 	}
 }
 
 // pad ends the piece with zeros up to a whole block, and returns those zeros.
-func (w *piece) pad() []byte {
+func (w *writeBuffer) pad() []byte {
 	used := w.used
 	w.addZeros(roundUp(used) - used)
-	w.cut()
+	w.endPart()
 	w.used = used
 	return w.buffer[used:roundUp(used)]
 }
 
 // lastBlock returns what is used of the last block, if that is not full.
-func (w *piece) lastBlock() []byte { return w.buffer[w.used&^(env.BlockBytes-1) : w.used] }
+func (w *writeBuffer) lastBlock() []byte { return w.buffer[w.used&^(env.BlockBytes-1) : w.used] }
 
-// piece adds to rows the next ones for one write: of one segment, stable, at most fillBytes unless
+// nextWritebackBatches adds to rows the next ones for one write: of one segment, stable, at most fillBytes unless
 // a single batch is larger. Batches that are only in the file share no piece with others, so that
 // rewriting them needs no free space. The rows are a copy: the tail may change during the write.
-func (l *Log) piece(rows []batch) []batch {
+func (l *Log) nextWritebackBatches(rows []batchInfo) []batchInfo {
 	bytes := 0
-	for i := l.row(l.filled); i < len(l.tail) && l.tail[i].end <= l.stable; i++ {
+	for i := l.row(l.filled); i < len(l.tail) && l.tail[i].end <= l.durableEnd; i++ {
 		b := &l.tail[i]
 		full := bytes+int(b.bytes) > l.directory.fillBytes
 		if len(rows) > 0 && (full || b.position == 0 || b.isOnlyInFile() != rows[0].isOnlyInFile()) {
@@ -83,37 +83,37 @@ func (l *Log) piece(rows []batch) []batch {
 	return rows
 }
 
-// piecesKept is how many pieces are kept to be used again, as many as are filled at once, and rowsKept how many rows one may
+// maxFreeWriteBuffers is how many pieces are kept to be used again, as many as are filled at once, and maxPooledBatches how many rows one may
 // have had for that.
 const (
-	piecesKept = 2 * fillersMax
-	rowsKept   = 4096
+	maxFreeWriteBuffers = 2 * writebackWorkers
+	maxPooledBatches    = 4096
 )
 
 // takePiece returns an empty piece.
-func (d *Directory) takePiece() *piece {
+func (d *Directory) takePiece() *writeBuffer {
 	last := len(d.pieces) - 1
 	if last < 0 {
-		return &piece{}
+		return &writeBuffer{}
 	}
 	w := d.pieces[last]
 	d.pieces = d.pieces[:last]
 	return w
 }
 
-// keepPiece ends the use of a piece. Nothing is left in it but memory, so that a use after this shows.
-func (d *Directory) keepPiece(w *piece) {
-	for _, held := range w.held {
+// releaseWriteBuffer ends the use of a piece. Nothing is left in it but memory, so that a use after this shows.
+func (d *Directory) releaseWriteBuffer(w *writeBuffer) {
+	for _, held := range w.pins {
 		held.Release()
 	}
 	if w.buffer != nil {
 		d.env.Disk.FreeBuffer(w.buffer)
 	}
-	clear(w.rows)
+	clear(w.batches)
 	clear(w.parts)
-	clear(w.held)
-	*w = piece{rows: w.rows[:0], parts: w.parts[:0], held: w.held[:0]}
-	if len(d.pieces) < piecesKept && cap(w.rows) <= rowsKept {
+	clear(w.pins)
+	*w = writeBuffer{batches: w.batches[:0], parts: w.parts[:0], pins: w.pins[:0]}
+	if len(d.pieces) < maxFreeWriteBuffers && cap(w.batches) <= maxPooledBatches {
 		d.pieces = append(d.pieces, w)
 	}
 }

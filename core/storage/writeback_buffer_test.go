@@ -20,7 +20,7 @@ func TestLargeBatchesAreFilledInPlace(t *testing.T) {
 		moments = 3
 	}
 	for moment := range moments {
-		r := newRig(uint64(60+moment), simdisk.PosixMin)
+		r := newHarness(uint64(60+moment), simdisk.PosixMin)
 		r.options.Journal.SegmentBytes, r.options.Journal.BytesMax, r.options.Journal.ArenaBytesMax = 1<<20, 32<<20, 16<<20
 		r.options.CheckpointBytes = 4 << 20
 		d := r.mustOpen()
@@ -28,33 +28,33 @@ func TestLargeBatchesAreFilledInPlace(t *testing.T) {
 		r.step(func() { l = d.Create(topic, 0, "orders-0") })
 		for i := range 4 * len(sizes) {
 			text := strings.Repeat(string(rune('a'+i%26)), sizes[(i*7+moment)%len(sizes)])
-			r.step(func() { lead(l, made(l.End(), 1, 1, text), 1) })
+			r.step(func() { mustAppendAsLeader(l, newBatch(l.End(), 1, 1, text), 1) })
 			if i%5 == 0 {
-				r.pass(20 * time.Millisecond)
+				r.advance(20 * time.Millisecond)
 			}
 		}
-		r.pass(time.Duration(moment) * 3 * time.Millisecond)
+		r.advance(time.Duration(moment) * 3 * time.Millisecond)
 		placed := 0
 		for _, b := range l.tail {
-			if b.bytes < placedBytesMin {
+			if b.bytes < minAlignedBatchBytes {
 				continue
 			}
 			placed++
-			if b.at.Position%env.BlockBytes != b.position%env.BlockBytes {
-				t.Errorf("a batch of %d bytes lies at %d in the journal, and at %d in its file", b.bytes, b.at.Position, b.position)
+			if b.location.Position%env.BlockBytes != b.position%env.BlockBytes {
+				t.Errorf("a batch of %d bytes lies at %d in the journal, and at %d in its file", b.bytes, b.location.Position, b.position)
 			}
 		}
 		var want, file []byte
-		r.tell(func(tk *task.Task) {
-			want = contents(tk, l)
+		r.runTask(func(tk *task.Task) {
+			want = readAllBatches(tk, l)
 			if file = fileBytes(tk, d, l); len(file) < len(want)/2 || !bytes.HasPrefix(want, file) {
 				t.Errorf("moment %d: the file's %d bytes are not those that were appended", moment, len(file))
 			}
 		})
 		r.crash(simdisk.PowerLoss)
 		l = r.mustOpen().Find(topic, 0)
-		r.tell(func(tk *task.Task) {
-			if got := contents(tk, l); !bytes.HasPrefix(want, got) || len(got) < len(want)/2 || len(l.Doubts()) > 0 {
+		r.runTask(func(tk *task.Task) {
+			if got := readAllBatches(tk, l); !bytes.HasPrefix(want, got) || len(got) < len(want)/2 || len(l.Doubts()) > 0 {
 				t.Errorf("moment %d: after the power loss %d bytes of %d are there, or others", moment, len(got), len(want))
 			}
 		})
@@ -71,7 +71,7 @@ func fileBytes(t *task.Task, d *Directory, l *Log) []byte {
 		return nil
 	}
 	defer file.Close()
-	p := make([]byte, l.filledIn(l.segments[0]))
+	p := make([]byte, l.fileBytes(l.segments[0]))
 	n, err := file.ReadAt(p, 0).Wait(t)
 	if err != nil {
 		return nil
@@ -88,8 +88,8 @@ func TestAPieceCopiesNoWholeBlockOfALargeBatch(t *testing.T) {
 	}
 	for _, lead := range []int{0, 1, 100, block - 1} {
 		for _, length := range []int{2 * block, 2*block + 1, 3*block - lead, 9*block + 17} {
-			var w piece
-			var held counted
+			var w writeBuffer
+			var held countingPin
 			w.begin(make([]byte, 30*block), source[:lead])
 			w.addInPlace(source[lead:lead+length], &held)
 			w.add(source[lead+length : lead+length+300])
@@ -106,7 +106,7 @@ func TestAPieceCopiesNoWholeBlockOfALargeBatch(t *testing.T) {
 			if !bytes.Equal(got[:used], source[:used]) || len(got) != roundUp(used) || len(bytes.Trim(got[used:], "\x00")) > 0 {
 				t.Errorf("%d bytes behind %d: the parts are not what was added", length, lead)
 			}
-			if want := (lead+length)&^(block-1) - roundUp(lead); shared != want || len(w.held) != 1 {
+			if want := (lead+length)&^(block-1) - roundUp(lead); shared != want || len(w.pins) != 1 {
 				t.Errorf("%d bytes behind %d: %d were not copied, want %d", length, lead, shared, want)
 			}
 			if !bytes.Equal(w.lastBlock(), source[used&^(block-1):used]) {
@@ -116,7 +116,7 @@ func TestAPieceCopiesNoWholeBlockOfALargeBatch(t *testing.T) {
 	}
 }
 
-// counted is a pin.
-type counted int
+// countingPin is a pin.
+type countingPin int
 
-func (c *counted) Release() { *c++ }
+func (c *countingPin) Release() { *c++ }

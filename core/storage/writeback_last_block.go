@@ -14,8 +14,8 @@ import (
 // of a checkpoint, or from an entry of the kind Filed. After a crash it is written anew before the log's files are extended or closed, and
 // until then readers get it from memory (scanner.overlay).
 
-// placeOf returns where the batches below an offset end: in which segment, and where in its file. The segment is nil when there are none.
-func (l *Log) placeOf(end record.Offset) (*logSegment, uint32) {
+// positionOf returns where the batches below an offset end: in which segment, and where in its file. The segment is nil when there are none.
+func (l *Log) positionOf(end record.Offset) (*logSegment, uint32) {
 	n := sort.Search(len(l.segments), func(i int) bool { return l.segments[i].base >= end })
 	if n == 0 {
 		return nil, 0
@@ -27,18 +27,18 @@ func (l *Log) placeOf(end record.Offset) (*logSegment, uint32) {
 	return s, s.size
 }
 
-// knowsBlock says whether the state has what the file holds of the block in which the saved end lies.
-func (l *Log) knowsBlock() bool {
-	_, at := l.placeOf(l.saved)
+// hasSyncedBlock says whether the state has what the file holds of the block in which the saved end lies.
+func (l *Log) hasSyncedBlock() bool {
+	_, at := l.positionOf(l.saved)
 	return int(at%env.BlockBytes) == len(l.safe)
 }
 
-// leftOf returns what a cut leaves of the unfinished block behind an offset: nothing, unless the border falls into it.
-func (l *Log) leftOf(block []byte, end, border record.Offset, position uint32) []byte {
+// truncatedBlock returns what a cut leaves of the unfinished block behind an offset: nothing, unless the border falls into it.
+func (l *Log) truncatedBlock(block []byte, end, border record.Offset, position uint32) []byte {
 	if mutant.On(mutant.BlockForgottenAtCut) {
 		return nil
 	}
-	s, at := l.placeOf(end)
+	s, at := l.positionOf(end)
 	if s == nil || s.base >= border || border > end || position > at {
 		return nil
 	}
@@ -48,24 +48,24 @@ func (l *Log) leftOf(block []byte, end, border record.Offset, position uint32) [
 	return nil
 }
 
-// mend writes the block anew that a crash may have torn. Requires: the caller has claimed the log. Errors: the disk's.
-func (l *Log) mend(t *task.Task) error {
+// repairTornBlock writes the block anew that a crash may have torn. Requires: the caller has claimed the log. Errors: the disk's.
+func (l *Log) repairTornBlock(t *task.Task) error {
 	if mutant.On(mutant.TornBlockLeft) {
 		return nil
 	}
 	if !l.torn {
 		return nil
 	}
-	s, at := l.placeOf(l.filled)
+	s, at := l.positionOf(l.filled)
 	if s == nil || s.sealed || len(l.block) == 0 { // who closed it has seen to that
 		l.torn = false
 		return nil
 	}
-	d, cuts := l.directory, l.cuts
+	d, cuts := l.directory, l.version
 	p := d.env.Disk.Buffer(env.BlockBytes)
 	defer d.env.Disk.FreeBuffer(p)
 	clear(p[copy(p, l.block):])
-	file, err := d.files.take(t, l.path(s), env.OpenExisting)
+	file, err := d.files.acquire(t, l.path(s), env.OpenExisting)
 	if err != nil {
 		return err
 	}
@@ -73,8 +73,8 @@ func (l *Log) mend(t *task.Task) error {
 	if _, err := file.WriteSync(p, int64(at)-int64(len(l.block))).Take(t); err != nil {
 		return err
 	}
-	if l.cuts != cuts {
-		return errChanged
+	if l.version != cuts {
+		return errStale
 	}
 	l.torn = false
 	d.env.Probe.Sometimes(env.MarkBlockMended)

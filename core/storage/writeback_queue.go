@@ -2,44 +2,44 @@ package storage
 
 import "barnabas/core/storage/journal"
 
-// ageing are the logs that lack something in their files, by the place in the journal of the oldest batch they lack. Fillers
+// ageEntry are the logs that lack something in their files, by the place in the journal of the oldest batch they lack. Fillers
 // take a log that lacks a whole piece at once; of thousands of logs that each get a little, none does for long, and what they
 // lack must be written before it leaves the arena all the same: read back from the journal, each small batch takes a read of its
 // own, and a checkpoint takes minutes.
-type ageing struct {
+type ageEntry struct {
 	log *Log
 	at  journal.Location // of what it lacked first when it was listed
 }
 
 // Before says whether a comes before b.
-func (a ageing) Before(b ageing) bool { return a.at.Before(b.at) }
+func (a ageEntry) Before(b ageEntry) bool { return a.at.Before(b.at) }
 
-// age lists a log that lacks something.
-func (d *Directory) age(l *Log) {
+// enqueueByAge lists a log that lacks something.
+func (d *Directory) enqueueByAge(l *Log) {
 	if l.ages || d.recovering {
 		return
 	}
-	if b := l.lacks(); b != nil {
+	if b := l.firstUnwritten(); b != nil {
 		l.ages = true
-		d.ageing.Push(ageing{l, b.at})
+		d.ageing.Push(ageEntry{l, b.location})
 	}
 }
 
-// eldest returns the log at the head of the list and how far behind the journal's end what it lacks stands, or nil.
-func (d *Directory) eldest() (*Log, int) {
-	for range d.knobs.ageingScan {
+// peekOldest returns the log at the head of the list and how far behind the journal's end what it lacks stands, or nil.
+func (d *Directory) peekOldest() (*Log, int) {
+	for range d.knobs.ageQueueScan {
 		if d.ageing.Len() == 0 {
 			break
 		}
 		head := d.ageing.First()
 		l := head.log
-		if b := l.lacks(); d.logs.At(l.Number) == l && b != nil && b.at == head.at && !l.filling.taken {
-			return l, d.distance(head.at, d.journal.Position())
+		if b := l.firstUnwritten(); d.logs.At(l.Number) == l && b != nil && b.location == head.at && !l.filling.locked {
+			return l, d.journalDistance(head.at, d.journal.Position())
 		}
 		d.ageing.Pop()
 		l.ages = false
-		if d.logs.At(l.Number) == l && !l.filling.taken { // who fills it lists it again
-			d.age(l)
+		if d.logs.At(l.Number) == l && !l.filling.locked { // who fills it lists it again
+			d.enqueueByAge(l)
 		}
 	}
 	return nil, 0
@@ -49,14 +49,14 @@ func (d *Directory) eldest() (*Log, int) {
 // their memory in large pieces, and read-backs take some of it: of what is three quarters behind, a part had to be read back, that
 // drove out more, and soon everything was.
 const (
-	oldShare  = 4
-	lateShare = 2
+	oldArenaDivisor  = 4
+	lateArenaDivisor = 2
 )
 
-// takeOld takes a log off the list that is old, or returns nil.
-func (d *Directory) takeOld() *Log {
-	l, distance := d.eldest()
-	if l == nil || oldShare*distance < d.options.Journal.ArenaBytesMax {
+// popOld takes a log off the list that is old, or returns nil.
+func (d *Directory) popOld() *Log {
+	l, distance := d.peekOldest()
+	if l == nil || oldArenaDivisor*distance < d.options.Journal.ArenaBytesMax {
 		return nil
 	}
 	d.ageing.Pop()
@@ -64,10 +64,10 @@ func (d *Directory) takeOld() *Log {
 	return l
 }
 
-// oldAge says whether there is such a log, and whether there are many, and what they lack is about to leave the arena.
+// backlogAge says whether there is such a log, and whether there are many, and what they lack is about to leave the arena.
 // Fewer logs are written back quickly, and one that lags far makes its producers wait anyway (isLate).
-func (d *Directory) oldAge() (isOld, areLate bool) {
-	_, distance := d.eldest()
+func (d *Directory) backlogAge() (isOld, areLate bool) {
+	_, distance := d.peekOldest()
 	most := d.options.Journal.ArenaBytesMax
-	return oldShare*distance >= most, lateShare*distance >= most && d.ageing.Len() >= d.knobs.manyLogs
+	return oldArenaDivisor*distance >= most, lateArenaDivisor*distance >= most && d.ageing.Len() >= d.knobs.manyLogs
 }

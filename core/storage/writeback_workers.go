@@ -8,49 +8,49 @@ import (
 	"barnabas/core/task"
 )
 
-// fillersMax is how many logs are filled at once, behind the journal and, apart from these, for a checkpoint; and fillersOfMany how
+// writebackWorkers is how many logs are filled at once, behind the journal and, apart from these, for a checkpoint; and maxWritebackWorkers how
 // many when there are many that each get a little: most of the time of a small piece is waiting for one thing after the other.
 const (
-	fillersMax    = 4
-	fillersOfMany = 16
+	writebackWorkers    = 4
+	maxWritebackWorkers = 16
 )
 
-// fillPause is how long a filler leaves the device to commits after each piece.
-const fillPause = 500 * time.Microsecond
+// writebackPause is how long a filler leaves the device to commits after each piece.
+const writebackPause = 500 * time.Microsecond
 
-// filler is one of the tasks that fill partition logs as soon as they lack a whole piece, whatever checkpoints do meanwhile:
+// worker is one of the tasks that fill partition logs as soon as they lack a whole piece, whatever checkpoints do meanwhile:
 // what is filled late has left the arena, and must be read back from the journal.
-type filler struct {
-	ofMany bool // it helps when there are many logs
-	wake   *task.Signal
-	idle   bool
+type worker struct {
+	extra bool // it helps when there are many logs
+	wake  *task.Signal
+	idle  bool
 }
 
-// runFillers has so many fillers in all. Those beyond fillersMax are started when there are many logs for the first time.
-func (d *Directory) runFillers(n int) {
+// startWritebackWorkers has so many fillers in all. Those beyond writebackWorkers are started when there are many logs for the first time.
+func (d *Directory) startWritebackWorkers(n int) {
 	for i := len(d.fillers); i < n; i++ {
-		f := &filler{ofMany: i >= fillersMax, wake: task.NewSignal(d.env.Loop)}
+		f := &worker{extra: i >= writebackWorkers, wake: task.NewSignal(d.env.Loop)}
 		d.fillers = append(d.fillers, f)
-		d.run("fill partition logs", func(t *task.Task) { d.fillLogs(t, f) })
+		d.startTask("fill partition logs", func(t *task.Task) { d.runWritebackWorker(t, f) })
 	}
 }
 
-// fillLogs fills one piece of a log after the other, until the directory fails or closes.
-func (d *Directory) fillLogs(t *task.Task, f *filler) {
+// runWritebackWorker fills one piece of a log after the other, until the directory fails or closes.
+func (d *Directory) runWritebackWorker(t *task.Task, f *worker) {
 	for !d.stopping && d.journal.Failure() == nil {
-		l := d.next(f)
+		l := d.nextWriteback(f)
 		if l == nil {
 			f.idle = true
-			d.noteLag()
+			d.updateLag()
 			f.wake.Wait(t, task.Never)
 			f.idle = false
 			continue
 		}
-		err := d.fillLarge(t, l)
+		err := d.writeBackOnce(t, l)
 		switch {
 		case err == nil:
-			d.pace(t)
-		case d.retry(err):
+			d.throttleWriteback(t)
+		case d.handleShortage(err):
 			t.Sleep(d.env.Loop.Now().Add(retryDelay))
 		default:
 			d.journal.Fail(err)
@@ -59,21 +59,21 @@ func (d *Directory) fillLogs(t *task.Task, f *filler) {
 	d.stopped()
 }
 
-// next takes the log that the filler is to go on with, or returns nil.
-func (d *Directory) next(f *filler) *Log {
-	if f.ofMany && d.ageing.Len() < d.knobs.manyLogs {
+// nextWriteback takes the log that the filler is to go on with, or returns nil.
+func (d *Directory) nextWriteback(f *worker) *Log {
+	if f.extra && d.ageing.Len() < d.knobs.manyLogs {
 		return nil
 	}
-	if l := d.takeOld(); l != nil || f.ofMany {
+	if l := d.popOld(); l != nil || f.extra {
 		return l
 	}
-	return d.takeLarge()
+	return d.popFull()
 }
 
-// noteLag takes account of what large logs lack, and wakes producers when it is little enough.
-func (d *Directory) noteLag() {
+// updateLag takes account of what large logs lack, and wakes producers when it is little enough.
+func (d *Directory) updateLag() {
 	d.lag = 0
-	_, d.late = d.oldAge()
+	_, d.late = d.backlogAge()
 	for _, logs := range [][]*Log{d.large, d.claimed} {
 		for _, l := range logs {
 			if l.unfilled >= d.fillBytes {
@@ -82,14 +82,14 @@ func (d *Directory) noteLag() {
 			}
 		}
 	}
-	if len(d.roomWaits) > 0 && !d.lags() {
-		d.roomMoved()
+	if len(d.roomWaits) > 0 && !d.isLagging() {
+		d.wakeCapacityWaiters()
 	}
 }
 
-// lags says whether logs lag too far behind the journal: all together, or one that gets more than others do.
-func (d *Directory) lags() bool {
-	return (2*d.lag >= d.options.Journal.ArenaBytesMax || d.late || d.pendingBytes >= d.pendingMost()) && d.want == nil
+// isLagging says whether logs lag too far behind the journal: all together, or one that gets more than others do.
+func (d *Directory) isLagging() bool {
+	return (2*d.lag >= d.options.Journal.ArenaBytesMax || d.late || d.pendingBytes >= d.maxPendingBytes()) && d.want == nil
 }
 
 // isLate says whether the log lacks much, and what it lacks will soon have left the arena.
@@ -98,26 +98,26 @@ func (l *Log) isLate() bool {
 	if 16*l.unfilled < most {
 		return false
 	}
-	b := l.lacks()
-	return b != nil && 4*l.directory.distance(b.at, l.directory.journal.Position()) >= 3*most
+	b := l.firstUnwritten()
+	return b != nil && 4*l.directory.journalDistance(b.location, l.directory.journal.Position()) >= 3*most
 }
 
-// lacks returns the first batch that the journal has and the log's files lack, or nil.
-func (l *Log) lacks() *batch {
-	if i := l.row(l.filled); i < len(l.tail) && l.tail[i].base < l.entered() {
+// firstUnwritten returns the first batch that the journal has and the log's files lack, or nil.
+func (l *Log) firstUnwritten() *batchInfo {
+	if i := l.row(l.filled); i < len(l.tail) && l.tail[i].base < l.journaledEnd() {
 		return &l.tail[i]
 	}
 	return nil
 }
 
-// wakeFillers wakes as many fillers as there are logs for, or all of them when they are to end.
-func (d *Directory) wakeFillers() {
+// wakeWritebackWorkers wakes as many fillers as there are logs for, or all of them when they are to end.
+func (d *Directory) wakeWritebackWorkers() {
 	n := len(d.large)
-	if old, _ := d.oldAge(); old {
-		n += fillersMax
+	if old, _ := d.backlogAge(); old {
+		n += writebackWorkers
 		if d.ageing.Len() >= d.knobs.manyLogs && !d.stopping {
-			n = fillersOfMany
-			d.runFillers(n)
+			n = maxWritebackWorkers
+			d.startWritebackWorkers(n)
 		}
 	}
 	if d.stopping {
@@ -134,34 +134,34 @@ func (d *Directory) wakeFillers() {
 	}
 }
 
-// noteUnfilled takes account of bytes appended to a log.
-func (d *Directory) noteUnfilled(l *Log, bytes int) {
+// addBacklog takes account of bytes appended to a log.
+func (d *Directory) addBacklog(l *Log, bytes int) {
 	l.lack(l.unfilled + bytes)
-	d.list(l)
-	d.age(l)
+	d.enqueueIfFull(l)
+	d.enqueueByAge(l)
 }
 
-// list puts a log that lacks a whole piece on the list of those that do.
-func (d *Directory) list(l *Log) {
-	if l.unfilled >= d.fillBytes && !l.large && !l.filling.taken && !d.recovering {
+// enqueueIfFull puts a log that lacks a whole piece on the list of those that do.
+func (d *Directory) enqueueIfFull(l *Log) {
+	if l.unfilled >= d.fillBytes && !l.large && !l.filling.locked && !d.recovering {
 		l.large = true
 		d.large = append(d.large, l)
 	}
 }
 
-// takeLarge takes the log off the list that lacks what has been in the journal for longest, or returns nil: so the logs together
+// popFull takes the log off the list that lacks what has been in the journal for longest, or returns nil: so the logs together
 // lack no more than what came last, and that is still in the arena.
-func (d *Directory) takeLarge() (oldest *Log) {
+func (d *Directory) popFull() (oldest *Log) {
 	var since journal.Location
 	left := d.large[:0]
 	for _, l := range d.large {
-		b := l.lacks()
-		if d.logs.At(l.Number) != l || l.unfilled < d.fillBytes || l.filling.taken || b == nil {
+		b := l.firstUnwritten()
+		if d.logs.At(l.Number) != l || l.unfilled < d.fillBytes || l.filling.locked || b == nil {
 			l.large = false
 			continue
 		}
-		if oldest == nil || b.at.Before(since) {
-			oldest, since = l, b.at
+		if oldest == nil || b.location.Before(since) {
+			oldest, since = l, b.location
 		}
 		left = append(left, l)
 	}
@@ -174,46 +174,46 @@ func (d *Directory) takeLarge() (oldest *Log) {
 	return oldest
 }
 
-// fillLarge writes one piece of a log, and puts it back on the list if there are more.
-func (d *Directory) fillLarge(t *task.Task, l *Log) error {
-	l.claim(t)
-	more, err := l.fill(t)
-	again, err := l.survive(t, err)
-	l.unclaim()
+// writeBackOnce writes one piece of a log, and puts it back on the list if there are more.
+func (d *Directory) writeBackOnce(t *task.Task, l *Log) error {
+	l.lockFiles(t)
+	more, err := l.writeBack(t)
+	again, err := l.handleMissingFiles(t, err)
+	l.unlockFiles()
 	if more || again || err != nil {
-		d.list(l)
-		d.age(l)
+		d.enqueueIfFull(l)
+		d.enqueueByAge(l)
 	}
-	d.noteLag()
+	d.updateLag()
 	return err
 }
 
-// claim makes the caller the one who writes to the log's files, as soon as nobody else does.
-func (l *Log) claim(t *task.Task) {
-	l.filling.take(t)
+// lockFiles makes the caller the one who writes to the log's files, as soon as nobody else does.
+func (l *Log) lockFiles(t *task.Task) {
+	l.filling.lock(t)
 	l.directory.claimed = append(l.directory.claimed, l)
 }
 
-// unclaim lets the next one claim the log.
-func (l *Log) unclaim() {
+// unlockFiles lets the next one claim the log.
+func (l *Log) unlockFiles() {
 	d := l.directory
 	d.claimed = slices.DeleteFunc(d.claimed, func(c *Log) bool { return c == l })
-	l.filling.leave()
+	l.filling.unlock()
 }
 
-// release ends a claim that may have kept fillers from the log.
-func (l *Log) release() {
-	l.unclaim()
-	l.directory.list(l)
-	l.directory.age(l)
-	l.directory.noteLag()
-	l.directory.wakeFillers()
+// unlockAndRequeue ends a claim that may have kept fillers from the log.
+func (l *Log) unlockAndRequeue() {
+	l.unlockFiles()
+	l.directory.enqueueIfFull(l)
+	l.directory.enqueueByAge(l)
+	l.directory.updateLag()
+	l.directory.wakeWritebackWorkers()
 }
 
-// pace leaves the device to commits for a while, if the journal is not in need of room (rule A2), and the logs do not lag so
+// throttleWriteback leaves the device to commits for a while, if the journal is not in need of room (rule A2), and the logs do not lag so
 // far that what they lack may have to be read back from the journal.
-func (d *Directory) pace(t *task.Task) {
+func (d *Directory) throttleWriteback(t *task.Task) {
 	if !d.stopping && 4*d.journal.BytesUsed() < d.options.Journal.BytesMax && 4*d.lag < d.options.Journal.ArenaBytesMax {
-		t.Sleep(d.env.Loop.Now().Add(fillPause))
+		t.Sleep(d.env.Loop.Now().Add(writebackPause))
 	}
 }

@@ -13,8 +13,8 @@ func (t *Transactions) Audit(a *assert.Audit, log string) {
 			first = at
 		}
 	}
-	if t.open.Len() > 0 && first != t.first {
-		a.Wrong("%s: the first open transaction begins at %d, and %d is told", log, first, t.first)
+	if t.open.Len() > 0 && first != t.firstOpen {
+		a.Wrong("%s: the first open transaction begins at %d, and %d is told", log, first, t.firstOpen)
 	}
 	marker, stable := record.Offset(-1), record.Offset(-1)
 	for _, one := range t.aborted {

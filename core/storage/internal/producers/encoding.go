@@ -72,7 +72,7 @@ func (p *State) Decode(r Decoder, withTransactions bool) {
 
 func (t *Transactions) encode(p []byte) []byte {
 	be := binary.BigEndian
-	p = be.AppendUint64(p, uint64(t.decided))
+	p = be.AppendUint64(p, uint64(t.lastCommitEnd))
 	p = be.AppendUint32(p, uint32(t.open.Len()))
 	for id, first := range t.open.All {
 		p = be.AppendUint64(be.AppendUint64(p, uint64(id)), uint64(first))
@@ -87,7 +87,7 @@ func (t *Transactions) encode(p []byte) []byte {
 }
 
 func (t *Transactions) decode(r Decoder) {
-	t.decided = offset(r)
+	t.lastCommitEnd = offset(r)
 	for range r.Count(16) {
 		id := r.Int64()
 		t.begin(id, offset(r))

@@ -12,8 +12,8 @@ import (
 	"barnabas/core/record"
 )
 
-// windowBatches is how many batches of a producer are remembered: as many as a client keeps in flight (KIP-98).
-const windowBatches = 5
+// maxWindowBatches is how many batches of a producer are remembered: as many as a client keeps in flight (KIP-98).
+const maxWindowBatches = 5
 
 // Batch is the part of an appended batch that producer state depends on.
 type Batch struct {
@@ -61,14 +61,14 @@ type State struct {
 	Txns Transactions
 
 	byID     ordered.Map[int64, *Producer]
-	expected ordered.Map[int64, firstSequence] // by epochKey, for producers that are not in byID
+	expected ordered.Map[int64, expectedSequence] // by epochKey, for producers that are not in byID
 }
 
-// firstSequence is the lowest sequence with which an unknown producer has tried to begin a transaction.
+// expectedSequence is the lowest sequence with which an unknown producer has tried to begin a transaction.
 // It exists only in the memory of the leader that saw the attempt.
-type firstSequence struct {
-	sequence int32
-	seen     int64 // when expire first saw it, or 0
+type expectedSequence struct {
+	sequence  int32
+	firstSeen int64 // when expire first saw it, or 0
 }
 
 // epochKey is distinct for each epoch of the first 2^48 producer ids.
@@ -149,7 +149,7 @@ func (p *State) Apply(b Batch) {
 	if b.ProducerID == record.NoProducer {
 		return
 	}
-	p.Txns.note(b)
+	p.Txns.apply(b)
 	known, ok := p.byID.Get(b.ProducerID)
 	if !ok {
 		known = newProducer(b.ProducerEpoch)
@@ -168,7 +168,7 @@ func (p *State) Apply(b Batch) {
 		known.MarkerTimestamp = max(known.MarkerTimestamp, b.MaxTimestamp)
 		return
 	}
-	capacity := windowBatches
+	capacity := maxWindowBatches
 	if mutant.On(mutant.WindowOffByOne) {
 		capacity--
 	}
@@ -205,8 +205,8 @@ func (p *State) Clone() State {
 
 // Truncate forgets what was remembered of batches that end beyond the offset, and producers of whom nothing is left.
 func (p *State) Truncate(end record.Offset) {
-	p.Txns.cut(end)
-	p.remove(func(_ int64, known *Producer) bool {
+	p.Txns.truncate(end)
+	p.removeIf(func(_ int64, known *Producer) bool {
 		n := len(known.Window)
 		for n > 0 && known.Window[n-1].End > end {
 			n--
@@ -221,12 +221,12 @@ func (p *State) Truncate(end record.Offset) {
 func (p *State) Expire(now, age int64) int {
 	for _, key := range slices.Clone(p.expected.Keys()) {
 		f := p.expected.At(key)
-		f.seen = cmp.Or(f.seen, now)
-		if p.expected.Set(key, f); f.seen < now-age {
+		f.firstSeen = cmp.Or(f.firstSeen, now)
+		if p.expected.Set(key, f); f.firstSeen < now-age {
 			p.expected.Delete(key)
 		}
 	}
-	return p.remove(func(id int64, known *Producer) bool {
+	return p.removeIf(func(id int64, known *Producer) bool {
 		if _, open := p.Txns.open.Get(id); open {
 			return false
 		}
@@ -242,7 +242,7 @@ func (p *State) Expire(now, age int64) int {
 	})
 }
 
-func (p *State) remove(which func(int64, *Producer) bool) int {
+func (p *State) removeIf(which func(int64, *Producer) bool) int {
 	var gone []int64
 	for id, known := range p.byID.All {
 		if which(id, known) {
@@ -263,7 +263,7 @@ func (p *State) ExpectSequence(producer int64, epoch int16, sequence int32) {
 	}
 	key := epochKey(producer, epoch)
 	if f, ok := p.expected.Get(key); !ok || sequence < f.sequence {
-		p.expected.Set(key, firstSequence{sequence: sequence})
+		p.expected.Set(key, expectedSequence{sequence: sequence})
 	}
 }
 
@@ -277,7 +277,7 @@ func (p *State) CheckMarker(producer int64, epoch int16, coordinator int32, vers
 		return nil
 	}
 	_, open := p.Txns.open.Get(producer)
-	isLate := version >= markersBumpSince && epoch == known.Epoch && open
+	isLate := version >= epochBumpSince && epoch == known.Epoch && open
 	switch {
 	case epoch < known.Epoch || isLate:
 		return fmt.Errorf("%w: a marker of epoch %d for producer %d, whose newest is %d", protocol.ErrInvalidProducerEpoch, epoch, producer, known.Epoch)
@@ -287,8 +287,8 @@ func (p *State) CheckMarker(producer int64, epoch int16, coordinator int32, vers
 	return nil
 }
 
-// markersBumpSince is the transaction.version from which on each end of a transaction has a new epoch.
-const markersBumpSince = 2
+// epochBumpSince is the transaction.version from which on each end of a transaction has a new epoch.
+const epochBumpSince = 2
 
 // CompletedTransactions returns a number that is another one after a transaction of the producer has ended in the log.
 func (p *State) CompletedTransactions(producer int64) int {

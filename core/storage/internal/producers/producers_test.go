@@ -9,15 +9,15 @@ import (
 	"barnabas/core/record"
 )
 
-// sent is a batch of producer 7.
-type sent struct {
+// sentBatch is a batch of producer 7.
+type sentBatch struct {
 	epoch    int16
 	sequence int32
 	count    int32
 }
 
-// taught returns the state after these batches.
-func taught(batches ...sent) *State {
+// stateAfter returns the state after these batches.
+func stateAfter(batches ...sentBatch) *State {
 	p := &State{}
 	offset := record.Offset(100)
 	for _, s := range batches {
@@ -29,9 +29,9 @@ func taught(batches ...sent) *State {
 }
 
 func TestTheWindowOfAProducer(t *testing.T) {
-	ones := func(from, count int32) (s []sent) {
+	ones := func(from, count int32) (s []sentBatch) {
 		for i := range count {
-			s = append(s, sent{0, record.AddSequence(from, i), 1})
+			s = append(s, sentBatch{0, record.AddSequence(from, i), 1})
 		}
 		return s
 	}
@@ -39,33 +39,33 @@ func TestTheWindowOfAProducer(t *testing.T) {
 	outOfOrder, stale := protocol.ErrOutOfOrderSequenceNumber, protocol.ErrInvalidProducerEpoch
 	cases := []struct {
 		name   string
-		known  []sent
-		next   sent
+		known  []sentBatch
+		next   sentBatch
 		repeat record.Offset // base of the batch it repeats, or -1
 		err    error
 	}{
-		{"an unknown producer begins anywhere", nil, sent{0, 42, 3}, -1, nil},
-		{"the next in order", ones(0, 3), sent{0, 3, 2}, -1, nil},
-		{"a gap", ones(0, 3), sent{0, 4, 1}, -1, outOfOrder},
-		{"the last one again", ones(0, 3), sent{0, 2, 1}, 102, nil},
-		{"the fifth last one again", ones(0, 8), sent{0, 3, 1}, 103, nil},
-		{"the sixth last is forgotten", ones(0, 8), sent{0, 2, 1}, -1, outOfOrder},
-		{"the same begin and another length is no repetition", ones(0, 3), sent{0, 2, 2}, -1, outOfOrder},
-		{"sequences wrap to 0", ones(last-1, 2), sent{0, 0, 1}, -1, nil},
-		{"and not to -2^31", ones(last-1, 2), sent{0, math.MinInt32, 1}, -1, outOfOrder},
-		{"a batch over the wrap", []sent{{0, last - 1, 4}}, sent{0, 2, 1}, -1, nil},
-		{"which is known when it comes again", []sent{{0, last - 1, 4}}, sent{0, last - 1, 4}, 100, nil},
-		{"an older epoch", []sent{{3, 0, 1}}, sent{2, 1, 1}, -1, stale},
-		{"a new epoch begins with 0", []sent{{3, 0, 1}}, sent{4, 0, 1}, -1, nil},
-		{"and with nothing else", []sent{{3, 0, 1}}, sent{4, 1, 1}, -1, outOfOrder},
-		{"a new epoch forgets the window", []sent{{3, 0, 1}, {3, 1, 1}, {4, 0, 1}}, sent{4, 1, 1}, -1, nil},
-		{"and its batches are no repetitions of the old", []sent{{3, 0, 1}, {3, 1, 1}, {4, 0, 1}}, sent{4, 0, 1}, 102, nil},
+		{"an unknown producer begins anywhere", nil, sentBatch{0, 42, 3}, -1, nil},
+		{"the next in order", ones(0, 3), sentBatch{0, 3, 2}, -1, nil},
+		{"a gap", ones(0, 3), sentBatch{0, 4, 1}, -1, outOfOrder},
+		{"the last one again", ones(0, 3), sentBatch{0, 2, 1}, 102, nil},
+		{"the fifth last one again", ones(0, 8), sentBatch{0, 3, 1}, 103, nil},
+		{"the sixth last is forgotten", ones(0, 8), sentBatch{0, 2, 1}, -1, outOfOrder},
+		{"the same begin and another length is no repetition", ones(0, 3), sentBatch{0, 2, 2}, -1, outOfOrder},
+		{"sequences wrap to 0", ones(last-1, 2), sentBatch{0, 0, 1}, -1, nil},
+		{"and not to -2^31", ones(last-1, 2), sentBatch{0, math.MinInt32, 1}, -1, outOfOrder},
+		{"a batch over the wrap", []sentBatch{{0, last - 1, 4}}, sentBatch{0, 2, 1}, -1, nil},
+		{"which is known when it comes again", []sentBatch{{0, last - 1, 4}}, sentBatch{0, last - 1, 4}, 100, nil},
+		{"an older epoch", []sentBatch{{3, 0, 1}}, sentBatch{2, 1, 1}, -1, stale},
+		{"a new epoch begins with 0", []sentBatch{{3, 0, 1}}, sentBatch{4, 0, 1}, -1, nil},
+		{"and with nothing else", []sentBatch{{3, 0, 1}}, sentBatch{4, 1, 1}, -1, outOfOrder},
+		{"a new epoch forgets the window", []sentBatch{{3, 0, 1}, {3, 1, 1}, {4, 0, 1}}, sentBatch{4, 1, 1}, -1, nil},
+		{"and its batches are no repetitions of the old", []sentBatch{{3, 0, 1}, {3, 1, 1}, {4, 0, 1}}, sentBatch{4, 0, 1}, 102, nil},
 	}
 	for _, c := range cases {
 		h := record.Header{
 			ProducerID: 7, ProducerEpoch: c.next.epoch, BaseSequence: c.next.sequence, LastOffsetDelta: c.next.count - 1,
 		}
-		repeat, err := taught(c.known...).Check(&h)
+		repeat, err := stateAfter(c.known...).Check(&h)
 		if !errors.Is(err, c.err) || c.err == nil && err != nil {
 			t.Errorf("%s: %v, want %v", c.name, err, c.err)
 		}

@@ -14,21 +14,21 @@ import (
 // transactional batch, and ends with a marker. Consumers of committed records read up to the first offset whose transaction is open, and
 // are told which of those before were aborted.
 type Transactions struct {
-	open    ordered.Map[int64, record.Offset] // by producer: where its open transaction begins
-	first   record.Offset                     // the least of these, if there is one
-	ended   []ended                           // ascending: those whose markers may be above the high watermark
-	aborted []segment.Aborted                 // ascending by their markers
-	decided record.Offset                     // the end of the newest marker that committed something
+	open          ordered.Map[int64, record.Offset] // by producer: where its open transaction begins
+	firstOpen     record.Offset                     // the least of these, if there is one
+	unreplicated  []completedTxn                    // ascending: those whose markers may be above the high watermark
+	aborted       []segment.Aborted                 // ascending by their markers
+	lastCommitEnd record.Offset                     // the end of the newest marker that committed something
 }
 
-// ended is a transaction that has its marker.
-type ended struct{ first, marker record.Offset }
+// completedTxn is a transaction that has its marker.
+type completedTxn struct{ first, marker record.Offset }
 
 // AbortMarker is an attribute of rows alone: the marker aborts its transaction. Kafka uses the lower seven bits.
 const AbortMarker record.Attributes = 1 << 14
 
-// note takes account of a batch that was appended.
-func (t *Transactions) note(b Batch) {
+// apply takes account of a batch that was appended.
+func (t *Transactions) apply(b Batch) {
 	if !b.Attributes.IsTransactional() {
 		return
 	}
@@ -40,22 +40,22 @@ func (t *Transactions) note(b Batch) {
 		}
 	case open:
 		t.end(b.ProducerID)
-		t.ended = append(t.ended, ended{first, b.Base})
+		t.unreplicated = append(t.unreplicated, completedTxn{first, b.Base})
 		if b.Attributes&AbortMarker == 0 {
-			t.decided = b.End
+			t.lastCommitEnd = b.End
 			return
 		}
 		stable := b.End
 		if t.open.Len() > 0 {
-			stable = t.first
+			stable = t.firstOpen
 		}
 		t.aborted = append(t.aborted, segment.Aborted{Producer: b.ProducerID, First: first, Marker: b.Base, Stable: stable})
 	}
 }
 
 func (t *Transactions) begin(producer int64, first record.Offset) {
-	if t.open.Len() == 0 || first < t.first {
-		t.first = first
+	if t.open.Len() == 0 || first < t.firstOpen {
+		t.firstOpen = first
 	}
 	t.open.Set(producer, first)
 }
@@ -63,16 +63,16 @@ func (t *Transactions) begin(producer int64, first record.Offset) {
 func (t *Transactions) end(producer int64) {
 	was := t.open.At(producer)
 	t.open.Delete(producer)
-	if was > t.first {
+	if was > t.firstOpen {
 		return
 	}
-	t.first = -1
+	t.firstOpen = -1
 	for _, first := range t.open.All {
-		if mutant.On(mutant.StableByProducer) && t.first >= 0 {
+		if mutant.On(mutant.StableByProducer) && t.firstOpen >= 0 {
 			continue
 		}
-		if t.first < 0 || first < t.first {
-			t.first = first
+		if t.firstOpen < 0 || first < t.firstOpen {
+			t.firstOpen = first
 		}
 	}
 }
@@ -80,10 +80,10 @@ func (t *Transactions) end(producer int64) {
 // AdvanceHighWatermark forgets which transactions ended below the high watermark: their markers are committed.
 func (t *Transactions) AdvanceHighWatermark(highWater record.Offset) {
 	n := 0
-	for n < len(t.ended) && t.ended[n].marker < highWater {
+	for n < len(t.unreplicated) && t.unreplicated[n].marker < highWater {
 		n++
 	}
-	t.ended = t.ended[n:]
+	t.unreplicated = t.unreplicated[n:]
 }
 
 // LastStableOffset returns up to where every transaction has ended below the high watermark: the last stable offset.
@@ -93,10 +93,10 @@ func (t *Transactions) LastStableOffset(highWater record.Offset) record.Offset {
 		return end
 	}
 	if t.open.Len() > 0 {
-		end = min(end, t.first)
+		end = min(end, t.firstOpen)
 	}
-	for i := len(t.ended) - 1; i >= 0 && t.ended[i].marker >= highWater; i-- {
-		end = min(end, t.ended[i].first)
+	for i := len(t.unreplicated) - 1; i >= 0 && t.unreplicated[i].marker >= highWater; i-- {
+		end = min(end, t.unreplicated[i].first)
 	}
 	return end
 }
@@ -115,8 +115,8 @@ func (t *Transactions) AbortedIn(from, end record.Offset) (all []segment.Aborted
 	return all
 }
 
-// cut takes back what was noted from the offset on. Requires: no marker that committed something stands there, see Truncate.
-func (t *Transactions) cut(end record.Offset) {
+// truncate takes back what was noted from the offset on. Requires: no marker that committed something stands there, see Truncate.
+func (t *Transactions) truncate(end record.Offset) {
 	var gone []int64
 	for id, first := range t.open.All {
 		if first >= end {
@@ -133,8 +133,8 @@ func (t *Transactions) cut(end record.Offset) {
 		}
 	}
 	t.aborted = t.aborted[:n:n]
-	for len(t.ended) > 0 && t.ended[len(t.ended)-1].marker >= end {
-		t.ended = t.ended[:len(t.ended)-1]
+	for len(t.unreplicated) > 0 && t.unreplicated[len(t.unreplicated)-1].marker >= end {
+		t.unreplicated = t.unreplicated[:len(t.unreplicated)-1]
 	}
 }
 
@@ -146,7 +146,7 @@ func (t *Transactions) AdvanceStart(start record.Offset) {
 
 // clone returns a copy that shares nothing that changes.
 func (t *Transactions) clone() Transactions {
-	c := Transactions{first: t.first, ended: slices.Clone(t.ended), aborted: slices.Clip(t.aborted), decided: t.decided}
+	c := Transactions{firstOpen: t.firstOpen, unreplicated: slices.Clone(t.unreplicated), aborted: slices.Clip(t.aborted), lastCommitEnd: t.lastCommitEnd}
 	for id, first := range t.open.All {
 		c.open.Set(id, first)
 	}
@@ -154,7 +154,9 @@ func (t *Transactions) clone() Transactions {
 }
 
 // InUse says whether the log has had transactions that still matter.
-func (t *Transactions) InUse() bool { return t.open.Len() > 0 || len(t.aborted) > 0 || t.decided > 0 }
+func (t *Transactions) InUse() bool {
+	return t.open.Len() > 0 || len(t.aborted) > 0 || t.lastCommitEnd > 0
+}
 
 // FirstOffset returns where the producer's open transaction begins, or -1.
 func (t *Transactions) FirstOffset(producer int64) record.Offset {
@@ -185,4 +187,4 @@ func (t *Transactions) Aborted() []segment.Aborted { return t.aborted }
 func (t *Transactions) RestoreAborted(a segment.Aborted) { t.aborted = append(t.aborted, a) }
 
 // LastCommitEnd returns the offset after the newest commit marker, or 0.
-func (t *Transactions) LastCommitEnd() record.Offset { return t.decided }
+func (t *Transactions) LastCommitEnd() record.Offset { return t.lastCommitEnd }

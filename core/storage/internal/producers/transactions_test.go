@@ -11,20 +11,20 @@ import (
 	"pgregory.net/rapid"
 )
 
-// spanned is a transaction as one reads it off a list of rows.
-type spanned struct {
+// txnSpan is a transaction as one reads it off a list of rows.
+type txnSpan struct {
 	producer      int64
 	first, marker record.Offset // -1: it is open
 	aborted       bool
 }
 
-func spans(rows []Batch) (all []spanned) {
+func txnSpans(rows []Batch) (all []txnSpan) {
 	for _, b := range rows {
-		i := slices.IndexFunc(all, func(s spanned) bool { return s.producer == b.ProducerID && s.marker < 0 })
+		i := slices.IndexFunc(all, func(s txnSpan) bool { return s.producer == b.ProducerID && s.marker < 0 })
 		switch {
 		case !b.Attributes.IsTransactional():
 		case !b.Attributes.IsControl() && i < 0:
-			all = append(all, spanned{b.ProducerID, b.Base, -1, false})
+			all = append(all, txnSpan{b.ProducerID, b.Base, -1, false})
 		case b.Attributes.IsControl() && i >= 0:
 			all[i].marker, all[i].aborted = b.Base, b.Attributes&AbortMarker != 0
 		}
@@ -47,25 +47,25 @@ func TestTransactionsAreThoseOfTheBatches(t *testing.T) {
 			case 3, 4:
 				b.Attributes |= record.ControlBatch | AbortMarker
 			case 5:
-				if end = record.Offset(rapid.IntRange(int(all.decided), int(end)).Draw(t, "cut")); true {
-					all.cut(end)
+				if end = record.Offset(rapid.IntRange(int(all.lastCommitEnd), int(end)).Draw(t, "cut")); true {
+					all.truncate(end)
 					rows = rows[:end]
 				}
 				continue
 			}
-			all.note(b)
+			all.apply(b)
 			rows, end = append(rows, b), b.End
 		}
 		highWater := record.Offset(rapid.IntRange(0, int(end)).Draw(t, "high watermark"))
 		from := record.Offset(rapid.IntRange(0, int(end)).Draw(t, "from"))
 		stable, aborted := highWater, ""
-		for _, s := range spans(rows) {
+		for _, s := range txnSpans(rows) {
 			if s.marker < 0 || s.marker >= highWater {
 				stable = min(stable, s.first)
 			}
 		}
-		marks := spans(rows)
-		slices.SortFunc(marks, func(a, b spanned) int { return int(a.marker - b.marker) })
+		marks := txnSpans(rows)
+		slices.SortFunc(marks, func(a, b txnSpan) int { return int(a.marker - b.marker) })
 		for _, s := range marks {
 			if s.aborted && s.marker >= from && s.first < stable {
 				aborted += fmt.Sprint(s.producer, s.first, s.marker, " ")
