@@ -30,13 +30,13 @@ func wantFile(t *testing.T, path string, want []byte) {
 
 // writeBlocks is called directly, because WriteParts would hide EINVAL by using the page cache.
 func TestWriteOfMorePartsThanOneSystemCallTakes(t *testing.T) {
-	w := openWorld(t, t.TempDir(), Options{})
+	w := openTestDisk(t, t.TempDir(), Options{})
 	f, err := os.Create(w.Folder + "/f")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	all, blocks := numberedBlocks(w.Disk, 2*partsMost+1)
+	all, blocks := numberedBlocks(w.Disk, 2*maxIovecs+1)
 	if err := writeBlocks(int(f.Fd()), blocks, 0, false); err != nil {
 		t.Fatal(err)
 	}
@@ -44,9 +44,9 @@ func TestWriteOfMorePartsThanOneSystemCallTakes(t *testing.T) {
 }
 
 func TestMoreWritesThanTheRingHolds(t *testing.T) {
-	needRing(t)
-	w := openWorld(t, t.TempDir(), Options{Ring: true})
-	all, blocks := numberedBlocks(w.Disk, 4*ringPlaces)
+	requireRing(t)
+	w := openTestDisk(t, t.TempDir(), Options{Ring: true})
+	all, blocks := numberedBlocks(w.Disk, 4*ringSlots)
 	w.Run(func(s *task.Task) {
 		f := must(t, s, w.Disk.Open(w.Folder+"/f", env.OpenNew))
 		defer f.Close()
@@ -64,9 +64,9 @@ func TestMoreWritesThanTheRingHolds(t *testing.T) {
 
 // Views beyond the limit are read into buffers instead.
 func TestMoreViewsThanMappings(t *testing.T) {
-	viewed(t, func(s *task.Task, d *Disk, f env.File, _ env.View, want []byte) {
+	withMappedView(t, func(s *task.Task, d *Disk, f env.File, _ env.View, want []byte) {
 		var held []env.View
-		for i := range mappingsMost + 10 {
+		for i := range maxMappings + 10 {
 			// Each size is a distinct part. The first request reads it, and the second may map it.
 			for range 2 {
 				v := must(t, s, f.View(env.BlockBytes+100, 1+i, func([]byte) (any, error) { return nil, nil }))
@@ -75,8 +75,8 @@ func TestMoreViewsThanMappings(t *testing.T) {
 				}
 			}
 		}
-		if got := d.Views().Mapped; got != mappingsMost {
-			t.Errorf("mapped views: got %d, want %d", got, mappingsMost)
+		if got := d.Views().Mapped; got != maxMappings {
+			t.Errorf("mapped views: got %d, want %d", got, maxMappings)
 		}
 		for _, v := range held {
 			v.Release()
@@ -85,21 +85,21 @@ func TestMoreViewsThanMappings(t *testing.T) {
 }
 
 func TestLargeBuffersAreAlignedAndReturned(t *testing.T) {
-	var m memory
+	var m bufferAllocator
 	defer m.unmap()
 	var held [][]byte
-	for range keepBytes/(2*hugeBytes) + 3 {
-		p := m.take(hugeBytes + 1)
-		if at := uintptr(unsafe.Pointer(&p[0])); at%hugeBytes != 0 {
+	for range maxFreeLargeBytes/(2*hugePageBytes) + 3 {
+		p := m.allocate(hugePageBytes + 1)
+		if at := uintptr(unsafe.Pointer(&p[0])); at%hugePageBytes != 0 {
 			t.Errorf("a buffer begins at %#x, within a huge page", at)
 		}
 		p[len(p)-1] = 1
 		held = append(held, p)
 	}
 	for _, p := range held {
-		m.give(p)
+		m.release(p)
 	}
-	if mapped := len(m.large) * 2 * hugeBytes; m.kept != keepBytes || mapped != keepBytes {
-		t.Errorf("%d bytes are kept and %d mapped, want %d", m.kept, mapped, keepBytes)
+	if mapped := len(m.large) * 2 * hugePageBytes; m.freeLargeBytes != maxFreeLargeBytes || mapped != maxFreeLargeBytes {
+		t.Errorf("%d bytes are kept and %d mapped, want %d", m.freeLargeBytes, mapped, maxFreeLargeBytes)
 	}
 }

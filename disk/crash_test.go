@@ -15,27 +15,27 @@ import (
 
 // The variables by which the test starts itself as the process that will be killed.
 const (
-	crashStory  = "DISK_TEST_CRASH_STORY"
-	crashFolder = "DISK_TEST_CRASH_FOLDER"
-	crashDelay  = "DISK_TEST_CRASH_DELAY"
-	crashRing   = "DISK_TEST_CRASH_RING" // not empty: with io_uring
+	crashScenario = "DISK_TEST_CRASH_STORY"
+	crashDir      = "DISK_TEST_CRASH_FOLDER"
+	crashDelay    = "DISK_TEST_CRASH_DELAY"
+	crashRing     = "DISK_TEST_CRASH_RING" // not empty: with io_uring
 )
 
 // TestCrashStories runs each story in a process of its own, kills it there as kill -9 does, and looks whether what is
 // left is among what the simulated disk allows. Whoever looks takes the lock first, as a broker does.
 func TestCrashStories(t *testing.T) {
-	if name := os.Getenv(crashStory); name != "" {
-		dieTelling(t, name)
+	if name := os.Getenv(crashScenario); name != "" {
+		runUntilKilled(t, name)
 	}
 	for _, c := range envtest.DiskCrashes(t) {
 		for _, way := range []struct{ delay, ring string }{{"0s", ""}, {"30us", ""}, {"200us", ""}, {"30us", "ring"}} {
 			t.Run(c.Name+" "+way.delay+way.ring, func(t *testing.T) {
 				if way.ring != "" {
-					needRing(t)
+					requireRing(t)
 				}
 				folder := t.TempDir()
-				killOne(t, "^TestCrashStories$", crashStory+"="+c.Name, crashFolder+"="+folder, crashDelay+"="+way.delay, crashRing+"="+way.ring)
-				w := openWorld(t, folder, Options{})
+				runKilledProcess(t, "^TestCrashStories$", crashScenario+"="+c.Name, crashDir+"="+folder, crashDelay+"="+way.delay, crashRing+"="+way.ring)
+				w := openTestDisk(t, folder, Options{})
 				w.Run(func(s *task.Task) {
 					must(t, s, w.Disk.Lock(folder+".lock"))
 					got, err := envtest.ReadDisk(s, w)
@@ -51,8 +51,8 @@ func TestCrashStories(t *testing.T) {
 	}
 }
 
-// killOne runs a test in a process that kills itself.
-func killOne(t *testing.T, test string, environment ...string) {
+// runKilledProcess runs a test in a process that kills itself.
+func runKilledProcess(t *testing.T, test string, environment ...string) {
 	t.Helper()
 	child := exec.Command(os.Args[0], "-test.run="+test)
 	child.Env = append(os.Environ(), environment...)
@@ -62,10 +62,10 @@ func killOne(t *testing.T, test string, environment ...string) {
 	}
 }
 
-// dieTelling is the process that is killed.
-func dieTelling(t *testing.T, name string) {
-	folder := os.Getenv(crashFolder)
-	w := openWorld(t, folder, Options{Ring: os.Getenv(crashRing) != ""})
+// runUntilKilled is the process that is killed.
+func runUntilKilled(t *testing.T, name string) {
+	folder := os.Getenv(crashDir)
+	w := openTestDisk(t, folder, Options{Ring: os.Getenv(crashRing) != ""})
 	delay, _ := time.ParseDuration(os.Getenv(crashDelay))
 	for _, c := range envtest.DiskCrashes(t) {
 		if c.Name != name {
@@ -79,13 +79,13 @@ func dieTelling(t *testing.T, name string) {
 			for begun := time.Now(); time.Since(begun) < delay; {
 				_ = begun // the pool works meanwhile
 			}
-			die()
+			killSelf()
 		})
 	}
 }
 
-// die ends the process as kill -9 does.
-func die() {
+// killSelf ends the process as kill -9 does.
+func killSelf() {
 	_ = unix.Kill(unix.Getpid(), unix.SIGKILL)
 	select {}
 }

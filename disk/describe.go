@@ -15,23 +15,23 @@ func describe(folder string, buffered bool) (env.DiskDescription, bool) {
 	if err != nil {
 		folder = "/"
 	}
-	for folder != "/" && !isFolder(folder) {
+	for folder != "/" && !isDir(folder) {
 		folder = filepath.Dir(folder)
 	}
-	direct := !buffered && takesDirect(folder)
+	direct := !buffered && supportsDirectIO(folder)
 	d := env.DiskDescription{FileSystem: fileSystem(folder), Backend: "posix", Write: bufferedWrite, Boot: bootID()}
 	if direct {
 		d.Write = directWrite
 	}
-	d.Durable = !volatile(d.FileSystem)
+	d.Durable = !isInMemoryFS(d.FileSystem)
 	return d, direct
 }
 
-func isFolder(path string) bool {
+func isDir(path string) bool {
 	var status unix.Stat_t
-	err := uninterrupted(func() error { return unix.Stat(path, &status) })
+	err := retryOnEINTR(func() error { return unix.Stat(path, &status) })
 	return err == nil && status.Mode&unix.S_IFMT == unix.S_IFDIR
 }
 
-// volatile says whether a file system lives in memory.
-func volatile(fileSystem string) bool { return fileSystem == "tmpfs" || fileSystem == "ramfs" }
+// isInMemoryFS says whether a file system lives in memory.
+func isInMemoryFS(fileSystem string) bool { return fileSystem == "tmpfs" || fileSystem == "ramfs" }

@@ -29,22 +29,22 @@ type Options struct {
 
 // Disk is env.Disk on system calls.
 type Disk struct {
-	loop        *task.Loop
-	post        func(task.Input)
-	work        pool // everything but
-	commits     pool // WriteSync, and
-	syncs       pool // Sync and SyncDir
-	memory      memory
-	mappings    mappings
-	cache       cache
-	views       views
-	deeds       shelf[deed]
-	readings    shelf[reading]
-	ring        *ring // nil: there is none
-	direct      bool
-	description env.DiskDescription
-	rights      rights
-	stopping    chan struct{} // closed by Stop
+	loop         *task.Loop
+	post         func(task.Input)
+	work         workerPool // everything but
+	commits      workerPool // WriteSync, and
+	syncs        workerPool // Sync and SyncDir
+	buffers      bufferAllocator
+	mappings     mappings
+	viewCache    viewCache
+	viewCounts   viewCounts
+	freeRequests freeList[request]
+	freeReads    freeList[readRequest]
+	ring         *ring // nil: there is none
+	direct       bool
+	description  env.DiskDescription
+	permissions  permissions
+	stopping     chan struct{} // closed by Stop
 
 	mutex sync.Mutex
 	locks []int // descriptors, open until the process ends or the disk is stopped
@@ -60,12 +60,12 @@ func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
 		options.Workers = 16
 	}
 	d := &Disk{loop: loop, post: post, stopping: make(chan struct{})}
-	for _, p := range []*pool{&d.work, &d.commits, &d.syncs} {
-		p.prepare(options.Workers)
+	for _, p := range []*workerPool{&d.work, &d.commits, &d.syncs} {
+		p.init(options.Workers)
 	}
-	d.rights = rightsIn(options.Folder)
-	d.mappings.prepare()
-	d.cache = newCache(options.CacheBytes)
+	d.permissions = permissionsFor(options.Folder)
+	d.mappings.init()
+	d.viewCache = newViewCache(options.CacheBytes)
 	d.description, d.direct = describe(options.Folder, options.Buffered)
 	if options.Ring {
 		if err := d.openRing(); err != nil && options.Say != nil {
@@ -96,7 +96,7 @@ func (d *Disk) Stop() {
 	d.work.wait()
 	d.commits.wait()
 	d.syncs.wait()
-	d.cache.close()
+	d.viewCache.close()
 	d.work.wait() // what the cache gave up is unmapped there
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
@@ -104,16 +104,16 @@ func (d *Disk) Stop() {
 		unlock(descriptor)
 	}
 	d.locks = nil
-	d.memory.unmap()
+	d.buffers.unmap()
 }
 
 // operation is one request on its way: a job of the pool, then an input of the loop.
 type operation[T any] struct {
-	outcome task.Pending[T]
-	post    func(task.Input)
-	call    func() (T, error)
-	value   T
-	err     error
+	result task.Pending[T]
+	post   func(task.Input)
+	call   func() (T, error)
+	value  T
+	err    error
 }
 
 func (o *operation[T]) run() {
@@ -123,14 +123,14 @@ func (o *operation[T]) run() {
 }
 
 // Happen completes the operation on the loop.
-func (o *operation[T]) Happen() { o.outcome.Complete(o.value, o.err) }
+func (o *operation[T]) Happen() { o.result.Complete(o.value, o.err) }
 
 // start has a pool make the call.
-func start[T any](d *Disk, p *pool, call func() (T, error)) *task.Pending[T] {
+func start[T any](d *Disk, p *workerPool, call func() (T, error)) *task.Pending[T] {
 	o := &operation[T]{post: d.post, call: call}
-	o.outcome.Begin(d.loop, nil)
-	p.do(o)
-	return &o.outcome
+	o.result.Begin(d.loop, nil)
+	p.submit(o)
+	return &o.result
 }
 
 // Open opens the file at path.
@@ -138,7 +138,7 @@ func (d *Disk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
 	return start(d, &d.work, func() (env.File, error) {
 		f, err := d.open(path, mode)
 		if err != nil {
-			return nil, wrap("open", path, err)
+			return nil, wrapError("open", path, err)
 		}
 		return f, nil
 	})
@@ -147,9 +147,9 @@ func (d *Disk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
 // List returns the names in a folder.
 func (d *Disk) List(folder string) *task.Pending[[]string] {
 	return start(d, &d.work, func() ([]string, error) {
-		entries, err := os.ReadDir(orHere(folder))
+		entries, err := os.ReadDir(orCurrentDir(folder))
 		if err != nil {
-			return nil, wrap("list", folder, err)
+			return nil, wrapError("list", folder, err)
 		}
 		names := make([]string, len(entries))
 		for i, e := range entries {
@@ -161,50 +161,50 @@ func (d *Disk) List(folder string) *task.Pending[[]string] {
 
 // MakeFolder makes the folder and its parents.
 func (d *Disk) MakeFolder(folder string) *task.Pending[task.Done] {
-	o := d.deed("make folder", (*deed).makeFolder)
-	o.name = orHere(folder)
+	o := d.newRequest("make folder", (*request).mkdir)
+	o.path = orCurrentDir(folder)
 	return o.start(&d.work)
 }
 
 // Rename gives a file or folder another name.
 func (d *Disk) Rename(from, to string) *task.Pending[task.Done] {
-	o := d.deed("rename", (*deed).rename)
-	o.name, o.to = from, to
+	o := d.newRequest("rename", (*request).rename)
+	o.path, o.newPath = from, to
 	return o.start(&d.work)
 }
 
 // Remove removes a file or an empty folder.
 func (d *Disk) Remove(path string) *task.Pending[task.Done] {
-	o := d.deed("remove", (*deed).remove)
-	o.name = path
+	o := d.newRequest("remove", (*request).remove)
+	o.path = path
 	return o.start(&d.work)
 }
 
 // SyncDir makes creations, renames and removals in the folder durable.
 func (d *Disk) SyncDir(folder string) *task.Pending[task.Done] {
-	o := d.deed("sync folder", (*deed).syncFolder)
-	o.name = orHere(folder)
+	o := d.newRequest("sync folder", (*request).syncDir)
+	o.path = orCurrentDir(folder)
 	return o.start(&d.syncs)
 }
 
 // Lock takes the lock file at path, or .lock in the folder at path, until the process ends or the disk is stopped.
 func (d *Disk) Lock(path string) *task.Pending[task.Done] {
-	o := d.deed("lock", (*deed).lock)
-	o.name = path
+	o := d.newRequest("lock", (*request).lock)
+	o.path = path
 	return o.start(&d.work)
 }
 
 // Buffer returns zeroed memory that the garbage collector does not know.
-func (d *Disk) Buffer(size int) []byte { return d.memory.take(size) }
+func (d *Disk) Buffer(size int) []byte { return d.buffers.allocate(size) }
 
 // FreeBuffer takes it back.
-func (d *Disk) FreeBuffer(p []byte) { d.memory.give(p) }
+func (d *Disk) FreeBuffer(p []byte) { d.buffers.release(p) }
 
 // Describe says what the disk is made of.
 func (d *Disk) Describe() env.DiskDescription { return d.description }
 
-// orHere makes the empty path the current folder.
-func orHere(folder string) string {
+// orCurrentDir makes the empty path the current folder.
+func orCurrentDir(folder string) string {
 	if folder == "" {
 		return "."
 	}

@@ -16,21 +16,21 @@ import (
 	"barnabas/core/task"
 )
 
-// pump is a host in small: an inbox and the loop it feeds.
-type pump struct {
-	loop  *task.Loop
-	inbox chan task.Input
-	begun time.Time
+// testLoop is a host in small: an inbox and the loop it feeds.
+type testLoop struct {
+	loop    *task.Loop
+	inbox   chan task.Input
+	started time.Time
 }
 
-func newPump() *pump {
-	return &pump{loop: task.NewLoop(0, nil), inbox: make(chan task.Input, 1024), begun: time.Now()}
+func newTestLoop() *testLoop {
+	return &testLoop{loop: task.NewLoop(0, nil), inbox: make(chan task.Input, 1024), started: time.Now()}
 }
 
-func (p *pump) post(in task.Input) { p.inbox <- in }
+func (p *testLoop) post(in task.Input) { p.inbox <- in }
 
 // run runs a story to its end.
-func (p *pump) run(story func(t *task.Task)) {
+func (p *testLoop) run(story func(t *task.Task)) {
 	ended := false
 	p.loop.Go("story", func(t *task.Task) {
 		story(t)
@@ -38,7 +38,7 @@ func (p *pump) run(story func(t *task.Task)) {
 	})
 	var completions []task.Input
 	for {
-		p.loop.Step(task.Instant(time.Since(p.begun)), completions, nil)
+		p.loop.Step(task.Instant(time.Since(p.started)), completions, nil)
 		if ended {
 			return
 		}
@@ -46,8 +46,8 @@ func (p *pump) run(story func(t *task.Task)) {
 	}
 }
 
-func openWorld(t *testing.T, folder string, options Options) *envtest.DiskWorld {
-	p := newPump()
+func openTestDisk(t *testing.T, folder string, options Options) *envtest.DiskWorld {
+	p := newTestLoop()
 	options.Folder = folder
 	make := func() env.Disk {
 		d := New(p.loop, p.post, options)
@@ -66,8 +66,8 @@ func must[T any](t *testing.T, s *task.Task, p *task.Pending[T]) T {
 	return value
 }
 
-// needRing skips a test where the system or the folder for tests allows no io_uring.
-func needRing(t testing.TB) {
+// requireRing skips a test where the system or the folder for tests allows no io_uring.
+func requireRing(t testing.TB) {
 	t.Helper()
 	var said string
 	d := New(nil, nil, Options{Folder: t.TempDir(), Ring: true, Say: func(line string) { said = line }})
@@ -83,9 +83,9 @@ func TestConformance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if options.Ring {
-				needRing(t)
+				requireRing(t)
 			}
-			envtest.Disk(t, func(t *testing.T) *envtest.DiskWorld { return openWorld(t, t.TempDir(), options) })
+			envtest.Disk(t, func(t *testing.T) *envtest.DiskWorld { return openTestDisk(t, t.TempDir(), options) })
 		})
 	}
 	t.Run("tmpfs", func(t *testing.T) {
@@ -98,13 +98,13 @@ func TestConformance(t *testing.T) {
 				t.Fatal(err)
 			}
 			t.Cleanup(func() { os.RemoveAll(folder) })
-			return openWorld(t, folder, Options{})
+			return openTestDisk(t, folder, Options{})
 		})
 	})
 }
 
 func TestLockSaysWhoHasIt(t *testing.T) {
-	w := openWorld(t, t.TempDir(), Options{})
+	w := openTestDisk(t, t.TempDir(), Options{})
 	w.Run(func(s *task.Task) {
 		if _, err := w.Disk.Lock(w.Folder).Wait(s); err != nil {
 			t.Fatal(err)
@@ -123,7 +123,7 @@ func TestErrorsAreTheOnesOfEnv(t *testing.T) {
 		unix.EACCES: env.ErrPermission, unix.EPERM: env.ErrPermission,
 		unix.EEXIST: env.ErrExist, unix.EISDIR: env.ErrExist, unix.ENOTEMPTY: env.ErrExist,
 	} {
-		err := wrap("write", "a/b", &os.PathError{Op: "pwrite", Path: "a/b", Err: number})
+		err := wrapError("write", "a/b", &os.PathError{Op: "pwrite", Path: "a/b", Err: number})
 		if !errors.Is(err, want) || !errors.Is(err, number) {
 			t.Errorf("%v is not %v", err, want)
 		}
@@ -131,7 +131,7 @@ func TestErrorsAreTheOnesOfEnv(t *testing.T) {
 			t.Errorf("%q says the name twice", err)
 		}
 	}
-	if wrap("write", "a", nil) != nil {
+	if wrapError("write", "a", nil) != nil {
 		t.Error("no error became one")
 	}
 }
@@ -143,7 +143,7 @@ func TestNoSpace(t *testing.T) {
 		t.Skip("no /dev/full here")
 	}
 	defer closeDescriptor(descriptor)
-	if err := wrap("write", "f", writeFull(descriptor, []byte("x"), 0)); !errors.Is(err, env.ErrNoSpace) {
+	if err := wrapError("write", "f", writeFull(descriptor, []byte("x"), 0)); !errors.Is(err, env.ErrNoSpace) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -162,24 +162,24 @@ func TestDescribe(t *testing.T) {
 }
 
 func TestMemoryUnderManyHands(t *testing.T) {
-	var m memory
+	var m bufferAllocator
 	var hands sync.WaitGroup
 	for hand := range 8 {
 		hands.Go(func() {
 			for i := range 300 {
-				p := m.take(1 + i*977%(3<<20))
+				p := m.allocate(1 + i*977%(3<<20))
 				p[0], p[len(p)-1] = byte(hand), byte(hand)
 				if p[0] != byte(hand) {
 					panic("shared")
 				}
-				m.give(p)
+				m.release(p)
 			}
 		})
 	}
 	hands.Wait()
-	p := m.take(5000)
-	m.give(p)
-	if !panics(func() { m.give(p) }) {
+	p := m.allocate(5000)
+	m.release(p)
+	if !panics(func() { m.release(p) }) {
 		t.Error("a second free is accepted")
 	}
 	if len(m.used) != 0 {
@@ -195,12 +195,12 @@ func panics(f func()) (yes bool) {
 }
 
 func TestPoolKeepsItsLimit(t *testing.T) {
-	var p pool
-	p.prepare(3)
+	var p workerPool
+	p.init(3)
 	var mutex sync.Mutex
 	running, most, ran := 0, 0, 0
 	for range 200 {
-		p.do(jobFunc(func() {
+		p.submit(jobFunc(func() {
 			mutex.Lock()
 			running++
 			ran++
@@ -220,7 +220,7 @@ func TestPoolKeepsItsLimit(t *testing.T) {
 
 // TestPoolsDoNotWaitForEachOther fills one after the other with work that does not end.
 func TestPoolsDoNotWaitForEachOther(t *testing.T) {
-	w := openWorld(t, t.TempDir(), Options{Workers: 1})
+	w := openTestDisk(t, t.TempDir(), Options{Workers: 1})
 	d := w.Disk.(*Disk)
 	w.Run(func(s *task.Task) {
 		f, err := d.Open(w.Folder+"/f", env.OpenNew).Wait(s)
@@ -228,9 +228,9 @@ func TestPoolsDoNotWaitForEachOther(t *testing.T) {
 			t.Fatal(err)
 		}
 		p := d.Buffer(env.BlockBytes)
-		for name, busy := range map[string]*pool{"work": &d.work, "commits": &d.commits, "syncs": &d.syncs} {
+		for name, busy := range map[string]*workerPool{"work": &d.work, "commits": &d.commits, "syncs": &d.syncs} {
 			hold := make(chan struct{})
-			busy.do(jobFunc(func() { <-hold }))
+			busy.submit(jobFunc(func() { <-hold }))
 			if busy != &d.work {
 				f.ReadAt(p, 0).Wait(s)
 			}
@@ -255,7 +255,7 @@ func (f jobFunc) run() { f() }
 func BenchmarkWriteSync(b *testing.B) {
 	for name, options := range map[string]Options{"posix": {}, "ring": {Ring: true}} {
 		b.Run(name, func(b *testing.B) {
-			p := newPump()
+			p := newTestLoop()
 			options.Folder = b.TempDir()
 			d := New(p.loop, p.post, options)
 			defer d.Stop()

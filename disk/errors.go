@@ -10,24 +10,24 @@ import (
 	"barnabas/core/env"
 )
 
-// failure is an error of the disk: what was tried on what, which of env's errors it is, and the system's own word.
-type failure struct {
-	verb, name string
-	class      error // nil when env has no name for it
-	cause      error
+// opError is an error of the disk: what was tried on what, which of env's errors it is, and the system's own word.
+type opError struct {
+	op, path string
+	class    error // nil when env has no name for it
+	cause    error
 }
 
-func (f *failure) Error() string { return f.verb + " " + f.name + ": " + f.cause.Error() }
+func (f *opError) Error() string { return f.op + " " + f.path + ": " + f.cause.Error() }
 
-func (f *failure) Unwrap() []error {
+func (f *opError) Unwrap() []error {
 	if f.class == nil {
 		return []error{f.cause}
 	}
 	return []error{f.class, f.cause}
 }
 
-// wrap returns err with the operation and the file's name, and so that errors.Is finds env's error.
-func wrap(verb, name string, err error) error {
+// wrapError returns err with the operation and the file's name, and so that errors.Is finds env's error.
+func wrapError(verb, name string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -39,7 +39,7 @@ func wrap(verb, name string, err error) error {
 	if errors.As(err, &link) {
 		err = link.Err
 	}
-	return &failure{verb, name, classify(err), err}
+	return &opError{verb, name, classify(err), err}
 }
 
 func classify(err error) error {
@@ -53,7 +53,7 @@ func classify(err error) error {
 	case unix.EEXIST, unix.ENOTEMPTY, unix.EISDIR:
 		return env.ErrExist
 	case unix.ENOSPC, unix.EDQUOT:
-		if errors.As(err, new(syncFailure)) {
+		if errors.As(err, new(syncError)) {
 			return env.ErrIO // bytes may be lost already, and room will not bring them back
 		}
 		return env.ErrNoSpace
@@ -69,9 +69,9 @@ func classify(err error) error {
 	return nil
 }
 
-// syncFailure is the error of a call that should have made bytes durable. The kernel may have dropped them.
-type syncFailure struct{ cause error }
+// syncError is the error of a call that should have made bytes durable. The kernel may have dropped them.
+type syncError struct{ cause error }
 
-func (s syncFailure) Error() string { return s.cause.Error() }
+func (s syncError) Error() string { return s.cause.Error() }
 
-func (s syncFailure) Unwrap() error { return s.cause }
+func (s syncError) Unwrap() error { return s.cause }

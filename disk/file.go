@@ -16,12 +16,12 @@ import (
 type file struct {
 	disk   *Disk
 	path   string
-	uses   atomic.Int32 // operations in progress, and one until Close
+	refs   atomic.Int32 // operations in progress, and one until Close
 	closed bool         // known to the loop alone
 	inode  inode
 
 	descriptors *descriptors
-	gate        *gate
+	gate        *writeGate
 }
 
 func (d *Disk) open(path string, mode env.OpenMode) (*file, error) {
@@ -32,7 +32,7 @@ func (d *Disk) open(path string, mode env.OpenMode) (*file, error) {
 	case env.OpenNew:
 		flags |= unix.O_CREAT | unix.O_EXCL
 	}
-	descriptor, err := openOrMake(path, flags, d.rights.ofFile())
+	descriptor, err := openOrCreate(path, flags, d.permissions.fileMode())
 	if errors.Is(err, unix.EACCES) && mode == env.OpenExisting && strings.HasSuffix(path, ".checkpoint") {
 		// Apache Kafka takes everybody's right to write to its metadata snapshots, which are only read.
 		descriptor, err = openDescriptor(path, unix.O_RDONLY|unix.O_CLOEXEC)
@@ -40,9 +40,9 @@ func (d *Disk) open(path string, mode env.OpenMode) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &file{disk: d, path: path, descriptors: newDescriptors(descriptor, !d.direct), gate: newGate()}
-	f.uses.Store(1)
-	status, err := f.status()
+	f := &file{disk: d, path: path, descriptors: newDescriptors(descriptor, !d.direct), gate: newWriteGate()}
+	f.refs.Store(1)
+	status, err := f.stat()
 	if err != nil {
 		f.release()
 		return nil, err
@@ -54,57 +54,57 @@ func (d *Disk) open(path string, mode env.OpenMode) (*file, error) {
 // Size returns the file's present length.
 func (f *file) Size() *task.Pending[int64] {
 	assert.That(!f.closed, "a closed file is not used")
-	f.uses.Add(1)
+	f.refs.Add(1)
 	return start(f.disk, &f.disk.work, func() (int64, error) {
 		defer f.release()
 		size, err := f.size()
-		return size, wrap("size", f.path, err)
+		return size, wrapError("size", f.path, err)
 	})
 }
 
 func (f *file) size() (size int64, err error) {
-	status, err := f.status()
+	status, err := f.stat()
 	return status.Size, err
 }
 
 // Modified returns when the file was last written.
 func (f *file) Modified() *task.Pending[env.Timestamp] {
 	assert.That(!f.closed, "a closed file is not used")
-	f.uses.Add(1)
+	f.refs.Add(1)
 	return start(f.disk, &f.disk.work, func() (env.Timestamp, error) {
 		defer f.release()
-		status, err := f.status()
-		return env.Timestamp(status.Mtim.Nano() / 1e6), wrap("stat", f.path, err)
+		status, err := f.stat()
+		return env.Timestamp(status.Mtim.Nano() / 1e6), wrapError("stat", f.path, err)
 	})
 }
 
-func (f *file) status() (status unix.Stat_t, err error) {
-	err = f.anyhow(func(descriptor int) error {
-		return uninterrupted(func() error { return unix.Fstat(descriptor, &status) })
+func (f *file) stat() (status unix.Stat_t, err error) {
+	err = f.withAnyDescriptor(func(descriptor int) error {
+		return retryOnEINTR(func() error { return unix.Fstat(descriptor, &status) })
 	})
 	return status, err
 }
 
-// anyhow makes a call that any of the file's descriptors does for.
-func (f *file) anyhow(call func(descriptor int) error) error {
-	descriptor, a := f.descriptors.takeAny()
-	defer func() { f.descriptors.give(a, f.gate.isDirty()) }()
+// withAnyDescriptor makes a call that any of the file's descriptors does for.
+func (f *file) withAnyDescriptor(call func(descriptor int) error) error {
+	descriptor, a := f.descriptors.acquireAny()
+	defer func() { f.descriptors.release(a, f.gate.isDirty()) }()
 	return call(descriptor)
 }
 
-// with makes a call on the descriptor for an access.
-func (f *file) with(a access, call func(descriptor int) error) error {
-	descriptor, err := f.descriptors.take(a, f.gate.isDirty())
+// withDescriptor makes a call on the descriptor for an access.
+func (f *file) withDescriptor(a ioMode, call func(descriptor int) error) error {
+	descriptor, err := f.descriptors.acquire(a, f.gate.isDirty())
 	if err != nil {
 		return err
 	}
-	defer func() { f.descriptors.give(a, f.gate.isDirty()) }()
+	defer func() { f.descriptors.release(a, f.gate.isDirty()) }()
 	return call(descriptor)
 }
 
 // Truncate sets the file's length.
 func (f *file) Truncate(size int64) *task.Pending[task.Done] {
-	o := f.deed("truncate", (*deed).truncate)
+	o := f.newRequest("truncate", (*request).truncate)
 	o.offset = size
 	return o.start(&f.disk.work)
 }
@@ -113,24 +113,24 @@ func (f *file) truncate(size int64) error {
 	f.gate.enter(cached)
 	defer f.gate.leave(cached)
 	if size%env.BlockBytes != 0 {
-		f.gate.soil() // the kernel clears the rest of the last block, in the page cache
+		f.gate.markDirty() // the kernel clears the rest of the last block, in the page cache
 	}
-	return f.truncateAlone(size)
+	return f.truncateUnmapped(size)
 }
 
 func (f *file) setLength(size int64) error {
-	return f.anyhow(func(descriptor int) error {
-		return uninterrupted(func() error { return unix.Ftruncate(descriptor, size) })
+	return f.withAnyDescriptor(func(descriptor int) error {
+		return retryOnEINTR(func() error { return unix.Ftruncate(descriptor, size) })
 	})
 }
 
 // Sync makes completed writes and the size durable.
 func (f *file) Sync() *task.Pending[task.Done] {
-	return f.deed("sync", (*deed).sync).start(&f.disk.syncs)
+	return f.newRequest("sync", (*request).sync).start(&f.disk.syncs)
 }
 
 func (f *file) sync() error {
-	return f.anyhow(func(descriptor int) error {
+	return f.withAnyDescriptor(func(descriptor int) error {
 		return f.gate.sync(func() error { return syncData(descriptor) })
 	})
 }
@@ -145,7 +145,7 @@ func (f *file) Close() {
 
 // release closes the descriptors after the last use.
 func (f *file) release() {
-	if f.uses.Add(-1) == 0 {
+	if f.refs.Add(-1) == 0 {
 		f.descriptors.close()
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// notOpened is the descriptor of an access that is not in use.
-const notOpened = -1
+// noDescriptor is the descriptor of an access that is not in use.
+const noDescriptor = -1
 
 // errNotDirect says that a file takes no direct access.
 var errNotDirect = errors.New("no direct access here")
@@ -18,95 +18,95 @@ var errNotDirect = errors.New("no direct access here")
 // then. One that the page cache was changed through stays open until that is synced: it is the one the kernel is sure to
 // tell when writing back fails.
 type descriptors struct {
-	mutex   sync.Mutex
-	number  [accesses]int
-	users   [accesses]int
-	last    access
-	refused bool // there is no direct access
+	mutex             sync.Mutex
+	fds               [ioModes]int
+	refs              [ioModes]int
+	lastUsed          ioMode
+	directUnsupported bool // there is no direct access
 }
 
 func newDescriptors(plain int, refused bool) *descriptors {
-	return &descriptors{number: [accesses]int{plain, notOpened}, last: cached, refused: refused}
+	return &descriptors{fds: [ioModes]int{plain, noDescriptor}, lastUsed: cached, directUnsupported: refused}
 }
 
-// take returns the descriptor for an access, opened if need be; give ends the use.
+// acquire returns the descriptor for an access, opened if need be; give ends the use.
 // Errors: errNotDirect, and the system's for want of descriptors.
-func (d *descriptors) take(a access, keep bool) (int, error) {
+func (d *descriptors) acquire(a ioMode, keep bool) (int, error) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
-	if a == direct && d.refused {
-		return notOpened, errNotDirect
+	if a == direct && d.directUnsupported {
+		return noDescriptor, errNotDirect
 	}
-	if d.number[a] == notOpened {
-		number, err := reopen(d.number[a.other()], a)
+	if d.fds[a] == noDescriptor {
+		number, err := reopen(d.fds[a.other()], a)
 		if err != nil {
 			if a == direct && err != unix.EMFILE && err != unix.ENFILE {
-				d.refused = true
+				d.directUnsupported = true
 				err = errNotDirect
 			}
-			return notOpened, err
+			return noDescriptor, err
 		}
-		d.number[a] = number
+		d.fds[a] = number
 	}
-	d.last = a
-	d.users[a]++
-	d.shed(a.other(), keep)
-	return d.number[a], nil
+	d.lastUsed = a
+	d.refs[a]++
+	d.closeIfIdle(a.other(), keep)
+	return d.fds[a], nil
 }
 
-// takeOpen is take for direct access if that takes no call of the system.
-func (d *descriptors) takeOpen() (int, bool) {
+// tryAcquireDirect is take for direct access if that takes no call of the system.
+func (d *descriptors) tryAcquireDirect() (int, bool) {
 	if !d.mutex.TryLock() {
-		return notOpened, false // somebody opens the other one, perhaps
+		return noDescriptor, false // somebody opens the other one, perhaps
 	}
 	defer d.mutex.Unlock()
-	if d.refused || d.number[direct] == notOpened || d.last != direct {
-		return notOpened, false
+	if d.directUnsupported || d.fds[direct] == noDescriptor || d.lastUsed != direct {
+		return noDescriptor, false
 	}
-	d.users[direct]++
-	return d.number[direct], true
+	d.refs[direct]++
+	return d.fds[direct], true
 }
 
-// takeAny is take for calls that any descriptor does for.
-func (d *descriptors) takeAny() (int, access) {
+// acquireAny is take for calls that any descriptor does for.
+func (d *descriptors) acquireAny() (int, ioMode) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
-	a := d.last
-	if d.number[cached] != notOpened {
+	a := d.lastUsed
+	if d.fds[cached] != noDescriptor {
 		a = cached // if it is kept, this is what for
 	}
-	d.users[a]++
-	return d.number[a], a
+	d.refs[a]++
+	return d.fds[a], a
 }
 
-// give ends a use. keep says whether the page cache holds what is not synced.
-func (d *descriptors) give(a access, keep bool) {
+// release ends a use. keep says whether the page cache holds what is not synced.
+func (d *descriptors) release(a ioMode, keep bool) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
-	d.users[a]--
-	d.shed(cached, keep)
-	d.shed(direct, false)
+	d.refs[a]--
+	d.closeIfIdle(cached, keep)
+	d.closeIfIdle(direct, false)
 }
 
-// shed closes the descriptor of an access that nobody uses and that was not used last.
-func (d *descriptors) shed(a access, keep bool) {
-	if a == d.last || d.users[a] > 0 || d.number[a] == notOpened || a == cached && keep {
+// closeIfIdle closes the descriptor of an access that nobody uses and that was not used last.
+func (d *descriptors) closeIfIdle(a ioMode, keep bool) {
+	if a == d.lastUsed || d.refs[a] > 0 || d.fds[a] == noDescriptor || a == cached && keep {
 		return
 	}
-	closeDescriptor(d.number[a])
-	d.number[a] = notOpened
+	closeDescriptor(d.fds[a])
+	d.fds[a] = noDescriptor
 }
 
-// refuse has the file do without direct access from now on.
-func (d *descriptors) refuse() {
+// disableDirect has the file do without direct access from now on.
+func (d *descriptors) disableDirect() {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
-	d.refused = true
+	d.directUnsupported = true
 }
 
 func (d *descriptors) close() {
-	for _, number := range d.number {
-		if number != notOpened {
+	for _, number := range d.fds {
+		if number != noDescriptor {
 			closeDescriptor(number)
 		}
 	}

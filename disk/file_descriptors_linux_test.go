@@ -16,7 +16,7 @@ import (
 // openDirect opens a new file where files take direct access, and runs the story.
 func openDirect(t *testing.T, story func(s *task.Task, d *Disk, f *file)) {
 	t.Helper()
-	w := openWorld(t, t.TempDir(), Options{})
+	w := openTestDisk(t, t.TempDir(), Options{})
 	if w.Disk.Describe().Write != directWrite {
 		t.Skip("no direct writes here")
 	}
@@ -30,8 +30,8 @@ func openDirect(t *testing.T, story func(s *task.Task, d *Disk, f *file)) {
 	})
 }
 
-// accessOf returns which ways to the file this process has open, by looking at all its descriptors.
-func accessOf(t *testing.T, path string) (found []access) {
+// openModes returns which ways to the file this process has open, by looking at all its descriptors.
+func openModes(t *testing.T, path string) (found []ioMode) {
 	t.Helper()
 	entries, err := os.ReadDir("/proc/self/fd")
 	if err != nil {
@@ -62,7 +62,7 @@ func TestOneDescriptorAtRest(t *testing.T) {
 		steps := []struct {
 			name string
 			do   func()
-			want access
+			want ioMode
 		}{
 			{"open", func() {}, cached},
 			{"write blocks", func() { must(t, s, f.WriteAt(block, 0)) }, direct},
@@ -85,7 +85,7 @@ func TestOneDescriptorAtRest(t *testing.T) {
 		}
 		for _, step := range steps {
 			step.do()
-			if got := accessOf(t, f.path); len(got) != 1 || got[0] != step.want {
+			if got := openModes(t, f.path); len(got) != 1 || got[0] != step.want {
 				t.Errorf("after %s: descriptors %v, want one of %v", step.name, got, step.want)
 			}
 		}
@@ -96,22 +96,22 @@ func TestOneDescriptorAtRest(t *testing.T) {
 func TestTheWriterOfTheCacheStays(t *testing.T) {
 	openDirect(t, func(s *task.Task, _ *Disk, f *file) {
 		must(t, s, f.WriteAt([]byte("text"), 0))
-		if _, err := f.descriptors.take(direct, f.gate.isDirty()); err != nil {
+		if _, err := f.descriptors.acquire(direct, f.gate.isDirty()); err != nil {
 			t.Fatal(err)
 		}
-		f.descriptors.give(direct, f.gate.isDirty())
-		if got := accessOf(t, f.path); len(got) != 2 {
+		f.descriptors.release(direct, f.gate.isDirty())
+		if got := openModes(t, f.path); len(got) != 2 {
 			t.Errorf("descriptors %v before the sync, want both", got)
 		}
 		must(t, s, f.Sync())
-		if got := accessOf(t, f.path); len(got) != 1 {
+		if got := openModes(t, f.path); len(got) != 1 {
 			t.Errorf("descriptors %v after the sync, want one", got)
 		}
 	})
 }
 
-// resident counts the pages of a file that the page cache holds.
-func resident(t *testing.T, path string) (count int) {
+// residentPages counts the pages of a file that the page cache holds.
+func residentPages(t *testing.T, path string) (count int) {
 	t.Helper()
 	content, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -154,7 +154,7 @@ func TestWholeBlocksPassThePageCache(t *testing.T) {
 			{"WriteAt of blocks again", func() { must(t, s, f.WriteAt(p, 0)) }, false},
 		} {
 			c.do()
-			if got := resident(t, f.path); got > 0 != c.want {
+			if got := residentPages(t, f.path); got > 0 != c.want {
 				t.Errorf("after %s %d pages are cached", c.name, got)
 			}
 		}

@@ -13,8 +13,8 @@ import (
 
 // TestTheGateKeepsApart: those of one access go in together, those of the other wait, and nobody overtakes who waits.
 func TestTheGateKeepsApart(t *testing.T) {
-	for a := range accesses {
-		g := newGate()
+	for a := range ioModes {
+		g := newWriteGate()
 		g.enter(a)
 		g.enter(a)
 		g.leave(a)
@@ -25,8 +25,8 @@ func TestTheGateKeepsApart(t *testing.T) {
 			in.Store(true)
 			g.leave(a.other())
 		})
-		for g.door.TryLock() { // until somebody stands in it
-			g.door.Unlock()
+		for g.turnstile.TryLock() { // until somebody stands in it
+			g.turnstile.Unlock()
 			if in.Load() {
 				t.Fatalf("access %d is inside, and %d went in", a, a.other())
 			}
@@ -38,7 +38,7 @@ func TestTheGateKeepsApart(t *testing.T) {
 
 // TestACrowdLetsOthersIn: one direct write must get in though cached ones never end.
 func TestACrowdLetsOthersIn(t *testing.T) {
-	g := newGate()
+	g := newWriteGate()
 	done := make(chan struct{})
 	var hands sync.WaitGroup
 	g.enter(cached)
@@ -67,9 +67,9 @@ func TestACrowdLetsOthersIn(t *testing.T) {
 
 // TestWhatASyncCleans: only what was written before it began, and only if it succeeded.
 func TestWhatASyncCleans(t *testing.T) {
-	write := func(g *gate, call func()) {
+	write := func(g *writeGate, call func()) {
 		g.enter(cached)
-		g.soil()
+		g.markDirty()
 		call()
 		g.leave(cached)
 	}
@@ -77,29 +77,29 @@ func TestWhatASyncCleans(t *testing.T) {
 	well := func() error { return nil }
 	for _, c := range []struct {
 		name  string
-		do    func(g *gate)
+		do    func(g *writeGate)
 		dirty bool
 	}{
-		{"nothing written", func(*gate) {}, false},
-		{"written", func(g *gate) { write(g, nothing) }, true},
-		{"synced", func(g *gate) { write(g, nothing); _ = g.sync(well) }, false},
-		{"sync failed", func(g *gate) { write(g, nothing); _ = g.sync(func() error { return unix.EIO }) }, true},
-		{"in progress", func(g *gate) { write(g, func() { _ = g.sync(well) }) }, true},
-		{"written meanwhile", func(g *gate) {
+		{"nothing written", func(*writeGate) {}, false},
+		{"written", func(g *writeGate) { write(g, nothing) }, true},
+		{"synced", func(g *writeGate) { write(g, nothing); _ = g.sync(well) }, false},
+		{"sync failed", func(g *writeGate) { write(g, nothing); _ = g.sync(func() error { return unix.EIO }) }, true},
+		{"in progress", func(g *writeGate) { write(g, func() { _ = g.sync(well) }) }, true},
+		{"written meanwhile", func(g *writeGate) {
 			_ = g.sync(func() error { write(g, nothing); return nil })
 		}, true},
-		{"ended meanwhile", func(g *gate) {
+		{"ended meanwhile", func(g *writeGate) {
 			g.enter(cached)
-			g.soil()
+			g.markDirty()
 			_ = g.sync(func() error { g.leave(cached); return nil })
 		}, true},
-		{"beside direct writes", func(g *gate) {
+		{"beside direct writes", func(g *writeGate) {
 			write(g, nothing)
 			g.enter(direct)
 			_ = g.sync(func() error { g.leave(direct); return nil })
 		}, false},
 	} {
-		g := newGate()
+		g := newWriteGate()
 		c.do(g)
 		if g.isDirty() != c.dirty {
 			t.Errorf("%s: dirty is %v", c.name, !c.dirty)
@@ -109,7 +109,7 @@ func TestWhatASyncCleans(t *testing.T) {
 
 // TestWantOfSpaceAtASync is a loss, and nothing that passes.
 func TestWantOfSpaceAtASync(t *testing.T) {
-	err := wrap("sync", "f", newGate().sync(func() error { return unix.ENOSPC }))
+	err := wrapError("sync", "f", newWriteGate().sync(func() error { return unix.ENOSPC }))
 	if !errors.Is(err, env.ErrIO) || errors.Is(err, env.ErrNoSpace) || !errors.Is(err, unix.ENOSPC) {
 		t.Errorf("got %v", err)
 	}

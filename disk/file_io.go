@@ -8,19 +8,19 @@ import (
 	"barnabas/core/task"
 )
 
-// wholeBlocks says whether a transfer can go past the page cache.
-func wholeBlocks(p []byte, offset int64) bool {
+// isBlockAligned says whether a transfer can go past the page cache.
+func isBlockAligned(p []byte, offset int64) bool {
 	return len(p) > 0 && len(p)%env.BlockBytes == 0 && offset%env.BlockBytes == 0 && isAligned(p)
 }
 
 // read reads as ReadAt does, or with near as ReadCached.
 func (f *file) read(p []byte, offset int64, near bool) (read int, err error) {
-	if wholeBlocks(p, offset) && !f.gate.isDirty() && !(near && f.isNear(p, offset)) {
+	if isBlockAligned(p, offset) && !f.gate.isDirty() && !(near && f.inPageCache(p, offset)) {
 		if read = f.readDirect(p, offset); read == len(p) || f.endsAt(offset+int64(read)) {
 			return read, nil
 		}
 	}
-	err = f.with(cached, func(descriptor int) error {
+	err = f.withDescriptor(cached, func(descriptor int) error {
 		n, err := readFull(descriptor, p[read:], offset+int64(read))
 		read += n
 		return err
@@ -28,9 +28,9 @@ func (f *file) read(p []byte, offset int64, near bool) (read int, err error) {
 	return read, err
 }
 
-// isNear says whether the page cache has all of the part. A copy from there is faster than the device, and leaves it to others.
-func (f *file) isNear(p []byte, offset int64) (all bool) {
-	_ = f.anyhow(func(descriptor int) error {
+// inPageCache says whether the page cache has all of the part. A copy from there is faster than the device, and leaves it to others.
+func (f *file) inPageCache(p []byte, offset int64) (all bool) {
+	_ = f.withAnyDescriptor(func(descriptor int) error {
 		all = isCached(descriptor, offset, len(p))
 		return nil
 	})
@@ -39,8 +39,8 @@ func (f *file) isNear(p []byte, offset int64) (all bool) {
 
 // readDirect reads as much as the device gives at once: all, or as far as the file goes, or as far as nothing is wrong.
 func (f *file) readDirect(p []byte, offset int64) (read int) {
-	_ = f.with(direct, func(descriptor int) error {
-		return uninterrupted(func() error {
+	_ = f.withDescriptor(direct, func(descriptor int) error {
+		return retryOnEINTR(func() error {
 			n, err := unix.Pread(descriptor, p, offset)
 			read = max(n, 0)
 			return err
@@ -55,32 +55,32 @@ func (f *file) endsAt(offset int64) bool {
 	return err == nil && offset >= size
 }
 
-// write is a deed that writes one part.
-func (f *file) write(how func(*deed) error, p []byte, offset int64) *deed {
-	o := f.deed("write", how)
-	o.part[0] = p
-	o.parts, o.offset = o.part[:], offset
+// newWriteRequest is a deed that writes one part.
+func (f *file) newWriteRequest(how func(*request) error, p []byte, offset int64) *request {
+	o := f.newRequest("write", how)
+	o.singlePart[0] = p
+	o.parts, o.offset = o.singlePart[:], offset
 	return o
 }
 
 // WriteAt writes at offset: whole blocks from memory of Buffer to the device, which may still keep them in a cache of its
 // own, everything else into the page cache.
 func (f *file) WriteAt(p []byte, offset int64) *task.Pending[task.Done] {
-	return f.write((*deed).writeAnyhow, p, offset).start(&f.disk.work)
+	return f.newWriteRequest((*request).writeAuto, p, offset).start(&f.disk.work)
 }
 
 // WriteParts writes parts of whole blocks as WriteAt does, with one call.
 func (f *file) WriteParts(parts [][]byte, offset int64) *task.Pending[task.Done] {
 	for _, p := range parts {
-		assert.That(wholeBlocks(p, offset), "parts are whole blocks from Buffer")
+		assert.That(isBlockAligned(p, offset), "parts are whole blocks from Buffer")
 	}
-	o := f.deed("write", (*deed).writeAnyhow)
+	o := f.newRequest("write", (*request).writeAuto)
 	o.parts, o.offset = parts, offset
 	return o.start(&f.disk.work)
 }
 
-func (f *file) writeAnyhow(parts [][]byte, offset int64) error {
-	if wholeBlocks(parts[0], offset) { // and so are the others
+func (f *file) writeAuto(parts [][]byte, offset int64) error {
+	if isBlockAligned(parts[0], offset) { // and so are the others
 		if err := f.writeDirect(parts, offset, false); err != errNotDirect {
 			return err
 		}
@@ -90,29 +90,29 @@ func (f *file) writeAnyhow(parts [][]byte, offset int64) error {
 
 // WriteCached writes at offset into the page cache. It stands with the commits: no crowd of slow reads is in front of it.
 func (f *file) WriteCached(p []byte, offset int64) *task.Pending[task.Done] {
-	return f.write((*deed).writeCached, p, offset).start(&f.disk.commits)
+	return f.newWriteRequest((*request).writeCached, p, offset).start(&f.disk.commits)
 }
 
 // WriteSync writes at offset to the device, and through what it caches.
 func (f *file) WriteSync(p []byte, offset int64) *task.Pending[task.Done] {
 	assert.That(len(p)%env.BlockBytes == 0 && offset%env.BlockBytes == 0, "direct writes are whole blocks")
 	assert.That(len(p) == 0 || isAligned(p), "direct writes come from Buffer")
-	o := f.write((*deed).writeDurably, p, offset)
-	if f.disk.ring != nil && len(p) > 0 && !f.disk.mappings.shows(f.inode) {
-		if descriptor, ok := f.straight(); ok {
+	o := f.newWriteRequest((*request).writeDurably, p, offset)
+	if f.disk.ring != nil && len(p) > 0 && !f.disk.mappings.isMapped(f.inode) {
+		if descriptor, ok := f.tryEnterDirect(); ok {
 			f.disk.ring.write(o, descriptor)
-			return &o.outcome
+			return &o.result
 		}
 	}
 	return o.start(&f.disk.commits)
 }
 
-// straight lets a direct write in if it need not wait for anything, and returns where it goes.
-func (f *file) straight() (descriptor int, ok bool) {
-	descriptor, ok = f.descriptors.takeOpen()
-	if ok && !f.gate.enterAtOnce() {
-		f.descriptors.give(direct, true)
-		return notOpened, false
+// tryEnterDirect lets a direct write in if it need not wait for anything, and returns where it goes.
+func (f *file) tryEnterDirect() (descriptor int, ok bool) {
+	descriptor, ok = f.descriptors.tryAcquireDirect()
+	if ok && !f.gate.tryEnterDirect() {
+		f.descriptors.release(direct, true)
+		return noDescriptor, false
 	}
 	return descriptor, ok
 }
@@ -129,10 +129,10 @@ func (f *file) writeDurably(parts [][]byte, offset int64) error {
 
 // writeDirect writes past the page cache. Errors: errNotDirect where that can't be, which leaves it to writeCached.
 func (f *file) writeDirect(parts [][]byte, offset int64, durable bool) error {
-	err := f.with(direct, func(descriptor int) error {
+	err := f.withDescriptor(direct, func(descriptor int) error {
 		f.gate.enter(direct)
 		defer f.gate.leave(direct)
-		if err := f.disk.mappings.leave(f.inode); err != nil {
+		if err := f.disk.mappings.detachAll(f.inode); err != nil {
 			return err
 		}
 		// What lies in the page cache goes first, or it would be written over this later.
@@ -145,7 +145,7 @@ func (f *file) writeDirect(parts [][]byte, offset int64, durable bool) error {
 	})
 	switch {
 	case err == unix.EINVAL: // it let us open the file, but not write like this
-		f.descriptors.refuse()
+		f.descriptors.disableDirect()
 		return errNotDirect
 	case err == unix.EMFILE || err == unix.ENFILE:
 		return errNotDirect // this time
@@ -155,13 +155,13 @@ func (f *file) writeDirect(parts [][]byte, offset int64, durable bool) error {
 
 // writeCached writes into the page cache.
 func (f *file) writeCached(parts [][]byte, offset int64) error {
-	return f.with(cached, func(descriptor int) error {
+	return f.withDescriptor(cached, func(descriptor int) error {
 		f.gate.enter(cached)
 		defer f.gate.leave(cached)
-		if err := f.disk.mappings.leave(f.inode); err != nil {
+		if err := f.disk.mappings.detachAll(f.inode); err != nil {
 			return err
 		}
-		f.gate.soil()
+		f.gate.markDirty()
 		for _, p := range parts {
 			if err := writeFull(descriptor, p, offset); err != nil {
 				return err

@@ -21,7 +21,7 @@ func TestAFileTellsWhenItWasWritten(t *testing.T) {
 	if err := os.Chtimes(path, want, want); err != nil {
 		t.Fatal(err)
 	}
-	w := openWorld(t, folder, Options{})
+	w := openTestDisk(t, folder, Options{})
 	w.Run(func(s *task.Task) {
 		file, err := w.Disk.Open(path, env.OpenExisting).Wait(s)
 		if err != nil {

@@ -1,25 +1,25 @@
 package disk
 
-// shelfMost is how many things a shelf keeps: more are seldom under way.
-const shelfMost = 64
+// maxFreeListLen is how many things a shelf keeps: more are seldom under way.
+const maxFreeListLen = 64
 
-// shelf keeps what can be used again. It is the loop's alone.
-type shelf[T any] struct{ kept []*T }
+// freeList keeps what can be used again. It is the loop's alone.
+type freeList[T any] struct{ items []*T }
 
-// take returns a kept one, or a new one.
-func (s *shelf[T]) take() *T {
-	n := len(s.kept)
+// get returns a kept one, or a new one.
+func (s *freeList[T]) get() *T {
+	n := len(s.items)
 	if n == 0 {
 		return new(T)
 	}
-	x := s.kept[n-1]
-	s.kept = s.kept[:n-1]
+	x := s.items[n-1]
+	s.items = s.items[:n-1]
 	return x
 }
 
-// keep takes one back that nobody uses any more, if there is room.
-func (s *shelf[T]) keep(x *T) {
-	if len(s.kept) < shelfMost {
-		s.kept = append(s.kept, x)
+// put takes one back that nobody uses any more, if there is room.
+func (s *freeList[T]) put(x *T) {
+	if len(s.items) < maxFreeListLen {
+		s.items = append(s.items, x)
 	}
 }

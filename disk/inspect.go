@@ -22,21 +22,21 @@ func FreeBytes(folder string) int64 { return freeBytes(folder) }
 // the lock is tested and not kept. Errors: the lock file is there and can't be read.
 func Look(folder string) (Seen, error) {
 	s := Seen{FileSystem: fileSystem(folder), FreeBytes: freeBytes(folder)}
-	s.Durable = !volatile(s.FileSystem)
+	s.Durable = !isInMemoryFS(s.FileSystem)
 	name := folder + "/" + lockName
 	descriptor, err := openDescriptor(name, unix.O_RDONLY|unix.O_CLOEXEC)
 	if errors.Is(err, unix.ENOENT) {
 		return s, nil // it was never started on
 	}
 	if err != nil {
-		return s, wrap("open", name, err)
+		return s, wrapError("open", name, err)
 	}
 	defer closeDescriptor(descriptor)
 	// A shared lock is refused while a broker has its own, and closing the file gives it up at once.
-	err = uninterrupted(func() error { return unix.Flock(descriptor, unix.LOCK_SH|unix.LOCK_NB) })
+	err = retryOnEINTR(func() error { return unix.Flock(descriptor, unix.LOCK_SH|unix.LOCK_NB) })
 	if err == unix.EWOULDBLOCK {
-		s.Locked = holder(descriptor)
+		s.Locked = lockedError(descriptor)
 		return s, nil
 	}
-	return s, wrap("lock", name, err)
+	return s, wrapError("lock", name, err)
 }

@@ -30,7 +30,7 @@ var limits = []struct {
 	{"short writes", false, shortWrites},
 	{"no descriptors", false, noDescriptors},
 	{"no io_uring", false, noRing},
-	{"full", true, full},
+	{"full", true, diskFull},
 	{"read-only", true, readOnly},
 }
 
@@ -66,9 +66,9 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-func inFolder(t *testing.T, folder string, story func(s *task.Task, d *Disk)) {
+func withDisk(t *testing.T, folder string, story func(s *task.Task, d *Disk)) {
 	t.Helper()
-	w := openWorld(t, folder, Options{})
+	w := openTestDisk(t, folder, Options{})
 	w.Run(func(s *task.Task) { story(s, w.Disk.(*Disk)) })
 }
 
@@ -85,7 +85,7 @@ func shortWrites(t *testing.T, folder string) {
 		t.Fatal(err)
 	}
 	defer func() { _ = unix.Setrlimit(unix.RLIMIT_FSIZE, &old) }()
-	inFolder(t, folder, func(s *task.Task, d *Disk) {
+	withDisk(t, folder, func(s *task.Task, d *Disk) {
 		p := d.Buffer(8 * env.BlockBytes)
 		for i := range p {
 			p[i] = byte(i/env.BlockBytes + 1)
@@ -109,7 +109,7 @@ func shortWrites(t *testing.T, folder string) {
 		}
 		// One that takes whole blocks alone goes on at a block, and gives up when it gets no further.
 		f := newFile(t, s, d, folder+"/blocks").(*file)
-		if err := f.anyhow(func(descriptor int) error { return writeBlocks(descriptor, [][]byte{p}, 0, false) }); err != unix.EIO {
+		if err := f.withAnyDescriptor(func(descriptor int) error { return writeBlocks(descriptor, [][]byte{p}, 0, false) }); err != unix.EIO {
 			t.Errorf("whole blocks: %v", err)
 		}
 	})
@@ -117,7 +117,7 @@ func shortWrites(t *testing.T, folder string) {
 
 // noDescriptors leaves the process without any.
 func noDescriptors(t *testing.T, folder string) {
-	inFolder(t, folder, func(s *task.Task, d *Disk) {
+	withDisk(t, folder, func(s *task.Task, d *Disk) {
 		p := d.Buffer(env.BlockBytes)
 		fresh, used := newFile(t, s, d, folder+"/fresh"), newFile(t, s, d, folder+"/used")
 		must(t, s, used.WriteSync(p, 0))
@@ -161,7 +161,7 @@ func noDescriptors(t *testing.T, folder string) {
 		must(t, s, used.WriteAt([]byte("text"), 0))
 		if d.direct {
 			must(t, s, fresh.WriteAt(p, 0))
-			if got := accessOf(t, folder+"/fresh"); len(got) != 1 || got[0] != direct {
+			if got := openModes(t, folder+"/fresh"); len(got) != 1 || got[0] != direct {
 				t.Errorf("the want of descriptors is over, and the file still does without direct access: %v", got)
 			}
 		}
@@ -188,7 +188,7 @@ func noRing(t *testing.T, folder string) {
 		t.Skip(number)
 	}
 	var said []string
-	w := openWorld(t, folder, Options{Ring: true, Say: func(line string) { said = append(said, line) }})
+	w := openTestDisk(t, folder, Options{Ring: true, Say: func(line string) { said = append(said, line) }})
 	if w.Disk.Describe().Backend != "posix" || len(said) != 1 || !strings.Contains(said[0], "io_uring_setup: operation not permitted") {
 		t.Errorf("%+v; said %q", w.Disk.Describe(), said)
 	}
@@ -203,11 +203,11 @@ func noRing(t *testing.T, folder string) {
 
 func second[T any](_ T, err error) error { return err }
 
-// full runs out of space in the middle of a write, and finds some again.
-func full(t *testing.T, folder string) {
+// diskFull runs out of space in the middle of a write, and finds some again.
+func diskFull(t *testing.T, folder string) {
 	const blocks = 64
 	mount(t, folder, 0, "size="+strconv.Itoa(blocks*env.BlockBytes))
-	inFolder(t, folder, func(s *task.Task, d *Disk) {
+	withDisk(t, folder, func(s *task.Task, d *Disk) {
 		t.Log(d.Describe())
 		ballast := newFile(t, s, d, folder+"/ballast")
 		must(t, s, ballast.WriteAt(make([]byte, 40*env.BlockBytes), 0))
@@ -241,7 +241,7 @@ func full(t *testing.T, folder string) {
 // readOnly takes the right to write away.
 func readOnly(t *testing.T, folder string) {
 	mount(t, folder, 0, "")
-	inFolder(t, folder, func(s *task.Task, d *Disk) {
+	withDisk(t, folder, func(s *task.Task, d *Disk) {
 		f := newFile(t, s, d, folder+"/f")
 		f.Close()
 		mount(t, folder, unix.MS_REMOUNT|unix.MS_RDONLY, "")

@@ -15,10 +15,10 @@ import (
 // lockName is the lock file of a folder, the one Kafka has.
 const lockName = ".lock"
 
-// lockWait is how long a start waits for a lock whose owner is dead, and lockPause how long from one look to the next.
+// lockTimeout is how long a start waits for a lock whose owner is dead, and lockPollInterval how long from one look to the next.
 const (
-	lockWait  = 30 * time.Second
-	lockPause = 5 * time.Millisecond
+	lockTimeout      = 30 * time.Second
+	lockPollInterval = 5 * time.Millisecond
 )
 
 // lock takes a lock file and writes our process id into it, for whoever comes second.
@@ -26,12 +26,12 @@ func lock(path string, mode uint32, stopping <-chan struct{}) (descriptor int, e
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		path += "/" + lockName
 	}
-	descriptor, err = openOrMake(path, unix.O_RDWR|unix.O_CREAT|unix.O_CLOEXEC, mode)
+	descriptor, err = openOrCreate(path, unix.O_RDWR|unix.O_CREAT|unix.O_CLOEXEC, mode)
 	if err != nil {
 		return 0, err
 	}
-	if err = seize(descriptor, stopping); err == nil {
-		err = sign(descriptor)
+	if err = acquireLock(descriptor, stopping); err == nil {
+		err = writeOwnerPID(descriptor)
 	}
 	if err != nil {
 		closeDescriptor(descriptor)
@@ -39,54 +39,54 @@ func lock(path string, mode uint32, stopping <-chan struct{}) (descriptor int, e
 	return descriptor, err
 }
 
-// seize locks an open lock file. After kill -9 the system may still be busy with what the process had given to io_uring, and keeps
+// acquireLock locks an open lock file. After kill -9 the system may still be busy with what the process had given to io_uring, and keeps
 // the lock until that has ended. So a lock whose owner is dead is waited for, until the disk stops.
-func seize(descriptor int, stopping <-chan struct{}) error {
-	pause, patience := time.NewTicker(lockPause), time.NewTimer(lockWait)
+func acquireLock(descriptor int, stopping <-chan struct{}) error {
+	pause, patience := time.NewTicker(lockPollInterval), time.NewTimer(lockTimeout)
 	defer pause.Stop()
 	defer patience.Stop()
 	for {
-		err := uninterrupted(func() error { return unix.Flock(descriptor, unix.LOCK_EX|unix.LOCK_NB) })
+		err := retryOnEINTR(func() error { return unix.Flock(descriptor, unix.LOCK_EX|unix.LOCK_NB) })
 		if err != unix.EWOULDBLOCK {
 			return err
 		}
 		if !ownerIsDead(descriptor) {
-			return holder(descriptor)
+			return lockedError(descriptor)
 		}
 		select {
 		case <-pause.C:
 		case <-stopping:
-			return holder(descriptor)
+			return lockedError(descriptor)
 		case <-patience.C:
-			return fmt.Errorf("process %s is dead, and after %v its last writes have not ended: %w", signer(descriptor), lockWait, env.ErrLocked)
+			return fmt.Errorf("process %s is dead, and after %v its last writes have not ended: %w", readOwnerPID(descriptor), lockTimeout, env.ErrLocked)
 		}
 	}
 }
 
 // unlock gives a lock up, also where the ring holds its file a little longer.
 func unlock(descriptor int) {
-	_ = uninterrupted(func() error { return unix.Flock(descriptor, unix.LOCK_UN) })
+	_ = retryOnEINTR(func() error { return unix.Flock(descriptor, unix.LOCK_UN) })
 	closeDescriptor(descriptor)
 }
 
-// holder says which process has the lock.
-func holder(descriptor int) error {
-	pid := signer(descriptor)
+// lockedError says which process has the lock.
+func lockedError(descriptor int) error {
+	pid := readOwnerPID(descriptor)
 	if pid == "" {
 		return env.ErrLocked
 	}
 	return fmt.Errorf("process %s: %w", pid, env.ErrLocked)
 }
 
-// signer returns the id of the process that had the lock last, or "".
-func signer(descriptor int) string {
+// readOwnerPID returns the id of the process that had the lock last, or "".
+func readOwnerPID(descriptor int) string {
 	p := make([]byte, 32)
 	n, _ := readFull(descriptor, p, 0)
 	return strings.TrimSpace(string(p[:n]))
 }
 
-func sign(descriptor int) error {
-	if err := uninterrupted(func() error { return unix.Ftruncate(descriptor, 0) }); err != nil {
+func writeOwnerPID(descriptor int) error {
+	if err := retryOnEINTR(func() error { return unix.Ftruncate(descriptor, 0) }); err != nil {
 		return err
 	}
 	return writeFull(descriptor, []byte(strconv.Itoa(os.Getpid())+"\n"), 0)

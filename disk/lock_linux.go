@@ -12,27 +12,27 @@ import (
 // ownerIsDead says whether the process that signed the lock file is gone, or as good as gone. Its id may belong to another one by
 // now: in a container the next broker has the same as the last. Whoever was born after the signature did not write it.
 func ownerIsDead(descriptor int) bool {
-	pid, err := strconv.Atoi(signer(descriptor))
+	pid, err := strconv.Atoi(readOwnerPID(descriptor))
 	if err != nil || pid <= 0 {
 		return false // nobody signed, so nobody has written anything
 	}
 	if unix.Kill(pid, 0) == unix.ESRCH {
 		return true
 	}
-	age, dead, ok := life(pid)
+	age, dead, ok := processAge(pid)
 	if !ok {
 		return false
 	}
 	var status unix.Stat_t
-	if uninterrupted(func() error { return unix.Fstat(descriptor, &status) }) != nil {
+	if retryOnEINTR(func() error { return unix.Fstat(descriptor, &status) }) != nil {
 		return false
 	}
 	const blur = 20 * time.Millisecond // of the clocks that births and files have
 	return dead || age+blur < time.Since(time.Unix(status.Mtim.Unix()))
 }
 
-// life returns how long ago a process was born, and whether it has died since and only its parent has not noticed.
-func life(pid int) (age time.Duration, dead, ok bool) {
+// processAge returns how long ago a process was born, and whether it has died since and only its parent has not noticed.
+func processAge(pid int) (age time.Duration, dead, ok bool) {
 	const ticks = 100 // a second, on every machine that Go runs on
 	text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	fields := bytes.Fields(text[bytes.LastIndexByte(text, ')')+1:]) // the name before may hold anything

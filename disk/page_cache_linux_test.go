@@ -11,8 +11,8 @@ import (
 	"barnabas/core/task"
 )
 
-// fromDevice returns how many bytes this process has had read from devices.
-func fromDevice(t *testing.T) int64 {
+// deviceBytesRead returns how many bytes this process has had read from devices.
+func deviceBytesRead(t *testing.T) int64 {
 	t.Helper()
 	p, err := os.ReadFile("/proc/self/io")
 	if err != nil {
@@ -36,20 +36,20 @@ func TestReadsLookIntoThePageCache(t *testing.T) {
 		half := len(p) / 2
 		must(t, s, f.WriteCached(p[:half], 0))
 		must(t, s, f.Sync())
-		if !isCached(f.descriptors.number[cached], 0, half) {
+		if !isCached(f.descriptors.fds[cached], 0, half) {
 			t.Skip("this system does not tell what its page cache has")
 		}
 		read := func(how func([]byte, int64) *task.Pending[int]) int64 {
 			clear(got)
-			before := fromDevice(t)
+			before := deviceBytesRead(t)
 			must(t, s, how(got, 0))
 			if !bytes.Equal(got, p) {
 				t.Error("other bytes were read")
 			}
-			return fromDevice(t) - before
+			return deviceBytesRead(t) - before
 		}
 		must(t, s, f.WriteAt(p[half:], int64(half)))
-		if n, left := read(f.ReadCached), resident(t, f.path); n != int64(len(p)) || left != half/env.BlockBytes {
+		if n, left := read(f.ReadCached), residentPages(t, f.path); n != int64(len(p)) || left != half/env.BlockBytes {
 			t.Errorf("with a half cached, %d bytes came from the device, and %d pages are cached after it", n, left)
 		}
 		must(t, s, f.WriteCached(p, 0))

@@ -17,26 +17,26 @@ func Rights(folder string) fs.FileMode {
 	return info.Mode()&0o755 | 0o700
 }
 
-// rights is who may do what with the files of a disk.
-type rights struct {
-	folder string // the data folder, from the root on
-	mode   fs.FileMode
+// permissions is who may do what with the files of a disk.
+type permissions struct {
+	dataDir string // the data folder, from the root on
+	mode    fs.FileMode
 }
 
-func rightsIn(folder string) rights {
+func permissionsFor(folder string) permissions {
 	folder, err := filepath.Abs(folder)
 	if err != nil {
-		return rights{mode: 0o700}
+		return permissions{mode: 0o700}
 	}
-	return rights{folder, Rights(folder)}
+	return permissions{folder, Rights(folder)}
 }
 
-// ofFile is the mode of a new file.
-func (r rights) ofFile() uint32 { return uint32(r.mode & 0o666) }
+// fileMode is the mode of a new file.
+func (r permissions) fileMode() uint32 { return uint32(r.mode & 0o666) }
 
-// ofFolder is the mode of a new folder. The folders above the data folder are nobody's secret.
-func (r rights) ofFolder(name string) fs.FileMode {
-	if name, err := filepath.Abs(name); err == nil && strings.HasPrefix(r.folder, strings.TrimSuffix(name, "/")+"/") {
+// dirMode is the mode of a new folder. The folders above the data folder are nobody's secret.
+func (r permissions) dirMode(name string) fs.FileMode {
+	if name, err := filepath.Abs(name); err == nil && strings.HasPrefix(r.dataDir, strings.TrimSuffix(name, "/")+"/") {
 		return 0o755
 	}
 	return r.mode

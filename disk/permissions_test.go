@@ -40,7 +40,7 @@ func TestANewFolderIsForItsOwnerAlone(t *testing.T) {
 				}
 				root = c.had
 			}
-			w := openWorld(t, data, Options{})
+			w := openTestDisk(t, data, Options{})
 			w.Run(func(s *task.Task) {
 				must(t, s, w.Disk.MakeFolder(above))
 				must(t, s, w.Disk.MakeFolder(data))

@@ -9,7 +9,7 @@ import (
 
 // TestReleasedDeedsTakeNoMemory writes, syncs and reads, one after the other, and now and then many at once.
 func TestReleasedDeedsTakeNoMemory(t *testing.T) {
-	w := openWorld(t, t.TempDir(), Options{})
+	w := openTestDisk(t, t.TempDir(), Options{})
 	d := w.Disk.(*Disk)
 	w.Run(func(s *task.Task) {
 		f, err := d.Open(w.Folder+"/f", env.OpenNew).Wait(s)
@@ -35,7 +35,7 @@ func TestReleasedDeedsTakeNoMemory(t *testing.T) {
 				t.Errorf("%s takes %v objects of the heap", name, allocations)
 			}
 			var crowd []*task.Pending[task.Done]
-			for range 3 * shelfMost {
+			for range 3 * maxFreeListLen {
 				crowd = append(crowd, do())
 			}
 			for _, outcome := range crowd {
@@ -44,8 +44,8 @@ func TestReleasedDeedsTakeNoMemory(t *testing.T) {
 				}
 				outcome.Release()
 			}
-			if len(d.deeds.kept) != shelfMost {
-				t.Errorf("%d deeds are kept, want %d", len(d.deeds.kept), shelfMost)
+			if len(d.freeRequests.items) != maxFreeListLen {
+				t.Errorf("%d deeds are kept, want %d", len(d.freeRequests.items), maxFreeListLen)
 			}
 		}
 		if allocations := testing.AllocsPerRun(200, func() {

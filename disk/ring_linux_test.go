@@ -15,8 +15,8 @@ import (
 // TestTheRingWrites looks which way writes take: the ring, once the file is open for direct access, and not while the page
 // cache holds something.
 func TestTheRingWrites(t *testing.T) {
-	needRing(t)
-	w := openWorld(t, t.TempDir(), Options{Ring: true})
+	requireRing(t)
+	w := openTestDisk(t, t.TempDir(), Options{Ring: true})
 	d := w.Disk.(*Disk)
 	w.Run(func(s *task.Task) {
 		f := must(t, s, d.Open(w.Folder+"/f", env.OpenNew))
@@ -38,7 +38,7 @@ func TestTheRingWrites(t *testing.T) {
 			d.commits.limit = 0 // what goes to the pool stays there
 			written := f.WriteSync(p, 0)
 			d.commits.mutex.Lock()
-			ring := len(d.commits.queue) == d.commits.at
+			ring := len(d.commits.queue) == d.commits.head
 			d.commits.mutex.Unlock()
 			d.commits.limit = 1
 			if !ring {
@@ -55,20 +55,20 @@ func TestTheRingWrites(t *testing.T) {
 // TestTheLockOutlivesItsOwner kills a process with many writes under way in its ring. When the next process has the lock, nothing
 // may change any more.
 func TestTheLockOutlivesItsOwner(t *testing.T) {
-	if folder := os.Getenv(crashFolder); folder != "" {
-		dieWriting(t, folder)
+	if folder := os.Getenv(crashDir); folder != "" {
+		writeUntilKilled(t, folder)
 	}
-	needRing(t)
+	requireRing(t)
 	folder := t.TempDir()
-	w := openWorld(t, folder, Options{})
+	w := openTestDisk(t, folder, Options{})
 	w.Run(func(s *task.Task) {
 		f := must(t, s, w.Disk.Open(folder+"/f", env.OpenNew))
-		must(t, s, f.WriteSync(w.Disk.Buffer(ringPlaces*partBytes), 0)) // writes into a growing file would end with their process
-		killOne(t, "^TestTheLockOutlivesItsOwner$", crashFolder+"="+folder)
+		must(t, s, f.WriteSync(w.Disk.Buffer(ringSlots*partBytes), 0)) // writes into a growing file would end with their process
+		runKilledProcess(t, "^TestTheLockOutlivesItsOwner$", crashDir+"="+folder)
 		begun := time.Now()
 		descriptor, err := openDescriptor(folder+"/"+lockName, unix.O_RDWR|unix.O_CLOEXEC)
 		if err == nil {
-			err = seize(descriptor, nil) // Lock also writes to the file, which takes as long as what is under way
+			err = acquireLock(descriptor, nil) // Lock also writes to the file, which takes as long as what is under way
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -77,9 +77,9 @@ func TestTheLockOutlivesItsOwner(t *testing.T) {
 		t.Logf("the lock was free after %v", time.Since(begun))
 		// Of the last part, since to read all of them takes as long as to write them.
 		found, again := w.Disk.Buffer(env.BlockBytes), w.Disk.Buffer(env.BlockBytes)
-		must(t, s, f.ReadAt(found, ringPlaces*partBytes-env.BlockBytes))
+		must(t, s, f.ReadAt(found, ringSlots*partBytes-env.BlockBytes))
 		for begun := time.Now(); time.Since(begun) < 200*time.Millisecond; { // writes were seen to land that late
-			if must(t, s, f.ReadAt(again, ringPlaces*partBytes-env.BlockBytes)); !bytes.Equal(found, again) {
+			if must(t, s, f.ReadAt(again, ringSlots*partBytes-env.BlockBytes)); !bytes.Equal(found, again) {
 				t.Fatalf("%v after the lock was free, the file changed", time.Since(begun))
 			}
 		}
@@ -90,9 +90,9 @@ func TestTheLockOutlivesItsOwner(t *testing.T) {
 // partBytes is what each write of the process that is killed has.
 const partBytes = 1 << 20
 
-// dieWriting is the process that is killed.
-func dieWriting(t *testing.T, folder string) {
-	w := openWorld(t, folder, Options{Ring: true})
+// writeUntilKilled is the process that is killed.
+func writeUntilKilled(t *testing.T, folder string) {
+	w := openTestDisk(t, folder, Options{Ring: true})
 	w.Run(func(s *task.Task) {
 		must(t, s, w.Disk.Lock(folder))
 		f := must(t, s, w.Disk.Open(folder+"/f", env.OpenExisting))
@@ -101,12 +101,12 @@ func dieWriting(t *testing.T, folder string) {
 		for i := range p {
 			p[i] = 'x'
 		}
-		for i := range int64(ringPlaces) {
+		for i := range int64(ringSlots) {
 			f.WriteSync(p, i*partBytes)
 		}
 		for begun := time.Now(); time.Since(begun) < 5*time.Millisecond; {
 			_ = begun // the ring works meanwhile
 		}
-		die()
+		killSelf()
 	})
 }

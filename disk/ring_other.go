@@ -9,8 +9,8 @@ type ring struct{}
 
 func newRing(*Disk) (*ring, error) { return nil, errors.ErrUnsupported }
 
-func (*ring) write(*deed, int) {}
+func (*ring) write(*request, int) {}
 
-func (*ring) keep(int) error { return errors.ErrUnsupported }
+func (*ring) holdLockFile(int) error { return errors.ErrUnsupported }
 
 func (*ring) stop() {}

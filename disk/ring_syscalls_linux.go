@@ -52,14 +52,14 @@ type submission struct {
 	priority         uint16
 	descriptor       int32
 	offset, address  uint64
-	length, how      uint32
-	place            uint64 // comes back with the completion
+	length, rwFlags  uint32
+	slot             uint64 // comes back with the completion
 	_                [3]uint64
 }
 
 // completion is struct io_uring_cqe.
 type completion struct {
-	place  uint64
+	slot   uint64
 	result int32 // bytes, or an error's number below zero
 	flags  uint32
 }
@@ -72,8 +72,8 @@ type uring struct {
 	submissions []submission
 	completions []completion
 
-	submitted, submittedEnd *uint32 // the kernel took those before the first, and finds some up to the second
-	completed, completedEnd *uint32 // we took those before the first, and find some up to the second
+	sqHead, sqTail *uint32 // the kernel took those before the first, and finds some up to the second
+	cqHead, cqTail *uint32 // we took those before the first, and find some up to the second
 }
 
 // newUring returns a ring with so many places, and room for files to keep. Errors: the system has none, or none that does.
@@ -84,7 +84,7 @@ func newUring(places uint32, files int) (*uring, error) {
 		return nil, fmt.Errorf("io_uring_setup: %w", number)
 	}
 	u := &uring{descriptor: int(descriptor)}
-	err := u.prepare(&p, files)
+	err := u.init(&p, files)
 	if err != nil {
 		u.close()
 		return nil, err
@@ -92,20 +92,20 @@ func newUring(places uint32, files int) (*uring, error) {
 	return u, nil
 }
 
-func (u *uring) prepare(p *uringParams, files int) (err error) {
-	if p.features&featureSingleMap == 0 || p.features&featureNoDrop == 0 || !u.does(opRead, opWrite) {
+func (u *uring) init(p *uringParams, files int) (err error) {
+	if p.features&featureSingleMap == 0 || p.features&featureNoDrop == 0 || !u.supports(opRead, opWrite) {
 		return fmt.Errorf("this kernel's io_uring is too old: %w", unix.ENOSYS)
 	}
 	size := max(p.sq.array+4*p.submissions, p.cq.completions+p.completions*uint32(unsafe.Sizeof(completion{})))
-	if u.queues, err = u.mapped(offsetQueues, int(size)); err != nil {
+	if u.queues, err = u.mmap(offsetQueues, int(size)); err != nil {
 		return err
 	}
-	if u.entries, err = u.mapped(offsetSubmissions, int(p.submissions)*int(unsafe.Sizeof(submission{}))); err != nil {
+	if u.entries, err = u.mmap(offsetSubmissions, int(p.submissions)*int(unsafe.Sizeof(submission{}))); err != nil {
 		return err
 	}
 	word := func(at uint32) *uint32 { return (*uint32)(unsafe.Pointer(&u.queues[at])) }
-	u.submitted, u.submittedEnd = word(p.sq.head), word(p.sq.tail)
-	u.completed, u.completedEnd = word(p.cq.head), word(p.cq.tail)
+	u.sqHead, u.sqTail = word(p.sq.head), word(p.sq.tail)
+	u.cqHead, u.cqTail = word(p.cq.head), word(p.cq.tail)
 	u.submissions = unsafe.Slice((*submission)(unsafe.Pointer(&u.entries[0])), p.submissions)
 	u.completions = unsafe.Slice((*completion)(unsafe.Pointer(&u.queues[p.cq.completions])), p.completions)
 	order := unsafe.Slice(word(p.sq.array), p.submissions)
@@ -119,7 +119,7 @@ func (u *uring) prepare(p *uringParams, files int) (err error) {
 	return u.register(registerFiles, unsafe.Pointer(&none[0]), len(none))
 }
 
-func (u *uring) mapped(offset int64, size int) ([]byte, error) {
+func (u *uring) mmap(offset int64, size int) ([]byte, error) {
 	p, err := unix.Mmap(u.descriptor, offset, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED|unix.MAP_POPULATE)
 	if err != nil {
 		return nil, fmt.Errorf("the memory of io_uring: %w", err)
@@ -127,8 +127,8 @@ func (u *uring) mapped(offset int64, size int) ([]byte, error) {
 	return p, nil
 }
 
-// does says whether the kernel has all these operations.
-func (u *uring) does(operations ...uint8) bool {
+// supports says whether the kernel has all these operations.
+func (u *uring) supports(operations ...uint8) bool {
 	var probe struct {
 		_, length uint8
 		_         [14]byte
@@ -157,8 +157,8 @@ func (u *uring) register(what uintptr, p unsafe.Pointer, count int) error {
 	return nil
 }
 
-// keep has the ring hold a file until the kernel has taken the ring apart, which it does when all writes have ended.
-func (u *uring) keep(at, descriptor int) error {
+// registerFile has the ring hold a file until the kernel has taken the ring apart, which it does when all writes have ended.
+func (u *uring) registerFile(at, descriptor int) error {
 	number := new(int32)
 	*number = int32(descriptor)
 	var inPlace runtime.Pinner // the kernel finds it by its address
@@ -173,14 +173,14 @@ func (u *uring) keep(at, descriptor int) error {
 
 // add puts an operation into the queue, which has a place for it.
 func (u *uring) add(s submission) {
-	tail := *u.submittedEnd
+	tail := *u.sqTail
 	u.submissions[tail&uint32(len(u.submissions)-1)] = s
-	atomic.StoreUint32(u.submittedEnd, tail+1)
+	atomic.StoreUint32(u.sqTail, tail+1)
 }
 
 // enter gives the kernel what is in the queue, and waits until an operation is complete.
 func (u *uring) enter() error {
-	count := *u.submittedEnd - atomic.LoadUint32(u.submitted)
+	count := *u.sqTail - atomic.LoadUint32(u.sqHead)
 	_, _, number := unix.Syscall6(unix.SYS_IO_URING_ENTER, uintptr(u.descriptor), uintptr(count), 1, enterGetEvents, 0, 0)
 	if number != 0 {
 		return number
@@ -190,12 +190,12 @@ func (u *uring) enter() error {
 
 // next takes a completion, if there is one.
 func (u *uring) next() (c completion, ok bool) {
-	head := *u.completed
-	if head == atomic.LoadUint32(u.completedEnd) {
+	head := *u.cqHead
+	if head == atomic.LoadUint32(u.cqTail) {
 		return c, false
 	}
 	c = u.completions[head&uint32(len(u.completions)-1)]
-	atomic.StoreUint32(u.completed, head+1)
+	atomic.StoreUint32(u.cqHead, head+1)
 	return c, true
 }
 

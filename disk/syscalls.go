@@ -8,8 +8,8 @@ import (
 	"barnabas/core/env"
 )
 
-// uninterrupted makes a call again while a signal interrupts it.
-func uninterrupted(call func() error) error {
+// retryOnEINTR makes a call again while a signal interrupts it.
+func retryOnEINTR(call func() error) error {
 	for {
 		if err := call(); err != unix.EINTR {
 			return err
@@ -19,12 +19,12 @@ func uninterrupted(call func() error) error {
 
 // openDescriptor opens what is there.
 func openDescriptor(path string, flags int) (descriptor int, err error) {
-	return openOrMake(path, flags, 0o600)
+	return openOrCreate(path, flags, 0o600)
 }
 
-// openOrMake opens the file at path. One that the flags have it make gets the mode.
-func openOrMake(path string, flags int, mode uint32) (descriptor int, err error) {
-	err = uninterrupted(func() error {
+// openOrCreate opens the file at path. One that the flags have it make gets the mode.
+func openOrCreate(path string, flags int, mode uint32) (descriptor int, err error) {
+	err = retryOnEINTR(func() error {
 		descriptor, err = unix.Open(path, flags, mode)
 		return err
 	})
@@ -75,7 +75,7 @@ func writeFull(descriptor int, p []byte, offset int64) error {
 // on at the start of that block.
 func writeBlocks(descriptor int, parts [][]byte, offset int64, durable bool) error {
 	for stuck := false; len(parts) > 0; {
-		n, err := writeDirectly(descriptor, parts[:min(len(parts), partsMost)], offset, durable)
+		n, err := writeDirectly(descriptor, parts[:min(len(parts), maxIovecs)], offset, durable)
 		if err == unix.EINTR {
 			continue
 		}
@@ -87,16 +87,16 @@ func writeBlocks(descriptor int, parts [][]byte, offset int64, durable bool) err
 			return unix.EIO
 		}
 		stuck = n == 0
-		parts, offset = without(parts, n), offset+int64(n)
+		parts, offset = skipBytes(parts, n), offset+int64(n)
 	}
 	return nil
 }
 
-// partsMost is how many parts the system takes at once (IOV_MAX).
-const partsMost = 1024
+// maxIovecs is how many parts the system takes at once (IOV_MAX).
+const maxIovecs = 1024
 
-// without returns the parts less their first n bytes. The list stays as it is: all of it may have to be written in another way.
-func without(parts [][]byte, n int) [][]byte {
+// skipBytes returns the parts less their first n bytes. The list stays as it is: all of it may have to be written in another way.
+func skipBytes(parts [][]byte, n int) [][]byte {
 	for len(parts) > 0 && n >= len(parts[0]) {
 		n -= len(parts[0])
 		parts = parts[1:]
@@ -109,7 +109,7 @@ func without(parts [][]byte, n int) [][]byte {
 
 // rename gives a file or folder another name. A folder is put in no other one's place, which the system would do if that is empty.
 func rename(from, to string) error {
-	switch err := uninterrupted(func() error { return renameToNew(from, to) }); err {
+	switch err := retryOnEINTR(func() error { return renameNoReplace(from, to) }); err {
 	case unix.EEXIST, unix.EINVAL, unix.ENOSYS, unix.EPERM: // nothing happened; a sandbox may forbid the newer call alone
 	default:
 		return err
@@ -118,18 +118,18 @@ func rename(from, to string) error {
 	if unix.Lstat(to, &status) == nil && status.Mode&unix.S_IFMT == unix.S_IFDIR && from != to {
 		return os.Rename(from, to)
 	}
-	return uninterrupted(func() error { return unix.Rename(from, to) })
+	return retryOnEINTR(func() error { return unix.Rename(from, to) })
 }
 
-// syncFolder makes the names in a folder durable.
-func syncFolder(folder string) error {
+// syncDir makes the names in a folder durable.
+func syncDir(folder string) error {
 	descriptor, err := openDescriptor(folder, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC)
 	if err != nil {
 		return err
 	}
 	defer closeDescriptor(descriptor)
-	if err := uninterrupted(func() error { return unix.Fsync(descriptor) }); err != nil {
-		return syncFailure{err}
+	if err := retryOnEINTR(func() error { return unix.Fsync(descriptor) }); err != nil {
+		return syncError{err}
 	}
 	return nil
 }

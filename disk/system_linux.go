@@ -16,14 +16,14 @@ const (
 
 // syncData makes a file's bytes and length durable.
 func syncData(descriptor int) error {
-	return uninterrupted(func() error { return unix.Fdatasync(descriptor) })
+	return retryOnEINTR(func() error { return unix.Fdatasync(descriptor) })
 }
 
 // isCached says whether the page cache has all of a part of a file. To try a read that does not wait (RWF_NOWAIT) would be no look: it has
 // the system read ahead, and the device would be read twice. Before Linux 6.5 nothing tells.
 func isCached(descriptor int, offset int64, size int) bool {
 	var found unix.Cachestat_t
-	err := uninterrupted(func() error {
+	err := retryOnEINTR(func() error {
 		return unix.Cachestat(uint(descriptor), &unix.CachestatRange{Off: uint64(offset), Len: uint64(size)}, &found, 0)
 	})
 	page := int64(os.Getpagesize())
@@ -31,7 +31,7 @@ func isCached(descriptor int, offset int64, size int) bool {
 }
 
 // reopen opens the file of a descriptor once more for an access, whatever its name is by now.
-func reopen(descriptor int, a access) (int, error) {
+func reopen(descriptor int, a ioMode) (int, error) {
 	flags := unix.O_RDWR | unix.O_CLOEXEC
 	if a == direct {
 		flags |= unix.O_DIRECT
@@ -48,13 +48,13 @@ func writeDirectly(descriptor int, parts [][]byte, offset int64, durable bool) (
 	return unix.Pwritev2(descriptor, parts, offset, unix.RWF_DSYNC)
 }
 
-// renameToNew is rename to a name that nothing has. Errors: EEXIST; EINVAL and ENOSYS where the system can't tell.
-func renameToNew(from, to string) error {
+// renameNoReplace is rename to a name that nothing has. Errors: EEXIST; EINVAL and ENOSYS where the system can't tell.
+func renameNoReplace(from, to string) error {
 	return unix.Renameat2(unix.AT_FDCWD, from, unix.AT_FDCWD, to, unix.RENAME_NOREPLACE)
 }
 
-// takesDirect tries a direct write in the folder, on a file without a name where that is possible.
-func takesDirect(folder string) bool {
+// supportsDirectIO tries a direct write in the folder, on a file without a name where that is possible.
+func supportsDirectIO(folder string) bool {
 	descriptor, err := openDescriptor(folder, unix.O_TMPFILE|unix.O_RDWR|unix.O_CLOEXEC)
 	if err != nil {
 		named, err := os.CreateTemp(folder, ".probe-*")
@@ -75,13 +75,13 @@ func tryDirect(descriptor int) bool {
 		return false
 	}
 	defer closeDescriptor(direct)
-	var m memory
+	var m bufferAllocator
 	defer m.unmap()
-	return writeBlocks(direct, [][]byte{m.take(env.BlockBytes)}, 0, true) == nil
+	return writeBlocks(direct, [][]byte{m.allocate(env.BlockBytes)}, 0, true) == nil
 }
 
-// magics are the file systems one meets, by the number statfs gives.
-var magics = map[int64]string{
+// fileSystemNames are the file systems one meets, by the number statfs gives.
+var fileSystemNames = map[int64]string{
 	0xef53: "ext4", 0x58465342: "xfs", 0x9123683e: "btrfs", 0x01021994: "tmpfs", 0x858458f6: "ramfs",
 	0x794c7630: "overlayfs", 0x2fc12fc1: "zfs", 0x6969: "nfs", 0xf2f52010: "f2fs", 0x65735546: "fuse",
 	0xff534d42: "cifs", 0xfe534d42: "smb2", 0x01021997: "9p", 0x6a656a63: "virtiofs", 0xca451a4e: "bcachefs",
@@ -91,11 +91,11 @@ var magics = map[int64]string{
 // fileSystem names what the folder is on; one we don't know by its number.
 func fileSystem(folder string) string {
 	var status unix.Statfs_t
-	if err := uninterrupted(func() error { return unix.Statfs(folder, &status) }); err != nil {
+	if err := retryOnEINTR(func() error { return unix.Statfs(folder, &status) }); err != nil {
 		return "unknown"
 	}
 	magic := int64(status.Type) & 0xffffffff
-	if name, ok := magics[magic]; ok {
+	if name, ok := fileSystemNames[magic]; ok {
 		return name
 	}
 	return "0x" + strconv.FormatInt(magic, 16)

@@ -10,7 +10,7 @@ import (
 // TestTheCacheKeepsWhatIsAskedForAgain shows parts of a file, some of them again and again, with room for a quarter of them.
 func TestTheCacheKeepsWhatIsAskedForAgain(t *testing.T) {
 	const size, parts, hot = 64 << 10, 64, 8
-	w := openWorld(t, t.TempDir(), Options{CacheBytes: parts / 4 * size})
+	w := openTestDisk(t, t.TempDir(), Options{CacheBytes: parts / 4 * size})
 	d := w.Disk.(*Disk)
 	w.Run(func(s *task.Task) {
 		f := must(t, s, d.Open(w.Folder+"/f", env.OpenNew))
@@ -27,7 +27,7 @@ func TestTheCacheKeepsWhatIsAskedForAgain(t *testing.T) {
 				t.Fatalf("part %d: %v", number, v.Found())
 			}
 			v.Release()
-			d.cache.kept.Wait() // else a part is kept a little later
+			d.viewCache.entries.Wait() // else a part is kept a little later
 		}
 		for range 20 {
 			for number := range hot {
@@ -54,11 +54,11 @@ func TestTheCacheKeepsWhatIsAskedForAgain(t *testing.T) {
 		v.Release()
 		d.FreeBuffer(other)
 	})
-	d.cache.close()
+	d.viewCache.close()
 	d.work.wait()
-	d.memory.mutex.Lock()
-	defer d.memory.mutex.Unlock()
-	if len(d.memory.used) > 0 {
-		t.Errorf("%d buffers are left", len(d.memory.used))
+	d.buffers.mutex.Lock()
+	defer d.buffers.mutex.Unlock()
+	if len(d.buffers.used) > 0 {
+		t.Errorf("%d buffers are left", len(d.buffers.used))
 	}
 }

@@ -12,12 +12,12 @@ import (
 	"barnabas/core/task"
 )
 
-// viewed is a file with a part that is mapped, since it was asked for twice.
-func viewed(t *testing.T, story func(s *task.Task, d *Disk, f env.File, v env.View, want []byte)) {
+// withMappedView is a file with a part that is mapped, since it was asked for twice.
+func withMappedView(t *testing.T, story func(s *task.Task, d *Disk, f env.File, v env.View, want []byte)) {
 	t.Helper()
-	w := openWorld(t, t.TempDir(), Options{})
+	w := openTestDisk(t, t.TempDir(), Options{})
 	d := w.Disk.(*Disk)
-	if d.mappings.never {
+	if d.mappings.unsupported {
 		t.Skip("files are mapped from Linux 6.9 on, and this kernel is older")
 	}
 	const offset, size = env.BlockBytes + 100, 5*env.BlockBytes + 7
@@ -61,7 +61,7 @@ func send(t *testing.T, p []byte) ([]byte, error) {
 
 // TestAPartOutlivesItsFile writes other bytes over a part that is held, cuts the file below it, and removes it.
 func TestAPartOutlivesItsFile(t *testing.T) {
-	viewed(t, func(s *task.Task, d *Disk, f env.File, v env.View, want []byte) {
+	withMappedView(t, func(s *task.Task, d *Disk, f env.File, v env.View, want []byte) {
 		must(t, s, f.WriteSync(d.Buffer(8*env.BlockBytes), 0)) // after a cut, a log writes over what it had
 		must(t, s, f.Truncate(env.BlockBytes))
 		must(t, s, d.Remove(f.(*file).path))
@@ -73,14 +73,14 @@ func TestAPartOutlivesItsFile(t *testing.T) {
 
 // TestAFileThatAnotherProgramShortens: whoever sends what was mapped gets an error, and so does who looks at it in an inspection.
 func TestAFileThatAnotherProgramShortens(t *testing.T) {
-	viewed(t, func(s *task.Task, _ *Disk, f env.File, v env.View, want []byte) {
+	withMappedView(t, func(s *task.Task, _ *Disk, f env.File, v env.View, want []byte) {
 		if err := os.Truncate(f.(*file).path, 0); err != nil {
 			t.Fatal(err)
 		}
 		if sent, err := send(t, v.Bytes()); !errors.Is(err, unix.EFAULT) {
 			t.Errorf("%d bytes were sent: %v", len(sent), err)
 		}
-		if err := untroubled(func() { _ = bytes.Count(v.Bytes(), []byte{1}) }); !errors.Is(err, unix.EIO) {
+		if err := recoverFault(func() { _ = bytes.Count(v.Bytes(), []byte{1}) }); !errors.Is(err, unix.EIO) {
 			t.Errorf("to look at it: %v", err)
 		}
 		if again := must(t, s, f.View(0, len(want), func([]byte) (any, error) { return nil, nil })); len(again.Bytes()) != 0 {

@@ -11,14 +11,14 @@ import (
 // is the only copy, and reads are slices of it (rule A1). A chunk stays as long as something reads from it, so slow readers may keep more
 // memory than the bound says. A ring would have the oldest reader stop the newest writer.
 type chunk struct {
-	arena   *arena
-	segment uint32
-	base    uint32 // position in the segment that memory[0] mirrors
-	used    uint32
-	memory  []byte
-	pins    int  // commits not stable yet, readers, and the writer while it fills the chunk
-	cold    bool // filled from the file: checksum before use (rule A4)
-	aside   bool // not one of the arena's
+	arena    *arena
+	segment  uint32
+	base     uint32 // position in the segment that memory[0] mirrors
+	used     uint32
+	memory   []byte
+	pins     int  // commits not stable yet, readers, and the writer while it fills the chunk
+	cold     bool // filled from the file: checksum before use (rule A4)
+	detached bool // not one of the arena's
 }
 
 func (c *chunk) covers(at Location, length uint32) bool {
@@ -28,37 +28,37 @@ func (c *chunk) covers(at Location, length uint32) bool {
 // arena is the memory of a journal: a cache of it, bounded, made of chunks that are dropped oldest first when they are
 // neither pinned nor needed for a commit.
 type arena struct {
-	disk     env.Disk
-	bytesMax int
-	bytes    int
-	cold     int      // of them, what was read back
-	chunks   []*chunk // in order of birth
-	newest   *chunk   // of those that commits were laid out in: what is read back comes in between, and must not end its use
-	segments map[uint32][]*chunk
-	kept     []*chunk   // gone, to be used again
-	lists    [][]*chunk // of segments that have none any more, to be used again
+	disk       env.Disk
+	maxBytes   int
+	bytes      int
+	coldBytes  int      // of them, what was read back
+	chunks     []*chunk // in order of birth
+	newest     *chunk   // of those that commits were laid out in: what is read back comes in between, and must not end its use
+	segments   map[uint32][]*chunk
+	freeChunks []*chunk   // gone, to be used again
+	freeLists  [][]*chunk // of segments that have none any more, to be used again
 }
 
-// chunksKept is how many chunks, without their memory, and how many lists of them are kept to be used again.
-const chunksKept = 64
+// maxFreeChunks is how many chunks, without their memory, and how many lists of them are kept to be used again.
+const maxFreeChunks = 64
 
 func newArena(disk env.Disk, bytesMax int) *arena {
-	return &arena{disk: disk, bytesMax: bytesMax, segments: make(map[uint32][]*chunk)}
+	return &arena{disk: disk, maxBytes: bytesMax, segments: make(map[uint32][]*chunk)}
 }
 
 // add makes a chunk of at least size bytes that mirrors the segment from base on, pinned once for its maker.
 func (a *arena) add(segment, base uint32, size int) *chunk {
-	c := a.take(segment, base, size)
+	c := a.allocate(segment, base, size)
 	a.adopt(c)
 	a.newest = c
 	return c
 }
 
-// take returns a chunk that is pinned once and not yet the arena's.
-func (a *arena) take(segment, base uint32, size int) *chunk {
+// allocate returns a chunk that is pinned once and not yet the arena's.
+func (a *arena) allocate(segment, base uint32, size int) *chunk {
 	var c *chunk
-	if last := len(a.kept) - 1; last >= 0 {
-		c, a.kept = a.kept[last], a.kept[:last]
+	if last := len(a.freeChunks) - 1; last >= 0 {
+		c, a.freeChunks = a.freeChunks[last], a.freeChunks[:last]
 	} else {
 		c = &chunk{arena: a}
 	}
@@ -66,26 +66,26 @@ func (a *arena) take(segment, base uint32, size int) *chunk {
 	return c
 }
 
-// give frees a chunk's memory. Nothing of it is left, so a use after this shows.
-func (a *arena) give(c *chunk) {
+// free frees a chunk's memory. Nothing of it is left, so a use after this shows.
+func (a *arena) free(c *chunk) {
 	a.disk.FreeBuffer(c.memory)
 	*c = chunk{arena: a}
-	if len(a.kept) < chunksKept {
-		a.kept = append(a.kept, c)
+	if len(a.freeChunks) < maxFreeChunks {
+		a.freeChunks = append(a.freeChunks, c)
 	}
 }
 
 // adopt makes the chunk, pinned by its maker, part of the arena.
 func (a *arena) adopt(c *chunk) {
-	a.shrink(a.bytesMax - len(c.memory))
+	a.shrink(a.maxBytes - len(c.memory))
 	a.bytes += len(c.memory)
 	if c.cold {
-		a.cold += len(c.memory)
+		a.coldBytes += len(c.memory)
 	}
 	a.chunks = append(a.chunks, c)
 	of := a.segments[c.segment]
-	if last := len(a.lists) - 1; of == nil && last >= 0 {
-		of, a.lists = a.lists[last], a.lists[:last]
+	if last := len(a.freeLists) - 1; of == nil && last >= 0 {
+		of, a.freeLists = a.freeLists[last], a.freeLists[:last]
 	}
 	a.segments[c.segment] = append(of, c)
 }
@@ -103,24 +103,24 @@ func (a *arena) find(at Location, length uint32) *chunk {
 func (a *arena) unpin(c *chunk) {
 	assert.That(c.pins > 0, "a chunk is unpinned as often as it was pinned")
 	c.pins--
-	if c.pins == 0 && c.aside {
-		a.give(c)
+	if c.pins == 0 && c.detached {
+		a.free(c)
 		return
 	}
-	if c.pins == 0 && a.bytes > a.bytesMax {
-		a.shrink(a.bytesMax)
+	if c.pins == 0 && a.bytes > a.maxBytes {
+		a.shrink(a.maxBytes)
 	}
 }
 
-// coldShare is what part of the arena is left to what was read back: more of it would drive out what is wanted next, which must
+// coldArenaDivisor is what part of the arena is left to what was read back: more of it would drive out what is wanted next, which must
 // then be read back, too.
-const coldShare = 8
+const coldArenaDivisor = 8
 
 // shrink drops unpinned chunks, oldest first, until at most limit bytes are held, or none can be dropped. What was read back goes
 // before anything else, as far as it takes more than its share.
 func (a *arena) shrink(limit int) {
-	if a.cold > a.bytesMax/coldShare {
-		a.dropWhile(func(c *chunk) bool { return c.cold && a.cold > a.bytesMax/coldShare && a.bytes > limit })
+	if a.coldBytes > a.maxBytes/coldArenaDivisor {
+		a.dropWhile(func(c *chunk) bool { return c.cold && a.coldBytes > a.maxBytes/coldArenaDivisor && a.bytes > limit })
 	}
 	a.dropWhile(func(*chunk) bool { return a.bytes > limit })
 }
@@ -141,7 +141,7 @@ func (a *arena) dropWhile(wanted func(*chunk) bool) {
 func (a *arena) drop(c *chunk) {
 	a.bytes -= len(c.memory)
 	if c.cold {
-		a.cold -= len(c.memory)
+		a.coldBytes -= len(c.memory)
 	}
 	if a.newest == c {
 		a.newest = nil
@@ -154,9 +154,9 @@ func (a *arena) drop(c *chunk) {
 		a.segments[c.segment] = of
 	} else {
 		delete(a.segments, c.segment)
-		if len(a.lists) < chunksKept {
-			a.lists = append(a.lists, of)
+		if len(a.freeLists) < maxFreeChunks {
+			a.freeLists = append(a.freeLists, of)
 		}
 	}
-	a.give(c)
+	a.free(c)
 }

@@ -6,18 +6,18 @@ import "barnabas/core/env"
 // their file, and stay there afterwards like what was journalled. Readers find them in the same way: by a place, whose segment has a
 // number that no segment of the journal gets.
 
-// firstBeside is the first of those numbers.
-const firstBeside = 1 << 31
+// firstExternalSegment is the first of those numbers.
+const firstExternalSegment = 1 << 31
 
 // IsBeside says whether the place is one of memory beside the journal.
-func (l Location) IsBeside() bool { return l.Segment >= firstBeside }
+func (l Location) IsBeside() bool { return l.Segment >= firstExternalSegment }
 
 // Beside returns memory that mirrors so many bytes of another file, or a few more, from the block on that the position falls into. Put
 // begins at the position. The memory stays until Release, and then as long as the arena has room for it.
 func (j *Journal) Beside(position uint32, bytes int) Pin {
-	j.beside = (j.beside + 1) &^ firstBeside
+	j.lastExternalID = (j.lastExternalID + 1) &^ firstExternalSegment
 	within := position % env.BlockBytes
-	c := j.arena.take(firstBeside|j.beside, position-within, roundUp(int(within)+bytes))
+	c := j.arena.allocate(firstExternalSegment|j.lastExternalID, position-within, roundUp(int(within)+bytes))
 	c.used = within
 	j.arena.adopt(c)
 	return c
@@ -47,7 +47,7 @@ func (c *chunk) Blocks(head []byte) (blocks []byte, position int64, unfinished [
 
 // Reserve has so many bytes count as if they were in the journal, twice: they may still have to enter, at any time. A negative number
 // takes that back.
-func (j *Journal) Reserve(bytes int) { j.reserved += bytes }
+func (j *Journal) Reserve(bytes int) { j.reservedBytes += bytes }
 
 // IsGone says whether the journal has nothing at the place any more: its segment was recycled, or the memory beside the journal is used for
 // something else. What stood there is in a partition log.

@@ -14,8 +14,8 @@ func (j *Journal) Audit(a *assert.Audit) {
 			a.Wrong("memory of the journal is used by %d", c.pins)
 		}
 	}
-	if bytes != j.arena.bytes || cold != j.arena.cold {
-		a.Wrong("the journal has %d bytes of memory, %d of them read back, and counts %d and %d", bytes, cold, j.arena.bytes, j.arena.cold)
+	if bytes != j.arena.bytes || cold != j.arena.coldBytes {
+		a.Wrong("the journal has %d bytes of memory, %d of them read back, and counts %d and %d", bytes, cold, j.arena.bytes, j.arena.coldBytes)
 	}
 	commits := j.queue.Len() + j.inFlight.Len()
 	if j.open != nil {

@@ -48,8 +48,8 @@ type checkpoint struct {
 	state      [][]byte // in pieces, so that no step has to handle all of it
 }
 
-// whole returns the state in one piece.
-func (c *checkpoint) whole() []byte {
+// joinedState returns the state in one piece.
+func (c *checkpoint) joinedState() []byte {
 	if len(c.state) == 1 {
 		return c.state[0]
 	}
@@ -70,7 +70,7 @@ func (c *checkpoint) encode(t *task.Task, chunkBytes int) [][]byte {
 	p := make([]byte, checkpointHeaderBytes, checkpointHeaderBytes+first)
 	be := binary.BigEndian
 	copy(p, checkpointMagic)
-	be.PutUint16(p[8:], max(c.format, format))
+	be.PutUint16(p[8:], max(c.format, formatBase))
 	be.PutUint64(p[16:], c.number)
 	be.PutUint32(p[24:], c.oldest)
 	copy(p[28:], c.id.journal[:])
@@ -132,27 +132,27 @@ func parseCheckpoint(p []byte) (c checkpoint, ok bool, err error) {
 	return c, true, nil
 }
 
-// checkpoints is what the checkpoint files hold.
-type checkpoints struct {
-	newest checkpoint
-	name   string // of the newest one's file
-	whole  int    // how many of the two are
-	bad    string // the file that is not, and holds something else than nothing: which, and why
-	lost   string // the file that can't be read
+// loadedCheckpoints is what the checkpoint files hold.
+type loadedCheckpoints struct {
+	newest     checkpoint
+	name       string // of the newest one's file
+	intact     int    // how many of the two are
+	problem    string // the file that is not, and holds something else than nothing: which, and why
+	unreadable string // the file that can't be read
 }
 
 // readCheckpoints reads both checkpoint files. One that can't be read is as one that is damaged: what the other one needs is kept
 // (rule J9). Errors: a newer format; the disk's.
-func (s *slots) readCheckpoints(t *task.Task) (found checkpoints, err error) {
+func (s *checkpointFiles) readCheckpoints(t *task.Task) (found loadedCheckpoints, err error) {
 	for which := range uint64(2) {
 		name := checkpointName(which)
-		p, blank, err := s.readPatiently(t, name)
+		p, blank, err := s.readWithRetry(t, name)
 		switch {
 		case errors.Is(err, env.ErrNotExist):
-			found.bad = name + " is not there"
+			found.problem = name + " is not there"
 			continue
 		case errors.Is(err, env.ErrIO):
-			found.lost, found.bad = name, fmt.Sprintf("%s can't be read: %v", name, err)
+			found.unreadable, found.problem = name, fmt.Sprintf("%s can't be read: %v", name, err)
 			continue
 		case err != nil:
 			return found, err
@@ -163,55 +163,55 @@ func (s *slots) readCheckpoints(t *task.Task) (found checkpoints, err error) {
 		}
 		if !ok {
 			if !blank {
-				found.bad = name + " is not whole: a crash cut its writing off, or it was damaged"
+				found.problem = name + " is not whole: a crash cut its writing off, or it was damaged"
 			}
 			continue
 		}
-		if found.whole == 0 || c.number > found.newest.number {
+		if found.intact == 0 || c.number > found.newest.number {
 			found.newest, found.name = c, name
 		}
-		found.whole++
+		found.intact++
 	}
-	hasFallback := found.whole > 0
+	hasFallback := found.intact > 0
 	if mutant.On(mutant.OneCheckpointTooFew) {
 		hasFallback = false
 	}
-	if found.lost != "" && !hasFallback {
+	if found.unreadable != "" && !hasFallback {
 		return found, fmt.Errorf("%w: %s, and the other checkpoint is not whole. Nothing was changed; mend the disk, or restore the folder from a copy",
-			env.ErrIO, found.bad)
+			env.ErrIO, found.problem)
 	}
 	return found, nil
 }
 
-// fallback says which file had to be passed over and what is taken instead, or "".
-func (c *checkpoints) fallback() string {
-	if c.whole != 1 || c.bad == "" {
+// fallbackMessage says which file had to be passed over and what is taken instead, or "".
+func (c *loadedCheckpoints) fallbackMessage() string {
+	if c.intact != 1 || c.problem == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s; recovery goes on from %s, number %d, and the journal behind it, which was kept for that", c.bad, c.name, c.newest.number)
+	return fmt.Sprintf("%s; recovery goes on from %s, number %d, and the journal behind it, which was kept for that", c.problem, c.name, c.newest.number)
 }
 
-// explain says of a failed start that it could not begin where the last one left off.
-func (c *checkpoints) explain(err error) error {
-	if c.fallback() == "" {
+// annotate says of a failed start that it could not begin where the last one left off.
+func (c *loadedCheckpoints) annotate(err error) error {
+	if c.fallbackMessage() == "" {
 		return err
 	}
-	return fmt.Errorf("%w (%s; put the first of these files back if there is a copy)", err, c.fallback())
+	return fmt.Errorf("%w (%s; put the first of these files back if there is a copy)", err, c.fallbackMessage())
 }
 
-// readPatiently is read, and retries for three seconds: an error may be transient.
-func (s *slots) readPatiently(t *task.Task, name string) (p []byte, blank bool, err error) {
+// readWithRetry is read, and retries for three seconds: an error may be transient.
+func (s *checkpointFiles) readWithRetry(t *task.Task, name string) (p []byte, blank bool, err error) {
 	for try := 0; ; try++ {
 		p, blank, err = s.read(t, name)
-		if !errors.Is(err, env.ErrIO) || try == readTries {
+		if !errors.Is(err, env.ErrIO) || try == maxReadRetries {
 			return p, blank, err
 		}
 		t.Sleep(t.Loop().Now().Add(retryDelay << try))
 	}
 }
 
-// readTries is how often a read that fails is tried again, each time after twice as long.
-const readTries = 5
+// maxReadRetries is how often a read that fails is tried again, each time after twice as long.
+const maxReadRetries = 5
 
 func isZero(p []byte) bool {
 	for _, b := range p {

@@ -14,20 +14,20 @@ func TestAStartRemovesNothingThatTheOlderCheckpointNeeds(t *testing.T) {
 	unproven := 0
 	for kill := 2000; kill <= 2800; kill += 40 { // microseconds
 		for power := 1500; power <= 2000; power += 100 {
-			r := newRig(58, simdisk.Adversarial, small)
-			r.forgets = true
+			r := newHarness(58, simdisk.Adversarial, smallOptions)
+			r.recyclesAll = true
 			r.mustOpen()
-			var issued story
+			var issued history
 			fill := func(entries int) {
 				for range entries {
 					r.append(&issued, 9000)
-					r.pass(2 * time.Millisecond)
+					r.advance(2 * time.Millisecond)
 				}
 			}
 			checkpoint := func(ended *bool) {
 				r.loop.Go("checkpoint", func(t *task.Task) {
 					b := r.journal.Boundary()
-					state, oldest := (&story{forgets: true}).Snapshot(Moment{}, b.Next())
+					state, oldest := (&history{recyclesAll: true}).Snapshot(Moment{}, b.Next())
 					_ = r.journal.Checkpoint(t, b, b.Sequence(), state, oldest)
 					*ended = true
 				})
@@ -36,10 +36,10 @@ func TestAStartRemovesNothingThatTheOlderCheckpointNeeds(t *testing.T) {
 			var first, second bool
 			fill(8)
 			checkpoint(&first)
-			r.pass(20 * time.Millisecond)
+			r.advance(20 * time.Millisecond)
 			fill(16)
 			checkpoint(&second)
-			r.pass(time.Duration(kill) * time.Microsecond)
+			r.advance(time.Duration(kill) * time.Microsecond)
 			if !first {
 				t.Fatal("the first checkpoint takes for ever")
 			}
@@ -48,8 +48,8 @@ func TestAStartRemovesNothingThatTheOlderCheckpointNeeds(t *testing.T) {
 			}
 			r.crash(simdisk.ProcessDeath)
 			r.options.SegmentBytes *= 2
-			r.start(func(error) {})
-			r.pass(time.Duration(power) * time.Microsecond)
+			r.startOpen(func(error) {})
+			r.advance(time.Duration(power) * time.Microsecond)
 			r.crash(simdisk.PowerLoss)
 			if err := r.open(); err != nil {
 				t.Errorf("killed after %d µs of a checkpoint, and without power %d µs into the next start: %v", kill, power, err)

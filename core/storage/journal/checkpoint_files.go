@@ -9,23 +9,23 @@ import (
 	"barnabas/core/task"
 )
 
-// slots are the two checkpoint files, as they are read and written.
-type slots struct {
+// checkpointFiles are the two checkpoint files, as they are read and written.
+type checkpointFiles struct {
 	disk       env.Disk
-	folder     string
+	dir        string
 	chunkBytes int      // env.LimitCheckpointChunk
-	rooms      [2]int64 // the files' sizes, as far as they are known
+	sizes      [2]int64 // the files' sizes, as far as they are known
 }
 
-func newSlots(e env.Env, folder string) slots {
-	return slots{disk: e.Disk, folder: folder, chunkBytes: e.Limits.Of(env.LimitCheckpointChunk)}
+func newCheckpointFiles(e env.Env, folder string) checkpointFiles {
+	return checkpointFiles{disk: e.Disk, dir: folder, chunkBytes: e.Limits.Of(env.LimitCheckpointChunk)}
 }
 
 // read returns the beginning of a checkpoint file, with as much of the state as its header names,
 // and whether the file holds only zeros. The space behind the state is read too, and not kept: an
 // unreadable block there would fail a later write.
-func (s *slots) read(t *task.Task, name string) (p []byte, blank bool, err error) {
-	file, err := s.disk.Open(s.folder+"/"+name, env.OpenExisting).Wait(t)
+func (s *checkpointFiles) read(t *task.Task, name string) (p []byte, blank bool, err error) {
+	file, err := s.disk.Open(s.dir+"/"+name, env.OpenExisting).Wait(t)
 	if err != nil {
 		return nil, false, err
 	}
@@ -53,20 +53,20 @@ func (s *slots) read(t *task.Task, name string) (p []byte, blank bool, err error
 	return p, blank, nil
 }
 
-// checkpointSlack is the unit in which checkpoint files grow.
-const checkpointSlack = 64 << 10
+// checkpointGrowthBytes is the unit in which checkpoint files grow.
+const checkpointGrowthBytes = 64 << 10
 
 // write writes the checkpoint to the older of the two files and makes it durable. Both files get room for twice as much first, so
 // that the next fits on a full disk.
-func (s *slots) write(t *task.Task, c checkpoint) error {
+func (s *checkpointFiles) write(t *task.Task, c checkpoint) error {
 	p := c.encode(t, s.chunkBytes)
-	if err := s.prepare(t, c.number+1, p); err != nil {
+	if err := s.preallocate(t, c.number+1, p); err != nil {
 		return err
 	}
 	if err := s.writeOne(t, c.number, p); err != nil {
 		return err
 	}
-	return SyncFolder(t, s.disk, s.folder)
+	return SyncFolder(t, s.disk, s.dir)
 }
 
 func lengthOf(pieces [][]byte) (length int64) {
@@ -77,8 +77,8 @@ func lengthOf(pieces [][]byte) (length int64) {
 }
 
 // open opens the file of a number and notes its size.
-func (s *slots) open(t *task.Task, number uint64) (env.File, error) {
-	file, err := s.disk.Open(s.folder+"/"+checkpointName(number), env.OpenCreate).Wait(t)
+func (s *checkpointFiles) open(t *task.Task, number uint64) (env.File, error) {
+	file, err := s.disk.Open(s.dir+"/"+checkpointName(number), env.OpenCreate).Wait(t)
 	if err != nil {
 		return nil, err
 	}
@@ -87,13 +87,13 @@ func (s *slots) open(t *task.Task, number uint64) (env.File, error) {
 		file.Close()
 		return nil, err
 	}
-	s.rooms[number%2] = size
+	s.sizes[number%2] = size
 	return file, nil
 }
 
-// prepare gives the file of a number room for the pieces, durably, unless it has it.
-func (s *slots) prepare(t *task.Task, number uint64, pieces [][]byte) error {
-	if s.rooms[number%2] >= lengthOf(pieces) {
+// preallocate gives the file of a number room for the pieces, durably, unless it has it.
+func (s *checkpointFiles) preallocate(t *task.Task, number uint64, pieces [][]byte) error {
+	if s.sizes[number%2] >= lengthOf(pieces) {
 		return nil
 	}
 	file, err := s.open(t, number)
@@ -101,7 +101,7 @@ func (s *slots) prepare(t *task.Task, number uint64, pieces [][]byte) error {
 		return err
 	}
 	defer file.Close()
-	if s.rooms[number%2] >= lengthOf(pieces) {
+	if s.sizes[number%2] >= lengthOf(pieces) {
 		return nil
 	}
 	if err := s.grow(t, file, number, pieces); err != nil {
@@ -112,13 +112,13 @@ func (s *slots) prepare(t *task.Task, number uint64, pieces [][]byte) error {
 }
 
 // writeOne writes the pieces to the file of a number and makes them durable there.
-func (s *slots) writeOne(t *task.Task, number uint64, pieces [][]byte) error {
+func (s *checkpointFiles) writeOne(t *task.Task, number uint64, pieces [][]byte) error {
 	file, err := s.open(t, number)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	if s.rooms[number%2] < lengthOf(pieces) {
+	if s.sizes[number%2] < lengthOf(pieces) {
 		if err := s.grow(t, file, number, pieces); err != nil && !errors.Is(err, env.ErrNoSpace) {
 			return err
 		}
@@ -135,9 +135,9 @@ func (s *slots) writeOne(t *task.Task, number uint64, pieces [][]byte) error {
 }
 
 // grow writes zeros to the file from its end, until there is room for twice the pieces.
-func (s *slots) grow(t *task.Task, file env.File, number uint64, pieces [][]byte) error {
-	size := &s.rooms[number%2]
-	room := (2*lengthOf(pieces) + checkpointSlack - 1) / checkpointSlack * checkpointSlack
+func (s *checkpointFiles) grow(t *task.Task, file env.File, number uint64, pieces [][]byte) error {
+	size := &s.sizes[number%2]
+	room := (2*lengthOf(pieces) + checkpointGrowthBytes - 1) / checkpointGrowthBytes * checkpointGrowthBytes
 	zeros := make([]byte, min(room-*size, int64(s.chunkBytes)))
 	for *size < room {
 		p := zeros[:min(room-*size, int64(s.chunkBytes))]

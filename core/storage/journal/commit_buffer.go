@@ -4,27 +4,27 @@ import "barnabas/core/task"
 
 // commit is one commit from its first entry until it is durable.
 type commit struct {
-	header  header
-	at      Location
-	chunk   *chunk
-	start   int // in chunk.memory
-	payload int
-	table   []byte
-	entries int
-	summed  []span // batches within the payload whose checksum is known
-	synced  bool   // holds an entry that must be durable before it counts, whatever the setting (rule S9)
-	written bool
-	begun   task.Instant // when its write was submitted first
+	header      commitHeader
+	at          Location
+	chunk       *chunk
+	start       int // in chunk.memory
+	payload     int
+	table       []byte
+	entries     int
+	checksummed []span // batches within the payload whose checksum is known
+	mustSync    bool   // holds an entry that must be durable before it counts, whatever the setting (rule S9)
+	written     bool
+	submittedAt task.Instant // when its write was submitted first
 
 	segment   *segment // where it is written
-	outcome   *task.Pending[task.Done]
+	result    *task.Pending[task.Done]
 	onWritten func(task.Done, error)
 }
 
-// commitsKept is how many commits are kept to be used again, and tableKeptBytes how large a table may be that is kept with one.
+// maxFreeCommits is how many commits are kept to be used again, and maxPooledTableBytes how large a table may be that is kept with one.
 const (
-	commitsKept    = 64
-	tableKeptBytes = 128 << 10
+	maxFreeCommits      = 64
+	maxPooledTableBytes = 128 << 10
 )
 
 // newCommit returns a commit with nothing in it.
@@ -41,13 +41,13 @@ func (j *Journal) newCommit() *commit {
 
 // keep takes back a commit that nobody refers to any more. Nothing of it is left but memory, so a use after this shows.
 func (j *Journal) keep(c *commit) {
-	if len(j.kept) == commitsKept {
+	if len(j.kept) == maxFreeCommits {
 		return
 	}
-	if cap(c.table) > tableKeptBytes {
+	if cap(c.table) > maxPooledTableBytes {
 		c.table = nil
 	}
-	*c = commit{table: c.table[:0], summed: c.summed[:0], onWritten: c.onWritten}
+	*c = commit{table: c.table[:0], checksummed: c.checksummed[:0], onWritten: c.onWritten}
 	j.kept = append(j.kept, c)
 }
 

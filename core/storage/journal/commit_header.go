@@ -27,8 +27,8 @@ func (l Location) Before(other Location) bool {
 	return l.Segment < other.Segment || l.Segment == other.Segment && l.Position < other.Position
 }
 
-// header is a commit's header (rule J2).
-type header struct {
+// commitHeader is a commit's header (rule J2).
+type commitHeader struct {
 	journalID     [16]byte
 	flags         uint16
 	generation    uint64
@@ -45,8 +45,8 @@ type header struct {
 	previousSum   uint32
 }
 
-// put writes the header to p and returns the commit's hash.
-func (h *header) put(p []byte) (hash uint64) {
+// encode writes the header to p and returns the commit's hash.
+func (h *commitHeader) encode(p []byte) (hash uint64) {
 	clear(p[:HeaderBytes])
 	be := binary.BigEndian
 	be.PutUint32(p, commitMagic)
@@ -72,7 +72,7 @@ func (h *header) put(p []byte) (hash uint64) {
 }
 
 // parseHeader reads a header of this journal. ok is false for anything that is not a whole one.
-func parseHeader(p []byte, journalID [16]byte) (h header, hash uint64, ok bool) {
+func parseHeader(p []byte, journalID [16]byte) (h commitHeader, hash uint64, ok bool) {
 	be := binary.BigEndian
 	if len(p) < HeaderBytes || be.Uint32(p) != commitMagic || be.Uint16(p[4:]) != HeaderBytes {
 		return h, 0, false
@@ -81,7 +81,7 @@ func parseHeader(p []byte, journalID [16]byte) (h header, hash uint64, ok bool) 
 	if sum != be.Uint32(p[HeaderBytes-4:]) || [16]byte(p[8:24]) != journalID {
 		return h, 0, false
 	}
-	h = header{
+	h = commitHeader{
 		journalID: journalID, flags: be.Uint16(p[6:]),
 		generation: be.Uint64(p[24:]), sequence: be.Uint64(p[32:]),
 		at:    Location{uint32(be.Uint64(p[40:])), uint32(be.Uint64(p[48:]))},
@@ -96,8 +96,8 @@ func parseHeader(p []byte, journalID [16]byte) (h header, hash uint64, ok bool) 
 	return h, uint64(sum)<<32 | uint64(h.payloadSum), true
 }
 
-// body checks the rest of a commit against its header. p is the whole commit.
-func (h *header) body(p []byte) (payload, table []byte, err error) {
+// verifyBody checks the rest of a commit against its header. p is the whole commit.
+func (h *commitHeader) verifyBody(p []byte) (payload, table []byte, err error) {
 	payload = p[HeaderBytes : HeaderBytes+h.payload]
 	table = p[HeaderBytes+h.payload : HeaderBytes+h.payload+h.table]
 	if record.Checksum(payload) != h.payloadSum {
@@ -115,14 +115,14 @@ func roundUp(n int) int { return (n + env.BlockBytes - 1) &^ (env.BlockBytes - 1
 // span is a part of a commit's payload.
 type span struct{ from, to int }
 
-// summedBytesMin is how long a batch is whose checksum is worth more than another look at its bytes.
-const summedBytesMin = 16 << 10
+// minChecksumReuseBytes is how long a batch is whose checksum is worth more than another look at its bytes.
+const minChecksumReuseBytes = 16 << 10
 
 // payloadSum returns the checksum of the payload. A large batch has brought its own, which was checked before it came here, and
 // its bytes are not read once more; should they have changed since, the commit is as damaged as the batch is.
 func (c *commit) payloadSum(payload []byte) uint32 {
 	sum, at := uint32(0), 0
-	for _, s := range c.summed {
+	for _, s := range c.checksummed {
 		stored, from := record.StoredChecksum(payload[s.from:s.to])
 		sum = record.UpdateChecksum(sum, payload[at:s.from+from])
 		sum = record.CombineChecksums(sum, stored, s.to-s.from-from)

@@ -12,9 +12,9 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// A world is small enough to try every crash of: a script of a few commits on one journal. Each inner list is what one
+// A crashScenario is small enough to try every crash of: a script of a few commits on one journal. Each inner list is what one
 // step appends, as rig.append takes it.
-type world struct {
+type crashScenario struct {
 	name   string
 	steps  [][]int
 	gap    time.Duration // between steps
@@ -23,7 +23,7 @@ type world struct {
 	close  bool
 }
 
-var worlds = []world{
+var crashScenarios = []crashScenario{
 	{"one by one", [][]int{{10}, {20}, {30}}, 400 * time.Microsecond, true, false, false},
 	{"grouped", [][]int{{10, 20, 30}, {-1, 10}, {40}}, 60 * time.Microsecond, true, false, false},
 	{"of several blocks", [][]int{{5000}, {3900, 200}}, 400 * time.Microsecond, true, false, false},
@@ -38,16 +38,16 @@ const (
 	statesPerCrash = 32 // tried at one point; where there are more, so many samples
 )
 
-// everyCrash is one script being crashed at every event.
-type everyCrash struct {
-	*rig
-	world  world
-	wrong  []string
-	issued story
-	must   [2]int // entries that survive, by kind of crash
-	states int
-	points int
-	seen   map[uint64]bool // states already recovered, with what must be in them
+// crashExplorer is one script being crashed at every event.
+type crashExplorer struct {
+	*harness
+	scenario  crashScenario
+	violation []string
+	issued    history
+	must      [2]int // entries that survive, by kind of crash
+	states    int
+	points    int
+	seen      map[uint64]bool // states already recovered, with what must be in them
 }
 
 var exploreSeeds = flag.Int("explore.seeds", 1, "how often every small world is explored, each time with other latencies")
@@ -64,10 +64,10 @@ func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
 			t.Run(strictness.String(), func(t *testing.T) {
 				t.Parallel()
 				for seed := range uint64(*exploreSeeds) {
-					for _, w := range worlds {
-						e := newEveryCrash(w, strictness, seed)
-						if e.run(); len(e.wrong) > 0 {
-							t.Fatalf("%s: %s", w.name, e.wrong[0])
+					for _, w := range crashScenarios {
+						e := newCrashExplorer(w, strictness, seed)
+						if e.run(); len(e.violation) > 0 {
+							t.Fatalf("%s: %s", w.name, e.violation[0])
 						}
 						states.Add(int64(e.states))
 						points.Add(int64(e.points))
@@ -82,40 +82,40 @@ func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
 	}
 }
 
-func newEveryCrash(w world, s simdisk.Strictness, seed uint64) *everyCrash {
+func newCrashExplorer(w crashScenario, s simdisk.Strictness, seed uint64) *crashExplorer {
 	o := Options{
 		Folder: "data", SegmentBytes: 32 << 10, BytesMax: 128 << 10, CommitBytesMax: 12 << 10,
 		ArenaBytesMax: 96 << 10, ChunkBytes: 12 << 10, Synced: w.synced,
 	}
-	e := &everyCrash{world: w, seen: map[uint64]bool{}, rig: newRig(seed, s, o)}
+	e := &crashExplorer{scenario: w, seen: map[uint64]bool{}, harness: newHarness(seed, s, o)}
 	if w.early {
-		e.probe = early{}
+		e.probe = earlyCommitProbe{}
 	}
 	return e
 }
 
 // run tells the script and crashes it at every event, up to the first state that is wrong.
-func (e *everyCrash) run() {
+func (e *crashExplorer) run() {
 	defer e.kernel.End()
 	ended := false
-	e.start(func(err error) {
+	e.startOpen(func(err error) {
 		if err != nil {
-			e.wrong = append(e.wrong, err.Error())
+			e.violation = append(e.violation, err.Error())
 		}
 	})
 	e.loop.Go("script", func(s *task.Task) {
 		for e.journal == nil {
 			s.Sleep(e.loop.Now() + 1000)
 		}
-		for _, sizes := range e.world.steps {
+		for _, sizes := range e.scenario.steps {
 			for _, size := range sizes {
 				e.append(&e.issued, size)
 			}
-			s.Sleep(e.loop.Now().Add(e.world.gap))
+			s.Sleep(e.loop.Now().Add(e.scenario.gap))
 		}
-		if e.world.close {
+		if e.scenario.close {
 			if err := e.journal.Close(s); err != nil {
-				e.wrong = append(e.wrong, err.Error())
+				e.violation = append(e.violation, err.Error())
 			}
 		} else {
 			s.Sleep(e.loop.Now().Add(11 * time.Millisecond))
@@ -123,7 +123,7 @@ func (e *everyCrash) run() {
 		ended = true
 	})
 	var last [5]uint64
-	for !ended && len(e.wrong) == 0 {
+	for !ended && len(e.violation) == 0 {
 		e.kernel.Run(e.kernel.Now() + 20) // no two events of one machine are nearer
 		now := [5]uint64{uint64(e.machine.InFlight()), e.machine.Operations, uint64(len(e.issued.items))}
 		if e.journal != nil {
@@ -137,7 +137,7 @@ func (e *everyCrash) run() {
 }
 
 // crashHere tries every state that either kind of crash may leave now.
-func (e *everyCrash) crashHere() {
+func (e *crashExplorer) crashHere() {
 	e.points++
 	e.must = [2]int{}
 	if e.journal != nil {
@@ -147,13 +147,13 @@ func (e *everyCrash) crashHere() {
 	for _, kind := range []simdisk.Crash{simdisk.ProcessDeath, simdisk.PowerLoss} {
 		e.machine.CrashStates(kind, statesPerCrash, func(left *simdisk.Machine) {
 			h := left.Hash() ^ uint64(e.must[kind]*64+len(e.issued.items))*0x9e3779b97f4a7c15
-			if len(e.wrong) > 0 || e.seen[h] {
+			if len(e.violation) > 0 || e.seen[h] {
 				return
 			}
 			e.seen[h] = true
 			e.states++
 			if err := e.recover(left, e.must[kind]); err != nil {
-				e.wrong = append(e.wrong, fmt.Sprintf("%v loss at %d ns with %d in flight: %v",
+				e.violation = append(e.violation, fmt.Sprintf("%v loss at %d ns with %d in flight: %v",
 					kind, e.kernel.Now(), e.machine.InFlight(), err))
 			}
 		})
@@ -161,17 +161,17 @@ func (e *everyCrash) crashHere() {
 }
 
 // recover opens what a crash left and compares it. Every eighth state goes on: another commit, another power loss.
-func (e *everyCrash) recover(left *simdisk.Machine, must int) error {
-	r := onto(left, uint64(e.states), e.options)
+func (e *crashExplorer) recover(left *simdisk.Machine, must int) error {
+	r := newHarnessOnDisk(left, uint64(e.states), e.options)
 	defer r.kernel.End() // or its tasks keep the whole world in memory
 	if err := r.open(); err != nil {
 		return err
 	}
-	if err := e.issued.compare(r.found, must); err != nil {
+	if err := e.issued.compare(r.replayed, must); err != nil {
 		return err
 	}
-	if !e.issued.border(len(r.found.items)) {
-		return fmt.Errorf("%d entries: part of a commit was recovered", len(r.found.items))
+	if !e.issued.isCommitBoundary(len(r.replayed.items)) {
+		return fmt.Errorf("%d entries: part of a commit was recovered", len(r.replayed.items))
 	}
 	if e.states%8 != 0 {
 		return nil
@@ -181,20 +181,20 @@ func (e *everyCrash) recover(left *simdisk.Machine, must int) error {
 	if err := r.open(); err != nil {
 		return fmt.Errorf("again: %w", err)
 	}
-	after := story{items: append([]*item(nil), r.found.items...)}
+	after := history{items: append([]*historyEntry(nil), r.replayed.items...)}
 	r.step(func() { r.append(&after, 4000) })
-	r.pass(time.Millisecond)
+	r.advance(time.Millisecond)
 	durable := len(after.items)
 	if r.journal.marks.Durable < after.items[durable-1].sequence {
 		durable--
 	}
 	r.step(func() { r.append(&after, 4000) })
-	r.pass(40 * time.Microsecond)
+	r.advance(40 * time.Microsecond)
 	r.crash(simdisk.PowerLoss)
 	if err := r.open(); err != nil {
 		return fmt.Errorf("after more: %w", err)
 	}
-	if err := after.compare(r.found, durable); err != nil {
+	if err := after.compare(r.replayed, durable); err != nil {
 		return fmt.Errorf("after more: %w", err)
 	}
 	return nil

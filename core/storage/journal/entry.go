@@ -56,9 +56,9 @@ type Entry struct {
 }
 
 const (
-	entryHeaderBytes = 12
-	entryFixedBytes  = 28
-	entryBodyMax     = 1 << 15
+	entryHeaderBytes  = 12
+	entryFixedBytes   = 28
+	maxEntryBodyBytes = 1 << 15
 )
 
 // size returns the bytes the entry takes in a table.
@@ -76,18 +76,18 @@ func (e *Entry) append(p []byte) []byte {
 	return append(p, e.Body...)
 }
 
-var errTable = errors.New("journal table is malformed")
+var errMalformedTable = errors.New("journal table is malformed")
 
 // parseTable calls visit for every entry of a table, in order. Bodies point into p.
 // Errors: a malformed table, an unknown required kind, what visit returns.
 func parseTable(p []byte, visit func(Entry) error) error {
 	for len(p) > 0 {
 		if len(p) < entryHeaderBytes+entryFixedBytes {
-			return fmt.Errorf("%w: %d bytes left", errTable, len(p))
+			return fmt.Errorf("%w: %d bytes left", errMalformedTable, len(p))
 		}
 		body := int(binary.BigEndian.Uint16(p[2:]))
 		if body < entryFixedBytes || body > len(p)-entryHeaderBytes {
-			return fmt.Errorf("%w: entry of %d bytes with %d left", errTable, body, len(p)-entryHeaderBytes)
+			return fmt.Errorf("%w: entry of %d bytes with %d left", errMalformedTable, body, len(p)-entryHeaderBytes)
 		}
 		e := Entry{
 			Kind: Kind(p[0]), Flags: p[1],

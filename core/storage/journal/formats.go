@@ -7,7 +7,7 @@ import "barnabas/core/assert"
 // stays readable by versions that do not know it. Nothing else differs, and headers of segments are always of the first format. features
 // are the required-feature bits that are known: none yet.
 const (
-	format         = 1
+	formatBase     = 1
 	formatReplaced = 2
 	formatFiled    = 3
 	formatWritten  = 4
@@ -25,7 +25,7 @@ func formatOf(k Kind) uint16 {
 	case Written, Synced:
 		return formatWritten
 	default:
-		return format
+		return formatBase
 	}
 }
 
@@ -33,16 +33,16 @@ func formatOf(k Kind) uint16 {
 func (j *Journal) Allow(k Kind) { j.format = max(j.format, formatOf(k)) }
 
 // MayHold says whether a durable checkpoint says so: only then such an entry may be appended.
-func (j *Journal) MayHold(k Kind) bool { return j.last.format >= formatOf(k) }
+func (j *Journal) MayHold(k Kind) bool { return j.lastCheckpoint.format >= formatOf(k) }
 
 // checkKind looks at an entry that is appended.
 func (j *Journal) checkKind(k Kind) {
-	assert.That(formatOf(k) == format || j.MayHold(k), "a version that does not know an entry refuses the journal before it meets it")
+	assert.That(formatOf(k) == formatBase || j.MayHold(k), "a version that does not know an entry refuses the journal before it meets it")
 }
 
-// entry redoes an entry. Where recovery began at the checkpoint before the one that allowed this kind, the journal has its format all
+// replayEntry redoes an entry. Where recovery began at the checkpoint before the one that allowed this kind, the journal has its format all
 // the same.
-func (c *chain) entry(e Entry, after Moment, at Location, payload []byte) error {
+func (c *recovery) replayEntry(e Entry, after Moment, at Location, payload []byte) error {
 	c.j.Allow(e.Kind)
 	return c.redo.Entry(e, after, at, payload)
 }

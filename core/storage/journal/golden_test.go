@@ -155,19 +155,19 @@ func goldenEntries() [][]Entry {
 }
 
 func writeGolden(t *testing.T) (segment, checkpoint []byte) {
-	r := newRig(1, simdisk.Ordered, small)
+	r := newHarness(1, simdisk.Ordered, smallOptions)
 	r.mustOpen()
 	for _, entries := range goldenEntries() {
 		r.step(func() {
 			for _, e := range entries {
 				var payload []byte
 				if e.Kind == Append {
-					payload = batch(0, 10)
+					payload = newBatch(0, 10)
 				}
 				r.journal.Append(e, payload, false)
 			}
 		})
-		r.pass(time.Millisecond)
+		r.advance(time.Millisecond)
 	}
 	if err := r.close(); err != nil {
 		t.Fatal(err)
@@ -195,7 +195,7 @@ func TestTheFormatOnDiskIsFrozen(t *testing.T) {
 	entries := goldenEntries()
 	golden(t, "segment", dump(segment[:68], segmentFields...))
 	golden(t, "checkpoint", dump(checkpoint[:checkpointHeaderBytes+4], append(slices.Clone(checkpointFields), field{"state of a new journal", 4})...))
-	payload := field{"payload: a record batch", len(batch(0, 10))}
+	payload := field{"payload: a record batch", len(newBatch(0, 10))}
 	first := append(append(append([]field(nil), commitFields...), payload), tableFields(entries[0], "")...)
 	golden(t, "commit-1", dump(segment[4096:4096+sizeOf(first)], first...))
 	second := append(append([]field(nil), commitFields...), tableFields(entries[1], "")...)
@@ -207,13 +207,13 @@ func TestTheFormatOnDiskIsFrozen(t *testing.T) {
 
 // An entry of the last format, in a commit of its own.
 func TestTheEntryOfLargeAppendsIsFrozen(t *testing.T) {
-	r := newRig(1, simdisk.Ordered, small)
+	r := newHarness(1, simdisk.Ordered, smallOptions)
 	r.mustOpen()
 	r.journal.Allow(Filed)
 	if r.journal.MayHold(Filed) {
 		t.Error("no checkpoint says so yet")
 	}
-	r.tell(func(s *task.Task) {
+	r.runTask(func(s *task.Task) {
 		b := r.journal.Boundary()
 		if err := r.journal.Checkpoint(s, b, b.Sequence(), nil, 1); err != nil {
 			t.Error(err)
@@ -223,7 +223,7 @@ func TestTheEntryOfLargeAppendsIsFrozen(t *testing.T) {
 	unfinished := []byte("what the file has after its last whole block")
 	at := int(r.journal.Position().Position)
 	r.step(func() { r.journal.Append(entry, unfinished, false) })
-	r.pass(time.Millisecond)
+	r.advance(time.Millisecond)
 	segment, _ := r.machine.Bytes(firstSegment)
 	fields := append(append(append([]field(nil), commitFields...), field{"payload: the unfinished block", len(unfinished)}), tableFields([]Entry{entry}, "")...)
 	golden(t, "commit-filed", dump(segment[at:at+sizeOf(fields)], fields...))
@@ -232,7 +232,7 @@ func TestTheEntryOfLargeAppendsIsFrozen(t *testing.T) {
 		t.Errorf("the checkpoint has format %d", checkpoint[9])
 	}
 	r.crash(simdisk.PowerLoss)
-	kinds := &kindsRead{}
+	kinds := &entryRecorder{}
 	r.openWith(t, kinds)
 	if got, want := fmt.Sprint(kinds.read), "[14]"; got != want {
 		t.Errorf("entries of kinds %v, want %v", got, want)
@@ -248,9 +248,9 @@ func sizeOf(fields []field) (n int) {
 
 // TestWhatWasFrozenIsRead builds a journal from the golden files alone and opens it.
 func TestWhatWasFrozenIsRead(t *testing.T) {
-	r := newRig(1, simdisk.Ordered, small)
-	r.put(t, firstSegment, func() []byte {
-		p := make([]byte, small.SegmentBytes)
+	r := newHarness(1, simdisk.Ordered, smallOptions)
+	r.writeFile(t, firstSegment, func() []byte {
+		p := make([]byte, smallOptions.SegmentBytes)
 		for name, at := range map[string]int{"segment": 0, "commit-1": 4096, "commit-2": 8192, "commit-3-closing": 12288} {
 			text, err := os.ReadFile("testdata/" + name + ".hex")
 			if err != nil {
@@ -264,50 +264,50 @@ func TestWhatWasFrozenIsRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.put(t, "data/journal-0.checkpoint", undump(t, string(text)))
-	kinds := &kindsRead{}
+	r.writeFile(t, "data/journal-0.checkpoint", undump(t, string(text)))
+	kinds := &entryRecorder{}
 	r.openWith(t, kinds)
 	if got, want := fmt.Sprint(kinds.read), "[1 6 2 3 4 5 9 10 7]"; got != want {
 		t.Errorf("entries of kinds %v, want %v", got, want)
 	}
-	if !kinds.finding.Clean || kinds.finding.Commits != 3 {
-		t.Errorf("found %+v", kinds.finding)
+	if !kinds.recovered.Clean || kinds.recovered.Commits != 3 {
+		t.Errorf("found %+v", kinds.recovered)
 	}
 }
 
-type kindsRead struct {
-	read    []Kind
-	finding Recovered
+type entryRecorder struct {
+	read      []Kind
+	recovered Recovered
 }
 
-func (k *kindsRead) Entry(e Entry, _ Moment, _ Location, _ []byte) error {
+func (k *entryRecorder) Entry(e Entry, _ Moment, _ Location, _ []byte) error {
 	k.read = append(k.read, e.Kind)
 	return nil
 }
 
-func (k *kindsRead) State([]byte) error        { return nil }
-func (k *kindsRead) Unproven(Location) []Piece { return nil }
+func (k *entryRecorder) State([]byte) error        { return nil }
+func (k *entryRecorder) Unproven(Location) []Piece { return nil }
 
-func (k *kindsRead) Carried(Piece, Location) {}
+func (k *entryRecorder) Carried(Piece, Location) {}
 
-func (k *kindsRead) Snapshot(Moment, Location) ([][]byte, uint32)          { return nil, 1 }
-func (k *kindsRead) Damaged(Entry, Moment, Location, []byte, string) error { return nil }
+func (k *entryRecorder) Snapshot(Moment, Location) ([][]byte, uint32)          { return nil, 1 }
+func (k *entryRecorder) Damaged(Entry, Moment, Location, []byte, string) error { return nil }
 
-// put writes a file in a folder that may not be there yet.
-func (r *rig) put(t *testing.T, path string, p []byte) {
+// writeFile writes a file in a folder that may not be there yet.
+func (r *harness) writeFile(t *testing.T, path string, p []byte) {
 	t.Helper()
-	disk := r.begin().Disk
-	r.tell(func(s *task.Task) { must(s, disk.MakeFolder("data")) })
+	disk := r.startProcess().Disk
+	r.runTask(func(s *task.Task) { mustWait(s, disk.MakeFolder("data")) })
 	r.crash(simdisk.ProcessDeath)
-	r.edit(path, func([]byte) []byte { return p })
+	r.editFile(path, func([]byte) []byte { return p })
 }
 
-func (r *rig) openWith(t *testing.T, k *kindsRead) {
+func (r *harness) openWith(t *testing.T, k *entryRecorder) {
 	t.Helper()
-	e := r.begin()
-	r.tell(func(s *task.Task) {
+	e := r.startProcess()
+	r.runTask(func(s *task.Task) {
 		var err error
-		if _, k.finding, err = Open(s, e, small, directory, k); err != nil {
+		if _, k.recovered, err = Open(s, e, smallOptions, directoryID, k); err != nil {
 			t.Error(err)
 		}
 	})
@@ -315,9 +315,9 @@ func (r *rig) openWith(t *testing.T, k *kindsRead) {
 
 func TestAnUnknownEntryStopsRecoveryOnlyWhenRequired(t *testing.T) {
 	for _, required := range []bool{true, false} {
-		r := newRig(1, simdisk.Ordered, small)
+		r := newHarness(1, simdisk.Ordered, smallOptions)
 		r.mustOpen()
-		var s story
+		var s history
 		r.step(func() {
 			e := Entry{Kind: Synced + 1, Log: 1}
 			if required {
@@ -326,7 +326,7 @@ func TestAnUnknownEntryStopsRecoveryOnlyWhenRequired(t *testing.T) {
 			r.journal.Append(e, nil, false)
 			r.append(&s, 10)
 		})
-		r.pass(time.Millisecond)
+		r.advance(time.Millisecond)
 		if err := r.close(); err != nil {
 			t.Fatal(err)
 		}
@@ -334,8 +334,8 @@ func TestAnUnknownEntryStopsRecoveryOnlyWhenRequired(t *testing.T) {
 		if required && (err == nil || !strings.Contains(err.Error(), "newer version")) {
 			t.Errorf("passed over: %v", err)
 		}
-		if !required && (err != nil || len(r.found.items) != 1) {
-			t.Errorf("an entry that need not be known: %v, %d entries", err, len(r.found.items))
+		if !required && (err != nil || len(r.replayed.items) != 1) {
+			t.Errorf("an entry that need not be known: %v, %d entries", err, len(r.replayed.items))
 		}
 	}
 }

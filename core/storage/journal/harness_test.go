@@ -14,49 +14,49 @@ import (
 	"barnabas/sim/simworld"
 )
 
-var directory = [16]byte{0: 0xd1, 15: 0x01}
+var directoryID = [16]byte{0: 0xd1, 15: 0x01}
 
-// small are options under which segments roll, chunks are dropped and the journal fills up soon.
-var small = Options{
+// smallOptions are options under which segments roll, chunks are dropped and the journal fills up soon.
+var smallOptions = Options{
 	Folder: "data", SegmentBytes: 64 << 10, BytesMax: 512 << 10, CommitBytesMax: 16 << 10, ArenaBytesMax: 96 << 10,
 	ChunkBytes: 16 << 10, Synced: true,
 }
 
-// rig is one simulated machine, and a journal on it.
-type rig struct {
+// harness is one simulated machine, and a journal on it.
+type harness struct {
 	host    *simworld.Machine
 	kernel  *kernel.Kernel   // of its world
 	node    *kernel.Node     // of the host
 	machine *simdisk.Machine // the host's disk
 	loop    *task.Loop
 	seed    uint64
-	lives   uint64
-	wrap    func(*rig, env.Disk) env.Disk // puts a fault injector before the disk
+	starts  uint64
+	wrap    func(*harness, env.Disk) env.Disk // puts a fault injector before the disk
 
-	options  Options
-	forgets  bool // see story
-	probe    env.Probe
-	journal  *Journal
-	found    *story
-	finding  Recovered
-	failures []error
+	options     Options
+	recyclesAll bool // see story
+	probe       env.Probe
+	journal     *Journal
+	replayed    *history
+	recovered   Recovered
+	failures    []error
 }
 
-func newRig(seed uint64, s simdisk.Strictness, o Options) *rig {
-	return rigOn(simworld.New(env.NewRandom(seed, 11)).Add(simdisk.Plain(s)), seed, o)
+func newHarness(seed uint64, s simdisk.Strictness, o Options) *harness {
+	return newHarnessOn(simworld.New(env.NewRandom(seed, 11)).Add(simdisk.Plain(s)), seed, o)
 }
 
-// onto returns a rig of its own that goes on with a machine no process uses.
-func onto(machine *simdisk.Machine, seed uint64, o Options) *rig {
-	return rigOn(simworld.New(env.NewRandom(seed, 11)).AddWith(machine), seed, o)
+// newHarnessOnDisk returns a rig of its own that goes on with a machine no process uses.
+func newHarnessOnDisk(machine *simdisk.Machine, seed uint64, o Options) *harness {
+	return newHarnessOn(simworld.New(env.NewRandom(seed, 11)).AddWith(machine), seed, o)
 }
 
-func rigOn(host *simworld.Machine, seed uint64, o Options) *rig {
-	return &rig{host: host, kernel: host.Kernel, node: host.Node, machine: host.Disk, seed: seed, options: o, probe: env.NoProbe{}}
+func newHarnessOn(host *simworld.Machine, seed uint64, o Options) *harness {
+	return &harness{host: host, kernel: host.Kernel, node: host.Node, machine: host.Disk, seed: seed, options: o, probe: env.NoProbe{}}
 }
 
-// tell runs a story to its end.
-func (r *rig) tell(story func(t *task.Task)) {
+// runTask runs a story to its end.
+func (r *harness) runTask(story func(t *task.Task)) {
 	ended := false
 	r.loop.Go("story", func(t *task.Task) {
 		story(t)
@@ -71,27 +71,27 @@ func (r *rig) tell(story func(t *task.Task)) {
 }
 
 // step has f run within one step.
-func (r *rig) step(f func()) { r.host.Do(f) }
+func (r *harness) step(f func()) { r.host.Do(f) }
 
-// pass lets time go by.
-func (r *rig) pass(d time.Duration) { r.kernel.Run(r.kernel.Now().Add(d)) }
+// advance lets time go by.
+func (r *harness) advance(d time.Duration) { r.kernel.Run(r.kernel.Now().Add(d)) }
 
-// begin starts a process that has no journal open.
-func (r *rig) begin() env.Env {
-	r.lives++
+// startProcess starts a process that has no journal open.
+func (r *harness) startProcess() env.Env {
+	r.starts++
 	e := r.host.Start()
 	r.loop = e.Loop
-	e.Random, e.Probe = env.NewRandom(r.seed, r.lives), r.probe
+	e.Random, e.Probe = env.NewRandom(r.seed, r.starts), r.probe
 	return e
 }
 
-// start starts a process that opens the journal; run the kernel to let it.
-func (r *rig) start(opened func(error)) {
-	e := r.begin()
+// startOpen starts a process that opens the journal; run the kernel to let it.
+func (r *harness) startOpen(opened func(error)) {
+	e := r.startProcess()
 	if r.wrap != nil {
 		e.Disk = r.wrap(r, e.Disk)
 	}
-	r.journal, r.found, r.failures = nil, &story{forgets: r.forgets}, nil
+	r.journal, r.replayed, r.failures = nil, &history{recyclesAll: r.recyclesAll}, nil
 	r.loop.Go("open", func(t *task.Task) {
 		if _, err := e.Disk.MakeFolder("data").Wait(t); err != nil {
 			opened(err)
@@ -101,9 +101,9 @@ func (r *rig) start(opened func(error)) {
 			opened(err)
 			return
 		}
-		j, finding, err := Open(t, e, r.options, directory, r.found)
+		j, finding, err := Open(t, e, r.options, directoryID, r.replayed)
 		if err == nil {
-			r.journal, r.finding = j, finding
+			r.journal, r.recovered = j, finding
 			j.OnFailure(func(err error) { r.failures = append(r.failures, err) })
 			r.loop.AtStepEnd(j.Flush)
 		}
@@ -113,10 +113,10 @@ func (r *rig) start(opened func(error)) {
 }
 
 // open starts a process and waits until it has opened the journal.
-func (r *rig) open() error {
+func (r *harness) open() error {
 	var result error
 	done := false
-	r.start(func(err error) { result, done = err, true })
+	r.startOpen(func(err error) { result, done = err, true })
 	for !done {
 		if !r.kernel.Run(r.kernel.Now()+5000) && !done {
 			panic("opening waits for nothing")
@@ -126,57 +126,57 @@ func (r *rig) open() error {
 }
 
 // mustOpen opens and panics if it does not.
-func (r *rig) mustOpen() {
+func (r *harness) mustOpen() {
 	if err := r.open(); err != nil {
 		panic(err)
 	}
 }
 
 // crash ends the process.
-func (r *rig) crash(kind simdisk.Crash) {
+func (r *harness) crash(kind simdisk.Crash) {
 	r.host.Crash(kind == simdisk.PowerLoss)
 	r.journal = nil
 }
 
 // close stops cleanly.
-func (r *rig) close() error {
+func (r *harness) close() error {
 	var err error
-	r.tell(func(t *task.Task) { err = r.journal.Close(t) })
+	r.runTask(func(t *task.Task) { err = r.journal.Close(t) })
 	r.crash(simdisk.ProcessDeath)
 	return err
 }
 
-// item is one entry that was issued.
-type item struct {
-	number   int64
-	sequence uint64 // of its commit; 0 once it was recovered
-	at       Location
-	payload  []byte
-	synced   bool
-	carried  bool // a start wrote it anew, at another place
+// historyEntry is one entry that was issued.
+type historyEntry struct {
+	number    int64
+	sequence  uint64 // of its commit; 0 once it was recovered
+	at        Location
+	payload   []byte
+	synced    bool
+	relocated bool // a start wrote it anew, at another place
 }
 
-func (i *item) String() string {
+func (i *historyEntry) String() string {
 	return fmt.Sprintf("entry %d (%d bytes, commit %d)", i.number, len(i.payload), i.sequence)
 }
 
-// story is what a journal holds, in order. It is a Redo.
-type story struct {
-	items   []*item
-	forgets bool // what is in a checkpoint needs no segment any more
+// history is what a journal holds, in order. It is a Redo.
+type history struct {
+	items       []*historyEntry
+	recyclesAll bool // what is in a checkpoint needs no segment any more
 }
 
-func (s *story) Entry(e Entry, _ Moment, at Location, payload []byte) error {
+func (s *history) Entry(e Entry, _ Moment, at Location, payload []byte) error {
 	if e.Kind == Carried {
 		s.Carried(Piece{Base: e.Base}, at)
 		return nil
 	}
-	s.items = append(s.items, &item{number: e.Base, at: at, payload: bytes.Clone(payload), synced: e.Kind == Vote})
+	s.items = append(s.items, &historyEntry{number: e.Base, at: at, payload: bytes.Clone(payload), synced: e.Kind == Vote})
 	return nil
 }
 
 // Damaged takes an append of a damaged commit for what it is: number −1 − its own if its payload is not whole.
-func (s *story) Damaged(e Entry, after Moment, at Location, payload []byte, _ string) error {
+func (s *history) Damaged(e Entry, after Moment, at Location, payload []byte, _ string) error {
 	if h, err := record.Check(payload); err != nil || int64(h.BaseOffset) != e.Base || h.LeaderEpoch != 1 {
 		e.Base = -1 - e.Base
 	}
@@ -184,7 +184,7 @@ func (s *story) Damaged(e Entry, after Moment, at Location, payload []byte, _ st
 }
 
 // Unproven returns the items with a payload from the place on.
-func (s *story) Unproven(from Location) (pieces []Piece) {
+func (s *history) Unproven(from Location) (pieces []Piece) {
 	for _, it := range s.items {
 		if !it.at.Before(from) && len(it.payload) > 0 {
 			pieces = append(pieces, Piece{Base: it.number, At: it.at, Bytes: uint32(len(it.payload))})
@@ -194,47 +194,47 @@ func (s *story) Unproven(from Location) (pieces []Piece) {
 }
 
 // Carried moves an item.
-func (s *story) Carried(p Piece, at Location) {
+func (s *history) Carried(p Piece, at Location) {
 	for _, it := range s.items {
 		if it.number == p.Base {
-			it.at, it.carried = at, true
+			it.at, it.relocated = at, true
 		}
 	}
 }
 
 // Snapshot returns all items, and that none of them may be recycled.
-func (s *story) Snapshot(_ Moment, position Location) ([][]byte, uint32) {
+func (s *history) Snapshot(_ Moment, position Location) ([][]byte, uint32) {
 	be := binary.BigEndian
 	p := be.AppendUint32(nil, uint32(len(s.items)))
 	for _, it := range s.items {
 		p = be.AppendUint64(p, uint64(it.number))
 		p = be.AppendUint32(be.AppendUint32(p, it.at.Segment), it.at.Position)
 		p = append(be.AppendUint32(p, uint32(len(it.payload))), it.payload...)
-		p = append(p, map[bool]byte{true: 1}[it.synced]|map[bool]byte{true: 2}[it.carried])
+		p = append(p, map[bool]byte{true: 1}[it.synced]|map[bool]byte{true: 2}[it.relocated])
 	}
-	if s.forgets {
+	if s.recyclesAll {
 		return [][]byte{p}, position.Segment
 	}
 	return [][]byte{p}, 1
 }
 
 // State takes the items of a snapshot.
-func (s *story) State(p []byte) error {
+func (s *history) State(p []byte) error {
 	be := binary.BigEndian
 	n := int(be.Uint32(p))
 	for p = p[4:]; n > 0; n-- {
 		size := int(be.Uint32(p[16:]))
-		s.items = append(s.items, &item{
+		s.items = append(s.items, &historyEntry{
 			number: int64(be.Uint64(p)), at: Location{be.Uint32(p[8:]), be.Uint32(p[12:])},
-			payload: bytes.Clone(p[20 : 20+size]), synced: p[20+size]&1 != 0, carried: p[20+size]&2 != 0,
+			payload: bytes.Clone(p[20 : 20+size]), synced: p[20+size]&1 != 0, relocated: p[20+size]&2 != 0,
 		})
 		p = p[21+size:]
 	}
 	return nil
 }
 
-// batch returns a whole record batch that no other number has.
-func batch(number int64, size int) []byte {
+// newBatch returns a whole record batch that no other number has.
+func newBatch(number int64, size int) []byte {
 	value := bytes.Repeat([]byte{byte(number)}, size)
 	b := record.NewBuilder(nil, 0, 1)
 	b.Append(number, nil, value)
@@ -242,22 +242,22 @@ func batch(number int64, size int) []byte {
 }
 
 // append issues an entry: a batch, or with size < 0 a vote, which must be synced.
-func (r *rig) append(s *story, size int) {
+func (r *harness) append(s *history, size int) {
 	number := int64(len(s.items))
 	e, synced := Entry{Kind: Append, Flags: FlagRequired, Log: 1, Base: number, End: number + 1, Epoch: 1}, size < 0
 	var payload []byte
 	if synced {
 		e = Entry{Kind: Vote, Flags: FlagRequired, Base: number, Body: []byte{1, 2, 3}}
 	} else {
-		payload = batch(number, size)
+		payload = newBatch(number, size)
 	}
 	at, _ := r.journal.Append(e, payload, synced)
-	s.items = append(s.items, &item{number: number, sequence: r.journal.LastSequence(), at: at, payload: payload, synced: synced})
+	s.items = append(s.items, &historyEntry{number: number, sequence: r.journal.LastSequence(), at: at, payload: payload, synced: synced})
 }
 
 // compare says how what was found differs from what is allowed: the first acked items for sure, then any more of those
 // issued, in order.
-func (s *story) compare(found *story, acked int) error {
+func (s *history) compare(found *history, acked int) error {
 	if len(found.items) < acked {
 		return fmt.Errorf("%d entries recovered, %d were acknowledged: %v is lost", len(found.items), acked, s.items[len(found.items)])
 	}
@@ -269,7 +269,7 @@ func (s *story) compare(found *story, acked int) error {
 		if f.number != issued.number || f.synced != issued.synced || !bytes.Equal(f.payload, issued.payload) {
 			return fmt.Errorf("%v was recovered, %v was issued there", f, issued)
 		}
-		if len(f.payload) > 0 && !f.carried && f.at != issued.at {
+		if len(f.payload) > 0 && !f.relocated && f.at != issued.at {
 			return fmt.Errorf("%v was found at %v, it was written at %v", f, f.at, issued.at)
 		}
 	}
@@ -277,7 +277,7 @@ func (s *story) compare(found *story, acked int) error {
 }
 
 // acked counts the items, from the first on, that a commit up to the sequence holds.
-func (s *story) acked(sequence uint64) int {
+func (s *history) acked(sequence uint64) int {
 	for i, it := range s.items {
 		if it.sequence > sequence {
 			return i
@@ -287,7 +287,7 @@ func (s *story) acked(sequence uint64) int {
 }
 
 // borders says whether a count of items ends where a commit ends.
-func (s *story) border(count int) bool {
+func (s *history) isCommitBoundary(count int) bool {
 	return count == 0 || count >= len(s.items) || s.items[count].sequence == 0 ||
 		s.items[count-1].sequence != s.items[count].sequence
 }

@@ -92,9 +92,9 @@ func InspectHeader(r io.ReaderAt, number int64) (facts SegmentFacts, wrong strin
 // commit counts as damaged when a later one of the file, or what is known, says that it had been durable, else as torn (rule
 // J3). At most one commit is in memory at a time. Errors: the reader's; visit's.
 func InspectSegment(r io.ReaderAt, size int64, facts SegmentFacts, known Known, visit func(Finding) error) error {
-	in := &inspection{reader: r, size: size, facts: facts, known: known}
+	in := &inspector{reader: r, size: size, segment: facts, context: known}
 	for at := int64(segmentHeaderBytes); at+env.BlockBytes <= size; {
-		f, next, err := in.find(at)
+		f, next, err := in.inspectAt(at)
 		if err != nil {
 			return err
 		}
@@ -127,41 +127,41 @@ func (k *Known) InspectNext(r io.ReaderAt, facts SegmentFacts, number uint32) er
 	return nil
 }
 
-// inspection is on its way through a segment's file.
-type inspection struct {
-	reader io.ReaderAt
-	size   int64
-	facts  SegmentFacts
-	known  Known
-	last   header // the last good commit; its sequence is 0 when there was none
-	hash   uint64 // of it; 0: not known
-	memory []byte
+// inspector is on its way through a segment's file.
+type inspector struct {
+	reader  io.ReaderAt
+	size    int64
+	segment SegmentFacts
+	context Known
+	last    commitHeader // the last good commit; its sequence is 0 when there was none
+	hash    uint64       // of it; 0: not known
+	memory  []byte
 }
 
-// find says what stands at the place, and where to go on; 0: nowhere.
-func (in *inspection) find(at int64) (Finding, int64, error) {
+// inspectAt says what stands at the place, and where to go on; 0: nowhere.
+func (in *inspector) inspectAt(at int64) (Finding, int64, error) {
 	f := Finding{Position: uint32(at)}
 	h, hash, ok, err := in.headerAt(at)
 	if err != nil {
 		return f, 0, err
 	}
 	if !ok || !in.follows(&h) {
-		return in.beyond(f, at+env.BlockBytes)
+		return in.classifyBadCommit(f, at+env.BlockBytes)
 	}
-	f.Sequence, f.Commit = h.sequence, h.facts(hash)
-	p, err := in.take(at, int(h.total))
+	f.Sequence, f.Commit = h.sequence, h.info(hash)
+	p, err := in.read(at, int(h.total))
 	if err != nil {
 		return f, 0, err
 	}
-	if f.Why = h.wrong(p); f.Why != "" {
-		f, next, err := in.beyond(f, at+int64(h.total))
+	if f.Why = h.checksumProblem(p); f.Why != "" {
+		f, next, err := in.classifyBadCommit(f, at+int64(h.total))
 		if f.Kind == Damaged && next > 0 {
 			in.last, in.hash = h, hash // its header is good, so the next must follow it
 		}
 		return f, next, err
 	}
 	f.Commit.Entries = p[HeaderBytes+h.payload : HeaderBytes+h.payload+h.table]
-	if f.Why = h.blemish(p); f.Why != "" {
+	if f.Why = h.tableProblem(p); f.Why != "" {
 		f.Kind = Damaged // its bytes are what was written, or recovery takes them for it
 	}
 	in.last, in.hash = h, hash
@@ -169,22 +169,22 @@ func (in *inspection) find(at int64) (Finding, int64, error) {
 }
 
 // follows says whether the commit is the next of the chain, as far as the file tells.
-func (in *inspection) follows(h *header) bool {
-	if in.dropped(h) {
+func (in *inspector) follows(h *commitHeader) bool {
+	if in.wasDropped(h) {
 		return false
 	}
 	return in.last.sequence == 0 || h.sequence == in.last.sequence+1 && (in.hash == 0 || h.previousHash == in.hash)
 }
 
-// dropped says whether the commit was torn once, and dropped by a recovery.
-func (in *inspection) dropped(h *header) bool {
-	return h.generation < in.last.generation || h.sequence > max(in.known.Durable, in.known.Covered) && h.generation < in.known.Generation
+// wasDropped says whether the commit was torn once, and dropped by a recovery.
+func (in *inspector) wasDropped(h *commitHeader) bool {
+	return h.generation < in.last.generation || h.sequence > max(in.context.Durable, in.context.Covered) && h.generation < in.context.Generation
 }
 
-// beyond decides what a bad place is, by what is found from a later place on.
-func (in *inspection) beyond(f Finding, from int64) (Finding, int64, error) {
-	durable, later, goOn := in.known.Durable, false, int64(0)
-	first := header{}
+// classifyBadCommit decides what a bad place is, by what is found from a later place on.
+func (in *inspector) classifyBadCommit(f Finding, from int64) (Finding, int64, error) {
+	durable, later, goOn := in.context.Durable, false, int64(0)
+	first := commitHeader{}
 	for at := from; at+env.BlockBytes <= in.size; at += env.BlockBytes {
 		h, _, ok, err := in.headerAt(at)
 		if err != nil {
@@ -194,7 +194,7 @@ func (in *inspection) beyond(f Finding, from int64) (Finding, int64, error) {
 			continue
 		}
 		durable, later = max(durable, h.knownDurable), true
-		if goOn == 0 && !in.dropped(&h) {
+		if goOn == 0 && !in.wasDropped(&h) {
 			goOn, first = at, h
 		}
 	}
@@ -209,7 +209,7 @@ func (in *inspection) beyond(f Finding, from int64) (Finding, int64, error) {
 		}
 		f.Kind, f.Why = Damaged, fmt.Sprintf("%s, and commits up to %d were durable", f.Why, durable)
 		if goOn > 0 {
-			in.last, in.hash = header{sequence: first.sequence - 1, generation: in.last.generation}, first.previousHash
+			in.last, in.hash = commitHeader{sequence: first.sequence - 1, generation: in.last.generation}, first.previousHash
 		}
 		return f, goOn, nil
 	}
@@ -221,22 +221,22 @@ func (in *inspection) beyond(f Finding, from int64) (Finding, int64, error) {
 }
 
 // rolled says whether the commit stands in the next segment, or may stand there: the rest of this one was too short for it.
-func (in *inspection) rolled(sequence uint64) bool {
-	return in.known.Doubtful || in.known.Next > 0 && sequence >= in.known.Next
+func (in *inspector) rolled(sequence uint64) bool {
+	return in.context.Doubtful || in.context.Next > 0 && sequence >= in.context.Next
 }
 
 // headerAt reads the header at the place; ok is false unless it is one of this segment that names the place.
-func (in *inspection) headerAt(at int64) (h header, hash uint64, ok bool, err error) {
+func (in *inspector) headerAt(at int64) (h commitHeader, hash uint64, ok bool, err error) {
 	var p [HeaderBytes]byte
 	if n, err := readAt(in.reader, p[:], at); err != nil || n < len(p) {
 		return h, 0, false, err
 	}
-	h, hash, ok = parseHeader(p[:], in.facts.Journal)
-	ok = ok && h.at == Location{uint32(in.facts.Number), uint32(at)} && at+int64(h.total) <= in.size
+	h, hash, ok = parseHeader(p[:], in.segment.Journal)
+	ok = ok && h.at == Location{uint32(in.segment.Number), uint32(at)} && at+int64(h.total) <= in.size
 	return h, hash, ok, nil
 }
 
-func (in *inspection) take(at int64, size int) ([]byte, error) {
+func (in *inspector) read(at int64, size int) ([]byte, error) {
 	if len(in.memory) < size {
 		in.memory = make([]byte, size)
 	}
@@ -254,17 +254,17 @@ func InspectCommit(p []byte) Finding {
 	if !ok {
 		return f
 	}
-	f.Position, f.Sequence, f.Commit = h.at.Position, h.sequence, h.facts(hash)
+	f.Position, f.Sequence, f.Commit = h.at.Position, h.sequence, h.info(hash)
 	if f.Why = fmt.Sprintf("%d bytes are here", len(p)); int(h.total) > len(p) {
 		return f
 	}
-	if f.Why = h.wrong(p); f.Why == "" {
+	if f.Why = h.checksumProblem(p); f.Why == "" {
 		f.Kind, f.Commit.Entries = Whole, p[HeaderBytes+h.payload:HeaderBytes+h.payload+h.table]
 	}
 	return f
 }
 
-func (h *header) facts(hash uint64) CommitFacts {
+func (h *commitHeader) info(hash uint64) CommitFacts {
 	return CommitFacts{
 		Sequence: h.sequence, Generation: h.generation, KnownDurable: h.knownDurable, Hash: hash, PreviousHash: h.previousHash,
 		Closing: h.flags&flagClosing != 0,
@@ -272,16 +272,16 @@ func (h *header) facts(hash uint64) CommitFacts {
 	}
 }
 
-// wrong says which checksum of the commit p fails, or "".
-func (h *header) wrong(p []byte) string {
-	if _, _, err := h.body(p); err != nil {
+// checksumProblem says which checksum of the commit p fails, or "".
+func (h *commitHeader) checksumProblem(p []byte) string {
+	if _, _, err := h.verifyBody(p); err != nil {
 		return err.Error()
 	}
 	return ""
 }
 
-// blemish says what else is wrong with the commit p, or "". Requires: wrong found nothing.
-func (h *header) blemish(p []byte) string {
+// tableProblem says what else is wrong with the commit p, or "". Requires: wrong found nothing.
+func (h *commitHeader) tableProblem(p []byte) string {
 	from := HeaderBytes + h.payload
 	if err := parseTable(p[from:from+h.table], func(Entry) error { return nil }); err != nil {
 		return fmt.Sprintf("commit %d: %v", h.sequence, err)
@@ -333,7 +333,7 @@ func InspectCheckpoint(p []byte) (facts CheckpointFacts, empty bool, err error) 
 	}
 	return CheckpointFacts{
 		Number: c.number, Generation: c.generation, Durable: c.durable, Sequence: c.sequence, Hash: c.hash, Next: c.next,
-		Oldest: c.oldest, Journal: c.id.journal, Directory: c.id.directory, State: c.whole(),
+		Oldest: c.oldest, Journal: c.id.journal, Directory: c.id.directory, State: c.joinedState(),
 	}, false, nil
 }
 

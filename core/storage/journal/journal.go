@@ -32,9 +32,9 @@ type Options struct {
 
 // Timings of the journal.
 const (
-	successorDelay = 10 * time.Millisecond  // rule J4
-	syncInterval   = time.Second            // how long an unsynced commit stays so (rule J6)
-	retryDelay     = 100 * time.Millisecond // after ENOSPC and EDQUOT: the same bytes, the same place (rule S5)
+	witnessDelay = 10 * time.Millisecond  // rule J4
+	syncInterval = time.Second            // how long an unsynced commit stays so (rule J6)
+	retryDelay   = 100 * time.Millisecond // after ENOSPC and EDQUOT: the same bytes, the same place (rule S5)
 )
 
 // ErrFull is returned when data may not enter the journal until somebody makes room on the disk (rule J14).
@@ -58,8 +58,8 @@ type Journal struct {
 	options Options
 	id      identity
 
-	syncBytes  int // env.LimitUnsyncedJournal
-	eagerBytes int // env.LimitEagerCommit
+	syncBytes        int // env.LimitUnsyncedJournal
+	eagerCommitBytes int // env.LimitEagerCommit
 
 	format       uint16 // of the next checkpoint
 	generation   uint64
@@ -70,13 +70,13 @@ type Journal struct {
 	first        uint32
 	spares       []*segment       // recycled: whole files that wait for a new number
 	preparing    uint32           // the segment that is being made; 0: none
-	onPrepare    func(*task.Task) // prepareNow
+	onPrepare    func(*task.Task) // runPrepareSegment
 	starved      error            // why there is no next segment, as long as that is so
 	replenishing bool             // a spare is being made
 	growth       growth
 	closed       bool
 	position     Location // where the next commit goes
-	landed       Location // the end of the last commit whose write returned, and all before it: files can be read up to here
+	writtenEnd   Location // the end of the last commit whose write returned, and all before it: files can be read up to here
 
 	open     *commit
 	queue    ordered.Queue[*commit] // sealed and not yet submitted
@@ -88,31 +88,31 @@ type Journal struct {
 	unsynced int    // bytes written since the last sync began
 	syncTo   uint64 // the last written commit that counts only when durable (rule S9)
 
-	arena          *arena
-	beside         uint32     // see Beside
-	reserved       int        // bytes that may still have to enter
-	successor      task.Timer // rule J4
-	witnessed      uint64     // the commit that gets one when it fires
-	onSuccessorDue func()     // succeed
-	movedAt        task.Instant
-	syncTimer      *task.Timer
-	moved          func(Marks)
-	failed         func(error)
-	roomMoved      func()
-	wants          func(error)
-	failure        error
-	lastTable      bool   // whether the last sealed commit holds entries
-	lastFull       uint64 // the last sealed one that does
-	declared       uint64 // what the last sealed one declares durable
-	slots          slots
-	last           checkpoint // the newest, without its state
-	waits          []durableWait
-	unfinished     []string // names of segments whose making was cut off, or that new ones can't be made of
-	resuming       bool     // what the start found is being written anew
-	unproven       uint64   // the last commit that the start found and does not know to be durable; 0: none
-	cautious       bool     // redo would begin before those yet
-	proven         uint64   // the commit before them, then
-	counts         Counts
+	arena           *arena
+	lastExternalID  uint32     // see Beside
+	reservedBytes   int        // bytes that may still have to enter
+	successor       task.Timer // rule J4
+	witnessed       uint64     // the commit that gets one when it fires
+	onSuccessorDue  func()     // succeed
+	movedAt         task.Instant
+	syncTimer       *task.Timer
+	moved           func(Marks)
+	failed          func(error)
+	roomMoved       func()
+	wants           func(error)
+	failure         error
+	lastTable       bool   // whether the last sealed commit holds entries
+	lastFull        uint64 // the last sealed one that does
+	declared        uint64 // what the last sealed one declares durable
+	checkpointFiles checkpointFiles
+	lastCheckpoint  checkpoint // the newest, without its state
+	waits           []durableWaiter
+	unfinished      []string // names of segments whose making was cut off, or that new ones can't be made of
+	resuming        bool     // what the start found is being written anew
+	unproven        uint64   // the last commit that the start found and does not know to be durable; 0: none
+	cautious        bool     // redo would begin before those yet
+	proven          uint64   // the commit before them, then
+	counts          Counts
 }
 
 // OnMarks has f called whenever a mark moved.
@@ -128,14 +128,14 @@ func (j *Journal) OnRoom(f func()) { j.roomMoved = f }
 // is tried again.
 func (j *Journal) OnWant(f func(error)) { j.wants = f }
 
-// want is told of an error after which the same is tried again.
-func (j *Journal) want(err error) {
+// notifyShortage is told of an error after which the same is tried again.
+func (j *Journal) notifyShortage(err error) {
 	if j.wants != nil {
 		j.wants(err)
 	}
 }
 
-func (j *Journal) noteRoom() {
+func (j *Journal) notifyCapacity() {
 	if j.roomMoved != nil {
 		j.roomMoved()
 	}
@@ -162,8 +162,8 @@ func (j *Journal) Failure() error { return j.failure }
 // BytesUsed returns how much of BytesMax is taken.
 func (j *Journal) BytesUsed() int {
 	used := j.Distance(Location{Segment: j.first}, j.position)
-	for n := j.first; n <= j.growth.until && n < j.position.Segment; n++ { // of those from before segments grew
-		used -= j.options.SegmentBytes - j.bytesOf(n)
+	for n := j.first; n <= j.growth.lastOldSegment && n < j.position.Segment; n++ { // of those from before segments grew
+		used -= j.options.SegmentBytes - j.segmentBytes(n)
 	}
 	return used
 }
@@ -178,7 +178,7 @@ func (j *Journal) Position() Location { return j.position }
 
 // Waiting returns how many bytes were appended and are not written yet.
 func (j *Journal) Waiting() int {
-	waits := max(0, j.Distance(j.landed, j.position))
+	waits := max(0, j.Distance(j.writtenEnd, j.position))
 	if j.open != nil {
 		waits += j.open.payload
 	}
@@ -188,22 +188,22 @@ func (j *Journal) Waiting() int {
 // First returns the number of the oldest segment in use: places in older ones are gone.
 func (j *Journal) First() uint32 { return j.first }
 
-// beyond says whether a segment would exceed the bound.
-func (j *Journal) beyond(number uint32) bool {
+// exceedsLimit says whether a segment would exceed the bound.
+func (j *Journal) exceedsLimit(number uint32) bool {
 	return int(number-j.first+1)*j.options.SegmentBytes > j.options.BytesMax
 }
 
 // Room says whether size bytes of data may enter: the last sixteenth is for control entries (rule J14), and so is all that is
 // left when the disk has no room for the next segment. Control entries themselves never wait, and exceed the bound if they must: a full
 // journal is freed by a checkpoint, which waits for the commits before it.
-func (j *Journal) Room(size int) error { return j.room(size, j.options.BytesMax/16) }
+func (j *Journal) Room(size int) error { return j.checkCapacity(size, j.options.BytesMax/16) }
 
 // RoomForOffsets is Room for the offsets that groups commit: they may go on in half of what is kept for control entries, so that
 // consumers go on while producers wait.
-func (j *Journal) RoomForOffsets(size int) error { return j.room(size, j.options.BytesMax/32) }
+func (j *Journal) RoomForOffsets(size int) error { return j.checkCapacity(size, j.options.BytesMax/32) }
 
-// room says whether size bytes may enter, and leave so many free.
-func (j *Journal) room(size, kept int) error {
+// checkCapacity says whether size bytes may enter, and leave so many free.
+func (j *Journal) checkCapacity(size, kept int) error {
 	if j.failure != nil {
 		return fmt.Errorf("%w: %w", ErrOffline, j.failure)
 	}
@@ -212,11 +212,11 @@ func (j *Journal) room(size, kept int) error {
 		return fmt.Errorf("%w: it has no next segment, since %s: %w", ErrFull, Advice(j.starved), j.starved)
 	}
 	if !j.Holds(size) {
-		return j.roomToGrow(size)
+		return j.startGrowth(size)
 	}
 	limit := j.options.BytesMax - kept
 	// A large entry may leave the rest of its segment unused.
-	if j.BytesUsed()+2*(size+j.reserved)+env.BlockBytes > limit {
+	if j.BytesUsed()+2*(size+j.reservedBytes)+env.BlockBytes > limit {
 		j.env.Probe.Sometimes(env.MarkJournalFull)
 		return fmt.Errorf("%w: %d of journal.max.bytes=%d are in use and not yet in partition logs; is the disk slow?",
 			ErrBusy, j.BytesUsed(), j.options.BytesMax)
@@ -248,14 +248,14 @@ func (j *Journal) append(e Entry, payload []byte, mustSync bool, c *commit) (Loc
 	memory := c.chunk.memory[at : at+len(payload)]
 	copy(memory, payload)
 	e.Position, e.Bytes = uint32(HeaderBytes+c.payload), uint32(len(payload))
-	if e.Kind == Append && len(payload) >= summedBytesMin {
-		c.summed = append(c.summed, span{c.payload, c.payload + len(payload)})
+	if e.Kind == Append && len(payload) >= minChecksumReuseBytes {
+		c.checksummed = append(c.checksummed, span{c.payload, c.payload + len(payload)})
 		j.env.Probe.Sometimes(env.MarkBatchSummed)
 	}
 	c.payload += len(payload)
 	c.table = e.append(c.table)
 	c.entries++
-	c.synced = c.synced || mustSync
+	c.mustSync = c.mustSync || mustSync
 	c.chunk.used = uint32(at + len(payload))
 	// Sealing takes checksums, so it waits until the caller has patched the memory: the next entry, or the step's end.
 	return Location{c.at.Segment, c.at.Position + e.Position}, memory
@@ -264,15 +264,15 @@ func (j *Journal) append(e Entry, payload []byte, mustSync bool, c *commit) (Loc
 // openFor returns the open commit with room for one more entry, after sealing one that has none.
 func (j *Journal) openFor(entry, payload int) *commit {
 	if c := j.open; c != nil {
-		if j.fits(c, entry+payload) && !j.isLong(c, entry) && !(c.entries > 0 && j.env.Probe.Chance(env.SiteCommitTiny)) {
+		if j.fits(c, entry+payload) && !j.tableTooLong(c, entry) && !(c.entries > 0 && j.env.Probe.Chance(env.SiteCommitTiny)) {
 			return c
 		}
 		j.seal()
 	}
 	need := roundUp(HeaderBytes + payload + entry + len(j.table) + env.BlockBytes)
-	for int(j.position.Position)+need > j.bytesOf(j.position.Segment) {
+	for int(j.position.Position)+need > j.segmentBytes(j.position.Segment) {
 		if j.position.Position == segmentHeaderBytes {
-			assert.That(j.position.Segment <= j.growth.until && payload > 0, "an entry fits into a segment")
+			assert.That(j.position.Segment <= j.growth.lastOldSegment && payload > 0, "an entry fits into a segment")
 			j.openFor(0, 0) // the segment is from before they grew; the chain of commits goes through it
 			j.seal()
 			need = roundUp(HeaderBytes + payload + entry + len(j.table) + env.BlockBytes)
@@ -288,8 +288,8 @@ func (j *Journal) openFor(entry, payload int) *commit {
 	return c
 }
 
-// isLong says whether one more entry would make the commit's table long: the next commit has a copy of it, and a large batch beside that.
-func (j *Journal) isLong(c *commit, entry int) bool {
+// tableTooLong says whether one more entry would make the commit's table long: the next commit has a copy of it, and a large batch beside that.
+func (j *Journal) tableTooLong(c *commit, entry int) bool {
 	return c.entries > 0 && entry > longEntryBytes && len(c.table)+entry > j.options.SegmentBytes/8
 }
 
@@ -301,7 +301,7 @@ func (j *Journal) fits(c *commit, more int) bool {
 	bytes := c.bytes(len(j.table))
 	with := bytes + more + env.BlockBytes
 	return bytes < j.options.CommitBytesMax && c.start+with <= len(c.chunk.memory) &&
-		int(c.at.Position)+with <= j.bytesOf(c.at.Segment)
+		int(c.at.Position)+with <= j.segmentBytes(c.at.Segment)
 }
 
 // memoryFor returns the memory that mirrors the journal's position: the rest of the newest chunk, or a new one.
@@ -315,7 +315,7 @@ func (j *Journal) memoryFor(need int) (*chunk, int) {
 		}
 	}
 	// Memory for more than the rest of the segment would never be used, and count all the same.
-	size := min(max(j.options.ChunkBytes, need), max(j.bytesOf(at.Segment)-int(at.Position), need))
+	size := min(max(j.options.ChunkBytes, need), max(j.segmentBytes(at.Segment)-int(at.Position), need))
 	return j.arena.add(at.Segment, at.Position, size), 0
 }
 
@@ -332,13 +332,13 @@ func (j *Journal) seal() {
 	c.chunk.used = uint32(c.start + total)
 
 	payload := memory[c.start+HeaderBytes : c.start+HeaderBytes+c.payload]
-	c.header = header{
+	c.header = commitHeader{
 		journalID: j.id.journal, flags: c.header.flags, generation: j.generation, sequence: c.header.sequence,
 		at: c.at, total: uint32(total), payload: uint32(c.payload), table: uint32(len(c.table)),
-		previousTable: uint32(len(j.table)), previousHash: j.hash, knownDurable: j.vouched(),
+		previousTable: uint32(len(j.table)), previousHash: j.hash, knownDurable: j.declarableDurable(),
 		payloadSum: c.payloadSum(payload), tableSum: record.Checksum(c.table), previousSum: record.Checksum(j.table),
 	}
-	j.hash = c.header.put(memory[c.start:])
+	j.hash = c.header.encode(memory[c.start:])
 	j.table, c.table, j.lastTable = c.table, j.table, c.entries > 0
 	if j.declared = c.header.knownDurable; j.lastTable {
 		j.lastFull = c.header.sequence
@@ -350,10 +350,10 @@ func (j *Journal) seal() {
 	j.queue.Push(c)
 }
 
-// vouched returns the highest commit that a commit may declare durable, and with it all before. As long as redo would begin
+// declarableDurable returns the highest commit that a commit may declare durable, and with it all before. As long as redo would begin
 // before what the start found and does not know to be durable, that is the commit before: a power loss may take those, and leave
 // what was written behind them.
-func (j *Journal) vouched() uint64 {
+func (j *Journal) declarableDurable() uint64 {
 	if j.cautious {
 		return min(j.proven, j.marks.Durable)
 	}
@@ -371,7 +371,7 @@ func (j *Journal) Flush() {
 	}
 	if c := j.open; c != nil {
 		busy := j.inFlight.Len() + j.queue.Len()
-		large := busy == 1 && c.payload >= j.eagerBytes
+		large := busy == 1 && c.payload >= j.eagerCommitBytes
 		if busy == 0 || large || j.env.Probe.Chance(env.SiteCommitEarly) {
 			j.seal()
 		}
@@ -385,14 +385,14 @@ func (j *Journal) submit() {
 		c := j.queue.First()
 		s := j.segment(c.at.Segment)
 		if s == nil {
-			j.prepare(c.at.Segment)
+			j.prepareSegment(c.at.Segment)
 			return
 		}
 		j.inFlight.Push(j.queue.Pop())
-		c.begun, c.segment = j.env.Loop.Now(), s
+		c.submittedAt, c.segment = j.env.Loop.Now(), s
 		j.write(c)
-		if !j.beyond(c.at.Segment + 1) {
-			j.prepare(c.at.Segment + 1)
+		if !j.exceedsLimit(c.at.Segment + 1) {
+			j.prepareSegment(c.at.Segment + 1)
 		}
 	}
 }
@@ -404,14 +404,14 @@ func (j *Journal) segment(number uint32) *segment {
 	return j.segments[number-j.first]
 }
 
-// bytesOf returns how much of a segment is written, whether it is there yet or not. Of one that was made under another setting it is
+// segmentBytes returns how much of a segment is written, whether it is there yet or not. Of one that was made under another setting it is
 // not more than of new ones, or the rest of a single one might be more than the whole journal may take now; but what the start writes
 // anew has to fit.
-func (j *Journal) bytesOf(number uint32) int {
+func (j *Journal) segmentBytes(number uint32) int {
 	s := j.segment(number)
 	switch {
-	case s == nil && number <= j.growth.until:
-		return j.growth.bytes
+	case s == nil && number <= j.growth.lastOldSegment:
+		return j.growth.oldSegmentBytes
 	case s == nil:
 		return j.options.SegmentBytes
 	case j.resuming:
@@ -425,24 +425,24 @@ func (j *Journal) bytesOf(number uint32) int {
 func (j *Journal) write(c *commit) {
 	p := c.chunk.memory[c.start : c.start+int(c.header.total)]
 	if j.options.Synced {
-		c.outcome = c.segment.file.WriteSync(p, int64(c.at.Position))
+		c.result = c.segment.file.WriteSync(p, int64(c.at.Position))
 	} else {
-		c.outcome = c.segment.file.WriteCached(p, int64(c.at.Position))
+		c.result = c.segment.file.WriteCached(p, int64(c.at.Position))
 	}
 	if mutant.On(mutant.AckBeforeSync) {
 		sequence := c.header.sequence
-		j.env.Loop.Later(func() { j.marked(Marks{sequence, sequence}) })
+		j.env.Loop.Later(func() { j.advanceMarks(Marks{sequence, sequence}) })
 	}
-	c.outcome.Then(c.onWritten)
+	c.result.Then(c.onWritten)
 }
 
 func (j *Journal) onWritten(c *commit, err error) {
-	c.outcome.Release()
+	c.result.Release()
 	if j.failure != nil {
 		return
 	}
 	if retryable(err) {
-		j.want(err)
+		j.notifyShortage(err)
 		j.env.Loop.At(j.env.Loop.Now().Add(retryDelay), func() {
 			if j.failure == nil {
 				j.write(c)
@@ -459,7 +459,7 @@ func (j *Journal) onWritten(c *commit, err error) {
 	}
 	c.written = true
 	j.counts.Bytes += int64(c.header.total)
-	j.counts.Took.Observe(j.env.Loop.Now().Sub(c.begun))
+	j.counts.Took.Observe(j.env.Loop.Now().Sub(c.submittedAt))
 	if !j.options.Synced {
 		j.markDirty(c.segment)
 		j.unsynced += int(c.header.total)
@@ -469,63 +469,63 @@ func (j *Journal) onWritten(c *commit, err error) {
 		first := j.inFlight.Pop()
 		j.arena.unpin(first.chunk)
 		marks.Written = first.header.sequence
-		j.landed = Location{first.at.Segment, first.at.Position + first.header.total}
+		j.writtenEnd = Location{first.at.Segment, first.at.Position + first.header.total}
 		if j.options.Synced {
 			marks.Durable = first.header.sequence
 		}
-		if first.synced {
+		if first.mustSync {
 			j.syncTo = max(j.syncTo, first.header.sequence)
 		}
 		j.keep(first)
 	}
-	j.marked(marks)
+	j.advanceMarks(marks)
 	if !j.options.Synced {
 		j.scheduleSync()
 	}
 	j.Flush()
 }
 
-func (j *Journal) marked(m Marks) {
+func (j *Journal) advanceMarks(m Marks) {
 	m.Written, m.Durable = max(m.Written, j.marks.Written), max(m.Durable, j.marks.Durable)
 	if m == j.marks {
 		return
 	}
 	j.marks, j.movedAt = m, j.env.Loop.Now()
 	j.env.Probe.Sometimes(env.MarkCommitStable)
-	j.expectSuccessor()
-	j.wakeDurable()
+	j.scheduleWitness()
+	j.wakeDurableWaiters()
 	if j.moved != nil {
 		j.moved(m)
 	}
 }
 
-// expectSuccessor gives the last commit an empty successor if nothing else follows it soon (rule J4).
-func (j *Journal) expectSuccessor() {
+// scheduleWitness gives the last commit an empty successor if nothing else follows it soon (rule J4).
+func (j *Journal) scheduleWitness() {
 	if mutant.On(mutant.LastCommitUnwitnessed) {
 		return
 	}
 	busy := j.marks.Written < j.sequence || j.open != nil
-	if j.successor.IsSet() || !j.lacksWitness() || busy || j.failure != nil || j.closed {
+	if j.successor.IsSet() || !j.needsWitness() || busy || j.failure != nil || j.closed {
 		return
 	}
 	j.witnessed = j.sequence
-	j.env.Loop.Arm(&j.successor, j.movedAt.Add(successorDelay), j.onSuccessorDue)
+	j.env.Loop.Arm(&j.successor, j.movedAt.Add(witnessDelay), j.onSuccessorDue)
 }
 
-// lacksWitness says whether an empty commit would have something to tell: that the last one was there, or under
+// needsWitness says whether an empty commit would have something to tell: that the last one was there, or under
 // durability=replicated, where the sync comes later, that it is durable. Else damage to it would pass for a tear, and take what lies
 // behind it along.
-func (j *Journal) lacksWitness() bool {
-	return j.lastTable || !j.options.Synced && j.declared < j.lastFull && j.vouched() >= j.lastFull
+func (j *Journal) needsWitness() bool {
+	return j.lastTable || !j.options.Synced && j.declared < j.lastFull && j.declarableDurable() >= j.lastFull
 }
 
-func (j *Journal) succeed() {
+func (j *Journal) writeWitness() {
 	if j.sequence == j.witnessed && j.failure == nil && !j.closed {
 		j.openFor(0, 0)
 		j.seal()
 		j.submit()
 	} else {
-		j.expectSuccessor()
+		j.scheduleWitness()
 	}
 }
 
@@ -535,7 +535,7 @@ func (j *Journal) fail(err error) {
 		return
 	}
 	j.failure = err
-	j.wakeDurable()
+	j.wakeDurableWaiters()
 	if j.failed != nil {
 		j.failed(err)
 	}

@@ -16,25 +16,25 @@ import (
 	"pgregory.net/rapid"
 )
 
-// keyedProbe takes rare paths by the numbers of a seed.
-type keyedProbe struct {
+// seededProbe takes rare paths by the numbers of a seed.
+type seededProbe struct {
 	random env.Random
-	asked  uint64
+	calls  uint64
 	seen   [env.Marks]int
 }
 
-func (p *keyedProbe) Chance(site env.Site) bool {
-	p.asked++
-	return p.random.OneIn(6, 1, uint64(site), p.asked)
+func (p *seededProbe) Chance(site env.Site) bool {
+	p.calls++
+	return p.random.OneIn(6, 1, uint64(site), p.calls)
 }
 
-func (p *keyedProbe) Sometimes(m env.Mark) { p.seen[m]++ }
+func (p *seededProbe) Sometimes(m env.Mark) { p.seen[m]++ }
 
 // model is a journal beside what it should hold.
 type model struct {
-	*rig
+	*harness
 	t        *rapid.T
-	issued   story
+	issued   history
 	reported Marks // of the present process
 	crashes  int
 	sizes    []int // that are appended
@@ -42,9 +42,9 @@ type model struct {
 
 func (m *model) reopen() {
 	// Segments that were made under another setting keep their size.
-	m.options.SegmentBytes = rapid.SampledFrom([]int{small.SegmentBytes, small.SegmentBytes, 48 << 10, 80 << 10}).Draw(m.t, "segment bytes")
+	m.options.SegmentBytes = rapid.SampledFrom([]int{smallOptions.SegmentBytes, smallOptions.SegmentBytes, 48 << 10, 80 << 10}).Draw(m.t, "segment bytes")
 	if err := m.open(); err != nil {
-		m.t.Fatalf("life %d: %v", m.lives, err)
+		m.t.Fatalf("life %d: %v", m.starts, err)
 	}
 	m.watch()
 }
@@ -59,25 +59,25 @@ func (m *model) watch() {
 	})
 }
 
-// judge compares what was recovered with the model and goes on from there.
-func (m *model) judge(acked int) {
-	if err := m.issued.compare(m.found, acked); err != nil {
-		m.t.Fatalf("life %d, %v: %v", m.lives, m.machine.Profile().Strictness, err)
+// check compares what was recovered with the model and goes on from there.
+func (m *model) check(acked int) {
+	if err := m.issued.compare(m.replayed, acked); err != nil {
+		m.t.Fatalf("life %d, %v: %v", m.starts, m.machine.Profile().Strictness, err)
 	}
-	if !m.issued.border(len(m.found.items)) {
-		m.t.Fatalf("life %d: part of a commit was recovered", m.lives)
+	if !m.issued.isCommitBoundary(len(m.replayed.items)) {
+		m.t.Fatalf("life %d: part of a commit was recovered", m.starts)
 	}
-	m.issued.items = m.found.items
+	m.issued.items = m.replayed.items
 	for _, it := range m.issued.items {
 		it.sequence = 0 // recovery made it durable
 	}
 }
 
-// ends are how many entries survive the loss of the power, and of the process alone.
-type ends struct{ durable, acked int }
+// survivorCounts are how many entries survive the loss of the power, and of the process alone.
+type survivorCounts struct{ durable, acked int }
 
 // crashNow ends the process and returns how many entries must survive.
-func (m *model) crashNow(kind simdisk.Crash) (e ends) {
+func (m *model) crashNow(kind simdisk.Crash) (e survivorCounts) {
 	e.durable = m.issued.acked(m.reported.Durable)
 	e.acked = e.durable
 	if kind == simdisk.ProcessDeath && !m.options.Synced {
@@ -93,9 +93,9 @@ func (m *model) act(t *rapid.T) {
 	case 0, 1, 2, 3:
 		m.appendSome(t)
 	case 4, 5, 6:
-		m.pass(time.Duration(rapid.IntRange(0, 400).Draw(t, "µs")) * time.Microsecond)
+		m.advance(time.Duration(rapid.IntRange(0, 400).Draw(t, "µs")) * time.Microsecond)
 	case 7:
-		m.pass([]time.Duration{12 * time.Millisecond, 1200 * time.Millisecond}[rapid.IntRange(0, 1).Draw(t, "long")])
+		m.advance([]time.Duration{12 * time.Millisecond, 1200 * time.Millisecond}[rapid.IntRange(0, 1).Draw(t, "long")])
 	case 8, 9:
 		m.crashAndReopen(t)
 	case 10:
@@ -115,10 +115,10 @@ func (m *model) closeAndReopen() {
 		m.t.Fatal(err)
 	}
 	m.reopen()
-	m.judge(must)
+	m.check(must)
 	// What a crash left behind the end may still be there, and looks like a tail.
-	if !m.finding.Clean && m.crashes == 0 && err == nil {
-		m.t.Fatalf("a clean stop was not recognised: %+v", m.finding)
+	if !m.recovered.Clean && m.crashes == 0 && err == nil {
+		m.t.Fatalf("a clean stop was not recognised: %+v", m.recovered)
 	}
 }
 
@@ -138,19 +138,19 @@ func (m *model) crashAndReopen(t *rapid.T) {
 	must := m.crashNow(kinds.Draw(t, "kind"))
 	m.options.Synced = rapid.Bool().Draw(t, "synced") // rule J17: what is there is redone, whatever the new setting
 	for rapid.IntRange(0, 2).Draw(t, "crash while opening") == 0 {
-		m.start(func(err error) {
+		m.startOpen(func(err error) {
 			if err != nil {
-				m.t.Fatalf("life %d: %v", m.lives, err)
+				m.t.Fatalf("life %d: %v", m.starts, err)
 			}
 		})
-		m.pass(time.Duration(rapid.IntRange(0, 3000).Draw(t, "µs")) * time.Microsecond)
+		m.advance(time.Duration(rapid.IntRange(0, 3000).Draw(t, "µs")) * time.Microsecond)
 		kind := kinds.Draw(t, "kind")
 		if m.crash(kind); kind == simdisk.PowerLoss {
 			must.acked = must.durable
 		}
 	}
 	m.reopen()
-	m.judge(must.acked)
+	m.check(must.acked)
 }
 
 // read reads a random batch, from memory or from the file, and compares its bytes.
@@ -162,10 +162,10 @@ func (m *model) read(t *rapid.T) {
 	if len(it.payload) == 0 {
 		return
 	}
-	m.tell(func(s *task.Task) { readBack(t, s, m.journal, it) })
+	m.runTask(func(s *task.Task) { readBack(t, s, m.journal, it) })
 }
 
-func readBack(t rapid.TB, s *task.Task, j *Journal, it *item) {
+func readBack(t rapid.TB, s *task.Task, j *Journal, it *historyEntry) {
 	length := uint32(len(it.payload))
 	p, _, pin, err := j.Bytes(it.at, length)
 	if pin == nil && err == nil {
@@ -188,11 +188,11 @@ func TestEveryCrashKeepsWhatWasAcknowledged(t *testing.T) {
 	for _, strictness := range []simdisk.Strictness{simdisk.Ordered, simdisk.PosixMin, simdisk.Adversarial} {
 		t.Run(strictness.String(), func(t *testing.T) {
 			rapid.Check(t, func(rt *rapid.T) {
-				o := small
+				o := smallOptions
 				o.Synced = rapid.Bool().Draw(rt, "synced")
 				seed := rapid.Uint64().Draw(rt, "seed")
-				m := &model{rig: newRig(seed, strictness, o), t: rt, sizes: []int{-1, 0, 1, 100, 100, 3000, 4000, 9000, 30000}}
-				probe := &keyedProbe{random: env.NewRandom(seed, 12)}
+				m := &model{harness: newHarness(seed, strictness, o), t: rt, sizes: []int{-1, 0, 1, 100, 100, 3000, 4000, 9000, 30000}}
+				probe := &seededProbe{random: env.NewRandom(seed, 12)}
 				m.probe = probe
 				m.reopen()
 				for range rapid.IntRange(5, 60).Draw(rt, "actions") {

@@ -21,11 +21,11 @@ func TestMutantsAreFound(t *testing.T) {
 	} {
 		mutant.Switch(c.id)
 		found := map[string]bool{}
-		for _, w := range worlds {
+		for _, w := range crashScenarios {
 			for _, strictness := range []simdisk.Strictness{simdisk.Ordered, simdisk.PosixMin, simdisk.Adversarial} {
-				e := newEveryCrash(w, strictness, 0)
+				e := newCrashExplorer(w, strictness, 0)
 				e.run()
-				for _, wrong := range e.wrong {
+				for _, wrong := range e.violation {
 					if strings.Contains(wrong, c.want) {
 						found[w.name] = true
 					} else {
@@ -35,7 +35,7 @@ func TestMutantsAreFound(t *testing.T) {
 			}
 		}
 		mutant.Switch(mutant.None)
-		t.Logf("mutant %d is found in %d of %d worlds", c.id, len(found), len(worlds))
+		t.Logf("mutant %d is found in %d of %d worlds", c.id, len(found), len(crashScenarios))
 		if len(found) == 0 {
 			t.Errorf("mutant %d is not found", c.id)
 		}

@@ -44,105 +44,105 @@ type Recovered struct {
 // Errors: the disk's; a journal of another directory or a newer version; a corrupt commit whose entries can't be told any
 // more (rule J5), which is never passed over in silence.
 func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Redo) (*Journal, Recovered, error) {
-	j := &Journal{env: e, options: o, arena: newArena(e.Disk, o.ArenaBytesMax), slots: newSlots(e, o.Folder), first: 1}
-	j.syncBytes, j.eagerBytes = e.Limits.Of(env.LimitUnsyncedJournal), e.Limits.Of(env.LimitEagerCommit)
-	j.onSuccessorDue, j.onPrepare = j.succeed, j.prepareNow
+	j := &Journal{env: e, options: o, arena: newArena(e.Disk, o.ArenaBytesMax), checkpointFiles: newCheckpointFiles(e, o.Folder), first: 1}
+	j.syncBytes, j.eagerCommitBytes = e.Limits.Of(env.LimitUnsyncedJournal), e.Limits.Of(env.LimitEagerCommit)
+	j.onSuccessorDue, j.onPrepare = j.writeWitness, j.runPrepareSegment
 	j.id.directory = directory
-	found, err := j.slots.readCheckpoints(t)
+	found, err := j.checkpointFiles.readCheckpoints(t)
 	if err != nil {
 		return nil, Recovered{}, err
 	}
-	if found.whole == 0 && o.Existing {
+	if found.intact == 0 && o.Existing {
 		return nil, Recovered{}, fmt.Errorf(
 			"%s had a journal, and neither %s nor %s is there and whole: files were removed or damaged. Nothing was changed; put them back, or restore the folder from a copy, or give this broker an empty one",
 			o.Folder, checkpointName(0), checkpointName(1))
 	}
 	last := found.newest
-	if found.whole > 0 {
+	if found.intact > 0 {
 		j.first = max(last.oldest, 1)
 	}
-	if err := j.openSegments(t, found.whole > 0, last.id); err != nil {
-		return nil, Recovered{}, found.explain(err)
+	if err := j.openSegments(t, found.intact > 0, last.id); err != nil {
+		return nil, Recovered{}, found.annotate(err)
 	}
-	if found.whole == 0 {
-		err := j.makeFresh(t, redo)
+	if found.intact == 0 {
+		err := j.createFresh(t, redo)
 		return j, Recovered{Fresh: true}, err
 	}
 	if last.id.directory != directory {
 		return nil, Recovered{}, errors.New("the journal belongs to another log directory (directory.id differs): the folder was copied or mixed up")
 	}
-	if found.fallback() != "" {
+	if found.fallbackMessage() != "" {
 		e.Probe.Sometimes(env.MarkCheckpointFallback)
 	}
-	if err := redo.State(last.whole()); err != nil {
+	if err := redo.State(last.joinedState()); err != nil {
 		return nil, Recovered{}, err
 	}
 	j.id, j.format = last.id, last.format
 	j.generation, j.sequence, j.hash, j.position = last.generation+1, last.sequence, last.hash, last.next
-	c, err := j.follow(t, last, redo)
-	c.result.Fallback = found.fallback()
+	c, err := j.replay(t, last, redo)
+	c.result.Fallback = found.fallbackMessage()
 	if err == nil {
 		err = j.resume(t, c, found, redo)
 	}
 	if err != nil {
 		j.failure = err
-		return nil, c.result, found.explain(err)
+		return nil, c.result, found.annotate(err)
 	}
 	return j, c.result, nil
 }
 
 // resume has the journal go on behind the chain: what was found is made durable before anybody is told of it.
-func (j *Journal) resume(t *task.Task, c *chain, found checkpoints, redo Redo) error {
+func (j *Journal) resume(t *task.Task, c *recovery, found loadedCheckpoints, redo Redo) error {
 	j.resuming = true
 	defer func() { j.resuming = false }()
-	if err := j.secure(t, found); err != nil {
+	if err := j.resyncNewestCheckpoint(t, found); err != nil {
 		return err
 	}
-	if err := j.dropUnused(t); err != nil {
+	if err := j.removeUnusedSegments(t); err != nil {
 		return err
 	}
-	if !c.whole || c.durable < j.sequence { // also where the checkpoint's own last commit is the one
+	if !c.lastIntact || c.durable < j.sequence { // also where the checkpoint's own last commit is the one
 		j.unproven = j.sequence
 	}
-	j.landed = j.position
-	if len(c.unproven) > 0 && !c.closed { // a closing commit comes when everything else is durable
-		proven := c.unproven[0].sequence - 1
+	j.writtenEnd = j.position
+	if len(c.unsynced) > 0 && !c.sawClosingCommit { // a closing commit comes when everything else is durable
+		proven := c.unsynced[0].sequence - 1
 		j.marks, j.cautious, j.proven = Marks{j.sequence, proven}, true, proven
-		if err := j.carry(t, c.unproven[0].at, redo); err != nil {
+		if err := j.rewriteUnsynced(t, c.unsynced[0].at, redo); err != nil {
 			return err
 		}
 	}
 	j.marks = Marks{j.sequence, j.sequence}
-	return j.renew(t, found, redo)
+	return j.writeStartupCheckpoint(t, found, redo)
 }
 
-// secure makes the newer of two checkpoints durable, by writing it again where it is. It may have been found in memory only: then
+// resyncNewestCheckpoint makes the newer of two checkpoints durable, by writing it again where it is. It may have been found in memory only: then
 // the older one is what a power loss leaves, and neither its file may be written over, nor a segment that it needs be used again.
-func (j *Journal) secure(t *task.Task, found checkpoints) error {
+func (j *Journal) resyncNewestCheckpoint(t *task.Task, found loadedCheckpoints) error {
 	if mutant.On(mutant.CheckpointInCache) {
 		return nil
 	}
-	if found.whole < 2 {
+	if found.intact < 2 {
 		return nil
 	}
-	err := j.slots.writeOne(t, found.newest.number, found.newest.encode(t, j.slots.chunkBytes))
+	err := j.checkpointFiles.writeOne(t, found.newest.number, found.newest.encode(t, j.checkpointFiles.chunkBytes))
 	if errors.Is(err, env.ErrNoSpace) {
 		return nil
 	}
 	return err
 }
 
-// renew writes the checkpoint of this process: what was recovered. On a disk too full for that it repeats the last one under
+// writeStartupCheckpoint writes the checkpoint of this process: what was recovered. On a disk too full for that it repeats the last one under
 // the new generation, for which there is room.
-func (j *Journal) renew(t *task.Task, found checkpoints, redo Redo) error {
+func (j *Journal) writeStartupCheckpoint(t *task.Task, found loadedCheckpoints, redo Redo) error {
 	last := found.newest
-	if found.lost != "" { // to write over a part of a block may mean to read it
-		if _, err := j.env.Disk.Remove(j.options.Folder + "/" + found.lost).Wait(t); err != nil {
+	if found.unreadable != "" { // to write over a part of a block may mean to read it
+		if _, err := j.env.Disk.Remove(j.options.Folder + "/" + found.unreadable).Wait(t); err != nil {
 			return err
 		}
 	}
 	// What was carried may have got its successor meanwhile (rule J4): the checkpoint covers it, so it must be durable, too.
-	if err := j.settle(t); err != nil {
+	if err := j.flushAndWait(t); err != nil {
 		return err
 	}
 	now := Moment{Sequence: j.sequence}
@@ -151,35 +151,35 @@ func (j *Journal) renew(t *task.Task, found checkpoints, redo Redo) error {
 	}
 	state, oldest := redo.Snapshot(now, j.position)
 	c := checkpoint{
-		format: j.format, number: last.number + 1, id: j.id, generation: j.generation, durable: j.provenOf(j.sequence),
+		format: j.format, number: last.number + 1, id: j.id, generation: j.generation, durable: j.checkpointDurable(j.sequence),
 		sequence: j.sequence, hash: j.hash, next: j.position, oldest: min(oldest, j.position.Segment), state: state,
 	}
 	if mutant.On(mutant.RecoveryNotIdempotent) {
 		c.sequence, c.hash, c.next, c.oldest = last.sequence, last.hash, last.next, min(c.oldest, last.next.Segment)
 	}
-	err := j.slots.write(t, c)
+	err := j.checkpointFiles.write(t, c)
 	if errors.Is(err, env.ErrNoSpace) {
 		c = last
 		c.number, c.generation = last.number+1, j.generation
 		if j.sequence > c.sequence {
 			c.durable = j.sequence
 		}
-		err = j.slots.write(t, c)
+		err = j.checkpointFiles.write(t, c)
 	}
 	if err != nil {
 		return err
 	}
 	c.state = nil
-	j.last = c
+	j.lastCheckpoint = c
 	j.cautious = j.cautious && c.sequence < j.unproven
 	j.recycle(min(c.oldest, max(last.oldest, 1)))
 	j.replenish()
 	return nil
 }
 
-// provenOf returns what a checkpoint may vouch for that covers the commits up to a sequence: one that was found at the start
+// checkpointDurable returns what a checkpoint may vouch for that covers the commits up to a sequence: one that was found at the start
 // and is not known durable, or is damaged, need not stand there when it is read.
-func (j *Journal) provenOf(sequence uint64) uint64 {
+func (j *Journal) checkpointDurable(sequence uint64) uint64 {
 	if j.unproven > 0 && sequence <= j.unproven {
 		return sequence - 1
 	}
@@ -189,7 +189,7 @@ func (j *Journal) provenOf(sequence uint64) uint64 {
 // Blank says whether the files, all those of a journal in the folder, are what a first start leaves that was cut off: nothing was
 // ever appended. Errors: the disk's; a newer format.
 func Blank(t *task.Task, disk env.Disk, folder string, names []string) (bool, error) {
-	files := newSlots(env.Env{Disk: disk}, folder)
+	files := newCheckpointFiles(env.Env{Disk: disk}, folder)
 	found, err := files.readCheckpoints(t)
 	if err != nil || found.newest.number > 0 || found.newest.sequence > 0 {
 		return false, err
@@ -226,25 +226,25 @@ func readFirstCommit(t *task.Task, disk env.Disk, path string) ([]byte, error) {
 	return p[:n], err
 }
 
-// makeFresh makes the first segment, and then the checkpoint that says there is a journal.
-func (j *Journal) makeFresh(t *task.Task, redo Redo) error {
-	if err := j.dropUnused(t); err != nil {
+// createFresh makes the first segment, and then the checkpoint that says there is a journal.
+func (j *Journal) createFresh(t *task.Task, redo Redo) error {
+	if err := j.removeUnusedSegments(t); err != nil {
 		return err
 	}
 	j.id.journal = j.env.Random.UUID(env.StreamJournalID)
-	j.format, j.generation, j.position = format, 1, Location{1, segmentHeaderBytes}
+	j.format, j.generation, j.position = formatBase, 1, Location{1, segmentHeaderBytes}
 	s := &segment{number: 1, bytes: uint32(j.options.SegmentBytes)}
-	if err := j.makeSegment(t, s); err != nil {
+	if err := j.createSegment(t, s); err != nil {
 		return err
 	}
-	j.segments, j.landed = []*segment{s}, j.position
+	j.segments, j.writtenEnd = []*segment{s}, j.position
 	state, _ := redo.Snapshot(Moment{}, j.position)
-	c := checkpoint{format: format, number: 0, id: j.id, generation: 1, next: j.position, oldest: 1, state: state}
-	if err := j.slots.write(t, c); err != nil {
+	c := checkpoint{format: formatBase, number: 0, id: j.id, generation: 1, next: j.position, oldest: 1, state: state}
+	if err := j.checkpointFiles.write(t, c); err != nil {
 		return err
 	}
 	c.state = nil
-	j.last = c
+	j.lastCheckpoint = c
 	j.replenish()
 	return nil
 }
@@ -322,7 +322,7 @@ func (j *Journal) openSegment(t *task.Task, file env.File, number uint32, found 
 		return err
 	}
 	if !whole || !found {
-		return j.lookAtUnfinished(t, file, number)
+		return j.checkUnfinished(t, file, number)
 	}
 	if want := j.first + uint32(len(j.segments)); its != id || number != want {
 		return fmt.Errorf("%s does not continue this journal: the folder was mixed up, or segment %d is missing",
@@ -340,8 +340,8 @@ func (j *Journal) openSegment(t *task.Task, file env.File, number uint32, found 
 	return nil
 }
 
-// lookAtUnfinished looks at a segment whose making was cut off, and refuses if it holds commits all the same.
-func (j *Journal) lookAtUnfinished(t *task.Task, file env.File, number uint32) error {
+// checkUnfinished looks at a segment whose making was cut off, and refuses if it holds commits all the same.
+func (j *Journal) checkUnfinished(t *task.Task, file env.File, number uint32) error {
 	defer file.Close()
 	p := j.env.Disk.Buffer(env.BlockBytes)
 	defer j.env.Disk.FreeBuffer(p)
@@ -367,7 +367,7 @@ func (j *Journal) Close(t *task.Task) error {
 	if err == nil {
 		c := j.openFor(0, 0)
 		c.header.flags |= flagClosing
-		c.synced = true
+		c.mustSync = true
 		j.seal()
 		j.submit()
 		_, err = j.AwaitDurable(j.sequence).Wait(t)

@@ -73,7 +73,7 @@ func (j *Journal) LoadAside(at Location, length uint32) *task.Pending[Pin] {
 	pending := task.NewPending[Pin](j.env.Loop)
 	j.load(at, length, length, func(c *chunk, err error) {
 		if c != nil {
-			c.aside = true
+			c.detached = true
 		}
 		pending.Complete(c, err)
 	})
@@ -99,11 +99,11 @@ func (j *Journal) load(at Location, length, want uint32, done func(*chunk, error
 	j.env.Probe.Sometimes(env.MarkColdRead)
 	base := at.Position &^ (env.BlockBytes - 1)
 	end := min(int(s.bytes), roundUp(int(at.Position+want)))
-	if at.Segment == j.landed.Segment {
-		end = min(end, int(j.landed.Position)) // what lies beyond is still in memory, and not in the file
+	if at.Segment == j.writtenEnd.Segment {
+		end = min(end, int(j.writtenEnd.Position)) // what lies beyond is still in memory, and not in the file
 	}
 	assert.That(end >= int(at.Position+length), "what is not in memory is in the file")
-	c := j.arena.take(at.Segment, base, end-int(base))
+	c := j.arena.allocate(at.Segment, base, end-int(base))
 	c.cold = true
 	s.file.ReadAt(c.memory[:end-int(base)], int64(base)).Then(func(n int, err error) {
 		if err == nil && n < int(at.Position-base+length) {
@@ -113,7 +113,7 @@ func (j *Journal) load(at Location, length, want uint32, done func(*chunk, error
 			err = ErrRecycled // the file may have got new bytes while it was read
 		}
 		if err != nil {
-			j.arena.give(c)
+			j.arena.free(c)
 			done(nil, err)
 			return
 		}

@@ -9,34 +9,34 @@ import (
 	"barnabas/core/task"
 )
 
-// chain is recovery on its way along the commits.
-type chain struct {
-	j       *Journal
-	redo    Redo
-	from    checkpoint
-	durable uint64 // the highest sequence that anything valid declares durable
-	closed  bool
-	result  Recovered
-	scanner scanner
-	memory  []byte  // of the segment that the chain's end is in
-	beyond  []found // valid headers of later commits, seen beyond the chain's end
+// recovery is recovery on its way along the commits.
+type recovery struct {
+	j                *Journal
+	redo             Redo
+	checkpoint       checkpoint
+	durable          uint64 // the highest sequence that anything valid declares durable
+	sawClosingCommit bool
+	result           Recovered
+	scanner          segmentReader
+	memory           []byte        // of the segment that the chain's end is in
+	laterCommits     []laterCommit // valid headers of later commits, seen beyond the chain's end
 
-	unproven []unproven // redone, and not known durable
-	whole    bool       // the last commit of the chain is whole, and stands where the checkpoint of this start will say
-	stands   bool       // the last commit that the checkpoint covers is where it says
+	unsynced              []unsyncedCommit // redone, and not known durable
+	lastIntact            bool             // the last commit of the chain is whole, and stands where the checkpoint of this start will say
+	checkpointCommitFound bool             // the last commit that the checkpoint covers is where it says
 }
 
-// found is a header that was seen.
-type found struct {
-	header header
+// laterCommit is a header that was seen.
+type laterCommit struct {
+	header commitHeader
 	at     Location
 }
 
-// follow redoes the chain from the checkpoint on, and decides what its end is (rule J3).
-func (j *Journal) follow(t *task.Task, from checkpoint, redo Redo) (*chain, error) {
-	c := &chain{j: j, redo: redo, from: from, durable: from.durable}
-	c.scanner = scanner{disk: j.env.Disk, segments: j.segments}
-	err := c.toTheEnd(t)
+// replay redoes the chain from the checkpoint on, and decides what its end is (rule J3).
+func (j *Journal) replay(t *task.Task, from checkpoint, redo Redo) (*recovery, error) {
+	c := &recovery{j: j, redo: redo, checkpoint: from, durable: from.durable}
+	c.scanner = segmentReader{disk: j.env.Disk, segments: j.segments}
+	err := c.replayAll(t)
 	c.scanner.close(t)
 	if err == nil {
 		err = c.finish()
@@ -44,13 +44,13 @@ func (j *Journal) follow(t *task.Task, from checkpoint, redo Redo) (*chain, erro
 	return c, err
 }
 
-// toTheEnd redoes commits until nothing that had been durable follows.
-func (c *chain) toTheEnd(t *task.Task) error {
+// replayAll redoes commits until nothing that had been durable follows.
+func (c *recovery) replayAll(t *task.Task) error {
 	for {
-		if err := c.walk(t); err != nil {
+		if err := c.replayChain(t); err != nil {
 			return err
 		}
-		if err := c.survey(t); err != nil {
+		if err := c.scanBeyondEnd(t); err != nil {
 			return err
 		}
 		if mutant.On(mutant.CorruptionTruncated) {
@@ -59,14 +59,14 @@ func (c *chain) toTheEnd(t *task.Task) error {
 		if c.durable <= c.j.sequence {
 			return nil
 		}
-		if err := c.mend(t); err != nil {
+		if err := c.repairCommit(t); err != nil {
 			return err
 		}
 	}
 }
 
-// walk redoes commits until the chain ends, and leaves the journal's position there.
-func (c *chain) walk(t *task.Task) error {
+// replayChain redoes commits until the chain ends, and leaves the journal's position there.
+func (c *recovery) replayChain(t *task.Task) error {
 	j := c.j
 	for {
 		s := j.segment(j.position.Segment)
@@ -79,12 +79,12 @@ func (c *chain) walk(t *task.Task) error {
 			return err
 		}
 		c.memory = memory
-		if j.position == c.from.next && j.sequence == c.from.sequence {
-			c.stands = c.from.last(memory, j.id.journal)
-			c.whole = c.stands
+		if j.position == c.checkpoint.next && j.sequence == c.checkpoint.sequence {
+			c.checkpointCommitFound = c.checkpoint.hasLastCommit(memory, j.id.journal)
+			c.lastIntact = c.checkpointCommitFound
 		}
 		for at := int(j.position.Position); at+env.BlockBytes <= int(s.bytes); {
-			total, ok, err := c.commit(s, memory, at)
+			total, ok, err := c.replayCommit(s, memory, at)
 			if err != nil {
 				return err
 			}
@@ -94,7 +94,7 @@ func (c *chain) walk(t *task.Task) error {
 			at += total
 			j.position.Position = uint32(at)
 		}
-		rolled, err := c.continues(t, s)
+		rolled, err := c.continuesInNextSegment(t, s)
 		if err != nil || !rolled {
 			return err
 		}
@@ -102,18 +102,18 @@ func (c *chain) walk(t *task.Task) error {
 	}
 }
 
-// commit redoes the commit at the position, if it is the next of the chain.
-func (c *chain) commit(s *segment, memory []byte, at int) (total int, ok bool, err error) {
+// replayCommit redoes the commit at the position, if it is the next of the chain.
+func (c *recovery) replayCommit(s *segment, memory []byte, at int) (total int, ok bool, err error) {
 	j := c.j
 	h, hash, ok := parseHeader(memory[at:], j.id.journal)
 	if !ok || h.sequence != j.sequence+1 || h.previousHash != j.hash || h.at != (Location{s.number, uint32(at)}) ||
-		at+int(h.total) > len(memory) || c.leftover(&h) {
+		at+int(h.total) > len(memory) || c.wasDropped(&h) {
 		return 0, false, nil
 	}
 	if mutant.On(mutant.TornCommitAccepted) {
 		h.payloadSum = record.Checksum(memory[at+HeaderBytes:][:h.payload])
 	}
-	payload, table, err := h.body(memory[at:])
+	payload, table, err := h.verifyBody(memory[at:])
 	if err != nil {
 		return 0, false, nil //nolint:nilerr // torn or corrupt: finish decides
 	}
@@ -122,12 +122,12 @@ func (c *chain) commit(s *segment, memory []byte, at int) (total int, ok bool, e
 		after.Entries++
 		begin := int(e.Position) - HeaderBytes
 		if e.Bytes == 0 {
-			return c.entry(e, after, Location{}, nil)
+			return c.replayEntry(e, after, Location{}, nil)
 		}
 		if begin < 0 || begin+int(e.Bytes) > len(payload) {
-			return fmt.Errorf("%w: entry's payload lies outside its commit", errTable)
+			return fmt.Errorf("%w: entry's payload lies outside its commit", errMalformedTable)
 		}
-		return c.entry(e, after, Location{s.number, uint32(at) + e.Position}, payload[begin:begin+int(e.Bytes)])
+		return c.replayEntry(e, after, Location{s.number, uint32(at) + e.Position}, payload[begin:begin+int(e.Bytes)])
 	})
 	if err != nil {
 		return 0, false, fmt.Errorf("%s, commit %d at position %d: %w", segmentName(s.number), h.sequence, at, err)
@@ -135,22 +135,22 @@ func (c *chain) commit(s *segment, memory []byte, at int) (total int, ok bool, e
 	j.sequence, j.hash, j.generation = h.sequence, hash, max(j.generation, h.generation+1)
 	j.table, j.lastTable = append([]byte(nil), table...), len(table) > 0
 	c.durable = max(c.durable, h.knownDurable)
-	c.closed, c.whole = h.flags&flagClosing != 0, true
-	c.note(h.sequence, h.at)
+	c.sawClosingCommit, c.lastIntact = h.flags&flagClosing != 0, true
+	c.addUnsynced(h.sequence, h.at)
 	c.result.Commits++
 	c.result.Bytes += int64(h.total)
 	return int(h.total), true, nil
 }
 
-// leftover says whether the commit is one that an earlier recovery dropped as torn. The same bytes, written again in its
+// wasDropped says whether the commit is one that an earlier recovery dropped as torn. The same bytes, written again in its
 // place and torn too, can make it whole, and its neighbours are still there: it stays dropped.
-func (c *chain) leftover(h *header) bool {
-	return h.sequence > c.from.durable && h.generation < c.from.generation
+func (c *recovery) wasDropped(h *commitHeader) bool {
+	return h.sequence > c.checkpoint.durable && h.generation < c.checkpoint.generation
 }
 
-// continues says whether the next commit of the chain stands at the start of the next segment: the rest of this one was
+// continuesInNextSegment says whether the next commit of the chain stands at the start of the next segment: the rest of this one was
 // too short for it.
-func (c *chain) continues(t *task.Task, s *segment) (bool, error) {
+func (c *recovery) continuesInNextSegment(t *task.Task, s *segment) (bool, error) {
 	next := c.j.segment(s.number + 1)
 	if next == nil {
 		return false, nil
@@ -165,12 +165,12 @@ func (c *chain) continues(t *task.Task, s *segment) (bool, error) {
 	return ok && h.sequence == c.j.sequence+1 && h.previousHash == c.j.hash && h.at == Location{next.number, segmentHeaderBytes}, nil
 }
 
-// survey looks through everything beyond the chain's end.
-func (c *chain) survey(t *task.Task) error {
+// scanBeyondEnd looks through everything beyond the chain's end.
+func (c *recovery) scanBeyondEnd(t *task.Task) error {
 	j := c.j
-	c.beyond = c.beyond[:0]
+	c.laterCommits = c.laterCommits[:0]
 	if c.memory != nil {
-		c.look(j.position.Segment, c.memory, int(j.position.Position))
+		c.scanForCommits(j.position.Segment, c.memory, int(j.position.Position))
 	}
 	for _, s := range j.segments {
 		if s.number <= j.position.Segment {
@@ -180,14 +180,14 @@ func (c *chain) survey(t *task.Task) error {
 		if err != nil {
 			return err
 		}
-		c.look(s.number, memory, segmentHeaderBytes)
+		c.scanForCommits(s.number, memory, segmentHeaderBytes)
 	}
 	return nil
 }
 
-// look searches a segment from a position on for later commits, and takes note of what they declare durable. A header is
+// scanForCommits searches a segment from a position on for later commits, and takes note of what they declare durable. A header is
 // enough: it was issued, so what it says was so. Recycled segments hold old commits, which name another place.
-func (c *chain) look(segment uint32, memory []byte, from int) {
+func (c *recovery) scanForCommits(segment uint32, memory []byte, from int) {
 	for at := from; at+env.BlockBytes <= len(memory); at += env.BlockBytes {
 		h, _, ok := parseHeader(memory[at:], c.j.id.journal)
 		if !ok || h.at != (Location{segment, uint32(at)}) || h.sequence <= c.j.sequence {
@@ -196,23 +196,23 @@ func (c *chain) look(segment uint32, memory []byte, from int) {
 		c.durable = max(c.durable, h.knownDurable)
 		c.result.TornTail = true
 		c.j.generation = max(c.j.generation, h.generation+1)
-		if !c.leftover(&h) {
-			c.beyond = append(c.beyond, found{h, h.at})
+		if !c.wasDropped(&h) {
+			c.laterCommits = append(c.laterCommits, laterCommit{h, h.at})
 		}
 	}
 }
 
 // finish decides what the end of the chain is. Errors: what the checkpoint covers is not there.
-func (c *chain) finish() error {
+func (c *recovery) finish() error {
 	j := c.j
-	if c.result.Commits == 0 && !c.stands && c.from.demands() {
+	if c.result.Commits == 0 && !c.checkpointCommitFound && c.checkpoint.requiresLastCommit() {
 		// The commit had been durable before the checkpoint was written, and everything behind it is gone with it.
 		return fmt.Errorf(
 			"%s: commit %d ended at position %d when the last checkpoint was written, and nothing of it is there: the file is an older copy, or damaged. Nothing was changed; put the right file back, or restore the folder from a copy or a replica",
-			segmentName(c.from.next.Segment), c.from.sequence, c.from.next.Position)
+			segmentName(c.checkpoint.next.Segment), c.checkpoint.sequence, c.checkpoint.next.Position)
 	}
-	c.prove()
-	c.result.Clean = c.closed // what follows a closing commit is older: dropped by an earlier recovery
+	c.dropDurable()
+	c.result.Clean = c.sawClosingCommit // what follows a closing commit is older: dropped by an earlier recovery
 	if c.result.TornTail {
 		j.env.Probe.Sometimes(env.MarkRecoveredTornTail)
 	} else {
@@ -221,13 +221,13 @@ func (c *chain) finish() error {
 	return nil
 }
 
-// demands says whether the checkpoint vouches for the commit before the place where redo begins.
-func (c *checkpoint) demands() bool {
+// requiresLastCommit says whether the checkpoint vouches for the commit before the place where redo begins.
+func (c *checkpoint) requiresLastCommit() bool {
 	return c.sequence > 0 && c.durable >= c.sequence && c.next.Position > segmentHeaderBytes
 }
 
-// last says whether the last commit that the checkpoint covers stands in the segment, right before the place where redo begins.
-func (c *checkpoint) last(memory []byte, journal [16]byte) bool {
+// hasLastCommit says whether the last commit that the checkpoint covers stands in the segment, right before the place where redo begins.
+func (c *checkpoint) hasLastCommit(memory []byte, journal [16]byte) bool {
 	for at := int(c.next.Position) - env.BlockBytes; at >= segmentHeaderBytes; at -= env.BlockBytes {
 		h, hash, ok := parseHeader(memory[at:], journal)
 		if ok && h.at == (Location{c.next.Segment, uint32(at)}) {

@@ -9,15 +9,15 @@ import (
 	"barnabas/core/task"
 )
 
-// mend takes the chain past one commit that had been durable and is damaged now (rule J5). What the commit did is in its
+// repairCommit takes the chain past one commit that had been durable and is damaged now (rule J5). What the commit did is in its
 // table, or in the copy of it that the next commit carries; the payload is handed to the redo as far as it is there, and each
 // batch in it has a checksum of its own. Errors: both tables are lost, so nobody knows which logs are concerned.
-func (c *chain) mend(t *task.Task) error {
+func (c *recovery) repairCommit(t *task.Task) error {
 	j := c.j
 	bad := j.sequence + 1
 	next := c.successor(bad)
-	for _, place := range c.places(next) {
-		memory, err := c.read(t, place)
+	for _, place := range c.candidateLocations(next) {
+		memory, err := c.readToSegmentEnd(t, place)
 		if err != nil {
 			return err
 		}
@@ -31,15 +31,15 @@ func (c *chain) mend(t *task.Task) error {
 			continue
 		}
 		why := fmt.Sprintf("%s, position %d: commit %d was durable and is damaged", segmentName(place.Segment), place.Position, bad)
-		if err := c.keep(t, bad, place, memory, own, whole, next); err != nil {
+		if err := c.quarantine(t, bad, place, memory, own, whole, next); err != nil {
 			return err
 		}
-		if err := c.redoDamaged(bad, table, place, memory, why); err != nil {
+		if err := c.replayCorrupt(bad, table, place, memory, why); err != nil {
 			return err
 		}
 		c.result.Damaged = append(c.result.Damaged, why)
 		j.env.Probe.Sometimes(env.MarkCommitDamaged)
-		c.whole = false
+		c.lastIntact = false
 		j.sequence, j.table, j.lastTable = bad, append([]byte(nil), table...), len(table) > 0
 		switch {
 		case next != nil:
@@ -54,9 +54,9 @@ func (c *chain) mend(t *task.Task) error {
 		segmentName(j.position.Segment), j.position.Position, bad, c.durable)
 }
 
-// places returns where the damaged commit may stand: where the chain ends or, if it did not fit there, at the start of the next
+// candidateLocations returns where the damaged commit may stand: where the chain ends or, if it did not fit there, at the start of the next
 // segment. The commit after it tells which, as there is nothing between the two.
-func (c *chain) places(next *found) []Location {
+func (c *recovery) candidateLocations(next *laterCommit) []Location {
 	here, there := c.j.position, Location{c.j.position.Segment + 1, segmentHeaderBytes}
 	switch {
 	case next == nil:
@@ -68,17 +68,17 @@ func (c *chain) places(next *found) []Location {
 }
 
 // successor returns the commit after the bad one, if it was seen.
-func (c *chain) successor(bad uint64) *found {
-	for i := range c.beyond {
-		if c.beyond[i].header.sequence == bad+1 {
-			return &c.beyond[i]
+func (c *recovery) successor(bad uint64) *laterCommit {
+	for i := range c.laterCommits {
+		if c.laterCommits[i].header.sequence == bad+1 {
+			return &c.laterCommits[i]
 		}
 	}
 	return nil
 }
 
-// read returns the journal's bytes from the place to its segment's end, on the heap; none when there is no such segment.
-func (c *chain) read(t *task.Task, at Location) ([]byte, error) {
+// readToSegmentEnd returns the journal's bytes from the place to its segment's end, on the heap; none when there is no such segment.
+func (c *recovery) readToSegmentEnd(t *task.Task, at Location) ([]byte, error) {
 	s := c.j.segment(at.Segment)
 	if s == nil {
 		return nil, nil
@@ -89,7 +89,7 @@ func (c *chain) read(t *task.Task, at Location) ([]byte, error) {
 }
 
 // tableOf returns the table of the damaged commit: its own, or the copy in its successor.
-func (c *chain) tableOf(t *task.Task, memory []byte, own header, whole bool, next *found) (table []byte, known bool, err error) {
+func (c *recovery) tableOf(t *task.Task, memory []byte, own commitHeader, whole bool, next *laterCommit) (table []byte, known bool, err error) {
 	if whole {
 		from := HeaderBytes + own.payload
 		if table = memory[from : from+own.table]; record.Checksum(table) == own.tableSum {
@@ -102,7 +102,7 @@ func (c *chain) tableOf(t *task.Task, memory []byte, own header, whole bool, nex
 	if next == nil {
 		return nil, false, nil
 	}
-	p, err := c.read(t, next.at)
+	p, err := c.readToSegmentEnd(t, next.at)
 	if err != nil {
 		return nil, false, err
 	}
@@ -115,12 +115,12 @@ func (c *chain) tableOf(t *task.Task, memory []byte, own header, whole bool, nex
 	return table, record.Checksum(table) == h.previousSum, nil
 }
 
-func (c *chain) redoDamaged(sequence uint64, table []byte, place Location, memory []byte, why string) error {
+func (c *recovery) replayCorrupt(sequence uint64, table []byte, place Location, memory []byte, why string) error {
 	after := Moment{Sequence: sequence - 1}
 	return parseTable(table, func(e Entry) error {
 		after.Entries++
 		if e.Bytes == 0 {
-			return c.entry(e, after, Location{}, nil)
+			return c.replayEntry(e, after, Location{}, nil)
 		}
 		var payload []byte
 		if from := int(e.Position); from+int(e.Bytes) <= len(memory) {
@@ -131,8 +131,8 @@ func (c *chain) redoDamaged(sequence uint64, table []byte, place Location, memor
 	})
 }
 
-// keep copies the damaged commit's bytes to a file of its own: its segment will be recycled. Without room there is no copy.
-func (c *chain) keep(t *task.Task, sequence uint64, at Location, memory []byte, own header, whole bool, next *found) error {
+// quarantine copies the damaged commit's bytes to a file of its own: its segment will be recycled. Without room there is no copy.
+func (c *recovery) quarantine(t *task.Task, sequence uint64, at Location, memory []byte, own commitHeader, whole bool, next *laterCommit) error {
 	size := len(memory)
 	if whole {
 		size = int(own.total)

@@ -29,48 +29,48 @@ type Piece struct {
 	Bytes     uint32
 }
 
-// unproven is a commit of the chain that nothing is known to declare durable yet.
-type unproven struct {
+// unsyncedCommit is a commit of the chain that nothing is known to declare durable yet.
+type unsyncedCommit struct {
 	sequence uint64
 	at       Location
 }
 
-// note takes account of a commit that was redone, and of what is known durable by then.
-func (c *chain) note(sequence uint64, at Location) {
-	c.unproven = append(c.unproven, unproven{sequence, at})
-	c.prove()
+// addUnsynced takes account of a commit that was redone, and of what is known durable by then.
+func (c *recovery) addUnsynced(sequence uint64, at Location) {
+	c.unsynced = append(c.unsynced, unsyncedCommit{sequence, at})
+	c.dropDurable()
 }
 
-// prove forgets the commits that something declares durable.
-func (c *chain) prove() {
+// dropDurable forgets the commits that something declares durable.
+func (c *recovery) dropDurable() {
 	n := 0
-	for n < len(c.unproven) && c.unproven[n].sequence <= c.durable {
+	for n < len(c.unsynced) && c.unsynced[n].sequence <= c.durable {
 		n++
 	}
-	c.unproven = c.unproven[n:]
+	c.unsynced = c.unsynced[n:]
 }
 
-// carryWindow is how much is read at once of what is carried, and how much is written before it is waited for.
-func (j *Journal) carryWindow() int { return j.env.Limits.Of(env.LimitCarryWindow) }
+// rewriteWindowBytes is how much is read at once of what is carried, and how much is written before it is waited for.
+func (j *Journal) rewriteWindowBytes() int { return j.env.Limits.Of(env.LimitCarryWindow) }
 
-// carry writes anew what stands in the journal from a place on. Where there is no room for that, and none can be made, it
+// rewriteUnsynced writes anew what stands in the journal from a place on. Where there is no room for that, and none can be made, it
 // makes durable what is there, which is worth something only if no sync has failed. Errors: the disk's.
-func (j *Journal) carry(t *task.Task, from Location, redo Redo) error {
+func (j *Journal) rewriteUnsynced(t *task.Task, from Location, redo Redo) error {
 	pieces := redo.Unproven(from)
 	if len(pieces) == 0 {
-		return j.mark(t)
+		return j.commitEmpty(t)
 	}
-	if room, err := j.roomToCarry(t, pieces); err != nil || !room {
+	if room, err := j.reserveForRewrite(t, pieces); err != nil || !room {
 		if err == nil {
 			err = j.syncFrom(t, from)
 		}
 		return err
 	}
 	j.env.Probe.Sometimes(env.MarkCommitCarried)
-	var window carriedWindow
+	var window rewriteWindow
 	bytes, carried := 0, false
 	for _, p := range pieces {
-		payload, err := window.take(t, j, p)
+		payload, err := window.read(t, j, p)
 		if err != nil {
 			return err
 		}
@@ -81,33 +81,33 @@ func (j *Journal) carry(t *task.Task, from Location, redo Redo) error {
 		at, _ := j.Append(e, payload, true)
 		redo.Carried(p, at)
 		carried = true
-		if bytes += len(payload); bytes >= j.carryWindow() {
+		if bytes += len(payload); bytes >= j.rewriteWindowBytes() {
 			bytes = 0
-			if err := j.settle(t); err != nil {
+			if err := j.flushAndWait(t); err != nil {
 				return err
 			}
 		}
 	}
 	if !carried {
-		return j.mark(t) // what is there will never be known durable, so nobody may wait for it
+		return j.commitEmpty(t) // what is there will never be known durable, so nobody may wait for it
 	}
-	return j.settle(t)
+	return j.flushAndWait(t)
 }
 
-// mark ends the journal with an empty commit that is known durable, so that the checkpoint may vouch for it. It is left out
+// commitEmpty ends the journal with an empty commit that is known durable, so that the checkpoint may vouch for it. It is left out
 // where the segment has no room for it.
-func (j *Journal) mark(t *task.Task) error {
+func (j *Journal) commitEmpty(t *task.Task) error {
 	need := roundUp(HeaderBytes + len(j.table) + env.BlockBytes)
 	if int(j.position.Position)+need > int(j.segment(j.position.Segment).bytes) {
 		return nil
 	}
 	j.openFor(0, 0)
-	return j.settle(t)
+	return j.flushAndWait(t)
 }
 
-// settle waits until all commits are durable. That includes an empty one that follows while a sync is slow (rule J4), since the start counts
+// flushAndWait waits until all commits are durable. That includes an empty one that follows while a sync is slow (rule J4), since the start counts
 // them all as durable afterwards.
-func (j *Journal) settle(t *task.Task) error {
+func (j *Journal) flushAndWait(t *task.Task) error {
 	if j.open != nil {
 		j.seal()
 	}
@@ -120,19 +120,19 @@ func (j *Journal) settle(t *task.Task) error {
 	}
 }
 
-// carriedWindow is a window on a segment's file.
-type carriedWindow struct {
+// rewriteWindow is a window on a segment's file.
+type rewriteWindow struct {
 	segment uint32
 	base    uint32
 	bytes   []byte
 }
 
-// take returns the piece's bytes, as far as the file has them. They are valid until the next call.
-func (w *carriedWindow) take(t *task.Task, j *Journal, p Piece) ([]byte, error) {
+// read returns the piece's bytes, as far as the file has them. They are valid until the next call.
+func (w *rewriteWindow) read(t *task.Task, j *Journal, p Piece) ([]byte, error) {
 	if w.segment != p.At.Segment || p.At.Position < w.base || int(p.At.Position+p.Bytes) > int(w.base)+len(w.bytes) {
 		s := j.segment(p.At.Segment)
 		w.segment, w.base = p.At.Segment, p.At.Position
-		w.bytes = make([]byte, min(max(j.carryWindow(), int(p.Bytes)), int(s.bytes-p.At.Position)))
+		w.bytes = make([]byte, min(max(j.rewriteWindowBytes(), int(p.Bytes)), int(s.bytes-p.At.Position)))
 		n, err := s.file.ReadAt(w.bytes, int64(w.base)).Wait(t)
 		if w.bytes = w.bytes[:n]; err != nil {
 			return nil, err
@@ -142,9 +142,9 @@ func (w *carriedWindow) take(t *task.Task, j *Journal, p Piece) ([]byte, error) 
 	return w.bytes[min(from, len(w.bytes)):min(from+int(p.Bytes), len(w.bytes))], nil
 }
 
-// roomToCarry sees to it that the segments are there that the pieces will need, and says whether they are. The spare that is
+// reserveForRewrite sees to it that the segments are there that the pieces will need, and says whether they are. The spare that is
 // kept for a full disk is one of them if need be (rule J14).
-func (j *Journal) roomToCarry(t *task.Task, pieces []Piece) (bool, error) {
+func (j *Journal) reserveForRewrite(t *task.Task, pieces []Piece) (bool, error) {
 	rest := func(s uint32, position uint32) int { return int(j.segment(s).bytes) - int(position) }
 	room, bytes := rest(j.position.Segment, j.position.Position), 0
 	size := j.options.SegmentBytes
@@ -159,7 +159,7 @@ func (j *Journal) roomToCarry(t *task.Task, pieces []Piece) (bool, error) {
 			continue
 		}
 		last := j.segments[len(j.segments)-1].number + 1
-		s, err := j.takeOrMakeSpare(t, last, size)
+		s, err := j.takeOrCreateSpare(t, last, size)
 		if errors.Is(err, env.ErrNoSpace) && retryable(err) {
 			return false, nil
 		}
@@ -172,11 +172,11 @@ func (j *Journal) roomToCarry(t *task.Task, pieces []Piece) (bool, error) {
 	return true, nil
 }
 
-// takeOrMakeSpare makes a spare of so many bytes the segment of a number, now. One that was begun and not finished has room already.
-func (j *Journal) takeOrMakeSpare(t *task.Task, number uint32, bytes int) (*segment, error) {
+// takeOrCreateSpare makes a spare of so many bytes the segment of a number, now. One that was begun and not finished has room already.
+func (j *Journal) takeOrCreateSpare(t *task.Task, number uint32, bytes int) (*segment, error) {
 	if len(j.spares) == 0 || int(j.spares[0].bytes) < bytes {
 		s := &segment{number: spareNumber, bytes: uint32(bytes)}
-		if err := j.makeSegment(t, s); err != nil {
+		if err := j.createSegment(t, s); err != nil {
 			return nil, err
 		}
 		j.spares = slices.Insert(j.spares, 0, s)
@@ -202,10 +202,10 @@ func (j *Journal) syncFrom(t *task.Task, from Location) error {
 	return nil
 }
 
-// dropUnused removes the segments behind the one that the chain ends in, and those whose making was cut off: a sync of the
+// removeUnusedSegments removes the segments behind the one that the chain ends in, and those whose making was cut off: a sync of the
 // folder may have failed after they were made, and then their names are as little worth as a commit that nothing declares
 // durable. They are made anew when they are needed.
-func (j *Journal) dropUnused(t *task.Task) error {
+func (j *Journal) removeUnusedSegments(t *task.Task) error {
 	names := j.unfinished
 	for n := len(j.segments); n > 1 && j.segments[n-1].number > j.position.Segment; n-- {
 		s := j.segments[n-1]

@@ -17,20 +17,20 @@ func TestWhatRecoveryFindsSurvivesThePower(t *testing.T) {
 	carried, held := 0, 0
 	for seed := range uint64(120) {
 		for _, synced := range []bool{true, false} {
-			o := small
+			o := smallOptions
 			o.Synced = synced
-			r := newRig(seed, []simdisk.Strictness{simdisk.PosixMin, simdisk.Adversarial}[seed%2], o)
+			r := newHarness(seed, []simdisk.Strictness{simdisk.PosixMin, simdisk.Adversarial}[seed%2], o)
 			r.mustOpen()
-			var s story
+			var s history
 			r.step(func() { r.append(&s, 700) })
-			r.pass(20 * time.Millisecond)
+			r.advance(20 * time.Millisecond)
 			r.machine.FailSync("journal-*.segment")
 			r.step(func() {
 				r.append(&s, 5000)
 				r.append(&s, -1)
 				r.append(&s, 300)
 			})
-			r.pass(20 * time.Millisecond)
+			r.advance(20 * time.Millisecond)
 			if r.journal.Failure() == nil {
 				t.Fatalf("seed %d: the sync did not fail", seed)
 			}
@@ -38,9 +38,9 @@ func TestWhatRecoveryFindsSurvivesThePower(t *testing.T) {
 			if err := r.open(); err != nil {
 				t.Fatalf("seed %d: %v", seed, err)
 			}
-			promised := len(r.found.items)
-			for _, it := range r.found.items {
-				if it.carried {
+			promised := len(r.replayed.items)
+			for _, it := range r.replayed.items {
+				if it.relocated {
 					carried++
 				}
 			}
@@ -51,7 +51,7 @@ func TestWhatRecoveryFindsSurvivesThePower(t *testing.T) {
 			if err := r.open(); err != nil {
 				t.Fatalf("seed %d, after the power loss: %v", seed, err)
 			}
-			if err := s.compare(r.found, promised); err != nil {
+			if err := s.compare(r.replayed, promised); err != nil {
 				t.Errorf("seed %d: %v", seed, err)
 			}
 			r.readAll(t, seed)
@@ -68,25 +68,25 @@ func TestAStartVouchesForNoCommitThatIsOnItsWay(t *testing.T) {
 	carried := 0
 	for after := range 60 {
 		for factor := range int64(8) {
-			r := newRig(uint64(after), simdisk.PosixMin, small)
+			r := newHarness(uint64(after), simdisk.PosixMin, smallOptions)
 			r.mustOpen()
 			r.crash(simdisk.ProcessDeath)
 			r.mustOpen() // so that there are two checkpoints
-			var s story
+			var s history
 			r.step(func() { r.append(&s, 700) })
-			r.pass(time.Millisecond)
+			r.advance(time.Millisecond)
 			r.crash(simdisk.ProcessDeath) // before anything declares it durable
 			r.machine.Limp(r.kernel.Now().Add(time.Second), 8*(factor+1))
-			r.start(func(error) {})
+			r.startOpen(func(error) {})
 			r.node.Poke()
-			r.pass(time.Duration(after) * 2 * time.Millisecond)
-			if r.found != nil && len(r.found.items) == 1 && r.found.items[0].carried {
+			r.advance(time.Duration(after) * 2 * time.Millisecond)
+			if r.replayed != nil && len(r.replayed.items) == 1 && r.replayed.items[0].relocated {
 				carried++
 			}
 			r.crash(simdisk.PowerLoss)
 			r.machine.Limp(0, 0)
-			if err := r.open(); err != nil || len(r.found.items) != 1 {
-				t.Fatalf("power lost %d ms into a start on a disk %d times as slow: %v, %v", 2*after, 8*(factor+1), err, r.found.items)
+			if err := r.open(); err != nil || len(r.replayed.items) != 1 {
+				t.Fatalf("power lost %d ms into a start on a disk %d times as slow: %v, %v", 2*after, 8*(factor+1), err, r.replayed.items)
 			}
 		}
 	}
@@ -99,16 +99,16 @@ func TestAStartVouchesForNoCommitThatIsOnItsWay(t *testing.T) {
 // which finds it covered by the first one's checkpoint.
 func TestNoLaterStartVouchesForAnUnprovenCommit(t *testing.T) {
 	for seed := range uint64(20) {
-		r := newRig(seed, []simdisk.Strictness{simdisk.PosixMin, simdisk.Adversarial}[seed%2], small)
+		r := newHarness(seed, []simdisk.Strictness{simdisk.PosixMin, simdisk.Adversarial}[seed%2], smallOptions)
 		r.mustOpen()
-		var s story
-		for r.journal.Position().Position < uint32(small.SegmentBytes)-2*env.BlockBytes {
+		var s history
+		for r.journal.Position().Position < uint32(smallOptions.SegmentBytes)-2*env.BlockBytes {
 			r.step(func() { r.append(&s, -1) })
-			r.pass(2 * time.Millisecond)
+			r.advance(2 * time.Millisecond)
 		}
 		r.machine.FailSync("journal-*.segment")
 		r.step(func() { r.append(&s, -1) })
-		r.pass(2 * time.Millisecond)
+		r.advance(2 * time.Millisecond)
 		if r.journal.Failure() == nil {
 			t.Fatalf("seed %d: the sync did not fail", seed)
 		}
@@ -116,22 +116,22 @@ func TestNoLaterStartVouchesForAnUnprovenCommit(t *testing.T) {
 			r.crash(simdisk.ProcessDeath)
 			r.mustOpen()
 		}
-		promised := len(r.found.items)
+		promised := len(r.replayed.items)
 		r.crash(simdisk.PowerLoss)
 		if err := r.open(); err != nil {
 			t.Fatalf("seed %d, after the power loss: %v", seed, err)
 		}
-		if err := s.compare(r.found, promised); err != nil {
+		if err := s.compare(r.replayed, promised); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
 	}
 }
 
 // readAll reads every batch that was found where it was found.
-func (r *rig) readAll(t *testing.T, seed uint64) {
+func (r *harness) readAll(t *testing.T, seed uint64) {
 	t.Helper()
-	r.tell(func(s *task.Task) {
-		for _, it := range r.found.items {
+	r.runTask(func(s *task.Task) {
+		for _, it := range r.replayed.items {
 			if len(it.payload) == 0 {
 				continue
 			}
@@ -153,26 +153,26 @@ func (r *rig) readAll(t *testing.T, seed uint64) {
 // A segment's name may be what a failed sync of the folder left in memory only.
 func TestCommitsGoToSegmentsWhoseNamesAreDurable(t *testing.T) {
 	for seed := range uint64(60) {
-		o := small
-		r := newRig(seed, simdisk.PosixMin, o)
+		o := smallOptions
+		r := newHarness(seed, simdisk.PosixMin, o)
 		r.mustOpen()
-		var s story
+		var s history
 		r.step(func() { r.append(&s, 700) })
-		r.pass(20 * time.Millisecond)
+		r.advance(20 * time.Millisecond)
 		r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpSyncDir), Effect: simdisk.FailPartly, Times: 1})
 		for range 6 {
 			r.step(func() { r.append(&s, 12000) })
-			r.pass(5 * time.Millisecond)
+			r.advance(5 * time.Millisecond)
 		}
 		if r.journal.Failure() == nil {
 			t.Fatalf("seed %d: the sync did not fail", seed)
 		}
 		r.crash(simdisk.ProcessDeath)
 		r.mustOpen()
-		s.items = r.found.items
+		s.items = r.replayed.items
 		for range 6 {
 			r.step(func() { r.append(&s, 12000) })
-			r.pass(5 * time.Millisecond)
+			r.advance(5 * time.Millisecond)
 		}
 		acked := s.acked(r.journal.Marks().Durable)
 		if acked < len(s.items)-1 {
@@ -183,7 +183,7 @@ func TestCommitsGoToSegmentsWhoseNamesAreDurable(t *testing.T) {
 			t.Errorf("seed %d, after the power loss: %v", seed, err)
 			continue
 		}
-		if err := s.compare(r.found, acked); err != nil {
+		if err := s.compare(r.replayed, acked); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
 	}
@@ -192,27 +192,27 @@ func TestCommitsGoToSegmentsWhoseNamesAreDurable(t *testing.T) {
 // On a disk without any room a start neither fails nor waits.
 func TestAStartOnAFullDiskCarriesIntoTheRoomThereIs(t *testing.T) {
 	for _, size := range []int{300, 12000} {
-		o := small
+		o := smallOptions
 		o.Synced = false
-		r := newRig(3, simdisk.PosixMin, o)
+		r := newHarness(3, simdisk.PosixMin, o)
 		r.mustOpen()
-		r.pass(20 * time.Millisecond)
-		var s story
+		r.advance(20 * time.Millisecond)
+		var s history
 		for range 4 {
 			r.step(func() { r.append(&s, size) })
-			r.pass(time.Millisecond)
+			r.advance(time.Millisecond)
 		}
 		r.machine.SetCapacity(r.machine.Used())
 		for range 3 {
 			r.crash(simdisk.ProcessDeath)
 			r.mustOpen()
-			if err := s.compare(r.found, 4); err != nil {
+			if err := s.compare(r.replayed, 4); err != nil {
 				t.Fatal(err)
 			}
 		}
 		r.crash(simdisk.PowerLoss)
 		r.mustOpen()
-		if err := s.compare(r.found, 4); err != nil {
+		if err := s.compare(r.replayed, 4); err != nil {
 			t.Error(err)
 		}
 	}
@@ -220,21 +220,21 @@ func TestAStartOnAFullDiskCarriesIntoTheRoomThereIs(t *testing.T) {
 
 // An older copy of the newest segment lacks what the checkpoint vouches for.
 func TestAnOlderCopyOfTheNewestSegmentIsRefused(t *testing.T) {
-	r := newRig(1, simdisk.PosixMin, small)
+	r := newHarness(1, simdisk.PosixMin, smallOptions)
 	r.mustOpen()
-	var s story
+	var s history
 	r.step(func() { r.append(&s, 700) })
-	r.pass(20 * time.Millisecond)
+	r.advance(20 * time.Millisecond)
 	older, _ := r.machine.Bytes(firstSegment)
 	r.step(func() { r.append(&s, 800) })
-	r.pass(20 * time.Millisecond)
+	r.advance(20 * time.Millisecond)
 	r.crash(simdisk.ProcessDeath)
 	r.mustOpen() // its checkpoint covers both
 	r.crash(simdisk.ProcessDeath)
 	r.machine.Rewrite(firstSegment, func([]byte) []byte { return older })
 	err := r.open()
 	if err == nil {
-		t.Fatalf("it opened, with %d of %d entries", len(r.found.items), len(s.items))
+		t.Fatalf("it opened, with %d of %d entries", len(r.replayed.items), len(s.items))
 	}
 	for _, want := range []string{firstSegment[5:], "position", "older copy", "Nothing was changed"} {
 		if !strings.Contains(err.Error(), want) {

@@ -5,9 +5,9 @@ import (
 	"barnabas/core/task"
 )
 
-// scanner reads whole segments, one ahead of the one that is looked at. Two buffers are used again and again: memory that
+// segmentReader reads whole segments, one ahead of the one that is looked at. Two buffers are used again and again: memory that
 // was never touched costs more than reading into it.
-type scanner struct {
+type segmentReader struct {
 	disk     env.Disk
 	segments []*segment
 	buffers  [2][]byte
@@ -15,10 +15,10 @@ type scanner struct {
 	number   uint32
 }
 
-func (r *scanner) buffer(s *segment) []byte { return r.buffers[s.number%2][:s.bytes] }
+func (r *segmentReader) buffer(s *segment) []byte { return r.buffers[s.number%2][:s.bytes] }
 
 // start begins to read a segment into its buffer.
-func (r *scanner) start(s *segment) {
+func (r *segmentReader) start(s *segment) {
 	which := s.number % 2
 	if len(r.buffers[which]) < int(s.bytes) {
 		if r.buffers[which] != nil {
@@ -30,7 +30,7 @@ func (r *scanner) start(s *segment) {
 }
 
 // read returns the bytes of a segment, zeros behind its end, and begins to read the next. They are valid until the next call.
-func (r *scanner) read(t *task.Task, s *segment) ([]byte, error) {
+func (r *segmentReader) read(t *task.Task, s *segment) ([]byte, error) {
 	if r.ahead == nil || r.number != s.number {
 		r.drain(t)
 		r.start(s)
@@ -49,7 +49,7 @@ func (r *scanner) read(t *task.Task, s *segment) ([]byte, error) {
 }
 
 // drain waits for a read that nobody wants any more: it owns its buffer until it completes.
-func (r *scanner) drain(t *task.Task) {
+func (r *segmentReader) drain(t *task.Task) {
 	if r.ahead != nil {
 		_, _ = r.ahead.Wait(t)
 		r.ahead = nil
@@ -57,7 +57,7 @@ func (r *scanner) drain(t *task.Task) {
 }
 
 // close gives the buffers back.
-func (r *scanner) close(t *task.Task) {
+func (r *segmentReader) close(t *task.Task) {
 	r.drain(t)
 	for i, b := range r.buffers {
 		if b != nil {

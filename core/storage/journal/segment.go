@@ -53,10 +53,10 @@ type identity struct {
 	directory [16]byte
 }
 
-func (s *segment) header(p []byte, id identity) {
+func (s *segment) encodeHeader(p []byte, id identity) {
 	clear(p[:segmentHeaderBytes])
 	copy(p, segmentMagic)
-	binary.BigEndian.PutUint16(p[8:], format)
+	binary.BigEndian.PutUint16(p[8:], formatBase)
 	binary.BigEndian.PutUint64(p[16:], uint64(s.number))
 	copy(p[24:], id.journal[:])
 	copy(p[40:], id.directory[:])
@@ -70,9 +70,9 @@ func parseSegmentHeader(p []byte, number uint32) (id identity, bytes uint32, ok 
 	if len(p) < 68 || string(p[:8]) != segmentMagic || binary.BigEndian.Uint32(p[64:]) != record.Checksum(p[:64]) {
 		return id, 0, false, nil
 	}
-	if v := binary.BigEndian.Uint16(p[8:]); v > format {
+	if v := binary.BigEndian.Uint16(p[8:]); v > formatBase {
 		return id, 0, false, fmt.Errorf("%s has format %d, this version reads up to %d: start a newer version on this folder",
-			segmentName(number), v, format)
+			segmentName(number), v, formatBase)
 	}
 	if f := binary.BigEndian.Uint32(p[12:]); f&^featuresKnown != 0 {
 		return id, 0, false, fmt.Errorf("%s requires features %#x that this version does not know: start a newer version on this folder",
@@ -89,8 +89,8 @@ func parseSegmentHeader(p []byte, number uint32) (id identity, bytes uint32, ok 
 // They are large where commits go to the system's memory: these fill a segment in less time than many syncs take, and then wait for the next.
 const prewriteBytes = 1 << 20
 
-// pieceBytes returns the size of those pieces.
-func (j *Journal) pieceBytes() int {
+// zeroFillBytes returns the size of those pieces.
+func (j *Journal) zeroFillBytes() int {
 	bytes := roundUp(j.env.Limits.Of(env.LimitPrewrite))
 	if j.options.Synced {
 		return min(bytes, prewriteBytes)
@@ -98,9 +98,9 @@ func (j *Journal) pieceBytes() int {
 	return bytes
 }
 
-// makeSegment makes a segment's file, writes it full of zeros and then its header, and makes all of it durable. Written
+// createSegment makes a segment's file, writes it full of zeros and then its header, and makes all of it durable. Written
 // space is three times faster to commit to than allocated space, and can't fail for want of room later.
-func (j *Journal) makeSegment(t *task.Task, s *segment) (err error) {
+func (j *Journal) createSegment(t *task.Task, s *segment) (err error) {
 	disk, folder := j.env.Disk, j.options.Folder
 	s.path = segmentPath(folder, s.number)
 	file, err := disk.Open(s.path, env.OpenCreate).Wait(t)
@@ -113,7 +113,7 @@ func (j *Journal) makeSegment(t *task.Task, s *segment) (err error) {
 		}
 	}()
 	s.file = file
-	piece := disk.Buffer(min(j.pieceBytes(), int(s.bytes)))
+	piece := disk.Buffer(min(j.zeroFillBytes(), int(s.bytes)))
 	defer disk.FreeBuffer(piece)
 	clear(piece)
 	for at := 0; at < int(s.bytes); at += len(piece) {
@@ -122,7 +122,7 @@ func (j *Journal) makeSegment(t *task.Task, s *segment) (err error) {
 			return err
 		}
 	}
-	s.header(piece, j.id)
+	s.encodeHeader(piece, j.id)
 	if _, err := file.WriteSync(piece[:segmentHeaderBytes], 0).Take(t); err != nil {
 		return err
 	}

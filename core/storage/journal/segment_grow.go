@@ -13,23 +13,23 @@ import (
 // until a larger segment is there, and from then on all new ones are as large, until the next start. The larger segment is there
 // before the batch is let in: what is in the journal's queue never waits for space (rule J14).
 
-// commitRestBytes is room for what a commit has beside its payload and tables: its header, one long entry, and the zeros between.
-const commitRestBytes = 64 << 10
+// commitOverheadBytes is room for what a commit has beside its payload and tables: its header, one long entry, and the zeros between.
+const commitOverheadBytes = 64 << 10
 
-// holds says whether a segment of so many bytes has room for an entry with its commit, and with the table of the commit before, which
+// segmentFits says whether a segment of so many bytes has room for an entry with its commit, and with the table of the commit before, which
 // may be nearly as large as commits may be. Half a segment is taken in any case.
-func (o *Options) holds(segment, entry int) bool {
-	return 2*entry <= segment || entry+o.CommitBytesMax+commitRestBytes <= segment
+func (o *Options) segmentFits(segment, entry int) bool {
+	return 2*entry <= segment || entry+o.CommitBytesMax+commitOverheadBytes <= segment
 }
 
 // Holds says whether new segments have room for an entry of so many bytes.
-func (j *Journal) Holds(entry int) bool { return j.options.holds(j.options.SegmentBytes, entry) }
+func (j *Journal) Holds(entry int) bool { return j.options.segmentFits(j.options.SegmentBytes, entry) }
 
-// largeEnough returns how large segments have to become for an entry: twice as large as they are, or more often that. They do not
+// segmentBytesFor returns how large segments have to become for an entry: twice as large as they are, or more often that. They do not
 // become larger than an eighth of the journal, or one of them could not be used again while others are written.
-func (o *Options) largeEnough(entry int) int {
+func (o *Options) segmentBytesFor(entry int) int {
 	bytes := o.SegmentBytes
-	for !o.holds(bytes, entry) {
+	for !o.segmentFits(bytes, entry) {
 		bytes *= 2
 	}
 	return max(min(bytes, o.BytesMax/8&^(env.BlockBytes-1)), o.SegmentBytes)
@@ -42,7 +42,7 @@ func (j *Journal) RoomForMetadata(size int) error {
 		return nil
 	}
 	segment := j.options.SegmentBytes
-	for !j.options.holds(segment, size) {
+	for !j.options.segmentFits(segment, size) {
 		segment *= 2
 	}
 	if least := 8 * segment; least > j.options.BytesMax {
@@ -50,48 +50,48 @@ func (j *Journal) RoomForMetadata(size int) error {
 			j.options.BytesMax, least))
 		j.options.BytesMax = least
 	}
-	return j.room(size, 0)
+	return j.checkCapacity(size, 0)
 }
 
 // growth is how segments become larger.
 type growth struct {
-	running bool
-	want    error // of space or descriptors: what kept the last attempt from it; told once
+	running  bool
+	shortage error // of space or descriptors: what kept the last attempt from it; told once
 	// Segments up to this number are from before the last growth. Those that are not there yet were laid out for so many bytes.
-	until uint32
-	bytes int
+	lastOldSegment  uint32
+	oldSegmentBytes int
 }
 
 // errGrowing is ErrBusy because a larger segment is being made.
 var errGrowing = fmt.Errorf("%w: a larger segment is being made for a large batch", ErrBusy)
 
-// roomToGrow has segments become large enough for an entry, in the background, and says why it can't enter yet.
-func (j *Journal) roomToGrow(entry int) error {
-	if want := j.growth.want; want != nil {
-		j.growth.want = nil
+// startGrowth has segments become large enough for an entry, in the background, and says why it can't enter yet.
+func (j *Journal) startGrowth(entry int) error {
+	if want := j.growth.shortage; want != nil {
+		j.growth.shortage = nil
 		return fmt.Errorf("%w for a batch of %d bytes, which needs a larger segment: %s: %w", ErrFull, entry, Advice(want), want)
 	}
 	if !j.growth.running {
 		j.growth.running = true
-		bytes := j.options.largeEnough(entry)
-		assert.That(j.options.holds(bytes, entry), "an entry that is too large for the journal is refused before")
+		bytes := j.options.segmentBytesFor(entry)
+		assert.That(j.options.segmentFits(bytes, entry), "an entry that is too large for the journal is refused before")
 		j.env.Loop.Go("journal: make segments larger", func(t *task.Task) { j.grow(t, bytes) })
 	}
 	return errGrowing
 }
 
-// grow makes the spare segment larger, and then has all new ones be as large. Errors go to roomToGrow, or the journal fails.
+// grow makes the spare segment larger, and then has all new ones be as large. Errors go to startGrowth, or the journal fails.
 func (j *Journal) grow(t *task.Task, bytes int) {
 	defer func() { j.growth.running = false }()
-	for len(j.spares) == 0 || j.replenishing || j.growth.until >= j.first && j.segment(j.growth.until) == nil {
+	for len(j.spares) == 0 || j.replenishing || j.growth.lastOldSegment >= j.first && j.segment(j.growth.lastOldSegment) == nil {
 		if j.failure != nil || j.closed {
 			return
 		}
-		if j.growth.want = j.starved; j.starved != nil {
-			j.noteRoom()
+		if j.growth.shortage = j.starved; j.starved != nil {
+			j.notifyCapacity()
 			return
 		}
-		t.Sleep(j.env.Loop.Now().Add(successorDelay))
+		t.Sleep(j.env.Loop.Now().Add(witnessDelay))
 	}
 	s := j.spares[0]
 	j.spares = j.spares[1:]
@@ -104,11 +104,11 @@ func (j *Journal) grow(t *task.Task, bytes int) {
 	switch {
 	case err == nil:
 		made := j.first + uint32(len(j.segments)) - 1
-		j.growth.until, j.growth.bytes = max(made, j.position.Segment, j.preparing), j.options.SegmentBytes
+		j.growth.lastOldSegment, j.growth.oldSegmentBytes = max(made, j.position.Segment, j.preparing), j.options.SegmentBytes
 		j.options.SegmentBytes = bytes
 		j.env.Probe.Sometimes(env.MarkSegmentsGrown)
 	case retryable(err):
-		j.growth.want = err
+		j.growth.shortage = err
 	default:
 		j.fail(err)
 		return
@@ -118,7 +118,7 @@ func (j *Journal) grow(t *task.Task, bytes int) {
 
 // enlarge writes zeros behind a spare's end. If that fails, the spare is what it was.
 func (j *Journal) enlarge(t *task.Task, s *segment, bytes int) error {
-	piece := j.env.Disk.Buffer(min(j.pieceBytes(), bytes-int(s.bytes)))
+	piece := j.env.Disk.Buffer(min(j.zeroFillBytes(), bytes-int(s.bytes)))
 	defer j.env.Disk.FreeBuffer(piece)
 	clear(piece)
 	for at := int(s.bytes); at < bytes; at += len(piece) {

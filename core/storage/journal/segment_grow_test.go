@@ -11,18 +11,18 @@ import (
 	"pgregory.net/rapid"
 )
 
-// roomy are options under which segments may become four times as large.
-func roomy() Options {
-	o := small
+// growableOptions are options under which segments may become four times as large.
+func growableOptions() Options {
+	o := smallOptions
 	o.BytesMax, o.BatchBytesMax = 2<<20, 128<<10
 	return o
 }
 
 // A batch that is larger than a segment waits until there is a larger one, and others do not.
 func TestSegmentsGrowForALargeBatch(t *testing.T) {
-	r := newRig(5, simdisk.PosixMin, roomy())
+	r := newHarness(5, simdisk.PosixMin, growableOptions())
 	r.mustOpen()
-	var issued story
+	var issued history
 	waits := 0
 	r.step(func() {
 		r.journal.OnRoom(func() { waits++ })
@@ -35,7 +35,7 @@ func TestSegmentsGrowForALargeBatch(t *testing.T) {
 		}
 		r.append(&issued, 20_000)
 	})
-	r.pass(time.Second)
+	r.advance(time.Second)
 	for range 3 {
 		r.step(func() {
 			if err := r.journal.Room(120_000); err != nil || waits == 0 {
@@ -44,24 +44,24 @@ func TestSegmentsGrowForALargeBatch(t *testing.T) {
 			r.append(&issued, 119_000)
 			r.append(&issued, 100)
 		})
-		r.pass(100 * time.Millisecond)
+		r.advance(100 * time.Millisecond)
 	}
 	r.crash(simdisk.PowerLoss)
 	r.mustOpen()
-	if err := issued.compare(r.found, len(issued.items)); err != nil {
+	if err := issued.compare(r.replayed, len(issued.items)); err != nil {
 		t.Error(err)
 	}
 }
 
 // On a full disk the batch is refused and told why, and the journal goes on as it was.
 func TestSegmentsDoNotGrowOnAFullDisk(t *testing.T) {
-	r := newRig(6, simdisk.PosixMin, roomy())
+	r := newHarness(6, simdisk.PosixMin, growableOptions())
 	r.mustOpen()
-	r.pass(time.Second)
-	var issued story
+	r.advance(time.Second)
+	var issued history
 	r.machine.SetCapacity(1)
 	r.step(func() { _ = r.journal.Room(120_000) })
-	r.pass(time.Second)
+	r.advance(time.Second)
 	r.step(func() {
 		if err := r.journal.Room(120_000); !errors.Is(err, ErrFull) || !errors.Is(err, env.ErrNoSpace) {
 			t.Errorf("on a full disk: %v", err)
@@ -72,9 +72,9 @@ func TestSegmentsDoNotGrowOnAFullDisk(t *testing.T) {
 		r.append(&issued, 1000)
 	})
 	r.machine.SetCapacity(0)
-	r.pass(time.Second)
+	r.advance(time.Second)
 	r.step(func() { _ = r.journal.Room(120_000) })
-	r.pass(time.Second)
+	r.advance(time.Second)
 	r.step(func() {
 		if err := r.journal.Room(120_000); err != nil {
 			t.Errorf("with space: %v", err)
@@ -86,12 +86,12 @@ func TestSegmentsDoNotGrowOnAFullDisk(t *testing.T) {
 func TestEveryCrashKeepsLargeBatches(t *testing.T) {
 	grown := 0
 	rapid.Check(t, func(rt *rapid.T) {
-		o := roomy()
+		o := growableOptions()
 		o.Synced = rapid.Bool().Draw(rt, "synced")
 		seed := rapid.Uint64().Draw(rt, "seed")
 		strictness := simdisk.Strictness(rapid.IntRange(0, 2).Draw(rt, "strictness"))
-		m := &model{rig: newRig(seed, strictness, o), t: rt, sizes: []int{-1, 100, 3000, 30_000, 60_000, 119_000}}
-		probe := &keyedProbe{random: env.NewRandom(seed, 12)}
+		m := &model{harness: newHarness(seed, strictness, o), t: rt, sizes: []int{-1, 100, 3000, 30_000, 60_000, 119_000}}
+		probe := &seededProbe{random: env.NewRandom(seed, 12)}
 		m.probe = probe
 		m.reopen()
 		for range rapid.IntRange(5, 60).Draw(rt, "actions") {
@@ -108,20 +108,20 @@ func TestEveryCrashKeepsLargeBatches(t *testing.T) {
 // Each commit repeats the table of the one before. Entries of many batches each must not make that so long that a batch of half a segment
 // finds no room behind it.
 func TestLongEntriesLeaveRoomForALargeBatch(t *testing.T) {
-	o := small
+	o := smallOptions
 	o.CommitBytesMax, o.ChunkBytes = 32<<10, 64<<10
-	r := newRig(1, simdisk.Ordered, o)
+	r := newHarness(1, simdisk.Ordered, o)
 	r.mustOpen()
 	r.step(func() {
 		for i := range 4 {
 			r.journal.Append(Entry{Kind: Doubt, Flags: FlagRequired, Log: 1, Base: int64(i), End: int64(i) + 1, Body: make([]byte, 7800)}, nil, false)
 		}
-		r.journal.Append(Entry{Kind: Append, Flags: FlagRequired, Log: 1, Base: 0, End: 1}, batch(0, o.SegmentBytes/2-200), false)
+		r.journal.Append(Entry{Kind: Append, Flags: FlagRequired, Log: 1, Base: 0, End: 1}, newBatch(0, o.SegmentBytes/2-200), false)
 	})
-	r.pass(100 * time.Millisecond)
+	r.advance(100 * time.Millisecond)
 	r.crash(simdisk.PowerLoss)
 	r.mustOpen()
-	if n := len(r.found.items); n != 5 {
+	if n := len(r.replayed.items); n != 5 {
 		t.Errorf("%d entries were recovered, want 5", n)
 	}
 }

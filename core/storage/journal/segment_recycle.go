@@ -65,19 +65,19 @@ func (j *Journal) Checkpoint(t *task.Task, b Boundary, until uint64, state [][]b
 		return err
 	}
 	c := checkpoint{
-		format: j.format, number: j.last.number + 1, id: j.id, generation: j.generation, durable: j.provenOf(until),
+		format: j.format, number: j.lastCheckpoint.number + 1, id: j.id, generation: j.generation, durable: j.checkpointDurable(until),
 		sequence: b.sequence, hash: b.hash, next: b.next, oldest: min(oldest, b.next.Segment), state: state,
 	}
 	if mutant.On(mutant.RecycledEarly) {
 		j.recycle(c.oldest)
 	}
-	if err := j.slots.write(t, c); err != nil {
+	if err := j.checkpointFiles.write(t, c); err != nil {
 		return err
 	}
-	before := j.last.oldest
+	before := j.lastCheckpoint.oldest
 	j.cautious = false
 	c.state = nil
-	j.last = c
+	j.lastCheckpoint = c
 	j.recycle(min(c.oldest, before))
 	return nil
 }
@@ -91,12 +91,12 @@ func (j *Journal) recycle(number uint32) {
 		j.env.Probe.Sometimes(env.MarkJournalRecycled)
 	}
 	j.submit()
-	j.noteRoom()
+	j.notifyCapacity()
 }
 
-// prepare makes the segment in the background unless it is there. What must be written is written, also when that exceeds the
+// prepareSegment makes the segment in the background unless it is there. What must be written is written, also when that exceeds the
 // bound: only data waits for room (rule J14).
-func (j *Journal) prepare(number uint32) {
+func (j *Journal) prepareSegment(number uint32) {
 	if j.preparing != 0 || j.segment(number) != nil {
 		return
 	}
@@ -104,8 +104,8 @@ func (j *Journal) prepare(number uint32) {
 	j.env.Loop.Go("journal: prepare a segment", j.onPrepare)
 }
 
-func (j *Journal) prepareNow(t *task.Task) {
-	s, err := j.makeNext(t, j.preparing)
+func (j *Journal) runPrepareSegment(t *task.Task) {
+	s, err := j.createNextSegment(t, j.preparing)
 	if err != nil {
 		j.fail(err)
 		return
@@ -115,22 +115,22 @@ func (j *Journal) prepareNow(t *task.Task) {
 	j.submit()
 }
 
-// makeNext makes a segment of a spare, or a new one. The last spare is the reserve for a full disk: what is in the journal's
+// createNextSegment makes a segment of a spare, or a new one. The last spare is the reserve for a full disk: what is in the journal's
 // queue, and the entries that make room, must never wait for space (rule J14).
-func (j *Journal) makeNext(t *task.Task, number uint32) (*segment, error) {
+func (j *Journal) createNextSegment(t *task.Task, number uint32) (*segment, error) {
 	for {
 		if len(j.spares) > 1 {
 			return j.takeSpare(t, number)
 		}
 		s := &segment{number: number, bytes: uint32(j.options.SegmentBytes)}
-		err := j.makeSegment(t, s)
+		err := j.createSegment(t, s)
 		if err == nil || !retryable(err) {
 			return s, err
 		}
 		if len(j.spares) > 1 {
 			continue // they were recycled meanwhile
 		}
-		j.starve(err)
+		j.markStarved(err)
 		if len(j.spares) > 0 {
 			return j.takeSpare(t, number)
 		}
@@ -162,7 +162,7 @@ func (j *Journal) replenish() {
 		defer func() { j.replenishing = false }()
 		s := &segment{number: spareNumber, bytes: uint32(j.options.SegmentBytes)}
 		for len(j.spares) == 0 && j.failure == nil && !j.closed {
-			err := j.makeSegment(t, s)
+			err := j.createSegment(t, s)
 			if err == nil {
 				j.addSpare(s)
 				return
@@ -172,19 +172,19 @@ func (j *Journal) replenish() {
 				return
 			}
 			if len(j.spares) == 0 { // else one was recycled meanwhile
-				j.starve(err)
+				j.markStarved(err)
 			}
 			t.Sleep(j.env.Loop.Now().Add(retryDelay))
 		}
 	})
 }
 
-// starve notes that the disk has no room for the next segment. The next spare ends that, so there must be none but what is
+// markStarved notes that the disk has no room for the next segment. The next spare ends that, so there must be none but what is
 // taken at once.
-func (j *Journal) starve(err error) {
+func (j *Journal) markStarved(err error) {
 	j.starved = err
-	j.want(err)
-	j.noteRoom()
+	j.notifyShortage(err)
+	j.notifyCapacity()
 }
 
 // Starved says whether the disk has no room for the next segment.
@@ -215,7 +215,7 @@ func (j *Journal) addSpare(s *segment) {
 	}
 	j.spares = append(j.spares, s)
 	j.starved = nil
-	j.noteRoom()
+	j.notifyCapacity()
 }
 
 // renumber gives a spare its new number: first in its header, durably, then by name. A crash between the two leaves a file
@@ -224,7 +224,7 @@ func (j *Journal) renumber(t *task.Task, s *segment, number uint32) error {
 	head := j.env.Disk.Buffer(segmentHeaderBytes)
 	defer j.env.Disk.FreeBuffer(head)
 	renamed := segment{number: number, bytes: s.bytes}
-	renamed.header(head, j.id)
+	renamed.encodeHeader(head, j.id)
 	if _, err := s.file.WriteSync(head, 0).Take(t); err != nil {
 		return err
 	}

@@ -52,15 +52,15 @@ func (j *Journal) sync() {
 				if mutant.On(mutant.SyncCoversLaterWrites) {
 					covers = j.marks.Written
 				}
-				j.marked(Marks{Written: covers, Durable: covers})
+				j.advanceMarks(Marks{Written: covers, Durable: covers})
 				j.scheduleSync()
 			}
 		})
 	}
 }
 
-// durableWait is somebody who waits until a commit is durable.
-type durableWait struct {
+// durableWaiter is somebody who waits until a commit is durable.
+type durableWaiter struct {
 	sequence uint64
 	done     *task.Pending[task.Done]
 }
@@ -73,7 +73,7 @@ func (j *Journal) AwaitDurable(sequence uint64) *task.Pending[task.Done] {
 		done.Complete(task.Done{}, j.failure)
 		return done
 	}
-	j.waits = append(j.waits, durableWait{sequence, done})
+	j.waits = append(j.waits, durableWaiter{sequence, done})
 	if !j.options.Synced {
 		j.syncTo = max(j.syncTo, sequence)
 		j.scheduleSync()
@@ -81,7 +81,7 @@ func (j *Journal) AwaitDurable(sequence uint64) *task.Pending[task.Done] {
 	return done
 }
 
-func (j *Journal) wakeDurable() {
+func (j *Journal) wakeDurableWaiters() {
 	left := j.waits[:0]
 	for _, w := range j.waits {
 		if j.failure != nil || j.marks.Durable >= w.sequence {

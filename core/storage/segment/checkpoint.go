@@ -23,7 +23,7 @@ type PartitionOffset struct {
 
 // EncodeEpochs returns the content of leader-epoch-checkpoint. Requires: they ascend.
 func EncodeEpochs(epochs []EpochStart) []byte {
-	p := appendHead(nil, len(epochs))
+	p := appendCheckpointHeader(nil, len(epochs))
 	for _, e := range epochs {
 		p = strconv.AppendInt(p, int64(e.Epoch), 10)
 		p = append(p, ' ')
@@ -37,7 +37,7 @@ func EncodeEpochs(epochs []EpochStart) []byte {
 func DecodeEpochs(p []byte) ([]EpochStart, error) {
 	var epochs []EpochStart
 	before := EpochStart{-1, -1}
-	err := eachLine(LeaderEpochFile, p, 2, func(fields []string) string {
+	err := forEachCheckpointLine(LeaderEpochFile, p, 2, func(fields []string) string {
 		epoch, err := strconv.ParseInt(fields[0], 10, 32)
 		if err != nil {
 			return "its epoch is no number"
@@ -62,7 +62,7 @@ func DecodeEpochs(p []byte) ([]EpochStart, error) {
 
 // EncodeOffsets returns the content of one of the files with an offset for each partition.
 func EncodeOffsets(offsets []PartitionOffset) []byte {
-	p := appendHead(nil, len(offsets))
+	p := appendCheckpointHeader(nil, len(offsets))
 	for _, o := range offsets {
 		p = append(p, o.Topic...)
 		p = append(p, ' ')
@@ -83,7 +83,7 @@ func DecodeOffsets(name string, p []byte) ([]PartitionOffset, error) {
 	}
 	var offsets []PartitionOffset
 	seen := make(map[partition]bool)
-	err := eachLine(name, p, 3, func(fields []string) string {
+	err := forEachCheckpointLine(name, p, 3, func(fields []string) string {
 		number, err := strconv.ParseInt(fields[1], 10, 32)
 		if err != nil || number < 0 {
 			return "its partition is no number"
@@ -92,7 +92,7 @@ func DecodeOffsets(name string, p []byte) ([]PartitionOffset, error) {
 		if err != nil || offset < 0 {
 			return "its offset is no number"
 		}
-		if !topicName(fields[0]) {
+		if !isValidTopicName(fields[0]) {
 			return "its topic has no name a topic can have"
 		}
 		o := PartitionOffset{fields[0], int32(number), record.Offset(offset)}
@@ -110,16 +110,16 @@ func DecodeOffsets(name string, p []byte) ([]PartitionOffset, error) {
 	return offsets, nil
 }
 
-// appendHead begins a checkpoint: a line with the version, and one with the number of the lines to come.
-func appendHead(p []byte, lines int) []byte {
+// appendCheckpointHeader begins a checkpoint: a line with the version, and one with the number of the lines to come.
+func appendCheckpointHeader(p []byte, lines int) []byte {
 	p = append(p, "0\n"...)
 	p = strconv.AppendInt(p, int64(lines), 10)
 	return append(p, '\n')
 }
 
-// eachLine reads a checkpoint, and calls visit with the fields of each line after the head; visit says what is wrong with
+// forEachCheckpointLine reads a checkpoint, and calls visit with the fields of each line after the head; visit says what is wrong with
 // them. An empty file, as Kafka makes when it starts, has no lines.
-func eachLine(name string, p []byte, fields int, visit func(fields []string) string) error {
+func forEachCheckpointLine(name string, p []byte, fields int, visit func(fields []string) string) error {
 	if len(p) == 0 {
 		return nil
 	}
@@ -152,12 +152,12 @@ func eachLine(name string, p []byte, fields int, visit func(fields []string) str
 	return nil
 }
 
-// lineShownBytes is how much of a bad line an error shows.
-const lineShownBytes = 80
+// maxErrorLineBytes is how much of a bad line an error shows.
+const maxErrorLineBytes = 80
 
 func lineError(name string, number int, line, wrong string) error {
-	if len(line) > lineShownBytes {
-		line = line[:lineShownBytes] + "…"
+	if len(line) > maxErrorLineBytes {
+		line = line[:maxErrorLineBytes] + "…"
 	}
 	return fmt.Errorf("%s, line %d, %q: %w: %s", name, number, line, ErrInvalid, wrong)
 }

@@ -14,7 +14,7 @@ func DecodeCleanShutdown(p []byte) (brokerEpoch int64, err error) {
 	if len(p) == 0 {
 		return -1, nil
 	}
-	fields, err := parseObject(string(p))
+	fields, err := parseJSONObject(string(p))
 	if err != nil {
 		return -1, fmt.Errorf("%s: %w", CleanShutdownFile, err)
 	}
@@ -33,11 +33,11 @@ func EncodeSignedShutdown(brokerEpoch int64, signature string) []byte {
 
 // ShutdownSignature returns the signature of .kafka_cleanshutdown, "" if it has none.
 func ShutdownSignature(p []byte) string {
-	fields, err := parseObject(string(p))
+	fields, err := parseJSONObject(string(p))
 	if err != nil {
 		return ""
 	}
-	s := scanner{text: fields["journal"]}
+	s := jsonScanner{text: fields["journal"]}
 	signature, _ := s.plainString()
 	return signature
 }

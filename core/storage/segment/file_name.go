@@ -32,7 +32,7 @@ const (
 	Swap          // written by compaction, and about to take the place of what it replaces
 )
 
-var stages = [...]string{InUse: "", Deleted: ".deleted", Cleaned: ".cleaned", Swap: ".swap"}
+var stageSuffixes = [...]string{InUse: "", Deleted: ".deleted", Cleaned: ".cleaned", Swap: ".swap"}
 
 // FileName is the name of a file of a partition that is named after an offset.
 type FileName struct {
@@ -50,12 +50,12 @@ func (n FileName) String() string {
 	digits := strconv.AppendInt(name[offsetDigits:offsetDigits], int64(n.Offset), 10)
 	name = append(name, "00000000000000000000"[len(digits):]...)
 	name = append(name, digits...)
-	return string(append(append(name, extensions[n.Kind]...), stages[n.Stage]...))
+	return string(append(append(name, extensions[n.Kind]...), stageSuffixes[n.Stage]...))
 }
 
 // ParseFileName reads a name that String has written; it says whether this is one.
 func ParseFileName(name string) (FileName, bool) {
-	if len(name) < offsetDigits || !digits(name[:offsetDigits]) {
+	if len(name) < offsetDigits || !isDigits(name[:offsetDigits]) {
 		return FileName{}, false
 	}
 	offset, err := strconv.ParseInt(name[:offsetDigits], 10, 64)
@@ -67,7 +67,7 @@ func ParseFileName(name string) (FileName, bool) {
 		if !ok {
 			continue
 		}
-		for stage, text := range stages {
+		for stage, text := range stageSuffixes {
 			if rest == text {
 				return FileName{record.Offset(offset), Kind(kind), Stage(stage)}, true
 			}
@@ -76,7 +76,7 @@ func ParseFileName(name string) (FileName, bool) {
 	return FileName{}, false
 }
 
-func digits(text string) bool {
+func isDigits(text string) bool {
 	for i := range len(text) {
 		if text[i] < '0' || text[i] > '9' {
 			return false

@@ -43,7 +43,7 @@ func TestFileNames(t *testing.T) {
 
 func TestFolders(t *testing.T) {
 	const id = "0123456789abcdef0123456789abcdef"
-	long := strings.Repeat("t", topicBytesMax)
+	long := strings.Repeat("t", maxTopicNameBytes)
 	cases := []struct {
 		text string
 		want Folder
@@ -79,7 +79,7 @@ func TestFolders(t *testing.T) {
 // File systems take 255 bytes for a name. Kafka shortens the topic of a folder that will only be removed.
 func TestFoldersOfLongTopics(t *testing.T) {
 	const id = "0123456789abcdef0123456789abcdef"
-	topic := strings.Repeat("t", topicBytesMax)
+	topic := strings.Repeat("t", maxTopicNameBytes)
 	for _, state := range []FolderState{Deleting, StrayPartition} {
 		name := Folder{topic, 10, state, id}.String()
 		if len(name) != 255 || !strings.HasPrefix(name, "ttt") {

@@ -13,10 +13,10 @@ import (
 	"barnabas/core/record"
 )
 
-// refused is a content that a decoder must not take, with a part of what it must say.
-type refused struct{ content, want string }
+// invalidInput is a content that a decoder must not take, with a part of what it must say.
+type invalidInput struct{ content, want string }
 
-func checkRefused(t *testing.T, decode func([]byte) error, cases []refused) {
+func checkRejected(t *testing.T, decode func([]byte) error, cases []invalidInput) {
 	t.Helper()
 	for _, c := range cases {
 		err := decode([]byte(c.content))
@@ -32,7 +32,7 @@ func checkRefused(t *testing.T, decode func([]byte) error, cases []refused) {
 }
 
 func TestDamagedLeaderEpochs(t *testing.T) {
-	checkRefused(t, func(p []byte) error { _, err := DecodeEpochs(p); return err }, []refused{
+	checkRejected(t, func(p []byte) error { _, err := DecodeEpochs(p); return err }, []invalidInput{
 		{"\n", `leader-epoch-checkpoint, line 1, ""`},
 		{"x\n0\n", `line 1, "x": not in its format: it is no version`},
 		{"1\n0\n", "version this broker does not read: 1"},
@@ -56,7 +56,7 @@ func TestDamagedLeaderEpochs(t *testing.T) {
 
 func TestDamagedOffsets(t *testing.T) {
 	decode := func(p []byte) error { _, err := DecodeOffsets(RecoveryPointFile, p); return err }
-	checkRefused(t, decode, []refused{
+	checkRejected(t, decode, []invalidInput{
 		{"0\n1\na 0\n", `recovery-point-offset-checkpoint, line 3, "a 0": not in its format: it has 2 fields, not 3`},
 		{"0\n1\na x 0\n", "its partition"},
 		{"0\n1\na -1 0\n", "its partition"},
@@ -105,7 +105,7 @@ func TestCheckpointsComeBack(t *testing.T) {
 func TestDamagedPartitionMetadata(t *testing.T) {
 	const id = "J8aAPcfLQt2bqs1JT_rMgQ"
 	decode := func(p []byte) error { _, err := DecodePartitionMetadata(p); return err }
-	checkRefused(t, decode, []refused{
+	checkRejected(t, decode, []invalidInput{
 		{"", `partition.metadata, line 1, ""`},
 		{"version 0\ntopic_id: " + id, `line 1, "version 0"`},
 		{"version: x\ntopic_id: " + id, `line 1, "version: x"`},
@@ -152,7 +152,7 @@ func TestDamagedProducerSnapshots(t *testing.T) {
 	}
 	more, negative := slices.Clone(whole), slices.Clone(whole)
 	more[9], negative[6] = 3, 0x80
-	checkRefused(t, func(p []byte) error { _, err := DecodeProducers(p); return err }, []refused{
+	checkRejected(t, func(p []byte) error { _, err := DecodeProducers(p); return err }, []invalidInput{
 		{sum(more), "3 entries in 92 bytes"},
 		{sum(negative), "entries in 92 bytes"},
 		{sum(append(slices.Clone(whole), 0)), "2 entries in 93 bytes"},
@@ -189,7 +189,7 @@ func TestCleanShutdowns(t *testing.T) {
 			t.Errorf("%s: %d %v, want %d", content, got, err, want)
 		}
 	}
-	checkRefused(t, func(p []byte) error { _, err := DecodeCleanShutdown(p); return err }, []refused{
+	checkRejected(t, func(p []byte) error { _, err := DecodeCleanShutdown(p); return err }, []invalidInput{
 		{" ", ".kafka_cleanshutdown: not in its format: no JSON object at byte 1"},
 		{"{", "at byte 1"},
 		{"[]", "at byte 0"},
@@ -224,7 +224,7 @@ func TestQuorumStates(t *testing.T) {
 			t.Errorf("%s: %+v %v, want %+v", content, got, err, want)
 		}
 	}
-	checkRefused(t, func(p []byte) error { _, err := DecodeQuorumState(p); return err }, []refused{
+	checkRejected(t, func(p []byte) error { _, err := DecodeQuorumState(p); return err }, []invalidInput{
 		{"", "quorum-state: not in its format: no JSON object at byte 0"},
 		{`{"leaderId":-1,"leaderEpoch":2,"votedId":1,"votedDirectoryId":"J8aAPcfLQt2bqs1JT_rMgQ"}`, `field "data_version"`},
 		{`{"data_version":2}`, "does not read: 2"},
@@ -254,7 +254,7 @@ func TestMetaProperties(t *testing.T) {
 	if want := (MetaProperties{Version: 2, ClusterID: `a:b=c\`, NodeID: 7}); err != nil || m != want {
 		t.Errorf("%+v %v, want %+v", m, err, want)
 	}
-	checkRefused(t, func(p []byte) error { _, err := DecodeMetaProperties(p); return err }, []refused{
+	checkRejected(t, func(p []byte) error { _, err := DecodeMetaProperties(p); return err }, []invalidInput{
 		{"", `meta.properties: not in its format: version is "", no version`},
 		{"version=x", `version is "x"`},
 		{"version=0\nbroker.id=1\n", "does not read: 0"},

@@ -28,7 +28,7 @@ type Index struct {
 	times     []byte
 	offsetSum uint32
 	timeSum   uint32
-	greatest  TimeEntry // of the batches appended so far
+	maxTime   TimeEntry // of the batches appended so far
 }
 
 // Entry is an entry of the offset index: where a batch stands.
@@ -52,7 +52,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // NewIndex returns the index of an empty segment. The interval is index.interval.bytes.
 func NewIndex(base record.Offset, interval int) Index {
-	return Index{base: base, interval: int64(interval), greatest: TimeEntry{-1, base}}
+	return Index{base: base, interval: int64(interval), maxTime: TimeEntry{-1, base}}
 }
 
 // Fits says whether the offset can be in the segment: indexes have 31 bits for its distance from the base offset.
@@ -73,8 +73,8 @@ func (x *Index) Full(bytesMax int) bool {
 func (x *Index) Append(last record.Offset, position uint32, maxTimestamp int64) {
 	assert.That(x.Fits(last), "the offset fits into the segment's index")
 	assert.That(position <= math.MaxInt32, "the position fits into the segment's index")
-	if maxTimestamp > x.greatest.Timestamp {
-		x.greatest = TimeEntry{maxTimestamp, last}
+	if maxTimestamp > x.maxTime.Timestamp {
+		x.maxTime = TimeEntry{maxTimestamp, last}
 	}
 	before := x.lastEntry()
 	if int64(position)-int64(before.Position) <= x.interval {
@@ -84,20 +84,20 @@ func (x *Index) Append(last record.Offset, position uint32, maxTimestamp int64) 
 	x.offsets = binary.BigEndian.AppendUint32(x.offsets, uint32(last-x.base))
 	x.offsets = binary.BigEndian.AppendUint32(x.offsets, position)
 	x.offsetSum = crc32.Update(x.offsetSum, castagnoli, x.offsets[len(x.offsets)-EntryBytes:])
-	x.noteGreatest()
+	x.appendTimeEntry()
 }
 
 // Seal closes the segment. Kafka takes the last entry of the time index for the greatest timestamp in the segment, so the
 // active segment of a log that is to be opened by Kafka must be closed too. A segment that is appended to after all is
 // truncated at its end first.
-func (x *Index) Seal() { x.noteGreatest() }
+func (x *Index) Seal() { x.appendTimeEntry() }
 
-func (x *Index) noteGreatest() {
-	if x.greatest.Timestamp <= x.lastTimeEntry().Timestamp {
+func (x *Index) appendTimeEntry() {
+	if x.maxTime.Timestamp <= x.lastTimeEntry().Timestamp {
 		return
 	}
-	x.times = binary.BigEndian.AppendUint64(x.times, uint64(x.greatest.Timestamp))
-	x.times = binary.BigEndian.AppendUint32(x.times, uint32(x.greatest.Last-x.base))
+	x.times = binary.BigEndian.AppendUint64(x.times, uint64(x.maxTime.Timestamp))
+	x.times = binary.BigEndian.AppendUint32(x.times, uint32(x.maxTime.Last-x.base))
 	x.timeSum = crc32.Update(x.timeSum, castagnoli, x.times[len(x.times)-timeEntryBytes:])
 }
 
@@ -113,7 +113,7 @@ func (x *Index) Truncate(end record.Offset) {
 	}
 	x.times = x.times[:timeEntryBytes*times]
 	x.timeSum = crc32.Checksum(x.times, castagnoli)
-	x.greatest = x.lastTimeEntry()
+	x.maxTime = x.lastTimeEntry()
 }
 
 // Resume returns the position of the last batch with an entry, 0 if there is none. After Truncate and Parse, the batches
@@ -122,7 +122,7 @@ func (x *Index) Resume() uint32 { return x.lastEntry().Position }
 
 // Greatest returns the greatest timestamp in the segment, with the last offset of the first batch that has it; −1 and
 // the base offset if no record has one.
-func (x *Index) Greatest() TimeEntry { return x.greatest }
+func (x *Index) Greatest() TimeEntry { return x.maxTime }
 
 // Len returns the numbers of entries.
 func (x *Index) Len() (offsets, times int) {

@@ -30,7 +30,7 @@ func ParseIndex(base record.Offset, interval int, offsets, times []byte) (Index,
 	x.offsets, x.times = bytes.Clone(offsets), bytes.Clone(times)
 	x.offsetSum = crc32.Checksum(offsets, castagnoli)
 	x.timeSum = crc32.Checksum(times, castagnoli)
-	x.greatest = x.lastTimeEntry()
+	x.maxTime = x.lastTimeEntry()
 	return x, nil
 }
 
@@ -38,13 +38,13 @@ func ParseIndex(base record.Offset, interval int, offsets, times []byte) (Index,
 // one they have their greatest size, and zeros after the last entry.
 func ParseKafkaIndex(base record.Offset, interval int, offsets, times []byte) (Index, error) {
 	if len(times) != timeEntryBytes { // a single entry can be all zeros: records of 1970
-		times = withoutZeros(times, timeEntryBytes)
+		times = trimZeroEntries(times, timeEntryBytes)
 	}
-	return ParseIndex(base, interval, withoutZeros(offsets, EntryBytes), times)
+	return ParseIndex(base, interval, trimZeroEntries(offsets, EntryBytes), times)
 }
 
-// withoutZeros drops the entries at the end that are all zeros, and lets a last entry that is not whole stay.
-func withoutZeros(p []byte, size int) []byte {
+// trimZeroEntries drops the entries at the end that are all zeros, and lets a last entry that is not whole stay.
+func trimZeroEntries(p []byte, size int) []byte {
 	if len(p)%size != 0 {
 		return p
 	}

@@ -12,22 +12,22 @@ import (
 	"barnabas/core/record"
 )
 
-// stored is a batch of a segment, as an index is told of it.
-type stored struct {
+// storedBatch is a batch of a segment, as an index is told of it.
+type storedBatch struct {
 	base, last record.Offset
 	position   uint32
 	bytes      uint32
 	timestamp  int64
 }
 
-// story is a segment as a list of batches.
-type story struct {
+// segmentModel is a segment as a list of batches.
+type segmentModel struct {
 	base     record.Offset
 	interval int
-	batches  []stored
+	batches  []storedBatch
 }
 
-func (s *story) end() (record.Offset, uint32) {
+func (s *segmentModel) end() (record.Offset, uint32) {
 	if len(s.batches) == 0 {
 		return s.base, 0
 	}
@@ -35,18 +35,18 @@ func (s *story) end() (record.Offset, uint32) {
 	return b.last + 1, b.position + b.bytes
 }
 
-func (s *story) grow(t *rapid.T) stored {
+func (s *segmentModel) grow(t *rapid.T) storedBatch {
 	end, position := s.end()
 	gap := record.Offset(rapid.IntRange(0, 2).Draw(t, "gap")) // compaction leaves gaps
-	b := stored{base: end + gap, position: position, bytes: uint32(rapid.IntRange(61, 300).Draw(t, "bytes"))}
+	b := storedBatch{base: end + gap, position: position, bytes: uint32(rapid.IntRange(61, 300).Draw(t, "bytes"))}
 	b.last = b.base + record.Offset(rapid.IntRange(0, 3).Draw(t, "records"))
 	b.timestamp = int64(rapid.IntRange(-1, 40).Draw(t, "timestamp"))
 	s.batches = append(s.batches, b)
 	return b
 }
 
-// naive writes the two files as Kafka's LogSegment.append and onBecomeInactiveSegment would in one run.
-func (s *story) naive(sealed bool) (offsets, times []byte) {
+// referenceIndexes writes the two files as Kafka's LogSegment.append and onBecomeInactiveSegment would in one run.
+func (s *segmentModel) referenceIndexes(sealed bool) (offsets, times []byte) {
 	since, greatest, noted := 0, TimeEntry{-1, s.base}, int64(-1)
 	note := func() {
 		if greatest.Timestamp > noted {
@@ -74,7 +74,7 @@ func (s *story) naive(sealed bool) (offsets, times []byte) {
 }
 
 // resume appends again what an index asks for.
-func (s *story) resume(x *Index) {
+func (s *segmentModel) resume(x *Index) {
 	for _, b := range s.batches {
 		if b.position >= x.Resume() {
 			x.Append(b.last, b.position, b.timestamp)
@@ -82,8 +82,8 @@ func (s *story) resume(x *Index) {
 	}
 }
 
-// holding returns the number of the first batch that reaches the offset, looking from the position on.
-func (s *story) holding(offset record.Offset, from uint32) int {
+// findOffset returns the number of the first batch that reaches the offset, looking from the position on.
+func (s *segmentModel) findOffset(offset record.Offset, from uint32) int {
 	for i, b := range s.batches {
 		if b.position >= from && b.last >= offset {
 			return i
@@ -92,8 +92,8 @@ func (s *story) holding(offset record.Offset, from uint32) int {
 	return -1
 }
 
-// reaching returns the number of the first batch that reaches the timestamp, looking from the position on.
-func (s *story) reaching(timestamp int64, from uint32) int {
+// findTimestamp returns the number of the first batch that reaches the timestamp, looking from the position on.
+func (s *segmentModel) findTimestamp(timestamp int64, from uint32) int {
 	for i, b := range s.batches {
 		if b.position >= from && b.timestamp >= timestamp {
 			return i
@@ -102,8 +102,8 @@ func (s *story) reaching(timestamp int64, from uint32) int {
 	return -1
 }
 
-func (s *story) check(t *rapid.T, x *Index, sealed bool) {
-	offsets, times := s.naive(sealed)
+func (s *segmentModel) check(t *rapid.T, x *Index, sealed bool) {
+	offsets, times := s.referenceIndexes(sealed)
 	if got := x.OffsetBytes(0); !bytes.Equal(got, offsets) {
 		t.Fatalf("offset index\n%x\nwant\n%x", got, offsets)
 	}
@@ -125,12 +125,12 @@ func (s *story) check(t *rapid.T, x *Index, sealed bool) {
 
 // checkLookups: who begins where the index says finds what reading the whole segment finds, and the index does not send
 // anybody further back than it must.
-func (s *story) checkLookups(t *rapid.T, x *Index) {
+func (s *segmentModel) checkLookups(t *rapid.T, x *Index) {
 	end, _ := s.end()
 	offsets, _ := x.Len()
 	for offset := s.base - 1; offset <= end+1; offset++ {
 		position, last, ok := x.Lookup(offset)
-		if s.holding(offset, position) != s.holding(offset, 0) {
+		if s.findOffset(offset, position) != s.findOffset(offset, 0) {
 			t.Fatalf("offset %d: not found from position %d on", offset, position)
 		}
 		var want Entry
@@ -160,7 +160,7 @@ func (s *story) checkLookups(t *rapid.T, x *Index) {
 		if ok {
 			position, _, _ = x.Lookup(last)
 		}
-		if s.reaching(timestamp, position) != s.reaching(timestamp, 0) {
+		if s.findTimestamp(timestamp, position) != s.findTimestamp(timestamp, 0) {
 			t.Fatalf("timestamp %d: not found from offset %d on", timestamp, last)
 		}
 		want, found := s.base, false
@@ -177,7 +177,7 @@ func (s *story) checkLookups(t *rapid.T, x *Index) {
 
 func TestAnIndexIsWhatKafkaWouldWrite(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := story{
+		s := segmentModel{
 			base:     record.Offset(rapid.Int64Range(0, 1<<40).Draw(t, "base")),
 			interval: rapid.SampledFrom([]int{0, 60, 61, 200, 1000}).Draw(t, "interval"),
 		}
@@ -207,7 +207,7 @@ func TestAnIndexIsWhatKafkaWouldWrite(t *testing.T) {
 				}
 				x.Truncate(end)
 				resume := uint32(0)
-				if offsets, _ := s.naive(false); len(offsets) > 0 {
+				if offsets, _ := s.referenceIndexes(false); len(offsets) > 0 {
 					resume = binary.BigEndian.Uint32(offsets[len(offsets)-4:])
 				}
 				if x.Resume() != resume {

@@ -5,25 +5,25 @@ import (
 	"strconv"
 )
 
-// object is a JSON object whose values were not looked into: the text of each by its name.
-type object map[string]string
+// jsonObject is a JSON object whose values were not looked into: the text of each by its name.
+type jsonObject map[string]string
 
-// nestedMax bounds how deep values may be nested; the files known have at most 2.
-const nestedMax = 8
+// maxJSONDepth bounds how deep values may be nested; the files known have at most 2.
+const maxJSONDepth = 8
 
-// parseObject reads a JSON object. Names must be plain: without escapes, and each there once. The error says at which
+// parseJSONObject reads a JSON object. Names must be plain: without escapes, and each there once. The error says at which
 // byte the text stops being one.
-func parseObject(text string) (object, error) {
-	s := scanner{text: text}
-	fields := make(object)
-	ok := s.take('{')
-	for ok && !s.take('}') {
-		if len(fields) > 0 && !s.take(',') {
+func parseJSONObject(text string) (jsonObject, error) {
+	s := jsonScanner{text: text}
+	fields := make(jsonObject)
+	ok := s.consume('{')
+	for ok && !s.consume('}') {
+		if len(fields) > 0 && !s.consume(',') {
 			ok = false
 			break
 		}
 		name, isString := s.plainString()
-		if !isString || !s.take(':') {
+		if !isString || !s.consume(':') {
 			ok = false
 			break
 		}
@@ -31,19 +31,19 @@ func parseObject(text string) (object, error) {
 			return nil, fmt.Errorf("%w: field %q is there twice", ErrInvalid, name)
 		}
 		s.skipSpace()
-		begin := s.at
+		begin := s.position
 		ok = s.skipValue(0)
-		fields[name] = text[begin:s.at]
+		fields[name] = text[begin:s.position]
 	}
 	s.skipSpace()
-	if !ok || s.at != len(text) {
-		return nil, fmt.Errorf("%w: no JSON object at byte %d", ErrInvalid, s.at)
+	if !ok || s.position != len(text) {
+		return nil, fmt.Errorf("%w: no JSON object at byte %d", ErrInvalid, s.position)
 	}
 	return fields, nil
 }
 
 // number returns a field that is a number of at most so many bits.
-func (o object) number(name string, bits int) (int64, error) {
+func (o jsonObject) number(name string, bits int) (int64, error) {
 	n, err := strconv.ParseInt(o[name], 10, bits)
 	if err != nil {
 		return 0, fmt.Errorf("%w: field %q is %q, no number of %d bits", ErrInvalid, name, o[name], bits)
@@ -51,8 +51,8 @@ func (o object) number(name string, bits int) (int64, error) {
 	return n, nil
 }
 
-// atLeast returns a field that is a number of 32 bits and not below the least.
-func (o object) atLeast(name string, least int32) (int32, error) {
+// int32AtLeast returns a field that is a number of 32 bits and not below the least.
+func (o jsonObject) int32AtLeast(name string, least int32) (int32, error) {
 	n, err := o.number(name, 32)
 	if err == nil && n < int64(least) {
 		err = fmt.Errorf("%w: field %q is %d", ErrInvalid, name, n)
@@ -61,8 +61,8 @@ func (o object) atLeast(name string, least int32) (int32, error) {
 }
 
 // id returns a field that is an id.
-func (o object) id(name string) ([16]byte, error) {
-	s := scanner{text: o[name]}
+func (o jsonObject) id(name string) ([16]byte, error) {
+	s := jsonScanner{text: o[name]}
 	text, _ := s.plainString()
 	id, ok := decodeID(text)
 	if !ok {
@@ -71,36 +71,36 @@ func (o object) id(name string) ([16]byte, error) {
 	return id, nil
 }
 
-// scanner walks over a JSON text.
-type scanner struct {
-	text string
-	at   int
+// jsonScanner walks over a JSON text.
+type jsonScanner struct {
+	text     string
+	position int
 }
 
-func (s *scanner) skipSpace() {
-	for s.at < len(s.text) && (s.text[s.at] == ' ' || s.text[s.at] == '\t' || s.text[s.at] == '\n' || s.text[s.at] == '\r') {
-		s.at++
+func (s *jsonScanner) skipSpace() {
+	for s.position < len(s.text) && (s.text[s.position] == ' ' || s.text[s.position] == '\t' || s.text[s.position] == '\n' || s.text[s.position] == '\r') {
+		s.position++
 	}
 }
 
-// take skips the character, if it comes next.
-func (s *scanner) take(c byte) bool {
+// consume skips the character, if it comes next.
+func (s *jsonScanner) consume(c byte) bool {
 	s.skipSpace()
-	if s.at == len(s.text) || s.text[s.at] != c {
+	if s.position == len(s.text) || s.text[s.position] != c {
 		return false
 	}
-	s.at++
+	s.position++
 	return true
 }
 
 // plainString takes a string and returns what is between the quotes, if it has no escapes.
-func (s *scanner) plainString() (string, bool) {
+func (s *jsonScanner) plainString() (string, bool) {
 	s.skipSpace()
-	begin := s.at
+	begin := s.position
 	if !s.skipString() {
 		return "", false
 	}
-	inner := s.text[begin+1 : s.at-1]
+	inner := s.text[begin+1 : s.position-1]
 	for i := range len(inner) {
 		if inner[i] == '\\' {
 			return "", false
@@ -109,53 +109,53 @@ func (s *scanner) plainString() (string, bool) {
 	return inner, true
 }
 
-func (s *scanner) skipString() bool {
-	if !s.take('"') {
+func (s *jsonScanner) skipString() bool {
+	if !s.consume('"') {
 		return false
 	}
-	for s.at < len(s.text) {
-		c := s.text[s.at]
-		s.at++
+	for s.position < len(s.text) {
+		c := s.text[s.position]
+		s.position++
 		if c == '"' {
 			return true
 		}
-		if c == '\\' && s.at < len(s.text) {
-			s.at++
+		if c == '\\' && s.position < len(s.text) {
+			s.position++
 		}
 	}
 	return false
 }
 
 // skipValue takes a value of any kind. Inside arrays and objects it only counts: nobody reads what they hold.
-func (s *scanner) skipValue(depth int) bool {
+func (s *jsonScanner) skipValue(depth int) bool {
 	s.skipSpace()
-	if s.at == len(s.text) || depth > nestedMax {
+	if s.position == len(s.text) || depth > maxJSONDepth {
 		return false
 	}
-	switch s.text[s.at] {
+	switch s.text[s.position] {
 	case '"':
 		return s.skipString()
 	case '{', '[':
 		return s.skipNested(depth)
 	}
-	begin := s.at
-	for s.at < len(s.text) && literal(s.text[s.at]) {
-		s.at++
+	begin := s.position
+	for s.position < len(s.text) && isLiteralChar(s.text[s.position]) {
+		s.position++
 	}
-	return s.at > begin
+	return s.position > begin
 }
 
-func (s *scanner) skipNested(depth int) bool {
+func (s *jsonScanner) skipNested(depth int) bool {
 	closing := byte('}')
-	if s.text[s.at] == '[' {
+	if s.text[s.position] == '[' {
 		closing = ']'
 	}
-	s.at++
-	for first := true; !s.take(closing); first = false {
-		if !first && !s.take(',') {
+	s.position++
+	for first := true; !s.consume(closing); first = false {
+		if !first && !s.consume(',') {
 			return false
 		}
-		if closing == '}' && (!s.skipString() || !s.take(':')) {
+		if closing == '}' && (!s.skipString() || !s.consume(':')) {
 			return false
 		}
 		if !s.skipValue(depth + 1) {
@@ -165,6 +165,6 @@ func (s *scanner) skipNested(depth int) bool {
 	return true
 }
 
-func literal(c byte) bool {
+func isLiteralChar(c byte) bool {
 	return '0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || c == '-' || c == '+' || c == '.'
 }

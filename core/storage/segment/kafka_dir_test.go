@@ -12,9 +12,9 @@ import (
 	"barnabas/core/record"
 )
 
-// kafkaFolderVariable names a log directory that Apache Kafka has written; the folder with ".running" after its name is
+// kafkaDirVariable names a log directory that Apache Kafka has written; the folder with ".running" after its name is
 // a copy taken while it ran. cmd/barnabas/compat/kafka/create-data-dir makes both.
-const kafkaFolderVariable = "BARNABAS_KAFKA_FOLDER"
+const kafkaDirVariable = "BARNABAS_KAFKA_FOLDER"
 
 // kafkaIntervalBytes is Kafka's default of index.interval.bytes.
 const kafkaIntervalBytes = 4096
@@ -22,11 +22,11 @@ const kafkaIntervalBytes = 4096
 // TestAFolderOfKafka reads all that Kafka has written, holds it against the batches that Kafka has stored, and writes
 // it again.
 func TestAFolderOfKafka(t *testing.T) {
-	root := os.Getenv(kafkaFolderVariable)
+	root := os.Getenv(kafkaDirVariable)
 	if root == "" {
-		t.Skip(kafkaFolderVariable + " names no folder")
+		t.Skip(kafkaDirVariable + " names no folder")
 	}
-	var stopped, running kafkaFolder
+	var stopped, running kafkaDir
 	stopped.read(t, root)
 	stopped.checkOffsets(t)
 	running.read(t, root+".running")
@@ -37,8 +37,8 @@ func TestAFolderOfKafka(t *testing.T) {
 	t.Logf("still running: %d segments, indexes of %d equal byte for byte, %d with zeros at the end", running.segments, running.equal, running.zeros)
 }
 
-// kafkaFolder counts what was looked at.
-type kafkaFolder struct {
+// kafkaDir counts what was looked at.
+type kafkaDir struct {
 	root      string
 	segments  int
 	equal     int // segments whose indexes are what ours would be
@@ -57,7 +57,7 @@ func readFile(t *testing.T, parts ...string) []byte {
 	return p
 }
 
-func (k *kafkaFolder) read(t *testing.T, root string) {
+func (k *kafkaDir) read(t *testing.T, root string) {
 	k.root = root
 	entries, err := os.ReadDir(root)
 	if err != nil {
@@ -94,7 +94,7 @@ func (k *kafkaFolder) read(t *testing.T, root string) {
 	}
 }
 
-func (k *kafkaFolder) readPartition(t *testing.T, name string) {
+func (k *kafkaDir) readPartition(t *testing.T, name string) {
 	folder, err := ParseFolder(name)
 	if err != nil || folder.String() != name {
 		t.Errorf("%+v %v", folder, err)
@@ -172,7 +172,7 @@ func readBatches(t *testing.T, name string, log []byte) (batches []kafkaBatch) {
 
 // readSegment checks the indexes of a segment, and returns its batches. Where Kafka was not started anew between two
 // batches (it then leads in a new epoch), the indexes must be what ours are.
-func (k *kafkaFolder) readSegment(t *testing.T, name string, base record.Offset, log []byte) []kafkaBatch {
+func (k *kafkaDir) readSegment(t *testing.T, name string, base record.Offset, log []byte) []kafkaBatch {
 	k.segments++
 	batches := readBatches(t, name, log)
 	file := func(kind Kind) []byte { return readFile(t, k.root, name, FileName{Offset: base, Kind: kind}.String()) }
@@ -248,7 +248,7 @@ func verifyIndex(t *testing.T, name string, x *Index, batches []kafkaBatch) {
 }
 
 // checkSnapshot compares a snapshot with the last batch that each producer has below its end.
-func (k *kafkaFolder) checkSnapshot(t *testing.T, name string, end record.Offset, batches []kafkaBatch) {
+func (k *kafkaDir) checkSnapshot(t *testing.T, name string, end record.Offset, batches []kafkaBatch) {
 	k.snapshots++
 	content := readFile(t, k.root, name, FileName{Offset: end, Kind: ProducerSnapshot}.String())
 	got, err := DecodeProducers(content)
@@ -297,7 +297,7 @@ func checkEpochs(t *testing.T, name string, content []byte, batches []kafkaBatch
 }
 
 // checkOffsets: after a stop in order, all that there is has been flushed and is committed.
-func (k *kafkaFolder) checkOffsets(t *testing.T) {
+func (k *kafkaDir) checkOffsets(t *testing.T) {
 	for _, name := range []string{RecoveryPointFile, HighWatermarkFile} {
 		offsets, err := DecodeOffsets(name, readFile(t, k.root, name))
 		if err != nil {

@@ -16,9 +16,9 @@ import (
 // kafkaDumpVariable names a program that is Apache Kafka's kafka-dump-log. cmd/barnabas/compat/kafka/dump-log is one.
 const kafkaDumpVariable = "BARNABAS_KAFKA_DUMP"
 
-// written is a partition's folder that we have written: three closed segments of many batches, one of a single batch, and
+// writtenPartition is a partition's folder that we have written: three closed segments of many batches, one of a single batch, and
 // the active one, whose index is not closed.
-type written struct {
+type writtenPartition struct {
 	folder string
 	bases  []record.Offset
 }
@@ -28,8 +28,8 @@ const (
 	writtenInterval = 1000
 )
 
-func writePartition(t *testing.T) written {
-	w := written{folder: filepath.Join(t.TempDir(), Folder{Topic: "ours"}.String())}
+func writePartition(t *testing.T) writtenPartition {
+	w := writtenPartition{folder: filepath.Join(t.TempDir(), Folder{Topic: "ours"}.String())}
 	if err := os.Mkdir(w.folder, 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -77,14 +77,14 @@ func writePartition(t *testing.T) written {
 	return w
 }
 
-func (w written) write(t *testing.T, name FileName, content []byte) {
+func (w writtenPartition) write(t *testing.T, name FileName, content []byte) {
 	t.Helper()
 	if err := os.WriteFile(filepath.Join(w.folder, name.String()), content, 0o644); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (w written) files(kinds ...Kind) (names []string) {
+func (w writtenPartition) files(kinds ...Kind) (names []string) {
 	for i, base := range w.bases {
 		for _, kind := range kinds {
 			name := FileName{base, kind, InUse}
@@ -107,8 +107,8 @@ func dump(t *testing.T, files []string, flags ...string) (output, complaints str
 	return out.String(), bad.String(), err
 }
 
-// alwaysSaid: with --deep-iteration the program takes each file for the continuation of offset −1.
-var alwaysSaid = regexp.MustCompile(`(?m)^Non-consecutive offsets in .*\n  -1 is followed by \d+\n`)
+// spuriousWarning: with --deep-iteration the program takes each file for the continuation of offset −1.
+var spuriousWarning = regexp.MustCompile(`(?m)^Non-consecutive offsets in .*\n  -1 is followed by \d+\n`)
 
 func TestKafkaReadsOurFiles(t *testing.T) {
 	if os.Getenv(kafkaDumpVariable) == "" {
@@ -127,7 +127,7 @@ func TestKafkaReadsOurFiles(t *testing.T) {
 		{"indexes against batches", "--verify-index-only", "Dumping ", len(all)},
 	} {
 		output, complaints, err := dump(t, all, c.flag)
-		complaints = alwaysSaid.ReplaceAllString(complaints, "")
+		complaints = spuriousWarning.ReplaceAllString(complaints, "")
 		if err != nil || complaints != "" {
 			t.Errorf("%s: %v\n%s", c.name, err, complaints)
 		}
@@ -145,8 +145,8 @@ func TestKafkaReadsOurFiles(t *testing.T) {
 	}
 }
 
-// damage is what a test does to a file, and a part of what the program then says.
-type damage struct {
+// corruption is what a test does to a file, and a part of what the program then says.
+type corruption struct {
 	name string
 	kind Kind
 	do   func(p []byte) []byte
@@ -159,15 +159,15 @@ func add(p []byte, at, change int) []byte {
 	return p
 }
 
-func cutByte(p []byte) []byte { return p[:len(p)-1] }
+func dropLastByte(p []byte) []byte { return p[:len(p)-1] }
 
 func flip(p []byte, at int) []byte {
 	p[at] ^= 1
 	return p
 }
 
-// damaged writes a partition with the damage, and returns the path of the damaged file.
-func damaged(t *testing.T, d damage) string {
+// writeCorruptPartition writes a partition with the damage, and returns the path of the damaged file.
+func writeCorruptPartition(t *testing.T, d corruption) string {
 	w := writePartition(t)
 	files := w.files(d.kind)
 	file := files[len(files)-3] // of a closed segment of many batches
@@ -182,17 +182,17 @@ func TestKafkaNoticesDamage(t *testing.T) {
 	if os.Getenv(kafkaDumpVariable) == "" {
 		t.Skip(kafkaDumpVariable + " names no program")
 	}
-	reported := []damage{
+	reported := []corruption{
 		{"an offset entry for another offset", OffsetIndex, func(p []byte) []byte { return add(p, 8*5, -1) }, "Mismatches in :"},
 		{"a time entry with another timestamp", TimeIndex, func(p []byte) []byte { return add(p, 12*2+4, -1) }, "Found timestamp mismatch in :"},
 		{"a time entry within a batch", TimeIndex, func(p []byte) []byte { return add(p, 12*2+8, -1) }, "indexed offsets are not found in :"},
 		{"a snapshot with a flipped bit", ProducerSnapshot, func(p []byte) []byte { return flip(p, 20) }, "CRC is no longer valid"},
 		{"a batch with a flipped bit", Log, func(p []byte) []byte { return flip(p, 100) }, "isvalid: false"},
-		{"a batch that is cut", Log, cutByte, "invalid bytes"},
+		{"a batch that is cut", Log, dropLastByte, "invalid bytes"},
 	}
 	var files []string
 	for _, d := range reported {
-		files = append(files, damaged(t, d))
+		files = append(files, writeCorruptPartition(t, d))
 	}
 	output, complaints, err := dump(t, files, "--verify-index-only")
 	if err != nil {
@@ -207,12 +207,12 @@ func TestKafkaNoticesDamage(t *testing.T) {
 			t.Errorf("%s: nothing of %q in\n%.2000s", d.name, want, complaints)
 		}
 	}
-	for _, d := range []damage{ // these end the program
+	for _, d := range []corruption{ // these end the program
 		{"zeros after the last time entry", TimeIndex, func(p []byte) []byte { return append(p, make([]byte, 120)...) }, "CorruptIndexException"},
-		{"a time index cut within an entry", TimeIndex, cutByte, "CorruptIndexException"},
-		{"an offset index cut within an entry", OffsetIndex, cutByte, "CorruptIndexException"},
+		{"a time index cut within an entry", TimeIndex, dropLastByte, "CorruptIndexException"},
+		{"an offset index cut within an entry", OffsetIndex, dropLastByte, "CorruptIndexException"},
 	} {
-		_, complaints, err := dump(t, []string{damaged(t, d)}, "--index-sanity-check")
+		_, complaints, err := dump(t, []string{writeCorruptPartition(t, d)}, "--index-sanity-check")
 		if err == nil || !strings.Contains(complaints, d.want) {
 			t.Errorf("%s: %v, nothing of %q in\n%.500s", d.name, err, d.want, complaints)
 		}

@@ -30,7 +30,7 @@ func (s MetadataSnapshot) String() string {
 func ParseMetadataSnapshot(name string) (MetadataSnapshot, bool) {
 	rest, ok := strings.CutSuffix(name, metadataSnapshotExtension)
 	if !ok || len(rest) != offsetDigits+1+epochDigits || rest[offsetDigits] != '-' ||
-		!digits(rest[:offsetDigits]) || !digits(rest[offsetDigits+1:]) {
+		!isDigits(rest[:offsetDigits]) || !isDigits(rest[offsetDigits+1:]) {
 		return MetadataSnapshot{}, false
 	}
 	end, err := strconv.ParseInt(rest[:offsetDigits], 10, 64)

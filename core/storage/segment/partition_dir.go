@@ -16,7 +16,7 @@ const (
 	StrayPartition             // found at a start, and of no partition that this broker has
 )
 
-var folderSuffixes = [...]string{Live: "", Deleting: "-delete", FutureReplica: "-future", StrayPartition: "-stray"}
+var dirSuffixes = [...]string{Live: "", Deleting: "-delete", FutureReplica: "-future", StrayPartition: "-stray"}
 
 // Folder is the name of a partition's folder: TOPIC-PARTITION, or TOPIC-PARTITION.ID-delete and so on.
 type Folder struct {
@@ -27,20 +27,20 @@ type Folder struct {
 }
 
 const (
-	folderBytesMax = 255 // what file systems take
-	topicBytesMax  = 249
+	maxDirNameBytes   = 255 // what file systems take
+	maxTopicNameBytes = 249
 )
 
 // String returns the name. Requires: an ID exactly if the folder is not live.
 func (f Folder) String() string {
 	rest := fmt.Sprintf("-%d", f.Partition)
 	if f.State != Live {
-		rest += "." + f.ID + folderSuffixes[f.State]
+		rest += "." + f.ID + dirSuffixes[f.State]
 	}
 	topic := f.Topic
 	// A folder with a future gets the topic back from its name, so that one is never shortened.
 	if f.State == Deleting || f.State == StrayPartition {
-		topic = topic[:max(0, min(len(topic), folderBytesMax-len(rest)))]
+		topic = topic[:max(0, min(len(topic), maxDirNameBytes-len(rest)))]
 	}
 	return topic + rest
 }
@@ -49,14 +49,14 @@ func (f Folder) String() string {
 func ParseFolder(name string) (Folder, error) {
 	var f Folder
 	rest := name
-	for state := Deleting; int(state) < len(folderSuffixes); state++ {
-		before, ok := strings.CutSuffix(name, folderSuffixes[state])
+	for state := Deleting; int(state) < len(dirSuffixes); state++ {
+		before, ok := strings.CutSuffix(name, dirSuffixes[state])
 		if !ok {
 			continue
 		}
 		dot := strings.LastIndexByte(before, '.')
-		if dot < 0 || !plainName(before[dot+1:]) {
-			return f, fmt.Errorf("folder %q: %w: no id before %s", name, ErrInvalid, folderSuffixes[state])
+		if dot < 0 || !hasOnlyLegalChars(before[dot+1:]) {
+			return f, fmt.Errorf("folder %q: %w: no id before %s", name, ErrInvalid, dirSuffixes[state])
 		}
 		rest, f.ID, f.State = before[:dot], before[dot+1:], state
 	}
@@ -69,18 +69,18 @@ func ParseFolder(name string) (Folder, error) {
 		return f, fmt.Errorf("folder %q: %w: %q is no partition", name, ErrInvalid, rest[dash+1:])
 	}
 	f.Topic, f.Partition = rest[:dash], int32(partition)
-	if !topicName(f.Topic) {
+	if !isValidTopicName(f.Topic) {
 		return f, fmt.Errorf("folder %q: %w: %q is no topic", name, ErrInvalid, f.Topic)
 	}
 	return f, nil
 }
 
-// topicName says whether Kafka would take the name for a topic.
-func topicName(name string) bool {
-	return plainName(name) && name != "." && name != ".." && len(name) <= topicBytesMax
+// isValidTopicName says whether Kafka would take the name for a topic.
+func isValidTopicName(name string) bool {
+	return hasOnlyLegalChars(name) && name != "." && name != ".." && len(name) <= maxTopicNameBytes
 }
 
-func plainName(name string) bool {
+func hasOnlyLegalChars(name string) bool {
 	for i := range len(name) {
 		c := name[i]
 		letter := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'

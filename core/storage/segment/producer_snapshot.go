@@ -22,15 +22,15 @@ type ProducerState struct {
 const (
 	snapshotVersion     = 1
 	snapshotHeaderBytes = 10
-	snapshotSummedFrom  = 6 // what stands before is version and sum
-	producerBytes       = 46
+	snapshotCRCStart    = 6 // what stands before is version and sum
+	producerEntryBytes  = 46
 )
 
 // EncodeProducers returns the content of a .snapshot file.
 func EncodeProducers(producers []ProducerState) []byte {
-	p := make([]byte, snapshotHeaderBytes, snapshotHeaderBytes+len(producers)*producerBytes)
+	p := make([]byte, snapshotHeaderBytes, snapshotHeaderBytes+len(producers)*producerEntryBytes)
 	binary.BigEndian.PutUint16(p, snapshotVersion)
-	binary.BigEndian.PutUint32(p[snapshotSummedFrom:], uint32(len(producers)))
+	binary.BigEndian.PutUint32(p[snapshotCRCStart:], uint32(len(producers)))
 	for _, s := range producers {
 		p = binary.BigEndian.AppendUint64(p, uint64(s.ID))
 		p = binary.BigEndian.AppendUint16(p, uint16(s.Epoch))
@@ -41,7 +41,7 @@ func EncodeProducers(producers []ProducerState) []byte {
 		p = binary.BigEndian.AppendUint32(p, uint32(s.CoordinatorEpoch))
 		p = binary.BigEndian.AppendUint64(p, uint64(s.TxnFirstOffset))
 	}
-	binary.BigEndian.PutUint32(p[2:], record.Checksum(p[snapshotSummedFrom:]))
+	binary.BigEndian.PutUint32(p[2:], record.Checksum(p[snapshotCRCStart:]))
 	return p
 }
 
@@ -53,16 +53,16 @@ func DecodeProducers(p []byte) ([]ProducerState, error) {
 	if version := int16(binary.BigEndian.Uint16(p)); version != snapshotVersion {
 		return nil, fmt.Errorf("producer snapshot: %w: %d", ErrVersion, version)
 	}
-	if said, is := binary.BigEndian.Uint32(p[2:]), record.Checksum(p[snapshotSummedFrom:]); said != is {
+	if said, is := binary.BigEndian.Uint32(p[2:]), record.Checksum(p[snapshotCRCStart:]); said != is {
 		return nil, fmt.Errorf("producer snapshot: %w: its CRC-32C is %08x, not %08x as it says", ErrInvalid, is, said)
 	}
-	count, rest := int32(binary.BigEndian.Uint32(p[snapshotSummedFrom:])), p[snapshotHeaderBytes:]
-	if int64(count)*producerBytes != int64(len(rest)) {
+	count, rest := int32(binary.BigEndian.Uint32(p[snapshotCRCStart:])), p[snapshotHeaderBytes:]
+	if int64(count)*producerEntryBytes != int64(len(rest)) {
 		return nil, fmt.Errorf("producer snapshot: %w: %d entries in %d bytes", ErrInvalid, count, len(rest))
 	}
 	producers := make([]ProducerState, count)
 	for i := range producers {
-		e := rest[i*producerBytes:]
+		e := rest[i*producerEntryBytes:]
 		producers[i] = ProducerState{
 			ID:               int64(binary.BigEndian.Uint64(e)),
 			Epoch:            int16(binary.BigEndian.Uint16(e[8:])),

@@ -31,7 +31,7 @@ func DecodeQuorumState(p []byte) (QuorumState, error) {
 }
 
 func decodeQuorumState(text string) (s QuorumState, err error) {
-	fields, err := parseObject(text)
+	fields, err := parseJSONObject(text)
 	if err != nil {
 		return s, err
 	}
@@ -42,15 +42,15 @@ func decodeQuorumState(text string) (s QuorumState, err error) {
 	if version < 0 || version > 1 {
 		return s, fmt.Errorf("%w: %d", ErrVersion, version)
 	}
-	if s.LeaderID, err = fields.atLeast("leaderId", -1); err != nil {
+	if s.LeaderID, err = fields.int32AtLeast("leaderId", -1); err != nil {
 		return s, err
 	}
-	epoch, err := fields.atLeast("leaderEpoch", 0)
+	epoch, err := fields.int32AtLeast("leaderEpoch", 0)
 	if err != nil {
 		return s, err
 	}
 	s.LeaderEpoch = record.LeaderEpoch(epoch)
-	if s.VotedID, err = fields.atLeast("votedId", -1); err != nil {
+	if s.VotedID, err = fields.int32AtLeast("votedId", -1); err != nil {
 		return s, err
 	}
 	if version == 1 {

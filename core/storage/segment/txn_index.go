@@ -15,11 +15,11 @@ type Aborted struct {
 	Stable   record.Offset // the last stable offset after that: who ended later began there or beyond
 }
 
-const abortedBytes = 34
+const abortedEntryBytes = 34
 
 // EncodeAborted returns the content of a .txnindex file.
 func EncodeAborted(all []Aborted) []byte {
-	p := make([]byte, 0, len(all)*abortedBytes)
+	p := make([]byte, 0, len(all)*abortedEntryBytes)
 	for _, a := range all {
 		p = binary.BigEndian.AppendUint16(p, 0) // the version
 		for _, v := range []int64{a.Producer, int64(a.First), int64(a.Marker), int64(a.Stable)} {
@@ -33,7 +33,7 @@ func EncodeAborted(all []Aborted) []byte {
 // ErrVersion.
 func DecodeAborted(p []byte) ([]Aborted, error) {
 	var all []Aborted
-	for ; len(p) >= abortedBytes; p = p[abortedBytes:] {
+	for ; len(p) >= abortedEntryBytes; p = p[abortedEntryBytes:] {
 		if v := binary.BigEndian.Uint16(p); v != 0 {
 			return nil, fmt.Errorf("index of aborted transactions: %w: %d", ErrVersion, v)
 		}
