@@ -7,7 +7,7 @@ import (
 
 // Audit counts anew what the directory counts of its logs, and looks whether each log fits itself. It reads no file.
 func (d *Directory) Audit(a *assert.Audit) {
-	if d.recovering || d.stopping || d.journal.Failure() != nil {
+	if d.recovery.active || d.stopping || d.journal.Failure() != nil {
 		return
 	}
 	if len(d.byPartition) != d.logs.Len() {
@@ -18,13 +18,13 @@ func (d *Directory) Audit(a *assert.Audit) {
 		if d.byPartition[partitionKey{l.TopicID, l.Partition}] != l {
 			a.Wrong("%s is not found", l.Name)
 		}
-		for _, g := range l.pending {
+		for _, g := range l.large.pending {
 			pending += g.bytes
 		}
 		l.audit(a)
 	}
-	if pending != d.pendingBytes {
-		a.Wrong("%d bytes are to go to files first, and %d are counted", pending, d.pendingBytes)
+	if pending != d.large.pendingBytes {
+		a.Wrong("%d bytes are to go to files first, and %d are counted", pending, d.large.pendingBytes)
 	}
 	d.trash.audit(a)
 	d.readCache.audit(a)
@@ -34,8 +34,8 @@ func (d *Directory) Audit(a *assert.Audit) {
 				a.Wrong("%s is still in use by %d", o.path, o.refs)
 			}
 		}
-		if len(d.roomWaits) > 0 {
-			a.Wrong("%d still wait for room in the journal", len(d.roomWaits))
+		if len(d.backpressure.waiters) > 0 {
+			a.Wrong("%d still wait for room in the journal", len(d.backpressure.waiters))
 		}
 	}
 	d.journal.Audit(a)
@@ -60,14 +60,14 @@ func (l *Log) audit(a *assert.Audit) {
 			a.Wrong("%s ends at %d, with %d bytes in its last segment, and its last batch at %d, position %d", l.Name, l.end, s.size, last.end, last.position+last.bytes)
 		}
 	}
-	if l.saved > l.filled || l.filled > l.end || l.durableEnd > l.end || l.start > l.end {
-		a.Wrong("%s: from %d to %d, stable up to %d, in files up to %d, durably up to %d", l.Name, l.start, l.end, l.durableEnd, l.filled, l.saved)
+	if l.writeback.syncedEnd > l.writeback.fileEnd || l.writeback.fileEnd > l.end || l.durableEnd > l.end || l.start > l.end {
+		a.Wrong("%s: from %d to %d, stable up to %d, in files up to %d, durably up to %d", l.Name, l.start, l.end, l.durableEnd, l.writeback.fileEnd, l.writeback.syncedEnd)
 	}
-	if l.holds < 0 || a.Quiet && l.holds > 0 {
-		a.Wrong("%s is kept from compaction by %d who read it", l.Name, l.holds)
+	if l.compaction.pauses < 0 || a.Quiet && l.compaction.pauses > 0 {
+		a.Wrong("%s is kept from compaction by %d who read it", l.Name, l.compaction.pauses)
 	}
-	if a.Quiet && len(l.reading.inflight) > 0 {
-		a.Wrong("%s is still being read at %d places", l.Name, len(l.reading.inflight))
+	if a.Quiet && len(l.reads.inflight) > 0 {
+		a.Wrong("%s is still being read at %d places", l.Name, len(l.reads.inflight))
 	}
 	l.epochs.Audit(a, l.Name, l.end)
 	l.producers.Txns.Audit(a, l.Name)

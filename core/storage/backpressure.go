@@ -7,6 +7,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/storage/journal"
+	"barnabas/core/task"
 )
 
 // ErrBusy is returned by appends when the journal has to wait for partition logs: AwaitRoom tells when to try again.
@@ -17,6 +18,19 @@ var ErrFull = journal.ErrFull
 
 // ErrStopping is returned by appends when the directory is being closed: nothing enters it any more.
 var ErrStopping = errors.New("the broker is stopping")
+
+// backpressureState tracks why a directory rejects appends, and the callers that wait to retry.
+//
+// Invariant: each waiter is called once, in a later step, when the outcome of an append may have
+// changed.
+type backpressureState struct {
+	waiters  []func()
+	lagError lagError // reused for each rejection, to avoid an allocation
+
+	shortage error        // why writeback last failed: env.ErrNoSpace, env.ErrTooManyFiles, or nil
+	retryAt  task.Instant // when a checkpoint tests whether the shortage is over
+	onFull   func()
+}
 
 // checkCapacity says whether data may enter. The metadata log goes on in the reserve (rule J14).
 func (l *Log) checkCapacity(size int) error {
@@ -39,10 +53,10 @@ func (l *Log) checkCapacity(size int) error {
 	if err == nil {
 		return nil
 	}
-	d.work.Raise()
-	if errors.Is(err, ErrBusy) && d.want != nil {
+	d.checkpointer.wake.Raise()
+	if errors.Is(err, ErrBusy) && d.backpressure.shortage != nil {
 		// Partition logs can't catch up before somebody ends the want.
-		return fmt.Errorf("%w: %s", journal.ErrFull, journal.Advice(d.want))
+		return fmt.Errorf("%w: %s", journal.ErrFull, journal.Advice(d.backpressure.shortage))
 	}
 	return err
 }
@@ -63,8 +77,8 @@ func (l *Log) checkLeaderCapacity(size int) error {
 	}
 	if d := l.directory; d.isLagging() {
 		d.env.Probe.Sometimes(env.MarkLogsLag)
-		d.lagging = lagError{bytes: d.lag + d.pendingBytes, logs: d.ageing.Len()}
-		return &d.lagging
+		d.backpressure.lagError = lagError{bytes: d.writeback.lagBytes + d.large.pendingBytes, logs: d.writeback.ageQueue.Len()}
+		return &d.backpressure.lagError
 	}
 	return nil
 }
@@ -84,15 +98,17 @@ func (e *lagError) Error() string {
 
 // AwaitRoom has f called once, in a later step, when an append that got ErrBusy should be tried again: there may be room, or
 // another answer.
-func (d *Directory) AwaitRoom(f func()) { d.roomWaits = append(d.roomWaits, f) }
+func (d *Directory) AwaitRoom(f func()) {
+	d.backpressure.waiters = append(d.backpressure.waiters, f)
+}
 
 // wakeCapacityWaiters wakes who waits for room.
 func (d *Directory) wakeCapacityWaiters() {
-	for _, f := range d.roomWaits {
+	for _, f := range d.backpressure.waiters {
 		d.env.Loop.Later(f)
 	}
-	clear(d.roomWaits)
-	d.roomWaits = d.roomWaits[:0]
+	clear(d.backpressure.waiters)
+	d.backpressure.waiters = d.backpressure.waiters[:0]
 }
 
 // BytesUsed returns how much of journal.max.bytes is taken.

@@ -66,7 +66,7 @@ func TestManyLogsThatGetLittleAreFilledInTime(t *testing.T) {
 		}
 	}
 	for _, l := range logs {
-		i := l.row(l.filled)
+		i := l.tail.search(l.writeback.fileEnd)
 		if i == len(l.tail) {
 			continue
 		}
@@ -91,8 +91,8 @@ func TestTheLogThatHasLackedSomethingForLongestComesFirst(t *testing.T) {
 			}
 			logs = append(logs, l)
 		}
-		for range d.ageing.Len() {
-			d.ageing.Pop().log.ages = false
+		for range d.writeback.ageQueue.Len() {
+			d.writeback.ageQueue.Pop().log.writeback.inAgeQueue = false
 		}
 		for _, i := range []int{2, 0, 1} {
 			d.enqueueByAge(logs[i])

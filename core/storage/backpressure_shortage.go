@@ -35,39 +35,41 @@ func (d *Directory) handleShortage(err error) bool {
 // unsynced writes. It says whether there were any.
 func (d *Directory) freeDescriptors() bool {
 	closed, needsSync := d.files.closeIdle(false), d.files.oldestIdle() != nil
-	if needsSync && !d.evicting && !d.isDone() {
-		d.evicting = true
+	if needsSync && !d.files.evicting && !d.isDone() {
+		d.files.evicting = true
 		d.startTask("sync and close files", func(t *task.Task) {
 			_ = d.files.evict(t, 0) // an error takes the directory offline
-			d.evicting = false
-			d.stopped()
+			d.files.evicting = false
+			d.tasks.done()
 		})
 	}
 	return closed > 0 || needsSync
 }
 
 // IsFull says whether the disk had no room for what logs or the journal need when that was last tried.
-func (d *Directory) IsFull() bool { return errors.Is(d.want, env.ErrNoSpace) || d.journal.IsFull() }
+func (d *Directory) IsFull() bool {
+	return errors.Is(d.backpressure.shortage, env.ErrNoSpace) || d.journal.IsFull()
+}
 
 // OnFull has f called whenever something finds no room on the disk. It may be called again while the disk stays full.
-func (d *Directory) OnFull(f func()) { d.onFull = f }
+func (d *Directory) OnFull(f func()) { d.backpressure.onFull = f }
 
-func (d *Directory) notifyFull() {
-	if d.onFull != nil {
-		d.onFull()
+func (b *backpressureState) notifyFull() {
+	if b.onFull != nil {
+		b.onFull()
 	}
 }
 
 // beginShortage notes what logs can't be filled for, unless there is a want already.
 func (d *Directory) beginShortage(want, err error) {
-	if d.want != nil {
+	if d.backpressure.shortage != nil {
 		return
 	}
-	d.want, d.wantDue = want, d.env.Loop.Now().Add(shortageRetryDelay)
-	d.work.Raise() // it waits until then
+	d.backpressure.shortage, d.backpressure.retryAt = want, d.env.Loop.Now().Add(shortageRetryDelay)
+	d.checkpointer.wake.Raise() // it waits until then
 	d.wakeCapacityWaiters()
 	if d.IsFull() {
-		d.notifyFull()
+		d.backpressure.notifyFull()
 	}
 	d.env.Talk.Say(journal.Advice(want) + "; records are taken as long as the journal has room: " + err.Error())
 }
@@ -75,12 +77,12 @@ func (d *Directory) beginShortage(want, err error) {
 // endShortage notes that everything could be filled. The want lasts as long as files can't be removed for it.
 func (d *Directory) endShortage() {
 	switch {
-	case d.want == nil || d.trash.hitShortage:
+	case d.backpressure.shortage == nil || d.trash.hitShortage:
 		return
-	case errors.Is(d.want, env.ErrTooManyFiles):
+	case errors.Is(d.backpressure.shortage, env.ErrTooManyFiles):
 		d.env.Talk.Say("files can be opened again")
 	default:
 		d.env.Talk.Say("there is room on the disk again")
 	}
-	d.want = nil
+	d.backpressure.shortage = nil
 }

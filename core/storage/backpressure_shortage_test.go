@@ -62,8 +62,8 @@ func TestAWantOfDescriptorsIsToldOnce(t *testing.T) {
 	r.machine.TakeDescriptors(r.kernel.Now().Add(5 * time.Second))
 	r.step(func() {
 		mustAppendAsLeader(d.Create(topic, 0, "orders-0"), newBatch(0, 1, 0, "v"), 0)
-		d.forced = true
-		d.work.Raise()
+		d.checkpointer.forced = true
+		d.checkpointer.wake.Raise()
 	})
 	r.advance(4 * time.Second)
 	if len(lines) != 1 || !strings.Contains(lines[0], "ulimit -n") {

@@ -113,7 +113,7 @@ func TestAFailureIsToldWhoeverAsksLater(t *testing.T) {
 // A start writes anew what it can't prove, and leaves what is damaged where it was: rows need not stand in the journal in the
 // order of their offsets, and none of them may lose its place.
 func TestTheJournalIsKeptForTheOldestBatchThatNoFileHas(t *testing.T) {
-	l := &Log{saved: 1}
+	l := &Log{writeback: writebackState{syncedEnd: 1}}
 	for i, segment := range []uint32{2, 9, 7, 5, 8} {
 		l.tail = append(l.tail, batchInfo{
 			base: record.Offset(i), end: record.Offset(i) + 1, location: journal.Location{Segment: segment}, lost: segment == 5,

@@ -1,10 +1,10 @@
 package storage
 
 import (
-	"fmt"
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/mutant"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
@@ -15,16 +15,39 @@ const retryDelay = 100 * time.Millisecond
 // maxConcurrentSyncs is how many logs are synced at once.
 const maxConcurrentSyncs = 16
 
+// checkpointerState is the state of a directory's checkpoint task.
+//
+// Invariant: at most one checkpoint is in progress, and the journal is never recycled beyond
+// oldestSegment (rule J9).
+type checkpointerState struct {
+	wake *task.Signal
+
+	position      journal.Location // of the journal at the last checkpoint
+	oldestSegment uint32           // the oldest journal segment that the last checkpoint needs
+	marks         journal.Marks    // of the journal when the last checkpoint began
+
+	// Reasons for the next checkpoint, besides the volume of the journal.
+	forced             bool // write back everything
+	unblocked          bool // something that prevented writeback has ended
+	dueForCompaction   bool // to switch formats, or to release replaced files
+	dueForLargeAppends bool // to switch formats
+	dueForTransactions bool // to switch formats
+	dueForDir          bool // to record that the metadata log's directory exists
+
+	snapshot *stateSnapshot // the one being encoded, or nil
+	buffer   []byte         // reused for the first chunk of the next snapshot
+}
+
 // runCheckpointer writes checkpoints, which have logs filled and synced, until the directory fails or closes.
 func (d *Directory) runCheckpointer(t *task.Task) {
 	for !d.stopping && d.journal.Failure() == nil {
 		err := d.checkpointIfDue(t)
 		deadline := task.Never
 		switch {
-		case err == nil && d.isJournalCrowded() && d.journal.First() < d.needed:
+		case err == nil && d.isJournalCrowded() && d.journal.First() < d.checkpointer.oldestSegment:
 			continue // segments that only the checkpoint before needs: the next one frees them
-		case err == nil && d.want != nil:
-			deadline = d.wantDue
+		case err == nil && d.backpressure.shortage != nil:
+			deadline = d.backpressure.retryAt
 		case err == nil:
 		case d.handleShortage(err):
 			deadline = d.env.Loop.Now().Add(retryDelay)
@@ -34,18 +57,18 @@ func (d *Directory) runCheckpointer(t *task.Task) {
 		if d.stopping || d.journal.Failure() != nil {
 			break
 		}
-		d.work.Wait(t, deadline)
+		d.checkpointer.wake.Wait(t, deadline)
 	}
-	d.stopped()
+	d.tasks.done()
 }
 
 // wakeWorkers wakes fillers when logs have a whole piece to write, and the keeper when a checkpoint is due.
 func (d *Directory) wakeWorkers() {
 	if d.env.Probe.Chance(env.SiteCheckpoint) {
-		d.forced = true
+		d.checkpointer.forced = true
 	}
-	if d.checkpointDue() || d.forced {
-		d.work.Raise()
+	if d.checkpointDue() || d.checkpointer.forced {
+		d.checkpointer.wake.Raise()
 	}
 	d.updateLag()
 	d.wakeWritebackWorkers()
@@ -64,9 +87,9 @@ func (d *Directory) journalDistance(from, to journal.Location) int {
 // may free something, or a want may be over.
 func (d *Directory) checkpointDue() bool {
 	at := d.journal.Position()
-	return d.journalDistance(d.checked, at)+d.filedBytes/largeAppendCheckpointDivisor >= d.options.CheckpointBytes || d.want != nil && d.env.Loop.Now() >= d.wantDue ||
-		d.replacedWaits || d.folderWaits || d.toFileWaits || d.transactsWaits ||
-		d.isJournalCrowded() && (at != d.checked || d.journal.Marks() != d.marks || d.journal.First() < d.needed || d.eased)
+	return d.journalDistance(d.checkpointer.position, at)+d.large.bytesSinceCheckpoint/largeAppendCheckpointDivisor >= d.options.CheckpointBytes || d.backpressure.shortage != nil && d.env.Loop.Now() >= d.backpressure.retryAt ||
+		d.checkpointer.dueForCompaction || d.checkpointer.dueForDir || d.checkpointer.dueForLargeAppends || d.checkpointer.dueForTransactions ||
+		d.isJournalCrowded() && (at != d.checkpointer.position || d.journal.Marks() != d.checkpointer.marks || d.journal.First() < d.checkpointer.oldestSegment || d.checkpointer.unblocked)
 }
 
 // isJournalCrowded says whether the journal is so full, or the disk, that everything must go to the partition logs.
@@ -76,8 +99,8 @@ func (d *Directory) isJournalCrowded() bool {
 
 // checkpointIfDue does what is to be done now.
 func (d *Directory) checkpointIfDue(t *task.Task) error {
-	if d.checkpointDue() || d.forced {
-		return d.checkpoint(t, d.forced || d.isJournalCrowded() || d.want != nil)
+	if d.checkpointDue() || d.checkpointer.forced {
+		return d.checkpoint(t, d.checkpointer.forced || d.isJournalCrowded() || d.backpressure.shortage != nil)
 	}
 	return nil
 }
@@ -85,11 +108,11 @@ func (d *Directory) checkpointIfDue(t *task.Task) error {
 // checkpoint brings to the partition logs what the journal has held for longest, or everything, makes it durable, writes a
 // checkpoint, and recycles the journal (rule J9: files, folders, checkpoint, and only then the journal).
 func (d *Directory) checkpoint(t *task.Task, everything bool) error {
-	d.replacedWaits, d.folderWaits, d.toFileWaits, d.transactsWaits, d.filedBytes = false, false, false, false, 0
-	d.forced, d.eased, d.marks, d.wantDue = false, false, d.journal.Marks(), d.env.Loop.Now().Add(shortageRetryDelay)
-	if d.wakeCompactor {
-		d.wakeCompactor = false
-		defer d.compactStop.Raise()
+	d.checkpointer.dueForCompaction, d.checkpointer.dueForDir, d.checkpointer.dueForLargeAppends, d.checkpointer.dueForTransactions, d.large.bytesSinceCheckpoint = false, false, false, false, 0
+	d.checkpointer.forced, d.checkpointer.unblocked, d.checkpointer.marks, d.backpressure.retryAt = false, false, d.journal.Marks(), d.env.Loop.Now().Add(shortageRetryDelay)
+	if d.compactor.awaitsCheckpoint {
+		d.compactor.awaitsCheckpoint = false
+		defer d.compactor.wake.Raise()
 	}
 	chosen := make([]*Log, 0, min(d.logs.Len(), d.knobs.logsPerStep))
 	d.forEachLog(t, func(l *Log) {
@@ -97,7 +120,7 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 		lacks := i < len(l.tail) && l.tail[i].base < l.journaledEnd()
 		// Half the distance: what is left to the next checkpoint is still in the arena then.
 		old := lacks && 2*d.journalDistance(l.tail[i].location, d.journal.Position()) >= d.options.CheckpointBytes
-		if lacks && (everything || old) || l.risky || l.saved < l.filled || l.toClose {
+		if lacks && (everything || old) || l.lastBlock.blocksWriteback || l.writeback.syncedEnd < l.writeback.fileEnd || l.writeback.needsSeal {
 			chosen = append(chosen, l)
 		}
 	})
@@ -119,8 +142,8 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 		wanting = err
 	}
 	if wanting != nil {
-		d.eased = true // it may be over at any time, and nothing else says so
-		if d.journal.Position() == d.checked && d.oldestNeededSegment(t, d.checked) == d.needed && !d.anyBlockedWriteback(t) {
+		d.checkpointer.unblocked = true // it may be over at any time, and nothing else says so
+		if d.journal.Position() == d.checkpointer.position && d.oldestNeededSegment(t, d.checkpointer.position) == d.checkpointer.oldestSegment && !d.anyBlockedWriteback(t) {
 			return wanting // another checkpoint would say the same
 		}
 	}
@@ -135,23 +158,8 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 
 // anyBlockedWriteback says whether a log waits for a checkpoint.
 func (d *Directory) anyBlockedWriteback(t *task.Task) (any bool) {
-	d.forEachLog(t, func(l *Log) { any = any || l.risky })
+	d.forEachLog(t, func(l *Log) { any = any || l.lastBlock.blocksWriteback })
 	return any
-}
-
-// writeBackAll fills a log as far as it is stable now: what comes meanwhile is the next checkpoint's, or this one would not end.
-func (l *Log) writeBackAll(t *task.Task) error {
-	d := l.directory
-	l.lockFiles(t)
-	defer l.unlockAndRequeue()
-	for end := l.durableEnd; l.filled < end; {
-		more, err := l.writeBack(t)
-		if _, err = l.handleMissingFiles(t, err); err != nil || !more || d.journal.Failure() != nil {
-			return err
-		}
-		d.throttleWriteback(t)
-	}
-	return nil
 }
 
 // oldestNeededSegment returns the oldest journal segment that holds a batch which is not in files.
@@ -173,90 +181,45 @@ func (l *Log) oldestNeededSegment(oldest uint32) uint32 {
 	return oldest
 }
 
-// trimTail forgets rows whose journal segment was recycled, as far as nobody may want to cut there.
-func (l *Log) trimTail() {
-	n := 0
-	for n < len(l.tail) {
-		if b := &l.tail[n]; b.end > l.anchor || !l.directory.journal.IsGone(b.location) {
-			break
-		}
-		n++
+// writeCheckpoint writes the state down and recycles what nobody needs.
+func (d *Directory) writeCheckpoint(t *task.Task) error {
+	if d.compactor.formatRequested {
+		d.compactor.formatInUse = true
+		d.journal.Allow(journal.Replaced)
 	}
-	l.tail = l.tail[n:]
-	if n > 2*len(l.tail) { // most of the memory is of no use any more
-		l.tail = append([]batchInfo(nil), l.tail...)
+	if d.large.formatRequested {
+		d.journal.Allow(d.largeAppendKind())
 	}
-}
-
-// Close writes everything to the partition logs and ends with a checkpoint and a closing commit: what was appended before is
-// durable then. If all of it is in order, the directory is handed over to Apache Kafka too (see export.go).
-func (d *Directory) Close(t *task.Task) error {
-	d.stopping = true
-	if !d.registered && d.epoch >= 0 && !d.ClosedCleanly() { // or the next process would take this stop for a proof that nothing was lost
-		d.epoch = -1
-		d.appendControl(journal.Entry{Kind: journal.BrokerEpoch, Flags: journal.FlagRequired, Base: -1}, nil)
+	if d.txnFormat.requested {
+		d.useTransactionFormat()
 	}
-	for _, l := range d.waiting {
-		l.journalPending()
+	boundary := d.journal.Boundary()
+	position := boundary.Next()
+	s := d.beginSnapshot(d.journal.Now, position)
+	d.checkpointer.snapshot = s
+	s.encodeAll(t)
+	d.checkpointer.snapshot = nil
+	if mutant.On(mutant.RedoFromTheEnd) {
+		boundary = d.journal.Boundary()
 	}
-	d.wakeLargeAppendWriters()
-	d.proveDue.Raise()
-	d.wakeCapacityWaiters()
-	d.work.Raise()
-	d.wakeWritebackWorkers()
-	d.trash.wake.Raise()
-	d.scrubStop.Raise()
-	d.awayStop.Raise()
-	d.compactStop.Raise()
-	for d.tasks > 0 {
-		d.idle.Wait(t, task.Never)
-	}
-	if err := d.journal.Failure(); err != nil {
+	until := d.journal.LastSequence()
+	d.journal.Flush()
+	if err := d.journal.Checkpoint(t, boundary, until, s.chunks, s.oldestSegment); err != nil {
 		return err
 	}
-	err := d.flushAll(t)
-	if err != nil {
-		err = fmt.Errorf("not everything is in the partition logs, and the journal keeps it: %w", err)
-	} else {
-		err = d.export(t)
+	d.checkpointer.buffer = s.chunks[0]
+	d.onTransactionFormatDurable()
+	for _, r := range s.savedBlocks {
+		if r.log.version == r.version {
+			r.log.lastBlock.blocksWriteback, r.log.lastBlock.blocksLargeAppends = false, false
+		}
 	}
-	if failed := d.journal.Close(t); failed != nil {
-		d.files.closeIdle(true)
-		return failed
+	if s.metadataLog != nil {
+		s.metadataLog.dir.checkpoints = min(s.metadataLog.dir.checkpoints+1, checkpointFiles)
 	}
-	if err == nil {
-		err = d.releaseOwnership(t)
-	}
-	if err != nil {
-		d.env.Talk.Say(err.Error())
-	}
-	d.files.closeIdle(true)
+	d.checkpointer.position, d.checkpointer.oldestSegment = position, s.oldestSegment
+	d.releaseReplaced(boundary.Sequence())
+	d.env.Probe.Sometimes(env.MarkCheckpointWritten)
+	d.forEachLog(t, (*Log).trimTail)
 	return nil
-}
-
-// flushAll fills, syncs and checkpoints everything, and removes what was to be removed later.
-func (d *Directory) flushAll(t *task.Task) error {
-	if _, err := d.journal.AwaitDurable(d.journal.LastSequence()).Wait(t); err != nil {
-		return err
-	}
-	d.closing = true
-	if err := d.emptyTrash(t); err != nil {
-		return err
-	}
-	write := func(t *task.Task) error { return d.checkpoint(t, true) }
-	for range 2 { // the second time for what waited for the first's checkpoint
-		if err := d.files.retryWithEviction(t, write); err != nil {
-			return err
-		}
-	}
-	if !d.compacts {
-		return nil
-	}
-	if err := d.emptyTrash(t); err != nil { // what compaction replaced went by that checkpoint
-		return err
-	}
-	for _, l := range d.logs.All {
-		l.either = true // see names.go
-	}
-	return d.files.retryWithEviction(t, write)
 }

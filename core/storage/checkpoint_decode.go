@@ -44,11 +44,11 @@ func (d *Directory) decode(state []byte) error {
 	if v < 1 || v > stateVersionTransactions {
 		return fmt.Errorf("the checkpoint's state has version %d, this version reads up to %d: start a newer version on this folder", v, stateVersionTransactions)
 	}
-	d.compacts, d.transacts, d.mayTransact = v > stateVersionBase, v > stateVersionCompaction, v > stateVersionCompaction
-	d.lastLogNumber, d.epoch = LogNumber(r.Int64()), r.Int64()
-	d.ranUnder = append(d.ranUnder, Durability(r.Int8()))
+	d.compactor.formatInUse, d.txnFormat.inUse, d.txnFormat.durable = v > stateVersionBase, v > stateVersionCompaction, v > stateVersionCompaction
+	d.lastLogNumber, d.node.brokerEpoch = LogNumber(r.Int64()), r.Int64()
+	d.node.pastDurability = append(d.node.pastDurability, Durability(r.Int8()))
 	if n := int(r.Int32()); n > 0 {
-		d.votes = append([]byte(nil), r.Bytes(n)...)
+		d.node.quorumState = append([]byte(nil), r.Bytes(n)...)
 	}
 	for range r.Count(60) {
 		l, err := d.decodeLog(r, v > 1)
@@ -65,9 +65,9 @@ func (d *Directory) decode(state []byte) error {
 	}
 	if v > 1 {
 		for range r.Count(8) {
-			d.gone.Set(LogNumber(r.Int64()), true)
+			d.recovery.droppedLogs.Set(LogNumber(r.Int64()), true)
 		}
-		d.goneUntil = readMoment(r)
+		d.recovery.droppedUntil = readMoment(r)
 	}
 	return r.in.Done()
 }
@@ -87,17 +87,17 @@ func (d *Directory) decodeLog(r *stateReader, dated bool) (*Log, error) {
 	l := newLog(d, number, id, r.Int32(), readString(r))
 	l.checkpointedAt = asOf
 	f := byte(r.Int8())
-	if l.folder, l.either = f&logDirDurable != 0, f&logEitherName != 0; l.folder {
-		l.vouched = checkpointFiles // a start writes the one it found again, and then another one
+	if l.dir.durable, l.compaction.mayHaveKafkaNames = f&logDirDurable != 0, f&logEitherName != 0; l.dir.durable {
+		l.dir.checkpoints = checkpointFiles // a start writes the one it found again, and then another one
 	}
-	l.start, l.end, l.saved = readOffset(r), readOffset(r), readOffset(r)
-	if d.compacts {
-		l.clean, l.basis, l.generation = readOffset(r), readOffset(r), uint32(r.Int32())
+	l.start, l.end, l.writeback.syncedEnd = readOffset(r), readOffset(r), readOffset(r)
+	if d.compactor.formatInUse {
+		l.compaction.cleanEnd, l.compaction.offsetMapEnd, l.compaction.generation = readOffset(r), readOffset(r), uint32(r.Int32())
 	}
 	end := l.end
-	l.filled = l.saved
-	l.safe = append([]byte(nil), r.Bytes(int(uint16(r.Int16())))...)
-	l.block = l.safe
+	l.writeback.fileEnd = l.writeback.syncedEnd
+	l.lastBlock.synced = append([]byte(nil), r.Bytes(int(uint16(r.Int16())))...)
+	l.lastBlock.written = l.lastBlock.synced
 	for range r.Count(12) {
 		if e := (EpochStart{Epoch: record.LeaderEpoch(r.Int32()), Start: readOffset(r)}); e.Start < l.start {
 			l.epochs.RestoreBefore(e.Epoch)
@@ -106,18 +106,18 @@ func (d *Directory) decodeLog(r *stateReader, dated bool) (*Log, error) {
 		}
 	}
 	for range r.Count(16) {
-		l.doubts = append(l.doubts, corruptRange{base: readOffset(r), end: readOffset(r)})
+		l.corrupt = append(l.corrupt, corruptRange{base: readOffset(r), end: readOffset(r)})
 	}
-	l.base.Decode(r, d.transacts)
+	l.anchor.producers.Decode(r, d.txnFormat.inUse)
 	for range r.Count(69) {
 		s := decodeSegment(r)
-		if d.compacts {
+		if d.compactor.formatInUse {
 			s.generation, s.replacedTimestamp = uint32(r.Int32()), r.Int64()
 		}
 		l.segments = append(l.segments, s)
 		l.bytes += int64(s.size)
 	}
-	if f&logHasGaps != 0 && !l.hasGaps() { // of a version that did not say in which segments
+	if f&logHasGaps != 0 && !l.segments.mayHaveGaps() { // of a version that did not say in which segments
 		for _, s := range l.segments {
 			s.mayHaveGaps = true
 		}
@@ -125,7 +125,7 @@ func (d *Directory) decodeLog(r *stateReader, dated bool) (*Log, error) {
 	for range r.Count(batchInfoBytes) {
 		l.tail = append(l.tail, decodeBatchInfo(r))
 	}
-	l.highWatermark, l.anchor = l.start, min(l.saved, l.tailStart())
+	l.highWatermark, l.anchor.offset = l.start, min(l.writeback.syncedEnd, l.tailStart())
 	l.rebuildProducers()
 	if err := r.in.Err(); err != nil {
 		return nil, err
@@ -135,7 +135,7 @@ func (d *Directory) decodeLog(r *stateReader, dated bool) (*Log, error) {
 
 // validateDecoded says what can't be of a log that was read.
 func (l *Log) validateDecoded(end record.Offset) error {
-	at := l.saved
+	at := l.writeback.syncedEnd
 	if len(l.tail) > 0 {
 		at = min(at, l.tail[0].base)
 	}
@@ -145,7 +145,7 @@ func (l *Log) validateDecoded(end record.Offset) error {
 		}
 		at = l.tail[i].end
 	}
-	if at != end || l.start > end || l.saved > end {
+	if at != end || l.start > end || l.writeback.syncedEnd > end {
 		return fmt.Errorf("the checkpoint contradicts itself: log %d (%s) has rows up to %d and ends at %d", l.Number, l.Name, at, end)
 	}
 	return nil

@@ -76,9 +76,9 @@ func (d *Directory) encodeHeader(p []byte) []byte {
 	be := binary.BigEndian
 	p = be.AppendUint16(p, d.stateVersion())
 	p = be.AppendUint64(p, uint64(d.lastLogNumber))
-	p = be.AppendUint64(p, uint64(d.epoch))
+	p = be.AppendUint64(p, uint64(d.node.brokerEpoch))
 	p = append(p, byte(d.checkpointDurability()))
-	p = appendBytes32(p, d.votes)
+	p = appendBytes32(p, d.node.quorumState)
 	return be.AppendUint32(p, 0)
 }
 
@@ -115,17 +115,17 @@ func (l *Log) encode(p []byte, now journal.Moment, rows int) []byte {
 	p = append(p, l.TopicID[:]...)
 	p = be.AppendUint32(p, uint32(l.Partition))
 	p = appendString(p, l.Name)
-	p = append(p, flagIf(l.folder, logDirDurable)|flagIf(l.hasGaps(), logHasGaps)|flagIf(l.either, logEitherName))
+	p = append(p, flagIf(l.dir.durable, logDirDurable)|flagIf(l.segments.mayHaveGaps(), logHasGaps)|flagIf(l.compaction.mayHaveKafkaNames, logEitherName))
 	p = be.AppendUint64(p, uint64(l.start))
 	p = be.AppendUint64(p, uint64(l.end))
-	p = be.AppendUint64(p, uint64(l.saved))
-	if l.directory.compacts {
-		p = be.AppendUint64(p, uint64(l.clean))
-		p = be.AppendUint64(p, uint64(l.basis))
-		p = be.AppendUint32(p, l.generation)
+	p = be.AppendUint64(p, uint64(l.writeback.syncedEnd))
+	if l.directory.compactor.formatInUse {
+		p = be.AppendUint64(p, uint64(l.compaction.cleanEnd))
+		p = be.AppendUint64(p, uint64(l.compaction.offsetMapEnd))
+		p = be.AppendUint32(p, l.compaction.generation)
 	}
-	p = be.AppendUint16(p, uint16(len(l.safe)))
-	p = append(p, l.safe...)
+	p = be.AppendUint16(p, uint16(len(l.lastBlock.synced)))
+	p = append(p, l.lastBlock.synced...)
 	entries := l.epochs.All()
 	if before := l.epochs.Before(); before >= 0 { // it stands at the offset before the start
 		entries = slices.Concat([]EpochStart{{Epoch: before, Start: l.start - 1}}, entries)
@@ -135,16 +135,16 @@ func (l *Log) encode(p []byte, now journal.Moment, rows int) []byte {
 		p = be.AppendUint32(p, uint32(e.Epoch))
 		p = be.AppendUint64(p, uint64(e.Start))
 	}
-	p = be.AppendUint32(p, uint32(len(l.doubts)))
-	for _, x := range l.doubts {
+	p = be.AppendUint32(p, uint32(len(l.corrupt)))
+	for _, x := range l.corrupt {
 		p = be.AppendUint64(p, uint64(x.base))
 		p = be.AppendUint64(p, uint64(x.end))
 	}
-	p = l.base.Encode(p, l.directory.transacts)
+	p = l.anchor.producers.Encode(p, l.directory.txnFormat.inUse)
 	p = be.AppendUint32(p, uint32(len(l.segments)))
 	for _, s := range l.segments {
-		p = s.encode(p, s.fileExists && s.base < l.saved)
-		if l.directory.compacts {
+		p = s.encode(p, s.fileExists && s.base < l.writeback.syncedEnd)
+		if l.directory.compactor.formatInUse {
 			p = be.AppendUint64(be.AppendUint32(p, s.generation), uint64(s.replacedTimestamp))
 		}
 	}
@@ -195,11 +195,13 @@ func encodeBatchInfos(p []byte, rows []batchInfo) []byte {
 	return p
 }
 
-// firstUnsynced returns the index in the tail of the first batch that is not saved.
-func (l *Log) firstUnsynced() int {
-	i := l.row(l.saved)
-	if i < len(l.tail) && l.tail[i].base < l.saved {
-		i++
+// stateVersion is that of the next checkpoint: what was never compacted, or never had transactions, stays as older versions read it.
+func (d *Directory) stateVersion() uint16 {
+	switch {
+	case d.txnFormat.inUse:
+		return stateVersionTransactions
+	case d.compactor.formatInUse:
+		return stateVersionCompaction
 	}
-	return i
+	return stateVersionBase
 }

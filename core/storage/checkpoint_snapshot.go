@@ -3,9 +3,7 @@ package storage
 import (
 	"encoding/binary"
 	"slices"
-	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
@@ -24,65 +22,6 @@ import (
 //
 // To write a log down whenever it is first changed would give one moment for all. But each place that changes a log would have to
 // remember that, and only a crash would show one that forgets.
-
-// buggifyYieldDelay is how long the simulator lets other things happen between two logs.
-const buggifyYieldDelay = 3 * time.Millisecond
-
-// logIterator is one going through a directory's logs.
-type logIterator struct {
-	d       *Directory
-	t       *task.Task // nil: all at once, nobody waits for anything yet
-	last    LogNumber  // the newest log there was at the beginning: later ones are left out
-	current LogNumber  // the one that was visited last
-	logs    int        // in this share
-	batches int
-
-	visits int // in all
-}
-
-func (d *Directory) iterateLogs(t *task.Task) *logIterator {
-	return &logIterator{d: d, t: t, last: d.lastLogNumber}
-}
-
-// next returns the next log, or nil at the end. It may wait before.
-func (w *logIterator) next() *Log {
-	if w.logs == w.d.knobs.logsPerStep || w.batches > w.d.knobs.batchesPerStep {
-		w.yield()
-	}
-	if w.t != nil && w.d.env.Probe.Chance(env.SiteShareEnd) {
-		w.yield()
-		w.t.Sleep(w.d.env.Loop.Now().Add(buggifyYieldDelay))
-	}
-	keys := w.d.logs.Keys()
-	i, _ := slices.BinarySearch(keys, w.current+1)
-	if i == len(keys) || keys[i] > w.last {
-		w.current = w.last
-		return nil
-	}
-	w.current = keys[i]
-	w.logs++
-	w.visits++
-	return w.d.logs.At(w.current)
-}
-
-// yield ends the share.
-func (w *logIterator) yield() {
-	if w.d.onYield != nil {
-		w.d.onYield(w)
-	}
-	w.logs, w.batches = 0, 0
-	if w.t != nil {
-		w.t.Yield()
-	}
-}
-
-// forEachLog visits every log.
-func (d *Directory) forEachLog(t *task.Task, visit func(l *Log)) {
-	w := d.iterateLogs(t)
-	for l := w.next(); l != nil; l = w.next() {
-		visit(l)
-	}
-}
 
 // stateSnapshot is the taking of a checkpoint's state.
 type stateSnapshot struct {
@@ -105,8 +44,8 @@ type logVersion struct {
 
 // beginSnapshot begins a state at the place where redo will.
 func (d *Directory) beginSnapshot(now func() journal.Moment, place journal.Location) *stateSnapshot {
-	head := d.encodeHeader(d.firstPiece[:0])
-	d.firstPiece = nil // until nobody reads it any more
+	head := d.encodeHeader(d.checkpointer.buffer[:0])
+	d.checkpointer.buffer = nil // until nobody reads it any more
 	return &stateSnapshot{logIterator: d.iterateLogs(nil), now: now, chunks: [][]byte{head}, logCountPosition: len(head) - 4, oldestSegment: place.Segment}
 }
 
@@ -155,7 +94,7 @@ func (s *stateSnapshot) encodeAll(t *task.Task) {
 
 // addLog writes a log down as it is now. Its rows may take more than one share: those that are there now never change.
 func (s *stateSnapshot) addLog(l *Log) {
-	for !l.advanceAnchor(min(l.saved, l.highWatermark), s.d.knobs.batchesPerStep) {
+	for !l.advanceAnchor(min(l.writeback.syncedEnd, l.highWatermark), s.d.knobs.batchesPerStep) {
 		s.yield()
 		if s.d.logs.At(l.Number) != l {
 			s.droppedLogs = append(s.droppedLogs, l.Number)
@@ -173,16 +112,16 @@ func (s *stateSnapshot) addLog(l *Log) {
 // encodeLog appends the state of a log and its tail to the snapshot. Requires: the log has no
 // pending large appends.
 func (s *stateSnapshot) encodeLog(l *Log) {
-	rows := l.tail[l.row(l.anchor):]
+	rows := l.tail[l.tail.search(l.anchor.offset):]
 	p := s.currentChunk()
 	*p = l.encode(*p, s.now(), len(rows))
 	s.logCount++
-	s.batches += len(l.segments) + len(l.epochs.All()) + len(l.doubts) + l.base.Len() + len(l.base.Txns.Aborted())
+	s.batches += len(l.segments) + len(l.epochs.All()) + len(l.corrupt) + l.anchor.producers.Len() + len(l.anchor.producers.Txns.Aborted())
 	s.oldestSegment = l.oldestNeededSegment(s.oldestSegment)
-	if l.alwaysSync && l.folder {
+	if l.alwaysSync && l.dir.durable {
 		s.metadataLog = l
 	}
-	if l.risky && l.safe != nil || l.exposed && l.hasSyncedBlock() {
+	if l.lastBlock.blocksWriteback && l.lastBlock.synced != nil || l.lastBlock.blocksLargeAppends && l.hasSyncedBlock() {
 		s.savedBlocks = append(s.savedBlocks, logVersion{l, l.version})
 	}
 	for len(rows) > 0 {
@@ -194,47 +133,4 @@ func (s *stateSnapshot) encodeLog(l *Log) {
 			s.yield()
 		}
 	}
-}
-
-// writeCheckpoint writes the state down and recycles what nobody needs.
-func (d *Directory) writeCheckpoint(t *task.Task) error {
-	if d.toCompact {
-		d.compacts = true
-		d.journal.Allow(journal.Replaced)
-	}
-	if d.toFile {
-		d.journal.Allow(d.largeAppendKind())
-	}
-	if d.toTransact {
-		d.useTransactionFormat()
-	}
-	boundary := d.journal.Boundary()
-	position := boundary.Next()
-	s := d.beginSnapshot(d.journal.Now, position)
-	d.picture = s
-	s.encodeAll(t)
-	d.picture = nil
-	if mutant.On(mutant.RedoFromTheEnd) {
-		boundary = d.journal.Boundary()
-	}
-	until := d.journal.LastSequence()
-	d.journal.Flush()
-	if err := d.journal.Checkpoint(t, boundary, until, s.chunks, s.oldestSegment); err != nil {
-		return err
-	}
-	d.firstPiece = s.chunks[0]
-	d.onTransactionFormatDurable()
-	for _, r := range s.savedBlocks {
-		if r.log.version == r.version {
-			r.log.risky, r.log.exposed = false, false
-		}
-	}
-	if s.metadataLog != nil {
-		s.metadataLog.vouched = min(s.metadataLog.vouched+1, checkpointFiles)
-	}
-	d.checked, d.needed = position, s.oldestSegment
-	d.releaseReplaced(boundary.Sequence())
-	d.env.Probe.Sometimes(env.MarkCheckpointWritten)
-	d.forEachLog(t, (*Log).trimTail)
-	return nil
 }

@@ -67,7 +67,7 @@ func TestACheckpointIsTakenInShares(t *testing.T) {
 	}
 	changes := 0
 	r.loop.AtStepEnd(func() {
-		if p := d.picture; p != nil && p.current > 0 && changes < 12 {
+		if p := d.checkpointer.snapshot; p != nil && p.current > 0 && changes < 12 {
 			changes++
 			at := LogNumber(100 + 150*changes)
 			change(at)

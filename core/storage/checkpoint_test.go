@@ -50,8 +50,8 @@ func TestSmallSegmentsAreClosedTogether(t *testing.T) {
 		})
 		r.advance(time.Second)
 		r.step(func() {
-			d.forced = true
-			d.work.Raise()
+			d.checkpointer.forced = true
+			d.checkpointer.wake.Raise()
 		})
 		begun := r.kernel.Now()
 		for !l.segments[most-1].sealed && r.kernel.Now().Sub(begun) < time.Minute {

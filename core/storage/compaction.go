@@ -30,38 +30,57 @@ type CompactionOptions struct {
 	BytesPerSecond int64         // read and written; 0: without bound
 }
 
-// compactorState is what a directory knows of compaction.
+// compactionState tracks the compaction of one log.
+//
+// Invariant: a record has been removed only because of a newer record below offsetMapEnd, so a
+// truncation below that offset must empty the log. The first four fields are checkpointed.
+type compactionState struct {
+	cleanEnd          record.Offset // below it, no key has an older record left
+	offsetMapEnd      record.Offset // the highest end of an offset map that compaction has used
+	generation        uint32        // of the segment that compaction wrote last
+	mayHaveKafkaNames bool          // a clean shutdown may have renamed the files, see compaction_file_names.go
+
+	lastPassEnd          record.Offset // where the last pass of this process ended, including what it skipped
+	pauses               int           // callers that have paused compaction
+	orphansRemoved       bool          // files of passes that an earlier process abandoned are gone
+	swaps                int           // segment replacements in this process
+	lastError            string        // of the last pass that failed, so that it is logged once
+	retainTombstonesFrom func() record.Offset
+}
+
+// compactorState is the state of a directory's compaction task.
+//
+// Invariant: no segment is replaced until a durable checkpoint has the compaction format.
 type compactorState struct {
-	compacts      bool // something was compacted here, or may be: the state and the journal have the formats for it
-	toCompact     bool // the next checkpoint takes them
-	replacedWaits bool // a checkpoint is due for that, or to let replaced files go
-	compactStop   *task.Signal
-	wakeCompactor bool            // the next checkpoint raises compactStop when it ends
-	sieving       []filterScratch // what each place of work keeps
+	formatInUse      bool // checkpoints and the journal use the formats that compaction needs
+	formatRequested  bool // the next checkpoint switches to them
+	wake             *task.Signal
+	awaitsCheckpoint bool            // the next checkpoint raises wake when it ends
+	scratch          []filterScratch // one for each worker thread
 }
 
 // HoldCompaction has the log left alone until release is called: who replays it needs everything in its place.
 func (l *Log) HoldCompaction() (release func()) {
-	l.holds++
+	l.compaction.pauses++
 	released := false
 	return func() {
 		if !released {
 			released = true
-			l.holds--
+			l.compaction.pauses--
 		}
 	}
 }
 
 // KeepDeletes has records that delete a key stay from the offset on that f returns, however old: a replica that has not got them yet
 // would keep the key.
-func (l *Log) KeepDeletes(f func() record.Offset) { l.keepsOf = f }
+func (l *Log) KeepDeletes(f func() record.Offset) { l.compaction.retainTombstonesFrom = f }
 
 // ConfigureCompaction changes how logs are compacted from now on. Whether they are is decided when the directory is opened.
 func (d *Directory) ConfigureCompaction(o CompactionOptions) {
 	o.Enabled = d.options.Compaction.Enabled
 	if o != d.options.Compaction {
 		d.options.Compaction = o
-		d.compactStop.Raise() // a long wait may be shorter now
+		d.compactor.wake.Raise() // a long wait may be shorter now
 	}
 }
 
@@ -70,7 +89,7 @@ func (d *Directory) runCompactor(t *task.Task) {
 	for !d.stopping && d.journal.Failure() == nil {
 		l, unsaved := d.dirtiestLog(t)
 		if l == nil && unsaved { // on a quiet broker the next checkpoint may be far away
-			d.forced = true
+			d.checkpointer.forced = true
 			d.awaitCheckpoint(t)
 			l, _ = d.dirtiestLog(t)
 		}
@@ -78,10 +97,10 @@ func (d *Directory) runCompactor(t *task.Task) {
 			continue
 		}
 		if !d.stopping && d.journal.Failure() == nil {
-			d.compactStop.Wait(t, d.env.Loop.Now().Add(max(d.options.Compaction.Backoff, time.Millisecond)))
+			d.compactor.wake.Wait(t, d.env.Loop.Now().Add(max(d.options.Compaction.Backoff, time.Millisecond)))
 		}
 	}
-	d.stopped()
+	d.tasks.done()
 }
 
 // awaitCheckpoint waits for the checkpoint that the caller has made due, at most for the backoff.
@@ -89,9 +108,9 @@ func (d *Directory) awaitCheckpoint(t *task.Task) {
 	if d.stopping {
 		return
 	}
-	d.wakeCompactor = true
-	d.work.Raise()
-	d.compactStop.Wait(t, d.env.Loop.Now().Add(max(d.options.Compaction.Backoff, time.Millisecond)))
+	d.compactor.awaitsCheckpoint = true
+	d.checkpointer.wake.Raise()
+	d.compactor.wake.Wait(t, d.env.Loop.Now().Add(max(d.options.Compaction.Backoff, time.Millisecond)))
 }
 
 // dirtiestLog returns the log of which the greatest share is new, among those that are due, or nil.
@@ -117,10 +136,10 @@ func (d *Directory) dirtiestLog(t *task.Task) (filthiest *Log, unsaved bool) {
 // enough for another one (Kafka: LogToClean, LogCleanerManager). Without durable, what its files do not have durably yet counts as if they had.
 func (l *Log) dirtyRatio(wall int64, durable bool) (share int64, due bool) {
 	c := &l.config
-	if !c.Compact || l.alwaysSync || l.holds > 0 {
+	if !c.Compact || l.alwaysSync || l.compaction.pauses > 0 {
 		return 0, false
 	}
-	end, from := l.cleanableEnd(wall, durable), max(l.clean, l.reached)
+	end, from := l.cleanableEnd(wall, durable), max(l.compaction.cleanEnd, l.compaction.lastPassEnd)
 	all, dirty := int64(0), int64(0)
 	for _, s := range l.segments {
 		if s.end > end {
@@ -149,7 +168,7 @@ func (l *Log) cleanableEnd(wall int64, durable bool) record.Offset {
 	end, settled := l.start, min(l.CommittedEnd(l.highWatermark), l.durableEnd)
 	for i, s := range l.segments {
 		young := l.config.CompactionLag > 0 && !isOlderThan(wall, s.retentionTimestamp(wall), l.config.CompactionLag)
-		lacks := durable && (!s.sealed || s.end > l.saved)
+		lacks := durable && (!s.sealed || s.end > l.writeback.syncedEnd)
 		if i == len(l.segments)-1 || lacks || s.end > settled || young {
 			break
 		}
@@ -166,8 +185,8 @@ func (d *Directory) compactLog(t *task.Task, l *Log) bool {
 	p := &compactionPass{log: l, version: l.version, end: l.cleanableEnd(int64(d.env.Clock.Wall()), true), started: d.env.Loop.Now(), rate: d.options.Compaction.BytesPerSecond}
 	err := p.run(t)
 	if p.replaced > 0 {
-		d.replacedWaits = true
-		d.work.Raise()
+		d.checkpointer.dueForCompaction = true
+		d.checkpointer.wake.Raise()
 	}
 	switch {
 	case err == nil:
@@ -175,8 +194,8 @@ func (d *Directory) compactLog(t *task.Task, l *Log) bool {
 		return true
 	case errors.Is(err, errSync):
 		d.journal.Fail(err) // of the folder, which concerns others' files
-	case !errors.Is(err, errStale) && l.gaveUp != err.Error():
-		l.gaveUp = err.Error()
+	case !errors.Is(err, errStale) && l.compaction.lastError != err.Error():
+		l.compaction.lastError = err.Error()
 		d.env.Talk.Say(fmt.Sprintf("compaction of %s was given up, and will be tried again: %v", l.Name, err))
 	}
 	d.env.Probe.Sometimes(env.MarkCompactionGivenUp)
@@ -186,9 +205,9 @@ func (d *Directory) compactLog(t *task.Task, l *Log) bool {
 // enableCompactionFormat has the journal and the state take the formats that compaction needs, and says whether a durable checkpoint has them: a
 // version that does not know them refuses the folder from then on.
 func (d *Directory) enableCompactionFormat(t *task.Task) bool {
-	if !d.compacts || !d.journal.MayHold(journal.Replaced) {
-		d.toCompact, d.replacedWaits = true, true
+	if !d.compactor.formatInUse || !d.journal.MayHold(journal.Replaced) {
+		d.compactor.formatRequested, d.checkpointer.dueForCompaction = true, true
 		d.awaitCheckpoint(t)
 	}
-	return d.compacts && d.journal.MayHold(journal.Replaced) && !d.stopping && d.journal.Failure() == nil
+	return d.compactor.formatInUse && d.journal.MayHold(journal.Replaced) && !d.stopping && d.journal.Failure() == nil
 }

@@ -55,7 +55,7 @@ func (w *compactionScenario) write(t *task.Task, keys ...int) error {
 // compact makes a pass, once the formats allow it.
 func (w *compactionScenario) compact(t *task.Task) error {
 	d := w.directory
-	d.sieving = make([]filterScratch, 1)
+	d.compactor.scratch = make([]filterScratch, 1)
 	for try := 0; !d.enableCompactionFormat(t); try++ {
 		if try > 100 || d.Failure() != nil {
 			return fmt.Errorf("no checkpoint allows compaction: %w", d.Failure())

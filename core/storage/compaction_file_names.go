@@ -26,7 +26,7 @@ func (s *logSegment) fileName(kind segment.Kind) string {
 // fileNames returns the names that the file may have.
 func (l *Log) fileNames(s *logSegment, kind segment.Kind) []string {
 	names := []string{s.fileName(kind)}
-	if l.either && s.hasGenerationName {
+	if l.compaction.mayHaveKafkaNames && s.hasGenerationName {
 		names = append(names, segment.FileName{Offset: s.base, Kind: kind}.String())
 	}
 	return names
@@ -41,7 +41,7 @@ var indexKinds = [...]segment.Kind{segment.OffsetIndex, segment.TimeIndex}
 // resolveFileNames looks which names the files have where a stop was cut off that gave them others. Errors: the disk's.
 func (d *Directory) resolveFileNames(t *task.Task) error {
 	for _, l := range d.logs.All {
-		if !l.either {
+		if !l.compaction.mayHaveKafkaNames {
 			continue
 		}
 		names, err := d.env.Disk.List(l.dirPath()).Wait(t)
@@ -53,7 +53,7 @@ func (d *Directory) resolveFileNames(t *task.Task) error {
 				return err
 			}
 		}
-		l.either, l.named = false, cachedPath{}
+		l.compaction.mayHaveKafkaNames, l.dir.lastPath = false, cachedPath{}
 	}
 	return nil
 }
@@ -84,7 +84,7 @@ func (l *Log) useKafkaNames() {
 	for _, s := range l.segments {
 		s.hasGenerationName = false
 	}
-	l.either, l.named = false, cachedPath{}
+	l.compaction.mayHaveKafkaNames, l.dir.lastPath = false, cachedPath{}
 }
 
 // renameForKafka gives the log's files the names that Kafka expects. Requires: a durable checkpoint says that either name counts.
@@ -105,7 +105,7 @@ func (l *Log) renameForKafka(t *task.Task) error {
 				return err
 			}
 		}
-		s.hasGenerationName, l.named = false, cachedPath{}
+		s.hasGenerationName, l.dir.lastPath = false, cachedPath{}
 	}
 	return nil
 }
@@ -132,6 +132,6 @@ func (l *Log) removeOrphanedFiles(t *task.Task) error {
 
 // ownsRewrittenFile says whether the file is one of the log's.
 func (l *Log) ownsRewrittenFile(f segment.Rewritten) bool {
-	s := l.segmentAt(f.Offset)
+	s := l.segments.withBase(f.Offset)
 	return s != nil && s.hasGenerationName && s.generation == f.Generation
 }

@@ -40,11 +40,11 @@ func halfCompacted(t *testing.T, r *harness) *Log {
 	for range 100 {
 		r.step(func() {
 			l.Settle(l.StableEnd())
-			d.forced = true
-			d.work.Raise()
+			d.checkpointer.forced = true
+			d.checkpointer.wake.Raise()
 		})
 		for range 200 {
-			if r.advance(10 * time.Microsecond); l.swaps > 0 {
+			if r.advance(10 * time.Microsecond); l.compaction.swaps > 0 {
 				return l
 			}
 		}
@@ -61,7 +61,7 @@ func compactionViolation(t *testing.T) string {
 	if !l.segments[0].hasGenerationName {
 		return "a segment is replaced before one that is older"
 	}
-	for checkpoint := l.directory.checked; l.directory.checked == checkpoint; r.advance(10 * time.Microsecond) {
+	for checkpoint := l.directory.checkpointer.position; l.directory.checkpointer.position == checkpoint; r.advance(10 * time.Microsecond) {
 		if _, there := r.readFile("orders-0/" + segment.FileName{Kind: segment.Log}.String()); !there {
 			return "a file is gone that the last checkpoint names"
 		}
@@ -74,7 +74,7 @@ func compactionViolation(t *testing.T) string {
 	if !slices.ContainsFunc(batches, func(h record.Header) bool { return h.BaseOffset == 22 && h.Count == 1 }) {
 		return "nobody can learn any more that a key was deleted"
 	}
-	r.step(func() { l.Truncate(l.basis - 1) })
+	r.step(func() { l.Truncate(l.compaction.offsetMapEnd - 1) })
 	if l.Start() != l.End() {
 		return "a log was cut below what compaction went by, and goes on"
 	}
@@ -102,14 +102,14 @@ func TestCompactionIsHeld(t *testing.T) {
 	defer r.kernel.End()
 	l := halfCompacted(t, r)
 	release := l.HoldCompaction()
-	before, swaps := readLogBytes(r, l), l.swaps
+	before, swaps := readLogBytes(r, l), l.compaction.swaps
 	r.advance(time.Second)
-	if l.swaps != swaps || len(readLogBytes(r, l)) != len(before) {
+	if l.compaction.swaps != swaps || len(readLogBytes(r, l)) != len(before) {
 		t.Error("a log that is held was compacted")
 	}
 	release()
 	release()
-	if r.advance(time.Second); l.swaps == swaps || l.holds != 0 {
+	if r.advance(time.Second); l.compaction.swaps == swaps || l.compaction.pauses != 0 {
 		t.Error("a log is not compacted any more after it was held")
 	}
 }

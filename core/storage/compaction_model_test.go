@@ -133,7 +133,7 @@ func (m *compactionModel) check(when string) {
 	for key, x := range want {
 		mustStay := x.value != "" || m.config.DeleteRetention == time.Hour // else nobody need learn any more that it was deleted
 		if got, ok := state[key]; got != x && (mustStay || ok) {
-			m.t.Fatalf("%s: the last of %s is %+v, want %+v; clean up to %d, by what is below %d", when, key, got, x, l.clean, l.basis)
+			m.t.Fatalf("%s: the last of %s is %+v, want %+v; clean up to %d, by what is below %d", when, key, got, x, l.compaction.cleanEnd, l.compaction.offsetMapEnd)
 		}
 	}
 }
@@ -217,8 +217,8 @@ func (m *compactionModel) act(t *rapid.T) {
 		m.advance(time.Duration(rapid.IntRange(1, 40).Draw(t, "ms")) * time.Millisecond)
 	case 10:
 		m.step(func() {
-			m.directory.forced = true
-			m.directory.work.Raise()
+			m.directory.checkpointer.forced = true
+			m.directory.checkpointer.wake.Raise()
 		})
 	case 11:
 		m.lookUp(t)
@@ -285,7 +285,7 @@ func TestCompactionKeepsTheLastOfEveryKey(t *testing.T) {
 			m.act(rt)
 		}
 		m.check("at the end")
-		compacted += int(m.log().generation)
+		compacted += int(m.log().compaction.generation)
 		m.restart(rt)
 	})
 	if t.Logf("%d segments were written by compaction", compacted); compacted < 20 {

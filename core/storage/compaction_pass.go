@@ -29,11 +29,11 @@ type compactionPass struct {
 // run makes the pass. Errors: errStale, when the log was changed or is wanted meanwhile; the disk's.
 func (p *compactionPass) run(t *task.Task) error {
 	l := p.log
-	if !l.tidied {
+	if !l.compaction.orphansRemoved {
 		if err := l.removeOrphanedFiles(t); err != nil {
 			return err
 		}
-		l.tidied = true
+		l.compaction.orphansRemoved = true
 	}
 	if err := p.buildOffsetMap(t); err != nil {
 		return err
@@ -47,8 +47,8 @@ func (p *compactionPass) run(t *task.Task) error {
 	if err := p.checkStale(); err != nil {
 		return err
 	}
-	l.reached = max(l.reached, p.offsets.end)
-	if p.cleanEnd > l.clean {
+	l.compaction.lastPassEnd = max(l.compaction.lastPassEnd, p.offsets.end)
+	if p.cleanEnd > l.compaction.cleanEnd {
 		r := &replacement{cleanEnd: p.cleanEnd, offsetMapEnd: p.offsets.end}
 		l.appendEntry(r.entry())
 		return l.replace(r)
@@ -59,7 +59,7 @@ func (p *compactionPass) run(t *task.Task) error {
 // checkStale says whether the pass may go on.
 func (p *compactionPass) checkStale() error {
 	l, d := p.log, p.log.directory
-	if d.journal.Failure() != nil || d.stopping || d.logs.At(l.Number) != l || l.version != p.version || l.holds > 0 {
+	if d.journal.Failure() != nil || d.stopping || d.logs.At(l.Number) != l || l.version != p.version || l.compaction.pauses > 0 {
 		return errStale
 	}
 	return nil
@@ -68,12 +68,12 @@ func (p *compactionPass) checkStale() error {
 // buildOffsetMap fills the table of keys with what is new since the last pass.
 func (p *compactionPass) buildOffsetMap(t *task.Task) error {
 	l, o := p.log, &p.log.directory.options.Compaction
-	from := max(l.clean, l.start)
+	from := max(l.compaction.cleanEnd, l.start)
 	id := l.directory.env.Random.UUID(env.StreamKeySecret, uint64(l.Number), uint64(p.started))
 	p.offsets = newOffsetMap(sipKeyOf(id), int(min(p.end-from, math.MaxInt32)), min(o.KeyBytes, l.directory.env.Limits.Of(env.LimitKeyTable)))
 	p.offsets.end, p.txns = from, l.txnOutcomesBelow(p.end)
 	for _, s := range l.segments {
-		if s.end <= from || s.end > p.end || l.doubtsIn(s) {
+		if s.end <= from || s.end > p.end || l.corrupt.overlaps(s) {
 			continue
 		}
 		room, err := true, error(nil)
@@ -101,16 +101,6 @@ func (p *compactionPass) buildOffsetMap(t *task.Task) error {
 // errCorruptSegment says that a segment turned out to be damaged. It is in doubt now, and stays as it is.
 var errCorruptSegment = errors.New("a batch is damaged")
 
-// doubtsIn says whether something in the segment is in doubt.
-func (l *Log) doubtsIn(s *logSegment) bool {
-	for _, d := range l.doubts {
-		if d.base < s.end && s.base < d.end {
-			return true
-		}
-	}
-	return false
-}
-
 // scannedBatches is a run of whole, checked batches of a segment in memory.
 type scannedBatches struct {
 	memory    []byte
@@ -134,14 +124,14 @@ func (p *compactionPass) readSegment(t *task.Task, s *logSegment, take func(w *f
 		if err == nil {
 			err = p.checkStale()
 		}
-		if err == nil && (l.doubtsIn(s) || sc.gaveUp) {
+		if err == nil && (l.corrupt.overlaps(s) || sc.gaveUp) {
 			err = errCorruptSegment
 		}
 		if err == nil && x.memory != nil {
 			d.env.Work.Do(func(place int) {
 				for i := range x.headers {
 					h := &x.headers[i]
-					if more = take(&d.sieving[place], x.memory[x.positions[i]:], h); !more {
+					if more = take(&d.compactor.scratch[place], x.memory[x.positions[i]:], h); !more {
 						return
 					}
 				}
@@ -177,7 +167,7 @@ func (p *compactionPass) throttle(t *task.Task, bytes int64) {
 		if at <= d.env.Loop.Now() {
 			return
 		}
-		d.compactStop.Wait(t, at)
+		d.compactor.wake.Wait(t, at)
 	}
 }
 
@@ -192,7 +182,7 @@ func (p *compactionPass) groupSegments() (groups [][]*logSegment) {
 		if s.end > p.end || s.base >= p.offsets.end {
 			break
 		}
-		if l.doubtsIn(s) { // it is left as it is, and what stands around it need not be
+		if l.corrupt.overlaps(s) { // it is left as it is, and what stands around it need not be
 			p.cleanEnd = min(p.cleanEnd, s.base)
 			if len(group) > 0 {
 				groups, group = append(groups, group), nil
@@ -254,14 +244,14 @@ func (p *compactionPass) replace(w *segmentWriter) error {
 	if err := p.checkStale(); err != nil {
 		return err
 	}
-	r := &replacement{segment: w.segment, cleanEnd: l.clean, offsetMapEnd: p.offsets.end, removedAborts: w.removedAborts}
+	r := &replacement{segment: w.segment, cleanEnd: l.compaction.cleanEnd, offsetMapEnd: p.offsets.end, removedAborts: w.removedAborts}
 	for _, s := range w.group {
-		if l.doubtsIn(s) {
+		if l.corrupt.overlaps(s) {
 			return errCorruptSegment
 		}
 		r.replaced = append(r.replaced, segmentKey{s.base, s.generation})
 	}
-	if _, ok := l.findSegments(r.replaced); !ok {
+	if _, ok := l.segments.find(r.replaced); !ok {
 		return errStale
 	}
 	l.appendEntry(r.entry())

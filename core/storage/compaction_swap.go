@@ -2,7 +2,6 @@ package storage
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -10,24 +9,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
-	"barnabas/core/task"
 )
-
-// compactionState is what a log knows of its compaction.
-type compactionState struct {
-	clean      record.Offset // compaction is through with everything below: for each key there, nothing older is left
-	basis      record.Offset // records may have gone because of newer ones, all of which lie below
-	generation uint32        // of the segment that compaction wrote last
-	either     bool          // files may have Kafka's names already, see names.go
-
-	reached record.Offset // where the last pass of this life ended, whatever it had to leave alone
-	holds   int           // of those who want it left alone for a while
-	tidied  bool          // what an earlier life left is gone
-	swaps   int           // replacements so far, in this life
-	naming  int           // syncs of the folder that make other files' names durable
-	gaveUp  string        // why the last pass that failed did
-	keepsOf func() record.Offset
-}
 
 // replacement is one segment that compaction wrote, and the segments whose place it takes. Without any it says no more than how
 // far compaction came.
@@ -117,25 +99,11 @@ func (s *logSegment) markCompacted() {
 	s.sealed, s.fileExists, s.hasGenerationName = true, true, true
 }
 
-// findSegments returns where the segments stand that are to be replaced. ok is false when one of them does not any more.
-func (l *Log) findSegments(replaced []segmentKey) (at int, ok bool) {
-	at = slices.IndexFunc(l.segments, func(s *logSegment) bool { return s.base == replaced[0].base })
-	if at < 0 || at+len(replaced) > len(l.segments) {
-		return 0, false
-	}
-	for i, k := range replaced {
-		if s := l.segments[at+i]; s.base != k.base || s.generation != k.generation {
-			return 0, false
-		}
-	}
-	return at, true
-}
-
 // replace puts a segment in the place of others. Their files go when a durable checkpoint names the new one. Errors: they do not
 // stand there. Requires: files have all of them durably.
 func (l *Log) replace(r *replacement) error {
 	if len(r.replaced) > 0 {
-		at, ok := l.findSegments(r.replaced)
+		at, ok := l.segments.find(r.replaced)
 		if !ok || r.segment.end != l.segments[at+len(r.replaced)-1].end {
 			return fmt.Errorf("%w: %s has not the segments from offset %d on that were replaced", errInconsistentJournal, l.Name, r.replaced[0].base)
 		}
@@ -146,28 +114,28 @@ func (l *Log) replace(r *replacement) error {
 		}
 		l.segments = slices.Concat(l.segments[:at], []*logSegment{r.segment}, l.segments[end:])
 		l.bytes += int64(r.segment.size)
-		l.generation = max(l.generation, r.segment.generation)
-		l.swaps++
-		l.base.Txns.RemoveAborted(r.removedAborts)
+		l.compaction.generation = max(l.compaction.generation, r.segment.generation)
+		l.compaction.swaps++
+		l.anchor.producers.Txns.RemoveAborted(r.removedAborts)
 		l.producers.Txns.RemoveAborted(r.removedAborts)
 		l.invalidate()
 	}
-	l.clean, l.basis = max(l.clean, r.cleanEnd), max(l.basis, r.offsetMapEnd)
+	l.compaction.cleanEnd, l.compaction.offsetMapEnd = max(l.compaction.cleanEnd, r.cleanEnd), max(l.compaction.offsetMapEnd, r.offsetMapEnd)
 	return nil
 }
 
 // markSyncedBelow has files count as complete and durable below the offset, where a segment ends. That is so when something there was replaced; a
 // checkpoint from before need not know it yet.
 func (l *Log) markSyncedBelow(end record.Offset) {
-	if l.saved <= end { // the unfinished block that is kept was of a file that goes
+	if l.writeback.syncedEnd <= end { // the unfinished block that is kept was of a file that goes
 		l.advanceSyncedEnd(end, nil)
-		l.risky = false
+		l.lastBlock.blocksWriteback = false
 		for _, s := range l.segments {
 			s.fileExists = s.fileExists || s.end <= end
 		}
 	}
-	if l.filled <= end {
-		l.filled, l.block = end, nil
+	if l.writeback.fileEnd <= end {
+		l.writeback.fileEnd, l.lastBlock.written = end, nil
 	}
 	l.advanceAnchor(end, len(l.tail))
 	n := 0
@@ -178,18 +146,9 @@ func (l *Log) markSyncedBelow(end record.Offset) {
 	l.recountBacklog()
 }
 
-// recountBacklog counts what the log's files lack.
-func (l *Log) recountBacklog() {
-	bytes := 0
-	for i := l.row(l.filled); i < len(l.tail) && l.tail[i].base < l.journaledEnd(); i++ {
-		bytes += int(l.tail[i].bytes)
-	}
-	l.lack(bytes)
-}
-
 // replayReplaced redoes an entry of that kind.
 func (l *Log) replayReplaced(e *journal.Entry) error {
-	l.directory.compacts = true
+	l.directory.compactor.formatInUse = true
 	r, err := decodeReplacement(e)
 	if err != nil {
 		return err
@@ -202,40 +161,7 @@ func (l *Log) truncatesCompacted(end record.Offset) bool {
 	if mutant.On(mutant.CleanAboveCut) {
 		return false
 	}
-	return end < l.basis
-}
-
-// hasGaps says whether offsets may be missing between batches of some segment.
-func (l *Log) hasGaps() bool {
-	return slices.ContainsFunc(l.segments, func(s *logSegment) bool { return s.mayHaveGaps })
-}
-
-// stateVersion is that of the next checkpoint: what was never compacted, or never had transactions, stays as older versions read it.
-func (d *Directory) stateVersion() uint16 {
-	switch {
-	case d.transacts:
-		return stateVersionTransactions
-	case d.compacts:
-		return stateVersionCompaction
-	}
-	return stateVersionBase
-}
-
-// findInFilesWithRetry is findInFiles, and begins anew when a segment was replaced meanwhile, or the start of the log moved. Errors: as of
-// FindTimestamp.
-func (l *Log) findInFilesWithRetry(t *task.Task, timestamp int64, from, limit record.Offset) (Located, error) {
-	return retryIfStale(t, l, func(t *task.Task) (Located, error) { return l.findInFiles(t, timestamp, max(from, l.start), limit) })
-}
-
-// retryIfStale looks for something in files of the log until none of them is replaced meanwhile.
-func retryIfStale(t *task.Task, l *Log, find func(t *task.Task) (Located, error)) (Located, error) {
-	for {
-		swaps, cuts := l.swaps, l.version
-		found, err := find(t)
-		if !errors.Is(err, errStale) || l.swaps == swaps && l.version == cuts || l.directory.logs.At(l.Number) != l {
-			return found, err
-		}
-	}
+	return end < l.compaction.offsetMapEnd
 }
 
 // fields say what was replaced by what.

@@ -113,7 +113,7 @@ func TestALogIsCompacted(t *testing.T) {
 			t.Errorf("%s: %v are in doubt", when, l.Doubts())
 		}
 	}
-	r.step(func() { r.directory.forced = true; r.directory.work.Raise() })
+	r.step(func() { r.directory.checkpointer.forced = true; r.directory.checkpointer.wake.Raise() })
 	r.advance(100 * time.Millisecond)
 	check("at first")
 	r.crash(simdisk.PowerLoss)
@@ -201,7 +201,11 @@ func TestCompactionIsConfiguredWhileItWaits(t *testing.T) {
 		})
 		return count
 	}
-	r.step(func() { d.Find(topic, 0).Settle(100); d.forced = true; d.work.Raise() })
+	r.step(func() {
+		d.Find(topic, 0).Settle(100)
+		d.checkpointer.forced = true
+		d.checkpointer.wake.Raise()
+	})
 	r.advance(10 * time.Second)
 	if n := left(); n != 100 {
 		t.Fatalf("%d records are left before the first look", n)

@@ -47,7 +47,7 @@ func TestTransactionsAreCompacted(t *testing.T) {
 			}
 		}
 	}
-	r.step(func() { r.directory.forced = true; r.directory.work.Raise() })
+	r.step(func() { r.directory.checkpointer.forced = true; r.directory.checkpointer.wake.Raise() })
 	r.advance(100 * time.Millisecond)
 	check := func(when string) {
 		t.Helper()

@@ -24,10 +24,10 @@ type segmentWriter struct {
 // newSegmentWriter begins to write beside a group of segments.
 func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, error) {
 	l, d := p.log, p.log.directory
-	l.generation++ // also of what is given up: its name must not be met again
+	l.compaction.generation++ // also of what is given up: its name must not be met again
 	first, last := group[0], group[len(group)-1]
 	s := &logSegment{
-		base: first.base, end: last.end, generation: l.generation, hasGenerationName: true, firstTimestamp: first.firstTimestamp, maxTimestamp: -1, syncedMaxTimestamp: -1,
+		base: first.base, end: last.end, generation: l.compaction.generation, hasGenerationName: true, firstTimestamp: first.firstTimestamp, maxTimestamp: -1, syncedMaxTimestamp: -1,
 	}
 	s.index = newIndex(s.base, &l.config)
 	now := int64(d.env.Clock.Wall())
@@ -35,8 +35,8 @@ func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, 
 		s.replacedTimestamp = max(s.replacedTimestamp, x.retentionTimestamp(now))
 	}
 	stay := min(p.cleanEnd, p.offsets.end)
-	if l.keepsOf != nil {
-		stay = min(stay, l.keepsOf())
+	if l.compaction.retainTombstonesFrom != nil {
+		stay = min(stay, l.compaction.retainTombstonesFrom())
 	}
 	w := &segmentWriter{pass: p, group: group, segment: s, batchFilter: &batchFilter{
 		offsets: p.offsets, epochs: l.epochs.Clone(), producerLastOffsets: l.producers.LastOffsets(last.end),
@@ -51,7 +51,7 @@ func (w *segmentWriter) write(t *task.Task) error {
 	l, d := w.pass.log, w.pass.log.directory
 	path := l.path(w.segment)
 	for _, s := range w.group {
-		if l.doubtsIn(s) {
+		if l.corrupt.overlaps(s) {
 			return errCorruptSegment
 		}
 	}
@@ -140,18 +140,18 @@ func (w *segmentWriter) finish(t *task.Task) error {
 // have covered, and must not concern them.
 func (w *segmentWriter) syncNames(t *task.Task) error {
 	l, d := w.pass.log, w.pass.log.directory
-	l.syncing.lock(t) // a sync that closes a segment writes its index files, and must not do so meanwhile
-	defer l.syncing.unlock()
+	l.locks.sync.lock(t) // a sync that closes a segment writes its index files, and must not do so meanwhile
+	defer l.locks.sync.unlock()
 	l.lockFiles(t)
 	defer l.unlockAndRequeue()
-	if d.trash.blocks(l.Name) || l.naming > 0 {
+	if d.trash.blocks(l.Name) || l.dir.syncsInFlight > 0 {
 		return errStale
 	}
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
-	alone := !l.fresh
+	alone := !l.dir.hasNewFiles
 	_, err := d.env.Disk.SyncDir(l.dirPath()).Take(t)
-	if err == nil || errors.Is(err, env.ErrTooManyFiles) || errors.Is(err, env.ErrNotExist) || alone && !l.fresh && l.naming == 0 {
+	if err == nil || errors.Is(err, env.ErrTooManyFiles) || errors.Is(err, env.ErrNotExist) || alone && !l.dir.hasNewFiles && l.dir.syncsInFlight == 0 {
 		return err
 	}
 	return fmt.Errorf("%w: %w", errSync, err)
@@ -168,7 +168,7 @@ func (w *segmentWriter) removeFiles(t *task.Task) {
 		path := l.filePath(w.segment, kind)
 		d.files.invalidate(path)
 		if err := d.removeFile(t, path, d.mustYieldToClose); err != nil {
-			l.tidied = false
+			l.compaction.orphansRemoved = false
 		}
 	}
 }

@@ -17,28 +17,41 @@ type corruptRange struct {
 	reason    string // where the damage is; "" when it was found in an earlier life
 }
 
+// corruptRanges holds the corrupt ranges of a log. They ascend, and neither overlap nor touch.
+type corruptRanges []corruptRange
+
 // Doubts returns the ranges in doubt, ascending, as pairs of a first offset and the offset after the last.
 func (l *Log) Doubts() [][2]record.Offset {
-	all := make([][2]record.Offset, 0, len(l.doubts))
-	for _, d := range l.doubts {
+	all := make([][2]record.Offset, 0, len(l.corrupt))
+	for _, d := range l.corrupt {
 		all = append(all, [2]record.Offset{d.base, d.end})
 	}
 	return all
 }
 
-// doubtAt returns the doubt about the offset, or nil.
-func (l *Log) doubtAt(offset record.Offset) *corruptRange {
-	for i := range l.doubts {
-		if d := &l.doubts[i]; d.base <= offset && offset < d.end {
+// at returns the doubt about the offset, or nil.
+func (c corruptRanges) at(offset record.Offset) *corruptRange {
+	for i := range c {
+		if d := &c[i]; d.base <= offset && offset < d.end {
 			return d
 		}
 	}
 	return nil
 }
 
+// overlaps says whether something in the segment is in doubt.
+func (c corruptRanges) overlaps(s *logSegment) bool {
+	for _, d := range c {
+		if d.base < s.end && s.base < d.end {
+			return true
+		}
+	}
+	return false
+}
+
 // PastDamage returns the offset, or where the damage ends that it lies in.
 func (l *Log) PastDamage(offset record.Offset) record.Offset {
-	for d := l.doubtAt(offset); d != nil; d = l.doubtAt(offset) {
+	for d := l.corrupt.at(offset); d != nil; d = l.corrupt.at(offset) {
 		offset = d.end
 	}
 	return offset
@@ -57,7 +70,7 @@ func (l *Log) corruptionError(d *corruptRange) error {
 
 // markCorrupt puts the range in doubt, durably, and says so.
 func (l *Log) markCorrupt(base, end record.Offset, why string) {
-	if base >= end || l.covered(base, end) {
+	if base >= end || l.corrupt.covers(base, end) {
 		return
 	}
 	l.addCorruptRange(corruptRange{base, end, why})
@@ -73,9 +86,9 @@ func (l *Log) markCorrupt(base, end record.Offset, why string) {
 		base, end-1, l.Name, why))
 }
 
-func (l *Log) covered(base, end record.Offset) bool {
+func (c corruptRanges) covers(base, end record.Offset) bool {
 	for at := base; at < end; {
-		d := l.doubtAt(at)
+		d := c.at(at)
 		if d == nil {
 			return false
 		}
@@ -86,8 +99,8 @@ func (l *Log) covered(base, end record.Offset) bool {
 
 // addCorruptRange keeps the ranges ascending and apart.
 func (l *Log) addCorruptRange(d corruptRange) {
-	kept := l.doubts[:0:0]
-	for _, o := range l.doubts {
+	kept := l.corrupt[:0:0]
+	for _, o := range l.corrupt {
 		if o.end < d.base || d.end < o.base {
 			kept = append(kept, o)
 			continue
@@ -96,19 +109,19 @@ func (l *Log) addCorruptRange(d corruptRange) {
 	}
 	kept = append(kept, d)
 	slices.SortFunc(kept, func(a, b corruptRange) int { return int(a.base - b.base) })
-	l.doubts = kept
+	l.corrupt = kept
 	l.directory.readCache.invalidate(l.Number)
 }
 
-// forgetDoubts forgets what lies below the log's start.
-func (l *Log) forgetDoubts(start record.Offset) {
-	l.doubts = slices.DeleteFunc(l.doubts, func(d corruptRange) bool { return d.end <= start })
+// dropBelow forgets what lies below the log's start.
+func (c *corruptRanges) dropBelow(start record.Offset) {
+	*c = slices.DeleteFunc(*c, func(d corruptRange) bool { return d.end <= start })
 }
 
-// cutDoubts forgets what lies beyond the log's end.
-func (l *Log) cutDoubts(end record.Offset) {
-	l.doubts = slices.DeleteFunc(l.doubts, func(d corruptRange) bool { return d.base >= end })
-	for i := range l.doubts {
-		l.doubts[i].end = min(l.doubts[i].end, end)
+// truncate forgets what lies beyond the log's end.
+func (c *corruptRanges) truncate(end record.Offset) {
+	*c = slices.DeleteFunc(*c, func(d corruptRange) bool { return d.base >= end })
+	for i := range *c {
+		(*c)[i].end = min((*c)[i].end, end)
 	}
 }

@@ -35,8 +35,8 @@ func (l *Log) handleMissingFiles(t *task.Task, err error) (again bool, _ error) 
 		d.env.Talk.Say(fmt.Sprintf("MISSING: files of %s were removed (%v); it goes on with new ones, and what only those had is lost",
 			l.dirPath(), err))
 	}
-	d.eased = true
-	d.work.Raise() // whoever waits for room waits for this log, too
+	d.checkpointer.unblocked = true
+	d.checkpointer.wake.Raise() // whoever waits for room waits for this log, too
 	return true, nil
 }
 
@@ -47,7 +47,7 @@ func (l *Log) markMissingFiles(names []string) (lost bool) {
 			s.fileExists, s.unsynced, s.sealed, s.indexSums, s.index, lost = false, false, false, indexSums{}, nil, true
 		}
 	}
-	l.filled, l.block = l.saved, l.safe
+	l.writeback.fileEnd, l.lastBlock.written = l.writeback.syncedEnd, l.lastBlock.synced
 	l.recountBacklog()
 	l.invalidate()
 	return lost
@@ -60,6 +60,6 @@ func (l *Log) ensureDir(t *task.Task) ([]string, error) {
 	if !errors.Is(err, env.ErrNotExist) {
 		return names, err
 	}
-	l.folder = false
+	l.dir.durable = false
 	return nil, l.createDir(t)
 }

@@ -56,8 +56,8 @@ func TestALogOutlivesItsFiles(t *testing.T) {
 			r.checkpoint()
 			for range 2 {
 				l := r.directory.Find(topic, 0)
-				if err := r.directory.Failure(); err != nil || l.End() != 10 || l.saved != 10 {
-					t.Fatalf("%s, stopped %v: the log ends at %d, %d are saved; the directory: %v", name, stopped, l.End(), l.saved, err)
+				if err := r.directory.Failure(); err != nil || l.End() != 10 || l.writeback.syncedEnd != 10 {
+					t.Fatalf("%s, stopped %v: the log ends at %d, %d are saved; the directory: %v", name, stopped, l.End(), l.writeback.syncedEnd, err)
 				}
 				// What was written to a file that somebody removed while it was open is lost with it.
 				if served := r.readableOffsets(l); !strings.HasSuffix(served, "6789") {
@@ -131,8 +131,8 @@ func TestABusyLogOutlivesItsFiles(t *testing.T) {
 		}
 		r.checkpoint()
 		r.checkpoint()
-		if d.Failure() != nil || l.saved != l.End() {
-			t.Fatalf("seed %d: the log ends at %d, %d are saved; the directory: %v", seed, l.End(), l.saved, d.Failure())
+		if d.Failure() != nil || l.writeback.syncedEnd != l.End() {
+			t.Fatalf("seed %d: the log ends at %d, %d are saved; the directory: %v", seed, l.End(), l.writeback.syncedEnd, d.Failure())
 		}
 	}
 }
@@ -211,8 +211,8 @@ func TestAMissingFileWithoutDescriptorsIsWaitedFor(t *testing.T) {
 	r.step(func() { _ = appendBytes(l, 1) })
 	r.checkpoint()
 	r.checkpoint()
-	if d.Failure() != nil || l.saved != 2 {
-		t.Errorf("%d are saved; the directory: %v", l.saved, d.Failure())
+	if d.Failure() != nil || l.writeback.syncedEnd != 2 {
+		t.Errorf("%d are saved; the directory: %v", l.writeback.syncedEnd, d.Failure())
 	}
 }
 
@@ -233,10 +233,10 @@ func TestADroppedLogNeedsNoFiles(t *testing.T) {
 		})
 		r.advance(time.Second)
 		r.step(func() {
-			d.forced = true
-			d.work.Raise()
+			d.checkpointer.forced = true
+			d.checkpointer.wake.Raise()
 		})
-		for i := 0; l.filled < l.end && i < 10000; i++ {
+		for i := 0; l.writeback.fileEnd < l.end && i < 10000; i++ {
 			r.advance(10 * time.Microsecond)
 		}
 		r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpOpen), Files: "*.log", Effect: simdisk.FailBefore, Error: env.ErrNotExist})

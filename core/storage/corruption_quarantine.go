@@ -20,10 +20,10 @@ const QuarantinedBatchPrefix = "quarantine-batch-"
 // quarantineLost copies the file contents of every gap that was not written back yet.
 // Requires: the caller has claimed the log. Errors: the disk's; errStale.
 func (l *Log) quarantineLost(t *task.Task, cuts uint64) error {
-	if len(l.doubts) == 0 {
+	if len(l.corrupt) == 0 {
 		return nil
 	}
-	for i := l.row(l.filled); i < len(l.tail); i++ {
+	for i := l.tail.search(l.writeback.fileEnd); i < len(l.tail); i++ {
 		b := l.tail[i]
 		if !b.lost || b.quarantined {
 			continue
@@ -35,7 +35,7 @@ func (l *Log) quarantineLost(t *task.Task, cuts uint64) error {
 		if err != nil {
 			return err
 		}
-		i = l.row(b.base) // the tail may have been trimmed meanwhile
+		i = l.tail.search(b.base) // the tail may have been trimmed meanwhile
 		l.tail[i].quarantined = true
 	}
 	return nil
@@ -44,7 +44,7 @@ func (l *Log) quarantineLost(t *task.Task, cuts uint64) error {
 // quarantine makes a durable copy of what the segment file holds in the place of a batch, unless
 // that is all zeros or the disk is full. Errors: the disk's.
 func (l *Log) quarantine(t *task.Task, b *batchInfo) error {
-	d, s := l.directory, l.segmentOf(b.base)
+	d, s := l.directory, l.segments.containing(b.base)
 	within := int(b.position % env.BlockBytes)
 	blocks := d.env.Disk.Buffer(within + int(b.bytes))
 	defer d.env.Disk.FreeBuffer(blocks)

@@ -30,10 +30,10 @@ func (d *Directory) scrub(t *task.Task) {
 			}
 		}
 		if !d.stopping {
-			d.scrubStop.Wait(t, d.env.Loop.Now().Add(pause))
+			d.tasks.wakeScrubber.Wait(t, d.env.Loop.Now().Add(pause))
 		}
 	}
-	d.stopped()
+	d.tasks.done()
 }
 
 // nextSegmentToScrub returns the first segment with something saved at or after the place.
@@ -42,7 +42,7 @@ func (d *Directory) nextSegmentToScrub(t *task.Task, at LogNumber, base record.O
 	w.current = max(at, 1) - 1
 	for l := w.next(); l != nil; l = w.next() {
 		for _, s := range l.segments {
-			if (l.Number > at || s.base >= base) && s.base < l.saved {
+			if (l.Number > at || s.base >= base) && s.base < l.writeback.syncedEnd {
 				return l, s
 			}
 		}
@@ -64,7 +64,7 @@ func (d *Directory) scrubSegment(t *task.Task, l *Log, s *logSegment) error {
 		if read >= scanBytes {
 			// As long as it may take at the rate.
 			since = since.Add(time.Duration(read) * time.Second / time.Duration(d.options.ScrubBytes))
-			d.scrubStop.Wait(t, since)
+			d.tasks.wakeScrubber.Wait(t, since)
 			read, since = 0, d.env.Loop.Now()
 		}
 		if l.version != sc.version || d.logs.At(l.Number) != l {

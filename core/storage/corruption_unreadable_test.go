@@ -71,8 +71,8 @@ func (r *harness) makeLastBlockUnreadable(t *testing.T) {
 func (r *harness) checkpoint() {
 	r.advance(time.Second)
 	r.step(func() {
-		r.directory.forced = true
-		r.directory.work.Raise()
+		r.directory.checkpointer.forced = true
+		r.directory.checkpointer.wake.Raise()
 	})
 	r.advance(20 * time.Second) // with time for what is tried again
 }

@@ -45,79 +45,60 @@ type Options struct {
 	LargeBytes int // what comes at once to a log and has so many bytes may go to its file first, see pending.go; 0: nothing
 }
 
-// Directory is one open log directory.
+// Directory is one open log directory: a journal, the logs that share it, and their background tasks.
+// All methods run on the event loop.
 type Directory struct {
 	Identity  Identity
 	Recovered journal.Recovered
 
-	env           env.Env
-	options       Options
-	journal       *journal.Journal
+	env     env.Env
+	options Options
+	knobs   knobs
+	journal *journal.Journal
+
 	logs          ordered.Map[LogNumber, *Log]
-	byPartition   map[partitionKey]*Log // the same
+	byPartition   map[partitionKey]*Log // the same logs
 	lastLogNumber LogNumber
-	flights       []inflightCommit
-	landed        []inflightCommit // over: their memory is used again
-	woken         []*Log           // in onJournalProgress
-	votes         []byte           // the newest quorum state
-	epoch         int64            // the newest broker epoch, or -1
-	ranUnder      []Durability     // that the recovered journal was written under, in order (rule J17)
-	boot          env.File         // nil, or what says under which boot of the machine this process promises
-	sameBoot      bool             // the machine has run on since the newest broker epoch began
 
-	registered        bool // this process has a broker epoch
-	returnedFromKafka bool // Apache Kafka got the directory from us
+	node         nodeState
+	commits      commitTracker
+	backpressure backpressureState
+	writeback    writebackScheduler
+	large        largeAppendWriter
+	checkpointer checkpointerState
+	compactor    compactorState
+	txnFormat    txnFormatState
+	recovery     recoveryState
+	files        fileCache
+	readCache    readCache
+	trash        trash
+	tasks        taskGroup
+
+	returnedFromKafka bool // the directory was ours before Apache Kafka last used it
+	stopping          bool // Close has begun
+	closing           bool // the tasks have ended, and Close does what they would have done later
 	onFailure         func(error)
-	onFull            func()
-	compactorState
-	largeAppendWriter
-	txnFormatState
+	onYield           func(*logIterator) // test hook: called whenever an iterator yields
 
-	fillBytes  int // env.LimitFillBytes
-	knobs      knobs
-	files      fileCache
-	evicting   bool // a task syncs and closes files, see freeDescriptors
-	readCache  readCache
-	trash      trash
-	recovering bool
-	work       *task.Signal     // a checkpoint is due
-	want       error            // what logs could not be filled for when last tried, env.ErrNoSpace or env.ErrTooManyFiles: said once
-	wantDue    task.Instant     // when a checkpoint tries whether that is over
-	checked    journal.Location // where the journal was at the last checkpoint
-	needed     uint32           // the oldest segment that it needs
-	marks      journal.Marks    // as of then
-	eased      bool             // something that kept logs from being filled is over since
-	forced     bool             // fill everything at the next checkpoint
-	stopping   bool
-	closing    bool   // the tasks have ended: what they would have done later is done now
-	tasks      int    // that run
-	large      []*Log // have a whole piece to fill, and nobody does
-	ageing     ordered.Heap[ageEntry]
-	fillers    []*worker
-	claimed    []*Log         // are being filled
-	pieces     []*writeBuffer // that were filled, to be used again
-	lag        int            // bytes that large logs lack, as of the last look
-	late       bool           // one of them is, see isLate
-	lagging    lagError
-	scrubStop  *task.Signal
-	awayStop   *task.Signal
-	idle       *task.Signal
-	picture    *stateSnapshot               // a checkpoint that is being taken
-	firstPiece []byte                       // memory for the beginning of the next one
-	onYield    func(*logIterator)           // a test's: told when a share ends
-	gone       ordered.Map[LogNumber, bool] // while recovering: logs that the checkpoint had no time to write before they were dropped
-	goneUntil  journal.Moment               // entries of theirs up to here are nobody's
-	roomWaits  []func()                     // of who has more to append than the journal takes now
-	entryBody  [producerEntryBytes + 2]byte // of the entry that is being appended: no garbage for each
+	entryBody [producerEntryBytes + 2]byte // reused for each append, to avoid an allocation
+}
 
-	folderWaits bool // a checkpoint is due to say that the metadata log's folder is there
+// taskGroup counts the background tasks of a directory, so that Close can wait for them.
+//
+// Invariant: whatever increments running calls done exactly once.
+type taskGroup struct {
+	running        int
+	idle           *task.Signal // raised when running drops to zero
+	wakeScrubber   *task.Signal
+	wakeDirWatcher *task.Signal
 }
 
 // Open opens the log directory, or makes one, and recovers what it holds. It may wait long.
 // Errors: another process uses the folder (env.ErrLocked); the folder is another broker's, of another cluster or format;
 // the journal's.
 func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
-	d := &Directory{env: e, options: o, epoch: -1, fillBytes: e.Limits.Of(env.LimitFillBytes)}
+	d := &Directory{env: e, options: o, node: nodeState{brokerEpoch: -1}}
+	d.writeback.writeBytes = e.Limits.Of(env.LimitFillBytes)
 	if err := createDataDir(t, e.Disk, o.Folder); err != nil {
 		return nil, err
 	}
@@ -137,10 +118,10 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d.files = fileCache{disk: e.Disk, maxOpen: max(o.OpenFilesMax, minOpenFiles)}
 	d.readCache = newReadCache(e)
 	d.knobs = newKnobs(e.Limits)
-	d.work, d.idle, d.trash.wake = task.NewSignal(e.Loop), task.NewSignal(e.Loop), task.NewSignal(e.Loop)
-	d.proveDue = task.NewSignal(e.Loop)
-	d.scrubStop, d.awayStop, d.compactStop = task.NewSignal(e.Loop), task.NewSignal(e.Loop), task.NewSignal(e.Loop)
-	d.recovering = true
+	d.checkpointer.wake, d.tasks.idle, d.trash.wake = task.NewSignal(e.Loop), task.NewSignal(e.Loop), task.NewSignal(e.Loop)
+	d.large.wakeSyncer = task.NewSignal(e.Loop)
+	d.tasks.wakeScrubber, d.tasks.wakeDirWatcher, d.compactor.wake = task.NewSignal(e.Loop), task.NewSignal(e.Loop), task.NewSignal(e.Loop)
+	d.recovery.active = true
 	if left.leftByKafka() {
 		if err := d.importFromKafka(t, left); err != nil {
 			return nil, err
@@ -158,22 +139,22 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		if errors.Is(err, env.ErrTooManyFiles) {
 			d.freeDescriptors() // those that are only kept open are in its way
 		} else {
-			d.notifyFull()
+			d.backpressure.notifyFull()
 		}
 	})
 	d.journal.OnFailure(func(err error) {
 		d.wakeCapacityWaiters()
-		d.forgetBoot()
+		d.node.clearBootFile()
 		if d.onFailure != nil {
 			d.onFailure(err)
 		}
 	})
-	d.recovering = false
+	d.recovery.active = false
 	d.readBootFile(t)
-	d.gone = ordered.Map[LogNumber, bool]{}
+	d.recovery.droppedLogs = ordered.Map[LogNumber, bool]{}
 	for _, l := range d.logs.All {
 		l.durableEnd, l.durableStart = l.end, l.start
-		l.exposed, l.torn = !l.hasSyncedBlock(), len(l.safe) > 0
+		l.lastBlock.blocksLargeAppends, l.lastBlock.maybeTorn = !l.hasSyncedBlock(), len(l.lastBlock.synced) > 0
 	}
 	if d.Recovered.Fallback != "" {
 		e.Talk.Say(o.Folder + ": " + d.Recovered.Fallback)
@@ -193,7 +174,7 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	if err := d.resolveFileNames(t); err != nil {
 		return nil, err
 	}
-	d.checked = journal.Location{Segment: d.oldestNeededSegment(t, d.journal.Position())}
+	d.checkpointer.position = journal.Location{Segment: d.oldestNeededSegment(t, d.journal.Position())}
 	e.Loop.AtStepEnd(d.journal.Flush)
 	if err := d.verifyLargeAppends(t); err != nil {
 		return nil, err
@@ -208,7 +189,7 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d.startTask("scrub", d.scrub)
 	d.startTask("look whether the folder is there", d.watchDir)
 	if o.Compaction.Enabled {
-		d.sieving = make([]filterScratch, e.Work.Places())
+		d.compactor.scratch = make([]filterScratch, e.Work.Places())
 		d.startTask("compact logs", d.runCompactor)
 	}
 	return d, nil
@@ -219,13 +200,13 @@ const minOpenFiles = 16
 
 // startTask starts one of the directory's tasks. It calls stopped when it ends.
 func (d *Directory) startTask(name string, story func(*task.Task)) {
-	d.tasks++
+	d.tasks.running++
 	d.env.Loop.Go(name, story)
 }
 
-func (d *Directory) stopped() {
-	if d.tasks--; d.tasks == 0 {
-		d.idle.Raise()
+func (g *taskGroup) done() {
+	if g.running--; g.running == 0 {
+		g.idle.Raise()
 	}
 }
 
@@ -297,12 +278,12 @@ func (d *Directory) Drop(l *Log) {
 // removeLog takes the log out of the directory and its folder to the trash.
 func (d *Directory) removeLog(l *Log, sequence uint64) {
 	d.logs.Delete(l.Number)
-	d.picture.logDropped(l)
+	d.checkpointer.snapshot.logDropped(l)
 	if key := (partitionKey{l.TopicID, l.Partition}); d.byPartition[key] == l {
 		delete(d.byPartition, key)
 	}
 	l.invalidate()
-	l.lack(0)
+	l.writeback.setBacklog(0)
 	l.discardDir(sequence)
 }
 
@@ -312,32 +293,11 @@ func isMetadataTopic(id [16]byte) bool {
 	return id == metadata
 }
 
-// QuorumState returns the newest quorum state that was voted, or nil.
-func (d *Directory) QuorumState() []byte { return d.votes }
-
-// Vote writes the whole quorum state; done runs when it is durable (rules S9, J8).
-func (d *Directory) Vote(state []byte, done func()) {
-	d.votes = state
-	d.appendControl(journal.Entry{Kind: journal.Vote, Flags: journal.FlagRequired, Body: state}, done)
-}
-
 // Opened returns how often the directory was opened, also by this process.
 func (d *Directory) Opened() uint64 { return d.journal.Generation() }
 
-// BrokerEpoch returns the newest journalled broker epoch, or -1.
-func (d *Directory) BrokerEpoch() int64 { return d.epoch }
+// isDone says whether nothing is begun any more.
+func (d *Directory) isDone() bool { return d.stopping || d.journal.Failure() != nil }
 
-// SetBrokerEpoch journals the broker epoch of a confirmed registration (rule S10).
-func (d *Directory) SetBrokerEpoch(epoch int64) {
-	d.epoch, d.registered = epoch, true
-	d.appendControl(journal.Entry{Kind: journal.BrokerEpoch, Flags: journal.FlagRequired, Base: epoch}, nil)
-	d.startTask("note the machine's boot", d.writeBootFile)
-}
-
-func (d *Directory) appendControl(e journal.Entry, done func()) {
-	d.journal.Append(e, nil, true)
-	if done != nil {
-		f := d.currentCommit()
-		f.callbacks = append(f.callbacks, done)
-	}
-}
+// mustYieldToClose says that a task must end, whatever is left to do.
+func (d *Directory) mustYieldToClose() bool { return d.stopping && !d.closing }

@@ -7,6 +7,15 @@ import (
 	"barnabas/core/storage/journal"
 )
 
+// commitTracker advances the durable offsets of logs as the journal's commits complete.
+//
+// Invariant: inFlight ascends by sequence, and none of its advances lies beyond the end of its log.
+type commitTracker struct {
+	inFlight     []inflightCommit
+	free         []inflightCommit // completed, kept for reuse
+	advancedLogs []*Log           // scratch space of onJournalProgress
+}
+
 // inflightCommit is one commit that is not stable for everybody yet: what it makes stable when it is.
 type inflightCommit struct {
 	sequence  uint64
@@ -28,15 +37,15 @@ const (
 // currentCommit returns the flight of the commit that took the last entry.
 func (d *Directory) currentCommit() *inflightCommit {
 	sequence := d.journal.LastSequence()
-	if n := len(d.flights); n == 0 || d.flights[n-1].sequence != sequence {
+	if n := len(d.commits.inFlight); n == 0 || d.commits.inFlight[n-1].sequence != sequence {
 		f := inflightCommit{}
-		if last := len(d.landed) - 1; last >= 0 {
-			f, d.landed = d.landed[last], d.landed[:last]
+		if last := len(d.commits.free) - 1; last >= 0 {
+			f, d.commits.free = d.commits.free[last], d.commits.free[:last]
 		}
 		f.sequence = sequence
-		d.flights = append(d.flights, f)
+		d.commits.inFlight = append(d.commits.inFlight, f)
 	}
-	return &d.flights[len(d.flights)-1]
+	return &d.commits.inFlight[len(d.commits.inFlight)-1]
 }
 
 // trackAdvance notes that the commit that took the last entry, once stable, makes stable what the journal has of the log now.
@@ -59,21 +68,21 @@ func (d *Directory) trackAdvanceTo(l *Log, end record.Offset) {
 	f.advances = append(f.advances, logAdvance{l, l.start, end})
 }
 
-// keep takes back a flight that is over. Nothing is left in it but memory.
-func (d *Directory) keep(f inflightCommit, touched []logAdvance) {
-	if len(d.landed) == maxFreeCommits || cap(touched) > maxPooledAdvances {
+// recycle takes back a flight that is over. Nothing is left in it but memory.
+func (c *commitTracker) recycle(f inflightCommit, touched []logAdvance) {
+	if len(c.free) == maxFreeCommits || cap(touched) > maxPooledAdvances {
 		return
 	}
 	clear(touched)
 	clear(f.callbacks)
-	d.landed = append(d.landed, inflightCommit{advances: touched[:0], callbacks: f.callbacks[:0]})
+	c.free = append(c.free, inflightCommit{advances: touched[:0], callbacks: f.callbacks[:0]})
 }
 
-// capFlights lets no commit in flight make stable what a truncation has just taken from the log.
-func (d *Directory) capFlights(l *Log) {
-	for i := range d.flights {
-		for k := range d.flights[i].advances {
-			if t := &d.flights[i].advances[k]; t.log == l {
+// capAtEnd lets no commit in flight make stable what a truncation has just taken from the log.
+func (c *commitTracker) capAtEnd(l *Log) {
+	for i := range c.inFlight {
+		for k := range c.inFlight[i].advances {
+			if t := &c.inFlight[i].advances[k]; t.log == l {
 				t.end = min(t.end, l.end)
 			}
 		}
@@ -82,10 +91,10 @@ func (d *Directory) capFlights(l *Log) {
 
 // onJournalProgress moves stable ends as far as the marks of the journal allow.
 func (d *Directory) onJournalProgress(m journal.Marks) {
-	woken := d.woken[:0]
-	d.woken = nil // what is woken may come here again
-	kept := d.flights[:0]
-	for _, f := range d.flights {
+	woken := d.commits.advancedLogs[:0]
+	d.commits.advancedLogs = nil // what is woken may come here again
+	kept := d.commits.inFlight[:0]
+	for _, f := range d.commits.inFlight {
 		if f.sequence > m.Written {
 			kept = append(kept, f)
 			continue
@@ -94,7 +103,7 @@ func (d *Directory) onJournalProgress(m journal.Marks) {
 		touched := f.advances
 		left := touched[:0]
 		for _, t := range touched {
-			if !durable && (t.log.alwaysSync || d.options.Durability == Fsync || t.log.syncSequence > m.Durable) {
+			if !durable && (t.log.alwaysSync || d.options.Durability == Fsync || t.log.txnSync.sequence > m.Durable) {
 				left = append(left, t)
 				continue
 			}
@@ -112,10 +121,10 @@ func (d *Directory) onJournalProgress(m journal.Marks) {
 		for _, done := range f.callbacks {
 			d.env.Loop.Later(done)
 		}
-		d.keep(f, touched)
+		d.commits.recycle(f, touched)
 	}
-	clear(d.flights[len(kept):])
-	d.flights = kept
+	clear(d.commits.inFlight[len(kept):])
+	d.commits.inFlight = kept
 	d.wakeWorkers()
 	for _, l := range woken {
 		assert.That(l.durableEnd <= l.end, "the stable end does not pass the end")
@@ -124,5 +133,5 @@ func (d *Directory) onJournalProgress(m journal.Marks) {
 		}
 	}
 	clear(woken)
-	d.woken = woken
+	d.commits.advancedLogs = woken
 }

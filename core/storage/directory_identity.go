@@ -56,25 +56,6 @@ func openIdentity(t *task.Task, e env.Env, o Options) (id Identity, version int,
 	return id, version, false, err
 }
 
-// readFile reads a small file. Errors: the disk's; a file larger than most.
-func readFile(t *task.Task, disk env.Disk, name string, most int64) ([]byte, error) {
-	file, err := disk.Open(name, env.OpenExisting).Wait(t)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	size, err := file.Size().Wait(t)
-	if err != nil {
-		return nil, err
-	}
-	if size > most {
-		return nil, fmt.Errorf("%s: %w: %d bytes", name, errTooLarge, size)
-	}
-	p := make([]byte, size)
-	n, err := file.ReadAt(p, 0).Wait(t)
-	return p[:n], err
-}
-
 func parseIdentity(p []byte) (Identity, int, error) {
 	m, err := segment.DecodeMetaProperties(p)
 	switch {

@@ -29,10 +29,10 @@ func (d *Directory) watchDir(t *task.Task) {
 			break
 		}
 		if missed = away; !d.stopping {
-			d.awayStop.Wait(t, d.env.Loop.Now().Add(dirCheckInterval))
+			d.tasks.wakeDirWatcher.Wait(t, d.env.Loop.Now().Add(dirCheckInterval))
 		}
 	}
-	d.stopped()
+	d.tasks.done()
 }
 
 // checkDirExists returns the error that says that a file is missing if the whole directory is, and nil if not: it may come back, with all it

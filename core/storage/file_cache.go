@@ -22,6 +22,8 @@ type fileCache struct {
 	open    map[string]*openFile
 	lru     openFile // a ring of all that are open: recent.next was used last, recent.prev longest ago
 
+	evicting bool // a task is syncing and closing files, see freeDescriptors
+
 	failure   error       // the first failed sync; later syncs prove nothing
 	onFailure func(error) // reports a failed sync during eviction, which no log waits for
 }

@@ -135,8 +135,8 @@ func TestWriteBackErrorOfAnEvictedFileIsNoticed(t *testing.T) {
 			mustWait(t, d.journal.AwaitDurable(d.journal.LastSequence()))
 		})
 		r.step(func() {
-			d.forced = true
-			d.work.Raise()
+			d.checkpointer.forced = true
+			d.checkpointer.wake.Raise()
 		})
 		r.advance(5 * time.Second)
 		if !errors.Is(d.Failure(), errSync) {

@@ -127,7 +127,7 @@ func (p *modelHarness) run(story func(t *task.Task) error) error {
 		p.kernel.Run(p.kernel.Now().Add(50 * time.Microsecond))
 	}
 	if !ended && p.directory != nil {
-		return fmt.Errorf("%w: failure %v, stopping %v, %d tasks", errHangs, p.directory.Failure(), p.directory.stopping, p.directory.tasks)
+		return fmt.Errorf("%w: failure %v, stopping %v, %d tasks", errHangs, p.directory.Failure(), p.directory.stopping, p.directory.tasks.running)
 	}
 	return result
 }
@@ -230,7 +230,7 @@ func (p *modelHarness) batches(t *task.Task, l *Log) (all []modelBatch, err erro
 			}
 		}
 		if errors.Is(err, protocol.ErrKafkaStorageError) {
-			d := l.doubtAt(at)
+			d := l.corrupt.at(at)
 			if d == nil {
 				return all, fmt.Errorf("%s at %d: %w", l.Name, at, err)
 			}

@@ -157,8 +157,8 @@ func (p *modelHarness) vote(state string, epoch int64) {
 
 // checkpoint has the directory fill everything and write a checkpoint, and waits a while.
 func (p *modelHarness) checkpoint(t *task.Task) error {
-	p.directory.forced = true
-	p.directory.work.Raise()
+	p.directory.checkpointer.forced = true
+	p.directory.checkpointer.wake.Raise()
 	return p.sleep(t, 8*time.Millisecond)
 }
 
@@ -201,7 +201,7 @@ func (p *modelHarness) verifyTimestamps(t *task.Task) error {
 			if err != nil {
 				return err
 			}
-			if l.doubtAt(b.base) != nil {
+			if l.corrupt.at(b.base) != nil {
 				continue
 			}
 			if !found.Found || found.Base != b.base || found.MaxTimestamp != int64(b.number) {

@@ -26,7 +26,7 @@ func (d *Directory) hashLogs(add func(uint64)) {
 // hashPositions feeds where the logs' batches stand.
 func (d *Directory) hashPositions(add func(uint64)) {
 	for _, l := range d.logs.All {
-		add(uint64(l.saved))
+		add(uint64(l.writeback.syncedEnd))
 		for _, x := range l.segments {
 			add(uint64(x.base)<<32 ^ uint64(x.size))
 		}

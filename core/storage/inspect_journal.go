@@ -229,7 +229,7 @@ func (in *inspector) journalCheckpoint() error {
 	if err != nil {
 		return err
 	}
-	d := &Directory{epoch: -1, knobs: newKnobs(nil)}
+	d := &Directory{node: nodeState{brokerEpoch: -1}, knobs: newKnobs(nil)}
 	if err := d.decode(c.State); err != nil {
 		return in.report("state", err.Error())
 	}
@@ -239,11 +239,11 @@ func (in *inspector) journalCheckpoint() error {
 // state tells what a checkpoint knows of the directory.
 func (in *inspector) state(d *Directory) error {
 	under := "unknown"
-	if n := len(d.ranUnder); n > 0 {
-		under = durabilityText(int64(d.ranUnder[n-1]))
+	if n := len(d.node.pastDurability); n > 0 {
+		under = durabilityText(int64(d.node.pastDurability[n-1]))
 	}
-	err := in.report("state", "", Field{"last log", uint64(d.lastLogNumber)}, Field{"broker epoch", d.epoch}, Field{"durability", under},
-		Field{"quorum state", len(d.votes)}, Field{"logs", d.logs.Len()}, Field{"wastes", len(d.trash.items)})
+	err := in.report("state", "", Field{"last log", uint64(d.lastLogNumber)}, Field{"broker epoch", d.node.brokerEpoch}, Field{"durability", under},
+		Field{"quorum state", len(d.node.quorumState)}, Field{"logs", d.logs.Len()}, Field{"wastes", len(d.trash.items)})
 	if err != nil {
 		return err
 	}
@@ -265,19 +265,19 @@ func (in *inspector) state(d *Directory) error {
 // logState tells a log of a checkpoint, with all that belongs to it.
 func (in *inspector) logState(l *Log) error {
 	err := in.report("log", "", Field{"number", uint64(l.Number)}, Field{"name", l.Name}, Field{"topic", uuidEncoding.EncodeToString(l.TopicID[:])},
-		Field{"start", l.start}, Field{"end", l.end}, Field{"saved", l.saved}, Field{"folder durable", l.folder}, Field{"gaps", l.hasGaps()},
-		Field{"safe bytes", len(l.safe)})
+		Field{"start", l.start}, Field{"end", l.end}, Field{"saved", l.writeback.syncedEnd}, Field{"folder durable", l.dir.durable}, Field{"gaps", l.segments.mayHaveGaps()},
+		Field{"safe bytes", len(l.lastBlock.synced)})
 	for _, e := range l.epochs.All() {
 		if err == nil {
 			err = in.reportNested("epoch", "", Field{"epoch", e.Epoch}, Field{"start", e.Start})
 		}
 	}
-	for _, x := range l.doubts {
+	for _, x := range l.corrupt {
 		if err == nil {
 			err = in.reportNested("doubt", "", Field{"base", x.base}, Field{"last", x.end - 1})
 		}
 	}
-	for id, known := range l.base.All {
+	for id, known := range l.anchor.producers.All {
 		for _, b := range known.Window {
 			if err == nil {
 				err = in.reportNested("producer", "", Field{"id", id}, Field{"epoch", known.Epoch}, Field{"first sequence", b.FirstSequence},

@@ -50,9 +50,9 @@ type WasteReport struct {
 
 // Report says what the directory is now.
 func (d *Directory) Report() Report {
-	r := Report{BrokerEpoch: d.epoch}
-	if n := len(d.ranUnder); n > 0 {
-		r.Durability = d.ranUnder[n-1].String()
+	r := Report{BrokerEpoch: d.node.brokerEpoch}
+	if n := len(d.node.pastDurability); n > 0 {
+		r.Durability = d.node.pastDurability[n-1].String()
 	}
 	for _, l := range d.logs.All {
 		r.Logs = append(r.Logs, l.report())
@@ -64,8 +64,8 @@ func (d *Directory) Report() Report {
 }
 
 func (l *Log) report() LogReport {
-	r := LogReport{Number: uint64(l.Number), Name: l.Name, Start: l.start, End: l.end, Bytes: l.bytes, Folder: l.folder}
-	for _, x := range l.doubts {
+	r := LogReport{Number: uint64(l.Number), Name: l.Name, Start: l.start, End: l.end, Bytes: l.bytes, Folder: l.dir.durable}
+	for _, x := range l.corrupt {
 		r.Doubts = append(r.Doubts, DoubtReport{x.base, x.end - 1, x.reason})
 	}
 	for _, s := range l.segments {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 
-	"barnabas/core/env"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -37,7 +36,7 @@ func (d *Directory) export(t *task.Task) error {
 	if len(d.trash.items) > 0 {
 		return fmt.Errorf("%w: %s is not removed yet", errNotExportable, d.trash.items[0].from)
 	}
-	if d.votes != nil && d.options.Votes.ToFile == nil {
+	if d.node.quorumState != nil && d.options.Votes.ToFile == nil {
 		return fmt.Errorf("%w: there is a vote that nobody reads", errNotExportable)
 	}
 	var logs []*Log
@@ -67,10 +66,10 @@ func (l *Log) checkExportable() error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: %w", errNotExportable, err)
-	case len(l.doubts) > 0:
-		return fmt.Errorf("%w: offsets %d to %d of %s are damaged", errNotExportable, l.doubts[0].base, l.doubts[0].end-1, l.Name)
-	case l.saved < l.end || l.durableEnd < l.end || l.risky:
-		return fmt.Errorf("%w: %s has %d of %d offsets in its files", errNotExportable, l.Name, l.saved, l.end)
+	case len(l.corrupt) > 0:
+		return fmt.Errorf("%w: offsets %d to %d of %s are damaged", errNotExportable, l.corrupt[0].base, l.corrupt[0].end-1, l.Name)
+	case l.writeback.syncedEnd < l.end || l.durableEnd < l.end || l.lastBlock.blocksWriteback:
+		return fmt.Errorf("%w: %s has %d of %d offsets in its files", errNotExportable, l.Name, l.writeback.syncedEnd, l.end)
 	}
 	return nil
 }
@@ -93,7 +92,7 @@ func (d *Directory) exportOffsets(t *task.Task, logs []*Log) error {
 		if at.Offset = l.start; len(l.segments) > 0 && l.start > l.segments[0].base {
 			starts = append(starts, at)
 		}
-		if at.Offset = min(l.clean, l.end); l.config.Compact && at.Offset > l.start {
+		if at.Offset = min(l.compaction.cleanEnd, l.end); l.config.Compact && at.Offset > l.start {
 			clean = append(clean, at)
 		}
 	}
@@ -111,15 +110,6 @@ func (d *Directory) exportOffsets(t *task.Task, logs []*Log) error {
 	return nil
 }
 
-// recreateFile is writeWholeFile with a new name: one that is there may be what a failed sync of the folder left in memory only.
-func (d *Directory) recreateFile(t *task.Task, path string, p []byte) error {
-	d.files.invalidate(path)
-	if _, err := d.env.Disk.Remove(path).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
-		return err
-	}
-	return d.writeWholeFile(t, path, p)
-}
-
 // signature names the last commit of the journal.
 func (d *Directory) signature() string {
 	return fmt.Sprintf("%x-%d", d.journal.ID(), d.journal.LastSequence())
@@ -128,7 +118,7 @@ func (d *Directory) signature() string {
 // releaseOwnership makes the directory Kafka's as much as ours. Requires: it was exported, and the journal is closed.
 func (d *Directory) releaseOwnership(t *task.Task) error {
 	root := d.options.Folder + "/"
-	if err := d.recreateFile(t, root+segment.CleanShutdownFile, segment.EncodeSignedShutdown(d.epoch, d.signature())); err != nil {
+	if err := d.recreateFile(t, root+segment.CleanShutdownFile, segment.EncodeSignedShutdown(d.node.brokerEpoch, d.signature())); err != nil {
 		return err
 	}
 	d.files.closeIdle(true)
@@ -136,21 +126,4 @@ func (d *Directory) releaseOwnership(t *task.Task) error {
 		return err
 	}
 	return writeIdentity(t, d.env, d.options.Folder, d.Identity, sharedVersion)
-}
-
-// emptyTrash removes what waits to be removed, whatever its delay.
-func (d *Directory) emptyTrash(t *task.Task) error {
-	if err := d.renameTrash(t); err != nil {
-		return err
-	}
-	for _, w := range append([]*trashItem(nil), d.trash.items...) {
-		if !w.renamed {
-			continue
-		}
-		if err := d.deleteTrashItem(t, w); err != nil {
-			return err
-		}
-		d.trash.remove(w)
-	}
-	return nil
 }

@@ -17,8 +17,8 @@ func (l *Log) export(t *task.Task) error {
 	if err := l.createDir(t); err != nil {
 		return err
 	}
-	if l.intact && !l.alwaysSync { // but leader epochs may have begun
-		if l.epochs.Fingerprint() == l.intactAt {
+	if l.dir.exported && !l.alwaysSync { // but leader epochs may have begun
+		if l.epochs.Fingerprint() == l.dir.exportedEpochs {
 			return nil
 		}
 		// Its name is durable, and stays.
@@ -55,15 +55,17 @@ func (l *Log) export(t *task.Task) error {
 }
 
 // markExported notes that the log's folder holds what a clean stop has to leave.
-func (l *Log) markExported() { l.intact, l.intactAt = true, l.epochs.Fingerprint() }
+func (l *Log) markExported() {
+	l.dir.exported, l.dir.exportedEpochs = true, l.epochs.Fingerprint()
+}
 
 // exportQuorumState writes quorum-state beside the metadata log.
 func (l *Log) exportQuorumState(t *task.Task) error {
 	d := l.directory
-	if !l.alwaysSync || d.votes == nil {
+	if !l.alwaysSync || d.node.quorumState == nil {
 		return nil
 	}
-	state, err := d.options.Votes.ToFile(d.votes)
+	state, err := d.options.Votes.ToFile(d.node.quorumState)
 	if err != nil {
 		return err
 	}

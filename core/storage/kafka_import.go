@@ -39,7 +39,7 @@ func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 	if err := d.removeOldJournal(t); err != nil {
 		return err
 	}
-	d.epoch = left.brokerEpoch
+	d.node.brokerEpoch = left.brokerEpoch
 	im := &importer{d: d, cleanShutdown: left.cleanShutdown}
 	if err := im.readOffsets(t); err != nil {
 		return err
@@ -149,7 +149,7 @@ func (d *Directory) importQuorumState(t *task.Task) error {
 			return err
 		}
 		state.LeaderEpoch = max(state.LeaderEpoch, l.epochs.Latest())
-		d.votes = d.options.Votes.FromFile(state)
+		d.node.quorumState = d.options.Votes.FromFile(state)
 		return nil
 	}
 	return fmt.Errorf("%s has no metadata log: it belongs to a broker whose controllers are elsewhere, and can't be taken over alone", d.options.Folder)

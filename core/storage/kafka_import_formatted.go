@@ -57,7 +57,7 @@ func (im *importer) importFormatted(t *task.Task, names []string) error {
 		}
 		d.lastLogNumber++
 		l := newLog(d, d.lastLogNumber, id, f.Partition, name)
-		l.folder = true
+		l.dir.durable = true
 		d.addLog(l)
 	}
 	d.env.Talk.Say(fmt.Sprintf("%s was formatted for Apache Kafka and not used yet: its cluster begins here", d.options.Folder))

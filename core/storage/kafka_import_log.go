@@ -34,7 +34,7 @@ func (im *importer) importLog(t *task.Task, name string, f segment.Folder) error
 	}
 	d.lastLogNumber++
 	l := newLog(d, d.lastLogNumber, id, f.Partition, name)
-	l.folder = true
+	l.dir.durable = true
 	bases, snapshots, err := im.classifyFiles(l, names)
 	if err != nil {
 		return err
@@ -49,7 +49,7 @@ func (im *importer) importLog(t *task.Task, name string, f segment.Folder) error
 		for _, s := range l.segments {
 			s.mayHaveGaps = true
 		}
-		l.clean, l.basis = clean, clean
+		l.compaction.cleanEnd, l.compaction.offsetMapEnd = clean, clean
 	}
 	point, ok := im.recoveryPoints[f]
 	if im.cleanShutdown || !ok {
@@ -67,10 +67,10 @@ func (im *importer) importLog(t *task.Task, name string, f segment.Folder) error
 	if l.start > l.end {
 		return fmt.Errorf("its log start %d lies beyond its end %d", l.start, l.end)
 	}
-	l.filled, l.saved, l.anchor = l.end, l.end, l.end
+	l.writeback.fileEnd, l.writeback.syncedEnd, l.anchor.offset = l.end, l.end, l.end
 	l.highWatermark = min(max(im.highWatermarks[f], l.start), l.end)
-	l.producers = l.base.Clone()
-	if l.base.Txns.InUse() {
+	l.producers = l.anchor.producers.Clone()
+	if l.anchor.producers.Txns.InUse() {
 		d.useTransactionFormat()
 	}
 	if im.cleanShutdown {
@@ -178,13 +178,4 @@ func (l *Log) importIndex(t *task.Task, s *logSegment) error {
 		s.indexSums = indexSumsOf(&x)
 	}
 	return nil
-}
-
-func fileSize(t *task.Task, disk env.Disk, path string) (int64, error) {
-	file, err := disk.Open(path, env.OpenExisting).Wait(t)
-	if err != nil {
-		return 0, err
-	}
-	defer file.Close()
-	return file.Size().Wait(t)
 }

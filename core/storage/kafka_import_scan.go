@@ -75,7 +75,7 @@ func (im *importer) importProducers(t *task.Task, l *Log, snapshots []record.Off
 			im.d.env.Talk.Say(fmt.Sprintf("%s/%s: %v: an older one is taken", l.Name, name, err))
 			continue
 		}
-		l.base = producers.FromSnapshot(states)
+		l.anchor.producers = producers.FromSnapshot(states)
 		return snapshots[i], nil
 	}
 	return 0, nil
@@ -220,7 +220,7 @@ func (l *Log) importBatch(s *logSegment, p []byte, h *record.Header, covered rec
 	}
 	if h.BaseOffset >= covered {
 		b := newBatchInfo(p, h, journal.Location{})
-		l.base.Apply(b.producerBatch())
+		l.anchor.producers.Apply(b.producerBatch())
 	}
 }
 
@@ -285,6 +285,6 @@ func (l *Log) importLastBlock(t *task.Task, s *logSegment) error {
 	if _, err := file.ReadAt(p, int64(s.size)-int64(len(p))).Wait(t); err != nil {
 		return err
 	}
-	l.block, l.safe = p, p
+	l.lastBlock.written, l.lastBlock.synced = p, p
 	return nil
 }

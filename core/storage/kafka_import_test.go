@@ -154,7 +154,7 @@ func TestWhatKafkaTornIsCut(t *testing.T) {
 	populateKafkaDirectory(r, false)
 	r.replaceFile("data/"+segment.RecoveryPointFile, segment.EncodeOffsets([]segment.PartitionOffset{{Topic: "orders", Offset: 12}}))
 	l := r.directory.Find(topic, 0)
-	s, old := l.segmentOf(16), l.segments
+	s, old := l.segments.containing(16), l.segments
 	name := fmt.Sprintf("orders-0/%020d.log", s.base)
 	text, _ := r.readFile(name)
 	p := []byte(text)

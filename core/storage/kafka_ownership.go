@@ -73,7 +73,7 @@ func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 	if !n.leftByKafka() {
 		for _, l := range d.logs.All {
 			l.markExported() // our own clean stop left it complete, and its folder durable
-			l.folder, l.torn = true, false
+			l.dir.durable, l.lastBlock.maybeTorn = true, false
 			l.useKafkaNames()
 		}
 	}

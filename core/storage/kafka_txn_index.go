@@ -31,7 +31,7 @@ func (im *importer) importTxnIndexes(t *task.Task, l *Log, covered record.Offset
 		}
 		for _, a := range all {
 			if a.Marker < covered {
-				l.base.Txns.RestoreAborted(a)
+				l.anchor.producers.Txns.RestoreAborted(a)
 			}
 		}
 	}

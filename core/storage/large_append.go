@@ -37,6 +37,18 @@ const (
 // are written to the system's memory. Up to there, who fills logs leaves the device to others now and then (pace).
 const busyLagDivisor = 4
 
+// largeAppendState tracks the appends of a log that bypass the journal.
+//
+// Invariant: the pending groups are contiguous, end at the log end offset, and are in no journal
+// entry yet. They are journaled before any other entry of the log (see journalPending).
+type largeAppendState struct {
+	pending    []*appendGroup // oldest first
+	queued     bool           // the log is in largeAppendWriter.queue
+	writing    bool           // a writer task is working on the pending groups
+	syncQueued bool           // the log is in largeAppendWriter.syncQueue
+	verifying  bool           // recovery is verifying batches that exist only in the segment files
+}
+
 // appendGroup is what goes to a file in one write.
 type appendGroup struct {
 	base, end     record.Offset
@@ -59,18 +71,15 @@ func (l *Log) appendBatch(p []byte, h *record.Header, arriving int) []byte {
 	return memory
 }
 
-// lack notes how many bytes the log's files lack.
-func (l *Log) lack(bytes int) { l.unfilled = max(0, bytes) }
-
 // shouldBypassJournal says whether a batch goes to the log's file before the journal hears of it.
 func (l *Log) shouldBypassJournal(h *record.Header, arriving int) bool {
 	d := l.directory
 	switch {
-	case d.want != nil || h.BaseOffset != l.end:
+	case d.backpressure.shortage != nil || h.BaseOffset != l.end:
 		return false
-	case len(l.pending) > 0: // it can't come before them
+	case len(l.large.pending) > 0: // it can't come before them
 		return true
-	case d.options.LargeBytes == 0 || arriving < d.options.LargeBytes || l.alwaysSync || l.bypassesCache || isCoordinatorLog(l.Name):
+	case d.options.LargeBytes == 0 || arriving < d.options.LargeBytes || l.alwaysSync || l.txnSync.bypassesCache || isCoordinatorLog(l.Name):
 		return false
 	}
 	// Where acknowledgements wait for the system's memory alone, that takes the file's part at once.
@@ -79,17 +88,17 @@ func (l *Log) shouldBypassJournal(h *record.Header, arriving int) bool {
 
 // canBypassJournal says whether the log's file may be written before the journal knows what.
 func (l *Log) canBypassJournal() bool {
-	return l.canWriteBack() && !l.risky && !l.exposed && l.directory.want == nil
+	return l.canWriteBack() && !l.lastBlock.blocksWriteback && !l.lastBlock.blocksLargeAppends && l.directory.backpressure.shortage == nil
 }
 
 // isDiskBusy says whether the disk has more to write than it can.
 func (d *Directory) isDiskBusy() bool {
-	waits := (d.journal.Waiting() + d.pendingBytes) / d.options.LargeBytes
+	waits := (d.journal.Waiting() + d.large.pendingBytes) / d.options.LargeBytes
 	now := d.env.Loop.Now()
-	if waits >= busyFactor || busyLagDivisor*d.lag >= d.options.Journal.ArenaBytesMax || now < d.busyUntil && waits >= stillBusyFactor {
-		d.busyUntil = now.Add(busyHoldTime)
+	if waits >= busyFactor || busyLagDivisor*d.writeback.lagBytes >= d.options.Journal.ArenaBytesMax || now < d.large.busyUntil && waits >= stillBusyFactor {
+		d.large.busyUntil = now.Add(busyHoldTime)
 	}
-	return now < d.busyUntil
+	return now < d.large.busyUntil
 }
 
 // maxPendingBytes is how much may be pending before producers wait: one spare segment is kept for a full disk, and has to take it.
@@ -102,9 +111,9 @@ func (d *Directory) enableLargeAppendFormat() bool {
 	if d.journal.MayHold(d.largeAppendKind()) {
 		return true
 	}
-	if !d.toFile {
-		d.toFile, d.toFileWaits = true, true
-		d.work.Raise()
+	if !d.large.formatRequested {
+		d.large.formatRequested, d.checkpointer.dueForLargeAppends = true, true
+		d.checkpointer.wake.Raise()
 	}
 	return false
 }
@@ -124,13 +133,13 @@ func (l *Log) bufferLargeAppend(p []byte, h *record.Header, arriving int) []byte
 	}
 	l.addBatch(b)
 	g.end, g.batches, g.bytes = l.end, g.batches+1, g.bytes+len(p)
-	d.pendingBytes += len(p)
+	d.large.pendingBytes += len(p)
 	d.journal.Reserve(len(p))
-	if !l.waits {
-		l.waits = true
-		d.waiting = append(d.waiting, l)
+	if !l.large.queued {
+		l.large.queued = true
+		d.large.queue = append(d.large.queue, l)
 	}
-	if l.pending[0] == g && g.batches == 1 { // nobody is under way for the log
+	if l.large.pending[0] == g && g.batches == 1 { // nobody is under way for the log
 		d.wakeLargeAppendWriters()
 	}
 	return memory
@@ -139,34 +148,34 @@ func (l *Log) bufferLargeAppend(p []byte, h *record.Header, arriving int) []byte
 // groupFor returns the group that a batch of so many bytes joins.
 func (l *Log) groupFor(base record.Offset, begins bool, bytes, arriving int) *appendGroup {
 	size := max(bytes, min(arriving, l.directory.knobs.largeWriteBytes))
-	if n := len(l.pending); n > 0 {
-		last := l.pending[n-1]
+	if n := len(l.large.pending); n > 0 {
+		last := l.large.pending[n-1]
 		if !begins && !last.writing && last.batches < l.directory.knobs.largeWriteBatches && last.memory.Rest() >= bytes {
 			return last
 		}
 		size = max(size, min(2*last.bytes, l.directory.knobs.largeWriteBytes)) // there is more than the disk takes one by one
 	}
 	g := &appendGroup{base: base, startsSegment: begins, memory: l.directory.journal.Beside(l.segments[len(l.segments)-1].size, size)}
-	l.pending = append(l.pending, g)
+	l.large.pending = append(l.large.pending, g)
 	return g
 }
 
 // journaledEnd returns the end of what the journal knows of the log.
 func (l *Log) journaledEnd() record.Offset {
-	if len(l.pending) > 0 {
-		return l.pending[0].base
+	if len(l.large.pending) > 0 {
+		return l.large.pending[0].base
 	}
 	return l.end
 }
 
 // journalPending has everything that is pending enter the journal. A group that is being written then ends as what was filled.
 func (l *Log) journalPending() {
-	groups := l.pending
+	groups := l.large.pending
 	if len(groups) == 0 {
 		return
 	}
-	l.pending = nil
-	i := l.row(groups[0].base)
+	l.large.pending = nil
+	i := l.tail.search(groups[0].base)
 	for _, g := range groups {
 		for begins := g.startsSegment; i < len(l.tail) && l.tail[i].base < g.end; i++ {
 			l.journalPendingBatch(&l.tail[i], g, begins)
@@ -194,7 +203,7 @@ func (l *Log) journalPendingBatch(b *batchInfo, g *appendGroup, begins bool) {
 // releaseGroup ends that a group is pending.
 func (l *Log) releaseGroup(g *appendGroup) {
 	d := l.directory
-	d.pendingBytes -= g.bytes
+	d.large.pendingBytes -= g.bytes
 	d.journal.Reserve(-g.bytes)
 	if !g.writing { // who writes it releases it
 		g.memory.Release()
@@ -203,9 +212,9 @@ func (l *Log) releaseGroup(g *appendGroup) {
 
 // truncatePending takes back what is pending from the border on.
 func (l *Log) truncatePending(border record.Offset) {
-	n := len(l.pending)
-	for ; n > 0 && l.pending[n-1].base >= border; n-- {
-		l.releaseGroup(l.pending[n-1])
+	n := len(l.large.pending)
+	for ; n > 0 && l.large.pending[n-1].base >= border; n-- {
+		l.releaseGroup(l.large.pending[n-1])
 	}
-	l.pending = l.pending[:n]
+	l.large.pending = l.large.pending[:n]
 }

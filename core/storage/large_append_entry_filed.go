@@ -84,7 +84,7 @@ func (l *Log) replayBatches(e *journal.Entry) (*largeAppendEntry, error) {
 	if l.end != record.Offset(e.End) {
 		return nil, fmt.Errorf("%w: log %d (%s) ends at %d after an entry up to %d", errInconsistentJournal, l.Number, l.Name, l.end, e.End)
 	}
-	l.folder, l.toClose = true, l.toClose || e.Flags&journal.FlagStartsSegment != 0
+	l.dir.durable, l.writeback.needsSeal = true, l.writeback.needsSeal || e.Flags&journal.FlagStartsSegment != 0
 	for _, s := range l.segments {
 		s.fileExists = true
 	}
@@ -94,10 +94,10 @@ func (l *Log) replayBatches(e *journal.Entry) (*largeAppendEntry, error) {
 // trustFilesUpTo has the log's files count as durable up to an offset. The block is what the last one has after its last whole block, if that is known.
 func (l *Log) trustFilesUpTo(end record.Offset, block []byte) {
 	l.advanceSyncedEnd(end, bytes.Clone(block))
-	l.filled, l.block = l.saved, l.safe
+	l.writeback.fileEnd, l.lastBlock.written = l.writeback.syncedEnd, l.lastBlock.synced
 	l.recountBacklog()
 	_, at := l.positionOf(end)
-	l.risky = int(at%env.BlockBytes) != len(block)
+	l.lastBlock.blocksWriteback = int(at%env.BlockBytes) != len(block)
 }
 
 // fields say what the entry says.

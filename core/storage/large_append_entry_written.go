@@ -54,15 +54,15 @@ const syncedEntryBytes = 8
 // journalSynced has the journal say up to where the log's files are durable.
 func (l *Log) journalSynced() {
 	d := l.directory
-	s, at := l.positionOf(l.saved)
+	s, at := l.positionOf(l.writeback.syncedEnd)
 	if s == nil || !d.journal.MayHold(journal.Synced) { // a start had no room for a checkpoint of its own; the next one says the same
 		return
 	}
 	body := binary.BigEndian.AppendUint32(make([]byte, 0, syncedEntryBytes), at)
 	d.journal.Append(journal.Entry{
-		Kind: journal.Synced, Flags: journal.FlagRequired, Log: uint64(l.Number), Base: int64(s.base), End: int64(l.saved),
-		Body: binary.BigEndian.AppendUint32(body, record.Checksum(l.safe)),
-	}, l.safe, false)
+		Kind: journal.Synced, Flags: journal.FlagRequired, Log: uint64(l.Number), Base: int64(s.base), End: int64(l.writeback.syncedEnd),
+		Body: binary.BigEndian.AppendUint32(body, record.Checksum(l.lastBlock.synced)),
+	}, l.lastBlock.synced, false)
 }
 
 // replaySynced has the log's files count as durable as far as such an entry says.
@@ -70,7 +70,7 @@ func (l *Log) replaySynced(e *journal.Entry, payload []byte) error {
 	if len(e.Body) != syncedEntryBytes || record.Offset(e.End) > l.end {
 		return fmt.Errorf("%w: log %d (%s) ends at %d, and its files are durable up to %d", errInconsistentJournal, l.Number, l.Name, l.end, e.End)
 	}
-	if record.Offset(e.End) <= l.saved {
+	if record.Offset(e.End) <= l.writeback.syncedEnd {
 		return nil
 	}
 	if record.Checksum(payload) != binary.BigEndian.Uint32(e.Body[4:]) {
@@ -81,7 +81,7 @@ func (l *Log) replaySynced(e *journal.Entry, payload []byte) error {
 	for _, s := range l.segments {
 		s.fileExists = s.fileExists || s.base < record.Offset(e.End)
 	}
-	l.folder = true
+	l.dir.durable = true
 	l.trustFilesUpTo(record.Offset(e.End), payload)
 	return nil
 }

@@ -32,7 +32,7 @@ func (d *Directory) verifyLargeAppends(t *task.Task) error {
 
 // lastUnsyncedLargeAppend returns the last batch that only a file has, and maybe not durably, or nil.
 func (l *Log) lastUnsyncedLargeAppend() *batchInfo {
-	for i := len(l.tail) - 1; i >= 0 && l.tail[i].end > l.saved; i-- {
+	for i := len(l.tail) - 1; i >= 0 && l.tail[i].end > l.writeback.syncedEnd; i-- {
 		if b := &l.tail[i]; b.isOnlyInFile() {
 			return b
 		}
@@ -42,13 +42,13 @@ func (l *Log) lastUnsyncedLargeAppend() *batchInfo {
 
 // verifyLargeAppends does it for one log. Errors: the disk's.
 func (l *Log) verifyLargeAppends(t *task.Task) error {
-	l.judges = true
-	defer func() { l.judges = false }()
+	l.large.verifying = true
+	defer func() { l.large.verifying = false }()
 	if err := l.rewriteUpTo(t, l.lastUnsyncedLargeAppend().end); err != nil {
 		return err
 	}
 	if l.directory.acksFromPageCache() {
-		l.directory.scheduleSync(l)
+		l.directory.large.scheduleSync(l)
 		return nil
 	}
 	return l.syncLargeAppends(t) // what counts is durable from now on
@@ -60,23 +60,23 @@ func (l *Log) rewriteUpTo(t *task.Task, end record.Offset) error {
 	l.lockFiles(t)
 	defer l.unlockAndRequeue()
 	for _, s := range l.segments {
-		if s.end > l.saved && s.base < end {
+		if s.end > l.writeback.syncedEnd && s.base < end {
 			s.fileExists, s.dirtyInPageCache = true, true // an entry names batches after the names of their files were durable
 		}
 	}
-	l.folder, l.risky = true, false
+	l.dir.durable, l.lastBlock.blocksWriteback = true, false
 	if mutant.On(mutant.WrittenNotJudged) {
 		l.trustFilesUpTo(end, nil)
 		return nil
 	}
-	for l.filled < min(end, l.end) {
+	for l.writeback.fileEnd < min(end, l.end) {
 		more, err := l.writeBack(t)
 		if errors.Is(err, env.ErrNoSpace) {
 			next := l.nextUnverifiedLargeAppend()
 			if next == nil {
 				return nil // the journal has the rest, which the fillers write when there is space
 			}
-			if !l.directory.sameBoot && next.base > l.filled { // the power loss took batches before it from the file
+			if !l.directory.node.sameBoot && next.base > l.writeback.fileEnd { // the power loss took batches before it from the file
 				l.truncateLost(next, err)
 				continue
 			}
@@ -91,7 +91,7 @@ func (l *Log) rewriteUpTo(t *task.Task, end record.Offset) error {
 
 // nextUnverifiedLargeAppend returns the first batch that is only in the file and was not rewritten yet, or nil.
 func (l *Log) nextUnverifiedLargeAppend() *batchInfo {
-	for i := l.row(l.filled); i < len(l.tail); i++ {
+	for i := l.tail.search(l.writeback.fileEnd); i < len(l.tail); i++ {
 		if b := &l.tail[i]; b.isOnlyInFile() {
 			return b
 		}
@@ -103,7 +103,7 @@ func (l *Log) nextUnverifiedLargeAppend() *batchInfo {
 func (l *Log) truncateLost(b *batchInfo, why error) {
 	d, end := l.directory, l.end
 	left := l.Truncate(b.base)
-	d.sameBoot = false // the page cache did not survive, whatever the boot id says
+	d.node.sameBoot = false // the page cache did not survive, whatever the boot id says
 	d.env.Probe.Sometimes(env.MarkAppendsCut)
 	d.env.Talk.Say(fmt.Sprintf("LOST: %s ends at offset %d, and ended at %d before a power loss or a file system failure; under durability=replicated the device need not have the last records (%v)",
 		l.Name, left, end, why))
@@ -111,7 +111,7 @@ func (l *Log) truncateLost(b *batchInfo, why error) {
 
 // readLargeAppend reads a batch that only its file has, laid out as it is there. Errors: the disk's; errStale, also when the batch is not whole.
 func (l *Log) readLargeAppend(t *task.Task, b *batchInfo, cuts uint64) ([]byte, pin, error) {
-	d, s := l.directory, l.segmentOf(b.base)
+	d, s := l.directory, l.segments.containing(b.base)
 	within := int(b.position % env.BlockBytes)
 	held := &diskBuffer{disk: d.env.Disk, bytes: d.env.Disk.Buffer(within + int(b.bytes))}
 	n, err := l.readAvailable(t, s, held.bytes[:roundUp(within+int(b.bytes))], int64(b.position)-int64(within))
@@ -131,7 +131,7 @@ func (l *Log) readLargeAppend(t *task.Task, b *batchInfo, cuts uint64) ([]byte, 
 		return nil, nil, err
 	}
 	why := fmt.Errorf("%s does not have at position %d what was written there", l.path(s), b.position)
-	if l.judges && (!d.sameBoot || isUnwritten) && b.base >= l.basis { // compaction has seen all below that, so it was durable
+	if l.large.verifying && (!d.node.sameBoot || isUnwritten) && b.base >= l.compaction.offsetMapEnd { // compaction has seen all below that, so it was durable
 		l.truncateLost(b, why)
 	} else {
 		l.markBatchLost(b, why)

@@ -47,9 +47,9 @@ func TestLargeAppendsInTheSystemsMemorySurviveTheProcessAlone(t *testing.T) {
 				})
 			}
 		}
-		end, saved := l.End(), l.saved
-		if l.StableEnd() != end || saved != 5 || l.filled != end {
-			t.Fatalf("seed %d: stable up to %d, in files up to %d, durably up to %d of %d", seed, l.StableEnd(), l.filled, saved, end)
+		end, saved := l.End(), l.writeback.syncedEnd
+		if l.StableEnd() != end || saved != 5 || l.writeback.fileEnd != end {
+			t.Fatalf("seed %d: stable up to %d, in files up to %d, durably up to %d of %d", seed, l.StableEnd(), l.writeback.fileEnd, saved, end)
 		}
 		r.runTask(func(t *task.Task) { mustWait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
 		for _, kind := range []simdisk.Crash{simdisk.ProcessDeath, simdisk.PowerLoss, simdisk.PowerLoss} {
@@ -89,16 +89,16 @@ func TestLargeAppendsInTheSystemsMemoryAreSyncedSoon(t *testing.T) {
 	l := r.openPageCacheLog()
 	r.step(func() { mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", 5000)), 0) })
 	r.advance(10 * time.Millisecond)
-	if l.StableEnd() != 2 || l.saved == 2 || !r.directory.journal.MayHold(journal.Written) {
-		t.Fatalf("stable up to %d, durable up to %d", l.StableEnd(), l.saved)
+	if l.StableEnd() != 2 || l.writeback.syncedEnd == 2 || !r.directory.journal.MayHold(journal.Written) {
+		t.Fatalf("stable up to %d, durable up to %d", l.StableEnd(), l.writeback.syncedEnd)
 	}
 	r.advance(3 * time.Second)
-	if l.saved != 2 {
-		t.Fatalf("after three seconds, the log is durable up to %d", l.saved)
+	if l.writeback.syncedEnd != 2 {
+		t.Fatalf("after three seconds, the log is durable up to %d", l.writeback.syncedEnd)
 	}
 	r.crash(simdisk.PowerLoss)
-	if l := r.mustOpen().Find(topic, 0); l.End() != 2 || l.saved != 2 {
-		t.Errorf("after a power loss the log ends at %d, and is durable up to %d", l.End(), l.saved)
+	if l := r.mustOpen().Find(topic, 0); l.End() != 2 || l.writeback.syncedEnd != 2 {
+		t.Errorf("after a power loss the log ends at %d, and is durable up to %d", l.End(), l.writeback.syncedEnd)
 	}
 }
 
@@ -170,8 +170,8 @@ func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 				missed++
 			}
 			r.advance(3 * time.Second) // files are synced
-			if l.saved != end {
-				t.Fatalf("seed %d, %s: durable up to %d of %d", seed, when, l.saved, end)
+			if l.writeback.syncedEnd != end {
+				t.Fatalf("seed %d, %s: durable up to %d of %d", seed, when, l.writeback.syncedEnd, end)
 			}
 			r.runTask(func(t *task.Task) { mustWait(t, d.journal.AwaitDurable(d.journal.LastSequence())) })
 			r.crash(simdisk.PowerLoss)
@@ -228,12 +228,12 @@ func TestFilesThatWereSyncedAfterACheckpointAreKept(t *testing.T) {
 	r.step(func() { mustAppendAsLeader(l, slices.Clone(p), 0) })
 	r.advance(10 * time.Millisecond)
 	r.crash(simdisk.ProcessDeath)
-	if l = r.mustOpen().Find(topic, 0); l.saved != 0 { // the start has written a checkpoint
-		t.Fatalf("the log is durable up to %d right after a start", l.saved)
+	if l = r.mustOpen().Find(topic, 0); l.writeback.syncedEnd != 0 { // the start has written a checkpoint
+		t.Fatalf("the log is durable up to %d right after a start", l.writeback.syncedEnd)
 	}
 	r.advance(3 * time.Second)
-	if l.saved != 2 {
-		t.Fatalf("after three seconds, the log is durable up to %d", l.saved)
+	if l.writeback.syncedEnd != 2 {
+		t.Fatalf("after three seconds, the log is durable up to %d", l.writeback.syncedEnd)
 	}
 	r.runTask(func(t *task.Task) { mustWait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
 	r.crash(simdisk.ProcessDeath)

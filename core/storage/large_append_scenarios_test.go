@@ -24,7 +24,7 @@ func withLargeAppends(before func(p *modelHarness, t *task.Task) error) func(p *
 			return err
 		}
 		p.options.LargeBytes, p.options.CheckpointBytes = largeAppendThreshold, 256<<10 // those checkpoints that the world asks for are enough
-		p.directory.toFile = true
+		p.directory.large.formatRequested = true
 		return p.checkpoint(t)
 	}
 }
@@ -262,8 +262,8 @@ func (p *modelHarness) checkpointAndVerify(t *task.Task) error {
 		return err
 	}
 	for _, l := range p.directory.Logs().All {
-		if len(l.doubts) > 0 {
-			return fmt.Errorf("%s doubts %v", l.Name, l.doubts)
+		if len(l.corrupt) > 0 {
+			return fmt.Errorf("%s doubts %v", l.Name, l.corrupt)
 		}
 	}
 	return nil

@@ -12,58 +12,58 @@ import (
 const largeAppendSyncInterval = time.Second
 
 // scheduleSync has the log's files synced soon.
-func (d *Directory) scheduleSync(l *Log) {
-	if l.proves {
+func (w *largeAppendWriter) scheduleSync(l *Log) {
+	if l.large.syncQueued {
 		return
 	}
-	l.proves = true
-	d.toProve = append(d.toProve, l)
-	d.proveDue.Raise()
+	l.large.syncQueued = true
+	w.syncQueue = append(w.syncQueue, l)
+	w.wakeSyncer.Raise()
 }
 
 // runLargeAppendSyncer makes large appends durable behind their acknowledgements, until the directory fails or closes: a clean stop syncs everything.
 func (d *Directory) runLargeAppendSyncer(t *task.Task) {
 	for !d.stopping && d.journal.Failure() == nil {
-		if len(d.toProve) == 0 {
-			d.proveDue.Wait(t, task.Never)
+		if len(d.large.syncQueue) == 0 {
+			d.large.wakeSyncer.Wait(t, task.Never)
 			continue
 		}
 		for next := d.env.Loop.Now().Add(largeAppendSyncInterval); d.env.Loop.Now() < next && !d.stopping; {
-			d.proveDue.Wait(t, next)
+			d.large.wakeSyncer.Wait(t, next)
 		}
 		if d.stopping {
 			break
 		}
-		logs := d.toProve
-		d.toProve = nil
+		logs := d.large.syncQueue
+		d.large.syncQueue = nil
 		for _, l := range logs {
-			l.proves = false
+			l.large.syncQueued = false
 		}
 		err := forEachParallel(t, "sync large appends", maxConcurrentSyncs, logs, func(t *task.Task, l *Log) error { return l.syncLargeAppends(t) })
 		switch {
 		case err == nil:
 		case d.handleShortage(err):
 			for _, l := range logs {
-				d.scheduleSync(l)
+				d.large.scheduleSync(l)
 			}
 		default:
 			d.journal.Fail(err)
 		}
 	}
-	d.stopped()
+	d.tasks.done()
 }
 
 // syncLargeAppends syncs the log's files, and has the journal say so. Errors: the disk's.
 func (l *Log) syncLargeAppends(t *task.Task) error {
-	d, saved := l.directory, l.saved
+	d, saved := l.directory, l.writeback.syncedEnd
 	if mutant.On(mutant.SyncedBeforeSync) && d.logs.At(l.Number) == l {
-		l.advanceSyncedEnd(l.filled, append([]byte(nil), l.block...))
+		l.advanceSyncedEnd(l.writeback.fileEnd, append([]byte(nil), l.lastBlock.written...))
 		l.journalSynced()
 	}
 	if err := l.syncOrRecreate(t); err != nil || d.logs.At(l.Number) != l || d.journal.Failure() != nil {
 		return err
 	}
-	if l.saved > saved {
+	if l.writeback.syncedEnd > saved {
 		l.journalSynced()
 		d.env.Probe.Sometimes(env.MarkAppendsProved)
 	}

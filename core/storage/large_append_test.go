@@ -32,8 +32,8 @@ func TestALargeAppendIsWrittenAfterOneThatEnteredTheJournal(t *testing.T) {
 		if err := appendBytes(l, 3000); err != nil {
 			t.Error(err)
 		}
-		if len(l.pending) != 1 {
-			t.Errorf("%d groups of large appends are pending, not one", len(l.pending))
+		if len(l.large.pending) != 1 {
+			t.Errorf("%d groups of large appends are pending, not one", len(l.large.pending))
 		}
 		l.BeginEpoch(2)
 	})
@@ -58,9 +58,9 @@ func TestALoneLargeAppendGoesToTheJournal(t *testing.T) {
 	var l *Log
 	r.step(func() {
 		l = d.Create(topic, 0, "orders-0")
-		d.toFile = true
-		d.forced = true
-		d.work.Raise()
+		d.large.formatRequested = true
+		d.checkpointer.forced = true
+		d.checkpointer.wake.Raise()
 	})
 	r.advance(100 * time.Millisecond)
 	if !d.journal.MayHold(journal.Filed) {
@@ -69,7 +69,7 @@ func TestALoneLargeAppendGoesToTheJournal(t *testing.T) {
 	large := newBatch(0, 1, 0, strings.Repeat("v", 8000))
 	for i := range 40 {
 		r.step(func() { mustAppendAsLeader(l, large, 0) })
-		if len(l.pending) > 0 {
+		if len(l.large.pending) > 0 {
 			t.Fatalf("append %d goes to its file first", i)
 		}
 		for l.StableEnd() < l.End() {
@@ -81,7 +81,7 @@ func TestALoneLargeAppendGoesToTheJournal(t *testing.T) {
 			mustAppendAsLeader(l, large, 0)
 		}
 	})
-	if len(l.pending) == 0 {
+	if len(l.large.pending) == 0 {
 		t.Error("eight at once go to the journal")
 	}
 }

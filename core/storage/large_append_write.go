@@ -8,18 +8,22 @@ import (
 	"barnabas/core/task"
 )
 
-// largeAppendWriter is what a directory knows of large appends that go to their files first.
+// largeAppendWriter schedules the large appends of all logs of a directory.
+//
+// Invariant: every log with pending groups is in queue, pendingBytes is the size of all those
+// groups, and the journal has reserved space for them.
 type largeAppendWriter struct {
-	waiting      []*Log // with something pending
+	queue        []*Log
 	pendingBytes int
-	busyUntil    task.Instant
-	filers       []*worker
-	filedBytes   int  // since the last checkpoint
-	toFile       bool // the next checkpoint allows the entry
-	toFileWaits  bool // and is due for that
-	filedBody    []byte
-	toProve      []*Log       // with large appends that are not durable
-	proveDue     *task.Signal // there are some
+	writers      []*worker
+	busyUntil    task.Instant // the disk counts as busy until then, see isDiskBusy
+
+	syncQueue  []*Log // logs with large appends that are only in the page cache
+	wakeSyncer *task.Signal
+
+	bytesSinceCheckpoint int
+	formatRequested      bool   // the next checkpoint allows the journal entries for large appends
+	entryBody            []byte // reused for each entry
 }
 
 // maxLargeAppendWriters is how many logs' files are written first at once.
@@ -35,16 +39,16 @@ const maxUnsealedSegments = 16
 // runLargeAppendWriter writes one group after the other to its file, until the directory fails or closes.
 func (d *Directory) runLargeAppendWriter(t *task.Task, f *worker) {
 	for !d.stopping && d.journal.Failure() == nil {
-		l := d.nextPending()
+		l := d.large.nextLog()
 		if l == nil {
 			f.idle = true
 			f.wake.Wait(t, task.Never)
 			f.idle = false
 			continue
 		}
-		l.isFiled = true
+		l.large.writing = true
 		err := l.writePending(t)
-		l.isFiled = false
+		l.large.writing = false
 		switch {
 		case err == nil:
 		case d.handleShortage(err):
@@ -54,16 +58,16 @@ func (d *Directory) runLargeAppendWriter(t *task.Task, f *worker) {
 		}
 		d.updateLag()
 	}
-	d.stopped()
+	d.tasks.done()
 }
 
-// nextPending returns the log whose turn it is, or nil.
-func (d *Directory) nextPending() (next *Log) {
-	left := d.waiting[:0]
-	for _, l := range d.waiting {
+// nextLog returns the log whose turn it is, or nil.
+func (w *largeAppendWriter) nextLog() (next *Log) {
+	left := w.queue[:0]
+	for _, l := range w.queue {
 		switch {
-		case len(l.pending) == 0:
-			l.waits = false
+		case len(l.large.pending) == 0:
+			l.large.queued = false
 			continue
 		case next == nil && l.canWritePending():
 			next = l
@@ -74,36 +78,36 @@ func (d *Directory) nextPending() (next *Log) {
 	if next != nil { // it comes after all others then
 		left = append(left, next)
 	}
-	clear(d.waiting[len(left):])
-	d.waiting = left
+	clear(w.queue[len(left):])
+	w.queue = left
 	return next
 }
 
 // canWritePending says whether what is pending can go on its way: what the journal has of the log is stable, so that it may be filled.
 func (l *Log) canWritePending() bool {
-	return len(l.pending) > 0 && !l.isFiled && l.durableEnd >= l.journaledEnd()
+	return len(l.large.pending) > 0 && !l.large.writing && l.durableEnd >= l.journaledEnd()
 }
 
 // wakeLargeAppendWriters wakes as many tasks as there are logs for, or all of them when they are to end.
 func (d *Directory) wakeLargeAppendWriters() {
 	n := 0
-	for _, l := range d.waiting {
+	for _, l := range d.large.queue {
 		if l.canWritePending() {
 			n++
 		}
 	}
 	if d.stopping {
-		n = len(d.filers)
+		n = len(d.large.writers)
 	}
-	for _, f := range d.filers {
+	for _, f := range d.large.writers {
 		if n > 0 && f.idle || d.stopping {
 			f.wake.Raise()
 			n--
 		}
 	}
-	for ; n > 0 && len(d.filers) < maxLargeAppendWriters && !d.stopping; n-- {
+	for ; n > 0 && len(d.large.writers) < maxLargeAppendWriters && !d.stopping; n-- {
 		f := &worker{wake: task.NewSignal(d.env.Loop)}
-		d.filers = append(d.filers, f)
+		d.large.writers = append(d.large.writers, f)
 		d.startTask("write large appends to partition logs", func(t *task.Task) { d.runLargeAppendWriter(t, f) })
 	}
 }
@@ -111,7 +115,7 @@ func (d *Directory) wakeLargeAppendWriters() {
 // writePending writes the first group that is pending, or has everything enter the journal where that can't be. Errors: the disk's.
 func (l *Log) writePending(t *task.Task) error {
 	bytes := 0
-	for _, g := range l.pending {
+	for _, g := range l.large.pending {
 		bytes += g.bytes
 	}
 	if bytes < l.directory.options.LargeBytes { // only small ones follow: the journal is faster
@@ -124,19 +128,19 @@ func (l *Log) writePending(t *task.Task) error {
 		}
 	}
 	if !l.directory.acksFromPageCache() {
-		l.syncing.lock(t)
-		defer l.syncing.unlock()
+		l.locks.sync.lock(t)
+		defer l.locks.sync.unlock()
 	}
 	l.lockFiles(t)
 	defer l.unlockAndRequeue()
-	if len(l.pending) == 0 {
+	if len(l.large.pending) == 0 {
 		return nil
 	}
 	prepared := l.preparedEnd() >= l.journaledEnd()
 	if mutant.On(mutant.OlderNotSynced) {
 		prepared = true
 	}
-	if !prepared || l.filled < l.journaledEnd() || !l.canBypassJournal() {
+	if !prepared || l.writeback.fileEnd < l.journaledEnd() || !l.canBypassJournal() {
 		l.journalPending()
 		return nil
 	}
@@ -147,9 +151,9 @@ func (l *Log) writePending(t *task.Task) error {
 // preparedEnd returns the end of what the log's files have in the way that an entry of large appends promises.
 func (l *Log) preparedEnd() record.Offset {
 	if l.directory.acksFromPageCache() {
-		return l.filled
+		return l.writeback.fileEnd
 	}
-	return l.saved
+	return l.writeback.syncedEnd
 }
 
 // prepareForLargeAppend has the log's files hold what the journal has, and durably where the entry promises that: it speaks of everything before the
@@ -167,28 +171,28 @@ func (l *Log) prepareForLargeAppend(t *task.Task) error {
 // writeFirstGroup writes the first group to its file, and has the journal say so. Requires: the caller has claimed the log, and nobody else syncs
 // it. Errors: the disk's.
 func (l *Log) writeFirstGroup(t *task.Task) error {
-	d, g, cuts := l.directory, l.pending[0], l.version
+	d, g, cuts := l.directory, l.large.pending[0], l.version
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
-	s := l.segmentOf(g.base)
-	if err := l.loadLastBlock(t, s, l.tail[l.row(g.base)].position); err != nil {
+	s := l.segments.containing(g.base)
+	if err := l.loadLastBlock(t, s, l.tail[l.tail.search(g.base)].position); err != nil {
 		return ignoreStale(err)
 	}
-	if len(l.pending) == 0 || l.pending[0] != g {
+	if len(l.large.pending) == 0 || l.large.pending[0] != g {
 		return nil
 	}
 	g.writing = true
 	defer g.memory.Release()
-	blocks, position, unfinished := g.memory.Blocks(l.block)
+	blocks, position, unfinished := g.memory.Blocks(l.lastBlock.written)
 	err := l.writeBlocks(t, s, blocks, position)
 	if err != nil || l.version != cuts || d.logs.At(l.Number) != l {
 		l.journalPending() // if it has not: what was written, or was not, is beyond what counts now
 		return err
 	}
-	l.filled, l.torn = g.end, false
-	l.keepBlock(unfinished)
-	if len(l.pending) == 0 || l.pending[0] != g { // it has entered the journal meanwhile
-		l.lack(l.unfilled - g.bytes)
+	l.writeback.fileEnd, l.lastBlock.maybeTorn = g.end, false
+	l.lastBlock.setWritten(unfinished)
+	if len(l.large.pending) == 0 || l.large.pending[0] != g { // it has entered the journal meanwhile
+		l.writeback.setBacklog(l.writeback.backlogBytes - g.bytes)
 		return nil
 	}
 	l.journalGroup(s, g)
@@ -220,7 +224,7 @@ func (l *Log) writeBlocks(t *task.Task, s *logSegment, blocks []byte, position i
 	if err != nil {
 		return err
 	}
-	l.fresh = l.fresh || !s.fileExists
+	l.dir.hasNewFiles = l.dir.hasNewFiles || !s.fileExists
 	s.fileExists = true
 	return l.syncNewFileNames(t)
 }
@@ -228,29 +232,29 @@ func (l *Log) writeBlocks(t *task.Task, s *logSegment, blocks []byte, position i
 // journalGroup has the journal say that the file has the first group.
 func (l *Log) journalGroup(s *logSegment, g *appendGroup) {
 	d := l.directory
-	if l.pending = l.pending[1:]; len(l.pending) == 0 {
-		l.pending = nil
+	if l.large.pending = l.large.pending[1:]; len(l.large.pending) == 0 {
+		l.large.pending = nil
 	}
 	l.releaseGroup(g)
-	l.toClose = l.toClose || g.startsSegment
+	l.writeback.needsSeal = l.writeback.needsSeal || g.startsSegment
 	var unfinished []byte
 	if d.acksFromPageCache() {
-		d.scheduleSync(l)
+		d.large.scheduleSync(l)
 	} else {
-		l.advanceSyncedEnd(g.end, l.block)
-		unfinished = l.block
+		l.advanceSyncedEnd(g.end, l.lastBlock.written)
+		unfinished = l.lastBlock.written
 		if mutant.On(mutant.BlockNotCarried) {
 			unfinished = nil
 		}
 	}
-	e := encodeLargeAppendEntry(d.filedBody[:0], s, g.startsSegment, l.tail[l.row(g.base):l.row(g.end)], unfinished)
-	d.filedBody = e.Body
+	e := encodeLargeAppendEntry(d.large.entryBody[:0], s, g.startsSegment, l.tail[l.tail.search(g.base):l.tail.search(g.end)], unfinished)
+	d.large.entryBody = e.Body
 	e.Kind, e.Log, e.Flags = d.largeAppendKind(), uint64(l.Number), e.Flags|journal.FlagRequired
 	d.journal.Append(e, unfinished, false)
 	d.trackAdvance(l)
-	d.filedBytes += g.bytes
+	d.large.bytesSinceCheckpoint += g.bytes
 	if g.startsSegment {
-		d.filedBytes += largeAppendCheckpointDivisor * d.options.CheckpointBytes / maxUnsealedSegments
+		d.large.bytesSinceCheckpoint += largeAppendCheckpointDivisor * d.options.CheckpointBytes / maxUnsealedSegments
 	}
 	d.env.Probe.Sometimes(env.MarkAppendsFiled)
 }

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"errors"
 	"fmt"
 
 	"barnabas/core/assert"
@@ -22,65 +23,61 @@ type Epochs = epochs.History
 type EpochStart = epochs.Entry
 
 // Log is one replica of a partition.
+//
+// Invariants: start ≤ end and durableEnd ≤ end, as Audit checks. All methods run on the event
+// loop. A task that waits must afterwards check that version is unchanged and that the log is still
+// in its directory, because anything may have happened meanwhile.
 type Log struct {
 	Number    LogNumber
 	TopicID   [16]byte
 	Partition int32
-	Name      string // of its folder in Kafka's layout
+	Name      string // of its partition directory in Kafka's layout
 
-	directory    *Directory
-	config       LogConfig
-	alwaysSync   bool // durable before it counts, whatever the setting (rule S9)
-	start        record.Offset
-	end          record.Offset
-	durableEnd   record.Offset
-	durableStart record.Offset
-	bytes        int64
-	epochs       epochs.Cache
-	producers    producers.State // as of the end
+	directory  *Directory
+	config     LogConfig
+	alwaysSync bool // appends are synced before they are acknowledged, whatever the durability config (rule S9)
 
-	segments      []*logSegment      // ascending; the last takes appends
-	tail          []batchInfo        // ascending: every batch that is not saved, and some before
-	filled        record.Offset      // the files have everything below
-	saved         record.Offset      // … durably, and the checkpoint may say so; never above filled
-	anchor        record.Offset      // every batch from here on is in the tail, so that a cut there is exact
-	base          producers.State    // as of the anchor
-	block         []byte             // the last, unfinished block of what is filled: the next write begins with it; see keepBlock
-	safe          []byte             // the same as of saved, for the checkpoint: a rewrite that tears takes nothing with it
-	risky         bool               // the block is in no durable checkpoint yet: no rewrite before it is
-	exposed       bool               // nor is another one that a start would read from the file
-	torn          bool               // the last crash may have torn the block, see mend
-	highWatermark record.Offset      // no truncation below is expected (the high watermark)
-	barrier       uint64             // files are not written before this commit is durable: it takes back what they hold (rule J10)
-	folder        bool               // the folder is there, durably
-	vouched       int                // how many checkpoints say so, of the metadata log
-	intact        bool               // the folder holds what a clean stop has to leave: nothing was changed since it was taken over
-	intactAt      epochs.Fingerprint // the epochs as of then
-	fresh         bool               // a file was made in it whose name may not be durable
-	pending       []*appendGroup     // what goes to its file before the journal hears of it
-	waits         bool               // it is on the directory's list of logs with something pending
-	toClose       bool               // a segment takes no more, and no file lacks anything: only a checkpoint closes it
-	isFiled       bool               // and somebody sees to that
-	proves        bool               // it is on the directory's list of logs whose files are to be synced soon
-	judges        bool               // a start looks whether its files have what is nowhere else
-	compactionState
-	txnSyncState
-	holes       []offsetGap // where some are missing, as reads found
-	doubts      []corruptRange
-	reading     readState
-	named       cachedPath
-	commitIndex int       // where it is among what the last commit touches, if it is
-	unfilled    int       // bytes appended and not filled
-	large       bool      // on the directory's list of logs with much to fill
-	ages        bool      // on that of all logs with something to fill
-	filling     taskMutex // of who writes to its files, see claim
-	syncing     taskMutex // of who makes them durable: a sync beside another one that fails proves nothing
-	namers      taskMutex // of who makes their names durable. Who has to wait for it may have the other two, and nobody who has it waits for those
+	start         record.Offset // the log start offset
+	end           record.Offset // the log end offset
+	durableStart  record.Offset // the log start offset that a crash would leave
+	durableEnd    record.Offset // batches below it may be acknowledged (rule S1)
+	highWatermark record.Offset // no truncation below it is expected
+	onDurable     func()
 
-	checkpointedAt journal.Moment // of the state that recovery took over: entries up to it are in it
+	// version is incremented whenever batches are removed or moved: by truncation, retention,
+	// compaction or deletion. Work that began under an older version is obsolete.
+	version uint64
 
-	onDurable func()
-	version   uint64 // truncations so far: what was begun before one does not count after it
+	segments segmentList
+	tail     logTail
+	bytes    int64 // of all segments
+	gaps     offsetGaps
+	corrupt  corruptRanges
+
+	epochs    epochs.Cache
+	producers producers.State // as of end
+	anchor    tailAnchor
+
+	writeback  writebackState
+	lastBlock  lastBlock
+	large      largeAppendState
+	dir        partitionDir
+	locks      logLocks
+	reads      readState
+	compaction compactionState
+	txnSync    txnSyncState
+
+	commitIndex    int            // the log's index in the advances of the newest commit, if it is among them
+	checkpointedAt journal.Moment // of the state that recovery loaded: entries up to it are not replayed
+}
+
+// logLocks serialize the tasks that work on a log's files.
+//
+// Lock order: sync, then files, then dirSync.
+type logLocks struct {
+	sync    taskMutex // held to sync the files: a successful sync proves nothing if a concurrent one fails
+	files   taskMutex // held to write to the files, see lockFiles
+	dirSync taskMutex // held to sync the partition directory
 }
 
 func newLog(d *Directory, number LogNumber, topicID [16]byte, partition int32, name string) *Log {
@@ -118,7 +115,7 @@ func (l *Log) Settle(offset record.Offset) {
 }
 
 // KnownCommitted returns an offset that the high watermark had reached: in this process, or by the last checkpoint.
-func (l *Log) KnownCommitted() record.Offset { return max(l.highWatermark, l.anchor) }
+func (l *Log) KnownCommitted() record.Offset { return max(l.highWatermark, l.anchor.offset) }
 
 // AppendAsLeader gives the batch the next offsets and the epoch, appends it, and returns its base offset. p is copied.
 // Errors: ErrBusy, ErrStopping, journal.ErrFull, journal.ErrOffline. Requires: the batch was checked, and its producer too.
@@ -229,7 +226,7 @@ func (l *Log) journalBatch(p []byte, h *record.Header, begins bool, position uin
 		at, memory = d.journal.AppendWithin(e, p, needsSync, int(position%env.BlockBytes))
 	}
 	if needsSync {
-		l.syncSequence = d.journal.LastSequence()
+		l.txnSync.sequence = d.journal.LastSequence()
 	}
 	return at, memory
 }
@@ -251,10 +248,10 @@ func (l *Log) addBatch(b batchInfo) {
 	if b.epoch > l.epochs.Latest() {
 		l.epochs.Begin(b.epoch, max(b.base, l.start))
 	}
-	if b.attributes.IsTransactional() && !l.directory.transacts { // a start redoes what came behind a checkpoint that allowed it
+	if b.attributes.IsTransactional() && !l.directory.txnFormat.inUse { // a start redoes what came behind a checkpoint that allowed it
 		l.directory.useTransactionFormat()
 	}
-	l.intact = false
+	l.dir.exported = false
 	l.addToSegment(&b)
 	l.producers.Apply(b.producerBatch()) // also of a gap: it was acknowledged
 }
@@ -282,26 +279,26 @@ func (l *Log) BeginEpoch(epoch record.LeaderEpoch) {
 func (l *Log) Reset(start record.Offset) {
 	l.reset(start)
 	l.appendEntry(journal.Entry{Kind: journal.Reset, End: int64(start)})
-	l.directory.capFlights(l)
+	l.directory.commits.capAtEnd(l)
 	l.setWriteBarrier()
 }
 
 func (l *Log) reset(start record.Offset) {
 	l.truncatePending(l.start)
-	l.lack(0)
+	l.writeback.setBacklog(0)
 	for _, s := range l.segments {
 		l.discardSegment(s)
 	}
 	l.segments, l.tail, l.bytes = nil, nil, 0
 	l.start, l.end, l.durableEnd = start, start, start
 	l.durableStart = min(l.durableStart, start)
-	l.filled, l.saved, l.anchor, l.highWatermark = start, start, start, min(l.highWatermark, start)
-	l.clean, l.basis, l.reached = start, start, start
-	l.block, l.safe, l.risky, l.exposed, l.torn = nil, nil, false, false, false
-	l.doubts = nil
+	l.writeback.fileEnd, l.writeback.syncedEnd, l.anchor.offset, l.highWatermark = start, start, start, min(l.highWatermark, start)
+	l.compaction.cleanEnd, l.compaction.offsetMapEnd, l.compaction.lastPassEnd = start, start, start
+	l.lastBlock.written, l.lastBlock.synced, l.lastBlock.blocksWriteback, l.lastBlock.blocksLargeAppends, l.lastBlock.maybeTorn = nil, nil, false, false, false
+	l.corrupt = nil
 	l.invalidate()
 	l.epochs = epochs.Cache{}
-	l.producers, l.base = producers.State{}, producers.State{}
+	l.producers, l.anchor.producers = producers.State{}, producers.State{}
 }
 
 // MoveStart has the log start at the offset; what lies wholly below it is gone. Requires: start ≤ stable end.
@@ -328,8 +325,8 @@ func (l *Log) advanceStart(start record.Offset) {
 	l.start = start
 	l.epochs.TruncateStart(start)
 	l.producers.Txns.AdvanceStart(start)
-	l.base.Txns.AdvanceStart(start)
-	if mutant.On(mutant.RedoAfterRetention) && l.directory.recovering {
+	l.anchor.producers.Txns.AdvanceStart(start)
+	if mutant.On(mutant.RedoAfterRetention) && l.directory.recovery.active {
 		return
 	}
 	kept := 0
@@ -340,7 +337,7 @@ func (l *Log) advanceStart(start record.Offset) {
 	if kept > 0 {
 		l.segments = append([]*logSegment(nil), l.segments[kept:]...)
 		l.dropTailBelow(start)
-		l.forgetDoubts(start)
+		l.corrupt.dropBelow(start)
 	}
 }
 
@@ -356,18 +353,18 @@ func (l *Log) dropTailBelow(start record.Offset) {
 		n++
 	}
 	l.tail = l.tail[n:]
-	if l.filled < from {
-		l.filled, l.block = from, nil
+	if l.writeback.fileEnd < from {
+		l.writeback.fileEnd, l.lastBlock.written = from, nil
 	}
-	if l.saved < from {
-		l.saved, l.safe, l.risky = from, nil, false
+	if l.writeback.syncedEnd < from {
+		l.writeback.syncedEnd, l.lastBlock.synced, l.lastBlock.blocksWriteback = from, nil, false
 	}
 	l.invalidate()
 }
 
 // invalidate has everything that was begun on the log before not count any more.
 func (l *Log) invalidate() {
-	l.intact, l.holes = false, nil
+	l.dir.exported, l.gaps = false, nil
 	l.version++
 	l.directory.readCache.invalidate(l.Number)
 }
@@ -384,4 +381,15 @@ func (l *Log) appendEntry(e journal.Entry) {
 	l.journalPending()
 	l.directory.journal.Append(e, nil, l.alwaysSync)
 	l.directory.trackAdvance(l)
+}
+
+// errStale ends what was begun before the log was cut, emptied or dropped.
+var errStale = errors.New("the log was changed meanwhile")
+
+// ignoreStale returns nil for errStale: what was begun does not count, and that is all.
+func ignoreStale(err error) error {
+	if errors.Is(err, errStale) || errors.Is(err, journal.ErrRecycled) {
+		return nil
+	}
+	return err
 }

@@ -40,7 +40,7 @@ func (l *Log) Expire(wall env.Timestamp, limit record.Offset) int {
 // ExpireProducers forgets producers whose newest batch is older than age, and returns how many those are
 // (producer.id.expiration.ms).
 func (l *Log) ExpireProducers(wall env.Timestamp, age time.Duration) int {
-	l.base.Expire(int64(wall), age.Milliseconds())
+	l.anchor.producers.Expire(int64(wall), age.Milliseconds())
 	n := l.producers.Expire(int64(wall), age.Milliseconds())
 	if n > 0 {
 		l.directory.env.Probe.Sometimes(env.MarkProducerExpired)

@@ -2,11 +2,69 @@ package storage
 
 import (
 	"encoding/binary"
+	"sort"
 
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/producers"
 	"barnabas/core/storage/journal"
 )
+
+// logTail describes the newest batches of a log, in offset order: every batch that is not yet synced
+// to its segment file, every batch from the anchor on, and possibly some before them.
+type logTail []batchInfo
+
+// search returns the index in the tail of the first batch that ends after the offset.
+func (tail logTail) search(offset record.Offset) int {
+	n := len(tail)
+	if n > 0 && tail[n-1].base <= offset { // consumers mostly read the newest
+		if tail[n-1].end > offset {
+			return n - 1
+		}
+		return n
+	}
+	return sort.Search(n, func(i int) bool { return tail[i].end > offset })
+}
+
+// tailStart returns the base of the tail's first batch, or the log's end.
+func (l *Log) tailStart() record.Offset {
+	if len(l.tail) == 0 {
+		return l.end
+	}
+	return l.tail[0].base
+}
+
+// tailAnchor is the oldest point to which the log can be truncated exactly.
+//
+// Invariant: every batch from offset on is in the tail, so applying those batches to producers
+// yields the producer state at any later offset.
+type tailAnchor struct {
+	offset    record.Offset
+	producers producers.State // as of offset
+}
+
+// advanceAnchor moves the anchor as far as nobody may want to cut, over so many rows at most, and says whether it is there.
+func (l *Log) advanceAnchor(to record.Offset, most int) (done bool) {
+	for i := l.tail.search(l.anchor.offset); i < len(l.tail) && l.tail[i].end <= to; i++ {
+		if most--; most < 0 {
+			return false
+		}
+		if b := &l.tail[i]; b.base >= l.anchor.offset {
+			l.anchor.producers.Apply(b.producerBatch())
+		}
+		l.anchor.offset = l.tail[i].end
+	}
+	l.anchor.offset = max(l.anchor.offset, min(to, l.tailStart()))
+	return true
+}
+
+// firstUnsynced returns the index in the tail of the first batch that is not saved.
+func (l *Log) firstUnsynced() int {
+	i := l.tail.search(l.writeback.syncedEnd)
+	if i < len(l.tail) && l.tail[i].base < l.writeback.syncedEnd {
+		i++
+	}
+	return i
+}
 
 // batchInfo is a row of a log's tail: where a batch stands, and what must be known of it without reading it.
 type batchInfo struct {
@@ -80,5 +138,20 @@ func (b *batchInfo) decodeProducer(p []byte) {
 	b.sequence, b.maxTimestamp = int32(be.Uint32(p[10:])), int64(be.Uint64(p[14:]))
 	if len(p) >= producerEntryBytes+2 {
 		b.attributes = record.Attributes(be.Uint16(p[producerEntryBytes:]))
+	}
+}
+
+// trimTail forgets rows whose journal segment was recycled, as far as nobody may want to cut there.
+func (l *Log) trimTail() {
+	n := 0
+	for n < len(l.tail) {
+		if b := &l.tail[n]; b.end > l.anchor.offset || !l.directory.journal.IsGone(b.location) {
+			break
+		}
+		n++
+	}
+	l.tail = l.tail[n:]
+	if n > 2*len(l.tail) { // most of the memory is of no use any more
+		l.tail = append([]batchInfo(nil), l.tail...)
 	}
 }

@@ -363,8 +363,8 @@ func TestGreatestTimestampAfterACut(t *testing.T) {
 	}
 	r.step(func() { mustAppendAsFollower(l, slices.Concat(at(0, 10), at(1, 30), at(2, 20), at(3, 50))) })
 	r.checkpoint()
-	if l.saved != 4 {
-		t.Fatalf("saved is what lies below %d", l.saved)
+	if l.writeback.syncedEnd != 4 {
+		t.Fatalf("saved is what lies below %d", l.writeback.syncedEnd)
 	}
 	r.step(func() { l.Truncate(3) })
 	r.step(func() { mustAppendAsFollower(l, at(3, 5)) })

@@ -22,14 +22,14 @@ func (l *Log) Truncate(end record.Offset) record.Offset {
 		return l.end
 	}
 	border, position := l.truncationPoint(min(end, l.end))
-	if border < l.anchor && border < l.base.Txns.LastCommitEnd() { // nobody remembers where the transactions began that are open there
+	if border < l.anchor.offset && border < l.anchor.producers.Txns.LastCommitEnd() { // nobody remembers where the transactions began that are open there
 		l.Reset(l.start)
 		return l.end
 	}
 	l.truncate(border, position)
 	// Redo has fewer rows at hand than there were, so the entry says where in its segment's file the log ends.
 	l.appendEntry(journal.Entry{Kind: journal.Truncate, Base: int64(position), End: int64(border)})
-	l.directory.capFlights(l)
+	l.directory.commits.capAtEnd(l)
 	l.setWriteBarrier()
 	return l.end
 }
@@ -42,10 +42,10 @@ func (l *Log) truncationPoint(end record.Offset) (record.Offset, uint32) {
 		}
 		return l.end, 0
 	}
-	if i := l.row(end); i < len(l.tail) && l.tail[i].base <= end {
+	if i := l.tail.search(end); i < len(l.tail) && l.tail[i].base <= end {
 		return max(l.tail[i].base, l.start), l.tail[i].position
 	}
-	if s := l.segmentOf(end); s != nil {
+	if s := l.segments.containing(end); s != nil {
 		return max(s.base, l.start), 0
 	}
 	return l.start, 0
@@ -53,11 +53,11 @@ func (l *Log) truncationPoint(end record.Offset) (record.Offset, uint32) {
 
 // truncate has the log end at the border, which stands at the position of its segment.
 func (l *Log) truncate(border record.Offset, position uint32) {
-	if s := l.segmentOf(border); border == l.start && border < l.end && s != nil && s.base < border {
+	if s := l.segments.containing(border); border == l.start && border < l.end && s != nil && s.base < border {
 		l.reset(border) // the batch that the start lies in goes, and with it the last one
 		return
 	}
-	block, safe := l.truncatedBlock(l.block, l.filled, border, position), l.truncatedBlock(l.safe, l.saved, border, position)
+	block, safe := l.truncatedBlock(l.lastBlock.written, l.writeback.fileEnd, border, position), l.truncatedBlock(l.lastBlock.synced, l.writeback.syncedEnd, border, position)
 	n := sort.Search(len(l.tail), func(i int) bool { return l.tail[i].end > border })
 	l.truncatePending(border)
 	l.tail = l.tail[:n:n] // who writes rows to a checkpoint keeps those that go
@@ -65,23 +65,23 @@ func (l *Log) truncate(border record.Offset, position uint32) {
 	l.end = border
 	l.durableEnd, l.highWatermark = min(l.durableEnd, border), min(l.highWatermark, border)
 	l.epochs.TruncateEnd(border)
-	l.cutDoubts(border)
-	if border < l.filled {
+	l.corrupt.truncate(border)
+	if border < l.writeback.fileEnd {
 		l.directory.env.Probe.Sometimes(env.MarkCutBelowFilled)
-		l.filled, l.block = border, block
+		l.writeback.fileEnd, l.lastBlock.written = border, block
 	}
-	truncatesSynced := border < l.saved
+	truncatesSynced := border < l.writeback.syncedEnd
 	if mutant.On(mutant.TruncateKeepsSynced) {
 		truncatesSynced = false
 	}
 	if truncatesSynced {
-		l.saved, l.safe = border, safe
-		l.risky = int(position%env.BlockBytes) != len(safe)
-		l.exposed = l.exposed || l.risky
+		l.writeback.syncedEnd, l.lastBlock.synced = border, safe
+		l.lastBlock.blocksWriteback = int(position%env.BlockBytes) != len(safe)
+		l.lastBlock.blocksLargeAppends = l.lastBlock.blocksLargeAppends || l.lastBlock.blocksWriteback
 	}
-	if border < l.anchor {
-		l.anchor = border
-		l.base.Truncate(border)
+	if border < l.anchor.offset {
+		l.anchor.offset = border
+		l.anchor.producers.Truncate(border)
 	}
 	l.rebuildProducers()
 	l.recountBacklog()
@@ -90,9 +90,9 @@ func (l *Log) truncate(border record.Offset, position uint32) {
 
 // rebuildProducers makes the producers what they are at the log's end.
 func (l *Log) rebuildProducers() {
-	l.producers = l.base.Clone()
-	for i := l.row(l.anchor); i < len(l.tail); i++ {
-		if b := &l.tail[i]; b.base >= l.anchor {
+	l.producers = l.anchor.producers.Clone()
+	for i := l.tail.search(l.anchor.offset); i < len(l.tail); i++ {
+		if b := &l.tail[i]; b.base >= l.anchor.offset {
 			l.producers.Apply(b.producerBatch())
 		}
 	}
@@ -159,6 +159,6 @@ func (l *Log) truncateIndex(s *logSegment) {
 
 // setWriteBarrier lets no file of the log be written before the last entry is durable (rule J10).
 func (l *Log) setWriteBarrier() {
-	l.barrier = l.directory.journal.LastSequence()
+	l.writeback.barrier = l.directory.journal.LastSequence()
 	l.directory.assignTrashSequence(l)
 }

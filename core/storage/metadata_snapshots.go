@@ -49,8 +49,8 @@ func (l *Log) KeepSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 	if d.isDone() {
 		return ErrStopping
 	}
-	d.tasks++
-	defer d.stopped()
+	d.tasks.running++
+	defer d.tasks.done()
 	l.lockFiles(t)
 	err := l.createDir(t)
 	l.unlockAndRequeue()
@@ -86,7 +86,7 @@ func (d *Directory) writeThrottled(t *task.Task, path string, p []byte) error {
 	}
 	defer file.Close()
 	at := int64(0)
-	for piece := range slices.Chunk(p, d.fillBytes) {
+	for piece := range slices.Chunk(p, d.writeback.writeBytes) {
 		if d.isDone() {
 			return ErrStopping
 		}
@@ -103,9 +103,6 @@ func (d *Directory) writeThrottled(t *task.Task, path string, p []byte) error {
 	return nil
 }
 
-// isDone says whether nothing is begun any more.
-func (d *Directory) isDone() bool { return d.stopping || d.journal.Failure() != nil }
-
 // checkpointFiles is how many there are: a start may have to go on from the older one.
 const checkpointFiles = 2
 
@@ -114,18 +111,18 @@ const checkpointFiles = 2
 // Errors: ErrStopping.
 func (l *Log) SecureFolder(t *task.Task) error {
 	d := l.directory
-	assert.That(l.folder, "a folder that is secured was made")
+	assert.That(l.dir.durable, "a folder that is secured was made")
 	if d.isDone() {
 		return ErrStopping
 	}
-	d.tasks++
-	defer d.stopped()
-	for l.vouched < checkpointFiles {
+	d.tasks.running++
+	defer d.tasks.done()
+	for l.dir.checkpoints < checkpointFiles {
 		if d.isDone() {
 			return ErrStopping
 		}
-		d.folderWaits = true
-		d.work.Raise()
+		d.checkpointer.dueForDir = true
+		d.checkpointer.wake.Raise()
 		t.Sleep(d.env.Loop.Now().Add(checkpointPollInterval))
 	}
 	return nil
@@ -141,8 +138,8 @@ func (l *Log) ForgetSnapshots(t *task.Task, before record.Offset) error {
 	if d.isDone() {
 		return ErrStopping
 	}
-	d.tasks++
-	defer d.stopped()
+	d.tasks.running++
+	defer d.tasks.done()
 	names, err := d.env.Disk.List(l.dirPath()).Wait(t)
 	if err != nil {
 		return err

@@ -113,8 +113,8 @@ func (m *model) act(t *rapid.T) {
 		m.verify()
 	case 10, 11:
 		m.step(func() {
-			m.directory.forced = true
-			m.directory.work.Raise()
+			m.directory.checkpointer.forced = true
+			m.directory.checkpointer.wake.Raise()
 		})
 	}
 }
@@ -302,8 +302,8 @@ func TestRecoveryLeadsToAMomentThatWas(t *testing.T) {
 		m.segmentBytes = rapid.SampledFrom([]int{2000, 9000, 1 << 20}).Draw(rt, "segment bytes")
 		m.configure()
 		r.step(func() { // a checkpoint allows the entry of large appends: few runs live long enough to get there by themselves
-			d.toFile, d.forced = r.options.LargeBytes > 0, true
-			d.work.Raise()
+			d.large.formatRequested, d.checkpointer.forced = r.options.LargeBytes > 0, true
+			d.checkpointer.wake.Raise()
 		})
 		r.advance(1200 * time.Millisecond)
 		if r.options.LargeBytes > 0 && !d.journal.MayHold(d.largeAppendKind()) {

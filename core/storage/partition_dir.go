@@ -6,16 +6,33 @@ import (
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/storage/internal/epochs"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
+
+// partitionDir tracks the directory that holds a log's files.
+//
+// Invariant: syncedEnd passes into a new file only after the directory has been synced, so that
+// the file's name is as durable as its contents.
+type partitionDir struct {
+	durable       bool // the directory exists and its name is durable
+	checkpoints   int  // how many checkpoints record that; counted for the metadata log only
+	hasNewFiles   bool // a file was created whose name may not be durable
+	syncsInFlight int  // directory syncs for such files
+
+	exported       bool               // the directory holds what a clean shutdown must leave, and the log is unchanged since
+	exportedEpochs epochs.Fingerprint // the leader epochs at that time
+
+	lastPath cachedPath
+}
 
 // createDir makes the log's folder durable, with the file that names the topic. It is called when the log is first written to files, and
 // not when it is created: a topic of 1,000 partitions then takes one commit, and not 2,000 syncs of folders. The checkpoint says which
 // folders are durable, so one that is missing is noticed all the same. One that is there already is worth as little
 // as a file, see openOrCreate, unless it is somebody else's.
 func (l *Log) createDir(t *task.Task) error {
-	if l.folder {
+	if l.dir.durable {
 		return nil
 	}
 	d := l.directory
@@ -36,7 +53,7 @@ func (l *Log) createDir(t *task.Task) error {
 			return err
 		}
 	}
-	l.folder = true
+	l.dir.durable = true
 	return nil
 }
 
@@ -88,4 +105,25 @@ func (l *Log) isStrayDir(t *task.Task) (bool, error) {
 func isSegmentFile(name string) bool {
 	f, ok := segment.ParseFileName(name)
 	return ok && f.Kind == segment.Log && f.Stage == segment.InUse
+}
+
+func (l *Log) dirPath() string { return l.directory.options.Folder + "/" + l.Name }
+
+// filePath returns the path of one of the segment's files.
+func (l *Log) filePath(s *logSegment, kind segment.Kind) string {
+	return l.dirPath() + "/" + s.fileName(kind)
+}
+
+// path returns the path of the file with the segment's batches.
+func (l *Log) path(s *logSegment) string {
+	if l.dir.lastPath.segment != s {
+		l.dir.lastPath = cachedPath{s, l.filePath(s, segment.Log)}
+	}
+	return l.dir.lastPath.path
+}
+
+// cachedPath is the path of the file that was wanted last: mostly of the segment that is filled.
+type cachedPath struct {
+	segment *logSegment
+	path    string
 }

@@ -69,8 +69,8 @@ func TestWhatIsSavedIsInFilesWhoseNamesAreDurable(t *testing.T) {
 		}
 		for _, l := range p.directory.Logs().All {
 			for _, s := range l.segments {
-				if s.base < l.saved && !slices.Contains(p.machine.Files(), l.path(s)) {
-					t.Errorf("seed %d: %s is gone, and offsets up to %d were saved", seed, l.path(s), l.saved)
+				if s.base < l.writeback.syncedEnd && !slices.Contains(p.machine.Files(), l.path(s)) {
+					t.Errorf("seed %d: %s is gone, and offsets up to %d were saved", seed, l.path(s), l.writeback.syncedEnd)
 				}
 			}
 		}

@@ -120,11 +120,11 @@ func (l *Log) read(s *Slice, from, limit record.Offset, bytesMax int, whole bool
 	}
 	s.End = from
 	for at := from; ; {
-		if at = l.pastHoles(at); at >= min(limit, l.end) {
+		if at = l.gaps.skip(at); at >= min(limit, l.end) {
 			return nil
 		}
 		s.End = at
-		if d := l.doubtAt(at); d != nil {
+		if d := l.corrupt.at(at); d != nil {
 			if s.isEmpty() {
 				return l.corruptionError(d)
 			}
@@ -199,7 +199,7 @@ func (l *Log) viewBatch(at record.Offset, toSend bool) (batchView, bool, error) 
 		v, ok := l.directory.readCache.find(l, at, toSend)
 		return v, ok, nil
 	}
-	i := l.row(at)
+	i := l.tail.search(at)
 	if i == len(l.tail) {
 		return batchView{}, false, nil
 	}
@@ -214,9 +214,9 @@ func (l *Log) viewBatch(at record.Offset, toSend bool) (batchView, bool, error) 
 		held.Release() // the two fields that the batch's own checksum leaves out
 		err = b.mismatchError()
 	}
-	if err != nil && b.end > l.filled {
+	if err != nil && b.end > l.writeback.fileEnd {
 		l.markCorrupt(b.base, b.end, err.Error())
-		return batchView{}, false, l.corruptionError(l.doubtAt(at))
+		return batchView{}, false, l.corruptionError(l.corrupt.at(at))
 	}
 	if err != nil || !ok {
 		v, ok := l.directory.readCache.find(l, at, toSend)

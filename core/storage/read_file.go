@@ -12,9 +12,6 @@ import (
 	"barnabas/core/task"
 )
 
-// errStale ends what was begun before the log was cut, emptied or dropped.
-var errStale = errors.New("the log was changed meanwhile")
-
 // readState is what a log knows of reads of its files.
 type readState struct {
 	nextOffset   record.Offset   // where the last run ended: who goes on there reads one run after the other
@@ -49,8 +46,8 @@ func (l *Log) LoadToSend(offset record.Offset) *task.Pending[task.Done] { return
 
 func (l *Log) load(offset record.Offset, toSend bool) *task.Pending[task.Done] {
 	loop := l.directory.env.Loop
-	offset = l.pastHoles(offset)
-	if i := l.row(offset); i < len(l.tail) && l.tail[i].base <= offset && l.tail[i].end > l.filled {
+	offset = l.gaps.skip(offset)
+	if i := l.tail.search(offset); i < len(l.tail) && l.tail[i].base <= offset && l.tail[i].end > l.writeback.fileEnd {
 		done := task.NewPending[task.Done](loop)
 		if l.tail[i].bypassesJournal() { // who fills the log will find that, too, and put it in doubt
 			done.Complete(task.Done{}, fmt.Errorf("%w: offset %d of %s was in a file that was removed", protocol.ErrKafkaStorageError, offset, l.Name))
@@ -81,19 +78,19 @@ func loadError(err error) error {
 
 // loadRange reads a run that begins with the offset's batch, unless that is being done already.
 func (l *Log) loadRange(offset record.Offset, toSend bool) *task.Pending[task.Done] {
-	for _, u := range l.reading.inflight {
+	for _, u := range l.reads.inflight {
 		if u.offset == offset && (toSend || !u.toSend) {
 			return u.done
 		}
 	}
 	loop := l.directory.env.Loop
 	done := task.NewPending[task.Done](loop)
-	l.reading.inflight = append(l.reading.inflight, inflightLoad{offset, done, toSend})
+	l.reads.inflight = append(l.reads.inflight, inflightLoad{offset, done, toSend})
 	loop.Go("read a partition log", func(t *task.Task) {
 		err := l.loadFile(t, offset, toSend)
-		for i, u := range l.reading.inflight {
+		for i, u := range l.reads.inflight {
 			if u.done == done {
-				l.reading.inflight = append(l.reading.inflight[:i:i], l.reading.inflight[i+1:]...)
+				l.reads.inflight = append(l.reads.inflight[:i:i], l.reads.inflight[i+1:]...)
 				break
 			}
 		}
@@ -110,7 +107,7 @@ const readAheadRanges = 2
 func (l *Log) readAhead(r *cachedRange) {
 	last, unread := l.directory.readCache.unread(r)
 	next := last.end()
-	if r.sequential && unread < readAheadRanges && next < l.filled && !l.isInArena(next) && l.directory.readCache.canReadAhead() {
+	if r.sequential && unread < readAheadRanges && next < l.writeback.fileEnd && !l.isInArena(next) && l.directory.readCache.canReadAhead() {
 		l.directory.env.Probe.Sometimes(env.MarkReadAhead)
 		l.loadRange(next, r.toSend)
 	}
@@ -118,7 +115,7 @@ func (l *Log) readAhead(r *cachedRange) {
 
 // isInArena says whether the journal's memory has the batch with the offset.
 func (l *Log) isInArena(offset record.Offset) bool {
-	i := l.row(offset)
+	i := l.tail.search(offset)
 	return i < len(l.tail) && l.tail[i].base <= offset && l.directory.journal.IsAtHand(l.tail[i].location, l.tail[i].bytes)
 }
 
@@ -127,21 +124,21 @@ func (l *Log) isInArena(offset record.Offset) bool {
 func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
 	d := l.directory
 	d.env.Probe.Sometimes(env.MarkFileRead)
-	s := l.segmentOf(offset)
+	s := l.segments.containing(offset)
 	if s == nil {
 		return fmt.Errorf("no segment of %s has offset %d", l.Name, offset)
 	}
 	cuts := l.version
-	ahead := offset == l.reading.nextOffset
-	if ahead && l.reading.readSize > 0 {
-		l.reading.readSize = min(2*l.reading.readSize, d.knobs.sequentialReadBytes)
+	ahead := offset == l.reads.nextOffset
+	if ahead && l.reads.readSize > 0 {
+		l.reads.readSize = min(2*l.reads.readSize, d.knobs.sequentialReadBytes)
 	} else {
-		l.reading.readSize = d.knobs.readBytes
+		l.reads.readSize = d.knobs.readBytes
 	}
-	sc := &scanner{log: l, segment: s, version: cuts, readSize: l.reading.readSize}
-	p := l.reading.nextPosition
+	sc := &scanner{log: l, segment: s, version: cuts, readSize: l.reads.readSize}
+	p := l.reads.nextPosition
 	known := ahead && p.segment == s && p.version == cuts // the index would lead to the batch before, which would be read once more
-	r := &cachedRange{log: l.Number, reader: &l.reading, sequential: ahead, toSend: toSend}
+	r := &cachedRange{log: l.Number, reader: &l.reads, sequential: ahead, toSend: toSend}
 	if toSend {
 		if ok, err := sc.mapRange(t, r, offset, known); ok || err != nil {
 			return err
@@ -168,10 +165,10 @@ func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
 		return true
 	}, func() bool { return r.memory != nil })
 	switch {
-	case r.memory == nil && err == nil && l.doubtAt(offset) == nil && s.mayHaveGaps && l.fileEndOffset(s) > offset:
+	case r.memory == nil && err == nil && l.corrupt.at(offset) == nil && s.mayHaveGaps && l.fileEndOffset(s) > offset:
 		l.addGap(offset, l.fileEndOffset(s))
 		return nil
-	case r.memory == nil && err == nil && l.doubtAt(offset) == nil:
+	case r.memory == nil && err == nil && l.corrupt.at(offset) == nil:
 		return l.loadFromJournal(t, s, offset)
 	case r.memory == nil:
 		return err
@@ -179,14 +176,14 @@ func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
 		d.env.Disk.FreeBuffer(r.memory)
 		return err
 	}
-	if first := r.batches[0].base; first > offset && l.doubtAt(offset) == nil {
+	if first := r.batches[0].base; first > offset && l.corrupt.at(offset) == nil {
 		if !s.mayHaveGaps { // who asked would look, not find it, and ask again, for ever
 			d.env.Disk.FreeBuffer(r.memory)
 			return l.loadFromJournal(t, s, offset)
 		}
 		l.addGap(offset, first)
 	}
-	l.reading.nextOffset, l.reading.nextPosition = r.end(), filePosition{s, sc.position, cuts}
+	l.reads.nextOffset, l.reads.nextPosition = r.end(), filePosition{s, sc.position, cuts}
 	d.readCache.add(r)
 	if !s.mayHaveGaps { // else the next run may be there already, behind a gap
 		l.readAhead(r)
@@ -196,8 +193,8 @@ func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
 
 // loadFromJournal brings a batch that the segment's file should have, and has not, from the journal into memory. Errors: as of loadFile.
 func (l *Log) loadFromJournal(t *task.Task, s *logSegment, offset record.Offset) error {
-	i := l.row(offset)
-	if offset < l.saved || i == len(l.tail) || l.tail[i].lost || l.tail[i].bypassesJournal() {
+	i := l.tail.search(offset)
+	if offset < l.writeback.syncedEnd || i == len(l.tail) || l.tail[i].lost || l.tail[i].bypassesJournal() {
 		return fmt.Errorf("%s has no batch for offset %d", l.path(s), offset)
 	}
 	b, j, cuts := l.tail[i], l.directory.journal, l.version

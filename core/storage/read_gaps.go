@@ -14,10 +14,13 @@ import (
 // offsetGap is a range of offsets that no batch of the log holds.
 type offsetGap struct{ from, end record.Offset }
 
-// pastHoles returns the offset, or where the holes that it lies in end.
-func (l *Log) pastHoles(at record.Offset) record.Offset {
-	for i := 0; i < len(l.holes); i++ {
-		if h := l.holes[i]; h.from <= at && at < h.end {
+// offsetGaps holds the gaps that reads have found most recently, at most env.LimitHoles of them.
+type offsetGaps []offsetGap
+
+// skip returns the offset, or where the holes that it lies in end.
+func (gaps offsetGaps) skip(at record.Offset) record.Offset {
+	for i := 0; i < len(gaps); i++ {
+		if h := gaps[i]; h.from <= at && at < h.end {
 			at, i = h.end, -1
 		}
 	}
@@ -26,17 +29,17 @@ func (l *Log) pastHoles(at record.Offset) record.Offset {
 
 // MissingTo returns where the offsets end that no batch holds, from this one on, as far as reads have found: the offset itself if
 // there may be one for it.
-func (l *Log) MissingTo(from record.Offset) record.Offset { return min(l.pastHoles(from), l.end) }
+func (l *Log) MissingTo(from record.Offset) record.Offset { return min(l.gaps.skip(from), l.end) }
 
 // addGap remembers that no batch holds the offsets. A hole that continues another is merged with
 // it, so that a reader never needs more than one entry, however many empty segments it crosses.
 func (l *Log) addGap(from, end record.Offset) {
-	if i := slices.IndexFunc(l.holes, func(h offsetGap) bool { return h.end == from }); i >= 0 {
-		from = l.holes[i].from
-		l.holes = slices.Delete(l.holes, i, i+1)
+	if i := slices.IndexFunc(l.gaps, func(h offsetGap) bool { return h.end == from }); i >= 0 {
+		from = l.gaps[i].from
+		l.gaps = slices.Delete(l.gaps, i, i+1)
 	}
-	if len(l.holes) == l.directory.env.Limits.Of(env.LimitHoles) {
-		l.holes = append(l.holes[:0], l.holes[1:]...)
+	if len(l.gaps) == l.directory.env.Limits.Of(env.LimitHoles) {
+		l.gaps = append(l.gaps[:0], l.gaps[1:]...)
 	}
-	l.holes = append(l.holes, offsetGap{from, end})
+	l.gaps = append(l.gaps, offsetGap{from, end})
 }

@@ -139,10 +139,10 @@ func TestAdjacentGapsDoNotEvictEachOther(t *testing.T) {
 	l := &Log{directory: &Directory{}}
 	gaps := 2 * record.Offset(env.LimitHoles.Usual())
 	for range gaps {
-		at := l.pastHoles(0)
+		at := l.gaps.skip(0)
 		l.addGap(at, at+10)
 	}
-	if got := l.pastHoles(0); got != 10*gaps {
+	if got := l.gaps.skip(0); got != 10*gaps {
 		t.Errorf("offset after the gaps: got %d, want %d", got, 10*gaps)
 	}
 }

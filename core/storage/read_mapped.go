@@ -13,7 +13,7 @@ import (
 // ended. ok is false where the scanner has to read it: it knows what to do about damage. Errors: errStale.
 func (sc *scanner) mapRange(t *task.Task, r *cachedRange, offset record.Offset, known bool) (ok bool, err error) {
 	l, s, d := sc.log, sc.segment, sc.log.directory
-	if !s.sealed || s.mayHaveGaps || s.end >= l.end || s.end > l.saved {
+	if !s.sealed || s.mayHaveGaps || s.end >= l.end || s.end > l.writeback.syncedEnd {
 		return false, nil
 	}
 	begun := *sc
@@ -57,7 +57,7 @@ func (sc *scanner) mapRange(t *task.Task, r *cachedRange, offset record.Offset, 
 		return false, nil
 	}
 	r.memory, r.batches, r.mapping = v.Bytes(), batches[first:], v
-	l.reading.nextOffset, l.reading.nextPosition = r.end(), filePosition{s, sc.position, sc.version}
+	l.reads.nextOffset, l.reads.nextPosition = r.end(), filePosition{s, sc.position, sc.version}
 	d.readCache.add(r)
 	l.readAhead(r)
 	return true, nil
@@ -81,11 +81,11 @@ const maxRangeBoundaries = 64
 // seekRange moves to where the offset is to be looked for, and returns where the run from there on ends.
 func (sc *scanner) seekRange(t *task.Task, offset record.Offset, known bool) (end uint32, ok bool) {
 	l, s := sc.log, sc.segment
-	g := &l.reading.boundaries
+	g := &l.reads.boundaries
 	// The ends are a little closer to each other than what is wanted at once: a run begins before one, and its memory is a power of two.
 	apart := uint32(sc.readSize - sc.readSize/8)
 	if known {
-		sc.position, sc.nextOffset = l.reading.nextPosition.position, offset
+		sc.position, sc.nextOffset = l.reads.nextPosition.position, offset
 		if g.segment == s && g.version == sc.version && g.spacing == apart {
 			for _, end := range g.ends {
 				if end > sc.position {
@@ -114,7 +114,7 @@ func (sc *scanner) seekRange(t *task.Task, offset record.Offset, known bool) (en
 	if len(fresh.ends) == 0 {
 		return 0, false
 	}
-	sc.position, sc.nextOffset, l.reading.boundaries = fresh.position, fresh.nextOffset, fresh
+	sc.position, sc.nextOffset, l.reads.boundaries = fresh.position, fresh.nextOffset, fresh
 	return fresh.ends[0], true
 }
 

@@ -78,7 +78,7 @@ func (sc *scanner) scan(t *task.Task, visit func(h *record.Header, p []byte) boo
 			if enough != nil && enough() {
 				return nil // it is found when somebody goes on here
 			}
-			if sc.nextOffset >= sc.log.saved && sc.log.doubtAt(sc.nextOffset) == nil {
+			if sc.nextOffset >= sc.log.writeback.syncedEnd && sc.log.corrupt.at(sc.nextOffset) == nil {
 				sc.gaveUp = true
 				return nil
 			}
@@ -155,7 +155,7 @@ func (sc *scanner) refill(t *task.Task, need int) error {
 	if err != nil {
 		return err
 	}
-	if l.version != sc.version || d.logs.At(l.Number) != l || l.segmentAt(sc.segment.base) != sc.segment {
+	if l.version != sc.version || d.logs.At(l.Number) != l || l.segments.withBase(sc.segment.base) != sc.segment {
 		return errStale // the file may be gone with its segment, and nothing is damaged by that
 	}
 	clear(sc.memory[n:])
@@ -208,12 +208,12 @@ func (sc *scanner) readFile(t *task.Task, base uint32, p []byte) (int, error) {
 // held is in memory since the start.
 func (sc *scanner) overlayLastBlock() {
 	l := sc.log
-	if len(l.block) == 0 || sc.segment.base > l.filled || sc.segment.end < l.filled {
+	if len(l.lastBlock.written) == 0 || sc.segment.base > l.writeback.fileEnd || sc.segment.end < l.writeback.fileEnd {
 		return
 	}
-	from := int64(sc.limit()) - int64(len(l.block)) - int64(sc.memoryStart)
-	if from >= 0 && from+int64(len(l.block)) <= int64(sc.validBytes) {
-		copy(sc.memory[from:], l.block)
+	from := int64(sc.limit()) - int64(len(l.lastBlock.written)) - int64(sc.memoryStart)
+	if from >= 0 && from+int64(len(l.lastBlock.written)) <= int64(sc.validBytes) {
+		copy(sc.memory[from:], l.lastBlock.written)
 	}
 }
 
@@ -254,7 +254,7 @@ func (sc *scanner) expectedOffset(base, end record.Offset) record.Offset {
 		}
 		return -1 - want
 	}
-	for d := sc.log.doubtAt(want); d != nil && base >= d.end; d = sc.log.doubtAt(want) {
+	for d := sc.log.corrupt.at(want); d != nil && base >= d.end; d = sc.log.corrupt.at(want) {
 		want = d.end
 	}
 	return want
@@ -285,7 +285,7 @@ func (sc *scanner) skipCorruption(t *task.Task, why error) error {
 // agreesWithTail says whether nothing is known against a batch that begins with the offset standing here: a block that was written to
 // the wrong place may hold whole batches, also some of this log.
 func (sc *scanner) agreesWithTail(base record.Offset) bool {
-	tail, i := sc.log.tail, sc.log.row(base)
+	tail, i := sc.log.tail, sc.log.tail.search(base)
 	switch {
 	case i < len(tail) && tail[i].base <= base:
 		return tail[i].base == base && tail[i].position == sc.position
@@ -327,6 +327,4 @@ func (sc *scanner) resync(t *task.Task) (uint32, record.Offset, error) {
 }
 
 // fileEndOffset returns the offset that the file of the segment ends at.
-func (l *Log) fileEndOffset(s *logSegment) record.Offset { return min(s.end, l.filled) }
-
-func roundUp(n int) int { return (n + env.BlockBytes - 1) &^ (env.BlockBytes - 1) }
+func (l *Log) fileEndOffset(s *logSegment) record.Offset { return min(s.end, l.writeback.fileEnd) }

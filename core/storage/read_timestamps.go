@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"errors"
 	"slices"
 
 	"barnabas/core/mutant"
@@ -216,4 +217,21 @@ func (l *Log) segmentMaxTimestamp(s *logSegment, from, limit record.Offset) (fou
 		}
 	}
 	return found
+}
+
+// findInFilesWithRetry is findInFiles, and begins anew when a segment was replaced meanwhile, or the start of the log moved. Errors: as of
+// FindTimestamp.
+func (l *Log) findInFilesWithRetry(t *task.Task, timestamp int64, from, limit record.Offset) (Located, error) {
+	return retryIfStale(t, l, func(t *task.Task) (Located, error) { return l.findInFiles(t, timestamp, max(from, l.start), limit) })
+}
+
+// retryIfStale looks for something in files of the log until none of them is replaced meanwhile.
+func retryIfStale(t *task.Task, l *Log, find func(t *task.Task) (Located, error)) (Located, error) {
+	for {
+		swaps, cuts := l.compaction.swaps, l.version
+		found, err := find(t)
+		if !errors.Is(err, errStale) || l.compaction.swaps == swaps && l.version == cuts || l.directory.logs.At(l.Number) != l {
+			return found, err
+		}
+	}
 }

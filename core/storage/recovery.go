@@ -7,9 +7,20 @@ import (
 	"slices"
 
 	"barnabas/core/mutant"
+	"barnabas/core/ordered"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
 )
+
+// recoveryState is used only while Open replays the journal.
+type recoveryState struct {
+	active bool
+
+	// droppedLogs were deleted while the checkpoint was being encoded, before it reached them. Their
+	// entries up to droppedUntil are skipped.
+	droppedLogs  ordered.Map[LogNumber, bool]
+	droppedUntil journal.Moment
+}
 
 // replayer applies the entries of an existing journal to the state of its checkpoint (rule J11). No file is opened: the state says
 // what files may be trusted for, and everything beyond is in the journal. Every entry was applied once before, so anything
@@ -55,7 +66,7 @@ func (r replayer) Carried(p journal.Piece, at journal.Location) {
 		return
 	}
 	base, end := record.Offset(p.Base), record.Offset(p.End)
-	i := l.row(base)
+	i := l.tail.search(base)
 	if i == len(l.tail) || l.tail[i].base != base || l.tail[i].end != end || l.tail[i].epoch != record.LeaderEpoch(p.Epoch) {
 		return // it was cut off since, or is in a file
 	}
@@ -68,13 +79,13 @@ func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Locati
 	d := r.d
 	switch e.Kind {
 	case journal.Vote:
-		d.votes = append([]byte(nil), e.Body...)
+		d.node.quorumState = append([]byte(nil), e.Body...)
 		return nil
 	case journal.BrokerEpoch:
-		d.epoch = e.Base
+		d.node.brokerEpoch = e.Base
 		return nil
 	case journal.Setting:
-		d.ranUnder = append(d.ranUnder, Durability(e.Base))
+		d.node.pastDurability = append(d.node.pastDurability, Durability(e.Base))
 		return nil
 	case journal.Create:
 		return r.create(e)
@@ -85,7 +96,7 @@ func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Locati
 		journal.Filed, journal.Written, journal.Synced:
 	}
 	l, ok := d.logs.Get(LogNumber(e.Log))
-	if !ok && d.gone.At(LogNumber(e.Log)) && !d.goneUntil.Before(after) {
+	if !ok && d.recovery.droppedLogs.At(LogNumber(e.Log)) && !d.recovery.droppedUntil.Before(after) {
 		return nil
 	}
 	if !ok {
@@ -143,7 +154,7 @@ func (r replayer) Damaged(e journal.Entry, after journal.Moment, at journal.Loca
 		l.markCorruptInTail(e, at, why)
 		return nil
 	}
-	if !ok && r.d.gone.At(LogNumber(e.Log)) && !r.d.goneUntil.Before(after) {
+	if !ok && r.d.recovery.droppedLogs.At(LogNumber(e.Log)) && !r.d.recovery.droppedUntil.Before(after) {
 		return nil
 	}
 	if !ok || !l.canFollow(record.Offset(e.Base), record.Offset(e.End)) {
@@ -165,8 +176,8 @@ func (r replayer) Damaged(e journal.Entry, after journal.Moment, at journal.Loca
 // markCorruptInTail makes a gap of a row that the state has, and whose bytes are damaged where the journal has them, if no file has
 // them durably.
 func (l *Log) markCorruptInTail(e journal.Entry, at journal.Location, why string) {
-	i := l.row(record.Offset(e.Base))
-	if i == len(l.tail) || l.tail[i].base != record.Offset(e.Base) || l.tail[i].location != at || l.tail[i].end <= l.saved {
+	i := l.tail.search(record.Offset(e.Base))
+	if i == len(l.tail) || l.tail[i].base != record.Offset(e.Base) || l.tail[i].location != at || l.tail[i].end <= l.writeback.syncedEnd {
 		return
 	}
 	l.tail[i].lost = true

@@ -23,11 +23,13 @@ const bootFile = "last-boot"
 const maxBootFileBytes = 4096
 
 // bootLine returns what the file says when promises of this epoch are still in this machine's memory.
-func (d *Directory) bootLine(boot string) string { return fmt.Sprintf("%d %s\n", d.epoch, boot) }
+func (n *nodeState) bootLine(boot string) string {
+	return fmt.Sprintf("%d %s\n", n.brokerEpoch, boot)
+}
 
 // writeBootFile writes the file. Without it the next process only knows less, so an error changes nothing.
 func (d *Directory) writeBootFile(t *task.Task) {
-	defer d.stopped()
+	defer d.tasks.done()
 	boot := d.env.Disk.Describe().Boot
 	if boot == "" || d.options.Durability == Fsync {
 		return
@@ -36,14 +38,14 @@ func (d *Directory) writeBootFile(t *task.Task) {
 	if err != nil {
 		return
 	}
-	d.boot = file
-	_, _ = file.WriteAt([]byte(d.bootLine(boot)), 0).Wait(t)
+	d.node.bootFile = file
+	_, _ = file.WriteAt([]byte(d.node.bootLine(boot)), 0).Wait(t)
 }
 
-// forgetBoot is called when the disk has failed: the system may have dropped from its memory what never reached the device.
-func (d *Directory) forgetBoot() {
-	if d.boot != nil {
-		d.boot.Truncate(0)
+// clearBootFile is called when the disk has failed: the system may have dropped from its memory what never reached the device.
+func (n *nodeState) clearBootFile() {
+	if n.bootFile != nil {
+		n.bootFile.Truncate(0)
 	}
 }
 
@@ -51,5 +53,5 @@ func (d *Directory) forgetBoot() {
 func (d *Directory) readBootFile(t *task.Task) {
 	boot := d.env.Disk.Describe().Boot
 	p, err := readFile(t, d.env.Disk, d.options.Folder+"/"+bootFile, maxBootFileBytes)
-	d.sameBoot = err == nil && boot != "" && strings.HasPrefix(string(p), d.bootLine(boot))
+	d.node.sameBoot = err == nil && boot != "" && strings.HasPrefix(string(p), d.node.bootLine(boot))
 }

@@ -9,19 +9,19 @@ func (d *Directory) ClosedCleanly() bool { return d.Recovered.Clean && d.KeptPro
 // That is no proof, because a restored snapshot or a lost page cache may leave no sign.
 func (d *Directory) KeptPromises() bool {
 	for _, l := range d.logs.All {
-		if len(l.doubts) > 0 {
+		if len(l.corrupt) > 0 {
 			return false
 		}
 	}
-	if d.Recovered.Clean || d.sameBoot && len(d.Recovered.Damaged) == 0 {
+	if d.Recovered.Clean || d.node.sameBoot && len(d.Recovered.Damaged) == 0 {
 		return true
 	}
-	return d.weakest() == Fsync && !d.Recovered.Fresh
+	return d.node.weakestDurability() == Fsync && !d.Recovered.Fresh
 }
 
-// weakest returns the weakest setting that the recovered journal was written under.
-func (d *Directory) weakest() Durability {
-	for _, setting := range d.ranUnder {
+// weakestDurability returns the weakest setting that the recovered journal was written under.
+func (n *nodeState) weakestDurability() Durability {
+	for _, setting := range n.pastDurability {
 		if setting != Fsync {
 			return setting
 		}
@@ -32,7 +32,7 @@ func (d *Directory) weakest() Durability {
 // checkpointDurability returns the setting that a checkpoint names. Until this process has a broker epoch, what counts is what its predecessors
 // promised: it may end before, and the next one is asked for the same.
 func (d *Directory) checkpointDurability() Durability {
-	if weakest := d.weakest(); !d.registered && weakest != Fsync {
+	if weakest := d.node.weakestDurability(); !d.node.registered && weakest != Fsync {
 		return weakest
 	}
 	return d.options.Durability

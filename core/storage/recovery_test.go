@@ -38,8 +38,8 @@ func (r *harness) appendUnsynced(t *testing.T, sizes ...int) (batches [][]byte) 
 		r.advance(20 * time.Millisecond)
 		batches = append(batches, p)
 	}
-	if l.StableEnd() != l.End() || l.saved != 0 || l.lastUnsyncedLargeAppend() == nil {
-		t.Fatalf("durable end offset %d, synced up to %d, end %d", l.StableEnd(), l.saved, l.End())
+	if l.StableEnd() != l.End() || l.writeback.syncedEnd != 0 || l.lastUnsyncedLargeAppend() == nil {
+		t.Fatalf("durable end offset %d, synced up to %d, end %d", l.StableEnd(), l.writeback.syncedEnd, l.End())
 	}
 	return batches
 }

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"math"
+	"slices"
 	"sort"
 	"time"
 
@@ -11,6 +12,47 @@ import (
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
+
+// segmentList holds the segments of a log in offset order. The last one is the active segment.
+type segmentList []*logSegment
+
+// containing returns the segment that has the offset, or nil. Offsets at the end belong to no segment.
+func (list segmentList) containing(offset record.Offset) *logSegment {
+	i := sort.Search(len(list), func(i int) bool { return list[i].end > offset })
+	if i == len(list) || list[i].base > offset {
+		return nil
+	}
+	return list[i]
+}
+
+// withBase returns the segment that begins at the offset, or nil.
+func (list segmentList) withBase(base record.Offset) *logSegment {
+	for _, s := range list {
+		if s.base == base {
+			return s
+		}
+	}
+	return nil
+}
+
+// find returns where the segments stand that are to be replaced. ok is false when one of them does not any more.
+func (list segmentList) find(replaced []segmentKey) (at int, ok bool) {
+	at = slices.IndexFunc(list, func(s *logSegment) bool { return s.base == replaced[0].base })
+	if at < 0 || at+len(replaced) > len(list) {
+		return 0, false
+	}
+	for i, k := range replaced {
+		if s := list[at+i]; s.base != k.base || s.generation != k.generation {
+			return 0, false
+		}
+	}
+	return at, true
+}
+
+// mayHaveGaps says whether offsets may be missing between batches of some segment.
+func (list segmentList) mayHaveGaps() bool {
+	return slices.ContainsFunc(list, func(s *logSegment) bool { return s.mayHaveGaps })
+}
 
 // logSegment is one segment of a log in Kafka's layout: what is known of it without opening its files. Its bytes are those of
 // all batches appended to it; how many of them its file has is the log's to know (saved and filled).
@@ -122,18 +164,9 @@ func (l *Log) roll(base record.Offset) {
 		l.directory.env.Probe.Sometimes(env.MarkSegmentRolled)
 	}
 	if base < l.end {
-		l.filled, l.saved = base, base
+		l.writeback.fileEnd, l.writeback.syncedEnd = base, base
 	}
 	l.segments = append(l.segments, newSegment(base, &l.config))
-}
-
-// segmentOf returns the segment that has the offset, or nil. Offsets at the end belong to no segment.
-func (l *Log) segmentOf(offset record.Offset) *logSegment {
-	i := sort.Search(len(l.segments), func(i int) bool { return l.segments[i].end > offset })
-	if i == len(l.segments) || l.segments[i].base > offset {
-		return nil
-	}
-	return l.segments[i]
 }
 
 // Segments returns how many segments the log has.
@@ -151,34 +184,14 @@ func (l *Log) FirstSegment() (base, end record.Offset, bytes int, ok bool) {
 
 // fileBytes returns how many bytes of the segment its file has.
 func (l *Log) fileBytes(s *logSegment) uint32 {
-	if s.end <= l.filled {
+	if s.end <= l.writeback.fileEnd {
 		return s.size
 	}
-	if s.base >= l.filled {
+	if s.base >= l.writeback.fileEnd {
 		return 0
 	}
-	if i := l.row(l.filled); i < len(l.tail) {
+	if i := l.tail.search(l.writeback.fileEnd); i < len(l.tail) {
 		return l.tail[i].position
 	}
 	return s.size
-}
-
-// row returns the index in the tail of the first batch that ends after the offset.
-func (l *Log) row(offset record.Offset) int {
-	n := len(l.tail)
-	if n > 0 && l.tail[n-1].base <= offset { // consumers mostly read the newest
-		if l.tail[n-1].end > offset {
-			return n - 1
-		}
-		return n
-	}
-	return sort.Search(n, func(i int) bool { return l.tail[i].end > offset })
-}
-
-// tailStart returns the base of the tail's first batch, or the log's end.
-func (l *Log) tailStart() record.Offset {
-	if len(l.tail) == 0 {
-		return l.end
-	}
-	return l.tail[0].base
 }

@@ -2,8 +2,6 @@ package storage
 
 import (
 	"errors"
-	"fmt"
-	"math"
 
 	"barnabas/core/env"
 	"barnabas/core/record"
@@ -18,7 +16,7 @@ func (l *Log) ensureIndex(t *task.Task, s *logSegment) error {
 	for s.index == nil && s.loadingIndex { // a rebuild reads the whole segment, so concurrent readers share one
 		done := task.NewPending[task.Done](t.Loop())
 		s.indexWaiters = append(s.indexWaiters, done)
-		if _, _ = done.Wait(t); l.version != cuts || l.segmentAt(s.base) != s {
+		if _, _ = done.Wait(t); l.version != cuts || l.segments.withBase(s.base) != s {
 			return errStale
 		}
 	}
@@ -46,7 +44,7 @@ func (l *Log) loadIndex(t *task.Task, s *logSegment, cuts uint64) error {
 	} else if x, err = l.buildIndex(t, s, cuts); err != nil {
 		return err
 	}
-	if l.version != cuts || l.segmentAt(s.base) != s {
+	if l.version != cuts || l.segments.withBase(s.base) != s {
 		return errStale
 	}
 	if s.index == nil {
@@ -57,21 +55,11 @@ func (l *Log) loadIndex(t *task.Task, s *logSegment, cuts uint64) error {
 
 // activeTailBatch returns the row of the batch with the offset, if s is the active segment and the log still has the row.
 func (l *Log) activeTailBatch(s *logSegment, offset record.Offset) *batchInfo {
-	i := l.row(offset)
+	i := l.tail.search(offset)
 	if n := len(l.segments); n == 0 || s != l.segments[n-1] || i == len(l.tail) || l.tail[i].base > offset || l.tail[i].lost {
 		return nil
 	}
 	return &l.tail[i]
-}
-
-// segmentAt returns the segment that begins at the offset, or nil.
-func (l *Log) segmentAt(base record.Offset) *logSegment {
-	for _, s := range l.segments {
-		if s.base == base {
-			return s
-		}
-	}
-	return nil
 }
 
 // readIndex reads the index files of a segment that has them. ok is false where they are missing or not what was written:
@@ -145,73 +133,4 @@ func (l *Log) writeIndex(t *task.Task, s *logSegment, sealed bool) (indexSums, e
 		return sums, err
 	}
 	return sums, l.directory.writeWholeFile(t, l.filePath(s, segment.TimeIndex), times)
-}
-
-// filePath returns the path of one of the segment's files.
-func (l *Log) filePath(s *logSegment, kind segment.Kind) string {
-	return l.dirPath() + "/" + s.fileName(kind)
-}
-
-// path returns the path of the file with the segment's batches.
-func (l *Log) path(s *logSegment) string {
-	if l.named.segment != s {
-		l.named = cachedPath{s, l.filePath(s, segment.Log)}
-	}
-	return l.named.path
-}
-
-// cachedPath is the path of the file that was wanted last: mostly of the segment that is filled.
-type cachedPath struct {
-	segment *logSegment
-	path    string
-}
-
-func (l *Log) dirPath() string { return l.directory.options.Folder + "/" + l.Name }
-
-// maxWholeFileBytes limits the files in Kafka's formats that are written and read in one piece: indexes,
-// producer snapshots, and the lists of epochs and offsets. It is the size of the largest Java
-// array. writeWholeFile enforces it too, so the broker can read every file that it wrote.
-const maxWholeFileBytes = math.MaxInt32
-
-var errTooLarge = errors.New("the file is larger than it can be")
-
-// readWholeFile reads a whole file. Errors: the disk's; errTooLarge.
-func (d *Directory) readWholeFile(t *task.Task, path string, most int) ([]byte, error) {
-	file, err := d.files.acquire(t, path, env.OpenExisting)
-	if err != nil {
-		return nil, err
-	}
-	defer d.files.release(file)
-	size, err := file.Size().Wait(t)
-	if err != nil {
-		return nil, err
-	}
-	if size > int64(most) {
-		return nil, fmt.Errorf("%s: %w: %d bytes", path, errTooLarge, size)
-	}
-	p := make([]byte, size)
-	n, err := file.ReadAt(p, 0).Wait(t)
-	return p[:n], err
-}
-
-// writeWholeFile has the file hold just p, durably but for its name.
-func (d *Directory) writeWholeFile(t *task.Task, path string, p []byte) error {
-	if len(p) > maxWholeFileBytes {
-		return fmt.Errorf("%s: %w: %d bytes", path, errTooLarge, len(p))
-	}
-	file, err := d.files.acquire(t, path, env.OpenCreate)
-	if err != nil {
-		return err
-	}
-	defer d.files.release(file)
-	if _, err := file.Truncate(0).Wait(t); err != nil { // not len(p): that may mean to read a block, which may fail for good
-		return err
-	}
-	if len(p) > 0 {
-		if _, err := file.WriteAt(p, 0).Wait(t); err != nil {
-			return err
-		}
-	}
-	_, err = file.Sync().Wait(t)
-	return err
 }

@@ -26,8 +26,8 @@ func crashedWithLargeSegment(t *testing.T) (r *harness, l *Log, bytesRead *int) 
 	}
 	r.advance(3 * time.Second)
 	r.step(func() {
-		r.directory.forced = true
-		r.directory.work.Raise()
+		r.directory.checkpointer.forced = true
+		r.directory.checkpointer.wake.Raise()
 	})
 	r.advance(time.Second) // a checkpoint keeps only the batches above the high watermark
 	r.crash(simdisk.ProcessDeath)

@@ -5,34 +5,37 @@ import "barnabas/core/record"
 // A version that does not know transactions would serve their open and aborted records as committed. So a checkpoint of a version that it
 // does not read is durable before the first transactional batch is appended.
 
-// txnFormatState is what a directory knows of that.
+// txnFormatState tracks the switch to the checkpoint format that has transactions.
+//
+// Invariant: durable implies inUse, and transactional batches are admitted only if durable is set.
 type txnFormatState struct {
-	transacts      bool // the state has room for transactions
-	mayTransact    bool // and a durable checkpoint says so
-	toTransact     bool // the next checkpoint does
-	transactsWaits bool // and is due for that
+	requested bool // the next checkpoint switches to the format
+	inUse     bool // checkpoints are written in the format
+	durable   bool // such a checkpoint is durable
 }
 
 // admitsTransactions says whether a batch may be appended. If its log may hold no transactions yet, the next checkpoint changes that, and AwaitRoom
 // tells when.
 func (d *Directory) admitsTransactions(a record.Attributes) bool {
-	if !a.IsTransactional() || d.mayTransact {
+	if !a.IsTransactional() || d.txnFormat.durable {
 		return true
 	}
-	if !d.toTransact {
-		d.toTransact, d.transactsWaits = true, true
-		d.work.Raise()
+	if !d.txnFormat.requested {
+		d.txnFormat.requested, d.checkpointer.dueForTransactions = true, true
+		d.checkpointer.wake.Raise()
 	}
 	return false
 }
 
 // useTransactionFormat has the state be one that older versions refuse.
-func (d *Directory) useTransactionFormat() { d.transacts, d.compacts = true, true }
+func (d *Directory) useTransactionFormat() {
+	d.txnFormat.inUse, d.compactor.formatInUse = true, true
+}
 
 // onTransactionFormatDurable notes that a durable checkpoint has such a state.
 func (d *Directory) onTransactionFormatDurable() {
-	if d.transacts && !d.mayTransact {
-		d.mayTransact = true
+	if d.txnFormat.inUse && !d.txnFormat.durable {
+		d.txnFormat.durable = true
 		d.wakeCapacityWaiters()
 	}
 }

@@ -24,7 +24,7 @@ type txnSyncState struct {
 	bypassesCache bool   // large appends go through the journal
 	cacheFlushing bool   // a task is syncing the earlier large appends
 	cacheFlushed  bool   // they are durable, and the journal has an entry that says so
-	syncSequence  uint64 // the durable end offset does not pass an unsynced commit until this one is durable
+	sequence      uint64 // the durable end offset does not pass an unsynced commit until this one is durable
 }
 
 // flushRetryDelay is the pause before another attempt to sync a log's large appends.
@@ -38,27 +38,27 @@ func (l *Log) admitsBatch(a record.Attributes) bool {
 	if mutant.On(mutant.TransactionInPageCache) {
 		return allowed
 	}
-	if !a.IsTransactional() || !d.acksFromPageCache() || l.cacheFlushed {
+	if !a.IsTransactional() || !d.acksFromPageCache() || l.txnSync.cacheFlushed {
 		return allowed
 	}
-	l.bypassesCache = true
+	l.txnSync.bypassesCache = true
 	l.journalPending()
 	if l.lastUnsyncedLargeAppend() != nil {
-		if !l.cacheFlushing {
-			l.cacheFlushing = true
+		if !l.txnSync.cacheFlushing {
+			l.txnSync.cacheFlushing = true
 			d.startTask("sync large appends before a transaction", l.flushCache)
 		}
 		return false
 	}
 	l.journalSynced() // a checkpoint may have synced the files, and not be durable itself yet
-	l.cacheFlushed = true
+	l.txnSync.cacheFlushed = true
 	return allowed
 }
 
 // flushCache syncs the log's large appends and wakes the appends that wait for it.
 func (l *Log) flushCache(t *task.Task) {
 	d := l.directory
-	defer d.stopped()
+	defer d.tasks.done()
 	if !d.stopping && d.logs.At(l.Number) == l {
 		if err := l.syncLargeAppends(t); err != nil && !d.handleShortage(err) {
 			d.journal.Fail(err)
@@ -66,7 +66,7 @@ func (l *Log) flushCache(t *task.Task) {
 			t.Sleep(d.env.Loop.Now().Add(flushRetryDelay))
 		}
 	}
-	l.cacheFlushing = false
+	l.txnSync.cacheFlushing = false
 	d.wakeCapacityWaiters()
 }
 

@@ -76,11 +76,11 @@ func (tr *trash) markRenamed(w *trashItem) {
 func (l *Log) discardSegment(s *logSegment) {
 	d := l.directory
 	l.bytes -= int64(s.size)
-	if !s.fileExists && !d.recovering {
+	if !s.fileExists && !d.recovery.active {
 		return
 	}
 	for _, kind := range segmentKinds {
-		if kind != segment.Log && !s.sealed && s.indexSums == (indexSums{}) && !d.recovering {
+		if kind != segment.Log && !s.sealed && s.indexSums == (indexSums{}) && !d.recovery.active {
 			continue
 		}
 		l.discardFile(s, kind, false)
@@ -91,7 +91,7 @@ func (l *Log) discardSegment(s *logSegment) {
 func (l *Log) discardFile(s *logSegment, kind segment.Kind, replaced bool) {
 	d := l.directory
 	sequence := pendingSequence
-	if d.recovering {
+	if d.recovery.active {
 		sequence = 0
 	}
 	for _, name := range l.fileNames(s, kind) {
@@ -142,7 +142,7 @@ func (d *Directory) runTrashCollector(t *task.Task) {
 		}
 		d.trash.wake.Wait(t, next)
 	}
-	d.stopped()
+	d.tasks.done()
 }
 
 // collectTrash goes through the trash once and returns when to look again.
@@ -194,8 +194,8 @@ func (d *Directory) renameTrash(t *task.Task) error {
 		w.due = d.env.Loop.Now().Add(w.delay)
 	}
 	if len(moved) > 0 {
-		d.eased = true // logs may be filled again
-		d.work.Raise()
+		d.checkpointer.unblocked = true // logs may be filled again
+		d.checkpointer.wake.Raise()
 	}
 	return nil
 }
@@ -222,9 +222,6 @@ func (tr *trash) remove(w *trashItem) {
 		}
 	}
 }
-
-// mustYieldToClose says that a task must end, whatever is left to do.
-func (d *Directory) mustYieldToClose() bool { return d.stopping && !d.closing }
 
 // renameTrashItem gives the waste its new name. What is not there any more was renamed in an earlier life.
 func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
@@ -341,3 +338,20 @@ func (d *Directory) removeFile(t *task.Task, path string, hurried func() bool) e
 }
 
 const removePause = 2 * time.Millisecond
+
+// emptyTrash removes what waits to be removed, whatever its delay.
+func (d *Directory) emptyTrash(t *task.Task) error {
+	if err := d.renameTrash(t); err != nil {
+		return err
+	}
+	for _, w := range append([]*trashItem(nil), d.trash.items...) {
+		if !w.renamed {
+			continue
+		}
+		if err := d.deleteTrashItem(t, w); err != nil {
+			return err
+		}
+		d.trash.remove(w)
+	}
+	return nil
+}

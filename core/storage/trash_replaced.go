@@ -50,7 +50,7 @@ func (l *Log) ownsFile(w *trashItem) bool {
 	if !ok {
 		return false
 	}
-	s := l.segmentAt(f.Offset)
+	s := l.segments.withBase(f.Offset)
 	return s != nil && s.fileName(f.Kind) == name
 }
 

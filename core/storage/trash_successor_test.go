@@ -42,8 +42,8 @@ func TestTheFilesOfASuccessorStay(t *testing.T) {
 			mustAppendAsLeader(l, large, 0)
 		})
 		r.advance(time.Second)
-		if l.StableEnd() != 1 || l.saved != 1 {
-			t.Fatalf("with files %t: stable up to %d, in files up to %d", files, l.StableEnd(), l.saved)
+		if l.StableEnd() != 1 || l.writeback.syncedEnd != 1 {
+			t.Fatalf("with files %t: stable up to %d, in files up to %d", files, l.StableEnd(), l.writeback.syncedEnd)
 		}
 		r.crash(simdisk.ProcessDeath)
 		d = r.mustOpen()

@@ -11,6 +11,36 @@ import (
 	"barnabas/core/task"
 )
 
+// writebackState tracks how much of a log has been written from the journal to its segment files.
+//
+// Invariant: syncedEnd ≤ fileEnd ≤ the log end offset. A checkpoint relies on the files only below
+// syncedEnd. Later batches stay in the journal, unless they are large appends.
+type writebackState struct {
+	fileEnd      record.Offset // the files hold every batch below it
+	syncedEnd    record.Offset // the files hold every batch below it durably
+	backlogBytes int           // journaled and not yet written back
+
+	// barrier is the commit of the last truncation. The files are not written before it is durable,
+	// because until then recovery needs what they hold (rule J10).
+	barrier uint64
+
+	needsSeal   bool // a large append rolled a segment: no backlog leads to the sync that seals the old one
+	inFullQueue bool // the log is in writebackScheduler.fullQueue
+	inAgeQueue  bool // the log is in writebackScheduler.ageQueue
+}
+
+// setBacklog notes how many bytes the log's files lack.
+func (w *writebackState) setBacklog(bytes int) { w.backlogBytes = max(0, bytes) }
+
+// recountBacklog counts what the log's files lack.
+func (l *Log) recountBacklog() {
+	bytes := 0
+	for i := l.tail.search(l.writeback.fileEnd); i < len(l.tail) && l.tail[i].base < l.journaledEnd(); i++ {
+		bytes += int(l.tail[i].bytes)
+	}
+	l.writeback.setBacklog(bytes)
+}
+
 // writeBack writes one piece of what the log's files lack, and says whether there may be more. Pieces
 // are whole blocks: the last one is padded (see padLastBlock) and written again by the next piece. Only
 // what is stable is written. Errors: the disk's.
@@ -21,24 +51,24 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 	}
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
-	w := d.takePiece()
+	w := d.writeback.acquireBuffer()
 	defer d.releaseWriteBuffer(w)
 	w.batches = l.nextWritebackBatches(w.batches)
 	if len(w.batches) == 0 {
 		return false, nil
 	}
 	first, last := &w.batches[0], &w.batches[len(w.batches)-1]
-	s := l.segmentOf(first.base)
+	s := l.segments.containing(first.base)
 	assert.That(s != nil, "a row belongs to a segment")
 	cuts := l.version
 	if err := l.loadLastBlock(t, s, first.position); err != nil {
 		return errors.Is(err, errStale), ignoreStale(err)
 	}
-	if l.risky {
+	if l.lastBlock.blocksWriteback {
 		return false, nil
 	}
 	bytes := int(last.position + last.bytes - first.position)
-	w.begin(d.env.Disk.Buffer(env.BlockBytes+bytes), l.block)
+	w.begin(d.env.Disk.Buffer(env.BlockBytes+bytes), l.lastBlock.written)
 	err = l.gatherBatches(t, w, cuts)
 	if err == nil {
 		err = l.padLastBlock(t, w, s, cuts)
@@ -49,38 +79,32 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 	if err != nil {
 		return errors.Is(err, errStale), ignoreStale(err)
 	}
-	err = l.writeParts(t, s, w.parts, int64(first.position)-int64(len(l.block)))
+	err = l.writeParts(t, s, w.parts, int64(first.position)-int64(len(l.lastBlock.written)))
 	if l.version != cuts || d.logs.At(l.Number) != l {
 		return true, nil // what was written, or was not, is beyond what counts now
 	}
 	if err != nil {
 		return false, err
 	}
-	l.fresh, l.torn = l.fresh || !s.fileExists, false
+	l.dir.hasNewFiles, l.lastBlock.maybeTorn = l.dir.hasNewFiles || !s.fileExists, false
 	s.fileExists, s.unsynced = true, true
-	l.filled = last.end
-	l.lack(l.unfilled - bytes)
-	l.keepBlock(w.lastBlock())
+	l.writeback.fileEnd = last.end
+	l.writeback.setBacklog(l.writeback.backlogBytes - bytes)
+	l.lastBlock.setWritten(w.lastBlock())
 	d.env.Probe.Sometimes(env.MarkLogFilled)
 	return true, nil
-}
-
-// ignoreStale returns nil for errStale: what was begun does not count, and that is all.
-func ignoreStale(err error) error {
-	if errors.Is(err, errStale) || errors.Is(err, journal.ErrRecycled) {
-		return nil
-	}
-	return err
 }
 
 // canWriteBack says whether the log's files may be written now.
 func (l *Log) canWriteBack() bool {
 	d := l.directory
-	return d.logs.At(l.Number) == l && (l.barrier <= d.journal.Marks().Durable || l.judges) && !l.awaitsTrashRename()
+	return d.logs.At(l.Number) == l && (l.writeback.barrier <= d.journal.Marks().Durable || l.large.verifying) && !l.awaitsTrashRename()
 }
 
 // awaitsTrashRename says whether files of the log's name wait for another one. A start that looks at what the log's own files have knows that none does.
-func (l *Log) awaitsTrashRename() bool { return l.directory.trash.blocks(l.Name) && !l.judges }
+func (l *Log) awaitsTrashRename() bool {
+	return l.directory.trash.blocks(l.Name) && !l.large.verifying
+}
 
 // loadLastBlock has l.block hold what the file has of the block that the position falls into, before it.
 func (l *Log) loadLastBlock(t *task.Task, s *logSegment, position uint32) error {
@@ -89,9 +113,9 @@ func (l *Log) loadLastBlock(t *task.Task, s *logSegment, position uint32) error 
 		if err := l.repairTornBlock(t); err != nil {
 			return err
 		}
-		l.block, l.risky = nil, false // nothing that is saved is written again
+		l.lastBlock.written, l.lastBlock.blocksWriteback = nil, false // nothing that is saved is written again
 	}
-	if len(l.block) == need {
+	if len(l.lastBlock.written) == need {
 		return nil
 	}
 	d, cuts := l.directory, l.version
@@ -112,26 +136,11 @@ func (l *Log) loadLastBlock(t *task.Task, s *logSegment, position uint32) error 
 	if l.version != cuts {
 		return errStale
 	}
-	l.keepBlock(p[:need])
-	if l.saved == l.filled {
-		l.safe = l.block
+	l.lastBlock.setWritten(p[:need])
+	if l.writeback.syncedEnd == l.writeback.fileEnd {
+		l.lastBlock.synced = l.lastBlock.written
 	}
 	return nil
-}
-
-// maxReadRetries is how often a read that fails is tried again before its bytes count as damaged, each time after twice as long: three
-// seconds in all.
-const maxReadRetries = 5
-
-// readWithRetry is ReadAt, and tries again: an error may pass, and what is put in doubt stays so.
-func (d *Directory) readWithRetry(t *task.Task, file env.File, p []byte, at int64) (int, error) {
-	for try := 0; ; try++ {
-		n, err := file.ReadAt(p, at).Wait(t)
-		if !errors.Is(err, env.ErrIO) || try == maxReadRetries {
-			return n, err
-		}
-		t.Sleep(d.env.Loop.Now().Add(retryDelay << try))
-	}
 }
 
 // minUncachedReadBytes is how large a batch is that is read back from the journal for itself; smaller ones come with their neighbours.
@@ -170,7 +179,7 @@ func (l *Log) padLastBlock(t *task.Task, w *writeBuffer, s *logSegment, cuts uin
 		return nil
 	}
 	for next := last.end; len(padding) > 0 && next < min(s.end, l.journaledEnd()); {
-		b := l.tail[l.row(next)]
+		b := l.tail[l.tail.search(next)]
 		if b.isOnlyInFile() {
 			p, held, err := l.batchBytes(t, &b, cuts)
 			if err != nil {
@@ -244,7 +253,7 @@ func (l *Log) readFromJournal(t *task.Task, b *batchInfo, cuts uint64) (held jou
 
 // markBatchLost makes a gap of a row whose bytes were damaged before they reached its file.
 func (l *Log) markBatchLost(b *batchInfo, why error) {
-	if i := l.row(b.base); i < len(l.tail) && l.tail[i].base == b.base {
+	if i := l.tail.search(b.base); i < len(l.tail) && l.tail[i].base == b.base {
 		l.tail[i].lost = true
 		l.markCorrupt(b.base, b.end, why.Error())
 	}
@@ -293,17 +302,17 @@ func (l *Log) openOrCreate(t *task.Task, s *logSegment) (*openFile, error) {
 	return d.files.acquire(t, l.path(s), env.OpenNew)
 }
 
-// advanceAnchor moves the anchor as far as nobody may want to cut, over so many rows at most, and says whether it is there.
-func (l *Log) advanceAnchor(to record.Offset, most int) (done bool) {
-	for i := l.row(l.anchor); i < len(l.tail) && l.tail[i].end <= to; i++ {
-		if most--; most < 0 {
-			return false
+// writeBackAll fills a log as far as it is stable now: what comes meanwhile is the next checkpoint's, or this one would not end.
+func (l *Log) writeBackAll(t *task.Task) error {
+	d := l.directory
+	l.lockFiles(t)
+	defer l.unlockAndRequeue()
+	for end := l.durableEnd; l.writeback.fileEnd < end; {
+		more, err := l.writeBack(t)
+		if _, err = l.handleMissingFiles(t, err); err != nil || !more || d.journal.Failure() != nil {
+			return err
 		}
-		if b := &l.tail[i]; b.base >= l.anchor {
-			l.base.Apply(b.producerBatch())
-		}
-		l.anchor = l.tail[i].end
+		d.throttleWriteback(t)
 	}
-	l.anchor = max(l.anchor, min(to, l.tailStart()))
-	return true
+	return nil
 }

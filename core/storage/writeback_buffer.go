@@ -66,14 +66,14 @@ func (w *writeBuffer) pad() []byte {
 // lastBlock returns what is used of the last block, if that is not full.
 func (w *writeBuffer) lastBlock() []byte { return w.buffer[w.used&^(env.BlockBytes-1) : w.used] }
 
-// nextWritebackBatches adds to rows the next ones for one write: of one segment, stable, at most fillBytes unless
+// nextWritebackBatches adds to rows the next ones for one write: of one segment, stable, at most writeback.writeBytes unless
 // a single batch is larger. Batches that are only in the file share no piece with others, so that
 // rewriting them needs no free space. The rows are a copy: the tail may change during the write.
 func (l *Log) nextWritebackBatches(rows []batchInfo) []batchInfo {
 	bytes := 0
-	for i := l.row(l.filled); i < len(l.tail) && l.tail[i].end <= l.durableEnd; i++ {
+	for i := l.tail.search(l.writeback.fileEnd); i < len(l.tail) && l.tail[i].end <= l.durableEnd; i++ {
 		b := &l.tail[i]
-		full := bytes+int(b.bytes) > l.directory.fillBytes
+		full := bytes+int(b.bytes) > l.directory.writeback.writeBytes
 		if len(rows) > 0 && (full || b.position == 0 || b.isOnlyInFile() != rows[0].isOnlyInFile()) {
 			break
 		}
@@ -90,14 +90,14 @@ const (
 	maxPooledBatches    = 4096
 )
 
-// takePiece returns an empty piece.
-func (d *Directory) takePiece() *writeBuffer {
-	last := len(d.pieces) - 1
+// acquireBuffer returns an empty piece.
+func (s *writebackScheduler) acquireBuffer() *writeBuffer {
+	last := len(s.freeBuffers) - 1
 	if last < 0 {
 		return &writeBuffer{}
 	}
-	w := d.pieces[last]
-	d.pieces = d.pieces[:last]
+	w := s.freeBuffers[last]
+	s.freeBuffers = s.freeBuffers[:last]
 	return w
 }
 
@@ -113,16 +113,7 @@ func (d *Directory) releaseWriteBuffer(w *writeBuffer) {
 	clear(w.parts)
 	clear(w.pins)
 	*w = writeBuffer{batches: w.batches[:0], parts: w.parts[:0], pins: w.pins[:0]}
-	if len(d.pieces) < maxFreeWriteBuffers && cap(w.batches) <= maxPooledBatches {
-		d.pieces = append(d.pieces, w)
+	if len(d.writeback.freeBuffers) < maxFreeWriteBuffers && cap(w.batches) <= maxPooledBatches {
+		d.writeback.freeBuffers = append(d.writeback.freeBuffers, w)
 	}
-}
-
-// keepBlock makes a copy of p the block that the next write begins with. What it was is written over, unless the checkpoint
-// knows the same memory.
-func (l *Log) keepBlock(p []byte) {
-	if len(l.block) > 0 && len(l.safe) > 0 && &l.block[0] == &l.safe[0] {
-		l.block = nil
-	}
-	l.block = append(l.block[:0], p...)
 }

@@ -16,29 +16,29 @@ func (a ageEntry) Before(b ageEntry) bool { return a.at.Before(b.at) }
 
 // enqueueByAge lists a log that lacks something.
 func (d *Directory) enqueueByAge(l *Log) {
-	if l.ages || d.recovering {
+	if l.writeback.inAgeQueue || d.recovery.active {
 		return
 	}
 	if b := l.firstUnwritten(); b != nil {
-		l.ages = true
-		d.ageing.Push(ageEntry{l, b.location})
+		l.writeback.inAgeQueue = true
+		d.writeback.ageQueue.Push(ageEntry{l, b.location})
 	}
 }
 
 // peekOldest returns the log at the head of the list and how far behind the journal's end what it lacks stands, or nil.
 func (d *Directory) peekOldest() (*Log, int) {
 	for range d.knobs.ageQueueScan {
-		if d.ageing.Len() == 0 {
+		if d.writeback.ageQueue.Len() == 0 {
 			break
 		}
-		head := d.ageing.First()
+		head := d.writeback.ageQueue.First()
 		l := head.log
-		if b := l.firstUnwritten(); d.logs.At(l.Number) == l && b != nil && b.location == head.at && !l.filling.locked {
+		if b := l.firstUnwritten(); d.logs.At(l.Number) == l && b != nil && b.location == head.at && !l.locks.files.locked {
 			return l, d.journalDistance(head.at, d.journal.Position())
 		}
-		d.ageing.Pop()
-		l.ages = false
-		if d.logs.At(l.Number) == l && !l.filling.locked { // who fills it lists it again
+		d.writeback.ageQueue.Pop()
+		l.writeback.inAgeQueue = false
+		if d.logs.At(l.Number) == l && !l.locks.files.locked { // who fills it lists it again
 			d.enqueueByAge(l)
 		}
 	}
@@ -59,8 +59,8 @@ func (d *Directory) popOld() *Log {
 	if l == nil || oldArenaDivisor*distance < d.options.Journal.ArenaBytesMax {
 		return nil
 	}
-	d.ageing.Pop()
-	l.ages = false
+	d.writeback.ageQueue.Pop()
+	l.writeback.inAgeQueue = false
 	return l
 }
 
@@ -69,5 +69,5 @@ func (d *Directory) popOld() *Log {
 func (d *Directory) backlogAge() (isOld, areLate bool) {
 	_, distance := d.peekOldest()
 	most := d.options.Journal.ArenaBytesMax
-	return oldArenaDivisor*distance >= most, lateArenaDivisor*distance >= most && d.ageing.Len() >= d.knobs.manyLogs
+	return oldArenaDivisor*distance >= most, lateArenaDivisor*distance >= most && d.writeback.ageQueue.Len() >= d.knobs.manyLogs
 }

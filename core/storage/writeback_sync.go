@@ -6,7 +6,6 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
 
@@ -24,10 +23,10 @@ func (l *Log) syncOrRecreate(t *task.Task) error {
 
 // sync makes what was filled durable, closes segments that take no more, and moves the saved end. Errors: the disk's.
 func (l *Log) sync(t *task.Task) error {
-	l.syncing.lock(t)
-	defer l.syncing.unlock()
-	d, cuts, filled := l.directory, l.version, l.filled
-	block := append([]byte(nil), l.block...) // fillers go on
+	l.locks.sync.lock(t)
+	defer l.locks.sync.unlock()
+	d, cuts, filled := l.directory, l.version, l.writeback.fileEnd
+	block := append([]byte(nil), l.lastBlock.written...) // fillers go on
 	if l.awaitsTrashRename() || d.logs.At(l.Number) != l {
 		return nil
 	}
@@ -45,32 +44,27 @@ func (l *Log) sync(t *task.Task) error {
 	}
 	if l.version == cuts {
 		l.advanceSyncedEnd(filled, block)
-		l.toClose = false
+		l.writeback.needsSeal = false
 	}
 	return nil
 }
 
 // syncNewFileNames makes the names of new files durable. Errors: as of syncDir.
 func (l *Log) syncNewFileNames(t *task.Task) error {
-	l.namers.lock(t) // who finds nothing to do has to know that it is done
-	defer l.namers.unlock()
-	if !l.fresh {
+	l.locks.dirSync.lock(t) // who finds nothing to do has to know that it is done
+	defer l.locks.dirSync.unlock()
+	if !l.dir.hasNewFiles {
 		return nil
 	}
-	l.fresh = false // another file may be made while the folder is synced
+	l.dir.hasNewFiles = false // another file may be made while the folder is synced
 	if mutant.On(mutant.FolderNotSynced) {
 		return nil
 	}
-	l.naming++
+	l.dir.syncsInFlight++
 	err := l.directory.syncDir(t, l.dirPath())
-	l.naming--
-	l.fresh = l.fresh || err != nil
+	l.dir.syncsInFlight--
+	l.dir.hasNewFiles = l.dir.hasNewFiles || err != nil
 	return err
-}
-
-// syncDir makes the names in a folder durable. Errors: as of journal.SyncFolder.
-func (d *Directory) syncDir(t *task.Task, folder string) error {
-	return d.files.retryWithEviction(t, func(t *task.Task) error { return journal.SyncFolder(t, d.env.Disk, folder) })
 }
 
 // maxConcurrentSegmentSyncs is how many segments of one log are synced at once.
@@ -156,7 +150,7 @@ func (l *Log) openForSync(t *task.Task, s *logSegment) (*openFile, error) {
 	made := s.fileExists
 	file, err := l.openOrCreate(t, s)
 	if err == nil && !made {
-		s.fileExists, l.fresh = true, true
+		s.fileExists, l.dir.hasNewFiles = true, true
 	}
 	return file, err
 }
@@ -199,7 +193,7 @@ func (l *Log) trimFile(t *task.Task, file env.File, s *logSegment) error {
 	block := d.env.Disk.Buffer(env.BlockBytes)
 	defer d.env.Disk.FreeBuffer(block)
 	_, err = d.readWithRetry(t, file, block, size-within)
-	if errors.Is(err, env.ErrIO) && l.saved >= s.end {
+	if errors.Is(err, env.ErrIO) && l.writeback.syncedEnd >= s.end {
 		if err = l.rebuildFromJournal(t, s, block, uint32(size-within)); err == nil {
 			_, err = file.WriteAt(block, size-within).Take(t)
 		}
@@ -235,22 +229,19 @@ func (l *Log) rebuildFromJournal(t *task.Task, s *logSegment, p []byte, from uin
 	return nil
 }
 
-// errSync is a failed sync: whatever else it says, it is never tried again.
-var errSync = journal.ErrSync
-
 // advanceSyncedEnd moves the saved end, unless somebody else has moved it further. The block is what the file has before it in its last block.
 func (l *Log) advanceSyncedEnd(end record.Offset, block []byte) {
-	if end < l.saved {
+	if end < l.writeback.syncedEnd {
 		return
 	}
-	for i := l.row(l.saved); i < len(l.tail) && l.tail[i].end <= end; i++ {
+	for i := l.tail.search(l.writeback.syncedEnd); i < len(l.tail) && l.tail[i].end <= end; i++ {
 		b := &l.tail[i]
-		if b.base < l.saved {
+		if b.base < l.writeback.syncedEnd {
 			continue
 		}
-		if s := l.segmentOf(b.base); s != nil {
+		if s := l.segments.containing(b.base); s != nil {
 			s.markSynced(b)
 		}
 	}
-	l.saved, l.safe = end, block
+	l.writeback.syncedEnd, l.lastBlock.synced = end, block
 }

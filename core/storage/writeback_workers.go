@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/ordered"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
@@ -18,6 +19,21 @@ const (
 // writebackPause is how long a filler leaves the device to commits after each piece.
 const writebackPause = 500 * time.Microsecond
 
+// writebackScheduler decides which log of a directory is written back next.
+//
+// Invariant: a log is in each queue at most once, as its writebackState records.
+type writebackScheduler struct {
+	writeBytes  int                    // the size of a full write, env.LimitFillBytes
+	fullQueue   []*Log                 // logs with a backlog of at least writeBytes that no task is writing
+	ageQueue    ordered.Heap[ageEntry] // logs with any backlog, oldest first
+	locked      []*Log                 // logs whose files lock is held
+	workers     []*worker
+	freeBuffers []*writeBuffer
+
+	lagBytes int  // the backlog of the logs with at least writeBytes, as of the last updateLag
+	late     bool // some backlog is about to leave the journal's arena, see isLate
+}
+
 // worker is one of the tasks that fill partition logs as soon as they lack a whole piece, whatever checkpoints do meanwhile:
 // what is filled late has left the arena, and must be read back from the journal.
 type worker struct {
@@ -28,9 +44,9 @@ type worker struct {
 
 // startWritebackWorkers has so many fillers in all. Those beyond writebackWorkers are started when there are many logs for the first time.
 func (d *Directory) startWritebackWorkers(n int) {
-	for i := len(d.fillers); i < n; i++ {
+	for i := len(d.writeback.workers); i < n; i++ {
 		f := &worker{extra: i >= writebackWorkers, wake: task.NewSignal(d.env.Loop)}
-		d.fillers = append(d.fillers, f)
+		d.writeback.workers = append(d.writeback.workers, f)
 		d.startTask("fill partition logs", func(t *task.Task) { d.runWritebackWorker(t, f) })
 	}
 }
@@ -56,12 +72,12 @@ func (d *Directory) runWritebackWorker(t *task.Task, f *worker) {
 			d.journal.Fail(err)
 		}
 	}
-	d.stopped()
+	d.tasks.done()
 }
 
 // nextWriteback takes the log that the filler is to go on with, or returns nil.
 func (d *Directory) nextWriteback(f *worker) *Log {
-	if f.extra && d.ageing.Len() < d.knobs.manyLogs {
+	if f.extra && d.writeback.ageQueue.Len() < d.knobs.manyLogs {
 		return nil
 	}
 	if l := d.popOld(); l != nil || f.extra {
@@ -72,30 +88,30 @@ func (d *Directory) nextWriteback(f *worker) *Log {
 
 // updateLag takes account of what large logs lack, and wakes producers when it is little enough.
 func (d *Directory) updateLag() {
-	d.lag = 0
-	_, d.late = d.backlogAge()
-	for _, logs := range [][]*Log{d.large, d.claimed} {
+	d.writeback.lagBytes = 0
+	_, d.writeback.late = d.backlogAge()
+	for _, logs := range [][]*Log{d.writeback.fullQueue, d.writeback.locked} {
 		for _, l := range logs {
-			if l.unfilled >= d.fillBytes {
-				d.lag += l.unfilled
-				d.late = d.late || l.isLate()
+			if l.writeback.backlogBytes >= d.writeback.writeBytes {
+				d.writeback.lagBytes += l.writeback.backlogBytes
+				d.writeback.late = d.writeback.late || l.isLate()
 			}
 		}
 	}
-	if len(d.roomWaits) > 0 && !d.isLagging() {
+	if len(d.backpressure.waiters) > 0 && !d.isLagging() {
 		d.wakeCapacityWaiters()
 	}
 }
 
 // isLagging says whether logs lag too far behind the journal: all together, or one that gets more than others do.
 func (d *Directory) isLagging() bool {
-	return (2*d.lag >= d.options.Journal.ArenaBytesMax || d.late || d.pendingBytes >= d.maxPendingBytes()) && d.want == nil
+	return (2*d.writeback.lagBytes >= d.options.Journal.ArenaBytesMax || d.writeback.late || d.large.pendingBytes >= d.maxPendingBytes()) && d.backpressure.shortage == nil
 }
 
 // isLate says whether the log lacks much, and what it lacks will soon have left the arena.
 func (l *Log) isLate() bool {
 	most := l.directory.options.Journal.ArenaBytesMax
-	if 16*l.unfilled < most {
+	if 16*l.writeback.backlogBytes < most {
 		return false
 	}
 	b := l.firstUnwritten()
@@ -104,7 +120,7 @@ func (l *Log) isLate() bool {
 
 // firstUnwritten returns the first batch that the journal has and the log's files lack, or nil.
 func (l *Log) firstUnwritten() *batchInfo {
-	if i := l.row(l.filled); i < len(l.tail) && l.tail[i].base < l.journaledEnd() {
+	if i := l.tail.search(l.writeback.fileEnd); i < len(l.tail) && l.tail[i].base < l.journaledEnd() {
 		return &l.tail[i]
 	}
 	return nil
@@ -112,18 +128,18 @@ func (l *Log) firstUnwritten() *batchInfo {
 
 // wakeWritebackWorkers wakes as many fillers as there are logs for, or all of them when they are to end.
 func (d *Directory) wakeWritebackWorkers() {
-	n := len(d.large)
+	n := len(d.writeback.fullQueue)
 	if old, _ := d.backlogAge(); old {
 		n += writebackWorkers
-		if d.ageing.Len() >= d.knobs.manyLogs && !d.stopping {
+		if d.writeback.ageQueue.Len() >= d.knobs.manyLogs && !d.stopping {
 			n = maxWritebackWorkers
 			d.startWritebackWorkers(n)
 		}
 	}
 	if d.stopping {
-		n = len(d.fillers)
+		n = len(d.writeback.workers)
 	}
-	for _, f := range d.fillers {
+	for _, f := range d.writeback.workers {
 		if n == 0 {
 			return
 		}
@@ -136,16 +152,16 @@ func (d *Directory) wakeWritebackWorkers() {
 
 // addBacklog takes account of bytes appended to a log.
 func (d *Directory) addBacklog(l *Log, bytes int) {
-	l.lack(l.unfilled + bytes)
+	l.writeback.setBacklog(l.writeback.backlogBytes + bytes)
 	d.enqueueIfFull(l)
 	d.enqueueByAge(l)
 }
 
 // enqueueIfFull puts a log that lacks a whole piece on the list of those that do.
 func (d *Directory) enqueueIfFull(l *Log) {
-	if l.unfilled >= d.fillBytes && !l.large && !l.filling.locked && !d.recovering {
-		l.large = true
-		d.large = append(d.large, l)
+	if l.writeback.backlogBytes >= d.writeback.writeBytes && !l.writeback.inFullQueue && !l.locks.files.locked && !d.recovery.active {
+		l.writeback.inFullQueue = true
+		d.writeback.fullQueue = append(d.writeback.fullQueue, l)
 	}
 }
 
@@ -153,11 +169,11 @@ func (d *Directory) enqueueIfFull(l *Log) {
 // lack no more than what came last, and that is still in the arena.
 func (d *Directory) popFull() (oldest *Log) {
 	var since journal.Location
-	left := d.large[:0]
-	for _, l := range d.large {
+	left := d.writeback.fullQueue[:0]
+	for _, l := range d.writeback.fullQueue {
 		b := l.firstUnwritten()
-		if d.logs.At(l.Number) != l || l.unfilled < d.fillBytes || l.filling.locked || b == nil {
-			l.large = false
+		if d.logs.At(l.Number) != l || l.writeback.backlogBytes < d.writeback.writeBytes || l.locks.files.locked || b == nil {
+			l.writeback.inFullQueue = false
 			continue
 		}
 		if oldest == nil || b.location.Before(since) {
@@ -165,11 +181,11 @@ func (d *Directory) popFull() (oldest *Log) {
 		}
 		left = append(left, l)
 	}
-	clear(d.large[len(left):])
-	d.large = left
+	clear(d.writeback.fullQueue[len(left):])
+	d.writeback.fullQueue = left
 	if oldest != nil {
-		d.large = slices.DeleteFunc(d.large, func(l *Log) bool { return l == oldest })
-		oldest.large = false
+		d.writeback.fullQueue = slices.DeleteFunc(d.writeback.fullQueue, func(l *Log) bool { return l == oldest })
+		oldest.writeback.inFullQueue = false
 	}
 	return oldest
 }
@@ -190,15 +206,15 @@ func (d *Directory) writeBackOnce(t *task.Task, l *Log) error {
 
 // lockFiles makes the caller the one who writes to the log's files, as soon as nobody else does.
 func (l *Log) lockFiles(t *task.Task) {
-	l.filling.lock(t)
-	l.directory.claimed = append(l.directory.claimed, l)
+	l.locks.files.lock(t)
+	l.directory.writeback.locked = append(l.directory.writeback.locked, l)
 }
 
 // unlockFiles lets the next one claim the log.
 func (l *Log) unlockFiles() {
 	d := l.directory
-	d.claimed = slices.DeleteFunc(d.claimed, func(c *Log) bool { return c == l })
-	l.filling.unlock()
+	d.writeback.locked = slices.DeleteFunc(d.writeback.locked, func(c *Log) bool { return c == l })
+	l.locks.files.unlock()
 }
 
 // unlockAndRequeue ends a claim that may have kept fillers from the log.
@@ -213,7 +229,7 @@ func (l *Log) unlockAndRequeue() {
 // throttleWriteback leaves the device to commits for a while, if the journal is not in need of room (rule A2), and the logs do not lag so
 // far that what they lack may have to be read back from the journal.
 func (d *Directory) throttleWriteback(t *task.Task) {
-	if !d.stopping && 4*d.journal.BytesUsed() < d.options.Journal.BytesMax && 4*d.lag < d.options.Journal.ArenaBytesMax {
+	if !d.stopping && 4*d.journal.BytesUsed() < d.options.Journal.BytesMax && 4*d.writeback.lagBytes < d.options.Journal.ArenaBytesMax {
 		t.Sleep(d.env.Loop.Now().Add(writebackPause))
 	}
 }

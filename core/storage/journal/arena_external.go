@@ -55,5 +55,5 @@ func (j *Journal) IsGone(at Location) bool {
 	if at.IsBeside() {
 		return len(j.arena.segments[at.Segment]) == 0
 	}
-	return at.Segment < j.first
+	return at.Segment < j.files.first
 }

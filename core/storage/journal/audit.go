@@ -17,17 +17,17 @@ func (j *Journal) Audit(a *assert.Audit) {
 	if bytes != j.arena.bytes || cold != j.arena.coldBytes {
 		a.Wrong("the journal has %d bytes of memory, %d of them read back, and counts %d and %d", bytes, cold, j.arena.bytes, j.arena.coldBytes)
 	}
-	commits := j.queue.Len() + j.inFlight.Len()
-	if j.open != nil {
+	commits := j.commits.queue.Len() + j.commits.inFlight.Len()
+	if j.commits.open != nil {
 		commits++
 	}
 	if a.Quiet && pins > commits {
 		a.Wrong("memory of the journal is lent %d times, and %d commits are on their way", pins, commits)
 	}
-	if len(j.dirty) > 0 && !j.syncing && j.syncTimer == nil {
-		a.Wrong("%d segments have bytes that nobody syncs", len(j.dirty))
+	if len(j.syncer.dirty) > 0 && !j.syncer.running && j.syncer.timer == nil {
+		a.Wrong("%d segments have bytes that nobody syncs", len(j.syncer.dirty))
 	}
-	for _, w := range j.waits {
+	for _, w := range j.syncer.waiters {
 		if w.sequence <= j.marks.Durable {
 			a.Wrong("somebody waits until commit %d is durable, and %d is", w.sequence, j.marks.Durable)
 		}

@@ -221,3 +221,76 @@ func isZero(p []byte) bool {
 	}
 	return true
 }
+
+// Moment is a place among entries: behind all commits up to a sequence, and so many entries of the next one.
+type Moment struct {
+	Sequence uint64
+	Entries  uint32
+}
+
+// Before says whether m comes before o.
+func (m Moment) Before(o Moment) bool {
+	return m.Sequence < o.Sequence || m.Sequence == o.Sequence && m.Entries < o.Entries
+}
+
+// Now returns the moment behind the last entry.
+func (j *Journal) Now() Moment {
+	if c := j.commits.open; c != nil {
+		return Moment{c.header.sequence - 1, uint32(c.entries)}
+	}
+	return Moment{Sequence: j.sequence}
+}
+
+// Boundary is a place between two commits. A state taken at the moment of Boundary, or later, holds the effect of everything
+// before it.
+type Boundary struct {
+	sequence uint64
+	hash     uint64
+	next     Location
+}
+
+// Sequence returns that of the commit before the boundary.
+func (b Boundary) Sequence() uint64 { return b.sequence }
+
+// Next returns where the commit after the boundary goes.
+func (b Boundary) Next() Location { return b.next }
+
+// Boundary ends the open commit and returns the place behind it. It may be called within a step only. Commits that the start
+// found and that are not known durable need not stand where they are when the next start looks, so it never lies before the
+// end of those.
+func (j *Journal) Boundary() Boundary {
+	if j.commits.open == nil && j.startup.lastUnsynced > 0 && j.sequence <= j.startup.lastUnsynced {
+		j.openFor(0, 0)
+	}
+	if j.commits.open != nil {
+		j.seal()
+	}
+	return Boundary{j.sequence, j.sealed.hash, j.position}
+}
+
+// Checkpoint writes a checkpoint of a state when it is durable, and then recycles segments below the oldest one (exclusive:
+// number oldest stays). Redo goes on at the boundary, and the state may have been taken in parts, at moments from there on: it
+// tells of commits up to until. The checkpoint before it stays usable: what it needs is recycled by the next one, so that damage
+// to either file loses nothing.
+// Requires: everything that only older segments hold is durable elsewhere. Errors: the disk's; ErrOffline.
+func (j *Journal) Checkpoint(t *task.Task, b Boundary, until uint64, state [][]byte, oldest uint32) error {
+	if _, err := j.AwaitDurable(until).Wait(t); err != nil {
+		return err
+	}
+	c := checkpoint{
+		format: j.format, number: j.lastCheckpoint.number + 1, id: j.id, generation: j.generation, durable: j.checkpointDurable(until),
+		sequence: b.sequence, hash: b.hash, next: b.next, oldest: min(oldest, b.next.Segment), state: state,
+	}
+	if mutant.On(mutant.RecycledEarly) {
+		j.recycle(c.oldest)
+	}
+	if err := j.checkpointFiles.write(t, c); err != nil {
+		return err
+	}
+	before := j.lastCheckpoint.oldest
+	j.startup.limitsDurable = false
+	c.state = nil
+	j.lastCheckpoint = c
+	j.recycle(min(c.oldest, before))
+	return nil
+}

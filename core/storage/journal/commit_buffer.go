@@ -1,6 +1,19 @@
 package journal
 
-import "barnabas/core/task"
+import (
+	"barnabas/core/ordered"
+	"barnabas/core/task"
+)
+
+// commitPipeline holds the commits from their first entry until they are written.
+//
+// Invariant: sequences ascend without gaps through inFlight, queue and open.
+type commitPipeline struct {
+	open     *commit                // accepts entries, or nil
+	queue    ordered.Queue[*commit] // sealed and not yet submitted
+	inFlight ordered.Queue[*commit] // submitted
+	free     []*commit              // completed, kept for reuse
+}
 
 // commit is one commit from its first entry until it is durable.
 type commit struct {
@@ -29,9 +42,9 @@ const (
 
 // newCommit returns a commit with nothing in it.
 func (j *Journal) newCommit() *commit {
-	if last := len(j.kept) - 1; last >= 0 {
-		c := j.kept[last]
-		j.kept = j.kept[:last]
+	if last := len(j.commits.free) - 1; last >= 0 {
+		c := j.commits.free[last]
+		j.commits.free = j.commits.free[:last]
 		return c
 	}
 	c := &commit{}
@@ -39,16 +52,16 @@ func (j *Journal) newCommit() *commit {
 	return c
 }
 
-// keep takes back a commit that nobody refers to any more. Nothing of it is left but memory, so a use after this shows.
-func (j *Journal) keep(c *commit) {
-	if len(j.kept) == maxFreeCommits {
+// recycle takes back a commit that nobody refers to any more. Nothing of it is left but memory, so a use after this shows.
+func (p *commitPipeline) recycle(c *commit) {
+	if len(p.free) == maxFreeCommits {
 		return
 	}
 	if cap(c.table) > maxPooledTableBytes {
 		c.table = nil
 	}
 	*c = commit{table: c.table[:0], checksummed: c.checksummed[:0], onWritten: c.onWritten}
-	j.kept = append(j.kept, c)
+	p.free = append(p.free, c)
 }
 
 // bytes is what the commit would take if it were sealed now.

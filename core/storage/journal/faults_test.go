@@ -274,7 +274,7 @@ func TestASegmentThatIsRecycledMeanwhileEndsTheWantOfRoom(t *testing.T) {
 					return nil
 				}
 				if tries++; tries == 1 {
-					r.journal.recycle(r.journal.first + 2)
+					r.journal.recycle(r.journal.files.first + 2)
 				}
 				return env.ErrNoSpace
 			})
@@ -285,12 +285,12 @@ func TestASegmentThatIsRecycledMeanwhileEndsTheWantOfRoom(t *testing.T) {
 				r.advance(time.Millisecond)
 			}
 			r.step(func() {
-				r.journal.spares = r.journal.spares[:c.spares]
-				failing = segmentName(c.begin(r.journal, r.journal.segments[len(r.journal.segments)-1].number+1))
+				r.journal.files.spares = r.journal.files.spares[:c.spares]
+				failing = segmentName(c.begin(r.journal, r.journal.files.segments[len(r.journal.files.segments)-1].number+1))
 			})
 			r.advance(time.Second)
-			if tries == 0 || len(r.journal.spares) == 0 {
-				t.Fatalf("%d tries, %d spares", tries, len(r.journal.spares))
+			if tries == 0 || len(r.journal.files.spares) == 0 {
+				t.Fatalf("%d tries, %d spares", tries, len(r.journal.files.spares))
 			}
 			if err := r.journal.Room(1); err != nil {
 				t.Error(err)

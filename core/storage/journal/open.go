@@ -44,9 +44,12 @@ type Recovered struct {
 // Errors: the disk's; a journal of another directory or a newer version; a corrupt commit whose entries can't be told any
 // more (rule J5), which is never passed over in silence.
 func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Redo) (*Journal, Recovered, error) {
-	j := &Journal{env: e, options: o, arena: newArena(e.Disk, o.ArenaBytesMax), checkpointFiles: newCheckpointFiles(e, o.Folder), first: 1}
-	j.syncBytes, j.eagerCommitBytes = e.Limits.Of(env.LimitUnsyncedJournal), e.Limits.Of(env.LimitEagerCommit)
-	j.onSuccessorDue, j.onPrepare = j.writeWitness, j.runPrepareSegment
+	j := &Journal{
+		env: e, options: o, arena: newArena(e.Disk, o.ArenaBytesMax),
+		checkpointFiles: newCheckpointFiles(e, o.Folder), files: segmentFiles{first: 1},
+	}
+	j.syncer.thresholdBytes, j.eagerCommitBytes = e.Limits.Of(env.LimitUnsyncedJournal), e.Limits.Of(env.LimitEagerCommit)
+	j.witness.onDue, j.files.onPrepare = j.writeWitness, j.runPrepareSegment
 	j.id.directory = directory
 	found, err := j.checkpointFiles.readCheckpoints(t)
 	if err != nil {
@@ -59,7 +62,7 @@ func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Redo) (*J
 	}
 	last := found.newest
 	if found.intact > 0 {
-		j.first = max(last.oldest, 1)
+		j.files.first = max(last.oldest, 1)
 	}
 	if err := j.openSegments(t, found.intact > 0, last.id); err != nil {
 		return nil, Recovered{}, found.annotate(err)
@@ -78,7 +81,7 @@ func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Redo) (*J
 		return nil, Recovered{}, err
 	}
 	j.id, j.format = last.id, last.format
-	j.generation, j.sequence, j.hash, j.position = last.generation+1, last.sequence, last.hash, last.next
+	j.generation, j.sequence, j.sealed.hash, j.position = last.generation+1, last.sequence, last.hash, last.next
 	c, err := j.replay(t, last, redo)
 	c.result.Fallback = found.fallbackMessage()
 	if err == nil {
@@ -93,8 +96,8 @@ func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Redo) (*J
 
 // resume has the journal go on behind the chain: what was found is made durable before anybody is told of it.
 func (j *Journal) resume(t *task.Task, c *recovery, found loadedCheckpoints, redo Redo) error {
-	j.resuming = true
-	defer func() { j.resuming = false }()
+	j.startup.resuming = true
+	defer func() { j.startup.resuming = false }()
 	if err := j.resyncNewestCheckpoint(t, found); err != nil {
 		return err
 	}
@@ -102,12 +105,12 @@ func (j *Journal) resume(t *task.Task, c *recovery, found loadedCheckpoints, red
 		return err
 	}
 	if !c.lastIntact || c.durable < j.sequence { // also where the checkpoint's own last commit is the one
-		j.unproven = j.sequence
+		j.startup.lastUnsynced = j.sequence
 	}
 	j.writtenEnd = j.position
 	if len(c.unsynced) > 0 && !c.sawClosingCommit { // a closing commit comes when everything else is durable
 		proven := c.unsynced[0].sequence - 1
-		j.marks, j.cautious, j.proven = Marks{j.sequence, proven}, true, proven
+		j.marks, j.startup.limitsDurable, j.startup.knownDurable = Marks{j.sequence, proven}, true, proven
 		if err := j.rewriteUnsynced(t, c.unsynced[0].at, redo); err != nil {
 			return err
 		}
@@ -152,7 +155,7 @@ func (j *Journal) writeStartupCheckpoint(t *task.Task, found loadedCheckpoints, 
 	state, oldest := redo.Snapshot(now, j.position)
 	c := checkpoint{
 		format: j.format, number: last.number + 1, id: j.id, generation: j.generation, durable: j.checkpointDurable(j.sequence),
-		sequence: j.sequence, hash: j.hash, next: j.position, oldest: min(oldest, j.position.Segment), state: state,
+		sequence: j.sequence, hash: j.sealed.hash, next: j.position, oldest: min(oldest, j.position.Segment), state: state,
 	}
 	if mutant.On(mutant.RecoveryNotIdempotent) {
 		c.sequence, c.hash, c.next, c.oldest = last.sequence, last.hash, last.next, min(c.oldest, last.next.Segment)
@@ -171,7 +174,7 @@ func (j *Journal) writeStartupCheckpoint(t *task.Task, found loadedCheckpoints, 
 	}
 	c.state = nil
 	j.lastCheckpoint = c
-	j.cautious = j.cautious && c.sequence < j.unproven
+	j.startup.limitsDurable = j.startup.limitsDurable && c.sequence < j.startup.lastUnsynced
 	j.recycle(min(c.oldest, max(last.oldest, 1)))
 	j.replenish()
 	return nil
@@ -180,7 +183,7 @@ func (j *Journal) writeStartupCheckpoint(t *task.Task, found loadedCheckpoints, 
 // checkpointDurable returns what a checkpoint may vouch for that covers the commits up to a sequence: one that was found at the start
 // and is not known durable, or is damaged, need not stand there when it is read.
 func (j *Journal) checkpointDurable(sequence uint64) uint64 {
-	if j.unproven > 0 && sequence <= j.unproven {
+	if j.startup.lastUnsynced > 0 && sequence <= j.startup.lastUnsynced {
 		return sequence - 1
 	}
 	return max(sequence, j.marks.Durable)
@@ -237,7 +240,7 @@ func (j *Journal) createFresh(t *task.Task, redo Redo) error {
 	if err := j.createSegment(t, s); err != nil {
 		return err
 	}
-	j.segments, j.writtenEnd = []*segment{s}, j.position
+	j.files.segments, j.writtenEnd = []*segment{s}, j.position
 	state, _ := redo.Snapshot(Moment{}, j.position)
 	c := checkpoint{format: formatBase, number: 0, id: j.id, generation: 1, next: j.position, oldest: 1, state: state}
 	if err := j.checkpointFiles.write(t, c); err != nil {
@@ -269,7 +272,7 @@ func (j *Journal) openSegments(t *task.Task, found bool, id identity) error {
 			file.Close() // nobody knows how far its making got: it is made again, in the room it has
 			continue
 		}
-		if number < j.first && found {
+		if number < j.files.first && found {
 			if err := j.adoptSpare(t, file, number, names); err != nil {
 				return err
 			}
@@ -279,10 +282,10 @@ func (j *Journal) openSegments(t *task.Task, found bool, id identity) error {
 			return err
 		}
 	}
-	if found && len(j.segments) == 0 {
+	if found && len(j.files.segments) == 0 {
 		return fmt.Errorf(
 			"the journal's checkpoint is there and %s is not: files were removed from the folder; put them back, or restore the folder from a copy, or give this broker an empty one",
-			segmentName(j.first))
+			segmentName(j.files.first))
 	}
 	return nil
 }
@@ -302,11 +305,11 @@ func (j *Journal) adoptSpare(t *task.Task, file env.File, number uint32, names [
 	}
 	says := uint32(binary.BigEndian.Uint64(head[16:]))
 	if size == int64(j.options.SegmentBytes) && (says == number || !slices.Contains(names, segmentName(says))) {
-		j.spares = append(j.spares, &segment{number, uint32(size), file, segmentPath(j.options.Folder, number)})
+		j.files.spares = append(j.files.spares, &segment{number, uint32(size), file, segmentPath(j.options.Folder, number)})
 		return nil
 	}
 	file.Close()
-	j.unfinished = append(j.unfinished, segmentName(number)) // the checkpoint before may need it until this one is durable
+	j.files.unfinished = append(j.files.unfinished, segmentName(number)) // the checkpoint before may need it until this one is durable
 	return nil
 }
 
@@ -324,7 +327,7 @@ func (j *Journal) openSegment(t *task.Task, file env.File, number uint32, found 
 	if !whole || !found {
 		return j.checkUnfinished(t, file, number)
 	}
-	if want := j.first + uint32(len(j.segments)); its != id || number != want {
+	if want := j.files.first + uint32(len(j.files.segments)); its != id || number != want {
 		return fmt.Errorf("%s does not continue this journal: the folder was mixed up, or segment %d is missing",
 			segmentName(number), want)
 	}
@@ -336,7 +339,7 @@ func (j *Journal) openSegment(t *task.Task, file env.File, number uint32, found 
 		}
 		return err
 	}
-	j.segments = append(j.segments, &segment{number, bytes, file, segmentPath(j.options.Folder, number)})
+	j.files.segments = append(j.files.segments, &segment{number, bytes, file, segmentPath(j.options.Folder, number)})
 	return nil
 }
 
@@ -353,13 +356,13 @@ func (j *Journal) checkUnfinished(t *task.Task, file env.File, number uint32) er
 		return fmt.Errorf("%s holds commits, but its header or every checkpoint is damaged: restore the folder from a replica or a copy",
 			segmentName(number))
 	}
-	j.unfinished = append(j.unfinished, segmentName(number))
+	j.files.unfinished = append(j.files.unfinished, segmentName(number))
 	return nil
 }
 
 // Close waits until everything is durable, and then writes a closing commit, which says so of all before it.
 func (j *Journal) Close(t *task.Task) error {
-	if j.open != nil && j.failure == nil {
+	if j.commits.open != nil && j.failure == nil {
 		j.seal()
 		j.submit()
 	}
@@ -373,10 +376,10 @@ func (j *Journal) Close(t *task.Task) error {
 		_, err = j.AwaitDurable(j.sequence).Wait(t)
 	}
 	j.closed = true
-	for _, s := range j.segments {
+	for _, s := range j.files.segments {
 		s.file.Close()
 	}
-	for _, s := range j.spares {
+	for _, s := range j.files.spares {
 		s.file.Close()
 	}
 	return err

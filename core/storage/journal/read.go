@@ -90,9 +90,9 @@ func (j *Journal) load(at Location, length, want uint32, done func(*chunk, error
 		done(nil, ErrRecycled)
 		return
 	}
-	s := j.segment(at.Segment)
+	s := j.files.segment(at.Segment)
 	if s == nil {
-		assert.That(at.Segment < j.first, "an appended batch has a segment")
+		assert.That(at.Segment < j.files.first, "an appended batch has a segment")
 		done(nil, ErrRecycled)
 		return
 	}
@@ -109,7 +109,7 @@ func (j *Journal) load(at Location, length, want uint32, done func(*chunk, error
 		if err == nil && n < int(at.Position-base+length) {
 			err = fmt.Errorf("%s ends at %d, before what was written at %d", segmentName(at.Segment), int(base)+n, at.Position)
 		}
-		if err == nil && at.Segment < j.first {
+		if err == nil && at.Segment < j.files.first {
 			err = ErrRecycled // the file may have got new bytes while it was read
 		}
 		if err != nil {

@@ -35,7 +35,7 @@ type laterCommit struct {
 // replay redoes the chain from the checkpoint on, and decides what its end is (rule J3).
 func (j *Journal) replay(t *task.Task, from checkpoint, redo Redo) (*recovery, error) {
 	c := &recovery{j: j, redo: redo, checkpoint: from, durable: from.durable}
-	c.scanner = segmentReader{disk: j.env.Disk, segments: j.segments}
+	c.scanner = segmentReader{disk: j.env.Disk, segments: j.files.segments}
 	err := c.replayAll(t)
 	c.scanner.close(t)
 	if err == nil {
@@ -69,7 +69,7 @@ func (c *recovery) replayAll(t *task.Task) error {
 func (c *recovery) replayChain(t *task.Task) error {
 	j := c.j
 	for {
-		s := j.segment(j.position.Segment)
+		s := j.files.segment(j.position.Segment)
 		if s == nil {
 			c.memory = nil // the last segment was full to its end, and the next was never made
 			return nil
@@ -106,7 +106,7 @@ func (c *recovery) replayChain(t *task.Task) error {
 func (c *recovery) replayCommit(s *segment, memory []byte, at int) (total int, ok bool, err error) {
 	j := c.j
 	h, hash, ok := parseHeader(memory[at:], j.id.journal)
-	if !ok || h.sequence != j.sequence+1 || h.previousHash != j.hash || h.at != (Location{s.number, uint32(at)}) ||
+	if !ok || h.sequence != j.sequence+1 || h.previousHash != j.sealed.hash || h.at != (Location{s.number, uint32(at)}) ||
 		at+int(h.total) > len(memory) || c.wasDropped(&h) {
 		return 0, false, nil
 	}
@@ -132,8 +132,8 @@ func (c *recovery) replayCommit(s *segment, memory []byte, at int) (total int, o
 	if err != nil {
 		return 0, false, fmt.Errorf("%s, commit %d at position %d: %w", segmentName(s.number), h.sequence, at, err)
 	}
-	j.sequence, j.hash, j.generation = h.sequence, hash, max(j.generation, h.generation+1)
-	j.table, j.lastTable = append([]byte(nil), table...), len(table) > 0
+	j.sequence, j.sealed.hash, j.generation = h.sequence, hash, max(j.generation, h.generation+1)
+	j.sealed.table, j.sealed.hasEntries = append([]byte(nil), table...), len(table) > 0
 	c.durable = max(c.durable, h.knownDurable)
 	c.sawClosingCommit, c.lastIntact = h.flags&flagClosing != 0, true
 	c.addUnsynced(h.sequence, h.at)
@@ -151,7 +151,7 @@ func (c *recovery) wasDropped(h *commitHeader) bool {
 // continuesInNextSegment says whether the next commit of the chain stands at the start of the next segment: the rest of this one was
 // too short for it.
 func (c *recovery) continuesInNextSegment(t *task.Task, s *segment) (bool, error) {
-	next := c.j.segment(s.number + 1)
+	next := c.j.files.segment(s.number + 1)
 	if next == nil {
 		return false, nil
 	}
@@ -162,7 +162,7 @@ func (c *recovery) continuesInNextSegment(t *task.Task, s *segment) (bool, error
 		return false, err
 	}
 	h, _, ok := parseHeader(p, c.j.id.journal)
-	return ok && h.sequence == c.j.sequence+1 && h.previousHash == c.j.hash && h.at == Location{next.number, segmentHeaderBytes}, nil
+	return ok && h.sequence == c.j.sequence+1 && h.previousHash == c.j.sealed.hash && h.at == Location{next.number, segmentHeaderBytes}, nil
 }
 
 // scanBeyondEnd looks through everything beyond the chain's end.
@@ -172,7 +172,7 @@ func (c *recovery) scanBeyondEnd(t *task.Task) error {
 	if c.memory != nil {
 		c.scanForCommits(j.position.Segment, c.memory, int(j.position.Position))
 	}
-	for _, s := range j.segments {
+	for _, s := range j.files.segments {
 		if s.number <= j.position.Segment {
 			continue
 		}

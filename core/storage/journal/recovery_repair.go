@@ -40,12 +40,12 @@ func (c *recovery) repairCommit(t *task.Task) error {
 		c.result.Damaged = append(c.result.Damaged, why)
 		j.env.Probe.Sometimes(env.MarkCommitDamaged)
 		c.lastIntact = false
-		j.sequence, j.table, j.lastTable = bad, append([]byte(nil), table...), len(table) > 0
+		j.sequence, j.sealed.table, j.sealed.hasEntries = bad, append([]byte(nil), table...), len(table) > 0
 		switch {
 		case next != nil:
-			j.hash, j.position = next.header.previousHash, next.at
+			j.sealed.hash, j.position = next.header.previousHash, next.at
 		default:
-			j.hash, j.position = hash, Location{place.Segment, place.Position + own.total}
+			j.sealed.hash, j.position = hash, Location{place.Segment, place.Position + own.total}
 		}
 		return nil
 	}
@@ -79,7 +79,7 @@ func (c *recovery) successor(bad uint64) *laterCommit {
 
 // readToSegmentEnd returns the journal's bytes from the place to its segment's end, on the heap; none when there is no such segment.
 func (c *recovery) readToSegmentEnd(t *task.Task, at Location) ([]byte, error) {
-	s := c.j.segment(at.Segment)
+	s := c.j.files.segment(at.Segment)
 	if s == nil {
 		return nil, nil
 	}

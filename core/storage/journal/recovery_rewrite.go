@@ -20,6 +20,16 @@ import (
 // place. Where a failed sync and a power loss have taken the commit, it is then reported as damaged, or the start is refused, though its
 // batches stand further on. That takes three faults of a disk, and nothing wrong is served.
 
+// startupState tracks the commits that recovery found and does not know to be durable.
+//
+// Invariant: while limitsDurable is set, no commit declares more than knownDurable as durable.
+type startupState struct {
+	resuming      bool   // their batches are being rewritten
+	lastUnsynced  uint64 // the last of those commits, or 0
+	limitsDurable bool   // replay from the last checkpoint would still begin before them
+	knownDurable  uint64 // the commit before them
+}
+
 // Piece is a batch that stands in the journal and nowhere else.
 type Piece struct {
 	Log       uint64
@@ -97,8 +107,8 @@ func (j *Journal) rewriteUnsynced(t *task.Task, from Location, redo Redo) error 
 // commitEmpty ends the journal with an empty commit that is known durable, so that the checkpoint may vouch for it. It is left out
 // where the segment has no room for it.
 func (j *Journal) commitEmpty(t *task.Task) error {
-	need := roundUp(HeaderBytes + len(j.table) + env.BlockBytes)
-	if int(j.position.Position)+need > int(j.segment(j.position.Segment).bytes) {
+	need := roundUp(HeaderBytes + len(j.sealed.table) + env.BlockBytes)
+	if int(j.position.Position)+need > int(j.files.segment(j.position.Segment).bytes) {
 		return nil
 	}
 	j.openFor(0, 0)
@@ -108,7 +118,7 @@ func (j *Journal) commitEmpty(t *task.Task) error {
 // flushAndWait waits until all commits are durable. That includes an empty one that follows while a sync is slow (rule J4), since the start counts
 // them all as durable afterwards.
 func (j *Journal) flushAndWait(t *task.Task) error {
-	if j.open != nil {
+	if j.commits.open != nil {
 		j.seal()
 	}
 	j.submit()
@@ -130,7 +140,7 @@ type rewriteWindow struct {
 // read returns the piece's bytes, as far as the file has them. They are valid until the next call.
 func (w *rewriteWindow) read(t *task.Task, j *Journal, p Piece) ([]byte, error) {
 	if w.segment != p.At.Segment || p.At.Position < w.base || int(p.At.Position+p.Bytes) > int(w.base)+len(w.bytes) {
-		s := j.segment(p.At.Segment)
+		s := j.files.segment(p.At.Segment)
 		w.segment, w.base = p.At.Segment, p.At.Position
 		w.bytes = make([]byte, min(max(j.rewriteWindowBytes(), int(p.Bytes)), int(s.bytes-p.At.Position)))
 		n, err := s.file.ReadAt(w.bytes, int64(w.base)).Wait(t)
@@ -145,20 +155,20 @@ func (w *rewriteWindow) read(t *task.Task, j *Journal, p Piece) ([]byte, error) 
 // reserveForRewrite sees to it that the segments are there that the pieces will need, and says whether they are. The spare that is
 // kept for a full disk is one of them if need be (rule J14).
 func (j *Journal) reserveForRewrite(t *task.Task, pieces []Piece) (bool, error) {
-	rest := func(s uint32, position uint32) int { return int(j.segment(s).bytes) - int(position) }
+	rest := func(s uint32, position uint32) int { return int(j.files.segment(s).bytes) - int(position) }
 	room, bytes := rest(j.position.Segment, j.position.Position), 0
 	size := j.options.SegmentBytes
-	for _, s := range j.segments {
+	for _, s := range j.files.segments {
 		size = max(size, int(s.bytes)) // what fitted into a segment of another setting
 	}
 	for _, p := range pieces {
 		// No entry shares its commit in the worst case, and each commit copies the table before it.
-		need := roundUp(HeaderBytes+int(p.Bytes)+len(j.table)+2*(entryHeaderBytes+entryFixedBytes)) + env.BlockBytes
+		need := roundUp(HeaderBytes+int(p.Bytes)+len(j.sealed.table)+2*(entryHeaderBytes+entryFixedBytes)) + env.BlockBytes
 		if bytes+need <= room {
 			bytes += need
 			continue
 		}
-		last := j.segments[len(j.segments)-1].number + 1
+		last := j.files.segments[len(j.files.segments)-1].number + 1
 		s, err := j.takeOrCreateSpare(t, last, size)
 		if errors.Is(err, env.ErrNoSpace) && retryable(err) {
 			return false, nil
@@ -166,7 +176,7 @@ func (j *Journal) reserveForRewrite(t *task.Task, pieces []Piece) (bool, error) 
 		if err != nil { // also for want of a descriptor: a spare may have its new name by then, and the next new segment would get that, too
 			return false, err
 		}
-		j.segments = append(j.segments, s)
+		j.files.segments = append(j.files.segments, s)
 		room, bytes = rest(last, segmentHeaderBytes), need
 	}
 	return true, nil
@@ -174,24 +184,24 @@ func (j *Journal) reserveForRewrite(t *task.Task, pieces []Piece) (bool, error) 
 
 // takeOrCreateSpare makes a spare of so many bytes the segment of a number, now. One that was begun and not finished has room already.
 func (j *Journal) takeOrCreateSpare(t *task.Task, number uint32, bytes int) (*segment, error) {
-	if len(j.spares) == 0 || int(j.spares[0].bytes) < bytes {
+	if len(j.files.spares) == 0 || int(j.files.spares[0].bytes) < bytes {
 		s := &segment{number: spareNumber, bytes: uint32(bytes)}
 		if err := j.createSegment(t, s); err != nil {
 			return nil, err
 		}
-		j.spares = slices.Insert(j.spares, 0, s)
+		j.files.spares = slices.Insert(j.files.spares, 0, s)
 	}
-	s := j.spares[0]
+	s := j.files.spares[0]
 	err := j.renumber(t, s, number)
 	if err == nil {
-		j.spares = j.spares[1:]
+		j.files.spares = j.files.spares[1:]
 	}
 	return s, err
 }
 
 // syncFrom syncs the segments from a place on.
 func (j *Journal) syncFrom(t *task.Task, from Location) error {
-	for _, s := range j.segments {
+	for _, s := range j.files.segments {
 		if s.number < from.Segment {
 			continue
 		}
@@ -206,12 +216,12 @@ func (j *Journal) syncFrom(t *task.Task, from Location) error {
 // folder may have failed after they were made, and then their names are as little worth as a commit that nothing declares
 // durable. They are made anew when they are needed.
 func (j *Journal) removeUnusedSegments(t *task.Task) error {
-	names := j.unfinished
-	for n := len(j.segments); n > 1 && j.segments[n-1].number > j.position.Segment; n-- {
-		s := j.segments[n-1]
+	names := j.files.unfinished
+	for n := len(j.files.segments); n > 1 && j.files.segments[n-1].number > j.position.Segment; n-- {
+		s := j.files.segments[n-1]
 		s.file.Close()
 		names = append(names, segmentName(s.number))
-		j.segments = j.segments[:n-1]
+		j.files.segments = j.files.segments[:n-1]
 	}
 	slices.Sort(names)
 	for i := len(names) - 1; i >= 0; i-- {
@@ -224,6 +234,6 @@ func (j *Journal) removeUnusedSegments(t *task.Task) error {
 			}
 		}
 	}
-	j.unfinished = nil
+	j.files.unfinished = nil
 	return nil
 }

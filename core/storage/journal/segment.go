@@ -16,6 +16,28 @@ const segmentMagic = "BARNJSEG"
 // segmentHeaderBytes is where the first commit of a segment stands.
 const segmentHeaderBytes = env.BlockBytes
 
+// segmentFiles holds the segment files of a journal.
+//
+// Invariant: segments[i] has the number first+i. One spare is kept for a full disk (rule J14).
+type segmentFiles struct {
+	segments []*segment
+	first    uint32
+	spares   []*segment // recycled files that wait for a new number
+
+	preparing    uint32           // the number of the segment that is being created, or 0
+	onPrepare    func(*task.Task) // runPrepareSegment, bound once
+	replenishing bool             // a spare is being created
+	starved      error            // why there is no next segment, or nil
+	unfinished   []string         // names of files that recovery removes: incomplete, or unusable as spares
+}
+
+func (f *segmentFiles) segment(number uint32) *segment {
+	if number < f.first || int(number-f.first) >= len(f.segments) {
+		return nil
+	}
+	return f.segments[number-f.first]
+}
+
 // segment is one file of the journal.
 type segment struct {
 	number uint32

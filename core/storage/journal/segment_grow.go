@@ -83,28 +83,28 @@ func (j *Journal) startGrowth(entry int) error {
 // grow makes the spare segment larger, and then has all new ones be as large. Errors go to startGrowth, or the journal fails.
 func (j *Journal) grow(t *task.Task, bytes int) {
 	defer func() { j.growth.running = false }()
-	for len(j.spares) == 0 || j.replenishing || j.growth.lastOldSegment >= j.first && j.segment(j.growth.lastOldSegment) == nil {
+	for len(j.files.spares) == 0 || j.files.replenishing || j.growth.lastOldSegment >= j.files.first && j.files.segment(j.growth.lastOldSegment) == nil {
 		if j.failure != nil || j.closed {
 			return
 		}
-		if j.growth.shortage = j.starved; j.starved != nil {
-			j.notifyCapacity()
+		if j.growth.shortage = j.files.starved; j.files.starved != nil {
+			j.callbacks.notifyCapacity()
 			return
 		}
 		t.Sleep(j.env.Loop.Now().Add(witnessDelay))
 	}
-	s := j.spares[0]
-	j.spares = j.spares[1:]
-	j.replenishing = true // a new spare might get this one's name
+	s := j.files.spares[0]
+	j.files.spares = j.files.spares[1:]
+	j.files.replenishing = true // a new spare might get this one's name
 	err := j.enlarge(t, s, bytes)
 	if err == nil {
 		err = j.removeSpares(t)
 	}
-	j.replenishing = false
+	j.files.replenishing = false
 	switch {
 	case err == nil:
-		made := j.first + uint32(len(j.segments)) - 1
-		j.growth.lastOldSegment, j.growth.oldSegmentBytes = max(made, j.position.Segment, j.preparing), j.options.SegmentBytes
+		made := j.files.first + uint32(len(j.files.segments)) - 1
+		j.growth.lastOldSegment, j.growth.oldSegmentBytes = max(made, j.position.Segment, j.files.preparing), j.options.SegmentBytes
 		j.options.SegmentBytes = bytes
 		j.env.Probe.Sometimes(env.MarkSegmentsGrown)
 	case retryable(err):
@@ -135,9 +135,9 @@ func (j *Journal) enlarge(t *task.Task, s *segment, bytes int) error {
 
 // removeSpares removes the spares that are there: they are too small. Those that come later are removed when they are retired.
 func (j *Journal) removeSpares(t *task.Task) error {
-	for len(j.spares) > 0 {
-		s := j.spares[0]
-		j.spares = j.spares[1:]
+	for len(j.files.spares) > 0 {
+		s := j.files.spares[0]
+		j.files.spares = j.files.spares[1:]
 		s.file.Close()
 		if _, err := j.env.Disk.Remove(s.path).Take(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err

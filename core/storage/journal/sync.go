@@ -1,8 +1,11 @@
 package journal
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 
+	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/task"
 )
@@ -12,19 +15,32 @@ import (
 // by bytes. Commits go through the system's cache; segments are made, numbered and read past it, and the disk keeps both
 // ways alike.
 
-func (j *Journal) markDirty(s *segment) {
-	if !slices.Contains(j.dirty, s) {
-		j.dirty = append(j.dirty, s)
+// syncer schedules those syncs.
+//
+// Invariant: while dirty is not empty, a sync is running or the timer is set.
+type syncer struct {
+	dirty          []*segment // written and not yet synced
+	running        bool
+	timer          *task.Timer
+	unsyncedBytes  int    // written since the last sync began
+	thresholdBytes int    // env.LimitUnsyncedJournal
+	target         uint64 // the last commit that must be synced without delay (rule S9)
+	waiters        []durableWaiter
+}
+
+func (y *syncer) markDirty(s *segment) {
+	if !slices.Contains(y.dirty, s) {
+		y.dirty = append(y.dirty, s)
 	}
 }
 
 func (j *Journal) scheduleSync() {
 	switch {
-	case j.syncTo > j.marks.Durable || j.unsynced >= j.syncBytes:
+	case j.syncer.target > j.marks.Durable || j.syncer.unsyncedBytes >= j.syncer.thresholdBytes:
 		j.sync()
-	case len(j.dirty) > 0 && j.syncTimer == nil:
-		j.syncTimer = j.env.Loop.At(j.env.Loop.Now().Add(syncInterval), func() {
-			j.syncTimer = nil
+	case len(j.syncer.dirty) > 0 && j.syncer.timer == nil:
+		j.syncer.timer = j.env.Loop.At(j.env.Loop.Now().Add(syncInterval), func() {
+			j.syncer.timer = nil
 			j.sync()
 		})
 	}
@@ -32,13 +48,13 @@ func (j *Journal) scheduleSync() {
 
 // sync makes everything written so far durable. While one is under way it does nothing: its end looks again.
 func (j *Journal) sync() {
-	if j.syncing || len(j.dirty) == 0 || j.failure != nil {
+	if j.syncer.running || len(j.syncer.dirty) == 0 || j.failure != nil {
 		return
 	}
-	j.syncing, j.unsynced = true, 0
+	j.syncer.running, j.syncer.unsyncedBytes = true, 0
 	covers := j.marks.Written
-	files := j.dirty
-	j.dirty = nil
+	files := j.syncer.dirty
+	j.syncer.dirty = nil
 	left := len(files)
 	for _, s := range files {
 		s.file.Sync().Then(func(_ task.Done, err error) {
@@ -48,7 +64,7 @@ func (j *Journal) sync() {
 				return
 			}
 			if left--; left == 0 {
-				j.syncing = false
+				j.syncer.running = false
 				if mutant.On(mutant.SyncCoversLaterWrites) {
 					covers = j.marks.Written
 				}
@@ -73,23 +89,32 @@ func (j *Journal) AwaitDurable(sequence uint64) *task.Pending[task.Done] {
 		done.Complete(task.Done{}, j.failure)
 		return done
 	}
-	j.waits = append(j.waits, durableWaiter{sequence, done})
+	j.syncer.waiters = append(j.syncer.waiters, durableWaiter{sequence, done})
 	if !j.options.Synced {
-		j.syncTo = max(j.syncTo, sequence)
+		j.syncer.target = max(j.syncer.target, sequence)
 		j.scheduleSync()
 	}
 	return done
 }
 
 func (j *Journal) wakeDurableWaiters() {
-	left := j.waits[:0]
-	for _, w := range j.waits {
+	left := j.syncer.waiters[:0]
+	for _, w := range j.syncer.waiters {
 		if j.failure != nil || j.marks.Durable >= w.sequence {
 			w.done.Complete(task.Done{}, j.failure)
 			continue
 		}
 		left = append(left, w)
 	}
-	clear(j.waits[len(left):])
-	j.waits = left
+	clear(j.syncer.waiters[len(left):])
+	j.syncer.waiters = left
+}
+
+// SyncFolder makes the names in a folder durable. Errors: ErrSync; env.ErrTooManyFiles and env.ErrNotExist, for then none was begun.
+func SyncFolder(t *task.Task, disk env.Disk, folder string) error {
+	_, err := disk.SyncDir(folder).Take(t)
+	if err == nil || errors.Is(err, env.ErrTooManyFiles) || errors.Is(err, env.ErrNotExist) {
+		return err
+	}
+	return fmt.Errorf("%w: %w", ErrSync, err)
 }

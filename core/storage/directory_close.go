@@ -1,0 +1,81 @@
+package storage
+
+import (
+	"fmt"
+
+	"barnabas/core/storage/journal"
+	"barnabas/core/task"
+)
+
+// Close writes everything to the partition logs and ends with a checkpoint and a closing commit: what was appended before is
+// durable then. If all of it is in order, the directory is handed over to Apache Kafka too (see export.go).
+func (d *Directory) Close(t *task.Task) error {
+	d.stopping = true
+	if !d.node.registered && d.node.brokerEpoch >= 0 && !d.ClosedCleanly() { // or the next process would take this stop for a proof that nothing was lost
+		d.node.brokerEpoch = -1
+		d.appendControl(journal.Entry{Kind: journal.BrokerEpoch, Flags: journal.FlagRequired, Base: -1}, nil)
+	}
+	for _, l := range d.large.queue {
+		l.journalPending()
+	}
+	d.wakeLargeAppendWriters()
+	d.large.wakeSyncer.Raise()
+	d.wakeCapacityWaiters()
+	d.checkpointer.wake.Raise()
+	d.wakeWritebackWorkers()
+	d.trash.wake.Raise()
+	d.tasks.wakeScrubber.Raise()
+	d.tasks.wakeDirWatcher.Raise()
+	d.compactor.wake.Raise()
+	for d.tasks.running > 0 {
+		d.tasks.idle.Wait(t, task.Never)
+	}
+	if err := d.journal.Failure(); err != nil {
+		return err
+	}
+	err := d.flushAll(t)
+	if err != nil {
+		err = fmt.Errorf("not everything is in the partition logs, and the journal keeps it: %w", err)
+	} else {
+		err = d.export(t)
+	}
+	if failed := d.journal.Close(t); failed != nil {
+		d.files.closeIdle(true)
+		return failed
+	}
+	if err == nil {
+		err = d.releaseOwnership(t)
+	}
+	if err != nil {
+		d.env.Talk.Say(err.Error())
+	}
+	d.files.closeIdle(true)
+	return nil
+}
+
+// flushAll fills, syncs and checkpoints everything, and removes what was to be removed later.
+func (d *Directory) flushAll(t *task.Task) error {
+	if _, err := d.journal.AwaitDurable(d.journal.LastSequence()).Wait(t); err != nil {
+		return err
+	}
+	d.closing = true
+	if err := d.emptyTrash(t); err != nil {
+		return err
+	}
+	write := func(t *task.Task) error { return d.checkpoint(t, true) }
+	for range 2 { // the second time for what waited for the first's checkpoint
+		if err := d.files.retryWithEviction(t, write); err != nil {
+			return err
+		}
+	}
+	if !d.compactor.formatInUse {
+		return nil
+	}
+	if err := d.emptyTrash(t); err != nil { // what compaction replaced went by that checkpoint
+		return err
+	}
+	for _, l := range d.logs.All {
+		l.compaction.mayHaveKafkaNames = true // see names.go
+	}
+	return d.files.retryWithEviction(t, write)
+}
