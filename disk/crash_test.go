@@ -33,11 +33,11 @@ func TestCrashStories(t *testing.T) {
 				if way.ring != "" {
 					requireRing(t)
 				}
-				folder := t.TempDir()
-				runKilledProcess(t, "^TestCrashStories$", crashScenario+"="+c.Name, crashDir+"="+folder, crashDelay+"="+way.delay, crashRing+"="+way.ring)
-				w := openTestDisk(t, folder, Options{})
+				dir := t.TempDir()
+				runKilledProcess(t, "^TestCrashStories$", crashScenario+"="+c.Name, crashDir+"="+dir, crashDelay+"="+way.delay, crashRing+"="+way.ring)
+				w := openTestDisk(t, dir, Options{})
 				w.Run(func(s *task.Task) {
-					must(t, s, w.Disk.Lock(folder+".lock"))
+					must(t, s, w.Disk.Lock(dir+".lock"))
 					got, err := envtest.ReadDisk(s, w)
 					if err != nil {
 						t.Fatal(err)
@@ -64,15 +64,15 @@ func runKilledProcess(t *testing.T, test string, environment ...string) {
 
 // runUntilKilled is the process that is killed.
 func runUntilKilled(t *testing.T, name string) {
-	folder := os.Getenv(crashDir)
-	w := openTestDisk(t, folder, Options{Ring: os.Getenv(crashRing) != ""})
+	dir := os.Getenv(crashDir)
+	w := openTestDisk(t, dir, Options{Ring: os.Getenv(crashRing) != ""})
 	delay, _ := time.ParseDuration(os.Getenv(crashDelay))
 	for _, c := range envtest.DiskCrashes(t) {
 		if c.Name != name {
 			continue
 		}
 		w.Run(func(s *task.Task) {
-			must(t, s, w.Disk.Lock(folder+".lock"))
+			must(t, s, w.Disk.Lock(dir+".lock"))
 			if err := c.Tell(s, w); err != nil {
 				t.Fatal(err)
 			}

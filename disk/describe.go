@@ -10,16 +10,16 @@ import (
 
 // describe finds out what the folder is on and whether it takes direct writes. A folder that is not there yet is on
 // what its nearest parent is on.
-func describe(folder string, buffered bool) (env.DiskDescription, bool) {
-	folder, err := filepath.Abs(folder)
+func describe(dir string, buffered bool) (env.DiskDescription, bool) {
+	dir, err := filepath.Abs(dir)
 	if err != nil {
-		folder = "/"
+		dir = "/"
 	}
-	for folder != "/" && !isDir(folder) {
-		folder = filepath.Dir(folder)
+	for dir != "/" && !isDir(dir) {
+		dir = filepath.Dir(dir)
 	}
-	direct := !buffered && supportsDirectIO(folder)
-	d := env.DiskDescription{FileSystem: fileSystem(folder), Backend: "posix", Write: bufferedWrite, Boot: bootID()}
+	direct := !buffered && supportsDirectIO(dir)
+	d := env.DiskDescription{FileSystem: fileSystem(dir), Backend: "posix", Write: bufferedWrite, Boot: bootID()}
 	if direct {
 		d.Write = directWrite
 	}

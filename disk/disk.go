@@ -145,11 +145,11 @@ func (d *Disk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
 }
 
 // List returns the names in a folder.
-func (d *Disk) List(folder string) *task.Pending[[]string] {
+func (d *Disk) List(dir string) *task.Pending[[]string] {
 	return start(d, &d.work, func() ([]string, error) {
-		entries, err := os.ReadDir(orCurrentDir(folder))
+		entries, err := os.ReadDir(orCurrentDir(dir))
 		if err != nil {
-			return nil, wrapError("list", folder, err)
+			return nil, wrapError("list", dir, err)
 		}
 		names := make([]string, len(entries))
 		for i, e := range entries {
@@ -160,9 +160,9 @@ func (d *Disk) List(folder string) *task.Pending[[]string] {
 }
 
 // MakeFolder makes the folder and its parents.
-func (d *Disk) MakeFolder(folder string) *task.Pending[task.Done] {
+func (d *Disk) MakeFolder(dir string) *task.Pending[task.Done] {
 	o := d.newRequest("make folder", (*request).mkdir)
-	o.path = orCurrentDir(folder)
+	o.path = orCurrentDir(dir)
 	return o.start(&d.work)
 }
 
@@ -181,9 +181,9 @@ func (d *Disk) Remove(path string) *task.Pending[task.Done] {
 }
 
 // SyncDir makes creations, renames and removals in the folder durable.
-func (d *Disk) SyncDir(folder string) *task.Pending[task.Done] {
+func (d *Disk) SyncDir(dir string) *task.Pending[task.Done] {
 	o := d.newRequest("sync folder", (*request).syncDir)
-	o.path = orCurrentDir(folder)
+	o.path = orCurrentDir(dir)
 	return o.start(&d.syncs)
 }
 
@@ -204,9 +204,9 @@ func (d *Disk) FreeBuffer(p []byte) { d.buffers.release(p) }
 func (d *Disk) Describe() env.DiskDescription { return d.description }
 
 // orCurrentDir makes the empty path the current folder.
-func orCurrentDir(folder string) string {
-	if folder == "" {
+func orCurrentDir(dir string) string {
+	if dir == "" {
 		return "."
 	}
-	return folder
+	return dir
 }

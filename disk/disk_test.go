@@ -30,10 +30,10 @@ func newTestLoop() *testLoop {
 func (p *testLoop) post(in task.Input) { p.inbox <- in }
 
 // run runs a story to its end.
-func (p *testLoop) run(story func(t *task.Task)) {
+func (p *testLoop) run(fn func(t *task.Task)) {
 	ended := false
 	p.loop.Go("story", func(t *task.Task) {
-		story(t)
+		fn(t)
 		ended = true
 	})
 	var completions []task.Input
@@ -46,15 +46,15 @@ func (p *testLoop) run(story func(t *task.Task)) {
 	}
 }
 
-func openTestDisk(t *testing.T, folder string, options Options) *envtest.DiskWorld {
+func openTestDisk(t *testing.T, dir string, options Options) *envtest.DiskWorld {
 	p := newTestLoop()
-	options.Folder = folder
+	options.Folder = dir
 	make := func() env.Disk {
 		d := New(p.loop, p.post, options)
 		t.Cleanup(d.Stop)
 		return d
 	}
-	return &envtest.DiskWorld{Disk: make(), Folder: folder, Run: p.run, Other: make}
+	return &envtest.DiskWorld{Disk: make(), Folder: dir, Run: p.run, Other: make}
 }
 
 func must[T any](t *testing.T, s *task.Task, p *task.Pending[T]) T {
@@ -93,12 +93,12 @@ func TestConformance(t *testing.T) {
 			t.Skip("no tmpfs here")
 		}
 		envtest.Disk(t, func(t *testing.T) *envtest.DiskWorld {
-			folder, err := os.MkdirTemp("/dev/shm", "disk-*")
+			dir, err := os.MkdirTemp("/dev/shm", "disk-*")
 			if err != nil {
 				t.Fatal(err)
 			}
-			t.Cleanup(func() { os.RemoveAll(folder) })
-			return openTestDisk(t, folder, Options{})
+			t.Cleanup(func() { os.RemoveAll(dir) })
+			return openTestDisk(t, dir, Options{})
 		})
 	})
 }

@@ -27,7 +27,7 @@ func (f *opError) Unwrap() []error {
 }
 
 // wrapError returns err with the operation and the file's name, and so that errors.Is finds env's error.
-func wrapError(verb, name string, err error) error {
+func wrapError(op, name string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -39,7 +39,7 @@ func wrapError(verb, name string, err error) error {
 	if errors.As(err, &link) {
 		err = link.Err
 	}
-	return &opError{verb, name, classify(err), err}
+	return &opError{op, name, classify(err), err}
 }
 
 func classify(err error) error {

@@ -25,13 +25,13 @@ type descriptors struct {
 	directUnsupported bool // there is no direct access
 }
 
-func newDescriptors(plain int, refused bool) *descriptors {
-	return &descriptors{fds: [ioModes]int{plain, noDescriptor}, lastUsed: cached, directUnsupported: refused}
+func newDescriptors(plain int, directUnsupported bool) *descriptors {
+	return &descriptors{fds: [ioModes]int{plain, noDescriptor}, lastUsed: cached, directUnsupported: directUnsupported}
 }
 
 // acquire returns the descriptor for an access, opened if need be; give ends the use.
 // Errors: errNotDirect, and the system's for want of descriptors.
-func (d *descriptors) acquire(a ioMode, keep bool) (int, error) {
+func (d *descriptors) acquire(a ioMode, keepCached bool) (int, error) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
 	if a == direct && d.directUnsupported {
@@ -50,7 +50,7 @@ func (d *descriptors) acquire(a ioMode, keep bool) (int, error) {
 	}
 	d.lastUsed = a
 	d.refs[a]++
-	d.closeIfIdle(a.other(), keep)
+	d.closeIfIdle(a.other(), keepCached)
 	return d.fds[a], nil
 }
 
@@ -80,17 +80,17 @@ func (d *descriptors) acquireAny() (int, ioMode) {
 }
 
 // release ends a use. keep says whether the page cache holds what is not synced.
-func (d *descriptors) release(a ioMode, keep bool) {
+func (d *descriptors) release(a ioMode, keepCached bool) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
 	d.refs[a]--
-	d.closeIfIdle(cached, keep)
+	d.closeIfIdle(cached, keepCached)
 	d.closeIfIdle(direct, false)
 }
 
 // closeIfIdle closes the descriptor of an access that nobody uses and that was not used last.
-func (d *descriptors) closeIfIdle(a ioMode, keep bool) {
-	if a == d.lastUsed || d.refs[a] > 0 || d.fds[a] == noDescriptor || a == cached && keep {
+func (d *descriptors) closeIfIdle(a ioMode, keepCached bool) {
+	if a == d.lastUsed || d.refs[a] > 0 || d.fds[a] == noDescriptor || a == cached && keepCached {
 		return
 	}
 	closeDescriptor(d.fds[a])

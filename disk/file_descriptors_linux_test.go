@@ -14,7 +14,7 @@ import (
 )
 
 // openDirect opens a new file where files take direct access, and runs the story.
-func openDirect(t *testing.T, story func(s *task.Task, d *Disk, f *file)) {
+func openDirect(t *testing.T, fn func(s *task.Task, d *Disk, f *file)) {
 	t.Helper()
 	w := openTestDisk(t, t.TempDir(), Options{})
 	if w.Disk.Describe().Write != directWrite {
@@ -25,7 +25,7 @@ func openDirect(t *testing.T, story func(s *task.Task, d *Disk, f *file)) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		story(s, w.Disk.(*Disk), opened.(*file))
+		fn(s, w.Disk.(*Disk), opened.(*file))
 		opened.Close()
 	})
 }

@@ -88,14 +88,14 @@ func (g *writeGate) isDirty() bool {
 // meanwhile, the cache holds nothing else any more.
 func (g *writeGate) sync(call func() error) error {
 	g.mutex.Lock()
-	turn, quiet := g.generation, g.active[cached] == 0
+	generation, quiet := g.generation, g.active[cached] == 0
 	g.mutex.Unlock()
 	if err := call(); err != nil {
 		return syncError{err}
 	}
 	g.mutex.Lock()
 	defer g.mutex.Unlock()
-	if quiet && g.generation == turn {
+	if quiet && g.generation == generation {
 		g.dirty = false
 	}
 	return nil

@@ -14,8 +14,8 @@ func isBlockAligned(p []byte, offset int64) bool {
 }
 
 // read reads as ReadAt does, or with near as ReadCached.
-func (f *file) read(p []byte, offset int64, near bool) (read int, err error) {
-	if isBlockAligned(p, offset) && !f.gate.isDirty() && !(near && f.inPageCache(p, offset)) {
+func (f *file) read(p []byte, offset int64, preferCache bool) (read int, err error) {
+	if isBlockAligned(p, offset) && !f.gate.isDirty() && !(preferCache && f.inPageCache(p, offset)) {
 		if read = f.readDirect(p, offset); read == len(p) || f.endsAt(offset+int64(read)) {
 			return read, nil
 		}
@@ -56,8 +56,8 @@ func (f *file) endsAt(offset int64) bool {
 }
 
 // newWriteRequest is a deed that writes one part.
-func (f *file) newWriteRequest(how func(*request) error, p []byte, offset int64) *request {
-	o := f.newRequest("write", how)
+func (f *file) newWriteRequest(perform func(*request) error, p []byte, offset int64) *request {
+	o := f.newRequest("write", perform)
 	o.singlePart[0] = p
 	o.parts, o.offset = o.singlePart[:], offset
 	return o

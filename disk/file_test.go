@@ -12,8 +12,8 @@ import (
 
 // The time of a file is the system's, whatever way the file is open.
 func TestAFileTellsWhenItWasWritten(t *testing.T) {
-	folder := t.TempDir()
-	path := filepath.Join(folder, "file")
+	dir := t.TempDir()
+	path := filepath.Join(dir, "file")
 	want := time.UnixMilli(1_600_000_000_123)
 	if err := os.WriteFile(path, []byte("text"), 0o600); err != nil {
 		t.Fatal(err)
@@ -21,7 +21,7 @@ func TestAFileTellsWhenItWasWritten(t *testing.T) {
 	if err := os.Chtimes(path, want, want); err != nil {
 		t.Fatal(err)
 	}
-	w := openTestDisk(t, folder, Options{})
+	w := openTestDisk(t, dir, Options{})
 	w.Run(func(s *task.Task) {
 		file, err := w.Disk.Open(path, env.OpenExisting).Wait(s)
 		if err != nil {

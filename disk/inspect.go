@@ -16,14 +16,14 @@ type Seen struct {
 
 // FreeBytes returns how much this user may still write to the folder's file system, or -1 when that is not known. It touches
 // no lock.
-func FreeBytes(folder string) int64 { return freeBytes(folder) }
+func FreeBytes(dir string) int64 { return freeBytes(dir) }
 
 // Look finds out what a folder is on and whether a process has it, without a trace: unlike New it tries no write, and
 // the lock is tested and not kept. Errors: the lock file is there and can't be read.
-func Look(folder string) (Seen, error) {
-	s := Seen{FileSystem: fileSystem(folder), FreeBytes: freeBytes(folder)}
+func Look(dir string) (Seen, error) {
+	s := Seen{FileSystem: fileSystem(dir), FreeBytes: freeBytes(dir)}
 	s.Durable = !isInMemoryFS(s.FileSystem)
-	name := folder + "/" + lockName
+	name := dir + "/" + lockName
 	descriptor, err := openDescriptor(name, unix.O_RDONLY|unix.O_CLOEXEC)
 	if errors.Is(err, unix.ENOENT) {
 		return s, nil // it was never started on

@@ -38,9 +38,9 @@ func TestLimits(t *testing.T) {
 	chosen := os.Getenv(limitCase)
 	for _, l := range limits {
 		t.Run(l.name, func(t *testing.T) {
-			folder := t.TempDir()
+			dir := t.TempDir()
 			if chosen == l.name {
-				l.story(t, folder)
+				l.story(t, dir)
 				return
 			}
 			if chosen != "" {
@@ -66,10 +66,10 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-func withDisk(t *testing.T, folder string, story func(s *task.Task, d *Disk)) {
+func withDisk(t *testing.T, dir string, fn func(s *task.Task, d *Disk)) {
 	t.Helper()
-	w := openTestDisk(t, folder, Options{})
-	w.Run(func(s *task.Task) { story(s, w.Disk.(*Disk)) })
+	w := openTestDisk(t, dir, Options{})
+	w.Run(func(s *task.Task) { fn(s, w.Disk.(*Disk)) })
 }
 
 func newFile(t *testing.T, s *task.Task, d *Disk, path string) env.File {
@@ -78,14 +78,14 @@ func newFile(t *testing.T, s *task.Task, d *Disk, path string) env.File {
 }
 
 // shortWrites has the system cut writes in two: a file may grow to a limit, and the call that crosses it ends there.
-func shortWrites(t *testing.T, folder string) {
+func shortWrites(t *testing.T, dir string) {
 	const limit = 3*env.BlockBytes + 512
 	old := unix.Rlimit{}
 	if err := errors.Join(unix.Getrlimit(unix.RLIMIT_FSIZE, &old), unix.Setrlimit(unix.RLIMIT_FSIZE, &unix.Rlimit{Cur: limit, Max: old.Max})); err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = unix.Setrlimit(unix.RLIMIT_FSIZE, &old) }()
-	withDisk(t, folder, func(s *task.Task, d *Disk) {
+	withDisk(t, dir, func(s *task.Task, d *Disk) {
 		p := d.Buffer(8 * env.BlockBytes)
 		for i := range p {
 			p[i] = byte(i/env.BlockBytes + 1)
@@ -95,7 +95,7 @@ func shortWrites(t *testing.T, folder string) {
 			"direct": func(f env.File) *task.Pending[task.Done] { return f.WriteAt(p, 0) },
 			"synced": func(f env.File) *task.Pending[task.Done] { return f.WriteSync(p, 0) },
 		} {
-			f := newFile(t, s, d, folder+"/"+name)
+			f := newFile(t, s, d, dir+"/"+name)
 			if _, err := write(f).Wait(s); err == nil {
 				t.Errorf("%s: a write beyond the limit succeeded", name)
 			}
@@ -108,7 +108,7 @@ func shortWrites(t *testing.T, folder string) {
 			f.Close()
 		}
 		// One that takes whole blocks alone goes on at a block, and gives up when it gets no further.
-		f := newFile(t, s, d, folder+"/blocks").(*file)
+		f := newFile(t, s, d, dir+"/blocks").(*file)
 		if err := f.withAnyDescriptor(func(descriptor int) error { return writeBlocks(descriptor, [][]byte{p}, 0, false) }); err != unix.EIO {
 			t.Errorf("whole blocks: %v", err)
 		}
@@ -116,10 +116,10 @@ func shortWrites(t *testing.T, folder string) {
 }
 
 // noDescriptors leaves the process without any.
-func noDescriptors(t *testing.T, folder string) {
-	withDisk(t, folder, func(s *task.Task, d *Disk) {
+func noDescriptors(t *testing.T, dir string) {
+	withDisk(t, dir, func(s *task.Task, d *Disk) {
 		p := d.Buffer(env.BlockBytes)
-		fresh, used := newFile(t, s, d, folder+"/fresh"), newFile(t, s, d, folder+"/used")
+		fresh, used := newFile(t, s, d, dir+"/fresh"), newFile(t, s, d, dir+"/used")
 		must(t, s, used.WriteSync(p, 0))
 		var held []*os.File
 		for {
@@ -133,10 +133,10 @@ func noDescriptors(t *testing.T, folder string) {
 			}
 		}
 		for verb, err := range map[string]error{
-			"open":        second(d.Open(folder+"/other", env.OpenCreate).Wait(s)),
-			"list":        second(d.List(folder).Wait(s)),
-			"sync folder": second(d.SyncDir(folder).Wait(s)),
-			"lock":        second(d.Lock(folder).Wait(s)),
+			"open":        second(d.Open(dir+"/other", env.OpenCreate).Wait(s)),
+			"list":        second(d.List(dir).Wait(s)),
+			"sync folder": second(d.SyncDir(dir).Wait(s)),
+			"lock":        second(d.Lock(dir).Wait(s)),
 		} {
 			if !errors.Is(err, env.ErrTooManyFiles) {
 				t.Errorf("%s: %v", verb, err)
@@ -161,18 +161,18 @@ func noDescriptors(t *testing.T, folder string) {
 		must(t, s, used.WriteAt([]byte("text"), 0))
 		if d.direct {
 			must(t, s, fresh.WriteAt(p, 0))
-			if got := openModes(t, folder+"/fresh"); len(got) != 1 || got[0] != direct {
+			if got := openModes(t, dir+"/fresh"); len(got) != 1 || got[0] != direct {
 				t.Errorf("the want of descriptors is over, and the file still does without direct access: %v", got)
 			}
 		}
-		if names := must(t, s, d.List(folder)); fmt.Sprint(names) != "[.lock fresh used]" && fmt.Sprint(names) != "[fresh used]" {
+		if names := must(t, s, d.List(dir)); fmt.Sprint(names) != "[.lock fresh used]" && fmt.Sprint(names) != "[fresh used]" {
 			t.Errorf("a file was made: %v", names)
 		}
 	})
 }
 
 // noRing forbids io_uring as containers do.
-func noRing(t *testing.T, folder string) {
+func noRing(t *testing.T, dir string) {
 	filter := []unix.SockFilter{
 		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}, // the call's number
 		{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, Jf: 1, K: unix.SYS_IO_URING_SETUP},
@@ -188,12 +188,12 @@ func noRing(t *testing.T, folder string) {
 		t.Skip(number)
 	}
 	var said []string
-	w := openTestDisk(t, folder, Options{Ring: true, Say: func(line string) { said = append(said, line) }})
+	w := openTestDisk(t, dir, Options{Ring: true, Say: func(line string) { said = append(said, line) }})
 	if w.Disk.Describe().Backend != "posix" || len(said) != 1 || !strings.Contains(said[0], "io_uring_setup: operation not permitted") {
 		t.Errorf("%+v; said %q", w.Disk.Describe(), said)
 	}
 	w.Run(func(s *task.Task) {
-		f := newFile(t, s, w.Disk.(*Disk), folder+"/f")
+		f := newFile(t, s, w.Disk.(*Disk), dir+"/f")
 		defer f.Close()
 		for range 2 {
 			must(t, s, f.WriteSync(w.Disk.Buffer(env.BlockBytes), 0))
@@ -204,18 +204,18 @@ func noRing(t *testing.T, folder string) {
 func second[T any](_ T, err error) error { return err }
 
 // diskFull runs out of space in the middle of a write, and finds some again.
-func diskFull(t *testing.T, folder string) {
+func diskFull(t *testing.T, dir string) {
 	const blocks = 64
-	mount(t, folder, 0, "size="+strconv.Itoa(blocks*env.BlockBytes))
-	withDisk(t, folder, func(s *task.Task, d *Disk) {
+	mount(t, dir, 0, "size="+strconv.Itoa(blocks*env.BlockBytes))
+	withDisk(t, dir, func(s *task.Task, d *Disk) {
 		t.Log(d.Describe())
-		ballast := newFile(t, s, d, folder+"/ballast")
+		ballast := newFile(t, s, d, dir+"/ballast")
 		must(t, s, ballast.WriteAt(make([]byte, 40*env.BlockBytes), 0))
 		p := d.Buffer(48 * env.BlockBytes)
 		for i := range p {
 			p[i] = 'x'
 		}
-		f := newFile(t, s, d, folder+"/f")
+		f := newFile(t, s, d, dir+"/f")
 		for name, write := range map[string]func() *task.Pending[task.Done]{
 			"blocks": func() *task.Pending[task.Done] { return f.WriteAt(p, 0) },
 			"bytes":  func() *task.Pending[task.Done] { return f.WriteAt(p[1:], 1) },
@@ -239,19 +239,19 @@ func diskFull(t *testing.T, folder string) {
 }
 
 // readOnly takes the right to write away.
-func readOnly(t *testing.T, folder string) {
-	mount(t, folder, 0, "")
-	withDisk(t, folder, func(s *task.Task, d *Disk) {
-		f := newFile(t, s, d, folder+"/f")
+func readOnly(t *testing.T, dir string) {
+	mount(t, dir, 0, "")
+	withDisk(t, dir, func(s *task.Task, d *Disk) {
+		f := newFile(t, s, d, dir+"/f")
 		f.Close()
-		mount(t, folder, unix.MS_REMOUNT|unix.MS_RDONLY, "")
+		mount(t, dir, unix.MS_REMOUNT|unix.MS_RDONLY, "")
 		for verb, err := range map[string]error{
-			"open":   second(d.Open(folder+"/f", env.OpenExisting).Wait(s)),
-			"create": second(d.Open(folder+"/g", env.OpenCreate).Wait(s)),
-			"rename": second(d.Rename(folder+"/f", folder+"/g").Wait(s)),
-			"remove": second(d.Remove(folder + "/f").Wait(s)),
-			"folder": second(d.MakeFolder(folder + "/d").Wait(s)),
-			"lock":   second(d.Lock(folder).Wait(s)),
+			"open":   second(d.Open(dir+"/f", env.OpenExisting).Wait(s)),
+			"create": second(d.Open(dir+"/g", env.OpenCreate).Wait(s)),
+			"rename": second(d.Rename(dir+"/f", dir+"/g").Wait(s)),
+			"remove": second(d.Remove(dir + "/f").Wait(s)),
+			"folder": second(d.MakeFolder(dir + "/d").Wait(s)),
+			"lock":   second(d.Lock(dir).Wait(s)),
 		} {
 			if !errors.Is(err, env.ErrReadOnly) {
 				t.Errorf("%s: %v", verb, err)
@@ -260,12 +260,12 @@ func readOnly(t *testing.T, folder string) {
 	})
 }
 
-func mount(t *testing.T, folder string, flags uintptr, options string) {
+func mount(t *testing.T, dir string, flags uintptr, options string) {
 	t.Helper()
-	if err := unix.Mount("tmpfs", folder, "tmpfs", flags, options); err != nil {
+	if err := unix.Mount("tmpfs", dir, "tmpfs", flags, options); err != nil {
 		t.Fatal(err)
 	}
 	if flags == 0 {
-		t.Cleanup(func() { _ = unix.Unmount(folder, unix.MNT_DETACH) })
+		t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) })
 	}
 }

@@ -42,9 +42,9 @@ func lock(path string, mode uint32, stopping <-chan struct{}) (descriptor int, e
 // acquireLock locks an open lock file. After kill -9 the system may still be busy with what the process had given to io_uring, and keeps
 // the lock until that has ended. So a lock whose owner is dead is waited for, until the disk stops.
 func acquireLock(descriptor int, stopping <-chan struct{}) error {
-	pause, patience := time.NewTicker(lockPollInterval), time.NewTimer(lockTimeout)
+	pause, timeout := time.NewTicker(lockPollInterval), time.NewTimer(lockTimeout)
 	defer pause.Stop()
-	defer patience.Stop()
+	defer timeout.Stop()
 	for {
 		err := retryOnEINTR(func() error { return unix.Flock(descriptor, unix.LOCK_EX|unix.LOCK_NB) })
 		if err != unix.EWOULDBLOCK {
@@ -57,7 +57,7 @@ func acquireLock(descriptor int, stopping <-chan struct{}) error {
 		case <-pause.C:
 		case <-stopping:
 			return lockedError(descriptor)
-		case <-patience.C:
+		case <-timeout.C:
 			return fmt.Errorf("process %s is dead, and after %v its last writes have not ended: %w", readOwnerPID(descriptor), lockTimeout, env.ErrLocked)
 		}
 	}

@@ -40,7 +40,7 @@ func processAge(pid int) (age time.Duration, dead, ok bool) {
 	if err != nil || len(fields) < 20 || unix.ClockGettime(unix.CLOCK_BOOTTIME, &now) != nil {
 		return 0, false, false
 	}
-	born, err := strconv.ParseInt(string(fields[19]), 10, 64)
+	startTicks, err := strconv.ParseInt(string(fields[19]), 10, 64)
 	dead = fields[0][0] == 'Z' || fields[0][0] == 'X'
-	return time.Duration(now.Nano()) - time.Duration(born)*time.Second/ticks, dead, err == nil
+	return time.Duration(now.Nano()) - time.Duration(startTicks)*time.Second/ticks, dead, err == nil
 }

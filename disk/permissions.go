@@ -9,8 +9,8 @@ import (
 
 // Rights returns which rights a data folder has, and gives to the folders in it: for its owner alone if it is new, and its own if it is
 // there, so that whoever opened it for others need not do so again for each file. Nobody but the owner gets the right to write.
-func Rights(folder string) fs.FileMode {
-	info, err := os.Stat(folder)
+func Rights(dir string) fs.FileMode {
+	info, err := os.Stat(dir)
 	if err != nil {
 		return 0o700
 	}
@@ -23,12 +23,12 @@ type permissions struct {
 	mode    fs.FileMode
 }
 
-func permissionsFor(folder string) permissions {
-	folder, err := filepath.Abs(folder)
+func permissionsFor(dir string) permissions {
+	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return permissions{mode: 0o700}
 	}
-	return permissions{folder, Rights(folder)}
+	return permissions{dir, Rights(dir)}
 }
 
 // fileMode is the mode of a new file.

@@ -15,9 +15,9 @@ import (
 func TestANewFolderIsForItsOwnerAlone(t *testing.T) {
 	defer unix.Umask(unix.Umask(0o022))
 	for _, c := range []struct {
-		name         string
-		had          os.FileMode // before the start; 0: it is not there
-		folder, file os.FileMode
+		name      string
+		had       os.FileMode // before the start; 0: it is not there
+		dir, file os.FileMode
 	}{
 		{"new", 0, 0o700, 0o600},
 		{"open", 0o755, 0o755, 0o644},
@@ -27,7 +27,7 @@ func TestANewFolderIsForItsOwnerAlone(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			above := filepath.Join(t.TempDir(), "above")
 			data := filepath.Join(above, "data")
-			root := c.folder
+			root := c.dir
 			if c.had != 0 {
 				if err := os.Mkdir(above, 0o755); err != nil {
 					t.Fatal(err)
@@ -49,7 +49,7 @@ func TestANewFolderIsForItsOwnerAlone(t *testing.T) {
 				must(t, s, w.Disk.Lock(data))
 			})
 			for path, want := range map[string]os.FileMode{
-				above: 0o755, data: root, data + "/orders-0": c.folder, data + "/orders-0/log": c.file, data + "/.lock": c.file,
+				above: 0o755, data: root, data + "/orders-0": c.dir, data + "/orders-0/log": c.file, data + "/.lock": c.file,
 			} {
 				if info, err := os.Stat(path); err != nil || info.Mode().Perm() != want {
 					t.Errorf("%s: %v, %v, want %v", path, info.Mode(), err, want)

@@ -31,18 +31,18 @@ type request struct {
 }
 
 // newRequest returns a deed to be told more, and then started. On the loop.
-func (d *Disk) newRequest(verb string, call func(*request) error) *request {
+func (d *Disk) newRequest(op string, call func(*request) error) *request {
 	o := d.freeRequests.get()
-	o.disk, o.op, o.call = d, verb, call
+	o.disk, o.op, o.call = d, op, call
 	o.result.Begin(d.loop, o)
 	return o
 }
 
 // newRequest is one on the file, which stays open for it.
-func (f *file) newRequest(verb string, call func(*request) error) *request {
+func (f *file) newRequest(op string, call func(*request) error) *request {
 	assert.That(!f.closed, "a closed file is not used")
 	f.refs.Add(1)
-	o := f.disk.newRequest(verb, call)
+	o := f.disk.newRequest(op, call)
 	o.file = f
 	return o
 }

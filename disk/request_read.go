@@ -27,12 +27,12 @@ func (f *file) ReadCached(p []byte, offset int64) *task.Pending[int] {
 	return f.startRead(p, offset, true)
 }
 
-func (f *file) startRead(p []byte, offset int64, near bool) *task.Pending[int] {
+func (f *file) startRead(p []byte, offset int64, preferCache bool) *task.Pending[int] {
 	assert.That(!f.closed, "a closed file is not used")
 	f.refs.Add(1)
 	d := f.disk
 	r := d.freeReads.get()
-	r.file, r.buffer, r.offset, r.preferCache = f, p, offset, near
+	r.file, r.buffer, r.offset, r.preferCache = f, p, offset, preferCache
 	r.result.Begin(d.loop, r)
 	d.work.submit(r)
 	return &r.result

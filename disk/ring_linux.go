@@ -52,14 +52,14 @@ func newRing(d *Disk) (*ring, error) {
 	if err != nil {
 		return nil, err
 	}
-	bell, err := unix.Eventfd(0, unix.EFD_CLOEXEC)
+	wakeFD, err := unix.Eventfd(0, unix.EFD_CLOEXEC)
 	if err != nil {
 		u.close()
 		return nil, fmt.Errorf("eventfd: %w", err)
 	}
-	r := &ring{disk: d, uring: u, wakeFD: bell, done: make(chan struct{})}
-	for place := range uint64(ringSlots) {
-		r.freeSlots = append(r.freeSlots, place)
+	r := &ring{disk: d, uring: u, wakeFD: wakeFD, done: make(chan struct{})}
+	for slot := range uint64(ringSlots) {
+		r.freeSlots = append(r.freeSlots, slot)
 	}
 	go r.work()
 	return r, nil
@@ -155,13 +155,13 @@ func (r *ring) submit() {
 	count := min(len(r.waiting), len(r.freeSlots))
 	for _, o := range r.waiting[:count] {
 		last := len(r.freeSlots) - 1
-		place := r.freeSlots[last]
+		slot := r.freeSlots[last]
 		r.freeSlots = r.freeSlots[:last]
-		r.inFlight[place] = o
+		r.inFlight[slot] = o
 		p := o.parts[0]
 		r.uring.add(submission{
 			operation: opWrite, descriptor: int32(o.descriptor), offset: uint64(o.offset),
-			address: uint64(uintptr(unsafe.Pointer(&p[0]))), length: uint32(len(p)), rwFlags: unix.RWF_DSYNC, slot: place,
+			address: uint64(uintptr(unsafe.Pointer(&p[0]))), length: uint32(len(p)), rwFlags: unix.RWF_DSYNC, slot: slot,
 		})
 	}
 	n := copy(r.waiting, r.waiting[count:])

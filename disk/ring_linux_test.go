@@ -55,18 +55,18 @@ func TestTheRingWrites(t *testing.T) {
 // TestTheLockOutlivesItsOwner kills a process with many writes under way in its ring. When the next process has the lock, nothing
 // may change any more.
 func TestTheLockOutlivesItsOwner(t *testing.T) {
-	if folder := os.Getenv(crashDir); folder != "" {
-		writeUntilKilled(t, folder)
+	if dir := os.Getenv(crashDir); dir != "" {
+		writeUntilKilled(t, dir)
 	}
 	requireRing(t)
-	folder := t.TempDir()
-	w := openTestDisk(t, folder, Options{})
+	dir := t.TempDir()
+	w := openTestDisk(t, dir, Options{})
 	w.Run(func(s *task.Task) {
-		f := must(t, s, w.Disk.Open(folder+"/f", env.OpenNew))
+		f := must(t, s, w.Disk.Open(dir+"/f", env.OpenNew))
 		must(t, s, f.WriteSync(w.Disk.Buffer(ringSlots*partBytes), 0)) // writes into a growing file would end with their process
-		runKilledProcess(t, "^TestTheLockOutlivesItsOwner$", crashDir+"="+folder)
+		runKilledProcess(t, "^TestTheLockOutlivesItsOwner$", crashDir+"="+dir)
 		begun := time.Now()
-		descriptor, err := openDescriptor(folder+"/"+lockName, unix.O_RDWR|unix.O_CLOEXEC)
+		descriptor, err := openDescriptor(dir+"/"+lockName, unix.O_RDWR|unix.O_CLOEXEC)
 		if err == nil {
 			err = acquireLock(descriptor, nil) // Lock also writes to the file, which takes as long as what is under way
 		}
@@ -91,11 +91,11 @@ func TestTheLockOutlivesItsOwner(t *testing.T) {
 const partBytes = 1 << 20
 
 // writeUntilKilled is the process that is killed.
-func writeUntilKilled(t *testing.T, folder string) {
-	w := openTestDisk(t, folder, Options{Ring: true})
+func writeUntilKilled(t *testing.T, dir string) {
+	w := openTestDisk(t, dir, Options{Ring: true})
 	w.Run(func(s *task.Task) {
-		must(t, s, w.Disk.Lock(folder))
-		f := must(t, s, w.Disk.Open(folder+"/f", env.OpenExisting))
+		must(t, s, w.Disk.Lock(dir))
+		f := must(t, s, w.Disk.Open(dir+"/f", env.OpenExisting))
 		p := w.Disk.Buffer(partBytes)
 		must(t, s, f.WriteSync(p[:env.BlockBytes], 0)) // from here on through the ring
 		for i := range p {

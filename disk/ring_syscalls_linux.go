@@ -77,9 +77,9 @@ type uring struct {
 }
 
 // newUring returns a ring with so many places, and room for files to keep. Errors: the system has none, or none that does.
-func newUring(places uint32, files int) (*uring, error) {
+func newUring(slots uint32, files int) (*uring, error) {
 	p := uringParams{flags: setupClamp}
-	descriptor, _, number := unix.Syscall(unix.SYS_IO_URING_SETUP, uintptr(places), uintptr(unsafe.Pointer(&p)), 0)
+	descriptor, _, number := unix.Syscall(unix.SYS_IO_URING_SETUP, uintptr(slots), uintptr(unsafe.Pointer(&p)), 0)
 	if number != 0 {
 		return nil, fmt.Errorf("io_uring_setup: %w", number)
 	}

@@ -122,8 +122,8 @@ func rename(from, to string) error {
 }
 
 // syncDir makes the names in a folder durable.
-func syncDir(folder string) error {
-	descriptor, err := openDescriptor(folder, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC)
+func syncDir(dir string) error {
+	descriptor, err := openDescriptor(dir, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC)
 	if err != nil {
 		return err
 	}

@@ -31,9 +31,9 @@ func renameNoReplace(string, string) error { return unix.ENOSYS }
 func supportsDirectIO(string) bool { return false }
 
 // fileSystem names what the folder is on.
-func fileSystem(folder string) string {
+func fileSystem(dir string) string {
 	var status unix.Statfs_t
-	if err := retryOnEINTR(func() error { return unix.Statfs(folder, &status) }); err != nil {
+	if err := retryOnEINTR(func() error { return unix.Statfs(dir, &status) }); err != nil {
 		return "unknown"
 	}
 	return unix.ByteSliceToString(status.Fstypename[:])

@@ -54,10 +54,10 @@ func renameNoReplace(from, to string) error {
 }
 
 // supportsDirectIO tries a direct write in the folder, on a file without a name where that is possible.
-func supportsDirectIO(folder string) bool {
-	descriptor, err := openDescriptor(folder, unix.O_TMPFILE|unix.O_RDWR|unix.O_CLOEXEC)
+func supportsDirectIO(dir string) bool {
+	descriptor, err := openDescriptor(dir, unix.O_TMPFILE|unix.O_RDWR|unix.O_CLOEXEC)
 	if err != nil {
-		named, err := os.CreateTemp(folder, ".probe-*")
+		named, err := os.CreateTemp(dir, ".probe-*")
 		if err != nil {
 			return false
 		}
@@ -89,9 +89,9 @@ var fileSystemNames = map[int64]string{
 }
 
 // fileSystem names what the folder is on; one we don't know by its number.
-func fileSystem(folder string) string {
+func fileSystem(dir string) string {
 	var status unix.Statfs_t
-	if err := retryOnEINTR(func() error { return unix.Statfs(folder, &status) }); err != nil {
+	if err := retryOnEINTR(func() error { return unix.Statfs(dir, &status) }); err != nil {
 		return "unknown"
 	}
 	magic := int64(status.Type) & 0xffffffff

@@ -122,13 +122,13 @@ func (m *mappings) unmap(r *region) {
 }
 
 // truncate calls cut when nothing of the file is mapped, and lets nothing be mapped meanwhile.
-func (m *mappings) truncate(of inode, cut func() error) error {
+func (m *mappings) truncate(of inode, truncate func() error) error {
 	m.mutex.Lock()
 	m.truncating[of]++
 	m.mutex.Unlock()
 	err := m.detachAll(of)
 	if err == nil {
-		err = cut()
+		err = truncate()
 	}
 	m.mutex.Lock()
 	defer m.mutex.Unlock()

@@ -13,7 +13,7 @@ import (
 )
 
 // withMappedView is a file with a part that is mapped, since it was asked for twice.
-func withMappedView(t *testing.T, story func(s *task.Task, d *Disk, f env.File, v env.View, want []byte)) {
+func withMappedView(t *testing.T, fn func(s *task.Task, d *Disk, f env.File, v env.View, want []byte)) {
 	t.Helper()
 	w := openTestDisk(t, t.TempDir(), Options{})
 	d := w.Disk.(*Disk)
@@ -35,7 +35,7 @@ func withMappedView(t *testing.T, story func(s *task.Task, d *Disk, f env.File, 
 				t.Fatalf("mapped is %v; %d bytes were found", v.(*region).mapped, len(v.Found().([]byte)))
 			}
 			if mapped {
-				story(s, d, f, v, content[offset:][:size])
+				fn(s, d, f, v, content[offset:][:size])
 			}
 			v.Release()
 		}

@@ -80,9 +80,9 @@ func (tr *trash) audit(a *assert.Audit) {
 			names[w.partitionDir()]++
 		}
 	}
-	for folder, n := range tr.pendingRenames.All {
-		if names[folder] != n {
-			a.Wrong("%d files of %s wait for another name, and %d are counted", names[folder], folder, n)
+	for dir, n := range tr.pendingRenames.All {
+		if names[dir] != n {
+			a.Wrong("%d files of %s wait for another name, and %d are counted", names[dir], dir, n)
 		}
 	}
 	if len(names) != tr.pendingRenames.Len() {

@@ -35,9 +35,9 @@ type backpressureState struct {
 // checkCapacity says whether data may enter. The metadata log goes on in the reserve (rule J14).
 func (l *Log) checkCapacity(size int) error {
 	d := l.directory
-	if most := d.BatchBytesMax(); size > most && !l.alwaysSync {
+	if limit := d.BatchBytesMax(); size > limit && !l.alwaysSync {
 		return fmt.Errorf("%w: a batch of %d bytes, and the journal takes at most %d: raise journal.max.bytes to eight times what is wanted, and a little",
-			protocol.ErrMessageTooLarge, size, most)
+			protocol.ErrMessageTooLarge, size, limit)
 	}
 	if d.stopping {
 		return ErrStopping

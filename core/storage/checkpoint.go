@@ -117,43 +117,43 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 	chosen := make([]*Log, 0, min(d.logs.Len(), d.knobs.logsPerStep))
 	d.forEachLog(t, func(l *Log) {
 		i := l.firstUnsynced()
-		lacks := i < len(l.tail) && l.tail[i].base < l.journaledEnd()
+		missing := i < len(l.tail) && l.tail[i].base < l.journaledEnd()
 		// Half the distance: what is left to the next checkpoint is still in the arena then.
-		old := lacks && 2*d.journalDistance(l.tail[i].location, d.journal.Position()) >= d.options.CheckpointBytes
-		if lacks && (everything || old) || l.lastBlock.blocksWriteback || l.writeback.syncedEnd < l.writeback.fileEnd || l.writeback.needsSeal {
+		old := missing && 2*d.journalDistance(l.tail[i].location, d.journal.Position()) >= d.options.CheckpointBytes
+		if missing && (everything || old) || l.lastBlock.blocksWriteback || l.writeback.syncedEnd < l.writeback.fileEnd || l.writeback.needsSeal {
 			chosen = append(chosen, l)
 		}
 	})
-	wanting := error(nil) // a want of space must not keep the journal from being recycled as far as can be
-	fillers := writebackWorkers
+	shortage := error(nil) // a want of space must not keep the journal from being recycled as far as can be
+	workers := writebackWorkers
 	if d.closing { // nobody's commits are in the way any more
-		fillers = maxWritebackWorkers
+		workers = maxWritebackWorkers
 	}
-	if err := forEachParallel(t, "fill partition logs for a checkpoint", fillers, chosen, func(t *task.Task, l *Log) error { return l.writeBackAll(t) }); err != nil {
+	if err := forEachParallel(t, "fill partition logs for a checkpoint", workers, chosen, func(t *task.Task, l *Log) error { return l.writeBackAll(t) }); err != nil {
 		if !d.handleShortage(err) {
 			return err
 		}
-		wanting = err
+		shortage = err
 	}
 	if err := forEachParallel(t, "sync partition logs", maxConcurrentSyncs, chosen, func(t *task.Task, l *Log) error { return l.syncOrRecreate(t) }); err != nil {
 		if !d.handleShortage(err) {
 			return err
 		}
-		wanting = err
+		shortage = err
 	}
-	if wanting != nil {
+	if shortage != nil {
 		d.checkpointer.unblocked = true // it may be over at any time, and nothing else says so
 		if d.journal.Position() == d.checkpointer.position && d.oldestNeededSegment(t, d.checkpointer.position) == d.checkpointer.oldestSegment && !d.anyBlockedWriteback(t) {
-			return wanting // another checkpoint would say the same
+			return shortage // another checkpoint would say the same
 		}
 	}
 	if err := d.writeCheckpoint(t); err != nil {
 		return err
 	}
-	if wanting == nil {
+	if shortage == nil {
 		d.endShortage()
 	}
-	return wanting
+	return shortage
 }
 
 // anyBlockedWriteback says whether a log waits for a checkpoint.

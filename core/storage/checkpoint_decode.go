@@ -76,10 +76,10 @@ func readMoment(r *stateReader) journal.Moment {
 	return journal.Moment{Sequence: uint64(r.Int64()), Entries: uint32(r.Int32())}
 }
 
-func (d *Directory) decodeLog(r *stateReader, dated bool) (*Log, error) {
+func (d *Directory) decodeLog(r *stateReader, hasMoments bool) (*Log, error) {
 	number := LogNumber(r.Int64())
 	var asOf journal.Moment
-	if dated {
+	if hasMoments {
 		asOf = readMoment(r)
 	}
 	var id [16]byte

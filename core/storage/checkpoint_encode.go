@@ -109,7 +109,7 @@ func appendString(p []byte, s string) []byte {
 }
 
 // encode writes the log as of a moment, which is now, but for its rows, of which it writes the number.
-func (l *Log) encode(p []byte, now journal.Moment, rows int) []byte {
+func (l *Log) encode(p []byte, now journal.Moment, batches int) []byte {
 	be := binary.BigEndian
 	p = appendMoment(be.AppendUint64(p, uint64(l.Number)), now)
 	p = append(p, l.TopicID[:]...)
@@ -148,16 +148,16 @@ func (l *Log) encode(p []byte, now journal.Moment, rows int) []byte {
 			p = be.AppendUint64(be.AppendUint32(p, s.generation), uint64(s.replacedTimestamp))
 		}
 	}
-	return be.AppendUint32(p, uint32(rows))
+	return be.AppendUint32(p, uint32(batches))
 }
 
 // encode writes a segment. made says that it has a file, durably: something in it is saved.
-func (s *logSegment) encode(p []byte, made bool) []byte {
+func (s *logSegment) encode(p []byte, created bool) []byte {
 	be := binary.BigEndian
 	p = be.AppendUint64(p, uint64(s.base))
 	p = be.AppendUint64(p, uint64(s.end))
 	p = be.AppendUint32(p, s.size)
-	p = append(p, flagIf(s.sealed, segmentSealed)|flagIf(made, segmentFileExists)|flagIf(s.mayHaveGaps, segmentHasGaps)|flagIf(s.hasGenerationName, segmentGenerationName))
+	p = append(p, flagIf(s.sealed, segmentSealed)|flagIf(created, segmentFileExists)|flagIf(s.mayHaveGaps, segmentHasGaps)|flagIf(s.hasGenerationName, segmentGenerationName))
 	for _, v := range []int64{
 		encodeTimestamp(s.firstTimestamp, s.writeTimes.first), s.syncedMaxTimestamp, int64(s.syncedMaxTimestampOffset),
 		encodeTimestamp(s.maxTimestamp, s.writeTimes.last), int64(s.maxTimestampOffset),
@@ -173,10 +173,10 @@ func (s *logSegment) encode(p []byte, made bool) []byte {
 // batchInfoBytes is the size of a row.
 const batchInfoBytes = 61
 
-func encodeBatchInfos(p []byte, rows []batchInfo) []byte {
+func encodeBatchInfos(p []byte, batches []batchInfo) []byte {
 	be := binary.BigEndian
-	for i := range rows {
-		b := &rows[i]
+	for i := range batches {
+		b := &batches[i]
 		for _, v := range []int64{int64(b.base), int64(b.end), b.maxTimestamp, b.producerID} {
 			p = be.AppendUint64(p, uint64(v))
 		}

@@ -73,10 +73,10 @@ func (s *stateSnapshot) encodeAll(t *task.Task) {
 	for l := s.next(); l != nil; l = s.next() {
 		s.addLog(l)
 	}
-	wastes := slices.Clone(s.d.trash.items) // one that is through meanwhile may come back: everything it had to do is done
+	items := slices.Clone(s.d.trash.items) // one that is through meanwhile may come back: everything it had to do is done
 	p := s.currentChunk()
-	*p = binary.BigEndian.AppendUint32(*p, uint32(len(wastes)))
-	for _, w := range wastes {
+	*p = binary.BigEndian.AppendUint32(*p, uint32(len(items)))
+	for _, w := range items {
 		if s.batches++; s.batches > s.d.knobs.batchesPerStep {
 			s.yield()
 		}
@@ -112,9 +112,9 @@ func (s *stateSnapshot) addLog(l *Log) {
 // encodeLog appends the state of a log and its tail to the snapshot. Requires: the log has no
 // pending large appends.
 func (s *stateSnapshot) encodeLog(l *Log) {
-	rows := l.tail[l.tail.search(l.anchor.offset):]
+	batches := l.tail[l.tail.search(l.anchor.offset):]
 	p := s.currentChunk()
-	*p = l.encode(*p, s.now(), len(rows))
+	*p = l.encode(*p, s.now(), len(batches))
 	s.logCount++
 	s.batches += len(l.segments) + len(l.epochs.All()) + len(l.corrupt) + l.anchor.producers.Len() + len(l.anchor.producers.Txns.Aborted())
 	s.oldestSegment = l.oldestNeededSegment(s.oldestSegment)
@@ -124,12 +124,12 @@ func (s *stateSnapshot) encodeLog(l *Log) {
 	if l.lastBlock.blocksWriteback && l.lastBlock.synced != nil || l.lastBlock.blocksLargeAppends && l.hasSyncedBlock() {
 		s.savedBlocks = append(s.savedBlocks, logVersion{l, l.version})
 	}
-	for len(rows) > 0 {
-		n := min(len(rows), max(s.d.knobs.batchesPerStep/4, 1))
+	for len(batches) > 0 {
+		n := min(len(batches), max(s.d.knobs.batchesPerStep/4, 1))
 		p := s.currentChunk()
-		*p = encodeBatchInfos(*p, rows[:n])
-		rows = rows[n:]
-		if s.batches += n; len(rows) > 0 && s.batches > s.d.knobs.batchesPerStep {
+		*p = encodeBatchInfos(*p, batches[:n])
+		batches = batches[n:]
+		if s.batches += n; len(batches) > 0 && s.batches > s.d.knobs.batchesPerStep {
 			s.yield()
 		}
 	}

@@ -49,12 +49,12 @@ func TestACheckpointIsTakenInShares(t *testing.T) {
 		r.advance(time.Millisecond)
 	}
 	r.advance(20 * time.Millisecond)
-	steps, most, rows, before := 0, 0, 0, 0
+	steps, limit, rows, before := 0, 0, 0, 0
 	d.onYield = func(w *logIterator) {
 		if w.visits == 0 {
 			before = 0
 		}
-		most, rows, steps = max(most, w.visits-before), max(rows, w.batches), steps+1
+		limit, rows, steps = max(limit, w.visits-before), max(rows, w.batches), steps+1
 		before = w.visits
 	}
 	var number LogNumber
@@ -80,8 +80,8 @@ func TestACheckpointIsTakenInShares(t *testing.T) {
 		}
 		written++
 	})
-	if steps < logs/d.knobs.logsPerStep || most > d.knobs.logsPerStep || rows > d.knobs.batchesPerStep+d.knobs.batchesPerStep/2 || changes < 12 {
-		t.Errorf("%d shares, of up to %d logs and %d rows; %d changes meanwhile", steps, most, rows, changes)
+	if steps < logs/d.knobs.logsPerStep || limit > d.knobs.logsPerStep || rows > d.knobs.batchesPerStep+d.knobs.batchesPerStep/2 || changes < 12 {
+		t.Errorf("%d shares, of up to %d logs and %d rows; %d changes meanwhile", steps, limit, rows, changes)
 	}
 	r.advance(20 * time.Millisecond)
 	want := describe(d)

@@ -35,7 +35,7 @@ func TestAFailedSyncOutranksAFullDisk(t *testing.T) {
 // the other would take half a minute.
 func TestSmallSegmentsAreClosedTogether(t *testing.T) {
 	const count = 40
-	took := func(most int) time.Duration {
+	took := func(limit int) time.Duration {
 		r := newHarness(48, simdisk.PosixMin)
 		d := r.mustOpen()
 		var l *Log
@@ -44,7 +44,7 @@ func TestSmallSegmentsAreClosedTogether(t *testing.T) {
 			c := defaultConfig()
 			c.SegmentBytes = 100
 			l.Configure(c)
-			for range most + 1 {
+			for range limit + 1 {
 				mustAppendAsLeader(l, newBatch(0, 1, 0, "v"), 0)
 			}
 		})
@@ -54,7 +54,7 @@ func TestSmallSegmentsAreClosedTogether(t *testing.T) {
 			d.checkpointer.wake.Raise()
 		})
 		begun := r.kernel.Now()
-		for !l.segments[most-1].sealed && r.kernel.Now().Sub(begun) < time.Minute {
+		for !l.segments[limit-1].sealed && r.kernel.Now().Sub(begun) < time.Minute {
 			r.advance(100 * time.Microsecond)
 		}
 		return r.kernel.Now().Sub(begun)
@@ -91,14 +91,14 @@ func TestAStopFillsManyLogsTogether(t *testing.T) {
 
 // A folder's sync that fails for want of space has failed: the next one would succeed, and the new names in it be lost with the power.
 func TestAFailedSyncOfAFolderIsNotTriedAgain(t *testing.T) {
-	for _, folder := range []string{"data", "orders-0"} {
+	for _, dir := range []string{"data", "orders-0"} {
 		r := newHarness(50, simdisk.PosixMin)
 		r.options.Journal.SegmentBytes = 16 << 10
 		d := r.mustOpen()
 		r.step(func() { _ = appendBytes(d.Create(topic, 0, "orders-0"), 1) })
 		r.checkpoint()
 		failed := r.machine.Inject(simdisk.Rule{
-			Kinds: simdisk.Of(simdisk.OpSyncDir), Files: folder, Times: 1, Effect: simdisk.FailPartly, Error: env.ErrNoSpace,
+			Kinds: simdisk.Of(simdisk.OpSyncDir), Files: dir, Times: 1, Effect: simdisk.FailPartly, Error: env.ErrNoSpace,
 		})
 		r.step(func() {
 			l := d.Find(topic, 0)
@@ -110,7 +110,7 @@ func TestAFailedSyncOfAFolderIsNotTriedAgain(t *testing.T) {
 		})
 		r.checkpoint()
 		if failed.Fired != 1 || !errors.Is(d.Failure(), errSync) {
-			t.Errorf("%s: %d syncs failed; the directory: %v", folder, failed.Fired, d.Failure())
+			t.Errorf("%s: %d syncs failed; the directory: %v", dir, failed.Fired, d.Failure())
 		}
 	}
 }

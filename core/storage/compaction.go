@@ -87,8 +87,8 @@ func (d *Directory) ConfigureCompaction(o CompactionOptions) {
 // runCompactor compacts what needs it most, until the directory fails or closes.
 func (d *Directory) runCompactor(t *task.Task) {
 	for !d.stopping && d.journal.Failure() == nil {
-		l, unsaved := d.dirtiestLog(t)
-		if l == nil && unsaved { // on a quiet broker the next checkpoint may be far away
+		l, unsynced := d.dirtiestLog(t)
+		if l == nil && unsynced { // on a quiet broker the next checkpoint may be far away
 			d.checkpointer.forced = true
 			d.awaitCheckpoint(t)
 			l, _ = d.dirtiestLog(t)
@@ -115,21 +115,21 @@ func (d *Directory) awaitCheckpoint(t *task.Task) {
 
 // dirtiestLog returns the log of which the greatest share is new, among those that are due, or nil.
 // unsaved reports whether a log would be due if its segment files were durable.
-func (d *Directory) dirtiestLog(t *task.Task) (filthiest *Log, unsaved bool) {
-	most := int64(-1)
+func (d *Directory) dirtiestLog(t *task.Task) (dirtiest *Log, unsynced bool) {
+	limit := int64(-1)
 	wall := int64(d.env.Clock.Wall())
 	d.forEachLog(t, func(l *Log) {
 		if l.config.Compact && l.config.Delete {
 			l.Expire(d.env.Clock.Wall(), l.highWatermark) // old segments go before anybody compacts them
 		}
-		if share, due := l.dirtyRatio(wall, true); due && share > most {
-			filthiest, most = l, share
-		} else if !due && !unsaved {
+		if share, due := l.dirtyRatio(wall, true); due && share > limit {
+			dirtiest, limit = l, share
+		} else if !due && !unsynced {
 			_, due = l.dirtyRatio(wall, false)
-			unsaved = unsaved || due
+			unsynced = unsynced || due
 		}
 	})
-	return filthiest, unsaved
+	return dirtiest, unsynced
 }
 
 // dirtyRatio returns which share of the log is new since its last pass, in millionths, of what may be compacted now; and whether that is
@@ -165,11 +165,11 @@ func (l *Log) dirtyRatio(wall int64, durable bool) (share int64, due bool) {
 // cleanableEnd returns the offset up to which the log may be compacted now: closed segments that files have durably, that nobody may
 // want to cut any more, whose transactions have ended, and that are old enough.
 func (l *Log) cleanableEnd(wall int64, durable bool) record.Offset {
-	end, settled := l.start, min(l.CommittedEnd(l.highWatermark), l.durableEnd)
+	end, stableEnd := l.start, min(l.CommittedEnd(l.highWatermark), l.durableEnd)
 	for i, s := range l.segments {
 		young := l.config.CompactionLag > 0 && !isOlderThan(wall, s.retentionTimestamp(wall), l.config.CompactionLag)
-		lacks := durable && (!s.sealed || s.end > l.writeback.syncedEnd)
-		if i == len(l.segments)-1 || lacks || s.end > settled || young {
+		unsynced := durable && (!s.sealed || s.end > l.writeback.syncedEnd)
+		if i == len(l.segments)-1 || unsynced || s.end > stableEnd || young {
 			break
 		}
 		end = s.end

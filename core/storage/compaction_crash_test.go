@@ -133,7 +133,7 @@ func (w *compactionScenario) check(t *task.Task) error {
 }
 
 // exploreCompaction tells the world and crashes it everywhere. Appends of largeBytes or more go to their file first; 0: none do.
-func exploreCompaction(s simdisk.Strictness, durability Durability, largeBytes, most int) (*compactionScenario, error) {
+func exploreCompaction(s simdisk.Strictness, durability Durability, largeBytes, limit int) (*compactionScenario, error) {
 	w := &compactionScenario{modelHarness: &modelHarness{harness: newHarness(3, s), probesHit: map[env.Mark]bool{}}}
 	w.options.Durability, w.options.LargeBytes, w.options.Compaction.Backoff = durability, largeBytes, 2*time.Millisecond
 	defer w.kernel.End()
@@ -151,7 +151,7 @@ func exploreCompaction(s simdisk.Strictness, durability Durability, largeBytes, 
 	}
 	w.crash(simdisk.ProcessDeath)
 	var told error
-	done := w.machine.Explore(simdisk.Exploration{CombinationsMax: most, Promised: func() uint64 { return uint64(w.passes) }, Judge: w.checkCrashState}, func() {
+	done := w.machine.Explore(simdisk.Exploration{CombinationsMax: limit, Promised: func() uint64 { return uint64(w.passes) }, Judge: w.checkCrashState}, func() {
 		told = w.startAndRun(func(t *task.Task) error {
 			w.log().Configure(keyedConfig())
 			w.log().Settle(w.log().StableEnd())

@@ -160,11 +160,11 @@ func (s *batchFilter) filterBatch(w *filterScratch, p []byte, h *record.Header) 
 	if err != nil {
 		return errors.Join(errUnreadable, err)
 	}
-	begins := left.Deletes && !h.Attributes.HasDeleteHorizon() // from now on the time runs for records that delete
+	setHorizon := left.Deletes && !h.Attributes.HasDeleteHorizon() // from now on the time runs for records that delete
 	if mutant.On(mutant.DeletionsStay) {
-		begins = false
+		setHorizon = false
 	}
-	if left.Count == h.Count && !begins {
+	if left.Count == h.Count && !setHorizon {
 		s.write(h, p[:h.Length])
 		return nil
 	}
@@ -173,11 +173,11 @@ func (s *batchFilter) filterBatch(w *filterScratch, p []byte, h *record.Header) 
 		s.remove(h.BaseOffset, h.EndOffset(), h.LeaderEpoch)
 		return nil
 	}
-	return s.rewrite(w, *h, left, begins)
+	return s.rewrite(w, *h, left, setHorizon)
 }
 
 // rewrite writes a batch with what is left of its records, if only to remember its producer.
-func (s *batchFilter) rewrite(w *filterScratch, h record.Header, left record.Retained, begins bool) error {
+func (s *batchFilter) rewrite(w *filterScratch, h record.Header, left record.Retained, setHorizon bool) error {
 	h.Count = left.Count
 	if left.Count == 0 {
 		h.Attributes, h.BaseTimestamp = h.Attributes&record.TransactionalBatch, record.NoTimestamp
@@ -189,7 +189,7 @@ func (s *batchFilter) rewrite(w *filterScratch, h record.Header, left record.Ret
 		h.MaxTimestamp = left.MaxTimestamp
 	}
 	records := left.Records
-	if begins {
+	if setHorizon {
 		horizon := s.now + s.deleteRetention
 		var err error
 		if w.rebased, err = record.Rebase(w.rebased[:0], records, left.Count, horizon-h.BaseTimestamp); err != nil {

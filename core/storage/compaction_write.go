@@ -34,13 +34,13 @@ func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, 
 	for _, x := range group {
 		s.replacedTimestamp = max(s.replacedTimestamp, x.retentionTimestamp(now))
 	}
-	stay := min(p.cleanEnd, p.offsets.end)
+	retainFrom := min(p.cleanEnd, p.offsets.end)
 	if l.compaction.retainTombstonesFrom != nil {
-		stay = min(stay, l.compaction.retainTombstonesFrom())
+		retainFrom = min(retainFrom, l.compaction.retainTombstonesFrom())
 	}
 	w := &segmentWriter{pass: p, group: group, segment: s, batchFilter: &batchFilter{
 		offsets: p.offsets, epochs: l.epochs.Clone(), producerLastOffsets: l.producers.LastOffsets(last.end),
-		now: now, deleteRetention: l.config.DeleteRetention.Milliseconds(), retainTombstonesFrom: stay, txns: p.txns,
+		now: now, deleteRetention: l.config.DeleteRetention.Milliseconds(), retainTombstonesFrom: retainFrom, txns: p.txns,
 		nextOffset: first.base, changed: len(group) > 1, maxRemovedAborts: l.directory.env.Limits.Of(env.LimitForgottenAborts),
 	}}
 	return w, nil
@@ -149,9 +149,9 @@ func (w *segmentWriter) syncNames(t *task.Task) error {
 	}
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
-	alone := !l.dir.hasNewFiles
+	noOtherNewFiles := !l.dir.hasNewFiles
 	_, err := d.env.Disk.SyncDir(l.dirPath()).Take(t)
-	if err == nil || errors.Is(err, env.ErrTooManyFiles) || errors.Is(err, env.ErrNotExist) || alone && !l.dir.hasNewFiles && l.dir.syncsInFlight == 0 {
+	if err == nil || errors.Is(err, env.ErrTooManyFiles) || errors.Is(err, env.ErrNotExist) || noOtherNewFiles && !l.dir.hasNewFiles && l.dir.syncsInFlight == 0 {
 		return err
 	}
 	return fmt.Errorf("%w: %w", errSync, err)

@@ -60,20 +60,20 @@ func (l *Log) PastDamage(offset record.Offset) record.Offset {
 // corruptionError is the error of a read within a doubt.
 func (l *Log) corruptionError(d *corruptRange) error {
 	l.directory.env.Probe.Sometimes(env.MarkDoubtRefused)
-	why := d.reason
-	if why == "" {
-		why = "found damaged before the last start"
+	reason := d.reason
+	if reason == "" {
+		reason = "found damaged before the last start"
 	}
 	return fmt.Errorf("%w: offsets %d to %d of %s are damaged and offline: %s; records before and after them are served",
-		protocol.ErrKafkaStorageError, d.base, d.end-1, l.Name, why)
+		protocol.ErrKafkaStorageError, d.base, d.end-1, l.Name, reason)
 }
 
 // markCorrupt puts the range in doubt, durably, and says so.
-func (l *Log) markCorrupt(base, end record.Offset, why string) {
+func (l *Log) markCorrupt(base, end record.Offset, reason string) {
 	if base >= end || l.corrupt.covers(base, end) {
 		return
 	}
-	l.addCorruptRange(corruptRange{base, end, why})
+	l.addCorruptRange(corruptRange{base, end, reason})
 	l.appendEntry(journal.Entry{Kind: journal.Doubt, Base: int64(base), End: int64(end)})
 	l.directory.env.Loop.Later(func() {
 		if l.onDurable != nil {
@@ -83,7 +83,7 @@ func (l *Log) markCorrupt(base, end record.Offset, why string) {
 	l.directory.env.Probe.Sometimes(env.MarkDoubtFound)
 	l.directory.env.Talk.Say(fmt.Sprintf(
 		"DAMAGED: offsets %d to %d of %s are offline: %s. Nothing was cut; restore the whole data folder from a backup, or let the partition be copied from another replica",
-		base, end-1, l.Name, why))
+		base, end-1, l.Name, reason))
 }
 
 func (c corruptRanges) covers(base, end record.Offset) bool {

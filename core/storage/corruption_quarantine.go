@@ -19,7 +19,7 @@ const QuarantinedBatchPrefix = "quarantine-batch-"
 
 // quarantineLost copies the file contents of every gap that was not written back yet.
 // Requires: the caller has claimed the log. Errors: the disk's; errStale.
-func (l *Log) quarantineLost(t *task.Task, cuts uint64) error {
+func (l *Log) quarantineLost(t *task.Task, version uint64) error {
 	if len(l.corrupt) == 0 {
 		return nil
 	}
@@ -29,7 +29,7 @@ func (l *Log) quarantineLost(t *task.Task, cuts uint64) error {
 			continue
 		}
 		err := l.quarantine(t, &b)
-		if l.version != cuts || l.directory.logs.At(l.Number) != l {
+		if l.version != version || l.directory.logs.At(l.Number) != l {
 			return errStale
 		}
 		if err != nil {
@@ -45,15 +45,15 @@ func (l *Log) quarantineLost(t *task.Task, cuts uint64) error {
 // that is all zeros or the disk is full. Errors: the disk's.
 func (l *Log) quarantine(t *task.Task, b *batchInfo) error {
 	d, s := l.directory, l.segments.containing(b.base)
-	within := int(b.position % env.BlockBytes)
-	blocks := d.env.Disk.Buffer(within + int(b.bytes))
+	blockOffset := int(b.position % env.BlockBytes)
+	blocks := d.env.Disk.Buffer(blockOffset + int(b.bytes))
 	defer d.env.Disk.FreeBuffer(blocks)
 	clear(blocks)
 	sc := &scanner{log: l, segment: s}
-	if _, err := sc.readFile(t, b.position-uint32(within), blocks[:roundUp(within+int(b.bytes))]); err != nil {
+	if _, err := sc.readFile(t, b.position-uint32(blockOffset), blocks[:roundUp(blockOffset+int(b.bytes))]); err != nil {
 		return err
 	}
-	p := blocks[within:][:b.bytes]
+	p := blocks[blockOffset:][:b.bytes]
 	if !slices.ContainsFunc(p, func(c byte) bool { return c != 0 }) {
 		return nil
 	}

@@ -37,12 +37,12 @@ type exploration struct {
 }
 
 // explore tells a world and crashes it everywhere, trying at most so many combinations of choices at one moment.
-func explore(w crashScenario, s simdisk.Strictness, seed uint64, most int) *exploration {
-	return exploreThen(w, s, seed, most, nil)
+func explore(w crashScenario, s simdisk.Strictness, seed uint64, limit int) *exploration {
+	return exploreThen(w, s, seed, limit, nil)
 }
 
 // exploreThen is explore, and has something done after each recovery.
-func exploreThen(w crashScenario, s simdisk.Strictness, seed uint64, most int, after func(*modelHarness, *task.Task) error) *exploration {
+func exploreThen(w crashScenario, s simdisk.Strictness, seed uint64, limit int, after func(*modelHarness, *task.Task) error) *exploration {
 	x := &exploration{modelHarness: newModelHarness(seed, s), scenario: w, after: after}
 	x.options.Durability = w.durability
 	defer x.kernel.End()
@@ -54,7 +54,7 @@ func exploreThen(w crashScenario, s simdisk.Strictness, seed uint64, most int, a
 		x.kill(simdisk.ProcessDeath)
 	}
 	done := x.machine.Explore(simdisk.Exploration{
-		CombinationsMax: most,
+		CombinationsMax: limit,
 		Promised:        x.promised,
 		Judge:           x.checkCrashState,
 	}, func() {

@@ -199,9 +199,9 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 const minOpenFiles = 16
 
 // startTask starts one of the directory's tasks. It calls stopped when it ends.
-func (d *Directory) startTask(name string, story func(*task.Task)) {
+func (d *Directory) startTask(name string, fn func(*task.Task)) {
 	d.tasks.running++
-	d.env.Loop.Go(name, story)
+	d.env.Loop.Go(name, fn)
 }
 
 func (g *taskGroup) done() {

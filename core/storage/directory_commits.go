@@ -69,13 +69,13 @@ func (d *Directory) trackAdvanceTo(l *Log, end record.Offset) {
 }
 
 // recycle takes back a flight that is over. Nothing is left in it but memory.
-func (c *commitTracker) recycle(f inflightCommit, touched []logAdvance) {
-	if len(c.free) == maxFreeCommits || cap(touched) > maxPooledAdvances {
+func (c *commitTracker) recycle(f inflightCommit, advances []logAdvance) {
+	if len(c.free) == maxFreeCommits || cap(advances) > maxPooledAdvances {
 		return
 	}
-	clear(touched)
+	clear(advances)
 	clear(f.callbacks)
-	c.free = append(c.free, inflightCommit{advances: touched[:0], callbacks: f.callbacks[:0]})
+	c.free = append(c.free, inflightCommit{advances: advances[:0], callbacks: f.callbacks[:0]})
 }
 
 // capAtEnd lets no commit in flight make stable what a truncation has just taken from the log.
@@ -91,7 +91,7 @@ func (c *commitTracker) capAtEnd(l *Log) {
 
 // onJournalProgress moves stable ends as far as the marks of the journal allow.
 func (d *Directory) onJournalProgress(m journal.Marks) {
-	woken := d.commits.advancedLogs[:0]
+	advanced := d.commits.advancedLogs[:0]
 	d.commits.advancedLogs = nil // what is woken may come here again
 	kept := d.commits.inFlight[:0]
 	for _, f := range d.commits.inFlight {
@@ -100,9 +100,9 @@ func (d *Directory) onJournalProgress(m journal.Marks) {
 			continue
 		}
 		durable := f.sequence <= m.Durable
-		touched := f.advances
-		left := touched[:0]
-		for _, t := range touched {
+		advances := f.advances
+		left := advances[:0]
+		for _, t := range advances {
 			if !durable && (t.log.alwaysSync || d.options.Durability == Fsync || t.log.txnSync.sequence > m.Durable) {
 				left = append(left, t)
 				continue
@@ -110,7 +110,7 @@ func (d *Directory) onJournalProgress(m journal.Marks) {
 			if t.end > t.log.durableEnd || t.start > t.log.durableStart {
 				t.log.durableEnd = max(t.log.durableEnd, t.end)
 				t.log.durableStart = max(t.log.durableStart, t.start)
-				woken = append(woken, t.log)
+				advanced = append(advanced, t.log)
 			}
 		}
 		f.advances = left
@@ -121,17 +121,17 @@ func (d *Directory) onJournalProgress(m journal.Marks) {
 		for _, done := range f.callbacks {
 			d.env.Loop.Later(done)
 		}
-		d.commits.recycle(f, touched)
+		d.commits.recycle(f, advances)
 	}
 	clear(d.commits.inFlight[len(kept):])
 	d.commits.inFlight = kept
 	d.wakeWorkers()
-	for _, l := range woken {
+	for _, l := range advanced {
 		assert.That(l.durableEnd <= l.end, "the stable end does not pass the end")
 		if l.onDurable != nil {
 			l.onDurable()
 		}
 	}
-	clear(woken)
-	d.commits.advancedLogs = woken
+	clear(advanced)
+	d.commits.advancedLogs = advanced
 }

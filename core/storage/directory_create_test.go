@@ -37,8 +37,8 @@ func TestAFolderAboveMayBeSomebodyElses(t *testing.T) {
 	e := r.startProcess()
 	r.runTask(func(t *task.Task) { mustWait(t, e.Disk.MakeFolder(r.options.Folder)) })
 	r.crash(simdisk.ProcessDeath)
-	refuse := func(kinds simdisk.Kinds, folder string) *simdisk.Injection {
-		return r.machine.Inject(simdisk.Rule{Kinds: kinds, Files: folder, Effect: simdisk.FailBefore, Error: env.ErrPermission})
+	refuse := func(kinds simdisk.Kinds, dir string) *simdisk.Injection {
+		return r.machine.Inject(simdisk.Rule{Kinds: kinds, Files: dir, Effect: simdisk.FailBefore, Error: env.ErrPermission})
 	}
 	sync := refuse(simdisk.Of(simdisk.OpSyncDir, simdisk.OpList), "theirs")
 	rename := refuse(simdisk.Of(simdisk.OpRename), "theirs/data")

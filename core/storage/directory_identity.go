@@ -113,13 +113,13 @@ func newIdentity(t *task.Task, e env.Env, o Options) (Identity, error) {
 
 // findDirWithRecords returns the first folder among names that holds a topic's records, or "". A new log directory knows of no topic, so
 // the next one of that name would be written over them.
-func findDirWithRecords(t *task.Task, disk env.Disk, folder string, names []string) string {
+func findDirWithRecords(t *task.Task, disk env.Disk, dir string, names []string) string {
 	for _, name := range names {
 		f, err := segment.ParseFolder(name)
 		if err != nil || f.State != segment.Live || name == metadataDir {
 			continue // the metadata log may be left of a first start that was cut off
 		}
-		files, err := disk.List(folder + "/" + name).Wait(t)
+		files, err := disk.List(dir + "/" + name).Wait(t)
 		if err != nil {
 			continue // it is a file
 		}
@@ -131,14 +131,14 @@ func findDirWithRecords(t *task.Task, disk env.Disk, folder string, names []stri
 }
 
 // writeIdentity has meta.properties say who owns the directory, durably.
-func writeIdentity(t *task.Task, e env.Env, folder string, id Identity, version int) error {
+func writeIdentity(t *task.Task, e env.Env, dir string, id Identity, version int) error {
 	text := segment.EncodeMetaProperties(segment.MetaProperties{
 		Version: version, ClusterID: id.ClusterID, NodeID: id.NodeID, Directory: id.Directory,
 	})
-	err := replaceIdentity(t, e, folder, text)
+	err := replaceIdentity(t, e, dir, text)
 	if errors.Is(err, env.ErrNoSpace) {
 		// A start on a full disk must not need room: the two versions differ in one byte. A first start does.
-		if again := overwriteIdentity(t, e, folder, text); !errors.Is(again, env.ErrNotExist) {
+		if again := overwriteIdentity(t, e, dir, text); !errors.Is(again, env.ErrNotExist) {
 			return again
 		}
 	}
@@ -146,15 +146,15 @@ func writeIdentity(t *task.Task, e env.Env, folder string, id Identity, version 
 }
 
 // overwriteIdentity writes over a file of the same length.
-func overwriteIdentity(t *task.Task, e env.Env, folder string, text []byte) error {
-	file, err := e.Disk.Open(folder+"/"+identityFile, env.OpenExisting).Wait(t)
+func overwriteIdentity(t *task.Task, e env.Env, dir string, text []byte) error {
+	file, err := e.Disk.Open(dir+"/"+identityFile, env.OpenExisting).Wait(t)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
 	size, err := file.Size().Wait(t)
 	if err == nil && size != int64(len(text)) {
-		err = fmt.Errorf("%s/%s: %w for another one", folder, identityFile, env.ErrNoSpace)
+		err = fmt.Errorf("%s/%s: %w for another one", dir, identityFile, env.ErrNoSpace)
 	}
 	if err != nil {
 		return err
@@ -167,8 +167,8 @@ func overwriteIdentity(t *task.Task, e env.Env, folder string, text []byte) erro
 }
 
 // replaceIdentity writes the file anew and puts it in the place of the old one.
-func replaceIdentity(t *task.Task, e env.Env, folder string, text []byte) error {
-	name := folder + "/" + identityFile
+func replaceIdentity(t *task.Task, e env.Env, dir string, text []byte) error {
+	name := dir + "/" + identityFile
 	// Of a rename a power loss may have left both names: what has the other one is the identity itself.
 	if _, err := e.Disk.Remove(name + ".tmp").Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
@@ -187,6 +187,6 @@ func replaceIdentity(t *task.Task, e env.Env, folder string, text []byte) error 
 	if _, err := e.Disk.Rename(name+".tmp", name).Wait(t); err != nil {
 		return err
 	}
-	_, err = e.Disk.SyncDir(folder).Wait(t)
+	_, err = e.Disk.SyncDir(dir).Wait(t)
 	return err
 }

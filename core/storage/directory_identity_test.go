@@ -121,10 +121,10 @@ func TestRecordsWithoutIdentityAreNotWrittenOver(t *testing.T) {
 		r := newHarness(1, simdisk.PosixMin)
 		e := r.startProcess()
 		r.runTask(func(t *task.Task) {
-			folder, _, _ := strings.Cut(c.file, "/")
-			mustWait(t, e.Disk.MakeFolder("data/"+folder))
+			dir, _, _ := strings.Cut(c.file, "/")
+			mustWait(t, e.Disk.MakeFolder("data/"+dir))
 			mustWait(t, mustWait(t, e.Disk.Open("data/"+c.file, env.OpenCreate)).Sync())
-			mustWait(t, e.Disk.SyncDir("data/"+folder))
+			mustWait(t, e.Disk.SyncDir("data/"+dir))
 			mustWait(t, e.Disk.SyncDir("data"))
 		})
 		r.crash(simdisk.ProcessDeath)

@@ -84,9 +84,9 @@ func firstStartProgram(seed uint64, s simdisk.Strictness, expect expectation) sw
 }
 
 // runProcess has a life tell its story. When the open is refused it tries once more. It returns what no fault excuses.
-func (p *faultRun) runProcess(story func(*task.Task) error) error {
+func (p *faultRun) runProcess(fn func(*task.Task) error) error {
 	for range 2 {
-		err := p.startAndRun(story)
+		err := p.startAndRun(fn)
 		if errors.Is(err, errHangs) || errors.Is(err, errViolation) {
 			return err
 		}

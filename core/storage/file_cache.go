@@ -155,9 +155,9 @@ func (f *fileCache) oldestIdle() *openFile {
 
 // evict closes files that are not in use, least recently used first, until no more than most
 // are open. Errors: errSync.
-func (f *fileCache) evict(t *task.Task, most int) error {
+func (f *fileCache) evict(t *task.Task, limit int) error {
 	// A sync and a close for each file: one that is written all the time must not keep the loop going.
-	for steps := 2 * len(f.open); steps > 0 && len(f.open) > most; steps-- {
+	for steps := 2 * len(f.open); steps > 0 && len(f.open) > limit; steps-- {
 		o := f.oldestIdle()
 		if o == nil {
 			break
@@ -192,10 +192,10 @@ func (f *fileCache) closeIdle(unsyncedToo bool) (closed int) {
 }
 
 // invalidateDir forgets all files in the folder.
-func (f *fileCache) invalidateDir(folder string) {
+func (f *fileCache) invalidateDir(dir string) {
 	for o := f.lru.prev; o != nil && o != &f.lru; {
 		before := o.prev
-		if strings.HasPrefix(o.path, folder+"/") {
+		if strings.HasPrefix(o.path, dir+"/") {
 			f.drop(o)
 		}
 		o = before

@@ -18,7 +18,7 @@ const maxWholeFileBytes = math.MaxInt32
 var errTooLarge = errors.New("the file is larger than it can be")
 
 // readWholeFile reads a whole file. Errors: the disk's; errTooLarge.
-func (d *Directory) readWholeFile(t *task.Task, path string, most int) ([]byte, error) {
+func (d *Directory) readWholeFile(t *task.Task, path string, limit int) ([]byte, error) {
 	file, err := d.files.acquire(t, path, env.OpenExisting)
 	if err != nil {
 		return nil, err
@@ -28,7 +28,7 @@ func (d *Directory) readWholeFile(t *task.Task, path string, most int) ([]byte, 
 	if err != nil {
 		return nil, err
 	}
-	if size > int64(most) {
+	if size > int64(limit) {
 		return nil, fmt.Errorf("%s: %w: %d bytes", path, errTooLarge, size)
 	}
 	p := make([]byte, size)
@@ -68,7 +68,7 @@ func (d *Directory) recreateFile(t *task.Task, path string, p []byte) error {
 }
 
 // readFile reads a small file. Errors: the disk's; a file larger than most.
-func readFile(t *task.Task, disk env.Disk, name string, most int64) ([]byte, error) {
+func readFile(t *task.Task, disk env.Disk, name string, limit int64) ([]byte, error) {
 	file, err := disk.Open(name, env.OpenExisting).Wait(t)
 	if err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func readFile(t *task.Task, disk env.Disk, name string, most int64) ([]byte, err
 	if err != nil {
 		return nil, err
 	}
-	if size > most {
+	if size > limit {
 		return nil, fmt.Errorf("%s: %w: %d bytes", name, errTooLarge, size)
 	}
 	p := make([]byte, size)
@@ -114,8 +114,8 @@ func (d *Directory) readWithRetry(t *task.Task, file env.File, p []byte, at int6
 var errSync = journal.ErrSync
 
 // syncDir makes the names in a folder durable. Errors: as of journal.SyncFolder.
-func (d *Directory) syncDir(t *task.Task, folder string) error {
-	return d.files.retryWithEviction(t, func(t *task.Task) error { return journal.SyncFolder(t, d.env.Disk, folder) })
+func (d *Directory) syncDir(t *task.Task, dir string) error {
+	return d.files.retryWithEviction(t, func(t *task.Task) error { return journal.SyncFolder(t, d.env.Disk, dir) })
 }
 
 func roundUp(n int) int { return (n + env.BlockBytes - 1) &^ (env.BlockBytes - 1) }

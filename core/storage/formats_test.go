@@ -51,8 +51,8 @@ func (r *harness) unpack(t *testing.T, archive string) {
 	e := r.startProcess()
 	r.runTask(func(s *task.Task) {
 		for _, name := range names {
-			if folder, _, within := strings.Cut(name, "/"); within {
-				mustWait(s, e.Disk.MakeFolder("data/"+folder))
+			if dir, _, within := strings.Cut(name, "/"); within {
+				mustWait(s, e.Disk.MakeFolder("data/"+dir))
 			} else {
 				mustWait(s, e.Disk.MakeFolder("data"))
 			}
@@ -64,8 +64,8 @@ func (r *harness) unpack(t *testing.T, archive string) {
 	}
 	e = r.startProcess()
 	r.runTask(func(s *task.Task) { // it was there for long
-		for _, folder := range []string{"data/orders-0", "data/__cluster_metadata-0", "data", ""} {
-			if _, err := e.Disk.SyncDir(folder).Wait(s); err != nil && !errors.Is(err, env.ErrNotExist) {
+		for _, dir := range []string{"data/orders-0", "data/__cluster_metadata-0", "data", ""} {
+			if _, err := e.Disk.SyncDir(dir).Wait(s); err != nil && !errors.Is(err, env.ErrNotExist) {
 				panic(err)
 			}
 		}

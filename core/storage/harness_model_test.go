@@ -96,7 +96,7 @@ var (
 )
 
 // startAndRun starts a process, has it open the directory and tell a story, and returns how that ended. The process may live on.
-func (p *modelHarness) startAndRun(story func(t *task.Task) error) error {
+func (p *modelHarness) startAndRun(fn func(t *task.Task) error) error {
 	e := p.startProcess()
 	e.Talk, e.Probe = p, p
 	p.directory = nil
@@ -107,16 +107,16 @@ func (p *modelHarness) startAndRun(story func(t *task.Task) error) error {
 		}
 		p.directory = d
 		p.configure()
-		return story(t)
+		return fn(t)
 	})
 }
 
 // run has the living process tell a story.
-func (p *modelHarness) run(story func(t *task.Task) error) error {
+func (p *modelHarness) run(fn func(t *task.Task) error) error {
 	result := errHangs
 	ended := false
 	p.loop.Go("story", func(t *task.Task) {
-		result = story(t)
+		result = fn(t)
 		ended = true
 	})
 	p.node.Poke()

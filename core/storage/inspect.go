@@ -58,9 +58,9 @@ const quarantinedCommitPrefix = "quarantine-commit-"
 // streamed: memory holds one of them at a time. Errors: ErrUnknownFile, the reader's, visit's; damage is no error.
 func Inspect(file InspectedFile, o InspectOptions, visit func(Item) error) (Inspected, error) {
 	in := &inspector{file: file, options: o, visit: visit}
-	what, look, err := in.recognize()
+	what, inspect, err := in.recognize()
 	if err == nil {
-		err = look()
+		err = inspect()
 	}
 	return Inspected{what, in.corrupt}, err
 }
@@ -74,7 +74,7 @@ type inspector struct {
 }
 
 // recognize tells by name, and else by the first bytes, what the file is and how to look at it.
-func (in *inspector) recognize() (what string, look func() error, err error) {
+func (in *inspector) recognize() (what string, inspect func() error, err error) {
 	head := make([]byte, record.HeaderBytes)
 	n, err := in.file.read(head, 0)
 	if err != nil {
@@ -136,13 +136,13 @@ func (in *inspector) batchAt(position int64) (record.Header, error) {
 }
 
 // report hands an item on. wrong is "" or what is damaged.
-func (in *inspector) report(kind, wrong string, fields ...Field) error {
-	return in.emit(Item{Kind: kind, Wrong: wrong, Fields: fields})
+func (in *inspector) report(kind, problem string, fields ...Field) error {
+	return in.emit(Item{Kind: kind, Wrong: problem, Fields: fields})
 }
 
 // reportNested hands on an item that belongs to the one before it.
-func (in *inspector) reportNested(kind, wrong string, fields ...Field) error {
-	return in.emit(Item{Kind: kind, Within: true, Wrong: wrong, Fields: fields})
+func (in *inspector) reportNested(kind, problem string, fields ...Field) error {
+	return in.emit(Item{Kind: kind, Within: true, Wrong: problem, Fields: fields})
 }
 
 func (in *inspector) emit(i Item) error {

@@ -36,24 +36,24 @@ func (in *inspector) offsetIndex(base record.Offset) error {
 	if err != nil {
 		return in.report("index", err.Error(), Field{"base", base})
 	}
-	w, beside := in.openLogFile(base)
+	w, hasLog := in.openLogFile(base)
 	entries, _ := x.Len()
 	for i := range entries {
-		e, wrong := x.Entry(i), ""
-		if beside {
+		e, problem := x.Entry(i), ""
+		if hasLog {
 			h, err := w.readBatch(int64(e.Position))
 			if err == nil {
 				err = e.Verify(&h)
 			}
 			if err != nil {
-				wrong = fmt.Sprintf("at position %d of its .log: %v", e.Position, err)
+				problem = fmt.Sprintf("at position %d of its .log: %v", e.Position, err)
 			}
 		}
-		if err := in.report("entry", wrong, Field{"last", e.Last}, Field{"position", e.Position}); err != nil {
+		if err := in.report("entry", problem, Field{"last", e.Last}, Field{"position", e.Position}); err != nil {
 			return err
 		}
 	}
-	if !beside {
+	if !hasLog {
 		return in.reportUnverified(entries)
 	}
 	return nil
@@ -69,12 +69,12 @@ func (in *inspector) timeIndex(base record.Offset) error {
 	if err != nil {
 		return in.report("index", err.Error(), Field{"base", base})
 	}
-	w, beside := in.openLogFile(base)
+	w, hasLog := in.openLogFile(base)
 	_, entries := x.Len()
 	position, next := int64(0), base
 	for i := range entries {
-		e, wrong := x.TimeEntry(i), ""
-		if beside {
+		e, problem := x.TimeEntry(i), ""
+		if hasLog {
 			var h record.Header
 			var found bool
 			if h, position, next, found, err = w.find(e.Last, position, next, base); err != nil {
@@ -82,18 +82,18 @@ func (in *inspector) timeIndex(base record.Offset) error {
 			}
 			switch {
 			case !found:
-				wrong = fmt.Sprintf("its .log has no batch with offset %d", e.Last)
+				problem = fmt.Sprintf("its .log has no batch with offset %d", e.Last)
 			default:
 				if err := e.Verify(&h); err != nil {
-					wrong = err.Error()
+					problem = err.Error()
 				}
 			}
 		}
-		if err := in.report("entry", wrong, Field{"timestamp", e.Timestamp}, Field{"last", e.Last}); err != nil {
+		if err := in.report("entry", problem, Field{"timestamp", e.Timestamp}, Field{"last", e.Last}); err != nil {
 			return err
 		}
 	}
-	if !beside {
+	if !hasLog {
 		return in.reportUnverified(entries)
 	}
 	return nil
@@ -107,8 +107,8 @@ func (w *fileWindow) find(offset record.Offset, at int64, next, base record.Offs
 		if err != nil {
 			return record.Header{}, at, next, false, err
 		}
-		h, wrong := record.Check(p)
-		if wrong != nil {
+		h, problem := record.Check(p)
+		if problem != nil {
 			if at, err = w.resync(at+1, next, base); err != nil {
 				return h, at, next, false, err
 			}

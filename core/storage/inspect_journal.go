@@ -13,22 +13,22 @@ func (in *inspector) journalSegment() error {
 	if n, ok := journal.SegmentNumber(in.file.Name); ok {
 		number = int64(n)
 	}
-	facts, wrong, err := journal.InspectHeader(in.file.Bytes, number)
+	facts, problem, err := journal.InspectHeader(in.file.Bytes, number)
 	if err != nil {
 		if zeros, readErr := in.onlyZeros(0); readErr != nil || !zeros {
 			return in.report("header", err.Error())
 		}
 		return in.report("unused", "", Field{"position", 0}, Field{"bytes", in.file.Size}, Field{"is", "zeros: a segment whose making was cut off"})
 	}
-	err = in.report("header", wrong, Field{"format", facts.Format}, Field{"features", facts.Features}, Field{"number", facts.Number},
+	err = in.report("header", problem, Field{"format", facts.Format}, Field{"features", facts.Features}, Field{"number", facts.Number},
 		Field{"bytes", facts.Bytes}, Field{"journal", uuidEncoding.EncodeToString(facts.Journal[:])},
 		Field{"directory", uuidEncoding.EncodeToString(facts.Directory[:])})
-	if err != nil || wrong != "" {
+	if err != nil || problem != "" {
 		return err
 	}
 	if facts.Bytes != uint64(in.file.Size) {
-		wrong := fmt.Sprintf("the file has %d bytes, its header says %d", in.file.Size, facts.Bytes)
-		if err := in.report("size", wrong); err != nil {
+		problem := fmt.Sprintf("the file has %d bytes, its header says %d", in.file.Size, facts.Bytes)
+		if err := in.report("size", problem); err != nil {
 			return err
 		}
 	}

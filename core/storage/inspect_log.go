@@ -65,11 +65,11 @@ func (in *inspector) logSegment(base record.Offset) error {
 		if err != nil {
 			return err
 		}
-		h, why := record.Check(p)
-		if why == nil {
-			why = checkBatchOrder(&h, next, epoch)
+		h, reason := record.Check(p)
+		if reason == nil {
+			reason = checkBatchOrder(&h, next, epoch)
 		}
-		if why == nil {
+		if reason == nil {
 			if err := in.batch(&h, at, p[:h.Length], next); err != nil {
 				return err
 			}
@@ -83,7 +83,7 @@ func (in *inspector) logSegment(base record.Offset) error {
 		if padding, err := in.isPadding(at, good); err != nil || padding {
 			return errors.Join(err, in.report("zeros", "", Field{"position", at}, Field{"bytes", good - at}))
 		}
-		if err := in.report("damage", why.Error(), Field{"position", at}, Field{"bytes", good - at}, Field{"expected", next}); err != nil {
+		if err := in.report("damage", reason.Error(), Field{"position", at}, Field{"bytes", good - at}, Field{"expected", next}); err != nil {
 			return err
 		}
 		at = good
@@ -140,10 +140,10 @@ func (w *fileWindow) resync(at int64, next, base record.Offset) (int64, error) {
 // batch tells a batch that is good by its checksum, and its records if that is asked for. expected is the offset after the
 // batch before it.
 func (in *inspector) batch(h *record.Header, at int64, p []byte, expected record.Offset) error {
-	wrong := ""
+	problem := ""
 	if h.Attributes.Codec() == 0 {
 		if err := record.Walk(p[record.HeaderBytes:], h.Count, nil); err != nil {
-			wrong = err.Error()
+			problem = err.Error()
 		}
 	}
 	fields := []Field{
@@ -155,7 +155,7 @@ func (in *inspector) batch(h *record.Header, at int64, p []byte, expected record
 		{"records", h.Count},
 		{"codec", codecText(h.Attributes)},
 		{"crc", fmt.Sprintf("%08x", h.CRC)},
-		{"valid", wrong == ""},
+		{"valid", problem == ""},
 		{"base timestamp", h.BaseTimestamp},
 		{"max timestamp", h.MaxTimestamp},
 		{"producer", h.ProducerID},
@@ -166,7 +166,7 @@ func (in *inspector) batch(h *record.Header, at int64, p []byte, expected record
 	if h.BaseOffset > expected {
 		fields = append(fields, Field{"missing from", expected})
 	}
-	if err := in.report("batch", wrong, fields...); err != nil || wrong != "" || h.Attributes.Codec() != 0 {
+	if err := in.report("batch", problem, fields...); err != nil || problem != "" || h.Attributes.Codec() != 0 {
 		return err
 	}
 	return in.records(h, p[record.HeaderBytes:])

@@ -69,9 +69,9 @@ func (l *Log) report() LogReport {
 		r.Doubts = append(r.Doubts, DoubtReport{x.base, x.end - 1, x.reason})
 	}
 	for _, s := range l.segments {
-		filled := l.fileBytes(s)
-		r.Unfilled += int64(s.size - filled)
-		of := SegmentReport{Name: s.fileName(segment.Log), Base: s.base, End: s.end, Bytes: s.size, Filled: filled, Sealed: s.sealed}
+		fileEnd := l.fileBytes(s)
+		r.Unfilled += int64(s.size - fileEnd)
+		of := SegmentReport{Name: s.fileName(segment.Log), Base: s.base, End: s.end, Bytes: s.size, Filled: fileEnd, Sealed: s.sealed}
 		for _, kind := range indexKinds {
 			of.Derived = append(of.Derived, s.fileName(kind))
 		}

@@ -10,9 +10,9 @@ func decodeFile[T any](in *inspector, kind string, decode func([]byte) (T, error
 	if err != nil {
 		return value, false, err
 	}
-	value, wrong := decode(p)
-	if wrong != nil {
-		return value, false, in.report(kind, wrong.Error())
+	value, problem := decode(p)
+	if problem != nil {
+		return value, false, in.report(kind, problem.Error())
 	}
 	return value, true, nil
 }

@@ -24,7 +24,7 @@ type inspectOutput struct {
 }
 
 // inspect looks at a file of a folder that holds no more than these.
-func inspect(folder, name string, files map[string][]byte, o InspectOptions) (got inspectOutput) {
+func inspect(dir, name string, files map[string][]byte, o InspectOptions) (got inspectOutput) {
 	open := func(name string) (io.ReaderAt, int64, error) {
 		p, ok := files[name]
 		if !ok {
@@ -33,7 +33,7 @@ func inspect(folder, name string, files map[string][]byte, o InspectOptions) (go
 		return bytes.NewReader(p), int64(len(p)), nil
 	}
 	r, size, _ := open(name)
-	got.Inspected, got.err = Inspect(InspectedFile{name, folder, r, size, open}, o, func(i Item) error {
+	got.Inspected, got.err = Inspect(InspectedFile{name, dir, r, size, open}, o, func(i Item) error {
 		text := i.Kind
 		for _, f := range i.Fields {
 			if p, is := f.Value.([]byte); is {
@@ -73,14 +73,14 @@ func indexedFiles(count int) map[string][]byte {
 }
 
 // openAndRun opens the directory, and has story told in the same step.
-func (r *harness) openAndRun(story func(*task.Task, *Directory)) (d *Directory) {
+func (r *harness) openAndRun(fn func(*task.Task, *Directory)) (d *Directory) {
 	e := r.startProcess()
 	r.runTask(func(t *task.Task) {
 		var err error
 		if d, err = Open(t, e, r.options); err != nil {
 			panic(err)
 		}
-		story(t, d)
+		fn(t, d)
 	})
 	return d
 }
@@ -205,9 +205,9 @@ func TestInspectMetadata(t *testing.T) {
 	b = record.NewBuilder(nil, 0, 1)
 	b.Append(1, nil, append(value, 0))
 	p = b.Finish(0)
-	for folder, damaged := range map[string]int{metadataDir: 1, "t-0": 0} {
-		if got := inspect(folder, name, map[string][]byte{name: p}, InspectOptions{}); got.Damaged != damaged {
-			t.Errorf("%s: %v", folder, got)
+	for dir, damaged := range map[string]int{metadataDir: 1, "t-0": 0} {
+		if got := inspect(dir, name, map[string][]byte{name: p}, InspectOptions{}); got.Damaged != damaged {
+			t.Errorf("%s: %v", dir, got)
 		}
 	}
 }

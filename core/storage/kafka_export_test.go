@@ -206,8 +206,8 @@ func TestACleanStopExportsWhatChanged(t *testing.T) {
 	}
 	r.crash(simdisk.PowerLoss)
 	const marker = "00000000000000000777.snapshot" // an export removes it
-	for _, folder := range []string{"orders-0", "orders-1"} {
-		r.replaceFile("data/"+folder+"/"+marker, []byte("here"))
+	for _, dir := range []string{"orders-0", "orders-1"} {
+		r.replaceFile("data/"+dir+"/"+marker, []byte("here"))
 	}
 	d := r.mustOpen()
 	r.step(func() { mustAppendAsLeader(d.Find(topic, 0), newBatch(30, 1, 2, "x"), 2) })

@@ -58,11 +58,11 @@ func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 		d.env.Talk.Say(fmt.Sprintf("Apache Kafka did not stop in order on %s: its logs are being recovered", d.options.Folder))
 	}
 	for _, name := range names {
-		folder, err := segment.ParseFolder(name)
+		dir, err := segment.ParseFolder(name)
 		if err != nil {
 			continue
 		}
-		if err := im.importDir(t, name, folder); err != nil {
+		if err := im.importDir(t, name, dir); err != nil {
 			return fmt.Errorf("%s can't be taken over from Apache Kafka: %s: %w", d.options.Folder, name, err)
 		}
 	}

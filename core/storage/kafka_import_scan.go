@@ -135,26 +135,26 @@ func (im *importer) scanSegment(t *task.Task, l *Log, i int, covered record.Offs
 			next = -1 // the entry tells the batch's last offset, the batch its first
 		}
 	}
-	end, why, err := im.scanBatches(t, l, s, at, next, covered)
+	end, reason, err := im.scanBatches(t, l, s, at, next, covered)
 	if err != nil {
 		return err
 	}
 	s.index = nil // it is read again when it is needed
 	if last {
 		s.indexSums = indexSums{}
-	} else if begins := l.segments[i+1].base; why == nil && s.end != begins {
-		if s.end > begins {
-			why = fmt.Errorf("the segment ends at offset %d and the next one begins at %d", s.end, begins)
+	} else if nextBase := l.segments[i+1].base; reason == nil && s.end != nextBase {
+		if s.end > nextBase {
+			reason = fmt.Errorf("the segment ends at offset %d and the next one begins at %d", s.end, nextBase)
 		}
-		s.end, s.mayHaveGaps = begins, true
+		s.end, s.mayHaveGaps = nextBase, true
 	}
-	if why == nil {
+	if reason == nil {
 		return im.syncSegment(t, l, s)
 	}
 	if im.cleanShutdown {
-		return fmt.Errorf("%s, position %d: %w", l.path(s), end, why)
+		return fmt.Errorf("%s, position %d: %w", l.path(s), end, reason)
 	}
-	return im.truncateLog(t, l, i, end, why)
+	return im.truncateLog(t, l, i, end, reason)
 }
 
 // scanBatches goes from batch to batch to the end of the segment's file and notes what each brings. It returns where it ended,
@@ -169,30 +169,30 @@ func (im *importer) scanBatches(t *task.Task, l *Log, s *logSegment, at uint32, 
 	p := disk.Buffer(scanBytes)
 	defer func() { disk.FreeBuffer(p) }()
 	s.end = max(next, s.base)
-	for held, base := 0, at; at < s.size; {
-		rest := p[at-base : held]
+	for validBytes, base := 0, at; at < s.size; {
+		rest := p[at-base : validBytes]
 		need := bytesToCheck(rest)
 		if need > len(rest) && int64(need) <= int64(s.size-at) {
 			if need > len(p) {
 				disk.FreeBuffer(p)
 				p = disk.Buffer(need)
 			}
-			if held, err = file.ReadAt(p[:min(len(p), int(s.size-at))], int64(at)).Wait(t); err != nil {
+			if validBytes, err = file.ReadAt(p[:min(len(p), int(s.size-at))], int64(at)).Wait(t); err != nil {
 				return at, nil, err
 			}
-			if base = at; bytesToCheck(p[:held]) > held {
-				if need = bytesToCheck(p[:held]); need <= int(s.size-at) && need > len(p) {
+			if base = at; bytesToCheck(p[:validBytes]) > validBytes {
+				if need = bytesToCheck(p[:validBytes]); need <= int(s.size-at) && need > len(p) {
 					continue
 				}
 			}
-			rest = p[:held]
+			rest = p[:validBytes]
 		}
-		h, why := record.Check(rest)
-		if why == nil && next >= 0 && h.BaseOffset < next {
-			why = fmt.Errorf("a batch says offset %d where %d belongs", h.BaseOffset, next)
+		h, reason := record.Check(rest)
+		if reason == nil && next >= 0 && h.BaseOffset < next {
+			reason = fmt.Errorf("a batch says offset %d where %d belongs", h.BaseOffset, next)
 		}
-		if why != nil {
-			return at, why, nil
+		if reason != nil {
+			return at, reason, nil
 		}
 		s.mayHaveGaps = s.mayHaveGaps || next >= 0 && h.BaseOffset > next
 		l.importBatch(s, rest, &h, covered)
@@ -225,14 +225,14 @@ func (l *Log) importBatch(s *logSegment, p []byte, h *record.Header, covered rec
 }
 
 // truncateLog ends a log where its first damaged batch stands, as Kafka does after a crash, and says so.
-func (im *importer) truncateLog(t *task.Task, l *Log, i int, position uint32, why error) error {
+func (im *importer) truncateLog(t *task.Task, l *Log, i int, position uint32, reason error) error {
 	s := l.segments[i]
 	bytes := int64(s.size - position)
 	for _, later := range l.segments[i+1:] {
 		bytes += int64(later.size)
 	}
 	im.d.env.Talk.Say(fmt.Sprintf("CUT: %s ends at offset %d: Apache Kafka crashed, and %s is not whole at position %d (%v); %d bytes are gone",
-		l.Name, s.end, l.path(s), position, why, bytes))
+		l.Name, s.end, l.path(s), position, reason, bytes))
 	for _, later := range l.segments[i+1:] {
 		for _, kind := range []segment.Kind{segment.Log, segment.OffsetIndex, segment.TimeIndex} {
 			if _, err := im.d.env.Disk.Remove(l.filePath(later, kind)).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {

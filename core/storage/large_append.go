@@ -61,9 +61,9 @@ type appendGroup struct {
 
 // appendBatch makes a batch the log's last one, and returns the copy that is kept of it, which may be patched in this step. arriving is how many
 // bytes of the log come together, this batch first.
-func (l *Log) appendBatch(p []byte, h *record.Header, arriving int) []byte {
-	if l.shouldBypassJournal(h, arriving) {
-		return l.bufferLargeAppend(p, h, arriving)
+func (l *Log) appendBatch(p []byte, h *record.Header, arrivingBytes int) []byte {
+	if l.shouldBypassJournal(h, arrivingBytes) {
+		return l.bufferLargeAppend(p, h, arrivingBytes)
 	}
 	at, memory := l.rollAndJournal(p, h)
 	l.addJournaled(newBatchInfo(p, h, at))
@@ -72,14 +72,14 @@ func (l *Log) appendBatch(p []byte, h *record.Header, arriving int) []byte {
 }
 
 // shouldBypassJournal says whether a batch goes to the log's file before the journal hears of it.
-func (l *Log) shouldBypassJournal(h *record.Header, arriving int) bool {
+func (l *Log) shouldBypassJournal(h *record.Header, arrivingBytes int) bool {
 	d := l.directory
 	switch {
 	case d.backpressure.shortage != nil || h.BaseOffset != l.end:
 		return false
 	case len(l.large.pending) > 0: // it can't come before them
 		return true
-	case d.options.LargeBytes == 0 || arriving < d.options.LargeBytes || l.alwaysSync || l.txnSync.bypassesCache || isCoordinatorLog(l.Name):
+	case d.options.LargeBytes == 0 || arrivingBytes < d.options.LargeBytes || l.alwaysSync || l.txnSync.bypassesCache || isCoordinatorLog(l.Name):
 		return false
 	}
 	// Where acknowledgements wait for the system's memory alone, that takes the file's part at once.
@@ -119,13 +119,13 @@ func (d *Directory) enableLargeAppendFormat() bool {
 }
 
 // bufferLargeAppend is store of a batch that goes to its file first.
-func (l *Log) bufferLargeAppend(p []byte, h *record.Header, arriving int) []byte {
+func (l *Log) bufferLargeAppend(p []byte, h *record.Header, arrivingBytes int) []byte {
 	d := l.directory
-	begins := l.shouldRoll(h)
-	if begins {
+	startsSegment := l.shouldRoll(h)
+	if startsSegment {
 		l.roll(h.BaseOffset)
 	}
-	g := l.groupFor(h.BaseOffset, begins, len(p), arriving)
+	g := l.groupFor(h.BaseOffset, startsSegment, len(p), arrivingBytes)
 	at, memory := g.memory.Put(p)
 	b := newBatchInfo(p, h, at)
 	if d.acksFromPageCache() {
@@ -146,16 +146,16 @@ func (l *Log) bufferLargeAppend(p []byte, h *record.Header, arriving int) []byte
 }
 
 // groupFor returns the group that a batch of so many bytes joins.
-func (l *Log) groupFor(base record.Offset, begins bool, bytes, arriving int) *appendGroup {
-	size := max(bytes, min(arriving, l.directory.knobs.largeWriteBytes))
+func (l *Log) groupFor(base record.Offset, startsSegment bool, bytes, arrivingBytes int) *appendGroup {
+	size := max(bytes, min(arrivingBytes, l.directory.knobs.largeWriteBytes))
 	if n := len(l.large.pending); n > 0 {
 		last := l.large.pending[n-1]
-		if !begins && !last.writing && last.batches < l.directory.knobs.largeWriteBatches && last.memory.Rest() >= bytes {
+		if !startsSegment && !last.writing && last.batches < l.directory.knobs.largeWriteBatches && last.memory.Rest() >= bytes {
 			return last
 		}
 		size = max(size, min(2*last.bytes, l.directory.knobs.largeWriteBytes)) // there is more than the disk takes one by one
 	}
-	g := &appendGroup{base: base, startsSegment: begins, memory: l.directory.journal.Beside(l.segments[len(l.segments)-1].size, size)}
+	g := &appendGroup{base: base, startsSegment: startsSegment, memory: l.directory.journal.Beside(l.segments[len(l.segments)-1].size, size)}
 	l.large.pending = append(l.large.pending, g)
 	return g
 }
@@ -177,16 +177,16 @@ func (l *Log) journalPending() {
 	l.large.pending = nil
 	i := l.tail.search(groups[0].base)
 	for _, g := range groups {
-		for begins := g.startsSegment; i < len(l.tail) && l.tail[i].base < g.end; i++ {
-			l.journalPendingBatch(&l.tail[i], g, begins)
-			begins = false
+		for startsSegment := g.startsSegment; i < len(l.tail) && l.tail[i].base < g.end; i++ {
+			l.journalPendingBatch(&l.tail[i], g, startsSegment)
+			startsSegment = false
 		}
 		l.releaseGroup(g)
 	}
 	l.directory.env.Probe.Sometimes(env.MarkAppendsEntered)
 }
 
-func (l *Log) journalPendingBatch(b *batchInfo, g *appendGroup, begins bool) {
+func (l *Log) journalPendingBatch(b *batchInfo, g *appendGroup, startsSegment bool) {
 	p, err := g.memory.Batch(b.location, b.bytes)
 	if err != nil {
 		panic(err) // it never was on a disk
@@ -195,7 +195,7 @@ func (l *Log) journalPendingBatch(b *batchInfo, g *appendGroup, begins bool) {
 	if err != nil {
 		panic(err)
 	}
-	b.location, _ = l.journalBatch(p, &h, begins, b.position)
+	b.location, _ = l.journalBatch(p, &h, startsSegment, b.position)
 	l.directory.trackAdvanceTo(l, b.end)
 	l.directory.addBacklog(l, int(b.bytes))
 }
@@ -211,9 +211,9 @@ func (l *Log) releaseGroup(g *appendGroup) {
 }
 
 // truncatePending takes back what is pending from the border on.
-func (l *Log) truncatePending(border record.Offset) {
+func (l *Log) truncatePending(cutoff record.Offset) {
 	n := len(l.large.pending)
-	for ; n > 0 && l.large.pending[n-1].base >= border; n-- {
+	for ; n > 0 && l.large.pending[n-1].base >= cutoff; n-- {
 		l.releaseGroup(l.large.pending[n-1])
 	}
 	l.large.pending = l.large.pending[:n]

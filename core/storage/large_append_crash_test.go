@@ -10,13 +10,13 @@ import (
 
 // exploreLarge crashes a world of large appends, and the first of them twice more: what follows a start must not depend on a block that the
 // crash has torn.
-func exploreLarge(w crashScenario, s simdisk.Strictness, seed uint64, most int) error {
+func exploreLarge(w crashScenario, s simdisk.Strictness, seed uint64, limit int) error {
 	then := []func(*modelHarness, *task.Task) error{nil}
 	if w.name == largeAppendScenarios[0].name && s == simdisk.Adversarial {
 		then = append(then, appendToNewSegment, truncateIntoBlock)
 	}
 	for _, after := range then {
-		if x := exploreThen(w, s, seed, most, after); len(x.violations) > 0 {
+		if x := exploreThen(w, s, seed, limit, after); len(x.violations) > 0 {
 			return errors.Join(x.violations...)
 		}
 	}

@@ -26,14 +26,14 @@ type largeAppendEntry struct {
 }
 
 // encodeLargeAppendEntry makes the entry of batches that stand one behind the other in one segment, which they may begin.
-func encodeLargeAppendEntry(body []byte, s *logSegment, begins bool, rows []batchInfo, unfinished []byte) journal.Entry {
-	e := journal.Entry{Kind: journal.Filed, Base: int64(rows[0].base), End: int64(rows[len(rows)-1].end)}
-	if begins {
+func encodeLargeAppendEntry(body []byte, s *logSegment, startsSegment bool, batches []batchInfo, partialBlock []byte) journal.Entry {
+	e := journal.Entry{Kind: journal.Filed, Base: int64(batches[0].base), End: int64(batches[len(batches)-1].end)}
+	if startsSegment {
 		e.Flags = journal.FlagStartsSegment
 	}
 	body = binary.BigEndian.AppendUint64(body, uint64(s.base))
-	body = binary.BigEndian.AppendUint32(body, record.Checksum(unfinished))
-	e.Body = encodeBatchInfos(body, rows)
+	body = binary.BigEndian.AppendUint32(body, record.Checksum(partialBlock))
+	e.Body = encodeBatchInfos(body, batches)
 	return e
 }
 
@@ -42,7 +42,7 @@ func decodeLargeAppendEntry(e *journal.Entry) (*largeAppendEntry, error) {
 	r := &stateReader{}
 	r.in.Reset(e.Body, len(e.Body))
 	f := &largeAppendEntry{segmentBase: readOffset(r), payloadCRC: uint32(r.Int32())}
-	if rows := len(e.Body) - largeAppendHeaderBytes; rows <= 0 || rows%batchInfoBytes != 0 {
+	if batches := len(e.Body) - largeAppendHeaderBytes; batches <= 0 || batches%batchInfoBytes != 0 {
 		return nil, fmt.Errorf("%w: an entry of large appends has %d bytes", errInconsistentJournal, len(e.Body))
 	}
 	for r.in.Remaining() > 0 {

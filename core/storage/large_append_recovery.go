@@ -100,41 +100,41 @@ func (l *Log) nextUnverifiedLargeAppend() *batchInfo {
 }
 
 // truncateLost ends the log at a batch that the power took.
-func (l *Log) truncateLost(b *batchInfo, why error) {
+func (l *Log) truncateLost(b *batchInfo, reason error) {
 	d, end := l.directory, l.end
 	left := l.Truncate(b.base)
 	d.node.sameBoot = false // the page cache did not survive, whatever the boot id says
 	d.env.Probe.Sometimes(env.MarkAppendsCut)
 	d.env.Talk.Say(fmt.Sprintf("LOST: %s ends at offset %d, and ended at %d before a power loss or a file system failure; under durability=replicated the device need not have the last records (%v)",
-		l.Name, left, end, why))
+		l.Name, left, end, reason))
 }
 
 // readLargeAppend reads a batch that only its file has, laid out as it is there. Errors: the disk's; errStale, also when the batch is not whole.
-func (l *Log) readLargeAppend(t *task.Task, b *batchInfo, cuts uint64) ([]byte, pin, error) {
+func (l *Log) readLargeAppend(t *task.Task, b *batchInfo, version uint64) ([]byte, pin, error) {
 	d, s := l.directory, l.segments.containing(b.base)
-	within := int(b.position % env.BlockBytes)
-	held := &diskBuffer{disk: d.env.Disk, bytes: d.env.Disk.Buffer(within + int(b.bytes))}
-	n, err := l.readAvailable(t, s, held.bytes[:roundUp(within+int(b.bytes))], int64(b.position)-int64(within))
-	if l.version != cuts || d.logs.At(l.Number) != l {
+	blockOffset := int(b.position % env.BlockBytes)
+	pinned := &diskBuffer{disk: d.env.Disk, bytes: d.env.Disk.Buffer(blockOffset + int(b.bytes))}
+	n, err := l.readAvailable(t, s, pinned.bytes[:roundUp(blockOffset+int(b.bytes))], int64(b.position)-int64(blockOffset))
+	if l.version != version || d.logs.At(l.Number) != l {
 		err = errStale
 	}
 	isUnwritten := true
-	if err == nil && n >= within+int(b.bytes) {
-		p := held.bytes[within:][:b.bytes]
-		if h, wrong := record.Check(p); wrong == nil && h.Length == int(b.bytes) && h.CRC == b.crc && l.matchesHeader(p, b) {
-			return p, held, nil
+	if err == nil && n >= blockOffset+int(b.bytes) {
+		p := pinned.bytes[blockOffset:][:b.bytes]
+		if h, problem := record.Check(p); problem == nil && h.Length == int(b.bytes) && h.CRC == b.crc && l.matchesHeader(p, b) {
+			return p, pinned, nil
 		}
-		isUnwritten = hasZeroSector(p, within)
+		isUnwritten = hasZeroSector(p, blockOffset)
 	}
-	held.Release()
+	pinned.Release()
 	if err != nil {
 		return nil, nil, err
 	}
-	why := fmt.Errorf("%s does not have at position %d what was written there", l.path(s), b.position)
+	reason := fmt.Errorf("%s does not have at position %d what was written there", l.path(s), b.position)
 	if l.large.verifying && (!d.node.sameBoot || isUnwritten) && b.base >= l.compaction.offsetMapEnd { // compaction has seen all below that, so it was durable
-		l.truncateLost(b, why)
+		l.truncateLost(b, reason)
 	} else {
-		l.markBatchLost(b, why)
+		l.markBatchLost(b, reason)
 	}
 	return nil, nil, errStale
 }

@@ -55,7 +55,7 @@ func (d *Directory) runLargeAppendSyncer(t *task.Task) {
 
 // syncLargeAppends syncs the log's files, and has the journal say so. Errors: the disk's.
 func (l *Log) syncLargeAppends(t *task.Task) error {
-	d, saved := l.directory, l.writeback.syncedEnd
+	d, syncedEnd := l.directory, l.writeback.syncedEnd
 	if mutant.On(mutant.SyncedBeforeSync) && d.logs.At(l.Number) == l {
 		l.advanceSyncedEnd(l.writeback.fileEnd, append([]byte(nil), l.lastBlock.written...))
 		l.journalSynced()
@@ -63,7 +63,7 @@ func (l *Log) syncLargeAppends(t *task.Task) error {
 	if err := l.syncOrRecreate(t); err != nil || d.logs.At(l.Number) != l || d.journal.Failure() != nil {
 		return err
 	}
-	if l.writeback.syncedEnd > saved {
+	if l.writeback.syncedEnd > syncedEnd {
 		l.journalSynced()
 		d.env.Probe.Sometimes(env.MarkAppendsProved)
 	}

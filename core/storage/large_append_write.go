@@ -171,7 +171,7 @@ func (l *Log) prepareForLargeAppend(t *task.Task) error {
 // writeFirstGroup writes the first group to its file, and has the journal say so. Requires: the caller has claimed the log, and nobody else syncs
 // it. Errors: the disk's.
 func (l *Log) writeFirstGroup(t *task.Task) error {
-	d, g, cuts := l.directory, l.large.pending[0], l.version
+	d, g, version := l.directory, l.large.pending[0], l.version
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
 	s := l.segments.containing(g.base)
@@ -183,14 +183,14 @@ func (l *Log) writeFirstGroup(t *task.Task) error {
 	}
 	g.writing = true
 	defer g.memory.Release()
-	blocks, position, unfinished := g.memory.Blocks(l.lastBlock.written)
+	blocks, position, partialBlock := g.memory.Blocks(l.lastBlock.written)
 	err := l.writeBlocks(t, s, blocks, position)
-	if err != nil || l.version != cuts || d.logs.At(l.Number) != l {
+	if err != nil || l.version != version || d.logs.At(l.Number) != l {
 		l.journalPending() // if it has not: what was written, or was not, is beyond what counts now
 		return err
 	}
 	l.writeback.fileEnd, l.lastBlock.maybeTorn = g.end, false
-	l.lastBlock.setWritten(unfinished)
+	l.lastBlock.setWritten(partialBlock)
 	if len(l.large.pending) == 0 || l.large.pending[0] != g { // it has entered the journal meanwhile
 		l.writeback.setBacklog(l.writeback.backlogBytes - g.bytes)
 		return nil
@@ -237,20 +237,20 @@ func (l *Log) journalGroup(s *logSegment, g *appendGroup) {
 	}
 	l.releaseGroup(g)
 	l.writeback.needsSeal = l.writeback.needsSeal || g.startsSegment
-	var unfinished []byte
+	var partialBlock []byte
 	if d.acksFromPageCache() {
 		d.large.scheduleSync(l)
 	} else {
 		l.advanceSyncedEnd(g.end, l.lastBlock.written)
-		unfinished = l.lastBlock.written
+		partialBlock = l.lastBlock.written
 		if mutant.On(mutant.BlockNotCarried) {
-			unfinished = nil
+			partialBlock = nil
 		}
 	}
-	e := encodeLargeAppendEntry(d.large.entryBody[:0], s, g.startsSegment, l.tail[l.tail.search(g.base):l.tail.search(g.end)], unfinished)
+	e := encodeLargeAppendEntry(d.large.entryBody[:0], s, g.startsSegment, l.tail[l.tail.search(g.base):l.tail.search(g.end)], partialBlock)
 	d.large.entryBody = e.Body
 	e.Kind, e.Log, e.Flags = d.largeAppendKind(), uint64(l.Number), e.Flags|journal.FlagRequired
-	d.journal.Append(e, unfinished, false)
+	d.journal.Append(e, partialBlock, false)
 	d.trackAdvance(l)
 	d.large.bytesSinceCheckpoint += g.bytes
 	if g.startsSegment {

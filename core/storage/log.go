@@ -198,15 +198,15 @@ func (l *Log) fillGap(to record.Offset, epoch record.LeaderEpoch) error {
 // rollAndJournal journals a batch, and begins a segment with it if it must.
 func (l *Log) rollAndJournal(p []byte, h *record.Header) (journal.Location, []byte) {
 	l.journalPending()
-	begins := l.shouldRoll(h)
-	if begins {
+	startsSegment := l.shouldRoll(h)
+	if startsSegment {
 		l.roll(h.BaseOffset)
 	}
-	return l.journalBatch(p, h, begins, l.segments[len(l.segments)-1].size)
+	return l.journalBatch(p, h, startsSegment, l.segments[len(l.segments)-1].size)
 }
 
 // journalBatch journals a batch that will stand at a position of its file. A large one begins within a block as it will there.
-func (l *Log) journalBatch(p []byte, h *record.Header, begins bool, position uint32) (at journal.Location, memory []byte) {
+func (l *Log) journalBatch(p []byte, h *record.Header, startsSegment bool, position uint32) (at journal.Location, memory []byte) {
 	d := l.directory
 	e := journal.Entry{
 		Kind: journal.Append, Flags: journal.FlagRequired, Log: uint64(l.Number),
@@ -216,7 +216,7 @@ func (l *Log) journalBatch(p []byte, h *record.Header, begins bool, position uin
 		b := newBatchInfo(p, h, journal.Location{})
 		e.Body = encodeProducer(d.entryBody[:0], &b)
 	}
-	if begins {
+	if startsSegment {
 		e.Flags |= journal.FlagStartsSegment
 	}
 	needsSync := l.needsSync(h)

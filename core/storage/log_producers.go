@@ -53,10 +53,10 @@ func (l *Log) ActiveProducers(yield func(ActiveProducer) bool) {
 	l.producers.Active(yield)
 }
 
-// CommittedEnd returns the last stable offset: consumers of committed records read up to there. highWater is the end of what other
+// CommittedEnd returns the last stable offset: consumers of committed records read up to there. highWatermark is the end of what other
 // consumers may read.
-func (l *Log) CommittedEnd(highWater record.Offset) record.Offset {
-	return max(l.producers.Txns.LastStableOffset(highWater), min(l.start, highWater))
+func (l *Log) CommittedEnd(highWatermark record.Offset) record.Offset {
+	return max(l.producers.Txns.LastStableOffset(highWatermark), min(l.start, highWatermark))
 }
 
 // AbortedIn returns the aborted transactions that have records in [from, end). Consumers of committed records leave these out.

@@ -43,9 +43,9 @@ type tailAnchor struct {
 }
 
 // advanceAnchor moves the anchor as far as nobody may want to cut, over so many rows at most, and says whether it is there.
-func (l *Log) advanceAnchor(to record.Offset, most int) (done bool) {
+func (l *Log) advanceAnchor(to record.Offset, limit int) (done bool) {
 	for i := l.tail.search(l.anchor.offset); i < len(l.tail) && l.tail[i].end <= to; i++ {
-		if most--; most < 0 {
+		if limit--; limit < 0 {
 			return false
 		}
 		if b := &l.tail[i]; b.base >= l.anchor.offset {

@@ -21,14 +21,14 @@ func (l *Log) Truncate(end record.Offset) record.Offset {
 		l.Reset(l.start)
 		return l.end
 	}
-	border, position := l.truncationPoint(min(end, l.end))
-	if border < l.anchor.offset && border < l.anchor.producers.Txns.LastCommitEnd() { // nobody remembers where the transactions began that are open there
+	cutoff, position := l.truncationPoint(min(end, l.end))
+	if cutoff < l.anchor.offset && cutoff < l.anchor.producers.Txns.LastCommitEnd() { // nobody remembers where the transactions began that are open there
 		l.Reset(l.start)
 		return l.end
 	}
-	l.truncate(border, position)
+	l.truncate(cutoff, position)
 	// Redo has fewer rows at hand than there were, so the entry says where in its segment's file the log ends.
-	l.appendEntry(journal.Entry{Kind: journal.Truncate, Base: int64(position), End: int64(border)})
+	l.appendEntry(journal.Entry{Kind: journal.Truncate, Base: int64(position), End: int64(cutoff)})
 	l.directory.commits.capAtEnd(l)
 	l.setWriteBarrier()
 	return l.end
@@ -52,36 +52,36 @@ func (l *Log) truncationPoint(end record.Offset) (record.Offset, uint32) {
 }
 
 // truncate has the log end at the border, which stands at the position of its segment.
-func (l *Log) truncate(border record.Offset, position uint32) {
-	if s := l.segments.containing(border); border == l.start && border < l.end && s != nil && s.base < border {
-		l.reset(border) // the batch that the start lies in goes, and with it the last one
+func (l *Log) truncate(cutoff record.Offset, position uint32) {
+	if s := l.segments.containing(cutoff); cutoff == l.start && cutoff < l.end && s != nil && s.base < cutoff {
+		l.reset(cutoff) // the batch that the start lies in goes, and with it the last one
 		return
 	}
-	block, safe := l.truncatedBlock(l.lastBlock.written, l.writeback.fileEnd, border, position), l.truncatedBlock(l.lastBlock.synced, l.writeback.syncedEnd, border, position)
-	n := sort.Search(len(l.tail), func(i int) bool { return l.tail[i].end > border })
-	l.truncatePending(border)
+	block, syncedBlock := l.truncatedBlock(l.lastBlock.written, l.writeback.fileEnd, cutoff, position), l.truncatedBlock(l.lastBlock.synced, l.writeback.syncedEnd, cutoff, position)
+	n := sort.Search(len(l.tail), func(i int) bool { return l.tail[i].end > cutoff })
+	l.truncatePending(cutoff)
 	l.tail = l.tail[:n:n] // who writes rows to a checkpoint keeps those that go
-	l.truncateSegments(border, position)
-	l.end = border
-	l.durableEnd, l.highWatermark = min(l.durableEnd, border), min(l.highWatermark, border)
-	l.epochs.TruncateEnd(border)
-	l.corrupt.truncate(border)
-	if border < l.writeback.fileEnd {
+	l.truncateSegments(cutoff, position)
+	l.end = cutoff
+	l.durableEnd, l.highWatermark = min(l.durableEnd, cutoff), min(l.highWatermark, cutoff)
+	l.epochs.TruncateEnd(cutoff)
+	l.corrupt.truncate(cutoff)
+	if cutoff < l.writeback.fileEnd {
 		l.directory.env.Probe.Sometimes(env.MarkCutBelowFilled)
-		l.writeback.fileEnd, l.lastBlock.written = border, block
+		l.writeback.fileEnd, l.lastBlock.written = cutoff, block
 	}
-	truncatesSynced := border < l.writeback.syncedEnd
+	truncatesSynced := cutoff < l.writeback.syncedEnd
 	if mutant.On(mutant.TruncateKeepsSynced) {
 		truncatesSynced = false
 	}
 	if truncatesSynced {
-		l.writeback.syncedEnd, l.lastBlock.synced = border, safe
-		l.lastBlock.blocksWriteback = int(position%env.BlockBytes) != len(safe)
+		l.writeback.syncedEnd, l.lastBlock.synced = cutoff, syncedBlock
+		l.lastBlock.blocksWriteback = int(position%env.BlockBytes) != len(syncedBlock)
 		l.lastBlock.blocksLargeAppends = l.lastBlock.blocksLargeAppends || l.lastBlock.blocksWriteback
 	}
-	if border < l.anchor.offset {
-		l.anchor.offset = border
-		l.anchor.producers.Truncate(border)
+	if cutoff < l.anchor.offset {
+		l.anchor.offset = cutoff
+		l.anchor.producers.Truncate(cutoff)
 	}
 	l.rebuildProducers()
 	l.recountBacklog()
@@ -99,9 +99,9 @@ func (l *Log) rebuildProducers() {
 }
 
 // truncateSegments takes the segments beyond the border away and shortens the one it falls into, which takes appends again.
-func (l *Log) truncateSegments(border record.Offset, position uint32) {
+func (l *Log) truncateSegments(cutoff record.Offset, position uint32) {
 	n := len(l.segments)
-	for n > 1 && l.segments[n-1].base > border || n > 1 && l.segments[n-1].base == border && position > 0 {
+	for n > 1 && l.segments[n-1].base > cutoff || n > 1 && l.segments[n-1].base == cutoff && position > 0 {
 		n--
 		l.discardSegment(l.segments[n])
 	}
@@ -111,8 +111,8 @@ func (l *Log) truncateSegments(border record.Offset, position uint32) {
 	}
 	s := l.segments[n-1]
 	l.bytes -= int64(s.size - min(s.size, position))
-	if position < s.size || border < s.end {
-		s.truncate(border, position)
+	if position < s.size || cutoff < s.end {
+		s.truncate(cutoff, position)
 		l.truncateIndex(s)
 	}
 	for i := range l.tail {
@@ -123,8 +123,8 @@ func (l *Log) truncateSegments(border record.Offset, position uint32) {
 }
 
 // truncate shortens the segment. What is known of its timestamps is that of its saved part; the log adds the rest.
-func (s *logSegment) truncate(border record.Offset, position uint32) {
-	s.end, s.size = max(border, s.base), position
+func (s *logSegment) truncate(cutoff record.Offset, position uint32) {
+	s.end, s.size = max(cutoff, s.base), position
 	if s.syncedMaxTimestampOffset >= s.end { // what is left has no greater one, and nobody knows which it is
 		s.syncedMaxTimestampOffset = s.base - 1
 	}

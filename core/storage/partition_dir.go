@@ -48,8 +48,8 @@ func (l *Log) createDir(t *task.Task) error {
 	if err := d.writeWholeFile(t, l.dirPath()+"/"+segment.PartitionMetadataFile, segment.EncodePartitionMetadata(l.TopicID)); err != nil {
 		return err
 	}
-	for _, folder := range []string{l.dirPath(), d.options.Folder} {
-		if _, err := d.env.Disk.SyncDir(folder).Wait(t); err != nil {
+	for _, dir := range []string{l.dirPath(), d.options.Folder} {
+		if _, err := d.env.Disk.SyncDir(dir).Wait(t); err != nil {
 			return err
 		}
 	}

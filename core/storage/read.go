@@ -49,12 +49,12 @@ func (s *Slice) yieldBatch(batch []byte, yield func([]byte) bool) bool {
 	if !s.poison {
 		return yield(batch)
 	}
-	lent := bytes.Clone(batch)
-	goesOn := yield(lent)
-	for i := range lent {
-		lent[i] = poisonByte
+	copied := bytes.Clone(batch)
+	more := yield(copied)
+	for i := range copied {
+		copied[i] = poisonByte
 	}
-	return goesOn
+	return more
 }
 
 // poisonByte fills memory that nobody may look at any more.
@@ -208,10 +208,10 @@ func (l *Log) viewBatch(at record.Offset, toSend bool) (batchView, bool, error) 
 		v, ok := l.directory.readCache.find(l, at, toSend)
 		return v, ok, nil
 	}
-	p, from, held, err := l.directory.journal.Bytes(b.location, b.bytes)
-	ok := held != nil
+	p, from, pinned, err := l.directory.journal.Bytes(b.location, b.bytes)
+	ok := pinned != nil
 	if err == nil && ok && !l.matchesHeader(p, b) {
-		held.Release() // the two fields that the batch's own checksum leaves out
+		pinned.Release() // the two fields that the batch's own checksum leaves out
 		err = b.mismatchError()
 	}
 	if err != nil && b.end > l.writeback.fileEnd {
@@ -222,7 +222,7 @@ func (l *Log) viewBatch(at record.Offset, toSend bool) (batchView, bool, error) 
 		v, ok := l.directory.readCache.find(l, at, toSend)
 		return v, ok, nil
 	}
-	return batchView{b.base, b.end, p, from, held}, true, nil
+	return batchView{b.base, b.end, p, from, pinned}, true, nil
 }
 
 // matchesHeader says whether the bytes are those of the row.

@@ -128,16 +128,16 @@ func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
 	if s == nil {
 		return fmt.Errorf("no segment of %s has offset %d", l.Name, offset)
 	}
-	cuts := l.version
+	version := l.version
 	ahead := offset == l.reads.nextOffset
 	if ahead && l.reads.readSize > 0 {
 		l.reads.readSize = min(2*l.reads.readSize, d.knobs.sequentialReadBytes)
 	} else {
 		l.reads.readSize = d.knobs.readBytes
 	}
-	sc := &scanner{log: l, segment: s, version: cuts, readSize: l.reads.readSize}
+	sc := &scanner{log: l, segment: s, version: version, readSize: l.reads.readSize}
 	p := l.reads.nextPosition
-	known := ahead && p.segment == s && p.version == cuts // the index would lead to the batch before, which would be read once more
+	known := ahead && p.segment == s && p.version == version // the index would lead to the batch before, which would be read once more
 	r := &cachedRange{log: l.Number, reader: &l.reads, sequential: ahead, toSend: toSend}
 	if toSend {
 		if ok, err := sc.mapRange(t, r, offset, known); ok || err != nil {
@@ -183,7 +183,7 @@ func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
 		}
 		l.addGap(offset, first)
 	}
-	l.reads.nextOffset, l.reads.nextPosition = r.end(), filePosition{s, sc.position, cuts}
+	l.reads.nextOffset, l.reads.nextPosition = r.end(), filePosition{s, sc.position, version}
 	d.readCache.add(r)
 	if !s.mayHaveGaps { // else the next run may be there already, behind a gap
 		l.readAhead(r)
@@ -197,16 +197,16 @@ func (l *Log) loadFromJournal(t *task.Task, s *logSegment, offset record.Offset)
 	if offset < l.writeback.syncedEnd || i == len(l.tail) || l.tail[i].lost || l.tail[i].bypassesJournal() {
 		return fmt.Errorf("%s has no batch for offset %d", l.path(s), offset)
 	}
-	b, j, cuts := l.tail[i], l.directory.journal, l.version
+	b, j, version := l.tail[i], l.directory.journal, l.version
 	if _, err := j.Load(b.location, b.bytes).Wait(t); err != nil {
 		return err
 	}
-	if l.version != cuts || l.directory.logs.At(l.Number) != l {
+	if l.version != version || l.directory.logs.At(l.Number) != l {
 		return errStale
 	}
-	p, _, held, err := j.Bytes(b.location, b.bytes)
-	if held != nil {
-		defer held.Release()
+	p, _, pinned, err := j.Bytes(b.location, b.bytes)
+	if pinned != nil {
+		defer pinned.Release()
 		if !l.matchesHeader(p, &b) {
 			err = b.mismatchError()
 		}

@@ -35,8 +35,8 @@ func TestALogIsReadInLongRuns(t *testing.T) {
 		var size int64
 		r.runTask(func(tk *task.Task) { size = int64(len(readAllBatches(tk, l))) })
 		// Runs of 256 and 512 KiB, then of 1 MiB, and some that are cut short: by what is not filled yet, or does not fit.
-		if most := uint64(size>>20) + 8; reads.Met > most || size != l.Bytes() {
-			t.Errorf("batches of %d bytes: %d reads for %d bytes of %d, want at most %d", bytes, reads.Met, size, l.Bytes(), most)
+		if limit := uint64(size>>20) + 8; reads.Met > limit || size != l.Bytes() {
+			t.Errorf("batches of %d bytes: %d reads for %d bytes of %d, want at most %d", bytes, reads.Met, size, l.Bytes(), limit)
 		}
 	}
 }

@@ -16,10 +16,10 @@ func (sc *scanner) mapRange(t *task.Task, r *cachedRange, offset record.Offset, 
 	if !s.sealed || s.mayHaveGaps || s.end >= l.end || s.end > l.writeback.syncedEnd {
 		return false, nil
 	}
-	begun := *sc
+	original := *sc
 	defer func() {
 		if !ok {
-			*sc = begun
+			*sc = original
 		}
 	}()
 	end, ok := sc.seekRange(t, offset, known)
@@ -83,10 +83,10 @@ func (sc *scanner) seekRange(t *task.Task, offset record.Offset, known bool) (en
 	l, s := sc.log, sc.segment
 	g := &l.reads.boundaries
 	// The ends are a little closer to each other than what is wanted at once: a run begins before one, and its memory is a power of two.
-	apart := uint32(sc.readSize - sc.readSize/8)
+	spacing := uint32(sc.readSize - sc.readSize/8)
 	if known {
 		sc.position, sc.nextOffset = l.reads.nextPosition.position, offset
-		if g.segment == s && g.version == sc.version && g.spacing == apart {
+		if g.segment == s && g.version == sc.version && g.spacing == spacing {
 			for _, end := range g.ends {
 				if end > sc.position {
 					return end, true
@@ -94,9 +94,9 @@ func (sc *scanner) seekRange(t *task.Task, offset record.Offset, known bool) (en
 			}
 		}
 	}
-	fresh := rangeBoundaries{segment: s, version: sc.version, spacing: apart, position: sc.position, nextOffset: sc.nextOffset}
+	fresh := rangeBoundaries{segment: s, version: sc.version, spacing: spacing, position: sc.position, nextOffset: sc.nextOffset}
 	size, base := s.size, s.base
-	look := func(x *segment.Index) {
+	inspect := func(x *segment.Index) {
 		fresh.ends = nil // it may be called again, when the index has to be read anew
 		if !known {
 			fresh.position, fresh.nextOffset = 0, base
@@ -107,8 +107,8 @@ func (sc *scanner) seekRange(t *task.Task, offset record.Offset, known bool) (en
 		fresh.add(x, size)
 	}
 	if s.index != nil {
-		look(s.index)
-	} else if !l.withMappedIndex(t, s, look) {
+		inspect(s.index)
+	} else if !l.withMappedIndex(t, s, inspect) {
 		return 0, false
 	}
 	if len(fresh.ends) == 0 {
@@ -136,10 +136,10 @@ func (g *rangeBoundaries) add(x *segment.Index, size uint32) {
 
 // withMappedIndex has the disk show the offset index of a closed segment to look, apart from the loop. It says whether the index is what
 // was written.
-func (l *Log) withMappedIndex(t *task.Task, s *logSegment, look func(x *segment.Index)) bool {
+func (l *Log) withMappedIndex(t *task.Task, s *logSegment, inspect func(x *segment.Index)) bool {
 	if s.indexSums.offsetEntries == 0 {
 		x := segment.LookInto(s.base, nil)
-		look(&x)
+		inspect(&x)
 		return s.indexSums.offsetSum == 0
 	}
 	d, want, base := l.directory, s.indexSums.offsetSum, s.base
@@ -153,7 +153,7 @@ func (l *Log) withMappedIndex(t *task.Task, s *logSegment, look func(x *segment.
 		if sum, _ := x.Sums(); sum != want {
 			return nil, errCorruptIndex
 		}
-		look(&x)
+		inspect(&x)
 		return nil, nil
 	}).Wait(t)
 	if err != nil {

@@ -65,24 +65,24 @@ func (sc *scanner) detach() []byte {
 // scan calls visit for each good batch from the place on, until it returns false, until it has enough (asked before every
 // further read and at damage, when it is given), or the file ends. The header and the bytes are valid during the call.
 // Errors: the disk's; errStale.
-func (sc *scanner) scan(t *task.Task, visit func(h *record.Header, p []byte) bool, enough func() bool) error {
+func (sc *scanner) scan(t *task.Task, visit func(h *record.Header, p []byte) bool, hasEnough func() bool) error {
 	defer sc.free()
 	for sc.position < sc.limit() {
-		p, err := sc.peekBatch(t, enough)
+		p, err := sc.peekBatch(t, hasEnough)
 		if err != nil || p == nil {
 			return err
 		}
 		h := &sc.header
-		var why error
-		if *h, why = sc.check(p); why != nil {
-			if enough != nil && enough() {
+		var reason error
+		if *h, reason = sc.check(p); reason != nil {
+			if hasEnough != nil && hasEnough() {
 				return nil // it is found when somebody goes on here
 			}
 			if sc.nextOffset >= sc.log.writeback.syncedEnd && sc.log.corrupt.at(sc.nextOffset) == nil {
 				sc.gaveUp = true
 				return nil
 			}
-			if err := sc.skipCorruption(t, why); err != nil {
+			if err := sc.skipCorruption(t, reason); err != nil {
 				return err
 			}
 			continue
@@ -109,7 +109,7 @@ func (sc *scanner) limit() uint32 { return sc.log.fileBytes(sc.segment) }
 
 // peekBatch returns memory that begins with the batch at the place and holds all of it, as far as its length can be believed. nil
 // means that there is enough.
-func (sc *scanner) peekBatch(t *task.Task, enough func() bool) ([]byte, error) {
+func (sc *scanner) peekBatch(t *task.Task, hasEnough func() bool) ([]byte, error) {
 	need := record.HeaderBytes
 	for range 2 {
 		if p := sc.buffered(); len(p) >= need || len(p) == int(sc.limit()-sc.position) {
@@ -122,7 +122,7 @@ func (sc *scanner) peekBatch(t *task.Task, enough func() bool) ([]byte, error) {
 			}
 			need = int(length)
 		}
-		if sc.memory != nil && enough != nil && enough() {
+		if sc.memory != nil && hasEnough != nil && hasEnough() {
 			return nil, nil
 		}
 		if err := sc.refill(t, need); err != nil {
@@ -185,13 +185,13 @@ func (sc *scanner) readFile(t *task.Task, base uint32, p []byte) (int, error) {
 	if !errors.Is(err, env.ErrIO) {
 		return n, err
 	}
-	patient := true
+	retries := true
 	for at := 0; at < len(p); at += env.BlockBytes {
 		block := p[at : at+env.BlockBytes]
 		n, err := file.ReadAt(block, int64(base)+int64(at)).Take(t)
-		if errors.Is(err, env.ErrIO) && patient {
+		if errors.Is(err, env.ErrIO) && retries {
 			n, err = d.readWithRetry(t, file, block, int64(base)+int64(at))
-			patient = err == nil
+			retries = err == nil
 		}
 		if err != nil && !errors.Is(err, env.ErrIO) {
 			return 0, err
@@ -261,7 +261,7 @@ func (sc *scanner) expectedOffset(base, end record.Offset) record.Offset {
 }
 
 // skipCorruption finds the next good batch, puts what lies before it in doubt, and moves there.
-func (sc *scanner) skipCorruption(t *task.Task, why error) error {
+func (sc *scanner) skipCorruption(t *task.Task, reason error) error {
 	l := sc.log
 	from, begin := sc.position, sc.nextOffset
 	if begin < 0 {
@@ -277,7 +277,7 @@ func (sc *scanner) skipCorruption(t *task.Task, why error) error {
 	if base <= begin {
 		base = l.fileEndOffset(sc.segment)
 	}
-	l.markCorrupt(begin, base, fmt.Sprintf("%s, position %d: %s", l.path(sc.segment), from, why))
+	l.markCorrupt(begin, base, fmt.Sprintf("%s, position %d: %s", l.path(sc.segment), from, reason))
 	sc.position, sc.nextOffset = good, base
 	return nil
 }

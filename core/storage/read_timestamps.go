@@ -78,11 +78,11 @@ func (l *Log) findInFiles(t *task.Task, timestamp int64, from, limit record.Offs
 // findInFile looks through one segment's file, from where its time index says, and says whether the limit was reached.
 func (l *Log) findInFile(t *task.Task, s *logSegment, timestamp int64, from, limit record.Offset, found *Located,
 ) (over bool, err error) {
-	cuts := l.version
+	version := l.version
 	if err := l.ensureIndex(t, s); err != nil {
 		return false, err
 	}
-	sc := &scanner{log: l, segment: s, version: cuts, readSize: l.directory.knobs.readBytes, nextOffset: s.base}
+	sc := &scanner{log: l, segment: s, version: version, readSize: l.directory.knobs.readBytes, nextOffset: s.base}
 	before := timestamp - 1
 	if mutant.On(mutant.TimestampOffByOne) {
 		before, timestamp = timestamp+1, timestamp+1
@@ -141,7 +141,7 @@ func (l *Log) scanMaxTimestamp(t *task.Task, from, limit record.Offset) (found L
 			found = at
 		}
 	}
-	cuts := l.version
+	version := l.version
 	for i := 0; i < len(l.segments) && l.segments[i].base < limit; i++ {
 		s := l.segments[i]
 		switch {
@@ -149,7 +149,7 @@ func (l *Log) scanMaxTimestamp(t *task.Task, from, limit record.Offset) (found L
 		case s.knowsMaxTimestamp(from, limit):
 			note(l.segmentMaxTimestamp(s, from, limit))
 		default:
-			if err = l.visitBatches(t, s, from, limit, note); err == nil && l.version != cuts {
+			if err = l.visitBatches(t, s, from, limit, note); err == nil && l.version != version {
 				err = errStale
 			}
 			if err != nil {
@@ -228,9 +228,9 @@ func (l *Log) findInFilesWithRetry(t *task.Task, timestamp int64, from, limit re
 // retryIfStale looks for something in files of the log until none of them is replaced meanwhile.
 func retryIfStale(t *task.Task, l *Log, find func(t *task.Task) (Located, error)) (Located, error) {
 	for {
-		swaps, cuts := l.compaction.swaps, l.version
+		swaps, version := l.compaction.swaps, l.version
 		found, err := find(t)
-		if !errors.Is(err, errStale) || l.compaction.swaps == swaps && l.version == cuts || l.directory.logs.At(l.Number) != l {
+		if !errors.Is(err, errStale) || l.compaction.swaps == swaps && l.version == version || l.directory.logs.At(l.Number) != l {
 			return found, err
 		}
 	}

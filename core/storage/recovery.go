@@ -137,7 +137,7 @@ func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Locati
 
 // Damaged redoes what has a payload and stands in a damaged commit. A batch that is whole by its own checksum is good; another one leaves a gap
 // in doubt.
-func (r replayer) Damaged(e journal.Entry, after journal.Moment, at journal.Location, payload []byte, why string) error {
+func (r replayer) Damaged(e journal.Entry, after journal.Moment, at journal.Location, payload []byte, reason string) error {
 	if e.Kind == journal.Carried {
 		return nil // the batch is known from its first place, and read there
 	}
@@ -151,14 +151,14 @@ func (r replayer) Damaged(e journal.Entry, after journal.Moment, at journal.Loca
 	}
 	l, ok := r.d.logs.Get(LogNumber(e.Log))
 	if ok && !l.checkpointedAt.Before(after) {
-		l.markCorruptInTail(e, at, why)
+		l.markCorruptInTail(e, at, reason)
 		return nil
 	}
 	if !ok && r.d.recovery.droppedLogs.At(LogNumber(e.Log)) && !r.d.recovery.droppedUntil.Before(after) {
 		return nil
 	}
 	if !ok || !l.canFollow(record.Offset(e.Base), record.Offset(e.End)) {
-		return fmt.Errorf("%w: %s: log %d does not end at %d", errInconsistentJournal, why, e.Log, e.Base)
+		return fmt.Errorf("%w: %s: log %d does not end at %d", errInconsistentJournal, reason, e.Log, e.Base)
 	}
 	if e.Flags&journal.FlagStartsSegment != 0 || len(l.segments) == 0 {
 		l.roll(record.Offset(e.Base))
@@ -169,19 +169,19 @@ func (r replayer) Damaged(e journal.Entry, after journal.Moment, at journal.Loca
 	}
 	lost.decodeProducer(e.Body)
 	l.addJournaled(lost)
-	l.addCorruptRange(corruptRange{record.Offset(e.Base), record.Offset(e.End), why})
+	l.addCorruptRange(corruptRange{record.Offset(e.Base), record.Offset(e.End), reason})
 	return nil
 }
 
 // markCorruptInTail makes a gap of a row that the state has, and whose bytes are damaged where the journal has them, if no file has
 // them durably.
-func (l *Log) markCorruptInTail(e journal.Entry, at journal.Location, why string) {
+func (l *Log) markCorruptInTail(e journal.Entry, at journal.Location, reason string) {
 	i := l.tail.search(record.Offset(e.Base))
 	if i == len(l.tail) || l.tail[i].base != record.Offset(e.Base) || l.tail[i].location != at || l.tail[i].end <= l.writeback.syncedEnd {
 		return
 	}
 	l.tail[i].lost = true
-	l.addCorruptRange(corruptRange{l.tail[i].base, l.tail[i].end, why})
+	l.addCorruptRange(corruptRange{l.tail[i].base, l.tail[i].end, reason})
 }
 
 func (r replayer) create(e journal.Entry) error {

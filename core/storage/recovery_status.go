@@ -21,9 +21,9 @@ func (d *Directory) KeptPromises() bool {
 
 // weakestDurability returns the weakest setting that the recovered journal was written under.
 func (n *nodeState) weakestDurability() Durability {
-	for _, setting := range n.pastDurability {
-		if setting != Fsync {
-			return setting
+	for _, durability := range n.pastDurability {
+		if durability != Fsync {
+			return durability
 		}
 	}
 	return Fsync

@@ -12,11 +12,11 @@ import (
 // ensureIndex has the segment's index in memory: from its files where they are what they must be, else built anew from the
 // batches, which are checked on the way. Errors: the disk's; errStale.
 func (l *Log) ensureIndex(t *task.Task, s *logSegment) error {
-	cuts := l.version
+	version := l.version
 	for s.index == nil && s.loadingIndex { // a rebuild reads the whole segment, so concurrent readers share one
 		done := task.NewPending[task.Done](t.Loop())
 		s.indexWaiters = append(s.indexWaiters, done)
-		if _, _ = done.Wait(t); l.version != cuts || l.segments.withBase(s.base) != s {
+		if _, _ = done.Wait(t); l.version != version || l.segments.withBase(s.base) != s {
 			return errStale
 		}
 	}
@@ -24,7 +24,7 @@ func (l *Log) ensureIndex(t *task.Task, s *logSegment) error {
 		return nil
 	}
 	s.loadingIndex = true
-	err := l.loadIndex(t, s, cuts)
+	err := l.loadIndex(t, s, version)
 	waiters := s.indexWaiters
 	s.loadingIndex, s.indexWaiters = false, nil
 	for _, done := range waiters {
@@ -34,17 +34,17 @@ func (l *Log) ensureIndex(t *task.Task, s *logSegment) error {
 }
 
 // loadIndex reads or rebuilds the index. Errors: as of ensureIndex.
-func (l *Log) loadIndex(t *task.Task, s *logSegment, cuts uint64) error {
+func (l *Log) loadIndex(t *task.Task, s *logSegment, version uint64) error {
 	x, ok, err := l.readIndex(t, s)
 	if err != nil {
 		return err
 	}
 	if ok {
 		l.directory.env.Probe.Sometimes(env.MarkIndexLoaded)
-	} else if x, err = l.buildIndex(t, s, cuts); err != nil {
+	} else if x, err = l.buildIndex(t, s, version); err != nil {
 		return err
 	}
-	if l.version != cuts || l.segments.withBase(s.base) != s {
+	if l.version != version || l.segments.withBase(s.base) != s {
 		return errStale
 	}
 	if s.index == nil {
@@ -93,10 +93,10 @@ func indexSumsOf(x *segment.Index) indexSums {
 }
 
 // buildIndex builds the index of what the segment's file has, and of the rows beyond it.
-func (l *Log) buildIndex(t *task.Task, s *logSegment, cuts uint64) (*segment.Index, error) {
+func (l *Log) buildIndex(t *task.Task, s *logSegment, version uint64) (*segment.Index, error) {
 	l.directory.env.Probe.Sometimes(env.MarkIndexRebuilt)
 	x := newIndex(s.base, &l.config)
-	sc := &scanner{log: l, segment: s, version: cuts, readSize: scanBytes}
+	sc := &scanner{log: l, segment: s, version: version, readSize: scanBytes}
 	sc.nextOffset = s.base
 	err := sc.scan(t, func(h *record.Header, _ []byte) bool {
 		if l.activeTailBatch(s, h.BaseOffset) != nil {
@@ -108,7 +108,7 @@ func (l *Log) buildIndex(t *task.Task, s *logSegment, cuts uint64) (*segment.Ind
 	if err != nil {
 		return nil, err
 	}
-	if l.version != cuts {
+	if l.version != version {
 		return nil, errStale
 	}
 	for i := range l.tail {

@@ -11,9 +11,9 @@ type taskMutex struct {
 // lock waits until it is the caller's turn.
 func (q *taskMutex) lock(t *task.Task) {
 	for q.locked {
-		mine := task.NewSignal(t.Loop())
-		q.waiters = append(q.waiters, mine)
-		mine.Wait(t, task.Never)
+		signal := task.NewSignal(t.Loop())
+		q.waiters = append(q.waiters, signal)
+		signal.Wait(t, task.Never)
 	}
 	q.locked = true
 }

@@ -8,8 +8,8 @@ import (
 
 // forEachParallel has the same done to each of them, at most so many at a time, until it fails for one. Where several fail at once, a failed
 // sync is what counts: the others may be tried again.
-func forEachParallel[T any](t *task.Task, name string, most int, all []T, do func(t *task.Task, x T) error) error {
-	r := &parallelRun[T]{remaining: all, do: do, running: min(most, len(all)), done: *task.NewSignal(t.Loop())}
+func forEachParallel[T any](t *task.Task, name string, limit int, all []T, do func(t *task.Task, x T) error) error {
+	r := &parallelRun[T]{remaining: all, do: do, running: min(limit, len(all)), done: *task.NewSignal(t.Loop())}
 	help := r.work
 	for range r.running {
 		t.Loop().Go(name, help)

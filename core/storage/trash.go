@@ -36,15 +36,15 @@ type trash struct {
 }
 
 // pinDir keeps wastes of the folder from getting new names until leave: who writes there would make the old ones anew.
-func (tr *trash) pinDir(folder string) { tr.inUse.Set(folder, tr.inUse.At(folder)+1) }
+func (tr *trash) pinDir(dir string) { tr.inUse.Set(dir, tr.inUse.At(dir)+1) }
 
-func (tr *trash) unpinDir(folder string) {
-	if n := tr.inUse.At(folder) - 1; n > 0 {
-		tr.inUse.Set(folder, n)
+func (tr *trash) unpinDir(dir string) {
+	if n := tr.inUse.At(dir) - 1; n > 0 {
+		tr.inUse.Set(dir, n)
 		return
 	}
-	tr.inUse.Delete(folder)
-	if tr.blocks(folder) {
+	tr.inUse.Delete(dir)
+	if tr.blocks(dir) {
 		tr.wake.Raise()
 	}
 }
@@ -53,7 +53,7 @@ func (tr *trash) unpinDir(folder string) {
 const pendingSequence = ^uint64(0)
 
 // blocks says whether files must not be made in the folder yet, nor the folder itself.
-func (tr *trash) blocks(folder string) bool { return tr.pendingRenames.At(folder) > 0 }
+func (tr *trash) blocks(dir string) bool { return tr.pendingRenames.At(dir) > 0 }
 
 func (tr *trash) add(w *trashItem) {
 	tr.items = append(tr.items, w)
@@ -64,11 +64,11 @@ func (tr *trash) add(w *trashItem) {
 
 func (tr *trash) markRenamed(w *trashItem) {
 	w.renamed = true
-	folder := w.partitionDir()
-	if n := tr.pendingRenames.At(folder) - 1; n > 0 {
-		tr.pendingRenames.Set(folder, n)
+	dir := w.partitionDir()
+	if n := tr.pendingRenames.At(dir) - 1; n > 0 {
+		tr.pendingRenames.Set(dir, n)
 	} else {
-		tr.pendingRenames.Delete(folder)
+		tr.pendingRenames.Delete(dir)
 	}
 }
 
@@ -202,8 +202,8 @@ func (d *Directory) renameTrash(t *task.Task) error {
 
 // partitionDir is the partition's folder that the waste is in, or is.
 func (w *trashItem) partitionDir() string {
-	folder, _, _ := strings.Cut(w.from, "/")
-	return folder
+	dir, _, _ := strings.Cut(w.from, "/")
+	return dir
 }
 
 // parentDir is the folder that has the waste's name.
@@ -284,7 +284,7 @@ func (d *Directory) deleteTrashItem(t *task.Task, w *trashItem) error {
 func neverAbort() bool { return false }
 
 // removeDir removes a folder and the files in it, or leaves what is left when there is hurry.
-func (d *Directory) removeDir(t *task.Task, path string, hurried func() bool) error {
+func (d *Directory) removeDir(t *task.Task, path string, shouldAbort func() bool) error {
 	for range 3 { // who wrote there when it was renamed may have left one more file
 		names, err := d.env.Disk.List(path).Wait(t)
 		if errors.Is(err, env.ErrNotExist) {
@@ -294,7 +294,7 @@ func (d *Directory) removeDir(t *task.Task, path string, hurried func() bool) er
 			return err
 		}
 		for _, name := range names {
-			if err := d.removeFile(t, path+"/"+name, hurried); err != nil {
+			if err := d.removeFile(t, path+"/"+name, shouldAbort); err != nil {
 				return err
 			}
 		}
@@ -310,7 +310,7 @@ func (d *Directory) removeDir(t *task.Task, path string, hurried func() bool) er
 
 // removeFile truncates the file in small steps and then removes it. Freeing a large file at once can
 // stall every commit on the same file system for hundreds of milliseconds.
-func (d *Directory) removeFile(t *task.Task, path string, hurried func() bool) error {
+func (d *Directory) removeFile(t *task.Task, path string, shouldAbort func() bool) error {
 	file, err := d.env.Disk.Open(path, env.OpenExisting).Wait(t)
 	if errors.Is(err, env.ErrNotExist) {
 		return nil
@@ -320,14 +320,14 @@ func (d *Directory) removeFile(t *task.Task, path string, hurried func() bool) e
 	}
 	size, err := file.Size().Wait(t)
 	step := int64(roundUp(d.env.Limits.Of(env.LimitRemoveStep)))
-	for err == nil && size > step && !hurried() {
+	for err == nil && size > step && !shouldAbort() {
 		size = (size - 1) / step * step // whole blocks: to cut within one means to read it, which may fail for good
 		if _, err = file.Truncate(size).Wait(t); err == nil {
 			t.Sleep(d.env.Loop.Now().Add(removePause))
 		}
 	}
 	file.Close()
-	if err != nil || hurried() {
+	if err != nil || shouldAbort() {
 		return err
 	}
 	_, err = d.env.Disk.Remove(path).Wait(t)

@@ -60,7 +60,7 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 	first, last := &w.batches[0], &w.batches[len(w.batches)-1]
 	s := l.segments.containing(first.base)
 	assert.That(s != nil, "a row belongs to a segment")
-	cuts := l.version
+	version := l.version
 	if err := l.loadLastBlock(t, s, first.position); err != nil {
 		return errors.Is(err, errStale), ignoreStale(err)
 	}
@@ -69,18 +69,18 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 	}
 	bytes := int(last.position + last.bytes - first.position)
 	w.begin(d.env.Disk.Buffer(env.BlockBytes+bytes), l.lastBlock.written)
-	err = l.gatherBatches(t, w, cuts)
+	err = l.gatherBatches(t, w, version)
 	if err == nil {
-		err = l.padLastBlock(t, w, s, cuts)
+		err = l.padLastBlock(t, w, s, version)
 	}
 	if err == nil {
-		err = l.quarantineLost(t, cuts)
+		err = l.quarantineLost(t, version)
 	}
 	if err != nil {
 		return errors.Is(err, errStale), ignoreStale(err)
 	}
 	err = l.writeParts(t, s, w.parts, int64(first.position)-int64(len(l.lastBlock.written)))
-	if l.version != cuts || d.logs.At(l.Number) != l {
+	if l.version != version || d.logs.At(l.Number) != l {
 		return true, nil // what was written, or was not, is beyond what counts now
 	}
 	if err != nil {
@@ -118,7 +118,7 @@ func (l *Log) loadLastBlock(t *task.Task, s *logSegment, position uint32) error 
 	if len(l.lastBlock.written) == need {
 		return nil
 	}
-	d, cuts := l.directory, l.version
+	d, version := l.directory, l.version
 	p := d.env.Disk.Buffer(env.BlockBytes)
 	defer d.env.Disk.FreeBuffer(p)
 	clear(p) // what is not there or can't be read stays zero: a reader finds the damage
@@ -133,7 +133,7 @@ func (l *Log) loadLastBlock(t *task.Task, s *logSegment, position uint32) error 
 	case !errors.Is(err, env.ErrNotExist):
 		return err // which says nothing of the block: it is not to be written over with zeros
 	}
-	if l.version != cuts {
+	if l.version != version {
 		return errStale
 	}
 	l.lastBlock.setWritten(p[:need])
@@ -148,24 +148,24 @@ const minUncachedReadBytes = 64 << 10
 
 // gatherBatches adds the rows' bytes from the journal to the piece. Errors: the disk's; errStale, also when a batch turned out to be
 // damaged.
-func (l *Log) gatherBatches(t *task.Task, w *writeBuffer, cuts uint64) error {
+func (l *Log) gatherBatches(t *task.Task, w *writeBuffer, version uint64) error {
 	for i := range w.batches {
 		b := &w.batches[i]
 		if b.lost {
 			w.addZeros(int(b.bytes))
 			continue
 		}
-		p, held, err := l.batchBytes(t, b, cuts)
+		p, pinned, err := l.batchBytes(t, b, version)
 		if err != nil {
 			return err
 		}
 		if b.bytes >= minZeroCopyBytes && b.location.Position%env.BlockBytes == b.position%env.BlockBytes {
-			w.addInPlace(p, held)
+			w.addInPlace(p, pinned)
 			l.directory.env.Probe.Sometimes(env.MarkFilledInPlace)
 			continue
 		}
 		w.add(p)
-		held.Release()
+		pinned.Release()
 	}
 	return nil
 }
@@ -173,7 +173,7 @@ func (l *Log) gatherBatches(t *task.Task, w *writeBuffer, cuts uint64) error {
 // padLastBlock completes the last block of the piece. The block may hold the beginning of later batches
 // of which the file has the only copy: those are read and verified, and keep their bytes (rule
 // J10). The rest is zeros. Errors: as of gather.
-func (l *Log) padLastBlock(t *task.Task, w *writeBuffer, s *logSegment, cuts uint64) error {
+func (l *Log) padLastBlock(t *task.Task, w *writeBuffer, s *logSegment, version uint64) error {
 	last, padding := w.batches[len(w.batches)-1], w.pad()
 	if mutant.On(mutant.PaddingOverwritesBatch) {
 		return nil
@@ -181,12 +181,12 @@ func (l *Log) padLastBlock(t *task.Task, w *writeBuffer, s *logSegment, cuts uin
 	for next := last.end; len(padding) > 0 && next < min(s.end, l.journaledEnd()); {
 		b := l.tail[l.tail.search(next)]
 		if b.isOnlyInFile() {
-			p, held, err := l.batchBytes(t, &b, cuts)
+			p, pinned, err := l.batchBytes(t, &b, version)
 			if err != nil {
 				return err
 			}
 			copy(padding, p)
-			held.Release()
+			pinned.Release()
 		}
 		next, padding = b.end, padding[min(len(padding), int(b.bytes)):]
 	}
@@ -195,29 +195,29 @@ func (l *Log) padLastBlock(t *task.Task, w *writeBuffer, s *logSegment, cuts uin
 
 // batchBytes returns a row's bytes and what holds them in memory, and reads them back if need be.
 // Errors: the disk's; errStale, also when the batch turned out to be damaged.
-func (l *Log) batchBytes(t *task.Task, b *batchInfo, cuts uint64) ([]byte, pin, error) {
+func (l *Log) batchBytes(t *task.Task, b *batchInfo, version uint64) ([]byte, pin, error) {
 	for {
-		p, _, held, err := l.directory.journal.Bytes(b.location, b.bytes)
-		if held == nil && err == nil && b.bypassesJournal() {
-			return l.readLargeAppend(t, b, cuts)
+		p, _, pinned, err := l.directory.journal.Bytes(b.location, b.bytes)
+		if pinned == nil && err == nil && b.bypassesJournal() {
+			return l.readLargeAppend(t, b, version)
 		}
-		if held == nil && err == nil {
-			if held, err = l.readFromJournal(t, b, cuts); err != nil {
+		if pinned == nil && err == nil {
+			if pinned, err = l.readFromJournal(t, b, version); err != nil {
 				return nil, nil, err
 			}
-			if held == nil {
+			if pinned == nil {
 				continue // it is in the arena
 			}
-			p, err = held.Batch(b.location, b.bytes)
+			p, err = pinned.Batch(b.location, b.bytes)
 		}
 		if err == nil && !l.matchesHeader(p, b) {
 			err = b.mismatchError()
 		}
 		if err == nil {
-			return p, held, nil
+			return p, pinned, nil
 		}
-		if held != nil {
-			held.Release()
+		if pinned != nil {
+			pinned.Release()
 		}
 		l.markBatchLost(b, err)
 		return nil, nil, errStale
@@ -226,22 +226,22 @@ func (l *Log) batchBytes(t *task.Task, b *batchInfo, cuts uint64) ([]byte, pin, 
 
 // readFromJournal reads a row from the journal: a large one for itself, a small one, with its neighbours, into the arena, and then there
 // is no pin. Errors: as of batchBytes.
-func (l *Log) readFromJournal(t *task.Task, b *batchInfo, cuts uint64) (held journal.Pin, err error) {
+func (l *Log) readFromJournal(t *task.Task, b *batchInfo, version uint64) (pinned journal.Pin, err error) {
 	d := l.directory
 	for try := 0; ; try++ {
 		if b.bytes >= minUncachedReadBytes {
-			held, err = d.journal.LoadAside(b.location, b.bytes).Wait(t)
+			pinned, err = d.journal.LoadAside(b.location, b.bytes).Wait(t)
 		} else {
 			_, err = d.journal.Load(b.location, b.bytes).Wait(t)
 		}
-		if l.version != cuts || d.logs.At(l.Number) != l {
-			if held != nil {
-				held.Release()
+		if l.version != version || d.logs.At(l.Number) != l {
+			if pinned != nil {
+				pinned.Release()
 			}
 			return nil, errStale
 		}
 		if !errors.Is(err, env.ErrIO) {
-			return held, err
+			return pinned, err
 		}
 		if try == maxReadRetries {
 			l.markBatchLost(b, err)
@@ -252,10 +252,10 @@ func (l *Log) readFromJournal(t *task.Task, b *batchInfo, cuts uint64) (held jou
 }
 
 // markBatchLost makes a gap of a row whose bytes were damaged before they reached its file.
-func (l *Log) markBatchLost(b *batchInfo, why error) {
+func (l *Log) markBatchLost(b *batchInfo, reason error) {
 	if i := l.tail.search(b.base); i < len(l.tail) && l.tail[i].base == b.base {
 		l.tail[i].lost = true
-		l.markCorrupt(b.base, b.end, why.Error())
+		l.markCorrupt(b.base, b.end, reason.Error())
 	}
 }
 

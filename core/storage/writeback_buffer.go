@@ -36,13 +36,13 @@ func (w *writeBuffer) addZeros(n int) {
 
 // addInPlace adds bytes of which whole blocks are written from where they are. Requires: they begin as far into a block as what is
 // added does, and there are minZeroCopyBytes or more.
-func (w *writeBuffer) addInPlace(p []byte, held pin) {
+func (w *writeBuffer) addInPlace(p []byte, pinned pin) {
 	head := -w.used & (env.BlockBytes - 1)
 	w.add(p[:head])
 	w.endPart()
 	whole := (len(p) - head) &^ (env.BlockBytes - 1)
 	w.parts = append(w.parts, p[head:head+whole])
-	w.pins = append(w.pins, held)
+	w.pins = append(w.pins, pinned)
 	w.add(p[head+whole:])
 }
 
@@ -69,18 +69,18 @@ func (w *writeBuffer) lastBlock() []byte { return w.buffer[w.used&^(env.BlockByt
 // nextWritebackBatches adds to rows the next ones for one write: of one segment, stable, at most writeback.writeBytes unless
 // a single batch is larger. Batches that are only in the file share no piece with others, so that
 // rewriting them needs no free space. The rows are a copy: the tail may change during the write.
-func (l *Log) nextWritebackBatches(rows []batchInfo) []batchInfo {
+func (l *Log) nextWritebackBatches(batches []batchInfo) []batchInfo {
 	bytes := 0
 	for i := l.tail.search(l.writeback.fileEnd); i < len(l.tail) && l.tail[i].end <= l.durableEnd; i++ {
 		b := &l.tail[i]
 		full := bytes+int(b.bytes) > l.directory.writeback.writeBytes
-		if len(rows) > 0 && (full || b.position == 0 || b.isOnlyInFile() != rows[0].isOnlyInFile()) {
+		if len(batches) > 0 && (full || b.position == 0 || b.isOnlyInFile() != batches[0].isOnlyInFile()) {
 			break
 		}
-		rows = append(rows, *b)
+		batches = append(batches, *b)
 		bytes += int(b.bytes)
 	}
-	return rows
+	return batches
 }
 
 // maxFreeWriteBuffers is how many pieces are kept to be used again, as many as are filled at once, and maxPooledBatches how many rows one may
@@ -103,8 +103,8 @@ func (s *writebackScheduler) acquireBuffer() *writeBuffer {
 
 // releaseWriteBuffer ends the use of a piece. Nothing is left in it but memory, so that a use after this shows.
 func (d *Directory) releaseWriteBuffer(w *writeBuffer) {
-	for _, held := range w.pins {
-		held.Release()
+	for _, pinned := range w.pins {
+		pinned.Release()
 	}
 	if w.buffer != nil {
 		d.env.Disk.FreeBuffer(w.buffer)

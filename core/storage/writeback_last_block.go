@@ -56,12 +56,12 @@ func (l *Log) hasSyncedBlock() bool {
 }
 
 // truncatedBlock returns what a cut leaves of the unfinished block behind an offset: nothing, unless the border falls into it.
-func (l *Log) truncatedBlock(block []byte, end, border record.Offset, position uint32) []byte {
+func (l *Log) truncatedBlock(block []byte, end, cutoff record.Offset, position uint32) []byte {
 	if mutant.On(mutant.BlockForgottenAtCut) {
 		return nil
 	}
 	s, at := l.positionOf(end)
-	if s == nil || s.base >= border || border > end || position > at {
+	if s == nil || s.base >= cutoff || cutoff > end || position > at {
 		return nil
 	}
 	if left := int(position) - int(at) + len(block); left > 0 {
@@ -83,7 +83,7 @@ func (l *Log) repairTornBlock(t *task.Task) error {
 		l.lastBlock.maybeTorn = false
 		return nil
 	}
-	d, cuts := l.directory, l.version
+	d, version := l.directory, l.version
 	p := d.env.Disk.Buffer(env.BlockBytes)
 	defer d.env.Disk.FreeBuffer(p)
 	clear(p[copy(p, l.lastBlock.written):])
@@ -95,7 +95,7 @@ func (l *Log) repairTornBlock(t *task.Task) error {
 	if _, err := file.WriteSync(p, int64(at)-int64(len(l.lastBlock.written))).Take(t); err != nil {
 		return err
 	}
-	if l.version != cuts {
+	if l.version != version {
 		return errStale
 	}
 	l.lastBlock.maybeTorn = false

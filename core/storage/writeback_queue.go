@@ -66,8 +66,8 @@ func (d *Directory) popOld() *Log {
 
 // backlogAge says whether there is such a log, and whether there are many, and what they lack is about to leave the arena.
 // Fewer logs are written back quickly, and one that lags far makes its producers wait anyway (isLate).
-func (d *Directory) backlogAge() (isOld, areLate bool) {
+func (d *Directory) backlogAge() (isOld, isLate bool) {
 	_, distance := d.peekOldest()
-	most := d.options.Journal.ArenaBytesMax
-	return oldArenaDivisor*distance >= most, lateArenaDivisor*distance >= most && d.writeback.ageQueue.Len() >= d.knobs.manyLogs
+	limit := d.options.Journal.ArenaBytesMax
+	return oldArenaDivisor*distance >= limit, lateArenaDivisor*distance >= limit && d.writeback.ageQueue.Len() >= d.knobs.manyLogs
 }

@@ -25,7 +25,7 @@ func (l *Log) syncOrRecreate(t *task.Task) error {
 func (l *Log) sync(t *task.Task) error {
 	l.locks.sync.lock(t)
 	defer l.locks.sync.unlock()
-	d, cuts, filled := l.directory, l.version, l.writeback.fileEnd
+	d, version, fileEnd := l.directory, l.version, l.writeback.fileEnd
 	block := append([]byte(nil), l.lastBlock.written...) // fillers go on
 	if l.awaitsTrashRename() || d.logs.At(l.Number) != l {
 		return nil
@@ -33,17 +33,17 @@ func (l *Log) sync(t *task.Task) error {
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
 	segments := l.segments // retention may take the first ones meanwhile, and makes another list
-	if err := l.syncSegments(t, segments, filled, cuts); err != nil {
+	if err := l.syncSegments(t, segments, fileEnd, version); err != nil {
 		return ignoreStale(err)
 	}
-	if l.version != cuts || d.logs.At(l.Number) != l {
+	if l.version != version || d.logs.At(l.Number) != l {
 		return nil
 	}
 	if err := l.syncNewFileNames(t); err != nil {
 		return err
 	}
-	if l.version == cuts {
-		l.advanceSyncedEnd(filled, block)
+	if l.version == version {
+		l.advanceSyncedEnd(fileEnd, block)
 		l.writeback.needsSeal = false
 	}
 	return nil
@@ -72,10 +72,10 @@ const maxConcurrentSegmentSyncs = 4
 
 // syncSegments syncs what is in files, and closes the segments that take no more: there are many when they are small and the log lags.
 // Errors: the disk's; errStale.
-func (l *Log) syncSegments(t *task.Task, segments []*logSegment, filled record.Offset, cuts uint64) error {
+func (l *Log) syncSegments(t *task.Task, segments []*logSegment, fileEnd record.Offset, version uint64) error {
 	due, one := 0, 0
 	for i, s := range segments {
-		if s.needsSync(filled, i == len(segments)-1) {
+		if s.needsSync(fileEnd, i == len(segments)-1) {
 			due, one = due+1, i
 		}
 	}
@@ -85,30 +85,32 @@ func (l *Log) syncSegments(t *task.Task, segments []*logSegment, filled record.O
 	last := segments[len(segments)-1]
 	if due == 1 {
 		s := segments[one]
-		return l.syncSegment(t, s, s.isClosed(filled, s == last))
+		return l.syncSegment(t, s, s.isClosed(fileEnd, s == last))
 	}
 	return forEachParallel(t, "sync segments", min(due, maxConcurrentSegmentSyncs), segments, func(t *task.Task, s *logSegment) error {
-		if !s.needsSync(filled, s == last) {
+		if !s.needsSync(fileEnd, s == last) {
 			return nil
 		}
-		if l.version != cuts || l.directory.logs.At(l.Number) != l {
+		if l.version != version || l.directory.logs.At(l.Number) != l {
 			return errStale
 		}
-		return l.syncSegment(t, s, s.isClosed(filled, s == last))
+		return l.syncSegment(t, s, s.isClosed(fileEnd, s == last))
 	})
 }
 
 // isClosed says whether the segment takes no more, when the log is filled so far.
-func (s *logSegment) isClosed(filled record.Offset, last bool) bool { return !last && s.end <= filled }
+func (s *logSegment) isClosed(fileEnd record.Offset, last bool) bool {
+	return !last && s.end <= fileEnd
+}
 
 // needsSync says whether the segment's file has something that is not durable, or is to be closed.
-func (s *logSegment) needsSync(filled record.Offset, last bool) bool {
-	return s.size > 0 && s.base < filled && (s.unsynced || !s.sealed && s.isClosed(filled, last))
+func (s *logSegment) needsSync(fileEnd record.Offset, last bool) bool {
+	return s.size > 0 && s.base < fileEnd && (s.unsynced || !s.sealed && s.isClosed(fileEnd, last))
 }
 
 // syncSegment makes a segment's file durable; when it is closed, at its very size and with its indexes.
 func (l *Log) syncSegment(t *task.Task, s *logSegment, closed bool) error {
-	d, cuts := l.directory, l.version
+	d, version := l.directory, l.version
 	take := l.openForSync
 	if closed {
 		take = l.openAndTrim
@@ -120,25 +122,25 @@ func (l *Log) syncSegment(t *task.Task, s *logSegment, closed bool) error {
 	defer d.files.release(file)
 	s.unsynced, s.dirtyInPageCache = false, false
 	if mutant.On(mutant.UnsyncedTrusted) {
-		return l.sealIfClosed(t, s, closed, cuts)
+		return l.sealIfClosed(t, s, closed, version)
 	}
 	if err := d.files.sync(t, file); err != nil {
 		return err
 	}
-	return l.sealIfClosed(t, s, closed, cuts)
+	return l.sealIfClosed(t, s, closed, version)
 }
 
 // sealIfClosed writes the index files of a closed segment whose log file was just synced, and marks
 // the segment as sealed. It does nothing if the log has changed since the sync began.
-func (l *Log) sealIfClosed(t *task.Task, s *logSegment, closed bool, cuts uint64) error {
-	if !closed || l.version != cuts {
+func (l *Log) sealIfClosed(t *task.Task, s *logSegment, closed bool, version uint64) error {
+	if !closed || l.version != version {
 		return nil
 	}
 	sums, err := l.writeIndex(t, s, true)
 	if err != nil {
 		return err
 	}
-	if l.version == cuts {
+	if l.version == version {
 		s.indexSums, s.sealed, s.index = sums, true, nil
 		l.directory.env.Probe.Sometimes(env.MarkSegmentSealed)
 	}
@@ -147,9 +149,9 @@ func (l *Log) sealIfClosed(t *task.Task, s *logSegment, closed bool, cuts uint64
 
 // openForSync opens the segment's file, which is only made where survive found it missing.
 func (l *Log) openForSync(t *task.Task, s *logSegment) (*openFile, error) {
-	made := s.fileExists
+	created := s.fileExists
 	file, err := l.openOrCreate(t, s)
-	if err == nil && !made {
+	if err == nil && !created {
 		s.fileExists, l.dir.hasNewFiles = true, true
 	}
 	return file, err
@@ -159,10 +161,10 @@ func (l *Log) openForSync(t *task.Task, s *logSegment) (*openFile, error) {
 // truncated into it. The log is claimed for that alone: large appends would wait for every sync that is made under the claim.
 // Errors: the disk's; errStale.
 func (l *Log) openAndTrim(t *task.Task, s *logSegment) (*openFile, error) {
-	d, cuts := l.directory, l.version
+	d, version := l.directory, l.version
 	l.lockFiles(t)
 	defer l.unlockAndRequeue()
-	if l.version != cuts || d.logs.At(l.Number) != l {
+	if l.version != version || d.logs.At(l.Number) != l {
 		return nil, errStale
 	}
 	file, err := l.openForSync(t, s)
@@ -185,17 +187,17 @@ func (l *Log) openAndTrim(t *task.Task, s *logSegment) (*openFile, error) {
 func (l *Log) trimFile(t *task.Task, file env.File, s *logSegment) error {
 	size := int64(s.size)
 	_, err := file.Truncate(size).Take(t)
-	within := size % env.BlockBytes
-	if within == 0 || !errors.Is(err, env.ErrIO) {
+	blockOffset := size % env.BlockBytes
+	if blockOffset == 0 || !errors.Is(err, env.ErrIO) {
 		return err
 	}
 	d := l.directory
 	block := d.env.Disk.Buffer(env.BlockBytes)
 	defer d.env.Disk.FreeBuffer(block)
-	_, err = d.readWithRetry(t, file, block, size-within)
+	_, err = d.readWithRetry(t, file, block, size-blockOffset)
 	if errors.Is(err, env.ErrIO) && l.writeback.syncedEnd >= s.end {
-		if err = l.rebuildFromJournal(t, s, block, uint32(size-within)); err == nil {
-			_, err = file.WriteAt(block, size-within).Take(t)
+		if err = l.rebuildFromJournal(t, s, block, uint32(size-blockOffset)); err == nil {
+			_, err = file.WriteAt(block, size-blockOffset).Take(t)
 		}
 	}
 	if err != nil {
@@ -209,22 +211,22 @@ func (l *Log) trimFile(t *task.Task, file env.File, s *logSegment) error {
 // a reader finds the damage. Errors: as of batchBytes.
 func (l *Log) rebuildFromJournal(t *task.Task, s *logSegment, p []byte, from uint32) error {
 	clear(p)
-	cuts := l.version
-	var rows []batchInfo
+	version := l.version
+	var batches []batchInfo
 	for _, b := range l.tail {
 		if b.base >= s.base && b.end <= s.end && b.position+b.bytes > from && !l.directory.journal.IsGone(b.location) && !b.lost {
-			rows = append(rows, b)
+			batches = append(batches, b)
 		}
 	}
-	for i := range rows {
-		b := &rows[i]
-		bytes, held, err := l.batchBytes(t, b, cuts)
+	for i := range batches {
+		b := &batches[i]
+		bytes, pinned, err := l.batchBytes(t, b, version)
 		if err != nil {
 			return err
 		}
 		before := max(0, int(from)-int(b.position)) // of the batch
 		copy(p[int(b.position)+before-int(from):], bytes[before:])
-		held.Release()
+		pinned.Release()
 	}
 	return nil
 }

@@ -110,12 +110,12 @@ func (d *Directory) isLagging() bool {
 
 // isLate says whether the log lacks much, and what it lacks will soon have left the arena.
 func (l *Log) isLate() bool {
-	most := l.directory.options.Journal.ArenaBytesMax
-	if 16*l.writeback.backlogBytes < most {
+	limit := l.directory.options.Journal.ArenaBytesMax
+	if 16*l.writeback.backlogBytes < limit {
 		return false
 	}
 	b := l.firstUnwritten()
-	return b != nil && 4*l.directory.journalDistance(b.location, l.directory.journal.Position()) >= 3*most
+	return b != nil && 4*l.directory.journalDistance(b.location, l.directory.journal.Position()) >= 3*limit
 }
 
 // firstUnwritten returns the first batch that the journal has and the log's files lack, or nil.

@@ -16,10 +16,10 @@ func (j *Journal) Append(e Entry, payload []byte, mustSync bool) (Location, []by
 
 // AppendWithin is Append of a payload that begins so many bytes behind the beginning of a block: if it does so in another file
 // too, its whole blocks can be written there from here. What is left before it is zeros.
-func (j *Journal) AppendWithin(e Entry, payload []byte, mustSync bool, within int) (Location, []byte) {
+func (j *Journal) AppendWithin(e Entry, payload []byte, mustSync bool, blockOffset int) (Location, []byte) {
 	c := j.openFor(e.size(), len(payload)+env.BlockBytes)
 	at := c.start + HeaderBytes + c.payload
-	gap := (within - at) & (env.BlockBytes - 1)
+	gap := (blockOffset - at) & (env.BlockBytes - 1)
 	clear(c.chunk.memory[at : at+gap])
 	c.payload += gap
 	return j.append(e, payload, mustSync, c)

@@ -16,9 +16,9 @@ func (l Location) IsBeside() bool { return l.Segment >= firstExternalSegment }
 // begins at the position. The memory stays until Release, and then as long as the arena has room for it.
 func (j *Journal) Beside(position uint32, bytes int) Pin {
 	j.lastExternalID = (j.lastExternalID + 1) &^ firstExternalSegment
-	within := position % env.BlockBytes
-	c := j.arena.allocate(firstExternalSegment|j.lastExternalID, position-within, roundUp(int(within)+bytes))
-	c.used = within
+	blockOffset := position % env.BlockBytes
+	c := j.arena.allocate(firstExternalSegment|j.lastExternalID, position-blockOffset, roundUp(int(blockOffset)+bytes))
+	c.used = blockOffset
 	j.arena.adopt(c)
 	return c
 }
@@ -38,7 +38,7 @@ func (c *chunk) Rest() int { return len(c.memory) - int(c.used) }
 
 // Blocks returns the whole blocks of what was put, and where they go in their file. head is what the file has in the first of them already;
 // zeros follow what was put last, of which the last block is returned, too, unless that is full.
-func (c *chunk) Blocks(head []byte) (blocks []byte, position int64, unfinished []byte) {
+func (c *chunk) Blocks(head []byte) (blocks []byte, position int64, partialBlock []byte) {
 	copy(c.memory, head)
 	end := roundUp(int(c.used))
 	clear(c.memory[c.used:end])

@@ -17,8 +17,8 @@ type checkpointFiles struct {
 	sizes      [2]int64 // the files' sizes, as far as they are known
 }
 
-func newCheckpointFiles(e env.Env, folder string) checkpointFiles {
-	return checkpointFiles{disk: e.Disk, dir: folder, chunkBytes: e.Limits.Of(env.LimitCheckpointChunk)}
+func newCheckpointFiles(e env.Env, dir string) checkpointFiles {
+	return checkpointFiles{disk: e.Disk, dir: dir, chunkBytes: e.Limits.Of(env.LimitCheckpointChunk)}
 }
 
 // read returns the beginning of a checkpoint file, with as much of the state as its header names,

@@ -56,10 +56,10 @@ func newHarnessOn(host *simworld.Machine, seed uint64, o Options) *harness {
 }
 
 // runTask runs a story to its end.
-func (r *harness) runTask(story func(t *task.Task)) {
+func (r *harness) runTask(fn func(t *task.Task)) {
 	ended := false
 	r.loop.Go("story", func(t *task.Task) {
-		story(t)
+		fn(t)
 		ended = true
 	})
 	r.node.Poke()

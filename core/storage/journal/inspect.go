@@ -65,34 +65,34 @@ var ErrNotJournal = errors.New("the file does not begin as a file of a journal d
 
 // InspectHeader reads the header block of a segment's file. wrong says what contradicts it; number is the one in the file's
 // name, negative if it has another name. Errors: the reader's; ErrNotJournal.
-func InspectHeader(r io.ReaderAt, number int64) (facts SegmentFacts, wrong string, err error) {
+func InspectHeader(r io.ReaderAt, number int64) (info SegmentFacts, problem string, err error) {
 	p := make([]byte, 68)
 	if n, err := readAt(r, p, 0); err != nil || n < len(p) || string(p[:8]) != segmentMagic {
-		return facts, "", errors.Join(ErrNotJournal, err)
+		return info, "", errors.Join(ErrNotJournal, err)
 	}
 	be := binary.BigEndian
-	facts = SegmentFacts{
+	info = SegmentFacts{
 		Format: be.Uint16(p[8:]), Features: be.Uint32(p[12:]), Number: be.Uint64(p[16:]), Bytes: be.Uint64(p[56:]),
 		Journal: [16]byte(p[24:40]), Directory: [16]byte(p[40:56]),
 	}
 	if number < 0 {
-		number = int64(facts.Number)
+		number = int64(info.Number)
 	}
-	_, _, whole, err := parseSegmentHeader(p, uint32(number))
+	_, _, intact, err := parseSegmentHeader(p, uint32(number))
 	switch {
 	case err != nil:
-		return facts, err.Error(), nil
-	case !whole:
-		return facts, "the header block fails its checksum", nil
+		return info, err.Error(), nil
+	case !intact:
+		return info, "the header block fails its checksum", nil
 	}
-	return facts, "", nil
+	return info, "", nil
 }
 
 // InspectSegment tells visit what a segment's file of so many bytes holds, in order, without the rest of the journal: a bad
 // commit counts as damaged when a later one of the file, or what is known, says that it had been durable, else as torn (rule
 // J3). At most one commit is in memory at a time. Errors: the reader's; visit's.
-func InspectSegment(r io.ReaderAt, size int64, facts SegmentFacts, known Known, visit func(Finding) error) error {
-	in := &inspector{reader: r, size: size, segment: facts, context: known}
+func InspectSegment(r io.ReaderAt, size int64, info SegmentFacts, known Known, visit func(Finding) error) error {
+	in := &inspector{reader: r, size: size, segment: info, context: known}
 	for at := int64(segmentHeaderBytes); at+env.BlockBytes <= size; {
 		f, next, err := in.inspectAt(at)
 		if err != nil {
@@ -108,16 +108,16 @@ func InspectSegment(r io.ReaderAt, size int64, facts SegmentFacts, known Known, 
 
 // InspectNext adds to what is known what the segment after the one of the facts says. number is that of its name. Errors: the
 // reader's.
-func (k *Known) InspectNext(r io.ReaderAt, facts SegmentFacts, number uint32) error {
-	next, wrong, err := InspectHeader(r, int64(number))
-	if errors.Is(err, ErrNotJournal) || err == nil && (wrong != "" || next.Journal != facts.Journal) {
+func (k *Known) InspectNext(r io.ReaderAt, info SegmentFacts, number uint32) error {
+	next, problem, err := InspectHeader(r, int64(number))
+	if errors.Is(err, ErrNotJournal) || err == nil && (problem != "" || next.Journal != info.Journal) {
 		return nil // it is none of this journal's, or it was not begun
 	}
 	p := make([]byte, env.BlockBytes)
 	if _, err = readAt(r, p, segmentHeaderBytes); err != nil {
 		return err
 	}
-	h, _, ok := parseHeader(p, facts.Journal)
+	h, _, ok := parseHeader(p, info.Journal)
 	switch {
 	case !ok:
 		k.Doubtful = !isZero(p)
@@ -183,7 +183,7 @@ func (in *inspector) wasDropped(h *commitHeader) bool {
 
 // classifyBadCommit decides what a bad place is, by what is found from a later place on.
 func (in *inspector) classifyBadCommit(f Finding, from int64) (Finding, int64, error) {
-	durable, later, goOn := in.context.Durable, false, int64(0)
+	durable, later, resumeAt := in.context.Durable, false, int64(0)
 	first := commitHeader{}
 	for at := from; at+env.BlockBytes <= in.size; at += env.BlockBytes {
 		h, _, ok, err := in.headerAt(at)
@@ -194,24 +194,24 @@ func (in *inspector) classifyBadCommit(f Finding, from int64) (Finding, int64, e
 			continue
 		}
 		durable, later = max(durable, h.knownDurable), true
-		if goOn == 0 && !in.wasDropped(&h) {
-			goOn, first = at, h
+		if resumeAt == 0 && !in.wasDropped(&h) {
+			resumeAt, first = at, h
 		}
 	}
 	if f.Sequence == 0 && in.last.sequence > 0 {
 		f.Sequence = in.last.sequence + 1
-	} else if f.Sequence == 0 && goOn > 0 {
+	} else if f.Sequence == 0 && resumeAt > 0 {
 		f.Sequence = first.sequence - 1
 	}
-	if f.Sequence > 0 && durable >= f.Sequence && !(goOn == 0 && f.Commit.Total == 0 && in.rolled(f.Sequence)) {
+	if f.Sequence > 0 && durable >= f.Sequence && !(resumeAt == 0 && f.Commit.Total == 0 && in.rolled(f.Sequence)) {
 		if f.Why == "" {
 			f.Why = "no header of a commit stands here, or it is damaged"
 		}
 		f.Kind, f.Why = Damaged, fmt.Sprintf("%s, and commits up to %d were durable", f.Why, durable)
-		if goOn > 0 {
+		if resumeAt > 0 {
 			in.last, in.hash = commitHeader{sequence: first.sequence - 1, generation: in.last.generation}, first.previousHash
 		}
-		return f, goOn, nil
+		return f, resumeAt, nil
 	}
 	f.Kind = Unused
 	if later || f.Why != "" {
@@ -319,17 +319,17 @@ type CheckpointFacts struct {
 
 // InspectCheckpoint reads the bytes of a checkpoint's file. empty says that nothing was ever written to it: its place is kept
 // for a checkpoint to come. Errors: what is wrong with it.
-func InspectCheckpoint(p []byte) (facts CheckpointFacts, empty bool, err error) {
+func InspectCheckpoint(p []byte) (info CheckpointFacts, empty bool, err error) {
 	c, ok, err := parseCheckpoint(p)
 	switch {
 	case err != nil:
-		return facts, false, err
+		return info, false, err
 	case !ok && isZero(p):
-		return facts, true, nil
+		return info, true, nil
 	case !ok && !bytes.HasPrefix(p, []byte(checkpointMagic)):
-		return facts, false, ErrNotJournal
+		return info, false, ErrNotJournal
 	case !ok:
-		return facts, false, errors.New("the checkpoint fails its checksum, or is cut off")
+		return info, false, errors.New("the checkpoint fails its checksum, or is cut off")
 	}
 	return CheckpointFacts{
 		Number: c.number, Generation: c.generation, Durable: c.durable, Sequence: c.sequence, Hash: c.hash, Next: c.next,

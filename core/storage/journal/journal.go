@@ -143,11 +143,11 @@ func (j *Journal) Position() Location { return j.position }
 
 // Waiting returns how many bytes were appended and are not written yet.
 func (j *Journal) Waiting() int {
-	waits := max(0, j.Distance(j.writtenEnd, j.position))
+	waitingBytes := max(0, j.Distance(j.writtenEnd, j.position))
 	if j.commits.open != nil {
-		waits += j.commits.open.payload
+		waitingBytes += j.commits.open.payload
 	}
-	return waits
+	return waitingBytes
 }
 
 // First returns the number of the oldest segment in use: places in older ones are gone.

@@ -109,8 +109,8 @@ func (j *Journal) resume(t *task.Task, c *recovery, found loadedCheckpoints, red
 	}
 	j.writtenEnd = j.position
 	if len(c.unsynced) > 0 && !c.sawClosingCommit { // a closing commit comes when everything else is durable
-		proven := c.unsynced[0].sequence - 1
-		j.marks, j.startup.limitsDurable, j.startup.knownDurable = Marks{j.sequence, proven}, true, proven
+		knownDurable := c.unsynced[0].sequence - 1
+		j.marks, j.startup.limitsDurable, j.startup.knownDurable = Marks{j.sequence, knownDurable}, true, knownDurable
 		if err := j.rewriteUnsynced(t, c.unsynced[0].at, redo); err != nil {
 			return err
 		}
@@ -191,8 +191,8 @@ func (j *Journal) checkpointDurable(sequence uint64) uint64 {
 
 // Blank says whether the files, all those of a journal in the folder, are what a first start leaves that was cut off: nothing was
 // ever appended. Errors: the disk's; a newer format.
-func Blank(t *task.Task, disk env.Disk, folder string, names []string) (bool, error) {
-	files := newCheckpointFiles(env.Env{Disk: disk}, folder)
+func Blank(t *task.Task, disk env.Disk, dir string, names []string) (bool, error) {
+	files := newCheckpointFiles(env.Env{Disk: disk}, dir)
 	found, err := files.readCheckpoints(t)
 	if err != nil || found.newest.number > 0 || found.newest.sequence > 0 {
 		return false, err
@@ -205,7 +205,7 @@ func Blank(t *task.Task, disk env.Disk, folder string, names []string) (bool, er
 		if number > 1 {
 			return false, nil
 		}
-		p, err := readFirstCommit(t, disk, folder+"/"+name)
+		p, err := readFirstCommit(t, disk, dir+"/"+name)
 		if err != nil {
 			return false, err
 		}
@@ -303,8 +303,8 @@ func (j *Journal) adoptSpare(t *task.Task, file env.File, number uint32, names [
 	if _, err := file.ReadAt(head, 0).Wait(t); err != nil {
 		return err
 	}
-	says := uint32(binary.BigEndian.Uint64(head[16:]))
-	if size == int64(j.options.SegmentBytes) && (says == number || !slices.Contains(names, segmentName(says))) {
+	headerNumber := uint32(binary.BigEndian.Uint64(head[16:]))
+	if size == int64(j.options.SegmentBytes) && (headerNumber == number || !slices.Contains(names, segmentName(headerNumber))) {
 		j.files.spares = append(j.files.spares, &segment{number, uint32(size), file, segmentPath(j.options.Folder, number)})
 		return nil
 	}
@@ -320,14 +320,14 @@ func (j *Journal) openSegment(t *task.Task, file env.File, number uint32, found 
 	if _, err := file.ReadAt(head, 0).Wait(t); err != nil {
 		return err
 	}
-	its, bytes, whole, err := parseSegmentHeader(head, number)
+	fileID, bytes, intact, err := parseSegmentHeader(head, number)
 	if err != nil {
 		return err
 	}
-	if !whole || !found {
+	if !intact || !found {
 		return j.checkUnfinished(t, file, number)
 	}
-	if want := j.files.first + uint32(len(j.files.segments)); its != id || number != want {
+	if want := j.files.first + uint32(len(j.files.segments)); fileID != id || number != want {
 		return fmt.Errorf("%s does not continue this journal: the folder was mixed up, or segment %d is missing",
 			segmentName(number), want)
 	}

@@ -16,28 +16,28 @@ func (c *recovery) repairCommit(t *task.Task) error {
 	j := c.j
 	bad := j.sequence + 1
 	next := c.successor(bad)
-	for _, place := range c.candidateLocations(next) {
-		memory, err := c.readToSegmentEnd(t, place)
+	for _, location := range c.candidateLocations(next) {
+		memory, err := c.readToSegmentEnd(t, location)
 		if err != nil {
 			return err
 		}
-		own, hash, whole := parseHeader(memory, j.id.journal)
-		whole = whole && own.sequence == bad && own.at == place && int(own.total) <= len(memory)
-		table, known, err := c.tableOf(t, memory, own, whole, next)
+		ownHeader, hash, intact := parseHeader(memory, j.id.journal)
+		intact = intact && ownHeader.sequence == bad && ownHeader.at == location && int(ownHeader.total) <= len(memory)
+		table, known, err := c.tableOf(t, memory, ownHeader, intact, next)
 		if err != nil {
 			return err
 		}
 		if !known {
 			continue
 		}
-		why := fmt.Sprintf("%s, position %d: commit %d was durable and is damaged", segmentName(place.Segment), place.Position, bad)
-		if err := c.quarantine(t, bad, place, memory, own, whole, next); err != nil {
+		reason := fmt.Sprintf("%s, position %d: commit %d was durable and is damaged", segmentName(location.Segment), location.Position, bad)
+		if err := c.quarantine(t, bad, location, memory, ownHeader, intact, next); err != nil {
 			return err
 		}
-		if err := c.replayCorrupt(bad, table, place, memory, why); err != nil {
+		if err := c.replayCorrupt(bad, table, location, memory, reason); err != nil {
 			return err
 		}
-		c.result.Damaged = append(c.result.Damaged, why)
+		c.result.Damaged = append(c.result.Damaged, reason)
 		j.env.Probe.Sometimes(env.MarkCommitDamaged)
 		c.lastIntact = false
 		j.sequence, j.sealed.table, j.sealed.hasEntries = bad, append([]byte(nil), table...), len(table) > 0
@@ -45,7 +45,7 @@ func (c *recovery) repairCommit(t *task.Task) error {
 		case next != nil:
 			j.sealed.hash, j.position = next.header.previousHash, next.at
 		default:
-			j.sealed.hash, j.position = hash, Location{place.Segment, place.Position + own.total}
+			j.sealed.hash, j.position = hash, Location{location.Segment, location.Position + ownHeader.total}
 		}
 		return nil
 	}
@@ -89,10 +89,10 @@ func (c *recovery) readToSegmentEnd(t *task.Task, at Location) ([]byte, error) {
 }
 
 // tableOf returns the table of the damaged commit: its own, or the copy in its successor.
-func (c *recovery) tableOf(t *task.Task, memory []byte, own commitHeader, whole bool, next *laterCommit) (table []byte, known bool, err error) {
-	if whole {
-		from := HeaderBytes + own.payload
-		if table = memory[from : from+own.table]; record.Checksum(table) == own.tableSum {
+func (c *recovery) tableOf(t *task.Task, memory []byte, ownHeader commitHeader, intact bool, next *laterCommit) (table []byte, known bool, err error) {
+	if intact {
+		from := HeaderBytes + ownHeader.payload
+		if table = memory[from : from+ownHeader.table]; record.Checksum(table) == ownHeader.tableSum {
 			return table, true, nil
 		}
 	}
@@ -115,7 +115,7 @@ func (c *recovery) tableOf(t *task.Task, memory []byte, own commitHeader, whole 
 	return table, record.Checksum(table) == h.previousSum, nil
 }
 
-func (c *recovery) replayCorrupt(sequence uint64, table []byte, place Location, memory []byte, why string) error {
+func (c *recovery) replayCorrupt(sequence uint64, table []byte, location Location, memory []byte, reason string) error {
 	after := Moment{Sequence: sequence - 1}
 	return parseTable(table, func(e Entry) error {
 		after.Entries++
@@ -127,15 +127,15 @@ func (c *recovery) replayCorrupt(sequence uint64, table []byte, place Location, 
 			payload = memory[from : from+int(e.Bytes)]
 		}
 		c.j.Allow(e.Kind)
-		return c.redo.Damaged(e, after, Location{place.Segment, place.Position + e.Position}, payload, why)
+		return c.redo.Damaged(e, after, Location{location.Segment, location.Position + e.Position}, payload, reason)
 	})
 }
 
 // quarantine copies the damaged commit's bytes to a file of its own: its segment will be recycled. Without room there is no copy.
-func (c *recovery) quarantine(t *task.Task, sequence uint64, at Location, memory []byte, own commitHeader, whole bool, next *laterCommit) error {
+func (c *recovery) quarantine(t *task.Task, sequence uint64, at Location, memory []byte, ownHeader commitHeader, intact bool, next *laterCommit) error {
 	size := len(memory)
-	if whole {
-		size = int(own.total)
+	if intact {
+		size = int(ownHeader.total)
 	} else if next != nil && next.at.Segment == at.Segment {
 		size = int(next.at.Position - at.Position)
 	}

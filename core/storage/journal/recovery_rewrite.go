@@ -78,7 +78,7 @@ func (j *Journal) rewriteUnsynced(t *task.Task, from Location, redo Redo) error 
 	}
 	j.env.Probe.Sometimes(env.MarkCommitCarried)
 	var window rewriteWindow
-	bytes, carried := 0, false
+	bytes, rewritten := 0, false
 	for _, p := range pieces {
 		payload, err := window.read(t, j, p)
 		if err != nil {
@@ -90,7 +90,7 @@ func (j *Journal) rewriteUnsynced(t *task.Task, from Location, redo Redo) error 
 		e := Entry{Kind: Carried, Log: p.Log, Base: p.Base, End: p.End, Epoch: p.Epoch}
 		at, _ := j.Append(e, payload, true)
 		redo.Carried(p, at)
-		carried = true
+		rewritten = true
 		if bytes += len(payload); bytes >= j.rewriteWindowBytes() {
 			bytes = 0
 			if err := j.flushAndWait(t); err != nil {
@@ -98,7 +98,7 @@ func (j *Journal) rewriteUnsynced(t *task.Task, from Location, redo Redo) error 
 			}
 		}
 	}
-	if !carried {
+	if !rewritten {
 		return j.commitEmpty(t) // what is there will never be known durable, so nobody may wait for it
 	}
 	return j.flushAndWait(t)

@@ -50,12 +50,12 @@ func segmentName(number uint32) string { return segmentPath("", number)[1:] }
 
 // segmentPath returns the name in the folder. It is not formatted, which gives more to the heap: there is a new name every few requests
 // with large batches.
-func segmentPath(folder string, number uint32) string {
+func segmentPath(dir string, number uint32) string {
 	var digits [10]byte
 	for i := len(digits) - 1; i >= 0; i-- {
 		digits[i], number = byte('0'+number%10), number/10
 	}
-	return folder + "/journal-" + string(digits[:]) + ".segment"
+	return dir + "/journal-" + string(digits[:]) + ".segment"
 }
 
 // segmentNumber returns the number in a segment's file name.
@@ -123,8 +123,8 @@ func (j *Journal) zeroFillBytes() int {
 // createSegment makes a segment's file, writes it full of zeros and then its header, and makes all of it durable. Written
 // space is three times faster to commit to than allocated space, and can't fail for want of room later.
 func (j *Journal) createSegment(t *task.Task, s *segment) (err error) {
-	disk, folder := j.env.Disk, j.options.Folder
-	s.path = segmentPath(folder, s.number)
+	disk, dir := j.env.Disk, j.options.Folder
+	s.path = segmentPath(dir, s.number)
 	file, err := disk.Open(s.path, env.OpenCreate).Wait(t)
 	if err != nil {
 		return err
@@ -148,5 +148,5 @@ func (j *Journal) createSegment(t *task.Task, s *segment) (err error) {
 	if _, err := file.WriteSync(piece[:segmentHeaderBytes], 0).Take(t); err != nil {
 		return err
 	}
-	return SyncFolder(t, disk, folder)
+	return SyncFolder(t, disk, dir)
 }

@@ -45,10 +45,10 @@ func (j *Journal) RoomForMetadata(size int) error {
 	for !j.options.segmentFits(segment, size) {
 		segment *= 2
 	}
-	if least := 8 * segment; least > j.options.BytesMax {
+	if minimum := 8 * segment; minimum > j.options.BytesMax {
 		j.env.Talk.Say(fmt.Sprintf("journal.max.bytes=%d is too little for the metadata of this cluster: the journal takes up to %d bytes",
-			j.options.BytesMax, least))
-		j.options.BytesMax = least
+			j.options.BytesMax, minimum))
+		j.options.BytesMax = minimum
 	}
 	return j.checkCapacity(size, 0)
 }

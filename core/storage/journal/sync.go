@@ -111,8 +111,8 @@ func (j *Journal) wakeDurableWaiters() {
 }
 
 // SyncFolder makes the names in a folder durable. Errors: ErrSync; env.ErrTooManyFiles and env.ErrNotExist, for then none was begun.
-func SyncFolder(t *task.Task, disk env.Disk, folder string) error {
-	_, err := disk.SyncDir(folder).Take(t)
+func SyncFolder(t *task.Task, disk env.Disk, dir string) error {
+	_, err := disk.SyncDir(dir).Take(t)
 	if err == nil || errors.Is(err, env.ErrTooManyFiles) || errors.Is(err, env.ErrNotExist) {
 		return err
 	}

@@ -145,8 +145,8 @@ func forEachCheckpointLine(name string, p []byte, fields int, visit func(fields 
 		if len(found) != fields {
 			return lineError(name, i+3, line, fmt.Sprintf("it has %d fields, not %d", len(found), fields))
 		}
-		if wrong := visit(found); wrong != "" {
-			return lineError(name, i+3, line, wrong)
+		if problem := visit(found); problem != "" {
+			return lineError(name, i+3, line, problem)
 		}
 	}
 	return nil
@@ -155,9 +155,9 @@ func forEachCheckpointLine(name string, p []byte, fields int, visit func(fields 
 // maxErrorLineBytes is how much of a bad line an error shows.
 const maxErrorLineBytes = 80
 
-func lineError(name string, number int, line, wrong string) error {
+func lineError(name string, number int, line, problem string) error {
 	if len(line) > maxErrorLineBytes {
 		line = line[:maxErrorLineBytes] + "…"
 	}
-	return fmt.Errorf("%s, line %d, %q: %w: %s", name, number, line, ErrInvalid, wrong)
+	return fmt.Errorf("%s, line %d, %q: %w: %s", name, number, line, ErrInvalid, problem)
 }

@@ -52,9 +52,9 @@ func (o jsonObject) number(name string, bits int) (int64, error) {
 }
 
 // int32AtLeast returns a field that is a number of 32 bits and not below the least.
-func (o jsonObject) int32AtLeast(name string, least int32) (int32, error) {
+func (o jsonObject) int32AtLeast(name string, minimum int32) (int32, error) {
 	n, err := o.number(name, 32)
-	if err == nil && n < int64(least) {
+	if err == nil && n < int64(minimum) {
 		err = fmt.Errorf("%w: field %q is %d", ErrInvalid, name, n)
 	}
 	return int32(n), err

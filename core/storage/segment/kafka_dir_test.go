@@ -95,11 +95,11 @@ func (k *kafkaDir) read(t *testing.T, root string) {
 }
 
 func (k *kafkaDir) readPartition(t *testing.T, name string) {
-	folder, err := ParseFolder(name)
-	if err != nil || folder.String() != name {
-		t.Errorf("%+v %v", folder, err)
+	dir, err := ParseFolder(name)
+	if err != nil || dir.String() != name {
+		t.Errorf("%+v %v", dir, err)
 	}
-	if folder.State == Deleting {
+	if dir.State == Deleting {
 		return // Kafka lets go of its files as they are
 	}
 	if strings.HasPrefix(name, "__consumer_offsets-") || strings.HasPrefix(name, "__transaction_state-") {
@@ -149,7 +149,7 @@ func (k *kafkaDir) readPartition(t *testing.T, name string) {
 	}
 	checkEpochs(t, name, readFile(t, k.root, name, LeaderEpochFile), batches)
 	if len(batches) > 0 {
-		k.ends = append(k.ends, PartitionOffset{folder.Topic, folder.Partition, batches[len(batches)-1].EndOffset()})
+		k.ends = append(k.ends, PartitionOffset{dir.Topic, dir.Partition, batches[len(batches)-1].EndOffset()})
 	}
 }
 

@@ -54,8 +54,8 @@ func DecodeMetaProperties(p []byte) (MetaProperties, error) {
 	return m, nil
 }
 
-func propertyError(values map[string]string, name, wrong string) error {
-	return fmt.Errorf("%s: %w: %s is %q, %s", MetaPropertiesFile, ErrInvalid, name, values[name], wrong)
+func propertyError(values map[string]string, name, problem string) error {
+	return fmt.Errorf("%s: %w: %s is %q, %s", MetaPropertiesFile, ErrInvalid, name, values[name], problem)
 }
 
 // parseProperties reads lines NAME=VALUE, as Java writes them: it escapes with backslashes, and its comments begin with

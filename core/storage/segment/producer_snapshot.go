@@ -53,8 +53,8 @@ func DecodeProducers(p []byte) ([]ProducerState, error) {
 	if version := int16(binary.BigEndian.Uint16(p)); version != snapshotVersion {
 		return nil, fmt.Errorf("producer snapshot: %w: %d", ErrVersion, version)
 	}
-	if said, is := binary.BigEndian.Uint32(p[2:]), record.Checksum(p[snapshotCRCStart:]); said != is {
-		return nil, fmt.Errorf("producer snapshot: %w: its CRC-32C is %08x, not %08x as it says", ErrInvalid, is, said)
+	if storedCRC, is := binary.BigEndian.Uint32(p[2:]), record.Checksum(p[snapshotCRCStart:]); storedCRC != is {
+		return nil, fmt.Errorf("producer snapshot: %w: its CRC-32C is %08x, not %08x as it says", ErrInvalid, is, storedCRC)
 	}
 	count, rest := int32(binary.BigEndian.Uint32(p[snapshotCRCStart:])), p[snapshotHeaderBytes:]
 	if int64(count)*producerEntryBytes != int64(len(rest)) {

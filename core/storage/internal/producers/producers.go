@@ -92,8 +92,8 @@ type Duplicate struct {
 // OUT_OF_ORDER_SEQUENCE_NUMBER each time it is sent again. Nothing that was acknowledged is lost. Java's client takes a new epoch then,
 // and its records arrive after later ones (KIP-360). Within transactions, ExpectSequence closes the gap.
 func (p *State) Check(h *record.Header) (*Duplicate, error) {
-	if again, err := p.checkSequence(h); again != nil || err != nil {
-		return again, err
+	if duplicate, err := p.checkSequence(h); duplicate != nil || err != nil {
+		return duplicate, err
 	}
 	if _, open := p.Txns.open.Get(h.ProducerID); open && !h.Attributes.IsTransactional() {
 		return nil, fmt.Errorf("%w: a plain batch of producer %d, which has a transaction open", protocol.ErrInvalidTxnState, h.ProducerID)
@@ -242,10 +242,10 @@ func (p *State) Expire(now, age int64) int {
 	})
 }
 
-func (p *State) removeIf(which func(int64, *Producer) bool) int {
+func (p *State) removeIf(shouldRemove func(int64, *Producer) bool) int {
 	var gone []int64
 	for id, known := range p.byID.All {
-		if which(id, known) {
+		if shouldRemove(id, known) {
 			gone = append(gone, id)
 		}
 	}
@@ -321,13 +321,13 @@ func (p *State) InTransaction(producer int64, epoch int16) bool {
 
 // LastOffsets returns the last offset that each producer has in the log, as far as those lie below the end.
 func (p *State) LastOffsets(end record.Offset) map[int64]record.Offset {
-	lasts := make(map[int64]record.Offset)
+	offsets := make(map[int64]record.Offset)
 	for id, known := range p.byID.All {
 		if last, ok := known.LastBatch(); ok && last.End <= end {
-			lasts[id] = last.End - 1
+			offsets[id] = last.End - 1
 		}
 	}
-	return lasts
+	return offsets
 }
 
 // All yields the producers in the order of their IDs. The caller must not change them.

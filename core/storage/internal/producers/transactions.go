@@ -61,9 +61,9 @@ func (t *Transactions) begin(producer int64, first record.Offset) {
 }
 
 func (t *Transactions) end(producer int64) {
-	was := t.open.At(producer)
+	firstOffset := t.open.At(producer)
 	t.open.Delete(producer)
-	if was > t.firstOpen {
+	if firstOffset > t.firstOpen {
 		return
 	}
 	t.firstOpen = -1
@@ -78,24 +78,24 @@ func (t *Transactions) end(producer int64) {
 }
 
 // AdvanceHighWatermark forgets which transactions ended below the high watermark: their markers are committed.
-func (t *Transactions) AdvanceHighWatermark(highWater record.Offset) {
+func (t *Transactions) AdvanceHighWatermark(highWatermark record.Offset) {
 	n := 0
-	for n < len(t.unreplicated) && t.unreplicated[n].marker < highWater {
+	for n < len(t.unreplicated) && t.unreplicated[n].marker < highWatermark {
 		n++
 	}
 	t.unreplicated = t.unreplicated[n:]
 }
 
 // LastStableOffset returns up to where every transaction has ended below the high watermark: the last stable offset.
-func (t *Transactions) LastStableOffset(highWater record.Offset) record.Offset {
-	end := highWater
+func (t *Transactions) LastStableOffset(highWatermark record.Offset) record.Offset {
+	end := highWatermark
 	if mutant.On(mutant.OpenTransactionsShown) {
 		return end
 	}
 	if t.open.Len() > 0 {
 		end = min(end, t.firstOpen)
 	}
-	for i := len(t.unreplicated) - 1; i >= 0 && t.unreplicated[i].marker >= highWater; i-- {
+	for i := len(t.unreplicated) - 1; i >= 0 && t.unreplicated[i].marker >= highWatermark; i-- {
 		end = min(end, t.unreplicated[i].first)
 	}
 	return end
@@ -172,8 +172,8 @@ func (t *Transactions) RemoveAborted(markers []record.Offset) {
 		return
 	}
 	t.aborted = slices.DeleteFunc(slices.Clone(t.aborted), func(a segment.Aborted) bool {
-		_, goes := slices.BinarySearch(markers, a.Marker)
-		return goes
+		_, removed := slices.BinarySearch(markers, a.Marker)
+		return removed
 	})
 }
 
