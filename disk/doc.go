@@ -33,7 +33,7 @@
 // first operation that needs it. Where the process has none left, whole blocks go through the page cache if that is
 // where the file's descriptor leads; other transfers fail with ErrTooManyFiles, and nothing has happened.
 //
-// Parts of files that were read may be kept in memory (read.cache.bytes, see cache.go).
+// Parts of files that were read may be kept in memory (read.cache.bytes, see view_cache.go).
 //
 // What it does not do: it retries nothing but interrupted and short calls, and orders nothing beyond what env.Disk asks.
 package disk

@@ -10,12 +10,6 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// sliceLogger is a broker's talk as a list of lines.
-type sliceLogger struct{ lines *[]string }
-
-func (h sliceLogger) Say(line string) { *h.lines = append(*h.lines, line) }
-func (sliceLogger) Fail(error)        {}
-
 // Files that are only kept open are closed for whatever needs a descriptor.
 func TestKeptFilesMakeRoomForOthers(t *testing.T) {
 	for _, c := range []struct {

@@ -9,7 +9,7 @@ import (
 
 // The state in a checkpoint (rule J9): all there is to know of the directory's logs, so that redo opens no partition file.
 // Redo begins at a place of the journal; what is above the logs is as of that place, and each log as of a moment of its own, there
-// or later, which it names: the entries up to that moment are in it (see walk.go). Integers are big-endian; a string
+// or later, which it names: the entries up to that moment are in it (see checkpoint_snapshot.go). Integers are big-endian; a string
 // or a list has its length before it.
 //
 //	version uint16 = 4, or 3 if there were never transactions here, or 2 if nothing was ever compacted either

@@ -15,9 +15,9 @@ import (
 // Compaction keeps, for each key, the newest record (cleanup.policy=compact). One task of the directory does it, one log at a time and
 // one pass after the other; nobody waits for it.
 //
-//	learn     which offset is the newest of each key, from what is new since the last pass (keys.go)
-//	write     segments beside the old ones, without what is superseded (sieve.go), and make them durable
-//	replace   the old ones by an entry in the journal, in the order of offsets (replaced.go)
+//	learn     which offset is the newest of each key, from what is new since the last pass (compaction_offset_map.go)
+//	write     segments beside the old ones, without what is superseded (compaction_filter.go), and make them durable
+//	replace   the old ones by an entry in the journal, in the order of offsets (compaction_swap.go)
 //
 // Whatever goes wrong before the entry gives the pass up, and the log is as it was. The active segment is left alone, and so is what
 // may still be cut off.

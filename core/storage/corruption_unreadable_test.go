@@ -67,16 +67,6 @@ func (r *harness) makeLastBlockUnreadable(t *testing.T) {
 	}
 }
 
-// checkpoint has the directory write one with everything.
-func (r *harness) checkpoint() {
-	r.advance(time.Second)
-	r.step(func() {
-		r.directory.checkpointer.forced = true
-		r.directory.checkpointer.wake.Raise()
-	})
-	r.advance(20 * time.Second) // with time for what is tried again
-}
-
 // A file that is written anew, and one that is given back in steps.
 func TestAFileWhoseEndCannotBeReadIsReplacedAndRemoved(t *testing.T) {
 	r := newHarness(47, simdisk.PosixMin)

@@ -42,7 +42,7 @@ type Options struct {
 	Examine    func(t *task.Task, d *Directory) error
 	ScrubBytes int // read a second in search of damage at rest (scrub.bytes.per.second); 0: none
 	Compaction CompactionOptions
-	LargeBytes int // what comes at once to a log and has so many bytes may go to its file first, see pending.go; 0: nothing
+	LargeBytes int // what comes at once to a log and has so many bytes may go to its file first, see large_append.go; 0: nothing
 }
 
 // Directory is one open log directory: a journal, the logs that share it, and their background tasks.

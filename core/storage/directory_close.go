@@ -8,7 +8,7 @@ import (
 )
 
 // Close writes everything to the partition logs and ends with a checkpoint and a closing commit: what was appended before is
-// durable then. If all of it is in order, the directory is handed over to Apache Kafka too (see export.go).
+// durable then. If all of it is in order, the directory is handed over to Apache Kafka too (see kafka_export.go).
 func (d *Directory) Close(t *task.Task) error {
 	d.stopping = true
 	if !d.node.registered && d.node.brokerEpoch >= 0 && !d.ClosedCleanly() { // or the next process would take this stop for a proof that nothing was lost
@@ -75,7 +75,7 @@ func (d *Directory) flushAll(t *task.Task) error {
 		return err
 	}
 	for _, l := range d.logs.All {
-		l.compaction.mayHaveKafkaNames = true // see names.go
+		l.compaction.mayHaveKafkaNames = true // see compaction_file_names.go
 	}
 	return d.files.retryWithEviction(t, write)
 }

@@ -37,31 +37,6 @@ func TestAnIdentityIsParsed(t *testing.T) {
 	}
 }
 
-// replaceFile puts other bytes into a file of a stopped machine; nil removes it.
-func (r *harness) replaceFile(path string, p []byte) {
-	e := r.startProcess()
-	r.runTask(func(t *task.Task) {
-		if p == nil {
-			mustWait(t, e.Disk.Remove(path))
-		} else {
-			f := mustWait(t, e.Disk.Open(path, env.OpenCreate))
-			mustWait(t, f.Truncate(0))
-			mustWait(t, f.WriteAt(p, 0))
-			mustWait(t, f.Sync())
-		}
-		mustWait(t, e.Disk.SyncDir("data"))
-	})
-	r.crash(simdisk.ProcessDeath)
-}
-
-func mustWait[T any](t *task.Task, p *task.Pending[T]) T {
-	value, err := p.Wait(t)
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
-
 func TestAFolderOfSomeoneElseIsRefused(t *testing.T) {
 	cases := []struct {
 		name   string

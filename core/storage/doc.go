@@ -16,20 +16,20 @@
 //
 // # Where a batch is
 //
-// An append goes into the journal, and nothing else is on the way of an acknowledgement. A task behind it (keep.go, fill.go)
+// An append goes into the journal, and nothing else is on the way of an acknowledgement. A task behind it (checkpoint.go, writeback.go)
 // writes partition logs in Kafka's layout and formats, in large pieces, paced, and syncs them side by side. So a log has two
 // more marks, both offsets:
 //
 //	saved ≤ filled ≤ stable end     files have all below filled, and durably all below saved
 //
 // Batches from saved on have a row in the log's tail, in memory and in each checkpoint, with their place in the journal. When
-// enough was journalled, a checkpoint is written: all logs' state as of that moment (state.go). Then the journal is recycled
-// as far as no row needs it. Recovery reads the newest checkpoint and redoes the entries after it (redo.go), which touches no
+// enough was journalled, a checkpoint is written: all logs' state as of that moment (checkpoint_encode.go). Then the journal is recycled
+// as far as no row needs it. Recovery reads the newest checkpoint and redoes the entries after it (recovery.go), which touches no
 // file.
 //
-// Reads come from the journal's memory, else from the segment's file (cold.go), checked on the way (scanner.go). Closed segments are
-// shown to who only sends their batches (show.go): the disk may map them, so nobody here reads those bytes. What is
-// damaged and nowhere else is in doubt (doubt.go): those offsets are offline, everything around them is served.
+// Reads come from the journal's memory, else from the segment's file (read_cache.go), checked on the way (read_scan.go). Closed segments are
+// shown to who only sends their batches (read_mapped.go): the disk may map them, so nobody here reads those bytes. What is
+// damaged and nowhere else is in doubt (corruption.go): those offsets are offline, everything around them is served.
 //
 // Files leave in two steps (trash.go): out of the log, by an entry; then, when that is durable, by a new name, and after a
 // while for good, in small steps.

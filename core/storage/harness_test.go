@@ -174,3 +174,92 @@ func readAllBatches(t *task.Task, l *Log) (all []byte) {
 }
 
 var topic = [16]byte{0: 0x70, 15: 1}
+
+// stop closes the directory and ends the process.
+func (r *harness) stop() (err error) {
+	r.runTask(func(t *task.Task) { err = r.directory.Close(t) })
+	return err
+}
+
+// readFile returns a file of the stopped machine, and whether it is there.
+func (r *harness) readFile(name string) (string, bool) {
+	p, ok := r.machine.Bytes("data/" + name)
+	return string(p), ok
+}
+
+// replaceFile puts other bytes into a file of a stopped machine; nil removes it.
+func (r *harness) replaceFile(path string, p []byte) {
+	e := r.startProcess()
+	r.runTask(func(t *task.Task) {
+		if p == nil {
+			mustWait(t, e.Disk.Remove(path))
+		} else {
+			f := mustWait(t, e.Disk.Open(path, env.OpenCreate))
+			mustWait(t, f.Truncate(0))
+			mustWait(t, f.WriteAt(p, 0))
+			mustWait(t, f.Sync())
+		}
+		mustWait(t, e.Disk.SyncDir("data"))
+	})
+	r.crash(simdisk.ProcessDeath)
+}
+
+// checkpoint has the directory write one with everything.
+func (r *harness) checkpoint() {
+	r.advance(time.Second)
+	r.step(func() {
+		r.directory.checkpointer.forced = true
+		r.directory.checkpointer.wake.Raise()
+	})
+	r.advance(20 * time.Second) // with time for what is tried again
+}
+
+// useDefaultSizes gives the journal the sizes of the broker's default configs.
+func (r *harness) useDefaultSizes() {
+	r.options.Journal = JournalOptions{
+		SegmentBytes: 16 << 20, BytesMax: 1 << 30, CommitBytesMax: 1 << 20, ArenaBytesMax: 64 << 20, ChunkBytes: 8 << 20,
+	}
+}
+
+func mustWait[T any](t *task.Task, p *task.Pending[T]) T {
+	value, err := p.Wait(t)
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+// readLogBytes returns what the log holds.
+func readLogBytes(r *harness, l *Log) (all []byte) {
+	r.runTask(func(t *task.Task) { all = readAllBatches(t, l) })
+	return all
+}
+
+// openWithLog opens the directory and returns what it said.
+func openWithLog(r *harness) (said string, err error) {
+	e := r.startProcess()
+	heard := &recordingLogger{}
+	e.Talk = heard
+	r.runTask(func(t *task.Task) { r.directory, err = Open(t, e, r.options) })
+	return strings.Join(heard.lines, "\n"), err
+}
+
+type recordingLogger struct{ lines []string }
+
+func (h *recordingLogger) Say(line string) { h.lines = append(h.lines, line) }
+
+func (h *recordingLogger) Fail(err error) { h.lines = append(h.lines, err.Error()) }
+
+// discardLogger says nothing to nobody.
+type discardLogger struct{}
+
+func (discardLogger) Say(string) {}
+
+func (discardLogger) Fail(error) {}
+
+// sliceLogger is a broker's talk as a list of lines.
+type sliceLogger struct{ lines *[]string }
+
+func (h sliceLogger) Say(line string) { *h.lines = append(*h.lines, line) }
+
+func (sliceLogger) Fail(error) {}

@@ -14,18 +14,6 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// stop closes the directory and ends the process.
-func (r *harness) stop() (err error) {
-	r.runTask(func(t *task.Task) { err = r.directory.Close(t) })
-	return err
-}
-
-// readFile returns a file of the stopped machine, and whether it is there.
-func (r *harness) readFile(name string) (string, bool) {
-	p, ok := r.machine.Bytes("data/" + name)
-	return string(p), ok
-}
-
 // populateDirectory is a directory with all that a folder of Kafka's must show: several segments, producers, deleted records, epochs,
 // an empty log, and one that was dropped.
 func populateDirectory(r *harness) {
@@ -311,9 +299,3 @@ func TestAMixedUpFolderIsRefused(t *testing.T) {
 		t.Errorf("a refused start changed meta.properties: %q", text)
 	}
 }
-
-// discardLogger says nothing to nobody.
-type discardLogger struct{}
-
-func (discardLogger) Say(string) {}
-func (discardLogger) Fail(error) {}

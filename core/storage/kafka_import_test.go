@@ -42,26 +42,6 @@ func (r *harness) markLeftByKafka(clean bool) {
 	r.options.Examine = func(*task.Task, *Directory) error { return nil }
 }
 
-// openWithLog opens the directory and returns what it said.
-func openWithLog(r *harness) (said string, err error) {
-	e := r.startProcess()
-	heard := &recordingLogger{}
-	e.Talk = heard
-	r.runTask(func(t *task.Task) { r.directory, err = Open(t, e, r.options) })
-	return strings.Join(heard.lines, "\n"), err
-}
-
-type recordingLogger struct{ lines []string }
-
-func (h *recordingLogger) Say(line string) { h.lines = append(h.lines, line) }
-func (h *recordingLogger) Fail(err error)  { h.lines = append(h.lines, err.Error()) }
-
-// readLogBytes returns what the log holds.
-func readLogBytes(r *harness, l *Log) (all []byte) {
-	r.runTask(func(t *task.Task) { all = readAllBatches(t, l) })
-	return all
-}
-
 func TestAFolderOfKafkasIsTakenOver(t *testing.T) {
 	for _, clean := range []bool{true, false} {
 		r := newHarness(11, simdisk.PosixMin)

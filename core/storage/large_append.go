@@ -13,11 +13,11 @@ import (
 //
 //	append    a batch gets its offset, and is copied into memory that is laid out as its file will be
 //	prepare   what the journal has of the log before is filled and synced, as for a checkpoint
-//	write     the file gets the batches in one synced write (filing.go)
-//	tell      an entry of the journal says that the file has them (filed.go)
+//	write     the file gets the batches in one synced write (large_append_write.go)
+//	tell      an entry of the journal says that the file has them (large_append_entry_filed.go)
 //
 // They count when the commit with that entry does. An entry names only what is durable, so a start takes its word and opens no file. Under
-// durability=replicated the write goes to the system's memory, and files are synced later (written.go).
+// durability=replicated the write goes to the system's memory, and files are synced later (large_append_entry_written.go).
 //
 // Until then a batch is pending: no entry has it. Whatever else is journalled for its log first has what is pending enter the journal,
 // as appends like any others. So the journal knows the order of all that happens to a log (rule S7), and no cut, epoch, checkpoint or full

@@ -14,10 +14,10 @@ import (
 //
 //	write     the file gets the batches in one write, which returns when the system has them
 //	tell      an entry of the kind Written names them with their checksums; they count when its commit is written
-//	prove     soon after, files are synced, and then an entry of the kind Synced says how far (proving.go)
+//	prove     soon after, files are synced, and then an entry of the kind Synced says how far (large_append_sync.go)
 //
 // What the last such entry, or the state of a checkpoint, does not vouch for may be gone after a power loss, in any part. So the next start
-// looks at those batches, and cuts the log at the first that is not whole (judging.go).
+// looks at those batches, and cuts the log at the first that is not whole (large_append_recovery.go).
 
 // acksFromPageCache says whether large appends count when the system's memory has them.
 func (d *Directory) acksFromPageCache() bool { return d.options.Durability == Replicated }

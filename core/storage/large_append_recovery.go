@@ -11,7 +11,7 @@ import (
 	"barnabas/core/task"
 )
 
-// Large appends may have been acknowledged from the page cache (written.go). A power loss, or a sync
+// Large appends may have been acknowledged from the page cache (large_append_entry_written.go). A power loss, or a sync
 // that failed just before the process died, may have lost them. So recovery verifies and rewrites
 // each batch that is not known to be durable, and the next sync covers it (rule S15).
 //

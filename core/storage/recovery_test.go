@@ -17,13 +17,6 @@ import (
 
 const firstSegment = "data/orders-0/00000000000000000000.log"
 
-// useDefaultSizes gives the journal the sizes of the broker's default configs.
-func (r *harness) useDefaultSizes() {
-	r.options.Journal = JournalOptions{
-		SegmentBytes: 16 << 20, BytesMax: 1 << 30, CommitBytesMax: 1 << 20, ArenaBytesMax: 64 << 20, ChunkBytes: 8 << 20,
-	}
-}
-
 // appendUnsynced appends batches with values of these sizes under durability=replicated, and returns
 // all batches of the log. All are acknowledged, and the segment file was never synced. Batches
 // below 1000 bytes go to the journal, the others only to the file.

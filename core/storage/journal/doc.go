@@ -57,13 +57,13 @@
 // where that comes later.
 //
 // A corrupt commit is mended as far as its own table, or the copy of it in the next commit, says what it held, and each batch
-// has a checksum of its own; its bytes are kept in a file quarantine-commit-SEQUENCE (mend.go).
+// has a checksum of its own; its bytes are kept in a file quarantine-commit-SEQUENCE (recovery_repair.go).
 //
 // Segments below what either checkpoint needs are spares: they get a new number, first in the header and then by name. Their
 // old commits name an old place. A spare that was never in use has the number 0.
 //
 // # Large appends
 //
-// What goes to a partition log first is held in the journal's memory, too (beside.go). The entry Filed then says what is durable
+// What goes to a partition log first is held in the journal's memory, too (arena_external.go). The entry Filed then says what is durable
 // there, or the entry Written what is there, and Synced up to where it is durable.
 package journal

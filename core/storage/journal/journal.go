@@ -10,7 +10,7 @@ import (
 // Options are the bounds of a journal.
 type Options struct {
 	Folder         string
-	SegmentBytes   int // of a new segment; a multiple of env.BlockBytes. Segments become larger for large entries, see grow.go
+	SegmentBytes   int // of a new segment; a multiple of env.BlockBytes. Segments become larger for large entries, see segment_grow.go
 	BytesMax       int // of all segments together
 	CommitBytesMax int // a commit is sealed at this size; one large entry may exceed it
 	BatchBytesMax  int // the largest entry; 0: half a segment
