@@ -58,7 +58,8 @@ func acquireLock(descriptor int, stopping <-chan struct{}) error {
 		case <-stopping:
 			return lockedError(descriptor)
 		case <-timeout.C:
-			return fmt.Errorf("process %s is dead, and after %v its last writes have not ended: %w", readOwnerPID(descriptor), lockTimeout, env.ErrLocked)
+			return fmt.Errorf("process %s is dead, and after %v its last writes have not ended: %w",
+				readOwnerPID(descriptor), lockTimeout, env.ErrLocked)
 		}
 	}
 }

@@ -135,7 +135,8 @@ func (r *ring) markAwake() {
 // armWakeRead has the kernel wait for the bell.
 func (r *ring) armWakeRead() {
 	r.uring.add(submission{
-		operation: opRead, descriptor: int32(r.wakeFD), address: uint64(uintptr(unsafe.Pointer(&r.wakeCount))), length: 8, slot: wakeSlot,
+		operation: opRead, descriptor: int32(r.wakeFD), address: uint64(uintptr(unsafe.Pointer(&r.wakeCount))),
+		length: 8, slot: wakeSlot,
 	})
 }
 

@@ -56,12 +56,16 @@ func (l *Log) audit(a *assert.Audit) {
 		a.Wrong("%s ends at %d, and its last segment at %d", l.Name, l.end, at)
 	}
 	if n := len(l.tail); n > 0 && len(l.segments) > 0 {
-		if last, s := &l.tail[n-1], l.segments[len(l.segments)-1]; last.end != l.end || last.base >= s.base && last.position+last.bytes != s.size {
-			a.Wrong("%s ends at %d, with %d bytes in its last segment, and its last batch at %d, position %d", l.Name, l.end, s.size, last.end, last.position+last.bytes)
+		last, s := &l.tail[n-1], l.segments[len(l.segments)-1]
+		if last.end != l.end || last.base >= s.base && last.position+last.bytes != s.size {
+			a.Wrong("%s ends at %d, with %d bytes in its last segment, and its last batch at %d, position %d", l.Name,
+				l.end, s.size, last.end, last.position+last.bytes)
 		}
 	}
-	if l.writeback.syncedEnd > l.writeback.fileEnd || l.writeback.fileEnd > l.end || l.durableEnd > l.end || l.start > l.end {
-		a.Wrong("%s: from %d to %d, stable up to %d, in files up to %d, durably up to %d", l.Name, l.start, l.end, l.durableEnd, l.writeback.fileEnd, l.writeback.syncedEnd)
+	if l.writeback.syncedEnd > l.writeback.fileEnd || l.writeback.fileEnd > l.end ||
+		l.durableEnd > l.end || l.start > l.end {
+		a.Wrong("%s: from %d to %d, stable up to %d, in files up to %d, durably up to %d", l.Name, l.start, l.end,
+			l.durableEnd, l.writeback.fileEnd, l.writeback.syncedEnd)
 	}
 	if l.compaction.pauses < 0 || a.Quiet && l.compaction.pauses > 0 {
 		a.Wrong("%s is kept from compaction by %d who read it", l.Name, l.compaction.pauses)

@@ -77,7 +77,10 @@ func (l *Log) checkLeaderCapacity(size int) error {
 	}
 	if d := l.directory; d.isLagging() {
 		d.env.Probe.Sometimes(env.MarkLogsLag)
-		d.backpressure.lagError = lagError{bytes: d.writeback.lagBytes + d.large.pendingBytes, logs: d.writeback.ageQueue.Len()}
+		d.backpressure.lagError = lagError{
+			bytes: d.writeback.lagBytes + d.large.pendingBytes,
+			logs:  d.writeback.ageQueue.Len(),
+		}
 		return &d.backpressure.lagError
 	}
 	return nil

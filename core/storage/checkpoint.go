@@ -38,6 +38,17 @@ type checkpointerState struct {
 	buffer   []byte         // reused for the first chunk of the next snapshot
 }
 
+// isRequested reports whether another part of the directory is waiting for a checkpoint.
+func (c *checkpointerState) isRequested() bool {
+	return c.dueForCompaction || c.dueForDir || c.dueForLargeAppends || c.dueForTransactions
+}
+
+// begin clears the reasons for a checkpoint, which is about to start at these marks.
+func (c *checkpointerState) begin(marks journal.Marks) {
+	c.dueForCompaction, c.dueForDir, c.dueForLargeAppends, c.dueForTransactions = false, false, false, false
+	c.forced, c.unblocked, c.marks = false, false, marks
+}
+
 // runCheckpointer writes checkpoints, which have logs filled and synced, until the directory fails or closes.
 func (d *Directory) runCheckpointer(t *task.Task) {
 	for !d.stopping && d.journal.Failure() == nil {
@@ -86,10 +97,14 @@ func (d *Directory) journalDistance(from, to journal.Location) int {
 // checkpointDue says whether a checkpoint is: enough journal was written since the last one, the journal is crowded and another one
 // may free something, or a want may be over.
 func (d *Directory) checkpointDue() bool {
-	at := d.journal.Position()
-	return d.journalDistance(d.checkpointer.position, at)+d.large.bytesSinceCheckpoint/largeAppendCheckpointDivisor >= d.options.CheckpointBytes || d.backpressure.shortage != nil && d.env.Loop.Now() >= d.backpressure.retryAt ||
-		d.checkpointer.dueForCompaction || d.checkpointer.dueForDir || d.checkpointer.dueForLargeAppends || d.checkpointer.dueForTransactions ||
-		d.isJournalCrowded() && (at != d.checkpointer.position || d.journal.Marks() != d.checkpointer.marks || d.journal.First() < d.checkpointer.oldestSegment || d.checkpointer.unblocked)
+	c, at := &d.checkpointer, d.journal.Position()
+	written := d.journalDistance(c.position, at) + d.large.bytesSinceCheckpoint/largeAppendCheckpointDivisor
+	retryDue := d.backpressure.shortage != nil && d.env.Loop.Now() >= d.backpressure.retryAt
+	if written >= d.options.CheckpointBytes || retryDue || c.isRequested() {
+		return true
+	}
+	mayFreeSpace := at != c.position || d.journal.Marks() != c.marks || d.journal.First() < c.oldestSegment || c.unblocked
+	return d.isJournalCrowded() && mayFreeSpace
 }
 
 // isJournalCrowded says whether the journal is so full, or the disk, that everything must go to the partition logs.
@@ -108,8 +123,8 @@ func (d *Directory) checkpointIfDue(t *task.Task) error {
 // checkpoint brings to the partition logs what the journal has held for longest, or everything, makes it durable, writes a
 // checkpoint, and recycles the journal (rule J9: files, folders, checkpoint, and only then the journal).
 func (d *Directory) checkpoint(t *task.Task, everything bool) error {
-	d.checkpointer.dueForCompaction, d.checkpointer.dueForDir, d.checkpointer.dueForLargeAppends, d.checkpointer.dueForTransactions, d.large.bytesSinceCheckpoint = false, false, false, false, 0
-	d.checkpointer.forced, d.checkpointer.unblocked, d.checkpointer.marks, d.backpressure.retryAt = false, false, d.journal.Marks(), d.env.Loop.Now().Add(shortageRetryDelay)
+	d.checkpointer.begin(d.journal.Marks())
+	d.large.bytesSinceCheckpoint, d.backpressure.retryAt = 0, d.env.Loop.Now().Add(shortageRetryDelay)
 	if d.compactor.awaitsCheckpoint {
 		d.compactor.awaitsCheckpoint = false
 		defer d.compactor.wake.Raise()
@@ -120,7 +135,8 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 		missing := i < len(l.tail) && l.tail[i].base < l.journaledEnd()
 		// Half the distance: what is left to the next checkpoint is still in the arena then.
 		old := missing && 2*d.journalDistance(l.tail[i].location, d.journal.Position()) >= d.options.CheckpointBytes
-		if missing && (everything || old) || l.lastBlock.blocksWriteback || l.writeback.syncedEnd < l.writeback.fileEnd || l.writeback.needsSeal {
+		if missing && (everything || old) || l.lastBlock.blocksWriteback ||
+			l.writeback.syncedEnd < l.writeback.fileEnd || l.writeback.needsSeal {
 			chosen = append(chosen, l)
 		}
 	})
@@ -129,13 +145,15 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 	if d.closing { // nobody's commits are in the way any more
 		workers = maxWritebackWorkers
 	}
-	if err := forEachParallel(t, "fill partition logs for a checkpoint", workers, chosen, func(t *task.Task, l *Log) error { return l.writeBackAll(t) }); err != nil {
+	writeBack := func(t *task.Task, l *Log) error { return l.writeBackAll(t) }
+	if err := forEachParallel(t, "fill partition logs for a checkpoint", workers, chosen, writeBack); err != nil {
 		if !d.handleShortage(err) {
 			return err
 		}
 		shortage = err
 	}
-	if err := forEachParallel(t, "sync partition logs", maxConcurrentSyncs, chosen, func(t *task.Task, l *Log) error { return l.syncOrRecreate(t) }); err != nil {
+	sync := func(t *task.Task, l *Log) error { return l.syncOrRecreate(t) }
+	if err := forEachParallel(t, "sync partition logs", maxConcurrentSyncs, chosen, sync); err != nil {
 		if !d.handleShortage(err) {
 			return err
 		}
@@ -143,7 +161,9 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 	}
 	if shortage != nil {
 		d.checkpointer.unblocked = true // it may be over at any time, and nothing else says so
-		if d.journal.Position() == d.checkpointer.position && d.oldestNeededSegment(t, d.checkpointer.position) == d.checkpointer.oldestSegment && !d.anyBlockedWriteback(t) {
+		if d.journal.Position() == d.checkpointer.position &&
+			d.oldestNeededSegment(t, d.checkpointer.position) == d.checkpointer.oldestSegment &&
+			!d.anyBlockedWriteback(t) {
 			return shortage // another checkpoint would say the same
 		}
 	}

@@ -42,9 +42,11 @@ func (d *Directory) decode(state []byte) error {
 	r.in.Reset(state, len(state))
 	v := r.Int16()
 	if v < 1 || v > stateVersionTransactions {
-		return fmt.Errorf("the checkpoint's state has version %d, this version reads up to %d: start a newer version on this folder", v, stateVersionTransactions)
+		return fmt.Errorf("the checkpoint's state has version %d, this version reads up to %d: start a newer version on this folder",
+			v, stateVersionTransactions)
 	}
-	d.compactor.formatInUse, d.txnFormat.inUse, d.txnFormat.durable = v > stateVersionBase, v > stateVersionCompaction, v > stateVersionCompaction
+	d.compactor.formatInUse = v > stateVersionBase
+	d.txnFormat.inUse, d.txnFormat.durable = v > stateVersionCompaction, v > stateVersionCompaction
 	d.lastLogNumber, d.node.brokerEpoch = LogNumber(r.Int64()), r.Int64()
 	d.node.pastDurability = append(d.node.pastDurability, Durability(r.Int8()))
 	if n := int(r.Int32()); n > 0 {
@@ -92,7 +94,8 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments bool) (*Log, error) {
 	}
 	l.start, l.end, l.writeback.syncedEnd = readOffset(r), readOffset(r), readOffset(r)
 	if d.compactor.formatInUse {
-		l.compaction.cleanEnd, l.compaction.offsetMapEnd, l.compaction.generation = readOffset(r), readOffset(r), uint32(r.Int32())
+		l.compaction.cleanEnd, l.compaction.offsetMapEnd = readOffset(r), readOffset(r)
+		l.compaction.generation = uint32(r.Int32())
 	}
 	end := l.end
 	l.writeback.fileEnd = l.writeback.syncedEnd
@@ -141,12 +144,14 @@ func (l *Log) validateDecoded(end record.Offset) error {
 	}
 	for i := range l.tail {
 		if l.tail[i].base != at || l.tail[i].end <= at {
-			return fmt.Errorf("the checkpoint contradicts itself: log %d (%s) has rows up to %d and then one from %d", l.Number, l.Name, at, l.tail[i].base)
+			return fmt.Errorf("the checkpoint contradicts itself: log %d (%s) has rows up to %d and then one from %d",
+				l.Number, l.Name, at, l.tail[i].base)
 		}
 		at = l.tail[i].end
 	}
 	if at != end || l.start > end || l.writeback.syncedEnd > end {
-		return fmt.Errorf("the checkpoint contradicts itself: log %d (%s) has rows up to %d and ends at %d", l.Number, l.Name, at, end)
+		return fmt.Errorf("the checkpoint contradicts itself: log %d (%s) has rows up to %d and ends at %d",
+			l.Number, l.Name, at, end)
 	}
 	return nil
 }
@@ -154,7 +159,8 @@ func (l *Log) validateDecoded(end record.Offset) error {
 func decodeSegment(r *stateReader) *logSegment {
 	s := &logSegment{base: readOffset(r), end: readOffset(r), size: uint32(r.Int32())}
 	f := byte(r.Int8())
-	s.sealed, s.fileExists, s.mayHaveGaps, s.hasGenerationName = f&segmentSealed != 0, f&segmentFileExists != 0, f&segmentHasGaps != 0, f&segmentGenerationName != 0
+	s.sealed, s.fileExists = f&segmentSealed != 0, f&segmentFileExists != 0
+	s.mayHaveGaps, s.hasGenerationName = f&segmentHasGaps != 0, f&segmentGenerationName != 0
 	s.firstTimestamp, s.writeTimes.first = decodeTimestamp(r.Int64())
 	s.syncedMaxTimestamp, s.syncedMaxTimestampOffset = r.Int64(), readOffset(r)
 	s.maxTimestamp, s.writeTimes.last = decodeTimestamp(r.Int64())

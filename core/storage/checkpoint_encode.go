@@ -115,7 +115,8 @@ func (l *Log) encode(p []byte, now journal.Moment, batches int) []byte {
 	p = append(p, l.TopicID[:]...)
 	p = be.AppendUint32(p, uint32(l.Partition))
 	p = appendString(p, l.Name)
-	p = append(p, flagIf(l.dir.durable, logDirDurable)|flagIf(l.segments.mayHaveGaps(), logHasGaps)|flagIf(l.compaction.mayHaveKafkaNames, logEitherName))
+	p = append(p, flagIf(l.dir.durable, logDirDurable)|flagIf(l.segments.mayHaveGaps(), logHasGaps)|
+		flagIf(l.compaction.mayHaveKafkaNames, logEitherName))
 	p = be.AppendUint64(p, uint64(l.start))
 	p = be.AppendUint64(p, uint64(l.end))
 	p = be.AppendUint64(p, uint64(l.writeback.syncedEnd))
@@ -157,7 +158,8 @@ func (s *logSegment) encode(p []byte, created bool) []byte {
 	p = be.AppendUint64(p, uint64(s.base))
 	p = be.AppendUint64(p, uint64(s.end))
 	p = be.AppendUint32(p, s.size)
-	p = append(p, flagIf(s.sealed, segmentSealed)|flagIf(created, segmentFileExists)|flagIf(s.mayHaveGaps, segmentHasGaps)|flagIf(s.hasGenerationName, segmentGenerationName))
+	p = append(p, flagIf(s.sealed, segmentSealed)|flagIf(created, segmentFileExists)|
+		flagIf(s.mayHaveGaps, segmentHasGaps)|flagIf(s.hasGenerationName, segmentGenerationName))
 	for _, v := range []int64{
 		encodeTimestamp(s.firstTimestamp, s.writeTimes.first), s.syncedMaxTimestamp, int64(s.syncedMaxTimestampOffset),
 		encodeTimestamp(s.maxTimestamp, s.writeTimes.last), int64(s.maxTimestampOffset),

@@ -46,7 +46,10 @@ type logVersion struct {
 func (d *Directory) beginSnapshot(now func() journal.Moment, place journal.Location) *stateSnapshot {
 	head := d.encodeHeader(d.checkpointer.buffer[:0])
 	d.checkpointer.buffer = nil // until nobody reads it any more
-	return &stateSnapshot{logIterator: d.iterateLogs(nil), now: now, chunks: [][]byte{head}, logCountPosition: len(head) - 4, oldestSegment: place.Segment}
+	return &stateSnapshot{
+		logIterator: d.iterateLogs(nil), now: now, chunks: [][]byte{head},
+		logCountPosition: len(head) - 4, oldestSegment: place.Segment,
+	}
 }
 
 // logDropped is told of a log that is no more.
@@ -116,7 +119,8 @@ func (s *stateSnapshot) encodeLog(l *Log) {
 	p := s.currentChunk()
 	*p = l.encode(*p, s.now(), len(batches))
 	s.logCount++
-	s.batches += len(l.segments) + len(l.epochs.All()) + len(l.corrupt) + l.anchor.producers.Len() + len(l.anchor.producers.Txns.Aborted())
+	s.batches += len(l.segments) + len(l.epochs.All()) + len(l.corrupt) + l.anchor.producers.Len() +
+		len(l.anchor.producers.Txns.Aborted())
 	s.oldestSegment = l.oldestNeededSegment(s.oldestSegment)
 	if l.alwaysSync && l.dir.durable {
 		s.metadataLog = l

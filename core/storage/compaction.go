@@ -149,7 +149,8 @@ func (l *Log) dirtyRatio(wall int64, durable bool) (share int64, due bool) {
 		if s.end <= from {
 			continue
 		}
-		if first := max(s.firstTimestamp, s.writeTimes.first); dirty == 0 && c.CompactionDue > 0 && first > 0 && isOlderThan(wall, first, c.CompactionDue) {
+		if first := max(s.firstTimestamp, s.writeTimes.first); dirty == 0 && c.CompactionDue > 0 && first > 0 &&
+			isOlderThan(wall, first, c.CompactionDue) {
 			due = true
 		}
 		dirty += int64(s.size)
@@ -182,7 +183,10 @@ func (d *Directory) compactLog(t *task.Task, l *Log) bool {
 	if !d.enableCompactionFormat(t) {
 		return false
 	}
-	p := &compactionPass{log: l, version: l.version, end: l.cleanableEnd(int64(d.env.Clock.Wall()), true), started: d.env.Loop.Now(), rate: d.options.Compaction.BytesPerSecond}
+	p := &compactionPass{
+		log: l, version: l.version, end: l.cleanableEnd(int64(d.env.Clock.Wall()), true),
+		started: d.env.Loop.Now(), rate: d.options.Compaction.BytesPerSecond,
+	}
 	err := p.run(t)
 	if p.replaced > 0 {
 		d.checkpointer.dueForCompaction = true

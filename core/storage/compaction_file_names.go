@@ -72,7 +72,8 @@ func (l *Log) resolveFileName(t *task.Task, s *logSegment, names []string) error
 		if !slices.Contains(names, plain) {
 			continue
 		}
-		if _, err := l.directory.env.Disk.Remove(l.dirPath() + "/" + plain).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
+		if _, err := l.directory.env.Disk.Remove(l.dirPath() + "/" + plain).Wait(t); err != nil &&
+			!errors.Is(err, env.ErrNotExist) {
 			return err
 		}
 	}

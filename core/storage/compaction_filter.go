@@ -74,7 +74,9 @@ func (w *filterScratch) decompress(p []byte, h *record.Header) ([]byte, error) {
 }
 
 // addBatch has the table know the keys of a batch's records from an offset on. It says false when the table is full.
-func (k *offsetMap) addBatch(w *filterScratch, p []byte, h *record.Header, from record.Offset, o *txnOutcomes) (bool, error) {
+func (k *offsetMap) addBatch(
+	w *filterScratch, p []byte, h *record.Header, from record.Offset, o *txnOutcomes,
+) (bool, error) {
 	if h.EndOffset() <= from {
 		return true, nil
 	}
@@ -155,7 +157,9 @@ func (s *batchFilter) filterBatch(w *filterScratch, p []byte, h *record.Header) 
 	if err != nil {
 		return err
 	}
-	left, err := record.Retain(w.records[:0], records, h, func(r *record.Record) bool { return s.shouldRetain(h, r, isAborted) })
+	left, err := record.Retain(w.records[:0], records, h, func(r *record.Record) bool {
+		return s.shouldRetain(h, r, isAborted)
+	})
 	w.records = left.Records
 	if err != nil {
 		return errors.Join(errUnreadable, err)
@@ -199,7 +203,8 @@ func (s *batchFilter) rewrite(w *filterScratch, h record.Header, left record.Ret
 		h.BaseTimestamp, h.Attributes = horizon, h.Attributes|record.DeleteHorizon
 	}
 	if codec := compress.Codec(h.Attributes.Codec()); codec != compress.None {
-		packed, err := w.encoder.Append(nil, codec, defaultCompressionLevels[codec], bytes.NewReader(records), int64(len(records)), math.MaxInt32)
+		packed, err := w.encoder.Append(nil, codec, defaultCompressionLevels[codec], bytes.NewReader(records),
+			int64(len(records)), math.MaxInt32)
 		if err != nil {
 			return errors.Join(errUnreadable, err)
 		}
@@ -263,7 +268,10 @@ func (s *batchFilter) write(h *record.Header, p []byte) {
 }
 
 func (s *batchFilter) append(h *record.Header, p []byte) {
-	s.outBatches = append(s.outBatches, batchInfo{base: h.BaseOffset, end: h.EndOffset(), maxTimestamp: h.MaxTimestamp, position: s.position + uint32(len(s.out)), bytes: uint32(len(p)), lost: h.Count == 0})
+	s.outBatches = append(s.outBatches, batchInfo{
+		base: h.BaseOffset, end: h.EndOffset(), maxTimestamp: h.MaxTimestamp,
+		position: s.position + uint32(len(s.out)), bytes: uint32(len(p)), lost: h.Count == 0,
+	})
 	s.out = append(s.out, p...)
 }
 

@@ -71,7 +71,10 @@ func (k *offsetMap) isLatest(key []byte, at record.Offset) bool {
 
 // hashKey is SipHash-2-4 with 128 bits of output (Aumasson, Bernstein).
 func hashKey(secret [2]uint64, key []byte) [2]uint64 {
-	v := sipState{secret[0] ^ 0x736f6d6570736575, secret[1] ^ 0x646f72616e646f6d ^ 0xee, secret[0] ^ 0x6c7967656e657261, secret[1] ^ 0x7465646279746573}
+	v := sipState{
+		secret[0] ^ 0x736f6d6570736575, secret[1] ^ 0x646f72616e646f6d ^ 0xee, secret[0] ^ 0x6c7967656e657261,
+		secret[1] ^ 0x7465646279746573,
+	}
 	last := uint64(len(key)) << 56
 	for ; len(key) >= 8; key = key[8:] {
 		v.absorb(binary.LittleEndian.Uint64(key))

@@ -59,7 +59,8 @@ func (p *compactionPass) run(t *task.Task) error {
 // checkStale says whether the pass may go on.
 func (p *compactionPass) checkStale() error {
 	l, d := p.log, p.log.directory
-	if d.journal.Failure() != nil || d.stopping || d.logs.At(l.Number) != l || l.version != p.version || l.compaction.pauses > 0 {
+	if d.journal.Failure() != nil || d.stopping || d.logs.At(l.Number) != l || l.version != p.version ||
+		l.compaction.pauses > 0 {
 		return errStale
 	}
 	return nil
@@ -70,7 +71,8 @@ func (p *compactionPass) buildOffsetMap(t *task.Task) error {
 	l, o := p.log, &p.log.directory.options.Compaction
 	from := max(l.compaction.cleanEnd, l.start)
 	id := l.directory.env.Random.UUID(env.StreamKeySecret, uint64(l.Number), uint64(p.started))
-	p.offsets = newOffsetMap(sipKeyOf(id), int(min(p.end-from, math.MaxInt32)), min(o.KeyBytes, l.directory.env.Limits.Of(env.LimitKeyTable)))
+	p.offsets = newOffsetMap(sipKeyOf(id), int(min(p.end-from, math.MaxInt32)),
+		min(o.KeyBytes, l.directory.env.Limits.Of(env.LimitKeyTable)))
 	p.offsets.end, p.txns = from, l.txnOutcomesBelow(p.end)
 	for _, s := range l.segments {
 		if s.end <= from || s.end > p.end || l.corrupt.overlaps(s) {
@@ -162,7 +164,8 @@ func (p *compactionPass) throttle(t *task.Task, bytes int64) {
 		if rate == 0 {
 			return
 		}
-		due := time.Duration(p.bytes/rate)*time.Second + time.Duration(p.bytes%rate*int64(time.Second/time.Microsecond)/rate)*time.Microsecond
+		due := time.Duration(p.bytes/rate)*time.Second +
+			time.Duration(p.bytes%rate*int64(time.Second/time.Microsecond)/rate)*time.Microsecond
 		at := p.started.Add(due)
 		if at <= d.env.Loop.Now() {
 			return
@@ -244,7 +247,10 @@ func (p *compactionPass) replace(w *segmentWriter) error {
 	if err := p.checkStale(); err != nil {
 		return err
 	}
-	r := &replacement{segment: w.segment, cleanEnd: l.compaction.cleanEnd, offsetMapEnd: p.offsets.end, removedAborts: w.removedAborts}
+	r := &replacement{
+		segment: w.segment, cleanEnd: l.compaction.cleanEnd, offsetMapEnd: p.offsets.end,
+		removedAborts: w.removedAborts,
+	}
 	for _, s := range w.group {
 		if l.corrupt.overlaps(s) {
 			return errCorruptSegment

@@ -57,7 +57,10 @@ func (r *replacement) entry() journal.Entry {
 		for _, v := range []int64{s.firstTimestamp, s.maxTimestamp, int64(s.maxTimestampOffset), s.replacedTimestamp} {
 			p = be.AppendUint64(p, uint64(v))
 		}
-		for _, v := range []uint32{s.indexSums.offsetEntries, s.indexSums.timeEntries, s.indexSums.offsetSum, s.indexSums.timeSum} {
+		for _, v := range []uint32{
+			s.indexSums.offsetEntries, s.indexSums.timeEntries,
+			s.indexSums.offsetSum, s.indexSums.timeSum,
+		} {
 			p = be.AppendUint32(p, v)
 		}
 		for _, at := range r.removedAborts {
@@ -75,14 +78,19 @@ func decodeReplacement(e *journal.Entry) (*replacement, error) {
 	x := &replacement{cleanEnd: readOffset(r), offsetMapEnd: readOffset(r)}
 	n := int(uint16(r.Int16()))
 	if n*segmentKeyBytes > r.in.Remaining() {
-		return nil, fmt.Errorf("%w: %d segments are replaced, and the entry has %d bytes", errInconsistentJournal, n, len(e.Body))
+		return nil, fmt.Errorf("%w: %d segments are replaced, and the entry has %d bytes",
+			errInconsistentJournal, n, len(e.Body))
 	}
 	for range n {
 		x.replaced = append(x.replaced, segmentKey{readOffset(r), uint32(r.Int32())})
 	}
 	if n > 0 {
-		s := &logSegment{base: record.Offset(e.Base), end: record.Offset(e.End), generation: uint32(r.Int32()), size: uint32(r.Int32())}
-		s.firstTimestamp, s.maxTimestamp, s.maxTimestampOffset, s.replacedTimestamp = r.Int64(), r.Int64(), readOffset(r), r.Int64()
+		s := &logSegment{
+			base: record.Offset(e.Base), end: record.Offset(e.End), generation: uint32(r.Int32()),
+			size: uint32(r.Int32()),
+		}
+		s.firstTimestamp, s.maxTimestamp = r.Int64(), r.Int64()
+		s.maxTimestampOffset, s.replacedTimestamp = readOffset(r), r.Int64()
 		s.indexSums = indexSums{uint32(r.Int32()), uint32(r.Int32()), uint32(r.Int32()), uint32(r.Int32())}
 		s.markCompacted()
 		x.segment = s
@@ -105,7 +113,8 @@ func (l *Log) replace(r *replacement) error {
 	if len(r.replaced) > 0 {
 		at, ok := l.segments.find(r.replaced)
 		if !ok || r.segment.end != l.segments[at+len(r.replaced)-1].end {
-			return fmt.Errorf("%w: %s has not the segments from offset %d on that were replaced", errInconsistentJournal, l.Name, r.replaced[0].base)
+			return fmt.Errorf("%w: %s has not the segments from offset %d on that were replaced",
+				errInconsistentJournal, l.Name, r.replaced[0].base)
 		}
 		end := at + len(r.replaced)
 		l.markSyncedBelow(r.segment.end)
@@ -120,7 +129,8 @@ func (l *Log) replace(r *replacement) error {
 		l.producers.Txns.RemoveAborted(r.removedAborts)
 		l.invalidate()
 	}
-	l.compaction.cleanEnd, l.compaction.offsetMapEnd = max(l.compaction.cleanEnd, r.cleanEnd), max(l.compaction.offsetMapEnd, r.offsetMapEnd)
+	l.compaction.cleanEnd = max(l.compaction.cleanEnd, r.cleanEnd)
+	l.compaction.offsetMapEnd = max(l.compaction.offsetMapEnd, r.offsetMapEnd)
 	return nil
 }
 

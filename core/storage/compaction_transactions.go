@@ -28,7 +28,10 @@ type markerStamp struct {
 
 // txnOutcomesBelow returns how the transactions ended that have batches below the offset. Requires: all of them have.
 func (l *Log) txnOutcomesBelow(end record.Offset) *txnOutcomes {
-	o := &txnOutcomes{aborted: map[int64][]segment.Aborted{}, lastMarkers: map[int64]markerStamp{}, ongoing: map[int64]bool{}}
+	o := &txnOutcomes{
+		aborted: map[int64][]segment.Aborted{}, lastMarkers: map[int64]markerStamp{},
+		ongoing: map[int64]bool{},
+	}
 	for _, a := range l.AbortedIn(l.start, end) {
 		o.aborted[a.Producer] = append(o.aborted[a.Producer], a)
 	}
@@ -70,7 +73,8 @@ func (o *txnOutcomes) onMarker(h *record.Header) bool {
 
 // filterMarker handles a control batch. Errors: errUnreadable.
 func (s *batchFilter) filterMarker(w *filterScratch, p []byte, h *record.Header) error {
-	isNeeded := h.Count > 0 && !h.Attributes.IsMarker() || s.txns.onMarker(h) || h.BaseOffset >= min(s.retainTombstonesFrom, s.offsets.end)
+	isNeeded := h.Count > 0 && !h.Attributes.IsMarker() || s.txns.onMarker(h) ||
+		h.BaseOffset >= min(s.retainTombstonesFrom, s.offsets.end)
 	_, isListed := s.txns.findAborted(h.ProducerID, h.BaseOffset)
 	switch {
 	case isNeeded || isListed && len(s.removedAborts) == s.maxRemovedAborts:

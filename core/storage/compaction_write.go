@@ -27,7 +27,8 @@ func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, 
 	l.compaction.generation++ // also of what is given up: its name must not be met again
 	first, last := group[0], group[len(group)-1]
 	s := &logSegment{
-		base: first.base, end: last.end, generation: l.compaction.generation, hasGenerationName: true, firstTimestamp: first.firstTimestamp, maxTimestamp: -1, syncedMaxTimestamp: -1,
+		base: first.base, end: last.end, generation: l.compaction.generation, hasGenerationName: true,
+		firstTimestamp: first.firstTimestamp, maxTimestamp: -1, syncedMaxTimestamp: -1,
 	}
 	s.index = newIndex(s.base, &l.config)
 	now := int64(d.env.Clock.Wall())
@@ -41,7 +42,8 @@ func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, 
 	w := &segmentWriter{pass: p, group: group, segment: s, batchFilter: &batchFilter{
 		offsets: p.offsets, epochs: l.epochs.Clone(), producerLastOffsets: l.producers.LastOffsets(last.end),
 		now: now, deleteRetention: l.config.DeleteRetention.Milliseconds(), retainTombstonesFrom: retainFrom, txns: p.txns,
-		nextOffset: first.base, changed: len(group) > 1, maxRemovedAborts: l.directory.env.Limits.Of(env.LimitForgottenAborts),
+		nextOffset: first.base, changed: len(group) > 1,
+		maxRemovedAborts: l.directory.env.Limits.Of(env.LimitForgottenAborts),
 	}}
 	return w, nil
 }
@@ -95,7 +97,8 @@ func (w *segmentWriter) writeOutput(t *task.Task, file env.File) error {
 		return nil
 	}
 	if int64(w.position)+int64(len(w.out)) > math.MaxInt32 {
-		return fmt.Errorf("%w: compressed anew, the segment from offset %d on would be too large", errUnreadable, w.segment.base)
+		return fmt.Errorf("%w: compressed anew, the segment from offset %d on would be too large",
+			errUnreadable, w.segment.base)
 	}
 	for i := range w.outBatches {
 		b, s := &w.outBatches[i], w.segment
@@ -151,7 +154,8 @@ func (w *segmentWriter) syncNames(t *task.Task) error {
 	defer d.trash.unpinDir(l.Name)
 	noOtherNewFiles := !l.dir.hasNewFiles
 	_, err := d.env.Disk.SyncDir(l.dirPath()).Take(t)
-	if err == nil || errors.Is(err, env.ErrTooManyFiles) || errors.Is(err, env.ErrNotExist) || noOtherNewFiles && !l.dir.hasNewFiles && l.dir.syncsInFlight == 0 {
+	if err == nil || errors.Is(err, env.ErrTooManyFiles) || errors.Is(err, env.ErrNotExist) ||
+		noOtherNewFiles && !l.dir.hasNewFiles && l.dir.syncsInFlight == 0 {
 		return err
 	}
 	return fmt.Errorf("%w: %w", errSync, err)

@@ -120,7 +120,8 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d.knobs = newKnobs(e.Limits)
 	d.checkpointer.wake, d.tasks.idle, d.trash.wake = task.NewSignal(e.Loop), task.NewSignal(e.Loop), task.NewSignal(e.Loop)
 	d.large.wakeSyncer = task.NewSignal(e.Loop)
-	d.tasks.wakeScrubber, d.tasks.wakeDirWatcher, d.compactor.wake = task.NewSignal(e.Loop), task.NewSignal(e.Loop), task.NewSignal(e.Loop)
+	d.tasks.wakeScrubber, d.tasks.wakeDirWatcher = task.NewSignal(e.Loop), task.NewSignal(e.Loop)
+	d.compactor.wake = task.NewSignal(e.Loop)
 	d.recovery.active = true
 	if left.leftByKafka() {
 		if err := d.importFromKafka(t, left); err != nil {

@@ -49,7 +49,8 @@ func openIdentity(t *task.Task, e env.Env, o Options) (id Identity, version int,
 	case err != nil:
 		err = fmt.Errorf("%s: %w", name, err)
 	case id.NodeID != o.NodeID:
-		err = fmt.Errorf("%s: the folder is node %d's, this is node %d: set node.id, or give another folder", name, id.NodeID, o.NodeID)
+		err = fmt.Errorf("%s: the folder is node %d's, this is node %d: set node.id, or give another folder",
+			name, id.NodeID, o.NodeID)
 	case o.ClusterID != "" && id.ClusterID != o.ClusterID:
 		err = fmt.Errorf("%s: the folder belongs to cluster %s, not %s", name, id.ClusterID, o.ClusterID)
 	}

@@ -101,7 +101,9 @@ func (in *inspector) timeIndex(base record.Offset) error {
 
 // find walks on from a position to the good batch that holds the offset, and returns where it stopped: at that batch, or at the
 // first beyond it.
-func (w *fileWindow) find(offset record.Offset, at int64, next, base record.Offset) (record.Header, int64, record.Offset, bool, error) {
+func (w *fileWindow) find(
+	offset record.Offset, at int64, next, base record.Offset,
+) (record.Header, int64, record.Offset, bool, error) {
 	for at < w.file.Size {
 		p, err := w.peekBatch(at)
 		if err != nil {

@@ -18,10 +18,12 @@ func (in *inspector) journalSegment() error {
 		if zeros, readErr := in.onlyZeros(0); readErr != nil || !zeros {
 			return in.report("header", err.Error())
 		}
-		return in.report("unused", "", Field{"position", 0}, Field{"bytes", in.file.Size}, Field{"is", "zeros: a segment whose making was cut off"})
+		return in.report("unused", "", Field{"position", 0}, Field{"bytes", in.file.Size},
+			Field{"is", "zeros: a segment whose making was cut off"})
 	}
-	err = in.report("header", problem, Field{"format", facts.Format}, Field{"features", facts.Features}, Field{"number", facts.Number},
-		Field{"bytes", facts.Bytes}, Field{"journal", uuidEncoding.EncodeToString(facts.Journal[:])},
+	err = in.report("header", problem, Field{"format", facts.Format}, Field{"features", facts.Features},
+		Field{"number", facts.Number}, Field{"bytes", facts.Bytes},
+		Field{"journal", uuidEncoding.EncodeToString(facts.Journal[:])},
 		Field{"directory", uuidEncoding.EncodeToString(facts.Directory[:])})
 	if err != nil || problem != "" {
 		return err
@@ -48,11 +50,13 @@ func (in *inspector) journalContext(facts journal.SegmentFacts) (k journal.Known
 		}
 		c, empty, err := journal.InspectCheckpoint(p)
 		if err == nil && !empty && c.Journal == facts.Journal {
-			k.Durable, k.Covered, k.Generation = max(k.Durable, c.Durable), max(k.Covered, c.Sequence), max(k.Generation, c.Generation)
+			k.Durable, k.Covered = max(k.Durable, c.Durable), max(k.Covered, c.Sequence)
+			k.Generation = max(k.Generation, c.Generation)
 		}
 	}
 	number := uint32(facts.Number) + 1
-	if next, err := in.file.openSibling(journal.SegmentName(number)); err == nil && k.InspectNext(next.Bytes, facts, number) != nil {
+	if next, err := in.file.openSibling(journal.SegmentName(number)); err == nil &&
+		k.InspectNext(next.Bytes, facts, number) != nil {
 		k.Doubtful = true
 	}
 	return k
@@ -72,7 +76,8 @@ func (in *inspector) finding(f journal.Finding) error {
 		if !zeros {
 			is = "left from earlier use"
 		}
-		return in.report("unused", "", Field{"position", f.Position}, Field{"bytes", in.file.Size - int64(f.Position)}, Field{"is", is})
+		return in.report("unused", "", Field{"position", f.Position},
+			Field{"bytes", in.file.Size - int64(f.Position)}, Field{"is", is})
 	case f.Kind == journal.Torn:
 		is := "unfinished: nothing says that it was ever durable, so recovery drops it and all behind it"
 		if f.Why != "" {
@@ -82,9 +87,10 @@ func (in *inspector) finding(f journal.Finding) error {
 	case c.Total == 0:
 		return in.report("commit", f.Why, place...)
 	}
-	fields := append(place, Field{"generation", c.Generation}, Field{"bytes", c.Total}, Field{"payload", c.Payload}, Field{"table", c.Table},
-		Field{"copied", c.PreviousTable}, Field{"durable", c.KnownDurable}, Field{"hash", fmt.Sprintf("%016x", c.Hash)},
-		Field{"previous", fmt.Sprintf("%016x", c.PreviousHash)}, Field{"flags", closingText(c.Closing)})
+	fields := append(place, Field{"generation", c.Generation}, Field{"bytes", c.Total}, Field{"payload", c.Payload},
+		Field{"table", c.Table}, Field{"copied", c.PreviousTable}, Field{"durable", c.KnownDurable},
+		Field{"hash", fmt.Sprintf("%016x", c.Hash)}, Field{"previous", fmt.Sprintf("%016x", c.PreviousHash)},
+		Field{"flags", closingText(c.Closing)})
 	if f.Kind == journal.Whole {
 		fields = append(fields, Field{"checksums", "good"})
 	}
@@ -129,10 +135,11 @@ func (in *inspector) entry(e journal.Entry) error {
 		if len(e.Body) < 20 {
 			return in.reportNested("entry", "an entry that makes a log is too short", fields...)
 		}
-		fields = append(fields, Field{"name", string(e.Body[20:])}, Field{"topic", uuidEncoding.EncodeToString(e.Body[:16])})
+		fields = append(fields, Field{"name", string(e.Body[20:])},
+			Field{"topic", uuidEncoding.EncodeToString(e.Body[:16])})
 	case journal.Append, journal.Carried:
-		fields = append(fields, Field{"base", e.Base}, Field{"last", e.End - 1}, Field{"epoch", e.Epoch}, Field{"at", e.Position},
-			Field{"bytes", e.Bytes})
+		fields = append(fields, Field{"base", e.Base}, Field{"last", e.End - 1}, Field{"epoch", e.Epoch},
+			Field{"at", e.Position}, Field{"bytes", e.Bytes})
 		if e.Kind == journal.Append {
 			fields = append(fields, Field{"begins segment", e.Flags&journal.FlagStartsSegment != 0})
 		}
@@ -219,13 +226,14 @@ func (in *inspector) journalCheckpoint() error {
 		return in.report("header", err.Error())
 	}
 	if empty {
-		return in.report("unused", "", Field{"bytes", in.file.Size}, Field{"is", "room for a checkpoint; none was written yet"})
+		return in.report("unused", "", Field{"bytes", in.file.Size},
+			Field{"is", "room for a checkpoint; none was written yet"})
 	}
-	err = in.report("header", "", Field{"number", c.Number}, Field{"generation", c.Generation}, Field{"sequence", c.Sequence},
-		Field{"hash", fmt.Sprintf("%016x", c.Hash)}, Field{"durable", c.Durable},
-		Field{"redo from", fmt.Sprintf("segment %d, position %d", c.Next.Segment, c.Next.Position)}, Field{"oldest", c.Oldest},
-		Field{"journal", uuidEncoding.EncodeToString(c.Journal[:])}, Field{"directory", uuidEncoding.EncodeToString(c.Directory[:])},
-		Field{"state", len(c.State)})
+	err = in.report("header", "", Field{"number", c.Number}, Field{"generation", c.Generation},
+		Field{"sequence", c.Sequence}, Field{"hash", fmt.Sprintf("%016x", c.Hash)}, Field{"durable", c.Durable},
+		Field{"redo from", fmt.Sprintf("segment %d, position %d", c.Next.Segment, c.Next.Position)},
+		Field{"oldest", c.Oldest}, Field{"journal", uuidEncoding.EncodeToString(c.Journal[:])},
+		Field{"directory", uuidEncoding.EncodeToString(c.Directory[:])}, Field{"state", len(c.State)})
 	if err != nil {
 		return err
 	}
@@ -242,8 +250,9 @@ func (in *inspector) state(d *Directory) error {
 	if n := len(d.node.pastDurability); n > 0 {
 		under = durabilityText(int64(d.node.pastDurability[n-1]))
 	}
-	err := in.report("state", "", Field{"last log", uint64(d.lastLogNumber)}, Field{"broker epoch", d.node.brokerEpoch}, Field{"durability", under},
-		Field{"quorum state", len(d.node.quorumState)}, Field{"logs", d.logs.Len()}, Field{"wastes", len(d.trash.items)})
+	err := in.report("state", "", Field{"last log", uint64(d.lastLogNumber)}, Field{"broker epoch", d.node.brokerEpoch},
+		Field{"durability", under}, Field{"quorum state", len(d.node.quorumState)}, Field{"logs", d.logs.Len()},
+		Field{"wastes", len(d.trash.items)})
 	if err != nil {
 		return err
 	}
@@ -253,8 +262,8 @@ func (in *inspector) state(d *Directory) error {
 		}
 	}
 	for _, w := range d.trash.items {
-		err := in.report("waste", "", Field{"log", uint64(w.log)}, Field{"from", w.from}, Field{"to", w.to}, Field{"folder", w.isDir},
-			Field{"renamed", w.renamed})
+		err := in.report("waste", "", Field{"log", uint64(w.log)}, Field{"from", w.from}, Field{"to", w.to},
+			Field{"folder", w.isDir}, Field{"renamed", w.renamed})
 		if err != nil {
 			return err
 		}
@@ -264,9 +273,10 @@ func (in *inspector) state(d *Directory) error {
 
 // logState tells a log of a checkpoint, with all that belongs to it.
 func (in *inspector) logState(l *Log) error {
-	err := in.report("log", "", Field{"number", uint64(l.Number)}, Field{"name", l.Name}, Field{"topic", uuidEncoding.EncodeToString(l.TopicID[:])},
-		Field{"start", l.start}, Field{"end", l.end}, Field{"saved", l.writeback.syncedEnd}, Field{"folder durable", l.dir.durable}, Field{"gaps", l.segments.mayHaveGaps()},
-		Field{"safe bytes", len(l.lastBlock.synced)})
+	err := in.report("log", "", Field{"number", uint64(l.Number)}, Field{"name", l.Name},
+		Field{"topic", uuidEncoding.EncodeToString(l.TopicID[:])}, Field{"start", l.start}, Field{"end", l.end},
+		Field{"saved", l.writeback.syncedEnd}, Field{"folder durable", l.dir.durable},
+		Field{"gaps", l.segments.mayHaveGaps()}, Field{"safe bytes", len(l.lastBlock.synced)})
 	for _, e := range l.epochs.All() {
 		if err == nil {
 			err = in.reportNested("epoch", "", Field{"epoch", e.Epoch}, Field{"start", e.Start})
@@ -280,16 +290,17 @@ func (in *inspector) logState(l *Log) error {
 	for id, known := range l.anchor.producers.All {
 		for _, b := range known.Window {
 			if err == nil {
-				err = in.reportNested("producer", "", Field{"id", id}, Field{"epoch", known.Epoch}, Field{"first sequence", b.FirstSequence},
-					Field{"last sequence", b.LastSequence}, Field{"base", b.Base}, Field{"last", b.End - 1}, Field{"timestamp", b.MaxTimestamp})
+				err = in.reportNested("producer", "", Field{"id", id}, Field{"epoch", known.Epoch},
+					Field{"first sequence", b.FirstSequence}, Field{"last sequence", b.LastSequence},
+					Field{"base", b.Base}, Field{"last", b.End - 1}, Field{"timestamp", b.MaxTimestamp})
 			}
 		}
 	}
 	for _, s := range l.segments {
 		if err == nil {
-			err = in.reportNested("segment", "", Field{"base", s.base}, Field{"end", s.end}, Field{"bytes", s.size}, Field{"sealed", s.sealed},
-				Field{"file", s.fileExists}, Field{"max timestamp", s.maxTimestamp}, Field{"offset entries", s.indexSums.offsetEntries},
-				Field{"time entries", s.indexSums.timeEntries})
+			err = in.reportNested("segment", "", Field{"base", s.base}, Field{"end", s.end}, Field{"bytes", s.size},
+				Field{"sealed", s.sealed}, Field{"file", s.fileExists}, Field{"max timestamp", s.maxTimestamp},
+				Field{"offset entries", s.indexSums.offsetEntries}, Field{"time entries", s.indexSums.timeEntries})
 		}
 	}
 	for i := range l.tail {
@@ -301,10 +312,10 @@ func (in *inspector) logState(l *Log) error {
 }
 
 func (in *inspector) tailBatch(b *batchInfo) error {
-	return in.reportNested("row", "", Field{"base", b.base}, Field{"last", b.end - 1}, Field{"epoch", b.epoch}, Field{"bytes", b.bytes},
-		Field{"journal", fmt.Sprintf("%d:%d", b.location.Segment, b.location.Position)}, Field{"position", b.position},
-		Field{"producer", b.producerID}, Field{"producer epoch", b.producerEpoch}, Field{"sequence", b.sequence},
-		Field{"codec", codecText(b.attributes)}, Field{"gap", b.lost})
+	return in.reportNested("row", "", Field{"base", b.base}, Field{"last", b.end - 1}, Field{"epoch", b.epoch},
+		Field{"bytes", b.bytes}, Field{"journal", fmt.Sprintf("%d:%d", b.location.Segment, b.location.Position)},
+		Field{"position", b.position}, Field{"producer", b.producerID}, Field{"producer epoch", b.producerEpoch},
+		Field{"sequence", b.sequence}, Field{"codec", codecText(b.attributes)}, Field{"gap", b.lost})
 }
 
 var codecNames = [...]string{"none", "gzip", "snappy", "lz4", "zstd"}

@@ -22,7 +22,8 @@ const windowBytes = 1 << 20
 
 // peek returns at least so many bytes from the position on, as far as the file has them.
 func (w *fileWindow) peek(position int64, need int) ([]byte, error) {
-	if from := position - w.base; from >= 0 && from <= int64(w.validBytes) && (int64(w.validBytes)-from >= int64(need) || w.base+int64(w.validBytes) == w.file.Size) {
+	if from := position - w.base; from >= 0 && from <= int64(w.validBytes) &&
+		(int64(w.validBytes)-from >= int64(need) || w.base+int64(w.validBytes) == w.file.Size) {
 		return w.memory[from:w.validBytes], nil
 	}
 	if size := max(need, windowBytes); len(w.memory) < size {
@@ -83,7 +84,8 @@ func (in *inspector) logSegment(base record.Offset) error {
 		if padding, err := in.isPadding(at, good); err != nil || padding {
 			return errors.Join(err, in.report("zeros", "", Field{"position", at}, Field{"bytes", good - at}))
 		}
-		if err := in.report("damage", reason.Error(), Field{"position", at}, Field{"bytes", good - at}, Field{"expected", next}); err != nil {
+		if err := in.report("damage", reason.Error(), Field{"position", at}, Field{"bytes", good - at},
+			Field{"expected", next}); err != nil {
 			return err
 		}
 		at = good

@@ -85,7 +85,8 @@ func redactSecrets(m protocol.Message) (shown protocol.Message, hidden string) {
 			return &shown, "Value"
 		}
 	case *protocol.UserScramCredentialRecord:
-		return &protocol.UserScramCredentialRecord{Name: m.Name, Mechanism: m.Mechanism, Iterations: m.Iterations}, "Salt, StoredKey, ServerKey"
+		return &protocol.UserScramCredentialRecord{Name: m.Name, Mechanism: m.Mechanism, Iterations: m.Iterations},
+			"Salt, StoredKey, ServerKey"
 	}
 	return m, ""
 }

@@ -64,14 +64,20 @@ func (d *Directory) Report() Report {
 }
 
 func (l *Log) report() LogReport {
-	r := LogReport{Number: uint64(l.Number), Name: l.Name, Start: l.start, End: l.end, Bytes: l.bytes, Folder: l.dir.durable}
+	r := LogReport{
+		Number: uint64(l.Number), Name: l.Name, Start: l.start, End: l.end,
+		Bytes: l.bytes, Folder: l.dir.durable,
+	}
 	for _, x := range l.corrupt {
 		r.Doubts = append(r.Doubts, DoubtReport{x.base, x.end - 1, x.reason})
 	}
 	for _, s := range l.segments {
 		fileEnd := l.fileBytes(s)
 		r.Unfilled += int64(s.size - fileEnd)
-		of := SegmentReport{Name: s.fileName(segment.Log), Base: s.base, End: s.end, Bytes: s.size, Filled: fileEnd, Sealed: s.sealed}
+		of := SegmentReport{
+			Name: s.fileName(segment.Log), Base: s.base, End: s.end, Bytes: s.size,
+			Filled: fileEnd, Sealed: s.sealed,
+		}
 		for _, kind := range indexKinds {
 			of.Derived = append(of.Derived, s.fileName(kind))
 		}

@@ -91,7 +91,8 @@ func (in *inspector) offsets() error {
 		return err
 	}
 	for _, o := range offsets {
-		err := in.report("partition", "", Field{"topic", o.Topic}, Field{"partition", o.Partition}, Field{"offset", o.Offset})
+		err := in.report("partition", "", Field{"topic", o.Topic}, Field{"partition", o.Partition},
+			Field{"offset", o.Offset})
 		if err != nil {
 			return err
 		}

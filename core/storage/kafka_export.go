@@ -46,7 +46,8 @@ func (d *Directory) export(t *task.Task) error {
 		}
 		logs = append(logs, l)
 	}
-	if err := forEachParallel(t, "export partition logs", maxConcurrentSyncs, logs, func(t *task.Task, l *Log) error { return d.files.retryWithEviction(t, l.export) }); err != nil {
+	export := func(t *task.Task, l *Log) error { return d.files.retryWithEviction(t, l.export) }
+	if err := forEachParallel(t, "export partition logs", maxConcurrentSyncs, logs, export); err != nil {
 		return err
 	}
 	for _, l := range logs {
@@ -67,9 +68,11 @@ func (l *Log) checkExportable() error {
 	case err != nil:
 		return fmt.Errorf("%w: %w", errNotExportable, err)
 	case len(l.corrupt) > 0:
-		return fmt.Errorf("%w: offsets %d to %d of %s are damaged", errNotExportable, l.corrupt[0].base, l.corrupt[0].end-1, l.Name)
+		return fmt.Errorf("%w: offsets %d to %d of %s are damaged", errNotExportable, l.corrupt[0].base,
+			l.corrupt[0].end-1, l.Name)
 	case l.writeback.syncedEnd < l.end || l.durableEnd < l.end || l.lastBlock.blocksWriteback:
-		return fmt.Errorf("%w: %s has %d of %d offsets in its files", errNotExportable, l.Name, l.writeback.syncedEnd, l.end)
+		return fmt.Errorf("%w: %s has %d of %d offsets in its files", errNotExportable, l.Name,
+			l.writeback.syncedEnd, l.end)
 	}
 	return nil
 }
@@ -99,7 +102,12 @@ func (d *Directory) exportOffsets(t *task.Task, logs []*Log) error {
 	for _, f := range []struct {
 		name    string
 		offsets []segment.PartitionOffset
-	}{{segment.RecoveryPointFile, ends}, {segment.LogStartFile, starts}, {segment.HighWatermarkFile, marks}, {segment.CleanerFile, clean}} {
+	}{
+		{segment.RecoveryPointFile, ends},
+		{segment.LogStartFile, starts},
+		{segment.HighWatermarkFile, marks},
+		{segment.CleanerFile, clean},
+	} {
 		if f.name == segment.CleanerFile && len(f.offsets) == 0 {
 			continue // Kafka makes it when it needs it
 		}
@@ -118,7 +126,8 @@ func (d *Directory) signature() string {
 // releaseOwnership makes the directory Kafka's as much as ours. Requires: it was exported, and the journal is closed.
 func (d *Directory) releaseOwnership(t *task.Task) error {
 	root := d.options.Folder + "/"
-	if err := d.recreateFile(t, root+segment.CleanShutdownFile, segment.EncodeSignedShutdown(d.node.brokerEpoch, d.signature())); err != nil {
+	if err := d.recreateFile(t, root+segment.CleanShutdownFile,
+		segment.EncodeSignedShutdown(d.node.brokerEpoch, d.signature())); err != nil {
 		return err
 	}
 	d.files.closeIdle(true)

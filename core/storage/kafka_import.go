@@ -55,7 +55,8 @@ func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 		return err
 	}
 	if !left.cleanShutdown {
-		d.env.Talk.Say(fmt.Sprintf("Apache Kafka did not stop in order on %s: its logs are being recovered", d.options.Folder))
+		d.env.Talk.Say(fmt.Sprintf("Apache Kafka did not stop in order on %s: its logs are being recovered",
+			d.options.Folder))
 	}
 	for _, name := range names {
 		dir, err := segment.ParseFolder(name)
@@ -69,7 +70,8 @@ func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 	if err := d.importQuorumState(t); err != nil {
 		return err
 	}
-	d.env.Talk.Say(fmt.Sprintf("taking %s over from Apache Kafka: %d logs with %d records", d.options.Folder, d.logs.Len(), im.records))
+	d.env.Talk.Say(fmt.Sprintf("taking %s over from Apache Kafka: %d logs with %d records", d.options.Folder,
+		d.logs.Len(), im.records))
 	return nil
 }
 
@@ -152,5 +154,6 @@ func (d *Directory) importQuorumState(t *task.Task) error {
 		d.node.quorumState = d.options.Votes.FromFile(state)
 		return nil
 	}
-	return fmt.Errorf("%s has no metadata log: it belongs to a broker whose controllers are elsewhere, and can't be taken over alone", d.options.Folder)
+	return fmt.Errorf("%s has no metadata log: it belongs to a broker whose controllers are elsewhere, and can't be taken over alone",
+		d.options.Folder)
 }

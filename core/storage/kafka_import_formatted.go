@@ -45,11 +45,13 @@ func (im *importer) importFormatted(t *task.Task, names []string) error {
 			continue
 		}
 		if name != metadataDir {
-			return fmt.Errorf("%s has an empty folder %s, of a topic that its metadata do not know: remove it", d.options.Folder, name)
+			return fmt.Errorf("%s has an empty folder %s, of a topic that its metadata do not know: remove it",
+				d.options.Folder, name)
 		}
 		path := d.options.Folder + "/" + name
 		id := [16]byte{15: 1}
-		if err := d.writeWholeFile(t, path+"/"+segment.PartitionMetadataFile, segment.EncodePartitionMetadata(id)); err != nil {
+		if err := d.writeWholeFile(t, path+"/"+segment.PartitionMetadataFile,
+			segment.EncodePartitionMetadata(id)); err != nil {
 			return err
 		}
 		if _, err := d.env.Disk.SyncDir(path).Wait(t); err != nil {
@@ -60,7 +62,8 @@ func (im *importer) importFormatted(t *task.Task, names []string) error {
 		l.dir.durable = true
 		d.addLog(l)
 	}
-	d.env.Talk.Say(fmt.Sprintf("%s was formatted for Apache Kafka and not used yet: its cluster begins here", d.options.Folder))
+	d.env.Talk.Say(fmt.Sprintf("%s was formatted for Apache Kafka and not used yet: its cluster begins here",
+		d.options.Folder))
 	return nil
 }
 

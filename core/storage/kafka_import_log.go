@@ -83,7 +83,8 @@ func (im *importer) importLog(t *task.Task, name string, f segment.Folder) error
 
 // isCoordinatorLog says whether the folder is one of the topics in which coordinators keep their state.
 func isCoordinatorLog(name string) bool {
-	return strings.HasPrefix(name, protocol.ConsumerOffsets.String()+"-") || strings.HasPrefix(name, protocol.TransactionState.String()+"-") ||
+	return strings.HasPrefix(name, protocol.ConsumerOffsets.String()+"-") ||
+		strings.HasPrefix(name, protocol.TransactionState.String()+"-") ||
 		strings.HasPrefix(name, protocol.ShareGroupState.String()+"-")
 }
 

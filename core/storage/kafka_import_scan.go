@@ -114,7 +114,8 @@ func (l *Log) importFirstBatch(t *task.Task, s *logSegment) error {
 		return err
 	}
 	if p[16] < 2 {
-		return fmt.Errorf("%s holds records of format %d, from before Kafka 0.11, which are not read here", l.path(s), p[16])
+		return fmt.Errorf("%s holds records of format %d, from before Kafka 0.11, which are not read here",
+			l.path(s), p[16])
 	}
 	s.firstTimestamp = max(int64(binary.BigEndian.Uint64(p[35:])), record.NoTimestamp)
 	modified, err := file.Modified().Wait(t)
@@ -159,7 +160,9 @@ func (im *importer) scanSegment(t *task.Task, l *Log, i int, covered record.Offs
 
 // scanBatches goes from batch to batch to the end of the segment's file and notes what each brings. It returns where it ended,
 // and why if that is not the file's end.
-func (im *importer) scanBatches(t *task.Task, l *Log, s *logSegment, at uint32, next, covered record.Offset) (uint32, error, error) {
+func (im *importer) scanBatches(
+	t *task.Task, l *Log, s *logSegment, at uint32, next, covered record.Offset,
+) (uint32, error, error) {
 	disk := im.d.env.Disk
 	file, err := disk.Open(l.path(s), env.OpenExisting).Wait(t)
 	if err != nil {
@@ -235,7 +238,8 @@ func (im *importer) truncateLog(t *task.Task, l *Log, i int, position uint32, re
 		l.Name, s.end, l.path(s), position, reason, bytes))
 	for _, later := range l.segments[i+1:] {
 		for _, kind := range []segment.Kind{segment.Log, segment.OffsetIndex, segment.TimeIndex} {
-			if _, err := im.d.env.Disk.Remove(l.filePath(later, kind)).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
+			if _, err := im.d.env.Disk.Remove(l.filePath(later, kind)).Wait(t); err != nil &&
+				!errors.Is(err, env.ErrNotExist) {
 				return err
 			}
 		}

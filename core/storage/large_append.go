@@ -79,23 +79,27 @@ func (l *Log) shouldBypassJournal(h *record.Header, arrivingBytes int) bool {
 		return false
 	case len(l.large.pending) > 0: // it can't come before them
 		return true
-	case d.options.LargeBytes == 0 || arrivingBytes < d.options.LargeBytes || l.alwaysSync || l.txnSync.bypassesCache || isCoordinatorLog(l.Name):
+	case d.options.LargeBytes == 0 || arrivingBytes < d.options.LargeBytes || l.alwaysSync || l.txnSync.bypassesCache ||
+		isCoordinatorLog(l.Name):
 		return false
 	}
 	// Where acknowledgements wait for the system's memory alone, that takes the file's part at once.
-	return (d.acksFromPageCache() || d.isDiskBusy() || d.env.Probe.Chance(env.SiteFiledFirst)) && l.canBypassJournal() && d.enableLargeAppendFormat()
+	return (d.acksFromPageCache() || d.isDiskBusy() || d.env.Probe.Chance(env.SiteFiledFirst)) &&
+		l.canBypassJournal() && d.enableLargeAppendFormat()
 }
 
 // canBypassJournal says whether the log's file may be written before the journal knows what.
 func (l *Log) canBypassJournal() bool {
-	return l.canWriteBack() && !l.lastBlock.blocksWriteback && !l.lastBlock.blocksLargeAppends && l.directory.backpressure.shortage == nil
+	return l.canWriteBack() && !l.lastBlock.blocksWriteback && !l.lastBlock.blocksLargeAppends &&
+		l.directory.backpressure.shortage == nil
 }
 
 // isDiskBusy says whether the disk has more to write than it can.
 func (d *Directory) isDiskBusy() bool {
 	waits := (d.journal.Waiting() + d.large.pendingBytes) / d.options.LargeBytes
 	now := d.env.Loop.Now()
-	if waits >= busyFactor || busyLagDivisor*d.writeback.lagBytes >= d.options.Journal.ArenaBytesMax || now < d.large.busyUntil && waits >= stillBusyFactor {
+	if waits >= busyFactor || busyLagDivisor*d.writeback.lagBytes >= d.options.Journal.ArenaBytesMax ||
+		now < d.large.busyUntil && waits >= stillBusyFactor {
 		d.large.busyUntil = now.Add(busyHoldTime)
 	}
 	return now < d.large.busyUntil
@@ -150,12 +154,16 @@ func (l *Log) groupFor(base record.Offset, startsSegment bool, bytes, arrivingBy
 	size := max(bytes, min(arrivingBytes, l.directory.knobs.largeWriteBytes))
 	if n := len(l.large.pending); n > 0 {
 		last := l.large.pending[n-1]
-		if !startsSegment && !last.writing && last.batches < l.directory.knobs.largeWriteBatches && last.memory.Rest() >= bytes {
+		if !startsSegment && !last.writing && last.batches < l.directory.knobs.largeWriteBatches &&
+			last.memory.Rest() >= bytes {
 			return last
 		}
 		size = max(size, min(2*last.bytes, l.directory.knobs.largeWriteBytes)) // there is more than the disk takes one by one
 	}
-	g := &appendGroup{base: base, startsSegment: startsSegment, memory: l.directory.journal.Beside(l.segments[len(l.segments)-1].size, size)}
+	g := &appendGroup{
+		base: base, startsSegment: startsSegment,
+		memory: l.directory.journal.Beside(l.segments[len(l.segments)-1].size, size),
+	}
 	l.large.pending = append(l.large.pending, g)
 	return g
 }

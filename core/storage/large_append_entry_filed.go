@@ -26,7 +26,9 @@ type largeAppendEntry struct {
 }
 
 // encodeLargeAppendEntry makes the entry of batches that stand one behind the other in one segment, which they may begin.
-func encodeLargeAppendEntry(body []byte, s *logSegment, startsSegment bool, batches []batchInfo, partialBlock []byte) journal.Entry {
+func encodeLargeAppendEntry(
+	body []byte, s *logSegment, startsSegment bool, batches []batchInfo, partialBlock []byte,
+) journal.Entry {
 	e := journal.Entry{Kind: journal.Filed, Base: int64(batches[0].base), End: int64(batches[len(batches)-1].end)}
 	if startsSegment {
 		e.Flags = journal.FlagStartsSegment
@@ -82,7 +84,8 @@ func (l *Log) replayBatches(e *journal.Entry) (*largeAppendEntry, error) {
 		l.addJournaled(b)
 	}
 	if l.end != record.Offset(e.End) {
-		return nil, fmt.Errorf("%w: log %d (%s) ends at %d after an entry up to %d", errInconsistentJournal, l.Number, l.Name, l.end, e.End)
+		return nil, fmt.Errorf("%w: log %d (%s) ends at %d after an entry up to %d", errInconsistentJournal,
+			l.Number, l.Name, l.end, e.End)
 	}
 	l.dir.durable, l.writeback.needsSeal = true, l.writeback.needsSeal || e.Flags&journal.FlagStartsSegment != 0
 	for _, s := range l.segments {

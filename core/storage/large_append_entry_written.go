@@ -60,7 +60,8 @@ func (l *Log) journalSynced() {
 	}
 	body := binary.BigEndian.AppendUint32(make([]byte, 0, syncedEntryBytes), at)
 	d.journal.Append(journal.Entry{
-		Kind: journal.Synced, Flags: journal.FlagRequired, Log: uint64(l.Number), Base: int64(s.base), End: int64(l.writeback.syncedEnd),
+		Kind: journal.Synced, Flags: journal.FlagRequired, Log: uint64(l.Number), Base: int64(s.base),
+		End:  int64(l.writeback.syncedEnd),
 		Body: binary.BigEndian.AppendUint32(body, record.Checksum(l.lastBlock.synced)),
 	}, l.lastBlock.synced, false)
 }
@@ -68,7 +69,8 @@ func (l *Log) journalSynced() {
 // replaySynced has the log's files count as durable as far as such an entry says.
 func (l *Log) replaySynced(e *journal.Entry, payload []byte) error {
 	if len(e.Body) != syncedEntryBytes || record.Offset(e.End) > l.end {
-		return fmt.Errorf("%w: log %d (%s) ends at %d, and its files are durable up to %d", errInconsistentJournal, l.Number, l.Name, l.end, e.End)
+		return fmt.Errorf("%w: log %d (%s) ends at %d, and its files are durable up to %d", errInconsistentJournal,
+			l.Number, l.Name, l.end, e.End)
 	}
 	if record.Offset(e.End) <= l.writeback.syncedEnd {
 		return nil

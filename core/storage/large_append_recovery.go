@@ -27,7 +27,9 @@ func (d *Directory) verifyLargeAppends(t *task.Task) error {
 			logs = append(logs, l)
 		}
 	}
-	return forEachParallel(t, "look at large appends", writebackWorkers, logs, func(t *task.Task, l *Log) error { return l.verifyLargeAppends(t) })
+	return forEachParallel(t, "look at large appends", writebackWorkers, logs, func(t *task.Task, l *Log) error {
+		return l.verifyLargeAppends(t)
+	})
 }
 
 // lastUnsyncedLargeAppend returns the last batch that only a file has, and maybe not durably, or nil.
@@ -121,7 +123,8 @@ func (l *Log) readLargeAppend(t *task.Task, b *batchInfo, version uint64) ([]byt
 	isUnwritten := true
 	if err == nil && n >= blockOffset+int(b.bytes) {
 		p := pinned.bytes[blockOffset:][:b.bytes]
-		if h, problem := record.Check(p); problem == nil && h.Length == int(b.bytes) && h.CRC == b.crc && l.matchesHeader(p, b) {
+		if h, problem := record.Check(p); problem == nil && h.Length == int(b.bytes) &&
+			h.CRC == b.crc && l.matchesHeader(p, b) {
 			return p, pinned, nil
 		}
 		isUnwritten = hasZeroSector(p, blockOffset)

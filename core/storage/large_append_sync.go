@@ -39,7 +39,9 @@ func (d *Directory) runLargeAppendSyncer(t *task.Task) {
 		for _, l := range logs {
 			l.large.syncQueued = false
 		}
-		err := forEachParallel(t, "sync large appends", maxConcurrentSyncs, logs, func(t *task.Task, l *Log) error { return l.syncLargeAppends(t) })
+		err := forEachParallel(t, "sync large appends", maxConcurrentSyncs, logs, func(t *task.Task, l *Log) error {
+			return l.syncLargeAppends(t)
+		})
 		switch {
 		case err == nil:
 		case d.handleShortage(err):

@@ -247,7 +247,8 @@ func (l *Log) journalGroup(s *logSegment, g *appendGroup) {
 			partialBlock = nil
 		}
 	}
-	e := encodeLargeAppendEntry(d.large.entryBody[:0], s, g.startsSegment, l.tail[l.tail.search(g.base):l.tail.search(g.end)], partialBlock)
+	e := encodeLargeAppendEntry(d.large.entryBody[:0], s, g.startsSegment,
+		l.tail[l.tail.search(g.base):l.tail.search(g.end)], partialBlock)
 	d.large.entryBody = e.Body
 	e.Kind, e.Log, e.Flags = d.largeAppendKind(), uint64(l.Number), e.Flags|journal.FlagRequired
 	d.journal.Append(e, partialBlock, false)

@@ -206,7 +206,9 @@ func (l *Log) rollAndJournal(p []byte, h *record.Header) (journal.Location, []by
 }
 
 // journalBatch journals a batch that will stand at a position of its file. A large one begins within a block as it will there.
-func (l *Log) journalBatch(p []byte, h *record.Header, startsSegment bool, position uint32) (at journal.Location, memory []byte) {
+func (l *Log) journalBatch(
+	p []byte, h *record.Header, startsSegment bool, position uint32,
+) (at journal.Location, memory []byte) {
 	d := l.directory
 	e := journal.Entry{
 		Kind: journal.Append, Flags: journal.FlagRequired, Log: uint64(l.Number),
@@ -292,9 +294,10 @@ func (l *Log) reset(start record.Offset) {
 	l.segments, l.tail, l.bytes = nil, nil, 0
 	l.start, l.end, l.durableEnd = start, start, start
 	l.durableStart = min(l.durableStart, start)
-	l.writeback.fileEnd, l.writeback.syncedEnd, l.anchor.offset, l.highWatermark = start, start, start, min(l.highWatermark, start)
+	l.writeback.fileEnd, l.writeback.syncedEnd, l.anchor.offset = start, start, start
+	l.highWatermark = min(l.highWatermark, start)
 	l.compaction.cleanEnd, l.compaction.offsetMapEnd, l.compaction.lastPassEnd = start, start, start
-	l.lastBlock.written, l.lastBlock.synced, l.lastBlock.blocksWriteback, l.lastBlock.blocksLargeAppends, l.lastBlock.maybeTorn = nil, nil, false, false, false
+	l.lastBlock = lastBlock{}
 	l.corrupt = nil
 	l.invalidate()
 	l.epochs = epochs.Cache{}

@@ -57,7 +57,8 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 		l.reset(cutoff) // the batch that the start lies in goes, and with it the last one
 		return
 	}
-	block, syncedBlock := l.truncatedBlock(l.lastBlock.written, l.writeback.fileEnd, cutoff, position), l.truncatedBlock(l.lastBlock.synced, l.writeback.syncedEnd, cutoff, position)
+	block := l.truncatedBlock(l.lastBlock.written, l.writeback.fileEnd, cutoff, position)
+	syncedBlock := l.truncatedBlock(l.lastBlock.synced, l.writeback.syncedEnd, cutoff, position)
 	n := sort.Search(len(l.tail), func(i int) bool { return l.tail[i].end > cutoff })
 	l.truncatePending(cutoff)
 	l.tail = l.tail[:n:n] // who writes rows to a checkpoint keeps those that go

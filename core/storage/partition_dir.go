@@ -45,7 +45,8 @@ func (l *Log) createDir(t *task.Task) error {
 	if _, err := d.env.Disk.MakeFolder(l.dirPath()).Wait(t); err != nil {
 		return err
 	}
-	if err := d.writeWholeFile(t, l.dirPath()+"/"+segment.PartitionMetadataFile, segment.EncodePartitionMetadata(l.TopicID)); err != nil {
+	if err := d.writeWholeFile(t, l.dirPath()+"/"+segment.PartitionMetadataFile,
+		segment.EncodePartitionMetadata(l.TopicID)); err != nil {
 		return err
 	}
 	for _, dir := range []string{l.dirPath(), d.options.Folder} {
@@ -74,7 +75,8 @@ func (l *Log) renameStrayDir(t *task.Task) error {
 		f.ID = fmt.Sprintf("%016x%016x", uint64(l.Number), n)
 		_, err := d.env.Disk.Rename(l.dirPath(), d.options.Folder+"/"+f.String()).Wait(t)
 		if err == nil {
-			d.env.Talk.Say(fmt.Sprintf("STRAY: %s held records that this broker knows nothing of; they are in %s now, and not served", l.dirPath(), f))
+			d.env.Talk.Say(fmt.Sprintf("STRAY: %s held records that this broker knows nothing of; they are in %s now, and not served",
+				l.dirPath(), f))
 		}
 		if !errors.Is(err, env.ErrExist) {
 			return err

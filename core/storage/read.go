@@ -227,10 +227,12 @@ func (l *Log) viewBatch(at record.Offset, toSend bool) (batchView, bool, error) 
 
 // matchesHeader says whether the bytes are those of the row.
 func (l *Log) matchesHeader(p []byte, b *batchInfo) bool {
-	return record.Offset(binary.BigEndian.Uint64(p)) == b.base && record.LeaderEpoch(binary.BigEndian.Uint32(p[12:])) == b.epoch
+	return record.Offset(binary.BigEndian.Uint64(p)) == b.base &&
+		record.LeaderEpoch(binary.BigEndian.Uint32(p[12:])) == b.epoch
 }
 
 // mismatchError is the error for bytes that are not the row's.
 func (b *batchInfo) mismatchError() error {
-	return fmt.Errorf("journal-%010d.segment, position %d: the stored batch says another offset or epoch", b.location.Segment, b.location.Position)
+	return fmt.Errorf("journal-%010d.segment, position %d: the stored batch says another offset or epoch",
+		b.location.Segment, b.location.Position)
 }

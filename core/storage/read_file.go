@@ -50,10 +50,12 @@ func (l *Log) load(offset record.Offset, toSend bool) *task.Pending[task.Done] {
 	if i := l.tail.search(offset); i < len(l.tail) && l.tail[i].base <= offset && l.tail[i].end > l.writeback.fileEnd {
 		done := task.NewPending[task.Done](loop)
 		if l.tail[i].bypassesJournal() { // who fills the log will find that, too, and put it in doubt
-			done.Complete(task.Done{}, fmt.Errorf("%w: offset %d of %s was in a file that was removed", protocol.ErrKafkaStorageError, offset, l.Name))
+			done.Complete(task.Done{}, fmt.Errorf("%w: offset %d of %s was in a file that was removed",
+				protocol.ErrKafkaStorageError, offset, l.Name))
 			return done
 		}
-		assert.That(l.tail[i].lost || l.tail[i].location.Segment >= l.directory.journal.First(), "what no file has is in the journal")
+		assert.That(l.tail[i].lost || l.tail[i].location.Segment >= l.directory.journal.First(),
+			"what no file has is in the journal")
 		l.directory.journal.Load(l.tail[i].location, l.tail[i].bytes).Then(func(_ task.Done, err error) {
 			done.Complete(task.Done{}, loadError(err))
 		})
@@ -107,7 +109,8 @@ const readAheadRanges = 2
 func (l *Log) readAhead(r *cachedRange) {
 	last, unread := l.directory.readCache.unread(r)
 	next := last.end()
-	if r.sequential && unread < readAheadRanges && next < l.writeback.fileEnd && !l.isInArena(next) && l.directory.readCache.canReadAhead() {
+	if r.sequential && unread < readAheadRanges && next < l.writeback.fileEnd && !l.isInArena(next) &&
+		l.directory.readCache.canReadAhead() {
 		l.directory.env.Probe.Sometimes(env.MarkReadAhead)
 		l.loadRange(next, r.toSend)
 	}
@@ -159,7 +162,8 @@ func (l *Log) loadFile(t *task.Task, offset record.Offset, toSend bool) error {
 	err := sc.scan(t, func(h *record.Header, p []byte) bool {
 		if h.EndOffset() > offset {
 			from := sc.position - sc.memoryStart
-			r.batches = append(r.batches, cachedBatch{h.BaseOffset, h.EndOffset(), from, from + uint32(len(p)), h.LeaderEpoch})
+			r.batches = append(r.batches,
+				cachedBatch{h.BaseOffset, h.EndOffset(), from, from + uint32(len(p)), h.LeaderEpoch})
 			r.memory = sc.detach()
 		}
 		return true

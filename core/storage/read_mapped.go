@@ -94,7 +94,10 @@ func (sc *scanner) seekRange(t *task.Task, offset record.Offset, known bool) (en
 			}
 		}
 	}
-	fresh := rangeBoundaries{segment: s, version: sc.version, spacing: spacing, position: sc.position, nextOffset: sc.nextOffset}
+	fresh := rangeBoundaries{
+		segment: s, version: sc.version, spacing: spacing, position: sc.position,
+		nextOffset: sc.nextOffset,
+	}
 	size, base := s.size, s.base
 	inspect := func(x *segment.Index) {
 		fresh.ends = nil // it may be called again, when the index has to be read anew

@@ -32,7 +32,9 @@ func (l *Log) FindTimestamp(timestamp int64, from, limit record.Offset) *task.Pe
 		}
 		if s.base < l.tailStart() {
 			done := task.NewPending[Located](loop)
-			loop.Go("find a timestamp", func(t *task.Task) { done.Complete(l.findInFilesWithRetry(t, timestamp, from, limit)) })
+			loop.Go("find a timestamp", func(t *task.Task) {
+				done.Complete(l.findInFilesWithRetry(t, timestamp, from, limit))
+			})
 			return done
 		}
 		break
@@ -114,14 +116,18 @@ func (l *Log) FindMaxTimestamp(from, limit record.Offset) *task.Pending[Located]
 	}
 	done := task.NewPending[Located](loop)
 	loop.Go("find the greatest timestamp", func(t *task.Task) {
-		done.Complete(retryIfStale(t, l, func(t *task.Task) (Located, error) { return l.scanMaxTimestamp(t, max(from, l.start), limit) }))
+		done.Complete(retryIfStale(t, l, func(t *task.Task) (Located, error) {
+			return l.scanMaxTimestamp(t, max(from, l.start), limit)
+		}))
 	})
 	return done
 }
 
 // knowsMaxTimestamp says whether each segment knows its greatest timestamp among the batches that end in (from, limit].
 func (l *Log) knowsMaxTimestamp(from, limit record.Offset) bool {
-	return !slices.ContainsFunc(l.segments, func(s *logSegment) bool { return s.end > from && s.base < limit && !s.knowsMaxTimestamp(from, limit) })
+	return !slices.ContainsFunc(l.segments, func(s *logSegment) bool {
+		return s.end > from && s.base < limit && !s.knowsMaxTimestamp(from, limit)
+	})
 }
 
 // knowsMaxTimestamp says whether the batch that has the segment's greatest timestamp is one of those from the offset on. It is not if it was
@@ -137,7 +143,8 @@ func (s *logSegment) knowsMaxTimestamp(from, limit record.Offset) bool {
 // scanMaxTimestamp does the same, and looks through the files of segments that do not know it.
 func (l *Log) scanMaxTimestamp(t *task.Task, from, limit record.Offset) (found Located, err error) {
 	note := func(at Located) {
-		if at.End > from && at.End <= limit && at.MaxTimestamp >= 0 && (!found.Found || at.MaxTimestamp > found.MaxTimestamp) {
+		if at.End > from && at.End <= limit && at.MaxTimestamp >= 0 &&
+			(!found.Found || at.MaxTimestamp > found.MaxTimestamp) {
 			found = at
 		}
 	}
@@ -222,7 +229,9 @@ func (l *Log) segmentMaxTimestamp(s *logSegment, from, limit record.Offset) (fou
 // findInFilesWithRetry is findInFiles, and begins anew when a segment was replaced meanwhile, or the start of the log moved. Errors: as of
 // FindTimestamp.
 func (l *Log) findInFilesWithRetry(t *task.Task, timestamp int64, from, limit record.Offset) (Located, error) {
-	return retryIfStale(t, l, func(t *task.Task) (Located, error) { return l.findInFiles(t, timestamp, max(from, l.start), limit) })
+	return retryIfStale(t, l, func(t *task.Task) (Located, error) {
+		return l.findInFiles(t, timestamp, max(from, l.start), limit)
+	})
 }
 
 // retryIfStale looks for something in files of the log until none of them is replaced meanwhile.
@@ -230,7 +239,8 @@ func retryIfStale(t *task.Task, l *Log, find func(t *task.Task) (Located, error)
 	for {
 		swaps, version := l.compaction.swaps, l.version
 		found, err := find(t)
-		if !errors.Is(err, errStale) || l.compaction.swaps == swaps && l.version == version || l.directory.logs.At(l.Number) != l {
+		if !errors.Is(err, errStale) || l.compaction.swaps == swaps && l.version == version ||
+			l.directory.logs.At(l.Number) != l {
 			return found, err
 		}
 	}

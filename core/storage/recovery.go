@@ -46,7 +46,8 @@ func (r replayer) Unproven(from journal.Location) (pieces []journal.Piece) {
 				continue
 			}
 			pieces = append(pieces, journal.Piece{
-				Log: uint64(l.Number), Base: int64(b.base), End: int64(b.end), Epoch: int32(b.epoch), At: b.location, Bytes: b.bytes,
+				Log: uint64(l.Number), Base: int64(b.base), End: int64(b.end), Epoch: int32(b.epoch),
+				At: b.location, Bytes: b.bytes,
 			})
 		}
 	}
@@ -67,7 +68,8 @@ func (r replayer) Carried(p journal.Piece, at journal.Location) {
 	}
 	base, end := record.Offset(p.Base), record.Offset(p.End)
 	i := l.tail.search(base)
-	if i == len(l.tail) || l.tail[i].base != base || l.tail[i].end != end || l.tail[i].epoch != record.LeaderEpoch(p.Epoch) {
+	if i == len(l.tail) || l.tail[i].base != base || l.tail[i].end != end ||
+		l.tail[i].epoch != record.LeaderEpoch(p.Epoch) {
 		return // it was cut off since, or is in a file
 	}
 	l.tail[i].location = at
@@ -92,8 +94,8 @@ func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Locati
 	case journal.Carried:
 		r.Carried(journal.Piece{Log: e.Log, Base: e.Base, End: e.End, Epoch: e.Epoch}, at)
 		return nil
-	case journal.Append, journal.Truncate, journal.Reset, journal.StartMoved, journal.EpochStart, journal.Drop, journal.Doubt, journal.Replaced,
-		journal.Filed, journal.Written, journal.Synced:
+	case journal.Append, journal.Truncate, journal.Reset, journal.StartMoved, journal.EpochStart, journal.Drop,
+		journal.Doubt, journal.Replaced, journal.Filed, journal.Written, journal.Synced:
 	}
 	l, ok := d.logs.Get(LogNumber(e.Log))
 	if !ok && d.recovery.droppedLogs.At(LogNumber(e.Log)) && !d.recovery.droppedUntil.Before(after) {
@@ -164,7 +166,8 @@ func (r replayer) Damaged(e journal.Entry, after journal.Moment, at journal.Loca
 		l.roll(record.Offset(e.Base))
 	}
 	lost := batchInfo{
-		base: record.Offset(e.Base), end: record.Offset(e.End), location: at, bytes: e.Bytes, epoch: record.LeaderEpoch(e.Epoch),
+		base: record.Offset(e.Base), end: record.Offset(e.End), location: at, bytes: e.Bytes,
+		epoch:        record.LeaderEpoch(e.Epoch),
 		maxTimestamp: -1, producerID: record.NoProducer, lost: true,
 	}
 	lost.decodeProducer(e.Body)
@@ -177,7 +180,8 @@ func (r replayer) Damaged(e journal.Entry, after journal.Moment, at journal.Loca
 // them durably.
 func (l *Log) markCorruptInTail(e journal.Entry, at journal.Location, reason string) {
 	i := l.tail.search(record.Offset(e.Base))
-	if i == len(l.tail) || l.tail[i].base != record.Offset(e.Base) || l.tail[i].location != at || l.tail[i].end <= l.writeback.syncedEnd {
+	if i == len(l.tail) || l.tail[i].base != record.Offset(e.Base) || l.tail[i].location != at ||
+		l.tail[i].end <= l.writeback.syncedEnd {
 		return
 	}
 	l.tail[i].lost = true
@@ -188,7 +192,8 @@ func (r replayer) create(e journal.Entry) error {
 	if len(e.Body) < 20 || LogNumber(e.Log) <= r.d.lastLogNumber {
 		return fmt.Errorf("%w: log %d is created after log %d", errInconsistentJournal, e.Log, r.d.lastLogNumber)
 	}
-	l := newLog(r.d, LogNumber(e.Log), [16]byte(e.Body[:16]), int32(binary.BigEndian.Uint32(e.Body[16:])), string(e.Body[20:]))
+	l := newLog(r.d, LogNumber(e.Log), [16]byte(e.Body[:16]),
+		int32(binary.BigEndian.Uint32(e.Body[16:])), string(e.Body[20:]))
 	r.d.lastLogNumber = l.Number
 	if mutant.On(mutant.DroppedLogRedone) {
 		l = r.d.reuseLogByName(l)
@@ -200,7 +205,8 @@ func (r replayer) create(e journal.Entry) error {
 // replayAppend indexes what an append entry holds. Redo compares offsets, never bytes (rule J11).
 func (l *Log) replayAppend(e journal.Entry, at journal.Location, payload []byte) error {
 	if !l.canFollow(record.Offset(e.Base), record.Offset(e.End)) {
-		return fmt.Errorf("%w: log %d (%s) ends at %d and an append begins at %d", errInconsistentJournal, l.Number, l.Name, l.end, e.Base)
+		return fmt.Errorf("%w: log %d (%s) ends at %d and an append begins at %d", errInconsistentJournal,
+			l.Number, l.Name, l.end, e.Base)
 	}
 	if e.Flags&journal.FlagStartsSegment != 0 || len(l.segments) == 0 {
 		l.roll(record.Offset(e.Base))
@@ -211,14 +217,16 @@ func (l *Log) replayAppend(e journal.Entry, at journal.Location, payload []byte)
 			return fmt.Errorf("%w: log %d (%s) at offset %d: %w", errInconsistentJournal, l.Number, l.Name, l.end, err)
 		}
 		if !l.canFollow(h.BaseOffset, h.EndOffset()) {
-			return fmt.Errorf("%w: log %d (%s) ends at %d and a batch begins at %d", errInconsistentJournal, l.Number, l.Name, l.end, h.BaseOffset)
+			return fmt.Errorf("%w: log %d (%s) ends at %d and a batch begins at %d", errInconsistentJournal, l.Number,
+				l.Name, l.end, h.BaseOffset)
 		}
 		l.addJournaled(newBatchInfo(payload, &h, at))
 		at.Position += uint32(h.Length)
 		payload = payload[h.Length:]
 	}
 	if l.end != record.Offset(e.End) {
-		return fmt.Errorf("%w: log %d (%s) ends at %d after an append to %d", errInconsistentJournal, l.Number, l.Name, l.end, e.End)
+		return fmt.Errorf("%w: log %d (%s) ends at %d after an append to %d", errInconsistentJournal,
+			l.Number, l.Name, l.end, e.End)
 	}
 	return nil
 }

@@ -56,7 +56,8 @@ func (l *Log) loadIndex(t *task.Task, s *logSegment, version uint64) error {
 // activeTailBatch returns the row of the batch with the offset, if s is the active segment and the log still has the row.
 func (l *Log) activeTailBatch(s *logSegment, offset record.Offset) *batchInfo {
 	i := l.tail.search(offset)
-	if n := len(l.segments); n == 0 || s != l.segments[n-1] || i == len(l.tail) || l.tail[i].base > offset || l.tail[i].lost {
+	if n := len(l.segments); n == 0 || s != l.segments[n-1] || i == len(l.tail) ||
+		l.tail[i].base > offset || l.tail[i].lost {
 		return nil
 	}
 	return &l.tail[i]

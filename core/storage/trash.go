@@ -97,7 +97,8 @@ func (l *Log) discardFile(s *logSegment, kind segment.Kind, replaced bool) {
 	for _, name := range l.fileNames(s, kind) {
 		from := l.Name + "/" + name
 		d.trash.add(&trashItem{
-			log: l.Number, from: from, to: from + deletedSuffix, sequence: sequence, replaced: replaced, delay: l.config.FileDeleteDelay,
+			log: l.Number, from: from, to: from + deletedSuffix, sequence: sequence, replaced: replaced,
+			delay: l.config.FileDeleteDelay,
 		})
 	}
 }
@@ -175,7 +176,8 @@ func (d *Directory) renameTrash(t *task.Task) error {
 	var moved []*trashItem
 	var parents ordered.Map[string, bool]
 	for _, w := range append([]*trashItem(nil), d.trash.items...) {
-		if w.renamed || w.replaced || w.sequence > d.journal.Marks().Durable || d.trash.inUse.At(w.partitionDir()) > 0 || d.mustYieldToClose() {
+		if w.renamed || w.replaced || w.sequence > d.journal.Marks().Durable ||
+			d.trash.inUse.At(w.partitionDir()) > 0 || d.mustYieldToClose() {
 			continue
 		}
 		if err := d.renameTrashItem(t, w); err != nil {
@@ -252,7 +254,8 @@ func (d *Directory) isNameReused(w *trashItem) bool {
 		return false
 	}
 	for _, l := range d.logs.All {
-		if l.Name == w.partitionDir() && slices.ContainsFunc(l.segments, func(s *logSegment) bool { return s.fileExists && (w.isDir || l.isFileOf(s, w)) }) {
+		usesName := func(s *logSegment) bool { return s.fileExists && (w.isDir || l.isFileOf(s, w)) }
+		if l.Name == w.partitionDir() && slices.ContainsFunc(l.segments, usesName) {
 			return true
 		}
 	}

@@ -98,7 +98,8 @@ func (l *Log) writeBack(t *task.Task) (more bool, err error) {
 // canWriteBack says whether the log's files may be written now.
 func (l *Log) canWriteBack() bool {
 	d := l.directory
-	return d.logs.At(l.Number) == l && (l.writeback.barrier <= d.journal.Marks().Durable || l.large.verifying) && !l.awaitsTrashRename()
+	return d.logs.At(l.Number) == l && (l.writeback.barrier <= d.journal.Marks().Durable || l.large.verifying) &&
+		!l.awaitsTrashRename()
 }
 
 // awaitsTrashRename says whether files of the log's name wait for another one. A start that looks at what the log's own files have knows that none does.

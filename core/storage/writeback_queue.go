@@ -69,5 +69,6 @@ func (d *Directory) popOld() *Log {
 func (d *Directory) backlogAge() (isOld, isLate bool) {
 	_, distance := d.peekOldest()
 	limit := d.options.Journal.ArenaBytesMax
-	return oldArenaDivisor*distance >= limit, lateArenaDivisor*distance >= limit && d.writeback.ageQueue.Len() >= d.knobs.manyLogs
+	return oldArenaDivisor*distance >= limit,
+		lateArenaDivisor*distance >= limit && d.writeback.ageQueue.Len() >= d.knobs.manyLogs
 }

@@ -87,15 +87,16 @@ func (l *Log) syncSegments(t *task.Task, segments []*logSegment, fileEnd record.
 		s := segments[one]
 		return l.syncSegment(t, s, s.isClosed(fileEnd, s == last))
 	}
-	return forEachParallel(t, "sync segments", min(due, maxConcurrentSegmentSyncs), segments, func(t *task.Task, s *logSegment) error {
-		if !s.needsSync(fileEnd, s == last) {
-			return nil
-		}
-		if l.version != version || l.directory.logs.At(l.Number) != l {
-			return errStale
-		}
-		return l.syncSegment(t, s, s.isClosed(fileEnd, s == last))
-	})
+	return forEachParallel(t, "sync segments", min(due, maxConcurrentSegmentSyncs), segments,
+		func(t *task.Task, s *logSegment) error {
+			if !s.needsSync(fileEnd, s == last) {
+				return nil
+			}
+			if l.version != version || l.directory.logs.At(l.Number) != l {
+				return errStale
+			}
+			return l.syncSegment(t, s, s.isClosed(fileEnd, s == last))
+		})
 }
 
 // isClosed says whether the segment takes no more, when the log is filled so far.
@@ -214,7 +215,8 @@ func (l *Log) rebuildFromJournal(t *task.Task, s *logSegment, p []byte, from uin
 	version := l.version
 	var batches []batchInfo
 	for _, b := range l.tail {
-		if b.base >= s.base && b.end <= s.end && b.position+b.bytes > from && !l.directory.journal.IsGone(b.location) && !b.lost {
+		if b.base >= s.base && b.end <= s.end && b.position+b.bytes > from &&
+			!l.directory.journal.IsGone(b.location) && !b.lost {
 			batches = append(batches, b)
 		}
 	}

@@ -105,7 +105,8 @@ func (d *Directory) updateLag() {
 
 // isLagging says whether logs lag too far behind the journal: all together, or one that gets more than others do.
 func (d *Directory) isLagging() bool {
-	return (2*d.writeback.lagBytes >= d.options.Journal.ArenaBytesMax || d.writeback.late || d.large.pendingBytes >= d.maxPendingBytes()) && d.backpressure.shortage == nil
+	return (2*d.writeback.lagBytes >= d.options.Journal.ArenaBytesMax || d.writeback.late ||
+		d.large.pendingBytes >= d.maxPendingBytes()) && d.backpressure.shortage == nil
 }
 
 // isLate says whether the log lacks much, and what it lacks will soon have left the arena.
@@ -159,7 +160,8 @@ func (d *Directory) addBacklog(l *Log, bytes int) {
 
 // enqueueIfFull puts a log that lacks a whole piece on the list of those that do.
 func (d *Directory) enqueueIfFull(l *Log) {
-	if l.writeback.backlogBytes >= d.writeback.writeBytes && !l.writeback.inFullQueue && !l.locks.files.locked && !d.recovery.active {
+	if l.writeback.backlogBytes >= d.writeback.writeBytes && !l.writeback.inFullQueue &&
+		!l.locks.files.locked && !d.recovery.active {
 		l.writeback.inFullQueue = true
 		d.writeback.fullQueue = append(d.writeback.fullQueue, l)
 	}
@@ -172,7 +174,8 @@ func (d *Directory) popFull() (oldest *Log) {
 	left := d.writeback.fullQueue[:0]
 	for _, l := range d.writeback.fullQueue {
 		b := l.firstUnwritten()
-		if d.logs.At(l.Number) != l || l.writeback.backlogBytes < d.writeback.writeBytes || l.locks.files.locked || b == nil {
+		if d.logs.At(l.Number) != l || l.writeback.backlogBytes < d.writeback.writeBytes ||
+			l.locks.files.locked || b == nil {
 			l.writeback.inFullQueue = false
 			continue
 		}
@@ -229,7 +232,8 @@ func (l *Log) unlockAndRequeue() {
 // throttleWriteback leaves the device to commits for a while, if the journal is not in need of room (rule A2), and the logs do not lag so
 // far that what they lack may have to be read back from the journal.
 func (d *Directory) throttleWriteback(t *task.Task) {
-	if !d.stopping && 4*d.journal.BytesUsed() < d.options.Journal.BytesMax && 4*d.writeback.lagBytes < d.options.Journal.ArenaBytesMax {
+	if !d.stopping && 4*d.journal.BytesUsed() < d.options.Journal.BytesMax &&
+		4*d.writeback.lagBytes < d.options.Journal.ArenaBytesMax {
 		t.Sleep(d.env.Loop.Now().Add(writebackPause))
 	}
 }

@@ -46,7 +46,8 @@ func (j *Journal) append(e Entry, payload []byte, mustSync bool, c *commit) (Loc
 // openFor returns the open commit with room for one more entry, after sealing one that has none.
 func (j *Journal) openFor(entry, payload int) *commit {
 	if c := j.commits.open; c != nil {
-		if j.fits(c, entry+payload) && !j.tableTooLong(c, entry) && !(c.entries > 0 && j.env.Probe.Chance(env.SiteCommitTiny)) {
+		if j.fits(c, entry+payload) && !j.tableTooLong(c, entry) &&
+			!(c.entries > 0 && j.env.Probe.Chance(env.SiteCommitTiny)) {
 			return c
 		}
 		j.seal()

@@ -15,7 +15,8 @@ func (j *Journal) Audit(a *assert.Audit) {
 		}
 	}
 	if bytes != j.arena.bytes || cold != j.arena.coldBytes {
-		a.Wrong("the journal has %d bytes of memory, %d of them read back, and counts %d and %d", bytes, cold, j.arena.bytes, j.arena.coldBytes)
+		a.Wrong("the journal has %d bytes of memory, %d of them read back, and counts %d and %d", bytes, cold,
+			j.arena.bytes, j.arena.coldBytes)
 	}
 	commits := j.commits.queue.Len() + j.commits.inFlight.Len()
 	if j.commits.open != nil {

@@ -121,7 +121,8 @@ func parseCheckpoint(p []byte) (c checkpoint, ok bool, err error) {
 		return c, false, nil
 	}
 	if v, f := be.Uint16(p[8:]), be.Uint32(p[12:]); v > formatNewest || f&^featuresKnown != 0 {
-		return c, false, fmt.Errorf("the journal's checkpoint has format %d and features %#x, this version reads up to format %d: start a newer version on this folder", v, f, formatNewest)
+		return c, false, fmt.Errorf("the journal's checkpoint has format %d and features %#x, this version reads up to format %d: start a newer version on this folder",
+			v, f, formatNewest)
 	}
 	c.format = be.Uint16(p[8:])
 	c.number, c.oldest = be.Uint64(p[16:]), be.Uint32(p[24:])
@@ -188,7 +189,8 @@ func (c *loadedCheckpoints) fallbackMessage() string {
 	if c.intact != 1 || c.problem == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s; recovery goes on from %s, number %d, and the journal behind it, which was kept for that", c.problem, c.name, c.newest.number)
+	return fmt.Sprintf("%s; recovery goes on from %s, number %d, and the journal behind it, which was kept for that",
+		c.problem, c.name, c.newest.number)
 }
 
 // annotate says of a failed start that it could not begin where the last one left off.
@@ -278,7 +280,8 @@ func (j *Journal) Checkpoint(t *task.Task, b Boundary, until uint64, state [][]b
 		return err
 	}
 	c := checkpoint{
-		format: j.format, number: j.lastCheckpoint.number + 1, id: j.id, generation: j.generation, durable: j.checkpointDurable(until),
+		format: j.format, number: j.lastCheckpoint.number + 1, id: j.id, generation: j.generation,
+		durable:  j.checkpointDurable(until),
 		sequence: b.sequence, hash: b.hash, next: b.next, oldest: min(oldest, b.next.Segment), state: state,
 	}
 	if mutant.On(mutant.RecycledEarly) {

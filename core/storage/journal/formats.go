@@ -37,7 +37,8 @@ func (j *Journal) MayHold(k Kind) bool { return j.lastCheckpoint.format >= forma
 
 // checkKind looks at an entry that is appended.
 func (j *Journal) checkKind(k Kind) {
-	assert.That(formatOf(k) == formatBase || j.MayHold(k), "a version that does not know an entry refuses the journal before it meets it")
+	assert.That(formatOf(k) == formatBase || j.MayHold(k),
+		"a version that does not know an entry refuses the journal before it meets it")
 }
 
 // replayEntry redoes an entry. Where recovery began at the checkpoint before the one that allowed this kind, the journal has its format all

@@ -178,7 +178,8 @@ func (in *inspector) follows(h *commitHeader) bool {
 
 // wasDropped says whether the commit was torn once, and dropped by a recovery.
 func (in *inspector) wasDropped(h *commitHeader) bool {
-	return h.generation < in.last.generation || h.sequence > max(in.context.Durable, in.context.Covered) && h.generation < in.context.Generation
+	return h.generation < in.last.generation ||
+		h.sequence > max(in.context.Durable, in.context.Covered) && h.generation < in.context.Generation
 }
 
 // classifyBadCommit decides what a bad place is, by what is found from a later place on.
@@ -209,7 +210,8 @@ func (in *inspector) classifyBadCommit(f Finding, from int64) (Finding, int64, e
 		}
 		f.Kind, f.Why = Damaged, fmt.Sprintf("%s, and commits up to %d were durable", f.Why, durable)
 		if resumeAt > 0 {
-			in.last, in.hash = commitHeader{sequence: first.sequence - 1, generation: in.last.generation}, first.previousHash
+			in.last = commitHeader{sequence: first.sequence - 1, generation: in.last.generation}
+			in.hash = first.previousHash
 		}
 		return f, resumeAt, nil
 	}
@@ -266,9 +268,10 @@ func InspectCommit(p []byte) Finding {
 
 func (h *commitHeader) info(hash uint64) CommitFacts {
 	return CommitFacts{
-		Sequence: h.sequence, Generation: h.generation, KnownDurable: h.knownDurable, Hash: hash, PreviousHash: h.previousHash,
-		Closing: h.flags&flagClosing != 0,
-		Total:   h.total, Payload: h.payload, Table: h.table, PreviousTable: h.previousTable,
+		Sequence: h.sequence, Generation: h.generation, KnownDurable: h.knownDurable, Hash: hash,
+		PreviousHash: h.previousHash,
+		Closing:      h.flags&flagClosing != 0,
+		Total:        h.total, Payload: h.payload, Table: h.table, PreviousTable: h.previousTable,
 	}
 }
 

@@ -154,7 +154,8 @@ func (j *Journal) writeStartupCheckpoint(t *task.Task, found loadedCheckpoints, 
 	}
 	state, oldest := redo.Snapshot(now, j.position)
 	c := checkpoint{
-		format: j.format, number: last.number + 1, id: j.id, generation: j.generation, durable: j.checkpointDurable(j.sequence),
+		format: j.format, number: last.number + 1, id: j.id, generation: j.generation,
+		durable:  j.checkpointDurable(j.sequence),
 		sequence: j.sequence, hash: j.sealed.hash, next: j.position, oldest: min(oldest, j.position.Segment), state: state,
 	}
 	if mutant.On(mutant.RecoveryNotIdempotent) {
@@ -304,7 +305,8 @@ func (j *Journal) adoptSpare(t *task.Task, file env.File, number uint32, names [
 		return err
 	}
 	headerNumber := uint32(binary.BigEndian.Uint64(head[16:]))
-	if size == int64(j.options.SegmentBytes) && (headerNumber == number || !slices.Contains(names, segmentName(headerNumber))) {
+	if size == int64(j.options.SegmentBytes) &&
+		(headerNumber == number || !slices.Contains(names, segmentName(headerNumber))) {
 		j.files.spares = append(j.files.spares, &segment{number, uint32(size), file, segmentPath(j.options.Folder, number)})
 		return nil
 	}

@@ -107,7 +107,8 @@ func (j *Journal) load(at Location, length, want uint32, done func(*chunk, error
 	c.cold = true
 	s.file.ReadAt(c.memory[:end-int(base)], int64(base)).Then(func(n int, err error) {
 		if err == nil && n < int(at.Position-base+length) {
-			err = fmt.Errorf("%s ends at %d, before what was written at %d", segmentName(at.Segment), int(base)+n, at.Position)
+			err = fmt.Errorf("%s ends at %d, before what was written at %d", segmentName(at.Segment),
+				int(base)+n, at.Position)
 		}
 		if err == nil && at.Segment < j.files.first {
 			err = ErrRecycled // the file may have got new bytes while it was read

@@ -162,7 +162,8 @@ func (c *recovery) continuesInNextSegment(t *task.Task, s *segment) (bool, error
 		return false, err
 	}
 	h, _, ok := parseHeader(p, c.j.id.journal)
-	return ok && h.sequence == c.j.sequence+1 && h.previousHash == c.j.sealed.hash && h.at == Location{next.number, segmentHeaderBytes}, nil
+	return ok && h.sequence == c.j.sequence+1 && h.previousHash == c.j.sealed.hash &&
+		h.at == Location{next.number, segmentHeaderBytes}, nil
 }
 
 // scanBeyondEnd looks through everything beyond the chain's end.

@@ -30,7 +30,8 @@ func (c *recovery) repairCommit(t *task.Task) error {
 		if !known {
 			continue
 		}
-		reason := fmt.Sprintf("%s, position %d: commit %d was durable and is damaged", segmentName(location.Segment), location.Position, bad)
+		reason := fmt.Sprintf("%s, position %d: commit %d was durable and is damaged",
+			segmentName(location.Segment), location.Position, bad)
 		if err := c.quarantine(t, bad, location, memory, ownHeader, intact, next); err != nil {
 			return err
 		}
@@ -89,7 +90,9 @@ func (c *recovery) readToSegmentEnd(t *task.Task, at Location) ([]byte, error) {
 }
 
 // tableOf returns the table of the damaged commit: its own, or the copy in its successor.
-func (c *recovery) tableOf(t *task.Task, memory []byte, ownHeader commitHeader, intact bool, next *laterCommit) (table []byte, known bool, err error) {
+func (c *recovery) tableOf(
+	t *task.Task, memory []byte, ownHeader commitHeader, intact bool, next *laterCommit,
+) (table []byte, known bool, err error) {
 	if intact {
 		from := HeaderBytes + ownHeader.payload
 		if table = memory[from : from+ownHeader.table]; record.Checksum(table) == ownHeader.tableSum {
@@ -132,7 +135,9 @@ func (c *recovery) replayCorrupt(sequence uint64, table []byte, location Locatio
 }
 
 // quarantine copies the damaged commit's bytes to a file of its own: its segment will be recycled. Without room there is no copy.
-func (c *recovery) quarantine(t *task.Task, sequence uint64, at Location, memory []byte, ownHeader commitHeader, intact bool, next *laterCommit) error {
+func (c *recovery) quarantine(
+	t *task.Task, sequence uint64, at Location, memory []byte, ownHeader commitHeader, intact bool, next *laterCommit,
+) error {
 	size := len(memory)
 	if intact {
 		size = int(ownHeader.total)

@@ -69,7 +69,8 @@ var errGrowing = fmt.Errorf("%w: a larger segment is being made for a large batc
 func (j *Journal) startGrowth(entry int) error {
 	if want := j.growth.shortage; want != nil {
 		j.growth.shortage = nil
-		return fmt.Errorf("%w for a batch of %d bytes, which needs a larger segment: %s: %w", ErrFull, entry, Advice(want), want)
+		return fmt.Errorf("%w for a batch of %d bytes, which needs a larger segment: %s: %w", ErrFull,
+			entry, Advice(want), want)
 	}
 	if !j.growth.running {
 		j.growth.running = true
@@ -83,7 +84,8 @@ func (j *Journal) startGrowth(entry int) error {
 // grow makes the spare segment larger, and then has all new ones be as large. Errors go to startGrowth, or the journal fails.
 func (j *Journal) grow(t *task.Task, bytes int) {
 	defer func() { j.growth.running = false }()
-	for len(j.files.spares) == 0 || j.files.replenishing || j.growth.lastOldSegment >= j.files.first && j.files.segment(j.growth.lastOldSegment) == nil {
+	for len(j.files.spares) == 0 || j.files.replenishing ||
+		j.growth.lastOldSegment >= j.files.first && j.files.segment(j.growth.lastOldSegment) == nil {
 		if j.failure != nil || j.closed {
 			return
 		}
@@ -104,7 +106,8 @@ func (j *Journal) grow(t *task.Task, bytes int) {
 	switch {
 	case err == nil:
 		made := j.files.first + uint32(len(j.files.segments)) - 1
-		j.growth.lastOldSegment, j.growth.oldSegmentBytes = max(made, j.position.Segment, j.files.preparing), j.options.SegmentBytes
+		j.growth.lastOldSegment = max(made, j.position.Segment, j.files.preparing)
+		j.growth.oldSegmentBytes = j.options.SegmentBytes
 		j.options.SegmentBytes = bytes
 		j.env.Probe.Sometimes(env.MarkSegmentsGrown)
 	case retryable(err):

@@ -31,7 +31,8 @@ func (j *Journal) scheduleWitness() {
 // durability=replicated, where the sync comes later, that it is durable. Else damage to it would pass for a tear, and take what lies
 // behind it along.
 func (j *Journal) needsWitness() bool {
-	return j.sealed.hasEntries || !j.options.Synced && j.sealed.knownDurable < j.sealed.lastNonEmpty && j.declarableDurable() >= j.sealed.lastNonEmpty
+	return j.sealed.hasEntries ||
+		!j.options.Synced && j.sealed.knownDurable < j.sealed.lastNonEmpty && j.declarableDurable() >= j.sealed.lastNonEmpty
 }
 
 func (j *Journal) writeWitness() {

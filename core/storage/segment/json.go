@@ -78,7 +78,8 @@ type jsonScanner struct {
 }
 
 func (s *jsonScanner) skipSpace() {
-	for s.position < len(s.text) && (s.text[s.position] == ' ' || s.text[s.position] == '\t' || s.text[s.position] == '\n' || s.text[s.position] == '\r') {
+	for s.position < len(s.text) && (s.text[s.position] == ' ' || s.text[s.position] == '\t' ||
+		s.text[s.position] == '\n' || s.text[s.position] == '\r') {
 		s.position++
 	}
 }

@@ -106,7 +106,9 @@ func (e *History) EndOf(epoch record.LeaderEpoch, logEnd record.Offset) (record.
 // there: it tells of the epoch that wrote that record, or, to a replica that can't have it of that epoch, of an end before it. The
 // replica then finds that it lacks what our log begins with, and starts anew there. Kafka takes what lies below the start for
 // common, and with it the producers of another history. So do we where the epoch is not known: our log was itself begun there.
-func (e *History) EndForFollower(epoch record.LeaderEpoch, logStart, logEnd record.Offset) (record.LeaderEpoch, record.Offset) {
+func (e *History) EndForFollower(
+	epoch record.LeaderEpoch, logStart, logEnd record.Offset,
+) (record.LeaderEpoch, record.Offset) {
 	before := e.before - 1
 	switch {
 	case before < 0 || epoch < 0 || len(e.entries) == 0 || epoch >= e.entries[0].Epoch:

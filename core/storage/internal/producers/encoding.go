@@ -93,7 +93,10 @@ func (t *Transactions) decode(r Decoder) {
 		t.begin(id, offset(r))
 	}
 	for range r.Count(32) {
-		t.aborted = append(t.aborted, segment.Aborted{Producer: r.Int64(), First: offset(r), Marker: offset(r), Stable: offset(r)})
+		t.aborted = append(t.aborted, segment.Aborted{
+			Producer: r.Int64(), First: offset(r),
+			Marker: offset(r), Stable: offset(r),
+		})
 	}
 }
 
@@ -102,8 +105,9 @@ func (p *State) Snapshot() []segment.ProducerState {
 	var states []segment.ProducerState
 	for id, known := range p.byID.All {
 		s := segment.ProducerState{
-			ID: id, Epoch: known.Epoch, LastSequence: -1, LastOffset: -1, Timestamp: known.MarkerTimestamp, CoordinatorEpoch: known.CoordinatorEpoch,
-			TxnFirstOffset: -1,
+			ID: id, Epoch: known.Epoch, LastSequence: -1, LastOffset: -1, Timestamp: known.MarkerTimestamp,
+			CoordinatorEpoch: known.CoordinatorEpoch,
+			TxnFirstOffset:   -1,
 		}
 		if last, ok := known.LastBatch(); ok {
 			s.LastSequence, s.LastOffset, s.OffsetDelta = last.LastSequence, last.End-1, int32(last.End-1-last.Base)

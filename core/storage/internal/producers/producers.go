@@ -96,7 +96,8 @@ func (p *State) Check(h *record.Header) (*Duplicate, error) {
 		return duplicate, err
 	}
 	if _, open := p.Txns.open.Get(h.ProducerID); open && !h.Attributes.IsTransactional() {
-		return nil, fmt.Errorf("%w: a plain batch of producer %d, which has a transaction open", protocol.ErrInvalidTxnState, h.ProducerID)
+		return nil, fmt.Errorf("%w: a plain batch of producer %d, which has a transaction open",
+			protocol.ErrInvalidTxnState, h.ProducerID)
 	}
 	return nil, nil
 }
@@ -177,7 +178,8 @@ func (p *State) Apply(b Batch) {
 	}
 	known.firstSeen = 0
 	known.Window = append(known.Window, RecentBatch{
-		FirstSequence: b.Sequence, LastSequence: record.AddSequence(b.Sequence, int32(b.End-b.Base-1)), Base: b.Base, End: b.End,
+		FirstSequence: b.Sequence, LastSequence: record.AddSequence(b.Sequence, int32(b.End-b.Base-1)),
+		Base: b.Base, End: b.End,
 		MaxTimestamp: b.MaxTimestamp,
 	})
 }
@@ -280,9 +282,11 @@ func (p *State) CheckMarker(producer int64, epoch int16, coordinator int32, vers
 	isLate := version >= epochBumpSince && epoch == known.Epoch && open
 	switch {
 	case epoch < known.Epoch || isLate:
-		return fmt.Errorf("%w: a marker of epoch %d for producer %d, whose newest is %d", protocol.ErrInvalidProducerEpoch, epoch, producer, known.Epoch)
+		return fmt.Errorf("%w: a marker of epoch %d for producer %d, whose newest is %d",
+			protocol.ErrInvalidProducerEpoch, epoch, producer, known.Epoch)
 	case coordinator >= 0 && coordinator < known.CoordinatorEpoch:
-		return fmt.Errorf("%w: coordinator epoch %d, the newest is %d", protocol.ErrTransactionCoordinatorFenced, coordinator, known.CoordinatorEpoch)
+		return fmt.Errorf("%w: coordinator epoch %d, the newest is %d", protocol.ErrTransactionCoordinatorFenced,
+			coordinator, known.CoordinatorEpoch)
 	}
 	return nil
 }
@@ -302,7 +306,10 @@ func (p *State) CompletedTransactions(producer int64) int {
 func (p *State) Active(yield func(Description) bool) {
 	for id, known := range p.byID.All {
 		last, _ := known.LastBatch()
-		if !yield(Description{id, known.Epoch, last.LastSequence, max(last.MaxTimestamp, known.MarkerTimestamp), known.CoordinatorEpoch, p.Txns.FirstOffset(id)}) {
+		if !yield(Description{
+			id, known.Epoch, last.LastSequence, max(last.MaxTimestamp, known.MarkerTimestamp),
+			known.CoordinatorEpoch, p.Txns.FirstOffset(id),
+		}) {
 			return
 		}
 	}

@@ -146,7 +146,10 @@ func (t *Transactions) AdvanceStart(start record.Offset) {
 
 // clone returns a copy that shares nothing that changes.
 func (t *Transactions) clone() Transactions {
-	c := Transactions{firstOpen: t.firstOpen, unreplicated: slices.Clone(t.unreplicated), aborted: slices.Clip(t.aborted), lastCommitEnd: t.lastCommitEnd}
+	c := Transactions{
+		firstOpen: t.firstOpen, unreplicated: slices.Clone(t.unreplicated),
+		aborted: slices.Clip(t.aborted), lastCommitEnd: t.lastCommitEnd,
+	}
 	for id, first := range t.open.All {
 		c.open.Set(id, first)
 	}
