@@ -3,7 +3,6 @@ package architecture
 import (
 	"go/token"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,7 +14,7 @@ func TestTables(t *testing.T) {
 	for pair, reason := range sameFloor {
 		from, okFrom := floorOf(pair[0])
 		to, okTo := floorOf(pair[1])
-		siblings := path.Dir(pair[0]) == path.Dir(pair[1])
+		siblings := parentOf(pair[0]) == parentOf(pair[1])
 		if !okFrom || !okTo || from != to || !siblings || reason == "" {
 			t.Errorf("sameFloor %v: takes two packages side by side on one floor, and a reason", pair)
 		}
