@@ -401,7 +401,7 @@ func (f *fetchOp) readRecords(p *replica.Partition, requested *protocol.FetchPar
 // urgent as this one.
 func (f *fetchOp) respond(t *task.Task) {
 	for _, c := range f.cold {
-		c.partition.Log.LoadToSend(c.offset)
+		f.startRead(c)
 	}
 	slices := f.slices
 	f.slices = nil
@@ -546,7 +546,7 @@ func (f *fetchOp) loadCold() {
 	f.releaseReads()
 	f.pendingLoads, f.failedLoads = len(f.cold), f.failedLoads[:0]
 	for _, c := range f.cold {
-		c.partition.Log.LoadToSend(c.offset).Then(func(_ task.Done, err error) {
+		f.startRead(c).Then(func(_ task.Done, err error) {
 			if err != nil {
 				f.failedLoads = append(f.failedLoads, failedLoad{c.partition, err})
 			}
@@ -555,6 +555,15 @@ func (f *fetchOp) loadCold() {
 			}
 		})
 	}
+}
+
+// startRead loads a batch that is not in memory.
+func (f *fetchOp) startRead(c coldRead) *task.Pending[task.Done] {
+	read := c.partition.Log.LoadToSend(c.offset)
+	if f.isFollower() {
+		c.partition.FollowerAwaitsRead(f.replicaID, read)
+	}
+	return read
 }
 
 func rejectFetch(m *protocol.FetchRequest, err error) *protocol.FetchResponse {

@@ -19,7 +19,8 @@ import (
 //   - a follower outside the ISR is catching up, and producers have appended a window more than
 //     half of what it has fetched.
 //
-// A follower that has stopped fetching causes no congestion.
+// A follower that has stopped fetching causes no congestion. One that waits for the leader's disk
+// has not stopped.
 
 const (
 	// catchUpPatience is how long producers wait for the next fetch of a follower outside the ISR. A
@@ -34,6 +35,8 @@ type backlog struct {
 	bytes  int          // appended with acks=all while the follower was in sync, and not fetched yet
 	sent   int          // in the last fetch response
 	sentAt task.Instant // of that response
+
+	awaitsRead bool // counted in catchUp.reads
 }
 
 // catchUp is the account of one follower broker for all partitions on which it is out of sync. They
@@ -41,6 +44,9 @@ type backlog struct {
 type catchUp struct {
 	debt  int          // bytes appended with acks=all, minus half of the bytes fetched
 	until task.Instant // the follower counts as stalled from then on
+
+	reads      int          // pending disk reads of the leader that the follower waits for
+	readsUntil task.Instant // producers stop waiting for those reads then
 }
 
 // pausedProducer is a connection that waits for one partition.
@@ -102,10 +108,35 @@ func (p *Partition) countsForHighWatermark(id int32) bool {
 // isCatchingUp reports whether producers leave room for a follower outside the ISR. They do not for
 // a throttled replica, which the operator wants to be slower than the clients.
 func (p *Partition) isCatchingUp(id int32, f *follower) bool {
-	m := p.manager
-	now := m.env.Loop.Now()
-	return p.lacksCommitted(f.stableEnd) && now < m.backpressure.catchUps[id].until &&
-		now.Sub(f.fetched) <= catchUpPatience && !p.isThrottled(id) && !mutant.On(mutant.CatchUpUnpaced)
+	if mutant.On(mutant.CatchUpUnpaced) {
+		return false
+	}
+	c, now := p.manager.backpressure.catchUps[id], p.manager.env.Loop.Now()
+	isFetching := now < c.until && now.Sub(f.fetched) <= catchUpPatience
+	awaitsLeader := c.reads > 0 && now < c.readsUntil
+	return p.lacksCommitted(f.stableEnd) && (isFetching || awaitsLeader) && !p.isThrottled(id)
+}
+
+// FollowerAwaitsRead records that the follower's fetch needs a read from this leader's disk. Until
+// the read ends, a follower outside the ISR counts as catching up. The first read after a restart
+// can take seconds, because it rebuilds the index of the active segment; unpaced producers would
+// gain hundreds of megabytes in that time.
+func (p *Partition) FollowerAwaitsRead(id int32, read *task.Pending[task.Done]) {
+	f := p.followers.At(id)
+	if f == nil || f.backlog.awaitsRead || p.countsForHighWatermark(id) || p.isThrottled(id) {
+		return
+	}
+	b := &p.manager.backpressure
+	c := b.catchUps[id]
+	if c.reads++; c.reads == 1 {
+		c.readsUntil = p.manager.after(p.manager.options.LagMax / 4)
+	}
+	b.catchUps[id], f.backlog.awaitsRead = c, true
+	read.Then(func(task.Done, error) {
+		c := b.catchUps[id]
+		c.reads--
+		b.catchUps[id], f.backlog.awaitsRead = c, false
+	})
 }
 
 func (p *Partition) isCongested() bool {
@@ -143,7 +174,8 @@ func (p *Partition) creditFetch(id int32, f *follower) {
 		if now >= c.until || !p.lacksCommitted(f.stableEnd) {
 			c.debt = 0
 		}
-		b.catchUps[id] = catchUp{debt: max(c.debt-sent/2, 0), until: now.Add(catchUpPatience)}
+		c.debt, c.until = max(c.debt-sent/2, 0), now.Add(catchUpPatience)
+		b.catchUps[id] = c
 	}
 	if len(b.paused) > 0 && !b.scheduled {
 		b.scheduled = true

@@ -22,6 +22,7 @@ import (
 type wideLeader struct {
 	t          *testing.T
 	machine    *simworld.Machine
+	loop       *task.Loop
 	replicas   *replica.Manager
 	altered    []*protocol.AlterPartitionRequest
 	paused     int // producers
@@ -37,6 +38,7 @@ func newWideLeader(t *testing.T, partitions int32, isr []int32, slowed replica.S
 	t.Helper()
 	l := &wideLeader{t: t, batchBytes: fetchBytes, machine: simworld.New(env.NewRandom(3, 4)).Add(simdisk.Plain(simdisk.Ordered))}
 	e := l.machine.Start()
+	l.loop = e.Loop
 	s := settings(map[string]string{"journal.segment.bytes": "2097152", "message.max.bytes": "16384"})
 	e.Loop.Go("open", func(task *task.Task) {
 		directory, err := storage.Open(task, e, core.StorageOptions(core.Options{Settings: s, Folder: "data"}))
@@ -185,6 +187,36 @@ func TestLaggingFollowerGainsOnProducers(t *testing.T) {
 	l.fetch(4)
 	l.produce(10, time.Hour)
 	l.wantPaused("by a follower that takes over a second for a fetch", 0)
+}
+
+// A follower that waits for a slow read of the leader has not stalled.
+func TestProducersWaitWhileTheLeaderReadsForAFollower(t *testing.T) {
+	l := newWideLeader(t, 1, []int32{1}, replica.Slowed{})
+	l.produce(100, time.Hour)
+	startRead := func() (read *task.Pending[task.Done]) {
+		l.in(func() {
+			p := l.replicas.Find(protocol.UUID{1}, 0)
+			read = task.NewPending[task.Done](l.loop)
+			p.FollowerFetched(2, 0, 0)
+			p.FollowerAwaitsRead(2, read)
+			p.FollowerAwaitsRead(2, read) // the follower's next fetch finds the same read pending
+		})
+		return read
+	}
+
+	read := startRead()
+	l.pass(3 * time.Second)
+	l.produce(3, time.Hour)
+	l.wantPaused("during the read", 1)
+	l.in(func() { read.Complete(task.Done{}, nil) })
+	l.pass(time.Second)
+	l.wantPaused("by a follower that does not fetch after the read", 0)
+
+	startRead()
+	l.produce(1, time.Hour)
+	l.wantPaused("during a second read", 1)
+	l.pass(lagMax/4 + time.Second)
+	l.wantPaused("by a read that never ends", 0)
 }
 
 func TestThrottledFollowerPausesNoProducer(t *testing.T) {
