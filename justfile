@@ -1,8 +1,8 @@
-# List the verbs.
+# List the recipes.
 default:
     @just --list --unsorted
 
-# Build, lint and test: run it often.
+# Build, lint and test.
 check: lint test
     .ci/run build
 
@@ -10,11 +10,11 @@ check: lint test
 test:
     go test ./...
 
-# Run the Go tests of every day: no crash explorations, sweeps or real processes.
+# Run the fast Go tests: no crash explorations, sweeps or real processes.
 quick:
     go test -short ./...
 
-# Run the properties that tests state, N cases each, drawn anew. The tests themselves draw the same ones every time.
+# Run each property test with N new random cases. `go test` uses a fixed seed.
 properties N='3000':
     #!/usr/bin/env bash
     set -euo pipefail
@@ -26,33 +26,33 @@ properties N='3000':
 lint:
     .ci/run format shellcheck vet staticcheck
 
-# Format what is written by hand.
+# Format the Go code.
 fmt:
     go run mvdan.cc/gofumpt@v0.12.0 -w .
 
-# Write generated code anew.
+# Regenerate generated code.
 generate:
     go generate ./...
 
-# Run all that continuous integration runs, before a commit.
+# Run all of CI.
 ready:
     .ci/run
 
-# Build what is released into a folder: static binaries for Linux, Debian packages, checksums.
-package FOLDER='dist':
-    cmd/barnabas/package/build {{FOLDER}}
+# Build the release artifacts: static Linux binaries, Debian packages and checksums.
+package DIR='dist':
+    cmd/barnabas/package/build {{DIR}}
 
-# Simulate one seed, and say what it found.
+# Simulate one seed.
 sim SEED='1':
     go run ./cmd/barnabas sim run --seed {{SEED}}
 
-# Simulate many seeds, half of them with a replicated partition.
+# Simulate N seeds with one broker, and N with a replicated partition.
 swarm N='1000':
     go build -o barnabas ./cmd/barnabas
     ./barnabas sim run --profile swarm --brokers 1 --seeds {{N}} --jobs 2 --keep-going
     ./barnabas sim run --profile replicas --seeds {{N}} --jobs 2 --keep-going
 
-# Simulate so many seeds, and say how much of each package of core they executed; of PACKAGE, name each branch that they did not.
+# Report the simulator's statement coverage of core, and list the uncovered branches of PACKAGE.
 sim-coverage SEEDS='200' PACKAGE='':
     #!/usr/bin/env bash
     set -euo pipefail
@@ -63,21 +63,21 @@ sim-coverage SEEDS='200' PACKAGE='':
     cmd/barnabas/perf/sim-coverage packages "$work"
     [[ -z {{quote(PACKAGE)}} ]] || cmd/barnabas/perf/sim-coverage branches "$work" {{quote(PACKAGE)}}
 
-# Measure a broker of its own with the load of `barnabas bench`, on a disk (FOLDER) that should do nothing else.
-bench FOLDER='bench-data' *FLAGS='':
+# Benchmark a new broker with `barnabas bench`. DIR should be on an idle disk.
+bench DIR='bench-data' *FLAGS='':
     #!/usr/bin/env bash
     set -euo pipefail
     work=$(mktemp -d)
-    trap 'kill "${broker:-}" 2>/dev/null || true; wait; rm -rf "$work" {{FOLDER}}' EXIT
-    [[ ! -e {{FOLDER}} ]] || { echo "{{FOLDER}} is there already: name a folder that may be made and removed"; exit 2; }
+    trap 'kill "${broker:-}" 2>/dev/null || true; wait; rm -rf "$work" {{DIR}}' EXIT
+    [[ ! -e {{DIR}} ]] || { echo "{{DIR}} is there already: name a folder that may be made and removed"; exit 2; }
     go build -o "$work/barnabas" ./cmd/barnabas
-    "$work/barnabas" start --listen localhost:0 --data {{FOLDER}} --ready-file "$work/ready" & broker=$!
+    "$work/barnabas" start --listen localhost:0 --data {{DIR}} --ready-file "$work/ready" & broker=$!
     until [[ -s $work/ready ]]; do kill -0 "$broker"; sleep 0.05; done
     export BARNABAS_BOOTSTRAP_SERVER=$(head -n 1 "$work/ready")
     for mode in produce e2e consume; do "$work/barnabas" bench "$mode" --server-pid "$broker" {{FLAGS}}; done
     "$work/barnabas" bench produce --outstanding 1 --linger 0s --partitions 1 --server-pid "$broker" {{FLAGS}}
 
-# Kill the real broker under load, so many times.
+# Repeatedly kill a broker under load, and verify every acknowledged record.
 kill-loop ROUNDS='200':
     go test ./cmd/barnabas/e2e -run '^TestRealKill$' -count=1 -v -timeout 1h -kill.rounds {{ROUNDS}}
 
@@ -90,38 +90,38 @@ soak DURATION='3m' *FLAGS='':
 differential N='500' *FLAGS='':
     cmd/barnabas/compat/kafka/differential run --sequences {{quote(N)}} {{FLAGS}}
 
-# Cut the power of the real broker's disk under load, so many times; then have a broker with a bug lose something (root).
+# Cut the power of a broker's emulated disk under load; then check that a mutant loses data (needs root).
 power-cut CUTS='50':
     go test ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.cuts {{CUTS}}
     go test -tags mutants ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.cuts {{CUTS}} -power.mutant ack-before-sync
 
-# Send the real broker the hostile corpus; measure what its heaviest requests cost, and strangers before they log in, alone on the machine (Linux).
+# Send malformed input to a broker; measure the cost of heavy requests and unauthenticated clients (idle Linux machine).
 hostile:
     go test ./cmd/barnabas/e2e -run '^TestRealCorpus$' -count=1 -v -timeout 30m -hostile.all
     go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkReal(Hostile|Strangers)$' -benchtime 1x -timeout 30m
 
-# How many events a core-second the simulator does.
+# Measure simulator events per CPU second.
 sim-speed:
     go build -o barnabas ./cmd/barnabas
     GOMAXPROCS=1 ./barnabas sim run --profile speed --brokers 1 --clients 8 --minutes 10
 
-# The simulator at the reference load (rule O6), on one core: 5 brokers, then 3 and 1; and where the time goes with 5.
+# Measure the simulator at the reference load (rule O6) on one core with 5, 3 and 1 brokers, and profile it with 5.
 sim-reference MINUTES='10':
     go build -o barnabas ./cmd/barnabas
     for n in 5 3 1; do GOMAXPROCS=1 ./barnabas sim run --profile reference --brokers $n --minutes {{MINUTES}}; done
     go test ./sim -run '^$' -bench Reference -benchtime 1x -cpuprofile sim.profile -o sim.test
     go tool pprof -top -nodecount 40 sim.test sim.profile
 
-# Write down what quiet worlds cost, as that of this release: from then on TestCosts of package sim compares with it.
+# Record the costs of fault-free simulations as this release's baseline for TestCosts in package sim.
 costs RELEASE:
     go test ./sim -run '^TestCosts$' -count=1 -costs.write {{RELEASE}}
 
-# Shrink what ten mutants or more do in the swarm, five minutes each at most, and say how small it became.
+# Shrink a failing plan of each mutant, within BUDGET each, and report the sizes.
 perf-shrink BUDGET='5m':
     go build -tags mutants -o barnabas ./cmd/barnabas
     cmd/barnabas/perf/shrink {{BUDGET}}
 
-# Find all mutants in the swarm, and note that in sim/testdata/campaign/mutant-seeds.txt: until their package changes, CI tries them in turns only.
+# Detect all mutants and record the seeds. CI then rotates through them until their package changes.
 mutants:
     BARNABAS_MUTANTS=all .ci/run mutants
 
@@ -129,7 +129,7 @@ mutants:
 fuzz:
     BARNABAS_FUZZ=all .ci/run fuzz
 
-# Make the regression plan of a mutant anew.
+# Regenerate the regression plan of a mutant.
 regression MUTANT FIRST='50001':
     go build -tags mutants -o barnabas ./cmd/barnabas
     rm -rf regression.tmp
@@ -137,7 +137,7 @@ regression MUTANT FIRST='50001':
     ./barnabas sim shrink regression.tmp/*.plan --out sim/testdata/regressions/{{MUTANT}}.plan
     rm -rf regression.tmp
 
-# Make the pages about three failures anew, which docs/SIMULATOR.md shows.
+# Regenerate the three failure reports that docs/SIMULATOR.md links to.
 failures:
     #!/usr/bin/env bash
     set -euo pipefail
@@ -148,62 +148,61 @@ failures:
         ((code == 6)) || { echo "$name: exit code $code, and not 6"; exit 1; }
     done
 
-# What the heap gives for a produce request, and how many commits one needs, in a running broker.
-perf-allocations FOLDER='requests-data':
+# Measure heap allocations and journal commits per produce request.
+perf-allocations DIR='requests-data':
     go build -o barnabas ./cmd/barnabas
-    cmd/barnabas/perf/allocations ./barnabas {{FOLDER}}
+    cmd/barnabas/perf/allocations ./barnabas {{DIR}}
 
-# How long the steps are that requests about very many partitions take (rule T2).
+# Measure the event loop steps of requests that name very many partitions (rule T2).
 turns PARTITIONS='10000':
     go test ./core/api -run '^$' -bench '^BenchmarkTurns$' -benchtime 1x -turns.figures {{PARTITIONS}}
 
-# How many operations of a history a second are judged, and read.
+# Measure how fast histories are checked and parsed.
 checker-speed:
     go test ./linearizability -run '^$' -bench . -benchtime 5x
 
-# Measure time to ready, bytes written, and commit latency on this machine, which should do nothing else.
-perf-broker FOLDER='':
-    go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealFigures$' -benchtime 1x -timeout 1h -figures.folder '{{FOLDER}}'
+# Measure startup time, write amplification and commit latency. The machine should be idle.
+perf-broker DIR='':
+    go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealFigures$' -benchtime 1x -timeout 1h -figures.folder '{{DIR}}'
 
-# Crash small worlds of the storage everywhere, in every way (100,000 states); then walk so many states of each small quorum and partition.
+# Explore all crash states of small storage models (100,000), then up to STATES states of each quorum and partition model.
 explore STATES='3000000':
     go test ./core/storage ./core/storage/journal -run '^TestEveryCrashOfASmallWorldRecovers' -count=1 -v -timeout 30m -explore.seeds 5
     go test ./core/raft ./core/controller -run '^TestSmall(Worlds|Partitions)$' -count=1 -v -timeout 2h -explore.most {{STATES}}
 
-# Fail every disk operation of a log directory in every way.
+# Inject every kind of failure into every disk operation of a data directory.
 sweep:
     go test ./core/storage -run '^TestEveryOperationFails$' -count=1 -v -timeout 1h -sweep.sites 0
 
-# Take a folder from Apache Kafka, give it back, and take it again (needs Java).
-kafka-and-back FOLDER:
-    cmd/barnabas/compat/kafka/create-data-dir {{FOLDER}}
-    cmd/barnabas/compat/kafka/round-trip {{FOLDER}}
+# Alternate a data directory between Apache Kafka and Barnabas (needs Java).
+kafka-and-back DIR:
+    cmd/barnabas/compat/kafka/create-data-dir {{DIR}}
+    cmd/barnabas/compat/kafka/round-trip {{DIR}}
 
-# Write anew what Apache Kafka makes of its messages, for the tests of core/protocol (needs a JDK).
+# Regenerate the Apache Kafka message fixtures of core/protocol (needs a JDK).
 kafka-messages:
     cmd/barnabas/compat/kafka/messages
 
-# Measure this broker and Apache Kafka with the same load, alternately, on a disk (FOLDER) that does nothing else; WHAT is
-# durability, or tls (needs Java).
-compare FOLDER='compare-data' ROUNDS='5' WHAT='durability':
-    cmd/barnabas/perf/compare {{FOLDER}} {{ROUNDS}} {{WHAT}}
+# Benchmark Barnabas against Apache Kafka on an idle disk (DIR). WHAT is durability or tls (needs Java).
+compare DIR='compare-data' ROUNDS='5' WHAT='durability':
+    cmd/barnabas/perf/compare {{DIR}} {{ROUNDS}} {{WHAT}}
 
-# Measure transactions a second, and what a commit takes, here and in Apache Kafka, on a disk (FOLDER) that does nothing else (needs Java).
-perf-transactions FOLDER='transaction-data' SECONDS='10':
-    cmd/barnabas/perf/transactions {{FOLDER}} {{SECONDS}}
+# Compare transaction rate and commit latency with Apache Kafka on an idle disk (DIR; needs Java).
+perf-transactions DIR='transaction-data' SECONDS='10':
+    cmd/barnabas/perf/transactions {{DIR}} {{SECONDS}}
 
-# Measure a share group of ten members beside plain consumers, here and in Apache Kafka, on a disk (FOLDER) that does nothing else (needs Java).
-perf-share-groups FOLDER='share-data' BYTES='500000000':
-    cmd/barnabas/perf/share-groups {{FOLDER}} {{BYTES}}
+# Compare ten share consumers with ordinary consumers, also on Apache Kafka, on an idle disk (DIR; needs Java).
+perf-share-groups DIR='share-data' BYTES='500000000':
+    cmd/barnabas/perf/share-groups {{DIR}} {{BYTES}}
 
-# Measure three brokers on one machine: how long a partition has no leader, and what thousands of partitions cost.
+# Measure failover time and the cost of thousands of partitions, with three brokers on one machine.
 perf-cluster KILLS='20':
     go test ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealCluster$' -benchtime 1x -timeout 1h -cluster.kills {{KILLS}}
 
-# Measure what consumer groups and compaction cost, on a disk (FOLDER) that does nothing else.
-perf-groups FOLDER='group-data' *FIGURES='':
+# Measure the cost of consumer groups and compaction on an idle disk (DIR).
+perf-groups DIR='group-data' *FIGURES='':
     go build -o barnabas ./cmd/barnabas
-    go run ./cmd/barnabas/perf/groups ./barnabas {{FOLDER}} {{FIGURES}}
+    go run ./cmd/barnabas/perf/groups ./barnabas {{DIR}} {{FIGURES}}
 
 # Former names.
 alias transaction-figures := perf-transactions

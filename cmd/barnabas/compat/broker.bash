@@ -1,11 +1,11 @@
-# Sourced by parts that need a broker of the real binary on loopback.
+# Sourced by scripts that need a broker process on loopback.
 #
-#   build_broker               builds it
-#   start_broker DATA [FLAG…]  starts it and waits until it is ready; sets broker_pid and address
-#                              (listen is HOST:PORT where it takes connections, a free port unless set)
-#   kill_broker SIGNAL         ends it by its process id and waits; broker_code is its exit code
+#   build_broker               builds the binary
+#   start_broker DATA [FLAG…]  starts a broker and waits until it is ready; sets broker_pid and
+#                              address. It listens on $listen (HOST:PORT), or on a free port.
+#   kill_broker SIGNAL         signals the broker and waits; sets broker_code to its exit code
 #
-# It makes the folder $work for the part's files, and removes it with the broker at the end.
+# It creates the temporary directory $work. On exit it kills the broker and removes the directory.
 
 # shellcheck shell=bash disable=SC2034 # the sourcing script reads the variables
 
@@ -22,7 +22,8 @@ start_broker() {
 	shift
 	"$work/barnabas" start --listen "${listen:-localhost:0}" --data "$data" --ready-file "$work/ready" "$@" 2>>"$work/broker.log" &
 	broker_pid=$!
-	# The file of an earlier start is gone when the new broker has begun; its name would do for a broker that died.
+	# kill_broker removes the ready file. Check the process too, since it may have died after
+	# writing it.
 	until [[ -e $work/ready ]] && kill -0 "$broker_pid" && address=$(<"$work/ready"); do
 		if ! kill -0 "$broker_pid" 2>/dev/null || ((SECONDS > deadline)); then
 			echo "the broker is not ready:"

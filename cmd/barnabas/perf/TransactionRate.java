@@ -3,7 +3,11 @@ import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** How many transactions a second one producer makes, one after the other, and what their commits take: TransactionRate NAME HOST:PORT SECONDS. */
+/**
+ * Measures the rate of sequential transactions of one producer, and their commit latency.
+ *
+ *   Usage: TransactionRate NAME HOST:PORT SECONDS
+ */
 public class TransactionRate {
     public static void main(String[] args) throws Exception {
         var to = Map.<String, Object>of("bootstrap.servers", args[1]);
@@ -29,7 +33,7 @@ public class TransactionRate {
         System.out.println(row);
     }
 
-    /** Writes 100 bytes to each partition and commits, for so long, and returns what the commits took. */
+    /** Repeatedly writes 100 bytes to each partition and commits. Returns the commit latencies. */
     static List<Long> run(Producer<byte[], byte[]> producer, String topic, int partitions, int seconds) {
         var commits = new ArrayList<Long>();
         for (long end = System.nanoTime() + seconds * 1_000_000_000L; System.nanoTime() < end; ) {

@@ -8,7 +8,10 @@ import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.*;
 
-/** Kafka's own share consumers divide a topic of one partition: each record is done once, also what one of them gives back or rejects. */
+/**
+ * Kafka's share consumers divide one partition. Each record must be processed once, including
+ * those that are released or rejected.
+ */
 public class ShareConsumers {
     public static void main(String[] args) throws Exception {
         int records = 1000;

@@ -6,7 +6,12 @@ import org.apache.kafka.common.*;
 import org.apache.kafka.common.errors.*;
 import org.apache.kafka.common.serialization.*;
 
-/** Reads numbers, writes each to another topic, and commits both together: TransactionLoop INPUT OUTPUT. It goes on until it is killed. */
+/**
+ * Copies numbers to another topic and commits their offsets in the same transaction, until it is
+ * killed.
+ *
+ *   Usage: TransactionLoop INPUT OUTPUT
+ */
 public class TransactionLoop {
     public static void main(String[] args) throws Exception {
         String bootstrap = System.getenv("BOOTSTRAP"), target = args[1];
@@ -36,7 +41,7 @@ public class TransactionLoop {
         }
     }
 
-    /** A broker that is away comes back. */
+    /** Commits the transaction, and retries while the broker is down. */
     static void commit(Producer<?, ?> producer) {
         while (true) {
             try {
@@ -48,7 +53,7 @@ public class TransactionLoop {
         }
     }
 
-    /** Goes back to what is committed. */
+    /** Rewinds to the committed offsets. */
     static void back(Consumer<?, ?> consumer) {
         var committed = consumer.committed(consumer.assignment());
         for (var p : consumer.assignment()) consumer.seek(p, committed.get(p) == null ? 0 : committed.get(p).offset());

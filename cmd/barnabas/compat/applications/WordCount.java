@@ -8,8 +8,10 @@ import org.apache.kafka.streams.kstream.*;
 import org.apache.kafka.streams.state.*;
 
 /**
- * A Kafka Streams application that counts words: WordCount STATE-FOLDER TOTAL [GUARANTEE [INPUT [PROTOCOL]]]. When the counts come to the
- * total, and everything that was read is committed, it prints them and goes on until it is killed.
+ * A Kafka Streams application that counts words. When the counts reach TOTAL and all input is
+ * committed, it prints them and keeps running until it is killed.
+ *
+ *   Usage: WordCount STATE-DIR TOTAL [GUARANTEE [INPUT [PROTOCOL]]]
  */
 public class WordCount {
     public static void main(String[] args) throws Exception {
@@ -19,11 +21,11 @@ public class WordCount {
         settings.putAll(Map.of("application.id", "words-of-" + input, "bootstrap.servers", System.getenv("BOOTSTRAP"), "state.dir", args[0],
             "commit.interval.ms", 100, "auto.offset.reset", "earliest", "processing.guarantee", guarantee,
             "default.key.serde", Serdes.StringSerde.class, "default.value.serde", Serdes.StringSerde.class, "group.protocol", protocol));
-        if (protocol.equals("classic")) settings.put("session.timeout.ms", 6000); // with the other one, the broker says that
+        if (protocol.equals("classic")) settings.put("session.timeout.ms", 6000); // with the streams protocol, the broker sets this
         var builder = new StreamsBuilder();
         builder.<String, String>stream(input)
             .flatMapValues(line -> Arrays.asList(line.split(" ")))
-            .groupBy((key, word) -> word) // through a topic of its own
+            .groupBy((key, word) -> word) // uses a repartition topic
             .count(Materialized.as("counts"))
             .toStream().mapValues(Object::toString).to("counted");
         var streams = new KafkaStreams(builder.build(), settings);
@@ -36,7 +38,7 @@ public class WordCount {
                 counts = new TreeMap<>();
                 try (var all = streams.store(StoreQueryParameters.fromNameAndType("counts", QueryableStoreTypes.<String, Long>keyValueStore())).all()) {
                     while (all.hasNext()) { var next = all.next(); counts.put(next.key, next.value); }
-                } catch (InvalidStateStoreException moving) { // tasks are given out anew
+                } catch (InvalidStateStoreException moving) { // a rebalance is in progress
                     continue;
                 }
                 if (counts.values().stream().mapToLong(n -> n).sum() >= total && isCommitted(admin, settings)) {

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Kafka Streams and Kafka Connect with its file connectors, for ../kafka/kafka.bash. The jars that come of it are listed in
-     jars.sha256. -->
+<!-- Kafka Streams, and Kafka Connect with its file connectors, for ../kafka/kafka.bash. jars.sha256
+     pins the resulting jars. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>barnabas</groupId>

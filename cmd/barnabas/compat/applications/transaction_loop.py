@@ -1,4 +1,7 @@
-"""Reads numbers, writes each to another topic, and commits both together: transaction_loop.py INPUT OUTPUT. It goes on until it is killed."""
+"""Copies numbers to another topic and commits their offsets in the same transaction, until killed.
+
+Usage: transaction_loop.py INPUT OUTPUT
+"""
 import os
 import sys
 
@@ -12,7 +15,7 @@ producer = Producer({**bootstrap, "transactional.id": target, "transaction.timeo
 
 
 def again(step):
-    """Takes a step, as often as it takes: a broker that is away comes back."""
+    """Runs a step, and retries while the broker is down."""
     while True:
         try:
             return step()
@@ -22,7 +25,7 @@ def again(step):
 
 
 def back():
-    """Goes back to what is committed."""
+    """Rewinds to the committed offsets."""
     for p in consumer.committed(consumer.assignment(), 30):
         p.offset = max(p.offset, 0)
         consumer.seek(p)

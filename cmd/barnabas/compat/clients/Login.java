@@ -4,7 +4,10 @@ import java.util.concurrent.*;
 import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 
-/** Apache Kafka's Java client logs in with each mechanism, and with the file that barnabas user create has written. See cmd/barnabas/compat/clients/matrix/login. */
+/**
+ * Authenticates Apache Kafka's Java client with each SASL mechanism, and with the config file
+ * written by barnabas user create. See matrix/login for the Go clients.
+ */
 public class Login {
     static boolean failed;
 

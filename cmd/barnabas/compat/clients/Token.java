@@ -8,10 +8,10 @@ import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 
 /**
- * Apache Kafka's Java client logs in with a token of a file.
+ * Authenticates Apache Kafka's Java client with an OAUTHBEARER token from a file.
  *
- * Token make FOLDER          makes keys.json, token and late, a token that has expired
- * Token ask FOLDER FILE      asks with each of them; FILE has how the broker is reached
+ *   Token make DIR          writes keys.json, token, and late (an expired token)
+ *   Token ask DIR FILE      connects with each token, using the client config in FILE
  */
 public class Token {
     public static void main(String[] args) throws Exception {

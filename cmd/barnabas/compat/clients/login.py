@@ -1,4 +1,4 @@
-"""confluent-kafka-python, which is librdkafka, logs in with each mechanism. See cmd/barnabas/compat/clients/matrix/login."""
+"""Authenticates confluent-kafka-python (librdkafka) with each SASL mechanism. See matrix/login."""
 import os
 import sys
 import time
@@ -22,7 +22,7 @@ for mechanism in ["SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"]:
             try:
                 admin.list_topics(timeout=0.5)
                 served = True
-            except Exception:  # it tries for ever, and tells of refusals apart from that
+            except Exception:  # the client retries forever, and reports authentication failures separately
                 pass
         if served != (given == password) or not served and not any("uthentication" in str(r) for r in refusals):
             failed = True

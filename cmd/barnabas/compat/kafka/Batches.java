@@ -9,7 +9,7 @@ import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
-/** Writes one record batch with each codec, as Kafka's own client makes it: java Batches.java FOLDER. */
+/** Writes one record batch per codec with Kafka's client library: java Batches.java DIR. */
 public class Batches {
     public static void main(String[] arguments) throws Exception {
         for (CompressionType type : CompressionType.values()) {

@@ -10,8 +10,8 @@ import org.apache.kafka.server.metrics.ClientMetricsConfigs;
 import org.apache.kafka.storage.internals.log.LogConfig;
 
 /**
- * Has Apache Kafka tell which settings it knows, a line each: whose it is, its name, its type, and for those of brokers
- * whether it changes while one runs ("per-broker", "cluster-wide", or "read-only").
+ * Prints the configs that Apache Kafka defines, one per line: scope, name, type, and for broker
+ * configs the update mode ("per-broker", "cluster-wide" or "read-only").
  */
 public final class Configs {
     public static void main(String[] args) {
@@ -20,7 +20,7 @@ public final class Configs {
         Map<String, ConfigDef.ConfigKey> brokers = new TreeMap<>(AbstractKafkaConfig.CONFIG_DEF.configKeys());
         brokers.putAll(DynamicConfig.Broker.configKeys());
         for (ConfigDef.ConfigKey key : brokers.values()) {
-            // Rates of replication are no settings of a start, and so have no mode: they only exist while a broker runs.
+            // Replication throttle rates are dynamic-only configs, so they have no update mode.
             String mode = AbstractKafkaConfig.CONFIG_DEF.configKeys().containsKey(key.name) ? "read-only" : "per-broker";
             out.println("broker " + key.name + " " + key.type + " " + modes.getOrDefault(key.name, mode));
         }

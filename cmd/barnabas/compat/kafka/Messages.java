@@ -21,9 +21,10 @@ import org.apache.kafka.common.protocol.types.TaggedFields;
 import org.apache.kafka.common.protocol.types.Type;
 
 /**
- * Has Apache Kafka encode messages, and tell the defaults of their fields. The arguments are "messages" or "defaults",
- * and classes of messages. A message is filled after the schema of each version and made from JSON by Kafka's own
- * converter, so nothing here knows how anything is encoded.
+ * Prints messages as Apache Kafka encodes them, or the defaults of their fields. The arguments are
+ * "messages" or "defaults", followed by message classes. Each message is filled in from the schema
+ * of each version and built from JSON by Kafka's converter, so this program has no knowledge of
+ * the encoding.
  */
 public final class Messages {
     private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
@@ -51,7 +52,7 @@ public final class Messages {
         out.flush();
     }
 
-    /** The name that both languages use: that of the definition. */
+    /** Returns the name of the message definition, which the Java and Go types share. */
     private static String name(Class<?> type) {
         return type.getSimpleName().replaceFirst("(Request|Response|RequestHeader|ResponseHeader)Data$", "$1");
     }
@@ -72,7 +73,7 @@ public final class Messages {
         out.println();
     }
 
-    // What a schema calls some_field is someField in JSON.
+    // The schema's some_field is someField in JSON.
     private static String camel(String snake) {
         StringBuilder text = new StringBuilder();
         for (String word : snake.split("_")) {
@@ -110,7 +111,7 @@ public final class Messages {
         if (type instanceof Schema schema) {
             return struct(schema, full);
         }
-        // A nullable struct is a type of its own, around its schema.
+        // A nullable struct is a separate type that wraps its schema.
         if (type.getClass().getSimpleName().equals("NullableStruct")
                 || type.getClass().getSimpleName().equals("NullableSchema")) {
             return struct(schemaIn(type), full);
@@ -175,7 +176,7 @@ public final class Messages {
         }
     }
 
-    /** Prints what is neither zero, nor false, nor empty; null is printed. */
+    /** Prints the defaults other than zero, false and empty. Null is printed. */
     private static void defaults(PrintStream out, String path, Class<?> type, Object message) throws Exception {
         for (Field field : type.getDeclaredFields()) {
             if (Modifier.isStatic(field.getModifiers()) || field.getName().equals("_unknownTaggedFields")

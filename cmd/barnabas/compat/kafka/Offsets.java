@@ -4,7 +4,12 @@ import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.*;
 
-/** Commits offsets for partition 0 of the topic plain: Offsets ADDRESS. The group reader is at 40, the group processor, in a transaction, at 50. */
+/**
+ * Commits offsets for partition 0 of the topic "plain": 40 for the group "reader", and 50, in a
+ * transaction, for the group "processor".
+ *
+ *   Usage: Offsets ADDRESS
+ */
 public class Offsets {
     public static void main(String[] args) {
         var plain = new TopicPartition("plain", 0);

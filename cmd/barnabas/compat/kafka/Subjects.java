@@ -3,7 +3,10 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import javax.security.auth.x500.X500Principal;
 
-/** Writes subjects of certificates as Java does: java Subjects.java FILE. Each line begins with a subject's bytes; what follows is ignored. */
+/**
+ * Prints certificate subjects in Java's format: java Subjects.java FILE. Each input line starts
+ * with the bytes of a subject; the rest of the line is ignored.
+ */
 public class Subjects {
     public static void main(String[] arguments) throws Exception {
         for (String line : Files.readAllLines(Path.of(arguments[0]))) {

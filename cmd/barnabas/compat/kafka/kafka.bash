@@ -1,20 +1,23 @@
-# Sourced by the scripts beside it. Runs Apache Kafka's own programs, of the jars that pom.xml names and jars.sha256
-# pins. Maven brings them from Maven Central once, into ${XDG_CACHE_HOME:-$HOME/.cache}/barnabas-kafka.
+# Sourced by scripts that run Apache Kafka's programs from the jars that pom.xml lists and
+# jars.sha256 pins. Maven downloads them once, into
+# ${XDG_CACHE_HOME:-$HOME/.cache}/barnabas-kafka.
 #
-#   kafka_jars                 sees to it that all jars are there, each with the checksum it should have
-#   free_port                  prints a port that nobody listens on, nor on the next one
-#   kafka CLASS [ARG…]         becomes a class of them (call it in a subshell); KAFKA_LOG is the log level, WARN unless set
+#   kafka_jars            downloads the jars if necessary, and verifies their checksums
+#   free_port             prints a port such that it and the next one are unused
+#   kafka CLASS [ARG…]    execs a Java class, so call it in a subshell; KAFKA_LOG sets the log
+#                         level (default WARN)
 #
-# KAFKA_JARS names another folder with a pom.xml and a jars.sha256. KAFKA_JAVA has options for Java, instead of those for short runs.
+# KAFKA_JARS selects another directory with a pom.xml and a jars.sha256. KAFKA_JAVA replaces the
+# default JVM options, which suit short runs.
 
 # shellcheck shell=bash
 
 kafka_here=${KAFKA_JARS:-$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)}
 kafka_sums=$kafka_here/jars.sha256
-# One folder for each list, so that a new list never meets old jars.
+# The cache is keyed by the checksum list, so a new list never uses old jars.
 kafka_folder=${XDG_CACHE_HOME:-$HOME/.cache}/barnabas-kafka/$(sha256sum "$kafka_sums" | cut -c 1-16)
 
-# .ci/run brings a need that installs. By hand, whoever runs this installs.
+# .ci/run exports a need that installs packages. Outside CI, only report what is missing.
 if ! declare -F need >/dev/null; then
 	need() {
 		command -v "$1" >/dev/null || { echo "no command $1: install the package ${2:-$1}" >&2; return 1; }
@@ -29,7 +32,7 @@ kafka_jars() {
 	(cd "$kafka_folder" && sha256sum --check --quiet --strict "$kafka_sums") >&2
 }
 
-# The folder appears under its name only when Maven is done with it.
+# Downloads into a temporary directory and renames it, so that the cache is never incomplete.
 kafka_fetch() {
 	local part
 	need mvn maven
@@ -51,13 +54,13 @@ kafka() {
 	while read -r _ jar; do
 		path+=$kafka_folder/$jar:
 	done <"$kafka_sums"
-	# Most of what runs here is short, and starting is most of it: compile little, collect with one thread.
+	# JVM startup dominates most runs, so limit JIT compilation and use the serial collector.
 	read -ra options <<<"${KAFKA_JAVA:--Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1}"
 	exec java "${options[@]}" -Dlog4j2.level="${KAFKA_LOG:-WARN}" \
 		-cp "${path%:}" "$class" "$@"
 }
 
-# Below those that the kernel gives to clients.
+# The ports are below the kernel's ephemeral range.
 free_port() {
 	local port
 	while :; do

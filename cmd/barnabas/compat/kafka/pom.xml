@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- What kafka.bash asks Maven for: Apache Kafka's broker and tools, with what they need to run. The jars that come of
-     it are listed in jars.sha256. -->
+<!-- Apache Kafka's broker and tools with their runtime dependencies, for kafka.bash. jars.sha256
+     pins the resulting jars. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>barnabas</groupId>

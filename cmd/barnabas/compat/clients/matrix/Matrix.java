@@ -69,7 +69,7 @@ public class Matrix {
         return null;
     }
 
-    /** Reads n records as a member of a group, which should go on at from, and commits them. */
+    /** Consumes and commits n records in a group, which must resume at offset from. */
     static String receiveInGroup(String topic, long from, int n, Map<String, Object> settings) throws Exception {
         Map<String, Object> all = new HashMap<>(settings);
         all.putAll(Map.of("bootstrap.servers", BOOTSTRAP, "group.id", topic, "enable.auto.commit", false, "auto.offset.reset", "earliest",

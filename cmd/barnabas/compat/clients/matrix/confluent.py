@@ -1,4 +1,4 @@
-"""confluent-kafka-python, which is librdkafka, in the client matrix."""
+"""confluent-kafka-python (librdkafka) in the client matrix."""
 import os
 import sys
 import time
@@ -70,7 +70,7 @@ def receive(topic, start, n):
 
 
 def receive_in_group(topic, start, n, **settings):
-    """Reads n records as a member of a group, which should go on at start, and commits them."""
+    """Consumes and commits n records in a group, which must resume at offset start."""
     c = Consumer({**bootstrap, "group.id": topic, "enable.auto.commit": False, "auto.offset.reset": "earliest", **settings})
     c.subscribe([topic])
     got, deadline = 0, time.time() + 30

@@ -1,4 +1,4 @@
-// kafkajs in the client matrix. Its consumer works in groups only.
+// kafkajs in the client matrix. Its consumer requires a group.
 const { Kafka, CompressionTypes, logLevel } = require('kafkajs')
 
 const kafka = new Kafka({ brokers: [process.env.BOOTSTRAP], logLevel: logLevel.NOTHING, retry: { retries: 3 } })
@@ -30,7 +30,7 @@ async function send(topic, acks, options = {}, compression = CompressionTypes.No
   if (acks !== 0) want('end', high, `${records}`)
 }
 
-// Reads n records as a member of a group, which should go on at from, and commits them.
+// Consumes and commits n records in a group, which must resume at offset from.
 async function receiveInGroup(topic, from, n) {
   const consumer = kafka.consumer({ groupId: topic })
   await consumer.connect()
