@@ -18,8 +18,8 @@ quick:
 properties N='3000':
     #!/usr/bin/env bash
     set -euo pipefail
-    for folder in $(git grep -l 'barnabas/fuzz/seeded"' -- '*_test.go' | xargs -n1 dirname | sort -u); do
-        go test "./$folder" -rapid.seed=0 -rapid.checks={{N}}
+    for dir in $(git grep -l 'barnabas/fuzz/seeded"' -- '*_test.go' | xargs -n1 dirname | sort -u); do
+        go test "./$dir" -rapid.seed=0 -rapid.checks={{N}}
     done
 
 # Check formatting, and run shellcheck, vet and staticcheck, with and without build tags.
@@ -69,7 +69,7 @@ bench DIR='bench-data' *FLAGS='':
     set -euo pipefail
     work=$(mktemp -d)
     trap 'kill "${broker:-}" 2>/dev/null || true; wait; rm -rf "$work" {{DIR}}' EXIT
-    [[ ! -e {{DIR}} ]] || { echo "{{DIR}} is there already: name a folder that may be made and removed"; exit 2; }
+    [[ ! -e {{DIR}} ]] || { echo "{{DIR}} already exists: name a directory that can be created and removed"; exit 2; }
     go build -o "$work/barnabas" ./cmd/barnabas
     "$work/barnabas" start --listen localhost:0 --data {{DIR}} --ready-file "$work/ready" & broker=$!
     until [[ -s $work/ready ]]; do kill -0 "$broker"; sleep 0.05; done
@@ -145,7 +145,7 @@ failures:
     for name in ack-before-sync unclean-elected lost-long-poll-wakeup; do
         code=0
         ./barnabas-mutants sim replay "sim/testdata/regressions/$name.plan" --picture "docs/failures/$name.html" >/dev/null || code=$?
-        ((code == 6)) || { echo "$name: exit code $code, and not 6"; exit 1; }
+        ((code == 6)) || { echo "$name: exit code $code, want 6"; exit 1; }
     done
 
 # Measure heap allocations and journal commits per produce request.

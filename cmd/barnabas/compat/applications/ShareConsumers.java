@@ -66,7 +66,7 @@ public class ShareConsumers {
             t.join(120_000);
         }
         long twice = done.values().stream().filter(n -> n != 1).count();
-        System.out.printf("done %d, given back %d, done twice %d%n", done.size(), again.get(), twice);
+        System.out.printf("processed %d, released %d, processed twice %d%n", done.size(), again.get(), twice);
         System.exit(done.size() == records && twice == 0 && again.get() == records / 10 ? 0 : 1);
     }
 }

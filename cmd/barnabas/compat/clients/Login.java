@@ -27,7 +27,7 @@ public class Login {
             }
         }
         if (failed) System.exit(1);
-        System.out.println("Java's client logs in with 3 mechanisms, and is refused with wrong passwords");
+        System.out.println("Java's client authenticates with 3 mechanisms, and wrong passwords are rejected");
     }
 
     static void attempt(String what, Properties p, boolean isRight) {
@@ -35,7 +35,7 @@ public class Login {
         try (var admin = Admin.create(p)) {
             admin.listTopics().names().get(20, TimeUnit.SECONDS);
             if (isRight) return;
-            System.out.println(what + ": a wrong password is taken");
+            System.out.println(what + ": a wrong password was accepted");
         } catch (Exception e) {
             boolean isAtOnce = System.nanoTime() - began < 5_000_000_000L;
             if (!isRight && isAtOnce && e.getCause() instanceof SaslAuthenticationException) return;

@@ -36,12 +36,12 @@ public class Token {
             admin.listTopics().names().get(20, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof SaslAuthenticationException && e.getMessage().contains("expired")) {
-                System.out.println("Java's client logs in with a token, and is refused with one that has expired");
+                System.out.println("Java's client authenticates with a token, and an expired one is rejected");
                 return;
             }
             throw e;
         }
-        throw new IllegalStateException("a token is taken that has expired");
+        throw new IllegalStateException("an expired token was accepted");
     }
 
     static void make(Path folder) throws Exception {

@@ -26,7 +26,7 @@ for mechanism in ["SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"]:
                 pass
         if served != (given == password) or not served and not any("uthentication" in str(r) for r in refusals):
             failed = True
-            print(f"librdkafka, {mechanism}, right password: {given == password}, served: {served}, told: {refusals}")
+            print(f"librdkafka, {mechanism}, right password: {given == password}, served: {served}, errors: {refusals}")
 if failed:
     sys.exit(1)
-print("librdkafka logs in with 3 mechanisms, and is refused with wrong passwords")
+print("librdkafka authenticates with 3 mechanisms, and wrong passwords are rejected")

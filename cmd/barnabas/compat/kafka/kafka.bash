@@ -15,7 +15,7 @@
 kafka_here=${KAFKA_JARS:-$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)}
 kafka_sums=$kafka_here/jars.sha256
 # The cache is keyed by the checksum list, so a new list never uses old jars.
-kafka_folder=${XDG_CACHE_HOME:-$HOME/.cache}/barnabas-kafka/$(sha256sum "$kafka_sums" | cut -c 1-16)
+kafka_jar_dir=${XDG_CACHE_HOME:-$HOME/.cache}/barnabas-kafka/$(sha256sum "$kafka_sums" | cut -c 1-16)
 
 # .ci/run exports a need that installs packages. Outside CI, only report what is missing.
 if ! declare -F need >/dev/null; then
@@ -26,18 +26,18 @@ fi
 
 kafka_jars() {
 	need java default-jre-headless
-	if [[ ! -e $kafka_folder ]]; then
+	if [[ ! -e $kafka_jar_dir ]]; then
 		kafka_fetch
 	fi
-	(cd "$kafka_folder" && sha256sum --check --quiet --strict "$kafka_sums") >&2
+	(cd "$kafka_jar_dir" && sha256sum --check --quiet --strict "$kafka_sums") >&2
 }
 
 # Downloads into a temporary directory and renames it, so that the cache is never incomplete.
 kafka_fetch() {
 	local part
 	need mvn maven
-	mkdir -p "${kafka_folder%/*}"
-	part=$(mktemp -d "$kafka_folder.XXXXXX")
+	mkdir -p "${kafka_jar_dir%/*}"
+	part=$(mktemp -d "$kafka_jar_dir.XXXXXX")
 	if ! mvn --batch-mode --quiet --strict-checksums --file "$kafka_here/pom.xml" \
 		org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies \
 		-DincludeScope=runtime -DoutputDirectory="$part" >&2; then
@@ -45,14 +45,14 @@ kafka_fetch() {
 		return 1
 	fi
 	chmod 755 "$part"
-	mv -T "$part" "$kafka_folder"
+	mv -T "$part" "$kafka_jar_dir"
 }
 
 kafka() {
 	local class=$1 jar options path=
 	shift
 	while read -r _ jar; do
-		path+=$kafka_folder/$jar:
+		path+=$kafka_jar_dir/$jar:
 	done <"$kafka_sums"
 	# JVM startup dominates most runs, so limit JIT compilation and use the serial collector.
 	read -ra options <<<"${KAFKA_JAVA:--Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1}"
