@@ -26,7 +26,10 @@ func (s *Settings) definesNodeUser(j *jaas) bool {
 	if j.mechanism == "PLAIN" || j.module.option("username") == "" {
 		return false
 	}
+	if mutant.On(mutant.JAASLoginForClients) {
+		return true
+	}
 	isNamed := func(l Listener) bool { return strings.EqualFold(l.Name, j.listener) }
 	return len(s.listeners) > 0 && isNamed(s.listeners[s.interBroker]) || isNamed(s.ControllerListener()) ||
-		slices.ContainsFunc(s.meeting, isNamed) || mutant.On(mutant.JAASLoginForClients)
+		slices.ContainsFunc(s.meeting, isNamed)
 }

@@ -78,7 +78,10 @@ func (q *Quorum) snapshotToSend(t *task.Task, name storage.MetadataSnapshot) ([]
 	s := &q.snapshots
 	s.sent.timer.Stop()
 	q.env.Loop.Arm(&s.sent.timer, q.env.Loop.Now().Add(sentPatience), func() { s.sent.name, s.sent.bytes = storage.MetadataSnapshot{}, nil })
-	if s.sent.bytes != nil && (s.sent.name == name || mutant.On(mutant.OtherSnapshotSent)) {
+	if mutant.On(mutant.OtherSnapshotSent) && s.sent.bytes != nil {
+		return s.sent.bytes, protocol.ErrNone
+	}
+	if s.sent.bytes != nil && s.sent.name == name {
 		return s.sent.bytes, protocol.ErrNone
 	}
 	if !slices.Contains(s.kept, name) {

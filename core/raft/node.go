@@ -103,7 +103,12 @@ func New(o Options, state State, log Log) *Node {
 		n.state.New = true
 	}
 	isAlone := len(o.Voters) == 1 && n.Votes()
-	if n.state.LeaderID != NoVoter && n.state.LeaderID != o.ID && (!isAlone || mutant.On(mutant.LastVoterFollows)) { // the last leader may have removed itself from the voters
+	hadOtherLeader := n.state.LeaderID != NoVoter && n.state.LeaderID != o.ID
+	follows := hadOtherLeader && !isAlone // a sole voter's last leader has removed itself from the voters
+	if mutant.On(mutant.LastVoterFollows) {
+		follows = hadOtherLeader
+	}
+	if follows {
 		n.become(Follower)
 		return n
 	}
@@ -325,8 +330,12 @@ func (n *Node) advance() {
 		ends = append(ends, r.end)
 	}
 	slices.Sort(ends)
+	needed := n.majority()
+	if mutant.On(mutant.MetadataCommittedAlone) {
+		needed--
+	}
 	// No node shows what it might lose itself, also if a majority of the others has it.
-	if end := min(n.log.StableEnd(), ends[len(ends)-n.majority()+mutant.One(mutant.MetadataCommittedAlone)]); end > n.epochStart {
+	if end := min(n.log.StableEnd(), ends[len(ends)-needed]); end > n.epochStart {
 		n.committed = max(n.committed, end)
 	}
 }

@@ -109,7 +109,11 @@ func (n *Node) Vote(v Vote) Answer {
 		// A follower that has fetched from its leader knows that there is no need for another one.
 		return n.answer(n.role != Leader && !(n.role == Follower && n.fetched))
 	}
-	if n.state.VotedID != NoVoter && !mutant.On(mutant.VotedTwice) {
+	hasVoted := n.state.VotedID != NoVoter
+	if mutant.On(mutant.VotedTwice) {
+		hasVoted = false
+	}
+	if hasVoted {
 		return n.answer(n.state.VotedID == v.Candidate && n.state.VotedDirectory == v.Directory)
 	}
 	if n.state.LeaderID != NoVoter {
@@ -139,8 +143,11 @@ func (n *Node) mayLead(v Vote) bool {
 	if n.state.New {
 		return v.End == 0 && n.log.End() == 0
 	}
+	if mutant.On(mutant.ShorterLogElected) {
+		return true
+	}
 	last := n.log.Latest()
-	return mutant.On(mutant.ShorterLogElected) || v.LastEpoch > last || v.LastEpoch == last && v.End >= n.log.End()
+	return v.LastEpoch > last || v.LastEpoch == last && v.End >= n.log.End()
 }
 
 func (n *Node) answer(granted bool) Answer {

@@ -22,7 +22,10 @@ type Voter struct {
 
 // Is says whether the node with this folder is the voter.
 func (v Voter) Is(id int32, directory protocol.UUID) bool {
-	return v.ID == id && (v.Directory == directory || v.Directory == protocol.UUID{} || mutant.On(mutant.NewDiskVotes))
+	if mutant.On(mutant.NewDiskVotes) {
+		return v.ID == id
+	}
+	return v.ID == id && (v.Directory == directory || v.Directory == protocol.UUID{})
 }
 
 // SetVoters tells who votes by the newest record in the log that says so; end is where that record ends. The caller tells it after it has
@@ -74,7 +77,10 @@ func (n *Node) mayStand() bool { return n.Votes() || n.leaves && n.committed < n
 // MayChangeVoters says whether this node may append a record that adds or removes one voter. It leads, and has committed a record of its
 // epoch, so no change of an earlier leader can turn up any more; and the last change is committed.
 func (n *Node) MayChangeVoters() bool {
-	return n.IsEstablished() && (n.votersEnd <= n.committed || mutant.On(mutant.VotersChangedTwice))
+	if mutant.On(mutant.VotersChangedTwice) {
+		return n.IsEstablished()
+	}
+	return n.IsEstablished() && n.votersEnd <= n.committed
 }
 
 // retire has a leader that is no voter any more resign, when that is committed. Until then it leads, and does not count itself.

@@ -54,9 +54,12 @@ func (a *Authorizer) Decide(rules *Rules, who *Client, o Operation, kind Resourc
 		}
 		for _, p := range [...]Principal{who.Principal, everybody} {
 			for _, rule := range rules.of[ofPrincipal{on, p}] {
+				if mutant.On(mutant.DenyPassedOver) && rule.Permission == Deny {
+					continue
+				}
 				switch {
 				case !rule.isAbout(who, o):
-				case rule.Permission == Deny && !mutant.On(mutant.DenyPassedOver):
+				case rule.Permission == Deny:
 					v = Verdict{Why: ByRule, Rule: rule}
 					return false
 				case rule.Permission == Allow && !v.Allowed:

@@ -65,7 +65,11 @@ func (r *Rules) Remove(a ACL) {
 	takeOut(r.all, a.Principal, a)
 	if on.prefixed {
 		lengths := r.lengths[a.Resource]
-		if left := lengths.At(len(a.Name)) - 1; left > mutant.One(mutant.PrefixForgotten) {
+		left := lengths.At(len(a.Name)) - 1
+		if mutant.On(mutant.PrefixForgotten) && left == 1 {
+			left = 0
+		}
+		if left > 0 {
 			lengths.Set(len(a.Name), left)
 		} else {
 			lengths.Delete(len(a.Name))

@@ -110,7 +110,11 @@ func (s *ScramServer) Finish(message []byte) ([]byte, error) {
 	if len(proof) != len(signature) {
 		return nil, ErrRefused
 	}
-	if !hmac.Equal(s.kind.digest(xor(proof, signature)), s.credential.StoredKey) && !mutant.On(mutant.ProofNotChecked) {
+	isValid := hmac.Equal(s.kind.digest(xor(proof, signature)), s.credential.StoredKey)
+	if mutant.On(mutant.ProofNotChecked) {
+		isValid = true
+	}
+	if !isValid {
 		return nil, ErrRefused
 	}
 	return []byte("v=" + base64.StdEncoding.EncodeToString(s.kind.mac(s.credential.ServerKey, said))), nil
