@@ -9,7 +9,8 @@
 //
 //   - tables_test.go: the floors, the allowed imports and every other list, as data. Most changes to the shape of the
 //     house are a row there.
-//   - imports_test.go, constructs_test.go, variables_test.go, tasks_test.go, layout_test.go, limits_test.go: the rules.
+//   - imports_test.go, constructs_test.go, variables_test.go, tasks_test.go, mutants_test.go, layout_test.go,
+//     limits_test.go: the rules.
 //   - violations_test.go: for every rule a text that breaks it, and the exact message it must give. A new rule starts
 //     there.
 //   - testdata/exceptions.txt: how many excuses each package holds.

@@ -149,6 +149,7 @@ func (r *report) checkListed(fset *token.FileSet, imports types.Importer, l list
 		}
 	}
 	r.checkImports(u, false)
+	r.checkMutants(u)
 
 	tests := &unit{path: l.ImportPath, fset: fset}
 	for _, name := range append(l.TestGoFiles, l.XTestGoFiles...) {

@@ -28,6 +28,7 @@ func TestViolations(t *testing.T) {
 	all = append(all, constructViolations...)
 	all = append(all, variableViolations...)
 	all = append(all, taskViolations...)
+	all = append(all, mutantViolations...)
 	all = append(all, excuseViolations...)
 	for _, v := range all {
 		t.Run(v.name, func(t *testing.T) { v.run(t) })
@@ -48,6 +49,9 @@ func (v violation) run(t *testing.T) {
 	}
 	u.files = []*ast.File{file}
 	r.checkImports(u, v.tests)
+	if !v.tests {
+		r.checkMutants(u)
+	}
 	if room, ok := u.room(); ok && !v.tests && outside[room] == "" {
 		r.readExcuses(u.fset, room, file, []byte(source))
 		if err := u.typeCheck(newPlanted(t, u.fset)); err != nil {
@@ -61,12 +65,12 @@ func (v violation) run(t *testing.T) {
 	}
 }
 
-// planted imports for planted texts: the standard library that they use by name is real, the loop is taskText, and
-// anything else is an empty package, good enough for a blank import.
+// planted imports for planted texts: the standard library that they use by name is real, core/task is taskText,
+// core/mutant is mutantText, and anything else is an empty package, good enough for a blank import.
 type planted struct {
-	fset *token.FileSet
-	std  types.Importer
-	task *types.Package
+	fset  *token.FileSet
+	std   types.Importer
+	stubs map[string]*types.Package // by import path
 }
 
 var realStd = []string{"cmp", "fmt", "io", "maps", "math", "runtime/debug", "slices", "strings", "time"}
@@ -79,28 +83,37 @@ func newPlanted(t *testing.T, fset *token.FileSet) *planted {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &planted{fset: fset, std: exportImporter(fset, std)}
+	return &planted{fset: fset, std: exportImporter(fset, std), stubs: map[string]*types.Package{}}
 }
 
 func (p *planted) Import(path string) (*types.Package, error) {
 	switch {
 	case path == module+"/core/task":
-		if p.task == nil {
-			file, err := parser.ParseFile(p.fset, "/task.go", taskText, parser.SkipObjectResolution)
-			if err != nil {
-				return nil, err
-			}
-			if p.task, err = (&types.Config{}).Check(path, p.fset, []*ast.File{file}, nil); err != nil {
-				return nil, err
-			}
-		}
-		return p.task, nil
+		return p.stub(path, taskText)
+	case path == mutantPackage:
+		return p.stub(path, mutantText)
 	case slices.Contains(realStd, path):
 		return p.std.Import(path)
 	}
 	empty := types.NewPackage(path, path[strings.LastIndex(path, "/")+1:])
 	empty.MarkComplete()
 	return empty, nil
+}
+
+// stub returns the package with the given source text, which is type-checked once.
+func (p *planted) stub(path, text string) (*types.Package, error) {
+	if pkg := p.stubs[path]; pkg != nil {
+		return pkg, nil
+	}
+	file, err := parser.ParseFile(p.fset, "/stub.go", text, parser.SkipObjectResolution)
+	if err != nil {
+		return nil, err
+	}
+	pkg, err := (&types.Config{}).Check(path, p.fset, []*ast.File{file}, nil)
+	if err == nil {
+		p.stubs[path] = pkg
+	}
+	return pkg, err
 }
 
 const taskText = `package task

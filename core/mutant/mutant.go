@@ -1,4 +1,9 @@
-// Package mutant holds the switches of the museum: historic bugs that can be put back, one guarded line each.
+// Package mutant holds the switches for mutation testing: known bugs that can be put back. Each is a
+// statement of its own, and deleting the statement leaves the correct code (core/architecture checks
+// the form):
+//
+//	if mutant.On(mutant.X) { ... }
+//	if mutant.On(mutant.X) && more { ... }
 //
 // Without the build tag `mutants` On is the constant false, so the compiler removes every mutant from the broker. With
 // the tag, one mutant at a time may be switched on for a whole process, by the simulator's front end before anything

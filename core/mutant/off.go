@@ -12,4 +12,6 @@ func On(ID) bool { return false }
 func Switch(ID) {}
 
 // One returns 0.
+//
+// Deprecated: write the mutant as a statement of its own, if mutant.On(id) { ... }.
 func One(ID) int { return 0 }

@@ -15,6 +15,8 @@ func On(id ID) bool { return switched == id && id != None }
 func Switch(id ID) { switched = id } //core:variable the museum's switch, compiled under the tag mutants only
 
 // One returns 1 when the mutant is switched on, and 0 otherwise: for bugs that are off by one.
+//
+// Deprecated: write the mutant as a statement of its own, if mutant.On(id) { ... }.
 func One(id ID) int {
 	if On(id) {
 		return 1
